@@ -17,6 +17,7 @@ func TestAChangedPackageHasANewVersion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	lines := slices.Collect(strings.Lines(string(text)))
 	for _, p := range Builtin() {
 		version := fmt.Sprintf("%s %s ", p.Name, p.Version)
@@ -27,6 +28,7 @@ func TestAChangedPackageHasANewVersion(t *testing.T) {
 			t.Errorf("%s has changed: raise its version %s, then run make golden", p.Name, p.Version)
 		}
 	}
+
 	slices.Sort(lines)
 	golden.Equal(t, "versions.golden", []byte(strings.Join(lines, "")))
 }
@@ -36,6 +38,7 @@ func TestEachPackageHasAPageAndSatisfiedRequirements(t *testing.T) {
 		if !strings.HasPrefix(p.Text("README.md"), "# "+p.Name+"\n") || p.Description == "" {
 			t.Errorf("%s lacks its page or its description", p.Name)
 		}
+
 		for _, need := range p.Requires {
 			if other := Find(need.Name); other == nil || !other.Version.Satisfies(need.Minimum) {
 				t.Errorf("%s requires %v, which the program lacks", p.Name, need)
@@ -53,6 +56,7 @@ func TestDefaultProviders(t *testing.T) {
 		for _, p := range Providers(facet) {
 			names = append(names, p.Name)
 		}
+
 		if got := strings.Join(names, " "); got != want {
 			t.Errorf("%s: %q, want %q", facet, got, want)
 		}

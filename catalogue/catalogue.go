@@ -30,14 +30,17 @@ var Builtin = sync.OnceValue(func() (list []*Package) {
 		if !e.IsDir() {
 			continue
 		}
+
 		fsys, _ := fs.Sub(embedded, "packages/"+e.Name()) // the name is valid
 		p, err := Read(fsys)
 		if err != nil {
 			panic(fmt.Sprintf("the built-in package %s: %v", e.Name(), err)) // a test reads them all
 		}
+
 		p.Source = packages.Builtin
 		list = append(list, p)
 	}
+
 	return list
 })
 
@@ -60,6 +63,7 @@ func Providers(facet string) (list []*Package) {
 			list = append(list, p)
 		}
 	}
+
 	return list
 }
 
@@ -73,9 +77,11 @@ func Fetch(ctx context.Context, ref Ref, dir string) (p *Package, err error) {
 	case FromGit:
 		p, err = fetchGit(ctx, ref, dir)
 	}
+
 	if err != nil {
 		return nil, i18n.Errorf("the package at %s: %w", ref, err)
 	}
+
 	p.Source = ref.String()
 	return p, nil
 }
@@ -87,20 +93,25 @@ func fetchBuiltin(ref Ref) (*Package, error) {
 		for _, p := range Builtin() {
 			names = append(names, p.Name)
 		}
+
 		alike := near.Names(ref.Location, names)
 		if len(alike) == 0 && !slices.Contains(packages.ServiceFacets, ref.Location) {
 			alike = near.Names(ref.Location, packages.ServiceFacets)
 		}
+
 		if len(alike) > 0 {
 			return nil, i18n.Errorf("the program has no package %s; did you mean %s?", ref.Location,
 				i18n.Join(" or ", i18n.RawAll(alike)...))
 		}
+
 		return nil, i18n.Errorf("the program has no package %s; it has %s. For a folder, write ./%[1]s",
 			ref.Location, strings.Join(names, ", "))
 	}
+
 	if v, err := packages.ParseVersion(ref.Tag); ref.Tag != "" && (err != nil || !p.Version.Satisfies(v)) {
 		return nil, i18n.Errorf("the program has %s %s, not %s", p.Name, p.Version, ref.Tag)
 	}
+
 	return p, nil
 }
 
@@ -109,8 +120,10 @@ func fetchFolder(ref Ref, dir string) (*Package, error) {
 	if !filepath.IsAbs(folder) {
 		folder = filepath.Join(dir, folder)
 	}
+
 	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
 		return nil, i18n.Errorf("there is no folder %s", folder)
 	}
+
 	return Read(os.DirFS(folder))
 }

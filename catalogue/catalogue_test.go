@@ -24,6 +24,7 @@ func TestParseRef(t *testing.T) {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 	}
+
 	for text, want := range map[string]string{
 		"":                                    "name a package",
 		"https://example.org/ops.git":         "names no tag",
@@ -43,6 +44,7 @@ func FuzzParseRef(f *testing.F) {
 	for _, text := range []string{"redis@1", "./a", "https://example.org/ops.git//a@v1.2.0", "git@example.org:a@v1"} {
 		f.Add(text)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		ref, err := ParseRef(text)
 		if err == nil && ref.Kind == FromGit &&
@@ -93,6 +95,7 @@ func TestReadRefusesWhatLeavesThePackage(t *testing.T) {
 		if strings.HasSuffix(c.file, "link") {
 			fsys[c.file].Mode = fs.ModeSymlink
 		}
+
 		if _, err := Read(fsys); (err == nil) != (c.want == "") ||
 			(err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s %q: %v, want %q", c.file, c.text, err, c.want)

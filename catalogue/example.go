@@ -45,6 +45,7 @@ func ParseExample(text string) Example {
 			e.Binding = path
 		}
 	}
+
 	return e
 }
 
@@ -63,6 +64,7 @@ func (p *Package) checkExample() error {
 		return i18n.Errorf("%s must have one instance of %s with other instances on it, and no import",
 			packages.ExampleFile, MachineType)
 	}
+
 	for path, i := range model.Walk(e.App.Instances) {
 		for _, key := range slices.Sorted(maps.Keys(i.Data)) {
 			name := model.DockerName(key)
@@ -70,10 +72,12 @@ func (p *Package) checkExample() error {
 			if key == "application.name" || (path == e.Machine && name == model.DockerPorts) {
 				continue
 			}
+
 			if path != e.Machine || name != model.DockerVolumes {
 				return i18n.Errorf("%s sets data.%s, but packages can only give their machine ports and volumes",
 					packages.ExampleFile, key)
 			}
+
 			for volume := range strings.SplitSeq(value, ",") {
 				if name, _, _ := strings.Cut(strings.TrimSpace(volume), ":"); !model.IsID(name) {
 					return i18n.Errorf("%s mounts %s, a path that leaves the package", packages.ExampleFile, name)
@@ -81,5 +85,6 @@ func (p *Package) checkExample() error {
 			}
 		}
 	}
+
 	return nil
 }

@@ -13,11 +13,13 @@ func TestServiceFacetsAreThoseOfTheProgram(t *testing.T) {
 	for _, p := range Builtin() {
 		provided = append(provided, p.Provides()...)
 	}
+
 	for _, facet := range packages.ServiceFacets {
 		if !slices.Contains(provided, facet) {
 			t.Errorf("no built-in package provides %s", facet)
 		}
 	}
+
 	for _, facet := range provided {
 		if !slices.Contains(packages.ServiceFacets, facet) && Find("base").graph().App.Graph.Facet(facet) != nil &&
 			facet != "http-backend" && facet != "metrics" {

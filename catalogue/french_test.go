@@ -33,10 +33,13 @@ func TestAnotherPackageHasOnlyItsOwnFrench(t *testing.T) {
 	p := &Package{Files: fstest.MapFS{}}
 	p.Name = "redis"
 	p.Description = "Mine"
+
 	if got := locale.In(diag.French, "%s %s", p.Summary(), p.Page()); got != "Mine Mine\n" {
 		t.Errorf("without a French page: %q", got)
 	}
+
 	p.Files[frenchPageFile] = &fstest.MapFile{Data: []byte("# redis : Le mien\r\n")}
+
 	if got := locale.In(diag.French, p.Summary()); got != "Le mien" || p.Summary().String() != "Mine" {
 		t.Errorf("with a French page: %q", got)
 	}

@@ -23,21 +23,25 @@ type git struct{ dir, repository string }
 
 func (g git) run(ctx context.Context, input string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, "git", args...)
+
 	// A hook of the user's repository sets variables that would lead git there. The transport ext runs commands
 	// (git-remote-ext(1)).
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
 		name, _, _ := strings.Cut(v, "=")
 		return slices.Contains([]string{"GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_OBJECT_DIRECTORY"}, name)
 	})
+
 	cmd.Env = append(cmd.Env, "GIT_ALLOW_PROTOCOL=file:git:http:https:ssh")
 	if g.repository != "" {
 		cmd.Env = append(cmd.Env, "GIT_DIR="+g.repository)
 	}
+
 	var stderr bytes.Buffer
 	cmd.Dir = g.dir
 	cmd.Stdin = strings.NewReader(input)
 	cmd.Stderr = &stderr
 	cmd.WaitDelay = time.Second
+
 	out, err := cmd.Output()
 	switch {
 	case errors.Is(err, exec.ErrNotFound):
@@ -48,6 +52,7 @@ func (g git) run(ctx context.Context, input string, args ...string) ([]byte, err
 		first, _, _ := strings.Cut(strings.TrimSpace(stderr.String()), "\n")
 		return nil, i18n.Errorf("git %s: %s", args[0], strings.TrimPrefix(first, "fatal: "))
 	}
+
 	return out, err
 }
 
@@ -57,33 +62,41 @@ func fetchGit(ctx context.Context, ref Ref, dir string) (*Package, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(repository)
+
 	g := git{dir, repository}
 	if _, err := g.run(ctx, "", "init", "--quiet", "--bare", "--template="); err != nil {
 		return nil, err
 	}
+
 	if _, err := g.run(ctx, "", "fetch", "--quiet", "--depth=1",
 		"--no-tags", "--", ref.Location, "refs/tags/"+ref.Tag); err != nil {
 		return nil, err
 	}
+
 	commit, err := g.run(ctx, "", "rev-parse", "FETCH_HEAD^{commit}")
 	if err != nil {
 		return nil, err
 	}
+
 	tree, err := g.run(ctx, "", "ls-tree", "-r", "-z", "--long", "FETCH_HEAD:"+ref.Dir)
 	if err != nil {
 		return nil, i18n.Errorf("the tag %s has no folder %s", ref.Tag, ref.Dir)
 	}
+
 	files, err := g.files(ctx, string(tree))
 	if err != nil {
 		return nil, err
 	}
+
 	p, err := Read(files)
 	if err != nil {
 		return nil, err
 	}
+
 	if named := tagVersion.FindString(ref.Tag); named != "" && named != p.Version.String() {
 		return nil, otherVersion{ref.Tag, p.Manifest}
 	}
+
 	p.Commit = string(bytes.TrimSpace(commit))
 	return p, nil
 }
@@ -123,18 +136,22 @@ func parseTree(tree string) (list []blob, err error) {
 		case !recipe.ValidName(name):
 			return nil, nameError(name)
 		}
+
 		b := blob{name: name, id: words[2], mode: 0o644}
 		if words[0] == "100755" {
 			b.mode = 0o755
 		}
+
 		b.size, err = strconv.Atoi(words[3])
 		total += b.size
 		if err != nil || b.size < 0 || b.size > recipe.MaxBytes || total > recipe.MaxBytes ||
 			len(list) == recipe.MaxFiles {
 			return nil, errTooLarge
 		}
+
 		list = append(list, b)
 	}
+
 	return list, nil
 }
 
@@ -144,14 +161,17 @@ func (g git) files(ctx context.Context, tree string) (fstest.MapFS, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var ids strings.Builder
 	for _, b := range list {
 		ids.WriteString(b.id + "\n")
 	}
+
 	out, err := g.run(ctx, ids.String(), "cat-file", "--batch")
 	if err != nil {
 		return nil, err
 	}
+
 	files := fstest.MapFS{}
 	for _, b := range list {
 		_, out, _ = bytes.Cut(out, []byte("\n"))
@@ -161,6 +181,7 @@ func (g git) files(ctx context.Context, tree string) (fstest.MapFS, error) {
 		files[b.name] = &fstest.MapFile{Data: out[:b.size], Mode: b.mode}
 		out = out[b.size+1:]
 	}
+
 	return files, nil
 }
 
@@ -170,10 +191,12 @@ func Latest(ctx context.Context, ref Ref, dir string, have packages.Version) (_ 
 	if ref.Kind != FromGit {
 		return ref, nil, nil
 	}
+
 	out, err := git{dir: dir}.run(ctx, "", "ls-remote", "--tags", "--refs", "--", ref.Location)
 	if err != nil {
 		return ref, nil, i18n.Errorf("list the versions at %s: %w", ref.Location, err)
 	}
+
 	var newer []packages.Version
 	for line := range strings.Lines(string(out)) {
 		_, numbers, _ := strings.Cut(strings.TrimSpace(line), "\trefs/tags/"+ref.tagPrefix())
@@ -182,6 +205,7 @@ func Latest(ctx context.Context, ref Ref, dir string, have packages.Version) (_ 
 			newer = append(newer, v)
 		}
 	}
+
 	slices.SortFunc(newer, packages.Version.Compare)
 	for _, v := range slices.Backward(newer) {
 		_, err := fetchGit(ctx, ref.At(v), dir)
@@ -190,5 +214,6 @@ func Latest(ctx context.Context, ref Ref, dir string, have packages.Version) (_ 
 		}
 		skipped = append(skipped, err)
 	}
+
 	return ref, skipped, nil
 }

@@ -45,21 +45,26 @@ func Read(fsys fs.FS) (*Package, error) {
 	if _, err := fs.Lstat(fsys, packages.ManifestFile); errors.Is(err, fs.ErrNotExist) {
 		return nil, i18n.Errorf("it has no file %s, so it is not a package", packages.ManifestFile)
 	}
+
 	files, err := readFiles(fsys)
 	if err != nil {
 		return nil, err
 	}
+
 	p := &Package{Files: files}
 	manifest, problems := packages.ReadManifest(packages.ManifestFile, p.Text(packages.ManifestFile))
 	if err := properties.Err(problems); err != nil {
 		return nil, err
 	}
+
 	p.Manifest = manifest
+
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if err := p.checkFile(name); err != nil {
 			return nil, err
 		}
 	}
+
 	p.Sum, err = packages.Sum(files, ".")
 	return p, err
 }
@@ -71,6 +76,7 @@ func readFiles(fsys fs.FS) (fstest.MapFS, error) {
 		if err != nil || name == "." {
 			return err
 		}
+
 		switch hidden := textfile.IsHidden(d.Name()); {
 		case hidden && strings.Count(name, "/") >= 2 &&
 			strings.HasPrefix(name, "graph/") && !textfile.IsStray(d.Name()):
@@ -86,22 +92,27 @@ func readFiles(fsys fs.FS) (fstest.MapFS, error) {
 		case !recipe.ValidName(name):
 			return nameError(name)
 		}
+
 		info, err := d.Info()
 		if err != nil {
 			return err
 		}
+
 		left -= info.Size()
 		if left < 0 || len(files) == recipe.MaxFiles {
 			return errTooLarge
 		}
+
 		f := &fstest.MapFile{Mode: 0o644}
 		f.Data, err = fs.ReadFile(fsys, name)
 		if info.Mode()&0o111 != 0 || strings.HasPrefix(string(f.Data[:min(2, len(f.Data))]), "#!") {
 			f.Mode = 0o755 // embedded files have no modes
 		}
+
 		files[name] = f
 		return err
 	})
+
 	return files, err
 }
 
@@ -124,25 +135,30 @@ func (p *Package) checkFile(name string) error {
 	if !slices.Contains([]string{".graph", ".instances", ".properties", ".commands", ".drl", ".measures"}, ext) {
 		return nil
 	}
+
 	text := p.Text(name)
 	if found := hostReference.FindString(text); found != "" {
 		return i18n.Errorf("%s has %s, and packages must not use anything of your host", name, found)
 	}
+
 	if strings.EqualFold(path.Base(name), "target.properties") {
 		return i18n.Errorf("%s is a target, and packages must not choose where machines run", name)
 	}
+
 	settings := path.Base(name) == load.RecipeFile || strings.HasPrefix(name, "installers/")
 	if settings && !strings.HasPrefix(name, "tests/") {
 		if e, ok := properties.Parse(text).Find(load.KeySource); ok {
 			return i18n.Errorf("%s has source = %s, a path that leaves the package", name, e.Value)
 		}
 	}
+
 	switch name {
 	case packages.GraphFile:
 		return p.checkGraph()
 	case packages.ExampleFile:
 		return p.checkExample()
 	}
+
 	return nil
 }
 
@@ -158,11 +174,13 @@ func (p *Package) checkGraph() error {
 			return i18n.Errorf("graph/%s imports %s, a path that leaves the package", i.Place.File, i.Location)
 		}
 	}
+
 	for c, installer := range r.App.Graph.Installers() {
 		if strings.EqualFold(installer, model.MachineInstaller) {
 			return i18n.Errorf("its component %s is a machine, and packages must not choose where machines run", c.Name)
 		}
 	}
+
 	return nil
 }
 
@@ -172,16 +190,20 @@ func (p *Package) Provides() (facets []string) {
 	if example.Binding == "" {
 		return nil
 	}
+
 	own := p.graph().App.Graph
 	components := own.Components()
+
 	all := own.Facets()
 	if base := Find("base"); base != nil {
 		all = slices.Concat(all, base.graph().App.Graph.Facets())
 	}
+
 	g := model.NewGraph(components, all)
 	for _, f := range ServiceFacets(g, g.Component(example.Instance(example.Binding).Component)) {
 		facets = append(facets, f.Name)
 	}
+
 	return facets
 }
 
@@ -190,6 +212,7 @@ func ServiceFacets(g *model.Graph, c *model.Component) []*model.Facet {
 	if c == nil {
 		return nil
 	}
+
 	list := slices.DeleteFunc(g.FacetsOf(c), func(f *model.Facet) bool { return len(f.Exports) == 0 })
 	slices.SortStableFunc(list, func(a, b *model.Facet) int { return len(g.SuperFacets(a)) - len(g.SuperFacets(b)) })
 	return list

@@ -46,6 +46,7 @@ func ParseRef(text string) (Ref, error) {
 	if m := builtinRef.FindStringSubmatch(text); m != nil {
 		return Ref{Kind: FromProgram, Location: strings.ToLower(m[1]), Tag: m[2]}, nil
 	}
+
 	head := remote.FindString(text)
 	if head == "" && !localRepository.MatchString(text) {
 		if text == "" {
@@ -53,6 +54,7 @@ func ParseRef(text string) (Ref, error) {
 		}
 		return Ref{Kind: FromFolder, Location: filepath.ToSlash(text)}, nil
 	}
+
 	return parseGit(text, len(head))
 }
 
@@ -64,15 +66,18 @@ func parseGit(text string, head int) (Ref, error) {
 				"let a credential helper of git provide it", packages.LockFile)
 		}
 	}
+
 	r := Ref{Kind: FromGit}
 	start := head
 	if strings.HasSuffix(text[:head], "://") { // an @ before the path follows the name of a user
 		start += max(strings.IndexByte(text[head:], '/'), 0)
 	}
+
 	at := strings.LastIndexByte(text[start:], '@')
 	if at < 0 {
 		return Ref{}, i18n.Errorf("%s names no tag; write it at the end, as in %[1]s@v1.2.0", text)
 	}
+
 	r.Tag = text[start+at+1:]
 	path, dir, _ := strings.Cut(text[start:start+at], "//")
 	r.Location = text[:start] + path
@@ -85,6 +90,7 @@ func parseGit(text string, head int) (Ref, error) {
 	case strings.HasPrefix(r.Location, "-") || r.Location == "":
 		return Ref{}, i18n.Errorf("%q is not the address of a repository", r.Location)
 	}
+
 	return r, nil
 }
 
@@ -94,12 +100,14 @@ func (r Ref) String() string {
 	if r.Kind == FromFolder && builtinRef.MatchString(text) {
 		text = "./" + text
 	}
+
 	if r.Dir != "" {
 		text += "//" + r.Dir
 	}
 	if r.Tag != "" {
 		text += "@" + r.Tag
 	}
+
 	return text
 }
 
@@ -134,10 +142,12 @@ func (r Ref) From(dir string) Ref {
 	if r.Kind == FromProgram || r.Remote() || filepath.IsAbs(r.Location) {
 		return r
 	}
+
 	from, err1 := filepath.Abs(dir)
 	to, err2 := filepath.Abs(filepath.FromSlash(r.Location))
 	if relative, err := filepath.Rel(from, to); err == nil && err1 == nil && err2 == nil {
 		r.Location = filepath.ToSlash(relative)
 	}
+
 	return r
 }

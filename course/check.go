@@ -60,6 +60,7 @@ func Forms() []Form {
 		}
 		out = append(out, Form{f.pattern, locale.In(diag.English, f.means, words...)})
 	}
+
 	return out
 }
 
@@ -117,11 +118,13 @@ func ParseCheck(line string) (Check, error) {
 	if err != nil {
 		return Check{}, err
 	}
+
 	c, err := parseWords(line, words)
 	if err != nil && len(words) > 1 && words[0] == "once" { // a component may have that name
 		c, err = parseWords(line, words[1:])
 		c.once = true
 	}
+
 	return c, err
 }
 
@@ -132,13 +135,16 @@ func parseWords(line string, words []string) (Check, error) {
 		if err == nil {
 			return Check{Line: line, form: &f, args: args}, nil
 		}
+
 		if args != nil { // the form matches, but an argument is invalid
 			problem = err
 		}
 	}
+
 	if problem != nil {
 		return Check{}, problem
 	}
+
 	return Check{}, unknown(line, words)
 }
 
@@ -153,11 +159,13 @@ func unknown(line string, words []string) error {
 			}
 		}
 	}
+
 	for _, w := range words {
 		if names := near.Names(w, keywords); len(names) > 0 && !slices.Contains(keywords, w) {
 			return i18n.Errorf("%q is not a check: did you mean %s?", line, names[0])
 		}
 	}
+
 	return i18n.Errorf("%q is not a check: use one of %s", line, strings.Join(patterns, "; "))
 }
 
@@ -170,9 +178,11 @@ func split(line string) (words []string, err error) {
 		}
 		words = append(words, strings.Fields(part)...)
 	}
+
 	if strings.Count(line, `"`)%2 == 1 {
 		return nil, i18n.Errorf("missing closing quote in %s", line)
 	}
+
 	return words, nil
 }
 
@@ -182,23 +192,29 @@ func (f form) match(words []string) (args []string, err error) {
 	if last := len(pattern) - 1; pattern[last] == "FAULT" && len(words) > len(pattern) {
 		words = append(slices.Clone(words[:last]), strings.Join(words[last:], " "))
 	}
+
 	if len(words) != len(pattern) {
 		return nil, errors.ErrUnsupported
 	}
+
 	for i, p := range pattern {
 		if (!isHole(p) && words[i] != p) || (p != "TEXT" && p == "PATH" != strings.HasPrefix(words[i], "/")) {
 			return nil, errors.ErrUnsupported
 		}
 	}
+
 	for i, p := range pattern {
 		if !isHole(p) {
 			continue
 		}
+
 		args = append(args, words[i])
+
 		if err == nil {
 			err = fits(p, words[i])
 		}
 	}
+
 	return args, err
 }
 
@@ -209,23 +225,28 @@ func fits(hole, word string) error {
 		if n, err := strconv.Atoi(word); err != nil || n < 1 {
 			return i18n.Errorf("%q is not a positive number", word)
 		}
+
 	case "TEXT":
 		if strings.TrimSpace(word) == "" {
 			return i18n.Errorf("the text is empty, so every page contains it")
 		}
+
 	case "STATE":
 		_, err := stateOf(word)
 		return err
+
 	case "FAULT":
 		s, err := scenario.Parse("", word)
 		if err != nil || len(s.Acts) != 1 {
 			return i18n.Errorf("%q is not a fault: write it as in a scenario, such as \"crash /vm\" "+
 				"(docs/guides/simulation.md)", word)
 		}
+
 		if _, fault := s.Acts[0].Step.(scenario.Break); !fault {
 			return i18n.Errorf("%q is not a fault: write one such as \"crash /vm\"", word)
 		}
 	}
+
 	return nil
 }
 
@@ -239,6 +260,7 @@ func stateOf(word string) (lifecycle.State, error) {
 			return s, nil
 		}
 	}
+
 	return 0, i18n.Errorf("%q is not a state: use one of %s", word, strings.Join(words, ", "))
 }
 
@@ -250,11 +272,14 @@ func (c Check) In(lang diag.Language) string {
 		if s, err := stateOf(word); hole == "STATE" && err == nil {
 			word = locale.In(lang, s.Words())
 		}
+
 		if hole == "FAULT" {
 			word = locale.In(lang, faultOf(word))
 		}
+
 		args = append(args, word)
 	}
+
 	return locale.In(lang, c.form.means, args...)
 }
 
@@ -271,6 +296,7 @@ func (c Check) Holds(n Now) bool {
 	case needs == anyRun && n.Run.Behind, needs == realRun && n.Run.Real == nil, needs == weakPoints && n.Weak == nil:
 		return false
 	}
+
 	return c.form.holds(n, c.args)
 }
 

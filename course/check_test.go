@@ -34,19 +34,24 @@ func after(t *testing.T, sample, story string) Now {
 // played is after for any files.
 func played(t *testing.T, files fs.FS, story string) Now {
 	t.Helper()
+
 	result, problems := check.Dir(files, load.Options{})
 	n := Now{Model: result, Problems: problems}
+
 	if story == "" {
 		return n
 	}
+
 	told, err := scenario.Parse("story", story)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w := simulator.New(result.App, simulator.Options{Seed: 1})
 	if r := w.Tell(told); len(r.Failed) > 0 {
 		t.Fatal(r.Failed)
 	}
+
 	n.Run = &Run{Statuses: w.Statuses(), Trace: w.Trace(), Len: w.Trace().Len()}
 	return n
 }
@@ -56,6 +61,7 @@ func TestChecks(t *testing.T) {
 	still := lamp(t, "")
 	started := lamp(t, "deploy all\nsettle\n")
 	broken := lamp(t, "deploy all\nsettle\ncrash /back\nrun 40s\n")
+
 	healed := lamp(t, "deploy all\nsettle\ncrash /back\nrun 40s\nheal /back\nsettle\n")
 	busy := "deploy all\nsettle\nload /front/haproxy sessions 300\nrun 1m\n"
 	observed := lamp(t, busy)
@@ -141,9 +147,11 @@ func TestChecks(t *testing.T) {
 			t.Error(err)
 			continue
 		}
+
 		if got := c.Holds(tt.now); got != tt.want {
 			t.Errorf("%s: %v", tt.line, got)
 		}
+
 		if tt.now.Run != nil && c.Running() {
 			behind := *tt.now.Run
 			behind.Behind = true
@@ -151,6 +159,7 @@ func TestChecks(t *testing.T) {
 				t.Errorf("%s holds of a run that has another text", tt.line)
 			}
 		}
+
 		if c.Holds(Now{}) {
 			t.Errorf("%s holds of nothing", tt.line)
 		}
@@ -189,6 +198,7 @@ func TestFaultsAreWrittenAlike(t *testing.T) {
 	if err := w.Break(fault.Partition{}); err != nil {
 		t.Fatal(err)
 	}
+
 	w.Run(time.Second)
 	c, _ := ParseCheck("fault partition")
 	if n := (Now{Model: lamp(t, "").Model, Run: &Run{Trace: w.Trace(), Len: w.Trace().Len()}}); !c.Holds(n) {
@@ -201,7 +211,9 @@ func FuzzParseCheck(f *testing.F) {
 	for _, form := range Forms() {
 		f.Add(form.Pattern)
 	}
+
 	f.Add(`/back was "not-deployed"`)
+
 	f.Fuzz(func(t *testing.T, line string) {
 		c, err := ParseCheck(line)
 		if err == nil && (c.In(diag.English) == "" || c.In(diag.French) == "") {

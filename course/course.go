@@ -105,31 +105,38 @@ const definition = "exercise"
 // mistake.
 func Read(name string, folder fs.FS) (*Course, error) {
 	c := &Course{Name: name}
+
 	if _, err := fs.Stat(folder, definition); err == nil {
 		e, err := readExercise("", path.Base(name), folder, nil)
 		c.Exercises = []*Exercise{e}
 		return c, err
 	}
+
 	entries, err := fs.ReadDir(folder, ".")
 	if err != nil {
 		return nil, i18n.Errorf("find exercises: %w", err)
 	}
+
 	var problems mistakes
 	for _, entry := range entries {
 		if _, err := fs.Stat(folder, entry.Name()+"/"+definition); err != nil || !entry.IsDir() {
 			continue
 		}
+
 		below, err := fs.Sub(folder, entry.Name())
 		if err != nil {
 			return nil, err
 		}
+
 		e, err := readExercise(entry.Name()+"/", entry.Name(), below, c.Exercises)
 		problems.join(err)
 		c.Exercises = append(c.Exercises, e)
 	}
+
 	if len(c.Exercises) == 0 {
 		return nil, i18n.Errorf("no exercise found: the folder of an exercise contains a file %q",
 			definition)
 	}
+
 	return c, problems.err()
 }

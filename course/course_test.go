@@ -11,10 +11,12 @@ import (
 // each runs a subtest for each built-in exercise.
 func each(t *testing.T, do func(t *testing.T, e *Exercise)) {
 	t.Helper()
+
 	c, err := readOwn()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, e := range c.Exercises {
 		t.Run(e.Name, func(t *testing.T) { do(t, e) })
 	}
@@ -48,11 +50,13 @@ func TestExercisesSpeakBothLanguages(t *testing.T) {
 			en.After == fr.After || en.After == "" || fr.After == "" {
 			t.Errorf("a text is missing, or not translated: %q, %q", en.Title, fr.Title)
 		}
+
 		for i := range Hints {
 			if en.Hints[i] == "" || fr.Hints[i] == "" {
 				t.Errorf("hint %d is empty in a language", i+1)
 			}
 		}
+
 		for _, c := range e.Checks {
 			if c.In(diag.English) == c.In(diag.French) {
 				t.Errorf("%q is said alike in both languages", c.Line)

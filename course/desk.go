@@ -39,9 +39,11 @@ func (d Desk) Reset(e *Exercise) (string, error) {
 	if err := errors.Join(os.RemoveAll(dir+before), os.RemoveAll(d.notes(e))); err != nil {
 		return "", i18n.Errorf("restart the exercise: %w", err)
 	}
+
 	if err := os.Rename(dir, dir+before); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", i18n.Errorf("save your work: %w", err)
 	}
+
 	return dir, d.lay(e)
 }
 
@@ -57,9 +59,11 @@ func (d Desk) WasReset(e *Exercise) bool {
 // Back swaps the work with the copy that Reset made.
 func (d Desk) Back(e *Exercise) (string, error) {
 	dir := d.Dir(e)
+
 	if !d.WasReset(e) {
 		return "", ErrNotReset
 	}
+
 	now := dir + before + before
 	err := os.RemoveAll(d.notes(e))
 	if err == nil {
@@ -71,9 +75,11 @@ func (d Desk) Back(e *Exercise) (string, error) {
 	if err == nil {
 		err = os.Rename(now, dir+before)
 	}
+
 	if err != nil {
 		return "", i18n.Errorf("restore your work: %w", err)
 	}
+
 	return dir, nil
 }
 
@@ -93,9 +99,11 @@ func (d Desk) Solve(e *Exercise) error {
 	if err == nil {
 		err = os.WriteFile(d.mark(e), []byte("1\n"), 0o644)
 	}
+
 	if err != nil {
 		return i18n.Errorf("save your progress: %w", err)
 	}
+
 	return nil
 }
 
@@ -112,20 +120,25 @@ func Lay(dir string, files Project) error {
 	if _, err := os.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
 		return i18n.Errorf("create %s: it already exists", dir)
 	}
+
 	tmp, err := os.MkdirTemp(filepath.Dir(filepath.Clean(dir)), ".new-*")
 	if err != nil {
 		return i18n.Errorf("create %s: %w", dir, err)
 	}
 	defer os.RemoveAll(tmp) // after the rename it no longer exists
+
 	if err = write(tmp, files); err == nil {
 		err = os.Chmod(tmp, 0o755)
 	}
+
 	if err == nil {
 		err = os.Rename(tmp, dir)
 	}
+
 	if err != nil {
 		return i18n.Errorf("create %s: %w", dir, err)
 	}
+
 	return nil
 }
 
@@ -136,20 +149,25 @@ func write(dir string, files Project) error {
 		return err
 	}
 	defer root.Close()
+
 	for _, name := range Files(files) {
 		if !fs.ValidPath(name) {
 			return i18n.Errorf("%q is outside of the exercise", name)
 		}
+
 		mode := fs.FileMode(0o644)
 		if strings.HasPrefix(files[name], "#!") {
 			mode = 0o755
 		}
+
 		if err := root.MkdirAll(filepath.FromSlash(path.Dir(name)), 0o755); err != nil {
 			return err
 		}
+
 		if err := root.WriteFile(filepath.FromSlash(name), []byte(files[name]), mode); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

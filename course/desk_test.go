@@ -18,15 +18,18 @@ func TestDesk(t *testing.T) {
 			t.Errorf("%s: %q in %s, %v, %v", step, text, dir, err, problem)
 		}
 	}
+
 	start := e.Start["graph/main.graph"]
 	dir, err := d.Open(e)
 	sees("first", start, dir, err)
 	if _, err := d.Back(e); err == nil {
 		t.Error("something was brought back that never was")
 	}
+
 	if err := os.WriteFile(graph, []byte("mine"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	dir, err = d.Open(e)
 	sees("later", "mine", dir, err)
 	dir, err = d.Reset(e)

@@ -13,6 +13,7 @@ func TestDocumentNamesEveryCheck(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, f := range Forms() {
 		if row := fmt.Sprintf("| `%s` | %s |", f.Pattern, f.Meaning); !strings.Contains(string(text), row) {
 			t.Errorf("docs/reference/exercises.md lacks this row:\n%s", row)

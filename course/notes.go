@@ -30,12 +30,14 @@ func (d Desk) Notes(e *Exercise) (Notes, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Notes{}, err
 	}
+
 	var stored storedNotes
 	if err := json.Unmarshal(data, &stored); stored.Format > notesFormat {
 		return Notes{}, i18n.Errorf("a newer roboconf has written %s: use that one, or begin again", d.notes(e))
 	} else if err != nil {
 		return Notes{}, nil
 	}
+
 	return stored.Notes, nil
 }
 
@@ -46,9 +48,11 @@ func (d Desk) Note(e *Exercise, n Notes) error {
 	if err == nil {
 		err = os.WriteFile(d.notes(e), data, 0o644)
 	}
+
 	if err != nil {
 		return i18n.Errorf("save your progress: %w", err)
 	}
+
 	return nil
 }
 
@@ -64,5 +68,6 @@ func (e *Exercise) Label(solved, skipped, noEngine bool) i18n.Text {
 	case e.Engine:
 		return "with containers"
 	}
+
 	return ""
 }

@@ -71,11 +71,13 @@ func (n Now) importing(name, variable string) (found model.Import, ok bool) {
 	if c == nil {
 		return found, false
 	}
+
 	for _, i := range n.Model.App.Graph.Imports(c) {
 		if i.Full() == variable || (i.Name == "*" && strings.HasPrefix(variable, i.Prefix+".")) {
 			return i, true
 		}
 	}
+
 	return found, false
 }
 
@@ -134,6 +136,7 @@ func onMachines(n Now, a []string) bool {
 	for _, p := range n.of(a[0]) {
 		machines[model.Scoped(n.Model.App.Graph, n.Model.App.Instances, p)] = true
 	}
+
 	return len(machines) >= want
 }
 
@@ -146,18 +149,21 @@ func (n Now) grows(name, kind string) int {
 	if file == nil {
 		return 0
 	}
+
 	app := n.Model.App
 	c := command.Context{Graph: app.Graph, Instances: command.Of(app.Instances), Commands: []string{name}}
 	f := command.Parse(file.Name, name, file.Text+"\n\n") // Before omits the last line, so add an empty one
 	if severe(command.Run(f, c).Problems) {
 		return 0
 	}
+
 	grown := 0
 	for _, component := range command.Before(f, c, len(f.Text())).Instances {
 		if n.is(component, kind) {
 			grown++
 		}
 	}
+
 	return grown - len(n.of(kind))
 }
 
@@ -225,6 +231,7 @@ func survived(n Now, a []string) bool {
 			}
 		}
 	}
+
 	return broken && started
 }
 
@@ -239,6 +246,7 @@ func recovered(n Now, a []string) bool {
 			started = now
 		}
 	}
+
 	return started && lost
 }
 
@@ -264,12 +272,14 @@ func lost(n Now, a []string) bool {
 		if e.Kind != trace.State {
 			continue
 		}
+
 		if e.To != lifecycle.Problem.String() {
 			delete(silent, e.Path)
 		} else if silent[e.Path] = true; len(silent) >= want {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -285,6 +295,7 @@ func started(n Now, a []string) bool {
 			missing--
 		}
 	}
+
 	return missing <= 0
 }
 
@@ -303,6 +314,7 @@ func replaced(n Now, _ []string) bool {
 			created[e.Path] = true
 		}
 	}
+
 	return slices.ContainsFunc(n.Run.Statuses, func(s manager.Status) bool {
 		return s.Machine && created[s.Path] && s.State == lifecycle.DeployedStarted
 	})
@@ -318,5 +330,6 @@ func noWeakPoint(n Now, a []string) (exists bool) {
 			exists = true
 		}
 	}
+
 	return exists
 }

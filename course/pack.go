@@ -23,20 +23,24 @@ func Open(path string) (*Course, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	name := strings.TrimSuffix(filepath.Base(whole), Extension)
 	if info, err := os.Stat(path); err != nil {
 		return nil, err
 	} else if info.IsDir() {
 		return Read(name, os.DirFS(path))
 	}
+
 	packed, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
+
 	files, err := Unpack(packed)
 	if err != nil {
 		return nil, err
 	}
+
 	return Read(name, files)
 }
 
@@ -62,22 +66,27 @@ func Pack(to io.Writer, folder fs.FS) error {
 	if err != nil {
 		return err
 	}
+
 	z := zip.NewWriter(to)
 	if err := z.SetComment(family + version); err != nil {
 		return err
 	}
+
 	for _, name := range Files(files) {
 		if strings.HasSuffix(name, Extension) {
 			continue // a course that was packed earlier
 		}
+
 		w, err := z.Create(name)
 		if err == nil {
 			_, err = io.WriteString(w, files[name])
 		}
+
 		if err != nil {
 			return i18n.Errorf("pack %s: %w", name, err)
 		}
 	}
+
 	return z.Close()
 }
 
@@ -91,10 +100,12 @@ func Unpack(packed []byte) (Project, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if number, headed := strings.CutPrefix(z.Comment, family); headed && number != version {
 		return nil, i18n.Errorf("the format of the exercises is %q, this version reads %s: use a newer roboconf",
 			number, version)
 	}
+
 	files := Project{}
 	left := int64(maxBytes)
 	for _, f := range z.File {
@@ -109,13 +120,16 @@ func Unpack(packed []byte) (Project, error) {
 		case len(files) == maxFiles:
 			return nil, i18n.Errorf("there are more than %d files: nothing was unpacked", maxFiles)
 		}
+
 		text, err := unzip(f, left)
 		if err != nil {
 			return nil, i18n.Errorf("unpack %s: %w", name, err)
 		}
+
 		files[name] = text
 		left -= int64(len(text))
 	}
+
 	return files, nil
 }
 
@@ -126,9 +140,11 @@ func unzip(f *zip.File, limit int64) (string, error) {
 		return "", err
 	}
 	defer r.Close()
+
 	text, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err == nil && int64(len(text)) > limit {
 		err = i18n.Errorf("there are more than %d MiB", maxBytes>>20)
 	}
+
 	return string(text), err
 }

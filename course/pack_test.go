@@ -18,25 +18,31 @@ func TestPackAndUnpack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var first, second bytes.Buffer
 	if err := Pack(&first, folder); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := Pack(&second, folder); err != nil || !bytes.Equal(first.Bytes(), second.Bytes()) {
 		t.Errorf("the second time other bytes come: %v", err)
 	}
+
 	file := filepath.Join(t.TempDir(), "room"+Extension)
 	if err := os.WriteFile(file, first.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	got, err := Open(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	want := Own()
 	if got.Name != "room" || len(got.Exercises) != len(want.Exercises) {
 		t.Fatalf("%q has %d exercises", got.Name, len(got.Exercises))
 	}
+
 	for i, e := range got.Exercises {
 		if !reflect.DeepEqual(e.Texts, want.Exercises[i].Texts) ||
 			!reflect.DeepEqual(e.Solution, want.Exercises[i].Solution) {
@@ -57,6 +63,7 @@ func TestFormatsOfPacks(t *testing.T) {
 		if err := errors.Join(z.SetComment(comment), z.Close()); err != nil {
 			t.Fatal(err)
 		}
+
 		if _, err := Unpack(b.Bytes()); (err == nil) != (want == "") ||
 			(err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%q: %v", comment, err)
@@ -74,21 +81,27 @@ func TestUnpackRefuses(t *testing.T) {
 			if err == nil {
 				_, err = w.Write(bytes.Repeat([]byte("x"), int(h.UncompressedSize64)))
 			}
+
 			if err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		if err := z.Close(); err != nil {
 			t.Fatal(err)
 		}
+
 		return b.Bytes()
 	}
+
 	link := &zip.FileHeader{Name: "exercise"}
 	link.SetMode(fs.ModeSymlink | 0o777)
+
 	many := make([]*zip.FileHeader, maxFiles+1)
 	for i := range many {
 		many[i] = &zip.FileHeader{Name: strings.Repeat("a", i+1)}
 	}
+
 	for want, packed := range map[string][]byte{
 		`"../exercise" is outside of the folder`:   pack(&zip.FileHeader{Name: "../exercise"}),
 		`"/etc/exercise" is outside of the folder`: pack(&zip.FileHeader{Name: "/etc/exercise"}),
@@ -116,6 +129,7 @@ func TestLayStaysInside(t *testing.T) {
 	if err := Lay(dir, Project{"../b": "x"}); err == nil || !strings.Contains(err.Error(), "is outside") {
 		t.Errorf("got %v", err)
 	}
+
 	if left, _ := os.ReadDir(filepath.Dir(dir)); len(left) > 0 {
 		t.Errorf("something is left: %v", left)
 	}
@@ -123,6 +137,7 @@ func TestLayStaysInside(t *testing.T) {
 
 func FuzzUnpack(f *testing.F) {
 	f.Add([]byte("PK"))
+
 	f.Fuzz(func(t *testing.T, packed []byte) {
 		files, _ := Unpack(packed)
 		for name := range files {
@@ -139,6 +154,7 @@ func TestAPackLacksWhatLiesBesideTheExercises(t *testing.T) {
 	if err := Pack(&packed, folder); err != nil {
 		t.Fatal(err)
 	}
+
 	if files, err := Unpack(packed.Bytes()); err != nil || len(files) != 1 || files["a/start/.gitignore"] == "" {
 		t.Errorf("%v, %v", files, err)
 	}

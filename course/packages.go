@@ -14,19 +14,23 @@ func vendor(into Project, name string) error {
 	if err != nil {
 		return err
 	}
+
 	lockFile := inModel(into, packages.LockFile)
 	lock, err := packages.ParseLock(into[lockFile])
 	if _, there := lock.Find(name); there || err != nil {
 		return err
 	}
+
 	into[lockFile] = lock.With(p.Locked()).String()
 	for file, f := range p.Files { // any order: each has its own name
 		into[path.Join(inModel(into, packages.Dir), name, file)] = string(f.Data)
 	}
+
 	for _, need := range p.Requires {
 		if err := vendor(into, need.Name); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

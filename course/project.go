@@ -40,6 +40,7 @@ func translated(p Project, lang diag.Language) Project {
 			out[name] = locale.File(lang, text)
 		}
 	}
+
 	return out
 }
 
@@ -51,6 +52,7 @@ func addPractice(p Project) {
 			p[name] = text
 		}
 	}
+
 	add(config.Path(config.Targets, Practice), "handler = docker\n")
 	add(config.Path(config.Environments, Practice), "target = "+Practice+"\nmounts = copy\n")
 }

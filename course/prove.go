@@ -36,24 +36,29 @@ func (e *Exercise) Prove(lang diag.Language) error {
 	if len(e.Checks) > 0 && len(e.Open(now)) == 0 {
 		problems.add(e.Name+"/"+definition, 0, "the start already passes all checks")
 	}
+
 	for seed := range uint64(3) {
 		now, failed := e.try(e.Solution, e.Story, seed)
 		for _, f := range failed {
 			problems.add(e.Name+"/solution.story", 0, "%s", f)
 		}
+
 		for _, c := range e.Open(now) {
 			if e.canTry(c) {
 				problems.add(e.Name+"/solution", 0, "the solution does not pass %q%s",
 					c.Line, e.explainUnmet(c, now, lang))
 			}
 		}
+
 		if e.Engine {
 			problems.join(e.canRun(now, lang))
 		}
+
 		if len(problems) > 0 {
 			break
 		}
 	}
+
 	return problems.err()
 }
 
@@ -75,10 +80,12 @@ func (e *Exercise) Untried() (lines []string) {
 // canRun checks what the files tell of a real run: the solution has no error, and has what the conditions name.
 func (e *Exercise) canRun(n Now, lang diag.Language) error {
 	var problems mistakes
+
 	if first := firstError(n, lang); first != "" {
 		problems.add(e.Name+"/solution", 0, "the solution cannot run%s", first)
 		return problems.err()
 	}
+
 	has := map[string]func(string) bool{
 		"NAME":    func(name string) bool { return n.component(name) != nil || isFacet(n, []string{name}) },
 		"SERVICE": func(name string) bool { return services.Of(n.Model.App).Named(name) != nil },
@@ -86,6 +93,7 @@ func (e *Exercise) canRun(n Now, lang diag.Language) error {
 			return slices.Contains(config.Names(Model(e.Solution), config.Environments), name)
 		},
 	}
+
 	for _, c := range e.conditions() {
 		for i, hole := range c.holes() {
 			if known := has[hole]; known != nil && c.Running() && !known(c.args[i]) {
@@ -93,6 +101,7 @@ func (e *Exercise) canRun(n Now, lang diag.Language) error {
 			}
 		}
 	}
+
 	return problems.err()
 }
 
@@ -111,9 +120,11 @@ func (e *Exercise) explainUnmet(c Check, n Now, lang diag.Language) i18n.Text {
 	if first := firstError(n, lang); first != "" {
 		return first
 	}
+
 	if c.Running() && e.Story == nil {
 		return ": this check needs a simulation; add a solution.story with its steps, such as \"deploy all\" and \"settle\""
 	}
+
 	return ""
 }
 
@@ -126,23 +137,29 @@ func (e *Exercise) try(p Project, story *scenario.Story, seed uint64) (now Now, 
 		if err == nil {
 			now.Weak, err = subject.Analyze(context.Background())
 		}
+
 		if err != nil {
 			return now, []i18n.Text{i18n.FromError(err)}
 		}
 	}
+
 	if story == nil || severe(problems) {
 		return now, nil
 	}
+
 	w, failed := e.world(result.App, seed)
 	if w == nil {
 		return now, failed
 	}
+
 	report := w.Tell(story)
 	now.Run = &Run{Statuses: w.Statuses(), Rollout: w.Rollout(), Trace: w.Trace(), Len: w.Trace().Len()}
 	now.Run.Rules = w.Automation().Rules
+
 	for _, f := range report.Failures {
 		failed = append(failed, f.Text)
 	}
+
 	return now, failed
 }
 
@@ -152,6 +169,7 @@ func (e *Exercise) Shown(lang diag.Language) string {
 	for _, name := range e.Added {
 		fmt.Fprintf(&b, "roboconf add %s\n\n", name)
 	}
+
 	for _, name := range e.Changed {
 		fmt.Fprintf(&b, "%s\n\n", name)
 		for line := range strings.Lines(locale.File(lang, e.Solution[name])) {
@@ -159,12 +177,14 @@ func (e *Exercise) Shown(lang diag.Language) string {
 		}
 		b.WriteString("\n")
 	}
+
 	if e.Story != nil {
 		b.WriteString(storyHeading + "\n\n")
 		for line := range strings.Lines(e.Story.String()) {
 			b.WriteString("    " + line)
 		}
 	}
+
 	return b.String()
 }
 

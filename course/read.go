@@ -74,20 +74,25 @@ func readExercise(place, name string, folder fs.FS, before []*Exercise) (*Exerci
 		place:    place,
 		Exercise: &Exercise{Name: name, Texts: map[diag.Language]Text{}},
 	}
+
 	for _, l := range languages {
 		if text, ok := r.text(l.file, "the text in this language"); ok {
 			r.Texts[l.lang] = r.words(l.file, text)
 		}
 	}
+
 	if text, ok := r.text(definition, "the checks, one per line"); ok {
 		r.define(text)
 	}
+
 	r.projects()
+
 	if text, _, err := textfile.Read(folder, "solution.story"); err == nil {
 		var problem error
 		r.Story, problem = scenario.Parse(place+"solution.story", text)
 		r.join(problem)
 	}
+
 	return r.Exercise, r.err()
 }
 
@@ -132,22 +137,28 @@ func (r *reader) words(file, text string) (t Text) {
 			*into += line + "\n"
 		}
 	}
+
 	if hints < Hints {
 		r.add(r.place+file, 0, "there are %d hints instead of %d: begin each with %q, from a small tip to almost the "+
 			"solution", hints, Hints, hintHeading)
 	}
+
 	if !after {
 		r.add(r.place+file, 0, "add a last part with the heading %q: it is shown when the exercise is solved",
 			afterHeading)
 	}
+
 	t.Body = strings.TrimSpace(t.Body)
 	t.After = strings.TrimSpace(t.After)
+
 	for i := range t.Hints {
 		t.Hints[i] = strings.TrimSpace(t.Hints[i])
 	}
+
 	if t.Body == "" {
 		r.add(r.place+file, 0, "describe the task below the title")
 	}
+
 	return t
 }
 
@@ -159,9 +170,11 @@ func (r *reader) define(text string) {
 			r.add(r.place+definition, i+1, "%v", err)
 		}
 	}
+
 	if len(r.Checks) == 0 {
 		r.add(r.place+definition, 0, "there are no checks: add at least one, one per line")
 	}
+
 	for _, c := range r.conditions() {
 		if c.form.needs == realRun && !r.Engine {
 			r.add(r.place+definition, 0, "%q is never true in a simulation: add the line %q", c.Line, needsEngine)
@@ -179,38 +192,50 @@ func (r *reader) line(line string) (err error) {
 		rest = strings.TrimSpace(rest)
 		return does
 	}
+
 	switch {
 	case line == "":
+
 	case begins("step") && strings.Contains(rest, ":"):
 		return r.step(rest)
+
 	case begins("step") && strings.Contains(rest, " shows "):
 		return r.shows(rest)
+
 	case line == "solution is a release":
 		r.Release = true
+
 	case line == needsEngine:
 		r.Engine = true
+
 	case line == "has a practice destination":
 		r.Engine = true
 		r.practice = true
+
 	case begins("page at"):
 		if _, err := url.ParseRequestURI(rest); err != nil || !strings.HasPrefix(rest, "/") {
 			return i18n.Errorf("%q is not the path of a page: write one such as /menu", rest)
 		}
 		r.Page = rest
+
 	case begins("start adds"):
 		r.packages = append(r.packages, rest)
 		return vendor(Project{}, rest)
+
 	case begins("solution adds"):
 		r.Added = append(r.Added, rest)
 		return vendor(Project{}, rest)
+
 	case begins("from"):
 		r.Start, err = r.base(rest)
+
 	default:
 		var c Check
 		if c, err = ParseCheck(line); err == nil {
 			r.Checks = append(r.Checks, c)
 		}
 	}
+
 	return err
 }
 
@@ -221,10 +246,12 @@ func (r *reader) base(name string) (Project, error) {
 			return maps.Clone(e.Solution), nil
 		}
 	}
+
 	s, err := samples.Find(name)
 	if err != nil {
 		return nil, i18n.Errorf("no previous exercise has this name, and %w", err)
 	}
+
 	return gather("", s.FS)
 }
 
@@ -234,31 +261,39 @@ func (r *reader) projects() {
 	if r.Start == nil {
 		r.Start = Project{}
 	}
+
 	for _, name := range []string{"start", "solution"} {
 		if name == "solution" {
 			r.completeStart()
 			r.Solution = maps.Clone(r.Start)
 		}
+
 		folder, err := fs.Sub(r.folder, name)
 		if err != nil {
 			r.join(err)
 			continue
 		}
+
 		if _, err := fs.Stat(folder, "."); err != nil {
 			continue // both folders are optional
 		}
+
 		files, err := gather(r.place+name+"/", folder)
 		r.join(err)
+
 		if name == "start" {
 			maps.Copy(r.Start, files)
 			continue
 		}
+
 		maps.Copy(r.Solution, files)
 		r.Changed = slices.Sorted(maps.Keys(files))
 	}
+
 	for _, name := range r.Added {
 		_ = vendor(r.Solution, name) // define has reported an unknown package, and check reports a wrong lock file
 	}
+
 	if len(r.Start) == 0 {
 		r.add(r.place+"start", 0, "the project is missing: put an application there, or write \"from lamp\" in %s",
 			definition)
@@ -270,9 +305,11 @@ func (r *reader) completeStart() {
 	if len(r.Start) == 0 {
 		return
 	}
+
 	for _, name := range r.packages {
 		_ = vendor(r.Start, name) // as for those of the solution
 	}
+
 	if r.practice {
 		addPractice(r.Start)
 	}
@@ -295,10 +332,12 @@ func gather(place string, folder fs.FS) (Project, error) {
 		if !d.Type().IsRegular() {
 			return &Error{place + name, 0, "this is not a regular file: replace it by the file itself"}
 		}
+
 		text, err := fs.ReadFile(folder, name)
 		if err != nil {
 			return err
 		}
+
 		files[name] = string(text)
 		bytes += len(text)
 		if bytes > maxBytes || len(files) > maxFiles {
@@ -306,7 +345,9 @@ func gather(place string, folder fs.FS) (Project, error) {
 				place + name, 0, i18n.Textf("an exercise has at most %d files and %d MiB", maxFiles, maxBytes>>20),
 			}
 		}
+
 		return nil
 	})
+
 	return files, err
 }

@@ -33,6 +33,7 @@ func TestMistakesOfTrainers(t *testing.T) {
 		c.Exercises[0].Prove(diag.English) != nil {
 		t.Fatalf("the sound one: %v, %v", err, c.Exercises[0].Prove(diag.English))
 	}
+
 	for _, tt := range []struct{ file, from, to, want string }{
 		{"en.md", "# A title", "A title", "en.md:1: begin with the title"},
 		{"en.md", "A task.\n", "", "en.md: describe the task below the title"},
@@ -73,10 +74,12 @@ func TestMistakesOfTrainers(t *testing.T) {
 		default:
 			files[tt.file] = strings.Replace(files[tt.file], tt.from, tt.to, 1)
 		}
+
 		if _, err := Read("mine", files); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: got %v, want %s", tt.file, err, tt.want)
 		}
 	}
+
 	if _, err := Read("mine", Project{"readme": ""}); err == nil ||
 		!strings.Contains(err.Error(), "no exercise found") {
 		t.Errorf("an empty course: %v", err)
@@ -101,6 +104,7 @@ func TestProveSaysWhatToChange(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if err := c.Exercises[0].Prove(diag.English); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: got %v, want %s", tt.text, err, tt.want)
 		}

@@ -103,6 +103,7 @@ func rolledBack(n Now, _ []string) bool {
 	if len(all) == 0 || !n.Run.Real.Settled {
 		return false
 	}
+
 	last := all[len(all)-1]
 	undone := func(r Release) bool { return r.Good && r.Number > last.Returns }
 	return last.Good && last.Returns > 0 && slices.ContainsFunc(all[:len(all)-1], undone)

@@ -62,7 +62,9 @@ func TestChecksOfRealRuns(t *testing.T) {
 		if c.Holds(now) != tt.want {
 			t.Errorf("%s is not %v of %+v", tt.line, tt.want, tt.seen)
 		}
+
 		now.Run.Real = nil
+
 		if c.Holds(now) {
 			t.Errorf("%s holds of a simulation", tt.line)
 		}
@@ -76,9 +78,11 @@ func TestRepairAndSecondCopy(t *testing.T) {
 	if now, _ := repair.try(repair.Solution, repair.Story, 1); !parsed(t, "machine replaced").Holds(now) {
 		t.Error("no machine was replaced")
 	}
+
 	if now, _ := weak.try(weak.Start, nil, 1); parsed(t, "web is no weak point").Holds(now) {
 		t.Error("one copy is no weak point")
 	}
+
 	if got := weak.Untried(); !slices.Equal(got, []string{"runs in a lab", "loss of web survived"}) {
 		t.Errorf("not tried: %q", got)
 	}
@@ -91,14 +95,17 @@ func TestOnceLastsUntilAReset(t *testing.T) {
 		n, _ := d.Notes(e)
 		return e.Open(Now{Reached: n.Reached}) == nil
 	}
+
 	for _, story := range []string{"", "deploy all\nsettle\n"} {
 		if err := d.Note(e, Notes{Reached: e.Reach(lamp(t, story))}); err != nil || solved() != (story != "") {
 			t.Errorf("after %q: %v, %v", story, solved(), err)
 		}
 	}
+
 	if _, err := d.Reset(e); err != nil || solved() {
 		t.Errorf("after a reset: %v, %v", solved(), err)
 	}
+
 	if err := os.WriteFile(d.notes(e), []byte(`{"format":2}`), 0o600); err != nil || d.Note(e, Notes{}) == nil {
 		t.Errorf("newer notes were replaced; %v", err)
 	}
@@ -140,6 +147,7 @@ func TestStormCountsTheStepsBeforeTheRepair(t *testing.T) {
 			t.Errorf("wrong steps if accepted is %v", accepted)
 		}
 	}
+
 	crash, wait := e.ProgressAfter(4).Step, e.ProgressAfter(5).Step
 	if crash != 5 || wait != 6 {
 		t.Errorf("the class sees the steps %d and %d", crash, wait)

@@ -40,6 +40,7 @@ func promoted(n Now, _ []string) bool {
 	if n.Run.Rollout.State != manager.RolloutDone {
 		return false
 	}
+
 	begin := operation.Text(manager.Rollout{})
 	promote := operation.Text(manager.PromoteRollout{})
 	done := manager.RolloutChanged{Rollout: n.Run.Rollout}.Words()
@@ -55,6 +56,7 @@ func promoted(n Now, _ []string) bool {
 			asked = true
 		}
 	}
+
 	return false
 }
 
@@ -62,22 +64,30 @@ func promoted(n Now, _ []string) bool {
 // start is deployed and the rollout of the solution has begun.
 func (e *Exercise) world(solution *model.Application, seed uint64) (w *simulator.World, failed []i18n.Text) {
 	o := simulator.Options{Seed: seed}
+
 	if !e.Release {
 		return simulator.New(solution, o), nil
 	}
+
 	start, problems := check.Dir(Model(e.Start), load.Options{})
 	if severe(problems) {
 		return nil, []i18n.Text{"the start has errors, so it cannot run before the release"}
 	}
+
 	w = simulator.New(start.App, o)
 	w.Tell(scenario.Default())
 	p := plan.Make(plan.Want{App: solution, Start: true}, plan.Have{
-		Descriptor: start.App.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(),
-		Scripts: start.App.Scripts, Files: start.App.Instances,
+		Descriptor: start.App.Descriptor,
+		Graph:      w.Graph(),
+		Instances:  w.Instances(),
+		Statuses:   w.Statuses(),
+		Scripts:    start.App.Scripts,
+		Files:      start.App.Instances,
 	})
 	if p.Conflict != nil {
 		return nil, []i18n.Text{p.Conflict.Headline()}
 	}
+
 	w.Do(p.Rollout())
 	return w, nil
 }

@@ -37,11 +37,13 @@ func (e *Exercise) Shows(steps int) (panes []string) {
 	if steps > 0 {
 		first += e.Steps[steps-1].Item
 	}
+
 	for _, c := range e.Cues {
 		if c.Item >= first && (steps == len(e.Steps) || c.Item <= e.Steps[steps].Item) {
 			panes = append(panes, c.Pane)
 		}
 	}
+
 	return panes
 }
 
@@ -61,6 +63,7 @@ func (r *reader) step(text string) error {
 	if err != nil {
 		return err
 	}
+
 	check, err := ParseCheck(strings.TrimSpace(condition))
 	switch last := len(r.Steps) - 1; {
 	case err != nil:
@@ -72,6 +75,7 @@ func (r *reader) step(text string) error {
 	default:
 		return i18n.Errorf("step %d comes after step %d: write the steps in order", item, r.Steps[last].Item)
 	}
+
 	return nil
 }
 
@@ -82,10 +86,12 @@ func (r *reader) shows(text string) error {
 	if err != nil {
 		return err
 	}
+
 	pane = strings.TrimSpace(pane)
 	if !slices.Contains(Panes(), pane) {
 		return i18n.Errorf("%q is not a pane: use one of %s", pane, strings.Join(Panes(), ", "))
 	}
+
 	r.Cues = append(r.Cues, Cue{item, pane})
 	return nil
 }
@@ -96,11 +102,13 @@ func (r *reader) item(number, text string) (int, error) {
 	if err != nil || item < 1 {
 		return 0, i18n.Errorf("%q is not a step: write one such as %q", "step "+text, "step 2: all started")
 	}
+
 	for _, l := range languages {
 		if t, read := r.Texts[l.lang]; read && item > t.items() {
 			return 0, i18n.Errorf("the list of the task in %s has no item %d", l.file, item)
 		}
 	}
+
 	return item, nil
 }
 
@@ -113,5 +121,6 @@ func (t Text) items() (n int) {
 			n++
 		}
 	}
+
 	return n
 }

@@ -19,11 +19,13 @@ func TestStoredElasticExerciseCanBeSolved(t *testing.T) {
 		"rules.autonomic/shrink.drl": "rule \"shrink\"\nsleep period is 60s\nwhen\nidle\nthen\nshrink\nend\n",
 		"commands/shrink.commands":   "define m = server$(EXISTING_INDEX MAX > 1)\nundeploy all /$(m)\ndelete /$(m)\n",
 	})
+
 	for _, accept := range []string{"accept rules", "accept rules grow"} {
 		story, err := scenario.Parse("story", strings.Replace(e.Story.String(), "accept rules", accept, 1))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if now, failed := e.try(stored, story, 1); len(failed)+len(e.Open(now)) > 0 {
 			t.Errorf("%s: failed %q, open %v", accept, failed, e.Open(now))
 		}

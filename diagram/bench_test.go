@@ -22,6 +22,7 @@ func estate(nodes int) Graph {
 			soft = append(soft, id)
 		}
 	}
+
 	for p := range nodes / 10 { // each prefix has a few exporters and some importers
 		for range 1 + rnd.IntN(2) {
 			to := soft[rnd.IntN(len(soft))]
@@ -30,6 +31,7 @@ func estate(nodes int) Graph {
 			}
 		}
 	}
+
 	return g
 }
 
@@ -47,6 +49,7 @@ func servers(uses func(i, n int) []int) func(nodes int) Graph {
 				g.Edges = append(g.Edges, Edge{From: id(i), To: id(k), Label: fmt.Sprint("P", used[0])})
 			}
 		}
+
 		return g
 	}
 }
@@ -56,9 +59,11 @@ func threeTiers(i, n int) (used []int) {
 	for k := 3; i == 0 && k < n; k++ {
 		used = append(used, k)
 	}
+
 	if i >= 3 {
 		return []int{1, 2}
 	}
+
 	return used
 }
 
@@ -95,6 +100,7 @@ func BenchmarkLayout(b *testing.B) {
 					for b.Loop() {
 						count = segments(Layout(g, Options{Width: 160, Height: 45, Zoom: Zoom(z)}, nil))
 					}
+
 					b.ReportMetric(float64(count), "segments")
 				})
 			}
@@ -111,6 +117,7 @@ func BenchmarkPan(b *testing.B) {
 		x = (x + 3) % max(1, p.W-160)
 		p.Cells(cell.Rect{X: x, Y: p.H / 3, W: 160, H: 45}, func(Cell) { n++ })
 	}
+
 	if n == 0 {
 		b.Fatal("nothing was painted")
 	}

@@ -22,8 +22,10 @@ func shop(apps int) Graph {
 			Summary: "inside",
 		})
 	}
+
 	add("/front", "", "front", "VM", true)
 	add("/front/balancer", "/front", "balancer", "HAProxy", false, "needs Tomcat")
+
 	for i := range apps {
 		vm := fmt.Sprintf("/app%d", i+1)
 		add(vm, "", vm[1:], "VM", true)
@@ -33,6 +35,7 @@ func shop(apps int) Graph {
 			"/front/balancer", vm + "/tomcat", "Tomcat", false,
 		}, Edge{vm + "/tomcat/book", "/back/mysql", "MySQL", false})
 	}
+
 	add("/back", "", "back", "VM", true)
 	add("/back/mysql", "/back", "mysql", "MySQL", false, "gives MySQL.ip, port = 3306")
 	return g
@@ -51,6 +54,7 @@ func TestPictures(t *testing.T) {
 		{"shop-45x30-machines", shop(8), Options{Width: 45, Height: 30, Zoom: Machines}},
 		{"shop-9", shop(9), Options{Width: 100, Height: 40, Zoom: Names}},
 	}
+
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			p := Layout(tt.g, tt.o, nil)
@@ -58,6 +62,7 @@ func TestPictures(t *testing.T) {
 			if testing.Verbose() {
 				t.Logf("%dx%d\n%s", p.W, p.H, text)
 			}
+
 			golden.Equal(t, tt.name+".txt", []byte(text))
 		})
 	}

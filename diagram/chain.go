@@ -30,6 +30,7 @@ func (g Graph) Chains(from string) map[string][]Step {
 	if !known {
 		return nil
 	}
+
 	s := search{
 		g:      g,
 		parent: parent,
@@ -38,20 +39,24 @@ func (g Graph) Chains(from string) map[string][]Step {
 		inner:  []int{first},
 		chains: map[string][]Step{},
 	}
+
 	for k, e := range g.Edges {
 		if i, ok := byID[e.From]; ok && e.From != e.To {
 			s.out[i] = append(s.out[i], k)
 		}
 	}
+
 	for i := range g.Nodes {
 		if i != first && byID[g.Nodes[i].ID] == i && s.within(i, first) {
 			s.inner = append(s.inner, i)
 		}
 	}
+
 	for _, optional := range []bool{false, true} {
 		s.walk(s.inner[:1], optional)
 		s.walk(s.inner, optional)
 	}
+
 	return s.chains
 }
 
@@ -85,18 +90,22 @@ func (s *search) walk(starts []int, optional bool) {
 			came[i] = Step{From: first, To: s.g.Nodes[i].ID, Link: Holds}
 		}
 	}
+
 	todo := slices.Clone(starts)
 	reach := func(i int, step Step) {
 		if seen[i] {
 			return
 		}
+
 		seen[i] = true
 		came[i] = step
 		todo = append(todo, i)
+
 		if s.chains[step.To] == nil {
 			s.chains[step.To] = s.back(came, i)
 		}
 	}
+
 	for ; len(todo) > 0; todo = todo[1:] {
 		at := todo[0]
 		for _, k := range s.out[at] {
@@ -112,6 +121,7 @@ func (s *search) walk(starts []int, optional bool) {
 				})
 			}
 		}
+
 		if up := s.parent[at]; up >= 0 {
 			reach(up, Step{From: s.g.Nodes[at].ID, To: s.g.Nodes[up].ID, Link: Stands})
 		}

@@ -48,6 +48,7 @@ func TestChain(t *testing.T) {
 			}
 			got += told(s)
 		}
+
 		if got != tt.want {
 			t.Errorf("%s to %s: %q, want %q", tt.from, tt.to, got, tt.want)
 		}
@@ -59,9 +60,11 @@ func told(s Step) string {
 	if s.Optional {
 		label += "?"
 	}
+
 	if s.Others > 0 {
 		label += fmt.Sprintf("+%d", s.Others)
 	}
+
 	return s.From + map[Link]string{Imports: " -" + label + "-> ", Stands: " in ", Holds: " holds "}[s.Link] + s.To
 }
 
@@ -78,6 +81,7 @@ func TestChainsAreTrue(t *testing.T) {
 					(steps == nil || steps[0].Link != Holds) {
 					t.Fatalf("seed %d: %s to %s: %v, a way exists: %v", seed, a.ID, b.ID, steps, want)
 				}
+
 				at := a.ID
 				for i, s := range steps {
 					if s.From != at || !exists(g, s) || (s.Link == Holds && i > 0) {
@@ -85,6 +89,7 @@ func TestChainsAreTrue(t *testing.T) {
 					}
 					at = s.To
 				}
+
 				if steps != nil && at != b.ID {
 					t.Fatalf("seed %d: %s to %s ends at %s", seed, a.ID, b.ID, at)
 				}
@@ -99,6 +104,7 @@ func closure(g Graph) map[[2]string]bool {
 	for _, n := range g.Nodes {
 		reach[[2]string{n.ID, n.ID}] = true
 	}
+
 	for more := true; more; {
 		more = false
 		join := func(from, to string) {
@@ -109,15 +115,18 @@ func closure(g Graph) map[[2]string]bool {
 				}
 			}
 		}
+
 		for _, e := range g.Edges {
 			join(e.From, e.To)
 		}
+
 		for _, n := range g.Nodes {
 			if n.Parent != "" {
 				join(n.ID, n.Parent)
 			}
 		}
 	}
+
 	return reach
 }
 
@@ -126,6 +135,7 @@ func exists(g Graph, s Step) bool {
 	for _, n := range g.Nodes {
 		parent[n.ID] = n.Parent
 	}
+
 	switch s.Link {
 	case Stands:
 		return parent[s.From] == s.To
@@ -137,10 +147,12 @@ func exists(g Graph, s Step) bool {
 		}
 		return false
 	}
+
 	for _, e := range g.Edges {
 		if e == (Edge{s.From, s.To, s.Label, s.Optional}) {
 			return true
 		}
 	}
+
 	return false
 }

@@ -193,16 +193,19 @@ type End struct {
 func Layout(g Graph, o Options, prev *Picture) *Picture {
 	o = o.normal()
 	t := prepare(g, o.Zoom)
+
 	better := fresh
 	if follows(prev, o) {
 		better = turned
 	}
+
 	levels := t.levels()
 	labels := make([]label, len(t.nodes))
 	t.arrange(levels, t.remember(prev, o.Zoom))
 	for i := range t.nodes {
 		labels[i] = labelOf(&t.nodes[i], o.Zoom, o.Width)
 	}
+
 	var best *drawer
 	for _, f := range candidates(o, prev) {
 		if best != nil {
@@ -211,13 +214,16 @@ func Layout(g Graph, o Options, prev *Picture) *Picture {
 			}
 			levels = copyLevels(levels)
 		}
+
 		d := &drawer{t: t, levels: levels, labels: labels, flow: f, gap: spacings[f], o: o}
 		d.size = make([]extent, len(t.nodes))
 		d.measure(0)
+
 		if best == nil || d.score() < best.score()*better {
 			best = d
 		}
 	}
+
 	return best.place()
 }
 
@@ -240,6 +246,7 @@ func (o Options) normal() Options {
 	if o.Height <= 0 {
 		o.Height = 24
 	}
+
 	return o
 }
 
@@ -248,16 +255,20 @@ func candidates(o Options, prev *Picture) []Flow {
 	if o.Flow == Down || o.Flow == Right {
 		return []Flow{o.Flow}
 	}
+
 	first := Down
 	if o.Width > 3*o.Height {
 		first = Right
 	}
+
 	if follows(prev, o) {
 		first = prev.Flow
 	}
+
 	if first == Down {
 		return []Flow{Down, Right}
 	}
+
 	return []Flow{Right, Down}
 }
 
@@ -269,6 +280,7 @@ func (d *drawer) score() float64 {
 	if over := float64(size.X) / float64(d.o.Width); over > 1 {
 		s *= over * over
 	}
+
 	return s
 }
 

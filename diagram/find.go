@@ -19,6 +19,7 @@ func (p *Picture) Path(from, to string) (cells []Point, ok bool) {
 	if !known || !known2 {
 		return nil, false
 	}
+
 	for k := range p.Wires {
 		for _, a := range p.Wires[k].Ends {
 			for _, b := range p.Wires[k].Ends {
@@ -30,6 +31,7 @@ func (p *Picture) Path(from, to string) (cells []Point, ok bool) {
 			}
 		}
 	}
+
 	return cells, ok
 }
 
@@ -39,17 +41,20 @@ func (p *Picture) Next(from int, side Side) int {
 	if from < 0 || from >= len(p.Boxes) {
 		return -1
 	}
+
 	best := -1
 	cost := 0
 	for i := range p.Boxes {
 		if i == from {
 			continue
 		}
+
 		if c, ok := p.step(from, i, side); ok && (best < 0 || c < cost) {
 			best = i
 			cost = c
 		}
 	}
+
 	return best
 }
 
@@ -65,14 +70,17 @@ func (p *Picture) step(from, to int, side Side) (cost int, ok bool) {
 			way = -way
 		}
 		return 2*way + 4*apart(a.X, a.W, b.X, b.W) + depth, way > 0
+
 	default:
 		if p.Holds(from, to) || p.Holds(to, from) {
 			return 0, false
 		}
+
 		way := b.X - a.X - a.W
 		if side == West {
 			way = a.X - b.X - b.W
 		}
+
 		rows := max(a.Texts[0].Y-b.Texts[0].Y, b.Texts[0].Y-a.Texts[0].Y)
 		return way + 6*apart(a.Y, a.H, b.Y, b.H) + 3*depth + rows, way >= 0
 	}

@@ -8,16 +8,19 @@ func (g Graph) Keep(want func(Node) bool) Graph {
 		if byID[g.Nodes[i].ID] != i || !want(g.Nodes[i]) {
 			continue
 		}
+
 		for j := i; j >= 0 && !kept[j]; j = parent[j] {
 			kept[j] = true
 		}
 	}
+
 	var out Graph
 	for i, n := range g.Nodes {
 		if kept[i] {
 			out.Nodes = append(out.Nodes, n)
 		}
 	}
+
 	for _, e := range g.Edges {
 		from, ok1 := byID[e.From]
 		to, ok2 := byID[e.To]
@@ -25,6 +28,7 @@ func (g Graph) Keep(want func(Node) bool) Graph {
 			out.Edges = append(out.Edges, e)
 		}
 	}
+
 	return out
 }
 
@@ -35,6 +39,7 @@ func (g Graph) Around(id string) Graph {
 	if !ok {
 		return g
 	}
+
 	within := func(i int) bool {
 		for ; i >= 0; i = parent[i] {
 			if i == center {
@@ -43,6 +48,7 @@ func (g Graph) Around(id string) Graph {
 		}
 		return false
 	}
+
 	near := map[string]bool{}
 	for _, e := range g.Edges {
 		from, ok1 := byID[e.From]
@@ -52,5 +58,6 @@ func (g Graph) Around(id string) Graph {
 			near[e.To] = true
 		}
 	}
+
 	return g.Keep(func(n Node) bool { return near[n.ID] || within(byID[n.ID]) })
 }

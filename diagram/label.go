@@ -31,6 +31,7 @@ func (l line) width() int {
 	if l.mark {
 		w += 2
 	}
+
 	if l.dots > 0 {
 		w += l.dots + 1
 	}
@@ -40,20 +41,25 @@ func (l line) width() int {
 	if l.tail != "" {
 		w += 1 + cell.Width(l.tail)
 	}
+
 	return w
 }
 
 // labelOf returns the text that is shown for a node at a zoom, in a window of this width.
 func labelOf(n *node, z Zoom, window int) label {
 	var b label
+
 	if n.src == nil {
 		return b
 	}
+
 	title := line{text: cut(n.src.Name, maxName), mark: n.src.Mark, tag: n.src.Tag}
 	if z == Details {
 		title.tail = cut(n.src.Kind, maxName)
 	}
+
 	b.add(title)
+
 	if z == Machines && len(n.hidden) > 0 {
 		l := line{text: cut(n.src.Summary, maxDetail), kind: Detail}
 		if n.src.Mark {
@@ -61,6 +67,7 @@ func labelOf(n *node, z Zoom, window int) label {
 		}
 		b.add(l)
 	}
+
 	if z == Details {
 		for _, text := range n.src.Lines {
 			for _, part := range fold(text, min(max(window-14, 20), maxDetail)) {
@@ -68,6 +75,7 @@ func labelOf(n *node, z Zoom, window int) label {
 			}
 		}
 	}
+
 	return b
 }
 
@@ -83,12 +91,14 @@ func fold(text string, width int) []string {
 		lines = lines[:maxFolds]
 		lines[maxFolds-1] = cut(lines[maxFolds-1]+" ...", width-2)
 	}
+
 	for i := range lines {
 		if i > 0 {
 			lines[i] = "  " + lines[i]
 		}
 		lines[i] = cut(lines[i], width)
 	}
+
 	return lines
 }
 
@@ -102,11 +112,13 @@ func (b label) write(box *Box, title, rest Point) {
 		if i == 0 {
 			at = title
 		}
+
 		if l.dots > 0 {
 			box.Dots = at
 			box.DotCount = l.dots
 			at.X += l.dots + 1
 		}
+
 		box.Texts = append(box.Texts, Text{at, l.kind, l.text})
 		at.X += cell.Width(l.text)
 		if l.mark {
@@ -114,10 +126,12 @@ func (b label) write(box *Box, title, rest Point) {
 			box.HasMark = true
 			at.X += 2
 		}
+
 		if l.tag != "" {
 			box.Texts = append(box.Texts, Text{Point{at.X + 1, at.Y}, Tag, l.tag})
 			at.X += 1 + cell.Width(l.tag)
 		}
+
 		if l.tail != "" {
 			box.Texts = append(box.Texts, Text{Point{at.X + 1, at.Y}, Kind, l.tail})
 		}

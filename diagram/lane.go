@@ -19,7 +19,9 @@ func (l *level) divert() {
 	if l.passages() <= crowded+len(l.items) {
 		return
 	}
+
 	l.lanes = make([]lane, len(l.nets))
+
 	// nets and lanes, by channel
 	starting := make([][]int, len(l.rows)+1)
 	ending := make([][]int, len(l.rows)+1)
@@ -28,6 +30,7 @@ func (l *level) divert() {
 			starting[s.first] = append(starting[s.first], i)
 		}
 	}
+
 	var unused []int
 	for k, nets := range starting {
 		for _, i := range nets {
@@ -35,12 +38,14 @@ func (l *level) divert() {
 				l.laneCount++
 				unused = append(unused, l.laneCount)
 			}
+
 			n := lane{l.spans[i], unused[len(unused)-1]}
 			l.lanes[i] = n
 			l.spans[i] = span{}
 			unused = unused[:len(unused)-1]
 			ending[n.last] = append(ending[n.last], n.number)
 		}
+
 		unused = append(unused, ending[k]...)
 	}
 }

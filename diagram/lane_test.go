@@ -34,6 +34,7 @@ func longWires(rnd *rand.Rand) Graph {
 		g.Nodes = append(g.Nodes, Node{ID: fmt.Sprint(i), Parent: "box", Name: "n"})
 		connect(i, min(i+1, length-1), -1-i)
 	}
+
 	for label := range 50 {
 		to := 1 + rnd.IntN(length-1)
 		connect(rnd.IntN(to), to, label)
@@ -42,6 +43,7 @@ func longWires(rnd *rand.Rand) Graph {
 			connect(to, "after", 100+label)
 		}
 	}
+
 	return g
 }
 
@@ -52,6 +54,7 @@ func TestLawsWithLanes(t *testing.T) {
 		if n := segments(p); n > crowded {
 			t.Errorf("seed %d: %d segments, so there are no lanes", seed, n)
 		}
+
 		if err := broken(p, g); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}

@@ -22,6 +22,7 @@ func random(rnd *rand.Rand, nodes, prefixes int) Graph {
 		if depth[parent] > 2 {
 			parent = ""
 		}
+
 		id := fmt.Sprintf("n%d", i)
 		depth[id] = depth[parent] + 1
 		g.Nodes = append(g.Nodes, Node{
@@ -35,6 +36,7 @@ func random(rnd *rand.Rand, nodes, prefixes int) Graph {
 			Summary: "1 inside",
 		})
 	}
+
 	any := func() string { return g.Nodes[rnd.IntN(nodes)].ID }
 	for p := range prefixes {
 		var from, to []string
@@ -42,12 +44,14 @@ func random(rnd *rand.Rand, nodes, prefixes int) Graph {
 			from = append(from, any())
 			to = append(to, any())
 		}
+
 		for _, f := range from {
 			for _, t := range to {
 				g.Edges = append(g.Edges, Edge{f, t, fmt.Sprintf("P%d", p), rnd.IntN(5) == 0})
 			}
 		}
 	}
+
 	return g
 }
 
@@ -58,25 +62,30 @@ func broken(p *Picture, g Graph) error {
 		if b.X < 0 || b.Y < 0 || b.X+b.W > p.W || b.Y+b.H > p.H || b.W < 3 || b.H < 3 {
 			return fmt.Errorf("%s: %v does not fit in %dx%d", b.ID, b.Rect, p.W, p.H)
 		}
+
 		if b.Parent >= 0 {
 			if in := p.Boxes[b.Parent].Inset(1); in.Intersect(b.Rect) != b.Rect {
 				return fmt.Errorf("%s %v reaches out of %s %v", b.ID, b.Rect, p.Boxes[b.Parent].ID, in)
 			}
 		}
+
 		for j := range i {
 			if o := &p.Boxes[j]; o.Parent == b.Parent && !o.Intersect(b.Rect).Empty() {
 				return fmt.Errorf("%s and %s overlap", b.ID, o.ID)
 			}
 		}
+
 		for _, t := range b.Texts {
 			if t.X <= b.X || t.X+cell.Width(t.Text) >= b.X+b.W || t.Y < b.Y || t.Y >= b.Y+b.H-1 {
 				return fmt.Errorf("%s %v: text %q at %v", b.ID, b.Rect, t.Text, t.Point)
 			}
 		}
 	}
+
 	if err := lost(p, g); err != nil {
 		return err
 	}
+
 	return overlaid(p)
 }
 
@@ -85,14 +94,17 @@ func lost(p *Picture, g Graph) error {
 	if p.Zoom == Machines {
 		return nil
 	}
+
 	for _, e := range g.Edges {
 		if e.From == e.To {
 			continue
 		}
+
 		if _, ok := p.Path(e.From, e.To); !ok {
 			return fmt.Errorf("nothing leads from %s to %s", e.From, e.To)
 		}
 	}
+
 	return nil
 }
 
@@ -102,6 +114,7 @@ func overlaid(p *Picture) error {
 		Point
 		flat bool
 	}
+
 	used := map[key]int{}
 	leaf := map[Point]string{}
 	for _, b := range p.Boxes {
@@ -112,12 +125,14 @@ func overlaid(p *Picture) error {
 				}
 			}
 		}
+
 		for _, t := range b.Texts {
 			for x := range cell.Width(t.Text) {
 				leaf[Point{t.X + x, t.Y}] = b.ID
 			}
 		}
 	}
+
 	for i, w := range p.Wires {
 		for _, l := range w.Lines {
 			for x := l.X1; x <= l.X2; x++ {
@@ -126,16 +141,19 @@ func overlaid(p *Picture) error {
 					if id := leaf[at]; id != "" {
 						return fmt.Errorf("wire %v runs over %s at %v", w.Labels, id, at)
 					}
+
 					k := key{at, l.Y1 == l.Y2}
 					if o, again := used[k]; again && o != i+1 {
 						return fmt.Errorf("wires %v and %v run over each other at %v",
 							w.Labels, p.Wires[o-1].Labels, at)
 					}
+
 					used[k] = i + 1
 				}
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -155,12 +173,14 @@ func TestLawsOnRandomGraphs(t *testing.T) {
 						t.Errorf("seed %d, %+v: %v\n%s", seed, o, err, p.Text(Unicode()))
 					}
 				}
+
 				if again := Layout(g, o, nil); !reflect.DeepEqual(p, again) {
 					t.Fatalf("seed %d: two layouts of one graph differ", seed)
 				}
 			}
 		}
 	}
+
 	if bad > 0 {
 		t.Errorf("%d of 360 pictures are broken", bad)
 	}

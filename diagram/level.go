@@ -50,6 +50,7 @@ func (t *tree) levels() []*level {
 			out[i] = &level{box: i, kids: kids, of: make([][]int, len(kids))}
 		}
 	}
+
 	r := registrar{
 		t:      t,
 		levels: out,
@@ -59,13 +60,16 @@ func (t *tree) levels() []*level {
 		at:     make([]int, len(t.nodes)),
 		seen:   make([]int, len(t.nodes)),
 	}
+
 	for i := range t.nets {
 		r.register(i)
 	}
+
 	for _, l := range out {
 		if l == nil {
 			continue
 		}
+
 		for i := range l.nets {
 			ms := l.nets[i].members
 			slices.SortFunc(ms, func(a, b member) int { return a.kid - b.kid })
@@ -74,6 +78,7 @@ func (t *tree) levels() []*level {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -100,13 +105,16 @@ func (r *registrar) register(net int) {
 			r.count[v]++
 		}
 	}
+
 	for _, m := range terms {
 		r.own[m.node] = m.role
 	}
+
 	for _, m := range terms {
 		if r.levels[m.node] != nil && r.count[m.node] < len(terms) {
 			r.part(m.node, net, len(terms)) // the net reaches the border of the box, even if nothing inside is a member
 		}
+
 		for v := m.node; v != 0 && r.count[v] < len(terms); v = r.t.nodes[v].parent {
 			r.join(net, v, m.role, len(terms))
 		}
@@ -152,6 +160,7 @@ func (t *tree) arrange(levels []*level, known func(node int) (float64, bool)) {
 		l.rank()
 		l.choose()
 		l.sort(known)
+
 		for k, v := range l.kids {
 			if levels[v] != nil {
 				l.handDown(k, levels[v])
@@ -169,10 +178,12 @@ func (l *level) handDown(kid int, inner *level) {
 		if in.outer {
 			at = l.find(in.net)
 		}
+
 		if at < 0 {
 			in.side = ownSide(in.own)
 			continue
 		}
+
 		in.side = sideOf(&l.nets[at], kid)
 		in.pull = l.pullOf(at, kid)
 	}
@@ -192,12 +203,14 @@ func (l *level) pullOf(at, kid int) float64 {
 	if len(n.members) < 2 {
 		return n.pull
 	}
+
 	switch mean := l.sumWithout(n, kid) / float64(len(n.members)-1); {
 	case mean < l.at[kid]-0.01:
 		return -1
 	case mean > l.at[kid]+0.01:
 		return 1
 	}
+
 	return 0
 }
 
@@ -209,8 +222,10 @@ func (l *level) choose() {
 		if len(n.members) == 0 {
 			continue
 		}
+
 		byLayer = append(byLayer[:0], n.members...)
 		slices.SortFunc(byLayer, func(a, b member) int { return l.layer[a.kid] - l.layer[b.kid] })
+
 		home := l.home(n, byLayer)
 		for k := range n.members {
 			n.members[k].side = start
@@ -233,14 +248,17 @@ func (l *level) home(n *lnet, byLayer []member) int {
 		if last <= h {
 			last++
 		}
+
 		if n.leaves() && n.side == start {
 			first = 0
 		}
 		if n.leaves() && n.side == end {
 			last = len(l.layers)
 		}
+
 		return last - first
 	}
+
 	// mistakes are compared with those before the first layer
 	home := -1
 	minimum := 2 * length(-1)
@@ -252,14 +270,17 @@ func (l *level) home(n *lnet, byLayer []member) int {
 		if m.role&exports != 0 {
 			mistakes++
 		}
+
 		h := l.layer[m.kid]
 		if i+1 < len(byLayer) && l.layer[byLayer[i+1].kid] == h {
 			continue
 		}
+
 		if cost := mistakes + 2*length(h); cost < minimum {
 			home = h
 			minimum = cost
 		}
 	}
+
 	return home
 }

@@ -89,6 +89,7 @@ func copyLevels(levels []*level) []*level {
 			out[i].grid = grid{}
 		}
 	}
+
 	return out
 }
 
@@ -100,10 +101,13 @@ func (t *tree) remember(prev *Picture, z Zoom) func(int) (float64, bool) {
 		if !ok || prev.Zoom != z {
 			return 0, false
 		}
+
 		b := prev.Boxes[i]
+
 		if prev.Flow == Right { // columns of the same layer are ordered too, so that the previous order is kept
 			return float64(b.X)*1e5 + float64(b.Y), true
 		}
+
 		return float64(b.Y)*1e5 + float64(b.X), true
 	}
 }
@@ -115,9 +119,11 @@ func (d *drawer) measure(v int) {
 		d.size[v] = d.turn(d.labels[v].width+4, len(d.labels[v].lines)+2)
 		return
 	}
+
 	for _, k := range l.kids {
 		d.measure(k)
 	}
+
 	d.even(l)
 	l.head, l.shift = d.margins(v, l)
 	d.fill(v, l)
@@ -149,20 +155,25 @@ func (d *drawer) even(l *level) {
 			narrow = min(narrow, w)
 		}
 	}
+
 	for k, v := range l.kids {
 		if d.levels[v] != nil {
 			continue
 		}
+
 		w := d.labels[v].width + 4
 		h := len(d.labels[v].lines) + 2
+
 		if wide-narrow <= widest {
 			w = wide
 		}
+
 		d.size[v] = d.turn(w, h)
 		var n [2]int
 		for _, i := range l.of[k] {
 			n[sideOf(&l.nets[i], k)/2]++
 		}
+
 		d.size[v].across = max(d.size[v].across, 2+max(n[0], n[1]))
 	}
 }
@@ -177,20 +188,26 @@ func (d *drawer) margins(v int, l *level) (head, shift int) {
 	if v == 0 {
 		return 0, 0
 	}
+
 	more := len(d.labels[v].lines) - 1 // lines below the title
+
 	if d.flow == Right {
 		return 1, 1 + more
 	}
+
 	head = 1 + more
 	shift = 1 + d.gap.pad
+
 	if more == 0 {
 		return head, shift
 	}
+
 	for i := range l.nets {
 		if n := &l.nets[i]; n.leaves() && len(n.members) > 0 && n.side == start {
 			return head, shift + d.labels[v].width + 1 // the lines of the label are beside the incoming wires
 		}
 	}
+
 	return head, shift
 }
 
@@ -198,6 +215,7 @@ func (d *drawer) margins(v int, l *level) (head, shift int) {
 // them costs more.
 func (d *drawer) limits(v int, l *level) (wired, loose int) {
 	aspect := min(max(float64(d.o.Width)/float64(d.o.Height), 1.2), 5)
+
 	area := 0.0
 	longest := 0
 	for _, k := range l.kids {
@@ -205,16 +223,19 @@ func (d *drawer) limits(v int, l *level) (wired, loose int) {
 		area += float64(s.along+1) * float64(s.across+1)
 		longest = max(longest, s.across)
 	}
+
 	window := d.o.Width
 	want := math.Sqrt(area * aspect)
 	if d.flow == Right {
 		window = d.o.Height
 		want = math.Sqrt(area / aspect)
 	}
+
 	if v == 0 {
 		n := max(window, int(want*1.1), longest)
 		return n, n
 	}
+
 	room := window - 2*(1+d.gap.pad)*(d.t.nodes[v].depth+1)
 	bound := func(n int) int {
 		if n > room && room > n/2 {
@@ -222,6 +243,7 @@ func (d *drawer) limits(v int, l *level) (wired, loose int) {
 		}
 		return max(n, longest)
 	}
+
 	return bound(int(want*2) + 1), bound(int(want*1.25) + 1)
 }
 
@@ -229,19 +251,23 @@ func (d *drawer) limits(v int, l *level) (wired, loose int) {
 func (d *drawer) fill(v int, l *level) {
 	limit, loose := d.limits(v, l)
 	l.items = make([]item, 0, len(l.kids))
+
 	first := l.leans()
 	if first {
 		d.split(l, l.loose, len(l.layers), loose)
 	}
+
 	for i, layer := range l.layers {
 		if d.total(l, layer) > limit {
 			layer = l.partBySide(layer)
 		}
 		d.split(l, layer, i, limit)
 	}
+
 	if !first {
 		d.split(l, l.loose, len(l.layers), loose)
 	}
+
 	l.reach()
 	l.divert()
 	d.center(l)
@@ -261,6 +287,7 @@ func (l *level) leans() bool {
 			n--
 		}
 	}
+
 	return n > 0
 }
 
@@ -276,13 +303,16 @@ func (l *level) partBySide(layer []int) []int {
 				p++
 			}
 		}
+
 		return min(max(p, -1), 1)
 	}
+
 	var parts [3][]int
 	for _, k := range layer {
 		p := party(k) + 1
 		parts[p] = append(parts[p], k)
 	}
+
 	return slices.Concat(parts[:]...)
 }
 
@@ -307,6 +337,7 @@ func (d *drawer) split(l *level, layer []int, at, limit int) {
 			l.rows = append(l.rows, row{first: len(l.items), last: len(l.items), layer: at})
 			used = 0
 		}
+
 		used += s + d.gap.boxGap
 		r := &l.rows[len(l.rows)-1]
 		r.last++
@@ -327,6 +358,7 @@ func (d *drawer) item(l *level, kid int) item {
 		}
 		it.ports[side] = append(it.ports[side], p)
 	}
+
 	for side := range it.ports {
 		ps := it.ports[side]
 		for i := range ps {
@@ -335,6 +367,7 @@ func (d *drawer) item(l *level, kid int) item {
 			}
 		}
 	}
+
 	return it
 }
 
@@ -351,6 +384,7 @@ func (l *level) reach() {
 			l.spans[i] = span{len(l.rows), len(l.rows)}
 		}
 	}
+
 	for r := range l.rows {
 		for k := l.rows[r].first; k < l.rows[r].last; k++ {
 			for side := range l.items[k].ports {
@@ -375,6 +409,7 @@ func (d *drawer) center(l *level) {
 		}
 		wide = max(wide, at-d.gap.boxGap)
 	}
+
 	for _, r := range l.rows {
 		if r.layer == len(l.layers) {
 			continue // rows without wires start at 0
@@ -396,6 +431,7 @@ func (d *drawer) pass(l *level) {
 	if count == 0 {
 		return
 	}
+
 	middle := l.middles()
 	through := make([][]port, len(l.rows))
 	for i, s := range l.spans {
@@ -403,6 +439,7 @@ func (d *drawer) pass(l *level) {
 			through[r] = append(through[r], port{net: i})
 		}
 	}
+
 	items := make([]item, 0, len(l.items)+count)
 	for r := range l.rows {
 		first := len(items)
@@ -410,10 +447,12 @@ func (d *drawer) pass(l *level) {
 		for p := range slices.Chunk(through[r], 1) {
 			items = append(items, item{kid: -1, size: 1, at: middle[p[0].net], ports: [2][]port{p, p}})
 		}
+
 		l.rows[r].first = first
 		l.rows[r].last = len(items)
 		slices.SortStableFunc(items[first:], func(a, b item) int { return a.at + a.size/2 - b.at - b.size/2 })
 	}
+
 	l.items = items
 }
 
@@ -437,10 +476,12 @@ func (l *level) middles() []int {
 			}
 		}
 	}
+
 	for i := range sum {
 		if n[i] > 0 {
 			sum[i] /= n[i]
 		}
 	}
+
 	return sum
 }

@@ -14,6 +14,7 @@ func TestOddGraphs(t *testing.T) {
 		deep.Nodes = append(deep.Nodes, Node{ID: fmt.Sprint(i), Parent: fmt.Sprint(i - 1), Name: "d"})
 		deep.Edges = append(deep.Edges, Edge{From: fmt.Sprint(i), To: fmt.Sprint((i * 7) % 120), Label: "P"})
 	}
+
 	dense := Graph{}
 	for i := range 20 {
 		dense.Nodes = append(dense.Nodes, Node{ID: fmt.Sprint(i), Name: fmt.Sprint(i)})
@@ -21,6 +22,7 @@ func TestOddGraphs(t *testing.T) {
 			dense.Edges = append(dense.Edges, Edge{From: fmt.Sprint(i), To: fmt.Sprint(k), Label: "all"})
 		}
 	}
+
 	for name, g := range map[string]Graph{
 		"nothing":         {},
 		"an edge of none": {Edges: []Edge{{From: "a", To: "b"}}},
@@ -60,12 +62,14 @@ func unique(g Graph) Graph {
 	for _, n := range g.Nodes {
 		ids[n.ID] = true
 	}
+
 	out := Graph{Nodes: g.Nodes}
 	for _, e := range g.Edges {
 		if ids[e.From] && ids[e.To] {
 			out.Edges = append(out.Edges, e)
 		}
 	}
+
 	return out
 }
 
@@ -79,6 +83,7 @@ func TestImportersStandFirst(t *testing.T) {
 			{From: "probe", To: "db", Label: "DB"},
 		},
 	}
+
 	for _, f := range []Flow{Down, Right} {
 		p := Layout(g, Options{Width: 80, Height: 24, Flow: f, Zoom: Names}, nil)
 		at := func(id string) int {
@@ -88,6 +93,7 @@ func TestImportersStandFirst(t *testing.T) {
 			}
 			return p.Boxes[i].X
 		}
+
 		if at("lb") >= at("app") || at("app") >= at("db") || at("probe") != at("app") {
 			t.Errorf("flow %d:\n%s", f, p.Text(Unicode()))
 		}
@@ -103,15 +109,20 @@ func TestNets(t *testing.T) {
 			g.Edges = append(g.Edges, Edge{From: f, To: to, Label: "P"})
 		}
 	}
+
 	count := func() int { return len(Layout(g, Options{Zoom: Names}, nil).Wires) }
 	if n := count(); n != 1 {
 		t.Errorf("%d wires for one prefix", n)
 	}
+
 	g.Edges = g.Edges[:3]
+
 	if n := count(); n != 2 {
 		t.Errorf("%d wires although b does not import from y", n)
 	}
+
 	g.Edges = append(g.Edges, Edge{From: "a", To: "x", Label: "Q"}, Edge{From: "b", To: "x", Label: "Q"})
+
 	if n := count(); n != 2 {
 		t.Errorf("%d wires although Q joins the same boxes as P", n)
 	}
@@ -126,10 +137,12 @@ func TestPeers(t *testing.T) {
 			{From: "b", To: "a", Label: "N", Optional: true},
 		},
 	}
+
 	p := Layout(g, Options{Zoom: Names, Flow: Down}, nil)
 	if len(p.Wires) != 1 || len(p.Wires[0].Ends) != 2 {
 		t.Fatalf("wires: %+v", p.Wires)
 	}
+
 	for _, e := range p.Wires[0].Ends {
 		if !e.Imports || !e.Exports || !e.Optional {
 			t.Errorf("end: %+v", e)
@@ -142,6 +155,7 @@ func TestOptionalImportsAreDashed(t *testing.T) {
 		Nodes: []Node{{ID: "a", Name: "a"}, {ID: "b", Name: "b"}},
 		Edges: []Edge{{From: "a", To: "b", Label: "N", Optional: true}},
 	}
+
 	text := Layout(g, Options{Zoom: Names, Flow: Down}, nil).Text(Unicode())
 	if !strings.Contains(text, "┆") {
 		t.Errorf("no dashed line:\n%s", text)
@@ -152,6 +166,7 @@ func TestOptionalImportsAreDashed(t *testing.T) {
 func TestSmallChangesMoveLittle(t *testing.T) {
 	for _, w := range []int{45, 100, 160} {
 		g := shop(6)
+
 		o := Options{Width: w, Height: 40, Zoom: Names}
 		before := Layout(g, o, nil)
 		bigger := shop(7)
@@ -159,6 +174,7 @@ func TestSmallChangesMoveLittle(t *testing.T) {
 		if after.Flow != before.Flow {
 			t.Errorf("%d columns: the flow turned", w)
 		}
+
 		for i := range before.Boxes {
 			for j := range i {
 				a := &before.Boxes[i]
@@ -166,6 +182,7 @@ func TestSmallChangesMoveLittle(t *testing.T) {
 				if a.Parent != b.Parent {
 					continue
 				}
+
 				ka, _ := after.Find(a.ID)
 				kb, _ := after.Find(b.ID)
 				was := sooner(before.Flow, a.Rect, b.Rect)
@@ -176,6 +193,7 @@ func TestSmallChangesMoveLittle(t *testing.T) {
 				}
 			}
 		}
+
 		if again := Layout(g, o, before); again.Text(Unicode()) != before.Text(Unicode()) {
 			t.Errorf("%d columns: the same graph again looks otherwise\n%s\n%s",
 				w, before.Text(Unicode()), again.Text(Unicode()))
@@ -197,6 +215,7 @@ func TestNextGoesAndComesBack(t *testing.T) {
 		i, _ := p.Find(id)
 		return i
 	}
+
 	for _, tt := range []struct {
 		from string
 		side Side
@@ -213,6 +232,7 @@ func TestNextGoesAndComesBack(t *testing.T) {
 			t.Errorf("from %s to side %d: %d, want %s", tt.from, tt.side, got, tt.to)
 		}
 	}
+
 	if p.Next(at("/back"), East) != -1 || p.Next(-1, East) != -1 {
 		t.Error("there is nothing at the right of the last box")
 	}
@@ -227,13 +247,16 @@ func TestKeepAndAround(t *testing.T) {
 		}
 		return strings.Join(out, " ")
 	}
+
 	if got, want := ids(g.Keep(func(n Node) bool { return n.Kind == "MySQL" })), "/back /back/mysql"; got != want {
 		t.Errorf("kept %s, want %s", got, want)
 	}
+
 	if got, want := ids(g.Around("/front")),
 		"/front /front/balancer /app1 /app1/tomcat /app2 /app2/tomcat"; got != want {
 		t.Errorf("around /front: %s, want %s", got, want)
 	}
+
 	if got := ids(g.Around("/nobody")); got != ids(g) {
 		t.Errorf("around nobody: %s", got)
 	}
@@ -244,10 +267,12 @@ func FuzzLayout(f *testing.F) {
 	f.Add([]byte("abcdefgh"), []byte("abbccdda"), uint8(80), uint8(24))
 	f.Add([]byte{1, 1, 1, 2, 3, 0, 9}, []byte{0, 1, 1, 0, 2, 2, 3, 6, 5, 4}, uint8(1), uint8(1))
 	f.Add([]byte("aAbBcC"), []byte{}, uint8(255), uint8(2))
+
 	f.Fuzz(func(t *testing.T, parents, edges []byte, w, h uint8) {
 		if len(parents) > 60 || len(edges) > 200 {
 			return
 		}
+
 		var g Graph
 		for i, p := range parents {
 			g.Nodes = append(g.Nodes, Node{
@@ -260,6 +285,7 @@ func FuzzLayout(f *testing.F) {
 				Lines:   []string{"one", "two"}[:int(p)%3],
 			})
 		}
+
 		for i := 0; i+1 < len(edges) && len(parents) > 0; i += 2 {
 			g.Edges = append(g.Edges, Edge{
 				From:     string(rune('a' + int(edges[i])%len(parents))),
@@ -268,6 +294,7 @@ func FuzzLayout(f *testing.F) {
 				Optional: edges[i+1]%5 == 0,
 			})
 		}
+
 		for z := Machines; z <= Details; z++ {
 			p := Layout(g, Options{Width: int(w), Height: int(h), Zoom: z}, nil)
 			if err := broken(p, g); err != nil {

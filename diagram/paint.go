@@ -41,12 +41,14 @@ func (p *Picture) Cells(view cell.Rect, yield func(Cell)) {
 	if view.Empty() {
 		return
 	}
+
 	c := painter{view: view, dots: make([]dot, view.W*view.H)}
 	for i := range p.Boxes {
 		if b := &p.Boxes[i]; !b.Bare && !b.Intersect(view).Empty() {
 			c.border(i, b.Rect)
 		}
 	}
+
 	for i := range p.Wires {
 		for _, l := range p.Wires[i].Lines {
 			c.line(l, func(x *dot, a Arms) {
@@ -57,6 +59,7 @@ func (p *Picture) Cells(view cell.Rect, yield func(Cell)) {
 			})
 		}
 	}
+
 	for i := range p.Wires {
 		for _, e := range p.Wires[i].Ends {
 			if e.Exports {
@@ -66,6 +69,7 @@ func (p *Picture) Cells(view cell.Rect, yield func(Cell)) {
 			}
 		}
 	}
+
 	for i := range p.Boxes {
 		if b := &p.Boxes[i]; !b.Leaf && !b.Intersect(view).Empty() {
 			c.clearBelow(b)
@@ -75,14 +79,23 @@ func (p *Picture) Cells(view cell.Rect, yield func(Cell)) {
 			c.erase(b.Texts[n-1].Point, 1)
 		}
 	}
+
 	for _, n := range p.Notes {
 		c.erase(n.Point, cell.Width(n.Text))
 	}
+
 	for i := range c.dots {
 		if x := &c.dots[i]; x.arms != 0 || x.head {
 			yield(Cell{
-				X: i % view.W, Y: i / view.W, Arms: x.arms, Box: int(x.box) - 1, Wire: int(x.wire) - 1,
-				Dashed: x.dashed, Head: x.head, Both: x.both, Side: x.side,
+				X:      i % view.W,
+				Y:      i / view.W,
+				Arms:   x.arms,
+				Box:    int(x.box) - 1,
+				Wire:   int(x.wire) - 1,
+				Dashed: x.dashed,
+				Head:   x.head,
+				Both:   x.both,
+				Side:   x.side,
 			})
 		}
 	}
@@ -114,14 +127,18 @@ func (c *painter) line(l Line, visit func(*dot, Arms)) {
 		if l.Y1 < c.view.Y || l.Y1 >= c.view.Y+c.view.H {
 			return
 		}
+
 		for x := max(l.X1, c.view.X); x <= min(l.X2, c.view.X+c.view.W-1); x++ {
 			visit(c.at(x, l.Y1), ends(x, l.X1, l.X2, ArmW, ArmE))
 		}
+
 		return
 	}
+
 	if l.X1 < c.view.X || l.X1 >= c.view.X+c.view.W {
 		return
 	}
+
 	for y := max(l.Y1, c.view.Y); y <= min(l.Y2, c.view.Y+c.view.H-1); y++ {
 		visit(c.at(l.X1, y), ends(y, l.Y1, l.Y2, ArmN, ArmS))
 	}
@@ -133,9 +150,11 @@ func ends(at, first, last int, back, forth Arms) Arms {
 	if at > first {
 		a |= back
 	}
+
 	if at < last {
 		a |= forth
 	}
+
 	return a
 }
 
@@ -163,6 +182,7 @@ func (x *dot) cross(wire int32, a Arms, dashed bool) {
 		if x.arms == upright && a == flat {
 			return
 		}
+
 		if x.arms == flat && a == upright {
 			x.wire = wire
 			x.arms = upright
@@ -170,9 +190,11 @@ func (x *dot) cross(wire int32, a Arms, dashed bool) {
 			return
 		}
 	}
+
 	if (x.wire == wire && x.arms&^a != 0) || x.box > 0 {
 		dashed = dashed && x.dashed && x.box == 0 // joints are solid unless both lines are dashed
 	}
+
 	x.wire = wire
 	x.arms = x.arms | a
 	x.dashed = dashed
@@ -201,10 +223,12 @@ func (c *painter) clearBelow(b *Box) {
 		if t.Y != b.Y {
 			continue
 		}
+
 		for x := t.X - 1; x <= t.X+cell.Width(t.Text); x++ {
 			c.blank(x, t.Y)
 		}
 	}
+
 	if b.HasMark && b.Mark.Y == b.Y {
 		c.blank(b.Mark.X, b.Y)
 		c.blank(b.Mark.X+1, b.Y)
@@ -232,14 +256,17 @@ func (w *Wire) spread(from Point) map[Point]Point {
 		next[a] = append(next[a], b)
 		next[b] = append(next[b], a)
 	}
+
 	for _, l := range w.Lines {
 		for x := l.X1; x < l.X2; x++ {
 			join(Point{x, l.Y1}, Point{x + 1, l.Y1})
 		}
+
 		for y := l.Y1; y < l.Y2; y++ {
 			join(Point{l.X1, y}, Point{l.X1, y + 1})
 		}
 	}
+
 	before := map[Point]Point{from: from}
 	for todo := []Point{from}; len(todo) > 0; todo = todo[1:] {
 		for _, p := range next[todo[0]] {
@@ -249,6 +276,7 @@ func (w *Wire) spread(from Point) map[Point]Point {
 			}
 		}
 	}
+
 	return before
 }
 
@@ -257,11 +285,13 @@ func walkBack(before map[Point]Point, p Point) []Point {
 	if _, reached := before[p]; !reached {
 		return nil
 	}
+
 	path := []Point{p}
 	for before[p] != p {
 		p = before[p]
 		path = append(path, p)
 	}
+
 	slices.Reverse(path)
 	return path
 }
@@ -273,6 +303,7 @@ func (w *Wire) From(inside func(box int) bool) []Point {
 		if !inside(a.Box) {
 			continue
 		}
+
 		var before map[Point]Point
 		for _, b := range w.Ends {
 			if !inside(b.Box) && ((a.Imports && b.Exports) || (a.Exports && b.Imports)) {
@@ -283,5 +314,6 @@ func (w *Wire) From(inside func(box int) bool) []Point {
 			}
 		}
 	}
+
 	return out
 }

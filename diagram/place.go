@@ -17,40 +17,49 @@ func (d *drawer) enclose(v int, l *level) {
 		}
 		e.along += l.rows[r].size + l.channels[r].size
 	}
+
 	e.along += l.channels[len(l.rows)].size
+
 	for _, x := range l.exits {
 		e.across = max(e.across, x+1)
 	}
+
 	for _, c := range l.channels {
 		for _, r := range c.runs {
 			e.across = max(e.across, r.hi+1)
 		}
 	}
+
 	e.across += l.shift
 	if v != 0 {
 		e.along++
 		e.across = e.across + d.gap.pad + 1
 		d.widen(v, l, &e)
 	}
+
 	for i := range l.exits {
 		if l.exits[i] >= 0 {
 			l.exits[i] += l.shift
 		}
 	}
+
 	d.size[v] = e
 }
 
 // widen enlarges a box until its title fits.
 func (d *drawer) widen(v int, l *level, e *extent) {
 	need := d.labels[v].width + 4
+
 	if d.flow == Right {
 		e.along = max(e.along, need)
 		return
 	}
+
 	if more := need - e.across; more > 0 {
 		l.shift += more / 2
 		e.across = need
 	}
+
 	_, e.across = d.title(v, l, e.across, l.shift)
 }
 
@@ -59,15 +68,18 @@ func (d *drawer) widen(v int, l *level, e *extent) {
 func (d *drawer) title(v int, l *level, across, shift int) (at, wide int) {
 	need := d.labels[v].lines[0].width() + 2
 	at = 1
+
 	if d.flow == Right {
 		return at, across
 	}
+
 	var taken []int
 	for i := range l.nets {
 		if n := &l.nets[i]; n.leaves() && n.side == start {
 			taken = append(taken, l.exits[i]+shift)
 		}
 	}
+
 	slices.Sort(taken)
 	for _, x := range taken {
 		if at+need <= x {
@@ -75,6 +87,7 @@ func (d *drawer) title(v int, l *level, across, shift int) (at, wide int) {
 		}
 		at = x + 1
 	}
+
 	return at, max(across, at+need+1)
 }
 
@@ -84,22 +97,27 @@ func (d *drawer) place() *Picture {
 	d.pic = &Picture{Flow: d.flow, Zoom: d.o.Zoom, byID: make(map[string]int, boxes), Boxes: make([]Box, 0, boxes)}
 	d.index = make([]int, len(d.t.nodes))
 	d.index[0] = -1
+
 	d.pic.Wires = make([]Wire, len(d.t.nets))
 	for i := range d.t.nets {
 		ends := len(d.t.nets[i].terms)
 		d.pic.Wires[i] = Wire{Labels: d.t.nets[i].labels, Lines: make([]Line, 0, 3*ends), Ends: make([]End, 0, ends)}
 	}
+
 	all := d.size[0]
 	d.inside(0, Point{}, all)
+
 	d.pic.W = all.across
 	d.pic.H = all.along
 	if d.flow == Right {
 		d.pic.W = all.along
 		d.pic.H = all.across
 	}
+
 	for i := range d.pic.Wires {
 		slices.SortStableFunc(d.pic.Wires[i].Ends, func(a, b End) int { return a.Box - b.Box })
 	}
+
 	return d.pic
 }
 
@@ -111,6 +129,7 @@ func (d *drawer) put(v int, at Point, e extent) {
 	if d.flow == Right {
 		rect = cell.Rect{X: at.X, Y: at.Y, W: e.along, H: e.across}
 	}
+
 	l := d.levels[v]
 	b := Box{
 		Rect:   rect,
@@ -121,15 +140,18 @@ func (d *drawer) put(v int, at Point, e extent) {
 		Self:   n.self,
 		Hidden: n.hidden,
 	}
+
 	if l == nil {
 		d.labels[v].write(&b, Point{rect.X + 2, rect.Y + 1}, Point{rect.X + 2, rect.Y + 2})
 	} else {
 		x, _ := d.title(v, l, e.across, 0)
 		d.labels[v].write(&b, Point{rect.X + x + 1, rect.Y}, Point{rect.X + 2, rect.Y + 1})
 	}
+
 	d.index[v] = len(d.pic.Boxes)
 	d.pic.byID[b.ID] = d.index[v]
 	d.pic.Boxes = append(d.pic.Boxes, b)
+
 	if l != nil {
 		d.inside(v, at, e)
 	}
@@ -151,6 +173,7 @@ func (d *drawer) inside(v int, at Point, e extent) {
 		}
 		x += l.rows[r].size
 	}
+
 	alongs[len(l.rows)] = x
 	w := wirer{d: d, l: l, at: at, e: e, alongs: alongs}
 	w.wire()
@@ -178,11 +201,14 @@ func (w *wirer) wire() {
 		for i := range w.l.channels[k].runs {
 			w.across(k, &w.l.channels[k].runs[i])
 		}
+
 		if k < len(w.l.rows) {
 			w.row(k)
 		}
 	}
+
 	w.lanes()
+
 	for i := range w.l.nets {
 		if w.l.nets[i].leaves() {
 			w.exit(i)
@@ -199,6 +225,7 @@ func (w *wirer) track(k, net, place int, low bool) int {
 			return w.trackOf(k, r)
 		}
 	}
+
 	i, _ := slices.BinarySearchFunc(c.byNet, net, func(i, net int) int { return c.runs[i].net - net })
 	return w.trackOf(k, &c.runs[c.byNet[i]])
 }
@@ -211,9 +238,11 @@ func (w *wirer) across(k int, r *run) {
 	if r.track < 0 {
 		return
 	}
+
 	from := w.at.Y + w.l.shift
 	x := w.trackOf(k, r)
 	w.line(r.net, x, from+r.lo, x, from+r.hi, false)
+
 	if r.detour > 0 {
 		w.line(r.net, w.trackOf(k, &w.l.channels[k].runs[r.detour-1]), from+r.ups[0], x, from+r.ups[0], false)
 	}
@@ -229,6 +258,7 @@ func (w *wirer) row(r int) {
 			w.line(net, w.track(r, net, it.at, true), y, w.track(r+1, net, it.at, false), y, false)
 			continue
 		}
+
 		first := w.alongs[r] + w.l.channels[r].size
 		last := first + w.d.stretch(w.l.kids[it.kid], w.l.rows[r].size) - 1
 		for side, ps := range it.ports {
@@ -258,16 +288,19 @@ func (w *wirer) member(net, kid int) member {
 func (w *wirer) exit(i int) {
 	n := &w.l.nets[i]
 	y := w.at.Y + w.l.exits[i]
+
 	x := w.at.X
 	k := 0
 	if n.side == end {
 		x = w.at.X + w.e.along - 1
 		k = len(w.l.rows)
 	}
+
 	if len(n.members) > 0 {
 		t := w.track(k, i, w.l.exits[i]-w.l.shift, n.side == end)
 		w.line(i, min(t, x), y, max(t, x), y, false)
 	}
+
 	if !n.outer {
 		p := w.d.point(x, y)
 		w.add(i, End{
@@ -290,6 +323,7 @@ func (w *wirer) end(net, kid, x, y int, side Side) {
 	if !ok {
 		return
 	}
+
 	r := terms[i].role
 	w.add(net, End{
 		Point:    w.d.point(x, y),
@@ -311,9 +345,11 @@ func (w *wirer) line(net, x1, y1, x2, y2 int, dashed bool) {
 	if x1 == x2 && y1 == y2 {
 		return
 	}
+
 	if x1 > x2 {
 		x1, x2 = x2, x1
 	}
+
 	i := w.l.nets[net].net
 	a := w.d.point(x1, y1)
 	b := w.d.point(x2, y2)
@@ -337,5 +373,6 @@ func (d *drawer) side(s Side) Side {
 	if s == start {
 		return West
 	}
+
 	return East
 }

@@ -56,10 +56,12 @@ func prepare(g Graph, z Zoom) *tree {
 			t.nodes = append(t.nodes, node{src: &g.Nodes[i]})
 		}
 	}
+
 	for i := range g.Nodes {
 		if byID[g.Nodes[i].ID] != i {
 			continue
 		}
+
 		if at[i] == 0 {
 			up := parent[i]
 			for at[up] == 0 {
@@ -69,18 +71,22 @@ func prepare(g Graph, z Zoom) *tree {
 			n.hidden = append(n.hidden, g.Nodes[i].ID)
 			continue
 		}
+
 		up := parent[i]
 		for up >= 0 && at[up] == 0 {
 			up = parent[up]
 		}
+
 		p := 0
 		if up >= 0 {
 			p = at[up]
 		}
+
 		t.nodes[at[i]].parent = p
 		t.nodes[at[i]].at = len(t.nodes[p].kids)
 		t.nodes[p].kids = append(t.nodes[p].kids, at[i])
 	}
+
 	t.deepen(0)
 	t.connect(g, byID, standIn(parent, at))
 	return t
@@ -102,6 +108,7 @@ func standIn(parent, at []int) []int {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -121,6 +128,7 @@ func index(nodes []Node) (byID map[string]int, parent []int) {
 			byID[nodes[i].ID] = i
 		}
 	}
+
 	parent = make([]int, len(nodes))
 	for i := range nodes {
 		parent[i] = -1
@@ -128,6 +136,7 @@ func index(nodes []Node) (byID map[string]int, parent []int) {
 			parent[i] = p
 		}
 	}
+
 	state := make([]int, len(nodes)) // number of the walk that reached the node first, from 1
 	for i := range nodes {
 		for j := i; j >= 0 && state[j] == 0; j = parent[j] {
@@ -137,6 +146,7 @@ func index(nodes []Node) (byID map[string]int, parent []int) {
 			}
 		}
 	}
+
 	return byID, parent
 }
 
@@ -157,25 +167,31 @@ func (t *tree) connect(g Graph, byID map[string]int, at []int) {
 		if !ok1 || !ok2 {
 			continue
 		}
+
 		if from == to {
 			t.nodes[at[from]].self = t.nodes[at[from]].self || t.nodes[at[from]].src.ID == e.From
 			continue
 		}
+
 		if at[from] == at[to] {
 			continue
 		}
+
 		key := "=" + e.Label
 		if e.Label == "" {
 			key = "#" + strconv.Itoa(at[to])
 		}
+
 		b := byKey[key]
 		if b == nil {
 			b = &bundle{label: e.Label, pairs: map[[2]int]role{}}
 			byKey[key] = b
 			bundles = append(bundles, b)
 		}
+
 		b.add(at[from], at[to], e.Optional)
 	}
+
 	seen := map[string]int{}
 	for _, b := range bundles {
 		for _, n := range b.nets() {
@@ -189,10 +205,12 @@ func (b *bundle) add(from, to int, optional bool) {
 	if _, again := b.pairs[pair]; !again {
 		b.order = append(b.order, pair)
 	}
+
 	r := b.pairs[pair] | imports
 	if !optional {
 		r |= needs
 	}
+
 	b.pairs[pair] = r
 }
 
@@ -213,9 +231,11 @@ func (b *bundle) nets() []net {
 			both++
 		}
 	}
+
 	if len(b.order) == from*to-both {
 		return []net{whole}
 	}
+
 	byTarget := map[int][][2]int{}
 	var targets []int
 	for _, p := range b.order {
@@ -224,10 +244,12 @@ func (b *bundle) nets() []net {
 		}
 		byTarget[p[1]] = append(byTarget[p[1]], p)
 	}
+
 	out := make([]net, 0, len(targets))
 	for _, to := range targets {
 		out = append(out, b.net(byTarget[to]))
 	}
+
 	return out
 }
 
@@ -237,14 +259,17 @@ func (b *bundle) net(pairs [][2]int) net {
 		roles[p[0]] |= b.pairs[p]
 		roles[p[1]] |= exports
 	}
+
 	n := net{optional: true}
 	if b.label != "" {
 		n.labels = []string{b.label}
 	}
+
 	for v, r := range roles {
 		n.terms = append(n.terms, term{v, r})
 		n.optional = n.optional && r&needs == 0
 	}
+
 	slices.SortFunc(n.terms, func(a, b term) int { return a.node - b.node })
 	return n
 }
@@ -256,11 +281,13 @@ func (t *tree) addNet(n net, seen map[string]int) {
 		key.WriteString(strconv.Itoa(m.node))
 		key.WriteByte(byte('a' + m.role))
 	}
+
 	if i, again := seen[key.String()]; again {
 		t.nets[i].labels = append(t.nets[i].labels, n.labels...)
 		slices.Sort(t.nets[i].labels)
 		return
 	}
+
 	seen[key.String()] = len(t.nets)
 	t.nets = append(t.nets, n)
 }

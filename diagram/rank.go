@@ -8,26 +8,32 @@ func (l *level) rank() {
 	r.relax()
 	r.tighten()
 	l.layer = r.layer
+
 	last := 0
 	for k, n := range l.of {
 		if len(n) > 0 {
 			last = max(last, r.layer[k])
 		}
 	}
+
 	l.layers = nil
 	for k, nets := range l.of {
 		if len(nets) == 0 {
 			l.loose = append(l.loose, k)
 			continue
 		}
+
 		if !r.bound[k] && l.onlyEnds(k) {
 			r.layer[k] = last
 		}
+
 		for len(l.layers) <= r.layer[k] {
 			l.layers = append(l.layers, nil)
 		}
+
 		l.layers[r.layer[k]] = append(l.layers[r.layer[k]], k)
 	}
+
 	l.closeGaps()
 }
 
@@ -38,11 +44,14 @@ func (l *level) closeGaps() {
 		if len(layer) == 0 {
 			continue
 		}
+
 		for _, k := range layer {
 			l.layer[k] = len(kept)
 		}
+
 		kept = append(kept, layer)
 	}
+
 	l.layers = kept
 }
 
@@ -81,21 +90,25 @@ func newRanker(l *level) *ranker {
 		layer:   make([]int, n),
 		under:   make([]int, len(l.nets)),
 	}
+
 	for i := range l.nets {
 		upper, lower := sides(l.nets[i].members)
 		if len(upper) == 0 || len(lower) == 0 {
 			continue
 		}
+
 		for _, k := range upper {
 			r.out[k] = append(r.out[k], n+i)
 			r.bound[k] = true
 		}
+
 		for _, k := range lower {
 			r.out[n+i] = append(r.out[n+i], k)
 			r.reached[k] = true
 			r.bound[k] = true
 		}
 	}
+
 	return r
 }
 
@@ -113,12 +126,14 @@ func sides(members []member) (upper, lower []int) {
 			lower = append(lower, m.kid)
 		}
 	}
+
 	switch {
 	case len(lower) > 0:
 		upper = append(upper, both...)
 	case len(upper) > 0:
 		lower = both
 	}
+
 	return upper, lower
 }
 
@@ -130,9 +145,11 @@ func (r *ranker) walk() {
 			r.visit(k)
 		}
 	}
+
 	for k := range n {
 		r.visit(k)
 	}
+
 	for i, p := range r.post {
 		r.place[p] = len(r.post) - i
 	}
@@ -142,10 +159,13 @@ func (r *ranker) visit(p int) {
 	if r.state[p] != 0 {
 		return
 	}
+
 	r.state[p] = 1
+
 	for _, q := range r.out[p] {
 		r.visit(q)
 	}
+
 	r.post = append(r.post, p)
 }
 
@@ -175,6 +195,7 @@ func (r *ranker) tighten() {
 		if r.reached[k] || len(r.out[k]) == 0 {
 			continue
 		}
+
 		near := -1
 		for _, net := range r.out[k] {
 			for _, q := range r.out[net] {
@@ -183,6 +204,7 @@ func (r *ranker) tighten() {
 				}
 			}
 		}
+
 		if near > 0 {
 			r.layer[k] = near - 1
 		}

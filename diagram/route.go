@@ -29,6 +29,7 @@ func (d *drawer) leave(v int, l *level) {
 	for i := range l.exits {
 		l.exits[i] = -1
 	}
+
 	for _, side := range []Side{start, end} {
 		var out []int
 		for i := range l.nets {
@@ -36,9 +37,11 @@ func (d *drawer) leave(v int, l *level) {
 				out = append(out, i)
 			}
 		}
+
 		if len(out) == 0 {
 			continue
 		}
+
 		at := d.rim(v, l, side)
 		slices.SortStableFunc(out, func(a, b int) int { return compare(at[a], at[b]) })
 		for _, i := range out {
@@ -48,6 +51,7 @@ func (d *drawer) leave(v int, l *level) {
 				d.fitter.add(at[i], 1, 1)
 			}
 		}
+
 		for k, x := range d.fitter.positions() {
 			l.exits[out[k]] = max(x, k)
 		}
@@ -65,6 +69,7 @@ func (d *drawer) rim(v int, l *level, side Side) []float64 {
 		title := d.labels[v].lines[0].width() + 3
 		middle = max(middle, float64(title-l.shift))
 	}
+
 	at := make([]float64, len(l.nets))
 	count := make([]int, len(l.nets))
 	for _, it := range l.items[r.first:r.last] {
@@ -73,6 +78,7 @@ func (d *drawer) rim(v int, l *level, side Side) []float64 {
 			count[p.net]++
 		}
 	}
+
 	for i := range at {
 		at[i] /= float64(max(count[i], 1))
 		if x, ok := l.laneOf(i); ok {
@@ -81,6 +87,7 @@ func (d *drawer) rim(v int, l *level, side Side) []float64 {
 			at[i] = middle
 		}
 	}
+
 	return at
 }
 
@@ -95,22 +102,27 @@ func (d *drawer) route(l *level) {
 				c.runs = append(c.runs, run{net: net, lo: x, hi: x})
 				at[net] = len(c.runs)
 			}
+
 			r := &c.runs[at[net]-1]
 			r.lo = min(r.lo, x)
 			r.hi = max(r.hi, x)
+
 			if low {
 				r.lows = append(r.lows, x)
 			} else {
 				r.ups = append(r.ups, x)
 			}
 		}
+
 		l.touches(k, touch)
 		l.touchLanes(k, touch)
+
 		c.byNet = make([]int, len(c.runs))
 		for i := range c.runs {
 			c.byNet[i] = i
 			at[c.runs[i].net] = 0
 		}
+
 		slices.SortFunc(c.byNet, func(a, b int) int { return c.runs[a].net - c.runs[b].net })
 		c.assign(l.onLane)
 		c.size = d.room(c, k == 0 || k == len(l.rows))
@@ -124,15 +136,18 @@ func (l *level) touches(k int, touch func(net, x int, low bool)) {
 		if r < 0 || r >= len(l.rows) {
 			continue
 		}
+
 		for _, it := range l.items[l.rows[r].first:l.rows[r].last] {
 			for _, p := range it.ports[1-t] {
 				touch(p.net, it.at+p.off, t == 1)
 			}
 		}
 	}
+
 	if k > 0 && k < len(l.rows) {
 		return
 	}
+
 	for i := range l.nets {
 		n := &l.nets[i]
 		if n.leaves() && len(n.members) > 0 && ((n.side == start && k == 0) || (n.side == end && k == len(l.rows))) {
@@ -151,6 +166,7 @@ func (d *drawer) room(c *channel, rim bool) int {
 	case len(c.runs) > 0:
 		return d.gap.wired
 	}
+
 	return d.gap.loose
 }
 
@@ -164,11 +180,14 @@ func (c *channel) assign(reserved func(int) bool) {
 			bent = append(bent, i)
 		}
 	}
+
 	if len(bent) == 0 {
 		return
 	}
+
 	c.order(bent)
 	c.pack(bent)
+
 	if more := c.detours(bent, reserved); len(more) > 0 {
 		c.pack(append(bent, more...))
 	}
@@ -182,11 +201,13 @@ func (c *channel) pack(bent []int) {
 	for _, i := range bent {
 		r := &c.runs[i]
 		r.track = 0
+
 		first := after(r.lo - 1)
 		last := after(r.hi + 1)
 		for _, s := range skyline[first-1 : last] {
 			r.track = max(r.track, s.tracks)
 		}
+
 		skyline = slices.Replace(skyline, first, last, step{r.lo, r.track + 1}, step{r.hi + 1, skyline[last-1].tracks})
 		c.tracks = max(c.tracks, r.track+1)
 	}
@@ -198,6 +219,7 @@ func (c *channel) detours(bent []int, reserved func(int) bool) (more []int) {
 	if len(bent) < 2 {
 		return nil
 	}
+
 	from := map[int][]int{} // indexes of the runs that come from the row before, by position
 	var taken positions
 	for i := range c.runs {
@@ -205,22 +227,27 @@ func (c *channel) detours(bent []int, reserved func(int) bool) (more []int) {
 			from[x] = append(from[x], i)
 			taken.add(x)
 		}
+
 		for _, x := range c.runs[i].lows {
 			taken.add(x)
 		}
 	}
+
 	for _, i := range bent {
 		for k, x := range c.runs[i].lows {
 			if !slices.ContainsFunc(from[x], func(j int) bool { return j != i && c.runs[j].track >= c.runs[i].track }) {
 				continue
 			}
+
 			beside := free(func(x int) bool { return taken.has(x) || reserved(x) }, x)
 			taken.add(beside)
+
 			r := &c.runs[i]
 			r.lows[k] = beside
 			r.lo = min(r.lo, beside)
 			r.hi = max(r.hi, beside)
 			more = append(more, len(c.runs))
+
 			c.runs = append(c.runs, run{
 				net:    r.net,
 				ups:    []int{beside},
@@ -231,6 +258,7 @@ func (c *channel) detours(bent []int, reserved func(int) bool) (more []int) {
 			})
 		}
 	}
+
 	return more
 }
 
@@ -269,8 +297,10 @@ func (c *channel) order(bent []int) {
 		sortInto(bent, keys)
 		return
 	}
+
 	n := len(bent)
 	score := make([]int, n)
+
 	cost := make([]int, n*n)
 	for i := range n {
 		for j := range n {
@@ -279,11 +309,13 @@ func (c *channel) order(bent []int) {
 			}
 		}
 	}
+
 	for i := range n {
 		for j := range n {
 			score[i] += cost[i*n+j] - cost[j*n+i]
 		}
 	}
+
 	out := make([]int, 0, n)
 	done := make([]bool, n)
 	for range n {
@@ -293,12 +325,15 @@ func (c *channel) order(bent []int) {
 				best = i
 			}
 		}
+
 		done[best] = true
 		out = append(out, bent[best])
+
 		for i := range n {
 			score[i] -= cost[i*n+best] - cost[best*n+i]
 		}
 	}
+
 	copy(bent, out)
 }
 
@@ -310,12 +345,14 @@ func before(a, b *run) int {
 	if a.lo > b.hi || b.lo > a.hi {
 		return 0
 	}
+
 	n := 0
 	for _, x := range b.ups {
 		if x >= a.lo && x <= a.hi {
 			n++
 		}
 	}
+
 	for _, x := range a.lows {
 		if x >= b.lo && x <= b.hi {
 			n++
@@ -324,6 +361,7 @@ func before(a, b *run) int {
 			n += covered
 		}
 	}
+
 	return n
 }
 
@@ -331,9 +369,11 @@ func mean(list []int) float64 {
 	if len(list) == 0 {
 		return 0
 	}
+
 	sum := 0
 	for _, x := range list {
 		sum += x
 	}
+
 	return float64(sum) / float64(len(list))
 }

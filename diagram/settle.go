@@ -10,25 +10,30 @@ func (d *drawer) settle(l *level) {
 	if len(d.beside[0]) < len(l.nets) {
 		d.beside = [2][]touching{make([]touching, len(l.nets)), make([]touching, len(l.nets))}
 	}
+
 	s := settler{d: d, l: l, beside: d.beside}
 	d.repack(l)
 	for range 3 {
 		for r := 1; r < len(l.rows); r++ {
 			s.follow(r, 0)
 		}
+
 		for r := len(l.rows) - 2; r >= 0; r-- {
 			s.follow(r, 1)
 		}
+
 		for r := range l.rows {
 			s.follow(r, 2)
 		}
 	}
+
 	for range 2 {
 		for r := range l.rows {
 			s.bend(r, 0)
 			s.bend(r, 1)
 		}
 	}
+
 	l.origin()
 }
 
@@ -59,11 +64,13 @@ func (l *level) origin() {
 				slices.MinFunc(l.items[r.first:r.last], func(a, b item) int { return a.at - b.at }).at)
 		}
 	}
+
 	for _, r := range l.rows {
 		by := minimum
 		if l.free(r) {
 			by = l.items[r.first].at
 		}
+
 		for i := r.first; i < r.last; i++ {
 			l.items[i].at -= by
 			l.width = max(l.width, l.items[i].at+l.items[i].size)
@@ -104,6 +111,7 @@ func (s *settler) computeNeighbours(r int) {
 				s.beside[t][p.net] = touching{}
 			}
 		}
+
 		other := r - 1 + 2*t
 		if other >= 0 && other < len(s.l.rows) {
 			for i := s.l.rows[other].first; i < s.l.rows[other].last; i++ {
@@ -114,6 +122,7 @@ func (s *settler) computeNeighbours(r int) {
 				}
 			}
 		}
+
 		for i := s.l.rows[r].first; i < s.l.rows[r].last; i++ {
 			for _, p := range s.l.items[i].ports[t] {
 				s.beside[t][p.net].own++
@@ -135,6 +144,7 @@ func (s *settler) follow(r, side int) {
 		}
 		s.d.fitter.add(want, weight, distance)
 	}
+
 	for i, at := range s.d.fitter.positions() {
 		s.l.items[row.first+i].at = at
 	}
@@ -146,25 +156,31 @@ func (s *settler) preferredPosition(it *item, side int) (want, weight float64) {
 		if side != 2 && t != side {
 			continue
 		}
+
 		for _, p := range it.ports[t] {
 			there := s.beside[t][p.net]
 			if there.n == 0 {
 				continue
 			}
+
 			w := 1.0
 			if it.kid < 0 {
 				w = 3 // a bend in a long wire is more visible
 			}
+
 			if !there.straight() {
 				w /= 64 // there is a bend in any case
 			}
+
 			want += w * (there.mean() - float64(p.off))
 			weight += w
 		}
 	}
+
 	if weight == 0 {
 		return float64(it.at), 0.1
 	}
+
 	return want / weight, weight
 }
 
@@ -189,6 +205,7 @@ func (f *fitter) add(want, weight float64, distance int) {
 		b = block{f.blocks[k].w + b.w, f.blocks[k].wy + b.wy, f.blocks[k].n + b.n}
 		f.blocks = f.blocks[:k]
 	}
+
 	f.blocks = append(f.blocks, b)
 	f.offsets = append(f.offsets, f.length)
 	f.length += distance
@@ -205,9 +222,11 @@ func (f *fitter) positions() []int {
 			i++
 		}
 	}
+
 	f.blocks = f.blocks[:0]
 	f.offsets = f.offsets[:0]
 	f.length = 0
+
 	return out
 }
 
@@ -230,6 +249,7 @@ func (s *settler) bendItem(it *item, ps []port, side int) {
 	if room := it.size - 2; (len(ps)-1)*gap+1 > room {
 		gap = 1
 	}
+
 	low := 1
 	high := it.size - 2
 	if it.size >= 6 && s.d.flow == Down && (len(ps)-1)*gap+1 <= it.size-4 {
@@ -237,13 +257,16 @@ func (s *settler) bendItem(it *item, ps []port, side int) {
 		low = 2
 		high = it.size - 3
 	}
+
 	for i := range ps {
 		s.d.fitter.add(min(max(wanted(ps[i]), float64(low)), float64(high)), 1, gap)
 	}
+
 	at := s.d.fitter.positions()
 	for i := range at {
 		at[i] = max(at[i], low+i*gap)
 	}
+
 	for i := range at {
 		ps[i].off = min(at[i], high-(len(at)-1-i)*gap)
 	}
@@ -252,14 +275,18 @@ func (s *settler) bendItem(it *item, ps []port, side int) {
 // towards returns the preferred position of a port on its item: opposite its only partner, or near the middle.
 func (s *settler) towards(it *item, p port, side int) float64 {
 	middle := float64(it.size-1) / 2
+
 	there := s.beside[side][p.net]
 	if there.n == 0 {
 		return middle
 	}
+
 	off := there.mean() - float64(it.at)
+
 	if there.straight() {
 		return off
 	}
+
 	const lean = 4 // a small shift, so that neighbouring ports are in the order of their targets
 	return middle + min(max((off-middle)/float64(it.size+8), -1), 1)/lean
 }

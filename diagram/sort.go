@@ -19,24 +19,29 @@ func (l *level) sort(known func(node int) (float64, bool)) {
 		old = l.recall(layer, known) || old
 		l.number(layer)
 	}
+
 	l.recall(l.loose, known)
 	l.number(l.loose)
+
 	if !old {
 		for range 2 {
 			for _, layer := range l.layers {
 				l.gather(layer)
 			}
+
 			for _, layer := range slices.Backward(l.layers) {
 				l.gather(layer)
 			}
 		}
 	}
+
 	means := make([][]float64, len(l.kids))
 	for range sweeps {
 		changed := false
 		for _, layer := range l.layers {
 			changed = (len(layer) > 1 && l.exchange(layer, means)) || changed
 		}
+
 		if !changed {
 			return
 		}
@@ -55,9 +60,11 @@ func (l *level) recall(layer []int, known func(int) (float64, bool)) bool {
 		}
 		keys = append(keys, keyed{last, len(keys), k})
 	}
+
 	if any {
 		sortInto(layer, keys)
 	}
+
 	return any
 }
 
@@ -75,6 +82,7 @@ func sortInto(list []int, keys []keyed) {
 		}
 		return compare(a.key, b.key)
 	})
+
 	for i, k := range keys {
 		list[i] = k.value
 	}
@@ -113,12 +121,15 @@ func (l *level) gather(layer []int) {
 				n++
 			}
 		}
+
 		want := l.at[k]
 		if n > 0 {
 			want = sum / float64(n)
 		}
+
 		keys = append(keys, keyed{want, len(keys), k})
 	}
+
 	sortInto(layer, keys)
 	l.number(layer)
 }
@@ -130,11 +141,13 @@ func (l *level) sumWithout(n *lnet, kid int) (sum float64) {
 	if len(n.members) > small {
 		return n.sum - l.at[kid]
 	}
+
 	for _, m := range n.members {
 		if m.kid != kid {
 			sum += l.at[m.kid]
 		}
 	}
+
 	return sum
 }
 
@@ -147,9 +160,11 @@ func (l *level) mean(net, without int) (float64, bool) {
 		sum += 0.5 + n.pull
 		count++
 	}
+
 	if count == 0 {
 		return 0, false
 	}
+
 	return sum / float64(count), true
 }
 
@@ -166,6 +181,7 @@ func (l *level) exchange(layer []int, means [][]float64) bool {
 			means[k] = append(means[k], mean)
 		}
 	}
+
 	changed := false
 	for again, n := true, 0; again && n < min(rounds, len(layer)); n++ {
 		again = false
@@ -180,6 +196,7 @@ func (l *level) exchange(layer []int, means [][]float64) bool {
 			}
 		}
 	}
+
 	l.number(layer)
 	return changed
 }
@@ -187,9 +204,11 @@ func (l *level) exchange(layer []int, means [][]float64) bool {
 // crossings returns the number of pairs of wires that cross if u is before v.
 func (l *level) crossings(u, v int, means [][]float64) int {
 	c := 0
+
 	if len(means[u])*len(means[v]) > tangled {
 		return 0
 	}
+
 	for i, a := range means[u] {
 		for j, b := range means[v] {
 			if l.of[u][i] != l.of[v][j] && a > b+1e-9 {
@@ -197,5 +216,6 @@ func (l *level) crossings(u, v int, means [][]float64) int {
 			}
 		}
 	}
+
 	return c
 }

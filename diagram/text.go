@@ -18,10 +18,14 @@ type Charset struct {
 func Unicode() *Charset {
 	light := [16]string{" ", "╵", "╶", "└", "╷", "│", "┌", "├", "╴", "┘", "─", "┴", "┐", "┤", "┬", "┼"}
 	c := &Charset{
-		Light: light, Dashed: light,
-		Heavy: [16]string{" ", "╹", "╺", "┗", "╻", "┃", "┏", "┣", "╸", "┛", "━", "┻", "┓", "┫", "┳", "╋"},
-		Head:  [4]string{"▴", "▸", "▾", "◂"}, Both: [4]string{"↕", "↔", "↕", "↔"}, Self: "↺",
+		Light:  light,
+		Dashed: light,
+		Heavy:  [16]string{" ", "╹", "╺", "┗", "╻", "┃", "┏", "┣", "╸", "┛", "━", "┻", "┓", "┫", "┳", "╋"},
+		Head:   [4]string{"▴", "▸", "▾", "◂"},
+		Both:   [4]string{"↕", "↔", "↕", "↔"},
+		Self:   "↺",
 	}
+
 	c.Dashed[upright] = "┆"
 	c.Dashed[flat] = "┄"
 	return c
@@ -35,6 +39,7 @@ func ASCII() *Charset {
 		c.Heavy[a] = "#"
 		c.Dashed[a] = "+"
 	}
+
 	c.Light[upright] = "|"
 	c.Heavy[upright] = "#"
 	c.Dashed[upright] = ":"
@@ -44,6 +49,7 @@ func ASCII() *Charset {
 	c.Light[0] = " "
 	c.Heavy[0] = " "
 	c.Dashed[0] = " "
+
 	return c
 }
 
@@ -59,6 +65,7 @@ func (c *Charset) Glyph(x Cell, heavy bool) string {
 	case x.Dashed:
 		return c.Dashed[x.Arms]
 	}
+
 	return c.Light[x.Arms]
 }
 
@@ -70,13 +77,16 @@ func (p *Picture) Text(c *Charset) string {
 		for _, t := range p.Boxes[i].Texts {
 			g.Put(t.X, t.Y, t.Text, cell.Style{})
 		}
+
 		if at, ok := p.Boxes[i].SelfAt(); ok {
 			g.Put(at.X, at.Y, c.Self, cell.Style{})
 		}
 	}
+
 	for _, n := range p.Notes {
 		g.Put(n.X, n.Y, n.Text, cell.Style{})
 	}
+
 	return strings.TrimRight(g.Plain(), "\n") + "\n"
 }
 

@@ -23,15 +23,18 @@ func (r *Rabbit) Ensure(ctx context.Context, a bus.Account) error {
 	if a.Name == "" || a.Password == "" {
 		return i18n.Errorf("create a RabbitMQ user: a name and a password are required")
 	}
+
 	const script = ctl + `IFS= read -r pass
 printf '%s\n' "$pass" | "$own" --quiet add_user "$1" >/dev/null 2>&1 || printf '%s\n' "$pass" | "$own" --quiet change_password "$1" >/dev/null
 "$own" --quiet set_permissions "$1" "$2" "$3" "$4"
 if [ -n "$5" ]; then "$own" --quiet set_topic_permissions "$1" "$5" '.*' "$6"; fi`
+
 	_, err := r.engine.exec(ctx, r.id, a.Password+"\n", "bash", "-c", script, "bash",
 		a.Name, anchored(a.Configure), anchored(a.Write), anchored(a.Read), a.Topic, anchored(a.Keys))
 	if err != nil {
 		return i18n.Errorf("create the RabbitMQ user %s: %w", a.Name, err)
 	}
+
 	return nil
 }
 

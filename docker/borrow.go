@@ -29,15 +29,19 @@ func (e *Engine) ImportFrame(ctx context.Context, i Image, progress Progress) er
 	if err := e.sharesFiles(ctx); err != nil {
 		return err
 	}
+
 	progress.report("making %s of the programs of this host, which its machines can use, not change", i.Tag)
+
 	if wanted := slices.DeleteFunc(slices.Clone(i.Packages),
 		func(p string) bool { return slices.Contains(hostimage.Minimal, p) }); len(wanted) > 0 {
 		progress.report("what recipes need of %s has to be installed on this host", strings.Join(wanted, ", "))
 	}
+
 	if err := e.importImage(ctx, i, imageChanges(borrower, i.Packages),
 		func(to io.Writer) error { return hostimage.WriteFrame(to, "/") }); err != nil {
 		return i18n.Errorf("create an image that uses the programs of this host: %w", err)
 	}
+
 	return nil
 }
 
@@ -58,9 +62,11 @@ func (e *Engine) grounded(ctx context.Context, i Image, old bool, progress Progr
 			bare, err = e.borrows(ctx, i.Tag)
 		}
 	}
+
 	if err == nil && bare {
 		return i18n.Errorf("install packages on %s: %w, which the image cannot change", i.Tag, errBorrowed)
 	}
+
 	return err
 }
 
@@ -90,8 +96,10 @@ func (e *Engine) TagForOthers(ctx context.Context, tag, name string) error {
 	} else if err == nil {
 		_, err = e.api.ImageTag(ctx, client.ImageTagOptions{Source: tag, Target: name})
 	}
+
 	if err != nil {
 		return i18n.Errorf("name the image %s: %w", name, err)
 	}
+
 	return nil
 }

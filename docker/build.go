@@ -51,11 +51,13 @@ func (q Build) files() (*dockerfile.Context, error) {
 	} else if !filepath.IsAbs(q.Context) {
 		return nil, nil
 	}
+
 	files, err := dockerfile.Open(q.Context, q.Dockerfile, q.Hidden...)
 	if err == nil && q.Text != "" && q.Text != files.Text {
 		files.Text = q.Text
 		files.Extended = true
 	}
+
 	return files, err
 }
 
@@ -103,6 +105,7 @@ func (b *Builder) Build(
 	if err != nil {
 		return "", err
 	}
+
 	// The file of --iidfile is of no use, because with the containerd store its digest is not the id of the image.
 	draft := "roboconf/building:" + strings.ToLower(rand.Text())
 	defer func() {
@@ -110,6 +113,7 @@ func (b *Builder) Build(
 		defer cancel()
 		_, _ = b.api.ImageRemove(ctx, draft, client.ImageRemoveOptions{}) // a failed build has no such tag
 	}()
+
 	log := newBuildLog(files, progress, q.Replace...)
 	switch {
 	case q.Program != "":
@@ -119,13 +123,16 @@ func (b *Builder) Build(
 	default:
 		err = b.buildWithFrontend(ctx, q, files, draft, log)
 	}
+
 	if err != nil {
 		return "", err
 	}
+
 	built, err := b.api.ImageInspect(ctx, draft)
 	if err != nil {
 		return "", i18n.Errorf("inspect the image that was built: %w", err)
 	}
+
 	return built.ID, b.Tag(ctx, built.ID, tags(built.ID))
 }
 
@@ -146,15 +153,18 @@ func (b *Builder) findBuilder(ctx context.Context) builderKind {
 		}
 		return engineAPI // Podman has no BuildKit
 	}
+
 	if exec.CommandContext(ctx, "docker", "buildx", "version").Run() == nil {
 		return buildx
 	}
+
 	text, _ := exec.CommandContext(ctx, "docker", "--version").Output() // empty without that command
 	if found := clientVersion.FindSubmatch(text); found != nil {
 		if major, _ := strconv.Atoi(string(found[1])); major >= 19 && major < 23 { // Docker Engine 23.0 release notes
 			return oldClient
 		}
 	}
+
 	return engineAPI
 }
 
@@ -198,11 +208,13 @@ func (b *Builder) buildWithFrontend(
 	if err == nil || chosen || !strings.Contains(err.Error(), noContexts) {
 		return err
 	}
+
 	log.progress.report("this engine needs %s for further build contexts", stableFrontend)
 	args := map[string]string{}
 	maps.Copy(args, q.Args)
 	q.Args = args
 	args[frontendArg] = stableFrontend
+
 	return b.buildByCommand(ctx, q, files, tag, newBuildLog(files, log.progress, q.Replace...))
 }
 
@@ -215,12 +227,14 @@ func (b *Builder) buildByCommand(
 	if b.kind == oldClient && len(q.Contexts) > 0 {
 		return i18n.Errorf("this docker command has no further build contexts; " + buildxAdvice)
 	}
+
 	if files != nil && files.Extended { // an ignore file beside a Dockerfile replaces that of the context
 		dir, err := os.MkdirTemp("", "roboconf-build-")
 		if err != nil {
 			return err
 		}
 		defer os.RemoveAll(dir)
+
 		q.Dockerfile = filepath.Join(dir, filepath.Base(q.Dockerfile))
 		err = errors.Join(os.WriteFile(q.Dockerfile, []byte(files.Text), 0o600),
 			os.WriteFile(q.Dockerfile+dockerfile.IgnoreSuffix, []byte(ignoreText(b.kind, files.Ignore)), 0o600))
@@ -228,10 +242,12 @@ func (b *Builder) buildByCommand(
 			return err
 		}
 	}
+
 	words, env := buildCommand(b.kind, b.host, q, tag)
 	if b.kind == podman && files != nil && files.Extended {
 		words = append(words, "--ignorefile="+q.Dockerfile+dockerfile.IgnoreSuffix)
 	}
+
 	return runBuilder(ctx, append(words, "--", q.Context), env, log)
 }
 
@@ -243,10 +259,12 @@ func runBuilder(ctx context.Context, words, env []string, log *buildLog) error {
 	cmd.Stderr = log
 	cmd.WaitDelay = interruptGrace
 	interruptAll(cmd)
+
 	err := log.during(cmd.Run)
 	if _, ran := errors.AsType[*exec.ExitError](err); ran {
 		return log.failure()
 	}
+
 	return err
 }
 
@@ -265,6 +283,7 @@ func ignoreText(kind builderKind, text string) string {
 func buildCommand(kind builderKind, host string, q Build, tag string) (words, env []string) {
 	// Attestations have the time of the build, so the id would change (Docker's manual, "Build variables").
 	env = []string{"DOCKER_HOST=" + host, "DOCKER_CONTEXT=", "DOCKER_BUILDKIT=1", "BUILDX_NO_DEFAULT_ATTESTATIONS=1"}
+
 	switch kind {
 	case buildx: // the builder "default" is that of the engine, which docker build uses too
 		words = []string{"docker", "buildx", "build", "--builder=default", "--progress=plain"}
@@ -273,6 +292,7 @@ func buildCommand(kind builderKind, host string, q Build, tag string) (words, en
 	default:
 		words = []string{"docker", "build", "--progress=plain"}
 	}
+
 	for _, flag := range [][2]string{
 		{"tag", tag}, {"file", q.Dockerfile}, {"target", q.Target}, {"network", q.Network}, {"platform", q.Platform},
 	} {
@@ -280,12 +300,15 @@ func buildCommand(kind builderKind, host string, q Build, tag string) (words, en
 			words = append(words, "--"+flag[0]+"="+flag[1])
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(q.Args)) {
 		words = append(words, "--build-arg="+name+"="+q.Args[name])
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(q.Contexts)) {
 		words = append(words, "--build-context="+name+"="+q.Contexts[name])
 	}
+
 	for n, id := range slices.Sorted(maps.Keys(q.Secrets)) {
 		source := "src=" + q.Secrets[id].File
 		if q.Secrets[id].File == "" { // other users can read the arguments of a process, but not its variables
@@ -293,9 +316,11 @@ func buildCommand(kind builderKind, host string, q Build, tag string) (words, en
 			source = "env=" + variable
 			env = append(env, variable+"="+q.Secrets[id].Value)
 		}
+
 		var record strings.Builder
 		_ = csv.NewWriter(&record).WriteAll([][]string{{"id=" + id, source}}) // a Builder takes everything
 		words = append(words, "--secret="+strings.TrimSuffix(record.String(), "\n"))
 	}
+
 	return words, env
 }

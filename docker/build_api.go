@@ -20,13 +20,22 @@ func (b *Builder) buildByAPI(ctx context.Context, q Build, files *dockerfile.Con
 		}
 		return i18n.Errorf("secrets and further contexts of a build need BuildKit; " + buildxAdvice)
 	}
+
 	o := client.ImageBuildOptions{
-		Tags: []string{tag}, Remove: true, ForceRemove: true, Target: q.Target, NetworkMode: q.Network,
-		Dockerfile: dockerfile.ArchivedName, BuildArgs: map[string]*string{}, Platforms: platformList(q.Platform),
+		Tags:        []string{tag},
+		Remove:      true,
+		ForceRemove: true,
+		Target:      q.Target,
+		NetworkMode: q.Network,
+		Dockerfile:  dockerfile.ArchivedName,
+		BuildArgs:   map[string]*string{},
+		Platforms:   platformList(q.Platform),
 	}
+
 	for name, value := range q.Args {
 		o.BuildArgs[name] = &value
 	}
+
 	var archive io.Reader
 	sent := func() error { return nil }
 	if files == nil {
@@ -36,23 +45,27 @@ func (b *Builder) buildByAPI(ctx context.Context, q Build, files *dockerfile.Con
 		o.AuthConfigs = HostDiscovery().baseLogins(ctx, dockerfile.Bases(files.Text, q.Args))
 		archive, sent = archiveOf(files)
 	}
+
 	err := log.during(func() error {
 		got, err := b.api.ImageBuild(ctx, archive, o)
 		if err != nil {
 			return shorten(err)
 		}
 		defer got.Body.Close()
+
 		return answers(got.Body, func(text string) { _, _ = io.WriteString(log, text) })
 	})
 	if unread := sent(); unread != nil || err == nil {
 		return unread
 	}
+
 	fmt.Fprintf(log, "\n%v\n", err)
 	failed := log.failure()
 	if line := log.file.NeedsBuildKit(); line != 0 && (failed.Line == 0 || failed.Line == line) {
 		failed.Line = line
 		failed.Reason = "this instruction needs BuildKit; " + buildxAdvice
 	}
+
 	return failed
 }
 
@@ -65,6 +78,7 @@ func archiveOf(files *dockerfile.Context) (_ io.Reader, wait func() error) {
 		write.CloseWithError(err)
 		written <- err
 	}()
+
 	return read, func() error {
 		_ = read.Close() // it never fails
 		if err := <-written; err != nil && !errors.Is(err, io.ErrClosedPipe) {

@@ -60,31 +60,41 @@ func (e *Engine) openContainerWith(
 	ctx context.Context, name, image string, program []string, host container.HostConfig,
 ) (*buildContainer, error) {
 	host.AutoRemove = true
+
 	made, err := e.createContainer(ctx, client.ContainerCreateOptions{
 		Name: name,
 		Config: &container.Config{
-			Image: image, Hostname: "localhost", User: "root", Entrypoint: program,
-			OpenStdin: true, StdinOnce: true, AttachStdin: true,
-			Labels: map[string]string{LabelRole: "workshop"},
+			Image:       image,
+			Hostname:    "localhost",
+			User:        "root",
+			Entrypoint:  program,
+			OpenStdin:   true,
+			StdinOnce:   true,
+			AttachStdin: true,
+			Labels:      map[string]string{LabelRole: "workshop"},
 		},
 		HostConfig: &host,
 	})
 	if conflicts(err) {
 		return nil, errBusy
 	}
+
 	if err != nil {
 		return nil, i18n.Errorf("create the container %s: %w", cmp.Or(name, "of "+image), err)
 	}
+
 	w := &buildContainer{engine: e, id: made.ID}
 	attached, err := e.api.ContainerAttach(ctx, w.id, client.ContainerAttachOptions{Stream: true, Stdin: true})
 	if err == nil {
 		w.input = attached.HijackedResponse
 		_, err = e.api.ContainerStart(ctx, w.id, client.ContainerStartOptions{})
 	}
+
 	if err != nil {
 		err = i18n.Errorf("start the container %s: %w", cmp.Or(name, "of "+image), err)
 		return nil, errors.Join(err, w.close(ctx))
 	}
+
 	return w, nil
 }
 
@@ -92,9 +102,11 @@ func (e *Engine) openContainerWith(
 func (w *buildContainer) close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout*6)
 	defer cancel()
+
 	if w.input.Conn != nil {
 		w.input.Close()
 	}
+
 	_, err := w.engine.api.ContainerRemove(ctx, w.id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
 	if errdefs.IsConflict(err) { // the engine is removing it already
 		return w.engine.awaitGone(ctx, w.id)
@@ -102,6 +114,7 @@ func (w *buildContainer) close(ctx context.Context) error {
 	if err != nil && !absent(err) {
 		return i18n.Errorf("remove the container %s: %w", w.id[:12], err)
 	}
+
 	return nil
 }
 
@@ -117,6 +130,7 @@ func (e *Engine) awaitGone(ctx context.Context, name string) error {
 			return i18n.Errorf("wait for the end of the container %s: %w", name, err)
 		}
 	}
+
 	select {
 	case <-time.After(200 * time.Millisecond):
 		return nil
@@ -137,6 +151,7 @@ func (e *Engine) awaitTurn(ctx context.Context, name string, within time.Duratio
 	if err := e.awaitGone(first, name); err == nil || ctx.Err() != nil || first.Err() == nil {
 		return err
 	}
+
 	there, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
 	if err != nil && !absent(err) {
 		return i18n.Errorf("inspect the container %s: %w", name, err)
@@ -144,6 +159,7 @@ func (e *Engine) awaitTurn(ctx context.Context, name string, within time.Duratio
 	if err == nil && there.Container.State.Status == container.StateCreated {
 		return (&buildContainer{engine: e, id: there.Container.ID}).close(ctx)
 	}
+
 	return e.awaitGone(ctx, name)
 }
 
@@ -158,11 +174,13 @@ func (w *buildContainer) export(ctx context.Context, to io.Writer) error {
 	--exclude=./dev/* --exclude=./run/.containerenv --exclude=./run/secrets --exclude=.` + scratch +
 		`/* --exclude=./.dockerenv --exclude=./etc/hosts --exclude=./etc/hostname --exclude=./etc/resolv.conf . ` +
 		`|| [ $? = 1 ] # 1: something changed meanwhile, /proc for instance`
+
 	var complaints bytes.Buffer
 	err := w.engine.execTo(ctx, w.id, client.ExecCreateOptions{Cmd: []string{"sh", "-s"}}, script, to, &complaints)
 	if err != nil {
 		return i18n.Errorf("read what was installed: %w: %s", err, strings.TrimSpace(complaints.String()))
 	}
+
 	return nil
 }
 

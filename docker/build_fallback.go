@@ -38,6 +38,7 @@ func (f Fallback) on(base Image) Image {
 	first := strings.ReplaceAll(append(slices.Clip(f.Packages), "debian")[0], "+", "x")
 	i.Tag = fmt.Sprintf("roboconf/fallback:%.60s-%x", first, sum[:4])
 	i.fallback = &f
+
 	return i
 }
 
@@ -47,16 +48,20 @@ func (e *Engine) PrepareFallback(ctx context.Context, f Fallback, progress Progr
 	if name, err = e.Existing(ctx, i); err == nil && name == "" { // the caller has just found no registry
 		name, err = e.Prepare(ctx, i, progress)
 	}
+
 	if err != nil {
 		return "", "", err
 	}
+
 	found, err := e.api.ImageInspect(ctx, name)
 	if err != nil {
 		return "", "", i18n.Errorf("inspect the image %s: %w", name, err)
 	}
+
 	if found.Config != nil {
 		has = found.Config.Labels[labelFallback]
 	}
+
 	return name, has, nil
 }
 
@@ -78,25 +83,31 @@ func (w *buildContainer) finishFallback(ctx context.Context, f Fallback, progres
 	if err != nil {
 		return nil, err
 	}
+
 	var files []file
 	for name, content := range contents {
 		files = append(files, file{path.Join(dir, name), 0o644, bytes.NewReader(content), int64(len(content))})
 	}
+
 	if err := w.engine.put(ctx, w.id, files...); err != nil {
 		return nil, i18n.Errorf("copy the settings of mirrors into a container: %w", err)
 	}
+
 	log := newBuildLog(nil, progress, replace...)
 	err = log.during(func() error { return w.run(ctx, []string{"FILES=" + dir, "HOME=" + scratch}, f.Script, log) })
+
 	lines := log.failure().Output
 	if _, failed := errors.AsType[exitError](err); failed || (err == nil && len(lines) == 0) {
 		return nil, &BuildError{Reason: "its programs could not be installed", Output: lines}
 	} else if err != nil {
 		return nil, err
 	}
+
 	has := strconv.Quote(lines[len(lines)-1])
 	changes := []string{"ENV PATH=" + usualPath, `CMD ["/bin/bash"]`, "LABEL " + labelFallback + "=" + has}
 	for _, item := range f.Env {
 		changes = append(changes, "ENV "+item)
 	}
+
 	return changes, nil
 }

@@ -88,6 +88,7 @@ func (l *buildLog) during(run func() error) error {
 	go func() { ended <- run() }()
 	tick := time.NewTicker(buildTick)
 	defer tick.Stop()
+
 	for n := 1; ; n++ {
 		select {
 		case err := <-ended:
@@ -101,6 +102,7 @@ func (l *buildLog) during(run func() error) error {
 
 func (l *buildLog) report(output bool) {
 	var lines []i18n.Text
+
 	l.mu.Lock()
 	for _, s := range l.begun {
 		if !s.shown {
@@ -108,12 +110,15 @@ func (l *buildLog) report(output bool) {
 			s.shown = true
 		}
 	}
+
 	l.begun = nil
+
 	if output && l.recent != "" {
 		lines = append(lines, i18n.Raw("  "+l.recent))
 		l.recent = ""
 	}
 	l.mu.Unlock()
+
 	for _, line := range lines {
 		l.progress.report("%s", line.MapRaw(func(s string) string { return fmt.Sprintf("%.*s", buildLineWidth, s) }))
 	}
@@ -127,6 +132,7 @@ func (s *buildStep) title() i18n.Text {
 func (l *buildLog) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	l.rest = append(l.rest, p...)
 	for {
 		end := bytes.IndexAny(l.rest, "\r\n")
@@ -134,9 +140,11 @@ func (l *buildLog) Write(p []byte) (int, error) {
 			l.rest = l.rest[:min(len(l.rest), longestLine)]
 			return len(p), nil
 		}
+
 		if line := strings.TrimRight(l.replacer.Replace(string(l.rest[:end])), " \t"); line != "" {
 			l.line(line[:min(len(line), longestLine)])
 		}
+
 		l.rest = l.rest[end+1:]
 	}
 }
@@ -147,6 +155,7 @@ func lastLines(lines []string, more string) []string {
 
 func (l *buildLog) line(line string) {
 	l.last = lastLines(l.last, line)
+
 	if found := vertexLine.FindStringSubmatch(line); found != nil {
 		l.vertex(found[1], found[2])
 	} else if found := classicStep.FindStringSubmatch(line); found != nil && len(l.steps) == 0 {
@@ -165,10 +174,12 @@ func (l *buildLog) line(line string) {
 func (l *buildLog) classic(name, stage, step string) *buildStep {
 	s := &buildStep{name: name}
 	at, _ := strconv.Atoi(step)
+
 	stages, _ := strconv.Atoi(stage)
 	if strings.HasPrefix(name, "STEP") {
 		stages = 1
 	}
+
 	for n, i := range l.file {
 		if i.Keyword == "FROM" {
 			stages--
@@ -177,6 +188,7 @@ func (l *buildLog) classic(name, stage, step string) *buildStep {
 			}
 		}
 	}
+
 	if at >= 1 && at <= len(l.file) {
 		i := l.file[at-1]
 		s.line = i.Line
@@ -184,6 +196,7 @@ func (l *buildLog) classic(name, stage, step string) *buildStep {
 			s.base = i.Args[0]
 		}
 	}
+
 	return s
 }
 
@@ -225,6 +238,7 @@ func (l *buildLog) newVertex(name string) *buildStep {
 	} else {
 		s.shown = true
 	}
+
 	return s
 }
 
@@ -237,8 +251,10 @@ var parseError = regexp.MustCompile(`dockerfile parse error (?:on )?line (\d+): 
 // failure describes the end of a build that failed.
 func (l *buildLog) failure() *BuildError {
 	_, _ = l.Write([]byte("\n"))
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	e := &BuildError{Reason: "the build failed", Output: l.last}
 	if s := l.failed; s != nil && s.base != "" {
 		e.Line = s.line
@@ -251,6 +267,7 @@ func (l *buildLog) failure() *BuildError {
 			e.Output = slices.Concat(s.errors, []string{"..."}, s.output)
 		}
 	}
+
 	for _, line := range l.last {
 		if found := sourceLine.FindStringSubmatch(line); found != nil {
 			e.Line, _ = strconv.Atoi(found[1])
@@ -260,5 +277,6 @@ func (l *buildLog) failure() *BuildError {
 			e.Output = nil
 		}
 	}
+
 	return e
 }

@@ -78,6 +78,7 @@ func TestALoginIsOnlyForItsRegistry(t *testing.T) {
 		Env: func(string) string { return "" }, Home: "/home/me",
 		FS: fstest.MapFS{"home/me/.docker/config.json": {Data: []byte(config)}},
 	}
+
 	for image, want := range map[string]string{"redis:7": "hub a:b", "r.test:5000/shop": "me pw", "r.test/shop": " "} {
 		if got, _ := from.login(t.Context(), image); got.Username+" "+got.Password != want {
 			t.Errorf("%s: %+v", image, got)
@@ -95,12 +96,14 @@ func TestPodmanGetsPatternsWithoutALeadingSlash(t *testing.T) {
 func FuzzBuildLog(f *testing.F) {
 	f.Add("#3 [internal] load metadata for golang:1\n#5 [build 2/2] RUN go build\n#5 0.3 no\n#5 ERROR: 1\n", uint(9))
 	f.Add("Step 3/6 : RUN go build\rno Go files\n[2/2] STEP 3/3: COPY b /b\nDockerfile:3\n", uint(20))
+
 	f.Fuzz(func(t *testing.T, output string, cut uint) {
 		log := newBuildLog(&dockerfile.Context{Text: twoStages}, func(i18n.Text) {})
 		cut %= uint(len(output) + 1)
 		_, _ = io.WriteString(log, output[:cut])
 		log.report(true)
 		_, _ = io.WriteString(log, output[cut:])
+
 		if got := log.failure(); len(got.Output) > lastBuildLines || got.Error() == "" {
 			t.Errorf("%d lines: %v", len(got.Output), got)
 		}

@@ -25,20 +25,25 @@ func (b *Builder) buildByProgram(ctx context.Context, q Build, tag string, log *
 			words = append(words, "--network="+q.Network)
 		}
 	}
+
 	if q.Platform != "" {
 		words = append(words, "--platform="+q.Platform)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(q.Args)) {
 		words = append(words, "--env="+name+"="+q.Args[name])
 	}
+
 	err := runBuilder(ctx, append(words, last), []string{"DOCKER_HOST=" + b.host, "DOCKER_CONTEXT="}, log)
 	if errors.Is(err, exec.ErrNotFound) {
 		return i18n.Errorf("the program %s is not in PATH; install it (%s), or remove %s",
 			q.Program, home, image.KeyBuildBuilder)
 	}
+
 	if failed, ok := errors.AsType[*BuildError](err); ok {
 		failed.Reason = i18n.Textf("%s failed", q.Program)
 		failed.Line = 0
 	}
+
 	return err
 }

@@ -23,19 +23,23 @@ func TestAnotherProgramBuilds(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		t.Setenv("PATH", dir)
+
 		b := &Builder{Engine: &Engine{host: "unix:///engine"}}
 		q := Build{Context: "/src", Program: program, Platform: "linux/arm64", Args: map[string]string{"A": "b c"}}
 		build := func() error { return b.buildByProgram(t.Context(), q, "t", newBuildLog(nil, nil)) }
 		if err := build(); err == nil || !strings.Contains(err.Error(), program+" is not in PATH; install it") {
 			t.Errorf("without %s: %v", program, err)
 		}
+
 		if err := os.WriteFile(filepath.Join(dir, program), []byte(strictProgram), 0o755); err != nil {
 			t.Fatal(err)
 		}
+
 		t.Setenv("WANT", want)
 		if build() != nil {
 			t.Errorf("%s: %v", program, build())
 		}
+
 		t.Setenv("WANT", "")
 		failed, ok := errors.AsType[*BuildError](build())
 		if !ok || failed.Reason.String() != program+" failed" ||

@@ -24,7 +24,9 @@ func TestAnOldEngineGetsAFrontendForFurtherContexts(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "docker"), []byte(oldEngine), 0o755); err != nil {
 		t.Fatal(err)
 	}
+
 	t.Setenv("PATH", dir)
+
 	for name, c := range map[string]struct {
 		refusal, text string
 		args          map[string]string
@@ -38,6 +40,7 @@ func TestAnOldEngineGetsAFrontendForFurtherContexts(t *testing.T) {
 		t.Setenv("REFUSAL", c.refusal)
 		b := &Builder{Engine: &Engine{}, kind: buildx}
 		files := &dockerfile.Context{Text: c.text + "FROM base\n"}
+
 		q := Build{Context: dir, Args: c.args, Contexts: map[string]string{"base": "docker-image://a"}}
 		err := b.buildWithFrontend(t.Context(), q, files, "t", newBuildLog(files, nil))
 		calls, _ := os.ReadFile(filepath.Join(dir, "docker.calls"))
@@ -45,6 +48,7 @@ func TestAnOldEngineGetsAFrontendForFurtherContexts(t *testing.T) {
 		if (err == nil) != c.builds || again != c.builds {
 			t.Errorf("%s: calls %q, %v", name, calls, err)
 		}
+
 		_ = os.Remove(filepath.Join(dir, "docker.calls"))
 	}
 }
@@ -54,6 +58,7 @@ func TestPodmanBuildsOnlyInTheStorageOfTheEngine(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "podman"), []byte("#!/bin/sh\necho $INFO\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
+
 	t.Setenv("PATH", dir)
 	b := &Builder{Engine: pretendEngine(t, map[string]string{
 		"/version": `{"Components":[{"Name":"Podman Engine"}]}`, "/info": `{"Name":"here","DockerRootDir":"/store"}`,
@@ -69,6 +74,7 @@ func TestPodmanBuildsOnlyInTheStorageOfTheEngine(t *testing.T) {
 			t.Errorf("with %s, want the builder %d", info, want)
 		}
 	}
+
 	if words, _ := buildCommand(podman, b.host, Build{}, "t"); strings.Contains(strings.Join(words, " "), b.host) {
 		t.Errorf("%q uses the service", words)
 	}

@@ -32,13 +32,16 @@ func (e *Engine) RemoveTags(ctx context.Context, prefix string) (n int, err erro
 			if !strings.HasPrefix(FamiliarName(strings.TrimPrefix(tag, "localhost/")), prefix) {
 				continue
 			}
+
 			// With Force, an image that a container uses only loses its name (docker-image-rm(1)).
 			if _, err := e.api.ImageRemove(ctx, tag, client.ImageRemoveOptions{Force: true}); ignoreAbsent(err) != nil {
 				return n, i18n.Errorf("remove the image %s: %w", tag, err)
 			}
+
 			n++
 		}
 	}
+
 	return n, err
 }
 
@@ -47,15 +50,18 @@ func (e *Engine) ExportAll(ctx context.Context, names []string, dir string, use 
 	if len(names) == 0 {
 		return use(nil)
 	}
+
 	prefix := DraftPrefix()
 	var drafts []string
 	defer func() { e.untagAll(ctx, drafts) }()
+
 	for n, name := range names {
 		drafts = append(drafts, fmt.Sprint(prefix, n))
 		if err := e.TagForOthers(ctx, name, drafts[n]); err != nil {
 			return i18n.Errorf("%s: %w", name, err)
 		}
 	}
+
 	return e.saved(ctx, drafts, dir, func(archive *io.SectionReader) error {
 		images, err := transfer.ReadAll(archive, drafts)
 		if err != nil {
@@ -83,16 +89,20 @@ func (e *Engine) Import(ctx context.Context, images map[string]transfer.Manifest
 		drafts = append(drafts, draft.String())
 		manifests = append(manifests, images[name])
 	}
+
 	defer e.untagAll(ctx, drafts)
+
 	// An engine that has the whole archive goes on loading, so an interruption only cuts the archive.
 	whole := context.WithoutCancel(ctx)
 	err := e.load(whole, func(to *io.PipeWriter) error {
 		defer context.AfterFunc(ctx, func() { to.CloseWithError(ctx.Err()) })()
 		return transfer.WriteAll(to, drafts, manifests, open)
 	})
+
 	for n := 0; err == nil && n < len(names); n++ {
 		err = e.Tag(whole, drafts[n], names[n:n+1])
 	}
+
 	return err
 }
 

@@ -22,13 +22,16 @@ func checked(fill func(to io.Writer) error) func(to io.Writer) error {
 			defer close(filled)
 			write.CloseWithError(fill(write))
 		}()
+
 		buffer := bufio.NewWriterSize(to, 1<<20)
 		err := hostimage.CopyChecked(buffer, read)
 		read.CloseWithError(context.Canceled) // ends the writer in any case
 		<-filled
+
 		if err != nil {
 			return err
 		}
+
 		return buffer.Flush()
 	}
 }
@@ -50,12 +53,14 @@ func (e *Engine) check(ctx context.Context, tag string) (debian.System, error) {
 		err = errors.Join(c.run(ctx, nil, script, &missing),
 			c.run(ctx, nil, "cat /etc/os-release || true", &release), c.close(ctx))
 	}
+
 	if err == nil && missing.Len() > 0 {
 		err = i18n.Errorf("%w: %s", hostimage.ErrIncomplete, strings.Join(strings.Fields(missing.String()), ", "))
 	}
 	if err != nil {
 		err = i18n.Errorf("check the image %s: %w; after roboconf image remove %[1]s, it is built again", tag, err)
 	}
+
 	return debian.ParseSystem(release.String()), err
 }
 
@@ -65,18 +70,23 @@ func (e *Engine) repair(ctx context.Context, i Image, progress Progress) error {
 	if !i.ofHost() || !strings.HasPrefix(i.Tag, "roboconf/") { // other images belong to the user
 		return nil
 	}
+
 	has, broken := e.check(ctx, i.Tag)
 	if i.IsBase() && has.ID != "" && has != i.System() {
 		progress.report("building %s again, because it has %s", i.Tag, has.String())
 		_, err := e.prepare(ctx, i, progress, true)
 		return err
 	}
+
 	if !errors.Is(broken, hostimage.ErrIncomplete) {
 		return broken
 	}
+
 	progress.report("building %s again, because it lacks essential programs", i.Tag)
+
 	if _, err := e.prepare(ctx, i, progress, true); err != nil {
 		return i18n.Errorf("%w; %w", broken, err)
 	}
+
 	return nil
 }

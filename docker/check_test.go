@@ -15,6 +15,7 @@ import (
 // systemWith returns a file system with some programs.
 func systemWith(t *testing.T, programs []string) []byte {
 	t.Helper()
+
 	var b bytes.Buffer
 	w := tar.NewWriter(&b)
 	for _, name := range programs {
@@ -22,13 +23,16 @@ func systemWith(t *testing.T, programs []string) []byte {
 		if err == nil {
 			_, err = io.WriteString(w, name)
 		}
+
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	return b.Bytes()
 }
 
@@ -42,10 +46,12 @@ func TestArchivesAreChecked(t *testing.T) {
 		})(&out)
 		return out.Bytes(), err
 	}
+
 	whole := systemWith(t, hostimage.Essential)
 	if got, err := copied(whole); err != nil || !bytes.Equal(got, whole) {
 		t.Errorf("a complete one: %d of %d bytes, %v", len(got), len(whole), err)
 	}
+
 	broken := systemWith(t,
 		slices.DeleteFunc(slices.Clone(hostimage.Essential), func(p string) bool { return p == "ldconfig" }))
 	got, err := copied(broken)

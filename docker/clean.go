@@ -23,23 +23,29 @@ func (e *Engine) CleanBase(ctx context.Context, r debian.Release, progress Progr
 	if err != nil || os.Getuid() != 0 {
 		return ErrNoClean
 	}
+
 	base := BaseOf(r)
 	suite := r.Codename()
 	progress.report("building %s from the mirrors of Debian %s", base.Tag, suite)
 	return e.importImage(ctx, base, imageChanges("base", base.Packages), checked(func(to io.Writer) error {
 		var complaints bytes.Buffer
+
 		make := exec.CommandContext(ctx, tool, "--quiet", "--variant=minbase",
 			"--include="+strings.Join(hostimage.Minimal, ","),
 			"--dpkgopt=path-exclude=/usr/share/man/*", "--dpkgopt=path-exclude=/usr/share/locale/*",
 			"--dpkgopt=path-exclude=/usr/share/doc/*",
 			"--dpkgopt=force-unsafe-io", "--format=tar", suite, "-")
+
 		make.Stdout = to
 		make.Stderr = &complaints
+
 		// on this signal it removes its temporary folder
 		make.Cancel = func() error { return make.Process.Signal(os.Interrupt) }
+
 		if err := make.Run(); err != nil {
 			return i18n.Errorf("run mmdebstrap: %w: %s", err, strings.TrimSpace(complaints.String()))
 		}
+
 		return nil
 	}))
 }

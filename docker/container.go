@@ -48,37 +48,46 @@ func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 
 func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: s.Key}
+
 	with, r := h.read(s.Properties)
 	if err := r.Err("create the machine", s.Key.Scope); err != nil {
 		return none, err
 	}
+
 	if s.SurgeOf != "" && with.runsImage() {
 		with = with.asTemporaryCopy()
 	}
+
 	e, err := h.engine(ctx, with.endpoint)
 	if err != nil {
 		return none, err
 	}
+
 	if there, err := e.machine(ctx, s.Key); err == nil || !absent(err) {
 		return there.seen(ctx, with), err
 	}
+
 	tag, err := h.prepare(ctx, e, s, &with)
 	if err != nil {
 		return none, err
 	}
+
 	// A port may be taken at any time, also by a program that only the engine sees.
 	for refused := []uint16(nil); ; {
 		if err := h.assignPorts(ctx, e, s.Key, with.ports, refused); err != nil {
 			return none, err
 		}
+
 		m, err := h.launch(ctx, e, s, with, tag)
 		port := movablePort(err, with.ports)
 		if port == 0 || m.ID == "" {
 			return m, err
 		}
+
 		if err := e.remove(ctx, m.ID); err != nil { // it has never run
 			return m, err
 		}
+
 		refused = append(refused, port)
 	}
 }
@@ -88,26 +97,35 @@ func (h *Handler) launch(
 	ctx context.Context, e *Engine, s target.Spec, with settings, tag string,
 ) (target.Machine, error) {
 	none := target.Machine{Key: s.Key}
+
 	made := h.createFor(ctx, e, s, with, tag)
 	if made != nil && !conflicts(made) {
 		// another process destroys the machine
 		if _, err := os.Stat(with.told); with.told != "" && errors.Is(err, fs.ErrNotExist) {
 			return none, &target.Error{
-				Op: i18n.Key("create the machine"), Target: Name, Scope: s.Key.Scope,
-				Class: target.Conflict, Retry: true, Err: made,
+				Op:     i18n.Key("create the machine"),
+				Target: Name,
+				Scope:  s.Key.Scope,
+				Class:  target.Conflict,
+				Retry:  true,
+				Err:    made,
 			}
 		}
+
 		return none, made
 	}
+
 	there, err := e.machine(ctx, s.Key)
 	if absent(err) && made != nil {
 		return none, made // another process is creating it: the name is reserved but the container is not visible yet
 	}
+
 	if err == nil && there.State.Status == container.StateCreated {
 		if err = h.start(ctx, e, there, with, s.UserData); err == nil {
 			there, err = e.machine(ctx, s.Key)
 		}
 	}
+
 	return there.seen(ctx, with), err
 }
 
@@ -119,9 +137,11 @@ func (h *Handler) prepare(ctx context.Context, e *Engine, s target.Spec, with *s
 			return "", err
 		}
 	}
+
 	if tag, err = h.imageFor(ctx, e, s.Key.Domain, *with); err != nil {
 		return "", err
 	}
+
 	if h.lasting {
 		makeLasting(&with.options)
 	}
@@ -131,22 +151,28 @@ func (h *Handler) prepare(ctx context.Context, e *Engine, s target.Spec, with *s
 	if !with.runsImage() && err == nil {
 		with.borrows, err = e.borrows(ctx, tag)
 	}
+
 	if err != nil {
 		return "", err
 	}
+
 	with.alone = with.borrows // the init process of the engine would be hidden by the mounted programs
+
 	with.told, err = h.createUserDataFile(ctx, e, s)
 	if err != nil {
 		return "", err
 	}
+
 	with.owner = h.owner(s.Key.App)
 	own, err := e.keepAll(ctx, volumeOwner(s, *with), with.owner, with.volumes)
 	if err != nil {
 		return "", err
 	}
+
 	others, err := e.mounts(ctx, s.Key, with.owner, with.mounts)
 	own = slices.Concat(own, others, with.snapshotMounts())
 	with.options.Mounts = append(own, h.inheritedVolumes(s.Key, own)...)
+
 	return tag, err
 }
 
@@ -188,9 +214,11 @@ func (e *Engine) createContainer(
 	if err := ctx.Err(); err != nil {
 		return client.ContainerCreateResult{}, err
 	}
+
 	whole, abort := context.WithCancel(context.WithoutCancel(ctx))
 	defer abort()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(connectTimeout*6, abort) })()
+
 	return e.api.ContainerCreate(whole, o)
 }
 
@@ -198,10 +226,16 @@ func (e *Engine) createContainer(
 func (s settings) container(m target.Spec, tag string, near bool) client.ContainerCreateOptions {
 	k := m.Key
 	o := client.ContainerCreateOptions{Name: k.Name(nameLimit), Config: &container.Config{
-		Image: tag, Hostname: cmp.Or(s.hostname, k.Name(nameLimit)), Env: s.environment(k, m.Secrets),
-		Labels: map[string]string{}, ExposedPorts: network.PortSet{}, User: "root",
+		Image:        tag,
+		Hostname:     cmp.Or(s.hostname, k.Name(nameLimit)),
+		Env:          s.environment(k, m.Secrets),
+		Labels:       map[string]string{},
+		ExposedPorts: network.PortSet{},
+		User:         "root",
 	}}
+
 	maps.Copy(o.Config.Labels, s.labels)
+
 	maps.Copy(o.Config.Labels, s.owner.labels())
 	maps.Copy(o.Config.Labels, m.Labels())
 	o.Config.Labels[LabelRole] = "machine"
@@ -209,22 +243,28 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 	if m.SurgeOf != "" && s.runsImage() {
 		o.Config.Labels[labelSurgeOf] = m.SurgeOf
 	}
+
 	host := s.options
 	host.NetworkMode = container.NetworkMode(s.network)
 	host.PortBindings = network.PortMap{}
+
 	if host.Init == nil || s.alone {
 		host.Init = new(!s.alone) // an init process is needed for processes that recipes leave behind
 	}
+
 	if host.RestartPolicy.Name == "" {
 		host.RestartPolicy = container.RestartPolicy{
 			Name:              container.RestartPolicyOnFailure,
 			MaximumRetryCount: restarts,
 		}
 	}
+
 	s.publishPorts(o.Config, host.PortBindings)
+
 	if s.borrows {
 		host.Mounts = append(slices.Clip(host.Mounts), programMounts()...)
 	}
+
 	if s.agent != "" {
 		o.Config.Entrypoint = append([]string{s.inside()}, s.args...)
 		o.Config.Cmd = nil
@@ -234,6 +274,7 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 		case s.recipes == really && s.image.ofHost(): // it has bash, which keeps variables with any name
 			o.Config.Entrypoint = append([]string{"bash", "--norc", "-c", parent, "bash"}, o.Config.Entrypoint...)
 		}
+
 		if near {
 			host.Mounts = append(slices.Clip(host.Mounts), mount.Mount{
 				Type:     mount.TypeBind,
@@ -243,6 +284,7 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 			})
 		}
 	}
+
 	if s.told != "" {
 		host.Mounts = append(slices.Clip(host.Mounts), mount.Mount{
 			Type:     mount.TypeBind,
@@ -251,12 +293,15 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 			ReadOnly: true,
 		})
 	}
+
 	if mode := host.NetworkMode; mode.IsUserDefined() {
 		o.NetworkingConfig = &network.NetworkingConfig{EndpointsConfig: map[string]*network.EndpointSettings{
 			s.network: endpoint(append([]string{alias(k)}, s.aliases...), s.address),
 		}}
 	}
+
 	o.HostConfig = &host
+
 	if s.runsImage() {
 		s.adaptToImage(&o, k)
 		if host.ReadonlyRootfs && !near {
@@ -265,6 +310,7 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 			}
 		}
 	}
+
 	return o
 }
 
@@ -306,6 +352,7 @@ func (s settings) inside() string {
 	if s.borrows { // the usual folder is mounted from the host, so nothing can be mounted there
 		return path.Join("/opt", path.Base(s.agent))
 	}
+
 	return path.Join(agentFolder, path.Base(s.agent))
 }
 
@@ -316,22 +363,28 @@ func alias(k target.Key) string { return path.Base(k.Scope) }
 func (s settings) environment(k target.Key, secrets []string) []string {
 	words := strings.NewReplacer("<application-name>", k.App,
 		"<scoped-instance-path>", k.Scope, "<scoped-messaging_type>", "rabbitmq")
+
 	list := []string{
 		"AGENT_PARAMETERS=file:" + userDataPath,
 		"ROBOCONF_AGENT_PARAMETERS=file://" + userDataPath, "ROBOCONF_AGENT_DATA=" + agentData,
 		fmt.Sprintf("ROBOCONF_AGENT_SIMULATE_PLUGINS=%t", s.recipes != really),
 	}
+
 	if s.borrows { // no package can be installed
 		list = append(list, "ROBOCONF_SHARED_HOST=true")
 	}
+
 	own := map[string]string{}
 	for name, value := range s.env {
 		own[name] = words.Replace(value)
 	}
+
 	secretenv.Mark(own, secrets)
+
 	for name, value := range own {
 		list = append(list, name+"="+value)
 	}
+
 	slices.Sort(list)
 	return list
 }
@@ -346,10 +399,12 @@ type inspected struct {
 // machine returns the container of a key. A container with the same name but other labels is a conflict.
 func (e *Engine) machine(ctx context.Context, k target.Key) (inspected, error) {
 	there := inspected{engine: e, key: k}
+
 	got, err := e.api.ContainerInspect(ctx, k.Name(nameLimit), client.ContainerInspectOptions{})
 	if err != nil {
 		return there, err
 	}
+
 	if found, ours := target.KeyOf(got.Container.Config.Labels); !ours || found != k {
 		return there, &target.Error{
 			Op:     i18n.Key("inspect the machine"),
@@ -360,6 +415,7 @@ func (e *Engine) machine(ctx context.Context, k target.Key) (inspected, error) {
 			Fix:    "remove it, or rename it",
 		}
 	}
+
 	there.InspectResponse = got.Container
 	return there, nil
 }
@@ -372,6 +428,7 @@ func (e *Engine) settled(ctx context.Context, k target.Key) (inspected, error) {
 	if !absent(err) {
 		return there, err
 	}
+
 	name := k.Name(nameLimit)
 	listed, unlisted := e.api.ContainerList(ctx, client.ContainerListOptions{
 		All:     true,
@@ -380,40 +437,54 @@ func (e *Engine) settled(ctx context.Context, k target.Key) (inspected, error) {
 	if unlisted != nil {
 		return there, unlisted
 	}
+
 	if slices.ContainsFunc(listed.Items, func(c container.Summary) bool { return slices.Contains(c.Names, "/"+name) }) {
 		return there, &target.Error{
-			Op: i18n.Key("inspect the machine"), Target: Name, Scope: k.Scope, Class: target.Conflict, Retry: true,
-			Err: i18n.Errorf("the engine is still creating the container %s", name),
+			Op:     i18n.Key("inspect the machine"),
+			Target: Name,
+			Scope:  k.Scope,
+			Class:  target.Conflict,
+			Retry:  true,
+			Err:    i18n.Errorf("the engine is still creating the container %s", name),
 		}
 	}
+
 	return there, err
 }
 
 // seen converts a container to a target.Machine.
 func (i inspected) seen(ctx context.Context, with settings) target.Machine {
 	m := target.Machine{Key: i.key, ID: i.ID}
+
 	if i.State == nil {
 		return m
 	}
+
 	m.Phase = phases[i.State.Status]
+
 	if i.NetworkSettings != nil {
 		m.Address = address(i.NetworkSettings.Networks, with.network)
 	}
+
 	switch i.State.Status {
 	case container.StatePaused:
 		m.Reason = target.Suspended
+
 	case container.StateRestarting, container.StateExited:
 		m.Reason = fmt.Sprintf("its agent ended with exit code %d", i.State.ExitCode)
 		if i.State.OOMKilled {
 			m.Reason = "it ran out of memory"
 		}
+
 		if words := i.engine.lastLine(ctx, i.ID); words != "" {
 			m.Reason += "; its last output: " + words
 		}
+
 		if i.State.Status == container.StateExited && i.RestartCount >= restarts {
 			m.Phase = target.Failing
 		}
 	}
+
 	return m
 }
 
@@ -432,6 +503,7 @@ func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with se
 	default:
 		files = append(files, file{userDataPath, 0o600, strings.NewReader(userData), int64(len(userData))})
 	}
+
 	if with.agent != "" && !e.shows(ctx) && there.State.Status == container.StateCreated {
 		agent, open, err := openProgram(with.agent, with.inside())
 		if err != nil {
@@ -440,16 +512,20 @@ func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with se
 		defer open.Close()
 		files = append(files, agent)
 	}
+
 	if len(files) > 0 {
 		h.step("write the user data")
 		if err := there.put(ctx, files); err != nil {
 			return err
 		}
 	}
+
 	defer h.lockWritten(there)()
+
 	if err := h.checkSoleWriter(ctx, e, there.key, with); err != nil {
 		return err
 	}
+
 	restored := false
 	if there.State.Status == container.StateCreated {
 		var err error
@@ -458,18 +534,23 @@ func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with se
 			return i18n.Errorf("restore the data of the machine that it replaces: %w", err)
 		}
 	}
+
 	h.step("start the container")
+
 	if _, err := e.api.ContainerStart(ctx, there.ID, client.ContainerStartOptions{}); err != nil {
 		return err
 	}
+
 	h.forgetPredecessor(there.key)
 	var err error
 	if k := there.key; h.owner(k.App).Environment != "" {
 		err = h.ports.MarkOpened(k.Domain, k.App, k.Scope)
 	}
+
 	if restored {
 		err = errors.Join(err, e.RemoveVolume(ctx, writtenVolume.volume(there.key)))
 	}
+
 	return err
 }
 
@@ -481,6 +562,7 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 	if err != nil {
 		return target.Machine{Key: s.Key, ID: s.ID}, failure("inspect the machine", s, err)
 	}
+
 	there, err := e.settled(ctx, s.Key)
 	switch {
 	case absent(err):
@@ -488,6 +570,7 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 	case err != nil:
 		return target.Machine{Key: s.Key, ID: s.ID}, failure("inspect the machine", s, err)
 	}
+
 	return there.seen(ctx, with), nil
 }
 
@@ -505,16 +588,19 @@ func (h *Handler) advance(ctx context.Context, s target.Spec) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+
 	there, err := e.machine(ctx, s.Key)
 	if err != nil {
 		return false, err
 	}
+
 	switch there.State.Status {
 	case container.StateRunning, container.StatePaused:
 		return true, nil
 	case container.StateCreated, container.StateExited:
 		return false, h.start(ctx, e, there, with, s.UserData)
 	}
+
 	return false, nil
 }
 
@@ -529,19 +615,23 @@ func (h *Handler) destroy(ctx context.Context, with settings, k target.Key) erro
 	if err != nil {
 		return err
 	}
+
 	there, err := e.settled(ctx, k)
 	if err == nil {
 		err = h.retire(ctx, there)
 	}
+
 	if err != nil && !absent(err) {
 		return err
 	}
 	if h.sharedDir == "" {
 		return nil
 	}
+
 	if err := os.Remove(h.userDataFile(k)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	return nil
 }
 
@@ -556,14 +646,17 @@ func (h *Handler) createUserDataFile(ctx context.Context, e *Engine, s target.Sp
 	if h.sharedDir == "" || s.UserData == "" || !e.shows(ctx) || e.renames(ctx) {
 		return "", nil
 	}
+
 	name := h.userDataFile(s.Key)
 	err := os.MkdirAll(h.sharedDir, 0o700)
 	if err == nil {
 		err = os.WriteFile(name, nil, 0o600)
 	}
+
 	if err != nil {
 		return "", i18n.Errorf("create the file for the user data: %w", err)
 	}
+
 	return name, nil
 }
 
@@ -592,10 +685,12 @@ func (e *Engine) lastLine(ctx context.Context, id string) string {
 		return ""
 	}
 	defer logs.Close()
+
 	text, _, _ := strings.Cut(strings.TrimSpace(readable(logs)), "\n")
 	if maximum := 200; len(text) > maximum {
 		text = strings.ToValidUTF8(text[:maximum], "")
 	}
+
 	return string(bytes.ToValidUTF8([]byte(text), []byte("?")))
 }
 

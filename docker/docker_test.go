@@ -21,6 +21,7 @@ func TestCandidates(t *testing.T) {
 			Data: []byte(`{"Name": "far", "Endpoints": {"docker": {"Host": "tcp://far:2"}}}`),
 		},
 	}
+
 	for _, c := range []struct {
 		env  map[string]string
 		want []string
@@ -49,6 +50,7 @@ func TestCandidates(t *testing.T) {
 			FS:    files,
 			Known: c.env["KNOWN"],
 		}
+
 		if got := s.Candidates(); !slices.Equal(got, c.want) {
 			t.Errorf("with %v: %q, want %q", c.env, got, c.want)
 		}
@@ -60,6 +62,7 @@ func TestNoEngineIsSaidClearly(t *testing.T) {
 	if _, err := Connect(t.Context(), nowhere, ""); !errors.Is(err, ErrNoEngine) {
 		t.Errorf("%v", err)
 	}
+
 	socket := filepath.Join(t.TempDir(), "engine.sock")
 	_, err := Connect(t.Context(), nowhere, "unix://"+socket)
 	if !errors.Is(err, ErrNoEngine) || !strings.Contains(err.Error(), socket) {

@@ -84,19 +84,24 @@ func (s Discovery) Candidates() []string {
 	if s.Known != "" {
 		list = append(list, s.Known)
 	}
+
 	if host := s.Env("DOCKER_HOST"); host != "" && host != s.Known {
 		list = append(list, host)
 	}
+
 	if list != nil {
 		return list
 	}
+
 	if host := s.context(); host != "" {
 		list = append(list, host)
 	}
+
 	own := s.Env("XDG_RUNTIME_DIR")
 	if !filepath.IsAbs(own) { // relative paths must be ignored according to the XDG Base Directory Specification
 		own = fmt.Sprintf("/run/user/%d", s.UID)
 	}
+
 	for _, socket := range []string{
 		"/var/run/docker.sock", own + "/docker.sock", filepath.Join(s.Home, ".docker/run/docker.sock"),
 		own + "/podman/podman.sock", "/run/podman/podman.sock",
@@ -105,6 +110,7 @@ func (s Discovery) Candidates() []string {
 			list = append(list, "unix://"+socket)
 		}
 	}
+
 	return list
 }
 
@@ -114,30 +120,37 @@ func (s Discovery) context() string {
 	if dir == "" {
 		dir = filepath.Join(s.Home, ".docker")
 	}
+
 	name := s.Env("DOCKER_CONTEXT")
 	if name == "" {
 		var config struct{ CurrentContext string }
 		s.read(filepath.Join(dir, "config.json"), &config)
 		name = config.CurrentContext
 	}
+
 	if name == "" || name == "default" {
 		return ""
 	}
+
 	root := strings.TrimPrefix(filepath.Join(dir, "contexts/meta"), "/")
 	entries, err := fs.ReadDir(s.FS, root)
 	if err != nil {
 		return ""
 	}
+
 	for _, e := range entries {
 		var meta struct {
 			Name      string
 			Endpoints map[string]struct{ Host string }
 		}
+
 		s.read(filepath.Join(dir, "contexts/meta", e.Name(), "meta.json"), &meta)
+
 		if meta.Name == name {
 			return meta.Endpoints["docker"].Host
 		}
 	}
+
 	return ""
 }
 
@@ -157,22 +170,27 @@ func Connect(ctx context.Context, s Discovery, host string) (*Engine, error) {
 	if host != "" {
 		hosts = []string{host}
 	}
+
 	if len(hosts) == 0 {
 		return nil, i18n.Errorf("%w: no socket exists at the usual paths; install Docker or Podman, or set DOCKER_HOST",
 			ErrNoEngine)
 	}
+
 	var troubles []error
 	for _, h := range hosts {
 		e, err := dial(ctx, h)
 		if err == nil {
 			return e, nil
 		}
+
 		troubles = append(troubles, i18n.Errorf("%s: %w", h, err))
+
 		if errors.Is(err, fs.ErrPermission) {
 			return nil, i18n.Errorf("%w: %s; add the user to the group of the socket, or use a rootless engine",
 				ErrPermission, h)
 		}
 	}
+
 	return nil, i18n.Errorf("%w: %w", ErrNoEngine, errors.Join(troubles...))
 }
 
@@ -184,7 +202,9 @@ func dial(ctx context.Context, host string) (*Engine, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		wait *= 3 // the SSH connection takes time
+
 		options = []client.Opt{
 			client.WithHost("http://docker.example.com"), // the name is never resolved
 			client.WithDialContext(func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -192,16 +212,19 @@ func dial(ctx context.Context, host string) (*Engine, error) {
 			}),
 		}
 	}
+
 	api, err := client.New(options...)
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	if _, err := api.Ping(ctx, client.PingOptions{NegotiateAPIVersion: true}); err != nil {
 		_ = api.Close() // the connection was not used
 		return nil, socketError(ctx, host, err)
 	}
+
 	return &Engine{api: api, host: host}, nil
 }
 
@@ -212,14 +235,17 @@ func socketError(ctx context.Context, host string, err error) error {
 	if !local {
 		return err
 	}
+
 	conn, failure := new(net.Dialer).DialContext(ctx, "unix", path)
 	if failure == nil {
 		_ = conn.Close() // nothing was written
 	}
+
 	cause, known := errors.AsType[syscall.Errno](failure)
 	if !known {
 		return err
 	}
+
 	advice := i18n.Textf("%w; check that Docker or Podman is running", cause)
 	return short{i18n.Bilingual(i18n.Raw(err.Error()), advice), errors.Join(err, cause)}
 }
@@ -243,30 +269,38 @@ func (e *Engine) Left(ctx context.Context, deployment string) ([]string, error) 
 	if err != nil {
 		return nil, i18n.Errorf("look for the containers of %s: %w", deployment, err)
 	}
+
 	var names []string
 	for _, c := range found.Items {
 		names = append(names, strings.TrimPrefix(strings.Join(c.Names, ","), "/"))
 	}
+
 	networks, err := e.api.NetworkList(ctx, client.NetworkListOptions{Filters: with})
 	if err != nil {
 		return nil, i18n.Errorf("look for the networks of %s: %w", deployment, err)
 	}
+
 	for _, n := range networks.Items {
 		names = append(names, n.Name)
 	}
+
 	volumes, err := e.api.VolumeList(ctx, client.VolumeListOptions{Filters: with})
 	if err != nil {
 		return nil, i18n.Errorf("look for the volumes of %s: %w", deployment, err)
 	}
+
 	for _, v := range volumes.Items {
 		names = append(names, v.Name)
 	}
+
 	images, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: with})
 	if err != nil {
 		return nil, i18n.Errorf("look for the images of %s: %w", deployment, err)
 	}
+
 	for _, i := range images.Items {
 		names = append(names, i.RepoTags...)
 	}
+
 	return names, nil
 }

@@ -27,6 +27,7 @@ import (
 // of the request.
 func pretendEngine(t *testing.T, answers map[string]string) *Engine {
 	t.Helper()
+
 	return engineThat(t, func(w http.ResponseWriter, r *http.Request) {
 		for end, text := range answers {
 			if strings.HasSuffix(r.URL.Path, end) {
@@ -37,6 +38,7 @@ func pretendEngine(t *testing.T, answers map[string]string) *Engine {
 				return
 			}
 		}
+
 		w.WriteHeader(http.StatusNotFound)
 		_, _ = io.WriteString(w, `{"message":"not found"}`)
 	})
@@ -45,32 +47,39 @@ func pretendEngine(t *testing.T, answers map[string]string) *Engine {
 // engineThat is an engine that answers requests with a function.
 func engineThat(t *testing.T, answer http.HandlerFunc) *Engine {
 	t.Helper()
+
 	dir, err := os.MkdirTemp("", "engine") // the path of a socket must be short
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+
 	socket, err := net.Listen("unix", filepath.Join(dir, "docker.sock"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		w.Header().Set("Api-Version", "1.45")
 		w.Header().Set("Content-Type", "application/json")
+
 		if !strings.HasSuffix(r.URL.Path, "/_ping") {
 			answer(w, r)
 		}
 	}))
+
 	server.Listener = socket
 	server.Start()
 	t.Cleanup(server.Close)
+
 	e, err := Connect(t.Context(), HostDiscovery(), "unix://"+socket.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = e.Close() })
+
 	return e
 }
 
@@ -121,6 +130,7 @@ func TestWhoIsShownFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range []struct {
 		name, engine, security string
 		shown                  bool
@@ -133,6 +143,7 @@ func TestWhoIsShownFiles(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if got := pretendEngine(t, map[string]string{"/info": string(info)}).shows(t.Context()); got != c.shown {
 			t.Errorf("%s: %t", c.name, got)
 		}
@@ -148,28 +159,35 @@ func TestEngineOverSSH(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+
 	ssh(`echo "$@" >` + told + `
 while read -r line; do
 	[ "$line" = "$(printf '\r')" ] && printf 'HTTP/1.1 200 OK\r\nApi-Version: 1.45\r\nContent-Length: 0\r\n\r\n'
 done`)
+
 	e, err := Connect(t.Context(), HostDiscovery(), "ssh://ann@far:2222/run/user/7/docker.sock")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if near(e.Host()) || e.Close() != nil {
 		t.Errorf("%s is near, or cannot be left", e.Host())
 	}
+
 	const want = "-T -o BatchMode=yes -o ConnectTimeout=10 -l ann -p 2222 -- far docker --host 'unix:///run/user/7/" +
 		"docker.sock' system dial-stdio\n"
 	if got, err := os.ReadFile(told); err != nil || string(got) != want {
 		t.Errorf("ssh is told %q, %v", got, err)
 	}
+
 	ssh("echo 'ann@far: Permission denied (publickey).' >&2; exit 255")
 	if _, err := Connect(t.Context(), HostDiscovery(), "ssh://far"); !errors.Is(err, ErrNoEngine) ||
 		!strings.Contains(err.Error(), "Permission denied (publickey)") {
 		t.Errorf("refused: %v", err)
 	}
+
 	for _, address := range []string{"ssh://", "ssh://ann:secret@far", "ssh://far?x=1"} {
 		if _, err := sshCommand(address); err == nil {
 			t.Errorf("%s is an address", address)
@@ -187,6 +205,7 @@ func TestPullIsToldOnce(t *testing.T) {
 			t.Fatal("it is there")
 		}
 	}
+
 	if want := []string{"pulling shop:1"}; !slices.Equal(told, want) {
 		t.Errorf("%q, want %q", told, want)
 	}
@@ -215,6 +234,7 @@ func TestAContainerInCreationIsNotAbsent(t *testing.T) {
 func TestCancelledWhileABuildContainerIsCreated(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+
 	var removed atomic.Bool
 	e := engineThat(t, func(w http.ResponseWriter, r *http.Request) {
 		switch {
@@ -229,9 +249,11 @@ func TestCancelledWhileABuildContainerIsCreated(t *testing.T) {
 			w.WriteHeader(http.StatusNotFound)
 		}
 	})
+
 	if _, err := e.openBuildContainer(ctx, "build", "base"); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
+
 	if !removed.Load() {
 		t.Error("the container is left")
 	}
@@ -241,11 +263,13 @@ func TestCancelledWhileABuildContainerIsCreated(t *testing.T) {
 func TestACancelledCreationIsAwaited(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+
 	e := engineThat(t, func(w http.ResponseWriter, _ *http.Request) {
 		cancel()
 		w.WriteHeader(http.StatusCreated)
 		_, _ = io.WriteString(w, `{"Id":"0123456789abcdef"}`)
 	})
+
 	create := func() (string, error) {
 		made, err := e.createContainer(ctx, client.ContainerCreateOptions{
 			Name:   "vm",
@@ -253,9 +277,11 @@ func TestACancelledCreationIsAwaited(t *testing.T) {
 		})
 		return made.ID, err
 	}
+
 	if id, err := create(); id != "0123456789abcdef" || err != nil {
 		t.Errorf("got %q, %v", id, err)
 	}
+
 	if _, err := create(); !errors.Is(err, context.Canceled) {
 		t.Errorf("a creation after the end: %v", err)
 	}

@@ -22,6 +22,7 @@ func (e *Engine) exec(ctx context.Context, id, input string, command ...string) 
 	if _, failed := errors.AsType[exitError](err); failed {
 		err = i18n.Errorf("%w: %s", err, strings.TrimSpace(out.String()))
 	}
+
 	return out.String(), err
 }
 
@@ -51,30 +52,38 @@ func (e *Engine) startExec(ctx context.Context, id string, o client.ExecCreateOp
 	o.AttachStdin = true
 	o.AttachStdout = true
 	o.AttachStderr = true
+
 	made, err := e.api.ExecCreate(ctx, id, o)
 	if err != nil {
 		return nil, err
 	}
+
 	attached, err := e.api.ExecAttach(ctx, made.ID, client.ExecAttachOptions{})
 	if err != nil {
 		return nil, err
 	}
+
 	return &execSession{attached, made.ID}, nil
 }
 
 func (e *Engine) finishExec(ctx context.Context, session *execSession, input string, out, complaints io.Writer) error {
 	defer session.Close()
+
 	stop := context.AfterFunc(ctx, session.Close) // a blocked read ignores the context
 	defer stop()
+
 	if _, err := io.WriteString(session.Conn, input); err != nil {
 		return err
 	}
+
 	if err := session.CloseWrite(); err != nil {
 		return err
 	}
+
 	if _, err := stdcopy.StdCopy(out, complaints, session.Reader); err != nil {
 		return errors.Join(ctx.Err(), err)
 	}
+
 	ended, err := e.api.ExecInspect(ctx, session.id, client.ExecInspectOptions{})
 	if err != nil {
 		return err
@@ -82,5 +91,6 @@ func (e *Engine) finishExec(ctx context.Context, session *execSession, input str
 	if ended.ExitCode != 0 {
 		return exitError(ended.ExitCode)
 	}
+
 	return nil
 }

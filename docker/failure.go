@@ -63,10 +63,12 @@ func takenPort(err error) uint16 {
 	if err == nil {
 		return 0
 	}
+
 	found := portTaken.FindStringSubmatch(err.Error())
 	if found == nil {
 		return 0
 	}
+
 	port, _ := strconv.ParseUint(found[1]+found[2], 10, 16) // one of them has digits
 	return uint16(port)
 }
@@ -84,12 +86,15 @@ func (s short) Unwrap() error    { return s.error }
 // shorten removes unhelpful parts of an engine's error text.
 func shorten(err error) error {
 	text := err.Error()
+
 	if port := takenPort(err); port != 0 {
 		return short{i18n.Textf("port %s of this host is in use", strconv.Itoa(int(port))), err}
 	}
+
 	if said := strings.ReplaceAll(text, "Error response from daemon: ", ""); said != text {
 		return short{i18n.Raw(said), err}
 	}
+
 	return err
 }
 
@@ -98,9 +103,11 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
+
 	if done := (*target.Error)(nil); errors.As(err, &done) {
 		return err
 	}
+
 	return Classify(op, s, err)
 }
 
@@ -115,6 +122,7 @@ func Classify(op i18n.Text, s target.Spec, err error) *target.Error {
 			return e
 		}
 	}
+
 	switch {
 	case errors.Is(err, errNoAgent) && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, exec.ErrNotFound):
 		e.Class = target.Invalid
@@ -141,6 +149,7 @@ func Classify(op i18n.Text, s target.Spec, err error) *target.Error {
 		e.Class = target.Unavailable
 		e.Retry = true
 	}
+
 	return e
 }
 

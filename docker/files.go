@@ -35,6 +35,7 @@ func (e *Engine) detectHostAccess(ctx context.Context) {
 		// the answer is used by later calls too
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
 		defer cancel()
+
 		info, err := e.api.Info(ctx, client.InfoOptions{})
 		here, unnamed := os.Hostname()
 		guarded := slices.ContainsFunc(info.Info.SecurityOptions, func(o string) bool {
@@ -62,10 +63,12 @@ func openProgram(name, inside string) (file, io.Closer, error) {
 	if err != nil {
 		return file{}, nil, err
 	}
+
 	info, err := f.Stat()
 	if err != nil {
 		return file{}, nil, errors.Join(err, f.Close())
 	}
+
 	return file{inside, 0o755, f, info.Size()}, f, nil
 }
 
@@ -83,11 +86,13 @@ func (i inspected) put(ctx context.Context, files []file) (err error) {
 	if i.HostConfig == nil || !i.HostConfig.ReadonlyRootfs {
 		return i.engine.put(ctx, i.ID, files...)
 	}
+
 	for _, f := range files {
 		dir, name := path.Split(f.path)
 		f.path = name
 		err = errors.Join(err, i.engine.putBelow(ctx, i.ID, dir, f))
 	}
+
 	return err
 }
 
@@ -106,6 +111,7 @@ func archive(w io.Writer, files []file) error {
 		if err := out.WriteHeader(&dir); err != nil {
 			return err
 		}
+
 		head := tar.Header{
 			Typeflag: tar.TypeReg,
 			Name:     strings.TrimPrefix(f.path, "/"),
@@ -113,12 +119,15 @@ func archive(w io.Writer, files []file) error {
 			Size:     f.size,
 			ModTime:  time.Unix(0, 0),
 		}
+
 		if err := out.WriteHeader(&head); err != nil {
 			return err
 		}
+
 		if _, err := io.Copy(out, f.text); err != nil {
 			return err
 		}
 	}
+
 	return out.Close()
 }

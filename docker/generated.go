@@ -18,26 +18,31 @@ func (e *Engine) WrittenSince(
 	ctx context.Context, id string, since time.Time, wanted func(name string) bool,
 ) (files []patch.File, err error) {
 	const largest = 8 << 20
+
 	got, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil {
 		return nil, err
 	}
+
 	c := inspected{InspectResponse: got.Container, engine: e}
 	names, _, err := c.written(ctx)
 	names = slices.DeleteFunc(names, func(name string) bool { return !wanted(name) })
 	if err != nil || len(names) == 0 {
 		return nil, err
 	}
+
 	about, _ := e.api.Info(ctx, client.InfoOptions{}) // without it, the clocks count as equal
 	if now, err := time.Parse(time.RFC3339Nano, about.Info.SystemTime); err == nil {
 		since = now.Add(-time.Since(since))
 	}
+
 	since = since.Truncate(time.Second) // as in an archive
 	for _, name := range names {
 		err := c.readFile(ctx, name, func(head *tar.Header, in io.Reader) error {
 			if head.Typeflag != tar.TypeReg || head.Size > largest || head.ModTime.Before(since) {
 				return nil
 			}
+
 			content, err := io.ReadAll(in)
 			files = append(files, patch.File{Path: name, Mode: head.FileInfo().Mode().Perm(), Content: content})
 			return err
@@ -46,6 +51,7 @@ func (e *Engine) WrittenSince(
 			return nil, err
 		}
 	}
+
 	return files, nil
 }
 
@@ -56,10 +62,12 @@ func (c inspected) readFile(ctx context.Context, name string, do func(*tar.Heade
 		return err
 	}
 	defer got.Content.Close()
+
 	archive := tar.NewReader(got.Content)
 	head, err := archive.Next()
 	if err != nil {
 		return err
 	}
+
 	return do(head, archive)
 }

@@ -80,8 +80,12 @@ var _ target.Handler = (*Handler)(nil)
 // nil.
 func NewHandler(from Discovery, progress Progress) *Handler {
 	return &Handler{
-		from: from, progress: progress, step: func(string) {}, engines: map[string]*Engine{},
-		unplugged: map[string]netip.Addr{}, owner: func(string) Owner { return Owner{} },
+		from:      from,
+		progress:  progress,
+		step:      func(string) {},
+		engines:   map[string]*Engine{},
+		unplugged: map[string]netip.Addr{},
+		owner:     func(string) Owner { return Owner{} },
 	}
 }
 
@@ -102,10 +106,12 @@ func (h *Handler) WithStep(step func(what string)) *Handler {
 func (h *Handler) Close() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	for at, e := range h.engines {
 		_ = e.Close() // no request is running
 		delete(h.engines, at)
 	}
+
 	return nil
 }
 
@@ -113,13 +119,16 @@ func (h *Handler) Close() error {
 func (h *Handler) engine(ctx context.Context, endpoint string) (*Engine, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if e := h.engines[endpoint]; e != nil {
 		return e, nil
 	}
+
 	e, err := Connect(ctx, h.from, endpoint)
 	if err == nil {
 		h.engines[endpoint] = e
 	}
+
 	return e, err
 }
 
@@ -132,10 +141,12 @@ func (h *Handler) Describe() target.Description {
 		Nested:     true,
 		Properties: []target.Property{target.Waits()},
 	}
+
 	for _, k := range about.Keys {
 		if k.Name == targetkeys.VolumeSize.Name { // a model has it for clouds; volumes of an engine have no size
 			continue
 		}
+
 		d.Properties = append(d.Properties, target.Property{
 			Key:     k.Name,
 			Type:    k.TypeName(),
@@ -143,6 +154,7 @@ func (h *Handler) Describe() target.Description {
 			Help:    k.Does.String(),
 		})
 	}
+
 	return d
 }
 
@@ -197,10 +209,13 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		aliases:  r.List(model.DockerAliases),
 		labels:   r.Family(keyLabel),
 	}
+
 	s.image = readImage(r)
+
 	for key, text := range targetkeys.Refusals(Name, properties) {
 		r.Wrong(key, text)
 	}
+
 	for _, text := range r.List(keyPorts) {
 		p, err := publish(text)
 		if err != nil {
@@ -208,13 +223,16 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		}
 		s.ports = append(s.ports, p)
 	}
+
 	for _, text := range r.List(keyVolumes) {
 		k, _ := keep(text) // its error is among the refusals
 		s.volumes = append(s.volumes, k)
 	}
+
 	for name, value := range r.Family(keyRun) {
 		_ = setOption(&s.options, name, value) // the same
 	}
+
 	return s, r
 }
 
@@ -228,6 +246,7 @@ func readImage(r *target.Reader) Image {
 	case generate:
 		return generated(name, base).With(packages)
 	}
+
 	return MachineImage(name, packages)
 }
 
@@ -253,6 +272,7 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return err
 	}
+
 	e, err := h.engine(ctx, s.endpoint)
 	if err == nil {
 		_, err = e.api.NetworkInspect(ctx, s.network, client.NetworkInspectOptions{})
@@ -260,6 +280,7 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 	if err == nil && s.agent != "" {
 		_, err = agentPath(s.agent)
 	}
+
 	return failure(op, target.Spec{}, err)
 }
 
@@ -275,28 +296,34 @@ func agentPath(name string) (string, error) {
 // List returns the machines of an engine (TG-140).
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	const op = "list the machines of the container engine"
+
 	s, _ := h.read(properties) // only the endpoint is needed
 	e, err := h.engine(ctx, s.endpoint)
 	if err != nil {
 		return nil, failure(op, target.Spec{}, err)
 	}
+
 	with := client.Filters{}.Add("label", target.LabelToken)
 	if domain != "" {
 		with = with.Add("label", target.LabelDomain+"="+domain)
 	}
+
 	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: with})
 	if err != nil {
 		return nil, failure(op, target.Spec{}, err)
 	}
+
 	var all []target.Machine
 	for _, c := range found.Items {
 		key, ours := target.KeyOf(c.Labels)
 		if !ours || (domain != "" && key.Domain != domain) {
 			continue // labels of another program, or the engine ignored the filter
 		}
+
 		if domain == "" && h.isNeighbour(c.Labels) {
 			continue
 		}
+
 		m := target.Machine{
 			Key:       key,
 			Origin:    target.OriginOf(c.Labels),
@@ -304,11 +331,14 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 			Phase:     phases[c.State],
 			Published: outside(c),
 		}
+
 		if c.NetworkSettings != nil {
 			m.Address = address(c.NetworkSettings.Networks, c.HostConfig.NetworkMode)
 		}
+
 		all = append(all, m)
 	}
+
 	return all, nil
 }
 
@@ -336,10 +366,12 @@ func address(networks map[string]*network.EndpointSettings, own string) string {
 		}
 		return n.IPAddress.String()
 	}
+
 	first := text(networks[own])
 	for _, n := range networks { // machines created here have only one
 		first = cmp.Or(first, text(n))
 	}
+
 	return first
 }
 
@@ -352,6 +384,7 @@ func outside(c container.Summary) string {
 			list = append(list, fmt.Sprintf("%s->%d", at, programPort(c.Labels, p.PrivatePort)))
 		}
 	}
+
 	slices.Sort(list)
 	return strings.Join(slices.Compact(list), " ")
 }

@@ -47,6 +47,7 @@ func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind
 		default:
 			err = i18n.Errorf("%s: %w", what, errors.ErrUnsupported)
 		}
+
 		return err
 	}))
 }
@@ -59,6 +60,7 @@ func (h *Handler) KillService(ctx context.Context, s target.Spec, path string) e
 		if _, failed := errors.AsType[exitError](err); failed {
 			return target.ErrNoService
 		}
+
 		return err
 	})
 }
@@ -70,10 +72,12 @@ func (h *Handler) there(ctx context.Context, s target.Spec, do func(inspected, s
 	if err != nil {
 		return err
 	}
+
 	c, err := e.machine(ctx, s.Key)
 	if err != nil {
 		return err
 	}
+
 	return do(c, with)
 }
 
@@ -82,10 +86,12 @@ func (i inspected) kill(ctx context.Context) error {
 	over := i.engine.api.ContainerWait(ctx, i.ID, client.ContainerWaitOptions{
 		Condition: container.WaitConditionNotRunning,
 	})
+
 	// it ended meanwhile
 	if _, err := i.engine.api.ContainerKill(ctx, i.ID, client.ContainerKillOptions{}); err != nil && !conflicts(err) {
 		return err
 	}
+
 	select {
 	case <-over.Result:
 		return nil
@@ -101,9 +107,11 @@ func (h *Handler) unplug(ctx context.Context, c inspected, name string) error {
 	if at == nil {
 		return nil
 	}
+
 	h.mu.Lock()
 	h.unplugged[c.ID] = at.IPAddress
 	h.mu.Unlock()
+
 	_, err := c.engine.api.NetworkDisconnect(ctx, name, client.NetworkDisconnectOptions{Container: c.ID})
 	return err
 }
@@ -113,10 +121,12 @@ func (h *Handler) plug(ctx context.Context, c inspected, name string, aliases []
 	if c.NetworkSettings.Networks[name] != nil {
 		return nil
 	}
+
 	h.mu.Lock()
 	old := h.unplugged[c.ID]
 	delete(h.unplugged, c.ID)
 	h.mu.Unlock()
+
 	connect := func(at netip.Addr) error {
 		end := endpoint(append([]string{alias(c.key)}, aliases...), at)
 		_, err := c.engine.api.NetworkConnect(ctx, name, client.NetworkConnectOptions{
@@ -125,10 +135,12 @@ func (h *Handler) plug(ctx context.Context, c inspected, name string, aliases []
 		})
 		return err
 	}
+
 	err := connect(old)
 	if err != nil && old.IsValid() && ctx.Err() == nil {
 		err = connect(netip.Addr{})
 	}
+
 	return err
 }
 
@@ -144,12 +156,14 @@ func (h *Handler) Slow(ctx context.Context, s target.Spec, factor float64) error
 			}
 			share = int64(info.Info.NCPU) * one
 		}
+
 		_, err := c.engine.api.ContainerUpdate(ctx, c.ID, client.ContainerUpdateOptions{
 			Resources: &container.Resources{NanoCPUs: share},
 		})
 		if absent(err) { // the container exists, so this call is missing in Podman
 			return i18n.Errorf("%w by this engine", errors.ErrUnsupported)
 		}
+
 		return err
 	}))
 }

@@ -56,14 +56,17 @@ func (i Image) With(packages []string) Image {
 	if len(packages) == 0 {
 		return i
 	}
+
 	name := strings.Join(packages, "_") // "_" does not occur in package names
 	if i.IsBase() && i.Tag != Base().Tag {
 		name = i.system.ID + "-" + i.system.Version + "__" + name
 	}
+
 	if !i.IsBase() || len(name) > 100 || strings.Contains(name, "+") {
 		sum := sha256.Sum256([]byte(i.Tag + " " + name))
 		name = fmt.Sprintf("%.60s_%x", strings.ReplaceAll(name, "+", "x"), sum[:6])
 	}
+
 	return Image{Tag: "roboconf/machine:" + name, Packages: packages, On: &i}
 }
 
@@ -103,25 +106,30 @@ func (e *Engine) prepare(ctx context.Context, i Image, progress Progress, again 
 		return "", err
 	}
 	defer done()
+
 	for waited := false; ; waited = true {
 		if _, current, err := e.ImageID(ctx, i); err != nil || (current && (waited || !again)) {
 			return i.Tag, err
 		}
+
 		err := e.make(ctx, i, progress)
 		if errors.Is(err, errBusy) {
 			if !waited {
 				progress.report("waiting for %s, which another program is building", i.Tag)
 			}
+
 			if err = e.awaitTurn(ctx, buildContainerName(i.Tag), cmp.Or(e.StartLimit, unstartedMaxAge)); err == nil {
 				continue
 			}
 		}
+
 		if ctx.Err() != nil {
 			return "", i18n.Errorf("get the image %s: %w", i.Tag, ctx.Err())
 		}
 		if err != nil {
 			return "", i18n.Errorf("get the image %s: %w", i.Tag, err)
 		}
+
 		return i.Tag, nil
 	}
 }
@@ -137,6 +145,7 @@ func (e *Engine) alone(ctx context.Context, tag string) (done func(), err error)
 				close(mine)
 			}, nil
 		}
+
 		select {
 		case <-other.(chan struct{}):
 		case <-ctx.Done():
@@ -164,9 +173,11 @@ func (e *Engine) ImageID(ctx context.Context, i Image) (id string, current bool,
 	} else if err != nil {
 		return "", false, i18n.Errorf("look for the image %s: %w", i.Tag, err)
 	}
+
 	if i.Foreign() == "" || found.Config == nil || found.Config.Labels[labelBase] == "" { // earlier versions set none
 		return found.ID, true, nil
 	}
+
 	base, _, err := e.ImageID(ctx, *i.On) // it is missing if only the result was loaded
 	return found.ID, err == nil && (base == "" || base == found.Config.Labels[labelBase]), err
 }
@@ -177,19 +188,24 @@ func (e *Engine) make(ctx context.Context, i Image, progress Progress) error {
 	if first == nil || errors.Is(first, errBusy) || ctx.Err() != nil || !i.ofHost() || i.fallback != nil {
 		return first
 	}
+
 	if _, differs := i.substitute(hostSystem()); differs {
 		return first
 	}
+
 	if i.On != nil || i.Pull != "" {
 		progress.report("%v", first)
 	}
+
 	err := e.importHost(ctx, i, progress)
 	if errors.Is(err, hostimage.ErrNoDebian) {
 		err = e.ImportFrame(ctx, i, progress)
 	}
+
 	if err != nil {
 		return i18n.Errorf("%w; %w", first, err) // one line: it is the reason of a failure
 	}
+
 	return nil
 }
 
@@ -200,10 +216,12 @@ func (e *Engine) fetch(ctx context.Context, i Image, progress Progress) error {
 	} else if i.On == nil {
 		return e.pull(ctx, i, progress)
 	}
+
 	old, err := e.Has(ctx, i.On.Tag)
 	if err != nil {
 		return err
 	}
+
 	from, err := e.prepare(ctx, *i.On, progress, false)
 	if err == nil {
 		err = e.grounded(ctx, *i.On, old, progress)
@@ -211,9 +229,11 @@ func (e *Engine) fetch(ctx context.Context, i Image, progress Progress) error {
 	if err == nil && old {
 		err = e.repair(ctx, *i.On, progress)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return e.install(ctx, from, i, progress)
 }
 
@@ -249,42 +269,53 @@ func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platfo
 	if i.Pull == "" {
 		return i18n.Errorf("it cannot be pulled, because no registry is known")
 	}
+
 	if _, told := e.pulling.LoadOrStore(i.Pull, true); !told {
 		progress.report("pulling %s", i.Pull)
 	}
+
 	options := client.ImagePullOptions{RegistryAuth: HostDiscovery().registryAuth(ctx, i.Pull), Platforms: platform}
 	heard, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+
 	silence := time.AfterFunc(RegistryIdleTimeout, func() {
 		cancel(i18n.Errorf("the registry sent nothing for %s", RegistryIdleTimeout))
 	})
 	defer silence.Stop()
+
 	answered := false
 	hear := func(m jsonstream.Message) {
 		silence.Reset(RegistryIdleTimeout)
 		answered = answered || m.ID != "" // it names the tag or a layer, once the engine has reached the registry
 	}
+
 	got, err := e.api.ImagePull(heard, i.Pull, options)
 	if err == nil {
 		err = pulled(got.JSONMessages(heard), hear,
 			func(text i18n.Text) { progress.count(i18n.Textf("pulling %s", i.Pull), text) })
 	}
+
 	if heard.Err() != nil {
 		err = context.Cause(heard)
 	}
 	if err != nil && answered {
 		err = interruptedPull{short{i18n.FromError(err), err}}
 	}
+
 	if err != nil {
 		return i18n.Errorf("pull %s: %w", i.Pull, err)
 	}
+
 	e.pulling.Delete(i.Pull)
+
 	if i.Pull == i.Tag { // a name with a digest cannot be a tag
 		return nil
 	}
+
 	if _, err := e.api.ImageTag(ctx, client.ImageTagOptions{Source: i.Pull, Target: i.Tag}); err != nil {
 		return i18n.Errorf("tag %s as %s: %w", i.Pull, i.Tag, err)
 	}
+
 	return nil
 }
 
@@ -297,6 +328,7 @@ func pulled(
 	var before i18n.Text
 	for m, err := range messages {
 		heard(m)
+
 		switch {
 		case err != nil:
 			return err
@@ -305,18 +337,22 @@ func pulled(
 		case m.Progress == nil || m.Progress.Total == 0 || m.Status != "Downloading":
 			continue
 		}
+
 		have[m.ID] = m.Progress.Current
 		all[m.ID] = m.Progress.Total
+
 		var done, total int64
 		for id := range all {
 			done += have[id]
 			total += all[id]
 		}
+
 		if now := i18n.Textf("%d of %d MB", done>>20, total>>20); now != before {
 			before = now
 			progress(now)
 		}
 	}
+
 	return nil
 }
 
@@ -326,23 +362,29 @@ func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) err
 	if err != nil {
 		return err
 	}
+
 	packages, missing := host.Closure(i.allPackages()...)
 	if slices.ContainsFunc(missing, func(p string) bool { return !slices.Contains(hostimage.Minimal, p) }) {
 		return i18n.Errorf("build an image from this host's packages: %q are missing; install them, or connect "+
 			"this host to a network", missing)
 	}
+
 	if err := host.Finished(packages); err != nil {
 		return i18n.Errorf("build an image from this host's packages: %w", err)
 	}
+
 	progress.report("building %s from %d packages of this host", i.Tag, len(packages))
+
 	if len(missing) > 0 {
 		progress.report("%s are missing in it, because this host does not have them", strings.Join(missing, ", "))
 	}
+
 	role := "base"
 	if i.On != nil && !i.IsBase() {
 		role = "machine"
 		progress.report("files that are created only during an installation, such as an empty database, are missing in it")
 	}
+
 	err = e.importImage(ctx, i, imageChanges(role, i.Packages), checked(func(to io.Writer) error {
 		percent := 0
 		_, err := host.Write(ctx, to, packages, hostimage.Options{Progress: func(s hostimage.Summary) {
@@ -351,11 +393,13 @@ func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) err
 				progress.count(i18n.Textf("building %s", i.Tag), "%d %%", now)
 			}
 		}})
+
 		return err
 	}))
 	if err != nil {
 		return i18n.Errorf("import the packages of this host: %w", err)
 	}
+
 	return nil
 }
 
@@ -363,6 +407,7 @@ func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) err
 // instructions.
 func (e *Engine) importImage(ctx context.Context, i Image, changes []string, fill func(to io.Writer) error) error {
 	old, _ := e.api.ImageInspect(ctx, i.Tag) // for a missing image the id is empty
+
 	read, write := io.Pipe()
 	filled := make(chan error, 1)
 	go func() {
@@ -370,26 +415,33 @@ func (e *Engine) importImage(ctx context.Context, i Image, changes []string, fil
 		write.CloseWithError(err)
 		filled <- err
 	}()
+
 	got, err := e.api.ImageImport(ctx, client.ImageImportSource{
 		Source:     read,
 		SourceName: "-",
 	}, i.Tag, client.ImageImportOptions{Changes: changes})
+
 	if err == nil {
 		err = answered(got)
 		_ = got.Close() // it was read to the end
 	}
+
 	read.CloseWithError(context.Canceled) // ends the writer in any case
+
 	fillErr := <-filled
 	if errors.Is(fillErr, hostimage.ErrIncomplete) {
 		return fillErr // the error of the request only repeats it
 	}
+
 	if err := errors.Join(err, fillErr); err != nil {
 		return err
 	}
+
 	if now, err := e.api.ImageInspect(ctx, i.Tag); err == nil && old.ID != "" && old.ID != now.ID {
 		// the engine keeps it while a machine uses it
 		_, _ = e.api.ImageRemove(ctx, old.ID, client.ImageRemoveOptions{})
 	}
+
 	return nil
 }
 
@@ -405,8 +457,10 @@ func (e *Engine) Forget(ctx context.Context, tag string) error {
 	case !labelled && !strings.HasPrefix(tag, "roboconf/"): // an image that was pulled has only our tag
 		return i18n.Errorf("remove the image %s: roboconf did not make it", tag)
 	}
+
 	if _, err := e.api.ImageRemove(ctx, tag, client.ImageRemoveOptions{}); err != nil && !absent(err) {
 		return i18n.Errorf("remove the image %s: %w", tag, err)
 	}
+
 	return nil
 }

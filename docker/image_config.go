@@ -54,15 +54,18 @@ func (e *Engine) Pinned(ctx context.Context, name string) (string, error) {
 	if err != nil {
 		return name, i18n.Errorf("inspect the image %s: %w", name, shorten(err))
 	}
+
 	named, err := reference.ParseNormalizedNamed(name)
 	if err != nil || strings.Contains(name, "@") {
 		return name, err
 	}
+
 	for _, known := range slices.Sorted(slices.Values(found.RepoDigests)) {
 		if repository, digest, _ := strings.Cut(known, "@"); FamiliarName(repository) == FamiliarName(named.Name()) {
 			return name + "@" + digest, nil
 		}
 	}
+
 	return name, nil
 }
 
@@ -77,6 +80,7 @@ func (e *Engine) ConfigFor(ctx context.Context, name, platform string) (ImageCon
 	if err != nil {
 		return ImageConfig{}, i18n.Errorf("inspect the image %s: %w", name, shorten(err))
 	}
+
 	config := ImageConfig{ID: found.ID}
 	if c := found.Config; c != nil {
 		config.Entrypoint = c.Entrypoint
@@ -90,10 +94,12 @@ func (e *Engine) ConfigFor(ctx context.Context, name, platform string) (ImageCon
 		config.Volumes = slices.Sorted(maps.Keys(c.Volumes))
 		config.OnBuild = len(c.OnBuild) > 0
 		config.Fallback = c.Labels[labelFallback]
+
 		if h := c.Healthcheck; h != nil {
 			config.Health = HealthCheck{h.Test, h.Interval, h.Timeout, h.StartPeriod, h.StartInterval, h.Retries}
 		}
 	}
+
 	return config, nil
 }
 
@@ -104,9 +110,11 @@ func (e *Engine) Pull(ctx context.Context, name, platform string, progress Progr
 		return err
 	}
 	defer done()
+
 	if id, err := e.Find(ctx, name, platform); err != nil || id != "" {
 		return err
 	}
+
 	return e.pullFor(ctx, Image{Tag: name, Pull: name}, platformList(platform), progress)
 }
 
@@ -116,9 +124,11 @@ func (e *Engine) Find(ctx context.Context, name, platform string) (string, error
 	if err != nil && !absent(err) {
 		return "", i18n.Errorf("look for the image %s: %w", name, err)
 	}
+
 	if wanted := wantedPlatform(platform); wanted != nil && wanted.Architecture != found.Architecture {
 		return "", nil
 	}
+
 	return found.ID, nil
 }
 
@@ -140,6 +150,7 @@ func (e *Engine) KeepTags(ctx context.Context, prefix string, limit int) error {
 	if err != nil {
 		return i18n.Errorf("list the images %s: %w", repository, err)
 	}
+
 	var tags []string
 	tagged := map[string]time.Time{}
 	for _, i := range found.Items {
@@ -152,14 +163,17 @@ func (e *Engine) KeepTags(ctx context.Context, prefix string, limit int) error {
 			}
 		}
 	}
+
 	if len(tags) <= limit {
 		return nil
 	}
+
 	for _, tag := range tags { // an old image comes back from the cache when an edit is undone
 		if i, err := e.api.ImageInspect(ctx, tag); err == nil && i.Metadata.LastTagTime.After(tagged[tag]) {
 			tagged[tag] = i.Metadata.LastTagTime
 		}
 	}
+
 	slices.SortFunc(tags, func(x, y string) int { return tagged[x].Compare(tagged[y]) })
 	for _, tag := range tags[:len(tags)-limit] {
 		_, err := e.api.ImageRemove(ctx, tag, client.ImageRemoveOptions{PruneChildren: true})
@@ -167,5 +181,6 @@ func (e *Engine) KeepTags(ctx context.Context, prefix string, limit int) error {
 			return i18n.Errorf("remove the image %s: %w", tag, err)
 		}
 	}
+
 	return nil
 }

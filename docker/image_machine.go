@@ -38,14 +38,17 @@ func (h *Handler) imageFor(ctx context.Context, e *Engine, domain string, s sett
 	if !s.runsImage() || s.image.On != nil {
 		return e.Prepare(ctx, s.image, h.progress)
 	}
+
 	if named, err := e.api.ImageInspect(ctx, s.image.Tag); err == nil && named.ID == s.imageID {
 		return s.image.Tag, nil
 	}
+
 	for _, name := range []string{s.imageID, receivedTag(domain, s.imageID)} {
 		if there, err := e.Has(ctx, name); err != nil || there {
 			return name, err
 		}
 	}
+
 	return "", &target.Error{
 		Op:     i18n.Key("create the machine"),
 		Target: Name,
@@ -67,6 +70,7 @@ func (s settings) adaptToImage(o *client.ContainerCreateOptions, k target.Key) {
 	c.Env = append(c.Env, pid1.Variable+"=1")
 	c.Hostname = cmp.Or(s.hostname, alias(k)) // programs such as RabbitMQ file their data under it
 	host.Init = new(false)
+
 	if host.ReadonlyRootfs {
 		host.Mounts = append(slices.Clip(host.Mounts), mount.Mount{Type: mount.TypeVolume, Target: agentData})
 	}
@@ -83,6 +87,7 @@ func parseMounts(r *target.Reader, properties map[string]string) (list []image.V
 		}
 		list = append(list, v)
 	}
+
 	return list
 }
 
@@ -92,14 +97,18 @@ func (h *Handler) fixedAddress(ctx context.Context, e *Engine, networkName strin
 	if h.sharedDir == "" {
 		return netip.Addr{}, nil
 	}
+
 	there, err := e.api.NetworkInspect(ctx, networkName, client.NetworkInspectOptions{})
 	at := slices.IndexFunc(there.Network.IPAM.Config, func(c network.IPAMConfig) bool { return c.Gateway.Is4() })
 	if err != nil || at < 0 || there.Network.Labels[LabelDeployment] == "" {
 		return netip.Addr{}, err
 	}
+
 	subnet := there.Network.IPAM.Config[at].Subnet
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	own := h.keptFile(k, ".address")
 	used := map[netip.Addr]bool{last(subnet): true}
 	files, _ := filepath.Glob(filepath.Join(filepath.Dir(own), "*.address")) // the pattern is valid
@@ -111,6 +120,7 @@ func (h *Handler) fixedAddress(ctx context.Context, e *Engine, networkName strin
 			return address, nil
 		}
 	}
+
 	lowerHalf := netip.PrefixFrom(subnet.Addr(), subnet.Bits()+1)
 	for address := last(lowerHalf).Next().Next(); address.Less(last(subnet)); address = address.Next() {
 		if !used[address] {
@@ -118,5 +128,6 @@ func (h *Handler) fixedAddress(ctx context.Context, e *Engine, networkName strin
 				atomicfile.Write(own, []byte(address.String()), 0o600))
 		}
 	}
+
 	return netip.Addr{}, nil
 }

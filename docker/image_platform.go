@@ -23,13 +23,16 @@ func platformList(text string) []ocispec.Platform {
 	if text == "" {
 		return nil
 	}
+
 	parts := append(strings.Split(strings.ToLower(text), "/"), "", "")
 	if parts[1] == "" && parts[0] != "linux" { // an architecture alone
 		parts = []string{"linux", parts[0], ""}
 	}
+
 	if usual, ok := map[string]string{"x86_64": "amd64", "x86-64": "amd64", "aarch64": "arm64"}[parts[1]]; ok {
 		parts[1] = usual // as normalizeArch of containerd/platforms
 	}
+
 	return []ocispec.Platform{{OS: parts[0], Architecture: parts[1], Variant: parts[2]}}
 }
 

@@ -99,6 +99,7 @@ func requestedArchitecture(r *http.Request) string {
 	if json.Unmarshal([]byte(text), &platform) == nil {
 		return platform.Architecture
 	}
+
 	return strings.TrimPrefix(text, "linux/")
 }
 
@@ -142,6 +143,7 @@ func writeSaved(w http.ResponseWriter, architecture string) {
 		_ = archive.WriteHeader(&tar.Header{Name: name, Size: int64(len(text))})
 		_, _ = archive.Write([]byte(text))
 	}
+
 	_ = archive.Close()
 }
 
@@ -200,9 +202,11 @@ func TestEachRequestGetsThePlatformOfTheComponent(t *testing.T) {
 			if got := exportedLayer(t, e, c.platform); got != c.want {
 				t.Errorf("the export has the layer of %s", got)
 			}
+
 			if got := store.createWith(t, e, c.platform); got != c.want {
 				t.Errorf("the container is for %s", got)
 			}
+
 			if store.pulls != c.pulls {
 				t.Errorf("%d pulls, want %d", store.pulls, c.pulls)
 			}

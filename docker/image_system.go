@@ -26,12 +26,15 @@ func baseOf(s debian.System) Image {
 		Packages: hostimage.Minimal,
 		system:   s,
 	}
+
 	if r, known := s.Release(); known {
 		i.On = &Image{Tag: r.Image(), Pull: r.Image(), system: s}
 	}
+
 	if s == debian.Bookworm.System() {
 		i.Tag = "roboconf/base:2"
 	}
+
 	return i
 }
 
@@ -61,6 +64,7 @@ func (i Image) substitute(host debian.System) (_ Image, differs bool) {
 	case i.IsBase():
 		return baseOf(host), true
 	}
+
 	on, differs := i.On.substitute(host)
 	switch {
 	case i.fallback != nil:
@@ -68,6 +72,7 @@ func (i Image) substitute(host debian.System) (_ Image, differs bool) {
 	case i.Tag == i.On.With(i.Packages).Tag:
 		return on.With(i.Packages), differs
 	}
+
 	i.On = &on
 	return i, differs
 }
@@ -78,15 +83,18 @@ func (e *Engine) Existing(ctx context.Context, i Image) (string, error) {
 	if there, err := e.Has(ctx, i.Tag); err != nil || there {
 		return i.Tag, err
 	}
+
 	other, differs := i.substitute(hostSystem())
 	if !differs {
 		return "", nil
 	}
+
 	for on := i.On; on != nil; on = on.On {
 		if there, err := e.Has(ctx, on.Tag); err != nil || there {
 			return "", err
 		}
 	}
+
 	return e.Existing(ctx, other)
 }
 
@@ -99,16 +107,20 @@ func (e *Engine) prepareOrSubstitute(ctx context.Context, i Image, progress Prog
 	} else if !differs || !errors.Is(err, ErrUnreachable) {
 		return tag, err
 	}
+
 	instead := i18n.Textf("%s of this host is used in place of %s", other.System().String(), i.System().String())
 	progress.report("%s: %v", instead, err)
+
 	if r, known := other.System().Release(); known && i.fallback == nil {
 		progress.report("to keep it for the data of databases, write %s = %s in target.properties",
 			debian.Key, r.Number())
 	}
+
 	tag, second := e.prepare(ctx, other, progress, again)
 	if second != nil {
 		return "", i18n.Errorf("%w; %s: %w", err, instead, second)
 	}
+
 	return tag, nil
 }
 
@@ -134,10 +146,12 @@ func (e *Engine) pullOfficial(ctx context.Context, i Image, progress Progress) e
 	if last, ok := e.failedPulls.Load(i.Pull); ok && time.Since(last.(*failedPull).at) < pullPause {
 		return last.(*failedPull)
 	}
+
 	err := e.pull(ctx, i, progress)
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
+
 	failed := &failedPull{err, time.Now()}
 	e.failedPulls.Store(i.Pull, failed)
 	return failed

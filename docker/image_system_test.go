@@ -14,6 +14,7 @@ import (
 func TestEachSystemHasItsOwnTags(t *testing.T) {
 	twelve := debian.Bookworm.System()
 	thirteen := debian.Trixie.System()
+
 	old := ImageOf(map[string]string{keyPackages: "jq"})
 	newer := ImageOf(map[string]string{keyPackages: "jq", debian.Key: "13"})
 	own := ImageOf(map[string]string{keyImage: "own:1", keyPackages: "jq", debian.Key: "13"})
@@ -55,7 +56,9 @@ func TestAFailedPullIsReportedAndSpoilsNothing(t *testing.T) {
 			http.NotFound(w, r)
 		}
 	})
+
 	defer func(previous func() debian.System) { hostSystem = previous }(hostSystem)
+
 	hostSystem = debian.Bookworm.System
 	var said strings.Builder
 	for _, want := range []string{"roboconf/machine:jq", wanted.Tag} {
@@ -63,9 +66,11 @@ func TestAFailedPullIsReportedAndSpoilsNothing(t *testing.T) {
 		if err != nil || tag != want || !strings.Contains(said.String(), "rate limit") {
 			t.Errorf("%s, %v; want %s after %s", tag, err, want, &said)
 		}
+
 		if tag, err := e.Existing(t.Context(), wanted); err != nil || tag != want {
 			t.Errorf("%s exists, %v; want %s", tag, err, want)
 		}
+
 		loaded.Store(true)
 	}
 }

@@ -33,10 +33,12 @@ func (h *Handler) Inspect(ctx context.Context, s target.Spec) (Inspection, error
 	if err != nil {
 		return Inspection{}, failure("inspect the machine", s, err)
 	}
+
 	there, err := e.machine(ctx, s.Key)
 	if err != nil {
 		return Inspection{}, failure("inspect the machine", s, err)
 	}
+
 	seen := Inspection{Image: there.Config.Image, Ports: map[int]string{}}
 	if there.NetworkSettings != nil {
 		for port, bound := range there.NetworkSettings.Ports {
@@ -46,6 +48,7 @@ func (h *Handler) Inspect(ctx context.Context, s target.Spec) (Inspection, error
 			}
 		}
 	}
+
 	seen.Built = e.created(ctx, there.Image)
 	seen.Memory, err = e.memory(ctx, there.ID)
 	return seen, failure("inspect the machine", s, err)
@@ -75,10 +78,12 @@ func (e *Engine) memory(ctx context.Context, id string) (int64, error) {
 		return 0, err
 	}
 	defer got.Body.Close()
+
 	var stats container.StatsResponse
 	if err := json.NewDecoder(got.Body).Decode(&stats); err != nil {
 		return 0, i18n.Errorf("read the memory statistics of the engine: %w", err)
 	}
+
 	used := stats.MemoryStats.Usage
 	spare := stats.MemoryStats.Stats["inactive_file"]
 	return int64(used - min(spare, used)), nil
@@ -98,17 +103,20 @@ func (h *Handler) FollowLog(ctx context.Context, s target.Spec, since time.Time,
 	if err != nil {
 		return failure("read the log of the machine", s, err)
 	}
+
 	o := client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true, Follow: true, Tail: "200"}
 	if !since.IsZero() {
 		after := since.Add(1)
 		o.Since = fmt.Sprintf("%d.%09d", after.Unix(), after.Nanosecond())
 		o.Tail = "all"
 	}
+
 	logs, err := e.api.ContainerLogs(ctx, s.Key.Name(nameLimit), o)
 	if err != nil {
 		return failure("read the log of the machine", s, err)
 	}
 	defer logs.Close()
+
 	return failure("read the log of the machine", s, ReadLog(logs, take))
 }
 
@@ -119,7 +127,9 @@ func ReadLog(logs io.Reader, take func(LogLine)) (err error) {
 		_, err := stdcopy.StdCopy(all, all, logs)
 		_ = all.CloseWithError(err) // it always returns nil
 	}()
+
 	defer text.Close()
+
 	lines := bufio.NewScanner(text)
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
@@ -129,8 +139,10 @@ func ReadLog(logs io.Reader, take func(LogLine)) (err error) {
 		if err != nil {
 			said.Time = time.Now()
 		}
+
 		said.Text = words
 		take(said)
 	}
+
 	return lines.Err()
 }

@@ -29,15 +29,19 @@ func (e *Engine) install(ctx context.Context, from string, i Image, progress Pro
 		}
 		changes = append(changes, inherited(base, progress)...)
 	}
+
 	w, err := e.openBuildContainer(ctx, buildContainerName(i.Tag), from)
 	if err != nil {
 		return err
 	}
+
 	err = w.install(ctx, i, changes, progress)
+
 	// A busy engine takes long to delete many files. It goes on without the request.
 	if closed := w.close(ctx); !errors.Is(closed, context.DeadlineExceeded) {
 		err = errors.Join(err, closed)
 	}
+
 	return err
 }
 
@@ -56,6 +60,7 @@ func inherited(base ImageConfig, progress Progress) []string {
 			changes = append(changes, `ENV "`+escape(name)+`"="`+escape(value)+`"`)
 		}
 	}
+
 	return changes
 }
 
@@ -64,24 +69,29 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	if err != nil {
 		return err
 	}
+
 	script := installScript
 	if i.fallback != nil { // Node of another repository, for example, conflicts with the npm of Debian
 		way.KeepMirrors()
 		script = usualDebian + script
 	}
+
 	archive, err := way.Archive()
 	if err != nil {
 		return err
 	}
+
 	into := client.CopyToContainerOptions{DestinationPath: scratch, Content: bytes.NewReader(archive)}
 	if _, err := w.engine.api.CopyToContainer(ctx, w.id, into); err != nil {
 		return i18n.Errorf("copy the apt settings into a container: %w", err)
 	}
+
 	out := &aptReader{progress: progress}
 	env := append(slices.Clone(way.Env), "RELEASE="+way.Release, "PACKAGES="+strings.Join(i.Packages, " "))
 	if i.ofHost() { // a base made of this host's packages may lack some of these
 		env = append(env, "USUAL="+strings.Join(hostimage.Minimal, " "))
 	}
+
 	err = w.run(ctx, env, script, out)
 	if _, failed := errors.AsType[exitError](err); failed {
 		err = out.trouble(err)
@@ -90,27 +100,34 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 				r.String(), strings.Join(r.Lacks(i.Packages), ", "), debian.Key)
 		}
 	}
+
 	if err != nil {
 		return i18n.Errorf("install %s: %w", strings.Join(i.Packages, ", "), err)
 	}
+
 	if err := w.boot(ctx); err != nil {
 		return i18n.Errorf("create the folders of %s: %w", strings.Join(i.Packages, ", "), err)
 	}
+
 	if i.fallback != nil {
 		if changes, err = w.finishFallback(ctx, *i.fallback, progress); err != nil {
 			return err
 		}
 	}
+
 	progress.report("saving %s", i.Tag)
+
 	fill := func(to io.Writer) error {
 		return w.export(ctx, &counter{
 			to:       to,
 			progress: func(mb int64) { progress.count(i18n.Textf("saving %s", i.Tag), "%d MB", mb) },
 		})
 	}
+
 	if i.ofHost() { // an image of the user may lack programs on purpose
 		fill = checked(fill)
 	}
+
 	return w.engine.importImage(ctx, i, changes, fill)
 }
 
@@ -121,11 +138,13 @@ func (w *buildContainer) boot(ctx context.Context) error {
 	if err := w.run(ctx, nil, read, &text); err != nil {
 		return err
 	}
+
 	script := "find /run -mindepth 1 ! -type d -delete 2>/dev/null\n"
 	for _, f := range hostimage.RuntimeFolders(text.String()) {
 		script += fmt.Sprintf("[ -e '%[1]s' ] || install -d -m %[2]o -o '%[3]s' -g '%[4]s' '%[1]s' 2>/dev/null\n",
 			f.Path, f.Mode, f.User, f.Group)
 	}
+
 	return w.run(ctx, nil, script+"true", io.Discard)
 }
 
@@ -202,12 +221,15 @@ func (a *aptReader) line(line string) {
 					"pmstatus": "installing packages",
 				}[kind], "%.0f %%", done)
 		}
+
 	case "E", "Err", "W":
 		a.problems = append(a.problems, line)
+
 	default:
 		if size, ok := strings.CutPrefix(line, "Need to get "); ok {
 			a.progress.report("need to get %s", strings.TrimSuffix(size, " of archives."))
 		}
+
 		if strings.HasPrefix(line, "dpkg: error") || strings.Contains(line, "No space left") {
 			a.problems = append(a.problems, line)
 		}
@@ -225,16 +247,19 @@ func (a *aptReader) trouble(err error) error {
 			return i18n.Errorf("%w: %s; check the network, or copy the image from another host (roboconf image "+
 				"save, load)", ErrUnreachable, line)
 		}
+
 		if found := missing.FindStringSubmatch(line); found != nil {
 			unknown = append(unknown, found[1]+found[2])
 		}
 	}
+
 	switch {
 	case unknown != nil:
 		return i18n.Errorf("no mirror has the package %s; correct its name", strings.Join(unknown, ", "))
 	case a.problems != nil:
 		return errors.New(strings.Join(a.problems, "; "))
 	}
+
 	return err
 }
 

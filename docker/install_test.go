@@ -14,9 +14,11 @@ func TestTheSamePackagesAreTheSameImage(t *testing.T) {
 	if one.Tag != same.Tag || one.Tag != "roboconf/machine:haproxy_tomcat10" {
 		t.Errorf("%s, %s", one.Tag, same.Tag)
 	}
+
 	if got := MachineImage("", nil); got.Tag != Base().Tag {
 		t.Errorf("no packages give %s", got.Tag)
 	}
+
 	tags := map[string]bool{}
 	for _, i := range []Image{
 		MachineImage("", []string{"g++"}), MachineImage("", []string{"gxx"}),
@@ -36,10 +38,12 @@ func TestGeneratedImages(t *testing.T) {
 	if i.Tag != "demo" || i.Pull != "" || i.On == nil || i.On.Tag != Base().Tag || i.Foreign() != "" {
 		t.Errorf("%+v", i)
 	}
+
 	if i := ImageOf(map[string]string{keyImage: "demo", keyGenerate: "true", keyPackages: "jq"}); i.On == nil ||
 		i.On.Tag != "demo" || i.Foreign() != "" {
 		t.Errorf("with packages: %+v", i)
 	}
+
 	if i := ImageOf(map[string]string{keyImage: "demo"}); i.Pull != "demo" {
 		t.Errorf("without the key: %+v", i)
 	}
@@ -60,14 +64,17 @@ func TestWhatAptSays(t *testing.T) {
 		for _, half := range []string{text[:3], text[3:]} {
 			_, _ = a.Write([]byte(half)) // Write never fails
 		}
+
 		if got := a.trouble(exitError(100)).Error(); got != want {
 			t.Errorf("%q becomes %q, want %q", text, got, want)
 		}
 	}
+
 	var said []string
 	a := aptReader{progress: func(text i18n.Text) { said = append(said, text.String()) }}
 	_, _ = a.Write([]byte("Need to get 2,389 kB of archives.\ndlstatus:1:20.4:Retrieving\ndlstatus:1:21.4:Retrieving\n" +
 		"pmstatus:jq:40.0:Unpacking jq\n"))
+
 	if want := []string{
 		"need to get 2,389 kB", "downloading packages: 20 %", "installing packages: 40 %",
 	}; !slices.Equal(said, want) {

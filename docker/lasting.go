@@ -14,6 +14,7 @@ func makeLasting(host *container.HostConfig) {
 	if host.RestartPolicy.Name == "" {
 		host.RestartPolicy.Name = container.RestartPolicyUnlessStopped
 	}
+
 	if host.LogConfig.Type == "" && len(host.LogConfig.Config) == 0 {
 		host.LogConfig = container.LogConfig{
 			Type:   "json-file",

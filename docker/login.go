@@ -38,10 +38,12 @@ func (s Discovery) login(ctx context.Context, image string) (login registry.Auth
 	if err != nil {
 		return login, false
 	}
+
 	server := reference.Domain(named)
 	if server == "docker.io" {
 		server = hubServer
 	}
+
 	for _, name := range []string{
 		filepath.Join(cmp.Or(s.Env("DOCKER_CONFIG"), filepath.Join(s.Home, ".docker")), "config.json"),
 		cmp.Or(s.Env("REGISTRY_AUTH_FILE"), filepath.Join(s.Env("XDG_RUNTIME_DIR"), "containers/auth.json")),
@@ -49,12 +51,14 @@ func (s Discovery) login(ctx context.Context, image string) (login registry.Auth
 		var file loginFile
 		name, _ = filepath.Abs(name) // "" has no logins
 		s.read(name, &file)
+
 		login = file.login(ctx, server)
 		if login != (registry.AuthConfig{}) {
 			login.ServerAddress = server
 			return login, true
 		}
 	}
+
 	return login, false
 }
 
@@ -62,6 +66,7 @@ func (f loginFile) login(ctx context.Context, server string) registry.AuthConfig
 	if helper := cmp.Or(f.CredHelpers[server], f.CredsStore); helper != "" {
 		return askHelper(ctx, helper, server)
 	}
+
 	for _, key := range append([]string{server}, slices.Sorted(maps.Keys(f.Auths))...) {
 		if login, ok := f.Auths[key]; ok && registryHost(key) == registryHost(server) {
 			if pair, err := base64.StdEncoding.DecodeString(login.Auth); err == nil && login.Auth != "" {
@@ -71,6 +76,7 @@ func (f loginFile) login(ctx context.Context, server string) registry.AuthConfig
 			return login
 		}
 	}
+
 	return registry.AuthConfig{}
 }
 
@@ -87,16 +93,20 @@ func registryHost(key string) string {
 func askHelper(ctx context.Context, helper, server string) registry.AuthConfig {
 	ctx, cancel := context.WithTimeout(ctx, helperTimeout)
 	defer cancel()
+
 	cmd := exec.CommandContext(ctx, "docker-credential-"+helper, "get")
 	cmd.Stdin = strings.NewReader(server)
 	cmd.WaitDelay = time.Second
+
 	var answer struct{ Username, Secret string }
 	if text, err := cmd.Output(); err != nil || json.Unmarshal(text, &answer) != nil {
 		return registry.AuthConfig{}
 	}
+
 	if answer.Username == "<token>" {
 		return registry.AuthConfig{IdentityToken: answer.Secret}
 	}
+
 	return registry.AuthConfig{Username: answer.Username, Password: answer.Secret}
 }
 
@@ -106,6 +116,7 @@ func (s Discovery) registryAuth(ctx context.Context, image string) string {
 	if !found {
 		return ""
 	}
+
 	text, _ := json.Marshal(login) // it has only texts
 	return base64.URLEncoding.EncodeToString(text)
 }

@@ -21,6 +21,7 @@ func TestNetworkGetsAnotherSubnetIfItsOwnIsTaken(t *testing.T) {
 		}
 		_, _ = io.WriteString(w, answer)
 	})
+
 	if err := e.createNetwork(t.Context(), "n", "d"); err != nil || creations.Load() != 4 {
 		t.Error(creations.Load(), err)
 	}
@@ -29,6 +30,7 @@ func TestNetworkGetsAnotherSubnetIfItsOwnIsTaken(t *testing.T) {
 func TestFixedPortMovesAfterThePlanOnlyWithFreePorts(t *testing.T) {
 	e := pretendEngine(t, map[string]string{"/containers/json": "[]"})
 	e.host = "ssh://example.org" // so that no port of this host is probed
+
 	store := hostport.Store{Dir: t.TempDir()}
 	k := target.Key{Domain: "d", App: "shop", Scope: "/web"}
 	h := NewHandler(Discovery{}, nil).WithPorts(store)
@@ -41,6 +43,7 @@ func TestFixedPortMovesAfterThePlanOnlyWithFreePorts(t *testing.T) {
 		if busy := movablePort(errors.New(":8000 failed: port is already allocated"), ports); busy != 0 {
 			err = errors.Join(err, h.assignPorts(t.Context(), e, k, ports, []uint16{busy}))
 		}
+
 		if got := ports[0].at.HostPort; err != nil || (got == "8001") != free {
 			t.Errorf("free ports %t: %s, %v", free, got, err)
 		}

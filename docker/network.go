@@ -49,18 +49,22 @@ func (e *Engine) Network(ctx context.Context, deployment string) (Network, error
 			there, err = e.api.NetworkInspect(ctx, name, client.NetworkInspectOptions{})
 		}
 	}
+
 	if err != nil {
 		return Network{}, failureOf(i18n.Textf("create the network %s", name), err)
 	}
+
 	if there.Network.Labels[LabelDeployment] != deployment {
 		return Network{}, i18n.Errorf("create the network %s: a network with that name exists that does not "+
 			"belong to this deployment; remove or rename it", name)
 	}
+
 	for _, c := range there.Network.IPAM.Config {
 		if c.Gateway.Is4() {
 			return Network{name, c.Gateway, last(c.Subnet)}, nil
 		}
 	}
+
 	return Network{}, i18n.Errorf("create the network %s: the engine assigned no gateway", name)
 }
 
@@ -75,6 +79,7 @@ func (e *Engine) createNetwork(ctx context.Context, name, deployment string) err
 		if try == tries || !errors.Is(err, errSubnetLost) {
 			return err
 		}
+
 		select {
 		case <-ctx.Done():
 			return err
@@ -90,25 +95,32 @@ func (e *Engine) tryNetwork(ctx context.Context, name, deployment string) error 
 		Driver: "bridge",
 		Labels: map[string]string{LabelDeployment: deployment, LabelRole: "network"},
 	}
+
 	free, err := e.api.NetworkCreate(ctx, name, o)
 	if err != nil {
 		return err
 	}
+
 	there, err := e.api.NetworkInspect(ctx, free.ID, client.NetworkInspectOptions{})
 	if err != nil {
 		return err
 	}
+
 	if _, err := e.api.NetworkRemove(ctx, free.ID, client.NetworkRemoveOptions{}); err != nil {
 		return err
 	}
+
 	var config []network.IPAMConfig
 	for _, c := range there.Network.IPAM.Config {
 		config = append(config, network.IPAMConfig{Subnet: c.Subnet, Gateway: c.Gateway})
 	}
+
 	o.IPAM = &network.IPAM{Config: config}
+
 	if _, err = e.api.NetworkCreate(ctx, name, o); err != nil && !conflicts(err) {
 		return i18n.Errorf("%w: %w", errSubnetLost, err)
 	}
+
 	return err
 }
 
@@ -116,6 +128,7 @@ func (e *Engine) tryNetwork(ctx context.Context, name, deployment string) error 
 // does, in its own API, if it had no DNS plug-in when it made the network.
 func (e *Engine) LacksNames(ctx context.Context, deployment string) bool {
 	address := "http://engine/v4.0.0/libpod/networks/" + url.PathEscape(networkName(deployment)) + "/json"
+
 	q, _ := http.NewRequestWithContext(ctx, http.MethodGet, address, nil) // the address is valid
 	connect := func(ctx context.Context, _, _ string) (net.Conn, error) { return e.api.Dialer()(ctx) }
 	transport := &http.Transport{DialContext: connect, DisableKeepAlives: true}
@@ -124,9 +137,11 @@ func (e *Engine) LacksNames(ctx context.Context, deployment string) bool {
 		return false
 	}
 	defer answer.Body.Close()
+
 	var found struct {
 		DNS *bool `json:"dns_enabled"`
 	}
+
 	return json.NewDecoder(answer.Body).Decode(&found) == nil && found.DNS != nil && !*found.DNS
 }
 
@@ -140,16 +155,19 @@ func (e *Engine) RemoveNetwork(ctx context.Context, deployment string) error {
 	if absent(err) || (err == nil && there.Network.Labels[LabelDeployment] != deployment) {
 		return nil
 	}
+
 	if err == nil {
 		e.removeProbe(ctx, deployment)
 		_, err = e.api.NetworkRemove(ctx, there.Network.ID, client.NetworkRemoveOptions{})
 	}
+
 	switch {
 	case err == nil, absent(err):
 		return nil
 	case len(there.Network.Containers) == 0 && strings.Contains(err.Error(), "active endpoints"):
 		return i18n.Errorf("remove the network %s: %w", name, ErrNetworkStays)
 	}
+
 	return failureOf(i18n.Textf("remove the network %s", name), err)
 }
 
@@ -171,6 +189,7 @@ func (w route) apart() i18n.Text {
 	case w.podman, w.away:
 		return i18n.Textf("the engine at %s separates its networks from this host", w.host)
 	}
+
 	return ""
 }
 
@@ -186,9 +205,11 @@ func (e *Engine) Apart(ctx context.Context, n Network) (i18n.Text, error) {
 		w.away = true
 		err = nil
 	}
+
 	if err != nil {
 		return "", i18n.Errorf("listen on the gateway of the network %s: %w", n.Name, err)
 	}
+
 	// another interface of this host may have the gateway's address, so the engine is asked for its type, which takes
 	// Podman a second
 	if w.apart() == "" {
@@ -197,6 +218,7 @@ func (e *Engine) Apart(ctx context.Context, n Network) (i18n.Text, error) {
 			return "", failureOf("ask how containers reach this host", err)
 		}
 	}
+
 	return w.apart(), nil
 }
 
@@ -207,6 +229,7 @@ func (e *Engine) kind(ctx context.Context) (podman, rootless bool, err error) {
 		func(c system.ComponentVersion) bool { return c.Name == "Podman Engine" }) {
 		return err == nil, false, err
 	}
+
 	info, err := e.api.Info(ctx, client.InfoOptions{})
 	return false, slices.Contains(info.Info.SecurityOptions, "name=rootless"), err
 }

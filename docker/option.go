@@ -21,11 +21,14 @@ func setOption(options *container.HostConfig, name, text string) error {
 	if err != nil {
 		return err
 	}
+
 	switch value := value.(type) {
 	case []targetkeys.Device:
 		for _, d := range value {
 			options.Devices = append(options.Devices, container.DeviceMapping{
-				PathOnHost: d.OnHost, PathInContainer: d.InContainer, CgroupPermissions: d.Permissions,
+				PathOnHost:        d.OnHost,
+				PathInContainer:   d.InContainer,
+				CgroupPermissions: d.Permissions,
 			})
 		}
 	case []targetkeys.Ulimit:
@@ -38,6 +41,7 @@ func setOption(options *container.HostConfig, name, text string) error {
 	default:
 		setField(fieldOf(reflect.ValueOf(options).Elem(), targetkeys.OptionName(name)), reflect.ValueOf(value))
 	}
+
 	return nil
 }
 
@@ -47,10 +51,12 @@ func setField(field, value reflect.Value) {
 		field.Set(reflect.New(field.Type().Elem()))
 		field = field.Elem()
 	}
+
 	value = value.Convert(field.Type())
 	if field.Kind() == reflect.Slice {
 		value = reflect.AppendSlice(field, value)
 	}
+
 	field.Set(value)
 }
 
@@ -64,10 +70,12 @@ func fieldOf(v reflect.Value, name string) reflect.Value {
 			}
 			continue
 		}
+
 		if f.IsExported() && strings.ToLower(f.Name) == name {
 			return v.Field(i)
 		}
 	}
+
 	return reflect.Value{}
 }
 
@@ -77,13 +85,16 @@ func publish(text string) (published, error) {
 	if err != nil {
 		return published{}, i18n.Errorf("must be HOST:CONTAINER such as 8080:80, not %q", text)
 	}
+
 	port, _ := network.PortFrom(p.Machine, network.IPProtocol(p.Protocol)) // the protocol is always set
 	at := network.PortBinding{HostIP: p.Address}
 	if !p.Address.IsValid() {
 		at.HostIP = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	}
+
 	if p.Host != 0 { // otherwise the engine chooses a free one
 		at.HostPort = strconv.Itoa(int(p.Host))
 	}
+
 	return published{port: port, at: at, declared: p}, nil
 }

@@ -47,12 +47,14 @@ func TestOptions(t *testing.T) {
 	} {
 		var o container.HostConfig
 		err := setOption(&o, tt.name, tt.value)
+
 		if tt.want == "" {
 			if err == nil {
 				t.Errorf("%s = %s is taken", tt.name, tt.value)
 			}
 			continue
 		}
+
 		text, problem := json.Marshal(o)
 		if err != nil || problem != nil || !strings.Contains(string(text), tt.want) {
 			t.Errorf("%s = %s: %v\n%s\nhas no %s", tt.name, tt.value, err, text, tt.want)
@@ -66,16 +68,19 @@ func TestOptionsAreThoseOfTheEngine(t *testing.T) {
 		if f.Anonymous {
 			continue
 		}
+
 		kind := f.Type
 		if kind.Kind() == reflect.Pointer {
 			kind = kind.Elem()
 		}
+
 		text := map[reflect.Kind]string{
 			reflect.String: "a", reflect.Bool: "true", reflect.Int: "1", reflect.Int64: "1",
 		}[kind.Kind()]
 		if (kind.Kind() == reflect.Slice || kind.Kind() == reflect.Map) && kind.Elem().Kind() == reflect.String {
 			text = "/a=b"
 		}
+
 		var o container.HostConfig
 		err := setOption(&o, f.Name, text)
 		if (text != "" && (err != nil || reflect.ValueOf(o).FieldByIndex(f.Index).IsZero())) ||
@@ -99,12 +104,14 @@ func TestVolumes(t *testing.T) {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 	}
+
 	one := target.Key{
 		Domain: "d",
 		App:    "a",
 		Scope:  "/vm",
 		Gen:    1,
 	}
+
 	again := target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 2}
 	other := target.Key{Domain: "d", App: "a", Scope: "/vm2", Gen: 1}
 	k := kept{"data", "/x"}

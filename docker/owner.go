@@ -69,8 +69,10 @@ func (o Owner) describe(k target.Key, reader Owner) i18n.Text {
 	if o.Environment != "" {
 		name = i18n.Textf("%s in %s", k.App, o.Environment)
 	}
+
 	if o.isForeign(reader) {
 		return i18n.Textf("%s (user %s, %s)", name, o.User, o.Source)
 	}
+
 	return i18n.Textf("%s (%s)", name, cmp.Or(o.Source, k.Domain))
 }

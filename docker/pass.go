@@ -29,15 +29,18 @@ func (e *Engine) Images(ctx context.Context) ([]Made, error) {
 	if err != nil {
 		return nil, i18n.Errorf("list the images: %w", err)
 	}
+
 	list := []Made{}
 	for _, i := range found.Items {
 		if _, ours := i.Labels[LabelPackages]; !ours {
 			continue // the engine ignored the filter
 		}
+
 		for _, tag := range i.RepoTags {
 			if tag == "<none>:<none>" {
 				continue // replaced by a newer image with the same tag
 			}
+
 			packages := strings.FieldsFunc(i.Labels[LabelPackages], func(r rune) bool { return r == ',' })
 			list = append(list, Made{
 				Tag:      tag,
@@ -47,6 +50,7 @@ func (e *Engine) Images(ctx context.Context) ([]Made, error) {
 			})
 		}
 	}
+
 	slices.SortFunc(list, func(x, y Made) int { return strings.Compare(x.Tag, y.Tag) })
 	return list, nil
 }
@@ -60,25 +64,30 @@ func (e *Engine) Save(ctx context.Context, to io.Writer, tags []string, progress
 		} else if !there {
 			return i18n.Errorf("save the image %s: it does not exist; build it with roboconf image build", tag)
 		}
+
 		if bare, err := e.borrows(ctx, tag); err != nil {
 			return err
 		} else if bare {
 			return i18n.Errorf("save the image %s: %w, so other hosts cannot use it", tag, errBorrowed)
 		}
 	}
+
 	got, err := e.api.ImageSave(ctx, tags)
 	if err != nil {
 		return i18n.Errorf("save images: %w", err)
 	}
 	defer got.Close()
+
 	small, err := gzip.NewWriterLevel(to, gzip.BestSpeed)
 	if err != nil {
 		return err
 	}
+
 	_, err = io.Copy(small, &counter{from: got, progress: func(mb int64) { progress.report("saving: %d MB", mb) }})
 	if err := errors.Join(err, small.Close()); err != nil {
 		return i18n.Errorf("save images: %w", err)
 	}
+
 	return nil
 }
 
@@ -92,9 +101,11 @@ func (e *Engine) Load(ctx context.Context, from io.Reader, progress Progress) ([
 		}
 		plain = bufio.NewReader(wide)
 	}
+
 	if head, err := plain.Peek(262); err != nil || string(head[257:]) != "ustar" {
 		return nil, i18n.Errorf("read the archive of images: it is not an archive of images; create one with roboconf image save")
 	}
+
 	got, err := e.api.ImageLoad(ctx, &counter{
 		from:     plain,
 		progress: func(mb int64) { progress.report("loading: %d MB", mb) },
@@ -103,6 +114,7 @@ func (e *Engine) Load(ctx context.Context, from io.Reader, progress Progress) ([
 		return nil, i18n.Errorf("load images: %w", err)
 	}
 	defer got.Close()
+
 	var tags []string
 	err = answers(got, func(text string) {
 		if names, ok := strings.CutPrefix(strings.TrimSpace(text), "Loaded image: "); ok {
@@ -112,6 +124,7 @@ func (e *Engine) Load(ctx context.Context, from io.Reader, progress Progress) ([
 	if err != nil {
 		return nil, i18n.Errorf("load images: %w", err)
 	}
+
 	return tags, nil
 }
 

@@ -35,6 +35,7 @@ func (e *Engine) RunningMachines(ctx context.Context, domain, app string) (list 
 			list = append(list, RunningMachine{Path: k.Scope, Container: c.ID, Image: c.ImageID})
 		}
 	}
+
 	slices.SortFunc(list, func(a, b RunningMachine) int { return strings.Compare(a.Path, b.Path) })
 	return list, err
 }
@@ -101,15 +102,18 @@ func (c inspected) withoutPatches(ctx context.Context, files []string) (written 
 			}), nil
 		}
 	}
+
 	written = slices.DeleteFunc(files, func(name string) bool {
 		e, patched := entries[name]
 		if !patched || err != nil {
 			return false
 		}
+
 		got, failed := c.engine.api.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: name})
 		err = ignoreAbsent(failed)
 		return failed != nil || e.Has(tree.NewStamp(got.Stat.Mode, got.Stat.Size, got.Stat.Mtime))
 	})
+
 	return written, err
 }
 
@@ -120,10 +124,12 @@ func (c inspected) patchLedger(ctx context.Context) (map[string]tree.Entry, erro
 		return nil, ignoreAbsent(err)
 	}
 	defer got.Content.Close()
+
 	archive := tar.NewReader(got.Content)
 	if _, err := archive.Next(); err != nil {
 		return nil, err
 	}
+
 	text, err := io.ReadAll(archive)
 	return tree.ParseLedger(text), err
 }
@@ -131,11 +137,13 @@ func (c inspected) patchLedger(ctx context.Context) (map[string]tree.Entry, erro
 func (c inspected) copiedFiles(ctx context.Context) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
+
 	conn, err := c.engine.OpenPatch(ctx, c.ID)
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
+
 	return conn.Copied(ctx)
 }
 
@@ -146,5 +154,6 @@ func listInherited(to *tar.Writer, names []string) error {
 	if err == nil {
 		_, err = io.WriteString(to, text)
 	}
+
 	return err
 }

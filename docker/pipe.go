@@ -26,16 +26,21 @@ type pipe struct {
 // pipe starts a program in a container. The program ends when its input ends, at the latest with Close.
 func (e *Engine) pipe(ctx context.Context, id string, command ...string) (net.Conn, error) {
 	made, err := e.api.ExecCreate(ctx, id, client.ExecCreateOptions{
-		Cmd: command, AttachStdin: true, AttachStdout: true, AttachStderr: true,
-		Env: []string{pid1.Variable + "=0"}, // it gets the variables of the first process
+		Cmd:          command,
+		AttachStdin:  true,
+		AttachStdout: true,
+		AttachStderr: true,
+		Env:          []string{pid1.Variable + "=0"}, // it gets the variables of the first process
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	session, err := e.api.ExecAttach(ctx, made.ID, client.ExecAttachOptions{})
 	if err != nil {
 		return nil, err
 	}
+
 	return &pipe{Conn: session.Conn, session: session.HijackedResponse}, nil
 }
 
@@ -46,6 +51,7 @@ func (p *pipe) Read(b []byte) (int, error) {
 		if err != nil {
 			return 0, p.end(err)
 		}
+
 		size := int(binary.BigEndian.Uint32(head[4:]))
 		of := stdcopy.StdType(head[0])
 		_, _ = p.session.Reader.Discard(len(head)) // it was seen
@@ -53,12 +59,14 @@ func (p *pipe) Read(b []byte) (int, error) {
 			p.left = size
 			continue
 		}
+
 		text, err := io.ReadAll(io.LimitReader(p.session.Reader, int64(size)))
 		p.problem += string(text)
 		if err != nil {
 			return 0, p.end(err)
 		}
 	}
+
 	n, err := p.session.Reader.Read(b[:min(len(b), p.left)])
 	p.left -= n
 	return n, err

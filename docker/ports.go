@@ -33,6 +33,7 @@ func (s settings) publishPorts(c *container.Config, bindings network.PortMap) {
 		held = program.ParseHeldPorts(text)
 		c.Labels[labelHeld] = text
 	}
+
 	for _, p := range s.ports {
 		c.Labels[labelPorts] += p.label()
 		if own, ok := held[p.port.Num()]; ok && p.port.Proto() == network.TCP {
@@ -126,13 +127,16 @@ func (h *Handler) hostPorts(ctx context.Context, e *Engine, k target.Key) (hostp
 	here := hostport.OnThisHost(e.host)
 	me := h.owner(k.App)
 	host := hostport.Host{
-		Kept: h.ports.Kept(k.Domain, k.App), Reserved: h.ports.Reserved(),
-		Listens: func(p model.PublishedPort) bool { return here && hostport.Listens(p) },
+		Kept:     h.ports.Kept(k.Domain, k.App),
+		Reserved: h.ports.Reserved(),
+		Listens:  func(p model.PublishedPort) bool { return here && hostport.Listens(p) },
 	}
+
 	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true})
 	for _, c := range found.Items {
 		host.Holders = append(host.Holders, holdersOf(c, k, me)...)
 	}
+
 	return host, err
 }
 
@@ -143,21 +147,25 @@ func (h *Handler) TakenPort(ctx context.Context, s target.Spec) (i18n.Text, erro
 	if len(with.ports) == 0 {
 		return "", nil
 	}
+
 	e, err := h.engine(ctx, with.endpoint)
 	if err != nil {
 		return "", err
 	}
+
 	host, err := h.hostPorts(ctx, e, s.Key)
 	other := host.Blocker(s.Key.Scope)
 	if err != nil || other == nil {
 		return "", err
 	}
+
 	// The machine itself may have opened the port since the list. An inspection waits for the end of a start, because
 	// both lock the container (moby, daemon/start.go and inspect.go).
 	there, err := e.machine(ctx, s.Key)
 	if err != nil || there.State.Status != container.StateExited {
 		return "", ignoreAbsent(err)
 	}
+
 	return i18n.Textf("its port %d is in use by %s", other.Host, other.Name), nil
 }
 
@@ -175,21 +183,26 @@ func holdersOf(c container.Summary, k target.Key, me Owner) (list []hostport.Hol
 		one.Name = owner.describe(key, me)
 		one.Sibling = key.App == k.App && (owner.ID == "" || (owner.ID == me.ID && owner.Source == me.Source))
 	}
+
 	for _, p := range c.Ports {
 		if p.PublicPort != 0 {
 			one.PublishedPort = model.PublishedPort{
-				Address: cmp.Or(p.IP, netip.IPv4Unspecified()), Protocol: p.Type,
-				Host: p.PublicPort, Machine: programPort(c.Labels, p.PrivatePort),
+				Address:  cmp.Or(p.IP, netip.IPv4Unspecified()),
+				Protocol: p.Type,
+				Host:     p.PublicPort,
+				Machine:  programPort(c.Labels, p.PrivatePort),
 			}
 			list = append(list, one)
 		}
 	}
+
 	for item := range strings.FieldsSeq(c.Labels[labelPorts]) {
 		if p, err := model.ParsePublishedPort(item); err == nil && one.Stopped {
 			one.PublishedPort = p
 			list = append(list, one)
 		}
 	}
+
 	return list
 }
 
@@ -211,28 +224,36 @@ func (h *Handler) assignPorts(ctx context.Context, e *Engine, k target.Key, port
 		if r.Host == 0 {
 			continue
 		}
+
 		kept := h.ports.Kept(k.Domain, k.App)
 		port := kept.Of(r)
 		if slices.Contains(refused, port) && kept.Opened(r) { // only a plan may move it
 			return &target.Error{
-				Op: i18n.Key("create the machine"), Target: Name, Scope: k.Scope, Class: target.Conflict,
-				Err: i18n.Errorf("port %s of this host is in use", strconv.Itoa(int(port))),
-				Fix: "stop the program that uses it, or push with --free-ports, which changes the address",
+				Op:     i18n.Key("create the machine"),
+				Target: Name,
+				Scope:  k.Scope,
+				Class:  target.Conflict,
+				Err:    i18n.Errorf("port %s of this host is in use", strconv.Itoa(int(port))),
+				Fix:    "stop the program that uses it, or push with --free-ports, which changes the address",
 			}
 		}
+
 		if port == 0 && r.IsFixed() {
 			continue
 		}
+
 		if port == 0 || slices.Contains(refused, port) {
 			var err error
 			if port, err = h.choosePort(ctx, e, k, r, taken); err != nil {
 				return err
 			}
 		}
+
 		ports[i].at.HostPort = strconv.Itoa(int(port))
 		ports[i].chosen = true
 		taken = append(taken, port) // the next item may have the same range
 	}
+
 	return nil
 }
 
@@ -245,19 +266,27 @@ func (h *Handler) choosePort(
 	if err != nil {
 		return 0, err
 	}
+
 	listens := host.Listens
 	host.Listens = func(p model.PublishedPort) bool { return slices.Contains(refused, p.Host) || listens(p) }
+
 	c := host.Choose([]hostport.Request{r}, func(hostport.Holder) bool { return r.IsFixed() })[0]
 	c.Movable = true
 	if c.Port == 0 {
 		return 0, &target.Error{
-			Op: i18n.Key("create the machine"), Target: Name, Scope: k.Scope, Class: target.Conflict,
-			Err: i18n.Errorf(c.Refusal()), Fix: portAdvice,
+			Op:     i18n.Key("create the machine"),
+			Target: Name,
+			Scope:  k.Scope,
+			Class:  target.Conflict,
+			Err:    i18n.Errorf(c.Refusal()),
+			Fix:    portAdvice,
 		}
 	}
+
 	if c.Busy != nil {
 		h.progress.report(c.Note())
 	}
+
 	return c.Port, h.ports.Keep(k.Domain, k.App, []hostport.Choice{c})
 }
 

@@ -33,8 +33,10 @@ func TestOnlyPortsOfRangesMove(t *testing.T) {
 func TestStoppedMachineHoldsItsPort(t *testing.T) {
 	port, _ := publish("[::1]:8000:80")
 	labels := target.Key{Domain: "a", App: "shop", Scope: "/web"}.Labels()
+
 	maps.Copy(labels, Owner{ID: "1", User: "ann", Source: "/shop"}.labels())
 	labels[labelPorts] = port.label()
+
 	c := container.Summary{Labels: labels, State: container.StateExited}
 	got := holdersOf(c, target.Key{Domain: "b", App: "shop"}, Owner{ID: "2", Source: "/shop"})
 	if len(got) != 1 || got[0].PublishedPort != port.declared || got[0].Sibling ||
@@ -63,6 +65,7 @@ func TestOpenedPortMovesOnlyInPlans(t *testing.T) {
 	k := target.Key{Domain: "d", App: "shop", Scope: "/web"}
 	h := NewHandler(Discovery{}, nil).WithPorts(store)
 	p, _ := publish("8000-8099:80")
+
 	r := hostport.Request{Path: k.Scope, PublishedPort: p.declared}
 	plan := func(port uint16) error { return store.Keep("d", "shop", []hostport.Choice{{Request: r, Port: port}}) }
 	refuse := func(port uint16) error { return h.assignPorts(t.Context(), e, k, []published{p}, []uint16{port}) }
@@ -70,12 +73,15 @@ func TestOpenedPortMovesOnlyInPlans(t *testing.T) {
 	if got := store.Kept("d", "shop").Of(r); err != nil || got != 8001 {
 		t.Fatalf("a port that was never open: %d, %v", got, err)
 	}
+
 	if err := errors.Join(store.MarkOpened("d", "shop", k.Scope), plan(8001)); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := refuse(8001); err == nil || store.Kept("d", "shop").Of(r) != 8001 {
 		t.Errorf("an opened port has moved: %v", err)
 	}
+
 	if err := errors.Join(plan(8002), refuse(8002)); err != nil {
 		t.Errorf("after a plan has moved it: %v", err)
 	}
@@ -83,9 +89,11 @@ func TestOpenedPortMovesOnlyInPlans(t *testing.T) {
 
 func TestPortIsTakenOnlyFromExitedMachine(t *testing.T) {
 	s := target.Spec{Key: target.Key{Domain: "d", App: "shop", Scope: "/web", Gen: 1}}
+
 	s.Properties = map[string]string{keyPorts: "8000-8099:80"}
 	all := s.Key.Labels()
 	all[labelPorts] = "127.0.0.1:8000:80/tcp "
+
 	labels, _ := json.Marshal(all)
 	for state, want := range map[string]string{"exited": "its port 8000 is in use by the container x", "running": ""} {
 		h := NewHandler(Discovery{}, nil)
@@ -96,6 +104,7 @@ func TestPortIsTakenOnlyFromExitedMachine(t *testing.T) {
 			s.Key.Name(nameLimit) + "/json": fmt.Sprintf(`{"State":{"Status":%q},"Config":{"Labels":%s}}`,
 				state, labels),
 		})
+
 		if got, err := h.TakenPort(t.Context(), s); err != nil || got.String() != want {
 			t.Errorf("%s: %q, %v", state, got.String(), err)
 		}

@@ -30,6 +30,7 @@ func (e *Engine) Processor(ctx context.Context) (string, error) {
 	if version.Os == "windows" {
 		return "", i18n.Errorf("the engine at %s runs Windows containers; switch it to Linux containers", e.host)
 	}
+
 	return version.Arch, nil
 }
 
@@ -40,9 +41,11 @@ func (e *Engine) TryAgent(ctx context.Context, deployment string, agent []string
 	if err == nil {
 		apart, err = e.Apart(ctx, n)
 	}
+
 	if err != nil {
 		return "", err
 	}
+
 	address := ""
 	if apart == "" {
 		l, err := new(net.ListenConfig).Listen(ctx, "tcp", netip.AddrPortFrom(n.Gateway, 0).String())
@@ -52,6 +55,7 @@ func (e *Engine) TryAgent(ctx context.Context, deployment string, agent []string
 		defer l.Close() // the kernel completes the connection without Accept
 		address = l.Addr().String()
 	}
+
 	err = e.runProbe(ctx, deployment, agent, address)
 	if errors.Is(err, errNoConnection) {
 		return i18n.Textf("a container cannot connect to this host at %s, probably because of a firewall",
@@ -59,6 +63,7 @@ func (e *Engine) TryAgent(ctx context.Context, deployment string, agent []string
 	} else if err != nil {
 		return "", i18n.Errorf("run %s in a container: %w", agent[0], shorten(err))
 	}
+
 	return apart, nil
 }
 
@@ -71,30 +76,39 @@ func probeImage(deployment string) string { return "roboconf/probe:" + strings.T
 func (e *Engine) runProbe(ctx context.Context, deployment string, agent []string, address string) error {
 	e.removeProbe(ctx, deployment) // that of a process that was killed
 	defer e.removeProbe(ctx, deployment)
+
 	program := "/" + filepath.Base(agent[0])
 	tag := probeImage(deployment)
+
 	host := container.HostConfig{NetworkMode: container.NetworkMode(networkName(deployment))}
 	fill := func(to io.Writer) error { return lone(to, agent[0]) }
 	if e.shows(ctx) {
 		host.Mounts = []mount.Mount{{Type: mount.TypeBind, Source: agent[0], Target: program, ReadOnly: true}}
 		fill = func(to io.Writer) error { return tar.NewWriter(to).Close() }
 	}
+
 	if err := e.importImage(ctx, Image{Tag: tag}, []string{"LABEL " + LabelRole + "=probe"}, fill); err != nil {
 		return err
 	}
+
 	made, err := e.createContainer(ctx, client.ContainerCreateOptions{
-		Name: probeName(deployment), HostConfig: &host,
+		Name:       probeName(deployment),
+		HostConfig: &host,
 		Config: &container.Config{
-			Image: tag, Entrypoint: slices.Concat([]string{program}, agent[1:], []string{"--version"}),
-			Env: []string{pid1.ProbeVariable + "=" + address},
+			Image:      tag,
+			Entrypoint: slices.Concat([]string{program}, agent[1:], []string{"--version"}),
+			Env:        []string{pid1.ProbeVariable + "=" + address},
 		},
 	})
+
 	if err == nil {
 		_, err = e.api.ContainerStart(ctx, made.ID, client.ContainerStartOptions{})
 	}
+
 	if err != nil {
 		return err
 	}
+
 	ended := e.api.ContainerWait(ctx, made.ID, client.ContainerWaitOptions{})
 	select {
 	case err = <-ended.Error:
@@ -105,6 +119,7 @@ func (e *Engine) runProbe(ctx context.Context, deployment string, agent []string
 			err = i18n.Errorf("%w: %s", exitError(result.StatusCode), output)
 		}
 	}
+
 	return err
 }
 
@@ -125,6 +140,7 @@ func (e *Engine) Sees(ctx context.Context, path, image string) (bool, error) {
 	if !near(e.host) || e.shows(ctx) {
 		return near(e.host), nil
 	}
+
 	made, err := e.createContainer(ctx, client.ContainerCreateOptions{
 		Config: &container.Config{
 			Image:      image,
@@ -135,12 +151,14 @@ func (e *Engine) Sees(ctx context.Context, path, image string) (bool, error) {
 			Mounts: []mount.Mount{{Type: mount.TypeBind, Source: path, Target: imageAgentFolder, ReadOnly: true}},
 		},
 	})
+
 	switch {
 	case err == nil:
 		return true, e.remove(context.WithoutCancel(ctx), made.ID)
 	case strings.Contains(err.Error(), path):
 		return false, nil
 	}
+
 	return false, i18n.Errorf("try to mount %s: %w", path, shorten(err))
 }
 
@@ -148,11 +166,13 @@ func (e *Engine) Sees(ctx context.Context, path, image string) (bool, error) {
 func (e *Engine) TryRegistry(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, RegistryIdleTimeout)
 	defer cancel()
+
 	login := HostDiscovery().registryAuth(ctx, name)
 	_, err := e.api.DistributionInspect(ctx, name, client.DistributionInspectOptions{EncodedRegistryAuth: login})
 	if absent(err) { // it lacks this route
 		return errors.ErrUnsupported
 	}
+
 	return err
 }
 
@@ -169,22 +189,27 @@ func (e *Engine) TryMirrors(ctx context.Context, image string) (err error) {
 	if err != nil {
 		return err
 	}
+
 	settings, err := way.Archive()
 	if err != nil {
 		return err
 	}
+
 	c, err := e.openContainer(ctx, "", image, nil, "host")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.close(ctx)) }()
+
 	into := client.CopyToContainerOptions{DestinationPath: scratch, Content: bytes.NewReader(settings)}
 	if _, err := e.api.CopyToContainer(ctx, c.id, into); err != nil {
 		return err
 	}
+
 	var out aptReader
 	if err := c.run(ctx, append(way.Env, "RELEASE="+way.Release), chooseMirrors+tryMirrorsScript, &out); err != nil {
 		return out.trouble(err)
 	}
+
 	return nil
 }

@@ -15,14 +15,18 @@ func (h *Handler) Propose(_ context.Context, answers target.Answers) (target.Pro
 	for _, address := range h.from.Candidates() {
 		q.Choices = append(q.Choices, target.Choice{Value: address})
 	}
+
 	p := target.Proposal{Questions: []target.Question{q}}
+
 	if q.Value == "" {
 		return p, nil
 	}
+
 	scheme, rest, _ := strings.Cut(q.Value, "://")
 	if rest == "" || !slices.Contains([]string{"unix", "tcp", "ssh", "npipe"}, scheme) {
 		return p, i18n.Errorf("the address of an engine starts with unix://, tcp:// or ssh://, unlike %q", q.Value)
 	}
+
 	p.Settings = []target.Setting{{Key: keyEndpoint, Value: q.Value}}
 	return p, nil
 }

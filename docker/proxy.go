@@ -33,6 +33,7 @@ func (h *Handler) Proxy(ctx context.Context) (*Proxy, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	p := &Proxy{engine: e}
 	return p, p.inspect(ctx)
 }
@@ -45,6 +46,7 @@ func (p *Proxy) inspect(ctx context.Context) error {
 	if there.Container.Config.Labels[LabelRole] != proxyRole {
 		return i18n.Errorf("the container %s belongs to something else", ProxyName)
 	}
+
 	p.id = there.Container.ID
 	p.Running = there.Container.State.Running
 	return nil
@@ -63,10 +65,12 @@ func (p *Proxy) Start(ctx context.Context, script string, progress Progress) err
 		if err != nil && conflicts(err) { // another manager creates it
 			err = target.Pause(ctx, time.Second)
 		}
+
 		if err = cmp.Or(err, p.inspect(ctx)); err != nil {
 			return err
 		}
 	}
+
 	_, err := p.engine.api.ContainerStart(ctx, p.id, client.ContainerStartOptions{}) // succeeds if it runs already
 	p.Running = err == nil
 	return err
@@ -77,17 +81,25 @@ func (p *Proxy) create(ctx context.Context, script string, progress Progress) er
 	if err != nil {
 		return err
 	}
+
 	labels := map[string]string{LabelRole: proxyRole}
 	_, err = p.engine.createContainer(ctx, client.ContainerCreateOptions{
 		Name: ProxyName,
 		Config: &container.Config{
-			Image: tag, Labels: labels, Entrypoint: []string{"sh", "-c", script}, WorkingDir: SidecarDir,
-			Env: []string{"XDG_DATA_HOME=" + SidecarDir, "XDG_CONFIG_HOME=/run"},
+			Image:      tag,
+			Labels:     labels,
+			Entrypoint: []string{"sh", "-c", script},
+			WorkingDir: SidecarDir,
+			Env:        []string{"XDG_DATA_HOME=" + SidecarDir, "XDG_CONFIG_HOME=/run"},
 		},
 		HostConfig: &container.HostConfig{
-			NetworkMode: "host", ReadonlyRootfs: true, Tmpfs: map[string]string{"/run": ""},
-			CapDrop: []string{"ALL"}, CapAdd: []string{"NET_BIND_SERVICE"}, SecurityOpt: []string{"no-new-privileges"},
-			RestartPolicy: container.RestartPolicy{Name: container.RestartPolicyUnlessStopped},
+			NetworkMode:    "host",
+			ReadonlyRootfs: true,
+			Tmpfs:          map[string]string{"/run": ""},
+			CapDrop:        []string{"ALL"},
+			CapAdd:         []string{"NET_BIND_SERVICE"},
+			SecurityOpt:    []string{"no-new-privileges"},
+			RestartPolicy:  container.RestartPolicy{Name: container.RestartPolicyUnlessStopped},
 			LogConfig: container.LogConfig{
 				Type:   "json-file",
 				Config: map[string]string{"max-size": "5m", "max-file": "2"},
@@ -100,6 +112,7 @@ func (p *Proxy) create(ctx context.Context, script string, progress Progress) er
 			}},
 		},
 	})
+
 	return err
 }
 
@@ -112,6 +125,7 @@ func (p *Proxy) Run(ctx context.Context, script, input string, args ...string) (
 	if text := strings.TrimSpace(out); failed && text != "" {
 		err = errors.New(text[strings.LastIndexByte(text, '\n')+1:])
 	}
+
 	return out, int(code), err
 }
 
@@ -122,18 +136,23 @@ func (p *Proxy) PutProgram(ctx context.Context, name, to string) error {
 		return err
 	}
 	defer open.Close()
+
 	return p.engine.putBelow(ctx, p.id, SidecarDir, program)
 }
 
 // Log passes on the lines after a time.
 func (p *Proxy) Log(ctx context.Context, since time.Time, take func(LogLine)) error {
 	logs, err := p.engine.api.ContainerLogs(ctx, p.id, client.ContainerLogsOptions{
-		ShowStdout: true, ShowStderr: true, Timestamps: true, Since: since.Format(time.RFC3339Nano),
+		ShowStdout: true,
+		ShowStderr: true,
+		Timestamps: true,
+		Since:      since.Format(time.RFC3339Nano),
 	})
 	if err != nil {
 		return err
 	}
 	defer logs.Close()
+
 	return ReadLog(logs, take)
 }
 
@@ -152,9 +171,11 @@ func (p *Proxy) RemoveData(ctx context.Context) error {
 	if has, err := p.HasData(ctx); !has || p.id != "" {
 		return err
 	}
+
 	_, err := p.engine.api.VolumeRemove(ctx, ProxyName, client.VolumeRemoveOptions{})
 	if conflicts(err) { // another manager has just created the container
 		return nil
 	}
+
 	return ignoreAbsent(err)
 }

@@ -63,6 +63,7 @@ func (e *Engine) RunRabbit(ctx context.Context, o RabbitOptions) (*Rabbit, error
 	if o.Image.Tag == "" {
 		o.Image = RabbitImage()
 	}
+
 	if o.Bind.Port() == 0 {
 		var err error
 		o.Bind, err = freePort(ctx, o.Bind.Addr())
@@ -70,10 +71,12 @@ func (e *Engine) RunRabbit(ctx context.Context, o RabbitOptions) (*Rabbit, error
 			return nil, err
 		}
 	}
+
 	tag, err := e.Prepare(ctx, o.Image, o.Progress)
 	if err != nil {
 		return nil, err
 	}
+
 	name := o.name()
 	r := &Rabbit{engine: e}
 	made := false
@@ -81,18 +84,23 @@ func (e *Engine) RunRabbit(ctx context.Context, o RabbitOptions) (*Rabbit, error
 	if err != nil {
 		return nil, i18n.Errorf("create the container %s: %w", name, err)
 	}
+
 	undo := r.Stop // its data are still needed
 	if made {
 		undo = r.Destroy
 	}
+
 	o.Progress.report("starting RabbitMQ in the container %s", name)
+
 	if _, err := e.api.ContainerStart(ctx, r.id, client.ContainerStartOptions{}); err != nil {
 		return nil, errors.Join(i18n.Errorf("start the container %s: %w", name, err), undo(context.WithoutCancel(ctx)))
 	}
+
 	if err := r.await(ctx); err != nil {
 		return nil, errors.Join(i18n.Errorf("wait for RabbitMQ in the container %s: %w", name, err),
 			undo(context.WithoutCancel(ctx)))
 	}
+
 	return r, nil
 }
 
@@ -102,20 +110,26 @@ func (e *Engine) createRabbit(
 	ctx context.Context, name, tag string, o RabbitOptions,
 ) (id, address string, made bool, err error) {
 	port, _ := network.PortFrom(amqpPort, network.TCP)
+
 	if there, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{}); err == nil {
 		if there.Container.Config.Labels[LabelDeployment] != o.Deployment {
 			return "", "", false, i18n.Errorf("a container with that name exists that does not belong to this " +
 				"deployment; remove or rename it")
 		}
+
 		for _, bound := range there.Container.HostConfig.PortBindings {
 			address = net.JoinHostPort(bound[0].HostIP.String(), bound[0].HostPort)
 		}
+
 		return there.Container.ID, address, false, nil
 	}
+
 	created, err := e.createContainer(ctx, client.ContainerCreateOptions{
 		Name: name,
 		Config: &container.Config{
-			Image: tag, Hostname: "localhost", User: "root",
+			Image:    tag,
+			Hostname: "localhost",
+			User:     "root",
 			Env: []string{
 				"RABBITMQ_DEFAULT_USER=" + o.User, "RABBITMQ_DEFAULT_PASS=" + o.Password,
 				"SETTINGS=" + fmt.Sprintf(rabbitSettings, o.User, o.Password),
@@ -130,6 +144,7 @@ func (e *Engine) createRabbit(
 			Init:         new(true),
 		},
 	})
+
 	return created.ID, o.Bind.String(), true, err
 }
 
@@ -138,10 +153,12 @@ func freePort(ctx context.Context, at netip.Addr) (netip.AddrPort, error) {
 	if !at.IsValid() {
 		at = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	}
+
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", netip.AddrPortFrom(at, 0).String())
 	if err != nil {
 		return netip.AddrPort{}, i18n.Errorf("find a free port: %w", err)
 	}
+
 	return netip.MustParseAddrPort(l.Addr().String()), l.Close()
 }
 
@@ -149,8 +166,10 @@ func freePort(ctx context.Context, at netip.Addr) (netip.AddrPort, error) {
 func (r *Rabbit) await(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
+
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()
+
 	for {
 		err := r.inspect(ctx)
 		if err == nil {
@@ -159,6 +178,7 @@ func (r *Rabbit) await(ctx context.Context) error {
 		if errors.Is(err, errStopped) {
 			return i18n.Errorf("%w; its last output:\n%s", err, r.lastOutput(ctx))
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -177,6 +197,7 @@ func (r *Rabbit) inspect(ctx context.Context) error {
 	if !got.Container.State.Running {
 		return errStopped
 	}
+
 	return checkGreeting(ctx, r.Address)
 }
 
@@ -188,12 +209,15 @@ func checkGreeting(ctx context.Context, address string) error {
 		return err
 	}
 	defer conn.Close()
+
 	if err := conn.SetDeadline(time.Now().Add(2 * time.Second)); err != nil {
 		return err
 	}
+
 	if _, err := conn.Write([]byte("AMQP\x00\x00\x09\x01")); err != nil {
 		return err
 	}
+
 	_, err = conn.Read(make([]byte, 1))
 	return err
 }
@@ -209,6 +233,7 @@ func (r *Rabbit) lastOutput(ctx context.Context) string {
 		return err.Error()
 	}
 	defer logs.Close()
+
 	return readable(logs)
 }
 
@@ -238,6 +263,7 @@ func (e *Engine) RemoveRabbit(ctx context.Context, deployment string) error {
 	if err != nil {
 		return i18n.Errorf("look for the container %s: %w", name, err)
 	}
+
 	return (&Rabbit{engine: e, id: there.Container.ID}).Destroy(ctx)
 }
 

@@ -41,22 +41,26 @@ func OpensHost(key, value string) bool {
 	if !ok {
 		return false
 	}
+
 	name = targetkeys.OptionName(name)
 	if name == "securityopt" {
 		return slices.ContainsFunc(strings.Split(value, ","), func(o string) bool {
 			return !restriction.MatchString(strings.TrimSpace(o))
 		})
 	}
+
 	if name == "capadd" {
 		return slices.ContainsFunc(strings.Split(value, ","), func(c string) bool {
 			c = strings.TrimPrefix(strings.ToUpper(strings.TrimSpace(c)), "CAP_")
 			return c != "" && !slices.Contains(ownCapabilities, c)
 		})
 	}
+
 	var o container.HostConfig
 	if setOption(&o, name, value) == nil &&
 		((name == "privileged" && !o.Privileged) || (name == "publishallports" && !o.PublishAllPorts)) {
 		return false
 	}
+
 	return !slices.Contains(contained, name)
 }

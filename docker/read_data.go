@@ -95,7 +95,9 @@ func (e *Engine) plannedMounts(ctx context.Context, k target.Key, with settings)
 		}
 
 		list = append(list, mount.Mount{
-			Type: mount.TypeVolume, Source: shared.engineName(hasOwn), Target: v.Target,
+			Type:          mount.TypeVolume,
+			Source:        shared.engineName(hasOwn),
+			Target:        v.Target,
 			VolumeOptions: &mount.VolumeOptions{Subpath: v.Subpath},
 		})
 	}

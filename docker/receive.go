@@ -46,6 +46,7 @@ func (e *Engine) Hold(ctx context.Context, domain, image string) (bool, error) {
 	if strings.HasPrefix(image, "sha256:") {
 		names = []string{tag, image}
 	}
+
 	for _, name := range names {
 		if there, err := e.Has(ctx, name); err != nil {
 			return false, err
@@ -53,6 +54,7 @@ func (e *Engine) Hold(ctx context.Context, domain, image string) (bool, error) {
 			return true, e.Tag(ctx, name, []string{tag})
 		}
 	}
+
 	return false, nil
 }
 
@@ -78,6 +80,7 @@ func (e *Engine) checkSpace(ctx context.Context, size int64) error {
 		return i18n.Errorf("%w: %s has %d MB free, and needs %d MB",
 			ErrNoSpace, info.Info.DockerRootDir, free>>20, needed>>20)
 	}
+
 	return err
 }
 
@@ -87,18 +90,22 @@ func (e *Engine) Receive(ctx context.Context, domain, image string, s transfer.S
 	if there, err := e.Hold(ctx, domain, image); err != nil || there {
 		return err
 	}
+
 	loaded, err := reference.ParseNormalizedNamed(receivedPrefix(domain) + byID + rand.Text())
 	if err = cmp.Or(err, e.checkSpace(ctx, s.Size())); err != nil {
 		return err
 	}
 	defer e.untag(context.WithoutCancel(ctx), loaded.String())
+
 	if err := e.load(ctx, func(to *io.PipeWriter) error { return s.WriteArchive(to, loaded.String()) }); err != nil {
 		return err
 	}
+
 	tags := []string{receivedTag(domain, image)}
 	if !strings.HasPrefix(image, "sha256:") {
 		tags = append(tags, image)
 	}
+
 	return e.Tag(ctx, loaded.String(), tags)
 }
 
@@ -111,6 +118,7 @@ func (e *Engine) load(ctx context.Context, write func(*io.PipeWriter) error) err
 		out.CloseWithError(err)
 		written <- err
 	}()
+
 	got, err := e.api.ImageLoad(ctx, in, client.ImageLoadWithQuiet(true))
 	if err == nil {
 		var unpacking error
@@ -121,13 +129,16 @@ func (e *Engine) load(ctx context.Context, write func(*io.PipeWriter) error) err
 		})
 		err = cmp.Or(err, unpacking, got.Close())
 	}
+
 	_ = in.Close() // it ends the writer
+
 	if cut := <-written; err != nil {
 		if cut != nil && !errors.Is(cut, io.ErrClosedPipe) {
 			return cut
 		}
 		return shorten(err)
 	}
+
 	return nil
 }
 
@@ -156,6 +167,7 @@ func (e *Engine) PruneReceived(ctx context.Context, domain string, kept []string
 		if needed || !strings.HasPrefix(tag, receivedPrefix(domain)+byID) {
 			continue
 		}
+
 		if i, err := e.api.ImageInspect(ctx, tag); err == nil && i.Metadata.LastTagTime.Before(before) {
 			e.untag(ctx, tag)
 		}

@@ -80,6 +80,7 @@ func (h *Handler) retire(ctx context.Context, c inspected) error {
 			unused = append(unused, m.Name)
 		}
 	}
+
 	if replaced && c.State.Status != container.StateCreated { // otherwise the files of its predecessor still hold
 		text, _ := json.Marshal(volumes) // texts can be encoded
 		err := errors.Join(h.saveData(ctx, c), atomicfile.Write(h.keptFile(c.key, volumesSuffix), text, 0o600))
@@ -87,17 +88,23 @@ func (h *Handler) retire(ctx context.Context, c inspected) error {
 			return i18n.Errorf("keep the data for the next machine: %w", err)
 		}
 	}
+
 	defer h.lockWritten(c)()
+
 	if err := c.saveWritten(ctx); err != nil {
 		return i18n.Errorf("keep the files that its program wrote: %w", err)
 	}
+
 	h.step("remove the container")
+
 	if err := c.engine.removeContainer(ctx, c.ID, !replaced); err != nil {
 		return err
 	}
+
 	for _, name := range unused { // the engine leaves those that the container got by their names
 		_, _ = c.engine.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{})
 	}
+
 	return nil
 }
 
@@ -108,22 +115,27 @@ func (h *Handler) saveData(ctx context.Context, c inspected) error {
 	}) {
 		return nil
 	}
+
 	got, err := c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: dataFolder})
 	if absent(err) {
 		return nil
 	} else if err != nil {
 		return err
 	}
+
 	defer got.Content.Close()
+
 	name := h.keptFile(c.key, dataSuffix)
 	out, err := os.OpenFile(name+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
+
 	files, err := relocate(out, got.Content, agentData[1:])
 	if err = errors.Join(err, out.Sync(), out.Close()); err != nil || files == 0 {
 		return errors.Join(err, os.Remove(out.Name()))
 	}
+
 	return os.Rename(out.Name(), name)
 }
 
@@ -142,17 +154,21 @@ func renameEntries(to io.Writer, from io.Reader, rename func(string) string) (fi
 		} else if err != nil {
 			return files, err
 		}
+
 		head.Name = rename(head.Name)
 		head.Format = tar.FormatPAX
+
 		if head.Typeflag == tar.TypeLink {
 			head.Linkname = rename(head.Linkname)
 		}
 		if head.Typeflag != tar.TypeDir {
 			files++
 		}
+
 		if err := out.WriteHeader(head); err != nil {
 			return files, err
 		}
+
 		if _, err := io.Copy(out, in); err != nil {
 			return files, err
 		}
@@ -164,11 +180,13 @@ func (h *Handler) inheritedVolumes(k target.Key, others []mount.Mount) (list []m
 	if h.sharedDir == "" {
 		return nil
 	}
+
 	for folder, name := range readVolumes(h.keptFile(k, volumesSuffix)) {
 		if !slices.ContainsFunc(others, func(m mount.Mount) bool { return m.Target == folder }) {
 			list = append(list, mount.Mount{Type: mount.TypeVolume, Source: name, Target: folder})
 		}
 	}
+
 	return list
 }
 
@@ -186,7 +204,9 @@ func (h *Handler) restoreData(ctx context.Context, c inspected) error {
 	} else if err != nil {
 		return err
 	}
+
 	defer data.Close()
+
 	h.step("restore the data")
 	_, err = c.engine.api.CopyToContainer(ctx, c.ID, client.CopyToContainerOptions{DestinationPath: "/", Content: data})
 	return err
@@ -217,14 +237,17 @@ func (h *Handler) HasOtherImage(ctx context.Context, s target.Spec) (bool, error
 	if with.runsImage() || r.Text(keyImage) == "" || with.image.ofHost() {
 		return false, nil
 	}
+
 	e, err := h.engine(ctx, with.endpoint)
 	if err != nil {
 		return false, err
 	}
+
 	there, err := e.machine(ctx, s.Key)
 	if err != nil {
 		return false, ignoreAbsent(err)
 	}
+
 	id, current, err := e.ImageID(ctx, with.image)
 	return err == nil && id != "" && (!current || id != there.Image), err
 }

@@ -35,14 +35,17 @@ func (s *Scratch) Run(ctx context.Context, script string, input []byte) ([]byte,
 			return nil, err
 		}
 	}
+
 	var complaints bytes.Buffer
 	s.out.Reset()
+
 	line := strings.NewReplacer(`\`, `\\`, "\n", `\n`).Replace(script) + "\n"
 	err := s.container.engine.finishExec(ctx, s.next, line+string(input), &s.out, &complaints)
 	alive := s.startShell(ctx) == nil // otherwise the shell may have ended with its container
 	if _, failed := errors.AsType[exitError](err); failed && alive {
 		err = &ScriptError{complaints.String()}
 	}
+
 	return s.out.Bytes(), err
 }
 

@@ -62,18 +62,23 @@ func (e *Engine) saved(
 	if err != nil {
 		return err
 	}
+
 	if os.Remove(file.Name()) != nil { // Windows removes no open file
 		defer os.Remove(file.Name())
 	}
+
 	defer file.Close()
+
 	saved, err := e.api.ImageSave(ctx, names, options...)
 	if err != nil {
 		return shorten(err)
 	}
 	defer saved.Close()
+
 	size, err := io.Copy(file, saved)
 	if err != nil {
 		return err
 	}
+
 	return use(io.NewSectionReader(file, 0, size))
 }

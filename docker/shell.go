@@ -43,12 +43,14 @@ func (h *Handler) Shell(ctx context.Context, s target.Spec, t Terminal, command 
 	if err == nil {
 		exit, err = e.Shell(ctx, s.ID, t, command)
 	}
+
 	if absent(err) || conflicts(err) { // 404 and 409 of the Engine API, "Create an exec instance"
 		stopped := Classify("open a shell on", s, err)
 		stopped.Err = i18n.Errorf("its machine is stopped or being replaced")
 		stopped.Fix = "try again when roboconf status shows it as started"
 		return exit, stopped
 	}
+
 	return exit, failure("open a shell on", s, err)
 }
 
@@ -57,21 +59,25 @@ func (e *Engine) Shell(ctx context.Context, id string, t Terminal, command []str
 	if execwire.IsHelper(command) { // it needs nothing of the image, and ends with its input
 		return e.runAttached(ctx, id, t, client.ExecCreateOptions{Cmd: command, WorkingDir: "/"})
 	}
+
 	dir, env, err := e.shellStart(ctx, id)
 	if err != nil {
 		return 0, err
 	}
+
 	note := fmt.Sprintf("/dev/shm/.roboconf-shell-%d", time.Now().UnixNano()) // every container can write there
 	o := client.ExecCreateOptions{
 		WorkingDir: dir,
 		Env:        append(env, "TERM=xterm-256color"),
 		Cmd:        append([]string{"sh", "-c", shellRun, "sh", note}, command...),
 	}
+
 	defer func() { // it has usually ended already
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
 		defer cancel()
 		_, _ = e.exec(last, id, "", "sh", "-c", shellEnd, "sh", note)
 	}()
+
 	return e.runAttached(ctx, id, t, o)
 }
 
@@ -82,35 +88,43 @@ func (e *Engine) runAttached(ctx context.Context, id string, t Terminal, o clien
 	o.AttachStdout = true
 	o.AttachStderr = true
 	o.TTY = tty
+
 	made, err := e.api.ExecCreate(ctx, id, o)
 	if err != nil {
 		return 0, err
 	}
+
 	session, err := e.api.ExecAttach(ctx, made.ID, client.ExecAttachOptions{TTY: tty})
 	if err != nil {
 		return 0, err
 	}
 	defer session.Close()
+
 	stop := context.AfterFunc(ctx, session.Close)
 	defer stop()
+
 	go func() { // ends with the input or the session, because a read from a terminal cannot be cancelled
 		_, _ = io.Copy(session.Conn, t.In)
 		_ = session.CloseWrite()
 	}()
+
 	ended := make(chan struct{})
 	defer close(ended)
+
 	if tty {
 		go e.follow(ctx, made.ID, t, ended)
 		_, err = io.Copy(t.Out, session.Reader)
 	} else {
 		_, err = stdcopy.StdCopy(t.Out, t.Err, session.Reader)
 	}
+
 	if ctx.Err() != nil {
 		return 0, ctx.Err()
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
 		return 0, err
 	}
+
 	got, err := e.api.ExecInspect(ctx, made.ID, client.ExecInspectOptions{})
 	return got.ExitCode, err
 }
@@ -122,10 +136,12 @@ func (e *Engine) shellStart(ctx context.Context, id string) (dir string, env []s
 	if err != nil || !slices.Contains(got.Container.Config.Env, pid1.Variable+"=1") {
 		return "/root", nil, err
 	}
+
 	if _, err = e.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{Path: "/bin/sh"}); absent(err) {
 		err = i18n.Errorf("its image has no /bin/sh")
 		return "", nil, &target.Error{Op: i18n.Key("open a shell"), Target: Name, Class: target.Invalid, Err: err}
 	}
+
 	return "", program.EnvOf(got.Container.Config.Env), err
 }
 
@@ -134,8 +150,10 @@ func (e *Engine) shellStart(ctx context.Context, id string) (dir string, env []s
 func (e *Engine) follow(ctx context.Context, id string, t Terminal, ended <-chan struct{}) {
 	for {
 		width, height := t.Size()
+
 		// a wrong size is not worth an error
 		_, _ = e.api.ExecResize(ctx, id, client.ExecResizeOptions{Width: uint(width), Height: uint(height)})
+
 		select {
 		case <-t.Resized:
 		case <-ended:

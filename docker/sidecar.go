@@ -50,6 +50,7 @@ func (e *Engine) RunSidecar(ctx context.Context, o SidecarOptions) (*Sidecar, er
 	if err != nil {
 		return nil, i18n.Errorf("run %s in the container %s: %w", filepath.Base(o.Program[0]), name, shorten(err))
 	}
+
 	return b, nil
 }
 
@@ -58,18 +59,22 @@ func (e *Engine) runSidecar(ctx context.Context, name string, o SidecarOptions) 
 	if err != nil {
 		return nil, err
 	}
+
 	processor, err := e.Processor(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	alone, err := standalone(file, processor)
 	if err != nil {
 		return nil, err
 	}
+
 	n, err := e.Network(ctx, o.Deployment)
 	if err != nil {
 		return nil, err
 	}
+
 	b := &Sidecar{engine: e, Name: name, Address: n.Last, program: "/" + filepath.Base(file)}
 	there, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
 	switch {
@@ -85,9 +90,11 @@ func (e *Engine) runSidecar(ctx context.Context, name string, o SidecarOptions) 
 			err = b.create(ctx, alone, n.Name, o)
 		}
 	}
+
 	if err == nil {
 		_, err = e.api.ContainerStart(ctx, name, client.ContainerStartOptions{}) // succeeds if it runs already
 	}
+
 	return b, err
 }
 
@@ -95,19 +102,24 @@ func (e *Engine) runSidecar(ctx context.Context, name string, o SidecarOptions) 
 func (b *Sidecar) create(ctx context.Context, p static, in string, o SidecarOptions) error {
 	o.Progress.report("starting %s in a container next to the machines", filepath.Base(p.file))
 	labels := map[string]string{LabelDeployment: o.Deployment, LabelRole: "broker", labelProgram: p.sum}
+
 	image := Image{Tag: besideImage(o.Deployment)}
 	changes := []string{"LABEL " + LabelDeployment + "=" + o.Deployment, "LABEL " + LabelRole + "=broker"}
 	if err := b.engine.importImage(ctx, image, changes,
 		func(to io.Writer) error { return lone(to, p.file) }); err != nil {
 		return err
 	}
+
 	if _, err := b.engine.api.VolumeCreate(ctx, client.VolumeCreateOptions{Name: b.Name, Labels: labels}); err != nil {
 		return err
 	}
+
 	_, err := b.engine.createContainer(ctx, client.ContainerCreateOptions{
 		Name: b.Name,
 		Config: &container.Config{
-			Image: image.Tag, Labels: labels, Entrypoint: append([]string{b.program}, o.Program[1:]...),
+			Image:      image.Tag,
+			Labels:     labels,
+			Entrypoint: append([]string{b.program}, o.Program[1:]...),
 		},
 		HostConfig: &container.HostConfig{
 			NetworkMode:    container.NetworkMode(in),
@@ -124,6 +136,7 @@ func (b *Sidecar) create(ctx context.Context, p static, in string, o SidecarOpti
 			in: {IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: b.Address}},
 		}},
 	})
+
 	return err
 }
 
@@ -151,6 +164,7 @@ func (e *Engine) RemoveBeside(ctx context.Context, deployment string) error {
 	if err == nil && there.Container.Config.Labels[LabelDeployment] != deployment {
 		return nil
 	}
+
 	if err == nil {
 		err = e.remove(ctx, there.Container.ID)
 	}
@@ -160,9 +174,11 @@ func (e *Engine) RemoveBeside(ctx context.Context, deployment string) error {
 	if err == nil || absent(err) {
 		err = e.Forget(ctx, besideImage(deployment))
 	}
+
 	if err != nil && !absent(err) {
 		return i18n.Errorf("remove the container %s with its data: %w", name, err)
 	}
+
 	return nil
 }
 
@@ -180,15 +196,18 @@ func standalone(file, processor string) (static, error) {
 	if err := linuxbin.Check(file, processor); err != nil {
 		return static{}, err
 	}
+
 	f, err := os.Open(file)
 	if err != nil {
 		return static{}, err
 	}
 	defer f.Close()
+
 	h := sha256.New()
 	if _, err := io.Copy(h, f); err != nil {
 		return static{}, i18n.Errorf("read %s: %w", file, err)
 	}
+
 	return static{file, hex.EncodeToString(h.Sum(nil)[:12])}, nil
 }
 
@@ -199,5 +218,6 @@ func lone(to io.Writer, name string) error {
 		return err
 	}
 	defer open.Close()
+
 	return archive(to, []file{program})
 }

@@ -44,6 +44,7 @@ func TestAnEngineWithoutInit(t *testing.T) {
 	if lacksInit(nil) || lacksInit(errors.New("no such image")) {
 		t.Error("it is seen everywhere")
 	}
+
 	if !lacksInit(errors.New("container create: container-init binary not found on the host: " +
 		"stat /usr/libexec/podman/catatonit: no such file or directory")) {
 		t.Error("Podman's words are not known")

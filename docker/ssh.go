@@ -26,21 +26,26 @@ func sshCommand(address string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if _, secret := u.User.Password(); secret || u.Hostname() == "" || u.RawQuery != "" || u.Fragment != "" {
 		return nil, i18n.Errorf("the address of an engine over SSH must be ssh://[USER@]HOST[:PORT], without a password")
 	}
+
 	command := []string{"ssh", "-T", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10"}
 	if u.User != nil {
 		command = append(command, "-l", u.User.Username())
 	}
+
 	if u.Port() != "" {
 		command = append(command, "-p", u.Port())
 	}
+
 	command = append(command, "--", u.Hostname(), "docker")
 	if socket := strings.TrimSuffix(u.Path, "/"); socket != "" {
 		// the remote shell parses it
 		command = append(command, "--host", "'unix://"+strings.ReplaceAll(socket, "'", `'\''`)+"'")
 	}
+
 	return append(command, "system", "dial-stdio"), nil
 }
 
@@ -60,10 +65,12 @@ func startCommandConn(_ context.Context, command []string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	out, theirOut, err := os.Pipe()
 	if err != nil {
 		return nil, errors.Join(err, in.Close(), theirIn.Close())
 	}
+
 	c := &commandConn{in: in, out: out, program: exec.Command(command[0], command[1:]...), ended: make(chan struct{})}
 	c.program.Stdin = theirIn
 	c.program.Stdout = theirOut
@@ -73,13 +80,16 @@ func startCommandConn(_ context.Context, command []string) (net.Conn, error) {
 	err = c.program.Start()
 	_ = theirIn.Close() // the program has its own copies
 	_ = theirOut.Close()
+
 	if err != nil {
 		return nil, errors.Join(err, in.Close(), out.Close())
 	}
+
 	go func() {
 		defer close(c.ended)
 		_ = c.program.Wait() // its standard error is more useful
 	}()
+
 	return c, nil
 }
 
@@ -104,6 +114,7 @@ func (c *commandConn) Write(b []byte) (int, error) {
 		case <-time.After(time.Second): // it closed its input but still runs
 		}
 	}
+
 	return n, err
 }
 

@@ -34,6 +34,7 @@ func (h *Handler) CanStage(ctx context.Context) bool {
 	if err != nil {
 		return false
 	}
+
 	id, current, _ := e.ImageID(ctx, ServerImage()) // OpenStage reports errors
 	return id != "" && current
 }
@@ -44,22 +45,28 @@ func (h *Handler) OpenStage(ctx context.Context, app target.Key, o target.StageO
 	if err != nil {
 		return nil, err
 	}
+
 	s := &stage{handler: h, app: app}
 	name := ""
+
 	s.image, err = e.Prepare(ctx, ServerImage(), h.progress)
 	if err != nil {
 		return nil, err
 	}
+
 	host := container.HostConfig{
-		NetworkMode: "host", Tmpfs: map[string]string{"/run": ""},
-		Mounts: []mount.Mount{{Type: mount.TypeVolume, Target: "/stage"}},
+		NetworkMode: "host",
+		Tmpfs:       map[string]string{"/run": ""},
+		Mounts:      []mount.Mount{{Type: mount.TypeVolume, Target: "/stage"}},
 	}
+
 	if o.Folder != "" { // unlike a mount, this creates the folder
 		host.Binds = []string{o.Folder + ":" + target.StageMount}
 	}
 	if o.Exclusive {
 		name = app.Name(nameLimit) + ".backup"
 	}
+
 	for {
 		s.buildContainer, err = s.start(ctx, e, name, []string{"cat"}, host)
 		if err == nil {
@@ -67,6 +74,7 @@ func (h *Handler) OpenStage(ctx context.Context, app target.Key, o target.StageO
 		} else if errors.Is(err, errBusy) {
 			err = e.awaitTurn(ctx, name, unstartedMaxAge)
 		}
+
 		if err != nil {
 			return nil, err
 		}
@@ -113,16 +121,19 @@ func (w *buildContainer) bash(ctx context.Context, s target.StageScript) error {
 		return err
 	}
 	defer context.AfterFunc(ctx, session.Close)() // a blocked read ignores the context
+
 	sent := make(chan error, 1)
 	go func() {
 		_, err := io.Copy(session.Conn, cmp.Or[io.Reader](s.In, strings.NewReader("")))
 		_ = session.CloseWrite() // the script may have ended
 		sent <- err
 	}()
+
 	var complaints lastBytes
 	_, err = stdcopy.StdCopy(cmp.Or(s.Out, io.Discard), &complaints, session.Reader)
 	session.Close()
 	err = cmp.Or(ctx.Err(), err, <-sent)
+
 	ended, unknown := w.engine.api.ExecInspect(ctx, session.id, client.ExecInspectOptions{})
 	if ended.ExitCode != 0 {
 		lines := complaints.lines()
@@ -131,9 +142,11 @@ func (w *buildContainer) bash(ctx context.Context, s target.StageScript) error {
 		}
 		return &target.StageError{Code: ended.ExitCode, Lines: lines}
 	}
+
 	if ended.Running {
 		unknown = io.ErrUnexpectedEOF
 	}
+
 	return cmp.Or(err, unknown)
 }
 
@@ -150,9 +163,11 @@ func (b *lastBytes) lines() (list []string) {
 			list = append(list, line)
 		}
 	}
+
 	if len(*b) == maxLastBytes && len(list) > 1 { // the first one is cut
 		return list[1:]
 	}
+
 	return list
 }
 

@@ -46,12 +46,14 @@ func (h *Handler) NamedVolumes(ctx context.Context, app target.Key) (list []targ
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := e.Volumes(ctx, app.Domain)
 	for _, v := range all {
 		if v.App == app.App {
 			list = append(list, v.named())
 		}
 	}
+
 	return list, err
 }
 
@@ -73,6 +75,7 @@ func (s *stage) machines(ctx context.Context) (list []inspected, err error) {
 			list = append(list, c)
 		}
 	}
+
 	return list, err
 }
 
@@ -96,13 +99,16 @@ type layerPart struct {
 // add adds a part, which is in a volume unless that is "". Its name is the same in each backup.
 func (c *collection) add(p target.BackupPart, volume string) target.BackupPart {
 	p.Dir = target.Key{App: p.Path, Scope: cmp.Or(p.Name, p.Folder)}.Name(nameLimit)
+
 	if !slices.Contains(c.parts, p) {
 		c.parts = append(c.parts, p)
 	}
+
 	m := partMount(volume, p, true)
 	if volume != "" && !slices.ContainsFunc(c.mounts, func(has mount.Mount) bool { return has.Target == m.Target }) {
 		c.mounts = append(c.mounts, m)
 	}
+
 	return p
 }
 
@@ -125,6 +131,7 @@ func collectVolumes(volumes []Volume, machines []inspected) (c collection) {
 				slices.Contains(copiedFolders, p.Destination) {
 				continue
 			}
+
 			if anonymous.MatchString(p.Name) {
 				c.add(m.part(target.BackupAnonymous, kept{folder: p.Destination}), p.Name)
 			}
@@ -133,6 +140,7 @@ func collectVolumes(volumes []Volume, machines []inspected) (c collection) {
 			}
 		}
 	}
+
 	for _, v := range volumes {
 		p := target.BackupPart{NamedVolume: v.named(), Kind: target.BackupVolume, Folder: v.Folder}
 		if p.Name == writtenVolume.name {
@@ -140,6 +148,7 @@ func collectVolumes(volumes []Volume, machines []inspected) (c collection) {
 		}
 		c.add(p, v.Name)
 	}
+
 	return c
 }
 
@@ -154,6 +163,7 @@ func (c *collection) addLayers(ctx context.Context, m inspected) error {
 		c.layers = append(c.layers, layerPart{c.add(m.part(kind, k), ""), m})
 		c.addWriter(m)
 	}
+
 	if m.movesFiles() {
 		if files, _, err := m.written(ctx); err != nil {
 			return err
@@ -161,9 +171,11 @@ func (c *collection) addLayers(ctx context.Context, m inspected) error {
 			add(target.BackupWritten, writtenVolume)
 		}
 	}
+
 	if slices.ContainsFunc(c.waiting, func(p waitingPart) bool { return p.Path == m.key.Scope }) {
 		return nil
 	}
+
 	return m.withDataFolder(ctx, func(archive io.Reader) error {
 		for in := tar.NewReader(archive); ; {
 			switch head, err := in.Next(); {
@@ -186,14 +198,17 @@ func (c inspected) withDataFolder(ctx context.Context, do func(io.Reader) error)
 		return ignoreAbsent(err)
 	}
 	defer got.Content.Close()
+
 	return do(got.Content)
 }
 
 // Collect copies volumes while their machines run. These are only paused for what has changed meanwhile.
 func (s *stage) Collect(ctx context.Context, o target.CollectOptions) (target.Collected, error) {
 	volumes, err := s.engine.Volumes(ctx, s.app.Domain)
+
 	machines, unlisted := s.machines(ctx)
 	volumes = slices.DeleteFunc(volumes, func(v Volume) bool { return v.App != s.app.App })
+
 	c := collectVolumes(volumes, machines)
 	err = cmp.Or(err, c.addWaiting(s.handler, s.app, machines))
 	for _, m := range machines {
@@ -201,9 +216,11 @@ func (s *stage) Collect(ctx context.Context, o target.CollectOptions) (target.Co
 		c.omitHostPaths(m)
 		err = cmp.Or(err, c.addLayers(ctx, m))
 	}
+
 	if err = cmp.Or(err, unlisted); err == nil {
 		err = s.copyAll(ctx, c, o)
 	}
+
 	return target.Collected{Parts: c.parts, Unsaved: c.unsaved, Omitted: c.omitted}, err
 }
 
@@ -213,18 +230,22 @@ func (s *stage) copyAll(ctx context.Context, c collection, o target.CollectOptio
 		return err
 	}
 	defer func() { err = cmp.Or(err, copier.close(ctx)) }()
+
 	size, err := copier.number(ctx, "mkdir -p "+volumesDir+"; du -sB1 "+volumesDir+" || true") // files may vanish
 	for _, p := range c.waiting {
 		size += p.size
 	}
+
 	if err = cmp.Or(err, s.NeedRoom(ctx, size)); err != nil {
 		return err
 	}
+
 	for _, p := range c.waiting {
 		if err := s.copyWaiting(ctx, p); err != nil {
 			return err
 		}
 	}
+
 	for range 3 { // much may have changed during a long pass
 		began := time.Now()
 		if err := copier.copyVolumes(ctx, "running"); err != nil {
@@ -233,12 +254,14 @@ func (s *stage) copyAll(ctx context.Context, c collection, o target.CollectOptio
 			break
 		}
 	}
+
 	return copier.whilePaused(ctx, c.writers, o, func() error {
 		var work sync.WaitGroup
 		errs := make([]error, len(c.layers))
 		for n, p := range c.layers {
 			work.Go(func() { errs[n] = s.copyLayer(ctx, p) })
 		}
+
 		err := copier.copyVolumes(ctx, "paused")
 		work.Wait()
 		return cmp.Or(err, cmp.Or(errs...))
@@ -252,11 +275,13 @@ func (s *stage) openCopier(ctx context.Context, mounts []mount.Mount, paused []i
 	for _, m := range paused {
 		program = append(program, m.ID)
 	}
+
 	if socket, local := strings.CutPrefix(s.engine.host, "unix://"); paused != nil && !local {
 		return nil, i18n.Errorf("backups need an engine on the host of the manager, not %s", s.engine.host)
 	} else if paused != nil {
 		host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeBind, Source: socket, Target: "/engine.sock"})
 	}
+
 	return s.start(ctx, s.engine, "", program, host)
 }
 
@@ -274,19 +299,24 @@ func (w *buildContainer) whilePaused(
 	if machines == nil {
 		return do()
 	}
+
 	if _, err := io.WriteString(w.input.Conn, "\n"); err != nil { // see resumeScript
 		return err
 	}
+
 	var paths []string
 	for _, m := range machines {
 		paths = append(paths, m.key.Scope)
 	}
+
 	defer o.Pausing(paths)()
+
 	ctx = context.WithoutCancel(ctx)
 	for _, m := range machines {
 		if _, err := w.engine.api.ContainerPause(ctx, m.ID, client.ContainerPauseOptions{}); err != nil {
 			return err
 		}
+
 		defer func() {
 			if _, failed := w.engine.api.ContainerUnpause(ctx, m.ID, client.ContainerUnpauseOptions{}); failed != nil {
 				err = i18n.Errorf("%s did not stay paused for the copy, which may take two minutes at most: %w",
@@ -294,13 +324,15 @@ func (w *buildContainer) whilePaused(
 			}
 		}()
 	}
+
 	return do()
 }
 
 func (s *stage) saveArchive(ctx context.Context, p target.BackupPart, archive io.Reader) error {
 	return s.Run(ctx, target.StageScript{
-		Text: `mkdir -p "$1"; cat >"$1/$2"`, Args: []string{path.Join(target.StageData, p.Dir), archiveName},
-		In: archive,
+		Text: `mkdir -p "$1"; cat >"$1/$2"`,
+		Args: []string{path.Join(target.StageData, p.Dir), archiveName},
+		In:   archive,
 	})
 }
 
@@ -308,9 +340,12 @@ func (s *stage) copyLayer(ctx context.Context, p layerPart) error {
 	if p.Kind == target.BackupAnonymous {
 		return s.copyFolder(ctx, p)
 	}
+
 	save := func(archive io.Reader) error { return s.saveArchive(ctx, p.BackupPart, archive) }
+
 	if p.Kind == target.BackupDataDir {
 		return p.of.withDataFolder(ctx, save)
 	}
+
 	return p.of.withWritten(ctx, func(archive *io.SectionReader) error { return save(archive) })
 }

@@ -24,11 +24,13 @@ func (c *collection) flush(ctx context.Context, m inspected, instances []string)
 	if !m.mayNeedFlush(ctx) {
 		return
 	}
+
 	own := slices.DeleteFunc(slices.Clone(instances), func(p string) bool { return !isWithin(p, m.key.Scope) })
 	report, err := m.flush(ctx, own)
 	if err != nil {
 		c.unsaved = append(c.unsaved, i18n.Textf("%s could not be asked to save its data: %v", m.key.Scope, err))
 	}
+
 	for _, server := range report.Servers {
 		c.addFlushed(m, server)
 	}
@@ -41,6 +43,7 @@ func (c inspected) mayNeedFlush(ctx context.Context) bool {
 	if c.State.Status != container.StateRunning && c.State.Status != container.StatePaused {
 		return false
 	}
+
 	top, err := c.engine.api.ContainerTop(ctx, c.ID, client.ContainerTopOptions{Arguments: []string{"-eo", "pid,comm"}})
 	names := strings.Fields(strings.Join(slices.Concat(top.Processes...), " "))
 	return err != nil || len(names) == 0 || slices.ContainsFunc(names, execwire.NeedsFlush)
@@ -51,13 +54,16 @@ func (c inspected) flush(ctx context.Context, instances []string) (r execwire.Fl
 		_, err := c.engine.Shell(ctx, c.ID, Terminal{In: in, Out: out, Err: errOut}, command)
 		return err
 	}
+
 	session, err := execwire.Open(ctx, run, execwire.Request{Mode: execwire.Flush, Path: c.key.Scope, Args: instances})
 	if err != nil {
 		return r, err
 	}
+
 	var out bytes.Buffer
 	_, err = session.Run(strings.NewReader(""), &out, io.Discard)
 	err = cmp.Or(err, i18n.Unmarshal(out.Bytes(), &r))
+
 	return r, err
 }
 
@@ -91,12 +97,14 @@ func (c inspected) mountTypeOf(folder string) mount.Type {
 	for at := range c.HostConfig.Tmpfs {
 		all = append(all, container.MountPoint{Type: mount.TypeTmpfs, Destination: at})
 	}
+
 	for _, p := range all {
 		if isWithin(folder, p.Destination) && p.Destination != agentData &&
 			len(p.Destination) > len(inner.Destination) {
 			inner = p
 		}
 	}
+
 	return inner.Type
 }
 
@@ -106,6 +114,7 @@ func (c *collection) omitHostPaths(m inspected) {
 		if p.Type != mount.TypeBind || !p.RW {
 			continue
 		}
+
 		if info, err := os.Stat(p.Source); err != nil || info.IsDir() || info.Mode().IsRegular() {
 			c.omit(i18n.Textf("the mounted path %s", p.Source))
 		}
@@ -125,8 +134,10 @@ func (s *stage) copyFolder(ctx context.Context, p layerPart) error {
 		return err
 	}
 	defer got.Content.Close()
+
 	return s.Run(ctx, target.StageScript{
 		Text: `cd "$(mktemp -d -p /stage)"; tar -xpi --numeric-owner; mkdir -p "$2"; mv -T "./$1" "$2"`,
-		Args: []string{path.Base(p.Folder), path.Join(target.StageData, p.Dir)}, In: got.Content,
+		Args: []string{path.Base(p.Folder), path.Join(target.StageData, p.Dir)},
+		In:   got.Content,
 	})
 }

@@ -32,15 +32,18 @@ func (s *stage) Install(ctx context.Context, parts []target.BackupPart) error {
 	} else if machines != nil {
 		return i18n.Errorf("the container of %s still exists", machines[0].key.Scope)
 	}
+
 	volumes, err := s.engine.Volumes(ctx, s.app.Domain)
 	for _, v := range volumes {
 		if v.App == s.app.App && v.named().Name == writtenVolume.name { // these files are newer than the backup
 			err = cmp.Or(err, s.engine.RemoveVolume(ctx, v.Name))
 		}
 	}
+
 	if err != nil {
 		return err
 	}
+
 	var mounts []mount.Mount
 	for _, p := range parts {
 		if volume, err := s.place(ctx, p); err != nil {
@@ -49,10 +52,12 @@ func (s *stage) Install(ctx context.Context, parts []target.BackupPart) error {
 			mounts = append(mounts, partMount(volume, p, false))
 		}
 	}
+
 	copier, err := s.openCopier(ctx, mounts, nil)
 	if err != nil {
 		return err
 	}
+
 	return cmp.Or(copier.bash(ctx, target.StageScript{Text: fillScript}), copier.close(ctx))
 }
 
@@ -62,6 +67,7 @@ func (s *stage) place(ctx context.Context, p target.BackupPart) (volume string, 
 	if err := s.handler.prepareKept(key); err != nil {
 		return "", err
 	}
+
 	switch p.Kind {
 	case target.BackupDataDir:
 		from := client.CopyFromContainerOptions{SourcePath: path.Join(target.StageData, p.Dir, archiveName)}
@@ -70,6 +76,7 @@ func (s *stage) place(ctx context.Context, p target.BackupPart) (volume string, 
 			return "", err
 		}
 		defer got.Content.Close()
+
 		return "", atomicfile.WriteFunc(s.handler.keptFile(key, dataSuffix), 0o600, func(w io.Writer) (err error) {
 			outer := tar.NewReader(got.Content)
 			if _, err = outer.Next(); err == nil {
@@ -77,18 +84,22 @@ func (s *stage) place(ctx context.Context, p target.BackupPart) (volume string, 
 			}
 			return err
 		})
+
 	case target.BackupAnonymous:
 		file := s.handler.keptFile(key, volumesSuffix)
 		volumes := map[string]string{}
 		maps.Copy(volumes, readVolumes(file))
+
 		made, err := s.engine.api.VolumeCreate(ctx, client.VolumeCreateOptions{Name: volumes[p.Folder]})
 		if err != nil {
 			return "", err
 		}
+
 		volumes[p.Folder] = made.Volume.Name
 		text, _ := json.Marshal(volumes) // texts can be encoded
 		return made.Volume.Name, atomicfile.Write(file, text, 0o600)
 	}
+
 	k := kept{p.Name, p.Folder}
 	_, err = s.engine.keepAll(ctx, key, s.handler.owner(key.App), []kept{k})
 	return k.volume(key), err

@@ -27,6 +27,7 @@ func TestABackupHasFilesBesideDumps(t *testing.T) {
 		m.Mounts = append(m.Mounts, container.MountPoint{Type: mount.TypeVolume, Name: name, RW: true})
 		volumes = append(volumes, Volume{Name: name, Path: "/db"})
 	}
+
 	if c := collectVolumes(volumes, []inspected{m}); len(c.mounts) != 2 || len(c.writers) != 1 {
 		t.Errorf("%+v", c)
 	}
@@ -44,6 +45,7 @@ func TestABackupHasDataThatWait(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for state, want := range map[container.ContainerState]int{
 		"":                     1,
 		container.StateCreated: 1,
@@ -54,10 +56,12 @@ func TestABackupHasDataThatWait(t *testing.T) {
 		if state != "" {
 			machines = append(machines, databaseIn(state))
 		}
+
 		err := c.addWaiting(h, target.Key{Domain: "d", App: "shop"}, machines)
 		if err != nil || len(c.parts) != 2*want || len(c.mounts) != want || len(c.waiting) != want {
 			t.Errorf("%q: %+v, %v", state, c, err)
 		}
+
 		for _, p := range c.waiting {
 			archive.Reset()
 			err := p.write(&archive)
@@ -72,6 +76,7 @@ func TestDataOfRedisAreCopiedOrNamed(t *testing.T) {
 	m := databaseIn(container.StateRunning)
 	m.HostConfig = &container.HostConfig{Tmpfs: map[string]string{"/data/tmp": ""}}
 	m.Mounts = []container.MountPoint{{Type: mount.TypeVolume, Destination: "/data"}}
+
 	type counts struct{ layers, unsaved, omitted int }
 	for s, want := range map[execwire.Flushed]counts{
 		{Dir: "/data/a"}: {}, {Dir: "/data", Failure: "why"}: {unsaved: 1}, {Dir: "/app"}: {omitted: 1},

@@ -31,23 +31,28 @@ func (c *collection) addWaiting(h *Handler, app target.Key, machines []inspected
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	for _, f := range files {
 		if filepath.Ext(f.Name()) != pathSuffix {
 			continue
 		}
+
 		scope, err := os.ReadFile(filepath.Join(dir, f.Name()))
 		if err != nil {
 			return err
 		}
+
 		k := target.Key{Domain: app.Domain, App: app.App, Scope: string(scope)}
 		hasData := func(m inspected) bool { return m.key.Scope == k.Scope && m.State.Status != container.StateCreated }
 		if filepath.Base(h.keptFile(k, pathSuffix)) != f.Name() || slices.ContainsFunc(machines, hasData) {
 			continue
 		}
+
 		next, volumes := inspected{key: k}, readVolumes(h.keptFile(k, volumesSuffix))
 		for _, folder := range slices.Sorted(maps.Keys(volumes)) {
 			c.add(next.part(target.BackupAnonymous, kept{folder: folder}), volumes[folder])
 		}
+
 		archive := h.keptFile(k, dataSuffix)
 		if info, err := os.Stat(archive); err == nil {
 			p := c.add(next.part(target.BackupDataDir, kept{folder: dataFolder}), "")
@@ -56,6 +61,7 @@ func (c *collection) addWaiting(h *Handler, app target.Key, machines []inspected
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -66,6 +72,7 @@ func (p waitingPart) write(to io.Writer) error {
 		return err
 	}
 	defer from.Close()
+
 	_, err = renameEntries(to, from, func(name string) string { return strings.TrimPrefix(name, agentData[1:]+"/") })
 	return err
 }

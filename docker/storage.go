@@ -136,7 +136,10 @@ func (e *Engine) createVolume(
 	}
 
 	made, err := e.api.VolumeCreate(ctx, client.VolumeCreateOptions{
-		Name: name, Driver: d.Driver, DriverOpts: d.Options, Labels: labels,
+		Name:       name,
+		Driver:     d.Driver,
+		DriverOpts: d.Options,
+		Labels:     labels,
 	})
 
 	return made.Volume, err
@@ -166,7 +169,11 @@ func (e *Engine) createHostFolder(ctx context.Context, folder string) error {
 func (e *Engine) mounts(ctx context.Context, k target.Key, owner Owner, volumes []image.Volume) ([]mount.Mount, error) {
 	invalid := func(err error) error {
 		return &target.Error{
-			Op: i18n.Key("create the machine"), Target: Name, Scope: k.Scope, Class: target.Invalid, Err: err,
+			Op:     i18n.Key("create the machine"),
+			Target: Name,
+			Scope:  k.Scope,
+			Class:  target.Invalid,
+			Err:    err,
 		}
 	}
 
@@ -193,7 +200,10 @@ func (e *Engine) mounts(ctx context.Context, k target.Key, owner Owner, volumes 
 			return nil, invalid(i18n.Errorf(refusal))
 		}
 		list = append(list, mount.Mount{
-			Type: mount.TypeVolume, Source: name, Target: v.Target, ReadOnly: v.ReadOnly,
+			Type:          mount.TypeVolume,
+			Source:        name,
+			Target:        v.Target,
+			ReadOnly:      v.ReadOnly,
 			VolumeOptions: &mount.VolumeOptions{NoCopy: v.NoCopy, Subpath: v.Subpath},
 		})
 	}

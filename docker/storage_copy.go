@@ -129,7 +129,10 @@ func (e *Engine) fillVolume(ctx context.Context, from, to string, labels map[str
 			Name:   name,
 			Config: &container.Config{Image: copyImage(to), Entrypoint: []string{"none"}},
 			HostConfig: &container.HostConfig{NetworkMode: "none", Mounts: []mount.Mount{{
-				Type: mount.TypeVolume, Source: volume, Target: copyFolder, ReadOnly: volume == from,
+				Type:          mount.TypeVolume,
+				Source:        volume,
+				Target:        copyFolder,
+				ReadOnly:      volume == from,
 				VolumeOptions: &mount.VolumeOptions{NoCopy: true},
 			}}},
 		})

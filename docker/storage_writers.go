@@ -110,8 +110,11 @@ func (h *Handler) checkSoleWriter(ctx context.Context, e *Engine, machine target
 	for _, writer := range plan.Writers {
 		if writer.SameProgram {
 			return &target.Error{
-				Op: i18n.Key("start the machine"), Target: Name, Scope: machine.Scope,
-				Class: target.Conflict, Err: i18n.Errorf(writer.Text),
+				Op:     i18n.Key("start the machine"),
+				Target: Name,
+				Scope:  machine.Scope,
+				Class:  target.Conflict,
+				Err:    i18n.Errorf(writer.Text),
 			}
 		}
 	}

@@ -19,6 +19,7 @@ func answers(r io.Reader, progress func(text string)) error {
 			Stream string `json:"stream"`
 			Error  string `json:"error"`
 		}
+
 		switch err := messages.Decode(&m); {
 		case errors.Is(err, io.EOF):
 			return nil
@@ -27,6 +28,7 @@ func answers(r io.Reader, progress func(text string)) error {
 		case m.Error != "":
 			return errors.New(m.Error)
 		}
+
 		progress(m.Stream)
 	}
 }

@@ -174,6 +174,7 @@ func (c inspected) handOver(ctx context.Context) error {
 		case c.movesFiles():
 			return c.store(ctx, "surge-"+c.ID+".tar", archive)
 		}
+
 		return nil
 	})
 }
@@ -191,5 +192,6 @@ func (c inspected) original(ctx context.Context) (_ inspected, found bool, err e
 			return there, err == nil, ignoreAbsent(err)
 		}
 	}
+
 	return inspected{}, false, err
 }

@@ -48,6 +48,7 @@ func (e *Engine) keepAll(ctx context.Context, key target.Key, owner Owner, all [
 		}
 		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Source: name, Target: k.folder})
 	}
+
 	return mounts, nil
 }
 
@@ -67,24 +68,29 @@ func (e *Engine) Volumes(ctx context.Context, deployment string) ([]Volume, erro
 	if deployment != "" {
 		label += "=" + deployment
 	}
+
 	found, err := e.api.VolumeList(ctx, client.VolumeListOptions{Filters: client.Filters{}.Add("label", label)})
 	if err != nil {
 		return nil, i18n.Errorf("list the volumes: %w", err)
 	}
+
 	list := []Volume{}
 	for _, v := range found.Items {
 		if owner := v.Labels[labelData]; owner == "" || (deployment != "" && owner != deployment) {
 			continue // the engine ignored the filter
 		}
+
 		list = append(list, Volume{
 			v.Name, v.Labels[labelData], v.Labels[LabelApp], v.Labels[LabelScope], v.Labels[labelFolder],
 			ownerOf(v.Labels),
 		})
 	}
+
 	slices.SortFunc(list, func(x, y Volume) int {
 		return cmp.Or(strings.Compare(x.App, y.App),
 			strings.Compare(x.Deployment, y.Deployment), strings.Compare(x.Name, y.Name))
 	})
+
 	return list, nil
 }
 
@@ -97,12 +103,14 @@ func (e *Engine) RemoveVolume(ctx context.Context, name string) error {
 	if err == nil {
 		_, err = e.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{})
 	}
+
 	switch {
 	case errdefs.IsConflict(err):
 		return i18n.Errorf("remove the volume %s: a machine uses it; undeploy its application first", name)
 	case err != nil:
 		return i18n.Errorf("remove the volume %s: %w", name, shorten(err))
 	}
+
 	return nil
 }
 

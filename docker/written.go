@@ -32,10 +32,12 @@ func (h *Handler) WrittenFiles(ctx context.Context, s target.Spec) (files []stri
 	if err != nil {
 		return nil, false, err
 	}
+
 	there, err := e.machine(ctx, s.Key)
 	if err != nil {
 		return nil, false, ignoreAbsent(err)
 	}
+
 	files, _, err = there.written(ctx)
 	return files, there.movesFiles(), err
 }
@@ -53,24 +55,29 @@ func (c inspected) written(ctx context.Context) (files, roots []string, err erro
 			roots = append(roots, root)
 		}
 	}
+
 	if err != nil || roots == nil {
 		return nil, nil, err
 	}
+
 	diff, err := c.engine.api.ContainerDiff(ctx, c.ID, client.ContainerDiffOptions{})
 	var mounts []string
 	for _, m := range c.Mounts {
 		mounts = append(mounts, m.Destination)
 	}
+
 	for _, root := range roots {
 		files = append(files, dataAmong(diff.Changes, root+"/", mounts)...)
 		if c.isChangedFile(ctx, diff.Changes, root) {
 			files = append(files, root)
 		}
 	}
+
 	files = slices.Compact(slices.Sorted(slices.Values(files)))
 	if err == nil && len(files) > 0 {
 		files, err = c.withoutPatches(ctx, files)
 	}
+
 	return files, roots, err
 }
 
@@ -90,6 +97,7 @@ func (c inspected) withWrittenVolume(ctx context.Context, do func(id string) err
 	if err != nil {
 		return err
 	}
+
 	name := writtenVolume.volume(c.heir())
 	_ = c.engine.remove(ctx, name) // only a crash leaves one
 	made, err := c.engine.createContainer(ctx, client.ContainerCreateOptions{
@@ -104,6 +112,7 @@ func (c inspected) withWrittenVolume(ctx context.Context, do func(id string) err
 	if err != nil {
 		return err
 	}
+
 	return errors.Join(do(made.ID), c.engine.remove(context.WithoutCancel(ctx), made.ID))
 }
 
@@ -126,6 +135,7 @@ func (c inspected) saveWritten(ctx context.Context) error {
 	case c.movesFiles():
 		return c.withWritten(ctx, func(archive *io.SectionReader) error { return c.store(ctx, "all.tar", archive) })
 	}
+
 	return nil
 }
 
@@ -142,6 +152,7 @@ func (c inspected) withWritten(ctx context.Context, do func(*io.SectionReader) e
 	if err != nil || len(files) == 0 {
 		return err
 	}
+
 	wanted := map[string]bool{}
 	tops := []string{}
 	isInside := func(name string) bool {
@@ -151,11 +162,13 @@ func (c inspected) withWritten(ctx context.Context, do func(*io.SectionReader) e
 		for ; isInside(path.Dir(name)); name = path.Dir(name) {
 			wanted[name] = true
 		}
+
 		if !wanted[name] {
 			wanted[name] = true
 			tops = append(tops, name)
 		}
 	}
+
 	return withTemporaryFile(func(out *os.File) error {
 		archive := tar.NewWriter(out)
 		for _, top := range tops {
@@ -165,6 +178,7 @@ func (c inspected) withWritten(ctx context.Context, do func(*io.SectionReader) e
 			} else if err != nil {
 				return err
 			}
+
 			err = filterArchive(archive, got.Content, func(head *tar.Header) (bool, error) {
 				head.Name = path.Join(path.Dir(top), head.Name)
 				return wanted[head.Name] && head.Typeflag != tar.TypeLink, nil
@@ -173,11 +187,13 @@ func (c inspected) withWritten(ctx context.Context, do func(*io.SectionReader) e
 				return err
 			}
 		}
+
 		closeErr := archive.Close()
 		size, err := out.Seek(0, io.SeekCurrent)
 		if err = errors.Join(closeErr, err); err != nil {
 			return err
 		}
+
 		return do(io.NewSectionReader(out, 0, size))
 	})
 }
@@ -189,16 +205,19 @@ func filterArchive(to *tar.Writer, from io.Reader, keep func(*tar.Header) (bool,
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
+
 		kept := false
 		if err == nil {
 			kept, err = keep(head)
 		}
+
 		if kept && err == nil {
 			head.Format = tar.FormatPAX
 			if err = to.WriteHeader(head); err == nil {
 				_, err = io.Copy(to, in)
 			}
 		}
+
 		if err != nil {
 			return err
 		}
@@ -213,13 +232,17 @@ func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored boo
 	if !c.movesFiles() || c.Config.Labels[labelSurgeOf] != "" {
 		return false, nil
 	}
+
 	if _, err := c.engine.api.VolumeInspect(ctx,
 		writtenVolume.volume(c.key), client.VolumeInspectOptions{}); err != nil {
 		return false, ignoreAbsent(err)
 	}
+
 	h.step("restore the files of the program")
+
 	h.restoring.Lock()
 	defer h.restoring.Unlock()
+
 	return true, c.withWrittenVolume(ctx, func(id string) error {
 		got, err := c.engine.api.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{
 			SourcePath: writtenVolume.folder,
@@ -228,6 +251,7 @@ func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored boo
 			return ignoreAbsent(err)
 		}
 		defer got.Content.Close()
+
 		for saved := tar.NewReader(got.Content); ; {
 			head, err := saved.Next()
 			if errors.Is(err, io.EOF) {
@@ -235,6 +259,7 @@ func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored boo
 			} else if err == nil && head.Typeflag == tar.TypeReg {
 				err = c.merge(ctx, saved)
 			}
+
 			if err != nil {
 				return err
 			}
@@ -248,11 +273,13 @@ func (c inspected) merge(ctx context.Context, saved io.Reader) error {
 	if err != nil {
 		return err
 	}
+
 	return withTemporaryFile(func(whole *os.File) error {
 		size, err := io.Copy(whole, saved)
 		if err != nil {
 			return err
 		}
+
 		archive := io.NewSectionReader(whole, 0, size)
 		return withTemporaryFile(func(chosen *os.File) error { return c.copyNewer(ctx, archive, own, chosen) })
 	})
@@ -286,26 +313,33 @@ func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own [
 				names = append(names, head.Name)
 			}
 		}()
+
 		if c.hasSnapshotOf(head.Name) {
 			return false, nil
 		}
+
 		if missing[path.Dir(head.Name)] {
 			missing[head.Name] = true
 			return true, nil
 		}
+
 		got, err := c.engine.api.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: head.Name})
 		linked := err == nil && got.Stat.Mode&fs.ModeSymlink != 0 && head.Typeflag == tar.TypeReg
 		if linked {
 			head.Name = got.Stat.LinkTarget
 			got, err = c.engine.api.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: head.Name})
 		}
+
 		missing[head.Name] = absent(err)
+
 		if err != nil {
 			return true, ignoreAbsent(err)
 		}
+
 		if head.Typeflag == tar.TypeDir && c.isEmptyVolume(ctx, head.Name) { // asking for each file would take minutes
 			missing[head.Name] = true
 		}
+
 		newer := got.Stat.Mtime.Truncate(time.Second).After(head.ModTime)
 		_, written := slices.BinarySearch(own, head.Name)
 		inUse := written && c.State.Running
@@ -324,17 +358,21 @@ func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own [
 			head.Name = model.OldName(head.Name, head.ModTime)
 			return true, nil
 		}
+
 		return true, c.archiveAsOld(ctx, archive, head.Name)
 	})
+
 	if err = errors.Join(err, listInherited(archive, names), archive.Close()); err == nil {
 		_, err = chosen.Seek(0, io.SeekStart)
 	}
+
 	if err == nil {
 		_, err = c.engine.api.CopyToContainer(ctx, c.ID, client.CopyToContainerOptions{
 			DestinationPath: "/",
 			Content:         io.NopCloser(chosen),
 		})
 	}
+
 	return err
 }
 
@@ -366,6 +404,7 @@ func (c inspected) archiveAsOld(ctx context.Context, to *tar.Writer, name string
 		return err
 	}
 	defer got.Content.Close()
+
 	return filterArchive(to, got.Content, func(head *tar.Header) (bool, error) {
 		head.Name = model.OldName(name, head.ModTime)
 		return true, nil
@@ -378,6 +417,7 @@ func dataAmong(changes []container.FilesystemChange, dir string, mounts []string
 	for _, c := range changes {
 		parents[c.Path[:max(0, strings.LastIndexByte(c.Path, '/'))]] = true
 	}
+
 	for _, c := range changes {
 		name, below := strings.CutPrefix(c.Path, dir)
 		if below && c.Kind != container.ChangeDelete && !parents[c.Path] && !slices.Contains(mounts, c.Path) &&
@@ -385,6 +425,7 @@ func dataAmong(changes []container.FilesystemChange, dir string, mounts []string
 			files = append(files, c.Path)
 		}
 	}
+
 	slices.Sort(files)
 	return files
 }

@@ -14,6 +14,7 @@ func TestOnlyDataCountAsWritten(t *testing.T) {
 		/app/shop/__pycache__/a.pyc /app/.next/cache/x /app/out.log /app/media /application/x /tmp/x`) {
 		changes = append(changes, container.FilesystemChange{Kind: container.ChangeAdd, Path: name})
 	}
+
 	want := []string{"/app/notes.txt", "/app/pictures/a.png"}
 	if got := dataAmong(changes, "/app/", []string{"/app/media"}); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

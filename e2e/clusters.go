@@ -46,16 +46,19 @@ func kubernetes() (string, error) {
 	}); err != nil {
 		return "", err
 	}
+
 	clone, errClone := testenv.Root()
 	sums, errSums := os.ReadFile(filepath.Join(clone, "tools", "kubernetes", "go.sum"))
 	dir, err := CacheDir()
 	if err := errors.Join(errClone, errSums, err); err != nil {
 		return "", err
 	}
+
 	path := filepath.Join(dir, fmt.Sprintf("kubernetes-%.8x", sha256.Sum256(sums)))
 	if _, err := os.Stat(path); err != nil {
 		return path, ErrNotBuilt
 	}
+
 	return path, nil
 }
 
@@ -64,10 +67,12 @@ func bed(programs map[string]string) error {
 	if _, err := root(); err != nil {
 		return err
 	}
+
 	maps.Copy(programs, map[string]string{
 		"curl": "curl", "dnsmasq-base": "dnsmasq", "docker-registry": "docker-registry", "iproute2": "ip",
 		"iptables": "iptables", "tini": "tini", "util-linux": "nsenter",
 	})
+
 	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(programs)), func(name string) bool {
 		_, err := exec.LookPath(programs[name])
 		return err == nil
@@ -75,10 +80,12 @@ func bed(programs map[string]string) error {
 	if len(missing) > 0 {
 		return fmt.Errorf("packages are not installed (Debian: %s)", strings.Join(missing, " "))
 	}
+
 	if output, err := exec.Command("unshare", "--net", "--mount",
 		"--pid", "--fork", "true").CombinedOutput(); err != nil {
 		return fmt.Errorf("create namespaces: %w: %s", err, output)
 	}
+
 	_, err := engine()
 	return err
 }

@@ -106,6 +106,7 @@ func loop() (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	return control, f.Close()
 }
 
@@ -114,16 +115,19 @@ func engine() (string, error) {
 	if address == "" {
 		address = "unix:///var/run/docker.sock"
 	}
+
 	u, err := url.Parse(address)
 	if err != nil {
 		return "", fmt.Errorf("read DOCKER_HOST: %w", err)
 	}
+
 	network := "tcp"
 	where := u.Host
 	if u.Scheme == "unix" {
 		network = "unix"
 		where = u.Path
 	}
+
 	return address, ping(network, where)
 }
 
@@ -136,14 +140,17 @@ func ping(network, where string) error {
 		Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true},
 		Timeout:   5 * time.Second,
 	}
+
 	answer, err := client.Get("http://engine/_ping")
 	if err != nil {
 		return fmt.Errorf("no engine answers: %w", err)
 	}
 	defer answer.Body.Close()
+
 	if answer.StatusCode != http.StatusOK {
 		return fmt.Errorf("the engine at %s answers %s", where, answer.Status)
 	}
+
 	return nil
 }
 
@@ -153,10 +160,12 @@ func rabbitmq() (string, error) {
 	if len(installed) > 0 {
 		return installed[len(installed)-1], nil
 	}
+
 	path, err := exec.LookPath("rabbitmq-server")
 	if err != nil {
 		return "", errors.New("rabbitmq-server is not installed")
 	}
+
 	return path, nil
 }
 
@@ -165,9 +174,11 @@ func sshd() (string, error) {
 	if _, err := os.Stat(program); err != nil {
 		return "", errors.New("sshd is not installed (Debian: openssh-server)")
 	}
+
 	if os.Getuid() != 0 {
 		return "", errors.New("only root can start an SSH server for the tests")
 	}
+
 	return program, nil
 }
 
@@ -189,9 +200,11 @@ func cgroups() (string, error) {
 	if _, err := os.Stat(CgroupsV2 + "/cgroup.controllers"); err == nil {
 		return CgroupsV2, nil
 	}
+
 	if _, err := os.Stat(CgroupsV1); err != nil {
 		return "", errors.New("this host has neither cgroups of version 2 nor the hierarchy systemd of version 1")
 	}
+
 	return CgroupsV1, nil
 }
 

@@ -15,6 +15,7 @@ func TestEveryNeedIsKnown(t *testing.T) {
 		if err := testenv.CheckNeeds(need.Name); err != nil {
 			t.Error(err)
 		}
+
 		if path, err := need.Find(); err == nil && path == "" {
 			t.Errorf("%s is found nowhere", need.Name)
 		}

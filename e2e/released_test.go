@@ -34,6 +34,7 @@ func TestCommitsOfCompatibilityAreInTheHistory(t *testing.T) {
 	if !slices.Contains(commits, Released) {
 		t.Fatalf("the page names %q, but not the released commit %s", commits, Released)
 	}
+
 	slices.Sort(commits)
 	for _, commit := range slices.Compact(commits) {
 		if output, err := exec.Command("git", "merge-base", "--is-ancestor", commit, "HEAD").

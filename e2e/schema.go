@@ -21,6 +21,7 @@ func sarif() (string, error) {
 	if bad := json.Unmarshal(out, &module); err == nil {
 		err = bad
 	}
+
 	switch {
 	case module.Error != "":
 		return "", fmt.Errorf("download %s, which has the schema of SARIF: %s", schemaModule, module.Error)
@@ -29,5 +30,6 @@ func sarif() (string, error) {
 	case module.Dir == "":
 		return "", errors.New("no schema of SARIF")
 	}
+
 	return filepath.Join(module.Dir, filepath.FromSlash(schemaFile)), nil
 }

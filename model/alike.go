@@ -24,10 +24,12 @@ func (g *Graph) sameInstallers(old *Graph, changed, changedF []int32) bool {
 			return false
 		}
 	}
+
 	for _, r := range changedF {
 		if old.sortedF[r].Installer.Name != g.sortedF[r].Installer.Name {
 			return false
 		}
 	}
+
 	return true
 }

@@ -8,11 +8,13 @@ import (
 
 func TestAlike(t *testing.T) {
 	facet := &model.Facet{Name: "f", Exports: []model.Variable{{Name: "x"}}}
+
 	machine := &model.Component{
 		Name:      "vm",
 		Installer: model.Ref{Name: "target"},
 		Exports:   []model.Variable{{Name: "ip"}},
 	}
+
 	g := model.NewGraph([]*model.Component{machine}, []*model.Facet{facet})
 	changed := func(change func(*model.Component, *model.Facet)) *model.Graph {
 		c := *machine
@@ -20,6 +22,7 @@ func TestAlike(t *testing.T) {
 		change(&c, &f)
 		return g.Update([]*model.Component{&c}, []*model.Facet{&f})
 	}
+
 	for name, next := range map[string]*model.Graph{
 		"a place": changed(func(c *model.Component, _ *model.Facet) { c.Base = 7 }),
 		"a value": changed(func(c *model.Component, _ *model.Facet) {
@@ -30,6 +33,7 @@ func TestAlike(t *testing.T) {
 			t.Errorf("%s is no difference", name)
 		}
 	}
+
 	for name, next := range map[string]*model.Graph{
 		"an export": changed(func(c *model.Component, _ *model.Facet) {
 			c.Exports = []model.Variable{{Name: "host"}}

@@ -11,16 +11,20 @@ func Answered(exports []Variable, i Import) bool {
 	if len(exports) == 0 {
 		return false
 	}
+
 	name := i.Name
 	if name == "*" {
 		name = ""
 	}
+
 	at, found := slices.BinarySearchFunc(exports, i.Prefix, func(v Variable, prefix string) int {
 		return compareFull(v.Name, prefix, name)
 	})
+
 	if i.Name != "*" {
 		return found
 	}
+
 	return at < len(exports) && hasPrefix(exports[at].Name, i.Prefix)
 }
 
@@ -30,12 +34,15 @@ func compareFull(full, prefix, name string) int {
 	if c := strings.Compare(full[:n], prefix[:n]); c != 0 {
 		return c
 	}
+
 	if len(full) <= len(prefix) {
 		return -1
 	}
+
 	if c := cmp.Compare(full[len(prefix)], '.'); c != 0 {
 		return c
 	}
+
 	return strings.Compare(full[len(prefix)+1:], name)
 }
 
@@ -73,12 +80,14 @@ func (g *Graph) addOpen(list []open, r int32) []open {
 		if i.External {
 			continue
 		}
+
 		if !i.Optional && Answered(g.exports[r], i) {
 			list = append(list, open{r, k, true})
 		} else if !g.Exported(i) {
 			list = append(list, open{r, k, false})
 		}
 	}
+
 	return list
 }
 
@@ -93,11 +102,13 @@ func (g *Graph) reopen(before []open, now []int32) (list []open) {
 			list = append(list, o)
 		}
 	}
+
 	for r, is := range g.touched {
 		if is {
 			list = g.addOpen(list, int32(r))
 		}
 	}
+
 	slices.SortFunc(list, func(a, b open) int { return cmp.Or(cmp.Compare(a.owner, b.owner), cmp.Compare(a.at, b.at)) })
 	return list
 }

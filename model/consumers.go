@@ -21,6 +21,7 @@ func ForOverride(g *Graph, i *Instance) *Override {
 			return o
 		}
 	}
+
 	return nil
 }
 
@@ -34,6 +35,7 @@ func ForTypes(value string) (types []Ref) {
 		}
 		at += len(piece) + 1
 	}
+
 	return types
 }
 
@@ -60,6 +62,7 @@ func (g *Graph) Admits(consumers []string, component string) bool {
 	if len(consumers) == 0 {
 		return true
 	}
+
 	c := g.Component(component)
 	return c != nil && slices.ContainsFunc(consumers, func(name string) bool {
 		super := g.Component(name)

@@ -13,6 +13,7 @@ func (g *Graph) ContainmentCycles() [][]*Component {
 		}
 		out = append(out, cycle)
 	}
+
 	return out
 }
 
@@ -51,31 +52,37 @@ func (g *Graph) newCycles() [][]int32 {
 			count++
 		}
 	}
+
 	if count > manyTouched {
 		return g.findCycles()
 	}
+
 	seen := newSet(len(g.sorted))
 	for r, is := range g.touched {
 		if is && len(g.children[r]) > 0 && g.holdsItself(int32(r), seen) {
 			return g.findCycles()
 		}
 	}
+
 	return nil
 }
 
 // holdsItself reports whether a component can contain itself through its children.
 func (g *Graph) holdsItself(r int32, seen *set) bool {
 	seen.clear()
+
 	for todo := slices.Clone(g.children[r]); len(todo) > 0; {
 		i := todo[len(todo)-1]
 		todo = todo[:len(todo)-1]
 		if i == r {
 			return true
 		}
+
 		if seen.add(i) {
 			todo = append(todo, g.children[i]...)
 		}
 	}
+
 	return false
 }
 
@@ -89,17 +96,21 @@ func (g *Graph) inCycles() []int32 {
 		if len(row) == 0 {
 			continue
 		}
+
 		node, known := rowNode[&row[0]]
 		if !known {
 			node = int32(len(next))
 			rowNode[&row[0]] = node
 			next = append(next, row)
 		}
+
 		next[i] = []int32{node}
 	}
+
 	if len(rowNode) == 0 {
 		return nil
 	}
+
 	var out []int32
 	for _, group := range stronglyConnected(next) {
 		for _, i := range group {
@@ -108,6 +119,7 @@ func (g *Graph) inCycles() []int32 {
 			}
 		}
 	}
+
 	slices.Sort(out)
 	return out
 }
@@ -121,6 +133,7 @@ func shortestWay(next [][]int32, start int32) []int32 {
 	for i := range from {
 		from[i] = none
 	}
+
 	queue := []int32{start}
 	for len(queue) > 0 {
 		i := queue[0]
@@ -129,12 +142,14 @@ func shortestWay(next [][]int32, start int32) []int32 {
 			if to == start {
 				return trail(from, start, i)
 			}
+
 			if from[to] == none {
 				from[to] = i
 				queue = append(queue, to)
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -143,6 +158,7 @@ func trail(from []int32, start, last int32) []int32 {
 	for i := last; i != start; i = from[i] {
 		path = append(path, i)
 	}
+
 	path = append(path, start)
 	slices.Reverse(path)
 	return path
@@ -161,6 +177,7 @@ func stronglyConnected(next [][]int32) [][]int32 {
 			}
 		}
 	}
+
 	return t.groups
 }
 
@@ -194,6 +211,7 @@ func (t *tarjan) step() {
 		t.leave(i)
 		return
 	}
+
 	j := t.next[i][top.edge]
 	top.edge++
 	switch {
@@ -210,16 +228,20 @@ func (t *tarjan) leave(i int32) {
 		above := t.calls[len(t.calls)-1].node
 		t.low[above] = min(t.low[above], t.low[i])
 	}
+
 	if t.low[i] != t.order[i] {
 		return
 	}
+
 	at := len(t.stack) - 1
 	for t.stack[at] != i {
 		at--
 	}
+
 	for _, j := range t.stack[at:] {
 		t.onStack[j] = false
 	}
+
 	t.groups = append(t.groups, slices.Clone(t.stack[at:]))
 	t.stack = t.stack[:at]
 }

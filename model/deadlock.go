@@ -28,20 +28,24 @@ func (g *Graph) Deadlocks(counts []int32) []Deadlock {
 			s.state[r] = hopeless
 		}
 	}
+
 	if !slices.Contains(s.state, waits) {
 		return nil
 	}
+
 	next := s.waitGraph()
 	var out []Deadlock
 	for _, group := range stronglyConnected(next) {
 		if len(group) < 2 {
 			continue
 		}
+
 		slices.Sort(group)
 		if d := s.describe(group, next); len(d.Waits) > 0 {
 			out = append(out, d)
 		}
 	}
+
 	slices.SortFunc(out, func(a, b Deadlock) int { return strings.Compare(a.Members[0].Name, b.Members[0].Name) })
 	return out
 }
@@ -71,9 +75,15 @@ func (g *Graph) startAll(counts []int32) *starts {
 	n := len(g.sorted)
 	types := len(g.sorted) + len(g.sortedF)
 	s := &starts{
-		Graph: g, state: make([]uint8, n), missing: make([]int32, n), held: make([]bool, n), needs: make(rows, n),
-		published: make([]bool, types), followed: make(map[*int32]bool),
+		Graph:     g,
+		state:     make([]uint8, n),
+		missing:   make([]int32, n),
+		held:      make([]bool, n),
+		needs:     make(rows, n),
+		published: make([]bool, types),
+		followed:  make(map[*int32]bool),
 	}
+
 	var space arena
 	for r := range g.sorted {
 		if counts == nil || counts[r] > 0 {
@@ -81,7 +91,9 @@ func (g *Graph) startAll(counts []int32) *starts {
 			s.countConditions(int32(r), &space)
 		}
 	}
+
 	s.waiting = invert(s.needs, types, true)
+
 	for len(s.ready) > 0 {
 		r := s.ready[len(s.ready)-1]
 		s.ready = s.ready[:len(s.ready)-1]
@@ -91,6 +103,7 @@ func (g *Graph) startAll(counts []int32) *starts {
 			s.hold(r)
 		}
 	}
+
 	return s
 }
 
@@ -100,15 +113,18 @@ func (s *starts) countConditions(r int32, space *arena) {
 		if i.Optional || i.External {
 			continue
 		}
+
 		t := s.typeOf(i.Prefix)
 		if t == none {
 			s.state[r] = hopeless
 			continue
 		}
+
 		if !slices.Contains(space.block[space.start:], t) {
 			space.push(t)
 		}
 	}
+
 	s.needs[r] = space.cut()
 	s.missing[r] = int32(len(s.needs[r]))
 	if len(s.ancestors[r]) > 0 {
@@ -132,6 +148,7 @@ func (s *starts) publish(r int32) {
 	for _, super := range s.supers[r] {
 		s.answer(r, super)
 	}
+
 	for _, f := range s.facetsOf[r] {
 		s.answer(r, int32(len(s.sorted))+f)
 	}
@@ -141,7 +158,9 @@ func (s *starts) answer(r, t int32) {
 	if s.published[t] || len(s.waiting[t]) == 0 || !s.publishes(r, t) {
 		return
 	}
+
 	s.published[t] = true
+
 	for _, w := range s.waiting[t] {
 		s.release(w)
 	}
@@ -158,6 +177,7 @@ func (s *starts) publishes(r, t int32) bool {
 	case t != r && s.extendsItself(t):
 		return Answered(s.exports[r], all)
 	}
+
 	return len(s.exports[t]) > 0
 }
 
@@ -167,7 +187,9 @@ func (s *starts) hold(r int32) {
 	if len(row) == 0 || s.followed[&row[0]] {
 		return
 	}
+
 	s.followed[&row[0]] = true
+
 	for _, k := range row {
 		if !s.held[k] {
 			s.held[k] = true
@@ -183,16 +205,19 @@ func (s *starts) waitGraph() [][]int32 {
 		if s.state[r] != waits {
 			continue
 		}
+
 		for _, t := range s.needs[r] {
 			if s.published[t] {
 				continue
 			}
+
 			for _, p := range s.bearers(t) {
 				if s.state[p] == waits && p != int32(r) && s.publishes(p, t) {
 					next[r] = append(next[r], p)
 				}
 			}
 		}
+
 		if !s.held[r] {
 			for _, a := range s.ancestors[r] {
 				if s.state[a] == waits {
@@ -201,6 +226,7 @@ func (s *starts) waitGraph() [][]int32 {
 			}
 		}
 	}
+
 	return next
 }
 
@@ -212,6 +238,7 @@ func (s *starts) describe(group []int32, next [][]int32) Deadlock {
 			if i.Optional || i.External || s.published[t] {
 				continue
 			}
+
 			if slices.ContainsFunc(s.bearers(t), func(p int32) bool {
 				_, member := slices.BinarySearch(group, p)
 				return member && p != r && s.publishes(p, t)
@@ -220,5 +247,6 @@ func (s *starts) describe(group []int32, next [][]int32) Deadlock {
 			}
 		}
 	}
+
 	return d
 }

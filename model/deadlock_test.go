@@ -31,11 +31,13 @@ func (s *slowly) providers(c *model.Component, prefix string) (out []*model.Comp
 		if s.count(p) == 0 || (p == c && s.count(c) < 2) {
 			continue
 		}
+
 		if slices.ContainsFunc(s.g.Exports(p),
 			func(v model.Variable) bool { return strings.HasPrefix(v.Name, prefix+".") }) {
 			out = append(out, p)
 		}
 	}
+
 	return out
 }
 
@@ -62,10 +64,12 @@ func (s *slowly) groups() (out []string) {
 			}
 		}
 	}
+
 	stuck := slices.DeleteFunc(slices.Clone(s.g.Components()), func(c *model.Component) bool {
 		return s.count(c) == 0 || s.start[c] ||
 			slices.ContainsFunc(s.g.Imports(c), func(i model.Import) bool { return !i.External && !s.g.Exported(i) })
 	})
+
 	imports, holders := s.edges(stuck)
 	reach := closure(len(stuck), func(a, b int) bool { return imports[[2]int{a, b}] || holders[[2]int{a, b}] })
 	told := map[string]bool{}
@@ -76,16 +80,20 @@ func (s *slowly) groups() (out []string) {
 			if !reach[a][b] || !reach[b][a] {
 				continue
 			}
+
 			members = append(members, stuck[b].Name)
+
 			for c := range stuck {
 				waits = waits || (c != b && imports[[2]int{b, c}] && reach[a][c] && reach[c][a])
 			}
 		}
+
 		if key := strings.Join(members, " "); len(members) > 1 && waits && !told[key] {
 			told[key] = true
 			out = append(out, key)
 		}
 	}
+
 	slices.Sort(out)
 	return out
 }
@@ -95,6 +103,7 @@ func (s *slowly) groups() (out []string) {
 func (s *slowly) edges(stuck []*model.Component) (imports, holders map[[2]int]bool) {
 	imports = map[[2]int]bool{}
 	holders = map[[2]int]bool{}
+
 	starts := func(p *model.Component) bool { return s.start[p] }
 	for a, c := range stuck {
 		for _, i := range s.g.Imports(c) {
@@ -102,21 +111,25 @@ func (s *slowly) edges(stuck []*model.Component) (imports, holders map[[2]int]bo
 			if i.Optional || i.External || slices.ContainsFunc(answers, starts) {
 				continue
 			}
+
 			for b, p := range stuck {
 				if slices.Contains(answers, p) {
 					imports[[2]int{a, b}] = true
 				}
 			}
 		}
+
 		if slices.ContainsFunc(s.g.Ancestors(c), starts) {
 			continue
 		}
+
 		for b, p := range stuck {
 			if slices.Contains(s.g.Ancestors(c), p) {
 				holders[[2]int{a, b}] = true
 			}
 		}
 	}
+
 	return imports, holders
 }
 
@@ -128,6 +141,7 @@ func closure(n int, edge func(a, b int) bool) [][]bool {
 			reach[a][b] = edge(a, b)
 		}
 	}
+
 	for k := range n {
 		for a := range n {
 			for b := range n {
@@ -135,12 +149,14 @@ func closure(n int, edge func(a, b int) bool) [][]bool {
 			}
 		}
 	}
+
 	return reach
 }
 
 // tangle returns a random small graph in which many components wait for each other.
 func tangle(r *rand.Rand) *model.Graph {
 	types := []string{"A", "B", "C", "D", "E", "F", "f", "g"}
+
 	some := func(from []string, limit int) (out []model.Ref) {
 		for range r.IntN(limit + 1) {
 			name := from[r.IntN(len(from))]
@@ -150,6 +166,7 @@ func tangle(r *rand.Rand) *model.Graph {
 		}
 		return out
 	}
+
 	var components []*model.Component
 	var facets []*model.Facet
 	for _, name := range types[:2+r.IntN(5)] {
@@ -157,9 +174,11 @@ func tangle(r *rand.Rand) *model.Graph {
 		if r.IntN(4) == 0 {
 			c.Extends = model.Ref{Name: types[r.IntN(6)]}
 		}
+
 		if r.IntN(4) > 0 {
 			c.Exports = vars("x")
 		}
+
 		for range r.IntN(4) {
 			i := model.Import{
 				Prefix:   types[r.IntN(len(types))],
@@ -167,12 +186,15 @@ func tangle(r *rand.Rand) *model.Graph {
 				Optional: r.IntN(6) == 0,
 				External: r.IntN(9) == 0,
 			}
+
 			if !slices.ContainsFunc(c.Imports, func(o model.Import) bool { return o.Full() == i.Full() }) {
 				c.Imports = append(c.Imports, i)
 			}
 		}
+
 		components = append(components, c)
 	}
+
 	for _, name := range types[6:] {
 		f := &model.Facet{Name: name, Children: some(types, 1), Extends: some(types[6:], 1)}
 		if r.IntN(2) == 0 {
@@ -180,6 +202,7 @@ func tangle(r *rand.Rand) *model.Graph {
 		}
 		facets = append(facets, f)
 	}
+
 	return model.NewGraph(components, facets)
 }
 
@@ -197,6 +220,7 @@ func TestDeadlocksAreExact(t *testing.T) {
 				counts[k] = int32(r.IntN(3))
 			}
 		}
+
 		var got []string
 		for _, d := range g.Deadlocks(counts) {
 			got = append(got, names(d.Members))
@@ -204,13 +228,16 @@ func TestDeadlocksAreExact(t *testing.T) {
 				t.Fatalf("seed %d: chain %s of %s, %d waits", seed, names(d.Chain), names(d.Members), len(d.Waits))
 			}
 		}
+
 		slices.Sort(got)
 		want := (&slowly{g: g, counts: counts}).groups()
 		if !slices.Equal(got, want) {
 			t.Fatalf("seed %d: got %q, want %q\ncounts %v\n%s", seed, got, want, counts, tangled(g))
 		}
+
 		found += len(want)
 	}
+
 	if found < 1000 {
 		t.Errorf("only %d deadlocks: the graphs prove little", found)
 	}
@@ -222,8 +249,10 @@ func tangled(g *model.Graph) string {
 		fmt.Fprintln(&b, c.Name, "extends", c.Extends.Name, "facets", c.Facets,
 			"children", c.Children, "exports", shown(c.Exports), "imports", c.Imports)
 	}
+
 	for _, f := range g.Facets() {
 		fmt.Fprintln(&b, f.Name, "extends", f.Extends, "children", f.Children, "exports", shown(f.Exports))
 	}
+
 	return b.String()
 }

@@ -29,6 +29,7 @@ func NewEnv(values map[string]string) Env {
 	var b strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		b.WriteString(name + "=")
+
 		for text := values[name]; text != ""; {
 			before, ref, after, found := cutSecretRef(text)
 			if tag := text[len(before) : len(text)-len(after)]; !found ||
@@ -39,8 +40,10 @@ func NewEnv(values map[string]string) Env {
 			}
 			text = after
 		}
+
 		b.WriteByte('\n')
 	}
+
 	return Env(b.String())
 }
 
@@ -65,11 +68,13 @@ func (e Env) Changed(next Env) (names []string) {
 	for line := range strings.Lines(string(e + next)) {
 		count[line]++
 	}
+
 	for _, line := range slices.Sorted(maps.Keys(count)) {
 		if name, _, _ := strings.Cut(line, "="); count[line] == 1 {
 			names = append(names, strings.TrimPrefix(strings.TrimPrefix(name, EnvInterpolated), EnvEncoded))
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -89,6 +94,7 @@ func (e Env) secretUses(path string) (uses []SecretUse) {
 			}
 		}
 	}
+
 	return uses
 }
 
@@ -98,20 +104,24 @@ func envSecretUses(g *Graph, roots []*Instance) (uses []SecretUse) {
 	if g == nil {
 		return nil
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(g.policies)) {
 		env := g.policies[name].Variables
 		before := len(uses)
 		if !HasSecretRef(string(env)) {
 			continue
 		}
+
 		for path, i := range Walk(roots) {
 			if i.Component == name {
 				uses = append(uses, env.secretUses(path)...)
 			}
 		}
+
 		if len(uses) == before && len(g.Subs(g.Component(name))) == 0 {
 			uses = append(uses, env.secretUses("@"+name)...)
 		}
 	}
+
 	return uses
 }

@@ -12,12 +12,15 @@ func FuzzEnv(f *testing.F) {
 	} {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, value string) {
 		want := map[string]string{"A": value, "Z": "z"}
+
 		secret := NewEnv(map[string]string{
 			"A": "${secret:a}",
 			"Z": "z",
 		}).WithSecrets(func(SecretRef) string { return value })
+
 		if plain := NewEnv(want); !maps.Equal(plain.Values(), want) || !maps.Equal(secret.Values(), want) {
 			t.Errorf("%q became %q, and as a secret %q", value, plain, secret)
 		}
@@ -30,7 +33,9 @@ func TestEnvGetsOnlyItsOwnSecrets(t *testing.T) {
 	if !maps.Equal(got, map[string]string{"A": "db://u:%24%2F@h", "B": "$/", "C": "${random:/db:password}"}) {
 		t.Errorf("values: %q", got)
 	}
+
 	web := &Component{Name: "Web"}
+
 	task := &Component{Name: "Task"}
 	other := &Component{Name: "Other", Imports: []Import{{Prefix: "Web", Name: "*"}}}
 	g := NewGraph([]*Component{web, task, other}, nil).
@@ -42,6 +47,7 @@ func TestEnvGetsOnlyItsOwnSecrets(t *testing.T) {
 			t.Errorf("an importer gets %v", u)
 		}
 	}
+
 	if !slices.Equal(paths, []string{"@Task", "@Task", "/web", "/web"}) {
 		t.Errorf("paths: %q", paths)
 	}

@@ -93,6 +93,7 @@ func NewGraph(components []*Component, facets []*Facet) *Graph {
 	g.qualify()
 	g.postpone()
 	g.id = new(identity)
+
 	return g
 }
 
@@ -143,6 +144,7 @@ func (g *Graph) describe(m missing) Unknown {
 		}
 		return Unknown{f.Name, f.Origin, refs[m.at], m.wanted}
 	}
+
 	c := g.sorted[m.owner]
 	switch {
 	case m.child:
@@ -150,6 +152,7 @@ func (g *Graph) describe(m missing) Unknown {
 	case m.wanted == WantComponent:
 		return Unknown{c.Name, c.Origin, c.Extends, m.wanted}
 	}
+
 	return Unknown{c.Name, c.Origin, c.Facets[m.at], m.wanted}
 }
 
@@ -212,6 +215,7 @@ func (g *Graph) MayContain(parent, child *Component) bool {
 	if p == none || c == none {
 		return false
 	}
+
 	_, found := slices.BinarySearch(g.children[p], c)
 	return found
 }
@@ -293,10 +297,12 @@ func (g *Graph) componentsOf(r rows, i int32) []*Component {
 	if i == none || len(r[i]) == 0 {
 		return nil
 	}
+
 	out := make([]*Component, len(r[i]))
 	for k, j := range r[i] {
 		out[k] = g.sorted[j]
 	}
+
 	return out
 }
 
@@ -304,9 +310,11 @@ func (g *Graph) facetsAt(r rows, i int32) []*Facet {
 	if i == none || len(r[i]) == 0 {
 		return nil
 	}
+
 	out := make([]*Facet, len(r[i]))
 	for k, j := range r[i] {
 		out[k] = g.sortedF[j]
 	}
+
 	return out
 }

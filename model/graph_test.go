@@ -25,13 +25,16 @@ func vars(list string) (out []model.Variable) {
 		if v == "" {
 			continue
 		}
+
 		name, value, set := strings.Cut(v, "=")
 		x := model.Variable{Name: strings.TrimPrefix(name, "random "), Random: strings.HasPrefix(name, "random ")}
 		if set {
 			x.Value = model.Text(value)
 		}
+
 		out = append(out, x)
 	}
+
 	return out
 }
 
@@ -42,11 +45,14 @@ func shown(list []model.Variable) string {
 		if v.Random {
 			s = "random " + s
 		}
+
 		if v.Value.Set {
 			s += "=" + v.Value.Text
 		}
+
 		out = append(out, s)
 	}
+
 	return strings.Join(out, ", ")
 }
 
@@ -94,6 +100,7 @@ func TestExports(t *testing.T) {
 		if c.name != "My" {
 			types = append(types, my)
 		}
+
 		graph := model.NewGraph(types, []*model.Facet{k, g, f})
 		if got := shown(graph.Exports(graph.Component(c.name))); got != c.want {
 			t.Errorf("%s extends %q, facets %q, exports %q:\n got %s\nwant %s",
@@ -113,6 +120,7 @@ func TestFacetExports(t *testing.T) {
 		{Name: "M", Extends: refs("N G F"), Exports: vars("m")},
 		{Name: "N", Extends: refs("F"), Exports: vars("F.a=8")},
 	})
+
 	for name, want := range map[string]string{
 		"F": "F.a=1, F.b=2",
 		"G": "F.a=1, F.b=6, G.a=5",
@@ -134,9 +142,11 @@ func TestRandomVariablesAreInherited(t *testing.T) {
 		{Name: "b", Extends: model.Ref{Name: "a"}},
 		{Name: "c", Extends: model.Ref{Name: "a"}, Exports: vars("p=80")},
 	}, nil)
+
 	if got := shown(g.Exports(g.Component("b"))); got != "random a.p, random b.p" {
 		t.Errorf("got %s", got)
 	}
+
 	if got := shown(g.Exports(g.Component("c"))); got != "random a.p=80, c.p=80" {
 		t.Errorf("got %s", got)
 	}
@@ -150,6 +160,7 @@ func TestContainment(t *testing.T) {
 		{Name: "A", Installer: model.Ref{Name: "script"}, Facets: refs("hosted")},
 		{Name: "S", Extends: model.Ref{Name: "R"}, Children: refs("B")},
 	}, []*model.Facet{{Name: "hosted"}})
+
 	of := g.Component
 	for what, pair := range map[string][2]string{
 		"children of R":  {names(g.Children(of("R"))), "A B"},
@@ -167,13 +178,16 @@ func TestContainment(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", what, pair[0], pair[1])
 		}
 	}
+
 	if !g.MayContain(of("S"), of("A")) || g.MayContain(of("A"), of("S")) ||
 		!g.IsMachine(of("S")) || g.IsMachine(of("A")) {
 		t.Error("S holds A, and is a machine")
 	}
+
 	if !g.Extends(of("B"), of("A")) || g.Extends(of("A"), of("B")) || !g.IsRoot(of("R")) || g.IsRoot(of("A")) {
 		t.Error("B extends A; R is a root")
 	}
+
 	if g.Component("X") != nil || g.Facet("X") != nil || g.Exports(nil) != nil ||
 		g.Children(nil) != nil || g.FacetExports(nil) != nil || g.Installer(nil) != "" {
 		t.Error("nothing is known of nothing")
@@ -183,6 +197,7 @@ func TestContainment(t *testing.T) {
 // MOD-36, MOD-37: the first declaration counts; a child is a component if there is one.
 func TestNames(t *testing.T) {
 	first := &model.Component{Name: "a", Children: refs("both lost")}
+
 	second := &model.Component{Name: "a"}
 	both := &model.Component{Name: "both", Extends: model.Ref{Name: "gone"}, Facets: refs("nowhere")}
 	member := &model.Component{Name: "m", Facets: refs("both")}
@@ -192,13 +207,16 @@ func TestNames(t *testing.T) {
 	if g.Component("a") != first || len(g.Components()) != 3 || len(g.Facets()) != 1 {
 		t.Error("the first declaration counts")
 	}
+
 	if got := names(g.Children(first)); got != "both" {
 		t.Errorf("children %q", got)
 	}
+
 	var got []string
 	for _, u := range g.Unknown() {
 		got = append(got, fmt.Sprintf("%s %s %d", u.Owner, u.Ref.Name, u.Wanted))
 	}
+
 	slices.Sort(got)
 	want := []string{"a lost 0", "both away 2", "both far 0", "both gone 1", "both nowhere 2"}
 	if !slices.Equal(got, want) {
@@ -216,6 +234,7 @@ func TestImportsAreInherited(t *testing.T) {
 			Imports: []model.Import{{Prefix: "y", Name: "*"}, {Prefix: "z", Name: "ip", External: true}},
 		},
 	}, nil)
+
 	want := []model.Import{
 		{Prefix: "x", Name: "ip"}, {Prefix: "y", Name: "*"}, {Prefix: "z", Name: "ip", External: true},
 	}
@@ -246,9 +265,11 @@ func (n naive) facets(c *model.Component) map[*model.Facet]bool {
 			}
 		}
 	}
+
 	for _, s := range n.supers(c) {
 		add(s.Facets)
 	}
+
 	return out
 }
 
@@ -262,6 +283,7 @@ func (n naive) stands(c *model.Component, listed []model.Ref) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -271,11 +293,13 @@ func (n naive) holds(parent, child *model.Component) bool {
 			return true
 		}
 	}
+
 	for f := range n.facets(parent) {
 		if n.stands(child, f.Children) {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -288,6 +312,7 @@ func random(r *rand.Rand) *model.Graph {
 		}
 		return out
 	}
+
 	var components []*model.Component
 	var facets []*model.Facet
 	for range r.IntN(9) {
@@ -297,11 +322,14 @@ func random(r *rand.Rand) *model.Graph {
 			Children: pick(3),
 			Exports:  vars("ip, p=1"),
 		}
+
 		if r.IntN(2) == 0 {
 			c.Extends = model.Ref{Name: string(rune('a' + r.IntN(8)))}
 		}
+
 		components = append(components, c)
 	}
+
 	for range r.IntN(6) {
 		facets = append(facets, &model.Facet{
 			Name:     string(rune('f' + r.IntN(6))),
@@ -310,6 +338,7 @@ func random(r *rand.Rand) *model.Graph {
 			Exports:  vars("q=2"),
 		})
 	}
+
 	return model.NewGraph(components, facets)
 }
 
@@ -328,6 +357,7 @@ func TestGraphsAgainstTheSpecification(t *testing.T) {
 					ancestors = append(ancestors, b)
 				}
 			}
+
 			byName := func(x, y *model.Component) int { return strings.Compare(x.Name, y.Name) }
 			slices.SortFunc(children, byName)
 			slices.SortFunc(ancestors, byName)
@@ -335,10 +365,12 @@ func TestGraphsAgainstTheSpecification(t *testing.T) {
 				t.Fatalf("replay with seed %d: %s holds %q, want %q; stands on %q, want %q", seed, a.Name,
 					names(g.Children(a)), names(children), names(g.Ancestors(a)), names(ancestors))
 			}
+
 			if !reflect.DeepEqual(g.Supers(a), n.supers(a)) || len(g.FacetsOf(a)) != len(n.facets(a)) {
 				t.Fatalf("replay with seed %d: supers or facets of %s", seed, a.Name)
 			}
 		}
+
 		checkCycles(t, seed, g)
 	}
 }
@@ -347,6 +379,7 @@ func TestGraphsAgainstTheSpecification(t *testing.T) {
 // component is a child of the previous one.
 func checkCycles(t *testing.T, seed uint64, g *model.Graph) {
 	t.Helper()
+
 	cycles := g.ContainmentCycles()
 	at := 0
 	for _, c := range slices.SortedFunc(slices.Values(g.Components()), func(x, y *model.Component) int {
@@ -362,19 +395,23 @@ func checkCycles(t *testing.T, seed uint64, g *model.Graph) {
 				todo = append(todo, g.Children(k)...)
 			}
 		}
+
 		if !reached[c] {
 			continue
 		}
 		if at == len(cycles) || cycles[at][0] != c || cycles[at][len(cycles[at])-1] != c {
 			t.Fatalf("replay with seed %d: no cycle through %s", seed, c.Name)
 		}
+
 		for k, step := range cycles[at][1:] {
 			if !g.MayContain(cycles[at][k], step) {
 				t.Fatalf("replay with seed %d: %s cannot hold %s", seed, cycles[at][k].Name, step.Name)
 			}
 		}
+
 		at++
 	}
+
 	if at != len(cycles) {
 		t.Fatalf("replay with seed %d: %d cycles too many", seed, len(cycles)-at)
 	}
@@ -386,6 +423,7 @@ func TestAnswers(t *testing.T) {
 		prefix, name := model.SplitName(full)
 		return model.Import{Prefix: prefix, Name: name}
 	}
+
 	exports := vars("a-b.x, a.x, a.y.z, ab.x")
 	for full, want := range map[string]bool{
 		"a.x":   true,
@@ -419,13 +457,16 @@ func BenchmarkNewGraph(b *testing.B) {
 			})
 			continue
 		}
+
 		components = append(components, &model.Component{
 			Name:    fmt.Sprint("c", i),
 			Facets:  refs(fmt.Sprint("f", i/10)),
 			Exports: vars("ip, port=1"),
 		})
 	}
+
 	b.ReportAllocs()
+
 	for b.Loop() {
 		model.NewGraph(components, facets)
 	}

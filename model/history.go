@@ -36,17 +36,21 @@ func (g *Graph) Since(old *Graph) (d Difference, known bool) {
 	case g.from != old.id:
 		return d, false
 	}
+
 	d.Shape = g.renamed
+
 	for r, is := range g.touched {
 		if is {
 			d.Components = append(d.Components, g.sorted[r])
 		}
 	}
+
 	for r, is := range g.touchedF {
 		if is {
 			d.Facets = append(d.Facets, g.sortedF[r])
 		}
 	}
+
 	return d, true
 }
 
@@ -55,6 +59,7 @@ func (g *Graph) Since(old *Graph) (d Difference, known bool) {
 func (g *Graph) touch(old *Graph, changed, changedF []int32, done, doneF []bool) (asked map[string]bool) {
 	g.touched = negated(done)
 	g.touchedF = negated(doneF)
+
 	asked = make(map[string]bool)
 	others := false
 	for _, r := range changed {
@@ -66,18 +71,22 @@ func (g *Graph) touch(old *Graph, changed, changedF []int32, done, doneF []bool)
 		}
 		others = others || !slices.EqualFunc(a.Exports, b.Exports, sameName)
 	}
+
 	for _, f := range changedF {
 		others = others || !slices.EqualFunc(old.sortedF[f].Exports, g.sortedF[f].Exports, sameName)
 	}
+
 	said := make(map[string]bool) // types whose variables were renamed, added or removed
 	for r, is := range g.touched {
 		if is && others {
 			g.addTypes(said, int32(r))
 		}
 	}
+
 	g.touchAsked(asked)
 	g.touchAround()
 	g.touchAskers(said)
+
 	return asked
 }
 
@@ -94,6 +103,7 @@ func (g *Graph) addTypes(names map[string]bool, r int32) {
 	for _, s := range g.supers[r] {
 		names[g.sorted[s].Name] = true
 	}
+
 	for _, f := range g.facetsOf[r] {
 		names[g.sortedF[f].Name] = true
 	}
@@ -104,6 +114,7 @@ func (g *Graph) touchAskers(names map[string]bool) {
 	if len(names) == 0 {
 		return
 	}
+
 	wanted := nameFilter(names)
 	for r, c := range g.sorted {
 		if slices.ContainsFunc(c.Imports, func(i Import) bool { return wanted.has(i.Prefix) }) {
@@ -129,6 +140,7 @@ func (g *Graph) touchAsked(prefixes map[string]bool) {
 		if r := g.rank.get(name); r != none {
 			g.touchAll(g.supers[r], g.subs[r], g.facetsOf[r])
 		}
+
 		if f := g.facetRank.get(name); f != none {
 			g.touchedF[f] = true
 			g.touchAll(g.members[f], nil, g.superFacets[f])
@@ -140,9 +152,11 @@ func (g *Graph) touchAll(components, more, facets []int32) {
 	for _, r := range components {
 		g.touched[r] = true
 	}
+
 	for _, r := range more {
 		g.touched[r] = true
 	}
+
 	for _, f := range facets {
 		g.touchedF[f] = true
 	}

@@ -43,6 +43,7 @@ func Branch(roots []*Instance, path string) []*Instance {
 		branch = append(branch, next)
 		list = next.Children
 	}
+
 	return branch
 }
 
@@ -62,17 +63,20 @@ func Scoped(g *Graph, roots []*Instance, path string) string {
 	if len(branch) == 0 {
 		return ""
 	}
+
 	at := 0
 	for k, i := range branch {
 		if c := g.Component(i.Component); c != nil && g.IsMachine(c) {
 			at = k
 		}
 	}
+
 	var b strings.Builder
 	for _, i := range branch[:at+1] {
 		b.WriteByte('/')
 		b.WriteString(i.Name)
 	}
+
 	return b.String()
 }
 
@@ -83,6 +87,7 @@ func EffectiveExports(g *Graph, path string, i *Instance, address string) []Vari
 	declared := g.Exports(g.Component(i.Component))
 	out := make([]Variable, len(declared), len(declared)+len(i.Overrides))
 	copy(out, declared)
+
 	out = override(out, i.Overrides)
 	withSecretRefs(out, path)
 	for k := range out {
@@ -94,6 +99,7 @@ func EffectiveExports(g *Graph, path string, i *Instance, address string) []Vari
 			v.Value.Text = withMetaVariables(v.Value.Text, path, i)
 		}
 	}
+
 	sortVariables(out)
 	return out
 }
@@ -102,15 +108,19 @@ func EffectiveExports(g *Graph, path string, i *Instance, address string) []Vari
 // left, have an address, unless that is "".
 func WithAddress(exports []Variable, address string) []Variable {
 	out := slices.Clone(exports)
+
 	if address == "" {
 		return out
 	}
+
 	withAddressIn(out, address)
+
 	for k := range out {
 		if IsAddress(out[k].Name) {
 			out[k].Value = Text(address)
 		}
 	}
+
 	return out
 }
 
@@ -137,11 +147,13 @@ func override(exports []Variable, list []Override) []Variable {
 			exports = setOwn(exports, declared, o)
 		}
 	}
+
 	for _, o := range list {
 		if k := Overridden(exports[:declared], o.Name).Full; k >= 0 {
 			exports[k].Value = Text(o.Value)
 		}
 	}
+
 	return exports
 }
 
@@ -170,12 +182,14 @@ func Overridden(exports []Variable, name string) Match {
 		if full == name {
 			return Match{Full: k}
 		}
+
 		if n := len(full) - len(name); n > 0 && full[n-1] == '.' && full[n:] == name {
 			if _, local := SplitName(full); local == name {
 				m.Local = append(m.Local, k)
 			}
 		}
 	}
+
 	return m
 }
 
@@ -196,6 +210,7 @@ func MetaVariables(path, component string) []string {
 	for a, b := 0, len(names)-1; a < b; a, b = a+1, b-1 {
 		names[a], names[b] = names[b], names[a]
 	}
+
 	return []string{
 		"ROBOCONF_INSTANCE_NAME", name,
 		"ROBOCONF_INSTANCE_PATH", path,

@@ -84,6 +84,7 @@ func TestMetaVariables(t *testing.T) {
 		"a=$(ROBOCONF_INSTANCE_NAME), b=$(ROBOCONF_INSTANCE_PATH), c=$(ROBOCONF_COMPONENT_NAME), d=$(ROBOCONF_CLEAN_INSTANCE_PATH), " +
 			"e=$(ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH), f=$(roboconf_instance_name), " +
 			"g=[$(ROBOCONF_INSTANCE_NAME)$(ROBOCONF_COMPONENT_NAME)]")}
+
 	want := "a=tomcat-a, b=/vm 1/tomcat-a, c=Tomcat, d=vm_1_tomcat_a, e=tomcat_a_vm_1, f=$(roboconf_instance_name), g=[tomcat-aTomcat]"
 	if got := shown(model.EffectiveExports(shop(), "/vm 1/tomcat-a", i, "")); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
@@ -99,6 +100,7 @@ func TestEffectiveExportsLeaveTheGraphAlone(t *testing.T) {
 		Component: "My",
 		Overrides: overrides("port=1, ip=2, admin=3"),
 	}, "x")
+
 	if after := shown(g.Exports(g.Component("My"))); after != before {
 		t.Errorf("got %s, want %s", after, before)
 	}
@@ -120,16 +122,19 @@ func TestPaths(t *testing.T) {
 	for path := range model.Walk(tree()) {
 		got = append(got, path)
 	}
+
 	if want := []string{
 		"/vm 1", "/vm 1/a", "/vm 1/a/b", "/vm 1/box", "/vm 1/box/c", "/d", "/d/e",
 	}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+
 	for path := range model.Walk(tree()) {
 		if path == "/vm 1/a" {
 			break
 		}
 	}
+
 	roots := tree()
 	for path, name := range map[string]string{
 		"/vm 1/a/b": "b",
@@ -145,6 +150,7 @@ func TestPaths(t *testing.T) {
 			t.Errorf("%q leads to %v, want %q", path, i, name)
 		}
 	}
+
 	for path, want := range map[string]string{
 		"/vm 1/a/b": "/vm 1", "/vm 1/box/c": "/vm 1/box", "/vm 1/box": "/vm 1/box", "/d/e": "/d", "/x": "",
 	} {
@@ -177,16 +183,20 @@ func TestPorts(t *testing.T) {
 			t.Errorf("%s with %q: %q, want %q", c.component, c.overrides, got, c.want)
 		}
 	}
+
 	used := map[int]bool{10000: true, 10002: true}
 	if p, ok := model.FreePort(used); !ok || p != 10001 {
 		t.Errorf("got %d, %v", p, ok)
 	}
+
 	for p := model.FirstPort; p < model.EndPort; p++ {
 		used[p] = true
 	}
+
 	if _, ok := model.FreePort(used); ok {
 		t.Error("no port is left")
 	}
+
 	if !slices.Contains(model.ForbiddenPorts, 35197) {
 		t.Error("MOD-121: 35197 is never drawn")
 	}
@@ -220,10 +230,12 @@ func TestNamePatterns(t *testing.T) {
 			model.IsID(c.s), model.IsFlexID(c.s), model.IsAppName(c.s),
 			model.IsTypeName(c.s), model.IsImportRef(c.s), model.IsNetworkName(c.s),
 		}
+
 		if want := [...]bool{c.id, c.flex, c.app, c.typeName, c.ref, c.networks}; got != want {
 			t.Errorf("%q: got %v, want %v", c.s, got, want)
 		}
 	}
+
 	for _, c := range [][3]string{{
 		"A", "x", "A.x",
 	}, {"A", "A.x", "A.x"}, {"A", "A", "A.A"}, {"A", "Ab.x", "A.Ab.x"}, {"A", "B.x", "A.B.x"}} {

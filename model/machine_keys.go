@@ -57,5 +57,6 @@ func WithDockerNames(properties map[string]string) map[string]string {
 			properties[names.docker] = value
 		}
 	}
+
 	return properties
 }

@@ -53,6 +53,7 @@ func classes() (table [256]uint8) {
 			table[c] = paren
 		}
 	}
+
 	return table
 }
 
@@ -60,11 +61,13 @@ func matches(s string, rest uint8) bool {
 	if s == "" || class[s[0]]&first == 0 {
 		return false
 	}
+
 	for i := 1; i < len(s); i++ {
 		if class[s[i]]&rest == 0 {
 			return false
 		}
 	}
+
 	return true
 }
 

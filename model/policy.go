@@ -84,6 +84,7 @@ func (p Policy) Synced(file string) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -121,6 +122,7 @@ func (g *Graph) WithPolicies(policies map[string]Policy) *Graph {
 	if maps.Equal(g.policies, policies) {
 		return g
 	}
+
 	u := *g
 	u.policies = policies
 	return &u

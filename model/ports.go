@@ -30,10 +30,12 @@ func Unset(g *Graph, i *Instance) []string {
 		if !v.RandomPort() || v.Value.Set || overrides(exports, i.Overrides, k) {
 			continue
 		}
+
 		if _, local := SplitName(v.Name); !slices.Contains(names, local) {
 			names = append(names, local)
 		}
 	}
+
 	slices.Sort(names)
 	return names
 }

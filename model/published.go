@@ -30,14 +30,17 @@ func ParsePublishedPort(text string) (PublishedPort, error) {
 	if !given {
 		p.Protocol = "tcp"
 	}
+
 	before, machine, several := cutLast(text, ':')
 	if !several {
 		before = "0"
 	}
+
 	address, host, named := cutLast(before, ':')
 	if !named {
 		host = before
 	}
+
 	var errs [3]error
 	p.Machine, errs[0] = portNumber(machine)
 	if first, last, ok := ParsePortRange(host); !ok {
@@ -45,13 +48,16 @@ func ParsePublishedPort(text string) (PublishedPort, error) {
 	} else if p.Host = first; last > first {
 		p.HostLast = last
 	}
+
 	if named {
 		p.Address, errs[2] = netip.ParseAddr(strings.Trim(address, "[]"))
 	}
+
 	if errors.Join(errs[:]...) != nil || p.Machine == 0 ||
 		!slices.Contains([]string{"tcp", "udp", "sctp"}, p.Protocol) {
 		return PublishedPort{}, errNoPublishedPort
 	}
+
 	return p, nil
 }
 
@@ -71,6 +77,7 @@ func ParsePortRange(text string) (first, last uint16, ok bool) {
 	if !isRange {
 		return first, first, err == nil
 	}
+
 	last, errLast := portNumber(to)
 	return first, last, err == nil && errLast == nil && first > 0 && first <= last
 }
@@ -88,16 +95,20 @@ func OpenPorts(list string) (open []PublishedPort, err error) {
 		if item == "" {
 			continue
 		}
+
 		p, err := ParsePublishedPort(item)
 		if err != nil {
 			return nil, i18n.Errorf("has %q, which %w", item, err)
 		}
+
 		if !p.Address.IsLoopback() {
 			open = append(open, PublishedPort{Machine: p.Machine, Protocol: p.Protocol})
 		}
 	}
+
 	slices.SortFunc(open, func(a, b PublishedPort) int {
 		return cmp.Or(cmp.Compare(a.Machine, b.Machine), strings.Compare(a.Protocol, b.Protocol))
 	})
+
 	return slices.Compact(open), nil
 }

@@ -9,6 +9,7 @@ func (g *Graph) HasFacet(c *Component, f *Facet) bool {
 	if i == none || k == none {
 		return false
 	}
+
 	_, found := slices.BinarySearch(g.facetsOf[i], k)
 	return found
 }
@@ -20,6 +21,7 @@ func (g *Graph) FacetExtends(f, super *Facet) bool {
 	if i == none || k == none {
 		return false
 	}
+
 	_, found := slices.BinarySearch(g.superFacets[i], k)
 	return found
 }
@@ -29,9 +31,11 @@ func (g *Graph) typeOf(name string) int32 {
 	if r := g.rank.get(name); r != none {
 		return r
 	}
+
 	if f := g.facetRank.get(name); f != none {
 		return int32(len(g.sorted)) + f
 	}
+
 	return none
 }
 
@@ -40,9 +44,11 @@ func (g *Graph) bearers(t int32) []int32 {
 	if n := int32(len(g.sorted)); t >= n {
 		return g.members[t-n]
 	}
+
 	if len(g.subs[t]) == 0 {
 		return g.supers[t][:1] // starts with t itself
 	}
+
 	return append([]int32{t}, g.subs[t]...)
 }
 
@@ -62,11 +68,13 @@ func (g *Graph) findAsked() [][]string {
 			if i.External {
 				continue
 			}
+
 			if t := g.typeOf(i.Prefix); t != none && !slices.Contains(asked[t], i.Name) {
 				asked[t] = append(asked[t], i.Name)
 			}
 		}
 	}
+
 	return asked
 }
 
@@ -78,6 +86,7 @@ func (g *Graph) reask(before [][]string, old int, dirty map[string]bool, was, wa
 	if was == nil {
 		copy(asked, before)
 	}
+
 	for r, w := range was {
 		if w != none {
 			asked[r] = before[w]
@@ -85,6 +94,7 @@ func (g *Graph) reask(before [][]string, old int, dirty map[string]bool, was, wa
 			dirty[g.sorted[r].Name] = true
 		}
 	}
+
 	for f, w := range wasF {
 		if w != none {
 			asked[n+f] = before[old+int(w)]
@@ -92,22 +102,26 @@ func (g *Graph) reask(before [][]string, old int, dirty map[string]bool, was, wa
 			dirty[g.sortedF[f].Name] = true
 		}
 	}
+
 	for name := range dirty { // the order does not matter, because each name sets its own element
 		if t := g.typeOf(name); t != none {
 			asked[t] = nil
 		}
 	}
+
 	f := nameFilter(dirty)
 	for _, c := range g.sorted {
 		for _, i := range c.Imports {
 			if i.External || !f.has(i.Prefix) {
 				continue
 			}
+
 			if t := g.typeOf(i.Prefix); t != none && !slices.Contains(asked[t], i.Name) {
 				asked[t] = append(slices.Clip(asked[t]), i.Name)
 			}
 		}
 	}
+
 	return asked
 }
 
@@ -125,6 +139,7 @@ func nameFilter(names map[string]bool) filter {
 		}
 		f.length[len(n)] = true
 	}
+
 	return f
 }
 
@@ -154,11 +169,13 @@ func (g *Graph) Unreachable() []*Component {
 	if len(g.cycles.get()) == 0 || len(g.roots) == 0 {
 		return nil // without cycles, every contained component is below a root
 	}
+
 	reached := newSet(len(g.sorted))
 	reached.clear()
 	for _, way := range g.cycles.get() {
 		reached.add(way[0])
 	}
+
 	g.reach(reached)
 	var out []*Component
 	for r, c := range g.sorted {
@@ -166,6 +183,7 @@ func (g *Graph) Unreachable() []*Component {
 			out = append(out, c)
 		}
 	}
+
 	return out
 }
 
@@ -174,6 +192,7 @@ func (g *Graph) reach(reached *set) {
 	followed := make(map[*int32]bool)
 	visited := newSet(len(g.sorted))
 	visited.clear()
+
 	todo := slices.Clone(g.roots)
 	for len(todo) > 0 {
 		r := todo[len(todo)-1]
@@ -181,7 +200,9 @@ func (g *Graph) reach(reached *set) {
 		if !visited.add(r) {
 			continue
 		}
+
 		reached.add(r)
+
 		if row := g.children[r]; len(row) > 0 && !followed[&row[0]] {
 			followed[&row[0]] = true
 			todo = append(todo, row...)
@@ -214,11 +235,13 @@ func (g *Graph) Uncounted(counts []int32) (out []*Component) {
 			}
 		}
 	}
+
 	for r, c := range g.sorted {
 		if !lives[r] {
 			out = append(out, c)
 		}
 	}
+
 	return out
 }
 
@@ -229,17 +252,20 @@ func (g *Graph) Unanswered(counts []int32) (out []Asking) {
 		if n == 0 {
 			continue
 		}
+
 		for k, i := range g.imports[r] {
 			if i.Optional || i.External || slices.ContainsFunc(g.imports[r][:k], func(o Import) bool {
 				return o.Prefix == i.Prefix && !o.Optional && !o.External
 			}) {
 				continue
 			}
+
 			if t := g.typeOf(i.Prefix); t != none && g.waitsFor(int32(r), t, counts) {
 				out = append(out, Asking{g.sorted[r], i})
 			}
 		}
 	}
+
 	return out
 }
 
@@ -252,10 +278,13 @@ func (g *Graph) waitsFor(r, t int32, counts []int32) bool {
 		if !Answered(g.exports[p], all) {
 			continue
 		}
+
 		exists = true
+
 		if counts[p] > 1 || (counts[p] == 1 && p != r) {
 			return false
 		}
 	}
+
 	return exists
 }

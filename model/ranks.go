@@ -21,13 +21,16 @@ func (x *ranks) get(name string) int32 {
 		if x.moved != nil {
 			r = x.moved[r]
 		}
+
 		if r != none {
 			return r
 		}
 	}
+
 	if r, known := x.extra[name]; known {
 		return r
 	}
+
 	return none
 }
 
@@ -50,15 +53,19 @@ func rankByName[T any](all []T, name func(T) string) ranked[T] {
 			names = append(names, n)
 		}
 	}
+
 	order := make([]int32, len(names))
 	for i := range order {
 		order[i] = int32(i)
 	}
+
 	slices.SortFunc(order, func(a, b int32) int { return strings.Compare(names[a], names[b]) })
 	x.arrange(order)
+
 	for i, n := range names {
 		x.ranks.base[n] = x.at[i]
 	}
+
 	return x
 }
 
@@ -77,10 +84,12 @@ func (x *ranked[T]) arrange(order []int32) {
 func (x ranked[T]) again(all []T, name func(T) string) (y ranked[T], was []int32) {
 	y.kept = make([]T, 0, len(all))
 	had := make([]int32, 0, len(all))
+
 	slots := make([]int32, len(x.sorted)) // by earlier rank: position in kept
 	for r := range slots {
 		slots[r] = none
 	}
+
 	fresh := make(map[string]int32)
 	for i, t := range all {
 		w := x.rankOf(i, len(all), name(t), name)
@@ -92,9 +101,11 @@ func (x ranked[T]) again(all []T, name func(T) string) (y ranked[T], was []int32
 		default:
 			slots[w] = int32(len(had))
 		}
+
 		y.kept = append(y.kept, t)
 		had = append(had, w)
 	}
+
 	if len(fresh)+len(x.ranks.extra) > maxExtra {
 		y = rankByName(all, name)
 		was = make([]int32, len(y.sorted))
@@ -103,11 +114,13 @@ func (x ranked[T]) again(all []T, name func(T) string) (y ranked[T], was []int32
 		}
 		return y, was
 	}
+
 	y.arrange(between(slots, fresh, func(i int32) string { return name(y.kept[i]) }))
 	was = make([]int32, len(had))
 	for i, w := range had {
 		was[y.at[i]] = w
 	}
+
 	y.ranks = x.ranks.move(was, len(x.sorted), fresh, y.at)
 	return y, was
 }
@@ -118,9 +131,11 @@ func (x *ranked[T]) rankOf(i, n int, wanted string, name func(T) string) int32 {
 	if i < len(x.kept) && name(x.kept[i]) == wanted {
 		return x.at[i]
 	}
+
 	if k := i + len(x.kept) - n; k >= 0 && k < len(x.kept) && name(x.kept[k]) == wanted {
 		return x.at[k]
 	}
+
 	return x.ranks.get(wanted)
 }
 
@@ -130,18 +145,22 @@ func between(slots []int32, fresh map[string]int32, name func(int32) string) (or
 	for _, i := range fresh { // the order does not matter, because the list is sorted below
 		added = append(added, i)
 	}
+
 	slices.SortFunc(added, func(a, b int32) int { return strings.Compare(name(a), name(b)) })
 	order = make([]int32, 0, len(slots)+len(added))
 	for _, i := range slots {
 		if i == none {
 			continue
 		}
+
 		for len(added) > 0 && name(added[0]) < name(i) {
 			order = append(order, added[0])
 			added = added[1:]
 		}
+
 		order = append(order, i)
 	}
+
 	return append(order, added...)
 }
 
@@ -151,29 +170,35 @@ func (x *ranks) move(was []int32, before int, fresh map[string]int32, at []int32
 	for w := range now {
 		now[w] = none
 	}
+
 	for r, w := range was {
 		if w != none {
 			now[w] = int32(r)
 		}
 	}
+
 	y := ranks{base: x.base, moved: make([]int32, len(x.base)), extra: make(map[string]int32, len(x.extra)+len(fresh))}
 	for b := range y.moved {
 		w := int32(b)
 		if x.moved != nil {
 			w = x.moved[b]
 		}
+
 		y.moved[b] = none
 		if w != none {
 			y.moved[b] = now[w]
 		}
 	}
+
 	for n, w := range x.extra {
 		if now[w] != none {
 			y.extra[n] = now[w]
 		}
 	}
+
 	for n, i := range fresh {
 		y.extra[n] = at[i]
 	}
+
 	return y
 }

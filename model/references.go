@@ -37,11 +37,13 @@ func References(value string) iter.Seq[Ref] {
 			if open < 0 {
 				return
 			}
+
 			at += open + len("$(")
 			end := at
 			for end < len(value) && class[value[end]]&idByte != 0 {
 				end++
 			}
+
 			name := value[at:end]
 			if strings.HasPrefix(value[end:], ")") && IsID(name) &&
 				!yield(Ref{name, source.Span{Start: at, End: end}}) {
@@ -69,11 +71,13 @@ func Referred(component string, exports []Variable, name string) int {
 		case prefix == "":
 			rank = 1
 		}
+
 		if rank > best {
 			found = k
 			best = rank
 		}
 	}
+
 	return found
 }
 
@@ -85,6 +89,7 @@ func (g *Graph) ReferredAbove(c *Component, exports []Variable, name string) (at
 	if !ok {
 		return -1, nil
 	}
+
 	rest = clean(rest)
 	for _, super := range g.Supers(c) {
 		wanted, ok := strings.CutPrefix(rest, clean(super.Name)+"_")
@@ -95,6 +100,7 @@ func (g *Graph) ReferredAbove(c *Component, exports []Variable, name string) (at
 			}
 		}
 	}
+
 	return -1, nil
 }
 
@@ -156,15 +162,22 @@ func newResolver(g *Graph, path string, i *Instance, exports []Variable, address
 	if at := Referred(i.Component, exports, "ip"); at >= 0 && IsStandIn(i) {
 		address = exports[at].Value.Text
 	}
+
 	if address == "" {
 		address = aboveAddress
 		if hasAddress(exports) {
 			address = ownAddress
 		}
 	}
+
 	return &resolver{
-		graph: g, path: path, component: g.Component(i.Component), exports: exports, address: address, find: find,
-		states: make([]resolution, len(exports)),
+		graph:     g,
+		path:      path,
+		component: g.Component(i.Component),
+		exports:   exports,
+		address:   address,
+		find:      find,
+		states:    make([]resolution, len(exports)),
 	}
 }
 
@@ -187,17 +200,20 @@ func (r *resolver) resolve(k int) bool {
 			cycle = append(cycle, localName(r.exports[at].Name))
 		}
 		r.unresolved = append(r.unresolved, Unresolved{r.exports[k].Name, cycle})
+
 	case notResolved:
 		r.states[k] = resolving
 		r.open = append(r.open, k)
 		text, ok := r.expand(k)
 		r.states[k] = unresolvable
 		r.open = r.open[:len(r.open)-1]
+
 		if ok {
 			r.states[k] = resolved
 			r.exports[k].Value.Text = text
 		}
 	}
+
 	return r.states[k] == resolved
 }
 
@@ -220,14 +236,17 @@ func (r *resolver) expand(k int) (text string, ok bool) {
 		default:
 			value = owner.exports[at].Value.Text
 		}
+
 		b.WriteString(text[done : ref.Span.Start-len("$(")])
 		b.WriteString(inURL(text, value))
 		done = ref.Span.End + len(")")
+
 		if b.Len() > MaxValueBytes {
 			r.unresolved = append(r.unresolved, Unresolved{Name: r.exports[k].Name})
 			return "", false
 		}
 	}
+
 	return b.String() + text[done:], true
 }
 
@@ -247,12 +266,14 @@ func (r *resolver) target(name string) (owner *resolver, at int) {
 	if at >= 0 || !strings.HasPrefix(name, AncestorPrefix) {
 		return r, at
 	}
+
 	for owner = r.above(); owner != nil; owner = owner.above() {
 		at, _ = r.graph.ReferredAbove(owner.component, owner.exports, name)
 		if at >= 0 {
 			return owner, at
 		}
 	}
+
 	return nil, -1
 }
 
@@ -262,9 +283,11 @@ func (r *resolver) above() *resolver {
 	if r.parent != nil || path == "" || r.graph.IsMachine(r.component) {
 		return r.parent
 	}
+
 	if i := r.find(path); i != nil && r.graph.Component(i.Component) != nil {
 		r.parent = newResolver(r.graph, path, i, EffectiveExports(r.graph, path, i, ""), r.address, r.find)
 	}
+
 	return r.parent
 }
 
@@ -273,10 +296,12 @@ func withAddressIn(exports []Variable, address string) {
 	if !slices.ContainsFunc(exports, hasReference) {
 		return
 	}
+
 	pending := aboveAddress
 	if hasAddress(exports) {
 		pending = ownAddress
 	}
+
 	for k := range exports {
 		exports[k].Value.Text = strings.ReplaceAll(exports[k].Value.Text, pending, address)
 	}
@@ -290,6 +315,7 @@ func (g *Graph) Above(list ...*Component) (above []*Component) {
 		if g.IsMachine(todo[0]) {
 			continue
 		}
+
 		for _, c := range g.Ancestors(todo[0]) {
 			if !seen[c] {
 				seen[c] = true
@@ -298,6 +324,7 @@ func (g *Graph) Above(list ...*Component) (above []*Component) {
 			}
 		}
 	}
+
 	return above
 }
 
@@ -313,16 +340,20 @@ func (g *Graph) Targets(c *Component, name string) (targets []Target) {
 	if c == nil {
 		return nil
 	}
+
 	if at := Referred(c.Name, g.Exports(c), name); at >= 0 {
 		return []Target{{Component: c, Local: localName(g.Exports(c)[at].Name)}}
 	}
+
 	if !strings.HasPrefix(name, AncestorPrefix) {
 		return nil
 	}
+
 	for _, above := range g.Above(c) {
 		if at, named := g.ReferredAbove(above, g.Exports(above), name); at >= 0 {
 			targets = append(targets, Target{above, localName(g.Exports(above)[at].Name), named})
 		}
 	}
+
 	return targets
 }

@@ -31,12 +31,14 @@ func binding(exports, values string) (*model.Graph, model.Finder) {
 		{Name: "Server", Extends: model.Ref{Name: "Base-SQL"}},
 		{Name: "Binding", Facets: []model.Ref{{Name: "sql"}}, Exports: variables(exports)},
 	}, []*model.Facet{{Name: "sql", Exports: variables("user=nobody")}})
+
 	i := &model.Instance{Name: "shop", Component: "Binding", Overrides: overrides(values)}
 	for _, above := range [][3]string{{"server", "Server", "port=6000"}, {"vm", "VM"}, {"outer", "Outer"}} {
 		i = &model.Instance{
 			Name: above[0], Component: above[1], Overrides: overrides(above[2]), Children: []*model.Instance{i},
 		}
 	}
+
 	return g, model.FinderOf([]*model.Instance{i})
 }
 
@@ -73,6 +75,7 @@ func TestReferencesInValues(t *testing.T) {
 			if got := valueOf(now, "Binding.url"); got != c.want {
 				t.Errorf("url is %q, want %q", got, c.want)
 			}
+
 			later := model.WithAddress(model.ResolvedExports(g, bindingPath, find(bindingPath), "", find), "10.0.0.7")
 			if !slices.Equal(later, now) {
 				t.Errorf("with the address set later: %v, want %v", later, now)
@@ -95,7 +98,9 @@ func FuzzReferences(f *testing.F) {
 	for c := 'b'; c <= 'z'; c++ {
 		doubling += " " + string(c) + "=" + strings.Repeat("$("+string(c-1)+")", 4)
 	}
+
 	f.Add(doubling, "")
+
 	f.Fuzz(func(t *testing.T, exports, values string) {
 		g, find := binding(exports, values)
 		for _, v := range model.ResolvedExports(g, bindingPath, find(bindingPath), "", find) {
@@ -103,6 +108,7 @@ func FuzzReferences(f *testing.F) {
 				t.Errorf("%s has %d bytes", v.Name, len(v.Value.Text))
 			}
 		}
+
 		for _, ref := range append(slices.Collect(model.References(exports)), model.ForTypes(exports)...) {
 			if ref.Span.Of(exports) != ref.Name {
 				t.Errorf("%q is not at %v", ref.Name, ref.Span)
@@ -120,6 +126,7 @@ func TestMayImport(t *testing.T) {
 		{Name: "ShopWeb", Extends: model.Ref{Name: "Shop"}},
 		{Name: "Blog", Facets: []model.Ref{{Name: "php"}}},
 	}, []*model.Facet{{Name: "web"}, {Name: "php", Extends: []model.Ref{{Name: "web"}}}})
+
 	for _, c := range []struct{ component, types, want string }{
 		{"Db", "Shop", "Shop ShopWeb"},
 		{"Db", " ShopWeb ,web,", "ShopWeb Blog"},
@@ -133,6 +140,7 @@ func TestMayImport(t *testing.T) {
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s for %s: %v may import, want %s", c.component, c.types, got, c.want)
 		}
+
 		exports := model.EffectiveExports(g, "/i", i, "")
 		if len(exports) != 1 || (exports[0].Value.Text == c.types) != (c.component == "Loop") {
 			t.Errorf("%s for %s exports %v", c.component, c.types, exports)

@@ -17,10 +17,12 @@ func (g *Graph) relate() {
 		}
 		g.ownFacets[i] = g.resolveFacets(&refs, missing{owner: int32(i), wanted: WantFacet}, c.Facets)
 	}
+
 	g.ownFacetsF = make(rows, len(g.sortedF))
 	for i, f := range g.sortedF {
 		g.ownFacetsF[i] = g.resolveFacets(&refs, missing{owner: int32(i), facet: true, wanted: WantFacet}, f.Extends)
 	}
+
 	g.supers = g.climb()
 	g.subs = invert(g.supers, len(g.sorted), false)
 	g.superFacets = g.climbFacets()
@@ -39,6 +41,7 @@ func (g *Graph) resolveFacets(space *arena, owner missing, refs []Ref) []int32 {
 			space.push(i)
 		}
 	}
+
 	return space.cut()
 }
 
@@ -54,6 +57,7 @@ func (g *Graph) climb() rows {
 		}
 		out[i] = space.cut()
 	}
+
 	return out
 }
 
@@ -74,8 +78,10 @@ func (g *Graph) climbFacets() rows {
 				todo = append(todo, g.ownFacetsF[f]...)
 			}
 		}
+
 		out[i] = space.cutSorted()
 	}
+
 	return out
 }
 
@@ -88,7 +94,9 @@ func (g *Graph) spreadFacets() rows {
 		if len(g.supers[i]) == 1 && len(g.ownFacets[i]) == 0 {
 			continue
 		}
+
 		seen.clear()
+
 		for _, s := range g.supers[i] {
 			for _, f := range g.ownFacets[s] {
 				space.pushNew(seen, f)
@@ -97,8 +105,10 @@ func (g *Graph) spreadFacets() rows {
 				}
 			}
 		}
+
 		out[i] = space.cutSorted()
 	}
+
 	return out
 }
 
@@ -110,14 +120,17 @@ func (g *Graph) spreadFacets() rows {
 func (g *Graph) contain() {
 	n := len(g.sorted)
 	m := len(g.sortedF)
+
 	ofType := make([]listed, n)
 	ofFacet := make([]listed, m)
 	for i, c := range g.sorted {
 		ofType[i] = g.resolveChildren(missing{owner: int32(i), child: true}, c.Children)
 	}
+
 	for i, f := range g.sortedF {
 		ofFacet[i] = g.resolveChildren(missing{owner: int32(i), facet: true, child: true}, f.Children)
 	}
+
 	g.children = g.union(ofType, ofFacet)
 	g.ancestors = g.union(g.listers(ofType, ofFacet))
 	for i, a := range g.ancestors {
@@ -142,6 +155,7 @@ func (g *Graph) resolveChildren(owner missing, refs []Ref) (l listed) {
 			g.unknown = append(g.unknown, owner)
 		}
 	}
+
 	return l
 }
 
@@ -153,18 +167,22 @@ func (g *Graph) listers(ofType, ofFacet []listed) (byType, byFacet []listed) {
 		for _, c := range l.components {
 			byType[c].components = append(byType[c].components, int32(i))
 		}
+
 		for _, f := range l.facets {
 			byFacet[f].components = append(byFacet[f].components, int32(i))
 		}
 	}
+
 	for i, l := range ofFacet {
 		for _, c := range l.components {
 			byType[c].facets = append(byType[c].facets, int32(i))
 		}
+
 		for _, f := range l.facets {
 			byFacet[f].facets = append(byFacet[f].facets, int32(i))
 		}
 	}
+
 	return byType, byFacet
 }
 
@@ -172,14 +190,17 @@ func (g *Graph) listers(ofType, ofFacet []listed) (byType, byFacet []listed) {
 func (g *Graph) union(ofType, ofFacet []listed) rows {
 	spreadType := make(rows, len(ofType))
 	spreadFacet := make(rows, len(ofFacet))
+
 	var space arena
 	seen := newSet(len(g.sorted))
 	for i, l := range ofType {
 		spreadType[i] = g.spread(&space, seen, l)
 	}
+
 	for i, l := range ofFacet {
 		spreadFacet[i] = g.spread(&space, seen, l)
 	}
+
 	out := make(rows, len(g.sorted))
 	var parts [][]int32
 	for i := range g.sorted {
@@ -187,11 +208,14 @@ func (g *Graph) union(ofType, ofFacet []listed) rows {
 		for _, s := range g.supers[i] {
 			parts = appendPart(parts, spreadType[s])
 		}
+
 		for _, f := range g.facetsOf[i] {
 			parts = appendPart(parts, spreadFacet[f])
 		}
+
 		out[i] = space.merge(seen, parts)
 	}
+
 	return out
 }
 
@@ -203,18 +227,22 @@ func (g *Graph) spread(space *arena, seen *set, l listed) []int32 {
 	if len(l.components)+len(l.facets) == 0 {
 		return nil
 	}
+
 	seen.clear()
+
 	for _, c := range l.components {
 		space.pushNew(seen, c)
 		for _, s := range g.subs[c] {
 			space.pushNew(seen, s)
 		}
 	}
+
 	for _, f := range l.facets {
 		for _, m := range g.members[f] {
 			space.pushNew(seen, m)
 		}
 	}
+
 	return space.cutSorted()
 }
 
@@ -238,12 +266,14 @@ func invert(r rows, n int, self bool) rows {
 			}
 		}
 	}
+
 	flat := make([]int32, total)
 	out := make(rows, n)
 	for j, at := 0, int32(0); j < n; j++ {
 		out[j] = flat[at : at : at+count[j]]
 		at += count[j]
 	}
+
 	for i, row := range r {
 		for _, j := range row {
 			if self || int(j) != i {
@@ -251,6 +281,7 @@ func invert(r rows, n int, self bool) rows {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -320,11 +351,14 @@ func (a *arena) merge(seen *set, parts [][]int32) []int32 {
 	case 1:
 		return parts[0]
 	}
+
 	seen.clear()
+
 	for _, p := range parts {
 		for _, i := range p {
 			a.pushNew(seen, i)
 		}
 	}
+
 	return a.cutSorted()
 }

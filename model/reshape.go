@@ -11,6 +11,7 @@ func (g *Graph) reshape(components []*Component, facets []*Facet) *Graph {
 	oldF := ranked[*Facet]{g.facets, g.sortedF, g.facetRank, g.facetAt}
 	newC, was := oldC.again(components, componentName)
 	newF, wasF := oldF.again(facets, facetName)
+
 	c.was = was
 	c.wasF = wasF
 	u.order(newC, newF)
@@ -20,6 +21,7 @@ func (g *Graph) reshape(components []*Component, facets []*Facet) *Graph {
 	u.history = history{id: new(identity), from: g.id, renamed: true}
 	c.compare()
 	c.qualify()
+
 	return u
 }
 
@@ -37,6 +39,7 @@ func (c *comparison) compare() {
 	g := c.new
 	old := c.old
 	c.own = make([]bool, len(g.sorted))
+
 	c.ownF = make([]bool, len(g.sortedF))
 	for f, t := range g.sortedF {
 		if w := c.wasF[f]; w != none {
@@ -45,6 +48,7 @@ func (c *comparison) compare() {
 				alike(g.ownFacetsF[f], old.ownFacetsF[w], c.wasF)
 		}
 	}
+
 	for r, t := range g.sorted {
 		if w := c.was[r]; w != none {
 			o := old.sorted[w]
@@ -70,13 +74,16 @@ func (c *comparison) qualify() {
 	old := c.old
 	n := len(g.sorted)
 	m := len(g.sortedF)
+
 	g.installer = make([]string, n)
 	g.imports = make([][]Import, n)
 	g.exports = make([][]Variable, n)
 	g.facetExports = make([][]Variable, m)
+
 	done := make([]bool, n)
 	doneF := make([]bool, m)
 	kept := func(r int32) bool { return c.own[r] }
+
 	keptF := func(f int32) bool { return c.ownF[f] }
 	for f := range g.sortedF {
 		doneF[f] = c.ownF[f] && all(g.superFacets[f], keptF)
@@ -84,6 +91,7 @@ func (c *comparison) qualify() {
 			g.facetExports[f] = old.facetExports[c.wasF[f]]
 		}
 	}
+
 	for r := range g.sorted {
 		done[r] = all(g.supers[r], kept) && all(g.facetsOf[r], keptF)
 		if done[r] {
@@ -93,12 +101,15 @@ func (c *comparison) qualify() {
 			g.exports[r] = old.exports[w]
 		}
 	}
+
 	g.touched = negated(done)
 	g.touchedF = negated(doneF)
 	asked := c.touch()
+
 	if before, known := old.cycles.known(); known && len(before) == 0 {
 		g.cycles = later(g.newCycles)
 	}
+
 	g.requalify(done, doneF)
 	g.answerAgain(old, asked, c)
 }
@@ -118,6 +129,7 @@ func (c *comparison) touch() map[string]bool {
 	g := c.new
 	old := c.old
 	said, asked := c.names()
+
 	held := rowPair{was: c.was}
 	holds := rowPair{was: c.was}
 	for r := range g.sorted {
@@ -130,14 +142,17 @@ func (c *comparison) touch() map[string]bool {
 			g.touched[r] = true
 		}
 	}
+
 	for f := range g.sortedF {
 		if w := c.wasF[f]; w == none || !c.ownF[f] || !alike(g.members[f], old.members[w], c.was) {
 			g.touchedF[f] = true
 		}
 	}
+
 	g.touchAsked(asked)
 	g.touchAround()
 	g.touchAskers(said)
+
 	return asked
 }
 
@@ -156,12 +171,14 @@ func (c *comparison) names() (said, asked map[string]bool) {
 			}
 		}
 	}
+
 	for w, r := range c.now() {
 		if r == none {
 			c.old.addTypes(said, int32(w))
 			addPrefixes(asked, c.old.sorted[w].Imports)
 		}
 	}
+
 	return said, asked
 }
 
@@ -171,11 +188,13 @@ func (c *comparison) now() []int32 {
 	for w := range ranks {
 		ranks[w] = none
 	}
+
 	for r, w := range c.was {
 		if w != none {
 			ranks[w] = int32(r)
 		}
 	}
+
 	return ranks
 }
 
@@ -193,10 +212,12 @@ func (p *rowPair) same(row, before []int32) bool {
 	if len(row) == 0 {
 		return true
 	}
+
 	if p.row != &row[0] || p.before != &before[0] {
 		p.row = &row[0]
 		p.before = &before[0]
 		p.alike = alike(row, before, p.was)
 	}
+
 	return p.alike
 }

@@ -40,6 +40,7 @@ func (r SecretRef) String() string {
 	if r.Sealed {
 		return sealedStart + r.Name + "}"
 	}
+
 	return storedStart + r.Name + "}"
 }
 
@@ -75,7 +76,9 @@ func replaceSecretRefs(text string, value func(SecretRef) string, escape func(st
 		if !found {
 			return b.String() + text
 		}
+
 		b.WriteString(before)
+
 		blank := strings.LastIndexAny(before, " \t\n")
 		url = (url && blank < 0) || strings.Contains(before[blank+1:], "://")
 		if url {
@@ -83,6 +86,7 @@ func replaceSecretRefs(text string, value func(SecretRef) string, escape func(st
 		} else {
 			b.WriteString(escape(value(ref)))
 		}
+
 		text = after
 	}
 }
@@ -98,6 +102,7 @@ func PercentEncode(text string) string {
 			fmt.Fprintf(&b, "%%%02X", c)
 		}
 	}
+
 	return b.String()
 }
 
@@ -117,6 +122,7 @@ func SecretUses(g *Graph, roots []*Instance) (uses []SecretUse) {
 	if !mayHaveSecrets(g, roots) {
 		return envSecretUses(g, roots)
 	}
+
 	for path, i := range Walk(roots) {
 		for _, v := range ResolvedExports(g, path, i, "", FinderOf(roots)) {
 			for ref := range SecretRefs(v.Value.Text) {
@@ -126,6 +132,7 @@ func SecretUses(g *Graph, roots []*Instance) (uses []SecretUse) {
 			}
 		}
 	}
+
 	return append(uses, envSecretUses(g, roots)...)
 }
 
@@ -166,11 +173,13 @@ func cutSecretRef(text string) (before string, ref SecretRef, after string, foun
 		if n < 0 {
 			return text, SecretRef{}, "", false
 		}
+
 		at += n
 		tag, rest, closed := strings.Cut(text[at:], "}")
 		if !closed {
 			return text, SecretRef{}, "", false
 		}
+
 		if ref, ok := parseSecretRef(tag); ok {
 			return text[:at], ref, rest, true
 		}
@@ -182,9 +191,11 @@ func parseSecretRef(tag string) (ref SecretRef, ok bool) {
 	if name, stored := strings.CutPrefix(tag, storedStart); stored {
 		return SecretRef{Name: name}, name != "" && !strings.Contains(name, "{")
 	}
+
 	if name, sealed := strings.CutPrefix(tag, sealedStart); sealed {
 		return SecretRef{Name: name, Sealed: true}, strings.Contains(name, ":") && !strings.Contains(name, "{")
 	}
+
 	rest, generated := strings.CutPrefix(tag, generatedStart)
 	ref.Path, ref.Name, _ = strings.Cut(rest, ":")
 	return ref, generated && strings.HasPrefix(rest, "/") && ref.Name != "" && !strings.Contains(rest, "{")

@@ -12,20 +12,25 @@ func TestRandomSecretIsOneReferenceAndNoPort(t *testing.T) {
 		[]*Component{{Name: "Db", Facets: []Ref{{Name: "sql"}}, Exports: []Variable{password}}},
 		[]*Facet{{Name: "sql", Exports: []Variable{{Name: "password"}}}},
 	)
+
 	i := &Instance{Name: "shop", Component: "Db"}
 	if ports := Unset(g, i); ports != nil {
 		t.Errorf("random ports: %v", ports)
 	}
+
 	exports := EffectiveExports(g, "/vm 1/shop", i, "")
 	if len(exports) != 2 {
 		t.Fatalf("exports: %v", exports)
 	}
+
 	for _, v := range exports {
 		if want := "${random:/vm 1/shop:password}"; v.Value.Text != want {
 			t.Errorf("%s is %q, want %q", v.Name, v.Value.Text, want)
 		}
 	}
+
 	i.Overrides = []Override{{Name: "password", Value: "${secret:db}"}}
+
 	for _, v := range EffectiveExports(g, "/vm 1/shop", i, "") {
 		if v.Value.Text != "${secret:db}" {
 			t.Errorf("%s is %q, want the value of the instance", v.Name, v.Value.Text)
@@ -45,6 +50,7 @@ func TestSecretRefs(t *testing.T) {
 			t.Errorf("%s has %v, want %v", text, got, want)
 		}
 	}
+
 	if got := ReplaceSecretRefs("a${secret:x}b",
 		func(SecretRef) string { return "${secret:y}" }); got != "a${secret:y}b" {
 		t.Errorf("replaced: %s", got)
@@ -66,6 +72,7 @@ func TestSecretsInAURLAreEncoded(t *testing.T) {
 func FuzzSecretRefs(f *testing.F) {
 	f.Add("db://u:${random:/a/b:password}@${secret:host}/${")
 	f.Add("${random:/a/b:password} ${secret:host}${")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		got := ReplaceSecretRefs(text, SecretRef.String)
 		plain := got
@@ -73,6 +80,7 @@ func FuzzSecretRefs(f *testing.F) {
 			text = strings.ReplaceAll(text, PercentEncode(ref.String()), ref.String())
 			plain = strings.ReplaceAll(plain, PercentEncode(ref.String()), ref.String())
 		}
+
 		if plain != text {
 			t.Errorf("%q became %q", text, got)
 		}

@@ -55,6 +55,7 @@ func (g *Graph) Software(machine *Component) []*Component {
 	if machine == nil {
 		return nil
 	}
+
 	seen := []*Component{machine}
 	for i := 0; i < len(seen); i++ {
 		for _, child := range g.Children(seen[i]) {
@@ -63,5 +64,6 @@ func (g *Graph) Software(machine *Component) []*Component {
 			}
 		}
 	}
+
 	return seen[1:]
 }

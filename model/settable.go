@@ -22,6 +22,7 @@ func (a *Application) variableNames(i *Instance) []string {
 	if c == nil {
 		return nil
 	}
+
 	var locals, full []string
 	for _, v := range a.Graph.Exports(c) {
 		if _, local := SplitName(v.Name); !slices.Contains(locals, local) {
@@ -29,6 +30,7 @@ func (a *Application) variableNames(i *Instance) []string {
 		}
 		full = append(full, v.Name)
 	}
+
 	return append(locals, full...)
 }
 
@@ -38,6 +40,7 @@ func (a *Application) WithValues(values map[string]string) (with *Application, u
 	if len(values) == 0 {
 		return a, nil
 	}
+
 	left := maps.Clone(values)
 	var set func(above string, list []*Instance) []*Instance
 	set = func(above string, list []*Instance) []*Instance {
@@ -55,11 +58,14 @@ func (a *Application) WithValues(values map[string]string) (with *Application, u
 					delete(left, path+"."+name)
 				}
 			}
+
 			own.Children = set(path, i.Children)
 			list[n] = &own
 		}
+
 		return list
 	}
+
 	changed := *a
 	changed.Instances = set("", a.Instances)
 	return &changed, slices.Sorted(maps.Keys(left))

@@ -31,10 +31,12 @@ func TargetID(text string) string {
 	if IsTargetID(text) && len(text) <= maxGeneratedID {
 		return text
 	}
+
 	id := strings.Trim(notInTargetID.ReplaceAllString(text, "-"), "._-")
 	if IsTargetID(id) && len(id) <= maxGeneratedID && utf8.RuneCountInString(text) == len(text) {
 		return id
 	}
+
 	sum := fmt.Sprintf("-%08x", crc32.ChecksumIEEE([]byte(text)))
 	return strings.TrimPrefix(id[:min(len(id), maxGeneratedID-len(sum))]+sum, "-")
 }

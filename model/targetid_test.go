@@ -13,6 +13,7 @@ func TestTargetID(t *testing.T) {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}
+
 	long := strings.Repeat("a", 70)
 	seen := map[string]bool{}
 	for _, text := range []string{"", ".", "café-db", "cafè-db", "店-db", "家-db", "é", long + "-db", long + "-web"} {

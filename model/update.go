@@ -13,14 +13,17 @@ func (g *Graph) Update(components []*Component, facets []*Facet) *Graph {
 	if !g.sameShape(components, facets) {
 		return g.reshape(components, facets)
 	}
+
 	u := *g
 	u.history = history{id: new(identity), from: g.id}
 	u.components = components
 	u.facets = facets
 	u.sorted = make([]*Component, len(components))
 	u.sortedF = make([]*Facet, len(facets))
+
 	done := make([]bool, len(components))
 	doneF := make([]bool, len(facets))
+
 	var changed, changedF []int32
 	for i, c := range components {
 		r := g.rankAt[i]
@@ -30,6 +33,7 @@ func (g *Graph) Update(components []*Component, facets []*Facet) *Graph {
 			changed = append(changed, r)
 		}
 	}
+
 	for i, f := range facets {
 		r := g.facetAt[i]
 		u.sortedF[r] = f
@@ -38,16 +42,20 @@ func (g *Graph) Update(components []*Component, facets []*Facet) *Graph {
 			changedF = append(changedF, r)
 		}
 	}
+
 	if len(changed)+len(changedF) == 0 {
 		return &u
 	}
+
 	u.installer = slices.Clone(g.installer)
 	u.imports = slices.Clone(g.imports)
 	u.exports = slices.Clone(g.exports)
 	u.facetExports = slices.Clone(g.facetExports)
 	u.spoil(changed, changedF, done, doneF)
+
 	asked := u.touch(g, changed, changedF, done, doneF)
 	u.requalify(done, doneF)
+
 	sameAnswers := u.sameAnswers(g, changed, changedF)
 	if !sameAnswers || !u.sameInstallers(g, changed, changedF) {
 		u.names = new(names)
@@ -55,6 +63,7 @@ func (g *Graph) Update(components []*Component, facets []*Facet) *Graph {
 	if !sameAnswers {
 		u.answerAgain(g, asked, nil)
 	}
+
 	return &u
 }
 
@@ -67,11 +76,14 @@ func (g *Graph) answerAgain(old *Graph, asked map[string]bool, c *comparison) {
 		wasF = c.wasF
 		now = c.now()
 	}
+
 	g.open = later(g.findOpen)
 	g.asked = later(g.findAsked)
+
 	if before, known := old.open.known(); known {
 		g.open = later(func() []open { return g.reopen(before, now) })
 	}
+
 	if before, known := old.asked.known(); known {
 		n := len(old.sorted)
 		g.asked = later(func() [][]string { return g.reask(before, n, asked, was, wasF) })
@@ -89,11 +101,13 @@ func (g *Graph) sameAnswers(old *Graph, changed, changedF []int32) bool {
 			return false
 		}
 	}
+
 	for _, r := range changedF {
 		if !slices.EqualFunc(old.sortedF[r].Exports, g.sortedF[r].Exports, names) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -109,6 +123,7 @@ func (g *Graph) sameShape(components []*Component, facets []*Facet) bool {
 		len(components)+len(facets) != g.declared {
 		return false
 	}
+
 	for i, c := range components {
 		old := g.components[i]
 		if old != c && (old.Name != c.Name || old.Extends.Name != c.Extends.Name ||
@@ -116,6 +131,7 @@ func (g *Graph) sameShape(components []*Component, facets []*Facet) bool {
 			return false
 		}
 	}
+
 	for i, f := range facets {
 		old := g.facets[i]
 		if old != f &&
@@ -123,6 +139,7 @@ func (g *Graph) sameShape(components []*Component, facets []*Facet) bool {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -152,6 +169,7 @@ func (g *Graph) spoil(changed, changedF []int32, done, doneF []bool) {
 			done[s] = false
 		}
 	}
+
 	for _, r := range changedF {
 		doneF[r] = false
 		for f, supers := range g.superFacets {
@@ -159,10 +177,12 @@ func (g *Graph) spoil(changed, changedF []int32, done, doneF []bool) {
 				doneF[f] = false
 			}
 		}
+
 		for _, m := range g.members[r] {
 			done[m] = false
 		}
 	}
+
 	for f, fresh := range doneF {
 		if !fresh {
 			g.facetExports[f] = nil

@@ -28,6 +28,7 @@ func (w *world) some(kinds ...string) []model.Ref {
 			list = append(list, model.Ref{Name: n})
 		}
 	}
+
 	return list
 }
 
@@ -40,6 +41,7 @@ func (w *world) component() *model.Component {
 	if w.r.IntN(2) == 0 {
 		c.Extends.Name = w.name("c")
 	}
+
 	for range w.r.IntN(3) {
 		i := model.Import{
 			Prefix:   w.name([]string{"c", "f"}[w.r.IntN(2)]),
@@ -48,9 +50,11 @@ func (w *world) component() *model.Component {
 		}
 		c.Imports = append(c.Imports, i)
 	}
+
 	if w.r.IntN(2) == 0 {
 		c.Installer.Name = "script"
 	}
+
 	return c
 }
 
@@ -65,18 +69,23 @@ func (w *world) step() {
 	switch k := w.r.IntN(9); {
 	case k == 0 || len(w.components) == 0:
 		w.components = slices.Insert(w.components, w.r.IntN(len(w.components)+1), w.component())
+
 	case k == 1 || len(w.facets) == 0:
 		w.facets = slices.Insert(w.facets, w.r.IntN(len(w.facets)+1), w.facet())
+
 	case k == 2:
 		w.components = slices.Delete(w.components, 0, 1)
+
 	case k == 3:
 		w.facets = slices.Delete(w.facets, 0, 1)
+
 	case k == 4:
 		for i, c := range w.components {
 			moved := *c
 			moved.Base++
 			w.components[i] = &moved
 		}
+
 	case k == 5:
 		i := w.r.IntN(len(w.facets))
 		f := *w.facets[i]
@@ -91,7 +100,9 @@ func (w *world) step() {
 		default:
 			f.Extends = other.Extends
 		}
+
 		w.facets[i] = &f
+
 	default:
 		i := w.r.IntN(len(w.components))
 		c, other := *w.components[i], w.component()
@@ -111,6 +122,7 @@ func (w *world) step() {
 		default:
 			c.Installer = other.Installer
 		}
+
 		w.components[i] = &c
 	}
 }
@@ -149,16 +161,20 @@ func whole(g *model.Graph) string {
 	for _, c := range g.Components() {
 		fmt.Fprintln(&b, c.Name, c.Base, about(g, c), g.IsRoot(c), g.Rank(c.Name))
 	}
+
 	for _, f := range g.Facets() {
 		fmt.Fprintln(&b, f.Name, aboutFacet(g, f))
 	}
+
 	fmt.Fprintln(&b, names(g.Roots()), len(g.Unknown()), names(g.Unreachable()), names(g.ExtendingThemselves()))
 	for _, cycle := range g.ContainmentCycles() {
 		fmt.Fprintln(&b, names(cycle))
 	}
+
 	for _, d := range g.Deadlocks(nil) {
 		fmt.Fprintln(&b, names(d.Members), "|", names(d.Chain), "|", len(d.Waits))
 	}
+
 	return b.String()
 }
 
@@ -170,15 +186,18 @@ func TestUpdateIsNew(t *testing.T) {
 		g := model.NewGraph(nil, nil)
 		for step := range 120 {
 			w.step()
+
 			if w.r.IntN(3) > 0 {
 				whole(g) // computes all lazy values
 			}
+
 			next := g.Update(w.components, w.facets)
 			got := whole(next)
 			want := whole(model.NewGraph(w.components, w.facets))
 			if got != want {
 				t.Fatalf("seed %d, step %d: got\n%swant\n%s", seed, step, got, want)
 			}
+
 			differences(t, g, next, fmt.Sprintf("seed %d, step %d", seed, step))
 			g = next
 		}
@@ -187,22 +206,27 @@ func TestUpdateIsNew(t *testing.T) {
 
 func differences(t *testing.T, g, next *model.Graph, when string) {
 	t.Helper()
+
 	d, known := next.Since(g)
 	if !known {
 		t.Fatalf("%s: the difference is not known", when)
 	}
+
 	for _, c := range next.Components() {
 		if slices.Contains(d.Components, c) {
 			continue
 		}
+
 		if old := g.Component(c.Name); old == nil || about(g, old) != about(next, c) {
 			t.Fatalf("%s: %s is not in the difference %s", when, c.Name, names(d.Components))
 		}
 	}
+
 	for _, f := range next.Facets() {
 		if slices.Contains(d.Facets, f) {
 			continue
 		}
+
 		if old := g.Facet(f.Name); old == nil || aboutFacet(g, old) != aboutFacet(next, f) {
 			t.Fatalf("%s: %s is not in the difference %s", when, f.Name, facetNames(d.Facets))
 		}
@@ -219,6 +243,7 @@ func TestSinceAnotherGraph(t *testing.T) {
 			t.Error("a difference is known")
 		}
 	}
+
 	if d, known := g.Since(g); !known || len(d.Components) > 0 {
 		t.Error("a graph differs from itself")
 	}
@@ -237,16 +262,19 @@ func BenchmarkRename(b *testing.B) {
 			})
 			continue
 		}
+
 		components = append(components, &model.Component{
 			Name:    fmt.Sprint("c", i),
 			Facets:  refs(fmt.Sprint("f", i/10)),
 			Exports: vars("ip, port=1"),
 		})
 	}
+
 	g := model.NewGraph(components, facets)
 	other := slices.Clone(components)
 	renamed := *components[5005]
 	renamed.Name += "x"
+
 	other[5005] = &renamed
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {

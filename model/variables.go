@@ -21,6 +21,7 @@ func (g *Graph) requalify(done, doneF []bool) {
 	for i := range g.sortedF {
 		g.exportFacet(int32(i), doneF)
 	}
+
 	for i := range g.sorted {
 		if done[i] {
 			continue
@@ -28,6 +29,7 @@ func (g *Graph) requalify(done, doneF []bool) {
 		g.installer[i] = g.installerOf(i)
 		g.imports[i] = g.importsOf(i)
 	}
+
 	for i := range g.sorted {
 		if !done[i] {
 			g.exportComponent(int32(i), done)
@@ -42,6 +44,7 @@ func (g *Graph) installerOf(i int) string {
 			return name
 		}
 	}
+
 	for _, s := range g.supers[i] {
 		for _, f := range g.ownFacets[s] {
 			if name := g.sortedF[f].Installer.Name; name != "" {
@@ -49,6 +52,7 @@ func (g *Graph) installerOf(i int) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -57,6 +61,7 @@ func (g *Graph) importsOf(i int) []Import {
 	if own := g.sorted[i].Imports; len(g.supers[i]) == 1 && distinct(own) {
 		return own
 	}
+
 	var out []Import
 	at := make(map[[2]string]int)
 	for _, s := range slices.Backward(g.supers[i]) {
@@ -70,6 +75,7 @@ func (g *Graph) importsOf(i int) []Import {
 			out = append(out, imp)
 		}
 	}
+
 	return out
 }
 
@@ -81,6 +87,7 @@ func distinct(list []Import) bool {
 			}
 		}
 	}
+
 	return true
 }
 
@@ -90,20 +97,26 @@ func (g *Graph) exportFacet(i int32, done []bool) {
 	if done[i] {
 		return
 	}
+
 	done[i] = true
+
 	if slices.Contains(g.superFacets[i], i) {
 		return
 	}
+
 	f := g.sortedF[i]
+
 	if len(g.ownFacetsF[i]) == 0 {
 		g.facetExports[i] = ownExports(f.Name, f.Exports)
 		return
 	}
+
 	var t table
 	for _, up := range g.ownFacetsF[i] {
 		g.exportFacet(up, done)
 		t.addMissing(g.facetExports[up])
 	}
+
 	inherited := len(t.vars)
 	for _, v := range f.Exports {
 		if k := t.find(v.Name); k >= 0 && k < inherited {
@@ -112,6 +125,7 @@ func (g *Graph) exportFacet(i int32, done []bool) {
 			t.put(FullName(f.Name, v.Name), v)
 		}
 	}
+
 	g.facetExports[i] = t.sorted()
 }
 
@@ -132,21 +146,26 @@ func (g *Graph) exportsOf(i int32) []Variable {
 	if g.extendsItself(i) {
 		super = none // otherwise the inherited variables would depend on the order of evaluation
 	}
+
 	if super == none && len(g.ownFacets[i]) == 0 {
 		return ownExports(c.Name, c.Exports)
 	}
+
 	t := table{vars: make([]Variable, 0, g.roomFor(i))}
 	for _, f := range g.ownFacets[i] {
 		t.addMissing(g.facetExports[f])
 	}
+
 	if super != none {
 		t.replace(g.exports[super])
 	}
+
 	inherited := len(t.vars)
 	overridden := make([]bool, inherited)
 	for _, v := range c.Exports {
 		t.declare(c.Name, v, inherited, overridden)
 	}
+
 	g.replicate(i, &t, inherited, overridden)
 	return t.sorted()
 }
@@ -158,9 +177,11 @@ func (g *Graph) roomFor(i int32) int {
 	for _, f := range g.ownFacets[i] {
 		inherited += len(g.facetExports[f])
 	}
+
 	if super := g.super[i]; super != none && !g.extendsItself(i) {
 		inherited += len(g.exports[super])
 	}
+
 	return 2*inherited + len(g.sorted[i].Exports)
 }
 
@@ -169,6 +190,7 @@ func ownExports(owner string, list []Variable) []Variable {
 	if len(list) == 0 {
 		return nil
 	}
+
 	out := make([]Variable, 0, len(list))
 	for _, v := range list {
 		v.Name = FullName(owner, v.Name)
@@ -178,6 +200,7 @@ func ownExports(owner string, list []Variable) []Variable {
 		}
 		out = append(out, v)
 	}
+
 	sortVariables(out)
 	return out
 }
@@ -210,21 +233,25 @@ func (t *table) find(full string) int {
 		}
 		return -1
 	}
+
 	for i := range t.vars {
 		if t.vars[i].Name == full {
 			return i
 		}
 	}
+
 	return -1
 }
 
 // put adds a variable under a full name, or replaces the existing one.
 func (t *table) put(full string, v Variable) {
 	v.Name = full
+
 	if i := t.find(full); i >= 0 {
 		t.vars[i] = v
 		return
 	}
+
 	t.vars = append(t.vars, v)
 	switch {
 	case t.at != nil:
@@ -261,6 +288,7 @@ func (t *table) declare(owner string, v Variable, inherited int, overridden []bo
 	} else {
 		t.put(FullName(owner, v.Name), v)
 	}
+
 	for k := range inherited {
 		if _, local := SplitName(t.vars[k].Name); local == v.Name {
 			t.vars[k].assign(v)
@@ -281,6 +309,7 @@ func (g *Graph) replicate(i int32, t *table, inherited int, overridden []bool) {
 	for k := range order {
 		order[k] = k
 	}
+
 	rank := g.replicaRank(i, t, overridden)
 	slices.SortFunc(order, func(a, b int) int {
 		ra := rank(a)
@@ -288,13 +317,16 @@ func (g *Graph) replicate(i int32, t *table, inherited int, overridden []bool) {
 		if ra != rb {
 			return ra - rb
 		}
+
 		return strings.Compare(t.vars[a].Name, t.vars[b].Name)
 	})
+
 	for _, k := range order {
 		prefix, local := SplitName(t.vars[k].Name)
 		if prefix == name {
 			continue
 		}
+
 		if full := name + "." + local; t.find(full) < 0 {
 			t.put(full, t.vars[k])
 		}
@@ -308,18 +340,22 @@ func (g *Graph) replicaRank(i int32, t *table, overridden []bool) func(int) int 
 	for _, s := range g.supers[i][1:] {
 		prefixes = append(prefixes, g.sorted[s].Name)
 	}
+
 	for _, f := range g.ownFacets[i] {
 		prefixes = append(prefixes, g.sortedF[f].Name)
 	}
+
 	return func(k int) int {
 		prefix, _ := SplitName(t.vars[k].Name)
 		at := slices.Index(prefixes, prefix)
 		if at < 0 {
 			at = len(prefixes)
 		}
+
 		if overridden[k] {
 			return at
 		}
+
 		return at + len(prefixes) + 1
 	}
 }
@@ -330,12 +366,15 @@ func (g *Graph) OneVariable(exports []Variable, indices []int) bool {
 	inherits := func(heir, owner string) bool {
 		c := g.Component(heir)
 		super := g.Component(owner)
+
 		f := g.Facet(owner)
 		if sub := g.Facet(heir); sub != nil && f != nil && g.FacetExtends(sub, f) {
 			return true
 		}
+
 		return heir == owner || (c != nil && ((super != nil && g.Extends(c, super)) || (f != nil && g.HasFacet(c, f))))
 	}
+
 	return slices.ContainsFunc(indices, func(first int) bool {
 		owner, _ := SplitName(exports[first].Name)
 		return !slices.ContainsFunc(indices, func(k int) bool {

@@ -21,9 +21,11 @@ func Backup(b *api.BackupStatus, now time.Time) []i18n.Text {
 	case b.Last.IsZero():
 		return []i18n.Text{i18n.Textf("backup: none yet in %s", b.Place)}
 	}
+
 	lines := []i18n.Text{i18n.Textf("backup: %s old, in %s", api.Elapsed(now.Sub(b.Last)), b.Place)}
 	if len(b.Omitted) > 0 {
 		lines = append(lines, i18n.Textf("not in the backup: %s", i18n.Join("; ", b.Omitted...)))
 	}
+
 	return lines
 }

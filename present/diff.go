@@ -42,8 +42,10 @@ func ChangedValue(v api.ValueChange) i18n.Text {
 		case value == "" || len(quoted) > len(value)+2 || strings.Contains(value, " "):
 			return i18n.Raw(quoted)
 		}
+
 		return i18n.Raw(value)
 	}
+
 	old := shown(v.Old, api.ChangeAdded)
 	next := shown(v.New, api.ChangeRemoved)
 	return i18n.Textf("%s: %s -> %s (%s)", v.Name, old, next, api.Few(v.Of))
@@ -58,6 +60,7 @@ func ChangedValues(list []api.ValueChange) (lines []planline.Line) {
 		}
 		lines = append(lines, planline.Notef(ChangedValue(v)))
 	}
+
 	return lines
 }
 
@@ -98,16 +101,20 @@ func Diff(d api.Diff) (lines []DiffLine) {
 			lines = append(lines, DiffLine{kind, text})
 		}
 	}
+
 	if d.Old.Commit != "" && d.Old.Commit != d.New.Commit {
 		add(DiffPlain, i18n.Textf("former commit: %s", Commit(d.Old)))
 	}
 	if d.New.Commit != "" {
 		add(DiffPlain, i18n.Textf("commit: %s", Commit(d.New)))
 	}
+
 	add(DiffMissing, diffGap(d))
+
 	for _, v := range d.Values {
 		add(DiffPlain, ChangedValue(v))
 	}
+
 	kinds := map[byte]DiffKind{'@': DiffHunk, '\\': DiffHunk, '+': DiffAdded, '-': DiffRemoved}
 	for _, f := range d.Files {
 		add(DiffFile, fileHeading(f))
@@ -116,6 +123,7 @@ func Diff(d api.Diff) (lines []DiffLine) {
 			add(kinds[line[0]], i18n.Raw(strings.TrimSuffix(line, "\n")))
 		}
 	}
+
 	return lines
 }
 
@@ -140,6 +148,7 @@ func diffGap(d api.Diff) i18n.Text {
 		return i18n.Textf("no file of the project differs; the image of %s has changed for another reason, "+
 			"such as its base or an ignored file", images)
 	}
+
 	return "no file and no value differs; secrets and targets are not compared"
 }
 
@@ -154,6 +163,7 @@ func whereSource(d api.Diff) i18n.Text {
 	case cmp.Or(d.Old.Snapshot, d.New.Snapshot) != "":
 		return "only the computer that sent it keeps what was not committed"
 	}
+
 	return i18n.Textf("in a clone with both commits, run git diff %s %s", ShortCommit(d.Old), ShortCommit(d.New))
 }
 
@@ -165,5 +175,6 @@ func fileHeading(f api.FileDiff) i18n.Text {
 	if f.Added+f.Removed > 0 {
 		counts = i18n.Raw(fmt.Sprintf("+%d -%d", f.Added, f.Removed))
 	}
+
 	return i18n.Join(" ", i18n.Raw(f.Path), change, counts)
 }

@@ -17,6 +17,7 @@ func GateTable(g api.Gate, translate func(i18n.Text) string) (lines []string) {
 	if len(g.Sides) == 0 {
 		return nil
 	}
+
 	since := i18n.Textf("[[gate]]since %s", g.Since.Local().Format(time.TimeOnly))
 	rows := [][]string{nil}
 	for _, title := range []i18n.Text{
@@ -24,24 +25,30 @@ func GateTable(g api.Gate, translate func(i18n.Text) string) (lines []string) {
 	} {
 		rows[0] = append(rows[0], translate(title))
 	}
+
 	for _, s := range g.Sides {
 		c := Figures(s.Figures)
 		age := rollout.Old
+
 		if t := s.Figures.Traffic; t != nil && t.Errors > 0 {
 			c.Errors += fmt.Sprintf(" (%.1f%%)", 100*errorRate(s))
 		}
+
 		if s.New {
 			age = rollout.New
 		}
+
 		name := fmt.Sprintf("%d %s %.13s", s.Instances, translate(Age(age)), s.Component)
 		rows = append(rows, []string{name, c.Requests, c.Errors, strconv.Itoa(s.Figures.Restarts), c.CPU, c.Memory})
 	}
+
 	widths := make([]int, len(rows[0]))
 	for _, row := range rows {
 		for n, text := range row {
 			widths[n] = max(widths[n], utf8.RuneCountInString(text))
 		}
 	}
+
 	widths[0] = -widths[0] // to the left
 	for _, row := range rows {
 		for n, text := range row {
@@ -49,6 +56,7 @@ func GateTable(g api.Gate, translate func(i18n.Text) string) (lines []string) {
 		}
 		lines = append(lines, strings.Join(row, "  "))
 	}
+
 	return lines
 }
 

@@ -22,22 +22,26 @@ type LogFilter struct {
 // ParseLogFilter returns the filter for what a user has typed.
 func ParseLogFilter(text string) LogFilter {
 	f := LogFilter{Text: text}
+
 	rest, not := strings.CutPrefix(strings.ToValidUTF8(text, "\ufffd"), "!")
 	if rest == "" {
 		return f
 	}
+
 	var err error
 	f.expression, err = regexp.Compile("(?i)" + rest)
 	if err != nil {
 		f.Problem = "not a valid regular expression: searching for the plain text"
 		f.expression, _ = regexp.Compile("(?i)" + regexp.QuoteMeta(rest)) // nil for a text of megabytes
 	}
+
 	// ten times as fast
 	f.not = not
 	f.match = holding(rest)
 	if f.expression != nil && (rest[0] >= 0x80 || (err == nil && regexp.QuoteMeta(rest) != rest)) {
 		f.match = f.expression.MatchString
 	}
+
 	return f
 }
 

@@ -22,13 +22,16 @@ func PlanHeading(p api.Plan) (heading []i18n.Text, stepsFollow bool) {
 		add("the targets of the environment changed; machines that exist stay, new ones use them; " +
 			"expires and allow apply to all")
 	}
+
 	if len(p.Unknown) > 0 {
 		add(i18n.Textf("the present state of %s is not known; the files are compared with the last known one",
 			strings.Join(p.Unknown, ", ")))
 	}
+
 	if p.Empty && p.Retargeted { // only its notes follow
 		return heading, true
 	}
+
 	summary, stepsFollow := planSummary(p)
 	add(summary)
 	return heading, stepsFollow
@@ -55,6 +58,7 @@ func planSummary(p api.Plan) (summary i18n.Text, stepsFollow bool) {
 	case p.New:
 		return "not deployed yet, these steps will be done:", true
 	}
+
 	kept := i18n.Plural(p.Kept, "%d instance does not change", "%d instances do not change")
 	return i18n.Textf("the deployment differs from the files; %s, these steps will be done:", kept), true
 }
@@ -75,6 +79,7 @@ func PlanLead(lines []planline.Line, visitor *visit.Result) (lead, rest []planli
 			rest = append(rest, l)
 		}
 	}
+
 	return slices.Concat(refusals, Visitor(visitor), noticed, costs), rest
 }
 
@@ -88,6 +93,7 @@ func ManagerStep(p api.Plan) (planline.Line, bool) {
 	case p.Settings && p.Empty:
 		return planline.Preparationf("copy the settings to the manager").With("the settings changed"), true
 	}
+
 	return planline.Line{}, false
 }
 
@@ -97,14 +103,17 @@ func Conflict(c api.Conflict) []planline.Line {
 	if len(c.Reasons) > 0 {
 		lines[0] = i18n.Textf("[[heading]]%s:", c.Headline)
 	}
+
 	for _, reason := range c.Reasons {
 		lines = append(lines, i18n.Textf("  %s", reason))
 	}
+
 	for _, fix := range c.Cures {
 		lines = append(lines, i18n.Textf("This gives a plan: %s", fix.Text))
 		for _, g := range fix.Gaps {
 			lines = append(lines, i18n.Textf("  %s", gap(g)))
 		}
 	}
+
 	return planline.Notes(lines)
 }

@@ -17,28 +17,35 @@ func Rehearsal(r api.Rehearsal) (lines []planline.Line) {
 	if r.Abandoned {
 		return []planline.Line{planline.Warningf("not simulated, because that takes too long")}
 	}
+
 	if r.Started < r.Of {
 		lines = append(lines, planline.Warningf("at the end only %d of %d instances are started", r.Started, r.Of))
 	}
 	if r.Phases == nil { // otherwise instances take turns, and the gaps say more
 		lines = append(lines, outageLines(r)...)
 	}
+
 	for _, l := range r.Losses {
 		lines = append(lines, planline.Warningf("step %d may lose the data of %s for good", l.Number, l.Path))
 	}
+
 	if r.Losses == nil && r.Lost > 0 { // an earlier manager knows only the first one
 		lines = append(lines, planline.Warningf("from step %d on, data may be lost for good", r.Lost))
 	}
+
 	if r.Phases != nil {
 		return append(lines, phaseLines(r)...)
 	}
+
 	if lines == nil && !r.New && (r.Visitor == nil || r.Visitor.Unnoticed()) {
 		lines = []planline.Line{planline.Notef("nothing that runs is stopped")}
 	}
+
 	takes := i18n.Textf("takes about %s", span(r.Lasts))
 	if r.Back > 0 {
 		takes = i18n.Textf("takes about %s, the way back %s", span(r.Lasts), span(r.Back))
 	}
+
 	switch {
 	case r.Lasts == 0:
 		return lines
@@ -47,6 +54,7 @@ func Rehearsal(r api.Rehearsal) (lines []planline.Line) {
 	case r.New: // machines and packages take minutes, where a guess has seconds
 		return lines
 	}
+
 	return append(lines, planline.Notef("%s; times are guesses, see roboconf calibrate", takes))
 }
 
@@ -58,6 +66,7 @@ func outageLines(r api.Rehearsal) (lines []planline.Line) {
 		exact = "restarts in about %s, unnoticed by visitors: %s"
 		longest = "restarts in up to %s, unnoticed by visitors: %s"
 	}
+
 	for rest := r.Outages; len(rest) > 0; {
 		lasts := span(rest[0].Lasts)
 		format := exact
@@ -66,22 +75,27 @@ func outageLines(r api.Rehearsal) (lines []planline.Line) {
 			n = -1
 			format = longest
 		}
+
 		if n < 0 {
 			n = len(rest)
 		}
+
 		var paths []string
 		for _, o := range rest[:n] {
 			paths = append(paths, o.Path)
 		}
+
 		lines = append(lines, planline.Notef(format, lasts, api.Few(paths)))
 		rest = rest[n:]
 	}
+
 	for _, s := range r.Steps {
 		if r.Outages == nil && s.Lasts > 0 && s.Healthy < s.Kept { // an earlier manager only counts them
 			const format = "step %d stops %d of %d instances for about %s"
 			lines = append(lines, planline.Notef(format, s.Number, s.Kept-s.Healthy, s.Kept, span(s.Lasts)))
 		}
 	}
+
 	return lines
 }
 
@@ -90,29 +104,36 @@ func phaseLines(r api.Rehearsal) (lines []planline.Line) {
 	if r.Unfinished != "" {
 		lines = append(lines, planline.Warningf("the simulated rollout does not end: %s", r.Unfinished))
 	}
+
 	for _, v := range r.Violations {
 		lines = append(lines, planline.Warningf(Violation(v)))
 	}
+
 	for _, invariant := range r.BrokenBefore {
 		lines = append(lines, planline.Warningf("%s is broken before the rollout begins", invariant))
 	}
+
 	for _, g := range r.Gaps() {
 		lines = append(lines, planline.Notef(gap(g)))
 	}
+
 	lines = append(lines, planline.Notef(verdict(r)))
 	if n := len(r.Skipped); n > 0 {
 		lines = append(lines, planline.Notef("faults that were not tried, to save time: %d of %d", n, n+r.Faults))
 	}
+
 	if r.Promotions > 0 {
 		lines = append(lines,
 			planline.Notef("gates that wait for promote rollout, which adds to that time: %d", r.Promotions))
 	}
+
 	if r.Back > 0 {
 		lines = append(lines, planline.Notef("the way back takes about %s", about(r.Back)))
 	}
 	if !r.Profiled {
 		lines = append(lines, planline.Notef("times are guesses, see roboconf calibrate"))
 	}
+
 	return lines
 }
 
@@ -125,9 +146,11 @@ func Faults(r api.Rehearsal) (lines []planline.Line) {
 		}
 		lines = append(lines, line)
 	}
+
 	for _, t := range r.Skipped {
 		lines = append(lines, planline.Notef("not tried: %s at step %d (%s)", fault(t.Fault), t.Number, t.Kind))
 	}
+
 	switch {
 	case r.Untried > 0:
 		return append(lines, planline.Notef("steps that were not tried, to save time: %d", r.Untried))
@@ -136,6 +159,7 @@ func Faults(r api.Rehearsal) (lines []planline.Line) {
 			planline.Notef("if network, agents or manager fail for a minute, the result is the same"),
 		}
 	}
+
 	return lines
 }
 
@@ -178,6 +202,7 @@ func verdict(r api.Rehearsal) i18n.Text {
 	if held != "" && r.Faults > 0 {
 		held = i18n.Join(", ", held, i18n.Plural(r.Faults, "also with %d fault", "also with %d faults"))
 	}
+
 	return i18n.Join("; ", i18n.Textf("simulated: about %s", about(r.Lasts)), held)
 }
 
@@ -200,5 +225,6 @@ func Visitor(r *visit.Result) []planline.Line {
 	if r.Unnoticed() {
 		return []planline.Line{planline.Notef("no interruption for visitors")}
 	}
+
 	return []planline.Line{planline.Notef(r.Words())}
 }

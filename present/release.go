@@ -32,12 +32,15 @@ func ReleaseState(r api.Release) i18n.Text {
 		} else if open.State == status.RolloutRunning {
 			text = "rolling out"
 		}
+
 		done, all := open.Progress()
 		text = i18n.Textf("%s %d/%d", text, done, all)
 	}
+
 	if r.Current {
 		return i18n.Textf("%s, current", text)
 	}
+
 	return text
 }
 
@@ -46,10 +49,13 @@ func ReleaseTitle(n api.ReleaseName) i18n.Text {
 	if n.Number == 0 {
 		return ""
 	}
+
 	title := i18n.Textf("Release %d", n.Number)
+
 	if n.Version == "" {
 		return title
 	}
+
 	return i18n.Textf("%s (%s)", title, n.Version)
 }
 
@@ -61,9 +67,11 @@ func ReleaseChanges(r api.Release, lockFile string) i18n.Text {
 	for _, name := range r.Changes {
 		changes = append(changes, i18n.Raw(r.Origin.Path(name)))
 	}
+
 	if at := slices.Index(r.Changes, lockFile); at >= 0 { // users have no such file
 		changes[at] = "images or their settings"
 	}
+
 	switch {
 	case r.Returns != 0:
 		return i18n.Textf("back to release %d", r.Returns)
@@ -72,6 +80,7 @@ func ReleaseChanges(r api.Release, lockFile string) i18n.Text {
 	case r.Changed > limit:
 		return i18n.Textf("%s (+%d)", i18n.Join(", ", changes[:min(limit, len(changes))]...), r.Changed-limit)
 	}
+
 	return cmp.Or(i18n.Join(", ", changes...), "-")
 }
 
@@ -85,6 +94,7 @@ func ReleaseSummary(r api.Release) i18n.Text {
 	case r.Number == 1:
 		what = "the first release"
 	}
+
 	return i18n.Join(" ", i18n.Raw(ShortCommit(r.Origin)), what)
 }
 

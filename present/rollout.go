@@ -15,16 +15,20 @@ func Rollout(r status.RolloutStatus) i18n.Text {
 	if r.Returning {
 		name = i18n.Textf("rollout %d (the way back)", r.ID)
 	}
+
 	progress := i18n.Textf("upgraded %d of %d", r.Upgraded, r.Upgrades)
 	if r.Upgrades == 0 {
 		progress = i18n.Textf("%d of %d steps done", r.Done, r.Steps)
 	}
+
 	if r.Reason != "" {
 		progress = i18n.Textf("%s (%s)", progress, r.ReasonText)
 	}
+
 	if r.Failed {
 		return i18n.Textf("[[rollout]]%s failed, %s", name, progress)
 	}
+
 	return i18n.Textf("[[rollout]]%s is %s, %s", name, r.State.Label(), progress)
 }
 
@@ -51,6 +55,7 @@ func RolloutLabel(r status.RolloutStatus) i18n.Text {
 	case r.Stage != "":
 		return "rollout at a gate"
 	}
+
 	return "rolling out"
 }
 
@@ -94,6 +99,7 @@ func RolloutWait(r status.RolloutStatus, now time.Time) i18n.Text {
 		left := rollout.Duration(r.Until.Sub(now).Round(time.Second))
 		return i18n.Textf("%s (%s)", r.Detail(), i18n.Textf("%s to go", left))
 	}
+
 	return r.Detail()
 }
 
@@ -103,9 +109,11 @@ func RolloutTag(s status.Status) i18n.Text {
 	if s.Surge {
 		surge = "surge"
 	}
+
 	if s.Weight != nil {
 		weight = i18n.Textf("w%d", *s.Weight)
 	}
+
 	return i18n.Join(" ", surge, ages[s.Age], weight)
 }
 
@@ -123,19 +131,23 @@ func RolloutAdvice(r status.RolloutStatus, command Command) i18n.Text {
 	if !r.Open() || (r.State == status.RolloutRunning && r.Stage == "" && r.NoReturn == "" && !r.Returning) {
 		return ""
 	}
+
 	var resume, promote i18n.Text
 	if r.State == status.RolloutPaused {
 		resume = i18n.Textf("%s goes on", command("do", "continue rollout"))
 	}
+
 	if r.Stage != "" {
 		promote = PromotionAdvice(command)
 	}
+
 	abort := i18n.Textf("%s returns to the last good release", command("do", "abort rollout"))
 	if r.NoReturn != "" {
 		abort = i18n.Textf("it cannot be aborted any more: %s", r.NoReturnText)
 	} else if r.Returning {
 		abort = i18n.Textf(`%s returns without waiting for "at least"`, command("back", "--at-once"))
 	}
+
 	return i18n.Join("; ", resume, promote, abort)
 }
 

@@ -81,11 +81,13 @@ func (s Save) result() i18n.Text {
 		for _, instance := range instances {
 			names = append(names, path.Base(instance))
 		}
+
 		slices.Sort(names)
 		if len(names) > 0 {
 			parts = append(parts, i18n.Textf(saveWords[result], api.Few(slices.Compact(names))))
 		}
 	}
+
 	switch {
 	case s.At.IsZero():
 		return i18n.Join("; ", s.Problems...)
@@ -100,6 +102,7 @@ func (s Save) result() i18n.Text {
 	case s.Migration:
 		return "no job of the project can run now"
 	}
+
 	return s.timed("nothing that runs has changed")
 }
 
@@ -131,5 +134,6 @@ func (s Save) of(what i18n.Text) i18n.Text {
 	case s.Migration || s.Rebuild:
 		return what
 	}
+
 	return i18n.Textf("brought up to date: %s", what)
 }

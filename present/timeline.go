@@ -18,7 +18,9 @@ func Timeline(r api.Rehearsal, width int, translate func(i18n.Text) string) []st
 	if len(r.Phases) == 0 || len(r.Serving) == 0 {
 		return nil
 	}
+
 	const widestCell = 7
+
 	margin := len("step") + 2
 	cell := len(strconv.Itoa(len(r.Phases))) + 1
 	for _, s := range r.Serving {
@@ -27,8 +29,10 @@ func Timeline(r api.Rehearsal, width int, translate func(i18n.Text) string) []st
 			cell = max(cell, len(strconv.Itoa(now.Serving))+1)
 		}
 	}
+
 	columns := moments(r, max(2, (width-margin)/cell))
 	cell = max(cell, min(widestCell, (width-margin)/len(columns)))
+
 	var labels, lines []string
 	row := func(label i18n.Text, text func(column int) string) {
 		line := ""
@@ -37,16 +41,20 @@ func Timeline(r api.Rehearsal, width int, translate func(i18n.Text) string) []st
 				line = fmt.Sprintf("%-*s%s", c*cell, line, t)
 			}
 		}
+
 		labels = append(labels, translate(label))
 		lines = append(lines, line)
 	}
+
 	row("time", func(c int) string { return rollout.Duration(time.Duration(columns[c]).Round(time.Second)) })
+
 	row("step", func(c int) string {
 		if n := phaseAt(r, columns[c]); c == 0 || n != phaseAt(r, columns[c-1]) {
 			return strconv.Itoa(n)
 		}
 		return ""
 	})
+
 	for _, s := range r.Serving {
 		worst := worstSamples(s, columns)
 		row(i18n.Raw(s.Type), func(c int) string { return strconv.Itoa(worst[c].Serving) })
@@ -55,12 +63,15 @@ func Timeline(r api.Rehearsal, width int, translate func(i18n.Text) string) []st
 			row("  new", func(c int) string { return strconv.Itoa(worst[c].New) })
 		}
 	}
+
 	for _, label := range labels {
 		margin = max(margin, len([]rune(label))+2)
 	}
+
 	for k, label := range labels {
 		lines[k] = fmt.Sprintf("%-*s%s", margin, label, lines[k])
 	}
+
 	return lines
 }
 
@@ -72,6 +83,7 @@ func moments(r api.Rehearsal, limit int) []api.Span {
 			all = append(all, now.At)
 		}
 	}
+
 	slices.Sort(all)
 	changes := slices.Clone(all)
 	for _, p := range r.Phases { // such as a watch, in which nothing changes
@@ -80,15 +92,18 @@ func moments(r api.Rehearsal, limit int) []api.Span {
 			all = append(all, p.Begins)
 		}
 	}
+
 	slices.Sort(all)
 	all = slices.Compact(all)
 	if len(all) <= limit {
 		return all
 	}
+
 	chosen := make([]api.Span, limit)
 	for k := range chosen {
 		chosen[k] = all[k*(len(all)-1)/(limit-1)]
 	}
+
 	return chosen
 }
 
@@ -115,5 +130,6 @@ func worstSamples(s api.Series, times []api.Span) []api.Sample {
 			}
 		}
 	}
+
 	return worst
 }

@@ -21,6 +21,7 @@ func TestTimelineKeepsTheWorstMoment(t *testing.T) {
 			{At: 7200 * second, Serving: 2, Old: 0, New: 2},
 		}}},
 	}
+
 	for width, want := range map[int]string{
 		80: `
 time   0s     1s     2s     11s    2h
@@ -39,6 +40,7 @@ Web    0 2
 			t.Errorf("width %d:%s", width, got)
 		}
 	}
+
 	if gaps := r.Gaps(); len(gaps) != 1 || gap(gaps[0]).String() != "no Web serves for about 9s" {
 		t.Error(gaps)
 	}

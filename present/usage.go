@@ -33,10 +33,12 @@ func Figures(f api.Figures) FigureCells {
 		c.CPU = fmt.Sprintf("%d%%", (l.MilliCPU+5)/10)
 		c.Memory = scaled(l.Memory, 1024, "KMGTPE")
 	}
+
 	if t := f.Traffic; t != nil {
 		c.Requests = ShortCount(t.Requests)
 		c.Errors = ShortCount(t.Errors)
 	}
+
 	return c
 }
 
@@ -47,12 +49,15 @@ func scaled(n int64, step float64, units string) string {
 	if n < 1000 {
 		return strconv.FormatInt(n, 10)
 	}
+
 	value := float64(n) / step
 	for ; value >= 999.5; value /= step {
 		units = units[1:]
 	}
+
 	if value < 9.95 {
 		return fmt.Sprintf("%.1f%c", value, units[0])
 	}
+
 	return fmt.Sprintf("%.0f%c", value, units[0])
 }

@@ -37,12 +37,14 @@ func MissingImports(needs []model.Import, s status.Status) (missing []model.Impo
 	for _, i := range s.Imports {
 		seen = append(seen, i.Prefix)
 	}
+
 	for _, n := range needs {
 		if !slices.Contains(seen, n.Prefix) {
 			seen = append(seen, n.Prefix)
 			missing = append(missing, n)
 		}
 	}
+
 	return missing
 }
 

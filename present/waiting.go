@@ -18,6 +18,7 @@ func Activities(w api.Waiting, now time.Time) (lines []i18n.Text) {
 		}
 		lines = append(lines, i18n.Textf("%s: %s", group[0].Activity, api.Few(times)))
 	}
+
 	return lines
 }
 
@@ -29,6 +30,7 @@ func Troubles(w api.Waiting) (troubles [][]planline.Line) {
 			planline.Notef("%s: %s", api.Few(pathsOf(group)), group[0].Problem),
 		})
 	}
+
 	const maxConsoles = 3 // further machines of one image rarely say anything else
 	consoles := groups(w, func(p api.Progress) string { return strings.Join(p.Console, "\n") })
 	for _, group := range consoles[:min(len(consoles), maxConsoles)] {
@@ -38,6 +40,7 @@ func Troubles(w api.Waiting) (troubles [][]planline.Line) {
 		}
 		troubles = append(troubles, lines)
 	}
+
 	return troubles
 }
 
@@ -64,6 +67,7 @@ func groups(w api.Waiting, text func(api.Progress) string) (groups [][]api.Waiti
 			groups = append(groups, []api.WaitingMachine{m})
 		}
 	}
+
 	return groups
 }
 

@@ -20,10 +20,12 @@ func TestSamplesHaveTheBuiltinPackages(t *testing.T) {
 		if errors.Is(err, fs.ErrNotExist) {
 			return
 		}
+
 		lock, err := packages.ParseLock(string(text))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, l := range lock {
 			switch p := catalogue.Find(l.Name); {
 			case p == nil:

@@ -41,6 +41,7 @@ func Find(name string) (Sample, error) {
 		}
 		names = append(names, s.Name)
 	}
+
 	return Sample{}, i18n.Errorf("unknown sample %q: use one of %s", name, strings.Join(names, ", "))
 }
 

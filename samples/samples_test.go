@@ -78,14 +78,17 @@ func TestScenarioOfStorm(t *testing.T) { play(t, "storm", "scenarios/supervisors
 
 func play(t *testing.T, sample, name string) {
 	t.Helper()
+
 	s, err := Find(sample)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	story, err := scenario.Parse(name, texts(t, s)[name])
 	if err != nil || len(story.Acts) == 0 {
 		t.Fatalf("%s has no steps: %v", name, err)
 	}
+
 	app := load.Dir(s.FS, load.Options{}, nil).App
 	for seed := range uint64(10) {
 		if r := simulator.Run(app, simulator.Options{Seed: seed, Scenario: story}); !r.OK() {
@@ -105,17 +108,21 @@ func TestSamplesAreWhole(t *testing.T) {
 		if !app.Rollout {
 			t.Errorf("%s is missing", model.RolloutFile)
 		}
+
 		for _, c := range app.Graph.Components() {
 			if owner, _ := packages.Owner(c.File); owner != "" || app.Graph.IsMachine(c) {
 				continue
 			}
+
 			if policy := app.Graph.Policy(c.Name); policy.Service() || policy.Image {
 				continue
 			}
+
 			wanted := []lifecycle.Operation{lifecycle.Deploy, lifecycle.Start, lifecycle.Stop, lifecycle.Undeploy}
 			if len(app.Graph.Imports(c)) > 0 {
 				wanted = append(wanted, lifecycle.Update)
 			}
+
 			for _, op := range wanted {
 				name := "graph/" + c.Name + "/scripts/" + op.String() + ".sh"
 				if all[name] == "" {
@@ -123,9 +130,11 @@ func TestSamplesAreWhole(t *testing.T) {
 				}
 			}
 		}
+
 		for range model.Walk(app.Instances) {
 			return
 		}
+
 		t.Error("there is no instance")
 	})
 }
@@ -137,6 +146,7 @@ func TestRecipesAreStrict(t *testing.T) {
 			if path.Ext(name) != ".sh" {
 				continue
 			}
+
 			if !strings.HasPrefix(text, "#!/bin/bash\n# ") {
 				t.Errorf("%s: begin with #!/bin/bash, then say what it does", name)
 			}
@@ -162,6 +172,7 @@ func TestLampNeedsLittleShell(t *testing.T) {
 			lines += len(regexp.MustCompile(`(?m)^[ \t]*[^#\s]`).FindAllString(text, -1))
 		}
 	}
+
 	t.Logf("%d lines", lines)
 	if lines == 0 || lines > 100 {
 		t.Errorf("the recipes of %s have %d lines of shell, want at most 100", lamp.Name, lines)
@@ -188,6 +199,7 @@ func TestFindNamesWhatThereIs(t *testing.T) {
 	if s, err := Find("lamp"); err != nil || s.Name != "lamp" {
 		t.Errorf("got %v, %v", s.Name, err)
 	}
+
 	if _, err := Find("pony"); err == nil || !strings.Contains(err.Error(), "lamp, openpaas, hello") {
 		t.Errorf("got %v, want the names of the samples", err)
 	}
@@ -196,6 +208,7 @@ func TestFindNamesWhatThereIs(t *testing.T) {
 // texts returns the files of a sample without its packages, which have their own tests.
 func texts(t *testing.T, s Sample) map[string]string {
 	t.Helper()
+
 	all := map[string]string{}
 	err := fs.WalkDir(s.FS, ".", func(name string, d fs.DirEntry, err error) error {
 		if name == packages.Dir {
@@ -204,6 +217,7 @@ func texts(t *testing.T, s Sample) map[string]string {
 		if err != nil || d.IsDir() {
 			return err
 		}
+
 		text, err := fs.ReadFile(s.FS, name)
 		all[name] = string(text)
 		return err
@@ -211,5 +225,6 @@ func texts(t *testing.T, s Sample) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return all
 }

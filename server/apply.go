@@ -24,9 +24,11 @@ func (d managed) planning(ctx context.Context, q api.PlanQuery) (with managed, d
 	if err := checkQuery(q, d.Environment); err != nil {
 		return d, "", err
 	}
+
 	if !q.Back {
 		draft, err = d.uploaded(ctx, q.Files, false)
 	}
+
 	d.Running = d.WithFiles(draft, q.Unadmitted)
 	return d, draft, cmp.Or(err, d.Current().CheckOptions(q.Machines, q.Recipes))
 }
@@ -41,12 +43,18 @@ func checkQuery(q api.PlanQuery, environment string) error {
 	case q.Live && environment != "":
 		return api.ErrRefused.Errorf("saved files are never applied to the environment %s; push them", environment)
 	}
+
 	return nil
 }
 
 func wantedBy(q api.PlanQuery) release.Wanted {
 	return release.Wanted{
-		Back: q.Back, Release: q.Release, Restart: q.Restart, AtOnce: q.AtOnce, Live: q.Live, FreePorts: q.FreePorts,
+		Back:       q.Back,
+		Release:    q.Release,
+		Restart:    q.Restart,
+		AtOnce:     q.AtOnce,
+		Live:       q.Live,
+		FreePorts:  q.FreePorts,
 		NoRollback: q.NoRollback,
 	}
 }
@@ -65,10 +73,12 @@ func (d managed) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 	if err != nil {
 		return api.Plan{}, err
 	}
+
 	c, err := d.Propose(ctx, d.wanted(ctx, q))
 	if err != nil {
 		return api.Plan{}, err
 	}
+
 	return checked(c), nil
 }
 
@@ -78,6 +88,7 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 	if err != nil {
 		return err
 	}
+
 	if err := api.Require(ctx, api.Admin); err != nil && len(q.Trust) > 0 {
 		err = i18n.Errorf("allow the application to use the host of the manager: %w", err)
 		if d.Environment != "" {
@@ -86,12 +97,15 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 		}
 		return err
 	}
+
 	request := ctx
 	ctx = context.WithoutCancel(ctx)
+
 	send := func(part api.ApplyPart) { _ = sendPart(part) } // the client may have ended
 	if q.Revision {
 		defer func() { send(api.ApplyPart{Revision: d.Feed().Revision()}) }()
 	}
+
 	w := d.wanted(ctx, q.PlanQuery)
 	w.OrBack = q.OrBack && !q.Back
 	release, err := d.startInTurn(request, w, q.Approval, send, func(c deployment.Plan) error {
@@ -101,6 +115,7 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 			send(api.ApplyPart{Plan: &p})
 			send(api.ApplyPart{Other: otherPlan(p, q.Approval)})
 		}
+
 		if err == nil && len(q.Trust) > 0 {
 			err = d.Trust(c, q.Trust)
 		}
@@ -113,20 +128,25 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 		if err == nil {
 			err = sendPart(api.ApplyPart{Plan: &p})
 		}
+
 		if err != nil {
 			return err
 		}
+
 		return d.uploads.promote(draft)
 	})
 	if err != nil {
 		return err
 	}
+
 	if release != 0 {
 		send(api.ApplyPart{Release: release})
 	}
+
 	if q.Detach {
 		return nil
 	}
+
 	return d.report(ctx, release, q.Started || q.OrBack, send)
 }
 
@@ -162,6 +182,7 @@ func (d managed) report(ctx context.Context, release int, started bool, send fun
 	if !stuck && !errors.Is(failed, api.ErrReplaced) {
 		return failed
 	}
+
 	way, err := d.Releases().Rollback(ctx, release, stuck)
 	switch {
 	case err != nil:
@@ -174,16 +195,21 @@ func (d managed) report(ctx context.Context, release int, started bool, send fun
 	case !stuck: // the way back was faster than this response
 		send(api.ApplyPart{Kind: api.PartFailure, Text: way.Cause})
 	}
+
 	send(api.ApplyPart{Stuck: true, Status: &way.Stuck})
+
 	if errors.Is(way.Err, api.ErrNoVersion) {
 		return nil
 	}
+
 	if err = way.Err; err == nil {
 		err = d.followBack(ctx, way, send)
 	}
+
 	if err != nil {
 		return i18n.Errorf("the way back failed: %w", err)
 	}
+
 	return nil
 }
 
@@ -191,17 +217,21 @@ func (d managed) report(ctx context.Context, release int, started bool, send fun
 func (d managed) await(ctx context.Context, release int, started bool, send func(api.ApplyPart)) (err error) {
 	send, stop := d.sendWaiting(ctx, send)
 	defer stop()
+
 	if release != 0 {
 		if err = d.Releases().Await(ctx, release, send); errors.Is(err, api.ErrStuck) {
 			send(api.ApplyPart{Kind: api.PartFailure, Text: i18n.FromError(err)})
 		}
 	}
+
 	if err != nil || !started {
 		return err
 	}
+
 	if err = d.Started(ctx); err == nil && release != 0 { // it may be the next release that has started
 		err = d.Releases().Await(ctx, release, func(api.ApplyPart) {})
 	}
+
 	return err
 }
 
@@ -235,6 +265,7 @@ const rehearsalTimeout = 2 * time.Second
 // rehearse simulates the steps of a plan, which must have a digest; see package rehearsal.
 func rehearse(ctx context.Context, c deployment.Plan, q api.RehearsalQuery) (api.Rehearsal, error) {
 	t := c.Template()
+
 	digest := q.Digest
 	if digest == "" {
 		return api.Rehearsal{}, api.ErrBadRequest.Errorf("simulate a plan: give its digest")
@@ -242,27 +273,33 @@ func rehearse(ctx context.Context, c deployment.Plan, q api.RehearsalQuery) (api
 	if t == nil || c.Digest() != digest {
 		return api.Rehearsal{}, i18n.Errorf("simulate the plan %s: %w", digest, api.ErrOtherPlan)
 	}
+
 	if c.Empty() && c.Summary().Rollout != nil {
 		return api.Rehearsal{}, api.ErrRefused.Errorf("simulate the plan %s: it only follows an open rollout", digest)
 	}
 	if c.Readdresses() { // the simulator would miss those restarts, and promise too much
 		return api.Rehearsal{}, api.ErrRefused.Errorf("simulate the plan %s: it changes addresses of hosts", digest)
 	}
+
 	begun := time.Now()
 	enough := func() bool { return ctx.Err() != nil || time.Since(begun) > rehearsalTimeout }
 	scene, err := sceneOf(c, func() bool { return ctx.Err() != nil || (q.Quick && enough()) })
 	if err != nil {
 		return api.Rehearsal{}, err
 	}
+
 	scene.Quick = q.Quick
 	scene.Enough = enough
+
 	r := rehearsal.Rehearse(scene)
 	if r.Visitor != nil && c.Holds(*r.Visitor) { // the plan says that requests wait
 		r.Visitor = nil
 	}
+
 	if c.Diff.HasTrial() { // the simulated visitor would use that copy, and promise too much
 		r.Visitor = nil
 	}
+
 	return r, nil
 }
 
@@ -280,24 +317,29 @@ func checked(c deployment.Plan) api.Plan {
 	if p.Rollout != nil || (p.Conflict == nil && (len(c.Diff.Invariants) == 0 || p.Blocked() != nil)) {
 		return p
 	}
+
 	scene, _ := sceneOf(c, nil) // without a valid profile, it has the default durations
 	p.Conflict = rehearsal.Refusal(scene)
 	if p.Conflict != nil {
 		p.Blockers = []i18n.Text{p.Conflict.Headline}
 	}
+
 	return p
 }
 
 // simulatorOptions returns the durations and the limits that the application in a folder has.
 func simulatorOptions(dir string) (o simulator.Options, err error) {
 	o.Seed = 1
+
 	o.Profile, err = player.ReadProfile(dir)
 	if err != nil {
 		return o, err
 	}
+
 	p, err := preferences.Read(dir)
 	if err == nil {
 		o.Limits, _, err = p.Limits()
 	}
+
 	return o, err
 }

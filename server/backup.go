@@ -25,6 +25,7 @@ func (d managed) backup(ctx context.Context, _ api.None, send func(api.Bytes) er
 	if grant, _ := api.GrantOf(ctx); grant.Application != "" {
 		return api.ErrForbidden.Errorf("a backup has all applications and tokens, and this token is for one application")
 	}
+
 	return d.Audit(ctx, "back up the manager", func() error {
 		out := bufio.NewWriterSize(documentWriter(send), 64<<10)
 		if err := d.Backup(ctx, out); err != nil {
@@ -49,28 +50,36 @@ func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(a
 			return confirm(ctx, f, "end any other manager of the application")
 		},
 	}
+
 	o.Source, o.Environment = deployment.SplitReference(g.Reference)
+
 	var err error
 	o.Secrets, err = secret.Own(os.Getenv)
 	if err != nil {
 		return err
 	}
+
 	f, notes, err := g.Options.Host().Restore(ctx, q.Content, o)
 	if err != nil {
 		return err
 	}
+
 	// the manager is started also without the client
 	progress := func(text i18n.Text) { _ = send(api.Report{Text: text}) }
 	for _, note := range notes {
 		progress(note)
 	}
+
 	began := time.Now().Truncate(time.Second)
+
 	if _, err := g.start(context.WithoutCancel(ctx), g.launchFor(f), progress); err != nil {
 		return i18n.Errorf("the backup is restored, but %v: %w", f.NotRunning(), err)
 	}
+
 	if err := g.applyListen(ctx, f, progress); err != nil {
 		progress(i18n.FromError(err))
 	}
+
 	return reportTakeover(ctx, f.Manager(), began, progress)
 }
 
@@ -79,20 +88,24 @@ func reportTakeover(ctx context.Context, c *client.Client, began time.Time, prog
 	if err := c.AwaitAgents(ctx, progress); err != nil {
 		return err
 	}
+
 	tokens, err := client.Get(ctx, c, api.GetTokens, api.None{})
 	if err != nil {
 		progress(i18n.FromError(err))
 	}
+
 	var names []string
 	for _, t := range tokens {
 		if t.Expires.After(began) {
 			names = append(names, t.Name)
 		}
 	}
+
 	if names != nil {
 		progress(i18n.Textf("these tokens work, also if they were removed after the backup: %s",
 			strings.Join(names, ", ")))
 	}
+
 	return client.Stream(ctx, c, api.GetHistory, api.HistoryQuery{}, func(r api.Record) error {
 		if r.Kind == managerd.TakeoverRecord && !r.At.Before(began) {
 			progress(r.Text)

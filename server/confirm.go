@@ -33,13 +33,16 @@ func checkOperation(ctx context.Context, f deployment.Record, q api.OperationReq
 	if err != nil {
 		return nil, api.ErrBadRequest.Errorf("%w", err)
 	}
+
 	if set, ok := op.(manager.SetLogLevel); ok && !slices.Contains(logLevels, set.Level) {
 		return nil, api.ErrBadRequest.Errorf("%q is no log level; write one of %s",
 			set.Level, strings.Join(logLevels, ", "))
 	}
+
 	if op, err = authorize(ctx, q, op); err != nil {
 		return nil, err
 	}
+
 	return op, confirmOperation(ctx, f, op)
 }
 
@@ -63,9 +66,11 @@ func confirmOperation(ctx context.Context, f deployment.Record, op manager.Op) e
 	case manager.Raise:
 		harms = isProtected(ctx, f)
 	}
+
 	if !harms {
 		return nil
 	}
+
 	return confirm(ctx, f, action)
 }
 
@@ -75,10 +80,12 @@ func checkFault(ctx context.Context, f deployment.Record, q api.FaultRequest) (f
 	if err != nil {
 		return nil, api.ErrBadRequest.Errorf("%w", err)
 	}
+
 	switch what.(type) {
 	case fault.Heal, fault.StartBroker:
 		return what, nil
 	}
+
 	return what, confirm(ctx, f, i18n.Textf("inject the fault %s", q.Fault))
 }
 
@@ -96,11 +103,13 @@ func checkRemoval(ctx context.Context, f deployment.Record, volumes bool) error 
 	if volumes {
 		action = "destroy the application and its volumes"
 	}
+
 	err := confirm(ctx, f, action)
 	if question, ok := err.(*api.Error); ok && question.Is(api.ErrConfirm) {
 		steps, count := removalSteps(ctx, f)
 		return question.WithText("steps", steps).With("stepCount", strconv.Itoa(count))
 	}
+
 	return err
 }
 
@@ -110,22 +119,27 @@ func removalSteps(ctx context.Context, f deployment.Record) (text i18n.Text, cou
 	if err != nil {
 		return i18n.Textf("its instances cannot be listed: %s", err), 0
 	}
+
 	lines := []i18n.Text{i18n.Textf("%s in %s: these steps will be done:", f.Name, f.Environment)}
 	_, _, err = f.OnHost().FindManager(ctx, "", f.Reference())
+
 	recipes := !errors.Is(err, api.ErrNoManager) || f.NeedsManagerToEnd(time.Now())
 	for _, st := range slices.Backward(app.Statuses) {
 		step := i18n.Textf("- undeploy %s (%s)", st.Path, st.Component)
 		if st.Machine {
 			step = i18n.Textf("- remove machine %s (%s)", st.Path, st.Component)
 		}
+
 		if st.State != lifecycle.NotDeployed && (st.Machine || recipes) {
 			lines = append(lines, i18n.Join("  ", step, i18n.Raw(st.Address)))
 		}
 	}
+
 	warning := i18n.Text("undeploy recipes may delete data, and the disks of removed machines are lost")
 	if !recipes {
 		warning = "no manager runs, so no stop or undeploy recipe does, and the disks of removed machines are lost"
 	}
+
 	return i18n.Join("\n  ", append(lines, warning)...), len(lines) - 1
 }
 
@@ -146,20 +160,26 @@ func checkApproval(ctx context.Context, p api.Plan, a api.Approval) error {
 	if err := cmp.Or(p.Is(a.Digest), p.Is(a.Shown), p.Blocked()); err != nil {
 		return err
 	}
+
 	if len(p.Joins) > 0 {
 		return checkJoin(ctx, p, a)
 	}
+
 	losses := i18n.Join("\n", p.Losses()...)
+
 	if a.Upgrade && p.LosesData && p.Rollout == nil { // an open rollout was confirmed when it began
 		return api.ErrLosesData.With("digest", p.Digest).WithText("losses", losses).Errorf(
 			"the plan can lose data, so it is no mere upgrade: if that is right, give only its digest %s", p.Digest)
 	}
+
 	if p.Confirm == "" || a.Digest != "" || a.Upgrade {
 		return nil
 	}
+
 	if answer := api.CallerOf(ctx).Confirmed; answer != "" {
 		return api.CheckName(answer, p.Confirm)
 	}
+
 	return api.ErrConfirm.With("environment", p.Confirm).With("digest", p.Digest).WithText("losses", losses).Errorf(
 		"the plan stops something that runs: if that is right, give its digest %s, or confirm with the name %s",
 		p.Digest, p.Confirm)
@@ -171,9 +191,11 @@ func checkJoin(ctx context.Context, p api.Plan, a api.Approval) error {
 	if a.Digest != "" || a == (api.Approval{}) {
 		return nil
 	}
+
 	if answer := api.CallerOf(ctx).Confirmed; answer != "" {
 		return api.CheckName(answer, p.Confirm)
 	}
+
 	return api.ErrConfirm.With("environment", p.Confirm).With("digest", p.Digest).Errorf(
 		"the plan adds the application %s: if that is right, give its digest %s, or confirm with the name %s",
 		p.App, p.Digest, p.Confirm)

@@ -41,21 +41,26 @@ func TestUpgradeAllowsAllButTheLossOfData(t *testing.T) {
 				d.serve().ok(upgradeAndWait)
 				d.Edit(".roboconf/environments/production.properties", "\n", "\ndisposable = "+tt.disposable+"\n")
 				tt.change(d)
+
 				p := d.plan()
 				before := d.states()
+
 				var lost []string
 				for _, s := range p.Steps {
 					if s.Loss != "" {
 						lost = append(lost, s.Path)
 					}
 				}
+
 				if p.Empty || strings.Join(lost, " ") != tt.lost || p.LosesData != (tt.lost != "") {
 					t.Fatalf("it loses %q, want %q: %+v", lost, tt.lost, p)
 				}
+
 				if !p.LosesData {
 					d.ok(upgradeAndWait)
 					return
 				}
+
 				digest := `POST /v1/apply {"started": true, "digest": "` + p.Digest + `"`
 				for _, request := range []string{upgradeAndWait, digest + `, "upgrade": true}`} {
 					e := d.refused(http.StatusPreconditionFailed, "loses_data", request, confirming(protected))
@@ -65,6 +70,7 @@ func TestUpgradeAllowsAllButTheLossOfData(t *testing.T) {
 						t.Errorf("%s: %v, then %s", request, e.Args, d.states())
 					}
 				}
+
 				d.ok(digest + "}")
 			})
 		})

@@ -17,6 +17,7 @@ func (d managed) consoleRoutes(r router) {
 			return rehearse(ctx, d.Proposed(), q)
 		},
 	}
+
 	stream(r, api.GetConsoleUpdates, views.Follow)
 	reply(r, api.GetConsolePage, views.Page)
 }

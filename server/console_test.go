@@ -46,6 +46,7 @@ func requestOf(a api.Act) string { return "POST " + api.Prefix + a.Route + " " +
 func TestConsoleGetsChangesAndHeartbeats(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := started(t, onThisHost)
+
 		var health, state string
 		var entries []api.JournalEntry
 		began := time.Now()
@@ -56,19 +57,24 @@ func TestConsoleGetsChangesAndHeartbeats(t *testing.T) {
 			} else if first {
 				d.ok(operating("stop /vm/server"))
 			}
+
 			if u.Summary != nil {
 				health = u.Summary.Badges[0].Label
 			}
+
 			for _, row := range u.Rows {
 				state = fmt.Sprint(len(u.Rows), row.Path, row.State)
 			}
+
 			entries = append(entries, u.Entries...)
 			last = time.Now()
 			return time.Since(began) > 10*time.Second
 		})
+
 		if health != "1 démarrée sur 2" || state != "1/vm/server{off arrêtée}" {
 			t.Error(health, state)
 		}
+
 		if diff := cmp.Diff(d.journal("timeline&lang=fr"), entries); diff != "" {
 			t.Errorf("the timeline (-stored +followed):\n%s", diff)
 		}
@@ -84,12 +90,14 @@ func TestJournalsContinueWithTheNextManager(t *testing.T) {
 		d.Close()
 		d.serve().ok(operating("start /vm/server"))
 		pass(5 * time.Second)
+
 		for name, known := range before {
 			all := d.journal(name)
 			rest := d.journal(fmt.Sprintf("%s&after=%d", name, known[len(known)-1].Seq))
 			if diff := cmp.Diff(all, slices.Concat(known, rest)); diff != "" || len(rest) < 2 {
 				t.Errorf("%s continues with %v:\n%s", name, rest, diff)
 			}
+
 			for limit := 1; limit <= len(all); limit++ {
 				if diff := cmp.Diff(all[len(all)-limit:], d.journal(fmt.Sprint(name, "&limit=", limit))); diff != "" {
 					t.Errorf("the last %d of %s:\n%s", limit, name, diff)
@@ -103,21 +111,26 @@ func TestConsoleRollsOutAndReturns(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := started(t, protected)
 		d.change("watch Server for 1h\n")
+
 		apply := d.cards("plan")[0].Acts[0]
 		if want := "roboconf push --to " + protected + " --apply " + d.plan().Digest; apply.Command != want {
 			t.Errorf("%s, want %s", apply.Command, want)
 		}
+
 		d.refused(http.StatusPreconditionRequired, api.ErrConfirm.Code, requestOf(apply))
 		d.ok(requestOf(apply), confirming(apply.Confirm))
 		pass(time.Minute)
+
 		rollout := d.cards("rollout")[0]
 		if got := fmt.Sprint(rollout.Stages); got != "[{waiting at this gate: new Server on 1 of 1 instances}]" {
 			t.Error(got)
 		}
+
 		if plan := d.cards("plan"); len(plan) != 1 || plan[0].Acts != nil ||
 			rollout.Title != "Rollout 2, to release 2" {
 			t.Errorf("the plan during %q: %+v", rollout.Title, plan)
 		}
+
 		d.ok(requestOf(rollout.Acts[0]), confirming(protected))
 		pass(time.Minute)
 		for _, want := range []string{"wait at a gate: new Server on 1 of 1", "promote rollout", "rollout 2 is done"} {
@@ -125,9 +138,11 @@ func TestConsoleRollsOutAndReturns(t *testing.T) {
 				t.Errorf("want %q once in %s", want, got)
 			}
 		}
+
 		if got := d.cards("rollout")[1].Links[0].Fragment; got != "app=shop&release=1&view=plan" {
 			t.Error(got)
 		}
+
 		d.ok(requestOf(d.cards("plan&release=1")[0].Acts[0]), confirming(protected))
 		pass(time.Minute)
 		if got := fmt.Sprint(d.cards("rollout")[0]); !strings.Contains(got, "Returns to Release 1") {
@@ -141,11 +156,13 @@ func TestConsoleFollowsTheGrant(t *testing.T) {
 		d := started(t, onThisHost)
 		d.Must(d.Join(fixture.App(t, "other", nil)))
 		d.change("")
+
 		as := func(g api.Grant) script {
 			return newScript(t, http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 				Handler(d.Running, "test").ServeHTTP(w, req.WithContext(api.WithGrant(req.Context(), g)))
 			}))
 		}
+
 		reader := as(api.Grant{Role: api.Reader, Application: "shop"})
 		operator := as(api.Grant{Role: api.Operator})
 		one := reader.cards("applications")
@@ -153,6 +170,7 @@ func TestConsoleFollowsTheGrant(t *testing.T) {
 		if len(one) != 1 || len(all) != 2 {
 			t.Errorf("the reader sees %v, the operator %v", one, all)
 		}
+
 		const server = "instance&path=/vm/server"
 		for want, act := range map[string]api.Act{
 			"this needs the role operator, and yours is reader": reader.cards(server)[0].Acts[1],
@@ -194,6 +212,7 @@ func TestTimelineMarksRefusals(t *testing.T) {
 		before := len(d.journal("timeline"))
 		d.refused(http.StatusNotFound, api.ErrNoInstance.Code, operating("stop /vm/wbe"))
 		d.refused(http.StatusNotFound, api.ErrNoInstance.Code, operating("stop all /wm"))
+
 		for lang, want := range map[string]string{
 			"en": "{failed refused}stop /vm/wbe: shop has no such instance",
 			"fr": "{failed refusé}arrêter /vm/wbe : shop n'a pas cette instance",

@@ -18,12 +18,14 @@ func TestConsoleShowsValuesAndChangesWithoutSecrets(t *testing.T) {
 			fixture.Instances: "instance of VM { name: vm; instance of Server { name: server; } " +
 				"instance of Client { name: client; } }\n",
 		})
+
 		see := func(view, want string) {
 			t.Helper()
 			if got := fmt.Sprint(d.cards(view)); !strings.Contains(got, want) || strings.Contains(got, "hunter2") {
 				t.Errorf("%s lacks %q, or has the password: %s", view, want, got)
 			}
 		}
+
 		see("plan", "Changes since release 1")
 		d.ok(applyAndWait)
 		see("instance&path=/vm/server", "Server.port 81")
@@ -39,6 +41,7 @@ func TestConsoleSearchesBeforeItLimits(t *testing.T) {
 		d := started(t, onThisHost)
 		d.ok(operating("stop /vm/server"))
 		d.ok(operating("start /vm/server"))
+
 		found := d.journal("actions&limit=1&search=ST.P%20/")
 		if len(found) != 1 || !strings.Contains(found[0].Text, "stop") {
 			t.Error(found)

@@ -15,11 +15,13 @@ func diff(ctx context.Context, f deployment.Record, q api.DiffQuery, last deploy
 	if err != nil || c.From == 0 {
 		return c.Diff, err
 	}
+
 	folder := cmp.Or(c.New.Folder, c.Old.Folder)
 	c.Files, err = changes.Application(ctx, c.OldDir, c.NewDir, f.Environment, folder)
 	if api.Require(ctx, api.Author) != nil {
 		changes.WithoutLines(c.Files)
 	}
+
 	return c.Diff, err
 }
 
@@ -32,8 +34,10 @@ func (g *Gateway) diff(ctx context.Context, q api.DiffQuery) (api.Diff, error) {
 	if err != nil {
 		return api.Diff{}, err
 	}
+
 	if last, there := g.kept(); there || q.Digest == "" {
 		return diff(ctx, f, q, last)
 	}
+
 	return ask(ctx, f, api.GetDiff, q, nil)
 }

@@ -102,6 +102,7 @@ func TestWrongRequestsToAManager(t *testing.T) {
 
 func TestWrongRequestsToAGateway(t *testing.T) {
 	t.Parallel()
+
 	d := prepare(t, onThisHost).listen()
 	s := newScript(t, d.gateway().routes())
 	s.ok(applyAndWait)
@@ -184,6 +185,7 @@ var situations = []struct {
 
 func TestSituationsThatFailARequest(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range situations {
 		t.Run(string(c.code), func(t *testing.T) {
 			t.Parallel()
@@ -211,15 +213,19 @@ func TestEveryCodeIsTested(t *testing.T) {
 	for _, f := range slices.Concat(wrongRequests, wrongForManagers, []failure{unhealthy("store")}) {
 		tested[f.code] = true
 	}
+
 	for _, c := range situations {
 		tested[c.code] = true
 	}
+
 	for _, c := range refusedAtThePort {
 		tested[c.code] = true
 	}
+
 	for code, err := range lateErrors {
 		tested[code] = errorOf(err).Code == code
 	}
+
 	for _, kind := range api.ErrorKinds() {
 		if !tested[kind.Code] {
 			t.Errorf("no request fails with %s", kind.Code)

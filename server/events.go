@@ -28,6 +28,7 @@ func (d managed) serveEvents(w http.ResponseWriter, req *http.Request) {
 			return send(u)
 		})
 	})
+
 	r.ServeHTTP(out, req)
 }
 
@@ -50,20 +51,31 @@ func (d managed) events(ctx context.Context, q api.EventQuery, send func(api.Upd
 	if err := q.Check(); err != nil {
 		return err
 	}
+
 	if !q.State {
 		return d.follow(ctx, q, func(e feed.Event) error { return send(api.Update{Event: e}) })
 	}
+
 	if !release.MaySeeValues(ctx) {
 		send = redacting(send)
 	}
+
 	app, revision, records, err := d.Manager().SnapshotWithHistory(d.Name, q.History)
 	source := updates.Source{
-		First: api.View{App: app, Faults: d.Faults(), Revision: revision}, HistoryErr: err, Tracker: d.tracker,
-		Views: d.views, Events: d.followOrSkip, Output: d.ReadLog, Facts: d.MachineFacts, AgentLog: d.FollowAgentLog,
+		First:      api.View{App: app, Faults: d.Faults(), Revision: revision},
+		HistoryErr: err,
+		Tracker:    d.tracker,
+		Views:      d.views,
+		Events:     d.followOrSkip,
+		Output:     d.ReadLog,
+		Facts:      d.MachineFacts,
+		AgentLog:   d.FollowAgentLog,
 	}
+
 	for _, r := range slices.Backward(records) {
 		source.History = append(source.History, api.Record(r))
 	}
+
 	return source.Send(ctx, q, send)
 }
 
@@ -86,6 +98,7 @@ func (d managed) follow(ctx context.Context, q api.EventQuery, take func(feed.Ev
 	if q.Each {
 		merge = 0
 	}
+
 	return d.Feed().Follow(ctx, q.Since, merge, func(e feed.Event) error {
 		if e.App != "" && e.App != d.Name { // clients know how far they are
 			e = feed.Event{Rev: e.Rev, Time: e.Time}
@@ -100,6 +113,7 @@ func (d managed) followOrSkip(ctx context.Context, q api.EventQuery, take func(f
 		if err := d.follow(ctx, q, take); !errors.Is(err, feed.ErrMissed) {
 			return err
 		}
+
 		q.Since = d.Feed().Revision()
 		if err := take(feed.Event{Rev: q.Since, Time: time.Now()}); err != nil {
 			return err
@@ -121,6 +135,7 @@ func (d managed) views(ctx context.Context, take func(api.View) error) error {
 		if err := take(api.View{App: app, Faults: d.Faults(), Revision: revision}); err != nil {
 			return err
 		}
+
 		select {
 		case <-time.After(mergeInterval):
 		case <-d.Removal().Finished():
@@ -128,6 +143,7 @@ func (d managed) views(ctx context.Context, take func(api.View) error) error {
 		case <-ctx.Done():
 			return nil
 		}
+
 		within, cancel := context.WithTimeout(ctx, faultsEvery)
 		err := d.Manager().Wait(within, d.Name, func(a api.App) bool {
 			return a.Version != app.Version || a.Name != app.Name || d.Feed().Revision() != revision
@@ -144,10 +160,12 @@ func storedState(f deployment.Record, q api.EventQuery, send func(api.Update) er
 	if err := q.Check(); err != nil || !q.State {
 		return cmp.Or(err, f.NotRunning())
 	}
+
 	app, err := f.StoredApp(f.Name)
 	if err != nil {
 		return err
 	}
+
 	source := updates.Source{First: api.View{App: app}}
 	if q.History > 0 {
 		source.HistoryErr = sendHistory(api.HistoryQuery{Limit: q.History}, f.StoredHistory, func(r api.Record) error {
@@ -155,5 +173,6 @@ func storedState(f deployment.Record, q api.EventQuery, send func(api.Update) er
 			return nil
 		})
 	}
+
 	return source.SendFirst(q, send)
 }

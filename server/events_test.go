@@ -34,6 +34,7 @@ import (
 // For any sequence of views, applying the differences gives the last one.
 func TestStateChanges(t *testing.T) {
 	t.Parallel()
+
 	chance := seed.Rand(t)
 	types := []*model.Component{{Name: "VM"}, {Name: "Web"}}
 	graphs := []*model.Graph{nil, model.NewGraph(types[:1], nil), model.NewGraph(types, nil)}
@@ -61,18 +62,22 @@ func TestStateChanges(t *testing.T) {
 				}
 			}
 		}
+
 		text, err := json.Marshal(api.Update{Event: feed.Event{Rev: now.Revision}, State: new(now.Since(last))})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var sent api.Update
 		if err := json.Unmarshal(text, &sent); err != nil {
 			t.Fatal(err)
 		}
+
 		copied = copied.After(sent)
 		if !equalViews(copied, now) || copied.Revision != now.Revision {
 			t.Fatalf("after %s:\n%+v\nwant\n%+v", text, copied, now)
 		}
+
 		last = now
 	}
 }
@@ -80,11 +85,13 @@ func TestStateChanges(t *testing.T) {
 func anyStatus(chance *rand.Rand, path string) manager.Status {
 	s := manager.Status{Path: path, Component: "VM", Machine: true, Since: time.Unix(chance.Int64N(1e9), 5).UTC()}
 	s.State = lifecycle.States()[chance.IntN(len(lifecycle.States()))]
+
 	if chance.IntN(2) == 0 {
 		vars := []model.Variable{{Name: "DB.ip", Value: model.Text("10.0.0.1")}}
 		s.Imports = []message.Import{{Prefix: "DB", Path: "/db", Vars: vars}}
 		s.Failure = &lifecycle.Failure{Operation: "start", Message: "no license", ExitCode: 3}
 	}
+
 	return s
 }
 
@@ -93,14 +100,17 @@ func equalViews(a, b api.View) bool {
 	text := func(v api.View) string {
 		d := model.Descriptor{Name: v.App.Name, Description: v.App.Description, Exports: v.App.Exports}
 		d.ExportsPrefix = v.App.ExportsPrefix
+
 		template := &model.Application{Descriptor: d, Graph: v.App.Graph, Instances: v.App.Instances}
 		stored, err := manager.EncodeEvent(manager.Do{Op: manager.Create{Template: template, Recipes: v.App.Recipes}})
 		rest, other := json.Marshal([]any{v.App.Statuses, v.Faults, v.App.Automation, v.App.Template})
 		if err := errors.Join(err, other); err != nil {
 			panic(err)
 		}
+
 		return string(stored) + strings.ReplaceAll(string(rest), "null", "[]")
 	}
+
 	return text(a) == text(b)
 }
 
@@ -111,6 +121,7 @@ func withClient(t *testing.T, sample string, test func(*testing.T, *fixture.Depl
 		d.Up()
 		near, far := net.Pipe()
 		defer near.Close()
+
 		go serveOne(far, Handler(d.Running, "test"))
 		test(t, d, &client.Client{Transport: client.Over(near)})
 	})
@@ -122,6 +133,7 @@ func TestWatch(t *testing.T) { withClient(t, "lamp", testWatch) }
 func testWatch(t *testing.T, d *fixture.Deployment, c *client.Client) {
 	ctx, cancel := context.WithCancel(deploymenttest.Context(t))
 	defer cancel()
+
 	views := make(chan api.View)
 	go func() {
 		defer close(views)
@@ -130,8 +142,10 @@ func testWatch(t *testing.T, d *fixture.Deployment, c *client.Client) {
 			return nil
 		}) // until ctx ends
 	}()
+
 	awaitCopy := func() {
 		t.Helper()
+
 		for seen := range views {
 			app, _ := d.Manager().App(d.Name)
 			text := &model.Application{Graph: app.Graph, Instances: app.Instances, Scripts: app.Automation.Scripts}
@@ -140,8 +154,10 @@ func testWatch(t *testing.T, d *fixture.Deployment, c *client.Client) {
 				return
 			}
 		}
+
 		t.Fatal("the client has no equal copy")
 	}
+
 	awaitCopy()
 	more := &model.Instance{Name: "more", Component: "VM", Data: map[string]string{"size": "large"}} // it has no words
 	for _, op := range []manager.Op{
@@ -151,15 +167,19 @@ func testWatch(t *testing.T, d *fixture.Deployment, c *client.Client) {
 	} {
 		d.Must(c.Operate(ctx, op))
 	}
+
 	app, _ := d.Manager().App(d.Name)
 	if i := model.Find(app.Instances, "/more"); i == nil || i.Component != "VM" || i.Data["size"] != "large" ||
 		app.Description != "another text" {
 		t.Errorf("the operations were not executed: %+v %q", i, app.Description)
 	}
+
 	awaitCopy()
 	cancel()
+
 	for range views {
 	}
+
 	d.Remove()
 }
 
@@ -180,9 +200,11 @@ func testStreamHasNoGapAndNoDouble(t *testing.T, d *fixture.Deployment, c *clien
 				if i == before {
 					d.Send(op)
 				}
+
 				delay := time.Duration(chance.IntN(2)*chance.IntN(3000)) * time.Millisecond
 				work.Go(func() {
 					time.Sleep(delay)
+
 					r := replay{states: map[string]string{}, at: map[uint64]map[string]string{}}
 					q := api.EventQuery{State: true, History: 100_000, Each: true}
 					err := client.Follow(ctx, c, api.GetEvents, q, func(u api.Update) error {
@@ -191,17 +213,21 @@ func testStreamHasNoGapAndNoDouble(t *testing.T, d *fixture.Deployment, c *clien
 						}
 						return io.EOF
 					})
+
 					if !errors.Is(err, io.EOF) {
 						t.Error(err)
 					}
 				})
 			}
+
 			if op == (manager.StopAll{}) {
 				d.Reach(lifecycle.DeployedStopped, "/back/mysql")
 			}
 		}
+
 		d.Reach(lifecycle.DeployedStarted)
 	}
+
 	synctest.Wait()
 	d.Send(manager.Describe{Description: last})
 	work.Wait()
@@ -223,17 +249,21 @@ func (r *replay) take(u api.Update) error {
 				r.states[record.Instance] = record.To
 			}
 		}
+
 	case api.StateUpdate:
 		r.view = r.view.After(u)
 		states := map[string]string{}
 		for _, st := range r.view.App.Statuses {
 			states[st.Path] = st.State.String()
 		}
+
 		if !maps.Equal(states, r.at[u.Rev]) {
 			return fmt.Errorf("the state at %d is %v, but events up to %d say %v",
 				u.Rev, states, r.revision, r.at[u.Rev])
 		}
+
 		return nil
+
 	case feed.Changed:
 		if u.Path == "" { // of the application
 			break
@@ -243,9 +273,11 @@ func (r *replay) take(u api.Update) error {
 		}
 		r.states[u.Path] = u.To.String()
 	}
+
 	if u.What != api.HistoryUpdate && u.Rev != r.revision+1 {
 		return fmt.Errorf("revision %d follows %d", u.Rev, r.revision)
 	}
+
 	r.revision = u.Rev
 	r.at[u.Rev] = maps.Clone(r.states)
 	return nil
@@ -264,12 +296,15 @@ func testSlowReaderKeepsTheState(t *testing.T, d *fixture.Deployment, _ *client.
 			}
 			d.Send(manager.Describe{Description: "later"})
 		}
+
 		v = v.After(u)
 		if v.App.Description == "later" {
 			return io.EOF
 		}
+
 		return nil
 	})
+
 	if v.App.Description != "later" {
 		t.Errorf("the stream ends with %v before the state has changed", err)
 	}
@@ -284,6 +319,7 @@ func testApplyReportsItsRevision(t *testing.T, d *fixture.Deployment, c *client.
 	d.Set("/back/mysql", lifecycle.DeployedStopped)
 	revision, err := c.Apply(ctx, api.ApplyRequest{Revision: true, Started: true}, func(i18n.Text) {})
 	d.Must(err)
+
 	v, err := c.View(ctx)
 	if err != nil || revision <= before || v.Revision < revision {
 		t.Errorf("from revision %d to %d; the state has %d, %v", before, revision, v.Revision, err)
@@ -309,10 +345,12 @@ func testStoredStateComesOnce(t *testing.T, d *fixture.Deployment, _ *client.Cli
 	d.Close()
 	c, disconnect := (&Gateway{Program: Program{Options: d.Options}, Reference: d.Options.Source}).Connect()
 	defer disconnect()
+
 	all, err := client.List(t.Context(), c, api.GetEvents, api.EventQuery{State: true, History: 3, Output: true})
 	if err != nil || len(all) != 2 || len(all[0].History) != 3 || len(api.View{}.After(all[1]).App.Statuses) == 0 {
 		t.Errorf("%+v, %v", all, err)
 	}
+
 	if _, err := client.List(t.Context(), c, api.GetEvents, api.EventQuery{}); !errors.Is(err, api.ErrNoManager) {
 		t.Errorf("events without a manager: %v", err)
 	}
@@ -336,13 +374,16 @@ func TestOperationsAsJSON(t *testing.T) {
 		q, err := api.RequestFor(op)
 		text, _ := json.Marshal(q)
 		err = errors.Join(err, json.Unmarshal(text, &sent))
+
 		if bind, ok := op.(manager.Bind); ok && len(bind.Apps) == 0 {
 			op = manager.Bind{Prefix: bind.Prefix}
 		}
+
 		if got, other := sent.Op(); err != nil || !reflect.DeepEqual(got, op) {
 			t.Errorf("%+v as %s is %+v: %v, %v", op, text, got, err, other)
 		}
 	}
+
 	for _, q := range []api.OperationRequest{
 		{Add: &api.Addition{}},
 		{Operation: "resync", Execute: &api.Execution{}},
@@ -357,17 +398,21 @@ func TestOperationsAsJSON(t *testing.T) {
 // Of twenty clients one is stopped: the others get all events in order, and nobody waits.
 func TestAStoppedClient(t *testing.T) {
 	t.Parallel()
+
 	d := fixture.New(t, deploymenttest.Sample(t, "hello"))
 	d.Options.Listen = Program{Version: "test"}.Listen
 	d.Open()
+
 	c := d.Current().Manager()
 	at, err := d.Current().Socket()
 	d.Must(err)
 	stopped, err := net.Dial("unix", at)
 	d.Must(err)
 	defer stopped.Close()
+
 	_, err = io.WriteString(stopped, "GET /v1/events HTTP/1.1\r\nHost: roboconf\r\n\r\n") // it reads nothing
 	d.Must(err)
+
 	since := d.Feed().Revision()
 	const clients, events = 19, 5000
 	var work sync.WaitGroup
@@ -380,20 +425,25 @@ func TestAStoppedClient(t *testing.T) {
 				if e.Rev != next {
 					return fmt.Errorf("revision %d instead of %d", e.Rev, next)
 				}
+
 				next++
 				if next > since+events {
 					return io.EOF
 				}
+
 				return nil
 			})
+
 			if !errors.Is(err, io.EOF) {
 				t.Error(err)
 			}
 		})
 	}
+
 	for range events {
 		d.Feed().Publish(feed.Event{What: feed.Said, Text: i18n.Raw(strings.Repeat("x", 500))})
 	}
+
 	work.Wait()
 	d.Remove()
 }

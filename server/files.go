@@ -42,6 +42,7 @@ func (p Program) uploadsOf(source string, find func() (deployment.Record, error)
 	if below(p.Copies) || below(resolved) {
 		return uploads{source + "%draft", source, true}, nil // no escaped name ends like that
 	}
+
 	f, err := find()
 	return uploads{dir: filepath.Join(f.Dir, "uploads"), source: f.Source, copy: f.Uploaded()}, err
 }
@@ -53,11 +54,13 @@ func (u uploads) folder(digest string) (string, error) {
 	if digest == "" {
 		return "", nil
 	}
+
 	dir := filepath.Join(u.dir, "files-"+digest)
 	now := time.Now()
 	if !isDigest(digest) || os.Chtimes(dir, now, now) != nil {
 		return "", api.ErrNoFiles.With("digest", digest)
 	}
+
 	return dir, nil
 }
 
@@ -67,30 +70,37 @@ func (u uploads) add(list api.FileList) (api.Upload, error) {
 		return api.Upload{}, api.ErrBadRequest.Errorf("take the files: there are more than %d",
 			template.MaxPushedEntries)
 	}
+
 	upload := api.Upload{Digest: digestOf(list)}
 	if _, absent := u.folder(upload.Digest); absent == nil {
 		return upload, nil
 	}
+
 	known := u.contents()
 	for _, f := range list.Files {
 		if !fs.ValidPath(f.Path) || !filepath.IsLocal(f.Path) || (f.SHA256 != "" && !isDigest(f.SHA256)) {
 			return api.Upload{}, api.ErrBadRequest.Errorf("take the file %q: its path or its digest is wrong", f.Path)
 		}
+
 		if f.SHA256 != "" && known[f.SHA256] == "" {
 			upload.Missing = append(upload.Missing, f.SHA256)
 		}
 	}
+
 	if upload.Missing != nil {
 		slices.Sort(upload.Missing)
 		return api.Upload{Missing: slices.Compact(upload.Missing)}, nil
 	}
+
 	defer u.sweep()
+
 	dir := filepath.Join(u.dir, "files-"+upload.Digest)
 	if err := u.write(dir, func(to string) error { return copyFiles(to, list, known) }); err != nil {
 		if _, absent := u.folder(upload.Digest); absent != nil { // otherwise another client was faster
 			return api.Upload{}, i18n.Errorf("take the files: %w", err)
 		}
 	}
+
 	return upload, nil
 }
 
@@ -101,13 +111,16 @@ func (u uploads) derive(fill func(dir string) error) (string, error) {
 		return "", err
 	}
 	defer os.RemoveAll(temporary)
+
 	if err := fill(temporary); err != nil {
 		return "", err
 	}
+
 	list, err := api.ListFiles(os.DirFS(temporary))
 	if err != nil {
 		return "", err
 	}
+
 	digest := digestOf(list)
 	_ = os.Rename(temporary, filepath.Join(u.dir, "files-"+digest)) // it may be there already
 	return u.folder(digest)
@@ -125,10 +138,12 @@ func (u uploads) contents() map[string]string {
 	for _, f := range own.Files {
 		known[f.SHA256] = filepath.Join(u.source, f.Path)
 	}
+
 	entries, _ := os.ReadDir(u.dir) // there may be none
 	for _, e := range entries {
 		known[e.Name()] = filepath.Join(u.dir, e.Name())
 	}
+
 	return known
 }
 
@@ -142,14 +157,17 @@ func (u uploads) stage(fill, install func(temporary string) error) error {
 	if err := os.MkdirAll(u.dir, 0o700); err != nil {
 		return err
 	}
+
 	temporary, err := os.MkdirTemp(u.dir, "new-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(temporary)
+
 	if err := fill(temporary); err != nil {
 		return err
 	}
+
 	return install(temporary)
 }
 
@@ -158,18 +176,22 @@ func copyFiles(dir string, list api.FileList, contents map[string]string) error 
 	for _, f := range list.Files {
 		name := filepath.Join(dir, f.Path)
 		mode := fs.FileMode(0o600)
+
 		if f.SHA256 == "" {
 			if err := os.MkdirAll(name, 0o700); err != nil {
 				return err
 			}
 			continue
 		}
+
 		if f.Executable {
 			mode = 0o700
 		}
+
 		if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 			return err
 		}
+
 		digest, size, err := copyContent(name, mode, contents[f.SHA256], left)
 		left -= size
 		switch {
@@ -181,6 +203,7 @@ func copyFiles(dir string, list api.FileList, contents map[string]string) error 
 			return i18n.Errorf("%s changed meanwhile; try again", f.Path)
 		}
 	}
+
 	return nil
 }
 
@@ -191,10 +214,12 @@ func copyContent(name string, mode fs.FileMode, original string, limit int64) (d
 		return "", 0, err
 	}
 	defer in.Close()
+
 	out, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
 		return "", 0, err
 	}
+
 	sum := sha256.New()
 	size, err = io.Copy(io.MultiWriter(out, sum), io.LimitReader(in, limit+1))
 	return fmt.Sprintf("%x", sum.Sum(nil)), size, errors.Join(err, out.Close())
@@ -215,23 +240,27 @@ func (u uploads) receive(body io.Reader) error {
 	if err := os.MkdirAll(u.dir, 0o700); err != nil {
 		return err
 	}
+
 	archive := tar.NewReader(body)
 	for left := int64(template.MaxPushed); ; {
 		header, err := archive.Next()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
+
 		if err == nil && header.Size > left {
 			err = i18n.Errorf("they have more than %d MiB", template.MaxPushed>>20)
 		}
 		if err == nil {
 			err = u.keep(archive)
 		}
+
 		if _, ofDisk := errors.AsType[*fs.PathError](err); ofDisk {
 			return err
 		} else if err != nil {
 			return api.ErrBadRequest.Errorf("take the contents of files: %w", err)
 		}
+
 		left -= header.Size
 	}
 }
@@ -243,10 +272,12 @@ func (u uploads) keep(content io.Reader) error {
 		return err
 	}
 	defer file.Discard()
+
 	sum := sha256.New()
 	if _, err := io.Copy(io.MultiWriter(file, sum), content); err != nil {
 		return err
 	}
+
 	return file.Commit(filepath.Join(u.dir, fmt.Sprintf("%x", sum.Sum(nil))))
 }
 
@@ -289,8 +320,10 @@ func uploadRoutes(r router, find func() (uploads, error), added func(u uploads, 
 		if err == nil && upload.Digest != "" {
 			err = added(u, upload.Digest)
 		}
+
 		return upload, err
 	})
+
 	accept(r, api.PostContents, func(_ context.Context, q api.Contents) error {
 		u, err := find()
 		if err != nil {

@@ -24,14 +24,17 @@ import (
 // the contents that the gateway asked for.
 func copied(t *testing.T) (c *client.Client, g *Gateway, dir string, sent *[]string) {
 	t.Helper()
+
 	copies := t.TempDir()
 	dir = filepath.Join(copies, "staging", "shop")
 	g = &Gateway{
 		Program:   Program{Copies: copies, Options: deployment.Options{Root: t.TempDir()}},
 		Reference: dir + "@staging",
 	}
+
 	c, disconnect := g.Connect()
 	t.Cleanup(func() { _ = disconnect() })
+
 	sent = new([]string)
 	direct := c.Transport
 	c.Transport = func(ctx context.Context, r client.Request, take client.Take) error {
@@ -43,6 +46,7 @@ func copied(t *testing.T) (c *client.Client, g *Gateway, dir string, sent *[]str
 			return take(text)
 		})
 	}
+
 	return c, g, dir, sent
 }
 
@@ -57,11 +61,14 @@ func listed(t *testing.T, fsys fs.FS) api.FileList {
 
 func TestOnlyMissingContentsAreSent(t *testing.T) {
 	t.Parallel()
+
 	c, _, dir, sent := copied(t)
+
 	files := fstest.MapFS{
 		"graph/main.graph": {Data: []byte("VM {}")}, "graph/Web/start.sh": {Data: []byte("true"), Mode: 0o755},
 		"graph/Db/start.sh": {Data: []byte("true")}, "graph/Db/files": {Mode: fs.ModeDir}, "empty é": {},
 	}
+
 	for _, step := range []struct {
 		name   string
 		change func()
@@ -80,6 +87,7 @@ func TestOnlyMissingContentsAreSent(t *testing.T) {
 		if _, err := c.SendFiles(t.Context(), files); err != nil || len(*sent) != step.sent {
 			t.Errorf("%s: %d contents were sent, want %d: %v", step.name, len(*sent), step.sent, err)
 		}
+
 		got := listed(t, os.DirFS(dir))
 		want := listed(t, files)
 		if !reflect.DeepEqual(got, want) {
@@ -90,11 +98,13 @@ func TestOnlyMissingContentsAreSent(t *testing.T) {
 
 func TestOutputOfCommandsOutlivesNewFiles(t *testing.T) {
 	t.Parallel()
+
 	c, _, dir, _ := copied(t)
 	report := filepath.Join(dir, template.Output, "report")
 	if err := cmp.Or(os.MkdirAll(filepath.Dir(report), 0o700), os.WriteFile(report, nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
+
 	_, err := c.SendFiles(t.Context(), fstest.MapFS{"new": {}})
 	if _, lost := os.Stat(report); err != nil || lost != nil {
 		t.Error(err, lost)
@@ -103,6 +113,7 @@ func TestOutputOfCommandsOutlivesNewFiles(t *testing.T) {
 
 func TestWrongFilesAreRefused(t *testing.T) {
 	t.Parallel()
+
 	c, g, dir, _ := copied(t)
 	for _, f := range []api.File{{Path: "../out"}, {Path: "/etc/out"}, {Path: ""}, {Path: "a", SHA256: "../../key"}} {
 		if _, err := client.Get(t.Context(), c, api.PostFiles,
@@ -110,13 +121,16 @@ func TestWrongFilesAreRefused(t *testing.T) {
 			t.Errorf("%+v: %v", f, err)
 		}
 	}
+
 	noArchive := api.Contents{Body: api.Body{Content: strings.NewReader("text")}}
 	if err := client.Post(t.Context(), c, api.PostContents, noArchive); !errors.Is(err, api.ErrBadRequest) {
 		t.Errorf("contents that are no archive: %v", err)
 	}
+
 	if _, err := os.Stat(dir); err == nil {
 		t.Error("the application has files")
 	}
+
 	u, _ := g.uploads()
 	for _, digest := range []string{"..", strings.Repeat("0", 64)} {
 		if _, err := u.folder(digest); !errors.Is(err, api.ErrNoFiles) {
@@ -127,6 +141,7 @@ func TestWrongFilesAreRefused(t *testing.T) {
 
 func TestUploadsAreSweptAndLeaveTheFolderOfAUser(t *testing.T) {
 	t.Parallel()
+
 	u := uploads{dir: t.TempDir(), source: t.TempDir()}
 	add := func(name string) (digest, dir string) {
 		upload, err := u.add(api.FileList{Files: []api.File{{Path: name}}})
@@ -134,16 +149,20 @@ func TestUploadsAreSweptAndLeaveTheFolderOfAUser(t *testing.T) {
 		if err != nil || dir == "" {
 			t.Fatal(upload, err)
 		}
+
 		return upload.Digest, dir
 	}
+
 	first, dir := add("first")
 	if err := u.promote(dir); err != nil || listed(t, os.DirFS(u.source)).Files != nil {
 		t.Errorf("the folder of the user was changed: %v", err)
 	}
+
 	unused := time.Now().Add(-2 * uploadLife)
 	if err := os.Chtimes(dir, unused, unused); err != nil {
 		t.Fatal(err)
 	}
+
 	add("second")
 	if _, err := u.folder(first); !errors.Is(err, api.ErrNoFiles) {
 		t.Errorf("files that were not used stay: %v", err)

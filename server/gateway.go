@@ -47,12 +47,15 @@ func (g *Gateway) Connect() (c *client.Client, disconnect func() error) {
 func (g *Gateway) Serve(conn net.Conn) (err error) {
 	serveOne(conn, g.routes())
 	g.replaceHold(nil)
+
 	if g.Waiting != nil {
 		g.Waiting.Release()
 	}
+
 	for _, leave := range g.attached {
 		err = errors.Join(err, leave())
 	}
+
 	return err
 }
 
@@ -90,8 +93,10 @@ func (g *Gateway) added(u uploads, digest string) error {
 		digest = ""
 		dir = ""
 	}
+
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	g.digest = digest
 	g.draft = dir
 	return err
@@ -168,10 +173,12 @@ func forward[Q, V any](
 		if err != nil {
 			return err
 		}
+
 		var read func() error
 		if stored != nil {
 			read = func() error { return stored(f, q, send) }
 		}
+
 		return f.AskOrRead(ctx, func(c *client.Client) error { return client.Stream(ctx, c, route, q, send) }, read)
 	})
 }
@@ -188,10 +195,12 @@ func ask[Q, V any](
 			return err
 		}
 	}
+
 	err := f.AskOrRead(ctx, func(c *client.Client) (err error) {
 		value, err = client.Get(ctx, c, route, q)
 		return err
 	}, read)
+
 	return value, err
 }
 
@@ -201,9 +210,11 @@ func status(ctx context.Context, f deployment.Record, q api.None) (api.Status, e
 	if err != nil {
 		return st, err
 	}
+
 	if st.Running && st.API < revisionsVersion {
 		f.MarkForOldManager(ctx, st.Instances)
 	}
+
 	ports, err := deployment.Published(ctx, f)
 	return withPorts(st, ports), err
 }
@@ -231,10 +242,12 @@ func result(ctx context.Context, f deployment.Record, q api.ResultQuery) ([]stri
 	if !q.Now || !errors.Is(err, api.ErrOldManager) {
 		return open, err
 	}
+
 	records, err := client.List(ctx, f.Manager(), api.GetHistory, api.HistoryQuery{})
 	if err != nil {
 		return nil, err
 	}
+
 	app, err := f.App(ctx)
 	return deployment.OpenRequests(records, q.Operation, app), err
 }
@@ -249,13 +262,16 @@ func (g *Gateway) operate(ctx context.Context, q api.OperationRequest) error {
 	if err != nil {
 		return err
 	}
+
 	op, err := checkOperation(ctx, f, q)
 	if err != nil {
 		return err
 	}
+
 	if _, err = ask(ctx, f, api.PostOperation, q, nil); errors.Is(err, api.ErrNoManager) {
 		err = i18n.Errorf("%s: %w", operation.Words(op), err)
 	}
+
 	return err
 }
 
@@ -264,12 +280,15 @@ func (g *Gateway) inject(ctx context.Context, q api.FaultRequest) error {
 	if err == nil {
 		_, err = checkFault(ctx, f, q)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	if _, err = ask(ctx, f, api.PostFault, q, nil); errors.Is(err, api.ErrNoManager) {
 		err = i18n.Errorf("%s: %w", q.Fault, err)
 	}
+
 	return err
 }
 
@@ -281,5 +300,6 @@ func (g *Gateway) resolveDrift(ctx context.Context, q api.DriftRequest) error {
 	if err == nil {
 		_, err = ask(ctx, f, api.PostDrift, q, nil)
 	}
+
 	return err
 }

@@ -28,6 +28,7 @@ func (g *Gateway) hostRoutes(r router) {
 	ownerFinder(g.owner).routes(r)
 	reply(r, api.GetGenerated, g.generated)
 	reply(r, api.PostTrust, g.trust)
+
 	accept(r, api.PostTrustRemoval, func(context.Context, api.None) error {
 		err := deployment.TrustIn(g.Options.Root).Remove(g.trustedAs())
 		if errors.Is(err, trust.ErrNone) {
@@ -46,18 +47,23 @@ func (g *Gateway) environment() (e environment.Environment, p platform.Platform,
 	} else if err != nil {
 		return e, p, api.ErrFiles.Errorf("%w", err)
 	}
+
 	source, _ := deployment.SplitReference(g.Reference)
+
 	if p, err = g.Options.Platforms.ForEnvironment(e.Target); err != nil {
 		return e, p, i18n.Errorf("push %s: %w", source, err)
 	}
+
 	if os.Getenv(api.ByVariable) == "" {
 		return e, p, deployment.CheckKubeconfigs(g.Options.Root, g.Reference, e.Target)
 	}
+
 	missing, err := deployment.TrustIn(g.Options.Root).Missing(g.trustedAs(), deployment.TargetUses(e.Target))
 	if err == nil && len(missing) > 0 {
 		needed := &trust.Needed{Folder: name, Uses: missing}
 		err = api.ErrUntrusted.With("environment", name).Errorf("on the host of its manager, %w", needed)
 	}
+
 	return e, p, err
 }
 
@@ -74,6 +80,7 @@ func (g *Gateway) trust(context.Context, api.None) (api.Permission, error) {
 	if err != nil || len(p.Uses) == 0 {
 		return p, err
 	}
+
 	return p, deployment.TrustIn(g.Options.Root).Allow(p.Folder, p.Uses, time.Now())
 }
 
@@ -83,6 +90,7 @@ func (g *Gateway) preflight(ctx context.Context, q api.PreflightQuery) (out api.
 	if o, err := g.owner(); err == nil { // the plan reports errors
 		secrets = o.Secrets().Value
 	}
+
 	if name == "" {
 		out.Where, out.Needs = g.Options.Platforms.Find(q.Machines).Check(ctx,
 			"", nil, false, secrets, g.Options.Programs())
@@ -91,15 +99,18 @@ func (g *Gateway) preflight(ctx context.Context, q api.PreflightQuery) (out api.
 		}
 		return out, nil
 	}
+
 	e, p, err := g.environment()
 	if err != nil {
 		return out, err
 	}
+
 	if !q.Named {
 		var cancel func()
 		ctx, cancel = context.WithTimeout(ctx, api.AnswerTimeout)
 		defer cancel()
 	}
+
 	out.Where, out.Needs = p.Check(ctx, name, e.Target, q.Named, secrets, g.Options.Programs())
 	return out, nil
 }
@@ -119,6 +130,7 @@ func (g *Gateway) planned(ctx context.Context) (deployment.Record, error) {
 	if err != nil {
 		return deployment.Record{}, err
 	}
+
 	dir, _ := g.files()
 	app := load.Dir(os.DirFS(dir), load.Options{}, nil).App.Descriptor.Name
 	return deployment.Planned(ctx, l.options(g.Program, nil), app)
@@ -133,9 +145,11 @@ func (g *Gateway) generated(ctx context.Context, _ api.None) ([]api.GeneratedSec
 			err = nil
 		}
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	return f.Generated().List(f.Name)
 }
 
@@ -169,5 +183,6 @@ func (g *Gateway) clean(ctx context.Context, q api.CleanRequest) error {
 			err = errors.Join(err, o.Remove(ctx))
 		}
 	}
+
 	return err
 }

@@ -24,19 +24,23 @@ func (g *Gateway) logs(ctx context.Context, q api.LogQuery, send func(api.LogLin
 	if err != nil {
 		return err
 	}
+
 	if q.Follow {
 		ctx = api.WithTimeout(ctx, api.Never)
 	}
+
 	if q.Stay && q.Follow {
 		q.Stay = false
 		return followLogs(api.WithTimeout(ctx, 0), f, q, send)
 	}
+
 	switch err := askLogs(ctx, f, &q, send); {
 	case !errors.Is(err, api.ErrNoManager) && !errors.Is(err, api.ErrEnded):
 		return err
 	case errors.Is(err, api.ErrEnded) && f.IsRemoved():
 		return errLogRemoved
 	}
+
 	return f.StoredLogs(&q, send)
 }
 
@@ -47,10 +51,12 @@ func followLogs(ctx context.Context, f deployment.Record, q api.LogQuery, send f
 			noted = false
 			return send(l)
 		})
+
 		absent := errors.Is(err, api.ErrNoManager)
 		if absent {
 			err = f.NotRunning()
 		}
+
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -69,6 +75,7 @@ func followLogs(ctx context.Context, f deployment.Record, q api.LogQuery, send f
 			}
 			noted = true
 		}
+
 		if err := target.Pause(ctx, reconnectEvery); err != nil {
 			return err
 		}

@@ -81,6 +81,7 @@ func TestDeletedStateIsReported(t *testing.T) {
 				t.Errorf("the error is %v", err)
 			}
 		}
+
 		if left := d.Infra.Left(); machines == 0 || len(left) != machines {
 			t.Fatalf("of %d machines, %q are left", machines, left)
 		}
@@ -89,6 +90,7 @@ func TestDeletedStateIsReported(t *testing.T) {
 		if left := d.Infra.Left(); err != nil || len(left) > 0 {
 			t.Fatalf("down: %v; %q are left", err, left)
 		}
+
 		if _, err := d.client().Status(t.Context()); !errors.Is(err, api.ErrNoDeployment) {
 			t.Errorf("after down: %v", err)
 		}
@@ -119,6 +121,7 @@ func TestFailedFirstStartRemovesNothing(t *testing.T) {
 
 		refused := errors.New("another program listens there")
 		d.Options.Listen = func(*deployment.Running) (deployment.Listener, error) { return nil, refused }
+
 		_, err := deployment.Open(t.Context(), d.Options)
 
 		if !errors.Is(err, refused) || len(d.Infra.Left()) == 0 {

@@ -23,13 +23,16 @@ func (g *Gateway) launchOf(q api.ManagerRequest) (launch, error) {
 		l.Environment = f.Environment
 		l.Known = true
 	}
+
 	if l.Environment == "" || l.Known {
 		return l, nil
 	}
+
 	e, p, err := g.environment()
 	l.Machines = p.Kind
 	l.Target = e.Target
 	l.Recipes = deployment.Run
+
 	return l, err
 }
 
@@ -44,14 +47,18 @@ func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 	if err != nil {
 		return api.Plan{}, err
 	}
+
 	if err := checkQuery(q, l.Environment); err != nil {
 		return api.Plan{}, err
 	}
+
 	o := l.options(g.Program, g.Options.Progress)
 	o.Unadmitted = q.Unadmitted
+
 	if !q.Back {
 		q.Files, o.Draft = g.uploaded()
 	}
+
 	outdated := false
 	if f, err := g.find(); err == nil {
 		st, err := f.Manager().Status(ctx)
@@ -67,13 +74,16 @@ func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 			}
 		}
 	}
+
 	c, err := deployment.Preview(ctx, o, wantedBy(q))
 	if err != nil {
 		return api.Plan{}, err
 	}
+
 	g.keep(c)
 	p := checked(c)
 	p.Outdated = outdated
+
 	return p, nil
 }
 
@@ -82,6 +92,7 @@ func (g *Gateway) apply(ctx context.Context, q api.ApplyRequest, send func(api.A
 	if err != nil {
 		return err
 	}
+
 	q.Files, _ = g.uploaded()
 	return f.AskOrRead(ctx, func(c *client.Client) error { return client.Stream(ctx, c, api.PostApply, q, send) }, nil)
 }
@@ -103,10 +114,12 @@ func (g *Gateway) rehearsal(ctx context.Context, q api.RehearsalQuery) (api.Rehe
 	if c, there := g.kept(); there {
 		return rehearse(ctx, c, q)
 	}
+
 	f, err := g.find()
 	if err != nil {
 		return api.Rehearsal{}, err
 	}
+
 	return ask(ctx, f, api.GetRehearsal, q, nil)
 }
 
@@ -116,22 +129,27 @@ func (g *Gateway) approveRestart(ctx context.Context, l launch) error {
 	if l.Approval == (api.Approval{}) {
 		return api.ErrRestart
 	}
+
 	o := l.options(g.Program, nil)
 	if !l.Back {
 		_, o.Draft = g.uploaded()
 	}
+
 	w := release.Wanted{Back: l.Back, Release: l.Release, Restart: l.Restart, AtOnce: l.AtOnce, FreePorts: l.FreePorts}
 	c, err := deployment.Preview(ctx, o, w)
 	if err == nil {
 		err = checkApproval(ctx, checked(c), l.Approval)
 	}
+
 	if err != nil || o.Draft == "" {
 		return err
 	}
+
 	u, err := g.uploads()
 	if err != nil {
 		return err
 	}
+
 	return u.promote(o.Draft)
 }
 
@@ -140,6 +158,7 @@ func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(ap
 	if err != nil {
 		return err
 	}
+
 	progress := func(text i18n.Text) { _ = send(api.ManagerPart{Text: text}) }
 	started, err := g.start(ctx, l, progress)
 	if f, absent := g.find(); err == nil && absent == nil && !l.Known {
@@ -148,9 +167,11 @@ func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(ap
 			err = g.applyListen(ctx, f, progress)
 		}
 	}
+
 	if err != nil || !started {
 		return err
 	}
+
 	return send(api.ManagerPart{Started: true})
 }
 
@@ -159,10 +180,12 @@ func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(ap
 func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text)) (started bool, err error) {
 	host := g.Options.Host()
 	o := l.options(g.Program, progress)
+
 	f, st, err := host.FindManager(ctx, l.Domain, l.reference())
 	if errors.Is(err, api.ErrUnresponsive) {
 		return false, err
 	}
+
 	managed := err == nil // otherwise deployment.Open says what is wrong
 	outdated := managed && !l.Keep && isOutdated(st)
 	retargeted := f.Domain != "" && o.Retargets(f)
@@ -178,9 +201,11 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text))
 		}
 		managed = false
 	}
+
 	if managed {
 		return false, join(ctx, l, f, progress)
 	}
+
 	if l.Attached {
 		_, leave, err := g.Program.Serve(ctx, o)
 		if err == nil {
@@ -190,6 +215,7 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text))
 		}
 		return true, err
 	}
+
 	err = g.spawn(ctx, l, progress)
 	switch f, _, absent := host.FindManager(ctx, l.Domain, l.reference()); {
 	case absent == nil && err != nil: // another command was faster
@@ -198,6 +224,7 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text))
 	case absent != nil && err == nil:
 		err = i18n.Errorf("start the manager: it ended at once")
 	}
+
 	return true, err
 }
 
@@ -210,19 +237,24 @@ func (g *Gateway) stop(
 			return err
 		}
 	}
+
 	g.keep(deployment.Plan{})
+
 	if !managed {
 		return nil
 	}
+
 	if l.options(g.Program, nil).Retargets(f) {
 		progress("the target was changed: starting the manager again")
 	} else {
 		progress("the manager is an older version: starting this one")
 	}
+
 	if err := client.Post(ctx, f.Manager(), api.PostLeave, api.None{}); err != nil &&
 		!errors.Is(err, api.ErrNoManager) {
 		return err
 	}
+
 	_, err := f.WaitExit(ctx)
 	return err
 }
@@ -232,18 +264,22 @@ func join(ctx context.Context, l launch, f deployment.Record, progress func(i18n
 	if err := f.CheckOptions(l.Machines, l.Recipes); err != nil {
 		return err
 	}
+
 	source, err := filepath.Abs(l.Source)
 	if _, missing := f.OnHost().FindFolder(l.Source, l.Environment); err == nil &&
 		errors.Is(missing, api.ErrNoDeployment) {
 		err = client.Post(ctx, f.Manager(), api.PostApplication, api.JoinRequest{Source: source})
 	}
+
 	if err != nil || l.Broker == "" {
 		return err
 	}
+
 	choice, err := brokers.Choice(l.Broker).Complete() // credentials and files are those of this process
 	if err != nil {
 		return err
 	}
+
 	q := api.BrokerRequest{Broker: string(choice)}
 	return client.Stream(ctx, f.Manager(), api.PostBroker, q, func(r api.Report) error {
 		progress(r.Text)
@@ -256,10 +292,12 @@ func (g *Gateway) spawn(ctx context.Context, l launch, progress func(i18n.Text))
 	p := g.Waiting
 	g.Waiting = nil
 	g.mu.Unlock()
+
 	if p == nil {
 		if p, err = g.StartProcess(); err != nil {
 			return i18n.Errorf("start the manager: %w", err)
 		}
 	}
+
 	return p.manage(ctx, l, progress)
 }

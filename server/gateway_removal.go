@@ -20,16 +20,19 @@ const maxRestarts = 3
 func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(api.RemovalPart) error) error {
 	var result api.Removal
 	progress := removalProgress(&result, send)
+
 	host := g.Options.Host()
 	silent := slog.New(slog.DiscardHandler)
 	if f, err := host.Identify(g.Reference); err == nil {
 		if err := checkRemoval(ctx, f, q.Volumes); err != nil {
 			return err
 		}
+
 		if len(q.Lost) == 0 {
 			g.manageForRecipes(ctx, f, progress.Report)
 		}
 	}
+
 	f, err := host.Down(ctx, g.Reference, silent, progress, q.Lost...)
 	for left := maxRestarts; errors.Is(err, api.ErrManagerEnded) && left > 0; left-- {
 		progress.Report("the manager ended unexpectedly")
@@ -38,9 +41,11 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 		}
 		f, err = host.Down(ctx, g.Reference, silent, progress, q.Lost...)
 	}
+
 	if errors.Is(err, api.ErrNoDeployment) || errors.Is(err, api.ErrMistaken) {
 		f, err = g.removeLost(ctx, q, err, progress.Report)
 	}
+
 	if errors.Is(err, deployment.ErrShared) {
 		l := g.launchFor(f)
 		l.Attached = true
@@ -48,25 +53,31 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 			f, err = host.Down(ctx, f.Reference(), silent, progress)
 		}
 	}
+
 	if q.Images && (err == nil || errors.Is(err, api.ErrNoDeployment)) {
 		if f, invalid := g.planned(ctx); invalid == nil {
 			_ = f.RemoveImages(ctx) // a server without an engine has none
 		}
 	}
+
 	if errors.Is(err, api.ErrNoDeployment) && q.Volumes {
 		if f, invalid := g.planned(ctx); invalid == nil {
 			err = cmp.Or(f.ForgetPorts(), err)
 		}
 	}
+
 	if err != nil {
 		return err
 	}
+
 	result.Application = api.Application{Name: f.Name, Source: f.Source}
 	result.Environment = f.Environment
+
 	result.KeptVolumes, err = f.Volumes().Saying(progress.Report).Leave(ctx, q.Volumes)
 	if q.Volumes {
 		err = errors.Join(err, f.ForgetPorts())
 	}
+
 	return cmp.Or(send(api.RemovalPart{Removed: &result}), err)
 }
 
@@ -92,9 +103,11 @@ func (g *Gateway) manageForRecipes(ctx context.Context, f deployment.Record, pro
 	if !f.NeedsManagerToEnd(time.Now()) {
 		return
 	}
+
 	if _, _, err := f.OnHost().FindManager(ctx, "", f.Reference()); !errors.Is(err, api.ErrNoManager) {
 		return
 	}
+
 	progress("starting its manager, so that the stop and undeploy recipes run")
 	_, err := g.start(ctx, g.launchFor(f), progress)
 	if err == nil {

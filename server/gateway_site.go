@@ -27,28 +27,35 @@ func (g *Gateway) applyListen(ctx context.Context, f deployment.Record, progress
 	if f.Environment == "" || f.Name != f.Stored.Name {
 		return nil
 	}
+
 	e, err := environment.Read(g.files())
 	if err != nil {
 		return err
 	}
+
 	wanted := api.ListenSettings(e.Web)
 	l, err := ask(ctx, f, api.GetListen, api.None{}, nil)
 	if l.ListenSettings == wanted && l.Problem == "" { // also a site that cannot be read, and is not wanted
 		return nil
 	}
+
 	if err == nil {
 		l, err = ask(ctx, f, api.PostListen, wanted, nil)
 	}
+
 	if err != nil {
 		return i18n.Errorf("use manager.listen of %s: %w", f.Environment, err)
 	}
+
 	if l.Address == "" {
 		progress("the manager listens on no port any more")
 	} else {
 		progress(i18n.Textf("the manager listens on %s", l.Address))
 	}
+
 	if l.Fingerprint != "" {
 		progress(i18n.Textf("its certificate has the fingerprint %s", l.Fingerprint))
 	}
+
 	return nil
 }

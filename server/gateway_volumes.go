@@ -32,29 +32,37 @@ func (g *Gateway) volumes(ctx context.Context) (v volumes, err error) {
 		p, _ := g.Options.Platforms.ForEnvironment(e.Target) // an engine can be asked without that
 		remote = p.Regional || (p.HostsStay && p.Remote)
 	}
+
 	if remote {
 		f, err := g.findOrPlan(ctx)
 		if err == nil {
 			v.clouds, err = f.CloudVolumes(ctx)
 		}
+
 		if err != nil {
 			return v, err
 		}
+
 		onHosts, err := f.HostVolumes(ctx)
 		if err != nil {
 			return v, err
 		}
+
 		v.clouds = append(v.clouds, onHosts...)
 	}
+
 	v.engine, v.release = g.Options.Platforms.VolumeStore(e.Target)
 	if v.engine != nil {
 		return v, nil
 	}
+
 	v.release = func() {}
+
 	if !remote {
 		return v, i18n.Errorf("the environment %s has no containers and no cloud; on a host, a volume is a folder",
 			e.Name)
 	}
+
 	return v, nil
 }
 
@@ -64,6 +72,7 @@ func (g *Gateway) listVolumes(ctx context.Context, _ api.None) ([]api.Volume, er
 		return nil, err
 	}
 	defer v.release()
+
 	return g.describeVolumes(ctx, v)
 }
 
@@ -73,9 +82,11 @@ func (g *Gateway) describeVolumes(ctx context.Context, v volumes) (list []api.Vo
 	if v.engine != nil {
 		list, err = v.engine.Volumes(ctx, "")
 	}
+
 	for _, one := range v.clouds {
 		list = append(list, one.Volume)
 	}
+
 	var f deployment.Record
 	if dir, _ := g.files(); dir != "" && len(list) > 0 {
 		var missing error
@@ -83,11 +94,13 @@ func (g *Gateway) describeVolumes(ctx context.Context, v volumes) (list []api.Vo
 			f, _ = g.planned(ctx) // without that, none is its own
 		}
 	}
+
 	known, _ := g.Options.Host().List() // some may be damaged
 	me := g.Options.Host().User()
 	for i := range list {
 		list[i] = withOwner(list[i], me, f, known)
 	}
+
 	return list, err
 }
 
@@ -102,13 +115,16 @@ func withOwner(v api.Volume, me platform.User, asked deployment.Record, known []
 			v.Environment = f.Environment
 		}
 	}
+
 	inLab := asked.Environment == ""
 	byName := asked.Domain != "" && v.Deployment == asked.Domain && (!inLab || v.App == asked.Name)
+
 	// The deployment is not known after one with --domain, nor is the name while the descriptor is invalid.
 	byFolder := inLab && v.Environment == "" && v.Owner == me.ID && v.Source == asked.Source &&
 		(asked.Name == "" || asked.Name == v.App)
 	v.Own = byName || byFolder
 	v.Foreign = !v.Own && v.Owner != "" && v.Owner != me.ID
+
 	return v
 }
 
@@ -118,15 +134,18 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.VolumeRemovalRequest,
 		return err
 	}
 	defer v.release()
+
 	var f deployment.Record // with what protects the environment: nothing needs to be deployed
 	f.Source, f.Environment = g.files()
 	if err := confirm(ctx, f, i18n.Textf("remove the volumes %s", strings.Join(q.Names, ", "))); err != nil {
 		return err
 	}
+
 	all, err := g.describeVolumes(ctx, v)
 	if err != nil {
 		return err
 	}
+
 	ownLeft := false
 	ownNamed := false
 	for _, one := range all {
@@ -137,15 +156,18 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.VolumeRemovalRequest,
 			return api.ErrRefused.Errorf("the volume %s belongs to the user %s (%s)", one.Name, one.User, one.Source)
 		}
 	}
+
 	for _, name := range q.Names {
 		if err := v.remove(ctx, name); err != nil {
 			return err
 		}
 		_ = send(name) // a client that has ended cancels ctx
 	}
+
 	if ownLeft || !ownNamed || f.Source == "" || f.Environment != "" { // hosts of an environment may have more data
 		return nil
 	}
+
 	return g.removePasswords(ctx)
 }
 

@@ -13,6 +13,7 @@ func TestOwnersOfVolumes(t *testing.T) {
 	lab.Domain = "d"
 	lab.Name = "shop"
 	lab.Source = "/shop"
+
 	for name, c := range map[string]struct {
 		api.Volume
 		own, foreign bool

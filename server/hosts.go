@@ -15,9 +15,11 @@ func giveUp(ctx context.Context, d *deployment.Running, q api.LostHostRequest) (
 		err = confirm(ctx, d.Current(),
 			i18n.Textf("give up the host %s with the machine %s", machine.ID, machine.Key.Scope))
 	}
+
 	if err != nil {
 		return api.LostHost{}, err
 	}
+
 	return d.GiveUp(ctx, machine)
 }
 

@@ -49,11 +49,13 @@ func newScript(t *testing.T, handler http.Handler) script {
 	server := &http.Server{Handler: handler}
 	go func() { _ = server.Serve(listener) }()
 	t.Cleanup(func() { _ = server.Close() })
+
 	dial := func(context.Context, string, string) (net.Conn, error) {
 		near, far := net.Pipe()
 		listener <- far
 		return near, nil
 	}
+
 	return script{t, &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}}
 }
 
@@ -77,21 +79,25 @@ func (s script) send(request string, headers ...string) answer {
 // sendUntil is send for a client that ends after a line.
 func (s script) sendUntil(enough func(line string) bool, request string, headers ...string) answer {
 	s.t.Helper()
+
 	method, rest, _ := strings.Cut(request, " ")
 	target, body, _ := strings.Cut(rest, " ")
 	req, err := http.NewRequestWithContext(s.t.Context(), method, "http://roboconf"+target, strings.NewReader(body))
 	if err != nil {
 		s.t.Fatal(err)
 	}
+
 	for _, h := range headers {
 		name, value, _ := strings.Cut(h, ": ")
 		req.Header.Set(name, value)
 	}
+
 	res, err := s.http.Do(req)
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	defer res.Body.Close()
+
 	a := answer{request: strings.Join(append([]string{request}, headers...), ", "), status: res.StatusCode}
 	for in := bufio.NewReader(res.Body); ; {
 		line, err := in.ReadString('\n')
@@ -100,17 +106,22 @@ func (s script) sendUntil(enough func(line string) bool, request string, headers
 		} else if err != nil {
 			s.t.Fatalf("%s: %v", a, err)
 		}
+
 		a.lines = append(a.lines, line)
+
 		if strings.HasPrefix(line, `{"error":`) {
 			a.failure = decode[api.Error](s.t, line)
 		}
+
 		if enough(line) {
 			break
 		}
 	}
+
 	if err := validate(req, res.Header.Get("Content-Type"), a); err != nil {
 		s.t.Errorf("%s differs from openapi.json, see make generate: %v", a, err)
 	}
+
 	return a
 }
 
@@ -163,6 +174,7 @@ func validate(req *http.Request, contentType string, a answer) error {
 	if err != nil {
 		return err
 	}
+
 	response := doc.Components.Responses["Error"]
 	if a.status == http.StatusOK {
 		path := req.URL.Path
@@ -170,31 +182,38 @@ func validate(req *http.Request, contentType string, a answer) error {
 			_, rest, _ = strings.Cut(rest, "/")
 			path = api.ApplicationPrefix + "{application}/" + rest
 		}
+
 		item := doc.Paths.Value(path)
 		if item == nil || item.GetOperation(req.Method) == nil {
 			return errors.New("it has no such request")
 		}
+
 		response = item.GetOperation(req.Method).Responses.Status(http.StatusOK)
 	}
+
 	for _, line := range a.lines {
 		content := response.Value.Content[contentType]
 		if content == nil && req.Host == "roboconf" && contentType == "application/x-ndjson" { // as on the socket
 			content = response.Value.Content["application/json"]
 		}
+
 		if content == nil {
 			return fmt.Errorf("it has no content of the type %q", contentType)
 		}
 		if content.Schema == nil { // a document
 			break
 		}
+
 		var value any
 		if err := json.Unmarshal([]byte(line), &value); err != nil {
 			return err
 		}
+
 		if err := content.Schema.Value.VisitJSON(value, openapi3.EnableJSONSchema2020(), compileOnce); err != nil {
 			return err
 		}
 	}
+
 	return validateArguments(a.failure)
 }
 
@@ -206,6 +225,7 @@ func validateArguments(e api.Error) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -276,14 +296,18 @@ func prepare(t *testing.T, place string) *served {
 		"commands/rest.commands":                              "stop all /vm\n",
 		".roboconf/targets/memory.properties":                 "handler = local\n",
 	}))
+
 	d.Options.Environment = place
+
 	if place != onThisHost {
 		d.Options.Target = map[string]string{"handler": "local"}
 		d.Options.Recipes = platform.Run
 	}
+
 	d.Options.Platforms[0].Handlers = []string{"local"} // files can only name the handlers of the program
 	open := d.Options.Platforms[0].Open
 	d.Options.Platforms[0].Open = func(p platform.Deployment) platform.Provider { return demands{open(p), d.needs} }
+
 	return d
 }
 
@@ -311,10 +335,12 @@ func (d *served) manage() (wait func()) {
 			d.t.Error(err)
 		}
 	})
+
 	d.t.Cleanup(func() {
 		cancel()
 		work.Wait()
 	})
+
 	return work.Wait
 }
 

@@ -16,6 +16,7 @@ func imageRoutes(r router, find func(context.Context) (deployment.Record, error)
 		}
 		return f.OfferImage(ctx, q)
 	})
+
 	accept(r, api.PostImage, func(ctx context.Context, q api.ImageContent) error {
 		f, err := find(ctx)
 		if err != nil {

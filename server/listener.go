@@ -47,17 +47,22 @@ func (s *listener) count(_ net.Conn, state http.ConnState) {
 func listen(path string, routes http.Handler) (*listener, error) {
 	ctx, stop := context.WithCancel(context.Background()) // for the lifetime of the server, which Close ends
 	s := &listener{stop: stop, http: &http.Server{
-		Handler: routes, ReadHeaderTimeout: ioTimeout, IdleTimeout: ioTimeout,
-		BaseContext: func(net.Listener) context.Context { return ctx },
+		Handler:           routes,
+		ReadHeaderTimeout: ioTimeout,
+		IdleTimeout:       ioTimeout,
+		BaseContext:       func(net.Listener) context.Context { return ctx },
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
 			return context.WithValue(ctx, connKey{}, c)
 		},
 	}}
+
 	s.http.ConnState = s.count
+
 	if err := s.Move(path); err != nil {
 		stop()
 		return nil, err
 	}
+
 	return s, nil
 }
 
@@ -73,29 +78,36 @@ func (s *listener) Move(path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return i18n.Errorf("make the folder of the socket: %w", err)
 	}
+
 	if conn, err := net.DialTimeout("unix", path, ioTimeout); err == nil {
 		_ = conn.Close()
 		return i18n.Errorf("listen on %s: another program listens there", path)
 	}
+
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return i18n.Errorf("remove the socket of a dead program: %w", err)
 	}
+
 	unix, err := net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})
 	if err != nil {
 		return i18n.Errorf("listen on %s: %w", path, err)
 	}
+
 	socket, err := os.Stat(path)
 	if err = errors.Join(err, os.Chmod(path, 0o600)); err != nil {
 		_ = unix.Close()
 		return i18n.Errorf("restrict %s to this user: %w", path, err)
 	}
+
 	if s.unix != nil {
 		s.unix.SetUnlinkOnClose(false) // its path may be that of the new socket
 		_ = s.unix.Close()
 	}
+
 	s.unix = unix
 	s.socket = socket
 	s.work.Go(func() { _ = s.http.Serve(released{unix}) }) // until the listener is closed
+
 	return nil
 }
 
@@ -107,9 +119,11 @@ func (s *listener) Close() {
 	s.stop()
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
+
 	if s.http.Shutdown(ctx) != nil {
 		_ = s.http.Close() // of the clients that do not read
 	}
+
 	s.work.Wait()
 }
 
@@ -123,6 +137,7 @@ func abandoned(req *http.Request) bool {
 	if !ok {
 		return false
 	}
+
 	_, err := conn.Write(nil)
 	return err != nil
 }
@@ -139,7 +154,9 @@ func serveOne(conn net.Conn, handler http.Handler) {
 			handler.ServeHTTP(w, req)
 		}
 	})
+
 	serveConn(s, conn)
+
 	handlers.Lock()
 }
 
@@ -147,12 +164,14 @@ func serveOne(conn net.Conn, handler http.Handler) {
 func serveConn(s *http.Server, conn net.Conn) {
 	l := &oneListener{conn: make(chan net.Conn, 1), address: conn.LocalAddr()}
 	l.conn <- conn
+
 	ended := sync.OnceFunc(func() { close(l.conn) })
 	s.ConnState = func(_ net.Conn, state http.ConnState) {
 		if state == http.StateClosed || state == http.StateHijacked {
 			ended()
 		}
 	}
+
 	_ = s.Serve(l) // until the connection is closed
 }
 

@@ -46,6 +46,7 @@ var Committed = sync.OnceValue(func() (at time.Time) {
 			}
 		}
 	}
+
 	return at
 })
 
@@ -56,6 +57,7 @@ var built = sync.OnceValue(func() time.Time {
 	if err != nil {
 		return time.Time{}
 	}
+
 	return info.ModTime().UTC().Truncate(time.Second)
 })
 
@@ -87,14 +89,17 @@ func (m managerServer) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	req = req.Clone(req.Context())
 	req.URL.Path = path
 	req.URL.RawPath = ""
+
 	d, err := m.first.Of(cmp.Or(name, m.first.Current().Stored.Name))
 	if g, _ := api.GrantOf(req.Context()); g.Application != "" && errors.Is(err, api.ErrNoApplication) {
 		err = api.ErrNoApplication.With("name", name) // without the names of the others
 	}
+
 	if err != nil {
 		newResponse(w, req).fail(err)
 		return
 	}
+
 	u, _ := m.program.uploadsOf(d.Source, func() (deployment.Record, error) { return d.Current(), nil })
 	m.routes(managed{d, u, &m.shared.tracker}).ServeHTTP(w, req)
 }
@@ -184,6 +189,7 @@ func (m managerServer) status(d managed) api.Status {
 	st.Background = m.background
 	st.Committed, st.Built = Committed(), built()
 	st.Socket, _ = d.Current().Socket() // the manager makes an unreadable one again
+
 	return st
 }
 
@@ -199,6 +205,7 @@ func recordRoutes(r router, find func() (deployment.Record, error)) {
 		}
 		return list, nil
 	}))
+
 	reply(r, api.GetReleases, with(find, func(ctx context.Context, f deployment.Record, _ api.None) (
 		[]api.Release, error,
 	) {
@@ -208,10 +215,12 @@ func recordRoutes(r router, find func() (deployment.Record, error)) {
 		}
 		return f.Releases().Describe(app)
 	}))
+
 	reply(r, api.GetDrifts, with(find, func(ctx context.Context, f deployment.Record, _ api.None) ([]api.Drift, error) {
 		list, err := deployment.Drifts(ctx, f)
 		return append([]api.Drift{}, list...), err
 	}))
+
 	stream(r, api.PostShell, func(ctx context.Context, q api.ShellRequest, send func(api.ShellOutput) error) error {
 		f, err := find()
 		if err != nil {
@@ -241,6 +250,7 @@ func sendHistory(
 	if q.Limit < 0 {
 		return api.ErrBadRequest.Errorf("read the history: the limit is negative")
 	}
+
 	all, err := read(store.Query{Limit: cmp.Or(q.Limit, math.MaxInt), Before: q.Before})
 	markFailedRepairs(all)
 	for _, r := range slices.Backward(all) {
@@ -248,6 +258,7 @@ func sendHistory(
 			err = send(api.Record(r))
 		}
 	}
+
 	return err
 }
 
@@ -261,6 +272,7 @@ func (d managed) started(ctx context.Context, _ api.None) (bool, error) {
 	if errors.Is(err, api.ErrStuck) {
 		return false, nil
 	}
+
 	return true, err
 }
 
@@ -272,14 +284,17 @@ func (d managed) result(ctx context.Context, q api.ResultQuery) ([]string, error
 	if q.Operation == "" || len(found) == 0 {
 		return nil, i18n.Errorf("wait for the result of a command: %w", api.ErrNoOperation)
 	}
+
 	var records []api.Record
 	for _, r := range slices.Backward(found) {
 		records = append(records, api.Record(r))
 	}
+
 	if q.Now {
 		app, _ := d.Manager().App(d.Name)
 		return deployment.OpenRequests(records, q.Operation, app), nil
 	}
+
 	return d.AwaitRequests(ctx, records, q.Operation)
 }
 
@@ -289,10 +304,12 @@ func (d managed) attach(ctx context.Context, _ api.None, send func(bool) error) 
 	if err := send(first); err != nil {
 		return err
 	}
+
 	select {
 	case <-d.Removal().Finished():
 	case <-ctx.Done():
 	}
+
 	return nil
 }
 
@@ -316,6 +333,7 @@ func (d managed) join(ctx context.Context, q api.JoinRequest) error {
 	if (q.Files == "") == (q.Source == "") {
 		return api.ErrBadRequest.Errorf("add an application: give either source or files")
 	}
+
 	if q.Files != "" {
 		dir, err := d.uploaded(ctx, q.Files, true)
 		if err != nil {
@@ -323,12 +341,15 @@ func (d managed) join(ctx context.Context, q api.JoinRequest) error {
 		}
 		return d.JoinUploaded(ctx, dir)
 	}
+
 	if err := api.Require(ctx, api.Admin); err != nil {
 		return i18n.Errorf("add a folder of the host of the manager: %w", err)
 	}
+
 	if !filepath.IsAbs(q.Source) { // the manager does not know the working directory of its client
 		return api.ErrBadRequest.Errorf("add the application of %q: give the absolute path of its folder", q.Source)
 	}
+
 	return d.Join(q.Source)
 }
 

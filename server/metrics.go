@@ -31,18 +31,23 @@ const healthTimeout = 3 * time.Second
 func (d managed) health(ctx context.Context, _ api.None) (api.Health, error) {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
+
 	unhealthy := func(part string, text i18n.Text) (api.Health, error) {
 		return api.Health{}, api.ErrUnhealthy.With("part", part).Errorf(text)
 	}
+
 	if err := d.Manager().Sync(ctx); err != nil {
 		return unhealthy("event loop", "the event loop of the manager does not work")
 	}
+
 	if _, err := d.Manager().StoreSize(); err != nil {
 		return unhealthy("store", "the store of the manager does not work")
 	}
+
 	if !brokerWorks(d.Manager().Bus().State()) {
 		return unhealthy("broker", "the broker of the manager does not work")
 	}
+
 	return api.Health{Healthy: true}, nil
 }
 
@@ -65,18 +70,22 @@ func (e *exposition) add(name, help string, value float64, labels ...string) {
 		if strings.HasSuffix(name, "_total") {
 			kind = "counter"
 		}
+
 		at = len(e.names)
 		e.names = append(e.names, name)
 		e.texts = append(e.texts,
 			fmt.Appendf(nil, "# HELP roboconf_%s %s\n# TYPE roboconf_%[1]s %[3]s\n", name, help, kind))
 	}
+
 	var pairs []string
 	for l := range slices.Chunk(labels, 2) {
 		pairs = append(pairs, l[0]+`="`+escapeLabel.Replace(strings.ToValidUTF8(l[1], "?"))+`"`)
 	}
+
 	if pairs != nil {
 		name += "{" + strings.Join(pairs, ",") + "}"
 	}
+
 	e.texts[at] = fmt.Appendf(e.texts[at], "roboconf_%s %s\n", name, strconv.FormatFloat(value, 'f', -1, 64))
 }
 
@@ -98,9 +107,11 @@ func (m managerServer) metrics(ctx context.Context, _ api.None) (api.Bytes, erro
 			e.addCosts(app.Name, d.RecentCosts(ctx))
 		}
 	}
+
 	if grant.Application == "" {
 		e.addManager(m)
 	}
+
 	return slices.Concat(e.texts...), nil
 }
 
@@ -108,6 +119,7 @@ func (e *exposition) addInstances(app api.App) {
 	var connected, unreachable, unknown, failed float64
 	for _, st := range app.Statuses {
 		failed += oneIf(st.Failure != nil)
+
 		switch {
 		case !st.Machine:
 		case st.State == lifecycle.Problem:
@@ -118,11 +130,13 @@ func (e *exposition) addInstances(app api.App) {
 			connected++
 		}
 	}
+
 	counts, _ := app.Info()
 	for _, state := range lifecycle.States() {
 		e.add("instances", "Instances by their last known state, machines included.", float64(counts[state]),
 			"application", app.Name, "state", strings.ToLower(state.String()))
 	}
+
 	e.add("failed_instances", "Instances that have a failure.", failed, "application", app.Name)
 	const help = "Agents by the state of their connection."
 	e.add("agents", help, connected, "application", app.Name, "state", "connected")
@@ -140,6 +154,7 @@ func (e *exposition) addActivity(app api.App) {
 		e.add("rollout_state", "1 for the state of the last rollout.", oneIf(r.State == state),
 			"application", app.Name, "state", string(state))
 	}
+
 	e.add("rollout_steps", "Steps of the last rollout.", float64(r.Steps), of...)
 	e.add("rollout_steps_done", "Steps of the last rollout that are done.", float64(r.Done), of...)
 	e.add("rollouts_total", "Rollouts that began.", float64(r.ID), of...)
@@ -152,6 +167,7 @@ func (e *exposition) addCosts(app string, b price.Bill) {
 		e.add("monthly_cost", "What the existing machines cost, as far as prices are known.", b.Month,
 			"application", app, "currency", b.Currency)
 	}
+
 	if len(b.Lines) > 0 {
 		e.add("unpriced_parts", "Parts of machines that have no price.", float64(b.Unknown), "application", app)
 	}
@@ -167,14 +183,17 @@ func (e *exposition) addManager(m managerServer) {
 	e.add("events_total", "Events for clients since the start of the manager.",
 		float64(events.Revision()-events.First()))
 	e.add("event_loop_queue_length", "Messages and requests that wait for the event loop.", float64(running.Queued()))
+
 	if size, err := running.StoreSize(); err == nil { // otherwise the manager is not healthy
 		e.add("store_bytes", "Size of the database.", float64(size))
 	}
+
 	read := []metrics.Sample{ // the difference of the first two is what runtime/debug.SetMemoryLimit limits
 		{Name: "/memory/classes/total:bytes"},
 		{Name: "/memory/classes/heap/released:bytes"},
 		{Name: "/sched/goroutines:goroutines"},
 	}
+
 	metrics.Read(read)
 	e.add("memory_bytes", "Memory that the Go runtime holds.", float64(read[0].Value.Uint64()-read[1].Value.Uint64()))
 	e.add("goroutines", "Goroutines of the manager.", float64(read[2].Value.Uint64()))

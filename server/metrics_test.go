@@ -21,11 +21,13 @@ import (
 // samplesOf reads metrics as Prometheus does. The keys are names, each followed by the values of its labels.
 func samplesOf(t *testing.T, lines ...string) map[string]float64 {
 	t.Helper()
+
 	parser := expfmt.NewTextParser(model.LegacyValidation)
 	families, err := parser.TextToMetricFamilies(strings.NewReader(strings.Join(lines, "\n") + "\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	samples := map[string]float64{}
 	for name, family := range families {
 		for _, m := range family.Metric {
@@ -36,6 +38,7 @@ func samplesOf(t *testing.T, lines ...string) map[string]float64 {
 			samples[key] = m.GetGauge().GetValue() + m.GetCounter().GetValue()
 		}
 	}
+
 	return samples
 }
 
@@ -52,6 +55,7 @@ func TestMetricsFollowTheDeployment(t *testing.T) {
 				}
 			}
 		}
+
 		want(73, "monthly_cost shop EUR")
 		want(2, "instances shop deployed_started")
 		want(1, "agents shop connected", "broker_up")
@@ -85,15 +89,18 @@ func TestTokenOfOneApplicationGetsNothingOfOthers(t *testing.T) {
 		deploymenttest.Edit(t, filepath.Join(blog, fixture.Descriptor), "shop", "blog")
 		d.owner.Must(d.owner.Join(blog))
 		d.owner.ok(`POST /v1/applications/blog/apply {"started": true}`)
+
 		grant := api.Grant{Name: "blog", Role: api.Reader, Application: "blog", Expires: time.Now().Add(time.Hour)}
 		c, err := d.site.Tokens.AddToken(grant)
 		d.owner.Must(err)
+
 		own := samplesOf(t, d.ok("GET /v1/metrics", bearing(c.Secret)).lines...)
 		for key := range samplesOf(t, d.owner.ok("GET /v1/metrics").lines...) {
 			if _, seen := own[key]; seen != strings.Contains(key, " blog") || len(own) == 0 {
 				t.Errorf("%s is seen: %t", key, seen)
 			}
 		}
+
 		grant.Role = api.Admin
 		err = managed{Running: d.owner.Running}.backup(api.WithGrant(t.Context(), grant), api.None{}, nil)
 		if !errors.Is(err, api.ErrForbidden) {

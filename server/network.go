@@ -27,12 +27,14 @@ func (m managerServer) networkRoutes(r router, d managed) {
 			r[e.String()] = failWith(api.ErrNeedsHost)
 		}
 	}
+
 	reply(r, api.GetStatus, func(ctx context.Context, _ api.None) (api.Status, error) {
 		ctx, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
 		defer cancel()
 		ports, _ := deployment.Published(ctx, d.Current()) // states matter most when the engine does not answer
 		return withPorts(m.status(d), ports), nil
 	})
+
 	accept(r, api.GetPing, func(context.Context, api.None) error { return nil })
 	stream(r, api.PostRemoval, d.remove)
 	imageRoutes(r, func(context.Context) (deployment.Record, error) { return d.Current(), nil })
@@ -49,15 +51,18 @@ func (d managed) remove(ctx context.Context, q api.RemovalRequest, send func(api
 	if err := api.Require(ctx, api.Admin); err != nil && (last || q.Volumes || !f.Uploaded()) {
 		return err
 	}
+
 	if len(q.Lost) > 0 || (q.Volumes && last) {
 		return i18n.Errorf("give up hosts, or remove the volumes of the last application: %w", api.ErrNeedsHost)
 	}
 	if last && slices.ContainsFunc(d.Statuses(), isSilent) { // the manager sweeps those after its last response
 		return i18n.Errorf("remove the last application while agents do not answer: %w", api.ErrNeedsHost)
 	}
+
 	if err := checkRemoval(ctx, f, q.Volumes); err != nil {
 		return err
 	}
+
 	removal := api.Removal{Application: api.Application{Name: f.Name, Source: f.Source}, Environment: f.Environment}
 	progress := removalProgress(&removal, send)
 	err := d.RequestDown(ctx, progress)
@@ -71,6 +76,7 @@ func (d managed) remove(ctx context.Context, q api.RemovalRequest, send func(api
 	case f.Platform().Regional:
 		removal.VolumesUnknown = "the manager has ended"
 	}
+
 	return cmp.Or(send(api.RemovalPart{Removed: &removal}), err)
 }
 
@@ -86,11 +92,13 @@ func (d managed) uploaded(ctx context.Context, digest string, joins bool) (strin
 	if dir == "" || !hasToken {
 		return dir, err
 	}
+
 	u := deployment.Upload{Dir: dir, Admin: grant.Role == api.Admin, Joins: joins, Copy: d.uploads.copy}
 	if !u.Admin {
 		if err := d.CheckAuthor(); err != nil {
 			return "", err
 		}
 	}
+
 	return d.uploads.derive(func(to string) error { return d.Current().Confine(u, to) })
 }

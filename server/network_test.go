@@ -30,9 +30,11 @@ const (
 func (d team) upload(dir string) string {
 	near, far := net.Pipe()
 	defer near.Close()
+
 	go serveOne(far, Handler(d.owner.Running, "test"))
 	digest, err := (&client.Client{Transport: client.Over(near)}).SendFiles(context.Background(), os.DirFS(dir))
 	d.owner.Must(err)
+
 	return digest
 }
 
@@ -75,6 +77,7 @@ func TestATokenChangesNoSettings(t *testing.T) {
 				}
 			}
 		}
+
 		other := d.upload(fixture.App(t, "blog", nil))
 		d.refused(400, "bad_request", withFiles("POST /v1/apply", other), tokens[1])
 	})
@@ -88,6 +91,7 @@ func TestOnlyAnAdministratorTrusts(t *testing.T) {
 		d.refused(403, "untrusted", adding, author)
 		d.trustingAuthors().ok(adding, author)
 		d.owner.uses = []trust.Use{{What: "run on this host: date", Line: "day = ${exec:date}"}}
+
 		p := decode[api.Plan](t, d.ok("GET /v1/applications/blog/plan", author).lines[0])
 		trusting, _ := json.Marshal(api.ApplyRequest{Trust: p.HostUses})
 		d.refused(403, "untrusted", "POST /v1/applications/blog/apply", author)
@@ -102,6 +106,7 @@ func TestAPlanWithoutFilesKnowsWhatWasUploaded(t *testing.T) {
 		author := d.token(api.Author)
 		dir := d.checkout(nil)
 		deploymenttest.Edit(t, filepath.Join(dir, "instances/main.instances"), serverInstance, "")
+
 		files := d.upload(dir)
 		d.ok(withFiles("POST /v1/apply", files), author, "Roboconf-Confirm: staging")
 		for _, request := range []string{"GET /v1/plan", "GET /v1/plan?files=" + files} {
@@ -109,6 +114,7 @@ func TestAPlanWithoutFilesKnowsWhatWasUploaded(t *testing.T) {
 				t.Errorf("%s offers %q", request, p.Lines)
 			}
 		}
+
 		const warning = "! token:author has sent release 2 from another folder"
 		if p := d.owner.plan(); p.Empty || !strings.Contains(strings.Join(planline.Strings(p.Lines), "\n"), warning) {
 			t.Errorf("the plan for the folder of the owner is %q", p.Lines)
@@ -121,6 +127,7 @@ func TestAnAuthorAddsAndRemovesAnApplication(t *testing.T) {
 		d := newTeam(t).trustingAuthors()
 		fixture.Write(t, d.owner.Source, fixture.Files{stagingFile: "target = memory\nprotected = true\n"})
 		d.owner.ok(applyAndWait)
+
 		author := d.token(api.Author)
 		dir := fixture.App(t, "blog", nil)
 		d.refused(400, "bad_request", "POST /v1/applications", author)
@@ -132,6 +139,7 @@ func TestAnAuthorAddsAndRemovesAnApplication(t *testing.T) {
 
 		fixture.Write(t, dir, fixture.Files{"commands/rest.commands": "stop all /vm\n"})
 		d.ok(withFiles("POST /v1/applications/blog/apply", d.upload(dir)), author)
+
 		st := decode[api.Status](t, d.ok("GET /v1/applications/blog/status", author).lines[0])
 		_, err := os.Stat(filepath.Join(st.Source, "commands/rest.commands"))
 		if started, _ := st.Started(); started != 2 || err != nil || !environment.IsProtected(st.Source, ordinary) {

@@ -28,6 +28,7 @@ func (find backupFinder) routes(r router) {
 		}
 		return f.ListBackups(ctx, q.Key)
 	})
+
 	reply(r, api.PostBackupAccess, func(ctx context.Context, q api.BackupAccessRequest) (api.BackupAccess, error) {
 		f, err := find(ctx)
 		if err != nil {
@@ -35,6 +36,7 @@ func (find backupFinder) routes(r router) {
 		}
 		return f.BackupAccess(ctx, q)
 	})
+
 	stream(r, api.PostBackupFetch, func(
 		ctx context.Context, q api.BackupRequest, send func(api.BackupChunk) error,
 	) error {
@@ -42,6 +44,7 @@ func (find backupFinder) routes(r router) {
 		if err != nil {
 			return err
 		}
+
 		found := func(b api.DataBackup) { _ = send(api.BackupChunk{Backup: &b}) } // the next one fails too
 		write := func(data api.Bytes) error { return send(api.BackupChunk{Data: data}) }
 		return f.FetchBackup(ctx, q, found, documentWriter(write))
@@ -56,6 +59,7 @@ func (d managed) backupRoutes(r router) {
 		}
 		return d.Current(), nil
 	}).routes(r)
+
 	stream(r, api.PostBackupRun, func(ctx context.Context, _ api.None, send func(api.Report) error) error {
 		return d.Audit(ctx, "back up the data", func() error {
 			return d.BackUpData(ctx, true, func(text i18n.Text) { _ = send(api.Report{Text: text}) }) // ctx ends too
@@ -77,6 +81,7 @@ func (g *Gateway) withSettings(ctx context.Context) (deployment.Record, error) {
 	} else if err != nil || f.Environment == "" {
 		return f, err
 	}
+
 	e, _, err := g.environment()
 	f.Target = e.Target
 	return f, err
@@ -87,17 +92,21 @@ func (g *Gateway) restoreData(ctx context.Context, q api.DataRestoreRequest, sen
 	if err != nil {
 		return err
 	}
+
 	o := deployment.DataRestore{Host: g.Options.Host()}
+
 	// the client may have ended
 	o.ID = q.ID
 	o.Progress = func(text i18n.Text) { _ = send(api.Report{Text: text}) }
 	if deployed, absent := g.find(); absent == nil {
 		o.Undeploy = func(ctx context.Context) error { return g.undeployForRestore(ctx, deployed, o.Progress) }
 	}
+
 	kept, err := f.Volumes().Leave(ctx, false)
 	if err == nil && (o.Undeploy != nil || kept.Volumes > 0) {
 		err = confirmRestore(ctx, cmp.Or(f.Environment, "lab"))
 	}
+
 	if q.Archive {
 		o.Archive = q.Content
 	} else {
@@ -105,9 +114,11 @@ func (g *Gateway) restoreData(ctx context.Context, q api.DataRestoreRequest, sen
 		o.Key = string(key)
 		err = cmp.Or(err, unread)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return f.RestoreData(ctx, o)
 }
 
@@ -128,26 +139,32 @@ func (g *Gateway) undeployForRestore(ctx context.Context, f deployment.Record, p
 	if _, err := g.start(ctx, g.launchFor(f), progress); err != nil {
 		return err
 	}
+
 	for asked := false; ; asked = true {
 		app, err := f.App(ctx)
 		if err == nil && (app.Name == "" || app.All(lifecycle.NotDeployed)) {
 			break
 		}
+
 		if err == nil && !asked {
 			progress("the backup is whole; stopping the application")
 			err = f.Manager().AwaitAgents(ctx, progress)
 		}
+
 		if err == nil && !asked {
 			err = f.Manager().Operate(ctx, manager.UndeployAll{})
 		}
+
 		if err = cmp.Or(err, target.Pause(ctx, 200*time.Millisecond)); err != nil {
 			return i18n.Errorf("remove the machines: %w", err)
 		}
 	}
+
 	err := client.Post(ctx, f.Manager(), api.PostLeave, api.None{})
 	if err != nil && !errors.Is(err, api.ErrNoManager) {
 		return err
 	}
+
 	_, err = f.WaitExit(ctx)
 	return err
 }

@@ -48,12 +48,14 @@ func (p Program) listener(log *slog.Logger, background bool) func(*deployment.Ru
 		if err != nil {
 			return nil, err
 		}
+
 		log := cmp.Or(log, slog.New(slog.DiscardHandler))
 		m := managerServer{first: d, program: p, background: background}.withSite(log)
 		l, err := listen(at, m)
 		if err == nil {
 			m.site.resume()
 		}
+
 		return &socket{listener: l, site: m.site, d: d, log: log}, err
 	}
 }
@@ -65,13 +67,16 @@ func (p Program) Serve(ctx context.Context, o deployment.Options) (f deployment.
 	if err != nil {
 		return f, nil, err
 	}
+
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	ended := make(chan error, 1)
 	go func() { ended <- d.Manage(ctx) }()
+
 	if f, err = o.Host().Find(d.Current().Reference()); err != nil {
 		cancel()
 		return f, nil, errors.Join(err, <-ended)
 	}
+
 	return f, sync.OnceValue(func() error {
 		cancel()
 		return <-ended
@@ -101,11 +106,13 @@ func (s *socket) Connected() bool {
 
 func (s *socket) Restore() {
 	s.site.resume()
+
 	f := s.d.Current()
 	at, _ := f.Socket() // an unreadable path is replaced too
 	if _, err := os.Stat(f.Dir); err != nil || s.ListensAt(at) {
 		return
 	}
+
 	at, err := f.MakeSocket()
 	if err == nil {
 		err = s.Move(at)

@@ -33,6 +33,7 @@ func (d managed) startInTurn(
 			if err := checkApproval(ctx, c.Summary(), approval); errors.Is(err, api.ErrConfirm) {
 				return err
 			}
+
 			other = c.OtherPush()
 
 			return errOtherPush

@@ -22,6 +22,7 @@ func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
 	if streams {
 		*s.Stream() = req.Body
 	}
+
 	if streams || req.Method == http.MethodGet {
 		return fromQuery(req.URL.Query(), into)
 	}
@@ -31,6 +32,7 @@ func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
 	if req.ContentLength == 0 {
 		return nil
 	}
+
 	in := json.NewDecoder(http.MaxBytesReader(w, req.Body, longestRequest))
 	in.DisallowUnknownFields() // a parameter of a newer client must not be ignored
 	if err := in.Decode(into); err != nil {
@@ -40,6 +42,7 @@ func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
 		}
 		return i18n.Errorf("read the parameters of %s: %w", req.URL.Path, err)
 	}
+
 	return nil
 }
 
@@ -51,22 +54,27 @@ func fromQuery(query url.Values, into any) error {
 		if !field.IsValid() {
 			return i18n.Errorf("read the parameters: there is no parameter %q", name)
 		}
+
 		for _, text := range values {
 			one := reflect.New(field.Type()).Elem()
 			if field.Kind() == reflect.Slice {
 				one = reflect.New(field.Type().Elem()).Elem()
 			}
+
 			if one.Kind() == reflect.String {
 				one.SetString(text)
 			} else if err := json.Unmarshal([]byte(text), one.Addr().Interface()); err != nil {
 				return i18n.Errorf("read the parameter %s: %q is wrong", name, text)
 			}
+
 			if field.Kind() == reflect.Slice {
 				one = reflect.Append(field, one)
 			}
+
 			field.Set(one)
 		}
 	}
+
 	return nil
 }
 

@@ -51,25 +51,32 @@ func (d *served) applyDigest(digest string) error {
 // A gateway returns the plan that the next up applies: for a new deployment, with a manager, and without one.
 func TestPlanOfAGateway(t *testing.T) {
 	t.Parallel()
+
 	d := prepare(t, onThisHost)
 	d.Options.Recipes = "" // a gateway takes it from the request
+
 	p := d.gatewayPlan(api.PlanQuery{})
 	if _, err := os.Stat(d.Options.Root); !p.New || !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("before the first up: %+v; the folder of deployments: %v", p, err)
 	}
+
 	if c := d.listen().ownPlan(); c.Diff.Digest() != p.Digest {
 		t.Errorf("up applies %s, not the plan %s:\n%s", c.Diff.Digest(), p.Digest, c.Diff)
 	}
+
 	d.Up()
 	addMachine(t, d.Source, "more")
+
 	p = d.gatewayPlan(api.PlanQuery{})
 	if c := d.ownPlan(); c.Diff.Digest() != p.Digest || p.New || p.Empty {
 		t.Errorf("while up runs: %+v, not %s", p, c.Diff.Digest())
 	}
+
 	d.Close()
 	if left := d.gatewayPlan(api.PlanQuery{}); left.Digest != p.Digest {
 		t.Errorf("without up: %+v, not %s", left, p.Digest)
 	}
+
 	if c := d.listen().ownPlan(); c.Diff.Digest() != p.Digest {
 		t.Errorf("up applies %s, not the plan %s:\n%s", c.Diff.Digest(), p.Digest, c.Diff)
 	}
@@ -85,13 +92,16 @@ func running(t *testing.T) *served {
 // Of two users who confirm the same plan at the same time, one applies it. The other one gets an error.
 func TestTwoUsersApplyOnePlan(t *testing.T) {
 	t.Parallel()
+
 	d := running(t)
 	addMachine(t, d.Source, "one")
+
 	seen := d.gatewayPlan(api.PlanQuery{})
 	results := make(chan error)
 	for range 2 {
 		go func() { results <- d.applyDigest(seen.Digest) }()
 	}
+
 	first := <-results
 	second := <-results
 	refused := errors.Is(errors.Join(first, second), api.ErrOtherPlan)
@@ -103,17 +113,21 @@ func TestTwoUsersApplyOnePlan(t *testing.T) {
 // When files change while a user reads the plan, the user gets the new one.
 func TestPlanChangesWhileTheUserReads(t *testing.T) {
 	t.Parallel()
+
 	d := running(t)
 	addMachine(t, d.Source, "one")
+
 	seen := d.gatewayPlan(api.PlanQuery{})
 	d.Edit(fixture.Instances, "name: one", "name: other")
 	if err := d.applyDigest(seen.Digest); !errors.Is(err, api.ErrOtherPlan) || len(d.Statuses()) != 2 {
 		t.Errorf("the old plan: %v, there are %v", err, d.Statuses())
 	}
+
 	now := d.gatewayPlan(api.PlanQuery{})
 	if !strings.Contains(strings.Join(planline.Strings(now.Lines), "\n"), "/other") {
 		t.Errorf("the new plan is %q", now.Lines)
 	}
+
 	if err := d.applyDigest(now.Digest); err != nil || len(d.Statuses()) != 3 {
 		t.Errorf("the new plan: %v, there are %v", err, d.Statuses())
 	}
@@ -122,6 +136,7 @@ func TestPlanChangesWhileTheUserReads(t *testing.T) {
 // The plan of a return names the action that applied the good files, not a later one.
 func TestPlanOfBackNamesTheVersion(t *testing.T) {
 	t.Parallel()
+
 	d := prepare(t, onThisHost).listen()
 	var digests []string
 	for i, name := range []string{"one", "two", "three"} {
@@ -129,18 +144,22 @@ func TestPlanOfBackNamesTheVersion(t *testing.T) {
 		digests = append(digests, d.gatewayPlan(api.PlanQuery{}).Digest)
 		d.Must(d.applyDigest(digests[i]))
 	}
+
 	p := d.gatewayPlan(api.PlanQuery{Back: true})
 	if p.Version == nil || p.Version.Plan != digests[1] || p.Version.By == "" {
 		t.Fatalf("the version is %+v; the plans were %q", p.Version, digests)
 	}
+
 	if first := p.Lines[0]; !strings.Contains(first.String(), p.Version.Time()) ||
 		!strings.HasSuffix(first.String(), digests[1]) {
 		t.Errorf("the plan begins with %q", first)
 	}
+
 	p = d.gatewayPlan(api.PlanQuery{Back: true, Release: 1})
 	if p.Version == nil || p.Version.Release != 1 || p.Version.Plan != digests[0] {
 		t.Errorf("with a release, the version is %+v; the plans were %q", p.Version, digests)
 	}
+
 	d.Close()
 	list, err := client.Get(soon(t), d.client(), api.GetReleases, api.None{})
 	if err != nil || len(list) != 3 || list[2].Plan != digests[2] || list[2].Result != api.ReleaseGood {
@@ -151,26 +170,32 @@ func TestPlanOfBackNamesTheVersion(t *testing.T) {
 // The plan for a draft is the one that the manager makes once it has these files. Until then it keeps its own.
 func TestPlanOfADraft(t *testing.T) {
 	t.Parallel()
+
 	d := running(t)
 	d.Options.Draft = filepath.Join(t.TempDir(), "draft")
 	d.Must(os.CopyFS(d.Options.Draft, os.DirFS(d.Source)))
+
 	preview := func() api.Plan {
 		c, err := deployment.Preview(soon(t), d.Options, release.Wanted{})
 		d.Must(err)
 		return c.Summary()
 	}
+
 	if p := preview(); !p.Empty || p.Settings || p.Retargeted {
 		t.Errorf("the same files: %+v", p)
 	}
+
 	change := func(dir string) {
 		addMachine(t, dir, "more")
 		fixture.Write(t, dir, fixture.Files{preferences.File: "# changed\n"})
 	}
+
 	change(d.Options.Draft)
 	p := preview()
 	if p.Empty || !p.Settings {
 		t.Errorf("other files: %+v", p)
 	}
+
 	change(d.Source)
 	if c := d.ownPlan(); c.Diff.Digest() != p.Digest || c.Doable() != p.Doable {
 		t.Errorf("the manager plans %s, not %s", c.Diff.Digest(), p.Digest)
@@ -179,24 +204,29 @@ func TestPlanOfADraft(t *testing.T) {
 
 func TestStoredStatesAreNotKnown(t *testing.T) {
 	t.Parallel()
+
 	d := running(t)
 	c := d.client()
 	if st, err := c.Status(soon(t)); err != nil || !st.Running || st.Pid != os.Getpid() {
 		t.Errorf("another terminal sees the process %d, running: %t, %v", st.Pid, st.Running, err)
 	}
+
 	d.Close()
 	st, err := c.Status(soon(t))
 	if err != nil || st.Running || st.Unknown() != 2 || st.Instances[1].State != lifecycle.DeployedStarted ||
 		st.Socket != "" {
 		t.Errorf("the status: %+v, %v", st, err)
 	}
+
 	e, err := client.Get(soon(t), c, api.GetWhy, api.PathQuery{Path: "/vm/server"})
 	if word, _ := e.Now(); err != nil || e.Started() || word.String() != api.NotKnown.String() || len(e.Advice) != 1 {
 		t.Errorf("why: %+v, %v", e, err)
 	}
+
 	if p := d.gatewayPlan(api.PlanQuery{}); !p.Empty || !slices.Equal(p.Unknown, []string{"/vm"}) {
 		t.Errorf("the plan: %+v", p)
 	}
+
 	d.Open()
 	d.Must(c.AwaitAgents(soon(t), func(i18n.Text) {}))
 	if started, all := d.Status().Started(); started != all {

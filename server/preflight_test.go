@@ -91,6 +91,7 @@ func TestImagesArePulledBeforeTheFirstStop(t *testing.T) {
 		if a := d.send(applyAndWait); a.failure.Code != api.ErrBlocked.Code {
 			t.Errorf("%s, want %s", a, api.ErrBlocked.Code)
 		}
+
 		d.unchanged()
 	})
 }
@@ -142,6 +143,7 @@ func TestSecondPushWaitsForTheFirst(t *testing.T) {
 		if a := <-followed; a.failure.Message != "" {
 			t.Errorf("the first push ends with %s", a)
 		}
+
 		if got := d.results(t); got != "good good good" {
 			t.Errorf("the releases are %s", got)
 		}
@@ -158,6 +160,7 @@ func TestPushTakesOverFromOneThatHangs(t *testing.T) {
 		if waited := time.Since(began); waited < 55*time.Second || waited > 65*time.Second {
 			t.Errorf("it waited for %s", waited)
 		}
+
 		if !strings.Contains(lines, "has made no progress") || !strings.Contains(lines, `"release":3`) {
 			t.Error(lines)
 		}

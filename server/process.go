@@ -54,9 +54,11 @@ func (l launch) options(p Program, progress func(i18n.Text)) deployment.Options 
 	o.Trust = deployment.TrustIn(l.Root)
 	o.Trust.Environment = l.Environment
 	o.Reports = managerd.Reports{Templates: l.Reports, Output: l.ReportsTo}
+
 	if l.Environment != "" {
 		o.Beat = hostBeat
 	}
+
 	return o
 }
 
@@ -72,6 +74,7 @@ func writeOpening(w io.Writer, line opening) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = w.Write(append(text, '\n'))
 	return err
 }
@@ -85,24 +88,30 @@ func (p Program) RunManager(ctx context.Context, in io.Reader, w io.Writer) erro
 	} else if err != nil {
 		return i18n.Errorf("read what to manage: %w", err)
 	}
+
 	if err := l.leaveWorkingDir(); err != nil {
 		return writeOpening(w, opening{Error: errorOf(err)})
 	}
+
 	log, err := deployment.ManagerLog(l.Root, l.Domain, l.reference())
 	if err != nil {
 		return writeOpening(w, opening{Error: errorOf(err)})
 	}
 	defer log.Close()
+
 	_ = debug.SetCrashOutput(log, debug.CrashOptions{}) // it only fails for a file that is closed
 	o := l.options(p, func(text i18n.Text) { _ = writeOpening(w, opening{Text: text}) })
 	o.Log = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+
 	d, err := p.open(ctx, o, true)
 	if err != nil {
 		return writeOpening(w, opening{Error: errorOf(err)})
 	}
+
 	if err := writeOpening(w, opening{Ready: true}); err != nil { // nothing is written after that: the other end closes
 		o.Log.Warn("the command that started this manager has ended", "error", err)
 	}
+
 	return d.Manage(ctx)
 }
 
@@ -111,10 +120,12 @@ func (l *launch) leaveWorkingDir() (err error) {
 	if _, err := os.Stat(l.Source); err != nil && !filepath.IsAbs(l.Source) {
 		return nil // deployment.Open refuses the folder, as the user wrote it
 	}
+
 	l.Source, err = filepath.Abs(l.Source)
 	if err != nil {
 		return err
 	}
+
 	return daemon.LeaveWorkingDir()
 }
 
@@ -133,14 +144,17 @@ func (p Program) StartProcess() (process *Process, err error) {
 	process = &Process{cmd: exec.Command(p.Manage[0], p.Manage[1:]...)} // no context: it outlives this command
 	process.cmd.SysProcAttr = background
 	process.cmd.Env = append(os.Environ(), api.TokenVariable+"=") // it is that of another manager
+
 	process.in, err = process.cmd.StdinPipe()
 	if err != nil {
 		return nil, err
 	}
+
 	process.out, err = process.cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
 	}
+
 	return process, process.cmd.Start()
 }
 
@@ -155,10 +169,13 @@ func (p *Process) Release() {
 // manage lets the process manage a deployment. It returns when that does.
 func (p *Process) manage(ctx context.Context, l launch, progress func(i18n.Text)) error {
 	defer p.Release()
+
 	if err := json.NewEncoder(p.in).Encode(l); err != nil { // only a process that has ended closes its input
 		return i18n.Errorf("start the manager: %w", api.ErrManagerEnded)
 	}
+
 	defer context.AfterFunc(ctx, func() { _ = p.cmd.Process.Signal(os.Interrupt) })()
+
 	lines := bufio.NewScanner(p.out)
 	lines.Buffer(nil, 1<<20) // an error may list many findings, each also as a value
 	for lines.Scan() {
@@ -171,7 +188,9 @@ func (p *Process) manage(ctx context.Context, l launch, progress func(i18n.Text)
 		case line.Error != nil:
 			return line.Error
 		}
+
 		progress(line.Text)
 	}
+
 	return cmp.Or(ctx.Err(), i18n.Errorf("start the manager: %w", api.ErrManagerEnded))
 }

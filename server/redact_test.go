@@ -42,6 +42,7 @@ func TestOnlyAuthorsGetTheValuesThatPlansHide(t *testing.T) {
 			}
 			return strings.Join(d.sendUntil(hasState, "GET "+path, token).lines, "")
 		}
+
 		const state = "/v1/events?state=true&history=100"
 
 		for _, role := range []api.Role{api.Reader, api.Operator} {

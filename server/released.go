@@ -33,6 +33,7 @@ func (c *firstByte) Read(p []byte) (int, error) {
 		_ = json.NewEncoder(c.UnixConn).Encode(map[string]any{"end": true, "error": refusal})
 		return 0, io.EOF
 	}
+
 	c.read = c.read || n > 0
 	return n, err
 }

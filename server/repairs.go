@@ -20,9 +20,11 @@ func markFailedRepairs(history []store.Record) {
 		if r.Kind == "operation" && !requested {
 			requests[r.Operation] = n
 		}
+
 		if !requested || r.Run.Command != rule.Repair || r.Run.Failed {
 			continue
 		}
+
 		if reason := failureAfter(history[first], history[:first]); reason != "" {
 			ended := manager.CommandEnded{Command: r.Run.Command, Origin: r.Run.Origin, By: r.Run.By, Error: reason}
 			history[n].Text = ended.Words()
@@ -48,6 +50,7 @@ func failureAfter(request store.Record, later []store.Record) i18n.Text {
 		if !model.Within(r.Instance, top) || started[r.Instance] {
 			continue
 		}
+
 		rises := r.From == lifecycle.Deploying.String() || r.From == lifecycle.Starting.String()
 		falls := r.From == lifecycle.Undeploying.String() || r.From == lifecycle.Stopping.String()
 		if rises && r.To == lifecycle.DeployedStarted.String() {
@@ -56,10 +59,12 @@ func failureAfter(request store.Record, later []store.Record) i18n.Text {
 			failures = append(failures, r)
 		}
 	}
+
 	for _, r := range slices.Backward(failures) {
 		if !started[r.Instance] {
 			return i18n.Textf("%s: %s", r.Instance, r.Text)
 		}
 	}
+
 	return ""
 }

@@ -11,16 +11,19 @@ import (
 
 func TestHistoryOfRepairs(t *testing.T) {
 	t.Parallel()
+
 	change := func(path string, from, to lifecycle.State) store.Record {
 		failed := to != lifecycle.DeployedStarted
 		return store.Record{Instance: path, From: from.String(), To: to.String(), Failed: failed, Text: "why"}
 	}
+
 	request := func(id string) (r store.Record) {
 		r.Kind = "operation"
 		r.Operation = id
 		r.Action.Path = "/vm"
 		return r
 	}
+
 	fails := change("/vm/db", lifecycle.Starting, lifecycle.DeployedStopped)
 	starts := change("/vm/db", lifecycle.Starting, lifecycle.DeployedStarted)
 	stays := change("/vm", lifecycle.Undeploying, lifecycle.Undeploying)

@@ -41,23 +41,28 @@ func stream[Q, V any](
 		out.media = route.Media
 		out.lines = route.Traits&api.Stream != 0
 		defer out.end()
+
 		var q Q
 		if err := readParameters(w, req, &q); err != nil {
 			out.fail(api.ErrBadRequest.Errorf("%w", err))
 			return
 		}
+
 		if _, streams := any(&q).(api.Streamer); streams {
 			out.enableDuplex()
 		}
+
 		if abandoned(req) {
 			return
 		}
+
 		ctx := api.WithCaller(req.Context(), api.ReadCaller(req.Header))
 		err := answer(ctx, q, func(v V) error { return out.send(v) })
 		cutShort := errors.Is(err, context.Canceled) || route.Method == http.MethodGet
 		if revoked, ok := errors.AsType[*api.Error](context.Cause(ctx)); ok && cutShort { // see web.Guard
 			err = revoked
 		}
+
 		if err != nil {
 			out.fail(err)
 		}
@@ -85,6 +90,7 @@ func (r router) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		handler(w, req)
 		return
 	}
+
 	refusal := api.ErrNoRoute
 	for _, method := range []string{http.MethodGet, http.MethodPost} {
 		if r[method+" "+req.URL.Path] != nil {
@@ -92,6 +98,7 @@ func (r router) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 			w.Header().Add("Allow", method)
 		}
 	}
+
 	newResponse(w, req).fail(refusal.Errorf("there is no request %s %s", req.Method, req.URL.Path))
 }
 
@@ -120,6 +127,7 @@ func errorOf(err error) *api.Error {
 	default:
 		kind = api.ErrRefused
 	}
+
 	return kind.Errorf("%w", err)
 }
 
@@ -160,42 +168,51 @@ func (s *response) write(status int, value any) error {
 	if part, raw := value.(api.Bytes); raw {
 		return s.writeBytes(status, s.media, part)
 	}
+
 	marshal := json.Marshal
 	if api.ReadCaller(s.req.Header).Texts {
 		marshal = i18n.Marshal
 	} else if report, ok := value.(api.Report); ok {
 		value = report.Text
 	}
+
 	text, err := marshal(value)
 	if err != nil {
 		return i18n.Errorf("write the response: %w", err)
 	}
+
 	media := "application/x-ndjson" // scripts on the socket know no other one
 	if _, onTCP := api.GrantOf(s.req.Context()); onTCP && (!s.lines || status != http.StatusOK) {
 		media = "application/json" // generated clients only decode this one
 	}
+
 	return s.writeBytes(status, media, append(text, '\n'))
 }
 
 func (s *response) writeBytes(status int, media string, text []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.ended {
 		return io.ErrClosedPipe
 	}
+
 	if !s.begun {
 		s.begun = true
 		s.w.Header().Set("Content-Type", media)
 		s.w.WriteHeader(status)
 	}
+
 	if s.limited {
 		_ = s.control.SetWriteDeadline(time.Now().Add(ioTimeout)) // the write reports a closed connection
 		// The deadline would also apply to the end of the response, which net/http writes after the handler.
 		defer func() { _ = s.control.SetWriteDeadline(time.Time{}) }()
 	}
+
 	if _, err := s.w.Write(text); err != nil {
 		return err
 	}
+
 	return s.control.Flush()
 }
 
@@ -204,9 +221,11 @@ func (s *response) fail(err error) {
 	s.mu.Lock()
 	partial := s.begun && s.media != ""
 	s.mu.Unlock()
+
 	if partial {
 		panic(http.ErrAbortHandler) // net/http breaks the response off, so that it cannot be taken for the document
 	}
+
 	e := errorOf(err)
 	e.SetHeaders(s.w.Header())
 	_ = s.write(statusFor(s.req, e), console.Translate(s.req, e)) // the client may be gone

@@ -55,10 +55,12 @@ func plainClient(t testing.TB, socket string) *http.Client {
 // serve answers count, echo, unread and wait.
 func serve(t testing.TB) string {
 	t.Helper()
+
 	dir, err := os.MkdirTemp("", "api") // short: the name of a socket has about 100 bytes
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	path := filepath.Join(dir, "s")
 	routes := router{}
 	stream(routes, testRoute[query, int]("GET /v1/count"), func(
@@ -69,16 +71,20 @@ func serve(t testing.TB) string {
 				return err
 			}
 		}
+
 		if q.Text != "" {
 			return errors.New(q.Text)
 		}
+
 		return nil
 	})
+
 	echo := func(_ context.Context, q query) (query, error) { return q, nil }
 	reply(routes, testRoute[query, query]("GET /v1/echo"), echo)
 	reply(routes, testRoute[query, query]("POST /v1/echo"), echo)
 	unread := testRoute[api.Contents, api.None]("POST /v1/unread")
 	accept(routes, unread, func(context.Context, api.Contents) error { return nil })
+
 	wait := testRoute[api.None, string]("POST /v1/wait")
 	stream(routes, wait, func(ctx context.Context, _ api.None, send func(string) error) error {
 		if err := send("waiting"); err != nil {
@@ -87,10 +93,12 @@ func serve(t testing.TB) string {
 		<-ctx.Done()
 		return nil
 	})
+
 	s, err := listen(path, routes)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(func() {
 		s.Close()
 		if left, _ := os.ReadDir(dir); len(left) != 0 {
@@ -98,6 +106,7 @@ func serve(t testing.TB) string {
 		}
 		_ = os.Remove(dir)
 	})
+
 	return path
 }
 
@@ -108,20 +117,24 @@ func TestCall(t *testing.T) {
 		got = append(got, string(part))
 		return nil
 	}
+
 	err := call(t.Context(), path, "GET /v1/count", query{N: 3}, take)
 	if err != nil || strings.Join(got, " ") != "0 1 2" {
 		t.Errorf("count: %v, %v", got, err)
 	}
+
 	got = nil
 	err = call(t.Context(), path, "GET /v1/count", query{N: 1, Text: "two\nlines"}, take)
 	if err == nil || err.Error() != "two\nlines" || len(got) != 1 {
 		t.Errorf("an error after the first value: %q, %v", got, err)
 	}
+
 	enough := errors.New("enough")
 	err = call(t.Context(), path, "GET /v1/count", query{N: 5}, func(json.RawMessage) error { return enough })
 	if !errors.Is(err, enough) {
 		t.Errorf("a client that has enough: %v", err)
 	}
+
 	for route, want := range map[string]string{
 		"GET /v1/dance":   `does not know "GET /v1/dance"`,
 		"DELETE /v1/echo": `does not know`,
@@ -132,9 +145,11 @@ func TestCall(t *testing.T) {
 			t.Errorf("%s: %v", route, err)
 		}
 	}
+
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the socket: %v, %v", info.Mode(), err)
 	}
+
 	if err := client.Ping(api.WithTimeout(t.Context(), time.Hour), path); err != nil {
 		t.Errorf("the ping of a program that reacts ends with %v", err)
 	}
@@ -156,6 +171,7 @@ func TestParameters(t *testing.T) {
 				t.Errorf("%s %+v arrives as %+v, %v", route, q, got, err)
 			}
 		}
+
 		for wrong, want := range map[string]string{`{"n":"many"}`: "n", `{"more":5}`: "more"} {
 			err := call(t.Context(), path, route, json.RawMessage(wrong), nil)
 			if !errors.Is(err, api.ErrBadRequest) || !strings.Contains(err.Error(), "read the parameter") ||
@@ -177,7 +193,9 @@ func TestStatus(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		_ = res.Body.Close()
+
 		if res.StatusCode != want {
 			t.Errorf("%s: %s", url, res.Status)
 		}
@@ -191,6 +209,7 @@ func TestAClientThatGoesEndsTheResponse(t *testing.T) {
 		cancel()
 		return nil
 	})
+
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("ended with %v", err)
 	} // Close, in the cleanup, would wait for ever for a response that goes on
@@ -198,6 +217,7 @@ func TestAClientThatGoesEndsTheResponse(t *testing.T) {
 
 func TestCloseEndsResponses(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
+
 	routes := router{}
 	begun := make(chan struct{})
 	accept(routes, testRoute[api.None, api.None]("POST /v1/wait"), func(ctx context.Context, _ api.None) error {
@@ -205,10 +225,12 @@ func TestCloseEndsResponses(t *testing.T) {
 		<-ctx.Done()
 		return nil
 	})
+
 	s, err := listen(path, routes)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ended := make(chan error)
 	go func() { ended <- call(t.Context(), path, "POST /v1/wait", nil, nil) }()
 	<-begun
@@ -223,22 +245,27 @@ func TestSocketsOfTheDead(t *testing.T) {
 	if _, err := listen(path, router{}); err == nil || !strings.Contains(err.Error(), "another program listens") {
 		t.Errorf("a second server: %v", err)
 	}
+
 	dead := filepath.Join(filepath.Dir(path), "dead")
 	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: dead, Net: "unix"})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	l.SetUnlinkOnClose(false)
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := call(t.Context(), dead, "GET /v1/status", nil, nil); !errors.Is(err, api.ErrNoManager) {
 		t.Errorf("calling the dead: %v", err)
 	}
+
 	s, err := listen(dead, router{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.Close()
 }
 
@@ -249,9 +276,11 @@ func TestReleasedClient(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	if _, err := conn.Write([]byte(`{"do":"status"}` + "\n")); err != nil {
 		t.Fatal(err)
 	}
+
 	line, _ := bufio.NewReader(conn).ReadString('\n')
 	if !strings.Contains(line, `"end":true`) || !strings.Contains(line, "a newer version") {
 		t.Errorf("it gets %q", line)
@@ -260,9 +289,11 @@ func TestReleasedClient(t *testing.T) {
 
 func FuzzParameters(f *testing.F) {
 	path := serve(f)
+
 	for _, text := range []string{`{"n":2}`, `{`, ``, `null`, `{"names":5}`, "\x00\xff"} {
 		f.Add(text)
 	}
+
 	client := plainClient(f, path)
 	f.Fuzz(func(t *testing.T, text string) {
 		res, err := client.Post("http://roboconf/v1/echo", "application/json", strings.NewReader(text))
@@ -270,6 +301,7 @@ func FuzzParameters(f *testing.F) {
 			t.Fatal(err)
 		}
 		defer res.Body.Close()
+
 		var answer map[string]any
 		if err := json.NewDecoder(res.Body).Decode(&answer); err != nil ||
 			(res.StatusCode != 200) != (answer["error"] != nil) {
@@ -288,10 +320,12 @@ func TestValuesFromOtherGoroutines(t *testing.T) {
 		for range workers {
 			work.Go(func() { _ = send(1) }) // the body shows an error
 		}
+
 		work.Wait()
 		late = send
 		return nil
 	})
+
 	w := httptest.NewRecorder()
 	r.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/n", nil))
 	if err := late(2); err == nil || w.Body.String() != strings.Repeat("1\n", workers) {
@@ -302,19 +336,24 @@ func TestValuesFromOtherGoroutines(t *testing.T) {
 func TestDocumentsArriveAsTheyAreOrFail(t *testing.T) {
 	const text = "{\"error\":\x00\xff"
 	route := testRoute[query, api.Bytes]("GET /v1/document")
+
 	routes := router{}
 	route.Media = "text/plain"
 	stream(routes, route, func(_ context.Context, q query, send func(api.Bytes) error) (err error) {
 		for range q.N {
 			err = send(api.Bytes(text))
 		}
+
 		if q.Yes {
 			return api.ErrBlocked
 		}
+
 		return err
 	})
+
 	near, far := net.Pipe()
 	defer near.Close()
+
 	go serveOne(far, routes)
 	c := &client.Client{Transport: client.Over(near)}
 	for want, q := range map[error]query{nil: {N: 2}, api.ErrBlocked: {Yes: true}, api.ErrEnded: {N: 1, Yes: true}} {
@@ -325,6 +364,7 @@ func TestDocumentsArriveAsTheyAreOrFail(t *testing.T) {
 			t.Errorf("got %q", got.String())
 		}
 	}
+
 	w := httptest.NewRecorder()
 	routes.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/v1/document?n=1", nil))
 	if got := w.Header().Get("Content-Type"); got != route.Media {
@@ -340,7 +380,9 @@ func TestNoRequestFollowsAStreamedBodyOnItsConnection(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		_ = res.Body.Close()
+
 		if res.StatusCode != http.StatusOK || res.Close != closes {
 			t.Errorf("%s: status %d, closes %t; want 200, %t", path, res.StatusCode, res.Close, closes)
 		}

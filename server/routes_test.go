@@ -36,6 +36,7 @@ func TestServersAnswerTheRoutesOfTheTable(t *testing.T) {
 					want = append(want, e.String())
 				}
 			}
+
 			slices.Sort(want)
 			if diff := cmp.Diff(want, slices.Sorted(maps.Keys(c.routes))); diff != "" {
 				t.Errorf("the routes of a %s (-table +served):\n%s", c.name, diff)
@@ -49,6 +50,7 @@ func TestResponsesMatchTheOpenAPIDocument(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := started(t, ordinary)
 		d.addStuckInstance()
+
 		digest := d.plan().Digest
 		queries := map[string]string{
 			"/v1/why":       "?path=/vm/server",
@@ -57,10 +59,12 @@ func TestResponsesMatchTheOpenAPIDocument(t *testing.T) {
 			"/v1/events":    "?since=" + strconv.FormatUint(d.Feed().First()+1, 10),
 			"/v1/logs":      "?actions=true",
 		}
+
 		for _, e := range api.Routes() {
 			if e.Method != http.MethodGet || e.Traits&api.GatewayOnly != 0 {
 				continue
 			}
+
 			named := api.ApplicationPrefix + "shop/" + strings.TrimPrefix(e.Path, api.Prefix)
 			for _, path := range []string{e.Path, named} {
 				a := d.sendUntil(func(string) bool { return true }, "GET "+path+queries[e.Path])
@@ -69,12 +73,14 @@ func TestResponsesMatchTheOpenAPIDocument(t *testing.T) {
 				}
 			}
 		}
+
 		parts := strings.Join(d.ok(`POST /v1/apply {"orBack": true}`).lines, "")
 		for _, field := range []string{"plan", "stuck", "status", "back", "rehearsal"} {
 			if !strings.Contains(parts, `"`+field+`":`) {
 				t.Errorf("%s is missing in %s", field, parts)
 			}
 		}
+
 		d.ok("GET /v1/history")
 	})
 }

@@ -49,10 +49,12 @@ func TestPlanThatStopsSomethingNeedsApproval(t *testing.T) {
 				fixture.Run(t, func(t *testing.T) {
 					d := started(t, place)
 					d.Edit(fixture.Instances, serverInstance, "")
+
 					p := d.plan()
 					if p.Confirm != place || p.Destroys == 0 {
 						t.Fatalf("the plan is %+v", p)
 					}
+
 					refuseUnapproved(d, p)
 					approve(d, p.Digest)
 					pass(time.Minute)
@@ -67,6 +69,7 @@ func TestPlanThatStopsSomethingNeedsApproval(t *testing.T) {
 
 func refuseUnapproved(d *served, p api.Plan) {
 	d.t.Helper()
+
 	shown := `POST /v1/apply {"shown": "` + p.Digest + `"}`
 	for _, request := range []string{"POST /v1/apply", "POST /v1/apply {}", `POST /v1/apply {"orBack": true}`, shown} {
 		e := d.refused(http.StatusPreconditionRequired, "confirmation_needed", request)
@@ -75,10 +78,12 @@ func refuseUnapproved(d *served, p api.Plan) {
 		}
 		d.refused(http.StatusPreconditionFailed, "wrong_confirmation", request, confirming("yes"))
 	}
+
 	for _, field := range []string{"digest", "shown"} { // the name does not make up for another plan
 		d.refused(http.StatusOK, "other_plan",
 			`POST /v1/apply {"`+field+`": "0123456789abcdef"}`, confirming(p.Confirm))
 	}
+
 	d.unchanged()
 }
 
@@ -144,14 +149,17 @@ func TestActsThatNeedTheName(t *testing.T) {
 				d.Expect("/vm")
 				for i, act := range acts {
 					d.restore()
+
 					if i == len(acts)-1 {
 						d.manage()
 					}
+
 					headers := c.headers
 					if act.caution >= c.from {
 						refuseUnconfirmed(d, act.request, headers)
 						headers = append(slices.Clip(headers), confirming(c.place))
 					}
+
 					d.ok(act.request, headers...)
 				}
 			})
@@ -169,10 +177,12 @@ func (d *served) restore() {
 
 func refuseUnconfirmed(d *served, request string, headers []string) {
 	d.t.Helper()
+
 	e := d.refused(http.StatusPreconditionRequired, "confirmation_needed", request, headers...)
 	if e.Args["environment"].String() != d.Environment || e.Args["action"].String() == "" {
 		d.t.Errorf("%s: the arguments are %v", request, e.Args)
 	}
+
 	wrong := append(slices.Clip(headers), confirming("shop"))
 	d.refused(http.StatusPreconditionFailed, "wrong_confirmation", request, wrong...)
 	d.unchanged()
@@ -182,11 +192,13 @@ func TestQuestionBeforeDownListsWhatGoes(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := started(t, protected)
 		ended := d.manage()
+
 		const down = "POST /v1/applications/shop/down"
 		steps := d.refused(http.StatusPreconditionRequired, "confirmation_needed", down).Args["steps"].String()
 		if !strings.Contains(steps, "undeploy /vm/server") || !strings.Contains(steps, "remove machine /vm") {
 			t.Error(steps)
 		}
+
 		d.ok(down, confirming(protected))
 		ended()
 		if left := d.Infra.Left(); len(left) > 0 {
@@ -203,6 +215,7 @@ func TestNoApprovalAppliesABlockedPlan(t *testing.T) {
 		if !slices.Equal(i18n.Strings(p.Blockers), d.blockers) {
 			t.Errorf("the plan has the barriers %q", p.Blockers)
 		}
+
 		d.refused(http.StatusConflict, "blocked", "POST /v1/apply")
 		d.refused(http.StatusConflict, "blocked", `POST /v1/apply {"digest": "`+p.Digest+`"}`, confirming(ordinary))
 		if made := d.Infra.Machines(); len(made) > 0 {
@@ -228,18 +241,22 @@ func TestUsesOfTheHostNeedTrust(t *testing.T) {
 		list, _ := json.Marshal(uses) // they have strings only
 		return fmt.Sprintf(`POST /v1/apply {"started": true, "trust": %s}`, list)
 	}
+
 	fixture.Run(t, func(t *testing.T) {
 		d := prepare(t, ordinary)
+
 		later := trust.Use{
 			What:  "read the variable HOME",
 			Line:  "home = ${env:HOME}",
 			Where: "/vm",
 		}
+
 		d.uses = []trust.Use{hostUse}
 		p := d.serve().plan()
 		if trusting(p.Untrusted...) != trusting(d.uses...) {
 			t.Errorf("the untrusted uses are %v", p.Untrusted)
 		}
+
 		for _, request := range []string{
 			applyAndWait, `POST /v1/apply {"digest": "` + p.Digest + `"}`, trusting(later),
 		} {
@@ -248,11 +265,14 @@ func TestUsesOfTheHostNeedTrust(t *testing.T) {
 				t.Errorf("the arguments are %v", e.Args)
 			}
 		}
+
 		if made := d.Infra.Machines(); len(made) > 0 {
 			t.Errorf("%v were created", made)
 		}
+
 		d.ok(trusting(hostUse, later))
 		d.uses = []trust.Use{hostUse, later}
+
 		if p := d.plan(); trusting(p.Untrusted...) != trusting(later) || d.states() != allStarted {
 			t.Errorf("only a use of the plan can be allowed, but the untrusted ones are %v: %s",
 				p.Untrusted, d.states())
@@ -277,6 +297,7 @@ func TestWayBackDoesNotNeedTheClient(t *testing.T) {
 		if got := d.states(); got != allStarted {
 			t.Errorf("an hour later: %s", got)
 		}
+
 		actions := strings.Join(d.ok("GET /v1/logs?actions=true").lines, "")
 		if !strings.Contains(actions, "return to the last good version") {
 			t.Error(actions)
@@ -288,6 +309,7 @@ func TestWayBackReportsItsEnd(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := started(t, protected)
 		d.addStuckInstance()
+
 		lines := d.ok(`POST /v1/apply {"orBack": true}`).lines
 		if last := lines[len(lines)-1]; !strings.Contains(last, `"returned":true`) {
 			t.Errorf("the last line is %s", last)
@@ -315,10 +337,12 @@ func TestPlanThatWasShownIsNotMadeAgain(t *testing.T) {
 				digest := d.plan().Digest
 				d.ok("GET /v1/rehearsal?digest=" + digest)
 				c.meanwhile(d)
+
 				a := d.send(`POST /v1/apply {"shown": "` + digest + `", "started": true}`)
 				if d.plans.Load() != c.plans || a.failure.Code != c.code {
 					t.Errorf("%d plans were made: %s", d.plans.Load(), a)
 				}
+
 				if applied := strings.Contains(d.states(), "/vm/more started"); applied != (c.code == "") {
 					t.Error(d.states())
 				}

@@ -26,6 +26,7 @@ func (g *Gateway) owner() (deployment.Owner, error) {
 	if !errors.Is(err, api.ErrNoDeployment) {
 		return f.Owner(), err
 	}
+
 	dir, environment := deployment.SplitReference(g.Reference)
 	return deployment.OwnerOf(g.Options.Root, dir, environment)
 }
@@ -36,16 +37,20 @@ func (find ownerFinder) routes(r router) {
 		store, err := secret.Own(os.Getenv)
 		return secret.Scope{Own: store}, err
 	})
+
 	reply(r, api.GetSecrets, shared.list)
 	accept(r, api.PostSecret, shared.set)
 	accept(r, api.PostSecretRemoval, shared.remove)
+
 	own := scopeFinder(func() (secret.Scope, error) {
 		o, err := find()
 		return o.Secrets(), err
 	})
+
 	reply(r, api.GetOwnSecrets, own.list)
 	accept(r, api.PostOwnSecret, own.set)
 	accept(r, api.PostOwnSecretRemoval, own.remove)
+
 	accept(r, api.PostAllowed, func(_ context.Context, q api.AllowRequest) error {
 		o, err := find()
 		if err != nil {
@@ -53,14 +58,17 @@ func (find ownerFinder) routes(r router) {
 		}
 		return o.Trust().AllowThere(o.Source, q.Uses, time.Now())
 	})
+
 	reply(r, api.PostAllowedRemoval, func(context.Context, api.None) (existed bool, err error) {
 		o, err := find()
 		if err == nil {
 			err = o.Trust().RemoveThere(o.Source)
 		}
+
 		if errors.Is(err, trust.ErrNone) {
 			return false, nil
 		}
+
 		return err == nil, err
 	})
 }
@@ -73,6 +81,7 @@ func (find scopeFinder) list(context.Context, api.None) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	names, err := scope.Own.Names()
 	return append([]string{}, names...), err
 }
@@ -82,13 +91,16 @@ func (find scopeFinder) set(_ context.Context, q api.SecretRequest) error {
 	if err != nil {
 		return err
 	}
+
 	value, err := secret.ReadAll(q.Content, secret.MaxSize)
 	if err == nil && value == "" {
 		err = i18n.Errorf("it is empty")
 	}
+
 	if err != nil {
 		return api.ErrBadRequest.Errorf("read the secret %s: %w", q.Name, err)
 	}
+
 	return scope.Set(q.Name, value)
 }
 

@@ -20,19 +20,24 @@ func shell(ctx context.Context, f deployment.Record, q api.ShellRequest, send fu
 		defer mu.Unlock()
 		send = func(api.ShellOutput) error { return io.ErrClosedPipe }
 	}()
+
 	output := func(part api.ShellOutput) error {
 		mu.Lock()
 		defer mu.Unlock()
 		return send(part)
 	}
+
 	t, closeInput := terminalOf(q)
 	defer closeInput()
+
 	t.Out = writerFunc(func(p []byte) error { return output(api.ShellOutput{Stdout: p}) })
 	t.Err = writerFunc(func(p []byte) error { return output(api.ShellOutput{Stderr: p}) })
+
 	exit, err := deployment.Shell(ctx, f, q.Path, t, q.Command...)
 	if err != nil {
 		return err
 	}
+
 	return output(api.ShellOutput{Exit: &exit})
 }
 
@@ -40,6 +45,7 @@ func shell(ctx context.Context, f deployment.Record, q api.ShellRequest, send fu
 func terminalOf(q api.ShellRequest) (t platform.Terminal, closeInput func() error) {
 	var size atomic.Pointer[api.TerminalSize]
 	size.Store(&q.TerminalSize)
+
 	resized := make(chan struct{}, 1)
 	if q.Width > 0 {
 		t.Resized = resized
@@ -48,15 +54,18 @@ func terminalOf(q api.ShellRequest) (t platform.Terminal, closeInput func() erro
 			return now.Width, now.Height
 		}
 	}
+
 	in, w := io.Pipe()
 	t.In = in
 	go func() {
 		defer w.Close()
+
 		for body := json.NewDecoder(q.Content); ; {
 			var part api.ShellInput
 			if body.Decode(&part) != nil {
 				return
 			}
+
 			if part.Size != nil {
 				size.Store(part.Size)
 				select {
@@ -68,6 +77,7 @@ func terminalOf(q api.ShellRequest) (t platform.Terminal, closeInput func() erro
 			}
 		}
 	}()
+
 	return t, in.Close
 }
 

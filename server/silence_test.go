@@ -36,12 +36,15 @@ func (p pipes) Addr() net.Addr { return &net.UnixAddr{} }
 // request returns the body of a response that arrives through a pipe.
 func request(t *testing.T, routes router, method string) io.Reader {
 	t.Helper()
+
 	listener := make(pipes, 1)
 	server := &http.Server{Handler: routes}
 	go func() { _ = server.Serve(listener) }()
 	t.Cleanup(func() { _ = server.Close() })
+
 	near, far := net.Pipe()
 	listener <- far
+
 	dial := func(context.Context, string, string) (net.Conn, error) { return near, nil }
 	transport := &http.Transport{DialContext: dial}
 	res, err := transport.RoundTrip(httptest.NewRequest(method, "http://roboconf/v1/it", nil))
@@ -49,6 +52,7 @@ func request(t *testing.T, routes router, method string) io.Reader {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = res.Body.Close() })
+
 	return res.Body
 }
 
@@ -66,6 +70,7 @@ func TestResponseMayBeSilentBeforeItsEnd(t *testing.T) {
 				}
 				return nil
 			})
+
 			if text, err := io.ReadAll(request(t, routes, method)); err != nil || string(text) != "0\n1\n" {
 				t.Errorf("%s: %q, %v", method, text, err)
 			}
@@ -84,6 +89,7 @@ func TestOnlyChangesGiveUpOnAReaderThatPauses(t *testing.T) {
 				}
 				return err
 			})
+
 			body := request(t, routes, method)
 			time.Sleep(time.Hour)
 			if _, err := io.ReadAll(body); !errors.Is(err, want) {
@@ -99,26 +105,31 @@ func TestAbandonedRequestIsNotExecuted(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	for _, gone := range []bool{false, true} {
 		client, err := net.Dial("unix", l.Addr().String())
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer client.Close()
+
 		if gone {
 			_ = client.Close()
 		}
+
 		conn, err := l.Accept()
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer conn.Close()
+
 		routes := router{}
 		executed := false
 		accept(routes, api.PostLeave, func(context.Context, api.None) error {
 			executed = true
 			return nil
 		})
+
 		ctx := context.WithValue(t.Context(), connKey{}, conn)
 		routes.ServeHTTP(httptest.NewRecorder(),
 			httptest.NewRequestWithContext(ctx, http.MethodPost, api.PostLeave.Path, nil))
@@ -147,17 +158,21 @@ func TestMoveAfterTheSocketWasDeleted(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
 	routes := router{}
 	accept(routes, api.GetPing, func(context.Context, api.None) error { return nil })
+
 	s, err := listen(path, routes)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
+
 	if err := os.Remove(path); err != nil || s.ListensAt(path) {
 		t.Fatalf("it listens at a deleted socket, %v", err)
 	}
+
 	if err := s.Move(path); err != nil || !s.ListensAt(path) {
 		t.Fatal(err)
 	}
+
 	if err := call(t.Context(), path, api.GetPing.String(), nil, nil); err != nil {
 		t.Error(err)
 	}

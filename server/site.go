@@ -29,6 +29,7 @@ func (m managerServer) withSite(log *slog.Logger) managerServer {
 	m.site.open = func() (*web.Site, error) {
 		return web.Open(filepath.Join(m.first.Current().Dir, "web"), log, m.handlers)
 	}
+
 	return m
 }
 
@@ -42,9 +43,11 @@ type lazySite struct {
 func (l *lazySite) get() (_ *web.Site, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.site == nil {
 		l.site, err = l.open()
 	}
+
 	return l.site, err
 }
 
@@ -59,6 +62,7 @@ func (l *lazySite) close() {
 	site := l.site
 	l.open = func() (*web.Site, error) { return nil, api.ErrEnded }
 	l.mu.Unlock()
+
 	if site != nil {
 		site.Close()
 	}

@@ -26,5 +26,6 @@ func authorize(ctx context.Context, q api.OperationRequest, op manager.Op) (mana
 			op = typed
 		}
 	}
+
 	return op, api.Require(ctx, role)
 }

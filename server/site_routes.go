@@ -37,14 +37,17 @@ func (m managerServer) siteRoutes(r router, d managed) {
 	reply(own, api.PostLink, s.addLink)
 	reply(own, api.GetTokens, func(context.Context, api.None) ([]api.Token, error) { return s.Tokens.List(), nil })
 	reply(own, api.PostToken, s.addToken)
+
 	accept(own, api.PostTokenRemoval, func(ctx context.Context, q api.NamesRequest) error {
 		action := "remove the token " + strings.Join(q.Names, ", ")
 		return d.Audit(ctx, action, func() error { return s.Tokens.Remove(q.Names...) })
 	})
+
 	reply(own, api.GetListen, func(context.Context, api.None) (api.Listening, error) { return s.Listening(), nil })
 	reply(own, api.PostListen, s.listen)
 	stream(own, api.GetAudit, s.audit)
 	stream(own, api.PostTunnel, s.tunnel)
+
 	for route, handler := range own {
 		r[route] = handler
 		if err != nil {
@@ -58,10 +61,12 @@ func grantOf(ctx context.Context) api.Grant {
 	if g, ok := api.GrantOf(ctx); ok {
 		return g
 	}
+
 	name := cmp.Or(api.CallerOf(ctx).Name, api.User())
 	if access.IsTokenName(name) {
 		name += "@localhost"
 	}
+
 	return api.Grant{Name: name, Role: api.Admin}
 }
 
@@ -69,18 +74,23 @@ func (s siteRequest) addLink(ctx context.Context, q api.LinkRequest) (api.Creden
 	if err := api.Require(ctx, q.Role); err != nil && slices.Contains(api.Roles(), q.Role) {
 		return api.Credential{}, err
 	}
+
 	g := grantOf(ctx)
 	if g.Role == api.Admin { // a browser needs no shell and no tokens
 		g.Role = api.Author
 	}
+
 	g.Role = cmp.Or(q.Role, g.Role)
+
 	if q.Role == api.Reader {
 		g.Application = s.app.Name
 	}
+
 	c, err := s.Tokens.AddLink(g)
 	if err != nil || q.Tunnel {
 		return c, err
 	}
+
 	return s.withAddress(c)
 }
 
@@ -96,15 +106,19 @@ func (s siteRequest) addToken(ctx context.Context, q api.TokenRequest) (c api.Cr
 	case q.Only:
 		g.Application = s.app.Name
 	}
+
 	err = s.app.Audit(ctx, fmt.Sprintf("add the token %s as %s", q.Name, q.Role), func() (err error) {
 		if c, err = s.Tokens.AddToken(g); err != nil {
 			return err
 		}
+
 		if c, err = s.withAddress(c); err != nil {
 			_ = s.Tokens.Remove(q.Name) // nobody has its secret
 		}
+
 		return err
 	})
+
 	return c, err
 }
 
@@ -136,20 +150,25 @@ func (s siteRequest) tunnel(ctx context.Context, q api.TunnelRequest, send func(
 	if err := send(api.TunnelPart{}); err != nil {
 		return err
 	}
+
 	near, far := net.Pipe()
 	defer context.AfterFunc(ctx, func() { _ = near.Close() })()
+
 	go func() {
 		_, _ = io.Copy(near, q.Content)
 		_ = near.Close()
 	}() // until the request ends
+
 	served := make(chan struct{})
 	go func() {
 		serveConn(s.NewServer(ctx), far)
 		close(served)
 	}()
+
 	// until one side ends
 	_, _ = io.Copy(writerFunc(func(p []byte) error { return send(api.TunnelPart{Data: p}) }), near)
 	_ = near.Close()
 	<-served
+
 	return nil
 }

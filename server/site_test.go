@@ -27,6 +27,7 @@ func newTeam(t *testing.T) team {
 	site, err := m.site.get()
 	d.Must(err)
 	d.script = newScript(t, m)
+
 	return team{newScript(t, http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		req.Host = "localhost"
 		site.ServeHTTP(w, req)
@@ -61,6 +62,7 @@ func TestEachRouteWithEachRoleAndWithNone(t *testing.T) {
 				header = d.token(role)
 				refusal = api.ErrForbidden
 			}
+
 			for _, e := range api.Routes() {
 				for _, application := range []string{"", "shop"} {
 					a := d.send(e.Method+" "+api.JoinPath(application, e.Path)+"?unknown=1", header)
@@ -71,6 +73,7 @@ func TestEachRouteWithEachRoleAndWithNone(t *testing.T) {
 						t.Errorf("%s is not admitted for %s", a, role)
 					}
 				}
+
 				if role == api.Anyone {
 					time.Sleep(5 * time.Second) // below the limit of refusals
 				}
@@ -145,13 +148,16 @@ func TestALinkLogsInOnce(t *testing.T) {
 		d := newTeam(t)
 		link := d.owner.credential(`POST /v1/links {"tunnel": true}`, "Roboconf-By: ada@laptop")
 		d.refused(401, "unauthorized", "GET /v1/status", bearing(link.Secret))
+
 		session := bearing(d.credential(loggingIn(link.Secret)).Secret)
 		if g := d.credential("GET /v1/session", session); g.Name != "ada@laptop" || g.Role != api.Author {
 			t.Errorf("the session is %+v", g)
 		}
+
 		if e := d.refused(401, "unauthorized", loggingIn(link.Secret)); !strings.Contains(e.Error(), "used already") {
 			t.Error(e.Message)
 		}
+
 		d.ok("POST /v1/session/removal", session)
 		d.refused(401, "unauthorized", "GET /v1/status", session)
 		if l := d.site.Listening(); l.Address != "" {
@@ -164,6 +170,7 @@ func TestAReadersLinkShowsOneApplication(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := newTeam(t)
 		d.owner.Must(d.owner.Join(fixture.App(t, "blog", nil)))
+
 		link := d.owner.credential(`POST /v1/applications/blog/links {"tunnel": true, "role": "reader"}`)
 		session := bearing(d.credential(loggingIn(link.Secret)).Secret)
 		for _, request := range []string{"GET /v1/applications", "GET /v1/status", `POST /v1/links {"tunnel": true}`} {
@@ -172,6 +179,7 @@ func TestAReadersLinkShowsOneApplication(t *testing.T) {
 				t.Errorf("%s: %s", request, line)
 			}
 		}
+
 		d.refused(403, "forbidden", "GET /v1/applications/shop/status", session)
 	})
 }
@@ -182,10 +190,12 @@ func TestActionsAndAuditNameTheToken(t *testing.T) {
 		d := newTeam(t)
 		d.ok(operating("stop /vm/server"), d.token(api.Operator), "Roboconf-By: ada")
 		d.refused(403, "forbidden", operating("stop /vm/server"), d.token(api.Reader))
+
 		lines := d.owner.ok("GET /v1/logs?actions=true").lines
 		if l := decode[api.LogLine](t, lines[len(lines)-1]); l.Op != "token:operator" || l.Text != "stop /vm/server" {
 			t.Errorf("the last action is %+v", l)
 		}
+
 		audit := strings.Join(d.owner.ok("GET /v1/audit").lines, "\n")
 		for _, want := range []string{
 			`"name":"operator","role":"operator","request":"POST /v1/operations","status":200`,
@@ -203,11 +213,13 @@ func TestAStreamEndsWithItsToken(t *testing.T) {
 		d := newTeam(t)
 		time.AfterFunc(time.Second, func() { d.owner.ok(`POST /v1/tokens/removal {"names": ["reader"]}`) })
 		d.refused(200, "unauthorized", "GET /v1/events?state=true", d.token(api.Reader))
+
 		c, _ := d.site.Tokens.AddToken(api.Grant{
 			Name:    "short",
 			Role:    api.Reader,
 			Expires: time.Now().Add(2 * time.Second),
 		})
+
 		d.refused(200, "expired", "GET /v1/events?state=true", bearing(c.Secret))
 	})
 }

@@ -46,6 +46,7 @@ func (d *served) replaceManager() net.Listener {
 	l, err := net.Listen("unix", at)
 	d.Must(err)
 	d.t.Cleanup(func() { _ = errors.Join(l.Close(), os.RemoveAll(filepath.Dir(at))) })
+
 	return l
 }
 
@@ -54,19 +55,25 @@ func TestStateFoldersAreApart(t *testing.T) { // one application, two users or X
 	second := prepare(t, onThisHost)
 	second.Options.Source = first.Options.Source
 	second.Options.Root = filepath.Join(filepath.Dir(first.Options.Root), "others")
+
 	if first.listen().Domain == second.listen().Domain {
 		t.Errorf("both label containers and queues %s", first.Domain)
 	}
+
 	t.Setenv("TMPDIR", t.TempDir()) // another terminal
+
 	for _, d := range []*served{first, second} {
 		ended := d.manage()
+
 		if st, err := d.client().Status(soon(t)); err != nil || !st.Running || st.Domain != d.Domain {
 			t.Errorf("the status is of %q, running: %t, %v", st.Domain, st.Running, err)
 		}
+
 		at, err := d.Current().Socket()
 		if _, there := os.Stat(at); err != nil || there != nil {
 			t.Error(err, there)
 		}
+
 		_, err = d.Host().Down(soon(t), d.Source, slog.New(slog.DiscardHandler), func(api.Report) {})
 		d.Must(err)
 		ended()
@@ -78,15 +85,18 @@ func TestStateFoldersAreApart(t *testing.T) { // one application, two users or X
 
 func TestUpOfEarlierVersionIsFound(t *testing.T) { // it listens at a socket that several state folders share
 	t.Parallel()
+
 	d := prepare(t, onThisHost).deep()
 	d.Open()
 	shared := filepath.Join(os.TempDir(), fmt.Sprintf("roboconf-%d", os.Getuid()), d.Domain+".sock")
 	l, err := listen(shared, Handler(d.Running, "test"))
 	d.Must(err)
 	defer l.Close()
+
 	if st, err := d.client().Status(soon(t)); err != nil || !st.Running {
 		t.Errorf("the status is of %q, running: %t, %v", st.Domain, st.Running, err)
 	}
+
 	other := d.Current()
 	other.Dir = t.TempDir() + strings.Repeat("/deep", 30)
 	d.Must(os.MkdirAll(other.Dir, 0o700))
@@ -98,27 +108,33 @@ func TestUpOfEarlierVersionIsFound(t *testing.T) { // it listens at a socket tha
 
 func TestDeletedSocketIsMadeAgain(t *testing.T) {
 	t.Parallel()
+
 	for _, d := range []*served{prepare(t, onThisHost), prepare(t, onThisHost).deep()} {
 		_, leave, err := Program{}.Serve(soon(t), d.Options)
 		d.Must(err)
+
 		st, err := d.client().Status(soon(t))
 		if err = errors.Join(err, os.Remove(st.Socket)); err != nil {
 			t.Error(err)
 		}
+
 		if _, err := client.Get(soon(t), d.client(), api.GetExternals, api.None{}); err != nil {
 			t.Errorf("a request without the socket: %v", err)
 		}
+
 		d.Must(leave())
 	}
 }
 
 func TestRefusalsOfTheManager(t *testing.T) {
 	t.Parallel()
+
 	c := prepare(t, onThisHost).listen().Current().Manager()
 	err := client.Post(soon(t), c, api.PostApplication, api.JoinRequest{Source: "."})
 	if err == nil || !strings.Contains(err.Error(), "absolute path") {
 		t.Errorf("a relative folder: %v", err)
 	}
+
 	_, err = c.Apply(soon(t), api.ApplyRequest{Approval: api.Approval{Digest: "0123456789abcdef"}}, func(i18n.Text) {})
 	if !errors.Is(err, api.ErrOtherPlan) || !strings.Contains(err.Error(), api.ErrOtherPlan.Error()) {
 		t.Errorf("another digest: %v", err)
@@ -127,18 +143,22 @@ func TestRefusalsOfTheManager(t *testing.T) {
 
 func TestPlanOfADeploymentThatDisappears(t *testing.T) {
 	t.Parallel()
+
 	d := prepare(t, onThisHost).listen()
 	f, err := d.Host().Find(d.Source)
 	d.Must(err)
+
 	manager := d.replaceManager() // one that ends when it is asked
 	go func() {
 		if conn, err := manager.Accept(); err == nil {
 			_ = errors.Join(os.RemoveAll(f.Dir), conn.Close())
 		}
 	}()
+
 	if p, err := client.Get(soon(t), d.client(), api.GetPlan, api.PlanQuery{}); err != nil || !p.New {
 		t.Errorf("the plan is %+v, %v", p, err)
 	}
+
 	if _, err := status(soon(t), f, api.None{}); !errors.Is(err, api.ErrNoDeployment) || !f.Vanished(soon(t), err) {
 		t.Errorf("without its lock: %v", err)
 	}
@@ -146,11 +166,13 @@ func TestPlanOfADeploymentThatDisappears(t *testing.T) {
 
 func TestDownAsksTheManager(t *testing.T) { // by the name of the application, twice
 	t.Parallel()
+
 	d := running(t)
 	ended := d.manage()
 	_, err := d.Host().Down(soon(t), "shop", d.Options.Log, func(r api.Report) { t.Log(r.Text) })
 	d.Must(err)
 	ended()
+
 	_, err = d.Host().Down(soon(t), d.Source, d.Options.Log, func(api.Report) {})
 	if left := d.Infra.Left(); !errors.Is(err, api.ErrNoDeployment) || len(left) > 0 {
 		t.Errorf("a second time: %v; %q are left", err, left)

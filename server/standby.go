@@ -17,9 +17,11 @@ func (s *Standby) Start(program Program) {
 	if err != nil {
 		return
 	}
+
 	if earlier := s.process.Swap(p); earlier != nil {
 		earlier.Release()
 	}
+
 	time.AfterFunc(standbyTimeout, func() { s.dismiss(p) })
 }
 

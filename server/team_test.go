@@ -27,9 +27,11 @@ func TestOnlyAPushEndsTheProtection(t *testing.T) {
 			t.Helper()
 			d.refused(428, "confirmation_needed", operating("stop all"), author)
 		}
+
 		d.owner.Write(fixture.Files{stagingFile: "target = memory\nprotected = true\n"})
 		isProtected()
 		d.owner.ok(applyAndWait)
+
 		clone := d.checkout(fixture.Files{"commands/one.commands": "stop all /vm\n"})
 
 		d.owner.Write(fixture.Files{stagingFile: "target = memory\n"})
@@ -38,8 +40,10 @@ func TestOnlyAPushEndsTheProtection(t *testing.T) {
 		d.ok("POST /v1/apply", author)
 		d.owner.ok(`POST /v1/apply {"back": true}`)
 		isProtected()
+
 		var packed bytes.Buffer
 		d.owner.Must(d.owner.Backup(t.Context(), &packed))
+
 		dir := t.TempDir()
 		_, err := backup.Unpack(&packed, dir)
 		if err != nil || !environment.IsProtected(filepath.Join(dir, backup.Files, "shop"), ordinary) {
@@ -49,8 +53,10 @@ func TestOnlyAPushEndsTheProtection(t *testing.T) {
 		if p := d.owner.plan(); !p.Settings || !strings.Contains(fmt.Sprint(p.English), "! this ends the protection") {
 			t.Errorf("the plan is %q", p.English)
 		}
+
 		d.owner.ok(applyAndWait)
 		d.ok(operating("stop all"), author)
+
 		actions := fmt.Sprint(d.owner.ok("GET /v1/logs?actions=true").lines)
 		if strings.Count(actions, "end the protection of staging") != 1 || d.owner.plan().Settings {
 			t.Error(actions)
@@ -65,6 +71,7 @@ func TestAColleagueNeitherAppliesNorMeetsDrafts(t *testing.T) {
 		without := d.checkout(fixture.Files{"commands/one.commands": "stop all /vm\n"})
 		d.owner.Write(fixture.Files{preferencesFile: "autonomic.maximum.vm.number = 5\n"})
 		d.owner.ok(applyAndWait)
+
 		unchanged := d.checkout(nil)
 		push := func() {
 			for _, dir := range []string{without, unchanged} {
@@ -74,10 +81,12 @@ func TestAColleagueNeitherAppliesNorMeetsDrafts(t *testing.T) {
 				}
 			}
 		}
+
 		d.owner.Write(fixture.Files{
 			preferencesFile: "autonomic.maximum.vm.number = 1\n",
 			stagingFile:     "target = memory\nprotected = true\nmanager.listen = 127.0.0.1:8443\n",
 		})
+
 		push()
 		d.owner.Must(os.Rename(d.owner.Source, filepath.Join(t.TempDir(), "moved")))
 		push()
@@ -96,9 +105,11 @@ func TestAStaleCloneIsWarned(t *testing.T) {
 					}
 					return d.upload(d.checkout(files))
 				}
+
 				one := clone("one")
 				two := clone("two")
 				both := clone("one", "two")
+
 				author := d.token(api.Author)
 				a := []string{author, "Roboconf-Folder: a"}
 				b := []string{author, "Roboconf-Folder: b"}
@@ -114,15 +125,18 @@ func TestAStaleCloneIsWarned(t *testing.T) {
 					a = a[1:]
 					b = b[1:]
 				}
+
 				d.ok(withFiles("POST /v1/apply", one), a...)
 				const warning = "has sent release 2 from another folder"
 				if p := d.planOf(two, b...); !strings.Contains(p, warning) ||
 					!strings.Contains(p, "commands/two.commands changed; commands/one.commands removed") {
 					t.Errorf("the plan of the colleague is %s", p)
 				}
+
 				if p := d.planOf(both, a...) + d.planOf(one, b...); strings.Contains(p, warning) {
 					t.Errorf("the sender, or the same files: %s", p)
 				}
+
 				d.ok(fmt.Sprintf(`POST /v1/apply {"files": %q, "upgrade": true}`, both), b...) // as a CI job does
 			})
 		})
@@ -135,10 +149,12 @@ func TestAPushAddsAnApplicationOnlyOnPurpose(t *testing.T) {
 		author := d.token(api.Author)
 		adding := withFiles("POST /v1/applications", d.upload(fixture.App(t, "blog", nil)))
 		d.ok(adding, author)
+
 		p := decode[api.Plan](t, d.ok("GET /v1/applications/blog/plan", author).lines[0])
 		if !strings.Contains(fmt.Sprint(p.English), "! this adds the application blog beside shop") {
 			t.Errorf("the plan is %q", p.English)
 		}
+
 		const apply = "POST /v1/applications/blog/apply "
 		d.refused(428, "confirmation_needed", apply+`{"shown": "`+p.Digest+`"}`, author)
 		d.refused(428, "confirmation_needed", apply+`{"upgrade": true}`, author)

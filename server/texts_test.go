@@ -40,13 +40,16 @@ func TestTextsPassManagerAndGateway(t *testing.T) {
 
 func TestScriptsGetTextsOnlyOnRequest(t *testing.T) {
 	t.Parallel()
+
 	d := running(t)
 	addMachine(t, d.Source, "more")
+
 	s := newScript(t, d.gateway().routes())
 	for _, request := range []string{"GET /v1/plan", "GET /v1/why?path=/none"} {
 		if a := s.send(request); strings.Contains(a.lines[0], `"texts":`) {
 			t.Errorf("%s", a)
 		}
+
 		if a := s.send(request, api.HeaderTexts+": true"); !strings.Contains(a.lines[0], `"texts":`) {
 			t.Errorf("%s", a)
 		}
@@ -56,6 +59,7 @@ func TestScriptsGetTextsOnlyOnRequest(t *testing.T) {
 // Scripts and earlier versions exchange progress as strings.
 func TestReportWithAndWithoutTexts(t *testing.T) {
 	t.Parallel()
+
 	r := router{}
 	sent := api.Report{Text: i18n.Textf("not undeployed cleanly: %s", "/vm/db"), Unclean: i18n.Raw("/vm/db")}
 	reply(r, api.PostDown, func(context.Context, api.None) (api.Report, error) { return sent, nil })
@@ -67,6 +71,7 @@ func TestReportWithAndWithoutTexts(t *testing.T) {
 		req := httptest.NewRequest(http.MethodPost, api.PostDown.Path, nil)
 		req.Header = api.Caller{Texts: texts}.Header()
 		r.ServeHTTP(w, req)
+
 		var got api.Report
 		if err := i18n.Unmarshal(w.Body.Bytes(), &got); err != nil ||
 			got != want || (w.Body.Bytes()[0] == '{') != texts {

@@ -17,12 +17,14 @@ func (d managed) sendWaiting(ctx context.Context, send func(api.ApplyPart)) (sha
 	if d.Environment == "" {
 		return send, func() {}
 	}
+
 	var mu sync.Mutex
 	shared = func(part api.ApplyPart) {
 		mu.Lock()
 		defer mu.Unlock()
 		send(part)
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() {
@@ -34,6 +36,7 @@ func (d managed) sendWaiting(ctx context.Context, send func(api.ApplyPart)) (sha
 			waited = len(w.Machines) > 0
 		}
 	})
+
 	return shared, func() {
 		cancel()
 		work.Wait()

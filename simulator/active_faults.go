@@ -9,17 +9,22 @@ func (w *World) Faults() (list []fault.Fault) {
 			list = append(list, f)
 		}
 	}
+
 	add(w.stopped, fault.StopBroker{})
 	add(w.away, fault.Partition{})
+
 	for _, c := range w.clients[1:] {
 		l := &c.link
+
 		if c.previous != nil && !c.displaced {
 			list = append(list, fault.Split{Machine: c.path})
 		}
+
 		sound := !c.paused && !l.cut && l.drop == 0 && l.dup == 0 && l.delay == 0 && l.rate == 0 && c.box.power != off
 		if sound || c.box.power == gone {
 			continue
 		}
+
 		add(c.box.power == off, fault.Crash{Machine: c.path})
 		add(c.paused, fault.Pause{Machine: c.path})
 		add(l.cut, fault.Partition{Machine: c.path})
@@ -28,5 +33,6 @@ func (w *World) Faults() (list []fault.Fault) {
 		add(l.delay > 0, fault.Delay{Machine: c.path, By: l.delay})
 		add(l.rate > 0, fault.Limit{Machine: c.path, Rate: l.rate})
 	}
+
 	return list
 }

@@ -77,10 +77,12 @@ func Rules(scripts []model.Script) (list []rule.Rule) {
 		if !strings.HasSuffix(s.Name, ".drl") {
 			continue
 		}
+
 		if f := rule.Parse(s.Name, s.Text); f.Loadable() {
 			list = append(list, f.Rule)
 		}
 	}
+
 	return list
 }
 
@@ -94,12 +96,14 @@ func (a *audit) read(scripts []model.Script) {
 		if r.Scale != nil {
 			a.quantities = append(a.quantities, r.Scale.Quantity.Text)
 		}
+
 		for _, e := range r.Events {
 			if c, ok := rule.ConditionOf(e.Text); ok {
 				a.quantities = append(a.quantities, c.Quantity)
 			}
 		}
 	}
+
 	a.invariants = slices.DeleteFunc(rollout.Of(scripts), func(l rollout.Line) bool { return !Standing(l) })
 }
 
@@ -109,9 +113,13 @@ func (w *World) ruleRan(e manager.RuleRan) {
 	if k < 0 || e.Observed {
 		return
 	}
+
 	r := &w.audit.rules[k]
 	w.audit.runs[e.ID] = &action{
-		name: e.Rule, rule: r, event: e.Event, at: w.now,
+		name:   e.Rule,
+		rule:   r,
+		event:  e.Event,
+		at:     w.now,
 		repair: r.Scale == nil && (rule.IsPlatform(e.Event) || w.sick(e.Instance)),
 	}
 }
@@ -122,6 +130,7 @@ func (w *World) commandBegan(e manager.CommandBegan) {
 		w.audit.runs[e.ID] = &action{name: e.By, at: w.now}
 		w.audit.jobs = true
 	}
+
 	if a := w.audit.runs[e.ID]; a != nil {
 		a.running = true
 		a.builtIn = a.builtIn || e.Command == rule.Repair
@@ -153,7 +162,9 @@ func (w *World) record(e manager.Requested) {
 	if a == nil {
 		return
 	}
+
 	a.requests++
+
 	switch op := e.Op.(type) {
 	case manager.Add:
 		w.recordAddition(a, op.Parent+"/"+op.Instance.Name)
@@ -174,6 +185,7 @@ func (w *World) record(e manager.Requested) {
 	case manager.Remove:
 		w.recordRemoval(a, op.Path)
 	}
+
 	if !a.recorded && len(a.changes)+len(a.retried) > 0 {
 		a.recorded = true
 		w.audit.actions = append(w.audit.actions, a)
@@ -186,6 +198,7 @@ func (w *World) recordAddition(a *action, path string) {
 	for _, i := range list {
 		w.recordChange(a, i, true)
 	}
+
 	if !w.limited(a, list) {
 		w.audit.growth.add(a, path, w.now)
 	}
@@ -196,6 +209,7 @@ func (w *World) recordRemoval(a *action, path string) {
 	list := w.subtree(path)
 	w.recordRequest(a, list, lifecycle.NotDeployed)
 	w.recordAbandonedVolumes(a, path)
+
 	if c := w.audit.last[path]; list == nil && c.up { // it was not deployed, so it is gone already
 		for _, c := range c.by.changes {
 			if c.up && model.Within(c.path, path) {
@@ -211,9 +225,11 @@ func (w *World) recordRemoval(a *action, path string) {
 
 func (w *World) recordRequest(a *action, list []*property.Instance, state lifecycle.State) {
 	up := state == lifecycle.DeployedStarted
+
 	if state == lifecycle.NotDeployed {
 		w.recordLosses(a, list)
 	}
+
 	for _, i := range list {
 		switch was := w.wanted[i.Path] == lifecycle.DeployedStarted; {
 		case i.Machine && state == lifecycle.DeployedStopped:
@@ -231,6 +247,7 @@ func (w *World) recordChange(a *action, i *property.Instance, up bool) {
 	if last := w.audit.last[i.Path]; last.by == a && last.up == up {
 		return
 	}
+
 	c := change{a, w.now, i.Path, i.Declared.Component, up, i.Machine && len(i.Children) > 0}
 	a.changes = append(a.changes, c)
 	w.audit.last[i.Path] = c
@@ -247,6 +264,7 @@ func (a *action) balance(component string) (n int) {
 			n--
 		}
 	}
+
 	return n
 }
 
@@ -259,6 +277,7 @@ func (w *World) Scaled() (components []string) {
 			}
 		}
 	}
+
 	return components
 }
 

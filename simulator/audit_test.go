@@ -14,14 +14,17 @@ import (
 // playLamp plays a scenario after the start of the lamp with more scripts: pairs of a name and a text.
 func playLamp(t *testing.T, text string, scripts ...string) *Report {
 	t.Helper()
+
 	app := load.Dir(samplestest.TwoRuleLamp(t), load.Options{}, nil).App
 	for k := 0; k < len(scripts); k += 2 {
 		app.Scripts = append(app.Scripts, model.Script{Name: scripts[k], Text: scripts[k+1]})
 	}
+
 	story, err := scenario.Parse("", "accept rules\ndeploy all\nsettle 1h\n"+text)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return Run(app, Options{Scenario: story})
 }
 
@@ -71,5 +74,6 @@ func TestRestartsOfAJobAreNoAdditions(t *testing.T) {
 	if added, removed := w.Steady(3 * time.Hour); added != 1 || removed != 0 {
 		t.Errorf("%d added and %d removed, want only the copy of the rule", added, removed)
 	}
+
 	wantTold(t, w, "command again", 3)
 }

@@ -20,10 +20,13 @@ func (w *World) react(e fsm.Effect) {
 	case manager.RuleRan:
 		w.ruleRan(e)
 		w.note(trace.Entry{Kind: trace.Operation, Words: e.Words()})
+
 	case manager.Alarm:
 		w.note(trace.Entry{Kind: trace.Note, Words: e.Words(), Problem: true})
+
 	case manager.CommandBegan:
 		w.commandBegan(e)
+
 	case manager.CommandEnded:
 		w.commandEnded(e)
 		run := trace.Run{Command: e.Command, Origin: e.Origin.String()}
@@ -31,12 +34,15 @@ func (w *World) react(e fsm.Effect) {
 			run.Failure = e.Error
 		}
 		w.note(trace.Entry{Kind: trace.Operation, Words: e.Words(), Problem: e.Error != "", Run: run})
+
 	case manager.Requested:
 		w.record(e)
 		w.requested(e.Op)
+
 	case manager.RolloutChanged:
 		aborted := e.Rollout.State == manager.RolloutAborted
 		w.note(trace.Entry{Kind: trace.Operation, Words: e.Words(), Problem: e.Rollout.Failed, Aborted: aborted})
+
 	case manager.Outside:
 		w.errands = append(w.errands, e)
 		at := w.now + errandTime
@@ -60,5 +66,6 @@ func (w *World) errand(n uint64) {
 			Words: i18n.Textf("%s %s%s: %s", e.Kind, strings.Join(e.To, ", "), e.File, e.Text),
 		})
 	}
+
 	w.step(w.clients[0], done)
 }

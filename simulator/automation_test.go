@@ -33,6 +33,7 @@ func TestElasticDay(t *testing.T) {
 		expect /app3 gone
 		expect /app2/tomcat started
 	`)})
+
 	if !r.OK() {
 		t.Errorf("%v %v %v", r.Failed, r.Broken, r.Unmet)
 	}
@@ -80,12 +81,14 @@ func (r *ruled) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 			r.at[e.Rule] = append(r.at[e.Rule], r.w.now)
 		}
 	}
+
 	count := 0
 	for _, i := range r.w.manager.Instances(r.w.app) {
 		if i.Data[manager.ByRule] != "" {
 			count++
 		}
 	}
+
 	r.limit = max(r.limit, count)
 	return effects
 }
@@ -100,20 +103,24 @@ func TestRulesKeepTheirLimits(t *testing.T) {
 			periods[f.Rule.Name.Text] = time.Duration(f.Rule.SleepPeriod) * time.Second
 		}
 	}
+
 	if len(periods) != 2 {
 		t.Fatalf("the rules have the sleep periods %v", periods)
 	}
+
 	runs := 0
 	seeds := seed.Sample([]uint64{0, 1, 2, 3}, 4)
 	for _, seed := range seeds {
 		w := New(app, Options{Seed: seed})
 		u := &undying{deaths: 0.04}
 		u.install(w)
+
 		r := &ruled{StateMachine: u, w: w, at: map[string][]time.Duration{}, again: map[string]bool{}}
 		w.clients[0].mind = r
 		w.Do(manager.SetRule{Do: manager.Accept})
 		w.Do(manager.SetLimits{Limited: true, Machines: 2})
 		w.Do(manager.DeployAndStart{})
+
 		c := luck(seed, "loads", "")
 		for range 25 {
 			load := scenario.Load{
@@ -122,16 +129,20 @@ func TestRulesKeepTheirLimits(t *testing.T) {
 				Value:  float64(c.below(1000)),
 				Shared: "Tomcat",
 			}
+
 			if err := w.Load(load); err != nil {
 				t.Fatal(err)
 			}
+
 			w.Run(w.Now() + time.Duration(1+c.below(20))*time.Minute)
 		}
+
 		u.deaths = 0
 		w.Run(w.Now() + time.Hour)
 		if r.limit > 2 || len(r.twice) > 0 || u.lives < 5 {
 			t.Errorf("seed %d: %d machines, run twice: %v, %d managers", seed, r.limit, r.twice, u.lives)
 		}
+
 		for name, at := range r.at {
 			runs += len(at)
 			for i := 1; i < len(at); i++ {
@@ -140,10 +151,12 @@ func TestRulesKeepTheirLimits(t *testing.T) {
 				}
 			}
 		}
+
 		if a := w.Automation(); len(a.Runs) > 0 {
 			t.Errorf("seed %d: %+v has not ended", seed, a.Runs)
 		}
 	}
+
 	if runs < 50*len(seeds)/4 {
 		t.Errorf("only %d runs of rules", runs)
 	}
@@ -155,12 +168,14 @@ func watched(machines, rules int) *model.Application {
 		Descriptor: model.Descriptor{Name: "fleet"},
 		Scripts:    []model.Script{{Name: "commands/note.commands", Text: "write $(UUID) into %TMP%/note\n"}},
 	}
+
 	var kinds []*model.Component
 	for i := range rules {
 		kinds = append(kinds, &model.Component{
 			Name:      fmt.Sprintf("VM%d", i),
 			Installer: model.Ref{Name: model.MachineInstaller},
 		})
+
 		app.Scripts = append(app.Scripts,
 			model.Script{
 				Name: fmt.Sprintf("probes/VM%d.measures", i),
@@ -172,13 +187,16 @@ func watched(machines, rules int) *model.Application {
 			},
 		)
 	}
+
 	app.Graph = model.NewGraph(kinds, nil)
+
 	for i := range machines {
 		app.Instances = append(app.Instances, &model.Instance{
 			Name:      fmt.Sprintf("vm%d", i),
 			Component: kinds[i%rules].Name,
 		})
 	}
+
 	return app
 }
 
@@ -193,6 +211,7 @@ func BenchmarkDay(b *testing.B) {
 				w.Do(manager.SetRule{Do: manager.Accept})
 				w.Do(manager.DeployAndStart{})
 				w.Settle(time.Hour)
+
 				for _, load := range []scenario.Load{
 					{Name: "value", Value: 50},
 					{Name: "value", Value: 82.5, Over: 12 * time.Hour},
@@ -205,6 +224,7 @@ func BenchmarkDay(b *testing.B) {
 					}
 					w.Run(w.Now() + 12*time.Hour)
 				}
+
 				if slices.ContainsFunc(w.Automation().Rules,
 					func(r manager.RuleStatus) bool { return r.Last.IsZero() }) {
 					b.Fatal("a rule did not run")
@@ -225,13 +245,16 @@ func TestChangedProbeUnderALoad(t *testing.T) {
 		load /front/haproxy sessions 150
 		run 10m
 	`))
+
 	if w.known("/app3") != nil {
 		t.Fatal("150 sessions are not many, but a machine was added")
 	}
+
 	scripts := slices.Clone(app.Scripts)
 	for i := range scripts {
 		scripts[i].Text = strings.Replace(scripts[i].Text, "many = 200", "many = 100", 1)
 	}
+
 	w.Do(manager.SetScripts{Scripts: scripts})
 	w.Run(w.Now() + 10*time.Minute)
 	if w.known("/app3") == nil {
@@ -248,6 +271,7 @@ func TestSettlesWhileAnEventLasts(t *testing.T) {
 		load /front/haproxy sessions 5   # idle, but the first two machines always stay
 		settle 2h
 	`)})
+
 	if !r.OK() || r.Virtual > time.Hour {
 		t.Errorf("settled %v after %v: %v", r.Settled, r.Virtual, r.Failed)
 	}
@@ -322,6 +346,7 @@ func TestDefaultsOfGrowthAndShrinking(t *testing.T) {
 		expect /app3 gone
 		expect /app2/tomcat started
 	`)
+
 	added := told(w, "rule add-app runs")
 	removed := told(w, "rule remove-app runs")
 	if len(added) != 3 ||
@@ -350,6 +375,7 @@ func TestLimitsOfRules(t *testing.T) {
 		grow   = "define %[1]s = app$(SMART_INDEX)\nreplicate /app1 as $(%[1]s)\ndeploy and start all /$(%[1]s)\n"
 		shrink = "define %[1]s = app$(EXISTING_INDEX MAX)\nundeploy all /$(%[1]s)\ndelete /$(%[1]s)\n"
 	)
+
 	for name, more := range map[string]string{"one in a run": "", "two in a run": "execute %s-one\n"} {
 		t.Run(name, func(t *testing.T) {
 			twice := func(text, verb string) string {
@@ -364,12 +390,14 @@ func TestLimitsOfRules(t *testing.T) {
 				"commands/remove-app.commands", twice(shrink, "remove"),
 				"commands/remove-one.commands", fmt.Sprintf(shrink, "vm"),
 			)
+
 			held := func(rule, want string) {
 				t.Helper()
 				if all := fmt.Sprintf("%+v", w.Automation().Rules); !strings.Contains(all, want) {
 					t.Errorf("%s does not say %q: %s", rule, want, all)
 				}
 			}
+
 			play(t, w, "load /front/haproxy sessions 50000 shared by Tomcat\nrun 1h\nexpect /app5/tomcat started\nexpect /app6 gone")
 			held("add-app", "its limit is reached: at most 5 Tomcat")
 			play(t, w, "load /front/haproxy sessions 0 shared by Tomcat\nrun 1h\nexpect /app2/tomcat started\nexpect /app3 gone")
@@ -404,10 +432,12 @@ func TestKilledAtEveryStepOfRules(t *testing.T) {
 		w := New(app, Options{Seed: 1, Heartbeat: time.Minute})
 		u := &undying{}
 		u.install(w)
+
 		r := &ruled{StateMachine: u, w: w, at: map[string][]time.Duration{}, again: map[string]bool{}}
 		w.clients[0].mind = r
 		play(t, w, "accept rules\ndeploy all\nsettle")
 		u.diesIn = killedAt
+
 		play(t, w, `
 			load /front/haproxy sessions 500 shared by Tomcat
 			run 5m
@@ -416,21 +446,26 @@ func TestKilledAtEveryStepOfRules(t *testing.T) {
 			run 5m
 			expect /app3 gone
 		`)
+
 		return fmt.Sprint(len(r.at["add-app"]), len(r.at["remove-app"]),
 			r.limit, r.twice, w.Automation().Runs), u.lives > 0
 	}
+
 	step := 1
 	for ; ; step++ {
 		ran, killed := runs(step)
 		if ran != "1 1 1 [] []" {
 			t.Errorf("killed at step %d: additions, removals, machines, run twice, not ended: %s", step, ran)
 		}
+
 		if !killed {
 			break
 		}
 	}
+
 	if step < 30 {
 		t.Errorf("only %d steps", step)
 	}
+
 	t.Logf("killed at %d steps", step-1)
 }

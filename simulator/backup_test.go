@@ -21,14 +21,17 @@ func TestBackups(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	files := fstest.MapFS{}
 	for _, block := range regexp.MustCompile("(?s)`([^`\n]+)`:\n\n```\\w*\n(.*?)```").FindAllSubmatch(page, -1) {
 		files[string(block[1])] = &fstest.MapFile{Data: block[2]}
 	}
+
 	result, problems := check.Dir(files, load.Options{})
 	if diag.Has(problems, diag.Severe) {
 		t.Fatal(problems)
 	}
+
 	w := New(result.App, Options{Seed: 1, Heartbeat: time.Minute})
 	play(t, w, `
 		deploy all
@@ -38,6 +41,7 @@ func TestBackups(t *testing.T) {
 		run 24h
 		expect /back/db/backup started
 	`)
+
 	var got []string
 	for e := range w.Trace().Since(0) {
 		if what := map[string]string{
@@ -47,6 +51,7 @@ func TestBackups(t *testing.T) {
 			got = append(got, Epoch.Add(e.At).Format("Mon 15h ")+what)
 		}
 	}
+
 	const want = "Thu 00h restore, Thu 00h backup, Thu 03h backup, Fri 03h backup, Fri 12h restore, Fri 12h backup, Sat 03h backup"
 	if got := strings.Join(got, ", "); got != want ||
 		len(told(w, "command backup, run by schedule Backup, done")) != 3 {

@@ -16,6 +16,7 @@ import (
 // database; the servers on the others import from the database of their group.
 func fleet(t testing.TB, machines int) *model.Application {
 	t.Helper()
+
 	const groups = 100 // one component for each group of machines keeps the number of importers realistic
 	var graph, instances strings.Builder
 	fmt.Fprintf(&graph, "facet base {\n}\nVM {\n\tinstaller: target;\n\tchildren: base;\n}\n")
@@ -26,6 +27,7 @@ func fleet(t testing.TB, machines int) *model.Application {
 		fmt.Fprintf(&graph, "Mod%d {\n\tinstaller: script;\n}\nLog%d {\n\tinstaller: script;\n\tfacets: base;\n}\n",
 			g, g)
 	}
+
 	for m := range machines {
 		g := m % groups
 		fmt.Fprintf(&instances, "instance of VM {\n\tname: m%d;\n", m)
@@ -34,12 +36,15 @@ func fleet(t testing.TB, machines int) *model.Application {
 		} else {
 			fmt.Fprintf(&instances, "\tinstance of Log%d {\n\t\tname: log;\n\t}\n", g)
 		}
+
 		for a := range 4 {
 			fmt.Fprintf(&instances, "\tinstance of App%d {\n\t\tname: app%d;\n\t\tinstance of Mod%d {\n"+
 				"\t\t\tname: mod;\n\t\t}\n\t}\n", g, a, g)
 		}
+
 		instances.WriteString("}\n")
 	}
+
 	return loadFS(t, fstest.MapFS{
 		"descriptor/application.properties": {Data: []byte(
 			"application-name = fleet\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n")},
@@ -55,9 +60,11 @@ func BenchmarkFleet(b *testing.B) {
 		if machines > 10_000 && testing.Short() {
 			break // it takes a minute
 		}
+
 		b.Run(fmt.Sprintf("%dx10", machines), func(b *testing.B) {
 			app := fleet(b, machines)
 			b.ReportAllocs()
+
 			events := 0
 			seconds := 0.0
 			used := uint64(0)
@@ -67,15 +74,18 @@ func BenchmarkFleet(b *testing.B) {
 				if !w.Settle(settleTimeout) {
 					b.Fatal("it does not settle")
 				}
+
 				if bad := w.unmet(); len(bad) > 0 {
 					b.Fatalf("%d are not started, such as %s", len(bad), bad[0].Path)
 				}
+
 				events += w.Events()
 				seconds = w.Now().Seconds()
 				var m runtime.MemStats
 				runtime.ReadMemStats(&m)
 				used = m.Sys - m.HeapReleased
 			}
+
 			b.ReportMetric(float64(events)/b.Elapsed().Seconds(), "events/s")
 			b.ReportMetric(float64(events)/float64(b.N), "events")
 			b.ReportMetric(seconds, "virtual-s")
@@ -95,6 +105,7 @@ func BenchmarkLampStory(b *testing.B) {
 			b.Fatal(seed, r.Unmet, r.Broken, r.Failed)
 		}
 	}
+
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "stories/s")
 }
 
@@ -106,6 +117,7 @@ func BenchmarkIdleDay(b *testing.B) {
 	if !w.Settle(settleTimeout) {
 		b.Fatal("it does not settle")
 	}
+
 	for b.Loop() {
 		w.Run(w.Now() + settleTimeout)
 	}

@@ -29,14 +29,17 @@ Check http://localhost THAT errors > 0
 // scripts are pairs of a name and a text. Its manager is killed now and then.
 func workerFarm(t *testing.T, count int, attributes, when, then string, scripts ...string) *World {
 	t.Helper()
+
 	app := &model.Application{
 		Descriptor: model.Descriptor{Name: "farm"},
 		Graph:      fsmtest.Graph("VM target", "Worker < VM", "Tool < VM Worker"),
 	}
+
 	for n := range count {
 		vm := fmt.Sprint("/w", n+1)
 		app.Instances = append(app.Instances, fsmtest.Tree(vm+" VM", vm+"/worker Worker")...)
 	}
+
 	for pair := range slices.Chunk(append(scripts,
 		"probes/Worker.measures", workerProbes,
 		"rules.autonomic/r.drl", fmt.Sprintf("rule \"r\"\n%s\nwhen\n%s\nthen\n%s\nend\n", attributes, when, then),
@@ -47,9 +50,11 @@ func workerFarm(t *testing.T, count int, attributes, when, then string, scripts 
 	), 2) {
 		app.Scripts = append(app.Scripts, model.Script{Name: pair[0], Text: pair[1]})
 	}
+
 	w := New(app, Options{Seed: 1})
 	play(t, w, "deploy all\nsettle\naccept rules")
 	(&undying{deaths: 0.01}).install(w)
+
 	return w
 }
 
@@ -57,12 +62,14 @@ func workerFarm(t *testing.T, count int, attributes, when, then string, scripts 
 // for a load of that worker.
 func playRuns(t *testing.T, w *World, steps string, want int) {
 	t.Helper()
+
 	lines := strings.Split(steps, "; ")
 	for k, line := range lines {
 		if vm, rest, _ := strings.Cut(line, " "); len(vm) == 2 && vm[0] == 'w' {
 			lines[k] = "load /" + vm + "/worker " + rest
 		}
 	}
+
 	play(t, w, strings.Join(lines, "\n"))
 	if got := told(w, "rule r runs"); len(got) != want {
 		t.Fatalf("%s: %d runs, want %d: %q\n%+v", steps, len(got), want, got, w.Automation().Rules)
@@ -190,6 +197,7 @@ func TestGoodCheckEndsSeries(t *testing.T) {
 				}
 				return true
 			}}
+
 			round := fmt.Sprintf("; %s; run %s; %s; run 20s", tt.bad, tt.short, tt.good)
 			playRuns(t, w, "w2 jobs 5; "+tt.good+"; run 365s"+strings.Repeat(round, 3), 0)
 			playRuns(t, w, tt.bad+"; run "+tt.enough, 1)
@@ -231,10 +239,12 @@ func TestNoRepairWhileMostAreSick(t *testing.T) {
 		if got := told(w, "alarm: no Worker is repaired"); len(got) != 1 || len(w.Automation().Alarms) != 1 {
 			t.Errorf("told %q, shown %q", got, w.Automation().Alarms)
 		}
+
 		playRuns(t, w, "w1 errors 0; w2 errors 0; run 40s; w3 errors 0; run 5m", 0)
 		if got := w.Automation().Alarms; len(got) > 0 {
 			t.Errorf("afterwards: %q", got)
 		}
+
 		playRuns(t, w, "w3 errors 1; run 1m", 1)
 	})
 }
@@ -245,11 +255,13 @@ func TestHangingServerIsRepaired(t *testing.T) {
 		w := workerFarm(t, 1, attributes, "sick", "@repair")
 		playRuns(t, w, "w1 status 0; run 4m", 0)
 		wantHold(t, w, "was started a short time ago")
+
 		from := w.Trace().Len()
 		playRuns(t, w, "run 170s", 1)
 		if got := states(w, from, "/w1/worker"); got != "STOPPING DEPLOYED_STOPPED STARTING DEPLOYED_STARTED" {
 			t.Errorf("states: %s", got)
 		}
+
 		playRuns(t, w, "w1 status 200; run 5m", 1)
 		if hold := w.Automation().Rules[0].Hold; hold != "" {
 			t.Errorf("it is well again, but: %s", hold)
@@ -264,15 +276,18 @@ func TestRepairsTakeTurns(t *testing.T) {
 		playRuns(t, w, "run 6m; slow /w1/worker "+factor+"; w1 errors 1; run 1s; w2 errors 1; run 65s", 1)
 		wantHold(t, w, "the repair of /w1/worker is not finished")
 		from := w.Trace().Len()
+
 		waited := time.Duration(0)
 		for ; len(told(w, "rule r runs")) < 2 && waited < time.Hour; waited += 20 * time.Second {
 			play(t, w, "run 20s")
 		}
+
 		started := strings.HasSuffix(states(w, from, "/w1/worker"), "DEPLOYED_STARTED")
 		if started != inTime || waited < 5*time.Minute != inTime || waited > 5*time.Minute {
 			t.Errorf("%s: the second repair began after %s; the first had ended: %v", factor, waited, started)
 		}
 	}
+
 	w := workerFarm(t, 5, "", "@machine-dead", "@repair")
 	playRuns(t, w, "crash /w1; crash /w2; settle; expect /w1/worker started; expect /w2/worker started", 2)
 }
@@ -312,6 +327,7 @@ func TestAdditionRestartsLowLoad(t *testing.T) {
 		if all := w.manager.Instances(w.app); len(all) != 3 || all[2].Data[manager.ByRule] == "" {
 			t.Fatalf("%+v", all)
 		}
+
 		playRuns(t, w, "run 4m; expect /w2 gone", 1)
 		playRuns(t, w,
 			"allow 1 machines of rules; execute grow; raise more at /lb; run 5m; expect /w3/worker started", 1)
@@ -325,6 +341,7 @@ func TestSuspendedJobs(t *testing.T) {
 	if j := w.Automation().Jobs[0]; !j.Suspended || !j.Next.IsZero() {
 		t.Errorf("%+v", j)
 	}
+
 	playRuns(t, w, "resume jobs; run 30m; expect /w2 gone; run 30m; expect /w2/worker started", 0)
 	from := w.Trace().Len()
 	w.Do(manager.SetJob{Name: "Less"})
@@ -350,6 +367,7 @@ func TestParametersOfRules(t *testing.T) {
 		"commands/say.commands", "append $(what) into output/log\n")
 	w.Do(manager.Raise{Event: "asked", Path: "/w1/worker", Value: "$(EVENT_NAME)"})
 	playRuns(t, w, "run 1m", 1)
+
 	want := []string{"append output/log: 2", "append output/log: /w1:$(EVENT_NAME)"}
 	if got := slices.Compact(told(w, "append")); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

@@ -36,18 +36,23 @@ func (w *World) breakBroker(f fault.Fault) error {
 			return i18n.Errorf("broker start: the broker runs already")
 		}
 		w.startBroker()
+
 	case fault.StopBroker:
 		return w.stopBroker(f)
+
 	case fault.RestartBroker:
 		if err := w.stopBroker(f); err != nil {
 			return err
 		}
+
 		away := f.Away
 		if away == 0 {
 			away = w.clients[0].link.luck.between(profile.Restart.Min, profile.Restart.Max)
 		}
+
 		w.at(w.clients[0], onBroker, away.Round(grain), w.outage)
 	}
+
 	return nil
 }
 
@@ -57,9 +62,11 @@ func (w *World) stopBroker(f fault.Fault) error {
 	if w.stopped {
 		return i18n.Errorf(i18n.Textf("%s: the broker is stopped already; broker start ends that", f.Fault()))
 	}
+
 	w.stopped = true
 	w.outage++
 	w.everywhere(w.orphan)
+
 	return nil
 }
 
@@ -104,9 +111,11 @@ func (w *World) unanswered(c *client) {
 		l.out = append(append([]posted(nil), sent.list...), l.out[l.head:]...)
 		l.head = 0
 	}
+
 	if heard := l.heard; len(heard.list) > 0 && heard.at+w.latency(l) > w.now {
 		w.broker.Return(c.queue, heard.list)
 	}
+
 	l.sent.list = nil
 	l.heard.list = nil
 }

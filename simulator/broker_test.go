@@ -22,28 +22,35 @@ func TestTheBrokerEndsAfterAnyMessage(t *testing.T) {
 		for w.said("receives ") < n && !w.AtRest() {
 			w.Step()
 		}
+
 		if w.said("receives ") < n {
 			break
 		}
+
 		if err := w.Break(fault.RestartBroker{Away: time.Second}); err != nil {
 			t.Fatal(err)
 		}
+
 		if !w.Settle(w.Now() + time.Hour) {
 			t.Fatalf("stopped after message %d, it does not settle", n)
 		}
+
 		w.check()
 		for _, b := range append(w.Broken(), w.System().Everything()...) {
 			t.Errorf("stopped after message %d: %s", n, b)
 		}
+
 		for _, s := range w.Statuses() {
 			if runs := w.Runs(s.Path, lifecycle.Start); !s.Machine && runs != 1 {
 				t.Errorf("stopped after message %d: %s started %d times", n, s.Path, runs)
 			}
 		}
+
 		if w.said("receives instance.request") > w.said("sends instance.request") {
 			repeated++
 		}
 	}
+
 	if repeated == 0 {
 		t.Error("no request ever came twice: nothing was proved")
 	}
@@ -76,6 +83,7 @@ func TestABrokerIsStoppedOnce(t *testing.T) {
 			t.Errorf("%s: %v, want %q", c.f.Fault(), err, c.problem)
 		}
 	}
+
 	w.Run(w.Now() + 2*time.Minute)
 	if !w.stopped {
 		t.Error("the end of an earlier restart starts a broker that was stopped later")

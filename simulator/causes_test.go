@@ -46,6 +46,7 @@ func (x *witness) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	if do, ok := ev.(manager.Do); ok {
 		x.operation(do.Op)
 	}
+
 	effects := x.StateMachine.Step(now, ev)
 	for _, e := range effects {
 		switch e := e.(type) {
@@ -68,6 +69,7 @@ func (x *witness) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 			}
 		}
 	}
+
 	return effects
 }
 
@@ -107,8 +109,10 @@ func (x *witness) began(e manager.CommandBegan, now time.Time) {
 	case e.Origin == manager.FromSchedule:
 		c.Suspended = !strings.Contains(x.text("scheduler/job.properties"),
 			"command-file-name = "+e.Command+"\nenabled = true")
+
 	case e.Origin != manager.FromRule, x.changing[e.ID] && (!repair || state != lifecycle.DeployedStarted):
 		return // a run that has changed instances is finished
+
 	default:
 		text := x.text("rules.autonomic/" + e.By + ".drl")
 		c.Event = ran.Event
@@ -120,12 +124,15 @@ func (x *witness) began(e manager.CommandBegan, now time.Time) {
 		c.Over = x.over(ran.Event, ran.Instance, now) && (repair || !strings.Contains(text, "defer"))
 		c.Replaces = repair && state == lifecycle.Problem
 		c.Silent = now.Sub(x.since[ran.Instance])
+
 		c.Delay = 5 * time.Minute
 		if ran.Event == "@machine-dead-for(20s)" {
 			c.Delay = 20 * time.Second
 		}
 	}
+
 	x.counts[fmt.Sprint(e.Origin, " ", e.Command)]++
+
 	if b, broken := property.Caused(c); broken {
 		x.w.failed(b)
 	}
@@ -144,6 +151,7 @@ func (x *witness) over(event, path string, now time.Time) bool {
 	case "@recovered":
 		return last.To != lifecycle.DeployedStarted
 	}
+
 	return last.To != lifecycle.Problem && last.To != lifecycle.NotDeployed
 }
 
@@ -164,6 +172,7 @@ func randomScripts(c *chance, s *sketch) []model.Script {
 		{Name: "scheduler/job.properties", Text: "job-name = job\ncron = */3 * * * *\ncommand-file-name = note\n" +
 			"enabled = " + pick("true", "false") + "\n"},
 	}
+
 	for i := range randomRules {
 		name := fmt.Sprint("r", i)
 		when := pick("@machine-dead", "@machine-dead-for(20s)", "@problem", "@start-failed", "@unresolved-for(30s)",
@@ -174,12 +183,14 @@ func randomScripts(c *chance, s *sketch) []model.Script {
 		text := fmt.Sprintf("rule %q\n%sat most 8 VM\nwhen\n%s\nthen\n%s\nend\n", name, pace, when, then)
 		scripts = append(scripts, model.Script{Name: "rules.autonomic/" + name + ".drl", Text: text})
 	}
+
 	for _, component := range s.software {
 		scripts = append(scripts, model.Script{
 			Name: "probes/" + component + ".measures",
 			Text: "[EVENT rest sick]\nCheck http://h THAT errors > 0\n",
 		})
 	}
+
 	return scripts
 }
 
@@ -190,10 +201,12 @@ func edited(c *chance, s *sketch, scripts []model.Script) []model.Script {
 	if c.hits(0.4) {
 		changed = other[5] // the job
 	}
+
 	scripts = slices.DeleteFunc(slices.Clone(scripts), func(old model.Script) bool { return old.Name == changed.Name })
 	if strings.HasPrefix(changed.Name, "commands/") || c.hits(0.85) {
 		scripts = append(scripts, changed)
 	}
+
 	return scripts
 }
 
@@ -205,6 +218,7 @@ func plotCauses(c *chance, s *sketch, scripts []model.Script) []scenario.Step {
 		do(manager.DeployAndStart{}), do(manager.SetRule{Do: manager.Accept}),
 		scenario.Run{For: time.Minute},
 	}
+
 	for range 12 {
 		var step scenario.Step
 		switch m := p.of(s.machines); c.below(13) {
@@ -231,8 +245,10 @@ func plotCauses(c *chance, s *sketch, scripts []model.Script) []scenario.Step {
 		default:
 			step = do(p.op())
 		}
+
 		steps = append(steps, step, scenario.Run{For: c.between(time.Second, 3*time.Minute)})
 	}
+
 	return steps
 }
 
@@ -241,9 +257,11 @@ func causesTrial(t *testing.T, n uint64) *trial {
 		w.Run(w.Now() + 10*time.Minute)
 		return nil
 	})
+
 	c := luck(n, "causes", "")
 	tr.app.Scripts = randomScripts(&c, tr.sketch)
 	tr.steps = plotCauses(&c, tr.sketch, tr.app.Scripts)
+
 	return tr
 }
 
@@ -263,6 +281,7 @@ func TestManagerDiesWithQueuedCommands(t *testing.T) {
 // ended, and no silent machine is replaced before its delay.
 func TestNoCommandWithoutItsCause(t *testing.T) {
 	t.Parallel()
+
 	counts := map[string]int{}
 	for _, n := range seed.List(t, max(len(seeds(t))/2, 1)) {
 		tr := causesTrial(t, n)
@@ -271,6 +290,7 @@ func TestNoCommandWithoutItsCause(t *testing.T) {
 			t.Fatalf("%+v", tr.app.Scripts)
 		}
 	}
+
 	for _, what := range []string{
 		"skipped", "rule @repair", "rule note", "rule restart", "rule grow",
 		"schedule note",
@@ -279,5 +299,6 @@ func TestNoCommandWithoutItsCause(t *testing.T) {
 			t.Errorf("no story has %q: %v", what, counts)
 		}
 	}
+
 	t.Log(counts)
 }

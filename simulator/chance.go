@@ -58,5 +58,6 @@ func (c *chance) between(low, high time.Duration) time.Duration {
 	if steps <= 0 {
 		return max(low, 0)
 	}
+
 	return low + time.Duration(c.next()%uint64(steps+1))*grain
 }

@@ -64,6 +64,7 @@ func (w *World) declare(c *client) memory.Queue {
 	for len(w.owners) < int(q) {
 		w.owners = append(w.owners, 0)
 	}
+
 	w.owners[q-1] = c.index
 	return q
 }
@@ -80,7 +81,9 @@ func (w *World) step(c *client, ev fsm.Event) {
 	if c.agent != nil && w.options.Strict {
 		c.keep(effects)
 	}
+
 	w.apply(c, effects)
+
 	if c.box != nil && c.run.id == 0 && (c.agent == nil || c.agent.Idle()) {
 		w.inspect(c)
 	}
@@ -102,6 +105,7 @@ func (w *World) apply(c *client, effects []fsm.Effect) {
 		w.applyPrevious(c, effects)
 		return
 	}
+
 	var answer fsm.Event // applied last, because a step reuses the memory of effects
 	for _, e := range effects {
 		switch e := e.(type) {
@@ -137,6 +141,7 @@ func (w *World) apply(c *client, effects []fsm.Effect) {
 			w.manage(e)
 		}
 	}
+
 	if answer != nil && c.mind != nil {
 		w.step(c, answer)
 	}
@@ -149,6 +154,7 @@ func (w *World) publish(c *client, p fsm.Publish) {
 		}
 		w.observe(c, p.Msg)
 	}
+
 	if w.options.Messages {
 		w.note(trace.Entry{
 			Kind:  trace.Message,
@@ -156,6 +162,7 @@ func (w *World) publish(c *client, p fsm.Publish) {
 			Words: i18n.Textf("sends %s to %s", p.Msg.Type, address(p.To)),
 		})
 	}
+
 	msg := p.Msg
 	if b, ok := msg.Body.(*message.AgentHeartbeat); ok && w.options.EarlierAgents {
 		envelope := *msg
@@ -164,9 +171,11 @@ func (w *World) publish(c *client, p fsm.Publish) {
 		msg = &envelope
 		envelope.Body = &body
 	}
+
 	if w.options.Wire {
 		msg = w.rewire(msg)
 	}
+
 	w.send(c, posted{what: publication, to: p.To, msg: msg})
 }
 
@@ -179,6 +188,7 @@ func (w *World) rewire(m *message.Envelope) *message.Envelope {
 			return back
 		}
 	}
+
 	w.fail(i18n.Raw("MS-80"), m.From.Scope, i18n.Textf("a message of type %s does not travel: %s", m.Type, err))
 	return m
 }
@@ -193,6 +203,7 @@ func address(to message.Target) i18n.Text {
 	case message.ToImporters:
 		return i18n.Textf("those that import %s", to.Prefix)
 	}
+
 	return i18n.Textf("those that export %s", to.Prefix)
 }
 
@@ -203,18 +214,25 @@ func (w *World) wait(c *client, e fsm.Wait) {
 			slot = i
 		}
 	}
+
 	if slot < 0 {
 		slot = len(c.timers)
 		c.timers = append(c.timers, timer{name: e.Timer, woken: fsm.Woken{Timer: e.Timer}})
 	}
+
 	c.timers[slot].gen++
+
 	if e.After < 0 {
 		return
 	}
+
 	// A timer never fires early, because it would be set again for the rest, which is no time at all.
 	w.queue.push(event{
-		at: w.now + (e.After + grain - 1).Truncate(grain), who: c.index, kind: onTimer,
-		arg: uint64(slot)<<32 | uint64(c.timers[slot].gen), idle: periodic(e.Timer),
+		at:   w.now + (e.After + grain - 1).Truncate(grain),
+		who:  c.index,
+		kind: onTimer,
+		arg:  uint64(slot)<<32 | uint64(c.timers[slot].gen),
+		idle: periodic(e.Timer),
 	})
 }
 

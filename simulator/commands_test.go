@@ -44,6 +44,7 @@ func TestWaitingHoldsNoRepairOrScaling(t *testing.T) {
 		"rules.autonomic/again.drl", drl("again", "down", "again"),
 		"commands/again.commands", "deploy and start all $(EVENT_INSTANCE)\n",
 	)
+
 	play(t, w, `
 		raise asked at /front
 		crash /app2
@@ -58,6 +59,7 @@ func TestWaitingHoldsNoRepairOrScaling(t *testing.T) {
 		run 1m
 		expect /app1/tomcat started
 	`)
+
 	wantTold(t, w, "command long", 0)
 	wantTold(t, w, "alarm", 0)
 }
@@ -97,15 +99,18 @@ func TestQueuedRunChecksAgain(t *testing.T) {
 				healFile,
 				fmt.Sprintf("rule \"heal\"\nsleep period is 3600s\nwhen\n%s\nthen\n%s\nend\n", tt.when, tt.then))
 			play(t, w, tt.story+"\nrun 16m")
+
 			result := "command " + strings.TrimPrefix(tt.then, "pause; ") + ", run by rule heal, "
 			ran := result + "done"
 			if strings.HasSuffix(tt.then, "@repair") {
 				ran = repaired
 			}
+
 			if tt.skipped == "" {
 				wantTold(t, w, ran, 1)
 				return
 			}
+
 			wantTold(t, w, ran, 0)
 			wantTold(t, w, result+"skipped: "+tt.skipped, 1)
 		})
@@ -118,12 +123,14 @@ func TestQueuedJobChecksAgain(t *testing.T) {
 	for text, runs := range map[string]int{job: 1, job + "enabled = false\n": 0, "": 0} {
 		w := waitingLamp(t, file, job)
 		play(t, w, "run 10m")
+
 		scripts := slices.DeleteFunc(slices.Clone(w.Automation().Scripts), func(s model.Script) bool {
 			return s.Name == file
 		})
 		if text != "" {
 			scripts = append(scripts, model.Script{Name: file, Text: text})
 		}
+
 		w.Do(manager.SetScripts{Scripts: scripts})
 		play(t, w, "run 10m")
 		wantTold(t, w, "append", runs)
@@ -144,6 +151,7 @@ func TestOnlyRepairsThatRanCount(t *testing.T) {
 		}
 		play(t, w, "heal\nrun 2m")
 	}
+
 	wantTold(t, w, "command @repair, run by rule heal, skipped", 6)
 	play(t, w, "crash /app1\nrun 6m\nexpect /app1/tomcat started")
 	wantTold(t, w, repaired, 1)
@@ -176,6 +184,7 @@ func TestDelayOfAReplacement(t *testing.T) {
 			t.Run(fmt.Sprint(event, heartbeat), func(t *testing.T) {
 				app := twoRuleLamp(t)
 				app.Scripts = []model.Script{{Name: healFile, Text: drl("heal", event, "@repair")}}
+
 				w := New(app, Options{Seed: 1, Heartbeat: heartbeat})
 				play(t, w, "deploy all\nsettle\naccept rules")
 				play(t, w, strings.Repeat(fmt.Sprintf("pause /back\nrun %s\nheal\nrun 2m\n", delay-time.Second), 4))
@@ -211,6 +220,7 @@ func TestForbiddenFileIsRefusedFirst(t *testing.T) {
 			t.Errorf("%s: %q", line, told(w, "command"))
 		}
 	}
+
 	w := lampWith(t, "commands/c.commands", "write x into /tmp/x\nif exists /nowhere write x into /etc/x\n")
 	play(t, w, "execute c\nsettle")
 	wantTold(t, w, "command c, run by user, done; 1 of 2", 1)
@@ -223,6 +233,7 @@ func TestRunEndsAtItsLimit(t *testing.T) {
 		"repeat $(n) times execute c\n",
 		"commands/c.commands", strings.Repeat("repeat 100 times if exists /nowhere stop all /nowhere\n", 20),
 	)
+
 	play(t, w, "execute a with n=100\nsettle")
 	if got := told(w, "command a"); len(got) != 1 ||
 		!strings.HasSuffix(got[0], "the run has more than 100000 instructions") {

@@ -35,6 +35,7 @@ func (m *ended) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 func TestCorpusCommands(t *testing.T) {
 	corpus := testenv.Corpus(t)
 	data, err := os.ReadFile(filepath.Join(corpus, "expected.json"))
+
 	var all struct {
 		Entries []struct {
 			Path, Kind string
@@ -45,23 +46,29 @@ func TestCorpusCommands(t *testing.T) {
 			}
 		}
 	}
+
 	if err == nil {
 		err = json.Unmarshal(data, &all)
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	count := 0
 	for _, e := range all.Entries {
 		if e.Kind != "commands" || !e.Valid {
 			continue
 		}
+
 		count++
+
 		t.Run(filepath.Base(e.Path), func(t *testing.T) {
 			text, err := os.ReadFile(filepath.Join(corpus, e.Path))
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			text = bytes.ReplaceAll(text, []byte("into /this/"), []byte("into output/")) // others are refused (CMD-63)
 			files := fstest.MapFS{
 				"descriptor/application.properties": {
@@ -71,9 +78,11 @@ func TestCorpusCommands(t *testing.T) {
 				"instances/main.instances": {Data: []byte(e.Setup.Instances)},
 				"commands/tried.commands":  {Data: text},
 			}
+
 			for name, text := range e.Setup.Commands {
 				files["commands/"+name+".commands"] = &fstest.MapFile{Data: []byte(text)}
 			}
+
 			w := New(loadFS(t, files), Options{Seed: 1})
 			m := &ended{StateMachine: w.clients[0].mind}
 			w.clients[0].mind = m
@@ -84,16 +93,19 @@ func TestCorpusCommands(t *testing.T) {
 			if !w.Settle(settleTimeout) || len(m.list) == 0 {
 				t.Fatal("it does not end")
 			}
+
 			for _, c := range m.list {
 				if c.Error != "" || len(c.Lines) == 0 {
 					t.Errorf("%s: %s", c.Command, c.Error)
 				}
 			}
+
 			if lines := m.list[len(m.list)-1].Lines; len(lines) < strings.Count(string(text), "\ndeploy") {
 				t.Errorf("%d instructions", len(lines))
 			}
 		})
 	}
+
 	if count == 0 {
 		t.Error("the corpus has no commands")
 	}
@@ -109,18 +121,22 @@ func TestCorpusRules(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		scripts := []string{"rules.autonomic/test.drl", string(text)}
 		for _, command := range []string{"cmd1", "cmd2", "cmd3", "cmd4"} {
 			scripts = append(scripts, "commands/"+command+".commands", "write done into %TMP%/note\n")
 		}
+
 		w := lampWith(t, scripts...)
 		m := &ended{StateMachine: w.clients[0].mind}
 		w.clients[0].mind = m
 		play(t, w, strings.Repeat("raise event-1 at /front\nrun 5s\n", 3))
+
 		var ran []string
 		for _, c := range m.list {
 			ran = append(ran, c.Command+c.Error.String())
 		}
+
 		if got := strings.Join(ran, " "); got != want {
 			t.Errorf("%s runs %q, want %q", name, got, want)
 		}

@@ -32,11 +32,13 @@ func (o Options) StorageOf(machine *model.Instance) (s Storage) {
 	if strings.TrimSpace(keys[model.DockerVolumes]) != "" {
 		return KeptVolume
 	}
+
 	for key, list := range keys { // a maximum, so the order does not matter
 		cloud, ok := strings.CutSuffix(key, ".use-block-storage")
 		if !ok {
 			continue
 		}
+
 		for _, name := range targetkeys.Items(list) {
 			deleted := keys[cloud+".ebs-delete-on-termination."+name] +
 				keys[cloud+".delete-volume-on-termination."+name]
@@ -46,12 +48,14 @@ func (o Options) StorageOf(machine *model.Instance) (s Storage) {
 			}
 		}
 	}
+
 	return s
 }
 
 // Stateful guesses which components keep data: by their name, their command line, a backup on them, or volumes.
 func (o Options) Stateful(app *model.Application) (components []string) {
 	g := app.Graph
+
 	hinted := map[string]bool{}
 	bare := map[string]bool{}
 	backup := func(i *model.Instance) bool { return strings.Contains(strings.ToLower(i.Component), "backup") }
@@ -63,17 +67,22 @@ func (o Options) Stateful(app *model.Application) (components []string) {
 			storage[path] = o.StorageOf(i)
 			continue
 		}
+
 		storage[path] = storage[model.Parent(path)]
+
 		if policy.Job || model.IsStandIn(i) {
 			continue
 		}
+
 		if !slices.Contains(components, c.Name) {
 			components = append(components, c.Name)
 			hinted[c.Name] = services.LooksStateful(g, c)
 		}
+
 		hinted[c.Name] = hinted[c.Name] || slices.ContainsFunc(i.Children, backup)
 		bare[c.Name] = bare[c.Name] || storage[path] == NoVolume
 	}
+
 	return slices.DeleteFunc(components, func(c string) bool { return bare[c] && !hinted[c] })
 }
 
@@ -91,6 +100,7 @@ func (w *World) recordLosses(a *action, undeployed []*property.Instance) {
 			slices.Contains(w.options.Persistent, i.Declared.Component) {
 			continue
 		}
+
 		var reason i18n.Text = "its machine has no volume"
 		switch w.options.StorageOf(w.known(w.agentOf(i).path).Declared) {
 		case KeptVolume:
@@ -98,6 +108,7 @@ func (w *World) recordLosses(a *action, undeployed []*property.Instance) {
 		case DeletedVolume:
 			reason = "its volume is deleted with its machine"
 		}
+
 		text := i18n.Textf("%s undeploys %s, which keeps data, and %s", a, i.Path, reason)
 		w.audit.losses = append(w.audit.losses, loss{component: i.Declared.Component, text: text})
 	}
@@ -121,6 +132,7 @@ func (w *World) replicated(i *property.Instance, machine string) bool {
 		return o.Declared.Component == component && !model.Within(o.Path, machine) && w.hasData(o)
 	}
 	c := w.graph.Component(component)
+
 	return c != nil && slices.ContainsFunc(w.graph.Supers(c), imports) && slices.ContainsFunc(w.truth.order, peer)
 }
 
@@ -138,6 +150,7 @@ func (w *World) recordAbandonedVolumes(a *action, path string) {
 	if machine == nil || w.options.StorageOf(machine) != KeptVolume {
 		return
 	}
+
 	for _, i := range model.Walk(machine.Children) {
 		text := i18n.Textf("%s deletes %s, and no other machine gets the volume of its %s", a, path, i.Component)
 		w.audit.losses = append(w.audit.losses, loss{i.Component, text, path})
@@ -153,5 +166,6 @@ func (w *World) LostDataWords(components ...string) i18n.Text {
 			return l.text
 		}
 	}
+
 	return ""
 }

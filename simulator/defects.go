@@ -47,6 +47,7 @@ func (w *World) Check(s scenario.Step) Defect {
 	case scenario.ExpectRollout:
 		return w.wrongEnd(s)
 	}
+
 	return Defect{}
 }
 
@@ -77,6 +78,7 @@ func (w *World) idleRule(name string) Defect {
 	case rules[k].Last.IsZero():
 		return Defect{Text: "it has not run"}
 	}
+
 	return Defect{}
 }
 
@@ -88,6 +90,7 @@ func (w *World) firstRepair() Defect {
 			}
 		}
 	}
+
 	return Defect{}
 }
 
@@ -101,12 +104,14 @@ func (w *World) wrongEnd(s scenario.ExpectRollout) Defect {
 		}
 		w.Run(min(end, w.now+time.Minute))
 	}
+
 	switch {
 	case r.ID == 0:
 		return Defect{Text: "no rollout has begun"}
 	case s.Aborted && r.State == manager.RolloutAborted, !s.Aborted && r.State == manager.RolloutDone:
 		return Defect{}
 	}
+
 	return Defect{Text: r.Headline()}
 }
 
@@ -126,8 +131,10 @@ func WrongSchedule(scripts []model.Script) Defect {
 		default:
 			continue
 		}
+
 		return d
 	}
+
 	return Defect{}
 }
 
@@ -138,6 +145,7 @@ func bursts(j job.Job, step, pause time.Duration) bool {
 	for range 59 {
 		last, _ = j.Schedule.Next(last)
 	}
+
 	next, _ := j.Schedule.Next(last)
 	return last.Sub(first) == 59*step && next.Sub(last) > pause && !strings.Contains(j.Schedule.String(), "0-59")
 }
@@ -148,6 +156,7 @@ func (w *World) recordResult(e manager.CommandEnded) {
 	if a != nil {
 		a.skipped = a.skipped || slices.ContainsFunc(e.Lines, func(l status.Outcome) bool { return l.Skipped })
 	}
+
 	switch {
 	case e.Error == "" || e.Skipped || e.Cancelled || w.audit.failure.Text != "":
 	case a == nil && e.Origin == manager.FromSchedule: // it has not begun (SCH-4)
@@ -167,12 +176,15 @@ func (w *World) early(a *action) bool {
 func (w *World) failure(a *action, e manager.CommandEnded) Defect {
 	number := slices.Index(w.runsOf(a), a) + 1
 	d := Defect{
-		Text: i18n.Textf("%s fails at its run %d, in the command %s: %s", a, number, e.Command, e.Error),
-		Cure: "correct that instruction, or what its caller passes to it", Inherent: a.rule != nil && number == 1,
+		Text:     i18n.Textf("%s fails at its run %d, in the command %s: %s", a, number, e.Command, e.Error),
+		Cure:     "correct that instruction, or what its caller passes to it",
+		Inherent: a.rule != nil && number == 1,
 	}
+
 	if !slices.Contains(a.commands, e.Command) {
 		a.commands = append(a.commands, e.Command)
 	}
+
 	switch kind := lastInstruction(e); {
 	case kind == command.Wait:
 		d.Cure = "request that state before the wait, wait for longer, or run it when nothing else stops the instance"
@@ -185,6 +197,7 @@ func (w *World) failure(a *action, e manager.CommandEnded) Defect {
 		d.Cure = `make the command repeatable: delete what it creates or name that with $(SMART_INDEX), ` +
 			`and write "if exists" before what may be gone`
 	}
+
 	d.Files = w.filesOf(a)
 	return d
 }
@@ -211,6 +224,7 @@ func (w *World) overlap(lost *action) Defect {
 			}
 		}
 	}
+
 	return Defect{}
 }
 
@@ -240,16 +254,19 @@ func (w *World) filesOf(actions ...*action) (files []string) {
 	scripts := w.files.Scripts
 	for _, a := range actions {
 		files = append(files, commandFiles(scripts, a.commands)...)
+
 		if a.rule != nil {
 			files = append(files, RuleFiles(scripts, a.name)...)
 			continue
 		}
+
 		for _, j := range job.Of(scripts) {
 			if j.Name == a.name {
 				files = append(files, jobFile(j))
 			}
 		}
 	}
+
 	slices.Sort(files)
 	return slices.Compact(files)
 }
@@ -265,6 +282,7 @@ func RuleFiles(scripts []model.Script, name string) []string {
 			return append([]string{s.Name}, commandFiles(scripts, commands)...)
 		}
 	}
+
 	return nil
 }
 

@@ -13,6 +13,7 @@ import (
 // rough returns a scenario that uses all sources of randomness.
 func rough(t testing.TB) *scenario.Story {
 	t.Helper()
+
 	s, err := scenario.Parse("rough", `
 deploy all
 run 7s
@@ -35,6 +36,7 @@ settle
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return s
 }
 
@@ -46,6 +48,7 @@ func TestSameSeedSameTrace(t *testing.T) {
 	if !first.OK() {
 		t.Errorf("%v %v %v", first.Unmet, first.Broken, first.Failed)
 	}
+
 	for _, procs := range []int{1, 2, 8} {
 		before := runtime.GOMAXPROCS(procs)
 		for range 3 {
@@ -55,6 +58,7 @@ func TestSameSeedSameTrace(t *testing.T) {
 		}
 		runtime.GOMAXPROCS(before)
 	}
+
 	seen := map[string]uint64{}
 	for seed := range uint64(20) {
 		hash := progress(seed).Hash
@@ -68,6 +72,7 @@ func TestSameSeedSameTrace(t *testing.T) {
 // MS-80: encoding and decoding each message does not change the trace.
 func TestWireChangesNothing(t *testing.T) {
 	t.Parallel()
+
 	app := sampleApp(t, "lamp")
 	for seed := range uint64(10) {
 		o := Options{Seed: seed, Scenario: rough(t), Messages: true}
@@ -78,11 +83,13 @@ func TestWireChangesNothing(t *testing.T) {
 			t.Errorf("seed %d: handed over %s, by wire %s %v", seed, handed.Summary(), wired.Summary(), wired.Broken)
 		}
 	}
+
 	for _, seed := range fewSeeds(t) {
 		tr := newTrial(t, seed, true, judgeChaos)
 		tr.messages = true
 		plain, _ := tr.play(tr.steps)
 		tr.wire = true
+
 		wired, broken := tr.play(tr.steps)
 		if plain.Trace().Hash() != wired.Trace().Hash() || len(broken) > 0 {
 			t.Fatalf("seed %d: the wire shows in the trace %v", seed, broken)
@@ -94,12 +101,14 @@ func TestWireChangesNothing(t *testing.T) {
 // between senders.
 func TestTimingChangesNothing(t *testing.T) {
 	t.Parallel()
+
 	for _, seed := range fewSeeds(t) {
 		tr := newTrial(t, seed, true, nil)
 		var ends []string
 		for run := range uint64(4) {
 			ends = append(ends, tr.end(t, seed*10+run, run >= 2))
 		}
+
 		for run, end := range ends {
 			if end != ends[0] {
 				t.Fatalf("seed %d: run %d ends otherwise:\n%s\nnot as\n%s", seed, run, end, ends[0])
@@ -117,7 +126,9 @@ func (tr *trial) end(t *testing.T, seed uint64, rough bool) string {
 		if !ok {
 			continue
 		}
+
 		w.Do(do.Op)
+
 		if rough {
 			for _, path := range sortedAgents(w) {
 				_ = w.Break(fault.Drop{Machine: path, Rate: 0.2})
@@ -125,13 +136,16 @@ func (tr *trial) end(t *testing.T, seed uint64, rough bool) string {
 				_ = w.Break(fault.Delay{Machine: path, By: time.Duration(len(path)) * 100 * time.Millisecond})
 			}
 		}
+
 		if !w.Settle(w.Now() + untilRest) {
 			t.Fatalf("seed %d: it does not settle", seed)
 		}
 	}
+
 	end := ""
 	for _, i := range w.System().Instances {
 		end += i.Path + " " + i.State.String() + "\n"
 	}
+
 	return end
 }

@@ -23,6 +23,7 @@ func (w *World) missingEffect() Defect {
 		if len(runs) == 0 || !w.due(runs[0]) {
 			continue
 		}
+
 		for _, find := range []func([]*action) Defect{
 			w.neverServed, w.leftEmpty, w.notDeleted, w.inVain, w.leftStopped,
 		} {
@@ -34,6 +35,7 @@ func (w *World) missingEffect() Defect {
 			}
 		}
 	}
+
 	return Defect{}
 }
 
@@ -87,6 +89,7 @@ func (w *World) neverServed(runs []*action) Defect {
 			started[e.Path] = e.At
 		}
 	}
+
 	for _, a := range runs {
 		for _, c := range a.changes {
 			i := w.known(c.path)
@@ -95,10 +98,12 @@ func (w *World) neverServed(runs []*action) Defect {
 			}
 		}
 	}
+
 	for _, c := range slices.Backward(runs[0].changes) {
 		if !c.up || served[c.component] {
 			continue
 		}
+
 		text := i18n.Textf("no %s of %s ever serves", c.component, c.by)
 		i := w.known(c.path)
 		last := w.audit.last[c.path]
@@ -111,8 +116,9 @@ func (w *World) neverServed(runs []*action) Defect {
 		case i == nil || !last.up: // another caller has removed it
 		case w.wanted[c.path] != lifecycle.DeployedStarted:
 			return Defect{
-				Text: i18n.Textf("%s: %s is added, and nothing starts it", text, c.path),
-				Cure: `end the command with "deploy and start all" and the path of what it adds`, Inherent: true,
+				Text:     i18n.Textf("%s: %s is added, and nothing starts it", text, c.path),
+				Cure:     `end the command with "deploy and start all" and the path of what it adds`,
+				Inherent: true,
 			}
 		case w.queue.busy == 0:
 			return Defect{
@@ -121,6 +127,7 @@ func (w *World) neverServed(runs []*action) Defect {
 			}
 		}
 	}
+
 	return Defect{}
 }
 
@@ -131,19 +138,23 @@ func (w *World) leftEmpty(runs []*action) Defect {
 			return !w.graph.Policy(c.Component).Job
 		})
 	}
+
 	for _, path := range runs[0].added {
 		i := w.known(path)
 		if i == nil || len(i.Children) > 0 || !w.audit.last[path].up || w.everCarried(path) {
 			continue
 		}
+
 		if all := instancesOf(w.files.Instances, i.Declared.Component); len(all) > 0 &&
 			!slices.ContainsFunc(all, bare) {
 			return Defect{
-				Text: i18n.Textf("%s adds %s, but nothing runs on it", runs[0], path),
-				Cure: `copy a whole machine with "replicate", or "create" the software under it`, Inherent: true,
+				Text:     i18n.Textf("%s adds %s, but nothing runs on it", runs[0], path),
+				Cure:     `copy a whole machine with "replicate", or "create" the software under it`,
+				Inherent: true,
 			}
 		}
 	}
+
 	return Defect{}
 }
 
@@ -165,6 +176,7 @@ func (w *World) notDeleted(runs []*action) Defect {
 			}
 		}
 	}
+
 	return Defect{}
 }
 
@@ -187,6 +199,7 @@ func (w *World) inVain(runs []*action) Defect {
 			Cure: `correct the path after "if exists", or the name and the bound of $(EXISTING_INDEX)`,
 		}
 	}
+
 	return Defect{}
 }
 
@@ -200,27 +213,33 @@ func (w *World) leftStopped(runs []*action) Defect {
 	if a.rule != nil || slices.ContainsFunc(w.audit.rules, wakes) {
 		return Defect{}
 	}
+
 	for _, c := range a.changes {
 		i := w.known(c.path)
 		if c.up || w.audit.last[c.path] != c || i == nil || !w.keepsRunning(&i.Instance) ||
 			model.Find(w.files.Instances, c.path) == nil {
 			continue
 		}
+
 		if off := w.disabledStart(); off != nil {
 			return Defect{
-				Text: i18n.Textf("%s stops %s, and %s, which starts instances, is disabled", a, c.path, off),
-				Cure: "enable both schedules, or neither", Files: w.filesOf(a, off),
+				Text:  i18n.Textf("%s stops %s, and %s, which starts instances, is disabled", a, c.path, off),
+				Cure:  "enable both schedules, or neither",
+				Files: w.filesOf(a, off),
 			}
 		}
+
 		for _, other := range callers(w.audit.begun) {
 			if other.rule == nil && w.counterpart(other, a) {
 				return Defect{
-					Text: i18n.Textf("%s stops %s, and %s does not start it again", a, c.path, other),
-					Cure: i18n.Textf(`let %s run "deploy and start all %s"`, other, c.path), Files: w.filesOf(a, other),
+					Text:  i18n.Textf("%s stops %s, and %s does not start it again", a, c.path, other),
+					Cure:  i18n.Textf(`let %s run "deploy and start all %s"`, other, c.path),
+					Files: w.filesOf(a, other),
 				}
 			}
 		}
 	}
+
 	return Defect{}
 }
 
@@ -252,9 +271,11 @@ func (w *World) counterpart(other, stop *action) bool {
 			}
 		}
 	}
+
 	if vain || !other.sameCaller(stop) {
 		return vain
 	}
+
 	return briefStop.MatchString(stop.name+" "+stop.commands[0]) || (w.commandDoes(stop.commands[0], command.Starts) &&
 		!slices.ContainsFunc(stop.changes, func(c change) bool { return c.up }))
 }

@@ -15,44 +15,58 @@ import (
 // suitable state.
 func (w *World) Break(f fault.Fault) error {
 	defer w.checkVisit()
+
 	w.did(Deed{Fault: f})
 	w.note(trace.Entry{Kind: trace.Fault, Words: fault.Words(f)})
 	w.active = w.now
+
 	switch f := f.(type) {
 	case fault.Stop:
 		if c := w.agents[f.Machine]; c != nil && c.paused {
 			return i18n.Errorf("%s: it stands still; heal it first", f.Fault())
 		}
 		return w.onProcess(f, f.Machine, func(c *client) { w.step(c, agent.Stopping{Reason: message.Shutdown}) })
+
 	case fault.Kill:
 		return w.onProcess(f, f.Machine, w.kill)
+
 	case fault.Crash:
 		if i := w.known(f.Machine); i != nil && !i.Machine {
 			return w.crashService(f, i)
 		}
 		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.crash) })
+
 	case fault.Destroy:
 		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.raze) })
+
 	case fault.Evict:
 		return w.onMachine(f, f.Machine, w.evict)
+
 	case fault.Wipe:
 		return w.onMachine(f, f.Machine, w.wipe)
+
 	case fault.Split:
 		return w.onProcess(f, f.Machine, w.split)
+
 	case fault.Pause:
 		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.pause) })
+
 	case fault.Heal:
 		return w.endFaults(f)
+
 	case fault.Fail:
 		return w.onInstance(f, f.Path, func(i *instance) { i.recipes[f.Op].fail += int32(f.Times) })
+
 	case fault.Slow:
 		if i := w.known(f.Path); i != nil && i.Machine { // a machine: slows its processor
 			return w.onMachine(f, f.Path, func(*client) { i.slow = f.Factor })
 		}
 		return w.onInstance(f, f.Path, func(i *instance) { i.slow = f.Factor })
+
 	case fault.StopBroker, fault.StartBroker, fault.RestartBroker:
 		return w.breakBroker(f)
 	}
+
 	return w.breakLink(f)
 }
 
@@ -61,25 +75,31 @@ func (w *World) breakLink(f fault.Fault) error {
 	switch f := f.(type) {
 	case fault.Drop:
 		return w.onMachine(f, f.Machine, func(c *client) { c.link.drop = f.Rate })
+
 	case fault.Delay:
 		return w.onMachine(f, f.Machine, func(c *client) {
 			c.link.delay = max(f.By, 0).Round(grain)
 			c.link.jitter = max(f.Most-f.By, 0).Round(grain)
 		})
+
 	case fault.Limit:
 		return w.onMachine(f, f.Machine, func(c *client) { c.link.rate = f.Rate })
+
 	case fault.Duplicate:
 		return w.onMachine(f, f.Machine, func(c *client) { c.link.dup = f.Rate })
+
 	case fault.Partition:
 		if f.Machine == "" {
 			w.away = true
 			w.everywhere(w.partition)
 			return nil
 		}
+
 		return w.onMachine(f, f.Machine, func(c *client) {
 			c.link.cut = true
 			w.partition(c)
 		})
+
 	case fault.Reset:
 		if f.Machine == "" {
 			w.everywhere(w.reset)
@@ -87,6 +107,7 @@ func (w *World) breakLink(f fault.Fault) error {
 		}
 		return w.onMachine(f, f.Machine, w.reset)
 	}
+
 	return i18n.Errorf("break %T: unknown fault", f)
 }
 
@@ -99,9 +120,11 @@ func (w *World) mend(c *client) {
 	l.delay = 0
 	l.jitter = 0
 	l.rate = 0
+
 	for i := range l.out { // messages in transit arrive at once
 		l.out[i].at = min(l.out[i].at, w.now)
 	}
+
 	l.lastAt = min(l.lastAt, w.now)
 	w.heal(c)
 }
@@ -120,17 +143,22 @@ func (w *World) thaw(c *client) {
 	if !c.paused {
 		return
 	}
+
 	c.paused = false
 	w.truth.markBelow(c.path)
+
 	for _, e := range c.frozen {
 		e.at = w.now
 		w.queue.push(e)
 	}
+
 	c.frozen = nil
+
 	if w.severed(c) {
 		w.partition(c)
 		return
 	}
+
 	w.heal(c)
 }
 
@@ -164,6 +192,7 @@ func (w *World) onMachine(f fault.Fault, path string, do func(*client)) error {
 	if c == nil || c.box.power == gone || c.box.power == asked {
 		return i18n.Errorf("%s: there is no machine at %s now", f.Fault(), path)
 	}
+
 	do(c)
 	return nil
 }
@@ -173,6 +202,7 @@ func (w *World) onInstance(f fault.Fault, path string, do func(*instance)) error
 	if i == nil {
 		return i18n.Errorf("%s: there is no instance %s", f.Fault(), path)
 	}
+
 	do(i)
 	return nil
 }
@@ -182,6 +212,7 @@ func (w *World) onProcess(f fault.Fault, path string, do func(*client)) error {
 	if c == nil || c.mind == nil {
 		return i18n.Errorf("%s: no agent runs at %s now", f.Fault(), path)
 	}
+
 	do(c)
 	return nil
 }
@@ -192,16 +223,20 @@ func (w *World) endFaults(f fault.Heal) error {
 	if f.Machine != "" {
 		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.revive) })
 	}
+
 	w.away = false
+
 	if w.stopped {
 		w.startBroker()
 	}
+
 	for _, i := range w.truth.known {
 		i.slow = 0
 		for op := range i.recipes {
 			i.recipes[op].fail = 0
 		}
 	}
+
 	w.everywhere(w.revive)
 	return nil
 }
@@ -209,14 +244,18 @@ func (w *World) endFaults(f fault.Heal) error {
 // revive removes the faults of the link of a client, resumes its machine, or starts what was halted, killed or crashed.
 func (w *World) revive(c *client) {
 	w.mend(c)
+
 	if c.box == nil || c.box.power == gone || c.box.power == asked {
 		return
 	}
+
 	w.thaw(c)
 	w.rejoin(c)
+
 	if i := w.known(c.path); i != nil {
 		i.slow = 0
 	}
+
 	switch {
 	case c.mind != nil || c.box.power == booting:
 	case c.box.power == off:

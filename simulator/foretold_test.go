@@ -15,6 +15,7 @@ import (
 // compares components, of which another instance might be elsewhere.
 func TestWaitingIsForetold(t *testing.T) {
 	t.Parallel()
+
 	waits := 0
 	sound := 0
 	for _, seed := range seeds(t) {
@@ -25,24 +26,29 @@ func TestWaitingIsForetold(t *testing.T) {
 		for _, u := range Run(app, Options{Seed: seed}).Unmet {
 			stuck[u.Path] = true
 		}
+
 		for _, path := range told {
 			waits++
 			if !stuck[path] {
 				t.Errorf("seed %d: %s was said to wait, and it started\n%s%s", seed, path, s.graph, s.instances)
 			}
 		}
+
 		if predicted {
 			continue
 		}
+
 		sound++
 		inside := false
 		for path := range stuck {
 			inside = inside || stuck[model.Parent(path)]
 		}
+
 		if len(stuck) > 0 && !inside {
 			t.Errorf("seed %d: %v never start, and nobody said so\n%s%s", seed, stuck, s.graph, s.instances)
 		}
 	}
+
 	if waits == 0 || sound == 0 {
 		t.Errorf("%d instances were said to wait, %d applications to start: the stories prove nothing", waits, sound)
 	}
@@ -57,6 +63,7 @@ func foretell(s *sketch) (app *model.Application, told []string, predicted bool)
 		"graph/main.graph":         {Data: []byte(s.graph)},
 		"instances/main.instances": {Data: []byte(s.instances)},
 	}
+
 	r := load.Dir(files, load.Options{}, nil)
 	for _, p := range check.All(r, files) {
 		switch p.Code {
@@ -68,5 +75,6 @@ func foretell(s *sketch) (app *model.Application, told []string, predicted bool)
 			predicted = true
 		}
 	}
+
 	return r.App, told, predicted
 }

@@ -22,6 +22,7 @@ func TestLoadDecidesAGate(t *testing.T) {
 		for _, d := range []time.Duration{2 * time.Second, time.Minute} {
 			w := New(twoRuleLamp(t), Options{Seed: 1, Strict: true, Wire: true})
 			w.Tell(story(t, "deploy all\nsettle\n"+tt.load))
+
 			gate := manager.Watch{Type: "GuestBook", Stage: "a stage", For: d, Events: []string{"busy"}}
 			order := &manager.Order{Changing: []string{gate.Type}}
 			w.Do(manager.Rollout{Steps: []manager.RolloutStep{{Op: gate}}, Order: order})

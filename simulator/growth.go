@@ -25,6 +25,7 @@ func (g *growth) add(a *action, path string, now time.Duration) {
 	if slices.ContainsFunc(g.present, func(above string) bool { return model.Within(path, above) }) {
 		return
 	}
+
 	g.present = append(g.present, path)
 	if len(g.present) > g.peak {
 		g.peak = len(g.present)
@@ -49,6 +50,7 @@ func (w *World) limited(a *action, added []*property.Instance) bool {
 	case a.rule.Scale != nil, added[0].Parent == nil && w.Automation().Limits.Limited:
 		return true
 	}
+
 	return slices.ContainsFunc(added, func(i *property.Instance) bool {
 		component := i.Declared.Component
 		limits := func(l rollout.Line) bool {
@@ -71,6 +73,7 @@ func (w *World) GrowthWords(from time.Duration) i18n.Text {
 	case g.peakAt >= from || w.Runaway():
 		return i18n.Textf("%s has no limit: it added %d instances, and goes on", g.by, g.peak)
 	}
+
 	return ""
 }
 

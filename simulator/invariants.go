@@ -32,10 +32,12 @@ func (w *World) followInvariants() {
 	if len(w.audit.invariants) == 0 || w.audit.guard != nil {
 		return
 	}
+
 	w.audit.guard = &guard{now: map[string]property.Presence{}}
 	for _, l := range w.audit.invariants {
 		w.audit.guard.lines = append(w.audit.guard.lines, guarded{Line: l})
 	}
+
 	w.checkInvariants()
 }
 
@@ -53,9 +55,11 @@ func (w *World) checkInvariants() {
 	if len(g.changes) == 0 {
 		return
 	}
+
 	for k := range g.lines {
 		l := &g.lines[k]
 		before := l.Excess(l.subject, l.other)
+
 		cause := ""
 		for _, p := range g.changes {
 			excess := l.Excess(l.subject, l.other)
@@ -65,14 +69,17 @@ func (w *World) checkInvariants() {
 				cause = p.Path
 			}
 		}
+
 		if g.broken != "" || l.Excess(l.subject, l.other) <= before {
 			continue
 		}
+
 		if a := w.culprit(l.Kind, cause); a != nil {
 			g.broken = i18n.Textf("%s breaks %s at %s", a, l.Cite(), cause)
 			w.noteProblem(cause, g.broken)
 		}
 	}
+
 	for _, p := range g.changes {
 		g.now[p.Path] = p
 	}
@@ -87,6 +94,7 @@ func (w *World) count(l *guarded, p property.Presence, n int) {
 			}
 		}
 	}
+
 	add(&l.subject, l.Subject.Type)
 	add(&l.other, l.Other.Type)
 }
@@ -99,23 +107,28 @@ func (w *World) culprit(kind rollout.Kind, path string) *action {
 			since = max(since, d.At)
 		}
 	}
+
 	c := w.audit.last[path]
 	direct := c.by != nil && c.at >= since
+
 	if kind == rollout.AtMost || kind == rollout.NeverWith {
 		if direct {
 			return c.by
 		}
 		return nil
 	}
+
 	if !direct { // it may have lost an import
 		c = w.lastStop()
 		if c.by == nil || c.at < since || w.Rollout().Open() {
 			return nil
 		}
 	}
+
 	if c.by.repair || w.shaken() || (!direct && w.damaged()) { // what is repaired counts as broken already
 		return nil
 	}
+
 	return c.by
 }
 
@@ -128,6 +141,7 @@ func (w *World) lastStop() change {
 			}
 		}
 	}
+
 	return change{}
 }
 

@@ -64,6 +64,7 @@ func (w *World) latency(l *link) time.Duration {
 	if l.jitter > 0 {
 		took += l.luck.between(0, l.jitter)
 	}
+
 	return took
 }
 
@@ -72,10 +73,12 @@ func (l *link) weight(m *message.Envelope) time.Duration {
 	if l.rate == 0 || m == nil {
 		return 0
 	}
+
 	text, err := message.Encode(m)
 	if err != nil {
 		return 0 // it cannot be encoded, so it is not sent (see rewire)
 	}
+
 	return (time.Duration(len(text)) * time.Second / time.Duration(l.rate)).Round(grain)
 }
 
@@ -87,6 +90,7 @@ func (w *World) send(c *client, p posted) {
 	} else {
 		p.at = max(l.lastAt, w.now+w.latency(l))
 	}
+
 	p.at += l.weight(p.msg)
 	l.lastAt = p.at
 	l.sentAt = w.steps
@@ -100,6 +104,7 @@ func (w *World) pumpUp(c *client) {
 	if !l.open || l.upBusy || l.head == len(l.out) {
 		return
 	}
+
 	l.upBusy = true
 	w.at(c, onUp, l.out[l.head].at-w.now, uint64(l.gen))
 }
@@ -110,17 +115,21 @@ func (w *World) up(c *client, gen uint64) {
 	if uint64(l.gen) != gen {
 		return
 	}
+
 	l.upBusy = false
+
 	for l.head < len(l.out) && l.out[l.head].at <= w.now {
 		if l.luck.hits(l.drop) {
 			l.out[l.head].at = w.now + retry
 			break
 		}
+
 		p := l.out[l.head]
 		l.out[l.head] = posted{}
 		l.head++
 		w.arrive(c, p)
 	}
+
 	l.shrink()
 	w.pumpUp(c)
 }
@@ -148,17 +157,21 @@ func (w *World) arrive(c *client, p posted) {
 		w.broker.Unbind(c.queue, p.to)
 		return
 	}
+
 	if p.msg.Expired(w.clock()) {
 		return
 	}
+
 	routed := w.broker.Publish(p.to, p.msg)
 	w.confirmed(&c.link, p)
 	for _, q := range routed {
 		w.pumpDown(w.clients[w.owners[q-1]])
 	}
+
 	if len(routed) == 0 && p.to.Direct() {
 		w.unroutable(p)
 	}
+
 	if l := &c.link; !p.again && l.luck.hits(l.dup) {
 		p.again = true
 		p.at = max(l.lastAt, w.now+retry)
@@ -181,6 +194,7 @@ func (w *World) pumpDown(c *client) {
 	if c.mind == nil || !l.open || l.downB || w.broker.Ready(c.queue) == 0 {
 		return
 	}
+
 	l.downB = true
 	took := w.latency(l)
 	if l.rate > 0 {
@@ -189,6 +203,7 @@ func (w *World) pumpDown(c *client) {
 			break
 		}
 	}
+
 	w.at(c, onDown, took, uint64(l.gen))
 }
 
@@ -198,14 +213,17 @@ func (w *World) down(c *client, gen uint64) {
 	if uint64(l.gen) != gen || c.mind == nil {
 		return
 	}
+
 	l.downB = false
 	maximum := prefetch
 	if c.box == nil {
 		maximum *= 8
 	}
+
 	if l.rate > 0 {
 		maximum = 1 // with a limited rate, messages are delivered one by one
 	}
+
 	for n := min(w.broker.Ready(c.queue), maximum); n > 0 && c.mind != nil; n-- {
 		if l.luck.hits(l.drop) {
 			l.downB = true
@@ -214,6 +232,7 @@ func (w *World) down(c *client, gen uint64) {
 		}
 		w.deliver(c)
 	}
+
 	w.pumpDown(c)
 }
 
@@ -222,12 +241,14 @@ func (w *World) deliver(c *client) {
 	if !ok {
 		return
 	}
+
 	if !d.Again && c.link.luck.hits(c.link.dup) {
 		w.broker.Repeat(c.queue, d.Msg)
 	}
 	if !beats(d.Msg) && !w.routine(d.Msg) {
 		w.active = w.now
 	}
+
 	if w.options.Messages {
 		w.note(trace.Entry{
 			Kind:  trace.Message,
@@ -235,6 +256,7 @@ func (w *World) deliver(c *client) {
 			Words: i18n.Textf("receives %s from %s", d.Msg.Type, d.Msg.From.Scope),
 		})
 	}
+
 	w.step(c, fsm.Delivered{Msg: d.Msg})
 	w.broker.Ack(c.queue)
 	w.acknowledged(&c.link, d.Msg)
@@ -246,16 +268,20 @@ func (w *World) connect(c *client, gen uint64) {
 	if uint64(l.gen) != gen || c.mind == nil || l.connected || w.isCut(c) {
 		return
 	}
+
 	if c.queue == 0 {
 		c.queue = w.declare(c)
 	}
+
 	l.connected = true
 	l.stale = false
 	w.reopen(c)
 	w.met(c)
+
 	if c.box != nil {
 		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "agent connected"})
 	}
+
 	w.step(c, fsm.Connected{})
 }
 
@@ -290,6 +316,7 @@ func (w *World) lose(c *client, gen uint64) {
 	if uint64(l.gen) != gen || c.mind == nil || !w.isCut(c) {
 		return
 	}
+
 	l.connected = false
 	l.stale = false
 	w.reopen(c)
@@ -301,7 +328,9 @@ func (w *World) reset(c *client) {
 	if c.mind == nil || !c.link.connected || c.paused {
 		return
 	}
+
 	w.lost(c, "the connection was reset")
+
 	if c.mind != nil {
 		w.join(c)
 	}
@@ -312,7 +341,9 @@ func (w *World) heal(c *client) {
 	if c.link.stale && c.mind != nil && !w.severed(c) {
 		w.lost(c, "the broker ended")
 	}
+
 	w.reopen(c)
+
 	if c.mind != nil && !c.link.connected {
 		w.join(c)
 	}
@@ -333,6 +364,7 @@ func (l *link) matters() bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -353,6 +385,7 @@ func (l *link) survive() {
 			kept = append(kept, p)
 		}
 	}
+
 	l.out = kept
 	l.head = 0
 }

@@ -46,12 +46,14 @@ func (w *World) Load(s scenario.Load) error {
 	w.did(Deed{Load: s})
 	w.note(trace.Entry{Kind: trace.Operation, Words: scenario.Describe(s)})
 	w.active = w.now
+
 	if s.Shared != "" && w.Graph().Component(s.Shared) == nil {
 		return w.unknownComponent(s.Shared)
 	}
 	if s.Curable && strings.HasPrefix(s.Of, "@") {
 		return i18n.Errorf("a restart cures one instance: write its path")
 	}
+
 	for _, l := range w.demands {
 		if l.Of == s.Of && l.Name == s.Name {
 			l.from = w.total(l)
@@ -61,6 +63,7 @@ func (w *World) Load(s scenario.Load) error {
 			return nil
 		}
 	}
+
 	component, each := strings.CutPrefix(s.Of, "@")
 	if !each {
 		i := w.known(s.Of)
@@ -69,14 +72,17 @@ func (w *World) Load(s scenario.Load) error {
 		}
 		component = i.Declared.Component
 	}
+
 	if w.Graph().Component(component) == nil {
 		return w.unknownComponent(component)
 	}
+
 	l := &demand{Load: s, component: component, since: w.now}
 	all := Checks(w.Automation().Scripts, component)
 	if !slices.ContainsFunc(all, l.measuredBy) {
 		return unmeasured(l, all)
 	}
+
 	w.demands = append(w.demands, l)
 	w.watch(l)
 	return nil
@@ -88,9 +94,11 @@ func (w *World) unknownComponent(name string) error {
 	for _, c := range w.Graph().Components() {
 		all = append(all, c.Name)
 	}
+
 	if similar := near.Names(name, all); len(similar) > 0 {
 		return i18n.Errorf("there is no component %s; did you mean %s?", name, strings.Join(similar, " or "))
 	}
+
 	return i18n.Errorf("there is no component %s", name)
 }
 
@@ -101,10 +109,12 @@ func unmeasured(l *demand, all []checks.Check) error {
 	if len(all) == 0 {
 		return i18n.Errorf("%s has no probes", l.component)
 	}
+
 	var quantities []string
 	for _, c := range all {
 		quantities = append(quantities, c.Quantity())
 	}
+
 	slices.Sort(quantities)
 	return i18n.Errorf("no probe of %s measures %s; they measure %s",
 		l.component, l.Name, strings.Join(slices.Compact(quantities), ", "))
@@ -118,6 +128,7 @@ func (w *World) watch(l *demand) {
 		if p.of != l || p.over {
 			continue
 		}
+
 		i := slices.Index(missing, p.check)
 		p.over = i < 0
 		if !p.over {
@@ -125,6 +136,7 @@ func (w *World) watch(l *demand) {
 			p.index = slices.Index(all, p.check)
 		}
 	}
+
 	for _, c := range missing {
 		w.polls = append(w.polls, &poll{
 			of:      l,
@@ -147,9 +159,11 @@ func Checks(scripts []model.Script, component string) (list []checks.Check) {
 	if f == nil {
 		return nil
 	}
+
 	for _, c := range f.Checks() {
 		list = append(list, checks.New(c, 0))
 	}
+
 	return list
 }
 
@@ -189,10 +203,12 @@ func (w *World) measurement(l *demand) checks.Measurement {
 	if l.Text != "" {
 		return checks.Text(l.Name, l.Text)
 	}
+
 	value := w.total(l)
 	if l.Shared != "" {
 		value /= float64(max(w.started(l.Shared), 1))
 	}
+
 	return checks.Number(l.Name, value)
 }
 
@@ -203,6 +219,7 @@ func (w *World) readProbes(e agent.ReadProbes) agent.ProbesRead {
 	if i := w.known(path); i != nil {
 		component = i.Declared.Component
 	}
+
 	var all []checks.Reading
 	for _, p := range w.polls {
 		if p.over || p.check.Event != e.Query.Event || !w.applies(p.of, path, component) {
@@ -211,19 +228,24 @@ func (w *World) readProbes(e agent.ReadProbes) agent.ProbesRead {
 		if p.of.Fails {
 			return agent.ProbesRead{ID: e.ID, Reason: checkFailure}
 		}
+
 		watch := checks.Watch{Check: p.check}
 		m := w.measurement(p.of)
+
 		if polled := p.watches[path]; polled != nil {
 			watch = *polled
 		}
+
 		watch.Step(w.clock(), m)
 		all = append(all, watch.Reading(m.Value()))
 	}
+
 	for _, c := range Checks(w.Automation().Scripts, component) {
 		if c.Event == e.Query.Event {
 			all = append(all, checks.Reading{Measured: true, Reason: "no load is simulated"})
 		}
 	}
+
 	r := checks.Combine(e.Query.Event, all)
 	return agent.ProbesRead{ID: e.ID, Measured: r.Measured, Holds: r.Holds, Reason: r.Reason}
 }
@@ -245,12 +267,16 @@ func (w *World) poll(n int) {
 	if p.over {
 		return
 	}
+
 	w.schedule(n)
+
 	m := w.measurement(p.of)
 	if p.calm && len(w.truth.order) >= manyInstances && !w.matters(p, m) {
 		return
 	}
+
 	p.calm = !p.of.Fails
+
 	if strings.HasPrefix(p.of.Of, "@") {
 		for _, i := range w.System().Instances {
 			if c := i.Declared.Component; c == p.of.component && w.applies(p.of, i.Path, c) {
@@ -279,20 +305,25 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 		watch = &checks.Watch{Check: p.check}
 		p.watches[i.Path] = watch
 	}
+
 	machine := i
 	for machine != nil && !machine.Machine {
 		machine = machine.Parent
 	}
+
 	if machine == nil || i.State != lifecycle.DeployedStarted {
 		watch.Pause()
 		p.calm = p.calm && !watch.Raised // its end is still to be measured
 		return
 	}
+
 	c := w.agents[machine.Path]
 	if c == nil || c.mind == nil || c.paused {
 		return
 	}
+
 	before := watch.Raised
+
 	e := checks.Event{}
 	raised := false
 	if p.of.Fails {
@@ -300,7 +331,9 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 	} else {
 		e, raised = watch.Step(w.clock(), m)
 	}
+
 	p.calm = p.calm && watch.Since.IsZero() && !watch.Raised
+
 	report := message.ProbeReport{
 		Path:     i.Path,
 		Check:    p.index,
@@ -309,14 +342,18 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 		Holds:    watch.Raised,
 		Every:    p.check.Every,
 	}
+
 	if p.of.Fails {
 		report.Value = ""
 		report.Failure = checkFailure
 	}
+
 	if !p.check.Gauge {
 		report.Event = p.check.Event
 	}
+
 	w.step(c, agent.Checked{Report: report})
+
 	if before != watch.Raised && !p.of.Fails {
 		format := map[bool]i18n.Text{true: "%s begins: %s is %s", false: "%s ends: %s is %s"}[watch.Raised]
 		w.note(trace.Entry{
@@ -325,6 +362,7 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 			Words: i18n.Textf(format, p.check.Event, p.check.Name, m.Value()),
 		})
 	}
+
 	if raised {
 		w.step(c, agent.Probed{
 			Path:    i.Path,

@@ -60,10 +60,12 @@ func (w *World) target(c *client, act profile.Act, k kind, arg uint64) {
 	if i := w.known(c.path); i != nil {
 		t = &i.acts[act]
 	}
+
 	took, fails := w.draw(t, c.path, act.String(), w.rule(c, act))
 	if fails {
 		arg |= failure
 	}
+
 	w.at(c, k, took, arg)
 }
 
@@ -89,6 +91,7 @@ func (w *World) create(e manager.CreateMachine) {
 			return
 		}
 	}
+
 	c := w.client(e.Path, nil)
 	c.box = &box{gen: e.Gen}
 	w.agents[e.Path] = c
@@ -103,10 +106,12 @@ func (w *World) terminate(e manager.TerminateMachine) {
 			c = other
 		}
 	}
+
 	if c == nil || c.box.gen != e.Gen || (e.MachineID != "" && c.box.id != e.MachineID) {
 		w.fail("no machine without an owner", e.Path, "is asked to be terminated with another machine id")
 		return
 	}
+
 	w.target(c, profile.Terminate, onTerminated, 0)
 }
 
@@ -122,6 +127,7 @@ func (w *World) machine(c *client, e event) {
 		w.dropPrevious(c.successor)
 		return
 	}
+
 	switch e.kind {
 	case onCreated:
 		w.made(c, e.arg == failure)
@@ -148,17 +154,21 @@ func (w *World) made(c *client, fails bool) {
 			Words:   i18n.Textf("not created: %s", text),
 			Problem: true,
 		})
+
 		w.step(w.clients[0], manager.MachineCreated{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
 		return
 	}
+
 	c.box.address = w.nextAddress()
 	c.box.power = booting
 	c.box.boots = 1
 	c.box.id = fmt.Sprintf("machine-%d", w.created)
 	c.box.since = w.now
+
 	if i := w.known(c.path); i != nil {
 		c.box.component = i.Declared.Component
 	}
+
 	address := i18n.Raw(c.box.address)
 	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: i18n.Textf("created, %s", address), Detail: address})
 	w.target(c, profile.Configure, onConfigured, 0)
@@ -188,6 +198,7 @@ func (w *World) configured(c *client, fails bool) {
 	if c.box.power == gone {
 		return
 	}
+
 	var text i18n.Text
 	if fails {
 		text = words(w.rule(c, profile.Configure), "the target could not configure the machine")
@@ -198,6 +209,7 @@ func (w *World) configured(c *client, fails bool) {
 			Problem: true,
 		})
 	}
+
 	w.step(w.clients[0], manager.MachineConfigured{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
 }
 
@@ -207,24 +219,32 @@ func (w *World) boot(c *client, life uint64, fails bool) {
 	if b.life != life || (b.power != booting && b.power != on) || c.mind != nil {
 		return
 	}
+
 	if fails {
 		b.power = off
 		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "does not boot", Problem: true})
 		return
 	}
+
 	if b.evicted { // its agent was killed first
 		w.wipe(c)
 		return
 	}
+
 	b.power = on
 	w.truth.markBelow(c.path)
+
 	b.starts++
 	b.epoch = message.NextEpoch(b.epoch, fmt.Sprintf("%d#%d.%d", w.options.Seed, c.index, b.starts))
 	c.agent = agent.New(agent.Config{
-		App: w.app, Scope: c.path, Address: b.address, Heartbeat: w.options.Heartbeat,
-		Epoch:  b.epoch,
-		BootID: fmt.Sprintf("%s#%d.%d", c.path, c.index, b.boots),
+		App:       w.app,
+		Scope:     c.path,
+		Address:   b.address,
+		Heartbeat: w.options.Heartbeat,
+		Epoch:     b.epoch,
+		BootID:    fmt.Sprintf("%s#%d.%d", c.path, c.index, b.boots),
 	}, b.journal)
+
 	c.mind = c.agent
 	c.link.connected = false
 	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "agent started"})
@@ -239,8 +259,10 @@ func (w *World) exit(c *client) {
 	if c.box.journal.Empty() {
 		c.box.journal = nil
 	}
+
 	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "agent ended"})
 	c.end()
+
 	if c.box.evicted {
 		w.wipe(c)
 	}
@@ -253,21 +275,26 @@ func (c *client) end() {
 	c.agent = nil
 	c.run = running{}
 	c.box.life++
+
 	for _, s := range c.box.services {
 		s.watched = false
 	}
+
 	c.silence()
 }
 
 // kill ends a process at once. Its disk stays.
 func (w *World) kill(c *client) {
 	w.truth.markBelow(c.path) // its machine may end too
+
 	if c.agent == nil {
 		return
 	}
+
 	if !w.options.Strict {
 		c.box.journal = c.agent.Journal()
 	}
+
 	c.end()
 	c.link.survive()
 	c.link.connected = false
@@ -278,19 +305,23 @@ func (w *World) kill(c *client) {
 func (w *World) raze(c *client) {
 	w.kill(c)
 	w.dropPrevious(c)
+
 	if c.box.power != gone && c.box.id != "" {
 		w.used = append(w.used, w.usage(c))
 	}
+
 	c.paused = false
 	c.frozen = nil
 	c.box.power = gone
 	c.box.journal = nil
 	c.box.services = nil
 	c.box.life++
+
 	if i := w.truth.known[c.path]; i != nil {
 		i.slow = 0
 		resetWeights(&i.Instance)
 	}
+
 	c.link.out = nil
 	c.link.head = 0
 	c.link.connected = false
@@ -325,9 +356,11 @@ func (w *World) terminated(c *client, fails bool) {
 			Words:   i18n.Textf("not terminated: %s", text),
 			Problem: true,
 		})
+
 		w.step(w.clients[0], manager.MachineTerminated{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
 		return
 	}
+
 	w.raze(c)
 	w.broker.Delete(c.queue)
 	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "terminated"})
@@ -348,5 +381,6 @@ func (w *World) seen(c *client) {
 			}
 		}
 	}
+
 	w.step(w.clients[0], manager.MachineSeen{App: w.app, Path: c.path, Gen: c.box.gen, Running: answer})
 }

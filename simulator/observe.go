@@ -69,15 +69,18 @@ func (w *World) knownTo(c *client, path string) *instance {
 	if w.truth.stale {
 		w.refresh()
 	}
+
 	for _, n := range slices.Backward(c.named) {
 		if n.path == path {
 			return n.instance
 		}
 	}
+
 	i := w.truth.known[path]
 	if len(c.named) < nearby {
 		c.named = append(c.named, named{path, i})
 	}
+
 	return i
 }
 
@@ -89,14 +92,18 @@ func (w *World) refresh() {
 	t.stale = false
 	t.order = make([]*property.Instance, 0, len(before))
 	t.known = make(map[string]*instance, len(old))
+
 	for _, c := range w.clients {
 		c.named = c.named[:0]
 	}
+
 	if g := w.manager.Graph(w.app); g != nil && g != w.graph {
 		w.graph = g
 		clear(w.kinds)
 	}
+
 	w.enter(old, nil, "", w.manager.Instances(w.app))
+
 	for _, i := range before {
 		if t.known[i.Path] == nil {
 			t.remember(old[i.Path])
@@ -129,14 +136,17 @@ func (w *World) enter(old map[string]*instance, parent *property.Instance, above
 			t.mark(i)
 			t.show(i)
 		}
+
 		c := w.graph.Component(declared.Component)
 		i.Declared = declared
 		i.Machine = c != nil && w.graph.IsMachine(c)
 		i.Parent = parent
 		i.Children = nil
+
 		if parent != nil {
 			parent.Children = append(parent.Children, &i.Instance)
 		}
+
 		t.known[path] = i
 		t.order = append(t.order, &i.Instance)
 		w.enter(old, &i.Instance, path, declared.Children)
@@ -146,6 +156,7 @@ func (w *World) enter(old map[string]*instance, parent *property.Instance, above
 // observe updates the state from a message of an agent, at the moment when it is sent.
 func (w *World) observe(c *client, m *message.Envelope) {
 	w.observeWeight(c, m)
+
 	switch b := m.Body.(type) {
 	case *message.InstanceChanged:
 		w.moved(c, b)
@@ -204,27 +215,35 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 	if i == nil {
 		return
 	}
+
 	i.Imports = b.Imports
 	i.report(i.State, b)
 	w.truth.mark(i)
+
 	if i.State != b.Status {
 		w.truth.show(i)
 	}
+
 	c.box.touched = append(c.box.touched, i)
+
 	if k := b.Why.Kind; k == message.WhyNeedsRestart || k == message.WhyRestarting || k == message.WhyRestarted {
 		w.note(trace.Entry{Kind: trace.Note, Path: b.Path, Words: b.Why.Words()})
 	}
+
 	if i.Machine || i.State == b.Status {
 		return
 	}
+
 	w.checkAdoption(c, i, b)
 	i.noteStop(b)
+
 	if b.Status == lifecycle.DeployedStarted {
 		i.ranOn = c.box
 		w.truth.ran[i.Declared.Component] = true
 		w.restarted(b.Path)
 		w.recordSurge(c, i)
 	}
+
 	e := trace.Entry{
 		Kind:  trace.State,
 		Path:  b.Path,
@@ -232,8 +251,10 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 		To:    b.Status.String(),
 		Words: b.Why.Words(),
 	}
+
 	e.Problem = b.Why.Kind == message.WhyFailed || b.Why.Kind == message.WhyInterrupted ||
 		b.Why.Kind == message.WhyCrashed || b.Why.Kind == message.WhyUnready
+
 	switch b.Why.Kind {
 	case message.WhyCrashed:
 		e.Detail = b.Why.Symptom()
@@ -242,10 +263,13 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 		e.Detail = b.Why.Symptom()
 		e.Failed = lifecycle.Unready
 	}
+
 	w.note(e)
+
 	if b.Why.Kind == message.WhyDoneBefore {
 		i.StartedWith = nil
 	}
+
 	i.Succeeded = i.Succeeded || (b.Status == lifecycle.DeployedStarted && w.graph.Policy(i.Declared.Component).Job)
 	i.State = b.Status
 	if i.State == lifecycle.DeployedStarted || i.State == lifecycle.NotDeployed {
@@ -262,26 +286,37 @@ func (w *World) changed(e manager.Changed) {
 		}
 		return
 	}
+
 	if !w.truth.stale && e.Why.Kind != "" && e.To != lifecycle.NotDeployed {
 		return // from a message of an agent, which was counted when it was sent
 	}
+
 	i := w.known(e.Path)
 	if i != nil && i.Machine && e.From == e.To && e.Cause != "" {
 		w.note(trace.Entry{Kind: trace.Machine, Path: e.Path, Words: e.Cause, Problem: true})
 		return
 	}
+
 	if i == nil || (!i.Machine && (e.To != lifecycle.NotDeployed || w.owned(&i.Instance))) || i.State == e.To {
 		return
 	}
+
 	w.note(trace.Entry{
-		Kind: trace.State, Path: e.Path, From: i.State.String(), To: e.To.String(), Words: e.Reason(),
+		Kind:    trace.State,
+		Path:    e.Path,
+		From:    i.State.String(),
+		To:      e.To.String(),
+		Words:   e.Reason(),
 		Problem: e.To == lifecycle.Problem || e.Failure != nil,
 	})
+
 	i.State = e.To
 	w.truth.markBelow(e.Path)
+
 	if c := w.agents[e.Path]; c != nil {
 		i.Address = c.box.address
 	}
+
 	if e.To == lifecycle.NotDeployed {
 		w.bury(&i.Instance, e.Reason())
 	}
@@ -291,10 +326,12 @@ func (w *World) changed(e manager.Changed) {
 func (w *World) bury(i *property.Instance, cause i18n.Text) {
 	i.Imports = nil
 	i.Kept = nil
+
 	for _, child := range i.Children {
 		if child.Machine || w.owned(child) {
 			continue
 		}
+
 		if child.State != lifecycle.NotDeployed {
 			w.note(trace.Entry{
 				Kind:  trace.State,
@@ -304,6 +341,7 @@ func (w *World) bury(i *property.Instance, cause i18n.Text) {
 				Words: cause,
 			})
 		}
+
 		child.State = lifecycle.NotDeployed
 		w.bury(child, cause)
 	}
@@ -331,9 +369,11 @@ func (w *World) agentOf(i *property.Instance) *client {
 	for i != nil && !i.Machine {
 		i = i.Parent
 	}
+
 	if i == nil {
 		return nil
 	}
+
 	return w.agents[i.Path]
 }
 
@@ -343,12 +383,14 @@ func (w *World) inspect(c *client) {
 		if b, broken := property.Hierarchy(&i.Instance); broken {
 			w.failed(b)
 		}
+
 		for _, child := range i.Children {
 			if b, broken := property.Hierarchy(child); broken {
 				w.failed(b)
 			}
 		}
 	}
+
 	c.box.touched = c.box.touched[:0]
 }
 
@@ -361,6 +403,7 @@ func (w *World) failed(b property.Broken) {
 	if w.truth.told == nil {
 		w.truth.told = map[string]bool{}
 	}
+
 	if key := b.String(); !w.truth.told[key] {
 		w.truth.told[key] = true
 		w.broken = append(w.broken, b)
@@ -374,8 +417,12 @@ func (w *World) System() *property.System {
 	if w.truth.stale {
 		w.refresh()
 	}
+
 	return &property.System{
-		Graph: w.graph, App: w.app, Instances: w.truth.order, Process: w.runsProcess,
+		Graph:     w.graph,
+		App:       w.app,
+		Instances: w.truth.order,
+		Process:   w.runsProcess,
 		Reachable: func(m *property.Instance) bool {
 			c := w.agents[m.Path]
 			return c != nil && c.mind != nil && c.link.open

@@ -29,34 +29,44 @@ func (w *World) Changes(list []property.Presence) []property.Presence {
 	if t.stale {
 		w.refresh()
 	}
+
 	if !t.followed {
 		t.followed = true
 		for _, i := range t.order {
 			t.mark(t.known[i.Path])
 		}
 	}
+
 	for _, i := range t.changed {
 		i.listed = false
 		list = append(list, w.presence(i))
 	}
+
 	t.changed = t.changed[:0]
 	return list
 }
 
 func (w *World) presence(i *instance) property.Presence {
 	p := property.Presence{
-		Path: i.Path, Component: i.Declared.Component, Gone: w.truth.known[i.Path] != i,
-		Weightless: i.weightless, Version: i.version, Served: i.served,
+		Path:       i.Path,
+		Component:  i.Declared.Component,
+		Gone:       w.truth.known[i.Path] != i,
+		Weightless: i.weightless,
+		Version:    i.version,
+		Served:     i.served,
 	}
+
 	c := w.agentOf(&i.Instance)
 	if p.Gone || c == nil || i.State == lifecycle.NotDeployed {
 		return p
 	}
+
 	done := i.wasStarted && !i.withdrawn && w.graph.Policy(p.Component).Job
 	started := i.State == lifecycle.DeployedStarted || done
 	p.Machine = c.path
 	p.Serving = started && !i.withdrawn && !i.weightless && c.box.power == on && !c.box.restarting(i.Path)
 	p.Running = started || i.Machine || i.stopFailed || i.State == lifecycle.Starting || i.State == lifecycle.Stopping
+
 	return p
 }
 
@@ -80,8 +90,10 @@ func (t *truth) markBelow(path string) {
 	if (!t.followed && t.visit == nil) || t.known[path] == nil {
 		return
 	}
+
 	t.mark(t.known[path])
 	t.show(t.known[path])
+
 	for _, child := range t.known[path].Children {
 		t.markBelow(child.Path)
 	}
@@ -94,9 +106,11 @@ func (a *activity) report(was lifecycle.State, b *message.InstanceChanged) {
 		if b.Version != a.files || (a.outdated && b.Outdated == "") {
 			a.version++
 		}
+
 		a.files = b.Version
 		a.outdated = b.Outdated != ""
 		a.stopFailed = false
+
 		if b.Status == lifecycle.DeployedStarted {
 			a.served = a.version
 			a.wasStarted = true
@@ -105,9 +119,11 @@ func (a *activity) report(was lifecycle.State, b *message.InstanceChanged) {
 			a.wasStarted = false
 			a.weightless = false
 		}
+
 	case lifecycle.NotDeployed:
 		a.stopFailed = false
 		a.wasStarted = false
+
 	default:
 		a.outdated = a.outdated || b.Outdated != ""
 		a.stopFailed = a.stopFailed || (was == lifecycle.Stopping && b.Why.Kind == message.WhyFailed)
@@ -116,9 +132,11 @@ func (a *activity) report(was lifecycle.State, b *message.InstanceChanged) {
 
 func (a *activity) publish(b *message.ImportAdd) {
 	a.withdrawn = false
+
 	if !slices.Contains(a.prefixes, b.Prefix) {
 		a.prefixes = append(a.prefixes, b.Prefix)
 	}
+
 	for _, v := range b.Vars {
 		if _, local := model.SplitName(v.Name); local == rollout.WeightVariable {
 			a.weightless = v.Value == model.Text("0")

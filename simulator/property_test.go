@@ -59,19 +59,23 @@ func newTrial(t *testing.T, seed uint64, chaos bool, judge func(w *World) []prop
 	s := draw(&c)
 	other := luck(seed, "services", "")
 	s.drawServices(&other)
+
 	files := fstest.MapFS{
 		"descriptor/application.properties": {Data: []byte(
 			"application-name = random\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n")},
 		"graph/main.graph":         {Data: []byte(s.graph)},
 		"instances/main.instances": {Data: []byte(s.instances)},
 	}
+
 	for _, f := range s.recipes() {
 		files[f.Name] = &fstest.MapFile{Data: f.Data}
 	}
+
 	r := load.Dir(files, load.Options{}, nil)
 	if !r.HasGraph || len(r.App.Instances) == 0 {
 		t.Fatalf("seed %d: no application: %v\n%s%s", seed, r.Problems, s.graph, s.instances)
 	}
+
 	return &trial{seed: seed, sketch: s, app: r.App, steps: plot(&c, s, chaos), judge: judge}
 }
 
@@ -81,11 +85,13 @@ func (tr *trial) play(steps []scenario.Step) (w *World, broken []property.Broken
 	if tr.begin != nil {
 		tr.begin(w)
 	}
+
 	defer func() {
 		if r := recover(); r != nil {
 			broken = append(broken, property.Broken{Property: "panic", Text: fmt.Sprint(r)})
 		}
 	}()
+
 	for _, s := range steps {
 		switch s := s.(type) {
 		case scenario.Do:
@@ -98,6 +104,7 @@ func (tr *trial) play(steps []scenario.Step) (w *World, broken []property.Broken
 			w.Run(w.Now() + s.For)
 		}
 	}
+
 	broken = tr.judge(w)
 	return w, append(slices.Clone(w.broken), broken...)
 }
@@ -108,20 +115,24 @@ func (tr *trial) run(t *testing.T) bool {
 	if *stories == 1 {
 		t.Logf("%s%s\n%s", tr.sketch.graph, tr.sketch.instances, linesSince(w, 0))
 	}
+
 	if len(broken) == 0 {
 		return true
 	}
+
 	kind := broken[0].Property
 	steps := reduce(tr.steps, func(steps []scenario.Step) bool {
 		_, b := tr.play(steps)
 		return slices.ContainsFunc(b, func(b property.Broken) bool { return b.Property == kind })
 	})
+
 	w, broken = tr.play(steps)
 	t.Errorf("seed %d breaks a property (replay with %s=%d and -stories=1), reduced to %d steps, saved as %s",
 		tr.seed, seed.Env, tr.seed, len(steps), tr.save(t, steps))
 	for _, b := range broken {
 		t.Error(b)
 	}
+
 	t.Logf("%s%sservices: %v\n%s\n%s", tr.sketch.graph, tr.sketch.instances, tr.sketch.services, texts(steps),
 		linesSince(w, max(0, w.Trace().Len()-50)))
 	return false
@@ -141,15 +152,18 @@ func (tr *trial) save(t *testing.T, steps []scenario.Step) string {
 	for _, s := range steps {
 		story.Acts = append(story.Acts, scenario.Act{Step: s})
 	}
+
 	data := txtar.Format(&txtar.Archive{Comment: []byte(fmt.Sprintf("Seed %d.\n", tr.seed)), Files: append([]txtar.File{
 		{Name: "graph/main.graph", Data: []byte(tr.sketch.graph)},
 		{Name: "instances/main.instances", Data: []byte(tr.sketch.instances)},
 		{Name: "story", Data: []byte(story.String())},
 	}, tr.sketch.recipes()...)})
+
 	file := filepath.Join(os.TempDir(), fmt.Sprintf("%s-%d.txtar", strings.ReplaceAll(t.Name(), "/", "-"), tr.seed))
 	if err := os.WriteFile(file, data, 0o644); err != nil {
 		t.Error(err)
 	}
+
 	return file
 }
 
@@ -166,10 +180,12 @@ func reduce(steps []scenario.Step, fails func([]scenario.Step) bool) []scenario.
 				from += size
 			}
 		}
+
 		if !reduced {
 			size /= 2
 		}
 	}
+
 	return steps
 }
 
@@ -188,6 +204,7 @@ func sortedAgents(w *World) []string {
 	for path := range w.agents {
 		paths = append(paths, path)
 	}
+
 	slices.Sort(paths)
 	return paths
 }
@@ -196,11 +213,13 @@ func rest(w *World) []property.Broken {
 	if !w.Settle(w.Now() + untilRest) {
 		return []property.Broken{{Property: "nothing goes on for ever", Text: "it does not settle"}}
 	}
+
 	quiet := w.active
 	w.Run(w.Now() + 10*time.Minute)
 	if w.active != quiet {
 		return []property.Broken{{Property: "at rest only heartbeats", Text: "something goes on"}}
 	}
+
 	w.check()
 	return nil
 }
@@ -210,6 +229,7 @@ func rest(w *World) []property.Broken {
 // everything is undeployed, nothing is left.
 func TestChaos(t *testing.T) {
 	t.Parallel()
+
 	failures := 0
 	for _, seed := range seeds(t) {
 		if !newTrial(t, seed, true, judgeChaos).run(t) {
@@ -223,29 +243,38 @@ func TestChaos(t *testing.T) {
 
 func judgeChaos(w *World) []property.Broken {
 	mendAll(w)
+
 	if b := rest(w); b != nil {
 		return b
 	}
+
 	for _, i := range w.System().Instances {
 		if i.Machine && i.State != lifecycle.DeployedStarted && i.State != lifecycle.NotDeployed {
 			// a machine that died before its first message: the user undeploys it
 			w.Do(manager.UndeployAll{Path: i.Path})
 		}
 	}
+
 	if b := rest(w); b != nil {
 		return b
 	}
+
 	w.Do(manager.DeployAndStart{})
+
 	if b := rest(w); b != nil {
 		return b
 	}
+
 	if b := w.System().Everything(); b != nil {
 		return b
 	}
+
 	w.Do(manager.UndeployAll{})
+
 	if b := rest(w); b != nil {
 		return b
 	}
+
 	return nothingLeft(w)
 }
 
@@ -261,6 +290,7 @@ func nothingLeft(w *World) []property.Broken {
 			})
 		}
 	}
+
 	for _, c := range w.clients[1:] {
 		if c.box.power != gone || len(w.broker.Bound(c.queue)) > 0 {
 			all = append(all, property.Broken{
@@ -270,6 +300,7 @@ func nothingLeft(w *World) []property.Broken {
 			})
 		}
 	}
+
 	return all
 }
 
@@ -277,6 +308,7 @@ func nothingLeft(w *World) []property.Broken {
 // the requested state without another request.
 func TestBadLinksOnlyDelay(t *testing.T) {
 	t.Parallel()
+
 	failures := 0
 	for _, seed := range seeds(t) {
 		tr := newTrial(t, seed, false, func(w *World) []property.Broken {
@@ -286,13 +318,16 @@ func TestBadLinksOnlyDelay(t *testing.T) {
 			}
 			return w.System().Everything()
 		})
+
 		kept := []scenario.Step{scenario.Do{Op: manager.DeployAndStart{}}}
 		for _, s := range tr.steps {
 			if _, op := s.(scenario.Do); !op {
 				kept = append(kept, s)
 			}
 		}
+
 		tr.steps = kept
+
 		if !tr.run(t) {
 			failures++
 			if failures == 3 {
@@ -305,6 +340,7 @@ func TestBadLinksOnlyDelay(t *testing.T) {
 // Machines that lose their disks at any time, also over bad links, get everything back without a request.
 func TestLostDisksOnlyDelay(t *testing.T) {
 	t.Parallel()
+
 	for _, seed := range seeds(t) {
 		tr := newTrial(t, seed, false, func(w *World) []property.Broken {
 			mendAll(w)
@@ -316,17 +352,21 @@ func TestLostDisksOnlyDelay(t *testing.T) {
 		if len(tr.sketch.machines) > len(tr.sketch.roots) {
 			continue // inner machines are destroyed with the disk
 		}
+
 		c := luck(seed, "disks", "")
 		p := &plotter{chance: &c}
+
 		tr.begin = func(w *World) {
 			w.Do(manager.DeployAndStart{})
 			w.Run(time.Duration(seed%60) * time.Second)
 		}
+
 		for k, s := range tr.steps {
 			if _, op := s.(scenario.Do); op {
 				tr.steps[k] = scenario.Break{Fault: p.lostDisk(p.of(tr.sketch.machines))}
 			}
 		}
+
 		if !tr.run(t) {
 			return
 		}
@@ -340,9 +380,11 @@ func TestFound(t *testing.T) {
 	if *saved != "" {
 		files = []string{*saved}
 	}
+
 	if err != nil || len(files) == 0 {
 		t.Fatalf("nothing found: %v", err)
 	}
+
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) { tellFound(t, file) })
 	}
@@ -353,18 +395,22 @@ func tellFound(t *testing.T, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	app, _, story := readArchive(t, archive)
 	tr := &trial{app: app, judge: judgeChaos, messages: *saved != ""}
 	if _, err := fmt.Sscanf(string(archive.Comment), "Seed %d.", &tr.seed); err != nil {
 		t.Fatalf("the first line must be \"Seed N.\": %v", err)
 	}
+
 	for _, a := range story.Acts {
 		tr.steps = append(tr.steps, a.Step)
 	}
+
 	w, broken := tr.play(tr.steps)
 	for _, b := range broken {
 		t.Error(b)
 	}
+
 	if *saved != "" {
 		t.Log("\n" + linesSince(w, 0))
 	}

@@ -50,26 +50,36 @@ func madeUpRecipe(component string, version int) manager.Recipe {
 // push begins the rollout of a release in which the recipe of a component differs, as the rollout file says.
 func (w *World) push(s scenario.Push) error {
 	w.note(trace.Entry{Kind: trace.Operation, Words: scenario.Describe(s)})
+
 	switch c := w.Graph().Component(s.Component); {
 	case c == nil:
 		return w.unknownComponent(s.Component)
 	case w.Graph().IsMachine(c):
 		return i18n.Errorf("%s is a machine, which has no recipe", s.Component)
 	}
+
 	have := plan.Have{
-		Descriptor: w.files.Descriptor, Files: w.files.Instances, Scripts: w.files.Scripts,
-		Recipes: w.manager.Recipes(w.app), Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(),
+		Descriptor: w.files.Descriptor,
+		Files:      w.files.Instances,
+		Scripts:    w.files.Scripts,
+		Recipes:    w.manager.Recipes(w.app),
+		Graph:      w.Graph(),
+		Instances:  w.Instances(),
+		Statuses:   w.Statuses(),
 	}
+
 	recipes := slices.DeleteFunc(slices.Clone(have.Recipes), func(r manager.Recipe) bool {
 		return r.Component == s.Component
 	})
 	recipes = append(recipes, madeUpRecipe(s.Component, w.asked))
 	want := plan.Want{App: w.files, Recipes: recipes, Start: true, Restart: true}
 	want.Replace, want.Overlap = w.replacements(s.Component, have)
+
 	p := plan.Make(want, have)
 	if p.Conflict != nil {
 		return ConflictError{p.Conflict}
 	}
+
 	w.audit.surge = p.Surge
 	r := p.Rollout()
 	for k, step := range r.Steps {
@@ -79,6 +89,7 @@ func (w *World) push(s scenario.Push) error {
 			r.Steps[k].Op = gate
 		}
 	}
+
 	return errors.Join(w.Refused(w.Do(r))...)
 }
 
@@ -88,6 +99,7 @@ func (w *World) replacements(component string, have plan.Have) (map[string]plan.
 	if !have.Graph.Policy(component).Image {
 		return nil, nil
 	}
+
 	all := map[string]plan.Replacement{}
 	overlap := map[string]plan.Overlap{}
 	followed := plan.CallersOf(have.Graph, component, have.Statuses) == plan.CallersFollow
@@ -97,6 +109,7 @@ func (w *World) replacements(component string, have plan.Have) (map[string]plan.
 		if st.Surge || st.State == lifecycle.NotDeployed || st.State == lifecycle.Undeploying {
 			continue
 		}
+
 		holds := false
 		stateless := data[model.DockerPorts]+data[model.DockerVolumes] == ""
 		for _, i := range model.Walk([]*model.Instance{root}) {
@@ -104,6 +117,7 @@ func (w *World) replacements(component string, have plan.Have) (map[string]plan.
 			holds = holds || i.Component == component
 			stateless = stateless && t.Ports == "" && !t.Volumes
 		}
+
 		if holds {
 			all[st.Path] = plan.Replacement{Reason: "its image changed"}
 		}
@@ -111,5 +125,6 @@ func (w *World) replacements(component string, have plan.Have) (map[string]plan.
 			overlap[st.Path] = plan.OverlapServing
 		}
 	}
+
 	return all, overlap
 }

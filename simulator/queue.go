@@ -54,9 +54,11 @@ type queue struct {
 func (q *queue) push(e event) {
 	e.seq = q.seq
 	q.seq++
+
 	if !e.idle {
 		q.busy++
 	}
+
 	q.heap = append(q.heap, e)
 	q.up(len(q.heap) - 1)
 }
@@ -74,13 +76,16 @@ func (q *queue) pop() (event, bool) {
 	if n == 0 {
 		return event{}, false
 	}
+
 	first := q.heap[0]
 	q.heap[0] = q.heap[n-1]
 	q.heap = q.heap[:n-1]
 	q.down(0)
+
 	if !first.idle {
 		q.busy--
 	}
+
 	return first, true
 }
 
@@ -94,6 +99,7 @@ func (q *queue) up(i int) {
 		q.heap[i] = q.heap[parent]
 		i = parent
 	}
+
 	q.heap[i] = e
 }
 
@@ -102,22 +108,27 @@ func (q *queue) down(i int) {
 	if i >= n {
 		return
 	}
+
 	e := q.heap[i]
 	for {
 		minimum := 4*i + 1
 		if minimum >= n {
 			break
 		}
+
 		for c := minimum + 1; c < min(minimum+4, n); c++ {
 			if q.heap[c].before(&q.heap[minimum]) {
 				minimum = c
 			}
 		}
+
 		if !q.heap[minimum].before(&e) {
 			break
 		}
+
 		q.heap[i] = q.heap[minimum]
 		i = minimum
 	}
+
 	q.heap[i] = e
 }

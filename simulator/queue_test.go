@@ -18,12 +18,14 @@ func TestQueueOrder(t *testing.T) {
 			e.seq = uint64(len(want))
 			want = append(want, e)
 		}
+
 		slices.SortStableFunc(want, func(a, b event) int { return int(a.at - b.at) })
 		for i, w := range want {
 			if got, ok := q.pop(); !ok || got != w {
 				t.Fatalf("seed %d: event %d is %+v, want %+v", seed, i, got, w)
 			}
 		}
+
 		if _, ok := q.pop(); ok || q.busy != 0 {
 			t.Fatalf("seed %d: an empty queue gives an event, or counts %d", seed, q.busy)
 		}
@@ -46,10 +48,12 @@ func TestLuckStaysInBounds(t *testing.T) {
 			d > 5*time.Millisecond || d%grain != 0 {
 			t.Fatalf("%v is not between 2 and 5 ms", d)
 		}
+
 		if c.hits(0.25) {
 			hits++
 		}
 	}
+
 	if hits < 2300 || hits > 2700 {
 		t.Errorf("a rate of 25%% hits %d times of 10000", hits)
 	}
@@ -64,6 +68,7 @@ func BenchmarkQueue(b *testing.B) {
 	for range 100_000 {
 		q.push(event{at: c.between(0, time.Minute)})
 	}
+
 	for b.Loop() {
 		e, _ := q.pop()
 		e.at += c.between(0, time.Minute)

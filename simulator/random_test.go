@@ -58,28 +58,33 @@ func draw(c *chance) *sketch {
 		k.add("Box", true)
 		k.hosts[0] = append(k.hosts[0], 1)
 	}
+
 	s := &sketch{}
 	first := len(k.names)
 	for n := 2 + c.below(5); n > 0; n-- {
 		name := string(rune('A' + len(k.names)))
 		s.software = append(s.software, name)
 		k.add(name, false)
+
 		at := len(k.names) - 1
 		k.hosts[0] = append(k.hosts[0], at)
 		if first == 2 {
 			k.hosts[1] = append(k.hosts[1], at)
 		}
+
 		for host := first; host < at; host++ {
 			if c.hits(0.35) {
 				k.hosts[host] = append(k.hosts[host], at)
 			}
 		}
 	}
+
 	s.graph = k.text(c, s.software)
 	var b strings.Builder
 	for n := 1 + c.below(4); n > 0; n-- {
 		k.instance(&b, c, s, 0, "", fmt.Sprintf("m%d", n), 0)
 	}
+
 	s.instances = b.String()
 	return s
 }
@@ -94,30 +99,39 @@ func (k *types) add(name string, machine bool) {
 func (k *types) text(c *chance, software []string) string {
 	var b strings.Builder
 	b.WriteString("facet shared {\n\texports: common = 1;\n}\n")
+
 	faceted := make([]bool, len(k.names))
 	for i := range faceted {
 		faceted[i] = !k.machine[i] && c.hits(0.25)
 	}
+
 	for i, name := range k.names {
 		installer := "script"
 		if k.machine[i] {
 			installer = "target"
 		}
+
 		fmt.Fprintf(&b, "%s {\n\tinstaller: %s;\n", name, installer)
+
 		if faceted[i] {
 			b.WriteString("\tfacets: shared;\n")
 		}
+
 		if children := k.children(i); len(children) > 0 {
 			fmt.Fprintf(&b, "\tchildren: %s;\n", strings.Join(children, ", "))
 		}
+
 		if exports := exported(c); exports != "" && (!k.machine[i] || c.hits(0.3)) {
 			fmt.Fprintf(&b, "\texports: %s;\n", exports)
 		}
+
 		if imports := k.imported(c, i, software); len(imports) > 0 {
 			fmt.Fprintf(&b, "\timports: %s;\n", strings.Join(imports, ", "))
 		}
+
 		b.WriteString("}\n")
 	}
+
 	return b.String()
 }
 
@@ -138,6 +152,7 @@ func (k *types) imported(c *chance, i int, software []string) []string {
 	if k.machine[i] {
 		return nil
 	}
+
 	var names []string
 	for _, from := range append(slices.Clone(software), "shared", "VM") {
 		self := from == k.names[i]
@@ -145,6 +160,7 @@ func (k *types) imported(c *chance, i int, software []string) []string {
 		if from == "VM" {
 			rate = 0.05
 		}
+
 		switch {
 		case !c.hits(rate):
 		case self || c.hits(0.35):
@@ -153,6 +169,7 @@ func (k *types) imported(c *chance, i int, software []string) []string {
 			names = append(names, from+".*")
 		}
 	}
+
 	return names
 }
 
@@ -160,20 +177,24 @@ func (k *types) imported(c *chance, i int, software []string) []string {
 func (k *types) instance(b *strings.Builder, c *chance, s *sketch, component int, above, name string, depth int) {
 	path := above + "/" + name
 	s.paths = append(s.paths, path)
+
 	if k.machine[component] {
 		s.machines = append(s.machines, path)
 	}
 	if depth == 0 {
 		s.roots = append(s.roots, path)
 	}
+
 	indent := strings.Repeat("\t", depth)
 	fmt.Fprintf(b, "%sinstance of %s {\n%s\tname: %s;\n", indent, k.names[component], indent, name)
+
 	if hosts := k.hosts[component]; len(hosts) > 0 && depth < 4 {
 		for n := c.below(4 - depth); n > 0; n-- {
 			child := hosts[c.below(len(hosts))]
 			k.instance(b, c, s, child, path, fmt.Sprintf("%s%d", strings.ToLower(k.names[child]), n), depth+1)
 		}
 	}
+
 	fmt.Fprintf(b, "%s}\n", indent)
 }
 
@@ -183,6 +204,7 @@ func plot(c *chance, s *sketch, chaos bool) []scenario.Step {
 	if c.hits(0.9) {
 		steps = append(steps, scenario.Do{Op: manager.DeployAndStart{}})
 	}
+
 	p := &plotter{chance: c, sketch: s, paths: slices.Clone(s.paths), roots: slices.Clone(s.roots)}
 	for n := 1 + c.below(12); n > 0; n-- {
 		switch {
@@ -196,6 +218,7 @@ func plot(c *chance, s *sketch, chaos bool) []scenario.Step {
 			steps = append(steps, scenario.Break{Fault: p.linkFault(p.of(s.machines))})
 		}
 	}
+
 	return steps
 }
 
@@ -239,6 +262,7 @@ func (p *plotter) op() manager.Op {
 	case 12:
 		return p.insert()
 	}
+
 	return manager.Resync{}
 }
 
@@ -251,6 +275,7 @@ func (p *plotter) replicate() manager.Op {
 			p.paths = append(p.paths, "/"+name+path[len(root):])
 		}
 	}
+
 	return manager.Replicate{Path: root, Name: name}
 }
 
@@ -263,9 +288,11 @@ func (p *plotter) insert() manager.Op {
 
 func (p *plotter) fault() fault.Fault {
 	m := p.of(p.machines)
+
 	if len(p.services) > 0 && p.hits(0.3) {
 		return fault.Crash{Machine: p.of(p.paths)}
 	}
+
 	switch p.below(15) {
 	case 13, 14:
 		return p.lostDisk(m)
@@ -286,6 +313,7 @@ func (p *plotter) fault() fault.Fault {
 	case 9:
 		return fault.Slow{Path: p.of(p.paths), Factor: float64(2 + p.below(20))}
 	}
+
 	return p.linkFault(m)
 }
 
@@ -318,8 +346,10 @@ func (p *plotter) linkFault(m string) fault.Fault {
 	case 5:
 		return fault.Partition{}
 	}
+
 	if p.hits(0.5) {
 		return fault.Heal{}
 	}
+
 	return fault.Heal{Machine: m}
 }

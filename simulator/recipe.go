@@ -28,6 +28,7 @@ func (w *World) draw(t *tally, path, what string, r profile.Rule) (took time.Dur
 	w.audit.unlucky = w.audit.unlucky || fails
 	fails = fails || t.fail > 0
 	t.fail = max(t.fail-1, 0)
+
 	return took, fails
 }
 
@@ -47,11 +48,13 @@ type running struct {
 // begin simulates the start of a recipe.
 func (w *World) begin(c *client, r agent.Run) {
 	i := w.runner(c, r)
+
 	if r.CopyOnly { // it takes no time
 		c.run = running{id: r.ID, path: r.View.Path, op: r.Op, began: w.now, imports: i.applied}
 		w.endIn(c, 0)
 		return
 	}
+
 	run, took := w.drawRun(c, i, r)
 	text := about(r)
 	s := c.box.service(run.path)
@@ -64,12 +67,15 @@ func (w *World) begin(c *client, r agent.Run) {
 		took = w.restart(c, i, r.View)
 		text = i18n.Join("; ", text, "its process restarts")
 	}
+
 	w.noteBegin(run, took, text)
+
 	if r.Op == lifecycle.Start && i.Service {
 		w.spawn(c, run, took)
 		run.fails = false
 		took = 0
 	}
+
 	c.run = run
 	w.endIn(c, took)
 }
@@ -80,6 +86,7 @@ func (w *World) runner(c *client, r agent.Run) *instance {
 	if i == nil {
 		i = &instance{} // an agent may have an instance that the manager removed
 	}
+
 	starts := r.Op == lifecycle.Start && !r.CopyOnly
 	if starts || r.Replace {
 		i.traits = w.traits[r.View.Component]
@@ -87,6 +94,7 @@ func (w *World) runner(c *client, r agent.Run) *instance {
 	if starts {
 		i.applied = r.View.Imports
 	}
+
 	return i
 }
 
@@ -98,6 +106,7 @@ func (w *World) drawRun(c *client, i *instance, r agent.Run) (run running, took 
 	run = running{id: r.ID, path: r.View.Path, op: r.Op, began: w.now, imports: r.View.Imports}
 	run.rule = w.options.Profile.Recipe(run.path, w.kindsOf(r.View.Component), r.Op)
 	took, run.fails = w.draw(&i.recipes[r.Op], run.path, r.Op.String(), run.rule)
+
 	return run, w.slowed(c, i, took)
 }
 
@@ -107,9 +116,11 @@ func (w *World) slowed(c *client, i *instance, took time.Duration) time.Duration
 	if m := w.knownTo(c, c.path); m != nil && m.slow > 1 && m != i {
 		slow *= m.slow
 	}
+
 	if slow > 1 {
 		took = time.Duration(float64(took) * slow).Round(grain)
 	}
+
 	return took
 }
 
@@ -130,10 +141,12 @@ func (w *World) checkValues(i *instance, r agent.Run) {
 	case lifecycle.Start:
 		i.StartedWith = r.View.Exports
 		i.Service = r.View.Policy.Service()
+
 	case lifecycle.Update, lifecycle.Stop:
 		if b, broken := property.Recipe(&i.Instance, r.View.Exports); broken {
 			w.failed(b)
 		}
+
 		if r.For != nil && r.Op == lifecycle.Stop {
 			if request, ok := r.For.Body.(*message.InstanceRequest); ok && request.KeepExports {
 				i.Kept = i.StartedWith
@@ -149,6 +162,7 @@ func (w *World) Runs(path string, op lifecycle.Operation) int {
 	if i != nil {
 		runs += i.recipes[op].count
 	}
+
 	return int(runs)
 }
 
@@ -157,6 +171,7 @@ func (w *World) readiness(r agent.Run) {
 	if r.Op != lifecycle.Start && (r.Op != lifecycle.Update || r.View.Policy.OutlivesImports()) {
 		return
 	}
+
 	has := func(prefix string) bool {
 		for _, i := range r.View.Imports {
 			if i.Prefix == prefix {
@@ -165,6 +180,7 @@ func (w *World) readiness(r agent.Run) {
 		}
 		return true // the version that the instance keeps does not import it
 	}
+
 	if missing := property.Missing(w.graph, r.View.Component, has); len(missing) > 0 {
 		w.fail(i18n.Raw("LC-50"), r.View.Path, i18n.Textf("runs %s without %v", r.Op.String(), missing))
 	}
@@ -187,17 +203,21 @@ func (w *World) ended(c *client, arg uint64) {
 	if c.mind == nil || r.id != arg>>16 || uint64(c.box.starts)&0xffff != arg&0xffff {
 		return
 	}
+
 	c.run = running{}
+
 	if r.op == lifecycle.Stop {
 		c.box.removeService(r.path)
 		w.truth.markBelow(r.path)
 	}
+
 	if r.op == lifecycle.Update && !r.fails && !r.needsRestart {
 		if i := w.knownTo(c, r.path); i != nil && !i.ignoresUpdates() {
 			i.applied = r.imports
 			w.truth.show(i)
 		}
 	}
+
 	exit, reason := r.result()
 	w.noteEnd(r, exit, reason)
 	w.step(c, agent.Ended{ID: r.id, ExitCode: exit, Error: reason, Took: w.now - r.began, NeedsRestart: r.needsRestart})
@@ -247,6 +267,7 @@ func (w *World) kindsOf(component string) []string {
 	if kinds, ok := w.kinds[component]; ok {
 		return kinds
 	}
+
 	kinds := []string{component}
 	if c := w.graph.Component(component); c != nil {
 		kinds = kinds[:0]
@@ -254,6 +275,7 @@ func (w *World) kindsOf(component string) []string {
 			kinds = append(kinds, s.Name)
 		}
 	}
+
 	w.kinds[component] = kinds
 	return kinds
 }

@@ -23,6 +23,7 @@ func (w *World) RecoveryWords(during time.Duration, stop func() bool) i18n.Text 
 	for _, i := range model.Walk(w.files.Instances) {
 		declared[i.Component]++
 	}
+
 	worked := map[string]bool{}
 	missed := map[string]int{}
 	reasons := map[string]i18n.Text{}
@@ -36,6 +37,7 @@ func (w *World) RecoveryWords(during time.Duration, stop func() bool) i18n.Text 
 				working[i.Declared.Component]++
 			}
 		}
+
 		for _, i := range w.truth.order {
 			c := i.Declared.Component
 			long := during >= day
@@ -45,15 +47,18 @@ func (w *World) RecoveryWords(during time.Duration, stop func() bool) i18n.Text 
 			}
 		}
 	}
+
 	var first *property.Instance
 	for _, i := range w.System().Instances {
 		if !worked[i.Path] && missed[i.Path] >= max(1, min(looks, 3)) && (first == nil || (waits(first) && !waits(i))) {
 			first = i
 		}
 	}
+
 	if first == nil {
 		return w.deletedByRepair(declared)
 	}
+
 	return i18n.Textf("%s does not recover: %s", first.Path, reasons[first.Path])
 }
 
@@ -90,6 +95,7 @@ func (w *World) owed(i *property.Instance, long bool) bool {
 		return last.by != nil && !last.up &&
 			(!last.by.meant() || (long && w.Working(component) == 0 && w.forgotten(last)))
 	}
+
 	return !waits(i) || !slices.ContainsFunc(w.truth.order, func(o *property.Instance) bool {
 		c := w.audit.last[o.Path]
 		return c.by != nil && !c.up && c.by.meant() && (c.by.rule != nil || !long)
@@ -138,6 +144,7 @@ func (w *World) trouble(i *property.Instance) i18n.Text {
 		}
 		return "it needs a restart, and does not get one"
 	}
+
 	return i18n.Textf("[[instance]]it %s", w.explain(i))
 }
 
@@ -151,5 +158,6 @@ func (w *World) deletedByRepair(declared map[string]int) i18n.Text {
 			}
 		}
 	}
+
 	return ""
 }

@@ -42,12 +42,14 @@ func runsDuring(t *testing.T, w *World, text string) string {
 func TestReleasedRulesKeepTheirMeaning(t *testing.T) {
 	const check = " every 25s]\nCheck http://localhost:8404/load THAT sessions "
 	w := lampWith(t, "probes/HAProxy.measures", "[EVENT rest busy"+check+"> 200\n[EVENT rest idle"+check+"< 20\n")
+
 	var text strings.Builder
 	for _, step := range [][2]int{
 		{5, 310}, {950, 600}, {300, 300}, {5, 250}, {700, 25}, {5, 50}, {100, 100}, {5, 600}, {450, 50}, {5, 600},
 	} {
 		fmt.Fprintf(&text, "load /front/haproxy sessions %d shared by Tomcat\nrun %ds\n", step[0], step[1])
 	}
+
 	const want = "325 add-app, 450 add-app, 575 add-app, 1225 remove-app, 1425 remove-app, 1475 add-app, " +
 		"1650 remove-app, 1850 remove-app, 2250 add-app, 2300 remove-app"
 	if got := runsDuring(t, w, text.String()); got != want {
@@ -67,13 +69,16 @@ func TestRulesOfTheCorpusKeepTheirMeaning(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		scripts := []string{
 			"rules.autonomic/test.drl", string(text),
 			"probes/MySQL.measures", "[EVENT rest event-1 every 5s]\nCheck http://localhost THAT n > 0\n",
 		}
+
 		for n := 1; n <= 4; n++ {
 			scripts = append(scripts, fmt.Sprintf("commands/cmd%d.commands", n), "append ran into output/log\n")
 		}
+
 		const on, off = "load /back/mysql n 1\nrun ", "\nload /back/mysql n 0\nrun "
 		if got := runsDuring(t, lampWith(t, scripts...), on+"17s"+off+"5s\n"+on+"5s"+off+"2m"); got != want {
 			t.Errorf("%s:\ngot  %s\nwant %s", name, got, want)

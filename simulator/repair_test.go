@@ -23,11 +23,13 @@ func twoRuleLamp(t testing.TB) *model.Application {
 // accepted.
 func lampWith(t *testing.T, scripts ...string) *World {
 	t.Helper()
+
 	app := twoRuleLamp(t)
 	for pair := range slices.Chunk(scripts, 2) {
 		app.Scripts = slices.DeleteFunc(app.Scripts, func(s model.Script) bool { return s.Name == pair[0] })
 		app.Scripts = append(app.Scripts, model.Script{Name: pair[0], Text: pair[1]})
 	}
+
 	w := New(app, Options{Seed: 1})
 	play(t, w, "deploy all\nsettle\naccept rules")
 	return w
@@ -65,6 +67,7 @@ func TestAlarmAboutSilentMachines(t *testing.T) {
 			len(w.Automation().Alarms) != 1 {
 			t.Errorf("outage %d: told %q, shown %q", outages, got, w.Automation().Alarms)
 		}
+
 		play(t, w, "freeze rules\nheal\nsettle\nthaw rules")
 		alarms, ran := w.Automation().Alarms, told(w, "rule heal")
 		if len(alarms)+len(ran) > 0 {
@@ -77,11 +80,13 @@ func TestAlarmAboutSilentMachines(t *testing.T) {
 func TestTwoReplacementsAnHour(t *testing.T) {
 	w := lampWith(t, "rules.autonomic/heal.drl", drl("heal", "@machine-dead", "@repair"))
 	play(t, w, strings.Repeat("crash /app1\nrun 10m\nexpect /app1/tomcat/guestbook started\n", 2)+"crash /app1\nrun 3h")
+
 	runs := told(w, "rule heal runs")
 	alarms := told(w, "alarm: rule heal does not repair /app1 any more")
 	if len(runs) != 2 || len(alarms) != 1 || len(w.Automation().Alarms) != 1 {
 		t.Errorf("%q, told %q, shown %q", runs, alarms, w.Automation().Alarms)
 	}
+
 	play(t, w, "continue rules heal\nrun 10m\nexpect /app1/tomcat/guestbook started")
 }
 
@@ -100,6 +105,7 @@ func TestRepairSoonAfterAPlan(t *testing.T) {
 func TestRepairOfAMachineLostDuringAPlan(t *testing.T) {
 	app := twoRuleLamp(t)
 	app.Scripts = []model.Script{{Name: healFile, Text: drl("heal", "@machine-dead-for(30s)", "@repair")}}
+
 	w := New(app, Options{Seed: 1})
 	play(t, w, "deploy all\nsettle\naccept rules\nhold rules\ncrash /app1\nrun 60s")
 	wantTold(t, w, "rule heal runs", 0)
@@ -128,6 +134,7 @@ func TestEventsOfThePlatform(t *testing.T) {
 			if len(told(w, "append")) > 0 {
 				t.Fatalf("too early: %q", told(w, "append"))
 			}
+
 			play(t, w, tt.cause)
 			want := []string{"append output/log: " + tt.event + " " + tt.instance}
 			if got := slices.Compact(told(w, "append")); !slices.Equal(got, want) {
@@ -156,13 +163,16 @@ func TestHealingByRestart(t *testing.T) {
 		"commands/restart.commands",
 		"change status of /back/mysql to deployed stopped\nchange status of /back/mysql to deployed started\n",
 	)
+
 	from := w.Trace().Len()
+
 	play(t, w, `
 		load /back/mysql running 0
 		run 21s
 		load /back/mysql running 1
 		settle
 	`)
+
 	for path, want := range map[string]string{
 		"/back/mysql":            "STOPPING DEPLOYED_STOPPED STARTING DEPLOYED_STARTED",
 		"/app1/tomcat/guestbook": "STOPPING UNRESOLVED STARTING DEPLOYED_STARTED",
@@ -185,14 +195,17 @@ func TestNightShutdown(t *testing.T) {
 		},
 		{Name: "scheduler/day.properties", Text: "job-name = Day\ncommand-file-name = on\ncron = 0 0 7 ? * MON-FRI\n"},
 	}
+
 	w := New(app, Options{Seed: 1, Heartbeat: 2 * time.Minute})
 	for at := 30 * time.Minute; at < 7*24*time.Hour; at += time.Hour {
 		w.Run(at)
+
 		now := Epoch.Add(at)
 		want := lifecycle.NotDeployed
 		if day := now.Weekday(); day != time.Saturday && day != time.Sunday && now.Hour() >= 7 && now.Hour() < 20 {
 			want = lifecycle.DeployedStarted
 		}
+
 		for _, s := range w.Statuses() {
 			if s.State != want {
 				t.Fatalf("%s: %s is %s", now.Format("Mon 15:04"), s.Path, s.State)

@@ -47,7 +47,9 @@ func (w *World) Replay(deeds []Deed, entry int) int {
 		if !w.until(d.After, entry) {
 			return n
 		}
+
 		w.now = max(w.now, d.At)
+
 		switch { // what fails also failed in the original run
 		case d.Op != nil:
 			w.Do(d.Op)
@@ -57,6 +59,7 @@ func (w *World) Replay(deeds []Deed, entry int) int {
 			_ = w.Load(d.Load)
 		}
 	}
+
 	w.until(-1, entry)
 	return len(deeds)
 }

@@ -28,9 +28,12 @@ func TestReplay(t *testing.T) {
 			case scenario.Settle:
 				first.Settle(settleTimeout)
 			}
+
 			first.Step()
 		}
+
 		first.Run(first.Now() + time.Minute)
+
 		for _, entry := range []int{0, 1, first.Trace().Len() / 3, first.Trace().Len() / 2, first.Trace().Len() - 1} {
 			again := New(app, o)
 			done := again.Replay(first.Deeds(), entry)
@@ -39,9 +42,11 @@ func TestReplay(t *testing.T) {
 					t.Fatalf("seed %d, up to entry %d: %v, it was %v", seed, entry, e, was)
 				}
 			}
+
 			if n := again.Trace().Len(); n <= entry {
 				t.Errorf("seed %d: %d entries, wanted is entry %d", seed, n, entry)
 			}
+
 			again.Replay(first.Deeds()[done:], first.Trace().Len()-1)
 			if again.Trace().Hash() != first.Trace().Hash() {
 				t.Errorf("seed %d, from entry %d: it goes on in another way", seed, entry)
@@ -56,13 +61,16 @@ func TestReplayLeavesOutWhatCameLater(t *testing.T) {
 	first := New(app, Options{Seed: 1})
 	first.Do(manager.DeployAndStart{})
 	first.Settle(settleTimeout)
+
 	rested := first.Trace().Len() - 1
 	first.Do(manager.UndeployAll{})
 	first.Settle(settleTimeout)
+
 	again := New(app, Options{Seed: 1})
 	if done := again.Replay(first.Deeds(), rested); done != 1 {
 		t.Errorf("%d deeds are done again", done)
 	}
+
 	again.Settle(settleTimeout)
 	if len(again.unmet()) != 0 || again.Trace().Len() != rested+1 {
 		t.Errorf("%d entries, %d instances are not started", again.Trace().Len(), len(again.unmet()))

@@ -49,19 +49,24 @@ func (u *undying) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	if len(effects) == 0 {
 		return effects
 	}
+
 	if _, saves := effects[0].(fsm.Save); !saves {
 		return effects
 	}
+
 	u.record(now, manager.JournalEvent(ev, effects))
+
 	if u.luck.hits(0.01) {
 		u.shot = u.bytes(u.w.manager)
 		u.log = nil
 		u.times = nil
 	}
+
 	u.diesIn--
 	if !u.luck.hits(u.deaths) && u.diesIn != 0 {
 		return effects
 	}
+
 	return u.rise(now, effects)
 }
 
@@ -70,6 +75,7 @@ func (u *undying) record(now time.Time, ev fsm.Event) {
 	if err != nil {
 		panic(err)
 	}
+
 	u.log = append(u.log, data)
 	u.times = append(u.times, now)
 }
@@ -80,6 +86,7 @@ func (u *undying) replay() *manager.Manager {
 	if err != nil {
 		panic(err)
 	}
+
 	u.lives++
 	m := manager.Restore(u.w.options.manager(fmt.Sprintf("manager/%d#%d", u.w.options.Seed, u.lives)), j)
 	for i, data := range u.log {
@@ -89,6 +96,7 @@ func (u *undying) replay() *manager.Manager {
 		}
 		m.Step(u.times[i], ev)
 	}
+
 	return m
 }
 
@@ -102,10 +110,12 @@ func (u *undying) rise(now time.Time, lost []fsm.Effect) []fsm.Effect {
 		}
 		return true
 	})
+
 	m := u.replay()
 	if !bytes.Equal(u.bytes(m), u.bytes(u.w.manager)) {
 		u.w.fail("a replay is the living mind", "", i18n.Textf("after %d events", len(u.log)))
 	}
+
 	u.w.manager = m
 	told = append(told, m.Start(now)...)
 	for _, ev := range []fsm.Event{m.Restored(), fsm.Connected{}} {
@@ -115,6 +125,7 @@ func (u *undying) rise(now time.Time, lost []fsm.Effect) []fsm.Effect {
 		u.record(now, ev)
 		told = append(told, m.Step(now, ev)...)
 	}
+
 	return told
 }
 
@@ -122,16 +133,20 @@ func (u *undying) rise(now time.Time, lost []fsm.Effect) []fsm.Effect {
 // any snapshot, has the same state as the crashed manager.
 func TestManagerDiesInChaos(t *testing.T) {
 	t.Parallel()
+
 	failures := 0
 	for n, seed := range seeds(t) {
 		if n%4 != 0 {
 			continue
 		}
+
 		tr := newTrial(t, seed, true, func(w *World) []property.Broken {
 			w.clients[0].mind.(*undying).deaths = 0 // otherwise the world would not settle
 			return judgeChaos(w)
 		})
+
 		tr.begin = func(w *World) { (&undying{deaths: 0.06}).install(w) }
+
 		if !tr.run(t) {
 			failures++
 			if failures == 3 {
@@ -148,11 +163,13 @@ func TestRestartManager(t *testing.T) {
 		for _, away := range []string{"", "broker stop"} {
 			w := New(app, Options{Seed: 1, Strict: true})
 			play(t, w, fmt.Sprintf("deploy all\nrun %s\n%s\nrun 1ms", at+time.Millisecond, away))
+
 			old := w.manager
 			w.RestartManager()
 			if w.manager == old {
 				t.Fatal("it is the same process")
 			}
+
 			play(t, w, "heal\nsettle\nexpect /app2/tomcat/guestbook started\nexpect /front/haproxy started")
 		}
 	}

@@ -67,16 +67,20 @@ func (r *Report) ProblemWords() (list []i18n.Text) {
 	if !r.Settled {
 		list = append(list, i18n.Textf("still running after %s", r.Virtual))
 	}
+
 	for _, u := range r.Unmet {
 		reason := i18n.Merge(u.Why, u.reason)
 		list = append(list, i18n.Textf("%s is %s instead of %s: it %s", u.Path, u.State, u.Want, reason))
 	}
+
 	for _, b := range r.Broken {
 		list = append(list, i18n.Textf("violated: %s", b))
 	}
+
 	for _, f := range r.Failures {
 		list = append(list, f.Text)
 	}
+
 	return list
 }
 
@@ -92,6 +96,7 @@ func Run(app *model.Application, o Options) *Report {
 	if story == nil {
 		story = scenario.Default()
 	}
+
 	return w.Tell(story)
 }
 
@@ -104,6 +109,7 @@ func (w *World) Tell(story *scenario.Story) *Report {
 		}
 		t.act(act)
 	}
+
 	return t.report()
 }
 
@@ -139,6 +145,7 @@ func (w *World) scenarioRun(story *scenario.Story) *scenarioRun {
 		}
 		w.Prepare(a.Step)
 	}
+
 	t.mark = t.marked()
 	return t
 }
@@ -173,6 +180,7 @@ func (w *World) Apply(s scenario.Step) error {
 	case scenario.Push:
 		return w.push(s)
 	}
+
 	return nil
 }
 
@@ -199,6 +207,7 @@ func (t *scenarioRun) settle(last time.Duration) {
 	if last == 0 {
 		last = settleTimeout
 	}
+
 	limit := t.limit(last)
 	if !t.Settle(limit) && limit != t.options.Until {
 		t.settled = false
@@ -238,6 +247,7 @@ func (t *scenarioRun) expect(s scenario.Step) i18n.Text {
 	default:
 		return t.expectOfAutomation(s)
 	}
+
 	return ""
 }
 
@@ -262,6 +272,7 @@ func (t *scenarioRun) expectOfAutomation(s scenario.Step) i18n.Text {
 		}
 		return t.LostDataWords(s.Component)
 	}
+
 	return t.Check(s).Text
 }
 
@@ -273,6 +284,7 @@ func (t *scenarioRun) expectState(s scenario.Expect) i18n.Text {
 	case i.State != s.State:
 		return i18n.Textf("[[instance]]it is %s", i.State)
 	}
+
 	return ""
 }
 
@@ -281,15 +293,18 @@ func (t *scenarioRun) expectImports(s scenario.ExpectImports) i18n.Text {
 	if i == nil {
 		return "there is no such instance"
 	}
+
 	n := 0
 	for _, imp := range i.Imports {
 		if imp.Prefix == s.Prefix {
 			n++
 		}
 	}
+
 	if n != s.Count {
 		return i18n.Textf("it holds %d", n)
 	}
+
 	return ""
 }
 
@@ -307,16 +322,27 @@ func (t *scenarioRun) report() *Report {
 	if t.settled && !t.judged && t.idle() {
 		t.check()
 	}
+
 	r := &Report{
-		Seed: t.options.Seed, Events: t.steps, Virtual: t.now, Trace: &t.trace, Hash: t.trace.Hash(),
-		Settled: t.settled, Broken: t.broken, Failures: t.failed, Machines: t.Usages(),
+		Seed:     t.options.Seed,
+		Events:   t.steps,
+		Virtual:  t.now,
+		Trace:    &t.trace,
+		Hash:     t.trace.Hash(),
+		Settled:  t.settled,
+		Broken:   t.broken,
+		Failures: t.failed,
+		Machines: t.Usages(),
 	}
+
 	for _, f := range t.failed {
 		r.Failed = append(r.Failed, f.Text.String())
 	}
+
 	if t.judged {
 		return r
 	}
+
 	for _, i := range t.unmet() {
 		u := Unmet{Path: i.Path, Want: t.wanted[i.Path], State: i.State, reason: t.explain(i)}
 		u.Why = u.reason.String()
@@ -325,6 +351,7 @@ func (t *scenarioRun) report() *Report {
 		}
 		r.Unmet = append(r.Unmet, u)
 	}
+
 	return r
 }
 
@@ -334,11 +361,13 @@ func (w *World) idle() bool {
 	if w.queue.busy > 0 || w.travelling() || w.away || w.stopped {
 		return false
 	}
+
 	for _, c := range w.clients {
 		if c.paused || c.link.cut || c.link.drop > 0 {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -348,10 +377,12 @@ func (w *World) check() {
 	for _, b := range s.AtRest() {
 		w.failed(b)
 	}
+
 	known := map[string]lifecycle.State{}
 	for _, status := range w.Statuses() {
 		known[status.Path] = status.State
 	}
+
 	for _, b := range s.Same(known) {
 		w.failed(b)
 	}
@@ -362,6 +393,7 @@ func (w *World) explain(i *property.Instance) i18n.Text {
 	if status, ok := w.manager.Status(w.app, i.Path); ok && status.Failure != nil {
 		return i18n.Textf("[[instance]]failed to %s: %s", status.Failure.Operation, status.Failure.Reason())
 	}
+
 	switch {
 	case i.State == lifecycle.Unresolved:
 		missing := property.Missing(w.graph, i.Declared.Component, i.Holds)
@@ -369,5 +401,6 @@ func (w *World) explain(i *property.Instance) i18n.Text {
 	case i.State == lifecycle.WaitingForAncestor && i.Parent != nil:
 		return i18n.Textf("waits for its parent %s", i.Parent.Path)
 	}
+
 	return i18n.Textf("[[instance]]is %s", i.State)
 }

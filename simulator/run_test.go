@@ -40,17 +40,21 @@ expect imports /app1/tomcat/guestbook MySQL 9
 expect quiet
 expect refused
 `)})
+
 	if r.OK() || !r.Settled || len(r.Broken) > 0 {
 		t.Errorf("settled: %v, broken: %v", r.Settled, r.Broken)
 	}
+
 	reasons := map[string]string{}
 	for _, u := range r.Unmet {
 		reasons[u.Path] = u.Why
 	}
+
 	if len(reasons) != 2 || reasons["/front/haproxy"] != "waits for GuestBook" ||
 		!strings.HasPrefix(reasons["/app1/tomcat/guestbook"], "failed to start: ") {
 		t.Errorf("unmet: %q", reasons)
 	}
+
 	want := []string{
 		"line 10: expect /app1/tomcat/guestbook started: it is stopped",
 		"line 11: expect /front/haproxy gone: it is still there",
@@ -59,6 +63,7 @@ expect refused
 		"line 14: expect quiet: something happened: ",
 		"line 15: expect refused: nothing was refused",
 	}
+
 	for i, w := range want {
 		if i >= len(r.Failed) || !strings.HasPrefix(r.Failed[i], w) {
 			t.Errorf("failed: %q, want %q", r.Failed, w)
@@ -80,6 +85,7 @@ expect /front/haproxy gone
 expect undeploy /front/haproxy 0
 expect deploy /front/haproxy 0
 `)})
+
 	if len(r.Failed) > 0 {
 		t.Error(r.Failed)
 	}
@@ -130,11 +136,13 @@ machine  boot       2s
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	r := Run(sampleApp(t, "lamp"), Options{Seed: 1, Profile: p})
 	var text strings.Builder
 	if err := r.Trace.WriteText(&text); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, words := range []string{
 		"/back/mysql              start ended                  after 20s",
 		"/front/haproxy           deploy failed                ! exit code 3 after 1s: no room",
@@ -145,6 +153,7 @@ machine  boot       2s
 			t.Errorf("the trace lacks %q", words)
 		}
 	}
+
 	if r.OK() || len(r.Broken) > 0 {
 		t.Errorf("broken: %v", r.Broken)
 	}
@@ -161,21 +170,25 @@ func TestTargetsThatFail(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w := New(sampleApp(t, "lamp"), Options{Seed: 1, Profile: p})
 	w.Do(manager.DeployAndStart{})
 	w.Run(5 * time.Second)
 	if s := w.known("/app1").State; s != lifecycle.Problem {
 		t.Errorf("a machine that was not configured is %s", s)
 	}
+
 	w.Settle(time.Hour)
 	if s := w.known("/back").State; s != lifecycle.Deploying {
 		t.Errorf("a machine that does not boot is %s", s)
 	}
+
 	w.Do(manager.UndeployAll{})
 	w.Settle(w.Now() + time.Hour)
 	if s := w.known("/app2").State; s != lifecycle.DeployedStarted {
 		t.Errorf("a machine that was not terminated is %s", s)
 	}
+
 	w.Do(manager.UndeployAll{})
 	w.Settle(w.Now() + time.Hour)
 	if left := nothingLeft(w); left != nil || len(w.Broken()) > 0 {
@@ -192,17 +205,21 @@ func TestTruthIsNotWhatTheManagerKnows(t *testing.T) {
 	if err := w.Break(fault.Partition{Machine: "/back"}); err != nil {
 		t.Fatal(err)
 	}
+
 	w.Do(manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped})
 	w.Run(w.Now() + time.Minute)
 	if s := w.known("/back/mysql").State; s != lifecycle.DeployedStarted {
 		t.Errorf("a request passes a partition: %s", s)
 	}
+
 	if s := w.known("/back").State; s != lifecycle.Problem {
 		t.Errorf("a machine that is not heard is %s", s)
 	}
+
 	if err := w.Break(fault.Heal{}); err != nil {
 		t.Fatal(err)
 	}
+
 	w.Settle(w.Now() + time.Hour)
 	if s := w.known("/back/mysql").State; s != lifecycle.DeployedStopped {
 		t.Errorf("after the partition it is %s", s)
@@ -220,6 +237,7 @@ func TestMessagesAreKeptOnRequest(t *testing.T) {
 			received += strings.Count(e.Text, "receives ")
 		}
 	}
+
 	if sent == 0 || received == 0 {
 		t.Errorf("%d sent, %d received", sent, received)
 	}

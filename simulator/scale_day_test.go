@@ -33,6 +33,7 @@ func dayLoad(seed uint64) []float64 {
 		drift := 525 - 375*math.Cos(2*math.Pi*float64(s)/float64(len(loads)))
 		loads[s] = noise * (drift + 700*max(0, min(1, float64(s-spike)/60, float64(spike+1320-s)/60)))
 	}
+
 	return loads
 }
 
@@ -48,19 +49,23 @@ type autoscaler struct {
 func (k *autoscaler) step(w *World, sum float64, ready int) {
 	replicas := float64(k.replicas)
 	want := k.replicas
+
 	up := sum/float64(ready) > dayTarget
 	if !up {
 		sum += dayTarget * float64(max(k.replicas-ready, 0))
 	}
+
 	if ratio := sum / replicas / dayTarget; math.Abs(ratio-1) > 0.1 && up == (ratio > 1) {
 		want = int(math.Ceil(replicas * ratio))
 	}
+
 	k.recommended = append(k.recommended[max(0, len(k.recommended)-19):], want)
 	want = max(want, min(k.replicas, slices.Max(k.recommended)))
 	want = max(dayMin, min(want, dayMax, k.replicas+max(4, k.replicas)))
 	for ; k.replicas < want; k.replicas++ {
 		w.Do(manager.RunCommand{Command: "grow"})
 	}
+
 	for all := w.Instances(); k.replicas > want; k.replicas, all = k.replicas-1, all[:len(all)-1] {
 		path := "/" + all[len(all)-1].Name
 		w.Do(manager.UndeployAll{Path: path})
@@ -90,6 +95,7 @@ type dayResult struct {
 // play adds a day. All ways get the same values, those of a probe with the default period.
 func (r *dayResult) play(t testing.TB, way string, seed uint64) {
 	w := webFarm(t, "VM create 3s\nVM boot 40s\nWeb deploy 10s\nWeb start 7s", dayFiles[way]...)
+
 	begin := w.Now()
 	k := autoscaler{replicas: dayMin}
 	sum := 0.0
@@ -105,10 +111,13 @@ func (r *dayResult) play(t testing.TB, way string, seed uint64) {
 			}); err != nil {
 				t.Fatal(err)
 			}
+
 			sum = total
 			ready = w.started("Web")
 		}
+
 		w.Run(begin + second)
+
 		if way == "kubernetes" && s%15 == 0 {
 			k.step(w, sum, ready)
 		}
@@ -116,12 +125,14 @@ func (r *dayResult) play(t testing.TB, way string, seed uint64) {
 			r.overload += time.Second
 		}
 	}
+
 	for _, u := range w.Usages() {
 		if u.Path != "/front" {
 			r.machines += u.For
 			r.changes += 2
 		}
 	}
+
 	r.machines -= dayMin * begin
 	r.changes = r.changes - dayMin - w.started("Web")
 }
@@ -145,6 +156,7 @@ func BenchmarkScalingDay(b *testing.B) {
 				days++
 				sum.play(b, way, uint64(days))
 			}
+
 			b.ReportMetric(sum.overload.Minutes()/days, "overload-min")
 			b.ReportMetric(sum.machines.Hours()/days, "machine-h")
 			b.ReportMetric(float64(sum.changes)/days, "changes")
@@ -166,9 +178,11 @@ func BenchmarkManyValues(b *testing.B) {
 					"commands/note.commands", "append busy into notes.txt\n", "instances/main.instances",
 					fmt.Sprintf("instance of VM {\nname: w;\ncount: %d;\ninstance of Web {\nname: web;\n}\n}\n",
 						machines))
+
 				if err := w.Load(scenario.Load{Of: "@Web", Name: "sessions", Value: 250}); err != nil {
 					b.Fatal(err)
 				}
+
 				for b.Loop() {
 					w.Run(w.Now() + 10*time.Minute)
 				}

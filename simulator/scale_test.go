@@ -26,6 +26,7 @@ const (
 // and text; an empty text removes one.
 func webFarm(t testing.TB, durations string, files ...string) *World {
 	t.Helper()
+
 	dir := fstest.MapFS{}
 	for pair := range slices.Chunk(append([]string{
 		"descriptor/application.properties", "application-name = farm\napplication-version = 1\n" +
@@ -42,14 +43,17 @@ func webFarm(t testing.TB, durations string, files ...string) *World {
 			delete(dir, pair[0])
 		}
 	}
+
 	p, err := profile.Parse("profile", durations)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w := New(loadFS(t, dir), Options{Seed: 1, Profile: p})
 	w.Do(manager.SetRule{Do: manager.Accept})
 	w.Do(manager.DeployAndStart{})
 	w.Run(10 * time.Minute)
+
 	return w
 }
 
@@ -69,29 +73,37 @@ func (c scalingCase) run(t *testing.T) {
 		switch words := strings.Fields(step); words[0] {
 		case "total":
 			play(t, w, "load /front/gate sessions "+words[1]+" shared by Web "+strings.Join(words[2:], " "))
+
 		case "=":
 			var names []string
 			for _, i := range w.Instances()[1:] {
 				names = append(names, i.Name)
 			}
+
 			slices.Sort(names)
 			if !slices.Equal(names, words[1:]) {
 				t.Fatalf("at %s: %v, want %v; %q %+v", w.Now(), names, words[1:], told(w, "rule"), w.Automation().Rules)
 			}
+
 		default:
 			play(t, w, step)
 		}
 	}
+
 	view := w.Automation()
+
 	if runs := told(w, "rule web"); len(runs) != c.runs {
 		t.Errorf("runs: %q, want %d", runs, c.runs)
 	}
+
 	if hold := view.Rules[len(view.Rules)-1].Hold; !strings.Contains(hold, c.hold) {
 		t.Errorf("hold: %q, want %q", hold, c.hold)
 	}
+
 	if got := strings.Join(view.Alarms, "; "); !strings.Contains(got, c.alarm) || (c.alarm == "" && got != "") {
 		t.Errorf("alarms: %q, want %q", got, c.alarm)
 	}
+
 	if c.alarm != "" {
 		wantTold(t, w, "alarm: rule web", 1)
 	}
@@ -99,10 +111,12 @@ func (c scalingCase) run(t *testing.T) {
 
 func TestScale(t *testing.T) {
 	own := []string{gateFile, "", "probes/Web.measures", gauge}
+
 	heal := []string{
 		"probes/Web.measures", "[EVENT rest sick]\nCheck http://localhost/ THAT errors > 0\n",
 		healFile, drl("heal", "sick", "@repair"),
 	}
+
 	service := []string{"graph/Web/recipe.properties", "run = serve\n"}
 	const grown = "observe rules heal; total 600; run 10m; "
 	for _, c := range []scalingCase{
@@ -234,12 +248,14 @@ func TestScaleSurvivesItsManager(t *testing.T) {
 	w := webFarm(t, "")
 	u := &undying{deaths: 0.02}
 	u.install(w)
+
 	c := luck(1, "loads", "")
 	for range 12 {
 		total := float64(c.below(1100))
 		if err := w.Load(scenario.Load{Of: "/front/gate", Name: "sessions", Value: total, Shared: "Web"}); err != nil {
 			t.Fatal(err)
 		}
+
 		w.Run(w.Now() + 15*time.Minute)
 		n := float64(w.started("Web"))
 		if n < 2 || n > 6 || (n < 6 && total/n > 165) ||
@@ -247,6 +263,7 @@ func TestScaleSurvivesItsManager(t *testing.T) {
 			t.Errorf("%v instances on %d machines for %v sessions", n, len(w.Instances())-1, total)
 		}
 	}
+
 	if u.lives < 5 {
 		t.Errorf("only %d managers", u.lives)
 	}
@@ -257,12 +274,14 @@ func TestTimerOffTheGrain(t *testing.T) {
 	w := webFarm(t, "", scaleFile, scaleLine+"at least 3 from 00:11 to 02:00 in UTC\n")
 	w.Run(w.Now() + 900*time.Microsecond)
 	w.Do(manager.SetRule{Do: manager.Thaw})
+
 	for steps := 0; w.Now() < 12*time.Minute; steps++ {
 		w.Step()
 		if steps > 10_000 {
 			t.Fatalf("the time stays at %s", w.Now())
 		}
 	}
+
 	play(t, w, "expect /w3/web started")
 }
 
@@ -276,6 +295,7 @@ func TestScaleStopsForCrashingCopies(t *testing.T) {
 			w.Tell(story(t, "crash /"+w.Instances()[3].Name+"/web\nrun 10ms"))
 		}
 	}
+
 	wantTold(t, w, "alarm: rule web adds no more: 3 additions in a row did not start; /w3/web: crashed", 1)
 	play(t, w, "expect /w3 gone")
 }

@@ -74,6 +74,7 @@ func (w *World) adopt(c *client, e agent.Adopt) {
 	if s == nil {
 		s = &service{start: running{path: e.View.Path}, state: agent.ServiceExited, exit: -1, reason: "it is gone"}
 	}
+
 	s.reported = 0
 	w.addService(c, s)
 	w.at(c, onService, s.due-w.now, s.serial)
@@ -85,9 +86,11 @@ func (w *World) serviceDue(c *client, serial uint64) {
 	if at < 0 {
 		return
 	}
+
 	s := c.box.services[at]
 	w.active = w.now
 	w.truth.markBelow(s.start.path)
+
 	if s.restarting { // the trace has the end of its update
 		s.state = cmp.Or(s.state, agent.ServiceReady)
 		s.restarting = false
@@ -99,13 +102,17 @@ func (w *World) serviceDue(c *client, serial uint64) {
 		}
 		w.noteEnd(s.start, s.exit, s.reason)
 	}
+
 	if !s.watched || s.state == s.reported {
 		return
 	}
+
 	s.reported = s.state
+
 	if !s.alive() {
 		c.box.removeService(s.start.path)
 	}
+
 	w.step(c, agent.ServiceChanged{Path: s.start.path, State: s.state, ExitCode: s.exit, Error: s.reason})
 }
 
@@ -121,6 +128,7 @@ func (w *World) crashService(f fault.Crash, i *instance) error {
 			return nil
 		}
 	}
+
 	return i18n.Errorf("%s: no service runs at %s now", f.Fault(), i.Path)
 }
 

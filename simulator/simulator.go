@@ -103,17 +103,26 @@ func New(app *model.Application, o Options) *World {
 	if o.Heartbeat <= 0 {
 		o.Heartbeat = 5 * time.Second
 	}
+
 	w := &World{
-		options: o, app: app.Descriptor.Name, files: app, graph: app.Graph, traits: app.Traits,
-		agents: map[string]*client{}, wanted: map[string]lifecycle.State{}, kinds: map[string][]string{},
+		options: o,
+		app:     app.Descriptor.Name,
+		files:   app,
+		graph:   app.Graph,
+		traits:  app.Traits,
+		agents:  map[string]*client{},
+		wanted:  map[string]lifecycle.State{},
+		kinds:   map[string][]string{},
 		answers: map[string][]error{},
 	}
+
 	w.truth.known = map[string]*instance{}
 	w.truth.ran = map[string]bool{}
 	w.audit.runs = map[string]*action{}
 	w.audit.last = map[string]change{}
 	w.audit.read(app.Scripts)
 	w.manager = manager.New(o.manager(fmt.Sprintf("manager/%d", o.Seed)))
+
 	c := w.client("", w.manager)
 	w.apply(c, w.manager.Start(w.clock()))
 	c.link.connected = true
@@ -121,9 +130,11 @@ func New(app *model.Application, o Options) *World {
 	c.queue = w.declare(c)
 	w.step(c, fsm.Connected{})
 	w.ask(manager.Create{Template: app, Recipes: o.Recipes})
+
 	if o.Limits.Limited {
 		w.ask(o.Limits)
 	}
+
 	w.truth.stale = true
 	return w
 }
@@ -143,6 +154,7 @@ func (w *World) RestartManager() {
 	w.active = w.now
 	w.apply(c, w.manager.Start(w.clock()))
 	w.step(c, w.manager.Restored())
+
 	if c.link.connected {
 		w.step(c, fsm.Connected{})
 	}
@@ -161,10 +173,12 @@ func (w *World) Events() int { return w.steps }
 func (w *World) Do(op manager.Op) string {
 	w.did(Deed{Op: op})
 	w.note(trace.Entry{Kind: trace.Operation, Words: operation.Text(op)})
+
 	id := w.ask(op)
 	if len(w.answers[id]) > 0 {
 		return id
 	}
+
 	w.requested(op)
 	return id
 }
@@ -198,21 +212,27 @@ func (w *World) Step() bool {
 		w.queue = queue{}
 		return false
 	}
+
 	busy := w.queue.busy
+
 	e, ok := w.queue.pop()
 	if !ok {
 		return false
 	}
+
 	w.handled++
 	w.now = max(w.now, e.at)
 	if w.queue.busy < busy { // something long has ended: a new agent sends messages soon
 		w.active = w.now
 	}
+
 	w.handle(e)
 	w.checkVisit()
+
 	if w.audit.guard != nil {
 		w.checkInvariants()
 	}
+
 	return true
 }
 
@@ -231,6 +251,7 @@ func (w *World) Run(until time.Duration) {
 		}
 		w.Step()
 	}
+
 	w.now = max(w.now, until)
 }
 
@@ -244,18 +265,22 @@ func (w *World) Settle(limit time.Duration) bool {
 			if !w.travelling() && !w.manager.Undecided() {
 				return true
 			}
+
 			if !w.audit.jobs { // a job may be at work at the end of each quiet period
 				w.active = w.now
 			}
 		}
+
 		at, ok := w.queue.next()
 		if !ok {
 			return true
 		}
+
 		if at > limit {
 			w.now = max(w.now, limit)
 			return false
 		}
+
 		w.Step()
 	}
 }
@@ -279,10 +304,12 @@ func (w *World) quietPeriod() time.Duration {
 	for _, c := range w.clients {
 		slowest = max(slowest, c.link.delay+c.link.jitter)
 	}
+
 	period := 5*w.options.Heartbeat + 4*slowest
 	if len(w.polls) > 0 {
 		period = max(period, steadyPeriod)
 	}
+
 	return period
 }
 
@@ -295,12 +322,14 @@ func (w *World) travelling() bool {
 		if c.link.matters() {
 			return true
 		}
+
 		for m := range w.broker.Waiting(c.queue) {
 			if c.mind != nil && !beats(m) {
 				return true
 			}
 		}
 	}
+
 	return false
 }
 
@@ -347,6 +376,7 @@ func (w *World) handle(e event) {
 		c.frozen = append(c.frozen, e)
 		return
 	}
+
 	switch e.kind {
 	case onTimer:
 		w.timer(c, e)

@@ -45,7 +45,9 @@ func (w *World) Unrest(from time.Duration) Unrest {
 	if u.Turns >= Lasting || len(w.deeds) == 0 {
 		return u
 	}
+
 	last := w.deeds[len(w.deeds)-1]
+
 	earlier := w.unrest(last.At + last.Load.Over)
 	took := func(name string) bool { return slices.Contains(earlier.By, name) }
 	earlier.Braked = earlier.Turns >= Lasting && slices.ContainsFunc(w.braked(), took)
@@ -53,6 +55,7 @@ func (w *World) Unrest(from time.Duration) Unrest {
 		earlier.During = w.audit.actions[len(w.audit.actions)-1].at - last.At
 		return earlier
 	}
+
 	return u
 }
 
@@ -65,22 +68,27 @@ func (w *World) unrest(from time.Duration) Unrest {
 		if a.at < from || a.running { // it may still start what it has stopped
 			continue
 		}
+
 		again := slices.Clone(a.retried)
 		for _, c := range a.changes {
 			u.count(c)
 			before := previous[c.component]
+
 			balance := a.balance(c.component)
 			if balance == 0 {
 				again = append(again, c.path)
 				continue
 			}
+
 			if before != nil && before.balance(c.component)*balance < 0 && undoes(a, before) {
 				turns[c.component]++
 				u.Turns = max(u.Turns, turns[c.component])
 				u.By = append(u.By, a.name, before.name)
 			}
+
 			previous[c.component] = a
 		}
+
 		if a.repair && !a.builtIn && len(again) > 0 { // rule.Repair gives up by itself
 			u.Repairs++
 			u.By = append(u.By, a.name)
@@ -89,9 +97,11 @@ func (w *World) unrest(from time.Duration) Unrest {
 			}
 		}
 	}
+
 	u.Restarted = w.starts(repaired, from)
 	slices.Sort(u.By)
 	u.By = slices.Compact(u.By)
+
 	return u
 }
 
@@ -125,6 +135,7 @@ func (a *action) timed() bool {
 	if a.rule == nil || a.rule.Scale == nil {
 		return a.rule == nil
 	}
+
 	at := Epoch.Add(a.at)
 	next := a.rule.Scale.NextChange(at.Add(-aftermath - a.rule.Scale.ShrinkAfter))
 	return !next.IsZero() && !next.After(at)
@@ -155,5 +166,6 @@ func (t *scenarioRun) expectSteady(during time.Duration) i18n.Text {
 	case u.Loops():
 		return i18n.Textf("repairs started instances %d times", u.Restarted)
 	}
+
 	return ""
 }

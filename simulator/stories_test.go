@@ -27,6 +27,7 @@ func TestStories(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no stories: %v", err)
 	}
+
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) { tellFile(t, file) })
 	}
@@ -37,7 +38,9 @@ func tellFile(t *testing.T, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	archive := txtar.Parse(data)
+
 	app, prof, story := readArchive(t, archive)
 	w := New(app, Options{Seed: 1, Profile: prof, Wire: true, Strict: true})
 	told := w.scenarioRun(story)
@@ -49,26 +52,32 @@ func tellFile(t *testing.T, file string) {
 			from = w.Trace().Len()
 		}
 	}
+
 	r := told.report()
 	for _, words := range r.Failed {
 		t.Error(words)
 	}
+
 	for _, b := range r.Broken {
 		t.Error(b)
 	}
+
 	if !r.Settled {
 		t.Error("it does not settle")
 	}
+
 	for i := range archive.Files {
 		if archive.Files[i].Name == "story" {
 			archive.Files[i].Data = rewrite(archive.Files[i].Data, story)
 		}
 	}
+
 	compare(t, file, data, txtar.Format(archive))
 }
 
 func compare(t *testing.T, file string, want, got []byte) {
 	t.Helper()
+
 	switch {
 	case bytes.Equal(want, got):
 	case golden.Updating():
@@ -101,28 +110,35 @@ func rewrite(text []byte, story *scenario.Story) []byte {
 	next := 0
 	for i := 0; i < len(lines); i++ {
 		b.WriteString(lines[i])
+
 		if next >= len(story.Acts) || story.Acts[next].Line != i+1 {
 			continue
 		}
+
 		a := story.Acts[next]
 		next++
 		if !a.HasGolden {
 			continue
 		}
+
 		for i++; strings.TrimSpace(lines[i]) != "----"; i++ {
 			b.WriteString(lines[i])
 		}
+
 		b.WriteString("----\n" + a.Golden)
+
 		for i+1 < len(lines) && strings.TrimSpace(lines[i+1]) != "" {
 			i++
 		}
 	}
+
 	return []byte(b.String())
 }
 
 // readArchive reads an application, its profile and its scenario.
 func readArchive(t testing.TB, archive *txtar.Archive) (*model.Application, *profile.Profile, *scenario.Story) {
 	t.Helper()
+
 	files := fstest.MapFS{"descriptor/application.properties": {Data: []byte(
 		"application-name = test\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n")}}
 	prof := &profile.Profile{}
@@ -142,6 +158,7 @@ func readArchive(t testing.TB, archive *txtar.Archive) (*model.Application, *pro
 			files[f.Name] = &fstest.MapFile{Data: f.Data}
 		}
 	}
+
 	return loadFS(t, files), prof, story
 }
 

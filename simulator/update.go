@@ -22,6 +22,7 @@ func (w *World) Release(app *model.Application) {
 	for _, c := range app.Graph.Components() {
 		traits[c.Name] = app.Traits[c.Name]
 	}
+
 	w.traits = traits
 }
 
@@ -38,6 +39,7 @@ func (i *instance) needsRestart(r agent.Run) bool {
 			return lookup(i.applied, name) != lookup(r.View.Imports, name)
 		})
 	}
+
 	return !slices.EqualFunc(i.applied, r.View.Imports, func(a, b agent.Imports) bool {
 		return a.Prefix == b.Prefix && slices.EqualFunc(a.From, b.From, sameImport)
 	})
@@ -66,12 +68,14 @@ func lookup(imports []agent.Imports, name string) string {
 		case m.Role == recipe.Path:
 			return list.From[k].Path
 		}
+
 		for _, v := range list.From[k].Vars {
 			if _, local := model.SplitName(v.Name); recipe.Mangle(local) == m.Local {
 				return v.Value.Text
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -82,6 +86,7 @@ func (w *World) restart(c *client, i *instance, v agent.View) (took time.Duratio
 		chance := luck(w.options.Seed+uint64(i.recipes[lifecycle.Update].count)<<32, "restart "+op.String(), v.Path)
 		took += chance.between(rule.Min, rule.Max)
 	}
+
 	took = w.slowed(c, i, took)
 	reported := c.box.service(v.Path).reported
 	s := w.spawn(c, running{path: v.Path}, took)
@@ -90,6 +95,7 @@ func (w *World) restart(c *client, i *instance, v agent.View) (took time.Duratio
 	i.applied = v.Imports
 	i.restarts++
 	w.truth.markBelow(v.Path)
+
 	return took
 }
 

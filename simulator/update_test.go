@@ -37,10 +37,12 @@ func TestUpdateRestartsOnlyWhatCannotApplyIt(t *testing.T) {
 		} {
 			files[name] = &fstest.MapFile{Data: []byte(text)}
 		}
+
 		w := New(load.Dir(files, load.Options{}, nil).App, Options{Seed: 1})
 		w.Do(manager.DeployAndStart{})
 		w.Settle(time.Hour)
 		w.Do(manager.Request{Path: "/d1/it", State: lifecycle.DeployedStopped})
+
 		away := false
 		serves := false
 		for !w.AtRest() && w.Step() {
@@ -51,6 +53,7 @@ func TestUpdateRestartsOnlyWhatCannotApplyIt(t *testing.T) {
 				}
 			}
 		}
+
 		if away != c.restarts || !serves || w.Broken() != nil {
 			t.Errorf("%+v: was away: %t, serves: %t, %v", c, away, serves, w.Broken())
 		}

@@ -32,19 +32,24 @@ type route struct {
 func (w *World) Visit() *visitor.Visitor {
 	v := &visiting{routes: map[string][]route{}, skipped: map[string]bool{}}
 	all := w.System().Instances
+
 	entries := w.entries()
 	w.truth.visit = nil
 	if entries == nil {
 		return &v.Visitor
 	}
+
 	w.truth.visit = v
+
 	for _, i := range all {
 		v.changed = append(v.changed, w.known(i.Path))
 		v.routes[i.Path] = w.emptyRoutes(w.known(i.Path))
 	}
+
 	w.showChanges()
 	v.Enter(entries)
 	v.Check(w.now)
+
 	return &v.Visitor
 }
 
@@ -58,13 +63,17 @@ func (w *World) checkVisit() {
 	if v != nil && w.truth.stale {
 		w.refresh()
 	}
+
 	if v == nil || len(v.changed) == 0 {
 		return
 	}
+
 	w.showChanges()
+
 	if v.LockedOut() {
 		v.Enter(w.entries())
 	}
+
 	v.Check(w.now)
 }
 
@@ -78,13 +87,17 @@ func (w *World) showChanges() {
 			removed = true
 		}
 	}
+
 	for _, i := range v.changed {
 		v.Set(w.process(i))
 	}
+
 	v.changed = v.changed[:0]
+
 	if !removed {
 		return
 	}
+
 	for _, i := range w.truth.order { // a route may end with its last endpoint
 		if slices.ContainsFunc(v.routes[i.Path], func(r route) bool { return r.To == nil }) {
 			v.Set(w.process(w.known(i.Path)))
@@ -98,25 +111,31 @@ func (w *World) process(i *instance) visitor.Process {
 	p := visitor.Process{Component: i.Declared.Component, Gone: w.known(i.Path) != i, Because: i.stoppedFor}
 	p.Path = i.Path
 	p.Exports = i.StartedWith
+
 	p.Up = !p.Gone && !v.skipped[i.Path] && w.listens(i)
 	if !p.Up {
 		return p
 	}
+
 	if i.Parent != nil && !v.skipped[i.Parent.Path] {
 		p.Calls = append(p.Calls, visitor.Call{To: []visitor.Endpoint{{Path: i.Parent.Path}}})
 	}
+
 	var routes []route
 	for _, list := range i.applied {
 		if services.Follows(w.graph, p.Component, list.Prefix) {
 			routes = append(routes, w.routesOf(i, list)...)
 		}
 	}
+
 	v.routes[i.Path] = routes
+
 	for _, r := range routes {
 		if r.To != nil || w.misses(i, r) {
 			p.Calls = append(p.Calls, r.Call)
 		}
 	}
+
 	return p
 }
 
@@ -126,9 +145,11 @@ func (w *World) listens(i *instance) bool {
 	if c == nil || c.box.power != on || c.paused {
 		return false
 	}
+
 	if s := c.box.service(i.Path); i.Service {
 		return s != nil && s.state == agent.ServiceReady && i.State != lifecycle.Stopping
 	}
+
 	return i.State == lifecycle.DeployedStarted && i.ranOn == c.box
 }
 
@@ -142,25 +163,31 @@ func (w *World) routesOf(i *instance, list agent.Imports) (routes []route) {
 			routes = append(routes, r)
 		}
 	}
+
 	for _, from := range list.From {
 		if v.skipped[from.Path] {
 			routes = slices.DeleteFunc(routes, func(r route) bool { return r.To == nil }) // a stand-in has taken over
 			continue
 		}
+
 		host := hostOf(from)
 		weight := valueIn(from.Vars, rollout.WeightVariable)
+
 		at := slices.IndexFunc(routes, func(r route) bool { return r.host == host })
 		if at < 0 {
 			at = len(routes)
 			routes = append(routes, route{prefix: list.Prefix, host: host})
 		}
+
 		r := &routes[at]
 		r.Last = from.Path
 		r.weighted = weight != ""
+
 		if weight != "0" {
 			r.To = append(r.To, w.endpoint(from))
 		}
 	}
+
 	return routes
 }
 
@@ -170,14 +197,17 @@ func (w *World) emptyRoutes(i *instance) (routes []route) {
 		if len(list.From) > 0 {
 			continue
 		}
+
 		at := slices.IndexFunc(w.truth.order, func(from *property.Instance) bool {
 			return from.State != lifecycle.DeployedStarted && services.Callable(w.graph, from.Declared) &&
 				services.Exports(w.graph, from.Declared.Component, list.Prefix)
 		})
+
 		if at >= 0 {
 			routes = append(routes, route{prefix: list.Prefix, Call: visitor.Call{Last: w.truth.order[at].Path}})
 		}
 	}
+
 	return routes
 }
 
@@ -223,6 +253,7 @@ func (i *instance) noteStop(b *message.InstanceChanged) {
 	if i.State != lifecycle.DeployedStarted {
 		return
 	}
+
 	i.stoppedFor = ""
 	if b.Why.Kind == message.WhyImportLost || b.Why.Kind == message.WhyAncestor {
 		i.stoppedFor = b.Why.Path

@@ -46,12 +46,15 @@ func (w *World) subtree(path string) (list []*property.Instance) {
 	if path == "" {
 		return w.System().Instances
 	}
+
 	if top := w.known(path); top != nil {
 		list = append(list, &top.Instance)
 	}
+
 	for k := 0; k < len(list); k++ {
 		list = append(list, list[k].Children...)
 	}
+
 	return list
 }
 

@@ -24,6 +24,7 @@ func (w *World) evict(c *client) {
 		w.wipe(c)
 		return
 	}
+
 	c.box.evicted = true
 	c.box.touched = nil
 	w.step(c, agent.Stopping{Reason: message.Ended})
@@ -33,21 +34,26 @@ func (w *World) evict(c *client) {
 func (w *World) wipe(c *client) {
 	b := c.box
 	l := &c.link
+
 	w.withInner(c, func(inner *client) {
 		if inner != c {
 			w.raze(inner)
 		}
 	})
+
 	w.crash(c)
+
 	if !b.evicted || !l.open {
 		l.out = nil
 		l.head = 0
 		w.reopen(c)
 	}
+
 	b.journal = nil
 	b.epoch = ""
 	b.evicted = false
 	b.touched = nil
+
 	b.address = w.nextAddress()
 	b.boots++
 	w.note(trace.Entry{
@@ -55,11 +61,13 @@ func (w *World) wipe(c *client) {
 		Path:  c.path,
 		Words: i18n.Textf("starts with an empty disk, %s", b.address),
 	})
+
 	if i := w.known(c.path); i != nil {
 		i.Address = b.address
 		resetWeights(&i.Instance)
 		w.bury(&i.Instance, "its disk is lost")
 	}
+
 	w.switchOn(c)
 }
 
@@ -77,6 +85,7 @@ func (w *World) split(c *client) {
 		f.link.survive()
 		c.previous = f
 	}
+
 	w.wipe(c)
 }
 
@@ -90,22 +99,28 @@ func (w *World) rejoin(c *client) {
 	if f == nil || c.displaced {
 		return
 	}
+
 	if !w.registered(c) {
 		w.dropPrevious(c)
 		return
 	}
+
 	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "the replaced agent is back"})
 	c.displaced = true
+
 	if c.mind != nil && c.link.connected {
 		w.lost(c, "another agent has the queue")
 	}
+
 	f.mind = f.agent
 	w.owners[c.queue-1] = f.index
 	w.apply(f, f.agent.Start(w.clock()))
+
 	if f.run.id != 0 {
 		f.run.began = w.now
 		w.endIn(f, 0)
 	}
+
 	w.join(f)
 }
 

@@ -105,9 +105,11 @@ func (m *Model) workActions() []pane.Action {
 	if len(m.snap.Dirty) == 0 {
 		clean = "everything is saved"
 	}
+
 	if len(m.snap.Problems) == 0 {
 		sound = "there is no problem"
 	}
+
 	current := m.language.currentProblem()
 	remedy := i18n.Text("there is no problem here")
 	if current != nil {
@@ -116,6 +118,7 @@ func (m *Model) workActions() []pane.Action {
 			remedy = "there is no quick fix for this problem"
 		}
 	}
+
 	snap := m.snap
 	fix := func() []pane.Intent {
 		if current == nil {
@@ -123,6 +126,7 @@ func (m *Model) workActions() []pane.Action {
 		}
 		return pane.Cured(m.language.fixes.Of(snap, *current, m.cfg.Language), m.cfg.Language)
 	}
+
 	return []pane.Action{
 		actionWithIntent("app.save", "ctrl+s", "Save all", clean, pane.Save{}),
 		act("app.open", "ctrl+o", "Open a file", "", m.openFile),
@@ -155,12 +159,14 @@ func (m *Model) sheet() []pane.Action {
 	for _, a := range m.globals() {
 		byID[a.ID] = a
 	}
+
 	actions := make([]pane.Action, 0, len(leaders))
 	for _, l := range leaders {
 		a := byID[l.id]
 		a.Key = m.prefs.keys.After(l.id, l.key)
 		actions = append(actions, a)
 	}
+
 	return append(actions, m.prefs.ownLeaders()...)
 }
 
@@ -229,12 +235,14 @@ func (m *Model) help() {
 	for _, a := range own {
 		taken[a.Key] = true
 	}
+
 	var global []pane.Action
 	for _, a := range m.globals() {
 		if !taken[a.Key] {
 			global = append(global, a)
 		}
 	}
+
 	m.push(overlay.Help([]overlay.Context{
 		{Title: focus.Title(), Actions: own},
 		{Title: "Everywhere", Actions: global},
@@ -253,6 +261,7 @@ func (m *Model) textActions() []pane.Action {
 	if len(m.sessions.drafts.lost) == 0 {
 		none = "nothing was left unsaved"
 	}
+
 	return []pane.Action{
 		act("text.search", "", "Find in all files: also replace", "", m.language.searchAll),
 		act("text.next-hit", "", "Next hit in all files", m.language.hitsOff(), m.language.nextHit),
@@ -269,6 +278,7 @@ func (m *Model) personalActions() []pane.Action {
 	if m.cfg.Settings.File == "" {
 		file = "this terminal has no file of settings"
 	}
+
 	return []pane.Action{
 		act("app.settings", "", "Settings", "", m.prefs.showSettings),
 		act("app.settings-file", "", "Edit the file of settings", file, m.prefs.editSettings),

@@ -34,14 +34,17 @@ type desk struct {
 
 func opened(t testing.TB) *desk {
 	t.Helper()
+
 	dir := filepath.Join(t.TempDir(), "lamp") // a lab stores files beside the application
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "samples", "lamp"))); err != nil {
 		t.Fatal(err)
 	}
+
 	ws, err := workspace.Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	d := &desk{}
 	d.Driver = tuitest.New(t, 120, 40, func(driver *tuitest.Driver) tuitest.Terminal {
 		d.m = New(Config{
@@ -52,6 +55,7 @@ func opened(t testing.TB) *desk {
 		})
 		return Cells{d.m}
 	})
+
 	return d
 }
 
@@ -130,6 +134,7 @@ func TestActionsAreWhole(t *testing.T) {
 			case a.Off != "" && strings.HasSuffix(a.Off.String(), "."):
 				t.Errorf("%s: the reason of %s is %q", name, a.ID, a.Off)
 			}
+
 			seen[a.ID] = true
 		}
 	})
@@ -145,6 +150,7 @@ func TestKeysAreUnique(t *testing.T) {
 			"after the leader": d.m.sheet(),
 		}
 	}
+
 	each(t, func(name string, d *desk) {
 		for where, actions := range contexts(d) {
 			taken := map[string]string{}
@@ -152,13 +158,17 @@ func TestKeysAreUnique(t *testing.T) {
 				if a.Key == "" {
 					continue
 				}
+
 				if other := taken[a.Key]; other != "" {
 					t.Errorf("%s, %s: %s is the key of %s, of %s", name, where, a.Key, other, a.ID)
 				}
+
 				taken[a.Key] = a.ID
+
 				if reason := settings.Unsent(a.Key); reason != "" {
 					t.Errorf("%s: %s needs %s: %s", name, a.ID, a.Key, reason)
 				}
+
 				if got := tuitest.Press(a.Key).String(); got != a.Key {
 					t.Errorf("%s: the key of %s is %q, which a terminal calls %q", name, a.ID, a.Key, got)
 				}
@@ -190,6 +200,7 @@ func TestSheetNamesActions(t *testing.T) {
 // Each enabled action can be run in each situation, one after the other, without a panic.
 func TestEveryActionWorks(t *testing.T) {
 	t.Parallel()
+
 	for _, name := range seed.Sample(slices.Sorted(maps.Keys(situations)), 2) {
 		happens := situations[name]
 		fresh := func() *desk {
@@ -197,6 +208,7 @@ func TestEveryActionWorks(t *testing.T) {
 			happens(d)
 			return d
 		}
+
 		d := fresh()
 		running := d.m.runs.run != nil
 		for _, planned := range d.all() {
@@ -208,6 +220,7 @@ func TestEveryActionWorks(t *testing.T) {
 				d.Send(tea.FocusMsg{})
 				d.Keys("down", "esc", "esc", "esc")
 			}
+
 			if d.Ended && planned.ID != "app.quit" && planned.ID != "app.save-quit" {
 				t.Errorf("%s: %s ends the program", name, planned.ID)
 			}
@@ -225,6 +238,7 @@ func TestDisabledActionsTellWhy(t *testing.T) {
 			if a.Off == "" || a.Key == "" || a.Key == "esc" {
 				continue
 			}
+
 			d.Keys(a.Key)
 			if !strings.Contains(d.m.message.Text.String(), a.Off.String()) {
 				t.Errorf("%s: %s tells %q, the reason is %q", name, a.ID, d.m.message.Text, a.Off)
@@ -242,6 +256,7 @@ func TestOneNameForEachAction(t *testing.T) {
 			if width := cell.Width(locale.In(lang, overlay.KeyName(a.Key)) + " " + name); width > 25 {
 				t.Errorf("%s: %q is cut in the sheet", a.ID, name)
 			}
+
 			if !slices.ContainsFunc(d.m.commandItems(), func(it overlay.Item) bool { return it.Title == a.Title }) {
 				t.Errorf("%s: the palette has no %q", a.ID, a.Title)
 			}

@@ -50,10 +50,12 @@ func (ap *applications) addComponent() {
 	switch {
 	case len(ap.unsaved()) > 0:
 		ap.whenSaved("Save these files, then add a component?", ap.addComponent)
+
 	case len(r.Files) == 0 && create != nil:
 		dir := ap.ws.Dir()
 		ap.do(pane.Confirm{
-			Title: "Create an application in this folder?", Yes: true,
+			Title: "Create an application in this folder?",
+			Yes:   true,
 			Lines: []i18n.Text{"It gets the folders descriptor, graph and instances.", "Your files stay as they are."},
 			Then: func() []pane.Intent {
 				ap.writeFiles("creating the application", func(context.Context) error { return create(dir) }, func() {
@@ -64,12 +66,14 @@ func (ap *applications) addComponent() {
 				return nil
 			},
 		})
+
 	case r.Broken || r.Unsettled: // other findings may be what the component solves, such as an import without provider
 		ap.message = pane.ShowStatus{
 			Text:    "cannot add a component: correct the mistakes in the files first",
 			Problem: true,
 		}
 		ap.runs.focus("problems")
+
 	default:
 		ap.listPackages()
 	}
@@ -92,6 +96,7 @@ func (ap *applications) listPackages() {
 		if err == nil {
 			forms = addForms(d, ws.Snapshot(), project)
 		}
+
 		return outcome(func() {
 			switch {
 			case ap.ws != ws:
@@ -108,13 +113,15 @@ func (ap *applications) offer(title i18n.Text, forms []*addForm) {
 	var items []overlay.Item
 	for _, f := range forms {
 		items = append(items, overlay.Item{
-			Title: f.title, Detail: f.detail.MapRaw(oneLine),
+			Title:  f.title,
+			Detail: f.detail.MapRaw(oneLine),
 			Do: func() []pane.Intent {
 				f.open(ap)
 				return nil
 			},
 		})
 	}
+
 	ap.push(overlay.NewChoiceOf(title, items))
 }
 
@@ -151,20 +158,24 @@ func (f *addForm) open(ap *applications) {
 	for _, field := range f.fields {
 		f.answers[field.ID] = field.Value
 	}
+
 	title := i18n.Textf("Add %s", f.name)
 	if f.name == edit.AppPackage {
 		title = "Add your application"
 	} else if f.name == "" {
 		title = "Add a service"
 	}
+
 	button := i18n.Text("Show the change")
 	accept := f.preview
 	if f.atOnce {
 		button = "Add"
 		accept = f.write
 	}
+
 	f.form = overlay.NewForm(title, button, "Computing the change...", overlay.FormActions{
-		Retry: func() { f.compute(f.wrong) }, Accept: accept,
+		Retry:  func() { f.compute(f.wrong) },
+		Accept: accept,
 		Change: func(id, value string) {
 			f.answers[id] = value
 			if id == sourceField && value != "" {
@@ -173,10 +184,13 @@ func (f *addForm) open(ap *applications) {
 			f.compute(id)
 		},
 	})
+
 	ap.push(f.form)
+
 	if f.atOnce {
 		ap.adding = f.form
 	}
+
 	f.compute("")
 }
 
@@ -186,28 +200,35 @@ func (f *addForm) compute(changed string) {
 	asked := f.asked
 	dir := f.ap.ws.Dir()
 	lang := f.ap.cfg.Language
+
 	do, args, err := f.request(maps.Clone(f.answers))
 	if _, missing := errors.AsType[missingAnswer](err); missing && changed == "" { // at once, for the next key
 		f.form.Show(f.content(err))
 		return
 	}
+
 	f.ap.later(func() tea.Msg {
 		var c *edit.Change
 		if err == nil {
 			c, err = draft(dir, lang, do)
 		}
+
 		return outcome(func() {
 			if asked != f.asked {
 				return
 			}
+
 			f.change = c
 			f.args = args
+
 			if err == nil {
 				f.wrong = ""
 			} else {
 				f.wrong = cmp.Or(f.wrong, changed)
 			}
+
 			f.form.Show(f.content(err))
+
 			if err != nil || len(c.Cautions) > 0 {
 				f.ap.typedAhead = nil
 			}
@@ -220,13 +241,16 @@ func draft(dir string, lang diag.Language, do func(context.Context, *edit.Draft)
 	if err == nil {
 		err = do(context.Background(), d)
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	c, err := d.Finish()
 	if err == nil {
 		c.Translate(lang)
 	}
+
 	return c, err
 }
 
@@ -237,20 +261,25 @@ func (f *addForm) content(err error) overlay.FormContent {
 		field.Value = f.answers[field.ID]
 		c.Fields = append(c.Fields, field)
 	}
+
 	if m, ok := errors.AsType[missingAnswer](err); ok {
 		c.Wrong = m.field
 		c.Empty = true
 	}
+
 	if err != nil {
 		c.Lines = []i18n.Text{i18n.FromError(err).MapRaw(sanitize.Plain)}
 		return c
 	}
+
 	for _, caution := range f.change.Cautions {
 		c.Lines = append(c.Lines, i18n.Textf("! %s", caution.MapRaw(oneLine)))
 	}
+
 	for _, note := range f.change.Notes {
 		c.Lines = append(c.Lines, note.MapRaw(oneLine))
 	}
+
 	return c
 }
 
@@ -260,16 +289,21 @@ func (f *addForm) preview() {
 		f.ap.message = pane.ShowStatus{Text: "nothing to change: the application has that already"}
 		return
 	}
+
 	p := pane.Preview{
-		Title: "Write these changes?", Accept: "Write the files", Sights: sightsOf(f.change),
+		Title:   "Write these changes?",
+		Accept:  "Write the files",
+		Sights:  sightsOf(f.change),
 		Options: []pane.Action{act("add.back", "b", "Back", "", func() { f.ap.push(f.form) })},
 	}
+
 	for i := range p.Sights {
 		p.Sights[i].Take = func() []pane.Intent {
 			f.write()
 			return nil
 		}
 	}
+
 	f.ap.do(p)
 }
 
@@ -279,9 +313,11 @@ func sightsOf(c *edit.Change) []pane.Sight {
 	for _, caution := range c.Cautions {
 		summary.Cautions = append(summary.Cautions, caution.MapRaw(oneLine))
 	}
+
 	for _, note := range c.Notes {
 		summary.Notes = append(summary.Notes, note.MapRaw(oneLine))
 	}
+
 	var files, folders []pane.Sight
 	for _, file := range c.Files {
 		if folder := c.Folder(file); folder != "" {
@@ -293,6 +329,7 @@ func sightsOf(c *edit.Change) []pane.Sight {
 			s.Detail = i18n.Plural(len(s.Notes), "%d file", "%d files")
 			continue
 		}
+
 		before, _ := textfile.Decode(file.Old)
 		after, _ := textfile.Decode(file.New)
 		rows := text.Compare(before, after, 2)
@@ -303,6 +340,7 @@ func sightsOf(c *edit.Change) []pane.Sight {
 			Rows:   func() []text.Row { return rows },
 		})
 	}
+
 	return slices.Concat([]pane.Sight{summary}, files, folders)
 }
 
@@ -315,12 +353,15 @@ func (f *addForm) write() {
 		ap.push(f.form)
 		return
 	}
+
 	c.Title = cmp.Or(c.Title, i18n.Textf("added %s", f.name))
 	ap.writeChange(c, func() {
 		if f.args == nil { // no command does the same
 			return
 		}
+
 		ap.ran(c.Title, slices.Concat([]string{"add"}, f.args, []string{"--site", ap.ws.Dir()})...)
+
 		if ap.runs.run == nil {
 			ap.message.Text = i18n.Textf("%s; F5 runs the application, ^K u undoes it", c.Title)
 		}
@@ -341,6 +382,7 @@ func (ap *applications) undoAdding(step *undoStep, c *edit.Change) {
 			return
 		}
 	}
+
 	ap.writeFiles("undoing the change", c.Reversed().Write, func() {
 		ap.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", step.title)}
 		ap.followFiles()

@@ -50,11 +50,14 @@ func addForms(d *edit.Draft, snap *workspace.Snapshot, project string) []*addFor
 		if e.Added {
 			p, _ = d.Package(e.Name) // check reports what is wrong with it
 		}
+
 		if p == nil || e.Name == edit.AppPackage || e.Name == "base" || (e.Added && p.Example().Machine == "") {
 			continue
 		}
+
 		forms = append(forms, serviceForm(snap.Result, p))
 	}
+
 	slices.SortFunc(forms[1:], func(a, b *addForm) int { return strings.Compare(a.name, b.name) })
 	return append(forms, ownForms(snap.Result, project)[:2]...)
 }
@@ -69,6 +72,7 @@ func sourceFolders(snap *workspace.Snapshot) (dirs []string) {
 			dirs = append(dirs, path.Dir(inModel))
 		}
 	}
+
 	slices.SortStableFunc(dirs, func(a, b string) int { return len(a) - len(b) })
 	return dirs
 }
@@ -77,9 +81,12 @@ func sourceFolders(snap *workspace.Snapshot) (dirs []string) {
 // that component, so that new lines of the Procfile are added to it.
 func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
 	source := overlay.Field{
-		ID: sourceField, Label: "Source folder", Hint: "the folder of your program; it may be elsewhere",
+		ID:       sourceField,
+		Label:    "Source folder",
+		Hint:     "the folder of your program; it may be elsewhere",
 		Complete: overlay.Folders(d.Dir()),
 	}
+
 	added := d.Sources()
 	dirs := slices.Concat(sourceFolders(snap), slices.Sorted(maps.Values(added)), strings.Fields(d.UsualSource()))
 	for _, dir := range dirs {
@@ -88,61 +95,80 @@ func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
 			source.Value = cmp.Or(source.Value, dir)
 		}
 	}
+
 	name := overlay.Field{ID: nameField, Label: "Component name", Hint: "by default that of the application"}
 	for _, component := range slices.Sorted(maps.Keys(added)) {
 		if added[component] == source.Value {
 			name.Value = component
 		}
 	}
+
 	form := overlay.Field{ID: formField, Label: "Deployed as", Hint: "by default an image, if it has dependencies"}
 	form.Closed = true
 	form.Choices = []overlay.Choice{
 		{Value: string(edit.ImageForm), Detail: "with its dependencies; needs containers"},
 		{Value: string(edit.SourceForm), Detail: "with Debian's packages; also for hosts"},
 	}
+
 	f := &addForm{
-		name: edit.AppPackage, title: "Your application", detail: "with its processes, behind a balancer",
-		fields: []overlay.Field{source, name, form}, request: appRequest,
+		name:    edit.AppPackage,
+		title:   "Your application",
+		detail:  "with its processes, behind a balancer",
+		fields:  []overlay.Field{source, name, form},
+		request: appRequest,
 	}
+
 	for _, field := range serviceFields {
 		for _, p := range catalogue.Providers(field.ID) {
 			field.Choices = append(field.Choices, overlay.Choice{Value: p.Name, Detail: p.Summary()})
 		}
+
 		if field.Choices != nil {
 			field.Choices = append(field.Choices, overlay.Choice{Value: noService})
 			field.Closed = true
 			f.fields = append(f.fields, field)
 		}
 	}
+
 	f.fields = append(f.fields,
 		overlay.Field{ID: countField, Label: "Web processes", Hint: "how many; by default one"},
 		overlay.Field{
-			ID: balancerField, Label: "Balancer", Hint: "by default that of the application, else the first choice",
-			Choices: []overlay.Choice{{Value: "haproxy"}, {Value: "nginx"}, {Value: edit.NoBalancer}}, Closed: true,
+			ID:      balancerField,
+			Label:   "Balancer",
+			Hint:    "by default that of the application, else the first choice",
+			Choices: []overlay.Choice{{Value: "haproxy"}, {Value: "nginx"}, {Value: edit.NoBalancer}},
+			Closed:  true,
 		},
 		overlay.Field{
-			ID: packagesField, Label: "Debian packages", Hint: "besides its language, such as python3-django",
+			ID:    packagesField,
+			Label: "Debian packages",
+			Hint:  "besides its language, such as python3-django",
 		},
 		overlay.Field{ID: portField, Label: "Port", Hint: "on this host; by default the first free one from 8080"})
+
 	return f
 }
 
 func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) error, []string, error) {
 	a := edit.App{
-		Name: strings.TrimSpace(answers[nameField]), Source: answers[sourceField],
+		Name:     strings.TrimSpace(answers[nameField]),
+		Source:   answers[sourceField],
 		Form:     edit.Form(strings.TrimSpace(answers[formField])),
-		Balancer: strings.TrimSpace(answers[balancerField]), Packages: listed(answers[packagesField]),
-		Port: strings.TrimSpace(answers[portField]),
+		Balancer: strings.TrimSpace(answers[balancerField]),
+		Packages: listed(answers[packagesField]),
+		Port:     strings.TrimSpace(answers[portField]),
 	}
 	if a.Source == "" {
 		return nil, nil, missingAnswer{sourceField, "Type the path of the folder of your program."}
 	}
+
 	if typed := strings.TrimSpace(answers[countField]); typed != "" {
 		a.Count, _ = strconv.Atoi(typed)
 		if a.Count < 1 {
 			return nil, nil, i18n.Errorf("the number of web processes is 1 or more")
 		}
 	}
+
 	var needs []string
 	for _, field := range serviceFields {
 		if name := strings.TrimSpace(answers[field.ID]); name != "" && name != noService {
@@ -150,16 +176,19 @@ func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) e
 			a.Needs = append(a.Needs, catalogue.Ref{Kind: catalogue.FromProgram, Location: name})
 		}
 	}
+
 	answered := func(f overlay.Field) bool { return strings.TrimSpace(answers[f.ID]) != "" }
 	if needs == nil && slices.ContainsFunc(serviceFields, answered) {
 		// so that none is proposed
 		needs = []string{noService}
 		a.Needs = []catalogue.Ref{}
 	}
+
 	args := slices.Concat([]string{edit.AppPackage}, strings.Fields(a.Name), flagWith(sourceField, a.Source),
 		flagWith(formField, string(a.Form)), flagWith("needs", needs...),
 		flagWith(countField, strings.TrimSpace(answers[countField])),
 		flagWith(balancerField, a.Balancer), flagWith(packagesField, a.Packages...), flagWith(portField, a.Port))
+
 	return func(ctx context.Context, d *edit.Draft) error { return d.AddApp(ctx, a) }, args, nil
 }
 
@@ -173,14 +202,17 @@ func serviceForm(r *load.Result, p *catalogue.Package) *addForm {
 	if example.Machine != "" {
 		f.fields = append(f.fields, machineField(r, serverMachine))
 	}
+
 	f.request = func(answers map[string]string) (func(context.Context, *edit.Draft) error, []string, error) {
 		s := edit.Service{
 			Ref: catalogue.Ref{Kind: catalogue.FromProgram, Location: p.Name},
-			For: listed(answers[forField]), On: strings.TrimSpace(answers[onField]),
+			For: listed(answers[forField]),
+			On:  strings.TrimSpace(answers[onField]),
 		}
 		args := slices.Concat([]string{p.Name}, flagWith(forField, s.For...), flagWith(onField, s.On))
 		return func(ctx context.Context, d *edit.Draft) error { return d.Add(ctx, s) }, args, nil
 	}
+
 	return f
 }
 
@@ -204,24 +236,30 @@ func consumerField(r *load.Result) overlay.Field {
 		Label: "Consumers",
 		Hint:  "each gets a binding; by default those that import it",
 	}
+
 	field.Closed = true
+
 	g := r.App.Graph
 	var tops []string
 	for _, c := range g.Components() {
 		if g.IsMachine(c) || r.PackageOf(c.File) != nil {
 			continue
 		}
+
 		choice := overlay.Choice{Value: c.Name}
 		if super := g.Component(c.Extends.Name); super == nil || r.PackageOf(super.File) != nil {
 			tops = append(tops, c.Name)
 		} else {
 			choice.Detail = i18n.Textf("extends %s", super.Name)
 		}
+
 		field.Choices = append(field.Choices, choice)
 	}
+
 	if len(tops) == 1 {
 		field.Value = tops[0]
 	}
+
 	return field
 }
 

@@ -49,6 +49,7 @@ func (ap *applications) carryOut(intent pane.Intent) bool {
 	default:
 		return false
 	}
+
 	return true
 }
 
@@ -97,9 +98,11 @@ func pictureForms(r *load.Result, project, selected string) []*addForm {
 			forms = append(forms, packageForm(r, all, p, selected))
 		}
 	}
+
 	for _, f := range forms {
 		f.atOnce = true
 	}
+
 	return forms
 }
 
@@ -108,22 +111,26 @@ func ownForms(r *load.Result, project string) []*addForm {
 	name := overlay.Field{ID: nameField, Label: "Name", Hint: "by default after what it runs"}
 	command := overlay.Field{ID: commandField, Label: "Command", Hint: "by default its own"}
 	port := overlay.Field{ID: portField, Label: "Port", Hint: "the one that it listens on, or none"}
+
 	needs := overlay.Field{
 		ID:     needsField,
 		Label:  "Needs",
 		Hint:   "services or packages, such as postgresql",
 		Closed: true,
 	}
+
 	serves := false
 	for _, s := range services.Of(r.App).Services {
 		needs.Choices = append(needs.Choices, overlay.Choice{Value: s.Name})
 		serves = serves || (isOwn(r, s) && hasPort(r, s))
 	}
+
 	for _, p := range catalogue.Builtin() {
 		if c := (overlay.Choice{Value: p.Name}); p.Example().Binding != "" && !slices.Contains(needs.Choices, c) {
 			needs.Choices = append(needs.Choices, c)
 		}
 	}
+
 	on := machineField(r, "by default a new one")
 	forms := []*addForm{
 		{title: "Command", detail: "your own code, such as python3 app.py", fields: []overlay.Field{
@@ -141,6 +148,7 @@ func ownForms(r *load.Result, project string) []*addForm {
 			name, command, on, needs,
 		}},
 	}
+
 	for _, f := range forms {
 		f.request = func(answers map[string]string) (editFunc, []string, error) {
 			if first := f.fields[0]; strings.TrimSpace(answers[first.ID]) == "" {
@@ -150,6 +158,7 @@ func ownForms(r *load.Result, project string) []*addForm {
 			return func(ctx context.Context, d *edit.Draft) error { return d.AddOwn(ctx, o) }, nil, err
 		}
 	}
+
 	return forms
 }
 
@@ -164,14 +173,21 @@ var (
 func ownService(answers map[string]string, serves bool) (edit.Own, error) {
 	answer := func(id string) string { return strings.TrimSpace(answers[id]) }
 	o := edit.Own{
-		Name: answer(nameField), Image: answer(imageField), Folder: answer(sourceField), Command: answer(commandField),
-		On: answer(onField), Needs: listed(answer(needsField)), Packages: listed(answer(packagesField)),
+		Name:      answer(nameField),
+		Image:     answer(imageField),
+		Folder:    answer(sourceField),
+		Command:   answer(commandField),
+		On:        answer(onField),
+		Needs:     listed(answer(needsField)),
+		Packages:  listed(answer(packagesField)),
 		Variables: assignments(answer(variablesField)),
 	}
+
 	port := answer(portField)
 	if m := namedPort.FindStringSubmatch(o.Command); m != nil {
 		port = cmp.Or(port, m[1])
 	}
+
 	switch n, err := strconv.ParseUint(port, 10, 16); {
 	case port == noService:
 	case port != "" && (err != nil || n == 0):
@@ -183,6 +199,7 @@ func ownService(answers map[string]string, serves bool) (edit.Own, error) {
 	case o.Image == "" && (strings.Contains(o.Command, "PORT") || (!serves && !workerWords.MatchString(o.Command))):
 		o.Port = edit.UsualPort
 	}
+
 	return o, nil
 }
 
@@ -210,6 +227,7 @@ func hasPort(r *load.Result, s services.Service) bool {
 // first one: all its processes, or for a balancer the first with a port.
 func packageForm(r *load.Result, all *services.Map, p *catalogue.Package, selected string) *addForm {
 	users := overlay.Field{ID: forField, Label: "Connected to", Hint: "the services that use it", Closed: true}
+
 	_, noBalancer := compose.ParseBalancer(p.Name)
 	own := slices.DeleteFunc(slices.Clone(all.Services), func(s services.Service) bool {
 		return !isOwn(r, s) || (noBalancer == nil && !hasPort(r, s))
@@ -218,6 +236,7 @@ func packageForm(r *load.Result, all *services.Map, p *catalogue.Package, select
 	if at < 0 {
 		at = max(0, slices.IndexFunc(own, func(s services.Service) bool { return s.Entry }))
 	}
+
 	var proposed []string
 	for k, s := range own {
 		users.Choices = append(users.Choices, overlay.Choice{Value: s.Name})
@@ -225,11 +244,15 @@ func packageForm(r *load.Result, all *services.Map, p *catalogue.Package, select
 			proposed = append(proposed, s.Name)
 		}
 	}
+
 	if noBalancer == nil || p.Example().Binding != "" {
 		users.Value = strings.Join(proposed, ", ")
 	}
+
 	return &addForm{
-		name: p.Name, title: i18n.Textf(cmp.Or(purposes[p.Name], "%s"), p.Name), detail: p.Summary(),
+		name:   p.Name,
+		title:  i18n.Textf(cmp.Or(purposes[p.Name], "%s"), p.Name),
+		detail: p.Summary(),
 		fields: []overlay.Field{users, machineField(r, serverMachine)},
 		request: func(answers map[string]string) (editFunc, []string, error) {
 			return func(ctx context.Context, d *edit.Draft) error {

@@ -19,10 +19,12 @@ import (
 // sourceTree returns a folder with a Procfile and no application.
 func sourceTree(t testing.TB) string {
 	t.Helper()
+
 	dir := filepath.Join(t.TempDir(), "shop")
 	if err := os.Mkdir(dir, 0o777); err != nil {
 		t.Fatal(err)
 	}
+
 	for name, text := range map[string]string{
 		"Procfile": "web: python3 app.py\nworker: python3 work.py\n", "app.py": "print(1)\n",
 	} {
@@ -30,21 +32,25 @@ func sourceTree(t testing.TB) string {
 			t.Fatal(err)
 		}
 	}
+
 	return dir
 }
 
 // sitAtSource starts the program in a folder with a Procfile.
 func sitAtSource(t testing.TB, w, h int, lang diag.Language) *driver {
 	t.Helper()
+
 	p := &driver{t: t, dir: sourceTree(t)}
 	var err error
 	p.ws, err = workspace.Open(p.dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p.Driver = drive(t, w, h, tui.Config{
 		Workspace: p.ws, Seed: 1, Getenv: getenv(), Language: lang, CreateEmpty: scaffold.Empty,
 	}, &p.m)
+
 	return p
 }
 
@@ -60,6 +66,7 @@ func sitAtShop(t testing.TB, w, h int) *driver {
 // files returns the content of the folder.
 func (p *driver) files() map[string]string {
 	p.t.Helper()
+
 	all := map[string]string{}
 	err := fs.WalkDir(os.DirFS(p.dir), ".", func(name string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
@@ -70,6 +77,7 @@ func (p *driver) files() map[string]string {
 	if err != nil {
 		p.t.Fatal(err)
 	}
+
 	return all
 }
 
@@ -80,6 +88,7 @@ func TestFromAProcfileToARun(t *testing.T) {
 			p.frame("add-" + screen + "-" + name)
 			golden.Equal(t, fmt.Sprintf("screens/add-%s-%s.txt", screen, name), []byte(p.Screen()))
 		}
+
 		keep("source")
 		p.Keys("ctrl+k", "C", "enter")
 		p.See("haproxy", "mariadb")
@@ -96,6 +105,7 @@ func TestFromAProcfileToARun(t *testing.T) {
 		for _, problem := range p.ws.Snapshot().Problems {
 			t.Errorf("%s: %s", problem.Place.File, problem.Message(diag.English))
 		}
+
 		p.Keys("f5")
 		p.WaitRest()
 		p.See("●8/8")
@@ -115,6 +125,7 @@ func TestAProgramWithDependenciesBecomesAnImage(t *testing.T) {
 		strings.Contains(recipe, "DATABASE") {
 		t.Errorf("the recipe is\n%s", recipe)
 	}
+
 	if script := p.copied("a"); !strings.Contains(script, "--needs none") {
 		t.Errorf("the commands are\n%s", script)
 	}
@@ -131,6 +142,7 @@ func TestEscapeAddsNothingAndUndoRemovesAll(t *testing.T) {
 	if !maps.Equal(before, p.files()) {
 		t.Fatal("Esc has changed files")
 	}
+
 	p.Keys("ctrl+k", "C")
 	p.Type("redis\n")
 	p.Keys("enter", "enter")
@@ -138,6 +150,7 @@ func TestEscapeAddsNothingAndUndoRemovesAll(t *testing.T) {
 	if script := p.copied("a"); !strings.Contains(script, "roboconf add redis --site ") {
 		t.Errorf("the commands are\n%s", script)
 	}
+
 	p.Keys("ctrl+k", "u")
 	p.See("undone: added redis")
 	if !maps.Equal(before, p.files()) {
@@ -155,12 +168,14 @@ func TestAddingKeepsUnsavedText(t *testing.T) {
 	if strings.Contains(p.read(file), comment) || !strings.Contains(p.text(file), comment) {
 		t.Fatal("Esc has saved or dropped the text")
 	}
+
 	p.Keys("ctrl+k", "C", "enter")
 	p.Type("redis\n")
 	p.Keys("enter", "enter")
 	if text := p.read(file); !strings.HasPrefix(text, comment) || !strings.Contains(text, "RedisMachine") {
 		t.Fatalf("the graph is\n%s", text)
 	}
+
 	p.Paste("# typed after\n")
 	p.Keys("ctrl+k", "u")
 	p.See("not undone: graph/main.graph has unsaved text")
@@ -172,6 +187,7 @@ func TestAddingRefusesFilesThatChangedMeanwhile(t *testing.T) {
 	p.Type("redis\n")
 	p.Keys("enter")
 	p.write("graph/main.graph", p.read("graph/main.graph")+"# of another editor\n")
+
 	before := p.files()
 	p.Keys("enter")
 	p.See("graph/main.graph was changed meanwhile")
@@ -186,6 +202,7 @@ func TestWrongAnswersAreCorrectedInTheForm(t *testing.T) {
 	p.See("the folder of your program")
 	p.Type("nowhere\n")
 	p.See("✗ nowhere", "there is no folder")
+
 	source := sourceTree(t)
 	p.Type(source + "\n")
 	p.See("The component HAProxy is declared several times") // the sample has its own
@@ -197,6 +214,7 @@ func TestWrongAnswersAreCorrectedInTheForm(t *testing.T) {
 	p.See("✗ many", "the number of web processes is 1 or more")
 	p.Type("3\n")
 	p.Keys("enter", "enter")
+
 	instances := p.read("instances/" + p.ws.Snapshot().Result.App.Descriptor.InstanceEntry)
 	inPlace, _ := filepath.Rel(p.dir, source)
 	if !strings.Contains(p.read("graph/Lamp/recipe.properties"), "source = "+inPlace) ||
@@ -231,6 +249,7 @@ func TestAnApplicationWithoutSoftwareSaysHowToAddSome(t *testing.T) {
 	if err := scaffold.Empty(dir); err != nil {
 		t.Fatal(err)
 	}
+
 	p := sitAt(t, dir, 160, 50)
 	p.See("there is no software yet; ^K C adds a component", "There is no software yet.")
 	p.Keys("ctrl+k", "t", "i")

@@ -53,10 +53,12 @@ func (ap *applications) opened(ws *workspace.Workspace, err error) {
 	switch {
 	case err == nil && ap.ws != nil && len(ap.snap.Dirty) > 0: // the user typed while the folder was being read
 		ap.message = pane.ShowStatus{Text: i18n.Textf("did not open %s: save first", ws.Dir()), Problem: true}
+
 	case err == nil:
 		ap.runs.confirmLeave(func() {
 			ap.sessions.saveState()
 			ap.open(ws)
+
 			if ws != ap.anew {
 				ap.sessions.loadState(ws)
 			}
@@ -64,6 +66,7 @@ func (ap *applications) opened(ws *workspace.Workspace, err error) {
 				ap.later(ap.cfg.Watch(ws))
 			}
 		})
+
 	default:
 		ap.message = problem(err)
 	}
@@ -77,14 +80,17 @@ func (ap *applications) openFolder(typed string) {
 		if projects != nil && projects.LacksModel(dir) {
 			return outcome(func() { ap.offerInit(dir) })
 		}
+
 		ws, err := group.Add(workspace.ModelOf(dir))
 		return outcome(func() {
 			if !errors.Is(err, fs.ErrNotExist) || ap.createOff() != "" {
 				ap.opened(ws, err)
 				return
 			}
+
 			ap.do(pane.Confirm{
-				Title: "New application", Yes: true,
+				Title: "New application",
+				Yes:   true,
 				Lines: []i18n.Text{i18n.Textf("%s does not exist.", dir), "Create an application there?"},
 				Then: func() []pane.Intent {
 					ap.create(typed)
@@ -102,6 +108,7 @@ func (ap *applications) expand(typed string) string {
 	if home != "" && (dir == "~" || strings.HasPrefix(dir, "~/")) {
 		dir = home + dir[1:]
 	}
+
 	return filepath.Clean(dir)
 }
 
@@ -116,7 +123,8 @@ func (ap *applications) createOff() i18n.Text {
 // askNew returns the question for the folder of a new application.
 func (ap *applications) askNew() pane.Ask {
 	return pane.Ask{
-		Title: "New application", Hint: "its name, or the path of its new folder",
+		Title: "New application",
+		Hint:  "its name, or the path of its new folder",
 		Then: func(dir string) []pane.Intent {
 			ap.create(dir)
 			return nil
@@ -131,12 +139,15 @@ func (ap *applications) create(typed string) {
 		if err := create(dir); err != nil {
 			return outcome(func() { ap.opened(nil, err) })
 		}
+
 		ws, err := group.Add(dir)
 		return outcome(func() {
 			if err == nil {
 				ap.message = pane.ShowStatus{Text: i18n.Textf("created %s", ws.Dir())}
 			}
+
 			ap.opened(ws, err)
+
 			if err == nil && ap.ws == ws && !pane.HasSoftware(ap.snap.Result.App) {
 				ap.focus("topology")
 			}
@@ -163,15 +174,18 @@ func (ap *applications) others() []overlay.Item {
 		if ws == ap.ws {
 			continue
 		}
+
 		items = append(items, overlay.Item{
 			Title:  i18n.Raw(ws.Dir()),
-			Detail: i18n.Raw(ws.Snapshot().Result.App.Descriptor.DisplayName), Do: func() []pane.Intent {
+			Detail: i18n.Raw(ws.Snapshot().Result.App.Descriptor.DisplayName),
+			Do: func() []pane.Intent {
 				ap.opened(ws, nil)
 				ap.later(ap.texts.rescan(ws)) // an application that is not shown is not watched
 				return nil
 			},
 		})
 	}
+
 	return items
 }
 

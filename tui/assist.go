@@ -47,15 +47,18 @@ func (lang *language) languageActions() []pane.Action {
 	if lang.editor.Place().File == "" {
 		none = "no file is open: ^O opens one"
 	}
+
 	foreign := none
 	if none == "" && assist.Of(lang.editor.Place().File) == nil {
 		foreign = "this file is not part of the model"
 	}
+
 	code := lang.codeHere()
 	unknown := i18n.Text("")
 	if code == "" {
 		unknown = "there is no problem here"
 	}
+
 	rename := act("text.rename", "f2", "Rename", none, lang.rename)
 	if lang.layout.focus == "files" {
 		for _, a := range lang.panes["files"].Actions() {
@@ -65,6 +68,7 @@ func (lang *language) languageActions() []pane.Action {
 			}
 		}
 	}
+
 	return []pane.Action{
 		act("text.hover", "f9", "What is this?", foreign, lang.hover),
 		act("text.definition", "f12", "Definition", none, lang.definition),
@@ -87,6 +91,7 @@ func (lang *language) hover() {
 		lang.message = pane.ShowStatus{Text: "there is no information here"}
 		return
 	}
+
 	lang.push(overlay.NewPage("What is this?", readable(answer.Markdown)))
 }
 
@@ -99,14 +104,18 @@ func readable(markdown string) []overlay.Line {
 			code = !code
 			continue
 		}
+
 		heading := !code && (strings.HasPrefix(l, "#") || (strings.HasPrefix(l, "**") && strings.HasSuffix(l, "**")))
+
 		if !code {
 			l = strings.NewReplacer("**", "", "`", "").Replace(strings.TrimLeft(l, "# "))
 		} else {
 			l = "    " + strings.ReplaceAll(l, "\t", "    ")
 		}
+
 		lines = append(lines, overlay.Line{Text: i18n.Raw(l), Heading: heading})
 	}
+
 	return lines
 }
 
@@ -145,15 +154,18 @@ func (lang *language) spotItem(s assist.Spot) overlay.Item {
 		lang.jump(s)
 		return nil
 	}}
+
 	text, ok := lang.querySnapshot().Text(s.File)
 	if s.Dir != "" || !ok {
 		item.Detail = i18n.Raw(s.Dir)
 		return item
 	}
+
 	lines := source.NewLines(text)
 	line := lines.Line(s.Span.Start)
 	item.Title = i18n.Textf("%s:%d", s.File, line)
 	item.Detail = i18n.Raw(strings.TrimSpace(lines.Span(line).Of(text)))
+
 	return item
 }
 
@@ -198,13 +210,17 @@ func (lang *language) renameAt(at source.Place, then func(to string)) {
 		lang.message = problem(err)
 		return
 	}
+
 	if word == "" {
 		lang.message = pane.ShowStatus{Text: "there is no name to change under the cursor"}
 		return
 	}
+
 	lang.do(pane.Ask{
-		Title: i18n.Textf("Rename %s", word), Hint: "the new name, everywhere in the application",
-		Text: word, Then: func(to string) []pane.Intent {
+		Title: i18n.Textf("Rename %s", word),
+		Hint:  "the new name, everywhere in the application",
+		Text:  word,
+		Then: func(to string) []pane.Intent {
 			to = strings.TrimSpace(to)
 			if to != "" && to != word {
 				lang.renameTo(source.Place{File: at.File, Span: span}, word, to, func() { then(to) })
@@ -220,15 +236,20 @@ func (lang *language) renameTo(at source.Place, word, to string, then func()) {
 		lang.message = problem(err)
 		return
 	}
+
 	title := i18n.Textf("%s is now called %s", word, to)
+
 	if len(r.Recipes) == 0 {
 		lang.edits.changeThen(title, r.Change, then)
 		return
 	}
+
 	all := r.Change
 	all.Edits = append(all.Edits[:len(all.Edits):len(all.Edits)], r.Recipes...)
 	lang.do(pane.Choose{
-		Title: "Recipes mention it too", Lines: lang.mentions(r.Recipes), Options: []pane.Action{
+		Title: "Recipes mention it too",
+		Lines: lang.mentions(r.Recipes),
+		Options: []pane.Action{
 			act("rename.all", "a", "Rename in the recipes as well", "", func() {
 				lang.edits.changeThen(title, all, then)
 			}),
@@ -248,6 +269,7 @@ func (lang *language) mentions(edits []source.Edit) []i18n.Text {
 		if !ok {
 			continue
 		}
+
 		lines := source.NewLines(text)
 		n := lines.Line(e.Place.Span.Start)
 		line := i18n.Textf("%s:%d  %s", e.Place.File, n, strings.TrimSpace(lines.Span(n).Of(text)))
@@ -255,9 +277,11 @@ func (lang *language) mentions(edits []source.Edit) []i18n.Text {
 			out = append(out, line)
 		}
 	}
+
 	if more := len(out) - limit; more > 1 {
 		out = append(out[:limit], i18n.Textf("and %d lines more", more))
 	}
+
 	return out
 }
 
@@ -273,10 +297,12 @@ func (lang *language) changes() {
 		}
 		items = append(items, overlay.Item{Title: title, Detail: kinds[a.Kind], Do: do})
 	}
+
 	if items == nil {
 		lang.message = pane.ShowStatus{Text: pane.First(lang.snap.Packaged(at.File), "there are no refactorings here")}
 		return
 	}
+
 	lang.push(overlay.NewChoiceOf("Refactor here", items))
 }
 
@@ -298,15 +324,18 @@ func (lang *language) format() {
 	if !ok {
 		return
 	}
+
 	if reason := lang.snap.Packaged(file); reason != "" {
 		lang.message = pane.ShowStatus{Text: reason, Problem: true}
 		return
 	}
+
 	laid := assist.Of(file).Format(text)
 	if laid == text {
 		lang.message = pane.ShowStatus{Text: i18n.Textf("%s is already formatted", file)}
 		return
 	}
+
 	lang.texts.replace(file, text, laid)
 	lang.ran("formatted a file", "fmt", "-w", lang.file(file))
 	lang.message = pane.ShowStatus{Text: "formatted; ^Z undoes it"}
@@ -327,6 +356,7 @@ func (lang *language) explainCode(code diag.Code) {
 		lang.message = pane.ShowStatus{Text: i18n.Textf("there is no explanation of %s", string(code))}
 		return
 	}
+
 	lines := readable(p.In(lang.cfg.Language))
 	wrong, right := page.Headings(lang.cfg.Language)
 	lines = append(lines, example(wrong, p.ShownWrong, p.Wrong)...)
@@ -339,6 +369,7 @@ func example(title string, shown []string, files map[string]string) []overlay.Li
 	if len(shown) == 0 {
 		return nil
 	}
+
 	lines := []overlay.Line{{}, {Text: i18n.Raw(title), Heading: true}}
 	for _, name := range shown {
 		lines = append(lines, overlay.Line{Text: i18n.Raw(name), Off: true})
@@ -346,6 +377,7 @@ func example(title string, shown []string, files map[string]string) []overlay.Li
 			lines = append(lines, overlay.Line{Text: i18n.Raw("    " + strings.ReplaceAll(l, "\t", "    "))})
 		}
 	}
+
 	return lines
 }
 
@@ -358,17 +390,20 @@ func (lang *language) currentProblem() *diag.Problem {
 		}
 		return nil
 	}
+
 	at := lang.editor.Place()
 	file := lang.snap.Result.Files[at.File]
 	if file == nil {
 		return nil
 	}
+
 	line := file.Lines.Line(at.Span.Start)
 	for i, p := range lang.snap.Problems {
 		if spot, r := p.Spot(); spot.File == at.File && r.Start.Line <= line && line <= r.End.Line {
 			return &lang.snap.Problems[i]
 		}
 	}
+
 	return nil
 }
 
@@ -378,10 +413,12 @@ func (lang *language) nextProblem() {
 	if !ok {
 		return
 	}
+
 	if p.Place.IsZero() {
 		lang.focus("problems")
 		return
 	}
+
 	at, _ := p.Spot()
 	lang.depart()
 	lang.texts.openFile(pane.Open{File: at.File, Span: at.Span})
@@ -397,6 +434,7 @@ func (lang *language) renameSelected(r pane.Renames) {
 		lang.message = pane.ShowStatus{Text: "no file declares it", Problem: true}
 		return
 	}
+
 	word := at.Span.Of(text)
 	lang.renameAt(at, func(to string) {
 		if sel.Type != "" {

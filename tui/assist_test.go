@@ -62,6 +62,7 @@ func TestRename(t *testing.T) {
 	if !strings.Contains(p.text(instances), "instance of HAProxy2 {") {
 		t.Errorf("the instances:\n%s", p.text(instances))
 	}
+
 	p.See("No problems found.")
 	p.Keys("ctrl+s") // the folder is renamed when the files are saved
 	p.read("graph/HAProxy2/scripts/update.sh")

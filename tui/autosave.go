@@ -47,6 +47,7 @@ func (ss *sessions) scheduleAutosave() {
 func (ss *sessions) autosave() {
 	ws := ss.ws
 	snap := ss.snap
+
 	taken := ss.drafts.taken
 	ss.drafts.taken = nil
 	ss.later(func() tea.Msg {
@@ -56,6 +57,7 @@ func (ss *sessions) autosave() {
 				err = ss.cfg.Autosave.Forget(d)
 			}
 		}
+
 		return outcome(func() {
 			ss.drafts.set = false
 			ss.drafts.kept = snap
@@ -75,6 +77,7 @@ func (ss *sessions) switchDrafts(next *workspace.Workspace) {
 	if shelf == nil {
 		return
 	}
+
 	ss.drafts.kept = next.Snapshot()
 	ss.drafts.lost = nil
 	ss.later(func() tea.Msg {
@@ -82,11 +85,13 @@ func (ss *sessions) switchDrafts(next *workspace.Workspace) {
 		if before != nil {
 			err = shelf.Keep(before)
 		}
+
 		lost, unread := shelf.Lost(next)
 		return outcome(func() {
 			if err = errors.Join(err, unread); err != nil {
 				ss.message = problem(err)
 			}
+
 			if ss.ws == next && len(lost) > 0 {
 				ss.drafts.lost = lost
 				ss.offerLost()
@@ -111,6 +116,7 @@ func (ss *sessions) finalSave() error {
 	case ss.ws == nil:
 		return ss.cfg.Autosave.Close()
 	}
+
 	return errors.Join(ss.cfg.Autosave.Keep(ss.ws), ss.cfg.Autosave.Close())
 }
 
@@ -121,6 +127,7 @@ func (ss *sessions) offerLost() {
 	for _, t := range d.Texts {
 		lines = append(lines, i18n.Textf("  %s", t.File))
 	}
+
 	ss.do(pane.Choose{Title: "Unsaved text of an earlier time", Lines: lines, Options: append([]pane.Action{
 		act("lost.look", "l", "Look at it first", "", func() { ss.previewRestore(d) }),
 	}, ss.lostOptions(d)...)})
@@ -143,10 +150,12 @@ func (ss *sessions) previewRestore(d autosave.Draft) {
 			rows := text.Compare(doc.Text, t.Text, 3)
 			came, went := text.Tally(rows)
 			p.Sights = append(p.Sights, pane.Sight{
-				Title: i18n.Raw(t.File), Detail: i18n.Textf("lines: +%d -%d", came, went),
-				Rows: func() []text.Row { return rows },
+				Title:  i18n.Raw(t.File),
+				Detail: i18n.Textf("lines: +%d -%d", came, went),
+				Rows:   func() []text.Row { return rows },
 			})
 		}
+
 		return outcome(func() { ss.do(p) })
 	})
 }
@@ -160,16 +169,19 @@ func (ss *sessions) takeLost(d autosave.Draft) {
 			if ss.ws != ws {
 				return
 			}
+
 			if err := ss.edits.changeAndShow("The unsaved text is back", change); err != nil {
 				ss.message = problem(err)
 				return
 			}
+
 			if conflicts > 0 {
 				ss.message = pane.ShowStatus{
 					Text:    "The files changed since: where both did, both texts stand between the marks <<<<<<< and >>>>>>>.",
 					Problem: true,
 				}
 			}
+
 			ss.drafts.taken = append(ss.drafts.taken, d)
 			ss.answered(d)
 		})
@@ -199,6 +211,7 @@ func (ss *sessions) answered(d autosave.Draft) {
 			break
 		}
 	}
+
 	if len(ss.drafts.lost) > 0 {
 		ss.offerLost()
 	}

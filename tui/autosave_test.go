@@ -82,8 +82,10 @@ func TestLostTextIsDroppedOrMerged(t *testing.T) {
 		if err := shelf().Close(); err != nil {
 			t.Fatal(err)
 		}
+
 		return p
 	}
+
 	lose("dropped ")
 	p := open(dir)
 	p.Keys("d")
@@ -91,8 +93,10 @@ func TestLostTextIsDroppedOrMerged(t *testing.T) {
 	if inside(t, state) != 0 {
 		t.Errorf("%d files are kept", inside(t, state))
 	}
+
 	p = lose("# merged ")
 	p.write(mainGraph, strings.Replace(p.read(mainGraph), "port = 8080", "port = 9090", 1))
+
 	p = open(dir)
 	p.Keys("t")
 	if got := p.text(mainGraph); !strings.Contains(got, "# merged # The way in.") ||

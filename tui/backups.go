@@ -20,6 +20,7 @@ func (rs *runs) fetchBackups() {
 	if !ok || rs.option.Environment == "" {
 		return
 	}
+
 	rs.later(func() tea.Msg {
 		status, _ := server.Backups(context.Background()) // Promote says if the manager does not answer
 		found := promote.Backups{Status: status, Time: time.Now()}
@@ -37,6 +38,7 @@ func (rs *runs) showBackupKey() {
 	if !ok {
 		return
 	}
+
 	title := i18n.Textf("Key of the backups of %s", rs.option.Environment)
 	rs.askBackupKey(server, false, func(key string) {
 		c := pane.Choose{Title: title, Lines: []i18n.Text{i18n.Raw(key), "", present.BackupKeyAdvice}}
@@ -48,6 +50,7 @@ func (rs *runs) showBackupKey() {
 				rs.askBackupKey(server, true, func(string) { rs.fetchBackups() })
 			}),
 		}
+
 		rs.do(c)
 	})
 }

@@ -88,10 +88,12 @@ func (b *Bench) View() *live.View {
 	v.Printed = b.Log.End()
 	v.Silent = b.Silent
 	v.Question = b.Question
+
 	if b.Alter != nil {
 		v.Statuses = slices.Clone(v.Statuses)
 		b.Alter(&v)
 	}
+
 	return &v
 }
 
@@ -105,23 +107,28 @@ func (b *Bench) Propose(want *model.Application) func(context.Context) (live.Pla
 		if b.Planning != nil {
 			b.Planning()
 		}
+
 		p, _ := find(ctx)
 		if len(b.View().Reasons) == 0 {
 			p.Steps = append(p.Steps, PlanLines(strings.Split(cmp.Or(b.First, firstFakeStep),
 				"\n")...)...)
 			p.Doable++
 		}
+
 		p.Untrusted = b.Uses != "" && len(p.Steps) > 0
 		if p.Untrusted {
 			p.Steps = append(PlanLines(b.Uses), p.Steps...)
 		}
+
 		p.Restart = b.Restart
+
 		if b.First == BusyPort {
 			free := p
 			free.Steps = PlanLines("+ create everything  new", "/front gets port 8081")
 			p.Doable = 0
 			p.WithFreePorts = func(context.Context) (live.Plan, error) { return free, nil }
 		}
+
 		return b.withName(p), b.Refuses
 	}
 }
@@ -141,6 +148,7 @@ func (b *Bench) ProposeReload(ctx context.Context) (live.Plan, error) {
 		p.Steps = append(p.Steps, planline.Preparationf("restart %s", path))
 		p.Doable++
 	}
+
 	return p, err
 }
 
@@ -161,9 +169,11 @@ func (b *Bench) ProposeBack(ctx context.Context, release int) (live.Plan, error)
 	if b.Good == nil {
 		return live.Plan{}, i18n.Errorf("there are no other files with which everything was started")
 	}
+
 	p, err := b.Session.Propose(b.Good)(ctx)
 	p.Back = true
 	p.Release = release
+
 	return b.withName(p), err
 }
 
@@ -185,22 +195,29 @@ func (b *Bench) Accept(p live.Plan) live.Work {
 		b.Uses = ""
 		progress(i18n.Raw("doing it: " + strings.Repeat("a long step, ", 10)))
 		b.Applying = ctx
+
 		if b.During != nil {
 			b.During()
 		}
+
 		if b.Fails != nil {
 			return b.Fails
 		}
+
 		b.Session.Accept(p)
+
 		if b.Slow {
 			return nil
 		}
+
 		if _, over, _ := b.Applied(); !over {
 			b.rest()
 		}
+
 		b.Do(manager.DeployAndStart{})
 		b.Log.Add(live.Line{Path: "/back/mysql", Source: "start", Text: "ready for connections"})
 		b.Log.Add(live.Line{Path: "/front/haproxy", Source: "update", Text: "cannot reload", Bad: true})
+
 		return b.Refuses
 	}
 }
@@ -270,12 +287,15 @@ func PlanLines(texts ...string) (lines []planline.Line) {
 		case "1", "2", "3":
 			l.Kind = planline.Step
 		}
+
 		if strings.HasPrefix(text, "machines expire") {
 			l.Topic = planline.Expiry
 		}
+
 		l.Path = regexp.MustCompile(`\B/\S+`).FindString(text)
 		lines = append(lines, l)
 	}
+
 	return lines
 }
 

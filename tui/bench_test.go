@@ -61,6 +61,7 @@ func BenchmarkKeyInList(b *testing.B) {
 func BenchmarkKeyInText(b *testing.B) {
 	p := sit(b, "lamp", 200, 60)
 	p.goTo(mainGraph, "# The way in.")
+
 	keys := []tea.KeyPressMsg{tuitest.Press("x"), tuitest.Press("backspace")}
 	for i := 0; b.Loop(); i++ {
 		p.m.Update(keys[i%2])
@@ -107,6 +108,7 @@ func benchmarkList(b *testing.B, lines int) {
 	for strings.Count(gen.Graph(components), "\n") < lines {
 		components += components / 2
 	}
+
 	dir := b.TempDir()
 	files := gen.WithRecipes(gen.Application(components, components))
 	for name := range files {
@@ -114,24 +116,29 @@ func benchmarkList(b *testing.B, lines int) {
 			delete(files, name)
 		}
 	}
+
 	files[mainGraph] = gen.Graph(components)
 	for name, text := range files {
 		path := filepath.Join(dir, filepath.FromSlash(name))
 		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 			b.Fatal(err)
 		}
+
 		if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
 			b.Fatal(err)
 		}
 	}
+
 	p := sitAt(b, dir, 160, 50)
 	p.Keys("ctrl+end", "enter")
 	p.Paste("Mine {\n\tinstaller: script;\n\timports: \n}\n")
 	p.Keys("up", "up", "end")
 	p.Type("Soft")
+
 	if !strings.Contains(p.Screen(), "import all") {
 		b.Fatalf("the list is not open\n%s", p.Screen())
 	}
+
 	keys := []tea.KeyPressMsg{tuitest.Press("w"), tuitest.Press("backspace")}
 	for i := 0; b.Loop(); i++ {
 		p.m.Update(keys[i%2])

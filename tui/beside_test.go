@@ -19,10 +19,12 @@ func TestApplicationsSideBySide(t *testing.T) {
 		if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	p.command(">", "Open a folder")
 	p.Type(shop)
 	p.Keys("enter")
@@ -30,6 +32,7 @@ func TestApplicationsSideBySide(t *testing.T) {
 	if strings.Contains(p.Screen(), "exports the prefix Lamp") {
 		t.Error("the lamp is open beside")
 	}
+
 	p.command(">", "Show another open application")
 	p.See("Applications side by side", "Lamp")
 	p.Keys("enter")

@@ -32,15 +32,18 @@ func (rs *runs) goOn(change ...scenario.Step) {
 		rs.message = pane.ShowStatus{Text: off}
 		return
 	}
+
 	if rs.past.record {
 		rs.playOn(change)
 		return
 	}
+
 	v := rs.past.view
 	name := i18n.Textf("from %s", pane.Clock(v.Now))
 	for _, s := range change {
 		name = i18n.Join(", ", name, scenario.Describe(s))
 	}
+
 	again := rs.sim.Again(rs.branches.fresh, v.Past.Entry)
 	var world session.World
 	rs.jobs.work(i18n.Textf("going back to %s", pane.Clock(v.Now)), func(ctx context.Context, _ func(i18n.Text)) error {
@@ -78,6 +81,7 @@ func (rs *runs) perform(steps []scenario.Step) {
 				return
 			}
 		}
+
 		rs.showRun()
 	}
 }
@@ -105,26 +109,32 @@ func (rs *runs) changePast(change ...scenario.Step) bool {
 	if rs.past.view == nil {
 		return false
 	}
+
 	if off := rs.kind().Lacks(live.ChangePast); off != "" {
 		rs.message = pane.ShowStatus{Text: off}
 		return true
 	}
+
 	kept := i18n.Text("The run as it is now is kept: ^K h leads back to it.")
 	if rs.past.record {
 		kept = "A simulation goes on from there; the file of the trace stays as it is."
 	}
+
 	var lines []i18n.Text
 	for _, s := range change {
 		lines = append(lines, scenario.Describe(s))
 	}
+
 	rs.do(pane.Confirm{
-		Title: i18n.Textf("Go on from %s with a change?", pane.Clock(rs.past.view.Now)), Yes: true,
+		Title: i18n.Textf("Go on from %s with a change?", pane.Clock(rs.past.view.Now)),
+		Yes:   true,
 		Lines: append(lines, "", rs.prefs.withUserKeys(kept)),
 		Then: func() []pane.Intent {
 			rs.goOn(change...)
 			return nil
 		},
 	})
+
 	return true
 }
 
@@ -146,6 +156,7 @@ func (rs *runs) chooseBranch() {
 		title := i18n.Textf("%s: %s, %d of %d started", f.name, pane.Clock(v.Now), started, len(v.Statuses))
 		options = append(options, act(fmt.Sprintf("fork.%d", i), "", title, "", func() { rs.switchBranch(i) }))
 	}
+
 	rs.push(overlay.NewChoice(pane.Choose{
 		Title:   "Runs of this simulation",
 		Lines:   []i18n.Text{i18n.Textf("This one: %s", rs.branches.name)},
@@ -168,10 +179,12 @@ func (rs *runs) endBranch() bool {
 	if last < 0 {
 		return false
 	}
+
 	f := rs.branches.rest[last]
 	rs.branches.rest = rs.branches.rest[:last]
 	rs.branches.name = f.name
 	rs.showSession(f.sim)
 	rs.message = pane.ShowStatus{Text: i18n.Textf("that run has ended; this is the run %s", f.name)}
+
 	return true
 }

@@ -29,6 +29,7 @@ var frenchFormats = func() map[string]string {
 			}
 		}
 	}
+
 	return all
 }()
 
@@ -43,6 +44,7 @@ func HasFrench(text i18n.Text) bool {
 		}
 		return format
 	})
+
 	return len(known) > 0 && !slices.Contains(known, false)
 }
 
@@ -60,16 +62,20 @@ var englishPatterns = sync.OnceValue(func() (all []englishPattern) {
 		if strings.Contains(strings.ReplaceAll(french, "{|s}", "s"), strings.Trim(longest, " :;")) {
 			continue
 		}
+
 		for i, part := range parts {
 			parts[i] = regexp.QuoteMeta(part)
 		}
+
 		argument := `\S+`
 		if len(strings.Fields(strings.Join(parts, " "))) < 4 {
 			argument = `\S*[/0-9]\S*`
 		}
+
 		compile := func() *regexp.Regexp { return regexp.MustCompile("^" + strings.Join(parts, argument) + "$") }
 		all = append(all, englishPattern{longest, sync.OnceValue(compile)})
 	}
+
 	return all
 })
 
@@ -80,12 +86,14 @@ func isEnglish(text string) bool {
 	if english, known := checkedTexts.Load(text); known {
 		return english.(bool)
 	}
+
 	english := slices.ContainsFunc(strings.Split(text, "  "), func(column string) bool {
 		column = strings.TrimSpace(column)
 		return column != "" && slices.ContainsFunc(englishPatterns(), func(p englishPattern) bool {
 			return strings.Contains(column, p.longest) && p.whole().MatchString(column)
 		})
 	})
+
 	checkedTexts.Store(text, english)
 	return english
 }

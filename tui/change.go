@@ -49,6 +49,7 @@ func (ed *edits) carryOut(intent pane.Intent) bool {
 	default:
 		return false
 	}
+
 	return true
 }
 
@@ -65,20 +66,25 @@ func (ed *edits) changeThen(title i18n.Text, c source.Change, then func()) {
 	for i, f := range c.Files {
 		c.Files[i].Text = locale.File(ed.cfg.Language, f.Text)
 	}
+
 	ed.later(func() tea.Msg {
 		err := editable(ws, c.Edits) // reads files, so it runs outside of the loop
 		return outcome(func() {
 			if ed.ws != ws {
 				return
 			}
+
 			if err == nil && len(c.Edits)+len(c.Files)+len(c.Moves) > 0 {
 				err = ed.changeAndShow(title, c)
 			}
+
 			if err != nil {
 				ed.message = pane.ShowStatus{Text: i18n.Textf("%s: %v", title, err), Problem: true}
 				return
 			}
+
 			then()
+
 			for _, file := range c.UTF8 {
 				ed.recode(title, file)
 			}
@@ -99,6 +105,7 @@ func (ed *edits) recode(title i18n.Text, file string) {
 				ed.message = problem(err)
 				return
 			}
+
 			ed.refresh(snap)
 			ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)}
 			ed.record(&undoStep{title: title, back: func() {
@@ -132,6 +139,7 @@ func editable(ws *workspace.Workspace, edits []source.Edit) error {
 			return i18n.Errorf("%s: %s", name, doc.ReadOnly)
 		}
 	}
+
 	return nil
 }
 
@@ -172,10 +180,12 @@ func (ed *edits) record(d *undoStep) {
 // applyChange applies a change in memory, as one act of the workspace and one undo step in each file.
 func (ed *edits) applyChange(title i18n.Text, c source.Change) (*undoStep, error) {
 	before := ed.ws.Snapshot().FS
+
 	snap, err := ed.ws.Apply(c)
 	if err != nil {
 		return nil, err
 	}
+
 	ed.lastStep++
 	d := &undoStep{id: ed.lastStep, title: title, moves: c.Moves}
 	known := map[string]bool{}
@@ -184,7 +194,9 @@ func (ed *edits) applyChange(title i18n.Text, c source.Change) (*undoStep, error
 		if known[name] {
 			continue
 		}
+
 		known[name] = true
+
 		old, missing := fs.ReadFile(before, name)
 		now, _ := fs.ReadFile(snap.FS, renamed(name, c.Moves))
 		d.files = append(d.files, changedFile{
@@ -193,15 +205,19 @@ func (ed *edits) applyChange(title i18n.Text, c source.Change) (*undoStep, error
 			after:  string(now),
 			made:   missing != nil,
 		})
+
 		ed.editor.Update(pane.Show{File: name, Text: string(old)})
 		ed.editor.Update(pane.Replace{File: name, Text: string(now), Act: d.id}) // the workspace already has this text
 	}
+
 	for _, f := range c.Files {
 		d.files = append(d.files, changedFile{file: f.Name, after: f.Text, made: true, program: f.Executable})
 	}
+
 	ed.record(d)
 	ed.moved(pane.Moved{Moves: c.Moves})
 	ed.refresh(snap)
+
 	return d, nil
 }
 
@@ -210,9 +226,11 @@ func (ed *edits) moved(n pane.Moved) {
 	if len(n.Moves)+len(n.Gone) == 0 {
 		return
 	}
+
 	for _, d := range ed.steps {
 		d.follow(n.Moves)
 	}
+
 	ed.notify(n)
 }
 
@@ -246,16 +264,19 @@ func (ed *edits) beside(at source.Place) {
 // the first changed place.
 func (ed *edits) changeAndShow(title i18n.Text, c source.Change) error {
 	at := ed.editor.Place()
+
 	d, err := ed.applyChange(title, c)
 	if err != nil {
 		return err
 	}
+
 	var here []source.Edit
 	for _, e := range c.Edits {
 		if e.Place.File == at.File {
 			here = append(here, e)
 		}
 	}
+
 	switch {
 	case len(here) > 0 && len(d.files)+len(d.moves) > 1:
 		at.Span = source.Span{Start: after(here, at.Span.End)}
@@ -264,22 +285,26 @@ func (ed *edits) changeAndShow(title i18n.Text, c source.Change) error {
 	case len(c.Files) > 0:
 		at = source.Place{File: c.Files[0].Name}
 	}
+
 	if at.File != "" {
 		ed.showPlace(pane.Open{
 			File: renamed(at.File, c.Moves),
 			Span: source.Span{Start: at.Span.Start, End: at.Span.Start},
 		})
 	}
+
 	switch {
 	case len(c.Files)+len(d.moves) > 0:
 		title = i18n.Textf("%s: %s", title, d.count())
 	case len(d.files) > 1:
 		title = i18n.Textf("%s, in %d files", title, len(d.files))
 	}
+
 	ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)}
 	if len(c.Edits) > 0 && ed.layout.focus == "editor" {
 		ed.message.Text = i18n.Textf("%s; ^Z undoes it", title)
 	}
+
 	return nil
 }
 
@@ -294,6 +319,7 @@ func after(edits []source.Edit, at int) int {
 			now += s.Start - at
 		}
 	}
+
 	return now
 }
 
@@ -305,6 +331,7 @@ func (d *undoStep) count() i18n.Text {
 			made++
 		}
 	}
+
 	var parts []i18n.Text
 	for _, p := range []struct {
 		n    int
@@ -314,6 +341,7 @@ func (d *undoStep) count() i18n.Text {
 			parts = append(parts, i18n.Textf(p.what, p.n))
 		}
 	}
+
 	return i18n.Join(", ", parts...)
 }
 
@@ -341,11 +369,13 @@ func (ed *edits) undoLast() {
 		ed.message = pane.ShowStatus{Text: off}
 		return
 	}
+
 	if d.back != nil {
 		d.off = true
 		d.back()
 		return
 	}
+
 	ed.toggle(d, false)
 }
 
@@ -377,20 +407,24 @@ func (ed *edits) turn(d *undoStep, on bool) {
 		act.Moves = nil
 		snap, _ = ed.ws.Do(act)
 	}
+
 	d.off = !on
 	ed.moved(pane.Moved{Moves: act.Moves, Gone: act.Gone})
 	ed.refresh(snap)
 	ed.doAll(then)
+
 	ed.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", d.title)}
 	if on {
 		ed.message.Text = i18n.Textf("redone: %s", d.title)
 	}
+
 	if left != nil {
 		ed.message = pane.ShowStatus{
 			Text:    i18n.Textf("not undone, because they changed since: %s", strings.Join(left, ", ")),
 			Problem: true,
 		}
 	}
+
 	if err != nil {
 		ed.message = problem(err)
 	}
@@ -405,9 +439,11 @@ func (ed *edits) toggled(d *undoStep, on bool) (act workspace.Act, then []pane.I
 	if !on {
 		act.Moves = reversed(d.moves)
 	}
+
 	for _, f := range d.files {
 		data, missing := fs.ReadFile(ed.snap.FS, f.file)
 		now := string(data)
+
 		if f.made {
 			switch {
 			case on && missing != nil:
@@ -419,21 +455,26 @@ func (ed *edits) toggled(d *undoStep, on bool) (act workspace.Act, then []pane.I
 			case !on && missing == nil:
 				left = append(left, f.file)
 			}
+
 			continue
 		}
+
 		from := f.after
 		to := f.before
 		if on {
 			from, to = to, from
 		}
+
 		text, more, done := ed.editor.Turn(editor.Turn{File: f.file, Now: now, From: from, To: to, Act: d.id, On: on})
 		if !done {
 			left = append(left, f.file)
 			continue
 		}
+
 		act.Texts[f.file] = text
 		then = append(then, more...)
 	}
+
 	return act, then, left
 }
 

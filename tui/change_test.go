@@ -15,6 +15,7 @@ func TestTakeRenameBack(t *testing.T) {
 	for _, name := range p.ws.Snapshot().All {
 		was[name] = p.read(name)
 	}
+
 	p.goTo(mainGraph, "Tomcat {")
 	p.Keys("f2")
 	p.Type("Catalina")
@@ -23,6 +24,7 @@ func TestTakeRenameBack(t *testing.T) {
 	if n := strings.Count(p.Screen(), "settings.sh:5"); n != 1 {
 		t.Errorf("a line is shown %d times", n)
 	}
+
 	p.frame("mentions")
 	p.Keys("a")
 	p.Wait("renamed", func(string) bool { return strings.Contains(p.text(mainGraph), "\nCatalina {") })
@@ -30,6 +32,7 @@ func TestTakeRenameBack(t *testing.T) {
 	if at := p.m.Grid().Plain(); !strings.Contains(at, "graph/main.graph") {
 		t.Errorf("the user was led away\n%s", at)
 	}
+
 	p.command("", "graph/Catalina/scripts/run.sh")
 	p.Keys("ctrl+k", "u")
 	p.Wait("taken back", func(string) bool { return len(p.ws.Snapshot().Dirty) == 0 })
@@ -39,6 +42,7 @@ func TestTakeRenameBack(t *testing.T) {
 			t.Errorf("%s is not as it was", name)
 		}
 	}
+
 	p.See("graph/Tomcat/scripts/run.sh") // the open file has its old name again
 	p.Keys("ctrl+k", "u")
 	p.See("there is nothing to undo")
@@ -54,9 +58,11 @@ func TestTakeBackKeepsWhatWasTyped(t *testing.T) {
 	p.Keys("f2")
 	p.Type("gate")
 	p.Keys("enter")
+
 	if p.listed("Recipes mention it too") {
 		p.Keys("m")
 	}
+
 	p.See("gate")
 	p.goTo(mainGraph, "# The way in.")
 	p.Type("# mine\n")
@@ -93,6 +99,7 @@ func TestRenameIsOneAct(t *testing.T) {
 	for _, name := range p.ws.Snapshot().All {
 		was[name] = p.read(name)
 	}
+
 	same := func(when string) {
 		t.Helper()
 		for name, text := range was {
@@ -101,6 +108,7 @@ func TestRenameIsOneAct(t *testing.T) {
 			}
 		}
 	}
+
 	p.goTo(mainGraph, "Tomcat {")
 	p.Keys("f2")
 	p.Type("Catalina")
@@ -112,6 +120,7 @@ func TestRenameIsOneAct(t *testing.T) {
 	if dirty := p.ws.Snapshot().Dirty; len(dirty) > 0 {
 		t.Fatalf("left after undo: %v", dirty)
 	}
+
 	p.Keys("ctrl+y")
 	p.See("redone: Tomcat is now called Catalina")
 	p.command("", "instances/main.instances")
@@ -119,6 +128,7 @@ func TestRenameIsOneAct(t *testing.T) {
 	if dirty := p.ws.Snapshot().Dirty; len(dirty) > 0 {
 		t.Fatalf("left after undo in another file: %v", dirty)
 	}
+
 	p.Keys("ctrl+y")
 	same("done again")
 	p.Keys("ctrl+q")
@@ -129,6 +139,7 @@ func TestRenameIsOneAct(t *testing.T) {
 	if dirty := p.ws.Snapshot().Dirty; len(dirty) > 0 || !strings.Contains(p.read(mainGraph), "\nCatalina {") {
 		t.Fatalf("not all was saved: %v", dirty)
 	}
+
 	p.read("graph/Catalina/scripts/run.sh")
 	p.Keys("ctrl+z")
 	p.command(">", "Save everything, then quit")
@@ -163,16 +174,19 @@ func TestTakeNewFilesBack(t *testing.T) {
 	p.See("Redis")
 	p.frame("skeleton")
 	p.Keys("enter")
+
 	script := filepath.Join(p.dir, "graph", "Redis", "recipe.properties")
 	p.See("1 made")
 	p.frame("skeleton-made")
 	if _, err := os.Stat(script); err == nil {
 		t.Error("it is on the disk before it was saved")
 	}
+
 	p.Keys("ctrl+s")
 	if text, err := os.ReadFile(script); err != nil || !strings.Contains(string(text), "run = ") {
 		t.Errorf("no recipe was saved: %q, %v", text, err)
 	}
+
 	p.Keys("ctrl+k", "u")
 	p.See("graph/main.graph", "Redis {", "undone")
 	p.Keys("ctrl+k", "s")
@@ -206,6 +220,7 @@ func TestTabInSight(t *testing.T) {
 			p.command("", name)
 		}
 	}
+
 	p.command("", "commands/add-app.commands")
 	p.See(" add-app.commands │")
 }
@@ -216,6 +231,7 @@ func TestFirstInstance(t *testing.T) {
 	if err := os.Remove(filepath.Join(p.dir, "instances", "model.instances")); err != nil {
 		t.Fatal(err)
 	}
+
 	p.write("README.md", "away")
 	p.goTo(mainGraph, "VM {")
 	p.Keys("shift+f7")

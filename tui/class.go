@@ -38,6 +38,7 @@ func (ls *lessons) classItems() (items []overlay.Item) {
 		}
 		items = append(items, item)
 	}
+
 	return items
 }
 
@@ -54,15 +55,18 @@ func (ls *lessons) showClass() {
 	if ls.cfg.Course == nil {
 		ls.cfg.Course = ls.cfg.LoadCourse()
 	}
+
 	if ls.cfg.Course.Class == nil {
 		ls.message = pane.ShowStatus{Text: "a class needs a folder for your progress; set HOME", Problem: true}
 		return
 	}
+
 	m, err := ls.cfg.Course.Class.Membership()
 	if err != nil {
 		ls.do(pane.Read{Title: classTitle, Text: i18n.FromError(err)})
 		return
 	}
+
 	options := []pane.Action{actionWithIntent("class.join", "j", "Join with a code", "", ls.askCode("", m.Name))}
 	if m.Joined() {
 		options = []pane.Action{
@@ -71,13 +75,15 @@ func (ls *lessons) showClass() {
 			act("class.leave", "l", "Leave the class", "", ls.leaveClass),
 		}
 	}
+
 	ls.do(pane.Choose{Title: "Your class", Lines: []i18n.Text{m.Words(), "", class.Disclosure}, Options: options})
 }
 
 // correct returns a dialog that shows a mistake, and leads back to the question.
 func correct(err error, again pane.Ask) []pane.Intent {
 	return []pane.Intent{pane.Choose{
-		Title: "Not joined", Lines: []i18n.Text{i18n.FromError(err)},
+		Title:   "Not joined",
+		Lines:   []i18n.Text{i18n.FromError(err)},
 		Options: []pane.Action{actionWithIntent("class.correct", "c", "Correct it", "", again)},
 	}}
 }
@@ -97,11 +103,13 @@ func (ls *lessons) askName(code class.Code, name string) pane.Ask {
 		if _, err := class.ParseName(name); err != nil {
 			return correct(err, ls.askName(code, name))
 		}
+
 		link := ls.cfg.Course.Class
 		ls.later(func() tea.Msg {
 			err := link.Join(context.Background(), code, name)
 			return outcome(func() { ls.joined(err) })
 		})
+
 		return []pane.Intent{pane.ShowStatus{Text: "joining the class"}}
 	}}
 }
@@ -109,9 +117,11 @@ func (ls *lessons) askName(code class.Code, name string) pane.Ask {
 // joined shows the result on a page, which has no keys that a student who has gone on typing could hit.
 func (ls *lessons) joined(err error) {
 	ls.message = (pane.ShowStatus{})
+
 	if ls.ws == nil && ls.top() == nil {
 		ls.exercises()
 	}
+
 	if err != nil {
 		ls.do(pane.Read{Title: "Not joined", Text: i18n.FromError(err)})
 	} else if m, _ := ls.cfg.Course.Class.Membership(); m.Silent { // Join would have returned an error

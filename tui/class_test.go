@@ -31,6 +31,7 @@ func TestStudentChangesTheName(t *testing.T) {
 		Getenv: getenv(), Group: &workspace.Group{},
 		Course: &tui.Course{Course: course.Own(), Choose: true, Class: link, JustJoined: true, Last: 20},
 	}, new(*tui.Model))
+
 	p.See("Change my name")
 	p.Type("rAnn\n")
 	p.See("Promote and roll back")

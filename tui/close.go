@@ -25,6 +25,7 @@ func (rs *runs) closeActions() []pane.Action {
 func (rs *runs) askToEnd() {
 	where := rs.option.where()
 	keep := rs.labOption("end.close", "c", "Close: it keeps running", func() { rs.closeLab(func() {}) })
+
 	if rs.inEnvironment() {
 		rs.do(pane.Choose{Title: i18n.Textf("Close %s?", where), Options: []pane.Action{
 			keep,
@@ -33,8 +34,10 @@ func (rs *runs) askToEnd() {
 		}})
 		return
 	}
+
 	rs.do(pane.Choose{
-		Title: i18n.Textf("Undeploy everything in %s?", where), Lines: consent.Destruction(rs.run.View()),
+		Title: i18n.Textf("Undeploy everything in %s?", where),
+		Lines: consent.Destruction(rs.run.View()),
 		Options: []pane.Action{
 			act("end.stay", "n", "No", "", func() {}),
 			rs.labOption("end.down", "y", "Yes", func() { rs.removeLab(func() {}) }),
@@ -56,8 +59,9 @@ func (rs *runs) labOption(id, key string, title i18n.Text, do func()) pane.Actio
 // destroy asks for confirmation, then removes everything that was deployed. An environment needs its name.
 func (rs *runs) destroy() {
 	c := pane.Confirm{
-		Title: i18n.Textf("Destroy %s?", rs.option.where()), Lines: consent.Destruction(rs.run.View()),
-		Name: rs.option.Environment,
+		Title: i18n.Textf("Destroy %s?", rs.option.where()),
+		Lines: consent.Destruction(rs.run.View()),
+		Name:  rs.option.Environment,
 	}
 	rs.confirm(c, func() { rs.removeLab(func() {}) })
 }
@@ -68,28 +72,36 @@ func (rs *runs) confirmLeave(then func()) {
 	if rs.askToLeave(func() { rs.confirmLeave(then) }) {
 		return
 	}
+
 	if rs.lab == nil || rs.attached {
 		rs.closeLab(then)
 		return
 	}
+
 	c := pane.Choose{Title: i18n.Textf("Leave %s?", rs.option.where())}
 	stay := act("leave.stay", "n", "Cancel", "", func() {})
+
 	keep := act("leave.keep", "k", i18n.Textf("Keep the machines running; %s opens them again",
 		rs.option.again()), "", func() {
 		rs.closeLab(then)
 	})
+
 	if rs.lostFile(rs.option) {
 		keep.Title = "Close: it keeps running"
 	}
+
 	c.Options = []pane.Action{keep, stay}
+
 	if costs := present.Costs(rs.lab.View().Waiting()); costs != "" {
 		c.Lines = []i18n.Text{costs}
 	}
+
 	if !rs.inEnvironment() {
 		down := rs.labOption("leave.down", "t", "Undeploy it", func() { rs.removeLab(then) })
 		c.Lines = consent.Losses(rs.run.View(), "")
 		c.Options = []pane.Action{stay, down, keep}
 	}
+
 	rs.do(c)
 }
 
@@ -99,13 +111,16 @@ func (rs *runs) closeLab(then func()) {
 		then()
 		return
 	}
+
 	l := rs.option
 	after := rs.running(l, i18n.Textf("%s keeps running; %s opens it again", l.where(), l.again()))
+
 	runs := !rs.lab.View().Empty()
 	rollout := rs.lab.View().Rollout
 	if !runs {
 		after = i18n.Textf("%s is closed", l.where())
 	}
+
 	rs.endLab(i18n.Textf("leaving %s", l.where()), rs.lab.Leave(), after, func() {
 		rs.noteDeployed(l, runs)
 		rs.noteRollout(l, rollout)
@@ -117,17 +132,21 @@ func (rs *runs) closeLab(then func()) {
 func (rs *runs) removeLab(then func()) {
 	l := rs.option
 	deployed := rs.deployed()
+
 	after := i18n.Textf("%s is undeployed; %s runs it again", l.where(), l.again())
 	if rs.lostFile(l) {
 		after = i18n.Textf("undeployed %s", l.where())
 	}
+
 	rs.endLab(i18n.Textf("undeploying %s", l.where()), rs.lab.End(), after, func() {
 		rs.noteDeployed(l, false)
 		rs.panes["promote"].Update(promote.Destroyed{Lab: l.Name, Environment: l.Environment})
 		rs.ran(i18n.Textf("undeployed %s", l.where()), "down", deployed)
+
 		if l.Environment != "" {
 			rs.offerCleanup(l.Environment, false)
 		}
+
 		then()
 	})
 }
@@ -140,10 +159,13 @@ func (rs *runs) endLab(what i18n.Text, last live.Work, after i18n.Text, then fun
 			rs.failed(what, err)
 			return
 		}
+
 		rs.runEnded(after)
+
 		if removed {
 			rs.do(pane.Read{Title: "Removed, but not every recipe succeeded", Text: unclean.Words()})
 		}
+
 		then()
 	})
 }

@@ -28,20 +28,24 @@ func TestCommandsTellTheSameStory(t *testing.T) {
 	p.choose("/app1")
 	p.Keys("!", "k")
 	p.WaitRest()
+
 	line := p.copied("enter")
 	told, ok := strings.CutPrefix(line, `printf '%s\n' `)
 	told, _, also := strings.Cut(told, " | roboconf sim --seed 1 --scenario - DIR")
 	if !ok || !also {
 		t.Fatalf("copied %q", line)
 	}
+
 	var lines []string
 	for _, quoted := range regexp.MustCompile(`'[^']*'|\S+`).FindAllString(told, -1) {
 		lines = append(lines, strings.Trim(quoted, "'"))
 	}
+
 	story, err := scenario.Parse("", strings.Join(lines, "\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	report := simulator.Run(p.ws.Snapshot().Result.App, simulator.Options{Seed: 1, Scenario: story})
 	had := p.entries()
 	for i := range had.Len() {

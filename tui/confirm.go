@@ -19,13 +19,16 @@ func (rs *runs) confirmSteps(steps []scenario.Step, then func()) {
 		then()
 		return
 	}
+
 	c := pane.Confirm{Title: i18n.Textf("Do this in %s?", rs.option.where())}
 	for _, s := range steps {
 		c.Lines = append(append(c.Lines, scenario.Describe(s)), consent.Effects(v, s)...)
 	}
+
 	if highest == consent.Disrupts {
 		c.Name = rs.option.Environment
 	}
+
 	rs.confirm(c, then)
 }
 
@@ -46,13 +49,16 @@ func (rs *runs) confirm(c pane.Confirm, then func()) {
 		if rs.run != run {
 			return nil
 		}
+
 		if run != nil {
 			run.Confirm(c.Name)
 			defer run.Confirm("")
 		}
+
 		then()
 		return nil
 	}
+
 	rs.do(c)
 }
 

@@ -17,6 +17,7 @@ import (
 // untouched runs do, and fails if anything reaches the open lab.
 func (p *labour) untouched(do func()) {
 	p.t.Helper()
+
 	lab := p.lab
 	done := len(p.lab.Done)
 	do()
@@ -40,6 +41,7 @@ func TestEditsStayOutOfAnEnvironment(t *testing.T) {
 		p.See("Do this in staging?", "add instance /app4")
 		p.Keys("enter") // the default is no
 	})
+
 	p.Keys("f5", "enter", "y")
 	p.See("●16/16")
 }
@@ -75,12 +77,14 @@ func TestPromoteAsksForAPlanThatWasNotSeen(t *testing.T) {
 // Every key that changes an environment shows what it does and asks. What may stop something needs the name.
 func TestOperationsInAnEnvironmentAsk(t *testing.T) {
 	const name = "To confirm, type staging"
+
 	operation := func(line string) func(*labour) {
 		return func(p *labour) {
 			p.command("", "any operation")
 			p.Type(line + "\n")
 		}
 	}
+
 	keys := func(keys ...string) func(*labour) { return func(p *labour) { p.Keys(keys...) } }
 	for _, tt := range []struct {
 		shown, asks string
@@ -114,6 +118,7 @@ func TestOperationsInAnEnvironmentAsk(t *testing.T) {
 					p.Keys("y", "enter", "backspace")
 				}
 			})
+
 			done := len(p.lab.Done)
 			p.Type(map[string]string{name: "staging\n", "Yes": "y"}[tt.asks])
 			p.Miss("Do this in staging?")
@@ -130,13 +135,16 @@ func TestRemedyInAnEnvironmentAsks(t *testing.T) {
 	p.lab.Do(manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped})
 	p.hear()
 	p.choose("/app1/tomcat/guestbook")
+
 	p.untouched(func() {
 		p.Keys("w", "d")
 		p.See("Do this in staging?", "start /back/mysql")
 	})
+
 	p.Keys("y")
 	p.hear()
 	p.See("●10/10")
+
 	p.untouched(func() {
 		p.Keys("ctrl+k", "u")
 		p.See("stop /back/mysql", "type staging")
@@ -165,6 +173,7 @@ func TestEnvironmentIsClosedNotDestroyed(t *testing.T) {
 			t.Errorf("%v: staging was %q\n%s", tt.keys, staging.Left, p.Screen())
 		}
 	}
+
 	for _, keys := range [][]string{{"x"}, {"shift+f5", "x"}} {
 		p := push(t, 80, 24)
 		p.untouched(func() {
@@ -172,10 +181,12 @@ func TestEnvironmentIsClosedNotDestroyed(t *testing.T) {
 			p.See("Destroy staging?", "4 machines will be removed", "type staging")
 			p.Keys("y", "enter", "backspace")
 		})
+
 		p.Type("staging\n")
 		if p.lab.Left != "taken down" {
 			t.Errorf("%v: staging was %q", keys, p.lab.Left)
 		}
+
 		p.Miss("is deployed")
 	}
 }
@@ -189,10 +200,12 @@ func TestPromoteRollsBack(t *testing.T) {
 	p.countApps("2", "3")
 	p.Keys("f5", "f5", "y")
 	p.See("●13/13")
+
 	p.untouched(func() {
 		p.Keys("b")
 		p.See("Return staging to its last good version?", "undeploy /app3", "type staging")
 	})
+
 	p.Type("staging\n")
 	p.hear()
 	p.See("●10/10")
@@ -268,6 +281,7 @@ func TestPromoteWithoutAnswerOfTheManager(t *testing.T) {
 			{Lab: "staging", Environment: "staging", Title: "staging", Unknown: "its manager did not answer in time"},
 		}}, nil
 	}
+
 	p.Keys("ctrl+k", "3")
 	p.See("? staging", "It is not known whether it is deployed", "Press Enter to open")
 	p.Keys("enter")
@@ -288,11 +302,13 @@ func TestManagerRestartsAfterConfirmation(t *testing.T) {
 	if p.lab != old || old.Left != "" {
 		t.Fatal("the manager was restarted without a confirmation")
 	}
+
 	done := len(old.Done)
 	p.Keys("f5", "f5", "y")
 	if p.lab == old || old.Left != "left" || len(old.Done) != done || len(p.lab.Done) == 0 {
 		t.Errorf("the old manager was %q and got %q; the new one got %q", old.Left, old.Done[done:], p.lab.Done)
 	}
+
 	p.See("STAGING", "●13/13")
 }
 
@@ -314,10 +330,12 @@ func TestOutdatedRestartShowsTheNewPlan(t *testing.T) {
 			if before {
 				return nil, live.ErrOtherPlan
 			}
+
 			lab, err := p.open(ctx, p.dir, progress)
 			p.lab.Fails = live.ErrOtherPlan
 			return lab, err
 		}
+
 		p.countApps("2", "3")
 		p.Keys("f5", "f5", "y")
 		p.See("Do this in staging?", want, "This is the new one.")
@@ -331,10 +349,12 @@ func TestOnlyTypedNamesAreSent(t *testing.T) {
 	lab := p.lab
 	lab.Names = nil
 	lab.Question = &live.Question{Words: "stop all", Name: "staging", Retry: func() { lab.Do(manager.StopAll{}) }}
+
 	p.untouched(func() {
 		p.hear()
 		p.See("Do this in staging?", "stop all", "To confirm, type staging")
 	})
+
 	p.Type("staging\n")
 	p.hear()
 	p.Miss("To confirm")

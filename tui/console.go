@@ -44,7 +44,8 @@ func (rs *runs) reportConsole(url string, err error) {
 		rs.message = problem(err)
 	case err != nil:
 		rs.do(pane.Confirm{
-			Title: "Copy the link to the console?", Yes: true,
+			Title: "Copy the link to the console?",
+			Yes:   true,
 			Lines: []i18n.Text{
 				"No browser could be started.", "The link logs in once, within 10 minutes.",
 				"roboconf open --print prints one.",

@@ -22,11 +22,13 @@ const (
 // sitInCrowd opens a lab of many machines, with all instances started and a long log.
 func sitInCrowd(t testing.TB) *labour {
 	t.Helper()
+
 	dir := t.TempDir()
 	var text strings.Builder
 	for n := range crowd / 2 {
 		fmt.Fprintf(&text, "instance of VM {\n\tname: vm%d;\n\n\tinstance of Server {\n\t\tname: server;\n\t}\n}\n", n)
 	}
+
 	for name, text := range map[string]string{
 		"descriptor/application.properties": "" +
 			"name = Crowd\nversion = 1.0\ndsl-id = roboconf-1.0\n\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
@@ -38,13 +40,16 @@ func sitInCrowd(t testing.TB) *labour {
 		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	p := sitInLabAt(t, dir, 160, 50)
 	p.Keys("f5", "l")
 	p.See(fmt.Sprintf("●%d/%[1]d", crowd))
+
 	for n := range printed {
 		p.lab.Log.Add(live.Line{
 			Path:   fmt.Sprintf("/vm%d/server", n%(crowd/2)),
@@ -52,6 +57,7 @@ func sitInCrowd(t testing.TB) *labour {
 			Text:   fmt.Sprintf("request %d was answered", n),
 		})
 	}
+
 	p.hear()
 	return p
 }
@@ -63,6 +69,7 @@ func TestCrowd(t *testing.T) {
 	for n := range 40 {
 		p.Resize(60+n*3, 15+n)
 	}
+
 	p.Resize(160, 50)
 	p.See(fmt.Sprintf("request %d was answered", printed-1))
 	p.Keys("home")
@@ -92,6 +99,7 @@ func BenchmarkCrowd(b *testing.B) {
 				next(n)
 				p.m.View()
 			}
+
 			var m runtime.MemStats
 			runtime.GC()
 			runtime.ReadMemStats(&m)

@@ -42,10 +42,12 @@ func (rs *runs) findRemedy(page *overlay.Page, path string) {
 	if s, there := v.Status(path); !there || s.State == lifecycle.DeployedStarted {
 		return
 	}
+
 	heading := overlay.Line{Text: "The smallest fix", Heading: true}
 	page.Amend([]overlay.Line{{}, heading, {Text: "Searching with simulations; this may take a moment.", Off: true}})
 	s := &remedySearch{page: page}
 	rs.search = s
+
 	trial := rs.trials()
 	graph := v.App.Graph
 	now := rs.cfg.Now
@@ -61,11 +63,14 @@ func (rs *runs) findRemedy(page *overlay.Page, path string) {
 				})
 				return
 			}
+
 			lines := append([]overlay.Line{{}, heading}, rs.remedyLines(c)...)
+
 			if v.Past != nil && rs.kind().Lacks(live.ChangePast) != "" {
 				page.Amend(lines)
 				return
 			}
+
 			page.Amend(lines, act("why.cure", "d", "does it", "", func() { rs.applyRemedy(c) }))
 		})
 	})
@@ -79,11 +84,13 @@ func (rs *runs) remedyLines(c whatif.Fix) []overlay.Line {
 		if len(c.Changes) > 1 {
 			text = i18n.Textf("%d. %s", i+1, text)
 		}
+
 		lines = append(lines, overlay.Line{Text: text}, overlay.Line{
 			Text: i18n.Textf("because %s", one.Why),
 			Off:  true,
 		})
 	}
+
 	return append(lines, overlay.Line{
 		Text: i18n.Textf("Tried in a simulation: it is started after %s.", span(c.After)),
 		Off:  true,
@@ -98,6 +105,7 @@ func remedyText(c whatif.Change) i18n.Text {
 	case c.Loosened != nil:
 		return i18n.Textf("Make the import of %s by %s optional", c.Loosened.Prefix, c.Loosened.Component)
 	}
+
 	switch s := c.Steps[0].(type) {
 	case scenario.Do:
 		switch op := s.Op.(type) {
@@ -114,6 +122,7 @@ func remedyText(c whatif.Change) i18n.Text {
 			return i18n.Textf("End the faults of the machine %s", f.Machine)
 		}
 	}
+
 	return i18n.Textf("%s", c)
 }
 
@@ -141,6 +150,7 @@ func (rs *runs) applyRemedy(c whatif.Fix) {
 			steps, words = append(steps, one.Steps...), append(words, remedyText(one))
 		}
 	}
+
 	switch {
 	case past:
 		rs.goOn(steps...)
@@ -160,26 +170,33 @@ func (rs *runs) performUndoable(title i18n.Text, steps []scenario.Step) {
 			rs.message = pane.ShowStatus{Text: "another run is shown than the one that was asked", Problem: true}
 			return
 		}
+
 		rs.operate(undoOps(before, steps)...)
+
 		if rs.top() == nil && !rs.message.Problem {
 			rs.message = pane.ShowStatus{Text: i18n.Textf("undoing: %s", title)}
 		}
 	}
+
 	if sim != nil {
 		back = func() {
 			if rs.sim != sim {
 				rs.message = pane.ShowStatus{Text: "another run is shown than the one that was asked", Problem: true}
 				return
 			}
+
 			rs.current() // records the latest entries
 			rs.past.view = rs.past.tape.At(before.Len - 1)
 			rs.goOn()
 		}
 	}
+
 	rs.perform(steps)
+
 	if rs.message.Problem {
 		return
 	}
+
 	rs.message = pane.ShowStatus{Text: i18n.Textf("on its way: %s", title)}
 	if sim != nil || len(undoOps(before, steps)) > 0 { // healing a machine cannot be undone
 		rs.edits.record(&undoStep{title: title, back: back})
@@ -201,12 +218,14 @@ func undoOps(before *live.View, steps []scenario.Step) []manager.Op {
 		default:
 			continue
 		}
+
 		gone := "" // everything on an undeployed machine is gone too
 		for _, s := range before.Statuses {
 			if (s.Path != top && !strings.HasPrefix(s.Path, top+"/")) ||
 				(gone != "" && strings.HasPrefix(s.Path, gone+"/")) {
 				continue
 			}
+
 			switch s.State {
 			case lifecycle.NotDeployed:
 				gone = s.Path
@@ -216,5 +235,6 @@ func undoOps(before *live.View, steps []scenario.Step) []manager.Op {
 			}
 		}
 	}
+
 	return ops
 }

@@ -21,22 +21,27 @@ func TestClosingThePageEndsTheSearch(t *testing.T) {
 	d.Keys("f5")
 	d.WaitRest()
 	d.m.runs.run.Do(manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped})
+
 	for d.m.runs.sim.Awake() {
 		d.m.runs.sim.Advance(time.Second)
 	}
+
 	worlds := 0
 	d.m.runs.branches.fresh = func() session.World {
 		worlds++
 		return simulator.New(d.m.snap.Result.App, simulator.Options{Seed: 1})
 	}
+
 	for _, closed := range []bool{true, false} {
 		worlds = 0
 		d.m.runs.explain("/back/mysql")
 		search := d.m.cmds[len(d.m.cmds)-1]
 		d.m.cmds = nil
+
 		if closed {
 			d.m.handle(tea.KeyPressMsg{Code: tea.KeyEscape})
 		}
+
 		d.m.handle(search())
 		if closed != (worlds == 0) {
 			t.Errorf("closed %v: %d simulations", closed, worlds)
@@ -54,6 +59,7 @@ func TestReturning(t *testing.T) {
 		{Path: "/a/z/1", State: lifecycle.NotDeployed},
 		{Path: "/ab", Machine: true, State: lifecycle.NotDeployed},
 	}}
+
 	for _, tt := range []struct {
 		step scenario.Step
 		want string
@@ -67,6 +73,7 @@ func TestReturning(t *testing.T) {
 		for _, op := range undoOps(before, []scenario.Step{tt.step}) {
 			got += scenario.Words(op) + "\n"
 		}
+
 		if got != tt.want {
 			t.Errorf("%v: %q, want %q", tt.step, got, tt.want)
 		}

@@ -13,6 +13,7 @@ import (
 // undoes it.
 func TestCureStory(t *testing.T) {
 	t.Parallel()
+
 	for _, size := range seed.Sample(sizes, 3) {
 		t.Run(fmt.Sprintf("%dx%d", size[0], size[1]), func(t *testing.T) {
 			p := sit(t, "lamp", size[0], size[1])
@@ -43,6 +44,7 @@ func (p *driver) startsWhatIsMissing() {
 	if p.state("/back/mysql") != lifecycle.DeployedStopped {
 		p.t.Errorf("taken back, the database is %v", p.state("/back/mysql"))
 	}
+
 	p.Keys("shift+f5")
 	p.See("●10/10")
 }

@@ -29,11 +29,14 @@ type Deployment struct {
 // names the others. only is the environment to attach to, "" for the lab; nil for any.
 func (rs *runs) findDeployments(only *string) {
 	ws := rs.ws
+
 	cfg := rs.cfg
 	if cfg.Deployments == nil {
 		return
 	}
+
 	cfg.Preferences = maps.Clone(cfg.Preferences)
+
 	rs.later(func() tea.Msg {
 		last := cmp.Or(only, loadedState(cfg, ws.Dir()).Open)
 		found := deploymentsOf(cfg, ws.Dir(), last)
@@ -41,10 +44,12 @@ func (rs *runs) findDeployments(only *string) {
 			if rs.ws != ws {
 				return
 			}
+
 			for _, d := range found {
 				rs.noteDeployed(d.Lab, true)
 				rs.noteRollout(d.Lab, d.Rollout)
 			}
+
 			attaches := func(d Deployment) bool {
 				return d.Attach != nil && !rs.lostFile(d.Lab) && (only == nil || d.Lab.Environment == *only)
 			}
@@ -72,6 +77,7 @@ func deploymentsOf(cfg Config, dir string, last *string) []Deployment {
 			}
 		}
 	}
+
 	rank := func(d Deployment) int { return slices.Index([]bool{wasOpen(d), d.Rollout.HasSteps(), true}, true) }
 	slices.SortStableFunc(found, func(a, b Deployment) int { return rank(a) - rank(b) })
 	return found
@@ -83,15 +89,19 @@ const rolloutPause = 30 * time.Second
 // noteRollout keeps the rollout of an environment for the title, and follows it until its end.
 func (rs *runs) noteRollout(l Lab, r manager.RolloutStatus) {
 	ws := rs.ws
+
 	known := rs.rollouts
 	_, followed := known[l.Environment]
 	if l.Find == nil || (!followed && !r.HasSteps()) {
 		return
 	}
+
 	known[l.Environment] = r
+
 	if followed {
 		return
 	}
+
 	scan := func() tea.Msg {
 		d, _ := l.Find(context.Background(), ws.Dir())
 		return outcome(func() {
@@ -101,6 +111,7 @@ func (rs *runs) noteRollout(l Lab, r manager.RolloutStatus) {
 			}
 		})
 	}
+
 	rs.later(rs.cfg.After(rolloutPause, func(time.Time) tea.Msg { return outcome(func() { rs.later(scan) }) }))
 }
 
@@ -112,11 +123,13 @@ func (rs *runs) rolloutTitle(r manager.RolloutStatus) i18n.Text {
 	case r.HasSteps():
 		return present.RolloutProgress(r)
 	}
+
 	for _, l := range rs.deployedIn {
 		if r := rs.rollouts[l.Environment]; r.HasSteps() && !rs.isOpen(l) {
 			return i18n.Textf("%s: %s", l.where(), present.RolloutLabel(r))
 		}
 	}
+
 	return ""
 }
 
@@ -142,14 +155,17 @@ func (rs *runs) attach(d Deployment) {
 		if err != nil {
 			return nil
 		}
+
 		return outcome(func() {
 			if rs.ws != ws || rs.current() != nil || rs.jobs.job != nil {
 				rs.discard(lab)
 				return
 			}
+
 			rs.adopt(lab, d.Lab)
 			rs.attached = true
 			rs.fetchLag()
+
 			if rs.layout.lens == Promote {
 				rs.panes["promote"].Update(promote.Requested(false)) // it selects another row
 				rs.runPreflight()
@@ -187,10 +203,12 @@ func (rs *runs) labOff(l Lab) i18n.Text {
 // removed it.
 func (rs *runs) forgetRemovedLab() {
 	ws := rs.ws
+
 	find := rs.cfg.Deployments
 	if find == nil || rs.inLocalLab() {
 		return
 	}
+
 	rs.later(func() tea.Msg {
 		found := find(context.Background(), ws.Dir())
 		exists := slices.ContainsFunc(found, func(d Deployment) bool { return d.Lab.Environment == "" })
@@ -207,12 +225,14 @@ func (rs *runs) deployedTitle() i18n.Text {
 	if rollout := rs.rolloutTitle(manager.RolloutStatus{}); rollout != "" {
 		return rollout
 	}
+
 	switch len(rs.deployedIn) {
 	case 0:
 		return ""
 	case 1:
 		return i18n.Textf("%s is deployed", rs.deployedIn[0].where())
 	}
+
 	return i18n.Plural(len(rs.deployedIn), "%d deployment", "%d deployments")
 }
 
@@ -222,6 +242,7 @@ func (rs *runs) recheckDeployed() {
 	if rs.rechecks || rs.cfg.DeploymentsEvery == 0 || rs.run != nil || !slices.ContainsFunc(rs.deployedIn, isLab) {
 		return
 	}
+
 	rs.rechecks = true
 	rs.later(rs.cfg.After(rs.cfg.DeploymentsEvery, func(time.Time) tea.Msg {
 		return outcome(func() {

@@ -26,9 +26,11 @@ func TestOnlyTheHostThatWasOpenIsAsked(t *testing.T) {
 				return in(name), name == "far"
 			}}
 		}
+
 		for _, d := range deploymentsOf(cfg, "", c.last) {
 			found = append(found, d.Lab.Environment)
 		}
+
 		if !slices.Equal(asked, c.asked) || !slices.Equal(found, c.found) {
 			t.Errorf("asked %q and found %q, want %q and %q", asked, found, c.asked, c.found)
 		}

@@ -22,6 +22,7 @@ import (
 // designShop builds an application by keys, from the first screen.
 func designShop(t *testing.T) *driver {
 	t.Helper()
+
 	p := &driver{t: t, dir: filepath.Join(t.TempDir(), "shop")}
 	p.Driver = drive(t, 80, 24, tui.Config{Seed: 1, Getenv: getenv(), Create: scaffold.WithParents}, &p.m)
 	p.Type("n" + p.dir + "\n")
@@ -30,19 +31,23 @@ func designShop(t *testing.T) *driver {
 	p.See("added web, with its code in app.py")
 	p.Type("a\npython3 worker.py\n\n")
 	p.See("added worker")
+
 	return p
 }
 
 func (p *driver) connections() string {
 	p.t.Helper()
+
 	r, problems := check.Dir(os.DirFS(p.dir), load.Options{})
 	for _, problem := range problems {
 		p.t.Errorf("%s: %s", problem.Place.File, problem.Message(diag.English))
 	}
+
 	var all []string
 	for _, d := range services.Of(r.App).Dependencies {
 		all = append(all, d.From+">"+d.To)
 	}
+
 	slices.Sort(all)
 	return strings.Join(all, " ")
 }
@@ -57,6 +62,7 @@ func TestDesignFromNothingByKeys(t *testing.T) {
 	if got := p.connections(); got != "haproxy>web web>postgresql web>rabbitmq worker>postgresql worker>rabbitmq" {
 		t.Errorf("the connections are %s", got)
 	}
+
 	p.Type(">")
 	p.See("Nothing was changed", "haproxy publishes")
 	p.Keys("esc", "ctrl+o")
@@ -102,6 +108,7 @@ func TestDesignWithTheMouse(t *testing.T) {
 		t.Fatalf("no %s in\n%s", text, p.Screen())
 		return tea.Mouse{}
 	}
+
 	from := on("worker", tea.MouseLeft)
 	to := on("web", tea.MouseLeft)
 	p.Send(tea.MouseClickMsg(from))
@@ -138,6 +145,7 @@ func TestDesignKeepsKeysThatAreTypedAhead(t *testing.T) {
 	if got := p.connections(); got != "haproxy>web mail>postgresql web>postgresql worker>postgresql" {
 		t.Errorf("the connections are %s", got)
 	}
+
 	p.TypeAhead(">\n\n") // they do not close the refusal
 	p.See("Nothing was changed")
 	p.Keys("esc")

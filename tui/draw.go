@@ -42,9 +42,11 @@ func (m *Model) clickArea(x, y int) bool {
 // View returns the frame. It draws only if something has changed.
 func (m *Model) View() tea.View {
 	v := m.face()
+
 	if m.frame == "" {
 		m.frame = m.grid.Render()
 	}
+
 	v.Content = m.frame
 	return v
 }
@@ -56,17 +58,21 @@ func (m *Model) face() tea.View {
 		m.dirty = false
 		m.frame = ""
 	}
+
 	var v tea.View
 	v.AltScreen = true
 	v.Cursor = m.cursor
 	v.ReportFocus = m.prefs.rings()
+
 	v.WindowTitle = "roboconf"
 	if m.ws != nil {
 		v.WindowTitle = "roboconf " + filepath.Base(m.ws.Dir())
 	}
+
 	if m.prefs.mouse {
 		v.MouseMode = tea.MouseModeCellMotion
 	}
+
 	return v
 }
 
@@ -77,9 +83,11 @@ func (m *Model) draw() {
 	if m.grid == nil || m.grid.Bounds() != (cell.Rect{W: m.layout.w, H: m.layout.h}) {
 		m.grid = cell.New(m.layout.w, m.layout.h)
 	}
+
 	m.grid.Clear()
 	m.clickAreas = m.clickAreas[:0]
 	m.cursor = nil
+
 	switch {
 	case sizeOf(m.layout.w, m.layout.h) == tiny:
 		m.drawTiny()
@@ -88,6 +96,7 @@ func (m *Model) draw() {
 	default:
 		m.drawPanes()
 	}
+
 	m.drawLayers()
 }
 
@@ -97,6 +106,7 @@ func (m *Model) drawTiny() {
 	if m.snap != nil {
 		text += " " + m.th.Translate(i18n.Plural(len(m.snap.Problems), "%d problem", "%d problems")) + "."
 	}
+
 	for y, line := range cell.Wrap(text, max(m.layout.w, 1)) {
 		m.grid.Put(0, y, line, m.th.Style(theme.Text))
 	}
@@ -104,8 +114,10 @@ func (m *Model) drawTiny() {
 
 func (m *Model) drawPanes() {
 	m.drawTitle()
+
 	for _, s := range m.slots {
 		m.drawSlot(s)
+
 		if s.area.X > 0 {
 			m.grid.Fill(cell.Rect{
 				X: s.area.X - 1,
@@ -115,6 +127,7 @@ func (m *Model) drawPanes() {
 			}, m.th.Glyphs().V, m.th.Style(theme.Border))
 		}
 	}
+
 	m.drawRolloutBar()
 	m.lessons.drawTour()
 	m.drawStatus()
@@ -124,15 +137,18 @@ func (m *Model) drawPanes() {
 func (m *Model) drawTitle() {
 	t := m.th
 	m.grid.Fill(cell.Rect{W: m.layout.w, H: 1}, " ", t.Style(theme.Status))
+
 	name := m.snap.Result.App.Descriptor.Name
 	if name == "" {
 		name = filepath.Base(m.ws.Dir())
 	}
+
 	address := m.titleAddress()
 	room := 0
 	if address != "" {
 		room = cell.Width(address) + 2
 	}
+
 	name = cell.Cut(name, max(m.layout.w/3-room, m.layout.w/8), t.Glyphs().Ellipsis)
 	x := m.grid.Put(1, 0, name, t.On(t.Style(theme.Strong), theme.Status)) + 2
 	at := m.drawRun(x+lensWidth(m.lensTitles(true))+room) - room
@@ -140,18 +156,21 @@ func (m *Model) drawTitle() {
 	if x+lensWidth(titles) >= at {
 		titles = m.lensTitles(true)
 	}
+
 	for i, title := range titles {
 		style := t.Style(theme.Status)
 		lens := Lens(i)
 		if m.layout.lens == lens {
 			style = t.On(t.Style(theme.TitleFocused), theme.Status)
 		}
+
 		to := m.grid.Put(x, 0, title, style)
 		m.clickAreas = append(m.clickAreas, clickArea{
 			0, x, to, func() []pane.Intent { return []pane.Intent{pane.Act{ID: lensActs[lens]}} },
 		})
 		x = to + 1
 	}
+
 	m.drawAddress(x, address)
 }
 
@@ -171,6 +190,7 @@ func (m *Model) lensTitles(short bool) []string {
 			titles[i] = fmt.Sprintf(" %d %s ", i+1, title)
 		}
 	}
+
 	return titles
 }
 
@@ -199,6 +219,7 @@ func (m *Model) drawRun(left int) int {
 	} else if deployed := m.runs.deployedTitle(); deployed != "" {
 		text = strings.TrimRight(cell.Cut(t.Translate(deployed), m.layout.w/3, t.Glyphs().Ellipsis)+"  "+text, " ")
 	}
+
 	text = m.prefs.withKeyNames(text)
 	style := t.On(t.Style(role), theme.Status)
 	if role == theme.Match {
@@ -207,6 +228,7 @@ func (m *Model) drawRun(left int) int {
 	if cell.Width(text) >= m.layout.w-left {
 		text = cell.Cut(strings.TrimRight(text, " "), max(m.layout.w-left-1, 0), t.Glyphs().Ellipsis)
 	}
+
 	at := m.layout.w - cell.Width(text) - 1
 	m.grid.Put(at, 0, text, style)
 	return at
@@ -226,6 +248,7 @@ func (m *Model) runHint(v *live.View) i18n.Text {
 	case m.runs.offersReload(v):
 		return "  Shift+F4 reloads"
 	}
+
 	return ""
 }
 
@@ -237,18 +260,23 @@ func (m *Model) runSummary(v *live.View, paceWidth int) string {
 	if name := m.runs.option.Environment; name != "" {
 		run = cell.Cut(strings.ToUpper(name), m.layout.w/5, g.Ellipsis)
 	}
+
 	if m.runs.kind() == live.Simulation {
 		run += " " + pane.Clock(v.Now)
 	}
+
 	if v.Silent {
 		return fmt.Sprintf("%s %s  ?/%d", run, t.Translate("does not answer"), len(v.Statuses))
 	}
+
 	if v.Pace != "" && paceWidth > 0 {
 		run += " " + cell.Cut(t.Translate(v.Pace), paceWidth, g.Ellipsis)
 	}
+
 	if reload := m.runs.reloadTitle(); reload != "" && paceWidth > 0 {
 		run += " " + t.Translate(reload)
 	}
+
 	n := tallyOf(v)
 	run += fmt.Sprintf("  %s%d/%d", g.Started, n.started, len(v.Statuses)-n.unknown)
 	for _, c := range []struct {
@@ -259,12 +287,15 @@ func (m *Model) runSummary(v *live.View, paceWidth int) string {
 			run += fmt.Sprintf(" %s%d", c.sign, c.n)
 		}
 	}
+
 	if rollout := m.runs.rolloutTitle(v.Rollout); rollout != "" {
 		run += "  " + t.Translate(rollout)
 	}
+
 	if n := len(v.Faults); n > 0 {
 		run += "  " + t.Translate(i18n.Plural(n, "%d fault", "%d faults"))
 	}
+
 	return run
 }
 
@@ -274,6 +305,7 @@ func (m *Model) problemCount() (string, theme.Role) {
 	for _, p := range m.snap.Problems {
 		n[p.Level()]++
 	}
+
 	g := m.th.Glyphs()
 	text := ""
 	role := theme.Text
@@ -289,6 +321,7 @@ func (m *Model) problemCount() (string, theme.Role) {
 			role = l.role
 		}
 	}
+
 	return strings.TrimRight(text, " "), role
 }
 
@@ -299,14 +332,18 @@ func (m *Model) drawSlot(s slot) {
 	for i, id := range s.panes {
 		tabs[i] = widget.Tab{Title: m.panes[id].Title(), Active: id == s.shown}
 	}
+
 	var note i18n.Text
 	if st, ok := m.panes[s.shown].(pane.Noted); ok {
 		note = st.Note()
 	}
+
 	if note == "" {
 		note = m.runs.moment(s.shown)
 	}
+
 	widget.Head(m.grid.Sub(cell.Rect{X: s.area.X, Y: s.area.Y, W: s.area.W, H: 1}), m.th, tabs, note, focused)
+
 	for i, id := range s.panes {
 		m.clickAreas = append(m.clickAreas, clickArea{
 			s.area.Y, s.area.X + tabs[i].From, s.area.X + tabs[i].To, func() []pane.Intent {
@@ -314,6 +351,7 @@ func (m *Model) drawSlot(s slot) {
 			},
 		})
 	}
+
 	body := s.body()
 	at := pane.Point{}
 	m.panes[s.shown].Draw(m.grid.Sub(body), pane.Frame{
@@ -321,6 +359,7 @@ func (m *Model) drawSlot(s slot) {
 		Focused: focused && len(m.layers) == 0,
 		Cursor:  &at,
 	})
+
 	if focused && at.Show && len(m.layers) == 0 {
 		m.cursor = tea.NewCursor(body.X+at.X, body.Y+at.Y)
 		if at.Bar {
@@ -335,16 +374,19 @@ func (m *Model) drawStatus() {
 	y := m.layout.h - 1
 	m.grid.Fill(cell.Rect{Y: y, W: m.layout.w, H: 1}, " ", t.Style(theme.Status))
 	status := m.message.Text
+
 	role := theme.Text
 	if m.message.Problem {
 		role = theme.Severe
 	}
+
 	if status == "" {
 		status = m.state()
 	}
 	if m.message.Cause != nil && m.top() == nil {
 		status = i18n.Join("  ", status, m.causeHint())
 	}
+
 	room := m.layout.w - 2
 	keys := m.hints()
 	if m.message.Text == "" {
@@ -353,16 +395,19 @@ func (m *Model) drawStatus() {
 			room = min(room, max(m.layout.w-4-m.keysWidth(kept), 12))
 		}
 	}
+
 	text := m.prefs.withKeyNames(t.Translate(status))
 	style := t.On(t.Style(role), theme.Status)
 	_, prompts := m.top().(*overlay.Prompt) // it leaves room for the reason why it asks again
 	if m.message.Problem && (m.top() == nil || prompts) && cell.Width(text) > room {
 		text = m.drawAboveStatus(cell.Wrap(text, room), style)
 	}
+
 	x := m.grid.Put(1, y, cell.Cut(text, room, t.Glyphs().Ellipsis), style) + 3
 	for x+m.keysWidth(keys) > m.layout.w && len(keys) > 0 {
 		keys = without(keys)
 	}
+
 	m.drawKeys(y, keys, t.On(t.Style(theme.StatusKey), theme.Status), t.Style(theme.Status))
 }
 
@@ -376,6 +421,7 @@ func (m *Model) drawKeys(y int, keys []pane.Action, key, title cell.Style) int {
 		x = m.grid.Put(x+1, y, m.th.Translate(a.Title), title) + 2
 		m.clickAreas = append(m.clickAreas, clickArea{y, from, x - 1, a.Do})
 	}
+
 	return left
 }
 
@@ -396,6 +442,7 @@ func (m *Model) drawAboveStatus(lines []string, style cell.Style) string {
 	for i, line := range lines[:above] {
 		m.grid.Put(1, top+i, line, style)
 	}
+
 	return strings.Join(lines[above:], " ")
 }
 
@@ -409,6 +456,7 @@ func (m *Model) state() i18n.Text {
 	} else if m.sel.Type != "" {
 		parts = append(parts, i18n.Raw(m.sel.Type))
 	}
+
 	switch n := len(m.snap.Dirty); {
 	case n == 1 && m.layout.focus == "editor" && m.snap.Dirty[m.editor.Place().File]:
 		// the pane already shows it
@@ -417,9 +465,11 @@ func (m *Model) state() i18n.Text {
 	default:
 		parts = append(parts, "saved")
 	}
+
 	if m.texts.watched {
 		parts = append(parts, "watching")
 	}
+
 	return i18n.Join("   ", parts...)
 }
 
@@ -428,25 +478,30 @@ func (m *Model) hints() []pane.Action {
 	if m.top() != nil {
 		return nil // the overlay gets all keys, and shows its own
 	}
+
 	short := map[string]i18n.Text{
 		"app.help": "help", "app.palette": "commands", "run.start": "run", "problems.next": "next problem",
 		"app.next": "next pane", "app.quit": "quit",
 	}
+
 	order := []string{"app.help", "app.palette", "run.start", "problems.next", "app.next", "app.quit"}
 	if m.runs.run != nil {
 		order = []string{"app.help", "app.palette", "run.start", "app.next", "app.quit"}
 		short["run.start"] = "apply"
 	}
+
 	byID := map[string]pane.Action{}
 	for _, a := range m.globals() {
 		if short[a.ID] != "" {
 			byID[a.ID] = a
 		}
 	}
+
 	var keys []pane.Action
 	if m.layout.focus != "editor" {
 		keys = m.paneHints()
 	}
+
 	for _, id := range order {
 		if a := byID[id]; a.Off == "" {
 			a.Title = short[id]
@@ -454,13 +509,16 @@ func (m *Model) hints() []pane.Action {
 			keys = append(keys, a)
 		}
 	}
+
 	for i := range keys {
 		keys[i].Key = m.th.Translate(overlay.KeyName(keys[i].Key))
 	}
+
 	if m.layout.focus == "editor" && external.Chosen(m.cfg.Getenv) != "" {
 		edit := act(pane.EditOutside, m.prefs.withKeyNames("^K E"), "[[key]]editor", "", m.editOutside)
 		keys = slices.Insert(keys, min(len(keys), 2), edit)
 	}
+
 	return keys
 }
 
@@ -485,9 +543,11 @@ func (m *Model) paneHints() []pane.Action {
 			letters = append(letters, a)
 		}
 	}
+
 	if briefs != nil {
 		return append(main, briefs...)
 	}
+
 	return append(main, letters...)[:min(len(main)+len(letters), 4)]
 }
 
@@ -540,6 +600,7 @@ func tallyOf(v *live.View) (n tally) {
 			n.waiting++
 		}
 	}
+
 	return n
 }
 

@@ -72,11 +72,13 @@ func sitAt(t testing.TB, dir string, w, h int, env ...string) *driver {
 // sitWith starts the program with a folder and a store for unsaved text.
 func sitWith(t testing.TB, dir string, w, h int, shelf *autosave.Store, env ...string) *driver {
 	t.Helper()
+
 	group := &workspace.Group{}
 	ws, err := group.Add(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p := &driver{t: t, dir: dir, ws: ws}
 	p.Driver = drive(t, w, h, tui.Config{
 		Workspace: ws,
@@ -90,6 +92,7 @@ func sitWith(t testing.TB, dir string, w, h int, shelf *autosave.Store, env ...s
 			return p.worlds[len(p.worlds)-1]
 		},
 	}, &p.m)
+
 	return p
 }
 
@@ -100,9 +103,11 @@ func drive(t testing.TB, w, h int, cfg tui.Config, m **tui.Model) *tuitest.Drive
 		cfg.After = d.After
 		cfg.Watch = func(*workspace.Workspace) tea.Cmd { return nil } // write sends the notices about changes
 		*m = tui.New(cfg)
+
 		if _, measured := t.(*testing.B); measured {
 			return *m
 		}
+
 		return tui.Cells{Model: *m}
 	})
 }
@@ -110,13 +115,16 @@ func drive(t testing.TB, w, h int, cfg tui.Config, m **tui.Model) *tuitest.Drive
 // write writes a file like another program.
 func (p *driver) write(file, text string) {
 	p.t.Helper()
+
 	path := filepath.Join(p.dir, filepath.FromSlash(file))
 	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		p.t.Fatal(err)
 	}
+
 	if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
 		p.t.Fatal(err)
 	}
+
 	p.Send(tui.Disk{Workspace: p.ws})
 }
 
@@ -143,7 +151,9 @@ func (p *driver) text(file string) string {
 // goTo moves the cursor of the editor to the start of the first line that contains a text.
 func (p *driver) goTo(file, text string) {
 	p.t.Helper()
+
 	p.command("", file)
+
 	for i, line := range strings.Split(p.text(file), "\n") {
 		if strings.Contains(line, text) {
 			p.Keys("ctrl+home")
@@ -153,6 +163,7 @@ func (p *driver) goTo(file, text string) {
 			return
 		}
 	}
+
 	p.t.Fatalf("%s has no line with %q", file, text)
 }
 
@@ -167,9 +178,11 @@ func (p *driver) command(prefix, words string) {
 // frame saves an image of the screen if -png is set.
 func (p *driver) frame(name string) {
 	p.t.Helper()
+
 	if *pictures == "" {
 		return
 	}
+
 	if err := tuitest.PNG(p.Grid(), tuitest.Dark, filepath.Join(*pictures, name+".png")); err != nil {
 		p.t.Fatal(err)
 	}

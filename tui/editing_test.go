@@ -64,10 +64,12 @@ func TestMannersAreKept(t *testing.T) {
 	if got := p.read(mainGraph); !strings.Contains(got, "\nOther {\n}\n") {
 		t.Errorf("saved:\n%s", got)
 	}
+
 	p.Keys("ctrl+z")
 	if got := p.text(mainGraph); !strings.Contains(got, "\nOther   {\n}\n") {
 		t.Errorf("the layout is not taken back:\n%s", got)
 	}
+
 	p.command(">", "Cut long lines")
 	p.set("format", "asked")
 	p.Keys("ctrl+s")
@@ -101,6 +103,7 @@ func TestVimInTheFingers(t *testing.T) {
 		if got := p.read(mainGraph); !strings.Contains(got, "Balancer.ip") {
 			t.Errorf("saved:\n%s", got)
 		}
+
 		p.Type("u:wq")
 		p.Keys("enter")
 		if got := p.read(mainGraph); !p.Ended || strings.Contains(got, "Balancer.ip") {
@@ -112,6 +115,7 @@ func TestVimInTheFingers(t *testing.T) {
 // set changes a setting in the list of settings.
 func (p *driver) set(name, value string) {
 	p.t.Helper()
+
 	p.command(">", "Settings")
 	p.Type(name + " =")
 	p.Keys("enter")
@@ -121,6 +125,7 @@ func (p *driver) set(name, value string) {
 			p.Keys(fmt.Sprint(1 + slices.IndexFunc(s.Values, func(v settings.Value) bool { return v.Word == value })))
 		}
 	}
+
 	p.See(name + " = " + value)
 }
 
@@ -142,10 +147,12 @@ func TestSaveAfterUndoneMergeAsks(t *testing.T) {
 	if !strings.Contains(p.read(mainGraph), "Their {") {
 		t.Fatalf("overwritten:\n%s", p.read(mainGraph))
 	}
+
 	p.Keys("ctrl+s", "o")
 	if !strings.Contains(p.read(mainGraph), "MyVM {") {
 		t.Fatalf("not overwritten although it was chosen:\n%s", p.read(mainGraph))
 	}
+
 	p.Type("2")
 	p.Keys("ctrl+s")
 	p.See("saved graph/main.graph")

@@ -15,11 +15,13 @@ func (pf *preferences) editorPreferenceActions() []pane.Action {
 	if pf.layout.focus == "logs" {
 		return []pane.Action{act("text.wrap", "", pf.logs().WrapTitle(), "", pf.logs().ToggleWrap)}
 	}
+
 	title := i18n.Text("Wrap long lines")
 	next := "on"
 	if pf.editorPreferences().Wrap {
 		title = "Cut long lines"
 		next = "off"
 	}
+
 	return []pane.Action{act("text.wrap", "", title, "", func() { pf.set("wrap", next) })}
 }

@@ -51,6 +51,7 @@ func TestEnvironmentWantsItsName(t *testing.T) {
 	p.Keys("f5", "f5", "y")
 	p.See("●13/13")
 	p.countApps("3", "2")
+
 	for _, keys := range [][]string{{"f5", "f5"}, {"enter"}} {
 		p.Keys("ctrl+k", "3")
 		p.Keys(keys...)
@@ -61,6 +62,7 @@ func TestEnvironmentWantsItsName(t *testing.T) {
 		p.Miss("type staging")
 		p.See("●13/13")
 	}
+
 	p.Keys("f5", "f5")
 	p.Type("staging")
 	p.Keys("enter")
@@ -90,6 +92,7 @@ func TestCommandsOfAnEnvironment(t *testing.T) {
 	p.Type("tstaging\n")
 	p.Keys("w", "esc", "o", "esc", "esc", "shift+f5")
 	p.Type("xstaging\n")
+
 	script := p.copied("a")
 	for _, command := range []string{
 		"push --to staging DIR", "do --site DIR@staging stop /back/mysql",
@@ -109,6 +112,7 @@ func TestPromoteFollowsTheEnvironment(t *testing.T) {
 	p.countApps("2", "3")
 	p.Keys("ctrl+k", "3", "r", "enter")
 	p.See("add instance /app3", "●13/13", "Done: everything is started")
+
 	for cause, heading := range map[barrier.Cause]string{
 		barrier.Updating:     "In progress",
 		barrier.UpdateFailed: "Failed: ",
@@ -117,6 +121,7 @@ func TestPromoteFollowsTheEnvironment(t *testing.T) {
 		p.hear()
 		p.See("●13/13", heading)
 	}
+
 	p.lab.Alter = nil
 	p.hear()
 	p.countApps("3", "2")
@@ -142,6 +147,7 @@ func TestAnswerAfterTheEnd(t *testing.T) {
 		p := push(t, 80, 24)
 		p.choose("/back/mysql")
 		p.countApps("2", "3")
+
 		lab := p.lab
 		done := len(p.lab.Done)
 		p.Keys(tt.keys...)
@@ -201,6 +207,7 @@ func TestFileOfADeployedEnvironment(t *testing.T) {
 	if !p.exists(p.file) {
 		t.Fatal("the default renames")
 	}
+
 	p.Type("rother.properties\ny")
 	p.Keys("shift+f5", "c")
 	p.See("staging runs without its file; ^K 3 says what to do")
@@ -220,6 +227,7 @@ func TestDestinationThatIsNotChecked(t *testing.T) {
 		d := live.Destination{Lab: "staging", Environment: "staging", Title: "staging: alpha", Needs: needs}
 		return live.Preflight{Destinations: []live.Destination{d}}, nil
 	}
+
 	p.Keys("ctrl+k", "3")
 	p.See("? staging: alpha", "? target: not checked", "Press Enter to check it")
 	p.Keys("enter")
@@ -236,6 +244,7 @@ func TestServerIsPreparedAfterAQuestion(t *testing.T) {
 		server := live.Destination{Lab: "staging", Environment: "staging", Title: "staging", Unplanned: true}
 		return live.Preflight{Destinations: []live.Destination{server}}, nil
 	}
+
 	p.opens = &live.Unprepared{
 		Plan: append(tui.PlanLines("+ create the server"), planline.Notef("24 USD").About(planline.Cost)),
 		Open: func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
@@ -243,15 +252,18 @@ func TestServerIsPreparedAfterAQuestion(t *testing.T) {
 			return p.environment("staging").Open(ctx, p.dir, progress)
 		},
 	}
+
 	p.Keys("ctrl+k", "3", "enter")
 	p.See("Prepare the server of staging?", "24 USD")
 	if text := p.m.View().Content; strings.Index(text, "24 USD") > strings.Index(text, "create the server") {
 		t.Errorf("the plan does not begin with its cost:\n%s", text)
 	}
+
 	p.Keys("esc")
 	if p.opens == nil {
 		t.Fatal("the server was prepared without consent")
 	}
+
 	p.Keys("enter", "y", "y")
 	p.See("●10/10")
 }

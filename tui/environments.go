@@ -25,6 +25,7 @@ func (rs *runs) environmentActions() []pane.Action {
 	if rs.cfg.Setup == nil {
 		off = promote.NoSetup
 	}
+
 	const title = "Add a destination: an environment to push to, in a cloud or on hosts"
 	return []pane.Action{act(promote.AddID, "", title, off, rs.chooseKind)}
 }
@@ -35,19 +36,23 @@ func (rs *runs) chooseKind() {
 		rs.do(rs.kindMenu())
 		return
 	}
+
 	list := pane.Pick{Title: "Add a destination"}
 	for _, k := range setup.Kinds() {
 		o := pane.Option{Title: k.Title, Do: func() []pane.Intent {
 			rs.fillIn(k)
 			return nil
 		}}
+
 		at := len(list.Options)
 		if k.Name == "docker" {
 			o.Title = "Docker or Podman: a container engine"
 			at = 0
 		}
+
 		list.Options = slices.Insert(list.Options, at, o)
 	}
+
 	rs.do(list)
 }
 
@@ -60,6 +65,7 @@ func (rs *runs) kindMenu() pane.Choose {
 		taken += key
 		c.Options = append(c.Options, act("destination."+k.Name, key, k.Title, "", func() { rs.fillIn(k) }))
 	}
+
 	return c
 }
 
@@ -81,6 +87,7 @@ func (rs *runs) fillIn(k setup.Kind) {
 			setup.Answer(f.answers, target.Topic(id), value)
 			f.propose()
 		}})
+
 	f.answers = target.Answers{}
 	f.cancel = func() {}
 	rs.push(f)
@@ -92,6 +99,7 @@ func (f *destinationForm) propose() {
 	f.cancel()
 	ctx, cancel := context.WithCancel(context.Background())
 	last := f.draft
+
 	answers := maps.Clone(f.answers)
 	f.cancel = cancel
 	f.rs.later(func() tea.Msg {
@@ -110,31 +118,42 @@ func (f *destinationForm) content() (c overlay.FormContent) {
 	for _, field := range f.draft.Fields {
 		value, detail := field.Shown()
 		row := overlay.Field{
-			ID: string(field.Topic), Label: i18n.Raw(field.Label), Hint: i18n.Raw(field.Hint),
-			Value: oneLine(value), Detail: i18n.Raw(oneLine(detail)), Secret: field.Topic == target.TopicPassword,
+			ID:      string(field.Topic),
+			Label:   i18n.Raw(field.Label),
+			Hint:    i18n.Raw(field.Hint),
+			Value:   oneLine(value),
+			Detail:  i18n.Raw(oneLine(detail)),
+			Secret:  field.Topic == target.TopicPassword,
 			Advised: field.Topic == setup.TopicDomain || field.Topic == setup.TopicBackup,
 		}
+
 		for _, choice := range field.Choices {
 			value := oneLine(choice.Value)
 			detail := i18n.Raw(oneLine(choice.Detail))
 			row.Choices = append(row.Choices, overlay.Choice{Value: value, Detail: detail})
 		}
+
 		c.Fields = append(c.Fields, row)
 	}
+
 	for _, line := range f.draft.Summary {
 		c.Lines = append(c.Lines, i18n.Raw(sanitize.Plain(line)))
 	}
+
 	if strings.EqualFold(f.draft.Value(setup.TopicLayout), setup.OneServer) { // its plan is made when it is opened
 		c.Button = "Add the destination"
 	}
+
 	if err := f.draft.Err; err != nil {
 		c.Lines = []i18n.Text{i18n.FromError(err).MapRaw(sanitize.Plain)}
 		c.Failed = true
 	}
+
 	if m, ok := errors.AsType[*setup.Mistake](f.draft.Err); ok {
 		c.Wrong = string(m.Topic)
 		c.Empty = m.Missing && m.Err == nil
 	}
+
 	return c
 }
 
@@ -153,6 +172,7 @@ func (f *destinationForm) write() {
 			command = append(command, field.Flag()...)
 		}
 	}
+
 	write := func(context.Context) (setup.Changes, error) { return f.app.Write(draft) }
 	rs.changeFiles(i18n.Textf("adding %s", name), write, func() {
 		rs.ran(i18n.Textf("added the destination %s", name), command...)
@@ -177,14 +197,18 @@ func (rs *runs) changeFiles(
 			_, changed, unread := ws.Rescan()
 			return outcome(func() {
 				rs.texts.rescanned(ws, changed, unread)
+
 				if rs.ws != ws {
 					return
 				}
+
 				if err != nil {
 					rs.failed(what, err)
 					return
 				}
+
 				then()
+
 				if c.Notes != nil {
 					rs.do(pane.Read{
 						Title: i18n.Textf("Done: %s", what),
@@ -206,12 +230,14 @@ func (rs *runs) editEnvironment(name string) {
 				Title: i18n.Textf("The files of %s", name),
 				Lines: []i18n.Text{"After you save, ^K 3 shows the plan."},
 			}
+
 			for _, file := range files {
 				c.Options = append(c.Options, act("destination.file", "", i18n.Raw(file), "", func() {
 					rs.lens(Design, "editor")
 					rs.do(pane.Open{File: file})
 				}))
 			}
+
 			rs.do(c)
 		})
 	})
@@ -249,10 +275,12 @@ func (rs *runs) offerCleanup(name string, asked bool) {
 	if rs.cfg.Setup == nil {
 		return
 	}
+
 	ws, app, where := rs.ws, rs.cfg.Setup(rs.ws.Dir()), Lab{Environment: name}.where()
 	if asked {
 		rs.message = pane.ShowStatus{Text: i18n.Textf("looking for what is left in %s", where)}
 	}
+
 	rs.later(func() tea.Msg {
 		left, err := app.Leftovers(context.Background(), name)
 		return outcome(func() {
@@ -279,6 +307,7 @@ func (rs *runs) confirmCleanup(app setup.Application, name string, left []setup.
 	for _, l := range left {
 		c.Lines = append(c.Lines, i18n.Textf("  %s", oneLine(l.ID+"  "+l.Path)))
 	}
+
 	rs.message = pane.ShowStatus{}
 	rs.confirm(c, func() {
 		what := i18n.Textf("cleaning %s", where)

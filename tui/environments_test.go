@@ -24,6 +24,7 @@ const stagingTarget = ".roboconf/targets/staging.properties"
 // withCloud opens the lamp without any environment. Promote lists the lab, then the environments of the files.
 func withCloud(t *testing.T, w, h int, lang diag.Language) (*labour, *setuptest.Cloud) {
 	t.Helper()
+
 	dir := filepath.Join(t.TempDir(), "lamp")
 	cloud := setuptest.New()
 	copySample(t, "lamp", dir)
@@ -31,6 +32,7 @@ func withCloud(t *testing.T, w, h int, lang diag.Language) (*labour, *setuptest.
 		p.language = lang
 		p.setup = func(dir string) setup.Application { return cloud.Application(dir, lang) }
 	})
+
 	p.foresees = func(context.Context, string) (live.Preflight, error) {
 		steps := []string{"+ create everything  new"}
 		list := []live.Destination{{Lab: "bench", Title: "Containers of this host", Steps: tui.PlanLines(steps...)}}
@@ -43,8 +45,10 @@ func withCloud(t *testing.T, w, h int, lang diag.Language) (*labour, *setuptest.
 			}
 			list = append(list, d)
 		}
+
 		return live.Preflight{Destinations: list}, nil
 	}
+
 	return p, cloud
 }
 
@@ -55,6 +59,7 @@ func TestAddADestinationAndDeploy(t *testing.T) {
 			golden.Equal(t, fmt.Sprintf("screens/destination-%s-%s.txt", screen, name), []byte(p.Screen()))
 		}
 		p.Keys("f5", "l")
+
 		lab := p.lab
 		reloads := p.lab.Reloads
 		p.Keys("ctrl+k", "3", "end")
@@ -65,6 +70,7 @@ func TestAddADestinationAndDeploy(t *testing.T) {
 		if lab.Reloads > reloads {
 			t.Error("the files of an environment have reloaded the lab")
 		}
+
 		p.Keys("enter")
 		p.See("STAGING", "●10/10")
 		if lab.Left != "left" {
@@ -83,6 +89,7 @@ func TestAddADestinationIsFound(t *testing.T) {
 		p.Miss("OpenStack")
 		p.Keys("esc")
 	}
+
 	p.Keys("ctrl+k", "3")
 	p.See("a add a destination")
 	p.Keys("f1")
@@ -115,10 +122,12 @@ func TestMistakesAreCorrectedInTheForm(t *testing.T) {
 	p.See("t3.large", "0.180 USD an hour")
 	p.Keys("end", "enter")
 	p.See("stored as the secret staging-ec2")
+
 	text := p.read(stagingTarget)
 	if !strings.Contains(text, "= us-east-1\n") || !strings.Contains(text, "= t3.large\n") {
 		t.Errorf("the target is\n%s", text)
 	}
+
 	p.Keys("esc")
 	if script := p.copied("a"); !strings.Contains(script, "--on ec2 --region us-east-1 --size t3.large") ||
 		strings.Contains(script, "hunter2") {
@@ -137,6 +146,7 @@ func TestFormLeadsThroughDomainAndBackups(t *testing.T) {
 	p.Type("hunter2\nshop.example.org\nme@vault:dir\n")
 	p.See("write sftp://me@vault/dir")
 	p.Type("sftp://me@vault/dir\n\n")
+
 	text := p.read(".roboconf/environments/staging.properties")
 	if !strings.Contains(text, "domain = shop.example.org\n") || !strings.Contains(text, "= sftp://me@vault/dir\n") {
 		t.Errorf("the environment is\n%s", text)
@@ -187,6 +197,7 @@ func TestDestroyCleanAndRemoveADestination(t *testing.T) {
 	if len(cloud.Left) == 0 {
 		t.Fatal("the volume is removed without the name")
 	}
+
 	p.Type("staging\n")
 	p.See("nothing is left in staging")
 	p.Keys("D", "y")
@@ -230,6 +241,7 @@ func TestFirstPlanMayBeReadSlowly(t *testing.T) {
 			d := live.Destination{Lab: "staging", Environment: "staging", Steps: tui.PlanLines(steps...)}
 			return live.Preflight{Destinations: []live.Destination{d}}, nil
 		}
+
 		p.Keys("ctrl+k", "3", "enter")
 		p.See(want)
 	}

@@ -70,19 +70,24 @@ var moreSituations = map[string]func(d *desk){
 // It types right and wrong answers into each field.
 func TestEveryScreen(t *testing.T) {
 	t.Parallel()
+
 	all := maps.Clone(situations)
 	maps.Copy(all, moreSituations)
+
 	languages := map[string]diag.Language{"en": diag.English, "fr": diag.French}
 	if testing.Short() {
 		delete(languages, "en") // French has the longer texts
 	}
+
 	for name, lang := range languages {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+
 			c := &crawler{t: t, lang: lang, seen: map[string]bool{}, course: course.Own()}
 			for _, name := range slices.Sorted(maps.Keys(all)) {
 				c.situation(step{name, all[name]})
 			}
+
 			c.texts()
 			c.names()
 			t.Logf("%d different screens, %d starts, %d typed answers", c.screens, c.starts, c.answers)
@@ -132,10 +137,12 @@ func (c *crawler) first(words ...any) bool {
 // follow starts a terminal with all features and follows a route.
 func (c *crawler) follow(r route) *desk {
 	c.starts++
+
 	dir := filepath.Join(c.t.TempDir(), "lamp")
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "samples", "lamp"))); err != nil {
 		c.t.Fatal(err)
 	}
+
 	cfg := c.config(dir)
 	d := &desk{}
 	d.Driver = tuitest.New(c.t, 80, 24, func(driver *tuitest.Driver) tuitest.Terminal {
@@ -144,9 +151,11 @@ func (c *crawler) follow(r route) *desk {
 		d.m = New(cfg)
 		return Cells{d.m}
 	})
+
 	for _, s := range r {
 		d.take(s)
 	}
+
 	return d
 }
 
@@ -161,6 +170,7 @@ func (c *crawler) config(dir string) Config {
 	if err != nil {
 		c.t.Fatal(err)
 	}
+
 	app := ws.Snapshot().Result.App
 	open := func(context.Context, string, func(i18n.Text)) (live.Lab, error) {
 		return &Bench{Session: session.New(simulator.New(app, simulator.Options{Seed: 1}), app, 0)}, nil
@@ -168,11 +178,13 @@ func (c *crawler) config(dir string) Config {
 	folder := func() (string, error) { return dir, nil }
 	exercises := course.Desk{Root: filepath.Join(filepath.Dir(dir), "exercises")}
 	create := planline.Additionf("create machine %s (%s)", "/back", "VM").At("/back")
+
 	engine := api.Requirement{
 		Name:    "container engine",
 		Problem: "no such file or directory",
 		Fix:     i18n.Textf("fix %s", "DOCKER_HOST"),
 	}
+
 	cfg := Config{
 		Workspace: ws, Group: group, Language: c.lang, Version: "v1.0.0",
 		Getenv: func(name string) string { return map[string]string{"TERM": "xterm", "LANG": "C.UTF-8"}[name] },
@@ -201,9 +213,11 @@ func (c *crawler) config(dir string) Config {
 		WaitForUpdate: func(live.Lab) tea.Cmd { return nil },
 		Setup:         func(dir string) setup.Application { return setuptest.New().Application(dir, c.lang) },
 	}
+
 	for _, s := range samples.All() {
 		cfg.Samples = append(cfg.Samples, Sample{Name: s.Name, Title: s.Title, Open: folder})
 	}
+
 	return cfg
 }
 
@@ -213,33 +227,41 @@ func (c *crawler) situation(s step) {
 	d := c.follow(start)
 	w := &walk{c: c, d: d, kind: d.kind(), ws: d.m.ws}
 	c.check(d, start)
+
 	if d.m.top() != nil {
 		c.scroll(d, start)
 		return
 	}
+
 	if d.m.apps.welcome != nil {
 		c.scroll(d, start)
 		c.actions(w, start, func(d *desk) []pane.Action { return d.m.first.welcomeActions() })
 		return
 	}
+
 	for _, lens := range lensActs {
 		d.m.actByID(lens)
+
 		for _, id := range paneOrder {
 			r := start.then(lens+", "+id, func(d *desk) {
 				d.m.actByID(lens)
 				d.Send(nil)
 				d.m.focus(id)
 			})
+
 			d.m.focus(id)
 			d.Send(nil)
 			c.check(d, r)
+
 			filled := id == "promote" && d.m.layout.lens == Promote
 			if id != "editor" && c.first("scroll", w.kind, d.m.panes[id].Title(), filled) {
 				c.scroll(d, r)
 			}
 		}
 	}
+
 	c.actions(w, start, func(d *desk) []pane.Action { return d.m.globals() })
+
 	for _, id := range paneOrder {
 		r := start.then(id, func(d *desk) {
 			if id == "promote" {
@@ -267,9 +289,11 @@ func (c *crawler) actions(w *walk, r route, list func(d *desk) []pane.Action) {
 		if testing.Short() && len(r) > 1 {
 			kind = ""
 		}
+
 		if planned.Off != "" || !c.first("action", kind, planned.ID, planned.Title) {
 			continue
 		}
+
 		find := func(d *desk) int {
 			return slices.IndexFunc(list(d), func(a pane.Action) bool { return a.ID == planned.ID && a.Off == "" })
 		}
@@ -279,6 +303,7 @@ func (c *crawler) actions(w *walk, r route, list func(d *desk) []pane.Action) {
 				d.m.doAll(list(d)[at].Do())
 			}
 		})
+
 		d := w.reach(r, func(d *desk) bool { return find(d) >= 0 })
 		d.take(next[len(r)])
 		c.check(d, next)
@@ -292,22 +317,26 @@ func (c *crawler) options(w *walk, r route) {
 	if _, leader := top.(*overlay.Leader); top == nil || leader || w.d.Ended {
 		return
 	}
+
 	title := overlay.Hear(top, w.d.m.th).Lines[0]
 	if c.first("scroll", title, r[len(r)-1].name) {
 		c.scroll(w.d, r)
 	}
+
 	shown := func(d *desk) bool { return d.m.top() != nil && overlay.Hear(d.m.top(), d.m.th).Lines[0] == title }
 	answers := answersFor(top, w.d)
 	for _, o := range top.Actions() {
 		if o.Off != "" || o.Key == "" || o.Key == "esc" || !c.first("option", title, o.ID, o.Key) {
 			continue
 		}
+
 		next := r.then(o.ID, func(d *desk) { c.answer(d, o.Key) })
 		d := w.reach(r, shown)
 		d.take(next[len(r)])
 		c.check(d, next)
 		c.options(w, next)
 	}
+
 	for _, text := range answers {
 		if c.first("answer", r[len(r)-1].name, text) {
 			c.typed(w, r, shown, text)
@@ -324,6 +353,7 @@ func answersFor(top overlay.Overlay, d *desk) []string {
 	case *overlay.Prompt:
 		return []string{problem, "tomcat", "zz"} // the second one is a name of the application
 	}
+
 	return nil
 }
 
@@ -336,17 +366,21 @@ func (c *crawler) typed(w *walk, r route, shown func(d *desk) bool, text string)
 			d.Paste(text)
 		}
 	})
+
 	entered := filled.then("enter", func(d *desk) { d.Keys("enter") })
+
 	d := w.reach(r, shown)
 	if !shown(d) {
 		return // it only opens after what an earlier route has left
 	}
+
 	d.take(filled[len(r)])
 	c.check(d, filled)
 	d.take(entered[len(filled)])
 	c.check(d, entered)
 	c.answers++
 	c.checkError(d, entered)
+
 	if !shown(d) {
 		c.options(w, entered)
 	}
@@ -358,6 +392,7 @@ func proposesFile(d *desk) bool {
 	if !ok {
 		return false
 	}
+
 	file := overlay.Hear(prompt, d.m.th).Text
 	return filepath.Ext(file) != "" && filepath.Base(file) == file &&
 		// the title of a rename in the application
@@ -392,18 +427,22 @@ func (w *walk) reach(r route, arrived func(d *desk) bool) *desk {
 		for d.m.top() != nil {
 			d.m.drop(d.m.top())
 		}
+
 		for _, s := range r[1:] {
 			d.take(s)
 		}
+
 		if arrived(d) {
 			return d
 		}
 	}
+
 	w.d = w.c.follow(r[:1])
 	w.ws = w.d.m.ws
 	for _, s := range r[1:] {
 		w.d.take(s)
 	}
+
 	return w.d
 }
 
@@ -416,6 +455,7 @@ func (c *crawler) texts() {
 		d.See(words[len(words)-1])
 		r = r.then("^N", func(d *desk) { d.Keys("ctrl+n") })
 	}
+
 	d := c.follow(nil)
 	for i, e := range c.course.Exercises {
 		r := route{{e.Name, func(d *desk) {
@@ -423,7 +463,9 @@ func (c *crawler) texts() {
 			d.Send(nil)
 			d.Keys("h", "h", "h", "home")
 		}}}
+
 		d.take(r[0])
+
 		for before := ""; before != d.Screen(); d.Keys("pgdown") {
 			c.check(d, r)
 			before = d.Screen()

@@ -23,12 +23,14 @@ import (
 // with mistakes. e2e/course plays those that need an engine.
 func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 	t.Parallel()
+
 	own := course.Own()
 	for i, e := range own.Exercises {
 		for _, lang := range languagesOf(i, e.Name) {
 			t.Run(e.Name+"/"+map[diag.Language]string{diag.English: "en", diag.French: "fr"}[lang], func(t *testing.T) {
 				p := newStudent(t, own, i+1, lang, "")
 				keys := coursetest.Solution(e, lang)
+
 				scan := func(string) {}
 				if lang == diag.French {
 					scan = coursetest.FrenchOnly(t, e)
@@ -36,6 +38,7 @@ func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 				} else {
 					p.Resize(120, 40)
 				}
+
 				if e.Engine {
 					same := func(a, b coursetest.Instruction) bool {
 						return a == b || a.Kind == coursetest.Paste || (a.Text == "y" && b.Text == "o")
@@ -46,6 +49,7 @@ func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 					}
 					return
 				}
+
 				p.follow(append(keys, coursetest.Instruction{Kind: coursetest.Wait}), scan)
 				if done := p.m.StepsDone(); !p.progress.Solved || done != len(e.Steps) || done == 0 {
 					t.Errorf("%+v after %d of %d steps, by %v\n%s", p.progress, done, len(e.Steps), keys, p.Screen())
@@ -91,6 +95,7 @@ func newStudent(t *testing.T, own *course.Course, number int, lang diag.Language
 			Alter:   func(v *live.View) { v.Machines = map[string]live.Machine{"/balancer": published} },
 		}, nil
 	}
+
 	p.Driver = drive(t, 80, 24, tui.Config{
 		Getenv: getenv(), Seed: 1, Language: lang, Group: group, WaitForUpdate: func(live.Lab) tea.Cmd { return nil },
 		Labs: []tui.Lab{{Name: "l", Key: "l", Containers: true, Open: open}, {Name: "p", Key: "p", Open: open}},
@@ -99,12 +104,14 @@ func newStudent(t *testing.T, own *course.Course, number int, lang diag.Language
 			Engine: p, Progress: func(now course.Progress) { p.progress = now },
 		},
 	}, &p.m)
+
 	return p
 }
 
 // follow executes instructions, and passes each screen to look.
 func (p *student) follow(all []coursetest.Instruction, scan func(string)) {
 	p.t.Helper()
+
 	for _, in := range all {
 		switch in.Kind {
 		case coursetest.Press:
@@ -122,12 +129,14 @@ func (p *student) follow(all []coursetest.Instruction, scan func(string)) {
 		case coursetest.See:
 			p.See(in.Text)
 		}
+
 		scan(p.Screen())
 	}
 }
 
 func TestExerciseNeedsContainersAndTheirPage(t *testing.T) {
 	t.Parallel()
+
 	own := course.Own()
 	for _, key := range []string{"s", "p"} {
 		p := newStudent(t, own, 18, diag.English, "")
@@ -135,6 +144,7 @@ func TestExerciseNeedsContainersAndTheirPage(t *testing.T) {
 		p.WaitRest()
 		p.See("●4/4", "Only containers count", "0 of 3 done")
 	}
+
 	p := newStudent(t, own, 18, diag.English, "")
 	p.Keys("f5", "l")
 	p.See("no page yet", "1 of 3 done")
@@ -153,6 +163,7 @@ func TestExerciseNeedsContainersAndTheirPage(t *testing.T) {
 
 func TestExerciseTakesItsContainersAlong(t *testing.T) {
 	t.Parallel()
+
 	own := course.Own()
 	for _, tt := range []struct {
 		keys    []string
@@ -175,9 +186,11 @@ func TestExerciseTakesItsContainersAlong(t *testing.T) {
 
 func TestKeptContainersNeedAQuestion(t *testing.T) {
 	t.Parallel()
+
 	own := course.Own()
 	p := newStudent(t, own, 15, diag.English, "")
 	p.kept = own.Exercises[20:21]
+
 	const question = "Exercise 21 still has containers."
 	for _, step := range [][2]string{
 		{"n", question},
@@ -197,6 +210,7 @@ func TestKeptContainersNeedAQuestion(t *testing.T) {
 			t.Fatalf("%s removed %s", step, p.removed)
 		}
 	}
+
 	p.Keys("t")
 	p.See("Exercise 22/")
 	if !slices.Equal(p.removed, []string{"21-promote"}) {
@@ -206,6 +220,7 @@ func TestKeptContainersNeedAQuestion(t *testing.T) {
 
 func TestExerciseIsSkippedWithoutAnEngine(t *testing.T) {
 	t.Parallel()
+
 	p := newStudent(t, course.Own(), 18, diag.English, "It is stopped.")
 	p.See("This exercise needs Docker", "It is stopped.")
 	p.Keys("n")
@@ -245,5 +260,6 @@ func languagesOf(i int, exercise string) []diag.Language {
 	case i%4 == 0:
 		return both[1:]
 	}
+
 	return both[:1]
 }

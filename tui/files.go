@@ -58,18 +58,22 @@ func (ed *edits) createFile(name string) {
 	if ed.refuses(name) {
 		return
 	}
+
 	f := refactor.NewFile(ed.snap.Result, name)
+
 	done := i18n.Textf("created %s", name)
 	var target source.File
 	if file, ok := refactor.TargetOf(name); ok && ed.snap.Free(file) == nil {
 		target = refactor.NewFile(ed.snap.Result, file)
 		done = i18n.Textf("created %s, and its target %s", name, strings.TrimSuffix(path.Base(file), path.Ext(file)))
 	}
+
 	f.Text, target.Text = locale.File(ed.cfg.Language, f.Text), locale.File(ed.cfg.Language, target.Text)
 	var cursor source.Span
 	if strings.HasPrefix(f.Text, "#!") { // this line must stay the first
 		cursor = source.Span{Start: len(f.Text), End: len(f.Text)}
 	}
+
 	ed.onDisk(func(ws *workspace.Workspace) error {
 		_, err := ws.Create(f)
 		if err == nil && target.Name != "" {
@@ -89,7 +93,9 @@ func (ed *edits) renameFile(m source.Move) {
 	if ed.refuses(m.To) {
 		return
 	}
+
 	title := i18n.Textf("renamed %s to %s", m.From, m.To)
+
 	c, named := refactor.RenameFile(ed.querySnapshot(), m)
 	if !named || ed.snap.Free(m.To) != nil || ed.ws.Settled() != nil {
 		ed.moveFile(m, func() {
@@ -98,6 +104,7 @@ func (ed *edits) renameFile(m source.Move) {
 		})
 		return
 	}
+
 	ed.changeThen(title, c, func() {
 		d := ed.lastUndoable()
 		d.atOnce = true
@@ -116,8 +123,10 @@ func (ed *edits) moveFile(m source.Move, then func()) {
 			ed.panes["files"].Update(pane.Reveal{Path: m.To})
 			then()
 		})
+
 		return nil
 	}
+
 	ed.warnOfDeployments(m.From, func(lines []i18n.Text) {
 		if lines == nil {
 			move()
@@ -132,6 +141,7 @@ func (ed *edits) moveFile(m source.Move, then func()) {
 // be deployed. It does not ask managers on other hosts.
 func (ed *edits) warnOfDeployments(name string, then func(lines []i18n.Text)) {
 	ws := ed.ws
+
 	snap := ed.snap
 	find := ed.cfg.Deployments
 	environments := slices.DeleteFunc(config.Names(snap.FS, config.Environments), func(e string) bool {
@@ -141,6 +151,7 @@ func (ed *edits) warnOfDeployments(name string, then func(lines []i18n.Text)) {
 		then(nil)
 		return
 	}
+
 	ed.later(func() tea.Msg {
 		var lines []i18n.Text
 		found := find(context.Background(), ws.Dir())
@@ -153,10 +164,12 @@ func (ed *edits) warnOfDeployments(name string, then func(lines []i18n.Text)) {
 				lines = append(lines, i18n.Textf("%s may be deployed: its manager is on another host.", e))
 			}
 		}
+
 		if lines != nil {
 			lines = append(lines, "Without its file, a deployment keeps running and cannot be opened.",
 				"To end it, destroy it first: ^K 3, then x.")
 		}
+
 		return outcome(func() {
 			if ed.ws == ws {
 				then(lines)
@@ -172,10 +185,12 @@ func (ed *edits) toggleRename(d *undoStep, on bool) {
 	if !on {
 		m = source.Move{From: m.To, To: m.From}
 	}
+
 	drop := func(text i18n.Text) {
 		ed.message = pane.ShowStatus{Text: text, Problem: true}
 		ed.steps = slices.DeleteFunc(ed.steps, func(other *undoStep) bool { return other == d })
 	}
+
 	switch err := ed.ws.Settled(); {
 	case err != nil:
 		ed.message = problem(err)
@@ -198,6 +213,7 @@ func (ed *edits) toggleRename(d *undoStep, on bool) {
 // cannot be written, it is taken back.
 func (ed *edits) settle(d *undoStep, file string, done pane.ShowStatus) {
 	ws := ed.ws
+
 	files := slices.Clone(d.files)
 	off := d.off
 	adapt := func(name, saved string) string {
@@ -205,31 +221,39 @@ func (ed *edits) settle(d *undoStep, file string, done pane.ShowStatus) {
 		if at < 0 {
 			return saved
 		}
+
 		from := files[at].before
 		to := files[at].after
 		if off {
 			from, to = to, from
 		}
+
 		if merged, ok := text.MergeWords(from, saved, to); ok {
 			return merged
 		}
+
 		if !done.Problem {
 			done.Text = i18n.Textf("save %s: only its unsaved text names %s", name, path.Base(file))
 		}
+
 		return saved
 	}
+
 	ed.later(func() tea.Msg {
 		err := ws.Settle(file, adapt)
 		return outcome(func() {
 			if ed.ws != ws {
 				return
 			}
+
 			ed.refresh(ws.Snapshot())
+
 			if err != nil {
 				ed.turn(d, off)
 				ed.message = problem(err)
 				return
 			}
+
 			ed.message = done
 			ed.applySaved()
 		})
@@ -242,17 +266,20 @@ func (ed *edits) confirmDelete(name string) {
 		ed.message = pane.ShowStatus{Text: i18n.Textf("delete %s: %v", name, err), Problem: true}
 		return
 	}
+
 	files := ed.snap.Below(name)
 	lines := []i18n.Text{"^K u restores it until you quit."}
 	if slices.ContainsFunc(files, func(file string) bool { return ed.snap.Dirty[file] }) {
 		lines = append(lines, "Its unsaved text is deleted too.")
 	}
+
 	if !slices.Equal(files, []string{name}) {
 		lines = append(lines, i18n.Textf("The folder contains %s:", i18n.Plural(len(files), "%d file", "%d files")))
 		for _, file := range files {
 			lines = append(lines, i18n.Textf("  %s", strings.TrimPrefix(file, name+"/")))
 		}
 	}
+
 	ed.warnOfDeployments(name, func(warnings []i18n.Text) {
 		ed.do(pane.Confirm{
 			Title: i18n.Textf("Delete %s?", name),
@@ -288,9 +315,11 @@ func (ed *edits) restoreFile(d *undoStep, name string, restore func() (string, e
 	}, pane.Moved{}, func() {
 		ed.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", d.title)}
 		d.off = true
+
 		if as == name {
 			return
 		}
+
 		ed.message.Text = i18n.Textf("restored as %s, because its name is used again", as)
 		aside := []source.Move{{From: name, To: as}}
 		for _, earlier := range ed.steps[:max(0, slices.Index(ed.steps, d))] {

@@ -42,12 +42,14 @@ func TestNewFileOfEachKind(t *testing.T) {
 		if !strings.Contains(p.read(tt.file), tt.text) {
 			t.Errorf("%s has\n%s", tt.file, p.read(tt.file))
 		}
+
 		for _, found := range p.ws.Snapshot().Problems {
 			if found.Level() == diag.Severe {
 				t.Fatalf("after %s: %v", tt.file, found)
 			}
 		}
 	}
+
 	if info, err := os.Stat(filepath.Join(p.dir, "graph/MySQL/scripts/update.sh")); err != nil ||
 		info.Mode()&0o100 == 0 {
 		t.Errorf("the script cannot be executed: %v, %v", info, err)
@@ -61,10 +63,12 @@ func TestNewScript(t *testing.T) {
 		p.Keys("ctrl+k", "f", "n", "s")
 		p.Type(typed + "\n")
 	}
+
 	for _, typed := range []string{"nobody", "nobody/start", "start.sh"} {
 		newScript(typed)
 		p.See("is not a component")
 	}
+
 	newScript("mysql/helper")
 	p.See("created graph/MySQL/scripts/helper.sh")
 	newScript("mysql")
@@ -73,10 +77,12 @@ func TestNewScript(t *testing.T) {
 	p.See("created graph/MySQL/scripts/update.sh")
 	p.Type("\ntrue")
 	p.Keys("ctrl+s")
+
 	text := p.read("graph/MySQL/scripts/update.sh")
 	if !strings.HasPrefix(text, "#!/bin/sh\n") || !strings.HasSuffix(strings.TrimSpace(text), "\ntrue") {
 		t.Errorf("the script is\n%s", text)
 	}
+
 	if p.exists("graph/nobody.sh") || p.exists("graph/nobody") || p.exists("graph/mysql.sh") {
 		t.Error("a script was created that cannot run")
 	}
@@ -90,11 +96,13 @@ func TestNewEnvironmentGetsItsTarget(t *testing.T) {
 	if text := p.read(".roboconf/targets/prod.properties"); !strings.Contains(text, "handler = local") {
 		t.Errorf("the target is\n%s", text)
 	}
+
 	p.inFiles(".roboconf/targets/prod.properties")
 	p.Type("rici.properties\n")
 	if text := p.read(".roboconf/environments/prod.properties"); !strings.Contains(text, "target = ici\n") {
 		t.Errorf("after the target was renamed, the environment is\n%s", text)
 	}
+
 	for _, found := range p.ws.Snapshot().Problems {
 		if found.Level() == diag.Severe {
 			t.Error(found)
@@ -137,6 +145,7 @@ func TestNamesThatAreRefused(t *testing.T) {
 		p.Type("nf" + name + "\n")
 		p.See(reason)
 	}
+
 	beside, _ := os.ReadDir(filepath.Dir(p.dir))
 	if len(beside) != 1 || p.read("README.md") != readme || p.read("graph/main.graph") == readme {
 		t.Errorf("files were changed; beside the application: %v", beside)
@@ -155,6 +164,7 @@ func TestRenameKeepsUnsavedText(t *testing.T) {
 	if p.exists("README.md") || p.read("NOTES.md") != saved {
 		t.Fatalf("the disk is wrong\n%s", p.Screen())
 	}
+
 	p.Keys("ctrl+k", "u", "ctrl+k", "e", "ctrl+s")
 	if p.exists("NOTES.md") || p.read("README.md") != "unsaved "+saved {
 		t.Errorf("the disk is wrong after undo\n%s", p.Screen())
@@ -191,12 +201,14 @@ func TestDeleteAsksAndIsUndone(t *testing.T) {
 	if !p.exists(script) {
 		t.Fatal("the default deletes")
 	}
+
 	p.Keys("d", "y")
 	p.See("deleted graph/MySQL/scripts")
 	p.Miss("# unsaved")
 	if p.exists(script) || len(p.ws.Snapshot().Dirty) > 0 {
 		t.Fatalf("it is not deleted\n%s", p.Screen())
 	}
+
 	p.Keys("ctrl+k", "u")
 	if p.read(script) != saved || p.text(script) != "# unsaved\n"+saved {
 		t.Errorf("it is not restored\n%s", p.Screen())
@@ -211,6 +223,7 @@ func TestPaletteFindsCommandsWithoutPrefix(t *testing.T) {
 		if len(p.ws.Snapshot().Dirty) > 0 {
 			t.Errorf("nothing was saved\n%s", p.Screen())
 		}
+
 		p.command("", "simul")
 		p.See(" SIM ")
 	}
@@ -283,21 +296,25 @@ func TestRenameIsOnTheDiskBesideUnsavedText(t *testing.T) {
 	saved := p.read(mainGraph)
 	p.goTo(mainGraph, "import tiers/database")
 	p.Type("# unsaved\n")
+
 	unsaved := p.text(mainGraph)
 	p.Keys("ctrl+k", "f")
 	p.Type("rsite.graph\n")
 	p.inFiles("graph/tiers/database.graph")
 	p.Type("rdata.graph\n")
+
 	follow := strings.NewReplacer("tiers/database.graph;", "tiers/data.graph;").Replace
 	if p.exists(mainGraph) || p.read("graph/site.graph") != follow(saved) ||
 		p.text("graph/site.graph") != follow(unsaved) ||
 		!strings.Contains(p.read("descriptor/application.properties"), "= site.graph") {
 		t.Fatalf("the disk is wrong\n%s", p.Screen())
 	}
+
 	p.Keys("ctrl+k", "u", "ctrl+k", "u")
 	if p.read(mainGraph) != saved || p.text(mainGraph) != unsaved || len(p.ws.Snapshot().Dirty) != 1 {
 		t.Fatalf("the disk is wrong after undo\n%s", p.Screen())
 	}
+
 	p.Keys("ctrl+k", "s")
 	if p.read(mainGraph) != unsaved {
 		t.Errorf("it is not saved\n%s", p.Screen())
@@ -316,11 +333,13 @@ func TestUndoOfARenameIsOnTheDisk(t *testing.T) {
 			t.Fatalf("the disk is wrong\n%s", p.Screen())
 		}
 	}
+
 	rename := func() {
 		p.inFiles("commands/add-app.commands")
 		p.Type("rgrow.commands\n")
 		p.goTo(rule, "then")
 	}
+
 	rename()
 	p.Keys("ctrl+z")
 	undone()
@@ -338,6 +357,7 @@ func TestRenameThatCannotBeWritten(t *testing.T) {
 	if err := os.Chmod(filepath.Join(p.dir, "descriptor/application.properties"), 0o444); err != nil {
 		t.Fatal(err)
 	}
+
 	p.inFiles(mainGraph)
 	p.Type("rsite.graph\n")
 	p.See("read-only")
@@ -351,6 +371,7 @@ func TestUnsavedMovesSayTheRemedyFirst(t *testing.T) {
 	p.goTo(mainGraph, "Tomcat {")
 	p.Keys("f2")
 	p.Type("Catalina\nm")
+
 	for _, keys := range []string{"ngmore\n", "rsite.graph\n", "dy"} {
 		p.inFiles(mainGraph)
 		p.Type(keys)

@@ -16,14 +16,17 @@ import (
 // sitAtUsual starts the program with a balancer, three web processes, a worker, a release job and three servers.
 func sitAtUsual(t testing.TB, w, h int) *driver {
 	t.Helper()
+
 	p := sitAtSource(t, 120, 40, diag.English)
 	p.write("Procfile", "web: python3 app.py\nworker: python3 work.py\nrelease: python3 migrate.py\n")
 	p.Keys("ctrl+k", "C", "enter", "enter")
+
 	for k, value := range []string{"3", "rabbitmq", "redis", "postgresql"} {
 		p.Keys("end")
 		p.Keys(slices.Repeat([]string{"up"}, 4+k)...)
 		p.Type(value + "\n")
 	}
+
 	p.Keys("end", "enter", "enter")
 	p.See("added app")
 	return sitAt(t, p.dir, w, h)
@@ -32,19 +35,23 @@ func sitAtUsual(t testing.TB, w, h int) *driver {
 // seeAllServices checks that the picture has every name, and no arrow that says that it goes on.
 func (p *driver) seeAllServices() {
 	p.t.Helper()
+
 	rows := strings.Split(p.Screen(), "\n")
 	header, _, _ := strings.Cut(rows[1], "Topology")
 	left := 0
 	picture := ""
+
 	if at := strings.LastIndex(header, "│━"); at >= 0 {
 		left = len([]rune(header[:at]))
 	}
+
 	for _, row := range rows[2:] {
 		if strings.Contains(row, "Timeline") {
 			break
 		}
 		picture += "\n" + string([]rune(row + strings.Repeat(" ", left))[left:])
 	}
+
 	last := strings.LastIndex(picture, "\n")
 	for _, s := range services.Of(p.ws.Snapshot().Result.App).Services {
 		if !strings.Contains(picture[:last], s.Name) || strings.ContainsAny(picture[last:], "◂▴▾▸") {
@@ -56,12 +63,14 @@ func (p *driver) seeAllServices() {
 // fitsAt checks the picture in Design and in Run.
 func (p *driver) fitsAt(name string, sizes ...[2]int) {
 	p.t.Helper()
+
 	for _, view := range []string{"design", "run"} {
 		if view == "run" {
 			p.Keys("f5")
 			p.WaitRest()
 			p.See("[2 Run]")
 		}
+
 		for _, size := range sizes {
 			p.Resize(size[0], size[1])
 			p.Keys("ctrl+k", "t")
@@ -110,6 +119,7 @@ func TestEmptyProblemsGiveUpTheirRoom(t *testing.T) {
 			t.Fatalf("Problems is not in row %d\n%s", want, p.Screen())
 		}
 	}
+
 	headerIs(46)
 	p.Type("}")
 	headerIs(37)

@@ -40,12 +40,14 @@ func planChanges() []func(*plan.Want, *plan.Have) {
 	graph := func(components ...string) func(*plan.Want, *plan.Have) {
 		return func(w *plan.Want, _ *plan.Have) { w.App.Graph = planGraph(components...) }
 	}
+
 	files := func(names ...string) func(*plan.Want, *plan.Have) {
 		return func(w *plan.Want, h *plan.Have) {
 			w.Recipes = planRecipe("1", names...)
 			h.Recipes = planRecipe("2", names...)
 		}
 	}
+
 	return []func(*plan.Want, *plan.Have){
 		func(*plan.Want, *plan.Have) {},
 		func(_ *plan.Want, h *plan.Have) { h.Graph = nil },
@@ -97,6 +99,7 @@ func planStates() (all [][]manager.Status) {
 		if state == lifecycle.NotDeployed || state == lifecycle.Problem {
 			machine = state
 		}
+
 		for _, failure := range []*lifecycle.Failure{
 			nil,
 			lifecycle.Failure{Operation: "start", Tries: 5}.Because(i18n.Textf("exit code %d", 127)),
@@ -110,12 +113,14 @@ func planStates() (all [][]manager.Status) {
 			})
 		}
 	}
+
 	return all
 }
 
 // Real plans, for each pair of changes in each state, have no English left.
 func TestPlansAreFrench(t *testing.T) {
 	t.Parallel()
+
 	texts := map[i18n.Text]bool{}
 	kinds := map[plan.Kind]bool{}
 	changes := planChanges()
@@ -126,27 +131,33 @@ func TestPlansAreFrench(t *testing.T) {
 				app := &model.Application{Graph: planGraph(planDb, planAPI), Instances: fsmtest.Tree(instances...)}
 				app.Descriptor.Name = "app"
 				want := plan.Want{App: app, Start: true, Resume: true}
+
 				have := plan.Have{
 					Descriptor: app.Descriptor, Graph: app.Graph, Instances: fsmtest.Tree(instances...),
 					Statuses: slices.Clone(statuses),
 				}
+
 				first(&want, &have)
 				second(&want, &have)
+
 				p := plan.Make(want, have)
 				for _, step := range p.Steps {
 					kinds[step.Kind] = true
 				}
+
 				for _, line := range p.Lines() {
 					texts[line.Text] = true
 				}
 			}
 		}
 	}
+
 	for kind := plan.Create; kind <= plan.Restart; kind++ {
 		if !kinds[kind] {
 			t.Errorf("no plan has the step %q", kind)
 		}
 	}
+
 	const words = "the|is|was|its?|of|with|to|not|by|more|files?|changed|failed|tried|exit|after"
 	english := regexp.MustCompile(`(^| )(` + words + `)( |$)`)
 	delete(texts, "")

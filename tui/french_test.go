@@ -52,6 +52,7 @@ var frenchScenes = []struct {
 // Longer French words do not break the layout; they are cut like English ones.
 func TestScreensInFrench(t *testing.T) {
 	t.Parallel()
+
 	for _, size := range seed.Sample([][2]int{{80, 24}, {120, 36}}, 2) {
 		for _, s := range append(scenes[:len(scenes):len(scenes)], frenchScenes...) {
 			name := fmt.Sprintf("french-%s-%dx%d", s.name, size[0], size[1])

@@ -60,6 +60,7 @@ func FuzzKeys(f *testing.F) {
 // FuzzKeys with longer random sequences.
 func TestRandomPeople(t *testing.T) {
 	t.Parallel()
+
 	for _, seed := range seed.Sample(seed.List(t, 12), 3) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			chance := rand.New(rand.NewPCG(seed, 0))
@@ -70,6 +71,7 @@ func TestRandomPeople(t *testing.T) {
 					deeds[i] = byte(chance.IntN(len(pressed)))
 				}
 			}
+
 			play(t, deeds)
 		})
 	}
@@ -82,14 +84,17 @@ func play(t *testing.T, deeds []byte) {
 	for name := range p.ws.Snapshot().Result.Files {
 		was[name] = p.text(name)
 	}
+
 	for _, b := range deeds {
 		p.deed(b)
 		if p.Ended {
 			break
 		}
 	}
+
 	p.Resize(120, 40)
 	p.fits("after all of it", 120, 40)
+
 	for name, text := range was {
 		if _, err := p.ws.Read(name); err != nil {
 			continue // a change moved the file
@@ -101,19 +106,24 @@ func play(t *testing.T, deeds []byte) {
 // undone undoes the changes of a file until it has its original text.
 func (p *driver) undone(name, text string) {
 	p.t.Helper()
+
 	for range 8 {
 		p.Keys("esc") // close all overlays
 	}
+
 	if p.text(name) == text {
 		return
 	}
+
 	p.command("", name)
 	p.Keys("esc") // close the search bar
+
 	for range 200 {
 		p.Keys("ctrl+z")
 		if p.text(name) == text {
 			return
 		}
 	}
+
 	p.t.Errorf("%s does not come back:\n%q\nwas\n%q\n%s", name, p.text(name), text, p.Screen())
 }

@@ -40,13 +40,16 @@ func (jb *jobs) healthLines(needs []api.Requirement) []overlay.Line {
 		} else if n.Unchecked {
 			sign = "?"
 		}
+
 		lines = append(lines, overlay.Line{
 			Key:  i18n.Textf("%s %s", sign, n.Name),
 			Text: pane.First(n.Problem, n.Found),
 		})
+
 		if n.Fix != "" {
 			lines = append(lines, overlay.Line{Text: n.Fix, Off: true})
 		}
 	}
+
 	return lines
 }

@@ -26,6 +26,7 @@ func TestHealthInTheTerminal(t *testing.T) {
 			}
 		},
 	}, &m)
+
 	d.Keys("ctrl+p")
 	d.Type(">cet hôte")
 	d.Keys("enter")

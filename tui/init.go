@@ -59,8 +59,11 @@ func (ap *applications) askInit() {
 		ap.offerInit(ap.ws.Dir())
 		return
 	}
+
 	ap.do(pane.Ask{
-		Title: "Init a project", Hint: "the folder of the project", Text: ".",
+		Title: "Init a project",
+		Hint:  "the folder of the project",
+		Text:  ".",
 		Then: func(dir string) []pane.Intent {
 			ap.offerInit(ap.expand(dir))
 			return nil
@@ -73,31 +76,38 @@ func (ap *applications) offerInit(dir string) { ap.planInit(dir, InitChoices{}) 
 
 func (ap *applications) planInit(dir string, chosen InitChoices) {
 	plan := ap.cfg.Projects.Plan
+
 	again := func(chosen InitChoices) []pane.Intent {
 		ap.planInit(dir, chosen)
 		return nil
 	}
+
 	ap.later(func() tea.Msg {
 		p, err := plan(context.Background(), dir, chosen)
 		lines := make([]i18n.Text, len(p.Report))
 		for i, line := range p.Report {
 			lines[i] = line.MapRaw(sanitize.Plain)
 		}
+
 		title := i18n.Text("Update the model, and keep your edits?")
 		if p.New {
 			title = "Create the model of this project in roboconf/?"
 		} else if !p.Changed {
 			title = "The model needs no change. Go on?"
 		}
+
 		return outcome(func() {
 			switch {
 			case p.LacksStart:
 				ap.do(pane.Ask{
-					Title: "How does the program start?", Hint: "the command that serves HTTP on $PORT",
-					Then: func(line string) []pane.Intent { return again(InitChoices{App: chosen.App, Start: line}) },
+					Title: "How does the program start?",
+					Hint:  "the command that serves HTTP on $PORT",
+					Then:  func(line string) []pane.Intent { return again(InitChoices{App: chosen.App, Start: line}) },
 				})
+
 			case err != nil:
 				ap.message = pane.ShowStatus{Text: i18n.FromError(err).MapRaw(sanitize.Plain), Problem: true}
+
 			case p.New && chosen.App == "" && len(p.Apps) > 1:
 				pick := pane.Pick{Title: "Which program should run?"}
 				for _, app := range p.Apps {
@@ -105,9 +115,13 @@ func (ap *applications) planInit(dir string, chosen InitChoices) {
 					pick.Options = append(pick.Options, pane.Option{Title: i18n.Raw(sanitize.Plain(app)), Do: choose})
 				}
 				ap.do(pick)
+
 			default:
 				ap.do(pane.Confirm{
-					Title: title, Lines: lines, Yes: true, Then: func() []pane.Intent {
+					Title: title,
+					Lines: lines,
+					Yes:   true,
+					Then: func() []pane.Intent {
 						ap.applyInit(p)
 						return nil
 					},
@@ -120,6 +134,7 @@ func (ap *applications) planInit(dir string, chosen InitChoices) {
 // applyInit writes a model. It reads the open one again, and opens any other.
 func (ap *applications) applyInit(p InitPlan) {
 	done := func() { ap.ran("wrote the model", "init", p.Root) }
+
 	if ap.ws != nil && ap.welcome == nil && workspace.RootOf(ap.ws.Dir()) == p.Root {
 		ap.writeFiles("writing the model", func(context.Context) error { return p.Apply() }, func() {
 			done()
@@ -127,11 +142,13 @@ func (ap *applications) applyInit(p InitPlan) {
 		})
 		return
 	}
+
 	group := ap.cfg.Group
 	ap.later(func() tea.Msg {
 		if err := p.Apply(); err != nil {
 			return outcome(func() { ap.opened(nil, err) })
 		}
+
 		ws, err := group.Add(workspace.ModelOf(p.Root))
 		return outcome(func() {
 			done()

@@ -23,15 +23,18 @@ func sitAtProject(t *testing.T, lang diag.Language) *driver {
 
 func sitAtFiles(t *testing.T, lang diag.Language, files map[string]string) *driver {
 	t.Helper()
+
 	p := &driver{t: t, dir: filepath.Join(t.TempDir(), "shop")}
 	if err := os.Mkdir(p.dir, 0o777); err != nil {
 		t.Fatal(err)
 	}
+
 	for name, text := range files {
 		if err := os.WriteFile(filepath.Join(p.dir, name), []byte(text), 0o666); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	projects := &tui.Projects{
 		Offered:    p.dir,
 		LacksModel: func(dir string) bool { return workspace.ModelOf(dir) == dir },
@@ -41,12 +44,14 @@ func sitAtFiles(t *testing.T, lang diag.Language, files map[string]string) *driv
 				_, unknown := errors.AsType[*detect.NoStartError](err)
 				return tui.InitPlan{LacksStart: unknown}, err
 			}
+
 			return tui.InitPlan{
 				Root: p.dir, New: plan.New, Changed: plan.Changed(), Report: plan.Report(), Apps: plan.App.Apps,
 				Apply: func() error { return plan.Apply(ctx) },
 			}, nil
 		},
 	}
+
 	p.Driver = drive(t, 80, 24, tui.Config{Seed: 1, Getenv: getenv(), Language: lang, Projects: projects}, &p.m)
 	return p
 }

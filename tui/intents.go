@@ -65,10 +65,13 @@ func (m *Model) selects(s pane.Selected) {
 	if s == m.sel {
 		return
 	}
+
 	m.sel = s
+
 	if m.layout.focus == "topology" {
 		m.tree.ChooseService(s.Instance)
 	}
+
 	m.notify(s)
 }
 

@@ -72,6 +72,7 @@ func (jb *jobs) work(what i18n.Text, do live.Work, then func(error)) {
 		then(nil)
 		return
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	j := &job{what: what, cancel: cancel, since: jb.cfg.Now()}
 	jb.set(j)
@@ -83,14 +84,17 @@ func (jb *jobs) work(what i18n.Text, do live.Work, then func(error)) {
 			if j.replaced {
 				return
 			}
+
 			if jb.job == j {
 				jb.set(nil)
 				jb.prefs.alertDone(j, err)
 			}
+
 			if cancelled && errors.Is(err, context.Canceled) {
 				jb.message = pane.ShowStatus{Text: i18n.Textf("%s: cancelled", what)}
 				return
 			}
+
 			then(err)
 		})
 	})
@@ -112,6 +116,7 @@ func (jb *jobs) set(j *job) {
 	if j != nil {
 		busy.Progress = j.doing
 	}
+
 	jb.panes["promote"].Update(busy)
 }
 
@@ -132,16 +137,20 @@ func (jb *jobs) progress(room int) string {
 		jb.th.Glyphs().Moving, jb.th.Glyphs().Started, jb.th.Glyphs().Moving, jb.th.Glyphs().NotDeployed,
 	}
 	text := signs[int(since/(250*time.Millisecond))%len(signs)] + " " + jb.th.Translate(doing)
+
 	end := ""
 	if since >= 2*time.Second {
 		end = fmt.Sprintf(" %ds", int(since.Seconds()))
 	}
+
 	shortest := 8 // columns that the text keeps
 	if jb.job.build != "" {
 		shortest = min(cell.Width(text), 40)
 	}
+
 	if hint := jb.prefs.withKeyNames(jb.th.Translate("Shift+F5 cancels")); room-cell.Width(end+hint)-2 >= shortest {
 		end += "  " + hint
 	}
+
 	return cell.Cut(text, max(room-cell.Width(end), 1), jb.th.Glyphs().Ellipsis) + end
 }

@@ -17,6 +17,7 @@ func TestWorkCanBeFollowedAndCancelled(t *testing.T) {
 	d := opened(t)
 	now := time.Unix(0, 0)
 	d.m.cfg.Now = func() time.Time { return now }
+
 	spoke := make(chan struct{})
 	then := errors.New("nobody came back")
 	d.m.jobs.work("making an image", func(ctx context.Context, progress func(i18n.Text)) error {
@@ -25,26 +26,33 @@ func TestWorkCanBeFollowedAndCancelled(t *testing.T) {
 		<-ctx.Done()
 		return ctx.Err()
 	}, func(err error) { then = err })
+
 	cmd := d.m.cmds[0]
 	d.m.cmds = nil
+
 	screen := func() string {
 		d.m.dirty = true
 		d.m.View()
 		return d.m.Grid().Plain()
 	}
+
 	if got := screen(); !strings.Contains(got, "making an image") || !strings.Contains(got, "Shift+F5 cancels") {
 		t.Errorf("at the beginning\n%s", got)
 	}
+
 	ended := make(chan tea.Msg)
 	go func() { ended <- cmd() }()
 	<-spoke
 	now = now.Add(3 * time.Second)
+
 	if got := screen(); !strings.Contains(got, "87 packages 3s") {
 		t.Errorf("after three seconds\n%s", got)
 	}
+
 	if _, off := d.m.runs.startTitle(); !strings.Contains(off.String(), "making an image goes on") {
 		t.Errorf("F5 meanwhile: %q", off)
 	}
+
 	d.m.runs.stop()
 	d.m.Update(<-ended)
 	if d.m.jobs.job != nil || then == nil ||

@@ -39,6 +39,7 @@ func (p *keyContext) add(actions []pane.Action) {
 // places collects the actions in all situations, in a stable order.
 func places(t *testing.T) []*keyContext {
 	t.Helper()
+
 	var all []*keyContext
 	at := map[string]*keyContext{}
 	in := func(title string, actions []pane.Action) {
@@ -48,6 +49,7 @@ func places(t *testing.T) []*keyContext {
 		}
 		at[title].add(actions)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(situations)) {
 		d := opened(t)
 		in("Everywhere", nil)
@@ -57,6 +59,7 @@ func places(t *testing.T) []*keyContext {
 			in("In the pane: "+id, d.m.panes[id].Actions())
 		}
 	}
+
 	in("In every pane where no text is typed, unless it has the key", opened(t).m.listActions())
 	d := opened(t)
 	d.m.first.show()
@@ -64,6 +67,7 @@ func places(t *testing.T) []*keyContext {
 	in("In a list to choose from", overlay.NewPalette(nil, "").Actions())
 	in("In a question", overlay.NewPrompt(pane.Ask{}).Actions())
 	in("On a page to read", overlay.NewPage("", nil).Actions())
+
 	return all
 }
 
@@ -74,27 +78,33 @@ func TestFreshKeys(t *testing.T) {
 		"Every action is in the palette too: `^P`, then `>` and a few letters. `roboconf --plain` does it by its name.\n" +
 		"An action with several titles says what it does at the moment. Any of them can have other keys: " +
 		"[settings.md](settings.md) says how.\n")
+
 	letters := map[string]string{}
 	for _, l := range leaders {
 		letters[l.id] = "`^K` `" + overlay.KeyName(l.key).String() + "`"
 	}
+
 	for _, p := range places(t) {
 		fmt.Fprintf(&b, "\n## %s\n\n| Key | After ^K | Does | En français | Name |\n| --- | --- | --- | --- | --- |\n",
 			p.title)
+
 		for _, a := range p.actions {
 			titles := i18n.Strings(p.titles[a.ID])
 			french := []string(nil)
 			for _, title := range p.titles[a.ID] {
 				french = append(french, locale.In(diag.French, title))
 			}
+
 			key := ""
 			if a.Key != "" {
 				key = "`" + overlay.KeyName(a.Key).String() + "`"
 			}
+
 			fmt.Fprintf(&b, "| %s | %s | %s | %s | `%s` |\n",
 				key, letters[a.ID], strings.Join(titles, " / "), strings.Join(french, " / "), a.ID)
 		}
 	}
+
 	golden.Equal(t, "../../docs/reference/keys.md", []byte(b.String()))
 }
 
@@ -109,6 +119,7 @@ func TestActionsSpeakFrenchOnPlainKeys(t *testing.T) {
 						p.title, a.ID, title)
 				}
 			}
+
 			if a.Key != "" && !sent[a.Key] {
 				t.Errorf("%s: %s has the key %s, which a plain terminal cannot send", p.title, a.ID, a.Key)
 			}
@@ -137,17 +148,21 @@ func plainKeys() map[string]bool {
 	for b := range 0x80 {
 		sequences = append(sequences, string(rune(b)))
 	}
+
 	for _, end := range "ABCDHF" { // arrows, Home, End
 		sequences = append(sequences, "\x1b["+string(end), "\x1b[1;2"+string(end), "\x1b[1;5"+string(end))
 	}
+
 	for _, end := range "PQRS" { // F1 to F4
 		sequences = append(sequences, "\x1bO"+string(end), "\x1b[1;2"+string(end))
 	}
+
 	// Insert, Delete, PgUp, PgDown, F5 to F12
 	for _, number := range []int{2, 3, 5, 6, 15, 17, 18, 19, 20, 21, 23, 24} {
 		sequences = append(sequences, fmt.Sprintf("\x1b[%d~", number),
 			fmt.Sprintf("\x1b[%d;2~", number), fmt.Sprintf("\x1b[%d;5~", number))
 	}
+
 	sent := map[string]bool{}
 	for _, s := range sequences {
 		_, event := new(uv.EventDecoder).Decode([]byte(s))
@@ -155,12 +170,14 @@ func plainKeys() map[string]bool {
 		if !ok {
 			several = uv.MultiEvent{event}
 		}
+
 		for _, e := range several {
 			if key, ok := e.(uv.KeyPressEvent); ok {
 				sent[key.String()] = true
 			}
 		}
 	}
+
 	sent["ctrl+/"] = sent["ctrl+_"] // both are the same byte, and the editor accepts either
 	return sent
 }
@@ -172,12 +189,14 @@ func TestEveryActionIsFound(t *testing.T) {
 		for _, it := range d.m.commandItems() {
 			offered[it.Title.String()] = true
 		}
+
 		for _, a := range d.all() {
 			if !offered[a.Title.String()] {
 				t.Errorf("%s: the palette does not have %s", name, a.ID)
 			}
 		}
 	})
+
 	for _, id := range slices.Sorted(maps.Keys(opened(t).m.panes)) {
 		if !slices.Contains(paneOrder, id) {
 			t.Errorf("the pane %s is not in paneOrder: nobody tells it anything, the palette does not know it", id)

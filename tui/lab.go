@@ -101,10 +101,12 @@ func (rs *runs) inLab(l Lab, then func()) {
 		}
 		then()
 	}
+
 	if rs.isOpen(l) {
 		opened()
 		return
 	}
+
 	rs.closeLab(func() {
 		dir := rs.ws.Dir()
 		rs.openWith(l, func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
@@ -160,6 +162,7 @@ func (rs *runs) labUpdated(n News) {
 	if n.Lab != rs.lab {
 		return
 	}
+
 	if n.Over {
 		if rs.jobs.job == nil {
 			ended := rs.option
@@ -171,8 +174,10 @@ func (rs *runs) labUpdated(n News) {
 			}
 			rs.findDeployments(&ended.Environment) // its machines may have outlived its manager
 		}
+
 		return
 	}
+
 	rs.run.Compare(rs.snap.Result.App)
 	rs.showRun()
 	rs.jobs.followBuild(rs.run.View())
@@ -187,12 +192,14 @@ func (rs *runs) runEnded(reason i18n.Text) {
 	rs.clear()
 	rs.showRun()
 	rs.panes["promote"].Update(promote.Closed{})
+
 	if rs.layout.lens == Run {
 		rs.lens(Design, "editor")
 	}
 	if rs.layout.lens == Promote {
 		rs.runPreflight()
 	}
+
 	rs.message = pane.ShowStatus{Text: reason}
 }
 
@@ -207,13 +214,16 @@ func (rs *runs) shell(path string) {
 		rs.message = pane.ShowStatus{Text: pane.NothingRuns}
 		return
 	}
+
 	command, path := rs.run.View().ShellOf(path)
 	cmd, err := rs.lab.Shell(path)
 	if err != nil {
 		rs.message = problem(err)
 		return
 	}
+
 	rs.ran("opened a shell", command, "--site", rs.deployed(), path)
+
 	rs.later(rs.cfg.Exec(cmd, func(err error) tea.Msg {
 		return outcome(func() {
 			rs.message = pane.ShowStatus{Text: i18n.Textf("back from %s", path)}
@@ -229,12 +239,14 @@ func (rs *runs) browse(b pane.Browse) {
 	if rs.browseApplication(b) {
 		return
 	}
+
 	path := b.Path
 	var options []pane.Action
 	for i, address := range rs.run.View().Served(path) {
 		url := "http://" + address
 		options = append(options, act(fmt.Sprintf("browse.%d", i), "", i18n.Raw(url), "", func() { rs.visit(url) }))
 	}
+
 	switch len(options) {
 	case 0:
 		rs.message = pane.ShowStatus{Text: i18n.Textf("%s exports no port", path)}
@@ -248,9 +260,11 @@ func (rs *runs) browse(b pane.Browse) {
 // visit opens an address in the browser and shows it in the status bar.
 func (rs *runs) visit(url string) {
 	rs.message = pane.ShowStatus{Text: i18n.Raw(url)}
+
 	if rs.cfg.Browse == nil {
 		return
 	}
+
 	rs.later(func() tea.Msg {
 		err := rs.cfg.Browse(url)
 		return outcome(func() {
@@ -278,6 +292,7 @@ func (rs *runs) noteScenario(last i18n.Text) {
 	for _, step := range rs.sim.Story() {
 		lines = append(lines, step.String())
 	}
+
 	const command = `printf '%%s\n' %s | roboconf sim --seed %d --scenario - %s`
 	rs.note(i18n.Textf("simulated: %s", last),
 		fmt.Sprintf(command, shellword.Join(lines...), rs.cfg.Seed, shellword.File(rs.ws.Dir())))

@@ -55,17 +55,21 @@ func sitInLab(t testing.TB, w, h int) *labour {
 // sitInLabAt starts the program with a folder and a lab.
 func sitInLabAt(t testing.TB, dir string, w, h int, options ...func(*labour)) *labour {
 	t.Helper()
+
 	group := &workspace.Group{}
 	ws, err := group.Add(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p := &labour{driver: &driver{t: t, dir: dir, ws: ws}, kept: map[string]string{}}
 	p.foresees = func(context.Context, string) (live.Preflight, error) { return live.Preflight{}, nil }
 	p.deployed = func(*labour) []tui.Deployment { return nil }
+
 	for _, option := range options {
 		option(p)
 	}
+
 	p.Driver = drive(t, w, h, tui.Config{
 		Workspace: ws, Group: group, Seed: 1, Getenv: getenv(), Language: p.language,
 		WaitForUpdate: func(live.Lab) tea.Cmd { return nil }, // hear sends the notices
@@ -88,6 +92,7 @@ func sitInLabAt(t testing.TB, dir string, w, h int, options ...func(*labour)) *l
 		},
 		Setup: p.setup,
 	}, &p.m)
+
 	return p
 }
 
@@ -105,6 +110,7 @@ func (p *labour) environment(name string) tui.Lab {
 		}
 		return lab, err
 	}
+
 	return tui.Lab{
 		Name:        name,
 		Title:       i18n.Raw(name),
@@ -119,14 +125,17 @@ func (p *labour) open(_ context.Context, _ string, progress func(i18n.Text)) (li
 	if p.opens != nil {
 		return nil, p.opens
 	}
+
 	progress("making room")
 	app := p.ws.Snapshot().Result.App
 	world := simulator.New(app, simulator.Options{Seed: 1})
 	p.worlds = append(p.worlds, world)
+
 	p.lab = &tui.Bench{Session: session.New(world, app, 0), Uses: p.uses, First: p.first, Slow: p.slow}
 	if p.opened != nil {
 		p.opened(p.lab)
 	}
+
 	return p.lab, nil
 }
 
@@ -159,6 +168,7 @@ func (p *labour) opensTheLab() {
 	if p.kept["run"] != "bench" {
 		p.t.Errorf("remembered: %v", p.kept)
 	}
+
 	p.WaitRest() // wait for the animation of the messages
 	p.frame("lab-3-started")
 }
@@ -203,6 +213,7 @@ func (p *labour) breaksAndHealsAMachine() {
 	if p.state("/back") != lifecycle.Problem {
 		p.t.Fatalf("the machine is %v\n%s", p.state("/back"), p.Screen())
 	}
+
 	p.frame("lab-6-killed")
 	p.Keys("!", "h")
 	p.hear()
@@ -238,6 +249,7 @@ func (p *labour) changesTheTextOfTheLab() {
 	if text := p.read(instances); !strings.Contains(text, "app3") && !strings.Contains(text, "count: 3") {
 		p.t.Errorf("the lab was asked before the text was saved:\n%s", text)
 	}
+
 	p.Keys("enter")
 	p.See("●13/13")
 	p.Keys("f5")
@@ -276,6 +288,7 @@ func (p *labour) asksWhatIf() {
 	if p.entries().Len() != entries {
 		p.t.Errorf("the lab was touched\n%s", p.Screen())
 	}
+
 	p.Keys("ctrl+k", "h", "h")
 	p.See("PAST")
 	p.choose("/back/mysql")
@@ -313,10 +326,12 @@ func (p *labour) looksInside() {
 	if len(p.visits) != 1 || !strings.HasPrefix(p.visits[0], "http://") || !strings.HasSuffix(p.visits[0], ":80") {
 		p.t.Errorf("opened %v", p.visits)
 	}
+
 	p.Keys("ctrl+k", "W")
 	if p.visits[len(p.visits)-1] != "/#link=CODE&app=&path=/front/haproxy&view=instances" {
 		p.t.Errorf("opened %v", p.visits)
 	}
+
 	p.Keys("x")
 	if len(p.Executed) != 1 || p.Executed[0] != "sh -c /front/haproxy" {
 		p.t.Errorf("gave the screen to %v", p.Executed)
@@ -330,6 +345,7 @@ func (p *labour) takesItDown() {
 	if p.Ended || p.lab.Left != "" {
 		p.t.Fatal("the default takes something away")
 	}
+
 	p.Keys("shift+f5")
 	p.See("Undeploy everything in the lab?", "/app1")
 	p.Keys("enter")
@@ -339,6 +355,7 @@ func (p *labour) takesItDown() {
 	if p.lab.Left != "taken down" {
 		p.t.Errorf("the lab was %q", p.lab.Left)
 	}
+
 	p.Keys("f5", "f5") // the last chosen lab is the default
 	p.See("LAB", "●10/10")
 }
@@ -356,10 +373,12 @@ func TestLabThatNeedsTrust(t *testing.T) {
 	if p.lab.Uses == "" {
 		t.Fatal("the default allows it")
 	}
+
 	p.Keys("f5")
 	p.See(question)
 	p.Keys("y")
 	p.See("●10/10")
+
 	// saved changes are applied at once, except for this one
 	p.lab.Uses = "! read your secret s  docker.option.env.X, /app3"
 	p.choose("/app2")

@@ -28,6 +28,7 @@ func (rs *runs) fetchLag() {
 	if !ok || !rs.inLocalLab() {
 		return
 	}
+
 	rs.lag = lagUnknown
 	rs.later(func() tea.Msg {
 		behind := versioned.IsBehind(context.Background())
@@ -35,7 +36,9 @@ func (rs *runs) fetchLag() {
 			if !behind || rs.lab != lab || rs.lag != lagUnknown {
 				return
 			}
+
 			rs.lag = lagging
+
 			if !rs.message.Problem {
 				rs.message = pane.ShowStatus{Text: lagNote}
 			}

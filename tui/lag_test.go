@@ -16,11 +16,13 @@ func TestReopenedLabSaysThatItIsBehind(t *testing.T) {
 			return lab, err
 		}}}
 	})
+
 	p.See("LAB is behind", "Shift+F4 reloads", "the lab is behind your files; Shift+F4 brings it up to date")
 	p.Miss("live reload")
 	if p.lab.Reloads != 0 {
 		t.Error("looking has reloaded the lab")
 	}
+
 	p.Keys("shift+f4")
 	p.See("LAB live reload", "applied 1 step")
 	p.Miss("behind")

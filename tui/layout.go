@@ -34,6 +34,7 @@ func sizeOf(w, h int) size {
 	case w < 120:
 		return medium
 	}
+
 	return wide
 }
 
@@ -82,11 +83,13 @@ type arrangement struct {
 func arrange(a arrangement) []slot {
 	area := cell.Rect{X: 0, Y: 1, W: a.w, H: a.h - 2 - a.below}
 	a.lesson = a.lesson || a.focus == "exercise"
+
 	promoting := a.focus == "promote" || (a.lens == Promote && a.focus != "exercise")
 	var slots []slot
 	switch kind := sizeOf(a.w, a.h); {
 	case kind == tiny:
 		return nil
+
 	case kind == narrow:
 		slots = []slot{
 			{
@@ -99,27 +102,35 @@ func arrange(a arrangement) []slot {
 				shown: a.focus,
 			},
 		}
+
 		if a.lesson {
 			slots[0].panes = append(slots[0].panes, "exercise")
 		}
 		if promoting {
 			slots[0].panes = append([]string{"promote"}, slots[0].panes...)
 		}
+
 	case a.zoomed:
 		slots = []slot{{name: "zoom", area: area, panes: []string{a.focus}}}
+
 	case a.lesson:
 		slots = lessonSlots(a, area)
+
 	case promoting:
 		slots = promoteSlots(a, area)
+
 	case a.lens == Run:
 		slots = runSlots(a, area, kind)
+
 	default:
 		slots = designSlots(a, area, kind)
 	}
+
 	for i := range slots {
 		slots[i].withWeakPoints(a)
 		slots[i].choose(a)
 	}
+
 	showCue(a, slots)
 	return slots
 }
@@ -130,6 +141,7 @@ func (s *slot) choose(a arrangement) {
 	if chosen := a.shown[s.name]; s.has(chosen) {
 		s.shown = chosen
 	}
+
 	if s.has(a.focus) {
 		s.shown = a.focus
 	}
@@ -148,6 +160,7 @@ func (a arrangement) bottom(border string, usual int, area cell.Rect) int {
 	case a.lens == Run && (a.focus == "timeline" || a.focus == "rules"):
 		usual = max(usual, area.H*2/5)
 	}
+
 	return a.size(a.bottomEdge(border).name, usual, vacantHeight, area.H-6)
 }
 
@@ -163,10 +176,12 @@ func (a arrangement) bottomEdge(name string) edge {
 // does not shrink, nor grow over the cursor.
 func (m *Model) yieldRoom() {
 	first := len(m.slots) == 0
+
 	m.slots = arrange(m.layout)
 	if len(m.slots) < 2 {
 		return
 	}
+
 	next := m.layout
 	last := len(m.slots) - 1
 	switch m.slots[last].shown {
@@ -177,9 +192,11 @@ func (m *Model) yieldRoom() {
 	default:
 		next.vacant = false
 	}
+
 	if next.vacant == m.layout.vacant {
 		return
 	}
+
 	slots := arrange(next)
 	if first || next.focus != "editor" || (!next.vacant && (m.cursor == nil || m.cursor.Y < slots[last].area.Y)) {
 		m.layout = next
@@ -201,6 +218,7 @@ func designSlots(a arrangement, area cell.Rect, kind size) []slot {
 		top = rest
 		explorer = edge{"explorer", 1}
 	}
+
 	if kind == wide {
 		centre, right := column(top, top.W-a.size("picture", clamp(area.W*3/8, 40, 90), 20, top.W-30))
 		slots = append(slots,
@@ -209,8 +227,11 @@ func designSlots(a arrangement, area cell.Rect, kind size) []slot {
 	} else {
 		slots = append(slots, slot{name: "centre", area: top, panes: []string{"editor", "topology"}, left: explorer})
 	}
+
 	return append(slots, slot{
-		name: "bottom", area: bottom, top: a.bottomEdge("problems"),
+		name:  "bottom",
+		area:  bottom,
+		top:   a.bottomEdge("problems"),
 		panes: []string{"problems", "timeline", "rules", "logs", "inspector", "commands"},
 	})
 }
@@ -219,10 +240,14 @@ func runSlots(a arrangement, area cell.Rect, kind size) []slot {
 	top, bottom := split(area, a.bottom("happened", clamp(area.H*3/10, 5, 24), area))
 	left, right := column(top, a.size("instances", clamp(area.W*2/5, 38, 70), 20, area.W-20))
 	happened := slot{
-		name: "happened", area: bottom, top: a.bottomEdge("happened"),
+		name:  "happened",
+		area:  bottom,
+		top:   a.bottomEdge("happened"),
 		panes: []string{"timeline", "rules", "logs", "problems", "commands"},
 	}
+
 	picture := edge{"instances", 1}
+
 	if kind < wide || left.H < 20 {
 		return []slot{
 			{name: "instances", area: left, panes: []string{"instances", "files"}},
@@ -230,6 +255,7 @@ func runSlots(a arrangement, area cell.Rect, kind size) []slot {
 			happened,
 		}
 	}
+
 	upper, lower := split(left, a.size("inspector", left.H/2, 3, left.H-3))
 	return []slot{
 		{name: "instances", area: upper, panes: []string{"instances", "files"}},
@@ -249,11 +275,14 @@ func promoteSlots(a arrangement, area cell.Rect) []slot {
 			area:  area,
 			panes: []string{"promote", "topology", "timeline", "logs", "problems"},
 		}
+
 		if !only.has(a.focus) && a.focus != "exercise" {
 			only.panes = append(only.panes, a.focus)
 		}
+
 		return []slot{only}
 	}
+
 	top, bottom := split(area, a.bottom("planned", clamp(area.H/4, 4, 14), area))
 	return []slot{
 		{
@@ -262,7 +291,9 @@ func promoteSlots(a arrangement, area cell.Rect) []slot {
 			panes: []string{"promote", "topology", "instances", "files", "editor", "inspector"},
 		},
 		{
-			name: "happened", area: bottom, top: a.bottomEdge("planned"),
+			name:  "happened",
+			area:  bottom,
+			top:   a.bottomEdge("planned"),
 			panes: []string{"timeline", "rules", "logs", "problems", "commands"},
 		},
 	}

@@ -76,9 +76,11 @@ func (ls *lessons) follow() {
 	e := ls.current()
 	p := ls.learner.now
 	ls.layout.cues = nil
+
 	if e == nil {
 		return
 	}
+
 	ls.doAll(p.Update(ls.observe(e)))
 	ls.layout.cues = e.Shows(p.StepsDone())
 	now := p.Progress()
@@ -100,7 +102,9 @@ func (ls *lessons) note(e *course.Exercise, n course.Notes) {
 	if c.Notes == nil {
 		c.Notes = map[string]course.Notes{}
 	}
+
 	c.Notes[e.Name] = n
+
 	if c.Note != nil {
 		if err := c.Note(e, n); err != nil {
 			ls.message = problem(err)
@@ -119,6 +123,7 @@ func (ls *lessons) report(p course.Progress) {
 // openAtStart opens the exercise or the list that the command line requests.
 func (ls *lessons) openAtStart() {
 	ls.learner.at = map[*workspace.Workspace]int{}
+
 	switch c := ls.cfg.Course; {
 	case c == nil:
 	case c.Begin > 0:
@@ -146,6 +151,7 @@ func (ls *lessons) renewExercisePane() {
 		ls.layout.weak = ls.layout.weak || e.NeedsWeakPoints()
 		clear(ls.layout.shown) // the tabs of the last exercise
 	}
+
 	ls.learner.leaving = false
 	ls.layout.cues = nil
 	ls.layout.lesson = ok
@@ -161,10 +167,13 @@ func (ls *lessons) solve(e *course.Exercise) {
 	if c.Solved == nil {
 		c.Solved = map[string]bool{}
 	}
+
 	c.Solved[e.Name] = true
+
 	if c.Solve == nil {
 		return
 	}
+
 	ls.later(func() tea.Msg {
 		if err := c.Solve(e); err != nil {
 			return outcome(func() { ls.message = problem(err) })
@@ -176,23 +185,28 @@ func (ls *lessons) solve(e *course.Exercise) {
 // lessonActions returns the actions for the open exercise.
 func (ls *lessons) lessonActions() []pane.Action {
 	all := act("exercise.all", "a", "All exercises", ls.learnOff(), ls.exercises)
+
 	at, open := ls.learner.at[ls.ws]
 	if !open {
 		return []pane.Action{all}
 	}
+
 	var last, unsolved i18n.Text
 	if at+1 == len(ls.cfg.Course.Exercises) {
 		last = "this is the last one"
 	}
+
 	if !ls.learner.now.Solved() {
 		unsolved = "solve the exercise first; h gives hints"
 	}
+
 	c := ls.cfg.Course
 	e := ls.cfg.Course.Exercises[at]
 	next := act("exercise.next", "n", "Next exercise", last, func() { ls.study(at + 1) })
 	if e.Engine && c.NoEngine != "" && !ls.solved(e) {
 		next = act("exercise.next", "n", "Skip the exercise", "", func() { ls.skip(at) })
 	}
+
 	return []pane.Action{
 		next,
 		act("exercise.reset", "r", "Begin again", "", func() {
@@ -233,6 +247,7 @@ func (ls *lessons) exercises() {
 	if ls.cfg.Course == nil {
 		ls.cfg.Course = ls.cfg.LoadCourse()
 	}
+
 	var items []overlay.Item
 	for i, e := range ls.cfg.Course.Exercises {
 		detail := e.Label(ls.solved(e), ls.cfg.Course.Notes[e.Name].Skipped, ls.cfg.Course.NoEngine != "")
@@ -242,6 +257,7 @@ func (ls *lessons) exercises() {
 			return nil
 		}})
 	}
+
 	list := overlay.NewChoiceOf("Exercises", append(items, ls.classItems()...))
 	ls.push(list)
 	list.Select(ls.cfg.Course.Last)
@@ -261,20 +277,25 @@ func (ls *lessons) switchTo(to entrance, gone []*course.Exercise) {
 		if err != nil {
 			return outcome(func() { ls.apps.opened(nil, i18n.Errorf("open the exercise %s: %w", e.Name, err)) })
 		}
+
 		dir = workspace.ModelOf(dir)
 		group.Remove(dir) // the folder may contain other files now
+
 		ws, err := group.Add(dir)
 		return outcome(func() {
 			if anew {
 				delete(c.Notes, e.Name)
 				ls.apps.anew = ws
 			}
+
 			ls.entered(ws, err, to)
+
 			if left != nil {
 				ls.message = problem(left)
 			}
 		})
 	}
+
 	ls.closePractice(func() {
 		ls.apps.settled(func() {
 			ls.undeploy(gone, func(left error) {
@@ -295,13 +316,17 @@ func (ls *lessons) entered(ws *workspace.Workspace, err error, to entrance) {
 	if err == nil {
 		ls.learner.at[ws] = at
 	}
+
 	ls.apps.opened(ws, err)
+
 	if ls.ws != ws || err != nil {
 		return
 	}
+
 	if _, exercise := ls.learner.at[before]; exercise && before.Dir() != ws.Dir() {
 		ls.cfg.Group.Remove(before.Dir())
 	}
+
 	delete(ls.learner.at, before)
 	ls.cfg.Course.Last = at
 	ls.learner.resumed = to.resumes

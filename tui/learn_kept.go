@@ -26,6 +26,7 @@ func (ls *lessons) enter(at int, prepare func(*course.Exercise) (string, error),
 		ls.switchTo(to, nil)
 		return
 	}
+
 	ls.later(func() tea.Msg {
 		deployed := c.Engine.Deployed(c.Exercises)
 		return outcome(func() { ls.enterBeside(to, deployed) })
@@ -37,6 +38,7 @@ func (ls *lessons) enterBeside(to entrance, deployed []*course.Exercise) {
 	target := ls.cfg.Course.Exercises[to.at]
 	anew := to.said != ""
 	to.resumes = !anew && slices.Contains(deployed, target)
+
 	var gone, kept []*course.Exercise
 	for _, e := range ls.cfg.Course.Exercises {
 		switch open := e == ls.current(); {
@@ -47,10 +49,12 @@ func (ls *lessons) enterBeside(to entrance, deployed []*course.Exercise) {
 			gone = append(gone, e)
 		}
 	}
+
 	if kept == nil || (ls.learner.sparing && !target.Engine) {
 		ls.switchTo(to, gone)
 		return
 	}
+
 	ls.askAboutKept(to, gone, kept)
 }
 
@@ -62,22 +66,26 @@ func (ls *lessons) askAboutKept(to entrance, gone, kept []*course.Exercise) {
 	for _, e := range kept {
 		q.Lines = append(q.Lines, i18n.Textf("Exercise %d still has containers.", slices.Index(all, e)+1))
 	}
+
 	first := slices.Index(all, kept[0])
 	keep := act("leave.keep", "k", i18n.Textf("Keep them, and go on with exercise %d", first+1), "", func() {
 		if kept[0] != ls.current() {
 			ls.study(first)
 		}
 	})
+
 	if !all[to.at].Engine {
 		keep = act("leave.keep", "k", "Keep them for later", "", func() {
 			ls.learner.sparing = true
 			ls.switchTo(to, gone)
 		})
 	}
+
 	q.Options = []pane.Action{
 		keep,
 		act("leave.down", "t", "Remove them, with their data", "", func() { ls.switchTo(to, append(gone, kept...)) }),
 		act("leave.stay", "n", "Cancel", "", func() {}),
 	}
+
 	ls.do(q)
 }

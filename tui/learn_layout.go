@@ -22,6 +22,7 @@ func lessonSlots(a arrangement, area cell.Rect) []slot {
 	case rest.W < 100:
 		return append(slots, designSlots(a, rest, medium)...)
 	}
+
 	return append(slots, designSlots(a, rest, wide)...)
 }
 
@@ -32,6 +33,7 @@ func tightSlots(a arrangement, area cell.Rect) []slot {
 		top = slot{name: "run", panes: []string{"instances", "topology", "inspector", "editor", "files"}}
 		bottom = slot{name: "happened", panes: []string{"timeline", "rules", "logs", "problems", "commands"}}
 	}
+
 	height := clamp(area.H/4, 4, 12)
 	switch cue := a.cue(); {
 	case a.focus == weakpoints.ID || a.focus == "logs":
@@ -39,6 +41,7 @@ func tightSlots(a arrangement, area cell.Rect) []slot {
 	case cue != "" && cue != "problems" && (top.has(a.focus) || !top.has(cue)), a.lens == Run && bottom.has(a.focus):
 		height = area.H / 2
 	}
+
 	top.area, bottom.area = split(area, height)
 	return []slot{top, bottom}
 }
@@ -55,6 +58,7 @@ func (a arrangement) cue() string {
 			return id
 		}
 	}
+
 	return ""
 }
 
@@ -66,11 +70,13 @@ func showCue(a arrangement, slots []slot) {
 	if cue == "" {
 		return
 	}
+
 	home := slices.IndexFunc(slots, func(s slot) bool { return s.has(cue) })
 	if home >= 0 && !slots[home].has(a.focus) {
 		slots[home].shown = cue
 		return
 	}
+
 	for i, s := range slices.Backward(slots) {
 		if !s.has(a.focus) {
 			slots[i].panes = append([]string{cue}, s.panes...)

@@ -41,7 +41,9 @@ func (ls *lessons) prepareContainers() {
 	if !ls.current().Engine || c.Engine == nil {
 		return
 	}
+
 	ls.tree.ShowMachines(true)
+
 	ls.later(func() tea.Msg {
 		reason := c.Engine.Missing(context.Background())
 		return outcome(func() { c.NoEngine = reason })
@@ -53,6 +55,7 @@ func (ls *lessons) skip(at int) {
 	c := ls.cfg.Course
 	e := ls.current()
 	ls.note(e, course.Notes{Reached: c.Notes[e.Name].Reached, Skipped: true})
+
 	if at+1 < len(c.Exercises) {
 		ls.study(at + 1)
 	} else {
@@ -64,18 +67,24 @@ func (ls *lessons) skip(at int) {
 func (ls *lessons) observe(e *course.Exercise) (o exercise.Observed) {
 	rs := ls.runs
 	c := ls.cfg.Course
+
 	if s := ls.weak.state; !s.Stale && ls.weak.environment == "" {
 		o.Weak = s.Report
 	}
+
 	o.NoEngine = c.NoEngine
+
 	if !e.Engine || rs.run == nil {
 		return o
 	}
+
 	v := rs.run.View()
 	o.View = v
+
 	if rs.lab == nil {
 		return o
 	}
+
 	counts := v.Real && (rs.option.Containers || rs.inEnvironment())
 	if ls.learner.watched != rs.lab {
 		ls.learner.watched = rs.lab
@@ -85,11 +94,13 @@ func (ls *lessons) observe(e *course.Exercise) (o exercise.Observed) {
 			ls.watch(rs.lab, cmp.Or(e.Page, "/"))
 		}
 	}
+
 	if counts {
 		o.Real = new(rs.observed)
 		o.Real.Environment = rs.option.Environment
 		o.Real.Settled = !v.Empty() && isSettled(v) && !v.Rollout.Open() && len(v.Faults) == 0
 	}
+
 	return o
 }
 
@@ -98,10 +109,12 @@ func (ls *lessons) watch(lab live.Lab, path string) {
 	if ls.runs.lab != lab {
 		return
 	}
+
 	engine, address := ls.cfg.Course.Engine, strings.TrimSuffix(lab.View().Address(), "/")
 	if address != "" && !strings.Contains(address, "://") {
 		address = "http://" + address
 	}
+
 	again := func(time.Time) tea.Msg { return outcome(func() { ls.watch(lab, path) }) }
 	ls.later(func() tea.Msg {
 		releases := releasesOf(lab)
@@ -109,6 +122,7 @@ func (ls *lessons) watch(lab live.Lab, path string) {
 		if address != "" {
 			page = engine.Page(context.Background(), address+path)
 		}
+
 		return outcome(func() {
 			if ls.runs.lab == lab {
 				ls.runs.observed.Releases = releases
@@ -162,10 +176,12 @@ func (ls *lessons) closePractice(then func()) {
 		ls.learner.leaving = true
 		then()
 	}
+
 	if !ls.practises() || !isPractice(ls.runs.option) {
 		decided()
 		return
 	}
+
 	ls.runs.jobs.abandon()
 	ls.runs.closeLab(decided)
 }
@@ -175,6 +191,7 @@ func (ls *lessons) askToLeave(then func()) bool {
 	if ls.learner.leaving || !ls.practises() {
 		return false
 	}
+
 	remove := func() {
 		ls.undeploy([]*course.Exercise{ls.current()}, func(err error) {
 			if err != nil {
@@ -184,14 +201,17 @@ func (ls *lessons) askToLeave(then func()) bool {
 			then()
 		})
 	}
+
 	ls.do(pane.Choose{
-		Title: "Leave the exercise?", Lines: []i18n.Text{"Your files are kept."},
+		Title: "Leave the exercise?",
+		Lines: []i18n.Text{"Your files are kept."},
 		Options: []pane.Action{
 			act("leave.down", "t", "Remove its containers and their data", "", func() { ls.closePractice(remove) }),
 			act("leave.keep", "k", "Keep them for later", "", func() { ls.closePractice(then) }),
 			act("leave.stay", "n", "Cancel", "", func() {}),
 		},
 	})
+
 	return true
 }
 
@@ -205,14 +225,17 @@ func (ls *lessons) undeploy(of []*course.Exercise, then func(error)) {
 	switch {
 	case engine == nil || len(of) == 0:
 		then(nil)
+
 	case ls.ws == nil: // the first screen has no jobs
 		ls.later(func() tea.Msg {
 			err := engine.Undeploy(context.Background(), of)
 			return outcome(func() { then(err) })
 		})
+
 	default:
 		ls.message = pane.ShowStatus{}
 		rs.jobs.abandon()
+
 		remove := func(ctx context.Context, _ func(i18n.Text)) error { return engine.Undeploy(ctx, of) }
 		ls.learner.leaving = false // the user may cancel
 		rs.jobs.work(removingContainers, remove, func(err error) {

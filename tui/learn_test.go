@@ -11,6 +11,7 @@ import (
 // study starts the program with the list of exercises. Their folders are temporary.
 func study(t *testing.T, w, h int, solved map[string]bool) *driver {
 	t.Helper()
+
 	desk := course.Desk{Root: t.TempDir()}
 	p := &driver{t: t, dir: desk.Root}
 	p.Driver = drive(t, w, h, tui.Config{
@@ -24,6 +25,7 @@ func study(t *testing.T, w, h int, solved map[string]bool) *driver {
 			Choose: true,
 		},
 	}, &p.m)
+
 	return p
 }
 
@@ -47,6 +49,7 @@ func TestStoryOfAnExercise(t *testing.T) {
 			if !kept["01-component"] {
 				t.Errorf("kept: %v", kept)
 			}
+
 			p.beginsAgain()
 			p.Keys("n")
 			p.See("Exercise 2/")

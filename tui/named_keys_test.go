@@ -20,13 +20,16 @@ func TestKeysAreWrittenAsTyped(t *testing.T) {
 	for _, p := range places(t) {
 		known = append(known, keysOf(p.actions)...)
 	}
+
 	for _, l := range leaders {
 		known = append(known, "ctrl+k "+l.key)
 	}
+
 	// in a page, only these are keys for sure
 	inPage := regexp.MustCompile("`?\\^K`?,? `?\\S`?[ .,)]|" +
 		"(F5|\\^[A-Z]|[Pp]ress)[^.]*`[A-Z]`|(F5|`!`|then|[Pp]ress),? [B-HJ-Z]\\b")
 	ofTerminal := regexp.MustCompile(`\^[A-Z]|\bF\d`) // in other texts, a capital letter is a placeholder
+
 	files := append(catalogueFiles(), "../README.md")
 	for _, root := range []string{"../docs", "../course/exercises"} {
 		err := filepath.WalkDir(root, func(name string, _ fs.DirEntry, err error) error {
@@ -39,11 +42,13 @@ func TestKeysAreWrittenAsTyped(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	for _, file := range seed.Sample(files, 5) {
 		data, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for line := range strings.Lines(string(data)) {
 			texts := []string{line}
 			if filepath.Ext(file) == ".md" {
@@ -51,6 +56,7 @@ func TestKeysAreWrittenAsTyped(t *testing.T) {
 			} else if filepath.Base(file) != "tui.txt" && !ofTerminal.MatchString(line) {
 				continue
 			}
+
 			for _, text := range texts {
 				for _, key := range tuitest.NamedKeys(text) {
 					checked := (len(key) == 1 && key != strings.ToLower(key)) || strings.HasPrefix(key, "ctrl+k ")

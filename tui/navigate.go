@@ -11,11 +11,14 @@ func (m *Model) explorer() {
 		m.focus("files")
 		return
 	}
+
 	m.layout.zoomed = false
+
 	if m.layout.explorer {
 		m.hideExplorer()
 		return
 	}
+
 	m.layout.explorer = true
 	m.focus("files")
 }
@@ -26,6 +29,7 @@ func (m *Model) quit() {
 		m.runs.confirmLeave(m.sessions.quitNow)
 		return
 	}
+
 	m.do(pane.Choose{Title: "Not everything is saved", Lines: i18n.RawAll(m.unsaved()), Options: []pane.Action{
 		act("quit.stay", "n", "Cancel", "", func() {}),
 		act("quit.save", "s", "Save, then quit", "", func() {
@@ -41,10 +45,12 @@ func (m *Model) both() {
 		m.focus("topology")
 		return
 	}
+
 	if place := m.declaration(m.sel); !place.IsZero() {
 		m.texts.openFile(pane.Open{File: place.File, Span: place.Span})
 		return
 	}
+
 	m.focus("editor")
 }
 
@@ -53,6 +59,7 @@ func (m *Model) lens(l Lens, focus string) {
 	m.layout.lens = l
 	m.layout.zoomed = false
 	m.focus(focus)
+
 	if l == Run && m.sel.Instance == "" {
 		m.doAll(m.tree.Share())
 	}

@@ -17,6 +17,7 @@ import (
 // the second half.
 func TestStoryOfANewUser(t *testing.T) {
 	t.Parallel()
+
 	for _, size := range seed.Sample([][2]int{{80, 24}, {160, 50}}, 2) {
 		t.Run(fmt.Sprintf("%dx%d", size[0], size[1]), func(t *testing.T) {
 			p := sit(t, "hello", size[0], size[1])
@@ -24,6 +25,7 @@ func TestStoryOfANewUser(t *testing.T) {
 			p.writesTheInstances()
 			p.Keys("f5")
 			p.allStarted()
+
 			for range 2 {
 				p.renamesWhileItRuns()
 				p.losesTheDatabase()
@@ -35,8 +37,10 @@ func TestStoryOfANewUser(t *testing.T) {
 
 func (p *driver) writesTheGraph() {
 	p.t.Helper()
+
 	p.command("", mainGraph)
 	p.Keys("ctrl+a", "delete")
+
 	p.typesLines(
 		"VM {", "installer: target;", "children: Nginx, Worker, Redis, PostgreSQL;", "}", "",
 		// a typing error
@@ -51,15 +55,19 @@ func (p *driver) writesTheGraph() {
 // fixesMistakes selects each problem with F8 and applies the first quick fix with F7, until only hints are left.
 func (p *driver) fixesMistakes() {
 	p.t.Helper()
+
 	for range 30 {
 		if !slices.ContainsFunc(p.ws.Snapshot().Problems, func(f diag.Problem) bool { return f.Level() != diag.Hint }) {
 			return
 		}
+
 		p.Keys("f8", "f7")
+
 		if strings.Contains(p.Screen(), "Quick fix") {
 			p.Keys("enter")
 		}
 	}
+
 	p.t.Errorf("still wrong:\n%s", p.Screen())
 }
 
@@ -77,14 +85,17 @@ func (p *driver) typesLines(lines ...string) {
 
 func (p *driver) writesTheInstances() {
 	p.t.Helper()
+
 	p.command("", "instances/model.instances")
 	p.Keys("ctrl+a", "delete")
+
 	p.typesLines(
 		"instance of VM {", "name: front;", "instance of Nginx {", "name: nginx;", "}", "}", "",
 		"instance of VM {", "name: work;", "count: 2;", "instance of Worker {", "name: worker;", "}", "}", "",
 		"instance of VM {", "name: back;", "instance of Redis {", "name: redis;",
 		"}", "instance of PostgreSQL {", "name: postgresql;", "}", "}",
 	)
+
 	p.fixesMistakes()
 }
 
@@ -101,6 +112,7 @@ func (p *driver) allStarted() {
 // renamesWhileItRuns renames the workers and applies the change to the run.
 func (p *driver) renamesWhileItRuns() {
 	p.t.Helper()
+
 	p.goTo(mainGraph, "Worker {")
 	p.Keys("f2")
 	p.Type("Api")
@@ -112,6 +124,7 @@ func (p *driver) renamesWhileItRuns() {
 // applies applies the files to the run. The plan is shown first, and everything is started at the end.
 func (p *driver) applies(step string) {
 	p.t.Helper()
+
 	p.Keys("f5")
 	p.See("Apply the difference to the run?", step)
 	p.frame("new-user-apply")
@@ -123,6 +136,7 @@ func (p *driver) applies(step string) {
 // losesTheDatabase crashes its machine, asks why the workers do not run, and heals it.
 func (p *driver) losesTheDatabase() {
 	p.t.Helper()
+
 	p.choose("/back")
 	p.Keys("!", "k")
 	p.WaitRest()

@@ -19,16 +19,19 @@ func (pf *preferences) alertDone(j *job, err error) {
 	if pf.cfg.Now().Sub(j.since) < notifyAfter || (!pf.away && pf.layout.lens != Design) {
 		return
 	}
+
 	result := i18n.Textf("ended: %s", j.what) // the instances that it starts may still fail
 	if err != nil {
 		result = i18n.Textf("not done: %s", j.what)
 	}
+
 	text := strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
 			return -1
 		}
 		return r
 	}, pf.th.Translate(result))
+
 	switch pf.cfg.Preferences["notify"] {
 	case "bell":
 		pf.later(tea.Raw("\a"))

@@ -39,6 +39,7 @@ func TestLongWorkCallsBack(t *testing.T) {
 		if !tt.away {
 			d.Send(tea.FocusMsg{})
 		}
+
 		d.m.jobs.work("opening the lab", func(context.Context, func(i18n.Text)) error { return tt.err }, func(error) {})
 		d.m.jobs.job.since = d.m.jobs.job.since.Add(-tt.last)
 		d.Send(nil)

@@ -36,15 +36,18 @@ func (rs *runs) chooseBinding(list []live.External) {
 			rs.operate(manager.Bind{Prefix: prefix, Apps: apps})
 		}))
 	}
+
 	for _, e := range list {
 		for _, app := range e.Others {
 			add(i18n.Textf("%s from %s", e.Prefix, app), e.Prefix, append(slices.Clone(e.Bound), app))
 		}
+
 		for i, app := range e.Bound {
 			add(i18n.Textf("No %s from %s any more", e.Prefix, app),
 				e.Prefix, slices.Delete(slices.Clone(e.Bound), i, i+1))
 		}
 	}
+
 	switch {
 	case len(list) == 0:
 		rs.message = pane.ShowStatus{Text: "it imports nothing from other applications"}
@@ -76,7 +79,8 @@ func (rs *runs) setLoad(l scenario.Load) {
 // askOperation lets the user write any operation, as roboconf do takes it.
 func (rs *runs) askOperation() pane.Ask {
 	return pane.Ask{
-		Title: "Ask the manager", Hint: "as roboconf do takes it: resync, stop all, ping",
+		Title: "Ask the manager",
+		Hint:  "as roboconf do takes it: resync, stop all, ping",
 		Then: func(line string) []pane.Intent {
 			op, err := operation.Read(line)
 			if err != nil {

@@ -40,12 +40,14 @@ func (m *Model) createItem(query string) []overlay.Item {
 	if name == "" || slices.Contains(m.snap.Files(), name) {
 		return nil
 	}
+
 	it := overlay.Item{Title: i18n.Textf("Create the file %s", name), Do: func() []pane.Intent {
 		return []pane.Intent{files.Create{Name: name}}
 	}}
 	if err := m.snap.Free(name); err != nil {
 		it.Off = i18n.FromError(err)
 	}
+
 	return []overlay.Item{it}
 }
 
@@ -67,14 +69,17 @@ func (m *Model) fileItems(query string) []overlay.Item {
 		if m.snap.Result.PackageOf(name) != nil && !strings.Contains(query, packages.Dir+"/") {
 			continue
 		}
+
 		var detail i18n.Text
 		if m.snap.Dirty[name] {
 			detail = "not saved"
 		}
+
 		items = append(items, overlay.Item{Title: i18n.Raw(name), Detail: detail, Do: func() []pane.Intent {
 			return []pane.Intent{pane.Open{File: name}}
 		}})
 	}
+
 	return append(items, m.runs.sourceItems(query)...)
 }
 
@@ -86,14 +91,17 @@ func (m *Model) commandItems() []overlay.Item {
 			items = append(items, overlay.Item{Title: a.Title, Detail: where, Key: a.Key, Off: a.Off, Do: a.Do})
 		}
 	}
+
 	focused := m.panes[m.layout.focus]
 	add(focused.Title(), m.prefs.withKeys(focused.Actions()))
 	add("", m.globals())
+
 	for _, id := range paneOrder {
 		if p := m.panes[id]; p != nil && p != focused {
 			add(p.Title(), m.prefs.withKeys(p.Actions()))
 		}
 	}
+
 	return items
 }
 
@@ -108,6 +116,7 @@ func (m *Model) symbolItems(query string) []overlay.Item {
 			return []pane.Intent{pane.Open{File: at.File, Span: source.Span{Start: at.Span.Start, End: at.Span.Start}}}
 		}})
 	}
+
 	return items
 }
 
@@ -116,6 +125,7 @@ func (m *Model) instanceItems() []overlay.Item {
 	listed := map[string]bool{}
 	add := func(path, component string) {
 		listed[path] = true
+
 		items = append(items, overlay.Item{
 			Title:  i18n.Raw(path),
 			Detail: i18n.Raw(component),
@@ -124,9 +134,11 @@ func (m *Model) instanceItems() []overlay.Item {
 			},
 		})
 	}
+
 	for path, in := range model.Walk(m.snap.Result.App.Instances) {
 		add(path, in.Component)
 	}
+
 	if v := m.runs.current(); v != nil {
 		for _, s := range v.Statuses {
 			if !listed[s.Path] { // a copy that a rollout or a command made
@@ -134,6 +146,7 @@ func (m *Model) instanceItems() []overlay.Item {
 			}
 		}
 	}
+
 	return items
 }
 
@@ -145,15 +158,18 @@ func (m *Model) lineItems(query string) []overlay.Item {
 	if err != nil || n < 1 || file == "" {
 		return nil
 	}
+
 	col, err := strconv.Atoi(column)
 	if err != nil {
 		col = 1
 	}
+
 	return []overlay.Item{{Title: i18n.Textf("Line %s", query), Detail: i18n.Raw(file), Do: func() []pane.Intent {
 		doc, err := m.ws.Read(file)
 		if err != nil {
 			return []pane.Intent{problem(err)}
 		}
+
 		at := source.NewLines(doc.Text).Offset(source.Position{Line: n, Column: col})
 		return []pane.Intent{pane.Open{File: file, Span: source.Span{Start: at, End: at}}}
 	}}}

@@ -32,10 +32,12 @@ func (m *Model) renewPanes() {
 	m.tree = instances.New()
 	m.picture.SetClock(m.cfg.Now)
 	m.picture.Still(m.prefs.still())
+
 	done, some := m.panes["commands"] // its list is kept when another application is opened
 	if !some {
 		done = commands.New()
 	}
+
 	places := promote.New().WithSetup(m.cfg.Setup != nil)
 	m.panes = map[string]pane.Pane{}
 	for _, p := range []pane.Pane{

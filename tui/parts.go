@@ -119,6 +119,7 @@ func (m *Model) connect(cfg Config) {
 	m.runs.askToLeave = m.lessons.askToLeave
 	m.first = &firstScreen{shared: s, sessions: m.sessions, apps: m.apps, lessons: m.lessons}
 	m.parts = []part{m.texts, m.edits, m.language, m.runs, m.apps, m.weak, m.lessons}
+
 	m.actions = []func() []pane.Action{
 		m.workActions, m.apps.addActions, m.apps.initActions,
 		m.language.languageActions, m.screenActions, m.runs.runActions,
@@ -139,12 +140,15 @@ func (sh *shared) declaration(s pane.Selected) source.Place {
 	if in := model.Find(app.Instances, s.Instance); s.Instance != "" && in != nil {
 		return in.Place(in.NameSpan)
 	}
+
 	if c := app.Graph.Component(s.Type); c != nil {
 		return c.Place(c.Origin.Name)
 	}
+
 	if f := app.Graph.Facet(s.Type); f != nil {
 		return f.Place(f.Origin.Name)
 	}
+
 	return source.Place{}
 }
 
@@ -156,11 +160,13 @@ func (sh *shared) firstFile() string {
 			return name
 		}
 	}
+
 	for _, name := range sh.snap.All {
 		if _, ok := sh.snap.Result.Files[name]; ok {
 			return name
 		}
 	}
+
 	return ""
 }
 

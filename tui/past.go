@@ -28,13 +28,16 @@ func (rs *runs) current() *live.View {
 	if rs.run != nil {
 		rs.past.tape.Take(rs.run.View())
 	}
+
 	if rs.past.view != nil {
 		rs.past.view = rs.past.tape.Longer(rs.past.view)
 		return rs.past.view
 	}
+
 	if rs.run != nil {
 		return rs.run.View()
 	}
+
 	return nil
 }
 
@@ -47,6 +50,7 @@ func (rs *runs) goToMoment(entry int) {
 		rs.message = pane.ShowStatus{Text: off}
 		return
 	}
+
 	switch {
 	case entry >= 0:
 		rs.past.view = rs.past.tape.At(entry)
@@ -57,6 +61,7 @@ func (rs *runs) goToMoment(entry int) {
 		rs.past.view = nil
 		rs.message = pane.ShowStatus{Text: "back in the present"}
 	}
+
 	rs.showRun()
 }
 
@@ -75,22 +80,27 @@ func (rs *runs) pastOff() i18n.Text {
 func (rs *runs) pastTitle(v *live.View) i18n.Text {
 	n := tallyOf(v)
 	g := rs.th.Glyphs()
+
 	moment := i18n.Text("PAST %s of %s")
 	key := i18n.Text("Esc: now")
 	if v.Record != "" {
 		moment = "TRACE %s of %s"
 		key = "Esc: end"
 	}
+
 	if !rs.past.away() {
 		key = ""
 	}
+
 	counts := fmt.Sprintf("%s%d/%d", g.Started, n.started, len(v.Statuses))
 	if n.waiting > 0 {
 		counts += fmt.Sprintf(" %s%d", g.Unresolved, n.waiting)
 	}
+
 	if n.failed > 0 {
 		counts += fmt.Sprintf(" %s%d", g.Problem, n.failed)
 	}
+
 	return i18n.Textf(" %s ",
 		i18n.Join("  ", i18n.Textf(moment, pane.Clock(v.Now), pane.Clock(v.Past.Of)), i18n.Raw(counts), key))
 }
@@ -110,19 +120,23 @@ func (rs *runs) timeActions() []pane.Action {
 	if here == "" && !rs.past.away() {
 		here = "this is the present"
 	}
+
 	branch := pane.First(off, rs.kind().Lacks(live.Branch))
 	if !rs.past.record {
 		branch = pane.First(here, branch)
 	}
+
 	at := rs.past.tape.Len() - 1
 	if rs.past.view != nil {
 		at = rs.past.view.Past.Entry
 	}
+
 	first := off
 	last := here
 	if first == "" && rs.past.view != nil && at == 0 {
 		first = "nothing happened before"
 	}
+
 	return []pane.Action{
 		act("time.menu", "", "The past: go back, compare", "", rs.timeMenu),
 		act("time.back", "", "One event back", first, func() { rs.stepBack(at) }),
@@ -162,6 +176,7 @@ func (rs *runs) timeMenu() {
 	for _, a := range rs.timeActions() {
 		byID[a.ID] = a
 	}
+
 	var options []pane.Action
 	for _, o := range [][2]string{
 		{"h", "time.back"},
@@ -177,6 +192,7 @@ func (rs *runs) timeMenu() {
 		a.Key = o[0]
 		options = append(options, a)
 	}
+
 	rs.do(pane.Choose{Title: "The past of the run", Options: options, Again: "h", Lines: []i18n.Text{
 		"In the timeline, Enter goes to any moment; up and down go on from there.",
 		"What you ask of a simulation there makes another run; this one is kept.",
@@ -189,10 +205,12 @@ func (rs *runs) compare(c pane.Compare) {
 		rs.message = pane.ShowStatus{Text: off}
 		return
 	}
+
 	to := c.To
 	if to < 0 || to >= rs.past.tape.Len() {
 		to = rs.past.tape.Len() - 1
 	}
+
 	from := rs.past.tape.At(c.From)
 	rs.push(overlay.NewPage(rs.comparison(from, rs.past.tape.At(to), c.To < 0 && !rs.past.record)))
 }
@@ -202,14 +220,17 @@ func (rs *runs) comparison(a, b *live.View, now bool) (i18n.Text, []overlay.Line
 	if b.Older(a) {
 		a, b = b, a
 	}
+
 	title := i18n.Textf("From %s to %s", pane.Clock(a.Now), pane.Clock(b.Now))
 	if now {
 		title = i18n.Textf("From %s to now", pane.Clock(a.Now))
 	}
+
 	differences := history.Compare(a, b)
 	if len(differences) == 0 {
 		return title, []overlay.Line{{Text: "Every instance is as it was."}}
 	}
+
 	lines := []overlay.Line{
 		{Text: i18n.Plural(len(differences), "%d instance differs", "%d instances differ"), Heading: true}, {},
 	}
@@ -218,10 +239,12 @@ func (rs *runs) comparison(a, b *live.View, now bool) (i18n.Text, []overlay.Line
 		for _, p := range d.Heard {
 			lines = append(lines, overlay.Line{Text: i18n.Textf("has %s from %s", p.Prefix, p.From), Off: true})
 		}
+
 		for _, p := range d.Lost {
 			lines = append(lines, overlay.Line{Text: i18n.Textf("has lost %s from %s", p.Prefix, p.From), Off: true})
 		}
 	}
+
 	return title, lines
 }
 
@@ -237,6 +260,7 @@ func (rs *runs) difference(d history.Difference) i18n.Text {
 	case d.From == d.To:
 		return i18n.Textf("%s %s, as before", to.Glyph, to.Word)
 	}
+
 	text := i18n.Textf("%s %s %s %s %s", from.Glyph, from.Word, rs.th.Glyphs().ArrowR, to.Glyph, to.Word)
 	return i18n.Join(": ", text, d.Reason)
 }

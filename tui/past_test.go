@@ -12,15 +12,18 @@ import (
 // A user looks at a past state of a run: all panes show it and the run is paused. One key returns to the present.
 func TestPastStory(t *testing.T) {
 	t.Parallel()
+
 	for _, size := range seed.Sample(sizes, 3) {
 		t.Run(fmt.Sprintf("%dx%d", size[0], size[1]), func(t *testing.T) {
 			p := sit(t, "lamp", size[0], size[1])
 			p.write(".roboconf/profile", slowDatabase)
 			p.Keys("f5")
+
 			p.Wait("the guest book waits", func(string) bool {
 				return p.state("/app1/tomcat/guestbook") == lifecycle.Unresolved &&
 					p.state("/app1/tomcat") == lifecycle.DeployedStarted
 			})
+
 			p.WaitRest()
 			p.See("●10/10")
 			p.goesBack()
@@ -49,6 +52,7 @@ func (p *driver) goesBack() {
 	p.Keys("w")
 	p.See("Why is /app1/tomcat/guestbook so?", "/back/mysql could give MySQL")
 	p.Keys("esc")
+
 	frame := p.Screen()
 	p.WaitRest()
 	if p.Screen() != frame {
@@ -81,6 +85,7 @@ func (p *driver) changesThePast() {
 		p.state("/app1/tomcat/guestbook") != lifecycle.DeployedStarted {
 		p.t.Errorf("the balancer is %v\n%s", p.state("/front/haproxy"), p.Screen())
 	}
+
 	p.Keys("ctrl+k", "h", "r")
 	p.See("Runs of this simulation", "from the beginning", "10 of 10 started", "stop /front/haproxy")
 	p.frame("past-4-" + p.String())
@@ -109,6 +114,7 @@ func (p *driver) asksWhatIf() {
 	if p.entries().Len() != entries {
 		p.t.Errorf("something happened to the run: %d entries, then %d", entries, p.entries().Len())
 	}
+
 	p.Keys("ctrl+k", "v", "t", "d")
 	p.WaitRest()
 	p.See("◇2")
@@ -133,11 +139,13 @@ func (p *driver) asksWhatIf() {
 func (p *driver) returns() {
 	p.Keys("ctrl+k", "l")
 	moment := func() string { return strings.Fields(p.Screen()[strings.Index(p.Screen(), "PAST"):])[1] }
+
 	before := moment()
 	p.Keys("down", "down", "down", "up")
 	if moment() == before {
 		p.t.Errorf("the choice of the timeline does not lead to other moments\n%s", p.Screen())
 	}
+
 	p.Keys("esc")
 	p.See("back in the present", "●10/10")
 	p.Miss("PAST")

@@ -52,6 +52,7 @@ type pasteIgnored struct{}
 // keys is needed, if any. idle is how long the loop waited for the message.
 func (d *pasteDetector) step(msg tea.Msg, idle time.Duration, use keyUse) (out []tea.Msg, wait time.Duration) {
 	d.idle += idle
+
 	switch msg := msg.(type) {
 	case pastePause:
 		if int(msg) == d.keys {
@@ -63,6 +64,7 @@ func (d *pasteDetector) step(msg tea.Msg, idle time.Duration, use keyUse) (out [
 	case tea.PasteMsg, tea.MouseMsg:
 		return append(d.flush(), msg), 0
 	}
+
 	return []tea.Msg{msg}, 0
 }
 
@@ -71,16 +73,20 @@ func (d *pasteDetector) key(msg tea.KeyPressMsg, use keyUse) (out []tea.Msg, wai
 	text := pastedText(msg)
 	d.idle = 0
 	d.keys++
+
 	if text == "" {
 		return append(d.flush(), msg), 0
 	}
+
 	if d.held == nil {
 		d.use = use
 		d.burst = d.burst[:0]
 	}
+
 	if len(d.burst) < burstKeys && !slices.Contains(d.burst, text) {
 		d.burst = append(d.burst, text)
 	}
+
 	switch {
 	case d.use == commits && len(d.burst) < burstKeys:
 		wait = burstGap
@@ -90,6 +96,7 @@ func (d *pasteDetector) key(msg tea.KeyPressMsg, use keyUse) (out []tea.Msg, wai
 	default:
 		return []tea.Msg{msg}, 0
 	}
+
 	d.held = append(d.held, msg)
 	return nil, wait
 }
@@ -101,13 +108,16 @@ func (d *pasteDetector) flush() (out []tea.Msg) {
 		text.WriteString(pastedText(key))
 		out = append(out, key)
 	}
+
 	d.held = nil
+
 	switch {
 	case d.use == commits && out != nil && len(d.burst) == burstKeys:
 		return []tea.Msg{pasteIgnored{}}
 	case d.use == inserts && strings.Trim(text.String(), "\r\n") != "":
 		return []tea.Msg{tea.PasteMsg{Content: text.String()}}
 	}
+
 	return out
 }
 
@@ -119,6 +129,7 @@ func splitEscape(msg tea.Msg) []tea.Msg {
 		slices.Contains([]rune{tea.KeyLeft, tea.KeyRight, tea.KeyBackspace, tea.KeyDelete}, key.Code) {
 		return []tea.Msg{msg}
 	}
+
 	key.Mod &^= tea.ModAlt
 	switch {
 	case !unicode.IsPrint(key.Code):
@@ -127,6 +138,7 @@ func splitEscape(msg tea.Msg) []tea.Msg {
 	case key.Mod == tea.ModShift:
 		key.Text = string(cmp.Or(key.ShiftedCode, unicode.ToUpper(key.Code)))
 	}
+
 	return []tea.Msg{tea.KeyPressMsg{Code: tea.KeyEscape}, key}
 }
 
@@ -140,9 +152,11 @@ func pastedText(key tea.KeyPressMsg) string {
 	case "tab":
 		return "\t"
 	}
+
 	if key.Mod&^(tea.ModShift|tea.ModCapsLock|tea.ModNumLock) != 0 {
 		return ""
 	}
+
 	return key.Text
 }
 
@@ -158,5 +172,6 @@ func (m *Model) keyUse() keyUse {
 	case m.layout.focus == "promote", m.layout.focus == "files", m.runs.lab != nil && !types(m.panes[m.layout.focus]):
 		return commits
 	}
+
 	return harmless
 }

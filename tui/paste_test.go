@@ -40,12 +40,15 @@ func TestPasteWithoutBrackets(t *testing.T) {
 				if paste, ok := msg.(tea.PasteMsg); ok {
 					msg = fmt.Sprintf("%q", paste.Content)
 				}
+
 				if msg == (pasteIgnored{}) {
 					msg = "ignored"
 				}
+
 				got = append(got, fmt.Sprint(msg))
 			}
 		}
+
 		for key := range strings.FieldsSeq(tt.keys) {
 			step(pastePause(d.keys-1), 0) // the timer of an earlier key
 			step(tuitest.Press(key), tt.gap)
@@ -53,6 +56,7 @@ func TestPasteWithoutBrackets(t *testing.T) {
 				step(pastePause(d.keys), 0)
 			}
 		}
+
 		step(pastePause(d.keys), pasteGap)
 		if got := strings.Join(got, " "); got != tt.want {
 			t.Errorf("%s after %v each: got %s, want %s", tt.keys, tt.gap, got, tt.want)

@@ -20,6 +20,7 @@ func (p *driver) inPicture(path string) {
 // selected fails the test unless the topology has this box selected: the line below it starts with its path.
 func (p *driver) selected(path string) {
 	p.t.Helper()
+
 	for _, line := range strings.Split(p.Screen(), "\n") {
 		for part := range strings.SplitSeq(line, "│") {
 			if part == path || strings.HasPrefix(part, path+"  ") {
@@ -27,6 +28,7 @@ func (p *driver) selected(path string) {
 			}
 		}
 	}
+
 	p.t.Fatalf("%s is not selected in the picture\n%s", path, p.Screen())
 }
 
@@ -103,6 +105,7 @@ func TestComponentsAreJoinedInThePicture(t *testing.T) {
 	if got := p.text(mainGraph); !strings.Contains(got, "imports: GuestBook.weight, MySQL.*;") {
 		t.Errorf("the text:\n%s", got)
 	}
+
 	p.Resize(260, 50)
 	p.See("needs /app1/tomcat/guestbook, /app2/tomcat/guestbook, /back/mysql")
 	p.Resize(160, 50)
@@ -114,6 +117,7 @@ func TestComponentsAreJoinedInThePicture(t *testing.T) {
 	if got := p.text(mainGraph); !strings.Contains(got, "children: GuestBook;") || strings.Contains(got, "MySQL.*") {
 		t.Errorf("the text:\n%s", got)
 	}
+
 	p.frame("picture-types")
 	p.Keys("ctrl+z", "f2", "ctrl+u")
 	p.Type("Balancer")
@@ -177,16 +181,19 @@ func TestThePictureIsSaved(t *testing.T) {
 		p.Type(name)
 		p.Keys("enter")
 	}
+
 	p.inPicture("/back")
 	saves("lamp.jpeg")
 	p.See("lamp.jpeg is no name for a picture: end it with .svg")
 	p.Keys("f") // show only the neighbours
 	saves(file)
 	p.See("wrote")
+
 	data, err := os.ReadFile(file)
 	if text := string(data); err != nil || !strings.Contains(text, ">mysql<") || strings.Contains(text, ">haproxy<") {
 		t.Fatalf("%v, the file says:\n%s", err, text)
 	}
+
 	p.Keys("f")
 	saves(file)
 	p.See("Replace ", "Its content will be lost.")
@@ -194,6 +201,7 @@ func TestThePictureIsSaved(t *testing.T) {
 	if again, _ := os.ReadFile(file); string(again) != string(data) {
 		t.Error("the file was replaced, though nobody agreed")
 	}
+
 	saves(file)
 	p.Keys("y")
 	if again, _ := os.ReadFile(file); !strings.Contains(string(again), ">haproxy<") {

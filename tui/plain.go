@@ -51,6 +51,7 @@ func NewPlain(cfg Config) *Plain {
 		p.program = &program{cmd, then}
 		return nil
 	}
+
 	if find := cfg.Deployments; find != nil { // the same lines must do the same, whether a lab runs or not
 		cfg.Deployments = func(ctx context.Context, dir string) []Deployment {
 			found := find(ctx, dir)
@@ -60,11 +61,14 @@ func NewPlain(cfg Config) *Plain {
 			return found
 		}
 	}
+
 	p.m = New(cfg)
 	p.m.plain = true
+
 	// copied text is printed on its own line
 	p.m.th = p.theme
 	p.m.clip = p.print
+
 	// nothing is drawn, but only panes that fit on the screen can get the focus
 	p.m.layout.w = 120
 	p.m.layout.h = 40
@@ -81,11 +85,14 @@ func (p *Plain) Begin() tea.Cmd {
 	case p.m.top() == nil && (c == nil || c.Begin == 0):
 		p.offer()
 	}
+
 	p.report("Type help for the commands, quit to exit.")
 	p.ask()
+
 	if p.m.texts.watched {
 		p.m.later(p.m.cfg.Watch(p.m.ws))
 	}
+
 	return p.after()
 }
 
@@ -105,11 +112,13 @@ func (p *Plain) Update(msg tea.Msg) tea.Cmd {
 		p.Ended = true
 		return nil
 	}
+
 	ws := p.m.ws
 	_, cmd := p.m.Update(msg)
 	if p.m.ws != ws {
 		p.opened()
 	}
+
 	p.appendNews()
 	return tea.Batch(cmd, p.after()) // some commands were already answered
 }
@@ -117,6 +126,7 @@ func (p *Plain) Update(msg tea.Msg) tea.Cmd {
 // Type handles an input line.
 func (p *Plain) Type(line string) tea.Cmd {
 	defer func() { p.rest = "" }() // the rest answers only a question that opens at once, not a later one
+
 	m := p.m
 	return p.Update(outcome(func() {
 		line = strings.TrimRight(line, " \t\r")
@@ -177,16 +187,19 @@ func (p *Plain) offer() {
 // choose opens a sample by number or name, otherwise a folder.
 func (p *Plain) choose(line string) {
 	w := p.m.apps.welcome
+
 	if line == "quit" || p.theme.Translate("quit") == line {
 		p.m.later(tea.Quit)
 		return
 	}
+
 	for i, s := range w.samples {
 		if line == fmt.Sprint(i+1) || line == s.Name {
 			p.m.first.openSample(s)
 			return
 		}
 	}
+
 	p.m.apps.openFolder(line)
 }
 
@@ -199,11 +212,14 @@ func (p *Plain) appendNews() {
 			p.report(text)
 		}
 	}
+
 	p.happened()
+
 	if m.message.Text != "" {
 		p.report(m.message.Text)
 		m.message = pane.ShowStatus{}
 	}
+
 	p.ask()
 }
 
@@ -214,13 +230,17 @@ func (p *Plain) ask() {
 		p.asked = nil
 		return
 	}
+
 	if top == p.asked {
 		return
 	}
+
 	p.asked = top
+
 	if top == nil {
 		return
 	}
+
 	heard := overlay.Hear(top, p.theme)
 	if rest := p.rest; rest != "" && (heard.Field || overlay.Chosen(p.theme, heard.Options, rest) >= 0) {
 		p.rest = ""
@@ -228,7 +248,9 @@ func (p *Plain) ask() {
 		p.ask()
 		return
 	}
+
 	p.question(heard)
+
 	if !heard.Field && len(heard.Options) == 0 {
 		p.m.drop(top)
 		p.asked = nil
@@ -240,6 +262,7 @@ func (p *Plain) question(h overlay.Heard) {
 	for _, line := range h.Lines {
 		p.report(line)
 	}
+
 	for i, o := range h.Options {
 		key := fmt.Sprint(i + 1)
 		if o.Key != "" {
@@ -247,6 +270,7 @@ func (p *Plain) question(h overlay.Heard) {
 		}
 		p.report(i18n.Join("  ", i18n.Raw(key), o.Title, o.Off))
 	}
+
 	switch {
 	case h.Text != "":
 		p.report("Type an answer; an empty line takes %s.", h.Text)
@@ -266,6 +290,7 @@ func (p *Plain) answer(top overlay.Overlay, line string) {
 	case intents == nil:
 		p.report("%s is none of the answers; an empty line leaves the question.", line)
 	}
+
 	p.m.doAll(intents)
 }
 
@@ -275,6 +300,7 @@ func (p *Plain) happened() {
 		p.trace = nil
 		return
 	}
+
 	v := p.m.runs.run.View()
 	if v.Trace != p.trace {
 		p.trace = v.Trace
@@ -284,17 +310,20 @@ func (p *Plain) happened() {
 			p.m.runs.sim.SetSpeed(0)
 		}
 	}
+
 	last := map[string]int{}
 	for i := p.read; i < v.Len; i++ {
 		if e := v.Trace.At(i); e.Kind == trace.State {
 			last[e.Path] = i
 		}
 	}
+
 	for ; p.read < v.Len; p.read++ {
 		if e := v.Trace.At(p.read); e.Problem || (e.Kind == trace.State && last[e.Path] == p.read && lasting(e.To)) {
 			p.event(e)
 		}
 	}
+
 	p.rested(v)
 }
 
@@ -309,6 +338,7 @@ func (p *Plain) rested(v *live.View) {
 		p.report("At rest after %s: %d of %d started, %d waiting, %d failed.",
 			pane.Clock(v.Now), started, len(v.Statuses), waiting, failed)
 	}
+
 	p.still = rest
 }
 
@@ -323,9 +353,11 @@ func (p *Plain) event(e trace.Entry) {
 	if e.Kind == trace.State {
 		what = pane.StyleByName(p.theme, e.To).Word
 	}
+
 	line := strings.Join(strings.Fields(pane.Clock(e.At)+" "+e.Path+" "+what), " ")
 	if text := p.theme.Translate(e.Words); text != "" && text != what {
 		line += ", " + text
 	}
+
 	p.out = append(p.out, line)
 }

@@ -50,12 +50,14 @@ type speech struct {
 func Speak(ctx context.Context, cfg Config, in io.Reader, out io.Writer, talks bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
 	if cfg.Getenv == nil {
 		cfg.Getenv = os.Getenv
 	}
+
 	watch := cfg.Watch
 	hear := cfg.WaitForUpdate
 	if watch == nil {
@@ -64,12 +66,14 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, out io.Writer, talks b
 	if hear == nil {
 		hear = Listen
 	}
+
 	cfg.Watch = func(ws *workspace.Workspace) tea.Cmd { return waiting(watch(ws)) }
 	cfg.WaitForUpdate = func(l live.Lab) tea.Cmd { return waiting(hear(l)) }
 	cfg.After = func(d time.Duration, make func(time.Time) tea.Msg) tea.Cmd { return waiting(tea.Tick(d, make)) }
 	s := &speech{p: NewPlain(cfg), ctx: ctx, in: in, out: out, results: make(chan result)}
 	s.p.hurry = !talks
 	defer s.p.m.Abandon()
+
 	s.do(s.p.Begin())
 	s.run(talks)
 	return s.failure
@@ -80,7 +84,9 @@ func (s *speech) run(talks bool) {
 	wanted := make(chan struct{})
 	lines := make(chan string)
 	defer close(wanted)
+
 	go read(s.ctx, s.in, wanted, lines)
+
 	asked := false
 	over := false
 	for !s.p.Ended && s.failure == nil {
@@ -89,10 +95,12 @@ func (s *speech) run(talks bool) {
 			s.unsaved()
 			return
 		}
+
 		ask := wanted
 		if asked || over || (!talks && !idle) {
 			ask = nil
 		}
+
 		select {
 		case ask <- struct{}{}:
 			asked = true
@@ -115,11 +123,13 @@ func (s *speech) run(talks bool) {
 // read sends one line for each request. In between, programs such as a shell can read the input.
 func read(ctx context.Context, in io.Reader, wanted <-chan struct{}, lines chan<- string) {
 	defer close(lines)
+
 	scanner := bufio.NewScanner(in)
 	for range wanted {
 		if !scanner.Scan() {
 			return
 		}
+
 		select {
 		case lines <- scanner.Text():
 		case <-ctx.Done():
@@ -131,10 +141,12 @@ func read(ctx context.Context, in io.Reader, wanted <-chan struct{}, lines chan<
 // do prints the pending output, then starts a command.
 func (s *speech) do(cmd tea.Cmd) {
 	s.print()
+
 	if cmd != nil {
 		s.pending++
 		s.start(cmd, true)
 	}
+
 	if program := s.p.program; program != nil {
 		s.p.program = nil
 		program.cmd.Stdin = s.in
@@ -157,6 +169,7 @@ func (s *speech) receive(r result) {
 	if r.counted {
 		s.pending--
 	}
+
 	switch msg := r.msg.(type) {
 	case tea.BatchMsg:
 		for _, cmd := range msg {

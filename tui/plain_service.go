@@ -25,6 +25,7 @@ func (p *Plain) selectsService(id, words string) (rest string, ok bool) {
 	default:
 		return words, true
 	}
+
 	p.m.selects(pane.Selected{Instance: s.Copies[0].Path})
 	return strings.TrimSpace(more), true
 }

@@ -35,34 +35,42 @@ func (t *talk) Write(p []byte) (int, error) {
 func (t *talk) Read(p []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if len(t.lines) == 0 {
 		return 0, io.EOF
 	}
+
 	line := t.lines[0] + "\n"
 	t.lines = t.lines[1:]
 	t.text.WriteString("> " + line)
+
 	return copy(p, line), nil
 }
 
 // speak types lines into a terminal without a screen, with a copy of a sample, and returns the whole output.
 func speak(t *testing.T, sample, lang string, lines ...string) (said, dir string) {
 	t.Helper()
+
 	dir = filepath.Join(t.TempDir(), sample)
 	copySample(t, sample, dir)
+
 	group := &workspace.Group{}
 	ws, err := group.Add(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	talk := &talk{lines: lines}
 	clock := time.Date(2026, 1, 1, 9, 0, 0, 0, time.UTC)
 	cfg := tui.Config{
 		Workspace: ws, Group: group, Seed: 1, Getenv: getenv(), Language: diag.ParseLanguage(lang),
 		Now: func() time.Time { return clock }, Watch: func(*workspace.Workspace) tea.Cmd { return nil },
 	}
+
 	if err := tui.Speak(t.Context(), cfg, talk, talk, false); err != nil {
 		t.Fatal(err)
 	}
+
 	return strings.ReplaceAll(talk.text.String(), dir, "/"+sample), dir
 }
 
@@ -75,6 +83,7 @@ func TestPlainStory(t *testing.T) {
 		"open graph/main.graph:9", "line 11 facets: servr;", "problems",
 		"editor.undo", "problems", "line 1 # Mine", "save",
 		"stat", "start nobody", "files", "quit")
+
 	golden.Equal(t, "plain/lamp.txt", []byte(said))
 	text, err := os.ReadFile(filepath.Join(dir, "graph", "main.graph"))
 	if err != nil || !strings.HasPrefix(string(text), "# Mine\n") {

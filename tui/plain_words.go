@@ -136,9 +136,11 @@ func plainWords() []plainWord {
 func (p *Plain) command(line string) {
 	word, rest, _ := strings.Cut(line, " ")
 	rest = strings.TrimSpace(rest)
+
 	known := make([]string, 0, 100)
 	for _, w := range plainWords() {
 		known = append(known, p.word(w))
+
 		switch {
 		case !strings.EqualFold(word, w.word) && overlay.Bare(word) != overlay.Bare(w.french):
 		case w.do != nil:
@@ -149,6 +151,7 @@ func (p *Plain) command(line string) {
 			return
 		}
 	}
+
 	for _, a := range p.all() {
 		known = append(known, a.ID)
 		isKey := strings.EqualFold(word, a.Key) || strings.EqualFold(word, overlay.KeyName(a.Key).String())
@@ -157,10 +160,12 @@ func (p *Plain) command(line string) {
 			return
 		}
 	}
+
 	if names := near.Names(word, known); len(names) > 0 {
 		p.report("No command is called %s; did you mean %s?", word, strings.Join(names, ", "))
 		return
 	}
+
 	p.report("Unknown command %s; type help.", word)
 }
 
@@ -219,12 +224,15 @@ func (p *Plain) act(a pane.Action, rest string) {
 		}
 		a = p.action(a.ID)
 	}
+
 	if a.Off != "" {
 		p.report("%s: %s", a.Title, a.Off)
 		return
 	}
+
 	p.rest = rest
 	p.m.doAll(a.Do())
+
 	if id, focus := strings.CutPrefix(a.ID, "focus."); focus {
 		p.pane(id, "")
 	}
@@ -238,10 +246,12 @@ func (p *Plain) selects(path string) bool {
 			found = []string{in}
 			break
 		}
+
 		if strings.HasSuffix(in, "/"+strings.TrimPrefix(path, "/")) {
 			found = append(found, in)
 		}
 	}
+
 	switch len(found) {
 	case 0:
 		p.report("Unknown instance %s; type status.", path)
@@ -251,6 +261,7 @@ func (p *Plain) selects(path string) bool {
 	default:
 		p.report("Several instances match: %s", strings.Join(found, ", "))
 	}
+
 	return len(found) == 1
 }
 
@@ -260,6 +271,7 @@ func (p *Plain) paths() []string {
 	for path := range model.Walk(p.m.snap.Result.App.Instances) {
 		all = append(all, path)
 	}
+
 	if p.m.runs.run != nil {
 		for _, s := range p.m.runs.run.View().Statuses {
 			if !slices.Contains(all, s.Path) {
@@ -267,6 +279,7 @@ func (p *Plain) paths() []string {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -283,9 +296,11 @@ func (p *Plain) actions(letters string) {
 		if !strings.Contains(overlay.Bare(a.ID+" "+title), overlay.Bare(letters)) {
 			continue
 		}
+
 		if a.Off != "" {
 			title += " (" + p.theme.Translate(a.Off) + ")"
 		}
+
 		p.pair(a.ID, title)
 	}
 }
@@ -295,14 +310,17 @@ func (p *Plain) files() {
 	for _, pr := range p.m.snap.Problems {
 		problems[pr.Place.File]++
 	}
+
 	for _, name := range p.m.snap.Files() {
 		line := i18n.Raw(name)
 		if p.m.snap.Dirty[name] {
 			line = i18n.Join("  ", line, "not saved")
 		}
+
 		if n := problems[name]; n > 0 {
 			line = i18n.Join("  ", line, i18n.Plural(n, "%d problem", "%d problems"))
 		}
+
 		p.report(line)
 	}
 }
@@ -320,24 +338,30 @@ func (p *Plain) open(rest string) {
 			return
 		}
 	}
+
 	if name == "" {
 		name = p.m.editor.Place().File
 	}
+
 	doc, err := p.m.ws.Read(name)
 	if err != nil {
 		p.report(i18n.FromError(err))
 		return
 	}
+
 	at := source.NewLines(doc.Text).Offset(source.Position{Line: from, Column: 1})
 	p.m.texts.openFile(pane.Open{File: name, Span: source.Span{Start: at, End: at}})
+
 	if doc.ReadOnly != "" {
 		p.report(doc.ReadOnly)
 	}
+
 	lines := strings.Split(strings.TrimSuffix(doc.Text, "\n"), "\n")
 	to := min(len(lines), from-1+portion)
 	for i := from - 1; i < to; i++ {
 		p.out = append(p.out, fmt.Sprintf("%d  %s", i+1, lines[i]))
 	}
+
 	if to < len(lines) {
 		p.report("There is more: open %s:%d", name, to+1)
 	}
@@ -348,26 +372,32 @@ func (p *Plain) line(rest string) {
 	number, text, _ := strings.Cut(rest, " ")
 	file := p.m.editor.Place().File
 	n := 0
+
 	doc, err := p.m.ws.Read(file)
 	if err != nil {
 		p.report(i18n.FromError(err))
 		return
 	}
+
 	if doc.ReadOnly != "" {
 		p.report(doc.ReadOnly)
 		return
 	}
+
 	lines := strings.Split(doc.Text, "\n")
 	if _, err := fmt.Sscan(number, &n); err != nil || n < 1 || n > len(lines) {
 		p.report("Give the number of a line of %s, from 1 to %d, then its text.", file, len(lines))
 		return
 	}
+
 	if was := lines[n-1]; text == strings.TrimLeft(text, " \t") {
 		text = was[:len(was)-len(strings.TrimLeft(was, " \t"))] + text // keep the indentation
 	}
+
 	lines[n-1] = text
 	now := strings.Join(lines, "\n")
 	p.m.texts.replace(file, doc.Text, now)
+
 	at := source.NewLines(now).Offset(source.Position{Line: n, Column: 1})
 	p.m.texts.openFile(pane.Open{File: file, Span: source.Span{Start: at, End: at}})
 	p.report("%s: %s; editor.undo takes it back",
@@ -380,6 +410,7 @@ func (p *Plain) status() {
 		p.out = append(p.out, p.paths()...)
 		return
 	}
+
 	v := p.m.runs.run.View()
 	present := v.Present()
 	for _, s := range v.Statuses {
@@ -387,11 +418,14 @@ func (p *Plain) status() {
 		if tag, _ := pane.RolloutTag(p.theme, s); tag != "" {
 			line += ", " + tag
 		}
+
 		if reason := pane.Reason(p.theme, present, s); reason != "" {
 			line += ", " + reason
 		}
+
 		p.pair(s.Path, line)
 	}
+
 	if v.Rollout.HasSteps() {
 		line, _ := pane.RolloutLine(p.theme, v)
 		p.print(line)
@@ -412,6 +446,7 @@ func (p *Plain) pane(id, filter string) {
 		p.report("No pane is called %s: there are %s", id, strings.Join(paneOrder, ", "))
 		return
 	}
+
 	if filter != "" {
 		if _, ok := pane.Press(pn.Actions(), "/"); ok {
 			pn.Update(tea.PasteMsg{Content: filter})
@@ -419,12 +454,14 @@ func (p *Plain) pane(id, filter string) {
 			defer pane.Press(pn.Actions(), "esc")
 		}
 	}
+
 	if told, speaks := pn.(interface{ Spoken() []i18n.Text }); speaks {
 		for _, line := range told.Spoken() {
 			p.report(line)
 		}
 		return
 	}
+
 	g := cell.New(400, 200)
 	pn.Draw(g, pane.Frame{Theme: p.theme})
 	p.out = append(p.out, overlay.Lines(g)...)

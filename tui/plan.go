@@ -20,7 +20,9 @@ func (rs *runs) propose(q consent.Request) {
 	if !rs.checkModel("cannot apply: %s") {
 		return
 	}
+
 	rs.forgetError()
+
 	run := rs.run
 	save := rs.texts.savedAll
 	switch {
@@ -37,6 +39,7 @@ func (rs *runs) propose(q consent.Request) {
 	default:
 		q.Saved = append(q.Saved, rs.unsaved()...)
 	}
+
 	save(func() {
 		if rs.run == run {
 			rs.proposeInLab(q)
@@ -55,6 +58,7 @@ func (rs *runs) planner(q consent.Request) func(context.Context) (live.Plan, err
 	case q.Seen == nil && rs.liveReload():
 		return rs.lab.ProposeReload
 	}
+
 	return rs.run.Propose(rs.snap.Result.App)
 }
 
@@ -70,9 +74,11 @@ func planning(q consent.Request) i18n.Text {
 func (rs *runs) proposeInLab(q consent.Request) {
 	var plan live.Plan
 	run, find := rs.run, rs.planner(q)
+
 	if !q.Back {
 		rs.reloadDue = noReload // this plan has the saved files
 	}
+
 	rs.jobs.work(planning(q), func(ctx context.Context, _ func(i18n.Text)) (err error) {
 		if plan, err = find(ctx); q.FreePorts && plan.WithFreePorts != nil {
 			plan, err = plan.WithFreePorts(ctx)
@@ -91,6 +97,7 @@ func (rs *runs) proposeInLab(q consent.Request) {
 			rs.review(q, plan, err)
 		}
 	})
+
 	if rs.inEnvironment() && rs.layout.focus != "editor" {
 		rs.jobs.job.askedIn = rs.layout.focus
 	}
@@ -99,16 +106,20 @@ func (rs *runs) proposeInLab(q consent.Request) {
 // proposeAgain replaces a plan that the lab refused because it was out of date, and asks again.
 func (rs *runs) proposeAgain(old *consent.Approval, restarted bool) {
 	rs.panes["promote"].Update(promote.Doing(nil))
+
 	if !restarted {
 		rs.message = problem(live.ErrOtherPlan)
 	}
+
 	if rs.kind() != live.Deployment {
 		return
 	}
+
 	q := old.Outdated(restarted)
 	if q.Back {
 		rs.runPreflight()
 	}
+
 	rs.proposeInLab(q)
 }
 
@@ -117,6 +128,7 @@ func (rs *runs) review(q consent.Request, p live.Plan, err error) {
 	switch {
 	case err != nil:
 		rs.failed(planning(q), err)
+
 	case len(p.Steps) > 0:
 		at := consent.Destination{
 			Name:        rs.option.where(),
@@ -124,20 +136,26 @@ func (rs *runs) review(q consent.Request, p live.Plan, err error) {
 			Environment: rs.inEnvironment(),
 			Empty:       rs.run.View().Empty(),
 		}
+
 		r := consent.NewReview(q, p, at)
 		if a := r.Agreed(); a != nil {
 			rs.accept(a)
 			return
 		}
+
 		rs.showPlan(r, p)
+
 	case q.Release != 0:
 		rs.message = pane.ShowStatus{Text: i18n.Textf("the files of release %d are deployed already", q.Release)}
+
 	case q.Back:
 		rs.message = pane.ShowStatus{Text: "the last good version is the one that runs"}
+
 	case len(q.Saved) > 0:
 		rs.message = pane.ShowStatus{
 			Text: i18n.Textf("saved %s; nothing to apply", i18n.Plural(len(q.Saved), "%d file", "%d files")),
 		}
+
 	default:
 		rs.planEmpty()
 	}
@@ -148,6 +166,7 @@ func (rs *runs) showPlan(r *consent.Review, p live.Plan) {
 	const frame, widest = 6, 110
 	rs.drop(rs.planDialog) // its plan is out of date
 	defer func() { rs.planDialog = rs.top() }()
+
 	d := r.Show(i18n.RawAll(pane.ServingTable(rs.th, p.Timeline, min(rs.layout.w-frame, widest))))
 	lines := planline.Texts(planline.Align(d.Lines, rs.th.TranslatePlain))
 	if d.Asks {
@@ -158,6 +177,7 @@ func (rs *runs) showPlan(r *consent.Review, p live.Plan) {
 		})
 		return
 	}
+
 	c := pane.Choose{Title: d.Title, Lines: lines}
 	if p.Conflict && !p.Back {
 		c.Options = append(c.Options, act("plan.edit", "e", "Edit the rollout file", "", rs.editRollout))
@@ -165,6 +185,7 @@ func (rs *runs) showPlan(r *consent.Review, p live.Plan) {
 			c.Options = append(c.Options, rs.atOnceAction("a"))
 		}
 	}
+
 	if p.WithFreePorts != nil {
 		take := func() {
 			if rs.kind() == live.Deployment { // it may have ended meanwhile
@@ -173,6 +194,7 @@ func (rs *runs) showPlan(r *consent.Review, p live.Plan) {
 		}
 		c.Options = append(c.Options, act("plan.free-ports", "f", "Take a free port", "", take))
 	}
+
 	c.Options = append(c.Options, act("plan.close", "esc", "Close", "", func() {}))
 	rs.do(c)
 }
@@ -184,6 +206,7 @@ func (rs *runs) accept(a *consent.Approval) {
 		rs.apply(a)
 		return
 	}
+
 	l := rs.option
 	restarted := rs.option
 	outdated := false
@@ -193,8 +216,10 @@ func (rs *runs) accept(a *consent.Approval) {
 		if outdated {
 			return l.Open(ctx, dir, progress)
 		}
+
 		return lab, err
 	}
+
 	rs.closeLab(func() {
 		rs.inLab(restarted, func() {
 			rs.option = l
@@ -211,15 +236,18 @@ func (rs *runs) accept(a *consent.Approval) {
 func (rs *runs) apply(a *consent.Approval) {
 	p := a.Plan()
 	r := newRequest(rs.run)
+
 	if rs.kind() == live.Deployment {
 		rs.panes["promote"].Update(promote.Doing(p.Steps))
 		rs.panes["promote"].Update(promote.Phased(p.Ordered))
 	}
+
 	rs.request = nil
 	rs.jobs.work("applying the plan", a.Apply(rs.run), func(err error) {
 		rs.panes["promote"].Update(promote.Applied{Err: err})
 		rs.fetchBackups()
 		rs.showRun()
+
 		switch {
 		case rs.kind() == live.Simulation: // the simulation executes the steps in virtual time
 			rs.message = pane.ShowStatus{
@@ -228,17 +256,22 @@ func (rs *runs) apply(a *consent.Approval) {
 			rs.request = r
 			rs.applied()
 			return
+
 		case errors.Is(err, live.ErrOtherPlan):
 			rs.proposeAgain(a, p.Restart != nil)
 			return
+
 		case err != nil:
 			rs.failed("all of the plan", err)
 			return
+
 		case p.Release != 0:
 			rs.ran(i18n.Textf("back to release %d", p.Release), "back",
 				"--release", strconv.Itoa(p.Release), rs.deployed())
+
 		case p.Back:
 			rs.ran("asked for the last good version", "back", rs.deployed())
+
 		default:
 			command := rs.option.command(rs.ws.Dir())
 			if p.AtOnce {
@@ -246,6 +279,7 @@ func (rs *runs) apply(a *consent.Approval) {
 			}
 			rs.ran(i18n.Textf("sent the files to %s", rs.option.where()), command...)
 		}
+
 		rs.request = r
 		rs.planAccepted(p.Doable)
 	})

@@ -14,8 +14,10 @@ import (
 // after moves the cursor behind a text in a file.
 func (p *driver) after(file, text string) {
 	p.t.Helper()
+
 	p.goTo(file, text)
 	p.Keys("end")
+
 	_, rest, _ := strings.Cut(p.whole(file, text), text)
 	for range []rune(rest) {
 		p.Keys("left")
@@ -103,10 +105,12 @@ func TestEnterInTheList(t *testing.T) {
 			p := sit(t, "lamp", 120, 40)
 			p.after(mainGraph, importsOfProxy)
 			c.do(p)
+
 			text := strings.ReplaceAll(p.text(mainGraph), "\n    ", "\n\t")
 			if !strings.Contains(text, c.want) {
 				t.Errorf("no %q in:\n%.700s\n%s", c.want, text, p.Screen())
 			}
+
 			if c.name == "Esc goes no layer back" && !strings.Contains(p.Screen(), "Topology") {
 				t.Error("F4 a second time shows all panes again, unless Esc did so before")
 			}
@@ -148,6 +152,7 @@ func TestListEnds(t *testing.T) {
 			if p.listed("import all the variables") {
 				t.Errorf("the list is still open\n%s", p.Screen())
 			}
+
 			p.Advance(0)
 			p.Send(tea.FocusMsg{})
 			if p.listed("import all the variables") {
@@ -198,19 +203,23 @@ func TestListByMouse(t *testing.T) {
 	if line := p.line(mainGraph, importsOfProxy); line != importsOfProxy+", MySQL.user;" {
 		t.Errorf("clicked: %s", line)
 	}
+
 	p.Keys("ctrl+z", "ctrl+z")
 	p.after(mainGraph, importsOfProxy)
 	p.Type(", ")
 	p.Keys("ctrl+space")
+
 	x, y, ok := p.Find("MySQL.*")
 	if !ok {
 		t.Fatalf("no list\n%s", p.Screen())
 	}
+
 	before := p.Screen()
 	p.Wheel(x, y, 30)
 	if p.Screen() == before || !strings.Contains(p.Screen(), importsOfProxy) {
 		t.Errorf("the wheel scrolls the list, not the text\n%s", p.Screen())
 	}
+
 	p.Keys("enter")
 	if line := p.line(mainGraph, importsOfProxy); line == importsOfProxy+", ;" {
 		t.Errorf("nothing taken: %s", line)
@@ -220,6 +229,7 @@ func TestListByMouse(t *testing.T) {
 // At each edge of screens of any size, the whole list is visible. It hides neither the current line nor other panes.
 func TestListAtTheEdges(t *testing.T) {
 	t.Parallel()
+
 	for _, size := range seed.Sample([][2]int{{70, 20}, {80, 24}, {120, 40}, {160, 50}, {60, 15}}, 2) {
 		t.Run(fmt.Sprintf("%dx%d", size[0], size[1]), func(t *testing.T) {
 			p := sit(t, "lamp", size[0], size[1])
@@ -230,10 +240,12 @@ func TestListAtTheEdges(t *testing.T) {
 				if size[0] >= 120 && strings.Contains(rightOf(p.m.Grid(), "Topology"), "MySQL") {
 					t.Errorf("the list hangs over the picture\n%s", p.Screen())
 				}
+
 				p.frame(fmt.Sprintf("list-%dx%d", size[0], size[1]))
 				p.Keys("esc")
 				p.Type("SQL.port, Tomcat.base, Tomcat.ip") // up to the right edge
 			}
+
 			p.Keys("ctrl+end")
 			p.Type("\n")
 			p.Keys("enter")
@@ -253,10 +265,12 @@ func rightOf(g *cell.Grid, head string) string {
 		if i := strings.Index(l, head); i >= 0 && at < 0 {
 			at = cell.Width(l[:i])
 		}
+
 		if at > 0 && cell.Width(l) > at {
 			b.WriteString(string([]rune(l)[min(at, len([]rune(l))):]) + "\n")
 		}
 	}
+
 	return b.String()
 }
 
@@ -277,10 +291,12 @@ func TestFillingIn(t *testing.T) {
 	p.Type("exports: ip, port = 6379;")
 	p.Keys("enter")
 	p.Type("}")
+
 	want := "Redis {\n\tinstaller: script;\n\texports: ip, port = 6379;\n}"
 	if text := strings.ReplaceAll(p.text(mainGraph), "    ", "\t"); !strings.HasSuffix(strings.TrimSpace(text), want) {
 		t.Errorf("written:\n%s", text[len(text)-120:])
 	}
+
 	p.frame("redis")
 }
 
@@ -295,6 +311,7 @@ func TestEnterInASnippet(t *testing.T) {
 	p.Type("puppetry")
 	p.Keys("enter")
 	p.Type("}")
+
 	want := "Redis {\n\tinstaller: puppetry;\n}"
 	if text := strings.ReplaceAll(p.text(mainGraph), "    ", "\t"); !strings.HasSuffix(strings.TrimSpace(text), want) {
 		t.Errorf("written:\n%s", text[len(text)-120:])

@@ -47,6 +47,7 @@ func (pf *preferences) read(s Settings) []settings.Problem {
 		}
 		maps.Copy(pf.cfg.Preferences, pf.configured.Values)
 	}
+
 	pf.apply()
 	return append(problems, pf.bind()...)
 }
@@ -56,6 +57,7 @@ func (pf *preferences) apply() {
 	pf.mouse = pf.cfg.Preferences["mouse"] != "off"
 	pf.theme = pf.cfg.Preferences["theme"]
 	pf.retheme()
+
 	if pf.panes != nil {
 		pf.picture.Still(pf.still())
 		pf.editor.Update(pf.editorPreferences())
@@ -67,13 +69,16 @@ func (pf *preferences) reread(s Settings) {
 	if pf.cfg.WaitForSettings != nil {
 		pf.later(pf.cfg.WaitForSettings())
 	}
+
 	if s.Err != nil {
 		pf.message = problem(s.Err)
 		return
 	}
+
 	if s.Text == pf.cfg.Settings.Text {
 		return
 	}
+
 	habits := maps.Clone(pf.cfg.Preferences)
 	keys := pf.configured.Keys
 	problems := pf.read(s)
@@ -108,9 +113,11 @@ func (pf *preferences) bind() []settings.Problem {
 	if pf.panes == nil {
 		return nil
 	}
+
 	if pf.actions == nil {
 		pf.actions = pf.allKeyed()
 	}
+
 	var problems []settings.Problem
 	pf.keys, problems = settings.Bind(pf.actions, pf.configured.Keys)
 	return problems
@@ -122,6 +129,7 @@ func (pf *preferences) allKeyed() []settings.Action {
 	for _, l := range leaders {
 		letters[l.id] = l.key
 	}
+
 	var all []settings.Action
 	add := func(place string, typing bool, actions []pane.Action) {
 		for _, a := range actions {
@@ -134,12 +142,15 @@ func (pf *preferences) allKeyed() []settings.Action {
 			})
 		}
 	}
+
 	add("", true, pf.everywhere())
+
 	for _, id := range paneOrder {
 		if p := pf.panes[id]; p != nil {
 			add(id, id == "editor", p.Actions())
 		}
 	}
+
 	return all
 }
 
@@ -148,10 +159,12 @@ func (pf *preferences) withKeys(actions []pane.Action) []pane.Action {
 	if !pf.keys.Any() {
 		return actions
 	}
+
 	own := slices.Clone(actions)
 	for i := range own {
 		own[i].Key = pf.keys.Of(own[i].ID, own[i].Key)
 	}
+
 	return own
 }
 
@@ -174,8 +187,10 @@ func (pf *preferences) pressed(focus pane.Pane, msg tea.KeyPressMsg) bool {
 			intents, _ := pane.Press([]pane.Action{a}, key)
 			pf.doAll(intents)
 		}
+
 		return true
 	}
+
 	return false
 }
 
@@ -185,6 +200,7 @@ func (pf *preferences) pressedRemoved(focus pane.Pane, key string) bool {
 	if !pf.keys.Any() || key == "esc" {
 		return false
 	}
+
 	for _, a := range focus.Actions() {
 		if now := pf.keys.Of(a.ID, a.Key); a.Key == key && now != key {
 			pf.message = pane.ShowStatus{
@@ -196,6 +212,7 @@ func (pf *preferences) pressedRemoved(focus pane.Pane, key string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -207,10 +224,12 @@ func (pf *preferences) ownLeaders() []pane.Action {
 		if a.Leader != "" || key == "" {
 			continue
 		}
+
 		actions := pf.everywhere()
 		if a.Place != "" {
 			actions = pf.panes[a.Place].Actions()
 		}
+
 		for _, found := range actions {
 			if found.ID == a.ID {
 				found.Key = key
@@ -218,6 +237,7 @@ func (pf *preferences) ownLeaders() []pane.Action {
 			}
 		}
 	}
+
 	return own
 }
 
@@ -234,6 +254,7 @@ func (pf *preferences) showSettings() {
 			},
 		})
 	}
+
 	for _, s := range settings.All {
 		now := cmp.Or(pf.cfg.Preferences[s.Name], s.Usual())
 		items = append(items, overlay.Item{
@@ -244,6 +265,7 @@ func (pf *preferences) showSettings() {
 			},
 		})
 	}
+
 	for _, a := range pf.actions {
 		if now := pf.keys.Of(a.ID, a.Key); now != a.Key {
 			items = append(items, overlay.Item{
@@ -256,6 +278,7 @@ func (pf *preferences) showSettings() {
 			})
 		}
 	}
+
 	pf.push(overlay.NewChoiceOf("Settings", items))
 }
 
@@ -270,6 +293,7 @@ func (pf *preferences) settingChoices(s settings.Setting, now string) pane.Inten
 		c.Options = append(c.Options,
 			act("settings."+v.Word, fmt.Sprint(i+1), title, "", func() { pf.set(s.Name, v.Word) }))
 	}
+
 	return c
 }
 
@@ -290,6 +314,7 @@ func (pf *preferences) nextTheme() {
 	words := settings.All[0].Values
 	at := slices.IndexFunc(words, func(v settings.Value) bool { return v.Word == pf.theme })
 	pf.set("theme", words[(max(at, 0)+1)%len(words)].Word)
+
 	pf.message = pane.ShowStatus{Text: i18n.Textf("theme: %s", pf.theme)}
 	if pf.theme == "auto" {
 		pf.message.Text = i18n.Textf("theme: %s, as the terminal is", pf.th.Name())
@@ -319,6 +344,7 @@ func (pf *preferences) nextMotion() {
 	if pf.still() {
 		next = "all"
 	}
+
 	pf.keep("motion", next)
 	pf.picture.Still(pf.still())
 }
@@ -343,6 +369,7 @@ func (pf *preferences) retheme() {
 	case "ascii":
 		pf.th = theme.ASCII()
 	}
+
 	pf.th = pf.th.In(pf.colors).Speaking(pf.cfg.Language)
 	pf.dirty = true
 }
@@ -352,10 +379,13 @@ func (pf *preferences) keep(name, value string) {
 	if pf.cfg.Preferences[name] == value {
 		return
 	}
+
 	pf.cfg.Preferences[name] = value
+
 	if pf.cfg.SavePreference == nil {
 		return
 	}
+
 	pf.later(func() tea.Msg {
 		if err := pf.cfg.SavePreference(name, value); err != nil {
 			return outcome(func() { pf.message = problem(err) })

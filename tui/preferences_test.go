@@ -24,14 +24,17 @@ type home struct {
 // sit starts a new program with a folder.
 func (h *home) sit(t testing.TB, dir string, size [2]int) *tuitest.Driver {
 	t.Helper()
+
 	group := &workspace.Group{}
 	ws, err := group.Add(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if h.desk == nil {
 		h.desk = map[string]string{}
 	}
+
 	return drive(t, size[0], size[1], tui.Config{
 		Workspace: ws, Group: group, Seed: 1, Getenv: getenv("EDITOR=micro -x"), Settings: h.file(),
 		SavePreference: func(name, value string) error {
@@ -90,6 +93,7 @@ func TestSettingsAreReadAgain(t *testing.T) {
 	if strings.Contains(d.Styles(), "fg=") {
 		t.Error("the plain theme has colours")
 	}
+
 	h.text = "key.run.start = f3\nkey.editor.find-next = none\n"
 	d.Send(h.file())
 	d.See("the settings were read again", "F3 run")
@@ -113,6 +117,7 @@ func TestSettingsAreChosen(t *testing.T) {
 	if want := "# mine\nkey.run.start = ctrl+b\ntheme = contrast\nmouse = off\n"; h.text != want {
 		t.Errorf("the file is %q, want %q", h.text, want)
 	}
+
 	d.Keys("ctrl+p")
 	d.Type(">edit the file of")
 	d.Keys("enter")
@@ -150,9 +155,11 @@ func TestSessionOfANewerVersion(t *testing.T) {
 	dir := lamp(t)
 	h.sit(t, dir, sizes[1])
 	h.m.Abandon()
+
 	for name, desk := range h.desk {
 		h.desk[name] = strings.Replace(desk, `"format":1`, `"format":2`, 1)
 	}
+
 	want := maps.Clone(h.desk)
 	d := h.sit(t, dir, sizes[1])
 	d.See("saved by a newer version")
@@ -169,18 +176,22 @@ func TestPanesGetOtherSizes(t *testing.T) {
 		d := (&home{}).sit(t, lamp(t), size)
 		_, before, _ := d.Find("─ Problems")
 		d.Keys("ctrl+k", "down")
+
 		_, after, _ := d.Find("─ Problems")
 		if after != before-2 {
 			t.Errorf("%v: the list below begins in line %d, then %d", size, before, after)
 		}
+
 		w, _ := d.Grid().Size()
 		d.Drag(w-3, after, w-3, after-3)
 		if _, y, _ := d.Find("─ Problems"); y != after-3 {
 			t.Errorf("%v: dragged from line %d to %d, it stands in %d", size, after, after-3, y)
 		}
+
 		for range 50 {
 			d.Keys("ctrl+k", "down")
 		}
+
 		d.Keys("ctrl+k", "up")
 		if _, y, _ := d.Find("─ Problems"); y < 3 {
 			t.Errorf("%v: no room is left above\n%s", size, d.Screen())

@@ -31,10 +31,12 @@ func (rs *runs) runPreflight() {
 	if rs.jobs.job != nil {
 		return
 	}
+
 	ws := rs.ws
 	scan := rs.cfg.Preflight
 	if scan != nil {
 		rs.panes["promote"].Update(promote.RefreshDestinations{})
+
 		rs.destinationQueries++
 		last := rs.destinationQueries
 		rs.later(func() tea.Msg {
@@ -44,6 +46,7 @@ func (rs *runs) runPreflight() {
 					found.Destinations[i].Off = i18n.FromError(d.Invalid)
 				}
 			}
+
 			return outcome(func() {
 				if rs.ws == ws && rs.destinationQueries == last {
 					rs.panes["promote"].Update(promote.Looked{Preflight: found, Err: err})
@@ -51,6 +54,7 @@ func (rs *runs) runPreflight() {
 			})
 		})
 	}
+
 	if rs.lab != nil {
 		rs.fetchDrift()
 		rs.fetchBackups()
@@ -70,11 +74,14 @@ func (rs *runs) fetchPlan() {
 	if rs.lab == nil || rs.jobs.job != nil || rs.layout.lens != Promote {
 		return
 	}
+
 	rs.panes["promote"].Update(promote.Opened{Destination: rs.option.destination(), Planning: true})
+
 	if look := rs.planQuery; look != nil && look.lab == rs.lab {
 		look.again = true
 		return
 	}
+
 	look, find, state := &planQuery{lab: rs.lab}, rs.lab.Propose(rs.snap.Result.App), rs.state
 	rs.planQuery = look
 	rs.later(func() tea.Msg {
@@ -83,12 +90,15 @@ func (rs *runs) fetchPlan() {
 			if rs.planQuery != look || rs.lab != look.lab {
 				return
 			}
+
 			rs.planQuery = nil
+
 			if look.again || state != rs.state {
 				rs.showOpen()
 				rs.fetchPlan()
 				return
 			}
+
 			rs.showOpenPlan(plan, err)
 		})
 	})
@@ -101,6 +111,7 @@ func (rs *runs) fetchDiff(release int) {
 	if !ok {
 		return
 	}
+
 	rs.later(func() tea.Msg {
 		d, err := versioned.Diff(context.Background(), release)
 		return outcome(func() {
@@ -108,6 +119,7 @@ func (rs *runs) fetchDiff(release int) {
 			if err != nil {
 				found.Err = i18n.FromError(err)
 			}
+
 			if rs.lab == lab {
 				rs.panes["promote"].Update(found)
 			}
@@ -125,13 +137,16 @@ func (rs *runs) askForReleases(tries int) {
 	if !ok {
 		return
 	}
+
 	rs.later(func() tea.Msg {
 		list, _ := versioned.Releases(context.Background()) // older managers have none
 		return outcome(func() {
 			if rs.lab != lab {
 				return
 			}
+
 			rs.doAll(rs.panes["promote"].Update(promote.Released(list)))
+
 			if n := len(list); tries > 1 && n > 0 &&
 				list[n-1].Result == api.ReleasePending && !lab.View().Rollout.Open() {
 				rs.later(rs.cfg.After(time.Second, func(time.Time) tea.Msg {
@@ -178,6 +193,7 @@ func (rs *runs) fetchDrift() {
 	if !ok {
 		return
 	}
+
 	rs.later(func() tea.Msg {
 		list, err := watched.Drifts(context.Background())
 		return outcome(func() {
@@ -195,16 +211,20 @@ func (rs *runs) watchDrift(lab live.Lab, known []live.Drift) {
 	if !ok || rs.option.DriftEvery == 0 {
 		return
 	}
+
 	scan := func() tea.Msg {
 		list, err := watched.Drifts(context.Background())
 		return outcome(func() {
 			if rs.lab != lab {
 				return
 			}
+
 			rs.panes["promote"].Update(promote.Drifted{List: list, Err: err})
+
 			if err != nil {
 				list = known
 			}
+
 			for _, d := range list {
 				if !slices.ContainsFunc(known, func(k live.Drift) bool {
 					return k.Path == d.Path &&
@@ -215,9 +235,11 @@ func (rs *runs) watchDrift(lab live.Lab, known []live.Drift) {
 					}
 				}
 			}
+
 			rs.watchDrift(lab, list)
 		})
 	}
+
 	rs.later(rs.cfg.After(rs.option.DriftEvery, func(time.Time) tea.Msg {
 		return outcome(func() {
 			if rs.lab == lab {
@@ -235,15 +257,18 @@ func (rs *runs) resolveDrift(r promote.Resolve) {
 		rs.message = pane.ShowStatus{Text: cmp.Or(rs.jobs.busy(), pane.NothingRuns)}
 		return
 	}
+
 	doing := map[string]i18n.Text{
 		live.Repair:  "repairing %s",
 		live.Replace: "replacing %s",
 		live.Accept:  "accepting the change of %s",
 	}
+
 	what := i18n.Textf(doing[r.Choice], r.Path)
 	deployed := rs.deployed()
 	rs.lab.Confirm(r.Typed)
 	defer rs.lab.Confirm("")
+
 	rs.jobs.work(what, watched.Resolve(r.Drift, r.Choice), func(err error) {
 		if err != nil {
 			rs.failed(what, err)
@@ -268,9 +293,11 @@ func (rs *runs) showOpenPlan(p live.Plan, err error) {
 	d.Faults = p.Faults
 	d.Timeline = p.Timeline
 	d.Conflict = p.Conflict
+
 	if err != nil {
 		d.Off = i18n.FromError(err)
 	}
+
 	rs.panes["promote"].Update(promote.Opened{Destination: d, Planned: true})
 }
 
@@ -308,9 +335,11 @@ func (rs *runs) openDestination(at promote.DestinationID) {
 			rs.propose(consent.Request{Unrequested: true})
 			return
 		}
+
 		if rs.lab != before {
 			rs.fetchLag()
 		}
+
 		rs.runPreflight()
 	})
 }
@@ -329,6 +358,7 @@ func (rs *runs) askToSave(then func()) {
 		then()
 		return
 	}
+
 	lines := append([]i18n.Text{"Unsaved text is not in the plan."}, indented(files)...)
 	c := pane.Confirm{Title: "Save these files, then show the plan?", Lines: lines}
 	rs.confirm(c, func() { rs.texts.savedAll(then) })
@@ -350,6 +380,7 @@ func (rs *runs) atDestination(at promote.DestinationID, then func()) {
 	default:
 		return
 	}
+
 	rs.forgetError()
 	rs.inLab(l, then)
 }

@@ -33,10 +33,12 @@ func looks() live.Preflight {
 		planline.Additionf("create machine %s (%s)", "/back", "VM").With("new").At("/back"),
 		planline.Additionf("add instance %s (%s)", "/back/mysql", "MySQL").With("new").At("/back/mysql"),
 	}
+
 	engine := api.Requirement{
 		Name: "container engine", Problem: "no container engine answers: Docker and Podman were tried",
 		Fix: "install and start Docker or Podman, or set DOCKER_HOST; otherwise, machines are processes",
 	}
+
 	return live.Preflight{
 		Destinations: []live.Destination{
 			{
@@ -66,6 +68,7 @@ func TestPromote(t *testing.T) {
 				golden.Equal(t, "screens/"+name+".txt", []byte(p.Screen()))
 				p.frame(name)
 			}
+
 			p.foresees = func(context.Context, string) (live.Preflight, error) {
 				return live.Preflight{}, errors.New("read the folder: no permission")
 			}
@@ -95,9 +98,11 @@ func TestPromoteInFrench(t *testing.T) {
 		Workspace: sit(t, "lamp", 80, 24).ws, Getenv: getenv(), Language: diag.French,
 		Preflight: func(context.Context, string) (live.Preflight, error) { return looks(), nil },
 	}, &m)
+
 	d.Keys("ctrl+k", "3")
 	d.See("Destinations", "Plan : 5 étapes",
 		"+ créer la machine /front (VM)  nouvelle", "le secret cloud.key n'existe pas")
+
 	for _, english := range []string{"wanted", "there", "Enter", "handler"} {
 		d.Miss(english)
 	}
@@ -112,7 +117,9 @@ func TestWrongEnvironmentsInFrench(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	_, problem := envfile.Read(dir, "recette")
+
 	hosts, _ := targetkeys.Find("embedded")
 	about := target.Description{Properties: []target.Property{
 		{Key: hosts.Keys[0].Name, Help: string(hosts.Keys[0].Does), Required: true},
@@ -133,6 +140,7 @@ func TestWrongEnvironmentsInFrench(t *testing.T) {
 			}}, nil
 		},
 	}, &m)
+
 	d.Keys("ctrl+k", "3")
 	d.See("recette est inconnu ici", "il existe")
 	d.Keys("down")
@@ -153,6 +161,7 @@ func TestDriftInPromote(t *testing.T) {
 			Choices: []string{live.Repair, live.Replace, live.Accept},
 		},
 	}
+
 	p.Keys("ctrl+k", "3")
 	p.WaitRest()
 	p.See("Changed by others", "/back: size is t3.nano, not t3.large",
@@ -204,11 +213,13 @@ func TestEnterAsksForAPlanThatAppeared(t *testing.T) {
 			if name == "destroyed" && len(p.lab.Done) > 0 {
 				t.Fatalf("staging got %q", p.lab.Done)
 			}
+
 			p.untouched(func() {
 				p.Keys("enter", "enter")
 				p.See("Do this in")
 				p.Keys("enter")
 			})
+
 			done := len(p.lab.Done)
 			p.Keys("r", "enter")
 			if len(p.lab.Done) == done {
@@ -231,6 +242,7 @@ func TestPlanOfAnEnvironmentAsksBeforeItSaves(t *testing.T) {
 		p.choose("/app2")
 		p.Keys("delete", "ctrl+k", "3")
 		p.See("Unsaved text is not in the plan.")
+
 		for _, no := range []string{"esc", "enter"} {
 			p.Keys(keys...)
 			p.See("Save these files, then show the plan?", instances)
@@ -239,6 +251,7 @@ func TestPlanOfAnEnvironmentAsksBeforeItSaves(t *testing.T) {
 				t.Fatalf("%v, %s saved the text", keys, no)
 			}
 		}
+
 		p.Keys(append(keys, "y")...)
 		p.See("undeploy /app2", "type staging")
 	}
@@ -260,6 +273,7 @@ func TestSilentManagerIsShown(t *testing.T) {
 func TestPlanThatFails(t *testing.T) {
 	p := push(t, 80, 24)
 	p.countApps("2", "3")
+
 	during := ""
 	p.lab.Fails = errors.New("exit code 127")
 	p.lab.During = func() { during = p.m.View().Content }
@@ -269,6 +283,7 @@ func TestPlanThatFails(t *testing.T) {
 			t.Errorf("want %q, and no hint for b\n%s", want, during)
 		}
 	}
+
 	p.See("Failed: not all steps were applied", "roll back")
 	p.Keys("ctrl+k", "3")
 	p.See("Plan: 2 steps")
@@ -283,6 +298,7 @@ func TestOutdatedPlanIsProposedAgain(t *testing.T) {
 		p := push(t, 80, 24)
 		p.countApps("2", "3")
 		p.lab.Good = p.ws.Snapshot().Result.App
+
 		p.lab.Fails = live.ErrOtherPlan
 		p.untouched(func() {
 			p.Keys(keys...)
@@ -290,6 +306,7 @@ func TestOutdatedPlanIsProposedAgain(t *testing.T) {
 			p.See(title, "Nothing was changed", "add instance /app3")
 			p.Keys("enter")
 		})
+
 		p.See("Plan: 2 steps")
 		p.Miss("not all steps")
 	}
@@ -299,6 +316,7 @@ func TestOutdatedPlanIsProposedAgain(t *testing.T) {
 func TestRefusedPlanInFrench(t *testing.T) {
 	p := sitInLabAt(t, sit(t, "lamp", 80, 24).dir, 80, 24, func(p *labour) { p.language = diag.French })
 	p.Keys("f5", "l")
+
 	const descriptor = "descriptor/application.properties"
 	p.write(descriptor, strings.Replace(p.read(descriptor), "= Lamp", "= Shop", 1))
 	p.Keys("f5")
@@ -366,6 +384,7 @@ func TestNotesOfAnEnvironmentInFrench(t *testing.T) {
 			}}}}, nil
 		},
 	}, &m)
+
 	d.Keys("ctrl+k", "3")
 	d.See("ceci remplace le déploiement 1, qui est en cours")
 	d.See("refusé : les ports publiés de /front", "undeploy /front")

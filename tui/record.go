@@ -33,6 +33,7 @@ func ReadRecord(file string) (Record, error) {
 		return Record{}, i18n.Errorf("open a trace: %w", err)
 	}
 	defer f.Close()
+
 	t, err := trace.Read(f)
 	switch {
 	case err != nil:
@@ -40,6 +41,7 @@ func ReadRecord(file string) (Record, error) {
 	case t.Len() == 0:
 		return Record{}, i18n.Errorf("open %s as a trace: nothing happens in it", file)
 	}
+
 	return Record{Name: filepath.Base(file), Trace: t}, nil
 }
 
@@ -72,11 +74,13 @@ func (rs *runs) saveTrace(file string, replace bool) {
 				}})
 			})
 		}
+
 		var b strings.Builder
 		err := t.WriteTranslatable(&b)
 		if err == nil {
 			err = workspace.ReplaceFile(file, b.String())
 		}
+
 		return outcome(func() {
 			rs.message = pane.ShowStatus{
 				Text: i18n.Textf("saved %s in %s", i18n.Plural(t.Len(), "%d event", "%d events"), file),
@@ -114,6 +118,7 @@ func (rs *runs) askWhatToOpen() {
 				}
 				rs.play(r)
 			})
+
 			return nil
 		},
 	})
@@ -124,12 +129,14 @@ func (rs *runs) play(r Record) {
 	if !rs.checkModel("cannot show a trace: %s") {
 		return
 	}
+
 	app := rs.snap.Result.App
 	rs.past = pastView{record: true}
 	rs.past.tape.Take(history.Record(r.Name, r.Trace, app))
 	rs.past.view = rs.past.tape.At(r.Trace.Len() - 1)
 	rs.lens(Run, "timeline")
 	rs.showRun()
+
 	events := i18n.Plural(r.Trace.Len(), "%d event", "%d events")
 	rs.message = pane.ShowStatus{
 		Text: i18n.Textf("%s: %s; Enter goes to one, F5 goes on, Shift+F5 closes", r.Name, events),
@@ -144,6 +151,7 @@ func (rs *runs) play(r Record) {
 func (rs *runs) playOn(change []scenario.Step) {
 	v := rs.past.view
 	ws := rs.ws
+
 	cfg := rs.cfg
 	var o simulator.Options
 	fresh := func() session.World { return cfg.NewWorld(v.App, o) }

@@ -16,6 +16,7 @@ import (
 // The trace of a run can be saved and opened in all panes. A simulation can continue from one of its entries.
 func TestRecordStory(t *testing.T) {
 	t.Parallel()
+
 	for _, size := range seed.Sample(sizes, 3) {
 		t.Run(fmt.Sprintf("%dx%d", size[0], size[1]), func(t *testing.T) {
 			p := sit(t, "lamp", size[0], size[1])
@@ -24,6 +25,7 @@ func TestRecordStory(t *testing.T) {
 			p.choose("/back/mysql")
 			p.Keys("t")
 			p.WaitRest()
+
 			file := filepath.Join(t.TempDir(), "run.jsonl")
 			p.savesTheTrace(file)
 			p.Keys("shift+f5")
@@ -40,10 +42,12 @@ func (p *driver) savesTheTrace(file string) {
 	p.Type(file)
 	p.Keys("enter")
 	p.See("events in")
+
 	before, err := os.ReadFile(file)
 	if err != nil || len(before) == 0 {
 		p.t.Fatalf("nothing is saved: %v", err)
 	}
+
 	p.Keys("ctrl+k", "h", "s", "ctrl+u")
 	p.Type(file)
 	p.Keys("enter")
@@ -98,6 +102,7 @@ func (p *driver) goesOnFromTheTrace() {
 	if p.state("/back/mysql") != lifecycle.DeployedStarted {
 		p.t.Errorf("the database is %v", p.state("/back/mysql"))
 	}
+
 	p.Keys("ctrl+k", "h", "h")
 	p.See("PAST")
 	p.Keys("esc", "shift+f5")
@@ -119,10 +124,12 @@ func TestRecordAtTheBeginning(t *testing.T) {
 			To:   "DEPLOYED_STARTED",
 			Text: "its agent is connected",
 		})
+
 		ws, err := workspace.Open(filepath.Join("..", "samples", "lamp"))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var m *tui.Model
 		d := drive(t, 160, 50, tui.Config{Workspace: ws, Getenv: getenv(), Record: &r}, &m)
 		d.See("TRACE", tt.path, "its agent is connected", tt.want)

@@ -23,6 +23,7 @@ func (ap *applications) redesign(do editFunc) {
 		ap.designs = append(ap.designs, do)
 		return
 	}
+
 	ap.whenSaved("Save these files, then change the application?", func() {
 		var c *edit.Change
 		dir := ap.ws.Dir()
@@ -35,16 +36,20 @@ func (ap *applications) redesign(do editFunc) {
 				ap.writeChange(c, nil)
 				return
 			}
+
 			ask := pane.Confirm{Title: "Change the application?", Then: func() []pane.Intent {
 				ap.writeChange(c, nil)
 				return nil
 			}}
+
 			if c.Title != "" {
 				ask.Lines = []i18n.Text{i18n.Textf("If you agree: %s", c.Title.MapRaw(oneLine))}
 			}
+
 			for _, caution := range c.Cautions {
 				ask.Lines = append(ask.Lines, i18n.Textf("! %s", caution.MapRaw(oneLine)))
 			}
+
 			ap.designs = nil
 			ap.do(ask)
 		})
@@ -55,14 +60,18 @@ func (ap *applications) redesign(do editFunc) {
 func (ap *applications) whenSaved(question i18n.Text, then func()) {
 	if files := ap.unsaved(); len(files) > 0 {
 		ap.do(pane.Confirm{
-			Title: question, Lines: indented(files), Yes: true,
+			Title: question,
+			Lines: indented(files),
+			Yes:   true,
 			Then: func() []pane.Intent {
 				ap.texts.savedAll(then)
 				return nil
 			},
 		})
+
 		return
 	}
+
 	then()
 }
 
@@ -74,9 +83,11 @@ func (ap *applications) designStep(work func() error, then func()) {
 		err := work()
 		return outcome(func() {
 			ap.designing = false
+
 			if ap.ws != ws || err != nil {
 				ap.designs = nil
 			}
+
 			switch {
 			case ap.ws != ws:
 			case err != nil:
@@ -84,6 +95,7 @@ func (ap *applications) designStep(work func() error, then func()) {
 			default:
 				then()
 			}
+
 			if waiting := ap.designs; !ap.designing && len(waiting) > 0 {
 				ap.designs = waiting[1:]
 				ap.redesign(waiting[0])
@@ -107,13 +119,16 @@ func (ap *applications) writeChange(c *edit.Change, then func()) {
 		ap.message = pane.ShowStatus{Text: "nothing to change: the application has that already"}
 		return
 	}
+
 	if off := ap.writeOff(); off != "" {
 		ap.message = pane.ShowStatus{Text: off, Problem: true}
 		ap.typedAhead = nil
 		return
 	}
+
 	var changed []workspace.Change
 	var unread error
+
 	ws, step := ap.ws, &undoStep{title: cmp.Or(c.Title, "changed the application").MapRaw(oneLine)}
 	step.back = func() { ap.undoAdding(step, c) }
 	ap.designStep(func() error {
@@ -128,14 +143,18 @@ func (ap *applications) writeChange(c *edit.Change, then func()) {
 		if c.Code != "" {
 			ap.message.Text = i18n.Textf("%s; ^O opens it", step.title)
 		}
+
 		ap.runs.edits.record(step)
+
 		if c.Subject != "" {
 			ap.selects(pane.Selected{Instance: c.Subject})
 		}
 		if then != nil {
 			then()
 		}
+
 		ap.followFiles()
+
 		if unread != nil {
 			ap.message = problem(unread)
 		}

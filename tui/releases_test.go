@@ -21,6 +21,7 @@ func withCanary(p *labour) {
 	p.opened = func(b *tui.Bench) {
 		b.Do(manager.DeployAndStart{})
 		b.Done = nil
+
 		b.Alter = func(v *live.View) {
 			v.Rollout, v.Gate.Sides = canary, []api.GateSide{
 				{Component: "Web", Instances: 2, Figures: api.Figures{Traffic: &api.Traffic{Requests: 90}}},
@@ -33,6 +34,7 @@ func withCanary(p *labour) {
 			}
 		}
 	}
+
 	p.foresees = func(context.Context, string) (live.Preflight, error) {
 		return live.Preflight{Destinations: []live.Destination{
 			{Lab: "bench", Title: "Containers of this host", Steps: tui.PlanLines("+ create everything  new")},
@@ -104,10 +106,12 @@ func TestReleaseIsReadThenReturnedTo(t *testing.T) {
 	p := push(t, 80, 24)
 	p.lab.Good = p.ws.Snapshot().Result.App
 	p.countApps("2", "3")
+
 	p.lab.Kept = []api.Release{
 		{Number: 2, Result: api.ReleaseGood, Origin: api.Origin{Commit: "abcdef0123", Subject: "Greet"}},
 		{Number: 3, Result: api.ReleaseGood, Current: true, Changes: []string{"../app.py"}},
 	}
+
 	p.Keys("r", "h")
 	p.See("abcdef0 Greet", "good, current  app.py", "+line of 0")
 	p.untouched(func() { p.Keys("enter", "esc") })
@@ -144,6 +148,7 @@ func TestOldErrorGoesWithTheNextAttempt(t *testing.T) {
 	p.lab.Refuses = errors.New("the build failed")
 	p.Keys("r")
 	p.See("the build failed")
+
 	// The look for drift has failed too, and is not tried again.
 	during := "the build failed"
 	p.lab.Refuses = nil

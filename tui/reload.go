@@ -38,9 +38,11 @@ func (rs *runs) reloadActions() []pane.Action {
 	if settings.LiveReload(rs.cfg.Preferences) {
 		title = "Turn live reload off: the lab changes only on request"
 	}
+
 	if rs.inEnvironment() {
 		never = "an environment is never reloaded: F5 shows the plan"
 	}
+
 	now := cmp.Or(rs.kind().Lacks(live.Reload), never)
 	return []pane.Action{
 		act("run.reload", "shift+f4", "Reload now: save, then upgrade the outdated instances", now, func() {
@@ -68,16 +70,19 @@ func (rs *runs) followSaves() {
 	if !ok {
 		return
 	}
+
 	saves := saver.FollowSaves(rs.liveReload())
 	if len(saves) > 0 {
 		rs.followProject()
 	}
+
 	for _, s := range saves {
 		if s.Rebuild {
 			rs.rebuilt = s
 			rs.applySaved()
 			continue
 		}
+
 		rs.noteSave(s)
 		rs.message = pane.ShowStatus{Text: s.Line().MapRaw(sanitize.Plain), Problem: len(s.Problems) > 0}
 		rs.request = nil
@@ -86,15 +91,18 @@ func (rs *runs) followSaves() {
 
 func (rs *runs) toggleLiveReload() {
 	defer rs.followSaves()
+
 	if settings.LiveReload(rs.cfg.Preferences) {
 		rs.prefs.keep(settings.LiveReloadName, "off")
 		rs.reloadDue = noReload
 		rs.message = pane.ShowStatus{Text: "live reload is off"}
 		return
 	}
+
 	rs.prefs.keep(settings.LiveReloadName, "on")
 	rs.message = pane.ShowStatus{Text: "live reload is on"}
 	rs.applySaved()
+
 	if rs.reloadDue == reloadSaved {
 		rs.reloadDue = reloadWanted
 	}
@@ -112,6 +120,7 @@ func (rs *runs) reloadTitle() i18n.Text {
 	case rs.inLocalLab():
 		return "reload off"
 	}
+
 	return ""
 }
 
@@ -156,10 +165,12 @@ func (rs *runs) yields() bool {
 	if !ok {
 		return false
 	}
+
 	other := saver.Yields()
 	if other != "" && !rs.message.Problem {
 		rs.message = pane.ShowStatus{Text: other}
 	}
+
 	return other != ""
 }
 
@@ -170,10 +181,13 @@ func (rs *runs) reloadIfDue() {
 	if cause == noReload || rs.reloadWaits() || (rs.jobs.job != nil && rs.jobs.job != rs.reloading) {
 		return
 	}
+
 	rs.reloadDue = noReload
+
 	if !rs.inLocalLab() {
 		return
 	}
+
 	if err := session.Refusal(rs.snap.Problems); err != nil {
 		rs.message = pane.ShowStatus{Text: i18n.Textf("not reloaded: %s", err), Problem: true}
 		if at := rs.snap.Problems[slices.IndexFunc(rs.snap.Problems, check.Blocks)].Place; !at.IsZero() {
@@ -181,6 +195,7 @@ func (rs *runs) reloadIfDue() {
 		}
 		return
 	}
+
 	rs.jobs.abandon()
 	rs.reload(cause)
 }
@@ -193,9 +208,11 @@ func (rs *runs) reload(cause reloadCause) {
 	r.save = rs.rebuilt
 	rs.rebuilt = present.Save{}
 	rs.request = r
+
 	if rs.message.Problem || rs.message.Text == rs.reloadNote {
 		rs.message = pane.ShowStatus{}
 	}
+
 	rs.jobs.work("reloading", func(ctx context.Context, progress func(i18n.Text)) (err error) {
 		plan, applied, err = consent.Reload(ctx, lab, cause == reloadWanted, progress)
 		return err
@@ -203,7 +220,9 @@ func (rs *runs) reload(cause reloadCause) {
 		if rs.lab != lab {
 			return
 		}
+
 		rs.drop(rs.planDialog) // it asks about earlier files
+
 		switch {
 		case applied:
 			rs.reloaded(r, plan, err)
@@ -215,6 +234,7 @@ func (rs *runs) reload(cause reloadCause) {
 			rs.endLag()
 		}
 	})
+
 	rs.reloading = rs.jobs.job
 }
 
@@ -222,12 +242,14 @@ func (rs *runs) reload(cause reloadCause) {
 func (rs *runs) reloaded(r *request, p live.Plan, err error) {
 	rs.ran("reloaded the lab", append(rs.option.command(rs.ws.Dir()), "--restart")...)
 	rs.request = r
+
 	switch {
 	case err == nil:
 		rs.planAccepted(p.Doable)
 	case !r.failed:
 		rs.message = pane.ShowStatus{Text: i18n.Textf("not reloaded: %s", i18n.FromError(err)), Problem: true}
 	}
+
 	rs.showRun() // a failed instance replaces the message
 }
 

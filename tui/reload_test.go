@@ -42,6 +42,7 @@ func shopWithService(t *testing.T) string {
 			t.Fatal(err)
 		}
 	}
+
 	return dir
 }
 
@@ -77,6 +78,7 @@ func TestFromRedToTheCause(t *testing.T) {
 	p.See("its last output: KeyError: 'prot'")
 	p.Miss("The smallest fix")
 	p.Keys("esc")
+
 	opens := func(file string, line int, keys ...string) {
 		t.Helper()
 		p.command("", "main.graph")
@@ -85,13 +87,16 @@ func TestFromRedToTheCause(t *testing.T) {
 		p.Keys("right", "left") // removes the message
 		p.See(filepath.Base(file), "Ln "+strconv.Itoa(line)+" Col 1")
 	}
+
 	opens(webProgram, 3, "enter")
 	opens(webProgram, 3, "w", "enter")
+
 	p.lab.Log.Add(live.Line{
 		Path:   "/vm/web",
 		Source: "run",
 		Text:   `  File "/var/lib/x/files/app.py", line 1, in <module>`,
 	})
+
 	p.hear()
 	opens(webProgram, 1, "o", "enter")
 	p.shows(crashed(lifecycle.Cause{Output: "Killed"}))
@@ -145,12 +150,14 @@ func TestLiveReloadWaitsForUnsavedText(t *testing.T) {
 		p.command("", webSettings)
 		p.Type("#")
 		p.Miss("reload waits")
+
 		planned := p.lab.Reloads
 		p.write(webProgram, "1\n")
 		p.See("LAB reload waits", "the reload waits for unsaved text; ^K s saves it: "+webSettings)
 		if p.lab.Reloads != planned {
 			t.Fatal("half of a change was reloaded")
 		}
+
 		p.Keys(key)
 		p.See("LAB live reload", "applied 1 step")
 	}
@@ -160,6 +167,7 @@ func TestLiveReloadWaitsForUnsavedText(t *testing.T) {
 func TestSaveReplacesAReload(t *testing.T) {
 	p := sitWithService(t)
 	p.lab.Outdated = []string{"/vm/web"}
+
 	planned := p.lab.Reloads
 	p.lab.During = func() {
 		first := p.lab.Applying
@@ -169,8 +177,10 @@ func TestSaveReplacesAReload(t *testing.T) {
 		if first.Err() == nil || p.lab.Reloads != planned+2 {
 			t.Errorf("the first reload has the error %v, %d were planned", first.Err(), p.lab.Reloads-planned)
 		}
+
 		p.lab.Fails = errors.New("too late")
 	}
+
 	p.write(webProgram, "1\n")
 	p.See("applied 1 step")
 	p.Miss("too late", "cancel")
@@ -179,6 +189,7 @@ func TestSaveReplacesAReload(t *testing.T) {
 // A service in a crash loop is red, with its count and its last line, until it is ready again.
 func TestCrashLoopIsSteady(t *testing.T) {
 	p := sitWithService(t)
+
 	failure := &lifecycle.Failure{
 		Operation: lifecycle.Crashed,
 		Message:   "exit 1",
@@ -186,6 +197,7 @@ func TestCrashLoopIsSteady(t *testing.T) {
 		Next:      tuitest.Begin,
 		Cause:     lifecycle.Cause{Output: "oops"},
 	}
+
 	for _, state := range []lifecycle.State{lifecycle.Unresolved, lifecycle.Starting} {
 		p.shows(func(s *manager.Status) {
 			s.State = state
@@ -194,6 +206,7 @@ func TestCrashLoopIsSteady(t *testing.T) {
 		})
 		p.See("✗ web", "crashed", "exit 1, oops, 3 crashes", "●1/2 ✗1")
 	}
+
 	p.Resize(80, 24) // the row is too short
 	p.See("/vm/web: exit 1, oops, 3 crashes,")
 	p.shows(func(s *manager.Status) { s.Crashes = 3 })
@@ -220,11 +233,13 @@ func TestLiveReloadOff(t *testing.T) {
 	p.Keys("shift+f2")
 	p.See("LAB reload off")
 	applied := len(p.lab.Names)
+
 	planned := p.lab.Reloads
 	p.write(webProgram, "1\n")
 	if len(p.lab.Names) != applied || p.lab.Reloads != planned+1 || p.kept["live-reload"] != "off" {
 		t.Fatalf("%d requests, %d plans, settings %v", len(p.lab.Names)-applied, p.lab.Reloads-planned, p.kept)
 	}
+
 	p.shows(func(s *manager.Status) { s.Upgrade = message.Restart })
 	p.See("↻ web", "outdated", "needs a restart", "↻1", "Shift+F4 reloads")
 	p.choose("/vm/web")
@@ -246,6 +261,7 @@ func TestEnvironmentIsNeverReloaded(t *testing.T) {
 		p.write("graph/MySQL/files/new", "1\n")
 		p.Keys("shift+f2", "shift+f4")
 	})
+
 	p.See("an environment is never reloaded")
 	p.Miss("live reload")
 	if p.lab.Reloads != 0 {
@@ -256,6 +272,7 @@ func TestEnvironmentIsNeverReloaded(t *testing.T) {
 // An open rollout is shown with its reason, and the palette controls it.
 func TestOpenRollout(t *testing.T) {
 	p := sitWithService(t)
+
 	r := manager.RolloutStatus{
 		ID:     2,
 		State:  manager.RolloutRunning,
@@ -263,10 +280,12 @@ func TestOpenRollout(t *testing.T) {
 		Steps:  4,
 		Reason: "waits for /vm/web",
 	}.Completed()
+
 	p.lab.Alter = func(v *live.View) {
 		v.Rollout = r
 		v.Behind = true
 	}
+
 	p.hear()
 	p.Miss("F5 applies the text")
 	p.See("●2/2  rollout 1/4", "rollout 1/4: waits for /vm/web")
@@ -279,6 +298,7 @@ func TestOpenRollout(t *testing.T) {
 	p.See("rollout paused 1/4: waits for /vm/web", "2  starting", "1  good")
 	p.command(">", "continue the rollout")
 	p.command(">", "abort the rollout")
+
 	want := []string{"pause rollout", "continue rollout", "abort rollout"}
 	if got := p.lab.Done[len(p.lab.Done)-3:]; !slices.Equal(got, want) {
 		t.Errorf("the lab got %q", got)
@@ -302,6 +322,7 @@ func TestSimulationWithoutBroker(t *testing.T) {
 func TestRolloutInFrench(t *testing.T) {
 	p := sitInLabAt(t, shopWithService(t), 80, 24, func(p *labour) { p.language = diag.French })
 	p.Keys("f5", "l")
+
 	failure := lifecycle.Failure{Operation: "start"}.Because(i18n.Textf("exit %d", 1))
 	for reason, french := range map[i18n.Text]string{
 		i18n.Textf("%s is starting", "/vm/web"):              "démarre",
@@ -320,13 +341,16 @@ func TestRolloutInFrench(t *testing.T) {
 				ReasonText: reason,
 			}.Completed()
 		}
+
 		p.hear()
 		p.See("●2/2  déploiement en pause 1/4", french)
 	}
+
 	p.shows(func(s *manager.Status) {
 		s.State = lifecycle.Unresolved
 		s.Failure = &lifecycle.Failure{Operation: "start"}
 	})
+
 	p.choose("/vm/web")
 	p.Keys("w")
 	p.See(": échec du démarrage", "Entrée ouvrir la recette")

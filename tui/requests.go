@@ -41,6 +41,7 @@ func newRequest(run live.Run) *request {
 			r.failures[s.Path] = at
 		}
 	}
+
 	return r
 }
 
@@ -56,6 +57,7 @@ func pathOf(op manager.Op) string {
 	case manager.UndeployAll:
 		return op.Path
 	}
+
 	return ""
 }
 
@@ -79,12 +81,14 @@ func failureMessage(s manager.Status) pane.ShowStatus {
 	default:
 		tell.Text = i18n.Textf("%s of %s failed: %s", f.Operation, s.Path, f.Reason())
 	}
+
 	if f.Output() != "" {
 		tell.Text = i18n.Join("  ", tell.Text, i18n.Raw(sanitize.Plain(f.Cause.Output)))
 	}
 	if pane.RecipeFailed(s) {
 		tell.Cause = pane.ShowCause{Path: s.Path}
 	}
+
 	return tell
 }
 
@@ -95,9 +99,11 @@ func (r *request) failure(v *live.View) (tell pane.ShowStatus, found bool) {
 			return pane.ShowStatus{Text: e.Words, Problem: true}, true
 		}
 	}
+
 	if r.expected {
 		return tell, false
 	}
+
 	for _, s := range v.Statuses {
 		before, known := r.failures[s.Path]
 		// the next try of another instance is no result of the request
@@ -106,6 +112,7 @@ func (r *request) failure(v *live.View) (tell pane.ShowStatus, found bool) {
 			return failureMessage(s), true
 		}
 	}
+
 	return tell, false
 }
 
@@ -130,12 +137,15 @@ func (r *request) next(v *live.View, shown pane.ShowStatus) (message pane.ShowSt
 			return tell, false
 		}
 	}
+
 	if r.steps == 0 && !r.empty {
 		return shown, false
 	}
+
 	started := countStarted(v)
 	steps := i18n.Plural(r.steps, "%d step", "%d steps")
 	over = isSettled(v) && !v.Rollout.Open()
+
 	old := tallyOf(v).outdated
 	switch {
 	case shown.Text != r.shown:
@@ -158,6 +168,7 @@ func (r *request) next(v *live.View, shown pane.ShowStatus) (message pane.ShowSt
 	default:
 		r.shown = i18n.Textf("requested %s; %d of %d started", steps, started, len(v.Statuses))
 	}
+
 	return pane.ShowStatus{Text: r.shown}, over
 }
 
@@ -173,6 +184,7 @@ func (rs *runs) followRequest() {
 			rs.message, over = r.next(rs.run.View(), rs.message)
 		}
 	}
+
 	if over {
 		rs.request = nil
 	}
@@ -184,6 +196,7 @@ func (rs *runs) planAccepted(steps int) {
 		rs.endLag()
 		rs.followProject()
 	}
+
 	if r := rs.request; r != nil {
 		r.steps = steps
 		if !r.failed {

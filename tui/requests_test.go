@@ -26,6 +26,7 @@ func TestAcceptedPlanIsNotAppliedYet(t *testing.T) {
 		p.slow = true
 		p.Keys("f5", "l")
 		p.See("requested 1 step; 0 of 10 started")
+
 		if fails {
 			if err := p.lab.Session.Break(fault.Fail{
 				Path:  "/back/mysql",
@@ -36,8 +37,10 @@ func TestAcceptedPlanIsNotAppliedYet(t *testing.T) {
 			}
 			p.Keys("down") // clears the message
 		}
+
 		p.lab.Do(manager.DeployAndStart{})
 		p.hear()
+
 		if fails {
 			p.See("start of /back/mysql failed: ")
 			p.Miss("applied")
@@ -63,6 +66,7 @@ func TestFailedOperationIsReported(t *testing.T) {
 	if err := p.lab.Break(fault.Heal{}); err != nil {
 		t.Fatal(err)
 	}
+
 	p.lab.Do(manager.DeployAndStart{})
 	p.hear()
 	p.See("everything is as the text says")
@@ -97,6 +101,7 @@ func TestSavingForALabIsTold(t *testing.T) {
 	if !strings.Contains(p.read(mainGraph), "# one") {
 		t.Error("the lab runs without the unsaved text")
 	}
+
 	p.goTo(mainGraph, "# one")
 	p.Type("# two ")
 	p.Keys("f5")

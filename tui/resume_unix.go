@@ -26,6 +26,7 @@ func handleStops(release func() bool, resume func()) (end func()) {
 			}
 		}
 	}()
+
 	return func() {
 		signal.Stop(signals)
 		close(signals)

@@ -29,10 +29,12 @@ func (rs *runs) rolloutActions() []pane.Action {
 	if v := rs.current(); v != nil {
 		r = v.Rollout
 	}
+
 	control := func(id string, title i18n.Text, op manager.Op) pane.Action {
 		return actionWithIntent(id, "", title,
 			explain.NotForRollout(r, op).MapRaw(sanitize.Plain), pane.Operate{Op: op})
 	}
+
 	return []pane.Action{
 		control("rollout.pause", "Pause the rollout", manager.PauseRollout{}),
 		control("rollout.continue", "Continue the rollout", manager.ContinueRollout{}),
@@ -50,6 +52,7 @@ func (rs *runs) atOnceAction(key string) pane.Action {
 	} else if rs.past.view != nil {
 		off = "time is paused while you look at the past"
 	}
+
 	const title = "Apply at once: stop all that changes, then upgrade it"
 	return act("rollout.at-once", key, title, off, func() { rs.propose(consent.Request{AtOnce: true}) })
 }
@@ -84,10 +87,13 @@ func (m *Model) gate() api.Gate {
 	if n > 0 && !g.Sides[n-1].New { // its new side is next
 		n--
 	}
+
 	g.Sides = g.Sides[:n]
+
 	if v.Rollout.Stage == "" || v.Silent {
 		return api.Gate{}
 	}
+
 	return g
 }
 
@@ -96,13 +102,16 @@ func (m *Model) drawRolloutBar() {
 	v := m.runs.current()
 	t := m.th
 	w := m.layout.w
+
 	if !v.InOrderedRollout() {
 		return
 	}
+
 	top, height, gate := m.layout.h-1-m.layout.below, m.rolloutBarHeight(), m.gate()
 	bar := m.grid.Sub(cell.Rect{Y: top, W: w, H: height})
 	stage := present.RolloutStage(v.Rollout).MapRaw(sanitize.Plain)
 	widget.Head(bar, t, []widget.Tab{{Title: stage, Active: true}}, "", false)
+
 	for n, line := range present.GateTable(gate, t.TranslatePlain) {
 		role := theme.Text
 		if n == 0 {
@@ -112,6 +121,7 @@ func (m *Model) drawRolloutBar() {
 		}
 		bar.Put(1, 1+n, sanitize.Plain(line), t.Style(role))
 	}
+
 	room := m.drawRolloutKeys(top+height-1) - 3
 	text, role := pane.RolloutWait(t, v)
 	if lines := cell.Wrap(text, w-2); len(lines) > 0 {
@@ -123,12 +133,14 @@ func (m *Model) drawRolloutBar() {
 // drawRolloutKeys draws the available actions of the rollout at the end of a line, and returns their first column.
 func (m *Model) drawRolloutKeys(y int) int {
 	t := m.th
+
 	short := map[string]i18n.Text{
 		"rollout.pause":    "pause",
 		"rollout.continue": "continue",
 		"rollout.promote":  "next stage",
 		"rollout.abort":    "abort",
 	}
+
 	keys := slices.DeleteFunc(m.sheet(), func(a pane.Action) bool { return short[a.ID] == "" || a.Off != "" })
 	for i, a := range keys {
 		keys[i].Title = short[a.ID]
@@ -136,6 +148,7 @@ func (m *Model) drawRolloutKeys(y int) int {
 			keys[i].Key = m.prefs.withKeyNames("^K") + " " + t.Translate(overlay.KeyName(a.Key))
 		}
 	}
+
 	left := m.drawKeys(y, keys, t.Style(theme.Link), t.Style(theme.Text))
 	if r := m.runs.current().Rollout; r.NoReturn != "" || r.Returning {
 		note := t.Translate("no way back")
@@ -145,5 +158,6 @@ func (m *Model) drawRolloutKeys(y int) int {
 		left -= cell.Width(note) + 2
 		m.grid.Put(left, y, note, t.Style(theme.Warning))
 	}
+
 	return left
 }

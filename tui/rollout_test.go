@@ -22,14 +22,17 @@ const canaryLines = "at least 2 Server\nsurge Server by 1\ncanary Server at 10%\
 // sitBeforeRelease simulates a balancer with two servers that must both serve, then changes their port in the files.
 func sitBeforeRelease(t *testing.T, w, h int, env ...string) *driver {
 	t.Helper()
+
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("../course/exercises/17-release/start")); err != nil {
 		t.Fatal(err)
 	}
+
 	p := sitAt(t, dir, w, h, env...)
 	p.Keys("f5")
 	p.WaitRest()
 	p.changePort("8080", "8081")
+
 	return p
 }
 
@@ -48,7 +51,9 @@ func (p *driver) release(lines string) {
 // endsWithPort checks that the balancer is left with two servers, which have a port and their own weight.
 func (p *driver) endsWithPort(port string) {
 	p.t.Helper()
+
 	p.WaitRest()
+
 	v := live.View{Statuses: p.worlds[0].Statuses()}
 	balancer, _ := v.Status("/front/balancer")
 	values := map[string]int{}
@@ -57,6 +62,7 @@ func (p *driver) endsWithPort(port string) {
 			values[variable.Value.Text]++
 		}
 	}
+
 	if len(v.Statuses) != 6 || values[port] != 2 || values["100"] != 2 {
 		p.t.Errorf("the balancer imports %v\n%s", balancer.Imports, p.Screen())
 	}
@@ -65,6 +71,7 @@ func (p *driver) endsWithPort(port string) {
 // A user meets a conflict, cures it, reads the plan, and promotes the canary.
 func TestRolloutScreens(t *testing.T) {
 	t.Parallel()
+
 	for _, s := range []struct {
 		prefix, env string
 		w, h        int
@@ -75,6 +82,7 @@ func TestRolloutScreens(t *testing.T) {
 			golden.Equal(t, "screens/"+name+".txt", []byte(p.Screen()))
 			p.frame(name)
 		}
+
 		p.Keys("f5")
 		screen("conflict")
 		p.Keys("e", "ctrl+a")
@@ -125,10 +133,12 @@ func TestFailedGateReturnsToTheFormerFiles(t *testing.T) {
 	p := sitBeforeRelease(t, 100, 30)
 	p.write("probes/Server.measures", "[EVENT rest errors]\nCheck http://localhost/stats THAT errors > 5\n")
 	p.release(canaryLines + "watch Server for 2m unless errors\n")
+
 	story, err := scenario.Parse("", "load /web1-surge/server errors 9")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p.worlds[0].Tell(story)
 	p.endsWithPort("8080")
 	p.See("rollout 1 is aborted", "errors")
@@ -140,6 +150,7 @@ func TestUnavailableRolloutKeys(t *testing.T) {
 	requests := len(p.lab.Done)
 	p.Keys("ctrl+k", "P")
 	p.See("no rollout is open")
+
 	p.lab.Alter = func(v *live.View) {
 		v.Rollout = manager.RolloutStatus{
 			ID:       2,
@@ -148,14 +159,17 @@ func TestUnavailableRolloutKeys(t *testing.T) {
 			NoReturn: "/db/schema ran",
 		}.Completed()
 	}
+
 	p.hear()
 	p.See("no way back  ^K P pause")
+
 	for key, reason := range map[string]string{
 		"X": "past the point of no return: /db/schema ran", "N": "not at a gate", "G": "not paused",
 	} {
 		p.Keys("ctrl+k", key)
 		p.See(reason)
 	}
+
 	if len(p.lab.Done) != requests {
 		t.Errorf("the lab got %q", p.lab.Done[requests:])
 	}

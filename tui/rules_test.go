@@ -28,6 +28,7 @@ func twoRuleLamp(t testing.TB) string {
 // A user accepts a rule, sets a load, and sees another machine come; then all rules are frozen.
 func TestRulesByKeys(t *testing.T) {
 	t.Parallel()
+
 	p := sitAt(t, twoRuleLamp(t), 120, 36)
 	p.Keys("f5")
 	p.WaitRest()
@@ -47,6 +48,7 @@ func TestRulesByKeys(t *testing.T) {
 // The pane does not say that a rule ran while it only observes.
 func TestObservedRunInThePane(t *testing.T) {
 	t.Parallel()
+
 	p := sitAt(t, twoRuleLamp(t), 120, 36)
 	p.Keys("f5")
 	p.WaitRest()
@@ -59,13 +61,16 @@ func TestObservedRunInThePane(t *testing.T) {
 // A simulation has the limit of machines of the preferences.
 func TestSimulationHasTheLimits(t *testing.T) {
 	t.Parallel()
+
 	dir := filepath.Join(t.TempDir(), "lamp")
 	copySample(t, "lamp", dir)
+
 	group := &workspace.Group{}
 	ws, err := group.Add(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	want := manager.SetLimits{Limited: true, Machines: 3}
 	var world *simulator.World
 	drive(t, 120, 36, tui.Config{
@@ -76,6 +81,7 @@ func TestSimulationHasTheLimits(t *testing.T) {
 			return world
 		},
 	}, new(*tui.Model)).Keys("f5")
+
 	if world == nil || world.Automation().Limits != want {
 		t.Error("no simulation has the limit")
 	}

@@ -47,6 +47,7 @@ func (s *stage) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	case overwritten:
 		s.on.Invalidate()
 	}
+
 	s.on.Hear(msg)
 	var cmds []tea.Cmd
 	for _, msg := range splitEscape(msg) {
@@ -55,10 +56,12 @@ func (s *stage) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 			_, cmd := s.Model.Update(msg)
 			cmds = append(cmds, cmd)
 		}
+
 		if pause := pastePause(s.paste.keys); wait > 0 {
 			cmds = append(cmds, tea.Tick(wait, func(time.Time) tea.Msg { return pause }))
 		}
 	}
+
 	return s, tea.Batch(cmds...)
 }
 
@@ -81,6 +84,7 @@ func (s *stage) View() tea.View {
 	v.AltScreen = false
 	v.Cursor = nil
 	s.drawn = time.Now()
+
 	return v
 }
 
@@ -102,19 +106,24 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 	if cfg.Getenv == nil {
 		cfg.Getenv = os.Getenv
 	}
+
 	// SIGHUP: the window was closed
 	ctx, cancel := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer cancel()
+
 	if cfg.Watch == nil {
 		cfg.Watch = Watcher(ctx)
 	}
+
 	if cfg.Exec == nil {
 		cfg.Exec = func(cmd *exec.Cmd, then func(error) tea.Msg) tea.Cmd {
 			cmd.Stdout = out // the terminal itself, without the screen
 			return tea.ExecProcess(cmd, then)
 		}
 	}
+
 	m := New(cfg)
+
 	// Signals only end ctx. If the program also had a signal handler of its own, the two could wait for each other
 	// forever.
 	var program *tea.Program
@@ -123,12 +132,16 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 		tea.WithContext(ctx), tea.WithoutSignalHandler(),
 		tea.WithInput(in), tea.WithOutput(on.Output()), tea.WithFPS(looks))
 	defer m.Abandon()
+
 	restore := inputRestorer(in)
+
 	// Send waits while another program has the terminal.
 	defer handleStops(func() bool { return on.Suspend(restore) }, func() { go program.Send(resumed{}) })()
+
 	_, err := program.Run()
 	on.Leave()
 	kept := m.sessions.finalSave()
+
 	switch {
 	case errors.Is(err, tea.ErrProgramPanic):
 		err = i18n.Errorf("run the terminal: it broke, for the reason above; open the folder again to get unsaved text back")
@@ -137,5 +150,6 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 	case err != nil:
 		err = i18n.Errorf("run the terminal: %w", err)
 	}
+
 	return errors.Join(err, kept)
 }

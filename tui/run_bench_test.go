@@ -27,14 +27,18 @@ func BenchmarkKeyToBytes(b *testing.B) {
 			s.do(pane.Open{File: "graph/part0.graph", Span: source.Span{Start: 5, End: 5}})
 			keys := []tea.KeyPressMsg{{Code: 'x', Text: "x"}, {Code: tea.KeyBackspace}}
 			s.Update(keys[0])
+
 			if len(s.texts.unsaved()) != 1 {
 				b.Fatal("the key changes no text")
 			}
+
 			b.ReportAllocs()
+
 			for i := 1; b.Loop(); i++ {
 				s.Update(keys[i%2])
 				s.View()
 			}
+
 			var m runtime.MemStats
 			runtime.GC()
 			runtime.ReadMemStats(&m)
@@ -52,20 +56,25 @@ func staged(b *testing.B, files map[string]string) *stage {
 		if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
 			b.Fatal(err)
 		}
+
 		if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
 			b.Fatal(err)
 		}
 	}
+
 	ws, err := workspace.Open(dir)
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	s := &stage{
 		Model: New(Config{Workspace: ws}),
 		on:    screen.Over(io.Discard, []string{"TERM=xterm-256color"}, func() {}),
 	}
+
 	s.Update(tea.ColorProfileMsg{Profile: colorprofile.TrueColor})
 	s.Update(tea.WindowSizeMsg{Width: 120, Height: 40})
 	s.View()
+
 	return s
 }

@@ -18,19 +18,23 @@ func TestTypedTextOutlivesAPanic(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "lamp")
 	state := t.TempDir()
 	copySample(t, "lamp", dir)
+
 	ws, err := workspace.Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	in, keyboard, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer in.Close()
 	defer keyboard.Close()
+
 	if _, err := keyboard.WriteString("typed!"); err != nil {
 		t.Fatal(err)
 	}
+
 	now := func() time.Time { return time.Date(2026, time.March, 4, 12, 0, 0, 0, time.UTC) }
 	err = tui.Show(t.Context(), tui.Config{
 		Workspace: ws, Autosave: autosave.Open(state, now), Getenv: getenv(),
@@ -41,13 +45,16 @@ func TestTypedTextOutlivesAPanic(t *testing.T) {
 			return now()
 		},
 	}, struct{ io.Reader }{in}, io.Discard) // a plain reader: after a panic, Bubble Tea closes a file while it still reads it
+
 	if err == nil || !strings.Contains(err.Error(), "open the folder again") {
 		t.Errorf("the user is told %v", err)
 	}
+
 	again, err := workspace.Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	lost, err := autosave.Open(state, now).Lost(again)
 	if err != nil || len(lost) != 1 || !strings.HasPrefix(lost[0].Texts[0].Text, "typed#") {
 		t.Errorf("lost %v, %v", lost, err)

@@ -122,6 +122,7 @@ func (rs *runs) carryOut(intent pane.Intent) bool {
 	default:
 		return false
 	}
+
 	return true
 }
 
@@ -203,12 +204,14 @@ func (rs *runs) begin() {
 		rs.simulate()
 		return
 	}
+
 	if rs.cfg.PrepareLab != nil && rs.kind() != live.Deployment {
 		rs.later(func() tea.Msg {
 			rs.cfg.PrepareLab()
 			return nil
 		})
 	}
+
 	c := pane.Choose{
 		Title: i18n.Textf("Run %s", rs.snap.Result.App.Descriptor.Name),
 		Again: "f5",
@@ -216,30 +219,37 @@ func (rs *runs) begin() {
 			act("run.simulate", "s", "Simulation: virtual time, nothing is made", "", rs.chooseSimulation),
 		},
 	}
+
 	usual := rs.cfg.Preferences["run"]
 	if at := slices.IndexFunc(rs.deployedIn, func(l Lab) bool { return l.Environment == "" }); at >= 0 {
 		usual = rs.deployedIn[at].Name
 	}
+
 	for i, l := range rs.cfg.Labs {
 		c.Options = append(c.Options, act("run."+l.Name, l.Key, l.Title, rs.labOff(l), func() {
 			rs.prefs.keep("run", l.Name)
 			c := consent.Request{Saved: rs.unsaved(), Chosen: true}
 			rs.texts.savedAll(func() { rs.inLab(l, func() { rs.propose(c) }) })
 		}))
+
 		if l.Name == usual {
 			c.At = i + 1
 		}
 	}
+
 	if rs.kind() == live.Deployment {
 		c.Lines = []i18n.Text{i18n.Textf("%s keeps running if you choose another run.", rs.option.where())}
 	}
+
 	if slices.ContainsFunc(rs.cfg.Labs, func(l Lab) bool { return rs.labOff(l) != "" }) {
 		c.Lines = append(c.Lines, "For another kind of lab, destroy this one first: open it in Promote, then x.")
 		rs.forgetRemovedLab()
 	}
+
 	if len(rs.snap.Dirty) > 0 && len(rs.cfg.Labs) > 0 {
 		c.Lines = append(c.Lines, "Choosing a lab saves your unsaved text.")
 	}
+
 	if l := rs.option; rs.choosesFirst() {
 		if !rs.attached || !rs.inEnvironment() { // the user has not chosen such an environment
 			c.At = len(c.Options)
@@ -247,6 +257,7 @@ func (rs *runs) begin() {
 		c.Options = append(c.Options, rs.labOption("run.plan", "e", i18n.Textf("Show the plan for %s", l.where()),
 			func() { rs.openLab(l) }))
 	}
+
 	rs.do(c)
 }
 
@@ -279,9 +290,11 @@ func (rs *runs) simulate() {
 func simulationOptions(cfg Config, ws *workspace.Workspace) (simulator.Options, error) {
 	p, err := profileOf(ws)
 	o := simulator.Options{Seed: cfg.Seed, Profile: p}
+
 	if cfg.ReadLimits == nil {
 		return o, err
 	}
+
 	limits, limitsErr := cfg.ReadLimits(ws.Dir())
 	o.Limits = limits
 	return o, errors.Join(err, limitsErr)
@@ -294,6 +307,7 @@ func profileOf(ws *workspace.Workspace) (*profile.Profile, error) {
 	if err != nil {
 		return nil, nil
 	}
+
 	return profile.Parse(name, doc.Text)
 }
 
@@ -302,6 +316,7 @@ func (rs *runs) launch(o simulator.Options, mistakes error) {
 	if err := session.Refusal(rs.snap.Problems); err != nil {
 		return // an error was introduced in the meantime
 	}
+
 	rs.clear()
 	app := rs.snap.Result.App
 	rs.branches = branches{name: "from the beginning", fresh: func() session.World {
@@ -309,13 +324,16 @@ func (rs *runs) launch(o simulator.Options, mistakes error) {
 	}}
 	rs.sim = session.New(rs.branches.fresh(), app, firstSpeed)
 	rs.run = rs.sim
+
 	if rs.layout.lesson { // exercises are about machines
 		rs.tree.ShowMachines(true)
 	}
+
 	rs.run.Do(manager.DeployAndStart{})
 	rs.ran("simulated the application", "sim", "--seed", fmt.Sprint(rs.cfg.Seed), rs.ws.Dir())
 	rs.lens(Run, "instances")
 	rs.showRun()
+
 	if mistakes != nil {
 		rs.message = pane.ShowStatus{Text: firstLine(mistakes), Problem: true}
 	}
@@ -357,10 +375,13 @@ func (rs *runs) operate(ops ...manager.Op) {
 	for i, op := range ops {
 		steps[i] = scenario.Do{Op: op}
 	}
+
 	if !rs.changeable(steps...) {
 		return
 	}
+
 	do := func() { rs.perform(steps) }
+
 	var paths []string
 	var losses []i18n.Text
 	for _, op := range ops {
@@ -369,10 +390,12 @@ func (rs *runs) operate(ops ...manager.Op) {
 			losses = append(losses, consent.Losses(rs.run.View(), path)...)
 		}
 	}
+
 	if paths != nil && !rs.inEnvironment() {
 		rs.confirm(pane.Confirm{Title: i18n.Textf("Undeploy %s?", strings.Join(paths, ", ")), Lines: losses}, do)
 		return
 	}
+
 	rs.confirmSteps(steps, do)
 }
 
@@ -398,16 +421,20 @@ func (rs *runs) runActions() []pane.Action {
 	if rs.run == nil {
 		none = pane.NothingRuns
 	}
+
 	virtual := cmp.Or(none, rs.kind().Lacks(live.Pause))
 	if rs.past.view != nil {
 		virtual = pane.First(virtual, "time is paused while you look at the past")
 	}
+
 	still = virtual
 	if rs.sim != nil && !rs.sim.Paused() {
 		still = "pause first"
 	}
+
 	title, off := rs.startTitle()
 	unbindable := cmp.Or(rs.kind().Lacks(live.Bind), rs.jobs.busy())
+
 	var reason i18n.Text
 	if rs.current() == nil {
 		reason = pane.NothingRuns
@@ -415,6 +442,7 @@ func (rs *runs) runActions() []pane.Action {
 	if reason == "" && rs.sel.Instance == "" {
 		reason = "no instance is selected"
 	}
+
 	return []pane.Action{
 		act("run.start", "f5", title, off, rs.start),
 		act("run.simulate", "", "Simulate the application", rs.simulateOff(), rs.chooseSimulation),
@@ -461,6 +489,7 @@ func (rs *runs) startTitle() (title, off i18n.Text) {
 	case rs.sim.Paused():
 		return "Go on", ""
 	}
+
 	return "Apply changes", "everything is up to date"
 }
 
@@ -478,6 +507,7 @@ func (rs *runs) stopAction(none i18n.Text) pane.Action {
 	case rs.kind() == live.Deployment:
 		return act("run.stop", "shift+f5", i18n.Textf("Undeploy %s", rs.option.where()), "", rs.stop)
 	}
+
 	return act("run.stop", "shift+f5", "Stop the simulation", none, rs.stop)
 }
 
@@ -500,9 +530,11 @@ func (rs *runs) followText() {
 	if rs.run == nil || rs.inEnvironment() || !rs.run.View().Behind {
 		return
 	}
+
 	if err := session.Refusal(rs.snap.Problems); err != nil {
 		rs.message.Text = i18n.Textf("%s. The run does not get it yet: %s", rs.message.Text, err)
 		return
 	}
+
 	rs.propose(consent.Request{})
 }

@@ -19,31 +19,38 @@ func (c *crawler) check(d *desk, r route) {
 	if d.Ended || !c.first(d.Screen()) {
 		return
 	}
+
 	c.screens++
+
 	fail := func(format string, args ...any) {
 		if text := fmt.Sprintf(format, args...); c.first("fault", text) {
 			c.t.Errorf("%s: %s\n%s", r, text, d.Screen())
 		}
 	}
+
 	frame := &tuitest.Recorder{}
 	d.m.grid.Observe(frame)
 	d.m.draw()
 	d.m.grid.Observe(nil)
+
 	for _, pair := range frame.Overlaps {
 		fail("%q and %q share a cell", pair[0], pair[1])
 	}
+
 	if d.m.top() == nil && d.m.apps.welcome == nil {
 		title := cell.Cut(d.m.th.Translate(d.m.panes[d.m.layout.focus].Title()), 8, "")
 		if !strings.Contains(d.Screen(), " "+title) {
 			fail("the title %q of the focused pane is not shown", title)
 		}
 	}
+
 	for _, a := range d.areas(frame.Texts) {
 		for i, t := range a.texts {
 			if fault := c.fault(t, i == 0 || a.texts[i-1].Y != t.Y); fault != "" && !a.scrolls(t) {
 				fail("%q %s", t.Text, fault)
 			}
 		}
+
 		for _, key := range tuitest.NamedKeys(tuitest.Join(a.hints())) {
 			if !slices.Contains(a.keys, key) && !c.works(d, r, a, key) {
 				fail("%s names the key %q, which does nothing there", a.name, key)
@@ -59,6 +66,7 @@ func (c *crawler) checkError(d *desk, r route) {
 	if !d.m.message.Problem {
 		return
 	}
+
 	text := d.m.th.Translate(d.m.message.Text)
 	joined := func(text string) string { return strings.Join(strings.Fields(text), "") }
 	if !strings.Contains(joined(d.Screen()), joined(d.m.prefs.withKeyNames(text))) {
@@ -87,6 +95,7 @@ func (c *crawler) fault(t tuitest.Text, startsRow bool) string {
 	case isEnglish(text) && !strings.HasPrefix(text, "#"): // except for comments in files
 		return "is not translated"
 	}
+
 	return ""
 }
 
@@ -124,12 +133,14 @@ func (d *desk) areas(texts []tuitest.Text) []area {
 	default:
 		areas = d.paneAreas()
 	}
+
 	for _, t := range texts {
 		at := slices.IndexFunc(areas, func(a area) bool { return a.rect.Contains(max(t.X, t.Clip.X), t.Y) })
 		if at >= 0 && !t.Covered {
 			areas[at].texts = append(areas[at].texts, t)
 		}
 	}
+
 	return areas
 }
 
@@ -139,10 +150,12 @@ func (d *desk) overlayAreas(top overlay.Overlay) []area {
 	body := area{name: fmt.Sprintf("%T", top), rect: place, keys: append(own, d.globalKeys()...)}
 	last := cell.Rect{X: place.X, Y: place.Y + place.H - 2, W: place.W, H: 1}
 	footer := area{name: "the footer of " + body.name, rect: last, keys: own}
+
 	status := area{name: "the line below " + body.name, rect: cell.Rect{Y: 23, W: 80, H: 1}, keys: own}
 	if d.m.message.Text != "" {
 		status.keys = body.keys
 	}
+
 	switch top.(type) {
 	case *overlay.Page: // help lists the keys of all panes
 		body.keys = append(d.allKeys(), keysOf(d.m.sheet())...)
@@ -154,6 +167,7 @@ func (d *desk) overlayAreas(top overlay.Overlay) []area {
 	case *overlay.Palette:
 		body.keys = append(d.allKeys(), own...)
 	}
+
 	return []area{body, status}
 }
 
@@ -166,15 +180,18 @@ func (d *desk) paneAreas() (areas []area) {
 		}
 		areas = append(areas, a)
 	}
+
 	if d.m.lessons.tour != nil {
 		tour := cell.Rect{Y: 23 - d.m.layout.below, W: 80, H: d.m.layout.below}
 		areas = append(areas, area{name: "the tour", rect: tour, keys: d.allKeys()})
 	}
+
 	focus := d.m.layout.focus
 	bars := area{name: "the first or last line", rect: d.m.grid.Bounds(), pane: focus, keys: keysIn(focus)}
 	if d.m.message.Text != "" { // it may come from an action of another pane
 		bars.keys = d.allKeys()
 	}
+
 	bars.keys = append(bars.keys, "E", "W", "H")
 	return append(areas, bars)
 }
@@ -191,10 +208,12 @@ func (d *desk) globalKeys() []string {
 	if d.m.ws == nil {
 		return nil
 	}
+
 	keys := keysOf(d.m.globals())
 	for _, key := range keysOf(d.m.sheet()) {
 		keys = append(keys, "ctrl+k "+key)
 	}
+
 	return keys
 }
 
@@ -207,30 +226,38 @@ func (c *crawler) works(shown *desk, r route, a area, key string) bool {
 	if (len(key) == 1 && (key != strings.ToLower(key) || a.pane == "")) || strings.HasPrefix(key, "ctrl+k ") {
 		return false
 	}
+
 	id := fmt.Sprint("works ", a.name, " ", key)
 	tries := []string{"", "pgdown", "pgup"} // a list may be at its start or end
 	if a.pane == "editor" {
 		tries = []string{"", "e"} // its search may be empty
 	}
+
 	for _, first := range tries {
 		if c.seen[id] {
 			break
 		}
+
 		d := shown // an overlay that scrolls stays as it is
 		if a.pane != "" || !strings.HasPrefix(key, "pg") {
 			d = c.follow(r)
 		}
+
 		if a.pane != "" {
 			d.m.focus(a.pane)
 		}
+
 		d.Send(nil)
+
 		if first != "" {
 			d.Keys(first)
 		}
+
 		scan := func() string { return d.Screen() + d.Styles() + fmt.Sprint(d.Cursor()) }
 		before := scan()
 		d.Keys(key)
 		c.seen[id] = before != scan()
 	}
+
 	return c.seen[id]
 }

@@ -80,11 +80,14 @@ func TestScreenWithoutColour(t *testing.T) {
 	for _, env := range []string{"NO_COLOR=1", "TERM=dumb"} {
 		p := sit(t, "lamp", 80, 24, env)
 		scenes[1].play(p)
+
 		styles := p.Styles()
 		if strings.Contains(styles, "fg=") || strings.Contains(styles, "bg=") || strings.Contains(styles, "ul=") {
 			t.Errorf("%s: a colour is used\n%s", env, styles)
 		}
+
 		golden.Equal(t, "screens/plain-"+strings.ToLower(env[:4])+"-80x24.txt", []byte(p.Screen()+styles))
+
 		if env == "TERM=dumb" {
 			for _, r := range p.Screen() {
 				if r >= 0x80 {
@@ -103,6 +106,7 @@ func TestScreensOnBothBackgrounds(t *testing.T) {
 		p.Background(dark)
 		scenes[1].play(p)
 		golden.Equal(t, "screens/"+name+"-80x24.txt", []byte(p.Styles()))
+
 		if *pictures != "" {
 			colours := map[bool]tuitest.Palette{true: tuitest.Dark, false: tuitest.Light}[dark]
 			if err := tuitest.PNG(p.Grid(), colours, filepath.Join(*pictures, name+".png")); err != nil {
@@ -157,18 +161,22 @@ func TestNothingMovesAtRest(t *testing.T) {
 	if p.Waiting() != 0 {
 		t.Errorf("%d timers before a run", p.Waiting())
 	}
+
 	p.Keys("f5")
 	if p.Waiting() != 1 {
 		t.Errorf("%d timers in a run", p.Waiting())
 	}
+
 	p.Keys("ctrl+k", "space")
 	p.Advance(time.Second)
 	if p.Waiting() != 0 {
 		t.Errorf("%d timers in a pause", p.Waiting())
 	}
+
 	p.See("paused")
 	p.Keys("ctrl+k", "space")
 	p.WaitRest()
+
 	frame := p.Screen()
 	p.Advance(time.Hour)
 	if p.Screen() != frame || p.Waiting() != 0 {
@@ -179,6 +187,7 @@ func TestNothingMovesAtRest(t *testing.T) {
 // For each size and state, the frame has the size of the terminal, and nothing panics.
 func TestEverySize(t *testing.T) {
 	t.Parallel()
+
 	for _, state := range seed.Sample([]string{"started", "open", "help", "palette", "picture", "leader"}, 2) {
 		p := sit(t, "lamp", 80, 24)
 		for _, s := range scenes {
@@ -186,13 +195,16 @@ func TestEverySize(t *testing.T) {
 				s.play(p)
 			}
 		}
+
 		step := 1
 		if state != "open" && state != "started" {
 			step = 4 // these are drawn on top of the same panes
 		}
+
 		for w := 10; w <= 200; w += step {
 			p.fits(state, w, 5+w%56)
 		}
+
 		for h := 5; h <= 60; h += step {
 			for _, w := range []int{10, 59, 60, 79, 80, 119, 120, 200} {
 				p.fits(state, w, h)
@@ -203,11 +215,14 @@ func TestEverySize(t *testing.T) {
 
 func (p *driver) fits(state string, w, h int) {
 	p.t.Helper()
+
 	p.Resize(w, h)
+
 	gw, gh := p.Grid().Size()
 	if gw != w || gh != h || strings.Count(p.Screen(), "\n") != h {
 		p.t.Fatalf("%s: %dx%d is drawn as %dx%d", state, w, h, gw, gh)
 	}
+
 	if x, y, shown := p.Cursor(); shown && (x < 0 || y < 0 || x >= w || y >= h) {
 		p.t.Fatalf("%s, %dx%d: the cursor is at %d, %d", state, w, h, x, y)
 	}
@@ -219,9 +234,11 @@ func TestResizeForgetsNothing(t *testing.T) {
 		p := sit(t, "lamp", 120, 40)
 		s.play(p)
 		before := p.Screen()
+
 		for _, size := range [][2]int{{200, 60}, {121, 41}, {120, 40}} {
 			p.Resize(size[0], size[1])
 		}
+
 		if p.Screen() != before {
 			t.Errorf("%s: the screen is another one\n%s\nbefore\n%s", s.name, p.Screen(), before)
 		}

@@ -100,10 +100,12 @@ func TestFreshScreenshots(t *testing.T) {
 // compare compares an image with the screen, pixel by pixel, because the bytes of the file depend on the encoder.
 func compare(t *testing.T, path string, p *driver) {
 	t.Helper()
+
 	fresh := filepath.Join(t.TempDir(), "fresh.png")
 	if err := tuitest.PNG(p.Grid(), tuitest.Dark, fresh); err != nil {
 		t.Fatal(err)
 	}
+
 	had := pixels(path)
 	now := pixels(fresh)
 	switch {
@@ -124,10 +126,12 @@ func pixels(path string) *image.RGBA {
 	if err != nil {
 		return nil
 	}
+
 	img, err := png.Decode(bytes.NewReader(data))
 	if err != nil {
 		return nil
 	}
+
 	out := image.NewRGBA(img.Bounds())
 	draw.Draw(out, img.Bounds(), img, image.Point{}, draw.Src)
 	return out
@@ -140,5 +144,6 @@ func usualInRun(t *testing.T, w, h int) *driver {
 	p.WaitRest()
 	p.choose("/shop-web1/web")
 	p.Keys("ctrl+k", "t")
+
 	return p
 }

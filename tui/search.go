@@ -37,6 +37,7 @@ func (lang *language) searchAll() {
 	if lang.search == nil {
 		lang.search = &search{m: lang}
 	}
+
 	s := lang.search
 	at := lang.editor.Place()
 	if text, ok := lang.querySnapshot().Text(at.File); ok && at.Span.End <= len(text) {
@@ -44,6 +45,7 @@ func (lang *language) searchAll() {
 			s.what.Text = word
 		}
 	}
+
 	s.what.Propose(s.what.Text)
 	s.second = false
 	lang.push(s)
@@ -59,6 +61,7 @@ func (s *search) startSearch() {
 	if s.found.Query == q && s.of == m.snap {
 		return
 	}
+
 	ws := m.ws
 	snap := m.snap
 	m.later(func() tea.Msg {
@@ -78,8 +81,10 @@ func (s *search) take(found filesearch.Found) {
 	if !again || len(s.found.Hits) != len(found.Hits) {
 		s.without = map[int]bool{}
 	}
+
 	s.found = found
 	s.list.Resize(len(found.Hits))
+
 	if !again {
 		s.list.Select(0)
 	}
@@ -88,6 +93,7 @@ func (s *search) take(found filesearch.Found) {
 // Update handles keys, pasted text and clicks.
 func (s *search) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	defer s.startSearch() // the query or the files may have changed
+
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
 		return s.key(msg)
@@ -100,6 +106,7 @@ func (s *search) Update(msg tea.Msg) ([]pane.Intent, bool) {
 			return s.goThere()
 		}
 	}
+
 	return nil, false
 }
 
@@ -128,6 +135,7 @@ func (s *search) key(msg tea.KeyPressMsg) ([]pane.Intent, bool) {
 		}
 		s.field().Update(msg)
 	}
+
 	return nil, false
 }
 
@@ -137,6 +145,7 @@ func (s *search) Actions() []pane.Action {
 	if len(s.found.Hits) == 0 {
 		none = "nothing is found"
 	}
+
 	change, n := s.found.Replaced(s.with.Text, s.without)
 	switch {
 	case none != "":
@@ -148,6 +157,7 @@ func (s *search) Actions() []pane.Action {
 	case s.of != s.m.snap:
 		off = "the texts changed meanwhile; look at the new list, then press again"
 	}
+
 	return []pane.Action{
 		{
 			ID:    "search.go",
@@ -223,6 +233,7 @@ func (s *search) Draw(g *cell.Grid, f pane.Frame) {
 	w, h := in.Size()
 	s.drawFields(in, f)
 	in.Fill(cell.Rect{Y: listTop - 1, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
+
 	foot := 3
 	rows := in.Sub(cell.Rect{Y: listTop, W: w, H: h - listTop - foot - 1})
 	if len(s.found.Hits) == 0 {
@@ -232,11 +243,14 @@ func (s *search) Draw(g *cell.Grid, f pane.Frame) {
 		}
 		rows.Put(1, 0, t.Translate(hint), t.Style(theme.Muted))
 	}
+
 	s.drawHits(rows, t)
+
 	if len(s.found.Hits) > 0 {
 		in.Fill(cell.Rect{Y: h - foot - 1, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
 		s.drawChange(in.Sub(cell.Rect{Y: h - foot, W: w, H: foot - 1}), t)
 	}
+
 	keys := i18n.Join("  ", "Enter goes there", "Tab field", "^R replaces all", "^X leaves out", "^L case", "Esc")
 	in.Put(1, h-1, cell.Cut(t.Translate(keys), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
@@ -245,10 +259,12 @@ func (s *search) drawFields(in *cell.Grid, f pane.Frame) {
 	w, _ := in.Size()
 	t := f.Theme
 	tally := f.Theme.Translate(s.tally())
+
 	cases := t.Translate("ignore case")
 	if s.cases {
 		cases = t.Translate("match case")
 	}
+
 	label := cell.Width(t.Translate("Replace")) + 3
 	room := max(8, w-label-max(cell.Width(tally), cell.Width(cases))-4)
 	for y, field := range []*widget.Input{&s.what, &s.with} {
@@ -258,6 +274,7 @@ func (s *search) drawFields(in *cell.Grid, f pane.Frame) {
 			*f.Cursor = pane.Point{X: label + 1 + at, Y: y + 1, Show: true}
 		}
 	}
+
 	in.Put(w-cell.Width(tally)-1, 0, tally, t.Style(theme.Muted))
 	in.Put(w-cell.Width(cases)-1, 1, cases, t.Style(theme.Muted))
 }
@@ -271,6 +288,7 @@ func (s *search) tally() i18n.Text {
 	case s.found.More:
 		return i18n.Textf("more than %d", n)
 	}
+
 	return i18n.Textf("%s  %s", i18n.Plural(n, "%d hit", "%d hits"), i18n.Plural(s.found.Files, "%d file", "%d files"))
 }
 
@@ -287,17 +305,21 @@ func (s *search) drawHits(g *cell.Grid, t *theme.Theme) {
 		names = append(names, cell.Cut(name, w*2/5, t.Glyphs().Ellipsis))
 		widest = max(widest, cell.Width(names[i-from]))
 	}
+
 	for i := from; i < to; i++ {
 		style := t.Style(theme.Text)
 		if s.without[i] || s.found.Hits[i].Locked {
 			style = t.Style(theme.Muted)
 		}
+
 		g.Put(1, i-from, names[i-from], t.Style(theme.Muted))
 		drawHit(g.Sub(cell.Rect{X: widest + 3, Y: i - from, W: w - widest - 5, H: 1}), t, s.found.Hits[i], style)
+
 		if i == s.list.At {
 			widget.Row(g, i-from, t, true)
 		}
 	}
+
 	s.list.Bar(g, t)
 }
 
@@ -318,6 +340,7 @@ func (s *search) drawChange(g *cell.Grid, t *theme.Theme) {
 		g.Put(1, y, sign, t.Style(role))
 		drawHit(g.Sub(cell.Rect{X: 3, Y: y, W: w - 4, H: 1}), t, h, t.Style(role))
 	}
+
 	now := s.found.Hits[s.list.At]
 	var reason i18n.Text
 	switch {
@@ -332,6 +355,7 @@ func (s *search) drawChange(g *cell.Grid, t *theme.Theme) {
 		put(1, "+", now.Replaced(s.with.Text), theme.Good)
 		return
 	}
+
 	put(0, " ", now, theme.Text)
 	g.Put(3, 1, cell.Cut(t.Translate(reason), w-4, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }

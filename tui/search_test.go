@@ -14,6 +14,7 @@ func TestReplaceInAllFiles(t *testing.T) {
 		for _, name := range p.ws.Snapshot().All {
 			was[name] = p.text(name)
 		}
+
 		p.Keys("ctrl+k", "/")
 		p.See("Type what to look for")
 		p.Type("haproxyx")
@@ -29,6 +30,7 @@ func TestReplaceInAllFiles(t *testing.T) {
 		p.frame(fmt.Sprintf("search-%d", size[0]))
 		p.Keys("ctrl+r")
 		p.See("places replaced, in", "^Z undoes it")
+
 		changed := 0
 		for name, text := range was {
 			now := p.text(name)
@@ -36,15 +38,18 @@ func TestReplaceInAllFiles(t *testing.T) {
 				changed++ // the hit that was excluded
 			}
 		}
+
 		if changed != 1 || !strings.Contains(p.text(mainGraph), "Balancer {") {
 			t.Errorf("%d files hold the text still, and others\n%s", changed, p.text(mainGraph))
 		}
+
 		p.Keys("ctrl+z")
 		for name, text := range was {
 			if p.text(name) != text {
 				t.Errorf("%s did not come back", name)
 			}
 		}
+
 		if n := len(p.ws.Snapshot().Dirty); n > 0 {
 			t.Errorf("%d files are unsaved", n)
 		}

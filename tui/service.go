@@ -24,6 +24,7 @@ func (m *Model) serviceActions() []pane.Action {
 	if m.runs.current().Address() == "" {
 		none = pane.NoAddress
 	}
+
 	return []pane.Action{
 		actionWithIntent("run.browse", "", "Visit the application", none, pane.Browse{}),
 		act(pane.EditOutside, "", pane.EditTitle, "", m.editOutside),
@@ -67,12 +68,15 @@ func (rs *runs) browseApplication(b pane.Browse) bool {
 	if !strings.Contains(url, "://") {
 		url = cmp.Or(v.Address(), url)
 	}
+
 	if url == "" || (b.Path != "" && !b.Service && !rs.inEnvironment() && len(v.Served(b.Path)) > 0) {
 		return false
 	}
+
 	if !strings.Contains(url, "://") {
 		url = "http://" + url
 	}
+
 	rs.visit(url)
 	return true
 }
@@ -109,6 +113,7 @@ func (rs *runs) restartNext(r *serviceRestart) {
 	}
 	rs.run.Confirm(rs.option.Environment)
 	defer rs.run.Confirm("")
+
 	rs.perform(restartSteps(path))
 	rs.restart = r
 	r.request = rs.request
@@ -120,6 +125,7 @@ func (rs *runs) followRestart() {
 	if r == nil {
 		return
 	}
+
 	switch back, stop := r.Back(rs.run.View()); {
 	case rs.request == nil || rs.request != r.request || r.request.failed:
 		rs.endRestart(r)
@@ -138,6 +144,7 @@ func (rs *runs) followRestart() {
 // endRestart names the copies that were left out, in place of any message but that of a failure.
 func (rs *runs) endRestart(r *serviceRestart) {
 	rs.restart = nil
+
 	if left := slices.Concat(r.Waiting, r.of.Omitted); len(left) > 0 {
 		text := i18n.Textf("not restarted: %s", api.Few(left))
 		if rs.message.Problem {

@@ -21,6 +21,7 @@ func onTomcat(t *testing.T) *labour {
 	p.Keys("left")
 	p.See("▸● tomcat 2/2")
 	p.lab.Done = nil
+
 	return p
 }
 
@@ -38,6 +39,7 @@ func TestKeysOfAService(t *testing.T) {
 		!strings.Contains(p.Executed[0], " +") || !strings.HasSuffix(p.Executed[0], "main.instances") {
 		t.Errorf("visited %q, ran %q", p.visits, p.Executed)
 	}
+
 	p.Keys("o")
 	p.See("Logs of tomcat", "SEVERE: no")
 	p.Miss("!1")
@@ -52,11 +54,13 @@ func TestCopiesRestartInTurn(t *testing.T) {
 		if len(p.lab.Done) != 1 {
 			t.Fatalf("before the balancer has the first one again: %q", p.lab.Done)
 		}
+
 		p.lab.Alter = func(v *live.View) { v.Barrier = barrier.Because(barrier.Working, "/app1") }
 		p.hear()
 		if len(p.lab.Done) != 1 {
 			t.Fatalf("before the agent has answered: %q", p.lab.Done)
 		}
+
 		p.lab.Alter = func(v *live.View) {
 			for k := range v.Statuses {
 				if s := &v.Statuses[k]; fails && s.Path == "/app1/tomcat" {
@@ -68,6 +72,7 @@ func TestCopiesRestartInTurn(t *testing.T) {
 				}
 			}
 		}
+
 		p.hear()
 		p.hear()
 		p.See(map[bool]string{false: "restarted the copies of tomcat", true: "not restarted: /app2/tomcat"}[fails])
@@ -96,6 +101,7 @@ func TestAnotherFailureDoesNotHurryARestart(t *testing.T) {
 		p.lab.Alter = func(v *live.View) {
 			v.Barrier = barrier.Because(cause, "/back/mysql")
 			v.Now = waited
+
 			for k := range v.Statuses {
 				if s := &v.Statuses[k]; s.Path == "/back/mysql" {
 					s.Failure = &lifecycle.Failure{Operation: "start", Time: time.Unix(1, 0)}
@@ -104,6 +110,7 @@ func TestAnotherFailureDoesNotHurryARestart(t *testing.T) {
 				}
 			}
 		}
+
 		p.hear()
 		p.Keys("S")
 		p.hear()

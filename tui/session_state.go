@@ -41,18 +41,22 @@ func (ss *sessions) sessionState() sessionState {
 		Sizes:  maps.Clone(ss.layout.sizes),
 		Files:  ss.editor.Opened(),
 	}
+
 	if sizeOf(ss.layout.w, ss.layout.h) == wide {
 		d.Explorer = &ss.layout.explorer
 	}
+
 	last := ss.runs.lastOpen
 	isLast := func(l Lab) bool { return last != nil && l.Environment == *last }
 	if ss.runs.lab != nil || slices.ContainsFunc(ss.runs.deployedIn, isLast) {
 		d.Open = last
 	}
+
 	if (d.Lens == Promote && d.Open == nil) || (ss.runs.kind() != live.Deployment && d.Lens == Run) {
 		d.Lens = Design
 		d.Focus = "editor"
 	}
+
 	return d
 }
 
@@ -62,6 +66,7 @@ func (ss *sessions) saveWork() func() error {
 	if ss.cfg.SaveSession == nil || ss.ws == nil {
 		return nil
 	}
+
 	dir := ss.ws.Dir()
 	cfg := ss.cfg
 	data, err := json.Marshal(ss.sessionState())
@@ -72,6 +77,7 @@ func (ss *sessions) saveWork() func() error {
 		if cfg.LoadSession != nil && readSession(cfg.LoadSession(dir)).isNewer() {
 			return nil // do not replace the session of a newer version; the user was told when it was opened
 		}
+
 		return cfg.SaveSession(dir, data)
 	}
 }
@@ -101,9 +107,11 @@ func readSession(data []byte) (d sessionState) {
 	if err := json.Unmarshal(data, &d); err != nil {
 		return sessionState{} // an unreadable session is ignored
 	}
+
 	if d.isNewer() {
 		return sessionState{Format: d.Format}
 	}
+
 	return d
 }
 
@@ -131,16 +139,21 @@ func (ss *sessions) restore(d sessionState) {
 			Problem: true,
 		}
 	}
+
 	if d.Shown == nil {
 		return
 	}
+
 	maps.Copy(ss.layout.shown, d.Shown)
 	clear(ss.layout.sizes)
 	maps.Copy(ss.layout.sizes, d.Sizes)
+
 	if d.Explorer != nil {
 		ss.layout.explorer = *d.Explorer
 	}
+
 	ws := ss.ws
+
 	then := func() {
 		if d.Lens == Promote {
 			ss.runs.lens(Promote, "promote")
@@ -148,10 +161,12 @@ func (ss *sessions) restore(d sessionState) {
 		} else if d.Lens <= Run {
 			ss.layout.lens = d.Lens
 		}
+
 		if !ss.layout.lesson { // its text has the focus, so n and h must not reach a file
 			ss.focus(cmp.Or(d.Focus, "editor"))
 		}
 	}
+
 	var texts []pane.Show
 	for _, f := range d.Files {
 		text, known := ss.text(f.File)
@@ -161,6 +176,7 @@ func (ss *sessions) restore(d sessionState) {
 		}
 		texts = append(texts, pane.Show{File: f.File, Text: text})
 	}
+
 	ss.reopened(d.Files, texts, then)
 }
 
@@ -175,6 +191,7 @@ func (ss *sessions) reopen(ws *workspace.Workspace, files []editor.Opened, then 
 				texts = append(texts, pane.Show{File: f.File, Text: doc.Text, ReadOnly: doc.ReadOnly})
 			}
 		}
+
 		return outcome(func() {
 			if ss.ws == ws {
 				ss.reopened(there, texts, then)
@@ -187,6 +204,7 @@ func (ss *sessions) reopened(files []editor.Opened, texts []pane.Show, then func
 	if len(files) > 0 { // the graph is already open, but may have been closed in the stored session
 		ss.editor.Update(pane.Moved{Gone: []string{ss.firstFile()}})
 	}
+
 	front := 0
 	for i, s := range texts {
 		ss.doAll(ss.editor.Update(s))
@@ -195,8 +213,10 @@ func (ss *sessions) reopened(files []editor.Opened, texts []pane.Show, then func
 			front = i
 		}
 	}
+
 	if len(texts) > 0 {
 		ss.notify(texts[front])
 	}
+
 	then()
 }

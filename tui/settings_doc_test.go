@@ -29,7 +29,9 @@ The workbench reads ` + "`~/.config/roboconf/settings`" + ` (` + "`$XDG_CONFIG_H
 and ignored. ^P *settings* lists all settings with their values.
 
 `)
+
 	b.WriteString("| Setting | Values, the default first | Purpose |\n| --- | --- | --- |\n")
+
 	for _, s := range settings.All {
 		var values []string
 		for _, v := range s.Values {
@@ -37,6 +39,7 @@ and ignored. ^P *settings* lists all settings with their values.
 		}
 		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", s.Name, strings.Join(values, "; "), s.Title)
 	}
+
 	b.WriteString(`
 ## Vim keys
 
@@ -70,6 +73,7 @@ Keys are written as F5, Shift+F5, ^P or Ctrl+P, Enter, s, S. Help, palette and s
 Ctrl+Shift, F10, F11) is refused with the reason. A key that another action has in the same place is refused too, unless that action gets another key.
 [keys.md](keys.md) lists all actions with their names and keys.
 `)
+
 	golden.Equal(t, "../../docs/reference/settings.md", []byte(b.String()))
 }
 
@@ -86,17 +90,21 @@ func TestWhatIsKeptIsASetting(t *testing.T) {
 				return n.Index
 			}
 		}
+
 		return nil
 	}
+
 	files, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, name := range files {
 		f, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		ast.Inspect(f, func(n ast.Node) bool {
 			if name, ok := kept(n).(*ast.BasicLit); ok {
 				word, _ := strconv.Unquote(name.Value)

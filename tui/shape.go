@@ -29,6 +29,7 @@ func (ed *edits) addInstance(a pane.Adds) {
 	for _, f := range c.Files { // a new file is created when the text is saved
 		c.Edits = append(c.Edits, source.Edit{Place: source.Place{File: f.Name}, With: f.Text})
 	}
+
 	path := a.Parent + "/" + a.Name
 	ed.reshape(i18n.Textf("added %s to the text", path), pane.Selected{Instance: path}, c.Edits, err)
 }
@@ -47,19 +48,24 @@ func (ed *edits) reshape(title i18n.Text, then pane.Selected, edits []source.Edi
 	if err == nil {
 		err = editable(ed.ws, edits)
 	}
+
 	var d *undoStep
 	if err == nil {
 		d, err = ed.applyChange(title, source.Change{Edits: edits})
 	}
+
 	if err != nil {
 		ed.message = problem(err)
 		return
 	}
+
 	d.shape = true
+
 	if then != (pane.Selected{}) {
 		ed.selects(then)
 		ed.beside(ed.declaration(then))
 	}
+
 	ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)}
 	ed.followText()
 }

@@ -32,14 +32,17 @@ func (m *Model) drag(msg tea.MouseMsg) bool {
 	case tea.MouseClickMsg:
 		m.border = m.borderAt(at.X, at.Y)
 		return m.border.name != ""
+
 	case tea.MouseReleaseMsg:
 		held := m.border.name != ""
 		m.border = border{}
 		return held
+
 	case tea.MouseMotionMsg:
 		if m.border.name == "" {
 			return false
 		}
+
 		to := at.Y
 		if m.border.upright {
 			to = at.X
@@ -47,8 +50,10 @@ func (m *Model) drag(msg tea.MouseMsg) bool {
 		if m.move(m.border.edge, to-m.border.at) {
 			m.border.at = to
 		}
+
 		return true
 	}
+
 	return false
 }
 
@@ -59,6 +64,7 @@ func (m *Model) borderAt(x, y int) border {
 			return border{}
 		}
 	}
+
 	for _, s := range m.slots {
 		switch {
 		case s.left.name != "" && x == s.area.X-1 && y >= s.area.Y && y < s.area.Y+s.area.H:
@@ -67,6 +73,7 @@ func (m *Model) borderAt(x, y int) border {
 			return border{s.top, false, y}
 		}
 	}
+
 	return border{}
 }
 
@@ -79,6 +86,7 @@ func (m *Model) move(e edge, by int) bool {
 			return true
 		}
 	}
+
 	m.layout.sizes[e.name] -= e.sign * by
 	return false
 }
@@ -89,6 +97,7 @@ func (m *Model) grow(wider, higher int) {
 		if s.shown != m.layout.focus {
 			continue
 		}
+
 		for _, next := range m.slots {
 			switch {
 			case wider != 0 && next.left.name != "" && next.area.X == s.area.X+s.area.W+1:
@@ -99,6 +108,7 @@ func (m *Model) grow(wider, higher int) {
 				return
 			}
 		}
+
 		if wider != 0 && s.left.name != "" {
 			m.move(s.left, -wider)
 		}

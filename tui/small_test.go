@@ -17,12 +17,14 @@ func pupil(t *testing.T, number int, lang diag.Language) *driver {
 		Getenv: getenv(), Seed: 1, Language: lang,
 		Course: &tui.Course{Course: course.Own(), Open: desk.Open, Reset: desk.Reset, Back: desk.Back, Begin: number},
 	}, &p.m)
+
 	return p
 }
 
 // The text of an exercise shows the step to do while another pane has the focus.
 func TestExerciseFollowsTheStep(t *testing.T) {
 	t.Parallel()
+
 	p := pupil(t, 7, diag.French)
 	p.See("Découvrir un cluster", "▸ Appuyez sur F5")
 	p.Keys("f5")
@@ -51,6 +53,7 @@ func TestExercisesShowTheirFirstStep(t *testing.T) {
 // Exercise 13 needs Enter and l in the rules, a prompt that fits its application, and the end of a long line.
 func TestRulesAtTheSmallSize(t *testing.T) {
 	t.Parallel()
+
 	for lang, want := range map[diag.Language][]string{
 		diag.English: {"Enter accept the rule", "l set the load", "F1 help"},
 		diag.French:  {"Entrée accepter la règle", "l régler la charge", "F1 aide"},

@@ -26,6 +26,7 @@ func (rs *runs) followProject() {
 	if slices.ContainsFunc(rs.editor.Opened(), func(o editor.Opened) bool { return workspace.IsAbove(o.File) }) {
 		rs.texts.rescanQuietly()
 	}
+
 	ws := rs.ws
 	files := rs.snap.All
 	rs.later(func() tea.Msg {
@@ -34,6 +35,7 @@ func (rs *runs) followProject() {
 			files, _ = gitfiles.List(context.Background(), ws.Project()) // builds report the error
 			p.Model = workspace.ModelFolder
 		}
+
 		p.Files = traceback.NewIndex(files)
 		return outcome(func() {
 			if rs.ws == ws {
@@ -56,6 +58,7 @@ func (rs *runs) sourceItems(query string) (items []overlay.Item) {
 			items = append(items, overlay.Item{Title: i18n.Raw(open.File), Do: do})
 		}
 	}
+
 	return items
 }
 
@@ -78,6 +81,7 @@ func (tx *texts) rescanQuietly() {
 func (rs *runs) causeOf(s manager.Status) (at pane.Open, found bool) {
 	v := rs.current()
 	at, found = pane.RecipeOf(rs.snap, s.Component).Cause(s.Failure)
+
 	n, ok := v.Log.LastFrame(s.Path)
 	vague := at.Line == 0 || filepath.Ext(at.File) == ".properties"
 	if ok && vague && s.Failure.Time.Sub(v.Log.At(n).Time) < time.Minute {
@@ -85,6 +89,7 @@ func (rs *runs) causeOf(s manager.Status) (at pane.Open, found bool) {
 			return frame, true
 		}
 	}
+
 	return at, found
 }
 
@@ -95,6 +100,7 @@ func (tx *texts) readSource(file string, then func(workspace.Doc)) {
 		if err := ws.Contains(file); err != nil {
 			return outcome(func() { tx.message = problem(i18n.Errorf("open %s: %w", file, err)) })
 		}
+
 		_, changes, unscanned := ws.Rescan()
 		doc, err := ws.Read(file)
 		return outcome(func() {
@@ -132,6 +138,7 @@ func (m *Model) placeInFocus() pane.Open {
 			return at
 		}
 	}
+
 	return pane.Open{File: place.File, Span: place.Span}
 }
 
@@ -145,6 +152,7 @@ func (m *Model) editOutside() {
 			tx.runEditor(filepath.Join(tx.ws.Dir(), at.File), line, func() { tx.later(tx.rescan(tx.ws)) })
 		})
 	}
+
 	switch {
 	case at.File == "":
 		m.message = pane.ShowStatus{Text: noPlace}
@@ -170,6 +178,7 @@ func (sh *shared) runEditor(file string, line int, then func()) {
 	sh.later(sh.cfg.Exec(cmd, func(err error) tea.Msg {
 		return outcome(func() {
 			then()
+
 			if err != nil {
 				text := i18n.Textf("edit %s with %s: %v", file, name, err)
 				sh.message = pane.ShowStatus{

@@ -49,16 +49,19 @@ func (p *driver) breaksAndMendsALine() {
 	if !strings.Contains(p.Screen(), "GuestBook.por") || !strings.Contains(p.explained(), "GuestBook.por") {
 		p.t.Fatalf("the sentence does not name what is wrong: %s\n%s", p.explained(), p.Screen())
 	}
+
 	x, y, ok := p.Find("GuestBook.por;")
 	if _, style := p.Grid().At(x, y); !ok || style.Underline == 0 {
 		p.t.Fatalf("the wrong name is not underlined\n%s\n%s", p.Screen(), p.Styles())
 	}
+
 	p.frame("2-broken")
 	p.Keys("f5")
 	p.See("fix this first")
 	if len(p.worlds) > 0 {
 		p.t.Fatal("a broken model was run")
 	}
+
 	p.command("", mainGraph)
 	p.Keys("ctrl+z")
 	p.See("No problems found.", "imports: GuestBook.ip, GuestBook.port;", "saved")
@@ -131,9 +134,11 @@ func (p *driver) addsAMachineWhileItRuns() {
 	if n := p.recipes("/front/haproxy", "update"); n <= before {
 		p.t.Errorf("the update recipe of the balancer ran %d times before, %d after", before, n)
 	}
+
 	if p.state("/app3/tomcat/guestbook") != lifecycle.DeployedStarted {
 		p.t.Errorf("the copy is %v", p.state("/app3/tomcat/guestbook"))
 	}
+
 	p.onTheTimeline("/front/haproxy update began", "from /app3/tomcat")
 	p.frame("6-updated")
 }
@@ -146,17 +151,20 @@ func (p *driver) stopsTheDatabase() {
 	if p.state("/back/mysql") != lifecycle.DeployedStopped {
 		p.t.Errorf("the database is %v", p.state("/back/mysql"))
 	}
+
 	for n := 1; n <= 3; n++ {
 		if path := fmt.Sprintf("/app%d/tomcat/guestbook", n); p.state(path) != lifecycle.Unresolved {
 			p.t.Errorf("%s is %v", path, p.state(path))
 		}
 	}
+
 	if p.state("/front/haproxy") != lifecycle.Unresolved {
 		p.t.Errorf("the balancer has no guest book, yet it is %v", p.state("/front/haproxy"))
 	}
 	if p.state("/app1/tomcat") != lifecycle.DeployedStarted {
 		p.t.Errorf("Tomcat does not need the database, yet it is %v", p.state("/app1/tomcat"))
 	}
+
 	p.choose("/app1/tomcat/guestbook")
 	p.Keys("w")
 	p.See("Why is /app1/tomcat/guestbook so?", "MySQL", "/back/mysql")
@@ -174,6 +182,7 @@ func (p *driver) startsTheDatabase() {
 	if n := p.recipes("/app1/tomcat/guestbook", "start"); n != 2 {
 		p.t.Errorf("the guest book was started %d times", n)
 	}
+
 	p.frame("8-back")
 }
 
@@ -181,6 +190,7 @@ func (p *driver) startsTheDatabase() {
 func (p *driver) typesWhileAnotherEditorWrites() {
 	p.goTo(mainGraph, "# The way in.")
 	p.Type("# typed here: ")
+
 	theirs := strings.Replace(p.read(mainGraph), "port = 8080", "port = 9090", 1)
 	p.write(mainGraph, theirs)
 	p.Type("and on. ")
@@ -192,6 +202,7 @@ func (p *driver) typesWhileAnotherEditorWrites() {
 		!strings.Contains(got, "port = 9090") {
 		p.t.Errorf("saved:\n%s", got)
 	}
+
 	p.write(mainGraph, strings.Replace(p.read(mainGraph), "imports: MySQL.ip", "imports: MySQL.up", 1))
 	p.goTo(mainGraph, "MySQL.up")
 	p.See("MySQL.up", "E1", "Problems 2") // the third Tomcat is above the minimum of the scale rule
@@ -201,6 +212,7 @@ func (p *driver) typesWhileAnotherEditorWrites() {
 	if got := p.text(mainGraph); !strings.Contains(got, "imports: MySQL.ip") || !strings.Contains(got, "# typed here") {
 		p.t.Errorf("undone too much, or too little:\n%s", got)
 	}
+
 	p.Keys("f5")
 	p.See("restart /app3/tomcat with new values", "the value of Tomcat.port changed")
 	p.Keys("y")
@@ -213,9 +225,11 @@ func (p *driver) statuses() []manager.Status {
 	if v := p.m.Present(); v != nil {
 		return v.Statuses
 	}
+
 	if len(p.worlds) == 0 {
 		return nil
 	}
+
 	return p.worlds[len(p.worlds)-1].Statuses()
 }
 

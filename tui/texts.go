@@ -47,6 +47,7 @@ func (tx *texts) carryOut(intent pane.Intent) bool {
 	default:
 		return false
 	}
+
 	return true
 }
 
@@ -59,6 +60,7 @@ func (tx *texts) openFile(o pane.Open) {
 		tx.show(pane.Show{File: o.File, Text: f.Text, Span: spanIn(f.Text, o)})
 		return
 	}
+
 	ws := tx.ws
 	tx.later(func() tea.Msg {
 		doc, err := ws.Read(o.File)
@@ -68,10 +70,12 @@ func (tx *texts) openFile(o pane.Open) {
 				tx.explore(o.File)
 				return
 			}
+
 			if err != nil {
 				tx.message = problem(err)
 				return
 			}
+
 			tx.show(pane.Show{File: o.File, Text: doc.Text, Span: spanIn(doc.Text, o), ReadOnly: doc.ReadOnly})
 		})
 	})
@@ -82,10 +86,12 @@ func spanIn(text string, o pane.Open) source.Span {
 	if o.Line == 0 {
 		return o.Span
 	}
+
 	at := source.NewLines(text).Offset(source.Position{Line: o.Line, Column: 1})
 	if at == 0 { // a zero span would leave the cursor where it is
 		return source.Span{End: min(1, len(text))}
 	}
+
 	return source.Span{Start: at, End: at}
 }
 
@@ -106,6 +112,7 @@ func (tx *texts) save(file string, force bool) {
 	if file == "" {
 		files = tx.unsaved()
 	}
+
 	for _, f := range files {
 		tx.later(tx.saveOne(f, force, nil))
 	}
@@ -118,6 +125,7 @@ func (tx *texts) saveOne(file string, force bool, then func()) tea.Cmd {
 	for _, f := range ws.Together(file) {
 		tx.formatOnSave(f)
 	}
+
 	return func() tea.Msg {
 		var written []pane.Saved
 		for _, f := range ws.Together(file) {
@@ -125,6 +133,7 @@ func (tx *texts) saveOne(file string, force bool, then func()) tea.Cmd {
 				written = append(written, pane.Saved{File: f, Text: doc.Text})
 			}
 		}
+
 		before := ws.Form(file)
 		_, err := ws.Save(file, force)
 		now := ws.Form(file)
@@ -143,26 +152,33 @@ func (tx *texts) saved(ws *workspace.Workspace, file string, written []pane.Save
 	if tx.ws != ws {
 		return
 	}
+
 	var at *fs.PathError
 	switch {
 	case errors.Is(err, workspace.ErrChanged) && errors.As(err, &at):
 		tx.askOverwrite(at.Path) // this may be another one of the files that are saved together
+
 	case err != nil:
 		tx.message = problem(err)
+
 	default:
 		tx.message = pane.ShowStatus{Text: i18n.Textf("saved %s", file)}
 		if n := len(written) - 1; n > 0 {
 			tx.message.Text = i18n.Textf("saved %s, with %s changed together",
 				file, i18n.Plural(n, "%d file", "%d files"))
 		}
+
 		tx.refresh(tx.ws.Snapshot())
+
 		for _, s := range written {
 			tx.notify(s)
 		}
+
 		if then != nil {
 			then()
 			return
 		}
+
 		if len(written) > 1 || tx.needsPlan(file) {
 			tx.applySaved()
 		}
@@ -198,10 +214,13 @@ func (tx *texts) compareWithDisk(ws *workspace.Workspace, file string) tea.Cmd {
 		doc, unread := ws.Read(file)
 		return outcome(func() {
 			tx.rescanned(ws, changes, err)
+
 			if tx.ws != ws || err != nil || unread != nil {
 				return
 			}
+
 			tx.show(pane.Show{File: file, Text: doc.Text})
+
 			for _, a := range tx.editor.Actions() {
 				if a.ID == "editor.compare" && a.Off == "" {
 					tx.doAll(a.Do())
@@ -215,14 +234,18 @@ func (tx *texts) rescanned(ws *workspace.Workspace, changes []workspace.Change, 
 	if tx.ws != ws {
 		return
 	}
+
 	if err != nil {
 		tx.message = problem(err)
 		return
 	}
+
 	tx.refresh(ws.Snapshot())
+
 	if len(changes) > 0 {
 		tx.notify(pane.Disk{Changes: changes})
 	}
+
 	counts := func(c workspace.Change) bool { return !config.IsEnvironmental(c.File) && tx.needsPlan(c.File) }
 	if slices.ContainsFunc(changes, counts) {
 		tx.applySaved()
@@ -234,9 +257,11 @@ func (tx *texts) needsPlan(file string) bool {
 	if workspace.IsAbove(file) { // as after a save in another editor
 		return false
 	}
+
 	if r := tx.snap.Result; tx.followsSources() && path.Clean(r.Base) == "." && !r.Stored()(file, false) {
 		return false
 	}
+
 	return !sources.OnlyOfImages(tx.ws.Dir(), tx.snap.Result, file)
 }
 
@@ -245,7 +270,9 @@ func (tx *texts) diskChanged(d Disk) {
 	if d.Workspace != tx.ws {
 		return
 	}
+
 	tx.later(tx.rescan(tx.ws))
+
 	if d.Source && !tx.followsSources() { // the workspace has neither hidden files nor those outside of it
 		tx.applySaved()
 	}
@@ -260,6 +287,7 @@ func (tx *texts) formatOnSave(file string) {
 	if tx.cfg.Preferences["format"] != "saved" || language == nil {
 		return
 	}
+
 	if text, ok := tx.text(file); ok {
 		if laid := language.Format(text); laid != text {
 			tx.doAll(tx.editor.Update(pane.Replace{File: file, Text: laid}))
@@ -283,7 +311,9 @@ func (tx *texts) copy(text string) {
 		tx.message = pane.ShowStatus{Text: "copied"}
 		return
 	}
+
 	tx.later(tea.SetClipboard(text))
+
 	tx.message = pane.ShowStatus{Text: "sent to the clipboard of the terminal"}
 	put := tx.cfg.Copy
 	tx.later(func() tea.Msg {

@@ -71,12 +71,14 @@ func (ls *lessons) notStarted() int {
 	if ls.runs.run == nil {
 		return -1
 	}
+
 	n := 0
 	for _, s := range ls.runs.run.View().Statuses {
 		if s.State != lifecycle.DeployedStarted {
 			n++
 		}
 	}
+
 	return n
 }
 
@@ -92,9 +94,11 @@ func (ls *lessons) tourActions() []pane.Action {
 	if ls.cfg.Tour == nil {
 		off = "there is no tour"
 	}
+
 	if ls.tour == nil {
 		on = "you are not on the tour"
 	}
+
 	return []pane.Action{
 		act("tour.begin", "", "Take the tour", off, func() { ls.apps.settled(ls.beginTour) }),
 		act("tour.next", "ctrl+n", "Next step of the tour", on, ls.nextTourStep),
@@ -113,6 +117,7 @@ func (ls *lessons) beginTour() {
 			group.Remove(dir) // the files are new, so the folder must be read again
 			ws, err = group.Add(dir)
 		}
+
 		return outcome(func() {
 			ls.apps.opened(ws, err)
 			if err == nil && ls.ws == ws {
@@ -142,7 +147,9 @@ func (ls *lessons) tourTaken() {
 	if t.Taken {
 		return
 	}
+
 	t.Taken = true
+
 	ls.later(func() tea.Msg {
 		if err := t.Take(); err != nil {
 			return outcome(func() { ls.message = problem(err) })
@@ -164,9 +171,11 @@ func (ls *lessons) drawTour() {
 	if ls.tour == nil {
 		return
 	}
+
 	t := ls.th
 	top := ls.layout.h - 1 - tourHeight
 	strip := ls.grid.Sub(cell.Rect{Y: top, W: ls.layout.w, H: tourHeight})
+
 	note := i18n.Text("^N goes on, ^K 0 ends the tour")
 	switch {
 	case ls.tour.at+1 == len(tourSteps):
@@ -174,11 +183,13 @@ func (ls *lessons) drawTour() {
 	case ls.tour.done:
 		note = "done: ^N goes on"
 	}
+
 	tabs := []widget.Tab{{Title: i18n.Textf("Tour, step %d of %d", ls.tour.at+1, len(tourSteps)), Active: true}}
 	widget.Head(strip, t, tabs, ls.prefs.withUserKeys(note), true)
 	ls.clickAreas = append(ls.clickAreas, clickArea{
 		top, 0, ls.layout.w, func() []pane.Intent { return []pane.Intent{pane.Act{ID: "tour.next"}} },
 	})
+
 	for i, line := range cell.Wrap(ls.prefs.withKeyNames(t.Translate(tourSteps[ls.tour.at].text)), ls.layout.w-3) {
 		strip.Put(2, i+1, line, t.Style(theme.Text))
 	}

@@ -19,12 +19,14 @@ func newcomer(t *testing.T, w, h int, tour *tui.Tour) (*driver, *tui.Model) {
 		Tour:    tour,
 		Samples: []tui.Sample{{Name: "lamp", Title: "A guest book in three tiers"}},
 	}, &m)
+
 	return p, m
 }
 
 // The tour gives one task at a time, waits until the user continues, and is offered only to new users.
 func TestTour(t *testing.T) {
 	t.Parallel()
+
 	for _, size := range append([][2]int{{60, 15}}, sizes...) {
 		t.Run(fmt.Sprintf("%dx%d", size[0], size[1]), func(t *testing.T) {
 			taken := 0
@@ -35,6 +37,7 @@ func TestTour(t *testing.T) {
 					return nil
 				},
 			}
+
 			p, _ := newcomer(t, size[0], size[1], tour)
 			p.See("New here?")
 			p.Keys("t")
@@ -71,6 +74,7 @@ func TestTour(t *testing.T) {
 			if taken != 1 {
 				t.Errorf("remembered %d times", taken)
 			}
+
 			p.command(">", "open a sample")
 			p.Miss("New here?")
 		})
@@ -83,6 +87,7 @@ func TestTourIsLeft(t *testing.T) {
 		Open: func() (string, error) { return "", errors.New("begin the tour: the disk is full") },
 		Take: func() error { return errors.New("write toured: no permission") },
 	}
+
 	p, _ := newcomer(t, 80, 24, tour)
 	p.Keys("t")
 	p.See("the disk is full")

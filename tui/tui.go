@@ -182,6 +182,7 @@ func New(cfg Config) *Model {
 	if cfg.NewWorld == nil {
 		cfg.NewWorld = func(app *model.Application, o simulator.Options) session.World { return simulator.New(app, o) }
 	}
+
 	if cfg.WaitForUpdate == nil {
 		cfg.WaitForUpdate = Listen
 	}
@@ -194,13 +195,16 @@ func New(cfg Config) *Model {
 	if cfg.Preferences == nil {
 		cfg.Preferences = map[string]string{}
 	}
+
 	if cfg.Group == nil {
 		cfg.Group = &workspace.Group{}
 	}
+
 	m := &Model{}
 	m.connect(cfg)
 	m.layout = arrangement{explorer: true, focus: "editor", shown: map[string]string{}, sizes: map[string]int{}}
 	m.prefs.read(cfg.Settings)
+
 	if cfg.Workspace == nil {
 		m.first.show()
 	} else {
@@ -210,13 +214,17 @@ func New(cfg Config) *Model {
 			m.runs.play(*cfg.Record)
 		}
 	}
+
 	if problems := m.prefs.problems(); len(problems) > 0 {
 		m.prefs.report(problems)
 	}
+
 	m.lessons.openAtStart()
+
 	if p := cfg.Projects; p != nil && p.Offered != "" {
 		m.apps.offerInit(p.Offered)
 	}
+
 	return m
 }
 
@@ -227,9 +235,11 @@ func (m *Model) open(ws *workspace.Workspace) {
 	m.layers = nil
 	m.sel = pane.Selected{}
 	m.apps.welcome = nil
+
 	for _, p := range m.parts {
 		p.forget()
 	}
+
 	m.renewPanes()
 	m.layout.lens = Design
 	m.layout.zoomed = false
@@ -240,13 +250,17 @@ func (m *Model) open(ws *workspace.Workspace) {
 	m.apps.remember(ws.Dir())
 	m.refresh(ws.Snapshot())
 	m.prefs.bind()
+
 	if first := m.firstFile(); first != "" {
 		m.do(pane.Open{File: first})
 	}
+
 	m.runs.findDeployments(nil)
+
 	if ws.Project() != ws.Dir() {
 		m.runs.followProject()
 	}
+
 	m.apps.adviseAdding()
 	m.rearrange()
 }
@@ -273,9 +287,11 @@ func (m *Model) notify(notice tea.Msg) {
 // Abandon cancels running work and saves the session. The caller of the loop calls it at the end.
 func (m *Model) Abandon() {
 	m.weak.forget()
+
 	if m.jobs.job != nil {
 		m.jobs.job.cancel()
 	}
+
 	if work := m.sessions.saveWork(); work != nil {
 		work()
 	}

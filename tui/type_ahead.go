@@ -22,10 +22,12 @@ func (m *Model) answersEarly(key tea.KeyPressMsg) bool {
 // handleInTurn handles a message. What is typed during an edit waits for its end, except the keys that give up.
 func (m *Model) handleInTurn(msg tea.Msg) {
 	ap := m.apps
+
 	key, pressed := msg.(tea.KeyPressMsg)
 	if pressed && m.answersEarly(key) {
 		return
 	}
+
 	if _, pasted := msg.(tea.PasteMsg); (pressed || pasted) && m.editing() {
 		if !slices.Contains([]string{"esc", "ctrl+c", m.prefs.keys.Of("app.quit", "ctrl+q")}, key.String()) {
 			ap.typedAhead = append(ap.typedAhead, msg)
@@ -33,11 +35,13 @@ func (m *Model) handleInTurn(msg tea.Msg) {
 		}
 		ap.typedAhead = nil
 	}
+
 	top := m.top()
 	m.handle(msg)
 	if m.top() != top { // they do not answer what the user has not seen
 		ap.typedAhead = nil
 	}
+
 	for len(ap.typedAhead) > 0 && !m.editing() {
 		msg = ap.typedAhead[0]
 		ap.typedAhead = ap.typedAhead[1:]

@@ -16,9 +16,11 @@ func (m *Model) Init() tea.Cmd {
 	if m.texts.watched {
 		cmds = append(cmds, m.cfg.Watch(m.ws))
 	}
+
 	if m.cfg.WaitForSettings != nil {
 		cmds = append(cmds, m.cfg.WaitForSettings())
 	}
+
 	return tea.Batch(cmds...)
 }
 
@@ -35,8 +37,10 @@ func (m *Model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	m.runs.recheckDeployed()
 	m.pulse()
 	m.sessions.scheduleAutosave()
+
 	cmds := m.cmds
 	m.cmds = nil
+
 	return m, tea.Batch(cmds...)
 }
 
@@ -99,6 +103,7 @@ func (m *Model) resize(w, h int) {
 	before := sizeOf(m.layout.w, m.layout.h)
 	m.layout.w = w
 	m.layout.h = h
+
 	if now := sizeOf(w, h); now != before && now != tiny {
 		m.layout.explorer = now == wide && !m.layout.lesson
 	}
@@ -113,10 +118,13 @@ func (m *Model) rearrange() {
 	if m.lessons.tour != nil {
 		m.layout.below = tourHeight
 	}
+
 	if m.runs.current().InOrderedRollout() {
 		m.layout.below += m.rolloutBarHeight()
 	}
+
 	m.yieldRoom()
+
 	for _, s := range m.slots {
 		m.layout.shown[s.name] = s.shown
 	}
@@ -130,33 +138,40 @@ func (m *Model) key(msg tea.KeyPressMsg) {
 	if redraws { // in every dialog; the search field also uses this key
 		m.redraw()
 	}
+
 	if top := m.top(); top != nil {
 		m.layer(top, msg)
 		return
 	}
+
 	if m.apps.welcome != nil {
 		m.first.welcomed(msg)
 		return
 	}
+
 	focus := m.panes[m.layout.focus]
 	if m.prefs.pressed(focus, msg) {
 		return
 	}
+
 	if key != "esc" && !redraws { // Esc goes to the pane first, because the pane may have something to close
 		if intents, ok := pane.Press(m.globals(), key); ok {
 			m.doAll(intents)
 			return
 		}
 	}
+
 	if m.prefs.pressedRemoved(focus, key) {
 		return
 	}
+
 	if !types(focus) {
 		if intents, ok := pane.Press(m.listActions(), key); ok {
 			m.doAll(intents)
 			return
 		}
 	}
+
 	intents := focus.Update(msg)
 	m.doAll(intents)
 	if key == "esc" && len(intents) == 0 {
@@ -186,9 +201,11 @@ func (m *Model) layer(top overlay.Overlay, msg tea.Msg) {
 
 func (m *Model) drop(l overlay.Overlay) {
 	m.runs.search.pageClosed(l)
+
 	if form, ok := l.(*destinationForm); ok {
 		form.cancel()
 	}
+
 	for i, other := range m.layers {
 		if other == l {
 			m.layers = append(m.layers[:i], m.layers[i+1:]...)
@@ -223,15 +240,19 @@ func (m *Model) focus(id string) {
 	if m.panes[id] == nil {
 		return
 	}
+
 	if m.layout.zoomed && m.layout.focus != id {
 		m.layout.zoomed = false
 	}
+
 	if m.inExplorer() && id != "files" && id != "instances" &&
 		sizeOf(m.layout.w, m.layout.h) == medium && m.layout.lens == Design {
 		m.layout.explorer = false
 	}
+
 	m.layout.focus = id
 	m.rearrange()
+
 	// the keys of this pane apply to the selected row
 	if id == "instances" && m.sel.Instance == "" {
 		m.doAll(m.tree.Share())
@@ -243,10 +264,12 @@ func (m *Model) cycle(by int) {
 	a := m.layout
 	a.zoomed = false
 	a.cues = nil
+
 	var all []string
 	for _, s := range arrange(a) {
 		all = append(all, s.panes...)
 	}
+
 	for i, id := range all {
 		if id == m.layout.focus {
 			zoomed := m.layout.zoomed
@@ -255,6 +278,7 @@ func (m *Model) cycle(by int) {
 			return
 		}
 	}
+
 	m.focus("editor")
 }
 
@@ -263,6 +287,7 @@ func (m *Model) paste(msg tea.PasteMsg) {
 		m.layer(top, msg)
 		return
 	}
+
 	if p := m.panes[m.layout.focus]; p != nil {
 		m.doAll(p.Update(msg))
 	}
@@ -272,22 +297,27 @@ func (m *Model) paste(msg tea.PasteMsg) {
 // movements until the release.
 func (m *Model) pointer(msg tea.MouseMsg) {
 	at := msg.Mouse()
+
 	if top := m.top(); top != nil {
 		m.pointLayer(top, msg)
 		return
 	}
+
 	if m.apps.welcome != nil {
 		m.first.welcomed(msg)
 		return
 	}
+
 	if m.drag(msg) {
 		return
 	}
+
 	switch msg.(type) {
 	case tea.MouseClickMsg:
 		if m.clickArea(at.X, at.Y) {
 			return
 		}
+
 		for _, s := range m.slots {
 			if s.body().Contains(at.X, at.Y) {
 				m.focus(s.shown)
@@ -295,18 +325,21 @@ func (m *Model) pointer(msg tea.MouseMsg) {
 				m.point(s, msg)
 			}
 		}
+
 	case tea.MouseWheelMsg:
 		for _, s := range m.slots {
 			if s.area.Contains(at.X, at.Y) {
 				m.point(s, msg)
 			}
 		}
+
 	default:
 		for _, s := range m.slots {
 			if s.shown == m.grabbed {
 				m.point(s, msg)
 			}
 		}
+
 		if _, released := msg.(tea.MouseReleaseMsg); released {
 			m.grabbed = ""
 		}
@@ -328,6 +361,7 @@ func (m *Model) pointLayer(top overlay.Overlay, msg tea.MouseMsg) {
 		m.drop(top)
 		return
 	}
+
 	m.layer(top, shifted(msg, place))
 }
 
@@ -335,6 +369,7 @@ func shifted(msg tea.MouseMsg, r cell.Rect) tea.Msg {
 	at := msg.Mouse()
 	at.X -= r.X
 	at.Y -= r.Y
+
 	switch msg.(type) {
 	case tea.MouseClickMsg:
 		return tea.MouseClickMsg(at)
@@ -343,6 +378,7 @@ func shifted(msg tea.MouseMsg, r cell.Rect) tea.Msg {
 	case tea.MouseWheelMsg:
 		return tea.MouseWheelMsg(at)
 	}
+
 	return tea.MouseMotionMsg(at)
 }
 
@@ -369,22 +405,27 @@ func (m *Model) pulse() {
 // advance passes the real time since the last frame to the simulation, limited to a few frames after a pause.
 func (m *Model) advance(t tick) {
 	m.ticking = false
+
 	if !m.alive() {
 		m.ticked = time.Time{}
 		m.dirty = false
 		return
 	}
+
 	passed := frameInterval
 	if !m.ticked.IsZero() {
 		passed = max(0, min(t.at.Sub(m.ticked), 4*frameInterval))
 	}
+
 	m.ticked = t.at
+
 	if m.runs.advancing() {
 		m.runs.sim.Advance(passed)
 		m.runs.applied()
 		m.runs.run.Compare(m.snap.Result.App)
 		m.runs.showRun()
 	}
+
 	if m.picture != nil {
 		m.picture.Pass(passed)
 	}

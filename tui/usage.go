@@ -12,6 +12,7 @@ func (m *Model) measureIfShown() {
 	if !ok {
 		return
 	}
+
 	shows := func(s slot) bool {
 		return s.shown == "inspector" || (s.shown == "instances" && m.layout.lens != Design)
 	}

@@ -20,6 +20,7 @@ func Watcher(ctx context.Context) func(*workspace.Workspace) tea.Cmd {
 			scans = watch.StartScoped(ctx, ws.Dir(), sources.ScopeOf)
 			folders[ws] = scans
 		}
+
 		return func() tea.Msg {
 			scan, open := <-scans
 			if !open {

@@ -59,6 +59,7 @@ func (wp *weakPoints) carryOut(intent pane.Intent) bool {
 		wp.panes[weakpoints.ID].Update(i)
 		wp.focus(weakpoints.ID)
 		wp.layout.zoomed = wp.layout.h < roomForWeakPoints && !wp.layout.lesson
+
 	case pane.FixWeakPoint:
 		wp.layout.weak = true
 		_, fix, _ := wp.state.Of(i.Service)
@@ -67,12 +68,16 @@ func (wp *weakPoints) carryOut(intent pane.Intent) bool {
 		} else {
 			wp.askAndFix(*fix)
 		}
+
 	case weakpoints.Apply:
 		wp.askAndFix(i.Fix)
+
 	case weakpoints.Play:
 		wp.play(i.Loss)
+
 	case weakpoints.PlayOnPage:
 		wp.askForPage(i.Loss, "Which page do visitors request?")
+
 	case weakpoints.NextDestination:
 		places := append([]string{""}, config.Names(wp.snap.FS, config.Environments)...)
 		if len(places) == 1 {
@@ -80,9 +85,11 @@ func (wp *weakPoints) carryOut(intent pane.Intent) bool {
 		}
 		wp.environment = places[(slices.Index(places, wp.environment)+1)%len(places)]
 		wp.seen = nil
+
 	default:
 		return false
 	}
+
 	return true
 }
 
@@ -92,28 +99,35 @@ func (wp *weakPoints) follow() {
 	if !wp.layout.weak {
 		return
 	}
+
 	if wp.watch != nil {
 		wp.watch()
 	}
+
 	before, accepted := wp.seen, wp.acceptedRules()
 	wp.seen = wp.snap
 	if wp.snap == nil || (sameModel(before, wp.snap) && slices.Equal(accepted, wp.accepted)) {
 		return
 	}
+
 	if wp.cancel != nil {
 		wp.cancel()
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	wp.cancel = cancel
 	wp.accepted = accepted
+
 	if stale := wp.state; !stale.Stale {
 		stale.Stale = true
 		wp.show(stale)
 	}
+
 	if before == nil || wp.layout.focus != "editor" {
 		wp.analyze(ctx)
 		return
 	}
+
 	wp.later(wp.cfg.After(typingPause, func(time.Time) tea.Msg { return unlessOver(ctx, func() { wp.analyze(ctx) }) }))
 }
 
@@ -122,6 +136,7 @@ func unlessOver(ctx context.Context, then func()) tea.Msg {
 	if ctx.Err() != nil {
 		return nil
 	}
+
 	return outcome(func() {
 		if ctx.Err() == nil {
 			then()
@@ -134,10 +149,12 @@ func sameModel(before, now *workspace.Snapshot) bool {
 	if before == nil || before == now {
 		return before == now
 	}
+
 	files, ok := now.FS.(load.Successor)
 	if !ok || !now.Result.SameFiles(before.Result) || check.Blocked(now.Problems) != check.Blocked(before.Problems) {
 		return false
 	}
+
 	names, known := files.Changed(before.FS)
 	return known && !slices.ContainsFunc(names, func(name string) bool {
 		_, inside := now.Result.SplitRecipePath(name)
@@ -164,6 +181,7 @@ func (wp *weakPoints) show(s weakpoints.State) {
 func (wp *weakPoints) analyze(ctx context.Context) {
 	snap := wp.snap
 	dir := wp.ws.Dir()
+
 	cfg := wp.cfg
 	previous := wp.subject
 	state := wp.state
@@ -172,25 +190,32 @@ func (wp *weakPoints) analyze(ctx context.Context) {
 		if cfg.ReadLimits != nil {
 			o.Limits, _ = cfg.ReadLimits(dir) // Problems has the mistakes of that file
 		}
+
 		s, err := harden.Subject(snap, o)
 		changed := err == nil && (state.Report == nil || s.Digest() != previous.Digest())
 		if changed {
 			state = weakpoints.State{Fixing: true}
 			state.Report, err = s.Analyze(ctx)
 		}
+
 		state.Stale = false
+
 		if err != nil {
 			state = weakpoints.State{Failure: i18n.FromError(err)}
 		} else if cfg.Prices != nil {
 			state.Report = new(*state.Report)
 			state.Report.Prices = cfg.Prices(dir, s, state.Report)
 		}
+
 		return unlessOver(ctx, func() {
 			wp.subject = s
+
 			if changed {
 				wp.panes[weakpoints.ID].Update(weakpoints.Played{})
 			}
+
 			wp.show(state)
+
 			if state.Fixing {
 				wp.findFixes(ctx, snap, s, *state.Report)
 			}
@@ -216,10 +241,12 @@ func (wp *weakPoints) askAndFix(f weak.Fix) {
 		wp.do(ask)
 		return
 	}
+
 	if f.Remedy != weak.AddBackup {
 		wp.fix(f, "")
 		return
 	}
+
 	wp.do(pane.Ask{Title: "Where do the backups go?", Hint: f.Cautions()[0], Then: func(place string) []pane.Intent {
 		wp.fix(f, place)
 		return nil
@@ -232,10 +259,12 @@ func (wp *weakPoints) fix(f weak.Fix, backups string) {
 		wp.message = pane.ShowStatus{Text: pane.First(off, wp.state.Failure)}
 		return
 	}
+
 	app := harden.Application{Dir: wp.ws.Dir(), Snapshot: wp.snap, Subject: wp.subject}
 	if wp.cfg.Setup != nil {
 		app.IsBackupPlace = wp.cfg.Setup(app.Dir).IsBackupPlace
 	}
+
 	wp.apps.redesign(func(ctx context.Context, d *edit.Draft) error { return app.Edit(ctx, d, f, backups) })
 }
 

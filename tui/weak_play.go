@@ -32,6 +32,7 @@ func (wp *weakPoints) playOff() i18n.Text {
 	case wp.playing || len(v.Faults) > 0 || tallyOf(v).started < len(v.Statuses):
 		return "everything must be started first, without a fault"
 	}
+
 	return wp.runs.jobs.busy()
 }
 
@@ -63,6 +64,7 @@ func (wp *weakPoints) playSimulated(l weak.Loss, begin, end []scenario.Step) {
 	visitor := subject.Instruct(sim.Visit())
 	rs.perform(begin)
 	wp.played(l, "no result yet")
+
 	wp.watch = func() {
 		if rs.sim != sim {
 			wp.watch = nil
@@ -82,6 +84,7 @@ func (wp *weakPoints) askForPage(l weak.Loss, title i18n.Text) {
 		if err != nil {
 			return []pane.Intent{problem(err)}
 		}
+
 		wp.page = strings.TrimPrefix(page.RequestURI(), "/")
 		return []pane.Intent{weakpoints.Play{Loss: l}}
 	}})
@@ -94,6 +97,7 @@ func (wp *weakPoints) playReal(l weak.Loss, begin, end []scenario.Step) {
 		wp.message = pane.ShowStatus{Text: "the lab has no address for requests; ! on an instance injects a fault"}
 		return
 	}
+
 	var usual time.Duration
 	get := func(ctx context.Context, _ func(i18n.Text)) error {
 		began := wp.cfg.Now()
@@ -101,16 +105,20 @@ func (wp *weakPoints) playReal(l weak.Loss, begin, end []scenario.Step) {
 		usual = wp.cfg.Now().Sub(began)
 		return err
 	}
+
 	rs.jobs.work(i18n.Raw("GET "+url), get, func(err error) {
 		if err != nil {
 			wp.message = problem(i18n.Errorf("requests fail even without a fault: %s", err))
 			wp.askForPage(l, "This page fails. Which one do visitors request?")
 		}
+
 		if err != nil || rs.run != run {
 			return
 		}
+
 		before, _ := run.View().Status(l.Path)
 		rs.perform(begin)
+
 		wp.playing = true
 		wp.played(l, "no result yet")
 		wp.later(func() tea.Msg { // no job, because a cancellation would leave the fault
@@ -119,15 +127,18 @@ func (wp *weakPoints) playReal(l weak.Loss, begin, end []scenario.Step) {
 			return outcome(func() {
 				wp.playing = false
 				wp.played(l, "")
+
 				if rs.run != run {
 					return
 				}
+
 				if now, _ := run.View().Status(l.Path); now.Since.Equal(before.Since) && len(run.View().Faults) == 0 {
 					wp.played(l, "the fault did not happen; see the timeline")
 				} else {
 					wp.played(l, i18n.Textf("GET /%s: %s. P tries another page", wp.page, seen.Words()))
 					rs.noteLoss(l, seen)
 				}
+
 				rs.perform(end)
 			})
 		})

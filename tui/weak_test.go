@@ -12,6 +12,7 @@ func sitAtWeakShop(t *testing.T) *driver {
 	if err := os.CopyFS(dir, os.DirFS("../simulator/weak/testdata/shop")); err != nil {
 		t.Fatal(err)
 	}
+
 	p := sitAt(t, dir, 80, 24)
 	p.Keys("ctrl+k", "t", "W", "home", "down", "down")
 	return p
@@ -27,6 +28,7 @@ func TestWeakPointIsFixedByOneKey(t *testing.T) {
 	if p.read("instances/main.instances") != before {
 		t.Error("the fix is not undone")
 	}
+
 	p.Keys("esc")
 	p.ClickOn("worker")
 	p.See("F: restart worker when it crashes")
@@ -69,6 +71,7 @@ func TestEmptyVolumeNeedsConsent(t *testing.T) {
 	if has() {
 		t.Error("one key has hidden the data")
 	}
+
 	p.Keys("y")
 	if !has() {
 		t.Error(p.Screen())

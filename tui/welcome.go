@@ -41,6 +41,7 @@ func (fs *firstScreen) show() {
 	w := &welcome{samples: fs.cfg.Samples}
 	w.list.Resize(len(w.samples))
 	fs.apps.welcome = w
+
 	if list := fs.cfg.Recent; list != nil {
 		fs.later(func() tea.Msg {
 			recent := list()
@@ -81,6 +82,7 @@ func (fs *firstScreen) welcomeActions() []pane.Action {
 	if fs.apps.welcome.list.Len == 0 {
 		none = "the list is empty"
 	}
+
 	actions := []pane.Action{
 		act("welcome.sample", "enter", "Open", none, fs.openSelected),
 		actionWithIntent("welcome.new", "n", "New application", fs.apps.createOff(), fs.apps.askNew()),
@@ -98,9 +100,11 @@ func (fs *firstScreen) welcomeActions() []pane.Action {
 		act("welcome.quit", "q", "Quit", "", fs.sessions.quitNow),
 		act("welcome.leave", "ctrl+q", "Quit", "", func() { fs.later(tea.Quit) }),
 	}
+
 	if fs.ws != nil {
 		actions = append(actions, act("welcome.back", "esc", "Go back", "", func() { fs.apps.welcome = nil }))
 	}
+
 	return actions
 }
 
@@ -122,6 +126,7 @@ func (fs *firstScreen) openSample(s Sample) {
 		if err != nil {
 			return outcome(func() { fs.apps.opened(nil, i18n.Errorf("open the sample %s: %w", s.Name, err)) })
 		}
+
 		ws, err := group.Add(dir)
 		return outcome(func() {
 			fs.message = pane.ShowStatus{}
@@ -140,10 +145,12 @@ func (fs *firstScreen) drawWelcome() {
 	width, h := fs.grid.Size()
 	area := cell.Rect{X: max(1, (width-welcomeWidth)/2), Y: 1, W: min(width-2, welcomeWidth), H: h - 1}
 	g := fs.grid.Sub(area)
+
 	role := theme.Text
 	if fs.message.Problem {
 		role = theme.Warning
 	}
+
 	if fs.top() != nil {
 		text := fs.message.Text
 		if _, list := fs.top().(*overlay.Palette); list && text == "" { // other overlays show their keys
@@ -152,7 +159,9 @@ func (fs *firstScreen) drawWelcome() {
 		g.Put(1, area.H-1, cell.Cut(t.Translate(text), area.W-1, t.Glyphs().Ellipsis), t.Style(role))
 		return
 	}
+
 	top := fs.drawIntroduction(g)
+
 	bottom := fs.drawKeys(g)
 	message := cell.Wrap(t.Translate(fs.message.Text), area.W-1)
 	message = message[:min(len(message), 3)]
@@ -160,6 +169,7 @@ func (fs *firstScreen) drawWelcome() {
 	for i, line := range message {
 		g.Put(1, bottom+i, line, t.Style(role))
 	}
+
 	fs.apps.welcome.area = cell.Rect{X: area.X, Y: area.Y + top, W: area.W, H: max(bottom-top, 0)}
 	fs.drawList(fs.grid.Sub(fs.apps.welcome.area))
 }
@@ -171,19 +181,23 @@ func (fs *firstScreen) drawIntroduction(g *cell.Grid) int {
 	w, _ := g.Size()
 	x := g.Put(1, 0, "Roboconf Workbench", t.Style(theme.TitleFocused))
 	g.Put(x+2, 0, cell.Cut(fs.cfg.Version, w-x-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+
 	paragraph := func(text i18n.Text, role theme.Role) {
 		for _, line := range cell.Wrap(t.Translate(text), w-1) {
 			g.Put(1, y, line, t.Style(role))
 			y++
 		}
 	}
+
 	paragraph("Design a distributed application, then simulate it before any machine exists.", theme.Text)
+
 	switch {
 	case fs.apps.welcome.list.Len == 0:
 		paragraph("This program carries no sample; o opens a folder.", theme.Muted)
 	case fs.cfg.Tour != nil && !fs.cfg.Tour.Taken:
 		paragraph("New here? Press t for a tour of a few minutes.", theme.Link)
 	}
+
 	return y + 1
 }
 
@@ -197,15 +211,18 @@ func (fs *firstScreen) drawKeys(g *cell.Grid) int {
 		if a.Off != "" || a.ID == "welcome.leave" { // the same as q
 			continue
 		}
+
 		a.Key = t.Translate(overlay.KeyName(a.Key))
 		n := cell.Width(a.Key + " " + t.Translate(a.Title))
 		if x+n > w {
 			rows = append(rows, nil)
 			x = 1
 		}
+
 		rows[len(rows)-1] = append(rows[len(rows)-1], a)
 		x = x + n + 3
 	}
+
 	for i, row := range rows {
 		x := 1
 		y := h - len(rows) + i
@@ -214,6 +231,7 @@ func (fs *firstScreen) drawKeys(g *cell.Grid) int {
 			x = g.Put(x, y, t.Translate(a.Title), t.Style(theme.Text)) + 3
 		}
 	}
+
 	return h - len(rows)
 }
 
@@ -224,22 +242,27 @@ type welcomeLine struct{ heading, name, state, title, dir string }
 func (fs *firstScreen) listLines() (lines []welcomeLine) {
 	w := fs.apps.welcome
 	t := fs.th
+
 	w.items = w.items[:0]
 	add := func(item int, l welcomeLine) {
 		w.items = append(w.items, item)
 		lines = append(lines, l)
 	}
+
 	for i, r := range w.recent {
 		if i == 0 {
 			add(-1, welcomeLine{heading: t.Translate("Your applications")})
 		}
+
 		dir := r.Dir
 		home := fs.cfg.Getenv("HOME")
 		if rest, below := strings.CutPrefix(dir, home+"/"); below && home != "" {
 			dir = "~/" + rest
 		}
+
 		add(i, welcomeLine{name: filepath.Base(r.Dir), state: deployedIn(t, r), dir: dir})
 	}
+
 	for i, s := range w.samples {
 		if i == 0 && len(lines) > 0 {
 			add(-1, welcomeLine{})
@@ -249,6 +272,7 @@ func (fs *firstScreen) listLines() (lines []welcomeLine) {
 		}
 		add(len(w.recent)+i, welcomeLine{name: s.Name, title: t.Translate(s.Title)})
 	}
+
 	return lines
 }
 
@@ -261,13 +285,16 @@ func deployedIn(t *theme.Theme, r Recent) string {
 		}
 		return strings.Join(list, ", ")
 	}
+
 	var parts []string
 	if len(r.Running) > 0 {
 		parts = append(parts, t.Glyphs().Started+" "+t.Translate("running: %s", names(r.Running)))
 	}
+
 	if len(r.Unknown) > 0 {
 		parts = append(parts, t.Glyphs().Unsure+" "+t.Translate("deployed, state unknown: %s", names(r.Unknown)))
 	}
+
 	return strings.Join(parts, "  ")
 }
 
@@ -275,31 +302,39 @@ func deployedIn(t *theme.Theme, r Recent) string {
 func (fs *firstScreen) drawList(g *cell.Grid) {
 	w, t, lines := fs.apps.welcome, fs.th, fs.listLines()
 	width, h := g.Size()
+
 	// the last column is for the scroll bar
 	width--
 	dots := t.Glyphs().Ellipsis
+
 	names := 0
 	for _, l := range lines {
 		names = max(names, min(cell.Width(l.name), width/4))
 	}
+
 	selected := slices.Index(w.items, w.list.At)
 	w.list.Fit(h) // sets the size of a page
 	w.lines.Resize(len(lines))
 	w.lines.Select(selected - 1) // first the line above it, which may be its heading
 	w.lines.Fit(h)
 	w.lines.Select(selected)
+
 	from, to := w.lines.Fit(h)
 	for y, l := range lines[from:to] {
 		g.Put(1, y, cell.Cut(l.heading, width-1, dots), t.Style(theme.Muted))
 		g.Put(3, y, cell.Cut(l.name, names, dots), t.Style(theme.Strong))
+
 		x := g.Put(names+5, y, cell.Cut(l.title, width-names-5, dots), t.Style(theme.Text))
 		if l.state != "" {
 			x = g.Put(x, y, cell.Cut(l.state, width-x, dots), t.Style(theme.Link)) + 2
 		}
+
 		g.Put(x, y, cell.CutStart(l.dir, width-x, dots), t.Style(theme.Muted))
+
 		if from+y == selected {
 			widget.Row(g.Sub(cell.Rect{W: width, H: h}), y, t, true)
 		}
 	}
+
 	w.lines.Bar(g, t)
 }

@@ -29,11 +29,13 @@ func visitor(t *testing.T, w, h int, recent ...tui.Recent) (p *driver, remembere
 			return nil
 		},
 	}
+
 	for i := range 30 {
 		name := fmt.Sprintf("sample%02d", i)
 		open := func() (string, error) { return "", errors.New("no disk") }
 		cfg.Samples = append(cfg.Samples, tui.Sample{Name: name, Open: open})
 	}
+
 	p.Driver = drive(t, w, h, cfg, &p.m)
 	return p, remembered
 }
@@ -45,6 +47,7 @@ func TestWelcomeScrolls(t *testing.T) {
 			p.See(fmt.Sprintf("sample%02d", i), "Enter Open", "q Quit")
 			p.Keys("down")
 		}
+
 		p.Miss("sample00")
 		p.ClickOn("sample27")
 		p.See("open the sample sample27: no disk", "sample27  ")
@@ -77,6 +80,7 @@ func TestOpeningANewNameOffersToCreateIt(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(p.dir, "shop")); err == nil {
 		t.Fatal("it was created after no")
 	}
+
 	p.Keys("o")
 	p.Type("~/shop\n\n")
 	p.See("main.graph")

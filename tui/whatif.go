@@ -27,6 +27,7 @@ import (
 // function replays it; for a lab, it reproduces the states. It may take long and must be called outside of the loop.
 func (rs *runs) trials() func() session.World {
 	v := rs.current()
+
 	if rs.sim != nil {
 		entry := -1
 		if v.Past != nil {
@@ -34,15 +35,18 @@ func (rs *runs) trials() func() session.World {
 		}
 		return rs.sim.Again(rs.branches.fresh, entry)
 	}
+
 	ws := rs.ws
 	seed := rs.cfg.Seed
 	world := rs.cfg.NewWorld
 	app := *v.App
 	app.Traits = rs.snap.Result.App.Traits // a deployment has none
+
 	faults := make([]string, len(v.Faults))
 	for i, f := range v.Faults {
 		faults[i] = f.Text
 	}
+
 	return func() session.World {
 		p, _ := profileOf(ws) // the valid lines of a profile are used even if others have errors
 		w := world(&app, simulator.Options{Seed: seed, Profile: p})
@@ -65,21 +69,25 @@ type experiment struct {
 func (rs *runs) experiments(path string) []experiment {
 	v := rs.current()
 	s, _ := v.Status(path)
+
 	machine := v.MachineOf(path)
 	var unmade i18n.Text
 	if at, _ := v.Status(machine); at.State == lifecycle.NotDeployed {
 		unmade = "its machine is not deployed"
 	}
+
 	stop := manager.Op(manager.Request{Path: path, State: lifecycle.DeployedStopped})
 	again := manager.Op(manager.Request{Path: path, State: lifecycle.DeployedStarted})
 	if s.Machine {
 		stop = manager.StopAll{Path: path}
 		again = manager.DeployAndStart{Path: path}
 	}
+
 	var stopped i18n.Text
 	if !s.Machine {
 		stopped = explain.NotStoppable(s.State, false)
 	}
+
 	remove := []scenario.Step{scenario.Do{Op: manager.Remove{Path: path}}}
 	if s.State != lifecycle.NotDeployed {
 		remove = []scenario.Step{
@@ -87,6 +95,7 @@ func (rs *runs) experiments(path string) []experiment {
 			scenario.Do{Op: manager.Remove{Path: path, Deferred: true}},
 		}
 	}
+
 	name, more, alone := rs.another(v, path)
 	crash := []scenario.Step{scenario.Break{Fault: fault.Crash{Machine: machine}}}
 	return []experiment{
@@ -125,12 +134,15 @@ func (rs *runs) experiments(path string) []experiment {
 // impossible.
 func (rs *runs) another(v *live.View, path string) (name string, steps []scenario.Step, alone i18n.Text) {
 	name = rs.tree.Free(path)
+
 	declared := model.Find(v.App.Instances, path)
 	if declared == nil {
 		return name, nil, "no file declares it"
 	}
+
 	twin := *declared
 	twin.Name = name
+
 	parent := model.Parent(path)
 	return name, []scenario.Step{
 		scenario.Do{Op: manager.Add{Parent: parent, Instance: &twin}},
@@ -148,9 +160,11 @@ func (rs *runs) whatIfOff() i18n.Text {
 	case rs.jobs.busy() != "":
 		return rs.jobs.busy()
 	}
+
 	if _, there := rs.current().Status(rs.sel.Instance); !there {
 		return "the run does not have it"
 	}
+
 	return ""
 }
 
@@ -161,15 +175,18 @@ func (rs *runs) whatIf() {
 		Again: "v",
 		Lines: []i18n.Text{"It is tried in a simulation first. Nothing happens to the run."},
 	}
+
 	for _, s := range rs.experiments(rs.sel.Instance) {
 		c.Options = append(c.Options, act("whatif."+s.key, s.key, s.title, s.off, func() { rs.tryExperiment(s) }))
 	}
+
 	rs.do(c)
 }
 
 // tryExperiment applies a change in a simulation and shows the effect.
 func (rs *runs) tryExperiment(s experiment) {
 	v := rs.current()
+
 	trial := rs.trials()
 	snap := rs.snap
 	var with session.World
@@ -187,6 +204,7 @@ func (rs *runs) showOutcome(s experiment, v *live.View, with session.World, o wh
 	if o.Refused != "" {
 		impossible = "it would be rejected"
 	}
+
 	run := rs.run
 	real := func() {
 		switch off := rs.kind().Lacks(live.ChangePast); {
@@ -202,16 +220,19 @@ func (rs *runs) showOutcome(s experiment, v *live.View, with session.World, o wh
 			rs.confirmSteps(s.steps, func() { rs.perform(s.steps) })
 		}
 	}
+
 	options := []pane.Action{
 		act("whatif.leave", "n", "Leave it", "", func() {}),
 		act("whatif.do", "d", "Apply it", impossible, real),
 	}
+
 	if rs.sim != nil {
 		options = append(options, act("whatif.look", "g", "Go into that simulation; this one is kept", impossible, func() {
 			name := i18n.Textf("what if, from %s: %s", pane.Clock(v.Now), s.title)
 			rs.addBranch(rs.sim.Branch(with, v.App), name)
 		}))
 	}
+
 	rs.do(pane.Choose{Title: i18n.Textf("What if? %s", s.title), Lines: rs.outcome(v, o), Options: options})
 }
 
@@ -223,24 +244,30 @@ func (rs *runs) outcome(v *live.View, o whatif.Outcome) []i18n.Text {
 	if len(o.Effects) == 0 {
 		return []i18n.Text{"It has no effect."}
 	}
+
 	started := tallyOf(v).started
+
 	summary := i18n.Text("Now %d of %d are started, then %d of %d; it is over after %s.")
 	lasts := o.Lasts
 	if !o.Settled {
 		summary = "Now %d of %d are started, then %d of %d; it still goes on after %s."
 		lasts = whatif.Longest
 	}
+
 	lines := []i18n.Text{i18n.Textf(summary, started, len(v.Statuses), o.Started, o.Of, span(lasts))}
 	lines = append(append(lines, planline.Texts(present.Visitor(o.Visitor))...), "")
+
 	longest := 0
 	for _, e := range o.Effects {
 		longest = max(longest, cell.Width(e.Path))
 	}
+
 	for _, e := range o.Effects {
 		sign := pane.StyleOf(rs.th, e.To).Glyph
 		lines = append(lines, i18n.Textf("%s %s%s%s",
 			sign, e.Path, strings.Repeat(" ", longest-cell.Width(e.Path)+2), e.Text(span)))
 	}
+
 	return append(lines, o.Endings()...)
 }
 

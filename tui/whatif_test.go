@@ -12,10 +12,12 @@ import (
 func TestWhatIfHasTheRulesOfTheLab(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "lamp")
 	copySample(t, "lamp", dir)
+
 	heal := "rule \"heal\"\nwhen\n\t@machine-dead\nthen\n\t@repair\nend\n"
 	if err := os.WriteFile(filepath.Join(dir, "rules.autonomic", "heal.drl"), []byte(heal), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	p := sitInLabAt(t, dir, 120, 40)
 	p.Keys("f5", "l")
 	p.See("●10/10")

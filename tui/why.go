@@ -15,13 +15,17 @@ func (rs *runs) explain(path string) {
 		rs.message = pane.ShowStatus{Text: pane.NothingRuns}
 		return
 	}
+
 	rs.ran("asked why", "why", rs.deployed(), path)
+
 	page := overlay.NewPage(i18n.Textf("Why is %s so?", path), rs.explanationLines(path))
 	failed := rs.failedBehind(path)
 	if failed != "" {
 		page.OnEnter(actionWithIntent("why.open", "", "open the recipe", "", pane.ShowCause{Path: failed}))
 	}
+
 	rs.push(page)
+
 	// A simulation does not know why a real recipe fails, or takes long.
 	if s, _ := rs.current().Status(path); !rs.current().Real || (failed == "" && !s.State.Transitive()) {
 		rs.findRemedy(page, path)
@@ -35,6 +39,7 @@ func (rs *runs) explanationLines(path string) []overlay.Line {
 	if !ok {
 		return []overlay.Line{{Text: i18n.Textf("%s is not in the run.", path)}}
 	}
+
 	heading := i18n.Textf("%s is %s.", path, explain.Word(s))
 	switch {
 	case pane.RecipeFailed(s):
@@ -42,18 +47,21 @@ func (rs *runs) explanationLines(path string) []overlay.Line {
 	case s.State == lifecycle.Problem:
 		heading = i18n.Textf("%s has a problem.", path)
 	}
+
 	lines := []overlay.Line{{Text: heading, Heading: true}}
 	for _, l := range v.Present().Why(path).Outline() {
 		if i18n.Textf("%s.", l.Words).String() != heading.String() { // it would repeat the heading
 			lines = append(lines, overlay.Line{Text: l.Words})
 		}
 	}
+
 	if pane.JobRetries(s) {
 		lines = append(lines, overlay.Line{Text: i18n.Textf("the try before: %s", failureMessage(s).Text)})
 	}
 	if explain.Needs(s) != message.UpToDate && rs.offersReload(v) {
 		lines = append(lines, overlay.Line{Text: i18n.Textf("→ %s", rs.prefs.withUserKeys("Shift+F4 reloads"))})
 	}
+
 	return lines
 }
 
@@ -79,5 +87,6 @@ func (rs *runs) showCause(path string) {
 			return
 		}
 	}
+
 	rs.message = pane.ShowStatus{Text: "no file of its recipe belongs to this failure"}
 }

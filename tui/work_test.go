@@ -28,6 +28,7 @@ func TestPaletteGoesAnywhere(t *testing.T) {
 			t.Errorf("%s%s leads to %q", tt.prefix, tt.words, p.head())
 		}
 	}
+
 	p.command(":", "12")
 	p.See("Ln 12 Col 1")
 	p.command(":", "3:2")
@@ -54,15 +55,18 @@ func TestProblemsAreWalked(t *testing.T) {
 	p.Keys("end", "backspace")
 	p.See("Problems 2", "E2")
 	p.Keys("f8")
+
 	first := p.head()
 	p.Keys("f8")
 	if second := p.head(); first == second {
 		t.Errorf("F8 stays at %q", first)
 	}
+
 	p.Keys("f8")
 	if p.head() != first {
 		t.Errorf("F8 does not go round: %q, then %q", first, p.head())
 	}
+
 	p.Keys("ctrl+k", "p", "home", "enter")
 	p.See("Ln 12 Col 25")
 }
@@ -78,6 +82,7 @@ func TestQuickFix(t *testing.T) {
 	if p.text(instances) != p.read(instances) {
 		t.Errorf("cured:\n%s", p.text(instances))
 	}
+
 	p.Keys("ctrl+z")
 	p.See("Problems 1")
 }
@@ -88,10 +93,12 @@ func TestDefinition(t *testing.T) {
 	for range len("\tinstance of H") {
 		p.Keys("right")
 	}
+
 	p.Keys("f12")
 	if !strings.Contains(p.head(), mainGraph) {
 		t.Errorf("F12 on HAProxy leads to %q", p.head())
 	}
+
 	p.See("Ln 9 Col 1")
 	p.Keys("home", "up", "f12") // in a comment
 	p.See("the name under the cursor is declared nowhere")
@@ -105,21 +112,26 @@ func TestEveryPaneIsReached(t *testing.T) {
 		for _, lens := range []string{"1", "2"} {
 			p := sit(t, "lamp", size[0], size[1])
 			p.Keys("ctrl+k", lens)
+
 			seen := map[string]bool{}
 			for range 10 {
 				p.Keys("f6", "f1") // the first line of the help is the name of the pane
+
 				for _, line := range strings.Split(p.Screen(), "\n") {
 					if at := strings.Index(line, "│  "); at >= 0 {
 						seen[strings.Fields(line[at+len("│  "):])[0]] = true
 						break
 					}
 				}
+
 				p.Keys("esc")
 			}
+
 			want := []string{"Topology", "Problems", "Timeline", mainGraph}
 			if size[0] != 80 || lens == "2" {
 				want = append(want, "Files", "Instances") // on a screen of 80 columns, ^E opens them
 			}
+
 			for _, w := range want {
 				if !seen[w] {
 					t.Errorf("%dx%d, lens %s: F6 does not reach %s: %v", size[0], size[1], lens, w, seen)
@@ -140,14 +152,17 @@ func TestMouse(t *testing.T) {
 	p.ClickOn("F5 run  F6")
 	p.See("SIM 0.0s")
 	p.WaitRest()
+
 	x, y, _ := p.Find("guestbook")
 	p.Click(x, y)
 	p.See("/app1/tomcat/guestbook")
+
 	before := p.Screen()
 	p.Wheel(20, 35, -3)
 	if p.Screen() == before {
 		t.Error("the wheel over the timeline does nothing")
 	}
+
 	p.Keys("ctrl+p")
 	p.Click(1, 38) // outside of the palette
 	p.Miss("Search or run a command")
@@ -173,15 +188,18 @@ func TestNothingIsLostAtTheEnd(t *testing.T) {
 		if kept := strings.HasPrefix(p.read(mainGraph), "# mine\n"); p.Ended != tt.ended || kept != tt.kept {
 			t.Errorf("%v: ended %v, written %v", tt.keys, p.Ended, kept)
 		}
+
 		if !tt.ended && !strings.HasPrefix(p.text(mainGraph), "# mine\n") {
 			t.Errorf("%v: what was typed is gone", tt.keys)
 		}
 	}
+
 	p := sit(t, "lamp", 80, 24)
 	p.Keys("ctrl+q")
 	if !p.Ended {
 		t.Error("with everything saved, ^Q asks")
 	}
+
 	p = sit(t, "lamp", 80, 24)
 	p.Type("# mine\n")
 	p.command(">", "open a folder")
@@ -212,10 +230,12 @@ func TestBothChangedTheSameLine(t *testing.T) {
 				t.Errorf("%s: %q is missing\n%s", tt.action, want, p.text(mainGraph))
 			}
 		}
+
 		p.Keys("ctrl+z")
 		if !strings.Contains(p.text(mainGraph), "# mine") {
 			t.Errorf("%s, undone: what was typed is gone\n%s", tt.action, p.text(mainGraph))
 		}
+
 		p.Keys("ctrl+y", "ctrl+s")
 		if got := p.read(mainGraph); got != p.text(mainGraph) {
 			t.Errorf("%s: it cannot be saved\n%s", tt.action, p.Screen())
@@ -245,16 +265,19 @@ func TestComparedBeforeDeciding(t *testing.T) {
 func TestSavingOverAnUnseenChangeAsks(t *testing.T) {
 	p := sit(t, "lamp", 120, 40)
 	p.Type("# mine\n")
+
 	path := filepath.Join(p.dir, filepath.FromSlash(mainGraph))
 	old := p.read(mainGraph)
 	if err := os.WriteFile(path, []byte("# theirs\n"+old), 0o666); err != nil {
 		t.Fatal(err)
 	}
+
 	p.Keys("ctrl+s")
 	p.See("was changed by another program")
 	if !strings.HasPrefix(p.read(mainGraph), "# theirs") {
 		t.Fatal("it was overwritten")
 	}
+
 	p.Keys("enter") // compare first
 	p.See("Changed on disk: main.graph", "Merge with conflict markers")
 	p.Keys("esc", "ctrl+s")
@@ -273,12 +296,14 @@ func TestFilesComeAndGo(t *testing.T) {
 	if err := os.Remove(filepath.Join(p.dir, "instances", "more.instances")); err != nil {
 		t.Fatal(err)
 	}
+
 	p.Send(tui.Disk{Workspace: p.ws})
 	p.Miss("more.instances")
 	p.Type("# mine\n")
 	if err := os.Remove(filepath.Join(p.dir, filepath.FromSlash(mainGraph))); err != nil {
 		t.Fatal(err)
 	}
+
 	p.Send(tui.Disk{Workspace: p.ws})
 	p.See("# mine", "was deleted on disk")
 	p.command(">", "keep my version")
@@ -315,6 +340,7 @@ func TestThemes(t *testing.T) {
 		p.See("theme: ")
 		seen[p.Styles()] = true
 	}
+
 	if len(seen) < 4 {
 		t.Errorf("%d looks of five", len(seen))
 	}
@@ -326,6 +352,7 @@ func TestCopyGoesToTheClipboard(t *testing.T) {
 	if !strings.HasPrefix(p.Clipboard, "# A web application") {
 		t.Errorf("copied %q", p.Clipboard)
 	}
+
 	p.Keys("f1", "c")
 	if !strings.Contains(p.Clipboard, "^Z\tUndo") {
 		t.Errorf("copied %q", p.Clipboard)
@@ -397,6 +424,7 @@ func TestOneSelection(t *testing.T) {
 	if p.state("/b") != lifecycle.DeployedStarted {
 		t.Errorf("undeployed without a yes: %v", p.state("/b"))
 	}
+
 	p.Keys("delete")
 	p.See("undeploy /b")
 	p.Keys("y")
@@ -456,6 +484,7 @@ func TestNextProblemLeadsToFolders(t *testing.T) {
 	p.write("graph/Unused/scripts/start.sh", "#!/bin/sh\n")
 	p.goTo(mainGraph, "VM {")
 	p.Keys("down", "end")
+
 	before := p.head()
 	p.Keys("f8")
 	p.See("Unused")
@@ -465,6 +494,7 @@ func TestNextProblemLeadsToFolders(t *testing.T) {
 	if p.head() != before {
 		t.Errorf("back at %q, it began at %q", p.head(), before)
 	}
+
 	p.Keys("f8", "f8", "ctrl+k", "b", "ctrl+k", "b") // the cursor of the text stayed where it was
 	p.See("there is no previous position")
 }
@@ -487,6 +517,7 @@ func TestSmallerWindowKeepsTheCursor(t *testing.T) {
 	if _, y, shown := p.Cursor(); !shown || y >= 24 {
 		t.Errorf("the cursor is at row %d, shown: %v\n%s", y, shown, p.Screen())
 	}
+
 	p.write("graph/wide.graph", "V\x00M\x00 \x00{\x00}\x00")
 	p.command("", "graph/wide.graph")
 	p.Type("x")

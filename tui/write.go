@@ -21,7 +21,8 @@ func (tx *texts) write(w pane.Write, over bool) {
 			switch {
 			case errors.Is(err, fs.ErrExist):
 				tx.do(pane.Confirm{
-					Title: i18n.Textf("Replace %s?", file), Lines: []i18n.Text{"Its content will be lost."},
+					Title: i18n.Textf("Replace %s?", file),
+					Lines: []i18n.Text{"Its content will be lost."},
 					Then: func() []pane.Intent {
 						tx.write(w, true)
 						return nil
@@ -42,21 +43,26 @@ func store(w pane.Write, over bool) (file string, err error) {
 	if file, err = filepath.Abs(w.File); err != nil {
 		return w.File, i18n.Errorf("write %s: %w", w.File, err)
 	}
+
 	var b bytes.Buffer
 	if err := w.Data(&b); err != nil {
 		return file, i18n.Errorf("write %s: %w", file, err)
 	}
+
 	how := os.O_WRONLY | os.O_CREATE | os.O_EXCL
 	if over {
 		how = os.O_WRONLY | os.O_CREATE | os.O_TRUNC
 	}
+
 	f, err := os.OpenFile(file, how, 0o644)
 	if err != nil {
 		return file, i18n.Errorf("write: %w", err)
 	}
+
 	_, err = f.Write(b.Bytes())
 	if err = errors.Join(err, f.Close()); err != nil {
 		return file, i18n.Errorf("write: %w", err)
 	}
+
 	return file, nil
 }

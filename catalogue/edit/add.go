@@ -39,11 +39,13 @@ func (d *Draft) Add(ctx context.Context, s Service) error {
 	if err != nil {
 		return err
 	}
+
 	example := p.Example()
 	if example.Binding == "" && len(s.For) > 0 {
 		return i18n.Errorf("%s has no bindings, so it cannot be for %s; see: roboconf packages show %[1]s",
 			p.Name, s.For[0])
 	}
+
 	if example.Machine == "" {
 		if s.On != "" || s.As != "" {
 			return i18n.Errorf("%s has no server for a machine; see: roboconf packages show %[1]s", p.Name)
@@ -51,10 +53,12 @@ func (d *Draft) Add(ctx context.Context, s Service) error {
 		d.note("%s %s; how to use it: roboconf packages show %[1]s", p.Name, p.Version)
 		return nil
 	}
+
 	server, err := d.server(p, example, s)
 	if err != nil || example.Binding == "" {
 		return err
 	}
+
 	return d.bindAll(p, example, server, s.For, facet)
 }
 
@@ -65,18 +69,21 @@ func (d *Draft) resolveFacet(ref catalogue.Ref) (_ catalogue.Ref, facet string) 
 		d.Model().Package(ref.Location) != nil {
 		return ref, ""
 	}
+
 	facet = ref.Location
 	for _, have := range d.Model().Packages {
 		if p, err := d.Package(have.Name); err == nil && slices.Contains(p.Provides(), facet) {
 			return catalogue.Ref{Kind: catalogue.FromProgram, Location: p.Name}, facet
 		}
 	}
+
 	if providers := catalogue.Providers(facet); len(providers) > 0 {
 		ref.Location = providers[0].Name
 		for _, other := range providers[1:] {
 			d.note("%s: %s is the default; %s provides it too", facet, ref.Location, other.Name)
 		}
 	}
+
 	return ref, facet
 }
 
@@ -87,15 +94,18 @@ func (d *Draft) server(p *catalogue.Package, example catalogue.Example, s Servic
 	if example.Binding != "" {
 		inside = model.Parent(example.Binding)
 	}
+
 	if s.On != "" && s.As != "" {
 		return "", i18n.Errorf("a server is either on the machine %s, or on a new one named %s", s.On, s.As)
 	}
+
 	below := path.Join("/", s.On, s.As)
 	for _, at := range d.instancesOf(example.Instance(inside).Component) {
 		if below == "/" || strings.HasPrefix(at, below+"/") {
 			return at, nil
 		}
 	}
+
 	if example.Binding != "" {
 		edits, err := refactor.Delete(example.Result, example.Binding)
 		if err != nil {
@@ -103,17 +113,21 @@ func (d *Draft) server(p *catalogue.Package, example catalogue.Example, s Servic
 		}
 		example = example.With(edits)
 	}
+
 	add := d.addMachine
 	if s.On != "" {
 		add = d.addToMachine
 	}
+
 	moved, err := add(example, s)
 	if err != nil {
 		return "", err
 	}
+
 	d.copyScripts(p, moved)
 	inside = moved.apply(inside)
 	d.note("%s %s runs at %s", p.Name, p.Version, inside)
+
 	return inside, nil
 }
 
@@ -126,6 +140,7 @@ func (d *Draft) instancesOf(component string) (paths []string) {
 			paths = append(paths, path)
 		}
 	}
+
 	return paths
 }
 
@@ -163,26 +178,32 @@ func (d *Draft) addMachine(example catalogue.Example, s Service) (moves, error) 
 		return nil, i18n.Errorf("a new machine cannot be named %q: it needs a free name of letters, digits, _ and -",
 			s.As)
 	}
+
 	component, err := d.machineTypeOn(d.plainMachine, componentsOn(root))
 	if err != nil {
 		return nil, err
 	}
+
 	edits := []source.Edit{
 		{Place: root.Place(root.Origin.Name), With: component},
 		{Place: root.Place(root.NameSpan), With: name},
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(root.Data)) {
 		if model.DockerName(key) == model.DockerPorts {
 			more, _ := refactor.SetProperty(example.Result, example.Machine, "data."+key, d.freePorts(root.Data[key]))
 			edits = append(edits, more...)
 		}
 	}
+
 	moved := moves{example.Machine: "/" + name}
+
 	example = example.With(edits)
 	text, err := refactor.Text(example.Result, example.Machine)
 	if err != nil {
 		return nil, err
 	}
+
 	return moved, d.instantiate("", text)
 }
 
@@ -192,27 +213,33 @@ func (d *Draft) addToMachine(example catalogue.Example, s Service) (moves, error
 	if err != nil {
 		return nil, err
 	}
+
 	root := example.Instance(example.Machine)
 	if err := d.allow(d.graph().Component(machine.Component), componentsOn(root)); err != nil {
 		return nil, err
 	}
+
 	moved := moves{example.Machine: on}
 	for k, child := range root.Children {
 		name := root.Name // "server" would say nothing among others
 		if k > 0 {
 			name += "-" + child.Name
 		}
+
 		name = d.freeName(on, name)
 		moved[example.Machine+"/"+child.Name] = on + "/" + name
+
 		renamed := example.With([]source.Edit{{Place: child.Place(child.NameSpan), With: name}})
 		text, err := refactor.Text(renamed.Result, example.Machine+"/"+name)
 		if err == nil {
 			err = d.instantiate(on, text)
 		}
+
 		if err != nil {
 			return nil, err
 		}
 	}
+
 	return moved, d.mergeData(on, machine, root)
 }
 
@@ -230,16 +257,20 @@ func (d *Draft) mergeData(on string, machine, example *model.Instance) error {
 		default:
 			continue
 		}
+
 		if _, ok := machine.Data[model.DockerName(key)]; ok {
 			key = model.DockerName(key)
 		}
+
 		value := strings.Join(append(items(machine.Data[key]), added...), ", ")
 		if err := d.apply(refactor.SetProperty(d.Model(), on, "data."+key, value)); err != nil {
 			return err
 		}
+
 		d.note("if %s runs already, it gets %s only as a new machine: roboconf do undeploy %[1]s, then up", on,
 			strings.Join(added, ", "))
 	}
+
 	return nil
 }
 
@@ -256,6 +287,7 @@ func (d *Draft) copyScripts(p *catalogue.Package, moved moves) {
 			renames = append(renames, stem, stem+suffix)
 		}
 	}
+
 	rename := strings.NewReplacer(renames...)
 	for _, name := range names {
 		to := path.Join(path.Dir(name), rename.Replace(path.Base(name)))

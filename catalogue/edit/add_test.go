@@ -19,6 +19,7 @@ func withShop(t *testing.T, imports string) project {
 			"\tinstance of Blog {\n\t\tname: blog;\n\t}\n}\n",
 		descriptor, withKey(p.files()[descriptor], "instance-entry-point", "main.instances"),
 	)
+
 	return p
 }
 
@@ -62,6 +63,7 @@ func TestServersShareAMachine(t *testing.T) {
 	for _, name := range []string{"postgresql", "redis"} {
 		p.change(p.addService(Service{Ref: builtin(name), For: []string{"Shop"}, On: "/vm"}))
 	}
+
 	p.has(instancesFile, "name: postgresql;", "name: redis;", "postgresql-data:", "redis-data:", "!Machine")
 	p.has("commands/postgresql-backup.commands", "/vm/postgresql")
 }
@@ -109,6 +111,7 @@ func TestTheModelFollowsAChangedProcfile(t *testing.T) {
 	if _, left := p.files()["scheduler/shop-clean.properties"]; left {
 		t.Error("the schedule of the removed task is left")
 	}
+
 	p.write("Procfile", "report: x\n")
 	p.change(p.addApp(App{}))
 	p.has(instancesFile, "name: shop-work;", "!shop-web")
@@ -118,7 +121,9 @@ func TestTheReleaseJobNeedsNoMachineOfItsOwn(t *testing.T) {
 	p := newProject(t)
 	expect := func(procfile string, change func(*Draft) error, want string) {
 		t.Helper()
+
 		p.write("Procfile", procfile)
+
 		p.change(func(d *Draft) error {
 			err := change(d)
 			if got := strings.Join(d.instancesOf("ShopRelease"), " "); got != want {
@@ -127,6 +132,7 @@ func TestTheReleaseJobNeedsNoMachineOfItsOwn(t *testing.T) {
 			return err
 		})
 	}
+
 	const both = "release: x\nweb: x\n"
 	expect(both, p.addApp(App{Count: 2}), "/haproxy/release")
 	p.has(instancesFile, "!shop-work")
@@ -179,6 +185,7 @@ func TestMistakesOfAProcfileAreNamed(t *testing.T) {
 		p.write("Procfile", text)
 		p.refuses(p.addApp(App{}), want)
 	}
+
 	p.write("Procfile", "web: x\nreport: y\n")
 	p.refuses(p.addApp(App{Cron: map[string]string{"reports": "0 6 * * *"}}), "did you mean report?")
 	p.refuses(p.addApp(App{Cron: map[string]string{"report": "often"}}), "the times of report")
@@ -188,6 +195,7 @@ func TestMistakesOfAProcfileAreNamed(t *testing.T) {
 
 func FuzzParseProcfile(f *testing.F) {
 	f.Add("web: gunicorn app:app\r\n# x\nsend-mail:a\n")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		list, err := parseProcfile(procfile, text)
 		for _, p := range list {
@@ -205,6 +213,7 @@ func TestPortOfTheBalancer(t *testing.T) {
 		p.change(p.addApp(App{Port: c[0]}))
 		p.has(instancesFile, "ports: "+c[1]+":80;")
 	}
+
 	for _, port := range []string{"http", "70000", "9-1", "80:80"} {
 		p.refuses(p.addApp(App{Port: port}), "is no port")
 	}

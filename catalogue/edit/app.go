@@ -60,9 +60,11 @@ type App struct {
 // that is there already, it adds what is missing, and removes the processes whose lines are gone.
 func (d *Draft) AddApp(ctx context.Context, a App) error {
 	named := a.Name != ""
+
 	if err := d.nameApp(&a); err != nil {
 		return err
 	}
+
 	p, err := d.readProgram(ctx, a)
 	if err == nil {
 		err = d.checkSource(p, named)
@@ -76,12 +78,15 @@ func (d *Draft) AddApp(ctx context.Context, a App) error {
 	if err == nil {
 		err = d.obtainFor(ctx, p)
 	}
+
 	if err == nil {
 		err = d.removeProcesses(p)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	added, err := d.declareApp(p)
 	if err == nil {
 		err = d.instantiateApp(p, added)
@@ -95,13 +100,17 @@ func (d *Draft) AddApp(ctx context.Context, a App) error {
 	if err == nil && a.Port != "" {
 		err = d.setPort(a.Port)
 	}
+
 	if err == nil && slices.Contains(added, release) {
 		err = d.instantiateRelease(p)
 	}
+
 	d.addRepair()
+
 	if d.create(model.RolloutFile, rollout.Starter) {
 		d.note("with %s, a changed recipe of any component is now rolled out in place", model.RolloutFile)
 	}
+
 	return err
 }
 
@@ -111,6 +120,7 @@ func (d *Draft) obtainFor(ctx context.Context, p *program) error {
 	if p.Form == ImageForm {
 		name = "base"
 	}
+
 	_, err := d.obtain(ctx, catalogue.Ref{Location: name})
 	return err
 }
@@ -126,6 +136,7 @@ func (d *Draft) nameApp(a *App) error {
 	case a.Count < 0 || a.Count > 1000:
 		return i18n.Errorf("%d is no number of web processes; write one from 1 to 1000", a.Count)
 	}
+
 	return nil
 }
 
@@ -139,6 +150,7 @@ func (d *Draft) Sources() map[string]string {
 			all[c.Name] = g.Source
 		}
 	}
+
 	return all
 }
 
@@ -151,6 +163,7 @@ func (d *Draft) checkSource(p *program, named bool) error {
 				"move that one to its own folder", dir, p.Source)
 		}
 	}
+
 	switch before := sources[p.Name]; {
 	case before == "" || before == p.Source:
 	case named:
@@ -159,6 +172,7 @@ func (d *Draft) checkSource(p *program, named bool) error {
 		return i18n.Errorf("%s runs the folder %s already; give another application its own name: roboconf add app NAME",
 			p.Name, before)
 	}
+
 	return nil
 }
 
@@ -170,29 +184,35 @@ func (d *Draft) declareApp(p *program) (added []string, err error) {
 		property, value := p.Form.basis()
 		err = d.declare(programText, p.Name, property, value)
 	}
+
 	for _, line := range p.processes {
 		name := p.component(line.name)
 		text := ""
 		if c := d.graph().Component(name); err != nil || (c != nil && c.Extends.Name == p.Name) {
 			continue
 		}
+
 		facet, exports := p.role(line.name)
 		if facet != "" {
 			text = "\tfacets: " + facet + ";\n"
 		}
+
 		if p.has(release) && line.name != release {
 			text += "\timports: " + p.component(release) + ".process;\n"
 		}
 		if line.name == web && p.Form == SourceForm && p.stateless() {
 			text += statelessLines
 		}
+
 		added = append(added, line.name)
 		err = d.declare("%s {\n\textends: %s;\n%s\texports: process = %s%s;\n}\n",
 			name, p.Name, text, line.name, exports)
 	}
+
 	if err == nil && slices.Contains(added, release) {
 		err = d.awaitRelease(p)
 	}
+
 	switch {
 	case err != nil:
 	case p.Form == ImageForm:
@@ -200,6 +220,7 @@ func (d *Draft) declareApp(p *program) (added []string, err error) {
 	default:
 		d.writeSettings(p)
 	}
+
 	return added, err
 }
 
@@ -215,6 +236,7 @@ func (p *program) role(process string) (facet, exports string) {
 	case process == release || p.Cron[process] != "":
 		return "app-job", ""
 	}
+
 	return "app-worker", ""
 }
 
@@ -227,10 +249,12 @@ func (d *Draft) awaitRelease(p *program) error {
 		if line.name == release || waits {
 			continue
 		}
+
 		if err := d.apply(refactor.AddEntry(d.Model(), c, "imports", job+".process")); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -255,11 +279,13 @@ func (d *Draft) addServices(ctx context.Context, p *program) error {
 			}
 		}
 	}
+
 	for _, need := range needs {
 		if err := d.Add(ctx, Service{Ref: need, For: []string{p.Name}}); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -275,19 +301,23 @@ func (d *Draft) addBalancer(ctx context.Context, name string) error {
 	if name == NoBalancer {
 		return nil
 	}
+
 	if name != "" || !slices.ContainsFunc(d.graph().Components(), d.balances) {
 		ref, err := catalogue.ParseRef(cmp.Or(name, "haproxy"))
 		if err == nil {
 			err = d.Add(ctx, Service{Ref: ref})
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	if !slices.ContainsFunc(d.graph().Components(), d.balances) {
 		// A type of the application with the same name hides that of the package.
 		return cmp.Or(d.verify(), i18n.Errorf("%s is no balancer; choose haproxy, nginx or %s", name, NoBalancer))
 	}
+
 	return nil
 }
 
@@ -297,6 +327,7 @@ func (d *Draft) addRepair() {
 		func(s model.Script) bool { return strings.Contains(s.Text, "@repair") }) {
 		return
 	}
+
 	if d.AddRepairRule() == nil {
 		d.note("to replace lost machines (not hosts): roboconf do accept rules repair")
 	}

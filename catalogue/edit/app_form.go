@@ -57,10 +57,12 @@ func (p *program) lacksDependencies() bool {
 	if p.description == nil || !p.description.Installs {
 		return false
 	}
+
 	unknown := func(line process) bool { return len(packagesFor(line.command)) == 0 }
 	if findManifest(p.fsys, false) != "" || slices.ContainsFunc(p.processes, unknown) {
 		return true
 	}
+
 	// Debian has the programs of the Procfile, such as gunicorn. So only the imports of Python's code count.
 	code := slices.DeleteFunc(slices.Clone(p.project.Files), func(name string) bool { return path.Ext(name) != ".py" })
 	alone, err := detect.Describe(all.Languages(), detect.NewProject(p.fsys, code, detect.Choices{Start: "true"}))
@@ -82,6 +84,7 @@ func (p *program) chooseForm() Form {
 	case p.lacksDependencies() || p.failure != nil || (p.dockerfile != "" && len(p.runtimePackages()) == 0):
 		return ImageForm
 	}
+
 	return SourceForm
 }
 
@@ -97,6 +100,7 @@ func (p *program) checkForm() error {
 		return i18n.Errorf("the source form runs the lines of its Procfile; " +
 			"write the command there, or use --form image")
 	}
+
 	return nil
 }
 
@@ -127,32 +131,41 @@ func (d *Draft) leaveForm(p *program) error {
 	if p.previous == "" || p.previous == p.Form {
 		return nil
 	}
+
 	d.caution("%s gets the form %s: its processes and their machines are written anew, without your edits and "+
 		"without the files that they have written", p.Name, p.Form)
+
 	if p.has(web) {
 		p.Count = cmp.Or(p.Count, len(d.instancesOf(p.component(web))))
 	}
+
 	for name, component := range d.processesOf(p.Name) {
 		_, _, job := taskFiles(p.Name, name)
 		if times := properties.Parse(d.text(job)).Value("cron"); times != "" && p.has(name) {
 			p.Cron[name] = cmp.Or(p.Cron[name], times)
 		}
+
 		if err := d.removeProcess(p.Name, name, component); err != nil {
 			return err
 		}
 	}
+
 	for _, file := range []string{recipeOf(p.Name), dockerfileOf(p.Name), generatedFile(p.Name)} {
 		d.files.remove(file)
 	}
+
 	d.loaded = nil
+
 	if err := d.removeChildren([]string{p.Name}); err != nil {
 		return err
 	}
+
 	property, value := p.Form.basis()
 	err := d.apply(refactor.AddEntry(d.Model(), d.graph().Component(p.Name), property, value))
 	property, value = p.previous.basis()
 	if err == nil {
 		err = d.apply(refactor.RemoveEntries(d.Model(), d.graph().Component(p.Name), property, []string{value}))
 	}
+
 	return err
 }

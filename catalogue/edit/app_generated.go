@@ -65,6 +65,7 @@ func readGenerated(fsys fs.FS, app string) (g generated, err error) {
 	if err != nil {
 		return g, err
 	}
+
 	switch err = json.Unmarshal(data, &g); {
 	case g.Format > generatedFormat:
 		return g, i18n.Errorf("read %s: it has format %d, and this version reads %d; upgrade roboconf",
@@ -73,6 +74,7 @@ func readGenerated(fsys fs.FS, app string) (g generated, err error) {
 		return g, i18n.Errorf("read %s: %w; restore it from version control",
 			file, cmp.Or(err, i18n.Errorf("it is incomplete")))
 	}
+
 	return g, nil
 }
 
@@ -92,7 +94,9 @@ func (d *Draft) update(app string, now generated) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	now.Bound = d.bound(app, now)
+
 	before := d.texts(app, last)
 	after := d.texts(app, now)
 	for process := range now.Recipes { // any order: each has its own name
@@ -103,27 +107,33 @@ func (d *Draft) update(app string, now generated) error {
 			before[name] = ""
 		}
 	}
+
 	for _, name := range merge.Changed(before, after) {
 		if after[name] == "" && !d.files.exists(name) {
 			continue
 		}
+
 		text, conflicts := merge.File(name, before[name], d.text(name), after[name])
 		d.setText(name, text)
 		if text == "" {
 			d.files.remove(name)
 		}
+
 		for _, conflict := range conflicts {
 			d.note("%s: %s", name, conflict)
 		}
 	}
+
 	var data strings.Builder
 	e := json.NewEncoder(&data)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
 	_ = e.Encode(now) // it has only texts and numbers
+
 	if strings.ReplaceAll(d.text(generatedFile(app)), "\r\n", "\n") != data.String() {
 		d.setText(generatedFile(app), data.String())
 	}
+
 	return nil
 }
 
@@ -136,6 +146,7 @@ func (d *Draft) bound(app string, g generated) map[string][]string {
 		if c == nil {
 			continue
 		}
+
 		for _, i := range d.graph().Imports(c) {
 			for name, value := range g.Services[d.serviceOf(c, i)] { // any order: each has its own name
 				variables[name] = detect.Fill(value, func(part string) string {
@@ -143,10 +154,12 @@ func (d *Draft) bound(app string, g generated) map[string][]string {
 				})
 			}
 		}
+
 		for _, name := range slices.Sorted(maps.Keys(variables)) {
 			all[process] = append(all[process], image.KeyEnv+name+" = "+variables[name])
 		}
 	}
+
 	return all
 }
 
@@ -156,6 +169,7 @@ func (d *Draft) serviceOf(c *model.Component, i model.Import) detect.Service {
 	if err != nil {
 		return ""
 	}
+
 	for _, at := range (binder{Draft: d, prefixes: []string{i.Prefix}}).providers(c) {
 		provider := d.graph().Component(model.Find(d.Model().App.Instances, at).Component)
 		if p := d.Model().PackageOf(provider.File); p != nil {
@@ -163,6 +177,7 @@ func (d *Draft) serviceOf(c *model.Component, i model.Import) detect.Service {
 			return cmp.Or(s, usual)
 		}
 	}
+
 	return usual
 }
 
@@ -172,14 +187,17 @@ func (d *Draft) updateImages() error {
 		if d.formOf(c.Name) != ImageForm {
 			continue
 		}
+
 		g, err := readGenerated(d.files, c.Name)
 		if err == nil {
 			err = d.update(c.Name, g)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -190,10 +208,12 @@ func Outdated(ctx context.Context, dir string) i18n.Text {
 	if len(files) == 0 {
 		return ""
 	}
+
 	d, err := read(dir)
 	if err != nil {
 		return "" // check reports the mistakes of a model
 	}
+
 	for _, file := range files {
 		app := path.Base(path.Dir(file))
 		last, err := readGenerated(d.files, app)
@@ -201,14 +221,18 @@ func Outdated(ctx context.Context, dir string) i18n.Text {
 		if err == nil {
 			p, err = d.readProgram(ctx, App{Name: app})
 		}
+
 		if err != nil {
 			return i18n.Textf("the files of %s cannot be read now (%v)", app, err)
 		}
+
 		p.generated.Bound = d.bound(app, p.generated)
+
 		if len(merge.Changed(d.texts(app, last), d.texts(app, p.generated))) > 0 {
 			return i18n.Textf("the model no longer matches the files of %s; "+
 				"update it with: roboconf add app %[1]s", app)
 		}
 	}
+
 	return ""
 }

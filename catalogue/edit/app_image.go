@@ -36,28 +36,40 @@ func (d *Draft) convert(ctx context.Context, p *program) error {
 	if err != nil {
 		return err
 	}
+
 	from := compose.Source{
-		Root: p.dir, Model: filepath.Join(p.model, "graph", p.Name),
+		Root:     p.dir,
+		Model:    filepath.Join(p.model, "graph", p.Name),
 		Describe: func(string) (*compose.Program, error) { return described, nil },
 	}
+
 	if p.dockerfile != "" {
 		from.Files = []string{p.dockerfile}
 	}
+
 	app, err := compose.ReadFrom(ctx, from, p.Name)
 	if err != nil {
 		return err
 	}
+
 	texts := map[string]string{}
 	for _, f := range app.Files {
 		texts[f.Name] = f.Text
 	}
+
 	p.generated = generated{
-		Format: generatedFormat, Source: p.Source, Start: p.Start, Program: p.Program,
+		Format:     generatedFormat,
+		Source:     p.Source,
+		Start:      p.Start,
+		Program:    p.Program,
 		Dockerfile: lines(texts["Dockerfile"]),
-		Recipes:    map[string][]string{}, Services: p.services(),
+		Recipes:    map[string][]string{},
+		Services:   p.services(),
 	}
+
 	last, err := readGenerated(d.files, p.Name) // update reports a damaged file
 	p.generated.LabDotenv = err != nil || last.LabDotenv
+
 	p.processes = nil
 	for _, s := range app.Services {
 		p.processes = append(p.processes, process{name: s.Name})
@@ -66,6 +78,7 @@ func (d *Draft) convert(ctx context.Context, p *program) error {
 		}
 		p.generated.Recipes[s.Name] = lines(p.adapt(texts[recipeOf(s.Component)], s, app))
 	}
+
 	d.note("%s: %s", cmp.Or(app.Language, path.Join(p.Source, app.Sources[0])), strings.Join(p.names(), ", "))
 	d.noteFindings(p, app)
 	return nil
@@ -91,20 +104,24 @@ func (p *program) forImage() (*compose.Program, error) {
 		return nil, i18n.Errorf("%s has no program in a known language; "+
 			"write a Dockerfile there, or use --form source", p.Source)
 	}
+
 	own := *p.description
 	own.Needs = nil
+
 	for _, n := range p.description.Needs {
 		if n.Schema != "" {
 			p.project.Warn(detect.SourceLine{File: n.Schema},
 				"nothing creates these tables; load the file into %s once",
 				n.Service)
 		}
+
 		if n.Local != nil && n.Local.At.File != "" { // a package has a random password
 			p.project.Warn(n.Local.At,
 				"this looks for %s on localhost, but it runs on a machine of its own; read the address from %s",
 				n.Service, n.Service.URLVariable())
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(own.Env)) {
 		if strings.HasPrefix(own.Env[name], detect.Secret) {
 			// Each instance gets its own random value, so all take that of the release, which has only one.
@@ -112,6 +129,7 @@ func (p *program) forImage() (*compose.Program, error) {
 			own.Release = cmp.Or(own.Release, "true")
 		}
 	}
+
 	return &compose.Program{Description: &own, Project: p.project, Dockerfile: p.dockerfile}, nil
 }
 
@@ -132,34 +150,41 @@ func (p *program) adapt(text string, s compose.Service, app *compose.Application
 	dir, _ := filepath.Rel(p.root(), p.dir) // both are absolute
 	dir = strings.ReplaceAll(filepath.ToSlash(dir), "$", "$$")
 	text = withKey(withoutKeys(text, image.KeyPorts, image.KeyAliases, image.KeyHostname), image.KeyBuild, dir)
+
 	prefixes := image.Lab + image.Optional
 	if p.description.KeepsDotenv || !p.generated.LabDotenv {
 		prefixes = image.Optional
 	}
+
 	text = withKey(text, image.KeyEnvFiles, prefixes+path.Join(dir, ".env"))
 	if p.dockerfile != "" && p.root() == p.model && below(p.model, p.dir) {
 		text = withKey(text, image.KeyBuildFiles, image.FilesProject)
 	}
+
 	var volumes []string
 	for _, v := range p.description.Volumes() {
 		volumes = append(volumes, identifier(p.Name)+"-"+v.Name+":"+v.Dir)
 	}
+
 	if volumes != nil {
 		text = withKey(text, image.KeyVolumes, strings.Join(volumes, ", "))
 	}
 	if p.Cron[s.Name] != "" || slices.Contains(p.tasks, s.Name) {
 		text = withKey(withoutKeys(text, load.KeyRestart), load.KeyJob, "true")
 	}
+
 	if s.Name == web && len(s.Ports) > 0 {
 		items, _ := image.ParsePorts(s.Ports[0]) // the conversion has checked it
 		published, _ := model.ParsePublishedPort(items[0])
 		p.port = published.Machine
 		text = withKey(text, image.KeyWeb, strconv.Itoa(int(p.port)))
 	}
+
 	for _, other := range app.Services {
 		variable := strings.ReplaceAll(p.component(other.Name), "-", "_")
 		text = strings.ReplaceAll(text, "{{"+other.Component+"_0_", "{{"+variable+"_0_")
 	}
+
 	return text
 }
 
@@ -180,9 +205,11 @@ func (p *program) ownCommands(text i18n.Text) i18n.Text {
 		", which is published", "", "run roboconf init --port NUMBER", "name that with EXPOSE",
 		", qui est publié", "", "lancez roboconf init --port NUMÉRO", "indiquez-le avec EXPOSE",
 	}
+
 	for _, rest := range []string{"--app", "--start", "--needs", "again", "à nouveau"} {
 		pairs = append(pairs, "roboconf init "+rest, "roboconf add app "+p.Name+" "+rest)
 	}
+
 	finished := diag.Translatable(func(lang diag.Language) string { return locale.In(lang, text) })
 	return finished.MapRaw(strings.NewReplacer(pairs...).Replace)
 }
@@ -198,6 +225,7 @@ func (d *Draft) noteFindings(p *program, app *compose.Application) {
 			d.note("%s: %s", p.place(detect.SourceLine(n.At)), p.ownCommands(n.Reason()))
 		}
 	}
+
 	if !below(gitfiles.WorkTree(p.root()), p.dir) {
 		d.note("%s is outside of the project, so the first run needs: roboconf up --trust", p.Source)
 	}
@@ -208,9 +236,11 @@ func (d *Draft) writeImage(p *program) error {
 	if err := d.update(p.Name, p.generated); err != nil {
 		return err
 	}
+
 	if err := d.exportPort(p); err != nil {
 		return err
 	}
+
 	for _, secret := range p.secrets {
 		for _, line := range p.processes {
 			c := d.graph().Component(p.component(line.name))
@@ -222,29 +252,35 @@ func (d *Draft) writeImage(p *program) error {
 				entry = "random[secret] " + secret
 				has = slices.ContainsFunc(c.Exports, named(secret))
 			}
+
 			if has {
 				continue
 			}
+
 			if err := d.apply(refactor.AddEntry(d.Model(), c, property, entry)); err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }
 
 // exportPort gives balancers the port that the recipe of the web process names now.
 func (d *Draft) exportPort(p *program) error {
 	c := d.graph().Component(p.component(web))
+
 	spec := d.Model().Images[p.component(web)]
 	if spec == nil {
 		return nil
 	}
+
 	port, _, err := image.ParseWeb(spec.Values[image.KeyWeb])
 	at := slices.IndexFunc(c.Exports, named("port"))
 	if err != nil || at < 0 || !c.Exports[at].Value.Set { // the user has taken that over
 		return nil
 	}
+
 	return d.apply([]source.Edit{{Place: c.Place(c.Exports[at].ValueSpan), With: strconv.Itoa(int(port))}}, nil)
 }
 

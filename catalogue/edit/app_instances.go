@@ -21,11 +21,13 @@ func (d *Draft) instantiateApp(p *program, added []string) error {
 	} else if have := len(d.instancesOf(p.component(web))); p.Count > 0 && p.Count != have {
 		return i18n.Errorf("%s has %d web processes already; change count: in its instances file", p.Name, have)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(p.Cron)) {
 		if !slices.Contains(added, name) {
 			return i18n.Errorf("%s is a task already; change its times in scheduler/", p.component(name))
 		}
 	}
+
 	for _, name := range added {
 		var err error
 		switch {
@@ -43,10 +45,12 @@ func (d *Draft) instantiateApp(p *program, added []string) error {
 				err = d.instantiate(machine, instanceText(p.component(name), d.freeName(machine, identifier(name)), 1))
 			}
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -55,10 +59,12 @@ func (d *Draft) instantiateWeb(p *program) error {
 	if err != nil {
 		return err
 	}
+
 	count := 1
 	if p.On != "" {
 		count = p.Count
 	}
+
 	text := instanceText(p.component(web), d.freeName(machine, web), count)
 	if p.Balancer != NoBalancer && d.hasBackends() { // a balancer would mix the requests of both
 		host := identifier(p.Name) + ".localhost"
@@ -66,6 +72,7 @@ func (d *Draft) instantiateWeb(p *program) error {
 		d.note("the balancer serves another application too, so %s gets only the requests for its host, %s",
 			p.Name, host)
 	}
+
 	return d.instantiate(machine, text)
 }
 
@@ -86,25 +93,32 @@ func (d *Draft) appMachine(p *program, process string, count int) (string, error
 	} else if process != web {
 		process = "work"
 	}
+
 	if p.On != "" {
 		return d.chosenMachine(p, holds)
 	}
+
 	component, err := d.machineType([]string{holds})
 	if err != nil {
 		return "", err
 	}
+
 	name := identifier(p.Name + "-" + process)
 	if i := model.Find(d.Model().App.Instances, "/"+name); i != nil && i.Component == component {
 		return "/" + name, nil
 	}
+
 	before := d.instancesOf(component)
+
 	if err := d.instantiate("", instanceText(component, d.freeName("", name), count)); err != nil {
 		return "", err
 	}
+
 	after := d.instancesOf(component)
 	if at := slices.IndexFunc(after, func(path string) bool { return !slices.Contains(before, path) }); at >= 0 {
 		return after[at], nil
 	}
+
 	return "", i18n.Errorf("the machine %s cannot be added: %w", name, d.verify())
 }
 
@@ -114,6 +128,7 @@ func (d *Draft) chosenMachine(p *program, holds string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	g := d.graph()
 	other := slices.IndexFunc(machine.Children, func(i *model.Instance) bool {
 		return !isA(g, g.Component(i.Component), p.Name)
@@ -127,6 +142,7 @@ func (d *Draft) chosenMachine(p *program, holds string) (string, error) {
 		return "", i18n.Errorf("the web processes of an image have one port, so they cannot share a machine; " +
 			"leave out --on or --count, or use --form source")
 	}
+
 	return on, d.allow(g.Component(machine.Component), []string{holds})
 }
 
@@ -166,11 +182,13 @@ func (d *Draft) schedule(p *program, process string) error {
 		name = d.freeName(machine, name)
 		created = machine + "/" + name
 	}
+
 	create += "create " + p.component(process) + " as " + name + " under " + machine
 	parts := strings.NewReplacer("PATH", created, "CREATE", create, "TASK", machine+"/"+name)
 	d.create(script, parts.Replace(taskCommand))
 	d.create(job, fmt.Sprintf("job-name = %[1]s\ncommand-file-name = %[1]s\ncron = %[2]s\n", command, p.Cron[process]))
 	d.note("%s runs at %s, and with: roboconf run %s", process, p.Cron[process], command)
+
 	return nil
 }
 

@@ -17,6 +17,7 @@ func (d *Draft) setPort(host string) error {
 	if _, _, ok := model.ParsePortRange(host); !ok {
 		return i18n.Errorf("%q is no port; write a number up to 65535, or a range such as 8080-8179", host)
 	}
+
 	for path, machine := range model.Walk(d.Model().App.Instances) {
 		if !slices.ContainsFunc(machine.Children, func(i *model.Instance) bool {
 			c := d.graph().Component(i.Component)
@@ -24,6 +25,7 @@ func (d *Draft) setPort(host string) error {
 		}) {
 			continue
 		}
+
 		for _, key := range []string{"machine.ports", model.DockerPorts} {
 			ports := items(machine.Data[key])
 			for k, item := range ports {
@@ -35,6 +37,7 @@ func (d *Draft) setPort(host string) error {
 			}
 		}
 	}
+
 	return i18n.Errorf("the port %s is for a balancer, but none publishes a port; "+
 		"write data.machine.ports in the instance of the machine", host)
 }

@@ -87,6 +87,7 @@ func (p *program) place(at detect.SourceLine) string {
 func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) {
 	p = &program{App: a, previous: d.formOf(a.Name), debian: d.debian()}
 	p.Cron = map[string]string{}
+
 	p.components = map[string]string{}
 	maps.Copy(p.Cron, a.Cron)
 	for name, component := range d.processesOf(p.Name) {
@@ -95,9 +96,11 @@ func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) 
 			p.tasks = append(p.tasks, name)
 		}
 	}
+
 	if err := d.findSource(p); err != nil {
 		return nil, err
 	}
+
 	if p.previous == ImageForm && p.Form != SourceForm {
 		last, err := readGenerated(d.files, p.Name)
 		if err != nil {
@@ -107,19 +110,24 @@ func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) 
 		p.Program = cmp.Or(p.Program, last.Program)
 		p.debian = detect.DebianOf(joined(last.Dockerfile))
 	}
+
 	if p.hasFile(procfile) {
 		p.processes, err = readProcfile(p.fsys, p.Source)
 	} else {
 		err = misnamedProcfile(p.fsys, p.Source)
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	d.describe(ctx, p)
 	p.Form = p.chooseForm()
+
 	if err := p.checkForm(); err != nil {
 		return nil, err
 	}
+
 	switch {
 	case p.Form == ImageForm:
 		err = d.convert(ctx, p)
@@ -128,13 +136,17 @@ func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) 
 	default:
 		d.note("%s: %s", path.Join(p.Source, procfile), strings.Join(p.names(), ", "))
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	d.noteForm(p)
+
 	if p.previous == "" && (p.Form == SourceForm || p.dockerfile == "") {
 		d.ignoreLocal(p)
 	}
+
 	return p, nil
 }
 
@@ -151,6 +163,7 @@ func (d *Draft) describe(ctx context.Context, p *program) {
 	if inner, err := filepath.Rel(p.dir, p.model); err == nil && inner != "." && filepath.IsLocal(inner) {
 		without = append(without, filepath.ToSlash(inner))
 	}
+
 	files, err := gitfiles.Query{Dir: p.dir, Without: without}.Files(ctx)
 	var names []string
 	for _, f := range files {
@@ -158,10 +171,12 @@ func (d *Draft) describe(ctx context.Context, p *program) {
 			names = append(names, f.Name)
 		}
 	}
+
 	p.project = detect.NewProject(p.fsys, names, detect.Choices{Start: p.Start, App: p.Program, Debian: p.debian})
 	if err == nil {
 		p.description, err = detect.Describe(all.Languages(), p.project)
 	}
+
 	if err != nil {
 		p.description = nil
 	}
@@ -178,13 +193,16 @@ func (p *program) checkOptions() error {
 		if !slices.Contains(tasks, name) {
 			return i18n.Errorf("%s has no task %s that could run at certain times%s", file, name, choices(name, tasks))
 		}
+
 		if _, err := cron.Parse(p.Cron[name], ""); err != nil {
 			return i18n.Errorf("the times of %s: %w", name, err)
 		}
 	}
+
 	if p.Count > 1 && !p.has(web) {
 		return i18n.Errorf("the count is that of web processes, and %s has no line web", file)
 	}
+
 	return nil
 }
 
@@ -194,36 +212,44 @@ func (d *Draft) findSource(p *program) (err error) {
 	if err != nil {
 		return err
 	}
+
 	from := filepath.FromSlash(cmp.Or(p.Source, d.Sources()[p.Name], d.UsualSource()))
 	if from == "" {
 		return i18n.Errorf("the application has no Procfile and no program, also not in src; " +
 			"name its folder with --source")
 	}
+
 	if !filepath.IsAbs(from) {
 		from = filepath.Join(p.model, from)
 	}
+
 	info, err := os.Stat(from)
 	if err != nil {
 		return i18n.Errorf("there is no folder %s", from)
 	} else if !info.IsDir() { // such as its Procfile
 		from = filepath.Dir(from)
 	}
+
 	p.dir, err = resolved(from)
 	if err != nil {
 		return err
 	}
+
 	inside, err := filepath.Rel(p.model, p.dir)
 	if err != nil {
 		return err
 	}
+
 	p.Source = filepath.ToSlash(inside)
 	p.fsys = os.DirFS(p.dir)
 	if first, _, _ := strings.Cut(p.Source, "/"); load.OutsideSource(first) {
 		return i18n.Errorf("%s belongs to the model; move the source to a folder of its own, such as src", first)
 	}
+
 	if name := compose.FindDockerfile(p.dir); name != "" {
 		p.dockerfile = filepath.Join(p.dir, name)
 	}
+
 	return nil
 }
 
@@ -236,6 +262,7 @@ func (d *Draft) UsualSource() string {
 			return dir
 		}
 	}
+
 	for _, weak := range []bool{false, true} {
 		for _, dir := range []string{".", "src"} {
 			found := cmp.Or(compose.FindDockerfile(filepath.Join(d.dir, dir)), findManifest(in(dir), weak))
@@ -244,6 +271,7 @@ func (d *Draft) UsualSource() string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -273,11 +301,13 @@ func findManifest(fsys fs.FS, weak bool) string {
 			p.Files = append(p.Files, e.Name())
 		}
 	}
+
 	for _, l := range all.Languages() {
 		if found := p.Glob(l.Manifests...); len(found) > 0 && l.Weak == weak {
 			return found[0]
 		}
 	}
+
 	return ""
 }
 

@@ -27,6 +27,7 @@ func (d *Draft) balancerMachine(among func(component string) bool) *model.Instan
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -55,19 +56,23 @@ func (d *Draft) moveReleases(leaving []string) error {
 	if from == nil {
 		return nil
 	}
+
 	for _, i := range from.Children {
 		c := d.graph().Component(i.Component)
 		if c == nil {
 			continue
 		}
+
 		p := &program{App: App{Name: c.Extends.Name, Form: d.formOf(c.Extends.Name)}}
 		if p.Form != SourceForm || c.Name != p.component(release) {
 			continue
 		}
+
 		if err := d.moveRelease(p, from, "/"+from.Name+"/"+i.Name); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -76,16 +81,20 @@ func (d *Draft) moveRelease(p *program, from *model.Instance, job string) error 
 	if err == nil {
 		err = d.apply(refactor.Delete(d.Model(), job))
 	}
+
 	if err == nil {
 		err = d.apply(refactor.RemoveEntries(d.Model(), d.graph().Component(from.Component),
 			"children", []string{p.component(release)}))
 	}
+
 	if err != nil {
 		return err
 	}
+
 	machine, err := d.appMachine(p, release, 1)
 	if err != nil {
 		return err
 	}
+
 	return d.instantiate(machine, text)
 }

@@ -29,6 +29,7 @@ func (d *Draft) writeSettings(p *program) {
 	} else if p.hasFile(".env") && properties.Parse(text).Value(image.KeyEnvFiles) == "" {
 		d.note("to give the lab the variables of .env, write %s = %s into %s", image.KeyEnvFiles, labDotenv, file)
 	}
+
 	have := d.declaredPackages(p.Name)
 	all := slices.Concat(have, p.runtimePackages(), p.aptPackages(), p.Packages)
 	slices.Sort(all)
@@ -36,6 +37,7 @@ func (d *Draft) writeSettings(p *program) {
 	if len(all) > len(have) {
 		text = withKey(text, load.KeyPackages, strings.Join(all, ", "))
 	}
+
 	d.setText(file, text)
 }
 
@@ -67,15 +69,18 @@ func (p *program) runtimePackages() (list []string) {
 	for _, line := range p.processes {
 		list = append(list, packagesFor(line.command)...)
 	}
+
 	for _, r := range runtimes {
 		if slices.ContainsFunc(strings.Fields(r.files), p.hasFile) {
 			list = append(list, strings.Fields(r.packages)...)
 		}
 	}
+
 	if list == nil && p.previous != SourceForm && p.description != nil { // a script may call the runtime
 		fallback := p.description.Stages[0].Fallback
 		return fallback[:min(1, len(fallback))]
 	}
+
 	return list
 }
 
@@ -105,10 +110,12 @@ func (p *program) buildScript() string {
 		if err != nil || !info.Mode().IsRegular() {
 			continue
 		}
+
 		if text := p.text(name); info.Mode()&0o111 != 0 || strings.HasPrefix(text, "#!") {
 			return text
 		}
 	}
+
 	return ""
 }
 
@@ -126,10 +133,12 @@ func (d *Draft) ignoreLocal(p *program) {
 		d.create(file, localIgnores) {
 		return
 	}
+
 	for _, pattern := range local {
 		if pattern == ".env" { // its recipes get labDotenv
 			continue
 		}
+
 		if p.project.Has(pattern) || p.project.HasDir(strings.TrimSuffix(pattern, "/")) {
 			d.note("machines get %s; to keep it from them, list it in %s", path.Join(p.Source, pattern), file)
 		}

@@ -64,6 +64,7 @@ func TestTheSourceFormIsChosenWhereItWorks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := withFlask(t, test.files...)
 			said := p.change(p.addApp(test.app))
+
 			if test.want == ImageForm {
 				p.contains(said, "needs containers", "--form source")
 				p.lacks("packages/app")
@@ -72,6 +73,7 @@ func TestTheSourceFormIsChosenWhereItWorks(t *testing.T) {
 				}
 				return
 			}
+
 			p.has("graph/Shop/recipe.properties", "source = .", "source.files = git")
 			p.lacks(dockerfile, "packages/postgresql")
 		})
@@ -90,6 +92,7 @@ func TestAProgramWithoutAManifestGetsItsRuntimeFromDebian(t *testing.T) {
 		p.contains(p.change(p.addApp(App{})), "!nothing installs")
 		p.has("graph/Shop/recipe.properties", "packages = "+want)
 	}
+
 	p := newProject(t)
 	p.write("Procfile", "web: gunicorn app:app\n", "app.py", flaskApp)
 	p.contains(p.change(p.addApp(App{})), "built as an image")
@@ -142,6 +145,7 @@ func TestAnImageFollowsItsProgramAndKeepsEdits(t *testing.T) {
 	if reason := Outdated(t.Context(), p.dir); reason != "" {
 		t.Errorf("after edits of the model: %s", reason)
 	}
+
 	p.write(".python-version", "3.13\n", "Procfile", "web: gunicorn app:app\nrelease: python app.py\n")
 	p.contains(Outdated(t.Context(), p.dir).String(), "roboconf add app Shop")
 	p.contains(p.change(p.addApp(App{})), "to add it: roboconf add postgresql --for Shop")
@@ -226,6 +230,7 @@ func TestPathsOfAnImageStartAboveAFolderRoboconf(t *testing.T) {
 	if err := os.Rename(p.dir, model); err != nil {
 		t.Fatal(err)
 	}
+
 	p.dir = model
 	p.write("../api/app.py", flaskApp, "../api/requirements.txt", "flask\n")
 	p.refuses(p.addApp(App{}), "name its folder with --source")

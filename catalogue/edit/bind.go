@@ -34,30 +34,37 @@ func (d *Draft) bindAll(
 	if c == nil {
 		return i18n.Errorf("the example of %s has a binding whose component is missing", p.Name)
 	}
+
 	b := binder{Draft: d, example: example, server: server}
 	for _, f := range catalogue.ServiceFacets(g, c) {
 		b.prefixes = append(b.prefixes, f.Name)
 	}
+
 	if at := slices.Index(b.prefixes, facet); at > 0 {
 		b.prefixes[0], b.prefixes[at] = facet, b.prefixes[0]
 	}
+
 	b.prefixes = append(b.prefixes, c.Name)
+
 	if len(consumers) == 0 {
 		consumers = b.waiting()
 		if len(consumers) == 0 {
 			d.note("to give a component a binding there: roboconf add %s --for COMPONENT", p.Name)
 		}
 	}
+
 	for _, name := range consumers {
 		if err := b.bind(name); err != nil {
 			return err
 		}
+
 		if _, ok := d.export(c.Name, "url"); ok {
 			for _, component := range d.writtenImages(name) {
 				b.giveURL(component, p.Name)
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -82,11 +89,13 @@ func (b binder) giveURL(component, packageName string) {
 	if at < 0 { // the user has chosen other variables
 		return
 	}
+
 	prefix := imports[at].Prefix
 	variable := variableOf(packageName, "URL")
 	if kind, err := detect.ServiceNamed(packageName); err == nil {
 		variable = kind.URLVariable()
 	}
+
 	spec := b.Model().Images[component]
 	key := image.KeyEnv + variable
 	if value := spec.Values[key]; value == "" {
@@ -124,17 +133,20 @@ func (b binder) providers(c *model.Component) (paths []string) {
 			return !slices.ContainsFunc(g.Imports(c), func(i model.Import) bool { return i.Prefix == p })
 		})
 	}
+
 	for path, i := range model.Walk(b.Model().App.Instances) {
 		provider := g.Component(i.Component)
 		if provider == nil ||
 			!slices.ContainsFunc(prefixes, func(p string) bool { return bind.Publishes(g, provider, p) }) {
 			continue
 		}
+
 		consumers := b.consumersOf(path)
 		if len(consumers) == 0 || slices.ContainsFunc(consumers, func(name string) bool { return isA(g, c, name) }) {
 			paths = append(paths, path)
 		}
 	}
+
 	return paths
 }
 
@@ -155,12 +167,14 @@ func (d *Draft) consumer(name string) (*model.Component, error) {
 	if c := g.Component(name); c != nil && !g.IsMachine(c) {
 		return c, nil
 	}
+
 	var known []string
 	for _, c := range g.Components() {
 		if !g.IsMachine(c) && d.Model().PackageOf(c.File) == nil {
 			known = append(known, c.Name)
 		}
 	}
+
 	return nil, i18n.Errorf("there is no software component %s%s", name, choices(name, known))
 }
 
@@ -170,32 +184,40 @@ func (b binder) bind(name string) error {
 	if err != nil {
 		return err
 	}
+
 	if err := b.unbindSubs(c); err != nil {
 		return err
 	}
+
 	for _, path := range b.providers(b.graph().Component(name)) {
 		if model.Parent(path) == b.server {
 			b.note("%s has the binding %s already", name, path)
 			return b.addImport(name)
 		}
+
 		if err := b.unbind(path, b.graph().Component(name)); err != nil {
 			return err
 		}
 	}
+
 	i := b.example.Instance(b.example.Binding)
 	instance := b.freeName(b.server, identifier(name))
+
 	edits, err := refactor.SetProperty(b.example.Result, b.example.Binding, catalogue.KeyFor, name)
 	if err != nil {
 		return err
 	}
+
 	renamed := b.example.With(append(edits, source.Edit{Place: i.Place(i.NameSpan), With: instance}))
 	text, err := refactor.Text(renamed.Result, model.Parent(b.example.Binding)+"/"+instance)
 	if err == nil {
 		err = b.instantiate(b.server, text)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	b.note("%s gets %s from %s/%s", name, b.prefixes[0], b.server, instance)
 	return b.addImport(name)
 }
@@ -208,11 +230,13 @@ func (b binder) unbindSubs(c *model.Component) error {
 			if slices.Contains(inherited, path) || !slices.Contains(b.consumersOf(path), sub.Name) {
 				continue
 			}
+
 			if err := b.unbind(path, b.graph().Component(sub.Name)); err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -227,6 +251,7 @@ func (b binder) addImport(name string) error {
 // unbind takes a consumer from the binding at a path, and deletes that if it was the only one.
 func (b binder) unbind(path string, c *model.Component) error {
 	g := b.graph()
+
 	consumers := b.consumersOf(path)
 	provider := g.Component(model.Find(b.Model().App.Instances, path).Component)
 	used := slices.DeleteFunc(bind.Needs(g, c), func(n bind.Need) bool {
@@ -244,13 +269,17 @@ func (b binder) unbind(path string, c *model.Component) error {
 		return i18n.Errorf("%s gets %s from %s, which is for %s; name that type instead",
 			c.Name, b.prefixes[0], path, strings.Join(consumers, ", "))
 	}
+
 	b.caution("%s leaves %s; its data stay there, and are not copied", c.Name, path)
+
 	if others := slices.DeleteFunc(consumers, func(name string) bool { return name == c.Name }); len(others) > 0 {
 		return b.apply(refactor.SetProperty(b.Model(), path, catalogue.KeyFor, strings.Join(others, ", ")))
 	}
+
 	owner := b.Model().PackageOf(provider.File)
 	if owner != nil && len(b.instancesOf(provider.Name)) == 1 {
 		b.note("%s has no consumer left; to remove it: roboconf packages remove %[1]s", owner.Name)
 	}
+
 	return b.apply(refactor.Delete(b.Model(), path))
 }

@@ -49,15 +49,18 @@ func (d *Draft) Finish() (*Change, error) {
 	if err := d.updateImages(); err != nil {
 		return nil, err
 	}
+
 	if err := d.verify(); err != nil {
 		return nil, err
 	}
+
 	c := &Change{Notes: d.notes, Cautions: d.cautions, Title: d.title, Subject: d.subject, Code: d.code, dir: d.dir}
 	for _, p := range slices.Concat(d.before.Packages, d.Model().Packages) {
 		if d.before.Package(p.Name) == nil || d.Model().Package(p.Name) == nil {
 			c.whole = append(c.whole, p.Dir)
 		}
 	}
+
 	names := slices.AppendSeq(slices.Collect(maps.Keys(d.files.written)), maps.Keys(d.files.deleted))
 	slices.Sort(names)
 	for _, name := range names {
@@ -67,17 +70,21 @@ func (d *Draft) Finish() (*Change, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		if info, err := fs.Stat(d.files.base, name); err == nil {
 			f.oldMode = info.Mode().Perm()
 		}
+
 		if w := d.files.written[name]; w != nil {
 			f.New = append([]byte{}, w.Data...)
 			f.Mode = w.Mode
 		}
+
 		if !same(f.Old, f.New) {
 			c.Files = append(c.Files, f)
 		}
 	}
+
 	return c, nil
 }
 
@@ -107,14 +114,18 @@ func (c *Change) Diff() string {
 			for n < len(rest) && rest[n].in(c.whole[at]) {
 				n++
 			}
+
 			sign := "+++"
 			if rest[0].New == nil {
 				sign = "---"
 			}
+
 			out.WriteString(locale.In(c.language, "%s %s/: %d files\n", sign, c.whole[at], n))
 		}
+
 		rest = rest[n:]
 	}
+
 	return out.String()
 }
 
@@ -123,21 +134,25 @@ func (f File) in(dir string) bool { return strings.HasPrefix(f.Name, dir+"/") }
 func (f File) diff(out *strings.Builder, lang diag.Language) {
 	from := "a/" + f.Name
 	to := "b/" + f.Name
+
 	if f.Old == nil {
 		from = "/dev/null"
 	}
 	if f.New == nil {
 		to = "/dev/null"
 	}
+
 	if path.Base(f.Name) == path.Base(generatedFile("")) { // it repeats the other files
 		out.WriteString(locale.In(lang, "Files %s and %s differ\n", from, to))
 		return
 	}
+
 	before, oldForm := textfile.Decode(f.Old)
 	after, newForm := textfile.Decode(f.New)
 	if !oldForm.Readable() || !newForm.Readable() {
 		out.WriteString(locale.In(lang, "Binary files %s and %s differ\n", from, to))
 		return
 	}
+
 	fmt.Fprintf(out, "--- %s\n+++ %s\n%s", from, to, strings.ReplaceAll(text.Unified(before, after), "\r\n", "\n"))
 }

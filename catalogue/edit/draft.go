@@ -66,13 +66,16 @@ func OpenFS(dir string, fsys fs.FS) (*Draft, error) {
 		}
 		return nil, i18n.Errorf("%s is no application; create one with: roboconf new NAME", dir)
 	}
+
 	if d.before.Broken || d.before.Unsettled {
 		return nil, i18n.Errorf("the files have mistakes; correct them first:\n%s", describe(severe(d.problems)))
 	}
+
 	text, _, err := textfile.Read(d.files, packages.LockFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	d.lock, err = packages.ParseLock(text)
 	return d, err
 }
@@ -116,6 +119,7 @@ func (d *Draft) setText(name, text string) {
 	if info, err := d.files.Stat(name); err == nil {
 		mode = info.Mode().Perm()
 	}
+
 	_, form, _ := textfile.Read(d.files, name) // a new file is UTF-8
 	data, _ := form.Encode(text)
 	d.files.write(name, data, mode)
@@ -136,11 +140,13 @@ func (d *Draft) apply(edits []source.Edit, err error) error {
 	if err != nil || len(edits) == 0 {
 		return err
 	}
+
 	name := edits[0].Place.File
 	if p := d.Model().PackageOf(name); p != nil {
 		return i18n.Errorf("that would change %s of the package %s; extend its component, and name that one",
 			name, p.Name)
 	}
+
 	d.setText(name, source.Apply(d.text(name), edits))
 	return nil
 }
@@ -155,9 +161,11 @@ func (d *Draft) instantiate(parent, text string) error {
 	if parent != "" {
 		return d.apply(refactor.Put(d.Model(), parent, text))
 	}
+
 	if d.Model().App.Descriptor.InstanceEntry == "" {
 		d.setText(descriptorFile, withKey(d.text(descriptorFile), load.KeyInstanceEntry, "main.instances"))
 	}
+
 	file := path.Join("instances", d.Model().App.Descriptor.InstanceEntry)
 	return d.apply(refactor.Append(d.Model(), file, text), nil)
 }
@@ -168,6 +176,7 @@ func withKey(text, key, value string) string {
 	if e, there := f.Find(key); there {
 		return text[:e.ValueSpan.Start] + value + text[e.ValueSpan.End:]
 	}
+
 	at, line := f.Room(key, value)
 	return text[:at] + line + text[at:]
 }

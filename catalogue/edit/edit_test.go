@@ -31,22 +31,26 @@ func newProject(t *testing.T) project {
 		graphFile, "VM {\n\tinstaller: target;\n}\n",
 		"graph/VM/target.properties", "id = shop-docker\nname = Containers\nhandler = docker\ndocker.debian = 13\n",
 	)
+
 	for _, name := range []string{"instances", "commands", "rules.autonomic", "probes"} {
 		if err := os.Mkdir(filepath.Join(p.dir, name), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	return p
 }
 
 // write writes files: each name is followed by its text.
 func (p project) write(pairs ...string) {
 	p.Helper()
+
 	for i := 0; i < len(pairs); i += 2 {
 		name := filepath.Join(p.dir, pairs[i])
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 			p.Fatal(err)
 		}
+
 		if err := os.WriteFile(name, []byte(pairs[i+1]), 0o644); err != nil {
 			p.Fatal(err)
 		}
@@ -59,6 +63,7 @@ func (p project) publish(folder, name, version, requires string, pairs ...string
 	if requires != "" {
 		manifest += "requires = " + requires + "\n"
 	}
+
 	project{p.T, filepath.Join(p.dir, "..", folder)}.write(append(pairs, "package.properties", manifest)...)
 	return catalogue.Ref{Kind: catalogue.FromFolder, Location: "../" + folder}
 }
@@ -77,6 +82,7 @@ func (p project) files() map[string]string {
 	if err != nil {
 		p.Fatal(err)
 	}
+
 	return all
 }
 
@@ -85,9 +91,11 @@ func (p project) draft(do func(*Draft) error) (*Change, error) {
 	if err == nil {
 		err = do(d)
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	return d.Finish()
 }
 
@@ -98,15 +106,18 @@ func (p project) change(do func(*Draft) error) string {
 	if err == nil {
 		err = c.Write(p.Context())
 	}
+
 	if err != nil {
 		p.Fatal(err)
 	}
+
 	_, problems := check.Dir(os.DirFS(p.dir), load.Options{})
 	for _, problem := range problems {
 		if problem.Level() != diag.Hint && problem.Code != diag.PEmptyFile {
 			p.Errorf("%s %s", problem.Code, describe([]diag.Problem{problem}))
 		}
 	}
+
 	return strings.Join(i18n.Strings(append(c.Notes, c.Cautions...)), "\n")
 }
 
@@ -114,11 +125,14 @@ func (p project) change(do func(*Draft) error) string {
 func (p project) refuses(do func(*Draft) error, want ...string) {
 	p.Helper()
 	before := p.files()
+
 	_, err := p.draft(do)
 	if err == nil {
 		p.Fatalf("no error, want %q", want)
 	}
+
 	p.contains(err.Error(), want...)
+
 	if !maps.Equal(before, p.files()) {
 		p.Error("the folder has changed")
 	}

@@ -26,6 +26,7 @@ type files struct {
 
 func newFiles(base fs.FS) *files {
 	f := &files{base: base, written: fstest.MapFS{}, deleted: map[string]bool{}}
+
 	// the loader reports what it cannot read
 	_ = fs.WalkDir(base, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
@@ -35,8 +36,10 @@ func newFiles(base fs.FS) *files {
 		case !textfile.IsHidden(d.Name()) && !d.IsDir():
 			f.listed = append(f.listed, name)
 		}
+
 		return nil
 	})
+
 	return f
 }
 
@@ -50,6 +53,7 @@ func (f *files) List(string, string) []string {
 			all = append(all, name)
 		}
 	}
+
 	return all
 }
 
@@ -60,10 +64,12 @@ func (f *files) Open(name string) (fs.File, error) {
 	if f.deleted[name] {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
+
 	file, err := f.base.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return f.written.Open(name) // a new folder
 	}
+
 	return file, err
 }
 
@@ -82,6 +88,7 @@ func (f *files) ReadDir(dir string) ([]fs.DirEntry, error) {
 	if err != nil && missing != nil {
 		return nil, err
 	}
+
 	for _, e := range old {
 		name := path.Join(dir, e.Name())
 		if !f.deleted[name] &&
@@ -89,6 +96,7 @@ func (f *files) ReadDir(dir string) ([]fs.DirEntry, error) {
 			list = append(list, e)
 		}
 	}
+
 	slices.SortFunc(list, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
 	return list, nil
 }
@@ -124,14 +132,17 @@ func (f *files) move(m source.Move) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
+
 		info, err := d.Info()
 		to := m.To + name[len(m.From):]
 		if err != nil || !info.Mode().IsRegular() || f.exists(to) {
 			return i18n.Errorf("%s cannot be moved to %s; rename it in the text, with F2", name, to)
 		}
+
 		data, err := fs.ReadFile(f, name)
 		f.write(to, data, info.Mode().Perm())
 		f.remove(name)
+
 		return err
 	})
 }

@@ -32,11 +32,13 @@ func List(d *Draft) (list []Entry) {
 			list = append(list, d.entry(have.Manifest))
 		}
 	}
+
 	for _, p := range catalogue.Builtin() {
 		if d == nil || d.Model().Package(p.Name) == nil {
 			list = append(list, entryOf(p))
 		}
 	}
+
 	return list
 }
 
@@ -45,10 +47,12 @@ func (d *Draft) entry(m packages.Manifest) Entry {
 	if p, err := d.Package(m.Name); err == nil { // check reports what is wrong with it
 		e = entryOf(p)
 	}
+
 	l, locked := d.lock.Find(m.Name)
 	e.Added, e.Source, e.Commit, e.Edited = true, l.Source, l.Commit, locked && d.Edited(l)
 	if p := catalogue.Find(m.Name); p != nil && l.Source == packages.Builtin && p.Version.Compare(m.Version) > 0 {
 		e.Newer = p.Version.String()
 	}
+
 	return e
 }

@@ -29,10 +29,12 @@ func (d *Draft) machineTypeOn(general func() (string, error), children []string)
 	if c := d.graph().Component(name); c != nil && d.graph().IsMachine(c) {
 		return name, d.allow(c, children)
 	}
+
 	super, err := general()
 	if err != nil {
 		return "", err
 	}
+
 	name = d.freeType(name)
 	return name, d.declare("%s {\n\textends: %s;\n\tchildren: %s;\n}\n", name, super, strings.Join(children, ", "))
 }
@@ -57,6 +59,7 @@ func (d *Draft) generalMachine() (string, error) {
 			return c.Name, nil
 		}
 	}
+
 	return d.declareGeneral("")
 }
 
@@ -67,23 +70,27 @@ func (d *Draft) plainMachine() (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	g := d.graph()
 	target := d.targetOf(name)
 	files, _ := fs.Glob(d.files, path.Join("graph", name, "*.properties")) // names have no patterns
 	if d.isPlain(g.Component(name)) || len(files) > 1 || (len(files) == 1 && target["handler"] != "docker") {
 		return name, nil
 	}
+
 	for _, c := range g.Roots() {
 		if g.IsMachine(c) && c.Extends.Name == "" && d.isPlain(c) && d.targetOf(c.Name)["handler"] == "docker" {
 			return c.Name, nil
 		}
 	}
+
 	more := ""
 	for _, key := range slices.Sorted(maps.Keys(target)) {
 		if !slices.Contains([]string{"id", "name", "description", "handler", debian.Key, model.DockerPackages}, key) {
 			more += key + " = " + strings.NewReplacer(`\`, `\\`, "\n", `\n`).Replace(target[key]) + "\n"
 		}
 	}
+
 	return d.declareGeneral(more)
 }
 
@@ -117,9 +124,11 @@ func (d *Draft) removeGeneral() error {
 		len(d.graph().Subs(c))+len(c.Children)+len(d.instancesOf(c.Name)) > 0 {
 		return nil
 	}
+
 	err := d.apply(refactor.DeleteComponent(d.Model(), c))
 	d.files.remove(target)
 	d.loaded = nil
+
 	return err
 }
 
@@ -157,10 +166,12 @@ func (d *Draft) allow(parent *model.Component, children []string) error {
 		if g.MayContain(parent, g.Component(child)) {
 			continue
 		}
+
 		if err := d.apply(refactor.AddEntry(d.Model(), parent, "children", child)); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -173,14 +184,17 @@ func (d *Draft) machineAt(at string) (string, *model.Instance, error) {
 			machines = append(machines, path)
 		}
 	}
+
 	if !slices.Contains(machines, at) {
 		return "", nil, i18n.Errorf("there is no machine %s%s", at, choices(at, machines))
 	}
+
 	i := model.Find(d.Model().App.Instances, at)
 	if i.Count > 1 {
 		return "", nil, i18n.Errorf("%s is one of %d copies, which would all get it; choose another machine",
 			at, i.Count)
 	}
+
 	return at, i, nil
 }
 
@@ -189,9 +203,11 @@ func choices(word string, known []string) i18n.Text {
 	if alike := near.Names(word, known); len(alike) > 0 {
 		return i18n.Textf("; did you mean %s?", i18n.Join(" or ", i18n.RawAll(alike)...))
 	}
+
 	if len(known) == 0 || len(known) > 12 {
 		return ""
 	}
+
 	return i18n.Textf("; choose one of %s", strings.Join(known, ", "))
 }
 
@@ -201,6 +217,7 @@ func (d *Draft) freeName(parent, request string) string {
 	if parent != "" {
 		siblings = model.Find(siblings, parent).Children
 	}
+
 	return model.FreeName(request, func(name string) bool {
 		return slices.ContainsFunc(siblings, func(i *model.Instance) bool {
 			return strings.EqualFold(i.Name, name) || (i.Count > 1 && strings.TrimRight(i.Name, "0123456789") == name)
@@ -218,6 +235,7 @@ func (d *Draft) freePorts(list string) string {
 			used[p.Host] = true
 		}
 	}
+
 	for _, spec := range d.Model().Images { // any order: it is a set
 		for _, text := range spec.List(image.KeyPorts) {
 			published, _ := image.ParsePorts(text) // check reports a wrong one
@@ -227,6 +245,7 @@ func (d *Draft) freePorts(list string) string {
 			}
 		}
 	}
+
 	ports := items(list)
 	for k, item := range ports {
 		p, _ := model.ParsePublishedPort(item)
@@ -234,11 +253,14 @@ func (d *Draft) freePorts(list string) string {
 		for host != 0 && used[host] {
 			host++
 		}
+
 		used[host] = true
+
 		if host != 0 && p.HostLast == 0 {
 			ports[k] = withHostPort(item, compose.PortsFrom(host))
 		}
 	}
+
 	return strings.Join(ports, ", ")
 }
 

@@ -23,17 +23,22 @@ func parseProcfile(file, text string) (list []process, err error) {
 			return nil, i18n.Errorf("%s:%d is no process; write NAME: COMMAND, such as web: python3 app.py",
 				file, e.Line)
 		}
+
 		if slices.ContainsFunc(list, func(p process) bool { return strings.EqualFold(camel(p.name), camel(e.Name)) }) {
 			return nil, i18n.Errorf("%s:%d: the process %s is there already", file, e.Line, e.Name)
 		}
+
 		if lower := strings.ToLower(e.Name); e.Name != lower && (lower == web || lower == release) {
 			return nil, i18n.Errorf("%s:%d: write %s in small letters", file, e.Line, e.Name)
 		}
+
 		list = append(list, process{e.Name, e.Command})
 	}
+
 	if len(list) == 0 {
 		return nil, i18n.Errorf("%s has no process; write one, such as web: python3 app.py", file)
 	}
+
 	return list, nil
 }
 
@@ -49,6 +54,7 @@ func camel(name string) string {
 // readProcfile returns the lines of the Procfile of a folder. dir is its name in errors.
 func readProcfile(fsys fs.FS, dir string) ([]process, error) {
 	file := path.Join(dir, procfile)
+
 	text, form, err := textfile.Read(fsys, procfile)
 	if err != nil {
 		return nil, i18n.Errorf("read %s: %w", file, err)
@@ -56,6 +62,7 @@ func readProcfile(fsys fs.FS, dir string) ([]process, error) {
 	if form.OldMac || (form.Encoding != textfile.UTF8 && form.Encoding != textfile.Windows1252) {
 		return nil, i18n.Errorf("a shell cannot read %s; save it as UTF-8 with usual line ends", file)
 	}
+
 	return parseProcfile(file, text)
 }
 

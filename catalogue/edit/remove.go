@@ -17,12 +17,15 @@ import (
 func (d *Draft) Remove(name string) error {
 	p := d.Model().Package(name)
 	before := d.Model().App
+
 	if _, err := d.locked(name); err != nil {
 		return err
 	}
+
 	if by := d.requiredBy(name, name); by != "" {
 		return i18n.Errorf("the application needs %s%s; remove that one first", name, by)
 	}
+
 	if p != nil {
 		var own []string
 		for _, c := range d.graph().Components() {
@@ -30,29 +33,38 @@ func (d *Draft) Remove(name string) error {
 				own = append(own, c.Name)
 			}
 		}
+
 		for _, file := range d.copiedScripts(p.Dir) {
 			d.files.remove(file)
 		}
+
 		d.loaded = nil
+
 		if err := d.moveReleases(own); err != nil {
 			return err
 		}
+
 		if err := d.removeImports(own); err != nil {
 			return err
 		}
+
 		if err := d.removeInstances(own); err != nil {
 			return err
 		}
+
 		if err := d.removeChildren(own); err != nil {
 			return err
 		}
 	}
+
 	d.files.removeAll(path.Join(packages.Dir, name))
 	d.setLock(d.lock.Without(name))
 	d.disableRolloutLines(before)
+
 	if len(d.Model().App.Instances) == 0 { // the graph keeps a type of machines
 		return nil
 	}
+
 	return d.removeGeneral()
 }
 
@@ -79,10 +91,12 @@ func (d *Draft) removeProcesses(p *program) error {
 		default:
 			continue
 		}
+
 		if err := d.removeProcess(p.Name, name, component); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -93,6 +107,7 @@ func (d *Draft) removeProcess(app, process, component string) error {
 		d.files.remove(script)
 		d.files.remove(job)
 		d.loaded = nil
+
 		at := workMachine(app)
 		if i := model.Find(d.Model().App.Instances, at); i != nil && len(i.Children) == 0 && !d.runsTasks(at) {
 			if err := d.apply(refactor.Delete(d.Model(), at)); err != nil {
@@ -100,10 +115,12 @@ func (d *Draft) removeProcess(app, process, component string) error {
 			}
 		}
 	}
+
 	if d.graph().Policy(component).Image {
 		d.files.remove(recipeOf(component))
 		d.loaded = nil
 	}
+
 	return d.removeComponent(component)
 }
 
@@ -124,6 +141,7 @@ func (d *Draft) removeImports(leaving []string) error {
 		if d.Model().PackageOf(c.File) != nil || slices.Contains(leaving, c.Name) {
 			continue
 		}
+
 		for _, i := range c.Imports {
 			publishers := slices.DeleteFunc(slices.Clone(g.Components()), func(p *model.Component) bool {
 				return i.External || i.Optional || !bind.Publishes(g, p, i.Prefix)
@@ -132,16 +150,20 @@ func (d *Draft) removeImports(leaving []string) error {
 			if len(publishers) == 0 || slices.ContainsFunc(publishers, stays) {
 				continue
 			}
+
 			d.caution("%s does not import %s any more", c.Name, i.Full())
+
 			for _, name := range d.writtenImages(c.Name) {
 				(&designer{Draft: d}).dropVariables(name, i.Prefix, tag(i.Prefix, "url"))
 			}
+
 			if err := d.apply(refactor.RemoveEntries(d.Model(),
 				d.graph().Component(c.Name), "imports", []string{i.Full()})); err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -158,10 +180,13 @@ func (d *Draft) removeInstances(own []string) error {
 				found = path // the last one, because only the last of several copies can be deleted
 			}
 		}
+
 		if found == "" {
 			return nil
 		}
+
 		d.note("the next up or push removes %s; volumes stay until roboconf volume remove", found)
+
 		if err := d.apply(refactor.Delete(d.Model(), found)); err != nil {
 			return err
 		}
@@ -201,10 +226,12 @@ func (d *Draft) removeChildren(own []string) error {
 		default:
 			err = d.apply(refactor.RemoveEntries(d.Model(), c, "children", own))
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -215,11 +242,13 @@ func (d *Draft) copiedScripts(dir string) (files []string) {
 		if !inside || !slices.Contains(copied, path.Dir(original)) {
 			continue
 		}
+
 		files = append(files, original)
 		ext := path.Ext(original)
 		for _, i := range d.Model().App.Instances {
 			files = append(files, strings.TrimSuffix(original, ext)+"-"+identifier(i.Name)+ext)
 		}
 	}
+
 	return slices.DeleteFunc(files, func(file string) bool { return !d.files.exists(file) })
 }

@@ -22,6 +22,7 @@ func (d *Draft) disableRolloutLines(before *model.Application) {
 		for _, l := range lines {
 			d.caution("%s becomes a comment, because it names something that is removed", l.Cite())
 		}
+
 		if lines != nil {
 			d.setText(file, text)
 		}

@@ -14,6 +14,7 @@ func TestRemoveDisablesTheRolloutLinesOfAPackage(t *testing.T) {
 	p.write(model.RolloutFile, lines, prod+".rollout", lines, prod+".properties", "target = here\n",
 		".roboconf/targets/here.properties", "handler = local\n")
 	p.contains(p.change(remove("postgresql")), `"at most 1 PostgreSQL" (prod.rollout:2) becomes a comment`)
+
 	for _, file := range []string{model.RolloutFile, prod + ".rollout"} {
 		p.has(file, "!# at least", "# at most 1 PostgreSQL\n# never Shop without sql\n")
 	}

@@ -40,14 +40,17 @@ func (d *Draft) service(name string) (*services.Service, error) {
 	for _, s := range d.Services().Services {
 		known = append(known, s.Name)
 	}
+
 	for _, i := range model.Walk(d.Model().App.Instances) {
 		if d.graph().Component(i.Component) == nil {
 			return nil, i18n.Errorf("the files have mistakes; correct them first:\n%s", describe(severe(d.problems)))
 		}
 	}
+
 	if s := d.Services().Named(name); s != nil {
 		return s, nil
 	}
+
 	return nil, i18n.Errorf("there is no service %s%s", name, choices(name, known))
 }
 
@@ -102,6 +105,7 @@ func (d *Draft) setKey(file, key, value string) {
 	default:
 		text += key + " = " + value + source.LineEnd(text)
 	}
+
 	d.setText(file, text)
 }
 
@@ -173,6 +177,7 @@ func SameProgram(r *load.Result, a, b string) bool {
 	if i != nil && k != nil {
 		return i.SameImage(k)
 	}
+
 	o := r.Overlays[a]
 	p := r.Overlays[b]
 	return a == b || (o != nil && p != nil && o.Source != "" && o.Source == p.Source)
@@ -184,9 +189,11 @@ func (d *Draft) machineKey(machine, key string) []string {
 	if i == nil {
 		return nil
 	}
+
 	if value, ok := model.WithDockerNames(i.Data)[key]; ok {
 		return items(value)
 	}
+
 	for _, folder := range d.Model().RecipeFolders(d.graph().Component(i.Component)) {
 		for _, e := range properties.Parse(d.text(path.Join(folder, "target.properties"))).Entries {
 			if model.DockerName(e.Key) == key {
@@ -194,6 +201,7 @@ func (d *Draft) machineKey(machine, key string) []string {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -207,6 +215,7 @@ func (d *Draft) volumes(s *services.Service, c services.Copy) []string {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -220,6 +229,7 @@ func (d *Draft) kindOf(s *services.Service) detect.Service {
 	} else if d.runsProcfile(s.Component) {
 		return ""
 	}
+
 	kind, _ := detect.ServiceNamed(name) // "" for others
 	return kind
 }

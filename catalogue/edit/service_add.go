@@ -40,17 +40,21 @@ func (d *Draft) AddOwn(ctx context.Context, o Own) error {
 	if strings.ContainsAny(o.Command+o.Image, "\r\n") || strings.TrimSpace(o.Command+o.Image+o.Folder) == "" {
 		return i18n.Errorf("a service needs a command, an image or a folder, on one line")
 	}
+
 	request := o.usualName()
 	if request == web && d.nameTaken(web) { // web2 would look like a copy
 		request = "api"
 	}
+
 	o.Name = cmp.Or(o.Name, model.FreeName(request, func(name string) bool {
 		return d.nameTaken(name) || (o.On == "" && d.instance("/"+name) != nil)
 	}))
+
 	component, err := d.componentFor(o.Name)
 	if err != nil {
 		return err
 	}
+
 	x := &designer{Draft: d}
 	switch {
 	case o.Folder != "":
@@ -60,21 +64,28 @@ func (d *Draft) AddOwn(ctx context.Context, o Own) error {
 	default:
 		x.declareCommand(ctx, component, o)
 	}
+
 	if x.err == nil && o.Folder == "" {
 		x.place(component, o)
 	}
+
 	added := d.instancesOf(component)
 	if x.err != nil || len(added) == 0 {
 		return x.err
 	}
+
 	x.receiveVisitors(d.Services().At(added[0]))
+
 	for _, need := range o.Needs {
 		x.need(ctx, added, need)
 	}
+
 	d.Entitle(added[0], "added %s", o.Name)
+
 	if d.code != "" {
 		d.Entitle(added[0], "added %s, with its code in %s", o.Name, d.code)
 	}
+
 	return x.err
 }
 
@@ -88,6 +99,7 @@ func (o Own) usualName() string {
 	case slices.Contains([]string{"main", "index", "server", "manage"}, name):
 		name = ""
 	}
+
 	switch {
 	case serviceName.MatchString(name) && name != AppPackage:
 		return name
@@ -96,6 +108,7 @@ func (o Own) usualName() string {
 	case o.Port != 0:
 		return web
 	}
+
 	return "worker"
 }
 
@@ -112,12 +125,14 @@ func (x *designer) addFolder(ctx context.Context, component string, o Own) {
 	if !filepath.IsAbs(o.Folder) {
 		a.Source = filepath.Join(x.project(), o.Folder)
 	}
+
 	if len(o.Needs) > 0 {
 		a.Needs = []catalogue.Ref{}
 	}
 	if x.graph().Component("HAProxy") != nil && x.balancer() == nil {
 		a.Balancer = string(compose.Nginx)
 	}
+
 	x.try(x.AddApp(ctx, a))
 }
 
@@ -127,9 +142,11 @@ func (x *designer) declareOwn(component, basis string, port uint16, exports ...s
 	if port != 0 {
 		exports = append(exports, fmt.Sprint("port = ", port))
 	}
+
 	if x.files.exists(recipeOf(component)) {
 		x.refuse("%s exists; choose another name, or move it away", recipeOf(component))
 	}
+
 	x.try(x.declare("%s {\n\t%s;\n\texports: %s;\n}\n", component, basis, strings.Join(exports, ", ")))
 }
 
@@ -150,14 +167,19 @@ func needsShell(command string) bool {
 func (x *designer) declareImage(component string, o Own) {
 	x.declareOwn(component, "installer: script", o.Port)
 	file := recipeOf(component)
+
 	if strings.ContainsAny(o.Image, " \t") {
 		x.refuse("%q is no image; write its name, such as nginx:alpine", o.Image)
 	}
+
 	x.setKey(file, image.KeyImage, o.Image)
+
 	if needsShell(o.Command) {
 		x.refuse("no shell reads the command of an image; close its quotes, or write: sh -c '...'")
 	}
+
 	x.setKey(file, image.KeyCommand, cmp.Or(literalDollars.Replace(o.Command), compose.DurableCommand(o.Image)))
+
 	for _, v := range o.Variables {
 		name, value, _ := strings.Cut(v, "=")
 		x.setKey(file, image.KeyEnv+name, literalDollars.Replace(value))
@@ -165,6 +187,7 @@ func (x *designer) declareImage(component string, o Own) {
 			x.refuse("%q is no variable; write NAME=VALUE", v)
 		}
 	}
+
 	x.setKey(file, image.KeyAliases, identifier(o.Name))
 	x.setKey(file, image.KeyRestart, image.RestartAlways)
 }
@@ -176,6 +199,7 @@ func (x *designer) place(component string, o Own) {
 	if x.runsProcfile(component) { // all processes of a program have one type of machines
 		holds[0] = x.graph().Component(component).Extends.Name
 	}
+
 	if o.On == "" {
 		kind, err := x.machineType(holds)
 		x.try(err)
@@ -191,10 +215,12 @@ func (x *designer) place(component string, o Own) {
 		machine = at
 		x.try(x.allow(x.graph().Component(i.Component), holds))
 	}
+
 	if x.err == nil {
 		x.err = x.instantiate(machine, instanceText(component, x.freeName(machine, o.Name), 1))
 		x.note("%s runs on the machine %s", o.Name, machine)
 	}
+
 	if o.Port != 0 {
 		x.note("it has to listen on 0.0.0.0, port %d", o.Port)
 	}
@@ -219,10 +245,13 @@ func (x *designer) need(ctx context.Context, instances []string, name string) {
 	if ref, _ := x.resolveFacet(catalogue.Ref{Location: name}); err != nil && catalogue.Find(ref.Location) != nil {
 		to, err = x.addServer(ctx, Service{Ref: ref})
 	}
+
 	x.try(err)
+
 	if x.err != nil {
 		return
 	}
+
 	for _, at := range instances {
 		switch from := x.Services().At(at); {
 		case owns(to, at):
@@ -244,14 +273,17 @@ func (d *Draft) addServer(ctx context.Context, s Service) (*services.Service, er
 	if p.Example().Machine == "" {
 		return nil, i18n.Errorf("%s has no server for a machine; see: roboconf packages show %[1]s", p.Name)
 	}
+
 	at, err := d.server(p, p.Example(), s)
 	if err != nil {
 		return nil, err
 	}
+
 	if c := d.graph().Component(d.instance(at).Component); c == nil || d.packageOf(c.Name) == nil {
 		return nil, i18n.Errorf("the application has a component %s of its own; rename it first",
 			d.instance(at).Component)
 	}
+
 	return d.Services().At(at), nil
 }
 
@@ -265,17 +297,21 @@ func (d *Draft) AddPackage(ctx context.Context, name, on string, users []string)
 		}
 		instances = append(instances, first(s))
 	}
+
 	server, err := d.addServer(ctx, Service{Ref: catalogue.Ref{Location: name}, On: on})
 	if err != nil {
 		return err
 	}
+
 	x := &designer{Draft: d}
 	x.need(ctx, instances, server.Name)
+
 	if d.title == "" {
 		d.Entitle(first(server), "added %s", server.Name)
 	} else {
 		d.Entitle(first(server), "added %s: %s", server.Name, d.title)
 	}
+
 	return x.err
 }
 
@@ -285,6 +321,7 @@ func (d *Draft) UpgradeService(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, c := range d.graph().Supers(d.graph().Component(s.Component)) {
 		if p := d.packageOf(c.Name); p != nil {
 			err := d.Upgrade(ctx, []catalogue.Ref{{Location: p.Name}})
@@ -294,5 +331,6 @@ func (d *Draft) UpgradeService(ctx context.Context, name string) error {
 			return err
 		}
 	}
+
 	return i18n.Errorf("%s does not come from a package", name)
 }

@@ -29,6 +29,7 @@ func (x *designer) declareCommand(ctx context.Context, component string, o Own) 
 		x.declareLike(component, like, o)
 		return
 	}
+
 	program := ""
 	dir := "."
 	for _, c := range slices.Backward(x.graph().Components()) {
@@ -37,9 +38,11 @@ func (x *designer) declareCommand(ctx context.Context, component string, o Own) 
 			dir = from
 		}
 	}
+
 	if script := scriptOf(o.Command); program == "" && x.inProject(script) {
 		dir = x.project()
 	}
+
 	if fs.ValidPath(dir) {
 		program = x.declareProcess(ctx, component, program, dir, o)
 	} else { // nothing is written outside of the model, so it has no line in a Procfile
@@ -51,6 +54,7 @@ func (x *designer) declareCommand(ctx context.Context, component string, o Own) 
 		}
 		x.setKey(recipeOf(component), load.KeyRun, o.Command)
 	}
+
 	have := x.declaredPackages(program)
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(have, packagesFor(o.Command), o.Packages))))
 	if len(all) > len(have) {
@@ -75,17 +79,20 @@ func (d *Draft) builtFor(script string) (found *model.Component) {
 		if spec == nil || spec.Values[image.KeyBuild] == "" {
 			continue
 		}
+
 		if !d.graph().Policy(c.Name).Job {
 			rank++
 		}
 		if d.inProject(path.Join(spec.Values[image.KeyBuild], script)) {
 			rank += 2
 		}
+
 		if rank > best {
 			found = c
 			best = rank
 		}
 	}
+
 	return found
 }
 
@@ -98,33 +105,43 @@ func (x *designer) declareLike(component string, like *model.Component, o Own) {
 	if len(o.Packages) > 0 {
 		x.refuse("it runs in the image of %s, which gets Debian packages from its Dockerfile", like.Name)
 	}
+
 	basis := "installer: script"
 	spec := x.Model().Images[like.Name]
 	file := recipeOf(component)
+
 	if like.Extends.Name != "" {
 		basis = "extends: " + like.Extends.Name
 	}
+
 	x.declareOwn(component, basis, o.Port)
+
 	for _, i := range like.Imports {
 		x.enlist(component, "imports", importText(i))
 	}
+
 	for at := range model.Walk(x.Model().App.Instances) {
 		if consumers := x.consumersOf(at); slices.Contains(consumers, like.Name) {
 			x.setProperty(at, catalogue.KeyFor, strings.Join(append(consumers, component), ", "))
 		}
 	}
+
 	others := slices.DeleteFunc(slices.Collect(maps.Keys(spec.Values)), sharedKey.MatchString)
 	x.setText(file, withoutKeys(x.text(spec.File), append(others, image.KeyEnv+"PORT")...))
+
 	command := o.Command
 	if strings.ContainsAny(command, "$;&|<>*=`#~(") {
 		command = "sh -c '" + strings.NewReplacer("'", `'"'"'`, "$", "$$").Replace(command) + "'"
 	}
+
 	x.setKey(file, image.KeyCommand, command)
 	x.setKey(file, image.KeyHealth, image.NoHealth)
+
 	if o.Port != 0 { // the check of the image is for its own command
 		x.setKey(file, image.KeyEnv+"PORT", fmt.Sprint(o.Port))
 		x.setKey(file, image.KeyWeb, fmt.Sprint(o.Port))
 	}
+
 	x.setKey(file, image.KeyAliases, identifier(o.Name))
 	x.setKey(file, image.KeyRestart, image.RestartAlways)
 	x.note("it has the image, the variables and the connections of %s", like.Name)
@@ -137,17 +154,21 @@ func (x *designer) declareProcess(ctx context.Context, component, program, dir s
 	if program == "" {
 		_, err := x.obtain(ctx, catalogue.Ref{Location: AppPackage})
 		x.try(err)
+
 		request := camel(x.Model().App.Descriptor.Name)
 		if !model.IsTypeName(request) {
 			request = compose.ProgramComponent
 		}
+
 		program = model.FreeName(request, func(name string) bool { return x.nameTaken(name) || name == component })
 		x.try(x.declare(programText, program, "extends", "App"))
 		x.setSource(program, dir)
+
 		if !x.inProject(".gitignore") {
 			x.create(path.Join(dir, gitfiles.IgnoreFile), localIgnores)
 		}
 	}
+
 	file := path.Join(dir, procfile)
 	text := x.text(file)
 	process := model.FreeName(strings.ToLower(o.Name), func(name string) bool {
@@ -156,11 +177,14 @@ func (x *designer) declareProcess(ctx context.Context, component, program, dir s
 	if text != "" && !strings.HasSuffix(text, "\n") {
 		text += source.LineEnd(text)
 	}
+
 	x.setText(file, text+process+": "+o.Command+source.LineEnd(text))
 	x.declareOwn(component, "extends: "+program, o.Port, "process = "+process)
+
 	if job := x.processComponent(program, release); x.graph().Policy(job).Job {
 		x.enlist(component, "imports", job+".process")
 	}
+
 	x.startCode(dir, o)
 	return program
 }
@@ -186,10 +210,12 @@ func scriptOf(command string) string {
 func (d *Draft) startCode(dir string, o Own) {
 	script := scriptOf(o.Command)
 	file := path.Join(dir, script)
+
 	text := starters[path.Ext(script)].worker
 	if o.Port != 0 {
 		text = starters[path.Ext(script)].web
 	}
+
 	switch {
 	case script == "" || isFile(os.DirFS(filepath.Join(d.dir, dir)), script):
 	case !fs.ValidPath(file):

@@ -24,12 +24,15 @@ func (d *Draft) Connect(fromName, toName string) error {
 	if err != nil {
 		return err
 	}
+
 	if d.imports(to.Component, backendFacet) || (d.kindOf(from) != "" && d.kindOf(to) == "") {
 		from, to = to, from
 	}
+
 	if len(d.links(from, to)) > 0 {
 		return i18n.Errorf("%s is connected to %s already", from.Name, to.Name)
 	}
+
 	x := &designer{Draft: d}
 	x.connect(from, to)
 	return x.err
@@ -39,9 +42,11 @@ func (d *Draft) pair(fromName, toName string) (from, to *services.Service, err e
 	if from, err = d.service(fromName); err == nil {
 		to, err = d.service(toName)
 	}
+
 	if err == nil && from == to {
 		err = i18n.Errorf("choose another service than %s itself", fromName)
 	}
+
 	return from, to, err
 }
 
@@ -70,33 +75,41 @@ func (x *designer) connect(from, to *services.Service) {
 func (x *designer) giveBinding(from, to *services.Service, example catalogue.Example) {
 	g := x.graph()
 	kind := x.kindOf(to)
+
 	binding := g.Component(example.Instance(example.Binding).Component)
 	if binding == nil {
 		x.refuse("the example of %s has a binding whose component is missing", to.Name)
 		return
 	}
+
 	prefix := binding.Name
 	variable := variableOf(to.Name, "URL")
 	if kind != "" && bind.Publishes(g, binding, kind.Facet()) {
 		prefix = kind.Facet()
 		variable = kind.URLVariable()
 	}
+
 	x.checkUnambiguous(from, to, bind.Prefixes(g, binding))
+
 	for _, p := range bind.Prefixes(g, binding) {
 		if x.imports(from.Component, p) {
 			prefix = p
 		}
 	}
+
 	x.shareBinding(from, to, binding.Name)
+
 	if notes := x.notes; x.err == nil {
 		x.err = binder{x.Draft, example, first(to), []string{prefix}}.bind(from.Component)
 		x.notes = notes // gets says it
 	}
+
 	if _, ok := x.export(binding.Name, "url"); !ok || (kind == "" && x.runsProcfile(from.Component)) {
 		variable = recipe.Mangle(prefix) + "_0_*"
 	} else if !x.runsProcfile(from.Component) && (kind == "" || !x.isGenerated(from.Component)) {
 		variable = x.setVariable(from, variable, tag(prefix, "url"))
 	}
+
 	x.gets(from, variable, to)
 }
 
@@ -107,6 +120,7 @@ func (x *designer) checkUnambiguous(from, to *services.Service, prefixes []strin
 		if !owns(from, l.From) || other == nil {
 			continue
 		}
+
 		a := x.kindOf(to)
 		b := x.kindOf(other)
 		if slices.Contains(prefixes, l.Prefix) || (a != "" && b != "" && a.URLVariable() == b.URLVariable()) {
@@ -131,6 +145,7 @@ func (x *designer) shareBinding(from, to *services.Service, binding string) {
 			found = first(to) + "/" + i.Name
 		}
 	}
+
 	if found != "" {
 		x.setProperty(found, catalogue.KeyFor, strings.Join(append(x.consumersOf(found), from.Component), ", "))
 	}
@@ -146,18 +161,23 @@ func (d *Draft) isGenerated(component string) bool {
 // giveAddress lets a service import the address of another.
 func (x *designer) giveAddress(from, to *services.Service) {
 	x.checkUnambiguous(from, to, nil)
+
 	if x.waitsFor(to.Name, from.Name, map[string]bool{}) || x.is(to.Component, from.Component) {
 		x.refuse("%s needs %s, so neither could start; disconnect that first", to.Name, from.Name)
 	}
+
 	entries := []string{to.Component + ".ip"}
 	if x.exportAddress(to) && !to.Job {
 		entries = append(entries, to.Component+".port")
 	}
+
 	x.enlist(from.Component, "imports", entries...)
+
 	if to.Job {
 		x.Entitle(first(from), "%s waits for %s", from.Name, to.Name)
 		return
 	}
+
 	variable, value := x.addressOf(from, to)
 	if x.runsProcfile(from.Component) && x.packageOf(to.Component) == nil { // it sets imported names in capitals
 		if _, ok := x.export(to.Component, variable); !ok {
@@ -167,7 +187,9 @@ func (x *designer) giveAddress(from, to *services.Service) {
 	} else {
 		variable = x.setVariable(from, variable, value)
 	}
+
 	x.gets(from, variable, to)
+
 	if len(x.links(from, to)) == 0 {
 		x.refuse("%s is only for other consumers; add %s to its property for", to.Name, from.Component)
 	}
@@ -190,21 +212,25 @@ func (x *designer) gets(from *services.Service, variable string, to *services.Se
 func (d *Draft) addressOf(from, to *services.Service) (variable, value string) {
 	host := tag(to.Component, "ip")
 	port := tag(to.Component, "port")
+
 	spec, fromImage := d.Model().Images[to.Component], d.Model().Images[from.Component] != nil
 	if spec != nil {
 		if aliases := spec.List(image.KeyAliases); fromImage && len(aliases) > 0 { // it stands for all copies
 			host = aliases[0]
 		}
+
 		url := compose.ServerURL(d.kindOf(to), host, spec.Family(image.KeyEnv))
 		if url != "" && (fromImage || !strings.Contains(url, "$")) { // only images get the variables of .env
 			return d.kindOf(to).URLVariable(), url
 		}
 	}
+
 	if _, ok := d.export(to.Component, "port"); !ok {
 		return variableOf(to.Name, "HOST"), host
 	} else if d.speaksHTTP(to) {
 		return variableOf(to.Name, "URL"), "http://" + host + ":" + port
 	}
+
 	return variableOf(to.Name, "ADDRESS"), host + ":" + port
 }
 
@@ -227,10 +253,12 @@ func (x *designer) setVariable(s *services.Service, name, value string) string {
 		x.setKey(spec.File, image.KeyEnv+name, value)
 		return name
 	}
+
 	run := x.key(recipeOf(s.Component), load.KeyRun)
 	if run == "" || run == model.RunScript {
 		return importTag.ReplaceAllString(value, "$$$1")
 	}
+
 	value = importTag.ReplaceAllString(value, "$${$1}")
 	x.setKey(recipeOf(s.Component), load.KeyRun, "export "+name+`="`+value+`"; `+run)
 	return name

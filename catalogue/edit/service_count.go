@@ -30,12 +30,14 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 	case count > maxCopies && count > len(s.Copies):
 		return i18n.Errorf("for more than %d copies, write count: in the instances file", maxCopies)
 	}
+
 	x := &designer{Draft: d}
 	balancer := ""
 	if count > len(s.Copies) {
 		x.checkCopyable(s)
 		balancer = x.balance(ctx, s)
 	}
+
 	for now := s; x.err == nil && len(now.Copies) < count; {
 		before := len(now.Copies)
 		x.addCopy(x.Services().At(first(s)))
@@ -44,14 +46,18 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 			x.refuse("%s cannot be copied alone; copy its instance instead", name)
 		}
 	}
+
 	for n := len(s.Copies); n > count && x.err == nil; n-- {
 		x.removeCopy(s, s.Copies[n-1])
 	}
+
 	copies := i18n.Plural(count, "%d copy", "%d copies")
 	d.Entitle(first(s), "%s has %s", name, copies)
+
 	if balancer != "" {
 		d.Entitle(first(s), "%s has %s, behind %s", name, copies, balancer)
 	}
+
 	return x.err
 }
 
@@ -77,16 +83,20 @@ func (x *designer) balance(ctx context.Context, s *services.Service) string {
 		p, err := parsePort(item)
 		return err == nil && p.Host == 0 && len(s.Copies) > 1
 	})
+
 	weighs := slices.ContainsFunc(x.graph().Imports(x.graph().Component(s.Component)),
 		func(i model.Import) bool { return i.Prefix == backendFacet || i.Name == "weight" })
+
 	if len(ports) == 0 || x.err != nil {
 		return ""
 	}
+
 	if p, err := parsePort(ports[len(ports)-1]); weighs || len(ports) > 1 || err != nil || p.Protocol != "tcp" ||
 		x.packageOf(s.Component) != nil {
 		x.refuse("%s publishes %s, which only one copy can have", s.Name, strings.Join(ports, ", "))
 		return ""
 	}
+
 	if x.balancer() == nil {
 		name := compose.HAProxy
 		if x.graph().Component("HAProxy") != nil && x.Model().Package(string(name)) == nil {
@@ -94,9 +104,11 @@ func (x *designer) balance(ctx context.Context, s *services.Service) string {
 		}
 		x.try(x.addBalancer(ctx, string(name)))
 	}
+
 	if x.err != nil {
 		return ""
 	}
+
 	x.serve(x.balancer(), s)
 	return x.balancer().Name
 }
@@ -104,6 +116,7 @@ func (x *designer) balance(ctx context.Context, s *services.Service) string {
 func (x *designer) addCopy(s *services.Service) {
 	last := s.Copies[len(s.Copies)-1]
 	machine := x.instance(last.Machine)
+
 	parent := model.Parent(last.Machine)
 	stem := strings.TrimRight(machine.Name, "0123456789")
 	next := strconv.Itoa(machine.Count + 1)
@@ -114,12 +127,14 @@ func (x *designer) addCopy(s *services.Service) {
 		x.setProperty(last.Machine, "count", next) // one more digit would change all names (MOD-100)
 		return
 	}
+
 	name := model.FreeName(stem, taken)
 	if x.alone(last) {
 		x.edit(refactor.Copy(x.Model(), last.Machine, name))
 	} else {
 		x.copyApart(last, parent+"/"+name)
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(machine.Data)) {
 		// Other data may name one host, or one address.
 		if k := model.DockerName(key); k != model.DockerPorts && strings.HasPrefix(k, "docker.") {
@@ -133,11 +148,14 @@ func (x *designer) copyApart(c services.Copy, to string) {
 	at := c.Path
 	text, err := refactor.Text(x.Model(), at)
 	x.try(err)
+
 	if model.Parent(at) != c.Machine {
 		x.refuse("%s cannot be copied alone; copy its instance instead", at)
 	}
+
 	x.try(x.instantiate(model.Parent(to), instanceText(x.instance(c.Machine).Component, path.Base(to), 1)))
 	x.try(x.instantiate(to, text))
+
 	if x.err == nil {
 		x.setProperty(to+"/"+x.instance(to).Children[0].Name, "count", "")
 	}
@@ -149,6 +167,7 @@ func (x *designer) removeCopy(s *services.Service, c services.Copy) {
 	if x.alone(c) {
 		at = c.Machine
 	}
+
 	x.edit(refactor.Delete(x.Model(), at))
 }
 
@@ -159,6 +178,7 @@ func (x *designer) cautionData(s *services.Service, c services.Copy) {
 			x.refuse("%s runs on %s; remove that first", c.Path+below, s.Name)
 		}
 	}
+
 	if volumes := x.volumes(s, c); len(volumes) > 0 {
 		x.caution("%s leaves its data in %s; volumes stay until roboconf volume remove", c.Path,
 			strings.Join(volumes, ", "))

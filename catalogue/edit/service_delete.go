@@ -25,7 +25,9 @@ func (d *Draft) Delete(name string) error {
 	if err != nil {
 		return err
 	}
+
 	x := &designer{Draft: d}
+
 	before := d.Model().App
 	var components []string
 	for at, i := range model.Walk(before.Instances) {
@@ -33,38 +35,47 @@ func (d *Draft) Delete(name string) error {
 			components = append(components, i.Component)
 		}
 	}
+
 	for _, n := range d.Services().Dependencies {
 		if n.To == s.Name && n.From != s.Name && !n.Optional {
 			x.caution("%s needs %s, and loses that connection", n.From, n.To)
 		}
 	}
+
 	for _, c := range s.Copies {
 		x.cautionData(s, c)
 	}
+
 	for _, other := range d.Services().Services {
 		if other.Name != s.Name {
 			x.disconnect(&other, s)
 			x.disconnect(s, &other)
 		}
 	}
+
 	balances := d.imports(s.Component, backendFacet)
 	ports := d.published(s)
 	if len(ports) > 0 && !d.alone(s.Copies[0]) {
 		x.publish(s)
 	}
+
 	x.deleteInstances(s)
+
 	if balances && x.err == nil && d.balancer() == nil {
 		x.returnPort(ports)
 	}
+
 	for _, component := range slices.Backward(components) {
 		x.deleteComponent(component)
 	}
+
 	if x.err == nil {
 		d.disableRolloutLines(before)
 		x.deleteExternalExports(before)
 		x.deleteBrokenScripts()
 		x.deleteLeftovers()
 	}
+
 	d.Entitle("", "deleted %s", name)
 	return x.err
 }
@@ -75,9 +86,11 @@ func (x *designer) deleteInstances(s *services.Service) {
 		if x.instance(at) == nil { // it had the block of another copy
 			continue
 		}
+
 		if x.alone(c) && (len(x.tasksOf(s.Component)) == 0 || !x.runsTasks(c.Machine)) {
 			at = c.Machine
 		}
+
 		x.edit(refactor.DeleteBlock(x.Model(), at))
 	}
 }
@@ -98,11 +111,14 @@ func (x *designer) returnPort(ports []string) {
 		if !x.is(s.Component, backendFacet) || x.packageOf(s.Component) != nil {
 			continue
 		}
+
 		x.stopServing(&s)
+
 		if len(ports) == 0 || len(s.Copies) > 1 || x.portOf(&s) == 0 {
 			x.caution("visitors no longer reach %s", s.Name)
 			continue
 		}
+
 		host := ports[0][:strings.LastIndexByte(ports[0], ':')+1]
 		x.publish(&s, append(x.published(&s), fmt.Sprint(host, x.portOf(&s)))...)
 		ports = nil
@@ -115,21 +131,26 @@ func (x *designer) deleteComponent(name string) {
 	if x.err != nil || c == nil || len(x.instancesOf(name))+len(x.graph().Subs(c)) > 0 {
 		return
 	}
+
 	if p := x.packageOf(name); p != nil {
 		x.deletePackage(p.Name)
 		return
 	}
+
 	for at := range model.Walk(x.Model().App.Instances) {
 		if slices.Contains(x.consumersOf(at), name) {
 			x.leaveBinding(at, name)
 		}
 	}
+
 	x.deleteProcess(c)
 	x.deleteRecipe(name)
+
 	probe := path.Join("probes", name+".measures")
 	if x.files.exists(probe) {
 		x.caution("%s is deleted, because it cannot run any more", probe)
 	}
+
 	x.removeFiles(probe, probe+".properties")
 	x.try(x.removeComponent(name))
 	x.deleteComponent(c.Extends.Name)
@@ -139,27 +160,34 @@ func (x *designer) deleteComponent(name string) {
 func (x *designer) deletePackage(name string) {
 	r := x.Model()
 	g := x.graph()
+
 	p := r.Package(name)
 	if _, locked := x.lock.Find(name); !locked || p == nil || x.requiredBy(name, name) != "" {
 		return
 	}
+
 	for _, c := range g.Components() {
 		if r.PackageOf(c.File) == p && len(x.instancesOf(c.Name)) > 0 {
 			return
 		}
+
 		for _, f := range g.Facets() {
 			if r.PackageOf(c.File) != p && r.PackageOf(f.File) == p && (g.HasFacet(c, f) || x.imports(c.Name, f.Name)) {
 				return
 			}
 		}
 	}
+
 	if l, _ := x.lock.Find(name); x.Edited(l) {
 		x.caution("your edits of %s are deleted", p.Dir)
 	}
+
 	if scripts := x.copiedScripts(p.Dir); len(scripts) > 0 {
 		x.caution("these files are deleted, with any edits of yours: %s", strings.Join(scripts, ", "))
 	}
+
 	x.try(x.Remove(name))
+
 	for _, need := range p.Requires {
 		x.deletePackage(need.Name)
 	}
@@ -175,11 +203,13 @@ func (x *designer) deleteRecipe(component string) {
 			x.caution("your edits of %s are deleted", dockerfileOf(component))
 		}
 	}
+
 	entries, _ := x.files.ReadDir(dir) // a missing folder has none
 	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return !slices.Contains(own, dir+"/"+e.Name()) }) {
 		x.caution("the folder %s stays, because it has your files", dir)
 		return
 	}
+
 	x.removeFiles(own...)
 }
 
@@ -194,11 +224,13 @@ func (x *designer) deleteProcess(c *model.Component) {
 		}
 		x.deleteStarter(path.Join(x.project(), spec.Values[image.KeyBuild]), spec.Values[image.KeyCommand], others)
 	}
+
 	v, runs := packages.ProcessOf(c)
 	o := x.Model().Overlays[c.Name]
 	if !runs || o == nil || !fs.ValidPath(o.Source) {
 		return
 	}
+
 	file := path.Join(o.Source, procfile)
 	kept := slices.Collect(strings.Lines(x.text(file)))
 	for _, e := range slices.Backward(packages.ParseProcfile(x.text(file))) {
@@ -208,7 +240,9 @@ func (x *designer) deleteProcess(c *model.Component) {
 		kept = slices.Delete(kept, e.Line-1, e.Line)
 		x.deleteStarter(o.Source, e.Command, strings.Join(kept, ""))
 	}
+
 	x.setText(file, strings.Join(kept, ""))
+
 	if len(kept) == 0 {
 		x.removeFiles(file)
 		if ignore := path.Join(o.Source, gitfiles.IgnoreFile); inFrench(x.text(ignore)) == inFrench(localIgnores) {
@@ -239,6 +273,7 @@ func (x *designer) deleteExternalExports(before *model.Application) {
 			kept = append(kept, e.Variable+" as "+e.Alias)
 		}
 	}
+
 	if len(kept) < len(before.Descriptor.Exports) {
 		x.setKey(descriptorFile, load.KeyExports, strings.Join(kept, ", "))
 	}
@@ -268,6 +303,7 @@ func (x *designer) deleteLeftovers() {
 	if x.err == nil {
 		x.err = x.removeGeneral()
 	}
+
 	if file := path.Join("instances", x.Model().App.Descriptor.InstanceEntry); strings.TrimSpace(x.text(file)) == "" {
 		x.removeFiles(file)
 		x.setKey(descriptorFile, load.KeyInstanceEntry, "")

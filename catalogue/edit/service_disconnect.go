@@ -25,15 +25,19 @@ func (d *Draft) Disconnect(fromName, toName string) error {
 	if len(d.links(from, to)) == 0 {
 		return i18n.Errorf("%s is not connected to %s", from.Name, to.Name)
 	}
+
 	x := &designer{Draft: d}
 	if d.links(from, to)[0].Prefix == backendFacet {
 		x.stopServing(to)
 	}
+
 	x.disconnect(from, to)
+
 	if left := d.links(from, to); len(left) > 0 {
 		x.refuse("%s takes every %s; to leave it out, name the consumers of %s in its property for",
 			from.Name, left[0].Prefix, to.Name)
 	}
+
 	d.Entitle(first(from), "disconnected %s from %s", from.Name, to.Name)
 	return x.err
 }
@@ -47,11 +51,13 @@ func (x *designer) disconnect(from, to *services.Service) {
 		if x.packageOf(component) != nil || !x.imports(component, l.Prefix) || slices.ContainsFunc(all, elsewhere) {
 			continue
 		}
+
 		_, address := x.addressOf(from, to)
 		x.dropVariables(component, l.Prefix, address)
 		x.dropImports(component, l.Prefix)
 		x.leaveBinding(l.To, component)
 	}
+
 	x.dropAddresses(to.Component)
 }
 
@@ -68,7 +74,9 @@ func (x *designer) dropImports(component, prefix string) {
 				entries = append(entries, importText(i))
 			}
 		}
+
 		x.delist(super.Name, "imports", "^"+regexp.QuoteMeta(prefix)+`\.`)
+
 		for _, heir := range x.graph().Components() {
 			if heir.Extends.Name == super.Name && !inLine(heir.Name) {
 				x.enlist(heir.Name, "imports", entries...)
@@ -82,9 +90,11 @@ func importText(i model.Import) string {
 	if i.External {
 		text = "external " + text
 	}
+
 	if i.Optional {
 		text += " (optional)"
 	}
+
 	return text
 }
 
@@ -100,12 +110,14 @@ func (x *designer) dropVariables(component, prefix, address string) {
 		}
 		return
 	}
+
 	mentions := regexp.MustCompile(mention).MatchString
 	for name, value := range spec.Family(image.KeyEnv) { // any order: each has its own line
 		if value == address || mentions(value) {
 			x.setKey(spec.File, image.KeyEnv+name, "")
 		}
 	}
+
 	after := spec.List(image.KeyStartAfter)
 	if at := slices.Index(after, prefix); at >= 0 {
 		x.setKey(spec.File, image.KeyStartAfter, strings.Join(slices.Delete(after, at, at+1), ", "))
@@ -127,6 +139,7 @@ func (x *designer) leaveBinding(at, component string) {
 	if len(consumers) == 0 {
 		return
 	}
+
 	others := slices.DeleteFunc(consumers, func(name string) bool { return name == component })
 	used := slices.ContainsFunc(bind.Links(x.Model().App), func(l bind.Link) bool { return l.To == at })
 	if !used && x.packageOf(x.instance(at).Component) != nil &&

@@ -30,6 +30,7 @@ func (d *Draft) published(s *services.Service) []string {
 	if spec := d.Model().Images[s.Component]; spec != nil && spec.Values[image.KeyPorts] != "" {
 		return spec.List(image.KeyPorts)
 	}
+
 	return slices.DeleteFunc(d.machineKey(s.Copies[0].Machine, model.DockerPorts), func(item string) bool {
 		p, _ := parsePort(item) // check reports a wrong one
 		return !d.alone(s.Copies[0]) && p.Machine != d.exportedPort(s)
@@ -44,10 +45,12 @@ func (x *designer) publish(s *services.Service, ports ...string) {
 		x.setKey(spec.File, image.KeyPorts, strings.Join(ports, ", "))
 		return
 	}
+
 	key := "data.machine.ports"
 	if refactor.Property(x.Model(), machine, "data."+model.DockerPorts) != "" {
 		key = "data." + model.DockerPorts
 	}
+
 	all = append(slices.DeleteFunc(all, func(item string) bool { return slices.Contains(before, item) }), ports...)
 	x.setProperty(machine, key, strings.Join(all, ", "))
 	if len(all) == 0 && len(x.published(s)) > 0 {
@@ -71,10 +74,12 @@ func (d *Draft) portOf(s *services.Service) uint16 {
 	if spec := d.Model().Images[s.Component]; spec != nil && port == 0 {
 		port, _, _ = image.ParseWeb(spec.Values[image.KeyWeb]) // 0 without that key
 	}
+
 	for _, item := range d.published(s) {
 		p, _ := parsePort(item) // check reports a wrong one
 		port = cmp.Or(port, p.Machine)
 	}
+
 	return port
 }
 
@@ -101,11 +106,13 @@ func (x *designer) exportAddress(s *services.Service) (hasPort bool) {
 	if _, ok := x.export(s.Component, "ip"); !ok {
 		x.enlist(s.Component, "exports", "ip")
 	}
+
 	_, hasPort = x.export(s.Component, "port")
 	if !hasPort && x.portOf(s) != 0 {
 		x.enlist(s.Component, "exports", fmt.Sprint("port = ", x.portOf(s)))
 		return true
 	}
+
 	return hasPort
 }
 
@@ -116,33 +123,42 @@ func (x *designer) serve(balancer, s *services.Service) {
 		x.refuse("%s has no port for HTTP, so %s cannot send it requests", s.Name, balancer.Name)
 		return
 	}
+
 	if !x.speaksHTTP(s) {
 		x.caution("%s only passes HTTP on, and it is not known whether %s speaks that", balancer.Name, s.Name)
 	}
+
 	x.Entitle(first(s), "%s sends requests to %s", balancer.Name, s.Name)
 	port := x.portOf(s)
 	ports := x.published(s)
+
 	shared := x.hasBackends()
 	if !x.is(s.Component, backendFacet) {
 		x.becomeBackend(balancer, s, shared)
 	}
+
 	inner := strconv.Itoa(int(cmp.Or(x.exportedPort(balancer), balancerPort)))
+
 	at := slices.IndexFunc(ports, func(item string) bool {
 		p, _ := parsePort(item)
 		return p.Machine == port
 	})
+
 	if at >= 0 {
 		item := variableInPort.ReplaceAllString(ports[at], "$1")
 		if item != ports[at] {
 			x.caution("the port %s no longer follows its variable", ports[at])
 		}
+
 		x.publish(s, slices.Delete(ports, at, at+1)...)
+
 		if shared {
 			x.caution("%s gives up the port %s, and is reached through %s: %s", s.Name, item, balancer.Name, x.title)
 		} else if p, _ := parsePort(item); p.Host != 0 {
 			x.publish(balancer, item[:strings.LastIndexByte(item, ':')+1]+inner)
 		}
 	}
+
 	if len(x.published(balancer)) == 0 && len(balancer.Copies) == 1 {
 		x.publish(balancer, x.freePorts("8080:"+inner))
 	}
@@ -153,18 +169,23 @@ func (x *designer) becomeBackend(balancer, s *services.Service, withHost bool) {
 	if x.runsProcfile(s.Component) {
 		facet = webFacet
 	}
+
 	// Without its published port, nothing else would tell when an image is ready.
 	if spec := x.Model().Images[s.Component]; spec != nil && spec.Values[image.KeyWeb] == "" && x.portOf(s) != 0 {
 		x.setKey(spec.File, image.KeyWeb, fmt.Sprint(x.portOf(s)))
 	}
+
 	x.enlist(s.Component, "facets", facet)
+
 	if !withHost {
 		return
 	}
+
 	host := identifier(s.Name) + ".localhost"
 	for _, c := range s.Copies {
 		x.setProperty(c.Path, "host", host)
 	}
+
 	x.Entitle(first(s), "%s sends the requests for %s to %s", balancer.Name, host, s.Name)
 }
 
@@ -174,12 +195,15 @@ const webFacet = "app-web"
 // stopServing takes a service from the balancers.
 func (x *designer) stopServing(s *services.Service) {
 	x.delist(s.Component, "facets", "^("+backendFacet+"|"+webFacet+")$")
+
 	if x.is(s.Component, backendFacet) {
 		x.refuse("%s inherits the facet %s; remove it where it is declared", s.Name, backendFacet)
 	}
+
 	for _, c := range s.Copies {
 		x.setProperty(c.Path, "host", "")
 	}
+
 	if !x.exportAddress(s) {
 		x.enlist(s.Component, "exports", fmt.Sprint("port = ", UsualPort))
 	}

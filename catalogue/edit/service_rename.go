@@ -25,9 +25,11 @@ func CheckName(app *model.Application, name string) error {
 		return i18n.Errorf("%q cannot be the name of a service: write up to 40 letters, digits and -, such as web",
 			name)
 	}
+
 	if nameTaken(app.Graph, services.Of(app), name) || app.Graph.Facet(capitalised(name)) != nil {
 		return i18n.Errorf("the name %s is in use; choose another one", name)
 	}
+
 	return nil
 }
 
@@ -56,15 +58,19 @@ func (d *Draft) Rename(name, to string) error {
 	if err != nil {
 		return err
 	}
+
 	if p := d.packageOf(s.Component); p != nil {
 		return i18n.Errorf("%s has the name of its package, which cannot be changed", name)
 	}
+
 	component, err := d.componentFor(to)
 	if err != nil {
 		return err
 	}
+
 	x := &designer{Draft: d}
 	index := slices.IndexFunc(d.Services().Services, func(o services.Service) bool { return o.Name == name })
+
 	keepsMachine, keepsInstance := d.boundToPath(s)
 	if len(d.instancesOf(s.Component)) == len(s.Copies) { // no other service has it
 		x.renameInImages(s.Component, component)
@@ -73,8 +79,10 @@ func (d *Draft) Rename(name, to string) error {
 			x.rename(names.Component, kind, d.freeType(component+"Machine"))
 		}
 	}
+
 	for _, c := range s.Copies {
 		alone := x.instance(c.Path) != nil && d.alone(c)
+
 		if !keepsInstance {
 			x.renameInstance(c.Path, name, to)
 		}
@@ -82,6 +90,7 @@ func (d *Draft) Rename(name, to string) error {
 			x.renameInstance(c.Machine, name, to)
 		}
 	}
+
 	all := d.Services().Services
 	if index >= len(all) || !strings.EqualFold(all[index].Name, to) {
 		x.refuse("%s has its name from %s, whose data depend on that path; rename that instance instead",
@@ -89,6 +98,7 @@ func (d *Draft) Rename(name, to string) error {
 	} else if d.Entitle(first(&all[index]), "renamed %s to %s", name, to); keepsMachine {
 		d.title = i18n.Textf("%s; the machine stays %s, in case it has data", d.title, s.Copies[0].Machine)
 	}
+
 	return x.err
 }
 
@@ -99,6 +109,7 @@ func (d *Draft) boundToPath(s *services.Service) (machine, instance bool) {
 		slices.ContainsFunc(s.Copies, func(c services.Copy) bool { return len(d.volumes(s, c))+len(c.Parts) > 0 })
 	secrets := slices.ContainsFunc(d.graph().Exports(d.graph().Component(s.Component)),
 		func(v model.Variable) bool { return v.Random && !v.RandomPort() })
+
 	return isImage || data || secrets, (data && !isImage) || secrets
 }
 
@@ -117,6 +128,7 @@ func (x *designer) renameInImages(from, to string) {
 		if text := x.text(spec.File); tags.MatchString(text) {
 			x.setText(spec.File, tags.ReplaceAllString(text, "${1}"+recipe.Mangle(to)+"${2}"))
 		}
+
 		for key, value := range spec.Values { // any order: each has its own line
 			list := image.Items(value)
 			if at := slices.Index(list, from); at >= 0 && (key == image.KeyStartAfter || key == image.KeyBuildAfter) {
@@ -135,6 +147,7 @@ func (x *designer) rename(kind names.Kind, from, to string) {
 	r, err := refactor.RenameName(snap, names.Name{Kind: kind, Text: from}, to)
 	r.Edits = append(r.Edits, r.Recipes...)
 	x.try(err)
+
 	if x.err == nil {
 		x.err = x.Apply(r.Change)
 	}
@@ -146,21 +159,26 @@ func (d *Draft) Apply(c source.Change) error {
 	for _, e := range c.Edits {
 		byFile[e.Place.File] = append(byFile[e.Place.File], e)
 	}
+
 	for _, file := range slices.Sorted(maps.Keys(byFile)) {
 		if err := d.apply(byFile[file], nil); err != nil {
 			return err
 		}
 	}
+
 	for _, f := range c.Files {
 		if d.create(f.Name, f.Text) && f.Executable {
 			d.files.written[f.Name].Mode = 0o755
 		}
 	}
+
 	d.loaded = nil
+
 	for _, m := range c.Moves {
 		if err := d.files.move(m); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -88,10 +88,12 @@ func TestDeletingAPackageAsksAboutItsCommands(t *testing.T) {
 	p.change(webCommand)
 	p.change(serverFor("postgresql", "web"))
 	p.write(backup, p.files()[backup]+"# mine\n")
+
 	c, err := p.draft(deletes("postgresql"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p.contains(fmt.Sprint(c.Cautions), "edits of yours", backup, "commands/postgresql-restore.commands")
 }
 
@@ -118,9 +120,11 @@ func TestImagesGetVariablesAndKeepVolumes(t *testing.T) {
 	p.refuses(counts("db", 2), "would not have the data")
 	p.write(recipe, p.files()[recipe]+"volumes = files:/data\n")
 	p.contains(p.change(counts("web", 2)), "may keep data in files:/data")
+
 	for _, name := range []string{"db", "api-two", "redis"} {
 		p.change(disconnects("web", name))
 	}
+
 	p.has(recipe, "!env.")
 }
 
@@ -129,6 +133,7 @@ func TestAddGivesImagesTheURL(t *testing.T) {
 	p := newProject(t)
 	p.change(own(Own{Name: "web", Image: "web", Port: 80}))
 	p.change(own(Own{Name: "worker", Image: "worker", Variables: []string{"REDIS_URL=redis://mine"}}))
+
 	heirs := strings.NewReplacer("\nWeb {", "\nWeb {\nextends: Program;", "\nWorker {", "\nWorker {\nextends: Program;")
 	p.write(graphFile, heirs.Replace(p.files()[graphFile])+"Program {\ninstaller: script;\n}\n")
 	p.contains(p.change(p.add(builtin("redis"), "Program")), "Web finds redis in REDIS_URL", "Worker keeps its own")
@@ -165,9 +170,11 @@ var editSeed = flag.Uint64("seed", 1, "the seed of the random edits")
 func randomEdit(r *rand.Rand, have []services.Service, fresh string) (do edit, text string) {
 	pick := func(list ...string) string { return list[r.IntN(len(list))] }
 	o := Own{Name: fresh, Command: "python3 " + fresh + ".py", Port: uint16(8000 * r.IntN(2))}
+
 	if len(have) == 0 {
 		return own(o), fmt.Sprint("add ", o)
 	}
+
 	a := have[r.IntN(len(have))].Name
 	b := have[r.IntN(len(have))].Name
 	n := 1 + r.IntN(3)
@@ -189,6 +196,7 @@ func randomEdit(r *rand.Rand, have []services.Service, fresh string) (do edit, t
 		o.Image = "busybox"
 		o.Command = ""
 	}
+
 	return own(o), fmt.Sprint("add ", o)
 }
 
@@ -198,6 +206,7 @@ func TestRandomEditsOfServices(t *testing.T) {
 	if testing.Short() {
 		steps = 10
 	}
+
 	for k, start := range strings.Fields("empty source image hello lamp iot openpaas replicas stream") {
 		t.Run(start, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(*editSeed, uint64(k)))
@@ -206,21 +215,26 @@ func TestRandomEditsOfServices(t *testing.T) {
 			for n := range steps {
 				do, text := randomEdit(r, d.Services().Services, fmt.Sprintf("s%dx", n))
 				next := branch(t, d)
+
 				err := do(next)
 				t.Log(text, ": ", err)
 				if err != nil {
 					continue
 				}
+
 				if _, err := next.Finish(); err != nil {
 					t.Fatal(err)
 				}
+
 				d = next
 			}
+
 			for _, o := range []Own{{Name: "last", Command: "python3 last.py"}, {Name: "last", Image: "busybox"}} {
 				next := branch(t, d)
 				if err := errors.Join(own(o)(next), next.Delete(o.Name)); err != nil {
 					t.Fatal(err)
 				}
+
 				if c, err := next.Finish(); err != nil {
 					t.Fatal(err)
 				} else if len(c.Files) > 0 {
@@ -241,10 +255,12 @@ func branch(t *testing.T, d *Draft) *Draft {
 		}
 		return err
 	})
+
 	next, unread := OpenFS(d.dir, fsys)
 	if err = errors.Join(err, unread); err != nil {
 		t.Fatal(err)
 	}
+
 	return next
 }
 
@@ -260,10 +276,12 @@ func draftOf(t *testing.T, start string) *Draft {
 	default:
 		p.dir = filepath.Join("..", "..", "samples", start)
 	}
+
 	d, err := read(p.dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return d
 }
 
@@ -272,6 +290,7 @@ func TestWhatIsTypedForAnImageReachesIt(t *testing.T) {
 	for _, command := range []string{"a; b", "a && b", "a >b", `a "b`} {
 		p.refuses(own(Own{Image: "busybox", Command: command}), "sh -c")
 	}
+
 	p.refuses(own(Own{Image: "busybox", Variables: []string{"a:b=1"}}), "is no variable")
 	p.change(own(Own{Image: "busybox", Command: `sh -c 'echo "é$A"; b #'`, Variables: []string{"A=a$b", "B=${B:-1}"}}))
 	p.has("graph/Busybox/recipe.properties", `sh -c 'echo "é$$A"; b #'`, "A = a$$b", "B = ${B:-1}")
@@ -303,16 +322,19 @@ func TestEditsOfServicesKeepCRLF(t *testing.T) {
 	p := newProject(t)
 	p.change(webCommand)
 	p.change(own(Own{Image: "busybox"}))
+
 	names := []string{graphFile, mainInstances, procfile, recipeOf("Busybox")}
 	for _, name := range names {
 		p.write(name, strings.ReplaceAll(p.files()[name], "\n", "\r\n"))
 	}
+
 	for _, do := range []edit{
 		workerCommand, serverFor("redis", "web", "busybox"),
 		counts("web", 2), renames("web", "site"), deletes("worker"),
 	} {
 		p.change(do)
 	}
+
 	for _, name := range names {
 		p.contains(strings.ReplaceAll(p.files()[name], "\r\n", "|"), "!\n", "!\r")
 	}

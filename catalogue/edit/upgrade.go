@@ -22,23 +22,29 @@ func (d *Draft) Upgrade(ctx context.Context, refs []catalogue.Ref) error {
 			refs = append(refs, catalogue.Ref{Kind: catalogue.FromProgram, Location: l.Name})
 		}
 	}
+
 	before := d.lock
+
 	for _, ref := range refs {
 		if err := d.upgrade(ctx, ref); err != nil {
 			return err
 		}
 	}
+
 	if err := d.checkRequirements(); err != nil {
 		return err
 	}
+
 	for _, l := range d.lock {
 		if old, was := before.Find(l.Name); was && old.Version != l.Version {
 			d.note("%s %s -> %s", l.Name, old.Version, l.Version)
 		}
 	}
+
 	d.noteVariables()
 	d.noteOverridden()
 	d.noteRestarts()
+
 	return nil
 }
 
@@ -47,25 +53,30 @@ func (d *Draft) locked(name string) (packages.Locked, error) {
 	if ok {
 		return l, nil
 	}
+
 	var names []string
 	for _, l := range d.lock {
 		names = append(names, l.Name)
 	}
+
 	return l, i18n.Errorf("%s has no package %s%s", packages.LockFile, name, choices(name, names))
 }
 
 func (d *Draft) upgrade(ctx context.Context, ref catalogue.Ref) error {
 	chosen := ref.Kind != catalogue.FromProgram || ref.Tag != ""
+
 	if ref.Kind == catalogue.FromProgram {
 		var err error
 		if ref, err = d.newest(ctx, ref); err != nil {
 			return err
 		}
 	}
+
 	p, err := catalogue.Fetch(ctx, ref, d.dir)
 	if err != nil {
 		return err
 	}
+
 	l, err := d.locked(p.Name)
 	switch {
 	case err != nil:
@@ -80,6 +91,7 @@ func (d *Draft) upgrade(ctx context.Context, ref catalogue.Ref) error {
 	case !p.Version.Satisfies(l.Version):
 		d.caution("%s %s may not read the data of %s", l.Name, p.Version, l.Version)
 	}
+
 	return d.install(ctx, p)
 }
 
@@ -89,6 +101,7 @@ func (d *Draft) newest(ctx context.Context, named catalogue.Ref) (catalogue.Ref,
 	if err != nil {
 		return named, err
 	}
+
 	ref, err := catalogue.RefOf(l)
 	switch {
 	case err != nil, ref.Kind == catalogue.FromProgram:
@@ -100,6 +113,7 @@ func (d *Draft) newest(ctx context.Context, named catalogue.Ref) (catalogue.Ref,
 		}
 		return ref, err
 	}
+
 	v, err := packages.ParseVersion(named.Tag)
 	return ref.At(v), err
 }
@@ -110,22 +124,28 @@ func (d *Draft) Restore(ctx context.Context, name string) error {
 	if err != nil || !d.Edited(l) {
 		return err
 	}
+
 	ref, err := catalogue.RefOf(l)
 	if err != nil {
 		return err
 	}
+
 	p, err := catalogue.Fetch(ctx, ref, d.dir)
 	if err != nil {
 		return err
 	}
+
 	dir := path.Join(packages.Dir, name)
+
 	if p.Version != l.Version {
 		return i18n.Errorf("%s has %s %s now, not %s; restore %s from version control, or delete it and run: "+
 			"roboconf packages upgrade %[2]s", l.Source, name, p.Version, l.Version, dir)
 	}
+
 	if p.Sum != l.Sum {
 		return d.install(ctx, p) // it has the error for that
 	}
+
 	d.copyPackage(p)
 	d.note("%s gets the files of version %s again", dir, l.Version)
 	return nil
@@ -142,6 +162,7 @@ func (d *Draft) noteVariables() {
 			d.note("the default of %s changes from %q to %q", name, before[name].Text, now.Text)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(after)) {
 		if _, was := before[name]; !was {
 			d.note("new variable %s = %q", name, after[name].Text)
@@ -158,12 +179,15 @@ func packagedVariables(r *load.Result) map[string]model.Value {
 			}
 		}
 	}
+
 	for _, c := range r.App.Graph.Components() {
 		add(c.File, c.Name, c.Exports)
 	}
+
 	for _, f := range r.App.Graph.Facets() {
 		add(f.File, f.Name, f.Exports)
 	}
+
 	return all
 }
 
@@ -172,6 +196,7 @@ func (d *Draft) changed(name string) bool {
 	if d.files.written[name] == nil && !d.files.deleted[name] {
 		return false
 	}
+
 	before, _ := content(d.files.base, name) // Finish reports a file that cannot be read
 	after, _ := content(d.files, name)
 	return !same(before, after)
@@ -201,10 +226,12 @@ func (d *Draft) noteRestarts() {
 		if _, done := known[i.Component]; !done {
 			known[i.Component] = d.outdated(i.Component)
 		}
+
 		if known[i.Component] {
 			paths = append(paths, path)
 		}
 	}
+
 	if len(paths) > 0 {
 		d.note("the next up or push restarts or reloads %s, and what depends on that", strings.Join(paths, ", "))
 	}
@@ -217,16 +244,19 @@ func (d *Draft) outdated(component string) bool {
 		}
 		return list
 	}
+
 	for _, r := range []*load.Result{d.before, d.Model()} {
 		o := r.Overlays[component]
 		if o == nil {
 			continue
 		}
+
 		if slices.ContainsFunc(o.Settings, d.changed) || d.changed(o.Installer) ||
 			slices.ContainsFunc(r.Resources[component],
 				func(file string) bool { return d.changed(r.RecipePath(component, file)) }) {
 			return true
 		}
 	}
+
 	return !slices.Equal(values(d.before), values(d.Model()))
 }

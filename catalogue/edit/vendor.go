@@ -17,11 +17,13 @@ func (d *Draft) setLock(lock packages.Lock) {
 	attributes := path.Join(packages.Dir, ".gitattributes")
 	d.lock = lock
 	d.loaded = nil
+
 	if len(lock) == 0 {
 		d.files.remove(packages.LockFile)
 		d.files.remove(attributes)
 		return
 	}
+
 	// gitattributes(5)
 	d.create(attributes, "# Git must not change line ends here, because packages.lock has checksums.\n* -text\n")
 	d.setText(packages.LockFile, lock.String())
@@ -33,15 +35,18 @@ func (d *Draft) Package(name string) (*catalogue.Package, error) {
 	if have == nil {
 		return nil, i18n.Errorf("the application has no package %s; roboconf packages lists them", name)
 	}
+
 	fsys, _ := fs.Sub(d.files, have.Dir) // the name is valid
 	p, err := catalogue.Read(fsys)
 	if err != nil {
 		return nil, i18n.Errorf("%s: %w", have.Dir, err)
 	}
+
 	l, _ := d.lock.Find(name)
 	p.Name = name
 	p.Source = l.Source
 	p.Commit = l.Commit
+
 	return p, nil
 }
 
@@ -56,17 +61,21 @@ func (d *Draft) obtain(ctx context.Context, ref catalogue.Ref) (*catalogue.Packa
 	if ref.Kind == catalogue.FromProgram && ref.Tag == "" && d.Model().Package(ref.Location) != nil {
 		return d.Package(ref.Location)
 	}
+
 	p, err := catalogue.Fetch(ctx, ref, d.dir)
 	if err != nil {
 		return nil, err
 	}
+
 	if l, locked := d.lock.Find(p.Name); locked && l.Version != p.Version {
 		return nil, i18n.Errorf("the application has %s %s from %s, and can have only one version of it; "+
 			"for %s, run: roboconf packages upgrade %s", p.Name, l.Version, l.Source, p.Version, ref)
 	}
+
 	if err := d.install(ctx, p); err != nil {
 		return nil, err
 	}
+
 	return p, d.checkRequirements()
 }
 
@@ -87,15 +96,19 @@ func (d *Draft) install(ctx context.Context, p *catalogue.Package) error {
 		return i18n.Errorf("%s was edited, and those changes would be lost; move them to graph/, then run: "+
 			"roboconf packages restore %s", dir, p.Name)
 	}
+
 	if p.Source != packages.Builtin {
 		d.caution("%s %s comes from %s; its recipes will run as root on your machines", p.Name, p.Version, p.Source)
 	}
+
 	d.copyPackage(p)
+
 	for _, need := range p.Requires {
 		if err := d.require(ctx, p, need); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -105,6 +118,7 @@ func (d *Draft) copyPackage(p *catalogue.Package) {
 	for name, f := range p.Files { // any order: each has its own name
 		d.files.write(path.Join(dir, name), f.Data, f.Mode)
 	}
+
 	d.setLock(d.lock.With(p.Locked()))
 }
 
@@ -115,6 +129,7 @@ func (d *Draft) require(ctx context.Context, by *catalogue.Package, need package
 		(have.Version.Major != need.Minimum.Major || have.Version.Satisfies(need.Minimum)) {
 		return nil // checkRequirements reports another major version
 	}
+
 	ref, err := d.sourceOf(need)
 	var p *catalogue.Package
 	if err == nil {
@@ -123,12 +138,15 @@ func (d *Draft) require(ctx context.Context, by *catalogue.Package, need package
 	if err == nil && (p.Name != need.Name || !p.Version.Satisfies(need.Minimum)) {
 		err = i18n.Errorf("%s has %s %s", p.Source, p.Name, p.Version)
 	}
+
 	if err != nil {
 		return i18n.Errorf("%s %s requires %s %s: %w", by.Name, by.Version, need.Name, need.Minimum, err)
 	}
+
 	if l, locked := d.lock.Find(p.Name); locked && l.Version != p.Version {
 		d.caution("%s goes from %s to %s, because %s requires that", p.Name, l.Version, p.Version, by.Name)
 	}
+
 	return d.install(ctx, p)
 }
 
@@ -139,13 +157,16 @@ func (d *Draft) sourceOf(need packages.Requirement) (catalogue.Ref, error) {
 		ref, err := catalogue.RefOf(l)
 		return ref.At(need.Minimum), err
 	}
+
 	if need.Source == "" {
 		return catalogue.Ref{Kind: catalogue.FromProgram, Location: need.Name}, nil
 	}
+
 	ref, err := catalogue.ParseRef(need.Source + "@v" + need.Minimum.String())
 	if err == nil && !ref.Remote() {
 		err = i18n.Errorf("%s is not the address of a git repository, but a path that leaves the package", need.Source)
 	}
+
 	return ref, err
 }
 
@@ -159,6 +180,7 @@ func (d *Draft) checkRequirements() error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -180,5 +202,6 @@ func (d *Draft) requiredBy(name, but string) i18n.Text {
 			}
 		}
 	}
+
 	return ""
 }

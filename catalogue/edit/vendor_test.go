@@ -35,6 +35,7 @@ func TestTheHighestMinimumWins(t *testing.T) {
 func TestALockedVersionNeverChanges(t *testing.T) {
 	p := newProject(t)
 	p.change(p.add(p.publish("a", "a", "1.0.0", "", "README.md", "one")))
+
 	changed := p.publish("a", "a", "1.0.0", "", "README.md", "two")
 	p.refuses(p.add(changed), "a 1.0.0 from ../a has other content than the one in packages.lock")
 	p.refuses(p.upgrade(), "other content")

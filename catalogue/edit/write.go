@@ -60,11 +60,13 @@ func begin(dir string) (transaction, error) {
 	if err := os.MkdirAll(t.staged(""), 0o777); err != nil {
 		return t, err
 	}
+
 	var err error
 	t.lock, err = filelock.Open(t.staged("lock"))
 	if err != nil {
 		return t, i18n.Errorf("another program changes the packages of %s: %w", dir, err)
 	}
+
 	return t, nil
 }
 
@@ -74,6 +76,7 @@ func (t transaction) staged(name string) string { return filepath.Join(t.dir, st
 // end undoes what the journal lists, if there is one, and removes the folder staging.
 func (t transaction) end() error {
 	defer t.lock.Close()
+
 	data, err := os.ReadFile(t.staged(journalFile))
 	if err == nil {
 		var steps []step
@@ -82,9 +85,11 @@ func (t transaction) end() error {
 			err = errors.Join(err, t.undo(i, s))
 		}
 	}
+
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return i18n.Errorf("undo an unfinished change; %s has the former files: %w", t.staged(""), err)
 	}
+
 	return os.RemoveAll(t.staged(""))
 }
 
@@ -100,6 +105,7 @@ func (t transaction) undo(i int, s step) error {
 	case s.Existed:
 		return t.move("old"+strconv.Itoa(i), s.Name)
 	}
+
 	return t.remove(s.Name)
 }
 
@@ -108,9 +114,11 @@ func (t transaction) move(staged, name string) error {
 	if target, err := filepath.EvalSymlinks(to); err == nil {
 		to = target
 	}
+
 	if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
 		return err
 	}
+
 	return os.Rename(t.staged(staged), to)
 }
 
@@ -133,10 +141,12 @@ func recoverFolder(dir string) error {
 	if _, err := os.Lstat(filepath.Join(dir, staging)); err != nil {
 		return nil
 	}
+
 	t, err := begin(dir)
 	if err != nil {
 		return err
 	}
+
 	return t.end()
 }
 
@@ -145,11 +155,13 @@ func (c *Change) Write(ctx context.Context) (err error) {
 	if len(c.Files) == 0 {
 		return nil
 	}
+
 	t, err := begin(c.dir)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, t.end()) }()
+
 	return c.write(ctx, t)
 }
 
@@ -161,6 +173,7 @@ func (c *Change) write(ctx context.Context, t transaction) error {
 		}
 		steps[i] = step{Name: f.Name, Existed: f.Old != nil, Sum: sumOf(f.New)}
 	}
+
 	journal, _ := json.Marshal(steps) // it has only texts
 	err := atomicfile.Write(t.staged(journalFile), journal, 0o644)
 	for i, f := range c.Files {
@@ -173,9 +186,11 @@ func (c *Change) write(ctx context.Context, t transaction) error {
 			err = t.move("new"+strconv.Itoa(i), f.Name)
 		}
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return os.Remove(t.staged(journalFile))
 }
 
@@ -188,9 +203,11 @@ func (t transaction) stage(i int, f File) error {
 	if !same(now, f.Old) {
 		return i18n.Errorf("%s was changed meanwhile; nothing was written, try again", f.Name)
 	}
+
 	if f.Old == nil {
 		return os.WriteFile(t.staged("new"+strconv.Itoa(i)), f.New, f.Mode)
 	}
+
 	info, err := os.Stat(t.path(f.Name))
 	if err == nil {
 		err = atomicfile.Write(t.staged("old"+strconv.Itoa(i)), f.Old, info.Mode().Perm())
@@ -198,5 +215,6 @@ func (t transaction) stage(i int, f File) error {
 	if err == nil && f.New != nil {
 		err = atomicfile.Write(t.staged("new"+strconv.Itoa(i)), f.New, f.Mode)
 	}
+
 	return err
 }

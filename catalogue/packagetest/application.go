@@ -56,8 +56,11 @@ type application struct {
 
 func newApplication(p *catalogue.Package, root string) *application {
 	return &application{
-		p: p, example: p.Example(), root: root, dir: filepath.Join(root, "test-"+p.Name),
-		token: "t" + strings.ToLower(rand.Text()[:15]),
+		p:       p,
+		example: p.Example(),
+		root:    root,
+		dir:     filepath.Join(root, "test-"+p.Name),
+		token:   "t" + strings.ToLower(rand.Text()[:15]),
 	}
 }
 
@@ -82,25 +85,31 @@ func (a *application) check(ctx context.Context) (string, error) {
 	if err := scaffold.Empty(a.dir); err != nil {
 		return "", err
 	}
+
 	if err := a.addPackage(ctx); err != nil {
 		return "", err
 	}
+
 	if err := a.addTests(); err != nil {
 		return "", err
 	}
+
 	if r := a.load(); !r.Holes && r.App.Graph.Component(catalogue.ConsumerType) == nil {
 		return "", fmt.Errorf("%s declares no component %s", testsGraph, catalogue.ConsumerType)
 	}
+
 	if a.example.Binding != "" {
 		if _, err := a.findings(); err != nil { // they say more than the refusal of a change
 			return "", err
 		}
+
 		ref := catalogue.Ref{Kind: catalogue.FromProgram, Location: a.p.Name} // the one that the application has
 		add := func(d *edit.Draft) error { return d.Add(ctx, edit.Service{Ref: ref, For: a.consumerTypes()}) }
 		if err := a.change(ctx, add); err != nil {
 			return "", err
 		}
 	}
+
 	return a.checkWithJobs()
 }
 
@@ -124,13 +133,16 @@ func (a *application) change(ctx context.Context, do func(*edit.Draft) error) er
 	if err != nil {
 		return err
 	}
+
 	if err := do(d); err != nil {
 		return err
 	}
+
 	c, err := d.Finish()
 	if err != nil {
 		return err
 	}
+
 	return c.Write(ctx)
 }
 
@@ -141,18 +153,22 @@ func (a *application) addTests() error {
 	if !a.hasTests() {
 		graph = catalogue.ConsumerType + " {\n\tinstaller: logger;\n}\n"
 	}
+
 	graph += "\n" + a.read(graphFile)
 	for _, name := range a.consumerTypes() {
 		graph += fmt.Sprintf("\n%s {\n\textends: %s;\n\texports: step = write, token = %s, other = %s;\n}\n",
 			name, catalogue.ConsumerType, a.token, strings.ToLower(writer))
 	}
+
 	graph += machineType("ConsumerMachine", catalogue.ConsumerType)
 	instances := a.p.Text(testsInstances) + "\n" + a.read(instancesFile) +
 		"\ninstance of ConsumerMachine {\n\tname: " + path.Base(consumers) + ";\n}\n"
+
 	descriptor := a.read(descriptorFile)
 	if !strings.Contains(descriptor, load.KeyInstanceEntry) {
 		descriptor += load.KeyInstanceEntry + " = " + path.Base(instancesFile) + "\n"
 	}
+
 	err := errors.Join(a.write(graphFile, graph),
 		a.write(instancesFile, instances), a.write(descriptorFile, descriptor))
 	for name, f := range a.p.Files { // any order: each has its own name
@@ -160,9 +176,11 @@ func (a *application) addTests() error {
 			err = a.writeFile(strings.TrimPrefix(name, "tests/"), f.Data, f.Mode)
 		}
 	}
+
 	if children := a.testComponents(); err == nil && len(children) > 0 {
 		err = a.write(graphFile, graph+machineType(catalogue.MachineType, children...))
 	}
+
 	return err
 }
 
@@ -179,11 +197,13 @@ func (a *application) testComponents() []string {
 			names = append(names, c.Name)
 		}
 	}
+
 	for _, machine := range catalogue.ParseExample(a.p.Text(testsInstances)).App.Instances {
 		for _, child := range machine.Children {
 			names = append(names, child.Component)
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -191,21 +211,25 @@ func (a *application) testComponents() []string {
 // checkWithJobs checks the application with an instance of each consumer, then takes those out again.
 func (a *application) checkWithJobs() (string, error) {
 	without := a.read(instancesFile)
+
 	for _, name := range a.consumerTypes() {
 		if err := a.edit(refactor.Add(a.load(), consumers, name, strings.ToLower(name))); err != nil {
 			_, severe := a.findings()
 			return "", errors.Join(severe, err)
 		}
 	}
+
 	text, err := a.findings()
 	if err != nil {
 		return "", err
 	}
+
 	a.withJobs = a.load().App
 	if a.hasTests() && !a.withJobs.Graph.Policy(writer).Job {
 		return "", fmt.Errorf("%s is no job: write job = true in tests/graph/%[1]s/%s",
 			catalogue.ConsumerType, load.RecipeFile)
 	}
+
 	return text, a.write(instancesFile, without)
 }
 
@@ -225,6 +249,7 @@ func (a *application) findings() (string, error) {
 			warnings = append(warnings, p.String())
 		}
 	}
+
 	switch {
 	case len(severe) > 0:
 		return "", &failure{"the application has mistakes", severe}
@@ -233,6 +258,7 @@ func (a *application) findings() (string, error) {
 	case len(warnings) > 0:
 		return "with warnings\n" + strings.Join(warnings, "\n"), nil
 	}
+
 	return "", nil
 }
 
@@ -241,13 +267,16 @@ func (a *application) origin(file string, line int) (_ string, own bool) {
 	if name, ok := strings.CutPrefix(file, path.Join(packages.Dir, a.p.Name)+"/"); ok {
 		return name, true
 	}
+
 	name := "tests/" + file
 	if file == instancesFile {
 		name = testsInstances
 	}
+
 	if a.p.Files[name] != nil && line <= strings.Count(a.p.Text(name), "\n")+1 {
 		return name, true
 	}
+
 	return file, false
 }
 
@@ -257,13 +286,16 @@ func (a *application) simulate(context.Context) (string, error) {
 	if r.OK() {
 		return "", nil
 	}
+
 	f := &failure{text: "not everything starts"}
 	for _, u := range r.Unmet {
 		f.lines = append(f.lines, u.Path+" "+u.Why)
 	}
+
 	for _, broken := range r.Broken {
 		f.lines = append(f.lines, broken.String())
 	}
+
 	return "", f
 }
 
@@ -276,19 +308,23 @@ func (a *application) useFreePorts() error {
 			if model.DockerName(key) != model.DockerPorts {
 				continue
 			}
+
 			ports := strings.Split(i.Data[key], ",")
 			for k, port := range ports {
 				ports[k] = "127.0.0.1:0:" + strings.TrimSpace(port[strings.LastIndexByte(port, ':')+1:])
 			}
+
 			more, err := refactor.SetProperty(r, at, "data."+key, strings.Join(ports, ", "))
 			if err != nil {
 				return err
 			}
+
 			if !slices.Contains(edits, more[0]) { // the copies of a count share one block
 				edits = append(edits, more...)
 			}
 		}
 	}
+
 	return a.edit(edits, nil)
 }
 

@@ -43,6 +43,7 @@ func (r *run) reach(ctx context.Context, op manager.Op, done func(manager.Status
 	if err := r.Operate(ctx, op); err != nil {
 		return err
 	}
+
 	return r.await(ctx, func(ctx context.Context) error {
 		err := r.Watch(ctx, func(v api.View) error {
 			if slices.ContainsFunc(v.App.Statuses, func(st manager.Status) bool { return !done(st) }) {
@@ -53,6 +54,7 @@ func (r *run) reach(ctx context.Context, op manager.Op, done func(manager.Status
 		if errors.Is(err, errReached) {
 			return nil
 		}
+
 		return cmp.Or(err, error(api.ErrManagerEnded))
 	})
 }
@@ -62,6 +64,7 @@ func (r *run) reach(ctx context.Context, op manager.Op, done func(manager.Status
 func (r *run) await(ctx context.Context, wait func(context.Context) error) error {
 	within, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+
 	watched := make(chan error)
 	go func() {
 		// A cancelled watch returns the error of its context, even if it has just seen a failure.
@@ -70,16 +73,20 @@ func (r *run) await(ctx context.Context, wait func(context.Context) error) error
 			seen = r.newFailure(v)
 			return seen
 		})
+
 		cancel()
 		watched <- seen
 	}()
+
 	err := wait(within)
 	cancel()
+
 	failed, ok := errors.AsType[*recipeFailure](<-watched)
 	if !ok { // the watch may be behind
 		v, _ := r.View(ctx) // without it, the result of wait counts
 		failed, ok = errors.AsType[*recipeFailure](r.newFailure(v))
 	}
+
 	switch {
 	case ok:
 		failed.lines = r.lastOutput(ctx, failed)
@@ -87,6 +94,7 @@ func (r *run) await(ctx context.Context, wait func(context.Context) error) error
 	case errors.Is(err, api.ErrStuck), errors.Is(err, context.DeadlineExceeded):
 		return r.stuck(ctx)
 	}
+
 	return err
 }
 
@@ -97,16 +105,20 @@ func (r *run) newFailure(v api.View) error {
 		if f == nil || st.Machine || !f.Time.After(r.reported[st.Path]) {
 			continue
 		}
+
 		r.reported[st.Path] = f.Time
 		if st.Job && strings.HasPrefix(st.Path, consumers+"/") {
 			r.reported[st.Path] = f.Time.Add(patience) // its further tries are no news
 		}
+
 		text := st.Path + ": " + f.String()
 		if f.Cause.File != "" && f.Cause.Line > 0 {
 			text += fmt.Sprintf(", at %s:%d", strings.Replace(f.Cause.File, "/"+oncePrefix, "/", 1), f.Cause.Line)
 		}
+
 		return &recipeFailure{failure{text: text}, f, st.Path}
 	}
+
 	return nil
 }
 
@@ -126,15 +138,18 @@ func (r *run) stuck(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	f := &failure{text: "there is no more progress"}
 	if st.Rollout.Reason != "" {
 		f.text += ": " + st.Rollout.Reason
 	}
+
 	for _, i := range st.Instances {
 		if word, _ := i.Now(); !i.Started() {
 			reason := cmp.Or(i.Problem, i18n.Join("; ", i.Waits...)).String()
 			f.lines = append(f.lines, strings.TrimSuffix(i.Path+" is "+word.String()+": "+reason, ": "))
 		}
 	}
+
 	return f
 }

@@ -44,27 +44,33 @@ func (t *test) inContainers(ctx context.Context) error {
 	if err := errors.Join(t.app.useFreePorts(), t.app.leaveLab()); err != nil {
 		return err
 	}
+
 	always, disconnect := context.WithCancel(context.WithoutCancel(ctx)) // the removal follows an interruption too
 	defer disconnect()
+
 	d, err := t.Connect(always, t.app.dir)
 	if err != nil {
 		return err
 	}
+
 	r := &run{Deployment: d, app: t.app, keep: t.Keep, reported: map[string]time.Time{}}
 	q := api.ManagerRequest{Choices: api.Choices{Recipes: api.Run, Machines: "containers"}}
 	if _, err = r.Manage(always, q, func(t i18n.Text) { ignore(t.String()) }); err == nil {
 		go r.events.follow(always, r.Client)
 		t.steps(ctx, r.steps()...)
 	}
+
 	t.Deployed = t.keeps()
 	if t.Deployed {
 		return err
 	}
+
 	_, left := r.Remove(always, api.RemovalRequest{Volumes: true}, func(t i18n.Text) { ignore(t.String()) })
 	t.Deployed = left != nil && !errors.Is(left, api.ErrNoDeployment)
 	if t.Deployed {
 		return errors.Join(err, fmt.Errorf("remove the machines: %w", left))
 	}
+
 	return err
 }
 
@@ -100,10 +106,13 @@ func (r *run) apply(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	r.plans = append(r.plans, p)
+
 	if len(p.Refused) > 0 {
 		return &failure{"the plan cannot be applied", i18n.Strings(p.Refused)}
 	}
+
 	return r.await(ctx, func(ctx context.Context) error {
 		_, err := r.Apply(ctx, q, func(t i18n.Text) { ignore(t.String()) })
 		return err
@@ -147,13 +156,16 @@ func (r *run) read(ctx context.Context) (string, error) {
 		step = stepWrite
 		seen = "a consumer can still use it"
 	}
+
 	err := r.job(ctx, writer, step)
 	if reason, ok := errors.AsType[skip](err); ok {
 		return fmt.Sprintf("everything is started again; no %s: %s", step, reason), nil
 	}
+
 	if _, lost := errors.AsType[harmless](err); lost && step == stepRead && !r.keep {
 		r.written = r.job(ctx, writer, stepWrite) == nil // so that the next step fails only for its own reason
 	}
+
 	return seen, err
 }
 
@@ -179,13 +191,16 @@ func (r *run) loseMachine(ctx context.Context) error {
 	if machine == "" {
 		return skip("the package has no machine")
 	}
+
 	lose := api.FaultRequest{Fault: fault.Destroy{Machine: machine}.Fault()}
 	if err := client.Post(ctx, r.Client, api.PostFault, lose); err != nil {
 		return err
 	}
+
 	if err := r.reach(ctx, manager.UndeployAll{Path: machine, Now: true}, undeployed(machine)); err != nil {
 		return err
 	}
+
 	return r.start(ctx, manager.DeployAndStart{Path: machine})
 }
 
@@ -208,10 +223,12 @@ func (r *run) undeployCleanly(ctx context.Context) (string, error) {
 	if err := r.undeploy(ctx); err != nil {
 		return "", err
 	}
+
 	left, err := r.onMachines(ctx, listProcesses, "")
 	if err == nil && len(left) > 0 {
 		err = harmless{&failure{"processes are left", left}}
 	}
+
 	return "no process is left", err
 }
 
@@ -221,16 +238,20 @@ func (r *run) repeat(ctx context.Context) (string, error) {
 	if err := r.app.upgrade(ctx, files); err != nil {
 		return "", err
 	}
+
 	if err := r.apply(ctx); err != nil {
 		return "", err
 	}
+
 	seen, err := r.read(ctx)
 	if err != nil {
 		return "", err
 	}
+
 	if count > 0 {
 		seen = "each script can run twice; " + seen
 	}
+
 	return seen, r.undeploy(ctx)
 }
 
@@ -239,15 +260,20 @@ func (r *run) job(ctx context.Context, consumer, step string) error {
 	if !r.app.hasTests() {
 		return skip("the package has no " + testsGraph)
 	}
+
 	r.jobs++
 	i := &model.Instance{
-		Name: fmt.Sprintf("%s-%d", step, r.jobs), Component: consumer,
+		Name:      fmt.Sprintf("%s-%d", step, r.jobs),
+		Component: consumer,
 		Overrides: []model.Override{{Name: consumer + ".step", Value: step}},
 	}
+
 	path := consumers + "/" + i.Name
+
 	if err := r.Operate(ctx, manager.Add{Parent: consumers, Instance: i}); err != nil {
 		return err
 	}
+
 	result := r.start(ctx, manager.Request{Path: path, State: lifecycle.DeployedStarted})
 	f, ok := errors.AsType[*recipeFailure](result)
 	switch {
@@ -261,12 +287,15 @@ func (r *run) job(ctx context.Context, consumer, step string) error {
 	case result != nil:
 		return result
 	}
+
 	if err := r.reach(ctx, manager.Request{Path: path, State: lifecycle.NotDeployed}, undeployed(path)); err != nil {
 		return err
 	}
+
 	if err := r.reach(ctx, manager.Remove{Path: path},
 		func(st manager.Status) bool { return st.Path != path }); err != nil {
 		return err
 	}
+
 	return result
 }

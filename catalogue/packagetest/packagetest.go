@@ -99,19 +99,23 @@ func Run(ctx context.Context, p *catalogue.Package, o Options) (_ Summary, err e
 	if err != nil {
 		return Summary{}, fmt.Errorf("test %s: %w", p.Name, err)
 	}
+
 	t := &test{Options: o, app: newApplication(p, root)}
 	t.steps(ctx, step{name: "check", run: t.app.check}, step{name: "simulate", run: t.app.simulate})
 	if o.Connect != nil && !t.blocked && ctx.Err() == nil {
 		err = t.inContainers(ctx)
 	}
+
 	if t.keeps() || t.Deployed { // roboconf down needs the folder to find the volumes
 		t.Kept = t.app.dir
 	} else {
 		err = errors.Join(err, os.RemoveAll(root))
 	}
+
 	if err = errors.Join(err, ctx.Err()); err != nil {
 		err = fmt.Errorf("test %s: %w", p.Name, err)
 	}
+
 	return t.Summary, err
 }
 
@@ -132,23 +136,29 @@ func (t *test) steps(ctx context.Context, steps ...step) {
 		if ctx.Err() != nil {
 			return
 		}
+
 		if (t.blocked && !s.always) || t.keeps() {
 			t.Report(Result{Step: s.name, Outcome: Skipped, Text: t.Failed[len(t.Failed)-1] + " failed"})
 			continue
 		}
+
 		begun := time.Now()
 		text, err := s.run(ctx)
+
 		if ctx.Err() != nil {
 			return
 		}
+
 		r := resultOf(text, err)
 		r.Step = s.name
 		r.Duration = time.Since(begun)
+
 		if r.Outcome == Failed {
 			_, goesOn := errors.AsType[harmless](err)
 			t.Failed = append(t.Failed, s.name)
 			t.blocked = t.blocked || !goesOn
 		}
+
 		t.Report(r)
 	}
 }
@@ -160,14 +170,18 @@ func resultOf(text string, err error) Result {
 		text = err.Error()
 		r.Outcome = Failed
 	}
+
 	if _, ok := errors.AsType[skip](err); ok {
 		r.Outcome = Skipped
 	}
+
 	lines := strings.Split(text, "\n")
 	r.Text = lines[0]
+
 	r.Lines = lines[1:]
 	if f, ok := errors.AsType[*failure](err); ok {
 		r.Lines = append(r.Lines, f.lines...)
 	}
+
 	return r
 }

@@ -23,18 +23,22 @@ func report(ctx context.Context, p *catalogue.Package, o Options) (string, Summa
 		fmt.Fprintln(&b,
 			strings.TrimSpace(fmt.Sprint(r.Outcome, " ", r.Step, " ", r.Text, " ", strings.Join(r.Lines, " "))))
 	}
+
 	summary, err := Run(ctx, p, o)
 	return b.String(), summary, err
 }
 
 func TestBuiltinPackagesPassWithoutWarnings(t *testing.T) {
 	t.Parallel()
+
 	for _, p := range catalogue.Builtin() {
 		t.Run(p.Name, func(t *testing.T) {
 			t.Parallel()
+
 			if text, _, err := report(t.Context(), p, Options{}); err != nil || text != "ok check\nok simulate\n" {
 				t.Errorf("%v\n%s", err, text)
 			}
+
 			if p.Files[testsGraph] == nil {
 				t.Errorf("it has no %s", testsGraph)
 			}
@@ -45,6 +49,7 @@ func TestBuiltinPackagesPassWithoutWarnings(t *testing.T) {
 // notes returns a package that passes, with some files replaced.
 func notes(t *testing.T, replaced map[string]string) *catalogue.Package {
 	t.Helper()
+
 	texts := map[string]string{
 		"package.properties":                     "name = notes\nversion = 1.0.0\n",
 		"graph/main.graph":                       notesGraph,
@@ -54,15 +59,18 @@ func notes(t *testing.T, replaced map[string]string) *catalogue.Package {
 		testsGraph:                               "Consumer {\n\tinstaller: logger;\n\timports: Account.ip;\n}\n",
 		"tests/graph/Consumer/recipe.properties": "job = true\n",
 	}
+
 	maps.Copy(texts, replaced)
 	files := fstest.MapFS{}
 	for name, text := range texts {
 		files[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	p, err := catalogue.Read(files)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return p
 }
 
@@ -93,6 +101,7 @@ const notesExample = `instance of Machine {
 
 func TestMistakesFailTheirStep(t *testing.T) {
 	t.Parallel()
+
 	const waits = "Consumer {\n\tinstaller: logger;\n\timports: Other.ip;\n}\nOther {\n\tinstaller: logger;\n\texports: ip;\n}\n"
 	for _, c := range []struct{ name, file, text, step, want string }{
 		{"none", "README.md", "# notes\n", "", "ok check\nok simulate\n"},
@@ -124,12 +133,14 @@ func TestMistakesFailTheirStep(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+
 			var o Options
 			if c.step != "" {
 				o.Connect = func(context.Context, string) (Deployment, error) {
 					return Deployment{}, errors.New("deployed")
 				}
 			}
+
 			text, summary, err := report(t.Context(), notes(t, map[string]string{c.file: c.text}), o)
 			if err != nil || strings.Join(summary.Failed, " ") != c.step || !strings.Contains(text, c.want) {
 				t.Errorf("failed: %q, %v; want %q with %q in:\n%s", summary.Failed, err, c.step, c.want, text)
@@ -145,12 +156,14 @@ func TestApplicationStaysOnlyIfKept(t *testing.T) {
 	bad := notes(t, map[string]string{"tests/graph/Consumer/recipe.properties": ""})
 	interrupted, cancel := context.WithCancel(t.Context())
 	cancel()
+
 	_, _, err1 := report(t.Context(), good, Options{Keep: true})
 	_, _, err2 := report(t.Context(), bad, Options{})
 	_, _, err3 := report(interrupted, good, Options{Keep: true})
 	if left, _ := os.ReadDir(tmp); len(left) > 0 || err1 != nil || err2 != nil || !errors.Is(err3, context.Canceled) {
 		t.Errorf("left %v; errors %v, %v, %v", left, err1, err2, err3)
 	}
+
 	_, summary, _ := report(t.Context(), bad, Options{Keep: true})
 	if _, err := os.Stat(filepath.Join(summary.Kept, "packages", "notes")); err != nil {
 		t.Error(err)
@@ -170,6 +183,7 @@ func TestScriptsAreRepeated(t *testing.T) {
 		if err := os.CopyFS(dir, files); err != nil || count != 1 {
 			t.Fatal(count, err)
 		}
+
 		cmd := exec.Command(filepath.Join(dir, "graph/Notes/scripts/start.sh"))
 		cmd.Dir = dir
 		if got, err := cmd.CombinedOutput(); string(got) != want || (err == nil) != strings.Contains(want, "ran") {

@@ -36,23 +36,28 @@ func (r *run) onMachines(ctx context.Context, script, input string) (lines []str
 	if err != nil {
 		return nil, err
 	}
+
 	for _, st := range v.App.Statuses {
 		if !st.Machine {
 			continue
 		}
+
 		var out, messages bytes.Buffer
 		q := api.ShellRequest{Path: st.Path, Command: []string{"bash", "--norc", "-c", script}}
 		exit, err := r.Shell(ctx, q, client.Streams{In: strings.NewReader(input), Out: &out, Err: &messages})
 		if err == nil && exit != 0 {
 			err = fmt.Errorf("exit code %d: %s", exit, bytes.TrimSpace(messages.Bytes()))
 		}
+
 		if err != nil {
 			return nil, fmt.Errorf("search %s: %w", st.Path, err)
 		}
+
 		for line := range strings.Lines(out.String()) {
 			lines = append(lines, st.Path+": "+strings.TrimSpace(line))
 		}
 	}
+
 	return lines, nil
 }
 
@@ -65,9 +70,11 @@ func (r *run) passwords(ctx context.Context) (map[string]string, error) {
 			all[s.Name+" of "+s.Path] = s.Value
 		}
 	}
+
 	if err == nil && len(all) == 0 {
 		err = skip("no password was generated")
 	}
+
 	return all, err
 }
 
@@ -77,10 +84,12 @@ func (r *run) searchMachines(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	found, err := r.onMachines(ctx, findPasswords, strings.Join(slices.Collect(maps.Values(passwords)), "\n")+"\n")
 	if err == nil && len(found) > 0 {
 		err = harmless{&failure{"a password is in a log, or each account can read it", found}}
 	}
+
 	return "no password is in arguments, readable files or logs", err
 }
 
@@ -91,20 +100,24 @@ func (r *run) searchLogs(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	logs, err := client.List(ctx, r.Client, api.GetLogs, api.LogQuery{})
 	if err != nil {
 		return "", err
 	}
+
 	var found []string
 	for _, l := range logs {
 		if printsPassword(l.Text) {
 			found = append(found, fmt.Sprintf("%s prints a password in %s: %s", l.Path, l.Op, l.Text))
 		}
 	}
+
 	texts, err := r.records(ctx)
 	if err != nil {
 		return "", err
 	}
+
 	for _, place := range slices.Sorted(maps.Keys(texts)) {
 		for _, name := range slices.Sorted(maps.Keys(passwords)) {
 			if bytes.Contains(texts[place], []byte(passwords[name])) {
@@ -112,10 +125,12 @@ func (r *run) searchLogs(ctx context.Context) (string, error) {
 			}
 		}
 	}
+
 	slices.Sort(found)
 	if len(found) > 0 {
 		return "", &failure{"a password was printed or stored", slices.Compact(found)}
 	}
+
 	return "no password is in output, events, plans or the state", nil
 }
 
@@ -133,6 +148,7 @@ func (r *run) records(ctx context.Context) (map[string][]byte, error) {
 	if err := errors.Join(err1, err2, err3, err4); err != nil {
 		return nil, err
 	}
+
 	texts := map[string][]byte{}
 	for name, value := range map[string]any{
 		"a plan": r.plans, "the status": status, "the state": view.Since(api.View{}), "the history": history,
@@ -144,14 +160,17 @@ func (r *run) records(ctx context.Context) (map[string][]byte, error) {
 			return nil, err
 		}
 	}
+
 	fsys := os.DirFS(dir)
 	return texts, fs.WalkDir(fsys, ".", func(name string, d fs.DirEntry, err error) error {
 		if err == nil && d.Type().IsRegular() {
 			texts["the file "+name], err = fs.ReadFile(fsys, name)
 		}
+
 		if errors.Is(err, fs.ErrNotExist) { // the manager goes on
 			return nil
 		}
+
 		return err
 	})
 }

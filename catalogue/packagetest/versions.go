@@ -23,12 +23,14 @@ func (a *application) upgrade(ctx context.Context, files fstest.MapFS) error {
 	next.Patch += a.versions
 	text := a.p.Text(packages.ManifestFile)
 	e, _ := properties.Parse(text).Find("version") // the package was read
+
 	text = text[:e.ValueSpan.Start] + next.String() + text[e.ValueSpan.End:]
 	files[packages.ManifestFile] = &fstest.MapFile{Data: []byte(text)}
 	ref, err := a.publish(files)
 	if err != nil {
 		return err
 	}
+
 	return a.change(ctx, func(d *edit.Draft) error { return d.Upgrade(ctx, []catalogue.Ref{ref}) })
 }
 
@@ -44,6 +46,7 @@ func changedRecipes(p *catalogue.Package) fstest.MapFS {
 			files[name] = &fstest.MapFile{Data: append(slices.Clone(f.Data), '\n'), Mode: f.Mode}
 		}
 	}
+
 	return files
 }
 
@@ -68,11 +71,13 @@ func repeatedScripts(p *catalogue.Package) (files fstest.MapFS, count int) {
 		if !operationScript.MatchString(name) {
 			continue
 		}
+
 		once := oncePrefix + path.Base(name)
 		files[path.Join(path.Dir(name), once)] = f
 		script := fmt.Sprintf(twice, shellword.Join(once), shellword.Join(path.Base(name)))
 		files[name] = &fstest.MapFile{Data: []byte(script), Mode: 0o755}
 		count++
 	}
+
 	return files, count
 }

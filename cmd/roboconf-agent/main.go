@@ -18,6 +18,7 @@ func main() { os.Exit(run()) }
 func run() int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+
 	again := make(chan os.Signal, 1)
 	signal.Notify(again, syscall.SIGHUP)
 	p := &launch.Program{
@@ -28,5 +29,6 @@ func run() int {
 		Version: launch.Version(version),
 		Again:   again,
 	}
+
 	return p.Run(ctx)
 }

@@ -16,18 +16,27 @@ import (
 // because roboconf down stops everything and does not wait for a long recipe.
 func agentCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
-		Use: reach.AgentWord, Hidden: true, Short: "Run as the agent of a machine", DisableFlagParsing: true,
+		Use:                reach.AgentWord,
+		Hidden:             true,
+		Short:              "Run as the agent of a machine",
+		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			again := make(chan os.Signal, 1)
 			signal.Notify(again, syscall.SIGHUP)
 			defer signal.Stop(again)
+
 			p := &launch.Program{
-				Args: append([]string{"--drain=2s"}, args...), Environ: os.Environ(), Out: s.Out, Err: s.Err,
-				Version: version, Again: again,
+				Args:    append([]string{"--drain=2s"}, args...),
+				Environ: os.Environ(),
+				Out:     s.Out,
+				Err:     s.Err,
+				Version: version,
+				Again:   again,
 			}
 			if p.Run(cmd.Context()) != launch.Fine {
 				return cli.ErrProblems
 			}
+
 			return nil
 		},
 	}

@@ -13,7 +13,10 @@ import (
 // brokerCommand runs in a container next to the machines; users do not call it.
 func brokerCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
-		Use: reach.BrokerWord, Hidden: true, Short: "Run as a broker in a container", DisableFlagParsing: true,
+		Use:                reach.BrokerWord,
+		Hidden:             true,
+		Short:              "Run as a broker in a container",
+		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return sidecar.Run(cmd.Context(), args, s.In, s.Out, slog.New(slog.NewTextHandler(s.Err, nil)))
 		},

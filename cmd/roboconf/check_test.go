@@ -47,9 +47,11 @@ func withAllPackages(t testing.TB) string {
 	for _, p := range catalogue.Builtin() {
 		all = append(all, p.Name)
 	}
+
 	mustRun(t, "new", "--empty", dir)
 	mustRun(t, "add", "app", "--site", dir, "--needs", "sql,cache,amqp,mqtt,ldap")
 	mustRun(t, slices.DeleteFunc(all, func(name string) bool { return name == "app" })...)
+
 	return dir
 }
 

@@ -22,6 +22,7 @@ func TestFreshCommands(t *testing.T) {
 		"Results go to the standard output, talk goes to the standard error; `NO_COLOR` is honoured.\n" +
 		"Exit code: 0 fine, 1 it ran and found problems, 2 it could not run.\n" +
 		"`--at` and `--to` are the same flag. `roboconf help tutorial` shows the tutorial.\n")
+
 	describe(&b, rootCommand(cli.Streams{}, newHost(nil)))
 	golden.Equal(t, documents+"reference/cli.md", []byte(b.String()))
 }
@@ -31,15 +32,18 @@ func describe(b *strings.Builder, cmd *cobra.Command) {
 	for _, alias := range cmd.Aliases {
 		fmt.Fprintf(b, "\nAlias: `%s`.\n", alias)
 	}
+
 	if cmd.Long != "" {
 		fmt.Fprintf(b, "\n%s\n", cmd.Long)
 	}
 	if cmd.Example != "" {
 		fmt.Fprintf(b, "\n```\n%s\n```\n", unindent(cmd.Example))
 	}
+
 	if flags := cmd.NonInheritedFlags().FlagUsages(); flags != "" {
 		fmt.Fprintf(b, "\n```\n%s```\n", unindent(flags))
 	}
+
 	for _, sub := range cmd.Commands() {
 		if sub.IsAvailableCommand() && sub.Name() != "completion" {
 			describe(b, sub)
@@ -75,12 +79,14 @@ func TestCommandsOfTheTerminal(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	n := 0
 	for line := range strings.Lines(string(text)) {
 		words := strings.Fields(line)
 		if words[0] != "roboconf" {
 			continue
 		}
+
 		n++
 		cmd, args, err := rootCommand(cli.Streams{}, newHost(nil)).Find(words[1:])
 		if err == nil {
@@ -93,6 +99,7 @@ func TestCommandsOfTheTerminal(t *testing.T) {
 			t.Errorf("%s: %v", strings.TrimSpace(line), err)
 		}
 	}
+
 	if n < 8 {
 		t.Errorf("the terminal shows %d commands", n)
 	}

@@ -20,12 +20,14 @@ func TestRelativeFoldersAreIgnored(t *testing.T) {
 		}
 		return "relative"
 	}
+
 	data, noData := userconfig.DataHome(env)
 	state, noState := deployment.Root(env)
 	secrets, noSecrets := secret.Own(env)
 	if err := errors.Join(noData, noState, noSecrets); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, path := range []string{data, state, secrets.Dir, secrets.Key, userconfig.New(env, state).Settings().File} {
 		if !strings.HasPrefix(path, home) {
 			t.Errorf("%q is not below the home folder", path)

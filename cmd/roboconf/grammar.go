@@ -54,6 +54,7 @@ func addInGroups(root *cobra.Command, commands []*cobra.Command) {
 			root.AddCommand(cmd)
 		}
 	}
+
 	for _, cmd := range commands {
 		if cmd.GroupID == "" {
 			root.AddCommand(cmd)
@@ -66,19 +67,24 @@ func applyGrammar(cmd *cobra.Command, s cli.Streams) {
 	for _, sub := range cmd.Commands() {
 		applyGrammar(sub, s)
 	}
+
 	if !cmd.HasParent() {
 		return
 	}
+
 	if alias := aliases[cmd.Name()]; alias != "" {
 		cmd.Aliases = append(cmd.Aliases, alias)
 		cmd.SuggestFor = []string{alias}
 	}
+
 	aliasEnvironmentFlag(cmd)
+
 	if !cmd.Runnable() { // it would answer any word with its help and exit code 0
 		cmd.Args = func(cmd *cobra.Command, args []string) error { return cli.UnknownSubcommand(cmd, args) }
 		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 		return
 	}
+
 	site := reach.SiteFlag(cmd)
 	run := cmd.RunE
 	if site != nil && run != nil {
@@ -86,6 +92,7 @@ func applyGrammar(cmd *cobra.Command, s cli.Streams) {
 			return errors.Join(site.Value.Set(appdir.ModelOf(site.Value.String())), run(cmd, args))
 		}
 	}
+
 	validate := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if err := cli.CheckArguments(cmd, validate, args); err != nil {
@@ -102,10 +109,13 @@ func aliasEnvironmentFlag(cmd *cobra.Command) {
 	if cmd.Flags().Lookup(name) == nil {
 		name, alias = alias, name
 	}
+
 	if cmd.Flags().Lookup(name) == nil {
 		return
 	}
+
 	_ = cmd.Flags().SetAnnotation(name, help.FlagAlias, []string{alias}) // the flag exists
+
 	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, typed string) pflag.NormalizedName {
 		if typed == alias {
 			typed = name

@@ -38,13 +38,16 @@ func TestEnvironmentsAreNamedInOneWay(t *testing.T) {
 		if !strings.Contains(help.In(diag.English).Page(cmd), "(also") {
 			continue
 		}
+
 		n++
+
 		for _, flag := range []string{"--at", "--to", "--site"} {
 			if err := cmd.ParseFlags([]string{flag, "x"}); err != nil {
 				t.Errorf("%s: %v", cmd.CommandPath(), err)
 			}
 		}
 	}
+
 	if n < 25 {
 		t.Errorf("only %d commands take an environment", n)
 	}
@@ -58,12 +61,14 @@ func TestSuggestedCommandsExist(t *testing.T) {
 			if err != nil || (cmd == root && line != "DIR") {
 				t.Errorf("roboconf %s is no command: %v", line, err)
 			}
+
 			cmd.InitDefaultHelpFlag()
 			for _, arg := range args {
 				if name, ok := strings.CutPrefix(arg, "--"); ok && cmd.Flags().Lookup(name) == nil {
 					t.Errorf("roboconf %s has no flag %s", line, arg)
 				}
 			}
+
 			for word := range strings.FieldsSeq(usual.words) {
 				if cmd, _, _ := root.Find([]string{word}); cmd != root {
 					t.Errorf("%s is a command, and needs no suggestion", word)

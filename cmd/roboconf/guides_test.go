@@ -22,6 +22,7 @@ func TestGuides(t *testing.T) {
 	for _, page := range manualtest.Guides(t, manualtest.Files) {
 		t.Run(page.Name, func(t *testing.T) {
 			t.Parallel()
+
 			home := t.TempDir()
 			shell := manualtest.Shell{Dir: filepath.Join(home, "notes"), Env: []string{
 				"PATH=" + os.Getenv("PATH"), "HOME=" + home, "DOCKER_HOST=" + noEngine, "LC_ALL=C.UTF-8", "GOGC=400",
@@ -29,6 +30,7 @@ func TestGuides(t *testing.T) {
 			for name, text := range manualtest.TutorialFiles(t) {
 				clitest.Write(t, filepath.Join(shell.Dir, name), text)
 			}
+
 			page.Steps = slices.Insert(page.Steps, 0, manualtest.Step{Place: "set-up", Command: "roboconf init"})
 			shell.Type(t, page)
 		})
@@ -41,6 +43,7 @@ func TestGuidesHaveNoUntestedCommand(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	counts := map[manualtest.Bed]int{}
 	for _, page := range manualtest.Read(t, "guides/*.md") {
 		var untested []string
@@ -48,23 +51,29 @@ func TestGuidesHaveNoUntestedCommand(t *testing.T) {
 			if step.Command == "" {
 				continue
 			}
+
 			counts[step.Bed]++
+
 			if step.Bed == manualtest.None {
 				untested = append(untested, step.Place)
 			}
+
 			if err := parseLine(step.Command); err != nil {
 				t.Errorf("%s: %s: %v", step.Place, step.Command, err)
 			}
 		}
+
 		row := fmt.Sprintf("\n| `%s.md` |", page.Name)
 		if len(untested) > 0 {
 			row += fmt.Sprintf(" %d |", len(untested))
 		}
+
 		if strings.Contains(string(exceptions), row) != (len(untested) > 0) {
 			t.Errorf("%s.md has %d commands that no test runs %v, and docs/dev/guides.md lists another number",
 				page.Name, len(untested), untested)
 		}
 	}
+
 	t.Logf("commands by bed: %v", counts)
 }
 
@@ -84,17 +93,20 @@ func parseLine(line string) error {
 	if err != nil {
 		return err
 	}
+
 	for node := range syntax.Preorder(script) {
 		if call, ok := node.(*syntax.CallExpr); ok && len(call.Args) > 0 && call.Args[0].Lit() == "roboconf" {
 			args, err := expand.Fields(nil, call.Args[1:]...)
 			if err == nil {
 				err = parseArguments(args)
 			}
+
 			if err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -103,13 +115,16 @@ func parseArguments(args []string) error {
 	if err != nil {
 		return err
 	}
+
 	if err := cmd.ParseFlags(rest); err != nil {
 		return err
 	}
+
 	// The root takes any word for a folder, so a page writes a folder as a path.
 	isWord := func(arg string) bool { return !strings.ContainsAny(arg, "./") }
 	if !cmd.Runnable() || (!cmd.HasParent() && slices.ContainsFunc(cmd.Flags().Args(), isWord)) {
 		return fmt.Errorf("%s has no such command", cmd.CommandPath())
 	}
+
 	return cmd.ValidateArgs(cmd.Flags().Args())
 }

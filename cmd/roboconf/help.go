@@ -18,14 +18,17 @@ func addHelp(root *cobra.Command, s cli.Streams) {
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
 		_, _ = io.WriteString(s.Out, s.Styles().Help(help.In(s.Language()).Page(cmd))) // the reader is gone
 	})
+
 	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
 		if cmd.Name() == cobra.ShellCompRequestCmd && s.Language() != diag.English {
 			help.In(s.Language()).Completions(root)
 		}
 	}
+
 	root.SetHelpCommand(helpCommand(s))
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
+
 	completion, _, _ := root.Find([]string{"completion"}) // it was just added
 	completion.Long = "Prints the script with which a shell completes commands, flags and names. " +
 		"Put the line for your shell into its startup file. Bash needs the package bash-completion, and zsh compinit."
@@ -59,22 +62,28 @@ func helpCommand(s cli.Streams) *cobra.Command {
 			case topic.HasParent():
 				return cli.UnknownSubcommand(topic, rest)
 			}
+
 			return i18n.Errorf("unknown command %q; %s", rest[0], commandAdvice(topic, rest[0]))
 		},
 		ValidArgsFunction: completeTopics,
 	}
+
 	cmd.AddCommand(&cobra.Command{
-		Use: "tutorial", Aliases: []string{"tutoriel"}, Args: cobra.NoArgs,
-		Short: "Show the tutorial: from a program to its deployment",
+		Use:     "tutorial",
+		Aliases: []string{"tutoriel"},
+		Args:    cobra.NoArgs,
+		Short:   "Show the tutorial: from a program to its deployment",
 		RunE: func(*cobra.Command, []string) error {
 			page := start.Tutorial
 			if s.Language() == diag.French {
 				page = start.FrenchTutorial
 			}
+
 			_, err := io.WriteString(s.Out, help.Markdown(page))
 			return err
 		},
 	})
+
 	return cmd
 }
 
@@ -86,5 +95,6 @@ func completeTopics(cmd *cobra.Command, args []string, begun string) (names []st
 			}
 		}
 	}
+
 	return names, cobra.ShellCompDirectiveNoFileComp
 }

@@ -31,14 +31,17 @@ func TestHelpHasItsFrench(t *testing.T) {
 			} else if found && !slices.Equal(namesIn(english), namesIn(french)) {
 				t.Errorf("%s: %q has to name %v", cmd.CommandPath(), french, namesIn(english))
 			}
+
 			used[english] = true
 			return english
 		}).Page(cmd)
 	}
+
 	if missing.Len() > 0 {
 		t.Errorf("write the French of these texts into a file of present/locale/french/help, after the tab; "+
 			"long lines are wrapped when they are shown:\n%s", &missing)
 	}
+
 	for _, english := range slices.Sorted(maps.Keys(locale.FrenchHelp())) {
 		if !used[english] {
 			t.Errorf("no help has the text %q: remove its French", english)

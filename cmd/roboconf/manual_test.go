@@ -23,6 +23,7 @@ func TestManualPages(t *testing.T) {
 	if dir == "" {
 		dir = t.TempDir()
 	}
+
 	root := rootCommand(cli.Streams{}, newHost(nil))
 	root.DisableAutoGenTag = true
 	if err := doc.GenManTree(root, &doc.GenManHeader{
@@ -31,6 +32,7 @@ func TestManualPages(t *testing.T) {
 	}, dir); err != nil {
 		t.Fatal(err)
 	}
+
 	testManualPage(t, dir, root)
 }
 
@@ -44,15 +46,18 @@ func testManualPage(t *testing.T, dir string, cmd *cobra.Command) {
 		t.Error(err)
 		return
 	}
+
 	page := strings.ReplaceAll(string(text), `\-`, "-")
 	if want := name + " - " + cmd.Short; !strings.Contains(page, want) {
 		t.Errorf("%s.1 lacks its summary %q, which apropos looks for", name, want)
 	}
+
 	for _, option := range optionName.FindAllString(cmd.NonInheritedFlags().FlagUsages(), -1) {
 		if !strings.Contains(page, option) {
 			t.Errorf("%s.1 lacks %s", name, option)
 		}
 	}
+
 	for _, sub := range cmd.Commands() {
 		if sub.IsAvailableCommand() {
 			testManualPage(t, dir, sub)

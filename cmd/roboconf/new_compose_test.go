@@ -58,14 +58,17 @@ services:
     volumes: ["data:/var/lib/data", "./other data:/other"]
 volumes: {data: {}}
 `
+
 	file := filepath.Join(t.TempDir(), "compose.yaml")
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	app, err := compose.Read(t.Context(), file, "demo")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	properties := map[string]string{}
 	for _, f := range app.Files {
 		if strings.HasSuffix(f.Name, load.RecipeFile) {
@@ -73,6 +76,7 @@ volumes: {data: {}}
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			for _, e := range p.Entries {
 				if name, ok := strings.CutPrefix(e.Key, "option."); ok {
 					properties["docker.option.run."+name] = e.Value
@@ -80,6 +84,7 @@ volumes: {data: {}}
 			}
 		}
 	}
+
 	const options = "docker.option.run."
 	found := 0
 	for key := range properties {
@@ -87,6 +92,7 @@ volumes: {data: {}}
 			found++
 		}
 	}
+
 	if wrong := new(docker.Handler).Check(properties); found != strings.Count(text, "\n    ")-3 || len(wrong) > 0 {
 		t.Errorf("%d options, %v in %v", found, wrong, properties)
 	}

@@ -24,8 +24,12 @@ import (
 // newHost returns this host with all that the program supports.
 func newHost(progress func(i18n.Text)) *reach.Host {
 	return &reach.Host{
-		Version: version, Platforms: platforms, Brokers: drivers.All, NewHandler: newHandler, Labs: labKinds,
-		Progress: progress,
+		Version:    version,
+		Platforms:  platforms,
+		Brokers:    drivers.All,
+		NewHandler: newHandler,
+		Labs:       labKinds,
+		Progress:   progress,
 	}
 }
 
@@ -57,17 +61,27 @@ func clouds() cloud.Handlers {
 func labKinds() []reach.LabKind {
 	return []reach.LabKind{
 		{
-			Name: "containers", Key: "l", Title: "Lab: containers, real recipes",
-			Destination: "Containers of this host", Machines: container.Kind, Recipes: platform.Run,
+			Name:        "containers",
+			Key:         "l",
+			Title:       "Lab: containers, real recipes",
+			Destination: "Containers of this host",
+			Machines:    container.Kind,
+			Recipes:     platform.Run,
 		},
 		{
-			Name: "processes", Key: "p", Title: "Lab: processes of this host, simulated recipes",
+			Name:        "processes",
+			Key:         "p",
+			Title:       "Lab: processes of this host, simulated recipes",
 			Destination: "Processes of this host, simulated recipes",
-			Machines:    process.Kind, Recipes: platform.Simulated,
+			Machines:    process.Kind,
+			Recipes:     platform.Simulated,
 		},
 		{
-			Name: "recipes", Key: "r", Title: "Lab: processes of this host, real recipes",
-			Machines: process.Kind, Recipes: platform.Run,
+			Name:     "recipes",
+			Key:      "r",
+			Title:    "Lab: processes of this host, real recipes",
+			Machines: process.Kind,
+			Recipes:  platform.Run,
 		},
 	}
 }
@@ -87,5 +101,6 @@ func newHandler(name string) target.Proposer {
 	case name == docker.Name:
 		return docker.NewHandler(docker.HostDiscovery(), nil)
 	}
+
 	return nil
 }

@@ -66,14 +66,17 @@ func TestNoCommandTouchesAnotherProject(t *testing.T) {
 
 		t.Run(cmd.CommandPath(), func(t *testing.T) {
 			t.Parallel()
+
 			args := commandLine(t, cmd)
 
 			leavesAlone(t, args, "blog", "")
+
 			if !actsOnDeployment(cmd) {
 				return
 			}
 
 			reachesItsOwn(t, args)
+
 			if !testing.Short() {
 				leavesAlone(t, args, "blog/src/pages", "staging")
 				leavesAlone(t, args, "shop/.worktrees/fix", "")

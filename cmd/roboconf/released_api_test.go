@@ -35,6 +35,7 @@ func replay(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: replay STEP")
 	}
+
 	found := false
 	for line := range strings.Lines(ts.ReadFile(filepath.Join(ts.Getenv("RELEASED"), "api.jsonl"))) {
 		var e exchange
@@ -42,6 +43,7 @@ func replay(ts *testscript.TestScript, neg bool, args []string) {
 		if e.Step != args[0] {
 			continue
 		}
+
 		found = true
 		text, err := e.compare(e.send(ts))
 		fmt.Fprint(ts.Stdout(), text)
@@ -49,6 +51,7 @@ func replay(ts *testscript.TestScript, neg bool, args []string) {
 			ts.Fatalf("%s %s %s: %v\n%s", e.Method, e.Path, e.Body, err, text)
 		}
 	}
+
 	if !found {
 		ts.Fatalf("api.jsonl has no step %s", args[0])
 	}
@@ -60,6 +63,7 @@ func (e exchange) send(ts *testscript.TestScript) *http.Response {
 	if other, err := os.ReadFile(deploymentFile(ts, "socket")); err == nil {
 		socket = strings.TrimSpace(string(other))
 	}
+
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "unix", socket)
 	}
@@ -70,6 +74,7 @@ func (e exchange) send(ts *testscript.TestScript) *http.Response {
 	if e.Body != nil {
 		request.Header.Set("Content-Type", "application/x-www-form-urlencoded") // that of curl -d
 	}
+
 	response, err := (&http.Transport{DialContext: dial, DisableKeepAlives: true}).RoundTrip(request)
 	ts.Check(err)
 	return response
@@ -79,11 +84,13 @@ func (e exchange) send(ts *testscript.TestScript) *http.Response {
 // of both responses is a failure. The status of a failure may be another one.
 func (e exchange) compare(response *http.Response) (text string, err error) {
 	defer response.Body.Close()
+
 	var then, lastThen, last string
 	for _, value := range e.Response {
 		lastThen = string(value)
 		then += lastThen + "\n"
 	}
+
 	lines := bufio.NewScanner(response.Body)
 	lines.Buffer(nil, 1<<20)
 	for !(e.Endless && keepsFields(then, text) == nil) && lines.Scan() {
@@ -93,6 +100,7 @@ func (e exchange) compare(response *http.Response) (text string, err error) {
 		}
 		text += last + "\n"
 	}
+
 	// 7c6d33f refused a plan with another digest by the line "other" alone.
 	switch failed := hasText(lastThen, "error") || hasText(lastThen, "other"); {
 	case hasText(last, "error") != failed:
@@ -100,6 +108,7 @@ func (e exchange) compare(response *http.Response) (text string, err error) {
 	case !failed && response.StatusCode != e.Status, e.Status >= 400 && response.StatusCode < 400:
 		err = fmt.Errorf("the status is %d, and was %d", response.StatusCode, e.Status)
 	}
+
 	return text, errors.Join(err, lines.Err(), keepsFields(then, text))
 }
 
@@ -123,15 +132,18 @@ func deadLetter(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: deadLetter APPLICATION")
 	}
+
 	var stored struct{ Domain, Address, Manager string } // the last one is the password of the manager
 	for _, name := range []string{"site.json", "secrets.json"} {
 		ts.Check(json.Unmarshal([]byte(ts.ReadFile(deploymentFile(ts, name))), &stored))
 	}
+
 	prefix := "rbc." + stored.Domain
 	account := &amqp091.PlainAuth{Username: prefix + "/manager", Password: stored.Manager}
 	conn, err := amqp091.DialConfig("amqp://"+stored.Address, amqp091.Config{SASL: []amqp091.Authentication{account}})
 	ts.Check(err)
 	defer conn.Close()
+
 	channel, err := conn.Channel()
 	ts.Check(err)
 	message := amqp091.Publishing{Body: []byte("no JSON")}

@@ -26,6 +26,7 @@ func testReleasedCommands(t *testing.T, released string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	root := rootCommand(cli.Streams{In: strings.NewReader(""), Out: io.Discard, Err: io.Discard}, newHost(nil))
 	var help bytes.Buffer
 	(&launch.Program{Args: []string{"--help"}, Out: &help, Err: io.Discard}).Run(t.Context())
@@ -48,29 +49,36 @@ func findCommand(root *cobra.Command, words []string) error {
 	if at < 0 {
 		at = len(words)
 	}
+
 	cmd, rest, err := root.Find(words[:at])
 	if err != nil || len(rest) > 0 {
 		return errors.Join(errors.New("no such command"), err)
 	}
+
 	if at == len(words) {
 		return nil
 	}
+
 	cmd.InitDefaultHelpFlag()
 	name := strings.TrimLeft(words[at], "-")
 	flag := cmd.Flag(name)
+
 	if !strings.HasPrefix(words[at], "--") {
 		if cmd.Flags().ShorthandLookup(name) == nil && cmd.InheritedFlags().ShorthandLookup(name) == nil {
 			return errors.New("no such flag")
 		}
 		return nil
 	}
+
 	if flag == nil {
 		return errors.New("no such flag")
 	}
+
 	needed := flag.NoOptDefVal == ""
 	had := at < len(words)-1
 	if needed != had {
 		return fmt.Errorf("it needs a value: %t, was %t", needed, had)
 	}
+
 	return nil
 }

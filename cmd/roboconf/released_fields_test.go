@@ -16,10 +16,12 @@ func hasFields(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: hasFields FILE")
 	}
+
 	then := ts.ReadFile(args[0])
 	if strings.TrimSpace(then) == "" {
 		ts.Fatalf("%s has no field", args[0])
 	}
+
 	ts.Check(keepsFields(then, ts.ReadFile("stdout")))
 }
 
@@ -29,14 +31,17 @@ func keepsFields(then, now string) error {
 	if err != nil {
 		return err
 	}
+
 	found, err := fieldsOf(now)
 	if err != nil {
 		return err
 	}
+
 	maps.DeleteFunc(wanted, func(field string, _ bool) bool { return found[field] })
 	if len(wanted) > 0 {
 		return fmt.Errorf("these fields are gone, or have another kind of value: %q", slices.Sorted(maps.Keys(wanted)))
 	}
+
 	return nil
 }
 

@@ -87,17 +87,21 @@ func releasedScripts(t *testing.T, dir, released, home string) testscript.Params
 	params := clitest.Scripts(t, dir, func(e *testscript.Env) error {
 		alone.Lock()
 		e.T().(testing.TB).Cleanup(alone.Unlock) // after the removal of what the script left
+
 		files, err := filepath.Abs(released)
 		e.Setenv("RELEASED", files)
 		e.Setenv("UP_EVENTS", cmp.Or(upEvents[released], "8"))
 		e.Setenv("DOCKER_HOST", noEngine)
 		e.Setenv("XDG_CONFIG_HOME", filepath.Join(e.WorkDir, "config"))
 		e.Setenv("XDG_DATA_HOME", filepath.Join(e.WorkDir, "data"))
+
 		return errors.Join(err, moveIn(filepath.Join(released, home), e.WorkDir))
 	})
+
 	params.Cmds["hasFields"] = hasFields
 	params.Cmds["replay"] = replay
 	params.Cmds["deadLetter"] = deadLetter
+
 	return params
 }
 
@@ -108,6 +112,7 @@ func testReleasedSecret(t *testing.T, released string) {
 	if err := moveIn(filepath.Join(released, "user"), home); err != nil {
 		t.Fatal(err)
 	}
+
 	store, err := secret.Own(func(name string) string {
 		return map[string]string{
 			"XDG_CONFIG_HOME": filepath.Join(home, "config"),
@@ -117,6 +122,7 @@ func testReleasedSecret(t *testing.T, released string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if got, err := store.Value("shop.password"); err != nil || got != "correct horse" {
 		t.Errorf("the secret is %q, %v", got, err)
 	}
@@ -129,8 +135,10 @@ func moveIn(from, home string) error {
 	if err != nil {
 		return err
 	}
+
 	known := pathHash(releasedHome + "/shop")
 	now := pathHash(filepath.Join(home, "shop"))
+
 	staging := func(home string) string { return "sites/shop-staging-" + pathHash(home + "/shop@staging")[:8] }
 	secrets := func(home string) string {
 		return "application-secrets/" + pathHash(fmt.Sprintf(`"Shop" %q "staging"`, home+"/shop"))[:32]
@@ -142,25 +150,32 @@ func moveIn(from, home string) error {
 		if err != nil {
 			return err
 		}
+
 		rel, err := filepath.Rel(from, path)
 		if err != nil {
 			return err
 		}
+
 		to := filepath.Join(home, names.Replace(filepath.ToSlash(rel)))
+
 		if d.IsDir() {
 			return os.MkdirAll(to, 0o700)
 		}
+
 		info, err := d.Info()
 		if err != nil {
 			return err
 		}
+
 		data, err := os.ReadFile(path)
 		if err == nil {
 			data, err = moved(d.Name(), data, home, ports)
 		}
+
 		if err != nil {
 			return err
 		}
+
 		return os.WriteFile(to, data, info.Mode().Perm()&0o700)
 	})
 }
@@ -178,6 +193,7 @@ func moved(name string, data []byte, home string, ports map[string]string) ([]by
 	if ext := filepath.Ext(name); ext != ".json" && ext != ".unsaved" && name != "user-data" {
 		return data, nil
 	}
+
 	host, err := os.Hostname()
 	text := address.ReplaceAllStringFunc(string(data), func(found string) string {
 		part := address.FindStringSubmatch(found)
@@ -188,6 +204,7 @@ func moved(name string, data []byte, home string, ports map[string]string) ([]by
 		}
 		return part[1] + ports[part[2]]
 	})
+
 	here := strings.NewReplacer(releasedHome, home, `"host": "`+releasedHost+`"`, `"host": "`+host+`"`)
 	return []byte(here.Replace(text)), err
 }

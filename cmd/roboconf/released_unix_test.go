@@ -21,6 +21,7 @@ func testReleasedSession(t *testing.T, released string) {
 	if err := errors.Join(moveIn(filepath.Join(released, "user"), home), os.RemoveAll(unsaved)); err != nil {
 		t.Fatal(err)
 	}
+
 	term := clitest.Open(t, "roboconf", filepath.Join(home, "shop"), 160, 45,
 		"HOME="+home, "XDG_STATE_HOME="+filepath.Join(home, "state"), "XDG_CONFIG_HOME="+filepath.Join(home, "config"))
 	term.Shows("the lab is deployed")

@@ -36,12 +36,15 @@ import (
 func run(args []string, s cli.Streams) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+
 	context.AfterFunc(ctx, func() { time.AfterFunc(cli.OneSignal, stop) }) // a second Ctrl-C kills the program
 	h := newHost(s.Report)
 	defer h.Close()
+
 	s.FindLanguage(args)
 	root := rootCommand(s, h)
 	root.SetArgs(withFolderFirst(args))
+
 	ran, err := root.ExecuteContextC(ctx)
 	var other cli.ExitCode
 	switch {
@@ -55,6 +58,7 @@ func run(args []string, s cli.Streams) int {
 		s.Notify("%s: interrupted", ran.CommandPath())
 		return cli.ExitUse
 	}
+
 	s.Notify("%s %v", s.ErrStyles().Paint(theme.Severe, ran.CommandPath()+":"), err)
 	return cli.ExitUse
 }
@@ -67,12 +71,14 @@ func withFolderFirst(args []string) []string {
 		args = slices.Clone(args)
 		args[slices.Index(args, words[0])] = "./" + words[0]
 	}
+
 	return args
 }
 
 // rootCommand builds the command tree. The documentation is generated from it.
 func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	keepOrder()
+
 	plain := false
 	about := false
 	traced := ""
@@ -100,12 +106,15 @@ func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				_, err := io.WriteString(s.Out, versionLine())
 				return err
 			}
+
 			if err := rootArguments(cmd, args); err != nil {
 				return err
 			}
+
 			return workbench.Open(cmd.Context(), s, h, args, traced, domain, plain)
 		},
 	}
+
 	// The template of cobra for this would bring text/template, with which the linker keeps every method of every SDK.
 	root.Flags().BoolVarP(&about, "version", "v", false, "version for roboconf")
 	root.Flags().StringVar(&traced, "trace", "", "show a trace saved by sim, up or the workbench")
@@ -120,6 +129,7 @@ func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	acceptSamples(s, root)
 	addHelp(root, s)
 	applyGrammar(root, s)
+
 	return root
 }
 
@@ -132,22 +142,27 @@ func commands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	open := access.OpenCommand(s, h)
 	exec := operate.ExecCommand(s, h)
 	forward := operate.ForwardCommand(s, h)
+
 	deployed := []*cobra.Command{
 		operate.DownCommand(s, h), operate.DestroyCommand(s, h), up.BackCommand(s, h), operate.StatusCommand(s, h),
 		operate.RulesCommand(s, h), operate.DriftCommand(s, h),
 		operate.HistoryCommand(s, h), operate.OrphansCommand(s, h), operate.CleanCommand(s, h),
 	}
+
 	operating := []*cobra.Command{
 		why, whatIf, logs, shell, operate.LettersCommand(s, h), operate.FaultCommand(s, h), operate.DoCommand(s, h),
 		operate.RunCommand(s, h), open, access.TokenCommand(s, h), exec, forward, operate.GiveUpCommand(s, h),
 	}
+
 	reach.InEnvironments(s, slices.Concat(deployed, operating)...)
+
 	ofFiles := []*cobra.Command{
 		authoring.CheckCommand(s, h), authoring.FmtCommand(s), authoring.InspectCommand(s), authoring.GraphCommand(s),
 		simulate.SimCommand(s, h), up.Command(s, h), up.PushCommand(s, h),
 		up.PlanCommand(s, h), up.DiffCommand(s, h), simulate.CalibrateCommand(s, h), operate.DoctorCommand(s, h),
 		simulate.TestCommand(s, h),
 	}
+
 	h.AcceptSite(slices.Concat(deployed, ofFiles)...)
 	h.PrependApplication(why, func(args []string) bool { return len(args) > 1 })
 	h.PrependApplication(whatIf, simulate.BeginsWithApplication)
@@ -156,6 +171,7 @@ func commands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	h.AcceptApplication(exec)
 	h.AcceptApplication(forward)
 	h.AcceptApplication(open)
+
 	return slices.Concat(deployed, operating, ofFiles, []*cobra.Command{
 		projects.InitCommand(s), projects.NewCommand(s), authoring.AddCommand(s), authoring.PackagesCommand(s, h),
 		authoring.ExplainCommand(s), workbench.LearnCommand(s, h), workbench.ClassCommand(s),

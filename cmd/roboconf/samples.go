@@ -23,13 +23,16 @@ func acceptSamples(s cli.Streams, root *cobra.Command) {
 		run := cmd.RunE
 		at := 0
 		bare := slices.Contains([]string{"up", "image build", "image save"}, line)
+
 		if line == "image save" {
 			at = 1
 		}
+
 		cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 			if site := reach.SiteFlag(cmd); len(args) <= at || (site != nil && site.Changed) {
 				return run(cmd, args)
 			}
+
 			if sample, ok := userconfig.NamedSample(args[at]); ok && (bare || strings.HasPrefix(args[at], "samples")) {
 				args[at], err = userconfig.Sample(sample, s.Language(), os.Getenv)
 				if err != nil {
@@ -38,6 +41,7 @@ func acceptSamples(s cli.Streams, root *cobra.Command) {
 					s.Notify("your copy of the sample is in %s", args[at])
 				}
 			}
+
 			return run(cmd, args)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 // Colours add escape sequences to the help, and change none of its text.
 func TestColouredHelpHasTheSameText(t *testing.T) {
 	t.Setenv("COLORFGBG", "")
+
 	for _, args := range [][]string{{"--help"}, {"help", "check"}, {"image", "--help"}} {
 		var plain, coloured strings.Builder
 		run(args, cli.Streams{Out: &plain, Err: &plain})

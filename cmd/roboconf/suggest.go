@@ -73,9 +73,11 @@ func commandAdvice(root *cobra.Command, word string) i18n.Text {
 			similar = strings.Split(usual.commands, ", ")
 		}
 	}
+
 	if len(similar) == 0 {
 		return "see roboconf help"
 	}
+
 	return i18n.Textf("did you mean roboconf %s?", i18n.Join(" or roboconf ", i18n.RawAll(similar)...))
 }
 
@@ -84,31 +86,38 @@ func rootArguments(root *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
+
 	if _, err := os.Stat(args[0]); err != nil {
 		return unknown(root, args[0])
 	}
+
 	if len(args) > 1 {
 		return i18n.Errorf("the workbench opens one folder; for a command, put it first: roboconf COMMAND %s", args[0])
 	}
+
 	return nil
 }
 
 // flagError adds advice to an error in the flags of a command.
 func flagError(cmd *cobra.Command, err error) error {
 	advice := i18n.Textf("see %s --help", cmd.CommandPath())
+
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && errors.Is(err, strconv.ErrRange) {
 		return i18n.Errorf("--%s %s: the number is out of range; %s", invalid.GetFlag().Name, invalid.GetValue(),
 			advice)
 	}
+
 	missing, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {
 		return i18n.Errorf("%s; %s", cli.FlagMistake(err), advice)
 	}
+
 	if before := cmd.Flags().Args(); len(before) > 0 && !cmd.HasParent() {
 		if err := rootArguments(cmd, before[:1]); err != nil {
 			return err
 		}
 	}
+
 	typed := missing.GetSpecifiedName()
 	if cmd.Name() == "up" && (typed == "at" || typed == "to") {
 		advice = "up runs on this host; for an environment, use roboconf push --to ENVIRONMENT"
@@ -117,6 +126,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	} else if name := similarFlag(cmd, typed); name != "" {
 		advice = i18n.Textf("did you mean --%s?", name)
 	}
+
 	return i18n.Errorf("%s; %s", cli.FlagMistake(err), advice)
 }
 
@@ -128,14 +138,17 @@ func similarFlag(cmd *cobra.Command, typed string) string {
 			names = append(names, f.Name)
 		}
 	})
+
 	similar := usualFlags[typed]
 	if len(typed) > 3 {
 		similar = slices.Concat(similar, near.Names(typed, names))
 	}
+
 	for _, name := range similar {
 		if slices.Contains(names, name) {
 			return name
 		}
 	}
+
 	return ""
 }

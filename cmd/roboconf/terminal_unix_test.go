@@ -30,15 +30,18 @@ func TestTerminalIsGivenBack(t *testing.T) {
 			if err := term.Process().Signal(sig); err != nil {
 				t.Fatal(err)
 			}
+
 			_ = term.End(clitest.Context(t)) // how it names its end is its own affair
 			term.IsRestored()
 		})
 	}
+
 	t.Run("the window is closed", func(t *testing.T) {
 		term := sit(t, "hello", 80, 24)
 		if err := term.Hang(); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := term.End(clitest.Context(t)); err != nil && strings.Contains(err.Error(), "does not end") {
 			t.Error(err)
 		}
@@ -52,6 +55,7 @@ func TestTerminalIsLent(t *testing.T) {
 		[]byte("#!/bin/sh\ntest -t 0 && test -t 1 && echo this is a terminal\nread answer\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	term := sit(t, "hello", 120, 36, "EDITOR="+editor, "VISUAL=")
 	term.Press("\x10") // ^P
 	term.Press(">edit the file of settings")
@@ -61,6 +65,7 @@ func TestTerminalIsLent(t *testing.T) {
 	if screen := term.Text(); strings.Contains(screen, "main.graph") {
 		t.Errorf("the workbench stands around it:\n%s", screen)
 	}
+
 	term.Press("\r")
 	term.Shows("main.graph")
 	term.Quit()
@@ -79,13 +84,16 @@ func TestTerminalResized(t *testing.T) {
 				return now > before
 			})
 		}
+
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if err := term.Resize(120, 36); err != nil {
 		t.Fatal(err)
 	}
+
 	term.Shows("main.graph", "Topology", "Problems")
 	term.Quit()
 }
@@ -99,6 +107,7 @@ func TestTerminalAfterStop(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	writes(t, term, before, "\x1b[?1049h", "\x1b[?2004h", "\x1b[?1002h", "main.graph")
 	term.Quit()
 	term.IsRestored()
@@ -111,8 +120,10 @@ func TestTerminalIsReleasedForAStop(t *testing.T) {
 	if err := term.Process().Signal(syscall.SIGTSTP); err != nil {
 		t.Fatal(err)
 	}
+
 	writes(t, term, before, "\x1b[?1049l", "\x1b[?25h")
 	term.IsRestored()
+
 	before = len(term.Raw())
 	wait.Until(t, "the next frame", func() error { // a SIGCONT may arrive before the process has stopped
 		if strings.Contains(term.Raw()[before:], "main.graph") {
@@ -120,9 +131,11 @@ func TestTerminalIsReleasedForAStop(t *testing.T) {
 		}
 		return errors.Join(errors.New("it was not written"), term.Process().Signal(syscall.SIGCONT))
 	})
+
 	if err := term.Process().Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
+
 	term.Quit()
 	term.IsRestored()
 }
@@ -140,6 +153,7 @@ func TestTerminalIsRedrawn(t *testing.T) {
 // writes waits until the output after an offset contains texts.
 func writes(t *testing.T, term clitest.Terminal, offset int, texts ...string) {
 	t.Helper()
+
 	for _, text := range texts {
 		wait.Until(t, fmt.Sprintf("the output %q", text), func() error {
 			if !strings.Contains(term.Raw()[offset:], text) {

@@ -35,14 +35,17 @@ func TestTutorialShowsWhatInitWrites(t *testing.T) {
 		-1) {
 		clitest.Write(t, filepath.Join(dir, m[1]), m[2])
 	}
+
 	block := func(head string) string {
 		_, rest, found := strings.Cut(start.Tutorial, "```"+head+"\n")
 		if !found {
 			t.Fatalf("the tutorial has no block %q", head)
 		}
+
 		text, _, _ := strings.Cut(rest, "\n```")
 		return text
 	}
+
 	t.Chdir(dir)
 	var said strings.Builder
 	run([]string{"init"}, cli.Streams{Out: &said, Err: &said})
@@ -51,6 +54,7 @@ func TestTutorialShowsWhatInitWrites(t *testing.T) {
 			t.Errorf("init does not print %q:\n%s", line, &said)
 		}
 	}
+
 	graph, err := os.ReadFile("roboconf/graph/main.graph")
 	for component := range strings.SplitSeq(block("roboconf"), "\n\n") {
 		if !strings.Contains(string(graph), "\n"+component) {

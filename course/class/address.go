@@ -48,6 +48,7 @@ func ChooseAddress(all []Interface, wanted string, last netip.Addr) (netip.Addr,
 			return i.Address, nil
 		}
 	}
+
 	switch candidates := Candidates(all); {
 	case wanted != "":
 		return netip.Addr{}, i18n.Errorf("%q is no interface or IPv4 address of this host; choose one of: %s",

@@ -69,6 +69,7 @@ func checkDigits(values []byte) []byte {
 			weighted ^= modulus
 		}
 	}
+
 	return []byte{sum, weighted}
 }
 
@@ -77,6 +78,7 @@ func (c Code) String() string {
 	if !c.Address.Addr().Is4() {
 		return ""
 	}
+
 	var b bits
 	ip := c.Address.Addr().As4()
 	port := uint32(c.Address.Port())
@@ -88,21 +90,26 @@ func (c Code) String() string {
 	} else {
 		b.put(uint32(ip[0]), 1+8)
 	}
+
 	for _, part := range ip[1:] {
 		b.put(uint32(part), 8)
 	}
+
 	b.put(port, width)
 	b.put(c.Secret, SecretBits)
+
 	var values, text []byte
 	for len(b) > 0 {
 		values = append(values, byte(b.take(digitBits)))
 	}
+
 	for i, v := range append(values, checkDigits(values)...) {
 		if i > 0 && i%4 == 0 {
 			text = append(text, '-')
 		}
 		text = append(text, digits[v])
 	}
+
 	return string(text)
 }
 
@@ -118,19 +125,23 @@ func ParseCode(text string) (Code, error) {
 			return Code{}, errMistyped
 		}
 	}
+
 	n := len(values)
 	if n != shortLength && n != longLength {
 		return Code{},
 			i18n.Errorf("a code has 12 or 16 letters and digits, not %d; compare it with that of the trainer",
 				n)
 	}
+
 	if !slices.Equal(values[n-2:], checkDigits(values[:n-2])) {
 		return Code{}, errMistyped
 	}
+
 	var b bits
 	for _, v := range values {
 		b.put(uint32(v), digitBits)
 	}
+
 	var ip [4]byte
 	first := uint32(0)
 	width := 16
@@ -144,13 +155,16 @@ func ParseCode(text string) (Code, error) {
 	default:
 		return Code{}, errMistyped
 	}
+
 	ip[1] = byte(b.take(8))
 	ip[2] = byte(b.take(8))
 	ip[3] = byte(b.take(8))
+
 	c := Code{netip.AddrPortFrom(netip.AddrFrom4(ip), uint16(first+b.take(width))), b.take(SecretBits)}
 	if !isHost(c.Address.Addr()) || c.Address.Port() == 0 {
 		return Code{}, errMistyped
 	}
+
 	return c, nil
 }
 

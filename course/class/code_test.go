@@ -38,6 +38,7 @@ func TestAnyTwoWrongDigitsAreRefused(t *testing.T) {
 			}
 		}
 	}
+
 	for _, text := range []string{
 		"", right[1:], right + "0", "0000-0000-0000", right + "!",
 		codeAt("255.255.255.255:1").String(), codeAt("224.0.0.1:1").String(), codeAt("10.0.0.1:0").String(),
@@ -51,6 +52,7 @@ func TestAnyTwoWrongDigitsAreRefused(t *testing.T) {
 func FuzzCode(f *testing.F) {
 	f.Add(codeAt("10.1.2.3:17460").String())
 	f.Add(codeAt("203.0.113.9:80").String())
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if c, err := ParseCode(text); err == nil {
 			if again, err := ParseCode(c.String()); again != c {
@@ -71,6 +73,7 @@ func TestChooseAddress(t *testing.T) {
 		{Name: "eth0", Address: ip("10.0.0.5")},
 		{Name: "wlan0", Address: ip("192.168.1.20"), Default: true},
 	}
+
 	for _, c := range []struct {
 		count              int
 		wanted, last, want string

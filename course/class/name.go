@@ -31,6 +31,7 @@ func printable(text string) string {
 				return -1
 			}
 		}
+
 		return r
 	}, text)), " ")
 }
@@ -42,5 +43,6 @@ func ParseName(text string) (string, error) {
 	if !strings.ContainsFunc(name, visible) || utf8.RuneCountInString(name) > MaxName {
 		return "", i18n.Errorf("a name needs a letter or a digit, and has at most %d characters", MaxName)
 	}
+
 	return name, nil
 }

@@ -49,8 +49,10 @@ func (m *Membership) Hear(now time.Time, r Reply) {
 	if m.Silent {
 		return
 	}
+
 	m.Reply = r
 	m.Heard = now
+
 	if r.Verdict != Accepted {
 		m.Code = Code{}
 	}
@@ -67,6 +69,7 @@ func (m Membership) Words() i18n.Text {
 			"or a firewall, a VPN or the Wi-Fi keeps you apart. Work on: your progress is sent later",
 			m.Code.Address.String())
 	}
+
 	switch m.Reply.Verdict {
 	case "":
 		return "you are in no class"
@@ -85,6 +88,7 @@ func (m Membership) Words() i18n.Text {
 	case Removed:
 		return "the trainer has removed you from the class; you can join again"
 	}
+
 	return "the trainer has another version of roboconf; use the same one"
 }
 
@@ -94,7 +98,9 @@ func (r *Record) Tick(now time.Time) {
 	if gap := now.Sub(r.Ticked); gap > 0 && gap <= AwayAfter {
 		r.Spent += gap
 	}
+
 	r.Ticked = now
+
 	if r.Joined() && now.Sub(r.Heard) > forgetAfter {
 		r.Leave()
 	}
@@ -106,6 +112,7 @@ func (r *Record) Note(result Result) {
 	result.Solved = result.Solved || old.Solved
 	result.Hints = min(max(result.Hints, old.Hints), maxCount)
 	result.Skipped = result.Skipped && !result.Solved
+
 	if result != old {
 		r.Results = append(slices.DeleteFunc(slices.Clone(r.Results), func(o Result) bool { return o == old }), result)
 	}
@@ -134,11 +141,14 @@ func (r Record) Request(exercises []string) Request {
 	q.Name = r.Name
 	q.At = r.At
 	q.Seconds = min(int(r.Spent/time.Second), maxSeconds)
+
 	if r.Reply.Verdict == Accepted {
 		q.Kind = Report
 	}
+
 	for _, e := range exercises {
 		q.Results = append(q.Results, resultOf(r.Results, e))
 	}
+
 	return q
 }

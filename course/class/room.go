@@ -43,34 +43,44 @@ func (r *Room) Receive(now time.Time, q Request) Reply {
 	switch {
 	case q.Version != Version:
 		reply.Verdict = OtherVersion
+
 	case q.Secret != r.Code.Secret:
 		reply.Verdict = WrongCode
+
 	case q.Kind == Leave:
 		r.Remove(id)
+
 	case q.Kind != Join && q.Kind != Report, err != nil, len(q.Token) != tokenLength, !q.valid():
 		reply.Verdict = Invalid
+
 	case !r.teaches(q.Results):
 		reply.Verdict = OtherCourse
 		reply.Course = r.Course
+
 	case at < 0 && q.Kind == Report:
 		reply.Verdict = Removed
+
 	case at < 0 && len(r.Students) >= MaxStudents:
 		reply.Verdict = Full
+
 	default:
 		r.Students = slices.Clone(r.Students)
 		if at < 0 {
 			at = len(r.Students)
 			r.Students = append(r.Students, Student{ID: id})
 		}
+
 		s := &r.Students[at]
 		if s.Name != name {
 			s.Label = r.freeLabel(id, name)
 			s.Name = name
 		}
+
 		s.Seen = now
 		s.Progress = r.known(q.Progress)
 		reply.Label = s.Label
 	}
+
 	return reply
 }
 
@@ -92,11 +102,13 @@ func (r *Room) known(p Progress) (kept Progress) {
 		if result := resultOf(p.Results, e); result != (Result{Exercise: e}) {
 			kept.Results = append(kept.Results, result)
 		}
+
 		if e == p.At.Exercise {
 			kept.At = p.At
 			kept.Seconds = p.Seconds
 		}
 	}
+
 	return kept
 }
 
@@ -106,6 +118,7 @@ func (r *Room) freeLabel(id, name string) string {
 	for n := 2; slices.ContainsFunc(r.Students, taken); n++ {
 		label = fmt.Sprintf("%s (%d)", name, n)
 	}
+
 	return label
 }
 

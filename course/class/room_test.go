@@ -45,6 +45,7 @@ func TestRefusalsChangeNothing(t *testing.T) {
 		room := newRoom()
 		q := joining("1", "Ann")
 		room.Receive(morning, q)
+
 		before := room
 		c.change(&q)
 		if got := room.Receive(morning.Add(time.Hour), q); got.Verdict != c.want || !reflect.DeepEqual(room, before) {
@@ -62,6 +63,7 @@ func TestNamesakesGetRowsUntilTheClassIsFull(t *testing.T) {
 			t.Errorf("%q: %s", c, got)
 		}
 	}
+
 	for i := range MaxStudents + 1 {
 		got := room.Receive(morning, joining(fmt.Sprint(i), fmt.Sprint(i)))
 		if (got.Verdict == Full) != (i == MaxStudents) {
@@ -77,15 +79,18 @@ func TestTimeOnAStepIgnoresTheClockOfTheStudent(t *testing.T) {
 	r := Record{Membership: Membership{Name: "Ann", Code: room.Code, Heard: own}, Ticked: own}
 	work := func(d time.Duration, state State, spent time.Duration) {
 		t.Helper()
+
 		for range d / Heartbeat {
 			now, own = now.Add(Heartbeat), own.Add(Heartbeat)
 			r.Tick(own)
 			r.Hear(own, room.Receive(now, r.Request(room.Exercises)))
 		}
+
 		if got := room.Rows(now, ByTime)[0]; got.State != state || got.For != spent {
 			t.Fatalf("%s for %s", got.State, got.For)
 		}
 	}
+
 	r.Move(Position{"a", 1, 2})
 	work(time.Minute, Working, time.Minute)
 	own = own.Add(-time.Hour)
@@ -124,9 +129,11 @@ func TestOtherVersionsAndSizes(t *testing.T) {
 	if q, err := ReadRequest(strings.NewReader(newer)); err != nil || room.Receive(morning, q).Verdict != OtherVersion {
 		t.Error(q, err)
 	}
+
 	if r, err := ReadReply(strings.NewReader(newer)); err != nil || r.Verdict != OtherVersion {
 		t.Error(r, err)
 	}
+
 	if _, err := ReadRequest(strings.NewReader(strings.Repeat(" ", MaxMessage) + newer)); err == nil {
 		t.Error("a message of any size is read")
 	}
@@ -141,19 +148,23 @@ func FuzzDecoders(f *testing.F) {
 		text, _ := json.Marshal(seed)
 		f.Add(string(text))
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		room := newRoom()
 		record := Record{}
 		_ = json.Unmarshal([]byte(text), &room)
 		_ = json.Unmarshal([]byte(text), &record)
+
 		q, _ := ReadRequest(strings.NewReader(text + "\n"))
 		room.Receive(morning, q)
 		room.Receive(morning, record.Request(room.Exercises))
+
 		reply, _ := ReadReply(strings.NewReader(text + "\n"))
 		shown := reply.Label + reply.Course
 		for _, row := range room.Rows(morning, ByTime) {
 			shown += row.Name
 		}
+
 		if strings.ContainsFunc(shown, func(r rune) bool { return !unicode.IsPrint(r) }) {
 			t.Fatalf("%q", shown)
 		}

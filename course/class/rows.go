@@ -59,6 +59,7 @@ func (o Order) key(r Row) int64 {
 	case r.State == Away:
 		return 2
 	}
+
 	return 1
 }
 
@@ -84,15 +85,18 @@ func (r Room) row(now time.Time, s Student) Row {
 		row.Results = append(row.Results, result)
 		row.Hints += result.Hints
 		finished = finished && done
+
 		if result.Solved {
 			row.Solved++
 		}
+
 		if e == s.At.Exercise {
 			row.Number = i + 1
 			row.At = s.At
 			busy = !done
 		}
 	}
+
 	switch {
 	case silence.Abs() > AwayAfter: // it is negative if the clock was set back
 		row.State = Away
@@ -106,5 +110,6 @@ func (r Room) row(now time.Time, s Student) Row {
 	default:
 		row.State = Working
 	}
+
 	return row
 }

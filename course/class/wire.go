@@ -117,10 +117,12 @@ func readMessage[T any](from io.Reader) (message T, version int, err error) {
 	if err != nil {
 		return message, 0, err
 	}
+
 	var head struct{ Version int }
 	if err = json.Unmarshal(line, &head); err == nil && head.Version == Version {
 		err = json.Unmarshal(line, &message)
 	}
+
 	return message, head.Version, err
 }
 
@@ -138,6 +140,7 @@ func ReadReply(from io.Reader) (Reply, error) {
 	} else if err == nil && r.Verdict == "" { // another program has the port
 		err = io.ErrUnexpectedEOF
 	}
+
 	r.Label = printable(fmt.Sprintf("%.60s", r.Label))
 	r.Course = printable(fmt.Sprintf("%.60s", r.Course))
 	return r, err

@@ -44,17 +44,20 @@ func Solution(e *course.Exercise, lang diag.Language) []Instruction {
 			words = named.FindAllString(text[at[0]:], -1)
 		}
 	}
+
 	write := func(file string) []Instruction {
 		return []Instruction{{
 			Open, strings.TrimPrefix(file, "roboconf/"),
 		}, {Paste, locale.File(lang, e.Solution[file])}}
 	}
+
 	var all []Instruction
 	if !e.Release && !e.Engine && e.Added == nil {
 		for _, file := range e.Changed {
 			all = append(all, write(file)...)
 		}
 	}
+
 	for _, word := range words {
 		if at := slices.IndexFunc(e.Changed,
 			func(file string) bool { return "`"+path.Base(file)+"`" == word }); at >= 0 {
@@ -63,6 +66,7 @@ func Solution(e *course.Exercise, lang diag.Language) []Instruction {
 			all = append(all, instructionOf(word)...)
 		}
 	}
+
 	return all
 }
 
@@ -78,6 +82,7 @@ func instructionOf(word string) []Instruction {
 	case strings.EqualFold(word, "wait") || strings.EqualFold(word, "attendez"):
 		return []Instruction{{Kind: Wait}}
 	}
+
 	return press(strings.ToLower(strings.NewReplacer("^", "ctrl+", "Maj", "shift", "Entrée", "enter", "↓", "down").
 		Replace(word)))
 }
@@ -100,8 +105,10 @@ func Mistakes(e *course.Exercise) []Instruction {
 		press("f5"), see("impossible d'exécuter"),
 		press("ctrl+k", "j", "r"), see("c'est le début"),
 	)
+
 	if e.Engine {
 		all = slices.Concat(all, press("f5", "s"), see("seuls les conteneurs"), press("shift+f5"), see("terminée"))
 	}
+
 	return all
 }

@@ -18,9 +18,11 @@ func DOT(w io.Writer, g diagram.Graph, o Options) error {
 	d.b.WriteString("\tnode [shape=box, style=\"rounded,filled\", fillcolor=white, fontname=\"Helvetica\", fontsize=11];\n")
 	d.b.WriteString("\tedge [color=\"#44546a\", fontname=\"Helvetica\", fontsize=9, arrowsize=0.7];\n")
 	d.nodes("", 1)
+
 	for _, e := range g.Edges {
 		d.edge(e)
 	}
+
 	d.b.WriteString("}\n")
 	_, err := io.WriteString(w, d.b.String())
 	return err
@@ -39,14 +41,17 @@ func (d *dot) nodes(parent string, depth int) {
 		if n.Parent != parent {
 			continue
 		}
+
 		label := lines(caption(n, d.o.Zoom))
 		if n.Shape != diagram.Boxed {
 			label += ", shape=plaintext"
 		}
+
 		if !d.holds[n.ID] {
 			fmt.Fprintf(&d.b, "%s%s [label=%s];\n", indent, quote(n.ID), label)
 			continue
 		}
+
 		fmt.Fprintf(&d.b, "%ssubgraph %s {\n", indent, quote("cluster "+n.ID))
 		fmt.Fprintf(&d.b, "%s\tlabel=%s; labeljust=l; style=rounded; fontname=\"Helvetica\"; fontsize=11;\n",
 			indent, label)
@@ -61,6 +66,7 @@ func (d *dot) edge(e diagram.Edge) {
 	if e.Label != "" {
 		attrs = append(attrs, "label="+quote(e.Label))
 	}
+
 	if e.Optional {
 		attrs = append(attrs, "style=dashed")
 	}
@@ -70,10 +76,13 @@ func (d *dot) edge(e diagram.Edge) {
 	if d.holds[e.To] && !d.inside(e.From, e.To) {
 		attrs = append(attrs, "lhead="+quote("cluster "+e.To))
 	}
+
 	fmt.Fprintf(&d.b, "\t%s -> %s", quote(e.From), quote(e.To))
+
 	if len(attrs) > 0 {
 		fmt.Fprintf(&d.b, " [%s]", strings.Join(attrs, ", "))
 	}
+
 	d.b.WriteString(";\n")
 }
 
@@ -86,11 +95,13 @@ func within(g diagram.Graph, id, outer string) bool {
 	for _, n := range g.Nodes {
 		parent[n.ID] = n.Parent
 	}
+
 	for ; id != ""; id = parent[id] {
 		if id == outer {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -105,6 +116,7 @@ func escape(s string) string {
 		}
 		return r
 	}, s)
+
 	return strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s)
 }
 
@@ -113,11 +125,13 @@ func lines(list []string) string {
 	if len(list) == 1 {
 		return quote(list[0])
 	}
+
 	var b strings.Builder
 	b.WriteByte('"')
 	for _, l := range list {
 		b.WriteString(escape(l) + `\l`)
 	}
+
 	b.WriteByte('"')
 	return b.String()
 }

@@ -46,6 +46,7 @@ func ForFile(name string) (Writer, error) {
 		}
 		usual = append(usual, endings[format][0])
 	}
+
 	return nil, i18n.Errorf("%s is no name for a picture: end it with %s", name, strings.Join(usual, ", "))
 }
 
@@ -64,12 +65,15 @@ func layout(g diagram.Graph, o Options) *diagram.Picture {
 	if width <= 0 {
 		width = 100
 	}
+
 	if o.Overview {
 		return overview.Framed(g, width)
 	}
+
 	for i := range g.Nodes {
 		g.Nodes[i].Mark = false // a document has no states
 	}
+
 	return diagram.Layout(g, diagram.Options{Width: width, Height: max(width*2/5, 10), Zoom: o.Zoom}, nil)
 }
 
@@ -79,11 +83,13 @@ func Text(w io.Writer, g diagram.Graph, o Options) error {
 	if o.ASCII {
 		set = diagram.ASCII()
 	}
+
 	g.Nodes = slices.Clone(g.Nodes)
 	p := layout(g, o)
 	if o.Overview && o.Width > 0 && p.W > o.Width {
 		p = overview.Layout(g, o.Width, p.H)
 	}
+
 	text := p.Text(set)
 	if o.ASCII {
 		text = strings.Map(func(r rune) rune {
@@ -93,6 +99,7 @@ func Text(w io.Writer, g diagram.Graph, o Options) error {
 			return r
 		}, strings.ReplaceAll(text, "×", "x"))
 	}
+
 	_, err := io.WriteString(w, text)
 	return err
 }
@@ -119,6 +126,7 @@ func shown(g diagram.Graph, o Options) (diagram.Graph, map[string]bool) {
 	if o.Overview {
 		return g, nil
 	}
+
 	p := diagram.Layout(g, diagram.Options{Zoom: o.Zoom}, nil)
 	instead := map[string]string{}
 	holds := map[string]bool{}
@@ -127,10 +135,12 @@ func shown(g diagram.Graph, o Options) (diagram.Graph, map[string]bool) {
 		for _, id := range b.Hidden {
 			instead[id] = b.ID
 		}
+
 		if b.Parent >= 0 {
 			holds[p.Boxes[b.Parent].ID] = true
 		}
 	}
+
 	out := diagram.Graph{}
 	done := map[string]bool{}
 	for _, n := range g.Nodes {
@@ -138,13 +148,16 @@ func shown(g diagram.Graph, o Options) (diagram.Graph, map[string]bool) {
 		if !ok || done[n.ID] {
 			continue
 		}
+
 		done[n.ID] = true
 		n.Parent = ""
 		if up := p.Boxes[i].Parent; up >= 0 {
 			n.Parent = p.Boxes[up].ID
 		}
+
 		out.Nodes = append(out.Nodes, n)
 	}
+
 	seen := map[diagram.Edge]bool{}
 	for _, e := range g.Edges {
 		inner := e.From != e.To
@@ -153,9 +166,11 @@ func shown(g diagram.Graph, o Options) (diagram.Graph, map[string]bool) {
 		if e.From == "" || e.To == "" || (inner && e.From == e.To) || seen[e] {
 			continue
 		}
+
 		seen[e] = true
 		out.Edges = append(out.Edges, e)
 	}
+
 	return out, holds
 }
 
@@ -165,6 +180,7 @@ func caption(n diagram.Node, z diagram.Zoom) []string {
 	for _, b := range n.Badges {
 		lines[0] += " " + b.Text
 	}
+
 	switch {
 	case z == diagram.Machines && n.Summary != "":
 		lines = append(lines, n.Summary)
@@ -174,5 +190,6 @@ func caption(n diagram.Node, z diagram.Zoom) []string {
 		}
 		lines = append(lines, n.Lines...)
 	}
+
 	return lines
 }

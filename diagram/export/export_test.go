@@ -22,6 +22,7 @@ func shop() diagram.Graph {
 			Lines: lines, Summary: "1 inside",
 		}
 	}
+
 	return diagram.Graph{
 		Nodes: []diagram.Node{
 			node("/front", "VM", true), node("/front/lb", "Balancer", false, "needs App: ip"),
@@ -57,14 +58,17 @@ func hostile(name string) diagram.Graph {
 
 func write(t testing.TB, format string, g diagram.Graph, o Options) string {
 	t.Helper()
+
 	w, err := Find(format)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var b bytes.Buffer
 	if err := w(&b, g, o); err != nil {
 		t.Fatal(err)
 	}
+
 	return b.String()
 }
 
@@ -73,6 +77,7 @@ func TestDocuments(t *testing.T) {
 		if f == "png" {
 			continue // checked in TestPNG
 		}
+
 		golden.Equal(t, "shop."+f,
 			[]byte(write(t, f, shop(), Options{Title: "Shop <1> & \"more\"", Zoom: diagram.Names})))
 		golden.Equal(t, "shop-details."+f, []byte(write(t, f, shop(), Options{Title: "Shop", Zoom: diagram.Details})))
@@ -95,6 +100,7 @@ func TestTheGraphIsNotChanged(t *testing.T) {
 	for _, f := range Formats() {
 		write(t, f, g, Options{})
 	}
+
 	if !g.Nodes[0].Mark {
 		t.Error("a document changed the graph it was made from")
 	}
@@ -112,6 +118,7 @@ func wellFormed(text string) error {
 		if err != nil {
 			return err
 		}
+
 		if e, ok := token.(xml.StartElement); ok {
 			for _, a := range e.Attr {
 				if a.Name.Local == "id" && ids[a.Value] {
@@ -129,6 +136,7 @@ func TestSVGIsWellFormedAndTold(t *testing.T) {
 	if err := wellFormed(text); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, want := range []string{
 		`<title id="title">Shop</title>`, `aria-labelledby="title desc"`,
 		`id="box-.one.app.shop"`, "/one/app/shop needs /back/db.",
@@ -154,6 +162,7 @@ func dotStrings(text string) (out []string, ok bool) {
 			if i < 0 {
 				break
 			}
+
 			end := i + 1
 			for end < len(rest) && rest[end] != '"' {
 				if rest[end] == '\\' {
@@ -161,13 +170,16 @@ func dotStrings(text string) (out []string, ok bool) {
 				}
 				end++
 			}
+
 			if end >= len(rest) {
 				return nil, false
 			}
+
 			out = append(out, rest[i+1:end])
 			rest = rest[end+1:]
 		}
 	}
+
 	return out, true
 }
 
@@ -179,15 +191,19 @@ func FuzzNames(f *testing.F) {
 	} {
 		f.Add(s)
 	}
+
 	f.Fuzz(func(t *testing.T, name string) {
 		o := Options{Title: name, Zoom: diagram.Details}
 		if err := wellFormed(write(t, "svg", hostile(name), o)); err != nil {
 			t.Errorf("svg: %v", err)
 		}
+
 		if _, ok := dotStrings(write(t, "dot", hostile(name), o)); !ok {
 			t.Error("dot: a string does not end")
 		}
+
 		_, body, _ := strings.Cut(write(t, "mermaid", hostile(name), o), "flowchart LR\n")
+
 		shape := func(text string) (marks []string) {
 			for line := range strings.Lines(text) {
 				marks = append(marks, strings.Map(func(r rune) rune {
@@ -197,16 +213,21 @@ func FuzzNames(f *testing.F) {
 					return -1
 				}, line))
 			}
+
 			return marks
 		}
+
 		plain := hostile("x")
+
 		if name == "" || name == "/b" || name == "/a"+name || name == "/a" {
 			return // the name equals that of another node
 		}
+
 		_, want, _ := strings.Cut(write(t, "mermaid", plain, o), "flowchart LR\n")
 		if got := shape(body); !slices.Equal(got, shape(want)) {
 			t.Errorf("mermaid: the form changed:\n%s", body)
 		}
+
 		write(t, "text", hostile(name), o)
 	})
 }

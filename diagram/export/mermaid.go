@@ -15,11 +15,14 @@ func Mermaid(w io.Writer, g diagram.Graph, o Options) error {
 	for i, n := range g.Nodes {
 		m.id[n.ID] = fmt.Sprintf("n%d", i+1)
 	}
+
 	fmt.Fprintf(&m.b, "---\ntitle: %s\n---\nflowchart %s\n", yaml(o.title()), o.direction())
 	m.nodes("", 1)
+
 	for _, e := range g.Edges {
 		m.edge(e)
 	}
+
 	_, err := io.WriteString(w, m.b.String())
 	return err
 }
@@ -38,15 +41,19 @@ func (m *mermaid) nodes(parent string, depth int) {
 		if n.Parent != parent {
 			continue
 		}
+
 		list := caption(n, m.o.Zoom)
 		for i := range list {
 			list[i] = entities(list[i])
 		}
+
 		label := strings.Join(list, "<br/>")
+
 		if !m.holds[n.ID] {
 			fmt.Fprintf(&m.b, "%s%s[\"%s\"]\n", indent, m.id[n.ID], label)
 			continue
 		}
+
 		fmt.Fprintf(&m.b, "%ssubgraph %s[\"%s\"]\n", indent, m.id[n.ID], label)
 		m.nodes(n.ID, depth+1)
 		fmt.Fprintf(&m.b, "%send\n", indent)
@@ -60,13 +67,16 @@ func (m *mermaid) edge(e diagram.Edge) {
 			m.id[e.From], m.id[e.To], entities(e.Label))
 		return
 	}
+
 	arrow := "-->"
 	if e.Optional {
 		arrow = "-.->"
 	}
+
 	if e.Label != "" {
 		arrow += `|"` + entities(e.Label) + `"|`
 	}
+
 	fmt.Fprintf(&m.b, "    %s %s %s\n", m.id[e.From], arrow, m.id[e.To])
 }
 
@@ -84,6 +94,7 @@ func entities(s string) string {
 			fmt.Fprintf(&b, "#%d;", r)
 		}
 	}
+
 	return b.String()
 }
 

@@ -43,16 +43,19 @@ var fonts = sync.OnceValues(func() ([2]*opentype.Font, error) {
 	if err != nil {
 		return [2]*opentype.Font{}, fmt.Errorf("parse the font: %w", err)
 	}
+
 	bold, err := opentype.Parse(gomonobold.TTF)
 	if err != nil {
 		return [2]*opentype.Font{}, fmt.Errorf("parse the bold font: %w", err)
 	}
+
 	return [2]*opentype.Font{plain, bold}, nil
 })
 
 // PNG writes the picture as a PNG image.
 func PNG(w io.Writer, g diagram.Graph, o Options) error {
 	g.Nodes = slices.Clone(g.Nodes)
+
 	p := layout(g, o)
 	width := p.W*cellW + 2*margin
 	height := p.H*cellH + 2*margin + headline
@@ -60,24 +63,30 @@ func PNG(w io.Writer, g diagram.Graph, o Options) error {
 	if err != nil {
 		return err
 	}
+
 	r.write(margin, margin+14, o.title(), ink, true)
 	r.dx = margin
 	r.dy = margin + headline
+
 	for i := range p.Boxes {
 		r.box(&p.Boxes[i])
 	}
+
 	for i := range p.Wires {
 		r.wire(&p.Wires[i])
 	}
+
 	for _, n := range p.Notes {
 		x := n.X * cellW
 		y := n.Y * cellH
 		r.fill(x*scale, y*scale, (x+len([]rune(n.Text))*cellW)*scale, (y+cellH)*scale, paper)
 		r.write(x, y+noteLine, n.Text, pale, false)
 	}
+
 	if err := png.Encode(w, r.img); err != nil {
 		return fmt.Errorf("write the image: %w", err)
 	}
+
 	return nil
 }
 
@@ -93,6 +102,7 @@ func newRaster(w, h int) (*raster, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := &raster{img: image.NewRGBA(image.Rect(0, 0, w*scale, h*scale))}
 	for i, face := range []*font.Face{&r.plain, &r.bold} {
 		*face, err = opentype.NewFace(letters[i], &opentype.FaceOptions{
@@ -104,6 +114,7 @@ func newRaster(w, h int) (*raster, error) {
 			return nil, fmt.Errorf("size the font: %w", err)
 		}
 	}
+
 	draw.Draw(r.img, r.img.Bounds(), paper, image.Point{}, draw.Src)
 	return r, nil
 }
@@ -120,6 +131,7 @@ func (r *raster) write(x, y int, s string, c *image.Uniform, bold bool) {
 	if bold {
 		face = r.bold
 	}
+
 	d := font.Drawer{Dst: r.img, Src: c, Face: face, Dot: fixed.P((x+r.dx)*scale, (y+r.dy)*scale)}
 	d.DrawString(s)
 }
@@ -133,6 +145,7 @@ func (r *raster) box(b *diagram.Box) {
 		r.fill(x1-1, y1-1, x2+1, y2+1, pale)
 		r.fill(x1+1, y1+1, x2-1, y2-1, fillings[min(b.Depth, len(fillings)-1)])
 	}
+
 	for _, t := range b.Texts {
 		if t.Y == b.Y { // the title on the border of a container
 			r.fill((t.X*cellW-4)*scale, y1-2, ((t.X+len([]rune(t.Text)))*cellW+4)*scale, y1+2, paper)
@@ -140,6 +153,7 @@ func (r *raster) box(b *diagram.Box) {
 		c := map[diagram.TextKind]*image.Uniform{diagram.Name: ink, diagram.Kind: kindInk, diagram.Detail: pale}[t.Kind]
 		r.write(t.X*cellW, t.Y*cellH+13, t.Text, cmp.Or(c, ink), t.Kind == diagram.Name && b.Depth == 0)
 	}
+
 	if at, ok := b.SelfAt(); ok {
 		r.write(at.X*cellW, at.Y*cellH+13, diagram.ASCII().Self, wireInk, true)
 	}
@@ -151,24 +165,29 @@ func (r *raster) wire(w *diagram.Wire) {
 		x2 := max(px(l.X1), px(l.X2)) * scale
 		y1 := min(py(l.Y1), py(l.Y2)) * scale
 		y2 := max(py(l.Y1), py(l.Y2)) * scale
+
 		if !l.Dashed {
 			r.fill(x1-1, y1-1, x2+1, y2+1, wireInk)
 			continue
 		}
+
 		const on, off = 5 * scale, 4 * scale
 		for x := x1; x < x2; x += on + off {
 			r.fill(x, y1-1, min(x+on, x2), y1+1, wireInk)
 		}
+
 		for y := y1; y < y2; y += on + off {
 			r.fill(x1-1, y, x1+1, min(y+on, y2), wireInk)
 		}
 	}
+
 	for _, j := range w.Joints {
 		x := px(j.X) * scale
 		y := py(j.Y) * scale
 		d := jointRadius*scale - 1
 		r.fill(x-d, y-d, x+d, y+d, wireInk)
 	}
+
 	for _, e := range w.Ends {
 		if e.Exports {
 			r.head(e)

@@ -17,11 +17,13 @@ func TestPNG(t *testing.T) {
 	if want := image.Pt((p.W*cellW+2*margin)*scale, (p.H*cellH+2*margin+headline)*scale); img.Bounds().Size() != want {
 		t.Fatalf("%v dots, want %v", img.Bounds().Size(), want)
 	}
+
 	at := func(x, y int) color.Color { return img.At((x+margin)*scale, (y+margin+headline)*scale) }
 	for _, b := range p.Boxes {
 		if got := at(px(b.X), py(b.Y+b.H-1)-cellH/4); got != pale.C {
 			t.Errorf("%s: its frame is %v", b.ID, got)
 		}
+
 		name := b.Texts[0]
 		dark := 0
 		for x := name.X * cellW; x < (name.X+len(name.Text))*cellW; x++ {
@@ -31,10 +33,12 @@ func TestPNG(t *testing.T) {
 				}
 			}
 		}
+
 		if dark < 4*len(name.Text) {
 			t.Errorf("%s: its name has %d dark dots", b.ID, dark)
 		}
 	}
+
 	for _, w := range p.Wires {
 		for _, l := range w.Lines {
 			if got := at(px(l.X1), py(l.Y1)); !l.Dashed && l.X1 <= l.X2 && l.Y1 <= l.Y2 && got != wireInk.C {
@@ -46,14 +50,17 @@ func TestPNG(t *testing.T) {
 
 func decode(t *testing.T, g diagram.Graph, o Options) image.Image {
 	t.Helper()
+
 	var b bytes.Buffer
 	if err := PNG(&b, g, o); err != nil {
 		t.Fatal(err)
 	}
+
 	img, err := png.Decode(&b)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return img
 }
 

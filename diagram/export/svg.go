@@ -48,6 +48,7 @@ func SVG(w io.Writer, g diagram.Graph, o Options) error {
 	for _, n := range g.Nodes {
 		d.names[n.ID] = n.Name
 	}
+
 	width := p.W*cellW + 2*margin
 	height := p.H*cellH + 2*margin + headline
 	d.put("<?xml version=\"1.0\"?>\n<svg width=\"%d\" height=\"%d\" viewBox=\"0 0 %[1]d %[2]d\" xmlns=\"http://www.w3.org/2000/svg\""+
@@ -58,12 +59,15 @@ func SVG(w io.Writer, g diagram.Graph, o Options) error {
 	d.text(margin, margin+14, "headline", o.title())
 	d.put("<g transform=\"translate(%d,%d)\">\n", margin, margin+headline)
 	d.boxes()
+
 	for i := range p.Wires {
 		d.wire(&p.Wires[i])
 	}
+
 	for _, n := range p.Notes {
 		d.text(n.X*cellW, n.Y*cellH+noteLine, "detail title", n.Text)
 	}
+
 	d.put("</g>\n</svg>\n")
 	_, err := w.Write(b.Bytes())
 	return err
@@ -77,6 +81,7 @@ func describe(g diagram.Graph, p *diagram.Picture) string {
 			edges++
 		}
 	}
+
 	text := fmt.Sprintf("%d boxes, %d imports. ", len(p.Boxes), edges)
 	const limit = 40
 	for i, e := range g.Edges {
@@ -85,6 +90,7 @@ func describe(g diagram.Graph, p *diagram.Picture) string {
 		}
 		text += e.From + " needs " + e.To + ". "
 	}
+
 	return strings.TrimSpace(text)
 }
 
@@ -112,24 +118,30 @@ func (d *drawing) boxes() {
 		b := &d.p.Boxes[i]
 		d.put("<g id=%q class=\"box depth%d\">\n", boxID(b.ID), min(b.Depth, 2))
 		d.put("<title>%s</title>\n", xmlText(b.ID))
+
 		if !b.Bare {
 			d.put("<rect x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\" rx=\"5\"/>\n",
 				px(b.X), py(b.Y), (b.W-1)*cellW, (b.H-1)*cellH)
 		}
+
 		for _, t := range b.Texts {
 			class := map[diagram.TextKind]string{
 				diagram.Name:   "name",
 				diagram.Kind:   "kind",
 				diagram.Detail: "detail",
 			}[t.Kind]
+
 			if t.Y == b.Y && !b.Bare {
 				class += " title" // the title on the border of a container
 			}
+
 			d.text(t.X*cellW, t.Y*cellH+13, class, t.Text)
 		}
+
 		if at, ok := b.SelfAt(); ok {
 			d.text(at.X*cellW, at.Y*cellH+13, "self", diagram.Unicode().Self)
 		}
+
 		d.put("</g>\n")
 	}
 }
@@ -138,6 +150,7 @@ func (d *drawing) boxes() {
 func (d *drawing) wire(w *diagram.Wire) {
 	d.put("<g class=\"wire\">\n")
 	d.put("<title>%s</title>\n", xmlText(strings.Join(w.Labels, ", ")))
+
 	var solid, dashed strings.Builder
 	for _, l := range w.Lines {
 		path := &solid
@@ -146,20 +159,24 @@ func (d *drawing) wire(w *diagram.Wire) {
 		}
 		fmt.Fprintf(path, "M%d %dL%d %d", px(l.X1), py(l.Y1), px(l.X2), py(l.Y2))
 	}
+
 	if solid.Len() > 0 {
 		d.put("<path d=%q/>\n", solid.String())
 	}
 	if dashed.Len() > 0 {
 		d.put("<path class=\"dashed\" d=%q/>\n", dashed.String())
 	}
+
 	for _, j := range w.Joints {
 		d.put("<circle class=\"self\" cx=\"%d\" cy=\"%d\" r=\"%d\"/>\n", px(j.X), py(j.Y), jointRadius)
 	}
+
 	for _, e := range w.Ends {
 		if e.Exports {
 			d.head(e)
 		}
 	}
+
 	d.put("</g>\n")
 }
 
@@ -170,6 +187,7 @@ func (d *drawing) head(e diagram.End) {
 	dx, dy := comesFrom(e)
 	ox := dy * headHalf
 	oy := dx * headHalf
+
 	dx = dx * headLong
 	dy = dy * headLong
 	d.put("<polygon points=\"%d,%d %d,%d %d,%d\"/>\n", x, y, x+dx-ox, y+dy-oy, x+dx+ox, y+dy+oy)
@@ -184,6 +202,7 @@ func comesFrom(e diagram.End) (dx, dy int) {
 	if e.Inside {
 		side = (side + 2) % 4
 	}
+
 	switch side {
 	case diagram.North:
 		return 0, -1
@@ -192,6 +211,7 @@ func comesFrom(e diagram.End) (dx, dy int) {
 	case diagram.West:
 		return -1, 0
 	}
+
 	return 1, 0
 }
 
@@ -213,6 +233,7 @@ func boxID(id string) string {
 			fmt.Fprintf(&b, "_%02x", c)
 		}
 	}
+
 	return b.String()
 }
 

@@ -62,6 +62,7 @@ func newItem(d *dag, node int, s style, width int) *item {
 	if s.framed && n.Shape == diagram.Boxed {
 		n.Badges = slices.DeleteFunc(slices.Clone(n.Badges), isSign)
 	}
+
 	it := &item{node: node, caption: captionOf(n, min(s.text, width-4))}
 	it.w, it.h = s.size(d.nodes[node], it.caption)
 	return it
@@ -74,15 +75,20 @@ func newLayers(d *dag, s style, width int) *layers {
 	for _, n := range d.order {
 		l.items[n] = newItem(d, n, s, width)
 	}
+
 	l.bundle()
+
 	for _, n := range d.order {
 		l.measure(l.items[n])
 	}
+
 	l.rank(width)
 	l.pass()
+
 	for _, row := range l.rows {
 		l.width = max(l.width, l.widthOf(row))
 	}
+
 	return l
 }
 
@@ -113,6 +119,7 @@ func (l *layers) bundle() {
 			}
 			tops[e.meaning] = append(tops[e.meaning], e.top)
 		}
+
 		for _, m := range meanings {
 			slices.Sort(tops[m])
 			key := fmt.Sprint(tops[m], m.optional, m.upwards)
@@ -120,6 +127,7 @@ func (l *layers) bundle() {
 			if !found {
 				k = len(l.nets)
 				known[key] = len(l.nets)
+
 				l.nets = append(l.nets, net{optional: m.optional, upwards: m.upwards})
 				for _, top := range tops[m] {
 					it := l.items[top]
@@ -127,6 +135,7 @@ func (l *layers) bundle() {
 					it.out = append(it.out, &pin{net: k, item: it})
 				}
 			}
+
 			it := l.items[n]
 			l.nets[k].bottoms = append(l.nets[k].bottoms, it)
 			it.in = append(it.in, &pin{net: k, item: it, label: cell.Cut(m.label, l.label, "..")})
@@ -140,10 +149,12 @@ func (l *layers) measure(it *item) {
 	for _, p := range it.in {
 		pins += p.width()
 	}
+
 	it.w = max(it.w, 2*len(it.out)+2)
 	if len(it.in) > 1 {
 		it.w = max(it.w, pins+2)
 	}
+
 	it.w = max(it.w, 4)
 	it.room = max(it.w, pins+1)
 	if len(it.in) == 1 && (l.gap > 0 || it.room > it.w) {
@@ -155,10 +166,12 @@ func (l *layers) measure(it *item) {
 func (l *layers) rank(width int) {
 	used := make([]int, len(l.d.order)+1)
 	first := 0
+
 	width += l.gap
 	if l.wrap {
 		width -= min(len(l.nets), 1+width/30) * (passWidth + l.gap)
 	}
+
 	full := func(layer int, it *item) bool { return l.wrap && used[layer] > 0 && used[layer]+it.room+l.gap > width }
 	for _, n := range l.d.order {
 		it := l.items[n]
@@ -166,28 +179,35 @@ func (l *layers) rank(width int) {
 		for _, e := range l.d.up[n] {
 			it.layer = max(it.layer, l.items[e.top].layer+1)
 		}
+
 		for full(it.layer, it) {
 			it.layer++
 		}
+
 		used[it.layer] += it.room + l.gap
+
 		if l.d.nodes[n].Shape == diagram.Origin {
 			first++
 		}
 	}
+
 	for _, n := range l.d.order {
 		it := l.items[n]
 		lowest := math.MaxInt
 		for _, e := range l.d.down[n] {
 			lowest = min(lowest, l.items[e.bottom].layer-1)
 		}
+
 		if len(it.in) == 0 && it.layer >= first && !full(lowest, it) {
 			used[it.layer] -= it.room + l.gap
 			used[lowest] += it.room + l.gap
 			it.layer = lowest
 		}
+
 		for len(l.rows) <= it.layer {
 			l.rows = append(l.rows, nil)
 		}
+
 		l.rows[it.layer] = append(l.rows[it.layer], it)
 	}
 }
@@ -207,7 +227,9 @@ func (l *layers) pass() {
 			n.tops = append(n.tops, it)
 			n.bottoms = append(n.bottoms, it)
 		}
+
 		l.nets[k] = n
+
 		for _, a := range n.tops {
 			for _, b := range n.bottoms {
 				if b.layer == a.layer+1 {
@@ -223,10 +245,12 @@ func centre(items []*item, usual int) int {
 	if len(items) == 0 {
 		return usual
 	}
+
 	sum := 0
 	for _, it := range items {
 		sum += it.middle()
 	}
+
 	return sum / len(items)
 }
 
@@ -235,10 +259,12 @@ func (l *layers) arrange(width int) {
 	for _, row := range l.rows {
 		l.place(row, width, func(*item) int { return width / 2 })
 	}
+
 	best := l.rows
 	minimum := math.MaxInt
 	for round := 0; round < 6 && minimum > 0; round++ {
 		l.sweep(round%2, width, true)
+
 		if n := l.crossings(); n < minimum {
 			best = nil
 			minimum = n
@@ -247,7 +273,9 @@ func (l *layers) arrange(width int) {
 			}
 		}
 	}
+
 	l.rows = best
+
 	for _, side := range []int{above, beneath, above, beneath} {
 		l.sweep(side, width, false)
 	}
@@ -283,12 +311,14 @@ func (l *layers) crossings() (n int) {
 				at, _ := slices.BinarySearch(ends, b.x+1)
 				n += len(ends) - at
 			}
+
 			for _, b := range a.near[beneath] {
 				at, _ := slices.BinarySearch(ends, b.x+1)
 				ends = slices.Insert(ends, at, b.x)
 			}
 		}
 	}
+
 	return n
 }
 
@@ -313,6 +343,7 @@ func spread(spans []span, low, high int) {
 		pools = append(pools, p)
 		total += s.w
 	}
+
 	before := 0
 	for _, p := range pools {
 		for _, s := range spans[:p.n] {

@@ -41,12 +41,14 @@ func Layout(g diagram.Graph, w, h int) *diagram.Picture {
 		if len(d.order) > maxLayered {
 			break
 		}
+
 		if l := newLayers(d, s, w); l.width <= w && l.minHeight() <= h {
 			if p := l.draw(w, h); p.W <= w && p.H <= h {
 				return p
 			}
 		}
 	}
+
 	return stairs(d, w)
 }
 
@@ -61,6 +63,7 @@ func Framed(g diagram.Graph, w int) *diagram.Picture {
 			}
 		}
 	}
+
 	return newLayers(d, styles[1], w).draw(w, math.MaxInt)
 }
 
@@ -95,6 +98,7 @@ func prepare(g diagram.Graph) *dag {
 			}
 		}
 	}
+
 	needs := make([][]edge, len(d.nodes))
 	known := map[[2]int]bool{}
 	for _, e := range g.Edges {
@@ -106,6 +110,7 @@ func prepare(g diagram.Graph) *dag {
 			needs[from] = append(needs[from], edge{from, to, meaning{label: e.Label, optional: e.Optional}})
 		}
 	}
+
 	d.breakCycles(needs)
 	d.sort()
 	return d
@@ -114,6 +119,7 @@ func prepare(g diagram.Graph) *dag {
 // breakCycles takes the edges, and turns those that lead back to an ancestor in a depth-first search.
 func (d *dag) breakCycles(needs [][]edge) {
 	d.up = make([][]edge, len(needs))
+
 	d.down = make([][]edge, len(needs))
 	seen := make([]bool, len(needs))
 	open := make([]bool, len(needs))
@@ -122,6 +128,7 @@ func (d *dag) breakCycles(needs [][]edge) {
 		if seen[n] {
 			return
 		}
+
 		seen[n] = true
 		open[n] = true
 		for _, e := range needs[n] {
@@ -131,8 +138,10 @@ func (d *dag) breakCycles(needs [][]edge) {
 			}
 			d.down[e.top], d.up[e.bottom] = append(d.down[e.top], e), append(d.up[e.bottom], e)
 		}
+
 		open[n] = false
 	}
+
 	for n := range needs {
 		visit(n)
 	}
@@ -151,6 +160,7 @@ func (d *dag) sort() {
 			}
 		}
 	}
+
 	for n := range d.nodes {
 		switch {
 		case len(d.up[n]) > 0:
@@ -177,6 +187,7 @@ func captionOf(n diagram.Node, w int) caption {
 			}
 		}
 	}
+
 	return c
 }
 

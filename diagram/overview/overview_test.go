@@ -17,6 +17,7 @@ var seed = flag.Uint64("seed", 1, "the first seed of the random graphs")
 // random returns a chain, a fan, or a graph of any density, with or without cycles.
 func random(seed uint64, limit int) (g diagram.Graph) {
 	r := rand.New(rand.NewPCG(seed, 0))
+
 	n := max(1, limit-r.IntN(2)*r.IntN(limit))
 	shape := r.IntN(6)
 	density := r.Float64() * r.Float64() * 1.5
@@ -26,7 +27,9 @@ func random(seed uint64, limit int) (g diagram.Graph) {
 		if r.IntN(3) == 0 {
 			node.Badges = []diagram.Badge{{Kind: diagram.Kind, Text: "×12"}, {Kind: diagram.States, Text: "*****"}}
 		}
+
 		g.Nodes = append(g.Nodes, node)
+
 		for j := range n {
 			some := r.Float64() < density
 			if i != j && []bool{j == i+1, i == 0, j == n-1, some && i < j, some, some && j/4 == i/4+1}[shape] {
@@ -36,6 +39,7 @@ func random(seed uint64, limit int) (g diagram.Graph) {
 			}
 		}
 	}
+
 	g.Nodes = append(g.Nodes, diagram.Node{ID: "v", Name: "visitors", Shape: diagram.Origin})
 	g.Edges = append(g.Edges, diagram.Edge{From: "v", To: "0"})
 	return g
@@ -71,6 +75,7 @@ func faultOf(g diagram.Graph, p *diagram.Picture) string {
 	if len(p.Boxes) != len(g.Nodes)-1 || !strings.Contains(rows[0], "visitors") {
 		return "a node is missing"
 	}
+
 	for i, a := range p.Boxes {
 		for _, b := range p.Boxes[:i] {
 			if !a.Intersect(b.Rect).Empty() {
@@ -78,9 +83,11 @@ func faultOf(g diagram.Graph, p *diagram.Picture) string {
 			}
 		}
 	}
+
 	for _, e := range g.Edges[:len(g.Edges)-1] {
 		want[[2]string{e.From, e.To}] = true
 	}
+
 	r := reader{p, map[diagram.Point]diagram.Cell{}, map[[2]string]bool{}}
 	p.Cells(cell.Rect{W: p.W, H: p.H}, func(c diagram.Cell) { r.cells[diagram.Point{X: c.X, Y: c.Y}] = c })
 	for _, b := range p.Boxes {
@@ -88,14 +95,17 @@ func faultOf(g diagram.Graph, p *diagram.Picture) string {
 			r.descend(b)
 			continue
 		}
+
 		for x := b.X; x < b.X+b.W; x++ {
 			r.leave(b, diagram.Point{X: x, Y: b.Y}, diagram.North)
 			r.leave(b, diagram.Point{X: x, Y: b.Y + b.H - 1}, diagram.South)
 		}
 	}
+
 	if !maps.Equal(r.found, want) {
 		return fmt.Sprintf("read %v, want %v", r.found, want)
 	}
+
 	return ""
 }
 
@@ -116,6 +126,7 @@ func (r reader) leave(b diagram.Box, at diagram.Point, s diagram.Side) {
 	if own.Head || (first.Head && first.Side != s) || first.Arms&(1<<((s+2)%4)) == 0 {
 		return
 	}
+
 	seen := map[diagram.Point]bool{at: true}
 	var walk func(at diagram.Point, s diagram.Side)
 	walk = func(at diagram.Point, s diagram.Side) {
@@ -134,6 +145,7 @@ func (r reader) leave(b diagram.Box, at diagram.Point, s diagram.Side) {
 			}
 		}
 	}
+
 	walk(next(at, s), s)
 }
 
@@ -143,6 +155,7 @@ func (r reader) descend(b diagram.Box) {
 		if r.cells[at].Arms&diagram.ArmE == 0 {
 			continue
 		}
+
 		other := r.Boxes[at.Y-1].ID
 		head := r.cells[next(at, diagram.East)]
 		back := head.Head && head.Side == diagram.West

@@ -15,6 +15,7 @@ func (l *layers) draw(w, h int) *diagram.Picture {
 	loose := rowsOf(l.d, l.d.loose, l.style, w)
 	looseW, looseH := sizeOf(loose)
 	l.centreAbove(looseW)
+
 	s := &sheet{d: l.d, Picture: diagram.Picture{Wires: make([]diagram.Wire, len(l.nets))}}
 	y := 0
 	for k, row := range l.rows {
@@ -23,6 +24,7 @@ func (l *layers) draw(w, h int) *diagram.Picture {
 			c.plan(l.rows[k-1], row, y)
 			y = c.bottom
 		}
+
 		top := y
 		for _, it := range row {
 			it.y = top
@@ -31,13 +33,16 @@ func (l *layers) draw(w, h int) *diagram.Picture {
 			}
 			y = max(y, top+max(it.h, 1))
 		}
+
 		c.drawOn(s)
 	}
+
 	if s.H+looseH > h {
 		loose = rowsOf(l.d, l.fillGaps(s, w), l.style, w)
 	} else if !l.framed && s.H > 0 && looseH > 0 && s.H+looseH < h {
 		s.H++
 	}
+
 	s.below(loose, max(s.W, looseW))
 	return &s.Picture
 }
@@ -48,12 +53,14 @@ func (l *layers) centreAbove(width int) {
 	if len(all) == 0 {
 		return
 	}
+
 	left := all[0].x
 	right := 0
 	for _, it := range all {
 		left = min(left, it.x)
 		right = max(right, it.x+it.room)
 	}
+
 	for _, it := range all {
 		it.x += max(0, width-right+left)/2 - left
 	}
@@ -67,18 +74,22 @@ func (l *layers) fillGaps(s *sheet, width int) (rest []int) {
 			if !slices.ContainsFunc(row, func(other *item) bool { return other.h >= it.h }) {
 				return false
 			}
+
 			last := row[len(row)-1]
 			it.x = max(last.x+last.w+2, s.W-it.w)
 			it.y = last.y
+
 			return it.x+it.w <= width
 		})
 		if k < 0 {
 			rest = append(rest, node)
 			continue
 		}
+
 		l.rows[k] = append(l.rows[k], it)
 		s.put(node, it.caption, cell.Rect{X: it.x, Y: it.y, W: it.w, H: it.h})
 	}
+
 	return rest
 }
 
@@ -101,6 +112,7 @@ func (c *channel) plan(upper, lower []*item, y int) {
 	c.byNet = map[int]*bus{}
 	for _, it := range upper {
 		c.leave(it)
+
 		for _, p := range it.out {
 			if c.byNet[p.net] == nil {
 				c.byNet[p.net] = &bus{net: p.net}
@@ -109,6 +121,7 @@ func (c *channel) plan(upper, lower []*item, y int) {
 			c.byNet[p.net].tops = append(c.byNet[p.net].tops, p)
 		}
 	}
+
 	labelled := !c.framed // a box of one row has no border for the arrow head
 	for _, it := range lower {
 		c.enter(it)
@@ -117,9 +130,11 @@ func (c *channel) plan(upper, lower []*item, y int) {
 			labelled = labelled || p.label != ""
 		}
 	}
+
 	if !c.framed && slices.ContainsFunc(c.buses, func(b *bus) bool { return c.nets[b.net].upwards }) {
 		y++
 	}
+
 	c.bottom = c.stack(y)
 	if labelled {
 		c.bottom++
@@ -136,6 +151,7 @@ func (c *channel) leave(it *item) {
 	if it.node < 0 {
 		return
 	}
+
 	spans := make([]span, len(it.out))
 	for i, p := range it.out {
 		next := inLayer(c.nets[p.net].bottoms, it.layer+1)
@@ -147,6 +163,7 @@ func (c *channel) leave(it *item) {
 			}
 		}
 	}
+
 	margin := min(2, (it.w-2*len(spans))/2)
 	spreadPins(spans, it.x+margin, it.x+it.w-margin+1)
 }
@@ -163,6 +180,7 @@ func (c *channel) enter(it *item) {
 			spans[i].preferred = top.x
 		}
 	}
+
 	if len(it.in) > 1 {
 		spreadPins(spans, it.x+1, it.x+it.w-1)
 	} else {
@@ -188,6 +206,7 @@ func (c *channel) stack(y int) (free int) {
 			descends[p.x] = b
 		}
 	}
+
 	blocked := func(p *pin) bool { return descends[p.x] != nil && descends[p.x].net != p.net }
 	todo := c.byCrossings()
 	done := []*bus{}
@@ -200,22 +219,28 @@ func (c *channel) stack(y int) (free int) {
 				p.x++
 			}
 		}
+
 		for _, p := range b.tops {
 			delete(descends, p.x)
 		}
+
 		b.measure()
 		b.y = y
+
 		if b.left == b.right {
 			continue
 		}
+
 		for _, other := range done {
 			if other.left <= b.right && b.left <= other.right {
 				b.y = max(b.y, other.y+1)
 			}
 		}
+
 		done = append(done, b)
 		free = max(free, b.y+1)
 	}
+
 	return free
 }
 
@@ -239,6 +264,7 @@ func (c *channel) byCrossings() []*bus {
 			}
 		}
 	}
+
 	return slices.SortedStableFunc(slices.Values(c.buses), func(a, b *bus) int { return cmp.Compare(cost[a], cost[b]) })
 }
 
@@ -256,16 +282,20 @@ func (c *channel) drawOn(s *sheet) {
 	for _, b := range c.buses {
 		n := c.nets[b.net]
 		arms := map[int]int{}
+
 		if b.left == b.right { // one segment, since a crossing at the end of one would look like a joint
 			b.y = c.bottom
 		}
+
 		s.line(b.net, diagram.Line{X1: b.left, Y1: b.y, X2: b.right, Y2: b.y, Dashed: n.optional})
+
 		for _, p := range b.tops {
 			end := diagram.End{Side: diagram.South, Imports: !n.upwards, Exports: n.upwards}
 			end.Point = diagram.Point{X: p.x, Y: p.item.y + max(p.item.h-1, 0)}
 			s.line(b.net, diagram.Line{X1: p.x, Y1: end.Y, X2: p.x, Y2: b.y, Dashed: n.optional})
 			c.attach(s, p, end, 1)
 		}
+
 		for _, p := range b.bottoms {
 			end := diagram.End{Side: diagram.North, Imports: n.upwards, Exports: !n.upwards}
 			end.Point = diagram.Point{X: p.x, Y: c.bottom}
@@ -273,6 +303,7 @@ func (c *channel) drawOn(s *sheet) {
 			s.note(diagram.Point{X: p.x + 2, Y: end.Y - 1}, p.label, diagram.Point{X: p.x, Y: end.Y - 1})
 			c.attach(s, p, end, -1)
 		}
+
 		for _, p := range slices.Concat(b.tops, b.bottoms) {
 			arms[p.x]++
 			if arms[p.x]+min(p.x-b.left, 1)+min(b.right-p.x, 1) == 3 {

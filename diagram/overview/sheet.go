@@ -35,20 +35,24 @@ func (s *sheet) put(node int, c caption, r cell.Rect) {
 		s.note(at, c[0].Text, at)
 		return
 	}
+
 	b := diagram.Box{Rect: r, ID: n.ID, Parent: -1, Leaf: true, Bare: r.H == 1}
 	for _, part := range c {
 		b.Texts = append(b.Texts, diagram.Text{Point: at, Kind: part.Kind, Text: part.Text})
 		at.X += cell.Width(part.Text) + 1
 	}
+
 	if k := slices.IndexFunc(n.Badges, isSign); k >= 0 && !b.Bare {
 		border := diagram.Point{X: r.X + r.W - 1, Y: at.Y}
 		b.Texts = append(b.Texts, diagram.Text{Point: border, Kind: diagram.Sign, Text: n.Badges[k].Text})
 	}
+
 	if b.Bare && r.W > c.width() {
 		b.Texts = append(b.Texts,
 			diagram.Text{Point: diagram.Point{X: r.X, Y: r.Y}, Kind: diagram.Bracket, Text: "["},
 			diagram.Text{Point: diagram.Point{X: r.X + r.W - 1, Y: r.Y}, Kind: diagram.Bracket, Text: "]"})
 	}
+
 	s.Add(b)
 	s.cover(r.X+r.W, r.Y+r.H)
 }
@@ -80,6 +84,7 @@ func (s *sheet) end(wire, node int, e diagram.End, label string) {
 		e.Box = box
 		w.Ends = append(w.Ends, e)
 	}
+
 	if at, found := slices.BinarySearch(w.Labels, label); !found && label != "" {
 		w.Labels = slices.Insert(w.Labels, at, label)
 	}
@@ -97,17 +102,20 @@ func rowsOf(d *dag, nodes []int, st style, width int) (rows []row) {
 		n := d.nodes[node]
 		gap := min(max(st.gap, 1), 2)
 		it := newItem(d, node, st, width)
+
 		if n.Shape == diagram.Unboxed {
 			gap = 3
 		}
 		if k == 0 || rows[len(rows)-1].w+gap+it.w > width || d.nodes[nodes[k-1]].Shape != n.Shape {
 			rows = append(rows, row{w: -gap, h: it.h})
 		}
+
 		r := &rows[len(rows)-1]
 		it.x = r.w + gap
 		r.w = r.w + gap + it.w
 		r.items = append(r.items, it)
 	}
+
 	return rows
 }
 

@@ -24,6 +24,7 @@ func stairs(d *dag, width int) *diagram.Picture {
 		step = 2
 		at, last = steps(d, step)
 	}
+
 	s := &sheet{d: d, Picture: diagram.Picture{Stacked: true, Wires: make([]diagram.Wire, len(d.order))}}
 	right := make([]int, len(d.nodes))
 	for y, n := range d.order {
@@ -32,14 +33,19 @@ func stairs(d *dag, width int) *diagram.Picture {
 		if c.width() > width-x { // it is scrolled anyway
 			c = captionOf(d.nodes[n], textRoom)
 		}
+
 		right[n] = x + c.width()
 		s.put(n, c, cell.Rect{X: x, Y: y, W: c.width(), H: 1})
 		s.line(y, diagram.Line{X1: x, Y1: y, X2: x, Y2: last[n]})
+
 		s.end(y, n, diagram.End{
-			Point: at[n], Side: diagram.South, Exports: slices.ContainsFunc(d.down[n], leadsUp),
+			Point:   at[n],
+			Side:    diagram.South,
+			Exports: slices.ContainsFunc(d.down[n], leadsUp),
 			Imports: slices.ContainsFunc(d.down[n], func(e edge) bool { return !e.upwards }),
 		}, "")
 	}
+
 	column := s.W + 2
 	for y, n := range d.order {
 		tip := diagram.Point{X: at[n].X - step + 1, Y: y}
@@ -48,6 +54,7 @@ func stairs(d *dag, width int) *diagram.Picture {
 			s.note(diagram.Point{X: x, Y: y}, cell.Cut(text, width-x, ".."), tip)
 		}
 	}
+
 	s.below(rowsOf(d, d.loose, style{text: width}, width), 0)
 	return &s.Picture
 }
@@ -63,6 +70,7 @@ func steps(d *dag, step int) (at []diagram.Point, last []int) {
 			last[e.top] = y
 		}
 	}
+
 	var open []int
 	for y, n := range d.order {
 		for len(open) > 0 && last[open[len(open)-1]] < y {
@@ -71,6 +79,7 @@ func steps(d *dag, step int) (at []diagram.Point, last []int) {
 		at[n] = diagram.Point{X: len(open) * step, Y: y}
 		open = append(open, n)
 	}
+
 	return at, last
 }
 
@@ -82,6 +91,7 @@ func (s *sheet) branches(n int, at []diagram.Point, tip diagram.Point) (labels [
 	for _, e := range edges {
 		top := at[e.top]
 		s.line(top.Y, diagram.Line{X1: top.X, Y1: tip.Y, X2: tip.X, Y2: tip.Y, Dashed: e.optional})
+
 		end := diagram.End{Point: tip, Side: diagram.West, Imports: e.upwards, Exports: !e.upwards}
 		if mixed {
 			end.X = top.X + 1
@@ -90,10 +100,13 @@ func (s *sheet) branches(n int, at []diagram.Point, tip diagram.Point) (labels [
 				end.Exports = true
 			}
 		}
+
 		s.end(top.Y, n, end, e.label)
+
 		if e.label != "" && !slices.Contains(labels, e.label) {
 			labels = append(labels, e.label)
 		}
 	}
+
 	return labels
 }

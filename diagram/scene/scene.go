@@ -23,9 +23,11 @@ func instancesOf(app *model.Application, bare bool, translate translator) diagra
 	for path, i := range model.Walk(app.Instances) {
 		n := diagram.Node{ID: path, Parent: model.Parent(path), Name: i.Name, Kind: i.Component, Mark: true}
 		n.Summary = translate(count(i.Children))
+
 		if c := app.Graph.Component(i.Component); c != nil {
 			n.Machine = app.Graph.IsMachine(c)
 		}
+
 		if c := app.Graph.Component(i.Component); c != nil && !bare {
 			exports := model.ResolvedExports(app.Graph, path, i, "", model.FinderOf(app.Instances))
 			n.Lines = append(needs(app.Graph, c, translate), gives(c.Name, exports, translate)...)
@@ -33,11 +35,14 @@ func instancesOf(app *model.Application, bare bool, translate translator) diagra
 				n.Lines = slices.Insert(n.Lines, 0, translate(i18n.Textf("only for %s", strings.Join(consumers, ", "))))
 			}
 		}
+
 		g.Nodes = append(g.Nodes, n)
 	}
+
 	for _, l := range bind.Links(app) {
 		g.Edges = append(g.Edges, diagram.Edge{From: l.From, To: l.To, Label: l.Prefix, Optional: l.Optional})
 	}
+
 	return g
 }
 
@@ -58,6 +63,7 @@ func Types(types *model.Graph) diagram.Graph { return typesOf(types, i18n.Text.S
 
 func typesOf(types *model.Graph, translate translator) diagram.Graph {
 	var g diagram.Graph
+
 	parents := homes(types)
 	below := map[string]int{}
 	for _, c := range types.Components() {
@@ -65,6 +71,7 @@ func typesOf(types *model.Graph, translate translator) diagram.Graph {
 			below[up]++
 		}
 	}
+
 	for _, c := range types.Components() {
 		n := diagram.Node{
 			ID:      c.Name,
@@ -73,14 +80,17 @@ func typesOf(types *model.Graph, translate translator) diagram.Graph {
 			Kind:    types.Installer(c),
 			Machine: types.IsMachine(c),
 		}
+
 		n.Summary = translate(inside(below[c.Name]))
 		n.Lines = slices.Concat(kinds(types, c, n.Parent, translate),
 			needs(types, c, translate), gives(c.Name, types.Exports(c), translate))
 		g.Nodes = append(g.Nodes, n)
 	}
+
 	for _, d := range bind.Dependencies(types) {
 		g.Edges = append(g.Edges, diagram.Edge{From: d.From.Name, To: d.To.Name, Label: d.Prefix, Optional: d.Optional})
 	}
+
 	return g
 }
 
@@ -105,9 +115,11 @@ func homeOf(types *model.Graph, c *model.Component, home map[string]string) stri
 			return a.Name
 		}
 	}
+
 	if len(possible) > 0 {
 		return possible[0].Name // they extend each other
 	}
+
 	return ""
 }
 
@@ -127,14 +139,17 @@ func kinds(types *model.Graph, c *model.Component, home string, translate transl
 	if c.Extends.Name != "" {
 		out = append(out, translate(i18n.Textf("extends %s", c.Extends.Name)))
 	}
+
 	for _, a := range types.Ancestors(c) {
 		if a.Name != home && a.Name != c.Name {
 			also = append(also, a.Name)
 		}
 	}
+
 	if len(also) > 0 {
 		out = append(out, translate(i18n.Textf("also in %s", strings.Join(also, ", "))))
 	}
+
 	return out
 }
 
@@ -144,6 +159,7 @@ func needs(g *model.Graph, c *model.Component, translate translator) []string {
 		names     []string
 		mandatory bool
 	}
+
 	byPrefix := map[string]*need{}
 	var order []string
 	for _, i := range g.Imports(c) {
@@ -151,15 +167,18 @@ func needs(g *model.Graph, c *model.Component, translate translator) []string {
 		if i.External {
 			key = "external " + key
 		}
+
 		n := byPrefix[key]
 		if n == nil {
 			n = &need{}
 			byPrefix[key] = n
 			order = append(order, key)
 		}
+
 		n.names = append(n.names, i.Name)
 		n.mandatory = n.mandatory || !i.Optional
 	}
+
 	var out []string
 	for _, key := range order {
 		var format i18n.Text = "needs %s: %s"
@@ -168,6 +187,7 @@ func needs(g *model.Graph, c *model.Component, translate translator) []string {
 		}
 		out = append(out, translate(i18n.Textf(format, key, strings.Join(byPrefix[key].names, ", "))))
 	}
+
 	return out
 }
 
@@ -185,6 +205,7 @@ func gives(own string, exports []model.Variable, translate translator) []string 
 		}
 		byPrefix[prefix] = append(byPrefix[prefix], name)
 	}
+
 	var out []string
 	for _, prefix := range order {
 		names := strings.Join(byPrefix[prefix], ", ")
@@ -194,6 +215,7 @@ func gives(own string, exports []model.Variable, translate translator) []string 
 		}
 		out = append(out, translate(line))
 	}
+
 	return out
 }
 
@@ -213,15 +235,18 @@ func Merge(present []Present, text []*model.Instance) []*model.Instance {
 		if cut < 0 || at[path] != nil || at[path[:cut]] == nil {
 			return
 		}
+
 		i := &model.Instance{Name: path[cut+1:], Component: component, Overrides: decl.Overrides, Data: decl.Data}
 		at[path] = i
 		up := at[path[:cut]]
 		up.Children = append(up.Children, i)
 	}
+
 	written := map[string]*model.Instance{}
 	for path, i := range model.Walk(text) {
 		written[path] = cmp.Or(written[path], i)
 	}
+
 	for _, p := range present {
 		var decl model.Instance
 		if i := written[p.Path]; i != nil {
@@ -231,9 +256,11 @@ func Merge(present []Present, text []*model.Instance) []*model.Instance {
 		}
 		put(p.Path, p.Component, decl)
 	}
+
 	for path, i := range model.Walk(text) {
 		put(path, i.Component, *i)
 	}
+
 	return root.Children
 }
 
@@ -265,17 +292,21 @@ func (k Key) GraphIn(translate translator) diagram.Graph {
 	case len(k.Present) == 0:
 		return instancesOf(k.App, k.Bare, translate)
 	}
+
 	app := *k.App
 	app.Instances = Merge(k.Present, k.App.Instances)
 	g := instancesOf(&app, k.Bare, translate)
+
 	tags := map[string]string{}
 	for _, p := range k.Present {
 		if p.Tag != "" {
 			tags[p.Path] = p.Tag
 		}
 	}
+
 	for i := range g.Nodes {
 		g.Nodes[i].Tag = tags[g.Nodes[i].ID]
 	}
+
 	return g
 }

@@ -25,14 +25,18 @@ func describe(g diagram.Graph) []byte {
 	var b strings.Builder
 	for _, n := range g.Nodes {
 		b.WriteString("node " + n.ID + " in " + n.Parent + " kind " + n.Kind + " [" + n.Summary + "]")
+
 		if n.Machine {
 			b.WriteString(" machine")
 		}
+
 		b.WriteString("\n")
+
 		for _, l := range n.Lines {
 			b.WriteString("     " + l + "\n")
 		}
 	}
+
 	for _, e := range g.Edges {
 		b.WriteString("edge " + e.From + " -> " + e.To + " " + e.Label)
 		if e.Optional {
@@ -40,6 +44,7 @@ func describe(g diagram.Graph) []byte {
 		}
 		b.WriteString("\n")
 	}
+
 	return []byte(b.String())
 }
 
@@ -75,6 +80,7 @@ func TestTypesWithSeveralHomesAndCircles(t *testing.T) {
 			Exports:  []model.Variable{{Name: "ip"}},
 		},
 	}, nil)
+
 	golden.Equal(t, "homes.txt", describe(Types(g)))
 	diagram.Layout(Types(g), diagram.Options{}, nil)
 }
@@ -90,6 +96,7 @@ func TestMergeKeepsTheOrderOfTheRun(t *testing.T) {
 	for path, i := range model.Walk(merged) {
 		got = append(got, path+" "+i.Component)
 	}
+
 	if want := "/gone VM, /vm VM, /vm/old App, /vm/new App"; strings.Join(got, ", ") != want {
 		t.Errorf("merged: %s, want %s", strings.Join(got, ", "), want)
 	}
@@ -110,6 +117,7 @@ func TestBindingsAreDrawnToTheirConsumers(t *testing.T) {
 			{Name: "blog", Component: "Blog"},
 		},
 	}
+
 	got := string(describe(Key{App: app, Present: []Present{{"/b", "DB", "Blog", ""}}}.Graph()))
 	if !strings.HasSuffix(got, "edge /blog -> /b DB\nedge /shop -> /a DB\n") || strings.Count(got, "edge") != 2 ||
 		!strings.Contains(got, "only for Shop\n") {

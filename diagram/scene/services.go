@@ -42,6 +42,7 @@ func (f *Folded) Shows(app *model.Application) bool {
 	if app == f.app {
 		return true
 	}
+
 	was := f.app.Graph
 	is := app.Graph
 	samePort := func(a, b model.Variable) bool { return a.Value == b.Value || !strings.HasSuffix(a.Name, ".port") }
@@ -53,6 +54,7 @@ func (f *Folded) Shows(app *model.Application) bool {
 			return false
 		}
 	}
+
 	return maps.Equal(f.app.Traits, app.Traits)
 }
 
@@ -62,15 +64,18 @@ func (k Key) Fold(translate translator) *Folded {
 	if len(k.Present) > 0 {
 		app.Instances = Merge(k.Present, app.Instances)
 	}
+
 	f := &Folded{Services: services.Of(&app), Copies: map[string][]services.Copy{}, NodeOf: map[string]string{}}
 	f.app = k.App
 	for _, s := range f.Services.Services {
 		f.addService(app.Graph, s, translate)
 	}
+
 	find := model.FinderOf(app.Instances)
 	f.addIdle(find, translate)
 	f.connect(app.Graph, find, translate)
 	f.addVisitors(translate)
+
 	return f
 }
 
@@ -87,9 +92,11 @@ func (f *Folded) addService(g *model.Graph, s services.Service, translate transl
 	case count > 1 && importsItself(g, s.Component):
 		n.Badges = []diagram.Badge{{Kind: diagram.Detail, Text: translate("(cluster)")}}
 	}
+
 	if len(s.Missing) > 0 {
 		n.Badges = append(n.Badges, diagram.Badge{Kind: diagram.Alert, Text: "?" + strings.Join(s.Missing, ",")})
 	}
+
 	f.add(n, count, s.Copies)
 }
 
@@ -107,16 +114,23 @@ func (f *Folded) addIdle(find model.Finder, translate translator) {
 		if i := find(at); i != nil {
 			component = i.Component
 		}
+
 		if machines[component] == nil {
 			order = append(order, component)
 		}
+
 		machines[component] = append(machines[component], services.Copy{Path: at, Machine: at})
 	}
+
 	for _, component := range order {
 		all := machines[component]
 		f.add(diagram.Node{
-			ID: all[0].Path, Name: path.Base(all[0].Path), Kind: component, Machine: true, Shape: diagram.Unboxed,
-			Badges: []diagram.Badge{{Kind: diagram.Detail, Text: translate("(empty machine)")}},
+			ID:      all[0].Path,
+			Name:    path.Base(all[0].Path),
+			Kind:    component,
+			Machine: true,
+			Shape:   diagram.Unboxed,
+			Badges:  []diagram.Badge{{Kind: diagram.Detail, Text: translate("(empty machine)")}},
 		}, len(all), all)
 	}
 }
@@ -125,13 +139,16 @@ func (f *Folded) add(n diagram.Node, count int, copies []services.Copy) {
 	if count > 1 {
 		n.Badges = slices.Insert(n.Badges, 0, diagram.Badge{Kind: diagram.Kind, Text: fmt.Sprintf("×%d", count)})
 	}
+
 	f.Graph.Nodes = append(f.Graph.Nodes, n)
 	f.Copies[n.ID] = copies
+
 	for _, c := range copies {
 		f.NodeOf[c.Path] = n.ID
 		for _, part := range c.Parts {
 			f.NodeOf[part] = n.ID
 		}
+
 		for up := model.Parent(c.Path); up != "" && f.NodeOf[up] == ""; up = model.Parent(up) {
 			f.NodeOf[up] = n.ID
 		}
@@ -142,6 +159,7 @@ func (f *Folded) add(n diagram.Node, count int, copies []services.Copy) {
 func (f *Folded) connect(g *model.Graph, find model.Finder, translate translator) {
 	byName := map[string]services.Service{}
 	needs := map[string][]services.Dependency{}
+
 	known := map[[2]string]bool{}
 	add := func(e diagram.Edge) {
 		if pair := [2]string{e.From, e.To}; !known[pair] && e.From != e.To {
@@ -149,12 +167,14 @@ func (f *Folded) connect(g *model.Graph, find model.Finder, translate translator
 			f.Graph.Edges = append(f.Graph.Edges, e)
 		}
 	}
+
 	for _, s := range f.Services.Services {
 		byName[s.Name] = s
 		if s.Host != "" {
 			add(diagram.Edge{From: s.Name, To: s.Host, Label: translate("runs on")})
 		}
 	}
+
 	for _, d := range f.Services.Dependencies {
 		needs[d.From] = append(needs[d.From], d)
 		add(diagram.Edge{
@@ -164,9 +184,11 @@ func (f *Folded) connect(g *model.Graph, find model.Finder, translate translator
 			Optional: d.Optional,
 		})
 	}
+
 	for _, d := range f.Services.Guessed {
 		add(diagram.Edge{From: d.From, To: d.To, Label: label(g, find, d, byName[d.To], translate) + guessMark})
 	}
+
 	for k := 0; k < len(f.Graph.Edges); k++ { // a job may need another one
 		if e := f.Graph.Edges[k]; byName[e.To].Job && !byName[e.From].Job {
 			via := translate(i18n.Textf("via %s", e.To))
@@ -185,19 +207,23 @@ func label(g *model.Graph, find model.Finder, d services.Dependency, to services
 	if len(others) > 0 || i == nil {
 		return strings.Join(others, ",")
 	}
+
 	first := ""
 	for _, v := range model.EffectiveExports(g, to.Copies[0].Path, i, "") {
 		prefix, name := model.SplitName(v.Name)
 		if _, err := strconv.ParseUint(v.Value.Text, 10, 16); err == nil && prefix == to.Component && name == "port" {
 			return ":" + v.Value.Text
 		}
+
 		if prefix == to.Component && (first == "" || name == "ip") {
 			first = name
 		}
 	}
+
 	if first == "ip" || d.Prefixes == nil {
 		return cmp.Or(string(to.Kind), translate("uses"))
 	}
+
 	return cmp.Or(first, to.Component)
 }
 
@@ -212,6 +238,7 @@ func (f *Folded) addVisitors(translate translator) {
 			needs[e.From] = append(needs[e.From], e.To)
 		}
 	}
+
 	var hide func(entry, from string)
 	hide = func(entry, from string) {
 		for _, to := range needs[from] {
@@ -221,17 +248,21 @@ func (f *Folded) addVisitors(translate translator) {
 			}
 		}
 	}
+
 	for _, s := range f.Services.Services {
 		if s.Entry && !behind[s.Name] {
 			hide(s.Name, s.Name)
 		}
 	}
+
 	before := len(f.Graph.Edges)
+
 	for _, s := range f.Services.Services {
 		if s.Entry && !behind[s.Name] {
 			f.Graph.Edges = append(f.Graph.Edges, diagram.Edge{From: Visitors, To: s.Name})
 		}
 	}
+
 	if len(f.Graph.Edges) > before {
 		f.Graph.Nodes = append(f.Graph.Nodes, diagram.Node{
 			ID:    Visitors,
@@ -252,10 +283,12 @@ func (f *Folded) WithStates() diagram.Graph {
 			at = 1
 			states = min(len(f.Copies[n.ID]), MaxStates)
 		}
+
 		if n.Shape != diagram.Origin {
 			room := diagram.Badge{Kind: diagram.States, Text: strings.Repeat(" ", states)}
 			n.Badges = slices.Insert(slices.Clone(n.Badges), at, room)
 		}
 	}
+
 	return g
 }

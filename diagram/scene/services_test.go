@@ -37,12 +37,14 @@ func TestJobsAndEmptyMachinesHaveNoBox(t *testing.T) {
 			t.Errorf("%+v", n)
 		}
 	}
+
 	want := []diagram.Edge{
 		{From: "web", To: "migrate", Label: "uses"},
 		{From: "migrate", To: "db", Label: ":5432"},
 		{From: "web", To: "db", Label: "via migrate"},
 		{From: Visitors, To: "web"},
 	}
+
 	if !slices.Equal(f.Graph.Edges, want) {
 		t.Errorf("%+v", f.Graph.Edges)
 	}
@@ -57,6 +59,7 @@ func TestNamedHostsGetMarkedLines(t *testing.T) {
 		"Web": {Image: "mongo-express", Hosts: "elsewhere pg", Ports: "80:80"},
 		"DB":  {Image: "postgres:17", Aliases: "pg", Hosts: "pg", Ports: "5432:5432"},
 	}
+
 	want := []diagram.Edge{{From: "web", To: "db", Label: "sql (?)"}, {From: Visitors, To: "web"}}
 	if got := (Key{App: app}).Fold(i18n.Text.String).Graph.Edges; !slices.Equal(got[2:], want) {
 		t.Errorf("%+v", got)

@@ -52,6 +52,7 @@ func read(root, dir, settings string, env []string) (*Config, error) {
 			w.Env = append(w.Env, e)
 		}
 	}
+
 	b := bringer{way: w, root: root, dir: dir}
 	w.own = b.settings(settings)
 	for _, pattern := range []string{
@@ -63,15 +64,18 @@ func read(root, dir, settings string, env []string) (*Config, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		for _, file := range found {
 			if err := b.source(file); err != nil {
 				return nil, i18n.Errorf("read the apt sources of this host: %w", err)
 			}
 		}
 	}
+
 	if len(w.files) > 0 {
 		w.Release = release(root)
 	}
+
 	w.files["apt.conf"] = fmt.Sprintf(ours, dir) + b.certificates(settings) + w.own
 	return w, nil
 }
@@ -114,6 +118,7 @@ func (b bringer) settings(dump string) string {
 			kept.WriteString(b.follow(line))
 		}
 	}
+
 	return kept.String()
 }
 
@@ -124,9 +129,11 @@ func (b bringer) certificates(settings string) string {
 	if strings.Contains(settings, "CaInfo") || strings.Contains(settings, "CAInfo") {
 		return ""
 	}
+
 	if to := b.follow(" " + bundle); to != " "+bundle {
 		return fmt.Sprintf("Acquire::https::CaInfo %q;\n", strings.TrimSpace(to))
 	}
+
 	return ""
 }
 
@@ -139,13 +146,16 @@ func (b bringer) source(file string) error {
 	if err != nil {
 		return err
 	}
+
 	name, err := filepath.Rel(b.root, file)
 	if err != nil {
 		return err
 	}
+
 	if strings.Contains(name, "sources.list") {
 		text = []byte(b.follow(string(text)))
 	}
+
 	b.way.files[name] = string(text)
 	return nil
 }
@@ -159,10 +169,12 @@ func (b bringer) follow(text string) string {
 		if err != nil || !info.Mode().IsRegular() {
 			return found
 		}
+
 		content, err := os.ReadFile(filepath.Join(b.root, file))
 		if err != nil {
 			return found
 		}
+
 		b.way.files[strings.TrimPrefix(file, "/")] = string(content)
 		return found[:at] + b.dir + file
 	})
@@ -174,11 +186,13 @@ func release(root string) string {
 	if err != nil {
 		return ""
 	}
+
 	f := map[string]string{}
 	for line := range strings.Lines(string(text)) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		f[key] = strings.Trim(value, `"'`)
 	}
+
 	return f["ID"] + " " + f["VERSION_CODENAME"]
 }
 
@@ -192,21 +206,27 @@ func (w *Config) Archive() ([]byte, error) {
 		if made[dir] {
 			return nil
 		}
+
 		made[dir] = true
+
 		if err := folder(path.Dir(dir)); err != nil {
 			return err
 		}
+
 		return archive.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: dir + "/", Mode: 0o755})
 	}
+
 	for _, dir := range []string{"etc/apt/apt.conf.d", "lists/partial", "cache/archives/partial"} {
 		if err := folder(dir); err != nil {
 			return nil, err
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(w.files)) {
 		if err := folder(path.Dir(name)); err != nil {
 			return nil, err
 		}
+
 		if err := archive.WriteHeader(&tar.Header{
 			Typeflag: tar.TypeReg,
 			Name:     name,
@@ -215,10 +235,12 @@ func (w *Config) Archive() ([]byte, error) {
 		}); err != nil {
 			return nil, err
 		}
+
 		if _, err := archive.Write([]byte(w.files[name])); err != nil {
 			return nil, err
 		}
 	}
+
 	err := archive.Close() // it writes the end
 	return b.Bytes(), err
 }

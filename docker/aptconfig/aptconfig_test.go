@@ -32,30 +32,36 @@ func TestTheWayOfAHost(t *testing.T) {
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	const settings = `Acquire::http::Proxy "http://proxy.example:3142";
 Acquire::https::SslCert "/etc/ssl/client.pem";
 Acquire::CompressionTypes "";
 DPkg::Post-Invoke:: "/usr/bin/etckeeper post-install";
 Dir::Cache "var/cache/apt";
 `
+
 	w, err := read(root, "/scratch", settings, []string{
 		"HOME=/root", "http_proxy=http://proxy.example:1", "HTTPS_PROXY=http://proxy.example:2",
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if w.Release != "debian bookworm" ||
 		!slices.Equal(w.Env, []string{"http_proxy=http://proxy.example:1", "HTTPS_PROXY=http://proxy.example:2"}) {
 		t.Errorf("%q, %q", w.Release, w.Env)
 	}
+
 	packed, err := w.Archive()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	files := unpack(t, packed)
 	for name, want := range map[string]string{
 		"etc/apt/sources.list": "" +
@@ -71,6 +77,7 @@ Dir::Cache "var/cache/apt";
 			t.Errorf("%s holds %q, want %q", name, files[name], want)
 		}
 	}
+
 	for text, want := range map[string]bool{
 		`Dir::Etc "/scratch/etc/apt";`:                                         true,
 		`Acquire::http::Proxy "http://proxy.example:3142";`:                    true,
@@ -93,6 +100,7 @@ func TestAHostWithoutApt(t *testing.T) {
 
 func unpack(t *testing.T, packed []byte) map[string]string {
 	t.Helper()
+
 	files := map[string]string{}
 	for archive := tar.NewReader(bytes.NewReader(packed)); ; {
 		h, err := archive.Next()
@@ -102,10 +110,12 @@ func unpack(t *testing.T, packed []byte) map[string]string {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		text, err := io.ReadAll(archive)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		files[h.Name] = string(text)
 	}
 }

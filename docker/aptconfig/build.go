@@ -23,10 +23,12 @@ func (w *Config) KeepMirrors() (found bool) {
 	for name, text := range w.files {
 		found = found || (isSource(name) && suite.MatchString(text))
 	}
+
 	maps.DeleteFunc(w.files, func(name, text string) bool {
 		return found &&
 			isSource(name) && !suite.MatchString(text)
 	})
+
 	return found
 }
 
@@ -39,12 +41,14 @@ func (w *Config) ForBuild(certificates string) *Config {
 		return (isSource(name) && !mirrors) || name == "apt.conf" ||
 			("/"+name == bundle && !strings.Contains(w.own, bundle))
 	})
+
 	options := func(names ...string) (text string) { // pairs of an option of apt.conf(5) and its default
 		for n := 0; n < len(names); n += 2 {
 			text += fmt.Sprintf("Dir::Etc::%s \"%s/etc/apt/%s\";\n", names[n], w.dir, names[n+1])
 		}
 		return text
 	}
+
 	c.files[AnyRelease] = fmt.Sprintf("Acquire::https::CaInfo %q;\n", certificates) + w.own +
 		options("netrc", "auth.conf", "netrcparts", "auth.conf.d")
 	c.files[SameRelease] = c.files[AnyRelease]
@@ -52,6 +56,7 @@ func (w *Config) ForBuild(certificates string) *Config {
 		c.files[SameRelease] += options("sourcelist", "sources.list", "sourceparts", "sources.list.d",
 			"trusted", "trusted.gpg", "trustedparts", "trusted.gpg.d")
 	}
+
 	return c
 }
 

@@ -19,14 +19,17 @@ func TestABuildGetsOnlyTheMirrorsOfTheRelease(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	host, err := read(root, "/in", "Acquire::http::Proxy \"http://proxy:1\";\n", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c := host.ForBuild("/ca.pem")
 	if got := c.Addresses(); !slices.Equal(got, []string{"http://proxy:1", "http://mirror/"}) {
 		t.Errorf("its addresses are %q", got)
 	}
+
 	for name, mirrors := range map[string]bool{AnyRelease: false, SameRelease: true} {
 		text := c.files[name]
 		if !strings.Contains(text, "http://proxy:1") || !strings.Contains(text, `CaInfo "/ca.pem"`) ||

@@ -27,6 +27,7 @@ var fallbackComment = regexp.MustCompile(`^#\s*fallback(?: on Debian (1[23]))?:(
 func Bases(text string, args map[string]string) (list []Base) {
 	lines := strings.Split(text, "\n")
 	values := map[string]string{}
+
 	stages := []string{"scratch"}
 	add := func(line int, image string, b Base) {
 		if !slices.Contains(stages, strings.ToLower(image)) {
@@ -35,6 +36,7 @@ func Bases(text string, args map[string]string) (list []Base) {
 			list = append(list, b)
 		}
 	}
+
 	count := 0
 	for _, i := range Parse(text) {
 		switch {
@@ -56,6 +58,7 @@ func Bases(text string, args map[string]string) (list []Base) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -63,10 +66,12 @@ func fallbackAbove(lines []string, line int) Base {
 	if line < 2 {
 		return Base{}
 	}
+
 	found := fallbackComment.FindStringSubmatch(strings.TrimSpace(strings.TrimPrefix(lines[line-2], "\ufeff")))
 	if found == nil {
 		return Base{}
 	}
+
 	return Base{Fallback: append([]string{}, strings.Fields(found[2])...), Debian: debian.Numbered(found[1])}
 }
 

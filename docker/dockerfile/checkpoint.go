@@ -45,10 +45,12 @@ func (c Checkpoint) Dockerfile(text string) string {
 			p.rest = "mkdir -p " + strings.Join(dirs, " ") + " || :; " + p.rest // as the mount would
 		}
 	})
+
 	lines := strings.Split(WithoutCacheMounts(text), "\n")[:c.end]
 	for _, dir := range c.caches {
 		lines = append(lines, "WORKDIR "+dir) // a mount needs its source
 	}
+
 	return strings.Join(lines, "\n") + "\n"
 }
 
@@ -84,12 +86,18 @@ func BaseKey(image, platform string) string { return chain("FROM " + image + " "
 // NewSteps finds the checkpoints of a text.
 func NewSteps(text string, o Settings, in Inputs) *Steps {
 	s := &Steps{
-		flow: NewFlow(text, o), in: in, text: text, lines: strings.Split(text, "\n"), ends: map[int]int{},
-		global: chain("steps 1 " + in.Platform), stages: map[*stage]*stageSteps{},
+		flow:   NewFlow(text, o),
+		in:     in,
+		text:   text,
+		lines:  strings.Split(text, "\n"),
+		ends:   map[int]int{},
+		global: chain("steps 1 " + in.Platform),
+		stages: map[*stage]*stageSteps{},
 	}
 	if len(s.flow.stages) == 0 {
 		return s
 	}
+
 	end := len(s.lines)
 	for _, i := range slices.Backward(Parse(text)) {
 		s.ends[i.Line] = end
@@ -98,6 +106,7 @@ func NewSteps(text string, o Settings, in Inputs) *Steps {
 			s.global = chain(s.global, s.source(i))
 		}
 	}
+
 	s.visit(s.flow.stages[len(s.flow.stages)-1])
 	return s
 }
@@ -127,25 +136,30 @@ func (s *Steps) source(i Instruction) (text string) {
 			text += strings.TrimSuffix(line, "\r") + "\n"
 		}
 	}
+
 	for _, item := range i.Args {
 		name, _, _ := strings.Cut(item, "=")
 		if value, set := s.flow.o.Args[name]; set && i.Keyword == "ARG" {
 			text += fmt.Sprintf("%s=%q", name, value)
 		}
 	}
+
 	return text
 }
 
 // start returns the key of a stage before its first step.
 func (s *Steps) start(of *stage) string {
 	key := chain(s.global, s.source(Instruction{dockersyntax.Instruction{Line: of.line}}))
+
 	if of.parent != nil {
 		return chain(key, s.visit(of.parent).key())
 	}
+
 	varies := func(b Base) bool { return b.Line == of.line && s.in.Varies(b.Image) }
 	if slices.ContainsFunc(Bases(s.text, s.flow.o.Args), varies) {
 		return ""
 	}
+
 	return key
 }
 
@@ -153,8 +167,10 @@ func (s *Steps) visit(of *stage) *stageSteps {
 	if found := s.stages[of]; found != nil {
 		return found
 	}
+
 	found := &stageSteps{key: func() string { return "" }} // for stages that need each other
 	s.stages[of] = found
+
 	keys := []string{s.start(of)}
 	before := func(n int) string { // on demand, because the last COPY is often the largest
 		for at := len(keys) - 1; at < n; at++ {
@@ -162,19 +178,24 @@ func (s *Steps) visit(of *stage) *stageSteps {
 		}
 		return keys[n]
 	}
+
 	seed := keys[0]
 	for n, t := range of.steps {
 		seed = s.after(seed, t, func(f Input) bool { return IsManifest(f.Name) })
+
 		if !t.fetches() {
 			continue
 		}
+
 		found.points = append(found.points,
 			s.withoutSource(of.steps[:n+1], before), Checkpoint{Key: before(n + 1), end: s.ends[t.Line]})
+
 		if caches := t.caches(); caches != nil {
 			caches = append(found.seed.caches, caches...)
 			found.seed = Checkpoint{Key: chain(seed, "caches"), end: s.ends[t.Line], caches: caches}
 		}
 	}
+
 	found.key = func() string { return before(len(of.steps)) }
 	return found
 }
@@ -188,11 +209,13 @@ func mountOptions(flag string) map[string]string {
 	if !ok {
 		return nil
 	}
+
 	options := map[string]string{"type": "bind"}
 	for option := range strings.SplitSeq(list, ",") {
 		key, value, _ := strings.Cut(option, "=")
 		options[strings.ToLower(key)] = value
 	}
+
 	return options
 }
 
@@ -224,6 +247,7 @@ func (t step) takes() (patterns, others []string) {
 			return strings.HasPrefix(source, "<<") || strings.Contains(source, "://")
 		})
 	}
+
 	for _, flag := range t.Flags {
 		if m := mountOptions(flag); m["from"] != "" {
 			others = append(others, m["from"])
@@ -231,6 +255,7 @@ func (t step) takes() (patterns, others []string) {
 			patterns = append(patterns, cmp.Or(m["source"], m["src"], "."))
 		}
 	}
+
 	return patterns, others
 }
 
@@ -246,10 +271,12 @@ func (s *Steps) files(t step) (list []Input) {
 				unsure = unsure || (f.Link && rest == "")
 			}
 		}
+
 		if unsure || (len(list) == had && !strings.ContainsAny(pattern, "*?[")) { // it may lead through a link
 			return s.in.Files
 		}
 	}
+
 	return list
 }
 
@@ -258,6 +285,7 @@ func (s *Steps) after(key string, t step, counts func(Input) bool) string {
 	if t.Keyword == "ONBUILD" { // a FROM of the checkpoint would run it
 		return ""
 	}
+
 	parts := []string{s.source(t.Instruction)}
 	_, others := t.takes()
 	for _, name := range others {
@@ -267,11 +295,13 @@ func (s *Steps) after(key string, t step, counts func(Input) bool) string {
 			key = ""
 		}
 	}
+
 	for _, f := range s.files(t) {
 		if counts(f) {
 			parts = append(parts, f.Name, f.Sum())
 		}
 	}
+
 	return chain(key, parts...)
 }
 
@@ -283,17 +313,21 @@ func (s *Steps) withoutSource(steps []step, before func(int) string) Checkpoint 
 	for first >= 0 && !steps[first].copies() {
 		first--
 	}
+
 	if first < 0 || !last.downloads() {
 		return Checkpoint{}
 	}
+
 	copier := steps[first]
 	read := map[string]bool{}
+
 	to := copier.Args[len(copier.Args)-1]
 	if len(copier.Args) != 2 || copier.hasFlag("from") || copier.Heredoc || copier.fetches() ||
 		strings.Contains(s.source(copier.Instruction)+resolve(copier.dir, to), "$") ||
 		(copier.dir != last.dir && !path.IsAbs(to)) {
 		return Checkpoint{}
 	}
+
 	c := Checkpoint{end: s.ends[last.Line], again: []int{copier.Line}}
 	for _, f := range s.files(copier) {
 		rest, _ := below(copier.Args[0], "/"+f.Name)
@@ -304,14 +338,17 @@ func (s *Steps) withoutSource(steps []step, before func(int) string) Checkpoint 
 			}
 			read[f.Name] = read[f.Name] || t.reads(place)
 		}
+
 		if !read[f.Name] {
 			c.Remove = append(c.Remove, place.Path)
 		}
 	}
+
 	c.Key = chain(before(first), "without source")
 	for n, t := range steps[first:] {
 		c.Key = s.after(c.Key, t, func(f Input) bool { return n > 0 || read[f.Name] })
 	}
+
 	return c
 }
 

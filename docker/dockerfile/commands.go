@@ -60,6 +60,7 @@ func commandsOf(t step, values map[string]string) (list []command) {
 	if t.Heredoc || strings.Contains(line, "$(") || strings.Contains(line, "`") {
 		return []command{{}}
 	}
+
 	var words []string
 	for _, word := range token.FindAllString(line+" ;", -1) {
 		switch {
@@ -74,6 +75,7 @@ func commandsOf(t step, values map[string]string) (list []command) {
 			words = nil
 		}
 	}
+
 	return list
 }
 
@@ -84,16 +86,19 @@ func commandOf(words []string, dir string) (c command) {
 	case len(words) > 3 && words[1] == "-R" && (words[0] == "chown" || words[0] == "chmod"):
 		c = attributesOf(words[0], words[2])
 		words = words[2:]
+
 	case readsNothing.MatchString(line): // but it may write a file
 		c.reach = namedFiles
 		named = func(before, word string) bool {
 			return strings.HasSuffix(before, ">") || strings.HasPrefix(word, ">")
 		}
+
 	case readsNamed.MatchString(line):
 		c.reach = namedFiles
 		if words[0] == "cp" || words[0] == "mv" {
 			named = func(_, word string) bool { return resolve(dir, word) != dir || word != words[len(words)-1] }
 		}
+
 	case installs.MatchString(line) && !slices.Contains(words, "--no-editable"):
 		// pip copies a folder that it installs, except with -e.
 		c.reach = manifests
@@ -101,22 +106,27 @@ func commandOf(words []string, dir string) (c command) {
 			return before != "-e" &&
 				strings.ContainsAny(word, "./")
 		}
+
 	case collects.MatchString(line):
 		return command{reach: assets}
+
 	case strings.HasPrefix(line+" ", "go build "):
 		return command{reach: goSource}
 	}
+
 	for n, word := range words[1:] {
 		if named(words[n], word) {
 			if c.reach == manifests {
 				word, _, _ = strings.Cut(word, "[") // the extras of pip
 			}
+
 			word = strings.TrimLeft(word, "<>")
 			if word != "" {
 				c.paths = append(c.paths, resolve(dir, word))
 			}
 		}
 	}
+
 	return c
 }
 
@@ -131,6 +141,7 @@ func attributesOf(program, value string) command {
 	case strings.Contains(value, "x") && !strings.Contains(value, "-"):
 		c.sets.Mode = 0o755
 	}
+
 	return c
 }
 
@@ -166,6 +177,7 @@ func (t step) reads(p ImageFile) bool {
 		case assets:
 			return !noAsset.MatchString(p.Path)
 		}
+
 		return true
 	})
 }

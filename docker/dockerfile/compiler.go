@@ -24,14 +24,17 @@ func (f *Flow) compiler() (*stage, Compiler) {
 	if f.opaque || at < 0 || at != len(f.stages)-2 {
 		return nil, Compiler{}
 	}
+
 	s := f.stages[at]
 	target := f.stages[at+1]
 	last := len(s.steps) - 1
+
 	// A container of a stage does not have its arguments.
 	unfit := func(t step) bool { return t.Keyword == "ARG" || t.Keyword == "SHELL" || t.compiles() }
 	if s.name == "" || s.parent != nil || target.parent == s || slices.ContainsFunc(s.steps[:last], unfit) {
 		return nil, Compiler{}
 	}
+
 	c := Compiler{Stage: s.name, Command: s.steps[last].Text, Outputs: map[string]ImageFile{}}
 	for _, t := range target.steps {
 		for _, p := range c.Outputs { // the order does not matter
@@ -39,19 +42,24 @@ func (f *Flow) compiler() (*stage, Compiler) {
 				return nil, Compiler{}
 			}
 		}
+
 		if t.from != s {
 			continue
 		}
+
 		source := path.Clean("/" + t.Args[0])
 		place, sure := t.placeOf(path.Base(source), "")
 		_, twice := c.Outputs[source]
 		if !sure || twice || len(t.Args) != 2 || strings.ContainsAny(source+place.Path+place.Owner, "*?[$") {
 			return nil, Compiler{}
 		}
+
 		c.Outputs[source] = place
 	}
+
 	if len(c.Outputs) == 0 {
 		return nil, Compiler{}
 	}
+
 	return s, c
 }

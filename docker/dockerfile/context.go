@@ -37,13 +37,16 @@ func Open(dir, file string, hidden ...string) (*Context, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	ignore, err := os.ReadFile(file + IgnoreSuffix)
 	if errors.Is(err, fs.ErrNotExist) {
 		ignore, err = os.ReadFile(filepath.Join(dir, IgnoreSuffix))
 	}
+
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	c := &Context{Dir: dir, Text: string(text), Ignore: string(ignore)}
 	for _, name := range hidden {
 		if below, err := filepath.Rel(dir, name); err == nil && below != "." && filepath.IsLocal(below) {
@@ -52,13 +55,16 @@ func Open(dir, file string, hidden ...string) (*Context, error) {
 			c.Extended = true
 		}
 	}
+
 	patterns, err := ignorefile.ReadAll(strings.NewReader(c.Ignore))
 	if err == nil {
 		c.matcher, err = patternmatcher.New(patterns)
 	}
+
 	if err != nil {
 		return nil, i18n.Errorf("read the %s of %s: %w", IgnoreSuffix, dir, err)
 	}
+
 	return c, nil
 }
 
@@ -95,6 +101,7 @@ func (c *Context) Walk(start string, visit func(name string, d fs.DirEntry) erro
 		case d != nil && d.IsDir() && !c.MayKeepBelow(name):
 			return fs.SkipDir
 		}
+
 		return nil
 	})
 }
@@ -112,6 +119,7 @@ func (c *Context) Archive(to io.Writer) error {
 		}
 		return c.add(archive, name, d)
 	})
+
 	for _, f := range [][2]string{{ArchivedName, c.Text}, {IgnoreSuffix, IgnoreSuffix + "\n" + ArchivedName + "\n"}} {
 		if err == nil {
 			err = archive.WriteHeader(&tar.Header{Name: f[0], Mode: 0o644, Size: int64(len(f[1]))})
@@ -120,36 +128,44 @@ func (c *Context) Archive(to io.Writer) error {
 			_, err = io.WriteString(archive, f[1])
 		}
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return archive.Close()
 }
 
 func (c *Context) add(archive *tar.Writer, name string, d fs.DirEntry) error {
 	file := filepath.Join(c.Dir, name)
+
 	info, err := d.Info()
 	if err != nil {
 		return err
 	}
+
 	link, _ := os.Readlink(file) // "" for other files
 	header, err := tar.FileInfoHeader(info, link)
 	if err != nil {
 		return err
 	}
+
 	header.Name = name
 	header.Uid = 0
 	header.Gid = 0
 	header.Uname = ""
 	header.Gname = ""
+
 	if err := archive.WriteHeader(header); err != nil || !info.Mode().IsRegular() {
 		return err
 	}
+
 	content, err := os.Open(file)
 	if err != nil {
 		return err
 	}
 	defer content.Close()
+
 	_, err = io.CopyN(archive, content, header.Size)
 	return err
 }

@@ -60,6 +60,7 @@ func (f File) Step(stage string, step int) int {
 				continue
 			}
 		}
+
 		if inside && (i.copies() || slices.Contains([]string{"FROM", "RUN", "WORKDIR"}, i.Keyword)) {
 			counted++
 			if counted == step {
@@ -67,6 +68,7 @@ func (f File) Step(stage string, step int) int {
 			}
 		}
 	}
+
 	return 0
 }
 
@@ -79,6 +81,7 @@ func (f File) NeedsBuildKit() int {
 			return i.Line
 		}
 	}
+
 	return 0
 }
 
@@ -88,12 +91,14 @@ func (f File) Copies(name string) bool {
 		if !i.copies() || i.hasFlag("from") || len(i.Args) < 2 {
 			continue
 		}
+
 		for _, source := range i.Args[:len(i.Args)-1] {
 			if strings.Contains(source, "$") || overlaps(path.Clean("/" + source)[1:], name) {
 				return true
 			}
 		}
 	}
+
 	return false
 }
 
@@ -106,5 +111,6 @@ func overlaps(pattern, name string) bool {
 			return pattern == ""
 		}
 	}
+
 	return true
 }

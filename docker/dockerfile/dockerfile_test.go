@@ -21,6 +21,7 @@ func TestWhatADockerfileCopies(t *testing.T) {
 			t.Errorf("%s: want %v", name, want)
 		}
 	}
+
 	if line := f.NeedsBuildKit(); line != 2 {
 		t.Errorf("BuildKit is needed at line %d", line)
 	}
@@ -32,19 +33,23 @@ func TestAnArchiveLacksIgnoredFilesAndTheModel(t *testing.T) {
 		"Dockerfile": {}, ".dockerignore": {Data: []byte("logs\n!logs/keep")}, "logs/a": {}, "logs/keep": {},
 		"roboconf/a": {}, "src/roboconf": {},
 	})
+
 	c, openErr := Open(dir, filepath.Join(dir, "Dockerfile"), filepath.Join(dir, "roboconf"))
 	if err := errors.Join(err, openErr); err != nil {
 		t.Fatal(err)
 	}
+
 	var archive bytes.Buffer
 	if err := c.Archive(&archive); err != nil {
 		t.Fatal(err)
 	}
+
 	var names []string
 	entries := tar.NewReader(&archive)
 	for h, err := entries.Next(); err == nil; h, err = entries.Next() {
 		names = append(names, h.Name)
 	}
+
 	if !slices.Equal(names, []string{"Dockerfile", "logs/keep", "src", "src/roboconf", ArchivedName, ".dockerignore"}) {
 		t.Errorf("got %q", names)
 	}
@@ -52,12 +57,14 @@ func TestAnArchiveLacksIgnoredFilesAndTheModel(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	f.Add("FROM a AS b\nRUN --mount=x <<E\nE\nCOPY [\"a\", \\\n\"b\"]\n\\\n\nFROM")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		file := Parse(text)
 		file.Step("b", 2)
 		file.Copies("a/b")
 		file.NeedsBuildKit()
 		Bases(text, nil)
+
 		edited, _ := PrefixRuns(WithBases(WithoutCacheMounts(text), map[int]string{1: "x"}), " --f", "c; ")
 		if strings.Count(edited, "\n") != strings.Count(text, "\n") {
 			t.Errorf("%q has other lines than %q", edited, text)

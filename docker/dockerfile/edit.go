@@ -37,6 +37,7 @@ func edit(text, keyword string, change func(Instruction, *parts)) string {
 	for line := range strings.Lines(text) {
 		starts = append(starts, starts[len(starts)-1]+len(line))
 	}
+
 	for _, i := range slices.Backward(Parse(text)) {
 		if i.Keyword != keyword || len(i.Args) == 0 {
 			continue
@@ -50,6 +51,7 @@ func edit(text, keyword string, change func(Instruction, *parts)) string {
 			text = before + p.keyword + p.flags + p.gap + p.rest
 		}
 	}
+
 	return text
 }
 
@@ -64,6 +66,7 @@ func PrefixRuns(text, flags, command string) (edited string, skipped []int) {
 			p.rest = command + p.rest
 		}
 	})
+
 	return edited, skipped
 }
 
@@ -90,6 +93,7 @@ func Renamed(text string, args map[string]string, rename func(image string) stri
 		if name == "" {
 			continue
 		}
+
 		inFlags := func(i Instruction, p *parts) {
 			p.flags = fromOption.ReplaceAllStringFunc(p.flags, func(option string) string {
 				if i.Line == b.Line && option == "from="+b.Image {
@@ -98,7 +102,9 @@ func Renamed(text string, args map[string]string, rename func(image string) stri
 				return option
 			})
 		}
+
 		text = edit(edit(WithBases(text, map[int]string{b.Line: name}), "COPY", inFlags), "RUN", inFlags)
 	}
+
 	return text
 }

@@ -22,6 +22,7 @@ func TestPrefixRuns(t *testing.T) {
 			t.Errorf("%q gives %q and skips %v; want %q", text, got, skipped, want)
 		}
 	}
+
 	const noShell = "RUN [\"make\"]\nRUN <<E\nmake\nE\n"
 	if got, skipped := PrefixRuns(noShell, " --f", "c; "); got != noShell || !slices.Equal(skipped, []int{1, 2}) {
 		t.Errorf("%q, skipped %v", got, skipped)
@@ -39,6 +40,7 @@ func TestBases(t *testing.T) {
 	const text = "ARG V=3.1 W\r\nARG X=1\r\n# fallback: python3 g++\r\nFROM --platform=p python:${V}-$X AS Build\r\n" +
 		"# fallback:\nFROM debian\nCOPY --from=build a b\nCOPY --from=0 a b\nCOPY --from=uv:1 a b\n" +
 		"RUN --mount=from=tools,target=/t x\n# fallback: Not this, because it is prose\nFROM node:$W\nFROM build\nFROM scratch\n"
+
 	want := []Base{
 		{4, "python:3.1-2", []string{"python3", "g++"}, debian.Bookworm},
 		{6, "debian", []string{}, debian.Bookworm},
@@ -46,9 +48,11 @@ func TestBases(t *testing.T) {
 		{10, "tools", nil, debian.Bookworm},
 		{12, "node:${W}", nil, debian.Bookworm},
 	}
+
 	if got := Bases(text, map[string]string{"X": "2"}); !reflect.DeepEqual(got, want) {
 		t.Errorf("%#v", got)
 	}
+
 	if got := Parse(WithBases(text, map[int]string{4: "other"}))[2]; !slices.Equal(got.Args,
 		[]string{"other", "AS", "Build"}) {
 		t.Errorf("%+v", got)

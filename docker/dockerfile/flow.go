@@ -75,27 +75,34 @@ func NewFlow(text string, o Settings) *Flow {
 			f.add(s, i, global.values)
 			continue
 		}
+
 		if o.Target != "" && strings.EqualFold(s.name, o.Target) {
 			break
 		}
+
 		base := i.expandWord(i.Args[0], global.values)
 		s = &stage{line: i.Line, parent: f.named(base), dir: unknownDir}
 		f.opaque = f.opaque || f.hidesSteps(base)
+
 		s.values = map[string]string{}
 		if s.parent != nil {
 			s.dir = s.parent.dir
 			s.values = maps.Clone(s.parent.values)
 		}
+
 		if len(i.Args) == 3 {
 			s.name = i.Args[2]
 		}
+
 		f.stages = append(f.stages, s)
 	}
+
 	if s.dir == unknownDir && o.Dir != "" {
 		for n := range s.steps {
 			s.steps[n].dir = o.Dir
 		}
 	}
+
 	return f
 }
 
@@ -138,14 +145,19 @@ func (f *Flow) add(s *stage, i Instruction, global map[string]string) {
 	switch {
 	case !i.Known():
 		f.opaque = true
+
 	case len(i.Args) == 0:
 		return
+
 	case i.Keyword == "ENV":
 		i.setEnvironment(s.values)
+
 	case i.Keyword == "ARG":
 		i.setArguments(s.values, f.o.Args, global)
+
 	case i.Keyword == "WORKDIR":
 		s.dir = resolve(s.dir, word(i.Text))
+
 	case i.Keyword == "RUN":
 		t.commands = commandsOf(t, s.values)
 		for n, c := range t.commands {
@@ -153,17 +165,21 @@ func (f *Flow) add(s *stage, i Instruction, global map[string]string) {
 				t.commands[n].reach = everything
 			}
 		}
+
 	case i.copies():
 		for _, list := range [][]string{i.Args, i.Flags} {
 			for n := range list {
 				list[n] = word(list[n])
 			}
 		}
+
 		if from := f.named(i.Flag("from")); from != s {
 			t.from = from
 		}
+
 		f.opaque = f.opaque || strings.Contains(i.Flag("from"), "$")
 	}
+
 	s.steps = append(s.steps, t)
 }
 
@@ -212,13 +228,16 @@ func (f *Flow) Of(name string) (fate Fate) {
 func (t step) inlineCopyTouches(name string, places []ImageFile) bool {
 	sources := t.Args[:len(t.Args)-1]
 	to := resolve(t.dir, t.Args[len(t.Args)-1])
+
 	takes := func(source string) bool {
 		_, matches := below(source, "/"+name)
 		return matches || isUnclear(source)
 	}
+
 	overwrites := func(p ImageFile) bool {
 		return p.Path == to || path.Dir(p.Path) == to || strings.Contains(to, "$")
 	}
+
 	return slices.ContainsFunc(sources, takes) || slices.ContainsFunc(places, overwrites)
 }
 
@@ -236,6 +255,7 @@ func (f *Flow) Origin(place string) (origin string) {
 			if !t.copies() || t.Heredoc || t.hasFlag("from") {
 				continue
 			}
+
 			for _, name := range f.candidates(t, place) {
 				arrives := slices.ContainsFunc(f.Of(name).Places, func(p ImageFile) bool { return p.Path == place })
 				if arrives && (origin == "" || !f.o.Exists(origin)) {
@@ -244,6 +264,7 @@ func (f *Flow) Origin(place string) (origin string) {
 			}
 		}
 	}
+
 	return origin
 }
 
@@ -265,6 +286,7 @@ func (f *Flow) candidates(t step, place string) (names []string) {
 			}
 		}
 	}
+
 	return names
 }
 
@@ -275,6 +297,7 @@ func (f *Flow) mounts(t step, name string, fates map[*stage]Fate) bool {
 		if options["type"] != "bind" {
 			continue
 		}
+
 		source := cmp.Or(options["source"], options["src"])
 		other := fates[f.named(options["from"])]
 		_, takes := below(source, "/"+name)
@@ -282,6 +305,7 @@ func (f *Flow) mounts(t step, name string, fates map[*stage]Fate) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -290,28 +314,35 @@ func (f *Flow) copy(fate *Fate, t step, name string, other Fate) {
 	if !t.hasFlag("from") {
 		other.Places = []ImageFile{{Path: "/" + name}}
 	}
+
 	fate.Read = fate.Read || other.Read
+
 	if other.Compiled != nil {
 		fate.Compiled = other.Compiled
 	}
+
 	sources := t.Args[:len(t.Args)-1]
 	to := resolve(t.dir, t.Args[len(t.Args)-1])
 	for _, source := range sources {
 		fate.Places = slices.DeleteFunc(fate.Places, func(p ImageFile) bool { // another file may take its place
 			rest, covered := below(to, p.Path)
 			single, _ := t.placeOf(path.Base(source), "")
+
 			if t.hasFlag("from") {
 				fate.Read = fate.Read || (covered && (to != t.dir || single.Path == p.Path))
 				return false
 			}
+
 			return (covered && f.o.Exists(path.Join(source, rest))) || (single.Path == p.Path && f.o.Exists(source))
 		})
+
 		for _, p := range other.Places {
 			rest, takes := below(source, p.Path)
 			fate.Read = fate.Read || isUnclear(source) || strings.Contains(p.Path, "$")
 			if !takes {
 				continue
 			}
+
 			place, sure := t.placeOf(path.Base(p.Path), rest)
 			fate.Places = append(fate.Places, place)
 			fate.Read = fate.Read || !sure
@@ -335,16 +366,19 @@ func (t step) placeOf(base, rest string) (p ImageFile, sure bool) {
 	default:
 		sure = sure && (path.Base(p.Path) == base || (path.Ext(base) != "" && path.Ext(p.Path) == path.Ext(base)))
 	}
+
 	return p, sure
 }
 
 // below reports whether a pattern matches an absolute path or one of its folders, and returns the path from there.
 func below(pattern, name string) (rest string, ok bool) {
 	rest = name[1:]
+
 	pattern = path.Clean("/" + pattern)[1:]
 	if pattern == "" {
 		return rest, true
 	}
+
 	for part := range strings.SplitSeq(pattern, "/") {
 		var first string
 		first, rest, _ = strings.Cut(rest, "/")
@@ -352,5 +386,6 @@ func below(pattern, name string) (rest string, ok bool) {
 			return "", false
 		}
 	}
+
 	return rest, true
 }

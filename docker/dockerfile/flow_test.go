@@ -92,12 +92,15 @@ func TestFateOfAFile(t *testing.T) {
 		for _, p := range fate.Places {
 			words = append(words, p.Path)
 		}
+
 		for _, p := range fate.Compiled {
 			words = append(words, "compile", p.Path)
 		}
+
 		if fate.Read {
 			words = []string{"build"}
 		}
+
 		if got := strings.Join(words, " "); got != c.want {
 			t.Errorf("%s in %s: %q, want %q", c.file, c.text, got, c.want)
 		}
@@ -122,10 +125,12 @@ func TestCopiesGetTheAttributesOfLaterSteps(t *testing.T) {
 
 func TestCompiler(t *testing.T) {
 	got, _ := flowOf(goOnly, "").Compiler()
+
 	want := dockerfile.Compiler{
 		Stage: "build", Command: "A=1 go build -o shop .",
 		Outputs: map[string]dockerfile.ImageFile{"/src/shop": {Path: "/app/shop", Owner: "app"}},
 	}
+
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
 	}
@@ -135,6 +140,7 @@ func FuzzFlow(f *testing.F) {
 	for _, c := range fates {
 		f.Add(c.text, c.file)
 	}
+
 	f.Fuzz(func(t *testing.T, text, file string) {
 		for _, p := range flowOf(text, "").Of(file).Places {
 			if !strings.HasPrefix(p.Path, "/") {

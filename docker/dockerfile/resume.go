@@ -44,6 +44,7 @@ func (s *Steps) Resume(image func(key string) string) (r Resumed) {
 		}
 		return image(c.Key)
 	}
+
 	lines := slices.Clone(s.lines)
 	bases := map[int]string{}
 	seeds := map[int]string{}
@@ -53,6 +54,7 @@ func (s *Steps) Resume(image func(key string) string) (r Resumed) {
 		if found == nil {
 			continue
 		}
+
 		for _, c := range slices.Backward(found.points) {
 			bases[of.line] = find(c)
 			if bases[of.line] != "" {
@@ -60,8 +62,10 @@ func (s *Steps) Resume(image func(key string) string) (r Resumed) {
 				break
 			}
 		}
+
 		var manifests []string
 		seed := find(found.seed)
+
 		skipped := s.skip(lines, of, at)
 		r.Inexact = r.Inexact || at.again != nil || slices.ContainsFunc(of.steps[:skipped], step.readsOutside)
 		for _, t := range of.steps[skipped:] {
@@ -70,12 +74,15 @@ func (s *Steps) Resume(image func(key string) string) (r Resumed) {
 					manifests = append(manifests, f.Name)
 				}
 			}
+
 			seeds[t.Line] = seed
+
 			if t.fetches() {
 				r.Left = append(r.Left, Left{t.Line, t.downloads() && (seed == "" || t.caches() == nil), manifests})
 			}
 		}
 	}
+
 	r.Text = edit(WithBases(strings.Join(lines, "\n"), bases), "RUN", func(i Instruction, p *parts) {
 		p.flags = cacheFlag.ReplaceAllStringFunc(p.flags, func(flag string) string {
 			// Dockerfile reference, "RUN --mount=type=cache"
@@ -85,6 +92,7 @@ func (s *Steps) Resume(image func(key string) string) (r Resumed) {
 			return flag
 		})
 	})
+
 	return r
 }
 
@@ -101,6 +109,7 @@ func (of *stage) arguments(line int) (list []step) {
 	if of.parent != nil {
 		list = of.parent.arguments(line)
 	}
+
 	for _, t := range of.steps {
 		switch {
 		case t.Line > line:
@@ -114,6 +123,7 @@ func (of *stage) arguments(line int) (list []step) {
 			})
 		}
 	}
+
 	return list
 }
 
@@ -128,21 +138,25 @@ func (s *Steps) skip(lines []string, of *stage, at Checkpoint) (n int) {
 			inherited = append(inherited, t.Args...)
 		}
 	}
+
 	for ; n < len(of.steps) && of.steps[n].Line <= at.end; n++ {
 		t := of.steps[n]
 		if t.Keyword == "CMD" || slices.Contains(kept, t.Line) {
 			continue
 		}
+
 		for k := t.Line - 1; k < s.ends[t.Line]; k++ {
 			if !fallbackComment.MatchString(strings.TrimSpace(lines[k])) { // it belongs to the next FROM
 				lines[k] = ""
 			}
 		}
+
 		if first := of.steps[0].Line - 1; inherited != nil { // before those of the stage, which override them
 			copy(lines[first+1:], lines[first:t.Line-1])
 			lines[first] = "ARG " + strings.Join(inherited, " ")
 			inherited = nil
 		}
 	}
+
 	return n
 }

@@ -12,14 +12,17 @@ func stepsOf(text, changed string) *Steps {
 	files := map[string]string{"requirements.txt": "1", "pom.xml": "1", "app.py": "1", "run.sh": "1"}
 	o := Settings{}
 	in := Inputs{Varies: func(image string) bool { return image == "built" }}
+
 	if changed == "V" {
 		o.Args = map[string]string{"V": "2"}
 	} else if changed != "" {
 		files[changed] = "2"
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		in.Files = append(in.Files, Input{Name: name, Sum: func() string { return files[name] }})
 	}
+
 	return NewSteps(text, o, in)
 }
 
@@ -39,6 +42,7 @@ func TestABuildResumesWhereItsInputsAreTheSame(t *testing.T) {
 		maven = "FROM a|COPY . .|RUN --mount=type=cache,target=/m mvn package"
 		two   = "FROM a AS b|COPY app.py .|RUN x|FROM c|RUN y|COPY --from=b / /|RUN z"
 	)
+
 	for _, c := range []struct{ text, changed, want string }{ // "" for the same text
 		{usual, "app.py", "FROM kit||||COPY . ."},
 		{usual, "requirements.txt", "FROM kit||COPY requirements.txt .|" + pip + "|COPY . ."},
@@ -64,9 +68,11 @@ func TestABuildResumesWhereItsInputsAreTheSame(t *testing.T) {
 		{"FROM a|COPY --from=built / /|RUN x", "", ""},
 	} {
 		text := strings.ReplaceAll(c.text, "|", "\n")
+
 		if c.want == "" {
 			c.want = c.text
 		}
+
 		if got := strings.ReplaceAll(resumeAfter(text, text, c.changed).Text, "\n", "|"); got != c.want {
 			t.Errorf("%s, after a change of %q:\n got %s\nwant %s", c.text, c.changed, got, c.want)
 		}
@@ -89,10 +95,12 @@ func TestACheckpointHasTheFolderOfACache(t *testing.T) {
 func FuzzResumeKeepsTheLines(f *testing.F) {
 	f.Add("ARG V\nFROM a AS b\nWORKDIR /a\nCOPY . .\nRUN --mount=type=cache,target=/c npm ci\nFROM b\nCOPY --from=b a b")
 	f.Add("FROM a\nRUN --mount=from=1 x\nFROM b\nRUN --mount=from=0 y")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, c := range stepsOf(text, "").Checkpoints() {
 			c.Dockerfile(text)
 		}
+
 		if got := resumeAfter(text, text, "app.py").Text; strings.Count(got, "\n") != strings.Count(text, "\n") {
 			t.Errorf("%q", got)
 		}

@@ -33,6 +33,7 @@ func CopyChecked(to io.Writer, from io.Reader) error {
 	archive := tar.NewReader(io.TeeReader(from, out))
 	for {
 		out.Writer = &header
+
 		entry, err := archive.Next()
 		ended := errors.Is(err, io.EOF)
 		switch {
@@ -44,13 +45,17 @@ func CopyChecked(to io.Writer, from io.Reader) error {
 		case err != nil:
 			return err
 		}
+
 		if name := path.Join("/", entry.Name); slices.Contains(programFolders, path.Dir(name)) {
 			missing = slices.DeleteFunc(missing, func(program string) bool { return program == path.Base(name) })
 		}
+
 		if _, err := header.WriteTo(to); err != nil {
 			return err
 		}
+
 		out.Writer = to
+
 		if _, err := io.Copy(io.Discard, archive); err != nil {
 			return err
 		}

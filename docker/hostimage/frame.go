@@ -45,9 +45,11 @@ func WriteFrame(w io.Writer, root string) error {
 	if err == nil {
 		err = a.tar.Close()
 	}
+
 	if err != nil {
 		return i18n.Errorf("write the basic structure of a system: %w", err)
 	}
+
 	return nil
 }
 
@@ -55,25 +57,31 @@ func (a *archive) frame() error {
 	if err := a.skeleton(); err != nil {
 		return err
 	}
+
 	for _, dir := range Lent(a.host.root) {
 		if err := a.folder(dir, 0o755); err != nil {
 			return err
 		}
 	}
+
 	for _, name := range shared {
 		if err := a.tree(filepath.Join("etc", name)); err != nil {
 			return err
 		}
 	}
+
 	if err := a.accounts(); err != nil {
 		return err
 	}
+
 	if err := a.installed(); err != nil {
 		return err
 	}
+
 	if err := a.runtime(); err != nil {
 		return err
 	}
+
 	return a.logins()
 }
 
@@ -86,10 +94,12 @@ func (a *archive) tree(name string) error {
 		if err != nil {
 			return err
 		}
+
 		below, err := filepath.Rel(a.host.root, path)
 		if err != nil || a.done[below] {
 			return err
 		}
+
 		return a.copy(below)
 	})
 }

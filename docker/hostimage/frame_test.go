@@ -20,17 +20,21 @@ func TestAFrame(t *testing.T) {
 		if err := os.MkdirAll(filepath.Dir(where), 0o755); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(where, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if got := Lent(root); !slices.Equal(got, []string{"usr", "lib64"}) { // bin is a link into usr
 		t.Errorf("%q are lent", got)
 	}
+
 	var b bytes.Buffer
 	if err := WriteFrame(&b, root); err != nil {
 		t.Fatal(err)
 	}
+
 	names, content := unpack(t, &b)
 	for name, want := range map[string]string{
 		"bin":                   "-> usr/bin",
@@ -46,6 +50,7 @@ func TestAFrame(t *testing.T) {
 			t.Errorf("%s holds %q, want %q", name, content[name], want)
 		}
 	}
+
 	for _, name := range names {
 		if strings.HasPrefix(name, "usr/bin/") || strings.HasPrefix(name, "etc/ssl/private") || name == "lib64/ld.so" {
 			t.Errorf("%s is in it", name)

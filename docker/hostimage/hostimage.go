@@ -52,19 +52,24 @@ func Open(root string) (*Host, error) {
 		diverted:  map[string]diversion{},
 		mergedUsr: merged(root),
 	}
+
 	paragraphs, err := readStatus(root)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, paragraph := range paragraphs {
 		h.learn(paragraph)
 	}
+
 	for _, name := range h.provides {
 		slices.Sort(name)
 	}
+
 	if err := h.learnDiversions(); err != nil {
 		return nil, err
 	}
+
 	return h, nil
 }
 
@@ -76,13 +81,17 @@ func (h *Host) learn(paragraph string) {
 	if name == "" || !present {
 		return
 	}
+
 	p := &pkg{name: name, state: state, paragraph: withoutTriggers(paragraph), multi: name}
 	p.essential = f["Essential"] == "yes" || f["Priority"] == "required"
 	p.depends = append(choices(f["Pre-Depends"]), choices(f["Depends"])...)
+
 	if f["Multi-Arch"] == "same" {
 		p.multi = name + ":" + f["Architecture"]
 	}
+
 	h.packages[name] = p
+
 	for _, list := range choices(f["Provides"]) {
 		h.provides[list[0]] = append(h.provides[list[0]], name)
 	}
@@ -111,10 +120,12 @@ func choices(text string) [][]string {
 				names = append(names, name)
 			}
 		}
+
 		if names != nil {
 			all = append(all, names)
 		}
 	}
+
 	return all
 }
 
@@ -126,10 +137,12 @@ func (h *Host) learnDiversions() error {
 	if err != nil {
 		return i18n.Errorf("read the list of diversions: %w", err)
 	}
+
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	for ; len(lines) >= 3; lines = lines[3:] {
 		h.diverted[lines[0]] = diversion{to: lines[1], by: lines[2]}
 	}
+
 	return nil
 }
 
@@ -150,6 +163,7 @@ func (h *Host) find(names ...string) (found *pkg, ok bool) {
 			found = cmp.Or(found, p)
 		}
 	}
+
 	return found, found != nil
 }
 
@@ -168,18 +182,22 @@ func (h *Host) Closure(names ...string) (packages, missing []string) {
 		if in[p.name] {
 			return
 		}
+
 		in[p.name] = true
+
 		for _, choice := range p.depends {
 			if d, ok := h.find(choice...); ok {
 				visit(d)
 			}
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(h.packages)) {
 		if p := h.packages[name]; p.essential {
 			visit(p)
 		}
 	}
+
 	for _, name := range names {
 		if p, ok := h.find(name); ok {
 			visit(p)
@@ -187,6 +205,7 @@ func (h *Host) Closure(names ...string) (packages, missing []string) {
 			missing = append(missing, name)
 		}
 	}
+
 	return slices.Sorted(maps.Keys(in)), missing
 }
 
@@ -196,11 +215,13 @@ func (h *Host) place(p *pkg, path string) string {
 	if d, ok := h.diverted[path]; ok && d.by != p.name {
 		path = d.to
 	}
+
 	path = strings.TrimPrefix(path, "/")
 	top, rest, below := strings.Cut(path, "/")
 	if to, ok := h.mergedUsr[top]; ok && below {
 		return to + "/" + rest
 	}
+
 	return path
 }
 
@@ -211,14 +232,17 @@ func (h *Host) files(name string) ([]string, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		text, err = os.ReadFile(filepath.Join(h.root, "var/lib/dpkg/info", p.name+".list"))
 	}
+
 	if err != nil {
 		return nil, i18n.Errorf("list the files of %s: %w", name, err)
 	}
+
 	var list []string
 	for line := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n") {
 		if line != "" && line != "/." {
 			list = append(list, h.place(p, line))
 		}
 	}
+
 	return list, nil
 }

@@ -19,14 +19,17 @@ func tiny(t *testing.T) string {
 	root := t.TempDir()
 	write := func(name, text string) {
 		t.Helper()
+
 		where := filepath.Join(root, name)
 		if err := os.MkdirAll(filepath.Dir(where), 0o755); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(where, []byte(text), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	write("var/lib/dpkg/status", `Package: base
 Essential: yes
 Status: install ok installed
@@ -45,6 +48,7 @@ Status: deinstall ok config-files
 Package: doc
 Status: install ok installed
 `)
+
 	write("var/lib/dpkg/info/base.list", "/.\n/bin\n/bin/sh\n/usr\n/usr/share/doc/base\n/etc/base.conf\n")
 	write("var/lib/dpkg/info/tool:amd64.list",
 		"/.\n/usr/bin/tool\n/usr/lib/tmpfiles.d/tool.conf\n/usr/share/doc/tool\n/bin/sh\n")
@@ -67,6 +71,7 @@ Status: install ok installed
 	write("etc/passwd",
 		"root:x:0:0:root:/root:/bin/sh\nann:x:1000:1000:Ann:/home/ann:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n")
 	write("etc/group", "root:x:0:ann\npeople:x:1000:\n")
+
 	for name, to := range map[string]string{
 		"bin":                 "usr/bin",
 		"usr/bin/do":          "/etc/alternatives/do",
@@ -75,15 +80,18 @@ Status: install ok installed
 		if err := os.MkdirAll(filepath.Join(root, path.Dir(name)), 0o755); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.Symlink(to, filepath.Join(root, name)); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	return root
 }
 
 func unpack(t *testing.T, r io.Reader) (names []string, content map[string]string) {
 	t.Helper()
+
 	content = map[string]string{}
 	for archive := tar.NewReader(r); ; {
 		h, err := archive.Next()
@@ -93,15 +101,19 @@ func unpack(t *testing.T, r io.Reader) (names []string, content map[string]strin
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		name := strings.TrimSuffix(h.Name, "/")
 		if slices.Contains(names, name) {
 			t.Fatalf("%s is there twice", name)
 		}
+
 		names = append(names, name)
+
 		text, err := io.ReadAll(archive)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		content[name] = string(text)
 		if h.Linkname != "" {
 			content[name] = "-> " + h.Linkname
@@ -114,17 +126,21 @@ func TestAnArchiveHoldsWhatIsNeeded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	packages, missing := h.Closure("absent", "virtual")
 	if !slices.Equal(packages, []string{"base", "tool"}) || !slices.Equal(missing, []string{"absent"}) {
 		t.Fatalf("%q, missing %q", packages, missing)
 	}
+
 	if h.Installed("gone") || !h.Installed("doc") {
 		t.Error("what is installed is misread")
 	}
+
 	var b bytes.Buffer
 	if _, err := h.Write(t.Context(), &b, packages, Options{}); err != nil {
 		t.Fatal(err)
 	}
+
 	names, content := unpack(t, bytes.NewReader(b.Bytes()))
 	for name, want := range map[string]string{
 		"bin":                 "-> usr/bin",
@@ -146,13 +162,16 @@ func TestAnArchiveHoldsWhatIsNeeded(t *testing.T) {
 			t.Errorf("%s holds %q, want %q", name, content[name], want)
 		}
 	}
+
 	if got := content["etc/apt/sources.list"]; got != "deb http://everybody.example/debian bookworm main\n" {
 		t.Errorf("packages would come from %q", got)
 	}
+
 	if !slices.Contains(names, "run/lock") || !slices.Contains(names, "run/tool") ||
 		slices.Contains(names, "run/stranger") {
 		t.Errorf("the folders of a system that has booted: %q", names)
 	}
+
 	if slices.Contains(names, "var/lib/apt/lists/mirror.example_debian_dists_bookworm_InRelease") {
 		t.Error("it names a mirror that is not for everybody")
 	}
@@ -162,10 +181,12 @@ func TestAnArchiveHoldsWhatIsNeeded(t *testing.T) {
 	if slices.Index(names, "bin") > slices.Index(names, "usr/bin/sh") {
 		t.Error("links of the merged usr come late")
 	}
+
 	if !strings.Contains(content["var/lib/dpkg/status"], "Package: tool") ||
 		strings.Contains(content["var/lib/dpkg/status"], "Package: doc") {
 		t.Errorf("dpkg would believe %q", content["var/lib/dpkg/status"])
 	}
+
 	var again bytes.Buffer
 	if _, err := h.Write(t.Context(), &again, packages, Options{}); err != nil ||
 		!bytes.Equal(b.Bytes(), again.Bytes()) {
@@ -190,6 +211,7 @@ RuntimeDirectoryMode=2755
 [Unit]
 [Service]
 RuntimeDirectory=sshd`)
+
 	want := []Folder{
 		{"/run/lock", 0o1777, "root", "root"},
 		{"/run/postgresql", 0o2775, "postgres", "postgres"},
@@ -198,6 +220,7 @@ RuntimeDirectory=sshd`)
 		{"/run/redis/more", 0o2755, "redis", "redis"},
 		{"/run/sshd", 0o755, "root", "root"},
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("%v\nwant %v", got, want)
 	}
@@ -208,6 +231,7 @@ func TestAWriteCanBeCancelled(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := h.Write(ctx, io.Discard, []string{"base"}, Options{}); !errors.Is(err, context.Canceled) {

@@ -35,20 +35,24 @@ func RuntimeFolders(text string) []Folder {
 		}
 		clear(unit)
 	}
+
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
 		if line == "[Unit]" {
 			flush()
 		}
+
 		if key, value, ok := strings.Cut(line, "="); ok && !strings.ContainsAny(key, " /") {
 			unit[key] = value
 			continue
 		}
+
 		f := append(strings.Fields(line), "-", "-", "-", "-", "-")
 		if kind := strings.TrimRight(f[0], "!+-=^$"); kind == "d" || kind == "D" {
 			list = append(list, folderOf(f[1], f[2], f[3], f[4]))
 		}
 	}
+
 	flush()
 	return slices.DeleteFunc(list, func(f Folder) bool {
 		plain := filepath.Clean(f.Path) == f.Path && !strings.ContainsAny(f.Path, "%'\\$`") &&
@@ -62,6 +66,7 @@ func folderOf(path, mode, user, group string) Folder {
 	if err != nil {
 		bits = 0o755
 	}
+
 	name := func(text string) string { return cmp.Or(strings.Trim(text, ":-"), "root") }
 	return Folder{path, bits, name(user), name(group)}
 }
@@ -84,19 +89,23 @@ func (a *archive) runtime() error {
 			}) {
 			continue
 		}
+
 		// a link to /dev/null disables a file
 		if part, err := os.ReadFile(filepath.Join(a.host.root, name)); err == nil {
 			text.Write(append(part, '\n'))
 		}
 	}
+
 	for _, f := range RuntimeFolders(text.String()) {
 		name := strings.TrimPrefix(f.Path, "/")
 		if a.done[name] {
 			continue
 		}
+
 		if err := a.parents(name); err != nil {
 			return err
 		}
+
 		if err := a.owned(tar.Header{
 			Typeflag: tar.TypeDir,
 			Name:     name + "/",
@@ -105,6 +114,7 @@ func (a *archive) runtime() error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -116,11 +126,13 @@ func (a *archive) installed() error {
 			return err
 		}
 	}
+
 	for _, l := range [][2]string{{"var/run", "/run"}, {"var/lock", "/run/lock"}, {"var/spool/mail", "../mail"}} {
 		if err := a.link(l[0], l[1]); err != nil {
 			return err
 		}
 	}
+
 	for _, f := range [][2]string{{
 		"root/.profile", "dot.profile",
 	}, {"root/.bashrc", "dot.bashrc"}, {"etc/motd", "motd"}} {
@@ -128,10 +140,12 @@ func (a *archive) installed() error {
 		if err == nil {
 			err = a.text(f[0], string(text), 0o644)
 		}
+
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
+
 	return errors.Join(
 		a.owned(tar.Header{Typeflag: tar.TypeDir, Name: "var/mail/", Mode: 0o2775}, "root", "mail"),
 		a.owned(tar.Header{Typeflag: tar.TypeReg, Name: "var/log/wtmp", Mode: 0o664}, "root", "utmp"),
@@ -148,10 +162,12 @@ func (a *archive) owned(h tar.Header, user, group string) error {
 	if !known || !grouped || a.done[name] {
 		return nil
 	}
+
 	a.done[name] = true
 	h.Uid = uid
 	h.Gid = gid
 	h.ModTime = made
+
 	return a.tar.WriteHeader(&h)
 }
 
@@ -161,11 +177,13 @@ func (a *archive) number(file, name string) (int, bool) {
 	if err != nil {
 		return 0, false
 	}
+
 	for line := range strings.Lines(string(text)) {
 		if f := strings.Split(line, ":"); f[0] == name && len(f) > 2 {
 			n, err := strconv.Atoi(f[2])
 			return n, err == nil
 		}
 	}
+
 	return 0, false
 }

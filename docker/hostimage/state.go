@@ -22,17 +22,20 @@ func (a *archive) alternatives() error {
 	if err != nil {
 		return err
 	}
+
 	for _, e := range entries {
 		text, err := os.ReadFile(filepath.Join(dir, e.Name()))
 		if err != nil {
 			return err
 		}
+
 		for _, l := range linksOf(e.Name(), string(text)) {
 			if err := a.alternative(l); err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -45,10 +48,12 @@ func linksOf(name, text string) []pair {
 	if len(lines) < 2 {
 		return nil
 	}
+
 	list := []pair{{name, lines[1]}}
 	for rest := lines[2:]; len(rest) >= 2 && rest[0] != ""; rest = rest[2:] {
 		list = append(list, pair{rest[0], rest[1]})
 	}
+
 	return list
 }
 
@@ -59,16 +64,21 @@ func (a *archive) alternative(l pair) error {
 	if err != nil || !a.done[a.host.place(&pkg{}, to)] {
 		return nil // the link does not exist
 	}
+
 	link := a.host.place(&pkg{}, l.link)
+
 	if err := a.parents(middle); err != nil {
 		return err
 	}
+
 	if err := a.link(middle, to); err != nil {
 		return err
 	}
+
 	if err := a.parents(link); err != nil {
 		return err
 	}
+
 	return a.link(link, "/"+middle)
 }
 
@@ -78,6 +88,7 @@ func (a *archive) certificates(packages []string) error {
 	if slices.Contains(packages, "ca-certificates") {
 		files = append(files, a.below("etc/ssl/certs")...)
 	}
+
 	for _, file := range files {
 		if !a.done[file] {
 			if err := a.copy(file); err != nil {
@@ -85,6 +96,7 @@ func (a *archive) certificates(packages []string) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -98,9 +110,11 @@ func (a *archive) mirrors() error {
 	if err != nil {
 		return nil // the user must then configure a mirror
 	}
+
 	if err := a.text("etc/apt/sources.list", string(text), 0o644); err != nil {
 		return err
 	}
+
 	return a.lists(string(text))
 }
 
@@ -115,6 +129,7 @@ func (a *archive) lists(sources string) error {
 			if len(f) < 3 || f[0] != "deb" || !known || a.done[file] {
 				continue
 			}
+
 			_, at, _ := strings.Cut(strings.TrimSuffix(f[1], "/"), "://")
 			if strings.HasPrefix(file, dir+strings.ReplaceAll(at, "/", "_")+"_dists_"+f[2]+"_") {
 				if err := a.copy(file); err != nil {
@@ -123,6 +138,7 @@ func (a *archive) lists(sources string) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -134,9 +150,11 @@ func (a *archive) logins() error {
 			return err
 		}
 	}
+
 	if err := a.text("etc/pam.d/common-session-noninteractive", "session\trequired\tpam_unix.so\n", 0o644); err != nil {
 		return err
 	}
+
 	return a.text("etc/shells", "/bin/sh\n/bin/bash\n", 0o644)
 }
 
@@ -146,10 +164,12 @@ func (a *archive) below(dir string) []string {
 	if err != nil {
 		return nil
 	}
+
 	var list []string
 	for _, e := range entries {
 		list = append(list, path.Join(dir, e.Name()))
 	}
+
 	return list
 }
 
@@ -159,15 +179,18 @@ func (a *archive) accounts() error {
 	if err != nil {
 		return err
 	}
+
 	groups, err := a.system("etc/group", 2)
 	if err != nil {
 		return err
 	}
+
 	var shadow strings.Builder
 	for line := range strings.Lines(users) {
 		name, _, _ := strings.Cut(line, ":")
 		shadow.WriteString(name + ":*:19000:0:99999:7:::\n")
 	}
+
 	for _, f := range []struct {
 		name, text string
 		mode       int64
@@ -176,6 +199,7 @@ func (a *archive) accounts() error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -185,20 +209,25 @@ func (a *archive) system(file string, column int) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	var kept strings.Builder
 	for line := range strings.Lines(string(text)) {
 		fields := strings.Split(strings.TrimRight(line, "\n"), ":")
 		if len(fields) <= column {
 			continue
 		}
+
 		if id, err := strconv.Atoi(fields[column]); err != nil || (id >= 1000 && id != 65534) {
 			continue
 		}
+
 		if file == "etc/group" {
 			fields[len(fields)-1] = "" // the members may be users of this host
 		}
+
 		kept.WriteString(strings.Join(fields, ":") + "\n")
 	}
+
 	return kept.String(), nil
 }
 
@@ -214,9 +243,11 @@ func (a *archive) records(packages []string) error {
 			}
 		}
 	}
+
 	if err := a.text("var/lib/dpkg/status", status.String(), 0o644); err != nil {
 		return err
 	}
+
 	return a.text("var/lib/dpkg/available", "", 0o644)
 }
 
@@ -236,5 +267,6 @@ func (a *archive) infos(p *pkg) []string {
 			}
 		}
 	}
+
 	return list
 }

@@ -27,6 +27,7 @@ func stateOf(status string) (state string, present bool) {
 	case "half-installed", "unpacked", "half-configured":
 		return state, true
 	}
+
 	return state, false // not-installed, config-files
 }
 
@@ -43,6 +44,7 @@ func readStatus(root string) ([]string, error) {
 	if err != nil {
 		return nil, i18n.Errorf("read the list of packages: %w", err)
 	}
+
 	updates, _ := os.ReadDir(filepath.Join(dir, "updates")) // the folder is optional
 	for _, u := range updates {
 		if strings.Trim(u.Name(), "0123456789") == "" {
@@ -50,15 +52,18 @@ func readStatus(root string) ([]string, error) {
 			text = append(append(text, "\n\n"...), more...)
 		}
 	}
+
 	latest := map[string]string{}
 	for paragraph := range strings.SplitSeq(string(text), "\n\n") {
 		f := fieldsOf(paragraph)
 		latest[f["Package"]+":"+f["Architecture"]] = paragraph
 	}
+
 	var list []string
 	for _, name := range slices.Sorted(maps.Keys(latest)) {
 		list = append(list, latest[name])
 	}
+
 	return list, nil
 }
 
@@ -75,6 +80,7 @@ func withoutTriggers(paragraph string) string {
 			lines = append(lines, line)
 		}
 	}
+
 	return strings.Join(lines, "\n")
 }
 
@@ -86,9 +92,11 @@ func (h *Host) Finished(packages []string) error {
 			list = append(list, name+" is "+p.state)
 		}
 	}
+
 	if list == nil {
 		return nil
 	}
+
 	return i18n.Errorf("%w: %s; wait until apt has ended, or run dpkg --configure -a",
 		ErrUnfinished, strings.Join(list, ", "))
 }

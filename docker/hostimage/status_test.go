@@ -14,7 +14,9 @@ import (
 // hostWith returns the host of tiny with another status of its package base or tool, as dpkg has written it to a file.
 func hostWith(t *testing.T, file, name, status string) *Host {
 	t.Helper()
+
 	root := tiny(t)
+
 	dir := filepath.Join(root, "var/lib/dpkg")
 	text, err := os.ReadFile(filepath.Join(dir, "status"))
 	changed := regexp.MustCompile(`(?s)(Package: `+name+`\n.*?Status: )[^\n]*`).ReplaceAll(text, []byte("${1}"+status))
@@ -23,10 +25,12 @@ func hostWith(t *testing.T, file, name, status string) *Host {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	h, err := Open(root)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return h
 }
 
@@ -41,6 +45,7 @@ func TestPackagesWithTriggersAreInstalled(t *testing.T) {
 		if _, err := h.Write(t.Context(), &b, packages, Options{}); err != nil {
 			t.Fatal(err)
 		}
+
 		_, content := unpack(t, &b)
 		const want = "Package: base\nEssential: yes\nStatus: install ok installed\nArchitecture: amd64\n"
 		if got := content["var/lib/dpkg/status"]; !h.Installed("base") || !strings.HasPrefix(got, want) {

@@ -40,17 +40,21 @@ func (h *Host) Write(ctx context.Context, w io.Writer, packages []string, o Opti
 	if err := h.Finished(packages); err != nil {
 		return Summary{}, err
 	}
+
 	buffer := bufio.NewWriterSize(w, 1<<20)
 	a := &archive{host: h, tar: tar.NewWriter(buffer), done: map[string]bool{}, options: o}
 	if err := a.fill(ctx, packages); err != nil {
 		return a.sum, i18n.Errorf("write the packages of this host: %w", err)
 	}
+
 	if err := a.tar.Close(); err != nil {
 		return a.sum, i18n.Errorf("end the archive: %w", err)
 	}
+
 	if err := buffer.Flush(); err != nil {
 		return a.sum, i18n.Errorf("end the archive: %w", err)
 	}
+
 	return a.sum, nil
 }
 
@@ -69,39 +73,51 @@ func (a *archive) fill(ctx context.Context, packages []string) error {
 	if err := a.skeleton(); err != nil {
 		return err
 	}
+
 	for _, name := range packages {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
+
 		if err := a.pack(name); err != nil {
 			return err
 		}
+
 		a.sum.Packages++
+
 		if a.options.Progress != nil {
 			a.options.Progress(a.sum)
 		}
 	}
+
 	if err := a.alternatives(); err != nil {
 		return err
 	}
+
 	if err := a.certificates(packages); err != nil {
 		return err
 	}
+
 	if err := a.accounts(); err != nil {
 		return err
 	}
+
 	if err := a.logins(); err != nil {
 		return err
 	}
+
 	if err := a.mirrors(); err != nil {
 		return err
 	}
+
 	if err := a.installed(); err != nil {
 		return err
 	}
+
 	if err := a.runtime(); err != nil {
 		return err
 	}
+
 	return a.records(packages)
 }
 
@@ -115,20 +131,24 @@ func (a *archive) skeleton() error {
 			return err
 		}
 	}
+
 	for _, dir := range []string{"tmp", "var/tmp"} {
 		if err := a.folder(dir, 0o1777); err != nil {
 			return err
 		}
 	}
+
 	for _, top := range slices.Sorted(maps.Keys(a.host.mergedUsr)) {
 		to := a.host.mergedUsr[top]
 		if err := a.folder(to, 0o755); err != nil {
 			return err
 		}
+
 		if err := a.link(top, to); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -144,6 +164,7 @@ func (a *archive) link(name, to string) error {
 	if a.done[name] {
 		return nil
 	}
+
 	a.done[name] = true
 	return a.tar.WriteHeader(&tar.Header{
 		Typeflag: tar.TypeSymlink,
@@ -158,7 +179,9 @@ func (a *archive) text(name, text string, mode int64) error {
 	if a.done[name] {
 		return nil
 	}
+
 	a.done[name] = true
+
 	if err := a.tar.WriteHeader(&tar.Header{
 		Typeflag: tar.TypeReg,
 		Name:     name,
@@ -168,6 +191,7 @@ func (a *archive) text(name, text string, mode int64) error {
 	}); err != nil {
 		return err
 	}
+
 	_, err := io.WriteString(a.tar, text)
 	return err
 }
@@ -184,16 +208,19 @@ func (a *archive) pack(name string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, file := range files {
 		spare := !a.options.Documents &&
 			slices.ContainsFunc(needless, func(dir string) bool { return strings.HasPrefix(file, dir) })
 		if spare || a.done[file] {
 			continue
 		}
+
 		if err := a.copy(file); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -204,12 +231,15 @@ func (a *archive) copy(name string) error {
 	if err != nil {
 		return nil // a package may list files that were removed later, for example documentation
 	}
+
 	if err := a.parents(name); err != nil {
 		return err
 	}
+
 	if info.IsDir() {
 		return a.folder(name, int64(info.Mode().Perm())|special(info.Mode()))
 	}
+
 	var to string
 	if info.Mode()&fs.ModeSymlink != 0 {
 		if to, err = os.Readlink(where); err != nil {
@@ -218,6 +248,7 @@ func (a *archive) copy(name string) error {
 	} else if !info.Mode().IsRegular() {
 		return nil
 	}
+
 	return a.entry(name, where, to, info)
 }
 
@@ -227,9 +258,11 @@ func (a *archive) parents(name string) error {
 	if dir == "." || a.done[dir] {
 		return nil
 	}
+
 	if err := a.parents(dir); err != nil {
 		return err
 	}
+
 	return a.folder(dir, 0o755)
 }
 
@@ -238,12 +271,14 @@ func special(m fs.FileMode) int64 {
 	if m&fs.ModeSticky != 0 {
 		bits |= 0o1000
 	}
+
 	if m&fs.ModeSetgid != 0 {
 		bits |= 0o2000
 	}
 	if m&fs.ModeSetuid != 0 {
 		bits |= 0o4000
 	}
+
 	return bits
 }
 
@@ -252,30 +287,38 @@ func (a *archive) entry(name, where, to string, info fs.FileInfo) error {
 	if err != nil {
 		return err
 	}
+
 	header.Name = name
 	header.Uname = ""
 	header.Gname = ""
 	header.AccessTime = time.Time{}
 	header.ChangeTime = time.Time{}
+
 	if header.Typeflag != tar.TypeReg {
 		a.done[name] = true
 		return a.tar.WriteHeader(header)
 	}
+
 	file, err := os.Open(where)
 	if errors.Is(err, fs.ErrPermission) {
 		a.sum.Skipped = append(a.sum.Skipped, "/"+name)
 		return nil
 	}
+
 	if err != nil {
 		return err
 	}
+
 	defer file.Close()
+
 	if err := a.tar.WriteHeader(header); err != nil {
 		return err
 	}
+
 	a.done[name] = true
 	n, err := io.CopyN(a.tar, file, header.Size)
 	a.sum.Files++
 	a.sum.Bytes += n
+
 	return err
 }

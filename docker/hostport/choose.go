@@ -77,12 +77,14 @@ func (h Host) Choose(requests []Request, yields func(Holder) bool) (choices []Ch
 	for _, r := range requests {
 		h.Reserved = append(h.Reserved, r.Host)
 	}
+
 	byRank := func(a, b Request) int { return h.rank(a) - h.rank(b) }
 	for _, r := range slices.SortedStableFunc(slices.Values(requests), byRank) {
 		c := h.choose(r, yields)
 		choices = append(choices, c)
 		h.Holders = append(h.Holders, Holder{PublishedPort: r.At(c.Port), Name: i18n.Raw(r.Path), Path: r.Path})
 	}
+
 	return choices
 }
 
@@ -96,6 +98,7 @@ func (h Host) rank(r Request) int {
 	case h.inherited(r) != 0:
 		return 2
 	}
+
 	return 3
 }
 
@@ -113,6 +116,7 @@ func (h Host) choose(r Request, yields func(Holder) bool) Choice {
 	case !r.IsFixed():
 		c.Port = h.free(r, r.Host, r.HostLast)
 	}
+
 	movedBefore := kept != 0 && (kept < r.Host || kept > max(r.Host, r.HostLast))
 	if c.Port == 0 && (movedBefore || yields(*c.Busy)) {
 		const firstUnprivileged, shift = 1024, 8000
@@ -122,6 +126,7 @@ func (h Host) choose(r Request, yields func(Holder) bool) Choice {
 		}
 		c.Port = h.free(r, first, math.MaxUint16)
 	}
+
 	return c
 }
 
@@ -129,12 +134,15 @@ func (h Host) choose(r Request, yields func(Holder) bool) Choice {
 // one with another name. Without such a machine, a fixed port is tried again.
 func (h Host) inherited(r Request) (port uint16) {
 	kept := h.Kept.Of(r)
+
 	for _, old := range h.Holders {
 		if !old.Leaves || old.Protocol != r.Protocol || h.holder(r, old.Host) != nil {
 			continue
 		}
+
 		had := Request{old.Path, r.PublishedPort}
 		had.Machine = old.Machine
+
 		same := h.Kept.Of(had) == old.Host
 		inRange := old.Host >= r.Host && old.Host <= r.HostLast
 		if had == r && (same || inRange) {
@@ -143,9 +151,11 @@ func (h Host) inherited(r Request) (port uint16) {
 			port = old.Host
 		}
 	}
+
 	if r.IsFixed() {
 		return port
 	}
+
 	return cmp.Or(kept, port)
 }
 
@@ -162,9 +172,11 @@ func (h Host) holder(r Request, port uint16) *Holder {
 			return &other
 		}
 	}
+
 	if !released && h.Listens(wanted) {
 		return &Holder{PublishedPort: wanted, Name: "another program"}
 	}
+
 	return nil
 }
 
@@ -177,6 +189,7 @@ func (h Host) Blocker(path string) *Holder {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -191,6 +204,7 @@ func (h Host) free(r Request, first, last uint16) (reserved uint16) {
 		}
 		reserved = cmp.Or(reserved, port)
 	}
+
 	return reserved
 }
 
@@ -203,6 +217,7 @@ func (c Choice) Note() i18n.Text {
 	case c.Port != c.Host:
 		return i18n.Textf("%s keeps port %d instead of %d", c.Path, c.Port, c.Host)
 	}
+
 	return ""
 }
 

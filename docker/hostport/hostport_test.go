@@ -28,6 +28,7 @@ func holder(text string) Holder {
 		h.Path = r.Path
 		h.Leaves = true
 	}
+
 	return h
 }
 
@@ -77,10 +78,12 @@ func TestChoose(t *testing.T) {
 	for name, c := range cases {
 		h := Host{Kept: c.kept, Reserved: c.reserved, Holders: []Holder{holder(c.holder)}}
 		h.Listens = func(p model.PublishedPort) bool { return slices.Contains(c.programs, p.Host) }
+
 		var requests []Request
 		for text := range strings.SplitSeq(c.requests, ",") {
 			requests = append(requests, request(text))
 		}
+
 		got := ports{}
 		said := ""
 		for _, one := range h.Choose(requests, func(Holder) bool { return c.free }) {
@@ -89,6 +92,7 @@ func TestChoose(t *testing.T) {
 				said = one.Refusal().String()
 			}
 		}
+
 		if !slices.Equal(got, c.want) || !strings.Contains(said, c.says) {
 			t.Errorf("%s: got %v, %q; want %v, %q", name, got, said, c.want, c.says)
 		}
@@ -106,10 +110,12 @@ func TestStore(t *testing.T) {
 	if err != nil || s.Kept("d", "shop").Of(r) != 8001 || s.Kept("d", "blog").Of(r) != 8002 || len(s.Reserved()) != 2 {
 		t.Fatalf("%v, %v", s.read(s.file("d")), err)
 	}
+
 	err = cmp.Or(s.Forget("d", "shop"), s.Forget("d", "blog"), s.Forget("other", "blog"))
 	if files, _ := os.ReadDir(s.Dir); err != nil || len(files) > 0 {
 		t.Errorf("left: %v, %v", files, err)
 	}
+
 	for text, usable := range map[string]bool{`{"for`: true, `{"format":2}`: false} {
 		err := cmp.Or(os.WriteFile(s.file("d"), []byte(text), 0o600),
 			s.Keep("d", "shop", []Choice{{Request: r, Port: 1}}))
@@ -125,9 +131,11 @@ func TestProbe(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	if !Listens(request("/a " + l.Addr().String() + ":80").PublishedPort) {
 		t.Error("the port is taken for free")
 	}
+
 	for engine, want := range map[string]bool{
 		"unix:///a.sock": true, "ssh://core@127.0.0.1:5022/a": true, "tcp://localhost:2375": true,
 		"ssh://example.org": false,
@@ -144,6 +152,7 @@ func TestPinnedPortMovesOnlyOnRequest(t *testing.T) {
 		Kept:    kept(usual, 8001),
 		Listens: func(p model.PublishedPort) bool { return p.Host == 8001 },
 	}
+
 	for free, want := range map[bool]uint16{false: 0, true: 8000} {
 		if c := h.Choose([]Request{request(usual)}, func(Holder) bool { return free })[0]; c.Port != want {
 			t.Errorf("with free ports %t, it gets %d", free, c.Port)
@@ -155,12 +164,15 @@ func TestStoppedMachineLosesItsPort(t *testing.T) {
 	for other, blocks := range map[string]bool{"lab 8001:80": true, "stopped 8001:80": false, "lab 8002:80": false} {
 		own := holder("stopped 8001:80")
 		own.Path = "/a"
+
 		h := Host{Holders: []Holder{own, holder(other)}, Kept: kept(usual, 8001)}
 		h.Listens = func(model.PublishedPort) bool { return false }
 		if got := h.Blocker("/a"); (got != nil) != blocks {
 			t.Errorf("beside %s: %v", other, got)
 		}
+
 		h.Holders[0].Leaves = true
+
 		if c := h.Choose([]Request{request(usual)}, func(Holder) bool { return false })[0]; blocks && c.Port != 8000 {
 			t.Errorf("its successor gets %d", c.Port)
 		}

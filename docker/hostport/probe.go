@@ -20,6 +20,7 @@ func OnThisHost(engine string) bool {
 	if err != nil || (u.Scheme != "tcp" && u.Scheme != "ssh") {
 		return true
 	}
+
 	address, _ := netip.ParseAddr(u.Hostname()) // a name gives the zero value
 	return address.IsLoopback() || u.Hostname() == "localhost"
 }
@@ -30,17 +31,21 @@ func Listens(p model.PublishedPort) bool {
 	var err error
 	network := p.Protocol + "4"
 	address := netip.AddrPortFrom(p.Address, p.Host).String()
+
 	if p.Address.Is6() {
 		network = p.Protocol + "6"
 	}
+
 	if p.Protocol == "udp" {
 		socket, err = net.ListenPacket(network, address)
 	} else {
 		socket, err = net.Listen(network, address)
 	}
+
 	if err == nil {
 		_ = socket.Close() // nothing was received
 	}
+
 	// A user may not bind a low port. And Go sets SO_REUSEADDR, with which BSD binds one address of a port although
 	// another socket has all addresses; Linux does not, see socket(7).
 	unsure := errors.Is(err, syscall.EACCES) || (err == nil && runtime.GOOS != "linux")
@@ -50,5 +55,6 @@ func Listens(p model.PublishedPort) bool {
 		}
 		return err == nil
 	}
+
 	return errors.Is(err, syscall.EADDRINUSE)
 }

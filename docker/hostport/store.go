@@ -58,14 +58,17 @@ func (list Assignments) with(choices []Choice) Assignments {
 		if c.IsFixed() && c.Port == c.Host && !c.Movable {
 			c.Port = 0
 		}
+
 		if list.Of(c.Request) == c.Port {
 			continue
 		}
+
 		list = slices.DeleteFunc(list, func(a Assignment) bool { return a.isFor(c.Request) })
 		if c.Port != 0 {
 			list = append(list, c.assignment(c.Port))
 		}
 	}
+
 	return list
 }
 
@@ -89,10 +92,12 @@ func (s Store) read(file string) (content stored) {
 	if s.Dir == "" {
 		return content
 	}
+
 	text, _ := os.ReadFile(file)
 	if json.Unmarshal(text, &content) != nil || content.Format != format {
 		content.Apps = nil
 	}
+
 	return content
 }
 
@@ -109,6 +114,7 @@ func (s Store) Reserved() (ports []uint16) {
 			}
 		}
 	}
+
 	return ports
 }
 
@@ -136,6 +142,7 @@ func (s Store) Forget(domain, app string) error {
 func (s Store) change(domain, app string, change func(Assignments) Assignments) error {
 	writing.Lock()
 	defer writing.Unlock()
+
 	file := s.file(domain)
 	content := s.read(file)
 	list := change(content.Apps[app])
@@ -147,13 +154,16 @@ func (s Store) change(domain, app string, change func(Assignments) Assignments) 
 	case content.Apps == nil:
 		content = stored{format, map[string]Assignments{}}
 	}
+
 	content.Apps[app] = list
 	if len(list) == 0 {
 		delete(content.Apps, app)
 	}
+
 	if err := write(file, content); err != nil {
 		return i18n.Errorf("write %s: %w", file, err)
 	}
+
 	return nil
 }
 
@@ -164,9 +174,11 @@ func write(file string, content stored) error {
 		}
 		return nil
 	}
+
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
 	}
+
 	text, _ := json.Marshal(content) // texts and numbers can be encoded
 	return atomicfile.Write(file, text, 0o600)
 }

@@ -25,18 +25,22 @@ const unset = "none"
 func traits(service swarm.ServiceSpec) map[string]string {
 	machine := containerOf(service.TaskTemplate)
 	limits := valueOf(valueOf(service.TaskTemplate.Resources).Limits)
+
 	var ports, volumes []string
 	for _, p := range valueOf(service.EndpointSpec).Ports {
 		ports = append(ports, fmt.Sprintf("%d:%d/%s", p.PublishedPort, p.TargetPort, p.Protocol))
 	}
+
 	for _, m := range machine.Mounts {
 		if m.Target != cluster.AgentFolder { // its name changes with the agent of the manager
 			volumes = append(volumes, m.Source+":"+m.Target)
 		}
 	}
+
 	list := func(items []string) string {
 		return cmp.Or(strings.Join(slices.Sorted(slices.Values(items)), ", "), unset)
 	}
+
 	// ServiceCreate of the client shortens the name of an image, and adds the default tag.
 	image := strings.TrimPrefix(strings.TrimPrefix(machine.Image, "docker.io/"), "library/")
 	return map[string]string{
@@ -67,10 +71,12 @@ func (s settings) differences(service swarm.ServiceSpec) (list []target.Differen
 	created := containerOf(service.TaskTemplate).Labels
 	wanted := traits(s.serviceSpec("", "", created[labelNode]))
 	has := traits(service)
+
 	unknown := map[string]bool{
 		"image": !s.namesImage, "ports": s.publishes && len(s.Ports) == 0, "volumes": len(s.Volumes) == 0,
 		"cpus": s.MilliCPU == 0, "memory": s.Memory == 0,
 	}
+
 	for _, what := range slices.Sorted(maps.Keys(wanted)) {
 		want := wanted[what]
 		if unknown[what] {
@@ -80,6 +86,7 @@ func (s settings) differences(service swarm.ServiceSpec) (list []target.Differen
 			list = append(list, target.Difference{What: what, Want: want, Has: has[what]})
 		}
 	}
+
 	labels := s.spec.Key.Labels()
 	maps.Copy(labels, s.Labels)
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
@@ -87,6 +94,7 @@ func (s settings) differences(service swarm.ServiceSpec) (list []target.Differen
 			list = append(list, target.Difference{What: "label " + name, Want: labels[name], Has: cmp.Or(has, unset)})
 		}
 	}
+
 	return list
 }
 
@@ -99,6 +107,7 @@ func (h *Handler) Compare(ctx context.Context, spec target.Spec) (list []target.
 		}
 		return err
 	})
+
 	return list, err
 }
 

@@ -27,9 +27,11 @@ func (s session) running(ctx context.Context) (swarm.Task, swarm.Node, error) {
 		m := s.explain(ctx, stateOf(service, tasks), service)
 		err = idleError{cmp.Or(m.Waiting, i18n.Raw(m.Reason))}
 	}
+
 	if err != nil {
 		return swarm.Task{}, swarm.Node{}, err
 	}
+
 	found, err := s.api.NodeInspect(ctx, tasks[at].NodeID, client.NodeInspectOptions{})
 	return tasks[at], found.Node, err
 }
@@ -58,10 +60,14 @@ func (h *Handler) Facts(ctx context.Context, spec target.Spec) (facts cluster.Fa
 		} else if err != nil {
 			return err
 		}
+
 		facts = cluster.Facts{
-			Kind: i18n.Textf("service %s on %s", s.name(), n.Description.Hostname), Image: containerOf(task.Spec).Image,
-			Memory: valueOf(valueOf(task.Spec.Resources).Limits).MemoryBytes, Node: n.Description.Hostname,
+			Kind:   i18n.Textf("service %s on %s", s.name(), n.Description.Hostname),
+			Image:  containerOf(task.Spec).Image,
+			Memory: valueOf(valueOf(task.Spec.Resources).Limits).MemoryBytes,
+			Node:   n.Description.Hostname,
 		}
+
 		for _, p := range slices.Compact(slices.SortedFunc(
 			slices.Values(task.Status.PortStatus.Ports), swarm.PortConfig.Compare)) { // IPv6 repeats them
 			facts.Endpoints = append(facts.Endpoints, cluster.Endpoint{
@@ -71,8 +77,10 @@ func (h *Handler) Facts(ctx context.Context, spec target.Spec) (facts cluster.Fa
 				Protocol: string(p.Protocol),
 			})
 		}
+
 		return nil
 	})
+
 	return facts, err
 }
 
@@ -86,6 +94,7 @@ func (s settings) endpointOf(n swarm.Node) string {
 	if manager, err := url.Parse(s.endpoint); err == nil && manager.Scheme == u.Scheme {
 		u = *manager
 	}
+
 	u.Host = strings.TrimSuffix(net.JoinHostPort(addressOf(n), u.Port()), ":")
 	return cmp.Or(strings.TrimSpace(s.engines[n.Description.Hostname]), u.String())
 }
@@ -95,6 +104,7 @@ func (s session) engineOf(ctx context.Context, n swarm.Node) (*connection, error
 	if n.ID == s.node.NodeID {
 		return s.connection, nil
 	}
+
 	c, err := s.handler.connect(ctx, s.endpointOf(n), func(c *connection) error {
 		if c.node.NodeID != n.ID {
 			return i18n.Errorf("%s is another engine", c.engine.Host())
@@ -105,6 +115,7 @@ func (s session) engineOf(ctx context.Context, n swarm.Node) (*connection, error
 		return nil, refuse(target.Invalid, "this needs the engine of the node %s: %v; give the host of the manager "+
 			"access to it, or set %s = ssh://USER@HOST in the target and push", n.Description.Hostname, err, nodeKey(n))
 	}
+
 	return c, nil
 }
 
@@ -116,16 +127,20 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t cluster.Termina
 		if err != nil {
 			return err
 		}
+
 		if len(command) == 0 {
 			command = cluster.Shell(installerOf(task.Spec) != "")
 		}
+
 		c, err := s.engineOf(limited, n)
 		if err == nil {
 			exit, err = c.engine.Shell(ctx,
 				valueOf(task.Status.ContainerStatus).ContainerID, docker.Terminal(t), command)
 		}
+
 		return err
 	})
+
 	return exit, err
 }
 
@@ -138,16 +153,19 @@ func (h *Handler) FollowLog(
 		if err != nil {
 			return err
 		}
+
 		o := client.ServiceLogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true, Follow: true, Tail: "200"}
 		if !after.IsZero() {
 			o.Since = after.Add(1).Format(time.RFC3339Nano)
 			o.Tail = "all"
 		}
+
 		logs, err := s.api.ServiceLogs(ctx, service.ID, o)
 		if err != nil {
 			return err
 		}
 		defer logs.Close()
+
 		return docker.ReadLog(logs, func(line docker.LogLine) { take(line.Time, line.Text) })
 	})
 }

@@ -29,11 +29,13 @@ func (s session) leftovers(ctx context.Context) (list []leftover, err error) {
 	if err := cmp.Or(secretsErr, networksErr, recordsErr, err); err != nil {
 		return nil, err
 	}
+
 	add := func(l target.Leftover, labels map[string]string, remove func() error) {
 		l.Key, _ = target.KeyOf(labels) // that of a network has no scope
 		l.Origin = target.OriginOf(labels)
 		list = append(list, leftover{l, remove})
 	}
+
 	for _, secret := range secrets.Items {
 		name := secret.Spec.Name
 		labels := secret.Spec.Labels
@@ -45,16 +47,19 @@ func (s session) leftovers(ctx context.Context) (list []leftover, err error) {
 			})
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(records)) {
 		if c := records[name]; userOf(services.Items, name) == "" {
 			add(target.Leftover{Kind: "volume", ID: volumeID(c), Created: c.CreatedAt, Kept: true}, c.Spec.Labels,
 				func() error { return s.removeVolume(ctx, c) })
 		}
 	}
+
 	for _, i := range idleInstallers(services.Items) {
 		add(target.Leftover{Kind: "service", ID: i.Spec.Name, Created: i.CreatedAt}, i.Spec.Labels,
 			func() error { return s.removeInstaller(ctx, i) })
 	}
+
 	for _, n := range networks.Items {
 		if n.Driver == "overlay" && n.Labels[target.LabelDomain] != "" && attachedTo(services.Items, n.ID) == 0 {
 			add(target.Leftover{Kind: "network", ID: n.Name, Created: n.Created}, n.Labels, func() error {
@@ -63,6 +68,7 @@ func (s session) leftovers(ctx context.Context) (list []leftover, err error) {
 			})
 		}
 	}
+
 	return list, nil
 }
 
@@ -80,6 +86,7 @@ func (h *Handler) Leftovers(
 		}
 		return err
 	})
+
 	return list, err
 }
 

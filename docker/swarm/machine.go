@@ -24,20 +24,25 @@ const pollPause = 500 * time.Millisecond
 func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	const op = "create the machine"
 	m := target.Machine{Key: spec.Key}
+
 	if _, err := read(spec); err != nil {
 		return m, failure(op, spec, err)
 	}
+
 	err := h.call(ctx, op, spec, func(ctx context.Context, s session) error {
 		service, err := s.service(ctx)
 		if errors.Is(err, errNoService) {
 			service.ID, err = s.create(ctx)
 		}
+
 		if err == nil {
 			m.ID = service.ID
 			m.Phase = target.Creating
 		}
+
 		return err
 	})
+
 	return m, err
 }
 
@@ -46,29 +51,38 @@ func (s session) create(ctx context.Context) (id string, err error) {
 		s.handler.pinning.Lock()
 		defer s.handler.pinning.Unlock()
 	}
+
 	nodeID, err := s.pin(ctx)
 	if err != nil {
 		return "", err
 	}
+
 	networkID, err := s.ensureNetwork(ctx)
 	if err != nil {
 		return "", err
 	}
+
 	if err := s.ensureInstaller(ctx); err != nil {
 		return "", err
 	}
+
 	if err := s.removeSecret(ctx); err != nil { // that of an interrupted call may have another password
 		return "", err
 	}
+
 	secret, err := s.api.SecretCreate(ctx, client.SecretCreateOptions{Spec: swarm.SecretSpec{
-		Annotations: swarm.Annotations{Name: s.name(), Labels: s.labels()}, Data: []byte(s.Settings),
+		Annotations: swarm.Annotations{Name: s.name(), Labels: s.labels()},
+		Data:        []byte(s.Settings),
 	}})
 	if err != nil {
 		return "", err
 	}
+
 	made, err := s.api.ServiceCreate(ctx, client.ServiceCreateOptions{
-		Spec: s.serviceSpec(networkID, secret.ID, nodeID), EncodedRegistryAuth: s.registryAuth(),
+		Spec:                s.serviceSpec(networkID, secret.ID, nodeID),
+		EncodedRegistryAuth: s.registryAuth(),
 	})
+
 	return made.ID, err
 }
 
@@ -140,20 +154,25 @@ func stateOf(service swarm.Service, tasks []swarm.Task) target.Machine {
 	case replicas(service.Spec) == 0:
 		m.Phase = target.Stopped
 		m.Reason = "its service is scaled to 0"
+
 	case at >= 0:
 		m.Phase = target.Running
 		if attached := tasks[at].NetworksAttachments; len(attached) > 0 && len(attached[0].Addresses) > 0 {
 			m.Address = attached[0].Addresses[0].Addr().String()
 		}
+
 	default:
 		m.Waiting = "waiting for its task"
+
 		for _, t := range tasks[:min(len(tasks), 2)] { // a task that failed has a successor at once
 			m.Reason = cmp.Or(m.Reason, t.Status.Err)
 		}
+
 		if m.Reason != "" {
 			m.Waiting = i18n.Textf("%s: %s", m.Waiting, m.Reason)
 		}
 	}
+
 	return m
 }
 
@@ -168,8 +187,10 @@ func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine
 		case errdefs.IsNotFound(err):
 			m.Phase, err = s.phaseWithoutService(ctx)
 		}
+
 		return err
 	})
+
 	return m, err
 }
 
@@ -180,11 +201,13 @@ func (s session) explain(ctx context.Context, m target.Machine, service swarm.Se
 	if id == "" || m.Phase != target.Creating {
 		return m
 	}
+
 	found, err := s.api.NodeInspect(ctx, id, client.NodeInspectOptions{})
 	if state := unavailability(found.Node); err == nil && state != "" {
 		m.Reason = fmt.Sprintf("its volumes are on the node %s, which is %s", found.Node.Description.Hostname, state)
 		m.Waiting = i18n.Textf("waiting for its task: %s", m.Reason)
 	}
+
 	return m
 }
 
@@ -194,10 +217,12 @@ func (s session) phaseWithoutService(ctx context.Context) (target.Phase, error) 
 	if err != nil {
 		return target.Unknown, err
 	}
+
 	for _, t := range tasks {
 		if !s.owns(t.Spec) || t.NodeID == "" || hasEnded(t) {
 			continue
 		}
+
 		found, err := s.api.NodeInspect(ctx, t.NodeID, client.NodeInspectOptions{})
 		if ignoreMissing(err) != nil {
 			return target.Unknown, err
@@ -206,6 +231,7 @@ func (s session) phaseWithoutService(ctx context.Context) (target.Phase, error) 
 			return target.Deleting, nil
 		}
 	}
+
 	return target.Absent, nil
 }
 
@@ -224,6 +250,7 @@ func (h *Handler) Advance(ctx context.Context, spec target.Spec, seen target.Mac
 	case seen.Phase == target.Running, seen.Reason != "": // a problem may last, so polls slow down
 		return seen.Phase == target.Running, 0, nil
 	}
+
 	return false, pollPause, nil
 }
 
@@ -256,9 +283,11 @@ func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 		if err == nil {
 			_, err = s.api.ServiceRemove(ctx, service.ID, client.ServiceRemoveOptions{})
 		}
+
 		if ignoreMissing(err) != nil {
 			return err
 		}
+
 		return s.removeSecret(ctx)
 	})
 }
@@ -272,13 +301,16 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 		if err != nil {
 			return err
 		}
+
 		for _, service := range inv.services {
 			key, ours := target.KeyOf(containerOf(service.Spec.TaskTemplate).Labels)
 			if ours && (domain == "" || key.Domain == domain) {
 				all = append(all, stateOf(service, inv.tasks[service.ID]))
 			}
 		}
+
 		return nil
 	})
+
 	return all, err
 }

@@ -34,16 +34,19 @@ func (s session) ensureNetwork(ctx context.Context) (string, error) {
 	if there, err := s.network(ctx); err != nil || there.ID != "" {
 		return there.ID, err
 	}
+
 	o := client.NetworkCreateOptions{Driver: "overlay", Scope: "swarm", Labels: s.sharedLabels()}
 	if s.subnet.IsValid() {
 		o.IPAM = &network.IPAM{Driver: "default", Config: []network.IPAMConfig{{Subnet: s.subnet}}}
 	}
+
 	made, err := s.api.NetworkCreate(ctx, s.networkName(), o)
 	if err != nil {
 		if there, failed := s.network(ctx); failed == nil && there.ID != "" { // another machine was faster
 			return there.ID, nil
 		}
 	}
+
 	return made.ID, err
 }
 
@@ -56,6 +59,7 @@ func attachedTo(services []swarm.Service, networkID string) (n int) {
 			}
 		}
 	}
+
 	return n
 }
 
@@ -65,18 +69,23 @@ func (s session) reviewNetwork(ctx context.Context, inv inventory, machines int,
 	if err != nil {
 		return err
 	}
+
 	bits := int(cmp.Or(s.node.Cluster.SubnetSize, 24))
+
 	if own.ID == "" {
 		r.Notes = append(r.Notes, i18n.Textf("the swarm gets the overlay network %s", s.networkName()))
 	}
+
 	if len(own.IPAM.Config) > 0 {
 		bits = own.IPAM.Config[0].Subnet.Bits()
 	} else if s.subnet.IsValid() {
 		bits = s.subnet.Bits()
+
 		others, err := s.api.NetworkList(ctx, client.NetworkListOptions{})
 		if err != nil {
 			return err
 		}
+
 		slices.SortFunc(others.Items, func(a, b network.Summary) int { return strings.Compare(a.Name, b.Name) })
 		for _, n := range others.Items {
 			if slices.ContainsFunc(n.IPAM.Config,
@@ -86,11 +95,13 @@ func (s session) reviewNetwork(ctx context.Context, inv inventory, machines int,
 			}
 		}
 	}
+
 	// The first and the last address and the gateway are taken, and one for each node with a task.
 	machines += attachedTo(inv.services, own.ID)
 	if room := 1<<max(32-bits, 0) - 3 - min(len(inv.nodes), machines); machines > room {
 		r.Blockers = append(r.Blockers, i18n.Textf("the overlay network has addresses for %d machines, not %d; "+
 			"set a larger %s, which takes effect after destroy", max(room, 0), machines, keySubnet))
 	}
+
 	return nil
 }

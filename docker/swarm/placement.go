@@ -49,18 +49,23 @@ func newInventory(
 	for _, n := range nodes {
 		inv.nodes = append(inv.nodes, &node{Node: n, free: n.Description.Resources, ports: map[string]i18n.Text{}})
 	}
+
 	slices.SortFunc(inv.nodes, func(a, b *node) int { return strings.Compare(a.name()+" "+a.ID, b.name()+" "+b.ID) })
+
 	for _, t := range tasks {
 		inv.tasks[t.ServiceID] = append(inv.tasks[t.ServiceID], t)
 	}
+
 	for _, c := range records {
 		if n := inv.node(c.Spec.Labels[labelNode]); n != nil {
 			n.volumes++
 		}
 	}
+
 	for _, service := range services {
 		inv.count(service)
 	}
+
 	return inv
 }
 
@@ -69,6 +74,7 @@ func (inv inventory) count(service swarm.Service) {
 	user := i18n.Textf("the service %s", service.Spec.Name)
 	ports := valueOf(service.Spec.EndpointSpec).Ports
 	reserved := valueOf(valueOf(service.Spec.TaskTemplate.Resources).Reservations)
+
 	for _, p := range service.Endpoint.Ports {
 		if p.PublishMode != swarm.PortConfigPublishModeHost { // the routing mesh has it on every node
 			for _, n := range inv.nodes {
@@ -76,10 +82,12 @@ func (inv inventory) count(service swarm.Service) {
 			}
 		}
 	}
+
 	if n := inv.node(containerOf(service.Spec.TaskTemplate).Labels[labelNode]); n != nil {
 		n.take(user, reserved, ports) // also before its task is scheduled
 		return
 	}
+
 	for _, t := range inv.tasks[service.ID] {
 		if n := inv.node(t.NodeID); n != nil && !hasEnded(t) {
 			n.take(user, reserved, slices.Concat(ports, t.Status.PortStatus.Ports))
@@ -115,6 +123,7 @@ func unavailability(n swarm.Node) i18n.Text {
 	case n.Spec.Availability == swarm.NodeAvailabilityPause:
 		return "[[node]]paused"
 	}
+
 	return ""
 }
 
@@ -124,6 +133,7 @@ func (n *node) meets(c targetkeys.Constraint) bool {
 		"node.id": n.ID, "node.hostname": n.name(), "node.ip": n.Status.Addr, "node.role": string(n.Spec.Role),
 		"node.platform.os": n.Description.Platform.OS, "node.platform.arch": n.Description.Platform.Architecture,
 	}[c.Attribute]
+
 	if label, ok := strings.CutPrefix(c.Attribute, "node.labels."); ok {
 		value = n.Spec.Labels[label]
 	} else if label, ok := strings.CutPrefix(c.Attribute, "engine.labels."); ok {
@@ -132,6 +142,7 @@ func (n *node) meets(c targetkeys.Constraint) bool {
 		address, _ := netip.ParseAddr(value) // no subnet contains an invalid one
 		return subnet.Contains(address) == c.Equal
 	}
+
 	return strings.EqualFold(value, c.Value) == c.Equal
 }
 
@@ -142,6 +153,7 @@ func (n *node) obstacle(s settings) i18n.Text {
 			return i18n.Textf("does not meet %s", text)
 		}
 	}
+
 	isDriver := func(p swarm.PluginDescription) bool {
 		return p.Type == "Volume" && (p.Name == s.driver.Name || p.Name == s.driver.Name+":latest")
 	}
@@ -159,11 +171,13 @@ func (n *node) obstacle(s settings) i18n.Text {
 		return i18n.Textf("has %s left for %s = %s",
 			formatCPUs(n.free.NanoCPUs), cluster.CPUsKey, formatCPUs(need.NanoCPUs))
 	}
+
 	for _, p := range s.ports() {
 		if user := n.ports[portName(p)]; user != "" && p.PublishedPort != 0 {
 			return i18n.Textf("has given the port %s to %s", portName(p), user)
 		}
 	}
+
 	return ""
 }
 
@@ -191,6 +205,7 @@ func (inv inventory) volumeNode(s settings) (found *node, err error) {
 			found = n
 		}
 	}
+
 	return found, nil
 }
 
@@ -207,6 +222,7 @@ func (inv inventory) place(s settings) (*node, error) {
 	if pinned != nil && pinned.obstacle(s) != "" {
 		return nil, i18n.Errorf("its volumes are on the node %s, which %s", pinned.name(), pinned.obstacle(s))
 	}
+
 	var suitable []*node
 	var obstacles []i18n.Text
 	for _, n := range inv.nodes {
@@ -216,18 +232,22 @@ func (inv inventory) place(s settings) (*node, error) {
 			obstacles = append(obstacles, i18n.Textf("%s %s", n.name(), text))
 		}
 	}
+
 	if more := len(obstacles) - shownNodes; more > 0 {
 		obstacles = append(obstacles[:shownNodes], i18n.Textf("and %d more", more))
 	}
+
 	if suitable == nil {
 		return nil, i18n.Errorf("no node can run it: %s", i18n.Join("; ", obstacles...))
 	}
+
 	best := cmp.Or(pinned, slices.MinFunc(suitable, func(a, b *node) int {
 		return cmp.Or(cmp.Compare(a.volumes, b.volumes), cmp.Compare(b.free.MemoryBytes, a.free.MemoryBytes))
 	}))
 	if pinned == nil {
 		best.volumes += len(s.Volumes)
 	}
+
 	best.take(i18n.Raw(s.spec.Key.Scope), s.reservation(), s.ports())
 	return best, nil
 }
@@ -237,10 +257,12 @@ func (inv inventory) choices(s settings) (count int) {
 	if pinned, _ := inv.volumeNode(s); pinned != nil { // place reports errors
 		return 1
 	}
+
 	for _, n := range inv.nodes {
 		if n.obstacle(s) == "" {
 			count++
 		}
 	}
+
 	return count
 }

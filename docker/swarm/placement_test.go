@@ -25,10 +25,12 @@ func specWith(scope string, lines ...string) target.Spec {
 		Key:    target.Key{Domain: "shop-1", App: "shop", Scope: scope, Gen: 1},
 		Origin: target.Origin{Environment: "prod"}, Properties: map[string]string{},
 	}
+
 	for _, line := range lines {
 		key, value, _ := strings.Cut(line, " = ")
 		spec.Properties[key] = value
 	}
+
 	return spec
 }
 
@@ -44,14 +46,17 @@ func threeNodes() (nodes []swarm.Node) {
 			},
 		})
 	}
+
 	nodes[0].Spec.Role = swarm.NodeRoleManager
 	nodes[2].Spec.Availability = swarm.NodeAvailabilityDrain
 	nodes[1].Spec.Labels = map[string]string{"disk": "ssd"}
+
 	return nodes
 }
 
 func wantPlace(t *testing.T, inv inventory, s settings, want string) {
 	t.Helper()
+
 	n, err := inv.place(s)
 	got := fmt.Sprint(err)
 	if err == nil {
@@ -97,6 +102,7 @@ func TestOtherServicesCount(t *testing.T) {
 		{ServiceID: "s", NodeID: "id-a", Status: swarm.TaskStatus{State: swarm.TaskStateRunning}},
 		{ServiceID: "s", NodeID: "id-b", Status: swarm.TaskStatus{State: swarm.TaskStateFailed}},
 	}, nil)
+
 	wantPlace(t, inv, machineWith(t, "/vm", "engine.cpus = 1"), "placed on b")
 	wantPlace(t, inv, machineWith(t, "/vm", "swarm.publish = host", "machine.ports = 80:80"),
 		"b has given the port 80/tcp to the service shop-other")
@@ -113,6 +119,7 @@ func TestARecordOfFormat1BindsItsMachine(t *testing.T) {
 			"rbc.node-name":     node,
 			"rbc.volume-format": "1",
 		}
+
 		inv := newInventory(threeNodes(), nil, nil, map[string]swarm.Config{"shop-db-data-44cbfaf3": record})
 		wantPlace(t, inv, machineWith(t, "/db", withVolume), want)
 		record.Spec.Labels["rbc.volume-format"] = "2"

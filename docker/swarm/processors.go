@@ -15,6 +15,7 @@ func (h *Handler) Processors(ctx context.Context, properties map[string]string) 
 	if err != nil {
 		return nil, err
 	}
+
 	err = h.call(ctx, "probe the swarm", spec, func(ctx context.Context, s session) error {
 		inv, err := s.inventory(ctx)
 		for _, n := range inv.nodes {
@@ -22,11 +23,14 @@ func (h *Handler) Processors(ctx context.Context, properties map[string]string) 
 				c, _ := targetkeys.ParseConstraint(text)
 				return !n.meets(c)
 			}
+
 			if unavailability(n.Node) == "" && !slices.ContainsFunc(wanted.constraints, excludes) {
 				all = append(all, n.Description.Platform.Architecture)
 			}
 		}
+
 		return err
 	})
+
 	return all, err
 }

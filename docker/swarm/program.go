@@ -46,9 +46,13 @@ func (s settings) installerName() string {
 // agentMount is the same for machines and installers, because the first of them on a node creates the volume.
 func (s settings) agentMount(readOnly bool) mount.Mount {
 	return mount.Mount{
-		Type: mount.TypeVolume, Source: s.installerName(), Target: cluster.AgentFolder, ReadOnly: readOnly,
+		Type:     mount.TypeVolume,
+		Source:   s.installerName(),
+		Target:   cluster.AgentFolder,
+		ReadOnly: readOnly,
 		VolumeOptions: &mount.VolumeOptions{NoCopy: true, Labels: s.sharedLabels(), DriverConfig: &mount.Driver{
-			Name: "local", Options: map[string]string{"type": "tmpfs", "device": "tmpfs", "o": "mode=0755"},
+			Name:    "local",
+			Options: map[string]string{"type": "tmpfs", "device": "tmpfs", "o": "mode=0755"},
 		}},
 	}
 }
@@ -62,9 +66,13 @@ func (s settings) installerSpec() swarm.ServiceSpec {
 		TaskTemplate: swarm.TaskSpec{
 			Placement: &swarm.Placement{Constraints: append(slices.Clone(s.constraints), "node.platform.os == linux")},
 			ContainerSpec: &swarm.ContainerSpec{
-				Image: i.Image, Command: slices.Concat(i.Command, []string{"sleep", "infinity"}),
-				User: "0:0", Labels: labels, Mounts: []mount.Mount{s.agentMount(false)},
-				StopSignal: "SIGTERM", Healthcheck: &container.HealthConfig{Test: []string{"NONE"}},
+				Image:       i.Image,
+				Command:     slices.Concat(i.Command, []string{"sleep", "infinity"}),
+				User:        "0:0",
+				Labels:      labels,
+				Mounts:      []mount.Mount{s.agentMount(false)},
+				StopSignal:  "SIGTERM",
+				Healthcheck: &container.HealthConfig{Test: []string{"NONE"}},
 			},
 		},
 	}
@@ -76,25 +84,32 @@ func (s settings) adaptToProgram(task *swarm.TaskSpec) {
 	p := s.Program
 	machine.Env = cluster.Environ()
 	machine.Init = new(false)
+
 	if len(s.Volumes) > 0 {
 		machine.Env = append(machine.Env, pid1.LocksVariable+"="+lockFolder)
 	}
+
 	machine.Mounts = append(machine.Mounts, s.agentMount(true))
+
 	// The host name has no generation, because programs such as RabbitMQ file their data under it.
 	machine.Hostname = p.Hostname
 	if p.Hostname == "" {
 		machine.Hostname = path.Base(s.spec.Key.Scope)
 	}
+
 	if k := s.spec.Key; !cluster.IsHostName(machine.Hostname) {
 		machine.Hostname = target.Key{App: k.App, Scope: k.Scope}.Name(nameLimit)
 	}
+
 	own := machine.Labels
 	machine.Labels = map[string]string{}
 	maps.Copy(machine.Labels, p.Labels)
 	maps.Copy(machine.Labels, own)
+
 	if p.Architecture != "" {
 		task.Placement.Platforms = []swarm.Platform{{OS: p.OS, Architecture: p.Architecture}}
 	}
+
 	task.RestartPolicy = &swarm.RestartPolicy{Condition: swarm.RestartPolicyConditionAny, Delay: new(restartDelay)}
 }
 
@@ -125,10 +140,12 @@ func (s session) ensureInstaller(ctx context.Context) error {
 	if s.Program == nil {
 		return nil
 	}
+
 	found, err := s.api.ServiceList(ctx, client.ServiceListOptions{}) // a machine may have lost its labels
 	if err != nil {
 		return err
 	}
+
 	own := s.installerSpec()
 	for _, idle := range idleInstallers(found.Items) {
 		if idle.Spec.Labels[target.LabelDomain] == s.spec.Key.Domain &&
@@ -136,17 +153,21 @@ func (s session) ensureInstaller(ctx context.Context) error {
 			_ = s.removeInstaller(ctx, idle) // otherwise it is a leftover
 		}
 	}
+
 	if slices.ContainsFunc(found.Items, func(there swarm.Service) bool { return there.Spec.Name == own.Name }) {
 		return nil
 	}
+
 	_, err = s.api.ServiceCreate(ctx, client.ServiceCreateOptions{
-		Spec: own, EncodedRegistryAuth: s.authFor(s.Program.Installer.Image),
+		Spec:                own,
+		EncodedRegistryAuth: s.authFor(s.Program.Installer.Image),
 	})
 	if err != nil {
 		if _, failed := s.api.ServiceInspect(ctx, own.Name, client.ServiceInspectOptions{}); failed == nil {
 			return nil // another machine was faster
 		}
 	}
+
 	return err
 }
 
@@ -156,11 +177,14 @@ func (s session) removeInstaller(ctx context.Context, installer swarm.Service) e
 	if err == nil {
 		_, err = s.api.ServiceRemove(ctx, installer.ID, client.ServiceRemoveOptions{})
 	}
+
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, releaseTime)
 	defer cancel()
+
 	var work sync.WaitGroup
 	for _, n := range inv.nodes {
 		if slices.ContainsFunc(inv.tasks[installer.ID], func(t swarm.Task) bool { return t.NodeID == n.ID }) {
@@ -171,6 +195,7 @@ func (s session) removeInstaller(ctx context.Context, installer swarm.Service) e
 			})
 		}
 	}
+
 	work.Wait()
 	return nil
 }
@@ -190,8 +215,10 @@ func (s session) explainAgent(ctx context.Context, m target.Machine, installer s
 		!strings.Contains(m.Reason, "no such file") {
 		return m
 	}
+
 	m.Reason = ""
 	m.Hindered = true
+
 	m.Waiting = i18n.Textf("waiting for the agent from the service %s", installer)
 	tasks, _ := s.tasks(ctx, client.Filters{}.Add("service", installer)) // the state is known without them
 	for _, t := range tasks[:min(len(tasks), 2)] {
@@ -201,6 +228,7 @@ func (s session) explainAgent(ctx context.Context, m target.Machine, installer s
 			break
 		}
 	}
+
 	return m
 }
 
@@ -212,6 +240,7 @@ func (s settings) checkNames(services []swarm.Service) error {
 		if !ours || other.Domain != s.spec.Key.Domain || other.App == s.spec.Key.App || len(task.Networks) == 0 {
 			continue
 		}
+
 		for _, name := range task.Networks[0].Aliases {
 			if slices.Contains(s.Names, name) {
 				return i18n.Errorf("%s of the application %s has the name %s too; rename the instance, or change the key "+
@@ -219,5 +248,6 @@ func (s settings) checkNames(services []swarm.Service) error {
 			}
 		}
 	}
+
 	return nil
 }

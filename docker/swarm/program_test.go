@@ -12,11 +12,13 @@ import (
 
 func imageMachine(t *testing.T, scope string, lines ...string) settings {
 	t.Helper()
+
 	lines = append([]string{"engine.program.image = web:1", "engine.agents = x86_64=01"}, lines...)
 	s, err := read(specWith(scope, lines...))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return s
 }
 
@@ -30,9 +32,11 @@ func TestServiceOfAnImage(t *testing.T) {
 		!slices.Contains(c.Env, "ROBOCONF_INIT_LOCKS="+lockFolder) {
 		t.Errorf("the container is %+v", c)
 	}
+
 	if got := task.Networks[0].Aliases; !slices.Equal(got, []string{"web", "www"}) {
 		t.Errorf("its names are %q", got)
 	}
+
 	if i := s.installerSpec(); installerOf(task) != i.Name ||
 		installerOf(i.TaskTemplate) != "" || i.Mode.Global == nil {
 		t.Errorf("it mounts %+v, and the installer is %+v", c.Mounts, i)
@@ -43,6 +47,7 @@ func TestHostNameOutlastsAReplacement(t *testing.T) {
 	s := imageMachine(t, "/web vm")
 	first := s.serviceSpec("", "", "").TaskTemplate.ContainerSpec.Hostname
 	s.spec.Key.Gen++
+
 	next := s.serviceSpec("", "", "").TaskTemplate.ContainerSpec.Hostname
 	if next != first || strings.Contains(first, " ") {
 		t.Errorf("%q, then %q", first, next)
@@ -55,11 +60,13 @@ func TestAnotherAgentIsAnotherInstallerButNoDrift(t *testing.T) {
 	if d := now.differences(old.serviceSpec("", "", "")); d != nil {
 		t.Errorf("the differences are %v", d)
 	}
+
 	idle := idleInstallers([]swarm.Service{
 		{Spec: old.installerSpec()},
 		{Spec: now.installerSpec()},
 		{Spec: imageMachine(t, "/db").serviceSpec("", "", "")},
 	})
+
 	if len(idle) != 1 || idle[0].Spec.Name != now.installerName() {
 		t.Errorf("idle are %v", idle)
 	}
@@ -71,7 +78,9 @@ func TestTwoApplicationsCannotShareAName(t *testing.T) {
 	if err := s.checkNames([]swarm.Service{{Spec: other.serviceSpec("", "", "")}}); err != nil {
 		t.Errorf("in one application: %v", err)
 	}
+
 	other.spec.Key.App = "blog"
+
 	if err := s.checkNames([]swarm.Service{{Spec: other.serviceSpec("", "", "")}}); err == nil {
 		t.Error("two applications get one name")
 	}
@@ -83,9 +92,11 @@ func TestSuccessorGetsThePortAndTheVolume(t *testing.T) {
 	inv := newInventory(threeNodes(), nil, nil, nil)
 	inv.services = []swarm.Service{{ID: "former", Spec: s.serviceSpec("", "", inv.nodes[0].ID)}}
 	s.spec.Key.Gen++
+
 	if _, err := inv.without(nil).place(s); err == nil {
 		t.Error("two machines get one port")
 	}
+
 	if _, err := inv.without([]target.Spec{{ID: "former"}}).place(s); err != nil {
 		t.Error(err)
 	}

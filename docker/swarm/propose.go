@@ -21,21 +21,26 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 		endpoint.Value = cmp.Or(endpoint.Value, address)
 		endpoint.Choices = append(endpoint.Choices, target.Choice{Value: address})
 	}
+
 	p.Questions = []target.Question{endpoint}
+
 	if endpoint.Value == "" {
 		return p, nil
 	}
+
 	spec := target.Spec{Properties: map[string]string{keyEndpoint: endpoint.Value}}
 	if h.Check(spec.Properties) != nil {
 		return p, i18n.Errorf("the address of an engine starts with unix://, tcp:// or ssh://, unlike %q",
 			endpoint.Value)
 	}
+
 	err = h.call(ctx, "read the swarm", spec, func(_ context.Context, s session) error {
 		return proposeManager(&p, endpoint.Value, answers[target.TopicManager], s.node)
 	})
 	if err != nil {
 		return p, err
 	}
+
 	image := answers[target.TopicImage]
 	publish := strings.ToLower(cmp.Or(answers[target.TopicPublish], publishNone))
 	p.Questions = append(p.Questions, target.Question{Topic: target.TopicImage, Value: image, Optional: true},
@@ -44,13 +49,16 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 			Value:   publish,
 			Choices: []target.Choice{{Value: publishNone}, {Value: publishHost}},
 		})
+
 	if publish != publishNone && publish != publishHost {
 		return p, i18n.Errorf("write %s or %s, not %q", publishNone, publishHost, publish)
 	}
+
 	p.Settings = append(p.Settings, target.Setting{Key: keyPublish, Value: publish})
 	if image != "" {
 		p.Settings = append(p.Settings, target.Setting{Key: cluster.ImageKey, Value: image})
 	}
+
 	return p, nil
 }
 
@@ -61,9 +69,11 @@ func proposeManager(p *target.Proposal, endpoint, chosen string, node swarm.Info
 	if err != nil {
 		return err
 	}
+
 	if u.Scheme == "ssh" {
 		p.Manager = (&url.URL{Scheme: u.Scheme, User: u.User, Host: u.Host}).String()
 	}
+
 	switch manager := cmp.Or(chosen, p.Manager); {
 	case !strings.HasPrefix(manager, "ssh://"):
 		route, err := net.Dial("udp", net.JoinHostPort(node.NodeAddr, target.ManagerPort)) // it sends nothing
@@ -77,6 +87,7 @@ func proposeManager(p *target.Proposal, endpoint, chosen string, node swarm.Info
 		endpoint = "unix://" + cmp.Or(strings.TrimSuffix(u.Path, "/"), "/var/run/docker.sock")
 		p.ManagerAddress = net.JoinHostPort(node.NodeAddr, target.ManagerPort)
 	}
+
 	p.Settings = []target.Setting{{Key: keyEndpoint, Value: endpoint}, {Key: keyID, Value: node.Cluster.ID}}
 	return nil
 }

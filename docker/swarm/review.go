@@ -23,9 +23,11 @@ func (h *Handler) Review(ctx context.Context, specs []target.Spec) (r cluster.Re
 	var machines []session
 	for _, spec := range specs {
 		const op = "review the machine"
+
 		if _, err := read(spec); err != nil {
 			return r, failure(op, spec, err)
 		}
+
 		if err := h.call(ctx, op, spec, func(_ context.Context, s session) error {
 			machines = append(machines, s)
 			if s.node.Cluster.ID != machines[0].node.Cluster.ID {
@@ -37,22 +39,28 @@ func (h *Handler) Review(ctx context.Context, specs []target.Spec) (r cluster.Re
 			return r, err
 		}
 	}
+
 	if machines == nil {
 		return r, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
+
 	inv, err := machines[0].inventory(ctx)
 	if err == nil {
 		_, err = machines[0].leftovers(ctx) // for the rights, see Probe
 	}
+
 	if err == nil {
 		inv = inv.without(specs)
 		err = machines[0].reviewNetwork(ctx, inv, len(machines), &r)
 	}
+
 	if err == nil {
 		reviewMachines(ctx, inv, machines, &r)
 	}
+
 	return r, failure("review the swarm", target.Spec{}, err)
 }
 
@@ -62,9 +70,11 @@ func (inv inventory) without(successors []target.Spec) inventory {
 	for _, n := range inv.nodes {
 		nodes = append(nodes, n.Node)
 	}
+
 	services := slices.DeleteFunc(slices.Clone(inv.services), func(service swarm.Service) bool {
 		return slices.ContainsFunc(successors, func(s target.Spec) bool { return s.ID != "" && s.ID == service.ID })
 	})
+
 	return newInventory(nodes, services, slices.Concat(slices.Collect(maps.Values(inv.tasks))...), inv.records)
 }
 
@@ -76,10 +86,12 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 		r.Notes = append(r.Notes,
 			i18n.Textf("%s becomes the service %s, with a secret of that name", s.spec.Key.Scope, s.name()))
 		r.Notes = append(r.Notes, s.portNotes()...)
+
 		if use := s.Image + " " + strings.Join(s.constraints, ","); !images[use] {
 			images[use] = true
 			s.reviewImage(ctx, inv, r)
 		}
+
 		if s.Program != nil && !images[s.installerName()] {
 			images[s.installerName()] = true
 			installer := s
@@ -90,10 +102,12 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 			installer.reviewImage(ctx, inv, r)
 		}
 	}
+
 	slices.SortStableFunc(machines, func(a, b session) int { // those that are hard to place come first
 		return cmp.Or(cmp.Compare(choices[a.spec.Key], choices[b.spec.Key]),
 			cmp.Compare(b.Memory, a.Memory), cmp.Compare(b.MilliCPU, a.MilliCPU))
 	})
+
 	for _, s := range machines {
 		notes, err := s.reviewPlace(ctx, inv)
 		r.Notes = append(r.Notes, notes...)
@@ -114,25 +128,32 @@ func (s session) reviewPlace(ctx context.Context, inv inventory) (notes []i18n.T
 			return nil, i18n.Errorf("another service has the name %s; remove it", s.name())
 		}
 	}
+
 	if err := s.checkNames(inv.services); err != nil {
 		return nil, err
 	}
+
 	certain := inv.choices(s.settings) == 1
+
 	n, err := inv.place(s.settings)
 	if err != nil || len(s.Volumes) == 0 {
 		return nil, err
 	}
+
 	where := i18n.Raw(n.name())
 	if !certain { // machines are created in any order
 		where = i18n.Textf("probably %s", where)
 	}
+
 	notes = append(notes, i18n.Textf("warning: %s stays on the node of its volumes, %s, and waits while that is "+
 		"drained or down", s.spec.Key.Scope, where))
+
 	unchecked, err := s.checkVolumes(ctx, inv, n.Node)
 	for _, name := range unchecked {
 		notes = append(notes, i18n.Textf("warning: the swarm does not list the volumes of %s; if %s was removed "+
 			"there, it starts empty; with %s this is checked", n.name(), name, nodeKey(n.Node)))
 	}
+
 	return notes, err
 }
 
@@ -150,8 +171,10 @@ func (s settings) portNotes() (notes []i18n.Text) {
 		default:
 			port = i18n.Textf("%s is open to every address, as the port %d of its node", port, p.Host)
 		}
+
 		notes = append(notes, port)
 	}
+
 	return notes
 }
 
@@ -162,29 +185,35 @@ const registryTimeout = 10 * time.Second
 func (s session) reviewImage(ctx context.Context, inv inventory, r *cluster.Review) {
 	quick, cancel := context.WithTimeout(ctx, registryTimeout)
 	defer cancel()
+
 	_, err := s.api.DistributionInspect(quick, s.Image,
 		client.DistributionInspectOptions{EncodedRegistryAuth: s.registryAuth()})
 	if err == nil {
 		return
 	}
+
 	cause, certain := pullProblem(err)
+
 	if s.Program != nil && s.Program.Built { // it is pushed after the plan, which must not change by that
 		if isDenied(err) && s.registryAuth() == "" {
 			r.Blockers = append(r.Blockers, i18n.Textf("the image %s cannot be pulled (%s)", s.Image, cause))
 		}
 		return
 	}
+
 	var lacking, unknown []string
 	for _, n := range inv.nodes {
 		if n.obstacle(s.settings) != "" {
 			continue
 		}
+
 		if err := s.findImage(ctx, n); errdefs.IsNotFound(err) || errdefs.IsInvalidArgument(err) {
 			lacking = append(lacking, n.name())
 		} else if err != nil {
 			unknown = append(unknown, n.name())
 		}
 	}
+
 	const pull, fix = "the image %s cannot be pulled (%s), and ", "; push it to a registry, or load it there"
 	if certain && lacking != nil {
 		r.Blockers = append(r.Blockers,
@@ -198,10 +227,12 @@ func (s session) findImage(ctx context.Context, n *node) error {
 	if n.ID != s.node.NodeID && s.engines[n.name()] == "" {
 		return docker.ErrNoEngine
 	}
+
 	c, err := s.engineOf(ctx, n.Node)
 	if err == nil {
 		_, err = c.api.ImageInspect(ctx, s.Image)
 	}
+
 	return err
 }
 
@@ -220,5 +251,6 @@ func pullProblem(err error) (cause i18n.Text, certain bool) {
 	case errdefs.IsInvalidArgument(err):
 		return "its name is invalid", true
 	}
+
 	return "the registry does not answer", false
 }

@@ -77,21 +77,28 @@ func (h *Handler) Check(properties map[string]string) []target.Finding {
 func parse(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(cloud.Describe(Name, 0), properties)
 	s := settings{
-		endpoint: r.Text(keyEndpoint), id: r.Text(keyID), engines: r.Family(keyNode),
+		endpoint:    r.Text(keyEndpoint),
+		id:          r.Text(keyID),
+		engines:     r.Family(keyNode),
 		namesImage:  r.Text(cluster.ImageKey) != "" || cluster.RunsImage(properties),
 		publishes:   r.OneOf(keyPublish, publishNone, publishHost) == publishHost,
 		driver:      mount.Driver{Name: r.Text(keyDriver), Options: r.Family(keyOption)},
 		constraints: r.List(keyConstraint),
 		login: registry.AuthConfig{
-			ServerAddress: r.Text(keyRegistry), Username: r.Text(keyUser), Password: r.Text(keyPassword),
+			ServerAddress: r.Text(keyRegistry),
+			Username:      r.Text(keyUser),
+			Password:      r.Text(keyPassword),
 		},
 	}
+
 	s.subnet, _ = netip.ParsePrefix(r.Text(keySubnet)) // its error is among the findings
+
 	for name, size := range r.Family(targetkeys.VolumeSize.Name) {
 		if _, err := targetkeys.ParseVolumeSize(size); err != nil {
 			r.Wrong(target.VolumeSizePrefix+name, err.Error())
 		}
 	}
+
 	return s, r
 }
 
@@ -99,6 +106,7 @@ func parse(properties map[string]string) (settings, *target.Reader) {
 func read(spec target.Spec) (s settings, err error) {
 	s, r := parse(spec.Properties)
 	s.spec = spec
+
 	s.Workload, err = cluster.WorkloadOf(spec)
 	switch err = cmp.Or(r.Err(i18n.Key("read the target of"), spec.Key.Scope), err); {
 	case err != nil:
@@ -108,6 +116,7 @@ func read(spec target.Spec) (s settings, err error) {
 		err = refuse(target.Invalid, "its settings and variables have %d bytes, but a secret must have fewer than %d",
 			len(s.Settings), secretLimit)
 	}
+
 	return s, err
 }
 
@@ -140,9 +149,11 @@ func (s settings) authFor(image string) string {
 	if !hasPath || (!strings.ContainsAny(host, ".:") && host != "localhost" && host == strings.ToLower(host)) {
 		host = "docker.io" // as splitDockerDomain of github.com/distribution/reference
 	}
+
 	if !strings.EqualFold(host, s.login.ServerAddress) {
 		return ""
 	}
+
 	text, _ := json.Marshal(s.login) // it has only strings
 	return base64.URLEncoding.EncodeToString(text)
 }
@@ -157,11 +168,14 @@ func (s settings) ports() (list []swarm.PortConfig) {
 	for _, p := range s.Ports {
 		if s.publishes && !isRestricted(p) {
 			list = append(list, swarm.PortConfig{
-				Protocol: network.IPProtocol(p.Protocol), TargetPort: uint32(p.Machine), PublishedPort: uint32(p.Host),
-				PublishMode: swarm.PortConfigPublishModeHost,
+				Protocol:      network.IPProtocol(p.Protocol),
+				TargetPort:    uint32(p.Machine),
+				PublishedPort: uint32(p.Host),
+				PublishMode:   swarm.PortConfigPublishModeHost,
 			})
 		}
 	}
+
 	return list
 }
 
@@ -172,44 +186,57 @@ func (s settings) reservation() swarm.Resources {
 // serviceSpec returns the service of the machine. nodeID is the node of its volumes; "" if it has none.
 func (s settings) serviceSpec(networkID, secretID, nodeID string) swarm.ServiceSpec {
 	machine := &swarm.ContainerSpec{
-		Image: s.Image, Command: s.Command, Hostname: s.name(), User: "0:0", Mounts: s.mounts(),
+		Image:           s.Image,
+		Command:         s.Command,
+		Hostname:        s.name(),
+		User:            "0:0",
+		Mounts:          s.mounts(),
 		Labels:          s.spec.Key.Labels(), // without the expiry, because a change here replaces the task
 		StopSignal:      "SIGTERM",
 		StopGracePeriod: new(cluster.Grace),
 		Healthcheck:     &container.HealthConfig{Test: []string{"NONE"}}, // that of the image is for its own command
 		Secrets: []*swarm.SecretReference{{
-			SecretID: secretID, SecretName: s.name(),
-			File: &swarm.SecretReferenceFileTarget{Name: cluster.SettingsFile, UID: "0", GID: "0", Mode: 0o400},
+			SecretID:   secretID,
+			SecretName: s.name(),
+			File:       &swarm.SecretReferenceFileTarget{Name: cluster.SettingsFile, UID: "0", GID: "0", Mode: 0o400},
 		}},
 	}
+
 	maps.Copy(machine.Labels, s.Labels)
 	placement := &swarm.Placement{Constraints: slices.Clone(s.constraints)}
 	reserved := s.reservation()
+
 	if nodeID != "" {
 		placement.Constraints = append(placement.Constraints, "node.id == "+nodeID)
 		machine.Labels[labelNode] = nodeID
 	}
+
 	if nodeID != "" && s.Program == nil {
 		machine.Command = slices.Concat([]string{"bash", "--norc", "-c", lockScript, "roboconf", lockFolder}, s.Command)
 	}
+
 	service := swarm.ServiceSpec{
 		Annotations:  swarm.Annotations{Name: s.name(), Labels: s.labels()},
 		Mode:         swarm.ServiceMode{Replicated: &swarm.ReplicatedService{Replicas: new(uint64(1))}},
 		EndpointSpec: &swarm.EndpointSpec{Mode: swarm.ResolutionModeDNSRR, Ports: s.ports()},
 		TaskTemplate: swarm.TaskSpec{
-			ContainerSpec: machine, Placement: placement,
-			Networks: []swarm.NetworkAttachmentConfig{{Target: networkID, Aliases: s.Names}},
+			ContainerSpec: machine,
+			Placement:     placement,
+			Networks:      []swarm.NetworkAttachmentConfig{{Target: networkID, Aliases: s.Names}},
 			Resources: &swarm.ResourceRequirements{
 				Reservations: &reserved,
 				Limits:       &swarm.Limit{NanoCPUs: reserved.NanoCPUs, MemoryBytes: reserved.MemoryBytes},
 			},
 		},
 	}
+
 	if s.Program != nil {
 		s.adaptToProgram(&service.TaskTemplate)
 	}
+
 	for what, value := range traits(service) {
 		machine.Labels[labelCreated+what] = value
 	}
+
 	return service
 }

@@ -44,9 +44,11 @@ func New(from docker.Discovery) *Handler {
 func (h *Handler) Close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	for _, c := range h.connections {
 		_ = c.engine.Close() // it only closes idle connections
 	}
+
 	clear(h.connections)
 }
 
@@ -62,24 +64,30 @@ func (h *Handler) connect(ctx context.Context, endpoint string, check func(*conn
 	h.mu.Lock()
 	c := h.connections[endpoint]
 	h.mu.Unlock()
+
 	if c != nil {
 		return c, check(c)
 	}
+
 	e, err := docker.Connect(ctx, h.from, endpoint)
 	if err != nil {
 		return nil, err
 	}
+
 	about, err := e.Client().Info(ctx, client.InfoOptions{})
 	c = (&connection{e, e.Client(), about.Info.Swarm})
 	if err == nil {
 		err = check(c)
 	}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if other := h.connections[endpoint]; err != nil || other != nil {
 		_ = e.Close() // it only closes idle connections
 		return other, err
 	}
+
 	h.connections[endpoint] = c
 	return c, nil
 }
@@ -107,6 +115,7 @@ func checkManager(host string, node swarm.Info, id string) error {
 		return refuse(target.Invalid, "the engine at %s belongs to the swarm %s, not %s; correct %s or %s",
 			host, node.Cluster.ID, id, keyEndpoint, keyID)
 	}
+
 	return nil
 }
 
@@ -126,6 +135,7 @@ func (h *Handler) call(
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
+
 	with, _ := read(s) // a wrong property must not prevent a removal
 	c, err := h.connect(ctx, with.endpoint, func(c *connection) error {
 		return checkManager(c.engine.Host(), c.node, with.id)
@@ -133,6 +143,7 @@ func (h *Handler) call(
 	if err == nil {
 		err = do(ctx, session{c, with, h})
 	}
+
 	return failure(op, s, err)
 }
 
@@ -151,21 +162,25 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
+
 	e, classified := errors.AsType[*target.Error](err)
 	if !classified {
 		e = docker.Classify(op, s, err)
 		if text := e.Err.Error(); rpcPrefix.MatchString(text) {
 			e.Err = errors.New(rpcPrefix.ReplaceAllString(text, ""))
 		}
+
 		if raced.MatchString(err.Error()) {
 			e.Class = target.Conflict
 			e.Retry = true
 		}
 	}
+
 	e.Op = i18n.Key(op)
 	e.Action = op
 	e.Target = Name
 	e.Scope = s.Key.Scope
+
 	return e
 }
 
@@ -191,10 +206,12 @@ func (h *Handler) Place(properties map[string]string) i18n.Text {
 // Probe implements target.Handler. It reads each kind of object, because a proxy or a plugin may forbid some.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	const op = "probe the swarm"
+
 	spec := target.Spec{Properties: properties}
 	if _, err := read(spec); err != nil {
 		return failure(op, spec, err)
 	}
+
 	return h.call(ctx, op, spec, func(ctx context.Context, s session) error {
 		_, err := s.inventory(ctx)
 		if err == nil {

@@ -90,6 +90,7 @@ func TestDriftNeedsNoModel(t *testing.T) {
 	service := whole.serviceSpec("", "", "id-a")
 	service.TaskTemplate.ContainerSpec.Image = "debian:latest"
 	service.TaskTemplate.Placement = nil
+
 	want := []target.Difference{{What: "constraints", Want: "node.id == id-a", Has: unset}}
 	for _, s := range []settings{whole, machineWith(t, "/vm")} {
 		if got := s.differences(service); !slices.Equal(got, want) {
@@ -111,6 +112,7 @@ func TestTheManagerFollowsTheEngine(t *testing.T) {
 		if err := proposeManager(&p, c.endpoint, c.chosen, node); err != nil {
 			t.Fatal(err)
 		}
+
 		if got := cmp.Or(c.chosen, p.Manager) + "|" + p.Settings[0].Value + "|" + p.ManagerAddress; got != c.want {
 			t.Errorf("%+v: %s", c, got)
 		}
@@ -123,6 +125,7 @@ func TestTheEngineOfAnotherNode(t *testing.T) {
 	if got := with.endpointOf(nodes[1]); got != "ssh://ops@10.1.0.1:2222" {
 		t.Errorf("the engine of b is %s", got)
 	}
+
 	s := session{&connection{}, with, New(docker.HostDiscovery())}
 	if _, err := s.engineOf(t.Context(), nodes[2]); err == nil ||
 		!strings.Contains(reason(err), "set swarm.node.c = ") {

@@ -55,14 +55,20 @@ func (s settings) mounts() (list []mount.Mount) {
 		for option, value := range s.driver.Options {
 			driver.Options[option] = strings.ReplaceAll(value, "<volume>", name)
 		}
+
 		list = append(list, mount.Mount{
-			Type: mount.TypeVolume, Source: name, Target: v.Folder,
+			Type:          mount.TypeVolume,
+			Source:        name,
+			Target:        v.Folder,
 			VolumeOptions: &mount.VolumeOptions{Labels: s.labels(), DriverConfig: &driver},
 		}, mount.Mount{
-			Type: mount.TypeVolume, Source: name + lockSuffix, Target: lockFolder + "/" + v.Name,
+			Type:          mount.TypeVolume,
+			Source:        name + lockSuffix,
+			Target:        lockFolder + "/" + v.Name,
 			VolumeOptions: &mount.VolumeOptions{Labels: s.labels()},
 		})
 	}
+
 	return list
 }
 
@@ -75,6 +81,7 @@ func (s session) records(ctx context.Context) (map[string]swarm.Config, error) {
 			all[c.Spec.Name] = c
 		}
 	}
+
 	return all, err
 }
 
@@ -94,6 +101,7 @@ func userOf(services []swarm.Service, volume string) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -102,17 +110,21 @@ func (s session) pin(ctx context.Context) (string, error) {
 	if len(s.Volumes) == 0 {
 		return "", nil
 	}
+
 	inv, err := s.inventory(ctx)
 	if err != nil {
 		return "", err
 	}
+
 	n, err := inv.place(s.settings)
 	if err != nil {
 		return "", &target.Error{Class: target.Conflict, Retry: true, Err: err}
 	}
+
 	if _, err := s.checkVolumes(ctx, inv, n.Node); err != nil {
 		return "", err
 	}
+
 	labels := s.labels()
 	labels[labelNode] = n.ID
 	labels[labelHostname] = n.name()
@@ -122,6 +134,7 @@ func (s session) pin(ctx context.Context) (string, error) {
 		if _, recorded := inv.records[name]; recorded {
 			continue
 		}
+
 		_, err := s.api.ConfigCreate(ctx, client.ConfigCreateOptions{Spec: swarm.ConfigSpec{
 			Annotations: swarm.Annotations{Name: name, Labels: labels},
 			Data:        fmt.Appendf(nil, "The volume %s is on the node %s.\n", name, n.name()),
@@ -130,6 +143,7 @@ func (s session) pin(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
+
 	return n.ID, nil
 }
 
@@ -145,6 +159,7 @@ func markUsed(ctx context.Context, s session) error {
 			_, err = s.api.ConfigUpdate(ctx, c.ID, client.ConfigUpdateOptions{Version: c.Version, Spec: c.Spec})
 		}
 	}
+
 	return err
 }
 
@@ -155,19 +170,23 @@ func (s session) checkVolumes(ctx context.Context, inv inventory, n swarm.Node) 
 		if inv.records[name].Spec.Labels[labelUsed] == "" {
 			continue
 		}
+
 		c, err := s.engineOf(ctx, n)
 		if err != nil {
 			unchecked = append(unchecked, name)
 			continue
 		}
+
 		if _, err = c.api.VolumeInspect(ctx, name, client.VolumeInspectOptions{}); errdefs.IsNotFound(err) {
 			err = refuse(target.NotFound, "the volume %s was removed from the node %s; restore it, "+
 				"or start with an empty one after docker config rm %[1]s", name, n.Description.Hostname)
 		}
+
 		if err != nil {
 			return nil, err
 		}
 	}
+
 	return unchecked, nil
 }
 
@@ -176,15 +195,20 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 	if len(targetkeys.VolumesOf(spec.Properties)) == 0 {
 		return plan, nil
 	}
+
 	err = h.call(ctx, "list the volumes of", spec, func(ctx context.Context, s session) error {
 		records, err := s.records(ctx)
 		names := slices.Sorted(maps.Keys(records))
 		for _, name := range names {
 			plan.Stored = append(plan.Stored, target.Volume{
-				ID: volumeID(records[name]), Name: name, Kept: true,
-				Created: records[name].CreatedAt, Labels: records[name].Spec.Labels,
+				ID:      volumeID(records[name]),
+				Name:    name,
+				Kept:    true,
+				Created: records[name].CreatedAt,
+				Labels:  records[name].Spec.Labels,
 			})
 		}
+
 		for _, v := range s.Volumes {
 			wanted := target.WantedVolume{Name: s.volumeName(v)}
 			if at := slices.Index(names, wanted.Name); at >= 0 {
@@ -192,8 +216,10 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 			}
 			plan.Wanted = append(plan.Wanted, wanted)
 		}
+
 		return err
 	})
+
 	return plan, err
 }
 
@@ -207,23 +233,28 @@ func (s session) removeVolume(ctx context.Context, record swarm.Config) error {
 	if err := checkFormat(record); err != nil {
 		return &target.Error{Class: target.Invalid, Err: err}
 	}
+
 	found, err := s.api.NodeInspect(ctx, record.Spec.Labels[labelNode], client.NodeInspectOptions{})
 	if ignoreMissing(err) != nil {
 		return err
 	}
+
 	if name := record.Spec.Name; err == nil {
 		c, err := s.engineOf(ctx, found.Node)
 		if err != nil {
 			return refuse(target.Invalid, "%s, or run docker volume rm %s %[2]s%s there, then docker config rm %[2]s",
 				reason(err), name, lockSuffix)
 		}
+
 		if err := c.removeReleased(ctx, name); err != nil {
 			return err // its lock must stay too
 		}
+
 		if err := c.removeReleased(ctx, name+lockSuffix); err != nil {
 			return err
 		}
 	}
+
 	_, err = s.api.ConfigRemove(ctx, record.ID, client.ConfigRemoveOptions{})
 	return err
 }

@@ -30,12 +30,15 @@ func Receive(from io.Reader, shared int) (s Stream, err error) {
 		s.in = tar.NewReader(plain)
 		_, err = s.in.Next()
 	}
+
 	if err == nil {
 		err = json.NewDecoder(io.LimitReader(s.in, longestJSON)).Decode(&s.manifest)
 	}
+
 	if err = cmp.Or(err, validate(s.manifest)); err != nil {
 		return s, i18n.Errorf("%w: %w", ErrIncomplete, err)
 	}
+
 	s.blobs = lacking(s.manifest, shared)
 	return s, nil
 }
@@ -52,10 +55,12 @@ func (s Stream) WriteArchive(to io.Writer, name string) error {
 		if head, err := s.in.Next(); err != nil || head.Name != pathOf(d) {
 			return ErrIncomplete
 		}
+
 		if err := writeFile(out, pathOf(d), d.Size, s.in); err != nil { // the engine checks its digest
 			return err
 		}
 	}
+
 	return writeLists(out, []string{name}, []Manifest{s.manifest})
 }
 
@@ -78,6 +83,7 @@ func lacking(m ocispec.Manifest, shared int) []ocispec.Descriptor {
 			list = append(list, d)
 		}
 	}
+
 	return list
 }
 

@@ -67,13 +67,16 @@ func readList(archive *io.SectionReader) (files map[string]*io.SectionReader, sa
 
 func (saved savedImage) read(files map[string]*io.SectionReader) (Image, error) {
 	i := Image{blobs: map[digest.Digest]*io.SectionReader{}}
+
 	var config ocispec.Image
 	text, err := readJSON(files[saved.Config], &config)
 	if err != nil || len(config.RootFS.DiffIDs) != len(saved.Layers) {
 		return i, cmp.Or(err, ErrIncomplete)
 	}
+
 	i.manifest.SchemaVersion = 2
 	i.manifest.MediaType = ocispec.MediaTypeImageManifest
+
 	i.manifest.Config = describe(ocispec.MediaTypeImageConfig, text)
 	i.blobs[i.manifest.Config.Digest] = files[saved.Config]
 	for n, name := range saved.Layers {
@@ -81,13 +84,16 @@ func (saved savedImage) read(files map[string]*io.SectionReader) (Image, error) 
 		if blob == nil { // the store of containerd can leave one out, and report success
 			return i, ErrIncomplete
 		}
+
 		layer := ocispec.Descriptor{MediaType: mediaTypeOf(blob), Digest: config.RootFS.DiffIDs[n], Size: blob.Size()}
 		if layer.MediaType != ocispec.MediaTypeImageLayer { // only an OCI layout has such, under their digests
 			layer.Digest = digest.NewDigestFromEncoded(digest.SHA256, path.Base(name))
 		}
+
 		i.manifest.Layers = append(i.manifest.Layers, layer)
 		i.blobs[layer.Digest] = blob
 	}
+
 	return i, validate(i.manifest)
 }
 
@@ -102,6 +108,7 @@ func index(archive *io.SectionReader) (map[string]*io.SectionReader, error) {
 		} else if err != nil {
 			return nil, err
 		}
+
 		at, _ := archive.Seek(0, io.SeekCurrent) // the arguments are valid
 		if name := path.Clean(head.Name); head.Typeflag == tar.TypeSymlink {
 			links[name] = path.Join(path.Dir(name), head.Linkname)
@@ -109,9 +116,11 @@ func index(archive *io.SectionReader) (map[string]*io.SectionReader, error) {
 			files[name] = io.NewSectionReader(archive, at, head.Size)
 		}
 	}
+
 	for name, to := range links {
 		files[name] = files[to]
 	}
+
 	return files, nil
 }
 
@@ -133,6 +142,7 @@ func mediaTypeOf(layer io.ReaderAt) string {
 	case bytes.Equal(head, []byte{0x28, 0xb5, 0x2f, 0xfd}):
 		return ocispec.MediaTypeImageLayerZstd
 	}
+
 	return ocispec.MediaTypeImageLayer
 }
 
@@ -150,12 +160,14 @@ func (i Image) Send(to io.Writer, shared int, progress io.Writer) error {
 	if err := writeJSON(out, "manifest", i.manifest); err != nil {
 		return err
 	}
+
 	for _, d := range lacking(i.manifest, shared) {
 		blob := io.NewSectionReader(i.blobs[d.Digest], 0, d.Size)
 		if err := writeFile(out, pathOf(d), d.Size, io.TeeReader(blob, progress)); err != nil {
 			return err
 		}
 	}
+
 	return cmp.Or(out.Close(), small.Close())
 }
 

@@ -37,6 +37,7 @@ func Blobs(manifests ...Manifest) (list []Blob) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -46,6 +47,7 @@ func ReadAll(archive *io.SectionReader, tags []string) (list []Image, err error)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, tag := range tags {
 		at := slices.IndexFunc(saved, func(s savedImage) bool { // Podman puts a host before the name
 			return slices.ContainsFunc(s.RepoTags, func(name string) bool { return strings.HasSuffix(name, tag) })
@@ -53,12 +55,15 @@ func ReadAll(archive *io.SectionReader, tags []string) (list []Image, err error)
 		if at < 0 {
 			return nil, ErrIncomplete
 		}
+
 		i, err := saved[at].read(files)
 		if err != nil {
 			return nil, err
 		}
+
 		list = append(list, i)
 	}
+
 	return list, nil
 }
 
@@ -70,10 +75,12 @@ func WriteAll(to io.Writer, names []string, manifests []Manifest, open Opener) e
 		if err = cmp.Or(err, b.Digest.Validate()); err == nil {
 			err = writeFile(out, pathOf(b), b.Size, content)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return writeLists(out, names, manifests)
 }
 
@@ -87,15 +94,18 @@ func writeLists(out *tar.Writer, names []string, manifests []Manifest) error {
 		for _, d := range m.Layers {
 			saved.Layers = append(saved.Layers, pathOf(d))
 		}
+
 		text, _ := json.Marshal(m) // it was decoded
 		manifest := describe(ocispec.MediaTypeImageManifest, text)
 		manifest.Annotations = map[string]string{"io.containerd.image.name": names[n]}
 		if err := writeJSON(out, pathOf(manifest), m); err != nil {
 			return err
 		}
+
 		list = append(list, saved)
 		all.Manifests = append(all.Manifests, manifest)
 	}
+
 	return cmp.Or(
 		writeJSON(out, ocispec.ImageIndexFile, all),
 		writeJSON(out, ocispec.ImageLayoutFile, ocispec.ImageLayout{Version: ocispec.ImageLayoutVersion}),

@@ -22,6 +22,7 @@ func section(b []byte) *io.SectionReader {
 // save returns an archive as Docker 20.10 writes it. The file of the layer "lost" is missing.
 func save(t testing.TB, layers ...string) []byte {
 	var archive bytes.Buffer
+
 	var config ocispec.Image
 	var err error
 	out := tar.NewWriter(&archive)
@@ -34,13 +35,16 @@ func save(t testing.TB, layers ...string) []byte {
 		} else if layer != "lost" {
 			err = cmp.Or(err, writeFile(out, name, int64(len(layer)), strings.NewReader(layer)))
 		}
+
 		saved.Layers = append(saved.Layers, name)
 		config.RootFS.DiffIDs = append(config.RootFS.DiffIDs, digest.FromString(layer))
 	}
+
 	err = cmp.Or(err, writeJSON(out, saved.Config, config), writeJSON(out, savedFile, []savedImage{saved}), out.Close())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return archive.Bytes()
 }
 
@@ -50,9 +54,11 @@ func send(t testing.TB, shared int, layers ...string) []byte {
 	if err == nil {
 		err = i.Send(&stream, shared, io.Discard)
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return stream.Bytes()
 }
 
@@ -62,6 +68,7 @@ func receive(stream []byte, shared int) (string, error) {
 	if err == nil {
 		err = s.WriteArchive(&archive, "ours:1")
 	}
+
 	return archive.String(), err
 }
 
@@ -72,6 +79,7 @@ func TestOnlyMissingLayersAreSent(t *testing.T) {
 	if err != nil || shared != 2 {
 		t.Fatal(shared, err)
 	}
+
 	for text, want := range map[string]int{
 		"BASE": 0, "EMPTY": 1, "CODE": 1, "of/others": 0, "ours:1": 2,
 		digest.FromString("BASE").Encoded(): 3, // in the configuration and both manifests
@@ -102,6 +110,7 @@ func TestArchiveWithoutALayerIsRefused(t *testing.T) {
 func FuzzTransfer(f *testing.F) {
 	f.Add(save(f, "A", "A"))
 	f.Add(send(f, 0, "A"))
+
 	f.Fuzz(func(t *testing.T, input []byte) {
 		_, _ = receive(input, 0)
 		var stream bytes.Buffer

@@ -39,7 +39,9 @@ func TestVolumes(t *testing.T) {
 		runInContainer(t)
 		return
 	}
+
 	t.Run("data outlive a reboot and the machine", testKeptData)
+
 	t.Run("an interrupted copy continues", func(t *testing.T) {
 		device := blankDevice(t)
 		shell(t, `mkdir -p /srv/cut /mnt/cut; echo whole >/srv/cut/a; mkfs.ext4 -q $0; mount $0 /mnt/cut
@@ -48,11 +50,13 @@ func TestVolumes(t *testing.T) {
 		if err := mount(t, device, "/srv/cut"); err != nil {
 			t.Fatal(err)
 		}
+
 		if got := shell(t, `ls -A /srv/cut; cat /srv/cut/a; grep -c "^$0 " /proc/self/mounts`,
 			device); got != "a\nwhole\n1" {
 			t.Errorf("got %q", got)
 		}
 	})
+
 	for refusal, prepare := range map[string]string{
 		"swap": "mkswap $0",
 		"a partition table": `printf '\0\0\0\0\203\0\0\0\0\10\0\0\0\10\0\0' | dd of=$0 bs=1 seek=446
@@ -66,6 +70,7 @@ func TestVolumes(t *testing.T) {
 			if err := mount(t, device, "/srv/refused"); err == nil || !strings.Contains(err.Error(), refusal) {
 				t.Errorf("got %v", err)
 			}
+
 			if shell(t, "cksum $0", device) != before {
 				t.Error("the device has changed")
 			}
@@ -156,23 +161,28 @@ func shell(t *testing.T, script string, arguments ...string) string {
 func runInContainer(t *testing.T) {
 	e2e.Docker.Require(t)
 	e2e.Loop.Require(t)
+
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	device := shell(t, `truncate -s 160M "$0"; losetup --find --show "$0"`, filepath.Join(t.TempDir(), "disk"))
 	defer shell(t, "losetup --detach $0", device)
+
 	ctx := t.Context()
 	engine, err := docker.Connect(ctx, docker.HostDiscovery(), "")
 	must(err)
 	defer engine.Close()
+
 	image, err := engine.Prepare(ctx, docker.Base(), nil)
 	must(err)
 	api, err := client.New(client.WithHost(engine.Host()))
 	must(err)
 	defer api.Close()
+
 	_, err = api.Ping(ctx, client.PingOptions{NegotiateAPIVersion: true})
 	must(err)
 	made, err := api.ContainerCreate(ctx, client.ContainerCreateOptions{
@@ -187,10 +197,13 @@ func runInContainer(t *testing.T) {
 			}},
 		},
 	})
+
 	must(err)
 	defer api.ContainerRemove(context.WithoutCancel(ctx), made.ID, client.ContainerRemoveOptions{Force: true})
+
 	program, err := os.ReadFile("/proc/self/exe")
 	must(err)
+
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
 	must(w.WriteHeader(&tar.Header{Name: "test", Mode: 0o755, Size: int64(len(program))}))
@@ -201,9 +214,11 @@ func runInContainer(t *testing.T) {
 	must(err)
 	_, err = api.ContainerStart(ctx, made.ID, client.ContainerStartOptions{})
 	must(err)
+
 	logs, err := api.ContainerLogs(ctx, made.ID, client.ContainerLogsOptions{ShowStdout: true, Follow: true})
 	must(err)
 	defer logs.Close()
+
 	output, err := io.ReadAll(logs)
 	must(err)
 	t.Logf("%s", output)

@@ -23,5 +23,6 @@ func TestManyUsersAtOnce(t *testing.T) {
 			}
 		})
 	}
+
 	work.Wait()
 }

@@ -74,33 +74,41 @@ func bare(b *testing.B, s bus.Settings, exchange string) {
 		b.Fatal(err)
 	}
 	defer c.Close()
+
 	send, err := c.Channel()
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	hear, err := c.Channel()
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	if err := send.Confirm(false); err != nil {
 		b.Fatal(err)
 	}
+
 	q, err := hear.QueueDeclare("bare."+b.Name(), true, false, false, false, nil)
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	if exchange != "" {
 		if err := hear.ExchangeDeclare(exchange, amqp091.ExchangeTopic, true, false, false, false, nil); err != nil {
 			b.Fatal(err)
 		}
+
 		if err := hear.QueueBind(q.Name, q.Name, exchange, false, nil); err != nil {
 			b.Fatal(err)
 		}
 	}
+
 	deliveries, err := hear.Consume(q.Name, "", false, false, false, false, nil)
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	ids := message.NewIDs("bare", 0)
 	var took []time.Duration
 	for n := 0; b.Loop(); n++ {
@@ -111,11 +119,14 @@ func bare(b *testing.B, s bus.Settings, exchange string) {
 			Body:   export(n),
 			From:   message.From{Kind: message.FromManager, Epoch: "e", Seq: 1},
 		}
+
 		body, err := message.Encode(e)
 		if err != nil {
 			b.Fatal(err)
 		}
+
 		begun := time.Now()
+
 		confirm, err := send.PublishWithDeferredConfirm(exchange, q.Name, true, false, amqp091.Publishing{
 			DeliveryMode: amqp091.Persistent,
 			Body:         body,
@@ -123,17 +134,22 @@ func bare(b *testing.B, s bus.Settings, exchange string) {
 		if err != nil {
 			b.Fatal(err)
 		}
+
 		d := <-deliveries
 		took = append(took, time.Since(begun))
 		if err := d.Ack(false); err != nil {
 			b.Fatal(err)
 		}
+
 		confirm.Wait()
 	}
+
 	report(b, took)
+
 	if _, err := hear.QueueDelete(q.Name, false, false, false); err != nil {
 		b.Fatal(err)
 	}
+
 	if exchange != "" {
 		if err := hear.ExchangeDelete(exchange, false, false); err != nil {
 			b.Fatal(err)
@@ -150,6 +166,7 @@ func throughAgent(b *testing.B, open bus.Opener) {
 			begins <- time.Now()
 		}
 	}})
+
 	c := agentd.Config{
 		App:       "app",
 		Scope:     "/vm",
@@ -159,14 +176,17 @@ func throughAgent(b *testing.B, open bus.Opener) {
 		Any:       any,
 		Heartbeat: time.Hour,
 	}
+
 	agentdtest.Run(b, c)
 	manager.Beat("/vm")
 	manager.Send("/vm", agentdtest.Model("/vm"))
 	manager.State("/vm", lifecycle.DeployedStarted)
 	manager.Result(manager.Send("/vm", &message.InstanceRequest{Path: "/vm/page", Status: lifecycle.DeployedStarted}))
+
 	to := message.Importers("app", "Db", false)
 	manager.Publish(to, export(-1))
 	manager.State("/vm/page", lifecycle.DeployedStarted)
+
 	var took []time.Duration
 	for n := 0; b.Loop(); n++ {
 		manager.Forget()
@@ -176,5 +196,6 @@ func throughAgent(b *testing.B, open bus.Opener) {
 		// wait for its status, so that the broker is idle, as for the bare client
 		manager.State("/vm/page", lifecycle.DeployedStarted)
 	}
+
 	report(b, took)
 }

@@ -47,6 +47,7 @@ func serveChild(dir string) {
 			err = b.Close()
 		}
 	}
+
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
@@ -114,6 +115,7 @@ func BenchmarkSideBySide(b *testing.B) {
 					b.ReportMetric(rate[c.name], c.name+"-msg/s")
 					b.ReportMetric(memory[c.name], c.name+"-MiB")
 				}
+
 				b.ReportMetric(rate["embedded"]/rate["rabbitmq"], "x-rabbitmq")
 				b.ReportMetric(memory["embedded"]/memory["rabbitmq"], "x-rabbitmq-memory")
 				b.ReportMetric(0, "ns/op") // the time of both brokers together has no meaning
@@ -129,8 +131,10 @@ const window = 100
 // returns is that of the messages alone.
 func (c contender) move(b *testing.B, n, total int, mode uint8) time.Duration {
 	b.Helper()
+
 	ctx, cancel := context.WithTimeout(b.Context(), 5*time.Minute)
 	defer cancel()
+
 	var ready, work sync.WaitGroup
 	begin := make(chan struct{})
 	problems := make(chan error, n)
@@ -139,23 +143,28 @@ func (c contender) move(b *testing.B, n, total int, mode uint8) time.Duration {
 		if i < total%n {
 			share++
 		}
+
 		ready.Add(1)
+
 		work.Go(func() {
 			if err := c.client(ctx, share, mode, ready.Done, begin); err != nil {
 				problems <- fmt.Errorf("%s, connection %d: %w", c.name, i, err)
 			}
 		})
 	}
+
 	ready.Wait()
 	began := time.Now()
 	close(begin)
 	work.Wait()
 	took := time.Since(began)
+
 	select {
 	case err := <-problems:
 		b.Fatal(err)
 	default:
 	}
+
 	return took
 }
 
@@ -163,6 +172,7 @@ func (c contender) move(b *testing.B, n, total int, mode uint8) time.Duration {
 func (c contender) client(ctx context.Context, share int, mode uint8, ready func(), begin <-chan struct{}) error {
 	var once sync.Once
 	defer once.Do(ready)
+
 	conn, err := amqp.DialConfig("amqp://"+c.address+"/", amqp.Config{
 		SASL: []amqp.Authentication{&amqp.PlainAuth{Username: c.user, Password: c.password}},
 		Dial: amqp.DefaultDial(time.Minute),
@@ -171,32 +181,40 @@ func (c contender) client(ctx context.Context, share int, mode uint8, ready func
 		return err
 	}
 	defer conn.Close()
+
 	out, err := conn.Channel()
 	if err != nil {
 		return err
 	}
+
 	in, err := conn.Channel()
 	if err != nil {
 		return err
 	}
+
 	queue := fmt.Sprintf("bench.%s", conn.LocalAddr())
 	if _, err := out.QueueDeclare(queue, true, false, false, false, nil); err != nil {
 		return err
 	}
 	defer out.QueueDelete(queue, false, false, false)
+
 	if err := in.Qos(window, 0, false); err != nil {
 		return err
 	}
+
 	deliveries, err := in.Consume(queue, "", false, false, false, false, nil)
 	if err != nil {
 		return err
 	}
+
 	if err := out.Confirm(false); err != nil {
 		return err
 	}
+
 	confirms := out.NotifyPublish(make(chan amqp.Confirmation, window))
 	once.Do(ready)
 	<-begin
+
 	return pump(ctx, out, queue, mode, share, confirms, deliveries)
 }
 
@@ -218,42 +236,52 @@ func pump(
 			}
 			sent++
 		}
+
 		select {
 		case c, open := <-confirms:
 			if !open || !c.Ack {
 				return fmt.Errorf("message %d is refused", confirmed+1)
 			}
 			confirmed++
+
 		case d, open := <-deliveries:
 			if !open {
 				return fmt.Errorf("the consumer ended after %d messages", got)
 			}
+
 			if err := d.Ack(false); err != nil {
 				return err
 			}
+
 			got++
+
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
+
 	return nil
 }
 
 // resident is the resident memory of a process in MiB, or 0 if the system does not report it.
 func resident(b *testing.B, pid int) float64 {
 	b.Helper()
+
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return 0
 	}
+
 	_, rest, _ := strings.Cut(string(text), "VmRSS:")
 	fields := strings.Fields(rest)
 	if len(fields) == 0 {
 		return 0
 	}
+
 	kib, err := strconv.Atoi(fields[0])
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	return float64(kib) / 1024
 }

@@ -54,6 +54,7 @@ func benchMessage(domain string) *message.Envelope {
 // ourCarrier is an agent that imports what it exports.
 func ourCarrier(b *testing.B, s bus.Settings, domain string) carrier {
 	b.Helper()
+
 	e := &benchEars{make(chan struct{}, 1), make(chan struct{}, pipeline), make(chan struct{}, pipeline)}
 	c, err := amqp.Open(amqp.Config{Settings: s}, bus.Identity{Domain: domain, App: "shop", Scope: "/a"}, e)
 	if err != nil {
@@ -64,10 +65,12 @@ func ourCarrier(b *testing.B, s bus.Settings, domain string) carrier {
 			b.Error(err)
 		}
 	})
+
 	to := message.Importers("shop", "MySQL", false)
 	<-e.connected
 	c.Bind(to)
 	msg := benchMessage(domain)
+
 	return carrier{func() error { return c.Publish(to, msg) }, e.confirmed, e.delivered}
 }
 
@@ -75,34 +78,41 @@ func ourCarrier(b *testing.B, s bus.Settings, domain string) carrier {
 // acknowledgement for each message.
 func bareCarrier(b *testing.B, s bus.Settings, domain string) carrier {
 	b.Helper()
+
 	conn, err := amqp091.Dial(fmt.Sprintf("amqp://%s:%s@%s/", s.User, s.Password, s.Addresses[0]))
 	if err != nil {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { conn.Close() })
+
 	must := func(err error) {
 		b.Helper()
 		if err != nil {
 			b.Fatal(err)
 		}
 	}
+
 	out, err := conn.Channel()
 	must(err)
+
 	in, err := conn.Channel()
 	must(err)
 	must(out.Confirm(false))
 	must(in.Qos(32, 0, false))
 	must(out.ExchangeDeclare(domain, "topic", true, false, false, false, nil))
+
 	_, err = out.QueueDeclare(domain, true, false, false, false, amqp091.Table{
 		"x-queue-type":             "classic",
 		"x-single-active-consumer": true,
 		"x-max-length-bytes":       int64(64 << 20),
 		"x-overflow":               "reject-publish",
 	})
+
 	must(err)
 	must(out.QueueBind(domain, "import.MySQL", domain, false, nil))
 	deliveries, err := in.Consume(domain, "", false, false, false, false, nil)
 	must(err)
+
 	c := carrier{confirmed: make(chan struct{}, pipeline), delivered: make(chan struct{}, pipeline)}
 	confirms := out.NotifyPublish(make(chan amqp091.Confirmation, 256))
 	go func() {
@@ -110,12 +120,14 @@ func bareCarrier(b *testing.B, s bus.Settings, domain string) carrier {
 			c.confirmed <- struct{}{}
 		}
 	}()
+
 	go func() {
 		for d := range deliveries {
 			c.delivered <- struct{}{}
 			_ = d.Ack(false)
 		}
 	}()
+
 	body, err := message.Encode(benchMessage(domain))
 	must(err)
 	c.publish = func() error {
@@ -129,6 +141,7 @@ func bareCarrier(b *testing.B, s bus.Settings, domain string) carrier {
 			Body:         body,
 		})
 	}
+
 	return c
 }
 
@@ -159,6 +172,7 @@ func BenchmarkBus(b *testing.B) {
 					return err
 				})
 			})
+
 			b.Run(where.name+"/deliver/"+how.name, func(b *testing.B) {
 				c := open(b)
 				each(b, func() error {
@@ -167,6 +181,7 @@ func BenchmarkBus(b *testing.B) {
 					return err
 				})
 			})
+
 			b.Run(where.name+"/stream/"+how.name, func(b *testing.B) { stream(b, open(b)) })
 		}
 	}
@@ -183,6 +198,7 @@ func each(b *testing.B, do func() error) {
 		}
 		took = append(took, time.Since(start))
 	}
+
 	slices.Sort(took)
 	b.ReportMetric(float64(took[len(took)/2].Microseconds()), "p50-µs")
 	b.ReportMetric(float64(took[len(took)*99/100].Microseconds()), "p99-µs")
@@ -202,13 +218,16 @@ func stream(b *testing.B, c carrier) {
 			}
 		}
 	}()
+
 	b.ReportAllocs()
+
 	for b.Loop() {
 		room <- struct{}{}
 		if err := c.publish(); err != nil {
 			b.Fatal(err)
 		}
 	}
+
 	for range window {
 		room <- struct{}{}
 	}

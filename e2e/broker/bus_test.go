@@ -22,6 +22,7 @@ func TestContractOnRabbitMQ(t *testing.T) {
 func TestRabbitMQThatRestartsIsShort(t *testing.T) {
 	settings := rabbittest.Settings(rabbittest.Shared(t))
 	settings.Quorum = true
+
 	f := amqptest.Fixture(settings)
 	f.Restart = func(t *testing.T) { rabbittest.Restart(t) }
 	f.Full = func(t *testing.T) (release func()) { return block(t) }

@@ -34,6 +34,7 @@ func block(t testing.TB) (release func()) {
 			t.Error(err)
 		}
 	}
+
 	limit(1)
 	return sync.OnceFunc(func() { limit(2 << 30) })
 }

@@ -18,10 +18,12 @@ func TestShared(t *testing.T) {
 	if again := rabbittest.Shared(t); again != server {
 		t.Error("each test starts a server")
 	}
+
 	domain := rabbittest.Domain(t)
 	if domain == rabbittest.Domain(t) {
 		t.Error("two tests have one domain")
 	}
+
 	own := "rbc\\." + domain + "\\..*"
 	u := rabbittest.User(t, own, own, own)
 	conn, err := amqp.DialConfig("amqp://"+server.Endpoint().Address+"/", amqp.Config{
@@ -32,6 +34,7 @@ func TestShared(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	for queue, want := range map[string]int{
 		"rbc." + domain + ".q.manager": 0,
 		"rbc.other.q.manager":          amqp.AccessRefused,
@@ -40,6 +43,7 @@ func TestShared(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		_, err = ch.QueueDeclare(queue, true, false, false, false, nil)
 		var refused *amqp.Error
 		errors.As(err, &refused)

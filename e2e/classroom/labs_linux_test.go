@@ -65,11 +65,13 @@ func must(t *testing.T, err error) {
 
 func together(t *testing.T, students []*student, do func(*student) error) {
 	t.Helper()
+
 	errs := make([]error, len(students))
 	var all sync.WaitGroup
 	for i, s := range students {
 		all.Go(func() { errs[i] = do(s) })
 	}
+
 	all.Wait()
 	must(t, errors.Join(errs...))
 }
@@ -78,12 +80,14 @@ func together(t *testing.T, students []*student, do func(*student) error) {
 func seat(t *testing.T, users ...uint32) (students []*student) {
 	e2e.Root.Require(t)
 	e2e.StandIns.Require(t)
+
 	engine := e2e.Docker.Require(t)
 	var socket syscall.Stat_t
 	must(t, syscall.Stat(strings.TrimPrefix(engine, "unix://"), &socket))
 	dir, err := os.MkdirTemp("/tmp", "room") // others may not enter the folder of a test, or the repository
 	must(t, errors.Join(err, os.Chmod(dir, 0o755)))
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
+
 	must(t, exec.Command("install", e2e.Program(t, "roboconf"), e2e.Program(t, "roboconf-agent"), dir).Run())
 	port, err := clitest.FreePort()
 	must(t, err)
@@ -99,10 +103,12 @@ func seat(t *testing.T, users ...uint32) (students []*student) {
 		}))
 		students = append(students, s)
 	}
+
 	t.Cleanup(func() {
 		testenv.KeepLogs(t, dir)
 		together(t, students, (*student).leave)
 	})
+
 	return students
 }
 
@@ -112,6 +118,7 @@ var published = regexp.MustCompile(`http://127\.0\.0\.1:\d+`)
 func (s *student) run(commands ...string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*wait.Limit)
 	defer cancel()
+
 	for _, line := range commands {
 		cmd := exec.CommandContext(ctx, s.program, strings.Fields(line)...)
 		cmd.Dir = s.home + "/guests"
@@ -119,14 +126,17 @@ func (s *student) run(commands ...string) error {
 		cmd.Env = []string{
 			"HOME=" + s.home, "PATH=" + os.Getenv("PATH"), "DOCKER_HOST=" + s.engine, "AWS_EC2_METADATA_DISABLED=true",
 		}
+
 		out, err := cmd.CombinedOutput()
 		if err != nil {
 			return fmt.Errorf("%s: %s: %w\n%s", s.name, line, err, out)
 		}
+
 		if address := published.Find(out); address != nil {
 			s.addresses = append(s.addresses, string(address))
 		}
 	}
+
 	return nil
 }
 
@@ -139,15 +149,18 @@ func (s *student) visit() error {
 	if len(s.addresses) != 2 || s.addresses[0] == s.addresses[1] {
 		return fmt.Errorf("%s has the addresses %q", s.name, s.addresses)
 	}
+
 	for _, address := range s.addresses {
 		answer, err := (&http.Client{Timeout: wait.Limit}).Get(address)
 		if err != nil {
 			return err
 		}
+
 		page, err := io.ReadAll(answer.Body)
 		if err := errors.Join(err, answer.Body.Close()); err != nil || string(page) != s.name {
 			return fmt.Errorf("%s reads %q at %s: %v", s.name, page, address, err)
 		}
 	}
+
 	return nil
 }

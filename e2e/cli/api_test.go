@@ -25,25 +25,31 @@ var (
 // The commands of the page run as typed, in one shell, and print what it shows.
 func TestAPIPage(t *testing.T) {
 	parallel(t, busy)
+
 	e2e.Curl.Require(t)
+
 	page, err := os.ReadFile(testenv.Path(t, "docs/reference/api.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	examples := example.FindAllStringSubmatch(string(page), -1)
 	if len(examples) == 0 ||
 		2*len(examples)+2*strings.Count(string(page), "```json") != strings.Count(string(page), "```") {
 		t.Fatalf("not all blocks of the page are among its %d examples", len(examples))
 	}
+
 	const separator = "end-of-example"
 	var script strings.Builder
 	for _, e := range examples {
 		script.WriteString(e[1] + "echo " + separator + "\n")
 	}
+
 	u := newUser(t)
 	shell := exec.CommandContext(t.Context(), "sh", "-ec", script.String())
 	shell.Dir = t.TempDir()
 	shell.Env = append(append(os.Environ(), u.env...), "LC_ALL=C.UTF-8", "PATH="+pathWith(t, "roboconf"))
+
 	printed := strings.Split(succeeds(t, separator, shell), separator)
 	for n, e := range examples {
 		for _, want := range shown.FindAllString(e[2], -1) {
@@ -51,10 +57,12 @@ func TestAPIPage(t *testing.T) {
 				t.Errorf("%s is missing in the output of\n%s\n%s", want, e[1], printed[n])
 			}
 		}
+
 		if !strings.Contains(e[2], `"error"`) && strings.Contains(printed[n], `{"error":`) {
 			t.Errorf("%s\nprints %s", e[1], printed[n])
 		}
 	}
+
 	wait.Until(t, "the end of the deployment", func() error {
 		if left, _ := clitest.Host(u.root).List(); len(left) > 0 {
 			return os.ErrExist

@@ -91,6 +91,7 @@ func (p *staging) underLoad(t *testing.T, do func()) {
 	var sent atomic.Int32
 	defer clients.Wait()
 	defer ended.Store(true)
+
 	for range 2 {
 		clients.Go(func() {
 			for !ended.Load() {
@@ -104,6 +105,7 @@ func (p *staging) underLoad(t *testing.T, do func()) {
 			}
 		})
 	}
+
 	wait.True(t, "the load", func() bool { return sent.Load() >= 2 })
 	do()
 }

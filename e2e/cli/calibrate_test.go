@@ -43,41 +43,50 @@ func (at trial) run(t testing.TB, args ...string) string {
 // events returns what happened since the last up.
 func (at trial) events(t testing.TB) []calibrate.Event {
 	t.Helper()
+
 	f, _ := at.managed(t, at.dir)
 	events, err := history.Events(t.Context(), clitest.Client(t, f))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return events
 }
 
 // calibrated returns the application and the profile that calibrate has written.
 func (at trial) calibrated(t testing.TB) (*model.Application, *profile.Profile) {
 	t.Helper()
+
 	text, err := os.ReadFile(filepath.Join(at.dir, ".roboconf", "profile"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p, err := profile.Parse("profile", string(text))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return load.Dir(os.DirFS(at.dir), load.Options{}, nil).App, p
 }
 
 // simulated returns what happens in roboconf sim.
 func (at trial) simulated(t testing.TB) []calibrate.Event {
 	t.Helper()
+
 	file := filepath.Join(t.TempDir(), "sim.trace")
 	at.run(t, "sim", "--seed", "1", "--trace", file)
+
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	read, err := trace.Read(bytes.NewReader(text))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return calibrate.Simulated(read)
 }
 
@@ -94,9 +103,11 @@ func moves(events []calibrate.Event) (list []string) {
 // What ran in containers makes a profile; the simulation that uses it goes through the same states in the same order.
 func TestCalibrateWithContainers(t *testing.T) {
 	parallel(t, busy)
+
 	at := newTrial(t, "hello")
 	at.run(t, "up", "--until", "started")
 	t.Log(at.run(t, "calibrate"))
+
 	app, measured := at.calibrated(t)
 	events := at.events(t)
 	for _, l := range calibrate.Learn(events) {
@@ -104,15 +115,19 @@ func TestCalibrateWithContainers(t *testing.T) {
 			t.Errorf("%s %s: measured %s..%s, the simulation uses %s", l.Subject, l.What, l.Min, l.Max, r.Span())
 		}
 	}
+
 	simulated := at.simulated(t)
 	got, _ := calibrate.Started(simulated)
+
 	want, _ := calibrate.Started(calibrate.Simulated(simulator.Run(app, simulator.Options{
 		Profile: measured,
 		Seed:    1,
 	}).Trace))
+
 	if (got - want).Abs() > time.Millisecond { // a trace has milliseconds
 		t.Errorf("the simulation takes %s, but %s with the profile", got, want)
 	}
+
 	real := moves(events)
 	pretended := moves(simulated)
 	if len(real) == 0 || !slices.Equal(real, pretended) {
@@ -128,6 +143,7 @@ func BenchmarkPrediction(b *testing.B) {
 			at := newTrial(b, name)
 			at.run(b, "up", "--until", "started") // the first run fills caches
 			at.run(b, "down")
+
 			var ratios []float64
 			var last time.Duration
 			for b.Loop() {
@@ -136,14 +152,17 @@ func BenchmarkPrediction(b *testing.B) {
 				at.run(b, "down")
 				said, starts := calibrate.Predict(at.calibrated(b))
 				at.run(b, "up", "--until", "started")
+
 				took, started := calibrate.Started(at.events(b))
 				at.run(b, "down")
 				if !starts || !started {
 					b.Fatal("not everything was started")
 				}
+
 				ratios = append(ratios, said.Seconds()/took.Seconds())
 				last = took
 			}
+
 			slices.Sort(ratios)
 			b.ReportMetric(ratios[len(ratios)/2], "simulated/real")
 			b.ReportMetric(ratios[0], "least")

@@ -44,13 +44,16 @@ type amazon struct {
 
 func newAmazon(t *testing.T) *amazon {
 	t.Helper()
+
 	const noMetadata = "AWS_EC2_METADATA_DISABLED=true"
 	a := &amazon{machines: t.TempDir(), dir: filepath.Join(t.TempDir(), "shop")}
 	t.Cleanup(func() { testenv.KeepLogs(t, a.machines) })
+
 	copyPrograms(t, a.machines, "roboconf")
 	elftest.Write(t, filepath.Join(a.machines, "roboconf-agent"), runtime.GOARCH) // the machines have their agent
 	fake := exec.Command(e2e.Program(t, "ec2fake"), "-machine", cloudMachine)
 	fake.Env = append(os.Environ(), "MACHINES="+a.machines, "XDG_STATE_HOME="+t.TempDir(), noMetadata)
+
 	in, wrongIn := fake.StdinPipe()
 	out, wrongOut := fake.StdoutPipe()
 	if err := errors.Join(wrongIn, wrongOut, fake.Start()); err != nil {
@@ -60,12 +63,14 @@ func newAmazon(t *testing.T) *amazon {
 		_ = in.Close() // it ends its machines, then itself
 		_ = fake.Wait()
 	})
+
 	line, wrongLine := bufio.NewReader(out).ReadString('\n')
 	free, wrongPort := freeport.Listen("127.0.0.1")
 	if err := errors.Join(wrongLine, wrongPort); err != nil {
 		t.Fatal(err)
 	}
 	defer free.Close()
+
 	a.service = strings.TrimSpace(line)
 	a.user = newUser(t) // after the fake, because its cleanup needs that
 	a.program = filepath.Join(a.machines, "roboconf")
@@ -75,6 +80,7 @@ func newAmazon(t *testing.T) *amazon {
 	clitest.Write(t, filepath.Join(a.dir, ".roboconf", "environments", "cloud.properties"),
 		fmt.Sprintf("target = amazon\nmanager.address = %s\n", free.Addr()))
 	a.target(t, "ami-00000000000000001", "t3.small")
+
 	return a
 }
 
@@ -89,24 +95,29 @@ func (a *amazon) target(t *testing.T, image, size string) {
 // instances returns the ids of those that are not terminated.
 func (a *amazon) instances(t *testing.T) (ids []string) {
 	t.Helper()
+
 	answer, err := http.Get(a.service + "/accounts/AKIASHOP")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer answer.Body.Close()
+
 	var account struct{ Instances []struct{ InstanceID string } }
 	if err := json.NewDecoder(answer.Body).Decode(&account); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, i := range account.Instances {
 		ids = append(ids, i.InstanceID)
 	}
+
 	return ids
 }
 
 // pushKilled pushes, and kills the manager while a machine is pending.
 func (a *amazon) pushKilled(t *testing.T) {
 	t.Helper()
+
 	push := a.start(t, "push", "--yes", "--to", "cloud", a.dir)
 	push.Until(t, 0, "a pending machine", func() error {
 		if len(a.instances(t)) == 0 {
@@ -114,8 +125,10 @@ func (a *amazon) pushKilled(t *testing.T) {
 		}
 		return nil
 	})
+
 	a.killManagerOf(t, deployment.In(a.dir, "cloud"))
 	clitest.Write(t, filepath.Join(a.machines, "boot"), "")
+
 	said, err := push.result(t)
 	if err != nil || !strings.Contains(said, "starting it again") || !strings.Contains(said, "4 of 4 started") {
 		t.Fatalf("%v\n%s", err, said)
@@ -125,21 +138,25 @@ func (a *amazon) pushKilled(t *testing.T) {
 // A plan above the budget ends with 1, does not say how to apply it, and is not offered.
 func TestAPlanAboveTheBudgetIsRefused(t *testing.T) {
 	parallel(t, busy)
+
 	a := newAmazon(t)
 	own := filepath.Join(a.dir, ".roboconf")
 	clitest.Write(t, filepath.Join(own, "prices", "iaas-ec2.properties"),
 		"date = 2026-12-01\ncurrency = EUR\nmachine.t3.small = 0.0228\n")
+
 	file := filepath.Join(own, "environments", "cloud.properties")
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	clitest.Write(t, file, string(text)+"budget = 10\n")
 	said, err := a.try(t, "plan", "--to", "cloud", a.dir)
 	if exitCode(err) != exitProblems || !strings.Contains(said, "of a budget of 10.00") ||
 		strings.Contains(said, "--apply") {
 		t.Errorf("plan: %v\n%s", err, said)
 	}
+
 	said = a.typed(t, a.dir, a.program+" push --to cloud; test $? = 2", "y")
 	if strings.Contains(said, "Do this in cloud?") || len(a.instances(t)) > 0 {
 		t.Errorf("push offers the plan:\n%s", said)

@@ -99,22 +99,28 @@ func body(r *http.Response, err error) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	defer r.Body.Close()
+
 	text, err := io.ReadAll(r.Body)
 	if err == nil && r.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%s: %.300s", r.Status, text)
 	}
+
 	return string(text), err
 }
 
 // get returns a page, which must be served at the first request.
 func (s adminSite) get(path string) string {
 	s.t.Helper()
+
 	testenv.NoRetry(s.t)
+
 	page, err := body(s.client.Get(s.url(path)))
 	if err != nil {
 		s.t.Fatalf("the page %s: %v", path, err)
 	}
+
 	return page
 }
 
@@ -122,10 +128,12 @@ var csrfToken = regexp.MustCompile(`name="csrfmiddlewaretoken" value="(\w+)"`)
 
 func (s adminSite) submit(path string, form url.Values, want string) {
 	s.t.Helper()
+
 	token := csrfToken.FindStringSubmatch(s.get(path))
 	if token == nil {
 		s.t.Fatalf("the page %s has no form", path)
 	}
+
 	form.Set("csrfmiddlewaretoken", token[1])
 	if page, err := body(s.client.PostForm(s.url(path), form)); err != nil || !strings.Contains(page, want) {
 		s.t.Fatalf("submit %s: %v, want %q:\n%s", path, err, want, page)

@@ -44,6 +44,7 @@ func startEngineHost(t *testing.T, image string) engineHost {
 		"--cap-add=SYS_PTRACE", "--security-opt=seccomp=unconfined", "--security-opt=apparmor=unconfined",
 		"-v", "/var/lib/docker", "-v", dir+":/socket", image, "sh", "-c", bootLaptop))
 	t.Cleanup(func() { _ = exec.Command("docker", "rm", "-fv", l.id).Run() })
+
 	wait.Until(t, "the engine of the laptop", func() error { return l.shell("root", "/", "docker version").Run() })
 	return l
 }
@@ -51,12 +52,14 @@ func startEngineHost(t *testing.T, image string) engineHost {
 // mustPrint returns the output of a command that succeeds and prints some texts.
 func mustPrint(t *testing.T, cmd *exec.Cmd, texts ...string) string {
 	t.Helper()
+
 	said, err := cmd.CombinedOutput()
 	t.Logf("%s\n%s", cmd.Args[len(cmd.Args)-1], said)
 	if err != nil ||
 		slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(string(said), text) }) {
 		t.Fatalf("%v; want %q", err, texts)
 	}
+
 	return strings.TrimSpace(string(said))
 }
 

@@ -14,7 +14,9 @@ import (
 // An up is killed, whatever it is at. A down from another folder takes all of it away, a second one finds nothing.
 func TestDownAfterAKilledUp(t *testing.T) {
 	t.Parallel()
+
 	e2e.Docker.Require(t)
+
 	for name, when := range map[string]string{
 		"before the network":      "",
 		"while machines are made": "/app1 not deployed -> deploying",
@@ -22,12 +24,14 @@ func TestDownAfterAKilledUp(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			parallel(t, busy)
+
 			dir := lampOnAnyPort(t)
 			u := newUser(t)
 			f := u.killUp(t, dir, when)
 			for _, want := range []string{"its machines are removed", "nothing to undeploy"} {
 				t.Log(u.roboconfIn(t, t.TempDir(), want, "down", "Lamp"))
 			}
+
 			u.nothingLeft(t, f.Domain)
 		})
 	}
@@ -36,6 +40,7 @@ func TestDownAfterAKilledUp(t *testing.T) {
 // killUp starts an application, and kills that when it prints something: "" as soon as its folder is there.
 func (u *user) killUp(t *testing.T, dir, when string) deployment.Record {
 	t.Helper()
+
 	up := u.start(t, "up", "--machines", "containers", dir)
 	var list []deployment.Record
 	up.Until(t, 0, "the folder of the deployment", func() error {
@@ -45,9 +50,11 @@ func (u *user) killUp(t *testing.T, dir, when string) deployment.Record {
 		}
 		return nil
 	})
+
 	if when != "" {
 		up.Containing(t, 0, when)
 	}
+
 	up.kill()
 	_, _ = up.result(t) // it says that it was killed
 	return list[0]

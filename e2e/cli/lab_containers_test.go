@@ -35,9 +35,11 @@ func sitAtContainers(t *testing.T) *driver {
 // frame keeps a picture of the screen, when pictures are wanted.
 func (p *driver) frame(name string) {
 	p.t.Helper()
+
 	if *pictures == "" {
 		return
 	}
+
 	if err := tuitest.PNG(p.Grid(), tuitest.Dark, filepath.Join(*pictures, name+".png")); err != nil {
 		p.t.Fatal(err)
 	}
@@ -77,6 +79,7 @@ func (p *driver) readsLogs() {
 		p.Keys("esc")
 		p.Miss("Logs of")
 	}
+
 	p.frame("lab")
 }
 

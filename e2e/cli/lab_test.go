@@ -52,14 +52,17 @@ func sit(t *testing.T) *driver {
 
 func sitOn(t *testing.T, on deployment.Options) *driver {
 	t.Helper()
+
 	dir := lampOnAnyPort(t)
 	group := &workspace.Group{}
 	ws, err := group.Add(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p := &driver{t: t, on: on, user: newUser(t)}
 	t.Cleanup(p.leave)
+
 	p.Driver = tuitest.New(t, 120, 40, func(d *tuitest.Driver) tuitest.Terminal {
 		return tui.New(tui.Config{
 			Workspace: ws, Group: group, Now: d.Now, After: d.After,
@@ -67,6 +70,7 @@ func sitOn(t *testing.T, on deployment.Options) *driver {
 			Labs:          []tui.Lab{{Name: "real", Key: "l", Title: "Lab", Open: p.open}},
 		})
 	})
+
 	return p
 }
 
@@ -78,17 +82,21 @@ func (p *driver) open(ctx context.Context, dir string, progress func(i18n.Text))
 	o.Durations = player.Durations
 	o.Platforms = clitest.Host(o.Root).Platforms
 	g := &server.Gateway{Program: server.Program{Version: "test", Options: o}, Reference: dir}
+
 	in := lab.Deployment{Shell: []string{"roboconf", "shell", "--site", dir}}
 	in.Manager = api.ManagerRequest{
 		Choices:  api.Choices{Domain: o.Domain, Machines: o.Machines, Recipes: o.Recipes},
 		Attached: true, Broker: string(o.Broker), Beat: o.Beat, Grace: o.Grace,
 	}
+
 	in.Client, in.Disconnect = g.Connect()
+
 	var err error
 	p.run, err = lab.Open(ctx, in, progress)
 	if err != nil {
 		return nil, err
 	}
+
 	f, st, err := o.Host().FindManager(ctx, "", dir)
 	p.events = follow(p.t, f, st.Revision)
 	return p.run, err
@@ -119,12 +127,14 @@ func (p *driver) shows(texts ...string) func() error {
 			p.Send(tui.News{Lab: p.run, Over: !open})
 		default:
 		}
+
 		screen := p.Screen()
 		for _, text := range texts {
 			if !strings.Contains(screen, text) {
 				return fmt.Errorf("%q is not on the screen\n%s", text, screen)
 			}
 		}
+
 		return nil
 	}
 }
@@ -237,22 +247,27 @@ func TestLeftAndTakenDownFromElsewhere(t *testing.T) {
 // The terminal shows the deployment of a released manager, and sends it an operation that has no words.
 func TestLabOfAReleasedManager(t *testing.T) {
 	parallel(t, busy)
+
 	u := newUser(t)
 	dir := u.released(t).upShop(t)
 	pid := u.managerPid(t, dir)
 	o := deployment.Options{Root: u.root, Platforms: clitest.Host(u.root).Platforms}
 	in := lab.Deployment{Manager: api.ManagerRequest{Keep: true, Known: true}}
 	in.Client, in.Disconnect = (&server.Gateway{Program: server.Program{Options: o}, Reference: dir}).Connect()
+
 	run, err := lab.Open(clitest.Context(t), in, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer run.Wait()
 	defer run.Leave()(t.Context(), nil)
+
 	if v := run.View(); len(v.Statuses) != 6 || v.App.Graph.Component("Web") == nil || v.Len == 0 {
 		t.Fatalf("the first view lacks states, model or history: %+v", v)
 	}
+
 	run.Do(manager.RunCommand{Command: "grow", By: "ada"})
+
 	wait.Until(t, "the new instance, its event, output and facts", func() error {
 		v := run.View()
 		if _, added := v.Status("/spare"); added && v.Reasons["/spare"] != "" && v.Printed > 0 && len(v.Machines) == 3 {
@@ -260,6 +275,7 @@ func TestLabOfAReleasedManager(t *testing.T) {
 		}
 		return fmt.Errorf("last entry %v; %d lines; machines %v", v.Trace.At(v.Len-1), v.Printed, v.Machines)
 	})
+
 	if st, err := in.Client.Status(t.Context()); err != nil || st.Pid != pid {
 		t.Errorf("the manager was process %d, and is %d: %v", pid, st.Pid, err)
 	}

@@ -25,21 +25,25 @@ const laptopBase = "debian:trixie-slim"
 // newEngineHost starts a host with Debian 13 and its Docker.
 func newEngineHost(t *testing.T) engineHost {
 	e2e.Docker.Require(t)
+
 	e, err := docker.Connect(t.Context(), docker.HostDiscovery(), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer e.Close()
+
 	for _, name := range []string{laptopBase, tutorialBase} {
 		if there, _ := e.Has(t.Context(), name); !there {
 			testenv.Missing(t, "stand-ins", fmt.Errorf("the engine lacks %s: make stand-ins IMAGES=%[1]s", name))
 		}
 	}
+
 	packages := []string{"ca-certificates", "curl", "docker-buildx", "docker-cli", "docker.io", "ufw"}
 	image, err := e.Prepare(t.Context(), docker.MachineImage(laptopBase, packages), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return startEngineHost(t, image)
 }
 
@@ -65,9 +69,11 @@ own=$(mktemp -d -p %[1]s)/roboconf
 ln %[2]s/roboconf "$own"; exec 7<"$own"; rm "$own"; ln %[1]s/bin/* "${own%%/*}"
 exec /proc/self/fd/7 "$@"
 `, dir, linux))
+
 	if err := errors.Join(os.MkdirAll(linux, 0o700), os.Chmod(filepath.Join(dir, "bin/roboconf"), 0o700)); err != nil {
 		t.Fatal(err)
 	}
+
 	copyPrograms(t, linux, "roboconf", "roboconf-agent")
 	return filepath.Join(dir, "bin")
 }
@@ -79,6 +85,7 @@ func TestEngineInAVirtualMachine(t *testing.T) {
 	u := newUser(t)
 	l.loadTutorial(t)
 	u.env = append(u.env, "DOCKER_HOST="+l.socket)
+
 	in := func(t *testing.T, dir string) func(string) *exec.Cmd {
 		return func(line string) *exec.Cmd {
 			if strings.HasPrefix(line, "curl ") { // a real one forwards published ports to its host
@@ -87,11 +94,13 @@ func TestEngineInAVirtualMachine(t *testing.T) {
 			return u.shell(t, dir, "PATH="+bin+":$PATH; "+line)
 		}
 	}
+
 	t.Run("tutorial", func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "notes")
 		typeTutorial(t, savePage(t, "start/tutorial.md", dir), in(t, dir))
 		mustPrint(t, in(t, dir)("roboconf doctor"), "beside the machines", runtime.GOARCH+"/roboconf-agent ran in")
 	})
+
 	t.Run("mounts", func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "site")
 		shell := in(t, dir)
@@ -103,6 +112,7 @@ func TestEngineInAVirtualMachine(t *testing.T) {
     ports: ["8001:8000"]
     volumes: ["./public:/srv", "./data:/srv/data"]
 `)
+
 		mustPrint(t, shell("mkdir public; echo one | tee public/page public/old; roboconf init"))
 		mustPrint(t, shell("roboconf up --until started"), "Web gets a copy", "the volume project-data")
 		mustPrint(t, shell("echo two >public/page; rm public/old; roboconf up --until started"))
@@ -110,6 +120,7 @@ func TestEngineInAVirtualMachine(t *testing.T) {
 		mustPrint(t, shell("curl -s localhost:8001/old"), "404")
 		mustPrint(t, shell("roboconf down --volumes"))
 	})
+
 	mustPrint(t,
 		l.shell("root", "/", `! { docker ps -aq; docker volume ls -q; docker images -q roboconf/probe; } | grep .`))
 }
@@ -119,10 +130,12 @@ func TestTutorialBehindAFirewallWithoutRoot(t *testing.T) {
 	l := newEngineHost(t)
 	dir := filepath.Join(t.TempDir(), "notes")
 	l.loadTutorial(t)
+
 	blocks := savePage(t, "start/tutorial.md", dir)
 	l.installPrograms(t)
 	l.copyIn(t, dir, "/etc/skel")
 	mustPrint(t, l.shell("root", "/", "useradd --create-home --groups docker ann; cat /etc/os-release"), "trixie")
+
 	ann := func(line string) *exec.Cmd { return l.shell("ann", home, line) }
 	mustPrint(t, ann("roboconf doctor"), "a container reaches this host")
 	mustPrint(t, l.shell("root", "/", "ufw --force enable; ufw status verbose"), "deny (incoming)")

@@ -33,28 +33,34 @@ exit $code;
 // it checks the same steps, states and exit codes as with the usual program.
 func TestNoDecisionDependsOnWording(t *testing.T) {
 	t.Parallel()
+
 	program := e2e.Program(t, "nonsense/roboconf")
 	dir := t.TempDir()
 	if out, _ := exec.Command(program, "sim", filepath.Join(dir,
 		"missing")).CombinedOutput(); !strings.ContainsRune(string(out), 0x2800+'e') {
 		t.Fatalf("the program speaks English: %s", out)
 	}
+
 	if err := os.WriteFile(filepath.Join(dir, "roboconf"), []byte(restoring), 0o755); err != nil {
 		t.Fatal(err)
 	}
+
 	params := clitest.Scripts(t, "", func(e *testscript.Env) error {
 		occupy(e.T().(testing.TB), busy)
 		e.Setenv("NONSENSE", program)
 		e.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 		return nil
 	})
+
 	params.UpdateScripts = false
 	params.Cmds["require"] = require
+
 	for _, story := range []string{
 		"back", "rollout", "rollout_gates", "push_plans", "run_failure", "incident", "why_deployed",
 		"push", "up_ends", "environment",
 	} {
 		params.Files = append(params.Files, filepath.Join("testdata", "script", story+".txtar"))
 	}
+
 	testscript.Run(t, params)
 }

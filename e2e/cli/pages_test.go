@@ -20,17 +20,21 @@ import (
 // savePage saves the files of a page of the manual in a folder, and returns its blocks of commands.
 func savePage(t *testing.T, name, dir string) (blocks []string) {
 	t.Helper()
+
 	page, err := os.ReadFile(testenv.Path(t, "docs", name))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, file := range regexp.MustCompile("(?s)\n`([^`\n]+)` ?:\n\n```\\w*\n(.*?)```").
 		FindAllStringSubmatch(string(page), -1) {
 		clitest.Write(t, filepath.Join(dir, file[1]), file[2])
 	}
+
 	for _, block := range regexp.MustCompile("(?s)```console\n(.*?)\n```").FindAllStringSubmatch(string(page), -1) {
 		blocks = append(blocks, block[1])
 	}
+
 	return blocks
 }
 
@@ -41,6 +45,7 @@ func (u *user) shell(t *testing.T, dir, line string) *exec.Cmd {
 	shell.env = append([]string{"PATH=" + pathWith(t, "roboconf")}, u.env...)
 	cmd := shell.command(t, "-c", line)
 	cmd.Dir = dir
+
 	return cmd
 }
 
@@ -63,6 +68,7 @@ func onFreePort(t *testing.T, file, published string) int {
 		t.Fatal(err)
 	}
 	defer free.Close()
+
 	port := free.Addr().(*net.TCPAddr).Port
 	replaceIn(t, file, published, fmt.Sprintf(" %d:", port))
 	return port
@@ -70,10 +76,12 @@ func onFreePort(t *testing.T, file, published string) int {
 
 func replaceIn(t *testing.T, file, pattern, with string) {
 	t.Helper()
+
 	text, err := os.ReadFile(file)
 	re := regexp.MustCompile(pattern)
 	if err != nil || !re.Match(text) {
 		t.Fatalf("%s has no %s: %v", file, pattern, err)
 	}
+
 	clitest.Write(t, file, re.ReplaceAllString(string(text), with))
 }

@@ -93,10 +93,12 @@ func BenchmarkLampUp(b *testing.B) {
 	u := newUser(b)
 	dir := lampOnAnyPort(b)
 	c := composedLamp(b, dir)
+
 	both := func(front string) {
 		awaitPage(b, front+":80", "/app1/")
 		awaitPage(b, front+":80", "/app2/")
 	}
+
 	var ours, compose []time.Duration
 	for b.Loop() {
 		ours = append(ours, timed(func() {
@@ -106,13 +108,17 @@ func BenchmarkLampUp(b *testing.B) {
 				return i.Path == "/front"
 			})].Address)
 		}))
+
 		u.roboconf(b, "", "down", dir)
+
 		compose = append(compose, timed(func() {
 			c.run(b, "up", "--detach")
 			both(c.address(b, "front"))
 		}))
+
 		c.run(b, "down", "--timeout", "0")
 	}
+
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(median(ours), "s")
 	b.ReportMetric(median(ours)/median(compose), "ours/compose")
@@ -124,8 +130,10 @@ func composedLamp(b *testing.B, lamp string) *compose {
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	text := read(b, "testdata", "peers", "lamp.yml")
 	c := newCompose(b, strings.NewReplacer("IMAGE", docker.MachineImage("", packages).Tag, "LAMP", lamp).Replace(text))
+
 	values := strings.NewReplacer(
 		"{{#GuestBook}}\n\tserver {{cleanPath}} {{ip}}:{{port}} weight {{weight}}{{^weight}}100{{/weight}}\n{{/GuestBook}}",
 		"\tserver app1 app1:8080\n\tserver app2 app2:8080",
@@ -134,6 +142,7 @@ func composedLamp(b *testing.B, lamp string) *compose {
 		"{{MySQL.database}}", "guestbook", "{{MySQL.user}}", "guestbook",
 		"{{ANCESTOR_Tomcat_base}}-{{ROBOCONF_DOMAIN}}", "/tomcat", "{{ROBOCONF_INSTANCE_PATH}}", "/${HOSTNAME}/",
 	)
+
 	for component, name := range map[string]string{
 		"HAProxy":   "haproxy.cfg",
 		"MySQL":     "guestbook.sql",
@@ -142,6 +151,7 @@ func composedLamp(b *testing.B, lamp string) *compose {
 		clitest.Write(b, filepath.Join(c.dir, name),
 			values.Replace(read(b, lamp, "graph", component, "templates", name)))
 	}
+
 	return c
 }
 
@@ -155,38 +165,46 @@ func BenchmarkChangedFile(b *testing.B) {
 	clitest.Write(b, filepath.Join(p.dir, ".roboconf", "targets", "all.properties"), p.targetText(n))
 	clitest.Write(b, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = all\n")
 	app := filepath.Join(p.dir, "graph", "Server", "files", "app.py")
+
 	push := func() { // with its plan, the rehearsal and the question
 		cmd := p.command(b, "push", "--restart", "--to", "staging", p.dir)
 		cmd.Stdin = terminalWith(b, "staging\n")
 		succeeds(b, "20 of 20 started", cmd)
 	}
+
 	control := b.TempDir()
 	play := func(tag string) {
 		cmd := exec.CommandContext(b.Context(), ansible, "--inventory",
 			strings.Join(hosts.Addresses, ",")+",", "--tags", tag,
 			"--user", "root", "--private-key", hosts.Key, "--extra-vars",
 			"app="+app, filepath.Join("testdata", "peers", "playbook.yml"))
+
 		// Its fastest settings: connections stay open from one run to the next, and modules are not copied first.
 		cmd.Env = append(os.Environ(), "ANSIBLE_PIPELINING=true",
 			"ANSIBLE_SSH_CONTROL_PATH_DIR="+control, "ANSIBLE_HOME="+control,
 			"ANSIBLE_HOST_KEY_CHECKING=false",
 			"ANSIBLE_SSH_COMMON_ARGS=-o UserKnownHostsFile=/dev/null", "LC_ALL=C.UTF-8")
+
 		succeeds(b, "PLAY RECAP", cmd)
 	}
+
 	p.roboconf(b, "20 of 20 started", "push", "--yes", "--to", "staging", p.dir)
 	play("unit")
 	play("change")
+
 	var ours, theirs []time.Duration
 	for edition := 0; b.Loop(); edition++ {
 		word := fmt.Sprint("edition ", edition)
 		clitest.Write(b, app, pythonServer(word))
 		ours = append(ours, timed(push))
 		theirs = append(theirs, timed(func() { play("change") }))
+
 		for _, address := range hosts.Addresses {
 			awaitPage(b, address+":8000", word)
 			awaitPage(b, address+":8001", word)
 		}
 	}
+
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(median(ours), "s")
 	b.ReportMetric(median(theirs)/median(ours), "ansible/ours")
@@ -202,9 +220,11 @@ func pythonApp(b *testing.B, n int) string {
 	clitest.Write(b, filepath.Join(dir, "graph", "Server", "files", "app.py"), pythonServer("first"))
 	deploymenttest.Edit(b, filepath.Join(dir, "instances", "model.instances"),
 		"name: vm;", fmt.Sprintf("name: vm;\n\tcount: %d;", n))
+
 	if err := os.Remove(filepath.Join(dir, "descriptor", "application.rollout")); err != nil {
 		b.Fatal(err)
 	}
+
 	return dir
 }
 
@@ -225,9 +245,11 @@ socketserver.TCPServer(("", int(sys.argv[1])), Page).serve_forever()
 // awaitPage asks for a page until it has a word. It is measured, so it asks more often than package wait would.
 func awaitPage(b *testing.B, address, word string) {
 	b.Helper()
+
 	web := &http.Client{Timeout: wait.Limit, Transport: &http.Transport{DisableKeepAlives: true}}
 	ctx, cancel := context.WithTimeout(b.Context(), wait.Limit)
 	defer cancel()
+
 	var page []byte
 	var err error
 	served := daemon.Until(ctx, func() bool {

@@ -43,15 +43,18 @@ func smallLamp(t *testing.T) string {
 
 func newLaptop(t *testing.T, dir string) *laptop {
 	t.Helper()
+
 	packages, err := hosttest.SamplePackages("lamp")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	l := &laptop{dir: dir}
 	l.cloud, _ = hosttest.NewCloud(t, packages...)
 	l.account = ec2test.Start(t, l.cloud)
 	l.user = newUser(t) // after the fake, because its cleanup needs that
 	l.env = append(l.env, l.account.Login(t, t.TempDir())...)
+
 	return l
 }
 
@@ -65,11 +68,13 @@ func (l *laptop) change(t *testing.T, file, old, line string) {
 // edit replaces a line of a file of the environment.
 func (l *laptop) edit(t *testing.T, file, old, line string) {
 	t.Helper()
+
 	path := filepath.Join(l.dir, ".roboconf", file, "staging.properties")
 	text, err := os.ReadFile(path)
 	if err != nil || !strings.Contains(string(text), "\n"+old+"\n") {
 		t.Fatalf("%s lacks %q: %v\n%s", file, old, err, text)
 	}
+
 	clitest.Write(t, path, strings.Replace(string(text), "\n"+old+"\n", "\n"+line+"\n", 1))
 }
 
@@ -90,19 +95,23 @@ func (l *laptop) page() error {
 		return err
 	}
 	defer answer.Body.Close()
+
 	if answer.StatusCode != http.StatusOK {
 		return errors.New(answer.Status)
 	}
+
 	return nil
 }
 
 func (l *laptop) machine(t *testing.T, path string) ec2test.Instance {
 	t.Helper()
+
 	all := l.account.View(t).Instances
 	at := slices.IndexFunc(all, func(i ec2test.Instance) bool { return i.Tags.Get("rbc.scope") == path })
 	if at < 0 {
 		t.Fatalf("%s has no machine: %+v", path, all)
 	}
+
 	return all[at]
 }
 
@@ -161,11 +170,13 @@ func (l *laptop) losesItsState(t *testing.T) {
 	on := deployment.In(l.dir, "staging")
 	file := filepath.Join(t.TempDir(), "backup")
 	l.roboconf(t, "has the backup", "manage", "backup", file, "--site", on)
+
 	f, _ := l.managed(t, on)
 	l.killManagerOf(t, on)
 	if err := os.RemoveAll(f.Dir); err != nil {
 		t.Fatal(err)
 	}
+
 	l.roboconf(t, "10 of 10 started", "manage", "restore", file, "--site", on)
 }
 
@@ -181,12 +192,15 @@ func (l *laptop) moves(t *testing.T) {
 	events := follow(t, f, st.Revision)
 	events.Expect("/")
 	l.cloud.Disconnect(t)
+
 	moved := l.cloud.Reconnect(t)
 	events.For(t, 0, "a silent machine", func(e feedtest.Event) bool { return e.To == lifecycle.Problem })
 	if l.isOpen(t, "/front", "80") {
 		t.Error("the firewall still admits other addresses")
 	}
+
 	l.change(t, "targets", "allow = "+l.cloud.Laptop().String(), "allow = "+moved.String())
+
 	err := l.page()
 	after := tomcat()
 	if err != nil || after != before || strings.TrimSpace(before) == "" {
@@ -206,6 +220,7 @@ func (l *laptop) restartsFront(t *testing.T) {
 	if now := l.machine(t, "/front").PublicIPAddress; now == front.PublicIPAddress || !strings.Contains(l.url, now) {
 		t.Errorf("the address is %s, the machine moved from %s to %s", l.url, front.PublicIPAddress, now)
 	}
+
 	if err := l.page(); err != nil {
 		t.Error(err)
 	}

@@ -87,19 +87,23 @@ func TestPromotionWithAVolume(t *testing.T) {
 // pushWith pushes a model with one volume. Its device appears when the cloud has attached it.
 func (l *laptop) pushWith(t *testing.T, disk hosttest.Disk) {
 	t.Helper()
+
 	var said bytes.Buffer
 	push := l.command(t, "push", "--yes", "--to", "staging", l.dir)
 	push.Stdout = &said
 	push.Stderr = &said
+
 	if err := push.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	wait.Until(t, "an attached volume", func() error {
 		for device, address := range l.account.View(t).Devices() {
 			return l.cloud.Attach(disk, address, device)
 		}
 		return errors.New("there is none")
 	})
+
 	if err := push.Wait(); err != nil || !strings.Contains(said.String(), "2 of 2 started") {
 		t.Fatalf("%v:\n%s", err, &said)
 	}

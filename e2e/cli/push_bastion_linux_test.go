@@ -20,21 +20,26 @@ import (
 // bastion, and are trusted by their certificates. options are more lines of the configuration of ssh.
 func behindBastion(t *testing.T, options string, packages ...string) *staging {
 	t.Helper()
+
 	p := &staging{dir: filepath.Join(t.TempDir(), "shop"), Hosts: hosttest.Start(t, 3, packages...)}
 	p.user = newUser(t)
 	writeShop(t, p.dir)
 	clitest.Write(t, filepath.Join(p.dir, "instances", "model.instances"), shopWith(1))
 	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = three\n")
+
 	authority := p.Certify(t)
 	p.Hide(t, p.Addresses[2])
+
 	direct := exec.CommandContext(t.Context(), "ssh", append(p.SSHOptions(), "root@"+p.Addresses[0], "true")...)
 	if direct.Run() == nil {
 		t.Fatal("a host can be reached without the bastion")
 	}
+
 	ssh, err := exec.LookPath("ssh")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	// The home folder of the account decides what ssh uses, so its configuration comes from a program of that name.
 	tools := t.TempDir()
 	clitest.Write(t, filepath.Join(tools, "known_hosts"), "@cert-authority * "+authority)
@@ -42,10 +47,12 @@ func behindBastion(t *testing.T, options string, packages ...string) *staging {
 		"Host one\nHostName %s\nHost two\nHostName %s\nHost bastion\nHostName %s\nUser root\n"+
 			"Host one two\nProxyJump bastion\nHost *\nUserKnownHostsFile %s/known_hosts\n%s\n",
 		p.Addresses[0], p.Addresses[1], p.Addresses[2], tools, options)+"IdentityFile "+p.Key+"\n")
+
 	clitest.Write(t, filepath.Join(tools, "ssh"), fmt.Sprintf("#!/bin/sh\nexec %s -F %s/config \"$@\"\n", ssh, tools))
 	if err := os.Chmod(filepath.Join(tools, "ssh"), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	p.env = append(p.env, "PATH="+tools+string(os.PathListSeparator)+os.Getenv("PATH"), "XDG_CONFIG_HOME="+t.TempDir())
 	return p
 }
@@ -53,23 +60,28 @@ func behindBastion(t *testing.T, options string, packages ...string) *staging {
 // login starts an SSH agent with a key for the next commands.
 func (p *staging) login(t *testing.T, key string) (logout func()) {
 	t.Helper()
+
 	socket := filepath.Join(t.TempDir(), "s")
 	agent := exec.Command("ssh-agent", "-D", "-a", socket)
 	if err := agent.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	logout = func() {
 		_ = agent.Process.Kill()
 		_ = agent.Wait()
 		_ = os.Remove(socket)
 	}
+
 	t.Cleanup(logout)
+
 	p.env = append(p.env, "SSH_AUTH_SOCK="+socket)
 	wait.Until(t, "a key in the SSH agent", func() error {
 		add := exec.CommandContext(t.Context(), "ssh-add", key)
 		add.Env = append(os.Environ(), p.env...)
 		return add.Run()
 	})
+
 	return logout
 }
 
@@ -139,6 +151,7 @@ func TestPushThroughABastion(t *testing.T) {
 // A manager on the bastion has no configuration of ssh, and reaches the aliases of the user.
 func TestManagerOnTheBastion(t *testing.T) {
 	parallel(t, busy)
+
 	p := behindBastion(t, "User root")
 	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "targets", "three.properties"),
 		"handler = ssh\nembedded.ip = one, two\n")

@@ -17,6 +17,7 @@ import (
 // addData gives the shop a database with a volume, a migration on the web machines, and a rule that repairs.
 func (p *staging) addData(t *testing.T) {
 	t.Helper()
+
 	for name, text := range map[string]string{
 		"instances/model.instances": strings.Replace(shopWith(2), "name: db;",
 			"name: db;\n\tdata.machine.volumes: data:/srv/db;", 1),
@@ -32,22 +33,26 @@ func (p *staging) addData(t *testing.T) {
 // says runs a command in the environment, and checks its exit code and its output.
 func (p *staging) says(t *testing.T, exit int, want string, args ...string) string {
 	t.Helper()
+
 	said, err := p.try(t, append(args, "--site", p.dir, "--at", "staging")...)
 	t.Logf("%s\n%s", args, said)
 	if exitCode(err) != exit || !strings.Contains(said, want) {
 		t.Fatalf("%v, want %d and %q", err, exit, want)
 	}
+
 	return said
 }
 
 // awaits repeats a command in the environment until it prints something.
 func (p *staging) awaits(t *testing.T, command, want string) {
 	t.Helper()
+
 	wait.Until(t, want, func() error {
 		said, _ := p.try(t, append(strings.Fields(command), "--site", p.dir, "--at", "staging")...)
 		if !strings.Contains(said, want) {
 			return errors.New(said)
 		}
+
 		t.Log(said)
 		return nil
 	})

@@ -77,24 +77,31 @@ func destroys(term clitest.Terminal, losses string) {
 // text. The program gives hosts only three seconds to answer, so a busy machine may need another try.
 func (p *staging) workbench(t *testing.T, dir, want string) (term clitest.Terminal) {
 	t.Helper()
+
 	wait.Until(t, "an environment that is ready", func() error {
 		term = clitest.Open(t, p.program, dir, 80, 24, p.env...)
 		term.Press("\x0b3") // ^K 3
 		term.Shows("staging: " + p.Addresses[0])
 		term.Press("\x1b[F\x1b[A") // End, Up: the last row adds a destination
+
 		answered := func(screen string) bool {
 			return strings.Contains(screen, want) || strings.Contains(screen, "Requirements") ||
 				strings.Contains(screen, "It is not known")
 		}
+
 		if err := term.Wait(clitest.Context(t), answered); err != nil {
 			return wait.Stop(err)
 		}
+
 		if strings.Contains(term.Text(), want) {
 			return nil
 		}
+
 		defer term.Quit()
+
 		return errors.New(term.Text())
 	})
+
 	return term
 }
 
@@ -102,6 +109,7 @@ func (p *staging) workbench(t *testing.T, dir, want string) (term clitest.Termin
 // follows from it.
 func applies(t *testing.T, term clitest.Terminal, step, confirm, then string) {
 	t.Helper()
+
 	term.Press("\x1b[15~e") // F5, then the plan
 	term.Shows("Save these files, then show the plan?")
 	term.Press("y")

@@ -36,11 +36,13 @@ type staging struct {
 // newStaging starts the hosts, and more for other uses. The application runs on the first three.
 func newStaging(t *testing.T, more int) *staging {
 	t.Helper()
+
 	e2e.Docker.Require(t)
 	p := &staging{dir: filepath.Join(t.TempDir(), "shop"), Hosts: hosttest.Start(t, 3+more)}
 	p.user = newUser(t) // after the hosts, because its cleanup needs them
 	writeShop(t, p.dir)
 	t.Cleanup(func() { p.explain(t) })
+
 	p.serveOn(t, 3)
 	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = three\n")
 	return p
@@ -51,6 +53,7 @@ func (p *staging) explain(t *testing.T) {
 	if !t.Failed() {
 		return
 	}
+
 	for _, address := range p.Addresses { // the context of the test has ended
 		said, _ := exec.Command("ssh", append(p.SSHOptions(), "-o", "ConnectTimeout=5",
 			"root@"+address, "tail -n 3 .roboconf/machine/agent.log")...).CombinedOutput()
@@ -113,6 +116,7 @@ func TestPush(t *testing.T) {
 // restarts restarts a host. The manager reports that its machine has a problem, and starts a new agent there.
 func (p *staging) restarts(t *testing.T, host int) {
 	t.Helper()
+
 	f, st := p.managed(t, deployment.In(p.dir, "staging"))
 	n := slices.IndexFunc(st.Instances, func(i api.Instance) bool {
 		return i.Machine &&
@@ -121,15 +125,18 @@ func (p *staging) restarts(t *testing.T, host int) {
 	if n < 0 {
 		t.Fatalf("no machine is on %s", p.Addresses[host])
 	}
+
 	machine := st.Instances[n].Path
 	agentLog := func() string { return p.Run(t, p.Addresses[host], "cat .roboconf/machine/agent.log") }
 	starts := strings.Count(agentLog(), "agent started")
 	events := follow(t, f, st.Revision)
 	events.Expect(machine)
 	p.Restart(t, host)
+
 	lost, at := events.For(t, 0, "the problem of "+machine, reaches(machine, lifecycle.Problem))
 	t.Log(lost)
 	events.For(t, at, "the return of "+machine, reaches(machine, lifecycle.DeployedStarted))
+
 	said := agentLog()
 	runs := strings.Split(said, "agent started")[1:]
 	if len(runs) <= starts || !strings.Contains(runs[len(runs)-1], "connected to the broker") {
@@ -140,18 +147,22 @@ func (p *staging) restarts(t *testing.T, host int) {
 // shrinks removes a machine from the files. Its host stays, so its stop and undeploy recipes run first, children first.
 func (p *staging) shrinks(t *testing.T) {
 	t.Helper()
+
 	instances := filepath.Join(p.dir, "instances", "model.instances")
 	withPage := strings.NewReplacer("name: site;", "name: site;\n\t\tinstance of Page {\n\t\t\tname: page;\n\t\t}")
 	clitest.Write(t, instances, withPage.Replace(shopWith(2)))
 	p.roboconf(t, "8 of 8 started", "push", "--yes", "--to", "staging", p.dir)
+
 	status := p.roboconf(t, "", "status", "--at", "staging", p.dir)
 	host := regexp.MustCompile(`/web2 +VM .* ([0-9.]+)\n`).FindStringSubmatch(status)
 	clitest.Write(t, instances, withPage.Replace(shopWith(1)))
+
 	plan := p.roboconf(t, "", "plan", "--to", "staging", p.dir)
 	digest := regexp.MustCompile(`--apply ([0-9a-f]+)`).FindStringSubmatch(plan)
 	if host == nil || digest == nil {
 		t.Fatalf("the host of /web2 or the digest is missing:\n%s%s", status, plan)
 	}
+
 	p.Run(t, host[1], "rm -f "+endsFile) // the host may have restarted
 	p.roboconf(t, "5 of 5 started", "push", "--apply", digest[1], "--to", "staging", p.dir)
 	wait.True(t, "the release of the host", func() bool {
@@ -168,6 +179,7 @@ const endsFile = "/var/ends"
 // addPages gives Web the child Page, and both a stop and an undeploy recipe.
 func (p *staging) addPages(t *testing.T) {
 	t.Helper()
+
 	graph := filepath.Join(p.dir, "graph")
 	deploymenttest.Edit(t, filepath.Join(graph, "main.graph"),
 		"Web {\n", "Page {\n\tinstaller: script;\n}\n\nWeb {\n\tchildren: Page;\n")
@@ -182,11 +194,13 @@ func (p *staging) addPages(t *testing.T) {
 // fails pushes something that does not start. The application returns to what it was.
 func (p *staging) fails(t *testing.T) {
 	t.Helper()
+
 	file := filepath.Join(p.dir, "instances", "model.instances")
 	good, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	clitest.Write(t, file, strings.Replace(string(good), "name: data;\n\t}",
 		"name: data;\n\t}\n\tinstance of Client {\n\t\tname: client;\n\t}", 1))
 	p.finds(t, "6 of 7 started", "push", "--yes", "--or-back", "--to", "staging", p.dir)
@@ -265,6 +279,7 @@ func TestPushToAManager(t *testing.T) {
 // needsPermission holds that a target runs no command on the host of the manager until that is allowed there.
 func (p *staging) needsPermission(t *testing.T) {
 	t.Helper()
+
 	const user = "scp.user = ${exec:touch /var/tmp/ran; echo root}"
 	ran := func() bool { return p.Run(t, p.manager, "rm /var/tmp/ran && echo yes") == "yes\n" }
 	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "targets", "three.properties"),
@@ -276,12 +291,14 @@ func (p *staging) needsPermission(t *testing.T) {
 			t.Errorf("without a permission: %v\n%s", err, said)
 		}
 	}
+
 	refused()
 	p.roboconf(t, "! run on this host: touch", "trust", "add", "--at", "staging", p.dir)
 	p.roboconf(t, "create machine /db", "plan", "--to", "staging", p.dir)
 	if !ran() {
 		t.Error("the command did not run with a permission")
 	}
+
 	p.roboconf(t, "", "trust", "remove", "--at", "staging", p.dir)
 	refused()
 	p.serveOn(t, 3)
@@ -290,17 +307,21 @@ func (p *staging) needsPermission(t *testing.T) {
 // keepsSecrets stores a secret on the host of the manager, not on this one.
 func (p *staging) keepsSecrets(t *testing.T) {
 	t.Helper()
+
 	at := []string{"--at", "staging", "--site", p.dir}
 	set := p.commandIn(t.Context(), append([]string{"secret", "set", "db-password"}, at...)...)
 	set.Stdin = strings.NewReader("s3cret\n")
 	if said, err := set.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, said)
 	}
+
 	if said := p.roboconf(t, "", "secret", "list"); strings.Contains(said, "db-password") {
 		t.Error("this host has the secret")
 	}
+
 	p.roboconf(t, "db-password", append([]string{"secret", "list"}, at...)...)
 	p.roboconf(t, "", append([]string{"secret", "remove", "db-password"}, at...)...)
+
 	// The key of the store outlasts deployments.
 	p.Run(t, p.manager, "cd && rm .local/state/roboconf/application-secrets.key")
 }
@@ -308,38 +329,46 @@ func (p *staging) keepsSecrets(t *testing.T) {
 // usesItsEngine asks for volumes. The manager's host has no container engine, unlike this one.
 func (p *staging) usesItsEngine(t *testing.T) {
 	t.Helper()
+
 	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "targets", "three.properties"), "handler = docker\n")
 	said, err := p.try(t, "volume", "remove", "--at", "staging", "--site", p.dir, "data")
 	if err == nil || !strings.Contains(said, "container engine") || strings.Contains(said, "remove the volume") {
 		t.Errorf("%v\n%s", err, said)
 	}
+
 	p.serveOn(t, 3)
 }
 
 // refusesAWrongAccount changes a target so that the manager would lose the machines that exist.
 func (p *staging) refusesAWrongAccount(t *testing.T) {
 	t.Helper()
+
 	file := filepath.Join(p.dir, ".roboconf", "targets", "three.properties")
 	right, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	before := p.managerPid(t, "--at", "staging", p.dir)
 	clitest.Write(t, file, regexp.MustCompile(`scp.user = .*`).ReplaceAllString(string(right), "scp.user = rot"))
+
 	said, err := p.try(t, "push", "--yes", "--to", "staging", p.dir)
 	if now := p.managerPid(t, "--at", "staging", p.dir); err == nil ||
 		!strings.Contains(said, "refused: ") || now != before {
 		t.Errorf("the manager was process %d, and is %d: %v\n%s", before, now, err, said)
 	}
+
 	clitest.Write(t, file, string(right))
 }
 
 // upgrades pushes with a newer program. It replaces the manager, and the agents keep running.
 func (p *staging) upgrades(t *testing.T) {
 	t.Helper()
+
 	agent := func() string { return p.Run(t, p.Addresses[0], "cat .roboconf/machine/pid") }
 	before := agent()
 	makeNewer(t, p.program)
+
 	said := p.roboconf(t, "the manager is an older version: starting this one",
 		"push", "--yes", "--to", "staging", p.dir)
 	if !strings.Contains(said, "copying roboconf") || !strings.Contains(said, "6 of 6 started") || agent() != before {
@@ -350,10 +379,12 @@ func (p *staging) upgrades(t *testing.T) {
 // manageOn lets the manager run on a host.
 func (p *staging) manageOn(t *testing.T, address string) {
 	t.Helper()
+
 	ssh, err := exec.LookPath("ssh")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	// The home folder of the account decides what ssh uses, so its configuration comes from a program of that name.
 	tools := t.TempDir()
 	clitest.Write(t, filepath.Join(tools, "ssh"),
@@ -361,6 +392,7 @@ func (p *staging) manageOn(t *testing.T, address string) {
 	if err := os.Chmod(filepath.Join(tools, "ssh"), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	p.env = append(p.env, "PATH="+tools+string(os.PathListSeparator)+os.Getenv("PATH"))
 	p.manager = address
 	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"),
@@ -370,6 +402,7 @@ func (p *staging) manageOn(t *testing.T, address string) {
 // inTheTerminal opens the deployment in the terminal, changes it, and removes it.
 func (p *staging) inTheTerminal(t *testing.T, dir string) {
 	t.Helper()
+
 	term := p.workbench(t, dir, "Already deployed: 6 of 6 instances started")
 	term.Press("\r")
 	term.Shows("●6/6", "Enter: deploy")
@@ -394,6 +427,7 @@ func (p *staging) inTheTerminal(t *testing.T, dir string) {
 // writeShop writes a database and two sites that use it.
 func writeShop(t *testing.T, dir string) {
 	t.Helper()
+
 	recipe := func(text string) string { return "#!/bin/sh\n" + text + "\n" }
 	for name, text := range map[string]string{
 		"descriptor/application.properties": "" +
@@ -420,11 +454,13 @@ func shopWith(webs int) string {
 // makeNewer replaces a program with one from a commit of the next year, see server.Committed.
 func makeNewer(t testing.TB, program string) {
 	t.Helper()
+
 	text, err := os.ReadFile(program)
 	stamp := regexp.MustCompile(`vcs\.time=(\d{4})`).FindSubmatch(text)
 	if err != nil || stamp == nil {
 		t.Fatalf("%s does not have the time of its commit: %v", program, err)
 	}
+
 	year, _ := strconv.Atoi(string(stamp[1]))
 	text = bytes.ReplaceAll(text, stamp[0], fmt.Appendf(nil, "vcs.time=%d", year+1))
 	if err := atomicfile.Write(program, text, 0o755); err != nil {

@@ -86,6 +86,7 @@ func (u *user) typed(t *testing.T, dir, lines, answer string) string {
 // terminalWith returns a terminal in which some keys were typed.
 func terminalWith(t testing.TB, keys string) *os.File {
 	t.Helper()
+
 	keyboard, terminal, err := pty.Open()
 	if err != nil {
 		t.Fatal(err)
@@ -94,30 +95,37 @@ func terminalWith(t testing.TB, keys string) *os.File {
 		keyboard.Close()
 		terminal.Close()
 	})
+
 	if _, err := keyboard.WriteString(keys); err != nil {
 		t.Fatal(err)
 	}
+
 	return terminal
 }
 
 // Ctrl-C at the question of a first push leaves no manager, and does not speak of machines.
 func TestCtrlCAtTheFirstQuestion(t *testing.T) {
 	parallel(t, busy)
+
 	u := newUser(t)
 	dir := filepath.Join(t.TempDir(), "hello")
 	u.roboconf(t, "", "new", dir, "--from", "hello")
 	clitest.Write(t, filepath.Join(dir, ".roboconf", "environments", "prod.properties"), "target = here\n")
 	clitest.Write(t, filepath.Join(dir, ".roboconf", "targets", "here.properties"), "handler = local\n")
+
 	cmd := u.commandIn(t.Context(), "push", dir, "--to", "prod")
 	cmd.Stdin = terminalWith(t, "")
+
 	push := startCommand(t, cmd)
 	push.Containing(t, 0, "create machine /vm")
 	if err := cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}
+
 	if said, _ := push.result(t); strings.Contains(said, "keep running") {
 		t.Errorf("nothing was created, but it prints:\n%s", said)
 	}
+
 	if left, err := clitest.Host(u.root).List(); len(left) > 0 || err != nil {
 		t.Errorf("%d deployments are left, %v", len(left), err)
 	}

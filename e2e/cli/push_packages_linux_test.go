@@ -26,6 +26,7 @@ echo SHA256: $(sha256sum <tool.deb | cut -c 1-64); } >Packages`
 // A host gets the packages and the folders of its machine before the first recipe. What fails is tried again.
 func TestPushInstallsThePackagesOfAMachine(t *testing.T) {
 	parallel(t, busy)
+
 	p := &staging{dir: filepath.Join(t.TempDir(), "shop"), Hosts: hosttest.Start(t, 1)}
 	p.user = newUser(t) // after the hosts, because its cleanup needs them
 	onHost := func(script string) {
@@ -36,9 +37,11 @@ func TestPushInstallsThePackagesOfAMachine(t *testing.T) {
 			t.Fatalf("%v: %s", err, said)
 		}
 	}
+
 	onHost(emptyRepository)
 	writeShop(t, p.dir)
 	p.serveOn(t, 1)
+
 	const vm = "id = vm\nname = vm\nhandler = docker\ndocker.packages = sed, tool\ndocker.volumes = data:/srv/db\n"
 	for name, text := range map[string]string{
 		".roboconf/environments/staging.properties": "target = three\n",
@@ -48,6 +51,7 @@ func TestPushInstallsThePackagesOfAMachine(t *testing.T) {
 	} {
 		clitest.Write(t, filepath.Join(p.dir, name), text)
 	}
+
 	push := []string{"push", "--yes", "--to", "staging", p.dir}
 	p.roboconf(t, "/srv/db of /db is a folder of its host", "plan", "--to", "staging", p.dir)
 	p.finds(t, "Unable to locate package tool", push...)
@@ -59,6 +63,7 @@ func TestPushInstallsThePackagesOfAMachine(t *testing.T) {
 		clitest.Write(t, filepath.Join(p.dir, "graph", "Db", "port"), port)
 		p.roboconf(t, strings.TrimSuffix("http://"+p.Addresses[0]+":"+port, ":80")+"/", push...)
 	}
+
 	p.roboconf(t, "its machines are removed", "destroy", "--at", "staging", p.dir)
 	onHost("test -f /srv/db/rows")
 }

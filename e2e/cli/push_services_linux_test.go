@@ -56,10 +56,13 @@ type tinyHost struct{ *staging }
 
 func newTinyHost(t *testing.T, packages ...string) tinyHost {
 	t.Helper()
+
 	p := tinyHost{&staging{dir: filepath.Join(t.TempDir(), "tiny"), Hosts: hosttest.Start(t, 1, packages...)}}
 	p.user = newUser(t)
 	t.Cleanup(func() { p.explain(t) })
+
 	p.serveOn(t, 1)
+
 	p.write(t, map[string]string{
 		".roboconf/environments/staging.properties": "target = three\n",
 		"descriptor/application.properties": "name = tiny\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
@@ -68,9 +71,11 @@ func newTinyHost(t *testing.T, packages ...string) tinyHost {
 			"Tiny {\n\tinstaller: script;\n\texports: ip, port = 7000;\n}\n",
 		"instances/main.instances": "instance of VM {\n\tname: vm;\n\tinstance of Tiny {\n\t\tname: tiny;\n\t}\n}\n",
 	})
+
 	if said := p.run(t, tinyPackage); !strings.HasSuffix(said, "done") {
 		t.Fatal(said)
 	}
+
 	return p
 }
 
@@ -109,20 +114,25 @@ func (p tinyHost) agentPid(t *testing.T) string { return p.run(t, "cat .roboconf
 // connect opens a connection to the server. ask returns its answer to a line.
 func (p tinyHost) connect(t *testing.T) (ask func(line string) string, hangUp func() error) {
 	t.Helper()
+
 	c, err := (&net.Dialer{Timeout: wait.Limit}).DialContext(t.Context(),
 		"tcp", net.JoinHostPort(p.Addresses[0], "7000"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	answers := bufio.NewReader(c)
 	return func(line string) string {
 		t.Helper()
+
 		_ = c.SetDeadline(time.Now().Add(wait.Limit))
 		_, _ = fmt.Fprintln(c, line) // the read fails too
+
 		answer, err := answers.ReadString('\n')
 		if err != nil {
 			t.Fatalf("ask the server for %s: %v", line, err)
 		}
+
 		return strings.TrimSpace(answer)
 	}, c.Close
 }
@@ -160,6 +170,7 @@ func (p tinyHost) destroy(t *testing.T) {
 // A service gets its package, account, configuration and data on a host, and outlives its agents.
 func TestServiceOnAHost(t *testing.T) {
 	t.Parallel()
+
 	const kill = "kill -9 $(cat .roboconf/machine/pid)"
 	for name, tt := range map[string]struct{ packages, ends []string }{
 		"plain":   {nil, []string{"kill $(cat .roboconf/machine/pid)"}},
@@ -167,6 +178,7 @@ func TestServiceOnAHost(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			parallel(t, busy)
+
 			p := newTinyHost(t, tt.packages...)
 			p.write(t, tinyService)
 			p.installs(t)
@@ -180,10 +192,12 @@ func TestServiceOnAHost(t *testing.T) {
 			p.roboconf(t, "", "status", "--wait", "60s", "--at", "staging", p.dir)
 			p.answers(t, "tiny v2 port 7000 start 3")
 			p.roboconf(t, "", "do", "--at", "staging", "--site", p.dir, "undeploy", "/vm/tiny")
+
 			wait.True(t, "the undeployment", func() bool {
 				said, _ := p.try(t, "status", "--at", "staging", p.dir) // exits with 1 then
 				return strings.Contains(said, "not deployed")
 			})
+
 			// The daemon of this script has neither the session nor the environment of the agent. Under systemd it also
 			// drops its mark, so only its control group tells whose it is.
 			p.write(t, map[string]string{"graph/Tiny/scripts/deploy.sh": "#!/bin/bash\n" +
@@ -200,6 +214,7 @@ func TestServiceOnAHost(t *testing.T) {
 // installs pushes while another program has the lock of dpkg.
 func (p tinyHost) installs(t *testing.T) {
 	t.Helper()
+
 	holder := p.run(t, lockDpkg)
 	push := p.start(t, "push", "--yes", "--to", "staging", p.dir)
 	p.awaitOutput(t, "Could not get lock")
@@ -207,6 +222,7 @@ func (p tinyHost) installs(t *testing.T) {
 	if said, err := push.result(t); err != nil || !strings.Contains(said, "2 of 2 started") {
 		t.Fatalf("push: %v\n%s", err, said)
 	}
+
 	p.answers(t, "tiny v1 port 7000 start 1")
 	const traces = "ls -d /srv/started /usr/sbin/policy-rc.d 2>/dev/null; find /etc/systemd -lname '*/tiny.service'"
 	if left := p.run(t, traces); left != "" {
@@ -217,22 +233,27 @@ func (p tinyHost) installs(t *testing.T) {
 // outlivesAgents ends the agent with each command, then upgrades it. One connection to the server stays open.
 func (p tinyHost) outlivesAgents(t *testing.T, ends []string) {
 	t.Helper()
+
 	ask, hangUp := p.connect(t)
 	defer hangUp()
+
 	first := ask("its pid")
 	pid, _, _ := strings.Cut(first, " ")
 	for n := range len(ends) + 1 {
 		agent := p.agentPid(t)
+
 		if n < len(ends) {
 			p.run(t, ends[n])
 		} else {
 			p.upgradeAgent(t)
 		}
+
 		ask(fmt.Sprint("round ", n))
 		wait.True(t, "the next agent", func() bool { return p.agentPid(t) != agent })
 		if now := ask(fmt.Sprint("the end of round ", n)); now != first {
 			t.Fatalf("round %d: the server answered %q, and now %q", n, first, now)
 		}
+
 		p.awaitOutput(t, fmt.Sprintf("asked for the end of round %d", n))
 		p.awaitOutput(t, fmt.Sprintf("asked for round %d", n))
 		p.roboconf(t, "2 of 2 started", "status", "--wait", "60s", "--at", "staging", p.dir)
@@ -245,22 +266,28 @@ func (p tinyHost) outlivesAgents(t *testing.T, ends []string) {
 // upgradeAgent gives the host an agent with another digest. A push only does that for an agent of an earlier protocol.
 func (p tinyHost) upgradeAgent(t *testing.T) {
 	t.Helper()
+
 	properties := p.Target(1)
 	properties["embedded.agent"] = filepath.Join(t.TempDir(), "agent")
+
 	text, err := os.ReadFile(e2e.Program(t, "roboconf-agent"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	clitest.Write(t, properties["embedded.agent"], string(text)+"newer")
 	h := ssh.New()
 	defer h.Close()
+
 	machines, err := h.List(t.Context(), properties, "")
 	if err != nil || len(machines) != 1 {
 		t.Fatalf("the host has %v, %v", machines, err)
 	}
+
 	if err := h.UpgradeAgent(t.Context(), target.Spec{Key: machines[0].Key, Properties: properties}); err != nil {
 		t.Fatal(err)
 	}
+
 	wait.True(t, "the moment when the newer agent runs, and is the only one stored", func() bool {
 		return p.run(t, "tail -q -c 5 /proc/$(cat .roboconf/machine/pid)/exe .roboconf/agents/*") == "newernewer"
 	})

@@ -30,17 +30,20 @@ func (u *user) released(t *testing.T) *user {
 // managerPid returns the process id of the manager of a deployment in which everything is started.
 func (u *user) managerPid(t *testing.T, args ...string) int {
 	t.Helper()
+
 	var status struct{ Pid int }
 	output := u.roboconf(t, `"pid":`, append([]string{"status", "--format", "json"}, args...)...)
 	if err := json.Unmarshal([]byte(output), &status); err != nil || status.Pid == 0 {
 		t.Fatalf("no manager runs: %v\n%s", err, output)
 	}
+
 	return status.Pid
 }
 
 // agentPids returns the process ids of the agents on this host, in the order of the names of their machines.
 func (u *user) agentPids(t *testing.T) (pids []string) {
 	t.Helper()
+
 	files, _ := filepath.Glob(filepath.Join(u.root, "*", "machines", "*", "run.json")) // the pattern is valid
 	for _, file := range files {
 		var run struct{ Pid json.Number }
@@ -51,23 +54,28 @@ func (u *user) agentPids(t *testing.T) (pids []string) {
 		if err == nil {
 			_, err = os.Stat(filepath.Join("/proc", run.Pid.String(), "exe"))
 		}
+
 		if err != nil {
 			t.Fatalf("the agent of %s does not run: %v", file, err)
 		}
+
 		pids = append(pids, run.Pid.String())
 	}
+
 	return pids
 }
 
 // restartsSite stops and starts /web1/site of the shop.
 func (u *user) restartsSite(t *testing.T, dir string, at ...string) {
 	t.Helper()
+
 	with := func(args ...string) []string { return slices.Insert(args, 1, at...) }
 	u.roboconf(t, "", with("do", "--site", dir, "stop", "/web1/site")...)
 	wait.True(t, "the stop of /web1/site", func() bool {
 		output, _ := u.try(t, with("status", dir)...) // exits with 1 then
 		return regexp.MustCompile(`/web1/site +Web +stopped`).MatchString(output)
 	})
+
 	u.roboconf(t, "", with("do", "--site", dir, "start", "/web1/site")...)
 	u.roboconf(t, "", with("status", "--wait", "60s", dir)...)
 }
@@ -75,12 +83,14 @@ func (u *user) restartsSite(t *testing.T, dir string, at ...string) {
 // upShop deploys the shop with a rule and with processes as machines, and returns its folder.
 func (u *user) upShop(t *testing.T) string {
 	t.Helper()
+
 	dir := filepath.Join(t.TempDir(), "shop")
 	writeShop(t, dir)
 	clitest.Write(t, filepath.Join(dir, "commands", "grow.commands"), "replicate /web1 as spare\n")
 	clitest.Write(t, filepath.Join(dir, "rules.autonomic", "grow.drl"),
 		"rule \"grow\"\nwhen\n\tbusy\nthen\n\tgrow\nend\n")
 	u.roboconf(t, "6 of 6 started", "up", "--machines", "processes", "--recipes", "run", "--until", "started", dir)
+
 	return dir
 }
 
@@ -143,25 +153,31 @@ func TestReleasedManagerDown(t *testing.T) {
 // The commands of the released program work with a manager of today.
 func TestReleasedClient(t *testing.T) {
 	parallel(t, busy)
+
 	today := newUser(t)
 	old := today.released(t)
 	dir := today.upShop(t)
 	manager := today.managerPid(t, dir)
+
 	old.roboconf(t, "6 of 6 started; managed by process", "status", dir)
 	old.roboconf(t, "the database is 127.", "logs", "--site", dir, "/web1")
 	old.restartsSite(t, dir)
+
 	output, err := old.try(t, "do", "--site", dir, "stop", "/nowhere")
 	if err == nil || !strings.Contains(output, "no such") {
 		t.Errorf("an operation on no instance: %v\n%s", err, output)
 	}
+
 	output, err = old.try(t, "up", "--apply", "0123456789abcdef", dir)
 	if err == nil || !strings.Contains(output, "the plan is") {
 		t.Errorf("a plan with another digest: %v\n%s", err, output)
 	}
+
 	old.roboconf(t, "nothing to do", "up", "--until", "started", dir)
 	if now := old.managerPid(t, dir); now != manager {
 		t.Errorf("the manager was process %d, and is %d", manager, now)
 	}
+
 	old.roboconf(t, "its machines are removed", "down", dir)
 	old.roboconf(t, "nothing is deployed", "status")
 }

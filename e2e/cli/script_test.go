@@ -19,6 +19,7 @@ import (
 // are in cmd/roboconf.
 func TestScripts(t *testing.T) {
 	t.Parallel()
+
 	program := "roboconf"
 	if build, _ := debug.ReadBuildInfo(); slices.Contains(build.Settings, debug.BuildSetting{
 		Key:   "-race",
@@ -26,19 +27,24 @@ func TestScripts(t *testing.T) {
 	}) {
 		program = "race/roboconf"
 	}
+
 	path := pathWith(t, program)
 	params := clitest.Scripts(t, "testdata/script", func(e *testscript.Env) error {
 		occupy(e.T().(testing.TB), busy)
 		e.Setenv("PATH", path)
+
 		// Managers and agents run in the background, so the detector writes to files (Data Race Detector, "Options").
 		reports := filepath.Join(t.TempDir(), "race")
 		e.Setenv("GORACE", "atexit_sleep_ms=0 log_path="+reports)
 		e.Defer(func() { printRaces(e.T().(testing.TB), reports) })
+
 		if address := os.Getenv("DOCKER_HOST"); address != "" {
 			e.Setenv("DOCKER_HOST", address)
 		}
+
 		return nil
 	})
+
 	params.Cmds["require"] = require
 	testscript.Run(t, params)
 }
@@ -68,5 +74,6 @@ func require(ts *testscript.TestScript, neg bool, args []string) {
 			return
 		}
 	}
+
 	ts.Fatalf("usage: require NEED")
 }

@@ -15,6 +15,7 @@ func TestSizeOfTheProgram(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if info.Size() >= 100_000_000 {
 		t.Errorf("the program has %d bytes, and must stay under 100 MB", info.Size())
 	}

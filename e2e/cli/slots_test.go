@@ -36,9 +36,11 @@ func newSlots(size int) *slots { return &slots{size: size, changed: sync.NewCond
 func (s *slots) acquire(d demand) (release func()) {
 	s.changed.L.Lock()
 	defer s.changed.L.Unlock()
+
 	for s.queued[d]++; !s.admits(d); {
 		s.changed.Wait()
 	}
+
 	s.queued[d]--
 	s.running[d]++
 	s.changed.Broadcast() // busy tests may have waited for this heavy one to start
@@ -69,6 +71,7 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+
 	m.Run()
 }
 
@@ -91,6 +94,7 @@ func TestSlots(t *testing.T) {
 		s := newSlots(2)
 		first := s.acquire(busy)
 		second := s.acquire(busy)
+
 		var all sync.WaitGroup
 		for _, d := range []demand{busy, busy, busy, heavy, heavy, waiting, waiting, waiting} {
 			all.Go(func() {
@@ -98,10 +102,12 @@ func TestSlots(t *testing.T) {
 				time.Sleep(time.Minute)
 			})
 		}
+
 		synctest.Wait()
 		first()
 		second()
 		time.Sleep(time.Second)
+
 		for minute, want := range [][3]int{
 			{busy: 1, heavy: 1, waiting: 2}, {busy: 1, heavy: 1, waiting: 1}, {busy: 1},
 		} {
@@ -112,6 +118,7 @@ func TestSlots(t *testing.T) {
 			s.changed.L.Unlock()
 			time.Sleep(time.Minute)
 		}
+
 		all.Wait()
 	})
 }

@@ -60,6 +60,7 @@ func (b *balanced) atRest(t *testing.T) {
 // survivesRoll upgrades one guest book after the other. The manager is killed while the first one is draining.
 func (b *balanced) survivesRoll(t *testing.T) {
 	t.Helper()
+
 	old := b.files
 	b.strategy(t, "at least 1 GuestBook", "roll GuestBook by 1")
 	b.survives(t, "roll, with a killed manager", func() {
@@ -73,6 +74,7 @@ func (b *balanced) survivesRoll(t *testing.T) {
 // survivesSurge upgrades the guest books while a third one serves.
 func (b *balanced) survivesSurge(t *testing.T) {
 	t.Helper()
+
 	b.strategy(t, "at least 2 GuestBook", "surge GuestBook by 1")
 	from := b.Revision()
 	b.survives(t, "surge", func() { finish(t, b.begin()) }, b.writeRecipe(t), "/app1", "/app2")
@@ -85,9 +87,11 @@ func (b *balanced) survivesSurge(t *testing.T) {
 // survivesAbortedCanary gives a new guest book a tenth of the requests, then takes it back.
 func (b *balanced) survivesAbortedCanary(t *testing.T, url string) {
 	t.Helper()
+
 	old := b.files
 	b.strategy(t, "at least 1 GuestBook", "canary GuestBook at 10%")
 	b.writeRecipe(t)
+
 	b.survives(t, "canary and abort", func() {
 		apply := b.begin()
 		b.awaitStatus(t, apply, "stage 1 of")
@@ -95,18 +99,21 @@ func (b *balanced) survivesAbortedCanary(t *testing.T, url string) {
 		b.steer(t, "abort")
 		b.returns(t, apply, "aborted")
 	}, old, "/app1", "/app2")
+
 	b.write(t, old)
 }
 
 // survivesBlueGreen moves all requests to two new guest books. The manager is killed at the first stage.
 func (b *balanced) survivesBlueGreen(t *testing.T) {
 	t.Helper()
+
 	old := b.files
 	b.strategy(t, "at least 2 GuestBook", "blue-green GuestBook")
 	b.survives(t, "blue-green, with a killed manager", func() {
 		since := time.Now()
 		apply := b.begin()
 		b.awaitStatus(t, apply, "stage 1 of 2")
+
 		_, killed := b.managed(t, b.dir)
 		b.killManagerOf(t, b.dir)
 		apply.Until(t, 0, "the next manager", func() error {
@@ -116,6 +123,7 @@ func (b *balanced) survivesBlueGreen(t *testing.T) {
 			}
 			return err
 		})
+
 		b.serves(t, "at 0%", old, "/app1", "/app2")
 		b.onlyServed(t, since, old)
 		b.steer(t, "promote")
@@ -126,6 +134,7 @@ func (b *balanced) survivesBlueGreen(t *testing.T) {
 		finish(t, apply)
 		b.onlyServed(t, since, b.files)
 	}, b.writeRecipe(t), "/app1", "/app2")
+
 	b.atRest(t)
 }
 
@@ -144,6 +153,7 @@ const (
 // and a migration is the point of no return.
 func TestMarketLosesNoRequest(t *testing.T) {
 	parallel(t, heavy)
+
 	e2e.Docker.Require(t)
 	m := newMarket(t)
 	m.survivesCanary(t)
@@ -155,20 +165,24 @@ func TestMarketLosesNoRequest(t *testing.T) {
 
 func newMarket(t *testing.T) market {
 	t.Helper()
+
 	b := &balanced{user: newUser(t), dir: filepath.Join(t.TempDir(), "market"), files: version{1, 9000}}
 	if err := os.CopyFS(b.dir, os.DirFS("testdata/market")); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, balancer := range []string{"haproxy", "nginx"} {
 		b.roboconfIn(t, b.dir, "", "add", balancer)
 		b.edit(t, marketInstances, " 8080-8179:80;", " 0:80;")
 	}
+
 	b.edit(t, marketInstances, " 0:80;", " 0:80;\ndata.docker.debian: 13;") // HAProxy; nginx keeps Debian 12
 	b.edit(t, marketGraph, "Web {\n", "Web {\nfacets: http-backend;\n")
 	b.begin = func() *process { return b.start(t, "up", "--machines", "containers", "--until", "started", b.dir) }
 	finish(t, b.begin())
 	m := market{b, b.published(t, "/haproxy"), b.published(t, "/nginx")}
 	m.resumeTraffic(t)
+
 	return m
 }
 
@@ -195,10 +209,13 @@ func (m market) run(t *testing.T, command, machine string) string {
 // survivesCanary gives a new Web a tenth of the requests, then all, so that the old one has the weight 0.
 func (m market) survivesCanary(t *testing.T) {
 	t.Helper()
+
 	m.strategy(t, "at least 1 Web", "canary Web at 10%, 100%")
+
 	m.survives(t, "canary", func() {
 		apply := m.begin()
 		m.awaitStatus(t, apply, "stage 1 of 2")
+
 		since := time.Now()
 		m.sharesATenth(t, "haproxy", m.haproxy, since, m.files)
 		m.sharesATenth(t, "nginx", m.nginx, since, m.files)
@@ -207,6 +224,7 @@ func (m market) survivesCanary(t *testing.T) {
 		m.steer(t, "promote")
 		finish(t, apply)
 	}, m.writeRelease(t), "/app1", "/app2")
+
 	m.atRest(t)
 }
 
@@ -231,6 +249,7 @@ func (m market) survivesArchitecture(t *testing.T, what, calls string) {
 // survivesCache puts a cache between Web and Database. The gates of this healthy release open by themselves.
 func (m market) survivesCache(t *testing.T) {
 	t.Helper()
+
 	m.strategy(t, "at least 1 Web", "at least 1 Database", "watch Web for 3s unless errors")
 	m.edit(t, marketGraph, "Database.*", "Cache.*")
 	m.edit(t, marketGraph, "Database {", serverComponent("Cache", 9003)+"Database {")
@@ -252,22 +271,26 @@ func (m market) survivesSplit(t *testing.T) {
 // abortsBadCanary applies a Web that is healthy for the balancers, but answers with errors. It ends the traffic.
 func (m market) abortsBadCanary(t *testing.T) {
 	t.Helper()
+
 	m.strategy(t, "at least 2 Web", "surge Web by 1", "canary Web at 5%, 50%", "watch Web for 1m unless errors")
 	m.edit(t, marketGraph, "status = 200", "status = 500")
 	from := m.Revision()
 	m.returns(t, m.begin(), "/app1-surge/web raised errors with the value")
 	m.stop()
 	failed := m.failures()
+
 	all := len(m.Since(from))
 	t.Logf("a canary with errors: %d of %d requests met it", len(failed), all)
 	if len(failed) == 0 || len(failed)*10 >= all {
 		t.Error("want some, and fewer than a tenth")
 	}
+
 	for _, failure := range failed {
 		if !strings.Contains(failure, "Served by /app1-surge/") {
 			t.Fatalf("a request has failed elsewhere: %s", failure)
 		}
 	}
+
 	m.edit(t, marketGraph, "status = 500", "status = 200")
 	m.runs(t, "after the gate has aborted", m.files, "1\n")
 }
@@ -275,6 +298,7 @@ func (m market) abortsBadCanary(t *testing.T) {
 // runs checks the version that is served, and the migrations that have run so far.
 func (m market) runs(t *testing.T, when string, v version, migrations string) {
 	t.Helper()
+
 	m.resumeTraffic(t)
 	m.serves(t, when, v, "/app1", "/app2")
 	m.stop()

@@ -16,16 +16,19 @@ import (
 // The program itself, in a terminal: text is typed and saved, the application runs, the screen is given back.
 func TestTerminalStory(t *testing.T) {
 	parallel(t, busy)
+
 	dir := deploymenttest.Sample(t, "hello")
 	term := clitest.Open(t, e2e.Program(t, "roboconf"), dir, 120, 36)
 	term.Press("# typed\r")
 	term.Shows("# typed")
 	term.Press("\x13") // ^S
 	term.Shows("saved graph/main.graph")
+
 	text, err := os.ReadFile(filepath.Join(dir, "graph", "main.graph"))
 	if err != nil || !strings.HasPrefix(string(text), "# typed\n") {
 		t.Fatalf("%v, the file says:\n%s", err, text)
 	}
+
 	term.Press("\x1b[15~") // F5
 	term.Shows("Simulation")
 	term.Press("s")

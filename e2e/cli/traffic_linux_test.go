@@ -44,6 +44,7 @@ func (b *balanced) edit(t *testing.T, file, old, text string) {
 // write changes the files to a version. The port changes in all components that have it.
 func (b *balanced) write(t *testing.T, v version) version {
 	t.Helper()
+
 	for file, format := range map[string]func(version) string{
 		filepath.Join(b.worker, b.page): func(v version) string { return fmt.Sprintf(" v%d on ", v.recipe) },
 		"graph/main.graph":              func(v version) string { return fmt.Sprint("port = ", v.port) },
@@ -54,6 +55,7 @@ func (b *balanced) write(t *testing.T, v version) version {
 		}
 		clitest.Write(t, filepath.Join(b.dir, file), strings.ReplaceAll(string(text), format(b.files), format(v)))
 	}
+
 	b.files = v
 	return v
 }
@@ -71,12 +73,14 @@ func (b *balanced) status(t *testing.T, flags ...string) (string, error) {
 // published returns the URL of the port that a container publishes.
 func (b *balanced) published(t *testing.T, machine string) string {
 	t.Helper()
+
 	f, _ := b.managed(t, b.dir)
 	ports, err := deployment.Published(clitest.Context(t), f)
 	address, _, published := strings.Cut(ports[machine], "->")
 	if err != nil || !published {
 		t.Fatalf("%s publishes nothing: %v, %v", machine, ports, err)
 	}
+
 	return "http://" + address
 }
 
@@ -92,6 +96,7 @@ func finish(t *testing.T, p *process) {
 // It returns when the first worker is draining, or when a request has failed.
 func (b *balanced) beginHeld(t *testing.T) *process {
 	t.Helper()
+
 	b.onFront("touch " + holdFile)
 	apply := b.begin()
 	apply.Until(t, 0, "a draining worker or a failed request", func() error {
@@ -101,6 +106,7 @@ func (b *balanced) beginHeld(t *testing.T) *process {
 		}
 		return nil
 	})
+
 	return apply
 }
 
@@ -114,6 +120,7 @@ func (b *balanced) release(t *testing.T, old version) {
 // survivesUpgrades changes the recipe of the workers, their port, then both, and goes back from that last release.
 func (b *balanced) survivesUpgrades(t *testing.T) {
 	t.Helper()
+
 	apply := func() { finish(t, b.begin()) }
 	old := b.files
 	b.survives(t, "a recipe changes", func() {
@@ -121,6 +128,7 @@ func (b *balanced) survivesUpgrades(t *testing.T) {
 		b.release(t, old)
 		finish(t, held)
 	}, b.writeRecipe(t), "/app1", "/app2")
+
 	good := b.write(t, version{b.files.recipe, b.files.port + 1})
 	b.survives(t, "a value changes", apply, good, "/app1", "/app2")
 	b.survives(t, "both change", apply, b.write(t, version{good.recipe + 1, good.port + 1}), "/app1", "/app2")
@@ -167,12 +175,14 @@ type shop struct {
 // Without draining it does.
 func TestShopLosesNoRequest(t *testing.T) {
 	parallel(t, heavy)
+
 	s := newShop(t)
 	s.survivesUpgrades(t)
 	s.survivesRemoval(t)
 	if left := s.hosts.everywhere(t, listServices); strings.Count(left, "worker.py") != 1 {
 		t.Fatalf("after the removal of a worker, the hosts run:\n%s", left)
 	}
+
 	s.survivesReturn(t)
 	s.survivesKill(t, "push is killed", s.killPush)
 	s.survivesKill(t, "the manager is killed", s.killManager)
@@ -183,35 +193,43 @@ func TestShopLosesNoRequest(t *testing.T) {
 
 func newShop(t *testing.T) shop {
 	t.Helper()
+
 	p := &staging{dir: filepath.Join(t.TempDir(), "shop"), Hosts: hosttest.Start(t, 5, hosttest.ShopPackages()...)}
 	p.user = newUser(t) // after the hosts, because its cleanup needs them
 	if err := os.CopyFS(p.dir, os.DirFS("testdata/shop")); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { p.explain(t) })
+
 	p.serveOn(t, 4)
 	p.manageOn(t, p.Addresses[4])
 	p.roboconf(t, "8 of 8 started", "push", "--yes", "--to", "staging", p.dir)
+
 	status := p.roboconf(t, "8 of 8 started", "status", "--at", "staging", p.dir)
 	front := regexp.MustCompile(`/front +VM .* ([0-9.]+)\n`).FindStringSubmatch(status)
 	if front == nil {
 		t.Fatalf("/front has no address:\n%s", status)
 	}
+
 	b := &balanced{
 		user: p.user, traffic: startTraffic(t, "http://"+front[1]+":8080"), dir: p.dir, at: []string{"--at", "staging"},
 		worker: "graph/Worker", page: "files/worker.py", files: version{1, 9000},
 	}
+
 	b.onFront = func(command string) { p.Run(t, front[1], command) }
+
 	b.begin = func() *process {
 		return p.start(t, "push", "--apply",
 			digestIn(t, p.roboconf(t, "", "plan", "--to", "staging", p.dir)), "--to", "staging", p.dir)
 	}
+
 	b.back = func() {
 		// a plan that stops something needs its digest
 		if said, err := p.try(t, "back", "--yes", "--at", "staging", p.dir); err != nil {
 			p.roboconf(t, " started", "back", "--apply", digestIn(t, said), "--at", "staging", p.dir)
 		}
 	}
+
 	return shop{b, p}
 }
 
@@ -242,11 +260,13 @@ func (s shop) services(t *testing.T) []string {
 // of any rollout: the files are applied, and each worker was started once.
 func (s shop) survivesKill(t *testing.T, what string, rollOut func(t *testing.T, old version)) {
 	t.Helper()
+
 	old := s.files
 	s.hosts.everywhere(t, "rm -f /tmp/starts")
 	s.survives(t, what, func() { rollOut(t, old) }, s.writeRecipe(t), "/app1", "/app2")
 	s.roboconf(t, "nothing to do", "diff", "--to", "staging", s.dir)
 	s.services(t)
+
 	starts := strings.Fields(s.hosts.everywhere(t, "cat /tmp/starts 2>/dev/null"))
 	slices.Sort(starts)
 	if !slices.Equal(starts, []string{"/app1/worker", "/app2/worker"}) {
@@ -267,6 +287,7 @@ func (s shop) killPushAtStart(t *testing.T) {
 // killPush closes the laptop half way. The manager upgrades the second worker without a client.
 func (s shop) killPush(t *testing.T, _ version) {
 	t.Helper()
+
 	s.killPushAtStart(t)
 	s.hosts.everywhere(t, "rm -f "+holdFile)
 	s.For(t, s.Revision(), "the new page of /app2", func(r response) bool {
@@ -304,8 +325,10 @@ func (s shop) awaitRest(t *testing.T) {
 // killAgents kills all agents, and waits until the next ones are connected. The services must be the same processes.
 func (s shop) killAgents(t *testing.T) {
 	t.Helper()
+
 	const connections = "grep -c 'connected to the broker' .roboconf/machine/agent.log"
 	services := s.services(t)
+
 	before := s.hosts.onEach(t, connections)
 	s.hosts.everywhere(t, killAgent)
 	for n, address := range s.hosts.Addresses[:4] {
@@ -313,6 +336,7 @@ func (s shop) killAgents(t *testing.T) {
 			return s.hosts.Run(t, address, connections) != before[n]
 		})
 	}
+
 	s.awaitRest(t)
 	if now := s.services(t); !slices.Equal(now, services) {
 		t.Errorf("the services were %q, and are %q", services, now)

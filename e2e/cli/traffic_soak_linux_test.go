@@ -12,7 +12,9 @@ import (
 // The lamp in containers loses no request while it is changed. Without draining it does.
 func TestLampLosesNoRequest(t *testing.T) {
 	parallel(t, heavy)
+
 	e2e.Docker.Require(t)
+
 	b := &balanced{
 		user:   newUser(t),
 		dir:    lampOnAnyPort(t),
@@ -20,6 +22,7 @@ func TestLampLosesNoRequest(t *testing.T) {
 		page:   "files/guestbook/index.jsp",
 		files:  version{1, 8080},
 	}
+
 	b.begin = func() *process { return b.start(t, "up", "--machines", "containers", "--until", "started", b.dir) }
 	b.back = func() { b.roboconf(t, " started", "back", "--yes", b.dir) }
 	b.onFront = func(command string) {
@@ -29,11 +32,13 @@ func TestLampLosesNoRequest(t *testing.T) {
 		"retries 5\n\toption redispatch 1\n\tretry-on ", "retries 0\n\t# retry-on ")
 	b.edit(t, "graph/HAProxy/scripts/update.sh", "set -eu\n",
 		"set -eu\nwhile [ -e "+holdFile+" ]; do sleep 0.1; done\n")
+
 	page := filepath.Join(b.worker, b.page)
 	b.edit(t, page, `"where")) %>`, `"where")) %> v1 on <%= request.getLocalPort() %>`)
 	b.edit(t, page, "\tClass.forName",
 		"\tif (request.getParameter(\"slow\") != null) Thread.sleep(400);\n\tClass.forName")
 	finish(t, b.begin())
+
 	url := b.published(t, "/front") + "/?slow"
 	b.traffic = startTraffic(t, url)
 	b.survivesUpgrades(t)

@@ -46,15 +46,18 @@ func request(ctx context.Context, url string) response {
 	r := response{began: time.Now(), url: url}
 	ctx, cancel := context.WithTimeout(ctx, wait.Limit/2)
 	defer cancel()
+
 	post, err := http.NewRequestWithContext(ctx, http.MethodPost, url, nil)
 	if err != nil {
 		return response{began: r.began, err: err}
 	}
+
 	answer, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(post)
 	if err != nil {
 		return response{began: r.began, err: err}
 	}
 	defer answer.Body.Close()
+
 	page, err := io.ReadAll(answer.Body)
 	switch by := servedBy.FindSubmatch(page); {
 	case err != nil:
@@ -67,6 +70,7 @@ func request(ctx context.Context, url string) response {
 		r.worker = worker{string(by[1]), version{recipe, port}}
 		r.calls = string(by[4])
 	}
+
 	return r
 }
 
@@ -79,12 +83,14 @@ type traffic struct {
 // startTraffic starts the clients of each address.
 func startTraffic(t *testing.T, urls ...string) *traffic {
 	testenv.NoRetry(t)
+
 	ctx, cancel := context.WithCancel(t.Context())
 	var all sync.WaitGroup
 	tr := &traffic{stop: func() {
 		cancel()
 		all.Wait()
 	}}
+
 	for _, url := range slices.Repeat(urls, clients) {
 		all.Go(func() {
 			for ctx.Err() == nil {
@@ -92,7 +98,9 @@ func startTraffic(t *testing.T, urls ...string) *traffic {
 			}
 		})
 	}
+
 	t.Cleanup(tr.stop)
+
 	return tr
 }
 
@@ -118,6 +126,7 @@ func (tr *traffic) noneFailed(t *testing.T, when string) {
 // request may have failed.
 func (tr *traffic) serves(t *testing.T, when string, v version, machines ...string) {
 	t.Helper()
+
 	from := tr.Revision()
 	now := time.Now()
 	served := map[string]bool{}
@@ -130,8 +139,10 @@ func (tr *traffic) serves(t *testing.T, when string, v version, machines ...stri
 			served[r.worker.machine] = true
 			n++
 		}
+
 		return r.err != nil || (n >= clients && len(served) == len(machines))
 	})
+
 	tr.noneFailed(t, when)
 }
 
@@ -148,6 +159,7 @@ func (tr *traffic) onlyServed(t *testing.T, since time.Time, v version) {
 // sharesATenth checks that a version gets 7% to 13% of the first 2,000 requests to an address after a time.
 func (tr *traffic) sharesATenth(t *testing.T, balancer, url string, since time.Time, v version) {
 	t.Helper()
+
 	const requests = 2000
 	all := 0
 	met := 0
@@ -160,6 +172,7 @@ func (tr *traffic) sharesATenth(t *testing.T, balancer, url string, since time.T
 		}
 		return r.err != nil || all == requests
 	})
+
 	tr.noneFailed(t, "a canary behind "+balancer)
 	t.Logf("%s: the canary got %d of %d requests", balancer, met, all)
 	if met < requests*7/100 || met > requests*13/100 {
@@ -180,14 +193,17 @@ func (tr *traffic) survives(t *testing.T, what string, change func(), v version,
 // loses makes a change during which requests must fail. It ends the traffic.
 func (tr *traffic) loses(t *testing.T, what string, change func()) {
 	t.Helper()
+
 	tr.noneFailed(t, "before "+what)
 	before := tr.Revision()
 	change()
 	tr.stop()
+
 	failed := tr.failures()
 	if failed == nil {
 		t.Fatalf("%s: no request failed, so this test does not show that draining is needed", what)
 	}
+
 	t.Logf("0 of %d requests failed; %s: %d of %d, first %s",
 		before, what, len(failed), len(tr.Since(before)), failed[0])
 }

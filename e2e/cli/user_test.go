@@ -41,13 +41,16 @@ type user struct {
 
 func newUser(t testing.TB) *user {
 	t.Helper()
+
 	state := t.TempDir()
 	u := &user{
 		program: e2e.Program(t, "roboconf"),
 		root:    filepath.Join(state, "roboconf", "sites"),
 		env:     []string{"XDG_STATE_HOME=" + state},
 	}
+
 	t.Cleanup(func() { clitest.Sweep(t, u.root, state) })
+
 	return u
 }
 
@@ -90,14 +93,18 @@ func (u *user) roboconfIn(t testing.TB, dir, want string, args ...string) string
 
 func succeeds(t testing.TB, want string, cmd *exec.Cmd) string {
 	t.Helper()
+
 	began := time.Now()
 	said, err := cmd.CombinedOutput()
+
 	if _, isTest := t.(*testing.T); isTest { // a benchmark always prints its log
 		t.Logf("roboconf %s: %s", cmd.Args[1], time.Since(began).Round(time.Millisecond))
 	}
+
 	if err != nil || !strings.Contains(string(said), want) {
 		t.Fatalf("roboconf %s: %v, want %q:\n%s", strings.Join(cmd.Args[1:], " "), err, want, said)
 	}
+
 	return string(said)
 }
 
@@ -114,9 +121,11 @@ func exitCode(err error) int {
 	if err == nil {
 		return 0
 	}
+
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return exit.ExitCode()
 	}
+
 	return -1
 }
 
@@ -137,25 +146,31 @@ func (u *user) start(t testing.TB, args ...string) *process {
 
 func startCommand(t testing.TB, cmd *exec.Cmd) *process {
 	t.Helper()
+
 	p := &process{cmd: cmd}
 	p.cmd.Stdout = &p.Lines
 	p.cmd.Stderr = &p.Lines
+
 	p.Unexpected = func(line string) error {
 		if strings.Contains(line, "no more progress") { // up goes on running after that
 			return errors.New(line)
 		}
 		return nil
 	}
+
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	var running sync.WaitGroup
 	running.Go(func() {
 		p.err = p.cmd.Wait()
 		p.Add(exited)
 		p.End(fmt.Errorf("roboconf %s has ended: %s", cmd.Args[1], p.cmd.ProcessState))
 	})
+
 	t.Cleanup(running.Wait)
+
 	return p
 }
 
@@ -172,11 +187,13 @@ func (p *process) result(t testing.TB) (string, error) {
 // managed returns a deployment that must have a manager.
 func (u *user) managed(t testing.TB, reference string) (deployment.Record, api.Status) {
 	t.Helper()
+
 	f, st, err := clitest.Host(u.root).FindManager(clitest.Context(t), "", reference)
 	managed := err == nil
 	if !managed {
 		t.Fatalf("%s has no manager", reference)
 	}
+
 	return f, st
 }
 
@@ -204,14 +221,17 @@ func reaches(path string, state lifecycle.State) func(feedtest.Event) bool {
 // nothingLeft checks that the engine has nothing with the label of a deployment, and that its files are gone.
 func (u *user) nothingLeft(t testing.TB, domain string) {
 	t.Helper()
+
 	engine, err := docker.Connect(t.Context(), docker.HostDiscovery(), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer engine.Close()
+
 	if left, err := engine.Left(t.Context(), domain); err != nil || len(left) > 0 {
 		t.Errorf("the engine still has %q, %v", left, err)
 	}
+
 	if left, err := os.ReadDir(u.root); err != nil || len(left) > 0 {
 		t.Errorf("files are left: %v, %v", left, err)
 	}
@@ -232,12 +252,14 @@ func copyPrograms(t testing.TB, dir string, names ...string) {
 // may have that of the sample.
 func lampOnAnyPort(t testing.TB) string {
 	t.Helper()
+
 	dir := deploymenttest.Sample(t, "lamp")
 	file := filepath.Join(dir, "instances", "main.instances")
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	clitest.Write(t, file, strings.Replace(string(text), " 8080-8179:80;", " 0:80;", 1))
 	return dir
 }

@@ -84,6 +84,7 @@ func newTiers(t *testing.T, u *user) *tiers {
 	} {
 		clitest.Write(t, filepath.Join(s.dir, name), text)
 	}
+
 	s.write(t)
 	return s
 }
@@ -97,6 +98,7 @@ func (s *tiers) write(t *testing.T) {
 			fmt.Fprintf(&instances, "instance of VM { name: %s%d; instance of %[1]s { name: it; } }\n", name, n+1)
 		}
 	}
+
 	clitest.Write(t, filepath.Join(s.dir, "instances", "main.instances"), onLines(instances.String()))
 }
 
@@ -120,6 +122,7 @@ func (s *tiers) servesAtOnce(t *testing.T, said string) {
 // apply runs a command beside visitors. They must meet an interruption if, and only if, its plan names one.
 func (s *tiers) apply(t *testing.T, args ...string) string {
 	t.Helper()
+
 	ctx, cancel := context.WithCancel(t.Context())
 	var all sync.WaitGroup
 	var tr traffic
@@ -130,19 +133,23 @@ func (s *tiers) apply(t *testing.T, args ...string) string {
 			}
 		})
 	}
+
 	said, err := s.try(t, args...)
 	cancel()
 	if err != nil {
 		t.Fatalf("%q: %v\n%s", args, err, said)
 	}
+
 	s.servesAtOnce(t, said)
 	all.Wait()
 	failed := tr.failures()
+
 	promised := strings.Contains(said, "no interruption")
 	t.Logf("%s %v: %d of %d requests failed", args[0], s.files, len(failed), len(tr.Since(0)))
 	if promised != (failed == nil) {
 		t.Errorf("%d requests failed, first %q, after\n%s", len(failed), failed[:min(3, len(failed))], said)
 	}
+
 	return said
 }
 
@@ -169,6 +176,7 @@ func changeInLab(t *testing.T, changes int) {
 	s.findFront(t, s.dir)
 	s.servesAtOnce(t, said)
 	s.files["Backend"] = tier{2, 2} // R30
+
 	for n := range changes {
 		s.write(t)
 		said = s.apply(t, "up", "--until", "started", s.dir)
@@ -187,6 +195,7 @@ func pushAndReturn(t *testing.T, changes int) {
 	said := s.roboconf(t, "started", "push", "--yes", "--to", "here", s.dir)
 	s.findFront(t, deployment.In(s.dir, "here"))
 	s.servesAtOnce(t, said)
+
 	for range changes {
 		previous := maps.Clone(s.files)
 		s.change(chance, false)

@@ -70,9 +70,11 @@ func (k kind) start(ctx context.Context, program string) (*Bed, error) {
 	if err == nil {
 		err = b.pushImages(ctx)
 	}
+
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start a bed: %w%s", err, b.lastLogs()), b.Close())
 	}
+
 	return b, nil
 }
 
@@ -82,34 +84,43 @@ func (b *Bed) create(k kind, program string) error {
 	if err != nil {
 		return err
 	}
+
 	if err := os.MkdirAll(parent, 0o700); err != nil {
 		return err
 	}
+
 	turn, err := lock(parent, 0)
 	if err != nil {
 		return err
 	}
 	defer turn.Close()
+
 	old, _ := filepath.Glob(filepath.Join(parent, prefix+"*")) // the pattern is valid
 	for _, dir := range slices.DeleteFunc(old, held) {
 		_ = remove(dir) // if its processes are still ending, the next bed removes it
 	}
+
 	b.Dir, err = os.MkdirTemp(parent, prefix)
 	if err != nil {
 		return err
 	}
+
 	own, err := lock(b.Dir, 0)
 	if err != nil {
 		return err
 	}
+
 	b.closers = append(b.closers, own.Close, func() error { return remove(b.Dir) })
+
 	for name, source := range map[string]string{"bed.sh": "bed.sh", "engine.sh": k.script} {
 		text, _ := scripts.ReadFile(source) // it is embedded
 		err = errors.Join(err, os.WriteFile(b.file(name), text, 0o700))
 	}
+
 	if program != "" {
 		err = errors.Join(err, os.Link(program, b.file("kubernetes")))
 	}
+
 	return errors.Join(err, os.Mkdir(b.file("logs"), 0o700))
 }
 
@@ -120,30 +131,39 @@ func (b *Bed) boot(ctx context.Context, k kind) error {
 		return err
 	}
 	defer log.Close()
+
 	cmd := exec.Command("tini", "--", "bash", b.file("bed.sh"), "outer", filepath.Base(b.Dir), strconv.Itoa(k.nodes))
 	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/run"}
 	cmd.Stderr = log
+
 	cmd.SysProcAttr = &syscall.SysProcAttr{
-		Setsid: true, Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNET,
+		Setsid:       true,
+		Cloneflags:   syscall.CLONE_NEWPID | syscall.CLONE_NEWNET,
 		Unshareflags: syscall.CLONE_NEWNS, // with this field, package syscall also makes all mounts private
 	}
+
 	input, err := cmd.StdinPipe()
 	if err != nil {
 		return err
 	}
+
 	output, err := cmd.StdoutPipe()
 	if err != nil {
 		return err
 	}
+
 	if err := cmd.Start(); err != nil {
 		return err
 	}
+
 	b.closers = append(b.closers, cmd.Wait, input.Close)
 	defer context.AfterFunc(ctx, func() { _ = output.Close() })()
+
 	var status int
 	if _, err := fmt.Fscanln(output, &status); err != nil || status != 0 {
 		return errors.Join(errors.New("bed.sh has failed"), ctx.Err())
 	}
+
 	return b.load(k)
 }
 
@@ -151,15 +171,18 @@ func (b *Bed) boot(ctx context.Context, k kind) error {
 func (b *Bed) load(k kind) error {
 	pid, err := b.read("outer.pid")
 	b.network = "/proc/" + pid + "/ns/net"
+
 	for n := 1; n <= k.nodes; n++ {
 		b.Nodes = append(b.Nodes, Node{fmt.Sprint("node", n), fmt.Sprint(Gateway, n)})
 	}
+
 	return err
 }
 
 // open returns the bed that the variable of its kind names, or starts one for the test.
 func (k kind) open(t testing.TB, start func(context.Context) (*Bed, error)) *Bed {
 	t.Helper()
+
 	b := &Bed{Dir: os.Getenv(k.variable)}
 	var err error
 	switch {
@@ -171,9 +194,11 @@ func (k kind) open(t testing.TB, start func(context.Context) (*Bed, error)) *Bed
 	default:
 		err = fmt.Errorf("no bed runs in %s: start one, or unset %s", b.Dir, k.variable)
 	}
+
 	must(t, err)
 	t.Cleanup(func() { must(t, b.Close()) })
 	t.Cleanup(func() { testenv.KeepLogs(t, b.file("logs")) })
+
 	return b
 }
 
@@ -191,9 +216,11 @@ func lock(dir string, flags int) (io.Closer, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|flags); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
+
 	return f, nil
 }
 
@@ -218,6 +245,7 @@ func cgroups(dir string) (groups []string) {
 			return nil
 		})
 	}
+
 	return groups
 }
 
@@ -240,6 +268,7 @@ func (b *Bed) lastLogs() string {
 			fmt.Fprintf(&all, "\n== %s\n%s", filepath.Base(file), text[max(0, len(text)-1000):])
 		}
 	}
+
 	return all.String()
 }
 
@@ -295,12 +324,15 @@ func (b *Bed) SharedFolder(t testing.TB) (onNodes, onHost string) {
 // output returns what a command prints, without surrounding space. The command must succeed.
 func output(t testing.TB, cmd *exec.Cmd) string {
 	t.Helper()
+
 	var messages bytes.Buffer
 	cmd.Stderr = &messages
+
 	text, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("%s: %v\n%s%s", cmd, err, text, &messages)
 	}
+
 	return string(bytes.TrimSpace(text))
 }
 

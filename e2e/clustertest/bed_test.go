@@ -18,10 +18,12 @@ func smallBed(t *testing.T) *Bed {
 	b := new(Bed)
 	small := kind{script: swarm.script, nodes: 1}
 	t.Cleanup(func() { must(t, b.Close()) })
+
 	must(t, b.create(small, ""))
 	if err := b.boot(t.Context(), small); err != nil {
 		t.Fatal(err, b.lastLogs())
 	}
+
 	return b
 }
 

@@ -22,6 +22,7 @@ import (
 func UseSwarm(t *testing.T, use func(*Swarm)) {
 	e2e.Swarm.Require(t)
 	checkHost := watchHost(t)
+
 	s := NewSwarm(t)
 	use(s)
 	t.Run("each node has SSH and its own engine", func(t *testing.T) {
@@ -33,6 +34,7 @@ func UseSwarm(t *testing.T, use func(*Swarm)) {
 			}
 		}
 	})
+
 	t.Run("a task moves with its shared folder", func(t *testing.T) { taskMoves(t, s) })
 	checkHost()
 	checkRemoval(t, s.Bed)
@@ -94,7 +96,9 @@ func watchHost(t *testing.T) (check func()) {
 			t.Errorf("the host had\n%s\nand has\n%s", before, now)
 		}
 	}
+
 	t.Cleanup(check)
+
 	return check
 }
 
@@ -113,14 +117,17 @@ func awaitText(t *testing.T, part string, read func() string) {
 func page(b *Bed, address string) string {
 	client := b.HTTPClient()
 	client.Timeout = 3 * time.Second
+
 	request, err := http.NewRequest("GET", "http://"+address, nil)
 	if err != nil {
 		return err.Error()
 	}
+
 	text, _, err := send(client, request)
 	if err != nil {
 		return err.Error()
 	}
+
 	return string(text)
 }
 
@@ -134,10 +141,13 @@ func checkRemoval(t *testing.T, b *Bed) {
 	if len(cgroups(b.Dir)) == 0 {
 		t.Error("the containers are not in control groups of the bed")
 	}
+
 	if b.closers == nil || t.Failed() {
 		return
 	}
+
 	must(t, b.Close())
+
 	if left := cgroups(b.Dir); left != nil || !gone(b.Dir) || !gone(b.network) {
 		t.Errorf("left: %s, %s or %q", b.Dir, b.network, left)
 	}

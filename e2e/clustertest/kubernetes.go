@@ -51,17 +51,21 @@ func StartKubernetes(ctx context.Context) (*Bed, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	b, err := kubernetes.start(ctx, program)
 	if err != nil {
 		return nil, err
 	}
+
 	k, err := connect(b)
 	if err == nil {
 		err = errors.Join(b.pushPause(ctx), k.addClasses(ctx), k.addVolumes(ctx), k.serveNames(ctx))
 	}
+
 	if err != nil {
 		return nil, errors.Join(err, b.Close())
 	}
+
 	return b, nil
 }
 
@@ -80,8 +84,10 @@ func connect(b *Bed) (*Kubernetes, error) {
 	certificate, err := b.read("server.crt")
 	trusted := x509.NewCertPool()
 	trusted.AppendCertsFromPEM([]byte(certificate))
+
 	client := b.HTTPClient()
 	client.Transport.(*http.Transport).TLSClientConfig = &tls.Config{RootCAs: trusted}
+
 	return &Kubernetes{b, admin, user, client}, errors.Join(errAdmin, errUser, err)
 }
 
@@ -94,11 +100,13 @@ func (k *Kubernetes) UserToken() string { return k.user }
 // Kubeconfig writes a file whose current context, bed, has a namespace and a token. It returns the path.
 func (k *Kubernetes) Kubeconfig(t testing.TB, namespace, token string) string {
 	t.Helper()
+
 	text, err := k.read("kubeconfig")
 	must(t, err)
 	text = strings.NewReplacer(k.admin, token, "namespace: default", "namespace: "+namespace).Replace(text)
 	file := filepath.Join(t.TempDir(), "kubeconfig")
 	must(t, os.WriteFile(file, []byte(text+"\n"), 0o600))
+
 	return file
 }
 
@@ -108,11 +116,14 @@ func (k *Kubernetes) Request(ctx context.Context, method, path, body string) ([]
 	if err != nil {
 		return nil, err
 	}
+
 	request.Header.Set("Authorization", "Bearer "+k.admin)
 	request.Header.Set("Content-Type", "application/yaml")
+
 	if method == http.MethodPatch {
 		request.Header.Set("Content-Type", "application/merge-patch+json")
 	}
+
 	answer, _, err := send(k.client, request)
 	return answer, err
 }
@@ -147,17 +158,21 @@ func (k *Kubernetes) get(ctx context.Context, path string) (o object, err error)
 // Namespace creates a namespace that is ready for pods and claims. It is deleted at the end of the test.
 func (k *Kubernetes) Namespace(t testing.TB) string {
 	t.Helper()
+
 	name := uniqueName("test")
 	path := "/api/v1/namespaces/" + name
 	k.Do(t, "POST", "/api/v1/namespaces", "metadata: {name: "+name+"}")
 	t.Cleanup(func() { k.Do(t, "DELETE", path, "") })
+
 	must(t, k.addVolumes(t.Context()))
+
 	for _, needed := range []string{"/serviceaccounts/default", "/configmaps/kube-root-ca.crt"} {
 		wait.Until(t, path+needed, func() error {
 			_, err := k.get(t.Context(), path+needed)
 			return err
 		})
 	}
+
 	return name
 }
 
@@ -168,22 +183,26 @@ func uniqueName(prefix string) string { return prefix + "-" + strings.ToLower(ra
 // seconds.
 func (k *Kubernetes) AccountToken(t testing.TB, namespace, account string, lifetime time.Duration) string {
 	t.Helper()
+
 	found, err := k.get(t.Context(), "/api/v1/namespaces/"+namespace+"/serviceaccounts/"+account)
 	must(t, err)
 	text, err := k.read("accounts.key")
 	must(t, err)
 	key, err := ssh.ParseRawPrivateKey([]byte(text))
 	must(t, err)
+
 	const leeway = time.Minute // the server's allowance for clocks that differ
 	claims := fmt.Appendf(nil, `{"iss": %[1]q, "aud": [%[1]q], "exp": %d, "sub": "system:serviceaccount:%s:%s",
 		"kubernetes.io": {"namespace": %[3]q, "serviceaccount": {"name": %q, "uid": %q}}}`,
 		"https://kubernetes.default.svc", time.Now().Add(lifetime-leeway).Unix(),
 		namespace, account, found.Metadata.UID)
+
 	encode := base64.RawURLEncoding.EncodeToString
 	token := encode([]byte(`{"alg":"RS256"}`)) + "." + encode(claims)
 	sum := sha256.Sum256([]byte(token))
 	signature, err := key.(crypto.Signer).Sign(rand.Reader, sum[:], crypto.SHA256)
 	must(t, err)
+
 	return token + "." + encode(signature)
 }
 
@@ -205,7 +224,9 @@ func (k *Kubernetes) Cordon(t testing.TB, n Node) {
 // Drain cordons a node and evicts its pods. It does not wait for them to end.
 func (k *Kubernetes) Drain(t testing.TB, n Node) {
 	t.Helper()
+
 	k.Cordon(t, n)
+
 	// A pod may vanish meanwhile, and a namespace that is being deleted refuses evictions.
 	wait.Until(t, "the eviction of the pods of "+n.Name, func() error {
 		pods, err := k.get(t.Context(), "/api/v1/pods?fieldSelector=spec.nodeName="+n.Name)
@@ -215,6 +236,7 @@ func (k *Kubernetes) Drain(t testing.TB, n Node) {
 				fmt.Sprintf("{apiVersion: policy/v1, kind: Eviction, metadata: {name: %q}}", m.Name))
 			err = errors.Join(err, refusal)
 		}
+
 		return err
 	})
 }
@@ -257,12 +279,14 @@ func (k *Kubernetes) InService(t testing.TB, n Node) {
 // replaceTaint replaces the taint outOfService. It keeps the others, which a controller changes at the same time.
 func (k *Kubernetes) replaceTaint(t testing.TB, n Node, with ...map[string]string) {
 	t.Helper()
+
 	path := "/api/v1/nodes/" + n.Name
 	wait.Until(t, "the taints of "+n.Name, func() error {
 		node, err := k.get(lasting(t), path)
 		if err != nil {
 			return err
 		}
+
 		kept := slices.DeleteFunc(node.Spec.Taints, func(taint map[string]string) bool {
 			return taint["key"] == outOfService
 		})
@@ -270,6 +294,7 @@ func (k *Kubernetes) replaceTaint(t testing.TB, n Node, with ...map[string]strin
 		_, err = k.Request(lasting(t), "PATCH", path,
 			fmt.Sprintf(`{"metadata": {"resourceVersion": %q}, "spec": {"taints": %s}}`,
 				node.Metadata.ResourceVersion, taints))
+
 		return err
 	})
 }

@@ -20,12 +20,14 @@ func TestKubernetes(t *testing.T) {
 	t.Run("refusals", func(t *testing.T) { refusals(t, k) })
 	t.Run("a pod installs curl and calls the API", func(t *testing.T) { podCallsAPI(t, k) })
 	t.Run("a pod moves with its shared volume", func(t *testing.T) { podMoves(t, k) })
+
 	t.Run("the API server returns", func(t *testing.T) {
 		k.StopAPIServer(t)
 		awaitText(t, "connection refused", call(t, k, "GET", "/version", ""))
 		k.StartAPIServer(t)
 		k.Do(t, "GET", "/api/v1/nodes/node1", "")
 	})
+
 	checkHost()
 	checkRemoval(t, k.Bed)
 }
@@ -52,6 +54,7 @@ func refusals(t *testing.T, k *Kubernetes) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
+
 	create := call(t, k, "POST", path+"/pods?dryRun=All",
 		"{metadata: {name: a}, spec: {containers: [{name: a, image: a}]}}")
 	k.Do(t, "POST", path+"/resourcequotas", "{metadata: {name: none}, spec: {hard: {pods: 0}}}")
@@ -79,6 +82,7 @@ func podCallsAPI(t *testing.T, k *Kubernetes) {
 		cd /var/run/secrets/kubernetes.io/serviceaccount
 		curl -sS --cacert ca.crt -H "Authorization: Bearer $(<token)" https://$KUBERNETES_SERVICE_HOST/api
 		sleep infinity`)+"}")
+
 	awaitText(t, "APIVersions", call(t, k, "GET", path+"/pods/a/log", ""))
 }
 

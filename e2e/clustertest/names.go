@@ -19,13 +19,16 @@ func (k *Kubernetes) serveNames(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	k.closers = append(k.closers, socket.Close)
+
 	go func() {
 		for packet := make([]byte, 1500); ; {
 			n, from, err := socket.ReadFrom(packet)
 			if err != nil {
 				return // it is closed
 			}
+
 			var m dnsmessage.Message
 			if m.Unpack(packet[:n]) == nil && len(m.Questions) == 1 {
 				// its names were unpacked
@@ -34,6 +37,7 @@ func (k *Kubernetes) serveNames(ctx context.Context) error {
 			}
 		}
 	}()
+
 	return nil
 }
 
@@ -41,12 +45,18 @@ func (k *Kubernetes) serveNames(ctx context.Context) error {
 // DNS-Based Service Discovery, 2.4.1).
 func (k *Kubernetes) resolve(ctx context.Context, id uint16, q dnsmessage.Question) *dnsmessage.Message {
 	m := &dnsmessage.Message{Questions: []dnsmessage.Question{q}, Header: dnsmessage.Header{
-		ID: id, Response: true, Authoritative: true, RecursionAvailable: true, RCode: dnsmessage.RCodeNameError,
+		ID:                 id,
+		Response:           true,
+		Authoritative:      true,
+		RecursionAvailable: true,
+		RCode:              dnsmessage.RCodeNameError,
 	}}
+
 	service, namespace, _ := strings.Cut(strings.TrimSuffix(strings.ToLower(q.Name.String()), ".svc.cluster.local."),
 		".")
 	text, err := k.Request(ctx, "GET", "/apis/discovery.k8s.io/v1/namespaces/"+namespace+
 		"/endpointslices?labelSelector=service.kubernetes.io/headless,kubernetes.io/service-name="+service, "")
+
 	var found struct {
 		Items []struct {
 			Endpoints []struct {
@@ -58,12 +68,15 @@ func (k *Kubernetes) resolve(ctx context.Context, id uint16, q dnsmessage.Questi
 	if err != nil || json.Unmarshal(text, &found) != nil {
 		return m
 	}
+
 	for _, slice := range found.Items {
 		for _, e := range slice.Endpoints {
 			if !e.Conditions.Ready {
 				continue
 			}
+
 			m.RCode = dnsmessage.RCodeSuccess
+
 			if q.Type == dnsmessage.TypeA {
 				m.Answers = append(m.Answers, dnsmessage.Resource{
 					Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class},
@@ -72,5 +85,6 @@ func (k *Kubernetes) resolve(ctx context.Context, id uint16, q dnsmessage.Questi
 			}
 		}
 	}
+
 	return m
 }

@@ -30,20 +30,25 @@ func inside[S any](network string, open func() (S, error)) (socket S, err error)
 		return socket, err
 	}
 	defer bed.Close()
+
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
+
 	host, err := os.Open("/proc/thread-self/ns/net")
 	if err != nil {
 		return socket, err
 	}
 	defer host.Close()
+
 	if err := unix.Setns(int(bed.Fd()), unix.CLONE_NEWNET); err != nil {
 		return socket, fmt.Errorf("enter the network of the bed: %w", err)
 	}
+
 	socket, err = open()
 	if err := unix.Setns(int(host.Fd()), unix.CLONE_NEWNET); err != nil {
 		panic(fmt.Errorf("leave the network of the bed: %w", err)) // other goroutines would run in it
 	}
+
 	return socket, err
 }
 
@@ -89,19 +94,23 @@ func (b *Bed) relayPackages(ctx context.Context) error {
 		if err != nil || !strings.HasPrefix(source.Scheme, "http") {
 			continue
 		}
+
 		if _, name := path.Split(source.EscapedPath()); !seen[name] {
 			seen[name] = true
 			relay := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(source) }}
 			routes.Handle("GET /"+name+"/", http.StripPrefix("/"+name, relay))
 		}
 	}
+
 	listener, err := b.Listen(Gateway + ":80")
 	if err != nil {
 		return err
 	}
+
 	server := &http.Server{Handler: routes}
 	go func() { _ = server.Serve(listener) }() // it ends with Close
 	b.closers = append(b.closers, server.Close)
+
 	return nil
 }
 
@@ -112,9 +121,11 @@ func send(client *http.Client, request *http.Request) ([]byte, http.Header, erro
 		return nil, nil, err
 	}
 	defer answer.Body.Close()
+
 	body, err := io.ReadAll(answer.Body)
 	if answer.StatusCode >= http.StatusMultipleChoices {
 		err = fmt.Errorf("%s %s: %s: %s", request.Method, request.URL.Path, answer.Status, body)
 	}
+
 	return body, answer.Header, err
 }

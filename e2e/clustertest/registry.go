@@ -37,21 +37,25 @@ func (b *Bed) pushImages(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	engine, err := docker.Connect(ctx, docker.HostDiscovery(), "")
 	if err != nil {
 		return err
 	}
 	defer engine.Close()
+
 	for name, image := range map[string]docker.Image{
 		"library/" + cluster.StockImage: docker.Base(), LampImage: docker.MachineImage("", packages),
 	} {
 		if _, err := engine.Prepare(ctx, image, nil); err != nil {
 			return err
 		}
+
 		if err := b.Push(ctx, image.Tag, name); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -63,14 +67,17 @@ func (b *Bed) Push(ctx context.Context, image, name string) error {
 		return err
 	}
 	defer api.Close()
+
 	saved, err := api.ImageSave(ctx, []string{image})
 	if err == nil {
 		defer saved.Close()
 		err = b.uploadOf(name).archive(ctx, tar.NewReader(saved))
 	}
+
 	if err != nil {
 		return fmt.Errorf("push %s: %w", image, err)
 	}
+
 	return nil
 }
 
@@ -80,28 +87,34 @@ func (b *Bed) pushPause(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	var files bytes.Buffer
 	w := tar.NewWriter(&files)
 	if err := w.WriteHeader(&tar.Header{Name: "busybox", Mode: 0o755, Size: int64(len(program))}); err != nil {
 		return err
 	}
+
 	if _, err := w.Write(program); err != nil {
 		return err
 	}
+
 	if err := w.Close(); err != nil {
 		return err
 	}
+
 	u := b.uploadOf("pause:1")
 	layer, err := u.blob(ctx, &files)
 	if err != nil {
 		return err
 	}
+
 	config, err := u.blob(ctx, strings.NewReader(fmt.Sprintf(`{"os": "linux", "architecture": %q,
 		"config": {"Entrypoint": ["/busybox", "sleep", "1000d"]},
 		"rootfs": {"type": "layers", "diff_ids": [%q]}}`, runtime.GOARCH, layer.Digest)))
 	if err != nil {
 		return err
 	}
+
 	return u.manifest(ctx, config, []descriptor{layer})
 }
 
@@ -129,6 +142,7 @@ func (u upload) archive(ctx context.Context, files *tar.Reader) error {
 		Config string
 		Layers []string
 	}
+
 	blobs := map[string]descriptor{}
 	links := map[string]string{}
 	for {
@@ -136,6 +150,7 @@ func (u upload) archive(ctx context.Context, files *tar.Reader) error {
 		if errors.Is(err, io.EOF) {
 			break
 		}
+
 		switch {
 		case err != nil:
 		case file.Name == "manifest.json":
@@ -145,17 +160,21 @@ func (u upload) archive(ctx context.Context, files *tar.Reader) error {
 		case file.Size > 0:
 			blobs[file.Name], err = u.blob(ctx, files)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	for name, original := range links {
 		blobs[name] = blobs[original]
 	}
+
 	var layers []descriptor
 	for _, name := range images[0].Layers {
 		layers = append(layers, blobs[name])
 	}
+
 	return u.manifest(ctx, blobs[images[0].Config], layers)
 }
 
@@ -163,20 +182,25 @@ func (u upload) blob(ctx context.Context, content io.Reader) (descriptor, error)
 	const binary = "application/octet-stream"
 	d := descriptor{MediaType: "application/vnd.oci.image.layer.v1.tar"}
 	sum := sha256.New()
+
 	header, err := u.send(ctx, "POST", u.repository+"/blobs/uploads/", binary, nil)
 	if err != nil {
 		return d, err
 	}
+
 	if header, err = u.send(ctx, "PATCH", header.Get("Location"), binary, io.TeeReader(content, sum)); err != nil {
 		return d, err
 	}
+
 	var last int64
 	if _, err := fmt.Sscanf(header.Get("Range"), "0-%d", &last); err != nil {
 		return d, fmt.Errorf("read the size of a blob: %w", err)
 	}
+
 	d.Digest = fmt.Sprintf("sha256:%x", sum.Sum(nil))
 	d.Size = last + 1
 	_, err = u.send(ctx, "PUT", header.Get("Location")+"&digest="+d.Digest, binary, nil)
+
 	return d, err
 }
 
@@ -189,9 +213,11 @@ func (u upload) manifest(ctx context.Context, config descriptor, layers []descri
 		"config":        config,
 		"layers":        layers,
 	})
+
 	if err == nil {
 		_, err = u.send(ctx, "PUT", u.repository+"/manifests/"+u.tag, mediaType, bytes.NewReader(text))
 	}
+
 	return err
 }
 
@@ -200,6 +226,7 @@ func (u upload) send(ctx context.Context, method, address, mediaType string, bod
 	if err != nil {
 		return nil, err
 	}
+
 	request.Header.Set("Content-Type", mediaType)
 	_, header, err := send(u.client, request)
 	return header, err

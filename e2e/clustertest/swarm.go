@@ -71,6 +71,7 @@ func (s *Swarm) SSHProperties() map[string]string {
 // Home returns a new folder for HOME, with Key and KnownHosts in their default places. The program ssh ignores HOME.
 func (s *Swarm) Home(t testing.TB) string {
 	t.Helper()
+
 	home := t.TempDir()
 	must(t, os.Mkdir(filepath.Join(home, ".ssh"), 0o700))
 	for name, source := range map[string]string{"id_ed25519": s.Key(), "known_hosts": s.KnownHosts()} {
@@ -78,5 +79,6 @@ func (s *Swarm) Home(t testing.TB) string {
 		must(t, err)
 		must(t, os.WriteFile(filepath.Join(home, ".ssh", name), text, 0o600))
 	}
+
 	return home
 }

@@ -30,6 +30,7 @@ func (k *Kubernetes) addClasses(ctx context.Context) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -39,12 +40,14 @@ func (k *Kubernetes) addVolumes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	free := map[string]int{}
 	for _, v := range volumes.Items {
 		if v.Status.Phase == "Available" || v.Status.Phase == "Pending" {
 			free[v.Metadata.Labels["pool"]]++
 		}
 	}
+
 	for _, pool := range []string{SharedClass, k.Nodes[0].Name, k.Nodes[1].Name} {
 		for range spareVolumes - free[pool] {
 			if err := k.addVolume(ctx, pool); err != nil {
@@ -52,11 +55,13 @@ func (k *Kubernetes) addVolumes(ctx context.Context) error {
 			}
 		}
 	}
+
 	return nil
 }
 
 func (k *Kubernetes) addVolume(ctx context.Context, pool string) error {
 	name := uniqueName(pool)
+
 	class := SharedClass
 	dir := k.file("shared", name)
 	mode := os.FileMode(0o777)
@@ -69,12 +74,15 @@ func (k *Kubernetes) addVolume(ctx context.Context, pool string) error {
 			{nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%s]}]}]}}`,
 			name, pool)
 	}
+
 	// A new disk is not empty.
 	if err := errors.Join(os.MkdirAll(filepath.Join(dir, "lost+found"), 0o700), os.Chmod(dir, mode)); err != nil {
 		return err
 	}
+
 	_, err := k.Request(ctx, "POST", "/api/v1/persistentvolumes", fmt.Sprintf(
 		"{metadata: {name: %s, labels: {pool: %s}}, spec: {storageClassName: %s, capacity: {storage: 100Gi}, %s}}",
 		name, pool, class, source))
+
 	return err
 }

@@ -35,18 +35,22 @@ func newApplication(t testing.TB, dir string) application {
 // roboconf runs the program, and returns its output.
 func (a application) roboconf(args ...string) string {
 	a.t.Helper()
+
 	var messages strings.Builder
 	cmd := exec.Command(e2e.Program(a.t, "roboconf"), args...)
 	cmd.Dir = a.dir
 	cmd.Stderr = &messages
+
 	cmd.Env = append(os.Environ(), "LC_ALL=C", "ROBOCONF_BY=ops")
 	for _, kind := range []string{"STATE", "CONFIG", "CACHE", "DATA"} {
 		cmd.Env = append(cmd.Env, "XDG_"+kind+"_HOME="+filepath.Join(a.home, kind))
 	}
+
 	out, err := cmd.Output()
 	if err != nil {
 		a.t.Fatalf("roboconf %q: %v\n%s%s", args, err, out, &messages)
 	}
+
 	return strings.TrimSpace(string(out))
 }
 
@@ -64,11 +68,13 @@ const markup = `<img src=x onerror="alert('x')"> &amp;`
 func newLamp(t *testing.T) application {
 	a := newApplication(t, t.TempDir())
 	must(t, os.CopyFS(a.dir, os.DirFS(testenv.Path(t, "samples", "lamp"))))
+
 	var checks atomic.Int64
 	load := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, `{"sessions": %d}`, 100+checks.Add(7)%50)
 	}))
 	t.Cleanup(load.Close)
+
 	const escapes = "\x1b[31mred\x1b[0m \x1b]0;title\a"
 	files := fixture.Files{
 		".roboconf/environments/staging.properties": "target = here\n",
@@ -77,13 +83,16 @@ func newLamp(t *testing.T) application {
 		"probes/HAProxy.measures":                   "[VALUE rest sessions]\nCheck " + load.URL + " THAT sessions\n",
 		"graph/MySQL/scripts/stop.sh":               "#!/bin/sh\ncat <<'END'\n" + escapes + markup + "\nEND\n",
 	}
+
 	for _, component := range []string{"HAProxy", "Tomcat", "GuestBook", "MySQL"} {
 		must(t, os.RemoveAll(filepath.Join(a.dir, "graph", component)))
 		files["graph/"+component+"/scripts/start.sh"] = "#!/bin/sh\necho " + component + " is ready\n"
 	}
+
 	fixture.Write(t, a.dir, files)
 	a.roboconf("trust", "add", "--at", "staging")
 	t.Cleanup(func() { a.roboconf("destroy", "--at", "staging", "--confirm", "staging") })
+
 	a.roboconf("push", "--to", "staging", "--yes")
 	return a
 }

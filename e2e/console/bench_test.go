@@ -27,7 +27,9 @@ const fleet = `instance of VM {
 func BenchmarkConsole(b *testing.B) {
 	a := newApplication(b, fixture.App(b, "fleet", fixture.Files{fixture.Instances: fleet}))
 	b.Cleanup(func() { a.roboconf("down") })
+
 	a.roboconf("up", "--machines", "processes", "--until", "started")
+
 	for _, view := range []struct{ name, started, changed string }{
 		{"instances", "tbody .ok", "tbody :is(.busy, .off)"},
 		{"picture", ".picture-box[data-tone=ok]", ".picture-box:not([data-tone=ok])"},
@@ -35,6 +37,7 @@ func BenchmarkConsole(b *testing.B) {
 		b.Run(view.name, func(b *testing.B) {
 			tab := newBrowser(b, "http://"+a.link().Host)
 			tab.inject("window.firstPaint = audit.painted(() => document.querySelector('" + view.started + "'))")
+
 			var paint, change float64
 			for b.Loop() {
 				call(tab, network.ClearBrowserCache, cdp.Empty{})
@@ -45,6 +48,7 @@ func BenchmarkConsole(b *testing.B) {
 				a.roboconf("do", "start /vm01/server01")
 				tab.see(".title", "2000 of 2000 started")
 			}
+
 			tab.checkConsole()
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(paint/float64(b.N), "ms/paint")
@@ -68,13 +72,16 @@ func BenchmarkWidePicture(b *testing.B) {
 		fixture.Instances: "instance of VM { name: db; instance of Db { name: data; } }\n" +
 			"instance of VM { name: web; instance of Web { name: site; } }\n",
 	}))
+
 	b.Cleanup(func() { a.roboconf("down") })
+
 	a.roboconf("up", "--machines", "processes", "--until", "started")
 	tab := newBrowser(b, "http://"+a.link().Host)
 	tab.inject("window.firstPaint = audit.painted(() => document.querySelector('.picture-box[data-tone=off]'))")
 	tab.open(a.link("--view", "costs").String())
 	tab.see(".title", "4 of 4 started")
 	eval[bool](tab, replicate)
+
 	var paint float64
 	for b.Loop() {
 		call(tab, network.ClearBrowserCache, cdp.Empty{})
@@ -82,6 +89,7 @@ func BenchmarkWidePicture(b *testing.B) {
 		paint += eval[float64](tab, "firstPaint.then(at => at - performance.timeOrigin)")
 		tab.see(".title", "4 of 2000 started")
 	}
+
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(paint/float64(b.N), "ms/paint")
 }

@@ -50,10 +50,13 @@ func newBrowser(t testing.TB, origin string) *browser {
 			"MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"),
 		chromedp.Flag("accept-lang", "en"), chromedp.DisableGPU, chromedp.WindowSize(1280, 860),
 		chromedp.StartTimeout(2*time.Minute))
+
 	ctx, stop := chromedp.NewExecAllocator(context.Background(), options...)
 	t.Cleanup(stop)
+
 	ctx, _ = chromedp.NewContext(ctx, chromedp.WithErrorf(t.Logf))
 	t.Cleanup(func() { _ = chromedp.Cancel(ctx) })
+
 	b := &browser{t: t, ctx: ctx}
 	err := chromedp.Listen(ctx, func(event any) {
 		switch e := event.(type) {
@@ -71,6 +74,7 @@ func newBrowser(t testing.TB, origin string) *browser {
 			}
 		}
 	})
+
 	must(t, err)
 	b.inject(auditScript)
 	return b
@@ -124,6 +128,7 @@ func eval[V any](b *browser, format string, args ...any) V {
 // until waits until an expression is true.
 func (b *browser) until(format string, args ...any) {
 	b.t.Helper()
+
 	expression := fmt.Sprintf(format, args...)
 	wait.Until(b.t, expression, func() error {
 		if eval[bool](b, "!!(%s)", expression) {
@@ -173,7 +178,9 @@ func (b *browser) checkConsole(expected ...string) {
 // audit checks the view: its width on a phone and a projector, its contrast in both themes, and its controls.
 func (b *browser) audit(view string) {
 	b.t.Helper()
+
 	b.until("document.activeElement.blur(), true")
+
 	for _, size := range [][2]int64{{360, 740}, {1920, 1080}} {
 		for _, theme := range []string{"dark", "light"} {
 			name := fmt.Sprintf("%s-%d-%s", view, size[0], theme)
@@ -183,18 +190,22 @@ func (b *browser) audit(view string) {
 			if faint := eval[[]string](b, "audit.faint()"); len(faint) > 0 {
 				b.t.Errorf("%s: too little contrast: %q", name, faint)
 			}
+
 			if width := eval[int64](b, "document.documentElement.scrollWidth"); width > size[0] {
 				b.t.Errorf("%s is %d pixels wide", name, width)
 			}
+
 			b.screenshot(name)
 		}
 	}
+
 	b.checkNames(view)
 	b.run(chromedp.EmulateViewport(1024, 720))
 	b.screenshot(view)
 	if names := b.missedByTab(); len(names) > 0 {
 		b.t.Errorf("%s: the Tab key does not reach %q", view, names)
 	}
+
 	b.checkConsole()
 }
 
@@ -213,13 +224,16 @@ func (b *browser) missedByTab() []string {
 // checkNames looks for controls without a name in the accessibility tree.
 func (b *browser) checkNames(view string) {
 	b.t.Helper()
+
 	tree := call(b, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{})
+
 	text := func(v *accessibility.Value) string {
 		if v == nil {
 			return ""
 		}
 		return strings.Trim(string(v.Value), `" `)
 	}
+
 	roles := strings.Fields("button link textbox searchbox checkbox combobox listbox option dialog table image")
 	count := 0
 	for _, n := range tree.Nodes {
@@ -230,6 +244,7 @@ func (b *browser) checkNames(view string) {
 			}
 		}
 	}
+
 	if count == 0 {
 		b.t.Errorf("%s: the accessibility tree has no control", view)
 	}
@@ -239,6 +254,7 @@ func (b *browser) screenshot(name string) {
 	if *pictures == "" {
 		return
 	}
+
 	b.awaitFrame()
 	b.awaitFrame() // the picture follows a new size one frame later
 	png := resultOf(b, chromedp.CaptureScreenshot())

@@ -153,6 +153,7 @@ func (s story) promoteACanary() {
 	s.see("main", "stage 2 of 2")
 	s.see("main", "Changes since release 1")
 	s.audit("plan")
+
 	// The page also asks for the name if only the answer of the manager says that it is needed.
 	eval[bool](s.browser, `import('./state.js').then(({state}) =>
 		state.page.value.sections[0].cards[0].acts.every(act => delete act.confirm))`)

@@ -35,6 +35,7 @@ func sit(t *testing.T, cmd *exec.Cmd) *student {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = term.Hang() }) // it has ended, unless the test failed
+
 	return &student{Terminal: term, t: t}
 }
 
@@ -42,17 +43,21 @@ func sit(t *testing.T, cmd *exec.Cmd) *student {
 func (s *student) solve(number int, e *course.Exercise) {
 	began := time.Now()
 	awaited := sights[e.Name]
+
 	scan := coursetest.FrenchOnly(s.t, e)
 	s.look = scan
 	if slices.ContainsFunc(e.Cues, func(c course.Cue) bool { return c.Pane == "logs" }) {
 		s.look = func(screen string) { scan(logRows.ReplaceAllString(screen, "")) }
 	}
+
 	s.see(fmt.Sprintf("━ Exercice %d/", number))
 	for _, in := range coursetest.Mistakes(e) {
 		s.follow(in)
 	}
+
 	for _, in := range coursetest.Solution(e, diag.French) {
 		s.follow(in)
+
 		switch {
 		case len(awaited) > 0 && awaited[0].after == in.Text:
 			s.see(awaited[0].pattern)
@@ -63,9 +68,11 @@ func (s *student) solve(number int, e *course.Exercise) {
 			s.rest()
 		}
 	}
+
 	if e.Story != nil && !e.Engine {
 		s.hurry()
 	}
+
 	s.see(fmt.Sprintf(`\n Résolu .* %d faits sur %[1]d `, len(e.Checks)))
 	s.t.Logf("%s: %.1f s", e.Name, time.Since(began).Seconds())
 }

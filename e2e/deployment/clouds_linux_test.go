@@ -35,15 +35,18 @@ func dialHere(ctx context.Context, network, address string) (net.Conn, error) {
 // The lamp runs on machines of EC2 that get nothing but their user data: they fetch their agent and their settings.
 func TestCloudOfLamp(t *testing.T) {
 	t.Parallel()
+
 	e2e.Docker.Require(t)
 	containers, here := hosttest.NewCloud(t, packagesOf(t, "lamp")...)
 	containers.Joining = true
+
 	account := ec2test.Start(t, containers)
 	lampIn(t, here, map[string]string{
 		"handler": ec2.Name, "ec2.endpoint": account.Address, "ec2.region": ec2test.Region, "ec2.ami": ec2test.Image,
 		"ec2.access.key": account.Name, "ec2.secret.key": account.Secret(), "ec2.instance.type": "t3.small",
 		"ec2.security.group.id": "sg-1, sg-2", // the first lets its members in, the second opens port 80
 	})
+
 	if left := account.Left(t); len(left) > 0 {
 		t.Errorf("left in the cloud: %q", left)
 	}
@@ -52,12 +55,14 @@ func TestCloudOfLamp(t *testing.T) {
 // The same is true for OpenStack.
 func TestOpenStackOfLamp(t *testing.T) {
 	t.Parallel()
+
 	e2e.Docker.Require(t)
 	containers, here := hosttest.NewCloud(t, packagesOf(t, "lamp")...)
 	containers.Joining = true
 	service := openstacktest.Start(t)
 	service.Hypervisor = containers
 	service.Permit("default", openstacktest.Rule{Protocol: "tcp", Prefix: here + "/32"})
+
 	lampIn(t, here, map[string]string{
 		"handler":                  openstack.Name,
 		"openstack.keystone-url":   service.URL,
@@ -69,6 +74,7 @@ func TestOpenStackOfLamp(t *testing.T) {
 		"openstack.security-group": "default",
 		"openstack.key-pair":       openstacktest.KeyPair,
 	})
+
 	if left := service.Left(); len(left) > 0 {
 		t.Errorf("left in the cloud: %q", left)
 	}
@@ -84,11 +90,13 @@ func lampIn(t *testing.T, here string, properties map[string]string) {
 		o.Environment = "cloud"
 		o.Target = properties
 	})
+
 	s.asForetold(t, "lamp")
 	s.checked(t, "/front")
 	if list, err := deployment.Drifts(t.Context(), s.Record); err != nil || len(list) > 0 {
 		t.Errorf("others changed %+v, %v", list, err)
 	}
+
 	folder := s.Record
 	s.gone(t)
 	if left, err := deployment.Orphans(t.Context(), folder); err != nil || len(left) > 0 {
@@ -100,11 +108,13 @@ func lampIn(t *testing.T, here string, properties map[string]string) {
 // the manager listens.
 func managerAddress(t *testing.T, host string) string {
 	t.Helper()
+
 	free, err := freeport.Listen("")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer free.Close()
+
 	return net.JoinHostPort(host, strconv.Itoa(free.Addr().(*net.TCPAddr).Port))
 }
 
@@ -114,7 +124,9 @@ const emptyCloud = "iaas-azure"
 // A container of this host joins its manager like a machine of a cloud, and has the image of its component.
 func TestContainerBesideCloud(t *testing.T) {
 	t.Parallel()
+
 	e2e.Docker.Require(t)
+
 	s := startLab(t, "hello", func(o *deployment.Options) {
 		o.Machines = cloud.Kind
 		o.Environment = "mixed"
@@ -123,27 +135,32 @@ func TestContainerBesideCloud(t *testing.T) {
 			target.ManagerAddress: managerAddress(t, ownAddress(t)),
 		}
 	})
+
 	var said strings.Builder
 	if exit, err := deployment.Shell(t.Context(), s.Record, "/vm",
 		platform.Terminal{In: strings.NewReader(""), Out: &said, Err: io.Discard}, "hostname"); exit != 0 ||
 		err != nil || !strings.HasPrefix(said.String(), "hello-vm-") {
 		t.Errorf("the shell says %q: %d, %v", said.String(), exit, err)
 	}
+
 	s.gone(t)
 }
 
 // ownAddress returns an address of this host that its containers reach.
 func ownAddress(t *testing.T) string {
 	t.Helper()
+
 	list, err := net.InterfaceAddrs()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, a := range list {
 		if n, ok := a.(*net.IPNet); ok && n.IP.To4() != nil && !n.IP.IsLoopback() {
 			return n.IP.String()
 		}
 	}
+
 	t.Fatal("this host has no IPv4 address, not even that of the bridge of its engine")
 	return ""
 }

@@ -50,20 +50,24 @@ type story struct {
 // newStory prepares the deployment of an application on processes. The test may change the options before it opens it.
 func newStory(t testing.TB, source string) *story {
 	t.Helper()
+
 	s := &story{dir: t.TempDir()}
 	log, err := os.Create(s.logFile())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.options = deployment.Options{
 		Platforms: platforms(), Brokers: drivers.All(), Durations: player.Durations,
 		Root: filepath.Join(s.dir, "sites"), Source: source, Machines: process.Kind,
 		Agent: []string{e2e.Program(t, "roboconf-agent")}, Log: slog.New(slog.NewTextHandler(log, nil)),
 	}
+
 	t.Cleanup(func() {
 		defer log.Close()
 		s.remove(t)
 	})
+
 	return s
 }
 
@@ -82,11 +86,14 @@ func (s *story) keepLogs(t testing.TB) {
 func (s *story) remove(t testing.TB) {
 	ctx, cancel := context.WithTimeout(context.Background(), wait.Limit)
 	defer cancel()
+
 	left, _ := hostAt(s.options.Root).List() // a folder that cannot be read cannot be removed
 	s.keepLogs(t)
+
 	if s.isOpen {
 		_ = s.Leave(ctx) // its context has ended
 	}
+
 	for _, f := range left {
 		if _, err := hostAt(s.options.Root).Down(ctx, f.Reference(), s.options.Log, func(api.Report) {}); err != nil {
 			t.Errorf("remove the deployment: %v", err)
@@ -110,12 +117,15 @@ func eachBroker(t *testing.T, test func(t *testing.T, broker brokers.Choice)) {
 // start starts the broker and the manager, and records their events.
 func (s *story) start(t testing.TB) {
 	t.Helper()
+
 	ctx, cancel := context.WithTimeout(t.Context(), lifetime)
 	t.Cleanup(cancel)
+
 	opened, err := (server.Program{Version: "test"}).Open(ctx, s.options)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.Running = opened
 	s.isOpen = true
 	s.events = deploymenttest.Observe(t, s.Manager(), s.Name)
@@ -125,10 +135,12 @@ func (s *story) start(t testing.TB) {
 // apply requests what the files of the application say.
 func (s *story) apply(t testing.TB) {
 	t.Helper()
+
 	c, err := s.Plan(testCtx(t))
 	if err == nil {
 		err = s.Apply(testCtx(t), c)
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -188,10 +200,12 @@ func (s *story) do(t testing.TB, op manager.Op) {
 // broken injects the fault of a line of a scenario.
 func (s *story) broken(t testing.TB, line string) {
 	t.Helper()
+
 	f, err := fault.Read(line)
 	if err == nil {
 		err = s.Break(testCtx(t), f)
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -75,11 +75,13 @@ func TestDevicesAreAway(t *testing.T) {
 // recordOnHosts lets each recipe write that it ran to a file of its host.
 func recordOnHosts(t *testing.T, source string) {
 	t.Helper()
+
 	for _, component := range []string{"Broker", "Collector", "Device"} {
 		scripts := filepath.Join(source, "graph", component, "scripts")
 		if err := os.MkdirAll(scripts, 0o755); err != nil {
 			t.Fatal(err)
 		}
+
 		// A service runs its start script before each process, and its stop script before each signal.
 		for _, name := range []string{"deploy", "start", "stop"} {
 			text := "#!/bin/sh\necho " + name + " $ROBOCONF_INSTANCE_PATH >>/tmp/ran\n"
@@ -93,6 +95,7 @@ func recordOnHosts(t *testing.T, source string) {
 // unreachable waits until exactly these instances are shown as unreachable.
 func (s *story) unreachable(t *testing.T, paths ...string) {
 	t.Helper()
+
 	s.events.Await(t, fmt.Sprintf("exactly %q to be unreachable", paths), func(a managerd.App) bool {
 		var now []string
 		for _, st := range a.Statuses {
@@ -100,6 +103,7 @@ func (s *story) unreachable(t *testing.T, paths ...string) {
 				now = append(now, st.Path)
 			}
 		}
+
 		slices.Sort(now)
 		return slices.Equal(now, paths)
 	})

@@ -14,6 +14,7 @@ import (
 // The lamp runs on four hosts that are reached over SSH, as it does in containers.
 func TestHostsOfLamp(t *testing.T) {
 	t.Parallel()
+
 	e2e.Docker.Require(t)
 	hosts := hosttest.Start(t, 4, packagesOf(t, "lamp")...)
 	s := startLab(t, "lamp", func(o *deployment.Options) {
@@ -22,10 +23,12 @@ func TestHostsOfLamp(t *testing.T) {
 		o.Environment = "staging"
 		o.Target = hosts.Target(4)
 	})
+
 	s.asForetold(t, "lamp")
 	s.checked(t, "/front")
 	s.gone(t)
 	hosts.Clean(t)
+
 	// Only the hosts of the Tomcats have that folder.
 	const list = "test ! -d /var/lib/lamp || ls -A /var/lib/lamp; ps -e -o args | grep -E '[h]aproxy|[m]ariadbd|[t]omcat'"
 	for _, address := range hosts.Addresses {

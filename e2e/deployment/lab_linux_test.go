@@ -32,6 +32,7 @@ var fixed = regexp.MustCompile(`(machine\.ports: )[\d-]+:`)
 // ports.
 func startLab(t *testing.T, name string, more ...func(*deployment.Options)) *story {
 	t.Helper()
+
 	s := newStory(t, deploymenttest.Sample(t, name))
 	o := &s.options
 	files, _ := filepath.Glob(filepath.Join(o.Source, "instances", "*.instances")) // the pattern is well formed
@@ -40,43 +41,54 @@ func startLab(t *testing.T, name string, more ...func(*deployment.Options)) *sto
 		if err == nil {
 			err = os.WriteFile(file, fixed.ReplaceAll(text, []byte("${1}0:")), 0o600)
 		}
+
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if name == "hello" { // it publishes nothing
 		edit(t, files[0], "name: vm;", "name: vm;\n\tdata.docker.ports: 0:8000;")
 	}
+
 	o.Machines = container.Kind
 	o.Progress = func(text i18n.Text) { o.Log.Info(text.String()) }
+
 	for _, change := range more {
 		change(o)
 	}
+
 	s.open(t)
+
 	// A whole sample takes minutes on a busy host, so each instance has its own limit.
 	for _, st := range s.Statuses() {
 		s.reach(t, lifecycle.DeployedStarted, st.Path)
 	}
+
 	s.started(t)
 	if o.Machines == container.Kind && s.Engine == "" {
 		t.Error("the record does not say which engine has the machines")
 	}
+
 	return s
 }
 
 // url is where this host reaches the port that a machine publishes; for a host, its own address.
 func (s *story) url(t *testing.T, machine string) string {
 	t.Helper()
+
 	if s.Machines == ssh.Kind || s.Machines == cloud.Kind {
 		app, _ := s.Manager().App(s.Name)
 		st, _ := app.Status(machine)
 		return "http://" + st.Address
 	}
+
 	ports, err := deployment.Published(testCtx(t), s.Record)
 	at, _, published := strings.Cut(ports[machine], "->")
 	if err != nil || !published {
 		t.Fatalf("%s publishes nothing: %v, %v", machine, ports, err)
 	}
+
 	return "http://" + at
 }
 
@@ -93,17 +105,20 @@ func (s *story) checked(t *testing.T, machines ...string) {
 // check is checked with any arguments.
 func (s *story) check(t *testing.T, args ...string) {
 	t.Helper()
+
 	e2e.Curl.Require(t)
 	args = append([]string{filepath.Join(s.Source, "check.sh")}, args...)
 	if _, err := os.Stat(args[0]); errors.Is(err, os.ErrNotExist) {
 		args = []string{"-c", `curl --silent --show-error --fail "$0"`, args[1]}
 	}
+
 	s.events.Until(t, 0, "the check of the sample to pass", func() error {
 		check := exec.CommandContext(testCtx(t), "bash", args...)
 		check.WaitDelay = time.Second
 		if said, err := check.CombinedOutput(); err != nil {
 			return fmt.Errorf("%v: %w\n%s", args, err, said)
 		}
+
 		return nil
 	})
 }
@@ -111,15 +126,19 @@ func (s *story) check(t *testing.T, args ...string) {
 // gone takes a lab down and holds that nothing of it is left.
 func (s *story) gone(t *testing.T) {
 	t.Helper()
+
 	s.down(t)
+
 	engine, err := docker.Connect(t.Context(), container.Engines(s.ForPlatform()), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer engine.Close()
+
 	if left, err := engine.Left(t.Context(), s.Domain); err != nil || len(left) > 0 {
 		t.Errorf("%q is left: %v", left, err)
 	}
+
 	if left, err := os.ReadDir(s.options.Root); err != nil || len(left) > 0 {
 		t.Errorf("files are left: %v, %v", left, err)
 	}
@@ -128,7 +147,9 @@ func (s *story) gone(t *testing.T) {
 // Each sample starts in containers, in the order that the simulation foretells, does its work, leaves nothing.
 func TestLabOfEachSample(t *testing.T) {
 	t.Parallel()
+
 	e2e.Docker.Require(t)
+
 	for _, sample := range []struct {
 		name     string
 		machines []string // whose ports its check asks

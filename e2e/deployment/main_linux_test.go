@@ -40,6 +40,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+
 	m.Run()
 }
 
@@ -63,11 +64,14 @@ func runSwitcher(settings []byte) error {
 	if err := json.Unmarshal(settings, &o); err != nil {
 		return err
 	}
+
 	o.Brokers = drivers.All()
 	o.Progress = func(text i18n.Text) { fmt.Println(text.String()) }
+
 	if _, err := (server.Program{Version: "test"}).Open(context.Background(), o); err != nil {
 		return err
 	}
+
 	_, err := io.Copy(io.Discard, os.Stdin) // it does not outlive its test
 	return err
 }

@@ -37,6 +37,7 @@ func secretsOn(t *testing.T, broker brokers.Choice) {
 	o.Broker = broker
 	o.Recipes = deployment.Run
 	o.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
+
 	told := filepath.Join(t.TempDir(), "told")
 	for name, text := range map[string]string{
 		"deploy.sh": "", "stop.sh": "", "undeploy.sh": "",
@@ -47,24 +48,30 @@ func secretsOn(t *testing.T, broker brokers.Choice) {
 	} {
 		fixture.Write(t, o.Source, fixture.Files{"graph/Server/scripts/" + name: "#!/bin/bash\n" + text})
 	}
+
 	s.up(t)
 	passwords := passwordsOf(t, s)
+
 	status, err := json.Marshal(s.Status())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	recipe, err := os.ReadFile(told)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	read, err := clitest.Client(t, s.Current()).Status(testCtx(t))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	asked, err := json.Marshal(read)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	silent(t, "the status", passwords, status)
 	silent(t, "the status for another terminal", passwords, asked)
 	silent(t, "what a recipe is told", passwords, recipe)
@@ -72,6 +79,7 @@ func secretsOn(t *testing.T, broker brokers.Choice) {
 	if masked := private(t, o.Root, passwords); masked == 0 {
 		t.Error("no log shows what the recipe printed of the user data: nothing was looked at")
 	}
+
 	s.down(t)
 	silent(t, "the log", passwords, log.Bytes())
 }
@@ -79,15 +87,18 @@ func secretsOn(t *testing.T, broker brokers.Choice) {
 // passwordsOf are all passwords of the broker: the manager's, each agent's.
 func passwordsOf(t *testing.T, s *story) (list []string) {
 	t.Helper()
+
 	list = append(list, managerPassword(t, s))
 	err := filepath.WalkDir(s.MachinesDir(), func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() || e.Name() != "user-data" {
 			return err
 		}
+
 		text, err := os.ReadFile(path)
 		if err != nil {
 			return err
 		}
+
 		d, err := userdata.Parse(string(text), nil)
 		list = append(list, d.Broker.Password)
 		return err
@@ -95,32 +106,39 @@ func passwordsOf(t *testing.T, s *story) (list []string) {
 	if err != nil || len(list) < 2 || slices.ContainsFunc(list, func(s string) bool { return len(s) < 16 }) {
 		t.Fatalf("%d passwords, %v", len(list), err)
 	}
+
 	return slices.Compact(list)
 }
 
 // managerPassword returns the password of the manager's user, from the file that stores it.
 func managerPassword(t *testing.T, s *story) string {
 	t.Helper()
+
 	file := filepath.Join(s.Dir, "secrets.json")
 	if s.Broker == brokers.RabbitMQ {
 		file = filepath.Join(s.Dir, "rabbitmq", "server.json")
 	}
+
 	var stored struct{ Manager, Password string } // each file has one of them
 	text, err := os.ReadFile(file)
 	if err == nil {
 		err = json.Unmarshal(text, &stored)
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return stored.Manager + stored.Password
 }
 
 func silent(t *testing.T, what string, passwords []string, text []byte) {
 	t.Helper()
+
 	if len(text) == 0 {
 		t.Errorf("%s is empty: nothing was looked at", what)
 	}
+
 	for _, p := range passwords {
 		if at := bytes.Index(text, []byte(p)); at >= 0 {
 			t.Errorf("%s tells a password: ...%q", what, text[max(0, at-80):at])
@@ -137,6 +155,7 @@ func processes(dir string) (all []byte) {
 		if err != nil || pid == os.Getpid() {
 			continue
 		}
+
 		// Of a process that is gone, all these are empty.
 		arguments, _ := os.ReadFile(filepath.Join("/proc", e.Name(), "cmdline"))
 		folder, _ := os.Readlink(filepath.Join("/proc", e.Name(), "cwd"))
@@ -145,6 +164,7 @@ func processes(dir string) (all []byte) {
 			all = fmt.Appendf(all, "%s\n%s\n", arguments, environment)
 		}
 	}
+
 	return all
 }
 
@@ -156,6 +176,7 @@ func isDescendant(pid int) bool {
 	if found == nil {
 		return false
 	}
+
 	parent, _ := strconv.Atoi(string(found[1])) // it has digits only
 	return parent == os.Getpid() || isDescendant(parent)
 }
@@ -167,26 +188,32 @@ var keepers = []string{"user-data", "secrets.json"}
 // that speak of it.
 func private(t *testing.T, root string, passwords []string) (masked int) {
 	t.Helper()
+
 	err := filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
 		if err != nil || !e.Type().IsRegular() {
 			return err
 		}
+
 		text, err := os.ReadFile(path)
 		if err != nil {
 			return err
 		}
+
 		if bytes.Contains(text, []byte("server.password")) && !slices.Contains(keepers, e.Name()) {
 			t.Logf("%s: ...%q", filepath.Base(path), line(text, "server.password"))
 			masked++
 		}
+
 		for _, p := range passwords {
 			if !bytes.Contains(text, []byte(p)) {
 				continue
 			}
+
 			info, err := e.Info()
 			if err != nil {
 				return err
 			}
+
 			name, _ := filepath.Rel(root, path)
 			if info.Mode().Perm() != 0o600 {
 				t.Errorf("%s holds a password and has the mode %v", name, info.Mode())
@@ -195,11 +222,13 @@ func private(t *testing.T, root string, passwords []string) (masked int) {
 				t.Errorf("%s holds a password", name)
 			}
 		}
+
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return masked
 }
 

@@ -37,14 +37,17 @@ func elsewhere(t *testing.T) string {
 	if !local {
 		return address
 	}
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	way := proxy.New(l, func(ctx context.Context) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", socket)
 	})
 	t.Cleanup(func() { _ = way.Close() })
+
 	return "tcp://" + way.Addr()
 }
 
@@ -55,31 +58,38 @@ func podman(t *testing.T) string {
 	dir := t.TempDir()
 	socket := filepath.Join(dir, "podman.sock")
 	settings := filepath.Join(dir, "containers.conf")
+
 	// Its own limits are more than a machine without every privilege may set.
 	if err := os.WriteFile(settings,
 		[]byte("[containers]\ndefault_ulimits = [\"nofile=1024:1024\", \"nproc=1024:1024\"]\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, end := context.WithCancel(context.WithoutCancel(t.Context()))
 	service := exec.CommandContext(ctx, path, "system", "service", "--time=0", "unix://"+socket)
 	service.Env = append(os.Environ(), "CONTAINERS_CONF="+settings)
 	service.Cancel = func() error { return service.Process.Signal(os.Interrupt) }
+
 	var said bytes.Buffer
 	service.Stderr = &said
 	service.WaitDelay = 10 * time.Second
+
 	if err := service.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	var exit wait.Log[struct{}]
 	var running sync.WaitGroup
 	running.Go(func() {
 		_ = service.Wait() // what it printed says more
 		exit.End(fmt.Errorf("podman has exited: %s", &said))
 	})
+
 	t.Cleanup(func() {
 		end()
 		running.Wait()
 	})
+
 	exit.Until(t, 0, "podman to listen", func() error {
 		c, err := net.Dial("unix", socket)
 		if err != nil {
@@ -87,6 +97,7 @@ func podman(t *testing.T) string {
 		}
 		return c.Close()
 	})
+
 	prepareHello(t, "unix://"+socket)
 	return "unix://" + socket
 }
@@ -95,15 +106,19 @@ func podman(t *testing.T) string {
 // Docker. The first run builds it here, before any wait begins, and it stays.
 func prepareHello(t *testing.T, endpoint string) {
 	t.Helper()
+
 	ctx, cancel := context.WithTimeout(t.Context(), lifetime)
 	defer cancel()
+
 	engines := docker.HostDiscovery()
 	engines.Known = endpoint
+
 	engine, err := docker.Connect(ctx, engines, "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer engine.Close()
+
 	if _, err := engine.Prepare(ctx, docker.MachineImage("", packagesOf(t, "hello")), nil); err != nil {
 		t.Fatal(err)
 	}
@@ -113,9 +128,11 @@ func prepareHello(t *testing.T, endpoint string) {
 // by the next one, leaves nothing.
 func TestLabWhoseMachinesDoNotReachThisHost(t *testing.T) {
 	t.Parallel()
+
 	for name, engine := range map[string]func(*testing.T) string{"an engine elsewhere": elsewhere, "podman": podman} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+
 			endpoint := engine(t)
 			self := e2e.Program(t, "roboconf")
 			s := startLab(t, "hello", func(o *deployment.Options) {
@@ -123,15 +140,18 @@ func TestLabWhoseMachinesDoNotReachThisHost(t *testing.T) {
 				o.Brokers = drivers.All(self, "__broker")
 				o.Target = map[string]string{platform.EndpointKey: endpoint}
 			})
+
 			at := s.Address
 			if s.Broker != brokers.Sidecar {
 				t.Errorf("the broker is %s at %s", s.Broker, at)
 			}
+
 			s.checked(t, "/vm")
 			found, err := client.Get(testCtx(t), s.Current().Manager(), api.PostLetters, api.LetterRequest{Do: "list"})
 			if err != nil || len(found.List) > 0 {
 				t.Errorf("dead letters: %v, %v", found.List, err)
 			}
+
 			s.leave(t)
 			s.options.Target = map[string]string{} // it is known which engine has the machines
 			s.up(t)
@@ -142,6 +162,7 @@ func TestLabWhoseMachinesDoNotReachThisHost(t *testing.T) {
 				t.Errorf("after another up, the broker is at %s of %s, not at %s of %s",
 					s.Address, s.Engine, at, endpoint)
 			}
+
 			s.gone(t)
 		})
 	}

@@ -15,6 +15,7 @@ import (
 // stops. Agents come back by themselves, and each recipe runs as often as without that, in a simulated order.
 func TestStoryOfABrokerThatRestarts(t *testing.T) {
 	t.Parallel()
+
 	eachBroker(t, func(t *testing.T, broker brokers.Choice) {
 		s := recounted(t, "lamp", broker)
 		story := simulatortest.Lamp(true)
@@ -25,15 +26,19 @@ func TestStoryOfABrokerThatRestarts(t *testing.T) {
 					s.do(t, op)
 				}
 			}
+
 			if c.Restart {
 				s.awaitRuns(t, "the first recipe", func(list []fixture.Recipe) bool { return len(list) > 0 })
 				s.broken(t, "broker restart")
 			}
+
 			c.Await(t, s.events)
+
 			if size := map[int]string{0: "2", 1: "3", 2: "2", 6: "2"}[i]; size != "" {
 				s.awaitGuestBooks(t, size)
 			}
 		}
+
 		simulatortest.CheckLampRecipes(t, s.recipes)
 		simulatortest.Simulate(t, "lamp", story...).Check(t, simulatortest.RecipeMoves(s.recipes))
 		s.down(t)

@@ -34,6 +34,7 @@ func find(list []fixture.Recipe, action, path string) (at []int) {
 // awaitRuns waits until the recipes that ran satisfy a condition, and returns them.
 func (s *story) awaitRuns(t *testing.T, what string, holds func([]fixture.Recipe) bool) (list []fixture.Recipe) {
 	t.Helper()
+
 	check := func() error {
 		list = s.recipes.Runs()
 		if !holds(list) {
@@ -41,10 +42,12 @@ func (s *story) awaitRuns(t *testing.T, what string, holds func([]fixture.Recipe
 		}
 		return nil
 	}
+
 	if s.isOpen {
 		s.events.Until(t, 0, what, check)
 	} else {
 		wait.Until(t, what, check)
 	}
+
 	return list
 }

@@ -40,6 +40,7 @@ func begins(t *testing.T) *story {
 // agentsOf gives the processes of the machines, by the names of their folders.
 func agentsOf(t *testing.T, f deployment.Record) map[string]string {
 	t.Helper()
+
 	all := map[string]string{}
 	files, _ := filepath.Glob(filepath.Join(f.MachinesDir(), "*", "run.json"))
 	for _, file := range files {
@@ -49,20 +50,24 @@ func agentsOf(t *testing.T, f deployment.Record) map[string]string {
 		}
 		all[filepath.Base(filepath.Dir(file))] = string(text)
 	}
+
 	if len(all) == 0 {
 		t.Fatal("there are no machines")
 	}
+
 	return all
 }
 
 // pidOf is the process of the agent in the folder of a machine.
 func pidOf(t *testing.T, f deployment.Record, name string) int {
 	t.Helper()
+
 	var run struct{ Pid int }
 	text := agentsOf(t, f)[name]
 	if err := json.Unmarshal([]byte(text), &run); err != nil || run.Pid <= 1 {
 		t.Fatalf("the agent of %s: %s, %v", name, text, err)
 	}
+
 	return run.Pid
 }
 
@@ -70,14 +75,17 @@ func pidOf(t *testing.T, f deployment.Record, name string) int {
 // instance moved.
 func (s *story) same(t *testing.T, agents map[string]string, ran int) {
 	t.Helper()
+
 	for path, now := range agentsOf(t, s.Record) {
 		if agents[path] != now {
 			t.Errorf("the agent of %s was started again: %s, before %s", path, now, agents[path])
 		}
 	}
+
 	if list := s.recipes.Runs(); len(list) != ran {
 		t.Errorf("recipes ran: %v", list[ran:])
 	}
+
 	if st := s.Status(); slices.ContainsFunc(st.Instances,
 		func(i api.Instance) bool { return i.State != lifecycle.DeployedStarted }) {
 		t.Errorf("not everything is started; %s", deploymenttest.States(s.Statuses()))
@@ -104,10 +112,12 @@ func (s *story) works(t *testing.T) {
 // killed runs an up that goes to RabbitMQ in a process of its own, and kills that when it says something.
 func killed(t *testing.T, o deployment.Options, when string) {
 	t.Helper()
+
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	options, err := json.Marshal(struct {
 		Root, Source, Broker string
 		Agent                []string
@@ -115,6 +125,7 @@ func killed(t *testing.T, o deployment.Options, when string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	up := exec.CommandContext(testCtx(t), self, switcher, string(options))
 	out, err := up.StdoutPipe()
 	up.Stderr = up.Stdout
@@ -124,9 +135,11 @@ func killed(t *testing.T, o deployment.Options, when string) {
 	if err == nil {
 		err = up.Start()
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var lines wait.Log[string]
 	go func() {
 		for scanner := bufio.NewScanner(out); scanner.Scan(); {
@@ -134,12 +147,14 @@ func killed(t *testing.T, o deployment.Options, when string) {
 		}
 		lines.End(errors.New("the up has exited"))
 	}()
+
 	defer func() {
 		if err := up.Process.Kill(); err != nil {
 			t.Errorf("kill the up: %v", err)
 		}
 		_ = up.Wait() // it reports the kill
 	}()
+
 	lines.For(t, 0, strconv.Quote(when), func(line string) bool { return strings.Contains(line, when) })
 }
 
@@ -189,18 +204,23 @@ func TestStoryOfASwitchThatIsKilled(t *testing.T) {
 // freeze stops the agent of a machine without ending it.
 func freeze(t *testing.T, f deployment.Record, machine string) (thaw func()) {
 	t.Helper()
+
 	for name := range agentsOf(t, f) {
 		if !strings.Contains(name, machine) {
 			continue
 		}
+
 		pid := pidOf(t, f, name)
 		if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
 			t.Fatal(err)
 		}
+
 		thaw = func() { _ = syscall.Kill(pid, syscall.SIGCONT) }
 		t.Cleanup(thaw) // whatever happens
+
 		return thaw
 	}
+
 	t.Fatalf("there is no machine like %s", machine)
 	return nil
 }

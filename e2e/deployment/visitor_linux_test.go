@@ -77,6 +77,7 @@ func (o outage) explains(f failure) bool {
 // visit starts a visitor whose requests fail after a timeout.
 func (s *story) visit(t *testing.T, timeout time.Duration) *visitor {
 	testenv.NoRetry(t)
+
 	url := s.url(t, "/front")
 	v := &visitor{events: s.events, served: map[string]int{}}
 	visiting, cancel := context.WithCancel(t.Context())
@@ -88,22 +89,28 @@ func (s *story) visit(t *testing.T, timeout time.Duration) *visitor {
 			}
 		})
 	}
+
 	v.stop = func() {
 		cancel()
 		work.Wait()
 	}
+
 	t.Cleanup(v.stop)
+
 	return v
 }
 
 func (v *visitor) request(ctx context.Context, url string, timeout time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	began := time.Now()
 	page, err := read(ctx, url)
 	ended := time.Now()
+
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
 	if by := servedBy.FindStringSubmatch(page); by != nil && err == nil {
 		v.served[by[1]]++
 	} else {
@@ -117,12 +124,15 @@ func read(ctx context.Context, url string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	request.Close = true
+
 	answer, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return "", err
 	}
 	defer answer.Body.Close()
+
 	page, err := io.ReadAll(answer.Body)
 	switch answer.StatusCode {
 	case http.StatusOK:
@@ -130,6 +140,7 @@ func read(ctx context.Context, url string) (string, error) {
 	case http.StatusBadGateway:
 		return string(page), errBadGateway
 	}
+
 	return string(page), errors.New(answer.Status)
 }
 
@@ -148,24 +159,30 @@ func (v *visitor) failed() error {
 	if len(v.failures)-len(left) > connections { // each connection has one request when the machine dies
 		left = v.failures
 	}
+
 	if len(left) == 0 {
 		return nil
 	}
+
 	return fmt.Errorf("%d requests failed, first %v", len(left), left[:min(len(left), 5)])
 }
 
 // await waits until the numbers of served pages satisfy a condition.
 func (v *visitor) await(t *testing.T, what string, holds func(served map[string]int) bool) {
 	t.Helper()
+
 	v.events.Until(t, 0, what, func() error {
 		v.mu.Lock()
 		defer v.mu.Unlock()
+
 		if err := v.failed(); err != nil {
 			return wait.Stop(err)
 		}
+
 		if !holds(v.served) {
 			return fmt.Errorf("served: %v", v.served)
 		}
+
 		return nil
 	})
 }
@@ -182,6 +199,7 @@ func (v *visitor) meets(t *testing.T, machine string) {
 // misses waits until other machines serve 50 pages in a row.
 func (v *visitor) misses(t *testing.T, machine string) {
 	t.Helper()
+
 	its := -1
 	since := 0
 	v.await(t, "pages without "+machine, func(served map[string]int) bool {
@@ -189,10 +207,12 @@ func (v *visitor) misses(t *testing.T, machine string) {
 		for _, n := range served {
 			all += n
 		}
+
 		if served[machine] != its {
 			its = served[machine]
 			since = all
 		}
+
 		return all >= since+50
 	})
 }
@@ -200,9 +220,12 @@ func (v *visitor) misses(t *testing.T, machine string) {
 // leave ends the visit, and checks that no request has failed.
 func (v *visitor) leave(t *testing.T) {
 	t.Helper()
+
 	v.stop()
+
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
 	t.Logf("served: %v, failed: %d", v.served, len(v.failures))
 	if err := v.failed(); err != nil {
 		t.Error(err)
@@ -211,6 +234,7 @@ func (v *visitor) leave(t *testing.T) {
 
 func TestOnlyRequestsOnTheKilledMachineAreForgiven(t *testing.T) {
 	t.Parallel()
+
 	at := func(second int64) time.Time { return time.Unix(second, 0) }
 	cut := failure{at(9), at(12), "<html>", io.ErrUnexpectedEOF}
 	for name, tt := range map[string]struct {

@@ -36,12 +36,15 @@ type died struct{}
 // The contract of target handlers, held by the Docker handler.
 func TestContract(t *testing.T) {
 	t.Parallel()
+
 	e := connect(t)
 	api := apiOf(t, e)
+
 	agent := filepath.Join(t.TempDir(), "agent")
 	if err := os.WriteFile(agent, []byte(agentScript), 0o755); err != nil {
 		t.Fatal(err)
 	}
+
 	shared := fmt.Sprintf("contract-%d", os.Getpid())
 	made, err := e.Network(t.Context(), shared)
 	if err != nil {
@@ -52,6 +55,7 @@ func TestContract(t *testing.T) {
 			t.Error(err)
 		}
 	})
+
 	sharedDir := t.TempDir()
 	properties := map[string]string{"docker.agent": agent, "docker.network": made.Name}
 	changed := func(key, value string) func(*testing.T) (map[string]string, func()) {
@@ -61,11 +65,13 @@ func TestContract(t *testing.T) {
 			return p, func() {}
 		}
 	}
+
 	fresh := func(t *testing.T) *docker.Handler {
 		h := docker.NewHandler(docker.HostDiscovery(), nil).WithSharedDir(sharedDir)
 		t.Cleanup(func() { _ = h.Close() })
 		return h
 	}
+
 	targettest.Run(t, func(t *testing.T) targettest.Fixture {
 		return targettest.Fixture{
 			New:        func(t *testing.T) target.Handler { return fresh(t) },
@@ -80,17 +86,21 @@ func TestContract(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
+
 				var names []string
 				for _, c := range found.Items {
 					names = append(names, c.Names...)
 				}
+
 				sheets, err := os.ReadDir(sharedDir)
 				if err != nil {
 					t.Fatal(err)
 				}
+
 				for _, s := range sheets {
 					names = append(names, s.Name())
 				}
+
 				return names
 			},
 			Blind: func(t *testing.T) (map[string]string, func()) {
@@ -109,14 +119,17 @@ func TestContract(t *testing.T) {
 						panic(died{})
 					}
 				})
+
 				defer func() {
 					if reason := recover(); reason != nil {
 						cut = reason == any(died{})
 					}
 				}()
+
 				if err := targettest.Do(t.Context(), h, op, s); err != nil {
 					t.Errorf("%s: %v", op, err)
 				}
+
 				return false
 			},
 			Stop: func(t *testing.T, s target.Spec) {
@@ -141,6 +154,7 @@ func taken(
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		p, _ := changed("docker.ports", fmt.Sprintf("%d:80", l.Port()))(t)
 		return p, func() {}
 	}
@@ -160,5 +174,6 @@ func listen(t *testing.T) (netip.AddrPort, error) {
 		return netip.AddrPort{}, err
 	}
 	t.Cleanup(func() { _ = l.Close() })
+
 	return netip.ParseAddrPort(l.Addr().String())
 }

@@ -21,25 +21,31 @@ import (
 
 func connect(t *testing.T) *docker.Engine {
 	t.Helper()
+
 	e2e.Docker.Require(t)
+
 	e, err := docker.Connect(t.Context(), docker.HostDiscovery(), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = e.Close() })
+
 	return e
 }
 
 // run returns what a command prints in a new container of an image.
 func run(t *testing.T, e *docker.Engine, image string, command ...string) string {
 	t.Helper()
+
 	ctx := t.Context()
 	api := apiOf(t, e)
+
 	id := create(t, api, "", image, command...)
 	ended := api.ContainerWait(ctx, id, client.ContainerWaitOptions{Condition: container.WaitConditionNextExit})
 	if _, err := api.ContainerStart(ctx, id, client.ContainerStartOptions{}); err != nil {
 		t.Fatal(err)
 	}
+
 	select {
 	case r := <-ended.Result:
 		if r.StatusCode != 0 {
@@ -48,15 +54,18 @@ func run(t *testing.T, e *docker.Engine, image string, command ...string) string
 	case err := <-ended.Error:
 		t.Fatal(err)
 	}
+
 	logs, err := api.ContainerLogs(ctx, id, client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer logs.Close()
+
 	var out strings.Builder
 	if _, err := stdcopy.StdCopy(&out, &out, logs); err != nil {
 		t.Fatal(err)
 	}
+
 	return out.String()
 }
 
@@ -71,6 +80,7 @@ func forget(t *testing.T, e *docker.Engine, tag string) {
 // apiOf returns a client of the engine, with which tests look at it and change it from outside.
 func apiOf(t *testing.T, e *docker.Engine) *client.Client {
 	t.Helper()
+
 	api, err := client.New(client.WithHost(e.Host()))
 	if err != nil {
 		t.Fatal(err)
@@ -79,31 +89,37 @@ func apiOf(t *testing.T, e *docker.Engine) *client.Client {
 	if _, err := api.Ping(t.Context(), client.PingOptions{NegotiateAPIVersion: true}); err != nil {
 		t.Fatal(err)
 	}
+
 	return api
 }
 
 // containers returns the ids of the containers that pass a filter of the engine.
 func containers(t *testing.T, e *docker.Engine, filter, value string) (ids []string) {
 	t.Helper()
+
 	with := client.ContainerListOptions{All: true, Filters: client.Filters{}.Add(filter, value)}
 	found, err := apiOf(t, e).ContainerList(t.Context(), with)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range found.Items {
 		ids = append(ids, c.ID)
 	}
+
 	return ids
 }
 
 // create creates a container for one test, and returns its id.
 func create(t *testing.T, api *client.Client, name, image string, command ...string) string {
 	t.Helper()
+
 	config := &container.Config{Image: image, Cmd: command, NetworkDisabled: true}
 	made, err := api.ContainerCreate(t.Context(), client.ContainerCreateOptions{Name: name, Config: config})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(func() {
 		_, err := api.ContainerRemove(context.WithoutCancel(t.Context()),
 			made.ID, client.ContainerRemoveOptions{Force: true})
@@ -111,6 +127,7 @@ func create(t *testing.T, api *client.Client, name, image string, command ...str
 			t.Error(err)
 		}
 	})
+
 	return made.ID
 }
 
@@ -122,6 +139,7 @@ func shell(t *testing.T, h *docker.Handler, m target.Machine, script string) (st
 	if err == nil && code != 0 {
 		err = fmt.Errorf("exit code %d: %s", code, out.String())
 	}
+
 	return out.String(), err
 }
 

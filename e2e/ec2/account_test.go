@@ -15,6 +15,7 @@ import (
 // TG-114: errors say in words what is wrong, and what to do.
 func TestFailures(t *testing.T) {
 	t.Parallel()
+
 	for _, c := range []struct {
 		account set
 		class   target.Class
@@ -39,6 +40,7 @@ func TestFailures(t *testing.T) {
 // An account with half of the quota gets half of the machines, and knows it before.
 func TestHalfOfTheQuota(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, set{"VCPUs": 4})
 	h := newHandler(t)
 	var errs []error
@@ -46,12 +48,15 @@ func TestHalfOfTheQuota(t *testing.T) {
 		_, err := h.Create(t.Context(), spec(fmt.Sprintf("/vm%d", n), a.properties()))
 		errs = append(errs, err)
 	}
+
 	if errs[0] != nil || errs[1] != nil {
 		t.Error(errs)
 	}
+
 	wants(t, errs[2], target.Quota, "ask Amazon for a higher quota")
 	wants(t, errs[3], target.Quota, "limit of 4")
 	up(t, spec("/vm1", a.properties())) // both are visible then
+
 	want := []target.Usage{
 		{
 			Account: "arn:aws:servicequotas:eu-west-1:000000000001:ec2/L-1216C47A",
@@ -61,6 +66,7 @@ func TestHalfOfTheQuota(t *testing.T) {
 			Each:    2,
 		},
 	}
+
 	if got, err := h.Usages(t.Context(), a.properties()); err != nil || !slices.Equal(got, want) {
 		t.Errorf("%+v, %v; want %+v", got, err, want)
 	}
@@ -69,7 +75,9 @@ func TestHalfOfTheQuota(t *testing.T) {
 // TG-113: throttling only delays, and the user is told why.
 func TestThrottled(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, set{"Throttled": 4})
+
 	o := options()
 	told := 0
 	o.Tell = func(p target.Progress) {
@@ -77,6 +85,7 @@ func TestThrottled(t *testing.T) {
 			told++
 		}
 	}
+
 	if _, err := target.Converge(t.Context(), newHandler(t), spec("/vm", a.properties()), target.Up, o); err != nil ||
 		told != 4 {
 		t.Errorf("told %d times, %v", told, err)
@@ -86,6 +95,7 @@ func TestThrottled(t *testing.T) {
 // Lists come in pages.
 func TestPages(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, set{"Page": 2, "Lag": 0})
 	h := newHandler(t)
 	for n := range 5 {
@@ -93,6 +103,7 @@ func TestPages(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if all, err := h.List(t.Context(), a.properties(), "d"); err != nil || len(all) != 5 {
 		t.Errorf("%+v, %v", all, err)
 	}
@@ -108,9 +119,11 @@ func TestProfile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", file)
 	t.Setenv("AWS_CONFIG_FILE", filepath.Join(t.TempDir(), "none"))
 	write("old")
+
 	h := newHandler(t)
 	s := spec("/vm", a.with("ec2.profile", "work", "ec2.access.key", "", "ec2.secret.key", ""))
 	_, err := h.Create(t.Context(), s)
@@ -119,6 +132,7 @@ func TestProfile(t *testing.T) {
 	if _, err := h.Create(t.Context(), s); err != nil {
 		t.Error(err)
 	}
+
 	s.Properties["ec2.profile"] = "none"
 	_, err = h.Create(t.Context(), s)
 	wants(t, err, target.Credentials, "none")
@@ -126,6 +140,7 @@ func TestProfile(t *testing.T) {
 
 func TestProcessorOfASize(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, set{})
 	for size, want := range map[string]string{"t3.small": "amd64", "t4g.small": "arm64"} {
 		p := a.properties()

@@ -38,6 +38,7 @@ func (a *account) open(t *testing.T, m target.Machine) (all []string) {
 		if !slices.Contains(i.SecurityGroups, struct{ GroupID string }{g.GroupID}) {
 			continue
 		}
+
 		for _, p := range g.IPPermissions {
 			for _, from := range p.IPRanges {
 				port := cloud.Port{Number: uint16(p.FromPort), Protocol: p.IPProtocol}
@@ -45,6 +46,7 @@ func (a *account) open(t *testing.T, m target.Machine) (all []string) {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -56,19 +58,23 @@ func contract(t *testing.T, connect string) {
 		if connect == "ssh" {
 			open = a.open
 		}
+
 		properties := a.with("connect", connect,
 			"ec2.use-block-storage", "data", "ec2.ebs-delete-on-termination.data", "true")
+
 		during := func(s, after set) func(*testing.T) (map[string]string, func()) {
 			return func(t *testing.T) (map[string]string, func()) {
 				a.Set(t, s)
 				return nil, func() { a.Set(t, after) }
 			}
 		}
+
 		changed := func(key, value string) func(*testing.T) (map[string]string, func()) {
 			return func(*testing.T) (map[string]string, func()) {
 				return a.with("connect", connect, key, value), func() {}
 			}
 		}
+
 		return targettest.Fixture{
 			New: func(t *testing.T) target.Handler { return newHandler(t) }, Properties: properties, Options: options(),
 			Sources:     testenv.Path(t, "runtime", "target", "ec2"),
@@ -92,6 +98,7 @@ func contract(t *testing.T, connect string) {
 				if err != nil && !died() {
 					t.Errorf("%s: %v", op, err)
 				}
+
 				return died()
 			},
 			Stop: func(t *testing.T, s target.Spec) {
@@ -102,6 +109,7 @@ func contract(t *testing.T, connect string) {
 					}
 					s.ID = m.ID
 				}
+
 				a.Happen(t, s.ID, "stopped", "Client.InstanceInitiatedShutdown")
 			},
 		}
@@ -114,6 +122,7 @@ var errDied = errors.New("the process died")
 func mortal(t *testing.T, steps int) (context.Context, *ec2.Handler, func() bool) {
 	ctx, die := context.WithCancelCause(t.Context())
 	t.Cleanup(func() { die(nil) })
+
 	h := newHandler(t)
 	next := h.Client().Transport
 	h.Client().Transport = roundTripper(func(r *http.Request) (*http.Response, error) {
@@ -122,6 +131,7 @@ func mortal(t *testing.T, steps int) (context.Context, *ec2.Handler, func() bool
 			die(errDied)
 			return nil, errDied
 		}
+
 		answer, err := next.RoundTrip(r)
 		steps--
 		if steps < 0 && err == nil {
@@ -129,8 +139,10 @@ func mortal(t *testing.T, steps int) (context.Context, *ec2.Handler, func() bool
 			die(errDied)
 			return nil, errDied
 		}
+
 		return answer, err
 	})
+
 	return ctx, h, func() bool { return context.Cause(ctx) == errDied }
 }
 
@@ -142,6 +154,7 @@ func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { retur
 // and nothing is made twice.
 func TestCutAnywhere(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, nil)
 	properties := a.with("ec2.use-block-storage", "data",
 		"ec2.ebs-delete-on-termination.data", "true", "ec2.elastic.ip", "198.51.100.1")
@@ -151,16 +164,20 @@ func TestCutAnywhere(t *testing.T) {
 		ctx, h, was := mortal(t, n)
 		_, _ = target.Converge(ctx, h, s, target.Up, options()) // its result does not matter
 		died = was()
+
 		m, err := target.Converge(t.Context(), newHandler(t), s, target.Up, options())
 		if err != nil || m.Address != "198.51.100.1" {
 			t.Fatalf("cut %d: %+v, %v", n, m, err)
 		}
+
 		if v := a.View(t); len(v.Instances) != 1 || len(v.Volumes) != 2 {
 			t.Fatalf("cut %d: %+v", n, v)
 		}
+
 		if _, err := target.Converge(t.Context(), newHandler(t), s, target.Gone, options()); err != nil {
 			t.Fatalf("cut %d: %v", n, err)
 		}
+
 		if left := a.Left(t); left != nil {
 			t.Fatalf("cut %d: left %v", n, left)
 		}
@@ -170,9 +187,11 @@ func TestCutAnywhere(t *testing.T) {
 // A service that does not answer is a timeout, not a machine that is gone.
 func TestSilence(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, set{"Silent": true})
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
+
 	m, err := newHandler(t).Observe(ctx, spec("/vm", a.properties()))
 	if m.Phase != target.Unknown || target.ClassOf(err) != target.Timeout {
 		t.Errorf("%s, %v", m.Phase, err)

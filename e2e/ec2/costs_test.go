@@ -15,30 +15,36 @@ import (
 // A machine costs its size, its system disk, its volumes and its address.
 func TestPrices(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, nil)
 	h := newHandler(t)
 	properties := a.with("connect", "ssh", "ec2.use-block-storage", "data", "ec2.ebs-snapshot-id.data", "snap-1")
+
 	want := map[target.Part]float64{
 		{Kind: target.PartMachine, Name: "t3.small", Place: "eu-west-1"}:        0.0228,
 		{Kind: target.PartVolume, Name: "gp3", Place: "eu-west-1", GB: 8}:       0.088,
 		{Kind: target.PartVolume, Name: "standard", Place: "eu-west-1", GB: 10}: 0.055,
 		{Kind: target.PartAddress, Name: "public", Place: "eu-west-1"}:          0.005,
 	}
+
 	parts, err := h.ReadParts(t.Context(), properties)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	a.Set(t, set{"Throttled": 2})
 	got, err := h.FetchPrices(t.Context(), properties, parts)
 	if err != nil || got.Currency != "USD" || !maps.Equal(got.Of, want) {
 		t.Errorf("%+v, %v", got, err)
 	}
+
 	parts = slices.Insert(parts, 0, target.Part{Kind: target.PartMachine, Name: "c5.large", Place: "eu-west-1"})
 	got, err = h.FetchPrices(t.Context(), properties, parts)
 	wants(t, err, target.NotFound, "price of the machine c5.large")
 	if !maps.Equal(got.Of, want) {
 		t.Errorf("beside an unknown price: %+v", got)
 	}
+
 	a.Set(t, set{"Denied": []string{"pricing:GetProducts", "servicequotas:GetServiceQuota"}})
 	_, err = h.FetchPrices(t.Context(), properties, parts)
 	wants(t, err, target.Credentials, "pricing:GetProducts")
@@ -56,10 +62,12 @@ func TestAQuotaWithoutAValueIsUnknown(t *testing.T) {
 
 func TestQuotaOfSpotMachines(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, set{"VCPUs": 6, "Spot": 10})
 	for scope, spot := range map[string]string{"/a": "only", "/b": "only", "/c": "false"} {
 		up(t, spec(scope, a.with("ec2.spot", spot)))
 	}
+
 	for spot, want := range map[string][2]int{"false": {2, 6}, "only": {4, 10}, "true": {6, 16}} {
 		got, err := newHandler(t).Usages(t.Context(), a.with("ec2.spot", spot))
 		if err != nil || [2]int{got[0].Used, got[0].Limit} != want {
@@ -71,6 +79,7 @@ func TestQuotaOfSpotMachines(t *testing.T) {
 // The calls of a plan are repeated when they are throttled, but not for ever.
 func TestThrottledPlan(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, nil)
 	h := newHandler(t)
 	ctx := t.Context()
@@ -107,6 +116,7 @@ func TestThrottledPlan(t *testing.T) {
 			t.Errorf("%s was not repeated", name)
 		}
 	}
+
 	a.Set(t, set{"Throttled": 100})
 	wants(t, h.Probe(ctx, s.Properties), target.Throttled, "Request limit exceeded")
 }
@@ -114,6 +124,7 @@ func TestThrottledPlan(t *testing.T) {
 // Volumes get sizes that Amazon accepts, and the plan refuses the others.
 func TestSizesOfDisks(t *testing.T) {
 	t.Parallel()
+
 	service := newAccount(t, nil).Account
 	h := newHandler(t)
 	for keys, want := range map[string][]int{
@@ -123,15 +134,18 @@ func TestSizesOfDisks(t *testing.T) {
 		a := accountOf(t, nil, service)
 		s := spec("/db", a.with(strings.Fields("ec2.use-block-storage data "+keys)...))
 		up(t, s)
+
 		parts, err := h.ReadParts(t.Context(), s.Properties)
 		if err := errors.Join(err, h.Probe(t.Context(), s.Properties)); err != nil {
 			t.Fatal(keys, err)
 		}
+
 		v := a.View(t).Volumes
 		if v[0].Size != want[0] || v[1].Size != want[1] || parts[1].GB != want[0] || parts[2].GB != want[1] {
 			t.Errorf("%s: %+v, priced as %+v", keys, v, parts)
 		}
 	}
+
 	a := accountOf(t, nil, service)
 	for keys, words := range map[string]string{
 		"ec2.ebs-type.data st1 ec2.ebs-size.data 2":           "ec2.ebs-size.data must be from 125 to 16384",
@@ -143,6 +157,7 @@ func TestSizesOfDisks(t *testing.T) {
 		_, err := h.Volumes(t.Context(), s)
 		wants(t, err, target.Invalid, words)
 	}
+
 	wants(t, h.Probe(t.Context(), a.with("ec2.system-disk-size", "4")), target.Invalid, "the image has 8 GB")
 	missing := a.with("ec2.use-block-storage", "data", "ec2.ebs-snapshot-id.data", "snap-9")
 	wants(t, h.Probe(t.Context(), missing), target.NotFound, "snap-9")

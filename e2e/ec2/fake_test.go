@@ -51,12 +51,14 @@ func (a *account) login(t *testing.T) string {
 			_ = os.Unsetenv(name)
 		}
 	}
+
 	return filepath.Join(home, ".aws")
 }
 
 // userData reads what an agent would read from the metadata service.
 func (a *account) userData(t *testing.T, id string) string {
 	t.Helper()
+
 	at := a.Address + "/metadata/" + id + "/latest/"
 	header := "X-Aws-Ec2-Metadata-Token"
 	for _, step := range []struct{ method, path string }{{http.MethodPut, "api/token"}, {http.MethodGet, "user-data"}} {
@@ -64,19 +66,24 @@ func (a *account) userData(t *testing.T, id string) string {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		r.Header.Set("X-Aws-Ec2-Metadata-Token-Ttl-Seconds", "60")
 		r.Header.Set("X-Aws-Ec2-Metadata-Token", header)
+
 		answer, err := http.DefaultClient.Do(r)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		text, err := io.ReadAll(answer.Body)
 		_ = answer.Body.Close()
 		if err != nil || answer.StatusCode != http.StatusOK {
 			t.Fatal(step.path, answer.Status, err)
 		}
+
 		header = string(text)
 	}
+
 	return header
 }
 

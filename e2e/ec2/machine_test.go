@@ -42,6 +42,7 @@ func wants(t *testing.T, err error, class target.Class, words string) {
 // Machines use spare capacity where there is some.
 func TestSpot(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, set{"Spot": 2})
 	for n, want := range []string{"spot", ""} {
 		s := spec("/vm", a.with("ec2.spot", "true"))
@@ -51,6 +52,7 @@ func TestSpot(t *testing.T) {
 			t.Errorf("machine %d is %q, want %q", n, got, want)
 		}
 	}
+
 	_, err := newHandler(t).Create(t.Context(), spec("/other", a.with("ec2.spot", "only")))
 	wants(t, err, target.Quota, "spot instance count")
 }
@@ -108,19 +110,23 @@ func TestKeptVolume(t *testing.T) {
 // A volume can be given by its id or begin as a snapshot.
 func TestVolumeSources(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, nil)
 	s := spec("/db", a.with("ec2.use-block-storage", "data", "ec2.ebs-snapshot-id.data", "snap-1"))
 	up(t, s)
 	down(t, s)
+
 	id := a.View(t).Volumes[0].VolumeID
 	s = spec("/other", a.with("ec2.use-block-storage", "data", "ec2.ebs-snapshot-id.data", id))
 	up(t, s)
 	if v := a.View(t).Volumes; v[0].State != "in-use" {
 		t.Errorf("volumes: %+v", v)
 	}
+
 	if parts, err := newHandler(t).ReadParts(t.Context(), s.Properties); err != nil || parts[2].GB != 10 {
 		t.Errorf("it is priced as %+v, %v", parts, err)
 	}
+
 	_, err := newHandler(t).Create(t.Context(),
 		spec("/third", a.with("ec2.use-block-storage", "data", "ec2.ebs-snapshot-id.data", "vol-9")))
 	wants(t, err, target.NotFound, "there is no volume vol-9")
@@ -129,14 +135,17 @@ func TestVolumeSources(t *testing.T) {
 // An elastic address is not taken from another machine, and stays in the account.
 func TestElasticAddress(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, nil)
 	one := spec("/one", a.with("ec2.elastic.ip", "198.51.100.2"))
 	two := spec("/two", a.with("ec2.elastic.ip", "198.51.100.2"))
 	if m := up(t, one); m.Address != "198.51.100.2" {
 		t.Errorf("the address is %s", m.Address)
 	}
+
 	o := options()
 	o.Limits.Unknown = 0
+
 	_, err := target.Converge(t.Context(), newHandler(t), two, target.Up, o)
 	wants(t, err, target.Conflict, "already associated")
 	down(t, one)
@@ -172,6 +181,7 @@ func TestNetwork(t *testing.T) {
 // A machine that the service took back is gone, and the user is told the reason.
 func TestInterrupted(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, set{"Shutdown": 0})
 	s := spec("/vm", a.properties())
 	s.ID = up(t, s).ID
@@ -183,8 +193,10 @@ func TestInterrupted(t *testing.T) {
 // The machine of an instance can be a program, such as a container, that boots from the user data.
 func TestRealMachine(t *testing.T) {
 	t.Parallel()
+
 	dir := t.TempDir()
 	command := `cd "` + dir + `"; cat >"$EC2_INSTANCE"; echo "$EC2_METADATA" >metadata; echo 127.0.0.7; exec sleep 1000`
+
 	a := accountOf(t, nil, ec2test.Start(t, nil, "-machine", command))
 	s := spec("/vm", a.properties())
 	m := up(t, s)
@@ -192,16 +204,19 @@ func TestRealMachine(t *testing.T) {
 	if err != nil || string(told) != s.UserData || m.Address != "127.0.0.7" {
 		t.Errorf("the machine at %s was told %q, %v", m.Address, told, err)
 	}
+
 	at, err := os.ReadFile(filepath.Join(dir, "metadata"))
 	if err != nil || strings.TrimSpace(string(at)) != a.Address+"/metadata/"+m.ID {
 		t.Errorf("its metadata are at %s, %v", at, err)
 	}
+
 	down(t, s)
 }
 
 // TG-112: a new machine or volume that is in one list and missing in the next is waited for, at any point of its life.
 func TestLateLists(t *testing.T) {
 	t.Parallel()
+
 	service := ec2test.Start(t, nil)
 	for n := range 16 {
 		late := strings.Repeat(".", n) + "xxxx"
@@ -217,6 +232,7 @@ func TestLateLists(t *testing.T) {
 // TG-112: a known machine is not taken for lost or destroyed because a list lacks it.
 func TestKnownMachineInLateLists(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, set{"Late": strings.Repeat(".", 10000)})
 	s := spec("/db", a.properties())
 	s.ID = up(t, s).ID
@@ -224,6 +240,7 @@ func TestKnownMachineInLateLists(t *testing.T) {
 	if m, err := newHandler(t).Observe(t.Context(), s); err != nil || m.Phase != target.Running {
 		t.Errorf("the machine is %+v, %v", m, err)
 	}
+
 	a.Set(t, set{"Late": "xxxx"})
 	down(t, s)
 	if left := a.Left(t); left != nil {
@@ -234,6 +251,7 @@ func TestKnownMachineInLateLists(t *testing.T) {
 // TG-22: not even its id gives the volume of one environment to another.
 func TestVolumeOfAnotherEnvironment(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, nil)
 	s := spec("/db", a.with("ec2.use-block-storage", "data"))
 	s.Origin.Environment = "production"
@@ -242,6 +260,7 @@ func TestVolumeOfAnotherEnvironment(t *testing.T) {
 	s.Key.Domain = "another"
 	s.Origin.Environment = "staging"
 	s.Properties["ec2.ebs-snapshot-id.data"] = a.View(t).Volumes[0].VolumeID
+
 	_, err := newHandler(t).Create(t.Context(), s)
 	wants(t, err, target.Invalid, "belongs to shop in production")
 }
@@ -249,6 +268,7 @@ func TestVolumeOfAnotherEnvironment(t *testing.T) {
 // A machine can be created again after its predecessor has left the lists, while the client token is still used.
 func TestForgottenMachine(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, set{"Forget": 0})
 	day := time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC)
 	for n, began := range []time.Time{{}, {}, day, day.AddDate(0, 0, 1), day.AddDate(0, 0, 1)} {
@@ -265,14 +285,18 @@ func TestForgottenMachine(t *testing.T) {
 // A request with other user data does not double a machine that is not listed yet.
 func TestOtherUserDataForALateMachine(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, set{"Late": strings.Repeat("x", 20)})
 	s := spec("/vm", nil)
 	s.Properties = a.properties()
+
 	first, err := newHandler(t).Create(t.Context(), s)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.UserData = "another"
+
 	if again, err := newHandler(t).Create(t.Context(), s); err != nil || again.ID != first.ID {
 		t.Errorf("%s, then %s, %v", first.ID, again.ID, err)
 	}
@@ -321,6 +345,7 @@ func TestPowerOff(t *testing.T) {
 // The volumes of a model get names and devices of their own, beside those of the target.
 func TestVolumesOfAModel(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, nil)
 	h := newHandler(t)
 	s := spec("/db", a.with("ec2.use-block-storage", "logs", "ec2.ebs-size.a-b", "7"))
@@ -328,25 +353,31 @@ func TestVolumesOfAModel(t *testing.T) {
 	for _, name := range slices.Concat(names, names) {
 		h.AddVolume(s.Properties, name, 5)
 	}
+
 	if devices, err := h.Devices(t.Context(), s, "a-b"); err != nil || devices != nil {
 		t.Errorf("before the machine: %q, %v", devices, err)
 	}
+
 	up(t, s)
+
 	volumes := a.View(t).Volumes[1:]
 	if len(volumes) != len(names) {
 		t.Fatalf("%+v", volumes)
 	}
+
 	for n, size := range []int{2, 7, 5, 5, 5} {
 		letter := string(rune('f' + n))
 		want := []string{
 			"/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_vol" + volumes[n].VolumeID[4:],
 			"/dev/xvd" + letter, "/dev/sd" + letter,
 		}
+
 		got, err := h.Devices(t.Context(), s, names[n])
 		if err != nil || !slices.Equal(got, want) || volumes[n].Size != size {
 			t.Errorf("%s: %q, %v, %+v", names[n], got, err, volumes[n])
 		}
 	}
+
 	down(t, s)
 	left, err := h.Leftovers(t.Context(), s.Properties, "d")
 	if err != nil || len(left) != len(names) || !left[4].Kept {

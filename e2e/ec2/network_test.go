@@ -16,6 +16,7 @@ import (
 // The plan names what is wrong with a given group or subnet, and the rule that is missing.
 func TestReview(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, nil)
 	const add = "add the rule: aws ec2 authorize-security-group-ingress --region eu-west-1 --group-id "
 	for _, c := range []struct {
@@ -52,6 +53,7 @@ func TestReview(t *testing.T) {
 			t.Errorf("%s: %+v, %v", c.keys, r, err)
 		}
 	}
+
 	if left := a.Left(t); left != nil {
 		t.Errorf("a review has created %q", left)
 	}
@@ -60,6 +62,7 @@ func TestReview(t *testing.T) {
 // Only default subnets give a public address by themselves. The price has it exactly when the machine does.
 func TestPublicAddress(t *testing.T) {
 	t.Parallel()
+
 	service := newAccount(t, nil).Account
 	for keys, want := range map[string]bool{
 		"": true, "connect ssh": true, "ec2.subnet subnet-b": true, "ec2.subnet subnet-public": false,
@@ -68,6 +71,7 @@ func TestPublicAddress(t *testing.T) {
 		"connect ssh ec2.security.group web":                                 true,
 	} {
 		a := accountOf(t, nil, service)
+
 		s := spec("/vm", a.with(strings.Fields(keys)...))
 		m := up(t, s)
 		parts, err := newHandler(t).ReadParts(t.Context(), s.Properties)
@@ -75,9 +79,11 @@ func TestPublicAddress(t *testing.T) {
 		if err != nil || strings.HasPrefix(m.Address, "203.0.113.") != want || priced != want {
 			t.Errorf("%s: the address is %s, the parts are %+v, %v", keys, m.Address, parts, err)
 		}
+
 		if err := newHandler(t).Relabel(t.Context(), s); err != nil {
 			t.Error(err)
 		}
+
 		if groups := a.View(t).Groups; strings.Contains(keys, "group") && len(groups) > 0 {
 			t.Errorf("%s: it has created %+v", keys, groups)
 		}
@@ -86,6 +92,7 @@ func TestPublicAddress(t *testing.T) {
 
 func TestWithoutADefaultNetwork(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, set{"NoDefaultVPC": true})
 	h := newHandler(t)
 	for _, connect := range []string{"join", "ssh"} {
@@ -95,12 +102,14 @@ func TestWithoutADefaultNetwork(t *testing.T) {
 			t.Errorf("%s: %+v, %v", connect, r, err)
 		}
 	}
+
 	up(t, spec("/vm", a.with("connect", "ssh", "ec2.subnet", "subnet-public")))
 }
 
 // Machines that are created at once share one group, which lets only its members in.
 func TestMembers(t *testing.T) {
 	t.Parallel()
+
 	a := newAccount(t, nil)
 	properties := a.with("connect", "ssh")
 	var all sync.WaitGroup
@@ -112,33 +121,41 @@ func TestMembers(t *testing.T) {
 			}
 		})
 	}
+
 	all.Wait()
+
 	v := a.View(t)
 	if len(v.Groups) != 5 || len(v.Instances) != 4 {
 		t.Fatalf("%+v", v)
 	}
+
 	members := v.Groups[0]
 	p := members.IPPermissions
 	if len(p) != 1 || p[0].IPProtocol != "-1" || p[0].UserIDGroupPairs[0].GroupID != members.GroupID {
 		t.Errorf("the group of the members is %+v", members)
 	}
+
 	for _, i := range v.Instances {
 		if len(i.SecurityGroups) != 2 || i.SecurityGroups[0].GroupID != members.GroupID {
 			t.Errorf("%+v", i)
 		}
 	}
+
 	h := newHandler(t)
 	l := target.Leftover{Key: target.Key{Domain: "d", App: "shop"}, Kind: "security group", ID: members.GroupID}
 	if err := h.Remove(t.Context(), properties, l); !target.MayRetry(err) {
 		t.Errorf("remove a group that is in use: %v", err)
 	}
+
 	before := len(a.View(t).Calls)
+
 	for _, l.ID = range []string{members.GroupID, "sg-2"} { // of another deployment, and of the user
 		l.Key.Domain = "another"
 		if err := h.Remove(t.Context(), properties, l); err != nil {
 			t.Error(err)
 		}
 	}
+
 	if calls := a.View(t).Calls[before:]; slices.Contains(calls, "DeleteSecurityGroup") {
 		t.Errorf("it tried to delete the group of others: %q", calls)
 	}

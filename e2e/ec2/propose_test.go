@@ -57,6 +57,7 @@ func TestProposal(t *testing.T) {
 // A wrong answer is the last question, so that it can be corrected.
 func TestWrongAnswers(t *testing.T) {
 	newAccount(t, nil).login(t)
+
 	for _, c := range []struct {
 		topic        target.Topic
 		value, words string

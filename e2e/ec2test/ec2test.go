@@ -45,6 +45,7 @@ var accounts atomic.Int64
 // they are only data.
 func Start(t testing.TB, hypervisor cloudtest.Hypervisor, arguments ...string) *Account {
 	t.Helper()
+
 	a := &Account{guests: &guests{hypervisor: hypervisor}}
 	if hypervisor != nil {
 		mux := http.NewServeMux()
@@ -53,8 +54,10 @@ func Start(t testing.TB, hypervisor cloudtest.Hypervisor, arguments ...string) *
 		t.Cleanup(server.Close)
 		arguments = append(arguments, "-hypervisor", server.URL)
 	}
+
 	cmd := exec.Command(e2e.Program(t, "ec2fake"), arguments...)
 	cmd.Stderr = os.Stderr
+
 	out, errOut := cmd.StdoutPipe()
 	in, errIn := cmd.StdinPipe()
 	if err := errors.Join(errOut, errIn, cmd.Start()); err != nil {
@@ -64,10 +67,12 @@ func Start(t testing.TB, hypervisor cloudtest.Hypervisor, arguments ...string) *
 		_ = in.Close() // it removes its machines, then ends
 		_ = cmd.Wait()
 	})
+
 	address, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil {
 		t.Fatalf("read the address of ec2fake: %v", err)
 	}
+
 	a.Address = strings.TrimSpace(address)
 	return a.Another()
 }
@@ -84,6 +89,7 @@ func (a *Account) Secret() string { return "secret-of-" + a.Name }
 // variables that keep the SDK away from other files and from the metadata service.
 func (a *Account) Login(t testing.TB, home string) (environment []string) {
 	t.Helper()
+
 	config := filepath.Join(home, ".aws", "config")
 	credentials := filepath.Join(home, ".aws", "credentials")
 	keys := fmt.Appendf(nil, "[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", a.Name, a.Secret())
@@ -94,6 +100,7 @@ func (a *Account) Login(t testing.TB, home string) (environment []string) {
 	); err != nil {
 		t.Fatal(err)
 	}
+
 	return []string{
 		"AWS_CONFIG_FILE=" + config, "AWS_SHARED_CREDENTIALS_FILE=" + credentials, "AWS_ENDPOINT_URL=" + a.Address,
 		"AWS_EC2_METADATA_DISABLED=true", "AWS_PROFILE=", "AWS_REGION=", "AWS_DEFAULT_REGION=", "AWS_ACCESS_KEY_ID=",
@@ -122,19 +129,23 @@ func (a *Account) Guest(instance string) cloudtest.Guest { return a.guests.find(
 
 func (a *Account) call(t testing.TB, method, path string, body []byte) []byte {
 	t.Helper()
+
 	ctx := context.WithoutCancel(t.Context()) // cleanups call it too
 	r, err := http.NewRequestWithContext(ctx, method, a.Address+path, bytes.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	answer, err := http.DefaultClient.Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer answer.Body.Close()
+
 	text, err := io.ReadAll(answer.Body)
 	if err != nil || answer.StatusCode != http.StatusOK {
 		t.Fatal(method, path, answer.Status, string(text), err)
 	}
+
 	return text
 }

@@ -43,11 +43,13 @@ func (g *guests) boot(instance string, argument *json.Decoder) (answer guestAnsw
 	if err := argument.Decode(&userData); err != nil {
 		return answer, err
 	}
+
 	guest, err := g.hypervisor.Boot(userData)
 	if err == nil {
 		g.byInstance.Store(instance, guest)
 		answer.Private, answer.Public = guest.Addresses()
 	}
+
 	return answer, err
 }
 
@@ -76,5 +78,6 @@ func (g *guests) do(instance, operation string, argument *json.Decoder) (answer 
 	default:
 		err = fmt.Errorf("unknown operation %q", operation)
 	}
+
 	return answer, err
 }

@@ -72,17 +72,21 @@ func (a *Account) View(t testing.TB) View {
 // Left names all instances, volumes and security groups that were created and still exist.
 func (a *Account) Left(t testing.TB) []string {
 	t.Helper()
+
 	var all []string
 	v := a.View(t)
 	for _, i := range v.Instances {
 		all = append(all, i.InstanceID)
 	}
+
 	for _, d := range v.Volumes {
 		all = append(all, d.VolumeID+" "+d.State)
 	}
+
 	for _, g := range v.Groups {
 		all = append(all, g.GroupID+" "+g.GroupName)
 	}
+
 	return all
 }
 
@@ -98,5 +102,6 @@ func (v View) Devices() map[string]string {
 			}
 		}
 	}
+
 	return devices
 }

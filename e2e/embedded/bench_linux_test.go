@@ -28,6 +28,7 @@ func BenchmarkHosts(b *testing.B) {
 			for i := 0; i < n; i += limit {
 				farms = append(farms, newFarm(b, min(n-i, limit)))
 			}
+
 			properties := joined(b, agent, farms...)
 			key := farms[0].path("client_key")
 			var ours, bare time.Duration
@@ -35,6 +36,7 @@ func BenchmarkHosts(b *testing.B) {
 				bare += eachHost(b, n, func(i int) error {
 					return farms[i/limit].bare(b.Context(), i%limit+1, key, agent)
 				})
+
 				h := ssh.New()
 				specs := make([]target.Spec, n)
 				ours += eachHost(b, n, func(i int) error {
@@ -43,16 +45,20 @@ func BenchmarkHosts(b *testing.B) {
 						Properties: properties,
 						UserData:   "x",
 					}
+
 					m, err := target.Converge(b.Context(), h, specs[i], target.Up, target.Options{})
 					specs[i].ID = m.ID
 					return err
 				})
+
 				eachHost(b, n, func(i int) error {
 					_, err := target.Converge(b.Context(), h, specs[i], target.Gone, target.Options{})
 					return err
 				})
+
 				h.Close()
 			}
+
 			b.ReportMetric(ours.Seconds()/float64(b.N), "s")
 			b.ReportMetric(ours.Seconds()/bare.Seconds(), "ours/bare")
 		})
@@ -62,20 +68,24 @@ func BenchmarkHosts(b *testing.B) {
 // bigAgent is a program that waits, of the size of the real agent.
 func bigAgent(b *testing.B) string {
 	path := filepath.Join(b.TempDir(), "agent")
+
 	text := append([]byte("#!/bin/sh\nexec sleep 300\n"), make([]byte, 9<<20)...)
 	chance := seed.Rand(b)
 	for i := 26; i < len(text); i++ {
 		text[i] = byte(chance.Uint32()) // ssh does not compress, but networks may
 	}
+
 	if err := os.WriteFile(path, text, 0o700); err != nil {
 		b.Fatal(err)
 	}
+
 	return path
 }
 
 // eachHost does something for n hosts, eight at a time, as the manager does.
 func eachHost(b *testing.B, n int, do func(i int) error) time.Duration {
 	begun := time.Now()
+
 	slots := make(chan struct{}, 8)
 	var work sync.WaitGroup
 	for i := range n {
@@ -87,6 +97,7 @@ func eachHost(b *testing.B, n int, do func(i int) error) time.Duration {
 			}
 		})
 	}
+
 	work.Wait()
 	return time.Since(begun)
 }
@@ -100,10 +111,12 @@ func (f *farm) bare(ctx context.Context, n int, key, agent string) error {
 	if said, err := exec.CommandContext(ctx, "scp", copied...).CombinedOutput(); err != nil {
 		return fmt.Errorf("scp: %w: %s", err, said)
 	}
+
 	started := append(append([]string{"-p", f.port}, options...),
 		address, "setsid ~/agent >/dev/null 2>&1 </dev/null &")
 	if said, err := exec.CommandContext(ctx, "ssh", started...).CombinedOutput(); err != nil {
 		return fmt.Errorf("ssh: %w: %s", err, said)
 	}
+
 	return nil
 }

@@ -23,18 +23,22 @@ import (
 // shell runs commands in the folder of the farm.
 func (f *farm) shell(t *testing.T, script string) string {
 	t.Helper()
+
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
 	cmd.Dir = f.dir
+
 	said, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%s: %v\n%s", script, err, said)
 	}
+
 	return strings.TrimSpace(string(said))
 }
 
 // expand replaces the names that the cases of a test use for what belongs to the farm.
 func (f *farm) expand(t *testing.T, text string) string {
 	t.Helper()
+
 	text = strings.NewReplacer("DIR", f.dir, "PORT", f.port).Replace(text)
 	return regexp.MustCompile(`<[\w.]+>`).ReplaceAllStringFunc(text, func(name string) string {
 		content, err := os.ReadFile(f.path(strings.Trim(name, "<>")))
@@ -48,12 +52,14 @@ func (f *farm) expand(t *testing.T, text string) string {
 // user gives the test a home folder with a configuration of ssh and known hosts, and no SSH agent.
 func (f *farm) user(t *testing.T, config, known string) {
 	t.Helper()
+
 	dir := filepath.Join(t.TempDir(), ".ssh")
 	t.Setenv("HOME", filepath.Dir(dir))
 	t.Setenv("SSH_AUTH_SOCK", "")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	config += "\nHost *\nUserKnownHostsFile " + dir + "/known_hosts\n"
 	for name, text := range map[string]string{"config": config, "known_hosts": known + "\n"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(f.expand(t, text)), 0o600); err != nil {
@@ -65,21 +71,26 @@ func (f *farm) user(t *testing.T, config, known string) {
 // startAgent starts an SSH agent with some keys of the farm.
 func (f *farm) startAgent(t *testing.T, keys string) (socket string, stop func()) {
 	t.Helper()
+
 	dir, err := os.MkdirTemp("", "agent") // that of the test is too long for a socket
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	socket = filepath.Join(dir, "s")
 	agent := exec.Command("ssh-agent", "-D", "-a", socket)
 	if err := agent.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	stop = func() {
 		_ = agent.Process.Kill()
 		_ = agent.Wait()
 		_ = os.RemoveAll(dir)
 	}
+
 	t.Cleanup(stop)
+
 	wait.Until(t, "the SSH agent", func() error {
 		c, err := net.Dial("unix", socket)
 		if err != nil {
@@ -87,6 +98,7 @@ func (f *farm) startAgent(t *testing.T, keys string) (socket string, stop func()
 		}
 		return c.Close()
 	})
+
 	f.shell(t, "SSH_AUTH_SOCK="+socket+" ssh-add -q "+keys)
 	return socket, stop
 }
@@ -196,6 +208,7 @@ func TestLogins(t *testing.T) {
 	program := f.server.Path
 	f.stop()
 	f.start(t, program) // with these keys
+
 	jumped := func() int { return strings.Count(f.shell(t, "cat sshd.log"), "server_request_direct_tcpip") }
 	for _, tt := range logins {
 		t.Run(tt.name, func(t *testing.T) {
@@ -204,22 +217,28 @@ func TestLogins(t *testing.T) {
 				socket, _ := f.startAgent(t, tt.agent)
 				t.Setenv("SSH_AUTH_SOCK", socket)
 			}
+
 			p := map[string]string{"embedded.ip": "web"}
 			for pair := range strings.SplitSeq(f.expand(t, tt.target), ";") {
 				key, value, _ := strings.Cut(pair, "=")
 				p[key] = value
 			}
+
 			before := jumped()
+
 			if tt.noSSH {
 				t.Setenv("PATH", t.TempDir())
 			}
+
 			h := ssh.New()
 			defer h.Close()
+
 			said, err := h.Run(t.Context(), p, "echo hello")
 			class := tt.class
 			if class == target.Other {
 				class = target.Credentials
 			}
+
 			switch want := f.expand(t, tt.want); {
 			case want == "" && (err != nil || said != "hello\n" || (tt.jumps && jumped() == before)):
 				t.Errorf("got %q, %v", said, err)
@@ -234,17 +253,21 @@ func TestLogins(t *testing.T) {
 func TestAgentOfTheLastCommand(t *testing.T) {
 	f := newFarm(t, 1)
 	f.user(t, direct+"IdentityFile DIR/none\nStrictHostKeyChecking accept-new", "")
+
 	first, logout := f.startAgent(t, "client_key")
 	t.Setenv("SSH_AUTH_SOCK", first)
 	logout()
 	offered := ""
 	h := ssh.NewWith(ssh.Options{SSHAgent: func() string { return offered }})
 	defer h.Close()
+
 	p := map[string]string{"embedded.ip": "web"}
 	if _, err := h.Run(t.Context(), p, "true"); !strings.Contains(fmt.Sprint(err), "the SSH agent has ended") {
 		t.Errorf("without an agent: %v", err)
 	}
+
 	offered, _ = f.startAgent(t, "client_key")
+
 	if _, err := h.Run(t.Context(), p, "true"); err != nil {
 		t.Error(err)
 	}
@@ -257,18 +280,22 @@ func TestOneSessionThroughSSH(t *testing.T) {
 	if tcsh, err := exec.LookPath("tcsh"); err == nil { // as if it were the login shell
 		settings = append(settings, "ForceCommand exec "+tcsh+` -c "$SSH_ORIGINAL_COMMAND"`)
 	}
+
 	f := newFarm(t, 1, settings...)
 	f.user(t, direct+ownKey+"StrictHostKeyChecking accept-new", "")
 	h := ssh.New()
 	defer h.Close()
+
 	p := map[string]string{"embedded.ip": "web", "embedded.agent": targettest.AgentScript(t)}
 	if err := h.Probe(t.Context(), p); err != nil {
 		t.Fatal(err)
 	}
+
 	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: p, UserData: "x"}
 	if m, err := target.Converge(t.Context(), h, spec, target.Up, target.Options{}); err != nil || m.ID != "web" {
 		t.Fatalf("the machine is %+v, %v", m, err)
 	}
+
 	for _, end := range []string{"cancel", "close"} {
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
@@ -282,21 +309,26 @@ func TestOneSessionThroughSSH(t *testing.T) {
 				return here, nil
 			})
 		}()
+
 		wait.True(t, "the moment when an agent reaches the broker", func() bool {
 			c, err := net.Dial("tcp", "127.0.0.1:"+ssh.BrokerPort)
 			if err != nil {
 				return false
 			}
 			defer c.Close()
+
 			said, _ := io.ReadAll(c)
 			return string(said) == end
 		})
+
 		map[string]func(){"cancel": cancel, "close": h.Close}[end]()
 		if err := <-ended; !target.MayRetry(err) {
 			t.Errorf("the tunnel ends with %v", err)
 		}
+
 		cancel()
 	}
+
 	if _, err := target.Converge(t.Context(), h, spec, target.Gone, target.Options{}); err != nil {
 		t.Error(err)
 	}
@@ -309,6 +341,7 @@ func TestUnfitHosts(t *testing.T) {
 		"")
 	h := ssh.New()
 	defer h.Close()
+
 	for _, tt := range []struct {
 		properties map[string]string
 		want       []string

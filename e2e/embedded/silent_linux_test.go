@@ -18,8 +18,10 @@ import (
 // joined returns the properties of a target with the hosts of several farms. Each of them can be stopped alone.
 func joined(t testing.TB, agent string, farms ...*farm) map[string]string {
 	t.Helper()
+
 	properties := farms[0].properties(agent)
 	properties["scp.disable.host.validation"] = "true"
+
 	key, err := os.ReadFile(farms[0].path("authorized"))
 	for _, f := range farms[1:] {
 		properties["embedded.ip"] += ", " + f.properties(agent)["embedded.ip"]
@@ -27,9 +29,11 @@ func joined(t testing.TB, agent string, farms ...*farm) map[string]string {
 			err = os.WriteFile(f.path("authorized"), key, 0o600)
 		}
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return properties
 }
 
@@ -95,24 +99,29 @@ func TestSilentHost(t *testing.T) {
 // The lease of a machine that was created elsewhere meanwhile ends, unless its agent was started.
 func TestLeaseWithoutAgentExpires(t *testing.T) {
 	t.Parallel()
+
 	f := newFarm(t, 1)
 	h := ssh.New()
 	defer h.Close()
+
 	one := target.Spec{Key: keyOf(t, "/one"), Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
 	two := one
 	two.Key.Scope = "/two"
+
 	age := func() {
 		past := time.Now().Add(-12 * time.Minute)
 		if err := os.Chtimes(filepath.Join(f.home(1), ".roboconf", "lease"), past, past); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	create := func(s target.Spec, want bool) {
 		t.Helper()
 		if _, err := h.Create(t.Context(), s); (err == nil) != want {
 			t.Errorf("create %s: %v, want success: %v", s.Key.Scope, err, want)
 		}
 	}
+
 	create(one, true)
 	create(two, false)
 	age()
@@ -123,6 +132,7 @@ func TestLeaseWithoutAgentExpires(t *testing.T) {
 	if _, err := target.Converge(t.Context(), h, two, target.Up, target.Options{}); err != nil {
 		t.Fatal(err)
 	}
+
 	age()
 	create(one, false)
 	if _, err := target.Converge(t.Context(), h, two, target.Gone, target.Options{}); err != nil {

@@ -40,43 +40,54 @@ var _ cloudtest.Hypervisor = Cloud{}
 // network. Machines that are left at the end of the test are removed.
 func NewCloud(t testing.TB, packages ...string) (c Cloud, here string) {
 	t.Helper()
+
 	for _, need := range []e2e.Need{e2e.Docker, e2e.Root, e2e.Iptables, e2e.IP} {
 		need.Require(t)
 	}
+
 	engine, err := docker.Connect(t.Context(), docker.HostDiscovery(), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer engine.Close()
+
 	c.Engine = engine.Host()
+
 	c.Image, err = engine.Prepare(t.Context(), CloudImage(packages...), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	own, err := engine.Network(t.Context(), fmt.Sprintf("cloudtest-%d-%s", os.Getpid(), t.Name()))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c.Network = own.Name
 	c.Public = own.Name + "-public"
 	t.Cleanup(func() { _ = c.with(c.remove) }) // a network may not exist
+
 	if err := c.with(c.createPublic); err != nil {
 		t.Fatal(err)
 	}
+
 	return c, own.Gateway.String()
 }
 
 // with calls do with a connection to the engine.
 func (c Cloud) with(do func(context.Context, *client.Client) error) error {
 	ctx := context.Background()
+
 	api, err := client.New(client.WithHost(c.Engine))
 	if err != nil {
 		return err
 	}
 	defer api.Close()
+
 	if _, err := api.Ping(ctx, client.PingOptions{NegotiateAPIVersion: true}); err != nil {
 		return err
 	}
+
 	return do(ctx, api)
 }
 
@@ -88,13 +99,15 @@ func (c *Cloud) createPublic(ctx context.Context, api *client.Client) (err error
 	for range 20 {
 		c.Subnet = netip.PrefixFrom(netip.AddrFrom4([4]byte{198, 18, byte(os.Getpid()) + byte(subnets.Add(1)), 0}), 24)
 		_, err = api.NetworkCreate(ctx, c.Public, client.NetworkCreateOptions{
-			Internal: true, Options: map[string]string{"com.docker.network.bridge.name": c.bridge()},
-			IPAM: &network.IPAM{Config: []network.IPAMConfig{{Subnet: c.Subnet, Gateway: c.Laptop()}}},
+			Internal: true,
+			Options:  map[string]string{"com.docker.network.bridge.name": c.bridge()},
+			IPAM:     &network.IPAM{Config: []network.IPAMConfig{{Subnet: c.Subnet, Gateway: c.Laptop()}}},
 		})
 		if err == nil {
 			break
 		}
 	}
+
 	return err
 }
 
@@ -144,6 +157,7 @@ func (c Cloud) hostAddresses() ([]netip.Addr, error) {
 			list = append(list, own.Addr())
 		}
 	}
+
 	return list, err
 }
 
@@ -157,6 +171,7 @@ func (c Cloud) containers(ctx context.Context, api *client.Client) (ids []string
 	for _, item := range list.Items {
 		ids = append(ids, item.ID)
 	}
+
 	return ids, err
 }
 
@@ -165,9 +180,11 @@ func (c Cloud) remove(ctx context.Context, api *client.Client) error {
 	for _, id := range ids {
 		err = errors.Join(err, (&guest{cloud: c, id: id}).Remove())
 	}
+
 	for _, name := range []string{c.Public, c.Network} {
 		_, failed := api.NetworkRemove(ctx, name, client.NetworkRemoveOptions{})
 		err = errors.Join(err, failed)
 	}
+
 	return err
 }

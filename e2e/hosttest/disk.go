@@ -21,15 +21,20 @@ type Disk string
 // NewDisk returns a blank disk, which is removed at the end of the test.
 func NewDisk(t testing.TB) Disk {
 	t.Helper()
+
 	e2e.Loop.Require(t)
+
 	const script = `truncate -s 4G "$0" && losetup --find --show "$0"`
 	said, err := exec.Command("sh", "-c", script, filepath.Join(t.TempDir(), "disk")).CombinedOutput()
 	if err != nil {
 		t.Fatalf("create a loop device: %v: %s", err, said)
 	}
+
 	device := strings.TrimSpace(string(said))
+
 	// one that is in use goes with its last user
 	t.Cleanup(func() { _ = exec.Command("losetup", "--detach", device).Run() })
+
 	return Disk(device)
 }
 
@@ -42,17 +47,21 @@ func (c Cloud) Attach(d Disk, address, name string) error {
 			if failed != nil || !seen.Container.State.Running {
 				continue
 			}
+
 			if n := seen.Container.NetworkSettings.Networks[c.Public]; n == nil || n.IPAddress.String() != address {
 				continue
 			}
+
 			node := fmt.Sprintf("/proc/%d/root%s", seen.Container.State.Pid, name)
 			const script = `mkdir -p "$2" && cp -a --no-clobber "$0" "$1"`
 			if said, err := exec.Command("sh", "-c", script, string(d),
 				node, path.Dir(node)).CombinedOutput(); err != nil {
 				return fmt.Errorf("create %s: %w: %s", name, err, said)
 			}
+
 			return nil
 		}
+
 		return errors.Join(err, fmt.Errorf("no machine runs at %q", address))
 	})
 }

@@ -70,17 +70,24 @@ func (c Cloud) Boot(userData []byte) (cloudtest.Guest, error) {
 		host.SecurityOpt = []string{"apparmor=unconfined"}
 		host.DeviceCgroupRules = []string{"b 7:* rw"} // loop devices (Linux, admin-guide/devices.txt)
 	}
+
 	o := client.ContainerCreateOptions{HostConfig: host, Config: &container.Config{
-		Image: c.Image, Cmd: []string{"sh", "-c", boot}, Tty: true, Labels: map[string]string{cloudLabel: c.Network},
+		Image:  c.Image,
+		Cmd:    []string{"sh", "-c", boot},
+		Tty:    true,
+		Labels: map[string]string{cloudLabel: c.Network},
 	}}
+
 	if c.volume != "" {
 		bootServer(o, c.volume)
 	}
+
 	err := c.with(func(ctx context.Context, api *client.Client) error {
 		made, err := api.ContainerCreate(ctx, o)
 		if err != nil {
 			return err
 		}
+
 		g.id = made.ID
 		seed, err := seedOf(userData, g.id)
 		if err == nil {
@@ -89,11 +96,13 @@ func (c Cloud) Boot(userData []byte) (cloudtest.Guest, error) {
 		if err == nil {
 			err = g.start(ctx, api, true)
 		}
+
 		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("boot a machine: %w", err)
 	}
+
 	return g, nil
 }
 
@@ -107,6 +116,7 @@ func (g *guest) start(ctx context.Context, api *client.Client, move bool) error 
 				return err
 			}
 		}
+
 		g.public = g.cloud.public(laptop + 1 + byte(publicAddresses.Add(1)%(movedLaptop-laptop-1)))
 		_, err := api.NetworkConnect(ctx, g.cloud.Public, client.NetworkConnectOptions{
 			Container:      g.id,
@@ -116,19 +126,23 @@ func (g *guest) start(ctx context.Context, api *client.Client, move bool) error 
 			return err
 		}
 	}
+
 	if _, err := api.ContainerStart(ctx, g.id, client.ContainerStartOptions{}); err != nil {
 		return err
 	}
+
 	seen, err := api.ContainerInspect(ctx, g.id, client.ContainerInspectOptions{})
 	if err != nil {
 		return err
 	}
+
 	pid := seen.Container.State.Pid
 	g.private = seen.Container.NetworkSettings.Networks[g.cloud.Network].IPAddress
 	translation := fmt.Sprintf("*nat\n-A PREROUTING -d %s -j DNAT --to-destination %s\nCOMMIT\n", g.public, g.private)
 	if err := g.filter(pid, translation); err != nil {
 		return err
 	}
+
 	return os.WriteFile(fmt.Sprintf("/proc/%d/root/dev/shm/firewall", pid), nil, 0o600)
 }
 
@@ -142,26 +156,32 @@ func (g *guest) filter(pid int, tables string) error {
 		if r.Protocol != "" {
 			text += " -p " + r.Protocol
 		}
+
 		if r.Last != 0 && r.Protocol != "" && r.Protocol != "icmp" {
 			text += fmt.Sprintf(" --dport %d:%d", r.First, r.Last)
 		}
+
 		text += " -j ACCEPT\n"
 	}
+
 	host, err := g.cloud.hostAddresses()
 	for _, a := range host {
 		if !g.cloud.Joining {
 			text += fmt.Sprintf("-A OUTPUT -o eth+ -d %s -m conntrack --ctstate NEW -j REJECT\n", a)
 		}
 	}
+
 	program, missing := e2e.Iptables.Find()
 	if err := errors.Join(err, missing); err != nil {
 		return err
 	}
+
 	restore := exec.Command("nsenter", "--net", "--target", strconv.Itoa(pid), program, "--wait", "--noflush")
 	restore.Stdin = strings.NewReader(text + "COMMIT\n")
 	if said, err := restore.CombinedOutput(); err != nil {
 		return fmt.Errorf("set the firewall: %w: %s", err, said)
 	}
+
 	return nil
 }
 
@@ -174,6 +194,7 @@ func (g *guest) pid() (pid int) {
 		}
 		return err
 	})
+
 	return pid
 }
 
@@ -186,15 +207,19 @@ func (g *guest) Addresses() (private, public netip.Addr) {
 func (g *guest) Admit(rules []cloudtest.Rule) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if slices.Equal(rules, g.rules) {
 		return nil
 	}
+
 	g.rules = slices.Clone(rules)
+
 	if pid := g.pid(); pid != 0 {
 		if err := g.filter(pid, ""); err != nil && g.Running() {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -223,6 +248,7 @@ func (g *guest) Console() string {
 		}
 		return err
 	})
+
 	return text.String()
 }
 
@@ -239,6 +265,7 @@ func (g *guest) Remove() error {
 // Running counts the machines that run.
 func (c Cloud) Running(t testing.TB) (n int) {
 	t.Helper()
+
 	err := c.with(func(ctx context.Context, api *client.Client) error {
 		ids, err := c.containers(ctx, api)
 		n = len(slices.DeleteFunc(ids, func(id string) bool { return !(&guest{cloud: c, id: id}).Running() }))
@@ -247,6 +274,7 @@ func (c Cloud) Running(t testing.TB) (n int) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return n
 }
 
@@ -275,9 +303,11 @@ func seedOf(userData []byte, id string) (io.Reader, error) {
 		}); err != nil {
 			return nil, err
 		}
+
 		if _, err := w.Write(text); err != nil {
 			return nil, err
 		}
 	}
+
 	return &files, w.Close()
 }

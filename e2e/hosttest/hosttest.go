@@ -55,59 +55,74 @@ func Start(t testing.TB, n int, packages ...string) *Hosts {
 // start is Start with a function that changes each container.
 func start(t testing.TB, n int, packages []string, adjust func(client.ContainerCreateOptions)) *Hosts {
 	t.Helper()
+
 	e2e.Docker.Require(t)
 	cgroups := ""
 	if slices.Contains(packages, "systemd") {
 		cgroups = e2e.Cgroups.Require(t)
 	}
+
 	engine, err := docker.Connect(t.Context(), docker.HostDiscovery(), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer engine.Close()
+
 	image, err := engine.Prepare(t.Context(), HostImage(packages...), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	h := &Hosts{Key: filepath.Join(t.TempDir(), "key")}
 	public := strings.TrimSpace(string(ssh.MarshalAuthorizedKey(WriteKey(t, h.Key).PublicKey())))
+
 	h.api, err = client.New(client.WithHost(engine.Host()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = h.api.Close() })
+
 	if _, err := h.api.Ping(t.Context(), client.PingOptions{NegotiateAPIVersion: true}); err != nil {
 		t.Fatal(err)
 	}
+
 	// With a network of their own, hosts keep their address when they restart: nobody else takes it meanwhile.
 	own, err := engine.Network(t.Context(), fmt.Sprintf("hosttest-%d-%s", os.Getpid(), t.Name()))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	h.network = own.Name
 	t.Cleanup(func() {
 		_, _ = h.api.NetworkRemove(context.WithoutCancel(t.Context()), h.network, client.NetworkRemoveOptions{})
 	})
+
 	for range n {
 		h.add(t, image, public, cgroups, adjust)
 	}
+
 	for _, address := range h.Addresses {
 		WaitForSSH(t, net.JoinHostPort(address, "22"))
 	}
+
 	return h
 }
 
 // add starts one more host. With a hierarchy of control groups, it runs systemd.
 func (h *Hosts) add(t testing.TB, image, public, cgroups string, adjust func(client.ContainerCreateOptions)) {
 	t.Helper()
+
 	o := client.ContainerCreateOptions{
 		Config:     &container.Config{Image: image, Cmd: []string{"sh", "-c", serve + "/usr/sbin/sshd -D", public}},
 		HostConfig: &container.HostConfig{Init: new(true), NetworkMode: container.NetworkMode(h.network)},
 	}
+
 	if cgroups != "" {
 		bootSystemd(o, cgroups)
 	}
+
 	adjust(o)
+
 	made, err := h.api.ContainerCreate(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -118,13 +133,16 @@ func (h *Hosts) add(t testing.TB, image, public, cgroups string, adjust func(cli
 			RemoveVolumes: true,
 		})
 	})
+
 	if _, err := h.api.ContainerStart(t.Context(), made.ID, client.ContainerStartOptions{}); err != nil {
 		t.Fatal(err)
 	}
+
 	seen, err := h.api.ContainerInspect(t.Context(), made.ID, client.ContainerInspectOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	h.Addresses = append(h.Addresses, seen.Container.NetworkSettings.Networks[h.network].IPAddress.String())
 	h.ids = append(h.ids, made.ID)
 }
@@ -137,10 +155,12 @@ func bootSystemd(o client.ContainerCreateOptions, cgroups string) {
 	o.Config.StopSignal = "SIGRTMIN+3"
 	o.HostConfig.Init = nil
 	o.HostConfig.Tmpfs = map[string]string{"/run": "", "/run/lock": ""}
+
 	if cgroups == e2e.CgroupsV1 {
 		o.HostConfig.Binds = []string{cgroups + ":" + cgroups}
 		return
 	}
+
 	// With version 2 the container sees only its own group, which Docker mounts read-only (moby/moby#46763).
 	o.Config.Cmd[2] = "mount -o remount,rw " + cgroups + "; " + o.Config.Cmd[2]
 	o.HostConfig.CgroupnsMode = container.CgroupnsModePrivate
@@ -163,21 +183,26 @@ func WaitForSSH(t testing.TB, address string) {
 // WriteKey writes a new private SSH key to a file.
 func WriteKey(t testing.TB, file string) ssh.Signer {
 	t.Helper()
+
 	_, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	block, err := ssh.MarshalPrivateKey(private, "")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if err := os.WriteFile(file, pem.EncodeToMemory(block), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	signer, err := ssh.NewSignerFromKey(private)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return signer
 }
 
@@ -199,10 +224,12 @@ func (h *Hosts) SSHOptions() []string {
 // Run runs a command on a host and returns what it prints. The command may fail.
 func (h *Hosts) Run(t testing.TB, address, command string) string {
 	t.Helper()
+
 	args := h.SSHOptions()
 	if h.bastion != "" && h.bastion != address {
 		args = append(args, "-o", "ProxyCommand=ssh "+strings.Join(args, " ")+" -W %h:%p root@"+h.bastion)
 	}
+
 	args = append(args, "root@"+address, command)
 	said, _ := exec.CommandContext(t.Context(), "ssh", args...).CombinedOutput() // grep without a result fails
 	return string(said)
@@ -222,6 +249,7 @@ func (h *Hosts) Hide(t testing.TB, bastion string) {
 // Certify gives each host a certificate for its address. It returns the public key of their authority.
 func (h *Hosts) Certify(t testing.TB) string {
 	t.Helper()
+
 	authority := WriteKey(t, filepath.Join(t.TempDir(), "authority"))
 	const file = "/etc/ssh/ssh_host_ed25519_key"
 	for _, address := range h.Addresses {
@@ -229,21 +257,29 @@ func (h *Hosts) Certify(t testing.TB) string {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		c := &ssh.Certificate{
-			Key: key, CertType: ssh.HostCert, ValidPrincipals: []string{address}, ValidBefore: ssh.CertTimeInfinity,
+			Key:             key,
+			CertType:        ssh.HostCert,
+			ValidPrincipals: []string{address},
+			ValidBefore:     ssh.CertTimeInfinity,
 		}
+
 		if err := c.SignCert(rand.Reader, authority); err != nil {
 			t.Fatal(err)
 		}
+
 		// The process for each connection gets the configuration from the server, so that must read it again.
 		h.Run(t, address, fmt.Sprintf("printf %%s '%s' >%s-cert.pub; "+
 			"echo HostCertificate %[2]s-cert.pub >>/etc/ssh/sshd_config; "+
 			"pkill -HUP -o -x sshd", ssh.MarshalAuthorizedKey(c), file))
+
 		wait.True(t, "the certificate of "+address, func() bool {
 			args := append(h.SSHOptions(), "-o", "HostKeyAlgorithms="+ssh.CertAlgoED25519v01, "root@"+address, "true")
 			return exec.CommandContext(t.Context(), "ssh", args...).Run() == nil
 		})
 	}
+
 	return string(ssh.MarshalAuthorizedKey(authority.PublicKey()))
 }
 

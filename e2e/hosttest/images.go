@@ -38,6 +38,7 @@ func SamplePackages(name string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	own, _ := fs.Glob(s.FS, "graph/*/*.properties") // the patterns are valid
 	packaged, _ := fs.Glob(s.FS, "packages/*/graph/*/*.properties")
 	var packages []string
@@ -46,13 +47,16 @@ func SamplePackages(name string) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		if list := packagesLine.FindSubmatch(text); list != nil {
 			packages = append(packages, strings.Split(string(list[1]), ", ")...)
 		}
 	}
+
 	if packages == nil {
 		return nil, fmt.Errorf("the sample %s names no packages", name)
 	}
+
 	slices.Sort(packages)
 	return slices.Compact(packages), nil
 }

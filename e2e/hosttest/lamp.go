@@ -21,6 +21,7 @@ var (
 // page still comes from the database on another machine.
 func ShrinkLamp(t testing.TB, dir string) {
 	t.Helper()
+
 	graph := filepath.Join(dir, "graph")
 	for name, text := range map[string]string{
 		"Tomcat/files/tomcat.pl":  smallTomcat,
@@ -31,10 +32,12 @@ func ShrinkLamp(t testing.TB, dir string) {
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	edit := func(name, old, text string) { deploymenttest.Edit(t, filepath.Join(graph, name), old, text) }
 	edit("Tomcat/scripts/deploy.sh", "{server,web}.xml", "tomcat.pl")
 	edit("Tomcat/scripts/run.sh", "/usr/share/tomcat10/bin/catalina.sh run", `perl "$CATALINA_BASE/conf/tomcat.pl"`)

@@ -49,8 +49,10 @@ func TestBootWithSystemd(t *testing.T) {
 	for _, folder := range []string{"run/systemd/system", "etc/systemd/system", "etc/apt/apt.conf.d"} {
 		m.write(folder+"/.keep", "")
 	}
+
 	m.write("bin/systemctl", "#!/bin/sh\necho \"$@\" >>\"$0.log\"\n")
 	m.boot(join.Boot{})
+
 	command := "ROOT/usr/local/bin/roboconf-agent " + strings.TrimSpace(agentArguments)
 	m.expect("etc/systemd/system/roboconf-agent.service", cloud.AgentUnit(command))
 	m.expect("bin/systemctl.log", "daemon-reload\nenable --now roboconf-agent.service\n")
@@ -85,6 +87,7 @@ func (m machine) write(name, text string) {
 // expect waits for the text of a file, in which ROOT stands for the root.
 func (m machine) expect(name, want string) {
 	m.Helper()
+
 	wait.Until(m, name, func() error {
 		text, err := os.ReadFile(filepath.Join(m.root, name))
 		if got := strings.ReplaceAll(string(text), m.root, "ROOT"); err == nil && got != want {
@@ -97,15 +100,18 @@ func (m machine) expect(name, want string) {
 // boot runs the script in the user data, with all its paths below the root.
 func (m machine) boot(b join.Boot) {
 	m.Helper()
+
 	s := start(m.T, "127.0.0.1")
 	text := s.UserData(s.Invite(target.Key{Domain: "d", App: "shop", Scope: "/web", Gen: 1}), b)
 	if len(text) > 16384 {
 		m.Errorf("%d bytes are too many for EC2", len(text))
 	}
+
 	script := text[strings.Index(text, "#!/bin/sh"):strings.LastIndex(text, "\n--")]
 	m.write("boot", regexp.MustCompile(`([ =>])(/(etc|run|usr|var)/)`).ReplaceAllString(script, "${1}"+m.root+"${2}"))
 	ctx, cancel := context.WithTimeout(m.Context(), wait.Limit) // the script repeats a download for ever
 	defer cancel()
+
 	cmd := exec.CommandContext(ctx, "sh", filepath.Join(m.root, "boot"))
 	cmd.Env = []string{"PATH=" + filepath.Join(m.root, "bin") + string(os.PathListSeparator) + os.Getenv("PATH")}
 	if said, err := cmd.CombinedOutput(); err != nil {
@@ -116,12 +122,15 @@ func (m machine) boot(b join.Boot) {
 // start starts a server at an address of this host. Its agent prints its arguments.
 func start(t *testing.T, host string) *join.Server {
 	t.Helper()
+
 	free, err := freeport.Listen(host)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	at := free.Addr().String()
 	_ = free.Close()
+
 	agents := map[string][]byte{runtime.GOARCH: []byte("#!/bin/sh\necho \"started $*\"\n")}
 	s, err := join.Start(join.Config{
 		Dir: t.TempDir(), Listen: at, Address: at, Log: slog.New(slog.DiscardHandler),
@@ -131,5 +140,6 @@ func start(t *testing.T, host string) *join.Server {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.Close)
+
 	return s
 }

@@ -27,14 +27,17 @@ func TestEmptyListsOfTheUserDoNotStopTheAgent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c, here := hosttest.NewCloud(t, packages...)
 	c.Joining = true
+
 	s := start(t, here)
 	invitation := s.Invite(target.Key{Domain: "d", App: "shop", Scope: "/web", Gen: 1})
 	guest, err := c.Boot([]byte(s.UserData(invitation, join.Boot{Extra: emptyLists})))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	wait.Until(t, "the start of the agent", func() error {
 		if console := guest.Console(); !strings.Contains(console, "started --parameters=") {
 			return errors.New(console)

@@ -30,14 +30,17 @@ echo TOKEN=private >.env
 func makeKit(t testing.TB, h *offlinetest.Host) string {
 	e2e.StandIns.Require(t)
 	e2e.Curl.Require(t)
+
 	file := filepath.Join(h.Dir, "shop.kit")
 	dir := t.TempDir()
 	cmd := exec.Command("sh", "-ec", shop, e2e.Program(t, "roboconf"), file)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+dir+"/state", "XDG_DATA_HOME="+dir+"/data")
+
 	if output, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
+
 	return file
 }
 
@@ -77,17 +80,20 @@ func BenchmarkFirstPage(b *testing.B) {
 		file := makeKit(b, h)
 		ann := h.AddUser(b, "ann")
 		bob := offlinetest.Start(b).AddUser(b, "bob")
+
 		seconds := func(u *offlinetest.User, script string) float64 {
 			u.Run(b, "sync")
 			begun := time.Now()
 			u.Run(b, script)
 			return time.Since(begun).Seconds()
 		}
+
 		ann.Run(b, "tar xf "+file+" roboconf-kit; chmod 755 .")
 		load := seconds(ann, "roboconf kit load "+file)
 		ann.Run(b, "docker images --format {{.Repository}}:{{.Tag}} >names")
 		first := seconds(ann, "cd shop; "+visit)
 		ann.Run(b, "roboconf down shop; docker save $(cat names) >images.tar")
+
 		warm := seconds(ann, "cd shop; "+visit)
 		plain := seconds(bob, "docker load -i "+ann.Home+"/images.tar")
 		for unit, value := range map[string]float64{

@@ -57,10 +57,12 @@ func (s site) pods(t testing.TB, role string) (all []string) {
 // inManager runs a script in the pod of the manager.
 func (s site) inManager(t testing.TB, script string) string {
 	t.Helper()
+
 	c, err := kubeapi.Network{Dial: s.DialContext}.Connect(
 		map[string]string{kubeapi.KubeconfigKey: s.Kubeconfig(t, s.namespace, s.AdminToken())})
 	must(t, err)
 	defer c.Close()
+
 	var out strings.Builder
 	pod := s.list(t, "/pods?labelSelector=rbc.role=manager")[0].Name
 	exit, err := c.Exec(t.Context(), pod, "manager",
@@ -68,6 +70,7 @@ func (s site) inManager(t testing.TB, script string) string {
 	if exit != 0 || err != nil {
 		t.Fatalf("%s: exit %d, %v: %s", script, exit, err, &out)
 	}
+
 	return out.String()
 }
 
@@ -85,9 +88,11 @@ func (s site) leastRights(t *testing.T) {
 		kind := regexp.MustCompile(`(?m)^kind: (\w+)`).FindStringSubmatch(document)[1]
 		s.Do(t, "POST", s.path("/"+strings.ToLower(kind)+"s"), document)
 	}
+
 	s.Do(t, "POST", s.path("/rolebindings"), fmt.Sprintf(
 		"{metadata: {name: users}, roleRef: {kind: Role, name: %s}, subjects: [{kind: User, name: %s}]}",
 		s.list(t, "/roles")[0].Name, clustertest.User))
+
 	const granted = 4 // objects of the administrator
 	u.Run(t, "install the manager", "push", "--plan")
 	s.checkLeft(t, 0, granted)
@@ -130,6 +135,7 @@ func (s site) keptSecrets(t *testing.T) {
 func (s site) upgrade(t *testing.T) {
 	u, _ := s.user(t, s.AdminToken(), "")
 	u.Run(t, "", "push", "--yes")
+
 	before := u.Await(t, "the status", story.Started)
 	machines := s.pods(t, "machine")
 	u.Program = newerProgram(t, u.Program)
@@ -137,16 +143,19 @@ func (s site) upgrade(t *testing.T) {
 	if now := u.Await(t, "the status", story.Started); now.Pid == before.Pid {
 		t.Error("the former manager still runs")
 	}
+
 	const wrong = "engine.image = " + clustertest.Registry + "/none:1\n"
 	u.Edit(t, story.TargetFile, "", wrong)
 	u.Fails(t, "restoring the former pod", "push", "--yes")
 	u.Await(t, "the former manager", story.Started)
+
 	manager := s.pods(t, "manager")
 	u.Edit(t, story.TargetFile, wrong, "kubernetes.manager.memory = 600m\n")
 	u.Run(t, "", "push", "--yes")
 	if slices.Equal(manager, s.pods(t, "manager")) || !slices.Equal(machines, s.pods(t, "machine")) {
 		t.Error("the manager must have a new pod, and the machine its former one")
 	}
+
 	u.Run(t, "", "fault", "evict", "/vm1") // the new pod asks for the former agent
 	awaitMove(t, u, before)
 }
@@ -160,6 +169,7 @@ func newerProgram(t *testing.T, program string) string {
 		content = []byte(strings.ReplaceAll(string(content), "vcs.time=20", "vcs.time=21"))
 		must(t, os.WriteFile(newer+suffix, content, 0o700))
 	}
+
 	return newer
 }
 
@@ -176,6 +186,7 @@ func (s site) drained(t *testing.T) {
 	s.Cordon(t, s.Nodes[0])
 	u.Run(t, "", "push", "--yes")
 	u.Run(t, "", "shell", "/vm1", "--", "touch", "/data/kept")
+
 	before := u.Await(t, "the status", story.Started)
 	s.Undrain(t, s.Nodes[0])
 	s.Drain(t, s.Nodes[1])
@@ -186,6 +197,7 @@ func (s site) drained(t *testing.T) {
 func (s site) away(t *testing.T) {
 	u, kubeconfig := s.user(t, s.AdminToken(), "")
 	u.Run(t, "", "push", "--yes")
+
 	before := slices.Concat(s.pods(t, "machine"), s.pods(t, "manager"))
 	must(t, os.Rename(s.Kubeconfig(t, s.namespace, s.AccountToken(t, s.namespace, "default", -time.Hour)), kubeconfig))
 	u.Fails(t, "has expired", "push", "--yes")
@@ -207,12 +219,15 @@ func (s site) registry(t *testing.T) {
 	images.Transport = s.HTTPClient().Transport
 	proxy := httptest.NewServer(images)
 	defer proxy.Close()
+
 	outside := proxy.Listener.Addr().String()
 	packages, err := hosttest.SamplePackages("lamp") // the bed has built this image
 	must(t, err)
+
 	u, _ := s.user(t, s.AdminToken(), "data.machine.packages: "+strings.Join(packages, ", ")+";\n")
 	u.Fails(t, "set engine.registry", "image", "push", story.Environment)
 	u.Edit(t, story.TargetFile, "", "engine.registry = "+outside+"/team\n")
+
 	said := strings.Fields(u.Run(t, outside, "image", "push", story.Environment))
 	must(t, exec.Command("docker", "image", "rm", said[len(said)-1]).Run())
 	u.Edit(t, story.TargetFile, outside, clustertest.Registry)

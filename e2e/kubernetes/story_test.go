@@ -55,6 +55,7 @@ func (s site) list(t testing.TB, query string) (all []kubeapi.Meta) {
 	for _, item := range found.Items {
 		all = append(all, item.Metadata)
 	}
+
 	return all
 }
 
@@ -111,11 +112,13 @@ func (s site) startBare(t *testing.B, count int) (remove func()) {
 			automountServiceAccountToken: false, terminationGracePeriodSeconds: 1,
 			containers: [{name: bare, image: %q, command: [sleep, infinity]}]}}}}`, n, clustertest.LampImage))
 	}
+
 	await := func(want int, filter string) {
 		wait.True(t, fmt.Sprint(want, " pods"), func() bool {
 			return len(s.list(t, "/pods?labelSelector=bare"+filter)) == want
 		})
 	}
+
 	await(count, "&fieldSelector=status.phase=Running")
 	return func() {
 		s.Do(t, "DELETE", s.path("/statefulsets?labelSelector=bare"), "")

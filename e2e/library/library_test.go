@@ -20,14 +20,17 @@ func TestReleasedProgram(t *testing.T) {
 	cmd.Dir = testenv.Path(t)
 	var problems strings.Builder
 	cmd.Stderr = &problems
+
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, problems.String())
 	}
+
 	want, err := os.ReadFile(testenv.Path(t, "testdata", "released", "library", "output.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if string(out) != string(want) {
 		t.Errorf("the program prints:\n%s\nwant:\n%s", out, want)
 	}

@@ -44,40 +44,52 @@ type Host struct {
 // Start starts a host, and waits for its engine.
 func Start(t testing.TB) *Host {
 	t.Helper()
+
 	e2e.Root.Require(t)
 	e2e.IP.Require(t)
+
 	if _, err := exec.LookPath("dockerd"); err != nil {
 		testenv.Missing(t, e2e.Docker.Name, err)
 	}
+
 	dir, err := os.MkdirTemp("/var/tmp", "offline-") // only root can enter t.TempDir, and /tmp may be in memory
 	check(t, err)
 	t.Cleanup(func() { remove(t, dir) })
+
 	log, err := os.Create(filepath.Join(dir, "engine.log"))
 	check(t, errors.Join(err, os.Chmod(dir, 0o755)))
 	defer log.Close()
+
 	cmd := exec.Command("bash", "-c", script+"exit", "host.sh", dir, strconv.Itoa(group)) // bash stays, to reap orphans
 	cmd.Env = []string{"PATH=" + path, "HOME=/run"}
 	cmd.Stderr = log
+
 	cmd.SysProcAttr = &syscall.SysProcAttr{
-		Setsid: true, Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNET,
+		Setsid:       true,
+		Cloneflags:   syscall.CLONE_NEWPID | syscall.CLONE_NEWNET,
 		Unshareflags: syscall.CLONE_NEWNS, // with this field, package syscall also makes all mounts private
 	}
+
 	input, err := cmd.StdinPipe()
 	check(t, err)
 	check(t, cmd.Start())
 	t.Cleanup(func() { _ = errors.Join(input.Close(), cmd.Wait()) }) // the kernel ends all its processes
+
 	h := &Host{Dir: dir, pid: cmd.Process.Pid}
 	wait.Until(t, "the engine without network", func() error {
 		_, err := os.Stat(filepath.Join(dir, "ready")) // until then, /run has the socket of this host
 		if err == nil {
 			err = h.Command("docker", "version").Run()
 		}
+
 		if err != nil {
 			text, _ := os.ReadFile(log.Name())
 			return fmt.Errorf("%w\n%s", err, text)
 		}
+
 		return nil
 	})
+
 	return h
 }
 
@@ -93,9 +105,11 @@ func remove(t testing.TB, dir string) {
 			return nil
 		})
 	}
+
 	for _, name := range slices.Backward(groups) {
 		_ = os.Remove(name) // some hierarchies have two names
 	}
+
 	check(t, os.RemoveAll(dir))
 }
 
@@ -127,14 +141,17 @@ type User struct {
 // AddUser creates an account with an empty home.
 func (h *Host) AddUser(t testing.TB, name string) *User {
 	t.Helper()
+
 	u := &User{Home: filepath.Join(h.Dir, name), host: h, id: group + int(h.users.Add(1))}
 	u.Env = []string{
 		"HOME=" + u.Home, "USER=" + name, "PATH=" + u.Home + "/roboconf-kit:" + path, "LANG=C.UTF-8",
 		"TERM=xterm-256color", "AWS_EC2_METADATA_DISABLED=true",
 	}
+
 	entry := fmt.Sprintf("%s:x:%d:%d::%s:/bin/sh", name, u.id, group, u.Home)
 	check(t, errors.Join(os.Mkdir(u.Home, 0o700), os.Chown(u.Home, u.id, group),
 		h.Command("sh", "-c", `echo "$0" >>/etc/passwd`, entry).Run()))
+
 	return u
 }
 

@@ -47,19 +47,23 @@ func TestDataOutliveTheServerOnEC2(t *testing.T) {
 	host := u.create()
 	u.checkData(host, func() environment.Host {
 		account.Happen(t, account.View(t).Instances[0].InstanceID, "stopped", "")
+
 		wait.True(t, "a stopped server", func() bool {
 			_, err := u.Find(t.Context())
 			return errors.Is(err, remote.ErrMachineOff)
 		})
+
 		host = u.create("start the server")
 		return host
 	})
+
 	u.checkData(host, func() environment.Host {
 		_, err := u.run(t.Context(), host, "echo 1 >/var/lib/roboconf-end") // its time is over
 		must(t, err)
 		wait.True(t, "the end of the server", func() bool { return len(account.View(t).Instances) == 0 })
 		return u.create("of the server: the one of")
 	})
+
 	u.remove(false)
 	u.remove(true)
 }
@@ -71,6 +75,7 @@ func dialProxy(ctx context.Context, network, address string) (net.Conn, error) {
 	if err != nil || address == proxy {
 		return conn, err
 	}
+
 	fmt.Fprintf(conn, "CONNECT %s HTTP/1.1\r\nHost: %[1]s\r\n\r\n", address)
 	_, err = http.ReadResponse(bufio.NewReader(conn), &http.Request{Method: http.MethodConnect})
 	return conn, err
@@ -81,6 +86,7 @@ func TestServerOnAzure(t *testing.T) {
 	fake := azuretest.New()
 	fake.Hypervisor = u.cloud
 	u.add("azure", fake.Serve(t), func() target.Handler { return azure.New(dialProxy) })
+
 	host := u.create("stay allocated")
 	u.checkSecondClone(host)
 	u.checkFirewall(host)
@@ -103,6 +109,7 @@ func TestServerOnOpenStack(t *testing.T) {
 	u := newUser(t)
 	fake, login := startOpenStack(t, u.cloud)
 	u.add("openstack", login, func() target.Handler { return openstack.New(nil) })
+
 	host := u.create("a router")
 	u.checkSecondClone(host)
 	u.checkFirewall(host)
@@ -130,5 +137,6 @@ func TestServerOnVSphere(t *testing.T) {
 	if err := u.Remove(t.Context(), false, u.progress); err == nil || u.cloud.Running(t) != 1 {
 		t.Fatalf("the data are removed: %v", err)
 	}
+
 	u.remove(true)
 }

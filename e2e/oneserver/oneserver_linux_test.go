@@ -69,6 +69,7 @@ func newUser(t *testing.T) *user {
 	home := t.TempDir()
 	u.cloud, _ = hosttest.NewCloud(t, packages...)
 	u.cloud.Mounts = true
+
 	u.Server = oneserver.Server{
 		Dir:         t.TempDir(),
 		App:         "shop",
@@ -77,9 +78,11 @@ func newUser(t *testing.T) *user {
 		Run:         u.run,
 		OwnKeys:     sshtarget.OwnKeys,
 	}
+
 	must(t, os.Mkdir(filepath.Join(home, ".ssh"), 0o700))
 	hosttest.WriteKey(t, filepath.Join(home, ".ssh", "id_ed25519"))
 	u.home = home
+
 	return u
 }
 
@@ -97,11 +100,13 @@ func (u *user) add(on string, login []string, open func() target.Handler) {
 		name, value, _ := strings.Cut(variable, "=")
 		u.t.Setenv(name, value)
 	}
+
 	store := setuptest.New()
 	a := store.Application(u.Dir, diag.English)
 	a.Open = func(string) target.Proposer { return open().(target.Proposer) }
 	u.Open = func(string) target.Handler { return open() }
 	u.Secrets = func(string) (string, error) { return store.Secrets["staging-"+on], nil }
+
 	kind, _ := setup.FindKind(on)
 	d := a.Propose(u.t.Context(), setup.Draft{Kind: kind}, target.Answers{setup.TopicLayout: setup.OneServer})
 	u.t.Log(d.Summary)
@@ -114,17 +119,22 @@ func (u *user) progress(text i18n.Text) { u.t.Log(text.String()) }
 // create checks the plan for some texts, and applies it.
 func (u *user) create(wanted ...string) environment.Host {
 	u.t.Helper()
+
 	r, err := u.Review(u.t.Context())
 	must(u.t, err)
+
 	plan := ""
 	for _, l := range r.Lines {
 		plan += l.Text.String() + "\n"
 	}
+
 	u.t.Log(plan)
+
 	lacks := func(want string) bool { return !strings.Contains(plan, want) }
 	if len(r.Blockers) > 0 || slices.ContainsFunc(wanted, lacks) || !lacks("differs") {
 		u.t.Fatalf("the plan is refused or lacks one of %q: %v", wanted, r.Blockers)
 	}
+
 	host, err := u.Create(u.t.Context(), u.progress)
 	must(u.t, err)
 	return host.Host
@@ -142,13 +152,16 @@ func (u *user) remove(volume bool) {
 func (u *user) checkSecondClone(host environment.Host) {
 	u.Keys = u.t.TempDir()
 	host.Login.KeyFile = ""
+
 	if found, err := u.Find(u.t.Context()); err != nil || found.Host != host {
 		u.t.Fatalf("found %+v, want %+v: %v", found, host, err)
 	}
+
 	u.t.Setenv("HOME", u.t.TempDir())
 	if _, err := u.Find(u.t.Context()); !strings.Contains(fmt.Sprint(err), "ssh-copy-id") {
 		u.t.Errorf("without a key: %v", err)
 	}
+
 	u.t.Setenv("HOME", u.home)
 	file := filepath.Join(u.Dir, ".roboconf", "environments", "staging.properties")
 	text, err := os.ReadFile(file)

@@ -43,6 +43,7 @@ func newProject(t *testing.T, login []string) project {
 	e2e.StandIns.Require(t)
 	home, err := os.MkdirTemp("", "page") // the path of a socket is short
 	must(t, err)
+
 	name := filepath.Base(home)
 	p := project{t, filepath.Join(home, name), append(login,
 		"HOME="+home, "XDG_STATE_HOME="+home, "XDG_CONFIG_HOME="+home, "SSH_AUTH_SOCK=", "LC_ALL=C.UTF-8")}
@@ -53,9 +54,11 @@ func newProject(t *testing.T, login []string) project {
 		_ = exec.Command("sh", "-c", script, name).Run()
 		must(t, os.RemoveAll(home))
 	})
+
 	p.write("Dockerfile", dockerfile)
 	p.write("index.html", "one")
 	p.run("created", "init")
+
 	return p
 }
 
@@ -71,11 +74,13 @@ func (p project) command(args ...string) *exec.Cmd {
 // run runs a command that must succeed, and print a text.
 func (p project) run(want string, args ...string) string {
 	p.t.Helper()
+
 	said, err := p.command(args...).CombinedOutput()
 	p.t.Logf("%q:\n%s", args, said)
 	if err != nil || !strings.Contains(string(said), want) {
 		p.t.Fatalf("want %q: %v", want, err)
 	}
+
 	return string(said)
 }
 
@@ -90,9 +95,11 @@ func (p project) push(page string) {
 
 func (p project) checkPage(url, want string) {
 	p.t.Helper()
+
 	answer, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: wait.Limit}).Get(url)
 	must(p.t, err)
 	defer answer.Body.Close()
+
 	if page, err := io.ReadAll(answer.Body); err != nil || string(page) != want {
 		p.t.Fatalf("%s has %s and %q, want %q: %v", url, answer.Status, page, want, err)
 	}
@@ -103,14 +110,17 @@ func (p project) promote(account *ec2test.Account) string {
 	term := clitest.Open(p.t, e2e.Program(p.t, "roboconf"), p.dir, 80, 24, p.env...)
 	press := func(keys, first string, more ...string) {
 		p.t.Helper()
+
 		term.Press(keys)
 		ctx, cancel := context.WithTimeout(p.t.Context(), 10*time.Minute) // a machine boots, and installs Docker
 		defer cancel()
+
 		must(p.t, term.Wait(ctx, func(screen string) bool {
 			return strings.Contains(screen, first) || strings.Contains(screen, "Not done")
 		}))
 		term.Shows(append(more, first)...)
 	}
+
 	press("\x1b[15~", "Lab: containers") // F5
 	press("l", "●2/2", "applied")
 	press("\x0b3", "+ Add a destination") // ^K
@@ -121,11 +131,13 @@ func (p project) promote(account *ec2test.Account) string {
 	if left := account.Left(p.t); left != nil {
 		p.t.Fatalf("created before the plan was accepted: %q", left)
 	}
+
 	press("y", "Do this in staging?", "the server expires at")
 	press("y", "Done: everything is started", "Address: http://")
 	address := regexp.MustCompile(`Address: (\S+)`).FindStringSubmatch(term.Text())[1]
 	press("c", "staging keeps running")
 	term.Quit()
+
 	return address
 }
 
@@ -160,6 +172,7 @@ func halt(t *testing.T, account *ec2test.Account, state string) {
 	if len(all) != 1 {
 		t.Fatalf("the machines are %+v", all)
 	}
+
 	account.Happen(t, all[0].InstanceID, state, "")
 	wait.True(t, "a machine that is off", func() bool { return !account.Guest(all[0].InstanceID).Running() })
 }
@@ -174,12 +187,14 @@ func (p project) pushTwice(on string) {
 
 func TestPushToAzure(t *testing.T) {
 	t.Parallel()
+
 	fake := azuretest.New()
 	fake.Hypervisor = hosttest.NewServerCloud(t)
 	newProject(t, fake.Serve(t)).pushTwice("azure")
 	if left := fake.IDs(""); len(left) > 1 { // Azure removes the empty resource group in the background
 		t.Errorf("destroy has left %q", left)
 	}
+
 	if left := fake.IDs(""); left != nil {
 		t.Errorf("left are %q", left)
 	}

@@ -36,15 +36,19 @@ func TestRealServicesOverSSH(t *testing.T) {
 	} {
 		t.Setenv(name, value)
 	}
+
 	proposal, err := newHandler(t).Propose(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p := emptyProject{projectOf(t, "empty", "empty"), map[string]string{"connect": "ssh", "allow": "192.0.2.0/24"}}
 	for _, s := range proposal.Settings {
 		p.target[s.Key] = s.Value
 	}
+
 	t.Logf("proposed: %+v", proposal.Questions)
+
 	for key, want := range map[string]string{
 		"flavor-name": "medium", "image-name": openstacktest.ImageID,
 		"floating-ip-pool": "public", "region-name": "RegionOne",
@@ -53,6 +57,7 @@ func TestRealServicesOverSSH(t *testing.T) {
 			t.Fatalf("%s is %q, not %s", key, got, want)
 		}
 	}
+
 	t.Run("plan", p.plans)
 	t.Run("two machines", p.deploys)
 	t.Run("cut between any two changes", p.cuts)
@@ -66,9 +71,11 @@ func (p emptyProject) spec(scope string, more ...string) target.Spec {
 		Properties: maps.Clone(p.target),
 		UserData:   "#!/bin/sh\n",
 	}
+
 	for pair := range slices.Chunk(more, 2) {
 		s.Properties[pair[0]] = pair[1]
 	}
+
 	return s
 }
 
@@ -166,10 +173,13 @@ func (p emptyProject) cuts(t *testing.T) {
 				return
 			}
 		}
+
 		t.Fatalf("%s does not end", op)
 	}
+
 	s := p.spec("/web", "machine.ports", "80:80")
 	repeat(targettest.OpCreate, s)
+
 	m := p.converge(t, s, target.Up)
 	s.Properties["allow"] = "198.51.100.7"
 	repeat(targettest.OpRelabel, s)
@@ -178,6 +188,7 @@ func (p emptyProject) cuts(t *testing.T) {
 	if left := leftIn(t, p.project); len(left) != 2 {
 		t.Errorf("one server and its address are %q", left)
 	}
+
 	s.ID = m.ID // as a manager has it; without it, a server that is being deleted counts as gone
 	p.converge(t, s, target.Gone)
 	repeat(targettest.OpClean, s)
@@ -188,13 +199,16 @@ func (p emptyProject) cuts(t *testing.T) {
 // clean removes what the deployment has left, and checks that the project is empty again.
 func (p emptyProject) clean(t *testing.T) {
 	t.Helper()
+
 	wait.Until(t, "an empty project", func() error {
 		if err := targettest.Do(t.Context(), newHandler(t), targettest.OpClean, p.spec("/vm")); err != nil {
 			return wait.Stop(err)
 		}
+
 		if left := append(leftIn(t, p.project), p.shared(t)...); len(left) > 0 {
 			return fmt.Errorf("it has %q", left)
 		}
+
 		return nil
 	})
 }
@@ -202,19 +216,23 @@ func (p emptyProject) clean(t *testing.T) {
 // shared returns the kind of each group, network and router that the project did not have at first.
 func (p emptyProject) shared(t *testing.T) (kinds []string) {
 	t.Helper()
+
 	for _, g := range all(t, groups.List(p.network, groups.ListOpts{}), groups.ExtractGroups) {
 		if g.Name != "default" {
 			kinds = append(kinds, "group")
 		}
 	}
+
 	for _, n := range all(t, networks.List(p.network, nil), networks.ExtractNetworks) {
 		if n.Name != "public" {
 			kinds = append(kinds, "network")
 		}
 	}
+
 	for range all(t, routers.List(p.network, routers.ListOpts{}), routers.ExtractRouters) {
 		kinds = append(kinds, "router")
 	}
+
 	return kinds
 }
 
@@ -228,6 +246,7 @@ func (p emptyProject) wantShared(t *testing.T, want string) {
 // wantOpen checks the incoming rules of all groups of a machine.
 func (p emptyProject) wantOpen(t *testing.T, m target.Machine, want string) {
 	t.Helper()
+
 	port := all(t, ports.List(p.network, ports.ListOpts{DeviceID: m.ID}), ports.ExtractPorts)[0]
 	var open []string
 	for _, g := range all(t, groups.List(p.network, groups.ListOpts{}), groups.ExtractGroups) {
@@ -241,6 +260,7 @@ func (p emptyProject) wantOpen(t *testing.T, m target.Machine, want string) {
 			}
 		}
 	}
+
 	slices.Sort(open)
 	if strings.Join(open, ", ") != want {
 		t.Errorf("%s is open for %q, not %q", m.Key.Scope, open, want)

@@ -46,6 +46,7 @@ func TestRealServices(t *testing.T) {
 		"openstack.use-block-storage":                 "data",
 		"openstack.delete-volume-on-termination.data": "true",
 	}
+
 	changed := func(key, value string) func(t *testing.T) (map[string]string, func()) {
 		return func(*testing.T) (map[string]string, func()) {
 			p := maps.Clone(fixed)
@@ -53,6 +54,7 @@ func TestRealServices(t *testing.T) {
 			return p, func() {}
 		}
 	}
+
 	targettest.Run(t, func(t *testing.T) targettest.Fixture {
 		return targettest.Fixture{
 			New:        func(t *testing.T) target.Handler { return newHandler(t) },
@@ -63,10 +65,12 @@ func TestRealServices(t *testing.T) {
 				if err != nil || s == nil || s.Userdata == nil {
 					t.Fatalf("no user data: %+v, %v", s, err)
 				}
+
 				text, err := base64.StdEncoding.DecodeString(*s.Userdata)
 				if err != nil {
 					t.Error(err)
 				}
+
 				return string(text)
 			},
 			Left:  func(t *testing.T) []string { return leftIn(t, projectOf(t, "demo", "demo")) },
@@ -87,9 +91,11 @@ func TestRealServices(t *testing.T) {
 				if err == nil {
 					err = servers.Stop(t.Context(), compute, m.ID).ExtractErr()
 				}
+
 				if err != nil {
 					t.Fatal(err)
 				}
+
 				wait.Until(t, "the server to stop", func() error {
 					server, err := servers.Get(t.Context(), compute, m.ID).Extract()
 					if err != nil {
@@ -98,6 +104,7 @@ func TestRealServices(t *testing.T) {
 					if server.Status != "SHUTOFF" {
 						return fmt.Errorf("it is %s", server.Status)
 					}
+
 					return nil
 				})
 			},
@@ -138,11 +145,14 @@ type project struct{ compute, network, storage *gophercloud.ServiceClient }
 
 func projectOf(t *testing.T, name, user string) (p project) {
 	t.Helper()
+
 	provider, err := sdk.NewClient(keystoneOf(t))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	provider.HTTPClient = *newHandler(t).Client()
+
 	account := gophercloud.AuthOptions{
 		TenantName: name, Username: user, Password: openstacktest.Password, DomainName: "Default",
 	}
@@ -150,6 +160,7 @@ func projectOf(t *testing.T, name, user string) (p project) {
 	if err := sdk.AuthenticateV3(t.Context(), provider, &account, at); err != nil {
 		t.Fatal(err)
 	}
+
 	var errs [3]error
 	p.compute, errs[0] = sdk.NewComputeV2(provider, at)
 	p.network, errs[1] = sdk.NewNetworkV2(provider, at)
@@ -157,6 +168,7 @@ func projectOf(t *testing.T, name, user string) (p project) {
 	if err := errors.Join(errs[:]...); err != nil {
 		t.Fatal(err)
 	}
+
 	p.compute.Microversion = "2.79" // user data are shown since 2.3
 	return p
 }
@@ -164,27 +176,34 @@ func projectOf(t *testing.T, name, user string) (p project) {
 // leftIn names everything in a project.
 func leftIn(t *testing.T, p project) (left []string) {
 	t.Helper()
+
 	for _, s := range all(t, servers.List(p.compute, nil), servers.ExtractServers) {
 		left = append(left, "server "+s.Name+" "+s.Status)
 	}
+
 	for _, a := range all(t, floatingips.List(p.network, floatingips.ListOpts{}), floatingips.ExtractFloatingIPs) {
 		left = append(left, "address "+a.FloatingIP)
 	}
+
 	for _, v := range all(t, volumes.List(p.storage, volumes.ListOpts{}), volumes.ExtractVolumes) {
 		left = append(left, "volume "+v.Name+" "+v.Status)
 	}
+
 	return left
 }
 
 // all returns the entries of all pages.
 func all[T any](t *testing.T, pages pagination.Pager, extract func(pagination.Page) ([]T, error)) (list []T) {
 	t.Helper()
+
 	page, err := pages.AllPages(t.Context())
 	if err == nil {
 		list, err = extract(page)
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return list
 }

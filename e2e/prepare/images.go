@@ -27,13 +27,16 @@ func images(ctx context.Context, missing []string) ([]docker.Image, error) {
 		if _, err := fs.Stat(s.FS, "Dockerfile"); err == nil {
 			continue // its test builds it
 		}
+
 		var err error
 		packages[s.Name], err = hosttest.SamplePackages(s.Name)
 		if err != nil {
 			return nil, err
 		}
+
 		list = append(list, docker.MachineImage("", packages[s.Name]))
 	}
+
 	for _, name := range testedPackages {
 		more, err := packageImages(ctx, name)
 		if err != nil {
@@ -41,21 +44,25 @@ func images(ctx context.Context, missing []string) ([]docker.Image, error) {
 		}
 		list = append(list, more...)
 	}
+
 	for _, added := range addedImages {
 		list = append(list, docker.BaseOf(debian.Newest).With(added))
 	}
+
 	list = append(list, hosttest.HostImage(packages["lamp"]...), hosttest.HostImage(packages["iot"]...))
 	list = append(list, docker.MachineImage("", []string{"nginx"})) // of TestMarketLosesNoRequest
 	list = append(list, hosttest.CloudImage(packages["lamp"]...), docker.ServerImage())
 	if !slices.Contains(missing, e2e.Cgroups.Name) {
 		list = append(list, hosttest.HostImage("systemd", "sudo"), hosttest.HostImage(hosttest.ShopPackages()...))
 	}
+
 	if !slices.Contains(missing, e2e.Debian.Name) {
 		list = append(list, hosttest.LocalImage())
 	}
 	if !slices.Contains(missing, e2e.RabbitMQ.Name) {
 		list = append(list, docker.RabbitImage())
 	}
+
 	seen := map[string]bool{}
 	return slices.DeleteFunc(list, func(i docker.Image) (again bool) {
 		again = seen[i.Tag]
@@ -73,12 +80,15 @@ func prepareImages(ctx context.Context, out io.Writer, missing []string) error {
 	if err != nil {
 		return err
 	}
+
 	engine, err := docker.Connect(ctx, docker.HostDiscovery(), "")
 	if err != nil {
 		return err
 	}
 	defer engine.Close()
+
 	began := time.Now()
+
 	slots := make(chan struct{}, atOnce)
 	errs := make([]error, len(list))
 	var all sync.WaitGroup
@@ -89,10 +99,13 @@ func prepareImages(ctx context.Context, out io.Writer, missing []string) error {
 			<-slots
 		})
 	}
+
 	all.Wait()
+
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
+
 	fmt.Fprintf(out, "%d images are ready after %s\n", len(list), time.Since(began).Round(time.Second))
 	return nil
 }
@@ -103,6 +116,7 @@ func prepareImage(ctx context.Context, out io.Writer, engine *docker.Engine, i d
 	if err != nil {
 		return err
 	}
+
 	build := engine.Prepare
 	if there {
 		if err := engine.Check(ctx, i.Tag); !errors.Is(err, hostimage.ErrIncomplete) {
@@ -110,10 +124,13 @@ func prepareImage(ctx context.Context, out io.Writer, engine *docker.Engine, i d
 		}
 		build = engine.Renew
 	}
+
 	fmt.Fprintln(out, "building", i.Tag)
+
 	tag, err := build(ctx, i, nil)
 	if err != nil {
 		return err
 	}
+
 	return engine.Check(ctx, tag)
 }

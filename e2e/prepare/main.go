@@ -24,6 +24,7 @@ func main() {
 	onlyImages := flag.Bool("images", false, "only build and check the images, which needs no compiler")
 	soak := flag.Bool("soak", false, "also build the programs that only make soak needs")
 	flag.Parse()
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	missing, err := checkNeeds(os.Stdout, e2e.Needs(), os.Getenv(testenv.Env))
 	if err == nil && !*onlyImages && !slices.Contains(missing, e2e.History.Name) {
@@ -35,10 +36,13 @@ func main() {
 	if err == nil && !slices.Contains(missing, e2e.Docker.Name) {
 		err = prepareImages(ctx, os.Stdout, missing)
 	}
+
 	if err == nil && !slices.Contains(missing, e2e.StandIns.Name) {
 		_, err = hosttest.PrepareEngineImage(ctx)
 	}
+
 	stop()
+
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "prepare:", err)
 		os.Exit(1)
@@ -51,17 +55,21 @@ func checkNeeds(out io.Writer, needs []e2e.Need, required string) (missing []str
 	if err := testenv.CheckNeeds(required); err != nil {
 		return nil, err
 	}
+
 	for _, need := range needs {
 		_, reason := need.Find()
 		if reason == nil {
 			continue
 		}
+
 		missing = append(missing, need.Name)
+
 		if testenv.Demanded(required, need.Name) {
 			err = errors.Join(err, fmt.Errorf("%s lists %s, which is missing: %w", testenv.Env, need.Name, reason))
 		} else {
 			fmt.Fprintf(out, "tests that need %s are skipped: %v\n", need.Name, reason)
 		}
 	}
+
 	return missing, err
 }

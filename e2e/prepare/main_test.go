@@ -17,6 +17,7 @@ func TestRequiredNeeds(t *testing.T) {
 		{Name: "curl", Find: func() (string, error) { return "/here", nil }},
 		{Name: "patch", Find: func() (string, error) { return "", errors.New("not installed") }},
 	}
+
 	for _, required := range []string{"", "curl, corpus,mirror"} {
 		var out strings.Builder
 		missing, err := checkNeeds(&out, needs, required)
@@ -25,6 +26,7 @@ func TestRequiredNeeds(t *testing.T) {
 			t.Errorf("%q: missing %q, %v, printed %q", required, missing, err, out.String())
 		}
 	}
+
 	for required, want := range map[string]string{
 		"curl,patch": "ROBOCONF_REQUIRE lists patch, which is missing: not installed",
 		"hear":       `ROBOCONF_REQUIRE does not know the need "hear"`,

@@ -41,15 +41,18 @@ func packageImages(ctx context.Context, name string) ([]docker.Image, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	root, err := os.MkdirTemp("", "roboconf-prepare-*")
 	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(root)
+
 	dir, err := packagetest.WriteApplication(ctx, p, root)
 	if err != nil {
 		return nil, err
 	}
+
 	r, _ := check.Dir(os.DirFS(dir), load.Options{}) // WriteApplication has checked it
 	targets, err := template.Targets(os.DirFS(dir), r.App.Graph)
 	return container.Images(r.App, targets), err

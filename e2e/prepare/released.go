@@ -16,14 +16,17 @@ func buildCommit(ctx context.Context, out io.Writer, commit string) error {
 	if _, err := os.Stat(dir); err == nil {
 		return nil
 	}
+
 	// The folder gets its name last, so that it is complete if it exists.
 	source, err := os.MkdirTemp("bin", "."+commit)
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(source)
+
 	fmt.Fprintln(out, "building the programs of", commit)
 	began := time.Now()
+
 	archive := filepath.Join(source, "source.tar")
 	version := "-ldflags=-s -w -X main.version=" + commit
 	for _, args := range [][]string{
@@ -35,15 +38,18 @@ func buildCommit(ctx context.Context, out io.Writer, commit string) error {
 			return fmt.Errorf("build %s: %s: %w\n%s", commit, args[0], err, output)
 		}
 	}
+
 	// The released program compares versions by the time of their files, so it must not seem newer than that of today.
 	released := time.Date(2020, time.January, 1, 0, 0, 0, 0, time.UTC)
 	built := filepath.Join(source, "bin")
 	if err := os.Chtimes(filepath.Join(built, "roboconf"), released, released); err != nil {
 		return err
 	}
+
 	if err := os.Rename(built, dir); err != nil {
 		return err
 	}
+
 	fmt.Fprintf(out, "%s is ready after %s\n", dir, time.Since(began).Round(time.Second))
 	return nil
 }

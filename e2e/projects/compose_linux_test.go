@@ -27,12 +27,14 @@ func visitShop(p *project, up func()) (answers []string) {
 			answers = append(answers, p.get(path))
 		}
 	}
+
 	up()
 	visit()
 	p.write("site/index.txt", "the edited page\n")
 	p.write("web/version", "two\n")
 	up()
 	visit()
+
 	return answers
 }
 
@@ -77,6 +79,7 @@ func BenchmarkUp(b *testing.B) {
 	ours := newShop(b)
 	peer := newShop(b)
 	ours.run("roboconf", "init")
+
 	var cold, warm [2]time.Duration
 	measure := func(k int, p *project, up func()) {
 		p.write("web/version", fmt.Sprintln(time.Now().UnixNano()))
@@ -86,12 +89,14 @@ func BenchmarkUp(b *testing.B) {
 			*sum += time.Since(began)
 		}
 	}
+
 	for b.Loop() {
 		measure(0, ours, func() { ours.up() })
 		ours.run("roboconf", "down", "--volumes")
 		measure(1, peer, func() { peer.run("docker", "compose", "up", "--build", "--wait") })
 		peer.run("docker", "compose", "down", "--volumes", "--timeout=0")
 	}
+
 	for name, sums := range map[string][2]time.Duration{"cold": cold, "warm": warm} {
 		b.ReportMetric(sums[0].Seconds()/float64(b.N), name+"-s")
 		b.ReportMetric(sums[1].Seconds()/float64(b.N), name+"-compose-s")

@@ -40,16 +40,19 @@ OF_SHELL
 
 func TestDotenvGivesTheValuesOfCompose(t *testing.T) {
 	t.Parallel()
+
 	e2e.Compose.Require(t)
 	p := newEmptyProject(t, "dotenv")
 	p.environ = append(p.environ, "OF_SHELL=shell")
 	p.write("compose.yaml", "services: {web: {image: x, env_file: .env, environment: {USED: '${DOUBLE}${TWICE}'}}}")
 	p.run("roboconf", "init")
+
 	decode := func(to any, program string, args ...string) {
 		out, err := p.command(program, args...).Output()
 		p.must(err)
 		p.must(json.Unmarshal(out, to))
 	}
+
 	for name, text := range map[string]string{
 		"as typed":    handWrittenDotenv,
 		"Notepad":     "\ufeff" + strings.ReplaceAll(handWrittenDotenv, "\n", "\r\n"),
@@ -62,10 +65,12 @@ func TestDotenvGivesTheValuesOfCompose(t *testing.T) {
 		var ours []struct{ Name, Value string }
 		decode(&theirs, "docker", "compose", "config", "--format=json")
 		decode(&ours, "roboconf", "config", "list", "--json")
+
 		got := map[string]string{}
 		for _, v := range ours {
 			got[v.Name] = strings.ReplaceAll(v.Value, "$", "$$") // Compose prints a Compose file
 		}
+
 		if difference := cmp.Diff(theirs.Services["web"].Environment, got); difference != "" {
 			t.Errorf("%s (-Compose +roboconf):\n%s", name, difference)
 		}

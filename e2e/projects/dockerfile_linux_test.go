@@ -25,12 +25,14 @@ func upScratch(t *testing.T) *project {
 	p.must(err)
 	p.must(os.WriteFile(filepath.Join(p.dir, "server"), server, 0o755))
 	p.run("roboconf", "init")
+
 	recipes, _ := filepath.Glob(filepath.Join(p.dir, "roboconf/graph/*/recipe.properties"))
 	recipe, _ := filepath.Rel(p.dir, recipes[0])
 	p.expect(p.read(recipe), "ports = 8080-8179:8080")
 	p.write(recipe, strings.Replace(p.read(recipe), "8080-8179:8080", fmt.Sprintf("%d:8080", p.port), 1))
 	p.run("roboconf", "check", "--strict")
 	p.expect(p.up(), fmt.Sprintf("http://127.0.0.1:%d", p.port))
+
 	return p
 }
 
@@ -94,6 +96,7 @@ func residentKiB(p *project, pids []int) (sum int) {
 		p.must(err)
 		sum += kib
 	}
+
 	p.t.Logf("%d processes take %d KiB", len(pids), sum)
 	return sum
 }
@@ -142,18 +145,22 @@ func TestSlowFirstBuild(t *testing.T) {
 
 func TestBusyPortStopsNothing(t *testing.T) {
 	t.Parallel()
+
 	p := upScratch(t)
 	const recipe = "roboconf/graph/Web/recipe.properties"
 	busy, err := net.Listen("tcp", "127.0.0.1:0")
 	p.must(err)
+
 	port := busy.Addr().(*net.TCPAddr).Port
 	p.replace(recipe, `ports = [\d-]+:`, fmt.Sprintf("ports = %d:", port))
+
 	out, code := p.try("roboconf", "up", "--until", "started")
 	p.must(busy.Close())
 	p.expect(out, "is in use", "recipe.properties")
 	if code == 0 {
 		t.Errorf("up succeeds:\n%s", out)
 	}
+
 	p.expect(p.get("/"), " start$")
 	p.expect(p.up(), fmt.Sprintf("http://127.0.0.1:%d", port))
 }
@@ -161,12 +168,14 @@ func TestBusyPortStopsNothing(t *testing.T) {
 // interruptAt runs up, and presses Ctrl-C when it has printed a text. It must fail.
 func (p *project) interruptAt(text string) (out string) {
 	p.t.Helper()
+
 	cmd := p.command("roboconf", "up")
 	pipe, err := cmd.StdoutPipe()
 	p.must(err)
 	cmd.Stderr = cmd.Stdout
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	p.must(cmd.Start())
+
 	pressed := false
 	for lines := bufio.NewScanner(pipe); lines.Scan(); {
 		out += lines.Text() + "\n"
@@ -175,9 +184,11 @@ func (p *project) interruptAt(text string) (out string) {
 			pressed = true
 		}
 	}
+
 	if cmd.Wait() == nil {
 		p.t.Errorf("up succeeds:\n%s", out)
 	}
+
 	return out
 }
 

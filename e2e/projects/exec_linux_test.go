@@ -19,6 +19,7 @@ func (p *project) checkExec() {
 	p.run("roboconf", "exec", "web", "--", "sh", "-c", "mkdir made && echo pass | tee made/a.py made/a.db")
 	p.expect(p.run("sh", "-c", "cat made/* && rm -r made"), "^pass\n$")
 	p.run("roboconf", "exec", "web", "--", "rm", "-r", "made")
+
 	psql := p.command("roboconf", "exec", "postgresql")
 	psql.Stdin = strings.NewReader("SELECT * FROM seen;")
 	out, err := psql.CombinedOutput()
@@ -32,11 +33,13 @@ func (p *project) getForwarded(args ...string) string {
 	out, err := cmd.StdoutPipe()
 	p.must(errors.Join(err, cmd.Start()))
 	defer func() { p.must(errors.Join(cmd.Process.Signal(os.Interrupt), cmd.Wait())) }()
+
 	address, err := bufio.NewReader(out).ReadString(' ')
 	p.must(err)
 	response, err := http.Get("http://" + strings.TrimSpace(address))
 	p.must(err)
 	defer response.Body.Close()
+
 	page, err := io.ReadAll(response.Body)
 	p.must(err)
 	return string(page)

@@ -67,27 +67,32 @@ func BenchmarkGenerated(b *testing.B) {
 			if exec.Command("docker", "image", "inspect", c.base).Run() != nil {
 				testenv.Missing(b, "stand-ins", fmt.Errorf("pull %s, or run make stand-ins IMAGES=%[1]s", c.base))
 			}
+
 			ours := c.project(b, "ours")
 			peer := c.project(b, "peer")
 			ours.generate()
 			ours.expect(ours.read(generatedDockerfile), "FROM "+c.base+"\n")
 			peer.write("Dockerfile", "FROM "+c.base+"\n"+c.steps+"\n")
 			peer.write(".dockerignore", ".git\n.env.local\n")
+
 			tag := filepath.Base(peer.dir)
 			var seconds, megabytes [2]float64
 			for b.Loop() {
 				seconds[0] += c.coldStart(ours, func() { ours.up() })
 				megabytes[0] = ours.imageMegabytes(ours.container("web"))
 				ours.run("roboconf", "down", "--volumes")
+
 				seconds[1] += c.coldStart(peer, func() {
 					peer.run("docker", "build", "--tag", tag, ".")
 					peer.run("docker", "run", "--detach", "--name", tag, "--publish",
 						fmt.Sprintf("127.0.0.1:%d:8000", peer.port), tag)
 				})
+
 				megabytes[1] = peer.imageMegabytes(tag)
 				peer.run("docker", "rm", "--force", tag)
 				peer.run("docker", "rmi", tag)
 			}
+
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(seconds[0]/float64(b.N), "up-s")
 			b.ReportMetric(seconds[1]/float64(b.N), "docker-s")
@@ -111,12 +116,14 @@ func (c compared) coldStart(p *project, start func()) float64 {
 	began := time.Now()
 	p.write(c.manifest, strings.Replace(c.files[c.manifest], "0.0.0", fmt.Sprint(began.UnixNano()), 1))
 	start()
+
 	wait.Until(p.t, "the page", func() error {
 		if page, err := p.request("/"); page != "hello" {
 			return fmt.Errorf("it is %q: %v", page, err)
 		}
 		return nil
 	})
+
 	return time.Since(began).Seconds()
 }
 

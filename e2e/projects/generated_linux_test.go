@@ -29,13 +29,16 @@ func newSource(t testing.TB, name string, files map[string]string) *project {
 	p.write("packages/x", "committed")
 	p.write(".gitignore", ".env.local\n")
 	p.write(".env.local", "KEY=ignored\n")
+
 	for name, text := range files {
 		p.write(name, text)
 	}
+
 	p.run("git", "init", "--quiet")
 	p.run("git", "add", ".")
 	p.run("git", "-c", "user.name=Ann", "-c", "user.email=ann@example.com",
 		"commit", "--quiet", "--no-gpg-sign", "-m", "first")
+
 	return p
 }
 
@@ -48,6 +51,7 @@ func (p *project) generate(flags ...string) string {
 	} else {
 		p.replace(webRecipe, `ports = [\d-]+:`, fmt.Sprintf("ports = %d:", p.port))
 	}
+
 	return out
 }
 
@@ -190,13 +194,16 @@ redis.once("data", () => http.createServer((_, response) => response.end(page)).
 // fourth.
 func TestKeptFilesOfTwoProcesses(t *testing.T) {
 	t.Parallel()
+
 	p := newSource(t, "kept", map[string]string{
 		"package.json": `{"engines": {"node": "22"}}`,
 		"Procfile":     "web: node server.js\nworker: node server.js\n",
 		"server.js":    `require("http").createServer((_, response) => response.end()).listen(process.env.PORT);`,
 	})
+
 	p.generate("--balancer=none")
 	p.up()
+
 	in := func(machine, script string) string {
 		return p.run("docker", "exec", "--user=app", "--workdir=/app", p.container(machine), "sh", "-c", script)
 	}
@@ -214,6 +221,7 @@ func TestKeptFilesOfTwoProcesses(t *testing.T) {
 // The program does without net/http, which takes long to compile.
 func TestGo(t *testing.T) {
 	t.Parallel()
+
 	p := newSource(t, "go", map[string]string{
 		"go.mod": "module example.com/shop\n\ngo 1.24\n\nrequire github.com/mitchellh/go-wordwrap v1.0.1\n",
 		"go.sum": `github.com/mitchellh/go-wordwrap v1.0.1 h1:TLuKupo69TCn6TQSyGxwI1EblZZEsQ0vMlAFQflz0v0=
@@ -243,6 +251,7 @@ func main() {
 }
 `,
 	})
+
 	p.generate("--balancer=none")
 	p.replace(generatedDockerfile, `FROM golang:\S+`, "FROM "+p.hostGo())
 	pages := [2]string{"^one" + notRoot + " a\nb$", "^two" + notRoot + " a\nb$"}
@@ -257,5 +266,6 @@ func (p *project) hostGo() string {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		p.t.Fatalf("%v\n%s", err, out)
 	}
+
 	return tag
 }

@@ -19,6 +19,7 @@ import (
 // The commands of the guides work as typed, in a lab that projects.md starts and running.md removes.
 func TestGuidesInALab(t *testing.T) {
 	t.Parallel()
+
 	p := newSource(t, "notes", manualtest.TutorialFiles(t))
 	shell := p.shell()
 	pages := manualtest.Guides(t, manualtest.Lab, "projects", "running")
@@ -31,6 +32,7 @@ func TestGuidesInALab(t *testing.T) {
 // typeInLab types pages in a running lab. Each page finds the same files, and a lab that runs them.
 func (p *project) typeInLab(t *testing.T, shell *manualtest.Shell, pages []manualtest.Page) {
 	p.run("git", "add", ".")
+
 	for _, page := range pages {
 		t.Run(page.Name, func(t *testing.T) { shell.Type(t, page) })
 		if p.run("git", "ls-files", "--modified", "--others", "--exclude-standard") != "" {
@@ -48,10 +50,12 @@ func (p *project) shell() *manualtest.Shell {
 	e2e.Curl.Require(p.t)
 	chat := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	p.t.Cleanup(chat.Close)
+
 	shell := &manualtest.Shell{
 		Actual:  map[string]string{"notes, from": filepath.Base(p.dir) + ", from"},
 		Answers: map[string]string{"the value": "sesame", "the URL of the webhook": chat.URL},
 	}
+
 	shell.After = func(command, output string) {
 		if found := printedAddress.FindStringSubmatch(output); found != nil &&
 			strings.HasPrefix(command, "roboconf up") {
@@ -59,6 +63,7 @@ func (p *project) shell() *manualtest.Shell {
 			shell.Actual["port 80: http://127.0.0.1:8000"] = "port 80: " + found[0]
 		}
 	}
+
 	p.enter(shell)
 	return shell
 }

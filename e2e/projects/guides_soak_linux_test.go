@@ -24,6 +24,7 @@ func TestLongGuidesInALab(t *testing.T) {
 
 func TestGuidesInAnEmptyFolder(t *testing.T) {
 	t.Parallel()
+
 	for _, page := range manualtest.Guides(t, manualtest.Empty) {
 		t.Run(page.Name, func(t *testing.T) {
 			p := newEmptyProject(t, "shop")
@@ -35,6 +36,7 @@ func TestGuidesInAnEmptyFolder(t *testing.T) {
 					p.try("roboconf", "down", "--volumes", filepath.Dir(descriptor))
 				}
 			})
+
 			shell.Type(t, page)
 		})
 	}
@@ -43,6 +45,7 @@ func TestGuidesInAnEmptyFolder(t *testing.T) {
 // https.md creates the environment, team.md opens its port for login.md, and backups.md moves it to another server.
 func TestGuidesOnAServer(t *testing.T) {
 	t.Parallel()
+
 	b := newBed(t)
 	shell := b.shell()
 	key := ""
@@ -50,18 +53,23 @@ func TestGuidesOnAServer(t *testing.T) {
 		b.enter(shell, b.tools)
 		shell.Env = append(shell.Env, "NO_PROXY="+b.server, "no_proxy="+b.server)
 	}
+
 	enter()
+
 	shell.Actual = map[string]string{
 		"me@": hosttest.ServerAccount + "@", "notes.example.org": "notes.test",
 		"server.example.org": b.server, "vault.example.org": b.other,
 	}
+
 	b.point("notes.test", b.server, b.server, b.other)
+
 	shell.Before = func(command string) {
 		if command == "roboconf backup restore --at prod" {
 			b.loseServer(key)
 			enter()
 		}
 	}
+
 	shell.After = func(command, output string) {
 		switch {
 		case strings.HasPrefix(command, "roboconf env add prod"):
@@ -75,6 +83,7 @@ func TestGuidesOnAServer(t *testing.T) {
 			shell.Actual["sha256:9f2c…"] = regexp.MustCompile(`sha256:\w+`).FindString(output)
 		}
 	}
+
 	for i, page := range manualtest.Guides(t, manualtest.Server, "https", "team", "login") {
 		if !shell.Type(t, page) && i == 0 {
 			return

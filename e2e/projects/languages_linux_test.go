@@ -23,6 +23,7 @@ func TestOtherLanguages(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			p := newProject(t, c.name)
 			p.run("roboconf", "init")
+
 			recipes, _ := filepath.Glob(filepath.Join(p.dir, "roboconf/graph/*/recipe.properties"))
 			recipe, _ := filepath.Rel(p.dir, recipes[0])
 			p.replace(recipe, `ports = [\d-]+:`, fmt.Sprintf("ports = %d:", p.port))

@@ -90,11 +90,13 @@ func TestSiteOutlastsItsMigrations(t *testing.T) {
 // reboot kills and starts the containers of some machines, and waits until the web process has started again.
 func (p *project) reboot(machines ...string) {
 	p.t.Helper()
+
 	var ids []string
 	for _, machine := range machines {
 		name := "name=^" + filepath.Base(p.dir) + ".*-" + machine + "-"
 		ids = append(ids, strings.TrimSpace(p.run("docker", "ps", "--quiet", "--filter", name)))
 	}
+
 	p.run("docker", append([]string{"kill"}, ids...)...)
 	began := time.Now()
 	p.run("docker", append([]string{"start"}, ids...)...)
@@ -107,6 +109,7 @@ func (p *project) reboot(machines ...string) {
 				return nil
 			}
 		}
+
 		return errors.Join(err, errors.New(out))
 	})
 }

@@ -33,12 +33,14 @@ type patcher struct {
 func (p *project) openPatch(machine string) patcher {
 	e, err := docker.Connect(p.t.Context(), docker.HostDiscovery(), "")
 	p.must(err)
+
 	conn, err := e.OpenPatch(p.t.Context(), p.container(machine))
 	p.must(err)
 	p.t.Cleanup(func() {
 		_ = conn.Close()
 		_ = e.Close()
 	})
+
 	return patcher{p, conn}
 }
 
@@ -50,12 +52,14 @@ func (p patcher) copy(name, text string) patch.Result {
 
 func (p patcher) restart(want patch.State) patch.Outcome {
 	p.t.Helper()
+
 	began := time.Now()
 	o, err := p.Restart(p.t.Context())
 	p.t.Log(time.Since(began), o)
 	if err != nil || o.State != want {
 		p.t.Fatalf("the state is not %d: %v", want, err)
 	}
+
 	return o
 }
 

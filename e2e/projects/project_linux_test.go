@@ -42,16 +42,20 @@ func newProject(t testing.TB, name string) *project {
 
 func newEmptyProject(t testing.TB, name string) *project {
 	t.Helper()
+
 	e2e.Docker.Require(t)
 	e2e.StandIns.Require(t)
+
 	top, err := os.MkdirTemp("", "project") // the path of a socket is short
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	listener, err := freeport.Listen("127.0.0.1")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	dir := filepath.Join(top, name+strings.TrimPrefix(filepath.Base(top), "project"))
 	p := &project{t: t, dir: dir, port: listener.Addr().(*net.TCPAddr).Port}
 	p.must(listener.Close())
@@ -59,19 +63,23 @@ func newEmptyProject(t testing.TB, name string) *project {
 		"XDG_CONFIG_HOME="+filepath.Join(top, "config"),
 		"XDG_DATA_HOME="+filepath.Join(top, "data"), "LC_ALL=C", "COMPOSE_BAKE=false")
 	p.must(os.Mkdir(p.dir, 0o755))
+
 	t.Cleanup(func() {
 		if out, code := p.try("roboconf", "down", "--volumes"); code != 0 && t.Failed() {
 			t.Log(out)
 		}
+
 		tags, _ := p.try("docker", "images", "--format={{.Repository}}:{{.Tag}}")
 		for tag := range strings.FieldsSeq(tags) {
 			if strings.Contains(tag, filepath.Base(p.dir)) {
 				p.try("docker", "rmi", tag)
 			}
 		}
+
 		testenv.KeepLogs(t, top)
 		p.must(os.RemoveAll(top))
 	})
+
 	return p
 }
 
@@ -98,9 +106,11 @@ func (p *project) command(program string, args ...string) *exec.Cmd {
 	if program == "roboconf" {
 		program = e2e.Program(p.t, program)
 	}
+
 	cmd := exec.Command(program, args...)
 	cmd.Dir = p.dir
 	cmd.Env = p.environ
+
 	return cmd
 }
 
@@ -110,6 +120,7 @@ func (p *project) try(program string, args ...string) (string, int) {
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return string(out), exit.ExitCode()
 	}
+
 	p.must(err)
 	return string(out), 0
 }
@@ -155,10 +166,12 @@ func (p *project) request(path string) (string, error) {
 		return "", err
 	}
 	defer answer.Body.Close()
+
 	text, err := io.ReadAll(answer.Body)
 	if err == nil && answer.StatusCode != http.StatusOK {
 		err = fmt.Errorf("GET %s: %s", path, answer.Status)
 	}
+
 	return strings.TrimSpace(string(text)), err
 }
 
@@ -168,12 +181,14 @@ func (p *project) withVisitor(change func()) {
 	done := make(chan struct{})
 	defer visitor.Wait()
 	defer close(done)
+
 	visitor.Go(func() {
 		for {
 			if _, err := p.request("/"); err != nil {
 				p.t.Errorf("a request failed during the change: %v", err)
 				return
 			}
+
 			select {
 			case <-done:
 				return
@@ -181,6 +196,7 @@ func (p *project) withVisitor(change func()) {
 			}
 		}
 	})
+
 	change()
 }
 

@@ -7,6 +7,7 @@ import "testing"
 // A file that fails leaves no table, because the mended one would not be loaded otherwise.
 func TestFailedSchemaIsLoadedAgain(t *testing.T) {
 	t.Parallel()
+
 	for server, schema := range map[string]string{
 		"postgresql": "DROP TABLE a;\nCREATE TABLE a (id int PRIMARY KEY);\n",
 		"mariadb":    "CREATE DATABASE shop;\nUSE shop;\nCREATE TABLE `shop`.`a` (id int PRIMARY KEY);\n",
@@ -19,12 +20,15 @@ func TestFailedSchemaIsLoadedAgain(t *testing.T) {
 				"server.js":    `require("http").createServer((_, response) => response.end()).listen(process.env.PORT);`,
 				"schema.sql":   schema,
 			})
+
 			p.generate()
+
 			for _, missing := range []string{"first_typo", "second_typo"} {
 				p.write("schema.sql", schema+"SELECT * FROM "+missing+";\n")
 				out, _ := p.try("roboconf", "up", "--until", "started")
 				p.expect(out, "no more progress", missing)
 			}
+
 			p.write("schema.sql", schema)
 			p.up()
 		})

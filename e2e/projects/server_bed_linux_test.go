@@ -66,17 +66,22 @@ func newBedWith(t testing.TB, files map[string]string) *bed {
 	b.installSSH()
 	b.run("openssl", "req", "-x509", "-nodes", "-newkey", "rsa:2048", "-subj", "/CN=acme", "-addext",
 		"subjectAltName=IP:"+b.other, "-out", b.tool("acme.pem"), "-keyout", b.tool("acme.key"))
+
 	for _, host := range b.hosts.Addresses {
 		b.run("scp", "-F", b.tool("config"), "-o", "StrictHostKeyChecking=accept-new",
 			program, b.tool("acme.pem"), b.tool("acme.key"), "root@"+host+":/srv")
 	}
+
 	b.on(b.other, pebble)
+
 	wait.Until(t, "the authority", func() error {
 		return b.command("curl", "-fs", "--noproxy", "*", "--cacert", b.tool("acme.pem"), "-o", b.tool("root.pem"),
 			"https://"+b.other+":15000/roots/0").Run()
 	})
+
 	root, err := os.ReadFile(b.tool("root.pem"))
 	b.must(err)
+
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(root)
 	b.visitor = &http.Client{Timeout: 90 * time.Second, Transport: &http.Transport{
@@ -85,6 +90,7 @@ func newBedWith(t testing.TB, files map[string]string) *bed {
 			return new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(b.server, "443"))
 		},
 	}}
+
 	b.run("roboconf", "init")
 	return b
 }
@@ -136,6 +142,7 @@ func (b *bed) useClone() {
 	b.run("git", "add", ".")
 	b.run("git", "-c", "user.name=Ann", "-c", "user.email=ann@example.com",
 		"commit", "-q", "--no-gpg-sign", "-m", "next")
+
 	clone := newEmptyProject(b.t, "clone")
 	clone.run("git", "clone", "--quiet", b.dir, ".")
 	b.equip(clone)
@@ -164,10 +171,12 @@ func (b *bed) addNote(note string) (string, error) {
 		return "", err
 	}
 	defer answer.Body.Close()
+
 	page, err := io.ReadAll(answer.Body)
 	if err == nil && answer.StatusCode != http.StatusOK {
 		err = fmt.Errorf("POST /: %s", answer.Status)
 	}
+
 	title, _, _ := strings.Cut(string(page), ":")
 	return title, err
 }
@@ -179,6 +188,7 @@ func (b *bed) underLoad(change func()) []string {
 	ctx, stop := context.WithCancel(b.t.Context())
 	defer visitor.Wait()
 	defer stop()
+
 	visitor.Go(func() {
 		for ctx.Err() == nil {
 			pace, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
@@ -188,14 +198,17 @@ func (b *bed) underLoad(change func()) []string {
 				b.t.Errorf("a request failed during the change: %v", err)
 				stop()
 			}
+
 			<-pace.Done()
 			cancel()
 		}
 	})
+
 	change()
 	stop()
 	visitor.Wait()
 	b.t.Logf("%d requests", len(titles))
+
 	return slices.Compact(titles)
 }
 

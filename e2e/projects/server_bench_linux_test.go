@@ -43,12 +43,14 @@ func BenchmarkPush(m *testing.B) {
 	b.push()
 	database := regexp.MustCompile(`postgres\S+`).FindString(
 		b.run("roboconf", "exec", prod, "/web/web", "--", "printenv", "DATABASE_URL"))
+
 	image := filepath.Base(b.dir) + "-peer"
 	b.must(os.WriteFile(b.tool("compose.yaml"), fmt.Appendf(nil, peerCompose, image, database), 0o600))
 	peer := func() {
 		b.run("sh", "-ec", `docker build -q -t $0 -f roboconf/Dockerfile .; docker save $0 | ssh $1 docker load
 docker -H ssh://$1 compose -f $2 up -d`, image, "admin@"+b.server, b.tool("compose.yaml"))
 	}
+
 	peer()
 	link, err := net.InterfaceByIndex(b.linkValue("iflink")) // the end of the server's cable on this host
 	b.must(err)
@@ -83,6 +85,7 @@ func (b *bed) measure(visitor *http.Client, address string, deploy func()) (c pu
 	seen := make(chan time.Duration, 1)
 	b.setTitle(title)
 	before := b.linkValue("statistics/rx_bytes")
+
 	begun := time.Now()
 	go func() {
 		for b.t.Context().Err() == nil {
@@ -94,15 +97,18 @@ func (b *bed) measure(visitor *http.Client, address string, deploy func()) (c pu
 					return
 				}
 			}
+
 			pace, cancel := context.WithTimeout(b.t.Context(), 200*time.Millisecond)
 			<-pace.Done()
 			cancel()
 		}
 	}()
+
 	deploy()
 	c.End = time.Since(begun)
 	wait.True(b.t, "the new page", func() bool { return len(seen) > 0 })
 	c.Page = <-seen
 	c.Bytes = b.linkValue("statistics/rx_bytes") - before
+
 	return c
 }

@@ -20,6 +20,7 @@ import (
 // The life of an application on one server, from the bare host to its successor.
 func TestOneServer(t *testing.T) {
 	t.Parallel()
+
 	b := newBedWith(t, filesWithUploads(t))
 	for n, step := range []func(){
 		b.firstPush, b.changesLoseNoRequest, b.secondApplication, b.failedPushes, b.reboots, b.lossOfTheServer,
@@ -38,6 +39,7 @@ func (b *bed) firstPush() {
 	b.on(b.server, "/usr/sbin/sshd -p 443 -o PidFile=/run/busy.pid")
 	b.refused("another program has the port 443", "push", prod, "--yes")
 	b.on(b.server, "kill $(cat /run/busy.pid)")
+
 	plan := b.run("roboconf", "plan", prod)
 	b.expect(plan, "~ install Docker", "MiB of memory", "443")
 	b.on(b.server, "test ! -e /usr/bin/docker; test ! -e /usr/bin/crontab; test ! -e /home/admin/.local")

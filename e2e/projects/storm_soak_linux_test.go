@@ -33,11 +33,13 @@ const (
 
 func newStorm(t *testing.T) *storm {
 	t.Parallel()
+
 	e2e.Curl.Require(t)
 	p := newEmptyProject(t, "storm")
 	p.must(os.CopyFS(p.dir, os.DirFS(testenv.Path(t, "samples", "storm"))))
 	p.replace("descriptor/application.properties", "name = Storm", "name = "+filepath.Base(p.dir))
 	p.replace(stormInstances, `ports: [\d-]+:`, fmt.Sprintf("ports: %d:", p.port))
+
 	return &storm{p, fmt.Sprintf("http://127.0.0.1:%d", p.port)}
 }
 
@@ -49,8 +51,10 @@ func TestStormInALab(t *testing.T) {
 		s.expect(s.page("-i", "-H", "Accept-Language: de, fr-CA;q=0.8, en;q=0.5"), "text/plain", "nosniff", "TÂCHES")
 		s.expect(s.page("-H", "Accept-Language: -;q=x"), "TASKS")
 	})
+
 	s.step("Nimbus restarts", func() { s.restart("/master/nimbus") })
 	s.step("ZooKeeper restarts", func() { s.restart("/zk/zookeeper") })
+
 	s.step("a changed Split.java is submitted", func() {
 		s.replace("topology/Split.java", "toLowerCase", "toUpperCase")
 		nimbus := s.container("master")
@@ -59,26 +63,32 @@ func TestStormInALab(t *testing.T) {
 		if page := s.page(); !strings.Contains(page, "\nSTORM ") || strings.Contains(page, "\nstorm ") {
 			t.Fatalf("the old topology counts:\n%s", page)
 		}
+
 		s.expect(s.container("master"), nimbus)
 	})
+
 	s.step("a command adds a supervisor", func() {
 		s.run("roboconf", "do", "execute", "add-supervisor")
 		s.awaitCounts("worker1", "worker2", "worker3")
 	})
+
 	s.step("a command removes a supervisor", func() {
 		s.run("roboconf", "do", "execute", "remove-supervisor")
 		s.awaitCounts("worker1", "worker2")
 	})
+
 	s.step("a rule replaces the lost /worker2", func() {
 		s.run("roboconf", "do", "accept", "rules")
 		rebalances := s.logged("storm rebalance")
 		s.run("docker", "rm", "--force", s.container("worker2"))
 		s.await("a rebalance", func() bool { return s.logged("storm rebalance") > rebalances })
 		s.awaitCounts("worker1", "worker2")
+
 		history := s.run("roboconf", "rules", "--history=10")
 		s.expect(history, "replace-lost")
 		t.Log("\n" + history)
 	})
+
 	s.step("an edit of the instances adds a supervisor", func() {
 		s.replace(stormInstances, "count: 2", "count: 3")
 		s.up()
@@ -92,6 +102,7 @@ func TestStormOnOneServer(t *testing.T) {
 	server := b.hosts.Addresses[0]
 	b.installSSH()
 	b.run(b.tool("ssh"), "-o", "StrictHostKeyChecking=accept-new", "root@"+server, "true")
+
 	s.url = "http://" + server + "/"
 	s.step("push to a bare server", func() {
 		s.run("roboconf", "env", "add", "prod", "--yes", "--on=ssh", "--hosts="+hosttest.ServerAccount+"@"+server)
@@ -136,10 +147,12 @@ func showsCounting(page string, machines []string) bool {
 // countsOn requires that exactly these machines count now, then sees the count of each one grow.
 func (s *storm) countsOn(machines ...string) {
 	s.t.Helper()
+
 	page := s.page()
 	if !showsCounting(page, machines) {
 		s.t.Fatalf("%q should count:\n%s", machines, page)
 	}
+
 	before := wordsByMachine(page)
 	s.await("more words on each supervisor", func() bool {
 		now := wordsByMachine(s.page())
@@ -162,14 +175,17 @@ func (s *storm) restart(path string) {
 			return regexp.MustCompile(`(?m)^` + path + ` +\w+ +` + op[1]).MatchString(status)
 		})
 	}
+
 	s.awaitCounts("worker1", "worker2")
 }
 
 // await has more patience than package wait, because one change starts up to seven JVMs on a busy host.
 func (s *storm) await(what string, holds func() bool) {
 	s.t.Helper()
+
 	ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Minute)
 	defer cancel()
+
 	for !holds() {
 		if ctx.Err() != nil {
 			logs, _ := s.try("roboconf", "logs")

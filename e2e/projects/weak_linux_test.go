@@ -40,25 +40,30 @@ func (tr trial) confirmAll() (r weak.Report) {
 			machines = slices.Concat(machines, []string{l.Path}, l.Alike)
 		}
 	}
+
 	for _, l := range r.Losses {
 		if l.Kind == weak.Server {
 			tr.confirm(l, machines...)
 			continue
 		}
+
 		for _, path := range append([]string{l.Path}, l.Alike...) {
 			tr.confirm(l, path)
 		}
 	}
+
 	return r
 }
 
 func (tr trial) confirm(l weak.Loss, paths ...string) {
 	tr.must(tr.serves())
+
 	crash := func() {
 		for _, path := range paths {
 			tr.run("roboconf", "fault", "crash", path)
 		}
 	}
+
 	var seen poll.Result
 	var confirmed bool
 	switch {
@@ -75,21 +80,25 @@ func (tr trial) confirm(l weak.Loss, paths ...string) {
 		seen = poll.During(tr.t.Context(), tr.window, 0, tr.serves)
 		confirmed = seen.Failed == 0
 	}
+
 	tr.t.Logf("%s %s: predicted %s, seen %s", l.Kind, paths, l.Words(), seen.Words())
 	if !confirmed {
 		tr.t.Errorf("the prediction for %s is wrong", paths)
 	}
+
 	if l.Kind != weak.Process {
 		tr.run("roboconf", "fault", "heal")
 	} else if l.NeedsHelp() {
 		tr.run("roboconf", "do", "start", paths[0])
 	}
+
 	wait.Until(tr.t, "everything is back", func() error {
 		if out, code := tr.try("roboconf", "status", "--wait=30s"); code != 0 {
 			return fmt.Errorf("status: %s", out)
 		}
 		return nil
 	})
+
 	tr.must(tr.serves())
 }
 
@@ -125,6 +134,7 @@ volumes:
 
 func TestWeakPointsOfCompose(t *testing.T) {
 	t.Parallel()
+
 	testenv.NoRetry(t)
 	tr := trial{newEmptyProject(t, "weak"), "milk", time.Second}
 	tr.write("compose.yaml", fmt.Sprintf(weakCompose, tr.port))

@@ -42,22 +42,27 @@ func (tr trial) confirmVolume(r weak.Report, machine string) {
 	if !slices.ContainsFunc(r.Losses, func(l weak.Loss) bool { return l.Path == machine && l.Loses(weak.Kept) }) {
 		tr.t.Errorf("the data of %s are not predicted to stay", machine)
 	}
+
 	tr.run("roboconf", "fault", "destroy", machine)
+
 	wait.True(tr.t, "the manager knows of the loss", func() bool {
 		out, _ := tr.try("roboconf", "status")
 		return strings.Contains(out, "not deployed")
 	})
+
 	tr.up()
 	wait.Until(tr.t, "the data are back", tr.serves)
 }
 
 func TestWeakPointsOfSourceWithDatabase(t *testing.T) {
 	t.Parallel()
+
 	tr := trial{newSource(t, "weaknotes", map[string]string{
 		"requirements.txt": "Flask==3.1.2\ngunicorn==23.0.0\npsycopg2-binary==2.9.11\n",
 		"Procfile":         "release: python app.py\nweb: gunicorn app:app\n",
 		"app.py":           listApp,
 	}), "milk", pastWithdrawal}
+
 	tr.generate()
 	tr.up()
 	tr.get("/add/milk")
@@ -66,10 +71,12 @@ func TestWeakPointsOfSourceWithDatabase(t *testing.T) {
 
 func TestWeakPointsOfTwoCopiesWithWorker(t *testing.T) {
 	t.Parallel()
+
 	tr := trial{newSource(t, "weakpair", map[string]string{
 		"Procfile":   "web: python3 -m http.server $PORT\nworker: sleep 3600\n",
 		"index.html": "milk",
 	}), "milk", pastWithdrawal}
+
 	tr.run("git", "rm", "-r", "--quiet", "packages") // add writes its own there
 	tr.run("roboconf", "new", ".")
 	tr.run("roboconf", "add", "app", "--count=2", "--port="+strconv.Itoa(tr.port))

@@ -48,6 +48,7 @@ func TestWebPortIsRelayed(t *testing.T) {
 
 func TestUpSaysWhatProgramsDo(t *testing.T) {
 	t.Parallel()
+
 	testenv.NoRetry(t)
 	const page = `printf "HTTP/1.0 %s\r\n\r\n%s" >/page; exec nc -ll -p 8000 -e sh -c "read l; %s; cat /page"`
 	programs := map[string]struct{ line, keys, want string }{
@@ -73,11 +74,13 @@ func TestUpSaysWhatProgramsDo(t *testing.T) {
 			want: "refuses the host name 127.0.0.1; .*ALLOWED_HOSTS",
 		},
 	}
+
 	p := newProject(t, "shop")
 	services := "services:\n"
 	for name := range programs {
 		services += "  " + name + ": {image: busybox}\n"
 	}
+
 	p.write("compose.yaml", services)
 	p.run("roboconf", "init")
 	for name, c := range programs {
@@ -85,12 +88,14 @@ func TestUpSaysWhatProgramsDo(t *testing.T) {
 		p.write("roboconf/graph/"+strings.ToUpper(name[:1])+name[1:]+"/recipe.properties",
 			"image = busybox\nweb = 8000\ncommand = "+command+"\n"+c.keys+"\n")
 	}
+
 	out, code := p.try("roboconf", "up", "--until", "started")
 	p.expect(out, "5 of 10 started", "\n/script/script is stopped",
 		"\n/errors/errors is starting: .*\n$")
 	if code != 1 {
 		t.Errorf("up exits with %d", code)
 	}
+
 	status, _ := p.try("roboconf", "status")
 	for name, c := range programs {
 		p.expect(out, "\n/"+name+"/"+name+" is .*"+c.want)

@@ -44,15 +44,18 @@ func post(by *http.Transport, url string, takes time.Duration) func() error {
 	return func() error {
 		rest, w := io.Pipe()
 		time.AfterFunc(takes, func() { _ = w.Close() })
+
 		r, err := (&http.Client{Transport: by}).Post(url, "text/plain", io.MultiReader(strings.NewReader("ping"), rest))
 		if err != nil {
 			return err
 		}
 		defer r.Body.Close()
+
 		body, err := io.ReadAll(r.Body)
 		if err != nil || string(body) != "ping" || by.ForceAttemptHTTP2 != (r.ProtoMajor == 2) {
 			return cmp.Or(err, fmt.Errorf("%s %s: %q", r.Proto, r.Status, body))
 		}
+
 		return nil
 	}
 }
@@ -64,6 +67,7 @@ func chat(url string) func() error {
 		if c == nil {
 			q, _ := http.NewRequest(http.MethodGet, url, nil)
 			q.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {"websocket"}}
+
 			r, err := transport(true, false).RoundTrip(q)
 			if err != nil {
 				return err
@@ -71,12 +75,14 @@ func chat(url string) func() error {
 				return fmt.Errorf("no upgrade: %s", r.Status)
 			}
 		}
+
 		got := make([]byte, 4)
 		fmt.Fprint(c, "ping")
 		if _, err := io.ReadFull(c, got); string(got) != "ping" {
 			c = nil
 			return cmp.Or(err, fmt.Errorf("got %q", got))
 		}
+
 		return nil
 	}
 }
@@ -88,6 +94,7 @@ func underLoad(name string, change func(), report func(kind string, requests int
 	var visitors sync.WaitGroup
 	defer visitors.Wait()
 	defer cancel()
+
 	for kind, visit := range map[string]func() error{
 		"new connections": post(transport(false, false), url, 0),
 		"kept HTTP/1.1":   post(transport(true, false), url, 0),
@@ -104,8 +111,10 @@ func underLoad(name string, change func(), report func(kind string, requests int
 					failures[err.Error()]++
 				}
 			}
+
 			report(kind, requests, failures)
 		})
 	}
+
 	change()
 }

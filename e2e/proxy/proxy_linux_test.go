@@ -69,6 +69,7 @@ func (b bed) start(address, program string, args ...string) {
 	cmd.Env = []string{"PEBBLE_VA_NOSLEEP=1", "PEBBLE_WFE_NONCEREJECT=0"}
 	b.must(cmd.Start())
 	b.Cleanup(func() { _ = cmd.Wait() })
+
 	wait.Until(b, program, func() error {
 		c, err := net.Dial("tcp", address)
 		if err == nil {
@@ -95,16 +96,19 @@ func (b bed) authority(name string, httpPort, tlsPort int) ingress.Settings {
 		"tlsPort": %d, "certificate": %q, "privateKey": %q}}`,
 		address, httpPort, tlsPort, own.Certificate, own.Key), 0o600))
 	b.start(address, "pebble", "-config", own.Key+".json", "-dnsserver", b.dns)
+
 	return ingress.Settings{Names: []string{name}, Directory: "https://" + address + "/dir", Roots: own.Certificate}
 }
 
 // recertify gives a site a certificate that must be served at once.
 func (b bed) recertify(s caddy.Site, with ingress.Settings, issuer string) {
 	b.Helper()
+
 	b.must(s.Serve(b.Context(), with))
 	c, err := tls.Dial("tcp", "127.0.0.1:443", &tls.Config{ServerName: with.Names[0], InsecureSkipVerify: true})
 	b.must(err)
 	defer c.Close()
+
 	if got := c.ConnectionState().PeerCertificates[0].Issuer.CommonName; !strings.HasPrefix(got, issuer) {
 		b.Errorf("the certificate is from %s, want %s", got, issuer)
 	}
@@ -120,6 +124,7 @@ func (b bed) refused(s caddy.Site, with ingress.Settings) {
 func newBed(t *testing.T) bed {
 	e2e.Docker.Require(t)
 	e2e.Pebble.Require(t)
+
 	b := bed{T: t, machines: docker.NewHandler(docker.HostDiscovery(), nil)}
 	if _, used := b.proxy(); used {
 		t.Fatalf("this test needs an engine without the volume %s", docker.ProxyName)
@@ -129,9 +134,11 @@ func newBed(t *testing.T) bed {
 		p, _ := b.proxy()
 		b.must(p.RemoveData(context.Background()))
 	})
+
 	b.dns = b.freeAddress()
 	b.start(b.dns, "pebble-challtestsrv", "-dns01", b.dns, "-management", b.freeAddress(),
 		"-defaultIPv6=", "-http01=", "-https01=", "-tlsalpn01=")
+
 	return b
 }
 
@@ -142,33 +149,41 @@ func TestChangesOfSitesLoseNoRequest(t *testing.T) {
 	blog := b.site("blog")
 	closed := b.freePort()
 	refusing := b.authority("shop.test", closed, closed)
+
 	program := shop.Program
 	shop.Program = func(ctx context.Context) (string, error) { // another application is destroyed during a first push
 		b.must(blog.Remove(ctx))
 		return program(ctx)
 	}
+
 	b.refused(shop, refusing)
 	if _, left := b.proxy(); left {
 		t.Error("a refused first site has left the volume")
 	}
+
 	app := httptest.NewServer(http.HandlerFunc(echo))
 	defer app.Close()
+
 	servers := []upstream.Server{{Address: netip.MustParseAddrPort(app.Listener.Addr().String()), Weight: 1}}
 	b.recertify(shop, b.authority("shop.test", 80, closed), "Pebble")
 	b.must(shop.Route(ctx, servers))
+
 	underLoad("shop.test", func() {
 		b.refused(shop, refusing)
+
 		for n := range 3 {
 			b.must(blog.Serve(ctx, ingress.Settings{}))
 			b.must(blog.Route(ctx, servers))
 			b.must(post(transport(false, false), "http://127.0.0.1/", 0)())
 			b.recertify(blog, b.own("blog", "blog.test"), "blog")
 			b.must(blog.Remove(ctx))
+
 			renewed := b.own(fmt.Sprint("own", n), "shop.test")
 			b.recertify(shop, renewed, fmt.Sprint("own", n))
 			renewed.Trusted = []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}
 			b.must(shop.Serve(ctx, renewed))
 		}
+
 		b.recertify(shop, b.authority("shop.test", closed, 443), "Pebble")
 	}, func(kind string, requests int, failures map[string]int) {
 		t.Logf("%s: %d requests", kind, requests)
@@ -176,6 +191,7 @@ func TestChangesOfSitesLoseNoRequest(t *testing.T) {
 			t.Errorf("%s: %v", kind, failures)
 		}
 	})
+
 	b.must(shop.Remove(ctx))
 	if p, kept := b.proxy(); p.Running || !kept {
 		t.Error("the last site must remove the container, and keep the certificates")

@@ -27,14 +27,17 @@ func TestRealPuppet(t *testing.T) {
 	c := plugintest.NewCall(t, lifecycle.Update, map[string]string{"roboconf_x/manifests/init.pp": manifest})
 	evil := `a'b\c\' $(touch x) ${v} "d"` + "\nlast"
 	db := agent.Import{Path: "/db", Vars: []model.Variable{{Name: "DB.ip", Value: model.Text("1.2.3.4")}}}
+
 	c.View.Exports = []model.Variable{{Name: "X.v", Value: model.Text(evil)}}
 	c.View.Imports = []agent.Imports{{Prefix: "DB", From: []agent.Import{db}}}
 	c.Change = &agent.Change{Prefix: "DB", Import: db, Status: lifecycle.DeployedStarted}
+
 	for range 2 { // exit code 2, then 0
 		if r := puppet.New(puppet.Options{Program: program}).Run(t.Context(), &c.Call); r.Failed() {
 			t.Fatalf("%+v\n%s", r, c.Text())
 		}
 	}
+
 	if text, err := os.ReadFile(out); err != nil || string(text) != "|"+evil+"|1.2.3.4|DB" {
 		t.Errorf("%q, %v\n%s", text, err, c.Text())
 	}

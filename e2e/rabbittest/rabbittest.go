@@ -35,18 +35,23 @@ func Main(m *testing.M) int {
 	shared.mu.Lock()
 	shared.inMain = true
 	shared.mu.Unlock()
+
 	code := m.Run()
+
 	shared.mu.Lock()
 	defer shared.mu.Unlock()
+
 	if shared.server != nil {
 		shared.server.Kill() // its data are deleted anyway, so an orderly stop is not necessary
 	}
+
 	if shared.dir != "" {
 		if err := os.RemoveAll(shared.dir); err != nil {
 			fmt.Fprintln(os.Stderr, "remove the files of RabbitMQ:", err)
 			return max(code, 1)
 		}
 	}
+
 	return code
 }
 
@@ -54,20 +59,27 @@ func Main(m *testing.M) int {
 // help with that. Without RabbitMQ the test is skipped (package e2e). TestMain must call Main.
 func Shared(t testing.TB) *rabbit.Server {
 	t.Helper()
+
 	program := e2e.RabbitMQ.Require(t)
+
 	shared.mu.Lock()
 	defer shared.mu.Unlock()
+
 	if !shared.inMain {
 		t.Fatal("the shared RabbitMQ would not be stopped: add func TestMain(m *testing.M) { os.Exit(rabbittest.Main(m)) }")
 	}
+
 	if shared.server == nil && shared.err == nil {
 		shared.server, shared.err = start(program)
 	}
+
 	if shared.err != nil {
 		t.Fatal(shared.err)
 	}
+
 	dir := shared.dir
 	t.Cleanup(func() { testenv.KeepLogs(t, dir) })
+
 	return shared.server
 }
 
@@ -85,22 +97,27 @@ func Kill() {
 // Restart stops the shared server in an orderly way and starts it again. The test must not be parallel.
 func Restart(t testing.TB) {
 	t.Helper()
+
 	ctx, cancel := context.WithTimeout(t.Context(), StartTimeout)
 	defer cancel()
+
 	err := Shared(t).Stop(ctx)
 	Kill()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	Shared(t)
 }
 
 // Start starts a server for one test, which kills it at its end. A start costs many seconds: prefer Shared.
 func Start(t testing.TB, opt rabbit.Options) *rabbit.Server {
 	t.Helper()
+
 	opt.Program = e2e.RabbitMQ.Require(t)
 	ctx, cancel := context.WithTimeout(t.Context(), StartTimeout)
 	defer cancel()
+
 	s, err := rabbit.Start(ctx, opt)
 	if err != nil {
 		t.Fatal(err)
@@ -109,6 +126,7 @@ func Start(t testing.TB, opt rabbit.Options) *rabbit.Server {
 		s.Kill()
 		testenv.KeepLogs(t, opt.Dir)
 	})
+
 	return s
 }
 
@@ -129,8 +147,10 @@ func start(program string) (*rabbit.Server, error) {
 		}
 		shared.dir = dir
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), StartTimeout)
 	defer cancel()
+
 	return rabbit.Start(ctx, rabbit.Options{Dir: shared.dir, Program: program})
 }
 
@@ -143,7 +163,9 @@ func Domain(t testing.TB) string {
 // User creates a user of the shared server for one test, with the given permissions.
 func User(t testing.TB, configure, write, read string) rabbit.Account {
 	t.Helper()
+
 	accounts := Shared(t).Accounts()
+
 	u := rabbit.Account{
 		Name:      "user-" + Domain(t),
 		Password:  rand.Text(),
@@ -151,11 +173,13 @@ func User(t testing.TB, configure, write, read string) rabbit.Account {
 		Write:     write,
 		Read:      read,
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
 	if err := accounts.Ensure(ctx, u); err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 		defer cancel()
@@ -163,5 +187,6 @@ func User(t testing.TB, configure, write, read string) rabbit.Account {
 			t.Error(err)
 		}
 	})
+
 	return u
 }

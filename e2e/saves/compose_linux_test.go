@@ -31,14 +31,17 @@ func TestComposeProjectLosesNoRequestAndNoData(t *testing.T) {
 	p.write("worker/start.sh", "echo started >>starts.log\nexec sleep 1d\n")
 	p.run("roboconf", "init")
 	p.commit()
+
 	watcher := p.watch()
 	watcher.await(0, fmt.Sprintf(`3000.*127\.0\.0\.1:%d`, p.port))
+
 	load := p.visit(http.MethodPost)
 	for _, page := range []string{"second", "third", "fourth"} {
 		load.awaitRequests(t, 6)
 		watcher.after(func() { p.write("web/server.js", server(http.StatusOK, page)) }, "restarted web")
 		p.wantPage("200 " + page)
 	}
+
 	p.wantNoFailure(load)
 	watcher.after(func() { p.write("worker/task.js", "1") }, "not restarted, because start.sh")
 	if starts := p.read("worker/starts.log"); starts != "started\n" {

@@ -17,10 +17,12 @@ func TestDownloadOutlastsASave(t *testing.T) {
 	p.write("server.js", fmt.Sprintf(`require("http").createServer((request, answer) =>
   answer.end(Buffer.alloc(request.url == "/file" ? %d : 0))).listen(process.env.PORT);`, size))
 	p.generate(1)
+
 	watcher := p.watch()
 	answer, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d/file", p.port))
 	p.must(err)
 	defer answer.Body.Close()
+
 	watcher.after(func() {
 		p.write("server.js", server(http.StatusOK, "new"))
 		pace := time.NewTicker(50 * time.Millisecond)
@@ -30,5 +32,6 @@ func TestDownloadOutlastsASave(t *testing.T) {
 			p.must(err)
 		}
 	}, savedLine)
+
 	p.wantPage("200 new")
 }

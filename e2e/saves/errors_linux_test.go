@@ -46,6 +46,7 @@ func (p project) showErrors(file string) *background {
 	if err == nil || !strings.Contains(string(out), " 500") {
 		p.t.Fatalf("up ends with %v:\n%s", err, out)
 	}
+
 	p.awaitPage("500 first")
 	watcher := p.watch()
 	save := func(status int, page, line string) {
@@ -53,9 +54,11 @@ func (p project) showErrors(file string) *background {
 		watcher.after(func() { p.write(file, server(status, page)) }, line)
 		p.wantPage(fmt.Sprint(status, " ", page))
 	}
+
 	save(http.StatusOK, "mended", savedLine)
 	save(http.StatusInternalServerError, "debug page", "saved .* 500")
 	watcher.after(func() { p.write(file, slowServer) }, savedLine)
+
 	slow := make(chan string, 1)
 	go func() { slow <- p.request(&http.Transport{DisableKeepAlives: true}, http.MethodPut) }()
 	p.awaitPage("200 busy")
@@ -63,9 +66,11 @@ func (p project) showErrors(file string) *background {
 	if got := <-slow; got != "200 slow" {
 		p.t.Errorf("a slow request during a save gets %q", got)
 	}
+
 	load := p.visit(http.MethodPost)
 	load.awaitRequests(p.t, 2)
 	save(http.StatusOK, "again", savedLine)
 	p.wantNoFailure(load)
+
 	return watcher
 }

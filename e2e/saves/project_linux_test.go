@@ -31,9 +31,11 @@ func newProject(t testing.TB) project {
 	e2e.Docker.Require(t)
 	e2e.StandIns.Require(t)
 	e2e.Git.Require(t)
+
 	p := project{t: t}
 	top, err := os.MkdirTemp("", "saves") // the path of a socket is short
 	p.must(err)
+
 	listener, err := freeport.Listen("127.0.0.1")
 	p.must(err)
 	p.top, p.name, p.port = top, filepath.Base(top), listener.Addr().(*net.TCPAddr).Port
@@ -41,14 +43,18 @@ func newProject(t testing.TB) project {
 	p.must(listener.Close())
 	p.must(os.Mkdir(p.dir, 0o755))
 	p.run("git", "init", "--quiet", "--initial-branch=main")
+
 	t.Cleanup(func() {
 		_ = p.command("roboconf", "down", "--volumes").Run() // there may be no lab
+
 		for _, tag := range p.images() {
 			_ = p.command("docker", "rmi", tag).Run() // another test may use the same image
 		}
+
 		testenv.KeepLogs(t, top)
 		p.must(os.RemoveAll(top))
 	})
+
 	return p
 }
 
@@ -77,11 +83,13 @@ func (p project) read(name string) string {
 // replace replaces what matches a pattern in a file. There must be a match.
 func (p project) replace(name, pattern, with string) {
 	p.t.Helper()
+
 	text := p.read(name)
 	re := regexp.MustCompile(pattern)
 	if !re.MatchString(text) {
 		p.t.Fatalf("no match for %q in:\n%s", pattern, text)
 	}
+
 	p.write(name, re.ReplaceAllString(text, with))
 }
 
@@ -89,10 +97,12 @@ func (p project) command(program string, args ...string) *exec.Cmd {
 	if program == "roboconf" {
 		program = e2e.Program(p.t, program)
 	}
+
 	cmd := exec.Command(program, args...)
 	cmd.Dir = p.dir
 	cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+p.top+"/state", "XDG_CONFIG_HOME="+p.top+"/config",
 		"XDG_DATA_HOME="+p.top+"/data", "XDG_CACHE_HOME="+p.top+"/cache", "LC_ALL=C", "COMPOSE_BAKE=false")
+
 	return cmd
 }
 
@@ -120,6 +130,7 @@ func (p project) generate(copies int, flags ...string) {
 	if copies > 1 {
 		p.replace(instances, `instance of WebMachine \{\n`, fmt.Sprintf("${0}\tcount: %d;\n", copies))
 	}
+
 	p.commit()
 }
 
@@ -155,6 +166,7 @@ func (p project) start(cmd *exec.Cmd) *background {
 	cmd.Stderr = cmd.Stdout
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	p.must(cmd.Start())
+
 	b := &background{t: p.t, pid: cmd.Process.Pid}
 	ended := make(chan struct{})
 	go func() {
@@ -164,14 +176,17 @@ func (p project) start(cmd *exec.Cmd) *background {
 		}
 		b.lines.End(fmt.Errorf("%s has ended", cmd))
 	}()
+
 	p.t.Cleanup(func() {
 		if p.t.Failed() || testing.Verbose() {
 			p.t.Logf("%s:\n%s", cmd, strings.Join(b.lines.Since(0), "\n"))
 		}
+
 		_ = syscall.Kill(-b.pid, syscall.SIGINT) // it may have ended
 		<-ended
 		_ = cmd.Wait() // it was interrupted
 	})
+
 	return b
 }
 
@@ -194,6 +209,7 @@ func (p project) watch() *background {
 	if _, ok := p.t.(*testing.T); ok {
 		cmd.Env = append(cmd.Env, "GOGC=25") // its size must show what it keeps, not its garbage
 	}
+
 	b := p.start(cmd)
 	b.await(0, "watching for changes")
 	return b

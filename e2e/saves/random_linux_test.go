@@ -29,34 +29,42 @@ type developer struct {
 func (p project) saveAtRandom(watcher *background, count int) {
 	p.commit()
 	p.run("git", "checkout", "--quiet", "-b", "other")
+
 	d := &developer{project: p, watcher: watcher, random: seed.Rand(p.t), load: p.visit(http.MethodPost)}
 	changes := []func(){d.save, d.save, d.saveByRename, d.rename, d.remove, d.switchBranch, d.breakProgram}
 	var before map[string]int
 	containers := p.containers("web")
 	images := p.images()
+
 	for i := range count {
 		if i%len(changes) == 0 { // each kind occurs in a short run too
 			d.random.Shuffle(len(changes), func(a, b int) { changes[a], changes[b] = changes[b], changes[a] })
 		}
+
 		changes[i%len(changes)]()
 		d.checkEffect(count - i)
+
 		if i == max(count/4, len(changes)) {
 			before = d.usage()
 		}
 	}
+
 	p.wantNoFailure(d.load)
 	if now := p.containers("web"); len(now) != 2 || !slices.Equal(now, containers) {
 		p.t.Fatalf("the containers were %q, and are %q", containers, now)
 	}
+
 	if now := p.images(); len(now) > len(images) {
 		p.t.Errorf("the images were %q, and are %q", images, now)
 	}
+
 	for _, id := range containers {
 		got := p.run("docker", "exec", id, "sh", "-c", "cd /app && "+listing)
 		if want := p.run("sh", "-c", listing); got != want {
 			p.t.Errorf("a container has\n%s\nand the project\n%s", got, want)
 		}
 	}
+
 	for what, now := range d.usage() {
 		p.t.Logf("%s: %d KiB, then %d KiB", what, before[what], now)
 		if now > before[what]+slackKiB {
@@ -83,7 +91,9 @@ func (d *developer) checkEffect(left int) {
 		d.write("server.js", server(http.StatusOK, name)+"//"+d.content())
 		d.write(name, "")
 	}, "saved "+name+`.*: restarted .* in [\d.]+ s`)
+
 	d.wantPage("200 " + name)
+
 	if d.load == nil {
 		d.run("roboconf", "status")
 		d.load = d.visit(http.MethodPost)
@@ -102,6 +112,7 @@ func (d *developer) freePath() string {
 		_ = os.Remove(d.path(name)) // a folder with files stays
 		name += "/" + names[d.random.IntN(len(names))]
 	}
+
 	d.must(os.RemoveAll(d.path(name)))
 	d.must(os.MkdirAll(filepath.Dir(d.path(name)), 0o755))
 	return name
@@ -147,6 +158,7 @@ func (d *developer) usage() map[string]int {
 		"the memory of the client": d.residentKiB(strconv.Itoa(d.watcher.pid)),
 		"the disk of the client":   d.firstNumber(d.run("du", "-sk", "--exclude="+d.dir, d.top)),
 	}
+
 	for _, id := range append(d.containers("web"), d.containers("balancer")...) {
 		all["the disk of "+id] = d.firstNumber(d.run("docker", "inspect", "--size", "--format={{.SizeRw}}", id)) >> 10
 		for line := range strings.Lines(d.run("docker", "top", id, "-o", "pid,comm")) {
@@ -155,6 +167,7 @@ func (d *developer) usage() map[string]int {
 			}
 		}
 	}
+
 	return all
 }
 

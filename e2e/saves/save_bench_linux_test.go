@@ -63,11 +63,13 @@ func (c program) compare(b *testing.B, files int) {
 	for i := range files {
 		p.write(fmt.Sprintf("content/%d/%d/%d.txt", i/1000, i/25, i), strings.Repeat(fmt.Sprintln(i), 100))
 	}
+
 	p.generate(c.copies)
 	arms := []arm{{"hand", program.byHand}, {"compose", program.composeWatch}, {ours, program.upWatch}}
 	if c.compile != "" {
 		arms = slices.Insert(arms, 1, arm{"docker", program.buildAndRun})
 	}
+
 	source := p.read(c.file)
 	medians := map[string]float64{}
 	for _, a := range arms {
@@ -76,14 +78,18 @@ func (c program) compare(b *testing.B, files int) {
 			p.t = b
 			p.write(c.file, source)
 			median, load := c.measure(b, p, a.start(c, p))
+
 			if a.name != ours {
 				medians[a.name] = median
 				return
 			}
+
 			p.wantNoFailure(load)
+
 			for peer, theirs := range medians {
 				b.ReportMetric(median/theirs, "x-"+peer)
 			}
+
 			if hand, measured := medians["hand"]; measured {
 				b.ReportMetric(max(1.3*hand, hand+150), "hand-limit-ms")
 			}
@@ -94,12 +100,14 @@ func (c program) compare(b *testing.B, files int) {
 // measure returns the median in milliseconds. The time of the first save is left out, because it fills caches.
 func (c program) measure(b *testing.B, p project, afterSave func()) (median float64, load *visitors) {
 	p.awaitPage("200 VERSION")
+
 	source := p.read(c.file)
 	saves := 0
 	load = p.visit(c.method)
 	save := func() float64 {
 		load.awaitRequests(b, 150) // over a second, so the last save has no more effect
 		saves++
+
 		version := fmt.Sprint(p.name, b.Name(), saves, ".") // no cache has it
 		from := load.pages.Revision()
 		began := time.Now()
@@ -108,13 +116,16 @@ func (c program) measure(b *testing.B, p project, afterSave func()) (median floa
 		load.pages.For(b, from, "the new page", func(page string) bool {
 			return strings.HasPrefix(page, "200 "+version)
 		})
+
 		return time.Since(began).Seconds() * 1000
 	}
+
 	save()
 	var times []float64
 	for b.Loop() {
 		times = append(times, save())
 	}
+
 	slices.Sort(times)
 	median = (times[len(times)/2] + times[(len(times)-1)/2]) / 2
 	b.ReportMetric(0, "ns/op")
@@ -122,6 +133,7 @@ func (c program) measure(b *testing.B, p project, afterSave func()) (median floa
 	b.ReportMetric(slices.Max(times), "max-ms")
 	b.ReportMetric(float64(len(load.failures())), "failed")
 	b.ReportMetric(float64(len(load.pages.Since(0))), "requests")
+
 	return median, load
 }
 
@@ -140,16 +152,19 @@ func (c program) byHand(p project) func() {
 		stage = "build"
 		line = line + "; " + c.compile
 	}
+
 	cmd := p.command("docker", append(c.compose(p, stage),
 		"run", "--rm", "-T", "--service-ports", "--volume", p.dir+":/saved:ro", "web", "bash")...)
 	keys, err := cmd.StdinPipe()
 	p.must(err)
 	p.start(cmd)
 	p.t.Cleanup(func() { _ = keys.Close() }) // the shell ends
+
 	enter := func(line string) {
 		_, err := fmt.Fprintln(keys, line)
 		p.must(err)
 	}
+
 	enter(c.start + " &")
 	return func() { enter(line + "; kill $!; wait $!; " + c.start + " &") }
 }
@@ -161,8 +176,10 @@ func (c program) buildAndRun(p project) func() {
 		p.run("docker", "run", "--detach", "--name", tag, "--env=PORT=8000",
 			fmt.Sprintf("--publish=127.0.0.1:%d:8000", p.port), tag)
 	}
+
 	run()
 	p.t.Cleanup(func() { p.run("docker", "rm", "--force", tag) })
+
 	return func() {
 		p.run("docker", "build", "--file=roboconf/Dockerfile", "--label", p.name, "--tag", tag, ".")
 		p.run("docker", "rm", "--force", tag)
@@ -204,12 +221,15 @@ func (c program) compose(p project, stage string) []string {
 	if c.compile != "" {
 		action = "action: rebuild"
 	}
+
 	text := fmt.Sprintf(webService, p.name, stage, p.port, action)
 	if c.migrate != "" {
 		text += databaseService
 	}
+
 	p.write("../compose.yaml", text)
 	p.write(".dockerignore", ".git\nroboconf\n")
+
 	args := []string{"compose", "--file=../compose.yaml"}
 	run := func(line string) { p.run("docker", slices.Concat(args, strings.Fields(line))...) }
 	p.t.Cleanup(func() {
@@ -217,13 +237,17 @@ func (c program) compose(p project, stage string) []string {
 		p.run("docker", "image", "prune", "--force", "--filter=label="+p.name)
 		p.must(os.Remove(p.path(".dockerignore")))
 	})
+
 	run("build")
+
 	if stage != "" { // this fills the cache of the compiler
 		run("run --rm -T web " + c.compile)
 	}
+
 	if c.migrate != "" {
 		run("up --wait db")
 		run("run --rm -T web " + c.migrate)
 	}
+
 	return args
 }

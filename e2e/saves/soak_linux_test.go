@@ -12,6 +12,7 @@ func TestManyRandomSaves(t *testing.T) {
 	p.write("package.json", manifest)
 	p.write("server.js", server(http.StatusOK, "first"))
 	p.generate(2)
+
 	watcher := p.watch()
 	p.wantPage("200 first")
 	p.saveAtRandom(watcher, 200)
@@ -43,8 +44,10 @@ func (p project) rebuild(balancer string) {
 	p.write("server.js", `const {status = 200, name} = require("./package.json");
 require("http").createServer((_, answer) => answer.writeHead(status).end(name)).listen(process.env.PORT);`)
 	p.generate(2, "--balancer", balancer)
+
 	watcher := p.watch()
 	p.wantPage("200 shop")
+
 	load := p.visit(http.MethodPost)
 	watcher.after(func() { p.replace("package.json", `"shop"`, `"rebuilt"`) }, savedLine)
 	p.wantPage("200 rebuilt")

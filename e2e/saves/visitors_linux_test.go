@@ -23,10 +23,12 @@ func (p project) request(via *http.Transport, method string) string {
 		return err.Error()
 	}
 	defer answer.Body.Close()
+
 	text, err := io.ReadAll(answer.Body)
 	if err != nil {
 		return err.Error()
 	}
+
 	return fmt.Sprintf("%d %s", answer.StatusCode, text)
 }
 
@@ -64,9 +66,12 @@ func (p project) visit(method string) *visitors {
 		close(done)
 		all.Wait()
 	})}
+
 	p.t.Cleanup(v.stop)
+
 	client := func(via *http.Transport, method string, pause time.Duration) {
 		defer via.CloseIdleConnections()
+
 		pace := time.NewTicker(pause)
 		for {
 			v.pages.Add(p.request(via, method))
@@ -78,6 +83,7 @@ func (p project) visit(method string) *visitors {
 			}
 		}
 	}
+
 	all.Go(func() { client(&http.Transport{DisableKeepAlives: true}, http.MethodGet, 10*time.Millisecond) })
 	all.Go(func() { client(&http.Transport{}, method, 25*time.Millisecond) })
 	return v

@@ -57,15 +57,19 @@ func (b bed) front(t *testing.T, serve func(w http.ResponseWriter, r *http.Reque
 		DisableKeepAlives: true,
 		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return b.api.Dialer()(ctx) },
 	}
+
 	dir, err := os.MkdirTemp("", "front") // the path of a socket is short
 	must(t, err)
+
 	l, err := net.Listen("unix", filepath.Join(dir, "s"))
 	must(t, err)
+
 	server := &http.Server{
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { serve(w, r, engine) }),
 	}
 	go func() { _ = server.Serve(l) }()
 	t.Cleanup(func() { must(t, errors.Join(server.Close(), os.RemoveAll(dir))) })
+
 	return "unix://" + l.Addr().String()
 }
 
@@ -80,11 +84,13 @@ func withoutSecrets(w http.ResponseWriter, r *http.Request, engine http.Handler)
 
 func shell(t *testing.T, s target.Spec, command ...string) string {
 	t.Helper()
+
 	var out strings.Builder
 	streams := cluster.Terminal{In: strings.NewReader(""), Out: &out, Err: &out}
 	if exit, err := newHandler(t).Shell(t.Context(), s, streams, command); err != nil || exit != 0 {
 		t.Fatalf("%q: %d, %v: %s", command, exit, err, &out)
 	}
+
 	return out.String()
 }
 
@@ -111,6 +117,7 @@ func (b bed) contract(t *testing.T) {
 			b.Docker(t, b.manager, "service", "scale", "-d", s.Key.Name(63)+"=0")
 		},
 	}
+
 	var parts atomic.Int64
 	targettest.Run(t, func(*testing.T) targettest.Fixture {
 		own := fixture
@@ -131,13 +138,17 @@ func (b bed) dying(t *testing.T, n int, op targettest.Op, s target.Spec) bool {
 		if r.Method == http.MethodPost || r.Method == http.MethodDelete {
 			changes.Add(1)
 		}
+
 		if died() {
 			panic(http.ErrAbortHandler)
 		}
+
 		e.ServeHTTP(w, r)
 	}))
+
 	if err := targettest.Do(t.Context(), newHandler(t), op, s); err != nil && !died() {
 		t.Errorf("%s: %v", op, err)
 	}
+
 	return died()
 }

@@ -43,8 +43,10 @@ func (b bed) refusals(t *testing.T) {
 	u.Fails(t, "is a worker, which cannot create services; use the engine of a manager node: "+b.manager.Address,
 		"env", "add", "other", "--on", "swarm", "--endpoint", b.DockerHost(b.Nodes[1]))
 	u.Run(t, "the port 80 of /vm1 is not published", "push", "--plan")
+
 	node, err := b.api.NodeInspect(t.Context(), b.manager.Name, client.NodeInspectOptions{})
 	must(t, err)
+
 	quarter := node.Node.Description.Resources.MemoryBytes / 4
 	for _, c := range []struct{ old, changed, want string }{
 		{"", fmt.Sprintln("engine.memory =", quarter-1<<20), "/vm5: no node can run it: node1 has 4 MiB left"},
@@ -61,6 +63,7 @@ func (b bed) refusals(t *testing.T) {
 		u.Fails(t, c.want, "push", "--yes")
 		u.Edit(t, story.TargetFile, c.changed, c.old)
 	}
+
 	if made := b.objects(t, filepath.Base(u.Dir)+"-"+story.Environment); made != nil {
 		t.Errorf("refused pushes made %q", made)
 	}
@@ -129,6 +132,7 @@ func (b bed) machine(t *testing.T, domain string, more ...string) target.Spec {
 		Key:    target.Key{Domain: domain, App: "shop", Scope: "/db", Gen: 1},
 		Origin: target.Origin{Environment: "prod"}, Properties: b.properties(more...),
 	}
+
 	h := newHandler(t)
 	ctx := context.WithoutCancel(t.Context())
 	t.Cleanup(func() {
@@ -139,6 +143,7 @@ func (b bed) machine(t *testing.T, domain string, more ...string) target.Spec {
 			wait.Until(t, "the removal of "+l.ID, func() error { return h.Remove(ctx, s.Properties, l) })
 		}
 	})
+
 	return s
 }
 
@@ -150,12 +155,14 @@ func (b bed) volumes(t *testing.T) {
 		target.VolumesKey, "data:/data",
 		option + "type", "none", option + "o", "bind", option + "device", onNodes + "/<volume>",
 	}
+
 	first := b.machine(t, "first", keys...)
 	second := b.machine(t, "second", keys...)
 	plan, err := newHandler(t).Volumes(t.Context(), first)
 	must(t, err)
 	name := plan.Wanted[0].Name
 	clitest.Write(t, filepath.Join(onHost, name, "file"), "shared")
+
 	refused := func(want string) {
 		t.Helper()
 		blocked(t, second, want)
@@ -163,19 +170,23 @@ func (b bed) volumes(t *testing.T) {
 			t.Fatalf("create: %v, want %q", err, want)
 		}
 	}
+
 	b.upAfterHolder(t, first, name)
 	if got := shell(t, first, "cat", "/data/file"); got != "shared" {
 		t.Errorf("the volume has %q", got)
 	}
+
 	refused("uses its volume " + name)
 	converge(t, first, target.Gone)
 	second.Properties["engine.constraint"] = "node.role == worker"
 	refused("its volumes are on the node node1, which does not meet")
 	delete(second.Properties, "engine.constraint")
+
 	wait.Until(t, "the removal of the volume", func() error {
 		_, err := b.api.VolumeRemove(t.Context(), name, client.VolumeRemoveOptions{})
 		return err
 	})
+
 	refused("was removed from the node node1")
 }
 
@@ -186,8 +197,10 @@ func (b bed) upAfterHolder(t *testing.T, s target.Spec, volume string) {
 		cluster.StockImage, "flock", "/lock", "sh", "-c", "echo locked; sleep infinity")
 	release := sync.OnceFunc(func() { b.Docker(t, b.manager, "rm", "-f", holder) })
 	defer release()
+
 	wait.True(t, "the lock", func() bool { return strings.Contains(b.Docker(t, b.manager, "logs", holder), "locked") })
 	converge(t, s, target.Up)
+
 	var log clitest.Lines
 	h := newHandler(t)
 	go func() { log.End(h.FollowLog(t.Context(), s, time.Time{}, func(_ time.Time, l string) { log.Add(l) })) }()
@@ -195,6 +208,7 @@ func (b bed) upAfterHolder(t *testing.T, s target.Spec, volume string) {
 	if first := shell(t, s, "cat", "/proc/1/cmdline"); !strings.Contains(first, "flock") {
 		t.Fatalf("process 1 has gone on without the lock: %q", log.Since(0))
 	}
+
 	release()
 	log.Containing(t, 0, "the manager has no agent")
 	shell(t, s, "sh", "-c", "! flock -n /run/roboconf-locks/data true")
@@ -206,6 +220,7 @@ func (b bed) registry(t *testing.T) {
 	images.Transport = b.HTTPClient().Transport
 	l, err := b.Listen(clustertest.Gateway + ":0")
 	must(t, err)
+
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if user, password, _ := r.BasicAuth(); user != "ops" || password != "letmein" {
 			w.Header().Set("WWW-Authenticate", `Basic realm="bed"`)
@@ -214,8 +229,10 @@ func (b bed) registry(t *testing.T) {
 		}
 		images.ServeHTTP(w, r)
 	})}
+
 	go func() { _ = server.Serve(l) }()
 	defer server.Close()
+
 	s := b.machine(t, "private", cluster.ImageKey, l.Addr().String()+"/library/"+cluster.StockImage)
 	blocked(t, s, "the registry denies access")
 	s.Properties["swarm.registry"] = l.Addr().String()

@@ -64,6 +64,7 @@ func (b bed) runParts(t *testing.T) {
 func (b bed) overSSH(t testing.TB) []string {
 	ssh, err := exec.LookPath("ssh")
 	must(t, err)
+
 	dir := b.Home(t)
 	script := fmt.Sprintf("#!/bin/sh\nexec %s -F /dev/null -i %s -o UserKnownHostsFile=%s \"$@\"\n",
 		ssh, b.Key(), b.KnownHosts())
@@ -73,6 +74,7 @@ func (b bed) overSSH(t testing.TB) []string {
 		must(t, err)
 		b.Run(t, b.manager, fmt.Sprintf("umask 077; printf %%s '%s' >/root/%s", text, file))
 	}
+
 	return []string{
 		"HOME=" + dir, "PATH=" + dir + ":" + os.Getenv("PATH"), "DOCKER_HOST=ssh://root@" + b.manager.Address,
 	}
@@ -100,6 +102,7 @@ func (b bed) images(t *testing.T) {
 		Target: "engine.constraint = " + onManager,
 		Left:   b.left,
 	}
+
 	story.Images(t, c, story.ImageFacts{Port: "8091", Hostname: "store", Workloads: func() string {
 		front := b.Docker(t, b.manager, "service", "ls", "--quiet", "--filter=name=images-front")
 		return b.Docker(t, b.manager, "service", "inspect", front)
@@ -113,31 +116,37 @@ func (b bed) objects(t testing.TB, prefix string) (names []string) {
 			names = append(names, kind+" "+name)
 		}
 	}
+
 	services, err := b.api.ServiceList(t.Context(), client.ServiceListOptions{})
 	must(t, err)
 	for _, s := range services.Items {
 		add("service", s.Spec.Name, s.Spec.Labels)
 	}
+
 	secrets, err := b.api.SecretList(t.Context(), client.SecretListOptions{})
 	must(t, err)
 	for _, s := range secrets.Items {
 		add("secret", s.Spec.Name, s.Spec.Labels)
 	}
+
 	configs, err := b.api.ConfigList(t.Context(), client.ConfigListOptions{})
 	must(t, err)
 	for _, c := range configs.Items {
 		add("config", c.Spec.Name, c.Spec.Labels)
 	}
+
 	networks, err := b.api.NetworkList(t.Context(), client.NetworkListOptions{})
 	must(t, err)
 	for _, n := range networks.Items {
 		add("network", n.Name, n.Labels)
 	}
+
 	volumes, err := b.api.VolumeList(t.Context(), client.VolumeListOptions{})
 	must(t, err)
 	for _, v := range volumes.Items {
 		add("volume", v.Name, v.Labels)
 	}
+
 	return names
 }
 
@@ -155,6 +164,7 @@ func (b bed) left(t testing.TB, domain string) (volumes, others []string) {
 			}
 		}
 	}
+
 	return volumes, slices.DeleteFunc(others, func(name string) bool {
 		return slices.Contains(volumes, strings.TrimSuffix(strings.TrimPrefix(name, "config "), ".lock"))
 	})
@@ -164,7 +174,9 @@ func BenchmarkTwentyMachines(b *testing.B) {
 	s := newBed(b, clustertest.NewSwarm(b))
 	s.Docker(b, s.manager, "network", "create", "--driver", "overlay", "bare")
 	b.Cleanup(func() { s.Docker(b, s.manager, "network", "rm", "bare") })
+
 	c := s.cluster(b)
+
 	// both sides use the socket
 	c.Target = ""
 	c.Env = []string{"DOCKER_HOST=" + s.DockerHost(s.manager)}
@@ -185,9 +197,11 @@ func (b bed) startBare(t *testing.B, count int) (remove func()) {
 				},
 			},
 		}})
+
 		must(t, err)
 		ids = append(ids, made.ID)
 	}
+
 	running := func(want int) {
 		wait.True(t, fmt.Sprint(want, " running tasks"), func() bool {
 			found, err := b.api.TaskList(t.Context(), client.TaskListOptions{
@@ -197,6 +211,7 @@ func (b bed) startBare(t *testing.B, count int) (remove func()) {
 			return err == nil && len(slices.DeleteFunc(found.Items, isIdle)) == want
 		})
 	}
+
 	running(count)
 	return func() {
 		b.Docker(t, b.manager, append([]string{"service", "rm"}, ids...)...)

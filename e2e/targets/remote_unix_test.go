@@ -17,24 +17,32 @@ import (
 // hostHere lets ssh run everything on this host, in another home folder. The input passes through a filter.
 func hostHere(t *testing.T, filter string) (c *remote.Connection, home string) {
 	t.Helper()
+
 	e2e.Keygen.Require(t)
+
 	tools := t.TempDir()
 	home = t.TempDir()
+
 	text := "#!/bin/sh\ncase \"$*\" in *'-O exit'*) exit;; esac\nfor last; do :; done\n" +
 		filter + "XDG_STATE_HOME= HOME='" + home + "' exec sh -c \"$last\"\n"
 	if err := os.WriteFile(filepath.Join(tools, "ssh"), []byte(text), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	write(t, filepath.Join(tools, "sudo"), "#!/bin/sh\nexit 1\n") // or this host would get the unit of a manager
 	t.Setenv("PATH", tools+string(os.PathListSeparator)+os.Getenv("PATH"))
+
 	h, err := environment.ParseHost("ssh://me@there")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if c, err = remote.Connect(h, true); err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(c.Close)
+
 	return c, home
 }
 
@@ -146,12 +154,15 @@ func TestNothingStaysOnHost(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(home, ".local", "state", "roboconf", "sites"), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := c.Uninstall(t.Context(), "staging/shop", nil); err != nil {
 		t.Fatal(err)
 	}
+
 	if st, err := c.Inspect(t.Context(), "staging/shop"); err != nil || st.Program != "" {
 		t.Errorf("%+v, %v", st, err)
 	}
+
 	wantEmpty(t, home)
 }
 
@@ -165,6 +176,7 @@ func TestArchiveThatIsCutShort(t *testing.T) {
 	}); err == nil {
 		t.Error("install takes half of an archive")
 	}
+
 	st, err := c.Inspect(t.Context(), "staging/shop")
 	if left, _ := os.ReadDir(st.Root); err != nil || len(left) > 0 {
 		t.Errorf("left are %v, %v", left, err)

@@ -110,10 +110,12 @@ type user struct {
 
 func newUser(t *testing.T) *user {
 	e2e.Docker.Require(t)
+
 	dir, err := os.MkdirTemp("", "keys") // the path of a socket is short
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	u := &user{t: t, dir: dir, env: []string{"XDG_STATE_HOME=" + dir + "/state", "XDG_CONFIG_HOME=" + dir + "/config"}}
 	t.Cleanup(func() {
 		testenv.KeepLogs(t, dir)
@@ -122,10 +124,12 @@ func newUser(t *testing.T) *user {
 				t.Errorf("%s: %v\n%s", args, err, out)
 			}
 		}
+
 		if err := os.RemoveAll(dir); err != nil {
 			t.Error(err)
 		}
 	})
+
 	return u
 }
 
@@ -147,10 +151,12 @@ var sequences = strings.NewReplacer("Enter", "\r", "Down", "\x1b[B", "End", "\x1
 // press counts and presses keys, then waits for texts.
 func (u *user) press(keys string, texts ...string) {
 	u.t.Helper()
+
 	for key := range strings.FieldsSeq(keys) {
 		u.keys++
 		u.Press(sequences.Replace(key))
 	}
+
 	ctx, cancel := context.WithTimeout(u.t.Context(), 3*time.Minute) // RabbitMQ starts slowly
 	defer cancel()
 	if err := u.Wait(ctx, func(screen string) bool {
@@ -180,6 +186,7 @@ func (u *user) addCommand(command, name string) {
 // visit sends one request to the address in the title.
 func (u *user) visit(want string) {
 	u.t.Helper()
+
 	title, _, _ := strings.Cut(u.Text(), "\n")
 	client := http.Client{Timeout: time.Minute, Transport: &http.Transport{DisableKeepAlives: true}}
 	answer, err := client.Get("http://" + regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(title) + "/price")
@@ -187,6 +194,7 @@ func (u *user) visit(want string) {
 		u.t.Fatalf("%v\n%s", err, u.Text())
 	}
 	defer answer.Body.Close()
+
 	if body, err := io.ReadAll(answer.Body); err != nil || (string(body) != want && answer.Status != want) {
 		u.t.Fatalf("the visitor gets %s %q, %v; want %s\n%s", answer.Status, body, err, want, u.Text())
 	}

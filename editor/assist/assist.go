@@ -32,12 +32,15 @@ func Of(file string) langquery.Language {
 	if words := strings.SplitN(file, "/", 3); len(words) == 3 && words[0] == packages.Dir {
 		file = words[2] // a package has the folders of an application
 	}
+
 	if file == ".roboconf/check" {
 		return settings.Check{}
 	}
+
 	if words := strings.SplitN(file, "/", 4); len(words) == 4 && words[0] == "graph" && words[2] == "templates" {
 		return recipe.Script{}
 	}
+
 	switch strings.ToLower(path.Ext(file)) {
 	case ".graph", ".instances":
 		return graph.Language{}
@@ -52,9 +55,11 @@ func Of(file string) langquery.Language {
 	case ".properties":
 		return properties(file)
 	}
+
 	if words := strings.Split(file, "/"); words[0] == "graph" && len(words) > 2 {
 		return script(words[2:])
 	}
+
 	return nil
 }
 
@@ -63,12 +68,14 @@ func properties(file string) langquery.Language {
 	if file == ".roboconf/preferences.properties" {
 		return settings.Preferences{}
 	}
+
 	switch path.Dir(file) {
 	case ".roboconf/environments":
 		return settings.Environment{}
 	case ".roboconf/targets":
 		return settings.Hosts{}
 	}
+
 	folder, rest, _ := strings.Cut(file, "/")
 	switch component, name, _ := strings.Cut(rest, "/"); {
 	case folder == "descriptor" && rest == "application.properties":
@@ -86,6 +93,7 @@ func properties(file string) langquery.Language {
 	case name == modules:
 		return nil // names of Puppet modules, which are not supported
 	}
+
 	return settings.Target{}
 }
 
@@ -106,5 +114,6 @@ func script(below []string) langquery.Language {
 			return recipe.Script{}
 		}
 	}
+
 	return nil
 }

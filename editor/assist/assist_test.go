@@ -105,6 +105,7 @@ func application(archive string) langquery.Snapshot {
 // place finds "file: line with ¦".
 func place(t testing.TB, g langquery.Snapshot, where string) (string, int) {
 	t.Helper()
+
 	file, line, _ := strings.Cut(where, ": ")
 	before, after, marked := strings.Cut(line, cursor)
 	text, _ := g.Text(file)
@@ -112,6 +113,7 @@ func place(t testing.TB, g langquery.Snapshot, where string) (string, int) {
 	if !marked || n < 0 {
 		t.Fatalf("no place %q", where)
 	}
+
 	return file, n + len(before)
 }
 
@@ -126,6 +128,7 @@ func shown(g langquery.Snapshot, spots []assist.Spot) (list []string) {
 		list = append(list, strings.TrimSpace(fmt.Sprintf("%s:%d %s",
 			s.File, strings.Count(text[:s.Span.Start], "\n")+1, s.Span.Of(text))))
 	}
+
 	return list
 }
 
@@ -134,6 +137,7 @@ func TestDefinition(t *testing.T) {
 	bank := application("-- descriptor/application.properties --\nname = Bank\ngraph-entry-point = m.graph\n" +
 		"exports-prefix = Bank\nexports = V.a as account\n-- graph/m.graph --\nV {\n\tinstaller: target;\n\texports: a = 1;\n}\n")
 	g.Beside = []langquery.Neighbour{{Dir: "/bank", Result: bank.Result}}
+
 	for _, c := range []struct {
 		where string
 		want  []string
@@ -181,10 +185,12 @@ func TestReferences(t *testing.T) {
 	if diff := cmp.Diff(want, shown(g, assist.References(g, file, at, true))); diff != "" {
 		t.Error(diff)
 	}
+
 	want = slices.Delete(want, 1, 2)
 	if diff := cmp.Diff(want, shown(g, assist.References(g, file, at, false))); diff != "" {
 		t.Error(diff)
 	}
+
 	if got := assist.References(g, file, 7, true); got != nil {
 		t.Errorf("where no name stands: %v", got)
 	}
@@ -197,11 +203,13 @@ func TestHighlights(t *testing.T) {
 	for _, u := range assist.Highlights(g, file, at) {
 		got = append(got, fmt.Sprint(u.Role == names.Declaration, " ", shown(g, []assist.Spot{{Place: u.Place}})[0]))
 	}
+
 	want := []string{
 		"false graph/main.graph:7 server", "true graph/main.graph:9 server",
 		"false graph/main.graph:14 server", "false graph/main.graph:24 server",
 		"false graph/main.graph:26 server",
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
@@ -246,16 +254,19 @@ func TestSelections(t *testing.T) {
 			if !p.Contains(at) || (i > 0 && (p.Start > parts[i-1].Start || p.End < parts[i-1].End || p == parts[i-1])) {
 				t.Errorf("%s: %v does not hold what is before it", c.where, p)
 			}
+
 			if i >= len(c.want) {
 				t.Errorf("%s: one more: %q", c.where, p.Of(text))
 				continue
 			}
+
 			start, end, _ := strings.Cut(c.want[i], "…")
 			if got := p.Of(text); !strings.HasPrefix(got, start) ||
 				!strings.HasSuffix(got, end) || (end == "" && got != start) {
 				t.Errorf("%s: %d is %q, want %q", c.where, i, got, c.want[i])
 			}
 		}
+
 		if len(parts) < len(c.want) {
 			t.Errorf("%s: %d parts, want %q", c.where, len(parts), c.want)
 		}
@@ -286,18 +297,23 @@ func TestSearch(t *testing.T) {
 			if f.Kind == langquery.KindVariable && f.Container != f.Place.File {
 				f.Name += " in " + f.Container
 			}
+
 			got = append(got, f.Name)
+
 			if text, ok := g.Text(f.Place.File); !ok || f.Place.Span.End > len(text) {
 				t.Errorf("%s stands nowhere: %v", f.Name, f.Place)
 			}
 		}
+
 		if len(c.first) > 0 && !slices.Equal(got, c.first) {
 			t.Errorf("%q gives %q, want %q", c.query, got, c.first)
 		}
 	}
+
 	if got := assist.Search(g, "xyzzy", 5); len(got) > 0 {
 		t.Errorf("found %v", got)
 	}
+
 	if got := assist.Search(g, "o", 3); len(got) != 3 {
 		t.Errorf("%d of at most 3", len(got))
 	}
@@ -312,15 +328,19 @@ func TestHierarchyOfImports(t *testing.T) {
 			if file == "" {
 				file = s.Node.Header.File
 			}
+
 			text, _ := g.Text(file)
 			words := []string{s.Node.Name}
 			for _, f := range s.From {
 				words = append(words, f.Of(text))
 			}
+
 			out = append(out, strings.Join(words, " "))
 		}
+
 		return out
 	}
+
 	for _, c := range []struct {
 		name               string
 		importers, imports []string
@@ -338,10 +358,12 @@ func TestHierarchyOfImports(t *testing.T) {
 		if diff := cmp.Diff(c.importers, steps(assist.Importers(g, c.name), "")); diff != "" {
 			t.Errorf("importers of %s:\n%s", c.name, diff)
 		}
+
 		if diff := cmp.Diff(c.imports, steps(assist.Imported(g, c.name), "graph/main.graph")); diff != "" {
 			t.Errorf("what %s imports:\n%s", c.name, diff)
 		}
 	}
+
 	for where, want := range map[string]string{
 		"graph/main.graph: import¦s: MySQL":         "Tomcat script",
 		"graph/main.graph: children: serv¦er":       "server ",
@@ -355,6 +377,7 @@ func TestHierarchyOfImports(t *testing.T) {
 			t.Errorf("%s: %v", where, list)
 			continue
 		}
+
 		n := list[0]
 		text, _ := g.Text(n.Header.File)
 		if whole := n.Whole.Span.Of(text); n.Header.Span.Of(text) != n.Name ||
@@ -370,18 +393,21 @@ func TestHierarchyIsSymmetrical(t *testing.T) {
 	for name, text := range gen.Application(80, 0) {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	for _, g := range []langquery.Snapshot{application(shop), {Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}} {
 		pairs := make(map[string]int)
 		for _, c := range g.Result.App.Graph.Components() {
 			for _, s := range assist.Importers(g, c.Name) {
 				pairs[s.Node.Name+">"+c.Name]++
 			}
+
 			for _, s := range assist.Imported(g, c.Name) {
 				if !s.Node.Facet {
 					pairs[c.Name+">"+s.Node.Name]--
 				}
 			}
 		}
+
 		for pair, n := range pairs {
 			if n != 0 {
 				t.Errorf("%s is known on one side only", pair)
@@ -435,6 +461,7 @@ func TestEveryPlaceAnswers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	g := langquery.Snapshot{Result: load.Dir(lamp.FS, load.Options{}, nil), FS: lamp.FS}
 	for _, file := range g.Result.All {
 		text, _ := g.Text(file)
@@ -456,6 +483,7 @@ func BenchmarkSearch(b *testing.B) {
 	for name, text := range gen.Application(10_000, 9_000) {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	g := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
 	for _, query := range []string{"soft77", "machine 3", "po"} {
 		b.Run(query, func(b *testing.B) {
@@ -474,6 +502,7 @@ func BenchmarkDefinition(b *testing.B) {
 	for name, text := range gen.Application(10_000, 9_000) {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	g := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
 	at := strings.Index(g.Result.Files["graph/part25.graph"].Text, "Software5003.port") + len("Software5003.p")
 	for b.Loop() {

@@ -24,6 +24,7 @@ func Definition(g langquery.Snapshot, file string, at int) []Spot {
 	if !ok {
 		return parameter(g, file, at)
 	}
+
 	var declared, others []Spot
 	for _, u := range names.Uses(g, use.Name) {
 		spot := Spot{Dir: u.Dir, Place: u.Place}
@@ -33,6 +34,7 @@ func Definition(g langquery.Snapshot, file string, at int) []Spot {
 			others = append(others, spot)
 		}
 	}
+
 	switch {
 	case use.Role == names.Declaration && (use.Name.Kind == names.Event || use.Name.Kind == names.Quantity):
 		return others
@@ -41,6 +43,7 @@ func Definition(g langquery.Snapshot, file string, at int) []Spot {
 	case use.Name.Kind == names.Variable:
 		return nearest(g, use, declared)
 	}
+
 	return declared
 }
 
@@ -50,25 +53,31 @@ func named(g langquery.Snapshot, file string, at int) (names.Use, bool) {
 	if use, ok := names.At(g, file, at); ok {
 		return use, true
 	}
+
 	text, ok := g.Text(file)
 	if !ok || at < 0 || at > len(text) {
 		return names.Use{}, false
 	}
+
 	f := g.Result.Files[file]
 	if in := f != nil && f.Tree != nil; in {
 		star := at
 		if star > 0 && text[star-1] == '*' {
 			star--
 		}
+
 		if before, ok := strings.CutSuffix(text[:star], "."); ok && strings.HasPrefix(text[star:], "*") {
 			return names.At(g, file, len(before))
 		}
+
 		return names.Use{}, false
 	}
+
 	word := render.Word(text, at, func(c byte) bool {
 		return c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
 	})
 	use, ok := names.At(g, file, word.Start)
+
 	return use, ok && use.Role == names.Recipe && word.Len() > use.Place.Span.Len()
 }
 
@@ -78,10 +87,12 @@ func nearest(g langquery.Snapshot, use names.Use, declared []Spot) []Spot {
 	if !ok || prefix.Place.Span.End+1 != use.Place.Span.Start {
 		return declared
 	}
+
 	c := g.Result.App.Graph.Component(prefix.Name.Text)
 	if c == nil {
 		return declared
 	}
+
 	for _, v := range c.Exports {
 		at, own := names.At(g, c.File, c.Base+v.Span.End)
 		if own && at.Name == use.Name && at.Place != use.Place && v.Name == use.Name.Text {
@@ -89,6 +100,7 @@ func nearest(g langquery.Snapshot, use names.Use, declared []Spot) []Spot {
 			return append([]Spot{spot}, slices.DeleteFunc(declared, func(s Spot) bool { return s == spot })...)
 		}
 	}
+
 	return declared
 }
 
@@ -101,18 +113,22 @@ func recipes(g langquery.Snapshot, component string) (list []Spot) {
 	if c == nil {
 		return nil
 	}
+
 	for _, super := range g.Result.App.Graph.Supers(c) {
 		files, there := g.Result.Resources[super.Name]
 		if !there {
 			continue
 		}
+
 		for _, file := range slices.Sorted(slices.Values(files)) {
 			if isRecipe(file) && len(list) < maxRecipes {
 				list = append(list, Spot{Place: source.Place{File: g.Result.RecipePath(super.Name, file)}})
 			}
 		}
+
 		return list
 	}
+
 	return nil
 }
 
@@ -124,6 +140,7 @@ func isRecipe(file string) bool {
 	case ".pp", ".template":
 		return true
 	}
+
 	return inside && dir == "scripts"
 }
 
@@ -134,17 +151,20 @@ func parameter(g langquery.Snapshot, file string, at int) []Spot {
 	if !ok || !strings.HasSuffix(file, ext) {
 		return nil
 	}
+
 	beside := file + ".properties"
 	values, ok := g.Text(beside)
 	if !ok {
 		return nil
 	}
+
 	p, _ := load.ParseProperties(values) // entries before an error are still valid
 	for _, m := range probe.Parse(file, text, nil).Mentions {
 		if e, known := p.Find(m.Text); known && m.Span.Contains(at) {
 			return []Spot{{Place: source.Place{File: beside, Span: e.KeySpan}}}
 		}
 	}
+
 	return nil
 }
 
@@ -154,18 +174,22 @@ func References(g langquery.Snapshot, file string, at int, declarations bool) []
 	if !ok {
 		use, ok = whole(file, at)
 	}
+
 	if !ok {
 		return nil
 	}
+
 	var list []Spot
 	for _, u := range names.Uses(g, use.Name) {
 		if declarations || u.Role != names.Declaration {
 			list = append(list, Spot{Dir: u.Dir, Place: u.Place})
 		}
 	}
+
 	slices.SortFunc(list, func(a, b Spot) int {
 		return cmp.Or(strings.Compare(a.Dir, b.Dir), strings.Compare(a.File, b.File), a.Span.Start-b.Span.Start)
 	})
+
 	return list
 }
 
@@ -184,10 +208,12 @@ func Highlights(g langquery.Snapshot, file string, at int) []names.Use {
 	if !ok {
 		return nil
 	}
+
 	list := slices.DeleteFunc(names.Uses(g, use.Name), func(u names.Use) bool {
 		return u.Dir != "" || u.Place.File != file || u.Place.Span.Len() == 0
 	})
 	slices.SortFunc(list, func(a, b names.Use) int { return a.Place.Span.Start - b.Place.Span.Start })
+
 	return list
 }
 

@@ -36,6 +36,7 @@ func Hierarchy(g langquery.Snapshot, file string, at int) (list []Node) {
 			list = append(list, n)
 		}
 	}
+
 	if use, ok := names.At(g, file, at); ok {
 		switch use.Name.Kind {
 		case names.Component, names.Facet:
@@ -48,6 +49,7 @@ func Hierarchy(g langquery.Snapshot, file string, at int) (list []Node) {
 			return list
 		}
 	}
+
 	add(around(g, file, at))
 	return list
 }
@@ -58,10 +60,12 @@ func around(g langquery.Snapshot, file string, at int) string {
 	if f == nil || f.Tree == nil {
 		return ""
 	}
+
 	base, chunk := f.Tree.ChunkAt(at)
 	if chunk == nil || !chunk.Item().Opens() || !chunk.Item().Span().Shift(base).Contains(at) {
 		return ""
 	}
+
 	n := chunk.Item()
 	for inner := true; inner; {
 		inner = false
@@ -73,6 +77,7 @@ func around(g langquery.Snapshot, file string, at int) string {
 			}
 		}
 	}
+
 	return syntax.Clean(n.Name().Of(chunk.Text()))
 }
 
@@ -87,15 +92,18 @@ func node(g langquery.Snapshot, name string) (Node, bool) {
 		o = f.Origin
 		n.Facet = true
 	}
+
 	if o.File == "" {
 		return n, false
 	}
+
 	n.Header, n.Whole = o.Place(o.Name), o.Place(o.Header)
 	if f := g.Result.Files[o.File]; f != nil && f.Tree != nil {
 		if base, chunk := f.Tree.ChunkAt(o.Base + o.Header.Start); chunk != nil {
 			n.Whole.Span = graph.Extent(base, chunk.Item())
 		}
 	}
+
 	return n, true
 }
 
@@ -103,10 +111,12 @@ func node(g langquery.Snapshot, name string) (Node, bool) {
 // names of the components that it extends, and of its facets (MOD-74).
 func Importers(g langquery.Snapshot, name string) (list []Step) {
 	types := g.Result.App.Graph
+
 	c, f := typeOf(g, name)
 	if c == nil && f == nil {
 		return nil
 	}
+
 	answers := func(prefix string) bool { return prefix == name || (c != nil && bind.Publishes(types, c, prefix)) }
 	for _, other := range types.Components() {
 		var from []source.Span
@@ -115,10 +125,12 @@ func Importers(g langquery.Snapshot, name string) (list []Step) {
 				from = append(from, i.Span.Shift(other.Base))
 			}
 		}
+
 		if n, ok := node(g, other.Name); ok && len(from) > 0 {
 			list = append(list, Step{Node: n, From: from})
 		}
 	}
+
 	slices.SortFunc(list, byName)
 	return list
 }
@@ -131,26 +143,31 @@ func Imported(g langquery.Snapshot, name string) (list []Step) {
 	if c == nil {
 		return nil
 	}
+
 	from := make(map[string][]source.Span)
 	for _, i := range c.Imports {
 		if i.External {
 			continue
 		}
+
 		answering := []string{i.Prefix}
 		for _, p := range bind.Providers(types, i.Prefix) {
 			if p.Name != i.Prefix {
 				answering = append(answering, p.Name)
 			}
 		}
+
 		for _, other := range answering {
 			from[other] = append(from[other], i.Span.Shift(c.Base))
 		}
 	}
+
 	for other, spans := range from { // sorted below
 		if n, ok := node(g, other); ok {
 			list = append(list, Step{Node: n, From: spans})
 		}
 	}
+
 	slices.SortFunc(list, byName)
 	return list
 }

@@ -27,11 +27,14 @@ func Search(g langquery.Snapshot, query string, limit int) []Found {
 	if g.Result == nil || limit <= 0 {
 		return nil
 	}
+
 	all := declarations(g)
+
 	query = strings.TrimSpace(query)
 	if query == "" {
 		return all.found[:min(limit, len(all.found))]
 	}
+
 	var out []Found
 	for _, m := range fuzzy.FindFrom(query, all) {
 		if len(out) == limit {
@@ -39,6 +42,7 @@ func Search(g langquery.Snapshot, query string, limit int) []Found {
 		}
 		out = append(out, all.found[m.Index])
 	}
+
 	return out
 }
 
@@ -69,9 +73,11 @@ func declarations(g langquery.Snapshot) *index {
 	for _, c := range types.Components() {
 		x.add(c.Name, Found{c.Name, langquery.KindComponent, c.File, c.Place(c.Origin.Name)})
 	}
+
 	for _, f := range types.Facets() {
 		x.add(f.Name, Found{f.Name, langquery.KindFacet, f.File, f.Place(f.Origin.Name)})
 	}
+
 	var last *model.Instance
 	for at, i := range model.Walk(g.Result.App.Instances) {
 		if last != nil && i.Count > 1 && last.File == i.File && last.Base == i.Base && last.Header == i.Header {
@@ -80,20 +86,25 @@ func declarations(g langquery.Snapshot) *index {
 		last = i
 		x.add(at, Found{at, langquery.KindInstance, i.File, i.Place(i.NameSpan)})
 	}
+
 	for _, u := range names.Apart(g) {
 		x.add(u.Name.Text, Found{u.Name.Text, kinds[u.Name.Kind], u.Place.File, u.Place})
 	}
+
 	for _, c := range types.Components() {
 		x.variables(c.Name, c.Origin, c.Exports)
 	}
+
 	for _, f := range types.Facets() {
 		x.variables(f.Name, f.Origin, f.Exports)
 	}
+
 	for _, file := range g.Result.All {
 		if f := g.Result.Files[file]; f != nil && f.Tree != nil {
 			x.add(path.Base(file), Found{path.Base(file), langquery.KindFile, file, source.Place{File: file}})
 		}
 	}
+
 	return x
 }
 

@@ -19,15 +19,19 @@ func Selections(g langquery.Snapshot, file string, at int) []source.Span {
 	if !ok || at < 0 || at > len(text) {
 		return nil
 	}
+
 	s := selector{text: text, at: at}
 	s.add(source.Span{End: len(text)})
 	s.add(s.word())
+
 	if use, ok := names.At(g, file, at); ok {
 		s.add(use.Place.Span)
 	}
+
 	line := lineAround(text, at)
 	s.add(line)
 	s.add(line.Trim(text))
+
 	if f := g.Result.Files[file]; f != nil && f.Tree != nil {
 		if base, chunk := f.Tree.ChunkAt(at); chunk != nil {
 			s.nodes(base, chunk.Nodes())
@@ -35,6 +39,7 @@ func Selections(g langquery.Snapshot, file string, at int) []source.Span {
 	} else {
 		s.add(paragraph(text, line))
 	}
+
 	return s.chain()
 }
 
@@ -68,9 +73,11 @@ func (s *selector) word() source.Span {
 	for w.Start > 0 && isLetter(s.text[w.Start-1]) {
 		w.Start--
 	}
+
 	for w.End < len(s.text) && isLetter(s.text[w.End]) {
 		w.End++
 	}
+
 	return w
 }
 
@@ -85,12 +92,14 @@ func (s *selector) nodes(base int, nodes iter.Seq[syntax.Node]) {
 		if !n.Span().Shift(base).Contains(s.at) {
 			continue
 		}
+
 		switch {
 		case n.Opens():
 			s.block(base, n)
 		case n.Kind() == syntax.Property:
 			s.property(base, n)
 		}
+
 		s.add(n.Head().Shift(base))
 	}
 }
@@ -99,6 +108,7 @@ func (s *selector) nodes(base int, nodes iter.Seq[syntax.Node]) {
 func (s *selector) block(base int, n syntax.Node) {
 	whole := graph.Extent(base, n)
 	s.add(whole)
+
 	above := whole
 	for above.Start > 0 {
 		line := lineAround(s.text, lineStart(s.text, above.Start)-1)
@@ -107,7 +117,9 @@ func (s *selector) block(base int, n syntax.Node) {
 		}
 		above.Start = line.Start
 	}
+
 	s.add(above)
+
 	open := n.Bracket().Shift(base)
 	shut := n.Close().Shift(base)
 	if open.Len() > 0 && shut.Start > open.End {
@@ -116,6 +128,7 @@ func (s *selector) block(base int, n syntax.Node) {
 		inside.Start = max(lineStart(s.text, inside.Start), open.End)
 		s.add(inside)
 	}
+
 	s.nodes(base, n.Children())
 }
 
@@ -123,12 +136,14 @@ func (s *selector) block(base int, n syntax.Node) {
 func (s *selector) property(base int, n syntax.Node) {
 	value := n.Value().Shift(base).Trim(s.text)
 	s.add(value)
+
 	start := value.Start
 	quoted := false
 	for i := value.Start; i <= value.End; i++ {
 		if i < value.End && s.text[i] == '"' {
 			quoted = !quoted
 		}
+
 		if i == value.End || (s.text[i] == ',' && !quoted) {
 			s.add((source.Span{Start: start, End: i}).Trim(s.text))
 			start = i + 1
@@ -144,6 +159,7 @@ func lineAround(text string, at int) source.Span {
 	if n := strings.IndexByte(text[at:], '\n'); n >= 0 {
 		line.End = at + n
 	}
+
 	return line
 }
 
@@ -152,6 +168,7 @@ func paragraph(text string, line source.Span) source.Span {
 	if line.Trim(text).Len() == 0 {
 		return source.Span{}
 	}
+
 	p := line
 	for p.Start > 0 {
 		above := lineAround(text, p.Start-1)
@@ -160,6 +177,7 @@ func paragraph(text string, line source.Span) source.Span {
 		}
 		p.Start = above.Start
 	}
+
 	for p.End < len(text) {
 		below := lineAround(text, p.End+1)
 		if below.Trim(text).Len() == 0 {
@@ -167,5 +185,6 @@ func paragraph(text string, line source.Span) source.Span {
 		}
 		p.End = below.End
 	}
+
 	return p
 }

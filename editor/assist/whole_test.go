@@ -21,6 +21,7 @@ func TestLensesLeadToReferences(t *testing.T) {
 			if lang == nil {
 				continue
 			}
+
 			for _, l := range lang.Lenses(g, file) {
 				if l.Command == "roboconf.showReferences" && len(assist.References(g, file, l.At, true)) == 0 {
 					t.Errorf("%s: %s leads nowhere", file, l.Title)
@@ -42,6 +43,7 @@ func TestAnswersStayAtTheirPlace(t *testing.T) {
 			if lang == nil {
 				continue
 			}
+
 			text, _ := g.Text(file)
 			for at := 0; at <= len(text); at += 2 {
 				h, ok := lang.Hover(g, file, at)
@@ -52,14 +54,17 @@ func TestAnswersStayAtTheirPlace(t *testing.T) {
 				if strings.Contains(said.Markdown, "`: ") {
 					t.Errorf("%s: at %d, French has a blank before a colon: %s", file, at, said.Markdown)
 				}
+
 				if at%10 != 0 {
 					continue
 				}
+
 				offered := lang.Complete(g, file, at)
 				proposed := lang.Complete(french, file, at)
 				if len(offered.Items) != len(proposed.Items) {
 					t.Errorf("%s: at %d, %d items, in French %d", file, at, len(offered.Items), len(proposed.Items))
 				}
+
 				for _, i := range offered.Items {
 					if !i.Replace.Contains(at) || strings.Contains(i.Replace.Of(text), "\n") {
 						t.Errorf("%s: at %d, %s takes the place of %v", file, at, i.Label, i.Replace)

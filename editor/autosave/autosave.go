@@ -56,23 +56,29 @@ const (
 func (s *Store) Keep(ws *workspace.Workspace) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.over {
 		return nil
 	}
+
 	file := filepath.Join(s.dir, nameOf(ws.Dir())+"."+s.me+draftEnd)
+
 	texts := ws.Unsaved()
 	moves := ws.Moves()
 	if len(texts)+len(moves) == 0 {
 		return s.drop(file)
 	}
+
 	err := s.live()
 	if err == nil {
 		s.kept[file] = true
 		err = workspace.ReplaceFile(file, encode(Draft{When: s.now(), Dir: ws.Dir(), Texts: texts, Moves: moves}))
 	}
+
 	if err != nil {
 		return i18n.Errorf("save a recovery copy of unsaved text: %w", err)
 	}
+
 	return nil
 }
 
@@ -81,9 +87,11 @@ func (s *Store) drop(file string) error {
 	if !s.kept[file] {
 		return nil
 	}
+
 	if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return i18n.Errorf("delete the recovery copy of saved text: %w", err)
 	}
+
 	delete(s.kept, file)
 	return nil
 }
@@ -93,13 +101,16 @@ func (s *Store) live() error {
 	if s.alive != nil {
 		return nil
 	}
+
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return err
 	}
+
 	f, err := filelock.Open(filepath.Join(s.dir, s.me+aliveEnd))
 	if err != nil {
 		return err
 	}
+
 	s.alive = f
 	return nil
 }
@@ -109,10 +120,12 @@ func runs(file string) bool {
 	if _, err := os.Stat(file); err != nil {
 		return false
 	}
+
 	f, err := filelock.Open(file)
 	if err == nil {
 		_ = f.Close()
 	}
+
 	return errors.Is(err, filelock.ErrLocked)
 }
 
@@ -120,15 +133,18 @@ func runs(file string) bool {
 func (s *Store) Leave() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.over = true
 	var err error
 	for file := range s.kept {
 		err = errors.Join(err, s.drop(file))
 	}
+
 	if s.alive != nil {
 		err = errors.Join(err, s.alive.Close(), os.Remove(s.alive.Name()))
 		s.alive = nil
 	}
+
 	return err
 }
 
@@ -136,14 +152,18 @@ func (s *Store) Leave() error {
 func (s *Store) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.over = true
+
 	if s.alive == nil {
 		return nil
 	}
+
 	err := s.alive.Close()
 	if len(s.kept) == 0 {
 		err = errors.Join(err, os.Remove(s.alive.Name()))
 	}
+
 	s.alive = nil
 	return err
 }
@@ -171,6 +191,7 @@ func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
 	if err != nil {
 		return nil, i18n.Errorf("look for unsaved text: %w", err)
 	}
+
 	var lost []Draft
 	var problem error
 	for _, file := range files {
@@ -178,26 +199,31 @@ func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
 		if me == s.me || runs(filepath.Join(s.dir, me+aliveEnd)) {
 			continue
 		}
+
 		d, err := read(file)
 		if err != nil {
 			problem = errors.Join(problem, err)
 			continue
 		}
+
 		d.Texts = slices.DeleteFunc(d.Texts, func(u workspace.Unsaved) bool {
 			doc, err := ws.Read(d.before(u.File))
 			return err == nil && doc.Text == u.Text
 		})
+
 		snap := ws.Snapshot()
 		d.Moves = slices.DeleteFunc(d.Moves, func(m source.Move) bool {
 			_, err := fs.Stat(snap.FS, m.From)
 			return err != nil // it was already done, or the file does not exist any more
 		})
+
 		if len(d.Texts)+len(d.Moves) > 0 {
 			lost = append(lost, d)
 		} else {
 			problem = errors.Join(problem, s.Forget(d))
 		}
 	}
+
 	slices.SortFunc(lost, func(a, b Draft) int { return b.When.Compare(a.When) })
 	return lost, problem
 }
@@ -207,10 +233,12 @@ func read(file string) (Draft, error) {
 	if err != nil {
 		return Draft{}, i18n.Errorf("read the recovery copy of unsaved text: %w", err)
 	}
+
 	d, err := decode(string(data))
 	if err != nil {
 		return Draft{}, i18n.Errorf("read the recovery copy of unsaved text in %s: %w", file, err)
 	}
+
 	d.file = file
 	return d, nil
 }
@@ -228,19 +256,23 @@ func (d Draft) Back(ws *workspace.Workspace) (c source.Change, texts map[string]
 			c.Files = append(c.Files, source.File{Name: name, Text: u.Text, Executable: true})
 			continue
 		}
+
 		now := doc.Text
 		if err != nil || (!u.Had && now == "") { // the file was deleted, or never existed
 			now = ""
 			u.Base = ""
 		}
+
 		merged := text.Merge(u.Base, u.Text, now)
 		texts[name] = now
 		conflicts += merged.Conflicts
+
 		for _, e := range text.Difference(now, merged.Text) {
 			at := source.Place{File: name, Span: source.Span{Start: e.At, End: e.At + len(e.Old)}}
 			c.Edits = append(c.Edits, source.Edit{Place: at, With: e.New})
 		}
 	}
+
 	return c, texts, conflicts
 }
 
@@ -259,9 +291,11 @@ func (s *Store) Forget(d Draft) error {
 	if err := os.Remove(d.file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return i18n.Errorf("delete the recovery copy of unsaved text: %w", err)
 	}
+
 	me := strings.TrimPrefix(filepath.Ext(strings.TrimSuffix(d.file, draftEnd)), ".")
 	if rest, _ := filepath.Glob(filepath.Join(s.dir, "*."+me+draftEnd)); len(rest) == 0 {
 		_ = os.Remove(filepath.Join(s.dir, me+aliveEnd)) // not needed any more; an error does not matter
 	}
+
 	return nil
 }

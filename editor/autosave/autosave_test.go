@@ -31,12 +31,14 @@ func TestBack(t *testing.T) {
 	} {
 		ws := application(t)
 		ws.Edit("main.graph", c.now)
+
 		d := Draft{
 			Texts: []workspace.Unsaved{
 				{File: "main.graph", Text: c.lost, Base: c.base, Had: true},
 				{File: "new", Text: "fresh\n"},
 			},
 		}
+
 		change, texts, conflicts := d.Back(ws)
 		got := map[string]string{}
 		for name, text := range texts {
@@ -48,6 +50,7 @@ func TestBack(t *testing.T) {
 			}
 			got[name] = source.Apply(text, edits)
 		}
+
 		if want := (map[string]string{"main.graph": c.want, "new": "fresh\n"}); !reflect.DeepEqual(got, want) ||
 			conflicts != c.conflicts {
 			t.Errorf("%q over %q: %q with %d conflicts", c.lost, c.now, got, conflicts)
@@ -57,14 +60,17 @@ func TestBack(t *testing.T) {
 
 func application(t *testing.T) *workspace.Workspace {
 	t.Helper()
+
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "main.graph"), []byte("VM {\n}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	ws, err := workspace.Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return ws
 }
 
@@ -92,17 +98,22 @@ func TestNoLoss(t *testing.T) {
 	ws := application(t)
 	first := shelf(dir)
 	second := shelf(dir)
+
 	ws.Edit("main.graph", "VM {\n\tinstaller: target;\n}\n")
 	if err := first.Keep(ws); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := ws.Save("main.graph", false); err != nil {
 		t.Fatal(err)
 	}
+
 	if found := append(lost(t, first, ws), lost(t, second, ws)...); len(found) > 0 || len(left(t, dir)) != 2 {
 		t.Fatalf("a program that lives has lost %v", found)
 	}
+
 	first.die()
+
 	found := lost(t, second, ws)
 	rest := left(t, dir)
 	if len(found)+len(rest) > 0 {
@@ -116,15 +127,18 @@ func TestLostAndFound(t *testing.T) {
 	ws := application(t)
 	first := shelf(dir)
 	second := shelf(dir)
+
 	ws.Edit("main.graph", "VM {\n\tinstaller: target;\n}\n")
 	ws.Edit("new.instances", "\xff # no text for most\n")
 	if err := first.Keep(ws); err != nil {
 		t.Fatal(err)
 	}
+
 	first.die()
 	want := ws.Unsaved()
 	ws.Revert("main.graph")
 	ws.Revert("new.instances")
+
 	for range 2 { // searching does not delete drafts
 		found := lost(t, second, ws)
 		if len(found) != 1 || !found[0].When.Equal(noon) ||
@@ -132,12 +146,15 @@ func TestLostAndFound(t *testing.T) {
 			t.Fatalf("found %+v, want %+v", found, want)
 		}
 	}
+
 	if other := lost(t, second, application(t)); len(other) > 0 {
 		t.Errorf("another folder finds %v", other)
 	}
+
 	if err := second.Forget(lost(t, second, ws)[0]); err != nil {
 		t.Fatal(err)
 	}
+
 	if rest := left(t, dir); len(rest) > 0 {
 		t.Errorf("forgotten, yet there is %v", rest)
 	}
@@ -154,24 +171,29 @@ func TestNothingStaysAfterACleanEnd(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	keep()
 	if rest := left(t, dir); len(rest) > 0 {
 		t.Fatalf("nothing was typed, yet there is %v", rest)
 	}
+
 	ws.Edit("main.graph", "# typed\n")
 	keep()
 	if _, err := ws.Save("main.graph", false); err != nil {
 		t.Fatal(err)
 	}
+
 	keep()
 	if rest := left(t, dir); len(rest) != 1 || !strings.HasSuffix(rest[0], aliveEnd) {
 		t.Fatalf("saved, yet there is %v", rest)
 	}
+
 	ws.Edit("main.graph", "# typed on\n")
 	keep()
 	if err := s.Leave(); err != nil {
 		t.Fatal(err)
 	}
+
 	keep()
 	if rest := left(t, dir); len(rest) > 0 {
 		t.Errorf("left, yet there is %v", rest)
@@ -184,22 +206,28 @@ func TestDamagedDraft(t *testing.T) {
 	ws := application(t)
 	first := shelf(dir)
 	second := shelf(dir)
+
 	ws.Edit("main.graph", "# typed\n")
 	if err := first.Keep(ws); err != nil {
 		t.Fatal(err)
 	}
+
 	first.die()
+
 	files, _ := filepath.Glob(filepath.Join(dir, "*"+draftEnd))
 	whole, err := os.ReadFile(files[0])
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if err := os.WriteFile(files[0], whole[:len(whole)-3], 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := second.Lost(ws); err == nil || !strings.Contains(err.Error(), files[0]) {
 		t.Errorf("told %v", err)
 	}
+
 	if _, err := os.Stat(files[0]); err != nil {
 		t.Error(err)
 	}
@@ -219,13 +247,16 @@ func FuzzDecode(f *testing.F) {
 		Dir:   "/a",
 		Texts: []workspace.Unsaved{{File: "a", Text: "x\n", Base: "y", Had: true}, {File: "b"}},
 	}))
+
 	f.Add(sign + `{"texts":[{"text":9223372036854775807,"base":1}]}` + "\nab")
 	f.Add("")
+
 	f.Fuzz(func(t *testing.T, s string) {
 		d, err := decode(s)
 		if err != nil {
 			return
 		}
+
 		again, err := decode(encode(d))
 		if err != nil || !reflect.DeepEqual(again.Texts, d.Texts) || again.Dir != d.Dir || !again.When.Equal(d.When) {
 			t.Errorf("%+v comes back as %+v, %v", d, again, err)

@@ -52,18 +52,22 @@ func encode(d Draft) string {
 			Program: t.Program,
 		})
 	}
+
 	for _, m := range d.Moves {
 		h.Moves = append(h.Moves, move(m))
 	}
+
 	line, _ := json.Marshal(h) // only strings, numbers and a valid time: it never fails
 	var b strings.Builder
 	b.WriteString(sign)
 	b.Write(line)
 	b.WriteByte('\n')
+
 	for _, t := range d.Texts {
 		b.WriteString(t.Text)
 		b.WriteString(t.Base)
 	}
+
 	return b.String()
 }
 
@@ -77,30 +81,42 @@ func decode(s string) (Draft, error) {
 				"the text by hand", number, version)
 		}
 	}
+
 	rest, ours := strings.CutPrefix(s, sign)
 	line, rest, whole := strings.Cut(rest, "\n")
 	if !ours || !whole {
 		return Draft{}, errDamaged
 	}
+
 	var h head
 	if err := json.Unmarshal([]byte(line), &h); err != nil {
 		return Draft{}, i18n.Errorf("%w (%w)", errDamaged, err)
 	}
+
 	d := Draft{When: h.When, Dir: h.Dir}
 	for _, m := range h.Moves {
 		d.Moves = append(d.Moves, source.Move(m))
 	}
+
 	for _, m := range h.Texts {
 		if m.Text < 0 || m.Base < 0 || m.Text > len(rest) || m.Base > len(rest)-m.Text {
 			return Draft{}, errDamaged
 		}
+
 		d.Texts = append(d.Texts, workspace.Unsaved{
-			File: m.File, Text: rest[:m.Text], Base: rest[m.Text : m.Text+m.Base], Had: m.Had, Program: m.Program,
+			File:    m.File,
+			Text:    rest[:m.Text],
+			Base:    rest[m.Text : m.Text+m.Base],
+			Had:     m.Had,
+			Program: m.Program,
 		})
+
 		rest = rest[m.Text+m.Base:]
 	}
+
 	if rest != "" {
 		return Draft{}, errDamaged
 	}
+
 	return d, nil
 }

@@ -47,6 +47,7 @@ func (c *conversion) chooseBalancer(web string) {
 		}
 		b = HAProxy
 	}
+
 	if b != NoBalancer && len(s.Ports) == 1 && s.Ports[0].Protocol == "" {
 		c.app.Balancer = b
 		c.program.balanced = web
@@ -89,6 +90,7 @@ func (c *conversion) balancerOf(web *service) (graph, instances string) {
 			return name == s.instance || name == s.machine || name == s.component
 		})
 	}
+
 	machine := model.FreeName("BalancerMachine", isTaken)
 	component := balancerComponents[c.app.Balancer]
 	return fmt.Sprintf(machineText, machine, machineComponent, component),

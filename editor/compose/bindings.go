@@ -57,9 +57,11 @@ func (c *conversion) shareSecrets() {
 				variable = owner.component + "_0_" + secret
 				s.variables = append(s.variables, owner.component+"."+secret)
 			}
+
 			rest := literal(strings.TrimPrefix(c.program.Env[secret], detect.Secret))
 			s.Environment[secret] = new(c.fill("${" + secret + ":-{{" + variable + "}}" + rest + "}"))
 		}
+
 		if owner == nil && s.copies > 0 {
 			owner = s
 		}
@@ -94,6 +96,7 @@ func (c *conversion) serviceOf(s types.ServiceConfig) detect.Service {
 	if _, known := servers[provided]; !known {
 		return ""
 	}
+
 	return provided
 }
 
@@ -110,13 +113,16 @@ func (c *conversion) addMissingProgram() error {
 		}
 		hasServer = hasServer || c.serviceOf(s) != ""
 	}
+
 	if !hasServer || c.source.Describe == nil {
 		return nil
 	}
+
 	file := ""
 	if name := FindDockerfile(c.dir); name != "" {
 		file = filepath.Join(c.dir, name)
 	}
+
 	p, err := c.source.Describe(file)
 	switch {
 	case errors.Is(err, detect.ErrNoProgram):
@@ -124,6 +130,7 @@ func (c *conversion) addMissingProgram() error {
 	case err != nil:
 		return i18n.Errorf("%w; to run only its servers: roboconf init --from %s", err, c.app.Sources[0])
 	}
+
 	return c.addProgram(*p)
 }
 
@@ -143,10 +150,12 @@ func (c *conversion) bindServices(like *types.ServiceConfig) error {
 				b.Server = name
 			}
 		}
+
 		b.Added = b.Server == "" && (need.Service.Facet() == "" || need.Local != nil)
 		if b.Added {
 			b.Server = c.addServer(need.Service, *cmp.Or(need.Local, &detect.Local{}))
 		}
+
 		value := func(text string) string { return c.fill(need.Service.Imported(text)) }
 		if b.Server == "" {
 			p.facets = append(p.facets, need.Service.Facet())
@@ -155,30 +164,36 @@ func (c *conversion) bindServices(like *types.ServiceConfig) error {
 			like.DependsOn[b.Server] = types.ServiceDependency{Condition: types.ServiceConditionHealthy, Required: true}
 			c.relayServer(&b)
 		}
+
 		variables := p.Bindings(p.Project, need.Service)
 		b.Variables = sortedKeys(variables)
 		for _, name := range b.Variables {
 			like.Environment[name] = new(value(variables[name]))
 		}
+
 		if need.Schema != "" {
 			text, err := need.SchemaDockerfile(c.program.Project.Debian)
 			if err != nil {
 				return err
 			}
+
 			c.file(schemaFile, text)
 			p.schema = &process{name: detect.SchemaProcess, loads: need.Schema, variables: types.MappingWithEquals{}}
 			for name, text := range need.Service.SchemaVariables() { // any order: each has its own name
 				p.schema.variables[name] = new(value(text))
 			}
 		}
+
 		c.app.Bindings = append(c.app.Bindings, b)
 	}
+
 	return nil
 }
 
 // served returns the function that fills the placeholders of a binding with the settings of a server.
 func (c *conversion) served(provided detect.Service, s types.ServiceConfig) func(string) string {
 	server := servers[provided]
+
 	setting := func(list string) string {
 		names := strings.Split(list, " ")
 		for _, name := range names[:len(names)-1] {
@@ -188,25 +203,31 @@ func (c *conversion) served(provided detect.Service, s types.ServiceConfig) func
 				return "${" + name + "}"
 			}
 		}
+
 		return names[len(names)-1]
 	}
+
 	parts := map[string]string{
 		"host": s.Name, "port": server.port, "user": setting(server.user), "password": setting(server.password),
 		"database": setting(server.database),
 	}
+
 	escaped := func(part string) string {
 		if hasVariable(parts[part]) {
 			return parts[part]
 		}
 		return strings.ReplaceAll(url.QueryEscape(strings.ReplaceAll(parts[part], "$$", "$")), "+", "%20")
 	}
+
 	whole := server.scheme + "://{host}:{port}/{database}"
 	if parts["user"] != "" {
 		whole = server.scheme + "://{user}:{password}@{host}:{port}/{database}"
 	}
+
 	if provided == detect.MongoDB && parts["user"] != "" {
 		whole += "?authSource=admin"
 	}
+
 	return func(text string) string {
 		text = strings.ReplaceAll(text, "{url}", whole)
 		return detect.Fill(text, func(part string) string {
@@ -223,11 +244,14 @@ func ServerURL(provided detect.Service, host string, variables map[string]string
 	if _, known := servers[provided]; !known {
 		return ""
 	}
+
 	var s types.ServiceConfig
 	s.Name = host
+
 	s.Environment = types.MappingWithEquals{}
 	for name, value := range variables { // any order: each has its own name
 		s.Environment[name] = &value
 	}
+
 	return new(conversion).served(provided, s)("{url}")
 }

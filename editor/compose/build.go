@@ -14,15 +14,19 @@ import (
 // convertImage sets the keys that name or build the image (compose-spec, build.md).
 func (c *conversion) convertImage(s *service) {
 	s.set(image.KeyImage, s.Image)
+
 	if s.Build != nil {
 		c.convertBuild(s)
 	}
+
 	var after []string
 	for _, other := range s.builtAfter {
 		after = append(after, other.component)
 	}
+
 	s.set(image.KeyBuildAfter, list(after))
 	s.set(image.KeyPlatform, s.Platform)
+
 	if strings.Contains(s.Image, "linuxserver/") {
 		c.note(s.Name, Left, "image", needsProcess1)
 	}
@@ -43,9 +47,11 @@ func (c *conversion) convertBuild(s *service) {
 	case b.Dockerfile != "Dockerfile":
 		s.set(image.KeyDockerfile, b.Dockerfile)
 	}
+
 	s.set(image.KeyTarget, b.Target)
 	s.set(image.KeyBuildNetwork, b.Network)
 	c.assign(s, image.KeyBuildArg, image.KeyBuildPass, b.Args)
+
 	for _, name := range sortedKeys(b.AdditionalContexts) {
 		value, _ := c.pathOf(b.AdditionalContexts[name])
 		if other := c.contextService(value); other != nil {
@@ -53,13 +59,16 @@ func (c *conversion) convertBuild(s *service) {
 		}
 		s.set(image.KeyBuildContext+name, value)
 	}
+
 	for _, use := range b.Secrets {
 		from := c.content(s, "secrets", use.Source, types.FileObjectConfig(c.project.Secrets[use.Source]))
 		s.set(image.KeyBuildSecret+cmp.Or(use.Target, use.Source), from)
 	}
+
 	if c.isProcess(s) {
 		s.set(image.KeyLocalhost, strings.Join(c.program.localhost, ", "))
 	}
+
 	if c.isProcess(s) && c.program.isGenerated() {
 		c.convertGenerated(s)
 	} else if d, file := c.dockerfileOf(s); d != nil && d.startsS6() && s.Entrypoint == nil {
@@ -90,6 +99,7 @@ func (c *conversion) dockerfileOf(s *service) (d *dockerfile, file string) {
 	if s.Build == nil || (c.isProcess(s) && c.program.isGenerated()) {
 		return nil, ""
 	}
+
 	text := s.Build.DockerfileInline
 	if text == "" {
 		_, dir := c.pathOf(cmp.Or(s.Build.Context, "."))
@@ -97,25 +107,30 @@ func (c *conversion) dockerfileOf(s *service) (d *dockerfile, file string) {
 		if dir == "" {
 			return nil, ""
 		}
+
 		if !filepath.IsAbs(file) {
 			file = filepath.Join(dir, file)
 		}
+
 		// The client of Docker tries this name too (docker/cli, cli/command/image/build/context.go).
 		if lower := filepath.Join(dir, "dockerfile"); file == filepath.Join(dir, "Dockerfile") &&
 			!isFile(file) && isFile(lower) {
 			file = lower
 		}
+
 		var err error
 		if text, err = readText(file); err != nil && !isFile(file) {
 			return nil, file
 		}
 	}
+
 	args := map[string]string{}
 	for name, value := range s.Build.Args {
 		if value != nil {
 			args[name] = c.resolve(*value)
 		}
 	}
+
 	return parseDockerfile(text, args, c.resolve(s.Build.Target)), file
 }
 
@@ -134,6 +149,7 @@ func (c *conversion) orderBuilds() {
 			makers[tagOf(cmp.Or(c.resolve(s.Image), c.project.Name+"-"+s.Name))] = s
 		}
 	}
+
 	for _, s := range c.services {
 		bases := []string{c.resolve(s.Image)}
 		if s.Build != nil {
@@ -142,9 +158,11 @@ func (c *conversion) orderBuilds() {
 			}
 			bases = nil
 		}
+
 		if d, _ := c.dockerfileOf(s); d != nil {
 			bases = d.images
 		}
+
 		for _, base := range bases {
 			if maker := makers[tagOf(base)]; maker != nil && maker != s {
 				maker.Image = cmp.Or(maker.Image, c.project.Name+"-"+maker.Name) // the tag that Compose sets
@@ -152,6 +170,7 @@ func (c *conversion) orderBuilds() {
 			}
 		}
 	}
+
 	for _, s := range c.services {
 		for _, d := range s.imports {
 			if d.on.copies > 0 && !c.isProcess(s) { // processes have one image, which is built once

@@ -173,10 +173,12 @@ func ReadFrom(ctx context.Context, from Source, name string) (*Application, erro
 	case slices.ContainsFunc(from.Files, IsDockerfile):
 		return readProgram(from, from.Files[0], name)
 	}
+
 	r, err := open(from)
 	if err != nil {
 		return nil, err
 	}
+
 	project, err := r.load(ctx)
 	if err != nil {
 		return nil, err
@@ -184,12 +186,15 @@ func ReadFrom(ctx context.Context, from Source, name string) (*Application, erro
 	if len(project.Services) == 0 {
 		return nil, i18n.Errorf("read %s: it has no service", r.names())
 	}
+
 	c := newConversion(r, project, name)
 	c.noteFiles()
 	c.noteVariables()
+
 	if err := c.addMissingProgram(); err != nil {
 		return nil, err
 	}
+
 	return c.run()
 }
 
@@ -216,29 +221,38 @@ func newConversion(r *reader, project *types.Project, name string) *conversion {
 func (c *conversion) run() (*Application, error) {
 	c.nameServices()
 	c.count()
+
 	for _, s := range c.services {
 		c.readDependencies(s)
 	}
+
 	c.orderBuilds()
+
 	if c.program != nil {
 		c.shareSecrets()
 	}
+
 	for _, s := range c.services {
 		c.convert(s)
 	}
+
 	if c.refused != nil {
 		return nil, c.refused
 	}
+
 	c.noteFields(nil, ofFile, "", reflect.ValueOf(*c.project))
 	c.noteNetworks()
+
 	if !slices.ContainsFunc(c.services, func(s *service) bool { return s.keys[image.KeyVariableFiles] != "" }) {
 		for _, name := range sortedKeys(c.foreign) {
 			c.noteForeign(c.lines.variable(name), name)
 		}
 	}
+
 	slices.SortStableFunc(c.app.Notes, func(a, b Note) int { return strings.Compare(a.Service, b.Service) })
 	c.write()
 	slices.SortFunc(c.app.Files, func(a, b source.File) int { return strings.Compare(a.Name, b.Name) })
+
 	return c.app, nil
 }
 

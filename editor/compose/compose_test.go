@@ -22,10 +22,12 @@ func TestTheShopBecomesAnApplication(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var b strings.Builder
 	for _, f := range app.Files {
 		fmt.Fprintf(&b, "-- %s --\n%s", f.Name, f.Text)
 	}
+
 	golden.Equal(t, "shop.golden", []byte(b.String()))
 	if found := findings(app); len(found) > 0 {
 		t.Errorf("findings: %v", found)
@@ -38,6 +40,7 @@ func findings(app *Application) []diag.Problem {
 	for _, f := range app.Files {
 		fsys[f.Name] = &fstest.MapFile{Data: []byte(f.Text)}
 	}
+
 	_, found := check.Dir(fsys, load.Options{Options: decl.Options{Strict: true}})
 	return found
 }
@@ -66,6 +69,7 @@ func TestNamesAreFitAndDifferent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, name := range []string{
 		"\nWebApp {", "\nWebApp2 {", "\nS2ndTry {", "\nWebAppMachine {", "\nWebApp2Machine {",
 	} {
@@ -73,9 +77,11 @@ func TestNamesAreFitAndDifferent(t *testing.T) {
 			t.Errorf("no %q in\n%s", name, app.text("graph/main.graph"))
 		}
 	}
+
 	if strings.Contains(app.text("instances/main.instances"), "S2ndTry") {
 		t.Error("a service without copies has an instance")
 	}
+
 	if found := findings(app); diag.Has(found, diag.Warning) {
 		t.Errorf("findings: %v", found)
 	}
@@ -89,6 +95,7 @@ func TestKeywordsAndSimilarNamesAsServices(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if found := findings(app); len(found) > 0 {
 			t.Errorf("%s: %v", name, found)
 		}
@@ -101,6 +108,7 @@ func TestTargetIDsAreValid(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if id := properties.Parse(app.text("graph/Container/target.properties")).Value("id"); !model.IsTargetID(id) {
 			t.Errorf("%s: the id is %q", name, id)
 		}
@@ -119,10 +127,12 @@ func TestWhatCannotBeReadIsSaid(t *testing.T) {
 			t.Errorf("%s: %v", name, app.Files)
 		}
 	}
+
 	if _, err := ReadFrom(t.Context(), Source{Files: []string{"testdata/none.yaml"}}, ""); err == nil ||
 		!strings.Contains(err.Error(), "read testdata/none.yaml") {
 		t.Errorf("a file that is not there: %v", err)
 	}
+
 	if _, err := ReadFrom(t.Context(), Source{Files: []string{"testdata"}}, ""); err == nil {
 		t.Error("a folder was read")
 	}
@@ -134,18 +144,22 @@ func FuzzRead(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	f.Add(string(shop))
 	f.Add("services:\n  a: {image: 'x', environment: {B: 'http://a.b:80'}}\n")
 	f.Add("services:\n  '0': {image: x, ports: ['1-3:1-3/udp']}\n")
 	f.Add("services:\n  a: {build: '${D:-.}', ports: ['${P}:80'], volumes: ['${PWD}/x:/y:ro', '$V'], command: 'a $$b'}\n")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if strings.Contains(text, "include") || strings.Contains(text, "extends") || strings.Contains(text, "_file") {
 			return // they would read other files of this machine
 		}
+
 		app, err := read(t, text)
 		if err != nil {
 			return
 		}
+
 		if found := findings(app); diag.Has(found, diag.Severe) {
 			t.Errorf("%v\n%v", found, app.Files)
 		}

@@ -20,24 +20,29 @@ type dependency struct {
 func (c *conversion) count() {
 	selected, _ := c.lookup(profilesVariable)
 	profiles := strings.FieldsFunc(selected, func(r rune) bool { return r == ',' || r == ' ' })
+
 	running := map[*service]bool{nil: true}
 	var run func(s *service)
 	run = func(s *service) {
 		if running[s] {
 			return
 		}
+
 		running[s] = true
+
 		for name, d := range s.DependsOn {
 			if d.Required {
 				run(c.named(name))
 			}
 		}
 	}
+
 	for _, s := range c.services {
 		if s.HasProfile(profiles) {
 			run(s)
 		}
 	}
+
 	for _, s := range c.services {
 		s.copies = s.GetScale()
 		if !running[s] {
@@ -45,6 +50,7 @@ func (c *conversion) count() {
 			c.note(s.Name, Changed, "profiles", "it has no instance; to run it, set %s=%s in .env and convert again",
 				profilesVariable, s.Profiles[0])
 		}
+
 		if s.Deploy != nil && s.Deploy.Mode != "" && s.Deploy.Mode != "replicated" {
 			c.note(s.Name, Changed, "deploy.mode", "%s: one machine in place of one on each node", s.Deploy.Mode)
 		}
@@ -59,16 +65,20 @@ func (c *conversion) readDependencies(s *service) {
 		if on == nil || on == s || slices.ContainsFunc(s.imports, func(d dependency) bool { return d.on == on }) {
 			return
 		}
+
 		completed := d.Condition == types.ServiceConditionCompletedSuccessfully
 		on.job = on.job || completed
 		s.imports = append(s.imports, dependency{
-			on: on, optional: !d.Required || (on.copies == 0 && s.copies > 0),
-			plain: !completed && d.Condition != types.ServiceConditionHealthy,
+			on:       on,
+			optional: !d.Required || (on.copies == 0 && s.copies > 0),
+			plain:    !completed && d.Condition != types.ServiceConditionHealthy,
 		})
 	}
+
 	for _, name := range sortedKeys(s.DependsOn) {
 		need(name, s.DependsOn[name])
 	}
+
 	for _, link := range slices.Concat(s.Links, s.VolumesFrom) {
 		name, _, _ := strings.Cut(link, ":")
 		need(name, types.ServiceDependency{Required: true})
@@ -83,6 +93,7 @@ func (c *conversion) aliases(s *service) (names []string) {
 			names = append(names, n.Aliases...)
 		}
 	}
+
 	for _, other := range c.services {
 		for _, link := range other.Links {
 			if name, alias, _ := strings.Cut(link, ":"); name == s.Name {
@@ -90,6 +101,7 @@ func (c *conversion) aliases(s *service) (names []string) {
 			}
 		}
 	}
+
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" })
 }
@@ -101,6 +113,7 @@ func (c *conversion) noteNetworks() {
 		if len(s.Networks) == 0 {
 			used = append(used, "default")
 		}
+
 		for _, name := range sortedKeys(s.Networks) {
 			used = append(used, name)
 			if n := s.Networks[name]; n != nil && n.Ipv4Address+n.Ipv6Address+n.MacAddress != "" {
@@ -108,12 +121,14 @@ func (c *conversion) noteNetworks() {
 			}
 		}
 	}
+
 	slices.Sort(used)
 	used = slices.Compact(used)
 	if len(used) > 1 {
 		c.note("", Changed, "networks", "%s become one network, so all services reach each other",
 			strings.Join(used, ", "))
 	}
+
 	for _, name := range used {
 		n := c.project.Networks[name]
 		key := "networks." + name

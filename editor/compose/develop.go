@@ -11,17 +11,21 @@ func (c *conversion) convertWatch(s *service) {
 	if s.Develop == nil {
 		return
 	}
+
 	for n, rule := range s.Develop.Watch {
 		name := strconv.Itoa(n + 1)
+
 		action := image.WatchAction(rule.Action)
 		value, _ := c.pathOf(rule.Path)
 		if action.Copies() {
 			value += ":" + rule.Target
 		}
+
 		s.set(image.KeyWatch+name, string(action)+" "+value)
 		s.set(image.KeyWatchInclude+name, list(rule.Include))
 		s.set(image.KeyWatchIgnore+name, list(rule.Ignore))
 		s.set(image.KeyWatchExec+name, command(rule.Exec.Command))
+
 		if e := rule.Exec; e.User != "" || e.WorkingDir != "" || e.Privileged || len(e.Environment) > 0 {
 			c.note(s.Name, Left, "develop", "exec runs with the user, the folder and the variables of the program")
 		}

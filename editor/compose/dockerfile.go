@@ -86,6 +86,7 @@ func (s *stage) apply(i dockersyntax.Instruction, global *stage, given map[strin
 			}
 			s.args[name] = instruction{cmp.Or(given[name], value), i.Line}
 		}
+
 	case "ENV":
 		changed := map[string]instruction{} // the variables of an ENV have the values from before it
 		for _, item := range i.Args {
@@ -93,12 +94,15 @@ func (s *stage) apply(i dockersyntax.Instruction, global *stage, given map[strin
 			changed[name] = instruction{s.expand(i, word), i.Line}
 		}
 		maps.Copy(s.env, changed)
+
 	case "EXPOSE":
 		for port := range strings.FieldsSeq(s.expand(i, i.Text)) {
 			s.exposed = append(s.exposed, instruction{port, i.Line})
 		}
+
 	case "ENTRYPOINT":
 		s.entrypoint = instruction{i.Text, i.Line}
+
 	case "CMD":
 		s.command = instruction{i.Text, i.Line}
 	}

@@ -19,6 +19,7 @@ func serviceKeys() []string {
 	for _, f := range fieldsOf(reflect.TypeFor[types.ServiceConfig]()) {
 		keys = append(keys, f.key)
 	}
+
 	slices.Sort(keys)
 	return keys
 }
@@ -51,6 +52,7 @@ func fieldsOf(t reflect.Type) []field {
 			all = append(all, field{key, []int{i}, f.Type})
 		}
 	}
+
 	return all
 }
 
@@ -88,6 +90,7 @@ func structures(v reflect.Value) (found []reflect.Value) {
 			found = append(found, structures(v.MapIndex(key))...)
 		}
 	}
+
 	return found
 }
 
@@ -99,6 +102,7 @@ func (c *conversion) noteFields(s *service, table map[string]treatment, path str
 		if empty(value) || (path == "" && f.key == "name") {
 			continue
 		}
+
 		at := strings.TrimPrefix(path+"."+f.key, ".")
 		t, known := table[at]
 		if structure(f.typ) != nil && (!known || (t.Fate == "" && !t.whole)) {
@@ -107,9 +111,11 @@ func (c *conversion) noteFields(s *service, table map[string]treatment, path str
 			}
 			continue
 		}
+
 		if !known {
 			t = left("has no counterpart in the model")
 		}
+
 		c.treat(s, at, t, value)
 	}
 }
@@ -119,6 +125,7 @@ func (c *conversion) treat(s *service, key string, t treatment, value reflect.Va
 	if s != nil {
 		name = s.Name
 	}
+
 	switch {
 	case t.Fate == "" || t.Fate == Idle || slices.Contains(t.usual, fmt.Sprint(value)):
 	case t.only != "" && fmt.Sprint(value) != t.only:
@@ -153,20 +160,26 @@ func optionText(v reflect.Value) string {
 		hosts := value.AsList(":")
 		slices.Sort(hosts)
 		return strings.Join(hosts, ",")
+
 	case types.StringList:
 		return strings.Join(value, ",")
+
 	case []string:
 		return strings.Join(value, ",")
+
 	case types.Mapping:
 		return assignments(value)
+
 	case map[string]string:
 		return assignments(value)
+
 	case []types.DeviceMapping:
 		var devices []string
 		for _, d := range value {
 			devices = append(devices, strings.TrimRight(d.Source+":"+d.Target+":"+d.Permissions, ":"))
 		}
 		return strings.Join(devices, ",")
+
 	case map[string]*types.UlimitsConfig:
 		limits := map[string]string{}
 		for name, l := range value {
@@ -176,12 +189,16 @@ func optionText(v reflect.Value) string {
 			}
 		}
 		return assignments(limits)
+
 	case types.UnitBytes:
 		return fmt.Sprint(int64(value))
+
 	case types.NanoCPUs:
 		return nano(float32(value))
+
 	case float32:
 		return nano(value)
+
 	default:
 		return fmt.Sprint(value)
 	}

@@ -28,6 +28,7 @@ func TestEveryFieldOfTheLibraryHasItsTreatment(t *testing.T) {
 			for _, f := range fieldsOf(typ) {
 				at := strings.TrimPrefix(path+"."+f.key, ".")
 				entry, known := walk.table[at]
+
 				inner := structure(f.typ)
 				seen[at] = true
 				switch {
@@ -38,6 +39,7 @@ func TestEveryFieldOfTheLibraryHasItsTreatment(t *testing.T) {
 				}
 			}
 		}
+
 		scan("", walk.typ)
 		for key := range walk.table {
 			if !seen[key] {
@@ -52,22 +54,27 @@ func TestEveryKeyOfAServiceIsTold(t *testing.T) {
 	convert := func(s types.ServiceConfig) (*Application, error) {
 		other := types.ServiceConfig{Name: "other"}
 		other.Image = "x"
+
 		r := &reader{dir: "/project", source: Source{Root: "/project"}, lines: &lines{}, missing: map[string]bool{}}
 		return newConversion(r, &types.Project{
 			Name:     "demo",
 			Services: types.Services{"one": s, "other": other},
 		}, "").run()
 	}
+
 	plain := types.ServiceConfig{Name: "one"}
 	plain.Image = "x"
+
 	without, err := convert(plain)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, f := range fieldsOf(reflect.TypeFor[types.ServiceConfig]()) {
 		if f.key == "name" || f.key == "scale" || f.key == "expose" || ofService[f.key].Fate == Idle { // numbers
 			continue
 		}
+
 		s := plain
 		fill(reflect.ValueOf(&s).Elem().FieldByIndex(f.index), 0)
 		if app, err := convert(s); err == nil && reflect.DeepEqual(app, without) {
@@ -81,26 +88,34 @@ func fill(v reflect.Value, depth int) {
 	switch v.Kind() {
 	case reflect.String:
 		v.SetString("other")
+
 	case reflect.Bool:
 		v.SetBool(true)
+
 	case reflect.Int, reflect.Int32, reflect.Int64:
 		v.SetInt(1)
+
 	case reflect.Uint16, reflect.Uint32, reflect.Uint64:
 		v.SetUint(1)
+
 	case reflect.Float32, reflect.Float64:
 		v.SetFloat(1)
+
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
 		fill(v.Elem(), depth)
+
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 2, 2))
 		fill(v.Index(0), depth+1)
 		fill(v.Index(1), depth+1)
+
 	case reflect.Map:
 		v.Set(reflect.MakeMap(v.Type()))
 		value := reflect.New(v.Type().Elem()).Elem()
 		fill(value, depth+1)
 		v.SetMapIndex(reflect.ValueOf("other").Convert(v.Type().Key()), value)
+
 	case reflect.Struct:
 		for _, f := range fieldsOf(v.Type()) {
 			if f.key != "disable" && depth < 6 { // a disabled health check counts as missing
@@ -119,6 +134,7 @@ func TestFreshTable(t *testing.T) {
 		if t.option != "" {
 			text = "`option." + t.option + "`"
 		}
+
 		if t.only != "" {
 			text += ", for `" + t.only + "` only"
 		}
@@ -128,27 +144,35 @@ func TestFreshTable(t *testing.T) {
 		if len(t.usual) > 0 {
 			text += "; equivalent here: `" + strings.Join(t.usual, "`, `") + "`"
 		}
+
 		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", key, fate, text)
 	}
+
 	b.WriteString("| Key | Result | Details |\n| --- | --- | --- |\n")
+
 	for _, key := range sortedKeys(ofFile) {
 		row(key, ofFile[key])
 	}
+
 	b.WriteString("\n| Key of a service | Result | Details |\n| --- | --- | --- |\n")
+
 	for _, key := range sortedKeys(ofService) {
 		row(key, ofService[key])
 	}
+
 	const path, begin, end = "../../docs/reference/compose-keys.md",
 		"<!-- generated: make generate -->\n", "<!-- end -->\n"
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	before, rest, found := strings.Cut(string(data), begin)
 	_, after, closed := strings.Cut(rest, end)
 	if !found || !closed {
 		t.Fatalf("%s has no table between %q and %q", path, begin, end)
 	}
+
 	fresh := before + begin + b.String() + end + after
 	if golden.Updating() {
 		if err := os.WriteFile(path, []byte(fresh), 0o644); err != nil {

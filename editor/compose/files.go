@@ -78,6 +78,7 @@ func override(file string) []string {
 	if !slices.Contains(usualNames, filepath.Base(file)) {
 		return nil
 	}
+
 	for _, name := range []string{"compose.override", "docker-compose.override"} {
 		for _, end := range []string{".yml", ".yaml"} {
 			if beside := filepath.Join(filepath.Dir(file), name+end); isFile(beside) {
@@ -85,6 +86,7 @@ func override(file string) []string {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -103,6 +105,7 @@ func sampleOf(file string) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -123,11 +126,13 @@ func (c *conversion) noteFiles() {
 			unread = append(unread, name)
 		}
 	}
+
 	if whole := c.lines.find("", "-"); len(unread) > 0 && c.source.Files[0] != "-" {
 		c.noteAt(whole, "", Changed, "",
 			"not read: %s; to choose the files, name each of them as with docker compose -f",
 			strings.Join(unread, ", "))
 	}
+
 	c.noteOtherDotenv()
 }
 
@@ -157,6 +162,7 @@ func (c *conversion) noteVariables() {
 	if file := filepath.Join(c.dir, ".env"); !isFile(file) && sampleOf(file) != "" {
 		advice = i18n.Textf(".env is missing, %s", c.copyAdvice(file))
 	}
+
 	var empty []string
 	for _, name := range sortedKeys(c.missing) {
 		if c.missing[name] {
@@ -165,10 +171,12 @@ func (c *conversion) noteVariables() {
 			empty = append(empty, name)
 		}
 	}
+
 	if len(empty) > 0 {
 		c.noteAt(c.lines.variable(empty[0]), "", Changed, "", "without a value, and so empty: %s; %s",
 			strings.Join(empty, ", "), advice)
 	}
+
 	for _, f := range c.lines.files {
 		_, services := child(f.root, "services", 0)
 		scalars(services, "services", func(at tree.Path, scalar *yaml.Node) {
@@ -177,6 +185,7 @@ func (c *conversion) noteVariables() {
 				ofService[parts[2]].Fate == Left || keepsVariables(tree.NewPath(parts[2:]...)) {
 				return
 			}
+
 			key := strings.ReplaceAll(tree.NewPath(parts[2:]...).String(), ".[]", "")
 			c.noteAt(Position{f.name, scalar.Line}, tree.Path(parts[1]).String(), Changed, key, resolvedNow)
 		})

@@ -18,12 +18,14 @@ func (c *conversion) variableFiles(s *service) (files []string) {
 		file, given = c.includer(file)
 		files = append(given, files...)
 	}
+
 	var items []string
 	for _, file := range files {
 		if file != filepath.Join(c.source.Root, ".env") {
 			items = append(items, literal(relative(c.source.Root, file)))
 		}
 	}
+
 	return items
 }
 
@@ -46,30 +48,37 @@ func (c *conversion) includer(included string) (file string, given []string) {
 		if f.included {
 			dir = filepath.Dir(file)
 		}
+
 		_, list := child(f.root, "include", 0)
 		if list == nil {
 			continue
 		}
+
 		for _, item := range list.Content {
 			_, path := child(item, "path", 0)
 			_, project := child(item, "project_directory", 0)
 			_, env := child(item, "env_file", 0)
+
 			if path == nil {
 				path = item
 			}
+
 			paths := c.pathsIn(dir, path)
 			if !slices.Contains(paths, included) {
 				continue
 			}
+
 			given = c.pathsIn(dir, env)
 			slices.Reverse(given)
 			usual := filepath.Join(append(c.pathsIn(dir, project), filepath.Dir(paths[0]))[0], ".env")
 			if given == nil && isFile(usual) {
 				given = []string{usual}
 			}
+
 			return file, given
 		}
 	}
+
 	return "", nil
 }
 
@@ -82,5 +91,6 @@ func (c *conversion) pathsIn(dir string, node *yaml.Node) (paths []string) {
 			paths = append(paths, filepath.Join(dir, path))
 		}
 	})
+
 	return paths
 }

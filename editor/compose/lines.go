@@ -50,10 +50,12 @@ func (l *lines) add(name, text string, included bool) {
 	if slices.ContainsFunc(l.files, func(other yamlFile) bool { return other.name == f.name }) {
 		return
 	}
+
 	var document yaml.Node
 	if yaml.Unmarshal([]byte(text), &document) == nil && len(document.Content) > 0 {
 		f.root = document.Content[0]
 	}
+
 	if included {
 		l.files = slices.Insert(l.files, 0, f)
 	} else {
@@ -71,11 +73,13 @@ func (l *lines) findItem(service, key, text string) (at Position) {
 	if service != "" {
 		keys = append([]string{"services", service}, strings.Split(key, ".")...)
 	}
+
 	best := 0
 	for _, f := range l.files {
 		if at.File == "" && !f.included {
 			at.File = f.name
 		}
+
 		line, depth, node := descend(f.root, keys)
 		if depth == len(keys) && text != "" {
 			if item := firstScalar(node, func(value string) bool { return strings.Contains(value, text) }); item > 0 {
@@ -83,11 +87,13 @@ func (l *lines) findItem(service, key, text string) (at Position) {
 				depth++
 			}
 		}
+
 		if depth > 0 && depth >= best {
 			at = Position{f.name, line}
 			best = depth
 		}
 	}
+
 	return at
 }
 
@@ -102,6 +108,7 @@ func descend(node *yaml.Node, keys []string) (line, depth int, value *yaml.Node)
 		depth++
 		node = value
 	}
+
 	return line, depth, node
 }
 
@@ -113,9 +120,11 @@ func child(node *yaml.Node, name string, merges int) (key, value *yaml.Node) {
 	if node != nil && node.Alias != nil {
 		node = node.Alias
 	}
+
 	if node == nil || node.Kind != yaml.MappingNode || merges > maxMerges {
 		return nil, nil
 	}
+
 	var merged []*yaml.Node
 	for pair := range slices.Chunk(node.Content, 2) {
 		switch {
@@ -127,11 +136,13 @@ func child(node *yaml.Node, name string, merges int) (key, value *yaml.Node) {
 			merged = pair[1:]
 		}
 	}
+
 	for _, other := range merged {
 		if key, value := child(other, name, merges+1); key != nil {
 			return key, value
 		}
 	}
+
 	return nil, nil
 }
 
@@ -140,11 +151,13 @@ func firstScalar(node *yaml.Node, matches func(string) bool) (line int) {
 	if node != nil && node.Alias != nil {
 		node = node.Alias
 	}
+
 	scalars(node, "", func(_ tree.Path, scalar *yaml.Node) {
 		if line == 0 && matches(scalar.Value) {
 			line = scalar.Line
 		}
 	})
+
 	return line
 }
 
@@ -175,5 +188,6 @@ func (l *lines) variable(name string) Position {
 			return Position{f.name, line}
 		}
 	}
+
 	return l.find("", "include")
 }

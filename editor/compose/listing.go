@@ -91,12 +91,15 @@ func (l Listing) Check(dir string) error {
 		if isFile(filepath.Join(dir, filepath.FromSlash(name))) {
 			continue
 		}
+
 		if l.FromShell {
 			return i18n.Errorf("%s in the shell names %s, which is not a file; correct or unset the variable",
 				fileVariable, name)
 		}
+
 		return i18n.Errorf("%s in .env names %s, which is not a file; correct or remove that line", fileVariable, name)
 	}
+
 	return nil
 }
 

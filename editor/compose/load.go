@@ -110,6 +110,7 @@ func (r *reader) oddities() i18n.Text {
 				line, filepath.Base(f.Filename), odd.Name(text))
 		}
 	}
+
 	return ""
 }
 
@@ -124,10 +125,12 @@ func reason(err error) error {
 // load validates the files as Compose does, then reads them without the defaults that Compose adds.
 func (r *reader) load(ctx context.Context) (*types.Project, error) {
 	logrus.SetOutput(io.Discard) // the library writes warnings there; the notes contain the important ones
+
 	whole, err := guarded(ctx, loader.LoadWithContext, r.fresh(), r.options)
 	if err != nil {
 		return nil, r.blame(ctx, err)
 	}
+
 	project, err := guarded(ctx, loader.LoadWithContext, r.fresh(), r.options, func(o *loader.Options) {
 		o.SkipNormalization = true
 		o.SkipDefaultValues = true
@@ -136,6 +139,7 @@ func (r *reader) load(ctx context.Context) (*types.Project, error) {
 	if err != nil {
 		return nil, r.blame(ctx, err)
 	}
+
 	project.Name = whole.Name
 	return project, nil
 }
@@ -166,14 +170,17 @@ func (r *reader) options(o *loader.Options) {
 	o.SetProjectName(cmp.Or(loader.NormalizeProjectName(cmp.Or(named, filepath.Base(r.dir))), "app"), named != "")
 	o.Profiles = []string{"*"}
 	o.ResourceLoaders = []loader.ResourceLoader{others{r.dir, r.lines}}
+
 	// these files may be missing here
 	o.SkipResolveEnvironment = true
 	o.SkipResolveLabels = true
+
 	o.Interpolate.Substitute = func(text string, values template.Mapping) (string, error) {
 		r.last = text
 		r.included = values
 		return r.substitute(text, values)
 	}
+
 	o.Interpolate.TypeCastMapping = r.casts(o.Interpolate.TypeCastMapping)
 }
 
@@ -182,6 +189,7 @@ func (r *reader) options(o *loader.Options) {
 func (r *reader) blame(ctx context.Context, problem error) error {
 	names := r.names()
 	fail := func(err error) error { return i18n.Errorf("read %s: %w%s", names, err, r.oddities()) }
+
 	raw, err := guarded(ctx, loader.LoadModelWithContext, r.fresh(), func(o *loader.Options) {
 		r.options(o)
 		o.SkipValidation = true
@@ -192,6 +200,7 @@ func (r *reader) blame(ctx context.Context, problem error) error {
 	if err != nil {
 		return fail(clean(problem))
 	}
+
 	services, _ := raw["services"].(map[string]any)
 	for _, name := range sortedKeys(services) {
 		service, _ := services[name].(map[string]any)
@@ -199,12 +208,14 @@ func (r *reader) blame(ctx context.Context, problem error) error {
 			if !strings.HasPrefix(key, "x-") && !slices.Contains(serviceKeys(), key) {
 				return r.errorAt(name, key, "service %s: %s is no key of a service%s", name, key, meant(key))
 			}
+
 			alone := map[string]any{"image": "x"}
 			alone[key] = service[key]
 			details := r.fresh()
 			file := types.ConfigFile{Filename: names, Content: []byte{}}
 			file.Config = map[string]any{"services": map[string]any{name: alone}}
 			details.ConfigFiles = []types.ConfigFile{file}
+
 			_, err := guarded(ctx, loader.LoadWithContext, details, func(o *loader.Options) {
 				r.options(o)
 				o.SkipNormalization = true
@@ -217,6 +228,7 @@ func (r *reader) blame(ctx context.Context, problem error) error {
 			}
 		}
 	}
+
 	return fail(i18n.Errorf("%s%s", r.unmarked(clean(problem).Error()), r.without(raw)))
 }
 
@@ -240,6 +252,7 @@ func (r *reader) names() string {
 		}
 		names = append(names, f.Filename)
 	}
+
 	return strings.Join(names, ", ")
 }
 
@@ -251,9 +264,11 @@ func (r *reader) without(value any) i18n.Text {
 			names = append(names, name)
 		}
 	}
+
 	if names == nil {
 		return ""
 	}
+
 	return i18n.Textf("; neither .env nor the shell gives a value to %s", strings.Join(names, ", "))
 }
 
@@ -265,6 +280,7 @@ func located(service, key, text string) (at, rest string) {
 	if m := path.FindStringSubmatchIndex(text); m != nil {
 		return text[m[2]:m[3]], text[:m[0]] + text[m[1]:]
 	}
+
 	return key, text
 }
 

@@ -17,14 +17,17 @@ func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
 	if provided.Facet() != "" { // the application may have its package too
 		name = "local-" + name
 	}
+
 	s := types.ServiceConfig{Name: c.freeName(name)}
 	s.Restart = types.RestartPolicyAlways
+
 	s.Environment = types.MappingWithEquals{}
 	set := func(name, value string) {
 		if value != "" {
 			s.Environment[name] = new(literal(value))
 		}
 	}
+
 	data := ""
 	switch provided {
 	case detect.PostgreSQL:
@@ -33,10 +36,12 @@ func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
 		set("POSTGRES_HOST_AUTH_METHOD", "trust")
 		set("POSTGRES_USER", l.User)
 		set("POSTGRES_DB", l.Database)
+
 	case detect.MariaDB:
 		s.Image = "mariadb:11"
 		data = "/var/lib/mysql"
 		set("MARIADB_DATABASE", cmp.Or(l.Database, "app"))
+
 		if l.User != "" && l.User != "root" {
 			set("MARIADB_RANDOM_ROOT_PASSWORD", "yes")
 			set("MARIADB_USER", l.User)
@@ -44,30 +49,37 @@ func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
 		} else if set("MARIADB_ROOT_PASSWORD", l.Password); l.Password == "" {
 			set("MARIADB_ALLOW_EMPTY_ROOT_PASSWORD", "yes")
 		}
+
 	case detect.Redis:
 		s.Image = "redis:7"
 		data = "/data"
 		if !c.source.RedisDumpsOnly {
 			s.Command = []string{lineMark, DurableCommand(s.Image)}
 		}
+
 	case detect.RabbitMQ:
 		s.Image = "rabbitmq:4"
 		data = "/var/lib/rabbitmq"
 		set("RABBITMQ_DEFAULT_USER", l.User)
 		set("RABBITMQ_DEFAULT_PASS", l.Password)
 		set("RABBITMQ_DEFAULT_VHOST", l.Database)
+
 	default:
 		s.Image = "mongo:8"
 		data = "/data/db"
+
 		if l.Legacy {
 			s.Image = "mongo:4.4"
 		}
+
 		if l.Password != "" {
 			set("MONGO_INITDB_ROOT_USERNAME", l.User)
 			set("MONGO_INITDB_ROOT_PASSWORD", l.Password)
 		}
+
 		set("MONGO_INITDB_DATABASE", l.Database)
 	}
+
 	s.Volumes = []types.ServiceVolumeConfig{{Type: types.VolumeTypeVolume, Source: s.Name, Target: data}}
 	c.project.Services[s.Name] = s
 	return s.Name
@@ -85,6 +97,7 @@ func (c *conversion) avoidServerPorts() {
 			}
 		}
 	}
+
 	for p.isGenerated() && p.Project.Port == 0 && slices.Contains(taken, int(p.Port)) {
 		p.Port++
 	}
@@ -94,16 +107,19 @@ func (c *conversion) avoidServerPorts() {
 // Compose file publishes, else at that of the code, else at the usual one.
 func (c *conversion) relayServer(b *Binding) {
 	p := c.program
+
 	inner := portNumber(servers[b.Service].port)
 	port := inner
 	if b.Local != nil {
 		port = cmp.Or(int(b.Local.Port), port)
 	}
+
 	for _, published := range c.project.Services[b.Server].Ports {
 		if int(published.Target) == inner {
 			port = cmp.Or(portNumber(c.resolve(published.Published)), port)
 		}
 	}
+
 	address := fmt.Sprint("localhost:", port)
 	if port != int(p.Port) &&
 		!slices.ContainsFunc(c.app.Bindings, func(o Binding) bool { return slices.Contains(o.Addresses, address) }) {

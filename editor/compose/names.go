@@ -25,10 +25,12 @@ func componentName(service string) string {
 			b.WriteString(strings.ToUpper(part[:1]) + part[1:])
 		}
 	}
+
 	name := b.String()
 	if name == "" || (name[0] >= '0' && name[0] <= '9') {
 		name = "S" + name
 	}
+
 	return name
 }
 
@@ -38,26 +40,33 @@ func (c *conversion) nameServices() {
 		strings.ToLower(machineComponent): true,
 		strings.ToLower(ProgramComponent): c.program != nil,
 	}
+
 	unique := func(name string) string {
 		free := model.FreeName(name, func(name string) bool { return taken[strings.ToLower(name)] })
 		taken[strings.ToLower(free)] = true
 		return free
 	}
+
 	for _, name := range sortedKeys(c.project.Services) {
 		if c.project.Services[name].Provider != nil {
 			c.note(name, Left, "provider", "the service is left out: %s", i18n.FromKey(ofService["provider"].Text))
 			continue
 		}
+
 		component := componentName(name)
 		if syntax.IsKeyword(component) {
 			component += "Service"
 		}
+
 		component = unique(component)
 		c.services = append(c.services, &service{
-			ServiceConfig: c.project.Services[name], component: component, machine: unique(component + "Machine"),
-			keys: map[string]string{},
+			ServiceConfig: c.project.Services[name],
+			component:     component,
+			machine:       unique(component + "Machine"),
+			keys:          map[string]string{},
 		})
 	}
+
 	c.nameInstances()
 }
 
@@ -70,12 +79,15 @@ func (c *conversion) nameInstances() {
 			if (request == s.Name && s.GetScale() <= 1) != valid {
 				continue
 			}
+
 			for slices.ContainsFunc(copyNames(request, s.GetScale()), func(name string) bool { return taken[name] }) {
 				request += "_"
 			}
+
 			for _, name := range copyNames(request, s.GetScale()) {
 				taken[name] = true
 			}
+
 			s.instance = request
 		}
 	}

@@ -25,8 +25,10 @@ func (c *conversion) withPort(s types.ServiceConfig, d *dockerfile, process inst
 	if c.source.Port != 0 {
 		ports = []string{strconv.Itoa(int(c.source.Port))}
 	}
+
 	tell := len(ports) == 0 || process.line > 0 || c.source.Port != 0 ||
 		(d.env["PORT"].line == 0 && portVariable.MatchString(d.entrypoint.text+d.command.text))
+
 	if len(ports) == 0 {
 		ports = []string{strconv.Itoa(defaultPort)}
 		c.noteAt(Position{c.program.dockerfile, d.line}, "", Changed,
@@ -34,9 +36,11 @@ func (c *conversion) withPort(s types.ServiceConfig, d *dockerfile, process inst
 				"PORT=%d, which is published; if it listens on another one, run roboconf init --port NUMBER",
 			defaultPort)
 	}
+
 	if tell {
 		s.Environment["PORT"] = new(strconv.Itoa(portNumber(ports[0])))
 	}
+
 	return c.publish(s, ports)
 }
 
@@ -57,26 +61,34 @@ func (c *conversion) publish(s types.ServiceConfig, ports []string) types.Servic
 			taken = append(taken, portNumber(c.resolve(p.Published)))
 		}
 	}
+
 	for _, port := range ports {
 		inner := portNumber(port)
 		_, protocol, _ := strings.Cut(strings.ToLower(port), "/")
+
 		host := inner
 		if inner < firstFreePort {
 			host += portShift
 		}
+
 		isHost := func(p string) bool { return portNumber(p) == host && host != inner }
 		for (protocol != "udp" && slices.Contains(taken, host)) || slices.ContainsFunc(ports, isHost) {
 			host++
 		}
+
 		taken = append(taken, host)
 		published := PortsFrom(uint16(host))
 		if c.source.FixedPorts {
 			published = strconv.Itoa(host)
 		}
+
 		s.Ports = append(s.Ports, types.ServicePortConfig{
-			Target: uint32(inner), Published: published, Protocol: protocol,
+			Target:    uint32(inner),
+			Published: published,
+			Protocol:  protocol,
 		})
 	}
+
 	return s
 }
 
@@ -100,16 +112,19 @@ func (d *dockerfile) ports(process instruction) (ports []string) {
 	if process.line > 0 {
 		line = process.text
 	}
+
 	var inCommand []string
 	if m := portInCommand.FindStringSubmatch(d.expandCommand(line)); m != nil && portNumber(m[1]) > 0 {
 		inCommand = m[1:]
 	}
+
 	for _, e := range d.exposed {
 		port := strings.TrimSuffix(strings.ToLower(e.text), "/tcp")
 		if portNumber(port) > 0 && !slices.Contains(ports, port) {
 			ports = append(ports, port)
 		}
 	}
+
 	name, _, _ := strings.Cut(d.base, "@")
 	name, tag, _ := strings.Cut(path.Base(name), ":")
 	switch {
@@ -124,5 +139,6 @@ func (d *dockerfile) ports(process instruction) (ports []string) {
 	case name == "php" && strings.Contains(tag, "apache"):
 		return []string{"80"}
 	}
+
 	return strings.Fields(basePorts[name])
 }

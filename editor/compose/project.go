@@ -61,27 +61,35 @@ func readProgram(from Source, file, name string) (_ *Application, err error) {
 		}
 		dir = filepath.Dir(file)
 	}
+
 	if from, err = from.withFolders(dir); err != nil {
 		return nil, err
 	}
+
 	context := from.Root
 	if file != "" {
 		context = from.shownFrom(dir)
 	}
+
 	p := &Program{Description: &detect.Description{}, Project: &detect.Project{}, Dockerfile: file}
 	if from.Describe != nil {
 		if p, err = from.Describe(file); err != nil {
 			return nil, err
 		}
 	}
+
 	r := &reader{source: from, dir: context, lines: &lines{base: context}, missing: map[string]bool{}}
+
 	project := &types.Project{
-		Name: cmp.Or(loader.NormalizeProjectName(filepath.Base(context)), "app"), Services: types.Services{},
+		Name:     cmp.Or(loader.NormalizeProjectName(filepath.Base(context)), "app"),
+		Services: types.Services{},
 	}
+
 	c := newConversion(r, project, name)
 	if err := c.addProgram(*p); err != nil {
 		return nil, err
 	}
+
 	return c.run()
 }
 
@@ -90,10 +98,12 @@ func (c *conversion) addProgram(described Program) error {
 	p := &program{Program: described, commands: map[string]string{}}
 	c.program = p
 	c.avoidServerPorts()
+
 	d, file, err := c.readDockerfile()
 	if err != nil {
 		return err
 	}
+
 	env := filepath.Join(c.dir, ".env")
 	like := types.ServiceConfig{}
 	like.Restart = types.RestartPolicyAlways
@@ -102,26 +112,36 @@ func (c *conversion) addProgram(described Program) error {
 	like.Environment = types.MappingWithEquals{}
 	like.DependsOn = types.DependsOnConfig{}
 	c.setVariables(&like)
+
 	if err := c.bindServices(&like); err != nil {
 		return err
 	}
+
 	c.app.Data = p.Data
+
 	for _, v := range p.Volumes() {
 		like.Volumes = append(like.Volumes, types.ServiceVolumeConfig{
-			Type: types.VolumeTypeVolume, Source: v.Name, Target: literal(v.Dir),
+			Type:   types.VolumeTypeVolume,
+			Source: v.Name,
+			Target: literal(v.Dir),
 		})
 	}
+
 	processes, err := c.readProcesses()
 	if err != nil {
 		return err
 	}
+
 	c.addProcesses(like, d, processes)
+
 	if !isFile(env) && sampleOf(env) != "" {
 		c.note("", Changed, "", "the program gets the variables of .env, which is missing; %s", c.copyAdvice(env))
 	}
+
 	for _, f := range p.Project.Findings {
 		c.noteAt(Position(f.At), "", map[bool]Fate{false: Changed, true: ToDo}[f.Urgent], "", "%s", f.Text)
 	}
+
 	return nil
 }
 
@@ -142,10 +162,13 @@ func (c *conversion) readDockerfile() (d *dockerfile, file string, err error) {
 		c.lines.add(file, "", false)
 		c.app.Sources = append(c.app.Sources, c.lines.shown(file))
 	}
+
 	p.dockerfile = c.lines.shown(file)
+
 	if err != nil {
 		return nil, "", i18n.Errorf("read %s: %w", p.dockerfile, reason(err))
 	}
+
 	d = parseDockerfile(text, nil, "")
 	if d.line == 0 && d.err != nil {
 		return nil, "", i18n.Errorf("read %s: %w", p.dockerfile, d.err)
@@ -153,6 +176,7 @@ func (c *conversion) readDockerfile() (d *dockerfile, file string, err error) {
 	if d.line == 0 {
 		return nil, "", i18n.Errorf("read %s: it has no line FROM, which names the base of the image", p.dockerfile)
 	}
+
 	return d, file, nil
 }
 
@@ -168,16 +192,19 @@ type process struct {
 // readProcesses returns the lines of the Procfile, and the processes that the description adds.
 func (c *conversion) readProcesses() (list []process, err error) {
 	p := c.program
+
 	file := filepath.Join(c.dir, packages.Procfile)
 	text := ""
 	if isFile(file) {
 		if text, err = readText(file); err != nil {
 			return nil, i18n.Errorf("read %s: %w", file, reason(err))
 		}
+
 		if !slices.Contains(c.app.Sources, c.lines.shown(file)) {
 			c.app.Sources = append(c.app.Sources, c.lines.shown(file))
 		}
 	}
+
 	put := func(next process) {
 		list = append(slices.DeleteFunc(list, func(have process) bool { return have.name == next.name }), next)
 	}
@@ -188,9 +215,11 @@ func (c *conversion) readProcesses() (list []process, err error) {
 			put(process{name: e.Name, command: e.Command, at: at})
 		}
 	}
+
 	if p.Release != "" {
 		put(process{name: detect.ReleaseProcess, command: p.Release})
 	}
+
 	switch {
 	case p.Start != "" && p.Worker:
 		put(process{name: "worker"})
@@ -198,6 +227,7 @@ func (c *conversion) readProcesses() (list []process, err error) {
 		!slices.ContainsFunc(list, func(have process) bool { return have.name != detect.ReleaseProcess }):
 		put(process{name: detect.WebProcess})
 	}
+
 	return list, nil
 }
 
@@ -211,12 +241,15 @@ var (
 // addProcesses adds a service for each process. like is the service that they copy.
 func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list []process) {
 	p := c.program
+
 	if at := slices.IndexFunc(list, func(have process) bool { return have.name == detect.ReleaseProcess }); at >= 0 {
 		list = slices.Concat(list[at:at+1], list[:at], list[at+1:])
 	}
+
 	if p.schema != nil {
 		list = slices.Insert(list, 0, *p.schema)
 	}
+
 	release := ""
 	for _, next := range list {
 		s := like
@@ -224,22 +257,26 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 		s.DependsOn = maps.Clone(like.DependsOn)
 		s.Name = c.freeName(next.name)
 		c.setCommand(&s, d, next.command)
+
 		if p.isGenerated() {
 			_, server, _ := strings.Cut(p.Start, " && exec ") // what comes before only prepares it
 			p.commands[s.Name] = cmp.Or(next.command, server, p.Start)
 		}
+
 		if release != "" {
 			s.DependsOn[release] = types.ServiceDependency{
 				Condition: types.ServiceConditionCompletedSuccessfully,
 				Required:  true,
 			}
 		}
+
 		switch {
 		case next.loads != "":
 			s.Build = &types.BuildConfig{
 				Context:    c.dir,
 				Dockerfile: literal(relative(c.dir, filepath.Join(c.source.Model, schemaFile))),
 			}
+
 			s.Environment = next.variables
 			s.EnvFiles = nil
 			s.Volumes = nil
@@ -247,24 +284,31 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 			release = s.Name
 			p.commands[s.Name] = ""
 			p.loaded = map[string]string{s.Name: next.loads}
+
 		case next.name == detect.WebProcess && p.isGenerated():
 			port := strconv.Itoa(int(p.Port))
 			s, p.web, s.Environment["PORT"] = c.publish(s, []string{port}), s.Name, &port
+
 		case next.name == detect.WebProcess:
 			s = c.withPort(s, d, instruction{next.command, next.at.Line})
+
 		case next.name == detect.ReleaseProcess:
 			s.Restart = ""
 			release = s.Name
+
 		case next.command == "":
 			s.Restart = types.RestartPolicyOnFailure // it may be a script that ends
+
 		case image.IsInteractive(next.name):
 			s.Scale = new(0)
 			c.noteAt(next.at, s.Name, Changed, "",
 				"it has no instance, because it needs a terminal; run it with: roboconf exec %s -- %s",
 				detect.WebProcess, next.command)
 		}
+
 		p.processes = append(p.processes, s.Name)
 		c.project.Services[s.Name] = s
+
 		if next.name == detect.WebProcess {
 			c.chooseBalancer(s.Name)
 		}
@@ -292,6 +336,7 @@ func (c *conversion) setCommand(s *types.ServiceConfig, d *dockerfile, line stri
 	default:
 		s.Command = []string{"/bin/sh", "-c", literal(line)}
 	}
+
 	if d.entrypoint.line > 0 && !wrapper.MatchString(d.entrypoint.text) {
 		s.Entrypoint = []string{}
 	}

@@ -39,17 +39,20 @@ func TestThePortOfADockerfile(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		wantKeys(t, app, "Web", want)
 		if guessed := strings.Contains(want,
 			"PORT = 8080"); guessed != strings.Contains(report(app), "Dockerfile:1: : no EXPOSE") {
 			t.Errorf("%q: only a guess is a finding: %s", text, report(app))
 		}
 	}
+
 	app, err := project(t, map[string]string{"docker/web.Dockerfile": "FROM x\nEXPOSE 80"},
 		Source{Files: []string{"docker/web.Dockerfile"}, Port: 3000})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	wantKeys(t, app, "Web",
 		"build = .\nbuild.dockerfile = docker/web.Dockerfile\nports = 3000-3099:3000\nenv.PORT = 3000")
 }
@@ -62,6 +65,7 @@ func TestAProcfileNamesTheProcesses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	wantKeys(t, app, "Web", `command = ["/bin/sh", "-c", "serve -p $$PORT"]`+
 		"\nentrypoint = []\nenv.PORT = 5000\nports = 5000-5099:5000")
 	wantKeys(t, app, "Worker", "command = work hard\nbuild = .\nports\nstart-after\nrestart = always")
@@ -89,6 +93,7 @@ func TestWhatIsNoDockerfile(t *testing.T) {
 
 func FuzzDockerfile(f *testing.F) {
 	f.Add("ARG A=1\nFROM x:$A AS b\nENV B=\"$A\" C=${B:-2}\nRUN <<E\nE\nCOPY --from=y a b\nEXPOSE $C \\\n 2\nCMD [\"a\"]")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, port := range parseDockerfile(text, nil, "").ports(instruction{}) {
 			if portNumber(port) == 0 {
@@ -102,11 +107,13 @@ func FuzzDockerfile(f *testing.F) {
 func FuzzProcfile(f *testing.F) {
 	f.Add("FROM x\nEXPOSE 80 53/udp\nENTRYPOINT [\"a\"]",
 		"web: a -p $PORT\r\nrelease: 'b'\n# c\n1-a: [\"d\"]\nconsole: e\n?")
+
 	f.Fuzz(func(t *testing.T, dockerfile, procfile string) {
 		app, err := project(t, map[string]string{"Dockerfile": dockerfile, "Procfile": procfile}, Source{})
 		if err != nil {
 			return
 		}
+
 		if found := findings(app); diag.Has(found, diag.Severe) {
 			t.Errorf("%v\n%v", found, app.Files)
 		}

@@ -15,7 +15,9 @@ func TestAnAddedRedisAppendsToItsDump(t *testing.T) {
 	if !strings.Contains(got, "ln dump.rdb appendonly.aof") || !strings.Contains(got, "redis-server --appendonly yes") {
 		t.Errorf("its command is %q", got)
 	}
+
 	c.source.RedisDumpsOnly = true
+
 	if got := c.project.Services[c.addServer(detect.Redis, detect.Local{})].Command; got != nil {
 		t.Errorf("an earlier model gets %q", got)
 	}

@@ -43,6 +43,7 @@ func (c *conversion) convert(s *service) {
 	c.convertHealth(s)
 	c.convertLifecycle(s)
 	c.convertFailureAction(s)
+
 	for _, written := range sortedKeys(s.Labels) {
 		name, inName, _ := strings.Cut(c.resolve(written), "=")
 		s.put(image.KeyLabel+name, cmp.Or(s.Labels[written], literal(inName)))
@@ -50,6 +51,7 @@ func (c *conversion) convert(s *service) {
 			c.note(s.Name, Changed, "labels", "%s: %s", written, resolvedNow)
 		}
 	}
+
 	c.noteFields(s, ofService, "", reflect.ValueOf(s.ServiceConfig))
 	c.refuseInvalid(s)
 }
@@ -101,10 +103,12 @@ func (c *conversion) assign(s *service, prefix, pass string, variables types.Map
 				c.noteForeign(c.lines.find(s.Name, "environment"), name)
 			}
 		}
+
 		if hasVariable(written) {
 			c.note(s.Name, Changed, "environment", "%s: %s", written, resolvedNow)
 		}
 	}
+
 	s.set(pass, list(passed))
 }
 
@@ -118,6 +122,7 @@ func array(items []string) string {
 		_ = e.Encode(item) // strings can be encoded
 		quoted[i] = strings.TrimSpace(b.String())
 	}
+
 	return "[" + strings.Join(quoted, ", ") + "]"
 }
 
@@ -148,17 +153,21 @@ func (c *conversion) convertEnvironment(s *service) {
 		if f.Format == "raw" {
 			name = image.Raw + name
 		}
+
 		if !f.Required {
 			name = image.Optional + name
 		} else if onDisk != "" && !isFile(onDisk) {
 			c.note(s.Name, ToDo, "env_file", "%s is missing; %s", c.lines.shown(onDisk), c.copyAdvice(onDisk))
 		}
+
 		if filepath.Base(onDisk) == ".env" && !c.source.DotenvEverywhere &&
 			(c.program == nil || !c.program.KeepsDotenv) {
 			name = image.Lab + name
 		}
+
 		files = append(files, name)
 	}
+
 	s.set(image.KeyEnvFiles, list(files))
 	s.set(image.KeyVariableFiles, list(c.variableFiles(s)))
 	c.assign(s, image.KeyEnv, image.KeyEnvPass, s.Environment)
@@ -176,6 +185,7 @@ func (c *conversion) convertPorts(s *service) {
 		if !isShort {
 			item = shortPort(p)
 		}
+
 		s.port = cmp.Or(s.port, int(p.Target))
 		parts := splitOutside(item)
 		if n := len(parts); s.copies > 1 && p.Published != "" && !strings.Contains(p.Published, "-") && n > 1 {
@@ -184,16 +194,21 @@ func (c *conversion) convertPorts(s *service) {
 			parts[n-2] = ""
 			item = strings.TrimPrefix(strings.Join(parts, ":"), ":")
 		}
+
 		if _, err := image.ParsePorts(item); err != nil && !hasVariable(item) {
 			c.note(s.Name, Left, "ports", "%s is left out: it is no port, or a range of too many", item)
 			continue
 		}
+
 		s.published = append(s.published, item)
 	}
+
 	c.publishPorts(s)
+
 	for _, exposed := range s.Expose {
 		s.port = cmp.Or(s.port, portNumber(exposed))
 	}
+
 	line := strings.Join(slices.Concat(s.Entrypoint, s.Command), " ")
 	line = strings.Join(strings.Fields(strings.NewReplacer(`"`, "", "'", "", lineMark, "").Replace(line)), " ")
 	if len(s.Ports)+len(s.Expose) > 0 && idleCommand.MatchString(line) && s.HealthCheck == nil {
@@ -209,6 +224,7 @@ func portNumber(text string) int {
 	if err != nil {
 		return 0
 	}
+
 	return int(n)
 }
 
@@ -218,14 +234,17 @@ func shortPort(p types.ServicePortConfig) string {
 	if p.Published != "" || p.HostIP != "" {
 		item = p.Published + ":" + item
 	}
+
 	if ip := strings.Trim(p.HostIP, "[]"); strings.Contains(ip, ":") {
 		item = "[" + ip + "]:" + item
 	} else if ip != "" {
 		item = ip + ":" + item
 	}
+
 	if p.Protocol != "" && p.Protocol != "tcp" {
 		item += "/" + p.Protocol
 	}
+
 	return item
 }
 
@@ -246,15 +265,19 @@ func (c *conversion) convertHealth(s *service) {
 		}
 		s.set(image.KeyHealth, line)
 	}
+
 	if h.StartInterval != nil && h.StartPeriod == nil {
 		c.refuse(s, "healthcheck.start_interval",
 			"healthcheck.start_interval requires healthcheck.start_period to be set")
 	}
+
 	s.set(image.KeyHealthInterval, duration(h.Interval))
 	s.set(image.KeyHealthTimeout, duration(h.Timeout))
+
 	if h.Retries != nil && *h.Retries > 0 {
 		s.set(image.KeyHealthRetries, fmt.Sprint(*h.Retries))
 	}
+
 	s.set(image.KeyHealthStartPeriod, duration(h.StartPeriod))
 	s.set(image.KeyHealthStartInterval, duration(h.StartInterval))
 }
@@ -279,8 +302,10 @@ func (c *conversion) convertLifecycle(s *service) {
 			after = append(after, d.on.component)
 		}
 	}
+
 	s.set(image.KeyStartAfter, list(after))
 	s.setFlag(load.KeyJob, s.job)
+
 	restart := s.Restart
 	delay := ""
 	if s.Deploy != nil && s.Deploy.RestartPolicy != nil { // it wins in Compose too
@@ -291,6 +316,7 @@ func (c *conversion) convertLifecycle(s *service) {
 			restart += fmt.Sprint(":", *p.MaxAttempts)
 		}
 	}
+
 	switch kind, limit, _ := strings.Cut(restart, ":"); kind {
 	case "", "no", "none", "false":
 		restart = load.RestartNo
@@ -304,13 +330,16 @@ func (c *conversion) convertLifecycle(s *service) {
 		c.refuse(s, "restart", i18n.Textf("restart must be no, always, unless-stopped or on-failure, not %s", restart))
 		restart = load.RestartNo
 	}
+
 	if s.job && restart == image.RestartAlways {
 		restart = load.RestartNo
 		c.note(s.Name, Changed, "restart", "other services wait for its end, so it is a job, which runs once")
 	}
+
 	s.set(image.KeyRestart, restart)
 	s.set(load.KeyRestartDelay, delay)
 	s.set(image.KeyStopSignal, s.StopSignal)
+
 	if d := s.StopGracePeriod; d != nil {
 		s.set(load.KeyTimeout+"stop", cmp.Or(duration(d), "1ms"))
 	}

@@ -14,35 +14,42 @@ import (
 // project converts files that are written into a new folder. The shell has the variable FROM_SHELL.
 func project(t *testing.T, files map[string]string, from Source) (*Application, error) {
 	t.Helper()
+
 	dir := write(t, files, nil)
 	if from.Files == nil {
 		from.Files = []string{Find(dir)}
 	}
+
 	from.Files = slices.Clone(from.Files)
 	for i, name := range from.Files {
 		from.Files[i] = filepath.Join(dir, name)
 	}
+
 	from.Model = filepath.Join(dir, from.Root, "roboconf")
 	from.Root = filepath.Join(dir, from.Root)
 	from.LookupEnv = func(name string) (string, bool) { return "3", name == "FROM_SHELL" }
+
 	return ReadFrom(t.Context(), from, "demo")
 }
 
 // wantKeys checks lines "KEY = VALUE" of the recipe of a component, without escapes; "KEY" alone must be missing.
 func wantKeys(t *testing.T, app *Application, component, lines string) {
 	t.Helper()
+
 	text := app.text("graph/" + component + "/recipe.properties")
 	got := map[string]string{}
 	f := properties.Parse(text)
 	for _, e := range f.Entries {
 		got[e.Key] = f.Exact(e)
 	}
+
 	for line := range strings.SplitSeq(lines, "\n") {
 		key, want, wanted := strings.Cut(strings.TrimLeft(line, "\t"), " =")
 		if value, ok := got[key]; ok != wanted || value != strings.TrimPrefix(want, " ") {
 			t.Errorf("%s: want %q in\n%s", component, line, text)
 		}
 	}
+
 	if found := findings(app); diag.Has(found, diag.Warning) {
 		t.Errorf("findings: %v\n%s", found, text)
 	}
@@ -143,6 +150,7 @@ func TestKeysOfAService(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			wantKeys(t, app, "Web", want)
 			if all := fmt.Sprint(app); strings.Contains(all, "hunter2") || strings.Contains(all, "\x00") {
 				t.Errorf("a value of .env or a mark is in %q", all)
@@ -174,6 +182,7 @@ services:
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	wantKeys(t, app, "Web",
 		"start-after = Mail, Queue\nbuild.context.assets = component:Assets\nbuild.after = Assets, Base")
 	wantKeys(t, app, "Migrate", "job = true\nimage = assets\nbuild.after")
@@ -183,6 +192,7 @@ services:
 		"imports: Db.ip, Mail.ip (optional), Migrate.ip, Queue.ip;") {
 		t.Errorf("a name is no dependency:\n%s", graph)
 	}
+
 	if instances := app.text("instances/main.instances"); strings.Contains(instances, "mail") ||
 		!strings.Contains(instances, "debug") {
 		t.Errorf("only the profile of .env is on:\n%s", instances)
@@ -203,22 +213,26 @@ func TestSeveralFiles(t *testing.T) {
 			"services:\n  db: {image: x, volumes: ['./${D:-data}:/d', '${ABS:-/srv}:/e'], environment: [OWN]}\n",
 		"db/.env": "OWN=hunter2\n",
 	}
+
 	app, err := project(t, files, Source{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	wantKeys(t, app, "Web", "build = base/${SRC:-src}\nports = 80:80, 81:81\nvolumes = ./other:/app\nenv.A = 2")
 	wantKeys(t, app, "Db", "volumes = ./db/${D:-data}:/d, ${ABS:-/srv}:/e\nenv-pass = OWN\nvariable-files = db/.env")
 	if !slices.Equal(app.Sources, []string{"compose.yaml", "compose.override.yaml"}) ||
 		!strings.Contains(report(app), "not read: compose.prod.yaml;") {
 		t.Errorf("%v\n%s", app.Sources, report(app))
 	}
+
 	if app, err = project(t, files, Source{
 		Files: []string{"compose.yaml", "compose.prod.yaml"},
 		Root:  "model",
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	wantKeys(t, app, "Web", "ports = 90:80\nvolumes = ../base:/app\nenv.A = 3")
 }
 
@@ -231,6 +245,7 @@ func TestTheVariablesOfAnInclude(t *testing.T) {
 	if err != nil || report(app) != "" {
 		t.Fatal(err, app)
 	}
+
 	wantKeys(t, app, "Db", "variable-files = b.env, a.env\nfile./run/secrets/s = env:KEY")
 	wantKeys(t, app, "Web", "variable-files")
 }
@@ -267,6 +282,7 @@ secrets: {key: {external: true}}
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for want := range strings.Lines(`3: cap_drop: left out
 7: build: it starts with s6-overlay
 8: env_file: .env.prod is missing; create it from the sample: cp .env.prod.example .env.prod
@@ -296,6 +312,7 @@ func TestADockerfileInLowerCaseIsFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if strings.Contains(report(app), "is missing") {
 		t.Error(report(app))
 	}
@@ -330,6 +347,7 @@ func TestAProviderIsLeftOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	wantKeys(t, app, "Web", "start-after")
 	if len(app.Services) != 1 || !strings.Contains(report(app), "compose.yaml:4: provider: the service is left out") {
 		t.Errorf("%v\n%s", app.Services, report(app))
@@ -351,6 +369,7 @@ func TestADependencyWithoutAnInstance(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if !strings.Contains(app.text("graph/main.graph"), "imports: Db.ip (optional), Mq.ip;") ||
 		!strings.Contains(app.text("instances/main.instances"), "instance of MqMachine") {
 		t.Errorf("web must not wait for db, and must get mq: %v", app.Files)
@@ -367,16 +386,19 @@ func TestFilesOfVariablesAreBesideTheirComposeFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	wantKeys(t, app, "Cache", "env-files = sub/cache.env")
 	wantKeys(t, app, "Api", "env-files = ../base.env")
 }
 
 func TestSeveralFilesAndAPipe(t *testing.T) {
 	t.Chdir(write(t, map[string]string{"more.yaml": "services: {web: {image: b, scale: $N}}", ".env": "N=2"}, nil))
+
 	piped := strings.NewReader("name: piped\nservices: {web: {image: a, command: run, volumes: ['./a:/a']}}")
 	app, err := ReadFrom(t.Context(), Source{Files: []string{"-", "more.yaml"}, Stdin: piped}, "")
 	if err != nil || app.Name != "piped" || app.Services[0].Copies != 2 {
 		t.Fatal(err, app)
 	}
+
 	wantKeys(t, app, "Web", "image = b\ncommand = run\nvolumes = ./a:/a")
 }

@@ -20,16 +20,20 @@ func (s Source) text(name string) (string, error) {
 		if info, err := os.Stat(name); err == nil && info.IsDir() {
 			return "", i18n.Errorf("it is a folder; name the Compose file in it")
 		}
+
 		f, err := os.Open(name)
 		if err != nil {
 			return "", err
 		}
 		defer f.Close()
+
 		in = f
 	}
+
 	if in == nil {
 		return "", i18n.Errorf("there is no standard input")
 	}
+
 	return legible(textfile.ReadAll(in, 0))
 }
 
@@ -69,6 +73,7 @@ func (o others) Accept(name string) bool {
 	if info, err := os.Stat(o.path(name)); err != nil || !info.Mode().IsRegular() || !isYAML(name) {
 		return false
 	}
+
 	text, form, err := textfile.ReadFile(o.path(name))
 	o.lines.add(o.path(name), textfile.EndLines(text), true)
 	return err == nil && (form.Encoding == textfile.Windows1252 || !form.Readable())

@@ -20,10 +20,12 @@ func TestFilesAsTheyAreSaved(t *testing.T) {
 		".env":             "# été\nTAG=2\n",
 		"sub/compose.yaml": "# été\nservices:\n  cache:\n    image: example/cache:1\n",
 	}
+
 	want := convert(t, clean, nil)
 	if !strings.Contains(want["graph/Web/recipe.properties"], "env.COLOUR = été") || len(want) < 5 {
 		t.Fatalf("the clean files are misread: %v", slices.Sorted(maps.Keys(want)))
 	}
+
 	for name, save := range map[string]func(string) []byte{
 		"CRLF":              func(s string) []byte { return []byte(strings.ReplaceAll(s, "\n", "\r\n")) },
 		"a byte-order mark": func(s string) []byte { return []byte("\uFEFF" + s) },
@@ -42,18 +44,22 @@ func TestFilesAsTheyAreSaved(t *testing.T) {
 							filepath.Join(write(t, clean, map[string][]byte{file: save(clean[file])}), "compose.yaml"),
 						},
 					}, "")
+
 					if err == nil ||
 						!strings.Contains(err.Error(), filepath.FromSlash(file)+" is not saved as UTF-8; save it so") {
 						t.Errorf("got %v", err)
 					}
+
 					return
 				}
+
 				if got := convert(t, clean, map[string][]byte{file: save(clean[file])}); !maps.Equal(got, want) {
 					t.Errorf("another application: %v", got)
 				}
 			})
 		}
 	}
+
 	for _, file := range []string{"compose.yaml", ".env", "sub/compose.yaml"} {
 		dir := write(t, clean, map[string][]byte{file: []byte(clean[file] + "# \xCF\xF0\xE8\xE2\xE5\xF2\n")})
 		_, err := ReadFrom(t.Context(), Source{Files: []string{filepath.Join(dir, "compose.yaml")}}, "")
@@ -73,6 +79,7 @@ func TestWhatNestsTooDeepIsRefused(t *testing.T) {
 	for i := range 9 {
 		bomb += fmt.Sprintf("x-%d: &a%d [%s]\n", i, i+1, strings.Repeat(fmt.Sprintf("*a%d, ", i), 9))
 	}
+
 	for text, want := range map[string]string{
 		"services: {web: {image: '" + nested(50_000, "${A:-", "x", "}") +
 			"'}}": "defaults in defaults, 50000 deep, and at most 50 are read",
@@ -84,6 +91,7 @@ func TestWhatNestsTooDeepIsRefused(t *testing.T) {
 			t.Errorf("got %.300v, want %s", err, want)
 		}
 	}
+
 	if _, err := read(t, "services: {web: {image: '"+nested(50, "${A:-", "x", "}")+"'}}"); err != nil {
 		t.Errorf("50 defaults: %v", err)
 	}
@@ -98,34 +106,41 @@ func as(form textfile.Form) func(string) []byte {
 
 func write(t *testing.T, texts map[string]string, changed map[string][]byte) (dir string) {
 	t.Helper()
+
 	dir = t.TempDir()
 	for name, text := range texts {
 		data, other := changed[name]
 		if !other {
 			data = []byte(text)
 		}
+
 		file := filepath.Join(dir, filepath.FromSlash(name))
 		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(file, data, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	return dir
 }
 
 func convert(t *testing.T, texts map[string]string, changed map[string][]byte) map[string]string {
 	t.Helper()
+
 	app, err := ReadFrom(t.Context(), Source{
 		Files: []string{filepath.Join(write(t, texts, changed), "compose.yaml")},
 	}, "")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	files := map[string]string{}
 	for _, f := range app.Files {
 		files[f.Name] = f.Text
 	}
+
 	return files
 }

@@ -33,9 +33,11 @@ func TestUpdateConfig(t *testing.T) {
 		if lines != tt.lines {
 			t.Errorf("%s: got the lines %q, want %q", deploy, lines, tt.lines)
 		}
+
 		if recipe := app.text("graph/Web/recipe.properties"); !strings.Contains(recipe, tt.recipe) {
 			t.Errorf("%s: the recipe lacks %q:\n%s", deploy, tt.recipe, recipe)
 		}
+
 		if problems := findings(app); len(problems) > 0 {
 			t.Errorf("%s: check finds %v", deploy, problems)
 		}

@@ -26,6 +26,7 @@ services:
 		if err != nil {
 			t.Fatalf("%q: %v", text, err)
 		}
+
 		values := specOf(app, "Web").Values
 		for key, want := range map[string]string{
 			"image":       "x",
@@ -39,9 +40,11 @@ services:
 				t.Errorf("%q is %q, want %q", key, values[key], want)
 			}
 		}
+
 		if words, _ := image.Array(values["command"]); !slices.Equal(words, []string{text}) {
 			t.Errorf("the command is %q, want %q", words, text)
 		}
+
 		if found := findings(app); len(found) > 0 {
 			t.Errorf("%q: %v", text, found[0])
 		}
@@ -80,6 +83,7 @@ func TestUnsetVariablesAreNamed(t *testing.T) {
 				want = `: V;|V is required`
 				got = fmt.Sprint(app)
 			}
+
 			if !regexp.MustCompile(want).MatchString(got) || strings.Contains(got, "\x00") {
 				t.Errorf("%s: want %q in %q, %v", keys, want, got, err)
 			}
@@ -107,6 +111,7 @@ func TestValuesOfDotenvStayOutOfTheModel(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			all := fmt.Sprint(app)
 			if copied != strings.Contains(all, "hunter2") ||
 				copied != strings.Contains(report(app), resolvedNow.String()) ||

@@ -24,16 +24,20 @@ func (r *reader) substitute(text string, included template.Mapping) (string, err
 	if n := nesting(text); n > deepest {
 		return "", i18n.Errorf("a variable has defaults in defaults, %d deep, and at most %d are read", n, deepest)
 	}
+
 	values := func(name string) (string, bool) {
 		if value, known := r.lookup(name); known || name == "PWD" {
 			return value, true
 		}
+
 		value, known := included(name)
 		if known && name != projectVariable {
 			r.foreign[name] = true
 		}
+
 		return value, known
 	}
+
 	return template.SubstituteWithOptions(text, values, template.WithoutLogging, template.WithReplacementFunction(
 		func(part string, values template.Mapping, c *template.Config) (string, error) {
 			rest := ""
@@ -41,6 +45,7 @@ func (r *reader) substitute(text string, included template.Mapping) (string, err
 				rest = part[end:]
 				part = part[:end]
 			}
+
 			value, applied, err := template.DefaultReplacementAppliedFunc(part, values, c)
 			_, required := errors.AsType[*template.MissingRequiredError](err)
 			if name := variableName.FindStringSubmatch(part); name != nil && (required || (err == nil && !applied)) {
@@ -48,9 +53,11 @@ func (r *reader) substitute(text string, included template.Mapping) (string, err
 				value = ""
 				err = nil
 			}
+
 			if err == nil && rest != "" {
 				rest, err = r.substitute(rest, included)
 			}
+
 			return value + rest, err
 		}))
 }
@@ -73,6 +80,7 @@ func splitOutside(text string) (parts []string) {
 			start = i + 1
 		}
 	}
+
 	return append(parts, text[start:])
 }
 
@@ -92,6 +100,7 @@ func nesting(text string) (maximum int) {
 			depth--
 		}
 	}
+
 	return maximum
 }
 
@@ -109,5 +118,6 @@ func closing(text string) int {
 			}
 		}
 	}
+
 	return 0
 }

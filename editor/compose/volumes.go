@@ -19,6 +19,7 @@ func (c *conversion) convertVolumes(s *service) {
 	for _, v := range s.Volumes {
 		c.convertVolume(s, v)
 	}
+
 	for _, from := range s.VolumesFrom {
 		name, mode, _ := strings.Cut(from, ":")
 		other := c.named(name)
@@ -26,13 +27,17 @@ func (c *conversion) convertVolumes(s *service) {
 			c.note(s.Name, Left, "volumes_from", "%s is left out: it is no service of the application", from)
 			continue
 		}
+
 		c.note(s.Name, Changed, "volumes_from", "it gets the named volumes and mounts of %s, not anonymous ones", name)
+
 		for _, v := range other.Volumes {
 			same := func(own types.ServiceVolumeConfig) bool { return own.Target == v.Target }
+
 			if mode == "ro" {
 				v.ReadOnly = true
 				v.Extensions = nil
 			}
+
 			if v.Source != "" && !slices.ContainsFunc(s.Volumes, same) {
 				c.convertVolume(s, v)
 			}
@@ -52,6 +57,7 @@ func (c *conversion) convertVolume(s *service, v types.ServiceVolumeConfig) {
 	if !path.IsAbs(rest) && !strings.HasPrefix(rest, "$") {
 		rest = "/" + rest // as the engine reads it
 	}
+
 	switch {
 	case v.Type == types.VolumeTypeTmpfs:
 		s.setOption("tmpfs", v.Target+tmpfsOptions(v))
@@ -83,7 +89,9 @@ func (c *conversion) mount(s *service, at Position, source, rest string) {
 	if !c.addVolume(s, at, written+":"+rest) {
 		return
 	}
+
 	s.mounts = append(s.mounts, written+":"+rest)
+
 	if strings.HasPrefix(written, "~") || (onDisk != "" && !filepath.IsLocal(relative(c.source.Root, onDisk))) {
 		c.noteAt(at, s.Name, Changed, "volumes", "%s is outside of the project, so up asks for your consent", written)
 	}
@@ -94,15 +102,18 @@ func volumeOptions(v types.ServiceVolumeConfig) string {
 	if v.ReadOnly {
 		options = append(options, "ro")
 	}
+
 	if v.Volume != nil && v.Volume.NoCopy {
 		options = append(options, "nocopy")
 	}
 	if v.Volume != nil && v.Volume.Subpath != "" {
 		options = append(options, image.SubpathOption+literal(path.Clean(v.Volume.Subpath)))
 	}
+
 	if b := v.Bind; b != nil {
 		options = append(options, strings.Fields(b.SELinux+" "+b.Propagation)...)
 	}
+
 	return strings.TrimSuffix(":"+strings.Join(options, ","), ":")
 }
 
@@ -111,9 +122,11 @@ func tmpfsOptions(v types.ServiceVolumeConfig) string {
 	if t := v.Tmpfs; t != nil && t.Size != 0 {
 		options = append(options, fmt.Sprint("size=", int64(t.Size)))
 	}
+
 	if t := v.Tmpfs; t != nil && t.Mode != 0 {
 		options = append(options, fmt.Sprintf("mode=%o", t.Mode))
 	}
+
 	return strings.TrimSuffix(":"+strings.Join(options, ","), ":")
 }
 
@@ -124,6 +137,7 @@ func (c *conversion) convertFiles(s *service) {
 		from := c.content(s, "secrets", use.Source, types.FileObjectConfig(c.project.Secrets[use.Source]))
 		s.setFile("/run/secrets", types.FileReferenceConfig(use), from)
 	}
+
 	for _, use := range s.Configs {
 		config := types.FileObjectConfig(c.project.Configs[use.Source])
 		if from := c.content(s, "configs", use.Source, config); config.File == "" {
@@ -138,13 +152,17 @@ func (c *conversion) convertFiles(s *service) {
 // setFile sets the keys of a file with a content. A relative target starts at folder.
 func (s *service) setFile(folder string, use types.FileReferenceConfig, content string) {
 	at := cmp.Or(use.Target, use.Source)
+
 	if content == "" {
 		return
 	}
+
 	if !path.IsAbs(at) {
 		at = path.Join(folder, at)
 	}
+
 	s.set(image.KeyFile+at, content)
+
 	if use.UID+use.GID != "" {
 		s.set(image.KeyFileOwner+at, cmp.Or(use.UID, "0")+":"+cmp.Or(use.GID, "0"))
 	}
@@ -174,5 +192,6 @@ func (c *conversion) content(s *service, section, name string, f types.FileObjec
 		c.note(s.Name, Left, section, "%s is left out: it is external or empty; give it a file or a variable", name)
 		return ""
 	}
+
 	return image.FromText + f.Content
 }

@@ -35,6 +35,7 @@ func (c *conversion) file(name, text string) {
 func (c *conversion) write() {
 	graph := "# What all machines have in common.\n" + machineComponent + " {\n\tinstaller: target;\n}\n"
 	instances := ""
+
 	shared := c.program != nil &&
 		(c.program.isGenerated() || len(c.program.facets) > 0 || c.source.Shared)
 	if shared {
@@ -45,30 +46,42 @@ func (c *conversion) write() {
 		}
 		graph += "}\n"
 	}
+
 	for _, s := range c.services {
 		if s.backend {
 			machine, instance := c.balancerOf(s)
 			graph += machine
 			instances += instance
 		}
+
 		graph += s.components(shared && c.isProcess(s))
 		instances += s.instances()
 		c.file("graph/"+s.component+"/"+load.RecipeFile, c.recipe(s))
+
 		c.app.Services = append(c.app.Services, Service{
-			Name: s.Name, Component: s.component, Image: s.keys[image.KeyImage], Build: s.keys[image.KeyBuild],
-			Copies: s.copies, Job: s.job, Ports: s.published, Mounts: s.mounts,
+			Name:      s.Name,
+			Component: s.component,
+			Image:     s.keys[image.KeyImage],
+			Build:     s.keys[image.KeyBuild],
+			Copies:    s.copies,
+			Job:       s.job,
+			Ports:     s.published,
+			Mounts:    s.mounts,
 		})
+
 		if c.program != nil {
 			added := &c.app.Services[len(c.app.Services)-1]
 			added.Command = c.program.commands[s.Name]
 			added.Loads = c.program.loaded[s.Name]
 		}
 	}
+
 	descriptor := fmt.Sprintf(descriptorText, c.app.Name)
 	if instances != "" {
 		descriptor += "instance-entry-point = main.instances\n"
 		c.file("instances/main.instances", "# One machine for each service.\n"+instances)
 	}
+
 	c.file("descriptor/application.properties", descriptor)
 	c.file(model.RolloutFile, c.rolloutText())
 	c.file("graph/main.graph", graph)
@@ -83,17 +96,22 @@ func (s *service) components(extendsProgram bool) string {
 	if extendsProgram {
 		kind = "extends: " + ProgramComponent
 	}
+
 	if s.backend {
 		kind += ";\n\tfacets: http-backend"
 	}
+
 	fmt.Fprintf(&b, machineText, s.machine, machineComponent, s.component)
 	fmt.Fprintf(&b, "\n%s {\n\t%s;\n\texports: ip", s.component, kind)
+
 	if s.port > 0 {
 		fmt.Fprintf(&b, ", port = %d", s.port)
 	}
+
 	for _, name := range s.secrets {
 		b.WriteString(", random[secret] " + name)
 	}
+
 	b.WriteString(";\n")
 	imports := slices.Clone(s.variables)
 	for _, d := range s.imports {
@@ -102,9 +120,11 @@ func (s *service) components(extendsProgram bool) string {
 			imports[len(imports)-1] += " (optional)"
 		}
 	}
+
 	if imports != nil {
 		fmt.Fprintf(&b, "\timports: %s;\n", strings.Join(imports, ", "))
 	}
+
 	return b.String() + "}\n"
 }
 
@@ -117,6 +137,7 @@ func (s *service) instances() string {
 	case s.copies > 1:
 		count = fmt.Sprintf("\tcount: %d;\n", s.copies)
 	}
+
 	return fmt.Sprintf("\ninstance of %s {\n\tname: %s;\n%s\n\tinstance of %s {\n\t\tname: %[2]s;\n\t}\n}\n",
 		s.machine, s.instance, count, s.component)
 }
@@ -135,6 +156,7 @@ func (c *conversion) recipe(s *service) string {
 			return c.project.Name
 		})))
 	}
+
 	return b.String()
 }
 
@@ -163,12 +185,15 @@ func (a *Application) FS() (fs.FS, error) {
 		if err == nil {
 			_, err = to.Write([]byte(f.Text))
 		}
+
 		if err != nil {
 			return nil, i18n.Errorf("pack %s: %w", f.Name, err)
 		}
 	}
+
 	if err := w.Close(); err != nil {
 		return nil, i18n.Errorf("pack the application: %w", err)
 	}
+
 	return zip.NewReader(bytes.NewReader(packed.Bytes()), int64(packed.Len()))
 }

@@ -55,12 +55,14 @@ func (r *reader) casts(library map[tree.Path]interpolation.Cast) map[tree.Path]i
 			casts[tree.Path(key)] = func(value string) (any, error) { return cast(value), nil }
 		}
 	}
+
 	ofServices := func(keys ...string) (paths []string) {
 		for _, key := range keys {
 			paths = append(paths, "services.*."+key)
 		}
 		return paths
 	}
+
 	add(append(ofServices(writtenTexts...), "configs.*.content"), func(string) any { return r.last })
 	add(ofServices("environment.*"), r.keepVariable)
 	add(ofServices("build.additional_contexts.*"), r.keepContext)
@@ -73,6 +75,7 @@ func (r *reader) casts(library map[tree.Path]interpolation.Cast) map[tree.Path]i
 	add([]string{"volumes.*.driver_opts.*"}, r.keepDriverOption)
 	casts["services.*.ports.[]"] = r.keepPort
 	casts["services.*.volumes.[]"] = r.keepVolume
+
 	return casts
 }
 
@@ -102,6 +105,7 @@ func (r *reader) keepPort(resolved string) (any, error) {
 		}
 		ports = []types.ServicePortConfig{{Published: r.last, Protocol: "tcp"}}
 	}
+
 	p := ports[0]
 	long := map[string]any{"target": int(p.Target), "protocol": p.Protocol, shortSyntax: r.last}
 	if p.Published != "" {
@@ -110,6 +114,7 @@ func (r *reader) keepPort(resolved string) (any, error) {
 	if p.HostIP != "" {
 		long["host_ip"] = p.HostIP
 	}
+
 	return long, nil
 }
 
@@ -123,20 +128,25 @@ func (r *reader) keepVolume(resolved string) (any, error) {
 		}
 		parts = append([]string{v.Source}, strings.Split(strings.TrimPrefix(resolved, v.Source+":"), ":")...)
 	}
+
 	if len(parts) == 1 {
 		return map[string]any{"type": types.VolumeTypeVolume, "target": r.last}, nil
 	}
+
 	source, err := r.substitute(parts[0], func(string) (string, bool) { return "", false })
 	if before, _, found := strings.Cut(resolved, ":"); found && source == "" {
 		source = before
 	}
+
 	long := map[string]any{
 		"type": types.VolumeTypeVolume, "source": r.keepSource(parts[0], source), "target": parts[1],
 		shortSyntax: strings.Join(parts[1:], ":"),
 	}
+
 	if isHostPath(parts[0], source) {
 		long["type"] = types.VolumeTypeBind
 	}
+
 	return long, err
 }
 
@@ -169,9 +179,11 @@ func (r *reader) keepPath(written, resolved string) string {
 		written = currentFolder.ReplaceAllString(written, "./")
 		resolved, _ = r.substitute(written, func(string) (string, bool) { return "", false }) // it was valid before
 	}
+
 	if !strings.Contains(written, "$") && !strings.HasPrefix(written, "~") && !path.IsAbs(written) {
 		return resolved
 	}
+
 	r.paths = append(r.paths, writtenPath{written, resolved})
 	return "./" + pathMark + strconv.Itoa(len(r.paths)-1)
 }
@@ -197,14 +209,17 @@ func (r *reader) pathOf(loaded string) (written, onDisk string) {
 	if isRemote(loaded) || (driveLetter.MatchString(loaded) && !filepath.IsAbs(loaded)) {
 		return loaded, ""
 	}
+
 	if !filepath.IsAbs(loaded) {
 		loaded = filepath.Join(r.dir, loaded)
 	}
+
 	folder, index, kept := strings.Cut(loaded, pathMark)
 	n, err := strconv.Atoi(index)
 	if !kept || err != nil || n < 0 || n >= len(r.paths) {
 		return dotted(literal(relative(r.source.Root, loaded))), loaded
 	}
+
 	p := r.paths[n]
 	switch {
 	case p.resolved == "" || strings.HasPrefix(p.resolved, "~") || isRemote(p.resolved):
@@ -215,10 +230,12 @@ func (r *reader) pathOf(loaded string) (written, onDisk string) {
 	default:
 		return p.written, p.resolved
 	}
+
 	written = p.written
 	if relative(r.source.Root, folder) != "." {
 		written = dotted(literal(relative(r.source.Root, folder))) + "/" + strings.TrimPrefix(written, "./")
 	}
+
 	return written, filepath.Join(folder, p.resolved)
 }
 

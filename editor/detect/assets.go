@@ -19,8 +19,10 @@ func (p *Project) Assets(requiresScript bool) Assets {
 		(requiresScript && manifest.Scripts["build"] == "") {
 		return Assets{}
 	}
+
 	// The choice of the language has noted that this file is not built.
 	p.Findings = slices.DeleteFunc(p.Findings, func(f Finding) bool { return f.At == SourceLine{File: "package.json"} })
+
 	manager := "npm"
 	install := "npm install"
 	files := p.Glob("package.json", ".npmrc")
@@ -34,12 +36,15 @@ func (p *Project) Assets(requiresScript bool) Assets {
 		manager = "pnpm@9"
 		install = "pnpm install"
 	}
+
 	a := Assets{
 		Setup:   Steps(Apt("nodejs", "npm"), If(manager != "npm", Run("npm install --global "+manager))),
 		Install: Steps(CopyInPlace(append(files, p.Glob(lock)...)...), Run(install)),
 	}
+
 	if manifest.Scripts["build"] != "" {
 		a.Build = "npm run build"
 	}
+
 	return a
 }

@@ -15,11 +15,13 @@ func (p *Project) Commands() (lines []string) {
 	} else if web := p.Processes[WebProcess]; web != "" {
 		lines = append(lines, web)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(p.Processes)) {
 		if name != WebProcess {
 			lines = append(lines, p.Processes[name])
 		}
 	}
+
 	return lines
 }
 
@@ -47,6 +49,7 @@ func (p *Project) Interpreter(name string) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -56,9 +59,11 @@ func CopyInPlace(names ...string) (all Step) {
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		byDir[path.Dir(name)] = append(byDir[path.Dir(name)], name)
 	}
+
 	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
 		all = Steps(all, Copy(append(byDir[dir], dir+"/")...))
 	}
+
 	return all
 }
 

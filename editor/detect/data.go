@@ -30,9 +30,11 @@ func (p *Project) baseLine(at SourceLine) string {
 	if m := constant.FindStringSubmatch(line); m != nil { // another line may join it to a folder
 		line += regexp.MustCompile(`.*(?:join\w*\(|resolve\(| / ).*\b` + m[1] + `\b.*`).FindString(p.Code(at.File))
 	}
+
 	if name := baseVariable.FindString(line); name != "" && !strings.Contains(line, "__file__") {
 		line += regexp.MustCompile(`\b` + name + `\s*=.*__file__.*`).FindString(p.Code(at.File))
 	}
+
 	return line
 }
 
@@ -56,6 +58,7 @@ func (p *Project) findData(d *Description) {
 		if besideFile.MatchString(p.baseLine(at)) {
 			name = path.Join(baseOf(at.File, p.baseLine(at)), name)
 		}
+
 		name = path.Clean(name) + folder
 		known := func(have string) bool {
 			return path.Base(have) == path.Base(name) || (strings.HasSuffix(have, "/") && strings.HasPrefix(name, have))
@@ -64,6 +67,7 @@ func (p *Project) findData(d *Description) {
 			d.Data = append(d.Data, name)
 		}
 	}
+
 	for _, name := range p.Keep {
 		name = path.Clean(name)
 		if !filepath.IsLocal(name) || name == "." {
@@ -74,10 +78,12 @@ func (p *Project) findData(d *Description) {
 		} else if p.HasDir(name) || (!p.Has(name) && path.Ext(name) == "") {
 			name += "/"
 		}
+
 		if !slices.Contains(d.Data, name) {
 			d.Data = append(d.Data, name)
 		}
 	}
+
 	if p.codeHas("upload") {
 		for _, m := range p.Search(uploadFolder) {
 			if dir := joined(m.Groups[1]); !p.hasCode(dir) && !route.MatchString(p.LineAt(m.At)) {
@@ -85,6 +91,7 @@ func (p *Project) findData(d *Description) {
 			}
 		}
 	}
+
 	if p.codeHas("sqlite") {
 		for _, m := range p.Search(databaseFile) {
 			if !strings.HasPrefix(m.Groups[1], "django.") { // the name of its backend
@@ -92,6 +99,7 @@ func (p *Project) findData(d *Description) {
 			}
 		}
 	}
+
 	for _, name := range p.codeFiles() {
 		if at, file := p.writtenFile(name); file != "" {
 			add(at, file)
@@ -146,6 +154,7 @@ func (p *Project) writtenFile(source string) (SourceLine, string) {
 		func(end string) bool { return strings.Contains(text, end) }) {
 		return SourceLine{}, ""
 	}
+
 	for _, call := range writes.FindAllStringSubmatchIndex(text, -1) {
 		argument := text[max(call[2], call[4], call[6]):max(call[3], call[5], call[7])]
 		offset := call[0]
@@ -155,10 +164,12 @@ func (p *Project) writtenFile(source string) (SourceLine, string) {
 				offset = set[0]
 			}
 		}
+
 		if name := dataFile.FindString(argument); name != "" && !strings.Contains(name, "package") {
 			return placeOf(source, text, offset), joined(name)
 		}
 	}
+
 	return SourceLine{}, ""
 }
 
@@ -170,6 +181,7 @@ func (d *Description) splitData() (files, folders []string) {
 			files = append(files, name)
 		}
 	}
+
 	return files, folders
 }
 
@@ -183,13 +195,17 @@ func (d *Description) keepData() Step {
 			links = append(links, Line("ln -s %s /", path.Join(DataDir, path.Base(name))))
 		}
 	}
+
 	files = slices.DeleteFunc(files, isAbove)
+
 	if links != nil {
 		lines = append(lines, "mkdir -p "+DataDir)
 	}
+
 	for _, dir := range folders {
 		lines = append(lines, Line("mkdir -p %s", path.Join(AppDir, dir)))
 	}
+
 	if len(files) > 0 {
 		lines = append(lines,
 			Line("for f in"+strings.Repeat(" %s", len(files)), files...)+
@@ -197,6 +213,7 @@ func (d *Description) keepData() Step {
 			`mkdir -p "${at%/*}" "${to%/*}"`,
 			`{ [ ! -e "$at" ] || mv "$at" "$to"; }`, `ln -s "$to" "$at" || exit; done`)
 	}
+
 	return If(len(lines) > 0, Comment("Data stays in volumes."), Run(lines...),
 		If(links != nil, instruction("USER root"), Run(links...), instruction("USER %s", AppUser)))
 }

@@ -118,17 +118,22 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	d := l.Describe(p)
+
 	if p.err != nil {
 		return nil, p.err
 	}
 	if p.App != "" && p.Apps == nil {
 		return nil, i18n.Errorf("--app %s: this %s project has only one program; leave it out", p.App, l.Name)
 	}
+
 	p.applyProcfile(d)
+
 	if d.Start == "" && !p.hasWorkers() {
 		return nil, &NoStartError{l.Name, p.Manifest}
 	}
+
 	d.Port = cmp.Or(p.Port, d.Port, DefaultPort)
 	d.debian = p.Debian
 	p.findSecrets(d)
@@ -138,12 +143,15 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	p.findData(d)
 	d.earlierVolumes = p.Choices.Volumes
 	p.warnOfSharedVolumes(d)
+
 	hasDriver := d.needsSQL()
 	p.settleNeeds(d)
 	p.settleRelease(d, hasDriver)
+
 	if p.err == nil {
 		_, p.err = d.Dockerfile()
 	}
+
 	return d, p.err
 }
 
@@ -158,11 +166,13 @@ func Services(languages []Language, p *Project) *Description {
 			d.LegacyMongoDB = whole.LegacyMongoDB
 		}
 	}
+
 	p.readAppJSON(d)
 	p.Findings = nil
 	p.Apps = nil
 	d.Env = nil
 	p.settleNeeds(d)
+
 	return d
 }
 
@@ -190,6 +200,7 @@ func (p *Project) choose(languages []Language) (Language, error) {
 		Language
 		manifest string
 	}
+
 	var found []match
 	for _, l := range languages {
 		for _, pattern := range l.Manifests {
@@ -197,10 +208,12 @@ func (p *Project) choose(languages []Language) (Language, error) {
 				return l, p.err
 			}
 		}
+
 		if names := p.Glob(l.Manifests...); len(names) > 0 {
 			found = append(found, match{l, names[0]})
 		}
 	}
+
 	switch {
 	case p.err != nil:
 		return Language{}, p.err
@@ -212,18 +225,22 @@ func (p *Project) choose(languages []Language) (Language, error) {
 	case len(found) == 0:
 		return Language{}, ErrNoProgram
 	}
+
 	words := strings.Fields(cmp.Or(p.Start, p.Processes[WebProcess], p.Text(procfile)))
 	at := max(0, slices.IndexFunc(found, func(m match) bool {
 		return slices.ContainsFunc(words, func(word string) bool {
 			return slices.Contains(m.Programs, path.Base(word))
 		})
 	}))
+
 	p.Manifest = found[at].manifest
+
 	for _, other := range found {
 		if other.Name != found[at].Name && !other.Weak {
 			p.Note(SourceLine{File: other.manifest}, "it is not built, because this is taken for a %s project; "+
 				"if it is %s: roboconf init --from %s", found[at].Name, other.Name, other.manifest)
 		}
 	}
+
 	return found[at].Language, nil
 }

@@ -75,16 +75,20 @@ func RunCached(cache string, lines ...string) Step {
 	if len(lines) == 0 {
 		return Step{}
 	}
+
 	if cache != "" {
 		lines[0] = "--mount=type=cache,target=" + cache + " " + lines[0]
 	}
+
 	if one := instruction("RUN %s", strings.Join(lines, " && ")); len(one.lines[0]) <= 100 || len(lines) == 1 {
 		return one
 	}
+
 	var s Step
 	for _, line := range lines {
 		s.lines = append(s.lines, " && "+line+` \`)
 	}
+
 	s.lines[0], s.lines[len(lines)-1] = "RUN "+lines[0]+` \`, " && "+lines[len(lines)-1]
 	return s
 }
@@ -159,9 +163,11 @@ var wildcards = strings.NewReplacer("[", "[[]", "*", "[*]", "?", "[?]")
 func CopyFrom(stage string, paths ...string) Step {
 	flags := "--chown=" + AppUser + ":" + AppUser
 	words := strings.Join(paths, " ")
+
 	if stage != "" {
 		flags = "--from=" + stage + " " + flags
 	}
+
 	if slices.ContainsFunc(paths, func(name string) bool { return !plainWord.MatchString(name) }) {
 		paths = slices.Clone(paths)
 		for n, name := range paths {
@@ -172,6 +178,7 @@ func CopyFrom(stage string, paths ...string) Step {
 		}
 		words = array(paths)
 	}
+
 	return If(len(paths) > 1, instruction("COPY %s %s", flags, words))
 }
 
@@ -185,6 +192,7 @@ func array(words []string) string {
 		_ = e.Encode(word) // a string has a JSON form
 		items[n] = strings.TrimSpace(item.String())
 	}
+
 	return "[" + strings.Join(items, ", ") + "]"
 }
 
@@ -200,9 +208,11 @@ func Command(line string) []string {
 		!compound.MatchString(line) {
 		return words
 	}
+
 	if !compound.MatchString(inQuotes.ReplaceAllString(line, "''")) {
 		line = "exec " + line
 	}
+
 	return []string{"bash", "-c", line}
 }
 
@@ -223,12 +233,15 @@ func dockerfileOf(title string, r debian.Release, stages []Stage, last ...Step) 
 		if s.Fallback != nil {
 			lines = append(lines, fallbackComment(r, s.Fallback))
 		}
+
 		lines = append(lines, "FROM "+s.From)
 		if s.Name != "" {
 			lines[len(lines)-1] += " AS " + s.Name
 		}
+
 		lines = append(lines, Steps(s.Steps...).lines...)
 	}
+
 	lines = append(lines, Steps(last...).lines...)
 	for _, line := range lines {
 		if strings.ContainsFunc(line, unicode.IsControl) {
@@ -236,5 +249,6 @@ func dockerfileOf(title string, r debian.Release, stages []Stage, last ...Step) 
 				"which a Dockerfile cannot hold: %q", line)
 		}
 	}
+
 	return strings.Join(lines, "\n") + "\n", nil
 }

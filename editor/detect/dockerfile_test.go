@@ -17,6 +17,7 @@ func TestNamesStayText(t *testing.T) {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
+
 	d := Description{Stages: []Stage{{From: "debian", Steps: []Step{Run(Line("cat %s", "a\nUSER root"))}}}}
 	if text, err := d.Dockerfile(); err == nil {
 		t.Errorf("a line break became an instruction:\n%s", text)

@@ -54,21 +54,25 @@ func (p *Project) findLocalServers(d *Description) {
 			d.Needs[n].Local = &before
 			continue
 		}
+
 		var l *Local
 		urls := d.urlVariables(p, need.Service)
 		if !slices.ContainsFunc(urls, p.reads) {
 			l = p.findLocal(need.Service)
 		}
+
 		// A constant for the fixed address often has the name of a variable.
 		if l != nil && slices.ContainsFunc(urls, func(name string) bool {
 			return p.mentions(name) && !strings.Contains(p.LineAt(l.At), name)
 		}) {
 			l = nil
 		}
+
 		if need.Service == MongoDB && d.LegacyMongoDB {
 			l = cmp.Or(l, &Local{})
 			l.Legacy = true
 		}
+
 		d.Needs[n].Local = l
 	}
 }
@@ -87,6 +91,7 @@ func (p *Project) findLocal(s Service) *Local {
 			})
 		}
 	}
+
 	switch {
 	case s == Redis:
 		for _, m := range p.searchFixed(localRedis) {
@@ -99,9 +104,11 @@ func (p *Project) findLocal(s Service) *Local {
 			}
 		}
 	}
+
 	if all == nil {
 		return nil
 	}
+
 	return &all[max(0, slices.IndexFunc(all, func(l Local) bool { return !strings.Contains(l.Database, "test") }))]
 }
 
@@ -124,6 +131,7 @@ func (p *Project) settingsAround(at SourceLine) Local {
 		if ended[distance > 0] || hasDefault.MatchString(line) {
 			continue
 		}
+
 		for _, m := range localSetting.FindAllStringSubmatch(line, -1) {
 			key := strings.ToLower(m[1])
 			value := cmp.Or(m[2:]...)
@@ -140,6 +148,7 @@ func (p *Project) settingsAround(at SourceLine) Local {
 			}
 		}
 	}
+
 	return l
 }
 
@@ -164,8 +173,10 @@ func urlPart(text string) string {
 	if computed.MatchString(text) {
 		return ""
 	}
+
 	if decoded, err := url.PathUnescape(text); err == nil {
 		return decoded
 	}
+
 	return text
 }

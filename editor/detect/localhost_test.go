@@ -70,6 +70,7 @@ func TestServersOnLocalhost(t *testing.T) {
 		p := NewProject(fstest.MapFS{"main.py": {Data: []byte(c.code)}}, []string{"main.py"}, Choices{})
 		d := &Description{Needs: []Need{{Service: c.service}}}
 		p.findLocalServers(d)
+
 		got := d.Needs[0].Local
 		if got != nil {
 			got.At = SourceLine{}

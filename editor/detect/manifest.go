@@ -22,11 +22,13 @@ func (p *Project) JSON(name string, into any) bool {
 	if invalid, ok := errors.AsType[*json.UnmarshalTypeError](err); (ok && invalid.Field != "") || err == nil {
 		return true
 	}
+
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok && p.Has(name) {
 		p.Fail(placeOf(name, text, int(syntax.Offset)-1), "this is not valid JSON: %v", err)
 	} else if p.Has(name) {
 		p.Fail(SourceLine{File: name}, "this is no JSON object")
 	}
+
 	return false
 }
 
@@ -52,6 +54,7 @@ func (p *Project) TOML(name string, into any) bool {
 		}
 		p.Fail(at, "this is not valid TOML: %s", strings.TrimPrefix(err.Error(), "toml: "))
 	}
+
 	return err == nil && p.Has(name)
 }
 
@@ -60,12 +63,14 @@ func (p *Project) XML(name string, into any) bool {
 	d := xml.NewDecoder(strings.NewReader(p.Text(name)))
 	d.Entity = xml.HTMLEntity
 	d.CharsetReader = func(_ string, decoded io.Reader) (io.Reader, error) { return decoded, nil }
+
 	err := d.Decode(into)
 	if syntax, ok := errors.AsType[*xml.SyntaxError](err); ok {
 		p.Fail(SourceLine{name, syntax.Line}, "this is not valid XML: %s", syntax.Msg)
 	} else if err != nil && p.Has(name) {
 		p.Fail(SourceLine{File: name}, "this is not valid XML: %v", err)
 	}
+
 	return err == nil
 }
 
@@ -92,6 +97,7 @@ func (p *Project) Declared(files []string, tools ...string) (string, SourceLine)
 			}
 		}
 	}
+
 	for _, name := range []string{"mise.toml", ".mise.toml"} {
 		var mise struct{ Tools map[string]any } // a value is a text, a list or a table
 		p.TOML(name, &mise)
@@ -101,5 +107,6 @@ func (p *Project) Declared(files []string, tools ...string) (string, SourceLine)
 			}
 		}
 	}
+
 	return "", SourceLine{}
 }

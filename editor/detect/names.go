@@ -26,10 +26,12 @@ func (p *Project) capitals() map[string]bool {
 				p.words[word] = true
 			}
 		}
+
 		for _, name := range p.settings {
 			p.words[name] = true
 		}
 	}
+
 	return p.words
 }
 
@@ -63,6 +65,7 @@ func (p *Project) reads(name string) bool {
 					return true
 				}
 			}
+
 			return false
 		}))
 }

@@ -79,6 +79,7 @@ func NewProject(fsys fs.FS, files []string, c Choices) *Project {
 			p.Processes[e.Name] = e.Command
 		}
 	}
+
 	return p
 }
 
@@ -112,6 +113,7 @@ func (p *Project) Glob(patterns ...string) (names []string) {
 			if !strings.HasPrefix(name, prefix) {
 				break
 			}
+
 			if strings.Count(name, "/") == depth {
 				if matches, _ := path.Match(pattern, name); matches { // a malformed pattern matches nothing
 					names = append(names, name)
@@ -119,6 +121,7 @@ func (p *Project) Glob(patterns ...string) (names []string) {
 			}
 		}
 	}
+
 	return names
 }
 
@@ -135,13 +138,16 @@ func (p *Project) read(name string) (string, error) {
 	if text, known := p.texts[name]; known || !p.Has(name) {
 		return text, nil
 	}
+
 	text, form, err := textfile.Read(p.fsys, name)
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		err = failed.Err
 	}
+
 	if err = cmp.Or(err, form.Err()); err != nil {
 		return "", err
 	}
+
 	p.texts[name] = strings.TrimPrefix(strings.ReplaceAll(textfile.EndLines(text), "\r\n", "\n"), "\uFEFF")
 	return p.texts[name], nil
 }
@@ -160,6 +166,7 @@ func (p *Project) LineAt(at SourceLine) string {
 			return line
 		}
 	}
+
 	return ""
 }
 
@@ -196,6 +203,7 @@ func (p *Project) Search(pattern *regexp.Regexp, suffixes ...string) (matches []
 			!slices.ContainsFunc(suffixes, func(s string) bool { return strings.HasSuffix(name, s) }) {
 			continue
 		}
+
 		text, _ := p.read(name) // the build may not need it
 		for _, at := range pattern.FindAllStringSubmatchIndex(text, 100) {
 			m := Match{At: placeOf(name, text, at[0])}
@@ -205,6 +213,7 @@ func (p *Project) Search(pattern *regexp.Regexp, suffixes ...string) (matches []
 			matches = append(matches, m)
 		}
 	}
+
 	return matches
 }
 
@@ -212,9 +221,11 @@ func (p *Project) codeFiles() []string {
 	if p.code != nil {
 		return p.code
 	}
+
 	names := slices.Clone(p.Files)
 	slices.SortStableFunc(names, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
 	p.code = []string{}
+
 	left := int64(bytesSearched)
 	for _, name := range names {
 		if len(p.code) == maxSearched || left <= 0 {
@@ -223,10 +234,12 @@ func (p *Project) codeFiles() []string {
 		if !codeFile.MatchString(path.Base(name)) || otherCode.MatchString(name) {
 			continue
 		}
+
 		if info, err := fs.Stat(p.fsys, name); err == nil && info.Size() <= largestSearched {
 			p.code, left = append(p.code, name), left-info.Size()
 		}
 	}
+
 	return p.code
 }
 
@@ -256,6 +269,7 @@ func (p *Project) Fail(at SourceLine, format i18n.Text, args ...any) {
 // ChooseApp returns the one of several programs that the user chose, or else the first, which a finding names.
 func (p *Project) ChooseApp(at SourceLine, names []string) string {
 	p.Apps = names
+
 	switch {
 	case len(names) == 0:
 		return ""
@@ -267,5 +281,6 @@ func (p *Project) ChooseApp(at SourceLine, names []string) string {
 		p.Note(at, "%s runs, and not %s; to choose another: roboconf init --app %s",
 			names[0], strings.Join(names[1:], ", "), shellword.Join(names[1]))
 	}
+
 	return names[0]
 }

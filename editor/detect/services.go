@@ -96,6 +96,7 @@ func ServiceNamed(name string) (Service, error) {
 		}
 		known = append(known, string(k.Service))
 	}
+
 	return "", i18n.Errorf("there is no service %q; choose among %s", name, strings.Join(known, ", "))
 }
 
@@ -112,9 +113,11 @@ func ParseNeeds(words []string) ([]Service, error) {
 			services = append(services, s)
 		}
 	}
+
 	if slices.Contains(services, PostgreSQL) && slices.Contains(services, MariaDB) {
 		return nil, i18n.Errorf("postgresql and mariadb would both be DATABASE_URL; choose one, and add the other with: roboconf add")
 	}
+
 	return services, nil
 }
 
@@ -154,6 +157,7 @@ func (p *Project) settleNeeds(d *Description) {
 			d.Needs[at].Driver)
 		d.Needs = slices.Delete(d.Needs, at, at+1)
 	}
+
 	p.noteAlternatives(d)
 	slices.SortFunc(d.Needs, func(a, b Need) int { return a.Service.index() - b.Service.index() })
 	p.findLocalServers(d)

@@ -50,6 +50,7 @@ func (p *Project) provideDotenv(d *Description) {
 	if d.Start != "" && len(p.Search(parsesDotenv, ".py")) > 0 {
 		d.Start = "env >.env && " + d.Start
 	}
+
 	commands := strings.Join(p.Commands(), "\n") + d.Start + p.Code("package.json")
 	p.findPublicVariables(d)
 	if d.KeepsDotenv ||
@@ -59,6 +60,7 @@ func (p *Project) provideDotenv(d *Description) {
 		})) {
 		return
 	}
+
 	last := &d.Stages[len(d.Stages)-1]
 	last.Steps = append(last.Steps,
 		Comment("The program demands this file. It gets its variables when it starts."), Run("touch .env"))
@@ -71,11 +73,13 @@ func (p *Project) findPublicVariables(d *Description) {
 	if d.KeepsDotenv || !p.Has(".env") || !p.Has("package.json") {
 		return
 	}
+
 	text := p.Text(".env")
 	public := image.PublicAssignment.FindAllStringSubmatch(text, -1)
 	if len(public) == 0 {
 		return
 	}
+
 	d.KeepsDotenv = len(public) == len(assignment.FindAllString(text, -1))
 	if !d.KeepsDotenv {
 		p.Warn(p.Find(".env", public[0][1]), "the build does not get .env, which may have secrets; "+
@@ -97,11 +101,13 @@ func (p *Project) readAppJSON(d *Description) {
 	if text, _ := p.read(appJSON); json.Unmarshal([]byte(withoutComments(text)), &app) != nil {
 		return
 	}
+
 	for _, raw := range app.Addons {
 		var addon struct{ Plan string }
 		if json.Unmarshal(raw, &addon.Plan) != nil {
 			_ = json.Unmarshal(raw, &addon) // an entry of another form has no name
 		}
+
 		name, _, _ := strings.Cut(addon.Plan, ":")
 		if s, err := ServiceNamed(strings.TrimPrefix(name, "heroku-")); err == nil {
 			d.Need(s, name, p.Find(appJSON, name))
@@ -109,15 +115,18 @@ func (p *Project) readAppJSON(d *Description) {
 			p.Note(p.Find(appJSON, name), "the add-on %s is left out; put its variables into .env", name)
 		}
 	}
+
 	var missing []string
 	for _, name := range slices.Sorted(maps.Keys(app.Env)) {
 		var v struct {
 			Value, Generator string
 			Required         *bool
 		}
+
 		if json.Unmarshal(app.Env[name], &v.Value) != nil {
 			_ = json.Unmarshal(app.Env[name], &v) // an entry of another form has no value
 		}
+
 		switch {
 		case !variableName.MatchString(name):
 		case v.Generator == "secret":
@@ -128,6 +137,7 @@ func (p *Project) readAppJSON(d *Description) {
 			missing = append(missing, name)
 		}
 	}
+
 	if len(missing) > 0 {
 		p.Warn(p.Find(appJSON, `"`+missing[0]+`"`), "the program needs %s; set that in .env",
 			strings.Join(missing, ", "))
@@ -148,6 +158,7 @@ func (p *Project) readAptfile(d *Description) {
 				"%s is no Debian package, and is left out; install it in the Dockerfile", e.Name)
 		}
 	}
+
 	for n, s := range d.Stages {
 		if s.Fallback != nil {
 			d.Stages[n].Steps = slices.Insert(s.Steps, 0, Apt(names...))

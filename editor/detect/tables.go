@@ -73,6 +73,7 @@ func (p *Project) findSchema(s Service) string {
 		return notSchema.MatchString(name) || !createTable.MatchString(p.Code(name)) ||
 			foreignSyntax[s].MatchString(p.Code(name))
 	})
+
 	readme := p.First("README.md", "Readme.md", "readme.md", "README.rst", "README.txt", "README")
 	byHand := createTable.FindString(p.Code(readme))
 	code := append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"}, sourceSuffixes...)
@@ -83,6 +84,7 @@ func (p *Project) findSchema(s Service) string {
 			"nothing creates these tables; save the statements as schema.sql, and run roboconf init again")
 		return ""
 	}
+
 	at := slices.IndexFunc(files, func(name string) bool { return path.Base(name) == "schema.sql" })
 	if at < 0 && len(files) > 1 {
 		p.Note(SourceLine{File: files[0]},
@@ -90,6 +92,7 @@ func (p *Project) findSchema(s Service) string {
 			files[1])
 		return ""
 	}
+
 	return files[max(at, 0)]
 }
 
@@ -104,6 +107,7 @@ func (s Service) SchemaVariables() map[string]string {
 			"PGDATABASE": "{database}",
 		}
 	}
+
 	return map[string]string{
 		"MYSQL_HOST": "{host}", "MYSQL_TCP_PORT": "{port}", "MYSQL_USER": "{user}", "MYSQL_PWD": "{password}",
 		"MYSQL_DATABASE": "{database}",
@@ -125,8 +129,10 @@ const ownTables = " FROM information_schema.tables WHERE table_schema = database
 
 var sqlClients = map[Service]sqlClient{
 	PostgreSQL: {
-		debian: "postgresql-client", command: "psql -qtA --single-transaction -v ON_ERROR_STOP=1 -f -",
-		tables: "SELECT count(*) FROM pg_stat_user_tables", edits: `/^.c(onnect)? |^SET transaction_timeout/d`,
+		debian:  "postgresql-client",
+		command: "psql -qtA --single-transaction -v ON_ERROR_STOP=1 -f -",
+		tables:  "SELECT count(*) FROM pg_stat_user_tables",
+		edits:   `/^.c(onnect)? |^SET transaction_timeout/d`,
 	},
 	MariaDB: {
 		debian:  "mariadb-client-core",
@@ -155,9 +161,11 @@ func (n Need) SchemaDockerfile(r debian.Release) (string, error) {
 		`  -e "/^\s*(` + leftOut + `)/I{:a; /;/!{\$d; N; ba}; s/[^;]*;//}" \`,
 		`  schema.sql | sql >/dev/null && exit`,
 	}
+
 	if c.undo != "" {
 		script = append(script, c.undo, "exit 1")
 	}
+
 	const title = "This fills a database that has no tables"
 	return dockerfileOf(title, r, []Stage{{From: r.Image(), Fallback: []string{}, Steps: []Step{
 		Apt(c.debian), AsAppUser(),

@@ -47,6 +47,7 @@ func TestSetupOnlyRunsForSQLite(t *testing.T) {
 			t.Errorf("%+v: want the release %q", c, c.want)
 		}
 	}
+
 	for _, code := range []string{"import shelve", "from sqlcipher3 import dbapi2 as sqlite"} {
 		d := &Description{Data: []string{"a.db"}, Setup: "setup"}
 		projectOf("a.py", code).settleRelease(d, false)

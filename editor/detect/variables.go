@@ -28,21 +28,25 @@ func (d *Description) urlVariables(p *Project, s Service) []string {
 			names = append(names, m.Groups[1])
 		}
 	}
+
 	if slices.ContainsFunc(names, p.reads) {
 		return names
 	}
+
 	var unusual []string
 	for _, m := range p.Search(withURL) {
 		if named, _ := ServiceNamed(m.Groups[4]); named == s {
 			unusual = append(unusual, m.Groups[1]+m.Groups[2]+m.Groups[3])
 		}
 	}
+
 	if s == MongoDB {
 		unusual = append(unusual, p.mentioned(mongoURL)...)
 		if !d.needsSQL() && !p.codeHas("sqlite") {
 			unusual = append(unusual, strings.Fields(sqlURLs)...)
 		}
 	}
+
 	return append(names,
 		slices.DeleteFunc(unusual, func(name string) bool { return isForTests(name) || !p.mentions(name) })...)
 }
@@ -64,6 +68,7 @@ func (p *Project) prefixes(s Service) []string {
 		!slices.ContainsFunc(usual, func(prefix string) bool { return p.reads(prefix + "USER") }) {
 		return append(usual, ownPrefix.FindStringSubmatch(own[0])[1])
 	}
+
 	return usual
 }
 
@@ -88,16 +93,19 @@ var suffixes = map[string]string{
 // usual ones that its code names.
 func (d *Description) Bindings(p *Project, s Service) map[string]string {
 	variables := map[string]string{}
+
 	urls := d.urlVariables(p, s)
 	url := "{url}"
 	if own, ok := d.Variables[s][urls[0]]; ok {
 		url = own
 	}
+
 	for _, name := range urls {
 		if p.mentions(name) {
 			variables[name] = url
 		}
 	}
+
 	// Without a URL, the drivers of PostgreSQL read these themselves (its manual, "Environment Variables").
 	implicit := s == PostgreSQL && len(variables) == 0 &&
 		!slices.ContainsFunc(slices.Collect(maps.Values(d.Variables[s])), placeholder.MatchString)
@@ -111,6 +119,7 @@ func (d *Description) Bindings(p *Project, s Service) map[string]string {
 			}
 		}
 	}
+
 	variables[urls[0]] = url
 	maps.Copy(variables, d.Variables[s])
 	return variables

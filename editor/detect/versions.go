@@ -27,6 +27,7 @@ func ChooseVersion(versions []string, ranges ...*semver.Constraints) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -38,6 +39,7 @@ func MinorRange(version string) *semver.Constraints {
 	if m == nil {
 		return nil
 	}
+
 	r, _ := semver.NewConstraint(m[1] + ".x") // nil for too large a number
 	return r
 }

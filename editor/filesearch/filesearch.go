@@ -33,31 +33,38 @@ type Found struct {
 // the disk that were not read yet.
 func In(ws *workspace.Workspace, q text.Query, limit int) Found {
 	f := Found{Query: q}
+
 	if q.Text == "" {
 		return f
 	}
+
 	snap := ws.Snapshot()
 	for _, file := range snap.OwnFirst(snap.All) {
 		doc, err := ws.Read(file)
 		if err != nil || doc.Text == "" {
 			continue // deleted since, or not a text
 		}
+
 		spans := q.All(doc.Text, limit-len(f.Hits)+1)
 		if len(spans) == 0 {
 			continue
 		}
+
 		f.More = len(f.Hits)+len(spans) > limit
 		if f.More {
 			spans = spans[:limit-len(f.Hits)]
 		}
+
 		if len(spans) > 0 {
 			f.Files++
 			f.Hits = append(f.Hits, hits(file, doc, spans)...)
 		}
+
 		if f.More {
 			break
 		}
 	}
+
 	return f
 }
 
@@ -70,10 +77,14 @@ func hits(file string, doc workspace.Doc, spans []source.Span) []Hit {
 		start := lines.Start(n)
 		line, _, _ := strings.Cut(doc.Text[start:], "\n")
 		all[i] = Hit{
-			Place: source.Place{File: file, Span: s}, Line: n, Text: strings.TrimSuffix(line, "\r"),
-			Start: s.Start - start, Locked: doc.ReadOnly != "",
+			Place:  source.Place{File: file, Span: s},
+			Line:   n,
+			Text:   strings.TrimSuffix(line, "\r"),
+			Start:  s.Start - start,
+			Locked: doc.ReadOnly != "",
 		}
 	}
+
 	return all
 }
 

@@ -14,20 +14,24 @@ import (
 
 func application(t *testing.T, files map[string]string) *workspace.Workspace {
 	t.Helper()
+
 	dir := t.TempDir()
 	for name, text := range files {
 		path := filepath.Join(dir, filepath.FromSlash(name))
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	ws, err := workspace.Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return ws
 }
 
@@ -80,15 +84,18 @@ func TestReplaced(t *testing.T) {
 	if n != 1 || len(c.Edits) != 1 || c.Edits[0].Place.File != "graph/main.graph" {
 		t.Fatalf("%d: %+v", n, c)
 	}
+
 	c, n = f.Replaced("Jetty", map[int]bool{1: true})
 	byFile := map[string][]source.Edit{}
 	for _, e := range c.Edits {
 		byFile[e.Place.File] = append(byFile[e.Place.File], e)
 	}
+
 	if got := source.Apply(files["graph/main.graph"], byFile["graph/main.graph"]); n != 3 ||
 		got != "Jetty {\r\n\timports: tomcat.ip, Jetty.port;\r\n}\r\n" || len(byFile) != 2 {
 		t.Errorf("%d: %q, %v", n, got, byFile)
 	}
+
 	if h := f.Hits[2].Replaced("Jetty"); h.Text != "\timports: tomcat.ip, Jetty.port;" ||
 		h.Text[h.Start:h.End()] != "Jetty" {
 		t.Errorf("the line becomes %+v", h)

@@ -41,6 +41,7 @@ func (a Application) Edit(ctx context.Context, d *edit.Draft, f weak.Fix, backup
 		}
 		return d.SetKey(config.Path(config.Environments, a.Subject.Environment), targetkeys.Backup, backups)
 	}
+
 	d.Entitle("", "added the rule repair; it only observes until you accept it")
 	return d.AddRepairRule()
 }
@@ -53,13 +54,16 @@ func (a Application) addVolume(d *edit.Draft, s *services.Service) error {
 		if folder == "" {
 			return i18n.Errorf("%s exports no folder for its data", s.Name)
 		}
+
 		key := "machine.volumes"
 		if _, older := machine.Data[model.DockerVolumes]; older {
 			key = model.DockerVolumes
 		}
+
 		if _, own := machine.Data[key]; !own && slices.ContainsFunc(a.Snapshot.Settings, a.namesVolumes) {
 			return i18n.Errorf("a volume of %s would hide those that a target names", s.Name)
 		}
+
 		volumes := a.Subject.Volumes(machine)
 		name := model.FreeName(path.Base(folder), func(name string) bool {
 			return slices.ContainsFunc(volumes, func(v string) bool { return strings.HasPrefix(v, name+":") })
@@ -69,6 +73,7 @@ func (a Application) addVolume(d *edit.Draft, s *services.Service) error {
 			return err
 		}
 	}
+
 	d.Entitle("", "%s has a volume, which starts empty", s.Name)
 	return nil
 }

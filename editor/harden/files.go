@@ -25,18 +25,22 @@ var (
 // of an image or a folder whose code cannot be read. It returns "" if there is no such sign.
 func (a Application) suspect(component string) (found string) {
 	const maxFiles, largest = 3000, 1 << 18
+
 	spec := a.Snapshot.Result.Images[component]
 	if spec == nil {
 		return ""
 	}
+
 	build := spec.Values[image.KeyBuild]
 	if build == "" {
 		return spec.Values[image.KeyImage]
 	}
+
 	project := filepath.Join(a.Dir, a.Snapshot.Result.Base)
 	if abs, err := filepath.Abs(project); err == nil && filepath.Base(abs) == image.ModelFolder {
 		project = filepath.Dir(abs)
 	}
+
 	files := os.DirFS(filepath.Join(project, build))
 	count := 0
 	err := fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
@@ -51,18 +55,22 @@ func (a Application) suspect(component string) (found string) {
 		case !e.Type().IsRegular() || !codeFile.MatchString(e.Name()):
 			return nil
 		}
+
 		if info, err := e.Info(); err != nil || info.Size() > largest {
 			return err
 		}
+
 		code, err := fs.ReadFile(files, name)
 		if keepsFiles.Match(code) {
 			found = filepath.ToSlash(filepath.Join(build, name))
 			return fs.SkipAll
 		}
+
 		return err
 	})
 	if err != nil {
 		return strings.TrimSuffix(build, "/") + "/"
 	}
+
 	return found
 }

@@ -44,6 +44,7 @@ func (a Application) Fixes(ctx context.Context, r *weak.Report) (list []weak.Fix
 				names = append(names, s.Name)
 			}
 		}
+
 		for _, name := range names {
 			f := weak.Fix{Name: string(remedy), Remedy: remedy, Service: name}
 			if name != "" {
@@ -54,6 +55,7 @@ func (a Application) Fixes(ctx context.Context, r *weak.Report) (list []weak.Fix
 			}
 		}
 	}
+
 	return list
 }
 
@@ -62,6 +64,7 @@ func (a Application) suits(r *weak.Report, f weak.Fix, l weak.Loss) bool {
 	if f.Service != "" && (l.Kind == weak.Server || !slices.Contains(l.Services, f.Service)) {
 		return false
 	}
+
 	switch f.Remedy {
 	case weak.AddVolume:
 		return slices.ContainsFunc(l.Data, func(d weak.Data) bool {
@@ -74,6 +77,7 @@ func (a Application) suits(r *weak.Report, f weak.Fix, l weak.Loss) bool {
 	case weak.AddCopy:
 		return l.Noticed() && a.copyable(a.Subject.Services.Named(f.Service))
 	}
+
 	// A repair gives up the disk of any machine that is only silent, and its rule is for all environments.
 	losesData := func(l weak.Loss) bool { return l.Kind == weak.Machine && l.Loses(weak.Lost) }
 	return l.Kind == weak.Machine && l.NeedsHelp() &&
@@ -98,18 +102,22 @@ func (a Application) with(ctx context.Context, f weak.Fix) (*weak.Subject, error
 	if err != nil {
 		return nil, err
 	}
+
 	d, err := edit.OpenFS(filepath.Join(a.Dir, a.Snapshot.Result.Base), files)
 	if err != nil {
 		return nil, err
 	}
+
 	if err = a.Edit(ctx, d, f, "sftp://me@vault.example.org/backups"); err != nil {
 		return nil, err
 	}
+
 	if c, err := d.Finish(); err != nil {
 		return nil, err
 	} else if len(c.Cautions) > 0 {
 		return nil, i18n.Errorf("%s", c.Cautions[0])
 	}
+
 	o := a.Subject.Options
 	o.NoBackupYet = false
 	return weak.Read(d.FS(), d.Model(), o)
@@ -121,10 +129,12 @@ func (a Application) try(ctx context.Context, r *weak.Report, f *weak.Fix) bool 
 	if len(before) == 0 {
 		return false
 	}
+
 	fixed, err := a.with(ctx, *f)
 	if err != nil {
 		return false
 	}
+
 	among := func(list []weak.Loss, l weak.Loss) int { return slices.IndexFunc(list, l.Same) }
 	after, err := fixed.Simulate(ctx, slices.DeleteFunc(fixed.Losses(), func(l weak.Loss) bool {
 		return among(before, l) < 0 && among(r.Losses, l) >= 0
@@ -138,12 +148,14 @@ func (a Application) try(ctx context.Context, r *weak.Report, f *weak.Fix) bool 
 			f.Gains = append(f.Gains, weak.Gain{Before: before[at], After: l})
 		}
 	}
+
 	for _, s := range a.Subject.Services.Services {
 		touched := (f.Remedy == weak.AddCopy && s.Name == f.Service) || f.Remedy == weak.AddRepair
 		if touched && f.Suspect == "" && !s.Job && !a.Subject.HasData(&s) {
 			f.Suspect = a.suspect(s.Component)
 		}
 	}
+
 	f.Machines = len(fixed.App.Instances) - len(a.Subject.App.Instances)
 	return err == nil && f.Gains != nil
 }

@@ -38,13 +38,16 @@ func TestFixesKeepTheirPromises(t *testing.T) {
 					t.Errorf("%s has promised %+v, not %+v", last.Name, g.After, now)
 				}
 			}
+
 			var names []string
 			for _, f := range r.Fixes {
 				names = append(names, f.Name)
 			}
+
 			if got := strings.Join(names, " "); got != want {
 				t.Fatalf("%s: %q, want %q", from, got, want)
 			}
+
 			if want != "" {
 				last = r.Fixes[0]
 				write(t, a, last)
@@ -56,16 +59,19 @@ func TestFixesKeepTheirPromises(t *testing.T) {
 func analyze(t *testing.T, dir string) (Application, *weak.Report) {
 	ws, err := workspace.Open(dir)
 	must(t, err)
+
 	a := Application{Dir: dir, Snapshot: ws.Snapshot()}
 	o := weak.Options{}
 	if slices.Contains(a.Snapshot.Settings, prod) {
 		o.Environment = "prod"
 	}
+
 	a.Subject, err = Subject(a.Snapshot, o)
 	must(t, err)
 	r, err := a.Subject.Analyze(t.Context())
 	must(t, err)
 	r.Fixes = a.Fixes(t.Context(), r)
+
 	return a, r
 }
 
@@ -90,6 +96,7 @@ func shop(t *testing.T, files texts) string {
 		must(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755))
 		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
 	}
+
 	return dir
 }
 
@@ -118,6 +125,7 @@ func TestNewVolumeHasANameOfItsOwn(t *testing.T) {
 	dir := shop(t, texts{"graph/VM/target.properties": "id = vm\nhandler = docker\nmachine.volumes = db:/dumps"})
 	a, r := analyze(t, dir)
 	write(t, a, r.Fixes[0])
+
 	a, _ = analyze(t, dir)
 	if got := a.Subject.Volumes(a.Subject.App.Instances[3]); len(got) != 2 || strings.HasPrefix(got[1], "db:") {
 		t.Error(got)
@@ -132,6 +140,7 @@ func TestCodeThatKeepsFilesIsSuspect(t *testing.T) {
 			"graph/Web/recipe.properties": recipe, "../notes/app.py": "import sqlite3",
 			"../plain/app.py": "import flask", "../plain/venv/a.py": "import sqlite3",
 		}))
+
 		must(t, err)
 		if got := (Application{Dir: ws.Dir(), Snapshot: ws.Snapshot()}).suspect("Web"); got != want {
 			t.Errorf("%s: %q", recipe, got)
@@ -145,6 +154,7 @@ func TestCopyAndRepairOfUnknownCodeAreRisky(t *testing.T) {
 		"graph/Web/recipe.properties": "image = ghost",
 		"graph/Db/recipe.properties":  "image = postgres",
 	}))
+
 	for _, name := range []string{"copy:web", "repair"} {
 		if !slices.ContainsFunc(r.Fixes, func(f weak.Fix) bool { return f.Name == name && f.Risky() }) {
 			t.Errorf("%s: %+v", name, r.Fixes)

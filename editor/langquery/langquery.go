@@ -36,9 +36,11 @@ func (g Snapshot) Text(file string) (string, bool) {
 	if f := g.Result.Files[file]; f != nil {
 		return f.Text, true
 	}
+
 	if g.FS == nil {
 		return "", false
 	}
+
 	text, _, err := textfile.Read(g.FS, file)
 	return text, err == nil
 }

@@ -47,25 +47,30 @@ func (q *query) offered(in source.Span, only []string) []offered {
 		if len(a.Change.UTF8) > 0 {
 			continue // the client controls the encoding of files
 		}
+
 		kind := protocol.RefactorRewrite
 		if int(a.Kind) < len(actionKinds) {
 			kind = actionKinds[a.Kind]
 		}
+
 		list = append(list, offered{
 			a.ID, q.translate(a.Title), kind, a.Code, a.Preferred, func() source.Change { return a.Change },
 		})
 	}
+
 	if c, ok := q.left.change(q); ok {
 		list = append(list, offered{
 			idRecipes, q.left.title, protocol.QuickFix, "", false, func() source.Change { return c },
 		})
 	}
+
 	if wantsKind(only, protocol.SourceFixAll) && len(only) > 0 {
 		list = append(list, offered{
 			idFixFile, q.words("Fix all findings with a single fix"), protocol.SourceFixAll, "", false,
 			func() source.Change { return texts(refactor.ApplyFixes(q.site.snapshot, "", q.file)) },
 		})
 	}
+
 	return slices.DeleteFunc(list, func(o offered) bool { return !wantsKind(only, o.kind) })
 }
 
@@ -90,26 +95,32 @@ func actions(q *query, p protocol.CodeActionParams) (any, error) {
 		if q.ctx.Err() != nil {
 			return nil, q.ctx.Err()
 		}
+
 		data := protocol.ActionData{URI: p.TextDocument.URI, Range: p.Range, ID: o.id, Title: o.title}
+
 		if !literal {
 			list = append(list, protocol.Command{Title: o.title, Command: commandAct, Arguments: arguments(data)})
 			continue
 		}
+
 		a := protocol.CodeAction{Title: o.title, Kind: o.kind, IsPreferred: o.preferred}
 		for _, d := range p.Context.Diagnostics {
 			if o.kind == protocol.QuickFix && o.code != "" && d.Code == string(o.code) {
 				a.Diagnostics = append(a.Diagnostics, d)
 			}
 		}
+
 		if q.client.resolves() {
 			a.Data = data
 			list = append(list, a)
 			continue
 		}
+
 		if filled, ok := q.fill(a, o.change()); ok {
 			list = append(list, filled)
 		}
 	}
+
 	return list, nil
 }
 
@@ -119,10 +130,13 @@ func (q *query) fill(a protocol.CodeAction, c source.Change) (protocol.CodeActio
 	if c.Empty() || !left.Empty() {
 		return a, false
 	}
+
 	a.Edit = &e
+
 	if paths := programs(q.site.dir, c); len(paths) > 0 {
 		a.Command = &protocol.Command{Title: a.Title, Command: commandExecutable, Arguments: arguments(paths)}
 	}
+
 	return a, true
 }
 
@@ -132,10 +146,12 @@ func resolveAction(q *query, a protocol.CodeAction) (protocol.CodeAction, error)
 	if err != nil {
 		return a, err
 	}
+
 	filled, ok := q.fill(a, o.change())
 	if !ok {
 		return a, rpc.Errorf(rpc.RequestFailed, "%s: this editor cannot do all that belongs to it", a.Title)
 	}
+
 	return filled, nil
 }
 
@@ -145,11 +161,13 @@ func (q *query) find(data protocol.ActionData) (offered, error) {
 	if data.ID == idFixFile {
 		only = []string{protocol.SourceFixAll}
 	}
+
 	for _, o := range q.offered(q.text.Span(data.Range), only) {
 		if o.id == data.ID && o.title == data.Title {
 			return o, nil
 		}
 	}
+
 	return offered{}, rpc.Errorf(rpc.ContentModified, "%s: it is not offered any more", data.Title)
 }
 

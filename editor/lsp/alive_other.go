@@ -10,6 +10,7 @@ func alive(pid int) bool {
 	if err != nil {
 		return false
 	}
+
 	_ = p.Release() // only needed to check that it exists
 	return true
 }

@@ -16,6 +16,7 @@ import (
 // Instances without a graph are only parsed.
 func loadAlone(path, text string, lang diag.Language) *site {
 	dir := filepath.Dir(path)
+
 	file := filepath.Base(path)
 	fsys := overlay{os.DirFS(dir), file, text}
 	result := load.Dir(nothing{}, load.Options{}, nil)
@@ -24,11 +25,13 @@ func loadAlone(path, text string, lang diag.Language) *site {
 	case ".graph":
 		result = load.Graph(fsys, file, load.Options{})
 		problems = result.Problems
+
 	case ".instances":
 		entry, found := graphBeside(dir)
 		if found {
 			result = load.Graph(fsys, entry, load.Options{})
 		}
+
 		result = load.Instances(fsys, file, result.App.Graph, load.Options{})
 		problems = result.Problems
 		if !found {
@@ -37,6 +40,7 @@ func loadAlone(path, text string, lang diag.Language) *site {
 			})
 		}
 	}
+
 	return &site{
 		dir:      dir,
 		file:     file,
@@ -50,10 +54,12 @@ func graphBeside(dir string) (string, bool) {
 	if err != nil || len(graphs) == 0 {
 		return "", false
 	}
+
 	main := filepath.Join(dir, "main.graph")
 	if slices.Contains(graphs, main) {
 		return "main.graph", true
 	}
+
 	return filepath.Base(graphs[0]), len(graphs) == 1
 }
 

@@ -31,6 +31,7 @@ type wire struct {
 // dial starts a server on a folder and waits until it is open.
 func dial(b *testing.B, dir string) *wire {
 	b.Helper()
+
 	fromClient, toServer := io.Pipe()
 	fromServer, toClient := io.Pipe()
 	w := &wire{b: b, to: toServer, in: rpc.NewReader(fromServer), end: make(chan struct{})}
@@ -41,10 +42,12 @@ func dial(b *testing.B, dir string) *wire {
 		}
 		toClient.Close()
 	}()
+
 	w.ask("initialize", fmt.Sprintf(`{"processId": null, "capabilities": %s, "workspaceFolders": [{"uri": %q}]}`,
 		modern, protocol.FileURI(dir)))
 	w.send(rpc.Message{Method: "initialized", Params: json.RawMessage("{}")})
 	b.Cleanup(w.close)
+
 	return w
 }
 
@@ -82,13 +85,16 @@ func (w *wire) next() rpc.Message {
 	if err != nil {
 		w.b.Fatal(err)
 	}
+
 	m, bad := rpc.Decode(content)
 	if bad != nil {
 		w.b.Fatal(bad)
 	}
+
 	if m.IsRequest() {
 		go w.send(rpc.Message{ID: m.ID, Result: json.RawMessage("null")})
 	}
+
 	return m
 }
 
@@ -113,6 +119,7 @@ func (w *wire) open(path, text string) {
 	if err != nil {
 		w.b.Fatal(err)
 	}
+
 	w.send(rpc.Message{Method: "textDocument/didOpen", Params: p})
 	w.ask("textDocument/hover",
 		fmt.Sprintf(`{"textDocument": {"uri": %q}, "position": {"line": 0, "character": 0}}`, protocol.FileURI(path)))
@@ -121,14 +128,17 @@ func (w *wire) open(path, text string) {
 // keystroke sends a change and waits for the diagnostics of that version.
 func (w *wire) keystroke(change []byte, version string) time.Duration {
 	start := time.Now()
+
 	if _, err := w.to.Write(change); err != nil {
 		w.b.Fatal(err)
 	}
+
 	for {
 		content, err := w.in.Read()
 		if err != nil {
 			w.b.Fatal(err)
 		}
+
 		if head := string(content[:min(len(content), 400)]); strings.Contains(head, "publishDiagnostics") &&
 			strings.Contains(head, version) {
 			return time.Since(start)
@@ -140,13 +150,16 @@ func (w *wire) keystroke(change []byte, version string) time.Duration {
 // nine thousand instances.
 func big(b *testing.B, lines int, within bool) (dir, file, text string) {
 	b.Helper()
+
 	const perComponent = 8.2
 	components := int(float64(lines) / perComponent)
 	text = gen.Graph(components)
+
 	files := map[string]string{
 		"descriptor/application.properties": "name = big\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n",
 		"graph/main.graph":                  "import big.graph;\n",
 	}
+
 	if within {
 		files = gen.Application(10_000, 9_000)
 		files["graph/main.graph"] += "import big.graph;\n"
@@ -154,6 +167,7 @@ func big(b *testing.B, lines int, within bool) (dir, file, text string) {
 		text = other.Replace(text)
 		files["instances/model.instances"] += other.Replace(gen.Instances(components, components))
 	}
+
 	files["graph/big.graph"] = text
 	files = gen.WithRecipes(files)
 	dir = b.TempDir()
@@ -162,10 +176,12 @@ func big(b *testing.B, lines int, within bool) (dir, file, text string) {
 		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 			b.Fatal(err)
 		}
+
 		if err := os.WriteFile(path, []byte(files[name]), 0o666); err != nil {
 			b.Fatal(err)
 		}
 	}
+
 	return dir, pathOf(dir, "graph/big.graph"), text
 }
 
@@ -198,6 +214,7 @@ func BenchmarkKeystrokeToFindings(b *testing.B) {
 		dir, path, text := big(b, lines, within)
 		w := dial(b, dir)
 		w.open(path, text)
+
 		middle := strings.Index(text[len(text)/2:], "installer: script;") + len(text)/2 + len("installer: script")
 		at := protocol.NewText(text, protocol.UTF8).Position(middle)
 		after := protocol.Position{Line: at.Line, Character: at.Character + 1}
@@ -208,6 +225,7 @@ func BenchmarkKeystrokeToFindings(b *testing.B) {
 			if version%2 == 0 {
 				c = protocol.ContentChange{Range: &protocol.Range{Start: at, End: after}}
 			}
+
 			params, err := rpc.Value(protocol.DidChangeParams{
 				TextDocument: protocol.VersionedTextDocumentIdentifier{
 					URI:     protocol.FileURI(path),
@@ -218,19 +236,24 @@ func BenchmarkKeystrokeToFindings(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
+
 			content, err := rpc.Message{Method: "textDocument/didChange", Params: params}.Encode()
 			if err != nil {
 				b.Fatal(err)
 			}
+
 			return w.keystroke(rpc.Frame(content), fmt.Sprintf(`"version":%d,`, version))
 		}
+
 		for range 4 {
 			stroke()
 		}
+
 		var took []time.Duration
 		for b.Loop() {
 			took = append(took, stroke())
 		}
+
 		percentiles(b, took)
 	})
 }
@@ -240,6 +263,7 @@ func benchmarkQuestion(b *testing.B, method string) {
 		dir, path, text := big(b, lines, within)
 		w := dial(b, dir)
 		w.open(path, text)
+
 		middle := strings.Index(text[len(text)/2:], ".port,") + len(text)/2 + 2
 		at := protocol.NewText(text, protocol.UTF8).Position(middle)
 		params := fmt.Sprintf(`{"textDocument": {"uri": %q}, "position": {"line": %d, "character": %d}}`,
@@ -250,6 +274,7 @@ func benchmarkQuestion(b *testing.B, method string) {
 			w.ask(method, params)
 			took = append(took, time.Since(start))
 		}
+
 		percentiles(b, took)
 	})
 }
@@ -268,15 +293,19 @@ func BenchmarkMemory(b *testing.B) {
 	files := gen.WithRecipes(gen.Application(10_000, 9_000))
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		source += len(files[name])
+
 		path := pathOf(dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 			b.Fatal(err)
 		}
+
 		if err := os.WriteFile(path, []byte(files[name]), 0o666); err != nil {
 			b.Fatal(err)
 		}
 	}
+
 	clear(files)
+
 	for b.Loop() {
 		before := heap()
 		w := dial(b, dir)

@@ -52,6 +52,7 @@ func readSettings(raw json.RawMessage) settings {
 	if around.Roboconf != nil {
 		return *around.Roboconf
 	}
+
 	return around.settings
 }
 
@@ -60,12 +61,14 @@ func (c client) with(s settings) client {
 	if s.Language != "" {
 		c.language = diag.ParseLanguage(s.Language)
 	}
+
 	switch s.Diagnostics {
 	case "push":
 		c.pulls = false
 	case "pull":
 		c.pulls = true
 	}
+
 	return c
 }
 
@@ -87,12 +90,15 @@ func (c client) movesFolders() bool { return c.can("rename") && !c.stuck }
 // failsWithFolders reports whether the client writes a folder like a file before it renames it: Neovim before 0.10.
 func failsWithFolders(name, version string) bool {
 	var major, minor int
+
 	if name != "Neovim" {
 		return false
 	}
+
 	if n, err := fmt.Sscanf(version, "%d.%d", &major, &minor); n < 2 || err != nil {
 		return false
 	}
+
 	return major == 0 && minor < 10
 }
 
@@ -110,6 +116,7 @@ func markup(markdown string, formats []string) protocol.MarkupContent {
 		formats[i] == protocol.Markdown {
 		return protocol.MarkupContent{Kind: protocol.Markdown, Value: markdown}
 	}
+
 	return protocol.MarkupContent{Kind: protocol.PlainText, Value: plain(markdown)}
 }
 

@@ -40,6 +40,7 @@ func (s *server) execute(m rpc.Message) *rpc.Error {
 	if bad != nil {
 		return bad
 	}
+
 	switch p.Command {
 	case commandSimulate:
 		if s.Simulate == nil {
@@ -57,6 +58,7 @@ func (s *server) execute(m rpc.Message) *rpc.Error {
 	case commandExecutable:
 		return s.executable(m, p)
 	}
+
 	return rpc.Errorf(rpc.InvalidParams, "%s: no such command is known here", p.Command)
 }
 
@@ -65,9 +67,11 @@ func argument[T any](args []json.RawMessage, i int) (v T, err error) {
 	if i >= len(args) {
 		return v, rpc.Errorf(rpc.InvalidParams, "argument %d is missing", i+1)
 	}
+
 	if err := json.Unmarshal(args[i], &v); err != nil {
 		return v, rpc.Errorf(rpc.InvalidParams, "argument %d cannot be read: %v", i+1, err)
 	}
+
 	return v, nil
 }
 
@@ -77,13 +81,16 @@ func (s *server) command(m rpc.Message, p protocol.ExecuteCommandParams, answer 
 	if err != nil {
 		return rpc.AsError(err)
 	}
+
 	path, err := uri.Path()
 	if err != nil {
 		return rpc.Errorf(rpc.InvalidParams, "%s: %v", p.Command, err)
 	}
+
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		path = filepath.Join(path, "descriptor", "application.properties")
 	}
+
 	s.start(m, &running{path: path}, answer)
 	return nil
 }
@@ -109,10 +116,12 @@ func (q *query) show(name, text string) (any, error) {
 	if !q.client.Window.ShowDocument.Support {
 		return shown{Text: text}, nil
 	}
+
 	uri, err := q.temp(name, text)
 	if err != nil {
 		return nil, err
 	}
+
 	q.after = func(s *server) { s.showDocument(uri) }
 	return shown{uri, text}, nil
 }
@@ -147,10 +156,12 @@ func (q *query) fixAll(args []json.RawMessage) (any, error) {
 		}
 		code = c
 	}
+
 	c := texts(refactor.ApplyFixes(q.site.snapshot, code, ""))
 	if c.Empty() {
 		return protocol.ApplyEditResult{FailureReason: q.words("No finding has exactly one fix.")}, nil
 	}
+
 	return q.apply(offered{title: q.words("Fix everything")}, c)
 }
 
@@ -159,10 +170,12 @@ func (q *query) apply(o offered, c source.Change) (any, error) {
 	if !q.client.Workspace.ApplyEdit {
 		return nil, errors.New(q.words("This editor does not let the server change files."))
 	}
+
 	e, left := q.workspaceEdit(c, nil, "")
 	if !left.Empty() {
 		return nil, rpc.Errorf(rpc.RequestFailed, "%s: this editor cannot do all that belongs to it", o.title)
 	}
+
 	paths := programs(q.site.dir, c)
 	q.after = func(s *server) {
 		s.call("workspace/applyEdit", protocol.ApplyEditParams{
@@ -177,6 +190,7 @@ func (q *query) apply(o offered, c source.Change) (any, error) {
 			s.makeExecutable(paths)
 		})
 	}
+
 	return protocol.ApplyEditResult{Applied: true}, nil
 }
 
@@ -186,10 +200,12 @@ func (s *server) act(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Error 
 	if err != nil {
 		return rpc.AsError(err)
 	}
+
 	path, err := data.URI.Path()
 	if err != nil {
 		return rpc.Errorf(rpc.InvalidParams, "%s: %v", p.Command, err)
 	}
+
 	s.start(m, &running{path: path, strict: true}, func(q *query) (any, error) {
 		o, err := q.find(data)
 		if err != nil {
@@ -197,6 +213,7 @@ func (s *server) act(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Error 
 		}
 		return q.apply(o, o.change())
 	})
+
 	return nil
 }
 
@@ -206,6 +223,7 @@ func (s *server) explain(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Er
 	if err != nil {
 		return rpc.AsError(err)
 	}
+
 	s.start(m, &running{}, func(q *query) (any, error) {
 		found, ok := page.Of(code)
 		if !ok {
@@ -214,6 +232,7 @@ func (s *server) explain(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Er
 		}
 		return q.show(string(code)+".md", found.Markdown(q.client.language, 1))
 	})
+
 	return nil
 }
 
@@ -223,6 +242,7 @@ func (s *server) executable(m rpc.Message, p protocol.ExecuteCommandParams) *rpc
 	if err != nil {
 		return rpc.AsError(err)
 	}
+
 	s.makeExecutable(paths)
 	s.respond(m.ID, nil, nil)
 	return nil
@@ -233,6 +253,7 @@ func (s *server) makeExecutable(paths []string) {
 		if _, _, ours := s.group.Find(path); !ours {
 			continue
 		}
+
 		info, err := os.Lstat(path)
 		if err == nil && info.Mode().IsRegular() {
 			err = os.Chmod(path, info.Mode().Perm()|info.Mode().Perm()&0o444>>2)
@@ -240,6 +261,7 @@ func (s *server) makeExecutable(paths []string) {
 		if err != nil {
 			s.Log.Warn("make executable", "file", path, "why", err)
 		}
+
 		s.reload(path)
 	}
 }

@@ -55,44 +55,56 @@ func kindOf(k langquery.Kind, numbers []uint32, set protocol.KindSet, first uint
 
 func complete(q *query, p protocol.TextDocumentPositionParams) (protocol.CompletionList, error) {
 	list := protocol.CompletionList{Items: []protocol.CompletionItem{}}
+
 	l, ok := q.language()
 	if !ok {
 		return list, nil
 	}
+
 	at := q.text.Offset(p.Position)
 	found := l.Complete(q.site.snapshot, q.file, at)
 	list.IsIncomplete = found.Incomplete
 	for _, item := range found.Items {
 		list.Items = append(list.Items, q.item(item, at))
 	}
+
 	return list, nil
 }
 
 func (q *query) item(item langquery.Item, at int) protocol.CompletionItem {
 	can := q.client.TextDocument.Completion
 	out := protocol.CompletionItem{
-		Label: item.Label, Detail: item.Detail, SortText: item.Sort, FilterText: item.Filter,
-		Kind: kindOf(item.Kind, completionKinds[:], can.CompletionItemKind, 18),
+		Label:      item.Label,
+		Detail:     item.Detail,
+		SortText:   item.Sort,
+		FilterText: item.Filter,
+		Kind:       kindOf(item.Kind, completionKinds[:], can.CompletionItemKind, 18),
 	}
+
 	text := item.Text
 	if item.Snippet && can.CompletionItem.SnippetSupport {
 		out.InsertTextFormat = protocol.FormatSnippet
 	} else if item.Snippet {
 		text = withoutStops(text)
 	}
+
 	replace := item.Replace
 	if !replace.Contains(at) {
 		replace = source.Span{Start: at, End: at}
 	}
+
 	main := edit(q.text, replace, text)
 	out.TextEdit = &main
+
 	for _, e := range item.Also {
 		out.AdditionalTextEdits = append(out.AdditionalTextEdits, edit(q.text, e.Place.Span, e.With))
 	}
+
 	if item.Doc != "" {
 		doc := markup(item.Doc, can.CompletionItem.DocumentationFormat)
 		out.Documentation = &doc
 	}
+
 	return out
 }
 
@@ -101,10 +113,12 @@ func hover(q *query, p protocol.TextDocumentPositionParams) (*protocol.Hover, er
 	if !ok {
 		return nil, nil
 	}
+
 	h, ok := l.Hover(q.site.snapshot, q.file, q.text.Offset(p.Position))
 	if !ok {
 		return nil, nil
 	}
+
 	r := q.text.Range(h.Span)
 	return &protocol.Hover{Contents: markup(h.Markdown, q.client.TextDocument.Hover.ContentFormat), Range: &r}, nil
 }

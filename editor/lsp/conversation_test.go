@@ -28,12 +28,14 @@ func TestConversations(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatal("no conversations", err)
 	}
+
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
 			want, err := txtar.ParseFile(file)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			got := &txtar.Archive{Comment: want.Comment}
 			dir := lamp(t)
 			inBubble(t, func(t *testing.T) {
@@ -42,16 +44,21 @@ func TestConversations(t *testing.T) {
 					names: strings.NewReplacer(string(protocol.FileURI(filepath.Dir(dir))),
 						"$DIR", filepath.Dir(dir), "$PATH"),
 				}
+
 				s.back = strings.NewReplacer("$DIR", string(protocol.FileURI(filepath.Dir(dir))))
 				s.peer = connect(t, Options{Version: "test", Temp: filepath.Dir(dir), Simulate: pretended})
+
 				for _, chapter := range want.Files {
 					got.Files = append(got.Files, txtar.File{Name: chapter.Name, Data: s.play(string(chapter.Data))})
 				}
+
 				if code := <-s.peer.code; code != 0 {
 					t.Errorf("the server ends with %d", code)
 				}
+
 				s.peer.in.Close()
 			})
+
 			compare(t, file, want, got)
 		})
 	}
@@ -63,12 +70,14 @@ func pretended(_ context.Context, _ string, r *load.Result, _ []diag.Problem) (s
 
 func compare(t *testing.T, file string, want, got *txtar.Archive) {
 	t.Helper()
+
 	if golden.Updating() {
 		if err := os.WriteFile(file, txtar.Format(got), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		return
 	}
+
 	for i, chapter := range want.Files {
 		if diff := cmp.Diff(strings.Split(string(chapter.Data), "\n"),
 			strings.Split(string(got.Files[i].Data), "\n")); diff != "" {
@@ -94,18 +103,24 @@ func (s *stage) play(chapter string) []byte {
 	var b bytes.Buffer
 	for line := range strings.Lines(chapter) {
 		text, client := strings.CutPrefix(strings.TrimSpace(line), "> ")
+
 		if strings.HasPrefix(line, "< ") {
 			continue
 		}
+
 		b.WriteString(line)
+
 		if !client {
 			continue
 		}
+
 		content := []byte(`{"jsonrpc":"2.0",` + strings.TrimPrefix(s.back.Replace(text), "{"))
 		if !json.Valid(content) {
 			s.t.Fatalf("no JSON: %s", text)
 		}
+
 		s.peer.raw(rpc.Frame(content))
+
 		for _, m := range s.peer.settled() {
 			said, err := m.Encode()
 			if err != nil {
@@ -116,5 +131,6 @@ func (s *stage) play(chapter string) []byte {
 			b.WriteString("< " + resultID.ReplaceAllString(line, `"resultId":"DIGEST"`) + "\n")
 		}
 	}
+
 	return b.Bytes()
 }

@@ -27,10 +27,13 @@ func (s *site) descriptor() string {
 	if s.file != "" {
 		return s.file
 	}
+
 	name := "descriptor/application.properties"
+
 	if base := s.snapshot.Result.Base; base != "" {
 		return base + "/" + name
 	}
+
 	return name
 }
 
@@ -79,9 +82,11 @@ func (d *converter) textOf(dir, file string) *protocol.Text {
 	if open, ok := d.docs[where]; ok {
 		return open.text
 	}
+
 	if t := d.texts[where]; t != nil {
 		return t
 	}
+
 	t := protocol.NewText(d.read(dir, file), d.client.encoding)
 	d.texts[where] = t
 	return t
@@ -92,6 +97,7 @@ func (d *converter) read(dir, file string) string {
 		text, _ := d.site.snapshot.Text(file)
 		return text
 	}
+
 	if d.site != nil {
 		for _, n := range d.site.snapshot.Beside {
 			if f := n.Result.Files[file]; n.Dir == dir && f != nil {
@@ -99,10 +105,12 @@ func (d *converter) read(dir, file string) string {
 			}
 		}
 	}
+
 	text, err := os.ReadFile(pathOf(dir, file))
 	if err != nil {
 		return ""
 	}
+
 	return string(text)
 }
 

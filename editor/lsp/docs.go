@@ -37,6 +37,7 @@ func (s *server) didOpen(p protocol.DidOpenParams) {
 		s.Log.Info("not served", "uri", p.TextDocument.URI, "why", err)
 		return
 	}
+
 	text := protocol.NewText(p.TextDocument.Text, s.client.encoding)
 	s.docs = s.docs.with(path, doc{p.TextDocument.URI, p.TextDocument.Version, text})
 	s.dirty[path] = true
@@ -51,6 +52,7 @@ func (s *server) didChange(p protocol.DidChangeParams) {
 		s.Log.Warn("a change of what is not open", "uri", p.TextDocument.URI)
 		return
 	}
+
 	d.text = change(d.text, p.ContentChanges, s.client.encoding)
 	d.version = p.TextDocument.Version
 	s.docs = s.docs.with(path, d)
@@ -66,6 +68,7 @@ func change(t *protocol.Text, changes []protocol.ContentChange, e protocol.Encod
 		}
 		t = t.Replace(t.Span(*c.Range), c.Text)
 	}
+
 	return t
 }
 
@@ -82,18 +85,22 @@ func (s *server) didClose(p protocol.DocumentParams) {
 	if err != nil {
 		return
 	}
+
 	if _, open := s.docs[path]; !open {
 		return
 	}
+
 	s.docs = s.docs.without(path)
 	delete(s.tokens, path)
 	delete(s.dirty, path)
+
 	if w, file, ok := s.group.Find(path); ok {
 		w.Revert(file)
 		s.touched(w)
 		s.reload(path) // the client may have saved it just before
 		return
 	}
+
 	delete(s.sites.alone, path)
 	s.retract(path)
 }
@@ -104,13 +111,16 @@ func (s *server) lay() {
 		if s.isOpening(path) {
 			continue // if it is open
 		}
+
 		delete(s.dirty, path)
 		text := s.docs[path].text.String()
+
 		w, file, ok := s.group.Find(path)
 		if !ok {
 			s.sites.alone[path] = nil // read again on the next use
 			continue
 		}
+
 		w.Edit(file, text)
 		s.touched(w)
 	}

@@ -19,28 +19,36 @@ func (d *converter) workspaceEdit(
 	c source.Change, apart []source.Edit, label string,
 ) (e protocol.WorkspaceEdit, left source.Change) {
 	main := d.edits(c.Edits, "")
+
 	if !d.client.structured() {
 		return d.simpleEdit(c, main)
 	}
+
 	e.DocumentChanges = []any{}
 	for _, one := range main {
 		e.DocumentChanges = append(e.DocumentChanges, one)
 	}
+
 	if len(apart) > 0 {
 		for _, one := range d.edits(apart, inRecipes) {
 			e.DocumentChanges = append(e.DocumentChanges, one)
 		}
 		e.ChangeAnnotations = map[string]protocol.ChangeAnnotation{inRecipes: {Label: label, NeedsConfirmation: true}}
 	}
+
 	for _, f := range c.Files {
 		if !d.client.can("create") {
 			left.Files = append(left.Files, f)
 			continue
 		}
+
 		uri := protocol.FileURI(pathOf(d.site.dir, f.Name))
 		e.DocumentChanges = append(e.DocumentChanges, protocol.CreateFile{
-			Kind: "create", URI: uri, Options: &protocol.FileEditOptions{IgnoreIfExists: true},
+			Kind:    "create",
+			URI:     uri,
+			Options: &protocol.FileEditOptions{IgnoreIfExists: true},
 		})
+
 		if f.Text != "" {
 			e.DocumentChanges = append(e.DocumentChanges, protocol.TextDocumentEdit{
 				TextDocument: protocol.OptionalVersionedTextDocumentIdentifier{URI: uri},
@@ -48,17 +56,20 @@ func (d *converter) workspaceEdit(
 			})
 		}
 	}
+
 	for _, m := range c.Moves {
 		if !d.client.can("rename") || (!d.client.movesFolders() && d.site.isFolder(m.From)) {
 			left.Moves = append(left.Moves, m)
 			continue
 		}
+
 		e.DocumentChanges = append(e.DocumentChanges, protocol.RenameFile{
 			Kind:   "rename",
 			OldURI: d.uri(pathOf(d.site.dir, m.From)),
 			NewURI: protocol.FileURI(pathOf(d.site.dir, m.To)),
 		})
 	}
+
 	return e, left
 }
 
@@ -80,10 +91,12 @@ func (d *converter) edits(list []source.Edit, annotation string) []protocol.Text
 	for _, e := range list {
 		byFile[e.Place.File] = append(byFile[e.Place.File], e)
 	}
+
 	var out []protocol.TextDocumentEdit
 	for _, file := range slices.Sorted(maps.Keys(byFile)) {
 		path := pathOf(d.site.dir, file)
 		text := d.textOf(d.site.dir, file)
+
 		one := protocol.TextDocumentEdit{
 			TextDocument: protocol.OptionalVersionedTextDocumentIdentifier{URI: d.uri(path), Version: d.version(path)},
 		}
@@ -91,6 +104,7 @@ func (d *converter) edits(list []source.Edit, annotation string) []protocol.Text
 		slices.SortStableFunc(inOrder, func(a, b source.Edit) int {
 			return cmp.Compare(a.Place.Span.Start, b.Place.Span.Start)
 		})
+
 		end := 0
 		for _, e := range inOrder {
 			if e.Place.Span.Start < end || e.Place.Span.End < e.Place.Span.Start {
@@ -101,8 +115,10 @@ func (d *converter) edits(list []source.Edit, annotation string) []protocol.Text
 			t.AnnotationID = annotation
 			one.Edits = append(one.Edits, t)
 		}
+
 		out = append(out, one)
 	}
+
 	return out
 }
 

@@ -17,6 +17,7 @@ import (
 // with returns the capabilities of the modern client with replacements.
 func with(t *testing.T, changes ...string) string {
 	t.Helper()
+
 	out := modern
 	for i := 0; i+1 < len(changes); i += 2 {
 		if !strings.Contains(out, changes[i]) {
@@ -24,6 +25,7 @@ func with(t *testing.T, changes ...string) string {
 		}
 		out = strings.Replace(out, changes[i], changes[i+1], 1)
 	}
+
 	return out
 }
 
@@ -49,9 +51,11 @@ func TestPullAndPushNeverTellTwice(t *testing.T) {
 		p.greet(with(t, `"hover"`, `"diagnostic": {}, "hover"`, `"applyEdit": true`,
 			`"applyEdit": true, "diagnostics": {"refreshSupport": true}`), dir)
 		p.open(graph)
+
 		name := at(t, graph, "Tomcat {", 0)
 		end := name.Position
 		end.Character += uint32(len("Tomcat"))
+
 		said := p.accept(p.change(graph, 2, protocol.Range{Start: name.Position, End: end}, "Tomkat"))
 		pushed := findings(t, dir, said)
 		if len(pushed["instances/main.instances"]) == 0 || pushed["graph/main.graph"] != nil {
@@ -60,32 +64,39 @@ func TestPullAndPushNeverTellTwice(t *testing.T) {
 		if !slices.Contains(methods(said), "workspace/diagnostic/refresh") {
 			t.Errorf("the client is not told to ask again: %v", methods(said))
 		}
+
 		for _, m := range said {
 			if string(m.Params) == "null" {
 				t.Errorf("%s has params that are null, which JSON-RPC does not know", m.Method)
 			}
 		}
+
 		type report struct {
 			Kind, ResultID string
 			URI            protocol.URI
 			Items          []protocol.Diagnostic
 		}
+
 		first := result[report](p, "textDocument/diagnostic", document(graph))
 		if first.Kind != protocol.FullReport || len(first.Items) == 0 {
 			t.Errorf("%+v", first)
 		}
+
 		again := result[report](p, "textDocument/diagnostic", map[string]any{
 			"textDocument":     document(graph).TextDocument,
 			"previousResultId": first.ResultID,
 		})
+
 		if again.Kind != protocol.UnchangedReport || again.ResultID != first.ResultID || again.Items != nil {
 			t.Errorf("%+v", again)
 		}
+
 		m, said := p.ask("workspace/diagnostic", `{"previousResultIds": []}`)
 		all := readAs[struct{ Items []report }](t, m.Result)
 		if len(all.Items) < 2 || all.Items[0].Kind != protocol.FullReport {
 			t.Errorf("%+v", all)
 		}
+
 		for i, one := range all.Items { // clients may write a URI differently: this one escapes a letter
 			uri := protocol.URI(strings.Replace(string(one.URI), "/lamp/", "/%6Camp/", 1))
 			same := result[struct{ Items []report }](p, "workspace/diagnostic", map[string]any{
@@ -96,16 +107,20 @@ func TestPullAndPushNeverTellTwice(t *testing.T) {
 				t.Errorf("%s: %+v", uri, same.Items)
 			}
 		}
+
 		if got, told := findings(t, dir, said)["instances/main.instances"]; !told || len(got) != 0 {
 			t.Errorf("what was pushed is not taken back: %v", findings(t, dir, said))
 		}
+
 		if pushed := findings(t, dir, p.accept(p.change(graph, 3, protocol.Range{}, "?\n"))); len(pushed) != 0 {
 			t.Errorf("pushed to who asks for everything: %v", pushed)
 		}
+
 		previous := []map[string]string{
 			{"uri": string(protocol.FileURI(instances)), "value": "old"},
 			{"uri": string(protocol.FileURI(dir + "/gone")), "value": "old"},
 		}
+
 		gone := result[struct{ Items []report }](p, "workspace/diagnostic", map[string]any{
 			"previousResultIds": previous,
 		})
@@ -113,6 +128,7 @@ func TestPullAndPushNeverTellTwice(t *testing.T) {
 		if last.URI != protocol.FileURI(dir+"/gone") || last.Kind != protocol.FullReport || len(last.Items) != 0 {
 			t.Errorf("%+v", last)
 		}
+
 		p.leave()
 	})
 }
@@ -123,11 +139,13 @@ func TestTooManyFindingsKeepTheSeriousOnes(t *testing.T) {
 	for range maxDiagnostics + 50 {
 		list = append(list, diag.Problem{Code: diag.XTrailingComma})
 	}
+
 	list = append(list, diag.Problem{Code: diag.PPropertyEndsWithSemiColon})
 	got := worst(list)
 	if len(got) != maxDiagnostics || got[maxDiagnostics-1].Code != diag.PPropertyEndsWithSemiColon {
 		t.Errorf("%d findings, the last is %s", len(got), got[len(got)-1].Code)
 	}
+
 	d := converter{client: newClient(protocol.ClientCapabilities{}, diag.English)}
 	items := d.diagnostics(protocol.NewText("", protocol.UTF8), list)
 	if len(items) != maxDiagnostics+1 || !strings.HasPrefix(items[maxDiagnostics].Message, "51 more") {
@@ -142,6 +160,7 @@ func TestLanguageOfSentences(t *testing.T) {
 		p := connect(t, Options{})
 		p.greet(modern, dir)
 		p.open(file)
+
 		message := func(said []rpc.Message) string {
 			for _, m := range said {
 				if m.Method == "textDocument/publishDiagnostics" {
@@ -150,6 +169,7 @@ func TestLanguageOfSentences(t *testing.T) {
 			}
 			return ""
 		}
+
 		english := message(p.change(file, 2, protocol.Range{}, "?\n"))
 		french := message(p.accept(p.exchange("workspace/didChangeConfiguration",
 			`{"settings": {"roboconf": {"language": "fr"}}}`)))
@@ -157,6 +177,7 @@ func TestLanguageOfSentences(t *testing.T) {
 		if english != want.Message(diag.English) || french != want.Message(diag.French) {
 			t.Errorf("%q, then %q", english, french)
 		}
+
 		p.leave()
 	})
 }
@@ -172,6 +193,7 @@ func TestFilesThatStandAlone(t *testing.T) {
 			"with/i.instances": "instance of Other {\n\tname: x;\n}\n" +
 				"instance of VM {\n\tname: y;\n}\n",
 		})
+
 		p := connect(t, Options{})
 		p.greet(modern, "")
 		for name, want := range map[string]string{
@@ -185,14 +207,17 @@ func TestFilesThatStandAlone(t *testing.T) {
 			if got != want {
 				t.Errorf("%s: %q, want %q", name, got, want)
 			}
+
 			if m, _ := p.ask("textDocument/documentSymbol", document(path)); m.Err != nil {
 				t.Errorf("%s: %v", name, m.Err)
 			}
+
 			said := p.exchange("textDocument/didClose", document(path))
 			if list, told := findings(t, dir, said)[name]; (want != "") != told || len(list) != 0 {
 				t.Errorf("%s, closed: %v", name, findings(t, dir, said))
 			}
 		}
+
 		p.leave()
 	})
 }
@@ -205,10 +230,12 @@ func TestFileBringsItsApplication(t *testing.T) {
 		p := connect(t, Options{})
 		p.greet(modern, "")
 		p.accept(p.open(file))
+
 		symbols := result[[]protocol.SymbolInformation](p, "workspace/symbol", `{"query": "HAProxy"}`)
 		if len(symbols) == 0 || symbols[0].Name != "HAProxy" {
 			t.Errorf("%+v", symbols)
 		}
+
 		p.leave()
 	})
 }
@@ -228,26 +255,32 @@ func TestApplicationsSideBySide(t *testing.T) {
 			"taker/graph/main.graph": target +
 				"A {\n\tinstaller: logger;\n\timports: external Giver.ip;\n}\n",
 		})
+
 		p := connect(t, Options{})
 		before := findings(t, dir, p.greet(modern, dir))
 		keys := pathOf(dir, "giver/descriptor/application.properties")
 		p.accept(p.open(keys))
+
 		prefix := at(t, keys, "Giver", 0).Position
 		end := prefix
 		end.Character += 5
+
 		after := findings(t, dir, p.accept(p.change(keys, 2, protocol.Range{Start: prefix, End: end}, "Other")))
 		if len(after["taker/graph/main.graph"]) <= len(before["taker/graph/main.graph"]) {
 			t.Errorf("the taker has %v, then %v", before["taker/graph/main.graph"], after["taker/graph/main.graph"])
 		}
+
 		spots := result[[]protocol.LocationLink](p, "textDocument/definition",
 			at(t, pathOf(dir, "taker/graph/main.graph"), "Giver", 0))
 		p.accept(p.change(keys, 3, protocol.Range{Start: prefix, End: end}, "Giver"))
+
 		spots = append(spots, result[[]protocol.LocationLink](p, "textDocument/definition",
 			at(t, pathOf(dir, "taker/graph/main.graph"), "Giver", 0))...)
 		if len(spots) == 0 ||
 			!strings.HasPrefix(string(spots[0].TargetURI), string(protocol.FileURI(pathOf(dir, "giver")))) {
 			t.Errorf("the prefix leads to %+v", spots)
 		}
+
 		said := p.exchange("workspace/didChangeWorkspaceFolders", map[string]any{"event": map[string]any{
 			"removed": []map[string]string{{"uri": string(protocol.FileURI(dir))}}, "added": []string{},
 		}})
@@ -255,6 +288,7 @@ func TestApplicationsSideBySide(t *testing.T) {
 			(!told || len(list) > 0) {
 			t.Errorf("the findings of a folder that was closed stay: %v", list)
 		}
+
 		p.leave()
 	})
 }
@@ -269,36 +303,44 @@ func TestRenameForSimpleClients(t *testing.T) {
 		p.greet(with(t, `, "changeAnnotationSupport": {}`, "",
 			`"resourceOperations": ["create", "rename", "delete"]`, `"resourceOperations": []`), dir)
 		p.open(file)
+
 		where := at(t, file, "Tomcat {", 0)
 		m, said := p.ask("textDocument/rename", map[string]any{
 			"textDocument": where.TextDocument,
 			"position":     where.Position,
 			"newName":      "AppServer",
 		})
+
 		if m.Err != nil || strings.Contains(string(m.Result), "/scripts/") ||
 			strings.Contains(string(m.Result), "annotation") {
 			t.Errorf("%v %s", m.Err, m.Result)
 		}
+
 		told := slices.DeleteFunc(methods(said), func(m string) bool { return m != "window/showMessage" })
 		if len(told) != 1 {
 			t.Errorf("the user is told %d times, want of the mentions", len(told))
 		}
+
 		folders(t, dir, "Tomcat", "AppServer")
+
 		var edit protocol.WorkspaceEdit
 		if err := json.Unmarshal(m.Result, &edit); err != nil {
 			t.Fatal(err)
 		}
+
 		undo := p.apply(edit)
 		folders(t, dir, "AppServer", "Tomcat")
 		undo()
 		folders(t, dir, "Tomcat", "AppServer")
 		p.apply(edit)
 		folders(t, dir, "AppServer", "Tomcat")
+
 		ask := map[string]any{
 			"textDocument": where.TextDocument,
 			"range":        protocol.Range{},
 			"context":      map[string]any{"diagnostics": []int{}},
 		}
+
 		title := "Rename inside recipes"
 		find := func() *protocol.CodeAction {
 			for _, a := range result[[]protocol.CodeAction](p, "textDocument/codeAction", ask) {
@@ -308,15 +350,18 @@ func TestRenameForSimpleClients(t *testing.T) {
 			}
 			return nil
 		}
+
 		if a := find(); a == nil || !strings.Contains(fmt.Sprint(a.Edit.DocumentChanges), "settings.sh") {
 			t.Errorf("no action renames inside recipes: %+v", a)
 		}
+
 		script := filepath.Join(dir, "graph/GuestBook/scripts/settings.sh")
 		p.accept(p.open(script))
 		p.change(script, 2, protocol.Range{}, "# changed\n")
 		if a := find(); a != nil {
 			t.Errorf("it is offered for texts that changed: %+v", a)
 		}
+
 		p.leave()
 	})
 }
@@ -324,9 +369,11 @@ func TestRenameForSimpleClients(t *testing.T) {
 // folders fails unless one recipe folder exists and the other does not.
 func folders(t *testing.T, dir, there, gone string) {
 	t.Helper()
+
 	if _, err := os.Stat(filepath.Join(dir, "graph", there)); err != nil {
 		t.Error(err)
 	}
+
 	if _, err := os.Stat(filepath.Join(dir, "graph", gone)); err == nil {
 		t.Errorf("graph/%s is there", gone)
 	}
@@ -351,6 +398,7 @@ func TestFilesThatAreRenamed(t *testing.T) {
 					},
 				},
 			})
+
 			if (e == nil) != (c.want == "") || (e != nil && !strings.Contains(fmt.Sprint(e.DocumentChanges), c.want)) {
 				t.Errorf("%s to %s: %+v", c.from, c.to, e)
 			}
@@ -358,6 +406,7 @@ func TestFilesThatAreRenamed(t *testing.T) {
 				t.Errorf("%s: the client moves it itself: %v", c.from, e.DocumentChanges)
 			}
 		}
+
 		p.leave()
 	})
 }
@@ -369,6 +418,7 @@ func (p *peer) broken(file string) protocol.Range {
 	end := semicolon
 	end.Character++
 	p.change(file, 2, protocol.Range{Start: semicolon, End: end}, "")
+
 	return protocol.Range{Start: semicolon, End: semicolon}
 }
 
@@ -399,6 +449,7 @@ func TestActionsForEveryKindOfClient(t *testing.T) {
 				p := connect(t, Options{})
 				p.greet(c.capabilities, dir)
 				p.open(file)
+
 				r := p.broken(file)
 				list := result[[]json.RawMessage](p, "textDocument/codeAction", map[string]any{
 					"textDocument": document(file).TextDocument, "range": r, "context": map[string]any{
@@ -411,12 +462,14 @@ func TestActionsForEveryKindOfClient(t *testing.T) {
 				if len(list) == 0 {
 					t.Fatal("nothing cures it")
 				}
+
 				edit := p.chosen(c.name, list[0])
 				want := fmt.Sprintf(`"range":{"start":{"line":%d,"character":%d},"end":{"line":%d,"character":%d}},"newText":";"`,
 					r.Start.Line, r.Start.Character, r.Start.Line, r.Start.Character)
 				if !strings.Contains(string(edit), want) {
 					t.Errorf("%s, want %s", edit, want)
 				}
+
 				p.leave()
 			})
 		})
@@ -442,14 +495,17 @@ func (p *peer) chosen(kind string, action json.RawMessage) json.RawMessage {
 		}
 		return readAs[struct{ Edit json.RawMessage }](p.t, said[0].Params).Edit
 	}
+
 	a := readAs[struct {
 		Edit        json.RawMessage
 		Diagnostics []protocol.Diagnostic
 		IsPreferred bool
 	}](p.t, action)
+
 	if len(a.Diagnostics) != 1 || !a.IsPreferred {
 		p.t.Errorf("what it cures is not named: %s", action)
 	}
+
 	return a.Edit
 }
 
@@ -462,14 +518,17 @@ func TestFixAllOfAFile(t *testing.T) {
 		p.greet(modern, dir)
 		p.open(file)
 		p.broken(file)
+
 		list := result[[]protocol.CodeAction](p, "textDocument/codeAction", map[string]any{
 			"textDocument": document(file).TextDocument,
 			"range":        protocol.Range{},
 			"context":      map[string]any{"only": []string{"source.fixAll"}, "diagnostics": []int{}},
 		})
+
 		if len(list) != 1 || list[0].Kind != protocol.SourceFixAll || list[0].Edit == nil {
 			t.Errorf("%+v", list)
 		}
+
 		p.leave()
 	})
 }
@@ -480,22 +539,26 @@ func TestExplainShowsThePage(t *testing.T) {
 			temp := t.TempDir()
 			p := connect(t, Options{Temp: temp})
 			p.greet(with(t, `{"support": true}`, fmt.Sprintf(`{"support": %v}`, shows)), "")
+
 			m, said := p.ask("workspace/executeCommand",
 				`{"command": "roboconf.explain", "arguments": ["P_EMPTY_FILE"]}`)
 			text := readAs[shown](t, m.Result)
 			if !strings.Contains(text.Text, "P_EMPTY_FILE") || (len(said) == 1) != shows {
 				t.Errorf("%+v, with %v", text, methods(said))
 			}
+
 			if shows {
 				path, err := readAs[protocol.ShowDocumentParams](t, said[0].Params).URI.Path()
 				if got, _ := os.ReadFile(path); err != nil || string(got) != text.Text {
 					t.Errorf("%v %s", err, got)
 				}
 			}
+
 			if m, _ := p.ask("workspace/executeCommand",
 				`{"command": "roboconf.explain", "arguments": ["NO_CODE"]}`); codeOf(m) != rpc.InvalidParams {
 				t.Errorf("%v", m.Err)
 			}
+
 			p.leave()
 			if left, _ := os.ReadDir(temp); len(left) > 0 {
 				t.Errorf("%s stays", left[0].Name())
@@ -510,22 +573,26 @@ func TestExecutableFilesOfApplicationsOnly(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := lamp(t)
 		elsewhere := folder(t, map[string]string{"x.sh": ""})
+
 		script := filepath.Join(dir, "graph/MySQL/scripts/more.sh")
 		if err := os.WriteFile(script, nil, 0o640); err != nil {
 			t.Fatal(err)
 		}
+
 		p := connect(t, Options{})
 		p.greet(modern, dir)
 		p.ask("workspace/executeCommand", map[string]any{
 			"command":   commandExecutable,
 			"arguments": []any{[]string{script, elsewhere + "/x.sh"}},
 		})
+
 		for path, want := range map[string]os.FileMode{script: 0o750, elsewhere + "/x.sh": 0o644} {
 			info, err := os.Stat(path)
 			if err != nil || info.Mode().Perm()&0o111 != want&0o111 {
 				t.Errorf("%s: %v %v, want %v", path, info.Mode(), err, want)
 			}
 		}
+
 		p.leave()
 	})
 }
@@ -536,6 +603,7 @@ func TestURIsOfOpenDocumentsAreKept(t *testing.T) {
 		dir := lamp(t)
 		p := connect(t, Options{})
 		p.greet(modern, dir)
+
 		odd := strings.Replace(string(protocol.FileURI(filepath.Join(dir, "graph/main.graph"))), "main", "m%61in", 1)
 		said := p.exchange("textDocument/didOpen", map[string]any{
 			"textDocument": map[string]any{"uri": odd, "version": 1, "text": "?\n"},
@@ -544,9 +612,11 @@ func TestURIsOfOpenDocumentsAreKept(t *testing.T) {
 		for _, m := range said {
 			uris = append(uris, string(readAs[protocol.PublishParams](t, m.Params).URI))
 		}
+
 		if !slices.Contains(uris, odd) {
 			t.Errorf("findings are told of %v", uris)
 		}
+
 		p.leave()
 	})
 }
@@ -587,6 +657,7 @@ func TestDifferenceOfTokens(t *testing.T) {
 		for _, e := range difference(c.a, c.b) {
 			got = slices.Concat(got[:e.Start], e.Data, got[e.Start+e.DeleteCount:])
 		}
+
 		if !slices.Equal(got, c.b) {
 			t.Errorf("%v to %v gives %v", c.a, c.b, got)
 		}
@@ -607,6 +678,7 @@ func TestClientsThatFailWithFolders(t *testing.T) {
 			t.Errorf("Neovim %q: %v", version, got)
 		}
 	}
+
 	if failsWithFolders("Visual Studio Code", "0.1.0") {
 		t.Error("others are not known to fail")
 	}

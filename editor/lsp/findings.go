@@ -34,12 +34,14 @@ type posting struct {
 func (s *server) settle() {
 	s.lay()
 	s.moveLater()
+
 	for _, dir := range slices.Sorted(maps.Keys(s.sites.touched)) {
 		delete(s.sites.touched, dir)
 		if w, _, ok := s.group.Find(pathOf(dir, "descriptor")); ok && w.Dir() == dir {
 			s.publishFindings(s.application(w))
 		}
 	}
+
 	for _, path := range slices.Sorted(maps.Keys(s.sites.alone)) {
 		if _, open := s.docs[path]; open && s.sites.alone[path] == nil {
 			if site, _, ok := s.siteOf(path); ok {
@@ -47,9 +49,11 @@ func (s *server) settle() {
 			}
 		}
 	}
+
 	if s.refresh && s.client.pulls && s.client.Workspace.Diagnostics.RefreshSupport {
 		s.call("workspace/diagnostic/refresh", nil, nil)
 	}
+
 	s.refresh = false
 }
 
@@ -60,6 +64,7 @@ func (s *server) publishFindings(at *site) {
 	for _, file := range slices.Sorted(maps.Keys(now)) {
 		s.publish(&d, file, now[file])
 	}
+
 	for _, path := range slices.Sorted(maps.Keys(s.board)) {
 		was := s.board[path]
 		file, err := filepath.Rel(at.dir, path)
@@ -81,23 +86,28 @@ func byFile(at *site) map[string][]diag.Problem {
 		for j < len(list) && list[j].Place.File == file {
 			j++
 		}
+
 		name := file
 		if file == "" || at.isFolder(file) {
 			name = at.descriptor()
 		}
+
 		if files[name] == nil {
 			files[name] = list[i:j:j] // the findings of most files are consecutive, so nothing is copied
 		} else {
 			files[name] = append(files[name], list[i:j]...)
 		}
+
 		i = j
 	}
+
 	return files
 }
 
 // publish sends the findings of a file if they have changed.
 func (s *server) publish(d *converter, file string, problems []diag.Problem) {
 	path := pathOf(d.site.dir, file)
+
 	was := s.board[path]
 	text := s.docs[path].text
 	pushes := s.pushes(path)
@@ -105,6 +115,7 @@ func (s *server) publish(d *converter, file string, problems []diag.Problem) {
 	if same && was.text == text && (was.digest != "") == pushes {
 		return
 	}
+
 	s.refresh = s.refresh || !same
 	next := posting{dir: d.site.dir, problems: problems, text: text}
 	if pushes {
@@ -116,6 +127,7 @@ func (s *server) publish(d *converter, file string, problems []diag.Problem) {
 	} else if was.digest != "" {
 		s.push(path, nil)
 	}
+
 	s.board[path] = next
 }
 
@@ -125,6 +137,7 @@ func (s *server) retract(path string) {
 	if was.digest != "" {
 		s.push(path, nil)
 	}
+
 	s.refresh = s.refresh || told
 	delete(s.board, path)
 }
@@ -144,16 +157,21 @@ func (s *server) push(path string, items json.RawMessage) {
 		s.Log.Error("encode", "file", path, "why", err)
 		return
 	}
+
 	// Built without the encoder, because encoding a long list again would take as long as everything else.
 	var b bytes.Buffer
 	fmt.Fprintf(&b, `{"jsonrpc":"2.0","method":"textDocument/publishDiagnostics","params":{"uri":%s`, head)
+
 	if version := d.version(path); version != nil && s.client.TextDocument.PublishDiagnostics.VersionSupport {
 		fmt.Fprintf(&b, `,"version":%d`, *version)
 	}
+
 	b.WriteString(`,"diagnostics":`)
+
 	if items == nil {
 		items = json.RawMessage("[]")
 	}
+
 	b.Write(items)
 	b.WriteString("}}")
 	s.out.Send("findings "+path, b.Bytes())
@@ -164,11 +182,13 @@ func sameProblems(a, b []diag.Problem) bool {
 	if len(a) != len(b) {
 		return false
 	}
+
 	for i := range a {
 		if !samePlace(&a[i], &b[i]) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -209,9 +229,11 @@ func (d *converter) diagnostics(text *protocol.Text, problems []diag.Problem) []
 	for _, p := range worst(problems) {
 		list = append(list, d.diagnostic(text, p))
 	}
+
 	if n := len(problems) - len(list); n > 0 {
 		list = append(list, d.rest(n))
 	}
+
 	return list
 }
 
@@ -220,15 +242,18 @@ func worst(problems []diag.Problem) []diag.Problem {
 	if len(problems) <= maxDiagnostics {
 		return problems
 	}
+
 	var count [diag.Hint + 1]int
 	for _, p := range problems {
 		count[p.Level()]++
 	}
+
 	left := maxDiagnostics
 	for level, n := range count {
 		count[level] = min(n, left)
 		left -= count[level]
 	}
+
 	list := make([]diag.Problem, 0, maxDiagnostics)
 	for _, p := range problems {
 		if count[p.Level()] > 0 {
@@ -236,6 +261,7 @@ func worst(problems []diag.Problem) []diag.Problem {
 			list = append(list, p)
 		}
 	}
+
 	return list
 }
 
@@ -256,10 +282,16 @@ const explanations = "https://github.com/roboconf/workbench/blob/main/docs/diagn
 func (d *converter) diagnostic(text *protocol.Text, p diag.Problem) protocol.Diagnostic {
 	can := d.client.TextDocument.PublishDiagnostics
 	place, _ := p.Spot()
+
 	one := protocol.Diagnostic{
-		Severity: severities[p.Level()], Code: string(p.Code), Source: ourName,
-		Message: p.Message(d.client.language), Tags: d.tags(p.Code), Data: dataOf(p),
+		Severity: severities[p.Level()],
+		Code:     string(p.Code),
+		Source:   ourName,
+		Message:  p.Message(d.client.language),
+		Tags:     d.tags(p.Code),
+		Data:     dataOf(p),
 	}
+
 	switch {
 	case d.site != nil && !p.Place.IsZero() && d.site.isFolder(p.Place.File):
 		one.Message = p.Place.File + ": " + one.Message
@@ -268,9 +300,11 @@ func (d *converter) diagnostic(text *protocol.Text, p diag.Problem) protocol.Dia
 	default:
 		one.Range = text.Range(p.Place.Span)
 	}
+
 	if can.CodeDescriptionSupport {
 		one.CodeDescription = &protocol.CodeDescription{Href: explanations + strings.ToLower(string(p.Code))}
 	}
+
 	if can.RelatedInformation {
 		for _, r := range p.Related {
 			if !r.Exact && !r.Place.IsZero() && d.site != nil {
@@ -279,6 +313,7 @@ func (d *converter) diagnostic(text *protocol.Text, p diag.Problem) protocol.Dia
 			}
 		}
 	}
+
 	return one
 }
 
@@ -294,9 +329,11 @@ func (d *converter) tags(code diag.Code) []protocol.DiagnosticTag {
 	case code == diag.XLegacySyntax:
 		tag = protocol.Deprecated
 	}
+
 	if tag == 0 || support == nil || !slices.Contains(support.ValueSet, tag) {
 		return nil
 	}
+
 	return []protocol.DiagnosticTag{tag}
 }
 
@@ -311,5 +348,6 @@ func dataOf(p diag.Problem) json.RawMessage {
 	if err != nil {
 		return nil
 	}
+
 	return data
 }

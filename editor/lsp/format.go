@@ -20,16 +20,19 @@ func formatRange(q *query, p protocol.RangeParams) ([]protocol.TextEdit, error) 
 	if end.Character > 0 {
 		end = q.text.EndOf(end.Line)
 	}
+
 	return q.layout(q.text.Span(protocol.Range{Start: start, End: end}))
 }
 
 // layout returns an error if a file of a package would change.
 func (q *query) layout(in source.Span) ([]protocol.TextEdit, error) {
 	list := []protocol.TextEdit{}
+
 	l, ok := q.language()
 	if !ok {
 		return list, nil
 	}
+
 	was := q.text.String()
 	for _, e := range text.Difference(was, l.Format(was)) {
 		s := source.Span{Start: e.At, End: e.At + len(e.Old)}
@@ -37,8 +40,10 @@ func (q *query) layout(in source.Span) ([]protocol.TextEdit, error) {
 			list = append(list, edit(q.text, s, e.New))
 		}
 	}
+
 	if err := q.site.snapshot.Result.Editable(q.file); err != nil && len(list) > 0 {
 		return nil, rpc.Errorf(rpc.RequestFailed, "not formatted: %v", err)
 	}
+
 	return list, nil
 }

@@ -42,11 +42,13 @@ type grammar struct {
 
 func readGrammar(t *testing.T, name string) *grammar {
 	t.Helper()
+
 	g := &grammar{t: t, compiled: map[string]*regexp.Regexp{}}
 	readJSON(t, filepath.Join(extension, "syntaxes", name+".tmLanguage.json"), g)
 	for _, r := range append(slices.Clone(g.Patterns), repository(g)...) {
 		g.check(r)
 	}
+
 	return g
 }
 
@@ -59,10 +61,12 @@ func repository(g *grammar) (list []rule) {
 
 func readJSON(t *testing.T, path string, v any) {
 	t.Helper()
+
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if err := json.Unmarshal(data, v); err != nil {
 		t.Fatalf("%s: %v", path, err)
 	}
@@ -78,14 +82,17 @@ func (g *grammar) check(r rule) {
 		}
 		g.compiled[expression] = compiled
 	}
+
 	if name, ok := strings.CutPrefix(r.Include, "#"); ok {
 		if _, known := g.Repository[name]; !known {
 			g.t.Errorf("%s: %s is included, but not there", g.ScopeName, r.Include)
 		}
 	}
+
 	if name := r.Name; name != "" && !strings.HasSuffix(name, ".roboconf") {
 		g.t.Errorf("%s: the scope %s does not end with .roboconf", g.ScopeName, name)
 	}
+
 	for _, inner := range r.Patterns {
 		g.check(inner)
 	}
@@ -114,11 +121,13 @@ func (g *grammar) line(text string) (pieces []string) {
 			if r.Begin != "" {
 				expression = r.Begin
 			}
+
 			if m := g.find(g.compiled[expression], text, at); m != nil && (where == nil || m[0] < where[0]) {
 				best = r
 				where = m
 			}
 		}
+
 		if end != nil {
 			if m := g.find(end, text, at); m != nil && (where == nil || m[0] <= where[0]) {
 				pieces = append(pieces, captured(text, m, rule{Captures: inside.EndCaptures})...)
@@ -128,9 +137,11 @@ func (g *grammar) line(text string) (pieces []string) {
 				continue
 			}
 		}
+
 		if where == nil {
 			return pieces
 		}
+
 		if best.Begin != "" {
 			pieces = append(pieces, captured(text, where, rule{Name: best.Name, Captures: best.BeginCaptures})...)
 			inside = best
@@ -138,8 +149,10 @@ func (g *grammar) line(text string) (pieces []string) {
 		} else {
 			pieces = append(pieces, captured(text, where, best)...)
 		}
+
 		at = max(where[1], at+1)
 	}
+
 	return pieces
 }
 
@@ -150,6 +163,7 @@ func (g *grammar) find(e *regexp.Regexp, text string, at int) []int {
 			return m
 		}
 	}
+
 	if at > 0 { // a match that started earlier may hide one
 		for i := at; i <= len(text); i++ {
 			if m := e.FindStringSubmatchIndex(text[i:]); m != nil && !strings.HasPrefix(e.String(), "^") {
@@ -162,20 +176,24 @@ func (g *grammar) find(e *regexp.Regexp, text string, at int) []int {
 			}
 		}
 	}
+
 	return nil
 }
 
 func captured(text string, m []int, r rule) (pieces []string) {
 	scope := func(name string) string { return strings.TrimSuffix(name, ".roboconf") }
+
 	if r.Name != "" && m[1] > m[0] {
 		return []string{strings.TrimSpace(text[m[0]:m[1]]) + "=" + scope(r.Name)}
 	}
+
 	for i := 1; i < len(m)/2; i++ {
 		c, ok := r.Captures[fmt.Sprint(i)]
 		if ok && m[2*i] >= 0 && m[2*i+1] > m[2*i] {
 			pieces = append(pieces, strings.TrimSpace(text[m[2*i]:m[2*i+1]])+"="+scope(c.Name))
 		}
 	}
+
 	return pieces
 }
 
@@ -318,12 +336,14 @@ func TestGrammarColoursTheSamples(t *testing.T) {
 			if ext := filepath.Ext(path); err != nil || (ext != ".graph" && ext != ".instances") {
 				return err
 			}
+
 			text, err := fs.ReadFile(s.FS, path)
 			for i, line := range strings.Split(string(text), "\n") {
 				if strings.TrimSpace(line) != "" && len(g.line(line)) == 0 {
 					t.Errorf("%s %s:%d has no colour: %s", s.Name, path, i+1, line)
 				}
 			}
+
 			return err
 		})
 		if err != nil {
@@ -346,11 +366,14 @@ func TestExtensionIsWhole(t *testing.T) {
 			Commands []struct{ Command string }
 		}
 	}
+
 	readJSON(t, filepath.Join(extension, "package.json"), &p)
+
 	source, err := os.ReadFile(filepath.Join(extension, p.Main))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	coloured := map[string]bool{}
 	for _, g := range p.Contributes.Grammars {
 		if got := readGrammar(t,
@@ -359,12 +382,14 @@ func TestExtensionIsWhole(t *testing.T) {
 		}
 		coloured[g.Language] = true
 	}
+
 	for _, l := range p.Contributes.Languages {
 		readJSON(t, filepath.Join(extension, l.Configuration), &map[string]any{})
 		if !coloured[l.ID] || !strings.Contains(string(source), `"`+l.ID+`"`) {
 			t.Errorf("%s has no grammar, or nobody serves it", l.ID)
 		}
 	}
+
 	for _, c := range p.Contributes.Commands {
 		if !strings.Contains(string(source), `"`+c.Command+`"`) {
 			t.Errorf("nothing does %s", c.Command)

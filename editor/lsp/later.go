@@ -26,15 +26,18 @@ func (q *query) follow(moves []source.Move, edits []source.Edit) *later {
 	if len(moves) == 0 {
 		return nil
 	}
+
 	l := &later{dir: q.site.dir, moves: moves, before: map[string]string{}, after: map[string]string{}}
 	byFile := map[string][]source.Edit{}
 	for _, e := range edits {
 		byFile[e.Place.File] = append(byFile[e.Place.File], e)
 	}
+
 	for file, list := range byFile {
 		l.before[file] = q.textOf(l.dir, file).String()
 		l.after[file] = source.Apply(l.before[file], list)
 	}
+
 	return l
 }
 
@@ -43,6 +46,7 @@ func (s *server) keep(l *later) {
 	if l == nil {
 		return
 	}
+
 	s.later = append(s.later, l)
 	if len(s.later) > maxLater {
 		s.later = s.later[1:]
@@ -64,10 +68,12 @@ func (l *later) next() []source.Move {
 	if l.made {
 		return l.moves
 	}
+
 	var back []source.Move
 	for _, m := range slices.Backward(l.moves) {
 		back = append(back, source.Move{From: m.To, To: m.From})
 	}
+
 	return back
 }
 
@@ -79,6 +85,7 @@ func (s *server) applied(l *later) (applied, known bool) {
 	if !open {
 		return false, false
 	}
+
 	d := s.converter(s.application(w))
 	before := 0
 	waiting := false
@@ -94,6 +101,7 @@ func (s *server) applied(l *later) (applied, known bool) {
 			return false, false // the change is in progress
 		}
 	}
+
 	return applied, before == len(l.before) || (applied && !waiting)
 }
 
@@ -105,9 +113,11 @@ func (s *server) takeBack() {
 			data, err := os.ReadFile(pathOf(l.dir, file))
 			unsaved = unsaved && err == nil && string(data) == text
 		}
+
 		if !unsaved {
 			continue
 		}
+
 		for _, m := range l.next() {
 			if err := moveFile(l.dir, m); err != nil {
 				s.Log.Warn("take a move back", "from", m.From, "to", m.To, "why", err)

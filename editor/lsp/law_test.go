@@ -27,10 +27,12 @@ func randomChange(r *rand.Rand, t *protocol.Text) protocol.ContentChange {
 	text := t.String()
 	start := r.IntN(len(text) + 1)
 	end := min(len(text), start+r.IntN(30)*r.IntN(2))
+
 	with := ""
 	if r.IntN(3) > 0 {
 		with = gen.Mess(r.Uint64(), 1+r.IntN(3))
 	}
+
 	span := protocol.Range{Start: t.Position(start), End: t.Position(end)}
 	return protocol.ContentChange{Range: &span, Text: with}
 }
@@ -44,29 +46,35 @@ func TestIncrementalEqualsWhole(t *testing.T) {
 		name := filepath.Join("graph", "main.graph")
 		typed := connect(t, Options{})
 		whole := connect(t, Options{})
+
 		typed.greet(modern, dir)
 		typed.open(filepath.Join(dir, name))
 		whole.greet(modern, fresh)
 		whole.open(filepath.Join(fresh, name))
+
 		text, err := os.ReadFile(filepath.Join(dir, name))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		mine := protocol.NewText(string(text), protocol.UTF8)
 		for version := int32(2); version < 40; version++ {
 			c := randomChange(r, mine)
 			mine = change(mine, []protocol.ContentChange{c}, protocol.UTF8)
+
 			document := func(dir string) protocol.VersionedTextDocumentIdentifier {
 				return protocol.VersionedTextDocumentIdentifier{
 					URI:     protocol.FileURI(filepath.Join(dir, name)),
 					Version: version,
 				}
 			}
+
 			typed.exchange("textDocument/didChange",
 				protocol.DidChangeParams{TextDocument: document(dir), ContentChanges: []protocol.ContentChange{c}})
 			whole.exchange("textDocument/didChange", protocol.DidChangeParams{
 				TextDocument: document(fresh), ContentChanges: []protocol.ContentChange{{Text: mine.String()}},
 			})
+
 			ask := func(p *peer, dir string) string {
 				m, _ := p.ask("textDocument/diagnostic", protocol.DocumentParams{
 					TextDocument: protocol.TextDocumentIdentifier{URI: document(dir).URI},
@@ -74,10 +82,12 @@ func TestIncrementalEqualsWhole(t *testing.T) {
 				items := string(readAs[struct{ Items json.RawMessage }](t, m.Result).Items)
 				return strings.ReplaceAll(items, string(protocol.FileURI(dir)), "the application")
 			}
+
 			if diff := cmp.Diff(ask(whole, fresh), ask(typed, dir)); diff != "" {
 				t.Fatalf("after version %d of\n%s\n%s", version, mine, diff)
 			}
 		}
+
 		typed.leave()
 		whole.leave()
 	})
@@ -91,6 +101,7 @@ func TestEveryRequestIsAnsweredOnce(t *testing.T) {
 		files := []string{filepath.Join(dir, "graph/main.graph"), filepath.Join(dir, "instances/main.instances")}
 		p := connect(t, Options{})
 		p.greet(modern, dir)
+
 		texts := map[string]*protocol.Text{}
 		for _, file := range files {
 			p.open(file)
@@ -100,6 +111,7 @@ func TestEveryRequestIsAnsweredOnce(t *testing.T) {
 			}
 			texts[file] = protocol.NewText(string(text), protocol.UTF8)
 		}
+
 		asked := p.storm(r, files, texts, 600)
 		answers := map[rpc.ID]int{}
 		for _, m := range p.settled() {
@@ -110,15 +122,18 @@ func TestEveryRequestIsAnsweredOnce(t *testing.T) {
 					t.Errorf("%s: %v (%d)", m.ID, m.Err, code)
 				}
 			}
+
 			if m.Method == "window/logMessage" {
 				t.Errorf("%s", m.Params)
 			}
 		}
+
 		for _, id := range asked {
 			if answers[id] != 1 {
 				t.Errorf("the request %s has %d answers", id, answers[id])
 			}
 		}
+
 		p.next = 10_000
 		p.leave()
 	})
@@ -138,15 +153,18 @@ func (p *peer) storm(r *rand.Rand, files []string, texts map[string]*protocol.Te
 				TextDocument:   protocol.VersionedTextDocumentIdentifier{URI: uri, Version: int32(i + 2)},
 				ContentChanges: []protocol.ContentChange{c},
 			})})
+
 		case 1:
 			if len(asked) > 0 {
 				p.send(rpc.Message{Method: "$/cancelRequest", Params: value(p.t, map[string]json.RawMessage{
 					"id": json.RawMessage(asked[max(0, len(asked)-1-r.IntN(5))]),
 				})})
 			}
+
 		default:
 			id := rpc.NumberID(1000 + i)
 			asked = append(asked, id)
+
 			at := texts[file].Position(r.IntN(len(texts[file].String()) + 1))
 			p.send(rpc.Message{ID: id, Method: methods[r.IntN(len(methods))], Params: json.RawMessage(fmt.Sprintf(
 				`{"textDocument": {"uri": %q}, "position": {"line": %d, "character": %d}, "newName": "other", "context": {"diagnostics": []},
@@ -155,6 +173,7 @@ func (p *peer) storm(r *rand.Rand, files []string, texts map[string]*protocol.Te
 				uri, at.Line, at.Character, at.Line, at.Character, at.Line, uri, uri))})
 		}
 	}
+
 	return asked
 }
 
@@ -172,10 +191,12 @@ func FuzzParameters(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	dir := f.TempDir()
 	if err := os.CopyFS(dir, hello.FS); err != nil {
 		f.Fatal(err)
 	}
+
 	uri := string(protocol.FileURI(filepath.Join(dir, "graph", "main.graph")))
 	methods := slices.Concat(questions(), slices.Sorted(maps.Keys(notifications)), []string{"workspace/executeCommand"})
 	for i := range methods {
@@ -187,22 +208,27 @@ func FuzzParameters(f *testing.F) {
 			"command": "roboconf.act", "arguments": [{"uri": "$URI"}], "files": [{"oldUri": "$URI", "newUri": "$URI"}], "id": 1,
 			"settings": {"roboconf": {"language": "fr"}}, "changes": [{"uri": "$URI"}], "event": {"added": [{"uri": "$URI"}]}}`)
 	}
+
 	f.Fuzz(func(t *testing.T, which uint8, params string) {
 		params = strings.ReplaceAll(params, "$URI", uri)
 		method := methods[int(which)%len(methods)]
+
 		// The folder is shared, so nothing may be watched, opened or made executable elsewhere.
 		if !json.Valid([]byte(params)) || method == "exit" ||
 			strings.Contains(params, "executable") || outside(params, uri) {
 			return
 		}
+
 		inBubble(t, func(t *testing.T) {
 			p := connect(t, Options{Temp: dir})
 			p.greet(modern, dir)
 			p.open(filepath.Join(dir, "graph", "main.graph"))
+
 			m := rpc.Message{Method: method, Params: json.RawMessage(params)}
 			if requests[method] != nil {
 				m.ID = "5000"
 			}
+
 			p.send(m)
 			p.judge(p.accept(p.settled()), m.ID)
 			p.next = 10_000
@@ -222,11 +248,13 @@ func (p *peer) judge(said []rpc.Message, id rpc.ID) {
 		if m.IsResponse() && m.ID == id {
 			answers++
 		}
+
 		if codeOf(m) == rpc.InternalError ||
 			(m.Method == "window/logMessage" && strings.Contains(string(m.Params), "goroutine")) {
 			p.t.Errorf("%v %s", m.Err, m.Params)
 		}
 	}
+
 	if id != "" && answers != 1 {
 		p.t.Errorf("%d answers", answers)
 	}
@@ -235,6 +263,7 @@ func (p *peer) judge(said []rpc.Message, id rpc.ID) {
 // For any input, the server ends when the input ends, without a panic.
 func FuzzStream(f *testing.F) {
 	f.Add([]byte("Content-Length: 2\r\n\r\n{}"))
+
 	f.Add(slices.Concat(
 		rpc.Frame([]byte(`{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"capabilities":{}}}`)),
 		rpc.Frame([]byte(`{"jsonrpc":"2.0","method":"initialized","params":{}}`)),
@@ -245,15 +274,18 @@ func FuzzStream(f *testing.F) {
 		rpc.Frame([]byte(`{"jsonrpc":"2.0","id":3,"method":"shutdown"}`)),
 		rpc.Frame([]byte(`{"jsonrpc":"2.0","method":"exit"}`)),
 	))
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if bytes.Contains(data, []byte("rootUri")) ||
 			bytes.Contains(data, []byte("rootPath")) || bytes.Contains(data, []byte("olders")) {
 			return // do not open folders of this machine
 		}
+
 		var out bytes.Buffer
 		if _, err := Serve(t.Context(), bytes.NewReader(data), &out, Options{}); err != nil {
 			t.Error(err)
 		}
+
 		for r := rpc.NewReader(&out); ; {
 			content, err := r.Read()
 			if err == io.EOF {
@@ -262,6 +294,7 @@ func FuzzStream(f *testing.F) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			if bytes.Contains(content, []byte("goroutine ")) {
 				t.Errorf("a panic: %s", content)
 			}

@@ -16,16 +16,21 @@ func (s *server) initialize(p protocol.InitializeParams) (protocol.InitializeRes
 	if lang == diag.English && p.Locale != "" {
 		lang = diag.ParseLanguage(p.Locale)
 	}
+
 	s.client = newClient(p.Capabilities, lang).with(readSettings(p.InitializationOptions))
+
 	if p.ProcessID != nil {
 		s.parent = *p.ProcessID
 	}
+
 	s.roots = roots(p)
 	s.phase = greeted
+
 	if p.ClientInfo != nil {
 		s.client.stuck = failsWithFolders(p.ClientInfo.Name, p.ClientInfo.Version)
 		s.Log.Info("client", "name", p.ClientInfo.Name, "version", p.ClientInfo.Version, "encoding", s.client.encoding)
 	}
+
 	return protocol.InitializeResult{
 		Capabilities: s.client.offer(s.Simulate != nil),
 		ServerInfo:   protocol.ServerInfo{Name: "roboconf", Version: s.Version},
@@ -38,18 +43,21 @@ func roots(p protocol.InitializeParams) []string {
 	for _, f := range p.WorkspaceFolders {
 		uris = append(uris, f.URI)
 	}
+
 	if len(uris) == 0 && p.RootURI != "" {
 		uris = append(uris, p.RootURI)
 	}
 	if len(uris) == 0 && p.RootPath != "" {
 		uris = append(uris, protocol.FileURI(p.RootPath))
 	}
+
 	var paths []string
 	for _, u := range uris {
 		if path, err := u.Path(); err == nil && !slices.Contains(paths, path) {
 			paths = append(paths, path)
 		}
 	}
+
 	return paths
 }
 
@@ -64,9 +72,11 @@ func (s *server) initialized(struct{}) {
 		s.register("watch", "workspace/didChangeWatchedFiles",
 			protocol.WatchersOptions{Watchers: []protocol.Watcher{{GlobPattern: pattern}}})
 	}
+
 	if w.DidChangeConfiguration.DynamicRegistration {
 		s.register("configuration", "workspace/didChangeConfiguration", map[string]string{"section": "roboconf"})
 	}
+
 	s.askConfiguration()
 	s.discover(s.roots)
 }
@@ -86,6 +96,7 @@ func (s *server) askConfiguration() {
 	if !s.client.Workspace.Configuration {
 		return
 	}
+
 	p := protocol.ConfigurationParams{Items: []protocol.ConfigurationItem{{Section: "roboconf"}}}
 	s.call("workspace/configuration", p, func(result json.RawMessage, err *rpc.Error) {
 		var answers []json.RawMessage
@@ -147,19 +158,30 @@ func (c client) offer(simulates bool) protocol.ServerCapabilities {
 		CompletionProvider: &protocol.CompletionOptions{
 			TriggerCharacters: []string{".", ":", ",", " ", "/", "$", "("},
 		},
-		HoverProvider: true, DeclarationProvider: true, DefinitionProvider: true, ReferencesProvider: true,
-		DocumentHighlightProvider: true, DocumentSymbolProvider: true, WorkspaceSymbolProvider: true,
-		FoldingRangeProvider: true, SelectionRangeProvider: true, CallHierarchyProvider: true, InlayHintProvider: true,
-		DocumentFormattingProvider: true, DocumentRangeFormatting: true,
-		CodeLensProvider: &protocol.ResolveOptions{}, DocumentLinkProvider: &protocol.ResolveOptions{},
-		SemanticTokensProvider: c.legend.options(),
-		CodeActionProvider:     true,
-		RenameProvider:         true,
-		ExecuteCommandProvider: &protocol.ExecuteCommandOptions{Commands: commandNames(simulates)},
+		HoverProvider:              true,
+		DeclarationProvider:        true,
+		DefinitionProvider:         true,
+		ReferencesProvider:         true,
+		DocumentHighlightProvider:  true,
+		DocumentSymbolProvider:     true,
+		WorkspaceSymbolProvider:    true,
+		FoldingRangeProvider:       true,
+		SelectionRangeProvider:     true,
+		CallHierarchyProvider:      true,
+		InlayHintProvider:          true,
+		DocumentFormattingProvider: true,
+		DocumentRangeFormatting:    true,
+		CodeLensProvider:           &protocol.ResolveOptions{},
+		DocumentLinkProvider:       &protocol.ResolveOptions{},
+		SemanticTokensProvider:     c.legend.options(),
+		CodeActionProvider:         true,
+		RenameProvider:             true,
+		ExecuteCommandProvider:     &protocol.ExecuteCommandOptions{Commands: commandNames(simulates)},
 		Workspace: &protocol.WorkspaceServerAbilities{
 			WorkspaceFolders: protocol.WorkspaceFoldersOptions{Supported: true, ChangeNotifications: true},
 		},
 	}
+
 	if c.TextDocument.CodeAction.CodeActionLiteralSupport != nil {
 		o.CodeActionProvider = protocol.CodeActionOptions{
 			CodeActionKinds: []string{
@@ -169,17 +191,23 @@ func (c client) offer(simulates bool) protocol.ServerCapabilities {
 			ResolveProvider: c.resolves(),
 		}
 	}
+
 	if c.TextDocument.Rename.PrepareSupport {
 		o.RenameProvider = protocol.RenameOptions{PrepareProvider: true}
 	}
+
 	if c.pulls {
 		o.DiagnosticProvider = &protocol.DiagnosticOptions{
-			Identifier: ourName, InterFileDependencies: true, WorkspaceDiagnostics: true,
+			Identifier:            ourName,
+			InterFileDependencies: true,
+			WorkspaceDiagnostics:  true,
 		}
 	}
+
 	if c.Workspace.FileOperations.WillRename {
 		o.Workspace.FileOperations = &protocol.FileOperations{WillRename: renameFilters()}
 	}
+
 	return o
 }
 
@@ -195,10 +223,12 @@ type progress struct {
 // progress starts to display a task. It does nothing without a title, or if the client does not support it.
 func (s *server) progress(title string) *progress {
 	bar := &progress{s: s, title: title}
+
 	if title == "" || !s.client.Window.WorkDoneProgress {
 		bar.over = true
 		return bar
 	}
+
 	s.lastID++
 	bar.token = fmt.Sprintf("roboconf/%d", s.lastID)
 	s.call("window/workDoneProgress/create", protocol.ProgressTokenParams{
@@ -209,6 +239,7 @@ func (s *server) progress(title string) *progress {
 			bar.send(protocol.Progress{Kind: "begin", Title: bar.title, Percentage: new(uint32)})
 		}
 	})
+
 	return bar
 }
 

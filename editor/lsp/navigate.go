@@ -15,21 +15,28 @@ import (
 func definition(q *query, p protocol.TextDocumentPositionParams) (any, error) {
 	at := q.text.Offset(p.Position)
 	found := assist.Definition(q.site.snapshot, q.file, at)
+
 	if !q.client.TextDocument.Definition.LinkSupport {
 		return q.locations(found), nil
 	}
+
 	links := []protocol.LocationLink{}
 	var origin *protocol.Range
 	if use, ok := names.At(q.site.snapshot, q.file, at); ok {
 		r := q.text.Range(use.Place.Span)
 		origin = &r
 	}
+
 	for _, spot := range found {
 		to := q.location(spot.Dir, spot.Place)
 		links = append(links, protocol.LocationLink{
-			OriginSelectionRange: origin, TargetURI: to.URI, TargetRange: to.Range, TargetSelectionRange: to.Range,
+			OriginSelectionRange: origin,
+			TargetURI:            to.URI,
+			TargetRange:          to.Range,
+			TargetSelectionRange: to.Range,
 		})
 	}
+
 	return links, nil
 }
 
@@ -58,6 +65,7 @@ func highlights(q *query, p protocol.TextDocumentPositionParams) ([]protocol.Doc
 		}
 		list = append(list, h)
 	}
+
 	return list, nil
 }
 
@@ -66,9 +74,11 @@ func outline(q *query, _ protocol.DocumentParams) (any, error) {
 	if l, ok := q.language(); ok {
 		symbols = l.Outline(q.site.snapshot, q.file)
 	}
+
 	if q.client.TextDocument.DocumentSymbol.HierarchicalDocumentSymbolSupport {
 		return q.symbols(symbols), nil
 	}
+
 	return q.flat(symbols, "", []protocol.SymbolInformation{}), nil
 }
 
@@ -76,14 +86,20 @@ func (q *query) symbols(list []langquery.Symbol) []protocol.DocumentSymbol {
 	out := []protocol.DocumentSymbol{}
 	for _, s := range list {
 		one := protocol.DocumentSymbol{
-			Name: nameOf(s), Detail: s.Detail, Kind: q.symbolKind(s.Kind),
-			Range: q.text.Range(s.Whole), SelectionRange: q.text.Range(inside(s.Place, s.Whole)),
+			Name:           nameOf(s),
+			Detail:         s.Detail,
+			Kind:           q.symbolKind(s.Kind),
+			Range:          q.text.Range(s.Whole),
+			SelectionRange: q.text.Range(inside(s.Place, s.Whole)),
 		}
+
 		if len(s.Children) > 0 {
 			one.Children = q.symbols(s.Children)
 		}
+
 		out = append(out, one)
 	}
+
 	return out
 }
 
@@ -109,11 +125,14 @@ func (q *query) flat(
 ) []protocol.SymbolInformation {
 	for _, s := range list {
 		to = append(to, protocol.SymbolInformation{
-			Name: nameOf(s), Kind: q.symbolKind(s.Kind), ContainerName: container,
-			Location: q.location("", source.Place{File: q.file, Span: s.Whole}),
+			Name:          nameOf(s),
+			Kind:          q.symbolKind(s.Kind),
+			ContainerName: container,
+			Location:      q.location("", source.Place{File: q.file, Span: s.Whole}),
 		})
 		to = q.flat(s.Children, s.Name, to)
 	}
+
 	return to
 }
 
@@ -130,14 +149,19 @@ func search(q *query, p protocol.WorkspaceSymbolParams) ([]protocol.SymbolInform
 		if q.ctx.Err() != nil {
 			return nil, q.ctx.Err()
 		}
+
 		d := q.converter
 		d.site = at
 		for _, f := range assist.Search(at.snapshot, p.Query, maxSymbols) {
 			list = append(list, protocol.SymbolInformation{
-				Name: f.Name, Kind: q.symbolKind(f.Kind), ContainerName: f.Container, Location: d.location("", f.Place),
+				Name:          f.Name,
+				Kind:          q.symbolKind(f.Kind),
+				ContainerName: f.Container,
+				Location:      d.location("", f.Place),
 			})
 		}
 	}
+
 	return list[:min(len(list), maxSymbols)], nil
 }
 
@@ -153,11 +177,14 @@ func selections(q *query, p protocol.SelectionRangeParams) ([]protocol.Selection
 				chain = &protocol.SelectionRange{Range: r, Parent: chain}
 			}
 		}
+
 		if chain == nil {
 			chain = &protocol.SelectionRange{Range: q.text.Range(source.Span{Start: at, End: at})}
 		}
+
 		out = append(out, *chain)
 	}
+
 	return out, nil
 }
 
@@ -174,20 +201,29 @@ func (q *query) node(n assist.Node) protocol.CallHierarchyItem {
 	if n.Facet {
 		kind = langquery.KindFacet
 	}
+
 	whole := n.Whole
 	if whole.IsZero() {
 		whole = n.Header
 	}
+
 	header := n.Header
 	header.Span = inside(header.Span, whole.Span)
 	at := q.location("", whole)
+
 	data, err := rpc.Value(n.Name)
 	if err != nil {
 		data = nil
 	}
+
 	return protocol.CallHierarchyItem{
-		Name: n.Name, Kind: q.symbolKind(kind), Detail: n.Detail,
-		URI: at.URI, Range: at.Range, SelectionRange: q.location("", header).Range, Data: data,
+		Name:           n.Name,
+		Kind:           q.symbolKind(kind),
+		Detail:         n.Detail,
+		URI:            at.URI,
+		Range:          at.Range,
+		SelectionRange: q.location("", header).Range,
+		Data:           data,
 	}
 }
 
@@ -210,6 +246,7 @@ func incoming(q *query, p protocol.CallHierarchyParams) ([]protocol.IncomingCall
 			FromRanges: q.ranges(step.Node.Header.File, step.From),
 		})
 	}
+
 	return list, nil
 }
 

@@ -59,10 +59,12 @@ func TestQueriesReachIntoPackages(t *testing.T) {
 		word := func(file, word string) protocol.TextDocumentPositionParams { return at(t, pathOf(dir, file), word, 0) }
 		p := connect(t, Options{})
 		p.greet(modern, "")
+
 		said := p.accept(p.open(pathOf(dir, packagedGraph))) // it brings the application, not only the package
 		if found := findings(t, dir, said); len(found[packagedGraph]) == 0 || len(found[ownGraph]) == 0 {
 			t.Errorf("the findings are %v", found)
 		}
+
 		p.answers("textDocument/definition", word(ownGraph, "Search;"), packagedGraph)
 		p.answers("textDocument/definition", word(ownInstances, "shards"), packagedGraph)
 		p.answers("textDocument/definition", word(ownGraph, "Index"), packagedScript)
@@ -86,6 +88,7 @@ func TestPackagesAreNeverChanged(t *testing.T) {
 				"range": protocol.Range{Start: here.Position, End: here.Position},
 			}
 		}
+
 		p := connect(t, Options{})
 		p.greet(modern, dir)
 		p.refuses("textDocument/prepareRename", to(ownGraph, "Search;"), "the package search declares it")
@@ -94,6 +97,7 @@ func TestPackagesAreNeverChanged(t *testing.T) {
 		p.refuses("textDocument/formatting", document(pathOf(dir, packagedGraph)), "files of the package search")
 		p.answers("textDocument/rename", to(ownGraph, "Index"), ownInstances)
 		p.answers("textDocument/codeAction", to(ownGraph, "scrpit"), "Replace scrpit by script")
+
 		for _, file := range []string{ownGraph, packagedGraph} {
 			for _, word := range []string{"scrpit", "Search", "exports"} {
 				for _, a := range result[[]protocol.CodeAction](p, "textDocument/codeAction", to(file, word)) {
@@ -103,6 +107,7 @@ func TestPackagesAreNeverChanged(t *testing.T) {
 				}
 			}
 		}
+
 		p.leave()
 	})
 }

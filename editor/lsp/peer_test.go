@@ -36,12 +36,15 @@ func (p *peer) Write(frame []byte) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	m, bad := rpc.Decode(content)
 	if bad != nil {
 		return 0, bad
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.got = append(p.got, m)
 	return len(frame), nil
 }
@@ -55,9 +58,11 @@ func connect(t *testing.T, o Options) *peer {
 		if err != nil {
 			t.Error(err)
 		}
+
 		r.Close()
 		p.code <- code
 	}()
+
 	return p
 }
 
@@ -79,8 +84,10 @@ func (p *peer) send(m rpc.Message) {
 // settled waits until the server is idle, and returns its messages since the last call.
 func (p *peer) settled() []rpc.Message {
 	synctest.Wait()
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	said := p.got
 	p.got = nil
 	return said
@@ -97,11 +104,13 @@ func (p *peer) ask(method string, params any) (rpc.Message, []rpc.Message) {
 	p.next++
 	id := rpc.NumberID(p.next)
 	p.send(rpc.Message{ID: id, Method: method, Params: value(p.t, params)})
+
 	said := p.settled()
 	i := slices.IndexFunc(said, func(m rpc.Message) bool { return m.IsResponse() && m.ID == id })
 	if i < 0 {
 		p.t.Fatalf("%s has no answer, only %d messages", method, len(said))
 	}
+
 	return said[i], slices.Delete(slices.Clone(said), i, i+1)
 }
 
@@ -127,10 +136,12 @@ func value(t *testing.T, v any) json.RawMessage {
 	if raw, ok := v.(string); ok {
 		return json.RawMessage(raw)
 	}
+
 	raw, err := rpc.Value(v)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return raw
 }
 
@@ -139,10 +150,12 @@ func (p *peer) leave() {
 	if answer, _ := p.ask("shutdown", nil); answer.Err != nil {
 		p.t.Error(answer.Err)
 	}
+
 	p.exchange("exit", nil)
 	if code := <-p.code; code != 0 {
 		p.t.Errorf("the server ends with %d", code)
 	}
+
 	p.in.Close()
 }
 
@@ -173,14 +186,17 @@ const modern = `{
 // greet opens a folder and waits until its applications are open. The client accepts progress and registrations.
 func (p *peer) greet(capabilities, dir string) []rpc.Message {
 	p.t.Helper()
+
 	params := fmt.Sprintf(`{"processId": null, "rootUri": null, "capabilities": %s}`, capabilities)
 	if dir != "" {
 		params = fmt.Sprintf(`{"processId": null, "capabilities": %s, "workspaceFolders": [{"uri": %q, "name": "x"}]}`,
 			capabilities, protocol.FileURI(dir))
 	}
+
 	if answer, _ := p.ask("initialize", params); answer.Err != nil {
 		p.t.Fatal(answer.Err)
 	}
+
 	return p.accept(p.exchange("initialized", struct{}{}))
 }
 
@@ -193,68 +209,82 @@ func (p *peer) accept(said []rpc.Message) []rpc.Message {
 		for _, m := range asked {
 			p.send(rpc.Message{ID: m.ID, Result: json.RawMessage("null")})
 		}
+
 		if len(asked) > 0 {
 			said = p.settled()
 			all = append(all, said...)
 		}
 	}
+
 	return all
 }
 
 // findings returns the last published findings by file name, relative to a folder, each as "CODE start-end".
 func findings(t *testing.T, dir string, said []rpc.Message) map[string][]string {
 	t.Helper()
+
 	files := map[string][]string{}
 	for _, m := range said {
 		if m.Method != "textDocument/publishDiagnostics" {
 			continue
 		}
+
 		p := readAs[protocol.PublishParams](t, m.Params)
 		path, err := p.URI.Path()
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		name, err := filepath.Rel(dir, path)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		list := []string{}
 		for _, d := range p.Diagnostics {
 			list = append(list, fmt.Sprintf("%s %d:%d-%d:%d",
 				d.Code, d.Range.Start.Line, d.Range.Start.Character, d.Range.End.Line, d.Range.End.Character))
 		}
+
 		files[filepath.ToSlash(name)] = list
 	}
+
 	return files
 }
 
 // folder writes an application from texts by file name, and returns its folder.
 func folder(t *testing.T, files map[string]string) string {
 	t.Helper()
+
 	dir := t.TempDir()
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		path := pathOf(dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(path, []byte(files[name]), 0o666); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	return dir
 }
 
 // lamp copies the sample "lamp" to a temporary folder of that name, and returns its path.
 func lamp(t testing.TB) string {
 	t.Helper()
+
 	s, err := samples.Find("lamp")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	dir := filepath.Join(t.TempDir(), "lamp")
 	if err := os.CopyFS(dir, s.FS); err != nil {
 		t.Fatal(err)
 	}
+
 	return dir
 }
 
@@ -280,10 +310,12 @@ func (p *peer) change(path string, version int32, r protocol.Range, with string)
 // at returns the position of the n-th occurrence of a word in a file, counted from 0.
 func at(t *testing.T, path, word string, n int) protocol.TextDocumentPositionParams {
 	t.Helper()
+
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	offset := 0
 	for range n + 1 {
 		i := strings.Index(string(text[offset:]), word)
@@ -292,6 +324,7 @@ func at(t *testing.T, path, word string, n int) protocol.TextDocumentPositionPar
 		}
 		offset += i + 1
 	}
+
 	return protocol.TextDocumentPositionParams{
 		TextDocument: protocol.TextDocumentIdentifier{URI: protocol.FileURI(path)},
 		Position:     protocol.NewText(string(text), protocol.UTF8).Position(offset - 1),
@@ -301,28 +334,34 @@ func at(t *testing.T, path, word string, n int) protocol.TextDocumentPositionPar
 // apply opens the documents of a change and applies its edits. undo restores the old texts.
 func (p *peer) apply(e protocol.WorkspaceEdit) (undo func()) {
 	p.t.Helper()
+
 	raw, err := json.Marshal(e.DocumentChanges)
 	if err != nil {
 		p.t.Fatal(err)
 	}
+
 	old := map[string]string{}
 	for _, one := range readAs[[]protocol.TextDocumentEdit](p.t, raw) {
 		path, err := one.TextDocument.URI.Path()
 		if err != nil {
 			p.t.Fatal(err)
 		}
+
 		data, err := os.ReadFile(path)
 		if err != nil {
 			p.t.Fatal(err)
 		}
+
 		old[path] = string(data)
 		text := protocol.NewText(old[path], protocol.UTF16)
 		for _, edit := range slices.Backward(one.Edits) {
 			text = text.Replace(text.Span(edit.Range), edit.NewText)
 		}
+
 		p.accept(p.open(path))
 		p.replace(path, text.String())
 	}
+
 	return func() {
 		for _, path := range slices.Sorted(maps.Keys(old)) {
 			p.replace(path, old[path])

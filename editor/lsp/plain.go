@@ -11,12 +11,15 @@ func plain(markdown string) string {
 			fenced = !fenced
 			continue
 		}
+
 		if !fenced {
 			line = strings.TrimPrefix(strings.TrimLeft(line, "#"), " ")
 			line = strings.NewReplacer("**", "", "`", "", `\_`, "_", `\*`, "*", "&nbsp;", " ").Replace(line)
 		}
+
 		b.WriteString(line)
 	}
+
 	return strings.TrimSpace(b.String())
 }
 
@@ -47,6 +50,7 @@ func withoutStops(snippet string) string {
 			b.WriteByte(c)
 		}
 	}
+
 	return b.String()
 }
 
@@ -66,6 +70,7 @@ func closing(s string, at int) int {
 			}
 		}
 	}
+
 	return len(s)
 }
 

@@ -14,6 +14,7 @@ func TestAFileOfAProjectLeadsToItsModel(t *testing.T) {
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, nil, 0o666)); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, file := range []string{file, filepath.Join(root, "graph", "code.go")} {
 		if got, found := applicationOf(file); !found || got != model {
 			t.Errorf("%s: got %q", file, got)

@@ -15,6 +15,7 @@ func diagnose(q *query, p protocol.DocumentDiagnosticParams) (any, error) {
 	if id == p.PreviousResultID {
 		return protocol.UnchangedDiagnostics{Kind: protocol.UnchangedReport, ResultID: id}, nil
 	}
+
 	return protocol.FullDiagnostics{Kind: protocol.FullReport, ResultID: id, Items: items}, nil
 }
 
@@ -28,30 +29,37 @@ func diagnoseAll(q *query, p protocol.WorkspaceDiagnosticParams) (protocol.Works
 			known[path] = id
 		}
 	}
+
 	report := protocol.WorkspaceReport{Items: []any{}}
 	for _, at := range q.sites {
 		d := q.converter
 		d.site = at
+
 		files := byFile(at)
 		for _, file := range slices.Sorted(maps.Keys(files)) {
 			if q.ctx.Err() != nil {
 				return report, q.ctx.Err()
 			}
+
 			path := pathOf(at.dir, file)
 			items := encoded(d.diagnostics(d.textOf(at.dir, file), files[file]))
+
 			uri := d.uri(path)
 			previous := known[path]
 			if previous.URI != "" {
 				uri = previous.URI
 			}
+
 			report.Items = append(report.Items, reportOf(uri, d.version(path), items, previous.Value))
 			delete(known, path)
 		}
 	}
+
 	for _, path := range slices.Sorted(maps.Keys(known)) {
 		report.Items = append(report.Items,
 			reportOf(known[path].URI, nil, encoded([]protocol.Diagnostic{}), known[path].Value))
 	}
+
 	return report, nil
 }
 
@@ -59,12 +67,15 @@ func reportOf(uri protocol.URI, version *int32, items json.RawMessage, previous 
 	id := digest(items)
 	if id == previous {
 		return protocol.WorkspaceUnchanged{
-			URI: uri, Version: version,
+			URI:                  uri,
+			Version:              version,
 			UnchangedDiagnostics: protocol.UnchangedDiagnostics{Kind: protocol.UnchangedReport, ResultID: id},
 		}
 	}
+
 	return protocol.WorkspaceFull{
-		URI: uri, Version: version,
+		URI:             uri,
+		Version:         version,
 		FullDiagnostics: protocol.FullDiagnostics{Kind: protocol.FullReport, ResultID: id, Items: items},
 	}
 }
@@ -74,7 +85,9 @@ func (s *server) stopPushing() {
 	if s.pullsAll || !s.client.pulls {
 		return
 	}
+
 	s.pullsAll = true
+
 	for _, path := range slices.Sorted(maps.Keys(s.board)) {
 		if was := s.board[path]; was.digest != "" {
 			s.push(path, nil)

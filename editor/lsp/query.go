@@ -68,14 +68,17 @@ func asked[P about, R any](answer func(*query, P) (R, error), ways ...way) func(
 		if bad != nil {
 			return bad
 		}
+
 		path, err := p.Document().Path()
 		if err != nil {
 			return rpc.Errorf(rpc.InvalidParams, "%s: %v", m.Method, err)
 		}
+
 		r := &running{path: path}
 		for _, w := range ways {
 			w(r)
 		}
+
 		s.start(m, r, func(q *query) (any, error) { return answer(q, p) })
 		return nil
 	}
@@ -88,6 +91,7 @@ func everywhere[P, R any](answer func(*query, P) (R, error)) func(*server, rpc.M
 		if bad != nil {
 			return bad
 		}
+
 		s.start(m, &running{}, func(q *query) (any, error) { return answer(q, p) })
 		return nil
 	}
@@ -98,18 +102,22 @@ func (s *server) start(m rpc.Message, r *running, answer func(*query) (any, erro
 	ctx, cancel := context.WithCancel(s.ctx)
 	r.cancel = cancel
 	s.running[m.ID] = r
+
 	if r.quick {
 		r.timer = time.AfterFunc(quickTimeout, func() { s.post(func() { s.expire(m, r) }) })
 	}
+
 	s.whenOpen(r.path, func() {
 		if s.running[m.ID] != r {
 			return // it was cancelled before
 		}
+
 		q, bad := s.query(ctx, r)
 		if bad != nil {
 			s.finish(m, r, nil, nil, bad)
 			return
 		}
+
 		s.begin(func(context.Context) { s.answer(m, r, q, answer) })
 	})
 }
@@ -118,19 +126,23 @@ func (s *server) start(m rpc.Message, r *running, answer func(*query) (any, erro
 func (s *server) query(ctx context.Context, r *running) (*query, *rpc.Error) {
 	s.lay()
 	q := &query{ctx: ctx, left: s.left, temp: s.tempFiles(), converter: s.converter(nil)}
+
 	if r.path == "" {
 		q.sites = s.allSites()
 		return q, nil
 	}
+
 	site, file, ok := s.siteOf(r.path)
 	if !ok {
 		return nil, rpc.Errorf(rpc.InvalidParams, "%s: it is not open, and no application holds it", r.path)
 	}
+
 	q.converter = s.converter(site)
 	q.file = file
 	q.before = s.tokens[r.path]
 	q.text = q.textOf(site.dir, file)
 	r.text = s.docs[r.path].text
+
 	return q, nil
 }
 
@@ -142,9 +154,11 @@ func (s *server) answer(m rpc.Message, r *running, q *query, answer func(*query)
 	case <-q.ctx.Done():
 		return
 	}
+
 	if q.ctx.Err() != nil {
 		return
 	}
+
 	var value json.RawMessage
 	bad := rpc.Errorf(rpc.InternalError, "%s: an error of the server itself; its log tells more", m.Method)
 	defer func() {
@@ -154,10 +168,12 @@ func (s *server) answer(m rpc.Message, r *running, q *query, answer func(*query)
 		}
 		s.post(func() { s.finish(m, r, q.after, value, bad) })
 	}()
+
 	result, err := answer(q)
 	if err == nil {
 		value, err = rpc.Value(result)
 	}
+
 	bad = nil
 	if err != nil {
 		bad = rpc.AsError(err)
@@ -169,13 +185,16 @@ func (s *server) finish(m rpc.Message, r *running, after func(*server), value js
 	if s.running[m.ID] != r {
 		return
 	}
+
 	s.forget(m.ID, r)
+
 	if bad == nil && r.strict && s.docs[r.path].text != r.text {
 		bad = rpc.Errorf(rpc.ContentModified, "%s: the text changed meanwhile", m.Method)
 	}
 	if bad == nil && after != nil {
 		after(s)
 	}
+
 	s.respond(m.ID, value, bad)
 }
 

@@ -27,6 +27,7 @@ func prepareRename(q *query, p protocol.TextDocumentPositionParams) (*protocol.P
 	if span.Len() == 0 {
 		return nil, nil // no name at this place
 	}
+
 	return &protocol.PrepareRenameResult{Range: q.text.Range(span), Placeholder: word}, nil
 }
 
@@ -40,6 +41,7 @@ func rename(q *query, p protocol.RenameParams) (*protocol.WorkspaceEdit, error) 
 	if r.Empty() && len(r.Recipes) == 0 {
 		return nil, rpc.Errorf(rpc.RequestFailed, "nothing here has a name that can be changed")
 	}
+
 	var apart []source.Edit
 	var rest *leftover
 	if q.client.annotates() {
@@ -47,10 +49,12 @@ func rename(q *query, p protocol.RenameParams) (*protocol.WorkspaceEdit, error) 
 	} else if len(r.Recipes) > 0 {
 		rest = q.leaveOver(r, p.NewName)
 	}
+
 	e, undone := q.workspaceEdit(r.Change, apart, q.words("Mentions in recipes"))
 	if err := q.movable(undone, r.Edits); err != nil {
 		return nil, err
 	}
+
 	moves := q.follow(undone.Moves, r.Edits)
 	q.after = func(s *server) {
 		if rest != nil {
@@ -59,6 +63,7 @@ func rename(q *query, p protocol.RenameParams) (*protocol.WorkspaceEdit, error) 
 		}
 		s.keep(moves)
 	}
+
 	return &e, nil
 }
 
@@ -72,12 +77,14 @@ func (q *query) movable(c source.Change, edits []source.Edit) error {
 					m.From, m.To, filepath.Base(path))
 			}
 		}
+
 		for _, e := range edits {
 			if after(e.Place.File, []source.Move{m}) != e.Place.File {
 				return rpc.Errorf(rpc.RequestFailed, "%s has to become %s, which this editor cannot do", m.From, m.To)
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -86,10 +93,12 @@ func (s *server) move(dir string, moves []source.Move) {
 	for _, m := range moves {
 		if err := moveFile(dir, m); err != nil {
 			s.notify("window/showMessage", protocol.MessageParams{
-				Type: protocol.MessageError, Message: fmt.Sprintf("move %s to %s: %v", m.From, m.To, err),
+				Type:    protocol.MessageError,
+				Message: fmt.Sprintf("move %s to %s: %v", m.From, m.To, err),
 			})
 			continue
 		}
+
 		s.showMessage(m.From + " → " + m.To)
 		s.reload(pathOf(dir, m.To))
 	}
@@ -98,6 +107,7 @@ func (s *server) move(dir string, moves []source.Move) {
 // moveFile renames a file or a folder. It never overwrites one.
 func moveFile(dir string, m source.Move) error {
 	from := pathOf(dir, m.From)
+
 	to := pathOf(dir, m.To)
 	_, err := os.Lstat(to)
 	switch {
@@ -106,6 +116,7 @@ func moveFile(dir string, m source.Move) error {
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
+
 	return os.Rename(from, to)
 }
 
@@ -132,12 +143,14 @@ func (q *query) leaveOver(r refactor.Renaming, to string) *leftover {
 		rest.edits = append(rest.edits, e)
 		rest.texts[e.Place.File] = text
 	}
+
 	rest.title = locale.Count(q.client.language, len(rest.edits),
 		"Rename inside recipes too: %d mention of %s becomes %s",
 		"Rename inside recipes too: %d mentions of %s become %s", r.Name.Text, to)
 	rest.notice = locale.Count(q.client.language, len(rest.edits),
 		"%d mention of %s in recipes was left as it is. A code action renames it too.",
 		"%d mentions of %s in recipes were left as they are. A code action renames them too.", r.Name.Text)
+
 	return rest
 }
 
@@ -150,6 +163,7 @@ func after(file string, moves []source.Move) string {
 			file = m.To + "/" + rest
 		}
 	}
+
 	return file
 }
 
@@ -158,11 +172,13 @@ func (l *leftover) change(q *query) (source.Change, bool) {
 	if l == nil || l.dir != q.site.dir {
 		return source.Change{}, false
 	}
+
 	for file, text := range l.texts {
 		if q.textOf(l.dir, file).String() != text {
 			return source.Change{}, false
 		}
 	}
+
 	return source.Change{Edits: l.edits}, true
 }
 
@@ -174,6 +190,7 @@ func renameFilters() *protocol.FileOperationFilters {
 			Pattern: protocol.FileOperationPattern{Glob: glob, Matches: matches},
 		}
 	}
+
 	return &protocol.FileOperationFilters{Filters: []protocol.FileOperationFilter{
 		filter("**/*.{graph,instances,commands}", "file"), filter("**/graph/*", "folder"),
 	}}
@@ -186,20 +203,25 @@ func willRename(q *query, p protocol.RenameFilesParams) (*protocol.WorkspaceEdit
 		if err != nil {
 			continue
 		}
+
 		to, err := f.NewURI.Path()
 		if err != nil {
 			continue
 		}
+
 		for _, at := range q.sites {
 			if !isBelow(from, at.dir) || !isBelow(to, at.dir) {
 				continue
 			}
+
 			q.site = at
+
 			if e := q.accompany(from, to); e != nil {
 				return e, nil // several at once are rare, and each edit would refer to the text before the others
 			}
 		}
 	}
+
 	return nil, nil
 }
 
@@ -210,10 +232,12 @@ func (q *query) accompany(from, to string) *protocol.WorkspaceEdit {
 	if !ok {
 		return nil
 	}
+
 	r, err := refactor.RenameName(q.site.snapshot, file, name)
 	if err != nil || len(r.Edits) == 0 {
 		return nil
 	}
+
 	r.Moves = nil
 	e, _ := q.workspaceEdit(r.Change, nil, "")
 	return &e
@@ -228,6 +252,7 @@ func (q *query) meant(from, to string) (names.Name, string, bool) {
 		}
 		return strings.TrimPrefix(filepath.ToSlash(rel), q.prefix())
 	}
+
 	old := relative(from)
 	next := relative(to)
 	ext := path.Ext(old)
@@ -245,6 +270,7 @@ func (q *query) meant(from, to string) (names.Name, string, bool) {
 	case ext == ".graph" || ext == ".instances":
 		return names.Name{Kind: names.File, Text: q.prefix() + old}, path.Base(next), path.Dir(old) == path.Dir(next)
 	}
+
 	return names.Name{}, "", false
 }
 

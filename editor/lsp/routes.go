@@ -65,9 +65,11 @@ func decode[P any](method string, raw json.RawMessage) (p P, bad *rpc.Error) {
 	if len(raw) == 0 {
 		return p, nil
 	}
+
 	if err := json.Unmarshal(raw, &p); err != nil {
 		return p, rpc.Errorf(rpc.InvalidParams, "%s: its parameters cannot be read: %v", method, err)
 	}
+
 	return p, nil
 }
 
@@ -89,14 +91,17 @@ func now[P, R any](do func(*server, P) (R, *rpc.Error)) func(*server, rpc.Messag
 		if bad != nil {
 			return bad
 		}
+
 		r, bad := do(s, p)
 		if bad != nil {
 			return bad
 		}
+
 		value, err := rpc.Value(r)
 		if err != nil {
 			return rpc.Errorf(rpc.InternalError, "%s: %v", m.Method, err)
 		}
+
 		s.respond(m.ID, value, nil)
 		return nil
 	}

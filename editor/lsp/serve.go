@@ -52,6 +52,7 @@ func (o Options) orDefaults() Options {
 	if o.Temp == "" {
 		o.Temp = os.TempDir()
 	}
+
 	return o
 }
 
@@ -75,9 +76,11 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, o Options) (code in
 	s.work.Wait()
 	s.takeBack()
 	s.cleanUp()
+
 	if err := s.out.Close(); err != nil && !errors.Is(err, io.ErrClosedPipe) {
 		return 1, err
 	}
+
 	return code, nil
 }
 
@@ -91,6 +94,7 @@ type arrival struct {
 // read sends messages in order until the stream ends.
 func read(ctx context.Context, in io.Reader, to chan<- arrival) {
 	defer close(to)
+
 	for r := rpc.NewReader(in); ; {
 		content, err := r.Read()
 		var a arrival
@@ -101,6 +105,7 @@ func read(ctx context.Context, in io.Reader, to chan<- arrival) {
 		} else {
 			a.message, a.bad = rpc.Decode(content)
 		}
+
 		select {
 		case to <- a:
 		case <-ctx.Done():
@@ -113,6 +118,7 @@ func read(ctx context.Context, in io.Reader, to chan<- arrival) {
 func (s *server) loop(ctx context.Context, incoming <-chan arrival) int {
 	parent := time.NewTicker(parentCheckInterval)
 	defer parent.Stop()
+
 	for {
 		select {
 		case a, open := <-incoming:
@@ -132,9 +138,11 @@ func (s *server) loop(ctx context.Context, incoming <-chan arrival) int {
 		case <-ctx.Done():
 			return 1
 		}
+
 		if s.phase == gone {
 			return s.code
 		}
+
 		s.guard("findings", s.settle)
 	}
 }

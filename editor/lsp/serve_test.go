@@ -36,12 +36,14 @@ func TestOrderOfTheConversation(t *testing.T) {
 		if m, _ := p.ask("textDocument/hover", `{}`); codeOf(m) != rpc.ServerNotInitialized {
 			t.Errorf("before initialize: %v", m.Err)
 		}
+
 		p.exchange("textDocument/didOpen", `{"textDocument": 1}`) // ignored without a message
 		first := result[protocol.InitializeResult](p, "initialize",
 			`{"processId": null, "rootUri": null, "capabilities": {}}`)
 		if first.ServerInfo.Version != "1" || first.Capabilities.PositionEncoding != protocol.UTF16 {
 			t.Errorf("%+v", first)
 		}
+
 		for _, c := range []struct {
 			method, params string
 			code           int
@@ -58,16 +60,20 @@ func TestOrderOfTheConversation(t *testing.T) {
 				t.Errorf("%s %s: %v, want the code %d", c.method, c.params, m.Err, c.code)
 			}
 		}
+
 		if m, _ := p.ask("shutdown", nil); codeOf(m) != 0 {
 			t.Errorf("shutdown: %v", m.Err)
 		}
+
 		if m, _ := p.ask("textDocument/hover", `{}`); codeOf(m) != rpc.InvalidRequest {
 			t.Errorf("after shutdown: %v", m.Err)
 		}
+
 		p.exchange("exit", nil)
 		if code := <-p.code; code != 0 {
 			t.Errorf("ends with %d", code)
 		}
+
 		p.in.Close()
 	})
 }
@@ -96,10 +102,12 @@ func TestWaysToEnd(t *testing.T) {
 				if c.name != "exit before anything" {
 					p.greet("{}", "")
 				}
+
 				c.end(p)
 				if code := <-p.code; code != c.code {
 					t.Errorf("ends with %d, want %d", code, c.code)
 				}
+
 				p.in.Close()
 			})
 		})
@@ -114,6 +122,7 @@ func TestServerEndsWithItsParent(t *testing.T) {
 		if code := <-p.code; code != 1 || time.Since(born) < time.Minute || time.Since(born) > 2*time.Minute {
 			t.Errorf("ends with %d after %s", code, time.Since(born))
 		}
+
 		p.in.Close()
 	})
 }
@@ -134,16 +143,19 @@ func TestBadFramesKillNothing(t *testing.T) {
 		p.raw(rpc.Frame([]byte("{")))
 		p.raw(rpc.Frame([]byte(`{"jsonrpc": "2.0", "id": [], "method": "x"}`)))
 		p.raw(rpc.Frame([]byte(`{"jsonrpc": "2.0", "id": 999, "result": 1}`)))
+
 		var kinds []string
 		for _, m := range p.settled() {
 			kinds = append(kinds, fmt.Sprint(m.Method, codeOf(m)))
 		}
+
 		want := []string{
 			"window/logMessage0", "window/logMessage0", fmt.Sprint(rpc.ParseError), fmt.Sprint(rpc.InvalidRequest),
 		}
 		if diff := cmp.Diff(want, kinds); diff != "" {
 			t.Error(diff)
 		}
+
 		p.leave()
 	})
 }
@@ -158,6 +170,7 @@ func TestPanicInAQuestionIsAnAnswer(t *testing.T) {
 		delete(requests, "test/panicAtOnce")
 		delete(notifications, "test/panic")
 	}()
+
 	inBubble(t, func(t *testing.T) {
 		p := connect(t, Options{})
 		p.greet("{}", "")
@@ -167,9 +180,11 @@ func TestPanicInAQuestionIsAnAnswer(t *testing.T) {
 				t.Errorf("%s: %v, with %v", method, m.Err, said)
 			}
 		}
+
 		if said := p.exchange("test/panic", nil); len(said) != 1 || said[0].Method != "window/logMessage" {
 			t.Errorf("a notification: %v", said)
 		}
+
 		p.leave()
 	})
 }
@@ -181,11 +196,14 @@ func slowly(t *testing.T, strict bool) (let chan struct{}) {
 	if strict {
 		ways = append(ways, whileUnchanged)
 	}
+
 	requests["test/slow"] = asked(func(q *query, _ protocol.DocumentParams) (string, error) {
 		<-let
 		return "done", nil
 	}, ways...)
+
 	t.Cleanup(func() { delete(requests, "test/slow") })
+
 	return let
 }
 
@@ -193,6 +211,7 @@ func TestCancelAnswersAtOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		let := slowly(t, false)
 		dir := lamp(t)
+
 		p := connect(t, Options{})
 		p.greet(modern, dir)
 		p.send(rpc.Message{
@@ -200,17 +219,21 @@ func TestCancelAnswersAtOnce(t *testing.T) {
 			Method: "test/slow",
 			Params: value(t, at(t, filepath.Join(dir, "graph/main.graph"), "#", 0)),
 		})
+
 		if said := p.settled(); len(said) != 0 {
 			t.Fatalf("answered before it could: %v", said)
 		}
+
 		said := p.exchange("$/cancelRequest", `{"id": "\u0061"}`)
 		if len(said) != 1 || said[0].ID != `"a"` || codeOf(said[0]) != rpc.RequestCancelled {
 			t.Errorf("%v", said)
 		}
+
 		close(let)
 		if said := p.settled(); len(said) != 0 {
 			t.Errorf("answered twice: %v", said)
 		}
+
 		p.exchange("$/cancelRequest", `{"id": 77}`) // unknown ids are ignored
 		p.leave()
 	})
@@ -229,6 +252,7 @@ func TestAnswerAboutAnOlderTextIsContentModified(t *testing.T) {
 			p.change(file, 2, protocol.Range{}, "# one more\n")
 			close(let)
 			said := p.settled()
+
 			want := 0
 			if strict {
 				want = rpc.ContentModified
@@ -236,6 +260,7 @@ func TestAnswerAboutAnOlderTextIsContentModified(t *testing.T) {
 			if len(said) != 1 || codeOf(said[0]) != want {
 				t.Errorf("%v, want the code %d", said, want)
 			}
+
 			p.leave()
 		})
 	}
@@ -249,7 +274,9 @@ func TestQuickAnswersExpire(t *testing.T) {
 			<-let
 			return "", nil
 		}, quick)
+
 		defer delete(requests, "test/slow")
+
 		dir := lamp(t)
 		p := connect(t, Options{})
 		p.greet(modern, dir)
@@ -258,11 +285,13 @@ func TestQuickAnswersExpire(t *testing.T) {
 			Method: "test/slow",
 			Params: value(t, at(t, filepath.Join(dir, "graph/main.graph"), "#", 0)),
 		})
+
 		time.Sleep(2 * quickTimeout)
 		said := p.settled()
 		if len(said) != 1 || codeOf(said[0]) != rpc.RequestFailed {
 			t.Errorf("%v", said)
 		}
+
 		close(let)
 		p.leave()
 	})
@@ -276,6 +305,7 @@ func TestFindingsComeOncePerBatch(t *testing.T) {
 		p := connect(t, Options{})
 		p.greet(modern, dir)
 		p.open(file)
+
 		var burst []byte
 		for i := range 50 {
 			raw := value(t, protocol.DidChangeParams{
@@ -285,18 +315,23 @@ func TestFindingsComeOncePerBatch(t *testing.T) {
 				},
 				ContentChanges: []protocol.ContentChange{{Range: &protocol.Range{}, Text: "x"}},
 			})
+
 			content, err := rpc.Message{Method: "textDocument/didChange", Params: raw}.Encode()
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			burst = append(burst, rpc.Frame(content)...)
 		}
+
 		p.raw(burst)
+
 		said := p.settled()
 		last := readAs[protocol.PublishParams](t, said[len(said)-1].Params)
 		if len(said) > 25 || *last.Version != 51 {
 			t.Errorf("%d publications, the last of version %d", len(said), *last.Version)
 		}
+
 		p.leave()
 	})
 }
@@ -307,15 +342,18 @@ func TestOnlyWhatChangedIsPublished(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := lamp(t)
 		file := filepath.Join(dir, "graph/main.graph")
+
 		p := connect(t, Options{})
 		if got := findings(t, dir, p.greet(modern, dir)); len(got) != 0 {
 			t.Errorf("the sample has findings: %v", got)
 		}
+
 		p.open(file)
 		semicolon := at(t, file, "script;", 0).Position
 		semicolon.Character += uint32(len("script"))
 		end := semicolon
 		end.Character++
+
 		line := semicolon.Line
 		got := findings(t, dir, p.change(file, 2, protocol.Range{Start: semicolon, End: end}, ""))
 		want := map[string][]string{"graph/main.graph": {
@@ -324,16 +362,19 @@ func TestOnlyWhatChangedIsPublished(t *testing.T) {
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Error(diff)
 		}
+
 		if said := p.change(file, 3, protocol.Range{
 			Start: semicolon,
 			End:   semicolon,
 		}, " "); len(findings(t, dir, said)) != 0 {
 			t.Errorf("told again: %v", findings(t, dir, said))
 		}
+
 		got = findings(t, dir, p.change(file, 4, protocol.Range{Start: semicolon, End: end}, ";"))
 		if diff := cmp.Diff(map[string][]string{"graph/main.graph": {}}, got); diff != "" {
 			t.Error(diff)
 		}
+
 		p.leave()
 	})
 }
@@ -349,11 +390,13 @@ func TestCloseGivesTheTextBack(t *testing.T) {
 		if got := findings(t, dir, p.change(file, 2, protocol.Range{}, "?\n")); len(got) == 0 {
 			t.Error("no findings")
 		}
+
 		said := p.exchange("textDocument/didClose",
 			protocol.DocumentParams{TextDocument: protocol.TextDocumentIdentifier{URI: protocol.FileURI(file)}})
 		if got := findings(t, dir, said); len(got["graph/main.graph"]) != 0 || got["graph/main.graph"] == nil {
 			t.Errorf("%v", got)
 		}
+
 		p.leave()
 	})
 }
@@ -370,40 +413,50 @@ func TestWatchedFiles(t *testing.T) {
 				watchers++
 			}
 		}
+
 		if watchers != 2 {
 			t.Errorf("%d watches were asked for, want those of the root, the application", watchers)
 		}
+
 		file := filepath.Join(dir, "graph/main.graph")
 		if err := os.WriteFile(file, []byte("?\n"), 0o666); err != nil {
 			t.Fatal(err)
 		}
+
 		changed := func(path string) []rpc.Message {
 			return p.accept(p.exchange("workspace/didChangeWatchedFiles", protocol.WatchedFilesParams{
 				Changes: []protocol.FileEvent{{URI: protocol.FileURI(path), Type: 2}},
 			}))
 		}
+
 		if got := findings(t, dir, changed(file)); !slices.Contains(got["graph/main.graph"],
 			"P_UNRECOGNIZED_BLOCK 0:0-0:1") {
 			t.Errorf("%v", got)
 		}
+
 		other := filepath.Join(dir, "..", "other", "descriptor", "application.properties")
 		if err := os.MkdirAll(filepath.Dir(other), 0o777); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(other, []byte("name = Other\n"), 0o666); err != nil {
 			t.Fatal(err)
 		}
+
 		got := findings(t, filepath.Dir(dir), changed(other))
 		if len(got["other/descriptor/application.properties"]) == 0 {
 			t.Errorf("%v", got)
 		}
+
 		if err := os.RemoveAll(filepath.Join(dir, "..", "other")); err != nil {
 			t.Fatal(err)
 		}
+
 		got = findings(t, filepath.Dir(dir), changed(other))
 		if list, told := got["other/descriptor/application.properties"]; !told || len(list) != 0 {
 			t.Errorf("the findings of what is gone stay: %v", got)
 		}
+
 		p.leave()
 	})
 }
@@ -425,15 +478,19 @@ func TestProgressIsShownOnceAgreed(t *testing.T) {
 			s := newServer(t.Context(), rpc.NewOutbox(p), Options{}.orDefaults())
 			s.client.Window.WorkDoneProgress = true
 			bar := s.progress("Opening")
+
 			if !c.late {
 				s.answered(c.agree)
 			}
+
 			bar.report("lamp", 50)
 			bar.end()
 			bar.end()
+
 			if c.late {
 				s.answered(c.agree)
 			}
+
 			var kinds []string
 			for _, m := range p.settled() {
 				if m.IsRequest() {
@@ -442,9 +499,11 @@ func TestProgressIsShownOnceAgreed(t *testing.T) {
 					kinds = append(kinds, readAs[protocol.ProgressParams](t, m.Params).Value.Kind)
 				}
 			}
+
 			if got := strings.Join(kinds, " "); got != c.want {
 				t.Errorf("%s: %s, want %s", c.name, got, c.want)
 			}
+
 			s.out.Close()
 		})
 	}

@@ -60,7 +60,9 @@ type server struct {
 
 func newServer(ctx context.Context, out *rpc.Outbox, o Options) *server {
 	return &server{
-		Options: o, ctx: ctx, out: out,
+		Options: o,
+		ctx:     ctx,
+		out:     out,
 		events:  make(chan func(), batch),
 		slots:   make(chan struct{}, slots()),
 		client:  newClient(protocol.ClientCapabilities{}, o.Language),
@@ -87,6 +89,7 @@ func (s *server) post(do func()) {
 // begin starts work on another goroutine. The server waits for it before it ends.
 func (s *server) begin(do func(ctx context.Context)) {
 	s.work.Add(1)
+
 	go func() {
 		defer s.work.Done()
 		defer func() {
@@ -112,7 +115,8 @@ func (s *server) guard(what string, do func()) {
 func (s *server) broken(what string, p any, stack []byte) {
 	s.Log.Error("panic", "in", what, "value", p, "stack", string(stack))
 	s.notify("window/logMessage", protocol.MessageParams{
-		Type: protocol.MessageError, Message: fmt.Sprintf("%s: an error of the server itself: %v\n%s", what, p, stack),
+		Type:    protocol.MessageError,
+		Message: fmt.Sprintf("%s: an error of the server itself: %v\n%s", what, p, stack),
 	})
 }
 
@@ -145,6 +149,7 @@ func (s *server) request(m rpc.Message) (err *rpc.Error) {
 			err = rpc.Errorf(rpc.InternalError, "%s: an error of the server itself: %v", m.Method, p)
 		}
 	}()
+
 	switch {
 	case s.phase == fresh && m.Method != "initialize":
 		return rpc.Errorf(rpc.ServerNotInitialized, "%s: initialize comes first", m.Method)
@@ -155,10 +160,12 @@ func (s *server) request(m rpc.Message) (err *rpc.Error) {
 	case s.running[m.ID] != nil:
 		return rpc.Errorf(rpc.InvalidRequest, "%s: another request has the id %s", m.Method, m.ID)
 	}
+
 	answer, known := requests[m.Method]
 	if !known {
 		return rpc.Errorf(rpc.MethodNotFound, "%s: no such request is known here", m.Method)
 	}
+
 	return answer(s, m)
 }
 
@@ -167,10 +174,12 @@ func (s *server) notified(m rpc.Message) {
 	if m.Method != "exit" && s.phase != greeted {
 		return
 	}
+
 	do, known := notifications[m.Method]
 	if !known {
 		return
 	}
+
 	if err := do(s, m.Params); err != nil {
 		s.Log.Warn("bad notification", "method", m.Method, "why", err.Message)
 		s.notify("window/logMessage", protocol.MessageParams{Type: protocol.MessageWarning, Message: err.Message})
@@ -190,9 +199,11 @@ func (s *server) answered(m rpc.Message) {
 func (s *server) call(method string, params any, then func(result json.RawMessage, err *rpc.Error)) {
 	s.lastID++
 	id := rpc.NumberID(s.lastID)
+
 	if then == nil {
 		then = func(json.RawMessage, *rpc.Error) {}
 	}
+
 	s.calls[id] = then
 	s.sendParams("", rpc.Message{ID: id, Method: method}, params)
 }
@@ -211,6 +222,7 @@ func (s *server) sendParams(key string, m rpc.Message, params any) {
 		}
 		m.Params = value
 	}
+
 	s.send(key, m)
 }
 

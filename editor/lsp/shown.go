@@ -13,41 +13,50 @@ var foldKinds = [...]string{langquery.FoldBlock: "", langquery.FoldComment: "com
 
 func folds(q *query, _ protocol.DocumentParams) ([]protocol.FoldingRange, error) {
 	list := []protocol.FoldingRange{}
+
 	l, ok := q.language()
 	if !ok {
 		return list, nil
 	}
+
 	can := q.client.TextDocument.FoldingRange
 	for _, f := range l.Folds(q.site.snapshot, q.file) {
 		r := q.text.Range(f.Span)
 		if r.End.Character == 0 && r.End.Line > r.Start.Line {
 			r.End = q.text.EndOf(r.End.Line - 1) // a span that includes its last line end
 		}
+
 		if r.End.Line <= r.Start.Line {
 			continue
 		}
+
 		one := protocol.FoldingRange{StartLine: r.Start.Line, EndLine: r.End.Line}
 		if int(f.Kind) < len(foldKinds) {
 			one.Kind = foldKinds[f.Kind]
 		}
+
 		if !can.LineFoldingOnly && f.Kind != langquery.FoldBlock {
 			one.StartCharacter = &r.Start.Character
 			one.EndCharacter = &r.End.Character
 		}
+
 		list = append(list, one)
 		if can.RangeLimit > 0 && len(list) == int(can.RangeLimit) {
 			break
 		}
 	}
+
 	return list, nil
 }
 
 func hints(q *query, p protocol.RangeParams) ([]protocol.InlayHint, error) {
 	list := []protocol.InlayHint{}
+
 	l, ok := q.language()
 	if !ok {
 		return list, nil
 	}
+
 	for _, h := range l.Hints(q.site.snapshot, q.file, q.text.Span(p.Range)) {
 		one := protocol.InlayHint{
 			Position:     q.text.Position(h.At),
@@ -55,24 +64,30 @@ func hints(q *query, p protocol.RangeParams) ([]protocol.InlayHint, error) {
 			PaddingLeft:  h.Left,
 			PaddingRight: h.Right,
 		}
+
 		if h.Tooltip != "" {
 			tip := markup(h.Tooltip, []string{protocol.Markdown})
 			one.Tooltip = &tip
 		}
+
 		list = append(list, one)
 	}
+
 	return list, nil
 }
 
 func lenses(q *query, _ protocol.DocumentParams) ([]protocol.CodeLens, error) {
 	list := []protocol.CodeLens{}
+
 	l, ok := q.language()
 	if !ok {
 		return list, nil
 	}
+
 	for _, lens := range l.Lenses(q.site.snapshot, q.file) {
 		list = append(list, protocol.CodeLens{Range: q.text.Range(lens.Span), Command: q.lensCommand(lens)})
 	}
+
 	return list, nil
 }
 
@@ -90,6 +105,7 @@ func (q *query) lensCommand(lens langquery.Lens) *protocol.Command {
 			Arguments: arguments(uri, q.text.Position(lens.At)),
 		}
 	}
+
 	return &protocol.Command{Title: lens.Title, Command: lens.Command, Arguments: arguments(uri, lens.Arg)}
 }
 
@@ -103,19 +119,25 @@ func arguments(values ...any) []json.RawMessage {
 		}
 		list = append(list, raw)
 	}
+
 	return list
 }
 
 func links(q *query, _ protocol.DocumentParams) ([]protocol.DocumentLink, error) {
 	list := []protocol.DocumentLink{}
+
 	l, ok := q.language()
 	if !ok {
 		return list, nil
 	}
+
 	for _, link := range l.Links(q.site.snapshot, q.file) {
 		list = append(list, protocol.DocumentLink{
-			Range: q.text.Range(link.Span), Target: q.uri(pathOf(q.site.dir, link.Target)), Tooltip: link.Title,
+			Range:   q.text.Range(link.Span),
+			Target:  q.uri(pathOf(q.site.dir, link.Target)),
+			Tooltip: link.Title,
 		})
 	}
+
 	return list, nil
 }

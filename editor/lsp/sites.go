@@ -40,13 +40,16 @@ func (s *server) siteOf(path string) (*site, string, bool) {
 	if w, file, ok := s.group.Find(path); ok {
 		return s.application(w), file, true
 	}
+
 	d, open := s.docs[path]
 	if !open {
 		return nil, "", false
 	}
+
 	if s.sites.alone[path] == nil {
 		s.sites.alone[path] = loadAlone(path, d.text.String(), s.client.language)
 	}
+
 	return s.sites.alone[path], filepath.Base(path), true
 }
 
@@ -70,6 +73,7 @@ func (s *server) openAround(path string) {
 	if _, _, ok := s.group.Find(path); ok {
 		return
 	}
+
 	if dir, ok := applicationOf(path); ok {
 		s.open("", []string{dir})
 	}
@@ -80,6 +84,7 @@ func applicationOf(path string) (string, bool) {
 	if app, _, packaged := workspace.PackageAround(path); packaged {
 		return workspace.ProjectOf(app), true
 	}
+
 	for dir := filepath.Dir(path); ; dir = filepath.Dir(dir) {
 		for _, sign := range []string{
 			"descriptor", "src/main/model/descriptor", workspace.ModelFolder + "/descriptor",
@@ -88,11 +93,13 @@ func applicationOf(path string) (string, bool) {
 				return workspace.ProjectOf(dir), true
 			}
 		}
+
 		if name := filepath.Base(dir); name == "graph" || name == "instances" {
 			if graphs, err := filepath.Glob(pathOf(filepath.Dir(dir), "graph/*.graph")); err == nil && len(graphs) > 0 {
 				return filepath.Dir(dir), true
 			}
 		}
+
 		if dir == filepath.Dir(dir) {
 			return "", false
 		}
@@ -109,8 +116,10 @@ func (s *server) discover(roots []string) {
 	if len(roots) == 0 {
 		return
 	}
+
 	s.begin(func(ctx context.Context) {
 		found := make(chan []string, 1)
+
 		// The search in a huge folder is not waited for when the server ends, because it holds no resources.
 		go func() {
 			var dirs []string
@@ -121,8 +130,10 @@ func (s *server) discover(roots []string) {
 				}
 				dirs = append(dirs, below...)
 			}
+
 			found <- dirs
 		}()
+
 		select {
 		case dirs := <-found:
 			s.post(func() { s.open("Opening applications", dirs) })
@@ -142,9 +153,11 @@ func (s *server) open(title string, dirs []string) {
 	if len(dirs) == 0 {
 		return
 	}
+
 	for _, dir := range dirs {
 		s.sites.opening[dir] = nil
 	}
+
 	bar := s.progress(title)
 	s.begin(func(ctx context.Context) {
 		for i, dir := range dirs {
@@ -155,6 +168,7 @@ func (s *server) open(title string, dirs []string) {
 			w, err := s.group.Add(dir)
 			s.post(func() { s.opened(dir, w, err) })
 		}
+
 		s.post(bar.end)
 	})
 }
@@ -163,12 +177,14 @@ func (s *server) open(title string, dirs []string) {
 func (s *server) opened(dir string, w *workspace.Workspace, err error) {
 	waiting := s.sites.opening[dir]
 	delete(s.sites.opening, dir)
+
 	if err != nil {
 		s.Log.Warn("open", "app", dir, "why", err)
 		s.notify("window/showMessage", protocol.MessageParams{Type: protocol.MessageError, Message: err.Error()})
 	} else {
 		s.takeIn(w)
 	}
+
 	for _, do := range waiting {
 		do()
 	}
@@ -181,6 +197,7 @@ func (s *server) takeIn(w *workspace.Workspace) {
 			delete(s.sites.alone, path)
 		}
 	}
+
 	s.touched(w)
 	s.watch(w.Dir())
 }
@@ -211,10 +228,12 @@ func (s *server) openingAround(path string) (string, bool) {
 	if len(s.sites.opening) == 0 {
 		return "", false
 	}
+
 	for dir := filepath.Dir(path); ; dir = filepath.Dir(dir) {
 		if _, opening := s.sites.opening[dir]; opening {
 			return dir, true
 		}
+
 		if dir == filepath.Dir(dir) {
 			return "", false
 		}
@@ -224,16 +243,20 @@ func (s *server) openingAround(path string) (string, bool) {
 // close closes the application of a folder.
 func (s *server) close(dir string) {
 	s.group.Remove(dir)
+
 	if stop := s.sites.watched[dir]; stop != nil {
 		stop()
 		delete(s.sites.watched, dir)
 	}
+
 	delete(s.sites.touched, dir)
+
 	for _, path := range slices.Sorted(maps.Keys(s.board)) {
 		if s.board[path].dir == dir {
 			s.retract(path)
 		}
 	}
+
 	for _, w := range s.group.Workspaces() {
 		s.sites.touched[w.Dir()] = true
 	}
@@ -251,12 +274,15 @@ func (s *server) reload(path string) {
 		s.openAround(path)
 		return
 	}
+
 	dir := w.Dir()
 	if _, busy := s.sites.looking[dir]; busy {
 		s.sites.looking[dir] = true
 		return
 	}
+
 	s.sites.looking[dir] = false
+
 	s.begin(func(context.Context) {
 		_, changes, err := w.Rescan()
 		s.post(func() { s.looked(w, len(changes) > 0, err) })
@@ -267,14 +293,18 @@ func (s *server) looked(w *workspace.Workspace, changed bool, err error) {
 	dir := w.Dir()
 	again := s.sites.looking[dir]
 	delete(s.sites.looking, dir)
+
 	if _, gone := os.Stat(dir); errors.Is(gone, fs.ErrNotExist) {
 		s.close(dir)
 		return
 	}
+
 	if err != nil {
 		s.Log.Warn("look", "app", dir, "why", err)
 	}
+
 	s.touched(w)
+
 	if changed {
 		s.askAgain()
 	}
@@ -324,6 +354,7 @@ func (s *server) didChangeWorkspaceFolders(p protocol.WorkspaceFoldersChangePara
 		if err != nil {
 			continue
 		}
+
 		s.roots = slices.DeleteFunc(s.roots, func(r string) bool { return r == root })
 		for _, w := range s.group.Workspaces() {
 			kept := slices.ContainsFunc(s.roots, func(r string) bool { return isBelow(w.Dir(), r) })
@@ -332,12 +363,14 @@ func (s *server) didChangeWorkspaceFolders(p protocol.WorkspaceFoldersChangePara
 			}
 		}
 	}
+
 	var added []string
 	for _, f := range p.Event.Added {
 		if root, err := f.URI.Path(); err == nil && !slices.Contains(s.roots, root) {
 			added = append(added, root)
 		}
 	}
+
 	s.roots = append(s.roots, added...)
 	s.discover(added)
 }
@@ -357,6 +390,7 @@ func (s *server) askAgain() {
 			s.call(r.method, nil, nil)
 		}
 	}
+
 	s.refresh = true
 }
 
@@ -365,12 +399,16 @@ func (s *server) setLanguage(before diag.Language) {
 	if s.client.language == before {
 		return
 	}
+
 	clear(s.board)
+
 	for _, w := range s.group.Workspaces() {
 		s.sites.touched[w.Dir()] = true
 	}
+
 	for path := range s.sites.alone { // the order does not matter: settle sorts
 		s.sites.alone[path] = nil
 	}
+
 	s.askAgain()
 }

@@ -15,10 +15,12 @@ func (s *server) tempFiles() func(name, text string) (protocol.URI, error) {
 		if err != nil {
 			return "", err
 		}
+
 		path := filepath.Join(dir, filepath.Base(name))
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			return "", fmt.Errorf("write a text to show: %w", err)
 		}
+
 		return protocol.FileURI(path), nil
 	}
 }
@@ -34,6 +36,7 @@ func (s *server) cleanUp() {
 	if s.temp == "" {
 		return
 	}
+
 	if err := os.RemoveAll(s.temp); err != nil {
 		s.Log.Warn("clean up", "folder", s.temp, "why", err)
 	}

@@ -36,24 +36,30 @@ type legend struct {
 // newLegend returns the legend for a client.
 func newLegend(c *protocol.SemanticTokensCapabilities) legend {
 	l := legend{of: map[syntax.Class]uint32{}, types: []string{}}
+
 	if c == nil {
 		return l
 	}
+
 	l.asked = true
 	l.multiline = c.MultilineTokenSupport
 	l.declares = slices.Contains(c.TokenModifiers, "declaration")
+
 	for class := syntax.ClassPlain; class <= syntax.ClassBad; class++ {
 		i := slices.IndexFunc(tokenTypes[class], func(t string) bool { return slices.Contains(c.TokenTypes, t) })
 		if i < 0 {
 			continue
 		}
+
 		number := slices.Index(l.types, tokenTypes[class][i])
 		if number < 0 {
 			number = len(l.types)
 			l.types = append(l.types, tokenTypes[class][i])
 		}
+
 		l.of[class] = uint32(number)
 	}
+
 	return l
 }
 
@@ -61,13 +67,16 @@ func (l legend) options() *protocol.SemanticTokensOptions {
 	if !l.asked {
 		return nil
 	}
+
 	o := &protocol.SemanticTokensOptions{
 		Legend: protocol.SemanticTokensLegend{TokenTypes: l.types, TokenModifiers: []string{}},
 		Range:  true,
 	}
+
 	if l.declares {
 		o.Legend.TokenModifiers = []string{"declaration"}
 	}
+
 	o.Full.Delta = true
 	return o
 }
@@ -76,6 +85,7 @@ func (l legend) options() *protocol.SemanticTokensOptions {
 // overlap an earlier one are left out. Tokens of several lines are split if the client does not support them.
 func (l legend) encode(t *protocol.Text, list []langquery.Token, in source.Span) []uint32 {
 	list = slices.Clone(list)
+
 	slices.SortStableFunc(list, func(a, b langquery.Token) int { return cmp.Compare(a.Span.Start, b.Span.Start) })
 	data := make([]uint32, 0, 5*len(list))
 	var last protocol.Position
@@ -86,11 +96,13 @@ func (l legend) encode(t *protocol.Text, list []langquery.Token, in source.Span)
 			token.Span.End <= in.Start || token.Span.Start >= in.End {
 			continue
 		}
+
 		end = token.Span.End
 		modifiers := uint32(0)
 		if token.Declaration && l.declares {
 			modifiers = 1
 		}
+
 		for _, r := range t.Rows(token.Span) {
 			column := r.Start.Character
 			if r.Start.Line == last.Line {
@@ -100,6 +112,7 @@ func (l legend) encode(t *protocol.Text, list []langquery.Token, in source.Span)
 			last = r.Start
 		}
 	}
+
 	return data
 }
 
@@ -127,6 +140,7 @@ func (q *query) keep(data []uint32) (id string) {
 			s.tokens[path] = next
 		}
 	}
+
 	return strconv.Itoa(next.id)
 }
 
@@ -144,9 +158,11 @@ func tokensRange(q *query, p protocol.RangeParams) (protocol.SemanticTokens, err
 func tokensDelta(q *query, p protocol.SemanticTokensDeltaParams) (any, error) {
 	data := q.colours(q.whole())
 	id := q.keep(data)
+
 	if p.PreviousResultID != strconv.Itoa(q.before.id) || q.before.id == 0 {
 		return protocol.SemanticTokens{ResultID: id, Data: data}, nil
 	}
+
 	return protocol.SemanticTokensDelta{ResultID: id, Edits: difference(q.before.data, data)}, nil
 }
 
@@ -156,14 +172,19 @@ func difference(a, b []uint32) []protocol.SemanticTokensEdit {
 	for start < len(a) && start < len(b) && a[start] == b[start] {
 		start++
 	}
+
 	end := 0
 	for end < len(a)-start && end < len(b)-start && a[len(a)-1-end] == b[len(b)-1-end] {
 		end++
 	}
+
 	if start == len(a) && start == len(b) {
 		return []protocol.SemanticTokensEdit{}
 	}
+
 	return []protocol.SemanticTokensEdit{{
-		Start: uint32(start), DeleteCount: uint32(len(a) - start - end), Data: b[start : len(b)-end],
+		Start:       uint32(start),
+		DeleteCount: uint32(len(a) - start - end),
+		Data:        b[start : len(b)-end],
 	}}
 }

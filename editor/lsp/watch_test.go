@@ -18,6 +18,7 @@ import (
 // time, because it is a real watch.
 func TestServerWatchesForWhoCannot(t *testing.T) {
 	dir := lamp(t)
+
 	fromClient, toServer := io.Pipe()
 	fromServer, toClient := io.Pipe()
 	ended := make(chan int, 1)
@@ -26,14 +27,17 @@ func TestServerWatchesForWhoCannot(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
+
 		toClient.Close()
 		ended <- code
 	}()
+
 	report := func(m string) {
 		if _, err := toServer.Write(rpc.Frame([]byte(m))); err != nil {
 			t.Error(err)
 		}
 	}
+
 	var messages wait.Log[string]
 	go func() {
 		for incoming := rpc.NewReader(fromServer); ; {
@@ -45,6 +49,7 @@ func TestServerWatchesForWhoCannot(t *testing.T) {
 			messages.Add(string(content))
 		}
 	}()
+
 	var seen wait.Revision
 	receive := func(word string) {
 		t.Helper()
@@ -52,10 +57,12 @@ func TestServerWatchesForWhoCannot(t *testing.T) {
 			return strings.Contains(m, word)
 		})
 	}
+
 	report(fmt.Sprintf(`{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"capabilities":{},"rootUri":%q}}`,
 		protocol.FileURI(dir)))
 	receive(`"id":1`)
 	report(`{"jsonrpc":"2.0","method":"initialized","params":{}}`)
+
 	graph := filepath.Join(dir, "graph", "main.graph")
 	report(fmt.Sprintf(`{"jsonrpc":"2.0","id":2,"method":"textDocument/hover","params":{"textDocument":{"uri":%q},`+
 		`"position":{"line":0,"character":0}}}`, protocol.FileURI(graph)))
@@ -63,6 +70,7 @@ func TestServerWatchesForWhoCannot(t *testing.T) {
 	if err := os.WriteFile(graph, []byte("?\n"), 0o666); err != nil {
 		t.Fatal(err)
 	}
+
 	receive("P_UNRECOGNIZED_BLOCK")
 	report(`{"jsonrpc":"2.0","id":3,"method":"shutdown"}`)
 	receive(`"id":3`)
@@ -70,5 +78,6 @@ func TestServerWatchesForWhoCannot(t *testing.T) {
 	if code := <-ended; code != 0 {
 		t.Errorf("ends with %d", code)
 	}
+
 	toServer.Close()
 }

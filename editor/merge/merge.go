@@ -30,6 +30,7 @@ func File(name, before, own, now string) (merged string, conflicts []i18n.Text) 
 	if strings.Contains(own, "\r\n") {
 		merged = strings.ReplaceAll(merged, "\n", "\r\n")
 	}
+
 	return merged, conflicts
 }
 
@@ -57,9 +58,11 @@ func mergeFile(name, before, own, now string) (merged string, conflicts []i18n.T
 		return own, []i18n.Text{i18n.Textf("your version stays; the project has changed it too, and now gives:\n%s",
 			strings.TrimSuffix(text.Unified(before, now), "\n"))}
 	}
+
 	if !strings.HasSuffix(own, "\n") {
 		own += "\n"
 	}
+
 	old := split(before)
 	wanted := split(now)
 	for _, key := range keysOfBoth(old, wanted) {
@@ -77,6 +80,7 @@ func mergeFile(name, before, own, now string) (merged string, conflicts []i18n.T
 			own += now[want.start:want.end]
 		}
 	}
+
 	return own, conflicts
 }
 
@@ -97,6 +101,7 @@ func splitProperties(text string) map[string]part {
 	for _, e := range f.Entries {
 		parts[e.Key] = part{"=" + f.Exact(e), f.LineOf(e).Start, f.LineOf(e).End}
 	}
+
 	return parts
 }
 

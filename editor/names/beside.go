@@ -8,6 +8,7 @@ func (b *book) beside() {
 		if other.Result == nil || other.Result.App == nil || other.Dir == b.dir {
 			continue
 		}
+
 		one := newBook(langquery.Snapshot{Result: other.Result})
 		one.only = true
 		one.name = b.name

@@ -126,13 +126,16 @@ func (b *book) everywhere() {
 	if b.about(Component, Facet, Variable, Instance, Prefix, Alias) {
 		b.model()
 	}
+
 	if b.about(File) {
 		for _, name := range slices.Sorted(maps.Keys(b.Result.Files)) {
 			b.importLines(b.Result.Files[name])
 		}
 		b.itself()
 	}
+
 	b.descriptor()
+
 	for _, file := range b.Result.All {
 		switch s := b.sort(file); {
 		case s == commandFile && b.about(Component, Instance, Command, Target, Script),
@@ -143,11 +146,13 @@ func (b *book) everywhere() {
 			b.plain(file)
 		}
 	}
+
 	if b.about(Component, Facet, Event) {
 		for _, file := range config.Rollouts(b.FS, b.Result.Base) {
 			b.rollout(file)
 		}
 	}
+
 	if b.about(Component, Instance) {
 		b.profile()
 	}
@@ -170,14 +175,17 @@ func (b *book) model() {
 			last = file
 		}
 	}
+
 	for _, c := range b.types.Components() {
 		mark(c.File)
 		b.component(c)
 	}
+
 	for _, f := range b.types.Facets() {
 		mark(f.File)
 		b.facet(f)
 	}
+
 	b.instances("", b.Result.App.Instances, mark)
 	b.leftOut(known)
 	b.writtenTwice()
@@ -191,12 +199,14 @@ func (b *book) leftOut(known map[string]bool) {
 		if f.Tree == nil || (known[name] && f.Tree.Kind() != syntax.Undetermined) {
 			continue
 		}
+
 		for base, chunk := range f.Tree.Chunks() {
 			if !known[name] || !b.modelled(chunk, name, base) {
 				b.chunk(f.Name, base, chunk)
 			}
 		}
 	}
+
 	for _, p := range b.Result.Problems {
 		switch p.Code {
 		case diag.COAlreadyDefinedComponent, diag.COAlreadyDefinedFacet,
@@ -224,6 +234,7 @@ func (b *book) modelled(chunk *syntax.Chunk, file string, base int) bool {
 			return i.File == file && i.Base == base
 		})
 	}
+
 	return false
 }
 
@@ -246,6 +257,7 @@ func (b *book) chunk(file string, base int, chunk *syntax.Chunk) {
 	case d.Import != nil && d.Import.Location != "":
 		b.importLine(file, d.Import.Location, d.Import.Span.Shift(base))
 	}
+
 	if hidesSome(d.Problems) {
 		b.written(file, base, chunk)
 	}
@@ -275,6 +287,7 @@ func (b *book) sort(file string) sortOf {
 	if path.Ext(file) == rollout.Ext && slices.Contains(config.Rollouts(b.FS, b.Result.Base), file) {
 		return rolloutFile
 	}
+
 	rest := file
 	if base := b.Result.Base; base != "" {
 		var inside bool
@@ -283,6 +296,7 @@ func (b *book) sort(file string) sortOf {
 			return otherFile
 		}
 	}
+
 	dir, rest, _ := strings.Cut(rest, "/")
 	switch {
 	case dir == "descriptor" && rest == "application.properties":
@@ -298,6 +312,7 @@ func (b *book) sort(file string) sortOf {
 	case dir == "graph", dir == packages.Dir:
 		return b.sortOfResource(file)
 	}
+
 	return otherFile
 }
 
@@ -308,15 +323,18 @@ func (b *book) sortOfResource(file string) sortOf {
 	if _, known := b.Result.Resources[folder]; dir == "" || (!known && b.Result.PackageOf(file) == nil) {
 		return otherFile
 	}
+
 	if (rest == load.RecipeFile && !b.ofMachine(folder)) || recipe.IsConfig(rest) {
 		return recipeFile
 	}
+
 	if strings.EqualFold(path.Ext(rest), ".properties") {
 		if !strings.Contains(rest, "/") && b.ofMachine(folder) {
 			return targetFile
 		}
 		return otherFile
 	}
+
 	return recipeFile
 }
 

@@ -24,9 +24,11 @@ func Root(g langquery.Snapshot, file string) string {
 	if instancesFile(file) {
 		dir = path.Join(g.Result.Base, "instances")
 	}
+
 	if strings.HasPrefix(file, dir+"/") {
 		return dir
 	}
+
 	return path.Dir(file)
 }
 
@@ -37,16 +39,19 @@ func (b *book) descriptor() {
 		!utf8.ValidString(b.Result.Files[b.descriptorName()].Text) {
 		return
 	}
+
 	if b.about(File) {
 		b.entry(load.KeyGraphEntry, "graph")
 		b.entry(load.KeyInstanceEntry, "instances")
 	}
+
 	prefix := b.Result.App.Descriptor.ExportsPrefix
 	if e, ok := p.Find(load.KeyExportsPrefix); ok && prefix != "" && b.may(Prefix, prefix) {
 		if at, ok := b.literal(e); ok {
 			b.note(Name{Kind: Prefix, Text: prefix}, at, Declaration)
 		}
 	}
+
 	for _, x := range b.Result.App.Descriptor.Exports {
 		b.externalExport(prefix, x)
 	}
@@ -62,12 +67,14 @@ func (b *book) externalExport(prefix string, x model.Export) {
 	if len(words) != 3 || words[0] != x.Variable || words[2] != x.Alias {
 		return // escaped, or on several lines, so the names cannot be located
 	}
+
 	if owner, local := model.SplitName(x.Variable); owner != "" {
 		b.typeName(owner, part(at, 0, len(owner)), Reference)
 		if word := part(at, len(owner)+1, len(x.Variable)); b.mayBe(local, owner, word) {
 			b.note(b.variable(owner, x.Variable), word, Reference)
 		}
 	}
+
 	if b.may(Alias, x.Alias) {
 		b.note(Name{Kind: Alias, Owner: prefix, Text: x.Alias}, part(at, len(raw)-len(x.Alias), len(raw)), Declaration)
 	}

@@ -18,6 +18,7 @@ func (b *book) rule(file string) {
 	if !ok || (b.only && !strings.Contains(text, b.name.Text)) {
 		return
 	}
+
 	f := rule.ParseAmong(file, text, []string{b.name.Text})
 	word := func(k Kind, name string, w rule.Word, role Role) {
 		s := source.Span{Start: w.Span.Start, End: w.Span.Start + len(name)}
@@ -25,19 +26,24 @@ func (b *book) rule(file string) {
 			b.note(Name{Kind: k, Text: name}, f.Place(s), role)
 		}
 	}
+
 	word(Rule, f.Rule.Name.Text, f.Rule.Name, Declaration)
+
 	for _, l := range []rule.Limit{f.Rule.Most, f.Rule.Least} {
 		word(Component, l.Component.Text, l.Component, Reference)
 	}
+
 	for _, r := range f.Readings {
 		word(Component, r.Component.Text, r.Component, Reference)
 		word(Quantity, r.Quantity.Text, r.Quantity, Reference)
 	}
+
 	for _, e := range f.Awaited {
 		if !rule.IsPlatform(e.Text) {
 			word(Event, rule.BareEvent(e.Text), e, Reference)
 		}
 	}
+
 	for _, c := range f.Rule.Commands {
 		word(Command, c.Text, c, Reference)
 	}
@@ -49,6 +55,7 @@ func (b *book) job(file string) {
 	if !ok || (b.only && !strings.Contains(text, b.name.Text)) {
 		return
 	}
+
 	j := job.Parse("", text)
 	s := source.Span{Start: j.CommandAt.Start, End: j.CommandAt.Start + len(j.Command)}
 	if j.Command != "" && s.Of(text) == j.Command {
@@ -61,17 +68,21 @@ func (b *book) probe(file string) {
 	if c := bare(file, probeExt); b.may(Component, c) {
 		b.note(Name{Kind: Component, Text: c}, source.Place{File: file}, Reference)
 	}
+
 	text, ok := b.Text(file)
 	if ok && b.about(Quantity) {
 		b.quantities(file, text)
 	}
+
 	if !ok || !b.about(Event) {
 		return
 	}
+
 	for _, row := range probe.Rows(text) {
 		if row.Gauge() {
 			continue
 		}
+
 		if e := row.Name; row.Kind == probe.Header && e.Text != "" &&
 			e.Span.Of(text) == e.Text && !strings.Contains(e.Text, "{{") {
 			b.note(Name{Kind: Event, Text: e.Text}, source.Place{File: file, Span: e.Span}, Declaration)
@@ -87,6 +98,7 @@ func (b *book) quantities(file, text string) {
 			b.note(Name{Kind: Quantity, Text: name}, source.Place{File: file, Span: s}, Declaration)
 		}
 	}
+
 	gauges := map[string]bool{}
 	inGauge := false
 	var compared []source.Span
@@ -98,11 +110,13 @@ func (b *book) quantities(file, text string) {
 				declare(row.Name.Span)
 			}
 		}
+
 		if m := afterThat().FindStringSubmatchIndex(row.Whole.Of(text)); m != nil &&
 			!inGauge && row.Kind != probe.Comment {
 			compared = append(compared, source.Span{Start: m[2], End: m[3]}.Shift(row.Whole.Start))
 		}
 	}
+
 	for _, s := range compared {
 		if !gauges[s.Of(text)] {
 			declare(s)
@@ -118,6 +132,7 @@ func (b *book) target(file string) {
 	if !ok {
 		return
 	}
+
 	p, _ := load.ParseProperties(text) // entries before an error are still valid
 	if e, ok := p.Find("id"); ok && e.Value != "" && e.ValueSpan.Of(text) == e.Value {
 		b.note(Name{Kind: Target, Text: e.Value}, source.Place{File: file, Span: e.ValueSpan}, Declaration)

@@ -14,6 +14,7 @@ func (b *book) importLines(f *load.File) {
 	if f.Tree == nil {
 		return
 	}
+
 	for base, chunk := range f.Tree.Chunks() {
 		if n := chunk.Item(); n.Kind() == syntax.Import {
 			if s := n.Name(); s.Len() > 0 {
@@ -41,6 +42,7 @@ func (b *book) entry(key, dir string) {
 	if !ok || e.Value == "" {
 		return
 	}
+
 	if at, ok := b.literal(e); ok {
 		b.note(Name{Kind: File, Text: path.Join(b.inProject(dir), e.Value)}, at, Reference)
 	}

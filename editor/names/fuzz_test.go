@@ -77,6 +77,7 @@ func FuzzAt(f *testing.F) {
 		f.Add(i, string(file.Data), 5)
 		f.Add(i, strings.ReplaceAll(string(file.Data), "\n", "\r\n"), 40)
 	}
+
 	graphs, _ := filepath.Glob("../../samples/*/graph/*.graph")
 	scripts, _ := filepath.Glob("../../samples/*/graph/*/scripts/*.sh")
 	for i, list := range map[int][]string{1: graphs, 4: scripts} {
@@ -88,14 +89,17 @@ func FuzzAt(f *testing.F) {
 			f.Add(i, string(text), 100)
 		}
 	}
+
 	for seed := range uint64(20) {
 		f.Add(1+int(seed%2), gen.Mess(seed, 20), 30)
 	}
+
 	f.Fuzz(func(t *testing.T, which int, text string, at int) {
 		files := txtar.Parse([]byte(whole)).Files
 		if which < 0 || which >= len(files) || len(text) > 1<<14 {
 			return
 		}
+
 		fsys := fstest.MapFS{}
 		for i, file := range files {
 			if i == which {
@@ -103,15 +107,18 @@ func FuzzAt(f *testing.F) {
 			}
 			fsys[file.Name] = &fstest.MapFile{Data: file.Data}
 		}
+
 		g := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
 		u, ok := names.At(g, files[which].Name, at)
 		if !ok {
 			return
 		}
+
 		uses := names.Uses(g, u.Name)
 		if !slices.Contains(uses, u) {
 			t.Errorf("%v is not among the occurrences %v", u, uses)
 		}
+
 		for _, use := range uses {
 			if s := use.Place.Span; s.Start < 0 || s.End < s.Start || s.End > len(fsys[use.Place.File].Data) {
 				t.Errorf("%v leaves its file", use)

@@ -17,11 +17,13 @@ func (b *book) instances(above string, list []*model.Instance, seen func(file st
 		if k > 0 && i.Count > 1 && sameBlock(i, list[k-1]) {
 			continue
 		}
+
 		seen(i.File)
 		path := ""
 		if b.about(Instance) {
 			path = above + "/" + i.Name
 		}
+
 		b.instance(path, i)
 		b.instances(path, i.Children, seen)
 	}
@@ -36,9 +38,11 @@ func (b *book) declared(above, file string, base int, i *model.Instance) {
 	one := *i
 	one.File = file
 	one.Base = base
+
 	if one.Count > 1 {
 		one.Name += firstIndex(one.Count)
 	}
+
 	path := above + "/" + one.Name
 	b.instance(path, &one)
 	for _, child := range one.Children {
@@ -57,6 +61,7 @@ func (b *book) instance(path string, i *model.Instance) {
 	if i.Name != "" && !strings.Contains(i.Name, "/") && i.NameSpan.Len() > 0 && b.may(Instance, path) {
 		b.note(Name{Kind: Instance, Text: path}, i.Place(i.NameSpan), Declaration)
 	}
+
 	if b.about(Component, Facet, Variable) {
 		for _, o := range i.Overrides {
 			b.override(i, o)
@@ -75,10 +80,12 @@ func (b *book) override(i *model.Instance, v model.Override) {
 	if !wanted || !b.here(at) {
 		return
 	}
+
 	c := b.types.Component(i.Component)
 	if c == nil {
 		return
 	}
+
 	exports := b.types.Exports(c)
 	switch m := model.Overridden(exports, v.Name); {
 	case m.Full >= 0:
@@ -114,6 +121,7 @@ func (b *book) canonicalPath(path string) (canonical string, stem int, ok bool) 
 		}
 		canonical += "/" + name
 	}
+
 	return canonical, stem, len(branch) > 0
 }
 

@@ -65,9 +65,11 @@ func At(g langquery.Snapshot, file string, at int) (Use, bool) {
 	if g.Result == nil || g.Result.App == nil {
 		return Use{}, false
 	}
+
 	b := newBook(g)
 	b.spot = &source.Place{File: file, Span: source.Span{Start: at, End: at}}
 	b.at(file, at)
+
 	var touched *Use
 	for i := range b.out {
 		u := &b.out[i]
@@ -79,9 +81,11 @@ func At(g langquery.Snapshot, file string, at int) (Use, bool) {
 			touched = u
 		}
 	}
+
 	if touched != nil {
 		return *touched, true
 	}
+
 	return Use{}, false
 }
 
@@ -91,10 +95,12 @@ func Uses(g langquery.Snapshot, n Name) []Use {
 	if g.Result == nil || g.Result.App == nil {
 		return nil
 	}
+
 	b := newBook(g)
 	b.restrictTo(n)
 	b.everywhere()
 	slices.SortFunc(b.out, compare)
+
 	return slices.Compact(b.out)
 }
 
@@ -104,6 +110,7 @@ func Hidden(g langquery.Snapshot, n Name) []source.Place {
 	if g.Result == nil || g.Result.App == nil || n.Kind != Instance {
 		return nil
 	}
+
 	b := newBook(g)
 	b.restrictTo(n)
 	for _, file := range g.Result.All {
@@ -111,6 +118,7 @@ func Hidden(g langquery.Snapshot, n Name) []source.Place {
 			b.command(file)
 		}
 	}
+
 	return b.hidden
 }
 
@@ -127,6 +135,7 @@ func Apart(g langquery.Snapshot) []Use {
 	if g.Result == nil || g.Result.App == nil {
 		return nil
 	}
+
 	b := newBook(g)
 	b.descriptor()
 	for _, file := range g.Result.All {
@@ -135,5 +144,6 @@ func Apart(g langquery.Snapshot) []Use {
 			b.plain(file)
 		}
 	}
+
 	return slices.DeleteFunc(b.out, func(u Use) bool { return u.Role != Declaration })
 }

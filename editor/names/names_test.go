@@ -32,9 +32,11 @@ instance-entry-point = main.instances
 // file and place.
 func read(t testing.TB, archive string) (langquery.Snapshot, []source.Place) {
 	t.Helper()
+
 	if !strings.Contains(archive, "-- descriptor/application.properties --") {
 		archive = descriptor + archive
 	}
+
 	fsys := fstest.MapFS{}
 	var marks []source.Place
 	for _, f := range txtar.Parse([]byte(archive)).Files {
@@ -42,11 +44,13 @@ func read(t testing.TB, archive string) (langquery.Snapshot, []source.Place) {
 		fsys[f.Name] = &fstest.MapFile{Data: []byte(text)}
 		marks = append(marks, places...)
 	}
+
 	return langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}, marks
 }
 
 func unmark(t testing.TB, file, text string) (string, []source.Place) {
 	t.Helper()
+
 	var b strings.Builder
 	var places []source.Place
 	for {
@@ -55,10 +59,12 @@ func unmark(t testing.TB, file, text string) (string, []source.Place) {
 		if !marked {
 			return b.String(), places
 		}
+
 		word, after, closed := strings.Cut(rest, closing)
 		if !closed {
 			t.Fatalf("%s: a mark is not closed", file)
 		}
+
 		start := b.Len()
 		b.WriteString(word)
 		places = append(places, source.Place{File: file, Span: source.Span{Start: start, End: b.Len()}})
@@ -69,6 +75,7 @@ func unmark(t testing.TB, file, text string) (string, []source.Place) {
 // all checks that the marked words are the occurrences of one name, and that At returns this name for each of them.
 func all(t *testing.T, archive string, want names.Name) {
 	t.Helper()
+
 	g, marks := read(t, archive)
 	var got []string
 	for _, u := range names.Uses(g, want) {
@@ -76,6 +83,7 @@ func all(t *testing.T, archive string, want names.Name) {
 			got = append(got, show(g, u.Place))
 		}
 	}
+
 	var wanted []string
 	for _, m := range marks {
 		wanted = append(wanted, show(g, m))
@@ -86,6 +94,7 @@ func all(t *testing.T, archive string, want names.Name) {
 			}
 		}
 	}
+
 	slices.Sort(got)
 	slices.Sort(wanted)
 	if !slices.Equal(got, wanted) {

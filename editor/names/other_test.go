@@ -110,11 +110,13 @@ instance of Host {
 define s = srv
 stop all /h 03/$(s)
 `)
+
 	n := names.Name{Kind: names.Instance, Text: "/h 01/srv"}
 	hidden := names.Hidden(g, n)
 	if len(hidden) != 1 || hidden[0].Span.Of(text(g, hidden[0].File)) != "$(s)" {
 		t.Errorf("hidden: %v", hidden)
 	}
+
 	all(t, automated+`-- instances/main.instances --
 instance of Host {
 	name: «h »;
@@ -137,6 +139,7 @@ deploy and start all /h 13/srv
 "/«h »01/srv" start 3s # /h 01
 h start 2s
 `, names.Name{Kind: names.Instance, Text: "/h 01"})
+
 	all(t, automated+`-- instances/main.instances --
 instance of Host {
 	name: h;
@@ -153,6 +156,7 @@ rename /third/«srv» as fourth
 stop all /third/fourth
 stop all /other/«srv»
 `, names.Name{Kind: names.Instance, Text: "/h/srv"})
+
 	all(t, automated+`-- instances/main.instances --
 instance of Host {
 	name: h;
@@ -184,11 +188,14 @@ command-file-name = «other».commands
 [EVENT file other-event]
 /other
 `
+
 	all(t, archive, names.Name{Kind: names.Command, Text: "other"})
+
 	all(t, strings.NewReplacer("«", "", "»", "", "other-event", "«other-event»").Replace(archive), names.Name{
 		Kind: names.Event,
 		Text: "other-event",
 	})
+
 	all(t, strings.NewReplacer("«", "", "»", "", `"other"`, `"«other»"`).Replace(archive),
 		names.Name{Kind: names.Rule, Text: "other"})
 }
@@ -206,6 +213,7 @@ instance of Host {
 -- commands/a.commands --
 associate /h with «small one»
 `, names.Name{Kind: names.Target, Text: "small one"})
+
 	all(t, automated+`-- commands/a.commands --
 define «my name» = h $(SMART_INDEX)
 create Host as $(«my name»)
@@ -243,12 +251,15 @@ Vault {
 	exports: gold = 1, account = 2;
 }
 `)
+
 	shop, _ := read(t,
 		strings.ReplaceAll(strings.ReplaceAll(tiers, "«", ""), "»", "")+`-- graph/Apache/scripts/start.sh --
 echo $Bank_0_account
 `)
+
 	shop.Beside = []langquery.Neighbour{{Dir: "/bank", Result: bank.Result}}
 	bank.Beside = []langquery.Neighbour{{Dir: "/shop", Result: shop.Result}}
+
 	for _, c := range []struct {
 		name string
 		g    langquery.Snapshot
@@ -270,6 +281,7 @@ echo $Bank_0_account
 		for _, u := range names.Uses(c.g, c.n) {
 			got = append(got, u.Dir+" "+u.Place.File+" "+[]string{"declaration", "reference", "recipe"}[u.Role])
 		}
+
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q", c.name, got)
 		}

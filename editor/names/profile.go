@@ -17,6 +17,7 @@ func (b *book) profile() {
 	if !ok {
 		return
 	}
+
 	s := &script{book: b, file: profilePath, text: text}
 	start := 0
 	for line := range strings.Lines(text) {
@@ -28,6 +29,7 @@ func (b *book) profile() {
 		} else if n := strings.IndexAny(word.Of(text), " \t\r\n#"); n >= 0 {
 			word.End = word.Start + n
 		}
+
 		switch what := word.Of(text); {
 		case strings.HasPrefix(what, "/"):
 			s.path(command.Part{Text: what, Span: word}, what)

@@ -24,15 +24,19 @@ func (b *book) folders() *recipes {
 	if b.recipes != nil {
 		return b.recipes
 	}
+
 	b.recipes = &recipes{users: make(map[string][]*model.Component), told: make(map[*model.Component]recipe.Names)}
+
 	if len(b.Result.Resources) == 0 {
 		return b.recipes
 	}
+
 	for _, c := range b.types.Components() {
 		for _, folder := range b.Result.RecipeFolders(c) {
 			b.recipes.users[folder] = append(b.recipes.users[folder], c)
 		}
 	}
+
 	return b.recipes
 }
 
@@ -41,17 +45,20 @@ func (b *book) inRecipes() {
 	if len(b.Result.Resources) == 0 {
 		return
 	}
+
 	told := make(map[string]bool)
 	for _, file := range b.Result.All {
 		folder, _ := b.Result.SplitRecipePath(file)
 		if folder == "" || b.sort(file) != recipeFile || b.Result.Files[file] != nil {
 			continue
 		}
+
 		yes, known := told[folder]
 		if !known {
 			yes = slices.ContainsFunc(b.folders().users[folder], b.tells)
 			told[folder] = yes
 		}
+
 		if yes {
 			b.recipe(file)
 		}
@@ -67,21 +74,25 @@ func (b *book) tells(c *model.Component) bool {
 		_, imported := n.Imports[b.name.Text]
 		_, above := n.Ancestors[b.name.Text]
 		return imported || above
+
 	case Variable, Alias:
 		if has(n.Own) {
 			return true
 		}
+
 		for _, list := range n.Imports { // the order does not matter: one is enough
 			if has(list) {
 				return true
 			}
 		}
+
 		for _, list := range n.Ancestors {
 			if has(list) {
 				return true
 			}
 		}
 	}
+
 	return false
 }
 
@@ -91,6 +102,7 @@ func (b *book) namesFor(c *model.Component) recipe.Names {
 	if n, known := r.told[c]; known {
 		return n
 	}
+
 	n := check.RecipeNames(b.types, c, b.aliases)
 	r.told[c] = n
 	return n
@@ -105,12 +117,15 @@ func (b *book) aliases(prefix string) (list []string) {
 			}
 		}
 	}
+
 	add(b.Result.App.Descriptor)
+
 	for _, other := range b.Beside {
 		if other.Result != nil && other.Result.App != nil {
 			add(other.Result.App.Descriptor)
 		}
 	}
+
 	return list
 }
 
@@ -121,11 +136,13 @@ func (b *book) recipe(file string) {
 	if len(users) == 0 {
 		return
 	}
+
 	text, ok := b.Text(file)
 	has := func(word string) bool { return strings.Contains(strings.ToLower(text), strings.ToLower(word)) }
 	if !ok || (b.only && !has(recipe.Mangle(b.name.Text)) && !has(b.name.Text)) {
 		return
 	}
+
 	m := mentions{b, file, text, users}
 	lang := recipe.LanguageOf(path.Base(file), text)
 	switch {
@@ -139,12 +156,14 @@ func (b *book) recipe(file string) {
 		m.manifest()
 		return
 	}
+
 	s := recipe.Read(lang, text)
 	for _, u := range s.Uses {
 		if _, own := slices.BinarySearch(s.Sets, u.Name); !own {
 			m.variable(u)
 		}
 	}
+
 	if lang == recipe.Template {
 		for _, u := range recipe.ImportedNames(text) {
 			m.anyImport(u.Name, u.Span)
@@ -180,16 +199,20 @@ func (m mentions) config() {
 		if i < 0 || (!t.Reads() && t.Kind != recipe.TagClose) {
 			continue
 		}
+
 		c := m.users[i]
 		means := m.namesFor(c).DecodeTag(t.Name, t.Inside)
+
 		add := func(n Name, start int, word string) {
 			at := source.Span{Start: start, End: start + len(word)}
 			m.note(n, source.Place{File: m.file, Span: at}, Recipe)
 		}
+
 		full := t.Name == means.Prefix+"."+means.Local
 		if full || means.Role == recipe.Section {
 			add(m.prefix(c, means.Prefix), t.NameSpan.Start, means.Prefix)
 		}
+
 		switch {
 		case full || (means.Role == recipe.Imported && t.Name == means.Local):
 			add(m.local(c, means.Prefix, means.Local), t.NameSpan.End-len(means.Local), means.Local)
@@ -213,6 +236,7 @@ func (m mentions) meaning(name string) (*model.Component, recipe.Meaning) {
 			vague = means
 		}
 	}
+
 	return first, vague
 }
 
@@ -222,6 +246,7 @@ func (m mentions) variable(u recipe.Use) {
 	if c == nil {
 		return
 	}
+
 	local := source.Span{Start: u.Span.End - len(recipe.Mangle(means.Local)), End: u.Span.End}
 	switch means.Role {
 	case recipe.Own:
@@ -293,25 +318,30 @@ func (m mentions) manifest() {
 			means[word] = n
 		}
 	}
+
 	for _, c := range m.users {
 		for _, i := range m.types.Imports(c) {
 			add(i.Prefix, m.prefix(c, i.Prefix))
 		}
+
 		for _, local := range m.namesFor(c).Own {
 			add(local, m.book.variable(c.Name, c.Name+"."+local))
 		}
 	}
+
 	for at := 0; ; {
 		n := strings.IndexByte(m.text[at:], '$')
 		if n < 0 {
 			return
 		}
+
 		at += n + 1
 		start := at + len(m.text[at:]) - len(strings.TrimLeft(m.text[at:], "{:"))
 		at = start
 		for at < len(m.text) && isWord(m.text[at]) {
 			at++
 		}
+
 		if name, ok := means[m.text[start:at]]; ok {
 			m.note(name, source.Place{File: m.file, Span: source.Span{Start: start, End: at}}, Recipe)
 		}

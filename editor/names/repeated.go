@@ -23,6 +23,7 @@ func hides(p diag.Problem) bool {
 func (b *book) written(file string, base int, chunk *syntax.Chunk) {
 	n := chunk.Item()
 	o := model.Origin{File: file, Base: base}
+
 	name := syntax.Clean(n.Name().Of(chunk.Text()))
 	from := func() ancestry { return ancestry{} }
 	switch n.Kind() {
@@ -37,6 +38,7 @@ func (b *book) written(file string, base int, chunk *syntax.Chunk) {
 	default:
 		return
 	}
+
 	for p := range n.Children() {
 		if p.Kind() == syntax.Property {
 			b.property(n.Kind(), name, o, p, from)
@@ -59,6 +61,7 @@ func (b *book) property(kind syntax.Kind, owner string, o model.Origin, p syntax
 				Span:     e.Span.Shift(at),
 			})
 		}
+
 	case "exports":
 		exports, _ := syntax.ScanExports(text)
 		var list []model.Variable
@@ -66,10 +69,13 @@ func (b *book) property(kind syntax.Kind, owner string, o model.Origin, p syntax
 			list = append(list, model.Variable{Name: syntax.Clean(e.Name), Span: e.Span.Shift(at)})
 		}
 		b.exports(owner, o, list, from)
+
 	case "children":
 		b.children(o, refs(text, at))
+
 	case "facets":
 		b.refs(Facet, o, refs(text, at))
+
 	case "extends":
 		if kind == syntax.Facet {
 			b.refs(Facet, o, refs(text, at))
@@ -111,6 +117,7 @@ func (b *book) writtenTwice() {
 		if !hides(p) {
 			continue
 		}
+
 		if base, chunk := b.chunkAt(p.Place); chunk != nil && !done[chunk] {
 			done[chunk] = true
 			b.written(p.Place.File, base, chunk)

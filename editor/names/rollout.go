@@ -19,6 +19,7 @@ func (b *book) rollout(file string) {
 			case b.types.Component(w.Text) == nil && b.types.Facet(w.Text) != nil:
 				n.Kind = Facet
 			}
+
 			b.note(n, source.Place{File: file, Span: w.Span}, Reference)
 		}
 	}

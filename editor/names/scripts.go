@@ -35,13 +35,16 @@ func (b *book) command(file string) {
 	if !ok {
 		return
 	}
+
 	called := bare(file, commandExt)
 	if b.may(Command, called) {
 		b.note(Name{Kind: Command, Text: called}, source.Place{File: file}, Declaration)
 	}
+
 	if b.cannotHold(text) {
 		return
 	}
+
 	f := command.Parse(file, called, text)
 	s := &script{book: b, file: file, text: text, made: make(map[string]made), defined: make(map[string]bool)}
 	s.resolve(f)
@@ -56,12 +59,15 @@ func (b *book) cannotHold(text string) bool {
 	if !b.only {
 		return false
 	}
+
 	word := b.name.Text
+
 	if b.name.Kind == Instance {
 		word = word[strings.LastIndexByte(word, '/')+1:]
 		word = strings.TrimRight(word, "0123456789") // the index of a copy
 		return !strings.Contains(text, word) && !strings.Contains(text, "$(")
 	}
+
 	return !strings.Contains(text, word)
 }
 
@@ -70,6 +76,7 @@ func (s *script) resolve(f *command.File) {
 	if !strings.Contains(s.text, "$(") || !s.about(Instance, Script) {
 		return
 	}
+
 	c := command.Context{Graph: s.types, Instances: command.Of(s.Result.App.Instances)}
 	s.meant = make(map[int]*command.Instruction)
 	for _, in := range command.Run(f, c).Instructions {
@@ -89,26 +96,32 @@ func (s *script) line(l command.Line) {
 			s.note(Name{Kind: Script, Owner: s.file, Text: name}, source.Place{File: s.file, Span: at}, Reference)
 		}
 	}
+
 	in := l.Instruction
 	if in == nil {
 		return
 	}
+
 	s.word(Name{Kind: Script, Owner: s.file}, in.Variable, Declaration)
 	s.word(Name{Kind: Component}, in.Component, Reference)
 	s.word(Name{Kind: Target}, in.Target, Reference)
 	s.word(Name{Kind: Command}, in.Command, Reference)
+
 	if !s.about(Instance) {
 		return
 	}
+
 	meant := s.meant[in.Line.Start]
 	if meant == nil {
 		meant = in
 	}
+
 	for i, path := range in.Exists {
 		if i < len(meant.Exists) {
 			s.path(path, meant.Exists[i].Text)
 		}
 	}
+
 	s.path(in.Path, meant.Path.Text)
 	s.path(in.Under, meant.Under.Text)
 	s.follow(in, meant)
@@ -117,9 +130,11 @@ func (s *script) line(l command.Line) {
 // word adds a part of an instruction, if the name itself is written there.
 func (s *script) word(n Name, p command.Part, role Role) {
 	n.Text = p.Text
+
 	if p.Text == "" || strings.Contains(p.Text, "$(") {
 		return
 	}
+
 	at := source.Span{Start: p.Span.Start, End: p.Span.Start + len(p.Text)} // without the extension of a command
 	if at.Of(s.text) == p.Text {
 		s.note(n, source.Place{File: s.file, Span: at}, role)
@@ -131,7 +146,9 @@ func (s *script) path(p command.Part, meant string) {
 	if p.Text == "" || p.Span.Of(s.text) != p.Text {
 		return
 	}
+
 	written := strings.Split(p.Text, "/")
+
 	means := strings.Split(meant, "/")
 	at := ""
 	base := ""
@@ -141,6 +158,7 @@ func (s *script) path(p command.Part, meant string) {
 		name, stem, below := s.step(at, base, means[k])
 		at = at + "/" + means[k]
 		base = below
+
 		place := source.Place{File: s.file, Span: source.Span{Start: start, End: start + stem}}
 		switch {
 		case written[k] == means[k]:
@@ -160,10 +178,12 @@ func (s *script) step(at, base, name string) (n Name, stem int, below string) {
 	if m, ok := s.made[at+"/"+name]; ok {
 		return m.name, len(name), m.base
 	}
+
 	below = base + "/" + name
 	if canonical, stem, ok := s.canonicalPath(below); ok {
 		return Name{Kind: Instance, Text: canonical}, stem, below
 	}
+
 	return Name{Kind: Instance, Text: below}, len(name), below
 }
 
@@ -175,6 +195,7 @@ func (s *script) origin(path string) string {
 		_, _, base = s.step(at, base, name)
 		at += "/" + name
 	}
+
 	return base
 }
 
@@ -185,6 +206,7 @@ func (s *script) follow(in, meant *command.Instruction) {
 	if name == "" || strings.Contains(name, "/") {
 		return
 	}
+
 	var now string
 	m := made{}
 	switch in.Kind {
@@ -202,8 +224,10 @@ func (s *script) follow(in, meant *command.Instruction) {
 	default:
 		return
 	}
+
 	m.name = Name{Kind: Instance, Owner: s.file, Text: now}
 	s.made[now] = m
+
 	if p := in.Name; p.Text == name && p.Span.Of(s.text) == name {
 		s.note(m.name, source.Place{File: s.file, Span: p.Span}, Declaration)
 	}

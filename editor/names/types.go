@@ -12,12 +12,15 @@ import (
 func (b *book) component(c *model.Component) {
 	b.declaredType(Component, c.Name, c.Origin)
 	b.ref(Component, c.Origin, c.Extends)
+
 	for _, f := range c.Facets {
 		b.ref(Facet, c.Origin, f)
 	}
+
 	b.children(c.Origin, c.Children)
 	b.exports(c.Name, c.Origin, c.Exports, func() ancestry { return b.inheritedBy(c) })
 	b.defaults(c.Name, c.Origin, c.Exports)
+
 	for _, i := range c.Imports {
 		b.importEntry(c.Origin, i)
 	}
@@ -26,9 +29,11 @@ func (b *book) component(c *model.Component) {
 // facet collects the occurrences in a facet.
 func (b *book) facet(f *model.Facet) {
 	b.declaredType(Facet, f.Name, f.Origin)
+
 	for _, up := range f.Extends {
 		b.ref(Facet, f.Origin, up)
 	}
+
 	b.children(f.Origin, f.Children)
 	b.exports(f.Name, f.Origin, f.Exports, func() ancestry { return b.inheritedByFacet(f) })
 	b.defaults(f.Name, f.Origin, f.Exports)
@@ -75,6 +80,7 @@ func (b *book) exports(owner string, o model.Origin, list []model.Variable, inhe
 	}) {
 		return
 	}
+
 	from := inherited()
 	for _, v := range list {
 		prefix := ""
@@ -84,6 +90,7 @@ func (b *book) exports(owner string, o model.Origin, list []model.Variable, inhe
 			local = l
 			b.typeName(prefix, b.before(o, v.Span, prefix), Reference)
 		}
+
 		at := o.Place(v.Span)
 		if prefix != "" {
 			at = b.after(o, v.Span)
@@ -102,6 +109,7 @@ func (b *book) export(owner, written, local string, at source.Place, from ancest
 		n.Owner = roots[0]
 		role = Reference
 	}
+
 	b.note(b.canonical(n), at, role)
 }
 
@@ -116,9 +124,11 @@ func (b *book) importEntry(o model.Origin, i model.Import) {
 		}
 		return
 	}
+
 	if !b.only || b.name.Text == i.Prefix {
 		b.typeName(i.Prefix, b.before(o, i.Span, i.Prefix), Reference)
 	}
+
 	if i.Name != "*" && b.mayBe(i.Name, i.Prefix, o.Place(i.Span)) {
 		if at := b.after(o, i.Span); b.here(at) {
 			b.note(b.variable(i.Prefix, i.Full()), at, Reference)
@@ -136,6 +146,7 @@ func (b *book) before(o model.Origin, s source.Span, prefix string) source.Place
 			return p
 		}
 	}
+
 	p.Span.End = p.Span.Start + len(prefix)
 	return p
 }

@@ -14,6 +14,7 @@ func (b *book) consumers(i *model.Instance) {
 	if o == nil {
 		return
 	}
+
 	at := i.Place(o.ValueSpan)
 	raw, _ := b.raw(at)
 	for _, t := range model.ForTypes(strings.ReplaceAll(raw, `"`, " ")) {
@@ -33,10 +34,12 @@ func (b *book) references(owner, value string, in source.Place) {
 	if !strings.Contains(value, "$(") || !b.about(Component, Facet, Variable) || !b.here(in) {
 		return
 	}
+
 	raw, _ := b.raw(in)
 	for ref := range model.References(raw) {
 		known := len(b.out)
 		b.reference(owner, ref.Name, part(in, ref.Span.Start, ref.Span.End))
+
 		// The components that inherit the value mostly agree on its meaning.
 		found := slices.Clone(b.out[known:])
 		b.out = b.out[:known]
@@ -67,6 +70,7 @@ func (b *book) referenceOf(c *model.Component, name string, at source.Place) boo
 	if b.ownReference(c.Name, b.types.Exports(c), name, at) {
 		return true
 	}
+
 	targets := b.types.Targets(c, name)
 	for _, t := range targets {
 		start := len(model.AncestorPrefix)
@@ -75,6 +79,7 @@ func (b *book) referenceOf(c *model.Component, name string, at source.Place) boo
 		full := exports[model.Referred(t.Component.Name, exports, t.Local)].Name
 		b.note(b.variable(t.Component.Name, full), part(at, len(name)-len(t.Local), len(name)), Reference)
 	}
+
 	return len(targets) > 0
 }
 
@@ -84,10 +89,12 @@ func (b *book) ownReference(owner string, exports []model.Variable, name string,
 	if k < 0 {
 		return false
 	}
+
 	prefix, local := model.SplitName(exports[k].Name)
 	if name == exports[k].Name && prefix != "" {
 		b.typeName(prefix, part(at, 0, len(prefix)), Reference)
 	}
+
 	b.note(b.variable(owner, exports[k].Name), part(at, len(name)-len(local), len(name)), Reference)
 	return true
 }

@@ -53,13 +53,16 @@ func (a ancestry) redeclared(written string) []string {
 	if len(a.from) == 0 {
 		return nil
 	}
+
 	if roots := a.roots(written); len(roots) > 0 || a.facet {
 		return roots
 	}
+
 	var all []string
 	for _, full := range a.called(written) {
 		all = append(all, a.roots(full)...)
 	}
+
 	slices.Sort(all)
 	return slices.Compact(all)
 }
@@ -74,6 +77,7 @@ func (a ancestry) called(local string) (found []string) {
 			}
 		}
 	}
+
 	rank := func(full string) int {
 		prefix, _ := model.SplitName(full)
 		if i := slices.Index(a.order, prefix); i >= 0 {
@@ -81,9 +85,11 @@ func (a ancestry) called(local string) (found []string) {
 		}
 		return len(a.order)
 	}
+
 	slices.SortFunc(found, func(x, y string) int {
 		return cmp.Or(cmp.Compare(rank(x), rank(y)), strings.Compare(x, y))
 	})
+
 	return slices.Compact(found)
 }
 
@@ -92,12 +98,14 @@ func (b *book) inheritedBy(c *model.Component) ancestry {
 	if c.Extends.Name == "" && len(c.Facets) == 0 {
 		return ancestry{}
 	}
+
 	chain := []*model.Component{c}
 	if known := b.types.Component(c.Name); known != nil && known.Base == c.Base && known.File == c.File {
 		chain = b.types.Supers(known)
 	} else if super := b.types.Component(c.Extends.Name); super != nil {
 		chain = append(chain, b.types.Supers(super)...)
 	}
+
 	return b.inheritedIn(chain)
 }
 
@@ -111,15 +119,18 @@ func (b *book) inheritedIn(chain []*model.Component) (a ancestry) {
 			func(full string) []string { return b.rootsIn(above, full) },
 		})
 	}
+
 	for _, c := range above {
 		a.order = append(a.order, c.Name)
 	}
+
 	for _, r := range chain[0].Facets {
 		if f := b.types.Facet(r.Name); f != nil {
 			a.from = append(a.from, b.ancestorOf(f))
 			a.order = append(a.order, f.Name)
 		}
 	}
+
 	return a
 }
 
@@ -150,14 +161,17 @@ func (b *book) rootsIn(chain []*model.Component, full string) []string {
 			return []string{c.Name}
 		}
 	}
+
 	if roots := a.roots(full); len(roots) > 0 {
 		return roots
 	}
+
 	if prefix, local := model.SplitName(full); prefix == c.Name {
 		if same := a.called(local); len(same) > 0 {
 			return a.roots(same[0])
 		}
 	}
+
 	return nil
 }
 
@@ -175,9 +189,11 @@ func (b *book) rootsOfFacet(f *model.Facet, full string) []string {
 	if !exported(b.types.FacetExports(f), full) {
 		return nil
 	}
+
 	if roots := b.inheritedByFacet(f).roots(full); len(roots) > 0 {
 		return roots
 	}
+
 	return []string{f.Name}
 }
 
@@ -186,9 +202,11 @@ func (b *book) roots(owner, full string) []string {
 	if c := b.types.Component(owner); c != nil {
 		return b.rootsIn(b.types.Supers(c), full)
 	}
+
 	if f := b.types.Facet(owner); f != nil {
 		return b.rootsOfFacet(f, full)
 	}
+
 	return nil
 }
 
@@ -210,6 +228,7 @@ func (b *book) canonical(n Name) Name {
 		}
 		return n
 	}
+
 	key := [2]string{n.Owner, n.Text}
 	first, known := b.families[key]
 	if !known {
@@ -217,6 +236,7 @@ func (b *book) canonical(n Name) Name {
 		first = owners[0]
 		b.families[key] = first
 	}
+
 	n.Owner = first
 	return n
 }
@@ -232,6 +252,7 @@ func (b *book) family(owner, local string) (owners []string, heirs map[string]bo
 				if v.Name != local {
 					continue
 				}
+
 				for _, root := range b.inheritedBy(c).redeclared(local) {
 					if !slices.Contains(owners, root) {
 						owners = append(owners, root)
@@ -240,6 +261,7 @@ func (b *book) family(owner, local string) (owners []string, heirs map[string]bo
 			}
 		}
 	}
+
 	slices.Sort(owners)
 	return owners, heirs
 }
@@ -257,9 +279,11 @@ func (b *book) heirsOf(owner string, to map[string]bool) (heirs []*model.Compone
 			}
 		}
 	}
+
 	for _, c := range heirs {
 		to[c.Name] = true
 	}
+
 	return heirs
 }
 

@@ -27,10 +27,12 @@ func Actions(g langquery.Snapshot, file string, in source.Span) []Action {
 	if g.Result == nil {
 		return nil
 	}
+
 	p := selection{Snapshot: g, notes: newNotes(), graph: g.Result.App.Graph, file: file, in: in}
 	p.body, p.inBlock = bodyAt(g.Result, file, in.Start)
 	list := p.fixes()
 	list = append(list, p.inserts()...)
+
 	list = append(list, p.extract()...)
 	list = append(list, p.moves()...)
 	list = append(list, p.skeletons()...)
@@ -38,6 +40,7 @@ func Actions(g langquery.Snapshot, file string, in source.Span) []Action {
 	for i := range list {
 		list[i].Edits = ordered(list[i].Edits)
 	}
+
 	return slices.DeleteFunc(list, func(a Action) bool {
 		fixes := a.Kind == QuickFix || a.Kind == FixFile || a.Kind == FixAll
 		return !fixes && (harms(g.Result, a.Edits) || !possible(p.notes, g.Result, a.Change))
@@ -49,10 +52,12 @@ func (p selection) component() *model.Component {
 	if !p.inBlock || p.body.node.Kind() != syntax.Component {
 		return nil
 	}
+
 	t := p.graph.Component(p.body.word(p.body.node.Name()))
 	if t == nil || t.File != p.file || t.Base != p.body.base {
 		return nil
 	}
+
 	return t
 }
 
@@ -63,21 +68,29 @@ func (p selection) fixes() (list []Action) {
 		if !p.touches(problem) {
 			continue
 		}
+
 		fixes := p.notes.fixes(p.Snapshot, problem)
 		sure, one := certain(problem, fixes)
 		for _, f := range fixes {
 			list = append(list, Action{
-				ID: "fix." + string(problem.Code), Kind: QuickFix, Code: problem.Code, Title: f.Title,
-				Preferred: one && sameChange(f, sure), Change: f.Change(),
+				ID:        "fix." + string(problem.Code),
+				Kind:      QuickFix,
+				Code:      problem.Code,
+				Title:     f.Title,
+				Preferred: one && sameChange(f, sure),
+				Change:    f.Change(),
 			})
 		}
+
 		if one && !slices.ContainsFunc(codes, func(m many) bool { return m.code == problem.Code }) {
 			codes = append(codes, many{problem.Code, atOnce(sure)})
 		}
 	}
+
 	for _, m := range codes {
 		list = append(list, p.everywhere(m.code, m.limit)...)
 	}
+
 	return list
 }
 
@@ -116,23 +129,34 @@ func (p selection) everywhere(code diag.Code, limit int) (list []Action) {
 		if problem.Code != code {
 			continue
 		}
+
 		all++
+
 		if problem.Place.File == p.file {
 			here++
 		}
 	}
+
 	if here > 1 && here <= limit {
 		list = append(list, Action{
-			ID: "fix.file", Kind: FixFile, Code: code, Title: diag.Say("Fix all findings of this kind in the file"),
+			ID:     "fix.file",
+			Kind:   FixFile,
+			Code:   code,
+			Title:  diag.Say("Fix all findings of this kind in the file"),
 			Change: ApplyFixes(p.Snapshot, code, p.file),
 		})
 	}
+
 	if all > here && all > 1 && all <= limit {
 		list = append(list, Action{
-			ID: "fix.all", Kind: FixAll, Code: code, Title: diag.Say("Fix all findings of this kind in the project"),
+			ID:     "fix.all",
+			Kind:   FixAll,
+			Code:   code,
+			Title:  diag.Say("Fix all findings of this kind in the project"),
 			Change: ApplyFixes(p.Snapshot, code, ""),
 		})
 	}
+
 	return slices.DeleteFunc(list, func(a Action) bool { return a.Empty() })
 }
 
@@ -142,10 +166,12 @@ func (p selection) skeletons() []Action {
 	if t == nil || p.graph.Installer(t) == "" || !model.IsTypeName(t.Name) {
 		return nil
 	}
+
 	files := p.notes.skeleton(p.Result, t)
 	if len(files) == 0 {
 		return nil
 	}
+
 	title := diag.Say("Create the recipe of %s", t.Name)
 	return []Action{{ID: "skeleton.recipe", Kind: Insert, Title: title, Change: source.Change{Files: files}}}
 }
@@ -161,18 +187,23 @@ func (p selection) convert() (list []Action) {
 			elsewhere = elsewhere || problem.Place.File != p.file
 		}
 	}
+
 	if !here {
 		return nil
 	}
+
 	add := func(title diag.Phrase, file string) {
 		if c := modernize(p.Snapshot, file); !c.Empty() {
 			list = append(list, Action{ID: "convert.legacy", Kind: Rewrite, Title: title, Change: c})
 		}
 	}
+
 	add(diag.Say("Convert the file to the current syntax"), p.file)
+
 	if elsewhere {
 		add(diag.Say("Convert the project to the current syntax"), "")
 	}
+
 	return list
 }
 

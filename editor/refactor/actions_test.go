@@ -30,6 +30,7 @@ func severes(list []diag.Problem) (found []string) {
 // offered tries each change that is offered at every few bytes of every file: a sound application stays sound.
 func offered(t *testing.T, name string, files folder, by int) map[string]int {
 	t.Helper()
+
 	g := snapshotOf(files, load.Options{})
 	sound := len(severes(g.Problems)) == 0
 	ids := map[string]int{}
@@ -49,14 +50,17 @@ func offered(t *testing.T, name string, files folder, by int) map[string]int {
 			}
 		}
 	}
+
 	return ids
 }
 
 func try(t *testing.T, what string, files folder, g langquery.Snapshot, a refactor.Action, sound bool) {
 	t.Helper()
+
 	if a.Empty() || a.Title.Text == "" {
 		t.Errorf("%s: it does nothing, or says nothing", what)
 	}
+
 	after := done(t, files, a.Change)
 	now := snapshotOf(after, load.Options{}).Problems
 	unharmed(t, what, files, a.Change, g.Problems, now)
@@ -70,15 +74,18 @@ func excerpt(text string) string { return text[:min(len(text), 1500)] }
 // DIA-52: what is offered in sound applications keeps them sound.
 func TestActionsKeepSoundApplicationsSound(t *testing.T) {
 	t.Parallel()
+
 	ids := map[string]int{}
 	add := func(more map[string]int) {
 		for id, n := range more {
 			ids[id] += n
 		}
 	}
+
 	for _, sample := range []string{"hello", "lamp"} {
 		add(offered(t, sample, readFolder(t, "../../samples/"+sample), 7))
 	}
+
 	add(offered(t, "generated", folder(gen.Application(21, 24)), 61))
 	n := 0
 	for p := range page.All() {
@@ -87,6 +94,7 @@ func TestActionsKeepSoundApplicationsSound(t *testing.T) {
 			add(offered(t, string(p.Code), folder(p.Right), 23))
 		}
 	}
+
 	for _, id := range []string{
 		"extract.facet", "move.component", "add.child", "add.import", "add.instance", "skeleton.recipe",
 	} {
@@ -133,19 +141,24 @@ func shop() folder {
 // pick finds the action with a title at the span between two marks of a text; "|" stands for a place.
 func pick(t *testing.T, files folder, file, marked, title string) (refactor.Action, folder) {
 	t.Helper()
+
 	before, rest, ok := strings.Cut(marked, "|")
 	if !ok {
 		t.Fatalf("no mark in %q", marked)
 	}
+
 	selected, _, _ := strings.Cut(rest, "|")
+
 	at := strings.Index(files[file], before+strings.ReplaceAll(rest, "|", ""))
 	if at < 0 {
 		t.Fatalf("%q is not in %s", marked, file)
 	}
+
 	span := source.Span{Start: at + len(before), End: at + len(before)}
 	if strings.Contains(rest, "|") {
 		span.End += len(selected)
 	}
+
 	g := snapshotOf(files, load.Options{})
 	var titles []string
 	for _, a := range refactor.Actions(g, file, span) {
@@ -154,6 +167,7 @@ func pick(t *testing.T, files folder, file, marked, title string) (refactor.Acti
 		}
 		titles = append(titles, a.Title.String())
 	}
+
 	t.Fatalf("%q is not offered at %q, but %q", title, marked, titles)
 	return refactor.Action{}, nil
 }
@@ -263,16 +277,19 @@ func TestRefactorings(t *testing.T) {
 					t.Errorf("%s became\n%s\nand lacks\n%s", file, after[file], want)
 				}
 			}
+
 			for file, gone := range c.gone {
 				if strings.Contains(after[file], gone) {
 					t.Errorf("%s still holds %q", file, gone)
 				}
 			}
+
 			for _, f := range a.Files {
 				if f.Executable != strings.HasSuffix(f.Name, ".sh") {
 					t.Errorf("%s: executable is %v", f.Name, f.Executable)
 				}
 			}
+
 			if left := severes(snapshotOf(after, load.Options{}).Problems); len(left) > 0 {
 				t.Errorf("severe: %q", left)
 			}
@@ -303,6 +320,7 @@ func TestFixesOfOneFindingAreListedWithThoseOfAll(t *testing.T) {
 			got = append(got, fmt.Sprintf("%s %v %d", a.ID, a.Preferred, len(a.Edits)))
 		}
 	}
+
 	want := []string{"fix.P_PROPERTY_ENDS_WITH_SEMI_COLON true 1", "fix.file false 2", "fix.all false 3"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
@@ -312,23 +330,28 @@ func TestFixesOfOneFindingAreListedWithThoseOfAll(t *testing.T) {
 // A missing entry file of the instances is made (MOD-13).
 func TestInstantiate(t *testing.T) {
 	files := shop()
+
 	delete(files, "instances/main.instances")
 	files["graph/main.graph"] = strings.Replace(shopGraph, "exports: ip;", "exports: ip, size;", 1)
+
 	r := load.Dir(files, load.Options{}, nil)
 	c, err := refactor.Instantiate(r, "", "VM", "one")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	after := done(t, files, c)
 	got := after["instances/main.instances"]
 	want := "instance of VM {\n\tname: one;\n\tsize: change-me;\n}\n"
 	if got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
+
 	now := snapshotOf(after, load.Options{})
 	if left := severes(now.Problems); model.Find(now.Result.App.Instances, "/one") == nil || len(left) > 0 {
 		t.Errorf("severe: %q", left)
 	}
+
 	if _, err := refactor.Instantiate(r, "", "Vm", "one"); err == nil || !strings.Contains(err.Error(), "VM") {
 		t.Errorf("says %v", err)
 	}
@@ -338,9 +361,11 @@ func TestInstantiate(t *testing.T) {
 func FuzzActions(f *testing.F) {
 	f.Add(shopGraph, "instance of VM {\n\tname: vm;\n}\n", 30, 60)
 	f.Add(ancient, ancientInstances, 5, 5)
+
 	for seed := range uint64(30) {
 		f.Add(gen.Mess(seed, 12), gen.Mess(seed+99, 9), int(seed)*7, int(seed)*9)
 	}
+
 	f.Fuzz(func(t *testing.T, graph, instances string, start, end int) {
 		files := messy(graph, instances)
 		g := snapshotOf(files, load.Options{})

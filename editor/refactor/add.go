@@ -22,6 +22,7 @@ func Add(r *load.Result, parent, component, name string) ([]source.Edit, error) 
 	if err != nil {
 		return nil, i18n.Errorf("add %s/%s: %w", parent, name, err)
 	}
+
 	return edits, nil
 }
 
@@ -29,19 +30,23 @@ func add(r *load.Result, parent, component, name string) ([]source.Edit, error) 
 	if err := known(r.App.Graph, component); err != nil {
 		return nil, err
 	}
+
 	if parent == "" {
 		if err := free(r, parent, name); err != nil {
 			return nil, err
 		}
 		return addRoot(r, component, name)
 	}
+
 	b, err := blockOf(r, parent)
 	if err != nil {
 		return nil, i18n.Errorf("below %s: %w", parent, err)
 	}
+
 	if err := free(r, parent, name); err != nil {
 		return nil, err
 	}
+
 	return []source.Edit{b.inside(component, name)}, nil
 }
 
@@ -50,13 +55,16 @@ func known(g *model.Graph, component string) error {
 	if g.Component(component) != nil {
 		return nil
 	}
+
 	var names []string
 	for _, c := range g.Components() {
 		names = append(names, c.Name)
 	}
+
 	if alike := near.Names(component, names); len(alike) > 0 {
 		return i18n.Errorf("there is no component %q; did you mean %s?", component, strings.Join(alike, " or "))
 	}
+
 	return i18n.Errorf("there is no component %q", component)
 }
 
@@ -72,6 +80,7 @@ func (b body) put(text string) source.Edit {
 	if line, ok := lineBefore(b.text, start); ok && !isBlank(line.Of(b.text)) && line.End > b.base+b.node.Head().End {
 		text = syntax.LineEnd(b.text[b.span().Start:]) + text
 	}
+
 	return b.edit(source.Span{Start: start, End: start}, text)
 }
 
@@ -91,16 +100,19 @@ func addRoot(r *load.Result, component, name string) ([]source.Edit, error) {
 	if entry == "" {
 		return nil, i18n.Errorf("the descriptor names no file of instances; add instance-entry-point = main.instances to it")
 	}
+
 	file := path.Join(r.Base, "instances", entry)
 	if f := r.Files[file]; f != nil && f.Tree != nil {
 		if f.Tree.Kind() == syntax.GraphFile {
 			return nil, i18n.Errorf("%s is a file of the graph; instances have a file of their own", file)
 		}
+
 		if _, last := f.Tree.ChunkAt(len(f.Text)); last != nil &&
 			last.Item().Opens() && last.Item().Close().Len() == 0 {
 			return nil, i18n.Errorf("the last block of %s has no closing bracket; add it first", file)
 		}
 	}
+
 	return Append(r, file, instanceText(component, name)), nil
 }
 

@@ -16,6 +16,7 @@ func certain(p diag.Problem, fixes []diag.Fix) (diag.Fix, bool) {
 	if len(fixes) == 1 {
 		return fixes[0], true
 	}
+
 	if len(p.Fixes) == 1 && !open[p.Code] {
 		for _, f := range fixes {
 			if sameChange(f, p.Fixes[0]) {
@@ -23,6 +24,7 @@ func certain(p diag.Problem, fixes []diag.Fix) (diag.Fix, bool) {
 			}
 		}
 	}
+
 	return diag.Fix{}, false
 }
 
@@ -37,14 +39,17 @@ func ApplyFixes(g langquery.Snapshot, code diag.Code, file string) source.Change
 			(fixFinders[p.Code] == nil && len(p.Fixes) == 0) {
 			continue
 		}
+
 		fix, ok := certain(p, n.fixes(g, p))
 		if !ok || (code == "" && !harmlessUnasked(p, fix)) {
 			continue
 		}
+
 		if readable(g, fix) {
 			m.take(fix)
 		}
 	}
+
 	c := m.settle(g)
 	c.Edits = ordered(c.Edits)
 	return c
@@ -84,28 +89,34 @@ func (m *fixSet) take(f diag.Fix) {
 			return
 		}
 	}
+
 	for _, file := range f.Files {
 		if m.files[file.Name] {
 			return
 		}
 	}
+
 	for _, move := range f.Moves {
 		if m.files[move.To] || m.moved[move.From] || len(m.edits[move.From]) > 0 {
 			return
 		}
 	}
+
 	for _, e := range f.Edits {
 		list := m.edits[e.Place.File]
 		at, _ := slices.BinarySearchFunc(list, e, byStart)
 		m.edits[e.Place.File] = slices.Insert(list, at, e)
 	}
+
 	for _, file := range f.Files {
 		m.files[file.Name] = true
 	}
+
 	for _, move := range f.Moves {
 		m.files[move.To] = true
 		m.moved[move.From] = true
 	}
+
 	m.taken = append(m.taken, f)
 }
 
@@ -126,23 +137,28 @@ func (m *fixSet) settle(g langquery.Snapshot) (c source.Change) {
 	for file, edits := range m.edits {
 		bad[file] = harms(g.Result, edits)
 	}
+
 	good := map[string][]source.Edit{}
 	for _, f := range m.taken {
 		if !m.fits(g, f, bad, good) {
 			continue
 		}
+
 		for _, e := range f.Edits {
 			good[e.Place.File] = append(good[e.Place.File], e)
 		}
+
 		c.Edits = append(c.Edits, f.Edits...)
 		c.Files = append(c.Files, f.Files...)
 		c.Moves = append(c.Moves, f.Moves...)
+
 		for _, file := range f.UTF8 {
 			if !slices.Contains(c.UTF8, file) {
 				c.UTF8 = append(c.UTF8, file)
 			}
 		}
 	}
+
 	return c
 }
 

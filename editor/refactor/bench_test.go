@@ -18,6 +18,7 @@ func BenchmarkActions(b *testing.B) {
 	files := folder(gen.Application(10_000, 9_000))
 	part := "graph/part25.graph"
 	files[part] = strings.Replace(files[part], "Software5002.port", "Software5020.prot", 1)
+
 	g := snapshotOf(files, load.Options{})
 	for _, c := range []struct{ name, file, at string }{
 		{"mistake", part, "Software5020.prot"},
@@ -29,12 +30,14 @@ func BenchmarkActions(b *testing.B) {
 		if at < 0 {
 			b.Fatalf("%q is not in %s", c.at, c.file)
 		}
+
 		b.Run(c.name, func(b *testing.B) {
 			b.ReportAllocs()
 			n := 0
 			for b.Loop() {
 				n = len(refactor.Actions(g, c.file, source.Span{Start: at, End: at}))
 			}
+
 			if n == 0 {
 				b.Fatal("nothing is offered")
 			}
@@ -48,6 +51,7 @@ func BenchmarkCure(b *testing.B) {
 	for i := range 2_500 {
 		fmt.Fprintf(&one, "C%d {\n\tinstaller: target\n\texports: ip\n}\n\n", i)
 	}
+
 	files := folder(gen.Application(2_000, 1_800))
 	for name, text := range files {
 		if strings.HasPrefix(name, "graph/part") {
@@ -55,6 +59,7 @@ func BenchmarkCure(b *testing.B) {
 			files[name] = strings.ReplaceAll(text, ".port, ", ".prot, ")
 		}
 	}
+
 	for _, c := range []struct {
 		name  string
 		files folder
@@ -62,17 +67,21 @@ func BenchmarkCure(b *testing.B) {
 		b.Run(c.name, func(b *testing.B) {
 			g := snapshotOf(c.files, load.Options{})
 			b.ReportAllocs()
+
 			n := 0
 			for b.Loop() {
 				n = len(refactor.ApplyFixes(g, "", "").Edits)
 			}
+
 			if n == 0 {
 				b.Fatal("nothing was cured")
 			}
+
 			b.ReportMetric(float64(n), "edits")
 			b.ReportMetric(float64(len(g.Problems)), "findings")
 		})
 	}
+
 	b.Run("recipes", func(b *testing.B) {
 		g := snapshotOf(folder(gen.Application(2_000, 1_800)), load.Options{})
 		for b.Loop() {

@@ -23,17 +23,21 @@ func blockOf(r *load.Result, path string) (*block, error) {
 	if len(branch) == 0 {
 		return nil, i18n.Errorf("there is no instance %s", path)
 	}
+
 	i := branch[len(branch)-1]
 	f := r.Files[i.File]
 	if i.File == "" || f == nil || f.Tree == nil {
 		return nil, i18n.Errorf("no file declares it")
 	}
+
 	start, chunk := f.Tree.ChunkAt(i.Base)
 	if chunk == nil || start != i.Base {
 		return nil, i18n.Errorf("no file declares it")
 	}
+
 	b := &block{body: body{file: i.File, text: f.Text, base: start}, instance: i, branch: branch}
 	at := f.Lines.Position(start + i.Header.Start)
+
 	node, found := nodeAt(chunk.Item(), i.Header.Start)
 	b.node = node
 	switch {
@@ -44,6 +48,7 @@ func blockOf(r *load.Result, path string) (*block, error) {
 	case i.NameSpan.Len() == 0:
 		return nil, i18n.Errorf("its block has no name (%s:%d); add it first", i.File, at.Line)
 	}
+
 	return b, nil
 }
 
@@ -55,11 +60,13 @@ func nodeAt(n syntax.Node, header int) (syntax.Node, bool) {
 	if n.Head().Start == header {
 		return n, true
 	}
+
 	for child := range n.Children() {
 		if found, ok := nodeAt(child, header); ok {
 			return found, true
 		}
 	}
+
 	return n, false
 }
 
@@ -74,6 +81,7 @@ func (b body) properties(n syntax.Node, deep bool, want func(name string) bool) 
 			lines = append(lines, b.properties(child, deep, want)...)
 		}
 	}
+
 	return lines
 }
 
@@ -96,9 +104,11 @@ func lineAt(text string, at int) (source.Span, bool) {
 	if at >= len(text) {
 		return source.Span{}, false
 	}
+
 	if n := strings.IndexByte(text[at:], '\n'); n >= 0 {
 		return source.Span{Start: at, End: at + n + 1}, true
 	}
+
 	return source.Span{Start: at, End: len(text)}, true
 }
 
@@ -116,5 +126,6 @@ func indentOf(text string, at int) string {
 	for end < len(text) && (text[end] == ' ' || text[end] == '\t') {
 		end++
 	}
+
 	return text[start:end]
 }

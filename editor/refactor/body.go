@@ -46,14 +46,17 @@ func bodyAt(r *load.Result, file string, at int) (body, bool) {
 	if f == nil || f.Tree == nil {
 		return body{}, false
 	}
+
 	start, chunk := f.Tree.ChunkAt(at)
 	if chunk == nil {
 		return body{}, false
 	}
+
 	b := body{file: file, text: f.Text, base: start, node: chunk.Item()}
 	if !b.node.Opens() || !b.span().Contains(at) {
 		return b, false
 	}
+
 	for {
 		inner, ok := b.inner(at)
 		if !ok {
@@ -121,12 +124,15 @@ func (b body) add(name, value string) []source.Edit {
 			at = child.Head().Shift(b.base).Start
 		}
 	}
+
 	end := syntax.LineEnd(b.text[at:])
 	line := b.indentInside(indentOf(b.text, b.base+b.node.Head().Start)) + name + ": " + value + ";"
+
 	if next := strings.IndexByte(b.text[at:], '\n'); next >= 0 {
 		at += next + 1
 		return []source.Edit{b.edit(source.Span{Start: at, End: at}, line+end)}
 	}
+
 	return []source.Edit{b.edit(source.Span{Start: len(b.text), End: len(b.text)}, end+line)}
 }
 
@@ -149,14 +155,17 @@ func (b body) addTo(name, entry string) []source.Edit {
 	if len(all) == 0 {
 		return b.add(name, entry)
 	}
+
 	p := all[len(all)-1]
 	if !mayRepeat(name) {
 		p = all[0] // repeated properties are mistakes
 	}
+
 	l := b.list(p)
 	if len(l.entries) == 0 {
 		return []source.Edit{b.edit(b.value(p), entry)}
 	}
+
 	end := l.entries[len(l.entries)-1].End
 	return []source.Edit{b.edit(source.Span{Start: end, End: end}, ", "+entry)}
 }

@@ -37,10 +37,12 @@ func TestFixesThatMeetWait(t *testing.T) {
 			fix(source.Edit{Place: source.Place{File: "unread.graph"}}),
 		},
 	}
+
 	c := refactor.ApplyFixes(g, "", "")
 	if got := source.Apply("0123456789", c.Edits); got != "012;345six789" {
 		t.Errorf("got %q", got)
 	}
+
 	if len(c.Edits) != 2 {
 		t.Errorf("edits %v", c.Edits)
 	}
@@ -49,6 +51,7 @@ func TestFixesThatMeetWait(t *testing.T) {
 // settled cures round after round; each makes nothing of the text worse, and some round is the last.
 func settled(t testing.TB, name string, files folder, o load.Options, code diag.Code) folder {
 	t.Helper()
+
 	const limit = 60
 	for range limit {
 		g := snapshotOf(files, o)
@@ -56,13 +59,16 @@ func settled(t testing.TB, name string, files folder, o load.Options, code diag.
 		if c.Empty() {
 			return files
 		}
+
 		after := done(t, files, c)
 		unharmed(t, name, files, c, g.Problems, snapshotOf(after, o).Problems)
 		if t.Failed() {
 			t.Fatal(changed(files, after))
 		}
+
 		files = after
 	}
+
 	t.Fatalf("%s: after %d rounds, there is still something to cure", name, limit)
 	return nil
 }
@@ -70,6 +76,7 @@ func settled(t testing.TB, name string, files folder, o load.Options, code diag.
 // DIA-52: all codes together, and each code alone.
 func TestCureSettles(t *testing.T) {
 	t.Parallel()
+
 	for p := range page.All() {
 		if len(p.Wrong) == 0 {
 			continue
@@ -78,10 +85,12 @@ func TestCureSettles(t *testing.T) {
 		settled(t, string(p.Code), folder(p.Wrong), o, "")
 		settled(t, string(p.Code), folder(p.Wrong), o, p.Code)
 	}
+
 	messes := uint64(80)
 	if testing.Short() {
 		messes = 10
 	}
+
 	for seed := range messes {
 		settled(t, fmt.Sprintf("seed=%d", seed), messy(gen.Mess(seed, 30), gen.Mess(seed+500, 20)), load.Options{}, "")
 	}
@@ -94,9 +103,11 @@ func TestCureLeavesChoices(t *testing.T) {
 		"graph/main.graph": "" +
 			"VM {\n\tinstaller: target;\n\texports: ip;\n}\nLonely {\n\tinstaller: script;\n}\nfacet orphan {\n}\n",
 	}
+
 	if c := refactor.ApplyFixes(snapshotOf(files, load.Options{}), "", ""); !c.Empty() {
 		t.Errorf("changes %+v", c)
 	}
+
 	if c := refactor.ApplyFixes(snapshotOf(files, load.Options{}),
 		diag.ProjNoResourceDirectory, ""); len(c.Files) == 0 {
 		t.Error("no recipe, although somebody asked for it")
@@ -111,6 +122,7 @@ func TestMissingFolders(t *testing.T) {
 			"Web {\n\tinstaller: script;\n\timports: Db.ip, Db.port;\n}\n" +
 			"Db {\n\tinstaller: puppet;\n\texports: ip, port = 3306;\n}\nSite {\n\tinstaller: file;\n}\n",
 	}
+
 	after := done(t, files, refactor.ApplyFixes(snapshotOf(files, load.Options{}), diag.ProjNoResourceDirectory, ""))
 	for _, p := range snapshotOf(after, load.Options{}).Problems {
 		if strings.HasPrefix(string(p.Code), "REC_") ||
@@ -118,6 +130,7 @@ func TestMissingFolders(t *testing.T) {
 			t.Errorf("left: %s", p)
 		}
 	}
+
 	for _, name := range []string{
 		"VM/target.properties", "Web/recipe.properties", "Db/roboconf_db/manifests/init.pp",
 		"Site/instructions.properties",
@@ -183,6 +196,7 @@ func TestConvertLegacy(t *testing.T) {
 		files["descriptor/application.properties"] = "application-name = old\napplication-qualifier = 1.2\napplication-namespace = org\n" +
 			"application-dsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = main.instances\n"
 		before := snapshotOf(files, load.Options{})
+
 		after := settled(t, "legacy", files, load.Options{}, diag.XLegacySyntax)
 		now := snapshotOf(after, load.Options{})
 		for _, p := range now.Problems {
@@ -190,11 +204,13 @@ func TestConvertLegacy(t *testing.T) {
 				t.Errorf("left: %s", p)
 			}
 		}
+
 		was := meaning(before.Result.App)
 		is := meaning(now.Result.App)
 		if was != is {
 			t.Errorf("it said\n%s\nit says\n%s", was, is)
 		}
+
 		if strict := snapshotOf(after, load.Options{
 			Options: decl.Options{Strict: true},
 		}); diag.Has(strict.Problems, diag.Severe) {
@@ -210,11 +226,13 @@ func meaning(app *model.Application) string {
 		fmt.Fprintln(&b, c.Name, app.Graph.Installer(c), values(app.Graph.Exports(c)),
 			len(app.Graph.Imports(c)), len(app.Graph.Children(c)))
 	}
+
 	for path, i := range model.Walk(app.Instances) {
 		channels := slices.Sorted(slices.Values(i.Channels))
 		fmt.Fprintln(&b, path, i.Component, slices.Compact(channels), i.State,
 			i.Data, values(model.EffectiveExports(app.Graph, path, i, "")))
 	}
+
 	fmt.Fprintln(&b, app.Descriptor.Name, app.Descriptor.Version, app.Descriptor.DSL)
 	return b.String()
 }
@@ -239,6 +257,7 @@ func TestImpossibleNamesAreCorrectedEverywhere(t *testing.T) {
 		"commands/more.commands":   "create Café as more under /host\n",
 		"graph/Café/scripts/a.txt": "Café\n",
 	})
+
 	after := settled(t, "", files, load.Options{}, "")
 	for name, want := range map[string]string{
 		descriptor:                 "exports = Cafe.ip as ip\n",
@@ -251,6 +270,7 @@ func TestImpossibleNamesAreCorrectedEverywhere(t *testing.T) {
 			t.Errorf("%s: %q does not end with %q", name, after[name], want)
 		}
 	}
+
 	if strings.Contains(after[graphFile], "Café") || after["graph/Café/scripts/a.txt"] != "" {
 		t.Errorf("the old name stays:\n%s", after[graphFile])
 	}
@@ -267,6 +287,7 @@ func TestImpossibleVariablesAndInstancesAreCorrectedEverywhere(t *testing.T) {
 			"\t\tdébit: 81;\n\t\tWeb.n°port: 2;\n\t}\n}\n",
 		"commands/more.commands": "Stop all /été/web\n",
 	})
+
 	after := settled(t, "", files, load.Options{}, "")
 	for name, want := range map[string]string{
 		graphFile: "\timports: Web.debit (optional), Web.n_port (optional);\n}\n",
@@ -278,6 +299,7 @@ func TestImpossibleVariablesAndInstancesAreCorrectedEverywhere(t *testing.T) {
 			t.Errorf("%s: %q does not end with %q", name, after[name], want)
 		}
 	}
+
 	if !strings.Contains(after[graphFile], "exports: ip, debit = 80, Web.n_port = 1;") {
 		t.Errorf("exports:\n%s", after[graphFile])
 	}

@@ -19,6 +19,7 @@ func Delete(r *load.Result, path string) ([]source.Edit, error) {
 	if err == nil {
 		err = b.checkNotReplicated(path)
 	}
+
 	var edits []source.Edit
 	switch {
 	case err != nil:
@@ -27,9 +28,11 @@ func Delete(r *load.Result, path string) ([]source.Edit, error) {
 	default:
 		edits, err = b.oneLess(r, path)
 	}
+
 	if err != nil {
 		return nil, i18n.Errorf("delete %s: %w", path, err)
 	}
+
 	return edits, nil
 }
 
@@ -53,14 +56,17 @@ func (b body) withSurroundings() source.Span {
 	for ; ok && isComment(line.Of(b.text)); line, ok = lineBefore(b.text, s.Start) {
 		s.Start = line.Start
 	}
+
 	if ok && isBlank(line.Of(b.text)) {
 		s.Start = line.Start
 	} else if line, ok = lineAt(b.text, s.End); ok && isBlank(line.Of(b.text)) {
 		s.End = line.End
 	}
+
 	if s.End == len(b.text) && b.text[s.End-1] != '\n' && s.Start > top(b.text) {
 		s.Start -= len(lineEndBefore(b.text, s.Start))
 	}
+
 	return s
 }
 
@@ -82,6 +88,7 @@ func (b *block) oneLess(r *load.Result, path string) ([]source.Edit, error) {
 		return nil, i18n.Errorf("it is one of the %d instances that the count of one block makes in %s, and only the last can go alone; "+
 			"delete %s/%s, or write one block for each", count, b.file, model.Parent(path), last)
 	}
+
 	left := count - 1
 	kept := name
 	switch {
@@ -90,11 +97,13 @@ func (b *block) oneLess(r *load.Result, path string) ([]source.Edit, error) {
 	case len(strconv.Itoa(left)) < width:
 		kept += "0"
 	}
+
 	if kept != name {
 		if err := b.canBeCalled(r, path, kept); err != nil {
 			return nil, err
 		}
 	}
+
 	return b.recount(left, kept), nil
 }
 
@@ -107,6 +116,7 @@ func (b *block) canBeCalled(r *load.Result, path, name string) error {
 				name, other)
 		}
 	}
+
 	return nil
 }
 
@@ -115,11 +125,14 @@ func (b *block) recount(count int, name string) (edits []source.Edit) {
 	if name != b.declared() {
 		edits = append(edits, b.edit(b.instance.NameSpan.Shift(b.base), name))
 	}
+
 	if count > 1 {
 		return append(edits, b.edit(b.instance.CountSpan.Shift(b.base), strconv.Itoa(count)))
 	}
+
 	for _, line := range b.properties(b.node, false, isCount) {
 		edits = append(edits, b.edit(line, ""))
 	}
+
 	return edits
 }

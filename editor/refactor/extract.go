@@ -28,10 +28,12 @@ func (p selection) extract() []Action {
 	if len(e.exports) == 0 && len(e.children) == 0 {
 		return nil
 	}
+
 	name := model.FreeName(e.preferredName(), func(name string) bool {
 		return p.graph.Component(name) != nil || p.graph.Facet(name) != nil
 	})
 	title := diag.Say("Extract the facet %s", name)
+
 	return []Action{{ID: "extract.facet", Kind: Extract, Title: title, Change: source.Change{Edits: e.edits(name)}}}
 }
 
@@ -52,6 +54,7 @@ func (e *extraction) gather() bool {
 		e.owners = append(e.owners, t)
 		e.bodies = append(e.bodies, b)
 	}
+
 	switch len(e.owners) {
 	case 0:
 		return false
@@ -62,6 +65,7 @@ func (e *extraction) gather() bool {
 		e.exports = e.common("exports")
 		e.children = e.common("children")
 	}
+
 	e.exports = slices.DeleteFunc(e.exports, func(entry string) bool { return !e.movable(entry) })
 	return true
 }
@@ -73,20 +77,24 @@ func (e *extraction) selected() (list []*model.Component) {
 	if f == nil || f.Tree == nil {
 		return nil
 	}
+
 	start, _ := f.Tree.ChunkAt(e.in.Start)
 	for at := start; at <= e.in.End && at < len(f.Text); {
 		base, chunk := f.Tree.ChunkAt(at)
 		at = base + len(chunk.Text())
+
 		item := body{file: e.file, text: f.Text, base: base, node: chunk.Item()}
 		s := item.span()
 		if item.node.Kind() != syntax.Component || s.Start > e.in.End ||
 			(s.End <= e.in.Start && s.Len() > 0 && e.in.Len() > 0) {
 			continue
 		}
+
 		if t := e.graph.Component(item.word(item.node.Name())); t != nil && t.File == e.file && t.Base == base {
 			list = append(list, t)
 		}
 	}
+
 	return list
 }
 
@@ -98,6 +106,7 @@ func (e *extraction) chosen(property string) (entries []string) {
 		if e.in.Start >= line.End || e.in.End < line.Start {
 			continue
 		}
+
 		l := b.list(p)
 		for i, s := range l.entries {
 			if e.in.Len() == 0 || (s.Start < e.in.End && e.in.Start < s.End) {
@@ -105,6 +114,7 @@ func (e *extraction) chosen(property string) (entries []string) {
 			}
 		}
 	}
+
 	return entries
 }
 
@@ -118,12 +128,14 @@ func (e *extraction) common(property string) (entries []string) {
 				own = append(own, l.text(i))
 			}
 		}
+
 		if k == 0 {
 			entries = own
 		} else {
 			entries = slices.DeleteFunc(entries, func(entry string) bool { return !slices.Contains(own, entry) })
 		}
 	}
+
 	return entries
 }
 
@@ -135,10 +147,12 @@ func (e *extraction) movable(entry string) bool {
 	if !model.IsID(local) || strings.Contains(local, ".") {
 		return false
 	}
+
 	random := local != syntax.Trim(name)
 	if !hasValue && !random && !model.IsNetworkName(local) {
 		return false
 	}
+
 	family := map[string]bool{}
 	for _, t := range e.owners {
 		for _, v := range e.graph.Exports(t) {
@@ -146,6 +160,7 @@ func (e *extraction) movable(entry string) bool {
 				return false
 			}
 		}
+
 		family[t.Name] = true
 		for _, sub := range e.graph.Subs(t) {
 			if declaresLocal(sub, local) {
@@ -154,12 +169,14 @@ func (e *extraction) movable(entry string) bool {
 			family[sub.Name] = true
 		}
 	}
+
 	for _, i := range model.Walk(e.Result.App.Instances) {
 		sets := func(o model.Override) bool { return o.Name == local || strings.HasSuffix(o.Name, "."+local) }
 		if family[i.Component] && slices.ContainsFunc(i.Overrides, sets) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -173,6 +190,7 @@ func declaresLocal(t *model.Component, local string) bool {
 // each component.
 func (e *extraction) edits(name string) (edits []source.Edit) {
 	first := e.bodies[0]
+
 	at := (&block{body: first}).comments()
 	end := syntax.LineEnd(first.text[at:])
 	by := step(first.text)
@@ -180,15 +198,18 @@ func (e *extraction) edits(name string) (edits []source.Edit) {
 	if len(e.exports) > 0 {
 		text += by + "exports: " + strings.Join(e.exports, ", ") + ";" + end
 	}
+
 	if len(e.children) > 0 {
 		text += by + "children: " + strings.Join(e.children, ", ") + ";" + end
 	}
+
 	edits = append(edits, first.edit(source.Span{Start: at, End: at}, text+"}"+end+end))
 	for _, b := range e.bodies {
 		edits = append(edits, b.dropAll("exports", e.exports)...)
 		edits = append(edits, b.dropAll("children", e.children)...)
 		edits = append(edits, b.addTo("facets", name)...)
 	}
+
 	return edits
 }
 
@@ -202,10 +223,12 @@ func (b body) dropAll(property string, entries []string) (edits []source.Edit) {
 				drop = append(drop, i)
 			}
 		}
+
 		if len(drop) > 0 {
 			edits = append(edits, l.without(drop...)...)
 		}
 	}
+
 	return edits
 }
 

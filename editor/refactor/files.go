@@ -27,6 +27,7 @@ func RenameFile(g langquery.Snapshot, m source.Move) (source.Change, bool) {
 		c := source.Change{Edits: retarget(g.FS, stem(m.From), stem(m.To)), Moves: []source.Move{m}}
 		return c, len(c.Edits) > 0 && m.To == config.Path(config.Targets, stem(m.To))
 	}
+
 	n := names.Name{Kind: names.File, Text: m.From}
 	to := path.Base(m.To)
 	switch path.Ext(m.From) {
@@ -41,6 +42,7 @@ func RenameFile(g langquery.Snapshot, m source.Move) (source.Change, bool) {
 			to = "./" + strings.TrimPrefix(m.To, names.Root(g, m.From)+"/")
 		}
 	}
+
 	r, err := RenameName(g, n, to)
 	return r.Change, err == nil && len(r.Edits) > 0 && slices.Equal(r.Moves, []source.Move{m})
 }
@@ -52,12 +54,14 @@ func retarget(fsys fs.FS, from, to string) (edits []source.Edit) {
 		if err != nil {
 			continue // the checks report it
 		}
+
 		for _, entry := range e.File.Entries {
 			if key, _, _ := strings.Cut(entry.Key, "."); key == config.KeyTarget && entry.Value == from {
 				edits = append(edits, source.Edit{Place: source.Place{File: e.Name, Span: entry.ValueSpan}, With: to})
 			}
 		}
 	}
+
 	return edits
 }
 
@@ -68,6 +72,7 @@ func Unwritable(file string) string {
 	if !slices.Contains(referred, strings.ToLower(path.Ext(file))) && !config.IsEnvironmental(file) {
 		return ""
 	}
+
 	name := []rune(stem(file))
 	for i, c := range name {
 		atEnd := i == 0 || i == len(name)-1
@@ -76,6 +81,7 @@ func Unwritable(file string) string {
 			return string(c)
 		}
 	}
+
 	return ""
 }
 
@@ -89,6 +95,7 @@ func NewFile(r *load.Result, name string) source.File {
 	if f, ok := newRecipeFile(r, inner); ok {
 		return source.File{Name: name, Text: f.Text, Executable: f.Executable}
 	}
+
 	f := source.File{Name: name, Text: starters[inner]}
 	switch ext := strings.ToLower(path.Ext(name)); {
 	case f.Text != "":
@@ -102,19 +109,23 @@ func NewFile(r *load.Result, name string) source.File {
 		f.Text = starters[ext]
 		f.Executable = ext == ".sh"
 	}
+
 	first := plainCommand(r)
 	if first == "" && f.Text == starters[ruleExt] {
 		f.Text = repairRule
 	}
+
 	instance := stem(name)
 	if !model.IsID(instance) {
 		instance = "machine"
 	}
+
 	f.Text = strings.NewReplacer(
 		"{name}", stem(name), "{instance}", instance, "{command}",
 		cmp.Or(first, "my-command"), "{machine}", firstMachine(r),
 		"{import}", strings.TrimPrefix(strings.TrimPrefix(inner, "graph/"), "instances/"),
 	).Replace(f.Text)
+
 	return f
 }
 
@@ -129,19 +140,23 @@ func newRecipeFile(r *load.Result, name string) (source.File, bool) {
 	if len(parts) < 3 || parts[0] != "graph" {
 		return source.File{}, false
 	}
+
 	s := recipe.Sketch{Component: parts[1]}
 	if t := r.App.Graph.Component(parts[1]); t != nil {
 		s = sketch(r.App.Graph, t)
 	}
+
 	if action := stem(name); parts[2] == fmt.Sprintf("%s/%s.sh", recipe.Scripts, action) &&
 		slices.Contains(recipe.Actions, action) {
 		return recipe.ScriptFor(s, action), true
 	}
+
 	for _, s.Installer = range []string{"target", "file", "puppet", "script"} {
 		if f := recipe.Skeleton(s)[0]; f.Name == parts[2] {
 			return f, true
 		}
 	}
+
 	return source.File{}, false
 }
 
@@ -153,12 +168,14 @@ func plainCommand(r *load.Result) string {
 			files = append(files, command.Parse(s.Name, stem(s.Name), s.Text))
 		}
 	}
+
 	parameters := command.KnownLater(files, nil)
 	for _, f := range files {
 		if len(parameters[f.Command]) == 0 {
 			return f.Command
 		}
 	}
+
 	return ""
 }
 
@@ -167,6 +184,7 @@ func firstMachine(r *load.Result) string {
 	if len(r.App.Instances) > 0 {
 		return r.App.Instances[0].Component
 	}
+
 	if g := r.App.Graph; g != nil {
 		for _, c := range g.Components() {
 			if g.IsRoot(c) {
@@ -174,6 +192,7 @@ func firstMachine(r *load.Result) string {
 			}
 		}
 	}
+
 	return "VM"
 }
 

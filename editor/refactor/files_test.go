@@ -47,6 +47,7 @@ func TestEveryAcceptedNameGivesAValidExample(t *testing.T) {
 	for _, c := range "!\"#$%&'()*+,-:;<=>?@[]^_`{|}~" {
 		odd = append(odd, "a"+string(c)+"b", string(c)+"a")
 	}
+
 	for i, name := range append(usual, odd...) {
 		for _, kinds := range []string{
 			"graph/*.graph", "instances/*.instances", "rules.autonomic/*.drl",
@@ -64,6 +65,7 @@ func TestEveryAcceptedNameGivesAValidExample(t *testing.T) {
 					t.Errorf("%s is refused", file)
 				}
 			}
+
 			for _, p := range snapshotOf(files, load.Options{}).Problems {
 				if p.Level() == diag.Severe {
 					t.Errorf("%q in %s: %s", name, kinds, p)
@@ -82,6 +84,7 @@ func TestEnvironmentsFollowARenamedTarget(t *testing.T) {
 		a:    "# old\ntarget = old\n",
 		b:    "target = older\ntarget./h=old\nexport./h.x = old\n",
 	})
+
 	c, named := refactor.RenameFile(snapshotOf(files, load.Options{}), source.Move{From: from, To: to})
 	now := done(t, files, c)
 	if !named || now[to] == "" || now[a] != "# old\ntarget = new\n" ||

@@ -21,6 +21,7 @@ func (c *fixSearch) key(title diag.Phrase, key, value string) {
 	if !ok || c.Result.Descriptor == nil {
 		return
 	}
+
 	if e, there := c.Result.Descriptor.Key(key); there {
 		sep := ""
 		if e.ValueSpan.Len() == 0 {
@@ -29,9 +30,11 @@ func (c *fixSearch) key(title diag.Phrase, key, value string) {
 				sep = " = "
 			}
 		}
+
 		c.put(title, source.Place{File: c.descriptorFile(), Span: e.ValueSpan}, sep+value)
 		return
 	}
+
 	at, line := c.Result.Descriptor.Room(key, value)
 	c.put(title, source.Place{File: c.descriptorFile(), Span: source.Span{Start: at, End: at}}, line)
 }
@@ -42,6 +45,7 @@ func addKey(key string, value func(*fixSearch) string) func(*fixSearch) {
 		if len(c.fixes) > 0 {
 			return
 		}
+
 		if v := value(c); v != "" {
 			c.key(diag.Say("Set %s to %s", key, v), key, v)
 		}
@@ -70,10 +74,12 @@ func validName(c *fixSearch) string {
 	if ofBuild(c.Result.App.Descriptor.DisplayName) {
 		return ""
 	}
+
 	name := cleaned(load.PlainName(c.Result.App.Descriptor.DisplayName), "-_.() ")
 	if !model.IsAppName(name) {
 		return ""
 	}
+
 	return name
 }
 
@@ -82,6 +88,7 @@ func validVersion(c *fixSearch) string {
 	if ofBuild(c.Result.App.Descriptor.Version) {
 		return ""
 	}
+
 	word := strings.TrimLeft(c.Result.App.Descriptor.Version, "vV ")
 	dotted := strings.NewReplacer("-", ".", "_", ".", ",", ".").Replace(word)
 	for _, v := range []string{word, dotted, strings.TrimRight(word, ".-"), strings.TrimRight(word, ".") + ".0"} {
@@ -89,6 +96,7 @@ func validVersion(c *fixSearch) string {
 			return v
 		}
 	}
+
 	return "1.0"
 }
 
@@ -103,9 +111,11 @@ func (c *fixSearch) entry(dir, ext, usual string) string {
 		}
 		found = append(found, f)
 	}
+
 	if len(found) == 1 {
 		return found[0]
 	}
+
 	return usual
 }
 
@@ -153,6 +163,7 @@ func (c *fixSearch) dropExternal() {
 	if !ok || !read || c.p.Place.Span.Len() == 0 || !within(c.p.Place.Span, e.ValueSpan) {
 		return
 	}
+
 	cut := c.p.Place.Span
 	if n := strings.IndexByte(text[cut.End:e.ValueSpan.End], ','); n >= 0 {
 		cut.End += n + 1
@@ -166,6 +177,7 @@ func (c *fixSearch) dropExternal() {
 		c.dropLine(diag.Say("Export nothing"), source.Place{File: c.p.Place.File, Span: whole})
 		return
 	}
+
 	c.put(diag.Say("Remove the export"), source.Place{File: c.p.Place.File, Span: cut}, "")
 }
 
@@ -184,7 +196,9 @@ func takenAlias(c *fixSearch) {
 		if e.Span != c.p.Place.Span {
 			continue
 		}
+
 		alias := strings.ReplaceAll(e.Variable, ".", "_")
+
 		taken := func(name string) bool {
 			for _, other := range c.Result.App.Descriptor.Exports {
 				if other.Alias == name {
@@ -193,9 +207,11 @@ func takenAlias(c *fixSearch) {
 			}
 			return false
 		}
+
 		alias = model.FreeName(alias, taken)
 		c.put(diag.Say("Write %s", e.Variable+" as "+alias), c.p.Place, e.Variable+" as "+alias)
 	}
+
 	c.dropExternal()
 }
 
@@ -214,10 +230,12 @@ func unknownKey(c *fixSearch) {
 			free = append(free, key)
 		}
 	}
+
 	e, ok := c.entryAt(c.p.Place)
 	if !ok {
 		return
 	}
+
 	c.replaceBy(source.Place{File: c.p.Place.File, Span: e.KeySpan}, c.like(e.Key, free))
 	c.dropKey(diag.Say("Remove the key"), e)
 }
@@ -232,11 +250,13 @@ func (c *fixSearch) entryAt(at source.Place) (load.Entry, bool) {
 	if c.Result.Descriptor == nil || at.File != c.descriptorFile() {
 		return load.Entry{}, false
 	}
+
 	for _, e := range c.Result.Descriptor.Entries {
 		whole := source.Span{Start: e.KeySpan.Start, End: max(e.KeySpan.End, e.ValueSpan.End)}
 		if whole.Contains(at.Span.Start) {
 			return e, true
 		}
 	}
+
 	return load.Entry{}, false
 }

@@ -39,17 +39,21 @@ func (c *fixSearch) facetInstaller(b body, p syntax.Node) {
 	if f == nil {
 		return
 	}
+
 	edits := []source.Edit{b.remove(p)}
 	for _, t := range c.graph.Members(f) {
 		if !c.takesFrom(t, f) {
 			continue
 		}
+
 		own, ok := bodyOf(c.Result, t.Origin)
 		if !ok {
 			return
 		}
+
 		edits = append(edits, own.add("installer", c.graph.Installer(t))...)
 	}
+
 	c.offer(diag.Say("Set the installer in the components"), edits...)
 }
 
@@ -70,6 +74,7 @@ func (c *fixSearch) channel(b body, p syntax.Node) {
 	if !there {
 		return
 	}
+
 	c.fixes = nil
 	c.offer(diag.Say("Merge both lists"), b.edit(b.value(modern), b.merged(modern, p)), b.remove(p))
 }
@@ -80,6 +85,7 @@ func repeatedExport(c *fixSearch) {
 	if !ok {
 		return
 	}
+
 	owner := b.word(b.node.Name())
 	name := model.FullName(owner, c.word(c.p.Place))
 	for _, prop := range b.all("exports") {
@@ -113,6 +119,7 @@ func repeatedImport(c *fixSearch) {
 	if !ok {
 		return
 	}
+
 	word := c.word(c.p.Place)
 	for _, prop := range b.all("imports") {
 		l := b.list(prop)
@@ -120,15 +127,18 @@ func repeatedImport(c *fixSearch) {
 			if l.entries[i].Contains(c.p.Place.Span.Start) {
 				break
 			}
+
 			if l.entries[i].Start < c.p.Place.Span.Start && reference(l.text(i)) == word {
 				c.offer(diag.Say("Remove the unused import"), l.without(i)...)
 				return
 			}
 		}
 	}
+
 	if strings.HasSuffix(word, ".*") {
 		return
 	}
+
 	c.dropEntry(diag.Say("Remove %s", word), c.p.Place)
 }
 
@@ -149,6 +159,7 @@ func oneSuper(c *fixSearch) {
 	if !ok {
 		return
 	}
+
 	l := b.list(p)
 	for i := range l.entries {
 		if model.IsID(l.text(i)) {
@@ -164,6 +175,7 @@ func instanceInType(c *fixSearch) {
 	if !ok || b.node.Kind() != syntax.Instance {
 		return
 	}
+
 	cut := b.edit((&block{body: b}).withSurroundings(), "")
 	if entry != "" {
 		text := unindented(b.span().Of(b.text), indentOf(b.text, b.span().Start))
@@ -175,6 +187,7 @@ func instanceInType(c *fixSearch) {
 			})
 		}
 	}
+
 	c.offer(diag.Say("Remove the instance"), cut)
 }
 
@@ -207,11 +220,13 @@ func unknownMeta(c *fixSearch) {
 			near = append(near, "$("+known+")")
 		}
 	}
+
 	if len(near) == 0 {
 		for _, known := range c.like("ROBOCONF_"+strings.TrimPrefix(name, "ROBOCONF_"), metaNames) {
 			near = append(near, "$("+known+")")
 		}
 	}
+
 	if strings.HasPrefix(word, "$(") {
 		c.replaceBy(c.p.Place, near)
 	}
@@ -228,16 +243,20 @@ func freePort(c *fixSearch) {
 			}
 		}
 	}
+
 	for _, n := range model.ForbiddenPorts {
 		used[n] = true
 	}
+
 	b, p, ok := c.propertyAt(at)
 	if !ok {
 		return
 	}
+
 	if port, ok := model.FreePort(used); ok {
 		c.offer(diag.Say("Use port %s", strconv.Itoa(port)), b.edit(b.value(p), strconv.Itoa(port)))
 	}
+
 	c.offer(diag.Say("Use a random port"), b.remove(p))
 }
 
@@ -248,6 +267,7 @@ func deadlock(c *fixSearch) {
 		if !ok || b.word(p.Name()) != "imports" {
 			continue
 		}
+
 		l := b.list(p)
 		if n := l.at(r.Place.Span.Start); n >= 0 && !strings.HasSuffix(strings.ToLower(l.text(n)), "(optional)") {
 			edit := optionalEdit(source.Place{File: b.file, Span: l.entries[n]})
@@ -282,6 +302,7 @@ func (c *fixSearch) dropExport(title diag.Phrase) {
 	if !ok {
 		return
 	}
+
 	name := c.word(c.p.Place)
 	var edits []source.Edit
 	for _, p := range b.all("exports") {
@@ -292,10 +313,12 @@ func (c *fixSearch) dropExport(title diag.Phrase) {
 				drop = append(drop, i)
 			}
 		}
+
 		if len(drop) > 0 {
 			edits = append(edits, l.without(drop...)...)
 		}
 	}
+
 	c.offer(title, edits...)
 }
 
@@ -306,10 +329,12 @@ func ownValue(c *fixSearch) {
 	if t == nil || local == "" {
 		return
 	}
+
 	b, ok := bodyOf(c.Result, t.Origin)
 	if !ok {
 		return
 	}
+
 	var values []string
 	for _, v := range c.graph.Exports(t) {
 		prefix, name := model.SplitName(v.Name)
@@ -318,6 +343,7 @@ func ownValue(c *fixSearch) {
 			values = append(values, v.Value.Text)
 		}
 	}
+
 	for _, value := range values {
 		c.offer(diag.Say("Set %s to %s here", local, value), b.addTo("exports", local+" = "+syntax.Quote(value))...)
 	}
@@ -330,6 +356,7 @@ func ownRandom(c *fixSearch) {
 	if t == nil || !model.IsID(local) {
 		return
 	}
+
 	if b, ok := bodyOf(c.Result, t.Origin); ok {
 		c.offer(diag.Say("Declare it here as well"), b.addTo("exports", "random[port] "+local)...)
 	}
@@ -349,6 +376,7 @@ func emptyDefault(c *fixSearch) {
 	if !ok || value.Len() == 0 {
 		return
 	}
+
 	c.put(diag.Say("Remove the default"), source.Place{File: c.p.Place.File, Span: value}, "")
 	whole := source.Place{File: c.p.Place.File, Span: source.Span{Start: value.Start, End: entry.End}}
 	c.put(diag.Say("Write %s", placeholder), whole, " = "+placeholder)
@@ -361,10 +389,12 @@ func wrongPort(c *fixSearch) {
 	if !ok {
 		return
 	}
+
 	if b.node.Kind() == syntax.Instance {
 		c.offer(diag.Say("Use a random port"), b.remove(p))
 		return
 	}
+
 	c.dropEntry(diag.Say("Use a random port"), at)
 }
 
@@ -375,10 +405,12 @@ func unboundPrefix(c *fixSearch) {
 		if n.Result == nil {
 			continue
 		}
+
 		if prefix := n.Result.App.Descriptor.ExportsPrefix; prefix != "" {
 			known = append(known, prefix)
 		}
 	}
+
 	word := c.word(c.p.Place)
 	prefix, local := model.SplitName(word)
 	for _, name := range c.like(prefix, known) {

@@ -27,24 +27,28 @@ func unreachableFile(c *fixSearch) {
 	root := inProject(c.Result, dir)
 	location := c.word(c.p.Place)
 	missing := c.detail(diag.KindFile)
+
 	var known []string
 	for _, f := range c.filesOf(dir, ext) {
 		if path.Join(root, f) != c.p.Place.File {
 			known = append(known, f)
 		}
 	}
+
 	near := c.like(location, known)
 	for _, f := range known {
 		if path.Base(f) == path.Base(location) && len(near) == 0 {
 			near = append(near, f)
 		}
 	}
+
 	var lines []source.Edit
 	all := c.imports(root, missing)
 	for _, at := range all {
 		text := c.text(at.File)
 		lines = append(lines, source.Edit{Place: source.Place{File: at.File, Span: wholeLines(text, at.Span)}})
 	}
+
 	for _, name := range near {
 		var edits []source.Edit
 		for _, at := range all {
@@ -52,11 +56,13 @@ func unreachableFile(c *fixSearch) {
 		}
 		c.offer(diag.Say("Replace %s by %s", location, name), edits...)
 	}
+
 	if strings.HasPrefix(missing, root+"/") && !strings.Contains(location, "://") {
 		c.offerFiles(diag.Say("Create %s", missing), []source.File{
 			{Name: missing, Text: "# " + path.Base(missing) + "\n"},
 		})
 	}
+
 	c.offer(diag.Say("Remove the import"), lines...)
 }
 
@@ -67,16 +73,19 @@ func (c *fixSearch) imports(root, file string) (found []source.Place) {
 		if f.Tree == nil || !strings.HasPrefix(name, root+"/") {
 			continue
 		}
+
 		for at, chunk := range f.Tree.Chunks() {
 			item := chunk.Item()
 			if item.Kind() != syntax.Import || item.Name().Len() == 0 {
 				continue
 			}
+
 			if location := syntax.Clean(item.Name().Of(chunk.Text())); path.Join(root, location) == file {
 				found = append(found, source.Place{File: name, Span: item.Name().Shift(at)})
 			}
 		}
 	}
+
 	return found
 }
 
@@ -87,12 +96,15 @@ func missingEntry(key, dir, ext string) func(*fixSearch) {
 		if !ok {
 			return
 		}
+
 		at := source.Place{File: c.descriptorFile(), Span: e.ValueSpan}
+
 		known := c.filesOf(dir, ext)
 		near := c.like(e.Value, known)
 		if len(near) == 0 {
 			near = firstOf(known, atMost)
 		}
+
 		c.replaceBy(at, near)
 		name := inProject(c.Result, dir, e.Value)
 		if strings.HasPrefix(name, inProject(c.Result, dir)+"/") {
@@ -109,6 +121,7 @@ func (c *fixSearch) firstFile(name, ext string) source.File {
 			Text: "# A machine.\nVM {\n\tinstaller: " + model.MachineInstaller + ";\n\texports: ip;\n}\n",
 		}
 	}
+
 	text := "# What runs at first.\n"
 	for _, root := range firstOf(c.graph.Roots(), 1) {
 		text += "instance of " + root.Name + " {\n\tname: " + strings.ToLower(root.Name) + ";\n"
@@ -117,6 +130,7 @@ func (c *fixSearch) firstFile(name, ext string) source.File {
 		}
 		text += "}\n"
 	}
+
 	return source.File{Name: name, Text: text}
 }
 
@@ -126,6 +140,7 @@ func noGraph(c *fixSearch) {
 	if entry == "" || !strings.HasPrefix(inProject(c.Result, "graph", entry), inProject(c.Result, "graph")+"/") {
 		entry = "main.graph"
 	}
+
 	name := inProject(c.Result, "graph", entry)
 	c.offerFiles(diag.Say("Create %s", name), []source.File{c.firstFile(name, ".graph")})
 }
@@ -145,10 +160,12 @@ func noInstances(c *fixSearch) {
 	if !ok {
 		return
 	}
+
 	name := inProject(c.Result, "instances", e.Value)
 	if strings.HasPrefix(name, inProject(c.Result, "instances")+"/") {
 		c.offerFiles(diag.Say("Create %s", name), []source.File{c.firstFile(name, ".instances")})
 	}
+
 	c.dropKey(diag.Say("Remove the key"), e)
 }
 
@@ -158,6 +175,7 @@ func strayFile(c *fixSearch) {
 	if strings.EqualFold(path.Ext(c.p.Place.File), ".instances") {
 		dir = "instances"
 	}
+
 	to := inProject(c.Result, dir, path.Base(c.p.Place.File))
 	c.offerMove(diag.Say("Move it to %s", to), c.p.Place.File, to)
 }
@@ -166,9 +184,11 @@ func strayFile(c *fixSearch) {
 func unimported(c *fixSearch) {
 	dir, _ := languageOf(c.Result, c.p.Place.File)
 	location := strings.TrimPrefix(c.p.Place.File, inProject(c.Result, dir)+"/")
+
 	if len(c.fixes) > 0 {
 		return
 	}
+
 	if dir == "instances" && c.Result.App.Descriptor.InstanceEntry == "" {
 		c.key(diag.Say("Make it the entry file of the instances"), load.KeyInstanceEntry, location)
 	}
@@ -185,6 +205,7 @@ func extension(ext string) func(*fixSearch) {
 			c.offerMove(diag.Say("Call it %s", path.Base(bare)+ext), file, bare+ext)
 			return
 		}
+
 		c.offerMove(diag.Say("Call it %s", path.Base(bare)+ext), file, bare+ext)
 	}
 }
@@ -221,7 +242,9 @@ func missingCommand(c *fixSearch) {
 	if base := strings.TrimSuffix(path.Base(name), ".commands"); base != name && slices.Contains(known, base) {
 		c.replaceBy(c.p.Place, []string{base})
 	}
+
 	c.replaceBy(c.p.Place, c.like(name, known))
+
 	if model.IsFlexID(name) {
 		file := inProject(c.Result, "commands", name+".commands")
 		c.offerFiles(diag.Say("Create the command %s", name), []source.File{{Name: file, Text: "# " + name + "\n"}})

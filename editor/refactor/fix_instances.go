@@ -16,26 +16,33 @@ func misplaced(c *fixSearch) {
 	if i == nil {
 		return
 	}
+
 	t := c.graph.Component(i.Component)
 	b, ok := bodyOf(c.Result, i.Origin)
 	if t == nil || !ok {
 		return
 	}
+
 	if c.p.Code == diag.RMMissingInstanceParent {
 		c.wrap(b, t)
 	}
+
 	c.moveBelow(b, t)
+
 	if c.p.Code != diag.RMInvalidInstanceParent {
 		return
 	}
+
 	if c.graph.IsRoot(t) {
 		c.moveOut(b)
 	}
+
 	if over := model.Find(c.Result.App.Instances, model.Parent(c.p.On)); over != nil {
 		holder := c.graph.Component(over.Component)
 		if holder == nil || below(c.graph, t)[holder] || c.graph.IsRoot(t) {
 			return
 		}
+
 		if h, ok := bodyOf(c.Result, holder.Origin); ok {
 			c.offer(diag.Say("Let %s run on %s", t.Name, holder.Name), h.addTo("children", t.Name)...)
 		}
@@ -50,7 +57,9 @@ func (c *fixSearch) wrap(b body, t *model.Component) {
 		if way == nil || n == atMost {
 			continue
 		}
+
 		n++
+
 		end := syntax.LineEnd(b.text[b.span().Start:])
 		by := step(b.text)
 		var head, tail strings.Builder
@@ -63,14 +72,17 @@ func (c *fixSearch) wrap(b body, t *model.Component) {
 			}
 			head.WriteString(end)
 		}
+
 		for depth := range way {
 			tail.WriteString(strings.Repeat(by, len(way)-1-depth) + "}" + end)
 		}
+
 		span := b.span()
 		inner := indented(span.Of(b.text), strings.Repeat(by, len(way)))
 		if !strings.HasSuffix(inner, "\n") {
 			inner += end
 		}
+
 		c.offer(diag.Say("Put it on a new instance of %s", over.Name), b.edit(span, head.String()+inner+tail.String()))
 	}
 }
@@ -88,6 +100,7 @@ func wayUp(g *model.Graph, from *model.Component) []*model.Component {
 			slices.Reverse(way)
 			return way
 		}
+
 		for _, over := range g.Ancestors(one) {
 			if _, seen := before[over]; !seen {
 				before[over] = one
@@ -95,6 +108,7 @@ func wayUp(g *model.Graph, from *model.Component) []*model.Component {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -104,12 +118,14 @@ func valueless(g *model.Graph, t *model.Component) (list []string) {
 		if v.Value.Set || v.Random || model.IsNetworkName(v.Name) {
 			continue
 		}
+
 		if _, local := model.SplitName(v.Name); alone(g, t, local) {
 			list = append(list, local)
 		} else {
 			list = append(list, v.Name)
 		}
 	}
+
 	return list
 }
 
@@ -122,6 +138,7 @@ func indented(text, by string) string {
 		}
 		b.WriteString(line)
 	}
+
 	return b.String()
 }
 
@@ -144,15 +161,19 @@ func (c *fixSearch) moveBelow(b body, t *model.Component) {
 		if holder == nil || !c.graph.MayContain(holder, t) || done[i.Place(i.Header)] {
 			return true
 		}
+
 		done[i.Place(i.Header)] = true
+
 		into, ok := bodyOf(c.Result, i.Origin)
 		inside := into.file == b.file && into.base == b.base && within(into.node.Span(), b.node.Span())
 		if !ok || inside || model.Find(i.Children, "/"+baseName(c.p.On)) != nil {
 			return true
 		}
+
 		n++
 		c.offer(diag.Say("Move it to %s", pathOf(branch)), into.insideText(b),
 			b.edit((&block{body: b}).withSurroundings(), ""))
+
 		return n < atMost
 	})
 }
@@ -168,11 +189,13 @@ func baseName(path string) string { return path[strings.LastIndexByte(path, '/')
 func (b body) insideText(other body) source.Edit {
 	own := indentOf(other.text, other.span().Start)
 	indent := b.indentInside(indentOf(b.text, b.base+b.node.Head().Start))
+
 	end := syntax.LineEnd(b.text[b.span().Start:])
 	text := unindented(other.span().Of(other.text), own)
 	if !strings.HasSuffix(text, "\n") {
 		text += end
 	}
+
 	shut := b.node.Close().Start + b.base
 	start := strings.LastIndexByte(b.text[:shut], '\n') + 1
 	return b.edit(source.Span{Start: start, End: start}, end+indented(text, indent))
@@ -181,6 +204,7 @@ func (b body) insideText(other body) source.Edit {
 // moveOut offers to make a block a root instance.
 func (c *fixSearch) moveOut(b body) {
 	text := unindented(b.span().Of(b.text), indentOf(b.text, b.span().Start))
+
 	f := c.Result.Files[b.file]
 	start, chunk := f.Tree.ChunkAt(b.base)
 	end := start + len(chunk.Text())
@@ -188,6 +212,7 @@ func (c *fixSearch) moveOut(b body) {
 	if !strings.HasSuffix(b.text[:end], "\n") {
 		text = nl + text
 	}
+
 	cut := b.edit((&block{body: b}).withSurroundings(), "")
 	c.offer(diag.Say("Make it a root"), b.edit(source.Span{Start: end, End: end}, nl+text), cut)
 }
@@ -198,14 +223,17 @@ func repeatedInstance(c *fixSearch) {
 	if !ok || b.node.Kind() != syntax.Instance {
 		return
 	}
+
 	p, ok := b.property("name")
 	if !ok {
 		return
 	}
+
 	first := c.instance()
 	if first != nil && first.Place(first.Header).Span.Start == b.base+b.node.Head().Start && first.File == b.file {
 		return // the one that is used
 	}
+
 	name := c.freeInstance(b.word(p.Value()))
 	c.offer(diag.Say("Call it %s", name), b.edit(b.value(p), name))
 	c.offer(diag.Say("Remove this instance"), b.edit((&block{body: b}).withSurroundings(), ""))
@@ -239,10 +267,12 @@ func unsatisfied(c *fixSearch) {
 			c.addInstances(t)
 		}
 	}
+
 	i := c.instance()
 	if i == nil {
 		return
 	}
+
 	c.offer(diag.Say("Mark the import optional"), loosen(c.graph, i.Component, prefix)...)
 }
 

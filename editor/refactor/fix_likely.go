@@ -21,9 +21,11 @@ func (c *fixSearch) isSoftware(t *model.Component) bool {
 		!slices.Contains(installers, installer) {
 		return false
 	}
+
 	holdsOthers := slices.ContainsFunc(c.Result.App.Instances, func(i *model.Instance) bool {
 		return i.Component == t.Name && len(i.Children) > 0
 	})
+
 	return !holdsOthers && !c.exists(inProject(c.Result, "graph", t.Name, "target.properties"))
 }
 
@@ -36,6 +38,7 @@ func (c *fixSearch) hosts(t *model.Component) map[string]bool {
 		}
 		return true
 	})
+
 	return found
 }
 
@@ -47,6 +50,7 @@ func (c *fixSearch) dependencies(b body, p syntax.Node) {
 	if b.node.Kind() != syntax.Component || !decl.MeansImports(b.word(p.Name())) {
 		return
 	}
+
 	types := c.typeNames()
 	var imports []string
 	separates := func(r rune) bool { return strings.ContainsRune(`, []"'`, r) }
@@ -61,6 +65,7 @@ func (c *fixSearch) dependencies(b body, p syntax.Node) {
 		}
 		imports = append(imports, name+"."+cmp.Or(variable, "*"))
 	}
+
 	if len(imports) > 0 {
 		list := strings.Join(imports, ", ")
 		c.offer(diag.Say("Write %s", "imports: "+list+";"),
@@ -74,34 +79,41 @@ func sharedPort(c *fixSearch) {
 	if i == nil {
 		return
 	}
+
 	t := c.graph.Component(i.Component)
 	port, err := strconv.Atoi(syntax.Trim(c.detail(diag.KindValue)))
 	if t == nil || err != nil {
 		return
 	}
+
 	full := check.PortVariable(c.graph, i, port)
 	_, local := model.SplitName(full)
 	name := local
 	overridden := false
+
 	if !alone(c.graph, t, local) {
 		name = full
 	}
+
 	for _, o := range i.Overrides {
 		if o.Name == full || (o.Name == local && !overridden) {
 			name = o.Name
 			overridden = true
 		}
 	}
+
 	if b, ok := bodyOf(c.Result, i.Origin); ok && full != "" && i.Count < 2 {
 		free := strconv.Itoa(c.nextPort(port))
 		c.offer(diag.Say("Set %s to %s on this instance", name, free), b.set(name, free)...)
 	}
+
 	var edits []source.Edit
 	if b, ok := bodyOf(c.Result, i.Origin); ok && overridden {
 		if p, ok := b.property(name); ok {
 			edits = append(edits, b.remove(p))
 		}
 	}
+
 	for _, v := range t.Exports {
 		if entry, _, ok := c.exportAt(t.Place(v.Span)); ok && model.FullName(t.Name, v.Name) == full {
 			at := source.Place{File: t.File, Span: entry}
@@ -120,6 +132,7 @@ func (c *fixSearch) nextPort(port int) int {
 				c.notes.values[v.Value.Text] = true
 			}
 		}
+
 		eachInstance(c.Result.App.Instances, func(branch []*model.Instance) bool {
 			for _, o := range branch[len(branch)-1].Overrides {
 				c.notes.values[syntax.Trim(o.Value)] = true
@@ -127,6 +140,7 @@ func (c *fixSearch) nextPort(port int) int {
 			return true
 		})
 	}
+
 	const last = 65535
 	for range last {
 		port = port%last + 1
@@ -134,6 +148,7 @@ func (c *fixSearch) nextPort(port int) int {
 			break
 		}
 	}
+
 	c.notes.values[strconv.Itoa(port)] = true
 	return port
 }

@@ -19,21 +19,26 @@ func (c *fixSearch) renameType(old string) bool {
 	if c.graph.Component(old) == nil {
 		n.Kind = names.Facet
 	}
+
 	if old == "" || model.IsTypeName(old) || (n.Kind == names.Facet && c.graph.Facet(old) == nil) {
 		return false
 	}
+
 	c.fixes = nil
+
 	to := asID(load.PlainName(old))
 	r, err := RenameName(c.Snapshot, n, to)
 	if err != nil {
 		return true
 	}
+
 	edits := slices.Concat(r.Edits, r.Recipes)
 	for _, at := range c.unreadMentions(old) {
 		if !slices.ContainsFunc(edits, func(e source.Edit) bool { return e.Place == at }) {
 			edits = append(edits, source.Edit{Place: at, With: to})
 		}
 	}
+
 	c.fixes = []diag.Fix{{Title: diag.Say("Rename %s to %s everywhere", old, to), Edits: edits, Moves: r.Moves}}
 	return true
 }
@@ -45,6 +50,7 @@ func (c *fixSearch) renameVariable(old string) bool {
 	if old == "" || model.IsID(old) || !model.IsID(to) {
 		return false
 	}
+
 	exported := false
 	taken := false
 	var edits []source.Edit
@@ -53,6 +59,7 @@ func (c *fixSearch) renameVariable(old string) bool {
 		if end := strings.IndexAny(name, " \t=("); end >= 0 {
 			name = name[:end]
 		}
+
 		_, local := model.SplitName(name)
 		switch {
 		case property != "exports" && property != "imports":
@@ -66,13 +73,17 @@ func (c *fixSearch) renameVariable(old string) bool {
 			taken = true
 		}
 	})
+
 	if !exported {
 		return false
 	}
+
 	c.fixes = nil
+
 	if !taken {
 		c.offer(diag.Say("Rename %s to %s everywhere", old, to), append(edits, c.settings(old, to)...)...)
 	}
+
 	return true
 }
 
@@ -82,6 +93,7 @@ func (c *fixSearch) settings(old, to string) (edits []source.Edit) {
 		if b.node.Kind() != syntax.Instance {
 			return
 		}
+
 		for _, line := range b.properties(b.node, true, func(name string) bool {
 			return name == old ||
 				strings.HasSuffix(name, "."+old)
@@ -90,6 +102,7 @@ func (c *fixSearch) settings(old, to string) (edits []source.Edit) {
 			edits = append(edits, b.edit(source.Span{Start: start, End: start + len(old)}, to))
 		}
 	})
+
 	return edits
 }
 
@@ -100,6 +113,7 @@ func (c *fixSearch) bodies(text string, do func(body)) {
 		if f.Tree == nil || !strings.Contains(f.Text, text) {
 			continue
 		}
+
 		for base, chunk := range f.Tree.Chunks() {
 			do(body{file: file, text: f.Text, base: base, node: chunk.Item()})
 		}
@@ -112,6 +126,7 @@ func (c *fixSearch) entries(text string, do func(property string, l list, entry 
 		if k := b.node.Kind(); k != syntax.Component && k != syntax.Facet {
 			return
 		}
+
 		for _, property := range []string{"children", "facets", "extends", "imports", "exports"} {
 			for _, p := range b.all(property) {
 				l := b.list(p)
@@ -134,5 +149,6 @@ func (c *fixSearch) unreadMentions(old string) (found []source.Place) {
 			})
 		}
 	})
+
 	return found
 }

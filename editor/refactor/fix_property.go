@@ -21,10 +21,12 @@ func emptyEntry(c *fixSearch) {
 	if !ok {
 		return
 	}
+
 	if c.word(c.p.Place) != "," {
 		badName(c)
 		return
 	}
+
 	c.offer(diag.Say("Remove the empty items of the list"), b.list(p).withoutEmpty()...)
 }
 
@@ -34,17 +36,21 @@ func badName(c *fixSearch) {
 	if c.renameType(word) {
 		return
 	}
+
 	if names := strings.Fields(word); len(names) > 1 &&
 		!slices.ContainsFunc(names, func(n string) bool { return !slices.Contains(c.typeNames(), n) }) {
 		c.put(diag.Say("Write %s", strings.Join(names, ", ")), c.p.Place, strings.Join(names, ", "))
 		return
 	}
+
 	if c.detail(diag.KindName) != "" {
 		c.replaceBy(c.p.Place, c.like(word, c.typeNames()))
 	}
+
 	if name := asID(word); name != word && model.IsTypeName(name) && word != "" {
 		c.put(diag.Say("Write %s", name), c.p.Place, name)
 	}
+
 	if c.detail(diag.KindName) != "" {
 		c.dropEntry(diag.Say("Remove it"), c.p.Place)
 	}
@@ -54,9 +60,11 @@ func (c *fixSearch) typeNames() (names []string) {
 	for _, t := range c.graph.Components() {
 		names = append(names, t.Name)
 	}
+
 	for _, f := range c.graph.Facets() {
 		names = append(names, f.Name)
 	}
+
 	return names
 }
 
@@ -75,6 +83,7 @@ func cleaned(word, others string) string {
 			b.WriteByte('_')
 		}
 	}
+
 	return strings.TrimRight(b.String(), "_- ")
 }
 
@@ -95,10 +104,12 @@ var installers = []string{"script", "puppet", "file", "logger", model.MachineIns
 // name.
 func badExport(c *fixSearch) {
 	word := c.word(c.p.Place)
+
 	// one quote: it is a part of a value
 	if _, local := model.SplitName(word); c.renameVariable(local) || strings.Count(word, `"`)%2 == 1 {
 		return
 	}
+
 	parts := strings.FieldsFunc(word, func(r rune) bool { return r <= ' ' || r == ':' })
 	right := ""
 	switch {
@@ -110,6 +121,7 @@ func badExport(c *fixSearch) {
 	default:
 		right = parts[0] + " = " + parts[1]
 	}
+
 	if first, _, _ := strings.Cut(right, " "); right != word && model.IsID(strings.TrimSuffix(first, ",")) {
 		c.put(diag.Say("Write %s", right), c.p.Place, right)
 	}
@@ -128,9 +140,11 @@ func invalidImport(c *fixSearch) {
 	if prefix, local := model.SplitName(word); c.renameType(prefix) || c.renameVariable(local) {
 		return
 	}
+
 	if bare, star := strings.CutSuffix(word, "*"); star && model.IsTypeName(bare) {
 		c.put(diag.Say("Write %s", bare+".*"), c.p.Place, bare+".*")
 	}
+
 	c.dropEntry(diag.Say("Remove the import"), c.p.Place)
 }
 
@@ -144,9 +158,11 @@ func incompleteImport(c *fixSearch) {
 			exporters = append(exporters, full)
 		}
 	}
+
 	if c.graph.Component(word) == nil && c.graph.Facet(word) == nil && len(exporters) > 0 {
 		c.fixes = nil
 	}
+
 	slices.Sort(exporters)
 	for _, full := range exporters[:min(len(exporters), atMost)] {
 		c.put(diag.Say("Import %s", full), c.p.Place, full)
@@ -176,12 +192,14 @@ func unknownProperty(c *fixSearch) {
 	if !ok {
 		return
 	}
+
 	var free []string
 	for _, name := range propertyNames[b.node.Kind()] {
 		if _, taken := b.property(name); !taken || mayRepeat(name) {
 			free = append(free, name)
 		}
 	}
+
 	c.dependencies(b, p)
 	c.replaceBy(c.p.Place, c.like(b.word(p.Name()), free))
 	start := p.Head().Shift(b.base).Start
@@ -196,11 +214,13 @@ func repeatedProperty(c *fixSearch) {
 	if !ok {
 		return
 	}
+
 	name := b.word(again.Name())
 	first, ok := b.property(name)
 	if !ok || first == again {
 		return
 	}
+
 	was := b.value(first).Of(b.text)
 	now := b.value(again).Of(b.text)
 	switch {
@@ -224,6 +244,7 @@ func isList(k syntax.Kind, name string) bool {
 	case "channels", "instance-data":
 		return k == syntax.Instance
 	}
+
 	return false
 }
 
@@ -238,6 +259,7 @@ func (b body) merged(first, again syntax.Node) string {
 			}
 		}
 	}
+
 	return strings.Join(entries, ", ")
 }
 
@@ -247,6 +269,7 @@ func missingName(c *fixSearch) {
 	if !ok || b.node.Kind() != syntax.Instance {
 		return
 	}
+
 	name := c.freeInstance(b.word(b.node.Name()))
 	c.offer(diag.Say("Call it %s", name), b.set("name", name)...)
 }
@@ -257,14 +280,17 @@ func invalidName(c *fixSearch) {
 	if !ok {
 		return
 	}
+
 	p, ok := b.property("name")
 	if !ok {
 		return
 	}
+
 	name := cleaned(load.PlainName(b.word(p.Value())), "-_. ")
 	if !model.IsFlexID(name) {
 		name = b.word(b.node.Name())
 	}
+
 	name = c.freeInstance(name)
 	edits := []source.Edit{b.edit(b.value(p), name)}
 	if r, err := RenameName(c.Snapshot, names.Name{
@@ -273,6 +299,7 @@ func invalidName(c *fixSearch) {
 	}, name); err == nil && len(r.Edits) > 0 {
 		edits = r.Edits // also in commands
 	}
+
 	c.offer(diag.Say("Call it %s", name), edits...)
 }
 
@@ -285,6 +312,7 @@ func (c *fixSearch) pathAt(at source.Place) (found string) {
 		}
 		return found == ""
 	})
+
 	return found
 }
 
@@ -294,6 +322,7 @@ func (c *fixSearch) freeInstance(request string) string {
 	if request == "" {
 		request = "instance"
 	}
+
 	if c.notes.names == nil {
 		c.notes.names = map[string]bool{}
 		eachInstance(c.Result.App.Instances, func(branch []*model.Instance) bool {
@@ -302,9 +331,11 @@ func (c *fixSearch) freeInstance(request string) string {
 			if i.Count > 1 {
 				c.notes.names[declaredName(c.Result, i)] = true
 			}
+
 			return true
 		})
 	}
+
 	name := model.FreeName(request, func(name string) bool { return c.notes.names[name] })
 	c.notes.names[name] = true
 	return name
@@ -323,6 +354,7 @@ func eachInstance(roots []*model.Instance, visit func(branch []*model.Instance) 
 		}
 		return true
 	}
+
 	return all(roots, nil)
 }
 
@@ -351,15 +383,18 @@ func (c *fixSearch) references(name string) (found []source.Place) {
 			}
 		}
 	}
+
 	for _, t := range c.graph.Components() {
 		add(t.Origin, t.Extends)
 		add(t.Origin, t.Facets...)
 		add(t.Origin, t.Children...)
 	}
+
 	for _, f := range c.graph.Facets() {
 		add(f.Origin, f.Extends...)
 		add(f.Origin, f.Children...)
 	}
+
 	seen := map[source.Place]bool{}
 	for _, i := range model.Walk(c.Result.App.Instances) {
 		if at := i.Place(i.Origin.Name); i.Component == name && !at.IsZero() && !seen[at] {
@@ -367,5 +402,6 @@ func (c *fixSearch) references(name string) (found []source.Place) {
 			found = append(found, at)
 		}
 	}
+
 	return found
 }

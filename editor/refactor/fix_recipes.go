@@ -26,6 +26,7 @@ func noScripts(c *fixSearch) {
 	if t == nil {
 		return
 	}
+
 	files := c.notes.skeleton(c.Result, t)
 	if len(files) == 0 {
 		dir, _ := resourceDir(c.Result, t)
@@ -33,6 +34,7 @@ func noScripts(c *fixSearch) {
 		start.Name = path.Join(dir, start.Name)
 		files = []source.File{start}
 	}
+
 	c.offerFiles(diag.Say("Create the recipe of %s", t.Name), files)
 }
 
@@ -43,6 +45,7 @@ func targetKey(key string) func(*fixSearch) {
 		if t == nil {
 			return
 		}
+
 		dir, _ := resourceDir(c.Result, t)
 		file := path.Join(dir, path.Base(c.detail(diag.KindFile)))
 		if text, ok := c.Text(file); ok {
@@ -55,15 +58,18 @@ func targetKey(key string) func(*fixSearch) {
 // setKey sets a key of a properties file, whether it exists or not.
 func (c *fixSearch) setKey(file, text, key, value string) {
 	title := diag.Say("Set %s to %s", key, value)
+
 	p, err := load.ParseProperties(text)
 	if err != nil {
 		return
 	}
+
 	if e, there := p.Find(key); there {
 		at := wholeLines(text, source.Span{Start: e.KeySpan.Start, End: max(e.KeySpan.End, e.ValueSpan.End)})
 		c.put(title, source.Place{File: file, Span: at}, key+" = "+value+syntax.LineEnd(text[at.Start:]))
 		return
 	}
+
 	at, line := p.Room(key, value)
 	c.put(title, source.Place{File: file, Span: source.Span{Start: at, End: at}}, line)
 }
@@ -78,10 +84,12 @@ func (c *fixSearch) freeTarget(dir, file, component string) string {
 			}
 		}
 	}
+
 	request := strings.ToLower(asID(strings.TrimSuffix(path.Base(file), path.Ext(file))))
 	if request == "target" || request == "" {
 		request = strings.ToLower(component)
 	}
+
 	return model.FreeName(model.TargetID(request), func(id string) bool { return taken[id] })
 }
 
@@ -91,6 +99,7 @@ func sameTarget(c *fixSearch) {
 	if t == nil {
 		return
 	}
+
 	dir, _ := resourceDir(c.Result, t)
 	id := c.detail(diag.KindName)
 	first := true
@@ -100,9 +109,11 @@ func sameTarget(c *fixSearch) {
 		if p, err := load.ParseProperties(text); !isTargetDefinition(f) || err != nil || p.Value("id") != id {
 			continue
 		}
+
 		if !first {
 			c.setKey(file, text, "id", c.freeTarget(dir, file, t.Name))
 		}
+
 		first = false
 	}
 }
@@ -113,19 +124,23 @@ func allByName(c *fixSearch) {
 	if t == nil {
 		return
 	}
+
 	var edits []source.Edit
 	for _, super := range c.graph.Supers(t) {
 		for _, i := range super.Imports {
 			if i.Name != "*" || super.File == "" {
 				continue
 			}
+
 			edit, ok := c.byName(super.Place(i.Span), i)
 			if !ok {
 				return
 			}
+
 			edits = append(edits, edit)
 		}
 	}
+
 	c.offer(diag.Say("Import each variable by its name"), edits...)
 }
 
@@ -135,16 +150,19 @@ func (c *fixSearch) byName(at source.Place, i model.Import) (source.Edit, bool) 
 	if !ok {
 		return source.Edit{}, false
 	}
+
 	l := b.list(p)
 	n := l.at(at.Span.Start)
 	locals := exportsUnder(c.graph, i.Prefix)
 	if n < 0 || len(locals) == 0 {
 		return source.Edit{}, false
 	}
+
 	var entries []string
 	for _, local := range locals {
 		entries = append(entries, strings.Replace(l.text(n), i.Full(), i.Prefix+"."+local, 1))
 	}
+
 	return b.edit(l.entries[n], strings.Join(entries, ", ")), true
 }
 
@@ -164,5 +182,6 @@ func recipeFolder(c *fixSearch) {
 	if t == nil || slices.ContainsFunc(c.Problems, other) {
 		return
 	}
+
 	c.offerFiles(diag.Say("Create the recipe folder of %s", t.Name), c.notes.skeleton(c.Result, t))
 }

@@ -21,9 +21,11 @@ func fromTree(c *fixSearch) {
 // removed.
 func textAfter(c *fixSearch) {
 	fromTree(c)
+
 	if len(c.fixes) > 0 {
 		return
 	}
+
 	line := c.word(c.p.Place)
 	at := strings.IndexByte(line, ';')
 	switch c.p.Code {
@@ -32,10 +34,12 @@ func textAfter(c *fixSearch) {
 	case diag.PCCBracketExtraCharacters:
 		at = strings.IndexByte(line, '}')
 	}
+
 	raw := c.p.Place.Span.Of(c.text(c.p.Place.File))
 	if at < 0 || len(raw) != len(line) {
 		return
 	}
+
 	rest := source.Place{File: c.p.Place.File, Span: c.p.Place.Span}
 	rest.Span.Start += at + 1
 	text := syntax.Trim(c.word(rest))
@@ -46,19 +50,24 @@ func textAfter(c *fixSearch) {
 // unknownLine fixes an invalid line: a typing error is corrected, otherwise the line becomes a comment, or is removed.
 func unknownLine(c *fixSearch) {
 	fromTree(c)
+
 	if len(c.fixes) > 0 || c.p.Place.IsZero() {
 		return
 	}
+
 	line := syntax.Trim(c.word(c.p.Place))
 	if strings.Trim(line, "}; ") == "" {
 		c.dropLine(diag.Say("Remove the bracket"), c.p.Place)
 		return
 	}
+
 	c.colon(line)
+
 	start := source.Place{
 		File: c.p.Place.File,
 		Span: source.Span{Start: c.p.Place.Span.Start, End: c.p.Place.Span.Start},
 	}
+
 	c.put(diag.Say("Make the line a comment"), start, "# ")
 	c.dropLine(diag.Say("Remove the line"), c.p.Place)
 }
@@ -68,25 +77,31 @@ func (c *fixSearch) colon(line string) {
 	if c.p.Code == diag.PUnrecognizedBlock {
 		return
 	}
+
 	n := strings.IndexAny(line, " \t=")
 	if n <= 0 {
 		return
 	}
+
 	value := strings.TrimLeft(line[n:], " \t")
 	plain := !strings.HasPrefix(value, "=")
 	value = strings.TrimLeft(strings.TrimPrefix(value, "="), " \t")
+
 	name := line[:n]
 	if plain && knownProperty(name+"s") {
 		name += "s" // import Type.variable;
 	}
+
 	if !strings.HasSuffix(value, ";") || strings.Contains(value, "{") || (plain && !knownProperty(name)) {
 		return
 	}
+
 	if c.p.Code == diag.PInvalidProperty && !knownProperty(name) && model.IsID(name) {
 		export := "exports: " + name + " = " + value
 		c.put(diag.Say("Write %s", export), c.p.Place, export)
 		return
 	}
+
 	c.put(diag.Say("Write it as a property"), c.p.Place, name+": "+value)
 }
 
@@ -99,6 +114,7 @@ func knownProperty(word string) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -115,6 +131,7 @@ func mixedFile(c *fixSearch) {
 	if f == nil || f.Tree == nil || !strings.HasPrefix(f.Name, inProject(c.Result, "graph")+"/") {
 		return
 	}
+
 	entry := c.Result.App.Descriptor.InstanceEntry
 	var edits []source.Edit
 	if entry == "" && c.Result.Descriptor != nil {
@@ -122,9 +139,11 @@ func mixedFile(c *fixSearch) {
 		at := source.Place{File: c.descriptorFile()}
 		edits = append(edits, source.Edit{Place: at, With: load.KeyInstanceEntry + " = " + entry + "\n"})
 	}
+
 	if entry == "" {
 		return
 	}
+
 	var moved strings.Builder
 	for at, chunk := range f.Tree.Chunks() {
 		if chunk.Item().Kind() == syntax.Instance {
@@ -133,6 +152,7 @@ func mixedFile(c *fixSearch) {
 			moved.WriteString(chunk.Text())
 		}
 	}
+
 	if file, more, ok := c.appendTo(inProject(c.Result, "instances", entry), moved.String()); ok {
 		title := diag.Say("Move the instances to %s", entry)
 		c.fixes = append(c.fixes, diag.Fix{Title: title, Edits: append(edits, more...), Files: file})
@@ -149,9 +169,11 @@ func (c *fixSearch) appendTo(name, text string) ([]source.File, []source.Edit, b
 	if f.Tree == nil {
 		return nil, nil, false
 	}
+
 	if _, last := f.Tree.ChunkAt(len(f.Text)); last != nil && last.Item().Opens() && last.Item().Close().Len() == 0 {
 		return nil, nil, false
 	}
+
 	end := source.Place{File: name, Span: source.Span{Start: len(f.Text), End: len(f.Text)}}
 	return nil, []source.Edit{{Place: end, With: gap(f.Text) + strings.TrimLeft(text, "\r\n")}}, true
 }
@@ -167,5 +189,6 @@ func gap(text string) string {
 			with += end
 		}
 	}
+
 	return with
 }

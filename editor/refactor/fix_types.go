@@ -24,14 +24,17 @@ func inexistingChild(c *fixSearch) {
 func inexistingComponent(c *fixSearch) {
 	at := c.exact()
 	name := c.detail(diag.KindComponent)
+
 	if i := c.instance(); i != nil {
 		c.declareFor(name)
 		return
 	}
+
 	installer := model.MachineInstaller
 	if owner := c.graph.Component(c.p.On); owner != nil && owner.Installer.Name != "" {
 		installer = owner.Installer.Name
 	}
+
 	c.declare(diag.Say("Declare the component %s", name), name, installer)
 	c.dropProperty(diag.Say("Extend nothing"), at)
 }
@@ -58,6 +61,7 @@ func (c *fixSearch) after(o model.Origin) (body, source.Span, bool) {
 	if !ok {
 		return b, source.Span{}, false
 	}
+
 	at := end.Span().Shift(b.base).End
 	return b, source.Span{Start: at, End: at}, true
 }
@@ -67,9 +71,11 @@ func (c *fixSearch) origin() model.Origin {
 	if t := c.graph.Component(c.p.On); t != nil {
 		return t.Origin
 	}
+
 	if f := c.graph.Facet(c.p.On); f != nil {
 		return f.Origin
 	}
+
 	return model.Origin{}
 }
 
@@ -111,13 +117,16 @@ func blockAfter(text string, at int, header string, properties ...string) string
 	if at > 0 && text[at-1] != '\n' {
 		out = end + out
 	}
+
 	for _, p := range properties {
 		out += step(text) + p + end
 	}
+
 	out += "}" + end
 	if line, some := lineAt(text, at); some && !isBlank(line.Of(text)) {
 		out += end
 	}
+
 	return out
 }
 
@@ -127,6 +136,7 @@ func (c *fixSearch) declareFor(name string) {
 	if !declarable(name) {
 		return
 	}
+
 	above := model.Find(c.Result.App.Instances, model.Parent(c.p.On))
 	if above == nil {
 		if at, ok := c.lastComponent(); ok {
@@ -135,10 +145,12 @@ func (c *fixSearch) declareFor(name string) {
 		}
 		return
 	}
+
 	holder := c.graph.Component(above.Component)
 	if holder == nil {
 		return
 	}
+
 	b, at, ok := c.after(holder.Origin)
 	if ok {
 		text := blockAfter(b.text, at.Start, name+" {", "installer: script;")
@@ -154,9 +166,11 @@ func (c *fixSearch) lastComponent() (model.Origin, bool) {
 			return t.Origin, true
 		}
 	}
+
 	if len(all) == 0 {
 		return model.Origin{}, false
 	}
+
 	return all[len(all)-1].Origin, true
 }
 
@@ -169,14 +183,17 @@ func noInstaller(c *fixSearch) {
 	if t == nil {
 		return
 	}
+
 	b, ok := bodyOf(c.Result, t.Origin)
 	if !ok {
 		return
 	}
+
 	choices := []string{"script", "puppet", "file"}
 	if c.graph.IsRoot(t) {
 		choices = []string{model.MachineInstaller}
 	}
+
 	for _, name := range choices {
 		c.offer(diag.Say("Set the installer to %s", name), b.set("installer", name)...)
 	}
@@ -188,11 +205,14 @@ func rootInstaller(c *fixSearch) {
 	if t == nil {
 		return
 	}
+
 	if b, ok := bodyOf(c.Result, t.Origin); ok && len(c.fixes) == 0 {
 		c.offer(diag.Say("Make it a machine"), b.set("installer", model.MachineInstaller)...)
 	}
+
 	asMachine := len(c.fixes)
 	c.holders(t)
+
 	if c.isSoftware(t) {
 		c.fixes = slices.Concat(c.fixes[asMachine:], c.fixes[:asMachine])
 	}
@@ -203,6 +223,7 @@ func (c *fixSearch) holders(t *model.Component) {
 	if !model.IsTypeName(t.Name) {
 		return
 	}
+
 	below := below(c.graph, t)
 	hosts := c.hosts(t)
 	n := 0
@@ -214,6 +235,7 @@ func (c *fixSearch) holders(t *model.Component) {
 			if n == atMost || below[m] || c.graph.MayContain(m, t) || m == t {
 				continue
 			}
+
 			if b, ok := bodyOf(c.Result, m.Origin); ok {
 				n++
 				c.offer(diag.Say("Let it run on %s", m.Name), b.addTo("children", t.Name)...)
@@ -235,6 +257,7 @@ func below(g *model.Graph, t *model.Component) map[*model.Component]bool {
 			todo = append(todo, g.Children(one)...)
 		}
 	}
+
 	return seen
 }
 
@@ -244,6 +267,7 @@ func orphanFacet(c *fixSearch) {
 	if f == nil || !model.IsTypeName(f.Name) {
 		return
 	}
+
 	c.removeFacet(f)
 	n := 0
 	for _, t := range c.candidates(f) {
@@ -275,6 +299,7 @@ func (c *fixSearch) candidates(f *model.Facet) (out []*model.Component) {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -295,6 +320,7 @@ func (c *fixSearch) holdersOf(f *model.Facet) (list []*model.Component) {
 	for _, super := range c.graph.SuperFacets(f) {
 		names[super.Name] = true
 	}
+
 	lists := func(refs []model.Ref) bool {
 		return slices.ContainsFunc(refs, func(r model.Ref) bool { return names[r.Name] })
 	}
@@ -303,11 +329,13 @@ func (c *fixSearch) holdersOf(f *model.Facet) (list []*model.Component) {
 			list = append(list, t)
 		}
 	}
+
 	for _, other := range c.graph.Facets() {
 		if lists(other.Children) {
 			list = append(list, c.graph.Members(other)...)
 		}
 	}
+
 	return list
 }
 
@@ -334,6 +362,7 @@ func (c *fixSearch) removeFacet(f *model.Facet) {
 	if edits == nil || twice {
 		return // otherwise another declaration would be used
 	}
+
 	edits = append(edits, c.unreferred(f.Name)...)
 	c.offer(diag.Say("Remove the facet"), edits...)
 }
@@ -345,10 +374,12 @@ func (c *fixSearch) unreferred(name string) (edits []source.Edit) {
 		if !ok {
 			continue
 		}
+
 		if l := b.list(p); l.at(at.Span.Start) >= 0 {
 			edits = append(edits, l.without(l.at(at.Span.Start))...)
 		}
 	}
+
 	return edits
 }
 
@@ -367,10 +398,12 @@ func repeatedType(c *fixSearch) {
 	if !ok {
 		return
 	}
+
 	first := c.origin()
 	if first.File == c.p.Place.File && first.Base == b.base {
 		return
 	}
+
 	c.offer(diag.Say("Remove this declaration"), b.edit((&block{body: b}).withSurroundings(), ""))
 }
 
@@ -383,13 +416,16 @@ func cycle(c *fixSearch) {
 				c.dropEntry(diag.Say("Remove %s from the children", ref.Name), t.Place(ref.Span))
 			}
 		}
+
 		if len(c.fixes) > 0 {
 			return
 		}
 	}
+
 	if t := c.graph.Component(c.p.On); t != nil && t.Extends.Span.Len() > 0 {
 		c.dropProperty(diag.Say("Extend nothing"), t.Place(t.Extends.Span))
 	}
+
 	if f := c.graph.Facet(c.p.On); f != nil {
 		for _, ref := range f.Extends {
 			if up := c.graph.Facet(ref.Name); up == f || (up != nil && slices.Contains(c.graph.SuperFacets(up), f)) {

@@ -18,6 +18,7 @@ func unresolvable(c *fixSearch) {
 	full := c.detail(diag.KindVariable)
 	prefix, local := model.SplitName(full)
 	at := c.exact()
+
 	t := c.graph.Component(prefix)
 	f := c.graph.Facet(prefix)
 	switch {
@@ -32,9 +33,11 @@ func unresolvable(c *fixSearch) {
 	case f != nil:
 		c.export(f.Origin, local)
 	}
+
 	if c.graph.Component(prefix) == nil && c.graph.Facet(prefix) == nil {
 		c.declareExporter(prefix, local)
 	}
+
 	c.dropEntry(diag.Say("Remove the import"), at)
 }
 
@@ -62,13 +65,16 @@ func (c *fixSearch) declareExporter(prefix, local string) {
 	if t == nil || !declarable(prefix) || (local != "*" && !model.IsID(local)) {
 		return
 	}
+
 	b, at, ok := c.after(t.Origin)
 	if !ok {
 		return
 	}
+
 	if local == "*" {
 		local = "ip"
 	}
+
 	installer := model.MachineInstaller
 	edits := []source.Edit(nil)
 	if over := c.graph.Ancestors(t); len(over) > 0 {
@@ -77,6 +83,7 @@ func (c *fixSearch) declareExporter(prefix, local string) {
 			edits = holder.addTo("children", prefix)
 		}
 	}
+
 	text := blockAfter(b.text, at.Start, prefix+" {", "installer: "+installer+";", "exports: "+exported(local)+";")
 	c.offer(diag.Say("Declare the component %s", prefix), append(edits, b.edit(at, text))...)
 }
@@ -88,14 +95,17 @@ func facetVariable(c *fixSearch) {
 	if f == nil {
 		return
 	}
+
 	for _, t := range c.candidates(f) {
 		if t.Name == c.p.On {
 			continue
 		}
+
 		if b, ok := bodyOf(c.Result, t.Origin); ok {
 			c.offer(diag.Say("Give %s to %s", prefix, t.Name), b.addTo("facets", prefix)...)
 		}
 	}
+
 	c.dropEntry(diag.Say("Remove the import"), c.exact())
 }
 
@@ -117,11 +127,13 @@ func randomValue(c *fixSearch) {
 	if !ok {
 		return
 	}
+
 	c.put(diag.Say("Remove the default"), value, "")
 	text := c.text(random.File)
 	for random.Span.End < len(text) && (text[random.Span.End] == ' ' || text[random.Span.End] == '\t') {
 		random.Span.End++
 	}
+
 	c.put(diag.Say("Remove random[port]"), random, "")
 }
 
@@ -132,6 +144,7 @@ func (c *fixSearch) export1() (random, value source.Place, ok bool) {
 	if !found {
 		return random, value, false
 	}
+
 	base := p.Value().Shift(b.base).Start
 	raw := p.Value().Shift(b.base).Of(b.text)
 	list, _ := syntax.ScanExports(raw)
@@ -139,16 +152,19 @@ func (c *fixSearch) export1() (random, value source.Place, ok bool) {
 		if e.Span.Shift(base) != at.Span {
 			continue
 		}
+
 		end := e.ValueSpan.End
 		if e.Quoted {
 			end++
 		}
+
 		return source.Place{File: at.File, Span: e.Random.Shift(base)},
 			source.Place{
 				File: at.File,
 				Span: source.Span{Start: base + e.Span.End, End: base + max(end, e.Span.End)},
 			}, true
 	}
+
 	return random, value, false
 }
 
@@ -156,20 +172,25 @@ func (c *fixSearch) export1() (random, value source.Place, ok bool) {
 func missingValue(c *fixSearch) {
 	full := c.detail(diag.KindVariable)
 	_, local := model.SplitName(full)
+
 	i := c.instance()
 	if i == nil {
 		return
 	}
+
 	if b, ok := bodyOf(c.Result, i.Origin); ok {
 		name := local
 		if t := c.graph.Component(i.Component); t != nil && !alone(c.graph, t, local) {
 			name = full
 		}
+
 		for _, value := range c.valuesElsewhere(i.Component, name, local) {
 			c.offer(diag.Say("Set %s to %s on this instance", name, value), b.add(name, written(value))...)
 		}
+
 		c.offer(diag.Say("Set %s on this instance", name), b.add(name, placeholder)...)
 	}
+
 	c.giveDefault(c.exact())
 }
 
@@ -185,15 +206,18 @@ func (c *fixSearch) valuesElsewhere(component, name, local string) (values []str
 		if i.Component != component || len(values) == 2 {
 			continue
 		}
+
 		for _, o := range i.Overrides {
 			if (o.Name != name && o.Name != local) || o.Value == "" || strings.ContainsAny(o.Value, "\"\n#") {
 				continue
 			}
+
 			if !slices.Contains(values, o.Value) {
 				values = append(values, o.Value)
 			}
 		}
 	}
+
 	return values
 }
 
@@ -210,6 +234,7 @@ func (c *fixSearch) giveDefault(at source.Place) {
 	if at == c.p.Place || at.IsZero() {
 		return
 	}
+
 	if _, value, ok := c.exportAt(at); ok && value.Len() == 0 {
 		end := source.Place{File: at.File, Span: source.Span{Start: value.Start, End: value.Start}}
 		c.put(diag.Say("Give it a default"), end, " = "+placeholder)
@@ -222,11 +247,13 @@ func (c *fixSearch) exportAt(at source.Place) (entry, value source.Span, ok bool
 	if !found {
 		return entry, value, false
 	}
+
 	l := b.list(p)
 	n := l.at(at.Span.Start)
 	if n < 0 {
 		return entry, value, false
 	}
+
 	entry = l.entries[n]
 	return entry, source.Span{Start: at.Span.End, End: max(entry.End, at.Span.End)}, true
 }
@@ -235,23 +262,29 @@ func (c *fixSearch) exportAt(at source.Place) (entry, value source.Span, ok bool
 func magicVariable(c *fixSearch) {
 	at := c.exact()
 	name := c.detail(diag.KindVariable)
+
 	i := c.instance()
 	if i == nil {
 		return
 	}
+
 	t := c.graph.Component(i.Component)
 	if t == nil {
 		return
 	}
+
 	known := slices.Clone(propertyNames[syntax.Instance])
 	for _, v := range c.graph.Exports(t) {
 		_, local := model.SplitName(v.Name)
 		known = append(known, local)
 	}
+
 	slices.Sort(known)
 	c.replaceBy(at, c.like(name, slices.Compact(known)))
+
 	if model.IsID(name) && !strings.Contains(name, ".") {
 		c.export(t.Origin, name)
 	}
+
 	c.dropProperty(diag.Say("Remove the property"), at)
 }

@@ -33,6 +33,7 @@ func (n *notes) fixes(g langquery.Snapshot, p diag.Problem) []diag.Fix {
 	if find := fixFinders[p.Code]; find != nil {
 		find(c)
 	}
+
 	c.nearNames()
 	wholeFixes(g.Result, c.fixes)
 	return c.harmless()
@@ -84,6 +85,7 @@ func (c *fixSearch) replaceBy(at source.Place, names []string) {
 	if at.IsZero() {
 		return
 	}
+
 	word := c.word(at)
 	for _, name := range names {
 		if name != word {
@@ -98,6 +100,7 @@ func (c *fixSearch) nearNames() {
 		if r.Place.Span.Len() == 0 {
 			continue // the name of a file is meant, not a word in it
 		}
+
 		if r.Exact && len(r.Message.Args) > 0 && r.Message.Text == diag.DidYouMean(r.Message.Args).Text {
 			had := c.fixes
 			c.fixes = nil
@@ -105,12 +108,14 @@ func (c *fixSearch) nearNames() {
 			c.fixes = append(c.fixes, had...)
 		}
 	}
+
 	seen := c.fixes[:0:0]
 	for _, f := range c.fixes {
 		if !slices.ContainsFunc(seen, func(s diag.Fix) bool { return sameChange(s, f) }) {
 			seen = append(seen, f)
 		}
 	}
+
 	c.fixes = seen
 }
 
@@ -167,6 +172,7 @@ func (c *fixSearch) propertyAt(at source.Place) (body, syntax.Node, bool) {
 	if !ok {
 		return b, b.node, false
 	}
+
 	p, ok := b.propertyAt(at.Span.Start)
 	return b, p, ok
 }
@@ -225,6 +231,7 @@ func (n *notes) exists(r *load.Result, name string) bool {
 			}
 		}
 	}
+
 	return n.files[name] || r.Files[name] != nil
 }
 

@@ -38,12 +38,14 @@ func over(files map[string]string) folder {
 		graphFile:     hostGraph,
 		instancesFile: "instance of Host {\n\tname: host;\n}\n",
 	}
+
 	for name, text := range files {
 		all[name] = text
 		if text == "-" {
 			delete(all, name)
 		}
 	}
+
 	return all
 }
 
@@ -277,14 +279,17 @@ func (c fixable) run(t *testing.T) {
 	if at < 0 {
 		t.Fatalf("%s is not found among %q", c.code, g.Problems)
 	}
+
 	fixes := refactor.Fixes(g, g.Problems[at])
 	var titles []string
 	for _, f := range fixes {
 		titles = append(titles, f.Title.String())
 	}
+
 	if fmt.Sprint(titles) != fmt.Sprint(c.titles) {
 		t.Fatalf("offers\n%q\nwant\n%q", titles, c.titles)
 	}
+
 	got := done(t, files, fixes[c.take].Change())[c.file]
 	if part, some := strings.CutPrefix(c.want, "..."); (some && !strings.Contains(got, part)) ||
 		(!some && got != c.want) {

@@ -19,6 +19,7 @@ func (c *fixSearch) harmless() []diag.Fix {
 	for i := range c.fixes {
 		c.fixes[i].Edits = ordered(c.fixes[i].Edits)
 	}
+
 	return slices.DeleteFunc(c.fixes, func(f diag.Fix) bool {
 		return !possible(c.notes, c.Result, f.Change()) || harms(c.Result, f.Edits) ||
 			(c.p.Category() == diag.Parsing && !c.helps(f.Edits))
@@ -32,6 +33,7 @@ func (c *fixSearch) helps(edits []source.Edit) bool {
 	if f == nil || f.Tree == nil || len(edits) == 0 {
 		return true
 	}
+
 	part := around(f.Tree, c.p.Place.Span)
 	var local []source.Edit
 	for _, e := range edits {
@@ -41,11 +43,13 @@ func (c *fixSearch) helps(edits []source.Edit) bool {
 			part.End = max(part.End, more.End)
 		}
 	}
+
 	for _, e := range edits {
 		if e.Place.File == f.Name {
 			local = append(local, source.Edit{Place: source.Place{Span: e.Place.Span.Shift(-part.Start)}, With: e.With})
 		}
 	}
+
 	before := part.Of(f.Text)
 	errors := func(text string) int { return len(syntax.Parse(text).Errors()) }
 	return errors(source.Apply(before, local)) < errors(before)
@@ -57,16 +61,19 @@ func possible(n *notes, r *load.Result, c source.Change) bool {
 	if changesPackage(r, c) {
 		return false
 	}
+
 	for _, file := range c.Files {
 		if !possibleName(file.Name) || n.exists(r, file.Name) || !soundText(file) {
 			return false
 		}
 	}
+
 	for _, m := range c.Moves {
 		if !possibleName(m.To) || n.exists(r, m.To) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -112,11 +119,13 @@ func harms(r *load.Result, edits []source.Edit) bool {
 	for _, e := range edits {
 		byFile[e.Place.File] = append(byFile[e.Place.File], e)
 	}
+
 	for file, list := range byFile {
 		if f := r.Files[file]; f != nil && f.Tree != nil && worse(f.Tree, list) {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -124,6 +133,7 @@ func harms(r *load.Result, edits []source.Edit) bool {
 func worse(t *syntax.Tree, edits []source.Edit) bool {
 	edits = slices.Clone(edits)
 	slices.SortStableFunc(edits, func(a, b source.Edit) int { return a.Place.Span.Start - b.Place.Span.Start })
+
 	whole := t.Kind()
 	strange := whole == syntax.Undetermined
 	for rest := edits; len(rest) > 0; {
@@ -133,13 +143,16 @@ func worse(t *syntax.Tree, edits []source.Edit) bool {
 			part.End = max(part.End, around(t, rest[n].Place.Span).End)
 			n++
 		}
+
 		kind, bad := worsePart(t, part, rest[:n])
 		if bad {
 			return true
 		}
+
 		strange = strange || (kind != whole && kind != syntax.Empty && kind != syntax.Aggregator)
 		rest = rest[n:]
 	}
+
 	return strange && mixed(t, edits)
 }
 
@@ -150,9 +163,11 @@ func around(t *syntax.Tree, s source.Span) source.Span {
 	if chunk == nil {
 		return source.Span{End: len(t.Text())}
 	}
+
 	if start > 0 {
 		start, _ = t.ChunkAt(start - 1)
 	}
+
 	last, chunk := t.ChunkAt(s.End)
 	return source.Span{Start: start, End: t.Settled(last + len(chunk.Text()))}
 }
@@ -164,11 +179,14 @@ func worsePart(t *syntax.Tree, part source.Span, edits []source.Edit) (kind synt
 	for i, e := range edits {
 		local[i] = source.Edit{Place: source.Place{Span: e.Place.Span.Shift(-part.Start)}, With: e.With}
 	}
+
 	after := source.Apply(before, local)
+
 	// Without a line end, the end of a part would be joined with the text after it.
 	if part.End < len(t.Text()) && after != "" && !strings.HasSuffix(after, "\n") {
 		return kind, true
 	}
+
 	tree := syntax.Parse(after)
 	was := severeOf(syntax.Parse(before))
 	now := severeOf(tree)
@@ -177,6 +195,7 @@ func worsePart(t *syntax.Tree, part source.Span, edits []source.Edit) (kind synt
 			return kind, true
 		}
 	}
+
 	return tree.Kind(), false
 }
 
@@ -219,6 +238,7 @@ func original(edits []source.Edit, at int) int {
 		}
 		shift += len(e.With) - e.Place.Span.Len()
 	}
+
 	return at - shift
 }
 
@@ -231,11 +251,13 @@ func severeOf(tree *syntax.Tree) faults {
 				found[e.Code] = append(found[e.Code], at+e.Span.Start)
 			}
 		}
+
 		for _, p := range decl.Of(chunk, decl.Options{}).Problems {
 			if p.Level() == diag.Severe && !p.Code.Ours() {
 				found[p.Code] = append(found[p.Code], at+p.Place.Span.Start)
 			}
 		}
 	}
+
 	return found
 }

@@ -20,9 +20,11 @@ func Instantiate(r *load.Result, parent, component, name string) (source.Change,
 	if err != nil {
 		return source.Change{}, err
 	}
+
 	if t := r.App.Graph.Component(component); t != nil {
 		fill(edits, name, valueless(r.App.Graph, t))
 	}
+
 	return made(r, edits), nil
 }
 
@@ -35,6 +37,7 @@ func made(r *load.Result, edits []source.Edit) (c source.Change) {
 			c.Edits = append(c.Edits, e)
 		}
 	}
+
 	return c
 }
 
@@ -45,13 +48,16 @@ func fill(edits []source.Edit, name string, variables []string) {
 		if at < 0 {
 			continue
 		}
+
 		start := strings.LastIndexByte(e.With[:at], '\n') + 1
 		end := at + strings.IndexByte(e.With[at:], '\n') + 1
+
 		nl := syntax.LineEnd(e.With[at:])
 		var b strings.Builder
 		for _, v := range variables {
 			b.WriteString(e.With[start:at] + v + ": " + placeholder + ";" + nl)
 		}
+
 		edits[i].With = e.With[:end] + b.String() + e.With[end:]
 	}
 }
@@ -63,12 +69,14 @@ func atLimit(app *model.Application, component string) bool {
 			!rollout.Is(app.Graph, component, l.Subject.Type) {
 			return false
 		}
+
 		count := 0
 		for _, i := range model.Walk(app.Instances) {
 			if rollout.Is(app.Graph, i.Component, l.Subject.Type) {
 				count++
 			}
 		}
+
 		return count >= l.Amount.N
 	})
 }
@@ -81,11 +89,13 @@ func hasOtherImage(r *load.Result, path, component string) bool {
 	if spec == nil || machine == nil {
 		return false
 	}
+
 	for _, i := range model.Walk(machine.Children) {
 		if other := r.Images[i.Component]; other != nil && !spec.SameImage(other) {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -109,19 +119,23 @@ func additions(g langquery.Snapshot, n *notes, t *model.Component) (list []Actio
 			list = append(list, Action{ID: "add.instance", Title: title, Kind: Insert, Change: change})
 		}
 	}
+
 	if !model.IsTypeName(t.Name) {
 		return nil
 	}
+
 	if c.graph.IsRoot(t) {
 		if strings.EqualFold(c.graph.Installer(t), model.MachineInstaller) {
 			add("", diag.Say("Add an instance of %s", t.Name))
 		}
 		return list
 	}
+
 	holders := map[string]bool{}
 	for _, over := range c.graph.Ancestors(t) {
 		holders[over.Name] = true
 	}
+
 	seen := map[source.Place]bool{}
 	eachInstance(g.Result.App.Instances, func(branch []*model.Instance) bool {
 		if i := branch[len(branch)-1]; holders[i.Component] && !seen[i.Place(i.Header)] {
@@ -131,6 +145,7 @@ func additions(g langquery.Snapshot, n *notes, t *model.Component) (list []Actio
 		}
 		return len(list) < atMost
 	})
+
 	return list
 }
 
@@ -148,6 +163,7 @@ func (p selection) inserts() (list []Action) {
 			list = append(list, additions(p.Snapshot, p.notes, root)...)
 		}
 	}
+
 	return list
 }
 
@@ -157,6 +173,7 @@ func (p selection) children(t *model.Component) (list []Action) {
 	if !ok {
 		return nil
 	}
+
 	guests := Guests(p.graph, t)
 	for _, near := range []bool{true, false} {
 		for _, child := range guests {
@@ -166,12 +183,16 @@ func (p selection) children(t *model.Component) (list []Action) {
 			if (child.File == t.File) != near {
 				continue
 			}
+
 			list = append(list, Action{
-				ID: "add.child", Kind: Insert, Title: diag.Say("Let %s run on %s", child.Name, t.Name),
+				ID:     "add.child",
+				Kind:   Insert,
+				Title:  diag.Say("Let %s run on %s", child.Name, t.Name),
 				Change: source.Change{Edits: b.addTo("children", child.Name)},
 			})
 		}
 	}
+
 	return list
 }
 
@@ -193,6 +214,7 @@ func over(g *model.Graph, t *model.Component) map[*model.Component]bool {
 		seen[one] = true
 		todo = append(append(todo, g.Ancestors(one)...), g.Subs(one)...)
 	}
+
 	return seen
 }
 
@@ -203,37 +225,47 @@ func (p selection) imports(t *model.Component) (list []Action) {
 	if !ok {
 		return nil
 	}
+
 	known := map[string]bool{t.Name: true}
 	for _, i := range p.graph.Imports(t) {
 		known[i.Prefix] = true
 	}
+
 	for _, v := range ownExports(p.graph, t) {
 		prefix, _ := model.SplitName(v.Name)
 		known[prefix] = true
 	}
+
 	for _, near := range []bool{true, false} {
 		for _, other := range p.graph.Components() {
 			if len(list) == atMost {
 				return list
 			}
+
 			if (other.File == t.File) != near || known[other.Name] ||
 				!model.IsTypeName(other.Name) || p.graph.IsMachine(other) {
 				continue
 			}
+
 			locals := exportsUnder(p.graph, other.Name)
 			if len(locals) == 0 {
 				continue
 			}
+
 			entry := other.Name + ".*"
 			if oneByOne(p.graph, t) {
 				entry = other.Name + "." + strings.Join(locals, ", "+other.Name+".")
 			}
+
 			list = append(list, Action{
-				ID: "add.import", Kind: Insert, Title: diag.Say("Import the variables of %s", other.Name),
+				ID:     "add.import",
+				Kind:   Insert,
+				Title:  diag.Say("Import the variables of %s", other.Name),
 				Change: source.Change{Edits: b.addTo("imports", entry)},
 			})
 		}
 	}
+
 	return list
 }
 
@@ -244,10 +276,12 @@ func (p selection) below() (list []Action) {
 	if i == nil {
 		return nil
 	}
+
 	holder := p.graph.Component(i.Component)
 	if holder == nil {
 		return nil
 	}
+
 	c := &fixSearch{Snapshot: p.Snapshot, notes: p.notes, graph: p.graph}
 	for _, child := range firstOf(p.graph.Children(holder), 2*atMost) {
 		change, err := Instantiate(p.Result, path, child.Name, c.freeInstance(child.Name))
@@ -260,6 +294,7 @@ func (p selection) below() (list []Action) {
 			})
 		}
 	}
+
 	return list
 }
 
@@ -273,6 +308,7 @@ func (p selection) instancePath() string {
 		}
 		return path == ""
 	})
+
 	return path
 }
 

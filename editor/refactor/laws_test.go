@@ -39,20 +39,24 @@ func snapshotOf(files folder, o load.Options) langquery.Snapshot {
 // that moves lead somewhere free.
 func done(t testing.TB, files folder, c source.Change) folder {
 	t.Helper()
+
 	after := maps.Clone(files)
 	byFile := map[string][]source.Edit{}
 	for _, e := range c.Edits {
 		byFile[e.Place.File] = append(byFile[e.Place.File], e)
 	}
+
 	for file, edits := range byFile {
 		saved, ok := files[file]
 		if !ok {
 			t.Fatalf("an edit of %q, which is not there", file)
 		}
+
 		text, form := textfile.Decode([]byte(saved))
 		slices.SortStableFunc(edits, func(a, b source.Edit) int {
 			return cmp.Or(a.Place.Span.Start-b.Place.Span.Start, a.Place.Span.End-b.Place.Span.End)
 		})
+
 		at := 0
 		for _, e := range edits {
 			s := e.Place.Span
@@ -64,18 +68,22 @@ func done(t testing.TB, files folder, c source.Change) folder {
 			}
 			at = s.End
 		}
+
 		data, _ := form.Encode(source.Apply(text, edits))
 		after[file] = string(data)
 	}
+
 	for _, file := range c.UTF8 {
 		after[file], _ = textfile.Decode([]byte(after[file]))
 	}
+
 	for _, f := range c.Files {
 		if _, there := after[f.Name]; there || !fs.ValidPath(f.Name) {
 			t.Fatalf("the file %q is there already, or cannot be", f.Name)
 		}
 		after[f.Name] = f.Text
 	}
+
 	for _, m := range c.Moves {
 		moved := false
 		for name, text := range maps.Clone(after) {
@@ -88,10 +96,12 @@ func done(t testing.TB, files folder, c source.Change) folder {
 				moved = true
 			}
 		}
+
 		if !moved {
 			t.Fatalf("the move %v moves nothing", m)
 		}
 	}
+
 	return after
 }
 
@@ -121,15 +131,18 @@ func severeText(list []diag.Problem) (found []diag.Problem) {
 // was sound (DIA-52).
 func unharmed(t testing.TB, what string, files folder, c source.Change, before, now []diag.Problem) {
 	t.Helper()
+
 	bad := map[string]bool{}
 	times := map[string]int{}
 	for _, p := range severeText(before) {
 		bad[lineNumber(files, p.Place.File, p.Place.Span.Start)] = true
 		times[p.Place.File+string(p.Code)]++
 	}
+
 	for _, p := range severeText(now) {
 		times[p.Place.File+string(p.Code)]--
 	}
+
 	for _, p := range severeText(now) {
 		was := lineNumber(files, p.Place.File, original(c.Edits, p.Place))
 		if times[p.Place.File+string(p.Code)] < 0 && !bad[was] {
@@ -144,6 +157,7 @@ func original(edits []source.Edit, at source.Place) int {
 	slices.SortStableFunc(list, func(a, b source.Edit) int {
 		return cmp.Or(a.Place.Span.Start-b.Place.Span.Start, a.Place.Span.End-b.Place.Span.End)
 	})
+
 	shift := 0
 	for _, e := range list {
 		start := e.Place.Span.Start + shift
@@ -155,6 +169,7 @@ func original(edits []source.Edit, at source.Place) int {
 		}
 		shift += len(e.With) - e.Place.Span.Len()
 	}
+
 	return at.Span.Start - shift
 }
 
@@ -166,12 +181,14 @@ func lineNumber(files folder, file string, at int) string {
 func line(files folder, p diag.Problem) string {
 	text := files[p.Place.File]
 	start := strings.LastIndexByte(text[:min(p.Place.Span.Start, len(text))], '\n') + 1
+
 	end := min(p.Place.Span.End, len(text))
 	if n := strings.IndexByte(text[end:], '\n'); n >= 0 {
 		end += n
 	} else {
 		end = len(text)
 	}
+
 	return strings.TrimRight(strings.Join(strings.Fields(strings.ReplaceAll(text[start:end], "\r", "")), " "), " ;")
 }
 
@@ -179,6 +196,7 @@ func line(files folder, p diag.Problem) string {
 // the text is worse.
 func cured(t testing.TB, name string, files folder, o load.Options, limit int) map[diag.Code]int {
 	t.Helper()
+
 	g := snapshotOf(files, o)
 	fixed := map[diag.Code]int{}
 	tried := map[diag.Code]int{}
@@ -187,24 +205,29 @@ func cured(t testing.TB, name string, files folder, o load.Options, limit int) m
 		if tried[p.Code] > limit {
 			continue
 		}
+
 		for _, f := range refactor.Fixes(g, p) {
 			what := fmt.Sprintf("%s: %s by %q", name, p, f.Title.String())
 			fixed[p.Code]++
+
 			if f.Change().Empty() {
 				t.Errorf("%s: nothing to do", what)
 			}
+
 			after := done(t, files, f.Change())
 			now := snapshotOf(after, o).Problems
 			if count(now, key(p)) >= count(g.Problems, key(p)) &&
 				!fewerErrors(p, g.Problems, now) && !lineMended(p, files, after, g.Problems, now) {
 				t.Errorf("%s: it is still there\n%s", what, changed(files, after))
 			}
+
 			unharmed(t, what, files, f.Change(), g.Problems, now)
 			if t.Failed() && testing.Verbose() {
 				t.Log(changed(files, after))
 			}
 		}
 	}
+
 	return fixed
 }
 
@@ -219,6 +242,7 @@ func fewerErrors(p diag.Problem, before, after []diag.Problem) bool {
 		}
 		return n
 	}
+
 	return p.Category() == diag.Parsing && sum(after) < sum(before)
 }
 
@@ -234,9 +258,11 @@ func lineMended(p diag.Problem, files, after folder, before, now []diag.Problem)
 		}
 		return n
 	}
+
 	torn := slices.ContainsFunc(before, func(other diag.Problem) bool {
 		return other.Category() == diag.Parsing && other.Level() == diag.Severe && other.Place.File == p.Place.File
 	})
+
 	return torn && here(after, now) < here(files, before)
 }
 
@@ -258,7 +284,9 @@ func TestFixesCureTheExamples(t *testing.T) {
 		if len(p.Wrong) == 0 {
 			continue
 		}
+
 		pages++
+
 		t.Run(string(p.Code), func(t *testing.T) {
 			o := load.Options{Options: decl.Options{Strict: p.Strict}, Recipe: p.Recipe}
 			for code, n := range cured(t, string(p.Code), folder(p.Wrong), o, 1000) {
@@ -266,9 +294,11 @@ func TestFixesCureTheExamples(t *testing.T) {
 			}
 		})
 	}
+
 	if pages == 0 {
 		t.Fatal("there is no example")
 	}
+
 	for _, code := range expected {
 		if _, ok := page.Of(code); ok && fixed[code] == 0 {
 			t.Errorf("nothing cures %s in any example", code)
@@ -313,10 +343,12 @@ var expected = []diag.Code{
 // DIA-52: the same in texts without any care.
 func TestFixesCureMesses(t *testing.T) {
 	t.Parallel()
+
 	messes := 90
 	if testing.Short() {
 		messes = 30
 	}
+
 	for seed := range uint64(messes) {
 		files := messy(gen.Mess(seed, 4+int(seed%16)), gen.Mess(seed+1000, 4+int(seed%9)))
 		cured(t, fmt.Sprintf("seed=%d", seed), files, load.Options{}, 1000)
@@ -338,21 +370,25 @@ func messy(graph, instances string) folder {
 // DIA-52: the same in the shared corpus, read in place.
 func TestFixesCureTheCorpus(t *testing.T) {
 	t.Parallel()
+
 	corpus := testenv.Corpus(t)
 	for _, dir := range seed.Sample(projects(t, corpus), 8) {
 		t.Run(strings.TrimPrefix(dir, corpus), func(t *testing.T) {
 			cured(t, dir, readFolder(t, dir), load.Options{}, 6)
 		})
 	}
+
 	for _, file := range seed.Sample(single(corpus), 8) {
 		data, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		files := messy(string(data), "")
 		if strings.HasSuffix(file, ".instances") {
 			files = messy("", string(data))
 		}
+
 		t.Run(strings.TrimPrefix(file, corpus), func(t *testing.T) { cured(t, file, files, load.Options{}, 6) })
 	}
 }
@@ -367,6 +403,7 @@ func single(root string) (found []string) {
 		}
 		return nil
 	})
+
 	return found
 }
 
@@ -379,16 +416,20 @@ func projects(t *testing.T, root string) (found []string) {
 		if err == nil && d.IsDir() && strings.HasSuffix(filepath.ToSlash(name), "src/main/model") {
 			found = append(found, path.Dir(path.Dir(path.Dir(filepath.ToSlash(name)))))
 		}
+
 		return nil
 	})
+
 	if len(found) == 0 {
 		t.Fatalf("%s has no project", root)
 	}
+
 	return found
 }
 
 func readFolder(t *testing.T, dir string) folder {
 	t.Helper()
+
 	files := folder{}
 	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, d fs.DirEntry, err error) error {
 		if err == nil && d.Type().IsRegular() {
@@ -401,5 +442,6 @@ func readFolder(t *testing.T, dir string) folder {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return files
 }

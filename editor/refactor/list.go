@@ -18,6 +18,7 @@ type list struct {
 // list splits the value of a property at its commas. Commas in quotes of exports are text (DSL-20).
 func (b body) list(p syntax.Node) list {
 	l := list{body: b, property: p}
+
 	value := p.Value().Shift(b.base)
 	quotes := b.word(p.Name()) == "exports"
 	start := value.Start
@@ -31,12 +32,14 @@ func (b body) list(p syntax.Node) list {
 			quoted = !quoted
 		}
 	}
+
 	for _, s := range l.raw {
 		s = s.Trim(b.text)
 		if s.Len() > 0 {
 			l.entries = append(l.entries, s)
 		}
 	}
+
 	return l
 }
 
@@ -53,18 +56,22 @@ func (l list) without(drop ...int) (edits []source.Edit) {
 	if len(drop) >= len(l.entries) {
 		return []source.Edit{l.remove(l.property)}
 	}
+
 	for i := range l.entries {
 		if !slices.Contains(drop, i) {
 			continue
 		}
+
 		cut := l.entries[i]
 		if after := l.keptAfter(i, drop); after >= 0 {
 			cut.End = l.entries[i+1].Start
 		} else {
 			cut.Start = l.entries[i-1].End
 		}
+
 		edits = append(edits, l.edit(cut, ""))
 	}
+
 	return edits
 }
 
@@ -83,17 +90,21 @@ func (l list) withoutEmpty() (edits []source.Edit) {
 	if len(l.entries) == 0 {
 		return []source.Edit{l.remove(l.property)}
 	}
+
 	last := len(l.raw) - 1
 	for last > 0 && l.raw[last].Trim(l.body.text).Len() == 0 {
 		last--
 	}
+
 	for _, s := range l.raw[:last] {
 		if s.Trim(l.body.text).Len() == 0 {
 			edits = append(edits, l.edit(source.Span{Start: s.Start, End: s.End + 1}, ""))
 		}
 	}
+
 	if end := l.raw[len(l.raw)-1].End; l.raw[last].End < end {
 		edits = append(edits, l.edit(source.Span{Start: l.raw[last].End, End: end}, ""))
 	}
+
 	return edits
 }

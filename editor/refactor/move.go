@@ -16,20 +16,25 @@ func (p selection) moves() (list []Action) {
 	if !p.inBlock || !p.body.sound() || p.body.node.Kind() == syntax.Instance {
 		return nil
 	}
+
 	name := p.body.word(p.body.node.Name())
 	if !model.IsTypeName(name) || len(severeOf(syntax.Parse(p.body.span().Of(p.body.text)))) > 0 {
 		return nil // a type with errors is not moved
 	}
+
 	if o := p.originOf(name); o.File != p.file || o.Base != p.body.base {
 		return nil
 	}
+
 	b := &block{body: p.body}
 	whole := source.Span{Start: b.comments(), End: b.span().End}
 	cut := b.edit(b.withSurroundings(), "")
+
 	text := whole.Of(b.text)
 	if !strings.HasSuffix(text, "\n") {
 		text += syntax.LineEnd(b.text[whole.Start:])
 	}
+
 	c := &fixSearch{Snapshot: p.Snapshot, notes: p.notes, graph: p.graph}
 	root := inProject(p.Result, "graph")
 	if !p.onlyConstruct() {
@@ -37,9 +42,11 @@ func (p selection) moves() (list []Action) {
 			if file == p.file || !strings.HasPrefix(file, root+"/") || len(list) == atMost {
 				continue
 			}
+
 			if f := p.Result.Files[file]; f == nil || f.Tree == nil || f.Tree.Kind() == syntax.InstancesFile {
 				continue
 			}
+
 			if _, edits, ok := c.appendTo(file, text); ok {
 				list = append(list, Action{
 					ID:     "move.component",
@@ -50,6 +57,7 @@ func (p selection) moves() (list []Action) {
 			}
 		}
 	}
+
 	return append(list, p.moveToNew(root, name, text, cut)...)
 }
 
@@ -57,9 +65,11 @@ func (p selection) originOf(name string) model.Origin {
 	if t := p.graph.Component(name); t != nil {
 		return t.Origin
 	}
+
 	if f := p.graph.Facet(name); f != nil {
 		return f.Origin
 	}
+
 	return model.Origin{}
 }
 
@@ -71,9 +81,12 @@ func (p selection) moveToNew(root, name, text string, cut source.Edit) []Action 
 		!slices.Contains(p.Result.Reached, p.file) {
 		return nil
 	}
+
 	edits := p.importing(location, cut)
 	return []Action{{
-		ID: "move.component", Kind: MoveTo, Title: diag.Say("Move %s to the new file %s", name, location),
+		ID:     "move.component",
+		Kind:   MoveTo,
+		Title:  diag.Say("Move %s to the new file %s", name, location),
 		Change: source.Change{Edits: edits, Files: []source.File{{Name: file, Text: text}}},
 	}}
 }
@@ -85,9 +98,11 @@ func (p selection) importing(location string, cut source.Edit) []source.Edit {
 	at, below := p.importSpot()
 	line := "import " + location + ";" + end
 	s := cut.Place.Span
+
 	if at > top(text) && text[at-1] != '\n' {
 		line = end + strings.TrimSuffix(line, end)
 	}
+
 	switch {
 	case at >= s.Start && at < s.End: // only one of the blank lines around the block is removed
 		line = text[s.Start:at] + line
@@ -100,6 +115,7 @@ func (p selection) importing(location string, cut source.Edit) []source.Edit {
 	case !below:
 		line += end
 	}
+
 	return []source.Edit{p.body.edit(source.Span{Start: at, End: at}, line), cut}
 }
 
@@ -107,6 +123,7 @@ func (p selection) importing(location string, cut source.Edit) []source.Edit {
 func (p selection) importSpot() (at int, below bool) {
 	block := block{body: p.body}
 	at = top(p.body.text)
+
 	found := false
 	for base, chunk := range p.Result.Files[p.file].Tree.Chunks() {
 		switch item := chunk.Item(); {
@@ -120,6 +137,7 @@ func (p selection) importSpot() (at int, below bool) {
 			found = true
 		}
 	}
+
 	return at, below
 }
 

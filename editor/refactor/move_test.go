@@ -17,6 +17,7 @@ func TestWhereTheImportOfAMovedTypeStands(t *testing.T) {
 		app  = "App {\n\tinstaller: script;\n}\n"
 		head = "# Who runs where.\n"
 	)
+
 	for name, c := range map[string]struct{ text, want string }{
 		"the first block": {app + "\n" + vm, "import app.graph;\n\n" + vm},
 		"the last block":  {vm + "\n" + app, "import app.graph;\n\n" + vm},
@@ -46,17 +47,21 @@ func TestWhereTheImportOfAMovedTypeStands(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			files := messy(c.text, "")
 			files["graph/x.graph"] = "facet x {\n}\n"
+
 			g := snapshotOf(files, load.Options{})
 			at := strings.Index(c.text, "App {")
 			for _, a := range refactor.Actions(g, "graph/main.graph", source.Span{Start: at, End: at}) {
 				if a.Title.String() != "Move App to the new file app.graph" {
 					continue
 				}
+
 				if got := done(t, files, a.Change)["graph/main.graph"]; got != c.want {
 					t.Errorf("got %q\nwant %q", got, c.want)
 				}
+
 				return
 			}
+
 			t.Error("it cannot be moved")
 		})
 	}

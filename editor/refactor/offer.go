@@ -39,23 +39,28 @@ func Importables(g *model.Graph, t *model.Component) (list []Importable) {
 	for _, i := range g.Imports(t) {
 		known[i.Full()] = true
 	}
+
 	for _, v := range ownExports(g, t) {
 		known[v.Name] = true
 	}
+
 	for _, prefix := range exporters(g) {
 		exports := exportsOf(g, prefix)
 		if prefix == t.Name || known[prefix+".*"] || len(exports) == 0 {
 			continue
 		}
+
 		if !slices.ContainsFunc(exports, func(v model.Variable) bool { return known[v.Name] }) && !oneByOne(g, t) {
 			list = append(list, Importable{prefix + ".*", strings.Join(exportsUnder(g, prefix), ", ")})
 		}
+
 		for _, v := range exports {
 			if !known[v.Name] {
 				list = append(list, Importable{v.Name, v.Value.Text})
 			}
 		}
 	}
+
 	return list
 }
 
@@ -67,9 +72,11 @@ func exporters(g *model.Graph) (names []string) {
 			names = append(names, c.Name)
 		}
 	}
+
 	for _, f := range g.Facets() {
 		names = append(names, f.Name)
 	}
+
 	slices.Sort(names)
 	return slices.Compact(slices.DeleteFunc(names, func(name string) bool { return !model.IsTypeName(name) }))
 }
@@ -80,11 +87,13 @@ func Enlist(r *load.Result, component, list, entry string) ([]source.Edit, error
 	if t == nil {
 		return nil, i18n.Errorf("add %s to the %s of %s: %w", entry, list, component, known(r.App.Graph, component))
 	}
+
 	b, ok := bodyOf(r, t.Origin)
 	if !ok {
 		return nil, i18n.Errorf("add %s to the %s of %s: its block lacks a bracket, or no file declares it; "+
 			"correct its text first", entry, list, component)
 	}
+
 	return b.addTo(list, entry), nil
 }
 
@@ -105,5 +114,6 @@ func loosen(g *model.Graph, component, prefix string) (edits []source.Edit) {
 			}
 		}
 	}
+
 	return edits
 }

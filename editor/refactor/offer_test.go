@@ -14,15 +14,18 @@ import (
 // sample gives the texts of a sample.
 func sample(t *testing.T, name string) folder {
 	t.Helper()
+
 	s, err := samples.Find(name)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	files := folder{}
 	err = fs.WalkDir(s.FS, ".", func(file string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
+
 		text, err := fs.ReadFile(s.FS, file)
 		files[file] = string(text)
 		return err
@@ -30,6 +33,7 @@ func sample(t *testing.T, name string) folder {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return files
 }
 
@@ -40,16 +44,20 @@ func TestWhatIsOfferedCanBeEnlisted(t *testing.T) {
 		before := load.Dir(files, load.Options{}, nil)
 		enlist := func(c *model.Component, list, entry string) (*model.Graph, *model.Component) {
 			t.Helper()
+
 			edits, err := refactor.Enlist(before, c.Name, list, entry)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			r := load.Dir(done(t, files, source.Change{Edits: edits}), load.Options{}, nil)
 			if len(r.Problems) > len(before.Problems) {
 				t.Errorf("%s: %s: %s among the %s: %v", name, c.Name, entry, list, r.Problems)
 			}
+
 			return r.App.Graph, r.App.Graph.Component(c.Name)
 		}
+
 		offered := 0
 		for _, c := range before.App.Graph.Components() {
 			for _, i := range refactor.Importables(before.App.Graph, c) {
@@ -61,6 +69,7 @@ func TestWhatIsOfferedCanBeEnlisted(t *testing.T) {
 					}
 				}
 			}
+
 			for _, guest := range refactor.Guests(before.App.Graph, c) {
 				offered++
 				if g, after := enlist(c, "children", guest.Name); !g.MayContain(after, g.Component(guest.Name)) {
@@ -68,6 +77,7 @@ func TestWhatIsOfferedCanBeEnlisted(t *testing.T) {
 				}
 			}
 		}
+
 		if offered == 0 {
 			t.Errorf("%s: nothing is offered", name)
 		}

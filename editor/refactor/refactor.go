@@ -25,15 +25,18 @@ func Copy(r *load.Result, path, name string) ([]source.Edit, error) {
 	if err == nil {
 		err = free(r, model.Parent(path), name)
 	}
+
 	if err != nil {
 		return nil, i18n.Errorf("copy %s: %w", path, err)
 	}
+
 	span := b.span()
 	end := syntax.LineEnd(b.text[b.span().Start:])
 	text := end + b.renamed(name)
 	if !strings.HasSuffix(b.text[:span.End], "\n") {
 		text = end + text
 	}
+
 	return []source.Edit{b.edit(source.Span{Start: span.End, End: span.End}, text)}, nil
 }
 
@@ -43,13 +46,16 @@ func (b *block) renamed(name string) string {
 	for _, line := range b.properties(b.node, false, isCount) {
 		edits = append(edits, b.edit(line, ""))
 	}
+
 	for _, line := range b.properties(b.node, true, isPrivate) {
 		edits = append(edits, b.edit(line, ""))
 	}
+
 	span := b.span()
 	for k := range edits {
 		edits[k].Place.Span = edits[k].Place.Span.Shift(-span.Start)
 	}
+
 	return source.Apply(span.Of(b.text), edits)
 }
 
@@ -66,10 +72,12 @@ func free(r *load.Result, parent, name string) error {
 		return i18n.Errorf("%q is not a valid name: it starts with a letter or _, then has letters, digits, spaces, _, - or dots",
 			name)
 	}
+
 	siblings := r.App.Instances
 	if over := model.Find(r.App.Instances, parent); over != nil {
 		siblings = over.Children
 	}
+
 	for _, i := range siblings {
 		switch path := parent + "/" + i.Name; {
 		case i.Name == name:
@@ -79,6 +87,7 @@ func free(r *load.Result, parent, name string) error {
 				path, name)
 		}
 	}
+
 	return nil
 }
 

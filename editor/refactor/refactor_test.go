@@ -30,9 +30,11 @@ func project(instances string) fstest.MapFS {
 		},
 		"graph/main.graph": {Data: []byte(graph)},
 	}
+
 	if instances != "" {
 		fsys[entry] = &fstest.MapFile{Data: []byte(instances)}
 	}
+
 	return fsys
 }
 
@@ -66,23 +68,28 @@ type change struct {
 
 func run(t *testing.T, table []change) {
 	t.Helper()
+
 	for _, c := range table {
 		t.Run(c.name, func(t *testing.T) {
 			r := read(c.before)
 			edits, err := c.do(r)
+
 			if reason, refuses := strings.CutPrefix(c.after, "refuses "); refuses {
 				if err == nil || !strings.Contains(err.Error(), reason) {
 					t.Fatalf("says %v, want %q", err, reason)
 				}
 				return
 			}
+
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			got := edited(t, c.before, edits)
 			if got != c.after {
 				t.Errorf("%q\nbecame\n%q\nwant\n%q", c.before, got, c.after)
 			}
+
 			want := slices.DeleteFunc(append(paths(r), strings.Fields(c.added)...), func(p string) bool {
 				return slices.Contains(strings.Fields(c.gone), p)
 			})
@@ -336,6 +343,7 @@ func TestAdd(t *testing.T) {
 		{"never closed", "instance of vm {\n\tname: a;\n", adds("", "vm", "b"), "refuses no closing bracket", "", ""},
 		{"another language", graph, adds("", "vm", "b"), "refuses is a file of the graph", "", ""},
 	})
+
 	r := load.Dir(fstest.MapFS{"graph/main.graph": {Data: []byte(graph)}}, load.Options{}, nil)
 	if _, err := refactor.Add(r, "", "vm", "a"); err == nil || !strings.Contains(err.Error(), "instance-entry-point") {
 		t.Errorf("without entry: %v", err)
@@ -347,6 +355,7 @@ func TestNoFile(t *testing.T) {
 	r := read(one)
 	app := *r.App
 	app.Instances = []*model.Instance{{Name: "made", Component: "vm"}}
+
 	bare := &load.Result{App: &app, Files: r.Files}
 	for _, do := range []func(*load.Result) ([]source.Edit, error){
 		copies("/made", "b"), deletes("/made"), adds("/made", "web", "w"),
@@ -372,36 +381,44 @@ func below(list []string, path, name string) (out []string) {
 // are left out.
 func copyThenDelete(t *testing.T, load func(text string) *load.Result, text string) {
 	t.Helper()
+
 	before := load(text)
 	was := paths(before)
 	if len(slices.Compact(slices.Clone(was))) < len(was) {
 		return // a path that means two instances
 	}
+
 	for _, path := range was {
 		branch := model.Branch(before.App.Instances, path)
 		if slices.ContainsFunc(branch[:len(branch)-1], func(i *model.Instance) bool { return i.Count >= 2 }) {
 			continue
 		}
+
 		edits, err := refactor.Copy(before, path, "the_copy")
 		if err != nil {
 			continue // refusals have a test of their own
 		}
+
 		copied := source.Apply(text, edits)
+
 		after := load(copied)
 		want := append(below(was, path, "the_copy"), was...)
 		slices.Sort(want)
 		if got := paths(after); !slices.Equal(got, want) {
 			t.Fatalf("copy of %s in %q\ngives %q\nwant  %q", path, text, got, want)
 		}
+
 		a := codes(before)
 		b := codes(after)
 		if !maps.Equal(a, b) {
 			t.Fatalf("copy of %s in %q has the findings %v, before %v", path, text, b, a)
 		}
+
 		edits, err = refactor.Delete(after, path[:strings.LastIndexByte(path, '/')+1]+"the_copy")
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if got := source.Apply(copied, edits); got != text {
 			t.Fatalf("after copy of %s and deletion\n%q\nis\n%q", path, text, got)
 		}
@@ -431,10 +448,12 @@ func TestCopyThenDelete(t *testing.T) {
 // The sample of the README: its second machine is copied while everything runs.
 func TestLamp(t *testing.T) {
 	lamp := os.DirFS("../../samples/lamp")
+
 	text, err := os.ReadFile("../../samples/lamp/instances/main.instances")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	copyThenDelete(t, func(text string) *load.Result {
 		all := fstest.MapFS{entry: {Data: []byte(text)}}
 		for name := range load.Dir(lamp, load.Options{}, nil).Files {
@@ -446,6 +465,7 @@ func TestLamp(t *testing.T) {
 				all[name] = &fstest.MapFile{Data: data}
 			}
 		}
+
 		return load.Dir(all, load.Options{}, nil)
 	}, string(text))
 }
@@ -460,10 +480,12 @@ func FuzzCopyThenDelete(f *testing.F) {
 	} {
 		f.Add(text)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if len(text) > 4_000 || strings.Contains(text, "import") || manyDigits.MatchString(text) {
 			return // too long, too many instances, or several files
 		}
+
 		if r := read(text); len(codes(r)) == 0 && len(paths(r)) < 100 {
 			copyThenDelete(t, read, text)
 		}

@@ -41,10 +41,12 @@ func Renamable(g langquery.Snapshot, file string, at int) (source.Span, string, 
 	if !ok {
 		return source.Span{}, "", nil
 	}
+
 	r := &renamer{Snapshot: g, name: use.Name, uses: names.Uses(g, use.Name)}
 	if err := r.known(); err != nil {
 		return source.Span{}, "", i18n.Errorf("rename %s: %w", r.old(), err)
 	}
+
 	text, _ := g.Text(use.Place.File)
 	return use.Place.Span, use.Place.Span.Of(text), nil
 }
@@ -70,6 +72,7 @@ func RenameName(g langquery.Snapshot, n names.Name, to string) (Renaming, error)
 	if err := r.rename(); err != nil {
 		return Renaming{}, i18n.Errorf("rename %s to %s: %w", r.old(), to, err)
 	}
+
 	return r.out, nil
 }
 
@@ -95,6 +98,7 @@ func (r *renamer) old() string {
 	case names.File:
 		return path.Base(r.name.Text)
 	}
+
 	return r.name.Text
 }
 
@@ -102,27 +106,35 @@ func (r *renamer) rename() error {
 	if r.name.Kind != names.Instance { // there, the index of a copy follows the blank
 		r.to = strings.TrimSpace(r.to)
 	}
+
 	if err := r.known(); err != nil {
 		return err
 	}
+
 	if err := r.readable(); err != nil {
 		return err
 	}
+
 	if r.old() == r.to {
 		return nil
 	}
+
 	if err := r.acceptable(); err != nil {
 		return err
 	}
+
 	for _, u := range r.uses {
 		r.put(u)
 	}
+
 	if err := r.move(); err != nil {
 		return err
 	}
+
 	if err := r.scripts(); err != nil {
 		return err
 	}
+
 	sortEdits(r.out.Edits)
 	sortEdits(r.out.Recipes)
 	return nil
@@ -144,6 +156,7 @@ func (r *renamer) acceptable() error {
 	case names.Alias:
 		return r.acceptableAlias()
 	}
+
 	return r.acceptableWord()
 }
 
@@ -152,6 +165,7 @@ func (r *renamer) put(u names.Use) {
 	if u.Place.Span.Len() == 0 {
 		return // the file itself has the name
 	}
+
 	e := source.Edit{Place: u.Place, With: r.to}
 	switch {
 	case u.Role == names.Recipe:
@@ -167,6 +181,7 @@ func (r *renamer) put(u names.Use) {
 	case r.name.Kind == names.File:
 		e = r.relocate(u.Place, r.name.Text, r.target())
 	}
+
 	r.out.Edits = append(r.out.Edits, wholeEdit(r.Result, e))
 }
 
@@ -191,9 +206,11 @@ func (r *renamer) known() error {
 	if err := r.unpackaged(); err != nil {
 		return err
 	}
+
 	if len(r.uses) == 0 {
 		return i18n.Errorf("it does not occur in any file")
 	}
+
 	if !slices.ContainsFunc(r.uses, func(u names.Use) bool { return u.Role == names.Declaration }) {
 		switch r.name.Kind {
 		case names.Prefix, names.Alias:
@@ -201,16 +218,20 @@ func (r *renamer) known() error {
 		}
 		return i18n.Errorf("it is declared nowhere; correct it where it stands, at %s", r.where(r.uses[0].Place))
 	}
+
 	if r.name.Kind == names.Variable && isNetwork(r.name.Text) {
 		return i18n.Errorf("the platform gives its value to a variable of this very name; with another one it would have none")
 	}
+
 	if l, found := r.stagesUsingIt(); found {
 		return i18n.Errorf("%s sets the variable of this name; remove that line first", l.Cite())
 	}
+
 	if at, found := r.readByCheck(); found {
 		return i18n.Errorf("%s reads the value by this name; a section [VALUE HANDLER NAME] can give it another",
 			r.where(at))
 	}
+
 	return nil
 }
 
@@ -220,11 +241,13 @@ func (r *renamer) readByCheck() (source.Place, bool) {
 		if r.name.Kind != names.Quantity || u.Role != names.Declaration {
 			continue
 		}
+
 		text, _ := r.Text(u.Place.File)
 		if !slices.ContainsFunc(probe.Rows(text), func(row probe.Row) bool { return row.Name.Span == u.Place.Span }) {
 			return u.Place, true
 		}
 	}
+
 	return source.Place{}, false
 }
 
@@ -240,6 +263,7 @@ func (r *renamer) unpackaged() (err error) {
 			err = i18n.Errorf("%s uses it, and packages cannot be edited", r.where(u.Place))
 		}
 	}
+
 	return err
 }
 
@@ -251,6 +275,7 @@ func (r *renamer) readable() error {
 		if f.Tree == nil || !strings.Contains(f.Text, word) {
 			continue
 		}
+
 		for base, chunk := range f.Tree.Chunks() {
 			if errs := chunk.Errors(); len(errs) > 0 && strings.Contains(chunk.Text(), word) && severe(errs) {
 				at := source.Place{File: name, Span: errs[0].Span.Shift(base)}
@@ -258,6 +283,7 @@ func (r *renamer) readable() error {
 			}
 		}
 	}
+
 	return nil
 }
 

@@ -19,6 +19,7 @@ func wide(files, uses int) folder {
 		"instances/model.instances": "" +
 			"instance of VM {\n\tname: vm;\n\tinstance of Base {\n\t\tname: base;\n\t\tport: 81;\n\t}\n}\n",
 	}
+
 	var main strings.Builder
 	main.WriteString("VM {\n\tinstaller: target;\n\tchildren: app;\n}\nfacet app {\n}\nBase {\n\tinstaller: script;\n" +
 		"\tfacets: app;\n\texports: ip, port = 80;\n}\n")
@@ -34,8 +35,10 @@ func wide(files, uses int) folder {
 					"echo \"$Base_0_ip:$Base_0_port\" > ${ROBOCONF_FILES_DIR}/list\n"
 			}
 		}
+
 		out[fmt.Sprintf("graph/part%d.graph", f)] = part.String()
 	}
+
 	out["graph/main.graph"] = main.String()
 	return out
 }
@@ -47,6 +50,7 @@ func BenchmarkRename(b *testing.B) {
 	if got := len(names.Uses(g, names.Name{Kind: names.Variable, Owner: "Base", Text: "port"})); got != 6002 {
 		b.Fatalf("%d uses", got)
 	}
+
 	at := strings.Index(files["graph/main.graph"], "port = 80")
 	for b.Loop() {
 		r, err := refactor.Rename(g, "graph/main.graph", at, "tcp")

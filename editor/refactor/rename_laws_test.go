@@ -31,6 +31,7 @@ func allNames(g langquery.Snapshot, files folder) []names.Name {
 			}
 		}
 	}
+
 	return slices.SortedFunc(maps.Keys(found), func(a, b names.Name) int {
 		return cmp.Or(int(a.Kind)-int(b.Kind), strings.Compare(a.Owner, b.Owner), strings.Compare(a.Text, b.Text))
 	})
@@ -61,6 +62,7 @@ func renamedAs(g langquery.Snapshot, n names.Name, to string) names.Name {
 	default:
 		n.Text = to
 	}
+
 	return n
 }
 
@@ -68,13 +70,16 @@ func renamedAs(g langquery.Snapshot, n names.Name, to string) names.Name {
 // is nothing.
 func lawful(t *testing.T, files folder, o load.Options, n names.Name) (done bool) {
 	t.Helper()
+
 	g := snapshotOf(files, o)
 	to := fresh(n)
 	r, err := refactor.RenameName(g, n, to)
 	if err != nil {
 		return false
 	}
+
 	after := applied(t, files, r)
+
 	h := snapshotOf(after, o)
 	now := renamedAs(g, n, to)
 	was := len(names.Uses(g, n))
@@ -82,19 +87,24 @@ func lawful(t *testing.T, files folder, o load.Options, n names.Name) (done bool
 	if was != is {
 		t.Errorf("%v: %d occurrences, then %d of %v\n%s", n, was, is, now, strings.Join(differing(files, after), "\n"))
 	}
+
 	newFindings(t, n, g, h)
+
 	if len(h.Problems) < len(g.Problems) {
 		return true // it cured something: nobody wants the old name back
 	}
+
 	old := oldWord(g, n)
 	back, err := refactor.RenameName(h, now, old)
 	if err != nil {
 		t.Errorf("%v: not back again: %v", n, err)
 		return true
 	}
+
 	if again := applied(t, after, back); !maps.Equal(files, again) {
 		t.Errorf("%v: there and back is not nothing:\n%s", n, strings.Join(differing(files, again), "\n"))
 	}
+
 	return true
 }
 
@@ -119,12 +129,14 @@ func oldWord(g langquery.Snapshot, n names.Name) string {
 // may appear afterwards.
 func newFindings(t *testing.T, n names.Name, g, h langquery.Snapshot) {
 	t.Helper()
+
 	times := make(map[diag.Code]int)
 	unknown := false
 	for _, p := range g.Problems {
 		times[p.Code]++
 		unknown = unknown || p.Level() == diag.Severe
 	}
+
 	for _, p := range h.Problems {
 		times[p.Code]--
 		if times[p.Code] < 0 && (!unknown || !slices.Contains(followers, p.Code)) {
@@ -142,6 +154,7 @@ var followers = []diag.Code{
 
 func TestRenamingIsLawful(t *testing.T) {
 	t.Parallel()
+
 	for name, files := range map[string]folder{
 		"shop": filesOf(busyShop), "lamp": readFolder(t, "../../samples/lamp"),
 		"hello": readFolder(t, "../../samples/hello"), "generated": gen.Application(60, 40),
@@ -155,6 +168,7 @@ func TestRenamingIsLawful(t *testing.T) {
 					did++
 				}
 			}
+
 			t.Logf("%d of %d names", did, len(all))
 			if did*2 < len(all) {
 				t.Errorf("only %d of %d names can be changed", did, len(all))
@@ -166,6 +180,7 @@ func TestRenamingIsLawful(t *testing.T) {
 // The examples of what is wrong are applications with every mistake that there is.
 func TestRenamingIsLawfulInExamples(t *testing.T) {
 	t.Parallel()
+
 	did := 0
 	all := slices.Collect(page.All())
 	pages := seed.Sample(all, 8)
@@ -173,6 +188,7 @@ func TestRenamingIsLawfulInExamples(t *testing.T) {
 		if len(p.Wrong) == 0 {
 			continue
 		}
+
 		t.Run(string(p.Code), func(t *testing.T) {
 			o := load.Options{Recipe: p.Recipe}
 			o.Strict = p.Strict
@@ -183,6 +199,7 @@ func TestRenamingIsLawfulInExamples(t *testing.T) {
 			}
 		})
 	}
+
 	if did < 500*len(pages)/len(all) {
 		t.Errorf("only %d names were changed", did)
 	}
@@ -191,6 +208,7 @@ func TestRenamingIsLawfulInExamples(t *testing.T) {
 // The same in the shared corpus, read in place.
 func TestRenamingIsLawfulInTheCorpus(t *testing.T) {
 	t.Parallel()
+
 	corpus := testenv.Corpus(t)
 	for _, dir := range seed.Sample(projects(t, corpus), 8) {
 		t.Run(strings.TrimPrefix(dir, corpus), func(t *testing.T) {

@@ -33,6 +33,7 @@ func (r *renamer) move() error {
 	case names.File:
 		return r.moveTo(r.name.Text, r.target())
 	}
+
 	return nil
 }
 
@@ -45,14 +46,18 @@ func (r *renamer) moveComponent() error {
 			}
 		}
 	}
+
 	from := inProject(r.Result, "graph", r.name.Text)
+
 	to := inProject(r.Result, "graph", r.to)
 	if r.exists(to) {
 		return i18n.Errorf("there is a folder %s already: it would become the recipe of this", to)
 	}
+
 	if !r.exists(from) {
 		return nil
 	}
+
 	r.follow(from, to)
 	return r.moveTo(from, to)
 }
@@ -63,6 +68,7 @@ func (r *renamer) follow(from, to string) {
 		if r.Result.Files[file].Tree == nil || !strings.HasPrefix(file, from+"/") {
 			continue
 		}
+
 		for _, u := range names.Uses(r.Snapshot, names.Name{Kind: names.File, Text: file}) {
 			if u.Place.Span.Len() > 0 {
 				r.out.Edits = append(r.out.Edits, r.relocate(u.Place, file, to+file[len(from):]))
@@ -81,6 +87,7 @@ func (r *renamer) moveFiles(folder, ext string) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -107,11 +114,13 @@ func (r *renamer) exists(name string) bool {
 		_, err := fs.Stat(r.FS, name)
 		return err == nil
 	}
+
 	for _, f := range r.Result.All {
 		if f == name || strings.HasPrefix(f, name+"/") {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -121,21 +130,25 @@ func (r *renamer) scripts() error {
 	if r.name.Kind != names.Instance && r.name.Kind != names.Script {
 		return nil
 	}
+
 	byFile := make(map[string][]source.Edit)
 	for _, e := range r.out.Edits {
 		byFile[e.Place.File] = append(byFile[e.Place.File], e)
 	}
+
 	before := command.Context{
 		Graph:     r.Result.App.Graph,
 		Instances: command.Of(r.Result.App.Instances),
 		Commands:  r.commands(),
 	}
+
 	after := before
 	after.Instances = r.renamedInstances()
 	for _, file := range r.Result.All {
 		if !strings.HasSuffix(file, commandExt) || (r.name.Owner != "" && file != r.name.Owner) {
 			continue
 		}
+
 		text, _ := r.Text(file)
 		called := strings.TrimSuffix(path.Base(file), commandExt)
 		was := severeIn(command.Run(command.Parse(file, called, text), before).Problems)
@@ -144,6 +157,7 @@ func (r *renamer) scripts() error {
 			return i18n.Errorf("%s would no longer run: %s", r.where(now[0].Place), now[0].Message(r.Language))
 		}
 	}
+
 	return nil
 }
 
@@ -170,6 +184,7 @@ func (r *renamer) renamedInstances() command.Instances {
 	if r.name.Owner != "" || r.name.Kind != names.Instance {
 		return command.Of(r.Result.App.Instances)
 	}
+
 	first := model.Find(r.Result.App.Instances, r.name.Text)
 	all := make(command.Instances)
 	var list func(above string, instances []*model.Instance)
@@ -183,6 +198,7 @@ func (r *renamer) renamedInstances() command.Instances {
 			list(above+"/"+name, i.Children)
 		}
 	}
+
 	list("", r.Result.App.Instances)
 	return all
 }

@@ -249,11 +249,13 @@ func TestRenameRefuses(t *testing.T) {
 			for name, text := range c.more {
 				fsys[name] = text
 			}
+
 			file, offset := at(t, fsys, c.where)
 			r, err := refactor.Rename(snapshotOf(fsys, load.Options{}), file, offset, c.to)
 			if err == nil {
 				t.Fatalf("it is done: %v", r)
 			}
+
 			if !strings.Contains(err.Error(), c.says) {
 				t.Errorf("says %q, want %q", err, c.says)
 			}
@@ -272,6 +274,7 @@ func TestNothingToRename(t *testing.T) {
 	if span, word, err := refactor.Renamable(g, file, offset); span.Len() != 0 || word != "" || err != nil {
 		t.Errorf("renamable: %v %q %v", span, word, err)
 	}
+
 	if r, err := refactor.Rename(g, file, offset, "x"); err != nil || !r.Empty() {
 		t.Errorf("rename: %v %v", r, err)
 	}

@@ -21,6 +21,7 @@ func TestRenameInRolloutFiles(t *testing.T) {
 		model.RolloutFile:     lines,
 		prod:                  lines,
 	}
+
 	g := snapshotOf(files, load.Options{})
 	for _, word := range []string{"Web", "served", "slow"} {
 		use, _ := names.At(g, prod, strings.Index(lines, word))
@@ -28,11 +29,13 @@ func TestRenameInRolloutFiles(t *testing.T) {
 		if err != nil || names.Uses(g, use.Name)[0].Role != names.Declaration {
 			t.Fatalf("%s is %v: %v", word, use, err)
 		}
+
 		after := applied(t, files, r)
 		want := strings.ReplaceAll(lines, word, "other")
 		if after[prod] != want || after[model.RolloutFile] != want {
 			t.Errorf("%s: %v", word, differing(files, after))
 		}
+
 		if _, err := refactor.RenameName(g, use.Name, "5%"); err == nil {
 			t.Errorf("%s gets a name that no line can have", word)
 		}

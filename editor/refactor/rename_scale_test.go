@@ -20,6 +20,7 @@ func TestRenameInScaleRulesAndConditions(t *testing.T) {
 		scale:  "scale Web between 1 and 2 to keep users at 1\n",
 		when:   "rule \"w\" when all idle or mean users of Web < 1 or max jobs of Web < 1 then note with a=b end\n",
 	}
+
 	g := snapshotOf(files, load.Options{})
 	rename := func(word, to string) (refactor.Renaming, error) {
 		return refactor.Rename(g, when, strings.Index(files[when], word), to)
@@ -29,16 +30,19 @@ func TestRenameInScaleRulesAndConditions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		after := applied(t, files, r)
 		for _, file := range []string{scale, when} {
 			if after[file] != strings.ReplaceAll(files[file], word, "other") {
 				t.Errorf("%s: got %s", word, after[file])
 			}
 		}
+
 		if word == "users" && after[probes] != strings.Replace(files[probes], word, "other", 1) {
 			t.Errorf("the name in the answer of the server must stay: %s", after[probes])
 		}
 	}
+
 	for _, c := range [][3]string{{"jobs", "other", "[VALUE"}, {"users", "jobs", "taken"}, {"users", "a b", "cannot"}} {
 		if _, err := rename(c[0], c[1]); err == nil || !strings.Contains(err.Error(), c[2]) {
 			t.Errorf("%s to %s: got %v", c[0], c[1], err)

@@ -147,12 +147,14 @@ func differing(before, after folder) (lines []string) {
 			lines = append(lines, "gone "+name)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(after)) {
 		old, there := before[name]
 		if !there {
 			lines = append(lines, "new "+name)
 			continue
 		}
+
 		a := strings.Split(old, "\n")
 		b := strings.Split(after[name], "\n")
 		for i := range a {
@@ -161,12 +163,14 @@ func differing(before, after folder) (lines []string) {
 			}
 		}
 	}
+
 	return lines
 }
 
 // at puts the cursor on a word of the shop: "file: line with ¦".
 func at(t *testing.T, fsys folder, where string) (string, int) {
 	t.Helper()
+
 	file, line, _ := strings.Cut(where, ": ")
 	before, after, marked := strings.Cut(line, cursor)
 	text := fsys[file]
@@ -174,6 +178,7 @@ func at(t *testing.T, fsys folder, where string) (string, int) {
 	if !marked || n < 0 {
 		t.Fatalf("no place %q", where)
 	}
+
 	return file, n + len(before)
 }
 
@@ -288,10 +293,12 @@ func TestRename(t *testing.T) {
 			if err != nil || !span.Contains(offset) || word != span.Of(fsys[file]) {
 				t.Errorf("renamable: %v %q %v", span, word, err)
 			}
+
 			r, err := refactor.Rename(g, file, offset, c.to)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			got := differing(fsys, done(t, fsys, everything(r)))
 			if diff := cmp.Diff(c.want, got); diff != "" {
 				t.Error(diff)

@@ -29,6 +29,7 @@ func (r *renamer) stagesUsingIt() (rollout.Line, bool) {
 	if r.name.Kind != names.Variable || r.name.Text != rollout.WeightVariable {
 		return rollout.Line{}, false
 	}
+
 	g, owners := r.Result.App.Graph, names.Owners(r.Snapshot, r.name)
 	exports := func(c *model.Component) bool { return g.Admits(owners, c.Name) }
 	for _, file := range config.Rollouts(r.FS, r.Result.Base) {
@@ -40,6 +41,7 @@ func (r *renamer) stagesUsingIt() (rollout.Line, bool) {
 			}
 		}
 	}
+
 	return rollout.Line{}, false
 }
 
@@ -50,10 +52,12 @@ func (r *renamer) free(n names.Name) error {
 	if len(uses) == 0 {
 		return nil
 	}
+
 	u := uses[0]
 	if u.Role == names.Declaration {
 		return i18n.Errorf("the name is taken: see %s", r.where(u.Place))
 	}
+
 	return i18n.Errorf("%s mentions that name already and would come to mean this; correct it first", r.where(u.Place))
 }
 
@@ -67,11 +71,13 @@ func (r *renamer) acceptableType() error {
 	case r.Result.App.Descriptor.ExportsPrefix == r.to:
 		return i18n.Errorf("the descriptor exports variables under this prefix; others could not tell them apart")
 	}
+
 	for _, k := range []names.Kind{names.Component, names.Facet, names.Prefix} {
 		if err := r.free(names.Name{Kind: k, Text: r.to}); err != nil {
 			return err
 		}
 	}
+
 	return r.noVariableUnder(r.to)
 }
 
@@ -85,6 +91,7 @@ func namesType(name string) bool {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -101,16 +108,19 @@ func (r *renamer) noVariableUnder(prefix string) error {
 		}
 		return nil
 	}
+
 	for _, c := range r.Result.App.Graph.Components() {
 		if err := found(c.Origin, c.Exports); err != nil {
 			return err
 		}
 	}
+
 	for _, f := range r.Result.App.Graph.Facets() {
 		if err := found(f.Origin, f.Exports); err != nil {
 			return err
 		}
 	}
+
 	for _, i := range model.Walk(r.Result.App.Instances) {
 		for _, o := range i.Overrides {
 			if starts(o.Name) {
@@ -119,6 +129,7 @@ func (r *renamer) noVariableUnder(prefix string) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -137,14 +148,17 @@ func (r *renamer) acceptableVariable() error {
 	case isNetwork(r.to):
 		return i18n.Errorf("the platform gives its value to a variable of that name: the address of the machine")
 	}
+
 	g := r.Result.App.Graph
 	if prefix, _ := model.SplitName(r.to); prefix != "" && (g.Component(prefix) != nil || g.Facet(prefix) != nil) {
 		return i18n.Errorf("what stands before the dot is a type: the name would mean a variable of it")
 	}
+
 	p := r.publishers()
 	if err := r.freeIn(p); err != nil {
 		return err
 	}
+
 	return r.unmentioned(p)
 }
 
@@ -164,17 +178,21 @@ func (r *renamer) publishers() *publishers {
 			p.add(append([]*model.Component{c}, g.Subs(c)...), nil)
 			continue
 		}
+
 		f := g.Facet(owner)
 		if f == nil {
 			continue
 		}
+
 		p.add(g.Members(f), []*model.Facet{f})
+
 		for _, other := range g.Facets() {
 			if other != f && g.FacetExtends(other, f) {
 				p.add(nil, []*model.Facet{other})
 			}
 		}
 	}
+
 	return p
 }
 
@@ -185,6 +203,7 @@ func (p *publishers) add(components []*model.Component, facets []*model.Facet) {
 			p.components = append(p.components, c)
 		}
 	}
+
 	for _, f := range facets {
 		if !p.named[f.Name] {
 			p.named[f.Name] = true
@@ -206,19 +225,23 @@ func (r *renamer) freeIn(p *publishers) error {
 				return i18n.Errorf("%s exports %s, which is called the same in scripts", owner, local)
 			}
 		}
+
 		return nil
 	}
+
 	g := r.Result.App.Graph
 	for _, c := range p.components {
 		if err := taken(c.Name, g.Exports(c)); err != nil {
 			return err
 		}
 	}
+
 	for _, f := range p.facets {
 		if err := taken(f.Name, g.FacetExports(f)); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -231,15 +254,18 @@ func (r *renamer) unmentioned(p *publishers) error {
 			}
 		}
 	}
+
 	for _, x := range r.Result.App.Descriptor.Exports {
 		if prefix, local := model.SplitName(x.Variable); local == r.to && p.named[prefix] {
 			return i18n.Errorf("the descriptor exports %s already; correct it first", x.Variable)
 		}
 	}
+
 	for path, i := range model.Walk(r.Result.App.Instances) {
 		if !p.named[i.Component] {
 			continue
 		}
+
 		for _, o := range i.Overrides {
 			prefix, local := model.SplitName(o.Name)
 			switch {
@@ -252,6 +278,7 @@ func (r *renamer) unmentioned(p *publishers) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -263,11 +290,13 @@ func (r *renamer) shared(component string) bool {
 		if _, local := model.SplitName(v.Name); local != r.name.Text {
 			continue
 		}
+
 		for _, root := range names.Owners(r.Snapshot, names.VariableOf(r.Snapshot, component, v.Name)) {
 			if !slices.Contains(owners, root) {
 				return true
 			}
 		}
 	}
+
 	return false
 }

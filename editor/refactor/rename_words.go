@@ -20,22 +20,28 @@ func (r *renamer) acceptableInstance() error {
 	if r.name.Owner != "" || !r.counted() {
 		r.to = strings.TrimSpace(r.to)
 	}
+
 	if !model.IsFlexID(r.to) {
 		return i18n.Errorf("this is not a valid name of an instance: it starts with a letter or _, " +
 			"then has letters, digits, spaces, _, - or dots")
 	}
+
 	if hidden := names.Hidden(r.Snapshot, r.name); len(hidden) > 0 {
 		return i18n.Errorf("%s leads to it by a variable, which would lead nowhere; write the name there first",
 			r.where(hidden[0]))
 	}
+
 	if at, bare := r.unquoted(); bare && strings.Contains(r.to, " ") {
 		return i18n.Errorf("%s writes its path without quotes, which a name with a blank needs; add them first",
 			r.where(at))
 	}
+
 	above := path.Dir(r.name.Text)
+
 	if r.name.Owner != "" {
 		return r.freePath(path.Join(above, r.to), r.name.Owner)
 	}
+
 	for _, level := range r.levels() {
 		for _, name := range level.renamed {
 			for _, i := range level.siblings {
@@ -43,11 +49,13 @@ func (r *renamer) acceptableInstance() error {
 					return i18n.Errorf("the instance %s already exists", level.above+"/"+name)
 				}
 			}
+
 			if err := r.freePath(level.above+"/"+name, ""); err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -57,12 +65,14 @@ func (r *renamer) unquoted() (source.Place, bool) {
 		if u.Place.File != ".roboconf/profile" {
 			continue
 		}
+
 		text, _ := r.Text(u.Place.File)
 		line := text[strings.LastIndexByte(text[:u.Place.Span.Start], '\n')+1 : u.Place.Span.Start]
 		if !strings.Contains(line, "\"") {
 			return u.Place, true
 		}
 	}
+
 	return source.Place{}, false
 }
 
@@ -71,9 +81,11 @@ func (r *renamer) freePath(at, owner string) error {
 	if owner != "" && model.Find(r.Result.App.Instances, at) != nil {
 		return i18n.Errorf("the instance %s already exists", at)
 	}
+
 	if err := r.free(names.Name{Kind: names.Instance, Text: at}); err != nil {
 		return err
 	}
+
 	for _, file := range r.Result.All {
 		if strings.HasSuffix(file, ".commands") && (owner == "" || file == owner) {
 			if err := r.free(names.Name{Kind: names.Instance, Owner: file, Text: at}); err != nil {
@@ -81,6 +93,7 @@ func (r *renamer) freePath(at, owner string) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -104,6 +117,7 @@ func (r *renamer) levels() (found []level) {
 	if first == nil {
 		return nil
 	}
+
 	var scan func(above string, list []*model.Instance)
 	scan = func(above string, list []*model.Instance) {
 		l := level{above: above}
@@ -115,10 +129,12 @@ func (r *renamer) levels() (found []level) {
 			}
 			scan(above+"/"+i.Name, i.Children)
 		}
+
 		if len(l.renamed) > 0 {
 			found = append(found, l)
 		}
 	}
+
 	scan("", r.Result.App.Instances)
 	return found
 }
@@ -136,34 +152,42 @@ func (r *renamer) acceptableWord() error {
 	if r.to == "" {
 		return i18n.Errorf("the name is empty")
 	}
+
 	bad := ""
 	words := []string(nil)
 	switch r.name.Kind {
 	case names.Command:
 		bad = "/\\;#\"$<>:|?*"
 		words = []string{"end"}
+
 	case names.Rule:
 		bad = "\""
 		if r.bears(r.name.Text) {
 			bad = "\"/\\<>:|?*"
 		}
+
 	case names.Event, names.Quantity:
 		bad = " []()@#\"{}"
 		words = []string{"and", "or", "when", "then", "end", "rule"}
+
 		if strings.Contains(r.to, "//") || strings.Contains(r.to, "/*") {
 			bad += "/"
 		}
 		if slices.ContainsFunc(r.uses, func(u names.Use) bool { return path.Ext(u.Place.File) == rollout.Ext }) {
 			bad += ",%;'"
 		}
+
 	case names.Target:
 		bad = "\\#$"
+
 	case names.Script:
 		bad = "=()#$\\"
 	}
+
 	if i := strings.IndexFunc(r.to, func(c rune) bool { return c < ' ' || strings.ContainsRune(bad, c) }); i >= 0 {
 		return i18n.Errorf("%q cannot stand in such a name", r.to[i:i+1])
 	}
+
 	if slices.ContainsFunc(words, func(w string) bool { return strings.EqualFold(w, r.to) }) {
 		return i18n.Errorf("this is a keyword")
 	}
@@ -173,6 +197,7 @@ func (r *renamer) acceptableWord() error {
 	if r.name.Kind == names.Script {
 		return r.acceptableScript()
 	}
+
 	return r.free(names.Name{Kind: r.name.Kind, Owner: r.name.Owner, Text: r.to})
 }
 
@@ -186,12 +211,15 @@ func (r *renamer) acceptableScript() error {
 	if slices.Contains(generators, word) {
 		return i18n.Errorf("the platform gives a value to this variable")
 	}
+
 	if err := r.free(names.Name{Kind: names.Script, Owner: r.name.Owner, Text: r.to}); err != nil {
 		return err
 	}
+
 	if text, _ := r.Text(r.name.Owner); strings.Contains(text, "$("+r.to+")") {
 		return i18n.Errorf("%s mentions a variable of that name already; correct it first", r.name.Owner)
 	}
+
 	return nil
 }
 
@@ -200,16 +228,19 @@ func (r *renamer) acceptablePrefix() error {
 	if !model.IsTypeName(r.to) {
 		return i18n.Errorf("this is not a valid prefix: it starts with a letter or _, then has letters, digits, _ or -")
 	}
+
 	for _, k := range []names.Kind{names.Prefix, names.Component, names.Facet} {
 		if err := r.free(names.Name{Kind: k, Text: r.to}); err != nil {
 			return err
 		}
 	}
+
 	for _, other := range r.Snapshot.Beside {
 		if g := other.Result.App.Graph; g.Component(r.to) != nil || g.Facet(r.to) != nil {
 			return i18n.Errorf("%s has a type of that name", other.Result.App.Descriptor.Name)
 		}
 	}
+
 	return nil
 }
 
@@ -236,6 +267,7 @@ func (r *renamer) acceptableFile() error {
 	case r.Result.Recipe && r.entryAfter(to) != r.entryAfter(""):
 		return i18n.Errorf("a recipe without descriptor begins with main.graph, else with its first file: it would begin with another one")
 	}
+
 	return r.free(names.Name{Kind: names.File, Text: to})
 }
 
@@ -253,12 +285,15 @@ func (r *renamer) entryAfter(to string) string {
 			entries[path.Base(now)] = file
 		}
 	}
+
 	if main, there := entries["main.graph"]; there {
 		return main
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(entries)) {
 		return entries[name]
 	}
+
 	return ""
 }
 
@@ -279,5 +314,6 @@ func (r *renamer) relocate(at source.Place, from, to string) source.Edit {
 		at.Span.Start = at.Span.End - len(path.Base(written))
 		return source.Edit{Place: at, With: path.Base(to)}
 	}
+
 	return source.Edit{Place: at, With: strings.TrimPrefix(to, names.Root(r.Snapshot, from)+"/")}
 }

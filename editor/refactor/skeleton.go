@@ -29,19 +29,23 @@ func resourceDir(r *load.Result, t *model.Component) (dir string, there bool) {
 func (n *notes) skeleton(r *load.Result, t *model.Component) (files []source.File) {
 	dir, there := resourceDir(r, t)
 	inside := r.Resources[path.Base(dir)]
+
 	s := sketch(r.App.Graph, t)
 	if r.Installers[strings.ToLower(s.Installer)] == "" {
 		s.Installer = meantInstaller(r.App.Graph, t)
 	}
+
 	for _, f := range recipe.Skeleton(s) {
 		if there && served(inside, f.Name) {
 			continue
 		}
+
 		f.Name = path.Join(dir, f.Name)
 		if !n.exists(r, f.Name) {
 			files = append(files, f)
 		}
 	}
+
 	return files
 }
 
@@ -68,6 +72,7 @@ func served(inside []string, file string) bool {
 	case name == recipe.Instructions:
 		return slices.Contains(inside, name)
 	}
+
 	return true // a note is not needed beside other files
 }
 
@@ -84,11 +89,13 @@ func sketch(g *model.Graph, t *model.Component) recipe.Sketch {
 		_, local := model.SplitName(v.Name)
 		s.Exports = append(s.Exports, local)
 	}
+
 	for _, i := range g.Imports(t) {
 		if !slices.Contains(s.Imports, i.Prefix) {
 			s.Imports = append(s.Imports, i.Prefix)
 		}
 	}
+
 	slices.Sort(s.Exports)
 	s.Exports = slices.Compact(s.Exports)
 	return s
@@ -111,10 +118,12 @@ func exportsOf(g *model.Graph, prefix string) (list []model.Variable) {
 	} else if f := g.Facet(prefix); f != nil {
 		exports = g.FacetExports(f)
 	}
+
 	for _, v := range exports {
 		if p, _ := model.SplitName(v.Name); p == prefix {
 			list = append(list, v)
 		}
 	}
+
 	return list
 }

@@ -20,6 +20,7 @@ func Text(r *load.Result, path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	own := indentOf(b.text, b.base+b.node.Head().Start)
 	one := step(b.text)
 	var out strings.Builder
@@ -30,6 +31,7 @@ func Text(r *load.Result, path string) (string, error) {
 		}
 		out.WriteString(line + "\n")
 	}
+
 	return out.String(), nil
 }
 
@@ -42,6 +44,7 @@ func fitted(text, end, indent, step string) string {
 		}
 		out.WriteString(end)
 	}
+
 	return out.String()
 }
 
@@ -51,6 +54,7 @@ func Append(r *load.Result, file, text string) []source.Edit {
 	if f := r.Files[file]; f != nil {
 		old = f.Text
 	}
+
 	end := syntax.LineEnd(old)
 	with := fitted(text, end, "", step(old))
 	if last, some := lineBefore(old, len(old)); some {
@@ -61,6 +65,7 @@ func Append(r *load.Result, file, text string) []source.Edit {
 			with = end + with
 		}
 	}
+
 	return []source.Edit{
 		{Place: source.Place{File: file, Span: source.Span{Start: len(old), End: len(old)}}, With: with},
 	}
@@ -100,9 +105,11 @@ func RemoveProperty(r *load.Result, path, name string) (edits []source.Edit, err
 	if err != nil {
 		return nil, err
 	}
+
 	for _, p := range b.all(name) {
 		edits = append(edits, b.remove(p))
 	}
+
 	return edits, nil
 }
 
@@ -145,6 +152,7 @@ func RemoveEntriesFunc(
 	if err != nil {
 		return nil, err
 	}
+
 	for _, p := range b.all(property) {
 		l := b.list(p)
 		var drop []int
@@ -153,10 +161,12 @@ func RemoveEntriesFunc(
 				drop = append(drop, i)
 			}
 		}
+
 		if len(drop) > 0 {
 			edits = append(edits, l.without(drop...)...)
 		}
 	}
+
 	return edits, nil
 }
 

@@ -62,27 +62,33 @@ func readBaseline(model string) (b baseline, err error) {
 	if err != nil {
 		return b, err
 	}
+
 	if err = json.Unmarshal(data, &b); b.Format > baselineFormat {
 		return b, i18n.Errorf("read %s: it has format %d, and this version reads %d; upgrade roboconf",
 			file, b.Format, baselineFormat)
 	}
+
 	for name := range b.Files { // any order: the error is the same
 		if !filepath.IsLocal(name) {
 			err = i18n.Errorf("it names a file outside of the model")
 		}
 	}
+
 	for n, name := range b.Needs {
 		if err == nil {
 			b.Needs[n], err = detect.ServiceNamed(string(name))
 		}
 	}
+
 	if err == nil && b.Balancer != compose.NoBalancer {
 		b.Balancer, err = compose.ParseBalancer(string(b.Balancer))
 	}
+
 	if err != nil || b.Format < 1 {
 		return b, i18n.Errorf("read %s: %w; restore it, or move %s away to begin again",
 			file, cmp.Or(err, i18n.Errorf("it has no format")), model)
 	}
+
 	return b, nil
 }
 
@@ -108,6 +114,7 @@ func (b baseline) encode() string {
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
 	_ = e.Encode(b) // it has only strings and numbers
+
 	return text.String()
 }
 
@@ -115,8 +122,12 @@ func (b baseline) encode() string {
 func (b baseline) with(root string, o InitOptions) (baseline, error) {
 	if o.Reset {
 		b = baseline{
-			Name: b.Name, Packages: b.Packages, Local: b.Local, Files: b.Files,
-			LabDotenv: b.LabDotenv, AppendOnly: b.AppendOnly,
+			Name:       b.Name,
+			Packages:   b.Packages,
+			Local:      b.Local,
+			Files:      b.Files,
+			LabDotenv:  b.LabDotenv,
+			AppendOnly: b.AppendOnly,
 		}
 	}
 	b.LabDotenv = b.LabDotenv || b.Files == nil

@@ -50,9 +50,11 @@ func (b baseline) convert(ctx context.Context, root string, env lookup) (*compos
 		Balancer:  b.Balancer,
 		Debian:    b.debian(),
 	}
+
 	from.FixedPorts = !b.PortRanges
 	from.DotenvEverywhere = !b.LabDotenv
 	from.RedisDumpsOnly = !b.AppendOnly
+
 	names := b.From
 	manifest := ""
 	switch {
@@ -68,19 +70,23 @@ func (b baseline) convert(ctx context.Context, root string, env lookup) (*compos
 		return nil, i18n.Errorf("%s belongs to a project of its own; run: roboconf init %s",
 			names[0], filepath.Join(root, path.Dir(names[0])))
 	}
+
 	for _, name := range names {
 		from.Files = append(from.Files, filepath.Join(root, filepath.FromSlash(name)))
 	}
+
 	if chosenCompose := len(b.From) > 0 && len(names) > 0 &&
 		!compose.IsDockerfile(names[0]); b.Format != plainFormat && !chosenCompose {
 		from.Describe = func(dockerfile string) (*compose.Program, error) {
 			return b.describe(ctx, root, manifest, dockerfile)
 		}
 	}
+
 	app, err := compose.ReadFrom(ctx, from, b.Name)
 	if errors.Is(err, detect.ErrNoProgram) {
 		return nil, nothingToConvert(root)
 	}
+
 	return app, err
 }
 
@@ -90,10 +96,12 @@ func (b baseline) describe(ctx context.Context, root, manifest, dockerfile strin
 	if err != nil && dockerfile == "" { // the project's own Dockerfile has no such limits
 		return nil, err
 	}
+
 	names := make([]string, len(files))
 	for n, f := range files {
 		names[n] = f.Name
 	}
+
 	choices := detect.Choices{
 		Manifest: manifest,
 		App:      b.App,
@@ -103,18 +111,22 @@ func (b baseline) describe(ctx context.Context, root, manifest, dockerfile strin
 		Needs:    b.Needs,
 		Local:    b.Local,
 	}
+
 	choices.Debian = b.debian()
 	choices.Volumes = b.volumes()
 	p := &compose.Program{Project: detect.NewProject(os.DirFS(root), names, choices), Dockerfile: dockerfile}
+
 	if dockerfile != "" {
 		p.Description = detect.Services(all.Languages(), p.Project)
 		return p, nil
 	}
+
 	p.Description, err = detect.Describe(all.Languages(), p.Project)
 	if _, unknown := errors.AsType[*detect.NoStartError](err); unknown {
 		err = i18n.Errorf("%w; name the command with: roboconf init --start COMMAND, or in a Procfile as web: COMMAND",
 			err)
 	}
+
 	return p, err
 }
 
@@ -128,17 +140,21 @@ func nothingToConvert(root string) error {
 	entries, _ := os.ReadDir(root) // the error below is true in any case
 	for _, e := range entries {
 		dir := filepath.Join(root, e.Name())
+
 		if !e.IsDir() || e.Name() == "node_modules" ||
 			(strings.HasPrefix(e.Name(), ".") && e.Name() != ".devcontainer") {
 			continue
 		}
+
 		for _, name := range compose.Variants(dir) {
 			candidates = append(candidates, e.Name()+"/"+name)
 		}
+
 		if Find(dir) != "" && compose.Find(dir) == "" {
 			projects = append(projects, dir)
 		}
 	}
+
 	advice := i18n.Text("go to the folder of your project, or start from a sample with: roboconf new NAME")
 	switch {
 	case len(candidates) > 0:
@@ -148,16 +164,19 @@ func nothingToConvert(root string) error {
 		advice = i18n.Textf("name the folder of a project: %s",
 			strings.Join(projects[:min(len(projects), maxCandidates)], ", "))
 	}
+
 	folder := i18n.Raw(root)
 	if root == "." {
 		folder = "this folder"
 	}
+
 	var languages []string
 	for _, l := range all.Languages() {
 		if !l.Weak {
 			languages = append(languages, l.Name)
 		}
 	}
+
 	return i18n.Errorf("%s has no program: no Compose file, Dockerfile or Procfile, and no manifest of %s that git sees; %s",
 		folder, strings.Join(languages, ", "), advice)
 }

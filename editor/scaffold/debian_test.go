@@ -15,13 +15,16 @@ func TestInitKeepsTheReleaseOfItsFirstRun(t *testing.T) {
 	if err := writeAll(root, files); err != nil {
 		t.Fatal(err)
 	}
+
 	first, err := PlanInit(t.Context(), root, InitOptions{})
 	if err == nil {
 		err = first.Apply(t.Context())
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	unchanged := func() {
 		t.Helper()
 		for _, reset := range []bool{false, true} {
@@ -30,6 +33,7 @@ func TestInitKeepsTheReleaseOfItsFirstRun(t *testing.T) {
 			}
 		}
 	}
+
 	unchanged()
 	previous := strings.NewReplacer("docker.debian = 13\n", "", `"docker.debian = 13",`, "", " on Debian 13", "")
 	for _, name := range []string{compose.TargetFile, "Dockerfile", baselineFile} {
@@ -39,5 +43,6 @@ func TestInitKeepsTheReleaseOfItsFirstRun(t *testing.T) {
 			t.Fatalf("%s does not name Debian 13: %v", name, err)
 		}
 	}
+
 	unchanged()
 }

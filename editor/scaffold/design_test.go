@@ -26,6 +26,7 @@ volumes: {data: {}}
 					t.Fatal(err)
 				}
 			}
+
 			root := filepath.Join(t.TempDir(), "shop")
 			ctx := t.Context()
 			initialised := func() *edit.Draft {
@@ -34,14 +35,17 @@ volumes: {data: {}}
 				must(p.Apply(ctx))
 				d, err := edit.Open(p.Model)
 				must(err)
+
 				return d
 			}
+
 			must(writeAll(root, files))
 			d := initialised()
 			must(d.AddOwn(ctx, edit.Own{Command: "python3 app.py work", Needs: []string{"redis"}}))
 			must(d.SetCount(ctx, "web", 2))
 			must(d.Disconnect("web", "postgresql"))
 			must(d.Rename("web", "site"))
+
 			c, err := d.Finish()
 			must(err)
 			must(c.Write(ctx))
@@ -51,13 +55,16 @@ volumes: {data: {}}
 			for _, n := range d.Services().Dependencies {
 				got = append(got, fmt.Sprint(n.From, ">", n.To, len(d.Services().Named(n.To).Copies)))
 			}
+
 			slices.Sort(got)
 			if strings.Join(got, " ") != "haproxy>site2 worker>postgresql1 worker>redis1" {
 				t.Errorf("the services are %s after\n%s", got, c.Diff())
 			}
+
 			for _, s := range d.Services().Services {
 				must(d.Delete(s.Name))
 			}
+
 			_, err = d.Finish()
 			must(err)
 		})

@@ -25,14 +25,17 @@ func Empty(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	if _, missing := os.Stat(dir); missing != nil {
 		err = createEmpty(dir, filepath.Base(abs))
 	} else {
 		err = addEmpty(abs)
 	}
+
 	if err != nil {
 		return i18n.Errorf("create %s: %w", dir, err)
 	}
+
 	return nil
 }
 
@@ -53,11 +56,13 @@ func addEmpty(dir string) error {
 				"roboconf init keeps the model in a folder of its own", name)
 		}
 	}
+
 	tmp, err := os.MkdirTemp(dir, ".roboconf-new-*")
 	if err != nil {
 		return errors.Unwrap(err)
 	}
 	defer os.RemoveAll(tmp)
+
 	model := filepath.Join(tmp, "model")
 	err = createEmpty(model, filepath.Base(dir))
 	for _, name := range []string{"graph", "instances", "descriptor"} {
@@ -65,5 +70,6 @@ func addEmpty(dir string) error {
 			err = os.Rename(filepath.Join(model, name), filepath.Join(dir, name))
 		}
 	}
+
 	return err
 }

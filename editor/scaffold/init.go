@@ -68,10 +68,12 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	} else if !info.IsDir() {
 		return nil, i18n.Errorf("open %s: it is a file; name the folder of the project, and the file with --from", root)
 	}
+
 	if _, err := os.Stat(filepath.Join(root, "descriptor", "application.properties")); err == nil {
 		return nil, i18n.Errorf("%s is an application already; to convert a Compose file into another one: "+
 			"roboconf new NAME --from-compose FILE", root)
 	}
+
 	p := &Plan{Model: filepath.Join(root, workspace.ModelFolder), language: o.Language}
 	old, err := readBaseline(p.Model)
 	entries, listErr := os.ReadDir(p.Model)
@@ -83,27 +85,34 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	case err != nil:
 		return nil, err
 	}
+
 	p.baseline, err = old.with(root, o)
 	if err != nil {
 		return nil, err
 	}
+
 	p.App, err = p.baseline.convert(ctx, root, o.LookupEnv)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := o.check(p.App); err != nil {
 		return nil, err
 	}
+
 	p.planPackages(old)
 	p.baseline.Name = p.App.Name
 	p.baseline.Balancer = p.App.Balancer
+
 	p.baseline.Files = map[string][]string{}
 	for _, f := range p.App.Files {
 		p.baseline.Files[f.Name] = strings.Split(f.Text, "\n")
 	}
+
 	if p.New {
 		return p, nil
 	}
+
 	return p, p.merge(old.texts(), textsOf(p.App))
 }
 
@@ -124,6 +133,7 @@ func (o InitOptions) check(app *compose.Application) error {
 		return i18n.Errorf("--start, --app and --keep are for a generated Dockerfile, and the project has %s",
 			app.Sources[0])
 	}
+
 	return nil
 }
 
@@ -132,17 +142,21 @@ func (p *Plan) planPackages(old baseline) {
 	if p.App.Balancer != old.Balancer {
 		p.balancer = p.App.Balancer
 	}
+
 	p.baseline.Local = map[detect.Service]detect.Local{}
 	for _, b := range p.App.Bindings {
 		if b.Local != nil && b.Added {
 			p.baseline.Local[b.Service] = *b.Local
 		}
+
 		wantedAgain := slices.Contains(p.baseline.Needs, b.Service) && !p.has(b.Service)
 		if b.Server == "" && (wantedAgain || !slices.Contains(old.Packages, b.Service)) {
 			p.packages = append(p.packages, b.Service)
 		}
 	}
+
 	p.baseline.Packages = slices.Compact(slices.Sorted(slices.Values(slices.Concat(old.Packages, p.packages))))
+
 	for _, s := range old.Packages {
 		if !slices.ContainsFunc(p.App.Bindings, func(b compose.Binding) bool { return b.Service == s && !b.Added }) &&
 			p.has(s) {
@@ -166,10 +180,12 @@ func (p *Plan) addPackages(ctx context.Context, dir string) error {
 	if len(p.packages) == 0 && p.balancer == compose.NoBalancer {
 		return nil
 	}
+
 	d, err := edit.Open(dir)
 	if err == nil && p.balancer != compose.NoBalancer {
 		err = d.Add(ctx, edit.Service{Ref: catalogue.Ref{Location: string(p.balancer)}})
 	}
+
 	for _, s := range p.packages {
 		if err == nil {
 			err = d.Add(ctx, edit.Service{
@@ -178,13 +194,16 @@ func (p *Plan) addPackages(ctx context.Context, dir string) error {
 			})
 		}
 	}
+
 	if err != nil {
 		return err
 	}
+
 	c, err := d.Finish()
 	if err != nil {
 		return err
 	}
+
 	c.Translate(p.language)
 	return c.Write(ctx)
 }
@@ -198,17 +217,21 @@ func (p *Plan) Apply(ctx context.Context) error {
 		}
 		return nil
 	}
+
 	for _, c := range p.Changes {
 		if err := p.replace(c.Name, c.After); err != nil {
 			return err
 		}
 	}
+
 	if err := p.addPackages(ctx, p.Model); err != nil {
 		return i18n.Errorf("add the services to %s: %w", p.Model, err)
 	}
+
 	if old, _ := os.ReadFile(filepath.Join(p.Model, baselineFile)); string(old) == p.baseline.encode() {
 		return nil
 	}
+
 	return p.replace(baselineFile, p.baseline.encode())
 }
 
@@ -228,12 +251,15 @@ func (p *Plan) create(ctx context.Context) error {
 		for _, name := range folders {
 			_ = os.Remove(filepath.Join(tmp, name)) // version control would not keep empty ones
 		}
+
 		if err := writeAll(tmp, files); err != nil {
 			return err
 		}
+
 		if err := Translate(tmp, p.language); err != nil {
 			return err
 		}
+
 		return p.addPackages(ctx, tmp)
 	})
 }
@@ -245,9 +271,11 @@ func replace(file, text string) error {
 		_ = os.Remove(filepath.Dir(file)) // it stays if it has other files
 		return err
 	}
+
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return err
 	}
+
 	return atomicfile.Write(file, []byte(text), 0o644)
 }
 

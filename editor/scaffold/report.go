@@ -24,6 +24,7 @@ func Summary(app *compose.Application) []i18n.Text {
 	for _, s := range app.Services {
 		from := s.Image
 		details := i18n.RawAll(s.Ports)
+
 		if s.Loads != "" {
 			from = shortened(loading(s).String())
 		} else if s.Command != "" {
@@ -31,6 +32,7 @@ func Summary(app *compose.Application) []i18n.Text {
 		} else if s.Build != "" {
 			from = "build " + s.Build
 		}
+
 		switch {
 		case s.Copies == 0:
 			details = []i18n.Text{"no instance"}
@@ -39,23 +41,29 @@ func Summary(app *compose.Application) []i18n.Text {
 		case s.Copies > 1:
 			details = append([]i18n.Text{i18n.Textf("%d copies", s.Copies)}, details...)
 		}
+
 		fmt.Fprintf(w, "  %s\t%s\t\n", s.Name, strings.ReplaceAll(from, "\n", " "))
 		last = append(last, i18n.Join(", ", details...))
 	}
+
 	_ = w.Flush() // a builder does not fail
+
 	title := i18n.Textf("%s, from %s:", app.Name, i18n.Join(" and ", i18n.RawAll(app.Sources)...))
 	lines := []i18n.Text{i18n.Join(" ", title, toolsOf(app))}
 	for n, row := range strings.Split(b.String(), "\n")[:len(last)] {
 		if last[n] == "" {
 			row = strings.TrimRight(row, " ")
 		}
+
 		cells := i18n.Raw(row)
 		load := loading(app.Services[n])
 		if before, after, ok := strings.Cut(row, load.String()); ok {
 			cells = i18n.Join("", i18n.Raw(before), load, i18n.Raw(after))
 		}
+
 		lines = append(lines, i18n.Join("", cells, last[n]))
 	}
+
 	if app.StopsFirst {
 		lines = append(lines,
 			i18n.Textf("%s answers 503 during a change, because a program with volumes gets no copy", app.Balancer))
@@ -63,19 +71,23 @@ func Summary(app *compose.Application) []i18n.Text {
 		lines = append(lines,
 			i18n.Textf("%s keeps the port open during a change (to do without: --balancer none)", app.Balancer))
 	}
+
 	lines = append(lines, bindings(app)...)
 	if len(app.Data) > 0 {
 		lines = append(lines, i18n.Textf("kept in volumes: %s", strings.Join(app.Data, ", ")))
 	}
+
 	var mounts []string
 	for _, s := range app.Services {
 		if len(s.Mounts) > 0 && s.Copies > 0 {
 			mounts = append(mounts, "  "+s.Name+": "+strings.Join(s.Mounts, ", "))
 		}
 	}
+
 	if mounts != nil {
 		lines = append(append(lines, "mounts:"), i18n.RawAll(mounts)...)
 	}
+
 	return append(lines, Findings(app)...)
 }
 
@@ -110,9 +122,11 @@ func bindings(app *compose.Application) (lines []i18n.Text) {
 		}
 		lines = append(lines, i18n.Textf("%s: %s", line, strings.Join(slices.Concat(b.Variables, b.Addresses), ", ")))
 	}
+
 	if lines == nil {
 		return nil
 	}
+
 	return append([]i18n.Text{title}, lines...)
 }
 
@@ -126,26 +140,32 @@ func Findings(app *compose.Application) (lines []i18n.Text) {
 		compose.Note
 		services []string
 	}
+
 	var all []finding
 	for _, n := range app.Notes {
 		at := slices.IndexFunc(all, func(f finding) bool { return f.Key == n.Key && f.Text == n.Text })
+
 		if n.Fate == compose.Kept || n.Fate == compose.Idle {
 			continue
 		}
+
 		if at < 0 {
 			at = len(all)
 			all = append(all, finding{Note: n})
 		}
+
 		if n.Service != "" && !slices.Contains(all[at].services, n.Service) {
 			all[at].services = append(all[at].services, n.Service)
 		}
 	}
+
 	var urgent []i18n.Text
 	for _, f := range all {
 		services := i18n.RawAll(f.services)
 		if more := len(f.services) - namedServices; more > 0 {
 			services = append(services[:namedServices], i18n.Textf("%d more", more))
 		}
+
 		line := i18n.Join(": ", i18n.Raw(f.At.String()), i18n.Join(", ", services...), i18n.Raw(f.Key), f.Reason())
 		if f.Fate == compose.ToDo {
 			urgent = append(urgent, line)
@@ -153,6 +173,7 @@ func Findings(app *compose.Application) (lines []i18n.Text) {
 			lines = append(lines, line)
 		}
 	}
+
 	return append(lines, urgent...)
 }
 
@@ -171,12 +192,14 @@ func (p *Plan) Report() []i18n.Text {
 		lines = append(lines, i18n.Textf("--- %s", name), i18n.Textf("+++ %s", name))
 		lines = append(lines, i18n.RawAll(strings.Split(strings.TrimSuffix(unified, "\n"), "\n"))...)
 	}
+
 	for _, conflict := range p.Conflicts {
 		french := strings.Split(locale.In(diag.French, conflict), "\n") // it has the same line breaks
 		for n, line := range strings.Split(conflict.String(), "\n") {
 			lines = append(lines, i18n.Bilingual(i18n.Raw(line), i18n.Raw(french[min(n, len(french)-1)])))
 		}
 	}
+
 	return lines
 }
 
@@ -193,5 +216,6 @@ func (p *Plan) Outcome(applied bool) i18n.Text {
 	case applied:
 		return i18n.Textf("updated %s", model)
 	}
+
 	return i18n.Textf("would update %s", model)
 }

@@ -38,9 +38,11 @@ func FromSample(dir, from string) error {
 	if err != nil {
 		return err
 	}
+
 	if err := Copy(dir, sample, filepath.Base(dir)); err != nil {
 		return i18n.Errorf("create %s: %w", dir, err)
 	}
+
 	return nil
 }
 
@@ -55,12 +57,15 @@ func WithParents(dir string) (err error) {
 			}
 		}
 	}()
+
 	if err := os.MkdirAll(filepath.Dir(dir), 0o777); err != nil {
 		return i18n.Errorf("create %s: %w", dir, errors.Unwrap(err))
 	}
+
 	if err := createEmpty(dir, filepath.Base(dir)); err != nil {
 		return i18n.Errorf("create %s: %w", dir, err)
 	}
+
 	return nil
 }
 
@@ -90,8 +95,10 @@ func claim(dir, sample, name string) error {
 	if err != nil {
 		return err
 	}
+
 	id := cmp.Or(strings.Trim(notInID.ReplaceAllString(strings.ToLower(name), "-"), "-"), "application")
 	id = model.TargetID(id) // it leaves room for "-docker"
+
 	const containers = "\nhandler = docker\n"
 	names := strings.NewReplacer("id = "+sample+"-", "id = "+id+"-", "for the "+sample+" sample", "for "+name,
 		"# "+sample+"\n", "# "+name+"\n",
@@ -101,13 +108,16 @@ func claim(dir, sample, name string) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
+
 		if err == nil {
 			err = os.WriteFile(file, []byte(names.Replace(string(text))), 0o644)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -121,25 +131,31 @@ func create(dir, name string, fill func(dir string) error) error {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return errors.Unwrap(err)
 	}
+
 	tmp, err := os.MkdirTemp(filepath.Dir(filepath.Clean(dir)), ".roboconf-new-*")
 	if err != nil {
 		return errors.Unwrap(err)
 	}
 	defer os.RemoveAll(tmp) // after the move there is nothing to remove
+
 	if err := makeFolders(tmp); err != nil {
 		return err
 	}
+
 	if err := os.WriteFile(filepath.Join(tmp, ".gitattributes"), []byte(gitAttributes), 0o644); err != nil {
 		return err
 	}
+
 	if err := fill(tmp); err != nil {
 		return err
 	}
+
 	if name != "" {
 		if err := rename(tmp, name); err != nil {
 			return err
 		}
 	}
+
 	return os.Rename(tmp, dir)
 }
 
@@ -157,19 +173,24 @@ func copyFiles(dir string, from fs.FS) error {
 		if err != nil {
 			return err
 		}
+
 		to := filepath.Join(dir, filepath.FromSlash(path))
+
 		if d.IsDir() {
 			return os.MkdirAll(to, 0o755)
 		}
+
 		text, err := fs.ReadFile(from, path)
 		if err != nil {
 			return err
 		}
+
 		// Embedded files have no modes.
 		mode := fs.FileMode(0o644)
 		if strings.HasPrefix(string(text), "#!") {
 			mode = 0o755
 		}
+
 		return os.WriteFile(to, text, mode)
 	})
 }
@@ -183,16 +204,19 @@ func rename(dir, name string) error {
 	if err != nil {
 		return err
 	}
+
 	text = nameLine.ReplaceAllLiteral(text, []byte("name = "+name))
 	if err := os.WriteFile(file, text, 0o644); err != nil {
 		return err
 	}
+
 	_, problems := check.Dir(os.DirFS(dir), load.Options{})
 	for _, p := range problems {
 		if p.Level() == diag.Severe {
 			return i18n.Errorf(diag.Translatable(p.Message))
 		}
 	}
+
 	return nil
 }
 
@@ -203,6 +227,7 @@ func FromCompose(dir string, app *compose.Application, lang diag.Language) error
 	if err := create(dir, app.Name, func(tmp string) error { return writeAll(tmp, files) }); err != nil {
 		return i18n.Errorf("create %s: %w", dir, err)
 	}
+
 	return nil
 }
 

@@ -13,9 +13,11 @@ func TestTheWorkbenchCreatesTheParentsOfAnApplication(t *testing.T) {
 	if left, _ := os.ReadDir(top); err == nil || len(left) > 0 {
 		t.Errorf("an invalid name leaves %v: %v", left, err)
 	}
+
 	if err := WithParents(filepath.Join(dir, "é")); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := os.Stat(filepath.Join(dir, "é", "graph", "main.graph")); err != nil {
 		t.Error(err)
 	}

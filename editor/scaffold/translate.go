@@ -21,6 +21,7 @@ func Translate(dir string, lang diag.Language) error {
 	if lang == diag.English {
 		return nil
 	}
+
 	for _, pattern := range commented {
 		names, _ := fs.Glob(os.DirFS(dir), pattern) // the patterns are valid
 		for _, name := range names {
@@ -29,6 +30,7 @@ func Translate(dir string, lang diag.Language) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -37,9 +39,11 @@ func translateFile(file string, lang diag.Language) error {
 	if err != nil || !info.Mode().IsRegular() {
 		return err
 	}
+
 	text, err := os.ReadFile(file)
 	if translated := locale.File(lang, string(text)); err == nil && translated != string(text) {
 		return atomicfile.Write(file, []byte(translated), info.Mode().Perm())
 	}
+
 	return err
 }

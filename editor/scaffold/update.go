@@ -19,16 +19,20 @@ func (p *Plan) merge(before, now map[string]string) error {
 		if err == nil {
 			err = form.Err()
 		}
+
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return i18n.Errorf("read %s: %w", file, err)
 		}
+
 		merged, conflicts := merge.File(name, before[name], own, now[name])
 		if merged != own {
 			p.Changes = append(p.Changes, Change{name, own, merged})
 		}
+
 		for _, conflict := range conflicts {
 			p.Conflicts = append(p.Conflicts, i18n.Textf("%s/%s: %s", workspace.ModelFolder, name, conflict))
 		}
 	}
+
 	return nil
 }

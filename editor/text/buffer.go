@@ -46,8 +46,12 @@ type Buffer struct {
 func NewBuffer(s string) *Buffer {
 	t := New(s)
 	return &Buffer{
-		text: t, cursors: []Cursor{{}}, history: newHistory(), whole: s,
-		eol: lineEnding(s), unit: indentUnit(t),
+		text:    t,
+		cursors: []Cursor{{}},
+		history: newHistory(),
+		whole:   s,
+		eol:     lineEnding(s),
+		unit:    indentUnit(t),
 	}
 }
 
@@ -71,6 +75,7 @@ func indentUnit(t Text) string {
 			break
 		}
 	}
+
 	return "\t"
 }
 
@@ -109,11 +114,13 @@ func (b *Buffer) place(cursors []Cursor) {
 	if len(cursors) == 0 {
 		return
 	}
+
 	all := slices.Clone(cursors)
 	for i := range all {
 		all[i].Anchor = b.text.clamp(all[i].Anchor)
 		all[i].Head = b.text.clamp(all[i].Head)
 	}
+
 	slices.SortFunc(all, func(x, y Cursor) int {
 		return cmp.Or(cmp.Compare(x.Span().Start, y.Span().Start), cmp.Compare(x.Span().End, y.Span().End))
 	})
@@ -132,9 +139,11 @@ func (b *Buffer) place(cursors []Cursor) {
 func join(a, c Cursor) Cursor {
 	start := min(a.Span().Start, c.Span().Start)
 	end := max(a.Span().End, c.Span().End)
+
 	if a.Head < a.Anchor {
 		return Cursor{Anchor: end, Head: start}
 	}
+
 	return Cursor{Anchor: start, Head: end}
 }
 
@@ -169,29 +178,36 @@ func (b *Buffer) each(k kind, act func(Cursor) stroke) bool {
 		s.span.Start = max(s.span.Start, last)
 		s.span.End = max(s.span.End, last)
 		last = s.span.End
+
 		old := b.text.Slice(s.span)
 		at := s.span.Start + shift
 		after = append(after, Cursor{Anchor: at + s.anchor, Head: at + s.head})
+
 		if old == s.with {
 			continue
 		}
+
 		c = append(c, Edit{At: s.span.Start, Old: old, New: s.with})
 		shift += len(s.with) - len(old)
 	}
+
 	return b.commit(k, c, after)
 }
 
 // commit changes the text, sets the cursors and records the change. It returns false if nothing changes.
 func (b *Buffer) commit(k kind, c change, after []Cursor) bool {
 	before := slices.Clone(b.cursors)
+
 	if len(c) == 0 {
 		b.place(after)
 		return false
 	}
+
 	b.text = c.apply(b.text)
 	b.version++
 	b.place(after)
 	b.history.record(k, c, before, slices.Clone(b.cursors), b.now)
+
 	return true
 }
 
@@ -221,6 +237,7 @@ func (b *Buffer) Apply(edits []source.Edit) bool {
 		c = append(c, Edit{At: s.Start, Old: old, New: e.With})
 		last = s.End
 	}
+
 	return b.commitMoved(c)
 }
 
@@ -266,10 +283,12 @@ func (b *Buffer) replay(changes []change, cursors []Cursor, ok bool) bool {
 	for _, c := range changes {
 		b.text = c.apply(b.text)
 	}
+
 	if ok {
 		b.version++
 		b.place(cursors)
 	}
+
 	return ok
 }
 
@@ -282,6 +301,7 @@ func (b *Buffer) Revisions() []Revision {
 			all[i].Edit = r.changes[0][0]
 		}
 	}
+
 	return all
 }
 
@@ -290,9 +310,11 @@ func (b *Buffer) Past(id int) (Text, bool) {
 	if id < 0 || id >= len(b.history.all) {
 		return Text{}, false
 	}
+
 	way := b.history.line(id)
 	t := b.text
 	at := b.history.at
+
 	// the states are in ascending order, because a state is newer than its parent
 	step, found := slices.BinarySearch(way, at)
 	for ; !found; step, found = slices.BinarySearch(way, at) {
@@ -301,11 +323,13 @@ func (b *Buffer) Past(id int) (Text, bool) {
 		}
 		at = b.history.all[at].Parent
 	}
+
 	for _, id := range way[step+1:] {
 		for _, c := range b.history.all[id].changes {
 			t = c.apply(t)
 		}
 	}
+
 	return t, true
 }
 
@@ -320,15 +344,18 @@ func (b *Buffer) GoTo(id int) bool {
 	if id < 0 || id >= len(b.history.all) {
 		return false
 	}
+
 	way := b.history.line(id)
 	for !slices.Contains(way, b.history.at) {
 		b.undo()
 	}
+
 	for _, step := range way[slices.Index(way, b.history.at):] {
 		if step != b.history.at {
 			b.history.all[b.history.at].next = step
 			b.redo()
 		}
 	}
+
 	return true
 }

@@ -18,6 +18,7 @@ func Compare(old, now string, around int) []Row {
 	a := linesOf(old)
 	b := linesOf(now)
 	hunks := diff(a, b)
+
 	var rows []Row
 	at := 0 // the lines of b before it are already handled
 	same := func(from, to int) {
@@ -25,27 +26,35 @@ func Compare(old, now string, around int) []Row {
 			rows = append(rows, Row{' ', n + 1, trimEnd(b[n])})
 		}
 	}
+
 	for i, h := range hunks {
 		from := max(at, h.b0-around)
 		if from > at {
 			rows = append(rows, Row{Sign: '~', Number: from - at})
 		}
+
 		same(from, h.b0)
+
 		for n := h.a0; n < h.a1; n++ {
 			rows = append(rows, Row{'-', n + 1, trimEnd(a[n])})
 		}
+
 		for n := h.b0; n < h.b1; n++ {
 			rows = append(rows, Row{'+', n + 1, trimEnd(b[n])})
 		}
+
 		at = min(len(b), h.b1+around)
 		if i+1 < len(hunks) {
 			at = min(at, hunks[i+1].b0)
 		}
+
 		same(h.b1, at)
 	}
+
 	if len(hunks) > 0 && at < len(b) {
 		rows = append(rows, Row{Sign: '~', Number: len(b) - at})
 	}
+
 	return rows
 }
 
@@ -61,5 +70,6 @@ func Tally(rows []Row) (came, went int) {
 			went++
 		}
 	}
+
 	return came, went
 }

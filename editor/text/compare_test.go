@@ -33,10 +33,12 @@ func TestCompare(t *testing.T) {
 func FuzzCompare(f *testing.F) {
 	f.Add("a\nb\nc\nd\n", "a\nx\nc\nd\n", 1)
 	f.Add("a\nb\nc\n", "c\nb\na", 0)
+
 	f.Fuzz(func(t *testing.T, old, now string, around int) {
 		if len(old)+len(now) > 1<<12 || around < 0 || around > 9 || old == now {
 			return
 		}
+
 		lines := linesOf(now)
 		at := 0
 		for _, r := range Compare(old, now, around) {
@@ -50,6 +52,7 @@ func FuzzCompare(f *testing.F) {
 				at++
 			}
 		}
+
 		if at != len(lines) {
 			t.Fatalf("%d lines of %d", at, len(lines))
 		}

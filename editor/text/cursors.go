@@ -13,6 +13,7 @@ func (b *Buffer) AddNext() (source.Span, bool) {
 	if s, ok := b.selectWords(); ok {
 		return s, true
 	}
+
 	last := b.cursors[len(b.cursors)-1]
 	all := b.same(last)
 	later := slices.IndexFunc(all, func(s source.Span) bool { return s.Start >= last.Span().End })
@@ -25,20 +26,24 @@ func (b *Buffer) AddNext() (source.Span, bool) {
 			return s, true
 		}
 	}
+
 	return source.Span{}, false
 }
 
 // AddAll selects all places with the selected text, or with the word at the cursor, and returns their number.
 func (b *Buffer) AddAll() int {
 	b.selectWords()
+
 	all := b.same(b.cursors[0])
 	if len(all) == 0 {
 		return 0
 	}
+
 	cursors := make([]Cursor, len(all))
 	for i, s := range all {
 		cursors[i] = Cursor{Anchor: s.Start, Head: s.End}
 	}
+
 	b.SetCursors(cursors...)
 	return len(b.cursors)
 }
@@ -53,9 +58,11 @@ func (b *Buffer) selectWords() (last source.Span, ok bool) {
 			ok = true
 		}
 	}
+
 	if ok {
 		b.SetCursors(cursors...)
 	}
+
 	return last, ok
 }
 
@@ -75,12 +82,15 @@ func (b *Buffer) addLine(c Cursor, way int) bool {
 	if line < 0 || line >= b.text.Lines() {
 		return false
 	}
+
 	if c.goal == 0 {
 		c.goal = b.column(c.Head) + 1
 	}
+
 	other := At(b.down(c.Head, way, c.goal-1))
 	other.goal = c.goal // so that a short line does not change the column of the next cursors
 	b.SetCursors(append(b.Cursors(), other)...)
+
 	return true
 }
 

@@ -19,7 +19,9 @@ func Difference(a, b string) []Edit {
 	if a == b {
 		return nil
 	}
+
 	la := linesOf(a)
+
 	lb := linesOf(b)
 	var edits []Edit
 	at := 0
@@ -31,6 +33,7 @@ func Difference(a, b string) []Edit {
 		e := Edit{At: at, Old: strings.Join(la[h.a0:h.a1], ""), New: strings.Join(lb[h.b0:h.b1], "")}
 		edits = append(edits, trim(e))
 	}
+
 	return edits
 }
 
@@ -39,6 +42,7 @@ func trim(e Edit) Edit {
 	for e.Old != "" && e.New != "" && e.Old[0] == e.New[0] && e.Old[0] < 0x80 {
 		e = Edit{At: e.At + 1, Old: e.Old[1:], New: e.New[1:]}
 	}
+
 	for e.Old != "" && e.New != "" {
 		c := e.Old[len(e.Old)-1]
 		if c != e.New[len(e.New)-1] || c >= 0x80 {
@@ -47,6 +51,7 @@ func trim(e Edit) Edit {
 		e.Old = e.Old[:len(e.Old)-1]
 		e.New = e.New[:len(e.New)-1]
 	}
+
 	return e
 }
 
@@ -79,17 +84,21 @@ func (d *differ) compare(a0, a1, b0, b1 int) {
 		a0++
 		b0++
 	}
+
 	for a0 < a1 && b0 < b1 && d.a[a1-1] == d.b[b1-1] {
 		a1--
 		b1--
 	}
+
 	if a0 == a1 && b0 == b1 {
 		return
 	}
+
 	if a0 == a1 || b0 == b1 {
 		d.add(hunk{a0, a1, b0, b1})
 		return
 	}
+
 	pairs := d.anchors(a0, a1, b0, b1)
 	if len(pairs) == 0 {
 		pairs = d.common(a0, a1, b0, b1)
@@ -98,11 +107,13 @@ func (d *differ) compare(a0, a1, b0, b1 int) {
 			return
 		}
 	}
+
 	for _, p := range pairs {
 		d.compare(a0, p[0], b0, p[1])
 		a0 = p[0] + 1
 		b0 = p[1] + 1
 	}
+
 	d.compare(a0, a1, b0, b1)
 }
 
@@ -119,18 +130,21 @@ func (d *differ) anchors(a0, a1, b0, b1 int) [][2]int {
 		s.inA++
 		s.a = i
 	}
+
 	for i := b0; i < b1; i++ {
 		if s := lines[d.b[i]]; s != nil {
 			s.inB++
 			s.b = i
 		}
 	}
+
 	var pairs [][2]int
 	for i := a0; i < a1; i++ {
 		if s := lines[d.a[i]]; s.inA == 1 && s.inB == 1 {
 			pairs = append(pairs, [2]int{s.a, s.b})
 		}
 	}
+
 	return ascending(pairs)
 }
 
@@ -148,19 +162,25 @@ func ascending(pairs [][2]int) [][2]int {
 				hi = mid
 			}
 		}
+
 		back[i] = -1
 		if lo > 0 {
 			back[i] = tails[lo-1]
 		}
+
 		tails = append(tails[:lo], i)
 	}
+
 	run := make([][2]int, len(tails))
+
 	if len(tails) == 0 {
 		return run
 	}
+
 	for n, i := len(tails)-1, tails[len(tails)-1]; n >= 0; n, i = n-1, back[i] {
 		run[n] = pairs[i]
 	}
+
 	return run
 }
 
@@ -174,6 +194,7 @@ func (d *differ) common(a0, a1, b0, b1 int) [][2]int {
 	if n*m > commonLimit {
 		return nil
 	}
+
 	table := make([]int32, (n+1)*(m+1))
 	for i := n - 1; i >= 0; i-- {
 		for j := m - 1; j >= 0; j-- {
@@ -184,6 +205,7 @@ func (d *differ) common(a0, a1, b0, b1 int) [][2]int {
 			}
 		}
 	}
+
 	var pairs [][2]int
 	for i, j := 0, 0; i < n && j < m; {
 		switch {
@@ -197,5 +219,6 @@ func (d *differ) common(a0, a1, b0, b1 int) [][2]int {
 			j++
 		}
 	}
+
 	return pairs
 }

@@ -25,6 +25,7 @@ func (q Query) All(s string, limit int) []source.Span {
 		all = append(all, m)
 		at = m.End
 	}
+
 	return all
 }
 
@@ -33,10 +34,12 @@ func (q Query) first(s string, from int) (source.Span, bool) {
 	if q.Text == "" || from > len(s) {
 		return source.Span{}, false
 	}
+
 	if q.Case {
 		i := strings.Index(s[from:], q.Text)
 		return spanOf(from+i, len(q.Text)), i >= 0
 	}
+
 	folded := fold(q.Text)
 	for at := from; at < len(s); {
 		r, n := fold1(s[at:])
@@ -47,6 +50,7 @@ func (q Query) first(s string, from int) (source.Span, bool) {
 		}
 		at += n
 	}
+
 	return source.Span{}, false
 }
 
@@ -57,12 +61,15 @@ func matches(s string, folded []rune) (int, bool) {
 		if at >= len(s) {
 			return 0, false
 		}
+
 		r, n := fold1(s[at:])
 		if r != want {
 			return 0, false
 		}
+
 		at += n
 	}
+
 	return at, true
 }
 
@@ -85,17 +92,21 @@ func fold1(s string) (rune, int) {
 		}
 		return rune(c), 1
 	}
+
 	r, n := utf8.DecodeRuneInString(s)
 	if r == utf8.RuneError && n == 1 {
 		return -1 - rune(s[0]), 1
 	}
+
 	minimum := r
 	for f := unicode.SimpleFold(r); f != r; f = unicode.SimpleFold(f) {
 		minimum = min(minimum, f)
 	}
+
 	if 'A' <= minimum && minimum <= 'Z' {
 		minimum += 'a' - 'A'
 	}
+
 	return minimum, n
 }
 
@@ -115,9 +126,11 @@ func (q Query) Previous(s string, from int) (source.Span, bool) {
 			return all[i], true
 		}
 	}
+
 	if len(all) == 0 {
 		return source.Span{}, false
 	}
+
 	return all[len(all)-1], true
 }
 
@@ -130,6 +143,7 @@ func (b *Buffer) ReplaceAll(q Query, with string) int {
 			c = append(c, Edit{At: m.Start, Old: old, New: with})
 		}
 	}
+
 	b.commitMoved(c)
 	return len(all)
 }
@@ -141,6 +155,7 @@ func (b *Buffer) ReplaceSelection(q Query, with string) bool {
 	if m, ok := q.first(old, 0); !ok || m.Len() != len(old) {
 		return false
 	}
+
 	b.commit(alone, change{{At: s.Start, Old: old, New: with}}, []Cursor{At(s.Start + len(with))})
 	return true
 }

@@ -17,12 +17,14 @@ func (s *script) next(n int) int {
 	if len(s.data) == 0 || n <= 0 {
 		return 0
 	}
+
 	v := int(s.data[0])
 	s.data = s.data[1:]
 	if n > 256 && len(s.data) > 0 {
 		v = v<<8 | int(s.data[0])
 		s.data = s.data[1:]
 	}
+
 	return v % n
 }
 
@@ -36,6 +38,7 @@ func FuzzText(f *testing.F) {
 	f.Add("hello\nworld\n", []byte{1, 2, 3, 4, 5, 6, 7, 8, 9})
 	f.Add(strings.Repeat("line of text\n", 2000), []byte{200, 100, 3, 16, 80, 20, 1, 12, 0, 0, 0, 15})
 	f.Add("\xff\xfe\r\n\r", []byte{0, 9, 1, 2, 8})
+
 	f.Fuzz(func(t *testing.T, start string, ops []byte) {
 		text := New(start)
 		want := []byte(start)
@@ -46,11 +49,14 @@ func FuzzText(f *testing.F) {
 			with := pieces[s.next(len(pieces))]
 			before := text
 			wasText := text.String()
+
 			text = text.Replace(source.Span{Start: from, End: to}, with)
 			want = slices.Concat(want[:from], []byte(with), want[to:])
+
 			if before.String() != wasText {
 				t.Fatal("Replace changed its receiver")
 			}
+
 			checkText(t, text, want)
 		}
 	})
@@ -58,31 +64,38 @@ func FuzzText(f *testing.F) {
 
 func checkText(t *testing.T, text Text, want []byte) {
 	t.Helper()
+
 	if got := text.String(); got != string(want) {
 		t.Fatalf("text is %q, want %q", got, want)
 	}
+
 	if text.Len() != len(want) || text.Lines() != bytes.Count(want, []byte("\n"))+1 {
 		t.Fatalf("Len %d Lines %d of %q", text.Len(), text.Lines(), want)
 	}
+
 	for i, c := range text.chunks {
 		if c.text == "" || (i < len(text.chunks)-1 && !strings.HasSuffix(c.text, "\n")) {
 			t.Fatalf("chunk %d of %d is %q", i, len(text.chunks), c.text)
 		}
 	}
+
 	lines := source.NewLines(string(want))
 	for _, offset := range []int{0, len(want) / 3, len(want) / 2, len(want) - 1, len(want)} {
 		offset = max(0, offset)
 		if got, want := text.LineOf(offset)+1, lines.Line(offset); got != want {
 			t.Fatalf("LineOf(%d) is %d, want %d", offset, got, want)
 		}
+
 		line := text.LineOf(offset)
 		if got, want := text.LineStart(line), lines.Start(line+1); got != want {
 			t.Fatalf("LineStart(%d) is %d, want %d", line, got, want)
 		}
+
 		p := text.Position(offset)
 		if got := lines.Position(offset); got != p {
 			t.Fatalf("Position(%d) is %v, want %v", offset, p, got)
 		}
+
 		if span := text.LineSpan(line); utf8.Valid(want) && offset <= span.End &&
 			utf8.RuneStart(text.at(offset)) && text.Offset(p) != offset {
 			t.Fatalf("Offset(Position(%d)) is %d", offset, text.Offset(p))
@@ -98,10 +111,12 @@ func FuzzBuffer(f *testing.F) {
 	})
 	f.Add("a\r\nb\r\n", []byte{24, 3, 5, 0, 2, 24, 1, 1, 7, 7, 7, 12, 13, 14})
 	f.Add("", []byte{0, 0, 0, 0, 0, 4, 4, 4})
+
 	f.Fuzz(func(t *testing.T, start string, ops []byte) {
 		if len(start) > 1<<14 || len(ops) > 400 {
 			return
 		}
+
 		b := NewBuffer(start)
 		states := map[int]string{0: start}
 		for s := (&script{ops}); len(s.data) > 0; {
@@ -114,32 +129,41 @@ func FuzzBuffer(f *testing.F) {
 			if b.String() != was && b.Version() == version {
 				t.Fatal("the text changed under one version")
 			}
+
 			states[b.Revision()] = b.String()
 			checkCursors(t, b)
 		}
+
 		end := b.String()
 		for b.Redo() {
 			end = b.String()
 		}
+
 		for b.Undo() {
 			checkCursors(t, b)
 		}
+
 		if b.String() != start {
 			t.Fatalf("undoing everything gives %q, want %q", b.String(), start)
 		}
+
 		for b.Redo() {
 			checkCursors(t, b)
 		}
+
 		if b.String() != end {
 			t.Fatalf("redoing everything gives %q, want %q", b.String(), end)
 		}
+
 		for _, r := range b.Revisions() {
 			now := b.String()
 			past, ok := b.Past(r.ID)
 			if was, seen := states[r.ID]; !ok || (seen && was != past.String()) || b.String() != now {
 				t.Fatalf("state %d is %q, was %q", r.ID, past.String(), was)
 			}
+
 			b.GoTo(r.ID)
+
 			// an action that cuts and pastes has an intermediate state
 			if was, seen := states[r.ID]; seen && was != b.String() {
 				t.Fatalf("state %d is %q, was %q", r.ID, b.String(), was)
@@ -150,6 +174,7 @@ func FuzzBuffer(f *testing.F) {
 
 func checkCursors(t *testing.T, b *Buffer) {
 	t.Helper()
+
 	last := -1
 	for _, c := range b.Cursors() {
 		s := c.Span()
@@ -158,6 +183,7 @@ func checkCursors(t *testing.T, b *Buffer) {
 		}
 		last = s.End
 	}
+
 	if last < 0 {
 		t.Fatal("no cursor left")
 	}
@@ -210,6 +236,7 @@ func act(b *Buffer, s *script) {
 		func() { b.Single() },
 		func() { b.MoveLines(s.next(20)-10, extend()) },
 	}
+
 	if size > 1<<15 { // stop before the text doubles too often
 		b.DeleteLines()
 		b.SetCursors(At(0))
@@ -217,6 +244,7 @@ func act(b *Buffer, s *script) {
 		s.data = nil
 		return
 	}
+
 	acts[s.next(len(acts))]()
 }
 
@@ -227,28 +255,35 @@ func FuzzMerge(f *testing.F) {
 	f.Add("a\nb\nc\n", "x\nb\nc\n", "y\nb\nc\n")
 	f.Add("a", "a\n", "")
 	f.Add("x\nx\nx\n", "x\nx\n", "x\nx\nx\nx")
+
 	f.Fuzz(func(t *testing.T, base, mine, theirs string) {
 		if len(base)+len(mine)+len(theirs) > 1<<14 {
 			return
 		}
+
 		if m := Merge(base, base, theirs); m.Text != theirs || m.Conflicts != 0 {
 			t.Fatalf("nothing mine: %+v, want %q", m, theirs)
 		}
+
 		if m := Merge(base, mine, base); m.Text != mine || m.Conflicts != 0 {
 			t.Fatalf("nothing theirs: %+v, want %q", m, mine)
 		}
+
 		if m := Merge(base, mine, mine); m.Text != mine || m.Conflicts != 0 {
 			t.Fatalf("equal sides: %+v, want %q", m, mine)
 		}
+
 		m := Merge(base, mine, theirs)
 		back := Merge(base, theirs, mine)
 		if m.Conflicts != back.Conflicts || (m.Conflicts == 0 && m.Text != back.Text) {
 			t.Fatalf("one way %+v, the other %+v", m, back)
 		}
+
 		kept := map[string]bool{}
 		for _, l := range linesOf(m.Text) {
 			kept[strings.TrimSuffix(l, "\n")] = true
 		}
+
 		for _, l := range append(added(base, mine), added(base, theirs)...) {
 			if !kept[strings.TrimSuffix(l, "\n")] {
 				t.Fatalf("line %q is lost in %q", l, m.Text)
@@ -263,6 +298,7 @@ func added(from, to string) []string {
 	for _, h := range diff(linesOf(from), b) {
 		lines = append(lines, b[h.b0:h.b1]...)
 	}
+
 	return lines
 }
 
@@ -271,10 +307,12 @@ func FuzzDifference(f *testing.F) {
 	f.Add("a\nb\n", "b\na\n")
 	f.Add("a\r\nb", "a\nb\n")
 	f.Add("é\n", "è\n")
+
 	f.Fuzz(func(t *testing.T, a, b string) {
 		if len(a)+len(b) > 1<<14 {
 			return
 		}
+
 		if got := change(Difference(a, b)).apply(New(a)).String(); got != b {
 			t.Fatalf("the edits between %q and %q give %q", a, b, got)
 		}

@@ -21,6 +21,7 @@ func (t Text) Next(offset int) int {
 	if offset >= t.Len() {
 		return t.Len()
 	}
+
 	a := t.at(offset)
 	b := t.at(offset + 1)
 	switch {
@@ -29,6 +30,7 @@ func (t Text) Next(offset int) int {
 	case a < utf8.RuneSelf && b < utf8.RuneSelf:
 		return offset + 1
 	}
+
 	rest := t.Slice(source.Span{Start: offset, End: min(offset+window, t.FullLine(t.LineOf(offset)).End)})
 	cluster, _, _, _ := uniseg.FirstGraphemeClusterInString(rest, -1)
 	return offset + len(cluster)
@@ -39,6 +41,7 @@ func (t Text) Prev(offset int) int {
 	if offset <= 0 {
 		return 0
 	}
+
 	a := t.at(offset - 2)
 	b := t.at(offset - 1)
 	switch {
@@ -47,6 +50,7 @@ func (t Text) Prev(offset int) int {
 	case a < utf8.RuneSelf && b < utf8.RuneSelf:
 		return offset - 1
 	}
+
 	start := t.LineStart(t.LineOf(offset - 1))
 	for from := max(start, offset-window); ; from++ {
 		if from <= start || (t.at(from) < utf8.RuneSelf && t.at(from-1) < utf8.RuneSelf) || offset-from < utf8.UTFMax {
@@ -88,6 +92,7 @@ func step(s string, col int) (bytes, width int) {
 	if s[0] < utf8.RuneSelf && (len(s) == 1 || s[1] < utf8.RuneSelf) {
 		return 1, 1
 	}
+
 	cluster, _, width, _ := uniseg.FirstGraphemeClusterInString(s, -1)
 	return len(cluster), max(width, 1)
 }
@@ -104,6 +109,7 @@ func atColumn(line string, column int) int {
 		at += n
 		col += w
 	}
+
 	return at
 }
 
@@ -126,6 +132,7 @@ func classOf(r rune) class {
 	case r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r):
 		return word
 	}
+
 	return sign
 }
 
@@ -140,9 +147,11 @@ func (t Text) wordRight(offset int) int {
 	if t.classAfter(offset) == lineEnd {
 		return t.Next(offset)
 	}
+
 	for offset < t.Len() && t.classAfter(offset) == blank {
 		offset = t.Next(offset)
 	}
+
 	return t.runRight(offset)
 }
 
@@ -152,9 +161,11 @@ func (t Text) wordLeft(offset int) int {
 	if p := t.Prev(offset); p < offset && t.classAfter(p) == lineEnd {
 		return p
 	}
+
 	for p := t.Prev(offset); p < offset && t.classAfter(p) == blank; p = t.Prev(offset) {
 		offset = p
 	}
+
 	return t.runLeft(offset)
 }
 
@@ -175,6 +186,7 @@ func (t Text) runLeft(offset int) int {
 		offset = p
 		p = t.Prev(p)
 	}
+
 	return offset
 }
 
@@ -188,6 +200,7 @@ func (t Text) WordAt(offset int) source.Span {
 	if offset == t.Len() || after == lineEnd {
 		return source.Span{Start: offset, End: offset}
 	}
+
 	end := t.runRight(offset)
 	return source.Span{Start: t.runLeft(end), End: end}
 }

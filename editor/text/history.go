@@ -30,6 +30,7 @@ func (c change) inverse() change {
 		back[i] = Edit{At: e.At + shift, Old: e.New, New: e.Old}
 		shift += len(e.New) - len(e.Old)
 	}
+
 	return back
 }
 
@@ -45,6 +46,7 @@ func (c change) move(offset int) int {
 		}
 		shift += len(e.New) - len(e.Old)
 	}
+
 	return offset + shift
 }
 
@@ -97,12 +99,17 @@ func (h *history) record(k kind, c change, before, after []Cursor, now time.Time
 		r.When = now
 		return
 	}
+
 	id := len(h.all)
 	r.next = id
 	h.all = append(h.all, revision{
 		Revision: Revision{ID: id, Parent: h.at, When: now},
-		next:     -1, changes: []change{c}, before: before, after: after,
+		next:     -1,
+		changes:  []change{c},
+		before:   before,
+		after:    after,
 	})
+
 	h.at = id
 	h.open = k
 }
@@ -125,6 +132,7 @@ func appendChange(changes []change, c change) []change {
 			return changes
 		}
 	}
+
 	return append(changes, c)
 }
 
@@ -135,9 +143,11 @@ func (h *history) undo() (changes []change, cursors []Cursor, ok bool) {
 	if r.Parent < 0 {
 		return nil, nil, false
 	}
+
 	for _, c := range slices.Backward(r.changes) {
 		changes = append(changes, c.inverse())
 	}
+
 	h.all[r.Parent].next = h.at
 	h.at = r.Parent
 	return changes, r.before, true
@@ -146,10 +156,12 @@ func (h *history) undo() (changes []change, cursors []Cursor, ok bool) {
 // redo returns the changes that lead to the most recent child; ok is false if there is no child.
 func (h *history) redo() (changes []change, cursors []Cursor, ok bool) {
 	h.open = alone
+
 	next := h.all[h.at].next
 	if next < 0 {
 		return nil, nil, false
 	}
+
 	h.at = next
 	r := h.all[next]
 	return r.changes, r.after, true
@@ -161,6 +173,7 @@ func (h *history) line(id int) []int {
 	for ; id >= 0; id = h.all[id].Parent {
 		way = append(way, id)
 	}
+
 	slices.Reverse(way)
 	return way
 }

@@ -19,12 +19,15 @@ func (b *Buffer) touched() []run {
 		if r.last > r.first && s.End == b.text.LineStart(r.last) {
 			r.last--
 		}
+
 		if n := len(runs) - 1; n >= 0 && r.first <= runs[n].last+1 {
 			runs[n].last = max(runs[n].last, r.last)
 			continue
 		}
+
 		runs = append(runs, r)
 	}
+
 	return runs
 }
 
@@ -42,11 +45,13 @@ func (b *Buffer) eachLine(edit func(start int, line string) (Edit, bool)) change
 			if strings.TrimSpace(line) == "" {
 				continue
 			}
+
 			if e, ok := edit(b.text.LineStart(n), line); ok {
 				c = append(c, e)
 			}
 		}
 	}
+
 	return c
 }
 
@@ -55,9 +60,11 @@ func (b *Buffer) commitLines(c change) bool {
 	after := b.Cursors()
 	for i, cursor := range after {
 		after[i] = Cursor{Anchor: c.move(cursor.Anchor), Head: c.move(cursor.Head)}
+
 		if cursor.Empty() {
 			continue
 		}
+
 		start := cursor.Span().Start
 		for _, e := range c {
 			if e.At == start && e.Old == "" && cursor.Head < cursor.Anchor {
@@ -67,6 +74,7 @@ func (b *Buffer) commitLines(c change) bool {
 			}
 		}
 	}
+
 	return b.commit(alone, c, after)
 }
 
@@ -87,9 +95,11 @@ func (b *Buffer) Dedent() bool {
 		for n < len(line) && n < TabWidth && line[n] == ' ' {
 			n++
 		}
+
 		if n == 0 && line[0] == '\t' {
 			n = 1
 		}
+
 		return Edit{At: start, Old: line[:n]}, n > 0
 	}))
 }
@@ -104,6 +114,7 @@ func (b *Buffer) ToggleComment() bool {
 	if len(add) > 0 {
 		return b.commitLines(add)
 	}
+
 	return b.commitLines(b.eachLine(func(start int, line string) (Edit, bool) {
 		rest := strings.TrimLeft(line, " \t")
 		signs := rest[:len(rest)-len(strings.TrimLeft(rest, "#"))]
@@ -124,9 +135,11 @@ func (b *Buffer) DeleteLines() bool {
 		if s.Len() > 0 {
 			c = append(c, Edit{At: s.Start, Old: b.text.Slice(s)})
 		}
+
 		after = append(after, At(s.Start-shift))
 		shift += s.Len()
 	}
+
 	return b.commit(alone, c, after)
 }
 
@@ -141,6 +154,7 @@ func (b *Buffer) DuplicateLines() bool {
 		}
 		c = append(c, Edit{At: s.End, New: part})
 	}
+
 	return b.commit(alone, c, b.stay(c))
 }
 
@@ -154,12 +168,15 @@ func (b *Buffer) stay(c change) []Cursor {
 			}
 			shift += len(e.New) - len(e.Old)
 		}
+
 		return offset + shift
 	}
+
 	after := b.Cursors()
 	for i, cursor := range after {
 		after[i] = Cursor{Anchor: put(cursor.Anchor), Head: put(cursor.Head)}
 	}
+
 	return after
 }
 
@@ -178,17 +195,21 @@ func (b *Buffer) exchange(way int) bool {
 		upper = run{r.first - 1, r.first - 1}
 		lower = r
 	}
+
 	if upper.first < 0 || lower.last >= b.text.Lines() {
 		return false
 	}
+
 	up := b.lines(upper)
 	low := b.lines(lower)
 	head := b.text.Slice(up)
 	tail := b.text.Slice(low)
+
 	shift := low.Len()
 	if way < 0 {
 		shift = -up.Len()
 	}
+
 	if !strings.HasSuffix(tail, "\n") { // the last line has no end, so it gets that of the line above it
 		end := head[len(head)-b.endLen(upper.last):]
 		head = head[:len(head)-len(end)]
@@ -197,10 +218,12 @@ func (b *Buffer) exchange(way int) bool {
 			shift += len(end)
 		}
 	}
+
 	after := b.Cursors()
 	for i, c := range after {
 		after[i] = Cursor{Anchor: c.Anchor + shift, Head: c.Head + shift}
 	}
+
 	whole := source.Span{Start: up.Start, End: low.End}
 	return b.commit(alone, change{{At: up.Start, Old: b.text.Slice(whole), New: tail + head}}, after)
 }

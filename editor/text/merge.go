@@ -44,6 +44,7 @@ func merge(split func(string) []string, base, mine, theirs string) Merged {
 	case base == mine:
 		return Merged{Text: theirs}
 	}
+
 	m := merger{base: split(base), mine: split(mine), theirs: split(theirs)}
 	m.run(diff(m.base, m.mine), diff(m.base, m.theirs))
 	return Merged{Text: m.out.String(), Conflicts: m.conflicts}
@@ -64,6 +65,7 @@ func (m *merger) run(x, y []hunk) {
 	for len(x) > 0 || len(y) > 0 {
 		lo := first(x, y)
 		m.write(m.base[at:lo])
+
 		hi, nx, ny := region(lo, x, y)
 		ex := sx + growth(x[:nx])
 		ey := sy + growth(y[:ny])
@@ -74,6 +76,7 @@ func (m *merger) run(x, y []hunk) {
 		x = x[nx:]
 		y = y[ny:]
 	}
+
 	m.write(m.base[at:])
 }
 

@@ -29,10 +29,12 @@ func (b *Buffer) Move(m Motion, extend bool) {
 		b.MoveLines(1, extend)
 		return
 	}
+
 	moved := b.Cursors()
 	for i, c := range moved {
 		moved[i] = to(c, b.target(m, c, extend), extend)
 	}
+
 	b.SetCursors(moved...)
 }
 
@@ -69,6 +71,7 @@ func (b *Buffer) target(m Motion, c Cursor, extend bool) int {
 	case Bottom:
 		return b.text.Len()
 	}
+
 	return 0
 }
 
@@ -78,6 +81,7 @@ func (b *Buffer) smartHome(offset int) int {
 	if first := start + len(b.text.Indent(line)); offset != first {
 		return first
 	}
+
 	return start
 }
 
@@ -93,6 +97,7 @@ func (b *Buffer) MoveLines(n int, extend bool) {
 		moved[i] = to(c, b.down(c.Head, n, goal-1), extend)
 		moved[i].goal = goal
 	}
+
 	b.SetCursors(moved...)
 }
 
@@ -110,5 +115,6 @@ func (b *Buffer) down(offset, n, column int) int {
 	case line >= b.text.Lines():
 		return b.text.Len()
 	}
+
 	return b.text.LineStart(line) + atColumn(b.text.Line(line), column)
 }

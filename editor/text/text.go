@@ -52,9 +52,11 @@ func split(s string) []chunk {
 				end = chunkFull + n + 1
 			}
 		}
+
 		chunks = append(chunks, chunk{s[:end], strings.Count(s[:end], "\n")})
 		s = s[end:]
 	}
+
 	return chunks
 }
 
@@ -64,13 +66,16 @@ func (t Text) build(head, body, tail []chunk) Text {
 	if n == 0 {
 		return Text{}
 	}
+
 	chunks := make([]chunk, 0, n)
 	chunks = append(append(append(chunks, head...), body...), tail...)
+
 	marks := make([]mark, n+1)
 	copy(marks, t.marks[:min(len(head)+1, len(t.marks))])
 	for i := len(head); i < n; i++ {
 		marks[i+1] = mark{marks[i].offset + len(chunks[i].text), marks[i].line + chunks[i].lines}
 	}
+
 	return Text{chunks, marks}
 }
 
@@ -92,11 +97,13 @@ func (t Text) String() string {
 	if len(t.chunks) == 1 {
 		return t.chunks[0].text
 	}
+
 	var b strings.Builder
 	b.Grow(t.Len())
 	for _, c := range t.chunks {
 		b.WriteString(c.text)
 	}
+
 	return b.String()
 }
 
@@ -116,18 +123,22 @@ func (t Text) Slice(s source.Span) string {
 	if s.Start >= s.End {
 		return ""
 	}
+
 	i := t.chunkAt(s.Start)
 	from := t.marks[i].offset
 	if s.End <= t.marks[i+1].offset {
 		return t.chunks[i].text[s.Start-from : s.End-from]
 	}
+
 	var b strings.Builder
 	b.Grow(s.Len())
 	b.WriteString(t.chunks[i].text[s.Start-from:])
+
 	for i++; b.Len() < s.Len(); i++ {
 		c := t.chunks[i].text
 		b.WriteString(c[:min(len(c), s.Len()-b.Len())])
 	}
+
 	return b.String()
 }
 
@@ -148,19 +159,23 @@ func (t Text) LineStart(n int) int {
 	if n <= 0 {
 		return 0
 	}
+
 	if n >= t.Lines() {
 		n = t.Lines() - 1
 	}
+
 	// The n-th line end is in the first chunk with at least n line ends up to its end.
 	i := sort.Search(len(t.chunks), func(i int) bool { return t.marks[i+1].line >= n })
 	if i == len(t.chunks) {
 		return 0
 	}
+
 	text := t.chunks[i].text
 	at := 0
 	for k := t.marks[i].line; k < n; k++ {
 		at += strings.IndexByte(text[at:], '\n') + 1
 	}
+
 	return t.marks[i].offset + at
 }
 
@@ -173,6 +188,7 @@ func (t Text) LineSpan(n int) source.Span {
 			s.End--
 		}
 	}
+
 	return s
 }
 
@@ -190,6 +206,7 @@ func (t Text) LineOf(offset int) int {
 	if len(t.chunks) == 0 || offset <= 0 {
 		return 0
 	}
+
 	offset = t.clamp(offset)
 	i := t.chunkAt(offset)
 	return t.marks[i].line + strings.Count(t.chunks[i].text[:offset-t.marks[i].offset], "\n")
@@ -212,6 +229,7 @@ func (t Text) Offset(p source.Position) int {
 		at += n
 		rest = rest[n:]
 	}
+
 	return at
 }
 
@@ -220,9 +238,11 @@ func (t Text) Replace(s source.Span, with string) Text {
 	s.Start = t.clamp(s.Start)
 	s.End = t.clamp(s.End)
 	s.End = max(s.Start, s.End)
+
 	if len(t.chunks) == 0 {
 		return New(with)
 	}
+
 	first := t.chunkAt(s.Start)
 	last := t.chunkAt(s.End)
 	body := t.chunks[first].text[:s.Start-t.marks[first].offset] +
@@ -231,5 +251,6 @@ func (t Text) Replace(s source.Span, with string) Text {
 		last++
 		body += t.chunks[last].text
 	}
+
 	return t.build(t.chunks[:first], split(body), t.chunks[last+1:])
 }

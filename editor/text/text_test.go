@@ -30,11 +30,13 @@ func parse(s string) *Buffer {
 			plain.WriteRune(r)
 		}
 	}
+
 	for i, c := range cursors {
 		if c.Anchor == -1 {
 			cursors[i].Anchor = c.Head
 		}
 	}
+
 	b := NewBuffer(plain.String())
 	b.SetCursors(cursors...)
 	return b
@@ -46,6 +48,7 @@ func show(b *Buffer) string {
 		at int
 		s  string
 	}
+
 	var signs []sign
 	for _, c := range b.Cursors() {
 		if !c.Empty() {
@@ -53,16 +56,19 @@ func show(b *Buffer) string {
 		}
 		signs = append(signs, sign{c.Head, "|"})
 	}
+
 	slices.SortStableFunc(signs, func(a, b sign) int { return a.at - b.at })
 	s := b.String()
 	for _, sg := range slices.Backward(signs) {
 		s = s[:sg.at] + sg.s + s[sg.at:]
 	}
+
 	return s
 }
 
 func TestActs(t *testing.T) {
 	type act = func(*Buffer)
+
 	typed := func(s string) act { return func(b *Buffer) { b.Type(s) } }
 	do := func(f func(*Buffer) bool) act { return func(b *Buffer) { f(b) } }
 	move := func(m Motion) act { return func(b *Buffer) { b.Move(m, false) } }
@@ -196,12 +202,15 @@ func TestActs(t *testing.T) {
 			b := parse(c.before)
 			before := b.String()
 			c.act(b)
+
 			want := c.after
 			if got := show(b); got != want {
 				t.Fatalf("got  %q\nwant %q", got, want)
 			}
+
 			for b.Undo() {
 			}
+
 			if b.String() != before {
 				t.Errorf("undone: %q, was %q", b.String(), before)
 			}
@@ -217,6 +226,7 @@ func TestVerticalMovesKeepTheirColumn(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
+
 	b.MoveLines(-3, true)
 	if got := show(b); got != "abcdef|\nx\n\t\tyz\n^" {
 		t.Errorf("back: %q", got)
@@ -227,23 +237,28 @@ func TestJoinedActsAreUndoneInOneGo(t *testing.T) {
 	b := parse("|")
 	b.Insert("a")
 	since := b.Revision()
+
 	for _, s := range []string{"b", "c", "d"} {
 		b.Insert(s)
 	}
+
 	b.Join(since)
 	b.Insert("e")
+
 	for _, want := range []string{"abcd|", "a|", "|"} {
 		b.Undo()
 		if show(b) != want {
 			t.Errorf("undone: %q, want %q", show(b), want)
 		}
 	}
+
 	for _, want := range []string{"a|", "abcd|", "abcde|"} {
 		b.Redo()
 		if show(b) != want {
 			t.Errorf("done again: %q, want %q", show(b), want)
 		}
 	}
+
 	b.GoTo(since + 1)
 	if b.String() != "ab" {
 		t.Errorf("a state in the middle: %q", b.String())
@@ -255,21 +270,25 @@ func TestUndoGroups(t *testing.T) {
 	b := NewBuffer("")
 	undone := func(want ...string) {
 		t.Helper()
+
 		for _, w := range want {
 			b.Undo()
 			if b.String() != w {
 				t.Fatalf("undone to %q, want %q", b.String(), w)
 			}
 		}
+
 		for b.Redo() {
 		}
 	}
+
 	word := func(s string) {
 		for _, r := range s {
 			b.Tick(now)
 			b.Type(string(r))
 		}
 	}
+
 	word("abc")
 	undone("")
 	word("def") // undo ended the group
@@ -293,11 +312,13 @@ func TestNothingThatWasEverThereIsLost(t *testing.T) {
 	b := NewBuffer("start")
 	b.SelectAll()
 	b.Type("left")
+
 	left := b.Revision()
 	b.Undo()
 	b.SelectAll()
 	b.Insert("right")
 	right := b.Revision()
+
 	if !b.GoTo(left) || b.String() != "left" {
 		t.Errorf("the branch that was undone: %q", b.String())
 	}
@@ -307,6 +328,7 @@ func TestNothingThatWasEverThereIsLost(t *testing.T) {
 	if !b.GoTo(0) || b.String() != "start" || b.GoTo(99) {
 		t.Errorf("the beginning: %q", b.String())
 	}
+
 	if r := b.Revisions(); len(r) != 3 || r[left].Parent != 0 || r[right].Parent != 0 {
 		t.Errorf("revisions %v", r)
 	}
@@ -331,20 +353,25 @@ func TestFind(t *testing.T) {
 		for _, m := range c.q.All(s, 0) {
 			got = append(got, m.Of(s))
 		}
+
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%+v: %q, want %q", c.q, got, c.want)
 		}
 	}
+
 	q := Query{Text: "a"}
 	if m, ok := q.Next("ab ab", 4); !ok || m.Start != 0 {
 		t.Errorf("the search does not go on at the beginning: %v", m)
 	}
+
 	if m, ok := q.Previous("ab ab", 0); !ok || m.Start != 3 {
 		t.Errorf("the search does not go on at the end: %v", m)
 	}
+
 	if m, ok := q.Previous("ab ab", 3); !ok || m.Start != 0 {
 		t.Errorf("previous: %v", m)
 	}
+
 	if got := q.All("aaaa", 2); len(got) != 2 {
 		t.Errorf("a limit of 2 gives %d", len(got))
 	}
@@ -423,6 +450,7 @@ func TestDifferenceTouchesOnlyWhatDiffers(t *testing.T) {
 	for _, e := range edits {
 		size += len(e.Old) + len(e.New)
 	}
+
 	if len(edits) > 2 || size > 40 {
 		t.Errorf("%d edits of %d bytes", len(edits), size)
 	}
@@ -436,6 +464,7 @@ func TestUnified(t *testing.T) {
 	if got := Unified(a, b); got != want {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
+
 	if got := Unified("", "x\n") + Unified("x\n", ""); got != "@@ -0,0 +1 @@\n+x\n@@ -1 +0,0 @@\n-x\n" {
 		t.Error(got)
 	}
@@ -454,6 +483,7 @@ func benchmarkKey(b *testing.B, lines int) {
 	buf := NewBuffer(document(lines))
 	buf.SetCursors(At(buf.Text().LineStart(lines / 2)))
 	b.ReportAllocs()
+
 	for n := 0; b.Loop(); n++ {
 		if n%60 == 59 {
 			buf.Newline()

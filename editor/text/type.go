@@ -19,6 +19,7 @@ func (b *Buffer) Type(s string) bool {
 				return typed(source.Span{Start: b.text.LineStart(line), End: span.End}, b.closingIndent(line)+s)
 			}
 		}
+
 		return typed(span, s)
 	})
 }
@@ -33,10 +34,12 @@ func (b *Buffer) closingIndent(line int) string {
 		case strings.HasPrefix(code, "}"):
 			depth++
 		}
+
 		if depth == 0 {
 			return b.text.Indent(n)
 		}
 	}
+
 	return strings.TrimSuffix(b.text.Indent(line), b.unit)
 }
 
@@ -57,16 +60,20 @@ func (b *Buffer) Newline() bool {
 	return b.each(alone, func(c Cursor) stroke {
 		span := c.Span()
 		line := b.text.LineOf(span.Start)
+
 		before := b.text.Slice(source.Span{Start: b.text.LineStart(line), End: span.Start})
 		indent := before[:len(before)-len(strings.TrimLeft(before, " \t"))]
 		if !strings.HasSuffix(code(before), "{") {
 			return typed(span, b.eol+indent)
 		}
+
 		with := b.eol + indent + b.unit
 		stand := len(with)
+
 		if b.text.at(span.End) == '}' {
 			with += b.eol + indent
 		}
+
 		return stroke{span, with, stand, stand}
 	})
 }
@@ -83,9 +90,11 @@ func (b *Buffer) lineEnds(s string) string {
 	if strings.Contains(s, "\r") {
 		s = strings.ReplaceAll(strings.ReplaceAll(s, "\r\n", "\n"), "\r", "\n")
 	}
+
 	if b.eol == "\n" {
 		return s
 	}
+
 	return strings.ReplaceAll(s, "\n", b.eol)
 }
 
@@ -132,10 +141,13 @@ func (b *Buffer) Copy() Clip {
 			clip.Parts = append(clip.Parts, b.text.Slice(c.Span()))
 		}
 	}
+
 	if len(clip.Parts) > 0 {
 		return clip
 	}
+
 	clip.Lines = true
+
 	for _, r := range b.touched() {
 		part := b.text.Slice(b.lines(r))
 		if !strings.HasSuffix(part, "\n") {
@@ -143,6 +155,7 @@ func (b *Buffer) Copy() Clip {
 		}
 		clip.Parts = append(clip.Parts, part)
 	}
+
 	return clip
 }
 
@@ -153,6 +166,7 @@ func (b *Buffer) Cut() Clip {
 		b.DeleteLines()
 		return clip
 	}
+
 	b.each(alone, func(c Cursor) stroke { return typed(c.Span(), "") })
 	return clip
 }
@@ -167,9 +181,11 @@ func (b *Buffer) Paste(clip Clip) bool {
 		if len(clip.Parts) == len(b.cursors) {
 			s = b.lineEnds(clip.Parts[i])
 		}
+
 		if !clip.Lines || !c.Empty() {
 			return typed(c.Span(), s)
 		}
+
 		start := b.text.LineStart(b.text.LineOf(c.Head))
 		stand := c.Head - start + len(s)
 		return stroke{spanOf(start, 0), s, stand, stand}

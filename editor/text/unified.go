@@ -22,6 +22,7 @@ func Unified(before, after string) string {
 		writeHunk(&out, a, b, changes[:n])
 		changes = changes[n:]
 	}
+
 	return out.String()
 }
 
@@ -32,6 +33,7 @@ func writeHunk(out *strings.Builder, a, b []string, changes []hunk) {
 	lead := min(around, first.a0)
 	tail := min(around, len(a)-last.a1)
 	fmt.Fprintf(out, "@@ -%s +%s @@\n", lineRange(first.a0-lead, last.a1+tail), lineRange(first.b0-lead, last.b1+tail))
+
 	at := first.a0 - lead
 	for _, k := range changes {
 		writeLines(out, " ", a[at:k.a0])
@@ -39,6 +41,7 @@ func writeHunk(out *strings.Builder, a, b []string, changes []hunk) {
 		writeLines(out, "+", b[k.b0:k.b1])
 		at = k.a1
 	}
+
 	writeLines(out, " ", a[at:at+tail])
 }
 

@@ -13,6 +13,7 @@ func (k *Keys) do(b *text.Buffer, c command) Request {
 	if c.op != 0 {
 		return k.operate(b, c)
 	}
+
 	switch c.act {
 	case ":":
 		return Ask
@@ -43,6 +44,7 @@ func (k *Keys) do(b *text.Buffer, c command) Request {
 	default:
 		k.differs(b, c)
 	}
+
 	return Nothing
 }
 
@@ -77,6 +79,7 @@ func (k *Keys) insert(b *text.Buffer, act string) {
 	for i, c := range cursors {
 		line := g.LineOf(c.Head)
 		indents.Parts = append(indents.Parts, g.Indent(line))
+
 		to := c.Head
 		switch act {
 		case "a":
@@ -88,9 +91,12 @@ func (k *Keys) insert(b *text.Buffer, act string) {
 		case "O":
 			to = g.LineStart(line)
 		}
+
 		cursors[i] = text.At(to)
 	}
+
 	b.SetCursors(cursors...)
+
 	switch act {
 	case "o":
 		b.Newline()
@@ -99,6 +105,7 @@ func (k *Keys) insert(b *text.Buffer, act string) {
 		b.Move(text.Left, false)
 		b.Paste(indents)
 	}
+
 	k.mode = Insert
 }
 
@@ -119,10 +126,13 @@ func (k *Keys) repeat(b *text.Buffer, c command) {
 	if c.count > 0 {
 		last.count = c.count
 	}
+
 	if last == (command{}) {
 		return
 	}
+
 	k.do(b, last)
+
 	if k.mode == Insert {
 		b.Insert(repeated(k.typed, last.copies()))
 		k.back(b)
@@ -133,14 +143,17 @@ func (k *Keys) repeat(b *text.Buffer, c command) {
 func (k *Keys) put(b *text.Buffer, c command) {
 	clip := k.Clip
 	g := groundOf(b)
+
 	cursors := b.Cursors()
 	if len(clip.Parts) != len(cursors) {
 		clip.Parts = []string{clip.String()}
 	}
+
 	clip.Parts = slices.Clone(clip.Parts)
 	for i, part := range clip.Parts {
 		clip.Parts[i] = repeated(part, c.times())
 	}
+
 	switch {
 	case clip.String() == "":
 		return
@@ -151,12 +164,14 @@ func (k *Keys) put(b *text.Buffer, c command) {
 		k.putLines(b, clip, c.act == "P")
 		return
 	}
+
 	for i, cursor := range cursors {
 		if c.act == "p" {
 			cursor.Head = min(g.Next(cursor.Head), g.lineEnd(cursor.Head))
 		}
 		cursors[i] = text.At(cursor.Head)
 	}
+
 	b.SetCursors(cursors...)
 	b.Paste(clip)
 	k.back(b)
@@ -172,14 +187,17 @@ func (k *Keys) putLines(b *text.Buffer, clip text.Clip, above bool) {
 			cursors[i] = text.At(g.lineStart(c.Head))
 		}
 	}
+
 	if !above {
 		clip.Lines = false
 		for i, part := range clip.Parts {
 			clip.Parts[i] = "\n" + strings.TrimSuffix(part, "\n")
 		}
 	}
+
 	b.SetCursors(cursors...)
 	b.Paste(clip)
+
 	cursors = b.Cursors()
 	g = groundOf(b)
 	for i, c := range cursors {
@@ -189,6 +207,7 @@ func (k *Keys) putLines(b *text.Buffer, clip text.Clip, above bool) {
 		}
 		cursors[i] = text.At(g.firstWord(max(0, g.LineOf(c.Head)-rows)))
 	}
+
 	b.SetCursors(cursors...)
 }
 
@@ -198,6 +217,7 @@ func (k *Keys) putOver(b *text.Buffer, clip text.Clip) {
 	for _, c := range b.Cursors() {
 		taken.Parts = append(taken.Parts, b.Text().Slice(c.Span()))
 	}
+
 	for i, part := range clip.Parts {
 		switch {
 		case taken.Lines && !clip.Lines:
@@ -206,6 +226,7 @@ func (k *Keys) putOver(b *text.Buffer, clip text.Clip) {
 			clip.Parts[i] = "\n" + part
 		}
 	}
+
 	clip.Lines = false
 	b.Paste(clip)
 	k.Clip = taken
@@ -223,19 +244,23 @@ func (k *Keys) join(b *text.Buffer, c command) {
 		if k.selecting() {
 			last = max(first+1, g.LineOf(g.Prev(cursor.Span().End)))
 		}
+
 		for n := first; n < min(last, g.Lines()-1); n++ {
 			end, next := g.LineSpan(n).End, g.firstWord(n+1)
 			with := " "
 			if next == g.LineSpan(n+1).End || g.s[next] == ')' || end == g.LineStart(n) {
 				with = ""
 			}
+
 			edits = append(edits, source.Edit{
 				Place: source.Place{Span: source.Span{Start: end, End: next}},
 				With:  with,
 			})
 		}
+
 		cursors[i] = text.At(g.LineSpan(first).End)
 	}
+
 	b.SetCursors(cursors...)
 	b.Apply(edits)
 	k.mode = Normal
@@ -255,6 +280,7 @@ func (k *Keys) under(b *text.Buffer, n int) []source.Span {
 		}
 		spans = append(spans, s)
 	}
+
 	return spans
 }
 
@@ -269,6 +295,7 @@ func (k *Keys) rewriteUnder(b *text.Buffer, spans []source.Span, change func(str
 			cursors[i] = text.At(s.Start)
 		}
 	}
+
 	b.SetCursors(cursors...)
 	b.Apply(edits)
 	k.mode = Normal
@@ -284,6 +311,7 @@ func (k *Keys) replace(b *text.Buffer, c command) {
 			return
 		}
 	}
+
 	k.rewriteUnder(b, spans, func(s string) string {
 		return strings.Map(func(r rune) rune {
 			if r == '\n' || r == '\r' {
@@ -292,6 +320,7 @@ func (k *Keys) replace(b *text.Buffer, c command) {
 			return []rune(c.arg)[0]
 		}, s)
 	})
+
 	if !selected {
 		k.back(b)
 	}

@@ -33,15 +33,19 @@ func ReadLine(s string) (Line, bool) {
 	if n, err := strconv.Atoi(s); err == nil && n >= 0 {
 		return Line{Row: max(n, 1)}, true
 	}
+
 	if swap, ok := readSwap(s); ok {
 		return Line{Swap: swap}, true
 	}
+
 	name, file, _ := strings.Cut(s, " ")
 	name, force := strings.CutSuffix(name, "!")
+
 	file = strings.TrimSpace(file)
 	if file != "" {
 		return Line{File: file}, name == "e" || name == "edit" || name == "tabe" || name == "tabnew"
 	}
+
 	l := Line{}
 	switch name {
 	case "$":
@@ -65,6 +69,7 @@ func ReadLine(s string) (Line, bool) {
 		l.Leave = true
 		l.All = true
 	}
+
 	return l, l != Line{}
 }
 
@@ -78,9 +83,11 @@ func readSwap(s string) (Swap, bool) {
 		(len(parts) == 3 && strings.Trim(parts[2], "gi") != "") {
 		return Swap{}, false
 	}
+
 	for i := range parts {
 		parts[i] = strings.ReplaceAll(parts[i], slash, "/")
 	}
+
 	flags := strings.Join(parts[2:], "")
 	return Swap{parts[0], parts[1], whole, strings.Contains(flags, "g"), strings.Contains(flags, "i")}, true
 }
@@ -98,6 +105,7 @@ func (s Swap) Do(b *text.Buffer) int {
 		line = at
 		edits = append(edits, source.Edit{Place: source.Place{Span: found}, With: s.New})
 	}
+
 	b.Apply(edits)
 	return len(edits)
 }

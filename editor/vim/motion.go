@@ -35,6 +35,7 @@ func (g motionText) classAt(at int, big bool) class {
 	case big || r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r):
 		return word
 	}
+
 	return sign
 }
 
@@ -52,9 +53,11 @@ func (g motionText) wordRight(at int, big bool) int {
 	} else if at < len(g.s) {
 		at = g.Next(at)
 	}
+
 	for at < len(g.s) && g.classAt(at, big) == blank && !g.emptyLine(at) {
 		at = g.Next(at)
 	}
+
 	return at
 }
 
@@ -64,9 +67,11 @@ func (g motionText) wordLeft(at int, big bool) int {
 	for at > 0 && g.classAt(at, big) == blank && !g.emptyLine(at) {
 		at = g.Prev(at)
 	}
+
 	for c := g.classAt(at, big); at > 0 && c != blank && g.classAt(g.Prev(at), big) == c; {
 		at = g.Prev(at)
 	}
+
 	return at
 }
 
@@ -76,9 +81,11 @@ func (g motionText) wordEnd(at int, big bool) int {
 	for at < len(g.s) && g.classAt(at, big) == blank {
 		at = g.Next(at)
 	}
+
 	for c := g.classAt(at, big); at < len(g.s) && c != blank && g.classAt(g.Next(at), big) == c; {
 		at = g.Next(at)
 	}
+
 	return at
 }
 
@@ -94,6 +101,7 @@ func (g motionText) firstWord(line int) int { return g.LineStart(line) + len(g.I
 func (g motionText) search(at int, c command, again bool) (int, bool) {
 	start := g.lineStart(at)
 	end := g.lineEnd(at)
+
 	right := c.act == "f" || c.act == "t"
 	beside := c.act == "t" || c.act == "T"
 	from := at
@@ -103,6 +111,7 @@ func (g motionText) search(at int, c command, again bool) (int, bool) {
 			from = g.Next(at)
 		}
 	}
+
 	for range c.times() {
 		i := -1
 		if right {
@@ -111,17 +120,21 @@ func (g motionText) search(at int, c command, again bool) (int, bool) {
 		} else {
 			i = after(start, strings.LastIndex(g.s[start:max(from, start)], c.arg))
 		}
+
 		if i < 0 {
 			return at, false
 		}
+
 		from = i
 	}
+
 	switch {
 	case beside && right:
 		from = g.Prev(from)
 	case beside:
 		from = g.Next(from)
 	}
+
 	return from, true
 }
 
@@ -142,6 +155,7 @@ func (g motionText) partner(at int) (int, bool) {
 	if i < 0 {
 		return at, false
 	}
+
 	way := 1 - 2*(i%2)
 	depth := 0
 	for n := at; n >= 0 && n < len(g.s); n += way {
@@ -155,6 +169,7 @@ func (g motionText) partner(at int) (int, bool) {
 			}
 		}
 	}
+
 	return at, false
 }
 
@@ -178,9 +193,11 @@ func (g motionText) paragraph(at, way int) int {
 		}
 		filled = filled || !empty
 	}
+
 	if way < 0 {
 		return 0
 	}
+
 	return g.Len()
 }
 
@@ -226,6 +243,7 @@ func (g motionText) lead(at int, c command) (int, bool) {
 	case "f", "F", "t", "T":
 		return g.search(at, c, false)
 	}
+
 	to := at
 	for range c.times() {
 		next := g.step(to, c.act)
@@ -234,6 +252,7 @@ func (g motionText) lead(at int, c command) (int, bool) {
 		}
 		to = next
 	}
+
 	return to, true
 }
 
@@ -255,5 +274,6 @@ func (g motionText) step(at int, act string) int {
 	case "}":
 		return g.paragraph(at, 1)
 	}
+
 	return at
 }

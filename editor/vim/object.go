@@ -30,15 +30,19 @@ func (g motionText) wordObject(at int, big, around bool) source.Span {
 	start := g.lineStart(at)
 	end := g.lineEnd(at)
 	from, to := g.run(min(at, end), start, end, big)
+
 	if !around {
 		return source.Span{Start: from, End: to}
 	}
+
 	if _, next := g.run(to, to, end, big); next > to && (g.classAt(to, big) == blank || g.classAt(from, big) == blank) {
 		return source.Span{Start: from, End: next}
 	}
+
 	for from > start && g.classAt(g.Prev(from), big) == blank && strings.TrimSpace(g.s[start:from]) != "" {
 		from = g.Prev(from)
 	}
+
 	return source.Span{Start: from, End: to}
 }
 
@@ -48,9 +52,11 @@ func (g motionText) run(at, start, end int, big bool) (from, to int) {
 	for from = at; from > start && g.classAt(g.Prev(from), big) == c; {
 		from = g.Prev(from)
 	}
+
 	for to = at; to < end && g.classAt(to, big) == c; {
 		to = g.Next(to)
 	}
+
 	return from, to
 }
 
@@ -63,22 +69,29 @@ func (g motionText) quoted(at int, quote byte, around bool) (source.Span, bool) 
 		switch {
 		case g.s[i] == '\\':
 			i++
+
 		case g.s[i] != quote:
+
 		case open < 0:
 			open = i
+
 		case i >= at:
 			if !around {
 				return source.Span{Start: open + 1, End: i}, true
 			}
+
 			to := i + 1
 			for to < end && (g.s[to] == ' ' || g.s[to] == '\t') {
 				to++
 			}
+
 			return source.Span{Start: open, End: to}, true
+
 		default:
 			open = -1
 		}
 	}
+
 	return source.Span{}, false
 }
 
@@ -91,24 +104,30 @@ func (g motionText) bracketed(at int, open byte, around bool) (s source.Span, wh
 		switch {
 		case g.s[from] == shut && from != at:
 			depth++
+
 		case g.s[from] == open && depth > 0:
 			depth--
+
 		case g.s[from] == open:
 			to, found := g.partner(from)
 			if !found {
 				return s, false, false
 			}
+
 			if around {
 				return source.Span{Start: from, End: to + 1}, false, true
 			}
+
 			first := g.LineOf(from)
 			last := g.LineOf(to)
 			own := strings.TrimSpace(g.s[from+1:g.lineEnd(from)]) == "" && g.firstWord(last) == to
 			if own && last > first+1 {
 				return source.Span{Start: g.LineStart(first + 1), End: g.LineStart(last)}, true, true
 			}
+
 			return source.Span{Start: from + 1, End: to}, false, true
 		}
 	}
+
 	return s, false, false
 }

@@ -18,6 +18,7 @@ func (k *Keys) stretch(g motionText, cursor text.Cursor, c command) (s source.Sp
 	case len(c.act) == 2 && c.act != "gg":
 		return g.object(at, c.act)
 	}
+
 	to, ok := k.lead(g, at, c)
 	switch {
 	case !ok:
@@ -29,6 +30,7 @@ func (k *Keys) stretch(g motionText, cursor text.Cursor, c command) (s source.Sp
 	case c.act == "w" || c.act == "W":
 		to = g.trimmed(at, to, c.op == 'c')
 	}
+
 	return source.Span{Start: min(at, to), End: max(at, to)}, false, true
 }
 
@@ -43,9 +45,11 @@ func (g motionText) trimmed(at, to int, change bool) int {
 	if last := strings.LastIndexByte(g.s[at:to], '\n'); last >= 0 && strings.TrimSpace(g.s[at+last:to]) == "" {
 		to = g.lineEnd(at + last)
 	}
+
 	for change && g.classAt(at, true) != blank && to > at && g.classAt(g.Prev(to), true) == blank {
 		to = g.Prev(to)
 	}
+
 	return to
 }
 
@@ -60,24 +64,30 @@ func (k *Keys) operate(b *text.Buffer, c command) Request {
 		if !ok {
 			continue
 		}
+
 		if c.op == '<' || c.op == '>' {
 			s = g.rows(s.Start, max(s.Start, g.Prev(s.End)))
 			lined = true
 		}
+
 		part := g.Slice(s)
 		clip.Lines = lined
 		if lined && !strings.HasSuffix(part, "\n") {
 			part += "\n"
 		}
+
 		clip.Parts = append(clip.Parts, part)
 		spans = append(spans, text.Cursor{Anchor: s.Start, Head: s.End})
 	}
+
 	if spans == nil {
 		return Nothing
 	}
+
 	if c.op != '<' && c.op != '>' {
 		k.Clip = clip
 	}
+
 	selected := k.selecting()
 	k.mode = Normal
 	switch {
@@ -98,6 +108,7 @@ func (k *Keys) operate(b *text.Buffer, c command) Request {
 	default:
 		k.shift(b, spans, c.op)
 	}
+
 	return Nothing
 }
 
@@ -117,6 +128,7 @@ func (k *Keys) toWords(b *text.Buffer) {
 	for i, c := range cursors {
 		cursors[i] = text.At(g.firstWord(g.LineOf(c.Head)))
 	}
+
 	b.SetCursors(cursors...)
 }
 
@@ -129,12 +141,14 @@ func (k *Keys) rewrite(b *text.Buffer, spans []text.Cursor, lined bool) {
 			if s.Head == g.LineStart(last) && s.Head > s.Anchor {
 				last--
 			}
+
 			spans[i] = text.Cursor{
 				Anchor: min(g.firstWord(g.LineOf(s.Anchor)), g.LineSpan(last).End),
 				Head:   g.LineSpan(last).End,
 			}
 		}
 	}
+
 	b.SetCursors(spans...)
 	b.Insert("")
 	k.mode = Insert
@@ -143,6 +157,7 @@ func (k *Keys) rewrite(b *text.Buffer, spans []text.Cursor, lined bool) {
 // shift indents or dedents lines by one level.
 func (k *Keys) shift(b *text.Buffer, rows []text.Cursor, op byte) {
 	b.SetCursors(rows...)
+
 	switch {
 	case b.Cursor().Empty(): // an empty line at the end of the text
 	case op == '>':
@@ -150,6 +165,7 @@ func (k *Keys) shift(b *text.Buffer, rows []text.Cursor, op byte) {
 	default:
 		b.Dedent()
 	}
+
 	b.SetCursors(starts(b.Cursors())...)
 	k.toWords(b)
 }

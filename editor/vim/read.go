@@ -55,6 +55,7 @@ func read(keys string, selecting bool) (c command, s state) {
 	if keys == "" {
 		return c, unfinished
 	}
+
 	key := keys[0]
 	rest := keys[1:]
 	switch {
@@ -70,10 +71,12 @@ func read(keys string, selecting bool) (c command, s state) {
 		c.act = keys
 		return c, complete
 	}
+
 	if long, ok := short[key]; ok {
 		long.count = c.count
 		return long, complete
 	}
+
 	return c.motion(keys)
 }
 
@@ -85,6 +88,7 @@ func (c command) about(key byte, keys string) (command, state) {
 	if strings.IndexByte(onChosen, key) < 0 {
 		return c.motion(keys)
 	}
+
 	c.act = keys
 	if long, ok := short[key]; ok {
 		c.op = long.op
@@ -93,6 +97,7 @@ func (c command) about(key byte, keys string) (command, state) {
 		c.op = key
 		c.act = chosen
 	}
+
 	return c, complete
 }
 
@@ -103,6 +108,7 @@ func (c command) operator(op byte, keys string) (command, state) {
 	if count > 0 {
 		c.count = min(count*c.times(), maxCount)
 	}
+
 	switch {
 	case keys == "":
 		return c, unfinished
@@ -112,6 +118,7 @@ func (c command) operator(op byte, keys string) (command, state) {
 	case keys[0] == 'i' || keys[0] == 'a':
 		return c.object(keys)
 	}
+
 	return c.motion(keys)
 }
 
@@ -130,6 +137,7 @@ func (c command) motion(keys string) (command, state) {
 		c.act = keys
 		return c, complete
 	}
+
 	return c, unknown
 }
 
@@ -141,6 +149,7 @@ func (c command) object(keys string) (command, state) {
 		c.act = keys
 		return c, complete
 	}
+
 	return c, unknown
 }
 
@@ -148,9 +157,11 @@ func (c command) object(keys string) (command, state) {
 func (c command) with(act, arg string) (command, state) {
 	c.act = act
 	c.arg = arg
+
 	if arg == "" {
 		return c, unfinished
 	}
+
 	return c, complete
 }
 

@@ -74,26 +74,32 @@ func (k *Keys) Type(b *text.Buffer, key string) Request {
 	if s == unfinished {
 		return Nothing
 	}
+
 	k.pending = ""
+
 	if s == unknown {
 		return Nothing
 	}
 	if k.Locked && c.changes() {
 		return Refused
 	}
+
 	since := b.Revision()
 	again := c.changes() && c.act != "." && c.act != "u" && !k.selecting()
 	if again {
 		k.change = c
 		k.typed = ""
 	}
+
 	request := k.do(b, c)
+
 	if k.mode == Insert {
 		head := b.Cursor().Head
 		k.session = session{b, since, again, head, head, b.Version()}
 	} else {
 		b.Join(since)
 	}
+
 	k.rest(b)
 	return request
 }
@@ -108,6 +114,7 @@ func (k *Keys) Escape(b *text.Buffer) bool {
 	case k.pending == "":
 		return false
 	}
+
 	k.pending = ""
 	return true
 }
@@ -123,6 +130,7 @@ func (k *Keys) leave() {
 		k.typed = groundOf(b).s[k.session.from:head]
 		b.Insert(repeated(k.typed, k.change.copies()-1))
 	}
+
 	b.Join(s.since)
 	k.session = session{}
 	k.back(b)
@@ -131,11 +139,13 @@ func (k *Keys) leave() {
 // back ends insert mode and puts the cursor on the last typed character.
 func (k *Keys) back(b *text.Buffer) {
 	k.mode = Normal
+
 	cursors := b.Cursors()
 	g := groundOf(b)
 	for i, c := range cursors {
 		cursors[i] = text.At(max(g.Prev(c.Head), g.lineStart(c.Head)))
 	}
+
 	b.SetCursors(cursors...)
 	k.rest(b)
 }
@@ -165,6 +175,7 @@ func (k *Keys) adopt(b *text.Buffer) {
 	for _, c := range b.Cursors() {
 		selected = selected || !c.Empty()
 	}
+
 	switch {
 	case selected && k.mode == Normal:
 		k.mode = Visual
@@ -173,6 +184,7 @@ func (k *Keys) adopt(b *text.Buffer) {
 		k.mode = Normal
 		k.pending = ""
 	}
+
 	k.rest(b)
 }
 
@@ -182,6 +194,7 @@ func (k *Keys) Calm(b *text.Buffer) {
 	for i, c := range cursors {
 		cursors[i] = text.At(c.Span().Start)
 	}
+
 	b.SetCursors(cursors...)
 	k.mode = Normal
 	k.pending = ""
@@ -193,6 +206,7 @@ func (k *Keys) rest(b *text.Buffer) {
 	if k.mode != Normal {
 		return
 	}
+
 	cursors := b.Cursors()
 	g := b.Text()
 	moved := false
@@ -203,6 +217,7 @@ func (k *Keys) rest(b *text.Buffer) {
 			moved = true
 		}
 	}
+
 	if moved {
 		b.SetCursors(cursors...)
 	}
@@ -222,6 +237,7 @@ func (k *Keys) single(b *text.Buffer) {
 	for i, c := range cursors {
 		cursors[i] = text.At(k.On(b.Text(), c))
 	}
+
 	k.mode = Normal
 	b.SetCursors(cursors...)
 	k.rest(b)

@@ -27,6 +27,7 @@ func sheet(s string) *text.Buffer {
 			plain.WriteRune(r)
 		}
 	}
+
 	b := text.NewBuffer(plain.String())
 	b.SetCursors(cursors...)
 	return b
@@ -47,6 +48,7 @@ func shown(b *text.Buffer) string {
 			s = s[:at] + "^" + s[at:]
 		}
 	}
+
 	return s
 }
 
@@ -64,6 +66,7 @@ func press(k *Keys, b *text.Buffer, keys string) {
 			k.Type(b, string(r))
 			continue
 		}
+
 		k.Follow(b)
 	}
 }
@@ -240,6 +243,7 @@ func TestWishes(t *testing.T) {
 		for _, r := range keys {
 			got = k.Type(b, string(r))
 		}
+
 		if got != want {
 			t.Errorf("%s wishes %d, want %d", keys, got, want)
 		}
@@ -256,6 +260,7 @@ func TestLocked(t *testing.T) {
 		press(&k, b, keys)
 		press(&k, b, esc)
 	}
+
 	press(&k, b, "wyiw")
 	if got := shown(b); got != "one |two" || k.Clip.String() != "two" || k.Mode() != Normal {
 		t.Errorf("%q, %q, %v", got, k.Clip, k.Mode())
@@ -272,12 +277,14 @@ func TestOthersInterfere(t *testing.T) {
 	if k.Mode() != Normal || k.Pending() != "" {
 		t.Errorf("%v, %q waits", k.Mode(), k.Pending())
 	}
+
 	press(&k, b, "ix")
 	other := sheet("|other")
 	k.Follow(other)
 	if k.Mode() != Normal || shown(b) != "|xone two" {
 		t.Errorf("%v in another text, here %q", k.Mode(), shown(b))
 	}
+
 	b.Undo()
 	k.Calm(b)
 	press(&k, b, "w.")

@@ -55,35 +55,43 @@ func (c *Changes) Watch(folders []string, interval time.Duration) (cause i18n.Te
 	if c.sys == nil {
 		c.sys, err = openSystem(c.note)
 	}
+
 	sys := c.sys
 	before := c.folders
 	now := slices.Sorted(slices.Values(folders))
 	c.folders = now
 	c.mu.Unlock()
+
 	if err != nil {
 		cause = reason(err)
 		folders = nil
 		before = nil
 	}
+
 	for _, dir := range before { // fsnotify would report a folder whose parent has moved under its old name
 		if _, stays := slices.BinarySearch(now, dir); !stays {
 			sys.(*notifier).remove(dir)
 		}
 	}
+
 	for _, dir := range folders {
 		if err := sys.add(dir); err != nil && !os.IsNotExist(err) && !os.IsPermission(err) && cause == "" {
 			cause = reason(err)
 		}
 	}
+
 	if cause == "" && len(folders) > 0 && remote(folders[0]) {
 		cause = silentFileSystem
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.polling = 0
 	if cause != "" {
 		c.polling = interval
 	}
+
 	c.signal()
 	return cause
 }
@@ -99,13 +107,16 @@ func (c *Changes) signal() {
 func (c *Changes) note(e fsnotify.Event) Kind {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.first.IsZero() {
 		c.first = time.Now()
 	}
+
 	c.all = c.all || len(c.paths) >= maxPaths
 	if !c.all {
 		c.paths[e.Name] = true
 	}
+
 	c.signal()
 	return Nothing
 }
@@ -121,21 +132,26 @@ func (c *Changes) Next(ctx context.Context) (Burst, bool) {
 		pace.Polling(c.polling > 0)
 		pace.Saved(c.isOneSave())
 		c.mu.Unlock()
+
 		if !pending {
 			k = Nothing
 		}
+
 		look, wait := pace.Step(time.Now(), k)
 		if look {
 			return c.take(!pending || (pace.Poll > 0 && time.Since(c.scanned) >= pace.Poll)), true
 		}
+
 		var timer <-chan time.Time
 		if wait > 0 {
 			timer = time.After(wait)
 		}
+
 		var failed <-chan struct{}
 		if sys != nil {
 			failed = sys.happened()
 		}
+
 		select {
 		case <-ctx.Done():
 			return Burst{}, false
@@ -157,6 +173,7 @@ func (c *Changes) isOneSave() bool {
 	if len(c.paths) > fewPaths {
 		return false
 	}
+
 	written := 0
 	for path := range c.paths { // the order does not matter
 		if info, err := os.Lstat(path); err == nil &&
@@ -164,12 +181,14 @@ func (c *Changes) isOneSave() bool {
 			written++
 		}
 	}
+
 	return written == 1
 }
 
 func (c *Changes) take(all bool) Burst {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	b := Burst{At: c.first, Paths: slices.Sorted(maps.Keys(c.paths)), All: all || c.all}
 	if b.All {
 		c.scanned = time.Now()
@@ -177,9 +196,11 @@ func (c *Changes) take(all bool) Burst {
 	if b.At.IsZero() {
 		b.At = time.Now()
 	}
+
 	c.paths = map[string]bool{}
 	c.first = time.Time{}
 	c.all = false
+
 	return b
 }
 
@@ -189,6 +210,7 @@ func (c *Changes) Close() {
 	sys := c.sys
 	c.sys = nil
 	c.mu.Unlock()
+
 	if sys != nil {
 		sys.close()
 	}

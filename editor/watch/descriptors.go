@@ -32,7 +32,9 @@ func (d *descriptors) reserve(dir string) error {
 	if d == nil {
 		return nil
 	}
+
 	d.release(dir)
+
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
@@ -40,6 +42,7 @@ func (d *descriptors) reserve(dir string) error {
 	if len(entries) >= d.left {
 		return errDescriptors
 	}
+
 	d.folders[dir] = len(entries) + 1
 	d.left -= len(entries) + 1
 	return nil

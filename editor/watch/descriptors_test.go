@@ -10,8 +10,10 @@ import (
 func TestFoldersBeyondTheDescriptorsArePolled(t *testing.T) {
 	c := NewChanges()
 	defer c.Close()
+
 	c.Watch(nil, time.Hour)
 	c.sys.(*notifier).open = &descriptors{left: 3, folders: map[string]int{}}
+
 	folders := []string{t.TempDir(), t.TempDir()}
 	save := func() {
 		for _, dir := range folders {
@@ -20,13 +22,16 @@ func TestFoldersBeyondTheDescriptorsArePolled(t *testing.T) {
 			}
 		}
 	}
+
 	save()
 	if reason := c.Watch(folders, time.Millisecond); reason.String() != errDescriptors.Error() {
 		t.Fatalf("reason %q", reason)
 	}
+
 	if b, _ := c.Next(t.Context()); !b.All {
 		t.Errorf("no poll: %+v", b)
 	}
+
 	c.Watch(folders, time.Hour) // the first one does not count twice
 	save()
 	if b, _ := c.Next(t.Context()); len(b.Paths) != 1 || b.Paths[0] != filepath.Join(folders[0], "a") {

@@ -48,6 +48,7 @@ func (p *Pace) Step(now time.Time, k Kind) (look bool, wait time.Duration) {
 		p.last = now
 		p.second = p.second || k == Moved
 	}
+
 	due, some := p.due()
 	switch {
 	case !some:
@@ -55,10 +56,12 @@ func (p *Pace) Step(now time.Time, k Kind) (look bool, wait time.Duration) {
 	case due.After(now):
 		return false, due.Sub(now)
 	}
+
 	p.second = p.second && p.dirty // there is no third look
 	p.dirty = false
 	p.saved = false
 	p.looked = now
+
 	return true, 0
 }
 
@@ -70,17 +73,21 @@ func (p *Pace) due() (at time.Time, some bool) {
 			some = true
 		}
 	}
+
 	if p.dirty && p.saved {
 		next(p.last.Add(p.Brief))
 	}
+
 	if p.dirty {
 		next(p.last.Add(p.Quiet))
 		next(p.first.Add(p.Limit))
 	} else if p.second {
 		next(p.looked.Add(p.Limit))
 	}
+
 	if p.polling {
 		next(p.looked.Add(p.Poll))
 	}
+
 	return at, some
 }

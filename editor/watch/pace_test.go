@@ -7,12 +7,14 @@ import (
 
 func TestPace(t *testing.T) {
 	const ms = time.Millisecond
+
 	type step struct {
 		at   time.Duration
 		kind Kind
 		look bool
 		wait time.Duration
 	}
+
 	for name, steps := range map[string][]step{
 		"nothing happens": {{0, Nothing, false, 0}, {time.Hour, Nothing, false, 0}},
 		"one write":       {{0, Touched, false, 75 * ms}, {75 * ms, Nothing, true, 0}, {75 * ms, Nothing, false, 0}},
@@ -64,6 +66,7 @@ func TestPacePolls(t *testing.T) {
 	now := time.Unix(1000, 0)
 	p := usualPace
 	p.Polling(true)
+
 	looks := 0
 	for range 10_000 {
 		look, wait := p.Step(now, Nothing)
@@ -71,17 +74,21 @@ func TestPacePolls(t *testing.T) {
 			looks++
 			continue
 		}
+
 		if wait <= 0 || wait > pollInterval {
 			t.Fatalf("waits %v while polling", wait)
 		}
+
 		now = now.Add(wait)
 		if now.Sub(time.Unix(1000, 0)) > 20*time.Second {
 			break
 		}
 	}
+
 	if looks != 11 {
 		t.Errorf("%d looks in 20 s, want 11", looks)
 	}
+
 	p.Polling(false)
 	if look, wait := p.Step(now, Nothing); look || wait != 0 {
 		t.Errorf("look %v, wait %v after polling", look, wait)

@@ -41,11 +41,13 @@ func (w *watcher) watchSources() (scope *Scope, cause i18n.Text) {
 	if w.findScope == nil {
 		return nil, ""
 	}
+
 	scope = w.findScope()
 	previous := w.scope.Swap(scope)
 	if scope == nil {
 		return nil, ""
 	}
+
 	for _, dir := range (*scope).Folders() {
 		if err := w.sys.add(dir); err != nil && !os.IsNotExist(err) && cause == "" {
 			cause = reason(err)
@@ -53,6 +55,7 @@ func (w *watcher) watchSources() (scope *Scope, cause i18n.Text) {
 		// What was created in a new folder between its listing and its watch is found by a second listing.
 		w.again = w.again || (previous != nil && !(*previous).HasFolder(dir))
 	}
+
 	return scope, cause
 }
 
@@ -62,6 +65,7 @@ func (w *watcher) kindOf(e fsnotify.Event) Kind {
 	if last == nil {
 		return kindOf(e)
 	}
+
 	scope := *last
 	if scope.InSource(e.Name, e.Has(fsnotify.Create)) {
 		w.source.Store(true)
@@ -70,9 +74,11 @@ func (w *watcher) kindOf(e fsnotify.Event) Kind {
 		}
 		return Touched // a mode counts too
 	}
+
 	info, err := os.Lstat(e.Name)
 	if scope.InModel(e.Name, false) || ((err != nil || info.IsDir()) && scope.InModel(e.Name, true)) {
 		return kindOf(e)
 	}
+
 	return Nothing
 }

@@ -48,12 +48,15 @@ func TestSourceOutsideIsWatched(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	scans := StartScoped(ctx, b.model, func(context.Context, string) (beside, bool) { return b, true })
 	first := <-scans
+
 	if err := os.WriteFile(filepath.Join(b.source, "app.py"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
+
 	if scan := <-scans; !scan.Source || (first.Source && first.Polling == "") {
 		t.Errorf("the looks are %+v and %+v", first, scan)
 	}
+
 	for stop(); ; {
 		if _, open := <-scans; !open {
 			return

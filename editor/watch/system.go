@@ -27,6 +27,7 @@ func openSystem(kindOf func(fsnotify.Event) Kind) (system, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	n := &notifier{fs: w, open: newDescriptors(), wake: make(chan struct{}, 1)}
 	n.done.Go(func() { n.drain(kindOf) })
 	return n, nil
@@ -69,9 +70,11 @@ func (n *notifier) drain(kindOf func(fsnotify.Event) Kind) {
 				n.note(Moved, "", true)
 				return
 			}
+
 			if k := kindOf(e); k != Nothing {
 				n.note(k, e.Name, false)
 			}
+
 		case err, ok := <-n.fs.Errors:
 			if !ok {
 				n.note(Moved, "", true)
@@ -88,6 +91,7 @@ func (n *notifier) note(k Kind, path string, lost bool) {
 	n.path = path
 	n.lost = n.lost || lost
 	n.mu.Unlock()
+
 	select {
 	case n.wake <- struct{}{}:
 	default: // a notification is already pending
@@ -105,5 +109,6 @@ func kindOf(e fsnotify.Event) Kind {
 	case e.Op&fsnotify.Write != 0:
 		return Touched
 	}
+
 	return Nothing
 }

@@ -49,14 +49,17 @@ func watchDir(ctx context.Context, dir string, find scopeFinder, changed func(Re
 	if err != nil {
 		return fmt.Errorf("watch %s: %w", dir, err)
 	}
+
 	w := &watcher{dir: abs, changed: changed, pace: usualPace}
 	w.open = func() (system, error) { return openSystem(w.kindOf) }
+
 	if find != nil {
 		if real, err := filepath.EvalSymlinks(abs); err == nil { // as the paths of a scope
 			w.dir = real
 		}
 		w.findScope = func() *Scope { return find(w.dir) }
 	}
+
 	return w.run(ctx)
 }
 
@@ -68,6 +71,7 @@ func start(ctx context.Context, dir string, find scopeFinder) <-chan Rescan {
 	scans := make(chan Rescan, 1)
 	go func() {
 		defer close(scans)
+
 		err := watchDir(ctx, dir, find, func(l Rescan) {
 			select {
 			case older := <-scans: // it is replaced
@@ -80,6 +84,7 @@ func start(ctx context.Context, dir string, find scopeFinder) <-chan Rescan {
 			scans <- Rescan{Polling: i18n.FromError(err)}
 		}
 	}()
+
 	return scans
 }
 
@@ -118,11 +123,14 @@ func (w *watcher) run(ctx context.Context) error {
 			w.sys.close()
 		}
 	}()
+
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+
 	k := Nothing
 	w.rescan()
 	w.pace.looked = time.Now()
+
 	for {
 		look, wait := w.pace.Step(time.Now(), k)
 		if look {
@@ -130,14 +138,18 @@ func (w *watcher) run(ctx context.Context) error {
 			k = Nothing
 			continue
 		}
+
 		timer.Stop()
+
 		if wait > 0 {
 			timer.Reset(wait)
 		}
+
 		var happened <-chan struct{}
 		if w.sys != nil {
 			happened = w.sys.happened()
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil
@@ -156,6 +168,7 @@ func (w *watcher) take() Kind {
 		w.sys = nil
 		return Moved // the last events are unknown
 	}
+
 	w.pace.Saved(w.saved(path))
 	return k
 }
@@ -168,6 +181,7 @@ func (w *watcher) saved(path string) bool {
 	if !w.known[path] {
 		return false
 	}
+
 	w.touched[path] = true
 	info, err := os.Stat(path)
 	return len(w.touched) == 1 && err == nil && info.Size() > 0 &&
@@ -182,11 +196,13 @@ func (w *watcher) rescan() {
 	w.known = map[string]bool{}
 	w.touched = map[string]bool{}
 	source := w.source.Swap(false)
+
 	w.again = false
 	reason := w.watch()
 	if w.again {
 		reason = w.watch()
 	}
+
 	w.pace.Polling(reason != "")
 	w.changed(Rescan{Polling: reason, Source: source || (reason != "" && w.scope.Load() != nil)})
 }
@@ -200,9 +216,11 @@ func (w *watcher) watch() i18n.Text {
 		}
 		w.sys = sys
 	}
+
 	if info, err := os.Stat(w.dir); err != nil || !info.IsDir() {
 		return "the folder was deleted"
 	}
+
 	scope, cause := w.watchSources()
 	_ = filepath.WalkDir(w.dir, func(path string, d fs.DirEntry, err error) error {
 		switch {
@@ -214,15 +232,19 @@ func (w *watcher) watch() i18n.Text {
 		case path != w.dir && (hidden(d.Name()) || (scope != nil && !(*scope).InModel(path, true))):
 			return fs.SkipDir
 		}
+
 		// The folder is read after this, so that new subfolders are reported.
 		if err := w.sys.add(path); err != nil && !os.IsNotExist(err) && cause == "" {
 			cause = reason(err)
 		}
+
 		return nil
 	})
+
 	if cause == "" && remote(w.dir) {
 		cause = silentFileSystem
 	}
+
 	return cause
 }
 
@@ -240,5 +262,6 @@ func reason(err error) i18n.Text {
 	case strings.Contains(s, "too many open files"):
 		return "the system's limit of watchers is reached (fs.inotify.max_user_instances)"
 	}
+
 	return i18n.FromError(err)
 }

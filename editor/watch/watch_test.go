@@ -52,6 +52,7 @@ func (f *fake) emit(k Kind, lost bool) {
 	f.kind = max(f.kind, k)
 	f.lost = lost
 	f.mu.Unlock()
+
 	select {
 	case f.wake <- struct{}{}:
 	default:
@@ -61,15 +62,18 @@ func (f *fake) emit(k Kind, lost bool) {
 // story runs a watcher in virtual time. Each opened system is the next one of the list; nil fails to open.
 func story(t *testing.T, progress func(dir string, scans *journal), systems ...*fake) {
 	t.Helper()
+
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		var scans journal
+
 		for _, f := range systems {
 			if f != nil {
 				f.wake = make(chan struct{}, 1)
 			}
 		}
+
 		given := 0
 		w := &watcher{dir: dir, pace: usualPace}
 		w.open = func() (system, error) {
@@ -78,8 +82,10 @@ func story(t *testing.T, progress func(dir string, scans *journal), systems ...*
 			if f == nil {
 				return nil, syscall.EMFILE
 			}
+
 			return f, nil
 		}
+
 		w.changed = func(l Rescan) { scans.add(fmt.Sprintf("%v %s", time.Since(start), l.Polling)) }
 		ctx, stop := context.WithCancel(t.Context())
 		done := make(chan error)
@@ -90,6 +96,7 @@ func story(t *testing.T, progress func(dir string, scans *journal), systems ...*
 		if err := <-done; err != nil {
 			t.Error(err)
 		}
+
 		for _, f := range systems {
 			if f != nil && given > 0 && !f.closed {
 				t.Error("a system is left open")
@@ -114,8 +121,10 @@ func (j *journal) add(line string) {
 func pass(d time.Duration, j *journal) []string {
 	time.Sleep(d) // virtual
 	synctest.Wait()
+
 	j.mu.Lock()
 	defer j.mu.Unlock()
+
 	was := j.lines
 	j.lines = nil
 	return was
@@ -125,13 +134,16 @@ func TestBurstsAreToldOnce(t *testing.T) {
 	f := &fake{}
 	story(t, func(_ string, scans *journal) {
 		pass(time.Second, scans) // the first looks, while the watch is set up
+
 		for range 100 {
 			f.emit(Touched, false)
 			time.Sleep(time.Millisecond) // virtual
 		}
+
 		if got := pass(time.Second, scans); len(got) != 1 || got[0] != "1.174s " {
 			t.Errorf("looks %q", got)
 		}
+
 		if got := pass(time.Hour, scans); len(got) != 0 {
 			t.Errorf("an idle hour has looks %q", got)
 		}
@@ -163,12 +175,15 @@ func TestOnlyACompleteSaveOfARecipeIsToldAtOnce(t *testing.T) {
 						if err != nil {
 							t.Fatal(err)
 						}
+
 						f.path = path
 						f.emit(Touched, false)
 						synctest.Wait()
 					}
+
 					return pass(time.Second, scans)
 				}
+
 				pass(time.Second, scans)
 				save(write{app, "old"}, write{page, "old"}, write{model, "old"})
 				if got := save(c.writes...); !slices.Equal(got, []string{c.want}) {
@@ -188,6 +203,7 @@ func TestALostSystemIsReplaced(t *testing.T) {
 		if got := pass(100*time.Millisecond, scans); len(got) != 1 || got[0] != "1.075s " {
 			t.Errorf("looks %q", got)
 		}
+
 		pass(time.Second, scans)
 		second.emit(Touched, false)
 		if got := pass(100*time.Millisecond, scans); len(got) != 1 {
@@ -204,9 +220,11 @@ func TestLimitsFallBackToPolling(t *testing.T) {
 		if len(got) != 5 || !strings.Contains(got[0], "max_user_watches") {
 			t.Errorf("looks %q", got)
 		}
+
 		f.mu.Lock()
 		f.refuse = nil
 		f.mu.Unlock()
+
 		pass(3*time.Second, scans)
 		if got := pass(time.Hour, scans); len(got) != 0 {
 			t.Errorf("polls on although the system tells again: %q", got)
@@ -230,18 +248,22 @@ func TestAFolderThatComesBack(t *testing.T) {
 		if err := os.Remove(dir); err != nil {
 			t.Fatal(err)
 		}
+
 		f.emit(Moved, false)
 		if got := pass(3*time.Second, scans); len(got) < 2 || !strings.Contains(got[0], "the folder was deleted") {
 			t.Errorf("looks %q", got)
 		}
+
 		if err := os.MkdirAll(filepath.Join(dir, "sub", ".git"), 0o755); err != nil {
 			t.Fatal(err)
 		}
+
 		pass(3*time.Second, scans)
 		if !slices.Contains(f.dirs, filepath.Join(dir, "sub")) ||
 			slices.Contains(f.dirs, filepath.Join(dir, "sub", ".git")) {
 			t.Errorf("watched %q", f.dirs)
 		}
+
 		if got := pass(time.Hour, scans); len(got) != 0 {
 			t.Errorf("polls on: %q", got)
 		}
@@ -271,6 +293,7 @@ type reading struct {
 
 func watched(t *testing.T) *folder {
 	t.Helper()
+
 	f := &folder{t: t, dir: t.TempDir()}
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan error, 1)
@@ -278,17 +301,20 @@ func watched(t *testing.T) *folder {
 		done <- Dir(ctx, f.dir, func(l Rescan) { f.scans.Add(reading{l, f.read()}) })
 		f.scans.End(errors.New("the watch has ended"))
 	}()
+
 	t.Cleanup(func() {
 		stop()
 		if err := <-done; err != nil {
 			t.Error(err)
 		}
 	})
+
 	var first reading
 	first, f.seen = f.scans.For(t, 0, "the first look", func(reading) bool { return true })
 	if first.Polling != "" {
 		t.Fatalf("the temporary folder is polled, not watched: %s", first.Polling)
 	}
+
 	return f
 }
 
@@ -304,6 +330,7 @@ func (f *folder) read() map[string]string {
 		}
 		return nil
 	})
+
 	return texts
 }
 
@@ -388,11 +415,14 @@ func TestStart(t *testing.T) {
 		}
 		looks.Add("closed")
 	}()
+
 	next := func(from wait.Revision, want string) {
 		t.Helper()
 		looks.For(t, from, want, func(got string) bool { return got == want })
 	}
+
 	next(0, "look")
+
 	for _, name := range []string{"a", "b"} {
 		before := looks.Revision()
 		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o644); err != nil {
@@ -400,6 +430,7 @@ func TestStart(t *testing.T) {
 		}
 		next(before, "look")
 	}
+
 	stop()
 	next(0, "closed")
 }
@@ -414,6 +445,7 @@ func TestABurstOfAThousandWrites(t *testing.T) {
 			want = append(want, name, fmt.Sprint(i))
 		}
 	}
+
 	f.shows(want...)
 	if between := f.seen - 2; between > 100 { // without the first look and the last one
 		t.Errorf("%d looks for 1000 writes", between)

@@ -40,6 +40,7 @@ func (w *Workspace) Apply(c source.Change) (*Snapshot, error) {
 	for _, e := range c.Edits {
 		byFile[e.Place.File] = append(byFile[e.Place.File], e)
 	}
+
 	snap := w.Snapshot()
 	for _, name := range slices.Sorted(maps.Keys(byFile)) {
 		text, err := fs.ReadFile(snap.FS, name)
@@ -48,6 +49,7 @@ func (w *Workspace) Apply(c source.Change) (*Snapshot, error) {
 		}
 		a.Texts[name] = source.Apply(string(text), byFile[name])
 	}
+
 	for _, f := range c.Files {
 		if _, err := fs.Stat(snap.FS, f.Name); err == nil {
 			return snap, i18n.Errorf("make %s: %w", f.Name, errTaken)
@@ -55,6 +57,7 @@ func (w *Workspace) Apply(c source.Change) (*Snapshot, error) {
 		a.Texts[f.Name] = f.Text
 		a.Programs[f.Name] = f.Executable
 	}
+
 	return w.Do(a)
 }
 
@@ -62,19 +65,23 @@ func (w *Workspace) Apply(c source.Change) (*Snapshot, error) {
 func (w *Workspace) Do(a Act) (*Snapshot, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	moves := slices.Clone(a.Moves)
 	for _, name := range a.Gone {
 		moves = append(moves, source.Move{From: name})
 	}
+
 	names := slices.Sorted(maps.Keys(a.Texts))
 	if err := w.possible(names, moves); err != nil {
 		return w.snap, err
 	}
+
 	w.stay(names)
 	overlays := maps.Clone(w.overlays)
 	if overlays == nil {
 		overlays = map[string]overlay{}
 	}
+
 	for _, name := range names {
 		o, laid := overlays[name]
 		if !laid {
@@ -84,6 +91,7 @@ func (w *Workspace) Do(a Act) (*Snapshot, error) {
 		o.text = a.Texts[name]
 		overlays[name] = o
 	}
+
 	w.join(names, moves)
 	w.overlays = make(map[string]overlay, len(overlays))
 	for name, o := range overlays { // any order: each name has one new name
@@ -92,6 +100,7 @@ func (w *Workspace) Do(a Act) (*Snapshot, error) {
 			w.overlays[to] = o
 		}
 	}
+
 	w.part()
 	return w.renew(), nil
 }
@@ -105,28 +114,34 @@ func (w *Workspace) possible(names []string, moves []source.Move) error {
 			return i18n.Errorf("change %s: %w", name, err)
 		}
 	}
+
 	v := w.view
 	for _, m := range moves {
 		err := cmp.Or(v.room(m.From), w.snap.Result.Editable(m.From))
 		if _, gone := v.Stat(m.From); err == nil && gone != nil && !slices.Contains(names, m.From) {
 			err = reason(gone)
 		}
+
 		if err != nil {
 			return i18n.Errorf("move %s: %w", m.From, err)
 		}
 		if m.To == "" {
 			continue
 		}
+
 		if _, free := v.Stat(m.To); free == nil {
 			err = errTaken
 		} else {
 			err = cmp.Or(v.room(m.To), w.snap.Result.Editable(m.To))
 		}
+
 		if err != nil {
 			return i18n.Errorf("move %s to %s: %w", m.From, m.To, err)
 		}
+
 		v.disk = v.disk.as([]source.Move{m})
 	}
+
 	return nil
 }
 
@@ -135,11 +150,13 @@ func (v view) room(name string) error {
 	if !v.valid(name) || name == "." {
 		return i18n.Errorf("it is not a path inside the application")
 	}
+
 	for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
 		if i, err := v.Stat(dir); err == nil && !i.IsDir() {
 			return i18n.Errorf("%s is a file", dir)
 		}
 	}
+
 	return nil
 }
 
@@ -162,6 +179,7 @@ func (w *Workspace) join(names []string, moves []source.Move) {
 			names = append(names, m.To)
 		}
 	}
+
 	one := act{}
 	rest := []act(nil)
 	for _, other := range w.acts {
@@ -172,14 +190,17 @@ func (w *Workspace) join(names []string, moves []source.Move) {
 		one.names = append(one.names, other.names...)
 		one.moves = append(one.moves, other.moves...)
 	}
+
 	for _, name := range append(one.names, names...) {
 		if to := moved(name, moves); to != "" {
 			name = to
 		}
 		one.names = append(one.names, name)
 	}
+
 	slices.Sort(one.names)
 	one.names = slices.Compact(one.names)
+
 	d := w.disk
 	for _, m := range moves {
 		if d.has(m.From) { // otherwise it exists only as unsaved text, which is already renamed
@@ -187,6 +208,7 @@ func (w *Workspace) join(names []string, moves []source.Move) {
 			d = d.as([]source.Move{m})
 		}
 	}
+
 	w.acts = append(rest, one)
 	w.disk = w.real.as(w.pending())
 }
@@ -212,10 +234,12 @@ func after(moves []source.Move, m source.Move) []source.Move {
 			}
 			return rest
 		}
+
 		if meet(earlier.From, m.From) || meet(earlier.To, m.From) || meet(earlier.From, m.To) {
 			break // the order of moves matters
 		}
 	}
+
 	return append(slices.Clone(moves), m)
 }
 
@@ -243,6 +267,7 @@ func moved(name string, moves []source.Move) string {
 			return ""
 		}
 	}
+
 	return name
 }
 

@@ -17,6 +17,7 @@ func edit(file string, start, end int, with string) source.Edit {
 // everything is the state of a workspace as others see it: texts by name, and whether the text is unsaved.
 func everything(t *testing.T, w *Workspace) map[string]string {
 	t.Helper()
+
 	all := map[string]string{}
 	snap := w.Snapshot()
 	for _, name := range snap.All {
@@ -24,11 +25,13 @@ func everything(t *testing.T, w *Workspace) map[string]string {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		all[name] = doc.Text
 		if snap.Dirty[name] {
 			all[name] += " (unsaved)"
 		}
 	}
+
 	return all
 }
 
@@ -125,24 +128,30 @@ func TestAnActIsNotSavedInPart(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	put(t, w.path("instances/a.instances"), "theirs")
+
 	_, err := w.Save(graph, false)
 	var at *fs.PathError
 	if !errors.Is(err, ErrChanged) || !errors.As(err, &at) || at.Path != "instances/a.instances" {
 		t.Fatalf("saved, or the wrong file named: %v", err)
 	}
+
 	if disked(t, w, graph) != "Tomcat {\n}\n" ||
 		disked(t, w, "graph/Tomcat/start.sh") != "1" || !w.Snapshot().Dirty["graph/Jetty"] {
 		t.Error("a part was saved")
 	}
+
 	put(t, w.path("graph/Jetty/start.sh"), "another folder of that name")
 	if _, err := w.Save("instances/a.instances", true); !errors.Is(err, errTaken) ||
 		disked(t, w, "instances/a.instances") != "theirs" {
 		t.Fatalf("saved over a folder: %v", err)
 	}
+
 	if err := os.RemoveAll(w.path("graph/Jetty")); err != nil {
 		t.Fatal(err)
 	}
+
 	if snap, err := w.Save("instances/a.instances", true); err != nil ||
 		len(snap.Dirty) > 0 || disked(t, w, "graph/Jetty/start.sh") != "1" {
 		t.Errorf("not saved: %v, unsaved: %v", err, snap.Dirty)
@@ -162,9 +171,11 @@ func TestMovesInARow(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if got := w.Moves(); !slices.Equal(got, []source.Move{{From: "graph/A", To: "graph/C"}}) {
 		t.Errorf("moves: %v", got)
 	}
+
 	w.Edit("graph/C/start.sh", "3")
 	if snap, err := w.Save("graph/C/start.sh", false); err != nil ||
 		len(snap.Dirty) > 0 || disked(t, w, "graph/C/start.sh") != "3" {
@@ -176,11 +187,13 @@ func equal(a, b map[string]string) bool {
 	if len(a) != len(b) {
 		return false
 	}
+
 	for k, v := range a {
 		if b[k] != v {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -214,16 +227,20 @@ func TestApplyDoesNothingWhenAPartCannotBeDone(t *testing.T) {
 			w.Edit("graph/unsaved.graph", "soon")
 			before := everything(t, w)
 			snap := w.Snapshot()
+
 			_, err := w.Apply(change)
 			if err == nil {
 				t.Fatalf("done: %q", everything(t, w))
 			}
+
 			if got := everything(t, w); !equal(got, before) || w.Snapshot() != snap {
 				t.Errorf("%v; left: %q", err, got)
 			}
+
 			if _, _, err := w.Rescan(); err != nil || !equal(everything(t, w), before) {
 				t.Errorf("on the disk: %q %v", everything(t, w), err)
 			}
+
 			if _, err := os.Stat(w.path("a")); !errors.Is(err, os.ErrNotExist) {
 				t.Errorf("a folder is left: %v", err)
 			}
@@ -236,6 +253,7 @@ func TestAFileThatWasChangedSinceIsNotRemoved(t *testing.T) {
 	if _, err := w.Do(Act{Gone: []string{"graph/x.sh"}}); err != nil {
 		t.Fatal(err)
 	}
+
 	put(t, w.path("graph/x.sh"), "somebody's work")
 	if _, err := w.Save("graph/x.sh", false); !errors.Is(err, ErrChanged) ||
 		disked(t, w, "graph/x.sh") != "somebody's work" {
@@ -251,12 +269,15 @@ func TestAMoveThatAnEditFollowsKeepsTheDiskUntouched(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	if disked(t, w, graph) != "Tomcat {\n}\n" {
 		t.Error("unsaved text was written")
 	}
+
 	if _, err := w.Save("graph/b.graph", false); err != nil || disked(t, w, "graph/b.graph") != "Jetty {\n}\n" {
 		t.Errorf("not saved: %v", err)
 	}
+
 	if changes := rescan(t, w); slices.ContainsFunc(changes, func(c Change) bool { return c.Dirty }) {
 		t.Errorf("changes: %v", changes)
 	}

@@ -17,6 +17,7 @@ func (v view) Changed(since fs.FS) (names []string, known bool) {
 	if !ok || old.disk.dir != v.disk.dir {
 		return nil, false
 	}
+
 	changed := map[string]bool{}
 	for _, pair := range [][2]map[string]overlay{{v.overlays, old.overlays}, {old.overlays, v.overlays}} {
 		for name, o := range pair[0] {
@@ -25,6 +26,7 @@ func (v view) Changed(since fs.FS) (names []string, known bool) {
 			}
 		}
 	}
+
 	if v.disk != old.disk {
 		for _, pair := range [][2]map[string]*file{{v.disk.files, old.disk.files}, {old.disk.files, v.disk.files}} {
 			for name, f := range pair[0] {
@@ -34,6 +36,7 @@ func (v view) Changed(since fs.FS) (names []string, known bool) {
 			}
 		}
 	}
+
 	return slices.Sorted(maps.Keys(changed)), true
 }
 

@@ -13,13 +13,16 @@ func TestChangedNamesTheFilesWhoseTextIsAnother(t *testing.T) {
 	last := w.Snapshot()
 	since := func(what string, want ...string) {
 		t.Helper()
+
 		now := w.Snapshot()
 		names, known := now.FS.(load.Successor).Changed(last.FS)
 		if !known || !slices.Equal(names, want) {
 			t.Errorf("%s: %q %v, want %q", what, names, known, want)
 		}
+
 		last = now
 	}
+
 	since("nothing")
 	w.Edit(graph, "ab")
 	since("typed", graph)
@@ -35,8 +38,10 @@ func TestChangedNamesTheFilesWhoseTextIsAnother(t *testing.T) {
 	if err := os.Remove(w.path("graph/x/scripts/stop.sh")); err != nil {
 		t.Fatal(err)
 	}
+
 	rescan(t, w)
 	since("removed", "graph/x/scripts/stop.sh")
+
 	other := project(t, graph, "a")
 	if _, known := other.Snapshot().FS.(load.Successor).Changed(last.FS); known {
 		t.Error("another folder")

@@ -51,11 +51,13 @@ const mtimePrecision = 2 * time.Second
 func (f *file) content() (string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if !f.read {
 		f.read = true
 		f.when = time.Now()
 		f.text, f.form, f.err = textfile.ReadFile(f.path)
 	}
+
 	return f.text, f.err
 }
 
@@ -77,17 +79,24 @@ func hidden(name string) bool { return textfile.IsHidden(name) && name != ".robo
 // scan reads a folder. Unchanged files are reused from prev.
 func scan(dir string, prev *disk) (*disk, error) {
 	d := &disk{
-		dir: dir, files: map[string]*file{}, dirs: map[string]fs.FileInfo{},
-		names: map[string][]string{}, lists: map[string][]fs.DirEntry{}, others: map[string]fs.FileInfo{},
+		dir:    dir,
+		files:  map[string]*file{},
+		dirs:   map[string]fs.FileInfo{},
+		names:  map[string][]string{},
+		lists:  map[string][]fs.DirEntry{},
+		others: map[string]fs.FileInfo{},
 	}
+
 	info, err := os.Stat(dir)
 	if err != nil {
 		return nil, i18n.Errorf("read folder %s: %w", dir, reason(err))
 	}
+
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, i18n.Errorf("read folder %s: %w", dir, reason(err))
 	}
+
 	d.folder(".", info, entries, prev)
 	return d, nil
 }
@@ -96,20 +105,25 @@ func scan(dir string, prev *disk) (*disk, error) {
 // meanwhile is skipped.
 func (d *disk) folder(name string, info fs.FileInfo, entries []fs.DirEntry, prev *disk) {
 	d.dirs[name] = info
+
 	for _, e := range entries {
 		full := path.Join(name, e.Name())
 		real := filepath.Join(d.dir, filepath.FromSlash(full))
+
 		info, err := e.Info()
 		if err != nil {
 			continue
 		}
+
 		link := info.Mode()&fs.ModeSymlink != 0
 		if link {
 			if target, err := os.Stat(real); err == nil {
 				info = target
 			}
 		}
+
 		d.names[name] = append(d.names[name], e.Name())
+
 		switch {
 		case info.IsDir() && (link || hidden(e.Name())):
 			d.others[full] = info
@@ -120,6 +134,7 @@ func (d *disk) folder(name string, info fs.FileInfo, entries []fs.DirEntry, prev
 			d.files[full] = d.entry(full, &file{path: real, info: info, link: link}, prev)
 		}
 	}
+
 	d.lists[name] = view{disk: d}.list(name, d.names[name])
 }
 
@@ -128,6 +143,7 @@ func (d *disk) entry(name string, f *file, prev *disk) *file {
 	if prev == nil || prev.files[name] == nil {
 		return f
 	}
+
 	old := prev.files[name]
 	text, read, sure := old.known()
 	if sure && sameStat(old.info, f.info) && old.link == f.link {
@@ -136,9 +152,11 @@ func (d *disk) entry(name string, f *file, prev *disk) *file {
 	if !read {
 		return f
 	}
+
 	if now, err := f.content(); err == nil && now == text {
 		f.text = text // shares the memory
 	}
+
 	return f
 }
 
@@ -154,17 +172,21 @@ func (d *disk) differences(old *disk) (names []string, same bool) {
 		if was != nil && f.link == was.link && f.equal(was) {
 			continue
 		}
+
 		same = false
+
 		if !hiddenPath(name) || IsAbove(name) {
 			names = append(names, name)
 		}
 	}
+
 	for name := range old.files {
 		if d.files[name] == nil && (!hiddenPath(name) || IsAbove(name)) {
 			same = false
 			names = append(names, name)
 		}
 	}
+
 	slices.Sort(names)
 	return names, same
 }
@@ -184,6 +206,7 @@ func (f *file) equal(was *file) bool {
 	if !read {
 		return sameStat(f.info, was.info)
 	}
+
 	now, err := f.content()
 	return err == nil && now == text && f.form == was.form && f.info.Mode() == was.info.Mode()
 }
@@ -203,6 +226,7 @@ func (d *disk) text(name string) (text string, ok bool) {
 	if f == nil {
 		return "", false
 	}
+
 	text, err := f.content()
 	return text, err == nil
 }
@@ -222,9 +246,11 @@ func (d *disk) after(name string) string {
 	if f == nil {
 		return ""
 	}
+
 	if _, read, _ := f.known(); !read && f.info.Size() > largest {
 		return ""
 	}
+
 	text, _ := f.content()
 	return text
 }
@@ -242,14 +268,17 @@ func (d *disk) visible(fresh []string) (all, settings []string) {
 			all = append(all, name)
 		}
 	}
+
 	for name, f := range d.files {
 		if f.info.Mode().IsRegular() {
 			show(name)
 		}
 	}
+
 	for _, name := range fresh {
 		show(name)
 	}
+
 	slices.Sort(all)
 	slices.Sort(settings)
 	return all, settings
@@ -262,6 +291,7 @@ func (d *disk) reread(name, text string, form textfile.Form) *disk {
 	if err != nil {
 		return d // deleted again: the next scan reports it
 	}
+
 	next := &disk{
 		dir:    d.dir,
 		files:  maps.Clone(d.files),
@@ -270,24 +300,30 @@ func (d *disk) reread(name, text string, form textfile.Form) *disk {
 		lists:  maps.Clone(d.lists),
 		others: d.others,
 	}
+
 	link := d.files[name] != nil && d.files[name].link
 	next.files[name] = &file{path: real, info: info, link: link, read: true, text: text, form: form, when: time.Now()}
+
 	if IsAbove(name) {
 		return next
 	}
+
 	for at := name; at != "."; at = path.Dir(at) {
 		parent := path.Dir(at)
 		base := path.Base(at)
 		if at, found := slices.BinarySearch(next.names[parent], base); !found {
 			next.names[parent] = slices.Insert(slices.Clone(next.names[parent]), at, base)
 		}
+
 		if info, err := os.Stat(filepath.Join(d.dir, filepath.FromSlash(parent))); err == nil &&
 			next.dirs[parent] == nil {
 			next.dirs[parent] = info
 		}
 	}
+
 	for ; name != "."; name = path.Dir(name) {
 		next.lists[path.Dir(name)] = view{disk: next}.list(path.Dir(name), next.names[path.Dir(name)])
 	}
+
 	return next
 }

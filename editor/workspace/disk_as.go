@@ -16,6 +16,7 @@ func (d *disk) as(moves []source.Move) *disk {
 	if len(moves) == 0 {
 		return d
 	}
+
 	next := &disk{
 		dir:    d.dir,
 		files:  maps.Clone(d.files),
@@ -25,11 +26,13 @@ func (d *disk) as(moves []source.Move) *disk {
 		others: maps.Clone(d.others),
 		moves:  slices.Clone(d.moves),
 	}
+
 	for _, m := range moves {
 		if next.has(m.From) && (m.To == "" || !next.has(m.To)) {
 			next.move(m)
 		}
 	}
+
 	return next
 }
 
@@ -45,11 +48,13 @@ func (d *disk) move(m source.Move) {
 	rekey(d.others, m)
 	rekey(d.names, m)
 	rekey(d.lists, m)
+
 	from := path.Dir(m.From)
 	d.names[from] = slices.DeleteFunc(slices.Clone(d.names[from]), func(n string) bool {
 		return n == path.Base(m.From)
 	})
 	d.list(from)
+
 	if m.To != "" {
 		d.enter(m.To)
 	}
@@ -63,9 +68,11 @@ func (d *disk) enter(name string) {
 		if d.dirs[parent] == nil {
 			d.dirs[parent] = info{name: path.Base(parent), mode: fs.ModeDir | 0o755}
 		}
+
 		if at, found := slices.BinarySearch(d.names[parent], base); !found {
 			d.names[parent] = slices.Insert(slices.Clone(d.names[parent]), at, base)
 		}
+
 		d.list(parent)
 	}
 }
@@ -84,6 +91,7 @@ func rekey[T any](all map[string]T, m source.Move) {
 			}
 		}
 	}
+
 	maps.Copy(all, renamed)
 }
 

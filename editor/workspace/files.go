@@ -26,6 +26,7 @@ func (s *Snapshot) Free(name string) error {
 	if err := v.room(name); err != nil {
 		return err
 	}
+
 	switch _, missing := v.Stat(name); {
 	case strings.ContainsFunc(name, func(r rune) bool { return r == '\\' || unicode.IsControl(r) }):
 		return i18n.Errorf("a name cannot contain a backslash or a control character")
@@ -38,6 +39,7 @@ func (s *Snapshot) Free(name string) error {
 	case v.outside(name):
 		return i18n.Errorf("it is in a linked folder, which may be outside of the application")
 	}
+
 	return s.Result.Editable(name)
 }
 
@@ -59,6 +61,7 @@ func (s *Snapshot) OwnFirst(files []string) []string {
 			packaged = append(packaged, name)
 		}
 	}
+
 	return append(own, packaged...)
 }
 
@@ -77,24 +80,31 @@ func (w *Workspace) Settled() error {
 func (w *Workspace) onDisk(change func(*Snapshot) error, texts func(map[string]overlay)) (*Snapshot, error) {
 	w.io.Lock()
 	defer w.io.Unlock()
+
 	err := w.Settled()
 	if err == nil {
 		err = change(w.Snapshot())
 	}
+
 	if err != nil {
 		return w.Snapshot(), reason(err)
 	}
+
 	real, err := w.scan() // only the holder of io writes w.real
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	if err == nil {
 		w.see(real)
 	}
+
 	overlays := map[string]overlay{}
 	maps.Copy(overlays, w.overlays)
 	texts(overlays)
 	w.overlays = overlays
 	w.part()
+
 	return w.renew(), err
 }
 
@@ -104,15 +114,18 @@ func (w *Workspace) Create(f source.File) (*Snapshot, error) {
 	if f.Executable {
 		file.mode = 0o777
 	}
+
 	snap, err := w.onDisk(func(s *Snapshot) error {
 		if err := s.Free(f.Name); err != nil {
 			return err
 		}
 		return file.create(w)
 	}, func(map[string]overlay) {})
+
 	if err != nil && !errors.Is(err, errPending) {
 		err = i18n.Errorf("create %s: %w", f.Name, err)
 	}
+
 	return snap, err
 }
 
@@ -127,6 +140,7 @@ func (w *Workspace) Rename(m source.Move) (*Snapshot, error) {
 		if err == nil {
 			_, err = w.rename(m)
 		}
+
 		return err
 	}, func(overlays map[string]overlay) {
 		rekey(overlays, m)
@@ -137,9 +151,11 @@ func (w *Workspace) Rename(m source.Move) (*Snapshot, error) {
 			}
 		}
 	})
+
 	if err != nil && !errors.Is(err, errPending) {
 		err = i18n.Errorf("rename %s to %s: %w", m.From, m.To, err)
 	}
+
 	return snap, err
 }
 
@@ -148,6 +164,7 @@ func (w *Workspace) Rename(m source.Move) (*Snapshot, error) {
 func (w *Workspace) Settle(file string, adapt func(name, saved string) string) error {
 	w.io.Lock()
 	defer w.io.Unlock()
+
 	files, texts := w.begin(file)
 	var changed []string
 	for _, name := range files {
@@ -158,9 +175,11 @@ func (w *Workspace) Settle(file string, adapt func(name, saved string) string) e
 			texts[name] = o
 		}
 	}
+
 	written, left, problem := w.put(changed, texts, "")
 	left.names = w.saving.names // what stays unsaved is still saved together
 	_, err := w.end(written, left)
+
 	return errors.Join(problem, err)
 }
 
@@ -181,13 +200,16 @@ func (w *Workspace) Delete(name string) (restore func() (string, error), err err
 		if err = s.changeable(name); err == nil {
 			files, err = w.backUp(name)
 		}
+
 		if err != nil {
 			return err
 		}
+
 		if err := os.RemoveAll(w.path(name)); err != nil {
 			_ = w.restore(files) // it fails for the files that are still there
 			return err
 		}
+
 		w.clean(name)
 		return nil
 	}, func(overlays map[string]overlay) {
@@ -198,9 +220,11 @@ func (w *Workspace) Delete(name string) (restore func() (string, error), err err
 			}
 		}
 	})
+
 	if err != nil && !errors.Is(err, errPending) {
 		err = i18n.Errorf("delete %s: %w", name, err)
 	}
+
 	return func() (string, error) { return w.undelete(name, files, unsaved) }, err
 }
 
@@ -214,15 +238,18 @@ func (w *Workspace) undelete(name string, files []savedFile, unsaved map[string]
 		for i := range files {
 			files[i].name = moved(files[i].name, aside)
 		}
+
 		return w.restore(files)
 	}, func(overlays map[string]overlay) {
 		for file, o := range unsaved { // any order
 			overlays[moved(file, aside)] = o
 		}
 	})
+
 	if err != nil && !errors.Is(err, errPending) {
 		err = i18n.Errorf("restore %s: %w", name, err)
 	}
+
 	return moved(name, aside), err
 }
 
@@ -233,12 +260,14 @@ func (s *Snapshot) aside(name string) []source.Move {
 		_, err := fs.Stat(s.FS, name)
 		return err == nil
 	}
+
 	for at := name; at != "."; at = path.Dir(at) {
 		if info, err := fs.Stat(s.FS, at); err == nil && (at == name || !info.IsDir()) {
 			request := path.Join(path.Dir(at), strings.TrimPrefix(path.Base(at), ".")+".restored")
 			return []source.Move{{From: at, To: model.FreeName(request, taken)}}
 		}
 	}
+
 	return nil
 }
 
@@ -257,15 +286,18 @@ func (w *Workspace) backUp(name string) (files []savedFile, err error) {
 	if _, err := os.Lstat(w.path(name)); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil // it has only unsaved text
 	}
+
 	size := int64(0)
 	err = filepath.WalkDir(w.path(name), func(at string, d fs.DirEntry, err error) error {
 		var info fs.FileInfo
 		if err == nil {
 			info, err = d.Info()
 		}
+
 		if err != nil {
 			return err
 		}
+
 		f := savedFile{name: name + filepath.ToSlash(strings.TrimPrefix(at, w.path(name))), mode: info.Mode()}
 		size += info.Size()
 		switch {
@@ -280,9 +312,11 @@ func (w *Workspace) backUp(name string) (files []savedFile, err error) {
 		case !f.mode.IsDir():
 			return i18n.Errorf("%s is a special file, which could not be restored; delete it in a shell", f.name)
 		}
+
 		files = append(files, f)
 		return err
 	})
+
 	return files, err
 }
 
@@ -295,6 +329,7 @@ func (w *Workspace) restore(files []savedFile) (err error) {
 		}
 		err = errors.Join(err, failed)
 	}
+
 	return err
 }
 
@@ -303,16 +338,19 @@ func (f savedFile) create(w *Workspace) error {
 	if err := os.MkdirAll(w.path(path.Dir(f.name)), 0o777); err != nil {
 		return err
 	}
+
 	switch {
 	case f.mode.IsDir():
 		return os.MkdirAll(w.path(f.name), f.mode.Perm()|0o700)
 	case f.mode&fs.ModeSymlink != 0:
 		return os.Symlink(string(f.data), w.path(f.name))
 	}
+
 	file, err := os.OpenFile(w.path(f.name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.mode.Perm())
 	if err != nil {
 		return err
 	}
+
 	_, err = file.Write(f.data)
 	return errors.Join(err, file.Close())
 }

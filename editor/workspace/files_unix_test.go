@@ -14,6 +14,7 @@ import (
 // linked opens a folder with a recipe that has a program, a hidden file and a link to a folder outside of it.
 func linked(t *testing.T) (w *Workspace, outside string) {
 	t.Helper()
+
 	dir := t.TempDir()
 	outside = t.TempDir()
 	for _, err := range []error{
@@ -28,10 +29,12 @@ func linked(t *testing.T) (w *Workspace, outside string) {
 			t.Fatal(err)
 		}
 	}
+
 	w, err := Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return w, outside
 }
 
@@ -41,7 +44,9 @@ func TestSaveKeepsHardLinks(t *testing.T) {
 	if err := os.Link(w.path("notes.md"), other); err != nil {
 		t.Fatal(err)
 	}
+
 	w.Edit("notes.md", "short\n")
+
 	_, err := w.Save("notes.md", false)
 	text, _ := os.ReadFile(other)
 	if left, _ := os.ReadDir(w.Dir()); err != nil || string(text) != "short\n" || len(left) != 2 {
@@ -67,6 +72,7 @@ func TestDeleteIsRestoredExactly(t *testing.T) {
 		if _, lost := os.Stat(filepath.Join(outside, "theirs")); err != nil || lost != nil {
 			t.Fatal(err, lost)
 		}
+
 		want := as
 		if newer != "" {
 			want += ".restored"
@@ -74,9 +80,11 @@ func TestDeleteIsRestoredExactly(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		if as, err = restore(); err != nil || as != want || (newer != "" && disked(t, w, newer) != "newer") {
 			t.Fatalf("beside %q, it is restored as %s: %v", newer, as, err)
 		}
+
 		script, _ := os.ReadFile(w.path(as + "/start.sh"))
 		hidden, _ := os.ReadFile(w.path(as + "/.env"))
 		link, _ := os.Readlink(w.path(as + "/shared"))
@@ -91,11 +99,13 @@ func TestDeleteIsRestoredExactly(t *testing.T) {
 func TestRestoreWhereAFileTookThePlaceOfTheFolder(t *testing.T) {
 	w, _ := linked(t)
 	w.Edit("graph/App/new.md", "unsaved")
+
 	restore, err := w.Delete("graph/App/new.md")
 	_, deleted := w.Delete("graph/App")
 	if _, created := w.Create(source.File{Name: "graph/App"}); errors.Join(err, deleted, created) != nil {
 		t.Fatal(err, deleted, created)
 	}
+
 	as, err := restore()
 	if doc, _ := w.Read(as); err != nil || as != "graph/App.restored/new.md" || doc.Text != "unsaved" {
 		t.Errorf("restored as %s, with %q: %v", as, doc.Text, err)
@@ -107,6 +117,7 @@ func TestDiskWaitsForUnsavedMoves(t *testing.T) {
 	if _, err := w.Do(Act{Moves: []source.Move{{From: "graph/App", To: "graph/Web"}}}); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := w.Rename(source.Move{From: "notes.md", To: "graph/App/notes.md"}); err == nil {
 		t.Error("a file was moved into a folder that only seems to be free")
 	}

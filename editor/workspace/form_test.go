@@ -34,15 +34,19 @@ func TestSaveKeepsTheForm(t *testing.T) {
 			if doc, err := w.Read(graph); err != nil || doc.Text != c.text || doc.ReadOnly != "" {
 				t.Fatalf("%q, %q, %v", doc.Text, doc.ReadOnly, err)
 			}
+
 			w.Edit(graph, c.typed)
+
 			s, err := w.Save(graph, false)
 			if err != nil || len(s.Dirty) > 0 || s.Result.Files[graph].Text != c.typed {
 				t.Fatalf("%v, dirty %v, %q", err, s.Dirty, s.Result.Files[graph].Text)
 			}
+
 			saved, err := os.ReadFile(filepath.Join(w.dir, graph))
 			if err != nil || string(saved) != c.saved || w.Form(graph) != c.form {
 				t.Errorf("%v, saved as %q %+v, want %q %+v", err, saved, w.Form(graph), c.saved, c.form)
 			}
+
 			if changes := rescan(t, w); len(changes) != 0 {
 				t.Errorf("what was saved is taken for a change: %+v", changes)
 			}
@@ -56,9 +60,11 @@ func TestAnUnknownEncodingIsNeverWritten(t *testing.T) {
 	if _, err := w.Save(graph, true); !errors.Is(err, ErrEncoding) {
 		t.Errorf("%v", err)
 	}
+
 	if _, _, err := w.Recode(graph); !errors.Is(err, ErrEncoding) {
 		t.Errorf("%v", err)
 	}
+
 	if data, err := os.ReadFile(filepath.Join(w.dir, graph)); err != nil || string(data) != "# \x8et\x8e\n" {
 		t.Errorf("%q, %v", data, err)
 	}
@@ -71,13 +77,16 @@ func TestApplyUTF8(t *testing.T) {
 	if err != nil || w.Form(graph) != (textfile.Form{}) || len(s.Dirty) > 0 {
 		t.Fatalf("%v, %+v, dirty %v", err, w.Form(graph), s.Dirty)
 	}
+
 	file := filepath.Join(w.dir, graph)
 	if now, err := os.ReadFile(file); err != nil || string(now) != "a\n" {
 		t.Errorf("%q, %v", now, err)
 	}
+
 	if _, err := undo(); err != nil {
 		t.Error(err)
 	}
+
 	if now, err := os.ReadFile(file); err != nil || string(now) != data {
 		t.Errorf("taken back: %q, %v", now, err)
 	}

@@ -52,8 +52,10 @@ func Discover(root string) ([]string, error) {
 			found = append(found, ProjectOf(path))
 			return fs.SkipDir
 		}
+
 		return nil
 	})
+
 	return found, err
 }
 
@@ -70,6 +72,7 @@ func ModelOf(dir string) string {
 	if model := filepath.Join(dir, ModelFolder); dir != "" && described(model) && !described(dir) {
 		return model
 	}
+
 	return dir
 }
 
@@ -91,10 +94,12 @@ func ProjectOf(dir string) string {
 	if err != nil || !strings.HasSuffix(filepath.ToSlash(abs), "/src/main/model") {
 		return dir
 	}
+
 	project := filepath.Join(dir, "..", "..", "..")
 	if _, err := os.Stat(filepath.Join(project, "pom.xml")); err != nil {
 		return dir
 	}
+
 	return project
 }
 
@@ -105,11 +110,13 @@ func PackageAround(path string) (app, name string, found bool) {
 		if filepath.Base(filepath.Dir(dir)) != packages.Dir {
 			continue
 		}
+
 		app = filepath.Dir(filepath.Dir(dir))
 		if _, missing := os.Stat(filepath.Join(dir, packages.ManifestFile)); missing == nil && isApplication(app) {
 			return app, filepath.Base(dir), true
 		}
 	}
+
 	return "", "", false
 }
 
@@ -123,6 +130,7 @@ func isApplication(dir string) bool {
 			return true
 		}
 	}
+
 	graphs, err := filepath.Glob(filepath.Join(dir, "graph", "*.graph"))
 	return err == nil && len(graphs) > 0
 }
@@ -142,10 +150,12 @@ func OpenGroup(dirs ...string) (*Group, error) {
 func (g *Group) Workspaces() []*Workspace {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	var all []*Workspace
 	for _, dir := range slices.Sorted(maps.Keys(g.members)) {
 		all = append(all, g.members[dir].workspace)
 	}
+
 	return all
 }
 
@@ -155,21 +165,27 @@ func (g *Group) Add(dir string) (*Workspace, error) {
 	if err != nil {
 		return nil, i18n.Errorf("open %s: %w", dir, err)
 	}
+
 	g.mu.Lock()
 	m := g.members[abs]
 	g.mu.Unlock()
+
 	if m != nil {
 		return m.workspace, nil
 	}
+
 	w, err := openIn(abs, loadAndCheck, g)
 	if err != nil {
 		return nil, err
 	}
+
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if other := g.members[abs]; other.workspace != w { // two callers opened it at the same time
 		return other.workspace, nil
 	}
+
 	return w, nil
 }
 
@@ -179,8 +195,10 @@ func (g *Group) Remove(dir string) {
 	if err != nil {
 		return
 	}
+
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if m := g.members[abs]; m != nil {
 		delete(g.members, abs)
 		g.epoch++
@@ -191,11 +209,13 @@ func (g *Group) Remove(dir string) {
 func (g *Group) Find(path string) (w *Workspace, file string, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	for dir := filepath.Dir(path); ; dir = filepath.Dir(dir) {
 		if m := g.members[dir]; m != nil {
 			rel, err := filepath.Rel(dir, path)
 			return m.workspace, filepath.ToSlash(rel), err == nil
 		}
+
 		if dir == filepath.Dir(dir) {
 			return nil, "", false
 		}
@@ -219,13 +239,16 @@ func (g *Group) beside(w *Workspace) (others []langquery.Neighbour, epoch int) {
 	if g == nil {
 		return nil, 0
 	}
+
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	for _, dir := range slices.Sorted(maps.Keys(g.members)) {
 		if m := g.members[dir]; m.workspace != w && m.result != nil {
 			others = append(others, langquery.Neighbour{Dir: dir, Result: m.result})
 		}
 	}
+
 	return others, g.epoch
 }
 
@@ -242,8 +265,10 @@ func (g *Group) publish(w *Workspace, r *load.Result, epoch int) int {
 	if g == nil {
 		return 0
 	}
+
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	m := g.members[w.dir]
 	switch {
 	case m == nil && w.snap == nil: // it is being opened
@@ -256,14 +281,17 @@ func (g *Group) publish(w *Workspace, r *load.Result, epoch int) int {
 	case m == nil || m.workspace != w: // it was closed
 		return epoch
 	}
+
 	was := m.face
 	current := g.epoch
 	m.result = r
 	m.face = face(r.App)
 	g.turn(was, m.face)
+
 	if current == epoch {
 		return g.epoch
 	}
+
 	return epoch
 }
 
@@ -279,11 +307,13 @@ func face(app *model.Application) string {
 	if app == nil || app.Descriptor.ExportsPrefix == "" {
 		return ""
 	}
+
 	var b strings.Builder
 	b.WriteString(app.Descriptor.ExportsPrefix)
 	for _, e := range app.Descriptor.Exports {
 		fmt.Fprintf(&b, "\n%s %s", e.Variable, e.Alias)
 	}
+
 	return b.String()
 }
 

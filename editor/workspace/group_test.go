@@ -30,6 +30,7 @@ func side(t *testing.T) (root string) {
 	} {
 		put(t, filepath.Join(root, name), text)
 	}
+
 	return root
 }
 
@@ -40,9 +41,11 @@ func TestDiscoverFindsApplicationsAndRecipes(t *testing.T) {
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("found %q %v, want %q", got, err, want)
 	}
+
 	if got, err := Discover(want[0]); err != nil || !slices.Equal(got, want[:1]) {
 		t.Errorf("in an application: %q %v", got, err)
 	}
+
 	if _, err := Discover(filepath.Join(root, "none")); err == nil {
 		t.Error("a folder that is not there holds applications")
 	}
@@ -55,6 +58,7 @@ func TestDiscoverFindsTheProjectAroundAModel(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(model, "descriptor"), 0o777); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, name := range []string{
 		filepath.Join(model, "descriptor", "application.properties"),
 		filepath.Join(root, "pom.xml"),
@@ -62,10 +66,12 @@ func TestDiscoverFindsTheProjectAroundAModel(t *testing.T) {
 		if got, err := Discover(model); err != nil || (len(got) > 0 && got[0] != model) {
 			t.Errorf("without a project: %q %v", got, err)
 		}
+
 		if err := os.WriteFile(name, nil, 0o666); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if got, err := Discover(model); err != nil || !slices.Equal(got, []string{root}) {
 		t.Errorf("found %q %v, want %q", got, err, root)
 	}
@@ -82,17 +88,21 @@ func TestExternalImportsAreResolvedAcrossApplications(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	shop := g.Workspaces()[0]
 	if has(shop.Snapshot(), diag.XUnboundExternalPrefix) {
 		t.Fatalf("alone, nobody can tell: %v", shop.Snapshot().Problems)
 	}
+
 	if _, err := g.Add(filepath.Join(root, "recipes", "mysql")); err != nil {
 		t.Fatal(err)
 	}
+
 	lobby, err := g.Add(filepath.Join(root, "lobby"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	affected := func() bool {
 		list := g.Affected(lobby)
 		for _, w := range list {
@@ -102,35 +112,43 @@ func TestExternalImportsAreResolvedAcrossApplications(t *testing.T) {
 		}
 		return slices.Contains(list, shop)
 	}
+
 	if !affected() {
 		t.Error("not affected by the lobby's coming")
 	}
 	if has(shop.Snapshot(), diag.XUnboundExternalPrefix) {
 		t.Errorf("the lobby is open: %v", shop.Snapshot().Problems)
 	}
+
 	if beside := shop.Snapshot().QuerySnapshot(diag.English).Beside; len(beside) != 2 || beside[0].Dir != lobby.Dir() ||
 		beside[0].Result != lobby.Snapshot().Result {
 		t.Errorf("beside the shop: %v", beside)
 	}
+
 	if affected() {
 		t.Error("affected by nothing")
 	}
+
 	lobby.Edit("graph/main.graph", "Vm {\n    installer: target;\n    exports: ip, size;\n}\n")
 	if affected() {
 		t.Error("affected by what is not exported to the outside")
 	}
+
 	lobby.Edit("descriptor/application.properties", shopDescriptor)
 	if !affected() || !has(shop.Snapshot(), diag.XUnboundExternalPrefix) {
 		t.Errorf("not affected when the prefix goes: %v", shop.Snapshot().Problems)
 	}
+
 	lobby.Revert("descriptor/application.properties")
 	if has(shop.Snapshot(), diag.XUnboundExternalPrefix) {
 		t.Error("the prefix is back")
 	}
+
 	g.Remove(lobby.Dir())
 	if !has(shop.Snapshot(), diag.XUnboundExternalPrefix) || len(g.Workspaces()) != 2 {
 		t.Error("the lobby was closed")
 	}
+
 	if s := lobby.Snapshot(); s != lobby.Snapshot() {
 		t.Error("a closed application is analysed again and again")
 	}
@@ -142,16 +160,20 @@ func TestFindGivesTheApplicationOfAFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w, file, ok := g.Find(filepath.Join(root, "lobby", "graph", "main.graph"))
 	if !ok || w.Dir() != filepath.Join(root, "lobby") || file != "graph/main.graph" {
 		t.Errorf("found %v %q %v", w, file, ok)
 	}
+
 	if _, _, ok := g.Find(filepath.Join(root, "notes", "readme.txt")); ok {
 		t.Error("the notes belong to no application")
 	}
+
 	if again, err := g.Add(w.Dir()); err != nil || again != w {
 		t.Errorf("opened again: %v", err)
 	}
+
 	if _, err := OpenGroup(filepath.Join(root, "none")); err == nil {
 		t.Error("a folder that is not there was opened")
 	}
@@ -164,6 +186,7 @@ func TestApplicationsChangeAtTheSameTime(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var wait sync.WaitGroup
 	for _, w := range g.Workspaces() {
 		wait.Go(func() {
@@ -178,6 +201,7 @@ func TestApplicationsChangeAtTheSameTime(t *testing.T) {
 			}
 		})
 	}
+
 	wait.Wait()
 	shop := g.Workspaces()[1]
 	lobby := g.Workspaces()[0]
@@ -186,6 +210,7 @@ func TestApplicationsChangeAtTheSameTime(t *testing.T) {
 	if has(shop.Snapshot(), diag.XUnboundExternalPrefix) {
 		t.Errorf("at the end: %v", shop.Snapshot().Problems)
 	}
+
 	if _, err := os.Stat(lobby.Dir()); err != nil {
 		t.Fatal(err)
 	}
@@ -198,15 +223,18 @@ func TestTheModelOfAProjectIsFound(t *testing.T) {
 	if ModelOf(root) != root || RootOf(model) != "" {
 		t.Error("a project without a model has one")
 	}
+
 	for _, name := range []string{"roboconf/descriptor/application.properties", "graph/own.graph"} {
 		file := filepath.Join(root, filepath.FromSlash(name))
 		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, nil, 0o666)); err != nil {
 			t.Fatal(err)
 		}
+
 		if got, err := Discover(root); err != nil || !slices.Equal(got, []string{model}) {
 			t.Errorf("with %s: found %q %v", name, got, err)
 		}
 	}
+
 	if ProjectOf(root) != model || ProjectOf(model) != model || RootOf(model) != root {
 		t.Errorf("got %s, %s and %s", ProjectOf(root), ProjectOf(model), RootOf(model))
 	}

@@ -26,6 +26,7 @@ func TestPathsStayWhileNoFileComesOrGoes(t *testing.T) {
 			t.Errorf("%s: another list", what)
 		}
 	}
+
 	comes := func(what string, want []string, do func()) {
 		t.Helper()
 		before := paths()
@@ -34,6 +35,7 @@ func TestPathsStayWhileNoFileComesOrGoes(t *testing.T) {
 			t.Errorf("%s: %q, want a new list %q", what, paths(), want)
 		}
 	}
+
 	two := paths()
 	three := []string{"graph/b.graph", graph, "graph/x/scripts/start.sh"}
 	stays("a key", func() { w.Edit(graph, "ab") })
@@ -42,11 +44,14 @@ func TestPathsStayWhileNoFileComesOrGoes(t *testing.T) {
 	stays("a key in it", func() { w.Edit("graph/b.graph", "bc") })
 	stays("a key beside it", func() { w.Edit(graph, "abc") })
 	comes("its revert", two, func() { w.Revert("graph/b.graph") })
+
 	comes("a file of others", three, func() {
 		put(t, w.path("graph/b.graph"), "b")
 		rescan(t, w)
 	})
+
 	stays("nothing new on the disk", func() { rescan(t, w) })
+
 	comes("a folder without files", three, func() {
 		if err := os.Mkdir(w.path("graph/empty"), 0o755); err != nil {
 			t.Fatal(err)
@@ -61,15 +66,18 @@ func TestSnapshotText(t *testing.T) {
 	if err := os.Symlink("nowhere", w.path("graph/lost.graph")); err != nil {
 		t.Fatal(err)
 	}
+
 	rescan(t, w)
 	w.Edit(graph, "unsaved")
 	w.Edit("graph/c.graph", "new")
+
 	s := w.Snapshot().FS.(load.Snapshot)
 	for name, want := range map[string]string{graph: "unsaved", "graph/b.graph": "b", "graph/c.graph": "new"} {
 		if text, ok := s.Text(name); !ok || text != want {
 			t.Errorf("%s: %q, %v", name, text, ok)
 		}
 	}
+
 	for _, name := range []string{"graph", "graph/lost.graph", "graph/none", "../graph", ""} {
 		if text, ok := s.Text(name); ok {
 			t.Errorf("%s has the text %q", name, text)
@@ -99,13 +107,16 @@ func TestFindingsAreThoseOfTheFolder(t *testing.T) {
 		},
 		func() { w.Edit("instances/main.instances", "instance of VM {\n\tname: a;\n}\n") },
 	}
+
 	for n, step := range steps {
 		step()
+
 		got := w.Snapshot()
 		_, want := loadAndCheck(plain{got.FS}, nil, check.Options{})
 		if len(got.Problems) != len(want) {
 			t.Errorf("step %d: %d findings, want %d", n, len(got.Problems), len(want))
 		}
+
 		for k := range min(len(want), len(got.Problems)) {
 			if got.Problems[k].String() != want[k].String() {
 				t.Errorf("step %d: %s\nwant %s", n, got.Problems[k], want[k])

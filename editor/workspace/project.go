@@ -32,18 +32,22 @@ func (w *Workspace) Contains(name string) error {
 	if err != nil {
 		return reason(err)
 	}
+
 	at := w.path(name)
 	real, err := filepath.EvalSymlinks(at)
 	for errors.Is(err, fs.ErrNotExist) && at != filepath.Dir(at) {
 		at = filepath.Dir(at)
 		real, err = filepath.EvalSymlinks(at)
 	}
+
 	if err != nil {
 		return reason(err)
 	}
+
 	if inner, err := filepath.Rel(project, real); err != nil || !filepath.IsLocal(inner) {
 		return errNotInProject
 	}
+
 	return nil
 }
 
@@ -58,23 +62,30 @@ func (w *Workspace) include(name string) error {
 	case meet(inner, ModelFolder): // a file has one name
 		return fs.ErrInvalid
 	}
+
 	w.io.Lock()
 	defer w.io.Unlock()
+
 	if slices.Contains(w.above, name) {
 		return nil
 	}
+
 	f, err := w.fileAbove(name)
 	if err != nil {
 		return err
 	}
+
 	next := *w.real
 	next.files = maps.Clone(next.files)
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	next.files[name] = f
 	w.above = append(w.above, name)
 	w.see(&next)
 	w.renew()
+
 	return nil
 }
 
@@ -92,11 +103,13 @@ func (w *Workspace) scan() (*disk, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, name := range w.above {
 		if f, err := w.fileAbove(name); err == nil {
 			d.files[name] = d.entry(name, f, w.real)
 		}
 	}
+
 	return d, nil
 }
 

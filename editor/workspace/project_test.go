@@ -17,12 +17,15 @@ func inProject(t *testing.T) (w *Workspace, app string) {
 		os.Symlink("../other.py", filepath.Join(top, "shop", "link.py")),
 		os.Symlink("..", filepath.Join(top, "shop", "up")),
 	)
+
 	if err == nil {
 		w, err = Open(filepath.Join(top, "shop", ModelFolder))
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return w, app
 }
 
@@ -32,17 +35,21 @@ func TestFileOfTheProjectIsEditedLikeOthers(t *testing.T) {
 	if doc, err := w.Read(name); err != nil || doc.Text != "one\n" || !w.Edit(name, "two\n").Dirty[name] {
 		t.Fatalf("%+v, %v", doc, err)
 	}
+
 	snap, err := w.Save(name, false)
 	if text, _ := os.ReadFile(app); err != nil || string(text) != "two\n" || len(snap.Dirty)+len(snap.All) > 0 {
 		t.Fatalf("saved %q, listed %q: %v", text, snap.All, err)
 	}
+
 	w.Edit(name, "three\n")
 	if err := os.WriteFile(app, []byte("theirs\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := w.Save(name, false); !errors.Is(err, ErrChanged) {
 		t.Errorf("the change of another program: %v", err)
 	}
+
 	want := Change{File: name, Text: "theirs\n", Base: "two\n", Dirty: true}
 	if _, changes, _ := w.Rescan(); len(changes) != 1 || changes[0] != want {
 		t.Errorf("%+v", changes)
@@ -56,6 +63,7 @@ func TestNoFileOutsideOfTheProject(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+
 	plain, _ := Open(filepath.Dir(app))
 	if _, err := plain.Read("../other.py"); !errors.Is(err, errNotInProject) {
 		t.Errorf("above a folder that is no model of a project: %v", err)

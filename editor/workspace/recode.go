@@ -20,20 +20,25 @@ func (w *Workspace) Form(file string) textfile.Form {
 func (w *Workspace) Recode(file string) (next *Snapshot, back func() (*Snapshot, error), err error) {
 	w.io.Lock()
 	defer w.io.Unlock()
+
 	w.mu.Lock()
 	lies := w.disk.lies(file)
 	w.mu.Unlock()
+
 	before, text, err := w.recode(lies)
 	if err != nil {
 		return w.Snapshot(), nil, i18n.Errorf("save %s as UTF-8: %w", file, reason(err))
 	}
+
 	return w.reread(lies), func() (*Snapshot, error) {
 		w.io.Lock()
 		defer w.io.Unlock()
+
 		path, err := follow(w.path(lies))
 		if err != nil {
 			return w.Snapshot(), err
 		}
+
 		info, err := os.Stat(path)
 		if err == nil {
 			var now []byte
@@ -41,12 +46,15 @@ func (w *Workspace) Recode(file string) (next *Snapshot, back func() (*Snapshot,
 				err = ErrChanged
 			}
 		}
+
 		if err == nil {
 			err = replace(path, string(before), info)
 		}
+
 		if err != nil {
 			return w.Snapshot(), i18n.Errorf("save %s as it was: %w", file, reason(err))
 		}
+
 		return w.reread(lies), nil
 	}, nil
 }
@@ -57,6 +65,7 @@ func (w *Workspace) recode(file string) (before []byte, text string, err error) 
 	if err != nil {
 		return nil, "", err
 	}
+
 	info, err := os.Stat(path)
 	if err == nil {
 		err = textfile.Refusal(info)
@@ -64,6 +73,7 @@ func (w *Workspace) recode(file string) (before []byte, text string, err error) 
 	if err == nil {
 		before, err = os.ReadFile(path)
 	}
+
 	text, form := textfile.Decode(before)
 	switch {
 	case err != nil:
@@ -73,16 +83,20 @@ func (w *Workspace) recode(file string) (before []byte, text string, err error) 
 	case info.Mode().Perm()&0o222 == 0:
 		return nil, "", ErrReadOnly
 	}
+
 	return before, text, replace(path, text, info)
 }
 
 // reread scans a file that was written. The caller holds io.
 func (w *Workspace) reread(file string) *Snapshot {
 	text, form, err := textfile.ReadFile(w.path(file))
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	if err == nil {
 		w.see(w.real.reread(file, text, form))
 	}
+
 	return w.renew()
 }

@@ -16,9 +16,11 @@ func follow(path string) (string, error) {
 	if err == nil {
 		return target, nil
 	}
+
 	if _, lost := os.Lstat(path); errors.Is(err, fs.ErrNotExist) && lost != nil {
 		return path, nil
 	}
+
 	return "", i18n.Errorf("the target of the link does not exist: %w", reason(err))
 }
 
@@ -30,17 +32,21 @@ func replace(path, text string, old fs.FileInfo) error {
 		return i18n.Errorf("write a temporary file beside it: %w", reason(err))
 	}
 	defer f.Discard()
+
 	if old != nil && hardLinked(old) {
 		return reason(overwrite(path, text, f.File, old))
 	}
+
 	_, err = f.WriteString(text)
 	if err == nil && old != nil {
 		own(f.File, old)
 		err = f.Chmod(old.Mode())
 	}
+
 	if err == nil {
 		err = f.Commit(path)
 	}
+
 	return reason(err)
 }
 
@@ -51,15 +57,19 @@ func overwrite(path, text string, spare *os.File, old fs.FileInfo) error {
 	if err == nil {
 		_, err = spare.WriteString(text)
 	}
+
 	if err = errors.Join(err, spare.Sync()); err != nil {
 		return err
 	}
+
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
 		return err
 	}
+
 	if _, err = f.WriteString(text); err == nil {
 		err = f.Truncate(int64(len(text)))
 	}
+
 	return errors.Join(err, f.Sync(), f.Close())
 }

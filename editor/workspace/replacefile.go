@@ -15,6 +15,7 @@ func ReplaceFile(file, text string) error {
 	if err != nil {
 		return i18n.Errorf("write %s: %w", file, err)
 	}
+
 	old, err := os.Stat(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return i18n.Errorf("write %s: %w", file, reason(err))
@@ -22,11 +23,14 @@ func ReplaceFile(file, text string) error {
 	if err == nil && !old.Mode().IsRegular() {
 		return i18n.Errorf("write %s: it is not a regular file: %s", file, old.Mode())
 	}
+
 	if err != nil {
 		old = nil
 	}
+
 	if err := replace(path, text, old); err != nil {
 		return i18n.Errorf("write %s: %w", file, err)
 	}
+
 	return nil
 }

@@ -26,16 +26,19 @@ func (w *Workspace) together(file string) []string {
 	if _, laid := w.overlays[file]; laid {
 		files = append(files, file)
 	}
+
 	for _, a := range w.acts {
 		if !a.about(file) {
 			continue
 		}
+
 		for _, name := range slices.Sorted(maps.Keys(w.overlays)) {
 			if name != file && a.about(name) {
 				files = append(files, name)
 			}
 		}
 	}
+
 	return files
 }
 
@@ -57,6 +60,7 @@ func (w *Workspace) shifted() []string {
 		}
 		names = append(names, name)
 	}
+
 	return names
 }
 
@@ -64,11 +68,13 @@ func (w *Workspace) shifted() []string {
 func (w *Workspace) begin(file string) (files []string, texts map[string]overlay) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	files = w.together(file)
 	texts = map[string]overlay{}
 	for _, name := range files {
 		texts[name] = w.overlays[name]
 	}
+
 	for i, a := range w.acts {
 		if a.about(file) { // at most one: actions with a common file were combined
 			w.saving = a
@@ -76,9 +82,11 @@ func (w *Workspace) begin(file string) (files []string, texts map[string]overlay
 			break
 		}
 	}
+
 	if len(files)+len(w.saving.moves) == 0 {
 		w.saving = act{}
 	}
+
 	return files, texts
 }
 
@@ -91,19 +99,25 @@ func (w *Workspace) end(written map[string]overlay, left act) (*Snapshot, error)
 			real = real.reread(name, written[name].text, written[name].form)
 		}
 	}
+
 	var err error
 	if moved {
 		real, err = w.scan()
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	w.saving = act{}
+
 	if len(left.names) > 0 {
 		w.acts = append([]act{left}, w.acts...)
 	}
+
 	if err != nil {
 		return w.snap, err
 	}
+
 	w.see(real)
 	overlays := maps.Clone(w.overlays)
 	for name, o := range written {
@@ -115,6 +129,7 @@ func (w *Workspace) end(written map[string]overlay, left act) (*Snapshot, error)
 			overlays[name] = now
 		}
 	}
+
 	w.overlays = overlays
 	w.part()
 	return w.renew(), nil
@@ -127,10 +142,12 @@ func (w *Workspace) put(
 ) (written map[string]overlay, left act, err error) {
 	left = w.saving
 	written = map[string]overlay{}
+
 	back, err := w.shift(left.moves)
 	if err != nil {
 		return written, left, err
 	}
+
 	if len(files)+len(left.moves) > 1 {
 		for _, name := range files {
 			if _, _, _, err := w.goal(name, texts[name], name == forced); err != nil {
@@ -138,7 +155,9 @@ func (w *Workspace) put(
 			}
 		}
 	}
+
 	left.moves = nil
+
 	for _, name := range files {
 		o := texts[name]
 		o.form, err = w.write(name, o, name == forced)
@@ -147,6 +166,7 @@ func (w *Workspace) put(
 		}
 		written[name] = o
 	}
+
 	return written, act{}, nil
 }
 
@@ -164,6 +184,7 @@ func (w *Workspace) shift(moves []source.Move) (back func() error, err error) {
 		}
 		return errors.Join(errs...)
 	}
+
 	for _, m := range moves {
 		var f func() error
 		if m.To == "" {
@@ -173,11 +194,14 @@ func (w *Workspace) shift(moves []source.Move) (back func() error, err error) {
 		} else if f, err = w.rename(m); err != nil {
 			err = i18n.Errorf("move %s to %s: %w", m.From, m.To, reason(err))
 		}
+
 		if err != nil {
 			return nil, errors.Join(err, back())
 		}
+
 		undo = append(undo, f)
 	}
+
 	return back, nil
 }
 
@@ -187,6 +211,7 @@ func nothing() error { return nil }
 func (w *Workspace) rename(m source.Move) (back func() error, err error) {
 	from := w.path(m.From)
 	to := w.path(m.To)
+
 	info, err := os.Lstat(from)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nothing, nil
@@ -194,16 +219,20 @@ func (w *Workspace) rename(m source.Move) (back func() error, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	// the same file, on a system that ignores letter case
 	if other, err := os.Lstat(to); err == nil && !os.SameFile(info, other) {
 		return nil, errTaken
 	}
+
 	if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
 		return nil, err
 	}
+
 	if err := os.Rename(from, to); err != nil {
 		return nil, err
 	}
+
 	w.clean(m.From)
 	return func() error {
 		return errors.Join(os.MkdirAll(filepath.Dir(from), 0o777), os.Rename(to, from))
@@ -217,17 +246,21 @@ func (w *Workspace) remove(name string) (back func() error, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nothing, nil
 	}
+
 	now, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
+
 	text, _ := textfile.Decode(now)
 	if known, ok := w.real.text(name); !ok || known != text {
 		return nil, ErrChanged
 	}
+
 	if err := os.Remove(file); err != nil {
 		return nil, err
 	}
+
 	w.clean(name)
 	return func() error {
 		return errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, now, info.Mode()))

@@ -18,10 +18,12 @@ type Unsaved struct {
 func (w *Workspace) Unsaved() []Unsaved {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	all := make([]Unsaved, 0, len(w.overlays))
 	for name, o := range w.overlays {
 		all = append(all, Unsaved{File: name, Text: o.text, Base: o.base, Had: o.had, Program: o.program})
 	}
+
 	slices.SortFunc(all, func(a, b Unsaved) int { return cmp.Compare(a.File, b.File) })
 	return all
 }

@@ -31,12 +31,14 @@ func over(d *disk, overlays map[string]overlay, before view) view {
 			v.fresh = append(v.fresh, name)
 		}
 	}
+
 	slices.Sort(v.fresh)
 	v.all = before.all
 	v.settings = before.settings
 	if d != before.disk || !slices.Equal(v.fresh, before.fresh) {
 		v.all, v.settings = d.visible(v.fresh)
 	}
+
 	return v
 }
 
@@ -92,9 +94,11 @@ func (v view) text(op, name string) (string, error) {
 	if !v.valid(name) {
 		return "", &fs.PathError{Op: op, Path: name, Err: fs.ErrInvalid}
 	}
+
 	if o, laid := v.overlays[name]; laid {
 		return o.text, nil
 	}
+
 	if f := v.disk.files[name]; f != nil {
 		text, err := f.content()
 		if err != nil {
@@ -102,14 +106,17 @@ func (v view) text(op, name string) (string, error) {
 		}
 		return text, nil
 	}
+
 	if v.outside(name) {
 		text, _, err := textfile.Read(v.real(), v.disk.lies(name))
 		return text, err
 	}
+
 	err := fs.ErrNotExist
 	if v.isDir(name) {
 		err = fs.ErrInvalid
 	}
+
 	return "", &fs.PathError{Op: op, Path: name, Err: err}
 }
 
@@ -120,7 +127,9 @@ func (v view) Stat(name string) (fs.FileInfo, error) {
 	if !v.valid(name) {
 		return nil, &fs.PathError{Op: "stat", Path: name, Err: fs.ErrInvalid}
 	}
+
 	f := v.disk.files[name]
+
 	if o, laid := v.overlays[name]; laid {
 		i := info{name: path.Base(name), size: int64(len(o.text)), mode: 0o644}
 		if f != nil {
@@ -129,6 +138,7 @@ func (v view) Stat(name string) (fs.FileInfo, error) {
 		}
 		return i, nil
 	}
+
 	switch {
 	case f != nil:
 		return info{path.Base(name), f.info.Size(), f.info.Mode(), f.info.ModTime()}, nil
@@ -140,6 +150,7 @@ func (v view) Stat(name string) (fs.FileInfo, error) {
 	case v.leads(name):
 		return info{name: path.Base(name), mode: fs.ModeDir | 0o755}, nil
 	}
+
 	return nil, &fs.PathError{Op: "stat", Path: name, Err: fs.ErrNotExist}
 }
 
@@ -148,26 +159,32 @@ func (v view) ReadDir(name string) ([]fs.DirEntry, error) {
 	if !fs.ValidPath(name) {
 		return nil, &fs.PathError{Op: "readdir", Path: name, Err: fs.ErrInvalid}
 	}
+
 	if !v.isDir(name) {
 		if v.outside(name) {
 			return fs.ReadDir(v.real(), v.disk.lies(name))
 		}
+
 		_, err := v.Stat(name)
 		if err == nil {
 			err = &fs.PathError{Op: "readdir", Path: name, Err: fs.ErrInvalid}
 		}
+
 		return nil, err
 	}
+
 	entries := slices.Clone(v.disk.lists[name])
 	for file := range v.overlays {
 		first, ok := inside(name, file)
 		if !ok {
 			continue
 		}
+
 		i, err := v.Stat(path.Join(name, first))
 		if err != nil {
 			continue
 		}
+
 		at, found := slices.BinarySearchFunc(entries, first, func(e fs.DirEntry, n string) int {
 			return strings.Compare(e.Name(), n)
 		})
@@ -178,6 +195,7 @@ func (v view) ReadDir(name string) ([]fs.DirEntry, error) {
 			entries[at] = fs.FileInfoToDirEntry(i)
 		}
 	}
+
 	return entries, nil
 }
 
@@ -189,6 +207,7 @@ func inside(dir, name string) (first string, ok bool) {
 			return "", false
 		}
 	}
+
 	first, _, _ = strings.Cut(name, "/")
 	return first, true
 }
@@ -206,12 +225,14 @@ func (v view) list(name string, names []string) []fs.DirEntry {
 			entries = append(entries, fs.FileInfoToDirEntry(info{n, d.Size(), mode, d.ModTime()}))
 			continue
 		}
+
 		if f := v.disk.files[full]; f != nil && f.link {
 			entries = append(entries, fs.FileInfoToDirEntry(info{n, f.info.Size(), fs.ModeSymlink, f.info.ModTime()}))
 		} else if i, err := v.Stat(full); err == nil {
 			entries = append(entries, fs.FileInfoToDirEntry(i))
 		}
 	}
+
 	return entries
 }
 
@@ -220,18 +241,22 @@ func (v view) Open(name string) (fs.File, error) {
 	if fs.ValidPath(name) && v.outside(name) {
 		return v.real().Open(v.disk.lies(name))
 	}
+
 	i, err := v.Stat(name)
 	if err != nil {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: reason(err)}
 	}
+
 	if i.IsDir() {
 		entries, err := v.ReadDir(name)
 		return &openDir{info: i, entries: entries}, err
 	}
+
 	text, err := v.text("open", name)
 	if err != nil {
 		return nil, err
 	}
+
 	return &openFile{Reader: strings.NewReader(text), info: i}, nil
 }
 
@@ -277,9 +302,11 @@ func (d *openDir) ReadDir(n int) ([]fs.DirEntry, error) {
 	if n > 0 && len(rest) == 0 {
 		return nil, io.EOF
 	}
+
 	if n > 0 {
 		rest = rest[:min(n, len(rest))]
 	}
+
 	d.at += len(rest)
 	return rest, nil
 }

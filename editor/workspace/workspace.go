@@ -90,6 +90,7 @@ func openIn(dir string, a analysis, g *Group) (*Workspace, error) {
 	if err != nil {
 		return nil, i18n.Errorf("open %s: %w", dir, err)
 	}
+
 	info, err := os.Stat(abs)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -99,10 +100,12 @@ func openIn(dir string, a analysis, g *Group) (*Workspace, error) {
 	case !info.IsDir():
 		return nil, i18n.Errorf("open %s: it is a file; give the folder of the application", dir)
 	}
+
 	d, err := scan(abs, nil)
 	if err != nil {
 		return nil, err
 	}
+
 	w := &Workspace{dir: abs, analyse: a, real: d, disk: d, group: g}
 	w.renew()
 	return w, nil
@@ -114,25 +117,31 @@ func (w *Workspace) renew() *Snapshot {
 	w.view.above = w.above
 	next := &Snapshot{Version: 1, Dirty: make(map[string]bool, len(w.overlays)), All: w.view.all, FS: w.view, from: w}
 	next.Settings = w.view.settings
+
 	var prev *load.Result
 	if w.snap != nil {
 		next.Version = w.snap.Version + 1
 		prev = w.snap.Result
 	}
+
 	for name := range w.overlays {
 		next.Dirty[name] = true
 	}
+
 	for _, name := range w.shifted() {
 		next.Dirty[name] = true
 	}
+
 	others, epoch := w.group.beside(w)
 	o := check.Options{Memo: &w.memo}
 	for _, other := range others {
 		o.Beside = append(o.Beside, other.Result.App)
 	}
+
 	next.Result, next.Problems = w.analyse(next.FS, prev, o)
 	w.epoch = w.group.publish(w, next.Result, epoch)
 	w.snap = next
+
 	return next
 }
 
@@ -156,9 +165,11 @@ func (w *Workspace) Dir() string { return w.dir }
 func (w *Workspace) Snapshot() *Snapshot {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	if w.behind() {
 		return w.renew()
 	}
+
 	return w.snap
 }
 
@@ -166,6 +177,7 @@ func (w *Workspace) Snapshot() *Snapshot {
 func (w *Workspace) Edit(file, text string) *Snapshot {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	o, laid := w.overlays[file]
 	onDisk, had := w.disk.text(file)
 	switch {
@@ -175,10 +187,13 @@ func (w *Workspace) Edit(file, text string) *Snapshot {
 		o.base = onDisk
 		o.had = had
 	}
+
 	o.text = text
+
 	if had && onDisk == text {
 		return w.uncover(file)
 	}
+
 	return w.lay(file, o)
 }
 
@@ -188,6 +203,7 @@ func (w *Workspace) lay(file string, o overlay) *Snapshot {
 	if overlays == nil {
 		overlays = map[string]overlay{}
 	}
+
 	overlays[file] = o
 	w.overlays = overlays
 	return w.renew()
@@ -205,9 +221,11 @@ func (w *Workspace) uncover(file string) *Snapshot {
 func (w *Workspace) Revert(file string) *Snapshot {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	if _, laid := w.overlays[file]; !laid {
 		return w.snap
 	}
+
 	return w.uncover(file)
 }
 
@@ -217,15 +235,18 @@ func (w *Workspace) Revert(file string) *Snapshot {
 func (w *Workspace) Rebase(file, base string, gone bool) *Snapshot {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	o, laid := w.overlays[file]
 	if !laid {
 		return w.snap
 	}
+
 	overlays := maps.Clone(w.overlays)
 	o.base = base
 	o.had = !gone
 	overlays[file] = o
 	w.overlays = overlays // the texts are the same, so the snapshot is still valid
+
 	return w.snap
 }
 
@@ -247,6 +268,7 @@ func (w *Workspace) Read(file string) (Doc, error) {
 	if err := w.include(file); err != nil {
 		return Doc{}, i18n.Errorf("read %s: %w", file, reason(err))
 	}
+
 	snap := w.Snapshot()
 	fsys := snap.FS
 	info, err := fs.Stat(fsys, file)
@@ -256,10 +278,12 @@ func (w *Workspace) Read(file string) (Doc, error) {
 	if info.Size() > largest && info.Mode().IsRegular() {
 		return w.beginning(file, info.Size())
 	}
+
 	text, form, err := textfile.Read(fsys, file)
 	if err != nil {
 		return Doc{}, i18n.Errorf("read %s: %w", file, reason(err))
 	}
+
 	doc := document(text, form)
 	doc.ReadOnly = cmp.Or(doc.ReadOnly, snap.Packaged(file))
 	return doc, nil
@@ -270,10 +294,12 @@ func (s *Snapshot) Packaged(file string) i18n.Text {
 	if s == nil || s.Result == nil {
 		return ""
 	}
+
 	if p := s.Result.PackageOf(file); p != nil {
 		return i18n.Textf("The package %s is read-only. Set variables in your instances, or extend its components.",
 			p.Name)
 	}
+
 	return ""
 }
 
@@ -299,16 +325,19 @@ func (w *Workspace) beginning(file string, size int64) (Doc, error) {
 		return Doc{}, i18n.Errorf("read %s: %w", file, reason(err))
 	}
 	defer f.Close()
+
 	data, err := io.ReadAll(io.LimitReader(f, shown))
 	if err != nil {
 		return Doc{}, i18n.Errorf("read %s: %w", file, reason(err))
 	}
+
 	text, form := textfile.Decode(data[:bytes.LastIndexByte(data, '\n')+1])
 	doc := document(text, form)
 	if form.Encoding != textfile.Binary {
 		doc.ReadOnly = i18n.Textf("Only the beginning is shown, and it cannot be changed here: the file has %d "+
 			"MiB, the editor takes up to %d.", size>>20, largest>>20)
 	}
+
 	return doc, nil
 }
 
@@ -335,22 +364,29 @@ type Change struct {
 func (w *Workspace) Rescan() (*Snapshot, []Change, error) {
 	w.io.Lock()
 	defer w.io.Unlock()
+
 	real, err := w.scan() // only the holder of io writes w.real
 	if err != nil {
 		return w.Snapshot(), nil, err
 	}
+
 	w.mu.Lock()
 	was := w.disk
 	moves := w.pending()
 	w.mu.Unlock()
+
 	next := real.as(moves)
 	names, same := next.differences(was) // without mu, because it reads files and edits must not wait
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	w.see(real)
+
 	if same {
 		return w.snap, nil, nil
 	}
+
 	var changes []Change
 	overlays := maps.Clone(w.overlays)
 	for _, name := range names {
@@ -363,6 +399,7 @@ func (w *Workspace) Rescan() (*Snapshot, []Change, error) {
 		}
 		changes = append(changes, c)
 	}
+
 	w.overlays = overlays
 	return w.renew(), changes, nil
 }
@@ -380,14 +417,17 @@ var ErrReadOnly = i18n.Errorf("the file is read-only; allow writing with chmod u
 func (w *Workspace) Save(file string, force bool) (*Snapshot, error) {
 	w.io.Lock()
 	defer w.io.Unlock()
+
 	files, texts := w.begin(file)
 	if len(files)+len(w.saving.moves) == 0 {
 		return w.Snapshot(), nil
 	}
+
 	forced := ""
 	if force {
 		forced = file
 	}
+
 	written, left, problem := w.put(files, texts, forced)
 	snap, err := w.end(written, left)
 	return snap, errors.Join(problem, err)
@@ -400,19 +440,23 @@ func (w *Workspace) write(file string, o overlay, force bool) (textfile.Form, er
 	if err != nil {
 		return form, err
 	}
+
 	if info == nil {
 		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 			return form, err
 		}
 	}
+
 	data, form := form.Encode(o.text)
 	if err := replace(path, string(data), info); err != nil || info != nil || !o.program {
 		return form, err
 	}
+
 	info, err = os.Stat(path)
 	if err != nil {
 		return form, reason(err)
 	}
+
 	return form, os.Chmod(path, info.Mode()|info.Mode()&0o444>>2) // users who may read it may run it
 }
 
@@ -428,9 +472,11 @@ func (w *Workspace) goal(
 	if err == nil && IsAbove(file) {
 		err = w.Contains(file)
 	}
+
 	if err != nil {
 		return "", nil, form, err
 	}
+
 	info, err = os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -443,6 +489,7 @@ func (w *Workspace) goal(
 	case info.Mode().IsRegular() && info.Mode().Perm()&0o222 == 0:
 		return "", nil, form, ErrReadOnly
 	}
+
 	now, form, err := textfile.ReadFile(path)
 	switch {
 	case err != nil:
@@ -452,5 +499,6 @@ func (w *Workspace) goal(
 	case !form.Readable():
 		return "", nil, form, ErrEncoding
 	}
+
 	return path, info, form, nil
 }

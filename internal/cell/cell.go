@@ -78,6 +78,7 @@ func (g *Grid) Buffer(changed []int) *uv.RenderBuffer {
 			b.Touched[y] = &every
 		}
 	}
+
 	return b
 }
 
@@ -90,6 +91,7 @@ func (g *Grid) CopyFrom(other *Grid) []int {
 			changed = append(changed, y)
 		}
 	}
+
 	return changed
 }
 
@@ -109,6 +111,7 @@ func (g *Grid) At(x, y int) (string, Style) {
 	if !g.clip.Contains(x, y) {
 		return "", Style{}
 	}
+
 	c := &g.lines[y][x]
 	return c.Content, c.Style
 }
@@ -120,9 +123,11 @@ func (g *Grid) Put(x, y int, text string, s Style) int {
 	if g.observer != nil {
 		g.observer.Put(x+g.at.X, row, text, g.clip)
 	}
+
 	if row < g.clip.Y || row >= g.clip.Y+g.clip.H {
 		return x + Width(text)
 	}
+
 	line := g.lines[row]
 	left := g.clip.X
 	right := g.clip.X + g.clip.W
@@ -136,11 +141,13 @@ func (g *Grid) Put(x, y int, text string, s Style) int {
 			text = text[1:]
 			continue
 		}
+
 		part, shown, width := next(text)
 		text = text[len(part):]
 		place(line, col, left, right, shown, width, s)
 		col += width
 	}
+
 	return col - g.at.X
 }
 
@@ -162,10 +169,12 @@ func place(line uv.Line, x, left, right int, shown string, width int, s Style) {
 		join(line, x-1, left, right, shown)
 		return
 	}
+
 	if x >= left && x+width <= right {
 		line.Set(x, &uv.Cell{Content: shown, Style: s, Width: width})
 		return
 	}
+
 	for i := max(x, left); i < min(x+width, right); i++ {
 		line.Set(i, &uv.Cell{Content: " ", Style: s, Width: 1})
 	}
@@ -184,11 +193,13 @@ func (g *Grid) Fill(r Rect, grapheme string, s Style) {
 	if part == "" || width != 1 {
 		shown = " "
 	}
+
 	cell := uv.Cell{Content: shown, Style: s, Width: 1}
 	area := g.clip.Intersect(Rect{g.at.X + r.X, g.at.Y + r.Y, r.W, r.H})
 	if g.observer != nil {
 		g.observer.Fill(area)
 	}
+
 	for y := area.Y; y < area.Y+area.H; y++ {
 		line := g.lines[y]
 		for x := area.X; x < area.X+area.W; x++ {

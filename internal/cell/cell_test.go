@@ -28,12 +28,14 @@ func TestPutClips(t *testing.T) {
 		{"marks of direction", 0, "a\u202eb", "a?b", 3},
 		{"outside", 9, "abc", "", 12},
 	}
+
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			g := New(6, 1)
 			if end := g.Put(tt.x, 0, tt.text, Style{}); end != tt.end {
 				t.Errorf("column after = %d, want %d", end, tt.end)
 			}
+
 			if got := g.Plain(); got != strings.TrimRight(tt.want, " ") {
 				t.Errorf("plain = %q, want %q", got, tt.want)
 			}
@@ -46,6 +48,7 @@ func TestOverwritingHalfOfAWideCharacter(t *testing.T) {
 		g := New(4, 1)
 		g.Put(0, 0, "日z", Style{})
 		g.Put(x, 0, "a", Style{})
+
 		got := g.Plain()
 		want := []string{"a z", " az"}[x]
 		if got != want {
@@ -64,9 +67,11 @@ func TestSubClipsTwice(t *testing.T) {
 	if got, want := g.Plain(), "\n  ab\n  ##"; got != want {
 		t.Errorf("plain = %q, want %q", got, want)
 	}
+
 	if w, h := inner.Size(); w != 9 || h != 9 {
 		t.Errorf("size = %d, %d", w, h)
 	}
+
 	if got, _ := inner.At(1, 0); got != "b" {
 		t.Errorf("At = %q", got)
 	}
@@ -78,6 +83,7 @@ func TestRenderIsReadBackAlike(t *testing.T) {
 	g.Put(0, 0, "ab", red)
 	g.Put(2, 0, "日c", Style{Attrs: uv.AttrBold})
 	g.Put(0, 1, "x", Style{Underline: uv.UnderlineCurly, UnderlineColor: ansi.BasicColor(2)})
+
 	back := uv.NewScreenBuffer(8, 2)
 	uv.NewStyledString(g.Render()).Draw(back, back.Bounds())
 	for y := range 2 {
@@ -98,9 +104,11 @@ func TestRestyleKeepsText(t *testing.T) {
 		s.Attrs |= uv.AttrReverse
 		return s
 	})
+
 	if got := g.Styles(); got != " aa\na = reverse\n" {
 		t.Errorf("styles = %q", got)
 	}
+
 	if g.Plain() != "abcd" {
 		t.Errorf("text changed: %q", g.Plain())
 	}
@@ -114,6 +122,7 @@ func TestCut(t *testing.T) {
 	}{
 		{"abc", 3, "abc"}, {"abcd", 3, "ab…"}, {"日本語", 5, "日本…"}, {"日本語", 4, "日…"}, {"abc", 0, ""}, {"abc", 1, "…"},
 	}
+
 	for _, tt := range tests {
 		if got := Cut(tt.text, tt.w, "…"); got != tt.want {
 			t.Errorf("Cut(%q, %d) = %q, want %q", tt.text, tt.w, got, tt.want)
@@ -132,6 +141,7 @@ func TestWrap(t *testing.T) {
 		{"a\n\nb", 4, []string{"a", "", "b"}},
 		{"  see this there", 10, []string{"  see this", "  there"}},
 	}
+
 	for _, tt := range tests {
 		if got := Wrap(tt.text, tt.w); strings.Join(got, "|") != strings.Join(tt.want, "|") {
 			t.Errorf("Wrap(%q, %d) = %q, want %q", tt.text, tt.w, got, tt.want)
@@ -144,19 +154,23 @@ func FuzzPut(f *testing.F) {
 	for _, s := range []string{"plain", "日本語", "e\u0301\u0301", "👨‍👩‍👧 x", "\x1b[31m", "\xff\xfe", "\u202e", "\u200d"} {
 		f.Add(s, 1)
 	}
+
 	f.Fuzz(func(t *testing.T, text string, x int) {
 		x %= 20
 		g := New(12, 3)
 		g.Fill(g.Bounds(), "#", Style{})
+
 		v := g.Sub(Rect{2, 1, 8, 1})
 		if end := v.Put(x, 0, text, Style{}); end != x+Width(text) {
 			t.Errorf("column after = %d, width %d", end-x, Width(text))
 		}
+
 		lines := strings.Split(g.Plain(), "\n")
 		if lines[0] != strings.Repeat("#", 12) || lines[2] != lines[0] ||
 			!strings.HasPrefix(lines[1], "##") || !strings.HasSuffix(lines[1], "##") {
 			t.Errorf("drew outside: %q", lines)
 		}
+
 		if strings.ContainsFunc(lines[1], func(r rune) bool { return r < ' ' || (r >= 0x7f && r < 0xa0) }) {
 			t.Errorf("control character: %q", lines[1])
 		}

@@ -19,6 +19,7 @@ func (g *Grid) Render() string {
 		}
 		renderRow(&b, g.row(y))
 	}
+
 	return b.String()
 }
 
@@ -38,12 +39,15 @@ func renderRow(b *strings.Builder, row uv.Line) {
 		if c.Width == 0 {
 			continue // the second half of a wide character
 		}
+
 		if c.Style != pen {
 			b.WriteString(c.Style.Diff(&pen))
 			pen = c.Style
 		}
+
 		b.WriteString(c.Content)
 	}
+
 	if !pen.IsZero() {
 		b.WriteString("\x1b[m")
 	}
@@ -65,12 +69,15 @@ func (g *Grid) Plain() string {
 		if y > 0 {
 			b.WriteByte('\n')
 		}
+
 		var row strings.Builder
 		for _, c := range g.row(y) {
 			row.WriteString(c.Content)
 		}
+
 		b.WriteString(strings.TrimRight(row.String(), " "))
 	}
+
 	return b.String()
 }
 
@@ -83,16 +90,19 @@ func (g *Grid) Styles() string {
 			names[Describe(c.Style)] = true
 		}
 	}
+
 	delete(names, "")
 	sorted := make([]string, 0, len(names))
 	for n := range names {
 		sorted = append(sorted, n)
 	}
+
 	sort.Strings(sorted)
 	letter := map[string]byte{"": ' '}
 	for i, n := range sorted {
 		letter[n] = letters[min(i, len(letters)-1)]
 	}
+
 	var b strings.Builder
 	for y := range g.at.H {
 		row := make([]byte, 0, g.at.W)
@@ -101,9 +111,11 @@ func (g *Grid) Styles() string {
 		}
 		b.WriteString(strings.TrimRight(string(row), " ") + "\n")
 	}
+
 	for _, n := range sorted {
 		fmt.Fprintf(&b, "%c = %s\n", letter[n], n)
 	}
+
 	return b.String()
 }
 
@@ -117,17 +129,21 @@ func Describe(s Style) string {
 			parts = append(parts, name+"="+hex(c))
 		}
 	}
+
 	add("fg", s.Fg)
 	add("bg", s.Bg)
+
 	for _, a := range attributes {
 		if s.Attrs&a.bit != 0 {
 			parts = append(parts, a.name)
 		}
 	}
+
 	if s.Underline != uv.UnderlineNone {
 		parts = append(parts, underlines[s.Underline])
 		add("ul", s.UnderlineColor)
 	}
+
 	return strings.Join(parts, " ")
 }
 

@@ -26,9 +26,11 @@ func next(text string) (part, shown string, width int) {
 	if text == "" {
 		return "", "", 0
 	}
+
 	if b := text[0]; b >= ' ' && b < 0x7f && plainNext(text) {
 		return text[:1], text[:1], 1
 	}
+
 	r, n := utf8.DecodeRuneInString(text)
 	if r == '\t' {
 		return text[:n], " ", 1
@@ -36,6 +38,7 @@ func next(text string) (part, shown string, width int) {
 	if !readable(r) {
 		return text[:n], unreadable, 1
 	}
+
 	cluster, width := ansi.FirstGraphemeCluster(text, ansi.WcWidth)
 	for i, r := range cluster {
 		if !readable(r) { // invalid bytes may be part of a cluster
@@ -43,6 +46,7 @@ func next(text string) (part, shown string, width int) {
 			return cluster, cluster, ansi.WcWidth.StringWidth(cluster)
 		}
 	}
+
 	return cluster, cluster, width
 }
 
@@ -69,10 +73,12 @@ func Width(text string) int {
 			text = text[1:]
 			continue
 		}
+
 		part, _, n := next(text)
 		w += n
 		text = text[len(part):]
 	}
+
 	return w
 }
 
@@ -93,19 +99,23 @@ func Cut(text string, w int, tail string) string {
 	if Width(text) <= w {
 		return text
 	}
+
 	room := w - Width(tail)
 	if room < 0 {
 		return Cut(tail, max(w, 0), "")
 	}
+
 	end := 0
 	Graphemes(text, func(offset int, g string, width int) bool {
 		room -= width
 		if room < 0 {
 			return false
 		}
+
 		end = offset + len(g)
 		return true
 	})
+
 	return text[:end] + tail
 }
 
@@ -115,6 +125,7 @@ func CutStart(text string, w int, head string) string {
 	if excess <= 0 {
 		return text
 	}
+
 	excess += Width(head)
 	start := len(text)
 	Graphemes(text, func(offset int, _ string, width int) bool {
@@ -125,6 +136,7 @@ func CutStart(text string, w int, head string) string {
 		excess -= width
 		return true
 	})
+
 	return Cut(head, max(w, 0), "") + text[start:]
 }
 
@@ -133,10 +145,12 @@ func Wrap(text string, w int) []string {
 	if w <= 0 {
 		return nil
 	}
+
 	var lines []string
 	for _, line := range strings.Split(text, "\n") {
 		lines = append(lines, wrapLine(line, w)...)
 	}
+
 	return lines
 }
 
@@ -151,6 +165,7 @@ func Words(text string) (words []string) {
 			words = append(words, word)
 		}
 	}
+
 	return words
 }
 
@@ -166,6 +181,7 @@ func wrapLine(text string, w int) []string {
 	if len(indent) > w/2 {
 		indent = ""
 	}
+
 	lines := []string(nil)
 	line := indent
 	for i, word := range words {
@@ -173,9 +189,11 @@ func wrapLine(text string, w int) []string {
 			lines = append(lines, line)
 			line = indent
 		}
+
 		if line != indent {
 			line += " "
 		}
+
 		line += word
 		for Width(line) > w {
 			head := Cut(line, w, "")
@@ -186,5 +204,6 @@ func wrapLine(text string, w int) []string {
 			line = indent + line[len(head):]
 		}
 	}
+
 	return append(lines, line)
 }

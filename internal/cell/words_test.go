@@ -16,6 +16,7 @@ func TestWrapKeepsFrenchPunctuation(t *testing.T) {
 				t.Errorf("%d columns: %q", w, lines)
 			}
 		}
+
 		if strings.Join(lines, " ") != text {
 			t.Errorf("%d columns change the text: %q", w, lines)
 		}
@@ -27,6 +28,7 @@ func TestCutStart(t *testing.T) {
 	for _, w := range []int{-1, 0, 1, 2, 3, 6, 7} {
 		got = append(got, CutStart("/a/日本", w, "…"))
 	}
+
 	if want := []string{"", "", "…", "…", "…本", "…/日本", "/a/日本"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

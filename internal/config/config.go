@@ -66,9 +66,11 @@ func Preferences(fsys fs.FS) (*properties.Values, error) {
 		f = properties.Parse("")
 		err = nil
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	return ParsePreferences(f.Text()), nil
 }
 
@@ -95,6 +97,7 @@ func Strays(fsys fs.FS) (found []diag.Problem) {
 			found = append(found, stray(Folder, name, nearFiles(name, known)))
 		}
 	}
+
 	return found
 }
 
@@ -121,6 +124,7 @@ func straysIn(fsys fs.FS, folder string) (found []diag.Problem) {
 		if folder == Environments && path.Ext(name) != Ext && strings.Contains(strings.ToLower(name), ".rol") {
 			ext = rollout.Ext
 		}
+
 		if !strings.HasSuffix(name, ext) && !isIgnored(name) {
 			var meant []string
 			if !e.IsDir() {
@@ -129,6 +133,7 @@ func straysIn(fsys fs.FS, folder string) (found []diag.Problem) {
 			found = append(found, stray(folder, name, meant))
 		}
 	}
+
 	return found
 }
 

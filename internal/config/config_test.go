@@ -76,10 +76,12 @@ func with(file, line string) map[string]string {
 		files[file] = text
 		files[env] = strings.Replace(files[env], "amazon", strings.TrimSuffix(filepath.Base(file), config.Ext), 1)
 	}
+
 	key, _, _ := strings.Cut(line, "=")
 	lines := slices.Collect(strings.Lines(files[file]))
 	lines = slices.DeleteFunc(lines, func(l string) bool { return strings.HasPrefix(l, key+"=") })
 	files[file] = strings.Join(lines, "") + line + "\n"
+
 	return files
 }
 
@@ -232,20 +234,24 @@ func TestCheckAndPlanAgreeOnMistakes(t *testing.T) {
 	for _, m := range mistakes {
 		files := with(m.file, m.line)
 		line := strings.Count(files[m.file], "\n")
+
 		found := findings(files)
 		if len(found) != 1 {
 			t.Errorf("%s: got %v", m.line, found)
 			continue
 		}
+
 		p := found[0]
 		if p.Code != m.code || p.Level() != diag.Severe || p.Place.File != m.file || p.Range.Start.Line != line ||
 			!strings.Contains(notes(p), m.note) {
 			t.Errorf("%s: got %v, %s", m.line, p, notes(p))
 		}
+
 		if err := plan(onDisk(t, files)); err == nil ||
 			!strings.Contains(err.Error(), fmt.Sprintf("%s:%d:", m.file, line)) {
 			t.Errorf("%s: the plan gets %v", m.line, err)
 		}
+
 		if blocked := check.Blocked(found); blocked != (m.file == prefs || m.file == night) {
 			t.Errorf("%s: blocks every run: %v", m.line, blocked)
 		}
@@ -287,6 +293,7 @@ func TestValuesThatAreUnderstood(t *testing.T) {
 			if found := findings(files); err != nil || len(found) > 0 || e.Target[key] != c.want {
 				t.Errorf("%s: got %q, %v, %v", c.line, e.Target[key], err, found)
 			}
+
 			if err := e.Hand(dir, func(string, map[string]string) error { return nil }); err != nil {
 				t.Error(err)
 			}
@@ -329,6 +336,7 @@ func TestWarnings(t *testing.T) {
 			strings.Contains(found[0].String(), "sesame") {
 			t.Errorf("%s: got %v", c.line, found)
 		}
+
 		if err := plan(onDisk(t, files)); err != nil {
 			t.Errorf("%s: %v", c.line, err)
 		}
@@ -355,10 +363,13 @@ func TestValuesOfContainers(t *testing.T) {
 	} {
 		key, value, _ := strings.Cut(line, " = ")
 		files := with(vm, "id = a\nhandler = docker\n"+line+"\nname = a")
+
 		files[nodes] = strings.Replace(files[nodes], "name: vm;",
 			fmt.Sprintf("name: vm;\n\tdata.%s: %s;", key, value), 1)
+
 		_, found := check.Dir(inMemory(files), load.Options{})
 		found = slices.DeleteFunc(found, func(p diag.Problem) bool { return p.Code != diag.XPropertyValue })
+
 		reject := func(p diag.Problem) bool {
 			return p.Level() != diag.Warning || p.Range.Start.Line != 3 || !strings.Contains(notes(p), note)
 		}
@@ -372,6 +383,7 @@ func TestValuesOfContainers(t *testing.T) {
 func TestAnInstanceCanReplaceAWrongValue(t *testing.T) {
 	files := with(vmware, "vmware.memory = 1023")
 	files[nodes] = strings.Replace(files[nodes], "name: vm;", "name: vm;\n\tdata.vmware.memory: 1024;", 1)
+
 	found := findings(files)
 	err := plan(onDisk(t, files))
 	if len(found) != 1 || diag.Has(found, diag.Severe) || err != nil {
@@ -382,6 +394,7 @@ func TestAnInstanceCanReplaceAWrongValue(t *testing.T) {
 func TestAnInstanceCanNameAVolume(t *testing.T) {
 	files := with(amazon, "ec2.ebs-size.logs = 5")
 	files[nodes] = strings.Replace(files[nodes], "name: vm;", "name: vm;\n\tdata.ec2.use-block-storage: logs;", 1)
+
 	found := findings(files)
 	err := plan(onDisk(t, files))
 	if len(found) > 0 || err != nil {
@@ -391,8 +404,10 @@ func TestAnInstanceCanNameAVolume(t *testing.T) {
 
 func TestTheModelCanNameAVolume(t *testing.T) {
 	files := with(amazon, "ec2.ebs-type.logs = gp2\nec2.ebs-type.data = gp2\nmachine.volume-size.data = 50")
+
 	files[vm] = "id = a\nname = a\nhandler = docker\ndocker.volumes = data:/srv\n"
 	files[nodes] = strings.Replace(files[nodes], "name: vm;", "name: vm;\n\tdata.machine.volumes: logs:/var/log/a;", 1)
+
 	found := findings(files)
 	err := plan(onDisk(t, files))
 	if len(found) > 0 || err != nil {
@@ -404,6 +419,7 @@ func TestBothNamesOfAKey(t *testing.T) {
 	files := with(vm, "id = a\nhandler = docker\nmachine.ports = 0:80\ndocker.ports = 0:81\nname = a")
 	files[nodes] = strings.Replace(files[nodes], "name: vm;",
 		"name: vm;\n\tdata.machine.packages: sed;\n\tdata.docker.packages: curl;\n\tdata.docker.ports: 0:82;", 1)
+
 	_, found := check.Dir(inMemory(files), load.Options{})
 	found = slices.DeleteFunc(found, func(p diag.Problem) bool { return p.Code != diag.XPropertyValue })
 	for _, p := range found {
@@ -411,6 +427,7 @@ func TestBothNamesOfAKey(t *testing.T) {
 			t.Errorf("got %v", p)
 		}
 	}
+
 	if len(found) != 2 {
 		t.Errorf("got %v, want one finding in each file", found)
 	}
@@ -419,6 +436,7 @@ func TestBothNamesOfAKey(t *testing.T) {
 func TestDataOfInstancesHaveTheSameTypes(t *testing.T) {
 	files := shop()
 	files[nodes] = strings.Replace(files[nodes], "name: vm;", "name: vm;\n\tdata.ec2.ebs-size.logs: 20 GB;", 1)
+
 	_, found := check.Dir(inMemory(files), load.Options{})
 	atLine := func(p diag.Problem) bool { return p.Code == diag.XPropertyValue && p.Range.Start.Line == 3 }
 	if !slices.ContainsFunc(found, atLine) {
@@ -433,8 +451,10 @@ func TestTargetsThatDoNotFit(t *testing.T) {
 		{"target = other\nmanager = ssh://ops@example.org\n", "handler = local\n", "processes of the host"},
 	} {
 		files := shop()
+
 		files[env] = c.environment
 		files[".roboconf/targets/other.properties"] = c.target
+
 		found := findings(files)
 		err := plan(onDisk(t, files))
 		if len(found) != 1 || !strings.Contains(notes(found[0]), c.note) ||
@@ -456,17 +476,21 @@ func TestFilesThatNothingReads(t *testing.T) {
 	} {
 		files := shop()
 		files[c.to] = files[c.from]
+
 		files[".roboconf/README.md"] = ""
 		files[".roboconf/.gitignore"] = ""
 		delete(files, c.from)
+
 		found := findings(files)
 		if len(found) != 1 || found[0].Code != diag.XUnknownConfigFile || !strings.Contains(notes(found[0]), c.note) {
 			t.Errorf("%s: got %v", c.to, found)
 			continue
 		}
+
 		if strings.Contains(notes(found[0]), "did you mean") {
 			t.Errorf("%s: editors would write the name into the file", c.to)
 		}
+
 		_, err := price.Read(inMemory(files), "iaas-ec2")
 		misnamed := filepath.Dir(c.to) == config.Prices
 		if (err != nil) != misnamed || diag.Has(found, diag.Severe) != misnamed {
@@ -508,10 +532,12 @@ func TestSuggestionsAreLimited(t *testing.T) {
 	const keys = 3000
 	files := shop()
 	files[nodes] = strings.Replace(files[nodes], "name: vm;", fmt.Sprintf("name: vm;\n\tcount: %d;", keys), 1)
+
 	var lines strings.Builder
 	for n := range keys {
 		fmt.Fprintf(&lines, "export./vm%04d/server.Server.prot = 1\n", n+1)
 	}
+
 	files[env] += lines.String()
 	found := findings(files)
 	suggested := slices.IndexFunc(found, func(p diag.Problem) bool { return len(p.Related) == 0 })
@@ -527,10 +553,12 @@ func TestStoredTemplatesStayUsable(t *testing.T) {
 	if err := os.CopyFS(filepath.Join(root, "shop - 1.0"), inMemory(with(night, "enabled = no"))); err != nil {
 		t.Fatal(err)
 	}
+
 	store, err := template.Open(root)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if all := store.All(); len(all) != 1 || all[0].Damaged != nil {
 		t.Errorf("got %+v", all)
 	}
@@ -541,8 +569,10 @@ func FuzzRead(f *testing.F) {
 	for _, m := range mistakes {
 		f.Add(with(m.file, m.line)[m.file])
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		fsys := inMemory(map[string]string{env: text, amazon: text, prices: text, prefs: text})
+
 		e, _ := config.ReadEnvironment(fsys, "cloud")
 		target, _ := config.ReadTarget(fsys, "amazon", func() []*model.Instance { return nil })
 		table, _ := config.PricesOf(fsys, "iaas-ec2")

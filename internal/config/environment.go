@@ -49,17 +49,21 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 	if err != nil {
 		return Environment{}, err
 	}
+
 	schema := properties.Schema{Keys: keysOf(targetkeys.Environment), Unknown: diag.XEnvironmentName}
 	for i, k := range schema.Keys {
 		schema.Keys[i].Switch = k.Name == KeyProtected || k.Name == KeyRollback
 	}
+
 	e := Environment{Values: schema.Read(file, f), Targets: map[string]string{}}
 	if e.Map[KeyTarget] == "" && !e.Misspelt(KeyTarget) {
 		e.Note(e.Missing(KeyTarget), diag.Say("name a file of .roboconf/targets, without .properties"))
 	}
+
 	if entry, _ := f.Find(keyExpired); e.Valid(keyExpired) == "remove" && e.Valid(KeyProtected) == "true" {
 		properties.Soften(e.Refuse(entry, diag.Say("it has no effect, because the environment is protected")))
 	}
+
 	for _, needs := range [][2]string{
 		{KeyURL, KeyListen},
 		{KeyHistorical, KeyListen},
@@ -74,14 +78,18 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 			break
 		}
 	}
+
 	checkVariables(e.Values)
 	e.checkPasswords()
 	entries := e.findTargets(Names(fsys, Targets))
+
 	if e.Valid(targetkeys.OneServer) == "true" {
 		e.checkOneServer(fsys, entries)
 		return e, nil
 	}
+
 	e.checkWithoutServer()
+
 	// by target
 	handlers := map[string]string{}
 	joining := map[string]bool{}
@@ -90,6 +98,7 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 			handlers[entry.Value], joining[entry.Value] = handlerOf(fsys, entry.Value)
 		}
 	}
+
 	e.checkHandlers(entries, handlers, joining)
 	return e, nil
 }
@@ -102,20 +111,26 @@ func (e Environment) findTargets(known []string) (entries []properties.Entry) {
 		if !own {
 			element = ""
 		}
+
 		switch isTarget := entry.Key == KeyTarget || strings.IndexAny(element, "@/") == 0; {
 		case !isTarget, e.Wrong(entry.Key), e.Map[entry.Key] != entry.Value, entry.Value == "" && !own:
+
 		case entry.Value == "":
 			e.Missing(entry.Key)
+
 		case slices.Contains(known, entry.Value):
 			e.Targets[element] = entry.Value
 			entries = append(entries, entry)
+
 		default:
 			p := e.Add(diag.XEnvironmentName, entry.ValueSpan, detail(diag.KindName, entry.Value))
 			names := among.Names(entry.Value)
 			if bare := strings.TrimSuffix(entry.Value, Ext); slices.Contains(known, bare) {
 				names = []string{bare}
 			}
+
 			e.Suggest(p, entry.Value, names)
+
 			if len(names) == 0 && len(known) > 0 {
 				e.Note(p, diag.Say("there are %s", strings.Join(known, ", ")))
 			} else if len(names) == 0 {
@@ -123,6 +138,7 @@ func (e Environment) findTargets(known []string) (entries []properties.Entry) {
 			}
 		}
 	}
+
 	return entries
 }
 
@@ -133,6 +149,7 @@ func handlerOf(fsys fs.FS, target string) (handler string, joins bool) {
 	if err != nil {
 		return "", false
 	}
+
 	h, _ := targetkeys.Find(f.Value(keyHandler))
 	joins = h.IsCloud() && !strings.EqualFold(f.Value("connect"), "ssh")
 	return strings.ToLower(targetkeys.WithoutAlias(f.Value(keyHandler))), joins
@@ -156,6 +173,7 @@ func (e Environment) checkHandlers(entries []properties.Entry, handlers map[stri
 		}
 		e.Refuse(entry, reason)
 	}
+
 	joins := slices.ContainsFunc(entries, func(entry properties.Entry) bool { return joining[entry.Value] })
 	if joins && !remote && !e.Wrong(KeyManager) && e.Map[keyAddress] == "" && !e.Misspelt(keyAddress) {
 		properties.Soften(e.Missing(keyAddress)) // a simulation with prices does not need it

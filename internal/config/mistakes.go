@@ -27,6 +27,7 @@ func mistakesOf(v *properties.Values, h targetkeys.Handler) []targetkeys.Mistake
 	if h.IsCloud() {
 		all = append(all, targetkeys.BootMistakes(v.Map)...)
 	}
+
 	uncertain := func(key string) bool { return isUncertain(v, key) }
 	return slices.DeleteFunc(all, func(m targetkeys.Mistake) bool {
 		return uncertain(m.Key) || slices.ContainsFunc(m.With, uncertain)
@@ -49,9 +50,11 @@ func report(v *properties.Values, m targetkeys.Mistake) {
 		ignored := func(p diag.Problem) bool { return p.Code == diag.XSetting && p.Place.Span == e.KeySpan }
 		v.Problems = slices.DeleteFunc(v.Problems, ignored)
 	}
+
 	for i := 0; !written && i < len(m.With); i++ {
 		e, written = v.File.Find(m.With[i])
 	}
+
 	var p *diag.Problem
 	if m.Kind == targetkeys.Missing {
 		p = v.Add(diag.XPropertyMissing, e.KeySpan, detail(diag.KindName, m.Key))
@@ -60,6 +63,7 @@ func report(v *properties.Values, m targetkeys.Mistake) {
 		e.Key = m.Key
 		p = v.Refuse(e, m.Reason)
 	}
+
 	if m.Kind != targetkeys.Invalid {
 		properties.Soften(p)
 	}
@@ -71,6 +75,7 @@ func checkExtra(fsys fs.FS, v *properties.Values) {
 	if v.Map[key] == "" || isUncertain(v, key) {
 		return
 	}
+
 	m := targetkeys.Mistake{Key: key, Kind: targetkeys.Doubtful}
 	switch text, err := fs.ReadFile(fsys, path.Clean(v.Map[key])); {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrInvalid):
@@ -80,5 +85,6 @@ func checkExtra(fsys fs.FS, v *properties.Values) {
 	default:
 		return
 	}
+
 	report(v, m)
 }

@@ -19,6 +19,7 @@ func TestAPlainPasswordIsAWarning(t *testing.T) {
 			Path(Environments, "prod"): {Data: []byte("target = here\nexport./vm/db.Db." + line)},
 			Path(Targets, "here"):      {Data: []byte("handler = local")},
 		}, "prod")
+
 		if err != nil || len(e.Problems) != want || properties.Err(e.Problems) != nil || e.ErrOf(ExportPrefix) != nil {
 			t.Errorf("%s: %v, %v", line, e.Problems, err)
 		}

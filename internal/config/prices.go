@@ -35,13 +35,16 @@ func PricesOf(fsys fs.FS, handler string) (*properties.Values, error) {
 			return nil, problem
 		}
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	v := properties.Schema{Keys: []properties.Key{
 		{Name: KeyDate, Type: properties.Date}, {Name: KeyCurrency}, {Name: "<PRICE>"},
 	}}.Read(file, f)
 	checkPrices(v)
+
 	return v, nil
 }
 
@@ -60,6 +63,7 @@ func checkPrices(v *properties.Values) {
 			v.Refuse(e, invalid.Reason)
 		}
 	}
+
 	for _, key := range []string{KeyDate, KeyCurrency} {
 		if v.Map[key] == "" && !meant[key] {
 			v.Missing(key)
@@ -73,11 +77,13 @@ func nearPriceKeys(parts []string) []string {
 	if names := near.Names(key, []string{KeyDate, KeyCurrency}); len(names) > 0 {
 		return names
 	}
+
 	for i, part := range parts[:min(len(parts), 2)] {
 		if kinds := near.Names(part, priceKinds); len(kinds) > 0 {
 			return []string{strings.Join(slices.Concat(parts[:i], kinds[:1], parts[i+1:]), ".")}
 		}
 	}
+
 	return []string{"machine." + key, "volume." + key}
 }
 
@@ -91,13 +97,16 @@ func strayPrices(fsys fs.FS) (found []diag.Problem) {
 		if isIgnored(name) || slices.Contains(priceFiles(), name) {
 			continue
 		}
+
 		meant := nearPrices(name)
 		p := stray(Prices, name, meant)
 		if slices.ContainsFunc(meant, func(file string) bool { return !slices.Contains(have, stem(file)) }) {
 			p.Set = diag.SetTo(diag.Severe)
 		}
+
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -112,17 +121,20 @@ func priceFiles() (files []string) {
 func nearPrices(name string) []string {
 	word := strings.ToLower(stem(name))
 	word = strings.NewReplacer("aws", "ec2", "amazon", "ec2", "vsphere", "vmware").Replace(word)
+
 	var clouds []string
 	for _, h := range targetkeys.Handlers {
 		if h.IsCloud() {
 			clouds = append(clouds, strings.TrimPrefix(h.Name, "iaas-"))
 		}
 	}
+
 	word = strings.TrimLeft(strings.TrimPrefix(word, "iaas"), "-_ ")
 	for _, cloud := range clouds {
 		if strings.Contains(word, cloud) || len(near.Names(word, []string{cloud})) > 0 {
 			return []string{"iaas-" + cloud + Ext}
 		}
 	}
+
 	return nil
 }

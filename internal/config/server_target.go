@@ -14,6 +14,7 @@ func (e Environment) checkWithoutServer() {
 	if e.Wrong(targetkeys.OneServer) || e.Misspelt(targetkeys.OneServer) {
 		return
 	}
+
 	for _, entry := range e.File.Entries {
 		if IsServerKey(entry.Key) && entry.Key != targetkeys.OneServer && e.isInEffect(entry) {
 			e.Refuse(entry, diag.Say("it needs the line one-server = true"))
@@ -37,6 +38,7 @@ func (e Environment) checkOneServer(fsys fs.FS, targets []properties.Entry) {
 			e.Refuse(entry, diag.Say("one server always gets a copy of the mounted files; delete this line"))
 		}
 	}
+
 	for _, entry := range targets {
 		if entry.Key != KeyTarget {
 			e.Refuse(entry, diag.Say("one server has one target for all machines; delete this line"))

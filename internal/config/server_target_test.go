@@ -36,10 +36,12 @@ func TestWhatContradictsOneServer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var got []string
 		for _, p := range e.Problems {
 			got = append(got, p.Message(diag.English))
 		}
+
 		if len(got) != min(1, len(c.want)) || !strings.Contains(strings.Join(got, ""), c.want) {
 			t.Errorf("%q on %q: %q", c.lines, c.handler, got)
 		}

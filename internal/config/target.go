@@ -50,6 +50,7 @@ func ReadTarget(fsys fs.FS, name string, instances func() []*model.Instance) (*p
 	if err != nil {
 		return nil, err
 	}
+
 	handler := strings.ToLower(targetkeys.WithoutAlias(f.Value(keyHandler)))
 	h, _ := targetkeys.Find(handler)
 	schema := properties.Schema{Keys: keysOf(targetKeys(h)), References: true}
@@ -64,23 +65,28 @@ func ReadTarget(fsys fs.FS, name string, instances func() []*model.Instance) (*p
 		schema.Keys = keysOf(targetkeys.Common)
 		schema.Open = true
 	}
+
 	v := schema.Read(file, f)
 	checkHandler(v, handler)
+
 	if schema.Unknown != "" {
 		explainUnknown(v, docker())
 	} else if !schema.Open {
 		checkRequired(v, h)
 		checkVolumes(fsys, v, h, instances)
 	}
+
 	for _, m := range mistakesOf(v, h) {
 		if m.Kind == targetkeys.Invalid && dataCanFix(m, h, instances) {
 			m.Kind = targetkeys.Doubtful
 		}
 		report(v, m)
 	}
+
 	if h.IsCloud() {
 		checkExtra(fsys, v)
 	}
+
 	return v, nil
 }
 
@@ -107,15 +113,19 @@ func checkHandler(v *properties.Values, handler string) {
 	e, _ := v.File.Find(keyHandler)
 	switch {
 	case slices.Contains(Handlers(), handler), v.Wrong(keyHandler), v.Misspelt(keyHandler):
+
 	case handler == "":
 		v.Missing(keyHandler)
+
 	default:
 		p := v.Add(diag.XEnvironmentName, e.ValueSpan, detail(diag.KindName, e.Value))
 		names := near.Names(handler, Handlers())
 		if slices.Contains(Handlers(), "iaas-"+handler) {
 			names = []string{"iaas-" + handler}
 		}
+
 		v.Suggest(p, e.Value, names)
+
 		if len(names) == 0 {
 			v.Note(p, diag.Say("write one of %s", strings.Join(Handlers(), ", ")))
 		}
@@ -137,10 +147,12 @@ func checkVolumes(fsys fs.FS, v *properties.Values, h targetkeys.Handler, instan
 	if i < 0 {
 		return
 	}
+
 	list := h.Keys[i].Name
 	if v.Wrong(list) || v.Misspelt(list) || strings.Contains(v.Map[list], "${") {
 		return
 	}
+
 	volumes := targetkeys.Items(v.Map[list])
 	complete := false
 	for _, e := range v.File.Entries {
@@ -150,6 +162,7 @@ func checkVolumes(fsys fs.FS, v *properties.Values, h targetkeys.Handler, instan
 		if !ofVolume || slices.Contains(volumes, volume) {
 			continue
 		}
+
 		if !complete {
 			volumes = slices.Concat(volumes, namedBy(instances(), list), modelVolumes(fsys, instances()))
 			complete = true
@@ -157,10 +170,12 @@ func checkVolumes(fsys fs.FS, v *properties.Values, h targetkeys.Handler, instan
 				continue
 			}
 		}
+
 		var names []string
 		for _, name := range near.Names(volume, volumes) {
 			names = append(names, prefix+name)
 		}
+
 		p := v.Add(diag.XUnknownVolume, e.KeySpan, detail(diag.KindName, volume), detail(diag.KindExpected, list))
 		v.Suggest(p, e.Key, names)
 	}
@@ -171,6 +186,7 @@ func modelVolumes(fsys fs.FS, instances []*model.Instance) (names []string) {
 	for _, i := range model.Walk(instances) {
 		names = append(names, targetkeys.VolumeNames(model.WithDockerNames(i.Data)[model.DockerVolumes])...)
 	}
+
 	for _, pattern := range []string{"graph/*/*.properties", "src/main/model/graph/*/*.properties"} {
 		files, _ := fs.Glob(fsys, pattern) // the pattern is valid
 		for _, file := range files {
@@ -180,6 +196,7 @@ func modelVolumes(fsys fs.FS, instances []*model.Instance) (names []string) {
 			}
 		}
 	}
+
 	return names
 }
 
@@ -203,10 +220,12 @@ func CheckDefinition(name string, f *properties.File) []diag.Problem {
 			report(v, m)
 		}
 	}
+
 	found := v.Problems
 	for i := range found {
 		properties.Soften(&found[i])
 	}
+
 	return found
 }
 
@@ -216,21 +235,25 @@ func CheckDatum(key, value string) *properties.Invalid {
 	if value == "" || strings.Contains(value, "${") {
 		return nil
 	}
+
 	var h targetkeys.Handler
 	k, known := targetkeys.Known(targetkeys.Waits, key)
 	for i := 0; !known && i < len(targetkeys.Handlers); i++ {
 		h = targetkeys.Handlers[i]
 		k, known = targetkeys.Known(h.Keys, key)
 	}
+
 	if check := typeOf(k); check != nil {
 		if _, invalid := check(value); invalid != nil {
 			return invalid
 		}
 	}
+
 	for _, m := range h.Mistakes(map[string]string{key: value}) {
 		if m.Key == key && m.With == nil && !isLate(value) {
 			return &properties.Invalid{Reason: m.Reason}
 		}
 	}
+
 	return nil
 }

@@ -36,6 +36,7 @@ func typeOf(k targetkeys.Key) properties.Type {
 	case k.Type == targetkeys.Text && len(k.Values) > 0:
 		return properties.Choice(k.Values...)
 	}
+
 	switch k.Type {
 	case targetkeys.List:
 		return properties.List(nil)
@@ -68,6 +69,7 @@ func typeOf(k targetkeys.Key) properties.Type {
 	case targetkeys.Emails:
 		return properties.List(email)
 	}
+
 	return nil
 }
 
@@ -102,9 +104,11 @@ func hostPort(value string) (string, *properties.Invalid) {
 	if _, problem := host(name); err != nil || problem != nil || strings.Contains(value, "/") {
 		return invalid(diag.Say("write HOST:PORT, without a protocol"))
 	}
+
 	if _, problem := port(number); problem != nil {
 		return invalid(diag.Say("a port is a number from 1 to 65535"))
 	}
+
 	return value, nil
 }
 
@@ -115,13 +119,16 @@ func manager(value string) (string, *properties.Invalid) {
 	if strings.EqualFold(value, LocalManager) {
 		return LocalManager, nil
 	}
+
 	_, _, number, err := sshurl.Parse(value)
 	if err != nil {
 		return invalid(diag.Say("write ssh://USER@HOST or ssh://USER@HOST:PORT without a password, or local for this host"))
 	}
+
 	if _, problem := port(number); problem != nil && number != "" {
 		return invalid(diag.Say("a port is a number from 1 to 65535"))
 	}
+
 	return value, nil
 }
 

@@ -64,6 +64,7 @@ func ReadLab(fsys fs.FS) (*properties.Values, error) {
 	} else if err != nil {
 		return nil, err
 	}
+
 	v := properties.Schema{Keys: []properties.Key{{Name: EnvPrefix + "<NAME>", Prose: true}}}.Read(LabFile, f)
 	checkVariables(v)
 	return v, nil
@@ -107,6 +108,7 @@ func Line(key, value string) string {
 	if strings.HasPrefix(written, " ") {
 		written = `\` + written
 	}
+
 	line := properties.Escape(keyMarks.Replace(controlCodes.Replace(key)) + " = " + written + "\n")
 	if value != "" && strings.HasSuffix(line, " \n") { // editors remove such a blank
 		line = strings.TrimSuffix(line, " \n")
@@ -115,6 +117,7 @@ func Line(key, value string) string {
 		}
 		line += `\u0020` + "\n"
 	}
+
 	return line
 }
 
@@ -126,15 +129,18 @@ func SetVariable(text string, v Variable, value string) string {
 		line = strings.TrimSuffix(line, "\n") + "\r\n"
 		end = "\r\n"
 	}
+
 	if _, ok := properties.Parse(text).Find(v.Key()); ok {
 		return replaceLines(text, v.Key(), line)
 	}
+
 	if text != "" && !strings.HasSuffix(text, "\n") {
 		text += end
 	}
 	if strings.HasSuffix(text, `\`+end) { // it would continue on the new line
 		text += end
 	}
+
 	return text + line
 }
 
@@ -150,5 +156,6 @@ func replaceLines(text, key, line string) string {
 			line = ""
 		}
 	}
+
 	return text
 }

@@ -20,12 +20,14 @@ func FuzzAnyValueIsReadBack(f *testing.F) {
 	} {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, value string) {
 		invisible := func(r rune) bool { return r > unicode.MaxASCII && !unicode.IsPrint(r) }
 		if !utf8.ValidString(value) || strings.ContainsRune(value, 0) ||
 			(strings.ContainsFunc(value, invisible) && !CanStore(value)) {
 			return // roboconf config refuses it
 		}
+
 		const before = "# kept\nenv.a = 1\n"
 		v := Variable{"Web", "a.b"}
 		text := SetVariable(SetVariable(before, v, "old"), v, value)
@@ -33,10 +35,12 @@ func FuzzAnyValueIsReadBack(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		want := Variables{v: value, {Name: "a"}: "1"}
 		if got := VariablesIn(read.File); !maps.Equal(got, want) || len(read.Problems) > 0 {
 			t.Errorf("%q was read from %q as %q, with %v", value, text, got, read.Problems)
 		}
+
 		if !maps.Equal(VariablesIn(properties.Parse(properties.Format(text))), want) ||
 			UnsetVariable(text, v) != before {
 			t.Errorf("fmt or unset damages %q", text)

@@ -44,21 +44,26 @@ func Open(ctx context.Context, run Transport, q Request) (*Session, error) {
 		_ = toHelper.Close()
 		_ = out.CloseWithError(ctx.Err())
 	})
+
 	var complaint firstBytes
 	go func() { _ = out.CloseWithError(run(ctx, q.Command(), in, out, &complaint)) }()
+
 	s := &Session{Sender: Sender{To: toHelper}, frames: bufio.NewReader(fromHelper), closed: ctx.Done(), Close: cancel}
 	noise, err := s.awaitGreeting()
 	if err == io.EOF { // the transport has returned; Docker prints its complaint as output
 		err = i18n.Errorf("no agent answers on its machine; roboconf status shows its state, and roboconf up or push "+
 			"replaces an agent of an earlier release (%s)", strings.TrimSpace(string(noise)+string(complaint)))
 	}
+
 	if err == nil {
 		err = s.awaitReady()
 	}
+
 	if err != nil {
 		cancel()
 		return nil, err
 	}
+
 	return s, nil
 }
 
@@ -68,7 +73,9 @@ func (s *Session) awaitGreeting() (noise firstBytes, err error) {
 		if strings.HasSuffix(string(line), Greeting) {
 			return nil, nil
 		}
+
 		_, _ = noise.Write(line)
+
 		if err != nil && err != bufio.ErrBufferFull {
 			return noise, err
 		}
@@ -84,6 +91,7 @@ func (s *Session) awaitReady() error {
 	case len(payload) > 0:
 		return json.Unmarshal(payload, &s.Info)
 	}
+
 	return nil
 }
 
@@ -98,6 +106,7 @@ func (s *Session) next() (Kind, []byte, error) {
 	case err == nil && kind == Exit && len(payload) > 1:
 		err = &Failure{int(payload[0]), i18n.Errorf("%s", i18n.Unpack(string(payload[1:])))}
 	}
+
 	return kind, payload, err
 }
 
@@ -105,6 +114,7 @@ func (s *Session) next() (Kind, []byte, error) {
 // is a connection, its writing half is closed at the end of the output.
 func (s *Session) Run(in io.Reader, out, errOut io.Writer) (int, error) {
 	defer s.Close()
+
 	unanswered := make(chan struct{}, Window)
 	half, isConnection := out.(interface{ CloseWrite() error })
 	broken := make(chan error, 1)
@@ -116,6 +126,7 @@ func (s *Session) Run(in io.Reader, out, errOut io.Writer) (int, error) {
 		}
 		_ = s.Send(InputEnd, nil) // the loop below reports a lost connection
 	}()
+
 	for {
 		kind, payload, err := s.next()
 		switch {
@@ -133,6 +144,7 @@ func (s *Session) Run(in io.Reader, out, errOut io.Writer) (int, error) {
 		case kind == OutputEnd && isConnection:
 			err = half.CloseWrite()
 		}
+
 		if err != nil {
 			return 0, err
 		}
@@ -147,6 +159,7 @@ func (s *Session) sendInput(in io.Reader, unanswered chan<- struct{}) error {
 		case <-s.closed:
 			return context.Canceled
 		}
+
 		n, err := in.Read(buffer)
 		begun = begun || n > 0
 		switch lost := s.Send(Input, buffer[:n]) != nil; {

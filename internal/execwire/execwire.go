@@ -86,6 +86,7 @@ func Network() string {
 		name, _ := os.Hostname() // such a system has one network
 		return name
 	}
+
 	namespace, _ := os.Readlink("/proc/self/ns/net") // a kernel may have none
 	return string(boot) + namespace
 }
@@ -126,6 +127,7 @@ func ReadFrame(r io.Reader) (Kind, []byte, error) {
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return 0, nil, err
 	}
+
 	payload := make([]byte, binary.BigEndian.Uint16(head[1:]))
 	_, err := io.ReadFull(r, payload)
 	return Kind(head[0]), payload, err
@@ -141,6 +143,7 @@ type Sender struct {
 func (s *Sender) Send(kind Kind, payload []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for {
 		n := min(len(payload), maxPayload)
 		_, err := s.To.Write(append([]byte{byte(kind), byte(n >> 8), byte(n)}, payload[:n]...))

@@ -18,6 +18,7 @@ func replay(ctx context.Context, printed string) (output string, code int, err e
 	if err != nil {
 		return "", 0, err
 	}
+
 	var out strings.Builder
 	code, err = s.Run(strings.NewReader("input"), &out, io.Discard)
 	return out.String(), code, err
@@ -29,6 +30,7 @@ func TestOnlyAWholeSessionHasAnExitCode(t *testing.T) {
 	if out, code, err := replay(t.Context(), version1); out != "hi" || code != 3 || err != nil {
 		t.Errorf("got %q, %d, %v", out, code, err)
 	}
+
 	for n := range len(version1) {
 		if _, _, err := replay(t.Context(), version1[:n]); err == nil {
 			t.Errorf("%q is a success", version1[:n])
@@ -42,16 +44,20 @@ func TestHalfAnInputIsNoSuccess(t *testing.T) {
 		for kind := Input; err == nil && kind != InputEnd; {
 			kind, _, err = ReadFrame(in)
 		}
+
 		if err == nil {
 			_, err = io.WriteString(out, "X\x00\x01\x00")
 		}
+
 		return err
 	}
+
 	for read, want := range map[string]error{"DELETE FROM notes": iotest.ErrTimeout, "": nil} {
 		s, err := Open(t.Context(), helper, Request{})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		in := io.MultiReader(strings.NewReader(read), iotest.ErrReader(iotest.ErrTimeout))
 		if _, err := s.Run(in, io.Discard, io.Discard); !errors.Is(err, want) {
 			t.Errorf("after %q: %v", read, err)

@@ -44,6 +44,7 @@ func ServeMux(ctx context.Context, in io.Reader, out io.Writer, serve func(Reque
 	_, _ = io.WriteString(out, Greeting) // receive notices a client that is gone
 	_ = m.sender.Send(Ready, nil)
 	go m.receive(in, serve)
+
 	select {
 	case <-m.ended:
 	case <-ctx.Done():
@@ -64,10 +65,13 @@ func (m *Mux) Ended() bool {
 func (m *Mux) Run(ctx context.Context, command []string, in io.Reader, out, _ io.Writer) error {
 	c := m.add(m.last.Add(1))
 	defer c.close()
+
 	if c.send(channelOpen, []byte(strings.Join(command, "\x00"))) != nil {
 		return errLost
 	}
+
 	defer context.AfterFunc(ctx, c.close)()
+
 	go func() { _, _ = io.Copy(c, in) }() // the output tells how it ended
 	_, err := io.Copy(out, c)
 	return err
@@ -76,11 +80,13 @@ func (m *Mux) Run(ctx context.Context, command []string, in io.Reader, out, _ io
 // receive passes frames on to their channels. It never waits for one.
 func (m *Mux) receive(in io.Reader, serve func(Request, io.ReadWriter)) {
 	defer close(m.ended)
+
 	for {
 		kind, payload, err := ReadFrame(in)
 		if err != nil || len(payload) < idSize {
 			return
 		}
+
 		id := binary.BigEndian.Uint32(payload)
 		data := payload[idSize:]
 		known, _ := m.channels.Load(id)
@@ -120,9 +126,14 @@ type channel struct {
 
 func (m *Mux) add(id uint32) *channel {
 	c := &channel{
-		mux: m, id: id, inbox: make(chan []byte, Window), unanswered: make(chan struct{}, Window),
-		closed: make(chan struct{}), peerGone: make(chan struct{}),
+		mux:        m,
+		id:         id,
+		inbox:      make(chan []byte, Window),
+		unanswered: make(chan struct{}, Window),
+		closed:     make(chan struct{}),
+		peerGone:   make(chan struct{}),
 	}
+
 	m.channels.Store(id, c)
 	return c
 }
@@ -151,11 +162,14 @@ func (c *channel) Read(p []byte) (int, error) {
 			}
 			c.unread, more = <-c.inbox
 		}
+
 		if !more {
 			return 0, io.EOF
 		}
+
 		_ = c.send(channelRead, nil) // what has arrived is still of use
 	}
+
 	n := copy(p, c.unread)
 	c.unread = c.unread[n:]
 	return n, nil
@@ -174,5 +188,6 @@ func (c *channel) Write(p []byte) (n int, err error) {
 		case <-c.mux.ended:
 		}
 	}
+
 	return n, err
 }

@@ -18,20 +18,24 @@ func HeadOf(ctx context.Context, dir string) (h Head, known bool) {
 	if repositoryOf(dir) == "" {
 		return h, false
 	}
+
 	out, err := git(ctx, dir, "rev-parse", "--show-prefix", "HEAD", "HEAD:./").Output()
 	lines := strings.Split(string(out), "\n")
 	if err != nil || len(lines) != 4 {
 		return h, false
 	}
+
 	prefix := lines[0]
 	h.Commit = lines[1]
 	object, _ := git(ctx, dir, "cat-file", "commit", h.Commit).Output() // then it has no subject
 	_, message, _ := strings.Cut(string(object), "\n\n")
 	h.Subject, _, _ = strings.Cut(message, "\n")
+
 	options, safe := withoutFilters(ctx, dir)
 	if !safe {
 		return Head{}, false
 	}
+
 	// Each entry is "XY PATH", with the path from the top of the work tree (git-status(1), Porcelain Format Version 1).
 	out, err = git(ctx, dir, append(options, "status", "--porcelain", "-z", "--untracked-files=all", "--no-renames",
 		"--ignore-submodules=dirty", "--", ".")...).Output()
@@ -40,6 +44,7 @@ func HeadOf(ctx context.Context, dir string) (h Head, known bool) {
 			h.Changed = append(h.Changed, strings.TrimPrefix(entry[3:], prefix))
 		}
 	}
+
 	return h, err == nil
 }
 
@@ -71,6 +76,7 @@ func Objects(ctx context.Context, dir, commit string) (map[string]Object, error)
 			all[name] = Object{fields[2], size, fields[0] == "100755"}
 		}
 	}
+
 	return all, err
 }
 

@@ -39,6 +39,7 @@ func WorkTree(project string) string {
 			return dir
 		}
 	}
+
 	return project
 }
 
@@ -49,31 +50,38 @@ func askGit(ctx context.Context, dir string) (files []File, known bool, err erro
 	if top == "" {
 		return nil, false, nil
 	}
+
 	var message bytes.Buffer
 	list := git(ctx, dir, "ls-files", "-z", "-t", "--cached", "--others", "--exclude-standard")
 	list.Stderr = &message
 	out, err := list.Output()
+
 	if ctx.Err() != nil {
 		return nil, false, ctx.Err()
 	}
+
 	if _, failed := errors.AsType[*exec.ExitError](err); failed {
 		// Only the index says which of the ignored files are tracked, so a guess could drop some.
 		if hasIndex(top) {
 			return nil, false, i18n.Errorf("git cannot list the files of %s: %s", dir, bytes.TrimSpace(message.Bytes()))
 		}
 	}
+
 	if err != nil {
 		return nil, false, nil
 	}
+
 	for line := range strings.SplitSeq(string(out), "\x00") {
 		// The tag "?" marks an untracked file (git-ls-files(1)). "./" is a submodule that is not checked out.
 		if tag, name, _ := strings.Cut(line, " "); name != "" && name != "./" {
 			files = append(files, File{Name: name, Tracked: tag != "?"})
 		}
 	}
+
 	if len(files) == 0 && dir != top && git(ctx, dir, "check-ignore", "-q", ".").Run() == nil {
 		return nil, false, nil
 	}
+
 	return files, true, nil
 }
 
@@ -88,6 +96,7 @@ func hasIndex(top string) bool {
 			repository = filepath.Join(top, named)
 		}
 	}
+
 	_, err := os.Stat(filepath.Join(repository, "index"))
 	return err == nil
 }
@@ -96,11 +105,13 @@ func hasIndex(top string) bool {
 // may the transport with which a partial clone fetches what it lacks (git-config(1)).
 func git(ctx context.Context, dir string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "git", append([]string{"-C", dir, "-c", "core.fsmonitor=false"}, args...)...)
+
 	// In a hook of git, these variables name the repository of the hook (githooks(5)).
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool {
 		name, _, _ := strings.Cut(entry, "=")
 		return slices.Contains([]string{"GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_COMMON_DIR"}, name)
 	})
+
 	cmd.Env = append(cmd.Env, "GIT_ALLOW_PROTOCOL=", "GIT_OPTIONAL_LOCKS=0")
 	return cmd
 }

@@ -38,6 +38,7 @@ func List(ctx context.Context, dir string) ([]string, error) {
 	for i, f := range files {
 		names[i] = f.Name
 	}
+
 	return names, err
 }
 
@@ -71,17 +72,21 @@ func (q Query) run(ctx context.Context) (*lister, error) {
 	if err == nil {
 		dir, err = filepath.EvalSymlinks(dir)
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	l := &lister{ctx: ctx, dir: dir, also: q.Also}
 	l.own, err = q.patterns(dir)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := l.list("."); err != nil {
 		return nil, err
 	}
+
 	slices.SortStableFunc(l.files, func(a, b File) int { return strings.Compare(a.Name, b.Name) })
 	l.files = slices.CompactFunc(l.files, func(a, b File) bool { return a.Name == b.Name })
 	return l, checkLimits(dir, l.files)
@@ -96,11 +101,13 @@ func (q Query) patterns(dir string) (list patterns, err error) {
 		inner, _ := filepath.Rel(q.Also, dir) // after an error it is not local
 		list = list.inside(filepath.ToSlash(inner))
 	}
+
 	own, err := readOwn(dir)
 	list = append(list, own...)
 	for _, name := range q.Without {
 		list = append(list, literal(name))
 	}
+
 	return list, err
 }
 
@@ -124,6 +131,7 @@ func (l *lister) list(folder string) error {
 	if err != nil {
 		return err
 	}
+
 	if !known {
 		var ignore patterns
 		if folder == "." {
@@ -133,17 +141,21 @@ func (l *lister) list(folder string) error {
 		}
 		return l.walk(folder, ignore, state{all: true})
 	}
+
 	if folder != "." {
 		for i := range found {
 			found[i].Name = folder + "/" + found[i].Name
 		}
 	}
+
 	if err := l.add(slices.DeleteFunc(found, l.excluder())); err != nil {
 		return err
 	}
+
 	if folder == "." && slices.ContainsFunc(l.own, func(p pattern) bool { return p.keeps }) {
 		return l.walk(folder, nil, state{})
 	}
+
 	return nil
 }
 
@@ -155,6 +167,7 @@ func (l *lister) excluder() func(File) bool {
 		gone  bool
 		stray bool
 	}
+
 	folders := map[string]folderState{".": {rule: -1}}
 	var lookup func(name string) folderState
 	lookup = func(name string) folderState {
@@ -167,8 +180,10 @@ func (l *lister) excluder() func(File) bool {
 			}
 			folders[name] = s
 		}
+
 		return s
 	}
+
 	return func(f File) bool {
 		name, isFolder := strings.CutSuffix(f.Name, "/")
 		s := lookup(path.Dir(name))
@@ -189,6 +204,7 @@ func (l *lister) add(found []File) error {
 			}
 		})
 	}
+
 	group.Wait()
 	l.files = slices.Grow(l.files, len(found))
 	for i, f := range found {
@@ -204,6 +220,7 @@ func (l *lister) add(found []File) error {
 			}
 		}
 	}
+
 	return nil
 }
 

@@ -17,16 +17,19 @@ import (
 // write creates files. An entry is NAME, NAME=TEXT or NAME->TARGET.
 func write(t testing.TB, dir string, entries ...string) {
 	t.Helper()
+
 	for _, entry := range entries {
 		name, text, _ := strings.Cut(entry, "=")
 		name, target, isLink := strings.Cut(name, "->")
 		name = filepath.Join(dir, name)
+
 		err := os.MkdirAll(filepath.Dir(name), 0o755)
 		if isLink {
 			err = errors.Join(err, os.Symlink(target, name))
 		} else {
 			err = errors.Join(err, os.WriteFile(name, []byte(text), 0o644))
 		}
+
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -35,10 +38,13 @@ func write(t testing.TB, dir string, entries ...string) {
 
 func runGit(t testing.TB, dir string, args ...string) {
 	t.Helper()
+
 	if _, err := exec.LookPath("git"); err != nil {
 		testenv.Missing(t, "git", err)
 	}
+
 	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
+
 	args = append([]string{"-c", "user.name=Test", "-c", "user.email=test@example.org"}, args...)
 	if out, err := git(t.Context(), dir, args...).CombinedOutput(); err != nil {
 		t.Fatalf("git %v: %v\n%s", args, err, out)
@@ -130,6 +136,7 @@ func TestGitignoreAboveTheFolder(t *testing.T) {
 		"apps/.gitignore=*.log\n!a.map", "roboconf/a",
 		"apps/web/.env", "apps/web/key", "apps/web/top", "apps/web/a.log", "apps/web/a.map", "apps/web/b.map",
 		"dist/b.map", "out/b.map")
+
 	check := func(when, also string) {
 		for folder, want := range map[string]string{"apps/web": "a.map top", "dist": "b.map", "out": "b.map"} {
 			files, err := Query{Dir: filepath.Join(dir, folder), Also: also}.Files(t.Context())
@@ -137,11 +144,13 @@ func TestGitignoreAboveTheFolder(t *testing.T) {
 			for _, f := range files {
 				names = append(names, f.Name)
 			}
+
 			if got := strings.Join(names, " "); err != nil || got != want {
 				t.Errorf("%s, %s has %s, %v; want %s", when, folder, got, err, want)
 			}
 		}
 	}
+
 	check("below an application", dir)
 	check("beside an application", filepath.Join(dir, "roboconf"))
 	runGit(t, dir, "init", "-q")
@@ -182,9 +191,11 @@ func TestDamagedRepositoryElsewhere(t *testing.T) {
 	if _, err := List(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "git cannot list") {
 		t.Error(err)
 	}
+
 	if err := os.RemoveAll(repository); err != nil { // as in a copy of the folder
 		t.Fatal(err)
 	}
+
 	expect(t, dir, "a")
 }
 
@@ -201,6 +212,7 @@ func TestLimits(t *testing.T) {
 	for n := range MaxFiles {
 		files = append(files, File{Name: "web/node_modules/" + strconv.Itoa(n%50) + "/" + strconv.Itoa(n), Info: info})
 	}
+
 	for want, files := range map[string][]File{
 		"shop has more than 100000 files, and web/node_modules/ has 100000 of them": files,
 		"shop has more than 2 GiB, and data/dump has 2048 MiB": {
@@ -211,6 +223,7 @@ func TestLimits(t *testing.T) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}
+
 	if err := checkLimits("shop", files[1:]); err != nil {
 		t.Error(err)
 	}
@@ -219,16 +232,19 @@ func TestLimits(t *testing.T) {
 func FuzzPattern(f *testing.F) {
 	f.Add("a/**/b[!x]", "a/c/by")
 	f.Add(`!**/**/\ `, "a/[*]")
+
 	f.Fuzz(func(t *testing.T, line, name string) {
 		if !fs.ValidPath(name) {
 			return
 		}
+
 		if p, ok := parse(line); ok && p.parts != nil {
 			if p.matches(name, false) && !p.matches(name, true) {
 				t.Errorf("%q matches the file %q, but not the folder", line, name)
 			}
 			patterns{p}.keepBelow(name)
 		}
+
 		if !literal(name).matches(name, false) {
 			t.Errorf("%q does not match itself", name)
 		}
@@ -245,6 +261,7 @@ func TestIgnoreFileOfAnotherFolder(t *testing.T) {
 		for _, f := range files {
 			names = append(names, f.Name)
 		}
+
 		if got := strings.Join(names, " "); err != nil || got != want {
 			t.Errorf("with %s: %s, %v", also, got, err)
 		}

@@ -30,6 +30,7 @@ func (e *LimitError) Words() i18n.Text {
 		limit = i18n.Textf("%d GiB", MaxBytes>>30)
 		share = i18n.Textf("%d MiB", e.Share>>20)
 	}
+
 	return i18n.Textf("%s has more than %s, and %s has %s of them; list what the program does not need in %s",
 		e.Dir, limit, e.Largest, share, IgnoreFile)
 }
@@ -39,10 +40,13 @@ func checkLimits(dir string, files []File) error {
 	for _, f := range files {
 		size += f.Info.Size()
 	}
+
 	if len(files) <= MaxFiles && size <= MaxBytes {
 		return nil
 	}
+
 	e := &LimitError{Dir: dir, BySize: len(files) <= MaxFiles}
+
 	// It descends as long as one entry has nearly all of its folder, to name web/node_modules/ and not web/.
 	for {
 		shares := map[string]int64{}
@@ -52,24 +56,30 @@ func checkLimits(dir string, files []File) error {
 			if !below {
 				continue
 			}
+
 			entry := f.Name
 			if end := strings.IndexByte(rest, '/'); end >= 0 {
 				entry = f.Name[:len(e.Largest)+end+1]
 			}
+
 			if e.BySize {
 				shares[entry] += f.Info.Size()
 			} else {
 				shares[entry]++
 			}
+
 			if largest == "" || shares[entry] > shares[largest] {
 				largest = entry
 			}
 		}
+
 		if shares[largest] < e.Share*9/10 {
 			return e
 		}
+
 		e.Largest = largest
 		e.Share = shares[largest]
+
 		if !strings.HasSuffix(largest, "/") {
 			return e
 		}

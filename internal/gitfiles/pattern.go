@@ -31,14 +31,17 @@ func readGitignore(dir, name string) (patterns, error) {
 	if info, err := os.Lstat(file); err != nil || !info.Mode().IsRegular() {
 		return nil, nil
 	}
+
 	text, _, err := textfile.Read(os.DirFS(dir), ".gitignore")
 	if err != nil {
 		return nil, i18n.Errorf("read %s: %w", file, err)
 	}
+
 	base := name + "/"
 	if name == "." {
 		base = ""
 	}
+
 	var list patterns
 	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
 		if p, ok := parse(strings.TrimRight(line, "\r\n")); ok && p.parts != nil {
@@ -46,12 +49,14 @@ func readGitignore(dir, name string) (patterns, error) {
 			list = append(list, p)
 		}
 	}
+
 	return list, nil
 }
 
 // readOwn reads the IgnoreFile of a folder.
 func readOwn(dir string) (patterns, error) {
 	file := filepath.Join(dir, IgnoreFile)
+
 	text, _, err := textfile.Read(os.DirFS(dir), IgnoreFile)
 	if isGone(err) {
 		return nil, nil
@@ -59,6 +64,7 @@ func readOwn(dir string) (patterns, error) {
 	if err != nil {
 		return nil, i18n.Errorf("read %s: %w", file, err)
 	}
+
 	var list patterns
 	for n, line := range strings.Split(textfile.Plain(text), "\n") {
 		line = strings.TrimSpace(line)
@@ -70,6 +76,7 @@ func readOwn(dir string) (patterns, error) {
 			list = append(list, p)
 		}
 	}
+
 	return list, nil
 }
 
@@ -83,9 +90,11 @@ func parse(line string) (p pattern, ok bool) {
 	for strings.HasSuffix(line, " ") && !strings.HasSuffix(line, `\ `) {
 		line = line[:len(line)-1]
 	}
+
 	if line == "" || line[0] == '#' {
 		return p, true
 	}
+
 	line, p.keeps = strings.CutPrefix(line, "!")
 	line, p.folders = strings.CutSuffix(line, "/")
 	p.anchor = strings.Contains(line, "/")
@@ -93,6 +102,7 @@ func parse(line string) (p pattern, ok bool) {
 	if last := len(p.parts) - 1; p.anchor && p.parts[last] == "**" { // what is inside, not the folder itself
 		p.parts = append(p.parts, "*")
 	}
+
 	return p, !slices.ContainsFunc(p.parts, func(part string) bool {
 		_, err := path.Match(part, "")
 		return err != nil || part == ""
@@ -115,6 +125,7 @@ func (list patterns) inside(folder string) (inner patterns) {
 			inner = append(inner, p.inside(strings.Split(folder, "/"))...)
 		}
 	}
+
 	return inner
 }
 
@@ -123,6 +134,7 @@ func (p pattern) inside(elements []string) patterns {
 	if len(elements) == 0 {
 		return patterns{p}
 	}
+
 	rest := p
 	rest.parts = p.parts[1:]
 	switch {
@@ -133,6 +145,7 @@ func (p pattern) inside(elements []string) patterns {
 	case matchPart(p.parts[0], elements[0]):
 		return rest.inside(elements[1:])
 	}
+
 	return nil
 }
 
@@ -146,9 +159,11 @@ func (p pattern) matches(name string, folder bool) bool {
 	if !below || (p.folders && !folder) {
 		return false
 	}
+
 	if !p.anchor {
 		return matchPart(p.parts[0], name[strings.LastIndexByte(name, '/')+1:])
 	}
+
 	// After a mismatch, the last ** takes one more element. Earlier ones need not, so the time is not exponential.
 	next := 0
 	star := -1
@@ -171,6 +186,7 @@ func (p pattern) matches(name string, folder bool) bool {
 			return false
 		}
 	}
+
 	return next == len(p.parts)
 }
 
@@ -204,6 +220,7 @@ func (list patterns) keepBelow(folder string) bool {
 		if !p.keeps || !p.anchor {
 			return false
 		}
+
 		for i, element := range elements {
 			if i > 0 && i < len(p.parts) && p.parts[i] == "**" {
 				return true
@@ -212,6 +229,7 @@ func (list patterns) keepBelow(folder string) bool {
 				return false
 			}
 		}
+
 		return true
 	})
 }

@@ -24,20 +24,25 @@ func (q Query) View(ctx context.Context) (*View, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	v := &View{Files: l.files, own: l.own, ignore: map[string]patterns{}}
 	l.files = nil
 	l.visited = v.ignore
+
 	if err := l.walk(".", nil, state{}); err != nil {
 		return nil, err
 	}
+
 	for _, f := range v.Files { // tracked ones may be in ignored folders
 		for dir := path.Dir(f.Name); !v.HasFolder(dir); dir = path.Dir(dir) {
 			v.ignore[dir] = patterns{{parts: []string{"*"}}}
 		}
 	}
+
 	for dir := range v.ignore { // sorted below
 		v.Folders = append(v.Folders, dir)
 	}
+
 	slices.Sort(v.Folders)
 	return v, nil
 }
@@ -66,9 +71,11 @@ func (v *View) Admits(name string, folder bool) bool {
 	if rule := max(v.own.lastAbove(dir), v.own.last(name, folder)); known && rule >= 0 {
 		return v.own[rule].keeps || (folder && v.own[rule+1:].keepBelow(name))
 	}
+
 	if !known || path.Base(name) == ".git" || isStray(name) {
 		return false
 	}
+
 	return !ignore.excludes(ignore.last(name, folder)) || (folder && v.own.keepBelow(name))
 }
 
@@ -79,6 +86,7 @@ func Ignored(ctx context.Context, dir string) (func(name string) bool, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	_, known, err := askGit(ctx, dir)
 	return func(name string) bool {
 		for at, c := range name {

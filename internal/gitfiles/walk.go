@@ -22,6 +22,7 @@ func (l *lister) inherited() (patterns, error) {
 	if top == "" && filepath.IsAbs(l.also) {
 		top = l.also
 	}
+
 	for ; top != ""; top = filepath.Dir(top) {
 		if way, err := filepath.Rel(top, l.dir); err != nil || way == "." {
 			break
@@ -29,6 +30,7 @@ func (l *lister) inherited() (patterns, error) {
 			return readGitignores(top, filepath.ToSlash(way))
 		}
 	}
+
 	return nil, nil
 }
 
@@ -39,14 +41,17 @@ func readGitignores(dir, way string) (list patterns, err error) {
 		if err != nil {
 			return nil, err
 		}
+
 		list = append(list, more...)
 		dir = filepath.Join(dir, name)
+
 		ignored := list.excludes(list.last(name, true))
 		list = list.inside(name)
 		if ignored || list.excludes(list.last("*", false)) { // as by dist/*
 			list = nil
 		}
 	}
+
 	return list, nil
 }
 
@@ -55,9 +60,11 @@ func (l *lister) walk(folder string, ignore patterns, s state) error {
 	if err := l.ctx.Err(); err != nil {
 		return err
 	}
+
 	if len(l.files) > 2*MaxFiles {
 		return checkLimits(l.dir, l.files) // it may be a whole disk
 	}
+
 	entries, err := os.ReadDir(l.path(folder))
 	if isGone(err) && folder != "." {
 		return nil
@@ -65,6 +72,7 @@ func (l *lister) walk(folder string, ignore patterns, s state) error {
 	if err != nil {
 		return err
 	}
+
 	if !s.ignored {
 		more, err := readGitignore(l.path(folder), folder)
 		if err != nil {
@@ -72,12 +80,15 @@ func (l *lister) walk(folder string, ignore patterns, s state) error {
 		}
 		ignore = append(slices.Clip(ignore), more...)
 	}
+
 	if l.visited != nil {
 		l.visited[folder] = ignore
 	}
+
 	inherited := l.own.lastAbove(folder)
 	for _, e := range entries {
 		name := path.Join(folder, e.Name())
+
 		rule := max(inherited, l.own.last(name, e.IsDir()))
 		inner := state{s.all, s.ignored || isStray(name) || ignore.excludes(ignore.last(name, e.IsDir()))}
 		kept := rule >= 0 && l.own[rule].keeps
@@ -94,10 +105,12 @@ func (l *lister) walk(folder string, ignore patterns, s state) error {
 				l.files = append(l.files, File{Name: name, Info: info})
 			}
 		}
+
 		if err != nil && !isGone(err) {
 			return err
 		}
 	}
+
 	return nil
 }
 

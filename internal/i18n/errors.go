@@ -18,12 +18,15 @@ func Errorf(format Text, args ...any) error {
 		if p.text != "%w" || p.arg < 0 || p.arg >= len(args) {
 			continue
 		}
+
 		cause, _ := args[p.arg].(error)
 		if e.cause != nil {
 			cause = errors.Join(e.cause, cause)
 		}
+
 		e.cause = cause
 	}
+
 	return e
 }
 
@@ -90,6 +93,7 @@ func FromError(err error) Text {
 			return Join("\n", convert(e.Unwrap(), FromError)...)
 		}
 	}
+
 	return withUsualCause(err)
 }
 
@@ -101,12 +105,15 @@ func withUsualCause(err error) Text {
 			cause = known.text
 		}
 	}
+
 	if number, ok := errors.AsType[syscall.Errno](err); ok {
 		cause = systemErrors[number]
 	}
+
 	before, ends := strings.CutSuffix(err.Error(), string(cause))
 	if !ends {
 		return Raw(before)
 	}
+
 	return Merge(err.Error(), Join("", Raw(before), cause))
 }

@@ -48,6 +48,7 @@ func TestOnlyFormatsAreTranslated(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
+
 	if got := Text("[[recipe]]start").String(); got != "start" {
 		t.Errorf("with a context: %q", got)
 	}
@@ -81,18 +82,22 @@ func TestJSONKeepsItsFieldsAndAddsTheValues(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var got []answer
 	if err := Unmarshal(data, &got); err != nil || !reflect.DeepEqual(got, sent) {
 		t.Errorf("got %+v, %v", got, err)
 	}
+
 	var older []struct{ Reason string }
 	if err := json.Unmarshal(data, &older); err != nil || older[0].Reason != "/vm waits for its turn, db" {
 		t.Errorf("an older reader gets %+v, %v", older, err)
 	}
+
 	if !strings.Contains(string(data), `"/steps/0/reason":{"format":"done"}`) ||
 		!strings.Contains(string(data), `"/byPath/~1vm"`) {
 		t.Errorf("other pointers: %s", data)
 	}
+
 	var s step
 	if err := Unmarshal([]byte(`{"reason":"done"}`), &s); err != nil || s.Reason != Raw("done") {
 		t.Errorf("from an older writer: %q, %v", s.Reason, err)
@@ -104,6 +109,7 @@ func TestRepeatedArgumentsAreLimited(t *testing.T) {
 	for range 30 {
 		text = Textf("%[1]s%[1]s", text)
 	}
+
 	if n := len(text.String()); n > 2*longest {
 		t.Errorf("it has %d bytes", n)
 	}
@@ -113,11 +119,13 @@ func FuzzUnpack(f *testing.F) {
 	for _, text := range []Text{"a", Raw("%s"), Textf("%[2]s %5d %", 1, Join(", ", "a", "b")), "\x019:a", "\x03"} {
 		f.Add(text.Pack())
 	}
+
 	f.Fuzz(func(t *testing.T, packed string) {
 		text := Unpack(packed)
 		if got := text.MapRaw(func(s string) string { return s }).String(); got != text.String() {
 			t.Errorf("%q became %q", text, got)
 		}
+
 		var back step
 		data, _ := Marshal(step{Textf("a %s", packed)})
 		if err := Unmarshal(data, &back); err != nil ||

@@ -37,6 +37,7 @@ func (t Text) tree() tree {
 	case joined:
 		return tree{Join: new(Text(head).tree()), Args: convert(parts, Text.tree)}
 	}
+
 	return tree{Format: head, Args: convert(parts, Text.tree)}
 }
 
@@ -63,13 +64,16 @@ func Marshal(value any) ([]byte, error) {
 	if v.Kind() != reflect.Slice {
 		return addTexts(data, v), nil
 	}
+
 	var items []json.RawMessage
 	if err := json.Unmarshal(data, &items); err != nil {
 		return nil, err
 	}
+
 	for i := range items {
 		items[i] = addTexts(items[i], v.Index(i))
 	}
+
 	return json.Marshal(items)
 }
 
@@ -80,9 +84,11 @@ func addTexts(object []byte, v reflect.Value) []byte {
 			texts[pointer] = t.tree()
 		}
 	})
+
 	if len(texts) == 0 || !bytes.HasPrefix(object, []byte(`{"`)) || reflect.Indirect(v).Kind() != reflect.Struct {
 		return object
 	}
+
 	values, _ := json.Marshal(texts) // they have only strings
 	return slices.Concat(object[:len(object)-1], []byte(","+member), values, []byte("}"))
 }
@@ -92,6 +98,7 @@ func Unmarshal(data []byte, value any) error {
 	if err := json.Unmarshal(data, value); err != nil {
 		return err
 	}
+
 	v := reflect.ValueOf(value).Elem()
 	if !hasTexts(v.Type()) || !bytes.Contains(data, []byte(member)) {
 		return nil
@@ -99,11 +106,13 @@ func Unmarshal(data []byte, value any) error {
 	if v.Kind() != reflect.Slice {
 		return setTexts(data, v)
 	}
+
 	var items []json.RawMessage
 	err := json.Unmarshal(data, &items)
 	for i, item := range items {
 		err = cmp.Or(err, setTexts(item, v.Index(i)))
 	}
+
 	return err
 }
 
@@ -111,17 +120,20 @@ func setTexts(object []byte, v reflect.Value) error {
 	if reflect.Indirect(v).Kind() != reflect.Struct {
 		return nil
 	}
+
 	var values struct {
 		Texts map[string]tree `json:"texts"`
 	}
 	if err := json.Unmarshal(object, &values); err != nil {
 		return err
 	}
+
 	walk(v, "", true, func(pointer string, field reflect.Value) {
 		if t, found := values.Texts[pointer]; found {
 			field.SetString(string(t.text()))
 		}
 	})
+
 	return nil
 }
 
@@ -170,6 +182,7 @@ func textFields(t reflect.Type) []textField {
 	if known, found := fieldsByType.Load(t); found {
 		return known.([]textField)
 	}
+
 	var fields []textField
 	for f := range t.Fields() {
 		switch name, _, _ := strings.Cut(f.Tag.Get("json"), ","); {
@@ -180,6 +193,7 @@ func textFields(t reflect.Type) []textField {
 			fields = append(fields, textField{f.Index[0], "/" + cmp.Or(name, f.Name)})
 		}
 	}
+
 	fieldsByType.Store(t, fields)
 	return fields
 }
@@ -197,6 +211,7 @@ func reachesText(t reflect.Type, seen map[reflect.Type]bool) bool {
 	if seen[t] {
 		return false
 	}
+
 	seen[t] = true
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
@@ -208,5 +223,6 @@ func reachesText(t reflect.Type, seen map[reflect.Type]bool) bool {
 			}
 		}
 	}
+
 	return t == textType
 }

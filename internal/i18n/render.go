@@ -27,14 +27,19 @@ func (t Text) Translate(translate Translation) string {
 	if form == verbatim {
 		return head
 	}
+
 	args := convert(parts, func(part Text) string { return part.Translate(translate) })
+
 	if form == joined {
 		return strings.Join(args, Text(head).Translate(translate))
 	}
+
 	format := withoutContext(translate(head, args))
+
 	if form != formatted {
 		return format
 	}
+
 	var out strings.Builder
 	out.Grow(len(t))
 	for p := range pieces(format) {
@@ -44,6 +49,7 @@ func (t Text) Translate(translate Translation) string {
 			out.WriteString(args[p.arg])
 		}
 	}
+
 	return out.String()
 }
 
@@ -67,9 +73,11 @@ func nonsense(format string, args []string) string {
 		}
 		return 0x2800 + r
 	}
+
 	if len(args) == 0 {
 		return strings.Map(hide, withoutContext(format))
 	}
+
 	var out strings.Builder
 	for p := range pieces(withoutContext(format)) {
 		if p.arg < 0 {
@@ -78,6 +86,7 @@ func nonsense(format string, args []string) string {
 			out.WriteString("%[" + strconv.Itoa(p.arg+1) + "]s")
 		}
 	}
+
 	return out.String()
 }
 
@@ -105,7 +114,9 @@ func pieces(format string) iter.Seq[piece] {
 			if !yield(p) {
 				return
 			}
+
 			rest = rest[size:]
+
 			if p.arg >= 0 {
 				next = p.arg + 1
 			}
@@ -117,6 +128,7 @@ func firstPiece(format string, next int) (p piece, size int) {
 	if literal, _, _ := strings.Cut(format, "%"); literal != "" {
 		return piece{literal, -1}, len(literal)
 	}
+
 	rest := strings.TrimLeft(format[1:], "+-# .0123456789")
 	flags := len(format) - len(rest)
 	switch {
@@ -127,10 +139,12 @@ func firstPiece(format string, next int) (p piece, size int) {
 	case rest[0] != '[':
 		return piece{format[:flags+1], next}, flags + 1
 	}
+
 	digits, verb, _ := strings.Cut(rest[1:], "]")
 	n, err := strconv.Atoi(digits)
 	if err != nil || n < 1 || verb == "" {
 		return piece{format, -1}, len(format)
 	}
+
 	return piece{format[:flags] + verb[:1], n - 1}, len(format) - len(verb) + 1
 }

@@ -10,6 +10,7 @@ func TestTheStringCountsIfItsSiblingDiffers(t *testing.T) {
 	if got := Merge(Split(text)); got != text {
 		t.Errorf("the value is lost: %q", got.Pack())
 	}
+
 	if got := Merge("changed", text); got != Raw("changed") {
 		t.Errorf("a stale value is used: %q", got.Pack())
 	}

@@ -34,12 +34,14 @@ func Textf(format Text, args ...any) Text {
 	if len(args) == 0 {
 		return format
 	}
+
 	parts := make([]Text, len(args))
 	for p := range pieces(string(format)) {
 		if p.arg >= 0 && p.arg < len(args) {
 			parts[p.arg] = argument(p.text, args[p.arg])
 		}
 	}
+
 	return pack(formatted, format, parts)
 }
 
@@ -47,6 +49,7 @@ func argument(verb string, value any) Text {
 	if verb != "%s" && verb != "%v" && verb != "%w" {
 		return Raw(fmt.Sprintf(verb, value))
 	}
+
 	switch v := value.(type) {
 	case string:
 		return Raw(v)
@@ -57,6 +60,7 @@ func argument(verb string, value any) Text {
 	case error:
 		return FromError(v)
 	}
+
 	return Raw(fmt.Sprintf(verb, value))
 }
 
@@ -98,10 +102,12 @@ func convert[From, To any](list []From, one func(From) To) []To {
 	if list == nil {
 		return nil
 	}
+
 	out := make([]To, len(list))
 	for i, item := range list {
 		out[i] = one(item)
 	}
+
 	return out
 }
 
@@ -113,12 +119,14 @@ func Join(separator Text, items ...Text) Text {
 			kept = append(kept, item)
 		}
 	}
+
 	switch len(kept) {
 	case 0:
 		return ""
 	case 1:
 		return kept[0]
 	}
+
 	return pack(joined, separator, kept)
 }
 
@@ -146,6 +154,7 @@ func pack(form byte, head Text, parts []Text) Text {
 	for _, part := range parts {
 		add(part)
 	}
+
 	return Text(b)
 }
 
@@ -157,6 +166,7 @@ func (t Text) unpack() (form byte, head string, parts []Text) {
 	if t[0] == verbatim || len(t) == 1 {
 		return verbatim, string(t[1:]), nil
 	}
+
 	parts = make([]Text, 0, 4)
 	for rest := string(t[1:]); rest != ""; {
 		digits, after, _ := strings.Cut(rest, ":")
@@ -167,6 +177,7 @@ func (t Text) unpack() (form byte, head string, parts []Text) {
 		parts = append(parts, Text(after[:n]))
 		rest = after[n:]
 	}
+
 	return t[0], string(parts[0]), parts[1:]
 }
 

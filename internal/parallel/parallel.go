@@ -17,9 +17,11 @@ func Map[T, R any](list []T, f func(T) R) iter.Seq2[T, R] {
 		value R
 		panic string
 	}
+
 	return func(yield func(T, R) bool) {
 		var running sync.WaitGroup
 		defer running.Wait()
+
 		var results []chan result
 		for i, item := range list {
 			for len(results) < min(len(list), i+runtime.GOMAXPROCS(0)) {
@@ -33,10 +35,12 @@ func Map[T, R any](list []T, f func(T) R) iter.Seq2[T, R] {
 							done <- result{panic: fmt.Sprintf("%v\n%s", recover(), debug.Stack())}
 						}
 					}()
+
 					done <- result{value: f(next)}
 					returned = true
 				})
 			}
+
 			r := <-results[i]
 			if r.panic != "" {
 				panic(r.panic)

@@ -13,7 +13,9 @@ func Join(ctx context.Context, a, b net.Conn) {
 		_ = a.Close()
 		_ = b.Close()
 	}
+
 	defer context.AfterFunc(ctx, end)()
+
 	var work sync.WaitGroup
 	for _, way := range [][2]net.Conn{{a, b}, {b, a}} {
 		work.Go(func() {
@@ -21,5 +23,6 @@ func Join(ctx context.Context, a, b net.Conn) {
 			end()
 		})
 	}
+
 	work.Wait()
 }

@@ -84,7 +84,9 @@ func (k *Link) Trouble() Trouble { return k.now.Load().Trouble }
 func (k *Link) Set(t Trouble) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	k.replace(t)
+
 	for c := range k.ends { // interrupt reads, so that the new faults apply
 		_ = c.SetReadDeadline(past) // an error means that the connection has ended
 	}
@@ -103,11 +105,13 @@ var past = time.Unix(1, 0)
 func (k *Link) Reset() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	for c := range k.ends {
 		if tcp, ok := c.(*net.TCPConn); ok {
 			_ = tcp.SetLinger(0) // the other side gets a reset instead of a normal end
 		}
 	}
+
 	for c := range k.ends { // in a second loop, because closing one connection makes pump close the other one
 		_ = c.Close() // an error changes nothing
 	}
@@ -117,17 +121,22 @@ func (k *Link) Reset() {
 func (k *Link) Close() error {
 	k.stop()
 	err := k.listener.Close()
+
 	k.mu.Lock()
 	k.ended = true
 	k.replace(Trouble{}) // waiting goroutines continue and see the end
+
 	for c := range k.ends {
 		_ = c.Close() // an error changes nothing
 	}
 	k.mu.Unlock()
+
 	k.work.Wait()
+
 	if errors.Is(err, net.ErrClosed) {
 		return nil
 	}
+
 	return err
 }
 
@@ -155,12 +164,15 @@ func (k *Link) serve(client net.Conn) {
 	if !k.keep(client) {
 		return
 	}
+
 	defer k.drop(client)
+
 	server, err := k.reach()
 	if err != nil || !k.keep(server) {
 		return // the client sees the end of its connection, as without a link
 	}
 	defer k.drop(server)
+
 	var other sync.WaitGroup
 	other.Go(func() { k.pump(server, client) })
 	k.pump(client, server)
@@ -172,10 +184,12 @@ func (k *Link) reach() (net.Conn, error) {
 	for s := k.now.Load(); s.blocked(); s = k.now.Load() {
 		<-s.over
 	}
+
 	server, err := k.dial(k.ctx)
 	if err != nil {
 		return nil, fmt.Errorf("reach the server behind %s: %w", k.Addr(), err)
 	}
+
 	return server, nil
 }
 
@@ -184,10 +198,12 @@ func (k *Link) reach() (net.Conn, error) {
 func (k *Link) keep(c net.Conn) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	if k.ended {
 		_ = c.Close() // it is not used
 		return false
 	}
+
 	k.ends[c] = struct{}{}
 	return true
 }

@@ -41,6 +41,7 @@ func (w *wire) Addr() net.Addr { return &net.UnixAddr{Name: "wire"} }
 // join returns a client and its server, with the link between them.
 func join(t *testing.T) (k *Link, client, server net.Conn) {
 	t.Helper()
+
 	w := &wire{clients: make(chan net.Conn), closed: make(chan struct{})}
 	reached := make(chan net.Conn)
 	k = New(w, func(context.Context) (net.Conn, error) {
@@ -48,8 +49,10 @@ func join(t *testing.T) (k *Link, client, server net.Conn) {
 		reached <- far
 		return near, nil
 	})
+
 	client, behind := net.Pipe()
 	w.clients <- behind
+
 	server = <-reached
 	t.Cleanup(func() {
 		if err := k.Close(); err != nil {
@@ -58,26 +61,31 @@ func join(t *testing.T) (k *Link, client, server net.Conn) {
 		_ = client.Close()
 		_ = server.Close()
 	})
+
 	return k, client, server
 }
 
 // took returns the time that a message of some bytes takes.
 func took(t *testing.T, from, to net.Conn, size int) time.Duration {
 	t.Helper()
+
 	sent := make([]byte, size)
 	began := time.Now()
 	for i := range sent {
 		sent[i] = byte(i)
 	}
+
 	go func() {
 		if _, err := from.Write(sent); err != nil {
 			t.Error(err)
 		}
 	}()
+
 	got := make([]byte, size)
 	if _, err := io.ReadFull(to, got); err != nil || !bytes.Equal(got, sent) {
 		t.Errorf("what was sent does not arrive: %v", err)
 	}
+
 	return time.Since(began)
 }
 
@@ -104,10 +112,12 @@ func TestTroublesOfALink(t *testing.T) {
 							d += took(t, way[0], way[1], 1000)
 						}
 					}
+
 					if d < c.minimum || d > c.limit {
 						t.Errorf("it took %s, want %s to %s", d, c.minimum, c.limit)
 					}
 				}
+
 				k.Set(Trouble{})
 				if d := took(t, client, server, 100_000); d != 0 {
 					t.Errorf("healed, it takes %s", d)
@@ -123,12 +133,14 @@ func TestDelayedMessagesTravelTogether(t *testing.T) {
 		k, client, server := join(t)
 		k.Set(Trouble{Delay: time.Second})
 		began := time.Now()
+
 		go func() {
 			for i := range byte(10) {
 				_, _ = client.Write([]byte{i})
 				time.Sleep(100 * time.Millisecond)
 			}
 		}()
+
 		got := make([]byte, 1)
 		for i := range byte(10) {
 			_, err := io.ReadFull(server, got)
@@ -150,10 +162,12 @@ func TestSilenceKeepsEverythingWaiting(t *testing.T) {
 		if d := took(t, client, server, 10); d != time.Hour {
 			t.Errorf("it passes after %s", d)
 		}
+
 		k.Set(Trouble{Silent: true})
 		if err := client.Close(); err != nil {
 			t.Fatal(err)
 		}
+
 		time.AfterFunc(time.Hour, func() { k.Set(Trouble{}) })
 		began := time.Now()
 		if _, err := server.Read(make([]byte, 1)); !errors.Is(err, io.EOF) || time.Since(began) != time.Hour {
@@ -180,10 +194,12 @@ func TestNothingIsLostWhateverChanges(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			luck := rand.New(rand.NewPCG(first, n))
 			k, client, server := join(t)
+
 			sent := make([]byte, 100_000)
 			for i := range sent {
 				sent[i] = byte(luck.Uint32())
 			}
+
 			sizes := rand.New(rand.NewPCG(luck.Uint64(), n))
 			go func() {
 				for rest := sent; len(rest) > 0; {
@@ -193,8 +209,10 @@ func TestNothingIsLostWhateverChanges(t *testing.T) {
 				}
 				_ = client.Close()
 			}()
+
 			var work sync.WaitGroup
 			defer work.Wait()
+
 			work.Go(func() {
 				for range 20 {
 					k.Set([]Trouble{
@@ -207,8 +225,10 @@ func TestNothingIsLostWhateverChanges(t *testing.T) {
 					}[luck.IntN(6)])
 					time.Sleep(time.Duration(luck.IntN(1000)) * time.Millisecond)
 				}
+
 				k.Set(Trouble{})
 			})
+
 			if got, err := io.ReadAll(server); err != nil || !bytes.Equal(got, sent) {
 				t.Fatalf("seed %d, run %d: %d bytes of %d arrive: %v", first, n, len(got), len(sent), err)
 			}
@@ -219,10 +239,12 @@ func TestNothingIsLostWhateverChanges(t *testing.T) {
 // echo is an echo server on this host with a link before it.
 func echo(t testing.TB) *Link {
 	t.Helper()
+
 	server, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var work sync.WaitGroup
 	work.Go(func() {
 		for {
@@ -230,16 +252,19 @@ func echo(t testing.TB) *Link {
 			if err != nil {
 				return
 			}
+
 			work.Go(func() {
 				_, _ = io.Copy(c, c)
 				_ = c.Close()
 			})
 		}
 	})
+
 	front, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	k := New(front, TCP(server.Addr().String()))
 	t.Cleanup(func() {
 		if err := errors.Join(k.Close(), server.Close()); err != nil {
@@ -247,16 +272,19 @@ func echo(t testing.TB) *Link {
 		}
 		work.Wait()
 	})
+
 	return k
 }
 
 func dial(t testing.TB, address string) net.Conn {
 	t.Helper()
+
 	c, err := net.Dial("tcp", address)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
+
 	return c
 }
 
@@ -267,6 +295,7 @@ func TestResetThenAgain(t *testing.T) {
 		if d := took(t, c, c, 10); d > time.Minute {
 			t.Error(d)
 		}
+
 		k.Reset()
 		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
 			t.Errorf("a reset is heard as %v", err)
@@ -279,9 +308,11 @@ func TestHalfAConnectionEnds(t *testing.T) {
 	if _, err := c.Write([]byte("last words")); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := c.CloseWrite(); err != nil {
 		t.Fatal(err)
 	}
+
 	if got, err := io.ReadAll(c); err != nil || string(got) != "last words" {
 		t.Errorf("the answer after the end: %q, %v", got, err)
 	}
@@ -294,31 +325,39 @@ func BenchmarkMessages(b *testing.B) {
 	for _, name := range []string{"direct", "link"} {
 		address := func(b *testing.B) string {
 			k := echo(b)
+
 			if name == "link" {
 				return k.Addr()
 			}
+
 			c, err := k.dial(b.Context())
 			if err != nil {
 				b.Fatal(err)
 			}
 			defer c.Close()
+
 			return c.RemoteAddr().String()
 		}
+
 		b.Run("stream/"+name, func(b *testing.B) {
 			c := dial(b, address(b))
 			text := make([]byte, size)
 			b.SetBytes(size)
 			b.ResetTimer()
+
 			go func() {
 				for range b.N {
 					_, _ = c.Write(text)
 				}
 			}()
+
 			if _, err := io.CopyN(io.Discard, c, int64(b.N)*size); err != nil {
 				b.Fatal(err)
 			}
+
 			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "messages/s")
 		})
+
 		b.Run("roundtrip/"+name, func(b *testing.B) {
 			c := dial(b, address(b))
 			text := make([]byte, size)
@@ -326,6 +365,7 @@ func BenchmarkMessages(b *testing.B) {
 				if _, err := c.Write(text); err != nil {
 					b.Fatal(err)
 				}
+
 				if _, err := io.ReadFull(c, text); err != nil {
 					b.Fatal(err)
 				}

@@ -43,9 +43,11 @@ func (k *Link) pump(from, to net.Conn) {
 	for err == nil && (!p.ended || len(p.queue) > 0) {
 		err = p.next(k.now.Load())
 	}
+
 	if half, ok := to.(interface{ CloseWrite() error }); ok && err == nil && half.CloseWrite() == nil {
 		return // the other direction may continue
 	}
+
 	// after an error, or if one direction cannot be closed alone, both end
 	_ = from.Close()
 	_ = to.Close()
@@ -56,7 +58,9 @@ func (p *pump) next(s *state) error {
 	if s != p.seen && s.Trouble == (Trouble{}) {
 		p.release()
 	}
+
 	p.seen = s
+
 	switch {
 	case s.blocked():
 		<-s.over
@@ -72,6 +76,7 @@ func (p *pump) next(s *state) error {
 	case p.ready(s):
 		return p.read(s)
 	}
+
 	return nil
 }
 
@@ -85,11 +90,13 @@ func (p *pump) release() {
 
 func (p *pump) deliver() error {
 	first := p.queue[0]
+
 	p.queue[0] = parcel{}
 	p.queue = p.queue[1:]
 	if len(p.queue) == 0 {
 		p.queue = nil // free the memory of a long delay
 	}
+
 	p.size -= len(first.data)
 	_, err := p.to.Write(first.data)
 	return err
@@ -101,17 +108,21 @@ func (p *pump) ready(s *state) bool {
 	if p.patient == s && len(p.queue) == 0 {
 		return true
 	}
+
 	p.link.mu.Lock()
 	defer p.link.mu.Unlock()
+
 	if p.link.now.Load() != s {
 		return false
 	}
+
 	until := time.Time{}
 	p.patient = s
 	if len(p.queue) > 0 {
 		until = p.queue[0].due
 		p.patient = nil
 	}
+
 	_ = p.from.SetReadDeadline(until) // if the connection has ended, the read returns the error
 	return true
 }
@@ -122,6 +133,7 @@ func (p *pump) read(s *state) error {
 	if s.Rate > 0 {
 		into = into[:min(len(into), max(1, s.Rate/slices))]
 	}
+
 	n, err := p.from.Read(into)
 	if n > 0 {
 		if now := p.link.now.Load(); now.Trouble == (Trouble{}) && len(p.queue) == 0 {
@@ -132,6 +144,7 @@ func (p *pump) read(s *state) error {
 			p.hold(into[:n], now.Trouble)
 		}
 	}
+
 	switch {
 	case errors.Is(err, io.EOF):
 		p.ended = true
@@ -139,6 +152,7 @@ func (p *pump) read(s *state) error {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return nil
 	}
+
 	return err
 }
 
@@ -152,16 +166,20 @@ func (p *pump) hold(data []byte, t Trouble) {
 		p.free = p.free.Add(time.Duration(len(data)) * time.Second / time.Duration(t.Rate))
 		due = p.free
 	}
+
 	due = due.Add(t.Delay)
 	if t.Jitter > 0 {
 		due = due.Add(rand.N(t.Jitter))
 	}
+
 	for !t.blocked() && rand.Float64() < t.Loss {
 		due = due.Add(ResendDelay)
 	}
+
 	if n := len(p.queue); n > 0 && due.Before(p.queue[n-1].due) {
 		due = p.queue[n-1].due
 	}
+
 	p.queue = append(p.queue, parcel{bytes.Clone(data), due})
 	p.size += len(data)
 }

@@ -24,10 +24,12 @@ func lines(text string, colors bool) string {
 	if !strings.ContainsFunc(text, harmful) {
 		return text
 	}
+
 	all := strings.Split(strings.ToValidUTF8(text, "\uFFFD"), "\n")
 	for i := range all {
 		all[i] = line(all[i], colors)
 	}
+
 	return strings.Join(all, "\n")
 }
 
@@ -53,6 +55,7 @@ func line(text string, colors bool) string {
 		part, _, n, next := ansi.DecodeSequence(text, state, parser)
 		text = text[n:]
 		state = next
+
 		switch first := []rune(part)[0]; {
 		case first == '\x1b':
 			s.sequence(part, ansi.Cmd(parser.Command()), parser, colors)
@@ -64,9 +67,11 @@ func line(text string, colors bool) string {
 			s.write(part)
 		}
 	}
+
 	if s.colored {
 		s.text = append(s.text, ansi.ResetStyle)
 	}
+
 	return strings.Join(s.text, "")
 }
 
@@ -75,6 +80,7 @@ func (s *screen) sequence(part string, c ansi.Cmd, parser *ansi.Parser, colors b
 	if !strings.HasPrefix(part, "\x1b[") || c.Prefix() != 0 || c.Intermediate() != 0 {
 		return
 	}
+
 	first, _ := parser.Param(0, 0)
 	switch c.Final() {
 	case 'm':
@@ -105,10 +111,13 @@ func (s *screen) erase() {
 	if len(s.visible) == 0 {
 		return
 	}
+
 	for _, at := range s.visible {
 		s.text[at] = ""
 	}
+
 	s.visible = s.visible[:0]
+
 	if !s.colored {
 		s.text = s.text[:0]
 	}

@@ -36,6 +36,7 @@ func TestOnlyColoursSurvive(t *testing.T) {
 			if got := Colored(c.text); got != c.colored {
 				t.Errorf("with colours %q, want %q", got, c.colored)
 			}
+
 			if got := Plain(c.text); got != c.plain {
 				t.Errorf("without colours %q, want %q", got, c.plain)
 			}
@@ -46,12 +47,14 @@ func TestOnlyColoursSurvive(t *testing.T) {
 func FuzzPlain(f *testing.F) {
 	f.Add("a\x1b]0;owned\x07b\r\x1b[32m\b")
 	f.Add("\x1b[\x1b\x9b\u009b\x18")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, r := range Plain(text) {
 			if unicode.IsControl(r) && r != '\n' && r != '\t' {
 				t.Fatalf("%q keeps %q", Plain(text), r)
 			}
 		}
+
 		for _, part := range strings.Split(Colored(text), "\x1b")[1:] {
 			if !strings.HasPrefix(part, "[") || !strings.Contains(part, "m") {
 				t.Fatalf("%q keeps more than colours", Colored(text))

@@ -25,9 +25,11 @@ func IsLikely(name, value string) bool {
 	if value == "" || strings.EqualFold(value, "true") || strings.EqualFold(value, "false") {
 		return false
 	}
+
 	if address, err := url.Parse(value); err == nil && address.User != nil && address.Host != "" {
 		return true
 	}
+
 	isPrivate := privateName.MatchString(plainWord.ReplaceAllString(name, "")) && !strings.HasSuffix(name, "_FILE")
 	return IsName(name) || isPrivate || inlineKey.MatchString(value) ||
 		strings.ContainsAny(strings.Join(longWord.FindAllString(value, -1), ""), "0123456789")

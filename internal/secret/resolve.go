@@ -30,11 +30,14 @@ func Resolve(text string, value func(name string) (string, error)) (out string, 
 		if known != "" {
 			found = append(found, known)
 		}
+
 		return known
 	})
+
 	if problem != nil {
 		return "", nil, problem
 	}
+
 	return out, found, nil
 }
 
@@ -70,6 +73,7 @@ func References(text string) []Reference {
 		}
 		list = append(list, Reference{parts[1], parts[2]})
 	}
+
 	return list
 }
 
@@ -87,9 +91,11 @@ func lookUp(kind, name string, value func(string) (string, error)) (string, erro
 	case Sealed:
 		return unseal(name, value)
 	}
+
 	if value == nil {
 		return "", i18n.Errorf("secrets such as %q are not available here; use ${env:NAME} or ${file:PATH}", name)
 	}
+
 	return value(name)
 }
 
@@ -101,10 +107,12 @@ func read(name string) (string, error) {
 	if info.Mode().Perm()&0o077 != 0 {
 		return "", i18n.Errorf("other users can read %s; run chmod 600 on it", name)
 	}
+
 	text, err := os.ReadFile(name)
 	if err != nil {
 		return "", i18n.Errorf("read the secret: %w", err)
 	}
+
 	return strings.TrimRight(string(text), "\r\n"), nil
 }
 
@@ -117,14 +125,17 @@ const commandTimeout = 30 * time.Second
 func output(command string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
+
 	c := exec.CommandContext(ctx, "sh", "-c", command)
 	c.Dir = daemon.Dir()
 	c.WaitDelay = time.Second
 	var out bytes.Buffer
 	c.Stdout = &out
+
 	if err := c.Run(); err != nil {
 		return "", i18n.Errorf("get a secret from %q: %w; run it manually to see why",
 			command, errors.Join(err, ctx.Err()))
 	}
+
 	return strings.TrimRight(out.String(), "\r\n"), nil
 }

@@ -51,16 +51,20 @@ func (s Scope) Set(name, value string) error {
 	if err := check(name); err != nil {
 		return err
 	}
+
 	all, err := s.Revisions()
 	if err != nil {
 		return err
 	}
+
 	if previous, err := s.Value(name); previous != value && !errors.Is(err, ErrNone) {
 		all[name]++
 	}
+
 	if err := s.Own.writeCount(name, all[name]); err != nil {
 		return err
 	}
+
 	return s.Own.Set(name, value)
 }
 
@@ -70,9 +74,11 @@ func (s Scope) Remove(name string) error {
 	if err == nil && s.Own.Has(name) {
 		err = s.Own.writeCount(name, counts[name]+1)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return s.Own.Remove(name)
 }
 
@@ -85,6 +91,7 @@ func (s Scope) Revisions() (map[string]int, error) {
 			all[name] += n
 		}
 	}
+
 	maps.DeleteFunc(all, func(_ string, n int) bool { return n == 0 })
 	return all, errors.Join(err, failed)
 }
@@ -95,9 +102,11 @@ func (s Scope) SetRevision(name string, revision int) error {
 	if err = errors.Join(err, check(name)); err != nil {
 		return err
 	}
+
 	if !s.Own.Has(name) {
 		revision -= fallbacks[name]
 	}
+
 	return s.Own.writeCount(name, revision)
 }
 
@@ -105,19 +114,23 @@ func (s Scope) SetRevision(name string, revision int) error {
 func (s Store) counts() (map[string]int, error) {
 	counts := map[string]int{}
 	dir := filepath.Join(s.Dir, revisionsFolder)
+
 	if s.Dir == "" {
 		return counts, nil
 	}
+
 	names, err := Store{Dir: dir}.Names()
 	for _, name := range names {
 		text, err := os.ReadFile(filepath.Join(dir, name))
 		if err == nil {
 			counts[name], err = strconv.Atoi(strings.TrimSpace(string(text)))
 		}
+
 		if err != nil {
 			return counts, i18n.Errorf("read the revision of a secret: %w; remove %s", err, filepath.Join(dir, name))
 		}
 	}
+
 	return counts, err
 }
 
@@ -126,13 +139,16 @@ func (s Store) writeCount(name string, n int) error {
 	if n == 0 && !(Store{Dir: dir}).Has(name) {
 		return nil
 	}
+
 	err := os.MkdirAll(dir, 0o700)
 	if err == nil {
 		err = atomicfile.Write(filepath.Join(dir, name), []byte(strconv.Itoa(n)+"\n"), 0o600)
 	}
+
 	if err != nil {
 		return i18n.Errorf("store the secret %s: %w", name, err)
 	}
+
 	return nil
 }
 
@@ -145,5 +161,6 @@ func NamesIn(texts ...string) (names []string) {
 			}
 		}
 	}
+
 	return names
 }

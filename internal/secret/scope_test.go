@@ -16,11 +16,13 @@ func newScope(t *testing.T) Scope {
 func TestRevisions(t *testing.T) {
 	s := newScope(t)
 	random := rand.New(rand.NewPCG(1, 2))
+
 	value := "a"
 	revision := 0
 	if err := s.Fallback.Set("api", value); err != nil { // as earlier versions did
 		t.Fatal(err)
 	}
+
 	for step := range 100 {
 		in := []Scope{s, {Own: s.Fallback}}[random.IntN(2)]
 		next := []string{"", "a", "b"}[random.IntN(3)]
@@ -30,6 +32,7 @@ func TestRevisions(t *testing.T) {
 		} else if in.Own.Has("api") {
 			err = in.Remove("api")
 		}
+
 		now, _ := s.Value("api")
 		all, failed := s.Revisions()
 		lost := value != "" && now != value
@@ -38,6 +41,7 @@ func TestRevisions(t *testing.T) {
 			(lost && !grew) || (grew && !lost && next != "") {
 			t.Fatalf("step %d: from %q, %d to %q, %v: %v, %v", step, value, revision, now, all, err, failed)
 		}
+
 		value = now
 		revision = all["api"]
 	}

@@ -31,10 +31,12 @@ func (s Store) Seal(value string) (string, error) {
 	if err != nil {
 		return "", i18n.Errorf("seal a value: %w", err)
 	}
+
 	box, err := sealingCipher(key)
 	if err != nil {
 		return "", i18n.Errorf("seal a value: %w", err)
 	}
+
 	// The nonce is a MAC of the value, as in SIV (RFC 5297), so only equal values share one.
 	nonce := derive(derive([]byte(key), "nonce"), value)[:box.NonceSize()]
 	sealed := append(nonce, box.Seal(nil, nonce, []byte(value), []byte(name))...)
@@ -48,14 +50,17 @@ func (s Store) sealingKey() (name, key string, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		own, err = s.draw()
 	}
+
 	if err != nil {
 		return "", "", err
 	}
+
 	name = sealingPrefix + hex.EncodeToString(derive(own, "name of the sealing key")[:6])
 	key = hex.EncodeToString(derive(own, "sealing key"))
 	if stored, _ := s.Value(name); stored != key {
 		err = s.Set(name, key)
 	}
+
 	return name, key, err
 }
 
@@ -79,6 +84,7 @@ func unseal(text string, value func(name string) (string, error)) (string, error
 	if !IsSealingKey(name) || value == nil {
 		return "", i18n.Errorf("open a sealed value: %q is no key that is available here", name)
 	}
+
 	key, err := value(name)
 	if errors.Is(err, ErrNone) {
 		return "", i18n.Errorf("open a sealed value: its key %s: %w; roboconf up or push stores it again",
@@ -86,14 +92,17 @@ func unseal(text string, value func(name string) (string, error)) (string, error
 	} else if err != nil {
 		return "", i18n.Errorf("open a sealed value: %w", err)
 	}
+
 	box, err := sealingCipher(key)
 	if err != nil {
 		return "", i18n.Errorf("open a sealed value: %w", err)
 	}
+
 	if sealed, err := base64.RawURLEncoding.DecodeString(encoded); err == nil && len(sealed) >= box.NonceSize() {
 		if plain, err := box.Open(nil, sealed[:box.NonceSize()], sealed[box.NonceSize():], []byte(name)); err == nil {
 			return string(plain), nil
 		}
 	}
+
 	return "", i18n.Errorf("open a sealed value: it is damaged, or its key %s was changed", name)
 }

@@ -36,6 +36,7 @@ func Own(env func(string) string) (Store, error) {
 		}
 		return filepath.Join(append([]string{home}, standard...)...)
 	}
+
 	s := Store{
 		Dir: filepath.Join(folder("XDG_CONFIG_HOME", ".config"), "roboconf", "secrets"),
 		Key: filepath.Join(folder("XDG_STATE_HOME", ".local", "state"), "roboconf", "secrets.key"),
@@ -44,6 +45,7 @@ func Own(env func(string) string) (Store, error) {
 		return Store{},
 			i18n.Errorf("find the store of secrets: HOME is not set; set it, or XDG_CONFIG_HOME and XDG_STATE_HOME")
 	}
+
 	return s, nil
 }
 
@@ -72,18 +74,22 @@ func (s Store) Set(name, value string) error {
 	if err := check(name); err != nil {
 		return err
 	}
+
 	box, err := s.cipher(true)
 	if err == nil {
 		err = os.MkdirAll(s.Dir, 0o700)
 	}
+
 	if err == nil {
 		// The name is authenticated too, so a renamed file cannot be read.
 		err = atomicfile.Write(filepath.Join(s.Dir, name),
 			box.Seal([]byte(header), nil, []byte(value), []byte(name)), 0o600)
 	}
+
 	if err != nil {
 		return i18n.Errorf("store the secret %s: %w", name, err)
 	}
+
 	return nil
 }
 
@@ -92,6 +98,7 @@ func (s Store) Value(name string) (string, error) {
 	if err := check(name); err != nil {
 		return "", err
 	}
+
 	sealed, err := os.ReadFile(filepath.Join(s.Dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", i18n.Errorf("read the secret %s: %w; roboconf secret set %s creates it", name, ErrNone, name)
@@ -99,10 +106,12 @@ func (s Store) Value(name string) (string, error) {
 	if err != nil {
 		return "", i18n.Errorf("read the secret %s: %w", name, err)
 	}
+
 	box, err := s.cipher(false)
 	if err != nil {
 		return "", i18n.Errorf("read the secret %s: %w", name, err)
 	}
+
 	sealed, headed := bytes.CutPrefix(sealed, []byte(family))
 	if headed { // earlier versions wrote no header
 		number, rest, _ := bytes.Cut(sealed, []byte("\n"))
@@ -112,11 +121,13 @@ func (s Store) Value(name string) (string, error) {
 		}
 		sealed = rest
 	}
+
 	value, err := box.Open(nil, nil, sealed, []byte(name))
 	if err != nil {
 		return "", i18n.Errorf("read the secret %s: it was written with another key than %s, or it is damaged; set it again",
 			name, s.Key)
 	}
+
 	return string(value), nil
 }
 
@@ -126,12 +137,14 @@ func (s Store) Names() ([]string, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, i18n.Errorf("list secrets: %w", err)
 	}
+
 	var names []string
 	for _, e := range entries {
 		if e.Type().IsRegular() && check(e.Name()) == nil {
 			names = append(names, e.Name())
 		}
 	}
+
 	slices.Sort(names)
 	return names, nil
 }
@@ -145,9 +158,11 @@ func (s Store) Remove(name string) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		err = ErrNone
 	}
+
 	if err != nil {
 		return i18n.Errorf("remove the secret %s: %w", name, err)
 	}
+
 	return nil
 }
 
@@ -159,16 +174,19 @@ func (s Store) cipher(create bool) (cipher.AEAD, error) {
 			return nil, i18n.Errorf("create the key for secrets: %w", err)
 		}
 	}
+
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, i18n.Errorf("the key %s is missing; restore it, or set the secret again", s.Key)
 	case err != nil:
 		return nil, err
 	}
+
 	block, err := aes.NewCipher(key)
 	if err != nil {
 		return nil, i18n.Errorf("the key %s is damaged; restore it, or remove it and set every secret again", s.Key)
 	}
+
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
@@ -177,21 +195,27 @@ func (s Store) draw() ([]byte, error) {
 	if err := os.MkdirAll(filepath.Dir(s.Key), 0o700); err != nil {
 		return nil, err
 	}
+
 	key := make([]byte, 32)
 	_, _ = rand.Read(key) // never fails
+
 	draft, err := atomicfile.Create(filepath.Dir(s.Key), 0o600)
 	if err != nil {
 		return nil, err
 	}
 	defer draft.Discard()
+
 	if _, err = draft.Write(key); err == nil {
 		err = draft.Sync()
 	}
+
 	if err == nil {
 		err = os.Link(draft.Name(), s.Key) // unlike a rename, this keeps an existing key
 	}
+
 	if err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
+
 	return os.ReadFile(s.Key)
 }

@@ -24,6 +24,7 @@ func Mark(env map[string]string, secrets []string) {
 			}
 		}
 	}
+
 	if places != nil {
 		slices.Sort(places)
 		env[Variable] = strings.Join(slices.Compact(places), " ")
@@ -37,6 +38,7 @@ func Secrets(environ []string) (secrets []string) {
 		name, value, _ := strings.Cut(line, "=")
 		env[name] = value
 	}
+
 	for place := range strings.FieldsSeq(env[Variable]) {
 		var start, end int
 		var name string
@@ -45,6 +47,7 @@ func Secrets(environ []string) (secrets []string) {
 			secrets = append(secrets, Forms(env[name][start:end])...)
 		}
 	}
+
 	slices.Sort(secrets)
 	return slices.Compact(secrets)
 }
@@ -73,5 +76,6 @@ func ansiQuoted(text string) string {
 			b.WriteByte(c)
 		}
 	}
+
 	return b.String()
 }

@@ -17,10 +17,12 @@ func TestRemote(t *testing.T) {
 		if strings.ContainsAny(line, "\n!") || strings.Contains(line, `\\`) {
 			t.Errorf("tcsh or fish would read %q differently", line)
 		}
+
 		for _, shell := range []string{"sh", "bash", "tcsh", "fish", "zsh"} {
 			if _, err := exec.LookPath(shell); err != nil {
 				continue
 			}
+
 			said, err := exec.CommandContext(t.Context(), shell, "-c", line).Output()
 			if want := strings.Join(words, "|") + "|"; err != nil || string(said) != want {
 				t.Errorf("%s prints %q, %v, want %q", shell, said, err, want)

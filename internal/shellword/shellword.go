@@ -15,6 +15,7 @@ func Join(words ...string) string {
 			quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 		}
 	}
+
 	return strings.Join(quoted, " ")
 }
 
@@ -35,9 +36,12 @@ func Remote(words ...string) string {
 	for i, word := range words {
 		quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 	}
+
 	line := strings.Join(quoted, " ")
+
 	if !strings.ContainsAny(strings.Join(words, ""), "\n!\\") {
 		return line
 	}
+
 	return `exec sh -c 'eval "exec $(printf %b "$0")"' '` + octal.Replace(line) + "'"
 }

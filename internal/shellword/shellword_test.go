@@ -20,10 +20,12 @@ func FuzzJoin(f *testing.F) {
 	for _, word := range []string{"a b", `$(rm x)`, "`x`", `a'b"c\`, "~", "*", "a;b", "a\nb", "#", "{a,b}", "é"} {
 		f.Add(word)
 	}
+
 	f.Fuzz(func(t *testing.T, word string) {
 		if strings.ToValidUTF8(word, "") != word || strings.ContainsAny(word, "\x00\r") {
 			return // the parser does not keep those
 		}
+
 		line := Join("a", word, "b")
 		got, err := shell.Fields(line, func(string) string { return "value" })
 		if err != nil || !slices.Equal(got, []string{"a", word, "b"}) {

@@ -53,6 +53,7 @@ func visible(text string) string {
 			b.WriteRune(r)
 		}
 	}
+
 	return b.String()
 }
 
@@ -102,10 +103,12 @@ func (s Store) Missing(folder string, uses []Use) ([]Use, error) {
 	if len(uses) == 0 {
 		return nil, nil
 	}
+
 	lines, err := s.Allowed(folder)
 	if err != nil {
 		return nil, err
 	}
+
 	return slices.DeleteFunc(slices.Clone(uses), func(u Use) bool { return slices.Contains(lines, sum(u.Line)) }), nil
 }
 
@@ -126,9 +129,11 @@ func (s Store) AllowThere(folder string, uses []Use, now time.Time) error {
 	if err != nil {
 		return err
 	}
+
 	for _, u := range uses {
 		lines = append(lines, sum(u.Line))
 	}
+
 	return s.AllowLines(s.There(folder), lines, now)
 }
 
@@ -158,10 +163,12 @@ func (s Store) AllowLines(folder string, lines []string, now time.Time) error {
 	if s.Dir == "" {
 		return i18n.Errorf("save that the folder is trusted: no place for it is known; set HOME or XDG_STATE_HOME")
 	}
+
 	r := Record{Format: format, Folder: folder, Time: now.UTC().Truncate(time.Second), Lines: []string{}}
 	r.Lines = append(r.Lines, lines...)
 	slices.Sort(r.Lines)
 	r.Lines = slices.Compact(r.Lines)
+
 	text, err := json.MarshalIndent(r, "", "  ")
 	if err == nil {
 		err = os.MkdirAll(s.Dir, 0o700)
@@ -169,9 +176,11 @@ func (s Store) AllowLines(folder string, lines []string, now time.Time) error {
 	if err == nil {
 		err = atomicfile.Write(s.file(folder), append(text, '\n'), 0o600)
 	}
+
 	if err != nil {
 		return i18n.Errorf("save that %s is trusted: %w", folder, err)
 	}
+
 	return nil
 }
 
@@ -181,6 +190,7 @@ func read(name string) (Record, error) {
 	if err == nil {
 		err = json.Unmarshal(text, &r)
 	}
+
 	switch {
 	case err != nil:
 		return Record{}, i18n.Errorf("read the trusted folders: %s: %w", name, err)
@@ -189,6 +199,7 @@ func read(name string) (Record, error) {
 			i18n.Errorf("read the trusted folders: %s was written by a newer version of roboconf; use that version",
 				name)
 	}
+
 	return r, nil
 }
 
@@ -198,6 +209,7 @@ func (s Store) List() ([]Record, error) {
 	if err != nil || s.Dir == "" {
 		return nil, err
 	}
+
 	var list []Record
 	var problem error
 	for _, file := range files {
@@ -207,6 +219,7 @@ func (s Store) List() ([]Record, error) {
 		}
 		problem = errors.Join(problem, err)
 	}
+
 	slices.SortFunc(list, func(x, y Record) int { return strings.Compare(x.Folder, y.Folder) })
 	return list, problem
 }
@@ -220,9 +233,11 @@ func (s Store) Remove(folder string) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		err = ErrNone
 	}
+
 	if err != nil {
 		return i18n.Errorf("end the trust in %s: %w", folder, err)
 	}
+
 	return nil
 }
 
@@ -232,8 +247,10 @@ func Folder(dir string) string {
 	if err != nil {
 		return dir
 	}
+
 	if real, err := filepath.EvalSymlinks(abs); err == nil {
 		return real
 	}
+
 	return abs
 }

@@ -20,9 +20,11 @@ func bearers(g *model.Graph, prefix string) []*model.Component {
 	if c := g.Component(prefix); c != nil {
 		out = append(g.Subs(c), c)
 	}
+
 	if f := g.Facet(prefix); f != nil {
 		out = append(out, g.Members(f)...)
 	}
+
 	slices.SortFunc(out, func(a, b *model.Component) int { return strings.Compare(a.Name, b.Name) })
 	return slices.Compact(out)
 }
@@ -44,6 +46,7 @@ func Prefixes(g *model.Graph, c *model.Component) []string {
 			out = append(out, prefix)
 		}
 	}
+
 	slices.Sort(out) // sort again, because names may contain characters that precede the dot
 	return slices.Compact(out)
 }
@@ -61,13 +64,16 @@ func Needs(g *model.Graph, c *model.Component) []Need {
 		if i.External {
 			continue
 		}
+
 		at := slices.IndexFunc(out, func(n Need) bool { return n.Prefix == i.Prefix })
 		if at < 0 {
 			out = append(out, Need{i.Prefix, i.Optional})
 			continue
 		}
+
 		out[at].Optional = out[at].Optional && i.Optional
 	}
+
 	slices.SortFunc(out, func(a, b Need) int { return strings.Compare(a.Prefix, b.Prefix) })
 	return out
 }
@@ -89,10 +95,12 @@ func Dependencies(g *model.Graph) []Dependency {
 			}
 		}
 	}
+
 	slices.SortFunc(out, func(a, b Dependency) int {
 		return cmp.Or(strings.Compare(a.From.Name, b.From.Name),
 			strings.Compare(a.To.Name, b.To.Name), strings.Compare(a.Prefix, b.Prefix))
 	})
+
 	return out
 }
 
@@ -113,6 +121,7 @@ func Links(app *model.Application) []Link {
 			publishers[prefix] = append(publishers[prefix], &places[k])
 		}
 	}
+
 	var out []Link
 	for _, o := range places {
 		for _, need := range o.needs {
@@ -124,9 +133,11 @@ func Links(app *model.Application) []Link {
 			}
 		}
 	}
+
 	slices.SortFunc(out, func(a, b Link) int {
 		return cmp.Or(strings.Compare(a.From, b.From), strings.Compare(a.To, b.To), strings.Compare(a.Prefix, b.Prefix))
 	})
+
 	return out
 }
 
@@ -146,6 +157,7 @@ func occurrences(app *model.Application) []occurrence {
 		needs    []Need
 		prefixes []string
 	}
+
 	of := make(map[string]facts)
 	seen := make(map[string]bool)
 	var out []occurrence
@@ -153,18 +165,27 @@ func occurrences(app *model.Application) []occurrence {
 		if seen[path] {
 			continue
 		}
+
 		seen[path] = true
+
 		c := app.Graph.Component(i.Component)
 		f, done := of[i.Component]
 		if !done && c != nil {
 			f = facts{Needs(app.Graph, c), Prefixes(app.Graph, c)}
 			of[i.Component] = f
 		}
+
 		parent := path[:len(path)-len(i.Name)-1]
 		out = append(out, occurrence{
-			path: path, parent: parent, component: i.Component, known: c != nil, needs: f.needs, prefixes: f.prefixes,
+			path:      path,
+			parent:    parent,
+			component: i.Component,
+			known:     c != nil,
+			needs:     f.needs,
+			prefixes:  f.prefixes,
 			consumers: model.Consumers(app.Graph, i),
 		})
 	}
+
 	return out
 }

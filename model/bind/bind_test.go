@@ -16,15 +16,18 @@ func component(name, extends, facets, exports, imports string) *model.Component 
 	for f := range strings.FieldsSeq(facets) {
 		c.Facets = append(c.Facets, model.Ref{Name: f})
 	}
+
 	for v := range strings.FieldsSeq(exports) {
 		c.Exports = append(c.Exports, model.Variable{Name: v})
 	}
+
 	for i := range strings.FieldsSeq(imports) {
 		full, optional := strings.CutSuffix(i, "?")
 		full, external := strings.CutPrefix(full, "@")
 		prefix, local := model.SplitName(full)
 		c.Imports = append(c.Imports, model.Import{Prefix: prefix, Name: local, Optional: optional, External: external})
 	}
+
 	return c
 }
 
@@ -34,6 +37,7 @@ func lamp() *model.Graph {
 	for _, child := range []string{"db", "web", "front", "cluster"} {
 		vm.Children = append(vm.Children, model.Ref{Name: child})
 	}
+
 	return model.NewGraph([]*model.Component{
 		vm,
 		component("db", "", "store", "ip port", ""),
@@ -68,6 +72,7 @@ func TestProviders(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", prefix, got, want)
 		}
 	}
+
 	if got := bind.Prefixes(g, g.Component("fast-db")); !slices.Equal(got, []string{"db", "fast-db", "store"}) {
 		t.Errorf("prefixes of fast-db: %q", got)
 	}
@@ -88,10 +93,12 @@ func TestDependencies(t *testing.T) {
 	for _, d := range bind.Dependencies(lamp()) {
 		got = append(got, fmt.Sprintf("%s %s %s %v", d.From.Name, d.To.Name, d.Prefix, d.Optional))
 	}
+
 	want := []string{
 		"cluster cluster cluster false", "front web web false", "web db db false", "web db store true",
 		"web fast-db db false", "web fast-db store true",
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -108,6 +115,7 @@ func app(blocks ...string) *model.Application {
 		}
 		a.Instances = append(a.Instances, root)
 	}
+
 	return a
 }
 
@@ -117,10 +125,12 @@ func TestLinks(t *testing.T) {
 	for _, l := range bind.Links(app("a d:db w:web", "b c1:cluster", "c c2:cluster d:fast-db")) {
 		got = append(got, fmt.Sprintf("%s %s %s %v", l.From, l.To, l.Prefix, l.Optional))
 	}
+
 	want := []string{
 		"/a/w /a/d db false", "/a/w /a/d store true", "/a/w /c/d db false", "/a/w /c/d store true",
 		"/b/c1 /c/c2 cluster false", "/c/c2 /b/c1 cluster false",
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -133,9 +143,11 @@ func TestOrder(t *testing.T) {
 	if !reflect.DeepEqual(waves, want) {
 		t.Errorf("waves %q, want %q", waves, want)
 	}
+
 	if left := []string{"/c/c1", "/c/c2", "/c/x"}; !slices.Equal(never, left) {
 		t.Errorf("never %q, want %q", never, left)
 	}
+
 	waves, never = bind.Order(&model.Application{Graph: lamp()})
 	if waves != nil || never != nil {
 		t.Errorf("nothing has no order: %q %q", waves, never)
@@ -147,6 +159,7 @@ func BenchmarkOrder(b *testing.B) {
 	for i := range 1000 {
 		blocks = append(blocks, fmt.Sprintf("vm%d d:db w:web f:front", i))
 	}
+
 	a := app(blocks...)
 	b.ReportAllocs()
 	for b.Loop() {

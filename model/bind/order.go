@@ -16,11 +16,13 @@ func Order(app *model.Application) (waves [][]string, never []string) {
 	for len(q.ready) > 0 {
 		waves = append(waves, q.start())
 	}
+
 	for k, o := range q.all {
 		if !q.started[k] {
 			never = append(never, o.path)
 		}
 	}
+
 	slices.Sort(never)
 	return waves, never
 }
@@ -38,20 +40,27 @@ type queue struct {
 
 func newQueue(g *model.Graph, all []occurrence) *queue {
 	q := &queue{
-		graph: g, all: all, missing: make([]int, len(all)), started: make([]bool, len(all)),
-		waiting: make(map[string][]int), children: make(map[string][]int),
+		graph:    g,
+		all:      all,
+		missing:  make([]int, len(all)),
+		started:  make([]bool, len(all)),
+		waiting:  make(map[string][]int),
+		children: make(map[string][]int),
 	}
+
 	for k, o := range all {
 		if o.parent != "" {
 			q.missing[k]++
 			q.children[o.parent] = append(q.children[o.parent], k)
 		}
+
 		for _, need := range o.needs {
 			if !need.Optional {
 				q.missing[k]++
 				q.waiting[need.Prefix] = append(q.waiting[need.Prefix], k)
 			}
 		}
+
 		if !o.known {
 			q.missing[k]++ // its component does not exist, so it cannot start
 		}
@@ -59,6 +68,7 @@ func newQueue(g *model.Graph, all []occurrence) *queue {
 			q.ready = append(q.ready, k)
 		}
 	}
+
 	return q
 }
 
@@ -70,12 +80,14 @@ func (q *queue) start() (wave []string) {
 		q.started[k] = true
 		wave = append(wave, q.all[k].path)
 	}
+
 	for _, k := range now {
 		q.release(q.children[q.all[k].path])
 		for _, prefix := range q.all[k].prefixes {
 			q.publish(prefix, q.all[k].consumers)
 		}
 	}
+
 	slices.Sort(wave)
 	return wave
 }
@@ -90,6 +102,7 @@ func (q *queue) publish(prefix string, consumers []string) {
 			left = append(left, k)
 		}
 	}
+
 	q.waiting[prefix] = left
 	q.release(served)
 }

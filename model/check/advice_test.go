@@ -37,6 +37,7 @@ func TestImportsOfServicesAdviseAdd(t *testing.T) {
 		} {
 			fsys[file] = &fstest.MapFile{Data: []byte(text)}
 		}
+
 		_, found := check.Dir(fsys, load.Options{})
 		advised := false
 		for _, p := range found {
@@ -44,6 +45,7 @@ func TestImportsOfServicesAdviseAdd(t *testing.T) {
 				advised = advised || strings.Contains(r.Message.In(diag.English), "roboconf add sql")
 			}
 		}
+
 		if advised != c.advised {
 			t.Errorf("%s: advised is %v; the findings are %v", name, advised, found)
 		}

@@ -43,25 +43,30 @@ func keystrokes(b *testing.B, lines int, where string) {
 	for n := 100; strings.Count(text, "\n") < lines; n = n * 5 / 4 {
 		text = gen.Graph(n)
 	}
+
 	fsys := newMemory(withRecipes(map[string]string{
 		"descriptor/application.properties": "name = a\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n",
 		name:                                text,
 	}))
+
 	before := map[string]string{
 		"value":  "path = /srv/",
 		"export": ", path",
 		"import": ".ip",
 		"type":   "\nSoftware",
 	}[where]
+
 	at := strings.Index(text[len(text)/2:], before) + len(text)/2 + len(before)
 	if where == "type" {
 		at += strings.Index(text[at:], " {")
 	}
+
 	versions := []*memory{fsys, fsys.with(name, text[:at]+"x"+text[at:])}
 	prev := load.Dir(fsys, load.Options{}, nil)
 	o := check.Options{Memo: new(check.Memo)}
 	check.With(prev, fsys, o)
 	b.ReportAllocs()
+
 	for i := 1; b.Loop(); i++ {
 		next := versions[i%2]
 		r := load.Dir(next, load.Options{}, prev)

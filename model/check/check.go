@@ -38,14 +38,17 @@ func With(r *load.Result, fsys fs.FS, o Options) []diag.Problem {
 	s.settings = settings
 	s.countMeant()
 	s.remember()
+
 	found := append(slices.Clone(r.Problems), mistakes...)
 	for _, rule := range projectRules {
 		found = append(found, rule(s)...)
 	}
+
 	if r.HasGraph {
 		for _, rule := range modelRules {
 			found = append(found, rule(s)...)
 		}
+
 		found = append(found, s.names()...)
 		found = append(found, s.declarations()...)
 		found = append(found, sharedTargetIDs(s)...)
@@ -53,14 +56,17 @@ func With(r *load.Result, fsys fs.FS, o Options) []diag.Problem {
 			found = append(found, neverUsed(s)...)
 		}
 	}
+
 	s.keep()
 	found = withoutWrongNesting(found, r.Problems)
 	if r.Recipe {
 		found = slices.DeleteFunc(found, droppedForRecipes)
 	}
+
 	if len(r.Packages) > 0 {
 		found = slices.DeleteFunc(found, s.droppedForPackages)
 	}
+
 	return r.Locate(settings.apply(found, o.Strict || settings.Strict))
 }
 
@@ -76,12 +82,15 @@ func Model(app *model.Application) []diag.Problem {
 	if !r.HasGraph {
 		return []diag.Problem{{Code: diag.RMMissingApplicationGraphs}}
 	}
+
 	s := newSubject(r, nil)
 	s.program = true
+
 	var found []diag.Problem
 	for _, rule := range slices.Concat(descriptorRules, modelRules) {
 		found = append(found, rule(s)...)
 	}
+
 	found = append(found, s.names()...)
 	found = append(found, s.declarations()...)
 	return r.Locate(found)

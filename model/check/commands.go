@@ -19,10 +19,12 @@ func commandFiles(s *subject) (found []diag.Problem) {
 	if len(files) == 0 {
 		return nil
 	}
+
 	results := s.runScripts()
 	for _, r := range results {
 		found = append(found, s.withoutHoles(r.Problems)...)
 	}
+
 	found = slices.DeleteFunc(found, s.followsFromModel)
 	return slices.Concat(found, acrossScripts(results))
 }
@@ -39,6 +41,7 @@ func (s *subject) withoutHoles(found []diag.Problem) []diag.Problem {
 	if !s.result.Holes {
 		return found
 	}
+
 	asksGraph := func(p diag.Problem) bool {
 		switch p.Code {
 		case diag.CmdInexistingComponent, diag.CmdCannotHaveAnyParent,
@@ -48,6 +51,7 @@ func (s *subject) withoutHoles(found []diag.Problem) []diag.Problem {
 		}
 		return false
 	}
+
 	follows := slices.ContainsFunc(found, asksGraph)
 	return slices.DeleteFunc(slices.Clone(found), func(p diag.Problem) bool {
 		return asksGraph(p) || (follows && p.Code == diag.CmdNoMatchingInstance)
@@ -78,19 +82,25 @@ func (s *subject) runScripts() []*command.Result {
 
 func (s *subject) runAll(files []*load.File) (results []*command.Result) {
 	c := command.Context{
-		Graph: s.graph, Instances: command.Of(s.app.Instances), Commands: s.commandNames(), Targets: s.targetIDs(),
+		Graph:     s.graph,
+		Instances: command.Of(s.app.Instances),
+		Commands:  s.commandNames(),
+		Targets:   s.targetIDs(),
 	}
+
 	parsed := make([]*command.File, len(files))
 	c.Scripts = make(map[string]*command.File, len(files))
 	for i, f := range files {
 		parsed[i] = command.Parse(f.Name, bareName(f.Name, commandsExt), f.Text)
 		c.Scripts[parsed[i].Command] = parsed[i]
 	}
+
 	later := rule.KnownLater(parsed, s.readRules())
 	for _, f := range parsed {
 		c.Later = later[f.Command]
 		results = append(results, command.Run(f, c))
 	}
+
 	return results
 }
 
@@ -109,16 +119,19 @@ func (s *subject) targetIDs() (ids []string) {
 	if s.fsys == nil {
 		return nil
 	}
+
 	r := openRecipes(s)
 	for c, installer := range s.graph.Installers() {
 		dir, ok := r.folderOf(c)
 		if !ok || !strings.EqualFold(installer, model.MachineInstaller) {
 			continue
 		}
+
 		for _, file := range r.files[dir] {
 			if strings.Contains(file, "/") || !strings.EqualFold(path.Ext(file), ".properties") {
 				continue
 			}
+
 			if f := r.open(dir, file); f.err == nil {
 				if id := f.keys().Value("id"); id != "" && !slices.Contains(ids, id) {
 					ids = append(ids, id)
@@ -126,6 +139,7 @@ func (s *subject) targetIDs() (ids []string) {
 			}
 		}
 	}
+
 	return ids
 }
 
@@ -139,12 +153,16 @@ func commandTwins(s *subject) (found []diag.Problem) {
 			first[name] = f
 			continue
 		}
+
 		found = append(found, diag.Problem{
-			Code: diag.XDuplicateCommandName, Place: s.result.FirstLine(f.Name), On: name,
+			Code:    diag.XDuplicateCommandName,
+			Place:   s.result.FirstLine(f.Name),
+			On:      name,
 			Details: []diag.Detail{detail(diag.KindName, name)},
 			Related: related(s.result.FirstLine(other.Name), diag.Say("the other file")),
 		})
 	}
+
 	return found
 }
 
@@ -154,11 +172,13 @@ func Command(r *load.Result, fsys fs.FS, name string) []diag.Problem {
 	if !slices.Contains(s.commandNames(), name) {
 		return []diag.Problem{command.Missing(name)}
 	}
+
 	results := s.runScripts()
 	found := acrossScripts(results)
 	for _, one := range results {
 		found = append(found, one.Problems...)
 	}
+
 	return r.Locate(slices.DeleteFunc(found, func(p diag.Problem) bool {
 		return bareName(p.Place.File, commandsExt) != name
 	}))

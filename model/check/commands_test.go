@@ -111,6 +111,7 @@ func TestCommand(t *testing.T) {
 		"commands/a.commands:1:10 CMD_NO_MATCHING_INSTANCE (/x)",
 		"commands/a.commands:2:9 CMD_NASTY_LOOPING_COMMAND (b; a -> b -> a)",
 	})
+
 	same(t, check.Command(r, files, "none"), "", []string{"CMD_INEXISTING_COMMAND_FILE"})
 }
 
@@ -122,6 +123,7 @@ func TestNeverUsed(t *testing.T) {
 		"commands/alone.commands":      "execute alone",
 		"rules.autonomic/r.drl":        "rule \"r\" sleep period is 1 when @problem then by-rule end",
 	})
+
 	_, found := check.Dir(files, load.Options{})
 	same(t, found, "X_CMD_NEVER", nil)
 	files[check.SettingsFile] = &fstest.MapFile{Data: []byte("X_CMD_NEVER_USED = on\n")}
@@ -134,10 +136,12 @@ func TestCommandsAreReadAgain(t *testing.T) {
 	files := withFiles(map[string]string{"commands/a.commands": stopIt, "commands/b.commands": stopIt})
 	before := load.Dir(files, load.Options{}, nil)
 	files["commands/a.commands"] = withFiles(map[string]string{"a": "stop all /x\n"})["a"]
+
 	after := load.Dir(files, load.Options{}, before)
 	if before.Files["commands/b.commands"] != after.Files["commands/b.commands"] {
 		t.Error("a file that did not change was made again")
 	}
+
 	same(t, inFolders(check.All(after, files), "commands"), "", []string{
 		"commands/a.commands:1:10 CMD_NO_MATCHING_INSTANCE (/x)",
 	})

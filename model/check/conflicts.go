@@ -23,6 +23,7 @@ func (s *subject) scalings() (list []scaling) {
 	for _, r := range s.runScripts() {
 		commands[r.File.Command] = r.File
 	}
+
 	for _, f := range s.readRules() {
 		var adds, removes, machines bool
 		for _, c := range f.Rule.Commands {
@@ -31,10 +32,12 @@ func (s *subject) scalings() (list []scaling) {
 			removes = removes || e.Removes
 			machines = machines || e.Machines
 		}
+
 		if adds != removes {
 			list = append(list, scaling{f, adds, machines})
 		}
 	}
+
 	return list
 }
 
@@ -47,6 +50,7 @@ func opposites(s *subject) (found []diag.Problem) {
 			if r.adds == other.adds || at < 0 || !together(&r.Rule, &other.Rule) {
 				continue
 			}
+
 			p := onRule(diag.XRuleOppositeEffects, r.File, r.Rule.Events[at].Span,
 				detail(diag.KindName, other.Rule.Name.Text))
 			p.Related = related(other.Place(other.Header), diag.Say("the other rule"))
@@ -54,6 +58,7 @@ func opposites(s *subject) (found []diag.Problem) {
 			break
 		}
 	}
+
 	return found
 }
 
@@ -99,24 +104,29 @@ func closeThresholds(s *subject) (found []diag.Problem) {
 			}
 		}
 	}
+
 	for _, low := range list {
 		for _, high := range list {
 			if low.above || !high.above || low.adds == high.adds ||
 				!low.sameValue(high) || low.value <= closest*high.value {
 				continue
 			}
+
 			number := func(f float64) string { return strconv.FormatFloat(f, 'g', 4, 64) }
 			p := diag.Problem{
-				Code: diag.XProbeCloseThresholds, Place: low.probes.Place(low.section.Content[0].Span),
+				Code:  diag.XProbeCloseThresholds,
+				Place: low.probes.Place(low.section.Content[0].Span),
 				Details: []diag.Detail{
 					detail(diag.KindValue, number(low.value)), detail(diag.KindConflicting, number(high.value)),
 					detail(diag.KindExpected, number(closest*high.value)),
 				},
 				Related: related(high.probes.Place(high.section.Content[0].Span), diag.Say("the other threshold")),
 			}
+
 			found = append(found, p)
 		}
 	}
+
 	return found
 }
 
@@ -141,6 +151,7 @@ func thresholdOf(s *probe.Section, event string) (t threshold, ok bool) {
 			c = s.Measure.Clear
 		}
 	}
+
 	value, err := strconv.ParseFloat(c.Value, 64)
 	return threshold{section: s, above: above, value: value}, err == nil &&
 		value > 0 && strings.ContainsAny(c.Operator, "<>")

@@ -18,10 +18,12 @@ func scaled(probes string, rules map[string]string) fstest.MapFS {
 		"commands/by-another.commands": "execute shrink\n",
 		"probes/Host.measures":         probes,
 	}
+
 	for name, text := range rules {
 		files["rules.autonomic/"+name+".drl"] = "rule \"" + name +
 			"\"\nsleep period is 9\ntime window is 9\nwhen " + text + " end\n"
 	}
+
 	return withFiles(files)
 }
 
@@ -128,11 +130,13 @@ func TestPlatformEvents(t *testing.T) {
 			"rules.autonomic/r.drl": "rule \"r\"\nwhen " + event + " then @repair end\n",
 		})
 		_, found := check.Dir(files, load.Options{})
+
 		if want == "" {
 			same(t, found, "X_RULE_EVENT", nil)
 			same(t, found, "RULE_", nil)
 			continue
 		}
+
 		switch p := find(t, found, diag.XRuleEventWithoutProbe); {
 		case want == "none" && len(p.Fixes) > 0,
 			want != "none" && (len(p.Fixes) != 1 || p.Fixes[0].Edits[0].With != want):

@@ -16,6 +16,7 @@ func consumers(s *subject) (found []diag.Problem) {
 	if s.result.Holes || s.result.Unsettled {
 		return nil
 	}
+
 	var guesses load.Guesses
 	seen := map[source.Place]bool{} // copies share their text
 	for k := range s.instances {
@@ -27,20 +28,24 @@ func consumers(s *subject) (found []diag.Problem) {
 			}
 		}
 	}
+
 	wrongType := slices.ContainsFunc(found, func(p diag.Problem) bool { return p.Code == diag.XForUnknownType })
 	if len(seen) == 0 || wrongType || s.result.Loose || s.strangers() {
 		return found
 	}
+
 	return append(found, s.unserved()...)
 }
 
 // forTypes checks that each type in the property "for" of an instance exists, and imports something of it.
 func (s *subject) forTypes(k int, o *model.Override, guesses *load.Guesses) (found []diag.Problem) {
 	l := &s.instances[k]
+
 	types := model.ForTypes(o.Value)
 	if len(types) == 0 {
 		return []diag.Problem{onWord(diag.XForUnknownType, s.path(k), l.Place(o.Span), detail(diag.KindName, ""))}
 	}
+
 	for _, t := range types {
 		at := within(l.Place(o.ValueSpan), o.Value, t.Span)
 		switch {
@@ -52,6 +57,7 @@ func (s *subject) forTypes(k int, o *model.Override, guesses *load.Guesses) (fou
 			found = append(found, onWord(diag.XForNotImported, s.path(k), at, detail(diag.KindName, t.Name)))
 		}
 	}
+
 	return found
 }
 
@@ -61,6 +67,7 @@ func (s *subject) importsFrom(name string, exporter *model.Component) bool {
 	if s.graph.Component(name) != nil {
 		f = nil
 	}
+
 	given := func(n bind.Need) bool { return bind.Publishes(s.graph, exporter, n.Prefix) }
 	return slices.ContainsFunc(s.family(name, f), func(c *model.Component) bool {
 		return s.unsure(c) || slices.ContainsFunc(bind.Needs(s.graph, c), given)
@@ -75,6 +82,7 @@ func (s *subject) unserved() (found []diag.Problem) {
 			exporters[prefix] = append(exporters[prefix], k)
 		}
 	}
+
 	for k := range s.instances {
 		l := &s.instances[k]
 		var seen []string
@@ -82,17 +90,21 @@ func (s *subject) unserved() (found []diag.Problem) {
 			if i.Optional || i.External || slices.Contains(seen, i.Prefix) {
 				continue
 			}
+
 			seen = append(seen, i.Prefix)
 			others := exporters[i.Prefix]
+
 			serves := func(e int) bool {
 				return e != k &&
 					model.MayImport(s.graph, l.Component, s.instances[e].Instance)
 			}
+
 			if len(others) > 0 && !slices.Equal(others, []int{k}) && !slices.ContainsFunc(others, serves) {
 				found = append(found, s.unservedImport(k, i, others))
 			}
 		}
 	}
+
 	return found
 }
 
@@ -108,6 +120,7 @@ func (s *subject) unservedImport(k int, i model.Import, exporters []int) diag.Pr
 			p.Related = append(p.Related, related(other.Place(model.ForOverride(s.graph, other).Span), words)...)
 		}
 	}
+
 	p.Related = append(p.Related, related(s.declaration(l.component, i), diag.Say("imported here"))...)
 	p.Related = append(p.Related, s.adviseAdding(l.component, i)...)
 	return p

@@ -22,16 +22,20 @@ func (s *subject) datum(k int, key string, at source.Place) []diag.Problem {
 	if other == model.DockerPorts { // keptData reports each port
 		invalid = nil
 	}
+
 	if _, twice := data[other]; twice && other != key {
 		invalid = &properties.Invalid{Reason: targetkeys.NamedTwice("data." + other)}
 	}
+
 	if invalid == nil {
 		return nil
 	}
+
 	p := onInstance(diag.XPropertyValue, s.path(k), s.instances[k].Instance, detail(diag.KindName, key))
 	p.Place = at
 	p.Reason = invalid.Reason
 	properties.Soften(&p)
+
 	return []diag.Problem{p}
 }
 
@@ -43,11 +47,13 @@ func keptData(s *subject) (found []diag.Problem) {
 		if l.State == "" && !s.hasData(l) {
 			continue
 		}
+
 		for name, at := range s.properties(l.Instance) {
 			private := syntax.IsData(name)
 			if !private && name != "instance-data" && name != "instance-state" {
 				continue
 			}
+
 			if key := strings.TrimPrefix(name, "data."); private && model.DockerName(key) == model.DockerPorts {
 				for _, problem := range unreadPorts(l.Data[key]) {
 					p := onInstance(diag.XPublishedPort, s.path(k), l.Instance, detail(diag.KindValue, problem))
@@ -55,15 +61,18 @@ func keptData(s *subject) (found []diag.Problem) {
 					found = append(found, p)
 				}
 			}
+
 			if private {
 				found = append(found, s.datum(k, name[len("data."):], at)...)
 			}
+
 			if l.copied != nil {
 				p := onInstance(diag.XDataNotReplicated, s.path(k), l.Instance, detail(diag.KindName, name))
 				p.Place = at
 				p.Related = related(l.copied.Place(l.copied.CountSpan), diag.Say("copied by this count"))
 				found = append(found, p)
 			}
+
 			if !private && !s.result.Recipe {
 				p := onInstance(diag.XStateInTemplate, s.path(k), l.Instance, detail(diag.KindName, name))
 				p.Place = at
@@ -72,6 +81,7 @@ func keptData(s *subject) (found []diag.Problem) {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -91,18 +101,22 @@ func (s *subject) properties(i *model.Instance) func(yield func(string, source.P
 		if f == nil || f.Tree == nil {
 			return
 		}
+
 		base, chunk := f.Tree.ChunkAt(i.Base)
 		if chunk == nil || base != i.Base {
 			return
 		}
+
 		node, found := headed(chunk.Item(), i.Header)
 		if !found {
 			return
 		}
+
 		for child := range node.Children() {
 			if child.Kind() != syntax.Property {
 				continue
 			}
+
 			whole := source.Span{Start: child.Name().Start, End: child.Head().End}
 			if !yield(syntax.Clean(child.Name().Of(chunk.Text())), i.Place(whole)) {
 				return
@@ -116,6 +130,7 @@ func headed(n syntax.Node, header source.Span) (syntax.Node, bool) {
 	if n.Opens() && n.Head() == header {
 		return n, true
 	}
+
 	for child := range n.Children() {
 		if child.Opens() && child.Span().Contains(header.Start) {
 			if found, ok := headed(child, header); ok {
@@ -123,6 +138,7 @@ func headed(n syntax.Node, header source.Span) (syntax.Node, bool) {
 			}
 		}
 	}
+
 	return syntax.Node{}, false
 }
 
@@ -133,8 +149,10 @@ func explosion(s *subject) (found []diag.Problem) {
 	if limit == 0 {
 		limit = DefaultMaxInstances
 	}
+
 	maximum := s.result.MaxInstances() // copies above this number do not exist
 	limit = min(limit, maximum)
+
 	times := make([]int, len(s.instances)) // number of copies of each instance
 	total := 0
 	for k := range s.instances {
@@ -143,23 +161,28 @@ func explosion(s *subject) (found []diag.Problem) {
 		if l.parent >= 0 {
 			times[k] = multiply(times[k], times[l.parent])
 		}
+
 		total = min(total+times[k], math.MaxInt32)
 		cut := total > maximum
 		if l.copied == nil || (!cut && (total <= limit || found != nil)) {
 			continue
 		}
+
 		if cut {
 			limit = maximum
 		}
+
 		p := onInstance(diag.XCountExplosion, s.path(k), l.copied,
 			detail(diag.KindValue, strconv.Itoa(total)), detail(diag.KindExpected, strconv.Itoa(limit)))
 		p.Place = l.copied.Place(l.copied.CountSpan)
 		found = []diag.Problem{p}
+
 		if cut {
 			found[0].Set = diag.SetTo(diag.Severe)
 			break
 		}
 	}
+
 	return found
 }
 
@@ -192,9 +215,11 @@ func (s *subject) portConflict(taken map[portClash]givenPort, k int, o *model.Ov
 	} else if first.instance == k {
 		return nil // two names of one variable
 	}
+
 	p := onInstance(diag.XPortConflict, s.path(k), l.Instance, detail(diag.KindValue, o.Value))
 	p.Place = at
 	p.Related = related(first.at, diag.Say("first set here"))
+
 	return []diag.Problem{p}
 }
 

@@ -70,14 +70,17 @@ type corpusEdit struct {
 
 func corpusEntries(t *testing.T) []corpusEntry {
 	t.Helper()
+
 	b, err := os.ReadFile(filepath.Join(testenv.Corpus(t), "expected.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var all struct{ Entries []corpusEntry }
 	if err := json.Unmarshal(b, &all); err != nil {
 		t.Fatal(err)
 	}
+
 	return all.Entries
 }
 
@@ -100,15 +103,19 @@ func TestCorpus(t *testing.T) {
 		if run == nil {
 			continue // of an unknown kind
 		}
+
 		if reason := believedWrong[e.Path]; reason != "" {
 			t.Logf("%s is not followed: %s", e.Path, reason)
 			continue
 		}
+
 		total[e.Kind]++
+
 		if t.Run(e.Path, func(t *testing.T) { run(t, e) }) {
 			passed[e.Kind]++
 		}
 	}
+
 	for _, kind := range []string{
 		"graph", "instances", "application", "recipe", "descriptor", "properties", "puppet", "rule", "commands",
 	} {
@@ -129,12 +136,14 @@ func corpusInstances(t *testing.T, e corpusEntry) {
 		setup := load.Graph(fstest.MapFS{"setup.graph": {Data: []byte(e.Setup.Graph)}}, "setup.graph", load.Options{})
 		g = setup.App.Graph
 	}
+
 	fsys := os.DirFS(filepath.Join(testenv.Corpus(t), path.Dir(e.Path)))
 	r := load.Instances(fsys, path.Base(e.Path), g, load.Options{})
 	found := check.All(r, nil)
 	if e.Expected.Stage == "syntax" {
 		found = slices.DeleteFunc(found, func(p diag.Problem) bool { return p.Category() > diag.ParsingModel })
 	}
+
 	found = slices.DeleteFunc(found, func(p diag.Problem) bool { // about the graph that the entry assumes
 		return p.Place.File != path.Base(e.Path)
 	})
@@ -148,8 +157,10 @@ func corpusApplication(t *testing.T, e corpusEntry) {
 	if r.Recipe != (e.Kind == "recipe") {
 		t.Errorf("read as a recipe: %v", r.Recipe)
 	}
+
 	compareFindings(t, found, e.Expected.Diagnostics, e.Expected.Also, "")
 	compareModel(t, r, e.Expected.Model)
+
 	for _, v := range e.Expected.Variants {
 		r, found := check.Dir(edited(t, fsys, v.Edits), load.Options{})
 		compareFindings(t, found, v.Diagnostics, e.Expected.Also, "")
@@ -160,6 +171,7 @@ func corpusApplication(t *testing.T, e corpusEntry) {
 // edited returns a copy of a project after some edits.
 func edited(t *testing.T, fsys fs.FS, edits []corpusEdit) fs.FS {
 	t.Helper()
+
 	out := fstest.MapFS{}
 	err := fs.WalkDir(fsys, ".", func(name string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
@@ -172,6 +184,7 @@ func edited(t *testing.T, fsys fs.FS, edits []corpusEdit) fs.FS {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, e := range edits {
 		switch {
 		case e.Copy != "":
@@ -181,15 +194,19 @@ func edited(t *testing.T, fsys fs.FS, edits []corpusEdit) fs.FS {
 			out[e.File] = &fstest.MapFile{Data: []byte(e.Content)}
 			continue
 		}
+
 		text := string(out[e.File].Data)
 		if e.Replace != "" {
 			text = strings.ReplaceAll(text, e.Replace, e.By)
 		}
+
 		for key, value := range e.Set {
 			text = properties.Set(text, key, value)
 		}
+
 		out[e.File] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	return out
 }
 
@@ -198,24 +215,29 @@ func corpusDescriptor(t *testing.T, e corpusEntry) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	const name = "descriptor/application.properties"
 	r, found := check.Dir(fstest.MapFS{name: {Data: text}, "graph/main.graph": {}}, load.Options{})
 	found = slices.DeleteFunc(found, func(p diag.Problem) bool {
 		// Only the descriptor exists, so its exports and entry files are missing.
 		return p.Place.File != name || p.Code == diag.RMInvalidExternalExport || p.Code == diag.ProjMissingInstanceEp
 	})
+
 	compareFindings(t, found, e.Expected.Diagnostics, e.Expected.Also, name)
+
 	d := r.App.Descriptor
 	exports := map[string]any{}
 	for _, x := range d.Exports {
 		exports[x.Variable] = x.Alias
 	}
+
 	lines := map[string]any{}
 	for _, k := range r.Descriptor.Entries {
 		if key := strings.TrimPrefix(k.Key, "application-"); key != "namespace" {
 			lines[key] = float64(r.Files[name].Lines.Line(k.KeySpan.Start))
 		}
 	}
+
 	compareFacts(t, e.Expected.Descriptor, map[string]any{
 		"name": d.Name, "version": d.Version, "description": d.Description, "dsl_id": d.DSL,
 		"graph_entry_point": d.GraphEntry, "instance_entry_point": d.InstanceEntry, "exports_prefix": d.ExportsPrefix,
@@ -229,6 +251,7 @@ func corpusProperties(t *testing.T, e corpusEntry) {
 		for key, value := range u.Set {
 			text = properties.Set(text, key, value)
 		}
+
 		if want := readCorpus(t, path.Join(e.Path, u.Gives)); text != want {
 			t.Errorf("%s after %v:\n%s\nwant\n%s", u.From, u.Set, text, want)
 		}
@@ -249,15 +272,18 @@ func corpusPuppet(t *testing.T, e corpusEntry) {
 		if c.Condition != "" {
 			continue // needs an external program
 		}
+
 		text := fmt.Sprintf("vm {\n\tinstaller: target;\n\tchildren: %s;\n}\n\n%s {\n\tinstaller: %s;\n",
 			e.Setup.Component, e.Setup.Component, e.Setup.Installer)
 		if len(c.Imports) > 0 {
 			text += "\timports: " + strings.Join(c.Imports, ", ") + ";\n"
 		}
+
 		fsys := fstest.MapFS{"graph/main.graph": {Data: []byte(text + "}\n")}}
 		for _, name := range c.PlacedAs {
 			fsys["graph/"+e.Setup.Component+"/"+name] = &fstest.MapFile{Data: []byte(readCorpus(t, e.Path))}
 		}
+
 		_, found := check.Dir(fsys, load.Options{})
 		var got, want []string
 		for _, p := range found {
@@ -265,9 +291,11 @@ func corpusPuppet(t *testing.T, e corpusEntry) {
 				got = append(got, string(p.Code))
 			}
 		}
+
 		for _, f := range c.Diagnostics {
 			want = append(want, f.Code)
 		}
+
 		if !slices.Equal(got, want) {
 			t.Errorf("%v: got %v, want %v", c.PlacedAs, got, want)
 		}
@@ -278,10 +306,12 @@ func corpusPuppet(t *testing.T, e corpusEntry) {
 // DIA-62).
 func compareFindings(t *testing.T, found []diag.Problem, want []corpusFinding, also, defaultFile string) {
 	t.Helper()
+
 	rest := map[string]int{}
 	for _, f := range want {
 		rest[keyOf(f, defaultFile)]++
 	}
+
 	for _, p := range found {
 		key := keyOf(findingOf(p), "")
 		switch {
@@ -292,11 +322,13 @@ func compareFindings(t *testing.T, found []diag.Problem, want []corpusFinding, a
 			t.Errorf("not expected: %s", p)
 		}
 	}
+
 	for key, n := range rest {
 		if n > 0 {
 			t.Errorf("missing: %s", key)
 		}
 	}
+
 	if t.Failed() {
 		for _, p := range found {
 			t.Logf("found %s", p)
@@ -324,6 +356,7 @@ func allowed(p diag.Problem, want []corpusFinding, also string) bool {
 	if also == "none" || also == "" {
 		return false
 	}
+
 	stage := diag.REST
 	line := 1 << 30
 	for _, f := range want {
@@ -332,8 +365,10 @@ func allowed(p diag.Problem, want []corpusFinding, also string) bool {
 			line = min(line, f.Line)
 		}
 	}
+
 	if p.Category() > stage || (p.Category() == diag.Conversion && stage == diag.Conversion) {
 		return true
 	}
+
 	return also == "later-lines-and-stages" && p.Range.Start.Line >= line
 }

@@ -14,24 +14,29 @@ import (
 func corpusCommands(t *testing.T, e corpusEntry) {
 	script := readCorpus(t, e.Path)
 	name := path.Base(e.Path)
+
 	app := load.Dir(fstest.MapFS{
 		"descriptor/application.properties": {Data: []byte(descriptor)},
 		"graph/main.graph":                  {Data: []byte(e.Setup.Graph)},
 		"instances/model.instances":         {Data: []byte(e.Setup.Instances)},
 	}, load.Options{}, nil).App
+
 	c := command.Context{Graph: app.Graph, Instances: command.Of(app.Instances)}
 	for other := range e.Setup.Commands {
 		c.Commands = append(c.Commands, other)
 	}
+
 	r := command.Run(command.Parse(name, "checked", script), c)
 	lines := source.NewLines(script)
 	for i := range r.Problems {
 		r.Problems[i].Range = lines.Range(r.Problems[i].Place.Span)
 	}
+
 	compareFindings(t, r.Problems, e.Expected.Diagnostics, e.Expected.Also, name)
 	if len(r.Instructions) != len(e.Expected.Instructions) {
 		t.Fatalf("%d instructions, want %d", len(r.Instructions), len(e.Expected.Instructions))
 	}
+
 	for i, in := range r.Instructions {
 		got := instructionFacts(in, lines)
 		want := e.Expected.Instructions[i]
@@ -48,6 +53,7 @@ func instructionFacts(in *command.Instruction, lines *source.Lines) map[string]a
 		"line":     float64(lines.Line(in.Line.Start)),
 		"disabled": in.Disabled,
 	}
+
 	for key, value := range map[string]string{
 		"path":      in.Path.Text,
 		"verb":      in.Verb,
@@ -66,6 +72,7 @@ func instructionFacts(in *command.Instruction, lines *source.Lines) map[string]a
 			facts[key] = value
 		}
 	}
+
 	if len(in.To) > 0 {
 		to := []any{}
 		for _, p := range in.To {
@@ -73,5 +80,6 @@ func instructionFacts(in *command.Instruction, lines *source.Lines) map[string]a
 		}
 		facts["to"] = to
 	}
+
 	return facts
 }

@@ -16,9 +16,11 @@ import (
 // compareModel compares the loaded model with the facts of an entry.
 func compareModel(t *testing.T, r *load.Result, want map[string]any) {
 	t.Helper()
+
 	if want == nil {
 		return
 	}
+
 	app := r.App
 	g := r.App.Graph
 	got := map[string]any{
@@ -31,6 +33,7 @@ func compareModel(t *testing.T, r *load.Result, want map[string]any) {
 		"root_instances": float64(len(app.Instances)),
 		"read_files":     readFiles(r), "sources": sources(r),
 	}
+
 	paths := []any{}
 	exports := map[string]any{}
 	details := map[string]any{}
@@ -43,11 +46,13 @@ func compareModel(t *testing.T, r *load.Result, want map[string]any) {
 		exports[p] = values
 		details[p] = instance(i, values)
 	}
+
 	slices.SortFunc(paths, func(a, b any) int { return strings.Compare(a.(string), b.(string)) })
 	got["paths"], got["instances"], got["instance_exports"], got["details"] = paths, paths, exports, details
 	if _, counted := want["instances"].(float64); counted {
 		got["instances"] = float64(len(paths))
 	}
+
 	if include, ok := want["components_include"].([]any); ok {
 		for _, name := range include {
 			if !slices.Contains(got["components"].([]any), name) {
@@ -56,6 +61,7 @@ func compareModel(t *testing.T, r *load.Result, want map[string]any) {
 		}
 		want = without(want, "components_include")
 	}
+
 	compareFacts(t, want, got)
 }
 
@@ -72,18 +78,21 @@ func without(m map[string]any, key string) map[string]any {
 // compareFacts compares only the facts that are expected.
 func compareFacts(t *testing.T, want, got map[string]any) {
 	t.Helper()
+
 	for key, w := range want {
 		g, known := got[key]
 		if !known {
 			t.Errorf("nobody compares the fact %q", key)
 			continue
 		}
+
 		if wm, ok := w.(map[string]any); ok {
 			if gm, ok := g.(map[string]any); ok {
 				compareMaps(t, key, wm, gm)
 				continue
 			}
 		}
+
 		if !reflect.DeepEqual(w, g) {
 			t.Errorf("%s: got %s, want %s", key, text(g), text(w))
 		}
@@ -92,11 +101,13 @@ func compareFacts(t *testing.T, want, got map[string]any) {
 
 func compareMaps(t *testing.T, key string, want, got map[string]any) {
 	t.Helper()
+
 	for k := range got {
 		if _, ok := want[k]; !ok {
 			t.Errorf("%s: %s was not expected: %s", key, k, text(got[k]))
 		}
 	}
+
 	for k, w := range want {
 		if !reflect.DeepEqual(w, got[k]) {
 			t.Errorf("%s of %s: got %s, want %s", key, k, text(got[k]), text(w))
@@ -125,6 +136,7 @@ func names[T any](list []T, name func(T) string) []any {
 	for _, t := range list {
 		out = append(out, name(t))
 	}
+
 	slices.Sort(out)
 	return anys(out)
 }
@@ -146,9 +158,11 @@ func imports(list []model.Import) []any {
 		if i.External {
 			s = "external " + s
 		}
+
 		if i.Optional {
 			s += " (optional)"
 		}
+
 		return s
 	})
 }
@@ -162,6 +176,7 @@ func own(list []model.Variable) map[string]any {
 		}
 		out[v.Name] = facts
 	}
+
 	return out
 }
 
@@ -177,35 +192,44 @@ func types(g *model.Graph) map[string]any {
 		}
 		out[f.Name] = facts
 	}
+
 	for _, c := range g.Components() {
 		facts := map[string]any{"kind": "component"}
 		if c.Installer.Name != "" {
 			facts["installer"] = c.Installer.Name
 		}
+
 		if name := g.Installer(c); name != "" {
 			facts["effective_installer"] = name
 		}
+
 		if c.Extends.Name != "" {
 			facts["extends"] = c.Extends.Name
 		}
+
 		put(facts, "facets", refs(c.Facets))
 		put(facts, "children", refs(c.Children))
 		put(facts, "imports", imports(c.Imports))
+
 		if len(c.Exports) > 0 {
 			facts["exports"] = own(c.Exports)
 		}
+
 		component := func(c *model.Component) string { return c.Name }
 		facts["all_ancestors"] = names(g.Ancestors(c), component)
 		facts["all_children"] = names(g.Children(c), component)
 		facts["all_facets"] = names(g.FacetsOf(c), func(f *model.Facet) string { return f.Name })
 		facts["all_imports"] = imports(g.Imports(c))
+
 		all := map[string]any{}
 		for _, v := range g.Exports(c) {
 			all[v.Name] = value(v.Value)
 		}
+
 		facts["all_exports"] = all
 		out[c.Name] = facts
 	}
+
 	return out
 }
 
@@ -222,11 +246,13 @@ func annotations(g *model.Graph) map[string]any {
 			out[c.Name] = c.Doc
 		}
 	}
+
 	for _, f := range g.Facets() {
 		if f.Doc != "" {
 			out[f.Name] = f.Doc
 		}
 	}
+
 	return out
 }
 
@@ -237,6 +263,7 @@ func readFiles(r *load.Result) []any {
 			out = append(out, name)
 		}
 	}
+
 	slices.Sort(out)
 	return anys(out)
 }
@@ -251,11 +278,13 @@ func sources(r *load.Result) map[string]any {
 			add("component:"+c.Name, c.File, c.Base+c.Header.Start)
 		}
 	}
+
 	for _, f := range r.App.Graph.Facets() {
 		if r.Files[f.File] != nil {
 			add("facet:"+f.Name, f.File, f.Base+f.Header.Start)
 		}
 	}
+
 	declared := map[string]bool{} // for several copies, the corpus has the position of the first
 	for p, i := range model.Walk(r.App.Instances) {
 		place := fmt.Sprintf("%s:%d", i.File, i.Base+i.Header.Start)
@@ -264,6 +293,7 @@ func sources(r *load.Result) map[string]any {
 			add("instance:"+p, i.File, i.Base+i.Header.Start)
 		}
 	}
+
 	if r.Descriptor != nil {
 		for _, key := range []string{
 			"name", "version", "description", "dsl-id", "graph-entry-point", "instance-entry-point",
@@ -273,6 +303,7 @@ func sources(r *load.Result) map[string]any {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -281,14 +312,17 @@ func instance(i *model.Instance, exports map[string]any) map[string]any {
 	if i.State != "" {
 		facts["status"] = strings.ToUpper(i.State)
 	}
+
 	overridden := map[string]any{}
 	data := map[string]any{}
 	for _, o := range i.Overrides {
 		overridden[o.Name] = o.Value
 	}
+
 	for k, v := range i.Data {
 		data[k] = v
 	}
+
 	if len(overridden) > 0 {
 		facts["overridden"] = overridden
 	}
@@ -298,5 +332,6 @@ func instance(i *model.Instance, exports map[string]any) map[string]any {
 	if len(i.Channels) > 0 {
 		facts["channels"] = anys(i.Channels)
 	}
+
 	return facts
 }

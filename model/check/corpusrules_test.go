@@ -16,14 +16,18 @@ func corpusRule(t *testing.T, e corpusEntry) {
 	for i := range f.Problems {
 		f.Problems[i].Range = lines.Range(f.Problems[i].Place.Span)
 	}
+
 	compareFindings(t, f.Problems, e.Expected.Diagnostics, e.Expected.Also, name)
+
 	if e.Expected.Rule == nil {
 		return
 	}
+
 	commands := []any{}
 	for _, c := range f.Rule.Commands {
 		commands = append(commands, c.Text)
 	}
+
 	compareFacts(t, e.Expected.Rule, map[string]any{
 		"name": f.Rule.Name.Text, "event": f.Rule.Events[0].Text, "commands": commands,
 		"sleep_period": float64(f.Rule.SleepPeriod), "time_window": float64(f.Rule.TimeWindow),

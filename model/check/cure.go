@@ -22,11 +22,13 @@ func (s *subject) dropLine(title diag.Phrase, at source.Place) []diag.Fix {
 	if at.IsZero() || at.Span.End > len(text) {
 		return nil
 	}
+
 	start := strings.LastIndexByte(text[:at.Span.Start], '\n') + 1
 	end := len(text)
 	if n := strings.IndexByte(text[at.Span.End:], '\n'); n >= 0 {
 		end = at.Span.End + n + 1
 	}
+
 	return []diag.Fix{
 		load.Replacement(title, source.Place{File: at.File, Span: source.Span{Start: start, End: end}}, ""),
 	}
@@ -39,11 +41,13 @@ func (s *subject) dropEntry(title diag.Phrase, at source.Place) []diag.Fix {
 	if at.IsZero() || at.Span.End > len(text) {
 		return nil
 	}
+
 	before := strings.LastIndexAny(text[:at.Span.Start], ",:\n")
 	after := strings.IndexAny(text[at.Span.End:], ",;\n")
 	if before < 0 || after < 0 {
 		return nil
 	}
+
 	after += at.Span.End
 	var cut source.Span
 	switch {
@@ -55,6 +59,7 @@ func (s *subject) dropEntry(title diag.Phrase, at source.Place) []diag.Fix {
 	default:
 		return nil
 	}
+
 	return []diag.Fix{load.Replacement(title, source.Place{File: at.File, Span: cut}, "")}
 }
 

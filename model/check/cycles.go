@@ -15,13 +15,16 @@ func containmentCycles(s *subject) (found []diag.Problem) {
 		for k, c := range cycle {
 			names[k] = c.Name
 		}
+
 		c := cycle[0]
 		p := onType(diag.RMCycleInComponents, c.Name, c.Origin, detail(diag.KindCycle, circle(names)))
 		for _, step := range cycle[1:min(len(cycle)-1, maxSteps)] {
 			p.Related = append(p.Related, related(header(step.Origin), diag.Say("a step of the cycle"))...)
 		}
+
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -32,12 +35,15 @@ func componentCycles(s *subject) (found []diag.Problem) {
 		if supers[len(supers)-1].Extends.Name != c.Name {
 			continue
 		}
+
 		p := onType(diag.RMCycleInComponentsInheritance, c.Name, c.Origin, detail(diag.KindCycle, inheritance(c.Name)))
 		for _, super := range supers[:min(len(supers), maxSteps)] {
 			p.Related = append(p.Related, related(super.Place(super.Extends.Span), diag.Say("a step of the cycle"))...)
 		}
+
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -48,16 +54,20 @@ func facetCycles(s *subject) (found []diag.Problem) {
 		if len(f.Extends) == 0 || !s.graph.FacetExtends(f, f) {
 			continue
 		}
+
 		if steps[f] == nil {
 			s.facetCircle(f, steps)
 		}
+
 		if len(s.graph.Members(f)) == 0 {
 			continue
 		}
+
 		p := onType(diag.RMCycleInFacetsInheritance, f.Name, f.Origin, detail(diag.KindCycle, inheritance(f.Name)))
 		p.Related = slices.Clone(steps[f]) // a copy, because the ranges are set for each finding
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -74,6 +84,7 @@ func (s *subject) facetCircle(f *model.Facet, steps map[*model.Facet][]diag.Rela
 			}
 		}
 	}
+
 	for _, up := range members {
 		steps[up] = all
 	}

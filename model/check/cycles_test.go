@@ -72,12 +72,14 @@ func TestStepsOfACycle(t *testing.T) {
 	}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+
 	_, found = check.Dir(project(lines("facet f {", "\textends: g;", "}", "facet g {", "\textends: f;",
 		"}", "vm {", "\tinstaller: target;", "\tfacets: f;", "}"), "# none\n"), load.Options{})
 	want := []string{"graph/main.graph:2:11 a step of the cycle", "graph/main.graph:5:11 a step of the cycle"}
 	if got := beside(find(t, found, diag.RMCycleInFacetsInheritance)); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+
 	_, found = check.Dir(project(lines("a {", "\tinstaller: target;",
 		"\textends: b;", "}", "b {", "\textends: a;", "}"), "# none\n"), load.Options{})
 	want = []string{"graph/main.graph:3:11 a step of the cycle", "graph/main.graph:6:11 a step of the cycle"}

@@ -19,11 +19,14 @@ func unnamedDebian(s *subject) (found []diag.Problem) {
 	if s.fsys == nil || len(s.result.Packages) == 0 || !slices.ContainsFunc(s.graph.Components(), installs) {
 		return nil
 	}
+
 	for _, c := range s.graph.Components() {
 		file := path.Join(s.result.Base, "graph", c.Name, targetFile)
+
 		if !s.graph.IsMachine(c) {
 			continue
 		}
+
 		text, _, _ := textfile.Read(s.fsys, file) // a missing file names no handler
 		keys := properties.Parse(text)
 		handler, _ := keys.Find("handler")
@@ -36,5 +39,6 @@ func unnamedDebian(s *subject) (found []diag.Problem) {
 			})
 		}
 	}
+
 	return found
 }

@@ -37,24 +37,30 @@ func deployable(s *subject) []diag.Problem {
 	if s.fsys == nil || s.result.Recipe {
 		return nil
 	}
+
 	m := s.options.Memo
 	if m == nil {
 		m = &Memo{}
 	}
+
 	if m.inventory == nil || m.result == nil || !s.result.SameFiles(m.result) ||
 		!slices.Equal(s.result.GitSources(), m.result.GitSources()) {
 		m.inventory = takeInventory(s.fsys, s.result.Base, s.result.Stored())
 	}
+
 	found := slices.Clone(m.inventory.found)
+
 	if len(m.inventory.recipes) == 0 {
 		return found
 	}
+
 	r := openRecipes(s)
 	for _, c := range s.graph.Components() {
 		if dir, _ := r.folderOf(c); m.inventory.recipes[dir] != nil && !s.graph.IsMachine(c) {
 			found = append(found, r.unsendable(c, dir, m.inventory.recipes[dir])...)
 		}
 	}
+
 	return found
 }
 
@@ -69,12 +75,15 @@ func (r *recipes) unsendable(c *model.Component, dir string, size *recipeSize) (
 			}
 		}
 	}
+
 	for _, name := range names {
 		found = append(found, onFile(diag.XRecipeFileName, r.path(dir, name)))
 	}
+
 	if size.files > recipe.MaxFiles || size.bytes > recipe.MaxBytes {
 		found = append(found, tooLarge(path.Join(r.root, dir), recipe.MaxFiles, recipe.MaxBytes))
 	}
+
 	return found
 }
 
@@ -97,10 +106,12 @@ func tooLarge(dir string, files, bytes int) diag.Problem {
 // takeInventory walks the files that a manager stores. It keeps only the recipe folders that may be refused.
 func takeInventory(project fs.FS, base string, stored func(name string, folder bool) bool) *inventory {
 	inv := &inventory{recipes: map[string]*recipeSize{}}
+
 	fsys, err := load.Model(project)
 	if err != nil {
 		return inv // the loader reports a folder that cannot be read
 	}
+
 	rules, err := recipe.ReadIgnore(fsys)
 	if invalid, ok := errors.AsType[*recipe.PatternError](err); ok {
 		p := diag.Problem{Code: diag.XIgnorePattern, Details: []diag.Detail{detail(diag.KindValue, invalid.Pattern)}}
@@ -109,6 +120,7 @@ func takeInventory(project fs.FS, base string, stored func(name string, folder b
 		inv.found = append(inv.found, p)
 		return inv
 	}
+
 	entries := 0
 	bytes := int64(0)
 	_ = rules.Walk(fsys, func(name string, d fs.DirEntry, err error) error { // the callback returns no error
@@ -120,22 +132,28 @@ func takeInventory(project fs.FS, base string, stored func(name string, folder b
 		case !stored(name, d.IsDir()):
 			return nil
 		}
+
 		entries++
+
 		if !d.IsDir() {
 			bytes += inv.add(base, name, d)
 		}
+
 		if entries > recipe.MaxApplicationEntries || bytes > recipe.MaxApplicationBytes {
 			inv.found = append(inv.found,
 				tooLarge(path.Clean(base), recipe.MaxApplicationEntries, recipe.MaxApplicationBytes))
 			return fs.SkipAll
 		}
+
 		return nil
 	})
+
 	for dir, size := range inv.recipes { // any order: it only deletes
 		if len(size.odd)+len(size.probes) == 0 && size.files <= recipe.MaxFiles && size.bytes <= recipe.MaxBytes {
 			delete(inv.recipes, dir)
 		}
 	}
+
 	return inv
 }
 
@@ -146,31 +164,39 @@ func (inv *inventory) add(base, name string, d fs.DirEntry) int64 {
 		if d.Type()&fs.ModeSymlink != 0 {
 			code = diag.XSymbolicLink
 		}
+
 		if len(inv.found) < maxRefused {
 			inv.found = append(inv.found, onFile(code, path.Join(base, name)))
 		}
+
 		return 0
 	}
+
 	info, err := d.Info()
 	if err != nil {
 		return 0 // it was just deleted
 	}
+
 	inside, inGraph := strings.CutPrefix(name, "graph/")
 	dir, file, inRecipe := strings.Cut(inside, "/")
 	if !inGraph || !inRecipe || d.Name() == recipe.IgnoreFile {
 		return info.Size()
 	}
+
 	size := inv.recipes[dir]
 	if size == nil {
 		size = &recipeSize{}
 		inv.recipes[dir] = size
 	}
+
 	size.files, size.bytes = size.files+1, size.bytes+info.Size()
+
 	if !recipe.ValidName(file) && len(size.odd) < maxRefused {
 		size.odd = append(size.odd, file)
 	}
 	if strings.Contains(file, ".measures") {
 		size.probes = append(size.probes, file)
 	}
+
 	return info.Size()
 }

@@ -26,6 +26,7 @@ func (s *subject) onKey(key string) source.Place {
 	if s.result.Descriptor == nil {
 		return source.Place{}
 	}
+
 	e, ok := s.result.Descriptor.Key(key)
 	if !ok {
 		return s.result.FirstLine(s.descriptorFile())
@@ -33,6 +34,7 @@ func (s *subject) onKey(key string) source.Place {
 	if e.ValueSpan.Len() == 0 || s.continued(e) {
 		return source.Place{File: s.descriptorFile(), Span: e.KeySpan}
 	}
+
 	return source.Place{File: s.descriptorFile(), Span: e.ValueSpan}
 }
 
@@ -52,6 +54,7 @@ func (s *subject) missingKey(code diag.Code, key, value string) []diag.Problem {
 			Span: source.Span{Start: at, End: at},
 		}, text)
 	}
+
 	return []diag.Problem{p}
 }
 
@@ -65,10 +68,12 @@ func applicationName(s *subject) []diag.Problem {
 		return s.missingKey(diag.RMMissingApplicationName, load.KeyName, "")
 	case !model.IsAppName(name):
 		return []diag.Problem{{
-			Code: diag.RMInvalidApplicationName, Place: s.onKey(load.KeyName),
+			Code:    diag.RMInvalidApplicationName,
+			Place:   s.onKey(load.KeyName),
 			Details: []diag.Detail{detail(diag.KindExpected, "APP-NAME")},
 		}}
 	}
+
 	return nil
 }
 
@@ -81,10 +86,12 @@ func applicationVersion(s *subject) []diag.Problem {
 		return s.missingKey(diag.RMMissingApplicationVersion, load.KeyVersion, "1.0")
 	case !IsVersion(version) && !s.filledByBuild(version):
 		return []diag.Problem{{
-			Code: diag.RMInvalidApplicationVersion, Place: s.onKey(load.KeyVersion),
+			Code:    diag.RMInvalidApplicationVersion,
+			Place:   s.onKey(load.KeyVersion),
 			Details: []diag.Detail{detail(diag.KindUnexpected, version)},
 		}}
 	}
+
 	return nil
 }
 
@@ -97,12 +104,15 @@ func IsVersion(s string) bool {
 	} else {
 		return false
 	}
+
 	if !ok {
 		return false
 	}
+
 	if after, third := number(strings.TrimPrefix(rest, ".")); third && strings.HasPrefix(rest, ".") && isTail(after) {
 		return true
 	}
+
 	return isTail(rest)
 }
 
@@ -154,6 +164,7 @@ func exportsPrefix(s *subject) []diag.Problem {
 	case d.ExportsPrefix != "" && !model.IsID(d.ExportsPrefix):
 		return []diag.Problem{{Code: diag.RMInvalidApplicationExportPrefix, Place: s.onKey(load.KeyExportsPrefix)}}
 	}
+
 	return nil
 }
 
@@ -181,6 +192,7 @@ func externalNames(s *subject) (found []diag.Problem) {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -193,12 +205,15 @@ func externalAliases(s *subject) (found []diag.Problem) {
 			first[e.Alias] = e
 			continue
 		}
+
 		p := s.onExport(diag.RMAlreadyDefinedExternalExport, e, e.Alias)
 		if !p.Place.IsZero() {
 			p.Related = related(source.Place{File: p.Place.File, Span: other.Span}, diag.Say("first used here"))
 		}
+
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -207,6 +222,7 @@ func externalVariables(s *subject) (found []diag.Problem) {
 	if !s.result.HasGraph || s.result.Holes {
 		return nil
 	}
+
 	var guesses load.Guesses
 	for _, e := range s.app.Descriptor.Exports {
 		prefix, local := model.SplitName(e.Variable)
@@ -214,19 +230,24 @@ func externalVariables(s *subject) (found []diag.Problem) {
 			s.doubtfulPrefix(prefix) || s.unknown()[prefix] {
 			continue
 		}
+
 		p := s.onExport(diag.RMInvalidExternalExport, e, e.Variable)
 		if !p.Place.IsZero() {
 			at := source.Place{
 				File: p.Place.File,
 				Span: source.Span{Start: e.Span.Start, End: e.Span.Start + len(e.Variable)},
 			}
+
 			var known *near.Known
 			if guesses.Left() {
 				known = guesses.Among(s.exportersLike(model.Import{Prefix: prefix, Name: local}))
 			}
+
 			load.Suggest(&p, e.Variable, known, at)
 		}
+
 		found = append(found, p)
 	}
+
 	return found
 }

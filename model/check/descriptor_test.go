@@ -112,6 +112,7 @@ func TestDescriptor(t *testing.T) {
 					listed = append(listed, p)
 				}
 			}
+
 			same(t, listed, "", c.want)
 		})
 	}
@@ -126,6 +127,7 @@ func TestVersions(t *testing.T) {
 			t.Errorf("%s is a version", v)
 		}
 	}
+
 	for _, v := range []string{"", "v1", "1", "3.1.", "3.t.4", "3-1-4", "1.0-", "1.", ".1", "1.0x", "1..0"} {
 		if check.IsVersion(v) {
 			t.Errorf("%s is no version", v)
@@ -139,11 +141,13 @@ func TestPlaceholderOfABuild(t *testing.T) {
 	for name, f := range described("name = a\nversion = ${project.version}-x\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n") {
 		files["src/main/model/"+name] = f
 	}
+
 	_, found := check.Dir(files, load.Options{})
 	p := find(t, found, diag.RMInvalidApplicationVersion)
 	if p.Place.File != "src/main/model/descriptor/application.properties" {
 		t.Errorf("MOD-11: found in %q", p.Place.File)
 	}
+
 	files["pom.xml"] = &fstest.MapFile{}
 	_, found = check.Dir(files, load.Options{})
 	same(t, found, "RM_INVALID", nil)
@@ -155,6 +159,7 @@ func TestMavenProjects(t *testing.T) {
 	if err != nil || len(dirs) == 0 {
 		t.Fatal("no examples", err)
 	}
+
 	for _, dir := range dirs {
 		files := fstest.MapFS{"pom.xml": {Data: []byte(`<?xml version="1.0" encoding="ISO-8859-1"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0">
@@ -163,9 +168,11 @@ func TestMavenProjects(t *testing.T) {
 	<properties><revision>1.2-SNAPSHOT</revision></properties>
 	<dependencies><dependency><artifactId>other</artifactId><version>9</version></dependency></dependencies>
 </project>`)}}
+
 		for name, f := range folderAt(t, dir) {
 			files["src/main/model/"+name] = f
 		}
+
 		r, found := check.Dir(files, load.Options{})
 		if d := r.App.Descriptor; d.Name != filepath.Base(dir) ||
 			d.Version != "1.2-SNAPSHOT" || diag.Has(found, diag.Severe) {
@@ -185,6 +192,7 @@ func TestMissingKeyFixes(t *testing.T) {
 		_, found := check.Dir(files, load.Options{})
 		files = fixed(t, files, found, code)
 	}
+
 	_, found := check.Dir(files, load.Options{})
 	same(t, found, "RM_", nil)
 }

@@ -29,9 +29,11 @@ func configuration(s *subject) []diag.Problem {
 	if s.fsys == nil || s.result.Recipe {
 		return nil
 	}
+
 	if info, err := fs.Stat(s.fsys, config.Folder); err != nil || !info.IsDir() {
 		return nil
 	}
+
 	found := config.Strays(s.fsys)
 	add := func(file string, v *properties.Values, err error) {
 		if err == nil {
@@ -41,23 +43,29 @@ func configuration(s *subject) []diag.Problem {
 			found = append(found, diag.Problem{Code: diag.PIOError, Place: source.Place{File: file}, Details: details})
 		}
 	}
+
 	v, err := config.Preferences(s.fsys)
 	add(config.PreferencesFile, v, err)
+
 	complete := s.result.HasGraph && !s.result.Holes && !s.result.Broken
 	if v, err = config.ReadLab(s.fsys); err == nil && complete {
 		s.variableOwners(v)
 	}
+
 	add(config.LabFile, v, err)
+
 	for _, name := range config.Names(s.fsys, config.Prices) {
 		if slices.Contains(config.Handlers(), name) {
 			v, err := config.PricesOf(s.fsys, name)
 			add(config.Path(config.Prices, name), v, err)
 		}
 	}
+
 	for _, name := range config.Names(s.fsys, config.Targets) {
 		v, err := config.ReadTarget(s.fsys, name, func() []*model.Instance { return s.app.Instances })
 		add(config.Path(config.Targets, name), v, err)
 	}
+
 	exports := &modelKeys{list: s.exportKeys}
 	machines := &modelKeys{list: s.machineKeys}
 	bindings := &modelKeys{list: s.bindKeys}
@@ -72,6 +80,7 @@ func configuration(s *subject) []diag.Problem {
 		}
 		add(config.Path(config.Environments, name), e.Values, err)
 	}
+
 	return found
 }
 
@@ -83,6 +92,7 @@ func (s *subject) variableOwners(values *properties.Values) {
 		if c := g.Component(v.Component); !ok || v.Component == "" || (c != nil && !g.IsMachine(c)) {
 			continue
 		}
+
 		keys := modelKeys{list: func() (list []string) {
 			for _, c := range g.Components() {
 				if !g.IsMachine(c) {
@@ -91,6 +101,7 @@ func (s *subject) variableOwners(values *properties.Values) {
 			}
 			return list
 		}}
+
 		if !keys.has(entry.Key) {
 			keys.unknown(config.Environment{Values: values}, entry)
 		}
@@ -115,6 +126,7 @@ func (k *modelKeys) has(key string) bool {
 			k.set[key] = true
 		}
 	}
+
 	return k.set[key]
 }
 
@@ -130,6 +142,7 @@ func (k *modelKeys) unknown(e config.Environment, entry properties.Entry) *diag.
 			e.Note(p, diag.Suggestion(nil, k.known.All()))
 		}
 	}
+
 	return p
 }
 
@@ -190,10 +203,12 @@ func (s *subject) machineKeys() (keys []string) {
 			keys = append(keys, "target.@"+c.Name)
 		}
 	}
+
 	for at, i := range model.Walk(s.app.Instances) {
 		if s.graph.IsMachine(s.graph.Component(i.Component)) {
 			keys = append(keys, "target."+at)
 		}
 	}
+
 	return keys
 }

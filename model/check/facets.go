@@ -14,12 +14,15 @@ func orphanFacets(s *subject) (found []diag.Problem) {
 		if !s.orphan(f) {
 			continue
 		}
+
 		code := diag.RMOrphanFacet
 		if len(f.Children) > 0 {
 			code = diag.RMOrphanFacetWithChildren
 		}
+
 		found = append(found, onType(code, f.Name, f.Origin, detail(diag.KindFacet, f.Name)))
 	}
+
 	return found
 }
 
@@ -35,12 +38,14 @@ func unreachableComponents(s *subject) (found []diag.Problem) {
 		if !s.orphan(f) {
 			continue
 		}
+
 		for _, c := range listedBy(s.graph, f) {
 			if s.graph.IsRoot(c) && held[c] == nil {
 				held[c] = f
 			}
 		}
 	}
+
 	for c, f := range held {
 		listed := slices.ContainsFunc(f.Children, func(r model.Ref) bool { return r.Name == c.Name })
 		if super := s.super(c); !listed && super != nil && held[super] != nil {
@@ -50,6 +55,7 @@ func unreachableComponents(s *subject) (found []diag.Problem) {
 		p.Related = related(header(f.Origin), diag.Say("no component has this facet"))
 		found = append(found, p)
 	}
+
 	slices.SortFunc(found, func(a, b diag.Problem) int { return strings.Compare(a.On, b.On) })
 	return found
 }
@@ -63,5 +69,6 @@ func listedBy(g *model.Graph, f *model.Facet) (out []*model.Component) {
 			out = append(out, g.Members(listed)...)
 		}
 	}
+
 	return out
 }

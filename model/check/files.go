@@ -18,6 +18,7 @@ func importedFiles(s *subject) (found []diag.Problem) {
 	if s.fsys == nil {
 		return nil
 	}
+
 	seen := make(map[[2]string]load.Import) // key: the importing and the imported file
 	for _, i := range s.result.Imports() {
 		target := path.Clean(i.Target)
@@ -31,13 +32,16 @@ func importedFiles(s *subject) (found []diag.Problem) {
 		case target == i.Place.File:
 			found = append(found, s.importedTwice(i))
 		}
+
 		if p, ok := importElsewhere(i); ok {
 			found = append(found, p)
 		}
+
 		if other := s.result.InAnotherCase(target); other != "" && strings.HasPrefix(other, i.Root+"/") {
 			found = append(found, pathCase(i.Place, i.Location, strings.TrimPrefix(other, i.Root+"/"), other))
 		}
 	}
+
 	return found
 }
 
@@ -68,6 +72,7 @@ func importElsewhere(i load.Import) (diag.Problem, bool) {
 	default:
 		return p, false
 	}
+
 	return p, true
 }
 
@@ -83,6 +88,7 @@ func entryFiles(s *subject) (found []diag.Problem) {
 	if s.result.Descriptor == nil || s.fsys == nil {
 		return nil
 	}
+
 	for _, entry := range []struct{ key, dir string }{{
 		load.KeyGraphEntry, "graph",
 	}, {load.KeyInstanceEntry, "instances"}} {
@@ -91,11 +97,13 @@ func entryFiles(s *subject) (found []diag.Problem) {
 		if e.Value == "" {
 			continue
 		}
+
 		if other := s.result.InAnotherCase(path.Join(root, e.Value)); strings.HasPrefix(other, root+"/") {
 			at := source.Place{File: s.descriptorFile(), Span: e.ValueSpan}
 			found = append(found, pathCase(at, e.Value, strings.TrimPrefix(other, root+"/"), other))
 		}
 	}
+
 	return found
 }
 
@@ -105,6 +113,7 @@ func unusedFolders(s *subject) (found []diag.Problem) {
 	if s.fsys == nil || !s.result.HasGraph || s.result.Holes || s.result.Broken || s.result.GraphFile == "" {
 		return nil
 	}
+
 	r := openRecipes(s)
 	var owners *near.Known
 	var guesses load.Guesses
@@ -113,14 +122,17 @@ func unusedFolders(s *subject) (found []diag.Problem) {
 		if r.serves(name) || wanted[name] {
 			continue
 		}
+
 		if owners == nil {
 			owners = near.Among(r.bare(), nil)
 		}
+
 		p := diag.Problem{Code: diag.XUnusedResourceDirectory, Place: source.Place{File: path.Join(r.root, name)}}
 		p.Details = []diag.Detail{detail(diag.KindDirectory, path.Join(r.root, name))}
 		p.Related, p.Fixes = r.proposeOwner(name, guesses.Among(owners))
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -156,14 +168,18 @@ func (r *recipes) proposeOwner(folder string, bare *near.Known) ([]diag.Related,
 	if bare == nil {
 		return nil, nil
 	}
+
 	names := bare.Names(folder)
 	if len(names) == 0 {
 		return nil, nil
 	}
+
 	beside := related(header(r.graph.Component(names[0]).Origin), diag.DidYouMean(names))
+
 	if len(names) > 1 {
 		return beside, nil
 	}
+
 	move := source.Move{From: path.Join(r.root, folder), To: path.Join(r.root, names[0])}
 	return beside, []diag.Fix{{Title: diag.Say("Rename the folder to %s", names[0]), Moves: []source.Move{move}}}
 }
@@ -173,6 +189,7 @@ func recipeFolder(s *subject) (found []diag.Problem) {
 	if s.fsys == nil || !s.result.AskedAsRecipe() {
 		return nil
 	}
+
 	if !hasReadme(s.fsys) {
 		p := diag.Problem{Code: diag.RecMissingReadme}
 		text := "# What this recipe is for\n\nSay here what it installs, what it imports and exports, and how to use it.\n"
@@ -181,12 +198,14 @@ func recipeFolder(s *subject) (found []diag.Problem) {
 		}
 		found = append(found, p)
 	}
+
 	below := path.Join(s.result.Base, "instances") + "/"
 	if slices.ContainsFunc(s.result.All, func(name string) bool {
 		return strings.HasPrefix(name, below) && strings.EqualFold(path.Ext(name), ".instances")
 	}) {
 		found = append(found, diag.Problem{Code: diag.RecAvoidInstances})
 	}
+
 	return found
 }
 

@@ -34,31 +34,37 @@ func descriptorKeys(s *subject) (found []diag.Problem) {
 	if d == nil {
 		return nil
 	}
+
 	// In an application, the key of the name is one that is old in a template.
 	_, isApplication := d.Find("template-name")
 	last := make(map[string]load.Entry, len(d.Entries))
 	for _, e := range d.Entries {
 		last[e.Key] = e
 	}
+
 	report := properties.NewReport(s.descriptorFile(), d.File)
 	for _, e := range d.Entries {
 		at := source.Place{File: s.descriptorFile(), Span: e.KeySpan}
 		modern, legacy := modernForms[e.Key]
+
 		if winner, loses := winnerOver(last, e); loses {
 			p := diag.Problem{
 				Code:    diag.XDuplicateDescriptorKey,
 				Place:   at,
 				Details: []diag.Detail{detail(diag.KindName, e.Key)},
 			}
+
 			p.Related = related(source.Place{File: at.File, Span: winner.KeySpan}, diag.Say("this one is used"))
 			p.Fixes = replace(diag.Say("Remove this line"), source.Place{File: at.File, Span: d.LineOf(e)}, "")
 			found = append(found, p)
 			continue
 		}
+
 		if cmp.Or(modern, e.Key) != load.KeyDescription {
 			report.Punctuation(e, true)
 			report.Suspicious(e)
 		}
+
 		switch {
 		case slices.Contains(modernKeys, e.Key), slices.Contains(applicationKeys, e.Key), legacy && isApplication:
 		case legacy:
@@ -73,6 +79,7 @@ func descriptorKeys(s *subject) (found []diag.Problem) {
 			found = append(found, p)
 		}
 	}
+
 	return append(found, report.Problems...)
 }
 
@@ -81,6 +88,7 @@ func winnerOver(last map[string]load.Entry, e load.Entry) (load.Entry, bool) {
 	if winner := last[e.Key]; winner.KeySpan != e.KeySpan {
 		return winner, true
 	}
+
 	modern := modernForms[e.Key]
 	winner, ok := last[modern]
 	return winner, ok && modern != ""
@@ -97,6 +105,7 @@ func (s *subject) legacyKey(e load.Entry, modern string, at source.Place) diag.P
 	} else {
 		p.Fixes = replace(diag.Say("Replace %s by %s", e.Key, modern), at, modern)
 	}
+
 	return p
 }
 
@@ -109,13 +118,16 @@ func unknownDSL(s *subject) []diag.Problem {
 	if s.result.Descriptor == nil || d.DSL == "" || d.DSL == dsl {
 		return nil
 	}
+
 	p := diag.Problem{
 		Code:    diag.XUnknownDSL,
 		Place:   s.onKey(load.KeyDSL),
 		Details: []diag.Detail{detail(diag.KindValue, d.DSL)},
 	}
+
 	if e, _ := s.result.Descriptor.Key(load.KeyDSL); p.Place.Span == e.ValueSpan {
 		p.Fixes = replace(diag.Say("Replace %s by %s", d.DSL, dsl), p.Place, dsl)
 	}
+
 	return []diag.Problem{p}
 }

@@ -29,6 +29,7 @@ func folderOf(texts ...map[string]string) fstest.MapFS {
 			}
 		}
 	}
+
 	return files
 }
 
@@ -313,6 +314,7 @@ func TestFileFixes(t *testing.T) {
 			}
 		})
 	}
+
 	_, found := check.Dir(folderOf(map[string]string{"graph/main.graph": vm}), load.Options{Recipe: true})
 	files := changed(t, folderOf(map[string]string{"graph/main.graph": vm}),
 		find(t, found, diag.RecMissingReadme).Fixes[0].Change())

@@ -17,6 +17,7 @@ func marked(text string) (clean, at string) {
 	if !found {
 		return text, ""
 	}
+
 	line := strings.Count(before, "\n") + 1
 	column := len(before) - strings.LastIndex(before, "\n")
 	return before + after, ":" + itoa(line) + ":" + itoa(column)
@@ -50,26 +51,33 @@ func code(t *testing.T, c diag.Code, examples []finding) {
 
 func one(t *testing.T, c diag.Code, e finding) {
 	t.Helper()
+
 	files := fstest.MapFS{}
 	want := ""
+
 	given := map[string]string{
 		"descriptor/application.properties": descriptor,
 		"graph/main.graph":                  e.graph,
 		"instances/model.instances":         e.instances,
 	}
+
 	for name, text := range e.files {
 		given[name] = text
 	}
+
 	for name, text := range given {
 		if name == "instances/model.instances" && text == "" {
 			text = "# none\n"
 		}
+
 		clean, at := marked(text)
 		if at != "" {
 			want = name + at
 		}
+
 		files[name] = &fstest.MapFile{Data: []byte(clean)}
 	}
+
 	_, found := check.Dir(files, load.Options{})
 	var got []diag.Problem
 	for _, p := range found {
@@ -77,39 +85,48 @@ func one(t *testing.T, c diag.Code, e finding) {
 			got = append(got, p)
 		}
 	}
+
 	if want == "" {
 		if len(got) > 0 {
 			t.Fatalf("not expected: %s", got[0])
 		}
 		return
 	}
+
 	if len(got) != 1 {
 		t.Fatalf("%d findings: %v", len(got), got)
 	}
+
 	compareOne(t, files, got[0], want, e)
 }
 
 func compareOne(t *testing.T, files fstest.MapFS, p diag.Problem, want string, e finding) {
 	t.Helper()
+
 	var details []string
 	for _, d := range p.Details {
 		details = append(details, d.Text)
 	}
+
 	if at := p.Place.File + ":" + itoa(p.Range.Start.Line) + ":" + itoa(p.Range.Start.Column); at != want {
 		t.Errorf("found at %s, want %s", at, want)
 	}
+
 	if got := "(" + strings.Join(details, "; ") + ")"; e.details != "" && got != e.details {
 		t.Errorf("details %s, want %s", got, e.details)
 	}
+
 	if e.level != 0 && p.Level() != e.level {
 		t.Errorf("level %s, want %s", p.Level(), e.level)
 	}
 	if e.beside != "" && (len(p.Related) == 0 || beside(p)[0] != e.beside) {
 		t.Errorf("beside it %q, want %q", beside(p), e.beside)
 	}
+
 	if e.fixed == "" {
 		return
 	}
+
 	after := fixed(t, files, []diag.Problem{p}, p.Code)
 	_, left := check.Dir(after, load.Options{})
 	for _, q := range left {
@@ -117,10 +134,12 @@ func compareOne(t *testing.T, files fstest.MapFS, p diag.Problem, want string, e
 			t.Errorf("after the fix: %s", q)
 		}
 	}
+
 	line := ""
 	if all := strings.Split(string(after[p.Place.File].Data), "\n"); p.Range.Start.Line <= len(all) {
 		line = strings.TrimSpace(all[p.Range.Start.Line-1])
 	}
+
 	if (e.fixed == "-") == (line == "" || strings.Contains(textAt(files, p.Place), line)) &&
 		line != e.fixed && e.fixed != "-" {
 		t.Errorf("the fix leaves %q, want %q", line, e.fixed)
@@ -189,10 +208,12 @@ func TestPorts(t *testing.T) {
 		},
 		{name: "a port", graph: graph, instances: on("\tinstance of app {", "\t\tname: a;", "\t\tweb: 65535 ;", "\t}")},
 	})
+
 	two := func(first, second string) string {
 		return on("\tinstance of app {", "\t\tname: a;", "\t\tweb: "+first+";",
 			"\t}", "\tinstance of app {", "\t\tname: b;", "\t\tweb: "+second+";", "\t}")
 	}
+
 	code(t, diag.XPortConflict, []finding{
 		{
 			name:      "on one machine",
@@ -253,6 +274,7 @@ func TestValues(t *testing.T) {
 				"\t\tpath: x;", "\t\tport: 81;", "\t\tapp.port: 80;", "\t}"),
 		},
 	})
+
 	code(t, diag.XGraphPropertyInInstance, []finding{
 		{
 			name:      "in any case",
@@ -267,6 +289,7 @@ func TestValues(t *testing.T) {
 			instances: on("\tinstance of app {", "\t\tname: a;", "\t\timports: x;", "\t}"),
 		},
 	})
+
 	code(t, diag.XEmptyDefault, []finding{
 		{
 			name:    "quoted",
@@ -276,6 +299,7 @@ func TestValues(t *testing.T) {
 		},
 		{name: "no value", graph: lines("vm {", "\tinstaller: target;", "\texports: a = , b = \" \";", "}")},
 	})
+
 	code(t, diag.XValuelessExport, []finding{
 		{
 			name:    "nobody sets it",
@@ -340,6 +364,7 @@ func TestCopies(t *testing.T) {
 			instances: lines("instance of vm {", "\tname: vm;", "\tcount: 3;", "}"),
 		},
 	})
+
 	code(t, diag.XPublishedPort, []finding{
 		{
 			name:      "a range",
@@ -354,6 +379,7 @@ func TestCopies(t *testing.T) {
 		},
 		{name: "a port", graph: graph, instances: on("\tdata.docker.ports: 8080:80;")},
 	})
+
 	code(t, diag.XStateInTemplate, []finding{
 		{
 			name:      "a state",
@@ -371,10 +397,12 @@ func TestCopies(t *testing.T) {
 		},
 		{name: "private data", graph: graph, instances: on("\tdata.k: v;")},
 	})
+
 	many := func(vms, apps string) string {
 		return lines("instance of vm {", "\tname: one;", "}", "instance of vm {", "\tname: vm;",
 			"\tcount: "+vms+";", "\tinstance of app {", "\t\tname: a;", "\t\tcount: "+apps+";", "\t}", "}")
 	}
+
 	code(t, diag.XCountExplosion, []finding{
 		{name: "the outer count", graph: graph, instances: many("^10000", "2"), details: "(10001; 10000)"},
 		{name: "the inner count", graph: graph, instances: many("100", "^100"), details: "(10101; 10000)"},
@@ -421,11 +449,13 @@ func TestSimilarNames(t *testing.T) {
 		},
 		{name: "one name twice is told otherwise", graph: lines("vm {", "\tinstaller: target;", "}", "vm {", "}")},
 	})
+
 	var variables, instances []string
 	for n := range 40 {
 		variables = append(variables, "v"+itoa(n)+" = 1")
 		instances = append(instances, "instance of vm {", "\tname: i"+itoa(n)+";", "}")
 	}
+
 	code(t, diag.XSimilarNames, []finding{
 		{
 			name:    "many variables",
@@ -447,6 +477,7 @@ func TestImportsBesideAll(t *testing.T) {
 		return vm("db, app", "db {", "\tinstaller: script;", "\texports: ip, port = 1;",
 			"}", "app {", "\tinstaller: script;", "\timports: "+imports+";", "}")
 	}
+
 	code(t, diag.XDuplicateImport, []finding{
 		{
 			name:    "after it",
@@ -576,6 +607,7 @@ func TestInheritedVariables(t *testing.T) {
 				"\texports: f.a = 2;", "}", "vm {", "\tinstaller: target;", "\tfacets: g;", "}"),
 		},
 	})
+
 	code(t, diag.XAmbiguousInheritedValue, []finding{
 		{
 			name: "two facets",
@@ -601,6 +633,7 @@ func TestInheritedVariables(t *testing.T) {
 				"\texports: a = 1;", "}", "vm {", "\tinstaller: target;", "\tfacets: f, g;", "}"),
 		},
 	})
+
 	code(t, diag.XRandomInherited, []finding{
 		{
 			name: "from a super component",
@@ -633,6 +666,7 @@ func TestInstallerNames(t *testing.T) {
 		},
 		{name: "right", graph: vm("box", "box {", "\tinstaller: target;", "}")},
 	})
+
 	code(t, diag.XUnknownInstaller, []finding{
 		{
 			name:    "misspelt",
@@ -662,6 +696,7 @@ func TestPrefixIsLocal(t *testing.T) {
 				"exports-prefix = " + prefix + "\nexports = vm.ip as ip\n",
 		}
 	}
+
 	graph := lines("vm {", "\tinstaller: target;", "\texports: ip;", "}")
 	code(t, diag.XPrefixIsLocal, []finding{
 		{
@@ -681,12 +716,14 @@ func TestUnboundPrefix(t *testing.T) {
 		"\timports: external Lmap.ip, external Other.x (optional);", "}"), "# none\n")
 	r := load.Dir(files, load.Options{}, nil)
 	same(t, check.All(r, files), "X_UNBOUND", nil)
+
 	lamp := &model.Application{Descriptor: model.Descriptor{ExportsPrefix: "Lamp"}, Graph: model.NewGraph(nil, nil)}
 	found := check.With(r, files, check.Options{Beside: []*model.Application{lamp}})
 	same(t, found, "X_UNBOUND", []string{
 		"g:3:20 X_UNBOUND_EXTERNAL_PREFIX (Lmap)",
 		"g:3:38 X_UNBOUND_EXTERNAL_PREFIX (Other)",
 	})
+
 	files = fixed(t, files, found, diag.XUnboundExternalPrefix)
 	r = load.Dir(files, load.Options{}, nil)
 	same(t, check.With(r, files, check.Options{Beside: []*model.Application{lamp}}), "X_UNBOUND", []string{

@@ -22,6 +22,7 @@ func (s *subject) mayBeImage(name string) bool {
 	if c == nil {
 		return s.result.Unread(name) || s.result.UnreadLines()
 	}
+
 	installer := s.graph.Installer(c)
 	return installer == "" || !model.IsTypeName(installer)
 }
@@ -46,14 +47,18 @@ func (s *subject) misspeltTypes() map[string]bool {
 		for _, u := range s.graph.Unknown() {
 			s.guess(u.Ref.Name, &guesses)
 		}
+
 		for _, a := range s.graph.Unresolved() {
 			s.guess(a.Import.Prefix, &guesses)
 		}
+
 		for _, e := range s.app.Descriptor.Exports {
 			prefix, _ := model.SplitName(e.Variable)
 			s.guess(prefix, &guesses)
 		}
+
 		s.unclaimed()
+
 		for _, f := range s.graph.Facets() {
 			if s.graph.IsOrphan(f) && (s.shared.misspelt[f.Name] || s.result.Unread(f.Name)) {
 				for _, c := range listedBy(s.graph, f) { // components with the facet contain them
@@ -62,6 +67,7 @@ func (s *subject) misspeltTypes() map[string]bool {
 			}
 		}
 	}
+
 	return s.shared.misspelt
 }
 
@@ -74,6 +80,7 @@ func (s *subject) unclaimed() {
 		facet = facet || u.Wanted == model.WantFacet
 		child = child || u.Wanted == model.WantType
 	}
+
 	if facet {
 		for _, f := range s.graph.Facets() {
 			if s.graph.IsOrphan(f) {
@@ -81,6 +88,7 @@ func (s *subject) unclaimed() {
 			}
 		}
 	}
+
 	if child {
 		for _, c := range s.graph.Roots() {
 			if s.graph.Installer(c) != model.MachineInstaller {
@@ -107,11 +115,13 @@ func (s *subject) mayHold(holder *model.Component) bool {
 		if u.Wanted != model.WantType {
 			continue
 		}
+
 		if slices.ContainsFunc(s.graph.Supers(holder), func(c *model.Component) bool { return c.Name == u.Owner }) ||
 			slices.ContainsFunc(s.graph.FacetsOf(holder), func(f *model.Facet) bool { return f.Name == u.Owner }) {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -119,6 +129,7 @@ func (s *subject) guess(word string, guesses *load.Guesses) {
 	if s.graph.Component(word) != nil || s.graph.Facet(word) != nil || s.shared.misspelt[word] || !guesses.Left() {
 		return
 	}
+
 	s.shared.misspelt[word] = true // so that it is searched only once
 	for _, name := range guesses.Among(s.typeNames()).Names(word) {
 		s.shared.misspelt[name] = true
@@ -137,9 +148,11 @@ func (s *subject) countMeant() {
 			}
 		}
 	}
+
 	if len(s.instances) == 0 || !s.result.LooseWords() {
 		return
 	}
+
 	for _, c := range s.graph.Components() {
 		if s.result.UnreadOfInstances(c.Name) {
 			s.counts[s.graph.Rank(c.Name)]++
@@ -152,11 +165,13 @@ func (s *subject) meantFor(name string, guesses *load.Guesses) (list []*model.Co
 	if !model.IsTypeName(name) || !guesses.Left() {
 		return nil
 	}
+
 	for _, near := range guesses.Among(s.typeNames()).Names(name) {
 		if c := s.graph.Component(near); c != nil {
 			list = append(list, c)
 		}
 	}
+
 	return list
 }
 
@@ -171,15 +186,18 @@ func (s *subject) exportedOutside(prefix, local string) bool {
 		if l == local {
 			return true
 		}
+
 		if !s.graph.Exported(model.Import{Prefix: p, Name: l}) {
 			s.again = true
 			return true
 		}
 	}
+
 	meant := slices.ContainsFunc(s.unreadExports(), func(word string) bool {
 		return word == prefix+"."+local || word == prefix
 	})
 	s.again = s.again || meant
+
 	return meant
 }
 
@@ -188,9 +206,11 @@ func (s *subject) unreadExports() []string {
 	if s.result.Descriptor == nil {
 		return nil
 	}
+
 	e, ok := s.result.Descriptor.Key(load.KeyExports)
 	if !ok || strings.Count(e.Value, ",")+1 == len(s.app.Descriptor.Exports) {
 		return nil
 	}
+
 	return strings.FieldsFunc(e.Value, func(c rune) bool { return c <= ' ' || c == ',' })
 }

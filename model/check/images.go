@@ -19,39 +19,49 @@ func (r *recipes) imageKeys(c *model.Component, dir string, f *recipeFile) (foun
 	if c.Name != dir || (keys.Value(image.KeyImage) == "" && keys.Value(image.KeyBuild) == "") {
 		return nil
 	}
+
 	ignored := func(key string, reason diag.Phrase) {
 		if e, there := keys.Find(key); there {
 			found = append(found, diag.Problem{
-				Code: diag.XRunIgnored, Place: f.place(e.KeySpan), On: c.Name, Reason: reason,
+				Code:    diag.XRunIgnored,
+				Place:   f.place(e.KeySpan),
+				On:      c.Name,
+				Reason:  reason,
 				Details: []diag.Detail{detail(diag.KindName, key)},
 			})
 		}
 	}
+
 	policy := r.graph.Policy(c.Name)
 	if !policy.Image && r.mayBeImage(c.Name) {
 		return nil
 	}
+
 	if !policy.Image {
 		reason := diag.Say("only the installer script runs services, and this one is %s", r.graph.Installer(c))
 		ignored(image.KeyImage, reason)
 		ignored(image.KeyBuild, reason)
 		return found
 	}
+
 	if policy.Run != model.RunImage && !policy.Job {
 		ignored(image.KeyEntrypoint, diag.Say("the key %s takes its place", load.KeyRun))
 		ignored(image.KeyCommand, diag.Say("the key %s takes its place", load.KeyRun))
 	}
+
 	if policy.Ready.Kind != model.ReadyDefault {
 		ignored(image.KeyHealth, diag.Say("the key %s takes its place", load.KeyReady))
 	}
 	if keys.Value(image.KeyWeb) == "" {
 		ignored(image.KeyWebHost, diag.Say("the key %s is missing", image.KeyWeb))
 	}
+
 	for _, e := range keys.Entries {
 		if strings.HasPrefix(e.Key, image.KeyBuild+".") && keys.Value(image.KeyBuild) == "" {
 			ignored(e.Key, diag.Say("the key %s is missing", image.KeyBuild))
 		}
 	}
+
 	return append(found, r.namedComponents(c, f)...)
 }
 
@@ -63,16 +73,20 @@ func (r *recipes) namedComponents(c *model.Component, f *recipeFile) (found []di
 			images = append(images, other.Name)
 		}
 	}
+
 	for _, key := range []string{image.KeyStartAfter, image.KeyBuildAfter} {
 		e, _ := f.keys().Find(key)
 		for _, name := range image.Items(e.Value) {
 			if slices.Contains(images, name) {
 				continue
 			}
+
 			r.again = true // the result depends on the recipes of other components
+
 			if r.mayBeImage(name) {
 				continue
 			}
+
 			p := diag.Problem{Code: diag.XSuspiciousValue, Place: f.place(e.ValueSpan), On: c.Name}
 			p.Details = []diag.Detail{detail(diag.KindName, key)}
 			p.Reason = diag.Say("%s is no other component with an image", name)
@@ -80,6 +94,7 @@ func (r *recipes) namedComponents(c *model.Component, f *recipeFile) (found []di
 			found = append(found, p)
 		}
 	}
+
 	return found
 }
 
@@ -88,6 +103,7 @@ func twoImages(s *subject) (found []diag.Problem) {
 	if len(s.result.Images) < 2 {
 		return nil
 	}
+
 	first := map[string]*model.Instance{} // by the path of the machine
 	for k := range s.instances {
 		i := s.instances[k].Instance
@@ -95,6 +111,7 @@ func twoImages(s *subject) (found []diag.Problem) {
 		if spec == nil {
 			continue
 		}
+
 		machine, _, _ := strings.Cut(s.path(k)[1:], "/")
 		if other := first[machine]; other == nil {
 			first[machine] = i
@@ -103,6 +120,7 @@ func twoImages(s *subject) (found []diag.Problem) {
 				onInstance(diag.XTwoImages, s.path(k), i, detail(diag.KindComponent, other.Component)))
 		}
 	}
+
 	return found
 }
 
@@ -111,17 +129,20 @@ func replicatedImages(s *subject) (found []diag.Problem) {
 	if len(s.result.Images) < 2 {
 		return nil
 	}
+
 	for _, r := range s.runScripts() {
 		for _, in := range r.Instructions {
 			if in.Kind != command.Replicate {
 				continue
 			}
+
 			if machine := model.Find(s.app.Instances, in.Path.Text); machine != nil {
 				at := source.Place{File: r.File.Name, Span: in.Path.Span}
 				found = append(found, s.copyWithoutImage(machine, at)...)
 			}
 		}
 	}
+
 	return found
 }
 
@@ -131,6 +152,7 @@ func (s *subject) copyWithoutImage(machine *model.Instance, at source.Place) []d
 	if kind == nil || !s.graph.IsMachine(kind) {
 		return nil
 	}
+
 	allowed := 0
 	held := 0
 	for _, c := range s.graph.Software(kind) {
@@ -139,11 +161,14 @@ func (s *subject) copyWithoutImage(machine *model.Instance, at source.Place) []d
 			held += carried(machine, c.Name)
 		}
 	}
+
 	if allowed < 2 || held == 0 {
 		return nil
 	}
+
 	return []diag.Problem{{
-		Code: diag.XCopyWithoutImage, Place: at,
+		Code:    diag.XCopyWithoutImage,
+		Place:   at,
 		Details: []diag.Detail{detail(diag.KindName, "/"+machine.Name), detail(diag.KindComponent, kind.Name)},
 		Related: related(header(machine.Origin), diag.Say("declared here")),
 	}}

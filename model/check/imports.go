@@ -22,6 +22,7 @@ func importsOwnExports(s *subject) (found []diag.Problem) {
 		}
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -31,6 +32,7 @@ func unresolvableImports(s *subject) (found []diag.Problem) {
 	if s.result.Holes {
 		return nil
 	}
+
 	var guesses load.Guesses
 	for _, a := range s.graph.Unresolved() {
 		if !s.unknown()[a.Import.Prefix] && !s.doubtfulPrefix(a.Import.Prefix) &&
@@ -40,6 +42,7 @@ func unresolvableImports(s *subject) (found []diag.Problem) {
 			found = append(found, p)
 		}
 	}
+
 	return found
 }
 
@@ -56,6 +59,7 @@ func (s *subject) unresolvable(c *model.Component, i model.Import, guesses *load
 		p.Related = append(p.Related, related(header(f.Origin), diag.Say("no component has this facet"))...)
 		return p
 	}
+
 	p := s.onImport(diag.RMUnresolvableVariable, c, i)
 	if at := s.declaration(c, i); !at.IsZero() {
 		var known *near.Known
@@ -65,6 +69,7 @@ func (s *subject) unresolvable(c *model.Component, i model.Import, guesses *load
 		p.Related = nil
 		load.Suggest(&p, i.Full(), known, at)
 	}
+
 	return p
 }
 
@@ -74,6 +79,7 @@ func (s *subject) exportersLike(i model.Import) *near.Known {
 	if s.graph.Component(i.Prefix) != nil || s.graph.Facet(i.Prefix) != nil {
 		return near.Among(s.variablesOf(i.Prefix), nil)
 	}
+
 	var references []string
 	for _, name := range s.typeNames().Names(i.Prefix) {
 		switch variables := s.variablesOf(name); {
@@ -84,6 +90,7 @@ func (s *subject) exportersLike(i model.Import) *near.Known {
 			references = append(references, variables...)
 		}
 	}
+
 	return near.Among(references, nil)
 }
 
@@ -94,18 +101,22 @@ func (s *subject) typeNames() *near.Known {
 		for _, c := range s.graph.Components() {
 			names = append(names, c.Name)
 		}
+
 		for _, f := range s.graph.Facets() {
 			names = append(names, f.Name)
 		}
+
 		var before *near.Known
 		if m := s.options.Memo; m != nil {
 			before = m.types
 		}
+
 		s.shared.types = near.Among(names, before)
 		if m := s.options.Memo; m != nil {
 			m.types = s.shared.types
 		}
 	}
+
 	return s.shared.types
 }
 
@@ -118,6 +129,7 @@ func (s *subject) variablesOf(prefix string) (names []string) {
 			}
 		}
 	}
+
 	return names
 }
 
@@ -138,5 +150,6 @@ func (s *subject) declaration(c *model.Component, i model.Import) source.Place {
 			}
 		}
 	}
+
 	return source.Place{}
 }

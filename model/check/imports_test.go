@@ -14,6 +14,7 @@ func TestImports(t *testing.T) {
 		"vm {", "\tinstaller: target;", "\tchildren: db, app, sub;", "}",
 		"db {", "\tinstaller: script;", "\texports: ip, port = 3306;", "}",
 	}
+
 	with := func(l ...string) string { return lines(slices.Concat(vm, l)...) }
 	plain := []string{"sub {", "\tinstaller: script;", "}"}
 	app := func(imports string) string {
@@ -21,6 +22,7 @@ func TestImports(t *testing.T) {
 			"app {", "\tinstaller: script;", "\timports: " + imports + ";", "}",
 		}, plain)...)
 	}
+
 	run(t, "RM_", []example{
 		{"MOD-140 resolvable", app("db.ip, db.*, external other.x, db.port (optional)"), "", nil},
 		{"MOD-140 unknown prefix, even optional", app("dbx.ip (optional), dbx.*"), "", []string{
@@ -69,6 +71,7 @@ func TestFacetImports(t *testing.T) {
 			"}", "facet data {", "\texports: ip, data.port = 1;", "}",
 			"db {", "\tinstaller: script;"+facets, "}", "app {", "\tinstaller: script;", "\timports: "+imports+";", "}")
 	}
+
 	run(t, "RM_UNRESOLVABLE", []example{
 		{
 			"MOD-141 wildcard of an orphan facet",
@@ -99,6 +102,7 @@ func TestBesideAnImport(t *testing.T) {
 	for _, p := range found {
 		if p.Code == diag.RMUnresolvableVariable {
 			on = append(on, p.On)
+
 			got := beside(p)
 			want := []string{
 				"graph/main.graph:11:11 did you mean MySql.port?",
@@ -108,9 +112,11 @@ func TestBesideAnImport(t *testing.T) {
 			}
 		}
 	}
+
 	if want := []string{"app", "sub"}; !slices.Equal(on, want) {
 		t.Errorf("told on %q, want %q", on, want)
 	}
+
 	_, found = check.Dir(fixed(t, files, found, diag.RMUnresolvableVariable), load.Options{})
 	same(t, found, "RM_", nil)
 }

@@ -14,13 +14,16 @@ func shadowed(s *subject, c *model.Component) (found []diag.Problem) {
 	if (c.Extends.Name == "" && len(c.Facets) == 0) || len(c.Exports) == 0 {
 		return nil
 	}
+
 	above := make([][]model.Variable, 0, 4)
 	if super := s.super(c); super != nil {
 		above = append(above, s.graph.Exports(super))
 	}
+
 	for _, ref := range c.Facets {
 		above = append(above, s.graph.FacetExports(s.graph.Facet(ref.Name)))
 	}
+
 	for k := range c.Exports {
 		v := &c.Exports[k]
 		inherited := sameLocal(above, c.Name, v)
@@ -29,6 +32,7 @@ func shadowed(s *subject, c *model.Component) (found []diag.Problem) {
 		}
 		found = append(found, s.shadow(c.Name, c.Place(v.Span), inherited.Name, v.Name))
 	}
+
 	return found
 }
 
@@ -42,6 +46,7 @@ func sameLocal(above [][]model.Variable, owner string, v *model.Variable) (like 
 			if name == v.Name {
 				return &list[k]
 			}
+
 			if n := len(name) - len(local) - 1; like == nil && n > 0 && name[n] == '.' && name[n+1:] == local {
 				if _, other := model.SplitName(name); other == local {
 					like = &list[k]
@@ -49,6 +54,7 @@ func sameLocal(above [][]model.Variable, owner string, v *model.Variable) (like 
 			}
 		}
 	}
+
 	return like
 }
 
@@ -69,9 +75,11 @@ func (s *subject) exported(full string) source.Place {
 		}
 		return header(c.Origin)
 	}
+
 	if f := s.graph.Facet(prefix); f != nil {
 		return declared(f.Name, f.Origin, f.Exports, full)
 	}
+
 	return source.Place{}
 }
 
@@ -81,28 +89,34 @@ func facetShadowed(s *subject, f *model.Facet) (found []diag.Problem) {
 	if len(f.Extends) == 0 || len(f.Exports) == 0 {
 		return nil
 	}
+
 	var above [][]model.Variable
 	for _, ref := range f.Extends {
 		if up := s.graph.Facet(ref.Name); up != nil && up != f {
 			above = append(above, s.graph.FacetExports(up))
 		}
 	}
+
 	for k := range f.Exports {
 		v := &f.Exports[k]
 		inherited := sameLocal(above, f.Name, v)
 		if inherited == nil {
 			continue
 		}
+
 		same := sameValue(inherited, v)
 		if (inherited.Name == v.Name && !same) || (same && model.IsNetworkName(v.Name)) {
 			continue
 		}
+
 		p := s.shadow(f.Name, f.Place(v.Span), inherited.Name, v.Name)
 		if !same {
 			p.Set = diag.SetTo(diag.Warning)
 		}
+
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -111,18 +125,22 @@ func ambiguousValues(s *subject, c *model.Component) (found []diag.Problem) {
 	if (c.Extends.Name == "" && len(c.Facets) < 2 && !s.manyFacets(c)) || s.adrift(c) {
 		return nil
 	}
+
 	super := s.super(c)
 	for _, group := range competing(s.graph.Exports(c), c) {
 		// If the super component inherits the same values, it is reported there.
 		if super != nil && len(c.Facets) == 0 && competes(s.graph.Exports(super), super, group.local) {
 			continue
 		}
+
 		p := onType(diag.XAmbiguousInheritedValue, c.Name, c.Origin, detail(diag.KindVariable, c.Name+"."+group.local))
 		for _, v := range group.candidates {
 			p.Related = append(p.Related, related(s.exported(v.Name), candidate(v))...)
 		}
+
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -160,6 +178,7 @@ func competing(exports []model.Variable, c *model.Component) (out []competition)
 			declares(c, local) {
 			continue
 		}
+
 		group := []model.Variable{v}
 		differ := false
 		for _, other := range exports[k+1:] {
@@ -168,10 +187,12 @@ func competing(exports []model.Variable, c *model.Component) (out []competition)
 				differ = differ || !sameValue(&v, &other)
 			}
 		}
+
 		if differ {
 			out = append(out, competition{local, group})
 		}
 	}
+
 	return out
 }
 
@@ -191,16 +212,19 @@ func randomInherited(s *subject, c *model.Component) (found []diag.Problem) {
 	if c.Extends.Name == "" && len(c.Facets) == 0 {
 		return nil
 	}
+
 	var told []string
 	for _, v := range s.graph.Exports(c) {
 		prefix, local := model.SplitName(v.Name)
 		if !v.RandomPort() || v.Value.Set || prefix == c.Name || declares(c, local) || slices.Contains(told, local) {
 			continue
 		}
+
 		told = append(told, local)
 		p := onType(diag.XRandomInherited, c.Name, c.Origin, detail(diag.KindVariable, local))
 		p.Related = related(s.variable(c, v.Name), diag.Say("declared here"))
 		found = append(found, p)
 	}
+
 	return found
 }

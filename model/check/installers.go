@@ -30,6 +30,7 @@ func UsualInstaller(word string) string {
 	case "none", "noop", "log":
 		return "logger"
 	}
+
 	return ""
 }
 
@@ -42,6 +43,7 @@ func installerSpelling(s *subject, c *model.Component) []diag.Problem {
 			return nil // a root that is not a machine is reported elsewhere
 		}
 	}
+
 	return found
 }
 
@@ -58,10 +60,12 @@ func (s *subject) installer(owner, name string, at source.Place) []diag.Problem 
 		p.Fixes = replace(diag.Say("Replace %s by %s", name, model.MachineInstaller), at, model.MachineInstaller)
 		return []diag.Problem{p}
 	}
+
 	known := slices.Concat(KnownInstallers(), s.settings.Installers, slices.Sorted(maps.Keys(s.result.Installers)))
 	if slices.ContainsFunc(known, func(k string) bool { return strings.EqualFold(k, name) }) {
 		return nil
 	}
+
 	p := onWord(diag.XUnknownInstaller, owner, at, detail(diag.KindName, name))
 	if file := s.installerWithSuffix(name); file != "" {
 		move := source.Move{From: file, To: path.Join(path.Dir(file), name)}
@@ -71,6 +75,7 @@ func (s *subject) installer(owner, name string, at source.Place) []diag.Problem 
 	} else if !at.IsZero() {
 		load.Suggest(&p, name, near.Among(known, nil), at)
 	}
+
 	return []diag.Problem{p}
 }
 
@@ -84,6 +89,7 @@ func (s *subject) installerWithSuffix(name string) string {
 			return file
 		}
 	}
+
 	return ""
 }
 
@@ -92,10 +98,12 @@ func externalInstallers(s *subject) (found []diag.Problem) {
 	if s.fsys == nil || len(s.result.Installers) == 0 {
 		return nil
 	}
+
 	users := map[string]*model.Component{}
 	for c, installer := range s.graph.Installers() {
 		users[strings.ToLower(installer)] = c
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(s.result.Installers)) {
 		f := openRecipes(s).memo.file(s.fsys, s.result.Installers[name])
 		p := diag.Problem{Place: f.place(f.firstLine()), Range: f.rangeOf(f.firstLine())}
@@ -112,6 +120,7 @@ func externalInstallers(s *subject) (found []diag.Problem) {
 			found = append(found, openRecipes(s).locate(lineEnds(users[name], f))...)
 		}
 	}
+
 	return found
 }
 
@@ -125,6 +134,7 @@ func beginsWith(fsys fs.FS, name, prefix string) bool {
 		return false
 	}
 	defer f.Close()
+
 	start := make([]byte, len(prefix))
 	_, err = io.ReadFull(f, start)
 	return err == nil && string(start) == prefix

@@ -42,16 +42,19 @@ func TestExternalInstallers(t *testing.T) {
 			"graph/main.graph":                  {Data: []byte(graph)},
 			c.file:                              {Data: []byte(c.text)},
 		}, load.Options{})
+
 		var got []diag.Code
 		for _, p := range problems {
 			if slices.Contains(watched, p.Code) {
 				got = append(got, p.Code)
 			}
+
 			if p.Code == diag.XUnknownInstaller && c.file == "installers/make.sh" &&
 				(len(p.Fixes) != 1 || len(p.Fixes[0].Moves) != 1 || p.Fixes[0].Moves[0].From != c.file) {
 				t.Errorf("no fix renames %s: %+v", c.file, p.Fixes)
 			}
 		}
+
 		slices.Sort(got)
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s with %q: %v; want %v", c.file, c.text, got, c.want)

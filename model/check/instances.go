@@ -23,6 +23,7 @@ func instanceNames(s *subject) (found []diag.Problem) {
 		if !programBuilt(i.Origin) {
 			continue
 		}
+
 		path := s.path(k)
 		switch {
 		case i.Name == "":
@@ -30,10 +31,12 @@ func instanceNames(s *subject) (found []diag.Problem) {
 		case !model.IsFlexID(i.Name):
 			found = append(found, onInstance(diag.RMInvalidInstanceName, path, i, detail(diag.KindInstance, path)))
 		}
+
 		if i.Component == "" {
 			found = append(found, onInstance(diag.RMEmptyInstanceComponent, path, i))
 		}
 	}
+
 	return found
 }
 
@@ -42,21 +45,27 @@ func instanceParents(s *subject) (found []diag.Problem) {
 	if s.sameInstances(func(m *Memo) bool { return m.misplaced }) {
 		return nil
 	}
+
 	s.again = s.result.Unsettled
+
 	for _, root := range s.app.Instances {
 		if s.result.Unsettled {
 			break // the parents are not known
 		}
+
 		c := s.graph.Component(root.Component)
 		if c != nil && !s.graph.IsRoot(c) {
 			found = append(found,
 				onInstance(diag.RMMissingInstanceParent, "/"+root.Name, root, acceptable(s.graph, c)...))
 		}
+
 		found = append(found, s.children("/"+root.Name, root)...)
 	}
+
 	if m := s.options.Memo; m != nil {
 		m.misplaced = s.again || len(found) > 0
 	}
+
 	return found
 }
 
@@ -74,8 +83,10 @@ func (s *subject) children(path string, parent *model.Instance) (found []diag.Pr
 			p.Related = related(parent.Place(parent.Header), diag.Say("inside this one"))
 			found = append(found, p)
 		}
+
 		found = append(found, s.children(at, i)...)
 	}
+
 	return found
 }
 
@@ -101,9 +112,11 @@ func instanceValues(s *subject) (found []diag.Problem) {
 			found = append(found, v.missing()...)
 		}
 	}
+
 	if m := s.options.Memo; m != nil {
 		m.odd = s.again || len(found) > 0
 	}
+
 	return found
 }
 
@@ -113,6 +126,7 @@ func (s *subject) changedExports() (map[*model.Component]bool, bool) {
 	if !s.sameInstances(func(m *Memo) bool { return m.odd }) {
 		return nil, false
 	}
+
 	changed := make(map[*model.Component]bool, len(s.since.Components))
 	for _, c := range s.since.Components {
 		if slices.ContainsFunc(s.graph.Exports(c), model.Variable.RandomPort) {
@@ -120,6 +134,7 @@ func (s *subject) changedExports() (map[*model.Component]bool, bool) {
 		}
 		changed[c] = true
 	}
+
 	return changed, true
 }
 
@@ -169,12 +184,14 @@ func (v *valueCheck) overrides() (found []diag.Problem) {
 		default:
 			found = append(found, v.magic(o))
 		}
+
 		found = append(found, v.suspiciousOverride(o, m)...)
 		if strings.Contains(o.Value, "$(") {
 			see := func() visible { return v.visibleInInstance(v.at) }
 			found = append(found, v.unknownReferences(o.Value, v.path(v.at), v.Place(o.ValueSpan), see)...)
 		}
 	}
+
 	return found
 }
 
@@ -187,10 +204,12 @@ func (v *valueCheck) value(o *model.Override, k int) []diag.Problem {
 	case !export.Value.Set || export.Value.Text != o.Value || v.setTwice(o, k):
 		return nil
 	}
+
 	p := onInstance(diag.XUselessOverride, v.path(v.at), v.Instance, detail(diag.KindVariable, o.Name))
 	p.Place = v.Place(source.Span{Start: o.Span.Start, End: max(o.Span.End, o.ValueSpan.End)})
 	p.Related = related(v.variable(v.component, export.Name), diag.Say("it has this value here"))
 	p.Fixes = v.dropLine(diag.Say("Remove the line"), p.Place)
+
 	return []diag.Problem{p}
 }
 
@@ -203,6 +222,7 @@ func (v *valueCheck) setTwice(o *model.Override, k int) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -212,11 +232,13 @@ func (v *valueCheck) port(o *model.Override, changed []int) []diag.Problem {
 	if !slices.ContainsFunc(changed, func(k int) bool { return v.exports[k].RandomPort() }) {
 		return nil
 	}
+
 	if !isPortNumber(o.Value) {
 		p := onInstance(diag.XInvalidPort, v.path(v.at), v.Instance, detail(diag.KindValue, o.Value))
 		p.Place = valuePlace(&v.Origin, o.Span, o.ValueSpan)
 		return []diag.Problem{p}
 	}
+
 	return v.portConflict(v.taken, v.at, o)
 }
 
@@ -227,19 +249,23 @@ func (v *valueCheck) missing() (found []diag.Problem) {
 		open.known = true
 		open.list = withoutValue(v.exports)
 	}
+
 	for _, k := range open.list {
 		if _, local := model.SplitName(v.exports[k].Name); v.sets(k) || v.result.UnreadOfInstances(local) {
 			continue
 		}
+
 		if v.unsure(v.component) { // its value may be in an unreadable part
 			v.again = true
 			return nil
 		}
+
 		p := onInstance(diag.RMMissingVariableValue, v.path(v.at),
 			v.Instance, detail(diag.KindVariable, v.exports[k].Name))
 		p.Related = exact(v.variable(v.component, v.exports[k].Name), diag.Say("declared here without a value"))
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -256,6 +282,7 @@ func (v *valueCheck) sets(k int) bool {
 func (v *valueCheck) ambiguous(o *model.Override, local []int) diag.Problem {
 	p := onInstance(diag.RMAmbiguousOverriding, v.path(v.at), v.Instance, detail(diag.KindVariable, o.Name))
 	p.Related = exact(v.Place(o.Span), diag.Say("set here"))
+
 	var open []string
 	alike := true
 	for _, k := range local {
@@ -266,12 +293,14 @@ func (v *valueCheck) ambiguous(o *model.Override, local []int) diag.Problem {
 			open = append(open, full)
 		}
 	}
+
 	p.Fixes = v.fullNames(o, open)
 	if !alike { // different variables, of which probably one is meant
 		for _, full := range open {
 			p.Fixes = append(p.Fixes, replace(diag.Say("Write %s", full), v.Place(o.Span), full)...)
 		}
 	}
+
 	return p
 }
 
@@ -283,17 +312,21 @@ func (v *valueCheck) fullNames(o *model.Override, names []string) []diag.Fix {
 	if len(names) == 0 || at.IsZero() || value.Span.End > len(text) {
 		return nil
 	}
+
 	end := strings.IndexByte(text[value.Span.End:], ';')
 	if end < 0 {
 		return nil
 	}
+
 	end += value.Span.End + 1
 	said := text[at.Span.End:end] // the colon, the value, the semicolon
 	indent := text[strings.LastIndexByte(text[:at.Span.Start], '\n')+1 : at.Span.Start]
+
 	next := "\n"
 	if line, _, _ := strings.Cut(text[end:], "\n"); strings.HasSuffix(line, "\r") {
 		next = "\r\n"
 	}
+
 	with := strings.Join(names, said+next+indent) + said
 	all := source.Place{File: at.File, Span: source.Span{Start: at.Span.Start, End: end}}
 	return []diag.Fix{load.Replacement(diag.Say("Write the full names: %s", strings.Join(names, ", ")), all, with)}
@@ -310,6 +343,7 @@ func (v *valueCheck) magic(o *model.Override) diag.Problem {
 		}
 		advice = diag.Suggestion(nil, known)
 	}
+
 	p.Related = exact(v.Place(o.Span), advice)
 	return p
 }
@@ -340,11 +374,13 @@ func (s *subject) variable(c *model.Component, full string) source.Place {
 			return at
 		}
 	}
+
 	for _, f := range s.graph.FacetsOf(c) {
 		if at := declared(f.Name, f.Origin, f.Exports, full); !at.IsZero() {
 			return at
 		}
 	}
+
 	return source.Place{}
 }
 

@@ -62,6 +62,7 @@ func TestOverrides(t *testing.T) {
 			"instance of vm {", "\tname: vm;", "\tsize: 1;", "\tinstance of app {", "\t\tname: app;",
 		}, l, []string{"\t}", "}"})...)
 	}
+
 	run(t, "RM_", []example{
 		{
 			"MOD-116 a missing value",
@@ -94,6 +95,7 @@ func TestOverrides(t *testing.T) {
 		},
 		{"channel was the word for channels", shop, in("\t\tpath: /;", "\t\tchannel: demo;"), nil},
 	})
+
 	run(t, "X_GRAPH", []example{
 		{
 			"DSL-60",
@@ -117,6 +119,7 @@ func TestVariableOfAnExtendedFacet(t *testing.T) {
 		return lines("facet sql {", "\texports: user;", "}", "facet postgres {", extends, "\texports: user;", "}",
 			"vm {", "\tinstaller: target;", "\tfacets: sql, postgres;", "\texports: user = a;", "}")
 	}
+
 	instances := lines("instance of vm {", "\tname: vm;", "\tuser: b;", "}")
 	run(t, "RM_AMBIGUOUS", []example{
 		{"extended", graph("\textends: sql;"), instances, nil},
@@ -141,9 +144,11 @@ func TestQualifyFix(t *testing.T) {
 		if got := textAt(files, p.Related[0].Place); got != "port" {
 			t.Errorf("the place beside is %q", got)
 		}
+
 		files = fixed(t, files, found, diag.RMAmbiguousOverriding)
 		_, found = check.Dir(files, load.Options{})
 		same(t, found, "RM_", nil)
+
 		text := string(files["instances/model.instances"].Data)
 		for _, d := range p.Details[1:] { // components that import the variable by any of its names get the new value
 			if !strings.Contains(text, "\t\t"+d.Text+": 9;"+end) {
@@ -162,6 +167,7 @@ func TestBesideAMissingValue(t *testing.T) {
 		"i:1:1 RM_MISSING_VARIABLE_VALUE (sized.size)",
 		"i:1:1 RM_MISSING_VARIABLE_VALUE (vm.size)",
 	})
+
 	want := []string{"graph/main.graph:2:11 declared here without a value"}
 	if got := beside(find(t, found, diag.RMMissingVariableValue)); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
@@ -174,6 +180,7 @@ func TestSharedPorts(t *testing.T) {
 		"\tchildren: page;", "\texports: httpPort = 80, support = 5;", "}",
 		"page {", "\tinstaller: script;", "\texports: port = 80;",
 		"}", "box {", "\tinstaller: target;", "\tchildren: web;", "}")
+
 	web := func(name string, more ...string) string {
 		return lines("\tinstance of web {", "\t\tname: "+name+";") + strings.Join(more, "") + "\t}\n"
 	}

@@ -33,6 +33,7 @@ func scheduled(s *subject) (found []diag.Problem) {
 		for _, fault := range j.Faults[len(j.Problems):] {
 			found = append(found, s.jobFault(j, fault))
 		}
+
 		if names := s.commandNames(); j.Command != "" && !slices.Contains(names, j.Command) {
 			at := source.Place{File: j.file, Span: j.CommandAt}
 			p := diag.Problem{
@@ -41,13 +42,16 @@ func scheduled(s *subject) (found []diag.Problem) {
 				On:      j.Name,
 				Details: []diag.Detail{detail(diag.KindName, j.Command)},
 			}
+
 			if !j.Enabled { // it does not run, so its command can be written later
 				properties.Soften(&p)
 			}
+
 			suggest(&p, j.Command, names)
 			found = append(found, p)
 		}
 	}
+
 	return found
 }
 
@@ -56,9 +60,11 @@ func (s *subject) jobFault(j jobFile, f job.Fault) diag.Problem {
 	switch f.Code {
 	case diag.XJobIncomplete:
 		p.Details = []diag.Detail{detail(diag.KindName, f.Word)}
+
 		if f.At.Len() == 0 {
 			p.Place = s.result.FirstLine(j.file)
 		}
+
 		if f.Word == job.KeyName && f.At.Len() == 0 {
 			at, text := j.Keys.Room(f.Word, path.Base(j.ID))
 			p.Fixes = replace(diag.Say("Add %s", f.Word), source.Place{
@@ -66,10 +72,12 @@ func (s *subject) jobFault(j jobFile, f job.Fault) diag.Problem {
 				Span: source.Span{Start: at, End: at},
 			}, text)
 		}
+
 	case diag.XJobTime:
 		p.Details = []diag.Detail{detail(diag.KindUnrecognized, f.Word)}
 		p.Related = related(p.Place, f.Reason)
 	}
+
 	return p
 }
 

@@ -97,6 +97,7 @@ func TestJobFixes(t *testing.T) {
 			t.Errorf("%s: got %v", name, problems)
 			continue
 		}
+
 		_, found = check.Dir(fixed(t, files, found, problems[0].Code),
 			load.Options{})
 		if len(inFolders(found, "scheduler")) > 0 {

@@ -21,6 +21,7 @@ func TestLongCircles(t *testing.T) {
 		}
 		return b.String()
 	}
+
 	for code, graph := range map[diag.Code]string{
 		diag.RMCycleInComponents:            ring("THIS {\n\tinstaller: target;\n\tchildren: NEXT;\n}\n"),
 		diag.RMCycleInComponentsInheritance: ring("THIS {\n\tinstaller: target;\n\textends: NEXT;\n}\n"),
@@ -33,11 +34,14 @@ func TestLongCircles(t *testing.T) {
 			if p.Code != code {
 				continue
 			}
+
 			told++
+
 			if len(p.Related) > 30 || len(p.Message(diag.English)) > 600 {
 				t.Fatalf("%d places beside %s", len(p.Related), p)
 			}
 		}
+
 		if told != n {
 			t.Errorf("%s: %d findings, want %d", code, told, n)
 		}

@@ -25,6 +25,7 @@ func TestOneMistakeOneFinding(t *testing.T) {
 			"\tinstance of tomcat {", "\t\tname: app;", "\t}", "}"),
 		"commands/more.commands": "create tomcat as more under /m\n",
 	}
+
 	const graph, instances = "graph/main.graph", "instances/model.instances"
 	for _, c := range []struct {
 		name, file, old, with string
@@ -176,6 +177,7 @@ func TestOneMistakeOneFinding(t *testing.T) {
 			if !strings.Contains(files[c.file], c.old) {
 				t.Fatalf("%q does not stand in %s", c.old, c.file)
 			}
+
 			files[c.file] = strings.Replace(files[c.file], c.old, c.with, 1)
 			switch c.name {
 			case "a missing instances file":
@@ -184,6 +186,7 @@ func TestOneMistakeOneFinding(t *testing.T) {
 				files[instances] = strings.Replace(files[instances],
 					"\tinstance of tomcat {\n\t\tname: app;\n\t}\n", "", 1)
 			}
+
 			_, found := check.Dir(folderOf(files), load.Options{})
 			found = slices.DeleteFunc(found, func(p diag.Problem) bool {
 				return p.Code == diag.ProjNoResourceDirectory
@@ -220,6 +223,7 @@ func TestHeirsOfARecipe(t *testing.T) {
 			files: recipe,
 		},
 	})
+
 	code(t, diag.XMissingScript, []finding{
 		{
 			name:    "of several heirs",

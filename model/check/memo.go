@@ -56,6 +56,7 @@ func (s *subject) surroundings() surroundings {
 	for _, e := range s.app.Descriptor.Exports {
 		exports.WriteString(e.Variable + "\n")
 	}
+
 	return surroundings{
 		recipe:  s.result.Recipe,
 		holes:   s.result.Holes,
@@ -76,9 +77,11 @@ func (s *subject) remember() {
 	if m == nil || m.result == nil {
 		return
 	}
+
 	if s.result.SameFiles(m.result) {
 		s.shared.folders = m.folders
 	}
+
 	s.since, s.known = s.graph.Since(m.result.App.Graph)
 	if s.known {
 		s.known = m.around == s.surroundings()
@@ -135,19 +138,23 @@ func (s *subject) names() (found []diag.Problem) {
 	if s.known && !s.since.Shape && s.result.SameFiles(m.result) {
 		asked = m.names
 	}
+
 	var had ruleSet
 	for k, rule := range nameRules {
 		if asked&(1<<k) == 0 {
 			continue
 		}
+
 		if list := rule(s); len(list) > 0 {
 			found = append(found, list...)
 			had = had | 1<<k
 		}
 	}
+
 	if m != nil {
 		m.names = had
 	}
+
 	return found
 }
 
@@ -160,6 +167,7 @@ func (s *subject) declarations() []diag.Problem {
 		m.loud = loud
 		m.loudFacets = loudFacets
 	}
+
 	return found
 }
 
@@ -174,6 +182,7 @@ func ask[T any](
 			if j.rules&(1<<k) == 0 {
 				continue
 			}
+
 			s.again = false
 			list := rule(s, j.about)
 			if len(list) > 0 {
@@ -183,10 +192,12 @@ func ask[T any](
 				had |= 1 << k
 			}
 		}
+
 		if had != 0 {
 			loud = append(loud, voice{name(j.about), j.rank, had})
 		}
 	}
+
 	return found, loud
 }
 
@@ -199,9 +210,11 @@ func (s *subject) worklist() (components []task[*model.Component], facets []task
 	if s.known {
 		names, known = s.changedRecipes(m)
 	}
+
 	if !known {
 		return everything(s.graph.Components()), everything(s.graph.Facets())
 	}
+
 	components = everything(s.since.Components)
 	facets = everything(s.since.Facets)
 	for _, name := range names {
@@ -210,8 +223,10 @@ func (s *subject) worklist() (components []task[*model.Component], facets []task
 			facets = append(facets, everything(s.graph.FacetsOf(c))...)
 		}
 	}
+
 	changed := len(components)
 	changedFacets := len(facets)
+
 	for _, v := range m.loud {
 		if s.since.Shape || v.rank < 0 {
 			v.rank = s.graph.Rank(v.name)
@@ -220,11 +235,13 @@ func (s *subject) worklist() (components []task[*model.Component], facets []task
 			components = append(components, task[*model.Component]{s.graph.At(v.rank), v.rank, v.rules})
 		}
 	}
+
 	for _, v := range m.loudFacets {
 		if f := s.graph.Facet(v.name); f != nil {
 			facets = append(facets, task[*model.Facet]{f, -1, v.rules})
 		}
 	}
+
 	return once(components, changed), once(facets, changedFacets)
 }
 
@@ -241,17 +258,21 @@ func once[T comparable](tasks []task[T], n int) []task[T] {
 	if n == 0 {
 		return tasks
 	}
+
 	seen := make(map[T]bool, n)
 	kept := tasks[:0]
 	for k, j := range tasks {
 		if seen[j.about] {
 			continue
 		}
+
 		if k < n {
 			seen[j.about] = true
 		}
+
 		kept = append(kept, j)
 	}
+
 	return kept
 }
 
@@ -261,10 +282,12 @@ func (s *subject) changedRecipes(m *Memo) ([]string, bool) {
 	if s.fsys == nil {
 		return nil, true
 	}
+
 	next, ok := s.fsys.(load.Successor)
 	if !ok || m.fsys == nil || !s.result.SameFiles(m.result) {
 		return nil, false
 	}
+
 	return next.Changed(m.fsys)
 }
 
@@ -274,14 +297,17 @@ func (s *subject) readersOf(file string) []*model.Component {
 	if s.result.PackageOf(file) != nil || len(s.result.Installers) > 0 {
 		return s.graph.Components()
 	}
+
 	inside, ok := strings.CutPrefix(file, openRecipes(s).root+"/")
 	if !ok {
 		return nil
 	}
+
 	dir, _, _ := strings.Cut(inside, "/")
 	c := s.graph.Component(dir)
 	if c == nil {
 		return nil
 	}
+
 	return slices.Concat(s.graph.Supers(c), s.graph.Subs(c))
 }

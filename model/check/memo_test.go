@@ -19,6 +19,7 @@ func TestMemoChangesNothing(t *testing.T) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(n, 5))
 			files := withRecipes(gen.Application(60, 40))
+
 			files["commands/more.commands"] = "create Software1 as x under /machine 0\n"
 			now := newMemory(files)
 			o := check.Options{Memo: new(check.Memo)}
@@ -28,12 +29,14 @@ func TestMemoChangesNothing(t *testing.T) {
 				if step > 0 {
 					next = damage(r, now)
 				}
+
 				result := load.Dir(next, load.Options{}, prev)
 				got := texts(check.With(result, next, o))
 				want := texts(check.All(load.Dir(next, load.Options{}, nil), next))
 				if !slices.Equal(got, want) {
 					t.Fatalf("step %d: with a memo\n%s\nwithout\n%s", step, onlyIn(got, want), onlyIn(want, got))
 				}
+
 				prev = result
 				now = next
 				if r.IntN(6) == 0 {
@@ -63,6 +66,7 @@ func damage(r *rand.Rand, m *memory) *memory {
 			"graph/part0.graph", "graph/part0.graph", "instances/model.instances", "descriptor/application.properties",
 		}[r.IntN(4)]
 	}
+
 	text := m.files[name]
 	l := strings.SplitAfter(text, "\n")
 	k := r.IntN(len(l))
@@ -86,6 +90,7 @@ func damage(r *rand.Rand, m *memory) *memory {
 	default:
 		l[k] = strings.Replace(l[k], "ip", "ipx", 1)
 	}
+
 	return m.with(name, strings.Join(l, ""))
 }
 
@@ -101,6 +106,7 @@ func TestMemoOfInstances(t *testing.T) {
 			"\t\tsize: 7;\n\t}\n\tinstance of Db {\n\t\tname: db;\n\t\tport: 8;\n\t}\n\tinstance of Db {\n" +
 			"\t\tname: other;\n\t\tport: 8;\n\t}\n}\n",
 	})
+
 	for name, change := range map[string][2]string{
 		"a value that is set anyway": {"size = 1", "size = 7"},
 		"a variable that is gone":    {"exports: size = 1", "exports: length = 1"},
@@ -111,6 +117,7 @@ func TestMemoOfInstances(t *testing.T) {
 			o := check.Options{Memo: new(check.Memo)}
 			sound := load.Dir(files, load.Options{}, nil)
 			before := texts(check.With(sound, files, o))
+
 			next := files.with(graph, strings.Replace(files.files[graph], change[0], change[1], 1))
 			changed := load.Dir(next, load.Options{}, sound)
 			got := texts(check.With(changed, next, o))
@@ -119,6 +126,7 @@ func TestMemoOfInstances(t *testing.T) {
 				func(p string) bool { return !slices.Contains(before, p) && strings.Contains(p, instances) }) {
 				t.Errorf("with a memo\n%s\nwithout\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 			}
+
 			back := load.Dir(files, load.Options{}, changed)
 			if again := texts(check.With(back, files, o)); !slices.Equal(again, before) {
 				t.Errorf("back again\n%s\nat first\n%s", strings.Join(again, "\n"), strings.Join(before, "\n"))

@@ -28,11 +28,13 @@ func newMemory(files map[string]string) *memory {
 				known[full] = true
 				m.dirs[dir] = append(m.dirs[dir], entry(base, isDir))
 			}
+
 			if dir == "." {
 				break
 			}
 		}
 	}
+
 	return m
 }
 
@@ -41,6 +43,7 @@ func entry(name string, dir bool) fs.DirEntry {
 	if dir {
 		in = fstest.MapFS{name + "/x": {}}
 	}
+
 	entries, _ := fs.ReadDir(in, ".")
 	return entries[0]
 }
@@ -49,11 +52,13 @@ func (m *memory) with(name, text string) *memory {
 	c := *m
 	c.files = maps.Clone(m.files)
 	c.files[name] = text
+
 	c.edits = maps.Clone(m.edits)
 	if c.root == nil {
 		c.root = m
 		c.edits = map[string]string{}
 	}
+
 	c.edits[name] = text
 	return &c
 }
@@ -71,6 +76,7 @@ func (m *memory) Changed(since fs.FS) (names []string, known bool) {
 	if !ok || m.origin() != other.origin() {
 		return nil, false
 	}
+
 	for _, edits := range []map[string]string{m.edits, other.edits} {
 		for _, name := range slices.Sorted(maps.Keys(edits)) {
 			if m.files[name] != other.files[name] {
@@ -78,6 +84,7 @@ func (m *memory) Changed(since fs.FS) (names []string, known bool) {
 			}
 		}
 	}
+
 	return slices.Compact(names), true
 }
 
@@ -99,9 +106,11 @@ func (m *memory) Stat(name string) (fs.FileInfo, error) {
 	if _, ok := m.files[name]; ok {
 		return fs.Stat(fstest.MapFS{"f": {}}, "f")
 	}
+
 	if _, ok := m.dirs[name]; ok {
 		return fs.Stat(fstest.MapFS{"d/x": {}}, "d")
 	}
+
 	return nil, &fs.PathError{Op: "stat", Path: name, Err: fs.ErrNotExist}
 }
 
@@ -117,6 +126,7 @@ func withRecipes(files map[string]string) map[string]string {
 		if !strings.HasSuffix(name, ".graph") {
 			continue
 		}
+
 		for line := range strings.SplitSeq(text, "\n") {
 			if c, ok := strings.CutSuffix(line, " {"); ok && !strings.HasPrefix(line, "facet ") {
 				if strings.HasPrefix(c, "Software") {
@@ -129,5 +139,6 @@ func withRecipes(files map[string]string) map[string]string {
 			}
 		}
 	}
+
 	return out
 }

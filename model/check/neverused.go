@@ -17,12 +17,15 @@ func neverUsed(s *subject) (found []diag.Problem) {
 			}
 		}
 	}
+
 	for _, name := range s.runByRules() {
 		used[name] = true
 	}
+
 	for _, j := range s.readJobs() {
 		used[j.Command] = true
 	}
+
 	for _, f := range files {
 		if name := bareName(f.Name, commandsExt); !used[name] {
 			found = append(found, diag.Problem{
@@ -33,5 +36,6 @@ func neverUsed(s *subject) (found []diag.Problem) {
 			})
 		}
 	}
+
 	return found
 }

@@ -15,18 +15,21 @@ func unboundPrefixes(s *subject, c *model.Component) (found []diag.Problem) {
 	if len(s.options.Beside) == 0 || !slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.External }) {
 		return nil
 	}
+
 	known := s.outsidePrefixes()
 	s.again = true
 	for _, i := range c.Imports {
 		if !i.External || slices.Contains(known, i.Prefix) {
 			continue
 		}
+
 		at := c.Place(i.Span)
 		p := onWord(diag.XUnboundExternalPrefix, c.Name, at, detail(diag.KindName, i.Prefix))
 		at.Span.End = at.Span.Start + len(i.Prefix)
 		load.Suggest(&p, i.Prefix, near.Among(known, nil), at)
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -47,6 +50,7 @@ func prefixIsLocal(s *subject) []diag.Problem {
 	if prefix == "" || !s.described() {
 		return nil
 	}
+
 	var o *model.Origin
 	if c := s.graph.Component(prefix); c != nil {
 		o = &c.Origin
@@ -55,8 +59,10 @@ func prefixIsLocal(s *subject) []diag.Problem {
 	} else {
 		return nil
 	}
+
 	p := diag.Problem{Code: diag.XPrefixIsLocal, Place: s.onKey(load.KeyExportsPrefix)}
 	p.Details = []diag.Detail{detail(diag.KindName, prefix)}
 	p.Related = related(header(*o), diag.Say("a type of that name"))
+
 	return []diag.Problem{p}
 }

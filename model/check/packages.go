@@ -21,12 +21,14 @@ func (s *subject) droppedForPackages(p diag.Problem) bool {
 		return p.Level() == diag.Hint && (p.Code == diag.XCmdExtension || p.Code == diag.XRuleExtension ||
 			p.Code == diag.XRandomInherited)
 	}
+
 	switch p.Code {
 	case diag.XUnusedExport, diag.XUnusedFacet, diag.XNeverInstantiated, diag.XValuelessExport, diag.XSimilarNames:
 		return true
 	case diag.RMUnresolvableVariable, diag.RMUnresolvableFacetVariable:
 		return !s.waitsInVain(p.On)
 	}
+
 	return p.Level() == diag.Hint || droppedForRecipes(p)
 }
 
@@ -37,11 +39,13 @@ func (s *subject) waitsInVain(component string) bool {
 	if c == nil {
 		return true
 	}
+
 	for _, i := range c.Imports {
 		if !i.External && !s.graph.Exported(i) && s.graph.Facet(i.Prefix) == nil {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -51,12 +55,14 @@ func (s *subject) adviseAdding(c *model.Component, i model.Import) []diag.Relate
 	if i.External || !slices.Contains(packages.ServiceFacets, i.Prefix) {
 		return nil
 	}
+
 	f := s.graph.Facet(i.Prefix)
 	alike := func(c *model.Component) bool { return strings.EqualFold(c.Name, i.Prefix) }
 	if (f == nil && slices.ContainsFunc(s.graph.Components(), alike)) ||
 		(f != nil && (s.result.PackageOf(f.File) == nil || !model.Answered(s.graph.FacetExports(f), i))) {
 		return nil
 	}
+
 	return related(s.declaration(c, i), diag.Say("to get it, run roboconf add %s; in the workbench, ^K C", i.Prefix))
 }
 
@@ -66,6 +72,7 @@ func lockedPackages(s *subject) (found []diag.Problem) {
 	if s.fsys == nil || (len(s.result.Packages) == 0 && !s.result.Has(file)) {
 		return nil
 	}
+
 	text, _, _ := textfile.Read(s.fsys, file) // without a text, no package is locked
 	lock, err := packages.ParseLock(text)
 	if invalid, ok := errors.AsType[*packages.LockError](err); ok {
@@ -75,6 +82,7 @@ func lockedPackages(s *subject) (found []diag.Problem) {
 			{Code: diag.XPackageLock, Place: source.Place{File: file, Span: at}, Range: lines.Range(at)},
 		}
 	}
+
 	sums := s.packageSums()
 	for _, l := range lock {
 		at := source.Place{File: file}
@@ -83,10 +91,12 @@ func lockedPackages(s *subject) (found []diag.Problem) {
 		} else if p != nil {
 			at = s.result.FirstLine(path.Join(p.Dir, packages.ManifestFile))
 		}
+
 		found = append(found, diag.Problem{Code: diag.XPackageEdited, Place: at, Details: []diag.Detail{
 			detail(diag.KindName, l.Name),
 		}})
 	}
+
 	return found
 }
 
@@ -104,12 +114,15 @@ func (s *subject) packageSums() map[string]string {
 				}
 			}
 		}
+
 		m.sums = sums
 	}
+
 	for _, p := range s.result.Packages {
 		if _, known := sums[p.Dir]; !known {
 			sums[p.Dir], _ = packages.Sum(s.fsys, p.Dir) // after an error it differs from the locked one
 		}
 	}
+
 	return sums
 }

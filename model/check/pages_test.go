@@ -83,15 +83,18 @@ func TestPages(t *testing.T) {
 			if !ok {
 				t.Fatal("there is no page")
 			}
+
 			if len(p.Why) < 40 {
 				t.Errorf("it explains nothing: %q", p.Why)
 			}
+
 			if reason, outside := outsideFiles[code]; outside || code.Category() == diag.REST {
 				if len(p.Wrong)+len(p.Right) > 0 {
 					t.Errorf("an example, although it cannot have one: %s", reason)
 				}
 				return
 			}
+
 			checkWrongExample(t, p)
 			right(t, p)
 		})
@@ -100,9 +103,11 @@ func TestPages(t *testing.T) {
 
 func checkWrongExample(t *testing.T, p page.Page) {
 	t.Helper()
+
 	if len(p.ShownWrong) == 0 {
 		t.Fatal("no example of what is wrong")
 	}
+
 	var places []string
 	for _, f := range checked(p, p.Wrong) {
 		switch {
@@ -113,11 +118,13 @@ func checkWrongExample(t *testing.T, p page.Page) {
 			t.Errorf("wrong: not expected: %s", f)
 		}
 	}
+
 	want := slices.Sorted(slices.Values(p.Places))
 	slices.Sort(places)
 	if !slices.Equal(places, want) {
 		t.Errorf("wrong: found at\n%s\nwant\n%s", strings.Join(places, "\n"), strings.Join(want, "\n"))
 	}
+
 	for _, other := range p.Others {
 		if !slices.ContainsFunc(checked(p, p.Wrong), func(f diag.Problem) bool { return f.Code == other }) {
 			t.Errorf("wrong: %s does not come", other)
@@ -127,9 +134,11 @@ func checkWrongExample(t *testing.T, p page.Page) {
 
 func right(t *testing.T, p page.Page) {
 	t.Helper()
+
 	if len(p.ShownRight) == 0 {
 		t.Fatal("no example of what is right")
 	}
+
 	for _, f := range checked(p, p.Right) {
 		if f.Code == p.Code || f.Level() == diag.Severe {
 			t.Errorf("right: %s", f)

@@ -27,12 +27,14 @@ func (s *subject) partialOf(exports []model.Variable, full, value string, isSet 
 	if len(names) < 2 || isSet(local) || model.IsAddress(full) || !s.graph.OneVariable(exports, names) {
 		return o, false
 	}
+
 	o = partialOverride{full: full, local: local, value: value}
 	for _, k := range names {
 		if !isSet(exports[k].Name) {
 			o.unset = append(o.unset, exports[k])
 		}
 	}
+
 	o.alone = len(o.unset) == len(names)-1
 	return o, len(o.unset) > 0
 }
@@ -50,9 +52,11 @@ func (s *subject) differing(o partialOverride, component string) (details []diag
 			details = append(details, detail(diag.KindConflicting, v.Name))
 		}
 	}
+
 	if details == nil {
 		return nil
 	}
+
 	return append([]diag.Detail{detail(diag.KindVariable, o.full), detail(diag.KindName, o.local)}, details...)
 }
 
@@ -64,16 +68,20 @@ func (v *valueCheck) partial(o *model.Override) []diag.Problem {
 	if !ok || syntax.IsInstanceProperty(part.local) { // "name" or "count" would not set the variable
 		return nil
 	}
+
 	v.again = true // the result depends on the imports of other components
+
 	details := v.differing(part, v.component.Name)
 	if details == nil {
 		return nil
 	}
+
 	p := onInstance(diag.XPartialOverride, v.path(v.at), v.Instance, details...)
 	p.Place = v.Place(o.Span)
 	if part.alone {
 		p.Fixes = replace(diag.Say("Write %s", part.local), p.Place, part.local)
 	}
+
 	return []diag.Problem{p}
 }
 
@@ -85,9 +93,11 @@ func (s *subject) partialExports(e config.Environment) {
 			keys[entry.Key] = n + 1
 		}
 	}
+
 	if len(keys) == 0 {
 		return
 	}
+
 	for at, i := range model.Walk(s.app.Instances) {
 		start := config.ExportPrefix + at + "."
 		isSet := func(name string) bool { return keys[start+name] > 0 }
@@ -95,12 +105,14 @@ func (s *subject) partialExports(e config.Environment) {
 			if !isSet(v.Name) {
 				continue
 			}
+
 			entry := e.File.Entries[keys[start+v.Name]-1]
 			part, _ := s.partialOf(model.EffectiveExports(s.graph, at, i, ""), v.Name, entry.Value, isSet)
 			details := s.differing(part, i.Component)
 			if details == nil {
 				continue
 			}
+
 			p := e.Add(diag.XPartialOverride, entry.KeySpan, details...)
 			if part.alone {
 				key := strings.ReplaceAll(start+part.local, " ", `\ `)

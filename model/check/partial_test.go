@@ -34,6 +34,7 @@ Api {
 	imports: Store.port, Store.level;
 }
 `, "instance of VM {\nname: vm;\ninstance of Pg {\nname: db;\n"+instance+"\n}\n}\n")
+
 	files[".roboconf/targets/t.properties"] = &fstest.MapFile{Data: []byte("handler = local\n")}
 	files[".roboconf/environments/e.properties"] = &fstest.MapFile{Data: []byte("target = t\n" + environment)}
 	return files
@@ -57,6 +58,7 @@ func TestPartialOverrides(t *testing.T) {
 			instance += fmt.Sprintf("%s: 9%d;\n", name, n)
 			environment += fmt.Sprintf("export./vm/db.%s = 9%d\n", name, n)
 		}
+
 		for _, files := range []fstest.MapFS{inheriting(instance, ""), inheriting("", environment)} {
 			_, found := check.Dir(files, load.Options{})
 			if want != "" {
@@ -64,11 +66,14 @@ func TestPartialOverrides(t *testing.T) {
 				for _, d := range find(t, found, diag.XPartialOverride).Details[2:] {
 					got = append(got, d.Text)
 				}
+
 				if strings.Join(got, " ") != want {
 					t.Errorf("%s leaves out %q, want %s", names, got, want)
 				}
+
 				_, found = check.Dir(fixed(t, files, found, diag.XPartialOverride), load.Options{})
 			}
+
 			same(t, found, "X_PARTIAL", nil)
 			same(t, found, "X_ENVIRONMENT", nil)
 		}
@@ -87,6 +92,7 @@ func TestLocalNameInAnEnvironment(t *testing.T) {
 			got += " " + v.Name + "=" + v.Value.Text
 		}
 	}
+
 	if want := "[/vm/db.prot] Pg.level=9 Pg.port=7999 Store.level=9 Store.port=7999 Tuned.level=8"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

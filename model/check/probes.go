@@ -59,12 +59,15 @@ func (s *subject) parseProbes() []measured {
 				}
 				report.Suspicious(e)
 			}
+
 			m.entries = p.Entries
 			m.mistakes = report.Problems
 		}
+
 		m.File = probe.Parse(f.Name, f.Text, values)
 		out = append(out, m)
 	}
+
 	return out
 }
 
@@ -78,12 +81,14 @@ func probesAlone(s *subject) (found []diag.Problem) {
 		for _, e := range m.entries {
 			if !m.Used[e.Key] {
 				found = append(found, diag.Problem{
-					Code: diag.XProbeUnusedParameter, Place: source.Place{File: m.parameters.Name, Span: e.KeySpan},
+					Code:    diag.XProbeUnusedParameter,
+					Place:   source.Place{File: m.parameters.Name, Span: e.KeySpan},
 					Details: []diag.Detail{detail(diag.KindVariable, e.Key)},
 				})
 			}
 		}
 	}
+
 	return found
 }
 
@@ -103,15 +108,19 @@ func probeComponents(s *subject) (found []diag.Problem) {
 	if s.result.Holes {
 		return nil
 	}
+
 	for _, f := range s.probeFiles(measuresExt) {
 		name := bareName(f.Name, measuresExt)
 		if s.graph.Component(name) == nil && !s.unknown()[name] {
 			found = append(found, diag.Problem{
-				Code: diag.XProbeUnknownComponent, Place: s.result.FirstLine(f.Name), On: name,
+				Code:    diag.XProbeUnknownComponent,
+				Place:   s.result.FirstLine(f.Name),
+				On:      name,
 				Details: []diag.Detail{detail(diag.KindComponent, name)},
 			})
 		}
 	}
+
 	return found
 }
 
@@ -131,6 +140,7 @@ func timedEvent(event string) string {
 func events(s *subject) (found []diag.Problem) {
 	probes := s.readProbes()
 	rules := s.readRules()
+
 	var raised []string
 	awaited := s.watchedEvents()
 	for _, m := range probes {
@@ -138,17 +148,21 @@ func events(s *subject) (found []diag.Problem) {
 			raised = append(raised, section.Events()...)
 		}
 	}
+
 	used := map[string]bool{} // quantities
 	for _, f := range rules {
 		for _, r := range f.Readings {
 			used[r.Quantity.Text] = true
 		}
+
 		for _, e := range f.Awaited {
 			awaited[e.Text] = true
+
 			if rule.Raised(e.Text) || slices.Contains(raised, rule.BareEvent(e.Text)) {
 				awaited[rule.BareEvent(e.Text)] = true
 				continue
 			}
+
 			p := onRule(diag.XRuleEventWithoutProbe, f, e.Span, detail(diag.KindValue, e.Text))
 			if example := timedEvent(e.Text); example != "" {
 				p.Fixes = []diag.Fix{load.Replacement(diag.Say("Replace %s by %s", e.Text, example), f.Place(e.Span),
@@ -156,21 +170,26 @@ func events(s *subject) (found []diag.Problem) {
 			} else {
 				load.Suggest(&p, e.Text, near.Among(slices.Concat(raised, rule.PlatformEvents), nil), f.Place(e.Span))
 			}
+
 			found = append(found, p)
 		}
 	}
+
 	for _, m := range probes {
 		for _, section := range m.Sections {
 			if section.Gauge || used[section.Check().Quantity()] {
 				continue
 			}
+
 			if !slices.ContainsFunc(section.Events(), func(e string) bool { return awaited[e] }) {
 				found = append(found, diag.Problem{
-					Code: diag.XProbeEventWithoutRule, Place: m.Place(section.Event.Span),
+					Code:    diag.XProbeEventWithoutRule,
+					Place:   m.Place(section.Event.Span),
 					Details: []diag.Detail{detail(diag.KindValue, section.Event.Text)},
 				})
 			}
 		}
 	}
+
 	return found
 }

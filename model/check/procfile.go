@@ -16,11 +16,13 @@ func procfiles(s *subject) (found []diag.Problem) {
 	if s.fsys == nil || len(s.result.Overlays) == 0 {
 		return nil
 	}
+
 	for _, dir := range s.result.Sources() {
 		files := s.filesOf(dir)
 		if files == nil {
 			continue
 		}
+
 		read := func(name string) *recipeFile {
 			return openRecipes(s).memo.file(files, path.Join(s.result.Base, dir, name))
 		}
@@ -29,6 +31,7 @@ func procfiles(s *subject) (found []diag.Problem) {
 		if len(runners) == 0 || procfile.err != nil {
 			continue
 		}
+
 		found = append(found, s.compareProcesses(procfile, runners)...)
 		aptfile := read(packages.Aptfile)
 		installed := strings.Fields(s.graph.Policy(runners[0].Name).Packages)
@@ -38,6 +41,7 @@ func procfiles(s *subject) (found []diag.Problem) {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -52,10 +56,12 @@ func (s *subject) runnersOf(dir string) (list []runner) {
 		if o := s.result.Overlays[c.Name]; o == nil || o.Source != dir || c.Extends.Name == "" {
 			continue
 		}
+
 		if v, ok := packages.ProcessOf(c); ok {
 			list = append(list, runner{c, v})
 		}
 	}
+
 	return list
 }
 
@@ -67,6 +73,7 @@ func (s *subject) compareProcesses(f *recipeFile, runners []runner) (found []dia
 			found = append(found, inSource(diag.XProcfileNew, f, e.Span, e.Name, runners[0]))
 		}
 	}
+
 	for _, r := range runners {
 		name := r.process.Value.Text
 		if !slices.ContainsFunc(lines, func(e packages.Entry) bool { return e.Name == name }) {
@@ -78,6 +85,7 @@ func (s *subject) compareProcesses(f *recipeFile, runners []runner) (found []dia
 			})
 		}
 	}
+
 	return found
 }
 

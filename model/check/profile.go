@@ -22,10 +22,12 @@ func profileLines(s *subject) (found []diag.Problem) {
 	if s.fsys == nil || s.result.Recipe {
 		return nil
 	}
+
 	text, _, err := textfile.Read(s.fsys, ProfileFile)
 	if err != nil {
 		return nil // it does not exist, or a simulation reports the error
 	}
+
 	lines := source.NewLines(textfile.EndLines(text))
 	_, mistakes := profiletext.Parse(text)
 	for _, m := range mistakes {
@@ -34,6 +36,7 @@ func profileLines(s *subject) (found []diag.Problem) {
 			_, n := utf8.DecodeRuneInString(at.Of(text))
 			at.Start += n
 		}
+
 		place := source.Place{File: ProfileFile, Span: at}
 		found = append(found, diag.Problem{
 			Code:   diag.XProfileLine,
@@ -42,6 +45,7 @@ func profileLines(s *subject) (found []diag.Problem) {
 			Reason: m.Reason,
 		})
 	}
+
 	return found
 }
 
@@ -50,10 +54,12 @@ func profileNames(s *subject) (found []diag.Problem) {
 	if s.fsys == nil || s.result.Recipe || s.result.Holes || s.result.Broken {
 		return nil
 	}
+
 	text, _, err := textfile.Read(s.fsys, ProfileFile)
 	if err != nil {
 		return nil // it does not exist, or a simulation reports the error
 	}
+
 	lines := source.NewLines(text)
 	var subjects *near.Known
 	var guesses load.Guesses
@@ -62,6 +68,7 @@ func profileNames(s *subject) (found []diag.Problem) {
 		if name == "" || s.inProfile(name) {
 			continue
 		}
+
 		place := source.Place{File: ProfileFile, Span: at}
 		p := diag.Problem{
 			Code:    diag.XProfileName,
@@ -69,13 +76,16 @@ func profileNames(s *subject) (found []diag.Problem) {
 			Range:   lines.Range(at),
 			Details: []diag.Detail{detail(diag.KindName, name)},
 		}
+
 		if subjects == nil {
 			subjects = near.Among(s.profileSubjects(), nil)
 		}
+
 		load.Suggest(&p, name, guesses.Among(subjects), place)
 		p.Related[0].Range = p.Range
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -85,17 +95,20 @@ func subjectOf(text string, line source.Span) (source.Span, string) {
 		r = textfile.PlainRune(r)
 		return r <= ' '
 	}
+
 	rest := strings.TrimLeftFunc(line.Of(text), blank)
 	ends := func(r rune) bool { return blank(r) || r == '#' }
 	if r, n := utf8.DecodeRuneInString(rest); textfile.PlainRune(r) == '"' {
 		rest = rest[n:]
 		ends = func(r rune) bool { return textfile.PlainRune(r) == '"' }
 	}
+
 	start := line.End - len(rest)
 	end := strings.IndexFunc(rest, ends)
 	if end < 0 {
 		end = len(rest)
 	}
+
 	return source.Span{Start: start, End: start + end}, textfile.Plain(rest[:end])
 }
 
@@ -114,8 +127,10 @@ func (s *subject) profileSubjects() []string {
 	for _, c := range s.graph.Components() {
 		names = append(names, c.Name)
 	}
+
 	for path := range model.Walk(s.app.Instances) {
 		names = append(names, path)
 	}
+
 	return names
 }

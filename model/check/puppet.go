@@ -20,6 +20,7 @@ func (r *recipes) puppet(c *model.Component, dir string) (found []diag.Problem) 
 		found = append(found,
 			onType(diag.RecPuppetDislikesWildcardImports, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
 	}
+
 	switch modules := recipe.Modules(r.files[dir]); len(modules) {
 	case 0:
 		return append(found,
@@ -39,17 +40,21 @@ func (r *recipes) puppet(c *model.Component, dir string) (found []diag.Problem) 
 func (r *recipes) manifests(c *model.Component, dir, module string) (found []diag.Problem) {
 	files := recipe.Manifests(r.files[dir], module)
 	init := module + "/manifests/init.pp"
+
 	update := module + "/manifests/update.pp"
 	hasInit := slices.Contains(files, init)
 	if !slices.Contains(files, update) {
 		update = init
 	}
+
 	for _, f := range files {
 		found = append(found, r.manifest(c, dir, f, f == update)...)
 	}
+
 	if hasInit {
 		return found
 	}
+
 	var missing []diag.Detail
 	for _, action := range recipe.Actions {
 		switch {
@@ -60,11 +65,13 @@ func (r *recipes) manifests(c *model.Component, dir, module string) (found []dia
 			missing = append(missing, detail(diag.KindName, action))
 		}
 	}
+
 	if len(missing) > 0 && !r.toldAbove(c, dir) {
 		p := onType(diag.XMissingManifest, c.Name, c.Origin, missing...)
 		p.Fixes = r.addInit(c, dir, module)
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -75,6 +82,7 @@ func (r *recipes) addInit(c *model.Component, dir, module string) []diag.Fix {
 	made := strings.SplitN(init.Name, "/", 2)[0]
 	init.Name = module + "/manifests/init.pp"
 	init.Text = strings.Replace(init.Text, "class "+made+"(", "class "+strings.ToLower(module)+"(", 1)
+
 	return r.create(diag.Say("Add %s", init.Name), dir, []source.File{init})
 }
 
@@ -83,34 +91,41 @@ func (r *recipes) manifest(c *model.Component, dir, file string, update bool) (f
 	if f.err != nil {
 		return nil // the file was just deleted: the next load reports it
 	}
+
 	if v := r.verdict(f.text); !v.ok {
 		p := onType(diag.RecPuppetSyntaxError, c.Name, c.Origin,
 			detail(diag.KindComponent, c.Name), detail(diag.KindFile, path.Base(file)))
 		p.Related = related(f.place(f.firstLine()), diag.Say("Puppet says: %s", v.message))
 		found = append(found, p)
 	}
+
 	class, ok := recipe.ReadClass(f.text)
 	if !ok {
 		return found
 	}
+
 	m := manifest{recipes: r, component: c, file: f, class: class}
 	base := path.Base(file)
 	if update {
 		m.want("$importDiff", diag.RecPuppetMissingParamImportDiff,
 			detail(diag.KindComponent, c.Name), detail(diag.KindFile, base))
 	}
+
 	m.want("$runningState", diag.RecPuppetMissingParamRunningState,
 		detail(diag.KindComponent, c.Name), detail(diag.KindFile, base))
+
 	prefixes := r.prefixes(c)
 	for _, prefix := range prefixes {
 		m.want("$"+prefix, diag.RecPuppetMissingParamFromImport,
 			detail(diag.KindName, c.Name), detail(diag.KindFile, base), detail(diag.KindExpected, prefix))
 	}
+
 	for _, local := range r.localExports(c) {
 		if name := strings.ToLower(recipe.Mangle(local)); !slices.Contains(prefixes, name) {
 			m.wantExport("$"+name, local, base)
 		}
 	}
+
 	return append(found, m.found...)
 }
 
@@ -119,12 +134,14 @@ func (r *recipes) verdict(text string) verdict {
 	if r.options.Puppet == nil {
 		return verdict{ok: true}
 	}
+
 	v, asked := r.memo.puppet[text]
 	if !asked {
 		v.message, v.ok = r.options.Puppet(text)
 		v.message = strings.TrimSpace(v.message)
 		r.memo.puppet[text] = v
 	}
+
 	return v
 }
 
@@ -142,6 +159,7 @@ func (m *manifest) want(parameter string, code diag.Code, details ...diag.Detail
 	if m.class.Has(parameter) {
 		return
 	}
+
 	p := onType(code, m.component.Name, m.component.Origin, details...)
 	p.Related = related(m.file.place(m.class.NameSpan), diag.Say("the class"))
 	p.Fixes = m.add(parameter)
@@ -153,6 +171,7 @@ func (m *manifest) wantExport(parameter, local, file string) {
 	if m.class.Has(parameter) {
 		return
 	}
+
 	p := diag.Problem{Code: diag.XPuppetMissingExportParam, Place: m.file.place(m.class.NameSpan), On: m.component.Name}
 	p.Details = []diag.Detail{detail(diag.KindFile, file), detail(diag.KindVariable, local)}
 	p.Related = related(header(m.component.Origin), diag.Say("it exports %s", local))
@@ -174,11 +193,13 @@ func (r *recipes) prefixes(c *model.Component) (out []string) {
 	for _, n := range bind.Needs(r.graph, c) {
 		out = append(out, strings.ToLower(n.Prefix))
 	}
+
 	for _, i := range r.graph.Imports(c) {
 		if i.External {
 			out = append(out, strings.ToLower(i.Prefix))
 		}
 	}
+
 	slices.Sort(out)
 	return slices.Compact(out)
 }

@@ -16,13 +16,16 @@ func unreachable(s *subject) (found []diag.Problem) {
 		if s.result.Holes || s.meant(c.Name) {
 			continue
 		}
+
 		p := onType(diag.XUnreachableComponent, c.Name, c.Origin, detail(diag.KindComponent, c.Name))
 		for _, a := range s.graph.Ancestors(c) {
 			p.Related = append(p.Related,
 				related(header(a.Origin), diag.Say("could contain it, but cannot be deployed either"))...)
 		}
+
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -32,10 +35,12 @@ func neverInstantiated(s *subject) (found []diag.Problem) {
 	if len(s.instances) == 0 || s.result.Loose {
 		return nil
 	}
+
 	never := s.graph.Uncounted(s.counts)
 	if len(never) == 0 {
 		return nil
 	}
+
 	counts := slices.Clone(s.counts)
 	var guesses load.Guesses
 	for _, name := range s.createdByCommands() {
@@ -43,16 +48,19 @@ func neverInstantiated(s *subject) (found []diag.Problem) {
 			counts[r]++
 			continue
 		}
+
 		for _, c := range s.meantFor(name, &guesses) {
 			counts[s.graph.Rank(c.Name)]++
 		}
 	}
+
 	for _, c := range s.graph.Uncounted(counts) {
 		if s.result.Images[c.Name] != nil && image.IsInteractive(c.Name) {
 			continue // an instance would fail without a terminal
 		}
 		found = append(found, onType(diag.XNeverInstantiated, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
 	}
+
 	return found
 }
 
@@ -65,6 +73,7 @@ func (s *subject) createdByCommands() (names []string) {
 			}
 		}
 	}
+
 	return names
 }
 
@@ -73,21 +82,26 @@ func unusedFacets(s *subject) (found []diag.Problem) {
 	if s.result.Recipe || s.result.Holes {
 		return nil
 	}
+
 	for _, f := range s.graph.Facets() {
 		if len(f.Exports)+len(f.Children) > 0 || f.Installer.Name != "" ||
 			s.graph.IsOrphan(f) || s.doubtful[f.Name] || s.meant(f.Name) {
 			continue
 		}
+
 		if len(s.graph.FacetExports(f)) > 0 || s.shared.named(s)[f.Name] {
 			continue
 		}
+
 		useful := false
 		for _, up := range s.graph.SuperFacets(f) {
 			useful = useful || len(up.Children) > 0 || up.Installer.Name != "" || s.shared.named(s)[up.Name]
 		}
+
 		if !useful {
 			found = append(found, onType(diag.XUnusedFacet, f.Name, f.Origin, detail(diag.KindFacet, f.Name)))
 		}
 	}
+
 	return found
 }

@@ -17,6 +17,7 @@ func TestDeadlocks(t *testing.T) {
 		l := append(append([]string{"^a {"}, a[1:]...), b...)
 		return vm("a, b, c", append(l, more...)...)
 	}
+
 	c := lines("c {", "\tinstaller: script;", "}")
 	code(t, diag.XImportDeadlock, []finding{
 		{
@@ -72,6 +73,7 @@ func TestDeadlocks(t *testing.T) {
 				lines("b {", "\tinstaller: script;", "\texports: y = 1;", "\timports: lost.x;", "}"),
 		},
 	})
+
 	// If there are instances, only components with an instance are considered.
 	free := lines("c {", "\textends: b;", "\timports: a.x (optional);", "}")
 	code(t, diag.XImportDeadlock, []finding{
@@ -122,6 +124,7 @@ func TestUnsatisfied(t *testing.T) {
 			instances: on(app...),
 		},
 	})
+
 	twins := vm("app", "app {", "\tinstaller: script;", "\texports: ip;",
 		"}", "sub {", "\textends: app;", "\timports: app.ip;", "}")
 	code(t, diag.XUnsatisfiedImport, []finding{
@@ -160,6 +163,7 @@ func TestReach(t *testing.T) {
 				"\tchildren: app;", "}", "app {", "\tinstaller: target;", "}"),
 		},
 	})
+
 	graph := vm("app", "app {", "\tinstaller: script;", "}")
 	code(t, diag.XNeverInstantiated, []finding{
 		{
@@ -182,6 +186,7 @@ func TestReach(t *testing.T) {
 		},
 		{name: "there are no instances at all", graph: graph},
 	})
+
 	code(t, diag.XUnusedFacet, []finding{
 		{
 			name:    "it gives nothing",
@@ -208,6 +213,7 @@ func TestUnused(t *testing.T) {
 		return vm("my-db, app", "my-db {", "\tinstaller: script;", "\texports: "+exports+";",
 			"}", "app {", "\tinstaller: script;", "\timports: "+imports+";", "}")
 	}
+
 	script := func(name, text string) map[string]string {
 		return map[string]string{"graph/" + name + "/scripts/start.sh": text}
 	}
@@ -253,6 +259,7 @@ func TestUnused(t *testing.T) {
 				"\tfacets: f;", "}", "app {", "\tinstaller: script;", "\timports: db.a;", "}"),
 		},
 	})
+
 	code(t, diag.XUnusedImport, []finding{
 		{
 			name:    "the recipe never says it",

@@ -15,10 +15,12 @@ func (r *recipes) instructions(c *model.Component, dir string) (found []diag.Pro
 	if !slices.Contains(r.files[dir], recipe.Instructions) {
 		return nil
 	}
+
 	f := r.open(dir, recipe.Instructions)
 	if f.err != nil {
 		return nil // the file was just deleted: the next load reports it
 	}
+
 	found = r.texts(f)
 	for _, fault := range f.keys().Faults {
 		p := diag.Problem{Code: diag.XFileInstruction, Place: f.place(fault.Span), On: c.Name}
@@ -29,12 +31,14 @@ func (r *recipes) instructions(c *model.Component, dir string) (found []diag.Pro
 		}
 		found = append(found, p)
 	}
+
 	list := recipe.ReadInstructions(f.keys())
 	for _, i := range list {
 		if i.Flaw != recipe.Sound {
 			found = append(found, r.instruction(c, f, i, list))
 		}
 	}
+
 	return found
 }
 
@@ -44,6 +48,7 @@ func (r *recipes) instruction(
 ) diag.Problem {
 	p := diag.Problem{Code: diag.XFileInstruction, Place: f.place(i.At), On: c.Name}
 	p.Details = []diag.Detail{detail(diag.KindInstruction, i.Key)}
+
 	word := i.At.Of(f.text)
 	switch i.Flaw {
 	case recipe.NoAction:
@@ -61,6 +66,7 @@ func (r *recipes) instruction(
 		p.Details = append(p.Details, detail(diag.KindConflicting, other.Key))
 		p.Related = related(f.place(other.KeySpan), diag.Say("this one has the same position"))
 	}
+
 	return p
 }
 

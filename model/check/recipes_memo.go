@@ -45,6 +45,7 @@ func (m *recipeMemo) file(fsys fs.FS, name string) *recipeFile {
 	if f := m.files[name]; f != nil && f.text == text && f.form == form && (f.err == nil) == (err == nil) {
 		return f
 	}
+
 	f := &recipeFile{name: name, text: text, form: form, err: err}
 	f.required = sync.OnceValue(func() []recipe.Use { return recipe.Required(text) })
 	f.commands = sync.OnceValue(func() []recipe.Command {
@@ -53,6 +54,7 @@ func (m *recipeMemo) file(fsys fs.FS, name string) *recipeFile {
 		}
 		return recipe.Commands(text)
 	})
+
 	m.files[name] = f
 	return f
 }
@@ -69,6 +71,7 @@ func (f *recipeFile) used() []recipe.Use {
 			}
 		}
 	}
+
 	return f.names
 }
 
@@ -79,14 +82,17 @@ func indexed(name string) bool {
 		if n < 0 {
 			return false
 		}
+
 		start := at + n + 1
 		end := start
 		for end < len(name) && (('0' <= name[end] && name[end] <= '9') || name[end] == '*') {
 			end++
 		}
+
 		if end > start && end < len(name)-1 && name[end] == '_' {
 			return true
 		}
+
 		at = start
 	}
 }
@@ -132,6 +138,7 @@ func (r *recipes) locate(found []diag.Problem) []diag.Problem {
 			p.Related[k].Range = r.rangeOf(p.Related[k].Place)
 		}
 	}
+
 	return found
 }
 
@@ -139,9 +146,11 @@ func (r *recipes) rangeOf(at source.Place) source.Range {
 	if f := r.memo.files[at.File]; f != nil && f.err == nil {
 		return f.rangeOf(at.Span)
 	}
+
 	if f := r.result.Files[at.File]; f != nil {
 		return f.Lines.Range(at.Span)
 	}
+
 	first := source.Position{Line: 1, Column: 1}
 	return source.Range{Start: first, End: first}
 }

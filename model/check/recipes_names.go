@@ -21,6 +21,7 @@ func RecipeNames(g *model.Graph, c *model.Component, aliases func(prefix string)
 			n.Prefixes = append(n.Prefixes, prefix)
 		}
 	}
+
 	for _, i := range g.Imports(c) {
 		var names []string
 		switch {
@@ -33,14 +34,17 @@ func RecipeNames(g *model.Graph, c *model.Component, aliases func(prefix string)
 		case g.Facet(i.Prefix) != nil:
 			names = locals(g.FacetExports(g.Facet(i.Prefix)), i.Prefix)
 		}
+
 		n.Imports[i.Prefix] = append(n.Imports[i.Prefix], names...)
 	}
+
 	for todo := slices.Clone(g.Ancestors(c)); len(todo) > 0; todo = todo[1:] {
 		if _, known := n.Ancestors[todo[0].Name]; !known {
 			n.Ancestors[todo[0].Name] = locals(g.Exports(todo[0]), "")
 			todo = append(todo, g.Ancestors(todo[0])...)
 		}
 	}
+
 	return n
 }
 
@@ -59,11 +63,13 @@ func locals(exports []model.Variable, prefix string) (list []string) {
 // graph has errors, or other components extend this one and may be those that run the recipe.
 func (r *recipes) variablesOf(c *model.Component) (recipe.Names, bool) {
 	r.again = true // the names depend on other components
+
 	unresolved := func(i model.Import) bool { return !i.External && !r.graph.Exported(i) }
 	if r.result.Holes || diag.Has(r.result.Problems, diag.Severe) || len(r.graph.Subs(c)) > 0 ||
 		slices.ContainsFunc(r.graph.Imports(c), unresolved) {
 		return recipe.Names{}, false
 	}
+
 	return RecipeNames(r.graph, c, func(string) []string { return nil }), true
 }
 
@@ -75,12 +81,15 @@ func (r *recipes) unknownName(
 	if m.Known || slices.ContainsFunc(r.graph.Imports(c), anyExternal) {
 		return nil
 	}
+
 	p := diag.Problem{Code: code, Place: at, On: c.Name, Set: diag.SetTo(diag.Warning)}
 	p.Details = []diag.Detail{detail(diag.KindVariable, name)}
+
 	if m.Role == recipe.Imported && slices.Contains(r.exported(m.Prefix), m.Local) {
 		p.Related, p.Fixes = importIt(c, m.Prefix, m.Local)
 		return []diag.Problem{p}
 	}
+
 	if m.Role == recipe.Foreign && !strings.HasPrefix(name, "ROBOCONF_") {
 		// The machine may have such a variable, as it has PATH or http_proxy.
 		sameLetters := func(v string) bool { return strings.EqualFold(v, name) }
@@ -91,6 +100,7 @@ func (r *recipes) unknownName(
 			p.Set = 0
 		}
 	}
+
 	load.Suggest(&p, name, near.Among(valid, nil), at)
 	return []diag.Problem{p}
 }

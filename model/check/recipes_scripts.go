@@ -24,6 +24,7 @@ func (r *recipes) scripts(c *model.Component, dir string) (found []diag.Problem)
 		!policy.Image && policy.Packages == "" {
 		return []diag.Problem{onType(diag.RecScriptNoScriptsDir, c.Name, c.Origin, detail(diag.KindComponent, c.Name))}
 	}
+
 	heir := r.toldAbove(c, dir)
 	for _, action := range recipe.Actions {
 		choice := recipe.Choose(files, action)
@@ -39,14 +40,17 @@ func (r *recipes) scripts(c *model.Component, dir string) (found []diag.Problem)
 			found = append(found, r.ambiguous(c, dir, action, choice.Rivals))
 		}
 	}
+
 	for _, file := range files {
 		if recipe.IsScript(file) {
 			found = append(found, r.script(c, dir, file)...)
 		}
 	}
+
 	if !heir {
 		found = append(found, r.processes(c, dir)...)
 	}
+
 	return append(found, r.templates(c, dir)...)
 }
 
@@ -57,9 +61,11 @@ func (r *recipes) toldAbove(c *model.Component, dir string) bool {
 	if super == nil {
 		return false
 	}
+
 	above, ok := r.folderOf(super)
 	told := ok && above == dir && strings.EqualFold(r.graph.Installer(super), r.graph.Installer(c))
 	r.again = r.again || told
+
 	return told
 }
 
@@ -81,13 +87,16 @@ func (r *recipes) missingUpdate(c *model.Component, dir string) []diag.Problem {
 		(r.toldAbove(c, dir) && len(r.graph.Imports(r.super(c))) > 0) {
 		return nil
 	}
+
 	p := onType(diag.XMissingUpdateRecipe, c.Name, c.Origin, detail(diag.KindComponent, c.Name))
 	if len(c.Imports) > 0 {
 		p.Related = related(c.Place(c.Imports[0].Span), diag.Say("it imports this"))
 	}
+
 	if strings.EqualFold(r.graph.Installer(c), "script") {
 		p.Fixes = r.addScript(c, dir, "update")
 	}
+
 	return []diag.Problem{p}
 }
 
@@ -104,6 +113,7 @@ func (r *recipes) ambiguous(c *model.Component, dir, action string, rivals []str
 		f := r.open(dir, file)
 		p.Related = append(p.Related, related(f.place(f.firstLine()), text)...)
 	}
+
 	return p
 }
 
@@ -121,9 +131,13 @@ func wideEncoding(c *model.Component, f *recipeFile) []diag.Problem {
 	if e := f.form.Encoding; e != textfile.UTF16LE && e != textfile.UTF16BE {
 		return nil
 	}
+
 	return []diag.Problem{{
-		Code: diag.XInvalidEncoding, Place: f.place(f.firstLine()), On: c.Name,
-		Details: []diag.Detail{detail(diag.KindValue, f.form.Encoding.String())}, Fixes: asUTF8(f.name),
+		Code:    diag.XInvalidEncoding,
+		Place:   f.place(f.firstLine()),
+		On:      c.Name,
+		Details: []diag.Detail{detail(diag.KindValue, f.form.Encoding.String())},
+		Fixes:   asUTF8(f.name),
 	}}
 }
 
@@ -131,12 +145,14 @@ func wideEncoding(c *model.Component, f *recipeFile) []diag.Problem {
 // name.
 func lineEnds(c *model.Component, f *recipeFile) []diag.Problem {
 	first := f.firstLine()
+
 	if f.form.OldMac && strings.HasPrefix(f.text, "#!") {
 		return []diag.Problem{{Code: diag.XScriptLineEnds, Place: f.place(first), On: c.Name, Fixes: asUTF8(f.name)}}
 	}
 	if !strings.HasPrefix(f.text, "#!") || !strings.HasPrefix(f.text[first.End:], "\r") {
 		return nil
 	}
+
 	p := diag.Problem{Code: diag.XScriptLineEnds, Place: f.place(first), On: c.Name}
 	p.Fixes = []diag.Fix{{Title: diag.Say("Remove the carriage returns"), Edits: carriageReturns(f)}}
 	return []diag.Problem{p}
@@ -168,17 +184,21 @@ func carriageReturns(f *recipeFile) (edits []source.Edit) {
 // wrong.
 func (r *recipes) unknownVariables(c *model.Component, dir string, f *recipeFile) (found []diag.Problem) {
 	imports := r.graph.Imports(c)
+
 	if r.result.Holes {
 		return nil
 	}
+
 	for _, u := range f.used() {
 		prefix, rest, imported := importedName(imports, u.Name)
 		if !imported {
 			prefix, rest = r.typeOf(imports, u.Name)
 		}
+
 		if prefix == "" || (imported && r.given(imports, prefix, rest)) || !r.meant(dir, f, u) {
 			continue
 		}
+
 		p := r.unknownVariable(c, f, u, prefix, rest)
 		if r.fails(c, dir, f, u) {
 			p.Set = diag.SetTo(diag.Warning)
@@ -189,11 +209,14 @@ func (r *recipes) unknownVariables(c *model.Component, dir string, f *recipeFile
 		} else if !imported {
 			continue // the name may only look like that of an import
 		}
+
 		found = append(found, p)
 	}
+
 	if len(imports) > 0 && f.language() == recipe.Template {
 		found = append(found, r.unknownLocals(c, f)...)
 	}
+
 	return found
 }
 
@@ -201,14 +224,17 @@ func (r *recipes) unknownVariables(c *model.Component, dir string, f *recipeFile
 // misspelt, which is reported there.
 func (r *recipes) typeOf(imports []model.Import, name string) (prefix, local string) {
 	r.again = true // the result depends on types that the component does not refer to
+
 	unresolved := func(i model.Import) bool { return !i.External && !r.graph.Exported(i) }
 	if slices.ContainsFunc(imports, unresolved) {
 		return "", ""
 	}
+
 	prefix, local, _ = strings.Cut(name, "_0_")
 	if r.graph.Component(prefix) == nil && r.graph.Facet(prefix) == nil {
 		return "", ""
 	}
+
 	return prefix, local
 }
 
@@ -230,6 +256,7 @@ func importedName(imports []model.Import, name string) (prefix, local string, ok
 		if !fits || (ok && len(i.Prefix) <= len(prefix)) {
 			continue
 		}
+
 		index, after, cut := strings.Cut(rest, "_")
 		if cut && after != "" && index != "" && (index == recipe.Any || strings.Trim(index, "0123456789") == "") {
 			prefix = i.Prefix
@@ -237,6 +264,7 @@ func importedName(imports []model.Import, name string) (prefix, local string, ok
 			ok = true
 		}
 	}
+
 	return prefix, local, ok
 }
 
@@ -245,6 +273,7 @@ func (r *recipes) given(imports []model.Import, prefix, local string) bool {
 	if local == "name" {
 		return true
 	}
+
 	for _, i := range imports {
 		switch {
 		case i.Prefix != prefix:
@@ -262,6 +291,7 @@ func (r *recipes) given(imports []model.Import, prefix, local string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -274,6 +304,7 @@ func (r *recipes) exported(prefix string) (names []string) {
 			}
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -295,16 +326,19 @@ func (r *recipes) setByScript(dir, name string) bool {
 func (r *recipes) unknownVariable(c *model.Component, f *recipeFile, u recipe.Use, prefix, local string) diag.Problem {
 	p := diag.Problem{Code: diag.XScriptUnknownVariable, Place: f.place(u.Span), On: c.Name}
 	p.Details = []diag.Detail{detail(diag.KindVariable, u.Name)}
+
 	exported := r.exported(prefix)
 	written := source.Span{Start: u.Span.End - len(local), End: u.Span.End}
 	if i := slices.IndexFunc(exported, func(name string) bool { return recipe.Mangle(name) == local }); i >= 0 {
 		p.Related, p.Fixes = importIt(c, prefix, exported[i])
 		return p
 	}
+
 	forms := make([]string, len(exported))
 	for i, name := range exported {
 		forms[i] = recipe.Mangle(name)
 	}
+
 	load.Suggest(&p, local, near.Among(forms, nil), f.place(written))
 	return p
 }
@@ -320,6 +354,7 @@ func importIt(c *model.Component, prefix, local string) ([]diag.Related, []diag.
 				[]diag.Fix{load.Replacement(diag.Say("Import %s", full), start, full+", ")}
 		}
 	}
+
 	return nil, nil
 }
 
@@ -338,6 +373,7 @@ func (r *recipes) unknownLocals(c *model.Component, f *recipeFile) (found []diag
 			known = append(known, i.Name)
 		}
 	}
+
 	for _, u := range recipe.ImportedNames(f.text) {
 		if slices.Contains(known, u.Name) {
 			continue
@@ -347,5 +383,6 @@ func (r *recipes) unknownLocals(c *model.Component, f *recipeFile) (found []diag
 		load.Suggest(&p, u.Name, near.Among(known, nil), p.Place)
 		found = append(found, p)
 	}
+
 	return found
 }

@@ -22,6 +22,7 @@ func (r *recipes) serviceKeys(c *model.Component, dir string, f *recipeFile) (fo
 		found = append(found, p)
 		return &found[len(found)-1]
 	}
+
 	policy := r.graph.Policy(c.Name)
 	run, _ := f.keys().Find(load.KeyRun)
 	switch installer := r.graph.Installer(c); {
@@ -49,20 +50,24 @@ func (r *recipes) serviceKeys(c *model.Component, dir string, f *recipeFile) (fo
 		line, _ := f.keys().At(run.KeySpan.Start)
 		p.Fixes = replace(diag.Say("Remove this line"), f.place(line.Span), "")
 	}
+
 	if !policy.Service() {
 		return found
 	}
+
 	for _, command := range load.Commands(f.keys()) {
 		if err := recipe.SyntaxError(command.Text); err != nil && c.Name == dir {
 			reason := diag.Say("a shell cannot read it: %s", err.Error())
 			report(diag.XSuspiciousValue, command.ValueSpan, command.Key, reason)
 		}
+
 		if command.Key == load.KeyRun && c.Name == dir {
 			found = append(found, r.background(c, dir, command.Text, func(s source.Span) source.Place {
 				return f.place(command.Place(s))
 			})...)
 		}
 	}
+
 	return found
 }
 
@@ -79,16 +84,19 @@ func (r *recipes) serviceVariables(c *model.Component, dir string, f *recipeFile
 	if !policy.Service() {
 		return nil
 	}
+
 	names, ok := r.variablesOf(c)
 	if !ok {
 		return nil
 	}
+
 	ready := policy.Ready
 	if (ready.Kind == model.ReadyHTTP || ready == model.Ready{Kind: model.ReadyTCP}) &&
 		!slices.Contains(names.Own, "port") {
 		e, _ := f.keys().Find(load.KeyReady)
 		found = append(found, diag.Problem{Code: diag.XReadyWithoutPort, Place: f.place(e.ValueSpan), On: c.Name})
 	}
+
 	for _, command := range load.Commands(f.keys()) {
 		script := recipe.Read(recipe.Shell, command.Text)
 		for _, u := range script.Uses {
@@ -101,6 +109,7 @@ func (r *recipes) serviceVariables(c *model.Component, dir string, f *recipeFile
 			found = append(found, r.unknownName(diag.XScriptUnknownVariable, c, u.Name, m, names.Variables(), at)...)
 		}
 	}
+
 	return found
 }
 
@@ -120,29 +129,35 @@ func (r *recipes) background(
 	if len(commands) == 0 {
 		return nil
 	}
+
 	last := commands[len(commands)-1]
 	if !last.Last || !last.Detaches() {
 		return nil
 	}
+
 	p := diag.Problem{Code: diag.XRunInBackground, Place: place(last.Span), On: c.Name}
 	title := diag.Say("Keep it in the foreground")
 	switch yes := daemonizeYes.FindStringIndex(last.Span.Of(text)); {
 	case last.Ampersand.Len() > 0:
 		start := len(strings.TrimRight(text[:last.Ampersand.Start], " \t"))
 		p.Fixes = replace(title, place(source.Span{Start: start, End: last.Ampersand.End}), "")
+
 	case yes != nil:
 		end := last.Span.Start + yes[1]
 		p.Fixes = replace(title, place(source.Span{Start: end - len("yes"), End: end}), "no")
+
 	case path.Base(last.Words[0]) == "nginx":
 		if slices.ContainsFunc(r.files[dir], func(file string) bool {
 			return path.Ext(file) == ".conf" && daemonOff.MatchString(r.open(dir, file).text)
 		}) {
 			return nil
 		}
+
 		if !slices.Contains(last.Words, "-g") {
 			p.Fixes = replace(title, place(source.Span{Start: last.Span.End, End: last.Span.End}), " -g 'daemon off;'")
 		}
 	}
+
 	return []diag.Problem{p}
 }
 
@@ -154,10 +169,12 @@ func (r *recipes) processes(c *model.Component, dir string) (found []diag.Proble
 			found = r.background(c, dir, f.text, f.place)
 		}
 	}
+
 	start := recipe.Choose(r.files[dir], "start").File
 	if start == "" || policy.Job {
 		return found
 	}
+
 	f := r.open(dir, start)
 	for _, command := range f.commands() {
 		if command.Blocks() || (!command.Detaches() && r.hasServer(dir, command.Source())) {
@@ -168,6 +185,7 @@ func (r *recipes) processes(c *model.Component, dir string) (found []diag.Proble
 			return append(found, p)
 		}
 	}
+
 	return found
 }
 
@@ -185,6 +203,7 @@ var needsScript = regexp.MustCompile(`(?m)^\s*(?:cd|\.|source|export|ulimit|umas
 // Otherwise the script becomes the run script.
 func (r *recipes) makeService(dir string, start *recipeFile, command recipe.Command) []diag.Fix {
 	text := command.Span.Of(start.text)
+
 	before := start.text[:command.Span.Start]
 	after := start.text[command.Span.End:]
 	ownLine := (before == "" || strings.HasSuffix(before, "\n")) && strings.TrimSpace(after) == ""
@@ -194,6 +213,7 @@ func (r *recipes) makeService(dir string, start *recipeFile, command recipe.Comm
 		move := source.Move{From: start.name, To: r.path(dir, model.RunScript)}
 		return []diag.Fix{{Title: diag.Say("Make it a service: rename it to run.sh"), Moves: []source.Move{move}}}
 	}
+
 	text = strings.TrimPrefix(text, "exec ")
 	fix := load.Replacement(diag.Say("Make it a service: move it to run in recipe.properties"),
 		start.place(source.Span{Start: command.Span.Start, End: len(start.text)}), "")
@@ -205,5 +225,6 @@ func (r *recipes) makeService(dir string, start *recipeFile, command recipe.Comm
 		_, line := properties.Parse("").Room(load.KeyRun, text)
 		fix.Files = []source.File{{Name: r.path(dir, load.RecipeFile), Text: line}}
 	}
+
 	return []diag.Fix{fix}
 }

@@ -42,6 +42,7 @@ func (r *recipes) targets(c *model.Component, dir string) (found []diag.Problem)
 				found = append(found, lineEnds(c, script)...)
 			}
 		}
+
 		if strings.EqualFold(path.Ext(f), ".properties") {
 			some = true
 			if !strings.Contains(f, "/") {
@@ -49,6 +50,7 @@ func (r *recipes) targets(c *model.Component, dir string) (found []diag.Problem)
 			}
 		}
 	}
+
 	switch {
 	case some && len(direct) == 0:
 		return append(found,
@@ -56,6 +58,7 @@ func (r *recipes) targets(c *model.Component, dir string) (found []diag.Problem)
 	case !some:
 		return append(found, onType(diag.XMissingTarget, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
 	}
+
 	ids := make(map[string]source.Place)
 	for _, f := range direct {
 		found = append(found, r.target(c, dir, f, ids)...)
@@ -63,6 +66,7 @@ func (r *recipes) targets(c *model.Component, dir string) (found []diag.Problem)
 			found = append(found, r.legacyTarget(dir))
 		}
 	}
+
 	return found
 }
 
@@ -91,16 +95,20 @@ func (r *recipes) target(c *model.Component, dir, file string, ids map[string]so
 		found = append(found, p)
 		return &found[len(found)-1]
 	}
+
 	here := diag.Say("defined here")
+
 	if f.err != nil {
 		return append(found, onType(diag.RecTargetInvalidFileOrContent, c.Name, c.Origin, detail(diag.KindFile, file)))
 	}
+
 	keys := f.keys()
 	if len(keys.Faults) > 0 {
 		report(diag.RecTargetInvalidFileOrContent, detail(diag.KindFile, file),
 			keys.Faults[0].Span, diag.Say("this is not a valid escape sequence"))
 		return found
 	}
+
 	found = slices.Concat(found, r.texts(f), config.CheckDefinition(f.name, keys))
 	switch id, _ := keys.Find("id"); {
 	case id.Value == "":
@@ -116,20 +124,24 @@ func (r *recipes) target(c *model.Component, dir, file string, ids map[string]so
 			ids[id.Value] = f.place(id.ValueSpan)
 		}
 	}
+
 	if handler, _ := keys.Find("handler"); handler.Value == "" {
 		report(diag.RecTargetNoHandler, detail(diag.KindFile, file), f.firstLine(), here)
 	} else if !isHandler(handler.Value) {
 		found = append(found, unknownHandler(f, handler))
 	}
+
 	for _, key := range [...]string{"machine.ports", model.DockerPorts} {
 		if ports, there := keys.Find(key); there {
 			found = append(found, publishedPorts(f, ports)...)
 		}
 	}
+
 	if keys.Value("name") == "" {
 		p := report(diag.RecTargetNoName, detail(diag.KindFile, file), f.firstLine(), here)
 		p.Fixes = r.giveKey(f, "name", c.Name)
 	}
+
 	return found
 }
 
@@ -141,6 +153,7 @@ func invalidTargetID(f *recipeFile, id load.Entry) diag.Problem {
 	if model.IsTargetID(strings.TrimRight(id.Value, ".")) {
 		p.Reason = diag.Say("remove the dot at its end")
 	}
+
 	valid := model.TargetID(id.Value)
 	p.Fixes = replace(diag.Say("Replace %s by %s", id.Value, valid), p.Place, valid)
 	return p
@@ -152,17 +165,20 @@ func sharedTargetIDs(s *subject) (found []diag.Problem) {
 	if s.fsys == nil || s.result.GraphFile == "" {
 		return nil
 	}
+
 	r := openRecipes(s)
 	first := map[string]source.Place{}
 	for c, installer := range s.graph.Installers() {
 		if !strings.EqualFold(installer, model.MachineInstaller) {
 			continue
 		}
+
 		for _, file := range r.files[c.Name] {
 			f := r.memo.files[r.path(c.Name, file)]
 			if f == nil || f.err != nil || strings.Contains(file, "/") || path.Ext(file) != ".properties" {
 				continue
 			}
+
 			id, _ := f.keys().Find("id")
 			switch other, taken := first[id.Value]; {
 			case !taken:
@@ -175,6 +191,7 @@ func sharedTargetIDs(s *subject) (found []diag.Problem) {
 			}
 		}
 	}
+
 	return r.locate(found)
 }
 
@@ -183,15 +200,19 @@ func publishedPorts(f *recipeFile, ports load.Entry) (found []diag.Problem) {
 	whole := ports.ValueSpan
 	for _, problem := range unreadPorts(ports.Value) {
 		at := whole
+
 		// not possible if it is written with escapes
 		if i := strings.Index(f.text[whole.Start:whole.End], problem); i >= 0 {
 			at = source.Span{Start: whole.Start + i, End: whole.Start + i + len(problem)}
 		}
+
 		found = append(found, diag.Problem{
-			Code: diag.XPublishedPort, Place: f.place(at),
+			Code:    diag.XPublishedPort,
+			Place:   f.place(at),
 			Details: []diag.Detail{detail(diag.KindValue, problem)},
 		})
 	}
+
 	return found
 }
 
@@ -204,6 +225,7 @@ func unreadPorts(list string) (problems []string) {
 			problems = append(problems, item)
 		}
 	}
+
 	return problems
 }
 
@@ -220,6 +242,7 @@ func unknownHandler(f *recipeFile, handler load.Entry) diag.Problem {
 		Place:   at,
 		Details: []diag.Detail{detail(diag.KindName, handler.Value)},
 	}
+
 	load.Suggest(&p, handler.Value, knownHandlers, at)
 	return p
 }
@@ -227,12 +250,14 @@ func unknownHandler(f *recipeFile, handler load.Entry) diag.Problem {
 // giveKey returns the fix that sets a missing or empty key.
 func (r *recipes) giveKey(f *recipeFile, key, value string) []diag.Fix {
 	title := diag.Say("Add %s", key)
+
 	if e, there := f.keys().Find(key); there {
 		if e.Separator.Len() == 0 {
 			value = " = " + value
 		}
 		return []diag.Fix{load.Replacement(title, f.place(e.ValueSpan), value)}
 	}
+
 	at, text := f.keys().Room(key, value)
 	return []diag.Fix{load.Replacement(title, f.place(source.Span{Start: at, End: at}), text)}
 }

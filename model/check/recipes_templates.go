@@ -17,27 +17,33 @@ func (r *recipes) templates(c *model.Component, dir string) (found []diag.Proble
 		(!r.graph.Policy(c.Name).Service() && !r.mentions(r, dir, mention{word: "ROBOCONF_CONFIG_DIR"})) {
 		return nil
 	}
+
 	var files []*recipeFile
 	included := map[string]bool{}
 	for _, file := range r.files[dir] {
 		if !recipe.IsConfig(file) {
 			continue
 		}
+
 		f := r.open(dir, file)
 		if f.err != nil || !f.form.Readable() {
 			continue
 		}
+
 		files = append(files, f)
+
 		malformed := func(at source.Span, reason diag.Phrase) {
 			if !r.toldAbove(c, dir) {
 				p := diag.Problem{Code: diag.XTemplateSyntax, Place: f.place(at), On: dir, Reason: reason}
 				found = append(found, p)
 			}
 		}
+
 		tags, fault := recipe.ParseTemplate(f.text)
 		if fault != nil {
 			malformed(fault.Span, fault.Reason)
 		}
+
 		for _, t := range tags {
 			if partial := path.Join(recipe.ConfigTemplates, t.Name); t.Kind == recipe.TagPartial {
 				included[r.path(dir, partial)] = true
@@ -47,11 +53,13 @@ func (r *recipes) templates(c *model.Component, dir string) (found []diag.Proble
 			}
 		}
 	}
+
 	for _, f := range files {
 		if !included[f.name] { // the names of a partial depend on the sections around it
 			found = append(found, r.unknownTags(c, f)...)
 		}
 	}
+
 	return found
 }
 
@@ -62,24 +70,30 @@ func (r *recipes) unknownTags(c *model.Component, f *recipeFile) (found []diag.P
 	if !ok || fault != nil {
 		return nil
 	}
+
 	var unknown []string // sections; their content is not judged
 	for _, t := range tags {
 		if !t.Reads() || slices.ContainsFunc(t.Inside, func(s string) bool { return slices.Contains(unknown, s) }) {
 			continue
 		}
+
 		m := names.DecodeTag(t.Name, t.Inside)
 		if m.Known {
 			continue
 		}
+
 		if t.Kind != recipe.TagVariable {
 			unknown = append(unknown, t.Name)
 		}
+
 		list := r.unknownName(diag.XTemplateUnknownName, c, t.Name, m, names.TagNames(t.Inside), f.place(t.NameSpan))
 		if t.Kind != recipe.TagVariable && len(list) > 0 {
 			closeToo(&list[0], f, t, tags)
 		}
+
 		found = append(found, list...)
 	}
+
 	return found
 }
 

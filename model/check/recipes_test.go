@@ -35,10 +35,12 @@ func sound() map[string]string {
 			"  $importDiff = undef", ") {", "}"),
 		"site/instructions.properties": "deploy.1.copy = a -> b\n",
 	}
+
 	for _, action := range []string{"deploy", "start", "update", "stop", "undeploy"} {
 		all["web/scripts/"+action+".sh"] = "#!/bin/sh\n"
 		all["db/scripts/"+action+".sh"] = "#!/bin/sh\n"
 	}
+
 	return all
 }
 
@@ -54,6 +56,7 @@ func recipeProject(graph string, recipes ...map[string]string) fstest.MapFS {
 			files["graph/"+name] = &fstest.MapFile{Data: []byte(text)}
 		}
 	}
+
 	return files
 }
 
@@ -80,6 +83,7 @@ func only(found []diag.Problem, codes ...diag.Code) (out []diag.Problem) {
 
 func TestRecipes(t *testing.T) {
 	const class = "class roboconf_p($runningState, $port, $key, $db, $importDiff) {\n}\n"
+
 	for _, c := range []struct {
 		name    string
 		recipes map[string]string
@@ -278,6 +282,7 @@ func TestRecipes(t *testing.T) {
 			same(t, only(found, recipeCodes...), "", c.want)
 		})
 	}
+
 	_, found := check.Dir(recipeProject(tiers, sound(), map[string]string{"pup/roboconf_p/manifests/init.pp": class}),
 		load.Options{})
 	same(t, only(found, recipeCodes...), "", nil)
@@ -293,6 +298,7 @@ func TestTemplateVariables(t *testing.T) {
 		"web/scripts/x": "",
 		"web/roboconf-templates/default.template": text,
 	})
+
 	_, found := check.Dir(files, load.Options{})
 	same(t, only(found, diag.XScriptUnknownVariable), "", []string{
 		"graph/web/roboconf-templates/default.template:1:75 X_SCRIPT_UNKNOWN_VARIABLE (prot)",
@@ -321,11 +327,13 @@ func TestPuppetParser(t *testing.T) {
 		asked++
 		return "bad at line 1\n", !strings.HasPrefix(text, "# nothing")
 	}}
+
 	var prev *load.Result
 	for range 2 {
 		r := load.Dir(files, load.Options{}, prev)
 		found := only(check.With(r, files, o), diag.RecPuppetSyntaxError)
 		same(t, found, "", []string{"g:13:1 REC_PUPPET_SYNTAX_ERROR (pup; i.pp)"})
+
 		got := beside(found[0])
 		want := []string{
 			"graph/pup/roboconf_p/manifests/i.pp:1:1 Puppet says: bad at line 1",
@@ -333,11 +341,14 @@ func TestPuppetParser(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("beside it %q, want %q", got, want)
 		}
+
 		prev = r
 	}
+
 	if asked != 2 {
 		t.Errorf("Puppet was asked %d times about 2 texts", asked)
 	}
+
 	_, found := check.Dir(files, load.Options{})
 	same(t, found, "REC_PUPPET_SYNTAX", nil)
 }
@@ -345,27 +356,32 @@ func TestPuppetParser(t *testing.T) {
 // changed applies a complete fix.
 func changed(t *testing.T, files fstest.MapFS, c source.Change) fstest.MapFS {
 	t.Helper()
+
 	out := maps.Clone(files)
 	byFile := make(map[string][]source.Edit)
 	for _, e := range c.Edits {
 		byFile[e.Place.File] = append(byFile[e.Place.File], e)
 	}
+
 	for name, edits := range byFile {
 		if out[name] == nil {
 			t.Fatalf("an edit of %s, which is not there", name)
 		}
 		out[name] = &fstest.MapFile{Data: []byte(source.Apply(string(out[name].Data), edits))}
 	}
+
 	for _, name := range c.UTF8 {
 		text, _ := textfile.Decode(out[name].Data)
 		out[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	for _, f := range c.Files {
 		if out[f.Name] != nil {
 			t.Fatalf("%s is made, but it is there", f.Name)
 		}
 		out[f.Name] = &fstest.MapFile{Data: []byte(f.Text)}
 	}
+
 	for _, m := range c.Moves {
 		for _, name := range slices.Sorted(maps.Keys(out)) {
 			if rest, below := strings.CutPrefix(name, m.From); below && (rest == "" || rest[0] == '/') {
@@ -374,6 +390,7 @@ func changed(t *testing.T, files fstest.MapFS, c source.Change) fstest.MapFS {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -381,6 +398,7 @@ func changed(t *testing.T, files fstest.MapFS, c source.Change) fstest.MapFS {
 // severe one (DIA-52).
 func fix(t *testing.T, files fstest.MapFS, code diag.Code) fstest.MapFS {
 	t.Helper()
+
 	_, before := check.Dir(files, load.Options{})
 	found := before
 	severe := len(severeOf(before))
@@ -389,15 +407,18 @@ func fix(t *testing.T, files fstest.MapFS, code diag.Code) fstest.MapFS {
 		if len(left) == 0 {
 			break
 		}
+
 		files = changed(t, files, left[0].Fixes[0].Change())
 		_, found = check.Dir(files, load.Options{})
 		if now := severeOf(found); len(now) > severe {
 			t.Fatalf("%s: a fix made %v", code, now)
 		}
 	}
+
 	if left := only(found, code); len(left) > 0 {
 		t.Errorf("%s: left after all fixes: %v", code, left)
 	}
+
 	return files
 }
 
@@ -548,6 +569,7 @@ func TestRecipeMemo(t *testing.T) {
 	var prev *load.Result
 	unknown := 0
 	o := check.Options{Memo: new(check.Memo)}
+
 	states := []fstest.MapFS{
 		recipeProject(tiers, sound()),
 		recipeProject("# moved\n"+tiers, sound()),
@@ -579,6 +601,7 @@ func TestRecipeMemo(t *testing.T) {
 			"web/scripts/start.sh": "echo $db_0_ip $other_0_name2\n",
 		}),
 	}
+
 	for i, files := range states {
 		fsys := newMemory(textsOf(files))
 		r := load.Dir(fsys, load.Options{}, prev)
@@ -587,9 +610,11 @@ func TestRecipeMemo(t *testing.T) {
 		if !slices.EqualFunc(got, want, func(a, b diag.Problem) bool { return a.String() == b.String() }) {
 			t.Errorf("state %d: remembered\n%v\nfresh\n%v", i, got, want)
 		}
+
 		unknown += len(only(want, diag.XScriptUnknownVariable))
 		prev = r
 	}
+
 	if unknown < 5 {
 		t.Errorf("only %d variables were unknown: the states prove little", unknown)
 	}

@@ -22,11 +22,13 @@ func redundantFacets(s *subject, c *model.Component) (found []diag.Problem) {
 	if len(c.Facets) == 0 || (super == nil && len(c.Facets) == 1) {
 		return nil
 	}
+
 	for _, ref := range c.Facets {
 		f := s.graph.Facet(ref.Name)
 		if f == nil {
 			continue
 		}
+
 		switch by := s.extended(f, c.Facets); {
 		case super != nil && s.graph.HasFacet(super, f):
 			reasons := related(header(super.Origin), diag.Say("already has it"))
@@ -36,6 +38,7 @@ func redundantFacets(s *subject, c *model.Component) (found []diag.Problem) {
 				s.redundant(c.Name, f.Name, c.Place(ref.Span), related(header(by.Origin), diag.Say("extends it"))))
 		}
 	}
+
 	return onlyOne(found)
 }
 
@@ -44,10 +47,12 @@ func (s *subject) super(c *model.Component) *model.Component {
 	if c.Extends.Name == "" {
 		return nil
 	}
+
 	super := s.graph.Component(c.Extends.Name)
 	if super == nil || s.graph.Extends(super, c) {
 		return nil
 	}
+
 	return super
 }
 
@@ -67,6 +72,7 @@ func redundantSuperFacets(s *subject, f *model.Facet) (found []diag.Problem) {
 	if len(f.Extends) < 2 {
 		return nil
 	}
+
 	for _, ref := range f.Extends {
 		if up := s.graph.Facet(ref.Name); up != nil {
 			if by := s.extended(up, f.Extends); by != nil {
@@ -75,6 +81,7 @@ func redundantSuperFacets(s *subject, f *model.Facet) (found []diag.Problem) {
 			}
 		}
 	}
+
 	return onlyOne(found)
 }
 
@@ -83,15 +90,18 @@ func redundantChildren(s *subject, c *model.Component) (found []diag.Problem) {
 	if len(c.Children) == 0 || (len(c.Children) == 1 && c.Extends.Name == "" && len(c.Facets) == 0) {
 		return nil
 	}
+
 	var above []lister
 	if s.super(c) != nil {
 		for _, up := range s.graph.Supers(c)[1:] {
 			above = append(above, lister{&up.Origin, up.Children})
 		}
 	}
+
 	for _, f := range s.graph.FacetsOf(c) {
 		above = append(above, lister{&f.Origin, f.Children})
 	}
+
 	return s.allowedTwice(c.Name, &c.Origin, c.Children, above)
 }
 
@@ -99,12 +109,14 @@ func redundantFacetChildren(s *subject, f *model.Facet) []diag.Problem {
 	if len(f.Children) == 0 || (len(f.Children) == 1 && len(f.Extends) == 0) {
 		return nil
 	}
+
 	var above []lister
 	for _, up := range s.graph.SuperFacets(f) {
 		if up != f {
 			above = append(above, lister{&up.Origin, up.Children})
 		}
 	}
+
 	return s.allowedTwice(f.Name, &f.Origin, f.Children, above)
 }
 
@@ -119,6 +131,7 @@ func (s *subject) allowedTwice(owner string, o *model.Origin, list []model.Ref, 
 	for _, up := range append(above, lister{o, list}) {
 		listed = append(listed, placesOf(up))
 	}
+
 	own := listed[len(above)]
 	for _, ref := range list {
 		at := source.Place{}
@@ -128,18 +141,22 @@ func (s *subject) allowedTwice(owner string, o *model.Origin, list []model.Ref, 
 			if !ok {
 				at, ok = s.covered(up, ref.Name)
 			}
+
 			if ok {
 				break
 			}
 		}
+
 		if !ok {
 			at, ok = s.covered(own, ref.Name)
 		}
+
 		if ok {
 			found = append(found,
 				s.redundant(owner, ref.Name, o.Place(ref.Span), related(at, diag.Say("already allows it"))))
 		}
 	}
+
 	return onlyOne(found)
 }
 
@@ -160,29 +177,35 @@ func (s *subject) covered(listed map[string]source.Place, name string) (at sourc
 		if ok && other != name && (super || s.graph.Component(other) == nil) {
 			return true
 		}
+
 		at = source.Place{}
 		ok = false
 		return false
 	}
+
 	if c := s.graph.Component(name); c != nil {
 		for _, super := range s.graph.Supers(c)[1:] {
 			if !s.graph.Extends(super, c) && scan(super.Name, true) {
 				return at, ok
 			}
 		}
+
 		for _, f := range s.graph.FacetsOf(c) {
 			if scan(f.Name, false) {
 				return at, ok
 			}
 		}
+
 		return at, ok
 	}
+
 	f := s.graph.Facet(name)
 	for _, up := range s.graph.SuperFacets(f) {
 		if !s.graph.FacetExtends(up, f) && scan(up.Name, false) {
 			return at, ok
 		}
 	}
+
 	return at, ok
 }
 
@@ -192,6 +215,7 @@ func redundantImports(s *subject, c *model.Component) (found []diag.Problem) {
 	if super == nil {
 		return nil
 	}
+
 	for _, i := range c.Imports {
 		for _, other := range s.graph.Imports(super) {
 			if sameReference(i, other) {
@@ -200,6 +224,7 @@ func redundantImports(s *subject, c *model.Component) (found []diag.Problem) {
 			}
 		}
 	}
+
 	return onlyOne(found)
 }
 
@@ -215,12 +240,15 @@ func importsBesideAll(s *subject, c *model.Component) (found []diag.Problem) {
 	if !slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Name == "*" }) {
 		return nil
 	}
+
 	for k, one := range c.Imports {
 		for j, all := range c.Imports {
 			all.Name = one.Name
+
 			if one.Name == "*" || c.Imports[j].Name != "*" || !sameReference(one, all) {
 				continue
 			}
+
 			first := c.Imports[min(j, k)]
 			second := c.Imports[max(j, k)]
 			p := onWord(diag.XDuplicateImport, c.Name, c.Place(second.Span), detail(diag.KindVariable, one.Full()))
@@ -230,5 +258,6 @@ func importsBesideAll(s *subject, c *model.Component) (found []diag.Problem) {
 			found = append(found, p)
 		}
 	}
+
 	return onlyOne(found)
 }

@@ -49,6 +49,7 @@ func (v visible) words() []string {
 			words = append(words, "$("+name+")")
 		}
 	}
+
 	slices.Sort(words)
 	return slices.Concat(metaNames, slices.Compact(words))
 }
@@ -62,13 +63,16 @@ func (s *subject) visibleInType(owner string) (v visible) {
 	} else if f != nil {
 		v.own = append(v.own, holder{&model.Component{Name: owner}, g.FacetExports(f)})
 	}
+
 	family := s.family(owner, f)
 	for _, c := range family {
 		v.own = append(v.own, holder{c, g.Exports(c)})
 	}
+
 	for _, c := range g.Above(family...) {
 		v.above = append(v.above, holder{c, g.Exports(c)})
 	}
+
 	return v
 }
 
@@ -82,10 +86,12 @@ func (s *subject) visibleInInstance(k int) (v visible) {
 		} else {
 			v.above = append(v.above, h)
 		}
+
 		if s.graph.IsMachine(l.component) {
 			break
 		}
 	}
+
 	return v
 }
 
@@ -106,24 +112,30 @@ func (s *subject) unknownReferences(value, owner string, at source.Place, see fu
 		if start < 0 || end < 0 {
 			return found
 		}
+
 		end = from + start + end + 1
 		from += start
 		start = from + strings.LastIndex(value[from:end], "$(") // the innermost one
+
 		word := value[start:end]
 		from = end
 		if slices.Contains(metaNames, word) {
 			continue
 		}
+
 		s.again = true // the result depends on other types and instances
+
 		v := see()
 		if name := word[len("$(") : len(word)-1]; model.IsID(name) && v.has(s.graph, name) {
 			continue
 		}
+
 		spot := within(at, value, source.Span{Start: start, End: end})
 		p := onWord(diag.XUnknownMetaVariable, owner, spot, detail(diag.KindVariable, word))
 		if !spot.IsZero() {
 			load.Suggest(&p, word, near.Among(v.words(), nil), spot)
 		}
+
 		found = append(found, p)
 	}
 }
@@ -151,6 +163,7 @@ func unresolvedValues(s *subject) (found []diag.Problem) {
 			}
 		}
 	}
+
 	referring := map[*model.Component]bool{}
 	for _, c := range s.graph.Components() {
 		if slices.ContainsFunc(s.graph.Exports(c), refers) {
@@ -158,17 +171,20 @@ func unresolvedValues(s *subject) (found []diag.Problem) {
 			check(c.Name, "", c, &model.Instance{Component: c.Name})
 		}
 	}
+
 	seen := map[source.Place]bool{}
 	for k := range s.instances {
 		l := &s.instances[k]
 		if l.component == nil || (!referring[l.component] && !slices.ContainsFunc(l.Overrides, overrideRefers)) {
 			continue
 		}
+
 		if at := l.Place(l.Header); at.IsZero() || !seen[at] {
 			seen[at] = true
 			check(s.path(k), s.path(k), l.component, l.Instance)
 		}
 	}
+
 	return found
 }
 
@@ -181,11 +197,13 @@ func (s *subject) unresolvedValue(on string, c *model.Component, i *model.Instan
 		p.Code = diag.XReferenceCycle
 		p.Details = []diag.Detail{detail(diag.KindCycle, circle(append(u.Cycle, local)))}
 	}
+
 	for _, o := range i.Overrides {
 		if _, name := model.SplitName(o.Name); overrideRefers(o) && (name == local || slices.Contains(u.Cycle, name)) {
 			p.Place = i.Place(o.Span)
 		}
 	}
+
 	return p
 }
 
@@ -196,11 +214,13 @@ func (s *subject) localVariable(c *model.Component, local string) source.Place {
 			return at
 		}
 	}
+
 	for _, f := range s.graph.FacetsOf(c) {
 		if at := s.variable(c, f.Name+"."+local); !at.IsZero() {
 			return at
 		}
 	}
+
 	return header(c.Origin)
 }
 
@@ -223,17 +243,21 @@ func (t *tables) referred(s *subject) map[reference]bool {
 	if t.references != nil {
 		return t.references
 	}
+
 	t.references = map[reference]bool{}
+
 	for _, c := range s.graph.Components() {
 		for _, v := range s.graph.Exports(c) {
 			t.addReferences(s.graph, c, v.Value.Text)
 		}
 	}
+
 	for k := range s.instances {
 		for _, o := range s.instances[k].Overrides {
 			t.addReferences(s.graph, s.instances[k].component, o.Value)
 		}
 	}
+
 	return t.references
 }
 

@@ -39,6 +39,7 @@ func TestReferences(t *testing.T) {
 		{name: "not above", graph: services("url = ^$(ANCESTOR_Shop_port)")},
 		{name: "of the parent", graph: services("url"), instances: bound("url: ^$(port);", "")},
 	})
+
 	code(t, diag.XReferenceCycle, []finding{
 		{name: "none", graph: services("a = 1, url = $(a)$(a)")},
 		{
@@ -49,6 +50,7 @@ func TestReferences(t *testing.T) {
 		},
 		{name: "by an instance", graph: services("a = 1, url = $(a)"), instances: bound("^a: $(url);", "")},
 	})
+
 	code(t, diag.XUnusedExport, []finding{
 		{name: "used by references", graph: services("user = a, url = $(user):$(ANCESTOR_Server_port)")},
 		{
@@ -68,11 +70,14 @@ func TestFor(t *testing.T) {
 		{name: "empty", graph: graph, instances: bound("^for: ;", "")},
 		{name: "a variable", graph: services("url = 1, for = 2"), instances: bound("for: ever;", "")},
 	})
+
 	code(t, diag.RMMagicInstanceVariable, []finding{{name: "for", graph: graph, instances: bound("for: Shop;", "")}})
+
 	code(t, diag.XForNotImported, []finding{
 		{name: "imported", graph: graph, instances: bound("for: Shop;", "")},
 		{name: "not imported", graph: graph, instances: bound("for: Shop, ^Blog;", "")},
 	})
+
 	code(t, diag.XUnsatisfiedImport, []finding{
 		{name: "served", graph: graph, instances: bound("for: Shop;", "")},
 		{name: "after a slip", graph: graph, instances: bound("for: Shopp;", "")},

@@ -36,14 +36,17 @@ func openRecipes(s *subject) *recipes {
 	if s.shared.recipes != nil {
 		return s.shared.recipes
 	}
+
 	r := &recipes{subject: s, root: path.Join(s.result.Base, "graph"), files: s.result.Resources, memo: new(recipeMemo)}
 	if s.options.Memo != nil {
 		r.memo = &s.options.Memo.recipes
 	}
+
 	if r.memo.files == nil {
 		r.memo.files = make(map[string]*recipeFile, len(s.result.All))
 		r.memo.puppet = make(map[string]verdict)
 	}
+
 	r.layered = map[string]*recipeFile{}
 	s.shared.recipes = r
 	return r
@@ -52,20 +55,25 @@ func openRecipes(s *subject) *recipes {
 // component checks one component. Without a folder nothing else is checked.
 func (r *recipes) component(c *model.Component, installer string) []diag.Problem {
 	dir, ok := r.folderOf(c)
+
 	// Such a component may have the Dockerfile of its images in its folder.
 	groups := r.onlyGroupsImages(c) && (len(r.files[dir]) == 0 || slices.Equal(r.files[dir], []string{"Dockerfile"}))
 	if ok && !groups {
 		return r.check(c, installer, dir)
 	}
+
 	if groups || r.adrift(c) || r.renamed() {
 		r.again = true
 		return nil
 	}
+
 	p := onType(diag.ProjNoResourceDirectory, c.Name, c.Origin, detail(diag.KindComponent, c.Name))
+
 	other := r.folderLike(c)
 	if other == "" {
 		return []diag.Problem{p} // the content of the new folder is computed when the fix is requested
 	}
+
 	return []diag.Problem{p, r.wrongCase(c, other)}
 }
 
@@ -89,11 +97,13 @@ func (r *recipes) folderLike(c *model.Component) string {
 			}
 		}
 	}
+
 	for _, super := range r.graph.Supers(c) {
 		if name := r.folded[strings.ToLower(super.Name)]; name != "" {
 			return name
 		}
 	}
+
 	return ""
 }
 
@@ -106,6 +116,7 @@ func (r *recipes) folders() []string {
 		}
 		slices.Sort(r.shared.folders)
 	}
+
 	return r.shared.folders
 }
 
@@ -118,6 +129,7 @@ func (r *recipes) wrongCase(c *model.Component, folder string) diag.Problem {
 			owner = super.Name
 		}
 	}
+
 	move := source.Move{From: path.Join(r.root, folder), To: path.Join(r.root, owner)}
 	p.Fixes = []diag.Fix{{Title: diag.Say("Rename the folder to %s", owner), Moves: []source.Move{move}}}
 	return p
@@ -159,14 +171,17 @@ func (r *recipes) folderOf(c *model.Component) (string, bool) {
 	if len(r.files) == 0 {
 		return "", false
 	}
+
 	if _, ok := r.files[c.Name]; ok {
 		return c.Name, true
 	}
+
 	for _, super := range r.graph.Supers(c) {
 		if _, ok := r.files[super.Name]; ok {
 			return super.Name, true
 		}
 	}
+
 	return "", false
 }
 
@@ -187,6 +202,7 @@ func (r *recipes) installed(c *model.Component, installer, dir string) []diag.Pr
 	case strings.EqualFold(installer, "file"):
 		return r.instructions(c, dir)
 	}
+
 	return nil
 }
 
@@ -195,11 +211,14 @@ func (r *recipes) path(dir, file string) string { return r.result.RecipePath(dir
 // open reads a file of a recipe folder.
 func (r *recipes) open(dir, file string) *recipeFile {
 	name := r.path(dir, file)
+
 	if r.result.Overlays[dir] == nil {
 		return r.memo.file(r.fsys, name)
 	}
+
 	if r.layered[name] == nil {
 		r.layered[name] = r.memo.file(r.fsys, name)
 	}
+
 	return r.layered[name]
 }

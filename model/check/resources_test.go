@@ -91,6 +91,7 @@ func TestResources(t *testing.T) {
 			for name, text := range c.files {
 				files["graph/"+name] = &fstest.MapFile{Data: []byte(text)}
 			}
+
 			_, found := check.Dir(files, load.Options{})
 			var listed []diag.Problem
 			for _, p := range found {
@@ -98,6 +99,7 @@ func TestResources(t *testing.T) {
 					listed = append(listed, p)
 				}
 			}
+
 			same(t, listed, "", c.want)
 		})
 	}

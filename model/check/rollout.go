@@ -26,6 +26,7 @@ func (s *subject) readRollouts() []rolloutFile {
 	if s.rollouts != nil || s.result.Recipe {
 		return s.rollouts
 	}
+
 	s.rollouts = []rolloutFile{}
 	for _, name := range config.Rollouts(s.fsys, s.result.Base) {
 		if f := s.result.Files[name]; f != nil {
@@ -34,6 +35,7 @@ func (s *subject) readRollouts() []rolloutFile {
 			s.rollouts = append(s.rollouts, s.readEnvironmentRollout(name))
 		}
 	}
+
 	return s.rollouts
 }
 
@@ -44,11 +46,13 @@ func (s *subject) readEnvironmentRollout(name string) rolloutFile {
 		rollout.Parse(name, text),
 		&load.File{Name: name, Text: text, Form: form, Lines: source.NewLines(text)},
 	}
+
 	f.Problems = append(f.Problems, bytesOf(f.text)...)
 	if err != nil {
 		at := source.Place{File: name}
 		f.Problems = append(f.Problems, onWord(diag.PIOError, "", at, detail(diag.KindException, err.Error())))
 	}
+
 	return f
 }
 
@@ -59,6 +63,7 @@ func rolloutLines(s *subject) (found []diag.Problem) {
 		if len(f.Statements) > 0 && s.result.HasGraph && !s.result.Holes && !s.result.Broken {
 			problems = append(problems, checkRollout(s, f.Statements)...)
 		}
+
 		for _, p := range problems {
 			p.Range = f.text.Lines.Range(p.Place.Span)
 			for k, r := range p.Related {
@@ -67,6 +72,7 @@ func rolloutLines(s *subject) (found []diag.Problem) {
 			found = append(found, p)
 		}
 	}
+
 	return found
 }
 
@@ -80,6 +86,7 @@ func (s *subject) watchedEvents() map[string]bool {
 			}
 		}
 	}
+
 	return events
 }
 
@@ -92,13 +99,17 @@ func misplacedRollouts(s *subject) (found []diag.Problem) {
 		if !strings.EqualFold(path.Ext(bare), rollout.Ext) || name == own || !slices.Contains(folders, path.Dir(name)) {
 			continue
 		}
+
 		p := onWord(diag.XRolloutFile, "", source.Place{File: name})
 		p.Reason = diag.Say("it must be %s or %s", model.RolloutFile, config.RolloutPath("NAME"))
+
 		if !s.result.Has(own) {
 			p.Fixes = moveRollout(name, own)
 		}
+
 		found = append(found, p)
 	}
+
 	return found
 }
 
@@ -108,13 +119,16 @@ func rolloutEnvironments(s *subject) (found []diag.Problem) {
 		if !config.IsEnvironmental(f.text.Name) {
 			continue
 		}
+
 		name := bareName(f.text.Name, rollout.Ext)
 		known := config.Names(s.fsys, config.Environments)
 		if slices.Contains(known, name) {
 			continue
 		}
+
 		p := onWord(diag.XRolloutFile, "", source.Place{File: f.text.Name})
 		p.Reason = diag.Say("there is no environment %s", name)
+
 		similar := near.Names(name, known)
 		if known != nil {
 			p.Related = exact(p.Place, diag.Suggestion(similar, known))
@@ -122,8 +136,10 @@ func rolloutEnvironments(s *subject) (found []diag.Problem) {
 		if len(similar) == 1 && !slices.Contains(config.Rollouts(s.fsys, ""), config.RolloutPath(similar[0])) {
 			p.Fixes = moveRollout(f.text.Name, config.RolloutPath(similar[0]))
 		}
+
 		found = append(found, p)
 	}
+
 	return found
 }
 

@@ -41,10 +41,12 @@ func checkRollout(s *subject, all []rollout.Statement) []diag.Problem {
 			c.strategy(l)
 			c.amounts(l)
 		}
+
 		if l.Event != "" {
 			c.event(l, longestWatch(lines, l.Subject))
 		}
 	}
+
 	return c.found
 }
 
@@ -65,6 +67,7 @@ func (c *rolloutChecker) resolve(l rollout.Statement) bool {
 		p := c.report(diag.XRolloutUnknownType, source.Place{File: l.File, Span: w.Span}, detail(diag.KindName, w.Text))
 		load.Suggest(p, w.Text, c.typeNames(), p.Place)
 	}
+
 	return known
 }
 
@@ -74,11 +77,14 @@ func (c *rolloutChecker) typeNames() *near.Known {
 		for _, t := range c.graph.Components() {
 			names = append(names, t.Name)
 		}
+
 		for _, t := range c.graph.Facets() {
 			names = append(names, t.Name)
 		}
+
 		c.types = near.Among(names, nil)
 	}
+
 	return c.types
 }
 
@@ -91,11 +97,13 @@ func (c *rolloutChecker) conflicts(lines []rollout.Statement) map[int]bool {
 			involved[k] = true
 			continue
 		}
+
 		for n, earlier := range lines[:k] {
 			reason := c.contradiction(&earlier.Line, &l.Line)
 			if reason.Text == "" {
 				reason = c.contradiction(&l.Line, &earlier.Line)
 			}
+
 			if reason.Text != "" {
 				p := c.report(diag.XRolloutConflict, l.Place(),
 					detail(diag.KindValue, l.String()), detail(diag.KindConflicting, earlier.String()))
@@ -107,6 +115,7 @@ func (c *rolloutChecker) conflicts(lines []rollout.Statement) map[int]bool {
 			}
 		}
 	}
+
 	return involved
 }
 
@@ -119,6 +128,7 @@ func selfContradiction(l rollout.Line) diag.Phrase {
 	case l.Kind == rollout.NeverWithout && l.Subject == l.Other:
 		return diag.Say("the first %s would have to serve before it starts", t)
 	}
+
 	return diag.Phrase{}
 }
 
@@ -154,6 +164,7 @@ func (c *rolloutChecker) contradiction(a, b *rollout.Line) diag.Phrase {
 			return diag.Say("both say how %s is upgraded", name)
 		}
 	}
+
 	return diag.Phrase{}
 }
 
@@ -179,18 +190,21 @@ func (c *rolloutChecker) invariant(l rollout.Statement) {
 		slices.ContainsFunc(c.instances, func(i located) bool { return i.component == nil }) {
 		return
 	}
+
 	a := c.census.Of(l.Subject.Type)
 	b := c.census.Of(l.Other.Type)
 	resolved := l.Resolved(a)
 	if resolved.Excess(rollout.Count{Serving: a, Running: a}, rollout.Count{Serving: b, Running: b}) == 0 {
 		return
 	}
+
 	p := c.report(diag.XRolloutInstances, l.Place(), detail(diag.KindValue, l.String()))
 	p.Reason = diag.Say("they declare %s %s", strconv.Itoa(a), l.Subject.Type)
 	if l.Other.Type != "" {
 		p.Reason = diag.Say("they declare %s %s and %s %s",
 			strconv.Itoa(a), l.Subject.Type, strconv.Itoa(b), l.Other.Type)
 	}
+
 	if tooFew := l.Kind == rollout.AtLeast || l.Kind == rollout.NeverWithout; tooFew && c.growsLater() {
 		p.Set = diag.SetTo(diag.Warning)
 	}
@@ -205,6 +219,7 @@ func (c *rolloutChecker) growsLater() bool {
 			}
 		}
 	}
+
 	scales := func(f *rule.File) bool { return f.Rule.Scale != nil }
 	return len(c.app.Instances) == 0 || slices.ContainsFunc(c.readRules(), scales)
 }
@@ -219,9 +234,11 @@ func (c *rolloutChecker) amounts(l rollout.Statement) {
 			largest = max(largest, a.N)
 		}
 	}
+
 	if largest < smallestShare || largest <= declared || declared == 0 || c.growsLater() {
 		return
 	}
+
 	c.report(diag.XRolloutAmount, l.PlaceOf(rollout.Number), detail(diag.KindValue, strconv.Itoa(largest)),
 		detail(diag.KindExpected, strconv.Itoa(declared)), detail(diag.KindName, l.Subject.Type))
 }
@@ -239,9 +256,11 @@ func (c *rolloutChecker) strategy(l rollout.Statement) {
 			p.Reason = diag.Say("a rollout upgrades the software on machines, not the machines")
 		}
 	}
+
 	if l.Kind != rollout.Canary && l.Kind != rollout.BlueGreen {
 		return
 	}
+
 	needed := l.Kind == rollout.BlueGreen || l.Stages[0].N == 0
 	for _, m := range services {
 		switch weighted := rollout.Weighted(c.graph, m); {
@@ -279,6 +298,7 @@ func (c *rolloutChecker) event(l rollout.Statement, longest time.Duration) {
 			intervals[s.Event.Text] = max(intervals[s.Event.Text], cmp.Or(s.Measure.Every, measure.DefaultEvery))
 		}
 	}
+
 	switch every, known := intervals[l.Event]; {
 	case !known:
 		p := c.report(diag.XRolloutUnknownEvent, l.PlaceOf(rollout.EventName), detail(diag.KindName, l.Event))

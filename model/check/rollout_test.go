@@ -30,12 +30,14 @@ func rolloutFindings(more ...string) (summary string, found []diag.Problem) {
 		graph += fmt.Sprintf("%s {\ninstaller: script;\n%s\n}\n", c[0], c[1])
 		instances += fmt.Sprintf("instance of %s {\nname: %[1]s;\n}\n", c[0])
 	}
+
 	files := project(graph, instances+"}\n")
 	more = append(more, "graph/Schema/recipe.properties", "job = true\n", ".roboconf/environments/prod.properties", "",
 		"probes/Front.measures", "[EVENT file errors every 1m]\n/srv/flag\n")
 	for ; len(more) > 0; more = more[2:] {
 		files[more[0]] = &fstest.MapFile{Data: []byte(more[1])}
 	}
+
 	_, all := check.Dir(files, load.Options{})
 	var words []string
 	for _, p := range all {
@@ -45,6 +47,7 @@ func rolloutFindings(more ...string) (summary string, found []diag.Problem) {
 			found = append(found, p)
 		}
 	}
+
 	return strings.ReplaceAll(strings.Join(words, ", "), " severe", ""), found
 }
 
@@ -116,6 +119,7 @@ func TestRolloutFilesThatAreNotRead(t *testing.T) {
 			t.Errorf("%s: %v", name, found)
 		}
 	}
+
 	_, found := rolloutFindings(prodRollout+".txt", "")
 	if len(found) != 1 || found[0].Related[0].Message.String() != "the nearest name is prod.rollout" {
 		t.Error(found)

@@ -112,18 +112,22 @@ func TestRuleFixes(t *testing.T) {
 			"rules.autonomic/r.drl":     "rule \"r\"\nsleep period is 1\nwhen @problem then\n" + text + "\nend\n",
 			"commands/stop-it.commands": stopIt,
 		})
+
 		_, found := check.Dir(files, load.Options{})
 		p := find(t, found, diag.RuleUnknownCommand)
+
 		if want == "" {
 			if len(p.Fixes) > 0 {
 				t.Errorf("%s: a fix %v", text, p.Fixes)
 			}
 			continue
 		}
+
 		if len(p.Fixes) != 1 || p.Fixes[0].Edits[0].With != want {
 			t.Errorf("%s: got %v, want %s", text, p.Fixes, want)
 			continue
 		}
+
 		_, found = check.Dir(fixed(t, files, found, diag.RuleUnknownCommand), load.Options{})
 		same(t, inFolders(found, "rules.autonomic"), "RULE_", nil)
 	}

@@ -25,10 +25,12 @@ func (s *subject) scripts(dir, ext string) (files []*load.File) {
 		if !strings.HasPrefix(name, prefix) || !strings.HasSuffix(name, ext) {
 			continue
 		}
+
 		if f := s.result.Files[name]; f != nil && f.Tree == nil {
 			files = append(files, f)
 		}
 	}
+
 	return files
 }
 
@@ -55,6 +57,7 @@ func (s *subject) readRules() []*rule.File {
 			s.rules = append(s.rules, rule.ParseAmong(f.Name, f.Text, commands))
 		}
 	}
+
 	return s.rules
 }
 
@@ -73,11 +76,13 @@ func ruleCommands(s *subject) (found []diag.Problem) {
 	for _, name := range s.commandNames() {
 		commands[name] = true
 	}
+
 	for _, f := range s.readRules() {
 		for _, c := range f.Rule.Commands {
 			if commands[c.Text] || c.Text == rule.Repair {
 				continue
 			}
+
 			p := onRule(diag.RuleUnknownCommand, f, c.Span, detail(diag.KindName, c.Text))
 			if fix := asKnownCommands(c, f.Place(c.Span), commands); fix != nil {
 				p.Fixes = fix
@@ -89,9 +94,11 @@ func ruleCommands(s *subject) (found []diag.Problem) {
 				}
 				load.Suggest(&p, c.Text, known, f.Place(c.Span))
 			}
+
 			found = append(found, p)
 		}
 	}
+
 	return found
 }
 
@@ -105,13 +112,17 @@ func wrongParameters(f *rule.File, c rule.Word, known map[string]bool) (diag.Pro
 			(first != "with" && !strings.Contains(rest, "=")) {
 			continue
 		}
+
 		p := onRule(diag.XRuleParameters, f, c.Span)
 		p.Reason = diag.Say(`expected "%s", not "%s"`, "with NAME=VALUE, NAME=VALUE", rest)
+
 		if with := name + " with " + rest; command.ParseParameters(rest) != nil {
 			p.Fixes = []diag.Fix{load.Replacement(diag.Say("Replace %s by %s", c.Text, with), p.Place, with)}
 		}
+
 		return p, true
 	}
+
 	return diag.Problem{}, false
 }
 
@@ -121,6 +132,7 @@ func ruleParameters(s *subject) (found []diag.Problem) {
 	for _, r := range s.runScripts() {
 		commands[r.File.Command] = r
 	}
+
 	for _, f := range s.readRules() {
 		for i, c := range f.Rule.Commands {
 			if r := commands[c.Text]; r != nil {
@@ -132,6 +144,7 @@ func ruleParameters(s *subject) (found []diag.Problem) {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -140,12 +153,14 @@ func ruleComponents(s *subject) (found []diag.Problem) {
 	if s.result.Holes {
 		return nil
 	}
+
 	graph := s.result.App.Graph
 	for _, f := range s.readRules() {
 		names := []rule.Word{f.Rule.Most.Component, f.Rule.Least.Component}
 		for _, r := range readings(f) {
 			names = append(names, r.Component)
 		}
+
 		for _, name := range names {
 			if name.Text != "" && graph.Component(name.Text) == nil && !s.unknown()[name.Text] {
 				var known []string
@@ -158,6 +173,7 @@ func ruleComponents(s *subject) (found []diag.Problem) {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -176,6 +192,7 @@ func asKnownCommands(c rule.Word, at source.Place, known map[string]bool) []diag
 		}
 		names = append(names, name)
 	}
+
 	return []diag.Fix{load.Replacement(diag.Say("Write the names of commands"), at, strings.Join(names, "; "))}
 }
 
@@ -187,6 +204,7 @@ func ruleNames(s *subject) (found []diag.Problem) {
 		if name.Text == "" {
 			continue
 		}
+
 		if other := first[name.Text]; other != nil {
 			p := onRule(diag.XRuleDuplicateName, f, f.Header, detail(diag.KindName, name.Text))
 			p.Related = related(other.Place(other.Header), diag.Say("first used here"))
@@ -194,6 +212,7 @@ func ruleNames(s *subject) (found []diag.Problem) {
 		} else {
 			first[name.Text] = f
 		}
+
 		if bare := bareName(f.Name, rulesExt); bare != name.Text {
 			p := onRule(diag.XRuleNameMismatch, f, f.Header,
 				detail(diag.KindName, name.Text), detail(diag.KindExpected, bare))
@@ -201,5 +220,6 @@ func ruleNames(s *subject) (found []diag.Problem) {
 			found = append(found, p)
 		}
 	}
+
 	return found
 }

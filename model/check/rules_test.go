@@ -36,12 +36,14 @@ type example struct {
 // run checks examples. It only compares codes that start with prefix.
 func run(t *testing.T, prefix string, examples []example) {
 	t.Helper()
+
 	for _, e := range examples {
 		t.Run(e.name, func(t *testing.T) {
 			instances := e.instances
 			if instances == "" {
 				instances = "# none\n"
 			}
+
 			_, found := check.Dir(project(e.graph, instances), load.Options{})
 			same(t, found, prefix, e.want)
 		})
@@ -50,12 +52,14 @@ func run(t *testing.T, prefix string, examples []example) {
 
 func same(t *testing.T, found []diag.Problem, prefix string, want []string) {
 	t.Helper()
+
 	var got []string
 	for _, p := range found {
 		if strings.HasPrefix(string(p.Code), prefix) {
 			got = append(got, short(p))
 		}
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n  %s\nwant\n  %s", strings.Join(got, "\n  "), strings.Join(want, "\n  "))
 	}
@@ -69,13 +73,16 @@ func short(p diag.Problem) string {
 	if file != "" {
 		s = fmt.Sprintf("%s:%d:%d %s", file, p.Range.Start.Line, p.Range.Start.Column, s)
 	}
+
 	var details []string
 	for _, d := range p.Details {
 		details = append(details, d.Text)
 	}
+
 	if len(details) > 0 {
 		s += " (" + strings.Join(details, "; ") + ")"
 	}
+
 	return s
 }
 
@@ -85,22 +92,27 @@ func lines(l ...string) string { return strings.Join(l, "\n") + "\n" }
 // fixed applies the first fix of the first finding with the code.
 func fixed(t *testing.T, files fstest.MapFS, found []diag.Problem, code diag.Code) fstest.MapFS {
 	t.Helper()
+
 	for _, p := range found {
 		if p.Code != code || len(p.Fixes) == 0 {
 			continue
 		}
+
 		out := fstest.MapFS{}
 		for name, f := range files {
 			out[name] = f
 		}
+
 		for _, e := range p.Fixes[0].Edits {
 			text := string(out[e.Place.File].Data)
 			out[e.Place.File] = &fstest.MapFile{
 				Data: []byte(text[:e.Place.Span.Start] + e.With + text[e.Place.Span.End:]),
 			}
 		}
+
 		return out
 	}
+
 	t.Fatalf("no fix for %s", code)
 	return nil
 }

@@ -40,6 +40,7 @@ func (s *subject) quantities() (by map[string][]string, complete bool) {
 			}
 		}
 	}
+
 	return by, complete
 }
 
@@ -54,6 +55,7 @@ func ruleQuantities(s *subject) (found []diag.Problem) {
 			if measured || !complete || s.graph.Component(component) == nil {
 				continue
 			}
+
 			p := onRule(diag.XRuleQuantity, f, r.Quantity.Span, detail(diag.KindName, name))
 			switch {
 			case f.Rule.Scale == nil && len(by[name]) > 0:
@@ -69,9 +71,11 @@ func ruleQuantities(s *subject) (found []diag.Problem) {
 					load.Suggest(&p, name, near.Among(slices.Sorted(maps.Keys(by)), nil), p.Place)
 				}
 			}
+
 			found = append(found, p)
 		}
 	}
+
 	return found
 }
 
@@ -85,6 +89,7 @@ func allOnChange(s *subject) (found []diag.Problem) {
 			}
 		}
 	}
+
 	for _, f := range s.readRules() {
 		for _, e := range f.Rule.Events {
 			c, ok := rule.ConditionOf(e.Text)
@@ -95,6 +100,7 @@ func allOnChange(s *subject) (found []diag.Problem) {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -117,9 +123,11 @@ func carried(i *model.Instance, component string) (n int) {
 	if i.Component == component {
 		n++
 	}
+
 	for _, child := range i.Children {
 		n += carried(child, component)
 	}
+
 	return n
 }
 
@@ -131,20 +139,24 @@ func scaleRules(s *subject) (found []diag.Problem) {
 		if r.Scale == nil || !f.Loadable() || s.graph.Component(r.Component.Text) == nil || !s.knowsInstances() {
 			continue
 		}
+
 		for _, root := range s.app.Instances {
 			if n := carried(root, r.Component.Text); n > 0 {
 				r.machines = append(r.machines, root)
 				r.declared += n
 			}
 		}
+
 		if r.declared == 0 {
 			found = append(found, r.problem(diag.XRuleScaleCopy, r.Component.Span,
 				diag.Say("the files declare no instance of %s; declare one on a machine of its own", r.Component.Text)))
 			continue
 		}
+
 		found = slices.Concat(found, s.copiedMachine(r), r.declaredBounds(), s.invariantBounds(r), r.rivals(earlier))
 		earlier = append(earlier, r)
 	}
+
 	return found
 }
 
@@ -163,10 +175,12 @@ func (s *subject) copiedMachine(r scaler) (found []diag.Problem) {
 		p.Related = related(header(i.Origin), diag.Say("declared here"))
 		found = append(found, p)
 	}
+
 	if other := bystander(machine, r.Component.Text); other != nil {
 		report(other, diag.Say("each copy of %s would also get its own %s; move that to another machine",
 			"/"+machine.Name, other.Component))
 	}
+
 	for item := range strings.SplitSeq(s.publishedPorts(machine), ",") {
 		port, err := model.ParsePublishedPort(strings.TrimSpace(item))
 		if err == nil && port.Host != 0 && port.HostLast == 0 {
@@ -176,6 +190,7 @@ func (s *subject) copiedMachine(r scaler) (found []diag.Problem) {
 			break
 		}
 	}
+
 	return found
 }
 
@@ -184,14 +199,17 @@ func bystander(i *model.Instance, component string) *model.Instance {
 	if i.Component == component {
 		return nil
 	}
+
 	for _, child := range i.Children {
 		if carried(child, component) == 0 {
 			return child
 		}
+
 		if other := bystander(child, component); other != nil {
 			return other
 		}
 	}
+
 	return nil
 }
 
@@ -200,6 +218,7 @@ func (s *subject) publishedPorts(machine *model.Instance) string {
 	if list, own := model.WithDockerNames(machine.Data)[model.DockerPorts]; own || s.fsys == nil {
 		return list
 	}
+
 	const target = "target.properties"
 	r := openRecipes(s)
 	if dir, ok := r.folderOf(s.graph.Component(machine.Component)); ok && slices.Contains(r.files[dir], target) {
@@ -207,6 +226,7 @@ func (s *subject) publishedPorts(machine *model.Instance) string {
 			return cmp.Or(f.keys().Value("machine.ports"), f.keys().Value(model.DockerPorts))
 		}
 	}
+
 	return ""
 }
 
@@ -215,6 +235,7 @@ func (r scaler) declaredBounds() []diag.Problem {
 	if r.declared <= r.Min {
 		return nil
 	}
+
 	declared := strconv.Itoa(r.declared)
 	reason := diag.Say("the files declare %s %s, more than the maximum, and the rule removes only what was added",
 		declared, r.Component.Text)
@@ -222,6 +243,7 @@ func (r scaler) declaredBounds() []diag.Problem {
 		reason = diag.Say("the files declare %s %s, more than the minimum, and the rule removes only what was added",
 			declared, r.Component.Text)
 	}
+
 	return []diag.Problem{r.bounds(reason, r.declared, r.Max)}
 }
 
@@ -233,6 +255,7 @@ func (r scaler) bounds(reason diag.Phrase, minimum, limit int) diag.Problem {
 		with := strconv.Itoa(minimum) + " and " + strconv.Itoa(limit)
 		p.Fixes = []diag.Fix{load.Replacement(diag.Say("Replace %s by %s", r.Bounds.Of(r.Text()), with), p.Place, with)}
 	}
+
 	return p
 }
 
@@ -246,14 +269,17 @@ func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
 			if !l.Valid || l.Amount.Percent || (l.Kind != rollout.AtLeast && l.Kind != rollout.AtMost) {
 				continue
 			}
+
 			each := 0 // what one copy adds to the subject of the line
 			for _, c := range rollout.Members(s.graph, l.Subject.Type) {
 				each += carried(r.machines[0], c.Name)
 			}
+
 			room := l.Amount.N - census.Of(l.Subject.Type)
 			if each == 0 || room < 0 {
 				continue
 			}
+
 			minimum := r.declared + (room+each-1)/each*step
 			maximum := r.declared + room/each*step
 			var p diag.Problem
@@ -267,12 +293,15 @@ func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
 			default:
 				continue
 			}
+
 			if config.IsEnvironmental(l.File) {
 				p.Fixes = nil // other bounds would change the other environments too
 			}
+
 			found = append(found, p)
 		}
 	}
+
 	return found
 }
 
@@ -285,6 +314,7 @@ func (r scaler) rivals(earlier []scaler) []diag.Problem {
 			return []diag.Problem{p}
 		}
 	}
+
 	return nil
 }
 
@@ -303,6 +333,7 @@ func (s *subject) limitsMachines() bool {
 	if s.fsys == nil {
 		return false
 	}
+
 	const key = "autonomic.maximum.vm.number"
 	values, err := config.Preferences(s.fsys)
 	return err != nil || values.ErrOf(key) != nil || (values.Map[key] != "" && !strings.HasPrefix(values.Map[key], "-"))

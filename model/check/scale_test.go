@@ -24,6 +24,7 @@ const (
 func TestScalingAcrossFiles(t *testing.T) {
 	type files = map[string]string
 	const r, web, lines = "rules.autonomic/r.drl", "probes/Web.measures", "descriptor/application.rollout"
+
 	const preferences, grow = ".roboconf/preferences.properties", "commands/grow.commands"
 	scale := func(from, to string) string { return strings.Replace(scaleRule, from, to, 1) }
 	when := func(event, command string) string {
@@ -134,6 +135,7 @@ func TestScalingAcrossFiles(t *testing.T) {
 // expectOneOfRules checks the only finding of rules and commands, and that its fix leaves none.
 func expectOneOfRules(t *testing.T, app fstest.MapFS, want, fix string) {
 	t.Helper()
+
 	_, found := check.Dir(app, load.Options{})
 	found = slices.DeleteFunc(inFolders(found, "rules", "commands"), func(p diag.Problem) bool {
 		return p.Code == diag.XRuleExtension
@@ -144,12 +146,14 @@ func expectOneOfRules(t *testing.T, app fstest.MapFS, want, fix string) {
 	if want == "" || len(found) != 1 {
 		t.Fatalf("got %v", found)
 	}
+
 	p := found[0]
 	with := ""
 	if len(p.Fixes) > 0 {
 		with = p.Fixes[0].Edits[0].With
 		expectOneOfRules(t, fixed(t, app, found, p.Code), "", "")
 	}
+
 	if got := string(p.Code) + " " + p.Message(diag.English); !strings.Contains(got, want) || with != fix {
 		t.Errorf("got %s, with the fix %q", got, with)
 	}

@@ -26,6 +26,7 @@ func checkWeb(files map[string]string) (fstest.MapFS, []diag.Problem) {
 		"web {", "\tinstaller: script;", "\timports: db.ip;", "\texports: port = 80;", "}",
 		"db {", "\tinstaller: script;", "\texports: ip, name2 = x;", "}",
 	), files)
+
 	_, found := check.Dir(fsys, load.Options{})
 	return fsys, slices.DeleteFunc(found, func(p diag.Problem) bool {
 		return p.On != "web" || p.Code == diag.XNeverInstantiated
@@ -35,9 +36,11 @@ func checkWeb(files map[string]string) (fstest.MapFS, []diag.Problem) {
 // afterFix returns a file after the first fix of a finding.
 func afterFix(t *testing.T, fsys fstest.MapFS, p diag.Problem, file string) string {
 	t.Helper()
+
 	if len(p.Fixes) == 0 {
 		t.Fatalf("%s has no fix", p)
 	}
+
 	text := string(fsys["graph/"+file].Data)
 	edits := slices.SortedFunc(slices.Values(p.Fixes[0].Edits), func(a, b source.Edit) int {
 		return b.Place.Span.Start - a.Place.Span.Start
@@ -47,6 +50,7 @@ func afterFix(t *testing.T, fsys fstest.MapFS, p diag.Problem, file string) stri
 			text = text[:e.Place.Span.Start] + e.With + text[e.Place.Span.End:]
 		}
 	}
+
 	return text
 }
 
@@ -98,6 +102,7 @@ func TestServiceFindings(t *testing.T) {
 	} {
 		files := map[string]string{webSettings: "run = serve"}
 		files[c.file] = c.text
+
 		fsys, found := checkWeb(files)
 		if len(found) != 1 || found[0].Code != c.code || found[0].Level() == diag.Hint {
 			t.Errorf("%q: got %v, want %s", c.text, found, c.code)
@@ -131,13 +136,16 @@ func TestStartInForegroundBecomesAService(t *testing.T) {
 		if len(found) != 1 {
 			t.Fatalf("%q: got %v", start, found)
 		}
+
 		return afterFix(t, fsys, found[0], webStart), found[0].Fixes[0]
 	}
+
 	start, f := fix("#!/bin/sh\necho a\nexec python3 $ROBOCONF_FILES_DIR/app.py\n")
 	if start != "#!/bin/sh\necho a\n" || len(f.Files) != 1 ||
 		strings.TrimSpace(f.Files[0].Text) != "run = python3 $ROBOCONF_FILES_DIR/app.py" {
 		t.Errorf("got %q and %v", start, f.Files)
 	}
+
 	_, f = fix("n=1\nsleep 86400 # a server\n")
 	if len(f.Moves) != 1 || f.Moves[0].To != "graph/web/"+model.RunScript {
 		t.Errorf("got %v", f)

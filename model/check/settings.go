@@ -54,16 +54,19 @@ func ReadSettings(fsys fs.FS) (Settings, []diag.Problem) {
 	if fsys == nil {
 		return Settings{}, nil
 	}
+
 	text, _, err := textfile.Read(fsys, SettingsFile)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return Settings{}, nil
 	case err != nil:
 		return Settings{}, []diag.Problem{{
-			Code: diag.PIOError, Place: source.Place{File: SettingsFile},
+			Code:    diag.PIOError,
+			Place:   source.Place{File: SettingsFile},
 			Details: []diag.Detail{detail(diag.KindException, err.Error())},
 		}}
 	}
+
 	return parseSettings(text)
 }
 
@@ -80,6 +83,7 @@ func parseSettings(text string) (Settings, []diag.Problem) {
 		Settings: Settings{levels: make(map[diag.Code]diag.Setting), off: make(map[diag.Code]bool)},
 		lines:    source.NewLines(text),
 	}
+
 	p, _ := load.ParseProperties(text) // the errors are reported below
 	report := properties.NewReport(SettingsFile, p.File)
 	seen := make(map[string]bool, len(p.Entries))
@@ -92,9 +96,11 @@ func parseSettings(text string) (Settings, []diag.Problem) {
 		}
 		seen[e.Key] = true
 	}
+
 	for _, f := range p.Faults {
 		r.refuse(f.Span, f.Error(), nil)
 	}
+
 	return r.Settings, append(r.found, report.Problems...)
 }
 
@@ -114,13 +120,16 @@ func (r *settingsReader) refuse(at source.Span, word string, expected []string) 
 		Range:   r.lines.Range(at),
 		Details: []diag.Detail{detail(diag.KindUnrecognized, word)},
 	}
+
 	for _, e := range expected {
 		p.Details = append(p.Details, detail(diag.KindExpected, e))
 	}
+
 	if len(expected) > 1 || len(near.Names(word, expected)) > 0 {
 		load.Suggest(&p, word, near.Among(expected, nil), place)
 		p.Related[0].Range = p.Range
 	}
+
 	r.found = append(r.found, p)
 }
 
@@ -161,6 +170,7 @@ func (r *settingsReader) level(e load.Entry) {
 		r.refuse(e.KeySpan, e.Key, expected)
 		return
 	}
+
 	delete(r.off, code)
 	switch value := strings.ToLower(e.Value); value {
 	case valueOff:
@@ -189,9 +199,11 @@ func nearKeys(word string) []string {
 			known = append(known, string(code))
 		}
 	}
+
 	if names := near.Names(word, known); len(names) > 0 {
 		return names
 	}
+
 	return known[:3]
 }
 
@@ -203,19 +215,23 @@ func (s Settings) apply(found []diag.Problem, strict bool) []diag.Problem {
 	if len(s.levels)+len(s.off) == 0 && !strict {
 		return found
 	}
+
 	out := found[:0]
 	for _, p := range found {
 		if s.off[p.Code] {
 			continue
 		}
+
 		switch set := s.levels[p.Code]; {
 		case set != 0:
 			p.Set = set
 		case strict && p.Level() == diag.Hint && portability[p.Code]:
 			p.Set = diag.SetTo(diag.Warning)
 		}
+
 		out = append(out, p)
 	}
+
 	return out
 }
 

@@ -32,6 +32,7 @@ func levels(found []diag.Problem, codes ...diag.Code) string {
 		}
 		out = append(out, level)
 	}
+
 	return strings.Join(out, " ")
 }
 
@@ -53,6 +54,7 @@ func TestSettings(t *testing.T) {
 			t.Errorf("%q: %s, want %s", settings, got, want)
 		}
 	}
+
 	files := withSettings("")
 	r := load.Dir(files, load.Options{}, nil)
 	if got := levels(check.With(r, files, check.Options{Strict: true}), codes...); got != "warning warning warning" {
@@ -74,13 +76,16 @@ func TestWrongSettings(t *testing.T) {
 		".roboconf/check:7:1 X_SETTING (instances.max)",
 		".roboconf/check:8:1 X_SETTING (colour; profile; instances.max; installers)",
 	})
+
 	p := find(t, found, diag.XSetting)
 	if got := beside(p); len(got) != 1 || got[0] != ".roboconf/check:2:1 did you mean X_EMPTY_DEFAULT?" {
 		t.Errorf("beside it: %q", got)
 	}
+
 	if len(p.Fixes) != 1 || p.Fixes[0].Edits[0].With != "X_EMPTY_DEFAULT" {
 		t.Errorf("fixes: %v", p.Fixes)
 	}
+
 	_, found = check.Dir(withSettings("X_EMPTY_DEFAULT = \\u12"),
 		load.Options{})
 	if levels(found, diag.XSetting) != "warning" {
@@ -118,10 +123,12 @@ func TestUnreadableSettings(t *testing.T) {
 func FuzzSettings(f *testing.F) {
 	f.Add("profile = strict\nX_EMPTY_DEFAULT = off\n")
 	f.Add("instances.max = 99999999999999999999\ninstallers = a,,b\n\\u")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if len(text) == 0 {
 			return
 		}
+
 		_, found := check.Dir(withSettings(text), load.Options{})
 		for _, p := range found {
 			if p.Code == diag.XSetting && (p.Range.Start.Line < 1 || p.Range.Start.Column < 1) {
@@ -147,6 +154,7 @@ func TestWrongRecipeSettings(t *testing.T) {
 		"db/recipe.properties": "restart = maybe\nrestart.delay = soon\njob = yes\non-lost =\nrestrt = no\n" +
 			"timeout.start = long\ntimeout.stop = 5\n",
 	})
+
 	_, found := check.Dir(files, load.Options{})
 	same(t, found, "X_SETTING", []string{
 		"graph/db/recipe.properties:1:11 X_SETTING (maybe; no; on-failure; on-failure:4)",

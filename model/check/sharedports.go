@@ -20,10 +20,12 @@ func sharedPorts(s *subject) (found []diag.Problem) {
 	if len(s.instances) == 0 || s.result.Unsettled || s.quietPorts() {
 		return nil
 	}
+
 	type listener struct {
 		instance int
 		again    bool
 	}
+
 	taken := make(map[portClash]*listener)
 	ports := make(map[*model.Component][]int)
 	for k := range s.instances {
@@ -31,16 +33,19 @@ func sharedPorts(s *subject) (found []diag.Problem) {
 		if l.component == nil || l.parent < 0 || s.machine(k) != l.parent {
 			continue
 		}
+
 		list, known := ports[l.component]
 		if !known {
 			list = portExports(s.graph, l.component)
 			ports[l.component] = list
 		}
+
 		for _, at := range list {
 			value := valueOf(s.graph.Exports(l.component), l.Instance, at)
 			if !isPortNumber(value) {
 				continue
 			}
+
 			key := portClash{l.parent, strings.TrimLeft(strings.TrimSpace(value), "0+")}
 			first := taken[key]
 			if first == nil {
@@ -52,18 +57,22 @@ func sharedPorts(s *subject) (found []diag.Problem) {
 			} else if first.instance == k || first.again {
 				continue
 			}
+
 			first.again = true
 			p := onInstance(diag.XSharedPort, s.path(k), l.Instance, detail(diag.KindValue, value))
 			if first.instance != k {
 				other := s.instances[first.instance]
 				p.Related = related(other.Place(other.Header), diag.Say("this one listens on it too"))
 			}
+
 			found = append(found, p)
 		}
 	}
+
 	if m := s.options.Memo; m != nil {
 		m.ports = len(found) > 0
 	}
+
 	return found
 }
 
@@ -106,11 +115,13 @@ func PortVariable(g *model.Graph, i *model.Instance, port int) string {
 	if c == nil {
 		return ""
 	}
+
 	for _, k := range portExports(g, c) {
 		if n, err := strconv.Atoi(strings.TrimSpace(valueOf(g.Exports(c), i, k))); err == nil && n == port {
 			return g.Exports(c)[k].Name
 		}
 	}
+
 	return ""
 }
 
@@ -125,5 +136,6 @@ func valueOf(exports []model.Variable, i *model.Instance, at int) string {
 			full = m.Full == at
 		}
 	}
+
 	return value
 }

@@ -20,6 +20,7 @@ func similarTypes(s *subject) (found []diag.Problem) {
 		g := facets[k-len(components)]
 		return g.Name, &g.Origin
 	}
+
 	for k := range len(components) + len(facets) {
 		name, o := origin(k)
 		j := f.add(name, k, func(k int) string {
@@ -29,6 +30,7 @@ func similarTypes(s *subject) (found []diag.Problem) {
 		if j < 0 {
 			continue
 		}
+
 		other, first := origin(j)
 		if after(first, o) {
 			found = append(found, alike(name, o.Place(o.Name), other, first.Place(first.Name)))
@@ -36,6 +38,7 @@ func similarTypes(s *subject) (found []diag.Problem) {
 			found = append(found, alike(other, first.Place(first.Name), name, o.Place(o.Name)))
 		}
 	}
+
 	return found
 }
 
@@ -61,6 +64,7 @@ func similarVariables(s *subject, owner string, o *model.Origin, list []model.Va
 		}
 		return found
 	}
+
 	for k := range list {
 		for j := range k {
 			a := list[j].Name
@@ -71,6 +75,7 @@ func similarVariables(s *subject, owner string, o *model.Origin, list []model.Va
 			}
 		}
 	}
+
 	return found
 }
 
@@ -87,6 +92,7 @@ func similarSiblings(s *subject) (found []diag.Problem) {
 	for k := range s.instances {
 		byParent[s.instances[k].parent+1] = append(byParent[s.instances[k].parent+1], k)
 	}
+
 	for _, level := range byParent {
 		if len(level) <= few {
 			for n, k := range level {
@@ -100,8 +106,10 @@ func similarSiblings(s *subject) (found []diag.Problem) {
 					}
 				}
 			}
+
 			continue
 		}
+
 		f := newFolding(len(level))
 		for n, k := range level {
 			if j := f.add(s.instances[k].Name, n, func(n int) string { return s.instances[level[n]].Name }); j >= 0 {
@@ -109,6 +117,7 @@ func similarSiblings(s *subject) (found []diag.Problem) {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -142,6 +151,7 @@ func (f *folding) add(name string, at int, nameAt func(int) string) int {
 			f.slots[h] = int32(at) + 1
 			return -1
 		}
+
 		if other := nameAt(k); len(other) == len(name) && strings.EqualFold(other, name) {
 			if other == name {
 				return -1 // reported elsewhere

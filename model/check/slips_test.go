@@ -37,6 +37,7 @@ func slips(text string) (all []slip) {
 			all = append(all, slip{s.kind, strings.Join(changed, ""), k + 1})
 		}
 	}
+
 	return all
 }
 
@@ -53,19 +54,23 @@ func slipsOf(line, code string) (all []slip) {
 		put("a misspelt name in a header", name, name+"x")
 		put("no header", code, "")
 	}
+
 	if code == "}" {
 		put("no closing bracket", "}", "")
 	}
+
 	name, value, property := strings.Cut(code, ":")
 	if !property {
 		return all
 	}
+
 	put("no semicolon", ";", "")
 	put("no colon", ":", "")
 	put("an equals sign", ":", " =")
 	put("a misspelt property", name, name[1:])
 	put("a property in capitals", name, strings.ToUpper(name))
 	put("no value", value, ";")
+
 	value = strings.TrimSpace(strings.TrimSuffix(value, ";"))
 	if value != "" {
 		first, _, _ := strings.Cut(value, ",")
@@ -73,6 +78,7 @@ func slipsOf(line, code string) (all []slip) {
 		put("another value", first, "Zork")
 		put("a misspelt value", first, first+"x")
 	}
+
 	return all
 }
 
@@ -86,6 +92,7 @@ func step(p diag.Problem) int {
 	case strings.HasPrefix(code, "CO_"):
 		return 4 // instances are read only if the graph is valid
 	}
+
 	return 3
 }
 
@@ -96,7 +103,9 @@ func TestSlipsAreToldOnce(t *testing.T) {
 	for i := range dirs {
 		dirs[i] = filepath.Dir(dirs[i])
 	}
+
 	slipsAreToldOnce(t, dirs)
+
 	t.Run("corpus", func(t *testing.T) {
 		dirs, _ := filepath.Glob(filepath.Join(testenv.Corpus(t), "core", "applications", "*"))
 		slipsAreToldOnce(t, dirs)
@@ -112,7 +121,9 @@ func slipsAreToldOnce(t *testing.T, dirs []string) {
 		if diag.Has(sound, diag.Severe) {
 			continue
 		}
+
 		tried++
+
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			for name, file := range files {
 				// Any edit of a package has a finding of its own.
@@ -120,6 +131,7 @@ func slipsAreToldOnce(t *testing.T, dirs []string) {
 					strings.HasPrefix(name, "packages/") {
 					continue
 				}
+
 				for _, s := range seed.Sample(slips(string(file.Data)), 5) {
 					files[name] = &fstest.MapFile{Data: []byte(s.text)}
 					_, found := check.Dir(files, load.Options{})
@@ -128,10 +140,12 @@ func slipsAreToldOnce(t *testing.T, dirs []string) {
 							name, s.line, s.kind, strings.Join(more, "\n  "))
 					}
 				}
+
 				files[name] = file
 			}
 		})
 	}
+
 	if tried == 0 {
 		t.Errorf("none of %d applications is valid", len(dirs))
 	}
@@ -145,6 +159,7 @@ func followers(sound, found []diag.Problem) (all []string) {
 	for _, p := range sound {
 		known[key(p)] = true
 	}
+
 	first := 9
 	last := 0
 	for _, p := range found {
@@ -152,26 +167,32 @@ func followers(sound, found []diag.Problem) (all []string) {
 			p.Code == diag.ProjUnreachableFile || p.Code == diag.ProjNoResourceDirectory {
 			continue
 		}
+
 		all = append(all, short(p))
 		last = max(last, step(p))
+
 		if p.Level() == diag.Severe {
 			first = min(first, step(p))
 		}
 	}
+
 	if first < 3 && last == 3 {
 		return all
 	}
+
 	return nil
 }
 
 // folderAt returns the files of an application.
 func folderAt(t *testing.T, dir string) fstest.MapFS {
 	t.Helper()
+
 	files := fstest.MapFS{}
 	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
+
 		data, err := os.ReadFile(filepath.Join(dir, name))
 		files[name] = &fstest.MapFile{Data: data}
 		return err
@@ -179,5 +200,6 @@ func folderAt(t *testing.T, dir string) fstest.MapFS {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return files
 }

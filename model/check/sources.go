@@ -34,10 +34,12 @@ func sourceFolders(s *subject) (found []diag.Problem) {
 	if s.fsys == nil || len(s.result.Overlays) == 0 {
 		return nil
 	}
+
 	type key struct {
 		dir string
 		git bool
 	}
+
 	done := map[key]bool{}
 	for _, c := range s.graph.Components() {
 		if o := s.result.Overlays[c.Name]; o != nil && o.Source != "" && !done[key{o.Source, o.Git}] {
@@ -45,6 +47,7 @@ func sourceFolders(s *subject) (found []diag.Problem) {
 			found = append(found, s.onSourceLine(o, s.sourceProblems(o))...)
 		}
 	}
+
 	return found
 }
 
@@ -53,15 +56,18 @@ func (s *subject) sourceProblems(o *load.Overlay) (found []diag.Problem) {
 	if _, err := fs.Stat(s.fsys, path.Join(s.result.Base, load.StoredSources)); files == nil || (o.Git && err == nil) {
 		return nil
 	}
+
 	if info, err := fs.Stat(files, path.Join(s.result.Base, o.Source)); err != nil || !info.IsDir() {
 		return []diag.Problem{{Code: diag.XSourceFolder, Details: []diag.Detail{detail(diag.KindDirectory, o.Source)}}}
 	}
+
 	if o.Source == "." && !o.Git {
 		found = s.droppedFiles()
 	}
 	if s.options.Disk != nil {
 		found = append(found, s.options.Disk.Problems(s.result, o.Source, o.Git)...)
 	}
+
 	return found
 }
 
@@ -77,6 +83,7 @@ func (s *subject) droppedFiles() []diag.Problem {
 		}
 		return rules.Skips(name, false)
 	}
+
 	var names []string
 	for _, name := range s.result.All {
 		name = strings.TrimPrefix(name, s.result.Base+"/")
@@ -86,9 +93,11 @@ func (s *subject) droppedFiles() []diag.Problem {
 			names = append(names, name)
 		}
 	}
+
 	if names == nil {
 		return nil
 	}
+
 	return []diag.Problem{{Code: diag.XSourceDropped, Details: []diag.Detail{
 		detail(diag.KindFile, slices.Min(names)), detail(diag.KindValue, strconv.Itoa(len(names))),
 	}}}
@@ -99,18 +108,22 @@ func (s *subject) onSourceLine(o *load.Overlay, found []diag.Problem) []diag.Pro
 	if len(found) == 0 {
 		return nil
 	}
+
 	for _, name := range o.Settings {
 		f := openRecipes(s).memo.file(s.fsys, path.Join(s.result.Base, name))
 		e, there := f.keys().Find(load.KeySource)
 		if !there {
 			continue
 		}
+
 		line := load.KeySourceFiles + " = " + load.GitFiles
 		end := e.ValueSpan.End
+
 		lineEnd := "\n"
 		if strings.Contains(f.text, "\r\n") {
 			lineEnd = "\r\n"
 		}
+
 		add := source.Edit{Place: f.place(source.Span{Start: end, End: end}), With: lineEnd + line}
 		for i := range found {
 			p := &found[i]
@@ -120,7 +133,9 @@ func (s *subject) onSourceLine(o *load.Overlay, found []diag.Problem) []diag.Pro
 				p.Fixes = []diag.Fix{{Title: diag.Say("Send the files that git sees"), Edits: []source.Edit{add}}}
 			}
 		}
+
 		return found
 	}
+
 	return nil
 }

@@ -69,11 +69,13 @@ func newSubject(r *load.Result, fsys fs.FS) *subject {
 		s.instances = make([]located, 0, len(s.app.Instances))
 		s.list(-1, nil, s.app.Instances)
 	}
+
 	for _, u := range s.graph.Unknown() {
 		if u.Wanted != model.WantType {
 			s.doubtful[u.Owner] = true
 		}
 	}
+
 	return s
 }
 
@@ -85,11 +87,13 @@ func (s *subject) list(parent int, above *model.Instance, level []*model.Instanc
 		if last != nil && i.Count >= 2 && i.File != "" && i.Origin == last.Origin {
 			continue
 		}
+
 		last = i
 		copied := above
 		if i.Count >= 2 {
 			copied = i
 		}
+
 		at := len(s.instances)
 		rank := s.graph.Rank(i.Component)
 		s.instances = append(s.instances, located{
@@ -99,12 +103,14 @@ func (s *subject) list(parent int, above *model.Instance, level []*model.Instanc
 			parent:    parent,
 			copied:    copied,
 		})
+
 		if rank >= 0 {
 			s.counts[rank]++
 			if copied != nil {
 				s.counts[rank]++
 			}
 		}
+
 		if len(i.Children) > 0 {
 			s.list(at, copied, i.Children)
 		}
@@ -128,6 +134,7 @@ func (s *subject) unsure(c *model.Component) bool {
 	if !s.result.TornTypes() {
 		return false
 	}
+
 	return slices.ContainsFunc(s.graph.Supers(c), func(super *model.Component) bool {
 		return s.result.Torn(super.Name)
 	}) ||
@@ -142,11 +149,13 @@ func (s *subject) adrift(c *model.Component) bool {
 	if len(s.doubtful) == 0 {
 		return false
 	}
+
 	for _, super := range s.graph.Supers(c) {
 		if s.doubtful[super.Name] {
 			return true
 		}
 	}
+
 	return slices.ContainsFunc(s.graph.FacetsOf(c), func(f *model.Facet) bool { return s.doubtful[f.Name] })
 }
 

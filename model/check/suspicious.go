@@ -25,14 +25,17 @@ func (v *valueCheck) suspiciousOverride(o *model.Override, m model.Match) []diag
 		if k < 0 {
 			k = m.Local[0]
 		}
+
 		if model.IsAddress(v.exports[k].Name) {
 			reason = ignoredAddress()
 			ok = true
 		}
 	}
+
 	if !ok {
 		return nil
 	}
+
 	return []diag.Problem{suspiciousValue(v.path(v.at), o.Name, valuePlace(&v.Origin, o.Span, o.ValueSpan), reason)}
 }
 
@@ -58,11 +61,13 @@ func (s *subject) suspicious(value string, o *model.Origin, span source.Span) (r
 	default:
 		return reason, false
 	}
+
 	at := o.Place(span)
 	f := s.result.Files[at.File]
 	if f == nil || at.Span.Start > len(f.Text) {
 		return reason, false
 	}
+
 	before := strings.TrimSpace(f.Text[:at.Span.Start])
 	return reason, strings.TrimRight(before, `"“”„«`) == before
 }
@@ -81,6 +86,7 @@ func (s *subject) ignoredExports(e config.Environment) {
 		if !strings.HasPrefix(entry.Key, config.ExportPrefix) || !model.IsNetworkName(entry.Key) {
 			continue
 		}
+
 		if addresses == nil {
 			addresses = s.addressKeys()
 		}
@@ -101,5 +107,6 @@ func (s *subject) addressKeys() map[string]bool {
 			}
 		}
 	}
+
 	return keys
 }

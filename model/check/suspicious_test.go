@@ -11,6 +11,7 @@ import (
 
 func TestSuspiciousValuesOfTheModel(t *testing.T) {
 	graph := func(exports string) string { return "Host {\n\tinstaller: target;\n\texports: " + exports + ";\n}\n" }
+
 	host := func(line string) string { return "instance of Host {\n\tname: h;\n\t" + line + ";\n}\n" }
 	const plain, code = "ip, port = 1, db.ip = 2", " X_SUSPICIOUS_VALUE "
 	inGraph := []string{"g:3:18" + code + "(port)"}
@@ -40,6 +41,7 @@ func TestSuspiciousValuesOfSettings(t *testing.T) {
 	} {
 		files[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	_, found := check.Dir(files, load.Options{})
 	same(t, found, "X_SUSPICIOUS_VALUE", []string{
 		".roboconf/environments/e.properties:2:24 X_SUSPICIOUS_VALUE (export./h.Host.a)",
@@ -64,10 +66,12 @@ func TestTargetIDsThatTheManagerRefuses(t *testing.T) {
 		files["graph/B/target.properties"] = &fstest.MapFile{
 			Data: []byte("id = " + id + "\nname = b\nhandler = docker\n"),
 		}
+
 		var want []string
 		if refused {
 			want = []string{"graph/B/target.properties:1:6 X_TARGET_ID (" + id + ")"}
 		}
+
 		_, found := check.Dir(files, load.Options{})
 		same(t, found, "X_TARGET_ID", want)
 		if check.Blocked(found) != refused {

@@ -47,6 +47,7 @@ func (t *tables) setters(s *subject) map[string][]*model.Component {
 			}
 		}
 	}
+
 	return t.set
 }
 
@@ -58,15 +59,18 @@ func (t *tables) named(s *subject) map[string]bool {
 			for _, r := range c.Children {
 				t.listed[r.Name] = true
 			}
+
 			for _, i := range c.Imports {
 				t.listed[i.Prefix] = true
 			}
 		}
+
 		for _, f := range s.graph.Facets() {
 			for _, r := range f.Children {
 				t.listed[r.Name] = true
 			}
 		}
 	}
+
 	return t.listed
 }

@@ -30,6 +30,7 @@ func texts(s *subject) (found []diag.Problem) {
 	if s.options.Memo != nil {
 		known = s.options.Memo.texts
 	}
+
 	next := make(textMemo, len(s.result.Files))
 	for _, name := range slices.Sorted(maps.Keys(s.result.Files)) {
 		f := s.result.Files[name]
@@ -42,12 +43,15 @@ func texts(s *subject) (found []diag.Problem) {
 		default:
 			t = textFindings{f, bytesOf(f), strings.Contains(f.Text, cr)}
 		}
+
 		next[name] = t
 		found = append(found, t.found...)
 	}
+
 	if s.options.Memo != nil {
 		s.options.Memo.texts = next
 	}
+
 	return found
 }
 
@@ -61,6 +65,7 @@ func difference(older, text string) string {
 		older = older[block:]
 		text = text[block:]
 	}
+
 	for len(older) > block && len(text) > block {
 		o := len(older) - block
 		t := len(text) - block
@@ -70,6 +75,7 @@ func difference(older, text string) string {
 		older = older[:o]
 		text = text[:t]
 	}
+
 	return text
 }
 
@@ -93,6 +99,7 @@ func (r *recipes) texts(f *recipeFile) []diag.Problem {
 // files are reported by the parser.
 func bytesOf(f *load.File) (found []diag.Problem) {
 	text := f.Text
+
 	report := func(code diag.Code, at source.Span) *diag.Problem {
 		found = append(found, diag.Problem{
 			Code:  code,
@@ -101,10 +108,12 @@ func bytesOf(f *load.File) (found []diag.Problem) {
 		})
 		return &found[len(found)-1]
 	}
+
 	if f.Tree == nil && strings.HasPrefix(text, mark) {
 		p := report(diag.XByteOrderMark, source.Span{End: len(mark)})
 		p.Fixes = replace(diag.Say("Remove the byte-order mark"), p.Place, "")
 	}
+
 	switch at, bad := badByte(text); {
 	case bad:
 		at := source.Span{Start: at, End: at + 1}
@@ -118,12 +127,15 @@ func bytesOf(f *load.File) (found []diag.Problem) {
 		p.Details = []diag.Detail{detail(diag.KindValue, f.Form.Encoding.String())}
 		p.Fixes = asUTF8(f.Name)
 	}
+
 	if odds := textfile.Odds(text); len(odds) > 0 && !strings.EqualFold(path.Ext(f.Name), ".properties") {
 		p := report(diag.XOddCharacter, source.Span{Start: odds[0].Start, End: odds[0].End})
 		p.Details = []diag.Detail{detail(diag.KindName, odds[0].Name(text))}
 		p.Fixes = plainCharacters(f.Name, odds)
 	}
+
 	found = append(found, separators(f)...)
+
 	if f.Form.OldMac {
 		p := report(diag.XMixedLineEnds, f.Lines.Span(1))
 		p.Fixes = asUTF8(f.Name)
@@ -133,12 +145,14 @@ func bytesOf(f *load.File) (found []diag.Problem) {
 			p.Fixes = oneLineEnd(f)
 		}
 	}
+
 	return found
 }
 
 // separators reports the line ends of Unicode, such as U+2028. They are read as line ends only if a file has no others.
 func separators(f *load.File) []diag.Problem {
 	p := diag.Problem{Code: diag.XLineSeparator, Place: source.Place{File: f.Name}}
+
 	if f.Form.Separator != 0 {
 		p.Place.Span = f.Lines.Span(1)
 		p.Fixes = asUTF8(f.Name)
@@ -146,28 +160,34 @@ func separators(f *load.File) []diag.Problem {
 		p.Range = f.Lines.Range(p.Place.Span)
 		return []diag.Problem{p}
 	}
+
 	if plain(f.Text) {
 		return nil
 	}
+
 	odds := textfile.Separators(f.Text)
 	if len(odds) == 0 {
 		return nil
 	}
+
 	fix := diag.Fix{Title: diag.Say("Use the same line end everywhere")}
 	for _, o := range odds {
 		place := source.Place{File: f.Name, Span: source.Span{Start: o.Start, End: o.End}}
 		fix.Edits = append(fix.Edits, source.Edit{Place: place, With: source.LineEnd(f.Text)})
 	}
+
 	p.Place = fix.Edits[0].Place
 	p.Details = []diag.Detail{detail(diag.KindName, odds[0].Name(f.Text))}
 	p.Range = f.Lines.Range(p.Place.Span)
 	p.Fixes = []diag.Fix{fix}
+
 	if len(odds) == 1 {
 		// One of them is mostly a part of a text that was pasted into a comment or a value.
 		if rest, _, _ := strings.Cut(f.Text[odds[0].End:], "\n"); !strings.ContainsAny(rest, "{}=:/") {
 			p.Set = diag.SetTo(diag.Hint)
 		}
 	}
+
 	return []diag.Problem{p}
 }
 
@@ -210,6 +230,7 @@ func badByte(text string) (at int, found bool) {
 	if utf8.ValidString(text) {
 		return 0, false
 	}
+
 	for at < len(text) {
 		c, n := utf8.DecodeRuneInString(text[at:])
 		if c == utf8.RuneError && n == 1 {
@@ -217,6 +238,7 @@ func badByte(text string) (at int, found bool) {
 		}
 		at += n
 	}
+
 	return 0, false
 }
 
@@ -226,14 +248,17 @@ func nextEnd(text string, at int) (start int, kind string) {
 	if n < 0 {
 		return len(text), ""
 	}
+
 	start = at + n
 	end := start
 	for end < len(text) && text[end] == '\r' {
 		end++
 	}
+
 	if end < len(text) && text[end] == '\n' {
 		return start, text[start : end+1]
 	}
+
 	return start, cr
 }
 
@@ -252,15 +277,19 @@ func otherLineEnd(text string) (line source.Span, found bool) {
 		if first == "" {
 			first = kind
 		}
+
 		if kind != "" && (kind != first || (kind != lf && kind != crlf)) {
 			start := strings.LastIndexByte(text[:end], '\n') + 1
 			return source.Span{Start: start, End: end}, true
 		}
+
 		at = end + len(kind)
+
 		if kind == "" {
 			break
 		}
 	}
+
 	return source.Span{}, false
 }
 
@@ -269,6 +298,7 @@ func otherLineEnd(text string) (line source.Span, found bool) {
 func oneLineEnd(f *load.File) []diag.Fix {
 	text := f.Text
 	read := readEnds(f)
+
 	wanted := ""
 	for at := 0; at < len(text) && wanted == ""; {
 		end, kind := nextEnd(text, at)
@@ -277,9 +307,11 @@ func oneLineEnd(f *load.File) []diag.Fix {
 		}
 		at = end + max(len(kind), 1)
 	}
+
 	if wanted == "" {
 		wanted = crlf // the line ends before the CR were doubled
 	}
+
 	fix := diag.Fix{Title: diag.Say("Use the same line end everywhere")}
 	for at := 0; at < len(text); {
 		end, kind := nextEnd(text, at)
@@ -287,12 +319,14 @@ func oneLineEnd(f *load.File) []diag.Fix {
 		if kind == "" {
 			break
 		}
+
 		with := strings.Repeat(wanted, strings.Count(read[end:at], lf))
 		if kind != with {
 			place := source.Place{File: f.Name, Span: source.Span{Start: end, End: at}}
 			fix.Edits = append(fix.Edits, source.Edit{Place: place, With: with})
 		}
 	}
+
 	return []diag.Fix{fix}
 }
 

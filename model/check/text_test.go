@@ -158,6 +158,7 @@ func TestBytesAreRemembered(t *testing.T) {
 				t.Errorf("text %d: remembered %q, fresh %q", i, a, b)
 			}
 		}
+
 		prev = r
 	}
 }

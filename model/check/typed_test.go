@@ -199,6 +199,7 @@ func inUTF16(text string, bigEndian bool) string {
 			slices.Reverse(data[len(data)-2:])
 		}
 	}
+
 	return string(data)
 }
 
@@ -220,19 +221,23 @@ func everyKindWith(file, text string) fstest.MapFS {
 	for name, f := range everyKind {
 		files[name] = &fstest.MapFile{Data: []byte(f.text)}
 	}
+
 	if file != "" {
 		files[file].Data = []byte(text)
 	}
+
 	return files
 }
 
 // meaningOf describes everything that is read from the files.
 func meaningOf(files fstest.MapFS) (string, []diag.Problem) {
 	r, found := check.Dir(files, load.Options{})
+
 	text := func(name string) string {
 		text, _, _ := textfile.Read(files, name)
 		return text
 	}
+
 	var b strings.Builder
 	report := func(values ...any) { fmt.Fprintln(&b, values...) }
 	report(r.App.Descriptor, r.App.Graph.Policy("Server"))
@@ -242,30 +247,37 @@ func meaningOf(files fstest.MapFS) (string, []diag.Problem) {
 			report(v.Name, v.Value)
 		}
 	}
+
 	for path, i := range model.Walk(r.App.Instances) {
 		report(path, i.Component)
 		for _, o := range i.Overrides {
 			report(o.Name, o.Value)
 		}
 	}
+
 	halt := command.Parse("halt.commands", "halt", text("commands/halt.commands"))
 	context := command.Context{Graph: r.App.Graph, Instances: command.Of(r.App.Instances)}
 	for _, in := range command.Run(halt, context).Instructions {
 		report(in.Kind, in.For, in.Path.Text)
 	}
+
 	calm := rule.Parse("calm.drl", text("rules.autonomic/calm.drl")).Rule
 	report(calm.Name.Text, calm.SleepPeriod, len(calm.Events), len(calm.Commands))
+
 	maximum := properties.Parse(text("probes/Server.measures.properties")).Value("most")
 	for _, s := range probe.Parse("", text("probes/Server.measures"), map[string]string{"most": maximum}).Sections {
 		report(s.Valid, s.Measure)
 	}
+
 	for _, j := range job.Of(r.App.Scripts) {
 		report(j.Name, j.Command, j.Enabled)
 	}
+
 	settings, _ := check.ReadSettings(files)
 	durations, _ := profile.Parse("", text(".roboconf/profile"))
 	line, _ := durations.Line("Server", "start")
 	report(settings, line, properties.Parse(text("graph/VM/target.properties")).Value("docker.image"))
+
 	environment, _ := config.ReadEnvironment(files, "cloud")
 	target, _ := config.ReadTarget(files, "amazon", nil)
 	prices, _ := config.PricesOf(files, "iaas-ec2")
@@ -279,6 +291,7 @@ func meaningOf(files fstest.MapFS) (string, []diag.Problem) {
 			}
 		}
 	}
+
 	return b.String(), found
 }
 
@@ -287,6 +300,7 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 	if diag.Has(found, diag.Severe) {
 		t.Fatal(found)
 	}
+
 	for name, f := range everyKind {
 		for way, save := range saved {
 			if got, found := meaningOf(everyKindWith(name, save(f.text))); got != want || diag.Has(found, diag.Severe) {

@@ -16,10 +16,12 @@ func noRoot(s *subject) []diag.Problem {
 	if len(s.graph.Roots()) > 0 || (none && (s.result.Holes || s.result.Broken)) {
 		return nil
 	}
+
 	p := diag.Problem{Code: diag.RMNoRootComponent}
 	if s.result.GraphFile != "" {
 		p.Place = s.result.FirstLine(s.result.GraphFile)
 	}
+
 	return []diag.Problem{p}
 }
 
@@ -51,6 +53,7 @@ func typeName(name string, o model.Origin, kind diag.DetailKind, empty, invalid 
 	case !model.IsTypeName(name) && model.IsID(name):
 		return []diag.Problem{onType(diag.RMDotIsNotAllowed, name, o, detail(kind, name))}
 	}
+
 	return nil
 }
 
@@ -59,6 +62,7 @@ func variableNames(_ *subject, c *model.Component) (found []diag.Problem) {
 	if !programBuilt(c.Origin) {
 		return nil
 	}
+
 	found = exportNames(c.Name, c.Origin, c.Exports)
 	for _, i := range c.Imports {
 		switch {
@@ -69,6 +73,7 @@ func variableNames(_ *subject, c *model.Component) (found []diag.Problem) {
 				onType(diag.RMInvalidVariableName, c.Name, c.Origin, detail(diag.KindVariable, i.Full())))
 		}
 	}
+
 	return found
 }
 
@@ -89,6 +94,7 @@ func exportNames(owner string, o model.Origin, list []model.Variable) (found []d
 			found = append(found, onType(diag.RMInvalidVariableName, owner, o, detail(diag.KindVariable, v.Name)))
 		}
 	}
+
 	return found
 }
 
@@ -110,6 +116,7 @@ func installer(s *subject, c *model.Component) []diag.Problem {
 		return append(rootInstaller(s, c),
 			onType(diag.RMInvalidComponentInstaller, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
 	}
+
 	return rootInstaller(s, c)
 }
 
@@ -117,15 +124,18 @@ func rootInstaller(s *subject, c *model.Component) []diag.Problem {
 	if !s.graph.IsRoot(c) {
 		return nil
 	}
+
 	if s.unsure(c) || s.meant(c.Name) || s.onlyGroupsImages(c) {
 		s.again = true
 		return nil
 	}
+
 	p := onType(diag.RMRootInstallerMustBeTarget, c.Name, c.Origin, detail(diag.KindComponent, c.Name))
 	if c.Installer.Name != "" {
 		p.Related = exact(c.Place(c.Installer.Span), diag.Say("its installer"))
 		p.Fixes = replace(diag.Say("Make it a machine"), c.Place(c.Installer.Span), model.MachineInstaller)
 	}
+
 	return []diag.Problem{p}
 }
 
@@ -142,6 +152,7 @@ func randomKind(_ *subject, v *model.Variable, owner string, o *model.Origin) []
 	if !v.RandomPort() || isPort(v.Kind) {
 		return nil
 	}
+
 	p := onType(diag.RMInvalidRandomKind, owner, *o, detail(diag.KindUnrecognized, v.Kind))
 	p.Related = exact(o.Place(v.Span), diag.Say("declared here"))
 	return []diag.Problem{p}
@@ -155,6 +166,7 @@ func randomValue(_ *subject, v *model.Variable, owner string, o *model.Origin) [
 	if !v.Random || !v.Value.Set {
 		return nil
 	}
+
 	p := onType(diag.RMNoValueForRandom, owner, *o, detail(diag.KindVariable, v.Name))
 	p.Related = exact(o.Place(v.Span), diag.Say("declared here"))
 	return []diag.Problem{p}
@@ -183,12 +195,14 @@ func (s *subject) declaredTwice(
 			return prefix != owner && name == local
 		})
 	}
+
 	for k := range list {
 		if other := twin(owner, list, k); other >= 0 && other < k && !inherited(localName(owner, list[k].Name)) {
 			found = append(found,
 				onWord(diag.XDuplicateExport, owner, o.Place(list[k].Span), detail(diag.KindVariable, list[k].Name)))
 		}
 	}
+
 	return found
 }
 

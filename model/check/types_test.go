@@ -149,10 +149,12 @@ func TestModelsOfPrograms(t *testing.T) {
 			{Name: "", Component: "vm"}, {Name: "1", Component: "vm"}, {Name: "ok", Component: ""},
 		},
 	}
+
 	got := map[diag.Code]int{}
 	for _, p := range check.Model(app) {
 		got[p.Code]++
 	}
+
 	for code, n := range map[diag.Code]int{
 		diag.RMEmptyComponentName:        1,
 		diag.RMDotIsNotAllowed:           2,
@@ -170,14 +172,17 @@ func TestModelsOfPrograms(t *testing.T) {
 			t.Errorf("%s: %d times, want %d", code, got[code], n)
 		}
 	}
+
 	if found := check.Model(&model.Application{}); len(found) != 1 || found[0].Code != diag.RMMissingApplicationGraphs {
 		t.Errorf("without a graph: %v", found)
 	}
+
 	fine := &model.Application{
 		Descriptor: app.Descriptor,
 		Graph:      model.NewGraph([]*model.Component{{Name: "vm", Installer: machine}}, nil),
 		Instances:  []*model.Instance{{Name: "vm 1", Component: "vm"}},
 	}
+
 	if found := check.Model(fine); len(found) != 0 {
 		t.Errorf("a sound model: %v", found)
 	}
@@ -208,6 +213,7 @@ func TestOneVariableInTwoForms(t *testing.T) {
 				lines("Sub {", "\textends: My;", "\texports: port = 2, Sub.port = 3;", "}"), "", nil,
 		},
 	})
+
 	for exports, want := range map[string]string{
 		"port = 4, vm.port = 5;\n\texports: port = 3": "3",
 		"vm.port = 5, port = 3, vm.port = 1":          "1",
@@ -218,6 +224,7 @@ func TestOneVariableInTwoForms(t *testing.T) {
 		if got := r.App.Graph.Exports(r.App.Graph.Component("vm")); len(got) != 1 || got[0].Value.Text != want {
 			t.Errorf("%s: exports %v, want port = %s", exports, got, want)
 		}
+
 		unused := slices.DeleteFunc(found, func(p diag.Problem) bool { return p.Code != diag.XUnusedExport })
 		if len(unused) != 1 {
 			t.Errorf("%s: %d findings about one unused variable", exports, len(unused))

@@ -18,11 +18,13 @@ func TestScriptsWithOddCharacters(t *testing.T) {
 	sample := sampleFiles(t, "../../samples/lamp")
 	sample["commands/grow.commands"] = "define m = app$(SMART_INDEX)\nreplicate /app1 as $(m)\n"
 	sample["rules.autonomic/grow.drl"] = "rule \"grow\"\nsleep period is 120s\nwhen\n\tbusy\nthen\n\tgrow\nend\n"
+
 	plain, found := check.Dir(folderOf(sample), load.Options{})
 	want := codes(found)
 	if len(plain.Scripts) < 4 {
 		t.Fatal("the sample has too few scripts")
 	}
+
 	for name, change := range map[string]func(line string) string{
 		"no-break spaces":        func(s string) string { return strings.ReplaceAll(s, " ", "\u00a0") },
 		"narrow ones at the end": func(s string) string { return s + "\u202f" },
@@ -46,6 +48,7 @@ func TestScriptsWithOddCharacters(t *testing.T) {
 				if strings.HasSuffix(file, ".properties") {
 					continue
 				}
+
 				var b strings.Builder
 				for line := range strings.Lines(sample[file]) {
 					if s := strings.TrimSpace(line); s != "" && s[0] != '#' {
@@ -53,9 +56,11 @@ func TestScriptsWithOddCharacters(t *testing.T) {
 					}
 					b.WriteString(line)
 				}
+
 				files[file].Data = []byte(b.String())
 				expected = append(expected, file+" "+string(diag.XOddCharacter))
 			}
+
 			slices.Sort(expected)
 			_, found := check.Dir(files, load.Options{})
 			if got := codes(found); !slices.Equal(got, expected) {
@@ -75,12 +80,14 @@ func codes(found []diag.Problem) (out []string) {
 
 func sampleFiles(t *testing.T, dir string) map[string]string {
 	t.Helper()
+
 	files := map[string]string{}
 	folder := os.DirFS(dir)
 	err := fs.WalkDir(folder, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
+
 		data, err := fs.ReadFile(folder, name)
 		files[name] = string(data)
 		return err
@@ -88,5 +95,6 @@ func sampleFiles(t *testing.T, dir string) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return files
 }

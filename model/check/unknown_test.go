@@ -95,6 +95,7 @@ func TestUnknownVariableUnderNounset(t *testing.T) {
 	} {
 		files := project(webAndDb, oneMachine)
 		files["graph/Web/scripts/start.sh"] = &fstest.MapFile{Data: []byte(script + "\n")}
+
 		_, found := check.Dir(files, load.Options{})
 		got := diag.Level(99)
 		for _, p := range found {
@@ -102,6 +103,7 @@ func TestUnknownVariableUnderNounset(t *testing.T) {
 				got = min(got, p.Level())
 			}
 		}
+
 		if got != want {
 			t.Errorf("%q: level %d, want %s", script, got, want)
 		}
@@ -120,19 +122,23 @@ func TestLineSeparators(t *testing.T) {
 		"probes/Web.measures":               "# Flag.\n[EVENT file flag]\n/tmp/flag\n",
 		"rules.autonomic/a.drl":             "// Flag.\nrule \"a\"\nwhen\n\tflag\nthen\n\ta\nend\n",
 	}
+
 	codes := func(name, text string) (list []diag.Code) {
 		files := fstest.MapFS{}
 		for name, text := range texts {
 			files[name] = &fstest.MapFile{Data: []byte(text)}
 		}
+
 		files[name] = &fstest.MapFile{Data: []byte(text)}
 		_, found := check.Dir(files, load.Options{})
 		for _, p := range found {
 			list = append(list, p.Code)
 		}
+
 		slices.Sort(list)
 		return list
 	}
+
 	for name, text := range texts {
 		want := append(codes(name, text), diag.XLineSeparator)
 		slices.Sort(want)
@@ -142,12 +148,14 @@ func TestLineSeparators(t *testing.T) {
 					t.Errorf("%s with %q: %v, want %v", name, end, got, want)
 				}
 			}
+
 			got := codes(name, strings.Replace(text, "\n", end, 1))
 			if end != "\f" && !slices.Contains(got, diag.XLineSeparator) {
 				t.Errorf("%s with one %q: %v", name, end, got)
 			}
 		}
 	}
+
 	quoted := strings.Replace(webAndDb, "port = 1", "port = 1, text = \"a\u2028b\"", 1)
 	if got := codes("graph/main.graph", quoted); slices.Contains(got, diag.XLineSeparator) {
 		t.Errorf("a separator in quotes: %v", got)

@@ -34,6 +34,7 @@ func (s *subject) unusedVariables(
 	if s.fsys == nil || s.result.Recipe || s.result.Holes || len(list) == 0 {
 		return nil
 	}
+
 	var family []*model.Component
 	asked := s.graph.Asked(owner)
 	for k := range list {
@@ -43,18 +44,22 @@ func (s *subject) unusedVariables(
 			s.imported(owner, local) || twin(owner, list, k) > k {
 			continue
 		}
+
 		if family == nil {
 			family = s.family(owner, f)
 			if family == nil {
 				return nil // an orphan facet is reported itself
 			}
 		}
+
 		if s.importedFrom(family, local) || s.usedByRecipes(family, local) || s.referredTo(family, local) {
 			continue
 		}
+
 		found = append(found, onWord(diag.XUnusedExport, owner, o.Place(v.Span),
 			detail(diag.KindVariable, model.FullName(owner, v.Name))))
 	}
+
 	return found
 }
 
@@ -83,6 +88,7 @@ func (s *subject) imported(prefix, local string) bool {
 	if s.exportedOutside(prefix, local) {
 		return true
 	}
+
 	return s.misspelt(prefix)
 }
 
@@ -95,10 +101,12 @@ func (s *subject) misspelt(prefix string) bool {
 			s.wrongPrefixes[asking.Import.Prefix] = true
 		}
 	}
+
 	if s.wrongPrefixes[prefix] || s.meant(prefix) {
 		s.again = true
 		return true
 	}
+
 	return false
 }
 
@@ -113,6 +121,7 @@ func (s *subject) importedFrom(family []*model.Component, local string) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -124,18 +133,22 @@ func (s *subject) usedByRecipes(family []*model.Component, local string) bool {
 		if !ok {
 			continue
 		}
+
 		policy := s.graph.Policy(c.Name)
 		checked := (local == "ip" || local == "port") && (policy.Service() || policy.Image) // by the check of readiness
 		if checked || s.speaksOf(r, dir, s.graph.Installer(c), local, false) {
 			return true
 		}
 	}
+
 	s.again = true // the result depends on recipes of other components
+
 	for _, c := range family {
 		if s.below(r, c, "ANCESTOR_"+mangled(c.Name)+"_"+mangled(local)) {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -148,12 +161,16 @@ func (s *subject) below(r *recipes, c *model.Component, word string) bool {
 		if seen[child] {
 			continue
 		}
+
 		seen[child] = true
+
 		if dir, ok := r.folderOf(child); ok && s.mentions(r, dir, mention{word: word}) {
 			return true
 		}
+
 		todo = append(todo, s.graph.Children(child)...)
 	}
+
 	return false
 }
 
@@ -163,26 +180,32 @@ func unusedImports(s *subject, c *model.Component) (found []diag.Problem) {
 	if s.fsys == nil || len(c.Imports) == 0 || s.result.Holes {
 		return nil
 	}
+
 	var answers []prefixAnswer
 	for _, i := range c.Imports {
 		if !i.External && !s.graph.Exported(i) {
 			s.again = true // it is misspelt, which is reported
 			continue
 		}
+
 		k := 0
 		for k < len(answers) && answers[k].prefix != i.Prefix {
 			k++
 		}
+
 		if k == len(answers) {
 			answers = append(answers, prefixAnswer{i.Prefix, s.usesPrefix(c, i.Prefix)})
 		}
+
 		if answers[k].used {
 			continue
 		}
+
 		p := onWord(diag.XUnusedImport, c.Name, c.Place(i.Span), detail(diag.KindVariable, i.Full()))
 		p.Fixes = s.dropEntry(diag.Say("Remove %s", i.Full()), p.Place)
 		found = append(found, p)
 	}
+
 	return onlyOne(found)
 }
 
@@ -203,16 +226,20 @@ func (s *subject) usesPrefix(c *model.Component, prefix string) bool {
 			strings.EqualFold(installer, "logger") {
 			continue
 		}
+
 		if policy := s.graph.Policy(member.Name); policy.Service() || policy.Image {
 			return true // its program gets the environment, and may not be a file of the recipe
 		}
+
 		looked = true
+
 		if s.speaksOf(r, dir, installer, prefix, true) ||
 			s.mentions(r, dir, mention{word: "importLists"}) ||
 			s.mentions(r, dir, mention{word: "ROBOCONF_CONTEXT_FILE"}) {
 			return true
 		}
 	}
+
 	return !looked
 }
 
@@ -241,11 +268,13 @@ func (s *subject) mentions(r *recipes, dir string, m mention) bool {
 	if o := s.result.Overlays[dir]; o != nil && (o.Source != "" || o.Installer != "") {
 		return true // its program is not searched, and an installer may rename the variables
 	}
+
 	for n := range r.files[dir] {
 		if text, ok := s.opened(r, dir, n); !ok || len(text) > maxRead || m.in(text) {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -257,10 +286,12 @@ func (s *subject) opened(r *recipes, dir string, n int) (text string, ok bool) {
 		t.opened = dir
 		t.inside = t.inside[:0]
 	}
+
 	for len(t.inside) <= n {
 		text, err := s.recipeText(r.path(dir, r.files[dir][len(t.inside)]))
 		t.inside = append(t.inside, recipeText{text, err == nil})
 	}
+
 	return t.inside[n].text, t.inside[n].readable
 }
 
@@ -276,16 +307,20 @@ func (s *subject) recipeText(name string) (string, error) {
 			return text, nil
 		}
 	}
+
 	if text, known := s.shared.texts[name]; known {
 		return text, nil
 	}
+
 	text, _, err := textfile.Read(s.fsys, name)
 	if err != nil {
 		return "", err
 	}
+
 	if s.shared.texts == nil {
 		s.shared.texts = make(map[string]string)
 	}
+
 	s.shared.texts[name] = text
 	return text, nil
 }
@@ -297,11 +332,13 @@ func (m mention) in(text string) bool {
 		if at < 0 {
 			return false
 		}
+
 		at += from
 		end := at + len(m.word)
 		if m.fits(byteBefore(text, at), byteAfter(text, end)) {
 			return true
 		}
+
 		from = at + 1
 	}
 }
@@ -337,9 +374,11 @@ func mangled(name string) string {
 	for i := range len(name) {
 		plain = plain && isWordByte(name[i])
 	}
+
 	if plain {
 		return name
 	}
+
 	var b strings.Builder
 	for i := range len(name) {
 		switch {
@@ -349,5 +388,6 @@ func mangled(name string) string {
 			b.WriteByte('_')
 		}
 	}
+
 	return b.String()
 }

@@ -34,24 +34,29 @@ func fixedPorts(s *subject, c *model.Component) (found []diag.Problem) {
 	if c.Extends.Name == "" && len(c.Facets) == 0 {
 		return nil
 	}
+
 	exports := s.graph.Exports(c)
 	if !slices.ContainsFunc(exports, model.Variable.RandomPort) {
 		return nil
 	}
+
 	for _, v := range c.Exports {
 		if v.Random || !v.Value.Set || isPortNumber(v.Value.Text) {
 			continue
 		}
+
 		m := model.Overridden(exports, v.Name)
 		random := m.Full >= 0 && exports[m.Full].RandomPort()
 		for _, k := range m.Local {
 			random = random || exports[k].RandomPort()
 		}
+
 		if random {
 			at := valuePlace(&c.Origin, v.Span, v.ValueSpan)
 			found = append(found, onWord(diag.XInvalidPort, c.Name, at, detail(diag.KindValue, v.Value.Text)))
 		}
 	}
+
 	return found
 }
 
@@ -77,19 +82,24 @@ func (s *subject) unset(owner string, o *model.Origin, list []model.Variable, f 
 	if s.result.Loose {
 		return nil
 	}
+
 	for k := range list {
 		v := &list[k]
 		if v.Value.Set || v.Random || model.IsNetworkName(v.Name) {
 			continue
 		}
+
 		s.again = true // the result depends on the instances
+
 		full := model.FullName(owner, v.Name)
 		local := localName(owner, v.Name)
 		if s.setSomewhere(owner, local) || (f != nil && !s.openInMembers(f, full)) || s.toldMissing(owner, full, f) {
 			continue
 		}
+
 		found = append(found, onWord(diag.XValuelessExport, owner, o.Place(v.Span), detail(diag.KindVariable, full)))
 	}
+
 	return found
 }
 
@@ -108,14 +118,17 @@ func (s *subject) toldMissing(owner, full string, f *model.Facet) bool {
 	if len(s.instances) == 0 {
 		return false
 	}
+
 	for _, c := range s.family(owner, f) {
 		if s.counts[s.graph.Rank(c.Name)] == 0 {
 			continue
 		}
+
 		if m := model.Overridden(s.graph.Exports(c), full); m.Full >= 0 && !s.graph.Exports(c)[m.Full].Value.Set {
 			return true
 		}
 	}
+
 	return false
 }
 

@@ -13,32 +13,39 @@ func deadlocks(s *subject) (found []diag.Problem) {
 	if s.unchanged(func(m *Memo) bool { return m.stuck }) {
 		return nil
 	}
+
 	counts := s.counts
 	if len(s.instances) == 0 {
 		counts = nil
 	}
+
 	for _, d := range s.graph.Deadlocks(counts) {
 		names := make([]string, len(d.Chain))
 		for k, c := range d.Chain {
 			names[k] = c.Name
 		}
+
 		first := d.Members[0]
 		p := onType(diag.XImportDeadlock, first.Name, first.Origin, detail(diag.KindCycle, circle(names)))
 		for _, w := range d.Waits {
 			words := diag.Say("%s waits for %s", w.Component.Name, w.Import.Prefix)
 			p.Related = append(p.Related, related(s.declaration(w.Component, w.Import), words)...)
 		}
+
 		for k, c := range d.Chain[1:min(len(d.Chain), maxSteps)] {
 			if holder := d.Chain[k]; s.graph.MayContain(c, holder) {
 				p.Related = append(p.Related,
 					related(header(c.Origin), diag.Say("%s runs on %s", holder.Name, c.Name))...)
 			}
 		}
+
 		found = append(found, p)
 	}
+
 	if m := s.options.Memo; m != nil {
 		m.stuck = len(found) > 0
 	}
+
 	return found
 }
 
@@ -54,19 +61,23 @@ func unsatisfied(s *subject) (found []diag.Problem) {
 		s.strangers() || s.unchanged(func(m *Memo) bool { return m.open }) {
 		return nil
 	}
+
 	missing := s.graph.Unanswered(s.counts)
 	if m := s.options.Memo; m != nil {
 		m.open = len(missing) > 0
 	}
+
 	if len(missing) == 0 {
 		return nil
 	}
+
 	of := make(map[*model.Component][]model.Import)
 	for _, a := range missing {
 		if !s.doubtfulPrefix(a.Import.Prefix) {
 			of[a.Component] = append(of[a.Component], a.Import)
 		}
 	}
+
 	for k := range s.instances {
 		l := &s.instances[k]
 		for _, i := range of[l.component] {
@@ -76,5 +87,6 @@ func unsatisfied(s *subject) (found []diag.Problem) {
 			found = append(found, p)
 		}
 	}
+
 	return found
 }

@@ -44,6 +44,7 @@ func BenchmarkBefore(b *testing.B) {
 		c.Instances[fmt.Sprintf("/m %d", n)] = "Host"
 		c.Instances[fmt.Sprintf("/m %d/base", n)] = "Base"
 	}
+
 	src := strings.Repeat("define n = m $(SMART_INDEX)\nreplicate /m 7 as $(n)\nstop all /$(n)\ndelete /$(n)\n", 250)
 	f := Parse("me", "me", src)
 	for b.Loop() {

@@ -23,21 +23,26 @@ func (r *runner) call(in *Instruction) {
 	if f == nil {
 		return
 	}
+
 	if in.Later || slices.Contains(r.calls.names, f.Command) || *r.calls.nested > maxNested {
 		r.vague = true
 		return
 	}
+
 	c := *r.Context
 	c.Given = in.Parameters()
 	c.Later = nil
+
 	inner := newRunner(f, c)
 	inner.calls = calls{append(slices.Clip(r.calls.names), f.Command), r.calls.nested}
 	inner.model = r.model
 	inner.vague = r.vague
 	inner.follow(len(f.source))
+
 	for _, w := range inner.Doubtful {
 		r.doubt(w.File, in)
 	}
+
 	r.model = inner.model
 	r.vague = inner.vague || diag.Has(inner.Problems, diag.Severe)
 }
@@ -47,6 +52,7 @@ func (r *runner) exhausted() bool {
 	if len(r.calls.names) == 1 {
 		return false
 	}
+
 	*r.calls.nested++
 	r.vague = r.vague || *r.calls.nested > maxNested
 	return *r.calls.nested > maxNested

@@ -45,14 +45,18 @@ func (r *runner) known(path Part, details bool) bool {
 	if r.vague {
 		return false
 	}
+
 	p := r.report(diag.CmdNoMatchingInstance, path)
 	p.On = path.Text
+
 	if details {
 		p.Details = []diag.Detail{detail(diag.KindInstance, path.Text)}
 	}
+
 	if r.still {
 		return false
 	}
+
 	r.paths = near.Among(slices.Clone(r.model.sorted()), r.paths)
 	r.propose(p, path, r.paths.Names(path.Text), r.paths.All())
 	return false
@@ -69,9 +73,11 @@ func (r *runner) associate(in *Instruction) {
 		p := r.report(diag.XCmdUnknownTarget, in.Target, detail(diag.KindValue, in.Target.Text))
 		r.suggest(p, in.Target, r.Targets)
 	}
+
 	if !r.known(in.Path, true) {
 		return
 	}
+
 	c := r.Graph.Component(r.model.of[in.Path.Text])
 	if c == nil || !r.Graph.IsMachine(c) {
 		r.report(diag.CmdNotAScopedInstance, in.Path)
@@ -109,6 +115,7 @@ func (r *runner) state(in *Instruction, allowed []string) {
 		p := r.report(diag.CmdInvalidInstanceStatus, in.Status, detail(diag.KindValue, in.Status.Text))
 		r.suggest(p, in.Status, allowed)
 	}
+
 	in.Status.Text = wanted
 }
 
@@ -143,10 +150,12 @@ func (r *runner) deferred(at Part, paths []string) bool {
 func (r *runner) unknownComponent(name Part, d diag.Detail) {
 	p := r.report(diag.CmdInexistingComponent, name, d)
 	p.On = name.Text
+
 	var all []string
 	for _, c := range r.Graph.Components() {
 		all = append(all, c.Name)
 	}
+
 	r.suggest(p, name, all)
 }
 
@@ -155,11 +164,13 @@ func (r *runner) message(in *Instruction) {
 	if in.Message.Text == "" && !in.emptyValue {
 		r.report(diag.CmdEmailNoMessage, in.Message)
 	}
+
 	for _, to := range in.To {
 		if in.Kind == Email && !isAddress(to.Text) {
 			r.report(diag.XCmdInvalidAddress, to, detail(diag.KindValue, to.Text))
 		}
 	}
+
 	in.To = slices.DeleteFunc(in.To, func(p Part) bool { return p.Text == "" })
 }
 
@@ -172,12 +183,14 @@ func isAddress(s string) bool {
 			return false
 		}
 	}
+
 	name, host, _ := strings.Cut(s, "@")
 	for _, part := range []string{name, host} {
 		if strings.ContainsAny(part, " \t\r\n@<>\"\\:") || slices.Contains(strings.Split(part, "."), "") {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -207,6 +220,7 @@ func (r *runner) create(in *Instruction) {
 			placed = false
 		}
 	}
+
 	if r.named(in.Name, detail(diag.KindInstance, in.Name.Text)) && placed && r.taken(in.Under.Text+"/"+in.Name.Text) {
 		r.report(diag.CmdConflictingInstanceName, in.Name).On = in.Under.Text + "/" + in.Name.Text
 	}
@@ -222,14 +236,17 @@ func (r *runner) named(name Part, details ...diag.Detail) bool {
 	default:
 		return true
 	}
+
 	return false
 }
 
 func (r *runner) replicate(in *Instruction) {
 	ok := r.named(in.Name)
+
 	if r.known(in.Path, true) && model.Parent(in.Path.Text) != "" {
 		r.report(diag.CmdNotARootInstance, in.Path, detail(diag.KindInstance, in.Path.Text))
 	}
+
 	if path := "/" + in.Name.Text; ok && r.taken(path) {
 		r.report(diag.CmdConflictingInstanceName, in.Name, detail(diag.KindConflicting, path)).On = path // DEV-25
 	}
@@ -240,6 +257,7 @@ func (r *runner) rename(in *Instruction) {
 	if !r.known(in.Path, true) || !ok {
 		return
 	}
+
 	if path := model.Parent(in.Path.Text) + "/" + in.Name.Text; r.taken(path) {
 		r.report(diag.CmdConflictingInstanceName, in.Name, detail(diag.KindConflicting, path)).On = path
 	}
@@ -273,17 +291,22 @@ func (r *runner) apply(in *Instruction) {
 	switch in.Kind {
 	case Create:
 		r.model.create(in.Under.Text+"/"+in.Name.Text, in.Component.Text)
+
 	case Replicate:
 		r.model.replicate(in.Path.Text, in.Name.Text)
+
 	case Rename:
 		r.model.rename(in.Path.Text, model.Parent(in.Path.Text)+"/"+in.Name.Text)
+
 	case Change:
 		r.model.deploy([]string{in.Path.Text}, in.Status.Text != "NOT_DEPLOYED")
+
 	case Bulk:
 		paths := []string{in.Path.Text}
 		if in.Component.Text != "" {
 			paths = r.model.instancesOf(in.Component.Text)
 		}
+
 		for _, p := range paths {
 			r.applyBulk(in.Verb, p)
 		}

@@ -18,12 +18,14 @@ func Circles(results []*Result) (found []diag.Problem) {
 			}
 		}
 	}
+
 	for _, r := range results {
 		for in := range r.executions() {
 			name := in.Command.Text
 			if name == r.File.Command {
 				continue
 			}
+
 			if way := endless(next, []string{r.File.Command, name}, make(map[string]bool)); way != nil {
 				at := runner{Result: &Result{File: r.File}, line: line{first: in.Line}}
 				found = append(found, *at.report(diag.CmdNastyLoopingCommand, in.Command,
@@ -31,6 +33,7 @@ func Circles(results []*Result) (found []diag.Problem) {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -42,12 +45,14 @@ func endless(next map[string][]string, way []string, done map[string]bool) []str
 		if slices.Contains(way, name) {
 			return append(slices.Clone(way), name)
 		}
+
 		if !done[name] {
 			if round := endless(next, append(slices.Clone(way), name), done); round != nil {
 				return round
 			}
 		}
 	}
+
 	done[last] = true
 	return nil
 }

@@ -38,12 +38,14 @@ func (f *File) Tokens() []syntax.Token {
 	for _, s := range f.joints {
 		c.Paint(s, syntax.ClassPunct)
 	}
+
 	for _, l := range f.lines {
 		c.Paint(l.comment, syntax.ClassComment)
 		if l.s != "" {
 			f.colour(c, l)
 		}
 	}
+
 	return c.Tokens()
 }
 
@@ -60,9 +62,11 @@ func Parse(name, command, src string) *File {
 	if strings.HasPrefix(src, "\uFEFF") {
 		at = len("\uFEFF")
 	}
+
 	for at < len(src) {
 		at = f.cut(at)
 	}
+
 	return f
 }
 
@@ -72,6 +76,7 @@ func (f *File) cut(start int) int {
 	if n := strings.IndexByte(f.source[start:], '\n'); n >= 0 {
 		length = n
 	}
+
 	bytes := make([]byte, 0, length)
 	from := make([]source.Span, 0, length)
 	take := func(c byte, end int) int {
@@ -79,6 +84,7 @@ func (f *File) cut(start int) int {
 		from = append(from, source.Span{Start: end - 1, End: end})
 		return end
 	}
+
 	comment := -1
 	at := start
 	for at < len(f.source) && f.source[at] != '\n' {
@@ -86,6 +92,7 @@ func (f *File) cut(start int) int {
 			at = next
 			continue
 		}
+
 		switch c := f.source[at]; {
 		case comment >= 0, c == '\r': // a CR is part of a line end, or ignored
 			at++
@@ -100,14 +107,19 @@ func (f *File) cut(start int) int {
 			at = take(c, at+1)
 		}
 	}
+
 	joined := string(bytes)
 	l := line{
-		text: text{joined, joined, from, at}.trim(), first: f.physical(start),
-		whole: source.Span{Start: start, End: at}, comment: source.Span{Start: at, End: at},
+		text:    text{joined, joined, from, at}.trim(),
+		first:   f.physical(start),
+		whole:   source.Span{Start: start, End: at},
+		comment: source.Span{Start: at, End: at},
 	}
+
 	if comment >= 0 {
 		l.comment.Start = comment
 	}
+
 	f.lines = append(f.lines, l)
 	return min(at+1, len(f.source))
 }
@@ -118,21 +130,26 @@ func (f *File) joint(at int) int {
 	if f.source[at] != '\\' {
 		return at
 	}
+
 	next := f.after(at)
 	if next == at {
 		return at
 	}
+
 	end := at + 1 + strings.IndexByte(f.source[at+1:], '\n')
 	f.joints = append(f.joints, source.Span{Start: at, End: at + 1})
+
 	blanks := source.Span{Start: at + 1, End: end}
 	if f.source[end-1] == '\r' {
 		blanks.End--
 	}
+
 	if blanks.Len() > 0 {
 		p := diag.Problem{Code: diag.XTrailingBlanks, Place: f.place(blanks)}
 		p.Fixes = []diag.Fix{{Title: diag.Say("Remove the blanks"), Edits: []source.Edit{{Place: p.Place}}}}
 		f.Problems = append(f.Problems, p)
 	}
+
 	return next
 }
 
@@ -142,12 +159,15 @@ func (f *File) after(at int) int {
 	for end < len(f.source) && f.source[end] != '\n' && isBlank(f.source[end]) {
 		end++
 	}
+
 	if end == len(f.source) || f.source[end] != '\n' {
 		return at
 	}
+
 	for end < len(f.source) && isBlank(f.source[end]) {
 		end++
 	}
+
 	return end
 }
 
@@ -157,12 +177,15 @@ func (f *File) physical(start int) source.Span {
 	if n := strings.IndexByte(f.source[start:], '\n'); n >= 0 {
 		end = start + n
 	}
+
 	for start < end && isBlank(f.source[start]) {
 		start++
 	}
+
 	for end > start && isBlank(f.source[end-1]) {
 		end--
 	}
+
 	return source.Span{Start: start, End: end}
 }
 
@@ -175,25 +198,31 @@ func (f *File) colour(c *tint.Canvas, l line) {
 		}
 		return
 	}
+
 	paint := func(class syntax.Class, parts ...Part) {
 		for _, p := range parts {
 			c.Paint(p.Span, class)
 		}
 	}
+
 	paint(syntax.ClassName, in.Path, in.Under, in.Name)
 	paint(syntax.ClassName, in.Exists...)
 	paint(syntax.ClassType, in.Component, in.Command)
 	paint(syntax.ClassVariable, in.Variable)
 	paint(syntax.ClassValue, in.Target, in.Status, in.Value, in.File, in.length, in.times)
+
 	for _, p := range in.with {
 		paint(syntax.ClassVariable, p.name)
 		paint(syntax.ClassValue, p.value)
 	}
+
 	paint(syntax.ClassString, in.Content, in.Message)
 	paint(syntax.ClassString, in.To...)
+
 	for _, s := range in.words {
 		c.Paint(s, syntax.ClassKeyword)
 	}
+
 	for _, v := range outermost(l.variables()) {
 		c.Paint(l.sub(v.Start, v.End).span(), syntax.ClassVariable)
 	}

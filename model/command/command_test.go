@@ -48,6 +48,7 @@ func shown(src string, list []diag.Problem) []string {
 	for i := range list {
 		list[i].Range = lines.Range(list[i].Place.Span)
 	}
+
 	diag.Sort(list)
 	var out []string
 	for _, p := range list {
@@ -57,6 +58,7 @@ func shown(src string, list []diag.Problem) []string {
 		}
 		out = append(out, s)
 	}
+
 	return out
 }
 
@@ -67,6 +69,7 @@ type example struct {
 
 func run(t *testing.T, examples []example) {
 	t.Helper()
+
 	for _, e := range examples {
 		t.Run(e.name, func(t *testing.T) {
 			got := shown(e.text, Run(Parse("me.commands", "me", e.text), shop()).Problems)
@@ -375,6 +378,7 @@ func TestIndexes(t *testing.T) {
 	for _, path := range []string{"/h 3", "/h 12", "/h 007", "/h x", "/xh 9", "/h 1/h 99"} {
 		c.Instances[path] = "Host"
 	}
+
 	for value, want := range map[string]string{
 		"h $(EXISTING_INDEX MIN)":          "h 1",
 		"h $(EXISTING_INDEX MAX)":          "h 12",
@@ -408,6 +412,7 @@ func TestDates(t *testing.T) {
 			t.Errorf("%s gives %s, want %s", pattern, got, want)
 		}
 	}
+
 	for _, pattern := range []string{"yyyy b", "'open", "T"} {
 		if validPattern(pattern) {
 			t.Errorf("%q is no pattern", pattern)
@@ -426,21 +431,26 @@ func TestCircles(t *testing.T) {
 		"f": "execute g",
 		"g": "stop all /b",
 	}
+
 	c := shop()
 	var results []*Result
+
 	names := []string{"a", "b", "c", "d", "e", "f", "g"}
 	c.Commands = append(c.Commands, names...)
 	for _, name := range names {
 		results = append(results, Run(Parse(name, name, scripts[name]), c))
 	}
+
 	var got []string
 	for _, p := range Circles(results) {
 		got = append(got, fmt.Sprintf("%s:%d %s %s", p.Place.File, p.Place.Span.Start, p.Code, p.Details[1].Text))
 	}
+
 	want := []string{
 		"a:8 CMD_NASTY_LOOPING_COMMAND a -> b -> c -> a", "b:20 CMD_NASTY_LOOPING_COMMAND b -> c -> a -> b",
 		"c:8 CMD_NASTY_LOOPING_COMMAND c -> a -> b -> c", "d:8 CMD_NASTY_LOOPING_COMMAND d -> e -> e",
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
 	}
@@ -464,10 +474,12 @@ func TestFixes(t *testing.T) {
 				fix = &p.Fixes[0]
 			}
 		}
+
 		if fix == nil {
 			t.Errorf("%s: no fix", text)
 			continue
 		}
+
 		e := fix.Edits[0]
 		got := text[:e.Place.Span.Start] + e.With + text[e.Place.Span.End:]
 		if got != want {
@@ -492,22 +504,27 @@ func FuzzRun(f *testing.F) {
 	} {
 		f.Add(s)
 	}
+
 	f.Fuzz(func(t *testing.T, src string) {
 		file := Parse("me.commands", "me", src)
 		again := ""
 		for _, token := range file.Tokens() {
 			again += token.Span.Of(src)
 		}
+
 		if again != src {
 			t.Fatalf("%q became %q", src, again)
 		}
+
 		c := shop()
 		c.Given = map[string]string{"given": "/b"}
 		c.Later = EventVariables
+
 		c.Scripts = map[string]*File{
 			"me":    file,
 			"other": Parse("other", "other", "repeat 2 times execute me with a=$(given)\n"+src),
 		}
+
 		r := Run(file, c)
 		for _, p := range slices.Concat(r.Problems, Circles([]*Result{r}), Unpassed([]*Result{r})) {
 			if s := p.Place.Span; s.Start < 0 || s.End < s.Start || s.End > len(src) {

@@ -19,19 +19,23 @@ func read(t text) (in *Instruction, ok, known bool) {
 		if !found || len(t.s) > longest {
 			return incomplete(first.span()), false, true
 		}
+
 		in, ok, known = read(r.rest)
 		if !known {
 			return nil, false, false
 		}
+
 		ok = ok && in.times.Text == "" && in.Kind != Define
 		in.times = r.number
 		in.precede(r.word, r.times)
 		return in, ok, true
 	}
+
 	if first, rest, found := t.word("if"); found {
 		in, ok = readCondition(first.span(), rest)
 		return in, ok, true
 	}
+
 	return readPlain(t)
 }
 
@@ -57,10 +61,12 @@ func readRepetition(t text) (r repetition, ok bool) {
 	if !ok {
 		return r, false
 	}
+
 	i := rest.separator("times", false)
 	if i < 0 {
 		return r, false
 	}
+
 	end := i + len("times")
 	r = repetition{word.span(), rest.sub(i, end).span(), rest.sub(0, i).part(), rest.from(end).trim()}
 	return r, r.number.Text != "" && r.rest.s != ""
@@ -73,12 +79,14 @@ func readCondition(first source.Span, rest text) (in *Instruction, ok bool) {
 	if !found || len(rest.s) > longest {
 		return incomplete(first), false
 	}
+
 	in = &Instruction{}
 	at := len(rest.s)
 	for i := 1; i < len(rest.s) && !ok; i++ {
 		if isBlank(rest.s[i]) || !isBlank(rest.s[i-1]) {
 			continue
 		}
+
 		here := rest.from(i)
 		next, formed, known := read(here)
 		if known && (formed || at == len(rest.s)) {
@@ -86,14 +94,17 @@ func readCondition(first source.Span, rest text) (in *Instruction, ok bool) {
 			ok = formed
 			at = i
 		}
+
 		if here.controls() {
 			break // otherwise the time would double with each of them
 		}
 	}
+
 	var path Part
 	ok = in.path(rest.sub(0, at), &path) && ok
 	in.Exists = append([]Part{path}, in.Exists...)
 	in.precede(source.Span{Start: first.Start, End: exists.span().End})
+
 	return in, ok
 }
 
@@ -103,6 +114,7 @@ func (t text) controls() bool {
 	if conditional {
 		_, _, conditional = rest.word("exists")
 	}
+
 	_, repeats := readRepetition(t)
 	return conditional || repeats
 }
@@ -117,11 +129,13 @@ func (r *runner) often(in *Instruction) int {
 	if in.times.Text == "" || in.Disabled || in.Later {
 		return 1
 	}
+
 	n, err := strconv.Atoi(in.times.Text)
 	if err != nil || n < 1 || n > maxTimes {
 		r.report(diag.XCmdInvalidAmount, in.times, detail(diag.KindValue, in.times.Text))
 		return 0
 	}
+
 	return n
 }
 
@@ -130,19 +144,24 @@ func (r *runner) often(in *Instruction) int {
 func (r *runner) carry(in *Instruction) {
 	times := r.often(in)
 	first := len(r.Problems)
+
 	var written Instruction
 	if times > 1 {
 		written = *in
 	}
+
 	for n := range times {
 		mark := len(r.Problems)
+
 		if n > 0 {
 			again := written
 			again.To = slices.Clone(written.To)
 			in = &again
 			r.Instructions = append(r.Instructions, in)
 		}
+
 		r.once(in)
+
 		if n > 0 {
 			known := r.Problems[first:mark]
 			fresh := slices.DeleteFunc(r.Problems[mark:], func(p diag.Problem) bool {
@@ -152,6 +171,7 @@ func (r *runner) carry(in *Instruction) {
 			})
 			r.Problems = r.Problems[:mark+len(fresh)]
 		}
+
 		if r.severe {
 			return
 		}
@@ -166,15 +186,18 @@ func (r *runner) once(in *Instruction) {
 			return // it keeps its value
 		}
 	}
+
 	switch {
 	case in.Kind == Define:
 		r.define(in)
 	case !in.Disabled && !in.Later:
 		r.check(in)
 	}
+
 	if in.writes() && !in.Disabled && !in.Later && !allowedAnywhere(in.File.Text) {
 		r.doubt(in.File.Text, in)
 	}
+
 	switch {
 	case r.severe || in.Disabled || r.still:
 	case in.Kind == Execute:

@@ -95,11 +95,13 @@ func TestRepetitions(t *testing.T) {
 			[]string{"2:1 CMD_UNRECOGNIZED_INSTRUCTION (repeat 2 times exekute other)"},
 		},
 	})
+
 	r := Run(Parse("me", "me", "repeat 3 times execute other\nstop all /b"), shop())
 	var kinds []Kind
 	for _, in := range r.Instructions {
 		kinds = append(kinds, in.Kind)
 	}
+
 	if want := []Kind{Execute, Execute, Execute, Bulk}; !slices.Equal(kinds, want) {
 		t.Errorf("got %v", kinds)
 	}
@@ -134,6 +136,7 @@ func TestWait(t *testing.T) {
 			"1:1 CMD_INVALID_SYNTAX (wait until b is not deployed for at most 5m)", "1:12 X_CMD_MISSING_SLASH",
 		}},
 	})
+
 	in := Run(Parse("me", "me", "wait until /b is deployed and started for at most 5m"), shop()).Instructions[0]
 	if in.Path.Text != "/b" || in.Status.Text != "DEPLOYED_STARTED" || in.For != 5*time.Minute {
 		t.Errorf("got %q, %q, %v", in.Path.Text, in.Status.Text, in.For)
@@ -155,6 +158,7 @@ func TestParameters(t *testing.T) {
 			t.Errorf("%s: got %s, want %s; %v", text, got, want, r.Problems)
 		}
 	}
+
 	run(t, []example{
 		{"no value", "execute other with count", []string{"1:9 CMD_INVALID_SYNTAX (execute other with count)"}},
 		{
@@ -173,19 +177,23 @@ func TestUnpassed(t *testing.T) {
 		"one":  "\nrepeat 2 times execute add with count=1",
 		"none": "execute add",
 	}
+
 	c := shop()
 	c.Commands = slices.Sorted(maps.Keys(texts))
 	var files []*File
 	for _, name := range c.Commands {
 		files = append(files, Parse(name, name, texts[name]))
 	}
+
 	later := KnownLater(files, []string{"add"})
 	var results []*Result
 	for _, f := range files {
 		c.Later = later[f.Command]
 		results = append(results, Run(f, c))
 	}
+
 	var got []string
+
 	for _, r := range results {
 		for _, p := range r.Problems {
 			if p.Code != "X_CMD_EXTENSION" {
@@ -193,9 +201,11 @@ func TestUnpassed(t *testing.T) {
 			}
 		}
 	}
+
 	for _, p := range Unpassed(results) {
 		got = append(got, fmt.Sprintf("%s:%d %s", p.Place.File, p.Place.Span.Start, p.Details[0].Text))
 	}
+
 	if want := []string{"none:8 $(count)", "none:8 $(EVENT_NAME)", "one:24 $(EVENT_NAME)"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -221,14 +231,17 @@ func TestDeclaredParameters(t *testing.T) {
 		f := Parse("me", "me", tt.text)
 		c := shop()
 		c.Given = tt.given
+
 		if tt.given == nil {
 			c.Later = KnownLater([]*File{f}, nil)["me"]
 		}
+
 		r := Run(f, c)
 		codes := []diag.Code{}
 		for _, p := range r.Problems {
 			codes = append(codes, p.Code)
 		}
+
 		if got := fmt.Sprint(codes, " ", r.Instructions[len(r.Instructions)-1].Text); got != tt.want {
 			t.Errorf("%q with %v: %s, want %s", tt.text, tt.given, got, tt.want)
 		}
@@ -251,6 +264,7 @@ func TestCalls(t *testing.T) {
 		c.Scripts[name] = Parse(name, name, text)
 		c.Commands = append(c.Commands, name)
 	}
+
 	for text, want := range map[string]string{
 		"repeat 2 times execute grow\nstop all /h 3/srv":                       "",
 		"execute grow\ndefine n = h $(EXISTING_INDEX MAX)\nstop all /$(n)/srv": "/h 2/srv",
@@ -267,11 +281,13 @@ func TestCalls(t *testing.T) {
 		if !strings.HasPrefix(want, "/") {
 			got = ""
 		}
+
 		for _, p := range r.Problems {
 			if p.Level() == diag.Severe {
 				got = string(p.Code)
 			}
 		}
+
 		if got != want {
 			t.Errorf("%s\ngot %q, want %q", text, got, want)
 		}

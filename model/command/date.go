@@ -33,6 +33,7 @@ func pieces(pattern string, letter func(c byte, count int), plain func(s string)
 			i++
 		}
 	}
+
 	return true
 }
 
@@ -42,6 +43,7 @@ func quoted(s string) (text string, end int) {
 	if strings.HasPrefix(s, "''") {
 		return "'", 2
 	}
+
 	for i := 1; i < len(s); i++ {
 		switch {
 		case strings.HasPrefix(s[i:], "''"):
@@ -53,6 +55,7 @@ func quoted(s string) (text string, end int) {
 			text += s[i : i+1]
 		}
 	}
+
 	return "", -1
 }
 
@@ -94,6 +97,7 @@ func field(c byte, count int, t time.Time) string {
 	case 'X':
 		return t.Format([]string{"Z07", "Z0700", "Z07:00"}[min(count, 3)-1])
 	}
+
 	return fmt.Sprintf("%0*d", count, number(c, t))
 }
 

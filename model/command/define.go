@@ -66,21 +66,27 @@ func (r *runner) substitute(t text) (out text, n needs, ok bool) {
 		if v == nil || full {
 			return value{}, false
 		}
+
 		v.used = true
+
 		if v.later && v.place.Span.Len() == 0 {
 			r.need(name, at)
 		}
+
 		n.disabled = n.disabled || v.disabled
 		n.later = n.later || v.later
 		n.empty = n.empty || (v.value.s == "" && v.place.Span.Len() == 0)
+
 		length += len(v.value.s)
 		if length > longest && v.value.s != "" {
 			full = true
 			r.report(diag.XCmdTooLong, Part{Span: at},
 				detail(diag.KindVariable, "$("+strings.ToValidUTF8(name, "?")+")"))
 		}
+
 		return v.value, !full
 	})
+
 	return out, n, !full
 }
 
@@ -98,9 +104,11 @@ func (r *runner) generate(t text, outside bool) text {
 		default:
 			return value{}, false
 		}
+
 		if outside {
 			r.report(diag.XCmdGeneratorOutsideDefine, Part{Span: at}, detail(diag.KindVariable, "$("+name+")"))
 		}
+
 		return literal(generated), true
 	})
 }
@@ -111,12 +119,15 @@ func (r *runner) suggestVariable(p *diag.Problem, name text) {
 	for _, v := range r.defined {
 		known = append(known, v.name)
 	}
+
 	names := near.Names(name.s, known)
 	at := r.File.place(name.span())
 	p.Related = append(p.Related, diag.Related{Place: at, Message: diag.Suggestion(names, known), Exact: true})
+
 	if len(names) == 1 && name.span().Of(r.File.source) == name.s {
 		p.Fixes = append(p.Fixes, diag.Fix{
-			Title: diag.Say("Replace %s by %s", name.s, names[0]), Edits: []source.Edit{{Place: at, With: names[0]}},
+			Title: diag.Say("Replace %s by %s", name.s, names[0]),
+			Edits: []source.Edit{{Place: at, With: names[0]}},
 		})
 	}
 }
@@ -127,25 +138,33 @@ func (r *runner) define(in *Instruction) {
 		r.report(diag.CmdEmptyVariableName, in.Variable)
 		return
 	}
+
 	v := literal(stand)
 	switch {
 	case in.Disabled:
+
 	case in.Later:
 		v = literal(unknown)
+
 	default:
 		var found bool
 		v, found = r.value(in)
+
 		if !r.severe && in.Under.Text != "" {
 			r.known(in.Under, false)
 		}
+
 		if r.severe {
 			return
 		}
+
 		in.Disabled = !found
+
 		if !found {
 			v = literal(stand)
 		}
 	}
+
 	r.set(in, v)
 }
 
@@ -153,6 +172,7 @@ func (r *runner) define(in *Instruction) {
 func (r *runner) set(in *Instruction, value value) {
 	name := in.Variable.Text
 	in.Given = value.raw
+
 	v := r.variables[name]
 	if v == nil {
 		r.add(&variable{
@@ -164,12 +184,14 @@ func (r *runner) set(in *Instruction, value value) {
 		})
 		return
 	}
+
 	if len(in.Exists) == 0 {
 		p := r.report(diag.XCmdRedefinedVariable, in.Variable, detail(diag.KindVariable, name))
 		if v.place.Span.Len() > 0 {
 			p.Related = append(p.Related, diag.Related{Place: v.place, Message: diag.Say("first defined here")})
 		}
 	}
+
 	v.value = value
 	v.disabled = in.Disabled
 	v.later = in.Later
@@ -185,9 +207,11 @@ func (r *runner) value(in *Instruction) (v value, found bool) {
 	if strings.Contains(t.s, formattedTime) {
 		return r.mixed(in, t.raw)
 	}
+
 	if at := strings.Index(t.s, existingIndex); at >= 0 {
 		return r.existing(in, at)
 	}
+
 	t = r.generate(t, false)
 	if strings.Contains(t.s, smartIndex) {
 		index := literal(r.model.free(in.Under.Text, t.split(smartIndex)))
@@ -195,6 +219,7 @@ func (r *runner) value(in *Instruction) (v value, found bool) {
 			return index, "$("+name+")" == smartIndex
 		})
 	}
+
 	return value{t.s, t.raw}, true
 }
 
@@ -215,6 +240,7 @@ func (r *runner) time(in *Instruction, pattern text) (v value, found bool) {
 	case pattern.s != pattern.raw:
 		return opaque(formatTime(pattern.raw, r.Now)), true
 	}
+
 	return literal(formatTime(pattern.raw, r.Now)), true
 }
 
@@ -225,18 +251,22 @@ func (r *runner) existing(in *Instruction, at int) (v value, found bool) {
 	if n := strings.IndexByte(t.s[at:], ')'); n >= 0 {
 		end = at + n + 1
 	}
+
 	q, ok := parseIndex(t.raw[at:end])
 	if !ok {
 		r.report(diag.CmdInvalidIndexPattern, in.Value, detail(diag.KindVariable, t.sub(at, end).part().Text))
 		return v, false
 	}
+
 	if strings.Contains(t.s[end:], existingIndex) || strings.Contains(t.s, smartIndex) {
 		return r.mixed(in, t.raw)
 	}
+
 	prefix := r.generate(t.sub(0, at), false)
 	suffix := r.generate(t.from(end), false)
 	index, found := q.choose(r.model.indexes(in.Under.Text, prefix.raw, suffix.raw))
 	n := strconv.Itoa(index)
+
 	return value{prefix.s + n + suffix.s, prefix.raw + n + suffix.raw}, found
 }
 
@@ -254,16 +284,20 @@ func parseIndex(s string) (q query, ok bool) {
 	if !closed || len(words) == 0 || (words[0] != "MIN" && words[0] != "MAX") {
 		return q, false
 	}
+
 	q.greatest = words[0] == "MAX"
+
 	if len(words) == 1 {
 		return q, true
 	}
 	if len(words) != 3 || (words[1] != "<" && words[1] != ">") || strings.Trim(words[2], "0123456789") != "" {
 		return q, false
 	}
+
 	limit, err := strconv.Atoi(words[2])
 	q.bound = words[1][0]
 	q.limit = limit
+
 	return q, err == nil
 }
 
@@ -273,11 +307,14 @@ func (q query) choose(sorted []int) (index int, found bool) {
 		if (q.bound == '<' && i >= q.limit) || (q.bound == '>' && i <= q.limit) {
 			continue
 		}
+
 		index = i
 		found = true
+
 		if !q.greatest {
 			break
 		}
 	}
+
 	return index, found
 }

@@ -34,6 +34,7 @@ func visit(f *File, commands map[string]*File, done map[*File]bool, each func(*I
 	if f == nil || done[f] {
 		return
 	}
+
 	done[f] = true
 	for i := range f.lines {
 		switch in, _, known := read(f.lines[i].text); {
@@ -56,5 +57,6 @@ func (in *Instruction) effect() Effect {
 	case in.Kind == Bulk && in.Verb == "delete":
 		return Effect{Removes: true, Machines: in.Path.Text != "" && strings.LastIndexByte(in.Path.Text, '/') <= 0}
 	}
+
 	return Effect{}
 }

@@ -16,10 +16,12 @@ func TestEffectOf(t *testing.T) {
 		"circle":     "execute circle\nexecute grow",
 		"nothing":    "execute missing",
 	}
+
 	commands := map[string]*File{}
 	for name, text := range texts {
 		commands[name] = Parse(name, name, text)
 	}
+
 	for name, want := range map[string]Effect{
 		"grow":       {Adds: true, Machines: true},
 		"more":       {Adds: true},

@@ -38,15 +38,18 @@ func Forbidden(results []*Result) (found []diag.Problem) {
 			if !in.writes() || in.Line.Start == last || in.writable() {
 				continue
 			}
+
 			last = in.Line.Start
 			file := in.File.Text
 			if in.Later || in.Disabled {
 				file = strings.ToValidUTF8(in.File.Span.Of(r.File.source), "?")
 			}
+
 			at := runner{Result: &Result{File: r.File}, line: line{first: in.Line}}
 			found = append(found, *at.report(diag.XCmdForbiddenFile, in.File, detail(diag.KindFile, file)))
 		}
 	}
+
 	return found
 }
 
@@ -62,15 +65,18 @@ func (in *Instruction) writable() bool {
 	if in.Later {
 		before, _, open = strings.Cut(before, unknown)
 	}
+
 	if in.Disabled {
 		if i := strings.Index(before, stand); i >= 0 {
 			before = before[:i]
 			open = true
 		}
 	}
+
 	if !open {
 		return Writable(before)
 	}
+
 	folder, _ := path.Split(before)
 	return folder == "" || folder == "/" || folder == "./" || Writable(folder+"file")
 }

@@ -87,18 +87,23 @@ func readPlain(t text) (in *Instruction, ok, known bool) {
 			}
 			continue
 		}
+
 		name := string(k)
 		if len(t.s) < len(name) || !strings.EqualFold(t.s[:len(name)], name) {
 			continue
 		}
+
 		in := &Instruction{Kind: k}
+
 		word, rest, whole := t.word(name)
 		if !whole {
 			return in, false, true
 		}
+
 		in.words = append(in.words, word.span())
 		return in, in.read(rest), true
 	}
+
 	return nil, false, false
 }
 
@@ -112,6 +117,7 @@ func readBulk(t text) *Instruction {
 			return in
 		}
 	}
+
 	if i := t.separator("instances", false); i >= 0 {
 		verb, ok := in.verb(t.sub(0, i))
 		first, rest, _ := t.from(i).word("instances")
@@ -123,6 +129,7 @@ func readBulk(t text) *Instruction {
 			return in
 		}
 	}
+
 	return nil
 }
 
@@ -139,6 +146,7 @@ func (in *Instruction) verb(t text) (string, bool) {
 			return v.means, true
 		}
 	}
+
 	return "", false
 }
 
@@ -153,6 +161,7 @@ func afterVerb(t text) text {
 				break
 			}
 		}
+
 		if ok {
 			rest = rest.trim()
 			if slices.Contains(strings.Fields(strings.ToLower(rest.s)), "instances") {
@@ -161,6 +170,7 @@ func afterVerb(t text) text {
 			return rest
 		}
 	}
+
 	return text{}
 }
 
@@ -196,6 +206,7 @@ func (in *Instruction) read(rest text) bool {
 		in.Target = right.part()
 		return ok && in.path(left, &in.Path)
 	}
+
 	left, right, ok := in.split(rest, "as", true, true) // replicate, rename
 	in.Name = right.part()
 	return ok && in.path(left, &in.Path)
@@ -208,9 +219,11 @@ func (in *Instruction) split(t text, word string, last, loose bool) (left, right
 	if i < 0 {
 		return text{}, text{}, false
 	}
+
 	in.separator = t.sub(i, i+len(word)).span()
 	in.words = append(in.words, in.separator)
 	in.ambiguous = loose && t.loose(word) != i
+
 	return t.sub(0, i), t.from(i + len(word)), true
 }
 
@@ -221,6 +234,7 @@ func (in *Instruction) path(t text, to *Part) bool {
 		*to = t.part()
 		return true
 	}
+
 	in.slashless = t
 	return false
 }
@@ -234,6 +248,7 @@ func (in *Instruction) readChange(rest text) bool {
 		in.words = append(in.words, word.span())
 		rest = after
 	}
+
 	left, right, ok := in.split(rest, "to", true, false)
 	in.Status = right.part()
 	return ok && in.path(left, &in.Path)
@@ -246,10 +261,13 @@ func (in *Instruction) readEmail(rest text) bool {
 	if !ok || right.s == "" {
 		return false
 	}
+
 	in.Message = Part{message(right.trim()), right.trim().span()}
+
 	if strings.TrimSpace(left.raw) == "" {
 		return true
 	}
+
 	left.s = left.raw // a value may be a list of addresses
 	for start := 0; start <= len(left.s); {
 		end := len(left.s)
@@ -259,6 +277,7 @@ func (in *Instruction) readEmail(rest text) bool {
 		in.To = append(in.To, left.sub(start, end).part())
 		start = end + 1
 	}
+
 	return true
 }
 
@@ -268,11 +287,14 @@ func (in *Instruction) readWebhook(rest text) bool {
 	if !ok || right.s == "" {
 		return false
 	}
+
 	right = right.trim()
 	in.Message = Part{strings.ToValidUTF8(strings.Join(right.split(`\n`), "\n"), "?"), right.span()}
+
 	if name := left.part(); name.Text != "" {
 		in.To = []Part{name}
 	}
+
 	return !strings.ContainsAny(left.trim().s, ":/,;")
 }
 
@@ -288,6 +310,7 @@ func message(t text) string {
 	case strings.HasPrefix(t.raw, subject):
 		lines = slices.Insert(lines, 0, subject) // an empty subject is the default one
 	}
+
 	return strings.ToValidUTF8(strings.Join(lines, "\n"), "?")
 }
 
@@ -297,13 +320,16 @@ func (in *Instruction) readDefine(rest text) bool {
 	if equals < 0 {
 		return false
 	}
+
 	in.words = append(in.words, rest.sub(equals, equals+1).span())
 	in.Variable = rest.sub(0, equals).part()
+
 	value := rest.from(equals + 1)
 	for i := len(value.s) - len("under"); i > 0; i-- {
 		if isBlank(value.s[i]) || !isBlank(value.s[i-1]) {
 			continue
 		}
+
 		word, after, ok := value.from(i).word("under")
 		after = after.trim()
 		if ok && strings.HasPrefix(after.s, "/") {
@@ -312,6 +338,7 @@ func (in *Instruction) readDefine(rest text) bool {
 			break
 		}
 	}
+
 	in.Value, in.value = value.part(), value.trim()
 	return !strings.Contains(in.Variable.Text, ")")
 }
@@ -322,12 +349,15 @@ func (in *Instruction) readCreate(rest text) bool {
 	if !ok {
 		return false
 	}
+
 	in.Component = left.part()
+
 	i := right.separator("under", true)
 	if i < 0 {
 		in.Name = right.part()
 		return true
 	}
+
 	in.words = append(in.words, right.sub(i, i+len("under")).span())
 	in.Name = right.sub(0, i).part()
 	return in.path(right.from(i+len("under")), &in.Under)

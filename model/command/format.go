@@ -20,9 +20,11 @@ func Format(src string) string {
 	if strings.HasPrefix(src, "\uFEFF\uFEFF") {
 		p.out = append(p.out, "\uFEFF"...)
 	}
+
 	for i := range f.lines {
 		p.line(&f.lines[i])
 	}
+
 	return string(p.out)
 }
 
@@ -52,10 +54,12 @@ func (p *printer) line(l *line) {
 		p.blank = len(p.out) > 0
 		return
 	}
+
 	if p.blank {
 		p.out = append(p.out, p.eol...)
 		p.blank = false
 	}
+
 	atoms, ok := p.atoms(l)
 	switch {
 	case !ok:
@@ -90,21 +94,25 @@ func (p *printer) atoms(l *line) (atoms []atom, ok bool) {
 	if l.s == "" {
 		return nil, true
 	}
+
 	in, formed, known := read(l.text)
 	if !known || !formed {
 		p.hidden = p.hidden || strings.Contains(l.s, "$(")
 		return nil, false
 	}
+
 	variables := outermost(l.variables())
 	needed := plain
 	if len(in.Exists)+len(in.with)+len(in.times.Text)+len(in.length.Text) > 0 {
 		needed = plainAlways
 	}
+
 	ok = p.harmless(l, variables, needed)
 	p.learn(in)
 	if !ok {
 		return nil, false
 	}
+
 	for _, w := range in.words {
 		for _, v := range variables {
 			if at := l.sub(v.Start, v.End).span(); w.Start < at.End && at.Start < w.End {
@@ -113,9 +121,11 @@ func (p *printer) atoms(l *line) (atoms []atom, ok bool) {
 		}
 		atoms = append(atoms, atom{w, true})
 	}
+
 	for _, part := range in.Parts() {
 		atoms = append(atoms, atom{part.Span, false})
 	}
+
 	slices.SortFunc(atoms, func(a, b atom) int { return a.Start - b.Start })
 	return atoms, true
 }
@@ -136,13 +146,16 @@ func (p *printer) learn(in *Instruction) {
 	if in.Kind != Define {
 		return
 	}
+
 	if strings.Contains(in.Variable.Text, "$(") {
 		p.hidden = true
 		return
 	}
+
 	if p.plain == nil {
 		p.plain = make(map[string]plainness)
 	}
+
 	value := strings.ToLower(in.Value.Text)
 	holds := func(word string) bool { return strings.Contains(value, word) }
 	now := plainAlways
@@ -152,9 +165,11 @@ func (p *printer) learn(in *Instruction) {
 	case slices.ContainsFunc(moreSeparators, holds):
 		now = plain
 	}
+
 	if before, known := p.plain[in.Variable.Text]; known {
 		now = min(now, before)
 	}
+
 	p.plain[in.Variable.Text] = now
 }
 
@@ -163,12 +178,14 @@ func (p *printer) harmless(l *line, variables []source.Span, needed plainness) b
 	if tightUnder.MatchString(l.s) {
 		return false
 	}
+
 	for _, v := range variables {
 		name := l.s[v.Start+2 : v.End-1]
 		if p.hidden || strings.Contains(name, "$(") || (p.plain[name] < needed && !understood(l.s[v.Start:])) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -191,7 +208,9 @@ func (p *printer) gap(s source.Span, keyword bool) {
 		}
 		p.out = append(p.out, strings.Repeat(",", commas)...)
 	}
+
 	p.out = append(p.out, ' ')
+
 	if strings.Contains(text, "\\") {
 		p.joint()
 	}
@@ -210,6 +229,7 @@ func (p *printer) words(a atom) {
 		if p.source[at] == '\\' {
 			next = p.after(at)
 		}
+
 		switch c := p.source[at]; {
 		case next > at:
 			p.joint()
@@ -234,6 +254,7 @@ func (p *printer) comment(l *line, atoms []atom) {
 	if l.comment.Len() == 0 {
 		return
 	}
+
 	if len(atoms) > 0 {
 		before := source.Span{Start: atoms[len(atoms)-1].End, End: l.comment.Start}.Of(p.source)
 		switch {
@@ -246,5 +267,6 @@ func (p *printer) comment(l *line, atoms []atom) {
 			p.out = append(p.out, before...)
 		}
 	}
+
 	p.out = append(p.out, strings.TrimRight(l.comment.Of(p.source), " \t\n\v\f\r")...)
 }

@@ -102,10 +102,12 @@ func TestFormat(t *testing.T) {
 // law checks that formatting twice has the same result as once, and that the meaning and the comments do not change.
 func law(t *testing.T, text string) {
 	t.Helper()
+
 	once := Format(text)
 	if twice := Format(once); twice != once {
 		t.Errorf("%q\nonce  %q\ntwice %q", text, once, twice)
 	}
+
 	before := meaning(text)
 	after := meaning(once)
 	if !slices.Equal(before, after) {
@@ -122,20 +124,25 @@ func meaning(text string) (out []string) {
 		if in.Kind == "" { // a condition without an instruction
 			continue
 		}
+
 		s := string(in.Kind) + " " + in.Verb + " " + in.Given + fmt.Sprint(in.Parameters())
 		for _, p := range in.parts() {
 			s += "|" + p.Text
 		}
+
 		if in.Disabled {
 			s += " disabled"
 		}
+
 		out = append(out, s)
 	}
+
 	for _, l := range f.Lines() {
 		if l.Comment.Len() > 0 {
 			out = append(out, strings.TrimSpace(l.Comment.Of(text)))
 		}
 	}
+
 	return out
 }
 
@@ -161,6 +168,7 @@ func FuzzFormat(f *testing.F) {
 	} {
 		f.Add(s)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if len(text) < 4096 {
 			law(t, text)
@@ -183,10 +191,12 @@ func TestFormatWords(t *testing.T) {
 	words := strings.Split("$(v)|$(w)|/$(v)|if exists|exists|stop all|delete|/b|/h 1|/h 1/srv|repeat|times|execute|"+
 		"other|with|a=1|b = $(v)|,|wait|until|is|not deployed|"+
 		"for at most|5m|for|write|into|rename|as|x|under|create|Host|instances of|email|a@b|=|\\\n|# c", "|")
+
 	forms := strings.Split("define v =  ?|define v =  ? ?|define  w  = ?|if  exists ?  ?  /b|if exists  ? stop  all "+
 		"?|repeat  ?  times  ? ?|execute other  with  a=?  ,  b = ?|"+
 		"wait  ?|wait until ?  is  ?  for at  most ?|if exists /b  ?  ?  into ?|rename  ?  as ?|create ?  as  ?  "+
 		"under  ?|email ?  with  ?|write ?  into  ?|? ?  ? ? ? ?", "|")
+
 	for range 1000 {
 		var b strings.Builder
 		for range 2 + r.IntN(4) {
@@ -198,6 +208,7 @@ func TestFormatWords(t *testing.T) {
 			}
 			b.WriteString("\n")
 		}
+
 		law(t, b.String())
 		if t.Failed() {
 			return

@@ -11,15 +11,18 @@ import (
 func TestGiven(t *testing.T) {
 	c := shop()
 	c.Given = map[string]string{"EVENT_INSTANCE": "/h 1/srv", "EVENT_SCOPE": "/h 1", "vm": "h 1"}
+
 	text := "change status of $(EVENT_INSTANCE) to deployed stopped\nreplicate $(EVENT_SCOPE) as spare\ndefine vm = b\nstop all /$(vm)"
 	r := Run(Parse("me", "me", text), c)
 	if got := shown(text, r.Problems); !slices.Equal(got, []string{"3:8 X_CMD_REDEFINED_VARIABLE (vm)"}) {
 		t.Errorf("findings %q", got)
 	}
+
 	var paths []string
 	for _, in := range r.Instructions {
 		paths = append(paths, in.Path.Text)
 	}
+
 	if want := []string{"/h 1/srv", "/h 1", "", "/b"}; !slices.Equal(paths, want) {
 		t.Errorf("got %q, want %q", paths, want)
 	}
@@ -59,6 +62,7 @@ func TestLater(t *testing.T) {
 func TestAllowsWhatIsKnownLater(t *testing.T) {
 	c := shop()
 	c.Later = EventVariables
+
 	f := Parse("me", "me", "replicate $(EVENT_SCOPE) as spare\n\n")
 	s := Before(f, c, len(f.Text()))
 	for instruction, want := range map[string][]diag.Code{

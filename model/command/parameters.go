@@ -18,10 +18,12 @@ func (in *Instruction) Parameters() map[string]string {
 	if len(in.with) == 0 {
 		return nil
 	}
+
 	out := make(map[string]string, len(in.with))
 	for _, p := range in.with {
 		out[p.name.Text] = p.value.Text
 	}
+
 	return out
 }
 
@@ -31,9 +33,11 @@ func ParseParameters(list string) map[string]string {
 	if len(f.lines) != 1 {
 		return nil
 	}
+
 	if in, _, known := read(f.lines[0].text); known && in.Command.Text == "c" {
 		return in.Parameters()
 	}
+
 	return nil
 }
 
@@ -45,12 +49,15 @@ func (in *Instruction) readParameters(rest text) (name text) {
 		if i < 0 {
 			return rest
 		}
+
 		start := at + i
+
 		end := at + i + len("with")
 		if rest.from(end).equals() < 0 {
 			at = end
 			continue
 		}
+
 		in.extension = rest.sub(start, end).span()
 		in.words = append(in.words, in.extension)
 		in.with = splitParameters(rest.from(end))
@@ -64,18 +71,23 @@ func (t text) equals() int {
 	for i < len(t.s) && isBlank(t.s[i]) {
 		i++
 	}
+
 	start := i
 	for i < len(t.s) &&
 		(isLetter(t.s[i]) || (i > start && (t.s[i] == '-' || t.s[i] == '.' || ('0' <= t.s[i] && t.s[i] <= '9')))) {
 		i++
 	}
+
 	named := i > start
+
 	for i < len(t.s) && isBlank(t.s[i]) {
 		i++
 	}
+
 	if !named || i == len(t.s) || t.s[i] != '=' {
 		return -1
 	}
+
 	return i
 }
 
@@ -93,6 +105,7 @@ func splitParameters(t text) (list []parameter) {
 		list = append(list, parameter{one.sub(0, equals).part(), one.from(equals + 1).part(), one.part()})
 		start = i + 1
 	}
+
 	return list
 }
 
@@ -107,14 +120,17 @@ func (in *Instruction) declares() bool {
 // declare checks that the command got a parameter that it declares.
 func (r *runner) declare(in *Instruction) {
 	r.report(diag.XCmdExtension, in.Value)
+
 	v := r.variables[in.Variable.Text]
 	if v == nil {
 		r.Ungiven = append(r.Ungiven, in.Variable.Text)
 		r.report(diag.CmdUnresolvedVariable, in.Variable, detail(diag.KindVariable, "$("+in.Variable.Text+")"))
 		return
 	}
+
 	in.Given = v.value.raw
 	in.Later = v.later
+
 	if v.later {
 		r.need(v.name, in.Variable.Span)
 	}
@@ -127,11 +143,13 @@ func KnownLater(files []*File, runByRules []string) map[string][]string {
 	for _, name := range runByRules {
 		later[name] = EventVariables
 	}
+
 	add := func(command, name string) {
 		if !slices.Contains(later[command], name) {
 			later[command] = append(slices.Clip(later[command]), name)
 		}
 	}
+
 	for _, f := range files {
 		own := false // the file has a variable of its own with the name PARAMETER
 		for i := range f.lines {
@@ -148,6 +166,7 @@ func KnownLater(files []*File, runByRules []string) map[string][]string {
 			}
 		}
 	}
+
 	return later
 }
 
@@ -157,12 +176,14 @@ func Unpassed(results []*Result) (found []diag.Problem) {
 	for _, r := range results {
 		called[r.File.Command] = r
 	}
+
 	for _, r := range results {
 		for in := range r.executions() {
 			other := called[in.Command.Text]
 			if other == nil {
 				continue
 			}
+
 			for _, lack := range other.Lacks(slices.Collect(maps.Keys(in.Parameters()))) {
 				at := runner{Result: &Result{File: r.File}, line: line{first: in.Line}}
 				p := at.report(lack.Code, in.Command, lack.Details...)
@@ -171,6 +192,7 @@ func Unpassed(results []*Result) (found []diag.Problem) {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -180,11 +202,13 @@ func (r *Result) Lacks(passed []string) (found []diag.Problem) {
 	for _, n := range r.needs {
 		if !slices.Contains(passed, n.name) {
 			found = append(found, diag.Problem{
-				Code: diag.CmdUnresolvedVariable, Details: []diag.Detail{detail(diag.KindVariable, "$("+n.name+")")},
+				Code:    diag.CmdUnresolvedVariable,
+				Details: []diag.Detail{detail(diag.KindVariable, "$("+n.name+")")},
 				Related: []diag.Related{{Place: n.place, Message: diag.Say("used here")}},
 			})
 		}
 	}
+
 	return found
 }
 
@@ -209,7 +233,9 @@ func (r *Result) executions() iter.Seq[*Instruction] {
 			if in.Kind != Execute || in.Command.Text == "" || in.Line.Start == last {
 				continue
 			}
+
 			last = in.Line.Start
+
 			if !yield(in) {
 				return
 			}

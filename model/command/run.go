@@ -77,16 +77,19 @@ func Run(f *File, c Context) *Result {
 	r := newRunner(f, c)
 	r.Problems = append(r.Problems, f.Problems...)
 	r.follow(len(f.source))
+
 	if len(r.Instructions) == 0 {
 		end := len(f.source)
 		if n := strings.IndexByte(f.source, '\n'); n >= 0 {
 			end = n
 		}
+
 		r.Problems = append(r.Problems, diag.Problem{
 			Code:  diag.CmdNoInstruction,
 			Place: f.place(source.Span{End: end}),
 		})
 	}
+
 	for _, v := range r.defined {
 		if !v.used {
 			r.Problems = append(r.Problems, diag.Problem{
@@ -96,6 +99,7 @@ func Run(f *File, c Context) *Result {
 			})
 		}
 	}
+
 	return r.Result
 }
 
@@ -106,18 +110,25 @@ func newRunner(f *File, c Context) *runner {
 	if c.UUID == "" {
 		c.UUID = "00000000-0000-4000-8000-000000000000"
 	}
+
 	r := &runner{
-		Context: &c, Result: &Result{File: f}, model: simulated{of: c.Instances}, variables: make(map[string]*variable),
-		calls: calls{[]string{f.Command}, new(int)},
+		Context:   &c,
+		Result:    &Result{File: f},
+		model:     simulated{of: c.Instances},
+		variables: make(map[string]*variable),
+		calls:     calls{[]string{f.Command}, new(int)},
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(c.Given)) {
 		r.add(&variable{name: name, value: opaque(c.Given[name]), used: true})
 	}
+
 	for _, name := range c.Later {
 		if r.variables[name] == nil {
 			r.add(&variable{name: name, value: literal(unknown), later: true, used: true})
 		}
 	}
+
 	return r
 }
 
@@ -133,6 +144,7 @@ func (r *runner) follow(end int) {
 		if r.exhausted() {
 			return
 		}
+
 		r.line = l
 		r.severe = false
 		r.step()
@@ -154,6 +166,7 @@ func (r *runner) report(code diag.Code, at Part, details ...diag.Detail) *diag.P
 	default:
 		p.Related = []diag.Related{{Place: r.File.place(at.Span), Message: diag.Say("here"), Exact: true}}
 	}
+
 	r.severe = r.severe || diag.Lookup(code).Level == diag.Severe
 	r.Problems = append(r.Problems, p)
 	return &r.Problems[len(r.Problems)-1]
@@ -174,8 +187,10 @@ func (r *runner) propose(p *diag.Problem, word Part, names, known []string) {
 	if len(names)+len(known) == 0 {
 		return
 	}
+
 	at := r.File.place(word.Span)
 	p.Related = append(p.Related, diag.Related{Place: at, Message: diag.Suggestion(names, known), Exact: true})
+
 	if len(names) == 1 && word.Span.Of(r.File.source) == word.Text {
 		edit := source.Edit{Place: at, With: names[0]}
 		p.Fixes = append(p.Fixes, diag.Fix{
@@ -191,29 +206,35 @@ func (r *runner) step() {
 	if !ok {
 		return
 	}
+
 	in, formed, known := read(t)
 	if known && in.Kind != Define && strings.Contains(t.s, "$(") {
 		t = r.generate(t, true)
 		in, formed, known = read(t)
 	}
+
 	if !known {
 		r.unrecognized(t)
 		return
 	}
+
 	in.Line = r.line.first
 	in.Text = strings.ToValidUTF8(t.raw, "?")
 	in.Disabled = needs.disabled
 	in.Later = needs.later
 	in.emptyValue = needs.empty
 	r.Instructions = append(r.Instructions, in)
+
 	if !formed {
 		r.report(diag.CmdInvalidSyntax, Part{}, detail(diag.KindInstruction, in.Text))
 		r.missingSlash(in.slashless)
 	}
+
 	if formed && in.declares() {
 		r.declare(in)
 		return
 	}
+
 	for _, v := range outermost(t.variables()) {
 		if in.Kind == Define && understood(t.s[v.Start:]) {
 			continue
@@ -222,9 +243,11 @@ func (r *runner) step() {
 		p := r.report(diag.CmdUnresolvedVariable, part, detail(diag.KindVariable, part.Text))
 		r.suggestVariable(p, t.sub(v.Start+2, v.End-1))
 	}
+
 	if r.severe {
 		return
 	}
+
 	r.manners(in)
 	r.carry(in)
 }
@@ -240,13 +263,16 @@ var firstWords = []string{
 func (r *runner) unrecognized(t text) {
 	p := r.report(diag.CmdUnrecognizedInstruction, Part{},
 		detail(diag.KindInstruction, strings.ToValidUTF8(t.raw, "?")))
+
 	if repeated, ok := readRepetition(t); ok {
 		t = repeated.rest
 	}
+
 	word := t.trim()
 	if n := strings.IndexAny(word.s, " \t/"); n >= 0 {
 		word = word.sub(0, n)
 	}
+
 	r.suggest(p, word.part(), firstWords)
 	r.missingSlash(afterVerb(t))
 }
@@ -256,6 +282,7 @@ func (r *runner) missingSlash(t text) {
 	if t.s == "" || strings.HasPrefix(t.s, "$(") {
 		return
 	}
+
 	p := r.report(diag.XCmdMissingSlash, t.part())
 	start := r.File.place(source.Span{Start: t.span().Start, End: t.span().Start})
 	p.Fixes = []diag.Fix{{Title: diag.Say("Add the slash"), Edits: []source.Edit{{Place: start, With: "/"}}}}

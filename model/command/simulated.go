@@ -57,20 +57,24 @@ func (s *simulated) sorted() []string { return s.starting("") }
 func (s *simulated) starting(prefix string) []string {
 	s.list()
 	old := stretch(s.start, prefix)
+
 	added := stretch(s.added, prefix)
 	if len(added) == 0 && len(s.gone) == 0 {
 		return old
 	}
+
 	all := make([]string, 0, len(old)+len(added))
 	for _, path := range old {
 		for len(added) > 0 && added[0] < path {
 			all = append(all, added[0])
 			added = added[1:]
 		}
+
 		if !s.gone[path] {
 			all = append(all, path)
 		}
 	}
+
 	return append(all, added...)
 }
 
@@ -79,11 +83,13 @@ func stretch(sorted []string, prefix string) []string {
 	if prefix == "" {
 		return sorted
 	}
+
 	first, _ := slices.BinarySearch(sorted, prefix)
 	end := first
 	for end < len(sorted) && strings.HasPrefix(sorted[end], prefix) {
 		end++
 	}
+
 	return sorted[first:end]
 }
 
@@ -109,6 +115,7 @@ func (s *simulated) instancesOf(component string) (paths []string) {
 // own makes sure that the map is a copy that may be changed.
 func (s *simulated) own() {
 	s.list()
+
 	if !s.owned {
 		s.of = maps.Clone(s.of)
 		s.owned = true
@@ -147,7 +154,9 @@ func (s *simulated) rename(path, to string) {
 		components[i] = s.of[p]
 		deployed[i] = s.deployed[p]
 	}
+
 	s.remove(path)
+
 	for i, p := range moved {
 		s.set(to+p[len(path):], components[i])
 		if deployed[i] {
@@ -160,16 +169,20 @@ func (s *simulated) rename(path, to string) {
 func (s *simulated) remove(path string) {
 	s.own()
 	s.taken = nil
+
 	for _, p := range s.subtree(path) {
 		delete(s.of, p)
 		delete(s.deployed, p)
+
 		if at, made := slices.BinarySearch(s.added, p); made {
 			s.added = slices.Delete(s.added, at, at+1)
 			continue
 		}
+
 		if s.gone == nil {
 			s.gone = make(map[string]bool)
 		}
+
 		s.gone[p] = true
 	}
 }
@@ -179,6 +192,7 @@ func (s *simulated) deploy(paths []string, deployed bool) {
 	if s.deployed == nil {
 		s.deployed = make(map[string]bool)
 	}
+
 	for _, p := range paths {
 		if deployed {
 			s.deployed[p] = true
@@ -198,6 +212,7 @@ func (s *simulated) free(under string, pieces []string) string {
 		for _, piece := range pieces[1:] {
 			path = append(strconv.AppendInt(path, int64(i), 10), piece...)
 		}
+
 		if _, known := s.of[string(path)]; !known {
 			if s.taken == nil {
 				s.taken = make(map[string]int)
@@ -216,12 +231,14 @@ func (s *simulated) indexes(under, prefix, suffix string) (found []int) {
 		if strings.Contains(path[len(under)+1:], "/") {
 			continue
 		}
+
 		if name, ok := strings.CutSuffix(path[len(start):], suffix); ok {
 			if i, err := strconv.Atoi(name); err == nil && strconv.Itoa(i) == name && i >= 0 {
 				found = append(found, i)
 			}
 		}
 	}
+
 	slices.Sort(found)
 	return found
 }

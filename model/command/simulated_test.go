@@ -35,6 +35,7 @@ func TestPathsAreThoseOfTheInstances(t *testing.T) {
 		case 4:
 			s.remove(at)
 		}
+
 		got := s.sorted()
 		want := slices.Sorted(maps.Keys(s.of))
 		if !slices.Equal(got, want) {

@@ -15,6 +15,7 @@ func Oversized(results []*Result) (found []diag.Problem) {
 	for _, r := range results {
 		s.results[r.File.Command] = r
 	}
+
 	for _, r := range results {
 		if _, in := s.count(r); in != nil {
 			at := runner{Result: &Result{File: r.File}, line: line{first: in.Line}}
@@ -22,6 +23,7 @@ func Oversized(results []*Result) (found []diag.Problem) {
 			found = append(found, *at.report(diag.XCmdTooManyInstructions, Part{}, limit))
 		}
 	}
+
 	return found
 }
 
@@ -42,9 +44,11 @@ func (s sizes) count(r *Result) (sum int, excess *Instruction) {
 			}
 			sum += s.known[called]
 		}
+
 		if sum > MaxInstructions {
 			return sum, in
 		}
 	}
+
 	return sum, nil
 }

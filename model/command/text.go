@@ -54,6 +54,7 @@ func (t text) sub(start, end int) text {
 	case len(t.at) > 0:
 		here = t.at[len(t.at)-1].End
 	}
+
 	return text{t.s[start:end], t.raw[start:end], t.at[start:end], here}
 }
 
@@ -81,9 +82,11 @@ func (t text) trim() text {
 	for start < end && isBlank(t.s[start]) {
 		start++
 	}
+
 	for end > start && isBlank(t.s[end-1]) {
 		end--
 	}
+
 	return t.sub(start, end)
 }
 
@@ -109,10 +112,12 @@ func (t text) word(name string) (word, rest text, ok bool) {
 	for start < len(t.s) && isBlank(t.s[start]) {
 		start++
 	}
+
 	end := start + len(name)
 	if end > len(t.s) || !strings.EqualFold(t.s[start:end], name) || (end < len(t.s) && !isBlank(t.s[end])) {
 		return text{}, t, false
 	}
+
 	return t.sub(start, end), t.from(end), true
 }
 
@@ -129,6 +134,7 @@ func (t text) separator(name string, last bool) int {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -151,6 +157,7 @@ func (t text) variables() (found []source.Span) {
 		if n < 0 {
 			return found
 		}
+
 		start := at + n
 		if start >= end {
 			length := strings.IndexByte(t.s[start:], ')')
@@ -159,6 +166,7 @@ func (t text) variables() (found []source.Span) {
 			}
 			end = start + length + 1
 		}
+
 		found = append(found, source.Span{Start: start, End: end})
 		at = start + 2
 	}
@@ -173,6 +181,7 @@ func outermost(variables []source.Span) (kept []source.Span) {
 			end = v.End
 		}
 	}
+
 	return kept
 }
 
@@ -186,25 +195,32 @@ func (t text) replace(limit int, lookup func(name string, at source.Span) (value
 		if v.Start < at || v.Len() > limit+len("$()") {
 			continue
 		}
+
 		span := t.sub(v.Start, v.End).span()
 		given, known := lookup(t.s[v.Start+2:v.End-1], span)
 		if !known {
 			continue
 		}
+
 		b.WriteString(t.s[at:v.Start] + given.s)
 		raw.WriteString(t.raw[at:v.Start] + given.raw)
+
 		out.at = append(out.at, t.at[at:v.Start]...)
 		for range len(given.s) {
 			out.at = append(out.at, span)
 		}
+
 		at = v.End
 	}
+
 	if at == 0 {
 		return t
 	}
+
 	out.s = b.String() + t.s[at:]
 	out.raw = raw.String() + t.raw[at:]
 	out.here = t.span().End
 	out.at = append(out.at, t.at[at:]...)
+
 	return out
 }

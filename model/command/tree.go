@@ -33,14 +33,17 @@ func (in *Instruction) Parts() (parts []Part) {
 		in.Variable, in.Value, in.Content, in.File, in.Message, in.Command,
 		in.length, in.times,
 	}
+
 	for _, p := range in.with {
 		all = append(all, p.whole)
 	}
+
 	for _, p := range slices.Concat(all, in.To, in.Exists) {
 		if p.Span.Len() > 0 {
 			parts = append(parts, p)
 		}
 	}
+
 	slices.SortStableFunc(parts, func(a, b Part) int { return a.Span.Start - b.Span.Start })
 	return parts
 }
@@ -66,18 +69,22 @@ func (f *File) LineAt(offset int) (Line, bool) {
 
 func (l line) tree() Line {
 	out := Line{Whole: l.whole, Text: l.span(), Comment: l.comment}
+
 	if l.s == "" {
 		return out
 	}
+
 	for _, v := range outermost(l.variables()) {
 		out.Variables = append(out.Variables, l.sub(v.Start, v.End).span())
 	}
+
 	if in, formed, known := read(l.text); known {
 		in.Text = l.part().Text
 		in.Line = l.first
 		out.Instruction = in
 		out.Formed = formed
 	}
+
 	return out
 }
 
@@ -111,12 +118,14 @@ func Before(f *File, c Context, offset int) State {
 		func(l line, at int) int { return l.whole.End - at }); i < len(f.lines) || found {
 		end = f.lines[i].whole.Start - 1
 	}
+
 	r.follow(end)
 	s := State{Instances: r.model.of, Paths: slices.Clone(r.model.sorted()), vague: r.vague}
 	for _, v := range r.defined {
 		s.Variables = append(s.Variables,
 			Variable{Name: v.name, Value: v.value.raw, Disabled: v.disabled, Later: v.later, Place: v.place})
 	}
+
 	return s
 }
 
@@ -125,17 +134,23 @@ func (s State) Allows(file *File, c Context, instruction string) []diag.Code {
 	r := newRunner(file, c)
 	r.model = simulated{of: s.Instances, start: s.Paths}
 	r.vague = s.vague
+
 	for _, v := range s.Variables {
 		r.variables[v.Name] = &variable{
-			name: v.Name, value: literal(v.Value), disabled: v.Disabled, later: v.Later,
-			place: v.Place,
+			name:     v.Name,
+			value:    literal(v.Value),
+			disabled: v.Disabled,
+			later:    v.Later,
+			place:    v.Place,
 		}
 		r.longestName = max(r.longestName, len(v.Name))
 	}
+
 	r.still = true
 	line := Parse(file.Name, file.Command, instruction)
 	r.Result = &Result{File: line}
 	var codes []diag.Code
+
 	for _, l := range line.lines {
 		if l.s == "" {
 			continue
@@ -144,10 +159,12 @@ func (s State) Allows(file *File, c Context, instruction string) []diag.Code {
 		r.severe = false
 		r.step()
 	}
+
 	for _, p := range r.Problems {
 		if p.Level() == diag.Severe {
 			codes = append(codes, p.Code)
 		}
 	}
+
 	return codes
 }

@@ -57,6 +57,7 @@ func TestValuesStayText(t *testing.T) {
 			}
 		}
 	}
+
 	for _, v := range hostile {
 		got := lastOf(t, "execute other with a=$(v), b=2", v).Parameters()
 		if !maps.Equal(got, map[string]string{"a": v, "b": "2"}) {
@@ -74,6 +75,7 @@ func TestMeaningOfValues(t *testing.T) {
 	if in.Name.Text != "a under /h" || in.Under.Text != "" {
 		t.Errorf("%q under %q", in.Name.Text, in.Under.Text)
 	}
+
 	for _, tt := range []struct{ script, v, want string }{
 		{`email with Subject: $(v)\n$(v)`, "a\r\nb", "Subject: a b\na\r\nb"},
 		{"email with $(v)", "Subject: a\nb", "Subject:\nSubject: a\nb"},
@@ -87,6 +89,7 @@ func TestMeaningOfValues(t *testing.T) {
 		for _, to := range in.To {
 			got += to.Text + " "
 		}
+
 		got += in.Message.Text + in.Path.Text
 		if got != tt.want {
 			t.Errorf("%q: got %q, want %q", tt.script, got, tt.want)
@@ -133,16 +136,19 @@ func TestOversized(t *testing.T) {
 		"define n = 100\nrepeat $(n) times execute c3",
 		"repeat 100 times execute c4", "repeat 100 times wait 1s", "execute c6", "execute c5",
 	}
+
 	var results []*Result
 	for i, text := range texts {
 		name := fmt.Sprint("c", i)
 		results = append(results,
 			Run(Parse(name, name, text), Context{Commands: []string{"c1", "c2", "c3", "c4", "c5", "c6"}}))
 	}
+
 	var got []string
 	for _, p := range Oversized(results) {
 		got = append(got, fmt.Sprint(p.Place.File, " ", p.Place.Span.Start))
 	}
+
 	if want := []string{"c0 8", "c1 0", "c2 15"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -20,21 +20,26 @@ func (in *Instruction) readWait(rest text) bool {
 		in.length = rest.part()
 		return in.length.Text != ""
 	}
+
 	in.words = append(in.words, until.span())
+
 	limit := after.separator("for", true)
 	if limit < 0 {
 		return false
 	}
+
 	_, last, _ := after.from(limit).word("for")
 	_, last, at := last.word("at")
 	maximum, last, ok := last.word("most")
 	if !at || !ok {
 		return false
 	}
+
 	in.words = append(in.words, source.Span{Start: after.from(limit).span().Start, End: maximum.span().End})
 	in.length = last.part()
 	left, right, ok := in.split(after.sub(0, limit), "is", true, false)
 	in.Status = right.part()
+
 	return ok && in.path(left, &in.Path) && in.length.Text != ""
 }
 
@@ -44,10 +49,13 @@ func (r *runner) wait(in *Instruction) {
 	if err != nil || d <= 0 || d > longestWait {
 		r.report(diag.XCmdInvalidAmount, in.length, detail(diag.KindValue, in.length.Text))
 	}
+
 	in.For = d
+
 	if in.Path.Span.Len() == 0 {
 		return
 	}
+
 	r.state(in, slices.Concat(requestable, reached))
 	r.known(in.Path, true)
 }

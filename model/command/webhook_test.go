@@ -23,9 +23,11 @@ func TestWebhook(t *testing.T) {
 		for _, name := range r.Instructions[0].To {
 			got = name.Text + ": " + got
 		}
+
 		if code := r.Problems[0].Code; code != diag.XCmdExtension {
 			got = fmt.Sprint(code)
 		}
+
 		if got != want {
 			t.Errorf("%s: got %q", line, got)
 		}

@@ -43,10 +43,12 @@ func Parse(expression, zone string) (*Schedule, error) {
 		}
 		s.zone = location
 	}
+
 	words, problem := expand(expression)
 	if problem != nil {
 		return nil, problem
 	}
+
 	switch len(words) {
 	case 5:
 		s.day = cutBeforeLast(&words[2], words[4])
@@ -64,9 +66,11 @@ func Parse(expression, zone string) (*Schedule, error) {
 				strconv.Itoa(len(words))),
 		}
 	}
+
 	if problem != nil {
 		return nil, problem
 	}
+
 	return s, nil
 }
 
@@ -79,6 +83,7 @@ func Zone(name string) (*time.Location, *Error) {
 			Zone:   true,
 		}
 	}
+
 	return location, nil
 }
 
@@ -93,6 +98,7 @@ func (s *Schedule) Next(after time.Time) (time.Time, bool) {
 	if s.zone != nil {
 		after = after.In(s.zone)
 	}
+
 	for next := s.spec.Next(after); !next.IsZero(); next = s.spec.Next(next) {
 		if !s.day.includes(next) {
 			if next.Year() > lastYear {
@@ -103,6 +109,7 @@ func (s *Schedule) Next(after time.Time) (time.Time, bool) {
 			return next, true
 		}
 	}
+
 	return time.Time{}, false
 }
 
@@ -117,6 +124,7 @@ func isRepeated(t time.Time) bool {
 	if start.IsZero() {
 		return false
 	}
+
 	_, before := start.Add(-time.Second).Zone()
 	_, now := t.Zone()
 	return t.Sub(start) < time.Duration(before-now)*time.Second
@@ -144,12 +152,14 @@ func (n notation) parse(words []word) (*gocron.SpecSchedule, *Error) {
 		texts[i] = text
 		options |= n.fields[i]
 	}
+
 	parser := gocron.MustNewParser(options).WithMaxSearchYears(lastYear - firstYear)
 	result, err := parser.Parse(strings.Join(texts, " "))
 	if err != nil { // each field is valid on its own
 		day := words[slices.Index(n.fields, gocron.Dom)]
 		return nil, day.invalid(diag.Say("no selected month has a day %s", day.text))
 	}
+
 	return result.(*gocron.SpecSchedule), nil
 }
 
@@ -171,5 +181,6 @@ func split(expression string) []word {
 		words = append(words, word{text: text, start: at})
 		at += len(text)
 	}
+
 	return words
 }

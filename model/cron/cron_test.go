@@ -12,18 +12,22 @@ const layout = "Mon 2006-01-02 15:04:05 MST"
 // runs returns the first runs of an expression after a time of its zone.
 func runs(t *testing.T, expression, zone, after string, n int) []string {
 	t.Helper()
+
 	s, err := Parse(expression, zone)
 	if err != nil {
 		t.Fatalf("%s: %v", expression, err)
 	}
+
 	location, err := time.LoadLocation(zone)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	at, err := time.ParseInLocation("2006-01-02 15:04:05", after, location)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var result []string
 	for range n {
 		next, ok := s.Next(at)
@@ -33,9 +37,11 @@ func runs(t *testing.T, expression, zone, after string, n int) []string {
 		if !next.After(at) {
 			t.Fatalf("%s: after %s comes %s", expression, at, next)
 		}
+
 		result = append(result, next.Format(layout))
 		at = next
 	}
+
 	return result
 }
 
@@ -184,6 +190,7 @@ func TestNextRunsOnceADay(t *testing.T) {
 				}
 				days[day] = true
 			}
+
 			if !days["Sun 2028-01-02"] || len(days) != 366 {
 				t.Errorf("%s in %s does not run every day", expression, zone)
 			}
@@ -197,6 +204,7 @@ func TestNextWithoutZone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	zone := time.FixedZone("here", -3*3600)
 	next, ok := s.Next(time.Date(2027, 1, 1, 23, 30, 0, 0, time.UTC).In(zone)) // 20:30 there
 	if want := time.Date(2027, 1, 2, 20, 0, 0, 0, zone); !ok || !next.Equal(want) {
@@ -246,9 +254,11 @@ func TestParseErrors(t *testing.T) {
 			t.Errorf("%q in %q: got %v", test.expression, test.zone, err)
 			continue
 		}
+
 		if !strings.Contains(err.Error(), test.reason) {
 			t.Errorf("%q: got %q, want %q", test.expression, err, test.reason)
 		}
+
 		if got := test.expression[problem.Start:problem.End]; got != test.problem {
 			t.Errorf("%q: marks %q, want %q", test.expression, got, test.problem)
 		}
@@ -263,8 +273,10 @@ func FuzzParse(f *testing.F) {
 	} {
 		f.Add(seed)
 	}
+
 	f.Add("@daily")
 	f.Add("0 /15 * L-3W * ?")
+
 	after := time.Date(2027, 3, 28, 0, 59, 59, 0, time.UTC)
 	f.Fuzz(func(t *testing.T, expression string) {
 		s, err := Parse(expression, "Europe/Paris")
@@ -272,6 +284,7 @@ func FuzzParse(f *testing.F) {
 			_ = expression[problem.Start:problem.End]
 			return
 		}
+
 		if next, ok := s.Next(after); ok && !next.After(after) {
 			t.Errorf("%q: after %s comes %s", expression, after, next)
 		}

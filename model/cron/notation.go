@@ -53,10 +53,12 @@ func (n notation) reason(field gocron.ParseOption, text string) diag.Phrase {
 	case gocron.Year:
 		return diag.Say("%s is not a year: they go from 1970 to 2099", text)
 	}
+
 	if n.isQuartz() {
 		return diag.Say("%s is not a day of the week: they go from 1 (Sunday) to 7, or from SUN to SAT; "+
 			"6L is the last Friday of a month, 6#3 the third one", text)
 	}
+
 	return diag.Say("%s is not a day of the week: they go from 0 (Sunday) to 6, or from SUN to SAT; "+
 		"5L is the last Friday of a month, 5#3 the third one", text)
 }
@@ -69,28 +71,33 @@ func (n notation) translate(field gocron.ParseOption, text string) (string, bool
 	if strings.Contains(text, "?") && (text != "?" || !isDay) {
 		return "", false
 	}
+
 	items := strings.Split(text, ",")
 	for i, item := range items {
 		if strings.HasPrefix(item, "/") { // Quartz reads /15 as */15
 			item = "*" + item
 			items[i] = item
 		}
+
 		switch field {
 		case gocron.Dow:
 			items[i] = n.weekday(item)
 		case gocron.Year:
 			items[i] = years(item)
 		}
+
 		if items[i] == "" { // the library ignores them
 			return "", false
 		}
 	}
+
 	text = strings.Join(items, ",")
 	alone := text
 	if field == gocron.Year { // the library wants another field beside it
 		field = gocron.Second | gocron.Year
 		alone = "0 " + text
 	}
+
 	_, err := gocron.MustNewParser(n.options | field).Parse(alone)
 	return text, err == nil
 }
@@ -102,24 +109,29 @@ func years(item string) string {
 	if !stepped && span == "*" {
 		return item
 	}
+
 	from, to, isRange := strings.Cut(span, "-")
 	if from == "*" {
 		from = strconv.Itoa(firstYear)
 	}
+
 	if !isRange {
 		to = from
 		if stepped {
 			to = strconv.Itoa(lastYear)
 		}
 	}
+
 	for _, year := range []string{from, to} {
 		if number, err := strconv.Atoi(year); err != nil || number < firstYear || number > lastYear {
 			return ""
 		}
 	}
+
 	if !stepped {
 		step = "1"
 	}
+
 	return from + "-" + to + "/" + step
 }
 
@@ -136,22 +148,26 @@ func (n notation) weekday(item string) string {
 		rank = "L"
 		ranked = true
 	}
+
 	from, to, isRange := strings.Cut(days, "-")
 	from = n.dayName(from)
 	to = n.dayName(to)
 	if from == "" || (isRange && to == "") {
 		return ""
 	}
+
 	item = from
 	if isRange {
 		item += "-" + to
 	}
+
 	if ranked {
 		item += "#" + rank
 	}
 	if stepped {
 		item += "/" + step
 	}
+
 	return item
 }
 
@@ -163,5 +179,6 @@ func (n notation) dayName(day string) string {
 	if number < 1 || number > 7 {
 		return ""
 	}
+
 	return [...]string{"SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"}[number-1]
 }

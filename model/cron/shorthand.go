@@ -20,6 +20,7 @@ func expand(expression string) ([]word, *Error) {
 	if len(words) == 0 || !strings.HasPrefix(words[0].text, "@") {
 		return words, nil
 	}
+
 	name := words[0]
 	fields, known := shorthands[strings.ToLower(name.text)]
 	switch {
@@ -28,6 +29,7 @@ func expand(expression string) ([]word, *Error) {
 	case len(words) > 1:
 		return nil, words[1].invalid(diag.Say("nothing may follow %s; for 7:30 each day, write 30 7 * * *", name.text))
 	}
+
 	return split(fields), nil
 }
 
@@ -43,6 +45,7 @@ func cutBeforeLast(day *word, weekday word) beforeLast {
 	if !last || !working || err != nil || n < 1 || n > 30 || (weekday.text != "?" && weekday.text != "*") {
 		return 0
 	}
+
 	day.text = "*"
 	return beforeLast(n)
 }
@@ -52,6 +55,7 @@ func (n beforeLast) includes(t time.Time) bool {
 	if n == 0 {
 		return true
 	}
+
 	date := time.Date(t.Year(), t.Month()+1, -int(n), 0, 0, 0, 0, time.UTC)
 	day := date.Day()
 	switch {
@@ -62,5 +66,6 @@ func (n beforeLast) includes(t time.Time) bool {
 	case date.Weekday() == time.Saturday:
 		day--
 	}
+
 	return date.Month() == t.Month() && day == t.Day()
 }

@@ -77,9 +77,11 @@ func ParseSystem(text string) System {
 	for _, found := range assignment.FindAllStringSubmatch(text, -1) {
 		fields[found[1]] = found[2]
 	}
+
 	if fields["ID"] == "" {
 		return System{}
 	}
+
 	return System{fields["ID"], fields["VERSION_ID"]}
 }
 

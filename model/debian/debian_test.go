@@ -27,6 +27,7 @@ func FuzzParseSystem(f *testing.F) {
 	for text := range systems {
 		f.Add(text)
 	}
+
 	tag := regexp.MustCompile(`^[\w.-]{0,60}$`)
 	f.Fuzz(func(t *testing.T, text string) {
 		if s := ParseSystem(text); !tag.MatchString(s.ID + s.Version) {

@@ -13,6 +13,7 @@ func BenchmarkOf(b *testing.B) {
 	tree := syntax.Parse(text)
 	b.SetBytes(int64(len(text)))
 	b.ReportAllocs()
+
 	for b.Loop() {
 		for _, c := range tree.Chunks() {
 			decl.Of(c, decl.Options{})

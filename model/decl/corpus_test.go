@@ -32,14 +32,17 @@ type corpusEntry struct {
 
 func corpusEntries(t *testing.T) []corpusEntry {
 	t.Helper()
+
 	b, err := os.ReadFile(filepath.Join(testenv.Corpus(t), "expected.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var all struct{ Entries []corpusEntry }
 	if err := json.Unmarshal(b, &all); err != nil {
 		t.Fatal(err)
 	}
+
 	return slices.DeleteFunc(all.Entries, func(e corpusEntry) bool {
 		return e.Kind != "graph" && e.Kind != "instances"
 	})
@@ -54,28 +57,35 @@ func TestCorpusText(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			tree := syntax.Parse(string(b))
 			if got := tree.Kind().String(); e.Expected.Kind != "" && !inError(tree) && got != e.Expected.Kind {
 				t.Errorf("kind %s, want %s", got, e.Expected.Kind)
 			}
+
 			got := findings(tree)
+
 			first := 1 << 30
 			var want []string
 			for _, d := range e.Expected.Diagnostics {
 				if (d.File != "" && d.File != filepath.Base(e.Path)) || !ofText(d.Code) {
 					continue
 				}
+
 				want = append(want,
 					strings.TrimSpace(fmt.Sprint(d.Line, " ", d.Code, " ", strings.Join(d.Details, " "))))
+
 				if strings.HasPrefix(d.Code, "P_") {
 					first = min(first, d.Line)
 				}
 			}
+
 			for _, w := range want {
 				if !slices.Contains(got, w) {
 					t.Errorf("missing %s", w)
 				}
 			}
+
 			for _, g := range got {
 				var line int
 				fmt.Sscan(g, &line)
@@ -95,6 +105,7 @@ func findings(tree *syntax.Tree) []string {
 	for _, err := range tree.Errors() {
 		found = append(found, fmt.Sprint(tree.Lines().Line(err.Span.Start), " ", err.Code))
 	}
+
 	for start, c := range tree.Chunks() {
 		for _, p := range decl.Of(c, decl.Options{}).Problems {
 			if ofText(string(p.Code)) {
@@ -102,6 +113,7 @@ func findings(tree *syntax.Tree) []string {
 			}
 		}
 	}
+
 	return found
 }
 

@@ -37,9 +37,11 @@ type Decl struct {
 func Of(c *syntax.Chunk, o Options) *Decl {
 	r := &reader{text: c.Text(), strict: o.Strict}
 	d := &Decl{}
+
 	if mark := c.ByteOrderMark(); mark.Len() > 0 {
 		r.report(diag.XByteOrderMark, mark).fix(diag.Say("Remove the byte-order mark"), cut(mark))
 	}
+
 	switch n := c.Item(); n.Kind() {
 	case syntax.Import:
 		d.Import = r.importLine(n)
@@ -55,6 +57,7 @@ func Of(c *syntax.Chunk, o Options) *Decl {
 		}
 		d.Instance = r.instance(n, 1)
 	}
+
 	d.Problems = r.problems
 	return d
 }

@@ -25,6 +25,7 @@ func problems(text string, o decl.Options) []string {
 			found = append(found, words)
 		}
 	}
+
 	return found
 }
 
@@ -210,6 +211,7 @@ func TestLegacySyntax(t *testing.T) {
 		words = "instanceof A {\nname: a;\ninstance  of B {\nname: b;\n}\n}\n"
 		types = "A {\nalias: the door;\nicon: a.png;\ninstaller: IaaS;\n}\nfacet B {\ninstaller: x;\nicon: b.png;\n}\n"
 	)
+
 	find(t, decl.Options{}, []finding{
 		{"words", words, "1 X_LEGACY_SYNTAX «instanceof»\n3 X_INSTANCE_OF_SPACING «instance  of»"},
 		{
@@ -219,6 +221,7 @@ func TestLegacySyntax(t *testing.T) {
 				"7 X_LEGACY_SYNTAX «installer»\n8 X_LEGACY_SYNTAX «icon»",
 		},
 	})
+
 	find(t, decl.Options{Strict: true}, []finding{
 		{
 			"DSL-91 words",
@@ -261,12 +264,14 @@ func TestFixesCure(t *testing.T) {
 							t.Errorf("%q: %q leaves %s in %q", text, f.Title, left, after)
 						}
 					}
+
 					if severe(after) > severe(text) {
 						t.Errorf("%q: %q makes %q worse: %v", text, f.Title, after, problems(after, decl.Options{}))
 					}
 				}
 			}
 		}
+
 		if fixed == 0 {
 			t.Errorf("%q has no fix", text)
 		}
@@ -292,5 +297,6 @@ func severe(text string) int {
 			}
 		}
 	}
+
 	return n
 }

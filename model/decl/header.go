@@ -36,6 +36,7 @@ func (r *reader) brackets(n syntax.Node) {
 	if len(r.word(all)) < 2 || n.CutShort() {
 		return
 	}
+
 	extra := source.Span{Start: all.Start + 1, End: all.End}
 	r.report(diag.XExtraBracket, extra).fix(diag.Say("Remove the extra bracket"), cut(extra))
 }

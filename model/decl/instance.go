@@ -19,12 +19,15 @@ func (r *reader) instance(n syntax.Node, level int) *model.Instance {
 	i := &model.Instance{Origin: origin(n, n.Name()), Component: r.word(n.Name())}
 	r.instanceOf(n)
 	r.header(n, n.Name(), diag.PMEmptyComponentName)
+
 	named := false
 	for p := range r.properties(n) {
 		named = named || p.name == "name"
 		r.instanceProperty(i, p)
 	}
+
 	r.instanceName(i, n, named)
+
 	for child := range n.Children() {
 		switch {
 		case child.Kind() != syntax.Instance:
@@ -37,6 +40,7 @@ func (r *reader) instance(n syntax.Node, level int) *model.Instance {
 			r.report(diag.XInstanceTooDeep, child.Head(), detail(diag.KindExpected, strconv.Itoa(MaxDepth)))
 		}
 	}
+
 	return i
 }
 
@@ -97,16 +101,20 @@ func (r *reader) instanceName(i *model.Instance, n syntax.Node, given bool) {
 	switch {
 	case !given && !n.CutShort():
 		r.report(diag.PMMissingInstanceName, n.Head())
+
 	case given && !syntax.IsFlexID(i.Name):
 		r.report(diag.PMInvalidInstanceName, n.Head())
+
 	case given && strings.HasSuffix(i.Name, " "):
 		end := i.NameSpan.End
 		blanks := source.Span{Start: end - len(i.Name) + len(strings.TrimRight(i.Name, " ")), End: end}
 		f := r.report(diag.XNameTrailingBlank, blanks)
+
 		if i.Count < 2 {
 			f.fix(diag.Say("Remove the blank"), cut(blanks))
 			return
 		}
+
 		// The blank may be intended (DSL-11), and removing it changes the names of all copies, so there is no automatic
 		// fix.
 		f.problem.Related = []diag.Related{
@@ -127,9 +135,11 @@ func (r *reader) count(p property) (int, source.Span) {
 		r.report(diag.PMInvalidInstanceCount, span)
 		return 0, span
 	}
+
 	if n == 1 {
 		r.report(diag.PMUselessInstanceCount, span).fix(diag.Say("Remove the count"), cut(r.wholeLine(p.line)))
 	}
+
 	return int(n), span
 }
 
@@ -178,6 +188,7 @@ func (r *reader) state(p property) string {
 	default:
 		r.report(diag.XUnknownState, span, detail(diag.KindValue, text))
 	}
+
 	return text
 }
 
@@ -186,7 +197,8 @@ func (r *reader) state(p property) string {
 func LegacyChannel(o model.Override) (channels []string, hint diag.Problem) {
 	pieces, _ := syntax.SplitList(o.Value)
 	hint = diag.Problem{
-		Code: diag.XLegacySyntax, Place: source.Place{Span: o.Span},
+		Code:  diag.XLegacySyntax,
+		Place: source.Place{Span: o.Span},
 		Fixes: []diag.Fix{{Title: diag.Say("Write channels"), Edits: []source.Edit{put(o.Span, "channels")}}},
 	}
 	return labels(pieces), hint

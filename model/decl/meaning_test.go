@@ -19,11 +19,13 @@ import (
 // Formatting does not change the meaning of a text (DSL-101).
 func sameMeaning(t *testing.T, text string) {
 	t.Helper()
+
 	formatted := syntax.Format(text)
 	for _, o := range []decl.Options{{}, {Strict: true}} {
 		if o.Strict && looseWords(text) {
 			continue // the formatter writes the current keywords, which strict reading understands
 		}
+
 		before := meaning(text, o)
 		after := meaning(formatted, o)
 		if before != after {
@@ -53,6 +55,7 @@ func sameMeaningBelow(t *testing.T, dir string) {
 	err := fs.WalkDir(files, ".", func(path string, _ fs.DirEntry, err error) error {
 		if err == nil && (strings.HasSuffix(path, ".graph") || strings.HasSuffix(path, ".instances")) {
 			checked++
+
 			t.Run(path, func(t *testing.T) {
 				b, err := fs.ReadFile(files, path)
 				if err != nil {
@@ -61,8 +64,10 @@ func sameMeaningBelow(t *testing.T, dir string) {
 				sameMeaning(t, string(b))
 			})
 		}
+
 		return err
 	})
+
 	if err != nil || checked == 0 {
 		t.Errorf("checked %d files below %s: %v", checked, dir, err)
 	}
@@ -72,6 +77,7 @@ func FuzzMeaning(f *testing.F) {
 	for seed := range uint64(40) {
 		f.Add(gen.Mess(seed, 12))
 	}
+
 	f.Add(gen.Graph(12))
 	f.Add(gen.Instances(12, 12))
 	f.Fuzz(sameMeaning)
@@ -85,11 +91,13 @@ func meaning(text string, o decl.Options) string {
 	for _, err := range tree.Errors() {
 		m.say(err.Code)
 	}
+
 	var imports, blocks []string
 	for _, c := range tree.Chunks() {
 		if k := c.Item().Kind(); k == syntax.Blank || k == syntax.Comment {
 			continue
 		}
+
 		one := &teller{}
 		d := decl.Of(c, o)
 		one.decl(d)
@@ -97,8 +105,10 @@ func meaning(text string, o decl.Options) string {
 			imports = append(imports, one.String())
 			continue
 		}
+
 		blocks = append(blocks, one.String())
 	}
+
 	return m.String() + strings.Join(imports, "") + strings.Join(blocks, "")
 }
 
@@ -124,12 +134,14 @@ func (m *teller) decl(d *decl.Decl) {
 	case d.Instance != nil:
 		m.instance(d.Instance)
 	}
+
 	var codes []string
 	for _, p := range d.Problems {
 		if !p.Code.Ours() || p.Level() == 0 {
 			codes = append(codes, fmt.Sprint(p.Code, p.Details))
 		}
 	}
+
 	slices.Sort(codes)
 	m.say(codes)
 }
@@ -145,9 +157,11 @@ func (m *teller) instance(i *model.Instance) {
 	for _, o := range i.Overrides {
 		m.say(o.Name, fmt.Sprintf("%q", o.Value))
 	}
+
 	for _, c := range i.Children {
 		m.instance(c)
 	}
+
 	m.say("end")
 }
 
@@ -165,12 +179,14 @@ func looseWords(text string) bool {
 		if loose(c, c.Item()) {
 			return true
 		}
+
 		for _, p := range decl.Of(c, decl.Options{}).Problems {
 			if p.Code == diag.XLegacySyntax {
 				return true
 			}
 		}
 	}
+
 	return false
 }
 
@@ -179,10 +195,12 @@ func loose(c *syntax.Chunk, n syntax.Node) bool {
 	if n.Kind() == syntax.Instance && !strings.EqualFold(words, "instance of") {
 		return true
 	}
+
 	for child := range n.Children() {
 		if loose(c, child) {
 			return true
 		}
 	}
+
 	return false
 }

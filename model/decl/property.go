@@ -35,10 +35,12 @@ func (f field) at(s source.Span) source.Span {
 	if len(f.text) == len(f.raw) {
 		return s.Shift(f.base)
 	}
+
 	if s.Len() == 0 {
 		n := f.base + f.rawOffset(s.Start)
 		return source.Span{Start: n, End: n}
 	}
+
 	return source.Span{Start: f.base + f.rawOffset(s.Start), End: f.base + f.rawOffset(s.End-1) + 1}
 }
 
@@ -53,6 +55,7 @@ func (f field) rawOffset(n int) int {
 		}
 		n--
 	}
+
 	return len(f.raw)
 }
 
@@ -82,14 +85,17 @@ func (r *reader) properties(n syntax.Node) iter.Seq[property] {
 			if child.Kind() != syntax.Property {
 				continue
 			}
+
 			p := property{
 				line:     child.Head(),
 				name:     r.word(child.Name()),
 				nameSpan: child.Name(),
 				value:    r.field(child.Value()),
 			}
+
 			p.repeated = !seen.add(p.name) && !mayRepeat(p.name)
 			r.common(p, child.Before())
+
 			if !yield(p) {
 				return
 			}
@@ -107,9 +113,11 @@ func (r *reader) common(p property, before source.Span) {
 		r.report(diag.XTextBeforeProperty, before).fix(diag.Say("Remove the words before the property"),
 			cut(source.Span{Start: before.Start, End: p.nameSpan.Start}))
 	}
+
 	if p.repeated {
 		r.report(diag.PMDuplicateProperty, p.nameSpan, detail(diag.KindName, p.name))
 	}
+
 	if hash := strings.IndexByte(p.value.text, '#'); hash >= 0 {
 		r.report(diag.XHashInQuotes, p.value.at(source.Span{Start: hash, End: hash + 1}))
 	}
@@ -155,11 +163,13 @@ func (n *names) add(name string) bool {
 		n.many[name] = true
 		return true
 	}
+
 	for _, known := range n.few {
 		if known == name {
 			return false
 		}
 	}
+
 	n.few = append(n.few, name)
 	if len(n.few) > fewNames {
 		n.many = make(map[string]bool, 2*fewNames)
@@ -167,5 +177,6 @@ func (n *names) add(name string) bool {
 			n.many[known] = true
 		}
 	}
+
 	return true
 }

@@ -18,9 +18,11 @@ func (r *reader) component(n syntax.Node, name source.Span) *model.Component {
 	r.header(n, name, diag.PMEmptyComponentName)
 	r.suspicious(name)
 	r.noInstances(n)
+
 	for p := range r.properties(n) {
 		r.componentProperty(c, p)
 	}
+
 	return c
 }
 
@@ -31,6 +33,7 @@ func (r *reader) componentProperty(c *model.Component, p property) {
 			return
 		}
 	}
+
 	switch p.name {
 	case "installer":
 		keepFirst(p, &c.Installer, r.installer(p))
@@ -63,9 +66,11 @@ func (r *reader) facet(n syntax.Node) *model.Facet {
 	f := &model.Facet{Origin: origin(n, n.Name()), Name: r.word(n.Name()), Doc: n.Doc()}
 	r.header(n, n.Name(), diag.PMEmptyFacetName)
 	r.noInstances(n)
+
 	for p := range r.properties(n) {
 		r.facetProperty(f, p)
 	}
+
 	return f
 }
 
@@ -76,24 +81,32 @@ func (r *reader) facetProperty(f *model.Facet, p property) {
 			return
 		}
 	}
+
 	switch p.name {
 	case "children":
 		keepFirst(p, &f.Children, r.references(p, diag.PMInvalidChildName, diag.PMInvalidChildName))
+
 	case "exports":
 		f.Exports = r.exports(p, f.Exports)
+
 	case "extends":
 		keepFirst(p, &f.Extends, r.references(p, diag.PMEmptyReferencedName, diag.PMInvalidName))
+
 	case "installer":
 		if r.strict {
 			r.notApplicable(p, facetProperties)
 			return
 		}
+
 		r.legacy(p)
+
 		if r.filled(p) {
 			keepFirst(p, &f.Installer, r.installer(p))
 		}
+
 	case "icon":
 		r.icon(p)
+
 	default:
 		r.notApplicable(p, facetProperties)
 	}
@@ -123,9 +136,11 @@ func (r *reader) notApplicable(p property, known []string) {
 		foreign = true
 		f.fix(diag.Say("Write %s", export), put(p.line, export))
 	}
+
 	if names := near.Names(p.name, known); len(names) == 1 && len(f.problem.Fixes) == 0 {
 		f.fix(diag.Say("Replace %s by %s", p.name, names[0]), put(p.nameSpan, names[0]))
 	}
+
 	if foreign {
 		f.problem.Related = []diag.Related{{Place: source.Place{Span: p.nameSpan}, Message: advice}}
 	}
@@ -184,10 +199,12 @@ func (r *reader) installer(p property) model.Ref {
 		r.report(diag.PMInvalidInstallerName, span, detail(diag.KindName, name))
 		return model.Ref{}
 	}
+
 	if !r.strict && strings.EqualFold(name, "iaas") {
 		r.report(diag.XLegacySyntax, span).fix(diag.Say("Write target"), put(span, "target"))
 		name = "target"
 	}
+
 	return model.Ref{Name: name, Span: span}
 }
 
@@ -202,9 +219,11 @@ func (r *reader) superComponent(p property) model.Ref {
 		r.report(diag.XSingleInheritance, span)
 		return model.Ref{}
 	}
+
 	if !r.superName(name, span) {
 		return model.Ref{}
 	}
+
 	return model.Ref{Name: name, Span: span}
 }
 
@@ -217,6 +236,7 @@ func (r *reader) superName(name string, span source.Span) bool {
 		r.report(diag.PMInvalidName, span, detail(diag.KindName, name))
 		return false
 	}
+
 	return true
 }
 
@@ -237,10 +257,12 @@ func (r *reader) noInstances(n syntax.Node) {
 func (r *reader) moveToDoc(c *model.Component, p property) {
 	header := r.wholeLine(c.Header)
 	above := source.Span{Start: header.Start, End: header.Start}
+
 	end := "\n"
 	if strings.HasSuffix(header.Of(r.text), "\r\n") {
 		end = "\r\n"
 	}
+
 	r.legacy(p).fix(diag.Say("Write the label as a comment above the block"),
 		put(above, "# "+c.Label+end), cut(r.wholeLine(p.line)))
 }

@@ -78,6 +78,7 @@ func TestSpansAreOfTheWordsMeant(t *testing.T) {
 			t.Errorf("%q stands at %v: %q", what, s, s.Of(text))
 		}
 	}
+
 	const other = "instance of A {\n\tname: b ;\n\tcount: 2 ;\n\tos:  \"c d\";\n}\n"
 	i := one(t, other).Instance
 	for what, s := range map[string]source.Span{
@@ -95,11 +96,13 @@ func TestSpansAreOfTheWordsMeant(t *testing.T) {
 
 func TestImportsAsDeclared(t *testing.T) {
 	i := one(t, "# a\nimport  a/b.graph ; # c\n").Import
+
 	want := decl.Import{
 		Location: "a/b.graph",
 		Span:     source.Span{Start: 12, End: 21},
 		Line:     source.Span{Start: 4, End: 23},
 	}
+
 	if *i != want {
 		t.Errorf("%+v, want %+v", *i, want)
 	}
@@ -111,6 +114,7 @@ func TestLegacyChannel(t *testing.T) {
 		Value: "a, b,",
 		Span:  source.Span{Start: 3, End: 10},
 	})
+
 	if len(channels) != 2 || channels[0] != "a" || channels[1] != "b" {
 		t.Errorf("channels %q", channels)
 	}

@@ -14,6 +14,7 @@ import (
 func (r *reader) references(p property, empty, invalid diag.Code) []model.Ref {
 	pieces, extra := syntax.SplitList(p.value.text)
 	r.extraCommas(p.value, extra)
+
 	var refs []model.Ref
 	var seen names
 	for _, piece := range pieces {
@@ -31,6 +32,7 @@ func (r *reader) references(p property, empty, invalid diag.Code) []model.Ref {
 			refs = append(refs, model.Ref{Name: piece.Text, Span: span})
 		}
 	}
+
 	return refs
 }
 
@@ -39,15 +41,18 @@ func (f field) show(piece source.Span) source.Span {
 	if piece.Len() > 0 {
 		return f.at(piece)
 	}
+
 	comma := strings.IndexByte(f.text[piece.Start:], ',')
 	if comma >= 0 {
 		comma += piece.Start
 	} else {
 		comma = strings.LastIndexByte(f.text[:piece.Start], ',')
 	}
+
 	if comma < 0 {
 		return f.all()
 	}
+
 	return f.at(source.Span{Start: comma, End: comma + 1})
 }
 
@@ -63,10 +68,12 @@ func (r *reader) extraCommas(f field, extra source.Span) {
 func (r *reader) faults(p property, faults []syntax.Fault) {
 	for _, f := range faults {
 		span := p.value.show(f.Span)
+
 		if f.Code == diag.PMEmptyVariableName {
 			r.report(f.Code, span)
 			continue
 		}
+
 		found := r.report(f.Code, span, detail(diag.KindVariable, f.Text))
 		if f.Code == diag.PMIncompleteImportedVarName {
 			found.fix(diag.Say("Import every variable"), put(span, strings.TrimSuffix(f.Text, ".")+".*"))
@@ -77,25 +84,35 @@ func (r *reader) faults(p property, faults []syntax.Fault) {
 // exports adds the variables of one property. If a variable is declared twice, the last declaration is used (DSL-43).
 func (r *reader) exports(p property, known []model.Variable) []model.Variable {
 	found, faults := syntax.ScanExports(p.value.text)
+
 	if strings.HasPrefix(p.value.text, ",") {
 		r.extraCommas(p.value, source.Span{End: 1})
 	}
+
 	r.faults(p, faults)
+
 	for _, e := range found {
 		v := model.Variable{
-			Name: e.Name, Value: model.Value{Set: e.HasValue, Text: e.Value},
-			Random: e.Random.Len() > 0, Kind: e.Kind, Span: p.value.at(e.Span),
+			Name:   e.Name,
+			Value:  model.Value{Set: e.HasValue, Text: e.Value},
+			Random: e.Random.Len() > 0,
+			Kind:   e.Kind,
+			Span:   p.value.at(e.Span),
 		}
+
 		if !e.HasValue {
 			v.Value = model.Value{}
 		} else {
 			v.ValueSpan = p.value.at(e.ValueSpan)
 		}
+
 		if syntax.IsInstanceProperty(v.Name) {
 			r.report(diag.XUnoverridableVariable, v.Span, detail(diag.KindVariable, v.Name))
 		}
+
 		known = r.addVariable(known, v)
 	}
+
 	return known
 }
 
@@ -115,12 +132,17 @@ func (r *reader) imports(p property, known []model.Import) []model.Import {
 	entries, faults, extra := syntax.ScanImports(p.value.text)
 	r.extraCommas(p.value, extra)
 	r.faults(p, faults)
+
 	for _, e := range entries {
 		known = r.addImport(known, model.Import{
-			Prefix: e.Prefix, Name: e.Name, Span: p.value.at(e.Span),
-			Optional: e.Optional.Len() > 0, External: e.External.Len() > 0,
+			Prefix:   e.Prefix,
+			Name:     e.Name,
+			Span:     p.value.at(e.Span),
+			Optional: e.Optional.Len() > 0,
+			External: e.External.Len() > 0,
 		})
 	}
+
 	return known
 }
 
@@ -132,5 +154,6 @@ func (r *reader) addImport(known []model.Import, i model.Import) []model.Import 
 			return known
 		}
 	}
+
 	return append(known, i)
 }

@@ -22,6 +22,7 @@ func TestFrenchSentences(t *testing.T) {
 		slices.Sort(found)
 		return slices.Compact(found)
 	}
+
 	for _, e := range catalogue {
 		en := blanks(e.en)
 		fr := blanks(e.fr)
@@ -38,9 +39,11 @@ func TestFrenchTypography(t *testing.T) {
 			t.Errorf("%s: %q in %q", key, bad, text)
 		}
 	}
+
 	for _, e := range catalogue {
 		check(string(e.code), e.fr)
 	}
+
 	for key, text := range frenchPhrases {
 		check(key, text)
 	}
@@ -69,6 +72,7 @@ func TestFrenchPhrases(t *testing.T) {
 			t.Errorf("%q: only %%s and %%%% are filled in", text)
 		}
 	}
+
 	for _, text := range slices.Sorted(maps.Keys(frenchPhrases)) {
 		if _, ok := used[text]; !ok {
 			t.Errorf("nobody says %q any more", text)
@@ -86,32 +90,40 @@ func phrases(t *testing.T, root string) map[string]string {
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
 		}
+
 		file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
 		if err != nil {
 			return nil // whoever builds it will say so
 		}
+
 		ast.Inspect(file, func(n ast.Node) bool {
 			call, ok := n.(*ast.CallExpr)
 			if !ok || !isSay(call.Fun, file.Name.Name) || len(call.Args) == 0 {
 				return true
 			}
+
 			where := files.Position(call.Pos()).String()
+
 			text, ok := literal(call.Args[0])
 			if !ok {
 				t.Errorf("%s: what is said must be a literal, or it cannot be translated", where)
 				return true
 			}
+
 			if blanks := strings.Count(text, "%s"); !call.Ellipsis.IsValid() && blanks != len(call.Args)-1 {
 				t.Errorf("%s: %d blanks, %d texts to fill them", where, blanks, len(call.Args)-1)
 			}
+
 			found[text] = where
 			return true
 		})
+
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return found
 }
 
@@ -124,6 +136,7 @@ func isSay(fun ast.Expr, pkg string) bool {
 	case *ast.Ident:
 		return pkg == "diag" && f.Name == "Say"
 	}
+
 	return false
 }
 
@@ -137,5 +150,6 @@ func literal(e ast.Expr) (string, bool) {
 		right, also := literal(e.Y)
 		return left + right, ok && also && e.Op == token.ADD
 	}
+
 	return "", false
 }

@@ -31,6 +31,7 @@ func TestPlaceholdersAreDetailKinds(t *testing.T) {
 		"ON", "INSTANCE", "VARIABLE", "COMPONENT", "FACET", "INSTRUCTION", "FILE", "CYCLE", "DIRECTORY", "UNRECOGNIZED",
 		"EXPECTED", "UNEXPECTED", "CONFLICTING", "EXCEPTION", "NAME", "VALUE", "REASON",
 	}
+
 	inBraces := regexp.MustCompile(`\{([A-Z_]+)\}`)
 	for _, e := range catalogue {
 		for _, m := range inBraces.FindAllStringSubmatch(e.en+e.fr, -1) {
@@ -49,7 +50,9 @@ func TestCatalogue(t *testing.T) {
 		if info.Number != count[info.Category] {
 			t.Errorf("%s has number %d, its position is %d", c, info.Number, count[info.Category])
 		}
+
 		count[info.Category]++
+
 		if c.Ours() != (info.Category == Extra) {
 			t.Errorf("%s is in family %s", c, info.Category)
 		}
@@ -57,6 +60,7 @@ func TestCatalogue(t *testing.T) {
 			t.Errorf("%s: only our codes are hints", c)
 		}
 	}
+
 	want := map[Category]int{
 		Parsing:      13,
 		ParsingModel: 27,
@@ -68,6 +72,7 @@ func TestCatalogue(t *testing.T) {
 		Rules:        6,
 		REST:         22,
 	}
+
 	for c, n := range want {
 		if count[c] != n {
 			t.Errorf("%s has %d codes, want %d", c, count[c], n)
@@ -122,6 +127,7 @@ func TestSort(t *testing.T) {
 		at("graph/vm/scripts/start.sh", 1, 1, XScriptLineEnds),
 		{Code: ProjNoGraphDir},
 	}
+
 	got := slices.Clone(want)
 	slices.Reverse(got)
 	Sort(got)
@@ -130,6 +136,7 @@ func TestSort(t *testing.T) {
 			t.Errorf("position %d: %s, want %s", i, got[i], want[i])
 		}
 	}
+
 	SortByCode(got)
 	if got[0].Code != PInvalidProperty || got[len(got)-1].Category() != Extra {
 		t.Errorf("by code: first %s, last %s", got[0].Code, got[len(got)-1].Code)
@@ -149,11 +156,13 @@ func TestDedup(t *testing.T) {
 func TestText(t *testing.T) {
 	p := at("graph/main.graph", 12, 14, RMUnresolvableVariable, Detail{KindVariable, "mysql.ip"})
 	p.On = "Tomcat"
+
 	want := "graph/main.graph:12:14: severe RM_UNRESOLVABLE_VARIABLE No component exports mysql.ip, so Tomcat could never start. " +
 		"Correct the name, or export the variable. (mysql.ip)"
 	if got := p.String(); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
+
 	q := Problem{Code: ProjNoDescFile}
 	if got := q.String(); !strings.HasPrefix(got, "severe PROJ_NO_DESC_FILE The descriptor is missing") {
 		t.Errorf("without a place: %s", got)
@@ -165,6 +174,7 @@ func TestUnnamed(t *testing.T) {
 	if got := p.Message(English); !strings.Contains(got, "(unnamed)") {
 		t.Errorf("got %q", got)
 	}
+
 	if got := p.Message(French); !strings.Contains(got, "(sans nom)") {
 		t.Errorf("got %q", got)
 	}

@@ -20,21 +20,26 @@ func TestFreshCatalogue(t *testing.T) {
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("no pages: %v", err)
 	}
+
 	var entries []entry
 	for _, path := range pages {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		e, err := readHead(Code(strings.TrimSuffix(filepath.Base(path), ".txt")), string(text))
 		if err != nil {
 			t.Fatalf("%s: %v", path, err)
 		}
+
 		entries = append(entries, e)
 	}
+
 	if err := inOrder(entries); err != nil {
 		t.Fatal(err)
 	}
+
 	golden.Equal(t, "../codes.go", constants(t, entries))
 	golden.Equal(t, "../catalogue.go", table(t, entries))
 }
@@ -48,6 +53,7 @@ func readHead(c Code, text string) (entry, error) {
 			return e, fmt.Errorf("no family has this prefix")
 		}
 	}
+
 	levels := []string{Severe.String(), Warning.String(), Hint.String()}
 	level := -1
 	head, _, _ := strings.Cut(text, "\n\n")
@@ -66,6 +72,7 @@ func readHead(c Code, text string) (entry, error) {
 			return e, fmt.Errorf("unknown line in the head: %q", line)
 		}
 	}
+
 	switch {
 	case level < 0:
 		return e, fmt.Errorf("the level must be one of %q", levels)
@@ -74,6 +81,7 @@ func readHead(c Code, text string) (entry, error) {
 	case c.Ours() != (e.Number < 0):
 		return e, fmt.Errorf("the codes of the specification have a number, those with X_ have none")
 	}
+
 	e.Level = Level(level)
 	return e, nil
 }
@@ -83,17 +91,21 @@ func inOrder(entries []entry) error {
 	slices.SortFunc(entries, func(a, b entry) int {
 		return cmp.Or(cmp.Compare(a.Category, b.Category), cmp.Compare(a.Number, b.Number), cmp.Compare(a.code, b.code))
 	})
+
 	next := map[Category]int{}
 	for i := range entries {
 		e := &entries[i]
 		if e.code.Ours() {
 			e.Number = next[Extra]
 		}
+
 		if e.Number != next[e.Category] {
 			return fmt.Errorf("%s has number %d, the next free one is %d", e.code, e.Number, next[e.Category])
 		}
+
 		next[e.Category]++
 	}
+
 	return nil
 }
 
@@ -111,6 +123,7 @@ func constants(t *testing.T, entries []entry) []byte {
 		}
 		fmt.Fprintf(&b, "%s Code = %q\n", constant(e.code), e.code)
 	}
+
 	b.WriteString(")\n")
 	return formatted(t, b.String())
 }
@@ -123,6 +136,7 @@ func table(t *testing.T, entries []entry) []byte {
 		fmt.Fprintf(&b, "{%s, Info{Category: %d, Level: %s}, %s, %s},\n",
 			constant(e.code), e.Category, level, literalOf(e.en), literalOf(e.fr))
 	}
+
 	b.WriteString("}\n")
 	return formatted(t, b.String())
 }

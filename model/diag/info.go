@@ -35,6 +35,7 @@ func index() map[Code]*entry {
 		}
 		m[e.code] = e
 	}
+
 	return m
 }
 

@@ -48,12 +48,14 @@ func placeholder(text string) (before, kind, after string, found bool) {
 		if text[i] != '{' {
 			continue
 		}
+
 		rest := text[i+1:]
 		word := strings.TrimLeft(rest, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_")
 		if n := len(rest) - len(word); n > 0 && strings.HasPrefix(word, "}") {
 			return text[:i], rest[:n], word[1:], true
 		}
 	}
+
 	return text, "", "", false
 }
 
@@ -64,15 +66,18 @@ func (p Problem) fill(kind string, lang Language) string {
 	if kind == "REASON" {
 		return orUnnamed(p.Reason.In(lang), lang)
 	}
+
 	var texts []string
 	for _, d := range p.Details {
 		if string(d.Kind) == kind {
 			texts = append(texts, d.Text)
 		}
 	}
+
 	if len(texts) == 0 && kind == string(KindExpected) {
 		return map[Language]string{English: "none", French: "aucun"}[lang]
 	}
+
 	return orUnnamed(strings.Join(texts, ", "), lang)
 }
 

@@ -18,11 +18,13 @@ func sortBy(list []Problem, order func(a, b *Problem) int) {
 	if isSorted(list, order) {
 		return
 	}
+
 	was := slices.Clone(list)
 	refs := make([]*Problem, len(was))
 	for i := range was {
 		refs[i] = &was[i]
 	}
+
 	slices.SortStableFunc(refs, order)
 	for i, p := range refs {
 		list[i] = *p
@@ -59,6 +61,7 @@ func CompareCodes(a, b Code) int {
 	if a == b {
 		return 0
 	}
+
 	x := Lookup(a)
 	y := Lookup(b)
 	return cmp.Or(cmp.Compare(x.Category, y.Category),
@@ -71,9 +74,11 @@ func compare(a, b *Problem) int {
 			cmp.Compare(fileGroup(a.Place.File), fileGroup(b.Place.File)),
 			strings.Compare(a.Place.File, b.Place.File))
 	}
+
 	if before := comparePositions(a.Range.Start, b.Range.Start); before != 0 {
 		return before // the common case
 	}
+
 	return cmp.Or(
 		cmp.Compare(a.Place.Span.Start, b.Place.Span.Start),
 		CompareCodes(a.Code, b.Code),
@@ -109,6 +114,7 @@ func fileGroup(file string) int {
 	case strings.Contains(name, ".measures"):
 		return 5
 	}
+
 	return 6
 }
 
@@ -122,14 +128,18 @@ func (p Problem) Text(lang Language) string {
 	if p.Place.File != "" {
 		fmt.Fprintf(&b, "%s:%d:%d: ", p.Place.File, p.Range.Start.Line, p.Range.Start.Column)
 	}
+
 	fmt.Fprintf(&b, "%s %s %s", p.Level(), p.Code, p.Message(lang))
+
 	if len(p.Details) == 0 {
 		return b.String()
 	}
+
 	texts := make([]string, len(p.Details))
 	for i, d := range p.Details {
 		texts[i] = d.Text
 	}
+
 	fmt.Fprintf(&b, " (%s)", strings.Join(texts, "; "))
 	return b.String()
 }

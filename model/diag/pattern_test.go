@@ -14,6 +14,7 @@ func TestPattern(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
+
 	if got := Pattern(POCBracketMissing, English); !strings.Contains(got, `Add "{" at the end`) {
 		t.Errorf("a bracket is plain text: %q", got)
 	}
@@ -27,9 +28,11 @@ func TestFrenchKinds(t *testing.T) {
 			if !found {
 				break
 			}
+
 			if frenchKinds[kind] == "" {
 				t.Errorf("%s: %s has no word", e.code, kind)
 			}
+
 			rest = after
 		}
 	}

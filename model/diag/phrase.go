@@ -24,13 +24,16 @@ func (p Phrase) In(lang Language) string {
 			text = said
 		}
 	}
+
 	if len(p.Args) == 0 {
 		return strings.ReplaceAll(text, "%%", "%")
 	}
+
 	args := make([]any, len(p.Args))
 	for i, a := range p.Args {
 		args[i] = a
 	}
+
 	return fmt.Sprintf(text, args...)
 }
 
@@ -58,15 +61,19 @@ func oneOf(known []string) Phrase {
 		if name == "" || slices.Contains(names, name) {
 			continue
 		}
+
 		if len(names) == maxListed {
 			names = append(names, "…")
 			break
 		}
+
 		names = append(names, name)
 	}
+
 	if len(names) == 0 {
 		return Say("named here")
 	}
+
 	return Say("known names: %s", strings.Join(names, ", "))
 }
 

@@ -33,6 +33,7 @@ func isBinding(app *model.Application, path string, i *model.Instance) bool {
 		len(i.Children) > 0 || model.Consumers(g, i) == nil {
 		return false
 	}
+
 	exports := model.ResolvedExports(g, path, i, "", model.FinderOf(app.Instances))
 	at := model.Referred(i.Component, exports, "url")
 	return at >= 0 && strings.Contains(exports[at].Value.Text, "://")
@@ -54,9 +55,11 @@ func Apply(
 		const text = "sets %s, which no instance exports; roboconf check suggests names"
 		return nil, nil, i18n.Errorf(text, strings.Join(unknown, ", "))
 	}
+
 	if with, notes, err = Bind(with, urls); err != nil {
 		return nil, nil, i18n.Errorf("cannot %w", err)
 	}
+
 	return with, notes, nil
 }
 
@@ -66,6 +69,7 @@ func Bind(app *model.Application, urls map[string]string) (with *model.Applicati
 	if len(urls) == 0 {
 		return app, nil, nil
 	}
+
 	changed := *app
 	paths := slices.Sorted(maps.Keys(urls))
 	for _, path := range paths {
@@ -73,15 +77,18 @@ func Bind(app *model.Application, urls map[string]string) (with *model.Applicati
 		if binding == nil || !strings.HasPrefix(path, "/") || !isBinding(app, path, binding) {
 			return nil, nil, i18n.Errorf("bind %s: there is no such binding; roboconf check suggests names", path)
 		}
+
 		values, reason := parseURL(urls[path], schemesOf(app, path, binding))
 		if reason.Text != "" {
 			return nil, nil, i18n.Errorf("bind %s: %s", path, diag.Translatable(reason.In))
 		}
+
 		addStandIns(&changed, path, binding, values)
 		changed.Instances = replaced(changed.Instances, path, nil)
 		notes = append(notes, fmt.Sprintf("= %s is the external service at %s, port %s",
 			path, values["ip"], values["port"]))
 	}
+
 	absent := slices.Clone(paths)
 	for _, path := range paths {
 		if top := unusedAbove(&changed, path); top != "" {
@@ -90,13 +97,16 @@ func Bind(app *model.Application, urls map[string]string) (with *model.Applicati
 			notes = append(notes, fmt.Sprintf("= %s is left out, because it has no other binding", top))
 		}
 	}
+
 	for _, file := range dropJobs(&changed, absent) {
 		notes = append(notes,
 			fmt.Sprintf("= %s is left out, because its command needs an instance that is left out", file))
 	}
+
 	for _, l := range dropRolloutLines(&changed, app) {
 		notes = append(notes, fmt.Sprintf("= %s is skipped, because its instances are left out", l.Cite()))
 	}
+
 	return &changed, notes, nil
 }
 
@@ -104,13 +114,16 @@ func Bind(app *model.Application, urls map[string]string) (with *model.Applicati
 func addStandIns(app *model.Application, path string, binding *model.Instance, values map[string]string) {
 	g := app.Graph
 	c := standInType(g, path, g.Component(binding.Component), values)
+
 	overrides := slices.DeleteFunc(slices.Clone(binding.Overrides), func(o model.Override) bool {
 		_, local := model.SplitName(o.Name)
 		_, given := values[local]
 		return given || o.Name == model.ForProperty
 	})
+
 	consumers := append(model.Consumers(g, binding), model.StandInMark)
 	overrides = append(overrides, model.Override{Name: model.ForProperty, Value: strings.Join(consumers, ", ")})
+
 	hosts := map[string]bool{} // the components of these roots
 	for _, root := range consumerRoots(app, binding) {
 		name := unusedName(standInName(binding, values), func(name string) bool {
@@ -122,9 +135,11 @@ func addStandIns(app *model.Application, path string, binding *model.Instance, v
 			Component: c.Name,
 			Overrides: overrides,
 		})
+
 		app.Instances = replaced(app.Instances, "/"+root.Name, &own)
 		hosts[root.Component] = true
 	}
+
 	components := append(slices.Clone(g.Components()), c)
 	for k, host := range components {
 		if hosts[host.Name] {
@@ -133,6 +148,7 @@ func addStandIns(app *model.Application, path string, binding *model.Instance, v
 			components[k] = &wider
 		}
 	}
+
 	app.Graph = model.NewGraph(components, g.Facets()).WithPolicies(g.Policies())
 }
 
@@ -149,10 +165,12 @@ func standInType(g *model.Graph, path string, binding *model.Component, values m
 			c.Exports = append(c.Exports, model.Variable{Name: v.Name, Value: model.Text(value)})
 		}
 	}
+
 	for _, imp := range g.Imports(binding) { // only its recipes needed them
 		imp.Optional = true
 		c.Imports = append(c.Imports, imp)
 	}
+
 	return c
 }
 
@@ -195,9 +213,11 @@ func consumerRoots(app *model.Application, binding *model.Instance) []*model.Ins
 			needed[root] = true
 		}
 	}
+
 	for path, i := range model.Walk(app.Instances) {
 		mark(path, i.Component)
 	}
+
 	for _, s := range app.Scripts {
 		for _, in := range instructions(s) {
 			if in.Kind == command.Create {
@@ -205,6 +225,7 @@ func consumerRoots(app *model.Application, binding *model.Instance) []*model.Ins
 			}
 		}
 	}
+
 	return slices.DeleteFunc(slices.Clone(app.Instances), func(root *model.Instance) bool { return !needed[root.Name] })
 }
 
@@ -225,9 +246,11 @@ func replaced(list []*model.Instance, path string, with *model.Instance) []*mode
 		parent.Children = replaced(parent.Children, "/"+rest, with)
 		with = &parent
 	}
+
 	if with == nil {
 		return slices.Delete(list, at, at+1)
 	}
+
 	list[at] = with
 	return list
 }

@@ -66,20 +66,25 @@ func folder(instances string) fstest.MapFS {
 	} {
 		fsys[name] = &fstest.MapFile{Data: []byte(lines.Replace(text))}
 	}
+
 	return fsys
 }
 
 func bound(t *testing.T, instances string, urls map[string]string) (*model.Application, []string) {
 	t.Helper()
+
 	app := load.Dir(folder(instances), load.Options{}, nil).App
 	before := paths(app)
+
 	with, notes, err := external.Bind(app, urls)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if paths(app) != before {
 		t.Errorf("the original has become %s", paths(app))
 	}
+
 	return with, notes
 }
 
@@ -100,21 +105,25 @@ func TestStandInsExportTheURL(t *testing.T) {
 	if got := strings.ReplaceAll(paths(app), name, "NAME"); got != want || len(notes) != 1 {
 		t.Fatalf("the instances are %s, the notes %q", got, notes)
 	}
+
 	values := map[string]string{
 		"url": shopURL, "ip": "db.example.org", "port": "5432", "user": "me", "password": "${secret:db}",
 		"database": "orders", "driver": "postgresql", "dsn": "db.example.org/orders",
 	}
+
 	find := model.FinderOf(app.Instances)
 	for _, v := range model.ResolvedExports(app.Graph, "/web1/"+name, find("/web1/"+name), "10.0.0.1", find) {
 		if _, local := model.SplitName(v.Name); v.Value.Text != values[local] {
 			t.Errorf("%s is %q, want %q", v.Name, v.Value.Text, values[local])
 		}
 	}
+
 	links := []bind.Link{
 		{From: "/blog/blog", To: blogDB, Prefix: "postgres"},
 		{From: "/web1/shop", To: "/web1/" + name, Prefix: "sql"},
 		{From: "/web2/shop", To: "/web2/" + name, Prefix: "sql"},
 	}
+
 	if got := bind.Links(app); !slices.Equal(got, links) {
 		t.Errorf("the links are %v", got)
 	}
@@ -139,6 +148,7 @@ func TestServerWithoutBindingsIsLeftOut(t *testing.T) {
 			(model.Find(app.Instances, c.leftOut) != nil || !strings.Contains(said, "= "+c.leftOut+" is left out"))) {
 			t.Errorf("%s: the instances are %s, the notes\n%s", name, paths(app), said)
 		}
+
 		scheduled := func(file string) bool {
 			return slices.ContainsFunc(app.Scripts, func(s model.Script) bool { return s.Name == "scheduler/"+file })
 		}
@@ -167,8 +177,10 @@ func TestMistakesAreReportedAndRefused(t *testing.T) {
 		shopDB + " = postgresql://host:65536/shop":              "write a port",
 	} {
 		fsys := folder(instances)
+
 		fsys[".roboconf/targets/t.properties"] = &fstest.MapFile{Data: []byte("handler = local\n")}
 		fsys[".roboconf/environments/e.properties"] = &fstest.MapFile{Data: []byte("target = t\nbind." + line + "\n")}
+
 		result := load.Dir(fsys, load.Options{}, nil)
 		said := ""
 		for _, p := range check.All(result, fsys) {
@@ -179,6 +191,7 @@ func TestMistakesAreReportedAndRefused(t *testing.T) {
 				}
 			}
 		}
+
 		path, url, _ := strings.Cut(line, " = ")
 		_, _, err := external.Bind(result.App, map[string]string{path: url})
 		if !strings.Contains(said, want) || (said == "") != (want == "") || (err == nil) != (want == "") ||
@@ -191,10 +204,12 @@ func TestMistakesAreReportedAndRefused(t *testing.T) {
 func TestRolloutLinesAboutExternalServicesAreSkipped(t *testing.T) {
 	app := load.Dir(folder(instances), load.Options{}, nil).App
 	rollout.Use(app, model.RolloutFile, "never Shop without Server\nat most 2 sql\nat least 1 Shop\n")
+
 	with, notes, err := external.Bind(app, map[string]string{shopDB: shopURL, blogDB: shopURL})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	lines := rollout.Of(with.Scripts)
 	skipped := strings.Count(strings.Join(notes, "\n"), "is skipped")
 	if len(lines) != 1 || lines[0].Number != 3 || skipped != 2 || len(rollout.Of(app.Scripts)) != 3 {

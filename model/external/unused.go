@@ -19,13 +19,16 @@ func unusedAbove(app *model.Application, binding string) (top string) {
 		if i == nil { // it has left with another binding
 			return ""
 		}
+
 		isServer := top == "" && !app.Graph.IsMachine(app.Graph.Component(i.Component))
 		others := len(i.Children) > 1 || (top == "" && len(i.Children) > 0)
 		if (others && !isServer) || needed(app, at, i) {
 			break
 		}
+
 		top = at
 	}
+
 	return top
 }
 
@@ -39,12 +42,14 @@ func needed(app *model.Application, at string, top *model.Instance) bool {
 			imports = append(imports, g.Imports(g.Component(i.Component))...)
 		}
 	}
+
 	for _, i := range model.Walk([]*model.Instance{top}) {
 		mandatory := func(imp model.Import) bool { return !imp.Optional && satisfies(g, i, imp) }
 		if model.Consumers(g, i) != nil || slices.ContainsFunc(imports, mandatory) {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -62,6 +67,7 @@ func dropJobs(app *model.Application, absent []string) (files []string) {
 			failing[strings.TrimSuffix(path.Base(s.Name), commandsExt)] = true
 		}
 	}
+
 	app.Scripts = slices.DeleteFunc(slices.Clone(app.Scripts), func(s model.Script) bool {
 		drop := slices.ContainsFunc(job.Of([]model.Script{s}), func(j job.Job) bool { return failing[j.Command] })
 		if drop {
@@ -69,6 +75,7 @@ func dropJobs(app *model.Application, absent []string) (files []string) {
 		}
 		return drop
 	})
+
 	return files
 }
 
@@ -79,9 +86,11 @@ func dropRolloutLines(app, before *model.Application) []rollout.Line {
 	if at < 0 {
 		return nil
 	}
+
 	file := app.Scripts[at]
 	text, lines := rollout.Disable(file.Name, file.Text, rollout.Gone(before, app))
 	rollout.Use(app, file.Name, text)
+
 	return lines
 }
 
@@ -93,10 +102,12 @@ func instructions(s model.Script) (list []*command.Instruction) {
 	if !ok {
 		return nil
 	}
+
 	for _, l := range command.Parse(s.Name, name, s.Text).Lines() {
 		if l.Instruction != nil {
 			list = append(list, l.Instruction)
 		}
 	}
+
 	return list
 }

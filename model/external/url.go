@@ -27,18 +27,23 @@ func parseURL(text string, schemes []string) (values map[string]string, reason d
 	for strings.Contains(text, word) {
 		word += "x"
 	}
+
 	plain := model.ReplaceSecretRefs(text, func(r model.SecretRef) string {
 		refs = append(refs, word+strconv.Itoa(len(refs))+word, r.String())
 		return refs[len(refs)-2]
 	})
+
 	restore := strings.NewReplacer(refs...).Replace
+
 	u, err := url.Parse(plain)
 	if err != nil || u.Scheme == "" || u.Hostname() == "" || strings.ContainsAny(plain, " #{}") ||
 		strings.Contains(text, "${random:") || strings.Contains(text, "$(") {
 		return nil, diag.Say("write a URL such as %s", schemes[0]+"://USER:${secret:NAME}@HOST:PORT/NAME")
 	}
+
 	password, _ := u.User.Password()
 	password = cmp.Or(password, u.Query().Get("password"))
+
 	port := cmp.Or(u.Port(), defaultPorts[u.Scheme])
 	isSecret := func(value string) bool {
 		return value == "" || (slices.Contains(refs, value) && strings.HasPrefix(value, word))
@@ -53,6 +58,7 @@ func parseURL(text string, schemes []string) (values map[string]string, reason d
 	case n < 1 || n > 65535:
 		return nil, diag.Say("write a port from 1 to 65535 after the host")
 	}
+
 	return map[string]string{
 		"url":      text,
 		"ip":       u.Hostname(),
@@ -75,5 +81,6 @@ func schemesOf(app *model.Application, path string, i *model.Instance) []string 
 			schemes = append(schemes, f.Name)
 		}
 	}
+
 	return schemes
 }

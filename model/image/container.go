@@ -61,13 +61,16 @@ func ParseVolume(text string) (Volume, error) {
 	if v.Source != "" && strings.ContainsAny(v.Source[:1], "/.~") {
 		v.Kind = Bind
 	}
+
 	if len(parts) > 3 || !path.IsAbs(v.Target) || (v.Kind == Named && !volumeName.MatchString(v.Source)) {
 		return Volume{}, errVolume
 	}
+
 	v.Target = path.Clean(v.Target)
 	if v.Target == "/" {
 		return Volume{}, errVolume
 	}
+
 	if len(parts) == 3 {
 		for option := range strings.SplitSeq(parts[2], ",") {
 			subpath, isSubpath := strings.CutPrefix(option, SubpathOption)
@@ -76,10 +79,12 @@ func ParseVolume(text string) (Volume, error) {
 			} else if !slices.Contains(volumeOptions, option) {
 				return Volume{}, errVolume
 			}
+
 			v.ReadOnly = v.ReadOnly || option == "ro"
 			v.NoCopy = v.NoCopy || option == "nocopy"
 		}
 	}
+
 	return v, nil
 }
 
@@ -93,28 +98,35 @@ func ParsePorts(text string) (items []string, err error) {
 	before, inner := cutLast(text)
 	address, host := cutLast(before)
 	first, last, ok := model.ParsePortRange(inner)
+
 	hostFirst, hostLast, hostOK := model.ParsePortRange(host)
 	if host == "" {
 		host = "0"
 		hostOK = true
 	}
+
 	if !ok || !hostOK || last-first >= maxPorts ||
 		(last > first && hostFirst != 0 && hostLast-hostFirst != last-first) {
 		return nil, errPorts
 	}
+
 	for n := range int(last-first) + 1 {
 		if last > first && hostFirst != 0 {
 			host = strconv.Itoa(int(hostFirst) + n)
 		}
+
 		item := strings.TrimPrefix(address+":"+host+":"+strconv.Itoa(int(first)+n), ":")
 		if protocol != "" {
 			item += "/" + protocol
 		}
+
 		if _, err := model.ParsePublishedPort(item); err != nil {
 			return nil, errPorts
 		}
+
 		items = append(items, item)
 	}
+
 	return items, nil
 }
 
@@ -126,9 +138,11 @@ func ParseWeb(text string) (port uint16, path string, err error) {
 	if err != nil || n == 0 || strings.ContainsAny(rest, " #") {
 		return 0, "", errWeb
 	}
+
 	if _, err := url.ParseRequestURI("/" + rest); err != nil {
 		return 0, "", errWeb
 	}
+
 	return uint16(n), "/" + rest, nil
 }
 
@@ -144,10 +158,12 @@ func ParseForward(text string) (port uint16, to string, err error) {
 	if m == nil {
 		return 0, "", errForward
 	}
+
 	local, localErr := strconv.ParseUint(m[1], 10, 16)
 	if _, err := strconv.ParseUint(m[3], 10, 16); err != nil || localErr != nil {
 		return 0, "", errForward
 	}
+
 	return uint16(local), m[2], nil
 }
 

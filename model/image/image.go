@@ -132,6 +132,7 @@ func SpecOf(file string, v *properties.Values) *Spec {
 	if v.Valid(KeyImage) == "" && v.Valid(KeyBuild) == "" {
 		return nil
 	}
+
 	s := &Spec{File: file, Values: map[string]string{}, Lines: map[string]int{}}
 	text := v.File.Text()
 	line := 1
@@ -139,6 +140,7 @@ func SpecOf(file string, v *properties.Values) *Spec {
 	for _, e := range v.File.Entries {
 		line += strings.Count(text[counted:e.KeySpan.Start], "\n")
 		counted = e.KeySpan.Start
+
 		if !v.Wrong(e.Key) {
 			s.Values[e.Key] = v.Valid(e.Key)
 			s.Lines[e.Key] = line
@@ -147,6 +149,7 @@ func SpecOf(file string, v *properties.Values) *Spec {
 			}
 		}
 	}
+
 	return s
 }
 
@@ -175,6 +178,7 @@ func Items(value string) []string {
 	if list, ok := Array(value); ok {
 		return list
 	}
+
 	var list []string
 	for item := range strings.SplitSeq(value, ",") {
 		item = strings.TrimSpace(item)
@@ -182,6 +186,7 @@ func Items(value string) []string {
 			list = append(list, item)
 		}
 	}
+
 	return list
 }
 

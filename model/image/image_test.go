@@ -83,6 +83,7 @@ func FuzzParse(f *testing.F) {
 	for _, seed := range []string{"[::1]:9090-9091:8080-8081/udp", "./src:/app:ro,z", `["a", "b"]`} {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		ports, _ := ParsePorts(text)
 		for _, item := range ports {
@@ -90,13 +91,16 @@ func FuzzParse(f *testing.F) {
 				t.Errorf("%q gives %q, which %v", text, item, err)
 			}
 		}
+
 		if v, err := ParseVolume(text); err == nil &&
 			(!path.IsAbs(v.Target) || (v.Source == "") != (v.Kind == Anonymous)) {
 			t.Errorf("%q gives %s", text, fmt.Sprint(v))
 		}
+
 		if port, path, err := ParseWeb(text); err == nil && (port == 0 || strings.ContainsAny(path, " \r\n")) {
 			t.Errorf("%q gives %d and %q", text, port, path)
 		}
+
 		Items(text)
 	})
 }

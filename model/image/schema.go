@@ -16,6 +16,7 @@ import (
 // Keys returns the keys that only an image has, for the schema of recipe.properties.
 func Keys() []properties.Key {
 	duration := properties.Duration(scalar.Seconds, 0, model.MaxDuration, "5s", "1m")
+
 	key := func(name string, t properties.Type) properties.Key {
 		if strings.HasSuffix(name, ".") {
 			name += "<NAME>"
@@ -23,8 +24,10 @@ func Keys() []properties.Key {
 		if t != nil {
 			t = unlessVariable(t)
 		}
+
 		return properties.Key{Name: name, Type: t, Command: true, Strict: true}
 	}
+
 	return []properties.Key{
 		key(KeyImage, word), key(KeyBuild, nil), key(KeyDockerfile, nil),
 		key(KeyTarget, word), key(KeyBuildNetwork, word),

@@ -58,5 +58,6 @@ func ParseWatch(value string) (Watch, error) {
 	case w.Path == "":
 		return Watch{}, i18n.Errorf("needs a path after its action")
 	}
+
 	return w, nil
 }

@@ -95,6 +95,7 @@ func Of(files []model.Script) (jobs []Job) {
 			}
 		}
 	}
+
 	slices.SortFunc(jobs, func(a, b Job) int { return cmp.Compare(a.ID, b.ID) })
 	return jobs
 }
@@ -123,6 +124,7 @@ func ParseFile(name, id, text string) *File {
 			Expected: p.Expected(),
 		})
 	}
+
 	f.Name, _ = f.required(v, KeyName)
 	f.Command, f.CommandAt = f.required(v, KeyCommand)
 	f.Command = strings.TrimSuffix(f.Command, ".commands")
@@ -130,6 +132,7 @@ func ParseFile(name, id, text string) *File {
 	f.Enabled = v.Map[KeyEnabled] == "" || v.Valid(KeyEnabled) == "true"
 	f.Enabled = f.Enabled && !v.Misspelt(KeyEnabled)
 	f.schedule(v)
+
 	return f
 }
 
@@ -148,6 +151,7 @@ func (f *File) schedule(v *properties.Values) {
 	if expression == "" || v.Wrong(KeyZone) {
 		return
 	}
+
 	zone, _ := f.Keys.Find(KeyZone)
 	schedule, err := cron.Parse(expression, zone.Value)
 	if invalid := (*cron.Error)(nil); errors.As(err, &invalid) {
@@ -158,8 +162,10 @@ func (f *File) schedule(v *properties.Values) {
 			at = e.Span(invalid.Start, invalid.End)
 			word = expression[invalid.Start:invalid.End]
 		}
+
 		f.Faults = append(f.Faults, Fault{Code: diag.XJobTime, At: at, Word: word, Reason: invalid.Reason})
 		return
 	}
+
 	f.Schedule = schedule
 }

@@ -19,6 +19,7 @@ func TestOf(t *testing.T) {
 		{Name: "scheduler/b.txt", Text: valid},
 		{Name: "commands/stop.commands", Text: "stop all /vm"},
 	})
+
 	var got []Job
 	for _, j := range jobs {
 		if j.Schedule == nil {
@@ -27,10 +28,12 @@ func TestOf(t *testing.T) {
 		j.Schedule = nil
 		got = append(got, j)
 	}
+
 	want := []Job{
 		{ID: "a/b", Name: "Night", Command: "stop", Enabled: true},
 		{ID: "b", Name: "Night", Command: "stop", CatchUp: true},
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)
 	}
@@ -49,6 +52,7 @@ func TestSwitchedOff(t *testing.T) {
 			t.Errorf("%q: got %+v", line, jobs)
 		}
 	}
+
 	for _, line := range []string{
 		"", "enabled = TRUE", "enabled =", "# enabled = false", "owner = team", "catch-up = twice",
 	} {
@@ -66,6 +70,7 @@ func FuzzParse(f *testing.F) {
 	} {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		j := Parse("id", text)
 		for _, fault := range j.Faults {

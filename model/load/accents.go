@@ -11,9 +11,11 @@ func PlainName(display string) string {
 	for i := range len(display) {
 		ascii = ascii && display[i] < 0x80
 	}
+
 	if ascii {
 		return display
 	}
+
 	var b strings.Builder
 	for _, r := range display {
 		switch base, ok := withoutAccent[r]; {
@@ -24,6 +26,7 @@ func PlainName(display string) string {
 			b.WriteRune(r)
 		}
 	}
+
 	return b.String()
 }
 
@@ -57,11 +60,13 @@ func accents() map[rune]rune {
 		'Y': "ÝŶŸȲẎỲỴỶỸ", 'y': "ýÿŷȳẏẙỳỵỷỹ",
 		'Z': "ŹŻŽẐẒẔ", 'z': "źżžẑẓẕ",
 	}
+
 	table := make(map[rune]rune)
 	for base, list := range letters {
 		for _, r := range list {
 			table[r] = base
 		}
 	}
+
 	return table
 }

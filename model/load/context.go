@@ -24,6 +24,7 @@ func contextOf(value func(key string) string) string {
 	case OutsideSource(top):
 		return "."
 	}
+
 	return dir
 }
 
@@ -61,8 +62,10 @@ func (r *Result) ownPaths(fsys fs.FS, dir string) (paths []string, whole bool) {
 		if own {
 			inner = []string{name}
 		}
+
 		paths = append(paths, inner...)
 		whole = whole && own
 	}
+
 	return paths, whole
 }

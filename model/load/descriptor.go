@@ -62,12 +62,14 @@ func (l *loader) describeRecipe() {
 	d.DisplayName = generated
 	d.Version = generated
 	d.DSL = generated
+
 	var entries []string
 	for _, name := range l.All {
 		if path.Dir(name) == l.folder.path(graphDir) && hasExt(name, graphLanguage.ext) {
 			entries = append(entries, path.Base(name))
 		}
 	}
+
 	switch {
 	case slices.Contains(entries, "main.graph"):
 		d.GraphEntry = "main.graph"
@@ -76,15 +78,18 @@ func (l *loader) describeRecipe() {
 	default:
 		l.report(diag.Problem{Code: diag.RMMissingApplicationGraphs})
 	}
+
 	if len(entries) > 1 && d.GraphEntry != "main.graph" {
 		p := diag.Problem{
 			Code:  diag.XAmbiguousRecipeEntry,
 			Place: source.Place{File: l.folder.path(graphDir, d.GraphEntry)},
 		}
+
 		for _, other := range entries[1:] {
 			at := source.Place{File: l.folder.path(graphDir, other)}
 			p.Related = append(p.Related, diag.Related{Place: at, Message: diag.Say("could also be the entry file")})
 		}
+
 		l.report(p)
 	}
 }
@@ -94,6 +99,7 @@ func (l *loader) describe() {
 	if !l.folder.hasDir(graphDir) {
 		l.report(diag.Problem{Code: diag.ProjNoGraphDir, Details: directory(l.folder.path(graphDir))})
 	}
+
 	name := l.folder.path(descriptorFile)
 	switch {
 	case !l.folder.hasDir(descriptorDir):
@@ -116,6 +122,7 @@ func (l *loader) readDescriptor(name string) {
 		l.Files[name] = &File{Name: name, Text: text, Form: form, Lines: source.NewLines(text)}
 		p, err = ParseProperties(text)
 	}
+
 	if err != nil {
 		l.report(diag.Problem{
 			Code:    diag.ProjReadDescFile,
@@ -124,9 +131,11 @@ func (l *loader) readDescriptor(name string) {
 		})
 		return
 	}
+
 	l.Descriptor = p
 	l.App.Descriptor = Describe(p)
 	l.fillDescriptor(&l.App.Descriptor)
+
 	if e, ok := p.Key(KeyExports); ok {
 		_, bad := readExports(e)
 		for _, span := range bad {
@@ -141,6 +150,7 @@ func Describe(p *Properties) model.Descriptor {
 		e, _ := p.Key(key)
 		return e.Value
 	}
+
 	d := model.Descriptor{
 		DisplayName:   value(KeyName),
 		Version:       value(KeyVersion),
@@ -151,13 +161,17 @@ func Describe(p *Properties) model.Descriptor {
 		ExportsPrefix: value(KeyExportsPrefix),
 		Tags:          tags(value(KeyTags)),
 	}
+
 	d.Name = strings.TrimSpace(PlainName(d.DisplayName))
+
 	if d.Version == "" {
 		d.Version = p.Value("application-qualifier")
 	}
+
 	if e, ok := p.Key(KeyExports); ok {
 		d.Exports, _ = readExports(e)
 	}
+
 	return d
 }
 
@@ -170,6 +184,7 @@ func tags(list string) []string {
 			out = append(out, piece)
 		}
 	}
+
 	slices.Sort(out)
 	return slices.Compact(out)
 }
@@ -182,6 +197,7 @@ func readExports(e Entry) (exports []model.Export, bad []source.Span) {
 		words := strings.Fields(piece)
 		lead := len(piece) - len(strings.TrimLeft(piece, " \t\r\n\f"))
 		trimmed := strings.TrimSpace(piece)
+
 		span := e.Span(start+lead, start+lead+len(trimmed))
 		start = end + 1
 		switch {
@@ -191,5 +207,6 @@ func readExports(e Entry) (exports []model.Export, bad []source.Span) {
 			bad = append(bad, span)
 		}
 	}
+
 	return exports, bad
 }

@@ -54,10 +54,12 @@ func others(all []source.Place, own source.Place, message diag.Phrase) (beside [
 		if at != own && len(beside) < maxBeside {
 			beside = append(beside, diag.Related{Place: at, Message: message})
 		}
+
 		if len(beside) == maxBeside {
 			break
 		}
 	}
+
 	return beside
 }
 

@@ -52,20 +52,25 @@ func TestTextFixes(t *testing.T) {
 			if at < 0 {
 				t.Fatalf("%s was not found in %q", c.code, listed(r))
 			}
+
 			fixes := r.Problems[at].Fixes
+
 			if c.want == "" {
 				if len(fixes) > 0 {
 					t.Errorf("offered: %v", fixes)
 				}
 				return
 			}
+
 			if len(fixes) != 1 {
 				t.Fatalf("fixes %v", fixes)
 			}
+
 			got := source.Apply(c.text, fixes[0].Edits)
 			if got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
+
 			after := load.Dir(project("graph/main.graph", got, "graph/a.graph", "b {\n\tinstaller: script;\n}\n"),
 				load.Options{}, nil)
 			for _, p := range after.Problems {
@@ -87,6 +92,7 @@ func TestImportIt(t *testing.T) {
 			got = append(got, e.Place.File+" "+e.With)
 		}
 	}
+
 	want := []string{"graph/main.graph import sub/a.graph;\n", "instances/model.instances import b.instances;\n"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

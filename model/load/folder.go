@@ -79,6 +79,7 @@ func Folders(fsys fs.FS) []string {
 	for i, name := range all {
 		all[i] = f.path(name)
 	}
+
 	return all
 }
 
@@ -139,6 +140,7 @@ func (f folder) list(old *listing) *listing {
 		if old != nil && same(n.given, old.given) {
 			return old
 		}
+
 		for _, name := range n.given {
 			if f.base == "" || strings.HasPrefix(name, f.base+"/") {
 				n.all = append(n.all, name)
@@ -147,6 +149,7 @@ func (f folder) list(old *listing) *listing {
 	} else {
 		n.all = f.walk()
 	}
+
 	sortByFileName(n.all)
 	n.inside = f.resources(n.all)
 	n.packaged = f.listPackages(n.all)
@@ -155,12 +158,15 @@ func (f folder) list(old *listing) *listing {
 			n.configured = append(n.configured, dir)
 		}
 	}
+
 	slices.Sort(n.configured)
 	n.folded = sync.OnceValue(n.fold)
+
 	var folders []string
 	for _, l := range smallLanguages {
 		folders = append(folders, f.path(l.dir)+"/")
 	}
+
 	for _, name := range n.all {
 		if slices.ContainsFunc(folders, func(dir string) bool { return strings.HasPrefix(name, dir) }) {
 			n.scripts = append(n.scripts, name)
@@ -169,6 +175,7 @@ func (f folder) list(old *listing) *listing {
 			n.models = append(n.models, name)
 		}
 	}
+
 	return n
 }
 
@@ -189,12 +196,14 @@ func sortByFileName(list []string) {
 	for i, name := range list {
 		order[i] = named{path.Base(name), name}
 	}
+
 	slices.SortFunc(order, func(a, b named) int {
 		if c := strings.Compare(a.base, b.base); c != 0 {
 			return c // the common case, and cheaper
 		}
 		return strings.Compare(a.path, b.path)
 	})
+
 	for i := range order {
 		list[i] = order[i].path
 	}
@@ -236,21 +245,25 @@ func (f folder) resources(all []string) map[string][]string {
 			}
 		}
 	}
+
 	entries, _ := fs.ReadDir(f.fsys, root) // a folder that cannot be listed was already reported as missing
 	for _, e := range entries {
 		if _, known := out[e.Name()]; e.IsDir() && !known && !textfile.IsStray(e.Name()) {
 			out[e.Name()] = nil
 		}
 	}
+
 	return out
 }
 
 func (f folder) walk() (found []string) {
 	root := path.Clean(f.path("."))
+
 	ofProject := f.projectFolders()
 	if l, ok := f.fsys.(Lister); ok && ofProject == nil {
 		return l.List(root, f.path(graphDir))
 	}
+
 	// The callback never returns an error.
 	_ = fs.WalkDir(f.fsys, root, func(name string, d fs.DirEntry, err error) error {
 		hidden := name != root && textfile.IsHidden(d.Name())
@@ -262,8 +275,10 @@ func (f folder) walk() (found []string) {
 		case !hidden && !d.IsDir():
 			found = append(found, name)
 		}
+
 		return nil
 	})
+
 	return found
 }
 

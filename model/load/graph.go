@@ -22,6 +22,7 @@ func (l *loader) readGraph() {
 	if entry == "" || !l.folder.hasDir(graphDir) { // a missing folder is reported once, with the descriptor
 		return
 	}
+
 	name := path.Clean(l.folder.path(graphDir, entry))
 	if !l.folder.exists(name) {
 		p := l.missingEntry(diag.ProjMissingGraphEp, KeyGraphEntry, name)
@@ -29,6 +30,7 @@ func (l *loader) readGraph() {
 		l.report(p)
 		return
 	}
+
 	l.GraphFile = name
 	l.buildGraph(l.readPackageGraphs(l.readLanguage(graphLanguage, graphDir, entry)))
 }
@@ -52,13 +54,17 @@ func (l *loader) buildGraph(r reading) {
 		l.Broken = l.Broken || u.broken
 		l.unparsed.addGraph(u.unparsed)
 	}
+
 	l.Holes = r.holes || slices.ContainsFunc(r.units, (*unit).headless)
+
 	if l.prev != nil {
 		l.App.Graph = l.prev.App.Graph.Update(t.components, t.facets)
 	} else {
 		l.App.Graph = model.NewGraph(t.components, t.facets)
 	}
+
 	l.reportCollisions(t)
+
 	if !l.Holes {
 		l.reportUnknown()
 	}
@@ -71,10 +77,12 @@ func (l *loader) reportCollisions(t *types) {
 		sameName(l, t.components, diag.COAlreadyDefinedComponent, diag.KindComponent,
 			func(c *model.Component) (string, model.Origin) { return c.Name, c.Origin })
 	}
+
 	if len(g.Facets()) < len(t.facets) {
 		sameName(l, t.facets, diag.COAlreadyDefinedFacet, diag.KindFacet,
 			func(f *model.Facet) (string, model.Origin) { return f.Name, f.Origin })
 	}
+
 	for _, f := range g.Facets() {
 		c := g.Component(f.Name)
 		if c == nil || f.Name == "" {
@@ -103,11 +111,13 @@ func sameName[T any](l *loader, all []T, code diag.Code, kind diag.DetailKind, o
 			byName[name] = append(byName[name], origin.Place(origin.Name))
 		}
 	}
+
 	for _, t := range all {
 		name, origin := of(t)
 		if len(byName[name]) < 2 {
 			continue
 		}
+
 		at := origin.Place(origin.Name)
 		l.report(diag.Problem{
 			Code:    code,
@@ -126,18 +136,21 @@ func (l *loader) reportUnknown() {
 	if len(unknown) == 0 {
 		return
 	}
+
 	w := l.knownWords()
 	var guesses Guesses
 	for _, u := range unknown {
 		if !model.IsID(u.Ref.Name) {
 			continue
 		}
+
 		p := diag.Problem{
 			Code:    diag.COInexistingChild,
 			Place:   u.Origin.Place(u.Origin.Name),
 			On:      u.Owner,
 			Details: []diag.Detail{{Kind: diag.KindName, Text: u.Ref.Name}},
 		}
+
 		known := w.types
 		switch u.Wanted {
 		case model.WantComponent:
@@ -149,6 +162,7 @@ func (l *loader) reportUnknown() {
 			p.Details[0].Kind = diag.KindFacet
 			known = w.facets
 		}
+
 		Suggest(&p, u.Ref.Name, guesses.Among(known), u.Origin.Place(u.Ref.Span))
 		l.report(p)
 	}
@@ -167,6 +181,7 @@ func (l *loader) knownWords() words {
 		facets:     near.Among(facets, l.words.facets),
 		types:      near.Among(slices.Concat(components, facets), l.words.types),
 	}
+
 	return l.words
 }
 

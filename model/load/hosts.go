@@ -31,6 +31,7 @@ func namedHosts(spec *image.Spec) string {
 	for _, key := range slices.Sorted(maps.Keys(env)) {
 		hosts = append(hosts, hostsIn(strings.ToLower(key), env[key])...)
 	}
+
 	slices.Sort(hosts)
 	return strings.Join(slices.Compact(hosts), " ")
 }
@@ -40,12 +41,14 @@ func hostsIn(variable, value string) (hosts []string) {
 	if callerSetting.MatchString(variable) {
 		return nil
 	}
+
 	value = substitution.ReplaceAllStringFunc(strings.ToLower(value), func(found string) string {
 		if fallback := substitution.FindStringSubmatch(found)[1]; fallback != "" {
 			return fallback
 		}
 		return "$"
 	})
+
 	before := ""
 	onlyHosts := hostSetting.MatchString(variable) && !strings.Contains(value, "=")
 	separates := func(r rune) bool { return strings.ContainsRune(" \t\n,;=&\"'[]()", r) }
@@ -60,5 +63,6 @@ func hostsIn(variable, value string) (hosts []string) {
 		}
 		before = word
 	}
+
 	return hosts
 }

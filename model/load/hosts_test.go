@@ -34,6 +34,7 @@ func FuzzNamedHosts(f *testing.F) {
 	for _, c := range hostCases {
 		f.Add(c.variable, c.value)
 	}
+
 	f.Fuzz(func(t *testing.T, variable, value string) {
 		for _, host := range hostsIn(variable, value) {
 			if !bareHost.MatchString(host) {

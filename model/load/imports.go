@@ -27,18 +27,21 @@ func (r *Result) Imports() (list []Import) {
 		if u == nil {
 			continue
 		}
+
 		root := path.Join(r.Base, graphDir)
 		if strings.HasPrefix(name, path.Join(r.Base, instancesDir)+"/") {
 			root = path.Join(r.Base, instancesDir)
 		} else if p := r.PackageOf(name); p != nil {
 			root = path.Join(p.Dir, graphDir)
 		}
+
 		for _, i := range u.imports {
 			if i.location != "" {
 				list = append(list, Import{i.location, i.place, path.Join(root, i.location), root})
 			}
 		}
 	}
+
 	return list
 }
 
@@ -47,6 +50,7 @@ func (l *loader) suggestFile(p *diag.Problem, lang language, location string, gu
 	if p.Place.IsZero() || !guesses.Left() {
 		return
 	}
+
 	root := l.folder.path(lang.dir) + "/"
 	names := guesses.Among(l.filesOf(lang, root)).Names(location)
 	names = slices.DeleteFunc(names, func(name string) bool { return root+name == p.Place.File })
@@ -60,15 +64,18 @@ func (l *loader) filesOf(lang language, root string) *near.Known {
 	if known := l.locations[lang.dir]; known != nil {
 		return known
 	}
+
 	var known []string
 	for _, name := range l.All {
 		if rest, below := strings.CutPrefix(name, root); below && hasExt(name, lang.ext) {
 			known = append(known, rest)
 		}
 	}
+
 	if l.locations == nil {
 		l.locations = make(map[string]*near.Known, 2)
 	}
+
 	l.locations[lang.dir] = near.Among(known, nil)
 	return l.locations[lang.dir]
 }

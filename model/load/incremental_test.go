@@ -20,17 +20,21 @@ func equal[T any](a, b *T) bool { return reflect.DeepEqual(a, b) }
 // sameResult fails unless two results of loading the same text are equal.
 func sameResult(t *testing.T, got, want *load.Result) {
 	t.Helper()
+
 	if g, w := listed(got), listed(want); !slices.Equal(g, w) {
 		t.Fatalf("problems\n%q\nwant\n%q", g, w)
 	}
+
 	if !slices.EqualFunc(got.App.Graph.Components(), want.App.Graph.Components(), equal) ||
 		!slices.EqualFunc(got.App.Graph.Facets(), want.App.Graph.Facets(), equal) {
 		t.Fatal("the types differ")
 	}
+
 	if !reflect.DeepEqual(got.App.Instances, want.App.Instances) ||
 		!reflect.DeepEqual(got.App.Descriptor, want.App.Descriptor) {
 		t.Fatal("the instances or the descriptors differ")
 	}
+
 	g := got.App.Graph
 	w := want.App.Graph
 	for _, c := range w.Components() {
@@ -41,11 +45,13 @@ func sameResult(t *testing.T, got, want *load.Result) {
 			t.Fatalf("%s differs", c.Name)
 		}
 	}
+
 	for _, f := range w.Facets() {
 		if !reflect.DeepEqual(g.FacetExports(f), w.FacetExports(f)) || !reflect.DeepEqual(g.Members(f), w.Members(f)) {
 			t.Fatalf("facet %s differs", f.Name)
 		}
 	}
+
 	if !reflect.DeepEqual(g.Roots(), w.Roots()) || !reflect.DeepEqual(g.Unknown(), w.Unknown()) ||
 		!reflect.DeepEqual(g.ContainmentCycles(), w.ContainmentCycles()) ||
 		!reflect.DeepEqual(g.Unresolved(), w.Unresolved()) || !reflect.DeepEqual(g.SelfImports(), w.SelfImports()) {
@@ -66,15 +72,18 @@ func FuzzIncremental(f *testing.F) {
 		f.Add(graph, "", uint16(40), uint8(9), "")
 		f.Add(graph, "", uint16(70), uint8(1), "#")
 	}
+
 	f.Fuzz(func(t *testing.T, graph, instances string, at uint16, cut uint8, with string) {
 		if len(graph) > 20_000 || len(instances) > 20_000 {
 			return // too long to be worth it
 		}
+
 		edit := func(text string) string {
 			start := min(int(at), len(text))
 			end := min(start+int(cut), len(text))
 			return text[:start] + with + text[end:]
 		}
+
 		before := project("graph/main.graph", graph, "instances/model.instances", instances)
 		first := load.Dir(before, load.Options{}, nil)
 		for _, after := range []fs.FS{
@@ -100,6 +109,7 @@ func TestKeepsWhatDidNotChange(t *testing.T) {
 			t.Fatalf("%s was made again", c.Name)
 		}
 	}
+
 	if third := load.Dir(project("graph/main.graph", text), load.Options{Options: strict},
 		second); third.App.Graph.Components()[0] == first.App.Graph.Components()[0] {
 		t.Error("another reading cannot keep anything")
@@ -114,6 +124,7 @@ func TestLocateLeavesSharedProblemsAlone(t *testing.T) {
 	if located := r.Locate(slices.Clone(kept)); located[0].Related[0].Range.Start.Line != 1 {
 		t.Errorf("the related place is at %v", located[0].Related[0].Range)
 	}
+
 	if kept[0].Related[0].Range != (source.Range{}) {
 		t.Error("the kept problem was changed")
 	}
@@ -142,9 +153,11 @@ func TestUpdateIsNewGraph(t *testing.T) {
 		next := project("graph/main.graph", strings.Replace(text, change[0], change[1], 1))
 		sameResult(t, load.Dir(next, load.Options{}, prev), load.Dir(next, load.Options{}, nil))
 	}
+
 	if g := prev.App.Graph; g.Update(g.Components()[:3], nil).Component(g.Components()[5].Name) != nil {
 		t.Error("fewer components make another graph")
 	}
+
 	var none *model.Component
 	if prev.App.Graph.IsRoot(none) {
 		t.Error("nothing is no root")

@@ -57,28 +57,37 @@ func (l *loader) buildInstances(r reading) {
 		l.Unsettled = l.Unsettled ||
 			slices.ContainsFunc(u.problems, func(p diag.Problem) bool { return unsettles(p.Code) })
 	}
+
 	l.Loose = r.holes || l.Unsettled
+
 	if l.takeInstances(r.units) {
 		return
 	}
+
 	before := len(l.Problems)
 	var declared []*model.Instance
 	for _, u := range r.units {
 		declared = append(declared, u.instances...)
 	}
+
 	if !l.options.Strict {
 		declared = l.readChannels(declared)
 	}
+
 	repeated := l.reportRepeated(declared)
+
 	if !l.Holes {
 		l.reportUnknownComponents(declared)
 	}
+
 	c := copier{loader: l, repeated: repeated, room: l.MaxInstances()}
 	roots := c.expandAll(declared)
 	if c.copied {
 		c.reportConflicts("", roots)
 	}
+
 	l.App.Instances = nameApplication(roots, l.App.Descriptor.Name)
+
 	if len(l.Problems) == before {
 		l.sound = r.units
 	}
@@ -92,6 +101,7 @@ func (l *loader) takeInstances(from []*unit) bool {
 		!l.App.Graph.Alike(old.App.Graph) || l.App.Descriptor.Name != old.App.Descriptor.Name {
 		return false
 	}
+
 	l.App.Instances = old.App.Instances
 	l.sound = from
 	return true
@@ -115,9 +125,11 @@ func (l *loader) readChannels(list []*model.Instance) []*model.Instance {
 			out[k] = now
 		}
 	}
+
 	if out == nil {
 		return list
 	}
+
 	return out
 }
 
@@ -127,15 +139,18 @@ func (l *loader) readChannel(i *model.Instance) *model.Instance {
 		now = clone(now)
 		now.Children = children
 	}
+
 	at := slices.IndexFunc(i.Overrides, func(o model.Override) bool { return o.Name == "channel" })
 	if at < 0 || len(model.Overridden(l.App.Graph.Exports(l.App.Graph.Component(i.Component)), "channel").Local) > 0 {
 		return now
 	}
+
 	channels, hint := decl.LegacyChannel(i.Overrides[at])
 	l.report(placeProblem(hint, i.File, i.Base))
 	now = clone(now)
 	now.Channels = slices.Concat(i.Channels, channels)
 	now.Overrides = slices.Delete(slices.Clone(i.Overrides), at, at+1)
+
 	return now
 }
 
@@ -149,6 +164,7 @@ func nameApplication(roots []*model.Instance, name string) []*model.Instance {
 	if name == "" {
 		return roots
 	}
+
 	named := make([]*model.Instance, len(roots))
 	for k, i := range roots {
 		root := *i
@@ -159,6 +175,7 @@ func nameApplication(roots []*model.Instance, name string) []*model.Instance {
 		root.Data["application.name"] = name
 		named[k] = &root
 	}
+
 	return named
 }
 
@@ -168,16 +185,19 @@ func (l *loader) reportRepeated(roots []*model.Instance) map[string]bool {
 	if len(repeated) == 0 {
 		return nil
 	}
+
 	places := make(map[string][]source.Place)
 	for path, i := range model.Walk(roots) {
 		if repeated[path] {
 			places[path] = append(places[path], i.Place(i.Header))
 		}
 	}
+
 	for path, i := range model.Walk(roots) {
 		if !repeated[path] {
 			continue
 		}
+
 		at := i.Place(i.Header)
 		l.report(diag.Problem{
 			Code:  diag.COAlreadyDefinedInstance,
@@ -190,6 +210,7 @@ func (l *loader) reportRepeated(roots []*model.Instance) map[string]bool {
 			Related: others(places[path], at, diag.Say("also declared here")),
 		})
 	}
+
 	return repeated
 }
 
@@ -198,6 +219,7 @@ func repeatedPaths(above string, list []*model.Instance, repeated map[string]boo
 	if len(list) == 0 {
 		return repeated
 	}
+
 	children := make(map[string][]*model.Instance, len(list))
 	for _, i := range list {
 		if known, again := children[i.Name]; again {
@@ -209,12 +231,14 @@ func repeatedPaths(above string, list []*model.Instance, repeated map[string]boo
 		}
 		children[i.Name] = slices.Clip(i.Children) // clipped, so that append does not write into the original slice
 	}
+
 	// The order does not matter, because the result is a set.
 	for name, below := range children {
 		if len(below) > 0 {
 			repeatedPaths(above+"/"+name, below, repeated)
 		}
 	}
+
 	return repeated
 }
 
@@ -227,12 +251,14 @@ func (l *loader) reportUnknownComponents(roots []*model.Instance) {
 		if !model.IsTypeName(i.Component) || g.Component(i.Component) != nil {
 			continue
 		}
+
 		p := diag.Problem{
 			Code:    diag.COInexistingComponent,
 			Place:   i.Place(i.Origin.Name),
 			On:      path,
 			Details: []diag.Detail{{Kind: diag.KindComponent, Text: i.Component}},
 		}
+
 		Suggest(&p, i.Component, guesses.Among(known()), i.Place(i.Origin.Name))
 		l.report(p)
 	}
@@ -271,18 +297,22 @@ func (c *copier) expandAll(list []*model.Instance) []*model.Instance {
 func (c *copier) expand(i *model.Instance) []*model.Instance {
 	room := c.room
 	c.room--
+
 	if len(i.Children) > 0 {
 		whole := *i
 		whole.Children = c.expandAll(i.Children)
 		i = &whole
 	}
+
 	if i.Count < 2 {
 		return []*model.Instance{i}
 	}
+
 	c.copied = true
 	size := room - c.room
 	n := min(i.Count, max(1, room/size))
 	c.room = room - n*size
+
 	width := len(strconv.Itoa(i.Count))
 	out := make([]*model.Instance, n)
 	for k := range n {
@@ -293,6 +323,7 @@ func (c *copier) expand(i *model.Instance) []*model.Instance {
 		one.Name = fmt.Sprintf("%s%0*d", i.Name, width, k+1)
 		out[k] = &one
 	}
+
 	return out
 }
 
@@ -301,12 +332,14 @@ func bare(i *model.Instance) *model.Instance {
 	c := *i
 	c.Data = nil
 	c.State = ""
+
 	if len(i.Children) > 0 {
 		c.Children = make([]*model.Instance, len(i.Children))
 		for k, child := range i.Children {
 			c.Children[k] = bare(child)
 		}
 	}
+
 	return &c
 }
 
@@ -315,19 +348,23 @@ func (c *copier) reportConflicts(above string, list []*model.Instance) {
 	first := make(map[string]*model.Instance, len(list))
 	for _, i := range list {
 		name := above + "/" + i.Name
+
 		other := first[i.Name]
 		if other == nil {
 			first[i.Name] = i
 			continue
 		}
+
 		copied := i
 		if copied.Count < 2 {
 			copied, other = other, copied
 		}
+
 		// Two blocks with the same declared path were already reported, so their copies are not.
 		if copied.Count < 2 || c.sameDeclaration(above, copied, other) {
 			continue
 		}
+
 		at := copied.Place(copied.Header)
 		c.report(diag.Problem{
 			Code:    diag.COConflictingInferredInstance,
@@ -339,6 +376,7 @@ func (c *copier) reportConflicts(above string, list []*model.Instance) {
 			},
 		})
 	}
+
 	// The same conflict occurs below each copy, so it is reported once.
 	told := make(map[source.Place]bool)
 	for _, i := range list {

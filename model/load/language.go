@@ -47,12 +47,15 @@ func (l *loader) readLanguage(lang language, root, entry string) reading {
 	for len(todo) > 0 {
 		line := todo[0]
 		todo = todo[1:]
+
 		name := path.Clean(l.folder.path(root, line.location))
 		if seen[name] {
 			continue
 		}
+
 		seen[name] = true
 		l.Reached = append(l.Reached, name)
+
 		u, err := l.unitOf(name)
 		if err != nil {
 			r.holes = true
@@ -63,14 +66,18 @@ func (l *loader) readLanguage(lang language, root, entry string) reading {
 			l.report(p)
 			continue
 		}
+
 		l.Problems = append(l.Problems, u.problems...)
+
 		if !l.fits(u, lang, line) {
 			r.holes = true // the declarations of the missing file are unknown
 			continue
 		}
+
 		r.units = append(r.units, u)
 		todo = append(todo, named(u.imports)...)
 	}
+
 	return r
 }
 
@@ -88,6 +95,7 @@ func unreadable(name string, from importLine, err error) diag.Problem {
 			Details: []diag.Detail{{Kind: diag.KindFile, Text: name}},
 		}
 	}
+
 	return diag.Problem{
 		Code:    diag.PIOError,
 		Place:   source.Place{File: name},
@@ -111,6 +119,7 @@ func (l *loader) fits(u *unit, lang language, from importLine) bool {
 			Related: importedHere(from),
 		})
 	}
+
 	return false
 }
 
@@ -131,20 +140,24 @@ func (l *loader) reportStrays() {
 			if !hasExt(name, lang.ext) || ofProject(name) || l.PackageOf(name) != nil {
 				continue
 			}
+
 			code := diag.ProjUnreachableFile
 			if !l.folder.below(name, lang.dir) {
 				code = diag.ProjInvalidFileLocation
 			} else if _, reached := slices.BinarySearch(l.Reached, name); reached || l.unknownEnd(lang) {
 				continue
 			}
+
 			// Editors need its text. A file that cannot be read is reported without text.
 			if _, err := l.unitOf(name); err != nil {
 				l.report(unreadable(name, importLine{place: source.Place{File: name}}, err))
 			}
+
 			p := diag.Problem{Code: code, Place: l.FirstLine(name)}
 			if code == diag.ProjUnreachableFile {
 				p.Fixes = l.importIt(lang, name)
 			}
+
 			l.report(p)
 		}
 	}
@@ -157,14 +170,17 @@ func (l *loader) importIt(lang language, name string) []diag.Fix {
 	if lang.dir == instancesDir {
 		entry = l.App.Descriptor.InstanceEntry
 	}
+
 	file := path.Clean(path.Join(root, entry))
 	if entry == "" || l.Files[file] == nil {
 		return nil
 	}
+
 	start := 0
 	if strings.HasPrefix(l.Files[file].Text, "\uFEFF") {
 		start = len("\uFEFF")
 	}
+
 	location := strings.TrimPrefix(name, root+"/")
 	return []diag.Fix{insertion(diag.Say("Import it from %s", entry), file, start, "import "+location+";\n")}
 }

@@ -94,12 +94,14 @@ type Result struct {
 func Dir(fsys fs.FS, o Options, prev *Result) *Result {
 	l := newLoader(openFolder(fsys), o, prev)
 	l.listFolder()
+
 	l.Recipe = o.Recipe || l.looksLikeRecipe()
 	if l.Recipe {
 		l.describeRecipe()
 	} else {
 		l.describe()
 	}
+
 	l.readPackages()
 	l.readGraph()
 	l.readOverlays()
@@ -110,6 +112,7 @@ func Dir(fsys fs.FS, o Options, prev *Result) *Result {
 	l.reportStrays()
 	l.readScripts()
 	l.readRollout()
+
 	return l.finish()
 }
 
@@ -146,6 +149,7 @@ func newLoader(f folder, o Options, prev *Result) *loader {
 	if prev != nil && prev.options != o {
 		prev = nil
 	}
+
 	l := &loader{
 		Result: &Result{
 			App:     &model.Application{Graph: model.NewGraph(nil, nil)},
@@ -157,9 +161,11 @@ func newLoader(f folder, o Options, prev *Result) *loader {
 		folder: f,
 		prev:   prev,
 	}
+
 	if prev != nil {
 		l.words = prev.words
 	}
+
 	return l
 }
 
@@ -169,6 +175,7 @@ func (l *loader) listFolder() {
 	if l.prev != nil {
 		old = l.prev.listing
 	}
+
 	l.listing = l.folder.list(old)
 	l.All = l.listing.all
 	l.Resources = l.listing.inside
@@ -190,13 +197,16 @@ func (r *Result) Locate(list []diag.Problem) []diag.Problem {
 		if p.Range != (source.Range{}) {
 			continue
 		}
+
 		p.Range = r.rangeOf(p.Place)
+
 		// a copy, because earlier results share the slice and have other line numbers
 		p.Related = slices.Clone(p.Related)
 		for k := range p.Related {
 			p.Related[k].Range = r.rangeOf(p.Related[k].Place)
 		}
 	}
+
 	diag.Sort(list)
 	return diag.Dedup(list)
 }
@@ -207,9 +217,11 @@ func (r *Result) rangeOf(p source.Place) source.Range {
 	if p.IsZero() {
 		return source.Range{}
 	}
+
 	if f := r.Files[p.File]; f != nil {
 		return f.Lines.Range(p.Span)
 	}
+
 	first := source.Position{Line: 1, Column: 1}
 	return source.Range{Start: first, End: first}
 }

@@ -28,6 +28,7 @@ func folder(pairs ...string) fstest.MapFS {
 		}
 		out[pairs[i]] = &fstest.MapFile{Data: []byte(pairs[i+1])}
 	}
+
 	return out
 }
 
@@ -42,13 +43,16 @@ func short(p diag.Problem) string {
 	if p.Place.File != "" {
 		s = fmt.Sprintf("%s:%d:%d %s", p.Place.File, p.Range.Start.Line, p.Range.Start.Column, s)
 	}
+
 	var details []string
 	for _, d := range p.Details {
 		details = append(details, d.Text)
 	}
+
 	if len(details) > 0 {
 		s += " (" + strings.Join(details, "; ") + ")"
 	}
+
 	return s
 }
 
@@ -136,12 +140,14 @@ func TestBuildProject(t *testing.T) {
 	for name, f := range project("graph/vm/x.txt", "") {
 		files["src/main/model/"+name] = f
 	}
+
 	r := load.Dir(files, load.Options{}, nil)
 	want(t, r, "src/main/model/instances/model.instances:1:1 P_EMPTY_FILE")
 	if r.Base != "src/main/model" || r.GraphFile != "src/main/model/graph/main.graph" ||
 		r.App.Graph.Component("vm") == nil {
 		t.Errorf("base %q, graph %q", r.Base, r.GraphFile)
 	}
+
 	if len(r.Resources["vm"]) != 1 {
 		t.Errorf("resources %v", r.Resources)
 	}
@@ -150,10 +156,12 @@ func TestBuildProject(t *testing.T) {
 // MOD-12: files are sorted by file name, not by path.
 func TestDiscovery(t *testing.T) {
 	r := load.Dir(project("graph/z/a.txt", "", "graph/a/z.txt", "", ".git/x", "", "graph/.x", ""), load.Options{}, nil)
+
 	got := []string{
 		"graph/z/a.txt", "descriptor/application.properties",
 		"graph/main.graph", "instances/model.instances", "graph/a/z.txt",
 	}
+
 	if !slices.Equal(r.All, got) {
 		t.Errorf("got %q, want %q", r.All, got)
 	}
@@ -264,9 +272,11 @@ func TestImports(t *testing.T) {
 					read = append(read, name)
 				}
 			}
+
 			if !slices.Equal(read, c.read) {
 				t.Errorf("read %q, want %q", read, c.read)
 			}
+
 			r.Problems = slices.DeleteFunc(r.Problems, func(p diag.Problem) bool {
 				return p.Code == diag.PEmptyFile || p.Code == diag.ProjUnreachableFile
 			})
@@ -294,11 +304,13 @@ func TestNames(t *testing.T) {
 		"graph/main.graph:8:1 CO_INEXISTING_FACET (vm)",
 		"graph/main.graph:8:1 CO_CONFLICTING_NAME (both)",
 	)
+
 	for _, p := range r.Problems {
 		if len(p.Related) == 0 {
 			t.Errorf("%s: nothing stands beside", short(p))
 		}
 	}
+
 	child := r.Problems[slices.IndexFunc(r.Problems, func(p diag.Problem) bool {
 		return strings.HasSuffix(short(p), "(vn)")
 	})]
@@ -306,6 +318,7 @@ func TestNames(t *testing.T) {
 		at.Range.Start.Line != 11 || at.Range.Start.Column != 12 {
 		t.Errorf("DIA-45: beside vn stands %q at %v", at.Message, at.Range)
 	}
+
 	if len(child.Fixes) != 1 || child.Fixes[0].Edits[0].With != "vm" {
 		t.Errorf("DIA-47: fixes %v", child.Fixes)
 	}
@@ -318,11 +331,13 @@ func TestDescribe(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	d := load.Describe(p)
 	if d.Name != "Ete" || d.DisplayName != "\u00c9t\u00e9\u0301" ||
 		d.Version != "2" || d.Description != "one two" || d.ExportsPrefix != "P" {
 		t.Errorf("got %+v", d)
 	}
+
 	if !slices.Equal(d.Tags, []string{"a", "b"}) || len(d.Exports) != 1 || d.Exports[0].Alias != "c" {
 		t.Errorf("got %+v", d)
 	}
@@ -341,26 +356,31 @@ func TestCount(t *testing.T) {
 		"\tinstance-state: problem;\n\tport: 1;\n\tinstance of app {\n\t\tname: a;\n\t\tcount: 2;\n\t\tdata.x: y;\n\t}\n}\n",
 		"graph/main.graph", "vm {\n\tinstaller: target;\n\tchildren: app;\n}\napp {\n\tinstaller: script;\n}\n"),
 		load.Options{}, nil)
+
 	got := paths(r)
 	if len(got) != 30 || got[0] != "/vm 01" || got[1] != "/vm 01/a1" ||
 		got[2] != "/vm 01/a2" || got[29] != "/vm 10/a2" {
 		t.Errorf("got %q", got)
 	}
+
 	first := r.App.Instances[0]
 	second := r.App.Instances[1]
 	if first.Data["k"] != "v" || first.State != "problem" || first.Data["application.name"] != "shop" {
 		t.Errorf("the first copy keeps data and state: %v", first)
 	}
+
 	if _, kept := second.Data["k"]; kept || second.State != "" ||
 		second.Data["application.name"] != "shop" || len(second.Overrides) != 1 {
 		t.Errorf("the second copy keeps overrides only: %v", second)
 	}
+
 	a1 := first.Children[0]
 	a2 := first.Children[1]
 	if a1.Data["x"] != "y" ||
 		a2.Data != nil || second.Children[0].Data != nil {
 		t.Errorf("below: %v %v", a1.Data, a2.Data)
 	}
+
 	if second.Header != first.Header || second.File != first.File {
 		t.Error("DIA-11: a copy stands where its block stands")
 	}
@@ -412,6 +432,7 @@ func TestPaths(t *testing.T) {
 			for _, s := range listed(r) {
 				got = append(got, strings.Replace(s, "instances/model.instances", "i", 1))
 			}
+
 			if !slices.Equal(got, c.want) {
 				t.Errorf("got\n  %s\nwant\n  %s", strings.Join(got, "\n  "), strings.Join(c.want, "\n  "))
 			}
@@ -426,10 +447,12 @@ func TestLegacyChannel(t *testing.T) {
 		"vm {\n\tinstaller: target;\n\tchildren: app;\n}\napp {\n\tinstaller: script;\n\texports: channel;\n}\n")
 	r := load.Dir(files, load.Options{}, nil)
 	want(t, r, "instances/model.instances:3:2 X_LEGACY_SYNTAX")
+
 	a := r.App.Instances[0]
 	if !slices.Equal(a.Channels, []string{"x", "y"}) || len(a.Overrides) != 0 || len(a.Children[0].Overrides) != 1 {
 		t.Errorf("got %v %v %v", a.Channels, a.Overrides, a.Children[0].Overrides)
 	}
+
 	o := load.Options{}
 	o.Strict = true
 	if strict := load.Dir(files, o, nil).App.Instances[0]; len(strict.Overrides) != 1 || len(strict.Channels) != 0 {
@@ -446,11 +469,13 @@ func TestSingleFiles(t *testing.T) {
 	if g.App.Graph.Component("c") == nil {
 		t.Error("the folder of the file is the root for imports")
 	}
+
 	i := load.Instances(files, "a.instances", g.App.Graph, load.Options{})
 	want(t, i)
 	if len(i.App.Instances) != 1 || i.App.Instances[0].Data != nil {
 		t.Errorf("got %v", i.App.Instances)
 	}
+
 	want(t, load.Graph(files, "lost.graph", load.Options{}), "CO_UNREACHABLE_FILE (lost.graph)")
 }
 
@@ -470,11 +495,13 @@ func TestCopiesAreBounded(t *testing.T) {
 				"\t\tcount: 2000000000;\n\t}\n\tinstance of app {\n\t\tname: d;\n\t\tcount: 2000000000;\n\t}\n}\n"),
 		},
 	}
+
 	for limit, options := range map[int]load.Options{load.DefaultMaxInstances: {}, 50: {MaxInstances: 50}} {
 		n := 0
 		for range model.Walk(load.Dir(files, options, nil).App.Instances) {
 			n++
 		}
+
 		if n < limit/2 || n > limit+10 {
 			t.Errorf("%d instances, at most %d are wanted", n, limit)
 		}

@@ -21,6 +21,7 @@ func TestManyOfOneMistake(t *testing.T) {
 		fmt.Fprintf(&misspelt, "\nt%d {\n\textends: vn%d;\n}\n", k, k)
 		fmt.Fprintf(&imports, "import parts/lst%d.graph;\n", k)
 	}
+
 	for _, c := range []struct {
 		name, graph, instances string
 		code                   diag.Code
@@ -41,6 +42,7 @@ func TestManyOfOneMistake(t *testing.T) {
 					places += len(p.Related)
 				}
 			}
+
 			if found != n || places > 20*n {
 				t.Errorf("%d findings with %d places beside them", found, places)
 			}
@@ -67,10 +69,12 @@ func TestMisspeltFiles(t *testing.T) {
 			if at < 0 {
 				t.Fatalf("not told: %q", listed(r))
 			}
+
 			var got []string
 			for _, fix := range r.Problems[at].Fixes {
 				got = append(got, fix.Edits[0].With)
 			}
+
 			if !slices.Equal(got, c.want) {
 				t.Errorf("offered %q, want %q", got, c.want)
 			}
@@ -97,20 +101,24 @@ func TestDeepInstances(t *testing.T) {
 		for range model.Walk(r.App.Instances) {
 			read++
 		}
+
 		if read != decl.MaxDepth {
 			t.Errorf("%d levels: %d instances are read, want %d", levels, read, decl.MaxDepth)
 		}
+
 		found := 0
 		for _, p := range r.Problems {
 			if p.Code != diag.XInstanceTooDeep {
 				continue
 			}
+
 			found++
 			line := r.Files[p.Place.File].Lines.Line(p.Place.Span.Start)
 			if line != 2*decl.MaxDepth+1 || len(p.Details) != 1 || p.Details[0].Text != strconv.Itoa(decl.MaxDepth) {
 				t.Errorf("%d levels: found on line %d with %v", levels, line, p.Details)
 			}
 		}
+
 		if found != want {
 			t.Errorf("%d levels: %d findings, want %d", levels, found, want)
 		}

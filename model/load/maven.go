@@ -24,6 +24,7 @@ type mavenProject map[string]string
 func readMaven(text string) mavenProject {
 	p := mavenProject{}
 	d := xml.NewDecoder(strings.NewReader(text))
+
 	// the needed values are nearly always ASCII
 	d.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { return in, nil }
 	var path []string
@@ -32,6 +33,7 @@ func readMaven(text string) mavenProject {
 		if err != nil {
 			return p
 		}
+
 		switch t := token.(type) {
 		case xml.StartElement:
 			path = append(path, t.Name.Local)
@@ -52,21 +54,25 @@ func (p mavenProject) value(name string) (string, bool) {
 	if !ofProject {
 		own, ofProject = strings.CutPrefix(name, "pom.")
 	}
+
 	keys := []string{"properties." + name, name}
 	if ofProject {
 		keys = []string{own}
 	}
+
 	switch own {
 	case "version", "groupId":
 		keys = append(keys, "parent."+own)
 	case "name":
 		keys = append(keys, "artifactId")
 	}
+
 	for _, key := range keys {
 		if v := p[key]; v != "" {
 			return v, true
 		}
 	}
+
 	return "", false
 }
 
@@ -85,8 +91,10 @@ func (p mavenProject) fill(text string) string {
 		if next == text {
 			break
 		}
+
 		text = next
 	}
+
 	return text
 }
 
@@ -95,16 +103,19 @@ func (l *loader) fillDescriptor(d *model.Descriptor) {
 	if !l.folder.exists(pomFile) {
 		return
 	}
+
 	text, err := l.folder.read(pomFile)
 	if err != nil {
 		return // the placeholders stay, because their values are not known here
 	}
+
 	p := readMaven(text)
 	for _, value := range []*string{
 		&d.DisplayName, &d.Version, &d.Description, &d.DSL, &d.GraphEntry, &d.InstanceEntry, &d.ExportsPrefix,
 	} {
 		*value = p.fill(*value)
 	}
+
 	// If only Maven knows the name, the name of the placeholder is used, so that the application has a name.
 	d.Name = strings.TrimSpace(PlainName(placeholder.ReplaceAllString(d.DisplayName, "$1")))
 }

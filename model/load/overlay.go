@@ -34,9 +34,11 @@ func (r *Result) RecipePath(folder, file string) string {
 	if o := r.Overlays[folder]; o != nil && o.layers[file] != "" {
 		return path.Join(r.Base, o.layers[file], file)
 	}
+
 	if r.Base == "" {
 		return graphDir + "/" + folder + "/" + file
 	}
+
 	return r.Base + "/" + graphDir + "/" + folder + "/" + file
 }
 
@@ -47,11 +49,13 @@ func (r *Result) SplitRecipePath(file string) (folder, inside string) {
 	if p := r.PackageOf(file); p != nil {
 		root = p.Dir + "/" + graphDir + "/"
 	}
+
 	rest, below := strings.CutPrefix(file, root)
 	name, inside, deeper := strings.Cut(rest, "/")
 	if !below || !deeper {
 		return "", ""
 	}
+
 	return strings.TrimPrefix(root, r.Base+"/") + name, inside
 }
 
@@ -61,11 +65,13 @@ func (r *Result) RecipeFolders(c *model.Component) []string {
 	if o := r.Overlays[c.Name]; o != nil {
 		return o.Folders
 	}
+
 	for _, super := range r.App.Graph.Supers(c) {
 		if _, ok := r.Resources[super.Name]; ok {
 			return []string{graphDir + "/" + super.Name}
 		}
 	}
+
 	return nil
 }
 
@@ -75,18 +81,22 @@ func (l *loader) readOverlays() {
 	if len(l.Packages)+len(l.Installers) == 0 {
 		return
 	}
+
 	for _, c := range l.App.Graph.Components() {
 		if l.App.Graph.IsMachine(c) || c.Name == "" {
 			continue
 		}
+
 		folders, packaged := l.layersOf(c)
 		installer := l.externalInstaller(c)
 		if !packaged && installer == "" {
 			continue
 		}
+
 		if !packaged {
 			folders = folders[:min(1, len(folders))] // MOD-55
 		}
+
 		l.overlay(c.Name, folders, installer)
 	}
 }
@@ -95,24 +105,30 @@ func (l *loader) readOverlays() {
 // them is in a package.
 func (l *loader) layersOf(c *model.Component) (folders []string, packaged bool) {
 	g := l.App.Graph
+
 	add := func(name string) {
 		if folder, ok := l.listing.packaged.folders[name]; ok && !slices.Contains(folders, l.inModel(folder)) {
 			folders = append(folders, l.inModel(folder))
 			packaged = true
 		}
 	}
+
 	for _, super := range g.Supers(c) {
 		if _, ok := l.listing.inside[super.Name]; ok {
 			folders = append(folders, path.Join(graphDir, super.Name))
 		}
+
 		add(super.Name)
+
 		for _, ref := range super.Facets {
 			add(ref.Name)
 		}
 	}
+
 	for _, f := range g.FacetsOf(c) { // those that other facets extend
 		add(f.Name)
 	}
+
 	return folders, packaged
 }
 
@@ -137,24 +153,29 @@ func (l *loader) overlay(component string, folders []string, installer string) {
 		if !packaged {
 			inside = l.listing.inside[path.Base(folder)]
 		}
+
 		for _, file := range inside {
 			if file == RecipeFile {
 				o.Settings = append(o.Settings, path.Join(folder, file))
 			}
+
 			if o.layers[file] == "" {
 				o.layers[file] = folder
 				files = append(files, file)
 			}
 		}
 	}
+
 	if installer != "" && l.Has(l.folder.path(installer+".properties")) {
 		o.Settings = append(o.Settings, installer+".properties")
 	}
+
 	if l.Overlays == nil {
 		// other results share the listing
 		l.Overlays = map[string]*Overlay{}
 		l.Resources = maps.Clone(l.Resources)
 	}
+
 	sortByFileName(files)
 	l.Overlays[component] = o
 	l.Resources[component] = files
@@ -166,6 +187,7 @@ func MergeSettings(texts []string) string {
 	if len(texts) == 0 {
 		return ""
 	}
+
 	merged := texts[0]
 	for _, text := range texts[1:] {
 		have := properties.Parse(merged)
@@ -181,5 +203,6 @@ func MergeSettings(texts []string) string {
 			}
 		}
 	}
+
 	return merged
 }

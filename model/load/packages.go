@@ -47,9 +47,11 @@ func (f folder) listPackages(all []string) (p packaged) {
 			}
 		}
 	}
+
 	if len(p.dirs) == 0 {
 		return p
 	}
+
 	slices.Sort(p.dirs)
 	p.folders = map[string]string{}
 	p.files = map[string][]string{}
@@ -69,6 +71,7 @@ func (f folder) listPackages(all []string) (p packaged) {
 			p.files[folder] = append(p.files[folder], parts[3])
 		}
 	}
+
 	return p
 }
 
@@ -76,9 +79,11 @@ func (p *packaged) addInstaller(file, name string) {
 	if strings.ContainsAny(name, "./") { // settings or other files beside an installer
 		return
 	}
+
 	if p.installers == nil {
 		p.installers = map[string]string{}
 	}
+
 	p.installers[strings.ToLower(name)] = file
 }
 
@@ -99,9 +104,11 @@ func (r *Result) Editable(name string) error {
 	if len(r.Packages) > 0 && name == path.Dir(r.Packages[0].Dir) {
 		p = &r.Packages[0]
 	}
+
 	if p == nil {
 		return nil
 	}
+
 	return fmt.Errorf("only roboconf packages changes the files of the package %s", p.Name)
 }
 
@@ -113,6 +120,7 @@ func (r *Result) Package(name string) *Package {
 // readPackages reads the manifests, and reports what they require in vain.
 func (l *loader) readPackages() {
 	l.Installers = l.listing.packaged.installers
+
 	for _, dir := range l.listing.packaged.dirs {
 		file := path.Join(dir, packages.ManifestFile)
 		var m packages.Manifest
@@ -123,13 +131,16 @@ func (l *loader) readPackages() {
 			m, problems = packages.ReadManifest(file, l.Files[file].Text)
 			l.Problems = append(l.Problems, problems...)
 		}
+
 		m.Name = path.Base(dir)
 		l.Packages = append(l.Packages, Package{m, dir})
 	}
+
 	for _, p := range l.Packages {
 		for _, need := range p.Requires {
 			if have := l.Package(need.Name); have == nil || !have.Version.Satisfies(need.Minimum) {
 				l.missingPackage = l.missingPackage || have == nil
+
 				l.report(diag.Problem{
 					Code:  diag.XPackageRequired,
 					Place: source.Place{File: path.Join(p.Dir, packages.ManifestFile), Span: need.Span},
@@ -154,5 +165,6 @@ func (l *loader) readPackageGraphs(r reading) reading {
 			r.holes = r.holes || more.holes
 		}
 	}
+
 	return r
 }

@@ -93,6 +93,7 @@ func readRecipe(name string, f *properties.File) *properties.Values {
 	if f.Value(KeySource) != "" {
 		return sourceSchema.Read(name, f)
 	}
+
 	return recipeSchema.Read(name, f)
 }
 
@@ -121,11 +122,14 @@ func newRecipeSchema(ofImage, ofSource bool) properties.Schema {
 		model.KeyStopSignal: {Type: signalType, Strict: true},
 		model.KeyStopOrder:  {Type: properties.Choice(model.StopTogether, model.StopMainFirst), Strict: true},
 	}
+
 	s := properties.Schema{Lenient: true, Filled: true, AnyCase: KeyTimeout}
+
 	if ofImage {
 		known[KeyUser] = properties.Key{Type: image.User, Command: true, Strict: true}
 		known[KeyRestart] = properties.Key{Type: imageRestartType}
 	}
+
 	for _, name := range RecipeKeysOf(ofImage) {
 		k, ok := known[name]
 		k.Name = name
@@ -134,12 +138,14 @@ func newRecipeSchema(ofImage, ofSource bool) properties.Schema {
 		}
 		s.Keys = append(s.Keys, k)
 	}
+
 	for _, k := range image.Keys() {
 		if ofImage || k.Name == image.KeyImage || k.Name == image.KeyBuild ||
 			(k.Name == image.KeyEnvFiles && ofSource) {
 			s.Keys = append(s.Keys, k)
 		}
 	}
+
 	return s
 }
 
@@ -191,9 +197,11 @@ func imagePolicyOf(v *properties.Values, run string) model.Policy {
 	p := policyOf(v, cmp.Or(run, model.RunImage))
 	p.Image = true
 	p.User = ""
+
 	if v.Valid(KeyRestart) == image.RestartAlways {
 		p.Retries = model.Unlimited
 	}
+
 	return p
 }
 
@@ -207,25 +215,31 @@ func policyOf(v *properties.Values, run string) model.Policy {
 		p.Ready = readyOf(v.Valid(KeyReady))
 		p.Reload = v.Valid(KeyReload)
 	}
+
 	if run != "" { // a job that overlays a service keeps its account, for its start script to switch to
 		p.User = v.Valid(KeyUser)
 	}
+
 	p.Job = job
 	p.KeepLost = v.Valid(KeyOnLost) == Keep
 	p.KeepRunning = v.Valid(KeyOnMissing) == Keep && !job
 	p.Packages = v.Valid(KeyPackages)
 	p.Sync = v.Valid(KeySync)
+
 	for _, e := range v.File.Entries { // the keys of timeouts have any letter case
 		if d, err := scalar.Seconds(v.Valid(e.Key)); err == nil && strings.EqualFold(e.Key, KeyDrain) {
 			p.Drain = cmp.Or(d, model.NoDrain)
 		}
 	}
+
 	if n, ok := retries(v.Valid(KeyRestart)); ok {
 		p.Retries = n
 	}
+
 	if d, ok := model.ParseDuration(v.Valid(KeyRestartDelay)); ok {
 		p.Delay = min(d, model.MaxDelay)
 	}
+
 	return p
 }
 
@@ -237,6 +251,7 @@ func retries(value string) (int, bool) {
 	case RestartOnFailure:
 		return model.Unlimited, true
 	}
+
 	limit, ok := strings.CutPrefix(value, RestartOnFailure+":")
 	n, err := strconv.Atoi(limit)
 	return n, ok && err == nil && n >= 0 && n <= maxRetries
@@ -258,29 +273,35 @@ func RestartValue(retries int) string {
 func (l *loader) readPolicies() {
 	var policies map[string]model.Policy
 	l.Images = nil
+
 	if len(l.listing.configured)+len(l.Overlays) > 0 {
 		policies = l.policies()
 	}
+
 	l.App.Graph = l.App.Graph.WithPolicies(policies)
 }
 
 func (l *loader) policies() map[string]model.Policy {
 	g := l.App.Graph
 	l.Images = map[string]*image.Spec{}
+
 	policies := make(map[string]model.Policy, len(l.listing.configured)+len(l.Overlays))
 	for _, name := range slices.Sorted(maps.Keys(l.Overlays)) {
 		l.applySettings(policies, name, l.Overlays[name].Settings, []*model.Component{g.Component(name)})
 	}
+
 	for _, folder := range l.listing.configured {
 		owner := g.Component(folder)
 		if owner == nil || l.Overlays[folder] != nil {
 			continue
 		}
+
 		users := slices.DeleteFunc(append(g.Subs(owner), owner), func(c *model.Component) bool {
 			return l.recipeFolder(c) != folder || g.IsMachine(c)
 		})
 		l.applySettings(policies, folder, []string{path.Join(graphDir, folder, RecipeFile)}, users)
 	}
+
 	for _, importer := range slices.Sorted(maps.Keys(l.Images)) {
 		for _, exporter := range l.Images[importer].List(image.KeyStartAfter) {
 			if p := policies[exporter]; p.Image && p.Service() {
@@ -289,6 +310,7 @@ func (l *loader) policies() map[string]model.Policy {
 			}
 		}
 	}
+
 	return policies
 }
 
@@ -301,13 +323,16 @@ func (l *loader) applySettings(
 		// A missing file sets nothing. The check reports one that cannot be read.
 		texts[i], _ = l.folder.read(l.folder.path(file))
 	}
+
 	v := readRecipe(RecipeFile, properties.Parse(MergeSettings(texts)))
 	run := v.Valid(KeyRun)
 	if run == "" && l.runsScript(folder) {
 		run = model.RunScript
 	}
+
 	service := policyOf(v, run)
 	plain := policyOf(v, "")
+
 	var spec *image.Spec
 	if len(files) > 0 {
 		spec = image.SpecOf(l.folder.path(files[0]), v)
@@ -315,6 +340,7 @@ func (l *loader) applySettings(
 	if spec != nil {
 		service = imagePolicyOf(v, run)
 	}
+
 	for _, c := range users {
 		p := plain
 		if model.RunsServices(l.App.Graph.Installer(c)) {
@@ -326,10 +352,12 @@ func (l *loader) applySettings(
 		if p != model.DefaultPolicy {
 			policies[c.Name] = p
 		}
+
 		if dir, git := sourceIn(v); dir != "" {
 			if l.Overlays[c.Name] == nil {
 				l.overlay(c.Name, []string{path.Join(graphDir, folder)}, "")
 			}
+
 			o := l.Overlays[c.Name]
 			o.Source = dir
 			o.Git = git

@@ -29,6 +29,7 @@ func TestPolicies(t *testing.T) {
 	} {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	r := load.Dir(fsys, load.Options{}, nil)
 	want := model.Policy{Job: true, Retries: 2, Delay: 10 * time.Second, KeepLost: true}
 	for component, want := range map[string]model.Policy{
@@ -42,11 +43,13 @@ func TestPolicies(t *testing.T) {
 			t.Errorf("%s has %+v, want %+v", component, got, want)
 		}
 	}
+
 	fsys["graph/Base/recipe.properties"] = &fstest.MapFile{Data: []byte("restart = no\n")}
 	if again := load.Dir(fsys, load.Options{}, r); again.App.Graph.Policy("Heir").Retries != 0 ||
 		r.App.Graph.Policy("Heir") != want {
 		t.Error("the text of recipe.properties changed, the policy did not")
 	}
+
 	delete(fsys, "graph/Base/recipe.properties")
 	if again := load.Dir(fsys, load.Options{}, r); again.App.Graph.Policy("Base") != model.DefaultPolicy {
 		t.Error("recipe.properties is gone, its policy is not")

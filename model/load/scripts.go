@@ -41,13 +41,15 @@ func (l *loader) readScripts() {
 			if !strings.HasPrefix(name, folder) {
 				continue
 			}
+
 			err := l.readText(name)
 			switch {
 			case lang.invalid != "" && !strings.HasSuffix(name, lang.ext): // in exactly this letter case (MOD-12)
 				l.report(diag.Problem{Code: lang.invalid, Place: l.FirstLine(name)})
 			case err != nil:
 				l.report(diag.Problem{
-					Code: lang.unread, Place: source.Place{File: name},
+					Code:    lang.unread,
+					Place:   source.Place{File: name},
 					Details: []diag.Detail{{Kind: diag.KindException, Text: err.Error()}},
 				})
 			default:
@@ -66,13 +68,16 @@ func (l *loader) readRollout() {
 	if l.Recipe || !l.Has(name) {
 		return
 	}
+
 	if err := l.readText(name); err != nil {
 		l.report(diag.Problem{
-			Code: diag.PIOError, Place: source.Place{File: name},
+			Code:    diag.PIOError,
+			Place:   source.Place{File: name},
 			Details: []diag.Detail{{Kind: diag.KindException, Text: err.Error()}},
 		})
 		return
 	}
+
 	rollout.Use(l.App, model.RolloutFile, l.Files[name].Text)
 }
 
@@ -81,16 +86,19 @@ func (l *loader) readText(name string) error {
 	if l.Files[name] != nil {
 		return nil // a graph or instances file in the wrong folder
 	}
+
 	text, form, err := l.folder.written(name)
 	if err != nil {
 		return err
 	}
+
 	if l.prev != nil {
 		if old := l.prev.Files[name]; old != nil && old.Text == text && old.Form == form && old.Tree == nil {
 			l.Files[name] = old
 			return nil
 		}
 	}
+
 	l.Files[name] = &File{Name: name, Text: text, Form: form, Lines: source.NewLines(text)}
 	return nil
 }

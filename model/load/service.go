@@ -44,10 +44,12 @@ func readyOf(value string) model.Ready {
 		kind = value[:i]
 		arg = strings.TrimSpace(value[i:])
 	}
+
 	r := model.Ready{Kind: model.ReadyKind(strings.ToLower(kind)), Arg: arg}
 	if r.Kind == model.ReadyHTTP && arg == "" {
 		r.Arg = "/"
 	}
+
 	return r
 }
 
@@ -66,6 +68,7 @@ func readyType(value string) (string, *properties.Invalid) {
 	default:
 		return value, nil
 	}
+
 	return "", &properties.Invalid{Reason: reason}
 }
 
@@ -88,6 +91,7 @@ func reloadType(value string) (string, *properties.Invalid) {
 	if end := strings.IndexAny(value, " \t#;,"); end >= 0 {
 		first = value[:end]
 	}
+
 	first = strings.Trim(first, `"'`)
 	switch signal, invalid := signalType(first); {
 	case invalid == nil && first == value:
@@ -99,6 +103,7 @@ func reloadType(value string) (string, *properties.Invalid) {
 		reason := diag.Say("write a command, or one of the signals %s", strings.Join(Signals, ", "))
 		return "", &properties.Invalid{Reason: reason, Valid: Signals}
 	}
+
 	return value, nil
 }
 
@@ -116,6 +121,7 @@ func packagesType(value string) (string, *properties.Invalid) {
 			}
 		}
 	}
+
 	slices.Sort(names)
 	return strings.Join(slices.Compact(names), " "), nil
 }
@@ -135,6 +141,7 @@ func syncType(value string) (string, *properties.Invalid) {
 		if rest, ok := strings.CutPrefix(pattern, "**/"); ok && rest != "" && !strings.Contains(rest, "/") {
 			pattern = rest
 		}
+
 		pattern = strings.TrimPrefix(pattern, "./")
 		_, err := path.Match(pattern, "")
 		inner := strings.TrimSuffix(strings.TrimSuffix(pattern, "/**"), "/")
@@ -152,8 +159,10 @@ func syncType(value string) (string, *properties.Invalid) {
 				Reason: diag.Say("write a folder or a name without **: both match at any depth"),
 			}
 		}
+
 		patterns[i] = pattern
 	}
+
 	return strings.Join(patterns, " "), nil
 }
 
@@ -181,6 +190,7 @@ func Commands(f *properties.File) (list []Command) {
 			list = append(list, c)
 		}
 	}
+
 	return list
 }
 
@@ -199,18 +209,22 @@ func (l *loader) runsScript(folder string) bool {
 	if !slices.Contains(files, model.RunScript) {
 		return false
 	}
+
 	for _, file := range files {
 		if file == model.RunScript || file == RecipeFile || hasExt(file, ".md") {
 			continue
 		}
+
 		name := l.RecipePath(folder, file)
 		if info, err := fs.Stat(l.folder.fsys, name); err != nil || info.Size() > maxCallerSize {
 			continue
 		}
+
 		// A file that is not a text calls nothing.
 		if text, _ := l.folder.read(name); CallsRunScript(text) {
 			return false
 		}
 	}
+
 	return true
 }

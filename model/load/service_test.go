@@ -76,9 +76,11 @@ func application(files map[string]string) fstest.MapFS {
 		"graph/main.graph": {Data: []byte("A {\n installer: script;\n}\n" +
 			"B {\n installer: puppet;\n}\n")},
 	}
+
 	for name, text := range files {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	return fsys
 }
 
@@ -100,6 +102,7 @@ func TestRunScript(t *testing.T) {
 			t.Errorf("with %q in %s the service is %q, want %q", c.text, c.file, got, c.want)
 		}
 	}
+
 	fsys := application(map[string]string{"graph/B/recipe.properties": "run = serve\nuser = b"})
 	if got := load.Dir(fsys, load.Options{}, nil).App.Graph.Policy("B"); got != model.DefaultPolicy {
 		t.Errorf("a Puppet recipe has %+v", got)
@@ -108,8 +111,10 @@ func TestRunScript(t *testing.T) {
 
 func TestRolloutFile(t *testing.T) {
 	fsys := application(nil)
+
 	without := load.Dir(fsys, load.Options{}, nil)
 	fsys[model.RolloutFile] = &fstest.MapFile{}
+
 	with := load.Dir(fsys, load.Options{}, without)
 	delete(fsys, model.RolloutFile)
 	if removed := load.Dir(fsys, load.Options{}, with); without.App.Rollout || !with.App.Rollout ||

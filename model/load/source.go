@@ -92,6 +92,7 @@ func (r *Result) Owns(name string) bool {
 	case installersDir:
 		return r.usesInstaller(strings.TrimSuffix(name, ".properties"))
 	}
+
 	return slices.ContainsFunc(smallLanguages, func(l smallLanguage) bool { return l.dir == top && l.ext == ext })
 }
 
@@ -131,6 +132,7 @@ func (r *Result) Stored() func(name string, folder bool) bool {
 		case folder:
 			return top != packages.Dir || rest == "" || r.Owns(name)
 		}
+
 		return r.Owns(name)
 	}
 }
@@ -161,11 +163,13 @@ func (f folder) projectFolders() func(name string) bool {
 	if !slices.ContainsFunc(entries, other) {
 		return nil
 	}
+
 	git, contexts := f.gitSources()
 	git = append(git, contexts...)
 	if git == nil {
 		return nil
 	}
+
 	return func(name string) bool {
 		inner := strings.TrimPrefix(name, f.base+"/")
 		if top, _, _ := strings.Cut(inner, "/"); !slices.Contains(modelFolders, top) {
@@ -184,6 +188,7 @@ func (f folder) gitSources() (list, contexts []string) {
 		if !strings.Contains(text, KeySource) && !strings.Contains(text, image.KeyBuild+".") {
 			continue
 		}
+
 		v := readRecipe(RecipeFile, properties.Parse(text))
 		if dir, git := sourceIn(v); git {
 			list = append(list, dir)
@@ -191,6 +196,7 @@ func (f folder) gitSources() (list, contexts []string) {
 			contexts = append(contexts, dir)
 		}
 	}
+
 	return list, contexts
 }
 

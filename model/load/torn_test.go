@@ -19,6 +19,7 @@ func TestCuresOfALongTornTextAreFew(t *testing.T) {
 				tried++
 			}
 		}
+
 		if tried == 0 || tried > maximum {
 			t.Errorf("%d blocks: cures for %d errors, want 1 to %d", blocks, tried, maximum)
 		}

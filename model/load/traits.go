@@ -21,10 +21,12 @@ func (l *loader) readTraits() {
 		if owner == nil {
 			continue
 		}
+
 		for _, c := range append(g.Subs(owner), owner) {
 			if c != owner && l.recipeFolder(c) != folder {
 				continue
 			}
+
 			if t := l.traitsOf(c, folder); t != (model.Traits{}) {
 				if l.App.Traits == nil {
 					l.App.Traits = map[string]model.Traits{}
@@ -41,22 +43,27 @@ func (l *loader) traitsOf(c *model.Component, folder string) (t model.Traits) {
 	if g.IsMachine(c) {
 		return l.targetTraits(folder)
 	}
+
 	if spec := l.Images[c.Name]; spec != nil {
 		t.Ports = strings.Join(spec.List(image.KeyPorts), ",")
 		t.Variables = namedVariables(spec)
 		t.Image, t.Hosts = spec.Values[image.KeyImage], namedHosts(spec)
 		t.Aliases = strings.ToLower(strings.Join(append(spec.List(image.KeyAliases), spec.List(image.KeyHostname)...),
 			" "))
+
 		t.Volumes = slices.ContainsFunc(spec.List(image.KeyVolumes), func(item string) bool {
 			v, _ := image.ParseVolume(item) // one with variables counts
 			return !v.ReadOnly
 		})
+
 		t.Templates = slices.ContainsFunc(files, func(f string) bool { return strings.HasPrefix(f, "templates/") })
 	}
+
 	if len(g.Imports(c)) > 0 && strings.EqualFold(g.Installer(c), "script") {
 		t.UpdateScript = hasScript(files, "update")
 		t.StartScript = hasScript(files, "start")
 	}
+
 	return t
 }
 
@@ -75,6 +82,7 @@ func (l *loader) targetTraits(folder string) (t model.Traits) {
 	if !slices.Contains(l.Resources[folder], file) {
 		return t
 	}
+
 	text, _ := l.folder.read(l.RecipePath(folder, file)) // the check reports a file that cannot be read
 	for _, e := range properties.Parse(text).Entries {
 		switch model.DockerName(e.Key) {
@@ -84,6 +92,7 @@ func (l *loader) targetTraits(folder string) (t model.Traits) {
 			t.Volumes = e.Value != ""
 		}
 	}
+
 	return t
 }
 
@@ -98,5 +107,6 @@ func namedVariables(spec *image.Spec) string {
 			names = append(names, tag[1])
 		}
 	}
+
 	return strings.Join(names, " ")
 }

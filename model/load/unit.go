@@ -42,19 +42,23 @@ func (l *loader) unitOf(name string) (*unit, error) {
 	if u := l.units[name]; u != nil {
 		return u, nil
 	}
+
 	text, form, err := l.folder.written(name)
 	if err != nil {
 		return nil, err
 	}
+
 	var old *unit
 	if l.prev != nil {
 		old = l.prev.units[name]
 	}
+
 	u := old
 	if old == nil || old.file.Text != text || old.file.Form != form {
 		u = lower(name, text, old, l.options)
 		u.file.Form = form
 	}
+
 	l.units[name] = u
 	l.Files[name] = u.file
 	return u, nil
@@ -69,13 +73,16 @@ func lower(name, text string, old *unit, o Options) *unit {
 	} else {
 		tree = syntax.Parse(text)
 	}
+
 	u.file = &File{Name: name, Text: text, Lines: tree.Lines(), Tree: tree}
 	u.cut(tree, old, o)
 	u.place()
+
 	for i, e := range tree.Errors() {
 		u.problems = append(u.problems, problemOf(u.file, e, i))
 		u.broken = u.broken || diag.Lookup(e.Code).Level == diag.Severe
 	}
+
 	u.tear()
 	return u
 }
@@ -86,21 +93,25 @@ func (u *unit) cut(tree *syntax.Tree, old *unit, o Options) {
 	if old != nil {
 		was = old.pieces
 	}
+
 	u.pieces = make([]piece, 0, len(was)+16)
 	for base, chunk := range tree.Chunks() {
 		u.pieces = append(u.pieces, piece{chunk: chunk, base: base})
 	}
+
 	n := len(u.pieces)
 	head := 0
 	for head < n && head < len(was) && u.pieces[head].chunk == was[head].chunk {
 		u.pieces[head].take(&was[head])
 		head++
 	}
+
 	tail := 0
 	for tail < n-head && tail < len(was)-head && u.pieces[n-1-tail].chunk == was[len(was)-1-tail].chunk {
 		u.pieces[n-1-tail].take(&was[len(was)-1-tail])
 		tail++
 	}
+
 	for i := head; i < n-tail; i++ {
 		u.pieces[i].decl = decl.Of(u.pieces[i].chunk, o.Options)
 	}
@@ -125,6 +136,7 @@ func (u *unit) place() {
 			moved++
 		}
 	}
+
 	copies := make([]model.Component, moved)
 	u.components = make([]*model.Component, 0, len(u.pieces))
 	for i := range u.pieces {
@@ -139,6 +151,7 @@ func (u *unit) place() {
 				p.component.Base = p.base
 			}
 			u.components = append(u.components, p.component)
+
 		case d.Facet != nil:
 			if p.facet == nil {
 				f := *d.Facet
@@ -147,14 +160,17 @@ func (u *unit) place() {
 				p.facet = &f
 			}
 			u.facets = append(u.facets, p.facet)
+
 		case d.Instance != nil:
 			if p.instance == nil {
 				p.instance = placeInstance(d.Instance, name, p.base)
 			}
 			u.instances = append(u.instances, p.instance)
+
 		case d.Import != nil:
 			u.imports = append(u.imports, placeImport(d.Import, name, p.base))
 		}
+
 		for _, problem := range p.decl.Problems {
 			u.problems = append(u.problems, placeProblem(problem, name, p.base))
 		}
@@ -166,12 +182,14 @@ func placeInstance(i *model.Instance, name string, base int) *model.Instance {
 	c := *i
 	c.File = name
 	c.Base = base
+
 	if len(i.Children) > 0 {
 		c.Children = make([]*model.Instance, len(i.Children))
 		for k, child := range i.Children {
 			c.Children[k] = placeInstance(child, name, base)
 		}
 	}
+
 	return &c
 }
 
@@ -189,6 +207,7 @@ func placeProblem(p diag.Problem, name string, base int) diag.Problem {
 		return source.Place{File: name, Span: at.Span.Shift(base)}
 	}
 	p.Place = move(p.Place)
+
 	if len(p.Related) > 0 {
 		related := make([]diag.Related, len(p.Related))
 		for i, r := range p.Related {
@@ -197,6 +216,7 @@ func placeProblem(p diag.Problem, name string, base int) diag.Problem {
 		}
 		p.Related = related
 	}
+
 	if len(p.Fixes) > 0 {
 		fixes := make([]diag.Fix, len(p.Fixes))
 		for i, f := range p.Fixes {
@@ -208,6 +228,7 @@ func placeProblem(p diag.Problem, name string, base int) diag.Problem {
 		}
 		p.Fixes = fixes
 	}
+
 	return p
 }
 

@@ -78,12 +78,14 @@ func (u *unit) tear() {
 				u.wordsOf(e.Span.Shift(p.base))
 			}
 		}
+
 		for _, problem := range p.decl.Problems {
 			if tears(problem.Code) {
 				whole = false
 				u.wordsOf(problem.Place.Span.Shift(p.base))
 			}
 		}
+
 		switch {
 		case whole:
 		case p.component != nil:
@@ -103,6 +105,7 @@ func (u *unit) wordsOf(at source.Span) {
 	if n := strings.IndexByte(text[start:], '\n'); n >= 0 {
 		end = start + n
 	}
+
 	for word := range strings.FieldsFuncSeq(text[start:end], func(c rune) bool { return !isNameRune(c) }) {
 		put(&u.unparsed.words, word)
 		prefix, local, dotted := strings.Cut(word, ".")

@@ -32,6 +32,7 @@ func (c Check) Numeric() bool {
 	case "log", "process", "prometheus", "system", "tcp":
 		return true
 	}
+
 	return false
 }
 

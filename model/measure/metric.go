@@ -49,6 +49,7 @@ func ParseMetric(text string) (m Metric, wrong string, ok bool) {
 		m.Aggregate = call[1]
 		text = call[2]
 	}
+
 	if call := functionCall.FindStringSubmatch(text); call != nil {
 		window, err := scalar.Duration(strings.Trim(call[3], "[]"))
 		if call[3] != "" && (err != nil || window <= 0) {
@@ -58,10 +59,12 @@ func ParseMetric(text string) (m Metric, wrong string, ok bool) {
 		m.Window = window
 		text = call[2]
 	}
+
 	parts := selector.FindStringSubmatch(text)
 	if parts == nil {
 		return m, text, false
 	}
+
 	m.Name = parts[1]
 	text = parts[2]
 	for text != "" {
@@ -69,13 +72,16 @@ func ParseMetric(text string) (m Metric, wrong string, ok bool) {
 		if parts == nil {
 			return m, text, false
 		}
+
 		pattern, err := labelPattern(parts[2], parts[3])
 		if err != nil {
 			return m, parts[3], false
 		}
+
 		m.Matchers = append(m.Matchers, Matcher{Label: parts[1], pattern: pattern, negated: parts[2][0] == '!'})
 		text = text[len(parts[0]):]
 	}
+
 	return m, "", true
 }
 
@@ -85,8 +91,10 @@ func labelPattern(operator, quoted string) (*regexp.Regexp, error) {
 	if err != nil { // a single backslash, as in \d
 		value = quoted[1 : len(quoted)-1]
 	}
+
 	if !strings.HasSuffix(operator, "~") {
 		value = regexp.QuoteMeta(value)
 	}
+
 	return regexp.Compile("^(?s:" + value + ")$")
 }

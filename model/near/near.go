@@ -50,6 +50,7 @@ func Among(names []string, before *Known) *Known {
 	if before != nil && slices.Equal(before.names, names) {
 		return before
 	}
+
 	k := &Known{names: names, entries: make([]entry, len(names)), found: make(map[string][]string)}
 	head := 0
 	tail := 0
@@ -58,9 +59,11 @@ func Among(names []string, before *Known) *Known {
 		copy(k.entries, before.entries[:head])
 		copy(k.entries[len(names)-tail:], before.entries[len(before.names)-tail:])
 	}
+
 	for i := head; i < len(names)-tail; i++ {
 		k.entries[i] = entry{bare(names[i]), letters(names[i])}
 	}
+
 	return k
 }
 
@@ -70,9 +73,11 @@ func shared(a, b []string) (head, tail int) {
 	for head < n && a[head] == b[head] {
 		head++
 	}
+
 	for tail < n-head && a[len(a)-1-tail] == b[len(b)-1-tail] {
 		tail++
 	}
+
 	return head, tail
 }
 
@@ -86,13 +91,16 @@ func (k *Known) Names(word string) []string {
 	if word == "" {
 		return nil
 	}
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	names, asked := k.found[word]
 	if !asked {
 		names = k.search(word)
 		k.found[word] = names
 	}
+
 	return slices.Clone(names)
 }
 
@@ -107,15 +115,18 @@ func (k *Known) search(word string) []string {
 			}
 		}
 	}
+
 	slices.SortFunc(found, func(a, b candidate) int {
 		return cmp.Or(cmp.Compare(a.class, b.class),
 			cmp.Compare(a.distance, b.distance), strings.Compare(a.name, b.name))
 	})
+
 	found = slices.Compact(found)
 	names := make([]string, 0, maxSuggestions)
 	for _, c := range found[:min(maxSuggestions, len(found))] {
 		names = append(names, c.name)
 	}
+
 	return names
 }
 
@@ -126,14 +137,17 @@ func compare(word, name string, w, n entry, limit int) (candidate, bool) {
 		}
 		return candidate{name, sameWords, 0}, true
 	}
+
 	if far(w.letters, n.letters) <= limit {
 		if d := Distance(word, name, limit); d <= limit {
 			return candidate{name, alike, d}, true
 		}
 	}
+
 	if len(word) >= 3 && len(word) < len(name) && strings.EqualFold(name[:len(word)], word) {
 		return candidate{name, starts, len(name) - len(word)}, true
 	}
+
 	return candidate{}, false
 }
 
@@ -158,36 +172,45 @@ func Distance(a, b string, limit int) int {
 	if d := len(a) - len(b); d > limit || -d > limit {
 		return limit + 1
 	}
+
 	var room [3 * 32]int // large enough for most names, so that nothing is allocated
 	n := len(b) + 1
 	rows := room[:]
 	if 3*n > len(room) {
 		rows = make([]int, 3*n)
 	}
+
 	before := rows[:n]
 	last := rows[n : 2*n]
+
 	row := rows[2*n : 3*n]
 	for j := range row {
 		row[j] = j
 	}
+
 	for i := 1; i <= len(a); i++ {
 		before, last, row = last, row, before
 		row[0] = i
+
 		minimum := i
 		for j := 1; j <= len(b); j++ {
 			cost := 1
 			if a[i-1] == b[j-1] {
 				cost = 0
 			}
+
 			row[j] = min(last[j]+1, row[j-1]+1, last[j-1]+cost)
 			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
 				row[j] = min(row[j], before[j-2]+1)
 			}
+
 			minimum = min(minimum, row[j])
 		}
+
 		if minimum > limit {
 			return limit + 1
 		}
 	}
+
 	return row[len(b)]
 }

@@ -40,12 +40,15 @@ func TestAmong(t *testing.T) {
 	first := Among([]string{"Tomcat", "Apache"}, nil)
 	got := first.Names("Tomact")
 	got[0] = "changed by who asked"
+
 	if again := first.Names("Tomact"); !slices.Equal(again, []string{"Tomcat"}) {
 		t.Errorf("the second time %q", again)
 	}
+
 	if Among([]string{"Tomcat", "Apache"}, first) != first {
 		t.Error("the same names are prepared again")
 	}
+
 	if got := Among([]string{"Tomcat", "Apache", "Tomact2"}, first).Names("Tomact"); !slices.Equal(got,
 		[]string{"Tomact2", "Tomcat"}) {
 		t.Errorf("among more names %q", got)
@@ -57,10 +60,12 @@ func FuzzFar(f *testing.F) {
 	f.Add("Tomcat", "Tomact")
 	f.Add("web_app", "WebApp-2")
 	f.Add("\x00pp", "é~")
+
 	f.Fuzz(func(t *testing.T, a, b string) {
 		if len(a)+len(b) > 200 {
 			return // names are short
 		}
+
 		minimum := far(letters(a), letters(b))
 		d := Distance(a, b, 200)
 		if minimum > d {
@@ -74,6 +79,7 @@ func BenchmarkNames(b *testing.B) {
 	for i := range names {
 		names[i] = fmt.Sprintf("Component%d", i*7)
 	}
+
 	known := Among(names, nil)
 	for b.Loop() {
 		known.search("Compnent42")

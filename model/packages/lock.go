@@ -58,18 +58,22 @@ func ParseLock(text string) (Lock, error) {
 		if line == "" || line[0] == '#' {
 			continue
 		}
+
 		if number, ok := strings.CutPrefix(line, "format "); ok && !strings.Contains(number, " ") {
 			if format, _ := strconv.Atoi(number); format != lockFormat {
 				return nil, &LockError{Line: n + 1, Newer: max(format, 0)}
 			}
 			continue
 		}
+
 		l, ok := parseLocked(line)
 		if _, twice := lock.Find(l.Name); !ok || twice {
 			return nil, &LockError{Line: n + 1}
 		}
+
 		lock = lock.With(l)
 	}
+
 	return lock, nil
 }
 
@@ -78,12 +82,14 @@ func parseLocked(line string) (l Locked, ok bool) {
 	if m == nil || !IsName(m[1]) {
 		return l, false
 	}
+
 	l = Locked{Name: m[1], Source: m[3], Commit: strings.TrimPrefix(m[4], "-"), Sum: m[5]}
 	var err error
 	l.Version, err = ParseVersion(m[2])
 	if err == nil && l.Source[0] == '"' {
 		l.Source, err = strconv.Unquote(l.Source)
 	}
+
 	return l, err == nil
 }
 
@@ -113,16 +119,20 @@ func (lock Lock) String() string {
 	fmt.Fprintf(&b, "# Written by roboconf add: name, version, source, commit and checksum of each folder of %s/.\n",
 		Dir)
 	fmt.Fprintf(&b, "format %d\n", lockFormat)
+
 	for _, l := range lock {
 		source := l.Source
 		commit := l.Commit
 		if quoted := strconv.Quote(source); source == "" || strings.Contains(source, " ") || quoted != `"`+source+`"` {
 			source = quoted
 		}
+
 		if commit == "" {
 			commit = "-"
 		}
+
 		fmt.Fprintln(&b, l.Name, l.Version, source, commit, l.Sum)
 	}
+
 	return b.String()
 }

@@ -93,12 +93,15 @@ func requirements(value string) (list []Requirement, ok bool) {
 		if len(words) < 2 || len(words) > 3 || !IsName(words[0]) {
 			return nil, false
 		}
+
 		minimum, err := ParseVersion(words[1])
 		if err != nil {
 			return nil, false
 		}
+
 		list = append(list, Requirement{Name: words[0], Minimum: minimum, Source: strings.Join(words[2:], "")})
 	}
+
 	return list, true
 }
 
@@ -110,13 +113,16 @@ func ReadManifest(file, text string) (Manifest, []diag.Problem) {
 			v.Missing(key)
 		}
 	}
+
 	m := Manifest{Name: v.Valid(KeyName), Description: v.Valid(KeyDescription)}
 	m.Version, _ = ParseVersion(v.Valid(KeyVersion)) // the schema has reported an invalid one
+
 	m.Requires, _ = requirements(v.Valid(KeyRequires))
 	e, _ := v.File.Find(KeyRequires)
 	for i := range m.Requires {
 		m.Requires[i].Span = e.ValueSpan
 	}
+
 	return m, v.Problems
 }
 
@@ -128,5 +134,6 @@ func Owner(file string) (name, inside string) {
 	if !below || !deeper {
 		return "", ""
 	}
+
 	return name, inside
 }

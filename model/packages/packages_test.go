@@ -23,11 +23,13 @@ func TestParseLock(t *testing.T) {
 		{"mine", Version{0, 1, 0}, "../my packages", "", sum},
 		{"search", Version{1, 2, 0}, "https://example.org/ops.git//search@v1.2.0", commit, sum},
 	}
+
 	for _, text := range []string{formatOne, want.String(), "\uFEFF" + strings.ReplaceAll(formatOne, "\n", "\r\n")} {
 		if got, err := ParseLock(text); !slices.Equal(got, want) || err != nil {
 			t.Errorf("%q: %v, %v", text, got, err)
 		}
 	}
+
 	for text, want := range map[string]LockError{
 		"format 2\nanything":                      {Line: 1, Newer: 2},
 		formatOne + "=======\n":                   {Line: 6},
@@ -44,10 +46,12 @@ func TestParseLock(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add(formatOne)
 	f.Add("name = a\nversion = 1.2\nrequires = base 1.0, b 2 https://example.org/b\n")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if m, _ := ReadManifest(ManifestFile, text); m.Name != "" && !IsName(m.Name) {
 			t.Errorf("the name %q is taken", m.Name)
 		}
+
 		lock, _ := ParseLock(text)
 		if again, err := ParseLock(lock.String()); err != nil || !slices.Equal(again, lock) {
 			t.Errorf("%v is read again as %v, %v", lock, again, err)
@@ -71,6 +75,7 @@ func TestSumIgnoresWhatCheckoutsChange(t *testing.T) {
 		}
 		return sum
 	}
+
 	want := of(fstest.MapFS{"p/a": {Data: []byte("x\n")}})
 	if got := of(fstest.MapFS{
 		"p/a":         {Data: []byte("x\r\n"), Mode: 0o755},
@@ -80,6 +85,7 @@ func TestSumIgnoresWhatCheckoutsChange(t *testing.T) {
 	}); got != want {
 		t.Error("line ends, permissions or stray files change the sum")
 	}
+
 	for _, other := range []fstest.MapFS{
 		{"p/a": {Data: []byte("y\n")}}, {"p/b": {Data: []byte("x\n")}}, {"p/a": {Data: []byte("x\n")}, "p/b": {}},
 	} {

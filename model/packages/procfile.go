@@ -43,14 +43,17 @@ func ParseProcfile(text string) (list []Entry) {
 		if trimmed := strings.TrimSpace(line); trimmed == "" || trimmed[0] == '#' {
 			return
 		}
+
 		e := Entry{Line: number}
 		if m := processLine.FindStringSubmatchIndex(line); m != nil {
 			e.Name = line[m[2]:m[3]]
 			e.Command = line[m[4]:m[5]]
 			e.Span = source.Span{Start: offset + m[2], End: offset + m[3]}
 		}
+
 		list = append(list, e)
 	})
+
 	return list
 }
 
@@ -63,6 +66,7 @@ func ParseAptfile(text string) (list []Entry) {
 			list = append(list, Entry{Name: line[m[0]:m[1]], Line: number, Span: span})
 		}
 	})
+
 	return list
 }
 

@@ -23,12 +23,15 @@ func Sum(fsys fs.FS, dir string) (string, error) {
 		case !d.Type().IsRegular():
 			return fmt.Errorf("%s is not a regular file", name)
 		}
+
 		data, err := fs.ReadFile(fsys, name)
 		if bytes.IndexByte(data, 0) < 0 && bytes.IndexByte(data, '\r') >= 0 {
 			data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
 		}
+
 		fmt.Fprintf(list, "%x %q\n", sha256.Sum256(data), strings.TrimPrefix(name, dir+"/"))
 		return err
 	})
+
 	return fmt.Sprintf("sha256:%x", list.Sum(nil)), err
 }

@@ -24,6 +24,7 @@ func ParseVersion(text string) (Version, error) {
 		}
 		numbers[i] = int(n)
 	}
+
 	return Version{numbers[0], numbers[1], numbers[2]}, nil
 }
 

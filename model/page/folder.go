@@ -18,14 +18,17 @@ func (f Folder) Open(name string) (fs.File, error) {
 	if !fs.ValidPath(name) {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrInvalid}
 	}
+
 	if text, ok := f[name]; ok {
 		return &file{entry{path.Base(name), int64(len(text)), false}, strings.NewReader(text)}, nil
 	}
+
 	_, empty := f[name+"/"]
 	list := f.list(name)
 	if len(list) == 0 && !empty && name != "." {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
+
 	return &directory{entry: entry{path.Base(name), 0, true}, path: name, rest: list}, nil
 }
 
@@ -42,6 +45,7 @@ func (f Folder) list(name string) []fs.DirEntry {
 			}
 			inside = rest
 		}
+
 		first, _, deeper := strings.Cut(inside, "/")
 		if !seen[first] {
 			seen[first] = true
@@ -52,6 +56,7 @@ func (f Folder) list(name string) []fs.DirEntry {
 			out = append(out, e)
 		}
 	}
+
 	slices.SortFunc(out, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
 	return out
 }
@@ -109,6 +114,7 @@ func (d *directory) ReadDir(n int) ([]fs.DirEntry, error) {
 		}
 		n = len(d.rest)
 	}
+
 	out := d.rest[:n]
 	d.rest = d.rest[n:]
 	return out, nil

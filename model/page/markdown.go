@@ -26,6 +26,7 @@ func (p Page) Markdown(lang diag.Language, heading int) string {
 	fmt.Fprintf(&b, "%s %s\n\n", strings.Repeat("#", heading), p.Code)
 	fmt.Fprintf(&b, "**%s** · %s\n\n", info.Level.Word(lang), diag.Pattern(p.Code, lang))
 	fmt.Fprintf(&b, "%s\n", p.In(lang))
+
 	w := words[lang]
 	if len(p.ShownWrong) > 0 {
 		fmt.Fprintf(&b, "\n%s%s:\n", w.wrong, p.manner(lang))
@@ -34,10 +35,12 @@ func (p Page) Markdown(lang diag.Language, heading int) string {
 			fmt.Fprintf(&b, "\n%s %s.\n", w.found, strings.Join(places, ", "))
 		}
 	}
+
 	if len(p.ShownRight) > 0 {
 		fmt.Fprintf(&b, "\n%s:\n", w.right)
 		p.example(&b, p.Right, p.ShownRight, w.folder)
 	}
+
 	return b.String()
 }
 
@@ -88,8 +91,10 @@ func Visible(text string) string {
 			b.WriteRune(r)
 		}
 	}
+
 	if s := b.String(); strings.HasSuffix(s, "\n") {
 		return s
 	}
+
 	return b.String() + "\n"
 }

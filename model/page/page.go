@@ -45,6 +45,7 @@ func Of(c diag.Code) (Page, bool) {
 	if err != nil {
 		return Page{}, false
 	}
+
 	p, err := Read(c, string(text))
 	return p, err == nil
 }

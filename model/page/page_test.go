@@ -36,12 +36,15 @@ func TestRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if p.Why != "Why so.\n\nMore." || p.In(diag.French) != "Parce que." || p.In(diag.English) != p.Why {
 		t.Errorf("explained: %q, %q", p.Why, p.French)
 	}
+
 	if got := p.Wrong["graph/b.graph"]; got != "\uFEFFa\r\nb" {
 		t.Errorf("quoted: %q", got)
 	}
+
 	if !slices.Equal(p.Places, []string{"graph/main.graph:1:2", ""}) || !p.Strict || p.Recipe {
 		t.Errorf("expected: %+v", p)
 	}
@@ -51,11 +54,13 @@ func TestRead(t *testing.T) {
 	if !slices.Equal(p.ShownWrong, []string{"graph/b.graph", "graph/main.graph", "instances/"}) {
 		t.Errorf("shown: %v", p.ShownWrong)
 	}
+
 	// Where the example has a graph, only the descriptor is supplied; else the whole shop is.
 	if _, ok := p.Wrong["graph/Host/target.properties"]; ok ||
 		strings.Contains(p.Wrong[descriptor], "instance-entry-point") {
 		t.Errorf("supplied to a graph: %v", p.Wrong)
 	}
+
 	if p.Right["instances/model.instances"] == "" || !strings.Contains(p.Right[descriptor], "instance-entry-point") {
 		t.Errorf("supplied to a script: %v", p.Right)
 	}
@@ -85,10 +90,12 @@ func TestAll(t *testing.T) {
 		last = p.Code
 		n++
 	}
+
 	files, err := pages.ReadDir("pages")
 	if err != nil || n != len(files) {
 		t.Errorf("%d pages of %d files: the others bear no name of a code, or cannot be read (%v)", n, len(files), err)
 	}
+
 	if _, ok := Of("X_NOBODY_KNOWS"); ok {
 		t.Error("a page of a code that does not exist")
 	}
@@ -114,6 +121,7 @@ func TestFolder(t *testing.T) {
 		"instances/":              "",
 		".roboconf/check":         "y",
 	}
+
 	if err := fstest.TestFS(files, "a", "graph/main.graph",
 		"graph/Host/t.properties", "instances", ".roboconf/check"); err != nil {
 		t.Error(err)
@@ -126,10 +134,12 @@ func TestMarkdown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	want := "### X_TRAILING_COMMA\n\n**hint** · This comma separates nothing. Remove it.\n\nWhy.\n\n" +
 		"Wrong (read as a reusable recipe):\n\n`graph/a.graph`\n\n```\nA {\n```\n\n`instances/` (an empty folder)\n\n" +
 		"Found at `graph/a.graph:1:2`.\n\n" +
 		"Right:\n\n`graph/a.graph`\n\n```\n‹U+FEFF›B␍\uFFFD\n```\n"
+
 	if got := p.Markdown(diag.English, 3); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
@@ -137,6 +147,7 @@ func TestMarkdown(t *testing.T) {
 
 func FuzzRead(f *testing.F) {
 	f.Add(sample)
+
 	for p := range All() {
 		text, err := pages.ReadFile("pages/" + string(p.Code) + ".txt")
 		if err != nil {
@@ -144,12 +155,15 @@ func FuzzRead(f *testing.F) {
 		}
 		f.Add(string(text))
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		p, err := Read(diag.PEmptyFile, text)
 		if err != nil {
 			return
 		}
+
 		p.Markdown(diag.French, 1)
+
 		for _, example := range []map[string]string{p.Wrong, p.Right} {
 			for name := range example {
 				if file, err := Folder(example).Open(strings.TrimSuffix(name, "/")); err == nil {

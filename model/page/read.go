@@ -46,21 +46,26 @@ type section struct {
 // instances and its recipes.
 func Read(c diag.Code, text string) (Page, error) {
 	p := Page{Code: c, Wrong: map[string]string{}, Right: map[string]string{}}
+
 	if strings.HasPrefix(text, "level: ") {
 		_, text, _ = strings.Cut(text, "\n\n")
 	}
+
 	parts := split(text)
 	p.Why = strings.TrimSpace(parts[0].body)
+
 	var e expectation
 	for _, s := range parts[1:] {
 		if err := p.section(s, &e); err != nil {
 			return Page{}, fmt.Errorf("read the page of %s: %w", c, err)
 		}
 	}
+
 	p.ShownWrong = slices.Sorted(maps.Keys(p.Wrong))
 	p.ShownRight = slices.Sorted(maps.Keys(p.Right))
 	p.supply(p.Wrong, e)
 	p.supply(p.Right, e)
+
 	return p, nil
 }
 
@@ -76,6 +81,7 @@ func split(text string) []section {
 		}
 		parts[len(parts)-1].body += line
 	}
+
 	return parts
 }
 
@@ -97,6 +103,7 @@ func (p *Page) section(s section, e *expectation) error {
 	case "right":
 		return s.put(p.Right, file)
 	}
+
 	return fmt.Errorf("a section cannot be called %q", s.name)
 }
 
@@ -105,10 +112,12 @@ func (s section) put(example map[string]string, file string) error {
 	if !fs.ValidPath(strings.TrimSuffix(file, "/")) {
 		return fmt.Errorf("%q is not the name of a file", s.name)
 	}
+
 	if !s.quoted {
 		example[file] = s.body
 		return nil
 	}
+
 	var b strings.Builder
 	for line := range strings.Lines(s.body) {
 		text, err := strconv.Unquote(strings.TrimSpace(line))
@@ -117,6 +126,7 @@ func (s section) put(example map[string]string, file string) error {
 		}
 		b.WriteString(text)
 	}
+
 	example[file] = b.String()
 	return nil
 }
@@ -147,6 +157,7 @@ func (p *Page) expect(body string, e *expectation) error {
 			return fmt.Errorf("nothing can be expected as %q", line)
 		}
 	}
+
 	return nil
 }
 
@@ -155,20 +166,25 @@ func (p *Page) supply(example map[string]string, e expectation) {
 	if len(example) == 0 {
 		return
 	}
+
 	if e.settings != "" {
 		example[settings] = e.settings
 	}
+
 	given := maps.Clone(example)
 	if !e.noGraph && !holdsGraph(given) {
 		p.addShop(example)
 	}
+
 	if _, given := example[descriptor]; given || e.noDescriptor {
 		return
 	}
+
 	text, _ := supplied(descriptor)
 	if _, listed := example[instances]; !listed {
 		text = withoutInstances(text)
 	}
+
 	example[descriptor] = text
 }
 

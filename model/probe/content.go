@@ -20,6 +20,7 @@ func (f *File) content(s *Section) bool {
 	if s.Gauge && slices.Contains([]string{"file", "nagios", "docker"}, s.Handler.Text) {
 		return f.refuse(s.Handler, diag.Say("%s measures no number; write EVENT instead of VALUE", s.Handler.Text))
 	}
+
 	switch s.Handler.Text {
 	case "file":
 		if !f.file(s) {
@@ -27,20 +28,26 @@ func (f *File) content(s *Section) bool {
 		}
 		f.fileName(s.Measure.Source, s.Content[0])
 		return true
+
 	case "rest":
 		return f.rest(s)
+
 	case "nagios":
 		return f.nagios(s)
+
 	case "docker":
 		if len(s.Content) > 0 && !f.oneLine(s, "") {
 			return false
 		}
+
 		if len(s.Content) == 1 {
 			s.Measure.Source = s.Content[0].Text
 		}
+
 		accept(&s.Measure, Condition{Name: measure.Running, Comparison: no}, 0)
 		return true
 	}
+
 	return f.common(s)
 }
 
@@ -54,6 +61,7 @@ func after(text, words string) (rest string, ok bool) {
 		}
 		rest = rest[len(word):]
 	}
+
 	return strings.TrimSpace(rest), true
 }
 
@@ -62,13 +70,16 @@ func (f *File) file(s *Section) bool {
 	if !f.oneLine(s, "/tmp/flag") {
 		return false
 	}
+
 	only := s.Content[0]
 	s.Measure.Source = only.Text
 	accept(&s.Measure, Condition{Name: measure.Exists}, 0)
+
 	if name, ok := after(only.Text, "delete if exists"); ok {
 		if name == "" {
 			return f.refuse(only, diag.Say("a path must follow %s", only.Text))
 		}
+
 		if outside(name) {
 			at := only
 			if at.Span.Len() == len(at.Text) { // otherwise the line contains a parameter
@@ -76,15 +87,18 @@ func (f *File) file(s *Section) bool {
 			}
 			f.report(diag.XProbeDeleteOutside, at, diag.Detail{Kind: diag.KindFile, Text: name})
 		}
+
 		s.Measure.Source = name
 		s.Measure.Delete = true
 		return true
 	}
+
 	if name, ok := after(only.Text, "notify if not exists"); ok {
 		s.Measure.Source = name
 		s.Measure.Comparison = no
 		return name != "" || f.refuse(only, diag.Say("a path must follow %s", only.Text))
 	}
+
 	return true
 }
 
@@ -93,10 +107,12 @@ func outside(name string) bool {
 	if rest, ok := strings.CutPrefix(name, "%TMP%"); ok {
 		name = "/tmp" + rest
 	}
+
 	clean := path.Clean(name)
 	if path.IsAbs(clean) {
 		return !strings.HasPrefix(clean, "/tmp/") && !strings.HasPrefix(clean, "/var/tmp/")
 	}
+
 	return clean == "." || clean == ".." || strings.HasPrefix(clean, "../")
 }
 
@@ -105,12 +121,14 @@ func (f *File) check(s *Section) bool {
 	if !f.oneLine(s, "Check SOURCE THAT CONDITION") {
 		return false
 	}
+
 	line := s.Content[0]
 	text, ok := after(line.Text, "check")
 	if !ok {
 		first, _ := cut(text)
 		return f.refuse(f.part(line, first), diag.Say(`the line begins with "%s" instead of Check`, first))
 	}
+
 	for at := 0; at < len(text); {
 		word, rest := cut(text[at:])
 		if of := strings.TrimSpace(text[:at]); of != "" && strings.EqualFold(word, "that") {
@@ -121,26 +139,33 @@ func (f *File) check(s *Section) bool {
 		}
 		at = len(text) - len(rest)
 	}
+
 	if _, bare := after(text, "that"); bare || text == "" {
 		return f.refuse(line, diag.Say("a source must follow Check"))
 	}
+
 	s.Measure.Source = text
+
 	s.Measure.Name = obviousQuantity(s)
 	if s.Measure.Name == "" {
 		return f.refuse(line, diag.Say("THAT is missing between the source and what is measured"))
 	}
+
 	if _, word, d := cutDuration(text); d > 0 && strings.EqualFold(word, "every") {
 		return f.refuse(f.part(line, word), diag.Say("without THAT, every belongs in the header"))
 	}
+
 	return f.onlyMeasures(s)
 }
 
 // rest checks the content of the handler rest: Check URL that NAME OPERATOR VALUE, in one line (PRB-21).
 func (f *File) rest(s *Section) bool {
 	header := s.Measure
+
 	if !f.check(s) || !f.web(s) {
 		return false
 	}
+
 	m := &s.Measure
 	line := s.Content[0]
 	switch {
@@ -151,11 +176,13 @@ func (f *File) rest(s *Section) bool {
 	case !f.threshold(s.Handler.Text, *m, line):
 		return false
 	}
+
 	plain := Condition{Name: m.Name, Comparison: m.Comparison, For: header.For}
 	if !s.Gauge && (m.Insecure || m.Condition != plain || m.Every != header.Every || m.Operator == "!=" ||
 		!plainKey.MatchString(m.Name) || slices.Contains([]string{"status", "body", "latency_ms"}, m.Name)) {
 		f.report(diag.XProbeExtension, line)
 	}
+
 	return true
 }
 
@@ -187,13 +214,16 @@ func (f *File) nagios(s *Section) bool {
 			if !isAddress(address) {
 				return f.badAddress(query[0], address, "localhost:50000")
 			}
+
 			if !strings.Contains(address[strings.Index(address, "]")+1:], ":") {
 				address += ":50000"
 			}
+
 			s.Measure.Source = address
 			query = query[1:]
 		}
 	}
+
 	c := Condition{Name: measure.Answers}
 	every := time.Duration(0)
 	if n := len(query); n > 0 {
@@ -208,21 +238,27 @@ func (f *File) nagios(s *Section) bool {
 			if !f.threshold(s.Handler.Text, Measure{Condition: c}, query[n-1]) {
 				return false
 			}
+
 			f.report(diag.XProbeExtension, query[n-1])
 			query = query[:n-1]
 		}
 	}
+
 	if len(query) == 0 {
 		return f.none(s, "GET hosts")
 	}
+
 	filter := slices.IndexFunc(query, func(line Word) bool { return hasPrefix(line.Text, "filter:") })
 	if filter >= 0 && c.Operator == "" {
 		f.report(diag.XProbeFilter, query[filter])
 	}
+
 	accept(&s.Measure, c, every)
+
 	for _, line := range query {
 		s.Measure.Query += line.Text + "\n"
 	}
+
 	return true
 }
 
@@ -233,9 +269,11 @@ func isAddress(s string) bool {
 		host = s[:end]
 		port, ok = strings.CutPrefix(s[end+1:], ":")
 	}
+
 	if host == "" || strings.ContainsAny(s, blanks) {
 		return false
 	}
+
 	n, err := strconv.Atoi(port)
 	return (!ok && port == "") || (err == nil && n >= 1 && n <= 65535) || strings.Contains(s, "{{")
 }
@@ -245,6 +283,7 @@ func (f *File) common(s *Section) bool {
 	if !f.check(s) {
 		return false
 	}
+
 	m := &s.Measure
 	line := s.Content[0]
 	ok := true
@@ -261,6 +300,7 @@ func (f *File) common(s *Section) bool {
 			ok = f.oneOf(s, m.Source, Resources)
 		}
 	}
+
 	return ok && f.knownName(s) && f.threshold(s.Handler.Text, *m, line)
 }
 
@@ -273,6 +313,7 @@ func (f *File) words(s *Section) {
 		if c.Span.Len() != len(c.Text) {
 			continue // parameters were replaced
 		}
+
 		l := line{text: c.Text, span: c.Span}
 		fields := l.fields()
 		for i, w := range fields {
@@ -290,6 +331,7 @@ func isWord(handler, content string, i int, word string) bool {
 		_, ok := after(content, words)
 		return ok && i < len(strings.Fields(words))
 	}
+
 	switch handler {
 	case "file":
 		return starts("delete if exists") || starts("notify if not exists")
@@ -298,6 +340,7 @@ func isWord(handler, content string, i int, word string) bool {
 	case "docker":
 		return false
 	}
+
 	return (i == 0 && word == "check") || (i > 1 && word == "that")
 }
 
@@ -306,6 +349,7 @@ func isOption(words []Word) bool {
 	if len(words) < 2 {
 		return false
 	}
+
 	switch strings.ToLower(words[0].Text) {
 	case "for", "every", "within":
 		d, _ := scalar.Leading(textsOf(words[1:]))
@@ -313,5 +357,6 @@ func isOption(words []Word) bool {
 	case "clear":
 		return slices.Contains(operators, words[1].Text)
 	}
+
 	return false
 }

@@ -18,6 +18,7 @@ func cutDuration(text string) (rest, word string, d time.Duration) {
 			before = rest
 		}
 	}
+
 	rest, word = cutLast(before)
 	return rest, word, d
 }
@@ -27,6 +28,7 @@ func joinDurations(words []Word) (joined []Word) {
 	for texts := textsOf(words); len(words) > 0; {
 		_, n := scalar.Leading(texts)
 		n = max(n, 1)
+
 		w := words[0]
 		w.Text = strings.Join(texts[:n], " ")
 		w.Span.End = words[n-1].Span.End
@@ -34,6 +36,7 @@ func joinDurations(words []Word) (joined []Word) {
 		words = words[n:]
 		texts = texts[n:]
 	}
+
 	return joined
 }
 

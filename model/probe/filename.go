@@ -36,5 +36,6 @@ func (f *File) fileName(name string, line Word) {
 	default:
 		return
 	}
+
 	f.report(diag.XProbeFileName, line, diag.Detail{Kind: diag.KindFile, Text: name}).Reason = reason
 }

@@ -20,10 +20,12 @@ func Format(text string) string {
 	if !strings.HasPrefix(text, "\uFEFF") && strings.HasPrefix(strings.TrimLeft(text, " \t\r\n"), "\uFEFF") {
 		return text // at the start of the text this character would be read as a byte-order mark
 	}
+
 	p := printer{source: text, eol: source.LineEnd(text), rows: Rows(text), out: make([]byte, 0, len(text)+len(text)/8)}
 	for i := range p.rows {
 		p.row(i)
 	}
+
 	return string(p.out)
 }
 
@@ -44,11 +46,14 @@ func (p *printer) row(i int) {
 		p.blank = true
 		return
 	}
+
 	if opens := p.opens(i); len(p.out) > 0 && ((p.blank && !p.fresh) || opens) {
 		p.out = append(p.out, p.eol...)
 	}
+
 	p.blank = false
 	p.fresh = false
+
 	switch r.Kind {
 	case Comment:
 		p.write(r.Text.Of(p.source))
@@ -92,15 +97,18 @@ func (p *printer) header(r Row) {
 	text := r.Text.Of(p.source)
 	rest := r.Rest.Of(p.source)
 	p.handler = strings.ToLower(r.Handler.Text)
+
 	if strings.Contains(text, "{{") {
 		p.handler = ""
 		p.write(text)
 		return
 	}
+
 	words := []string{"[" + strings.ToUpper(r.Event.Text), p.handler, r.Name.Text}
 	for _, a := range r.Attributes {
 		words = append(words, a.Text)
 	}
+
 	header := strings.Join(words, " ") + "]"
 	switch {
 	case rest == "":
@@ -129,9 +137,11 @@ func (p *printer) form(text string) string {
 			return line
 		}
 	}
+
 	if slices.Contains(ourHandlers, p.handler) || (p.handler == "rest" && strings.Contains(text, " insecure")) {
 		return check(text)
 	}
+
 	return text
 }
 
@@ -159,24 +169,29 @@ func (f form) write(text string) (string, bool) {
 	if !ok || rest == "" {
 		return "", false
 	}
+
 	out := []string{f.words}
 	for i := range f.then {
 		word, more := cut(rest)
 		if word == "" || word[0] == '"' { // blanks in quotes count
 			break
 		}
+
 		if f.keyword != "" && i == f.at {
 			if !strings.EqualFold(word, f.keyword) {
 				return "", false
 			}
 			word = f.keyword
 		}
+
 		out = append(out, word)
 		rest = more
 	}
+
 	if rest != "" {
 		out = append(out, rest)
 	}
+
 	return strings.Join(out, " "), true
 }
 
@@ -192,6 +207,7 @@ func cut(s string) (word, rest string) {
 		}
 		end++
 	}
+
 	return s[:end], strings.TrimLeft(s[end:], " \t\n\v\f\r")
 }
 
@@ -201,6 +217,7 @@ func check(text string) string {
 	if !ok || rest == "" {
 		return text
 	}
+
 	l := line{text: rest, span: source.Span{End: len(rest)}}
 	for i, w := range l.fields() {
 		if i > 0 && strings.EqualFold(w.Text, "that") {
@@ -208,5 +225,6 @@ func check(text string) string {
 				" THAT " + strings.TrimLeft(rest[w.Span.End:], " \t\v\f\r")
 		}
 	}
+
 	return "Check " + rest
 }

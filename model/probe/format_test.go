@@ -59,10 +59,12 @@ func TestFormat(t *testing.T) {
 // and without parameters.
 func law(t *testing.T, text string) {
 	t.Helper()
+
 	once := Format(text)
 	if twice := Format(once); twice != once {
 		t.Errorf("%q\nonce  %q\ntwice %q", text, once, twice)
 	}
+
 	for _, parameters := range []map[string]string{nil, {"a": "x y", "h": "file", "c": "# no comment"}} {
 		before := meaning(text, parameters)
 		after := meaning(once, parameters)
@@ -80,19 +82,24 @@ func meaning(text string, parameters map[string]string) (out []string) {
 		for _, w := range s.Attributes {
 			one += " " + w.Text
 		}
+
 		for _, w := range s.Content {
 			one += "|" + strings.ToLower(strings.Join(strings.Fields(w.Text), " "))
 		}
+
 		out = append(out, one)
 	}
+
 	for _, p := range f.Problems {
 		out = append(out, string(p.Code))
 	}
+
 	for _, r := range Rows(text) {
 		if r.Kind == Comment {
 			out = append(out, r.Text.Of(textfile.EndLines(text)))
 		}
 	}
+
 	return out
 }
 
@@ -106,6 +113,7 @@ func FuzzFormat(f *testing.F) {
 	} {
 		f.Add(s)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if len(text) < 4096 {
 			law(t, text)

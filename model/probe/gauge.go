@@ -11,6 +11,7 @@ func obviousQuantity(s *Section) string {
 	if !s.Gauge {
 		return ""
 	}
+
 	switch s.Handler.Text {
 	case "rest", "prometheus":
 		return s.Event.Text
@@ -19,6 +20,7 @@ func obviousQuantity(s *Section) string {
 	case "system":
 		return "value"
 	}
+
 	return ""
 }
 
@@ -45,5 +47,6 @@ func (f *File) onlyMeasures(s *Section) bool {
 	default:
 		return true
 	}
+
 	return f.refuse(at, diag.Say(`VALUE only measures; remove "%s", or write EVENT`, at.Text))
 }

@@ -26,6 +26,7 @@ type reading struct {
 // header parses the first line of a section: [EVENT handler event].
 func (f *File) header(l line) *reading {
 	r := &reading{section: Section{Header: l.span}, moved: l.moved}
+
 	end := strings.IndexByte(l.text, ']')
 	var words []Word
 	if end >= 0 {
@@ -35,12 +36,14 @@ func (f *File) header(l line) *reading {
 		}
 		words = inner.fields()
 	}
+
 	if !isHeader(words) {
 		f.canvas.Paint(l.span, syntax.ClassBad)
 		f.report(diag.XProbeMalformedHeader, l.whole()).Reason = headerMistake(words, end >= 0)
 		r.lost = true
 		return r
 	}
+
 	r.section.Handler, r.section.Event, r.section.Attributes = words[1], words[2], joinDurations(words[3:])
 	r.section.Handler.Text = strings.ToLower(words[1].Text)
 	r.section.Gauge = strings.EqualFold(words[0].Text, "value")
@@ -48,10 +51,12 @@ func (f *File) header(l line) *reading {
 	f.canvas.Paint(words[0].Span, syntax.ClassKeyword)
 	f.canvas.Paint(words[1].Span, syntax.ClassType)
 	f.canvas.Paint(words[2].Span, syntax.ClassVariable)
+
 	if rest := l.from(end + 1).trim(); rest.text != "" { // PRB-12
 		f.canvas.Paint(rest.span, syntax.ClassValue)
 		r.section.Content = append(r.section.Content, rest.whole())
 	}
+
 	f.extensions(r)
 	return r
 }
@@ -86,16 +91,20 @@ func (f *File) extensions(r *reading) {
 			Span: source.Span{Start: s.Attributes[0].Span.Start, End: s.Attributes[n-1].Span.End},
 		})
 	}
+
 	switch {
 	case slices.Contains(handlers, s.Handler.Text):
+
 	case slices.Contains(ourHandlers, s.Handler.Text):
 		if !s.Gauge {
 			f.report(diag.XProbeExtension, s.Handler)
 		}
+
 	default:
 		r.lost = true
 		p := f.report(diag.XProbeUnknownHandler, s.Handler, diag.Detail{Kind: diag.KindName, Text: s.Handler.Text})
 		known := slices.Concat(handlers, ourHandlers)
+
 		names := near.Names(s.Handler.Text, known)
 		p.Related = []diag.Related{{Place: p.Place, Message: diag.Suggestion(names, known), Exact: true}}
 		if len(names) == 1 && !r.moved {
@@ -111,10 +120,12 @@ func (r *reading) finish(f *File) {
 	if r == nil || r.lost {
 		return
 	}
+
 	s := &r.section
 	for i := 0; i+1 < len(s.Attributes); i += 2 {
 		setAttribute(&s.Measure, s.Attributes[i].Text, s.Attributes[i+1].Text)
 	}
+
 	s.Valid = f.content(s)
 	f.words(&r.section)
 	f.Sections = append(f.Sections, r.section)

@@ -55,15 +55,18 @@ func condition(handler, text string) (c Condition, every time.Duration, complete
 			text = rest
 			continue
 		}
+
 		rest, last := cutLast(text)
 		rest, word = cutLast(rest)
 		rest, clear := cutLast(rest)
 		if !strings.EqualFold(clear, "clear") || !slices.Contains(operators, word) || c.Clear.Operator != "" {
 			break
 		}
+
 		c.Clear = Comparison{Operator: word, Value: unquote(last)}
 		text = rest
 	}
+
 	c.Name = unquote(text)
 	at := 0
 	if strings.HasPrefix(text, `"`) { // operators in quotes are part of the name
@@ -71,6 +74,7 @@ func condition(handler, text string) (c Condition, every time.Duration, complete
 	} else if handler == "prometheus" {
 		at = len(withLabels.FindString(text))
 	}
+
 	for at < len(text) {
 		word, rest := cut(text[at:])
 		if name := strings.TrimSpace(text[:at]); name != "" && slices.Contains(operators, word) {
@@ -82,8 +86,10 @@ func condition(handler, text string) (c Condition, every time.Duration, complete
 			}
 			break
 		}
+
 		at = len(text) - len(rest)
 	}
+
 	return c, every, true
 }
 
@@ -113,17 +119,20 @@ func clears(c Condition) bool {
 	if c.Clear.Operator == "" {
 		return true
 	}
+
 	high, errHigh := strconv.ParseFloat(c.Value, 64)
 	low, errLow := strconv.ParseFloat(c.Clear.Value, 64)
 	if errHigh != nil || errLow != nil {
 		return strings.Contains(c.Value+c.Clear.Value, "{{") // an unknown parameter
 	}
+
 	switch {
 	case strings.HasPrefix(c.Operator, ">") && strings.HasPrefix(c.Clear.Operator, "<"):
 		return low < high || (low == high && (c.Operator == ">" || c.Clear.Operator == "<"))
 	case strings.HasPrefix(c.Operator, "<") && strings.HasPrefix(c.Clear.Operator, ">"):
 		return low > high || (low == high && (c.Operator == "<" || c.Clear.Operator == ">"))
 	}
+
 	return false
 }
 
@@ -135,6 +144,7 @@ func accept(m *Measure, c Condition, every time.Duration) {
 	if every > 0 {
 		m.Every = every
 	}
+
 	m.Condition = c
 }
 
@@ -157,5 +167,6 @@ func setAttribute(m *Measure, name, value string) bool {
 	default:
 		return false
 	}
+
 	return err == nil && d > 0
 }

@@ -56,6 +56,7 @@ func (f *File) soundCondition(s *Section, c Condition, complete bool, line Word)
 	case c.Within > 0 && s.Handler.Text != "log" && slices.Contains(ourHandlers, s.Handler.Text):
 		return f.refuse(f.part(line, "within"), diag.Say("only log takes within; the others take for"))
 	}
+
 	return true
 }
 
@@ -105,6 +106,7 @@ func (f *File) knownName(s *Section) bool {
 	case quantities[handler] != nil:
 		return f.oneOf(s, name, quantities[handler])
 	}
+
 	return true
 }
 
@@ -116,11 +118,13 @@ func headerMistake(words []Word, closed bool) diag.Phrase {
 	case len(words) < 3:
 		return diag.Say("the handler or the name is missing")
 	}
+
 	for rest := joinDurations(words[3:]); len(rest) > 0; rest = rest[2:] {
 		if pair := rest[:min(2, len(rest))]; !areAttributes(pair) {
 			return diag.Say(`"%s" is not an attribute such as %s`, strings.Join(textsOf(pair), " "),
 				"every 5s, timeout 2s, for 1m, on change")
 		}
 	}
+
 	return diag.Say(`"%s" must be %s`, words[0].Text, "EVENT")
 }

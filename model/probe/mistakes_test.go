@@ -45,6 +45,7 @@ func TestMistakesAreNamed(t *testing.T) {
 				said = p.Message(diag.English)
 			}
 		}
+
 		if marked != text || !strings.Contains(said, reason) {
 			t.Errorf("%s\ngot %s: %s", text, marked, said)
 		}

@@ -41,6 +41,7 @@ func (s *Section) Events() []string {
 	if s.Measure.OnChange {
 		return []string{s.Event.Text, s.Event.Text + measure.Cleared}
 	}
+
 	return []string{s.Event.Text}
 }
 
@@ -98,12 +99,15 @@ func (l line) trim() line {
 	for start < end && isBlank(l.text[start]) {
 		start++
 	}
+
 	for end > start && isBlank(l.text[end-1]) {
 		end--
 	}
+
 	if !l.moved {
 		l.span = source.Span{Start: l.span.Start + start, End: l.span.Start + end}
 	}
+
 	l.text = l.text[start:end]
 	return l
 }
@@ -123,12 +127,15 @@ func (l line) fields() (words []Word) {
 		for at < len(l.text) && isBlank(l.text[at]) {
 			at++
 		}
+
 		end := textfile.WordEnd(l.text, at)
 		if end > at {
 			words = append(words, l.word(at, end))
 		}
+
 		at = end
 	}
+
 	return words
 }
 
@@ -154,11 +161,14 @@ func Parse(name, text string, parameters map[string]string) *File {
 			f.report(diag.XProbeTextBeforeHeader, l.whole())
 		}
 	}
+
 	current.finish(f)
 	f.repeated()
+
 	for _, m := range f.Mentions {
 		f.canvas.Paint(m.Span, syntax.ClassVariable)
 	}
+
 	return f
 }
 
@@ -177,11 +187,13 @@ func (f *File) lines(text string, parameters map[string]string) (out []line) {
 	if strings.HasPrefix(text, "\uFEFF") {
 		start = len("\uFEFF")
 	}
+
 	for start < len(text) {
 		end := len(text)
 		if n := strings.IndexByte(text[start:], '\n'); n >= 0 {
 			end = start + n
 		}
+
 		l := line{text: text[start:end], span: source.Span{Start: start, End: end}}.trim()
 		if strings.HasPrefix(l.text, "#") {
 			f.canvas.Paint(l.span, syntax.ClassComment)
@@ -193,8 +205,10 @@ func (f *File) lines(text string, parameters map[string]string) (out []line) {
 				}
 			}
 		}
+
 		start = end + 1
 	}
+
 	return out
 }
 
@@ -207,20 +221,24 @@ func (f *File) replace(l line, parameters map[string]string) (out []line) {
 		if n < 0 {
 			break
 		}
+
 		start := at + n
 		length := strings.Index(l.text[start:], "}}")
 		if length < 0 {
 			break
 		}
+
 		end := start + length + 2
 		name := strings.TrimSpace(syntax.Clean(l.text[start+2 : end-2]))
 		at = start + 2
 		if name == "" || strings.ContainsAny(name, " \t\r\v\f") {
 			continue
 		}
+
 		at = end
 		f.Used[name] = true
 		f.Mentions = append(f.Mentions, Word{strings.ToValidUTF8(name, "?"), l.word(start, end).Span})
+
 		value, known := parameters[name]
 		if !known && "{{"+name+"}}" == measure.OwnAddress {
 			value = measure.OwnAddress
@@ -232,17 +250,22 @@ func (f *File) replace(l line, parameters map[string]string) (out []line) {
 			})
 			continue
 		}
+
 		b.WriteString(l.text[rest:start])
 		b.WriteString(strings.TrimSpace(value))
 		rest = end
 	}
+
 	if rest == 0 {
 		return []line{l}
 	}
+
 	b.WriteString(l.text[rest:])
+
 	for piece := range strings.SplitSeq(b.String(), "\n") {
 		out = append(out, line{text: piece, span: l.span, moved: true})
 	}
+
 	return out
 }
 
@@ -253,11 +276,13 @@ func (f *File) repeated() {
 		if s.Gauge {
 			continue
 		}
+
 		other, known := first[s.Event.Text]
 		if !known {
 			first[s.Event.Text] = s.Event
 			continue
 		}
+
 		p := f.report(diag.XProbeDuplicateEvent, s.Event, diag.Detail{Kind: diag.KindValue, Text: s.Event.Text})
 		p.Related = []diag.Related{{Place: f.Place(other.Span), Message: diag.Say("also raised here")}}
 	}

@@ -16,6 +16,7 @@ func shown(src string, list []diag.Problem) []string {
 	for i := range list {
 		list[i].Range = lines.Range(list[i].Place.Span)
 	}
+
 	diag.Sort(list)
 	var out []string
 	for _, p := range list {
@@ -25,6 +26,7 @@ func shown(src string, list []diag.Problem) []string {
 		}
 		out = append(out, s)
 	}
+
 	return out
 }
 
@@ -161,6 +163,7 @@ func TestFindings(t *testing.T) {
 			if got := shown(c.text, f.Problems); !slices.Equal(got, c.want) {
 				t.Errorf("got\n  %s\nwant\n  %s", strings.Join(got, "\n  "), strings.Join(c.want, "\n  "))
 			}
+
 			if got := sections(f); got != c.sections {
 				t.Errorf("got %s, want %s", got, c.sections)
 			}
@@ -185,10 +188,12 @@ func TestParameters(t *testing.T) {
 	if got := f.Sections[0].Event.Text + " " + f.Sections[0].Content[0].Text; got != `down $1\d/{{no name}}{{x}}` {
 		t.Errorf("got %s", got)
 	}
+
 	want := []string{"2:41-46 X_PROBE_UNKNOWN_PARAMETER (x)", "4:1-10 X_PROBE_INVALID_CONTENT (more)"}
 	if got := shown(f.Text(), f.Problems); !slices.Equal(got, want) {
 		t.Errorf("got %v", got)
 	}
+
 	if f.Used["seen"] || !f.Used["dir"] || !f.Used["x"] {
 		t.Errorf("used: %v", f.Used)
 	}
@@ -204,12 +209,14 @@ func FuzzParse(f *testing.F) {
 	} {
 		f.Add(s)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, parameters := range []map[string]string{nil, {"a": "x\n[EVENT file b] /c", "e": ""}} {
 			file := Parse("App.measures", text, parameters)
 			if file.Text() != text {
 				t.Fatalf("%q became %q", text, file.Text())
 			}
+
 			for _, p := range file.Problems {
 				if s := p.Place.Span; s.Start < 0 || s.End < s.Start || s.End > len(text) {
 					t.Fatalf("%s stands at %v of %d bytes", p.Code, s, len(text))

@@ -42,12 +42,14 @@ func Rows(text string) (rows []Row) {
 	if strings.HasPrefix(text, "\uFEFF") {
 		start = len("\uFEFF")
 	}
+
 	in := Stray
 	for start < len(text) {
 		end := len(text)
 		if n := strings.IndexByte(text[start:], '\n'); n >= 0 {
 			end = start + n
 		}
+
 		l := line{text: text[start:end], span: source.Span{Start: start, End: end}}.trim()
 		r := Row{Kind: in, Whole: source.Span{Start: start, End: end}, Text: l.span}
 		switch {
@@ -58,19 +60,23 @@ func Rows(text string) (rows []Row) {
 		case beginsSection(l.text):
 			in = r.header(l)
 		}
+
 		rows = append(rows, r)
 		start = end + 1
 	}
+
 	return rows
 }
 
 // header parses the words of a header. It returns the kind of the lines below it.
 func (r *Row) header(l line) RowKind {
 	r.Kind = Malformed
+
 	end := strings.IndexByte(l.text, ']')
 	if end < 0 {
 		return Stray
 	}
+
 	inner := line{text: l.text[1:end], span: source.Span{Start: l.span.Start + 1, End: l.span.Start + end}}
 	words := inner.opaque()
 	if !isHeader(words) {
@@ -79,6 +85,7 @@ func (r *Row) header(l line) RowKind {
 		}
 		return Stray
 	}
+
 	r.Kind, r.Event, r.Handler, r.Name, r.Attributes = Header, words[0], words[1], words[2], joinDurations(words[3:])
 	r.Rest = l.from(end + 1).trim().span
 	return Content
@@ -90,9 +97,11 @@ func (l line) opaque() (words []Word) {
 		for at < len(l.text) && isBlank(l.text[at]) {
 			at++
 		}
+
 		if at == len(l.text) {
 			return words
 		}
+
 		word, _ := cut(l.text[at:])
 		words = append(words, l.word(at, at+len(word)))
 		at += len(word)

@@ -16,23 +16,29 @@ import (
 func (f *File) threshold(handler string, m Measure, line Word) bool {
 	c := m.Comparison
 	check := measure.Check{Handler: handler, Measure: m}
+
 	text := strings.TrimSpace(c.Value)
 	if c.Operator == "" || strings.Contains(text, "{{") {
 		return true
 	}
+
 	if _, ok := number(text); ok {
 		f.inRange(check, c, line)
 		f.inRange(check, m.Clear, line)
 		return true
 	}
+
 	at := Word{c.Value, f.valueSpan(c, line)}
+
 	if strings.ContainsAny(c.Operator, "<>") || check.Numeric() {
 		return f.refuse(at, diag.Say(`"%s" is not a number such as 80 or 1.5, without unit or comment`, c.Value))
 	}
+
 	digits := strings.TrimLeft(text, "+-.")
 	if digits != "" && '0' <= digits[0] && digits[0] <= '9' && !strings.Contains(line.Text, `"`+c.Value+`"`) {
 		f.report(diag.XProbeComparesText, at, diag.Detail{Kind: diag.KindValue, Text: c.Value})
 	}
+
 	return true
 }
 
@@ -48,6 +54,7 @@ func (f *File) inRange(check measure.Check, c Comparison, line Word) {
 	if !ok || !check.Numeric() || check.Handler == "prometheus" {
 		return
 	}
+
 	maximum, reason := highest(check)
 	if n < 0 || n > maximum || (n == 0 && c.Operator == "<") || (n == maximum && c.Operator == ">") {
 		at := Word{c.Value, f.valueSpan(c, line)}
@@ -76,6 +83,7 @@ func highest(c measure.Check) (float64, diag.Phrase) {
 	case "process alive", "process dead", "tcp connects", "tcp refuses":
 		return 1, diag.Say("%s is 0 or 1", c.Name)
 	}
+
 	return math.Inf(1), diag.Say("%s is never negative", c.Name)
 }
 
@@ -87,10 +95,12 @@ func (f *File) valueSpan(c Comparison, line Word) source.Span {
 		start := line.Span.Start + operator + i
 		return source.Span{Start: start, End: start + len(c.Value)}
 	}
+
 	for _, m := range f.Mentions {
 		if m.Span.Start >= line.Span.Start+operator && m.Span.End <= line.Span.End {
 			return m.Span
 		}
 	}
+
 	return line.Span
 }

@@ -20,13 +20,16 @@ func TestThresholds(t *testing.T) {
 		word := diag.Code("")
 		digits := text
 		negative := diag.Code("")
+
 		if numeric {
 			word = invalid
 			digits = invalid
 		}
+
 		if numeric && !strings.HasPrefix(section, "prometheus") {
 			negative = diag.XProbeRange
 		}
+
 		for condition, want := range map[string]diag.Code{
 			"> 80%": invalid, "> 1,5": invalid, "< 1,000": invalid, ">= 80 for 2": invalid, "<= 80 # high": invalid,
 			"> NaN": invalid, "> high": invalid,
@@ -45,6 +48,7 @@ func TestThresholds(t *testing.T) {
 						at = p.Place.Span.Of(f.Text())
 					}
 				}
+
 				if got != want || strings.Trim(at, `"`) != strings.Trim(written, `"`) ||
 					f.Sections[0].Valid == (want == invalid) {
 					t.Errorf("%q with %q: %s at %q, want %s", f.Text(), value, got, at, want)
@@ -76,6 +80,7 @@ func TestThresholdsOutOfRange(t *testing.T) {
 				got += p.Place.Span.Of(f.Text())
 			}
 		}
+
 		if got != want || !f.Sections[0].Valid {
 			t.Errorf("%q: the warning is at %q, want %q", section, got, want)
 		}

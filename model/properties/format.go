@@ -16,24 +16,30 @@ func Format(text string) string {
 	f := Parse(text)
 	var b strings.Builder
 	b.Grow(len(text) + len(text)/16)
+
 	blanks := 0
 	for _, l := range f.Lines {
 		if l.Kind == Blank {
 			blanks++
 			continue
 		}
+
 		b.WriteString(strings.Repeat("\n", blanks))
 		blanks = 0
+
 		if l.Kind == Comment {
 			b.WriteString(strings.TrimFunc(l.Span.Of(text), func(c rune) bool { return c <= ' ' }))
 		} else {
 			b.WriteString(layout(text, l.Entry))
 		}
+
 		b.WriteByte('\n')
 	}
+
 	if end := lineEnd(text); end != "\n" {
 		return strings.ReplaceAll(b.String(), "\n", end)
 	}
+
 	return b.String()
 }
 
@@ -54,6 +60,7 @@ func layout(text string, e Entry) string {
 	if parts[len(parts)-1] == "" {
 		parts = parts[:len(parts)-1]
 	}
+
 	return strings.Join(parts, " ")
 }
 
@@ -86,6 +93,7 @@ func physical(raw string) (lines []string) {
 			at = min(at+2, len(raw))
 		}
 	}
+
 	return append(lines, strings.TrimSuffix(raw[start:], danglingBackslash(raw[start:])))
 }
 
@@ -116,16 +124,20 @@ func Set(text, key, value string) string {
 		if end > len(text) || !strings.EqualFold(text[start:end], key) {
 			continue
 		}
+
 		sep := skipBlanks(text, end)
 		if sep >= len(text) || (text[sep] != '=' && text[sep] != ':') {
 			continue
 		}
+
 		stop := sep
 		for stop < len(text) && !isLineEnd(text[stop]) {
 			stop++
 		}
+
 		return text[:at] + key + " = " + value + text[stop:]
 	}
+
 	return text
 }
 

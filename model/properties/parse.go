@@ -20,6 +20,7 @@ func Parse(text string) *File {
 	if strings.HasPrefix(text, mark) {
 		at = len(mark)
 	}
+
 	for at < len(text) {
 		start := skipBlanks(text, at)
 		l := Line{Kind: Blank, Span: source.Span{Start: at, End: nextLine(text, start)}}
@@ -34,9 +35,11 @@ func Parse(text string) *File {
 			l.Span.End = nextLine(text, r.at)
 			f.Entries = append(f.Entries, l.Entry)
 		}
+
 		f.Lines = append(f.Lines, l)
 		at = l.Span.End
 	}
+
 	return f
 }
 
@@ -55,12 +58,14 @@ func (r *reader) entry() (e Entry) {
 	e.Key = key.text()
 	e.KeySpan = source.Span{Start: start, End: r.at}
 	r.skipBlanks()
+
 	e.Separator = source.Span{Start: r.at, End: r.at}
 	if r.at < len(r.text) && (r.text[r.at] == '=' || r.text[r.at] == ':') {
 		r.at++
 		e.Separator.End = r.at
 		r.skipBlanks()
 	}
+
 	e.rest.Start = r.at
 	value := r.read(func(byte) bool { return false })
 	e.rest.End = r.at
@@ -69,6 +74,7 @@ func (r *reader) entry() (e Entry) {
 	e.Value = value.text()
 	e.at = value.places()
 	e.ValueSpan = value.span()
+
 	return e
 }
 
@@ -105,6 +111,7 @@ func (d *decoded) span() source.Span {
 	if d.escaped {
 		return source.Span{Start: d.end, End: d.end}
 	}
+
 	return source.Span{Start: d.start, End: d.end}
 }
 
@@ -121,6 +128,7 @@ func (d *decoded) escape() {
 	if d.escaped {
 		return
 	}
+
 	d.escaped = true
 	end := d.end
 	d.addPlain(d.source[d.start:end], d.start)
@@ -132,6 +140,7 @@ func valid(s string) string {
 	if utf8.ValidString(s) {
 		return s
 	}
+
 	clean := make([]byte, 0, len(s))
 	for len(s) > 0 {
 		c, n := utf8.DecodeRuneInString(s)
@@ -142,6 +151,7 @@ func valid(s string) string {
 		}
 		s = s[n:]
 	}
+
 	return string(clean)
 }
 
@@ -167,11 +177,13 @@ func (d *decoded) trimRight() {
 		}
 		return
 	}
+
 	n := len(d.bytes)
 	for n > 0 && d.bytes[n-1] <= ' ' {
 		n--
 		d.end = d.at[n]
 	}
+
 	d.bytes = d.bytes[:n]
 	d.at = d.at[:n]
 }
@@ -181,6 +193,7 @@ func (d *decoded) plain() {
 	if (!d.escaped && textfile.Clean(d.source[d.start:d.end])) || (d.escaped && textfile.Clean(string(d.bytes))) {
 		return
 	}
+
 	d.escape()
 	kept := decoded{at: make([]int, 0, len(d.at)), end: d.start}
 	for start, end := range textfile.Kept(string(d.bytes)) {
@@ -191,6 +204,7 @@ func (d *decoded) plain() {
 			kept.end = d.at[end]
 		}
 	}
+
 	d.bytes = kept.bytes
 	d.at = kept.at
 	d.end = kept.end
@@ -201,17 +215,21 @@ func (r *reader) read(stop func(byte) bool) *decoded {
 	d := &decoded{source: r.text, start: r.at, end: r.at}
 	for {
 		start := r.at
+
 		for r.at < len(r.text) && r.text[r.at] != '\\' && !isLineEnd(r.text[r.at]) && !stop(r.text[r.at]) {
 			r.at++
 		}
+
 		if d.escaped {
 			d.addPlain(r.text[start:r.at], start)
 		} else {
 			d.end = r.at
 		}
+
 		if r.at == len(r.text) || r.text[r.at] != '\\' {
 			return d
 		}
+
 		d.escape()
 		r.escape(d)
 	}
@@ -221,10 +239,12 @@ func (r *reader) read(stop func(byte) bool) *decoded {
 // blanks.
 func (r *reader) escape(d *decoded) {
 	start := r.at
+
 	r.at++
 	if r.at >= len(r.text) {
 		return
 	}
+
 	switch c := r.text[r.at]; {
 	case isLineEnd(c):
 		r.at = skipBlanks(r.text, nextLine(r.text, r.at))
@@ -247,6 +267,7 @@ func (r *reader) unicode(d *decoded, start int) {
 		r.fault(d, start)
 		return
 	}
+
 	r.at += unitLen
 	if rest := r.text[r.at:]; utf16.IsSurrogate(c) && strings.HasPrefix(rest, `\u`) {
 		if low, ok := codeUnit(rest[1:]); ok {
@@ -256,6 +277,7 @@ func (r *reader) unicode(d *decoded, start int) {
 			}
 		}
 	}
+
 	d.add(string(c), start, r.at)
 }
 
@@ -277,6 +299,7 @@ func (r *reader) fault(d *decoded, start int) {
 		r.text[end] != '\\' && r.text[end] < utf8.RuneSelf {
 		end++
 	}
+
 	s := source.Span{Start: start, End: end}
 	r.file.Faults = append(r.file.Faults, Fault{Span: s, Text: r.text[start+1 : end]})
 	d.addPlain(s.Of(r.text), start)
@@ -301,8 +324,10 @@ func nextLine(text string, at int) int {
 	for at < len(text) && !isLineEnd(text[at]) {
 		at++
 	}
+
 	if strings.HasPrefix(text[at:], "\r\n") {
 		return at + 2
 	}
+
 	return min(at+1, len(text))
 }

@@ -107,6 +107,7 @@ func (f *File) Value(key string) string {
 func (f *File) Room(key, value string) (at int, text string) {
 	text = key + " = " + value
 	end := lineEnd(f.text)
+
 	at = len(f.text)
 	for _, l := range f.Lines {
 		if l.Kind == Property {
@@ -114,6 +115,7 @@ func (f *File) Room(key, value string) (at int, text string) {
 			break
 		}
 	}
+
 	switch before := f.text[:at]; {
 	case before == "" || isLineEnd(before[at-1]):
 		return at, text + end
@@ -123,6 +125,7 @@ func (f *File) Room(key, value string) (at int, text string) {
 	case before == "\uFEFF":
 		return at, text + end
 	}
+
 	return at, end + text
 }
 
@@ -133,8 +136,10 @@ func (f *File) At(offset int) (Line, bool) {
 			return l, true
 		}
 	}
+
 	if n := len(f.Lines); n > 0 {
 		return f.Lines[n-1], true
 	}
+
 	return Line{}, false
 }

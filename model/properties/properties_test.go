@@ -46,19 +46,23 @@ func TestProperties(t *testing.T) {
 			if err := p.Err(); err != nil {
 				t.Fatal(err)
 			}
+
 			var got []string
 			for _, e := range p.Entries {
 				got = append(got, e.Key, e.Value)
 			}
+
 			if !slices.Equal(got, c.want) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
 	}
+
 	p := properties.Parse("a = 1\na = 2\n")
 	if p.Value("a") != "2" {
 		t.Error("MOD-20: the last of equal keys counts")
 	}
+
 	for _, bad := range []string{`a = \u12`, `a = \uzzzz`, `\u1`, `a = \ud83d\u12`} {
 		if properties.Parse(bad).Err() == nil {
 			t.Errorf("%s: no error", bad)
@@ -74,9 +78,11 @@ func TestPropertyPlaces(t *testing.T) {
 	if got := e.KeySpan.Of(text); got != "a" {
 		t.Errorf("key %q", got)
 	}
+
 	if got := e.ValueSpan.Of(text); got != "one, \\\n    two\\u0021" {
 		t.Errorf("value %q", got)
 	}
+
 	at := strings.Index(e.Value, "two")
 	if got := e.Span(at, len(e.Value)).Of(text); got != `two\u0021` {
 		t.Errorf("part %q", got)
@@ -105,9 +111,11 @@ func TestFaults(t *testing.T) {
 	if p.Value("a") != `\u12 x` || p.Value("b") != "1" {
 		t.Errorf("got %+v", p.Entries)
 	}
+
 	if got := p.Faults[0].Span.Of(text); got != `\u12` {
 		t.Errorf("the fault stands at %q", got)
 	}
+
 	got := p.Err().Error()
 	want := `decode \u12: four hexadecimal digits expected`
 	if got != want {
@@ -156,12 +164,14 @@ func TestTokens(t *testing.T) {
 			got = append(got, fmt.Sprintf("%d %q", tok.Class, tok.Span.Of(text)))
 		}
 	}
+
 	want := []string{
 		fmt.Sprintf("%d %q", syntax.ClassComment, "# c"), fmt.Sprintf("%d %q", syntax.ClassProperty, "a"),
 		fmt.Sprintf("%d %q", syntax.ClassPunct, "="), fmt.Sprintf("%d %q", syntax.ClassValue, "one"),
 		fmt.Sprintf("%d %q", syntax.ClassPunct, `\`), fmt.Sprintf("%d %q", syntax.ClassValue, "two"),
 		fmt.Sprintf("%d %q", syntax.ClassBad, `\u12`),
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -178,6 +188,7 @@ func entries(text string) (out []string) {
 			out = append(out, strings.TrimFunc(l.Span.Of(text), func(c rune) bool { return c <= ' ' }))
 		}
 	}
+
 	return out
 }
 
@@ -190,23 +201,29 @@ func FuzzProperties(f *testing.F) {
 	} {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		p := properties.Parse(text)
 		checkPlaces(t, text, p)
+
 		var whole strings.Builder
 		for _, tok := range p.Tokens() {
 			whole.WriteString(tok.Span.Of(text))
 		}
+
 		if whole.String() != text {
 			t.Fatalf("%q: tokens say %q", text, whole.String())
 		}
+
 		laid := properties.Format(text)
 		if again := properties.Format(laid); again != laid {
 			t.Errorf("%q: laid out once %q, twice %q", text, laid, again)
 		}
+
 		if got, want := entries(laid), entries(text); !slices.Equal(got, want) {
 			t.Errorf("%q means %q, laid out as %q it means %q", text, want, laid, got)
 		}
+
 		if got := properties.Set(text, "name", "x"); got != text {
 			if again := properties.Set(got, "name", "x"); again != got {
 				t.Errorf("%q: set twice: %q, %q", text, got, again)
@@ -217,15 +234,19 @@ func FuzzProperties(f *testing.F) {
 
 func checkPlaces(t *testing.T, text string, p *properties.File) {
 	t.Helper()
+
 	at := len(text) - len(strings.TrimPrefix(text, "\uFEFF"))
 	for _, l := range p.Lines {
 		if l.Span.Start != at || l.Span.End <= at {
 			t.Fatalf("%q: a line stands at %v, the one before ends at %d", text, l.Span, at)
 		}
+
 		at = l.Span.End
+
 		if l.Kind != properties.Property {
 			continue
 		}
+
 		e := l.Entry
 		last := l.Span.Start
 		for _, s := range []source.Span{e.KeySpan, e.Separator, e.ValueSpan} {
@@ -234,14 +255,17 @@ func checkPlaces(t *testing.T, text string, p *properties.File) {
 			}
 			last = s.End
 		}
+
 		if e.Span(0, len(e.Value)) != e.ValueSpan {
 			t.Fatalf("%q: the value of %q stands at %v and %v", text, e.Key, e.Span(0, len(e.Value)), e.ValueSpan)
 		}
+
 		if plain := e.ValueSpan.Of(text); !strings.Contains(plain, `\`) &&
 			strings.ToValidUTF8(plain, "") == plain && plain != e.Value {
 			t.Errorf("%q: value %q, text %q", text, e.Value, plain)
 		}
 	}
+
 	if at != len(text) {
 		t.Fatalf("%q: lines end at %d", text, at)
 	}

@@ -41,9 +41,11 @@ func (r *Report) place(at source.Span) (source.Place, source.Range) {
 func (r *Report) Add(code diag.Code, at source.Span, details ...diag.Detail) *diag.Problem {
 	p := diag.Problem{Code: code, Details: details}
 	p.Place, p.Range = r.place(at)
+
 	if r.lenient {
 		Soften(&p)
 	}
+
 	r.Problems = append(r.Problems, p)
 	return &r.Problems[len(r.Problems)-1]
 }
@@ -79,6 +81,7 @@ func (r *Report) Suggest(p *diag.Problem, word string, names []string) {
 	if len(names) > 0 {
 		r.Note(p, diag.DidYouMean(names))
 	}
+
 	if len(names) == 1 {
 		with := strings.ReplaceAll(names[0], " ", `\ `)
 		p.Fixes = fix(diag.Say("Replace %s by %s", word, names[0]), source.Edit{Place: p.Place, With: with})
@@ -120,6 +123,7 @@ func (r *Report) overridden(l Line, winner Entry) *diag.Problem {
 	used.Place, used.Range = r.place(winner.KeySpan)
 	p.Related = []diag.Related{used}
 	p.Fixes = fix(diag.Say("Remove this line"), source.Edit{Place: source.Place{File: r.Name, Span: l.Span}})
+
 	return p
 }
 
@@ -137,7 +141,9 @@ func (r *Report) Punctuation(e Entry, prose bool) (p *diag.Problem) {
 			Start: start + at,
 			End:   e.ValueSpan.End,
 		}, detail(diag.KindName, e.Key))
+
 		prose = prose || numberOrColour(written[at+1:])
+
 		if comment := written[at:]; !strings.ContainsAny(comment, "\r\n") {
 			end := start + len(strings.TrimRightFunc(written[:at], unicode.IsSpace))
 			p.Fixes = fix(diag.Say("Move the comment above the line"),
@@ -148,9 +154,11 @@ func (r *Report) Punctuation(e Entry, prose bool) (p *diag.Problem) {
 		end := e.ValueSpan.End
 		p.Fixes = fix(diag.Say("Remove the quotes"), edit(start, start+open, ""), edit(end-shut, end, ""))
 	}
+
 	if p != nil && prose {
 		Soften(p)
 	}
+
 	return p
 }
 
@@ -160,6 +168,7 @@ func commentIn(written string) int {
 	if strings.HasPrefix(written, "# ") {
 		return 0
 	}
+
 	blank := false
 	reference := false
 	for at, c := range written {
@@ -173,6 +182,7 @@ func commentIn(written string) int {
 		}
 		blank = unicode.IsSpace(c)
 	}
+
 	return -1
 }
 
@@ -193,6 +203,7 @@ func quotesOf(written string) (open, shut int) {
 		strings.ContainsRune(written[open:len(written)-shut], first) {
 		return 0, 0
 	}
+
 	return open, shut
 }
 
@@ -203,11 +214,13 @@ func Escape(line string) string {
 	if len(f.Entries) != 1 {
 		return line
 	}
+
 	at := f.Entries[0].ValueSpan
 	value := escapeSuspicious(strings.ReplaceAll(at.Of(line), "#", `\#`))
 	if open, _ := quotesOf(value); open > 0 {
 		value = `\` + value
 	}
+
 	return line[:at.Start] + value + line[at.End:]
 }
 
@@ -222,9 +235,11 @@ func Err(problems []diag.Problem) error {
 			severe = append(severe, p)
 		}
 	}
+
 	if severe == nil {
 		return nil
 	}
+
 	return &severe
 }
 
@@ -246,9 +261,11 @@ func (f *findings) in(lang diag.Language) string {
 		}
 		lines = append(lines, line)
 	}
+
 	if more := len(*f) - maxErrors; more > 0 {
 		lines = append(lines, diag.Say("and %s more; roboconf check shows them", fmt.Sprint(more)).In(lang))
 	}
+
 	return strings.Join(lines, "\n")
 }
 
@@ -262,10 +279,12 @@ func Message(err error, lang diag.Language) string {
 	case interface{ Unwrap() []error }:
 		parts = e.Unwrap()
 	}
+
 	for _, part := range parts {
 		if part != nil {
 			text = strings.Replace(text, part.Error(), Message(part, lang), 1)
 		}
 	}
+
 	return text
 }

@@ -19,10 +19,12 @@ func TestFixesOfValues(t *testing.T) {
 			t.Errorf("%q: got %v", text, found)
 			continue
 		}
+
 		got := text
 		for _, e := range slices.Backward(found[0].Fixes[0].Edits) {
 			got = got[:e.Place.Span.Start] + e.With + got[e.Place.Span.End:]
 		}
+
 		if got != want {
 			t.Errorf("%q is fixed as %q", text, got)
 		}

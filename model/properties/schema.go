@@ -59,19 +59,25 @@ type Values struct {
 // Read checks a file against the schema. name is its path in findings.
 func (s Schema) Read(name string, f *File) *Values {
 	v := &Values{
-		Report: NewReport(name, f), Map: make(map[string]string, len(f.Entries)),
-		errors: map[string]diag.Problem{}, misspelt: map[string]bool{},
+		Report:   NewReport(name, f),
+		Map:      make(map[string]string, len(f.Entries)),
+		errors:   map[string]diag.Problem{},
+		misspelt: map[string]bool{},
 	}
+
 	v.lenient = s.Lenient
+
 	for _, fault := range f.Faults {
 		v.Add(diag.XPropertyEscape, fault.Span, detail(diag.KindValue, fault.Span.Of(f.text)))
 	}
+
 	last := f.last()
 	var missing *near.Known // built for the first unknown key
 	for _, l := range f.Lines {
 		if l.Kind != Property {
 			continue
 		}
+
 		e := l.Entry
 		k, known := s.find(e.Key)
 		switch winner := last[e.Key]; {
@@ -96,6 +102,7 @@ func (s Schema) Read(name string, f *File) *Values {
 			s.unknown(v, e, missing)
 		}
 	}
+
 	return v
 }
 
@@ -124,6 +131,7 @@ func (v *Values) ErrOf(prefixes ...string) error {
 			problems = append(problems, p)
 		}
 	}
+
 	diag.Sort(problems)
 	return Err(problems)
 }
@@ -141,6 +149,7 @@ func (s Schema) find(name string) (found Key, known bool) {
 			known = true
 		}
 	}
+
 	return found, known
 }
 
@@ -159,6 +168,7 @@ func (s Schema) value(v *Values, k Key, e Entry) string {
 		v.lenient = false
 		defer func() { v.lenient = true }()
 	}
+
 	if !k.Command {
 		if p := v.Punctuation(e, k.Prose); p != nil && (p.Level() == diag.Severe || k.Type != nil) {
 			if !s.Lenient {
@@ -168,13 +178,16 @@ func (s Schema) value(v *Values, k Key, e Entry) string {
 			return e.Value
 		}
 	}
+
 	if k.Type == nil || (e.Value == "" && !s.Filled) || (s.References && strings.Contains(e.Value, "${")) {
 		return e.Value
 	}
+
 	value, invalid := k.Type(e.Value)
 	if invalid == nil {
 		return value
 	}
+
 	var p *diag.Problem
 	switch {
 	case e.Value == "":
@@ -184,12 +197,14 @@ func (s Schema) value(v *Values, k Key, e Entry) string {
 	default:
 		p = v.Refuse(e, invalid.Reason)
 	}
+
 	if p.Code == diag.XSetting {
 		v.Note(p, invalid.Reason)
 	}
 	if e.Value != "" {
 		v.Suggest(p, e.Value, near.Names(e.Value, invalid.Valid))
 	}
+
 	v.errors[e.Key] = *p
 	return e.Value
 }
@@ -221,11 +236,13 @@ func (s Schema) unknown(v *Values, e Entry, missing *near.Known) {
 	default:
 		p = v.ignored(e.KeySpan, e.Key, s.names())
 	}
+
 	if exact {
 		v.Suggest(p, e.Key, names)
 	} else {
 		v.Mention(p, names)
 	}
+
 	for _, name := range names {
 		v.misspelt[name] = true
 	}
@@ -239,19 +256,23 @@ func (s Schema) meant(key string, missing *near.Known) (names []string, exact bo
 			return []string{k.Name}, true
 		}
 	}
+
 	names = missing.Names(key)
 	if len(names) == 0 {
 		names = s.family(key)
 	}
+
 	if len(names) > 0 {
 		return names, !strings.Contains(names[0], "<")
 	}
+
 	for _, k := range s.Keys {
 		if slices.ContainsFunc(k.Misnomers,
 			func(part string) bool { return strings.Contains(strings.ToLower(key), part) }) {
 			return []string{k.Name}, false
 		}
 	}
+
 	return nil, false
 }
 
@@ -268,6 +289,7 @@ func (s Schema) family(key string) []string {
 		if key+"." == prefix {
 			return []string{k.Name}
 		}
+
 		for n := max(len(prefix)-2, 1); n <= len(prefix)+2 && n < len(key); n++ {
 			if d := near.Distance(strings.ToLower(key[:n]), prefix, minimum); d < minimum {
 				best = prefix + key[n:]
@@ -275,9 +297,11 @@ func (s Schema) family(key string) []string {
 			}
 		}
 	}
+
 	if best == "" {
 		return nil
 	}
+
 	return []string{best}
 }
 

@@ -24,10 +24,12 @@ func ForeignComment(value string) int {
 	if !strings.Contains(value, "/") {
 		return -1
 	}
+
 	value = reference.ReplaceAllStringFunc(value, func(s string) string { return strings.Repeat("x", len(s)) })
 	if m := foreignComment.FindStringSubmatchIndex(value); m != nil {
 		return max(m[2], m[4])
 	}
+
 	return -1
 }
 
@@ -44,6 +46,7 @@ func (r *Report) Suspicious(e Entry) {
 		p.Reason = reason
 		return p
 	}
+
 	if at := ForeignComment(written); at >= 0 {
 		warn(at, len(written),
 			diag.Say("the comment is part of it; put it on a line that starts with #, or write \\/ if it is meant"))
@@ -52,6 +55,7 @@ func (r *Report) Suspicious(e Entry) {
 			diag.Say("the semicolon is part of it; remove it, or write \\; if it is meant"))
 		p.Fixes = fix(diag.Say("Remove the semicolon"), source.Edit{Place: p.Place})
 	}
+
 	// The value is trimmed, so an escape sequence at its end is outside of its span.
 	whole := e.rest.Of(r.File.text)
 	invalid := func(f Fault) bool { return e.rest.Start <= f.Span.Start && f.Span.Start < e.rest.End }
@@ -75,6 +79,7 @@ func (r *Report) suspiciousCommand(e Entry) {
 		if written[at] != '\\' {
 			continue
 		}
+
 		at++
 		if c := written[at]; c != '\\' && c != 'u' && !isLineEnd(c) {
 			p := r.Add(diag.XSuspiciousValue, source.Span{Start: start + at - 1, End: start + at},
@@ -83,6 +88,7 @@ func (r *Report) suspiciousCommand(e Entry) {
 			p.Fixes = fix(diag.Say("Double the backslashes"), source.Edit{Place: p.Place, With: `\\`})
 		}
 	}
+
 	value := e.ValueSpan.Of(r.File.text)
 	if open, _ := quotesOf(value); open > 0 && strings.Contains(value, " ") && commentIn(value) < 0 {
 		r.Punctuation(e, false)
@@ -101,12 +107,14 @@ func hasPathBackslash(written string) bool {
 	if !strings.Contains(written, `\`) {
 		return false
 	}
+
 	for _, s := range escapeSequence.FindAllString(written, -1) {
 		c := s[1]
 		if len(s) == 2 && c != 'u' && (('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9')) {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -119,11 +127,14 @@ func escapeSuspicious(written string) string {
 		}
 		return s
 	})
+
 	for at := ForeignComment(written); at >= 0; at = ForeignComment(written) {
 		written = written[:at] + `\` + written[at:]
 	}
+
 	if endsStatement(written) {
 		written = written[:len(written)-1] + `\;`
 	}
+
 	return written
 }

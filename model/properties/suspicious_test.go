@@ -28,14 +28,17 @@ func TestSuspiciousValues(t *testing.T) {
 			t.Errorf("%s: got %v", written, v.Problems)
 			continue
 		}
+
 		fixed := ""
 		for _, f := range v.Problems[0].Fixes {
 			e := f.Edits[0]
 			fixed = text[len("key = "):e.Place.Span.Start] + e.With + text[e.Place.Span.End:]
 		}
+
 		if v.Valid("key") != want.value || fixed != want.fixed {
 			t.Errorf("%s: the value is %q, fixed as %q", written, v.Valid("key"), fixed)
 		}
+
 		if escaped := anyText.Read("a", Parse(Escape(text))); escaped.Map["key"] != want.value {
 			t.Errorf("%s: escaped, the value is %q", written, escaped.Map["key"])
 		}
@@ -52,6 +55,7 @@ func TestValuesThatAreNotSuspicious(t *testing.T) {
 			t.Errorf("%s: got %v", written, found)
 		}
 	}
+
 	for _, written := range []string{"a;", "a // b // c", "// a", "a /* b */", `a\tb\nc`, `a\\n`} {
 		if found := anyText.Read("a", Parse(Escape("key = "+written))).Problems; len(found) > 0 {
 			t.Errorf("%s, escaped: got %v", written, found)

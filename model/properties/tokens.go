@@ -23,9 +23,11 @@ func (f *File) Tokens() []syntax.Token {
 			f.paintContinuations(c, l.Entry.rest)
 		}
 	}
+
 	for _, fault := range f.Faults {
 		c.Paint(fault.Span, syntax.ClassBad)
 	}
+
 	return c.Tokens()
 }
 

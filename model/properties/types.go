@@ -59,6 +59,7 @@ func Integer(minimum, limit int) Type {
 		if err == nil && n >= minimum && n <= limit {
 			return value, nil
 		}
+
 		switch _, err := scalar.Number(value); {
 		case err != nil && cause(err) != scalar.NotNumber:
 			return "", &Invalid{Reason: reason(err)}
@@ -67,6 +68,7 @@ func Integer(minimum, limit int) Type {
 		case limit == math.MaxInt:
 			return "", &Invalid{Reason: diag.Say("write a whole number of at least %s", strconv.Itoa(minimum))}
 		}
+
 		return "", &Invalid{
 			Reason: diag.Say("write a whole number from %s to %s", strconv.Itoa(minimum), strconv.Itoa(limit)),
 		}
@@ -84,6 +86,7 @@ func Duration(parse func(string) (time.Duration, error), minimum, limit time.Dur
 		case d > limit:
 			return "", &Invalid{diag.Say("the longest duration is %s", limit.String()), examples}
 		}
+
 		return value, nil
 	}
 }
@@ -102,6 +105,7 @@ func List(item Type) Type {
 		if strings.Contains(value, ";") {
 			return "", &Invalid{Reason: diag.Say("separate the items with commas")}
 		}
+
 		for text := range strings.SplitSeq(value, ",") {
 			text = strings.TrimSpace(text)
 			if text != "" && item != nil {
@@ -110,6 +114,7 @@ func List(item Type) Type {
 				}
 			}
 		}
+
 		return value, nil
 	}
 }
@@ -152,5 +157,6 @@ func reason(err error) diag.Phrase {
 	case scalar.NotDuration:
 		return diag.Say("write a duration such as 90m, 8h or 14d")
 	}
+
 	return diag.Say("write a number such as 20 or 0.5")
 }

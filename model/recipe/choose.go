@@ -36,16 +36,20 @@ func Choose(files []string, action string) Choice {
 			others = append(others, f)
 		}
 	}
+
 	if len(group) == 0 {
 		group = others
 	}
+
 	if len(group) == 0 {
 		return Choice{File: served}
 	}
+
 	slices.Sort(group)
 	if len(group) == 1 {
 		return Choice{File: group[0]}
 	}
+
 	return Choice{File: group[0], Rivals: group}
 }
 
@@ -63,6 +67,7 @@ func Modules(files []string) (out []string) {
 			out = append(out, top)
 		}
 	}
+
 	slices.Sort(out)
 	return out
 }

@@ -33,10 +33,12 @@ func (n Names) DecodeTag(name string, sections []string) Meaning {
 	loop := n.Loop(sections)
 	prefix, local, dotted := strings.Cut(name, ".")
 	locals, imported := n.Imports[prefix]
+
 	inContext := func(section string) bool {
 		first, _, _ := strings.Cut(section, ".")
 		return slices.Contains(contextNames, first)
 	}
+
 	switch {
 	case name == "." || inContext(name) || (loop != "" && slices.Contains(LoopNames, name)):
 		return Meaning{Role: Context, Local: name, Known: true}
@@ -55,6 +57,7 @@ func (n Names) DecodeTag(name string, sections []string) Meaning {
 	case slices.ContainsFunc(sections, inContext):
 		return Meaning{Role: Context, Local: name, Known: true}
 	}
+
 	return n.Decode(name)
 }
 
@@ -63,17 +66,20 @@ func (n Names) Variables() (list []string) {
 	for _, local := range n.Own {
 		list = append(list, Mangle(local))
 	}
+
 	for _, prefix := range slices.Sorted(maps.Keys(n.Imports)) {
 		list = append(list, Mangle(prefix)+"_size", Mangle(prefix)+"_0_name")
 		for _, local := range n.Imports[prefix] {
 			list = append(list, Mangle(prefix)+"_0_"+Mangle(local))
 		}
 	}
+
 	for _, above := range slices.Sorted(maps.Keys(n.Ancestors)) {
 		for _, local := range n.Ancestors[above] {
 			list = append(list, ancestorStart+Mangle(above)+"_"+Mangle(local))
 		}
 	}
+
 	return append(list, Constants()...)
 }
 
@@ -82,16 +88,19 @@ func (n Names) TagNames(sections []string) (list []string) {
 	if loop := n.Loop(sections); loop != "" {
 		list = slices.Concat(n.Imports[loop], LoopNames)
 	}
+
 	for _, prefix := range slices.Sorted(maps.Keys(n.Imports)) {
 		list = append(list, prefix)
 		for _, local := range n.Imports[prefix] {
 			list = append(list, prefix+"."+local)
 		}
 	}
+
 	for _, name := range n.Variables() {
 		if !slices.Contains(list, name) {
 			list = append(list, name)
 		}
 	}
+
 	return list
 }

@@ -49,10 +49,12 @@ func ReadIgnore(fsys fs.FS) (Ignore, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	folders, err := fs.ReadDir(fsys, "graph")
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	for _, d := range folders {
 		if d.IsDir() {
 			more, err := readList(fsys, "graph/"+d.Name())
@@ -62,6 +64,7 @@ func ReadIgnore(fsys fs.FS) (Ignore, error) {
 			list = append(list, more...)
 		}
 	}
+
 	return list, nil
 }
 
@@ -74,25 +77,30 @@ func readList(fsys fs.FS, dir string) (Ignore, error) {
 	if err != nil {
 		return nil, i18n.Errorf("read %s: %w", name, err)
 	}
+
 	var list Ignore
 	for n, line := range strings.Split(textfile.Plain(text), "\n") {
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
 			continue
 		}
+
 		p := pattern{dir: dir}
 		written := line
 		line, p.keeps = strings.CutPrefix(line, "!")
 		p.glob, p.folders = strings.CutSuffix(line, "/")
 		p.whole = strings.Contains(p.glob, "/")
+
 		p.glob = strings.TrimPrefix(p.glob, "/")
 		if _, err := path.Match(p.glob, ""); err != nil || p.glob == "" {
 			lines := source.NewLines(text)
 			at := lines.Span(min(n+1, lines.Count()))
 			return nil, &PatternError{File: name, Pattern: written, Span: at, Range: lines.Range(at)}
 		}
+
 		list = append(list, p)
 	}
+
 	return list, nil
 }
 
@@ -103,26 +111,32 @@ func (list Ignore) Skips(name string, folder bool) bool {
 	if (folder && slices.Contains(versionControl, base)) || base == IgnoreFile {
 		return true
 	}
+
 	out := textfile.IsStray(base)
 	for _, p := range list {
 		if p.folders && !folder {
 			continue
 		}
+
 		subject := name
 		below := true
 		if p.dir != "." {
 			subject, below = strings.CutPrefix(name, p.dir+"/")
 		}
+
 		if !p.whole {
 			subject = base
 		}
+
 		if !below {
 			continue
 		}
+
 		if match, _ := path.Match(p.glob, subject); match {
 			out = !p.keeps
 		}
 	}
+
 	return out
 }
 
@@ -142,6 +156,7 @@ func (list Ignore) Walk(fsys fs.FS, visit fs.WalkDirFunc) error {
 			}
 			return nil
 		}
+
 		return visit(name, d, err)
 	})
 }

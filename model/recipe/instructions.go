@@ -46,6 +46,7 @@ func ReadInstructions(f *properties.File) (list []Instruction) {
 		action   string
 		position int
 	}
+
 	first := make(map[slot]int)
 	for _, e := range f.Entries {
 		i := instructionOf(e)
@@ -60,29 +61,36 @@ func ReadInstructions(f *properties.File) (list []Instruction) {
 				i.Other = other
 			}
 		}
+
 		list = append(list, i)
 	}
+
 	return list
 }
 
 func instructionOf(e properties.Entry) Instruction {
 	i := Instruction{Entry: e, At: e.KeySpan}
+
 	words := strings.Split(e.Key, ".")
 	if len(words) != 3 {
 		i.Flaw = NotThree
 		return i
 	}
+
 	var spans [3]source.Span
 	start := e.KeySpan.Start
 	for k, w := range words {
 		spans[k] = source.Span{Start: start, End: start + len(w)}
 		start += len(w) + 1
 	}
+
 	if start-1 != e.KeySpan.End { // a key with escapes has other offsets
 		spans = [3]source.Span{e.KeySpan, e.KeySpan, e.KeySpan}
 	}
+
 	i.Action = strings.ToLower(words[0])
 	i.Verb = strings.ToLower(words[2])
+
 	n, err := strconv.Atoi(words[1])
 	i.Position = n
 	switch {
@@ -102,6 +110,7 @@ func instructionOf(e properties.Entry) Instruction {
 			i.At = e.KeySpan
 		}
 	}
+
 	return i
 }
 
@@ -116,6 +125,7 @@ func fits(verb, value string) bool {
 	case "download":
 		return (!arrow || to != "") && isAddress(from)
 	}
+
 	return arrow && from != "" && to != "" && !strings.Contains(to, "->")
 }
 
@@ -124,20 +134,24 @@ func isAddress(s string) bool {
 	if strings.Contains(s, "${") {
 		return true
 	}
+
 	u, err := url.Parse(s)
 	if err != nil {
 		return false
 	}
+
 	if sum, ok := strings.CutPrefix(u.Fragment, "sha256="); ok {
 		if b, err := hex.DecodeString(sum); err != nil || len(b) != 32 {
 			return false
 		}
 	}
+
 	switch strings.ToLower(u.Scheme) {
 	case "http", "https":
 		return u.Host != ""
 	case "file":
 		return u.Path != "" || u.Opaque != ""
 	}
+
 	return false
 }

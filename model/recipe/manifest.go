@@ -37,6 +37,7 @@ func ReadClass(text string) (Class, bool) {
 		if n < 0 {
 			return Class{}, false
 		}
+
 		start := at + n
 		at = start + len("class")
 		if c, ok := classAt(text, start, at); ok {
@@ -50,17 +51,21 @@ func classAt(text string, start, end int) (c Class, ok bool) {
 	if (start > 0 && !isSpace(text[start-1])) || end >= len(text) || !isSpace(text[end]) || commented(text, start) {
 		return c, false
 	}
+
 	c.NameSpan.Start = skipSpace(text, end)
 	n := strings.IndexAny(text[c.NameSpan.Start:], " \t\r\n({")
 	if n <= 0 {
 		return c, false
 	}
+
 	c.NameSpan.End = c.NameSpan.Start + n
 	c.Name = c.NameSpan.Of(text)
+
 	open := skipSpace(text, c.NameSpan.End)
 	if open >= len(text) || text[open] != '(' {
 		return c, false
 	}
+
 	return c, c.readParameters(text, open+1)
 }
 
@@ -100,8 +105,10 @@ func (c *Class) readParameters(text string, start int) bool {
 				return true
 			}
 		}
+
 		at++
 	}
+
 	return false
 }
 
@@ -136,18 +143,23 @@ func (c Class) Adding(text string, names ...string) (at int, with string) {
 			space = "\n" + blanks[:len(blanks)-len(strings.TrimLeft(blanks, " \t"))]
 		}
 	}
+
 	for i, name := range names {
 		if space != " " || i > 0 {
 			b.WriteString(space)
 		}
+
 		b.WriteString(name + " = undef")
+
 		if i < len(names)-1 || len(c.Parameters) > 0 {
 			b.WriteByte(',')
 		}
 	}
+
 	if space == " " && len(c.Parameters) > 0 {
 		b.WriteByte(' ')
 	}
+
 	return c.Inside.Start, b.String()
 }
 
@@ -169,6 +181,7 @@ func quoteEnd(text string, at int) int {
 			return at + 1
 		}
 	}
+
 	return len(text)
 }
 

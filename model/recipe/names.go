@@ -11,6 +11,7 @@ func Mangle(name string) string {
 	if isName(name) {
 		return name
 	}
+
 	var b strings.Builder
 	for i := 0; i < len(name); i++ {
 		switch {
@@ -23,6 +24,7 @@ func Mangle(name string) string {
 			b.WriteByte('_')
 		}
 	}
+
 	return b.String()
 }
 
@@ -96,21 +98,27 @@ func (n Names) Decode(name string) Meaning {
 	if slices.Contains(constants, name) {
 		return Meaning{Role: Constant, Local: name, Known: true}
 	}
+
 	if port, ok := strings.CutPrefix(name, listenStart); ok && n.exports(port) {
 		return Meaning{Role: Constant, Local: listenStart + "port", Known: true}
 	}
+
 	if m, ok := n.imported(name); ok {
 		return m
 	}
+
 	if local, ok := find(n.Own, name); ok {
 		return Meaning{Role: Own, Local: local, Known: true}
 	}
+
 	if rest, ok := strings.CutPrefix(name, ancestorStart); ok {
 		return n.ancestor(rest)
 	}
+
 	if rest, ok := strings.CutPrefix(name, changedStart); ok {
 		return n.changed(rest)
 	}
+
 	return Meaning{Local: name}
 }
 
@@ -132,12 +140,14 @@ func (n Names) imported(name string) (best Meaning, found bool) {
 			(len(prefix) < len(best.Prefix) || (len(prefix) == len(best.Prefix) && prefix > best.Prefix))) {
 			continue
 		}
+
 		if m, ok := afterPrefix(rest, locals); ok {
 			m.Prefix = prefix
 			best = m
 			found = true
 		}
 	}
+
 	return best, found
 }
 
@@ -146,6 +156,7 @@ func afterPrefix(rest string, locals []string) (Meaning, bool) {
 	if rest == "size" {
 		return Meaning{Role: Size, Known: true}, true
 	}
+
 	index, local, ok := strings.Cut(rest, "_")
 	if !ok || local == "" || (index != Any && (index == "" || strings.Trim(index, "0123456789") != "")) {
 		return Meaning{}, false
@@ -153,11 +164,13 @@ func afterPrefix(rest string, locals []string) (Meaning, bool) {
 	if local == "name" {
 		return Meaning{Role: Path, Index: index, Known: true}, true
 	}
+
 	m := Meaning{Role: Imported, Index: index, Local: local}
 	if exported, ok := find(locals, local); ok {
 		m.Local = exported
 		m.Known = true
 	}
+
 	return m, true
 }
 
@@ -171,6 +184,7 @@ func (n Names) ancestor(rest string) Meaning {
 		local, known := find(locals, written)
 		best = Meaning{Role: Ancestor, Prefix: component, Local: local, Known: known}
 	}
+
 	return best
 }
 
@@ -182,6 +196,7 @@ func (n Names) changed(rest string) Meaning {
 			m.Known = true
 		}
 	}
+
 	return m
 }
 
@@ -191,9 +206,11 @@ func find(locals []string, written string) (local string, ok bool) {
 	if slices.Contains(locals, written) {
 		return written, true
 	}
+
 	i := slices.IndexFunc(locals, func(l string) bool { return Mangle(l) == written })
 	if i < 0 {
 		return written, false
 	}
+
 	return locals[i], true
 }

@@ -14,14 +14,17 @@ func Required(text string) []Use {
 	if len(text) > largest {
 		return nil
 	}
+
 	file := parseShell(text)
 	if file == nil {
 		return nil
 	}
+
 	r := requiredReader{shellReader: shellReader{text: text}, functions: map[string]*syntax.Stmt{}}
 	if first, _, _ := strings.Cut(text, "\n"); strings.HasPrefix(first, "#!") {
 		r.options(strings.Fields(first))
 	}
+
 	syntax.Walk(file, r.visit)
 	return r.uses
 }
@@ -62,6 +65,7 @@ func (r *requiredReader) visit(n syntax.Node) bool {
 	default:
 		return true
 	}
+
 	return false
 }
 
@@ -70,6 +74,7 @@ func (r *requiredReader) condition(whole syntax.Node, always []*syntax.Stmt) {
 	for _, s := range always {
 		syntax.Walk(s, r.visit)
 	}
+
 	syntax.Walk(whole, func(n syntax.Node) bool {
 		if call, ok := n.(*syntax.CallExpr); ok && r.nounset && len(call.Args) > 0 && call.Args[0].Lit() == "set" {
 			r.options(literals(call.Args))
@@ -82,9 +87,11 @@ func (r *requiredReader) command(n *syntax.CallExpr) {
 	for _, a := range n.Assigns {
 		syntax.Walk(a, r.visit)
 	}
+
 	for _, w := range n.Args {
 		syntax.Walk(w, r.visit)
 	}
+
 	words := literals(n.Args)
 	switch {
 	case len(words) == 0:
@@ -109,10 +116,12 @@ func (r *requiredReader) options(words []string) {
 	if end := slices.Index(words, "--"); end >= 0 {
 		words = words[:end]
 	}
+
 	for i, word := range words {
 		if len(word) < 2 || (word[0] != '-' && word[0] != '+') || word[1] == '-' {
 			continue
 		}
+
 		if strings.Contains(word, "u") ||
 			(strings.HasSuffix(word, "o") && i+1 < len(words) && words[i+1] == "nounset") {
 			r.nounset = word[0] == '-'

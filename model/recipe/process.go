@@ -37,15 +37,18 @@ func Commands(text string) (list []Command) {
 	if len(text) > largest {
 		return nil
 	}
+
 	file := parseShell(text)
 	if file == nil {
 		return nil
 	}
+
 	var add func(s *syntax.Stmt, c Command)
 	add = func(s *syntax.Stmt, c Command) {
 		if at := int(s.Semicolon.Offset()); s.Background {
 			c.Ampersand = source.Span{Start: at, End: at + 1}
 		}
+
 		switch cmd := s.Cmd.(type) {
 		case *syntax.BinaryCmd:
 			first := c
@@ -62,9 +65,11 @@ func Commands(text string) (list []Command) {
 			}
 		}
 	}
+
 	for i, s := range file.Stmts {
 		add(s, Command{Last: i == len(file.Stmts)-1})
 	}
+
 	return list
 }
 
@@ -79,6 +84,7 @@ func unwrapped(text string, args []*syntax.Word) (words []string) {
 			words = append(words, word)
 		}
 	}
+
 	return words
 }
 

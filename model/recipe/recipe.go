@@ -37,9 +37,11 @@ func LanguageOf(name, text string) Language {
 	case ".pp":
 		return Manifest
 	}
+
 	if lang, told := interpreter(text); told {
 		return lang
 	}
+
 	switch ext {
 	case ".sh", ".bash", ".ksh", ".dash", "":
 		return Shell
@@ -50,6 +52,7 @@ func LanguageOf(name, text string) Language {
 	case ".rb":
 		return Ruby
 	}
+
 	return Other
 }
 
@@ -59,12 +62,14 @@ func interpreter(text string) (lang Language, told bool) {
 	if !isScript {
 		return Other, false
 	}
+
 	line, _, _ = strings.Cut(line, "\n")
 	for word := range strings.FieldsSeq(line) {
 		base := path.Base(word)
 		if base == "env" || strings.HasPrefix(base, "-") || strings.Contains(base, "=") {
 			continue
 		}
+
 		switch strings.TrimRight(base, "0123456789.") {
 		case "sh", "bash", "dash", "ksh", "mksh", "ash", "busybox", "zsh":
 			return Shell, true
@@ -75,8 +80,10 @@ func interpreter(text string) (lang Language, told bool) {
 		case "ruby":
 			return Ruby, true
 		}
+
 		return Other, true
 	}
+
 	return Other, false
 }
 
@@ -107,6 +114,7 @@ func Read(lang Language, text string) *Script {
 	case Python, Perl, Ruby:
 		return &Script{Uses: scanEnvironment(lang, text)}
 	}
+
 	return &Script{}
 }
 

@@ -67,12 +67,15 @@ func TestShell(t *testing.T) {
 			if s.Guessed {
 				t.Error("it was not parsed")
 			}
+
 			if got := names(s.Uses); !slices.Equal(got, c.uses) {
 				t.Errorf("uses %q, want %q", got, c.uses)
 			}
+
 			if !slices.Equal(s.Sets, c.sets) {
 				t.Errorf("sets %q, want %q", s.Sets, c.sets)
 			}
+
 			for _, u := range s.Uses {
 				if got := u.Span.Of(c.text); !strings.Contains(u.Name, "*") && got != u.Name {
 					t.Errorf("%s stands at %q", u.Name, got)
@@ -149,6 +152,7 @@ func TestDecode(t *testing.T) {
 		},
 		Ancestors: map[string][]string{"VM": {"ip"}, "VM_big": {"disk"}},
 	}
+
 	for name, want := range map[string]recipe.Meaning{
 		"ip":            {Role: recipe.Own, Local: "ip", Known: true},
 		"port_http":     {Role: recipe.Own, Local: "port-http", Known: true},
@@ -219,22 +223,27 @@ func TestTags(t *testing.T) {
 	if !ok {
 		t.Error("sections are closed")
 	}
+
 	var got []string
 	for _, tag := range tags {
 		got = append(got, tag.NameSpan.Of(text)+"@"+strings.Join(tag.Inside, "."))
 	}
+
 	want := []string{
 		"importLists@", "note@importLists", "imports@importLists",
 		"vars.ip@importLists.imports", "index@importLists.imports", "first@importLists.imports",
 		"vars@importLists.imports", "port@importLists.imports.vars", "vars@importLists.imports",
 		"imports@importLists", "importLists@", "part@", "<% %>=@", "x@",
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q\nwant %q", got, want)
 	}
+
 	if got := names(recipe.ImportedNames(text)); !slices.Equal(got, []string{"ip", "port"}) {
 		t.Errorf("imported: %q", got)
 	}
+
 	for _, bad := range []string{"{{a", "{{#a}}", "{{/a}}", "{{#a}}{{/b}}", "{{{a}}"} {
 		if _, ok := recipe.Tags(bad); ok {
 			t.Errorf("%s: is not closed", bad)
@@ -268,6 +277,7 @@ func TestReadClass(t *testing.T) {
 		for _, p := range class.Parameters {
 			got = append(got, p.Span.Of(c.text))
 		}
+
 		if ok != (c.name != "") || (ok && (class.Name != c.name || !slices.Equal(got, c.want))) {
 			t.Errorf("%q: %v %q %q, want %q %q", c.text, ok, class.Name, got, c.name, c.want)
 		}
@@ -296,20 +306,25 @@ func TestSkeleton(t *testing.T) {
 		Exports:   []string{"ip", "web-port"},
 		Imports:   []string{"MySQL"},
 	}
+
 	if got := recipe.Skeleton(s); len(got) != 1 || got[0].Name != "recipe.properties" ||
 		!strings.Contains(got[0].Text, "\nrun = ") {
 		t.Errorf("got %+v, want a service", got)
 	}
+
 	for _, action := range recipe.Actions {
 		f := recipe.ScriptFor(s, action)
 		if script := recipe.Read(recipe.Shell, f.Text); script.Guessed || !f.Executable || len(script.Uses) > 0 {
 			t.Errorf("%s: %+v", f.Name, script)
 		}
+
 		if strings.Contains(f.Text, "must return") != (action == "start") {
 			t.Errorf("%s:\n%s", f.Name, f.Text)
 		}
 	}
+
 	s.Installer = "puppet"
+
 	f := recipe.Skeleton(s)[0]
 	class, ok := recipe.ReadClass(f.Text)
 	for _, p := range []string{"$runningState", "$ip", "$web_port", "$mysql", "$importDiff"} {
@@ -325,11 +340,13 @@ func TestSamples(t *testing.T) {
 	if err != nil || len(scripts) == 0 {
 		t.Fatalf("no scripts: %v", err)
 	}
+
 	for _, name := range scripts {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if recipe.Read(recipe.LanguageOf(name, string(text)), string(text)).Guessed {
 			t.Errorf("%s was not parsed", name)
 		}
@@ -345,6 +362,7 @@ func FuzzRead(f *testing.F) {
 			f.Add(string(text))
 		}
 	}
+
 	for _, seed := range []string{
 		"class a($b = [1], $c) {}", "{{#imports}}{{vars.x}}{{/imports}}", `eval "\$a_${i}_b"`,
 		"os.environ['x'] $ENV{y} ENV[\"z\"]", "echo ${a\r\n$b", "x=a_${i}_b; ${!x}", "((a=b))",
@@ -352,6 +370,7 @@ func FuzzRead(f *testing.F) {
 	} {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, lang := range []recipe.Language{
 			recipe.Other, recipe.Shell, recipe.Python, recipe.Perl, recipe.Ruby, recipe.Template, recipe.Manifest,
@@ -366,20 +385,24 @@ func FuzzRead(f *testing.F) {
 				recipe.Names{Own: []string{"a"}, Imports: map[string][]string{"a": {"b"}}}.Decode(u.Name)
 			}
 		}
+
 		recipe.Tags(text)
 		recipe.ImportedNames(text)
+
 		if class, ok := recipe.ReadClass(text); ok {
 			for _, p := range class.Parameters {
 				if p.Span.Of(text) != p.Name {
 					t.Fatalf("%q: %s stands at %q", text, p.Name, p.Span.Of(text))
 				}
 			}
+
 			at, with := class.Adding(text, "$new")
 			again, ok := recipe.ReadClass(text[:at] + with + text[at:])
 			if !ok || !again.Has("$new") {
 				t.Fatalf("%q: added at %d: %q", text, at, with)
 			}
 		}
+
 		recipe.LanguageOf(text, text)
 		for _, i := range recipe.ReadInstructions(properties.Parse(text)) {
 			if i.At.Start < 0 || i.At.End > len(text) || i.At.Len() < 0 {
@@ -394,12 +417,14 @@ func BenchmarkRead(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	b.Run("parse", func(b *testing.B) {
 		b.SetBytes(int64(len(text)))
 		for b.Loop() {
 			recipe.Read(recipe.Shell, string(text))
 		}
 	})
+
 	b.Run("scan", func(b *testing.B) {
 		b.SetBytes(int64(len(text)))
 		for b.Loop() {
@@ -466,9 +491,11 @@ func TestModules(t *testing.T) {
 		"Roboconf_b/manifests/init.pp", "roboconf_a/x", "roboconf_a/manifests/Start.PP",
 		"roboconf_c", "other/manifests/init.pp", "roboconf_a/manifests/deep/x.pp",
 	}
+
 	if got := recipe.Modules(files); !slices.Equal(got, []string{"Roboconf_b", "roboconf_a"}) {
 		t.Errorf("got %q", got)
 	}
+
 	if got := recipe.Manifests(files, "roboconf_a"); !slices.Equal(got, []string{"roboconf_a/manifests/Start.PP"}) {
 		t.Errorf("got %q", got)
 	}
@@ -509,6 +536,7 @@ func TestInstructions(t *testing.T) {
 			t.Errorf("%s: got %d at %q, want %d at %q", line, i.Flaw, i.At.Of(line), want.flaw, want.at)
 		}
 	}
+
 	list := recipe.ReadInstructions(properties.Parse("deploy.1.delete = a\nstart.1.delete = a\ndeploy.01.delete = b\n"))
 	if list[1].Flaw != recipe.Sound || list[2].Flaw != recipe.SamePosition || list[2].Other != 0 {
 		t.Errorf("positions: %+v", list)

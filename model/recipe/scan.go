@@ -17,8 +17,10 @@ func dollars(text string) iter.Seq[Use] {
 			if n < 0 {
 				return
 			}
+
 			dollar := at + n
 			at = dollar + 1
+
 			start := at
 			if start < len(text) && text[start] == '{' {
 				start++
@@ -26,6 +28,7 @@ func dollars(text string) iter.Seq[Use] {
 					start++
 				}
 			}
+
 			end := wordEnd(text, start)
 			if end == start || isDigit(text[start]) {
 				continue
@@ -33,9 +36,11 @@ func dollars(text string) iter.Seq[Use] {
 			if !yield(Use{text[start:end], source.Span{Start: start, End: end}}) {
 				return
 			}
+
 			if u, ok := around(text, dollar, start, end); ok && !yield(u) {
 				return
 			}
+
 			at = end
 		}
 	}
@@ -47,6 +52,7 @@ func around(text string, dollar, start, end int) (Use, bool) {
 	for first > 0 && isWord(text[first-1]) {
 		first--
 	}
+
 	after := end
 	if text[start-1] != '$' {
 		if after >= len(text) || text[after] != '}' {
@@ -56,10 +62,12 @@ func around(text string, dollar, start, end int) (Use, bool) {
 	} else if after < len(text) && isWord(text[after]) {
 		return Use{}, false
 	}
+
 	last := wordEnd(text, after)
 	if first == dollar || text[dollar-1] != '_' || last == after || text[after] != '_' || isDigit(text[first]) {
 		return Use{}, false
 	}
+
 	return Use{text[first:dollar] + "*" + text[after:last], source.Span{Start: first, End: last}}, true
 }
 
@@ -78,17 +86,20 @@ func scanEnvironment(lang Language, text string) (uses []Use) {
 			if n < 0 {
 				break
 			}
+
 			at += n + len(access)
 			start := at
 			for start < len(text) && (text[start] == ' ' || text[start] == '"' || text[start] == '\'') {
 				start++
 			}
+
 			quoted := start > at && text[start-1] != ' '
 			if end := wordEnd(text, start); end > start && (quoted || lang == Perl) {
 				uses = append(uses, Use{text[start:end], source.Span{Start: start, End: end}})
 			}
 		}
 	}
+
 	sortUses(uses)
 	return uses
 }

@@ -17,10 +17,12 @@ func readShell(text string) *Script {
 	if len(text) > largest {
 		return guess(text)
 	}
+
 	file := parseShell(text)
 	if file == nil {
 		return guess(text)
 	}
+
 	r := shellReader{text: text, built: make(map[string][]Use), indirect: make(map[string]bool)}
 	syntax.Walk(file, r.node)
 	return r.script()
@@ -63,9 +65,11 @@ func (r *shellReader) script() *Script {
 	for name := range r.indirect { // any order: the uses are sorted below
 		r.uses = append(r.uses, r.built[name]...)
 	}
+
 	if r.doubtful {
 		return guess(r.text)
 	}
+
 	sortUses(r.uses)
 	slices.Sort(r.sets)
 	return &Script{Uses: slices.Compact(r.uses), Sets: slices.Compact(r.sets)}
@@ -96,6 +100,7 @@ func (r *shellReader) node(n syntax.Node) bool {
 	case *syntax.UnaryTest:
 		r.test(n)
 	}
+
 	return true
 }
 
@@ -114,6 +119,7 @@ func (r *shellReader) place(l *syntax.Lit) source.Span {
 	if s.Of(r.text) != l.Value {
 		r.doubtful = true
 	}
+
 	return s
 }
 
@@ -127,7 +133,9 @@ func (r *shellReader) expansion(n *syntax.ParamExp) {
 	if n.Names != 0 {
 		return // ${!Tomcat_*}: the start of several names
 	}
+
 	r.use(n.Param)
+
 	if n.Excl && n.Param != nil {
 		r.indirect[n.Param.Value] = true
 	}
@@ -141,9 +149,11 @@ func (r *shellReader) assignment(n *syntax.Assign) {
 	if n.Naked {
 		return // export NAME does not change its value
 	}
+
 	if !readsItself(n) {
 		r.set(n.Name)
 	}
+
 	if n.Value != nil {
 		if u, ok := r.puzzle(n.Value.Parts); ok {
 			r.built[n.Name.Value] = append(r.built[n.Name.Value], u)
@@ -160,12 +170,14 @@ func readsItself(n *syntax.Assign) (itself bool) {
 	if n.Value == nil {
 		return false
 	}
+
 	syntax.Walk(n.Value, func(inside syntax.Node) bool {
 		if p, ok := inside.(*syntax.ParamExp); ok && p.Param != nil && p.Param.Value == n.Name.Value {
 			itself = true
 		}
 		return !itself
 	})
+
 	return itself
 }
 
@@ -176,19 +188,23 @@ func (r *shellReader) puzzle(parts []syntax.WordPart) (Use, bool) {
 			return r.puzzle(q.Parts)
 		}
 	}
+
 	if len(parts) != 3 {
 		return Use{}, false
 	}
+
 	first, isText := parts[0].(*syntax.Lit)
 	last, endsSo := parts[2].(*syntax.Lit)
 	if !isText || !endsSo || !isName(first.Value) || !isName("_"+last.Value) {
 		return Use{}, false
 	}
+
 	switch parts[1].(type) {
 	case *syntax.ParamExp, *syntax.ArithmExp, *syntax.CmdSubst:
 		s := source.Span{Start: r.place(first).Start, End: r.place(last).End}
 		return Use{first.Value + "*" + last.Value, s}, true
 	}
+
 	return Use{}, false
 }
 
@@ -197,6 +213,7 @@ func (r *shellReader) call(n *syntax.CallExpr) {
 	if len(n.Args) == 0 {
 		return
 	}
+
 	switch n.Args[0].Lit() {
 	case "read", "mapfile", "readarray", "unset":
 		for _, w := range n.Args[1:] {
@@ -235,6 +252,7 @@ func (r *shellReader) given(w *syntax.Word) {
 			return
 		}
 	}
+
 	if u, ok := r.puzzle(w.Parts); ok {
 		r.uses = append(r.uses, u)
 	}
@@ -250,15 +268,18 @@ func (r *shellReader) evaluated(w *syntax.Word) {
 			if n < 0 {
 				break
 			}
+
 			at += n + len(start)
 			first := wordEnd(text, at)
 			if first == at || first >= len(text) || text[first] != '$' {
 				continue
 			}
+
 			open := first + 1
 			if open < len(text) && text[open] == '{' {
 				open++
 			}
+
 			if u, ok := around(text, first, open, wordEnd(text, open)); ok {
 				u.Span = u.Span.Shift(s.Start)
 				r.uses = append(r.uses, u)
@@ -272,6 +293,7 @@ func (r *shellReader) arithmetic(x syntax.ArithmExpr) {
 	if x == nil {
 		return
 	}
+
 	syntax.Walk(x, func(n syntax.Node) bool {
 		switch n := n.(type) {
 		case *syntax.BinaryArithm:
@@ -287,6 +309,7 @@ func (r *shellReader) arithmetic(x syntax.ArithmExpr) {
 		case *syntax.ParamExp, *syntax.CmdSubst:
 			return false // the caller visits them
 		}
+
 		return true
 	})
 }

@@ -38,6 +38,7 @@ func Skeleton(s Sketch) (files []source.File) {
 	default:
 		files = []source.File{{Name: "README.md", Text: "# " + s.Component + "\n"}}
 	}
+
 	return files
 }
 
@@ -56,9 +57,11 @@ func serviceFor(s Sketch) source.File {
 		s.Component)
 	given(&b, s.Exports, s.Imports)
 	b.WriteString("run = sleep infinity\n")
+
 	if slices.Contains(s.Exports, "port") {
 		b.WriteString("# Remove this line when the command listens on $port.\nready = none\n")
 	}
+
 	b.WriteString("# Debian packages to install first:\n# packages = python3, curl\n")
 	return source.File{Name: "recipe.properties", Text: b.String()}
 }
@@ -68,6 +71,7 @@ func given(b *strings.Builder, exports, imports []string) {
 	if len(exports) > 0 {
 		fmt.Fprintf(b, "# Given: %s\n", strings.Join(withDollars(exports), ", "))
 	}
+
 	for _, prefix := range imports {
 		p := Mangle(prefix)
 		fmt.Fprintf(b, "# Given: $%s_size, then $%s_0_name and what %s exports, $%s_1_name ...\n", p, p, prefix, p)
@@ -88,6 +92,7 @@ func ScriptFor(s Sketch, action string) source.File {
 	default:
 		given(&b, s.Exports, nil)
 	}
+
 	return source.File{Name: Scripts + "/" + action + ".sh", Text: b.String(), Executable: true}
 }
 
@@ -115,12 +120,14 @@ func manifestOf(s Sketch, module string) string {
 			parameters = append(parameters, p)
 		}
 	}
+
 	parameters = append(parameters, "$importDiff")
 	var b strings.Builder
 	fmt.Fprintf(&b, "# What %s needs on its machine.\nclass %s(\n", s.Component, module)
 	for _, p := range parameters {
 		fmt.Fprintf(&b, "  %s = undef,\n", p)
 	}
+
 	b.WriteString(") {\n}\n")
 	return b.String()
 }

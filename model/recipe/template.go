@@ -53,6 +53,7 @@ func Tags(text string) (tags []Tag, ok bool) {
 // ParseTemplate is Tags with the first error; nil if there is none.
 func ParseTemplate(text string) (tags []Tag, fault *TemplateFault) {
 	open := "{{"
+
 	shut := "}}"
 	var inside []string
 	var opened []source.Span
@@ -65,17 +66,20 @@ func ParseTemplate(text string) (tags []Tag, fault *TemplateFault) {
 			}
 			return tags, fault
 		}
+
 		start := at + n
 		close := shut
 		if open == "{{" && strings.HasPrefix(text[start:], "{{{") {
 			close = "}}}"
 		}
+
 		length := strings.Index(text[start+len(open):], close)
 		opening := source.Span{Start: start, End: start + len(open)}
 		if length < 0 {
 			fail(opening, diag.Say("the tag is not closed with %s", close))
 			return tags, fault
 		}
+
 		end := start + len(open) + length + len(close)
 		t := tagOf(text, source.Span{Start: start, End: end}, len(open), len(close))
 		switch last := len(inside) - 1; {
@@ -98,12 +102,15 @@ func ParseTemplate(text string) (tags []Tag, fault *TemplateFault) {
 			inside = inside[:last]
 			opened = opened[:last]
 		}
+
 		t.Inside = append([]string(nil), inside...)
 		tags = append(tags, t)
+
 		if t.Kind == TagSection || t.Kind == TagInverted {
 			inside = append(inside, t.Name)
 			opened = append(opened, t.Span)
 		}
+
 		at = end
 	}
 }
@@ -129,12 +136,15 @@ func tagOf(text string, whole source.Span, open, shut int) Tag {
 			name.Start++
 		}
 	}
+
 	for name.Start < name.End && text[name.Start] <= ' ' {
 		name.Start++
 	}
+
 	for name.End > name.Start && text[name.End-1] <= ' ' {
 		name.End--
 	}
+
 	t.Name = name.Of(text)
 	t.NameSpan = name
 	return t
@@ -148,6 +158,7 @@ func ImportedNames(text string) (uses []Use) {
 		if !t.Reads() {
 			continue
 		}
+
 		scope := strings.Join(append(append([]string{""}, t.Inside...), ""), ".")
 		name := t.Name
 		at := t.NameSpan.Start
@@ -157,10 +168,12 @@ func ImportedNames(text string) (uses []Use) {
 		} else if !ofVars(scope) {
 			continue
 		}
+
 		if name != "" && name != "." && !strings.ContainsAny(name, ".{} ") {
 			uses = append(uses, Use{name, source.Span{Start: at, End: at + len(name)}})
 		}
 	}
+
 	return uses
 }
 

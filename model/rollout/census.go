@@ -7,9 +7,11 @@ func Members(g *model.Graph, typ string) []*model.Component {
 	if c := g.Component(typ); c != nil {
 		return append([]*model.Component{c}, g.Subs(c)...)
 	}
+
 	if f := g.Facet(typ); f != nil {
 		return g.Members(f)
 	}
+
 	return nil
 }
 

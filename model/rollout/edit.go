@@ -33,6 +33,7 @@ func Disable(name, text string, unwanted func(Line) bool) (changed string, disab
 			disabled = append(disabled, s.Line)
 		}
 	}
+
 	return source.Apply(text, edits), disabled
 }
 
@@ -44,5 +45,6 @@ func Gone(before, after *model.Application) func(Line) bool {
 	gone := func(typ string) bool {
 		return (had.Of(typ) > 0 && has.Of(typ) == 0) || (declares(before.Graph, typ) && !declares(after.Graph, typ))
 	}
+
 	return func(l Line) bool { return gone(l.Subject.Type) || gone(l.Other.Type) }
 }

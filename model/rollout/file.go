@@ -82,6 +82,7 @@ func Of(scripts []model.Script) (lines []Line) {
 			}
 		}
 	}
+
 	return lines
 }
 
@@ -110,22 +111,28 @@ func Parse(name, text string) *File {
 		if len(r.words) == 0 {
 			continue
 		}
+
 		p := parse(r.words)
 		p.File = name
 		p.Number = r.number
+
 		if len(f.Statements) == MaxLines {
 			f.Problems = append(f.Problems, diag.Problem{
-				Code: diag.XRolloutLine, Place: p.Place(),
+				Code:   diag.XRolloutLine,
+				Place:  p.Place(),
 				Reason: diag.Say("a file can have at most %s lines besides its comments", strconv.Itoa(MaxLines)),
 			})
 			break
 		}
+
 		f.Statements = append(f.Statements, p.Statement)
+
 		if !p.Valid {
 			p.problem.Place.File, p.problem.Fixes = name, p.fixes()
 			f.Problems = append(f.Problems, p.problem)
 		}
 	}
+
 	return f
 }
 
@@ -147,6 +154,7 @@ func rows(text string) iter.Seq[row] {
 			if !yield(row{number, split(code, start), comment}) {
 				return
 			}
+
 			start += len(line)
 			if text[start-1] == '\n' {
 				number++
@@ -169,25 +177,31 @@ func split(line string, offset int) (words []Word) {
 		}
 		start = end
 	}
+
 	for at := 0; at < len(line); {
 		r, size := utf8.DecodeRuneInString(line[at:])
 		r = textfile.PlainRune(r)
+
 		blank := unicode.IsSpace(r)
 		sign := r == ',' || r == '%'
 		if (blank || sign) && len(words) < maxWords {
 			flush()
 		}
+
 		if !blank && r >= 0 {
 			if start == end {
 				start = at
 			}
 			end = at + size
 		}
+
 		at += size
+
 		if sign && len(words) < maxWords {
 			flush()
 		}
 	}
+
 	flush()
 	return words
 }

@@ -19,13 +19,16 @@ var otherStarts = map[string]string{
 // fixes returns the fix of an invalid line, if a usual slip explains it.
 func (p *parser) fixes() []diag.Fix {
 	at := p.Place()
+
 	if first := p.Words[0].Text; strings.HasPrefix(first, "//") || strings.HasPrefix(first, "--") || first[0] == ';' {
 		at.Span.End = at.Span.Start
 		return []diag.Fix{{Title: diag.Say("Make it a comment"), Edits: []source.Edit{{Place: at, With: "# "}}}}
 	}
+
 	if len(p.Words) > maxWords || hasDecimalComma(p.Words) {
 		return nil
 	}
+
 	code, comment, commented := strings.Cut(strings.Join(texts(p.Words), " "), "//")
 	tidy := parse(split(withoutNoise(code), 0))
 	for _, words := range tidy.guesses() {
@@ -37,6 +40,7 @@ func (p *parser) fixes() []diag.Fix {
 			return []diag.Fix{{Title: diag.Say(`Write "%s"`, text), Edits: []source.Edit{{Place: at, With: text}}}}
 		}
 	}
+
 	return nil
 }
 
@@ -57,18 +61,22 @@ func (p *parser) guesses() [][]string {
 	if p.at == len(words) {
 		return list
 	}
+
 	replace := func(n int, with ...string) { list = append(list, slices.Concat(words[:p.at], with, words[p.at+n:])) }
 	word := strings.ToLower(words[p.at])
 	keywords := p.expected.Keywords
+
 	for n := 1; p.at == 0 && n <= min(2, len(words)); n++ {
 		start := strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(strings.Join(words[:n], "")))
 		if known := otherStarts[start]; known != "" {
 			replace(n, known)
 		}
 	}
+
 	if similar := near.Names(word, keywords); len(similar) == 1 {
 		replace(1, similar[0])
 	}
+
 	switch {
 	case slices.Equal(keywords, []string{","}):
 		stages := strings.NewReplacer(" %",
@@ -80,5 +88,6 @@ func (p *parser) guesses() [][]string {
 	case p.expected.Role == Number && p.Kind.Invariant(): // at least Web 2
 		list = append(list, slices.Concat(words[:p.at], words[p.at+1:], words[p.at:p.at+1]))
 	}
+
 	return list
 }

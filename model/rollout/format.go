@@ -21,17 +21,21 @@ func Format(text string) string {
 		} else if len(r.words) > 0 {
 			parts = append(parts, spanOf(r.words).Of(text))
 		}
+
 		if r.comment.Len() > 0 {
 			parts = append(parts, r.comment.Of(text))
 		}
+
 		if parts != nil {
 			if gap && b.Len() > 0 {
 				b.WriteString(eol)
 			}
 			b.WriteString(strings.Join(parts, " ") + eol)
 		}
+
 		gap = parts == nil
 	}
+
 	return b.String()
 }
 
@@ -47,6 +51,7 @@ func (s Statement) formatted() string {
 		}
 		b.WriteString(w.Text)
 	}
+
 	return b.String()
 }
 
@@ -56,6 +61,7 @@ func Tokens(text string) []syntax.Token {
 		Keyword: syntax.ClassKeyword, TypeName: syntax.ClassType, EventName: syntax.ClassName,
 		Number: syntax.ClassValue, Time: syntax.ClassValue,
 	}
+
 	c := tint.New(text)
 	for r := range rows(text) {
 		for _, w := range parse(r.words).Words {
@@ -66,5 +72,6 @@ func Tokens(text string) []syntax.Token {
 		}
 		c.Paint(r.comment, syntax.ClassComment)
 	}
+
 	return c.Tokens()
 }

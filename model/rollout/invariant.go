@@ -41,6 +41,7 @@ func (l *Line) Excess(subject, other Count) int {
 	case l.Kind == NeverWithout && other.Serving == 0:
 		return subject.Running
 	}
+
 	return 0
 }
 

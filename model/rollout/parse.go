@@ -63,6 +63,7 @@ func parse(words []Word) *parser {
 	default:
 		p.fail(diag.Say("a line starts with at least, at most, never, roll, surge, canary, watch or blue-green"))
 	}
+
 	switch {
 	case p.peek(0) == "":
 	case len(p.expected.Keywords) > 0:
@@ -70,6 +71,7 @@ func parse(words []Word) *parser {
 	default:
 		p.fail(diag.Say("expected the end of the line"))
 	}
+
 	return p
 }
 
@@ -96,6 +98,7 @@ func (p *parser) fail(reason diag.Phrase) {
 	if !p.Valid {
 		return
 	}
+
 	p.Valid = false
 	p.problem = diag.Problem{Code: diag.XRolloutLine, Reason: reason}
 	if len(p.Words) > 0 {
@@ -128,6 +131,7 @@ func (p *parser) either(a string, ifA Kind, b string, ifB Kind) Kind {
 	case p.accept(b):
 		return ifB
 	}
+
 	p.fail(diag.Say(`expected "%s" or "%s"`, a, b))
 	return 0
 }
@@ -138,6 +142,7 @@ func (p *parser) bound() {
 	if p.Kind == AtMost {
 		maxPercent = 200 // a surge can double the instances
 	}
+
 	p.Amount = p.amount(0, 0, maxPercent)
 	p.Subject.Type = p.typeName()
 }
@@ -156,9 +161,11 @@ func (p *parser) isAge() bool {
 	if age != Old && age != New {
 		return false
 	}
+
 	if p.peek(1) == "" {
 		return string(age) == p.peek(0)
 	}
+
 	return !slices.Contains([]string{"with", "without", "by", "at", "for"}, strings.ToLower(p.peek(1)))
 }
 
@@ -174,17 +181,20 @@ func (p *parser) subject() (s Subject) {
 
 func (p *parser) typeName() string {
 	p.want(TypeName)
+
 	switch {
 	case !model.IsTypeName(p.peek(0)):
 		p.fail(diag.Say("expected the name of a component or a facet"))
 	case p.isAge() && p.peek(1) != "":
 		p.fail(diag.Say(`"old" and "new" can only follow "never", "with" or "without"`))
 	}
+
 	return p.take(TypeName)
 }
 
 func (p *parser) amount(minNumber, minPercent, maxPercent int) Amount {
 	p.want(Number)
+
 	n, err := strconv.Atoi(p.peek(0)) // n is the largest integer after an overflow
 	a := Amount{N: n, Percent: p.peek(1) == "%"}
 	switch {
@@ -195,10 +205,13 @@ func (p *parser) amount(minNumber, minPercent, maxPercent int) Amount {
 	case !a.Percent && (n < minNumber || n > MaxNumber):
 		p.fail(diag.Say("the number must be from %s to %s", strconv.Itoa(minNumber), strconv.Itoa(MaxNumber)))
 	}
+
 	p.take(Number)
+
 	if a.Percent {
 		p.take(Number)
 	}
+
 	return a
 }
 
@@ -218,6 +231,7 @@ func (p *parser) stages() {
 		if len(p.Stages) == MaxStages {
 			p.fail(diag.Say("a canary can have at most %s stages", strconv.Itoa(MaxStages)))
 		}
+
 		first := p.at
 		a := p.amount(1, 0, 100)
 		for _, before := range slices.Backward(p.Stages) {
@@ -227,6 +241,7 @@ func (p *parser) stages() {
 				p.fail(diag.Say("stages must rise, but %s comes after %s", a.String(), before.String()))
 			}
 		}
+
 		p.Stages = append(p.Stages, a)
 	}
 }
@@ -240,6 +255,7 @@ func (p *parser) duration() {
 	case d < MinWatch || d > MaxWatch:
 		p.fail(diag.Say("the duration must be from 1 second to 7 days"))
 	}
+
 	for p.For = d; n > 0; n-- {
 		p.take(Time)
 	}
@@ -249,11 +265,15 @@ func (p *parser) event() {
 	if !p.accept("unless") {
 		return
 	}
+
 	p.want(EventName)
+
 	if word := p.peek(0); word == "" || word[0] == '@' || strings.ContainsAny(word, `,%;"'`) {
 		p.fail(diag.Say("expected the event of a probe"))
 	}
+
 	p.Event = p.take(EventName)
+
 	if slices.Contains([]string{",", "or", "and"}, p.peek(0)) {
 		p.fail(diag.Say("each event needs a line of its own"))
 	}

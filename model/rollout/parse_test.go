@@ -100,11 +100,13 @@ func TestMistakes(t *testing.T) {
 			t.Errorf("%s: %v", c.text, found)
 			continue
 		}
+
 		p := found[0]
 		fixed := ""
 		if p.Fixes != nil {
 			fixed = source.Apply(c.text, p.Fixes[0].Edits)
 		}
+
 		if at := p.Place.Span.Of(c.text); at != c.at ||
 			!strings.Contains(p.Reason.String(), c.reason) || fixed != c.fixed {
 			t.Errorf("%s: at %q: %s; fixed: %q", c.text, at, p.Reason, fixed)
@@ -132,6 +134,7 @@ func TestFormat(t *testing.T) {
 func TestUseReplacesTheFile(t *testing.T) {
 	first := model.Application{Scripts: []model.Script{{Name: "probes/stray.rollout", Text: everyLine}}}
 	rollout.Use(&first, model.RolloutFile, "at least 2 Web")
+
 	second := first
 	rollout.Use(&second, "prod.rollout", rollout.Starter)
 	if len(rollout.Of(first.Scripts)) != 1 || len(second.Scripts) != 1 || !second.Rollout {
@@ -146,6 +149,7 @@ func TestStarterShowsEveryKind(t *testing.T) {
 			kinds = append(kinds, s.Kind)
 		}
 	}
+
 	if len(slices.Compact(kinds)) != int(rollout.BlueGreen) || rollout.Format(rollout.Starter) != rollout.Starter {
 		t.Error(kinds)
 	}
@@ -154,9 +158,11 @@ func TestStarterShowsEveryKind(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add(everyLine)
 	f.Add("canary Web at " + strings.Repeat("1% , ", 100))
+
 	for _, c := range mistakes {
 		f.Add(c.text)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		lines := meaning(text)
 		formatted := rollout.Format(text)
@@ -164,13 +170,16 @@ func FuzzParse(f *testing.F) {
 		if meaning(lines) != lines || meaning(formatted) != lines {
 			t.Errorf("%q is not read back, or differs from %q", lines, formatted)
 		}
+
 		if again := rollout.Format(formatted); again != formatted {
 			t.Errorf("formatted as %q, then as %q", formatted, again)
 		}
+
 		for _, p := range found {
 			if s := p.Place.Span; s.Len() <= 0 || s.End > len(text) {
 				t.Errorf("%v is at %v", p, s)
 			}
+
 			for _, fix := range p.Fixes {
 				fixed := source.Apply(text, fix.Edits)
 				if f := rollout.Parse("f", fixed); len(f.Problems) >= len(found) &&
@@ -179,6 +188,7 @@ func FuzzParse(f *testing.F) {
 				}
 			}
 		}
+
 		rollout.Tokens(text)
 		rollout.Next(text)
 	})

@@ -115,6 +115,7 @@ func (l Line) String() string {
 		return strings.TrimSuffix(fmt.Sprintf("watch %s for %s unless %s",
 			l.Subject, Duration(l.For), l.Event), " unless ")
 	}
+
 	return "blue-green " + l.Subject.Type
 }
 

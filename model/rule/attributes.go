@@ -48,14 +48,17 @@ func (p *parser) attributes(from, to int, unfinished bool) {
 			span := p.trim(at, end)
 			p.paint(span, syntax.ClassBad)
 			p.part(Unrecognized, span, "")
+
 			if unfinished {
 				p.broken(span)
 				return
 			}
+
 			p.report(diag.XRuleUnknownAttribute, span, diag.Detail{Kind: diag.KindUnrecognized, Text: p.plain(span)})
 			at = end
 			continue
 		}
+
 		span := source.Span{Start: at, End: end}
 		p.paint(span, syntax.ClassProperty)
 		p.attributePart(a, n, span)
@@ -75,14 +78,17 @@ func (p *parser) given(a *attribute, n int, span source.Span, given map[string]s
 		found.Related = []diag.Related{{Place: p.Place(first), Message: diag.Say("this one is used")}}
 		return
 	}
+
 	given[key] = span
 	a.set(&p.Rule, n)
+
 	if a.limit != nil {
 		a.limit(&p.Rule).Component = p.component(a, span)
 	}
 	if a.ours || p.otherUnits(a, span) != "" {
 		p.report(diag.XRuleExtension, span, diag.Detail{Kind: diag.KindValue, Text: p.plain(span)})
 	}
+
 	p.Rule.spans(key, span)
 }
 
@@ -108,29 +114,36 @@ func (p *parser) attribute(at, to int) (a *attribute, n, end int) {
 		if !a.number {
 			return a, 0, end
 		}
+
 		if seconds, stop := p.period(a, end, to); stop >= 0 {
 			return a, seconds, stop
 		}
+
 		number := p.word(end)
 		text := p.said(number)
 		if a.unit != "" && len(text) > 1 {
 			text = strings.TrimSuffix(strings.ToLower(text), a.unit)
 		}
+
 		value, err := strconv.ParseInt(text, 10, 32)
 		if err != nil || value < 0 || text[0] == '+' || number.End > to {
 			return nil, 0, -1
 		}
+
 		if a.limit != nil {
 			if name := p.trim(number.End, max(number.End, min(to, p.restOfLine(number.End).End))); name.Len() > 0 {
 				return a, int(value), name.End
 			}
 			return nil, 0, -1
 		}
+
 		if unit := p.words(number.End, to, a.unit); a.unit != "" && unit >= 0 {
 			return a, int(value), unit
 		}
+
 		return a, int(value), number.End
 	}
+
 	return nil, 0, -1
 }
 
@@ -142,10 +155,12 @@ func (p *parser) period(a *attribute, at, to int) (seconds, end int) {
 		words = append(words, p.said(s))
 		ends = append(ends, s.End)
 	}
+
 	d, n := scalar.Leading(words)
 	if n == 0 || d%time.Second != 0 || d/time.Second > math.MaxInt32 || words[0][0] == '+' {
 		return 0, -1
 	}
+
 	return int(d / time.Second), ends[n-1]
 }
 
@@ -155,13 +170,16 @@ func (p *parser) otherUnits(a *attribute, s source.Span) string {
 	if a.unit == "" {
 		return ""
 	}
+
 	var words []string
 	for w := p.word(p.words(s.Start, s.End, a.name)); w.Len() > 0 && w.End <= s.End; w = p.word(w.End) {
 		words = append(words, p.said(w))
 	}
+
 	if _, err := strconv.Atoi(strings.TrimSuffix(strings.ToLower(strings.Join(words, "")), a.unit)); err == nil {
 		return ""
 	}
+
 	return strings.Join(words, " ")
 }
 
@@ -181,5 +199,6 @@ func (p *parser) words(at, to int, sequence string) int {
 		}
 		at = s.End
 	}
+
 	return at
 }

@@ -26,6 +26,7 @@ func (l *line) clock() int {
 	if l.peek(1) == "am" || l.peek(1) == "pm" {
 		words++
 	}
+
 	w := l.take(words, syntax.ClassValue)
 	minutes := 0
 	right := ""
@@ -37,17 +38,20 @@ func (l *line) clock() int {
 		} else if m[3] == "pm" && hour < 12 {
 			hour += 12
 		}
+
 		minutes = hour*60 + minute
 		if minutes <= minutesPerDay {
 			right = fmt.Sprintf("%02d:%02d", hour, minute)
 		}
 	}
+
 	if len(w.Text) <= 2 && !strings.HasSuffix(w.Text, "h") && minutes <= minutesPerDay/2 {
 		right = "" // "from 9 to 5" does not end at 05:00
 	}
 	if right == "" || (w.Text != right && "0"+w.Text != right) {
 		l.fail(w, diag.Say(`expected a time of day from 00:00 to 24:00, not "%s"`, w.Text), right)
 	}
+
 	l.formatAs(right)
 	return minutes
 }
@@ -58,19 +62,23 @@ func (l *line) days() (days [7]bool) {
 	if words < 0 {
 		words = len(l.left)
 	}
+
 	w := l.take(words, syntax.ClassValue)
 	for item := range strings.SplitSeq(w.Text, ",") {
 		from, to, isRange := strings.Cut(item, "-")
 		if !isRange {
 			to = from
 		}
+
 		day := l.day(w, from)
 		last := l.day(w, to)
 		for ; day != last; day = (day + 1) % 7 {
 			days[day] = true
 		}
+
 		days[last] = true
 	}
+
 	return days
 }
 
@@ -90,15 +98,18 @@ func (l *line) day(list Word, name string) time.Weekday {
 		}
 		known = append(known, d.String(), d.String()[:3])
 	}
+
 	right := otherDays[strings.ToLower(name)]
 	if ranged := strings.NewReplacer(" to ", "-", "–", "-", "..", "-", " and ", ",").Replace(name); ranged != name {
 		right = ranged
 	} else if right == "" && len(name) > 3 { // Lun is not a misspelt Sun
 		right = similar(name, known...)
 	}
+
 	if right != "" {
 		right = strings.Replace(list.Text, name, right, 1)
 	}
+
 	l.fail(list, diag.Say(`expected days such as Mon-Fri or Sat,Sun, not "%s"`, name), right)
 	return time.Sunday
 }
@@ -110,6 +121,7 @@ func (l *line) zone() *time.Location {
 	if problem != nil {
 		l.fail(w, problem.Reason, likelyZone(w.Text))
 	}
+
 	return zone
 }
 
@@ -121,14 +133,17 @@ func likelyZone(name string) string {
 			title[i] -= 'a' - 'A'
 		}
 	}
+
 	candidates := []string{strings.ToUpper(name)}
 	for _, area := range []string{"", "Europe/", "America/", "Asia/", "Africa/", "Australia/", "Pacific/"} {
 		candidates = append(candidates, area+string(title))
 	}
+
 	for _, c := range candidates {
 		if _, problem := cron.Zone(c); problem == nil {
 			return c
 		}
 	}
+
 	return ""
 }

@@ -35,22 +35,27 @@ func ConditionOf(event string) (c Condition, ok bool) {
 	if n < 2 {
 		return c, false
 	}
+
 	c.Aggregation = Aggregation(strings.ToLower(words[0]))
 	switch c.Aggregation {
 	case All:
 		c.Event = words[1]
 		return c, n == 2 && !IsPlatform(c.Event)
+
 	case Mean, Max, Min:
 		if n < 6 || !strings.EqualFold(words[2], "of") {
 			return c, false
 		}
+
 		threshold, err := strconv.ParseFloat(words[n-1], 64)
 		c.Quantity = words[1]
 		c.Component = strings.Join(words[3:n-2], " ")
 		c.Operator = words[n-2]
 		c.Threshold = threshold
+
 		return c, err == nil && !math.IsNaN(threshold) && slices.Contains([]string{"<", "<=", ">", ">="}, c.Operator)
 	}
+
 	return c, false
 }
 

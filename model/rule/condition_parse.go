@@ -25,12 +25,14 @@ var otherAggregations = map[string]Aggregation{
 // event records an event. One that looks like a Condition must be a valid one.
 func (p *parser) event(e Word) {
 	p.Rule.Events = append(p.Rule.Events, e)
+
 	l := p.line(e.Span, diag.XRuleCondition)
 	first := Aggregation(l.peek(0))
 	meant, other := otherAggregations[l.peek(0)]
 	if !other {
 		meant = first
 	}
+
 	compares := meant == Mean || strings.ContainsAny(e.Text, "<>") ||
 		((meant == Max || meant == Min) && l.until("of") > 0)
 	if len(l.left) < 2 || (strings.Contains(l.peek(0), "(") && isOurs(e.Text)) || (meant != All && !compares) {
@@ -39,6 +41,7 @@ func (p *parser) event(e Word) {
 		p.Awaited = append(p.Awaited, e)
 		return
 	}
+
 	w := l.take(1, syntax.ClassKeyword)
 	switch {
 	case other:
@@ -50,6 +53,7 @@ func (p *parser) event(e Word) {
 	default:
 		l.fail(w, diag.Say(`expected "mean", "max" or "min", not "%s", as in "%s"`, w.Text, comparisonForm), "")
 	}
+
 	l.done()
 	p.part(Event, e.Span, "") // its text identifies the event, so the formatter keeps it
 }
@@ -61,6 +65,7 @@ func (l *line) allEvent() {
 	if IsPlatform(w.Text) {
 		l.fail(w, diag.Say(`"all" takes the event of a probe, not %s`, w.Text), "")
 	}
+
 	if l.done() {
 		l.Awaited = append(l.Awaited, w)
 	}
@@ -76,17 +81,22 @@ func (l *line) comparison() {
 	l.form = comparisonForm
 	r := Reading{Quantity: l.name(1, syntax.ClassVariable)}
 	l.expect("of", "on", "in", "for")
+
 	if m := compared().FindStringSubmatch(strings.Join(texts(l.left), " ")); m != nil && l.until(Operators...) < 0 {
 		l.fail(l.take(len(l.left), syntax.ClassBad), diag.Say("write blanks around %s", m[2]), strings.Join(m[1:], " "))
 	}
+
 	if l.until(Operators...) == 0 {
 		l.fail(l.left[0], diag.Say(`the component is missing before "%s"`, l.left[0].Text), "")
 	}
+
 	r.Component = l.name(l.until(Operators...), syntax.ClassType)
+
 	if w := l.take(1, syntax.ClassPunct); !slices.Contains(Operators, w.Text) {
 		corrections := map[string]string{"=>": ">=", "≥": ">=", "=<": "<=", "≤": "<=", "above": ">", "below": "<"}
 		l.fail(w, diag.Say(`expected >, >=, < or <=, not "%s"`, w.Text), corrections[w.Text])
 	}
+
 	l.number()
 	l.Readings = append(l.Readings, r)
 }

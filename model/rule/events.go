@@ -26,15 +26,19 @@ func (p *parser) events(when source.Span, to int) {
 		p.report(diag.XRuleExtension, s, diag.Detail{Kind: diag.KindValue, Text: perInstance})
 		at = end
 	}
+
 	if p.trim(at, to).Len() == 0 {
 		p.report(diag.RuleEmptyWhen, when)
 		return
 	}
+
 	joints, ok := p.joined(at, to)
 	if !ok {
 		return
 	}
+
 	p.Rule.Any = strings.EqualFold(joints, or)
+
 	for i, e := range p.Rule.Events {
 		_, condition := ConditionOf(e.Text)
 		if i > 0 || (len(p.Rule.Events) == 1 && (condition || isOurs(e.Text))) {
@@ -53,16 +57,19 @@ func (p *parser) joined(at, to int) (by string, ok bool) {
 		}
 		name = source.Span{}
 	}
+
 	for s := p.word(at); s.Len() > 0 && s.Start < to; s = p.word(s.End) {
 		if name.Len() > 0 && strings.Contains(p.bare[name.End:s.Start], "\n") {
 			flush()
 		}
+
 		word := strings.ToLower(p.said(s))
 		if word != and && word != or {
 			if by == or && joint.Len() == 0 && name.Len() == 0 && len(p.Rule.Events) > 0 {
 				p.broken(s) // a line break has the meaning of "and"
 				return by, false
 			}
+
 			if name.Len() == 0 {
 				if len(p.Rule.Events) > 0 && by == "" {
 					by = and
@@ -70,24 +77,31 @@ func (p *parser) joined(at, to int) (by string, ok bool) {
 				name.Start = s.Start
 				joint = source.Span{}
 			}
+
 			name.End = s.End
 			continue
 		}
+
 		flush()
+
 		if len(p.Rule.Events) == 0 || joint.Len() > 0 || (by != "" && by != word) {
 			p.broken(s)
 			return by, false
 		}
+
 		by = word
 		joint = s
 		p.paint(s, syntax.ClassKeyword)
 		p.part(Joint, s, word)
 	}
+
 	flush()
+
 	if joint.Len() > 0 {
 		p.broken(joint)
 		return by, false
 	}
+
 	return by, true
 }
 
@@ -105,6 +119,7 @@ func (p *parser) timing() {
 	if r.SleepPeriod == 0 && !slices.ContainsFunc(p.Problems, ours) { // the hint is for other tools
 		p.report(diag.XRuleWithoutSleep, p.Header)
 	}
+
 	switch {
 	case r.TimeWindow == 0:
 		p.report(diag.XRuleWindowTooShort, r.window)

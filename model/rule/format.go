@@ -22,24 +22,30 @@ func Format(text string) string {
 			return text
 		}
 	}
+
 	if scales := f.Rule.Scale != nil; (scales && !f.Loadable()) || (!scales && !whole) {
 		return text
 	}
+
 	p := printer{source: text, eol: source.LineEnd(text), tail: f.rest >= 0}
+
 	if strings.HasPrefix(text, "\uFEFF\uFEFF") {
 		return text
 	}
+
 	for _, part := range f.parts {
 		if p.tail && part.Span.Start >= end.Span.End {
 			break
 		}
 		p.part(part)
 	}
+
 	if p.tail {
 		p.out.WriteString(text[end.Span.End:])
 	} else if !p.open() {
 		p.out.WriteString(p.eol)
 	}
+
 	return p.out.String()
 }
 
@@ -49,6 +55,7 @@ func straighten(text string) string {
 	if textfile.Clean(text) {
 		return text
 	}
+
 	code := []byte(text)
 	for _, comment := range parse("", text, nil).comments {
 		for i := comment.Start; i < comment.End; i++ {
@@ -57,15 +64,19 @@ func straighten(text string) string {
 			}
 		}
 	}
+
 	var edits []source.Edit
 	for _, o := range textfile.Odds(string(code)) {
 		at := source.Place{Span: source.Span{Start: o.Start, End: o.End}}
 		edits = append(edits, source.Edit{Place: at, With: o.With})
 	}
+
 	straight := source.Apply(text, edits)
+
 	if len(edits) > 0 && !utf8.ValidString(text) { // the bytes around a removed character can form another one
 		return straighten(straight)
 	}
+
 	return straight
 }
 
@@ -85,6 +96,7 @@ func (p *printer) part(x Part) {
 	case KeywordWhen, KeywordThen, KeywordEnd:
 		p.depth = ""
 	}
+
 	p.gap(&x)
 	text := x.Span.Of(p.source)
 	switch {
@@ -93,14 +105,18 @@ func (p *printer) part(x Part) {
 	case x.text != "":
 		text = x.text
 	}
+
 	p.out.WriteString(text)
+
 	if words := strings.Fields(text); x.Kind == Command && strings.EqualFold(words[len(words)-1], "end") {
 		p.out.WriteString(";") // otherwise it could be read as the end of the rule
 	}
+
 	switch x.Kind {
 	case KeywordWhen, KeywordThen:
 		p.depth = "\t"
 	}
+
 	p.last = &x
 }
 
@@ -109,17 +125,21 @@ func (p *printer) gap(x *Part) {
 	if p.last == nil {
 		return
 	}
+
 	between := p.source[p.last.Span.End:x.Span.Start]
 	lines := strings.Count(between, "\n")
 	if (lines == 0 && !p.breaks(x)) || (x.Kind == Name && p.last.Kind == KeywordRule) {
 		p.out.WriteByte(' ')
 		return
 	}
+
 	p.out.WriteString(p.eol)
+
 	if lines > 1 && p.last.Kind != KeywordWhen && p.last.Kind != KeywordThen &&
 		x.Kind != KeywordThen && x.Kind != KeywordEnd {
 		p.out.WriteString(p.eol)
 	}
+
 	p.out.WriteString(p.depth)
 }
 

@@ -78,10 +78,12 @@ func TestFormat(t *testing.T) {
 // law checks that formatting twice has the same result as once, and that the rule and its comments do not change.
 func law(t *testing.T, text string) {
 	t.Helper()
+
 	once := Format(text)
 	if twice := Format(once); twice != once {
 		t.Errorf("%q\nonce  %q\ntwice %q", text, once, twice)
 	}
+
 	before := meaning(text)
 	after := meaning(once)
 	if !slices.Equal(before, after) {
@@ -98,14 +100,17 @@ func meaning(text string) (out []string) {
 	for _, w := range slices.Concat(r.Events, r.Commands) {
 		out = append(out, w.Text)
 	}
+
 	for _, p := range f.Problems {
 		out = append(out, string(p.Code))
 	}
+
 	for _, p := range f.Parts() {
 		if p.Kind == Comment {
 			out = append(out, strings.TrimSpace(p.Span.Of(textfile.EndLines(text))))
 		}
 	}
+
 	return out
 }
 
@@ -116,10 +121,12 @@ func TestParts(t *testing.T) {
 	for _, p := range Parse("r.drl", text).Parts() {
 		got = append(got, fmt.Sprintf("%d %s", p.Kind, p.Span.Of(text)))
 	}
+
 	want := []string{
 		"0 # c", "1 Rule", "2 \"r\"", "3 sleep period is 8s", "5 when",
 		"7 a", "8 or", "7 b", "9 then", "10 c", "10 d", "11 end",
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
 	}
@@ -138,7 +145,9 @@ func FuzzFormat(f *testing.F) {
 	} {
 		f.Add(s)
 	}
+
 	addScaleSeeds(f)
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if len(text) < 4096 {
 			law(t, text)

@@ -37,11 +37,13 @@ func (l *line) fail(w Word, reason diag.Phrase, correction string) {
 	if l.failed {
 		return
 	}
+
 	l.failed = true
 	l.left = nil
 	l.paint(w.Span, syntax.ClassBad)
 	found := l.report(l.code, w.Span)
 	found.Reason = reason
+
 	if correction != "" {
 		edit := source.Edit{Place: found.Place, With: correction}
 		found.Fixes = []diag.Fix{{Title: diag.Say("Replace %s by %s", w.Text, correction), Edits: []source.Edit{edit}}}
@@ -67,12 +69,14 @@ func (l *line) take(n int, class syntax.Class) Word {
 		l.fail(l.last, diag.Say(`it ends too early, after "%s"; its form is "%s"`, l.last.Text, l.form), "")
 		return Word{}
 	}
+
 	n = min(max(n, 1), len(l.left))
 	span := source.Span{Start: l.left[0].Span.Start, End: l.left[n-1].Span.End}
 	l.last = Word{strings.Join(texts(l.left[:n]), " "), span}
 	l.left = l.left[n:]
 	l.formatted = append(l.formatted, l.last.Text)
 	l.paint(span, class)
+
 	return l.last
 }
 
@@ -102,6 +106,7 @@ func (l *line) expect(keyword string, mistaken ...string) {
 		}
 		l.fail(w, diag.Say(`expected "%s", not "%s", as in "%s"`, keyword, w.Text, l.form), correction)
 	}
+
 	l.formatAs(keyword)
 }
 
@@ -138,6 +143,7 @@ func (l *line) count() int {
 	if err != nil {
 		l.fail(w, diag.Say(`expected a whole number of instances, not "%s"`, w.Text), "")
 	}
+
 	return int(n)
 }
 
@@ -147,12 +153,14 @@ func (l *line) number() float64 {
 	if l.peek(1) == "%" {
 		words++
 	}
+
 	w := l.take(words, syntax.ClassValue)
 	n, err := scalar.Number(w.Text)
 	isNumber := func(text string) bool {
 		_, err := scalar.Number(text)
 		return err == nil
 	}
+
 	whole, fraction, comma := strings.Cut(w.Text, ",")
 	switch bare := strings.TrimRight(w.Text, " %;,"); {
 	case err == nil:
@@ -167,6 +175,7 @@ func (l *line) number() float64 {
 	default:
 		l.fail(w, diag.Say(`expected a number without a unit, not "%s"`, w.Text), "")
 	}
+
 	return n
 }
 

@@ -40,6 +40,7 @@ func KnownLater(commands []*command.File, rules []*File) map[string][]string {
 			}
 		}
 	}
+
 	return later
 }
 
@@ -58,6 +59,7 @@ func inValue(commands []byte) bool {
 // command parses one command: NAME, or NAME with NAME=VALUE, NAME=VALUE (RUL-9).
 func (p *parser) command(s source.Span) {
 	r := &p.Rule
+
 	name := s
 	var parameters map[string]string
 	if m := firstParameter().FindStringSubmatchIndex(s.Of(p.bare)); m != nil && !slices.Contains(p.known, p.plain(s)) {
@@ -72,15 +74,18 @@ func (p *parser) command(s source.Span) {
 			p.checkParameters(p.plain(name), list)
 		}
 	}
+
 	if parameters != nil && r.Parameters == nil {
 		r.Parameters = make([]map[string]string, len(r.Commands))
 	}
 	if r.Parameters != nil {
 		r.Parameters = append(r.Parameters, parameters)
 	}
+
 	p.paint(name, syntax.ClassType)
 	p.part(Command, s, "")
 	r.Commands = append(r.Commands, Word{p.plain(name), name})
+
 	if p.plain(name) == Repair {
 		p.report(diag.XRuleExtension, name, diag.Detail{Kind: diag.KindValue, Text: Repair})
 	}
@@ -94,17 +99,21 @@ var nameOrVariable = sync.OnceValue(func() *regexp.Regexp {
 // checkParameters reports the first parameter that would not reach a command as it is meant.
 func (p *parser) checkParameters(name string, list source.Span) {
 	l := p.line(list, diag.XRuleParameters)
+
 	word := func(start, end int) Word {
 		s := source.Span{Start: list.Start + start, End: list.Start + end}
 		return Word{p.plain(s), s}
 	}
+
 	if name == Repair {
 		l.fail(word(0, list.Len()), diag.Say("%s takes none", name), "")
 	}
+
 	var variables []string
 	for _, v := range command.EventVariables {
 		variables = append(variables, "$("+v+")")
 	}
+
 	given := map[string]bool{}
 	for _, m := range nameOrVariable().FindAllStringSubmatchIndex(list.Of(p.bare), -1) {
 		if m[2] >= 0 {
@@ -120,6 +129,7 @@ func (p *parser) checkParameters(name string, list source.Span) {
 			}); k >= 0 {
 				correction = variables[k]
 			}
+
 			l.fail(w, diag.Say("%s has no value here; a rule knows %s",
 				w.Text, strings.Join(variables, ", ")), correction)
 		}

@@ -84,9 +84,11 @@ func (p *parser) attributePart(a *attribute, n int, s source.Span) {
 	if a.number {
 		text += " " + cmp.Or(p.otherUnits(a, s), strconv.Itoa(n)+a.unit)
 	}
+
 	if a.limit != nil {
 		text += " " + p.component(a, s).Span.Of(p.text)
 	}
+
 	p.part(Attribute, s, text)
 	p.parts[len(p.parts)-1].Key = a.canonical()
 }
@@ -101,6 +103,7 @@ func (p *parser) within(s source.Span) []source.Span {
 // finish sorts the parts and adds the comments between them.
 func (p *parser) finish() {
 	order := func(a, b Part) int { return a.Span.Start - b.Span.Start }
+
 	slices.SortStableFunc(p.parts, order)
 	all := make([]Part, 0, len(p.parts)+len(p.comments))
 	end := 0
@@ -112,9 +115,11 @@ func (p *parser) finish() {
 		all = append(all, x)
 		end = max(end, x.Span.End)
 	}
+
 	for ; next < len(p.comments); next++ {
 		all = p.between(all, p.comments[next], end)
 	}
+
 	p.parts = all
 }
 

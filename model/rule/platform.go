@@ -53,6 +53,7 @@ func durationOf(event, prefix string) (time.Duration, bool) {
 	if !ok || !closed {
 		return 0, false
 	}
+
 	d, err := scalar.Duration(text)
 	return d, err == nil
 }

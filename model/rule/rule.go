@@ -115,9 +115,11 @@ func parse(name, text string, commands []string) *parser {
 	p.Rule.TimeWindow = -1
 	p.file()
 	p.finish()
+
 	for _, c := range p.comments {
 		p.paint(c, syntax.ClassComment)
 	}
+
 	return p
 }
 
@@ -145,47 +147,59 @@ func (p *parser) file() {
 	if strings.HasPrefix(p.text, "\uFEFF") {
 		start = len("\uFEFF")
 	}
+
 	p.bare = p.uncomment(start, len(p.text))
+
 	if !strings.EqualFold(p.said(p.word(start)), "rule") && p.scales(start) {
 		p.bareScale(start)
 		return
 	}
+
 	rest, ok := p.header(start)
 	if !ok {
 		return
 	}
+
 	if p.Rule.Name.Text == "" {
 		p.report(diag.RuleEmptyName, p.keyword)
 	}
+
 	if p.scales(rest) {
 		p.namedScale(rest)
 		return
 	}
+
 	when, ok := p.find("when", rest)
 	if !ok {
 		p.attributes(rest, len(p.bare), true)
 		p.unfinished()
 		return
 	}
+
 	p.paint(when, syntax.ClassKeyword)
 	p.attributes(rest, when.Start, false)
 	p.part(KeywordWhen, when, "when")
+
 	then, ok := p.find("then", when.End)
 	if !ok {
 		p.unfinished()
 		return
 	}
+
 	p.paint(then, syntax.ClassKeyword)
 	p.part(KeywordThen, then, "then")
 	p.events(when, then.Start)
+
 	if strings.Contains(p.bare[then.End:], "=") {
 		p.bare = p.uncomment(start, then.End)
 	}
+
 	end, ok := p.end(then.End)
 	if !ok {
 		p.unfinished()
 		return
 	}
+
 	p.paint(end, syntax.ClassKeyword)
 	p.part(KeywordEnd, end, "end")
 	p.commands(then, end.Start)
@@ -210,35 +224,43 @@ func (p *parser) header(start int) (rest int, ok bool) {
 		p.broken(source.Span{})
 		return 0, false
 	}
+
 	if !strings.EqualFold(p.said(first), "rule") {
 		p.broken(p.restOfLine(first.Start))
 		return 0, false
 	}
+
 	p.keyword, p.Header = first, first
 	p.paint(first, syntax.ClassKeyword)
 	p.part(KeywordRule, first, "rule")
+
 	open := p.skip(first.End)
 	if open >= len(p.bare) {
 		p.broken(first)
 		return 0, false
 	}
+
 	length := strings.IndexByte(p.text[open+1:], '"')
 	if p.bare[open] != '"' || length < 0 {
 		p.broken(p.restOfLine(open))
 		return 0, false
 	}
+
 	quoted := source.Span{Start: open, End: open + length + 2}
 	p.paint(quoted, syntax.ClassName)
 	p.part(Name, quoted, "")
 	inner := p.trim(open+1, quoted.End-1)
 	p.Rule.Name = Word{valid(inner.Of(p.text)), inner}
+
 	if !strings.Contains(p.text[first.Start:quoted.End], "\n") {
 		p.Header = quoted
 	}
+
 	if quoted.End < len(p.bare) && !isBlank(p.bare[quoted.End]) {
 		p.broken(p.restOfLine(quoted.End))
 		return 0, false
 	}
+
 	return quoted.End, true
 }
 
@@ -260,11 +282,14 @@ func (p *parser) commands(then source.Span, end int) {
 		if n := strings.IndexAny(p.bare[start:end], ";\n"); n >= 0 {
 			stop = start + n
 		}
+
 		if s := p.trim(start, stop); s.Len() > 0 {
 			p.command(s)
 		}
+
 		start = stop + 1
 	}
+
 	if len(p.Rule.Commands) == 0 {
 		p.report(diag.RuleEmptyThen, then)
 	}
@@ -276,6 +301,7 @@ func (p *parser) after(from int) {
 	if next.Len() > 0 {
 		p.rest = next.Start
 	}
+
 	switch {
 	case next.Len() == 0:
 	case strings.EqualFold(p.said(next), "rule"):

@@ -22,6 +22,7 @@ func shown(text string, list []diag.Problem) []string {
 		}
 		out = append(out, s)
 	}
+
 	return out
 }
 
@@ -182,22 +183,27 @@ func TestMeaning(t *testing.T) {
 	for _, w := range slices.Concat(r.Events, r.Commands) {
 		words = append(words, w.Text)
 	}
+
 	got := strings.Join(words, "|")
 	want := "a|b c|stop   it|start it|mail"
 	if got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
+
 	if r.Name.Text != "my rule" || r.SleepPeriod != 8 || r.TimeWindow != 60 ||
 		r.Occurrences != 2 || r.OnSleep != Drop || !r.PerInstance || r.Any || r.Settled {
 		t.Errorf("got %+v", r)
 	}
+
 	if !f.Loadable() {
 		t.Error("RUL-11: hints do not keep a rule from being loaded")
 	}
+
 	plain := Parse("r.drl", "rule \"r\" when a or b then c end").Rule
 	if plain.SleepPeriod != 0 || plain.TimeWindow != -1 || !plain.Any {
 		t.Errorf("RUL-5: got %+v", plain)
 	}
+
 	if Parse("r.drl", "rule \"\" when e then c end").Loadable() {
 		t.Error("RUL-11: a rule without a name was loaded")
 	}
@@ -212,17 +218,21 @@ func FuzzParse(f *testing.F) {
 	} {
 		f.Add(s)
 	}
+
 	addScaleSeeds(f)
+
 	f.Fuzz(func(t *testing.T, text string) {
 		file := Parse("r.drl", text)
 		if file.Text() != text {
 			t.Fatalf("%q became %q", text, file.Text())
 		}
+
 		for _, p := range file.Problems {
 			if s := p.Place.Span; s.Start < 0 || s.End < s.Start || s.End > len(text) {
 				t.Fatalf("%s stands at %v of %d bytes", p.Code, s, len(text))
 			}
 		}
+
 		for _, w := range slices.Concat(file.Rule.Commands, file.Rule.Events) {
 			if strings.TrimSpace(w.Span.Of(text)) == "" {
 				t.Fatalf("an empty name at %v", w.Span)

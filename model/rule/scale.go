@@ -38,6 +38,7 @@ func (s *Scale) Least(now time.Time) int {
 			}
 		}
 	}
+
 	return min(minimum, s.Max)
 }
 
@@ -53,6 +54,7 @@ func (s *Scale) NextChange(now time.Time) (next time.Time) {
 			}
 		}
 	}
+
 	return next
 }
 
@@ -61,9 +63,11 @@ func (m Minimum) period(now time.Time, days int) (from, to time.Time, ok bool) {
 	zone := cmp.Or(m.Zone, now.Location())
 	year, month, day := now.In(zone).Date()
 	from = time.Date(year, month, day+days, 0, m.From, 0, 0, time.UTC)
+
 	if m.To <= m.From {
 		day++
 	}
+
 	to = time.Date(year, month, day+days, 0, m.To, 0, 0, time.UTC)
 	return shownIn(zone, from), shownIn(zone, to), m.Days[from.Weekday()]
 }
@@ -75,9 +79,11 @@ func shownIn(zone *time.Location, clock time.Time) time.Time {
 		_, seconds := t.In(zone).Zone()
 		return time.Duration(seconds) * time.Second
 	}
+
 	before := offset(clock.AddDate(0, 0, -1))
 	if after := offset(clock.Add(-before)); offset(clock.Add(-after)) == after {
 		return clock.Add(-after)
 	}
+
 	return clock.Add(-before)
 }

@@ -35,6 +35,7 @@ func (p *parser) lines(from, to int) (lines []source.Span) {
 		}
 		at = p.skip(s.End)
 	}
+
 	return lines
 }
 
@@ -44,11 +45,13 @@ func (p *parser) scales(from int) bool {
 	if when, ok := p.find("when", from); ok {
 		to = when.Start
 	}
+
 	for _, s := range p.lines(from, to) {
 		if keyOf(p.said(p.word(s.Start))) == KeyScale {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -63,6 +66,7 @@ func keyOf(first string) string {
 	case first == "shrink" || similar(first, "shrink") != "":
 		return KeyShrink
 	}
+
 	return ""
 }
 
@@ -79,14 +83,17 @@ func (p *parser) namedScale(from int) {
 	end, ok := p.end(from)
 	if !ok {
 		p.scale(from, len(p.bare))
+
 		if p.Loadable() {
 			last := p.lastWord()
 			l := p.line(last, diag.XRuleScaleLine)
 			w := Word{p.plain(last), last}
 			l.fail(w, diag.Say(`"end" must follow, because the file begins with "rule"`), "")
 		}
+
 		return
 	}
+
 	p.scale(from, end.Start)
 	p.paint(end, syntax.ClassKeyword)
 	p.part(KeywordEnd, end, "end")
@@ -96,6 +103,7 @@ func (p *parser) namedScale(from int) {
 // scale parses the lines of a scale rule, in any order.
 func (p *parser) scale(from, to int) {
 	p.Rule.Scale = &Scale{}
+
 	seen := map[string]bool{}
 	var minimums []*line
 	for _, s := range p.lines(from, to) {
@@ -119,14 +127,17 @@ func (p *parser) scale(from, to int) {
 		default:
 			l.shrinkLine()
 		}
+
 		seen[key] = true
 		l.record(key, s)
 	}
+
 	for _, l := range minimums { // they are compared with the maximum
 		s := source.Span{Start: l.left[0].Span.Start, End: l.left[len(l.left)-1].Span.End}
 		l.minimumLine()
 		l.record(KeyMinimum, s)
 	}
+
 	if !seen[KeyScale] && p.Loadable() { // the line is after the word end
 		p.broken(p.Header)
 	}
@@ -144,24 +155,30 @@ func (l *line) scaleLine() {
 	s := l.Rule.Scale
 	l.form = "scale Web between 2 and 6 to keep sessions at 150"
 	l.expect("scale", "autoscale")
+
 	if l.peek(0) == "between" && l.peek(1) != "between" {
 		l.fail(l.left[0], diag.Say(`the component is missing before "%s"`, l.left[0].Text), "")
 	}
+
 	s.Component = l.name(l.until("between"), syntax.ClassType)
 	l.bounds()
 	l.expect("to", "and")
 	l.expect("keep", "hold", "maintain")
+
 	if l.peek(0) == "at" && l.peek(1) != "at" {
 		l.fail(l.left[0], diag.Say(`the name of the measured value is missing before "%s"`, l.left[0].Text), "")
 	}
+
 	if l.peek(2) == "at" && slices.Contains([]string{"mean", "average", "the"}, l.peek(0)) {
 		name := l.left[1].Text
 		w := l.take(2, syntax.ClassBad)
 		l.fail(w, diag.Say(`expected "%s", not "%s"`, name, w.Text), name)
 	}
+
 	s.Quantity = l.name(1, syntax.ClassVariable)
 	l.Readings = append(l.Readings, Reading{s.Quantity, s.Component})
 	l.expect("at", "to", "near", "around", "below", "under", "<", "<=", "=", "==")
+
 	s.Target = l.number()
 	if s.Target <= 0 {
 		l.fail(l.last,
@@ -184,19 +201,24 @@ func (l *line) bounds() {
 			}
 		}
 	}
+
 	l.expect("between")
+
 	minimum := l.count()
 	first := l.last
 	if minimum == 0 {
 		l.fail(first, diag.Say("the minimum must be 1 or more, because nothing measures the load of no instance"), "1")
 	}
+
 	l.expect("and")
+
 	maximum := l.count()
 	both := source.Span{Start: first.Span.Start, End: l.last.Span.End}
 	if minimum > maximum {
 		l.fail(Word{l.plain(both), both}, diag.Say("the minimum %s is above the maximum %s", first.Text, l.last.Text),
 			l.last.Text+" and "+first.Text)
 	}
+
 	if !l.failed {
 		l.Rule.Scale.Min = minimum
 		l.Rule.Scale.Max = maximum
@@ -209,6 +231,7 @@ func (l *line) shrinkLine() {
 	l.form = "shrink after 10m"
 	l.expect("shrink")
 	l.expect("after", "in")
+
 	w := l.take(len(l.left), syntax.ClassValue)
 	d, err := scalar.Duration(w.Text)
 	if invalid := (*scalar.Error)(nil); errors.As(err, &invalid) && invalid.Cause == scalar.NoUnit {
@@ -216,6 +239,7 @@ func (l *line) shrinkLine() {
 	} else if err != nil || d == 0 {
 		l.fail(w, diag.Say(`expected a duration above 0, such as 90s or 10m, not "%s"`, w.Text), "")
 	}
+
 	l.Rule.Scale.ShrinkAfter = d
 }
 
@@ -225,6 +249,7 @@ func (l *line) minimumLine() {
 	l.form = "at least 4 from 08:00 to 18:00 on Mon-Fri in Europe/Paris"
 	l.expect("at")
 	l.expect("least")
+
 	m := Minimum{Count: l.count(), Days: [7]bool{true, true, true, true, true, true, true}}
 	count := l.last
 	switch {
@@ -237,16 +262,21 @@ func (l *line) minimumLine() {
 		w := l.take(2, syntax.ClassBad)
 		l.fail(w, diag.Say(`expected "%s", not "%s"`, "from", w.Text), "from")
 	}
+
 	l.expect("from", "between")
+
 	if from, to, _ := strings.Cut(l.peek(0), "-"); anyClock().MatchString(from) && anyClock().MatchString(to) {
 		l.fail(l.left[0], diag.Say(`expected "%s", not "%s"`, from+" to "+to, l.left[0].Text), from+" to "+to)
 	}
+
 	m.From = l.clock()
 	if m.From == minutesPerDay {
 		l.fail(l.last, diag.Say(`expected "%s", not "%s"`, "00:00", l.last.Text), "")
 	}
+
 	l.expect("to", "and", "until", "till", "-")
 	m.To = l.clock() % minutesPerDay
+
 	if l.accept("on") {
 		m.Days = l.days()
 	}

@@ -22,10 +22,12 @@ func describe(s *Scale) string {
 	if s == nil {
 		return ""
 	}
+
 	text := fmt.Sprintln(s.Component.Text, s.Min, s.Max, s.Quantity.Text, s.Target, s.ShrinkAfter)
 	for _, m := range s.Minimums {
 		text += fmt.Sprintln(m.Count, m.From, m.To, m.Days, m.Zone)
 	}
+
 	return text
 }
 
@@ -48,6 +50,7 @@ func TestScaleForms(t *testing.T) {
 		}
 		law(t, text)
 	}
+
 	if f := Parse("r.drl", "rule \"scale\"\nwhen\nscale\nthen\nscale\nend"); f.Rule.Scale != nil || !f.Loadable() {
 		t.Errorf("an event and a command may be called scale: %+v", f)
 	}
@@ -58,13 +61,16 @@ type slip struct{ right, wrong, marked, reason, fix string }
 
 func (c slip) test(t *testing.T, valid string) {
 	t.Helper()
+
 	text := strings.Replace(valid, c.right, c.wrong, 1)
 	law(t, text)
+
 	found := withoutHints(text)
 	if len(found) != 1 {
 		t.Errorf("%q: got %v", c.wrong, found)
 		return
 	}
+
 	p := found[0]
 	fix := ""
 	for _, f := range p.Fixes {
@@ -73,6 +79,7 @@ func (c slip) test(t *testing.T, valid string) {
 			t.Errorf("%q: the fix leaves %v", c.wrong, left)
 		}
 	}
+
 	if marked := p.Place.Span.Of(text); marked != c.marked ||
 		fix != c.fix || !strings.Contains(p.Reason.String(), c.reason) {
 		t.Errorf("%q: marks %q, says %q, proposes %q", c.wrong, marked, p.Reason, fix)
@@ -157,19 +164,23 @@ func TestMinimumsByTimeOfDay(t *testing.T) {
 		var got []string
 		for len(got) <= strings.Count(c.want, ",") {
 			minimum := s.Least(now)
+
 			next := s.NextChange(now)
 			if !next.After(now) {
 				t.Fatalf("%s: after %s comes %s", c.lines, now, next)
 			}
+
 			for ; now.Before(next); now = now.Add(15 * time.Minute) {
 				if s.Least(now) != minimum {
 					t.Fatalf("%s: the minimum changes at %s, before %s", c.lines, now, next)
 				}
 			}
+
 			if s.Least(next) != minimum {
 				got = append(got, fmt.Sprint(next.Format("01-02 15:04="), s.Least(next)))
 			}
 		}
+
 		if got := strings.Join(got, ", "); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", c.lines, got, c.want)
 		}
@@ -182,6 +193,7 @@ func TestMinimumWithoutZoneHasThatOfTheCaller(t *testing.T) {
 	if s.Least(now) != 4 || s.Least(now.UTC()) != 2 {
 		t.Errorf("got %d here and %d in UTC", s.Least(now), s.Least(now.UTC()))
 	}
+
 	if next := Parse("r.drl", scaleWeb).Rule.Scale.NextChange(now); !next.IsZero() {
 		t.Errorf("a rule without minimums changes at %s", next)
 	}
@@ -240,6 +252,7 @@ func addScaleSeeds(f *testing.F) {
 	for _, c := range scaleSlips {
 		f.Add(strings.Replace(complete, c.right, c.wrong, 1))
 	}
+
 	f.Add(complete + "/* a")
 	f.Add("rule \"r\" " + complete + "end # a")
 	f.Add("rule \"r\" when all idle or max n of A >= 1 then c with a=http://b/*, d=$(EVENT_NAME) /* e */; f end")

@@ -24,6 +24,7 @@ func (p *parser) uncomment(start, commands int) string {
 	for i := range start {
 		bare[i] = ' '
 	}
+
 	quoted := false
 	for i := start; i < len(bare); {
 		if end := p.comment(i); end > i && (i < commands || !inValue(bare[commands:i])) {
@@ -33,14 +34,17 @@ func (p *parser) uncomment(start, commands int) string {
 			}
 			continue
 		}
+
 		if bare[i] == '"' && !quoted {
 			quoted = true
 			if n := strings.IndexByte(p.text[i+1:], '"'); n >= 0 {
 				i += n + 1
 			}
 		}
+
 		i++
 	}
+
 	return string(bare)
 }
 
@@ -60,6 +64,7 @@ func (p *parser) comment(i int) int {
 		}
 		return len(p.text)
 	}
+
 	return i
 }
 
@@ -91,10 +96,12 @@ func (p *parser) lastWord() source.Span {
 	for end > 0 && isBlank(p.bare[end-1]) {
 		end--
 	}
+
 	start := end
 	for start > 0 && !isBlank(p.bare[start-1]) {
 		start--
 	}
+
 	return source.Span{Start: start, End: end}
 }
 
@@ -103,9 +110,11 @@ func (p *parser) trim(start, end int) source.Span {
 	for start < end && isBlank(p.bare[start]) {
 		start++
 	}
+
 	for end > start && isBlank(p.bare[end-1]) {
 		end--
 	}
+
 	return source.Span{Start: start, End: end}
 }
 
@@ -128,6 +137,7 @@ func (p *parser) plain(s source.Span) string {
 			at = c.End
 		}
 	}
+
 	b.WriteString(p.text[at:s.End])
 	return valid(b.String())
 }

@@ -55,23 +55,28 @@ func duration(text string) (sum time.Duration, cause Cause) {
 	if !negative {
 		rest = strings.TrimPrefix(rest, "+")
 	}
+
 	if rest == "0" {
 		return 0, 0
 	}
+
 	for first := true; first || rest != ""; first = false {
 		var d time.Duration
 		d, rest, cause = cutTerm(rest)
 		if cause != 0 {
 			return 0, cause
 		}
+
 		sum += d
 		if sum < 0 {
 			return 0, TooLong
 		}
 	}
+
 	if negative && sum > 0 {
 		return 0, Negative
 	}
+
 	return sum, 0
 }
 
@@ -84,9 +89,11 @@ func cutTerm(text string) (d time.Duration, rest string, cause Cause) {
 	if strings.HasPrefix(rest, ",") {
 		return 0, "", Comma
 	}
+
 	word := strings.TrimLeftFunc(rest, unicode.IsSpace)
 	rest = strings.TrimLeftFunc(word, unicode.IsLetter)
 	word = word[:len(word)-len(rest)]
+
 	u, known := units[word]
 	switch {
 	case word == "":
@@ -94,10 +101,12 @@ func cutTerm(text string) (d time.Duration, rest string, cause Cause) {
 	case !known:
 		return 0, "", UnknownUnit
 	}
+
 	d, err := time.ParseDuration(digits + u.base)
 	if err != nil || d > math.MaxInt64/u.times {
 		return 0, "", TooLong
 	}
+
 	return d * u.times, strings.TrimLeftFunc(rest, unicode.IsSpace), 0
 }
 

@@ -108,6 +108,7 @@ func TestRulesKeepTheirUnits(t *testing.T) {
 		if got := rule.Format(written); !strings.Contains(got, " is "+text+"\n") {
 			t.Errorf("%q is formatted as %q", text, got)
 		}
+
 		problems := rule.Parse("r.drl", written).Problems
 		if hinted := len(problems) == 1 && problems[0].Code == diag.XRuleExtension; hinted != extension {
 			t.Errorf("%q: %v", text, problems)

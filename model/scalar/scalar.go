@@ -82,6 +82,7 @@ func Number(text string) (float64, error) {
 	if err == nil && !math.IsNaN(n) && !math.IsInf(n, 0) {
 		return n, nil
 	}
+
 	cause := NotNumber
 	if digits, rest := cutDigits(strings.TrimLeft(trimmed, "+-")); digits != "" && rest != "" {
 		switch more, _ := cutDigits(strings.TrimLeftFunc(rest, unicode.IsSpace)); {
@@ -91,6 +92,7 @@ func Number(text string) (float64, error) {
 			cause = TrailingText
 		}
 	}
+
 	return 0, invalid(text, "a number", cause)
 }
 

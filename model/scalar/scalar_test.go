@@ -99,17 +99,21 @@ func FuzzScalar(f *testing.F) {
 	for text := range durations {
 		f.Add(text)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		d, err := Duration(text)
 		if std, stdErr := time.ParseDuration(text); stdErr == nil && std >= 0 && (err != nil || d != std) {
 			t.Errorf("Duration(%q) = %v, %v; time.ParseDuration gives %v", text, d, err, std)
 		}
+
 		if again, err := Duration(d.String()); d < 0 || again != d {
 			t.Errorf("Duration(%q) = %v, which is read as %v, %v", text, d, again, err)
 		}
+
 		if s, _ := Seconds(text); s < 0 {
 			t.Errorf("Seconds(%q) = %v", text, s)
 		}
+
 		if n, _ := Number(text); math.IsNaN(n) || math.IsInf(n, 0) {
 			t.Errorf("Number(%q) = %v", text, n)
 		}

@@ -21,20 +21,24 @@ func rolesOf(g *model.Graph, members []member) (roles []*role) {
 		service              int
 		component, consumers string
 	}
+
 	known := map[key]*role{}
 	for _, i := range members {
 		c := g.Component(i.Component)
 		if c == nil {
 			continue
 		}
+
 		consumers := model.Consumers(g, i.Instance)
 		k := key{i.service, c.Name, strings.Join(consumers, ",")}
 		if known[k] == nil {
 			known[k] = &role{service: i.service, component: c, consumers: consumers}
 			roles = append(roles, known[k])
 		}
+
 		known[k].members++
 	}
+
 	return roles
 }
 
@@ -47,11 +51,13 @@ func (m *Map) connect(g *model.Graph, members []member) {
 			exporters[prefix] = append(exporters[prefix], r)
 		}
 	}
+
 	index := map[[2]int]int{}
 	for _, from := range roles {
 		if from.service < 0 {
 			continue
 		}
+
 		for _, need := range bind.Needs(g, from.component) {
 			met := need.Optional
 			for _, to := range exporters[need.Prefix] {
@@ -60,6 +66,7 @@ func (m *Map) connect(g *model.Graph, members []member) {
 					m.depend(index, from.service, to.service, need)
 				}
 			}
+
 			if s := &m.Services[from.service]; !met && !slices.Contains(s.Missing, need.Prefix) {
 				s.Missing = append(s.Missing, need.Prefix)
 			}
@@ -71,6 +78,7 @@ func (m *Map) depend(index map[[2]int]int, from, to int, need bind.Need) {
 	if from == to || to < 0 {
 		return
 	}
+
 	k, known := index[[2]int{from, to}]
 	if !known {
 		k = len(m.Dependencies)
@@ -78,6 +86,7 @@ func (m *Map) depend(index map[[2]int]int, from, to int, need bind.Need) {
 		d := Dependency{From: m.Services[from].Name, To: m.Services[to].Name, Optional: true}
 		m.Dependencies = append(m.Dependencies, d)
 	}
+
 	d := &m.Dependencies[k]
 	d.Optional = d.Optional && need.Optional
 	if !slices.Contains(d.Prefixes, need.Prefix) {

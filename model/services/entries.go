@@ -37,12 +37,14 @@ func Entries(app *model.Application) (paths []string) {
 	if len(roots) == 0 {
 		roots = outermost(app)
 	}
+
 	for path, i := range model.Walk(app.Instances) {
 		if (roots[path] || roots[model.Parent(path)]) && Callable(app.Graph, i) {
 			roots[path] = true
 			paths = append(paths, path)
 		}
 	}
+
 	return paths
 }
 
@@ -57,10 +59,12 @@ func published(app *model.Application) map[string]bool {
 		if !own {
 			ports = app.Traits[i.Component].Ports
 		}
+
 		if ports != "" && Callable(app.Graph, i) { // an image
 			found[path] = true
 			continue
 		}
+
 		for item := range strings.SplitSeq(ports, ",") {
 			if p, err := model.ParsePublishedPort(strings.TrimSpace(item)); err == nil {
 				for _, listener := range listeners(app.Graph, path, i, p.Machine) {
@@ -69,6 +73,7 @@ func published(app *model.Application) map[string]bool {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -80,14 +85,18 @@ func listeners(g *model.Graph, path string, machine *model.Instance, port uint16
 		if !Callable(g, i) {
 			continue
 		}
+
 		all = append(all, path+below)
+
 		if slices.ContainsFunc(model.EffectiveExports(g, path+below, i, ""), matches) {
 			paths = append(paths, path+below)
 		}
 	}
+
 	if paths == nil {
 		return all
 	}
+
 	return paths
 }
 
@@ -100,24 +109,30 @@ func outermost(app *model.Application) map[string]bool {
 		if !Callable(g, i) || (!found[model.Parent(path)] && !slices.ContainsFunc(g.Exports(c), isPort)) {
 			continue
 		}
+
 		found[path] = true
+
 		for _, imp := range g.Imports(c) {
 			called[imp.Prefix] = called[imp.Prefix] || Follows(g, c.Name, imp.Prefix)
 		}
 	}
+
 	isCalled := func(v model.Variable) bool {
 		prefix, _ := model.SplitName(v.Name)
 		return called[prefix]
 	}
+
 	behind := map[string]bool{}
 	for path, i := range model.Walk(app.Instances) {
 		if !found[path] ||
 			(!behind[model.Parent(path)] && !slices.ContainsFunc(g.Exports(g.Component(i.Component)), isCalled)) {
 			continue
 		}
+
 		for behind[path] = true; path != ""; path = model.Parent(path) {
 			delete(found, path)
 		}
 	}
+
 	return found
 }

@@ -38,6 +38,7 @@ func fold(app *model.Application, m *Map) *folder {
 			}
 		}
 	}
+
 	f.walk(app.Instances, placement{service: -1})
 	return f
 }
@@ -57,7 +58,9 @@ func (f *folder) walk(list []*model.Instance, up placement) {
 		if f.seen[at.path] {
 			continue
 		}
+
 		f.seen[at.path] = true
+
 		switch {
 		case f.isMachine(i), up.path == "" && f.g.Component(i.Component) == nil:
 			at.machine = at.path
@@ -74,11 +77,13 @@ func (f *folder) walk(list []*model.Instance, up placement) {
 			at.copy = len(s.Copies)
 			s.Copies = append(s.Copies, Copy{Path: at.path, Machine: at.machine})
 		}
+
 		own := member{i, -1}
 		if at.server != nil {
 			f.m.byPath[at.path] = at.service
 			own.service = at.service
 		}
+
 		f.members = append(f.members, own)
 		f.walk(i.Children, at)
 	}
@@ -104,6 +109,7 @@ func (f *folder) serviceOf(i *model.Instance, host int) int {
 	contents := f.contents(i)
 	byName := identity{component: i.Component, contents: contents, name: stem(i.Name)}
 	byValues := identity{component: i.Component, contents: contents, values: values(i)}
+
 	k, found := f.m.byPath[i.Data[model.SurgeOf]]
 	if !found {
 		k, found = f.known[byName]
@@ -111,12 +117,14 @@ func (f *folder) serviceOf(i *model.Instance, host int) int {
 	if !found {
 		k, found = f.known[byValues]
 	}
+
 	if !found {
 		k = len(f.m.Services)
 		f.hosts = append(f.hosts, host)
 		s := Service{Component: i.Component, Job: f.g.Policy(i.Component).Job, External: model.IsStandIn(i)}
 		f.m.Services = append(f.m.Services, s)
 	}
+
 	f.known[byName] = k
 	f.known[byValues] = k
 	return k
@@ -130,6 +138,7 @@ func (f *folder) contents(i *model.Instance) string {
 			list = append(list, child.Component+"("+f.contents(child)+")")
 		}
 	}
+
 	slices.Sort(list)
 	return strings.Join(slices.Compact(list), ",")
 }
@@ -139,6 +148,7 @@ func values(i *model.Instance) string {
 	for k, o := range i.Overrides {
 		list[k] = o.Name + "=" + o.Value
 	}
+
 	slices.Sort(list)
 	return strings.Join(list, "\n")
 }

@@ -48,6 +48,7 @@ func kindOf(component, image string) Kind {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -61,6 +62,7 @@ func (m *Map) describe(app *model.Application) {
 			s.Listens = s.Kind != "" || slices.ContainsFunc(app.Graph.Exports(c), isPort)
 		}
 	}
+
 	entries := slices.DeleteFunc(Entries(app), func(at string) bool { return m.At(at) == nil })
 	other := slices.ContainsFunc(entries, func(at string) bool { return m.At(at).Kind == "" })
 	for _, at := range entries {
@@ -76,17 +78,21 @@ func (m *Map) guess(traits map[string]model.Traits) {
 		if s.Job || s.External {
 			continue
 		}
+
 		hosts := strings.Fields(traits[s.Component].Aliases)
 		for _, c := range s.Copies {
 			hosts = append(hosts, strings.ToLower(path.Base(c.Machine)))
 		}
+
 		for _, host := range hosts {
 			bearers[host] = append(bearers[host], s.Name)
 		}
 	}
+
 	for _, d := range m.Dependencies {
 		known[[2]string{d.From, d.To}] = true
 	}
+
 	for _, s := range m.Services {
 		for host := range strings.FieldsSeq(traits[s.Component].Hosts) {
 			for _, to := range bearers[host] {

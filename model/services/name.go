@@ -31,16 +31,19 @@ func letters(name string) string {
 func usualName(g *model.Graph, s *Service) string {
 	own := path.Base(s.Copies[0].Path)
 	whole := letters(s.Component)
+
 	family := ""
 	if c := g.Component(s.Component); c != nil {
 		family = letters(c.Extends.Name)
 	}
+
 	for _, name := range []string{own, stem(own)} {
 		l := letters(name)
 		if whole == l || whole == family+l || (g.Policy(s.Component).Image && strings.Contains(whole, l)) {
 			return name
 		}
 	}
+
 	return cmp.Or(strings.ToLower(s.Component), own)
 }
 
@@ -64,6 +67,7 @@ func (m *Map) name(g *model.Graph) {
 			ambiguous = append(ambiguous, s.Name)
 		}
 	}
+
 	for _, name := range ambiguous {
 		group := bearers[name]
 		delete(bearers, name)
@@ -78,6 +82,7 @@ func (m *Map) name(g *model.Graph) {
 				break
 			}
 		}
+
 		for _, s := range group {
 			bearers[s.Name] = []*Service{s}
 		}

@@ -59,9 +59,11 @@ func Of(app *model.Application) *Map {
 			m.Services[k].Host = m.Services[host].Name
 		}
 	}
+
 	m.describe(app)
 	m.connect(app.Graph, f.members)
 	m.guess(app.Traits)
+
 	return m
 }
 

@@ -43,9 +43,11 @@ func summary(m *services.Map) string {
 		word = strings.TrimSuffix(word+"@"+s.Host, "@")
 		words = append(words, strings.Join(append([]string{word}, s.Missing...), "?"))
 	}
+
 	for _, d := range m.Dependencies {
 		words = append(words, d.From+map[bool]string{false: ">", true: "~"}[d.Optional]+d.To)
 	}
+
 	return strings.Join(append(words, m.Idle...), " ")
 }
 
@@ -82,6 +84,7 @@ func TestStandInsAreOneExternalService(t *testing.T) {
 	for _, root := range app.Instances {
 		root.Children[1].Overrides = []model.Override{{Name: model.ForProperty, Value: "Shop, " + model.StandInMark}}
 	}
+
 	m := services.Of(app)
 	if summary(m) != "web*2 account*2 web>account" || !m.At("/b/x").External || !m.Named("web").Entry {
 		t.Errorf("%+v", m)
@@ -93,6 +96,7 @@ func TestWorkGrowsWithTheCopies(t *testing.T) {
 		app := application(fmt.Sprintf("VM a { count: %d; Peer p {} ShopWeb web {} Account x {} }", n))
 		return testing.AllocsPerRun(1, func() { services.Of(app) })
 	}
+
 	few := work(100)
 	many := work(1000)
 	if many > 12*few {

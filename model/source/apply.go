@@ -12,6 +12,7 @@ import (
 func Apply(text string, edits []Edit) string {
 	edits = slices.Clone(edits)
 	slices.SortStableFunc(edits, func(a, b Edit) int { return cmp.Compare(a.Place.Span.Start, b.Place.Span.Start) })
+
 	var b strings.Builder
 	at := 0
 	for _, e := range edits {
@@ -20,10 +21,12 @@ func Apply(text string, edits []Edit) string {
 		if start < at || end < start {
 			continue
 		}
+
 		b.WriteString(text[at:start])
 		b.WriteString(e.With)
 		at = end
 	}
+
 	b.WriteString(text[at:])
 	return b.String()
 }

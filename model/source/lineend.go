@@ -13,5 +13,6 @@ func LineEnd(text string) string {
 			return "\n"
 		}
 	}
+
 	return "\n"
 }

@@ -25,9 +25,11 @@ func (s Span) Trim(text string) Span {
 	for s.Start < s.End && text[s.Start] <= ' ' {
 		s.Start++
 	}
+
 	for s.End > s.Start && text[s.End-1] <= ' ' {
 		s.End--
 	}
+
 	return s
 }
 
@@ -38,6 +40,7 @@ func (s Span) Of(text string) string {
 	if start >= end {
 		return ""
 	}
+
 	return text[start:end]
 }
 
@@ -88,15 +91,18 @@ func (l *Lines) Edited(text string, head, tail int) *Lines {
 	delta := len(text) - len(l.text)
 	kept := sort.SearchInts(l.starts, head+1)
 	settled := sort.SearchInts(l.starts, len(l.text)-tail+1)
+
 	starts := append(make([]int, 0, len(l.starts)+8), l.starts[:kept]...)
 	for i := head; i < len(text)-tail; i++ {
 		if text[i] == '\n' {
 			starts = append(starts, i+1)
 		}
 	}
+
 	for _, s := range l.starts[max(kept, settled):] {
 		starts = append(starts, s+delta)
 	}
+
 	return &Lines{text: text, starts: starts}
 }
 
@@ -127,9 +133,11 @@ func (l *Lines) Span(line int) Span {
 	if line < len(l.starts) {
 		end = l.starts[max(line, 1)] - 1
 	}
+
 	for end > start && l.text[end-1] == '\r' {
 		end--
 	}
+
 	return Span{start, end}
 }
 
@@ -153,5 +161,6 @@ func (l *Lines) Offset(p Position) int {
 		_, n := utf8.DecodeRuneInString(l.text[at:s.End])
 		at += n
 	}
+
 	return at
 }

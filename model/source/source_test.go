@@ -21,6 +21,7 @@ func TestPositions(t *testing.T) {
 	if lines.Count() != 4 {
 		t.Fatalf("%d lines", lines.Count())
 	}
+
 	for offset, want := range map[int]Position{
 		0:  {1, 1},
 		2:  {1, 2},
@@ -37,6 +38,7 @@ func TestPositions(t *testing.T) {
 			t.Errorf("offset %d is %v, want %v", offset, got, want)
 		}
 	}
+
 	if got := lines.Range(Span{8, 11}); got != (Range{Position{3, 3}, Position{3, 4}}) {
 		t.Errorf("range %v", got)
 	}
@@ -50,6 +52,7 @@ func TestLineSpans(t *testing.T) {
 			t.Errorf("line %d is %q, want %q", line, got, want)
 		}
 	}
+
 	if got := lines.Offset(Position{1, 99}); got != 1 {
 		t.Errorf("a column beyond the line is at %d", got)
 	}
@@ -60,11 +63,13 @@ func TestSpans(t *testing.T) {
 	if s != (Span{5, 7}) || s.Len() != 2 || !s.Contains(5) || !s.Contains(7) || s.Contains(8) || s.Contains(4) {
 		t.Errorf("%v", s)
 	}
+
 	for span, want := range map[Span]string{{1, 3}: "bc", {-4, 2}: "ab", {2, 99}: "c", {3, 1}: "", {9, 12}: ""} {
 		if got := span.Of("abc"); got != want {
 			t.Errorf("%v is %q, want %q", span, got, want)
 		}
 	}
+
 	if (Place{File: "a"}).IsZero() || !(Place{Span: Span{1, 2}}).IsZero() {
 		t.Error("a place is one with a file")
 	}
@@ -73,16 +78,19 @@ func TestSpans(t *testing.T) {
 // For the start of each character, converting the offset to a position and back returns the same offset.
 func FuzzPositions(f *testing.F) {
 	f.Add("é1\r\n\n\tx€y\nend")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if !utf8.ValidString(text) {
 			return // columns count characters
 		}
+
 		lines := NewLines(text)
 		for offset := range text {
 			line := lines.Span(lines.Line(offset))
 			if offset > line.End {
 				continue // in the line end
 			}
+
 			if got := lines.Offset(lines.Position(offset)); got != offset {
 				t.Fatalf("%q: offset %d comes back as %d", text, offset, got)
 			}
@@ -99,10 +107,12 @@ func TestEditedLines(t *testing.T) {
 			for head < min(len(old), len(text)) && old[head] == text[head] {
 				head++
 			}
+
 			tail := 0
 			for tail < min(len(old), len(text))-head && old[len(old)-1-tail] == text[len(text)-1-tail] {
 				tail++
 			}
+
 			for h := range head + 1 {
 				for e := range tail + 1 {
 					got := NewLines(old).Edited(text, h, e)

@@ -18,9 +18,11 @@ func BenchmarkParse(b *testing.B) {
 			text := gen.GraphOfSize(size)
 			b.SetBytes(int64(len(text)))
 			b.ReportAllocs()
+
 			for b.Loop() {
 				Parse(text)
 			}
+
 			b.ReportMetric(float64(heapOf(text))/float64(len(text)), "heap/source")
 		})
 	}
@@ -31,11 +33,13 @@ func heapOf(text string) uint64 {
 	var before, after runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
+
 	tree := Parse(strings.Clone(text))
 	tree.Lines()
 	runtime.GC()
 	runtime.ReadMemStats(&after)
 	runtime.KeepAlive(tree)
+
 	return after.HeapAlloc - before.HeapAlloc
 }
 
@@ -46,12 +50,14 @@ func BenchmarkReparse(b *testing.B) {
 			text := ofLines(lines)
 			at := len(text)/2 + strings.Index(text[len(text)/2:], "script;")
 			tree := Parse(text)
+
 			typed := text[:at] + "x" + text[at:]
 			b.ReportAllocs()
 			for b.Loop() {
 				tree = tree.Reparse(typed)
 				tree = tree.Reparse(text)
 			}
+
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(2*b.N), "ns/key")
 		})
 	}
@@ -74,6 +80,7 @@ func BenchmarkFormat(b *testing.B) {
 			text := gen.GraphOfSize(size)
 			b.SetBytes(int64(len(text)))
 			b.ReportAllocs()
+
 			for b.Loop() {
 				Format(text)
 			}
@@ -87,6 +94,7 @@ func BenchmarkTokens(b *testing.B) {
 		b.Run(fmt.Sprintf("%dlines", lines), func(b *testing.B) {
 			tree := Parse(ofLines(lines))
 			table := tree.Lines()
+
 			window := source.Span{Start: table.Start(lines / 2), End: table.Start(lines/2 + 60)}
 			b.ReportAllocs()
 			for b.Loop() {

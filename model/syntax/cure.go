@@ -16,6 +16,7 @@ func (t *Tree) Fixes(e Error) []diag.Fix {
 	if c == nil {
 		return nil
 	}
+
 	var title diag.Phrase
 	var edits []source.Edit
 	switch span := e.Span; e.Code {
@@ -38,9 +39,11 @@ func (t *Tree) Fixes(e Error) []diag.Fix {
 			edits = t.closeBlocks(c, end)
 		}
 	}
+
 	if edits == nil || !t.better(at, c, edits) {
 		return nil
 	}
+
 	return []diag.Fix{{Title: title, Edits: edits}}
 }
 
@@ -53,6 +56,7 @@ func (t *Tree) chunkOf(e Error) (int, *Chunk) {
 		}
 		at, c = t.ChunkAt(at - 1)
 	}
+
 	return 0, nil
 }
 
@@ -70,6 +74,7 @@ func (t *Tree) endLine(line source.Span) (diag.Phrase, []source.Edit) {
 	if !strings.HasSuffix(line.Of(t.text), ",") {
 		return diag.Say("Add the semicolon"), insert(line.End, ";")
 	}
+
 	var joints []source.Edit
 	for end := line.End; ; {
 		start := end + trimLeft(t.text[end:])
@@ -77,14 +82,17 @@ func (t *Tree) endLine(line source.Span) (diag.Phrase, []source.Edit) {
 		if n := strings.IndexByte(next, '\n'); n >= 0 {
 			next = next[:n]
 		}
+
 		next = Trim(next)
 		if next == "" || strings.ContainsAny(next, ":{}#") {
 			return diag.Say("Write a semicolon instead of the comma"), []source.Edit{
 				replace(source.Span{Start: line.End - 1, End: line.End}, ";"),
 			}
 		}
+
 		joints = append(joints, replace(source.Span{Start: end, End: start}, " "))
 		end = start + len(next)
+
 		if strings.HasSuffix(next, ";") {
 			return diag.Say("Write the list on one line"), joints
 		}
@@ -95,17 +103,20 @@ func (t *Tree) endLine(line source.Span) (diag.Phrase, []source.Edit) {
 // skipped becomes an empty block.
 func (t *Tree) addBracket(c *Chunk, at int, header source.Span) (diag.Phrase, []source.Edit) {
 	edits := insert(header.End, " {")
+
 	i := slices.IndexFunc(c.nodes, func(n node) bool {
 		return int(n.start)+at <= header.Start && header.Start < int(n.limit)+at && int(n.tail)+at == header.End
 	})
 	if i < 0 {
 		return diag.Phrase{}, nil
 	}
+
 	n := Node{c, i}
 	if n.Kind() == Bad {
 		return diag.Say("Add the brackets"), insert(header.End,
 			" {"+LineEnd(t.text[header.End:])+t.indent(header.Start)+"}")
 	}
+
 	for child := range n.Children() {
 		switch child.Kind() {
 		case Blank, Comment:
@@ -117,6 +128,7 @@ func (t *Tree) addBracket(c *Chunk, at int, header source.Span) (diag.Phrase, []
 		}
 		break
 	}
+
 	return diag.Say("Add the bracket"), edits
 }
 
@@ -126,6 +138,7 @@ func (t *Tree) openAlone(header source.Span) (diag.Phrase, []source.Edit) {
 	indent := t.indent(header.Start)
 	bracket := strings.IndexByte(text, '{')
 	rest := Trim(text[bracket+1:])
+
 	body, closes := strings.CutSuffix(rest, "}")
 	end := LineEnd(t.text[header.End:])
 	var b strings.Builder
@@ -136,6 +149,7 @@ func (t *Tree) openAlone(header source.Span) (diag.Phrase, []source.Edit) {
 	if closes {
 		b.WriteString(end + indent + "}")
 	}
+
 	after := source.Span{Start: header.Start + bracket + 1, End: header.End}
 	return diag.Say("Move the text to the next line"), []source.Edit{replace(after, b.String())}
 }
@@ -163,17 +177,21 @@ func (t *Tree) closeBlocks(c *Chunk, at int) []source.Edit {
 			depth++
 		}
 	}
+
 	if depth > maxOpen {
 		return nil
 	}
+
 	end := LineEnd(t.text[t.entries[0].start:])
 	var b strings.Builder
 	if at > 0 && t.text[at-1] != '\n' {
 		b.WriteString(end)
 	}
+
 	for depth--; depth >= 0; depth-- {
 		b.WriteString(strings.Repeat("\t", depth) + "}" + end)
 	}
+
 	return insert(at, b.String())
 }
 
@@ -190,6 +208,7 @@ func (t *Tree) splitLine(line source.Span) (diag.Phrase, []source.Edit) {
 	if at < 0 {
 		return diag.Phrase{}, nil
 	}
+
 	after := source.Span{Start: line.Start + at + 1, End: line.End}
 	var b strings.Builder
 	for rest := after.Of(t.text); rest != ""; {
@@ -197,14 +216,18 @@ func (t *Tree) splitLine(line source.Span) (diag.Phrase, []source.Edit) {
 		if end == 0 {
 			end = len(rest)
 		}
+
 		if piece := Trim(rest[:end]); piece != "" && piece != ";" {
 			b.WriteString(LineEnd(t.text[line.End:]) + t.indent(line.Start) + piece)
 		}
+
 		rest = rest[end:]
 	}
+
 	if b.Len() == 0 {
 		return diag.Say("Remove the text"), []source.Edit{replace(after, "")}
 	}
+
 	return diag.Say("Move the text to the next line"), []source.Edit{replace(after, b.String())}
 }
 
@@ -220,6 +243,7 @@ func firstSemicolon(line string) int {
 			}
 		}
 	}
+
 	return -1
 }
 
@@ -231,12 +255,14 @@ func (t *Tree) better(at int, c *Chunk, edits []source.Edit) bool {
 	after := Parse(withEdits(t.text[at:end], at, edits))
 	was := before.faults()
 	now := after.faults()
+
 	// The order does not matter, because one additional error is enough.
 	for code, lines := range now {
 		if len(lines) > len(was[code]) && !stood(was, lines) {
 			return false
 		}
 	}
+
 	return total(now) < total(was) && !t.mixes(after, edits)
 }
 
@@ -251,6 +277,7 @@ func (t *Tree) Settled(at int) int {
 			}
 		}
 	}
+
 	return at
 }
 
@@ -271,6 +298,7 @@ func (t *Tree) mixes(part *Tree, edits []source.Edit) bool {
 	if !graph || (!has[Instance] && !more[Instance]) {
 		return false
 	}
+
 	return mixture(t.Reparse(withEdits(t.text, 0, edits))) && !mixture(t)
 }
 

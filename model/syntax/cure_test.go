@@ -15,13 +15,16 @@ func fixed(text string) string {
 	if len(errs) == 0 {
 		return ""
 	}
+
 	fixes := tree.Fixes(errs[0])
 	if len(fixes) == 0 {
 		return ""
 	}
+
 	for _, edit := range slices.Backward(fixes[0].Edits) {
 		text = text[:edit.Place.Span.Start] + edit.With + text[edit.Place.Span.End:]
 	}
+
 	return text
 }
 

@@ -31,6 +31,7 @@ func ScanExports(value string) ([]Export, []Fault) {
 		}
 		s.entry()
 	}
+
 	return s.exports, s.faults
 }
 
@@ -60,11 +61,13 @@ func (s *exportScanner) entry() {
 	before := len(s.faults)
 	ok := s.name(&e)
 	named := len(s.faults)
+
 	s.at = stop
 	if stop < len(s.value) && s.value[stop] == '=' {
 		s.at++
 		s.defaultValue(&e)
 	}
+
 	if len(s.faults) > named { // after a quoting error, the end of the name is uncertain
 		s.faults = slices.Delete(s.faults, before, named)
 	}
@@ -81,17 +84,22 @@ func (s *exportScanner) name(e *Export) bool {
 		e.Span.Start, e.Span.End = trim(s.value, e.Random.End, e.Span.End)
 		e.Name = e.Span.Of(s.value)
 	}
+
 	if e.Name == "" {
 		s.fault(diag.PMEmptyVariableName, "", e.Span)
 		return false
 	}
+
 	if IsID(e.Name) {
 		return true
 	}
+
 	s.fault(diag.PMInvalidExportedVarName, e.Name, e.Span)
+
 	if n := len("external"); hasFold(e.Name, "external") && len(e.Name) > n && isSpace(e.Name[n]) {
 		s.fault(diag.PMExternalIsKeywordForImports, e.Name, e.Span)
 	}
+
 	return false
 }
 
@@ -114,13 +122,16 @@ func (s *exportScanner) defaultValue(e *Export) {
 		s.at = stop
 		return
 	}
+
 	e.HasValue = true
 	e.Quoted = true
 	s.at = stop + 1
+
 	if start < end {
 		s.broken(e, start, stop)
 		return
 	}
+
 	s.quoted(e)
 }
 
@@ -131,16 +142,19 @@ func (s *exportScanner) quoted(e *Export) {
 	e.Value = s.value[open:shut]
 	e.ValueSpan = source.Span{Start: open, End: shut}
 	s.at = shut
+
 	if shut == len(s.value) {
 		s.broken(e, open-1, shut)
 		return
 	}
+
 	s.at++
 	stop := s.until(",")
 	if start, end := trim(s.value, s.at, stop); start < end {
 		s.broken(e, open-1, shut+1)
 		return
 	}
+
 	s.at = stop
 }
 

@@ -18,9 +18,11 @@ func Format(text string) string {
 	if n := strings.IndexByte(text, '\n'); n > 0 && text[n-1] == '\r' {
 		p.eol = "\r\n"
 	}
+
 	for _, s := range importsFirst(sections(t)) {
 		p.section(s)
 	}
+
 	return string(p.out)
 }
 
@@ -50,6 +52,7 @@ func sections(t *Tree) []section {
 		s.split()
 		found = append(found, s)
 	}
+
 	return found
 }
 
@@ -77,6 +80,7 @@ func inDoubt(c *Chunk) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -88,6 +92,7 @@ func importsFirst(all []section) []section {
 		!slices.ContainsFunc(all[first:], section.isImport) {
 		return all
 	}
+
 	sorted := slices.Clone(all[:first])
 	rest := slices.Clone(all[first:])
 	if first == 0 {
@@ -97,11 +102,13 @@ func importsFirst(all []section) []section {
 			rest[0].lead = rest[0].lead[touching:]
 		}
 	}
+
 	for _, s := range rest {
 		if s.isImport() {
 			sorted = append(sorted, s)
 		}
 	}
+
 	return append(sorted, slices.DeleteFunc(rest, section.isImport)...)
 }
 
@@ -126,6 +133,7 @@ func WithoutComments(text string) string {
 		}
 		dropClosingComments(&b, e.chunk.text[at:])
 	}
+
 	return b.String()
 }
 
@@ -141,11 +149,13 @@ func dropComment(b *strings.Builder, n Node, at int) int {
 		b.WriteString(text[n.node().start:end])
 		return end
 	}
+
 	comment := n.Comment()
 	if comment.Len() == 0 {
 		b.WriteString(text[n.node().start:end])
 		return end
 	}
+
 	b.WriteString(text[n.node().start:n.Head().End])
 	b.WriteString(text[comment.End:end])
 	return end

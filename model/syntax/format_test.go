@@ -15,6 +15,7 @@ func TestCanonicalLayout(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		made := Format(string(crooked))
 		golden.Equal(t, "canonical"+ext, []byte(made))
 		if Format(made) != made {
@@ -96,14 +97,18 @@ func TestDSL104WithoutComments(t *testing.T) {
 
 func TestTokens(t *testing.T) {
 	const text = "facet A { # b\n\tx exports: random[port] p, q = \"r s\", t! = 3;\n} z\nimport u;\n"
+
 	const want = `keyword:facet type:A punct:{ comment:# b
 bad:x property:exports punct:: keyword:random[port] variable:p punct:, variable:q punct:= string:"r s" punct:, bad:t! plain:= 3 punct:;
 punct:} bad:z
 keyword:import value:u punct:;`
+
 	if got := painted(text); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
+
 	const instances = "instance of VM {\n\tname: a b;\n\tcount: 3;\n\tport: 80;\n\tos: \"x\";\n\tdata.k: v;\n}\n"
+
 	const painting = `keyword:instance of type:VM punct:{
 property:name punct:: name:a b punct:;
 property:count punct:: value:3 punct:;
@@ -111,9 +116,11 @@ variable:port punct:: value:80 punct:;
 variable:os punct:: string:"x" punct:;
 property:data.k punct:: value:v punct:;
 punct:}`
+
 	if got := painted(instances); got != painting {
 		t.Errorf("got\n%s\nwant\n%s", got, painting)
 	}
+
 	const imports = "A {\n\timports: external B.c (optional), D.*, e;\n}\n"
 	const entries = "keyword:external type:B punct:. variable:c keyword:(optional) punct:, type:D punct:. variable:* punct:, bad:e punct:;"
 	if got := painted(imports); !strings.Contains(got, entries) {
@@ -135,5 +142,6 @@ func painted(text string) string {
 		}
 		lines = append(lines, strings.Join(words, " "))
 	}
+
 	return strings.Join(lines, "\n")
 }

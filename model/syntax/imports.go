@@ -30,9 +30,11 @@ func ScanImports(value string) (entries []ImportEntry, faults []Fault, extra sou
 			faults = append(faults, Fault{code, name, e.Span})
 			continue
 		}
+
 		e.Prefix, e.Name, _ = strings.Cut(name, ".")
 		entries = append(entries, e)
 	}
+
 	return entries, faults, extra
 }
 
@@ -43,11 +45,13 @@ func unwrapImport(value string, piece source.Span) ImportEntry {
 		e.Optional = source.Span{Start: at, End: piece.End}
 		e.Span.End = trimRight(value, piece.Start, at)
 	}
+
 	// The keyword needs a blank after it: ExternalDb is a name (DEV-5).
 	if after := word(value[:e.Span.End], e.Span.Start, "external"); after > 0 {
 		e.External = source.Span{Start: e.Span.Start, End: after}
 		e.Span.Start, e.Span.End = trim(value, after, e.Span.End)
 	}
+
 	return e
 }
 
@@ -61,5 +65,6 @@ func importFault(name string) diag.Code {
 	case dot < 0 || dot == len(name)-1:
 		return diag.PMIncompleteImportedVarName
 	}
+
 	return ""
 }

@@ -38,6 +38,7 @@ func TestReparseEqualsParseForMesses(t *testing.T) {
 			if got != want {
 				t.Fatalf("seed=%d: from %q to %q\nreparsed\n%s\nparsed\n%s", seed, tree.Text(), next, got, want)
 			}
+
 			unique(t, again)
 			tree = again
 		}
@@ -48,12 +49,14 @@ func TestReparseEqualsParseForMesses(t *testing.T) {
 func edited(r *rand.Rand, text string) string {
 	start := r.IntN(len(text) + 1)
 	end := start + r.IntN(min(len(text)-start, 1+r.IntN(40))+1)
+
 	put := [...]string{
 		"", "", "{", "}", "\n", "\n\n", "#", ";", "a", "\"", "\r", "VM {\n", "facet x {\n}\n", "\uFEFF", "instance of ",
 	}[r.IntN(15)]
 	if r.IntN(4) == 0 {
 		put = gen.Mess(r.Uint64(), r.IntN(4))
 	}
+
 	return text[:start] + put + text[end:]
 }
 
@@ -64,9 +67,11 @@ func FuzzParse(f *testing.F) {
 
 func FuzzReparse(f *testing.F) {
 	seeds(f, func(text string) { f.Add(text, len(text)/2, 3, "}\nVM {\n") })
+
 	f.Fuzz(func(t *testing.T, text string, at, gone int, put string) {
 		at = max(0, min(at, len(text)))
 		gone = max(0, min(gone, len(text)-at))
+
 		next := text[:at] + put + text[at+gone:]
 		again := Parse(text).Reparse(next)
 		got := dump(again)
@@ -74,6 +79,7 @@ func FuzzReparse(f *testing.F) {
 		if got != want {
 			t.Fatalf("from %q to %q\nreparsed\n%s\nparsed\n%s", text, next, got, want)
 		}
+
 		unique(t, again)
 	})
 }
@@ -92,6 +98,7 @@ func seeds(f *testing.F, add func(string)) {
 		}
 		add(string(b))
 	}
+
 	for seed := range uint64(40) {
 		add(gen.Mess(seed, 12))
 	}
@@ -106,6 +113,7 @@ func modelFiles(dir string) []string {
 		}
 		return nil
 	})
+
 	return found
 }
 
@@ -120,6 +128,7 @@ func lawsBelow(t *testing.T, dir string) {
 	if len(files) == 0 {
 		t.Fatalf("%s has no model files", dir)
 	}
+
 	for _, name := range files {
 		t.Run(strings.TrimPrefix(name, dir+string(filepath.Separator)), func(t *testing.T) {
 			b, err := os.ReadFile(name)
@@ -134,17 +143,21 @@ func lawsBelow(t *testing.T, dir string) {
 // laws checks the properties that hold for any text.
 func laws(t *testing.T, text string) {
 	t.Helper()
+
 	tree := Parse(text)
 	lossless(t, tree, text)
 	for start, c := range tree.Chunks() {
 		nodesNest(t, c, c.Nodes(), source.Span{End: len(c.text)})
+
 		for i := range c.nodes {
 			accessorsStayInside(t, Node{c, i})
 		}
+
 		if c.ahead > len(text)+1-start-len(c.text) {
 			t.Errorf("a chunk looked beyond the end: %d", c.ahead)
 		}
 	}
+
 	tokensCover(t, tree, text)
 	formatLaws(t, text)
 }
@@ -152,6 +165,7 @@ func laws(t *testing.T, text string) {
 // lossless checks DSL-100: the chunks of a tree contain the whole text.
 func lossless(t *testing.T, tree *Tree, text string) {
 	t.Helper()
+
 	var b strings.Builder
 	for start, c := range tree.Chunks() {
 		if start != b.Len() || c.Text() == "" {
@@ -159,6 +173,7 @@ func lossless(t *testing.T, tree *Tree, text string) {
 		}
 		b.WriteString(c.Text())
 	}
+
 	if b.String() != textfile.Level(text, filler) || tree.Text() != text {
 		t.Fatalf("the text came back as %q", b.String())
 	}
@@ -167,6 +182,7 @@ func lossless(t *testing.T, tree *Tree, text string) {
 // nodesNest checks that nodes follow each other inside their block.
 func nodesNest(t *testing.T, c *Chunk, nodes func(func(Node) bool), in source.Span) {
 	t.Helper()
+
 	at := in.Start
 	for n := range nodes {
 		s := n.Span()
@@ -180,6 +196,7 @@ func nodesNest(t *testing.T, c *Chunk, nodes func(func(Node) bool), in source.Sp
 
 func accessorsStayInside(t *testing.T, n Node) {
 	t.Helper()
+
 	whole := n.Span()
 	n.Doc()
 	for what, s := range map[string]source.Span{
@@ -190,6 +207,7 @@ func accessorsStayInside(t *testing.T, n Node) {
 			t.Errorf("%s of %s %v is %v in %q", what, n.Kind(), whole, s, n.chunk.text)
 		}
 	}
+
 	if text := n.Name().Of(n.chunk.text); n.Kind() != Property && Trim(text) != text {
 		t.Errorf("the name %q is not trimmed", text)
 	}
@@ -199,6 +217,7 @@ func accessorsStayInside(t *testing.T, n Node) {
 // are those that overlap it, for any window.
 func tokensCover(t *testing.T, tree *Tree, text string) {
 	t.Helper()
+
 	text = textfile.Level(text, filler)
 	var all []Token
 	at := 0
@@ -210,9 +229,11 @@ func tokensCover(t *testing.T, tree *Tree, text string) {
 		all = append(all, tok)
 		at = tok.Span.End
 	}
+
 	if !blank(text[at:]) {
 		t.Fatalf("no token for %q", text[at:])
 	}
+
 	for _, w := range []source.Span{
 		{Start: len(text) / 3, End: len(text) / 2},
 		{Start: len(text) / 2, End: len(text) / 2},
@@ -223,9 +244,11 @@ func tokensCover(t *testing.T, tree *Tree, text string) {
 				want = append(want, tok)
 			}
 		}
+
 		for tok := range tree.Tokens(w) {
 			got = append(got, tok)
 		}
+
 		if fmt.Sprint(got) != fmt.Sprint(want) {
 			t.Fatalf("window %v of %q gives %v, want %v", w, text, got, want)
 		}
@@ -239,11 +262,13 @@ func formatLaws(t *testing.T, text string) {
 	if twice := Format(once); twice != once {
 		t.Fatalf("%q becomes\n%q, then\n%q", text, once, twice)
 	}
+
 	before := len(commentsOf(text))
 	after := len(commentsOf(once))
 	if before != after {
 		t.Fatalf("%d comments of %q became %d in %q", before, text, after, once)
 	}
+
 	bare := WithoutComments(text)
 	if left := commentsOf(bare); len(left) > 0 {
 		t.Fatalf("comments stay in %q: %q", bare, left)
@@ -282,5 +307,6 @@ func dump(tree *Tree) string {
 			fmt.Fprintf(&b, "  %s %+v\n", n.kind, n)
 		}
 	}
+
 	return b.String()
 }

@@ -7,20 +7,26 @@ func (p *printer) property(n Node) {
 	text := p.chunk.text
 	name := Clean(n.Name().Of(p.chunk.text))
 	inInstance := p.chunk.nodes[p.chunk.item].kind == Instance
+
 	if before := n.Before(); before.Len() > 0 {
 		p.span(before)
 		p.text(" ")
 	}
+
 	value := Clean(n.Value().Of(text))
+
 	if inInstance && IsData(name) && !strings.HasPrefix(name, "data.") {
 		name = p.dataName(n, name)
 	}
+
 	p.text(name, ": ")
+
 	if inInstance {
 		p.instanceValue(name, value)
 	} else {
 		p.typeValue(name, value)
 	}
+
 	p.text(";")
 }
 
@@ -31,10 +37,12 @@ func (p *printer) dataName(n Node, name string) string {
 		if other.index == n.index || other.Kind() != Property {
 			continue
 		}
+
 		if o := Clean(other.Name().Of(p.chunk.text)); IsData(o) && o[len("data."):] == name[len("data."):] {
 			return name
 		}
 	}
+
 	return "data." + name[len("data."):]
 }
 
@@ -94,6 +102,7 @@ func (p *printer) names(value string) {
 			return
 		}
 	}
+
 	p.join(pieces, value)
 }
 
@@ -106,6 +115,7 @@ func (p *printer) labels(value string) {
 			kept = append(kept, piece)
 		}
 	}
+
 	p.join(kept, value)
 }
 
@@ -114,6 +124,7 @@ func (p *printer) join(pieces []Piece, value string) {
 		p.text(value) // only commas: there is no list to write
 		return
 	}
+
 	for i, piece := range pieces {
 		p.comma(i)
 		p.text(piece.Text)
@@ -132,12 +143,16 @@ func (p *printer) exports(value string) {
 		p.text(value)
 		return
 	}
+
 	for i, e := range exports {
 		p.comma(i)
+
 		if e.Random.Len() > 0 {
 			p.text("random[", e.Kind, "] ")
 		}
+
 		p.text(e.Name)
+
 		if e.HasValue {
 			p.text(" = ")
 			p.exportValue(e.Value)
@@ -160,12 +175,16 @@ func (p *printer) imports(value string) {
 		p.text(value)
 		return
 	}
+
 	for i, e := range entries {
 		p.comma(i)
+
 		if e.External.Len() > 0 {
 			p.text("external ")
 		}
+
 		p.text(e.Prefix, ".", e.Name)
+
 		if e.Optional.Len() > 0 {
 			p.text(" (optional)")
 		}

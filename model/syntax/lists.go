@@ -27,10 +27,13 @@ func SplitList(value string) (pieces []Piece, extra source.Span) {
 	for end > 0 && value[end-1] == ',' {
 		end--
 	}
+
 	extra = source.Span{Start: end, End: len(value)}
+
 	if end == 0 {
 		return nil, extra
 	}
+
 	for at := 0; at <= end; {
 		n := strings.IndexByte(value[at:end], ',')
 		if n < 0 {
@@ -40,5 +43,6 @@ func SplitList(value string) (pieces []Piece, extra source.Span) {
 		pieces = append(pieces, Piece{value[start:stop], source.Span{Start: start, End: stop}})
 		at += n + 1
 	}
+
 	return pieces, extra
 }

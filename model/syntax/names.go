@@ -17,15 +17,18 @@ func classes() (c [256]uint8) {
 		c[b] = letterByte
 		c[b-'a'+'A'] = letterByte
 	}
+
 	c['_'] = letterByte
 	for b := '0'; b <= '9'; b++ {
 		c[b] = digitByte
 	}
+
 	c['-'] = joinByte
 	c['.'] = joinByte
 	for _, b := range " \t\n\v\f\r" {
 		c[b] = spaceByte
 	}
+
 	return c
 }
 
@@ -47,11 +50,13 @@ func isName(s string, spaces bool) bool {
 	if s == "" || byteClasses[s[0]] != letterByte {
 		return false
 	}
+
 	for i := 1; i < len(s); i++ {
 		if byteClasses[s[i]]&(letterByte|digitByte|joinByte) == 0 && !(spaces && s[i] == ' ') {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -91,14 +96,17 @@ func hasFold(s, word string) bool {
 	if len(s) < len(word) {
 		return false
 	}
+
 	for i := 0; i < len(word); i++ {
 		b := s[i]
 		if 'A' <= b && b <= 'Z' {
 			b += 'a' - 'A'
 		}
+
 		if b != word[i] {
 			return false
 		}
 	}
+
 	return true
 }

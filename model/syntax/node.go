@@ -86,6 +86,7 @@ func (n Node) Head() source.Span {
 	if d.kind == Blank || d.kind == Comment {
 		return source.Span{Start: end, End: end}
 	}
+
 	start, _ := trim(n.chunk.text, int(d.start), end)
 	return source.Span{Start: start, End: end}
 }
@@ -112,16 +113,20 @@ func (n Node) Bracket() source.Span {
 	text := n.chunk.text
 	head := n.Head()
 	at := int(n.node().nameEnd)
+
 	if !n.Opens() {
 		return source.Span{Start: head.End, End: head.End}
 	}
+
 	for at < head.End && text[at] <= ' ' {
 		at++
 	}
+
 	end := at
 	for end < head.End && (text[end] == '{' || text[end] == '\r') {
 		end++
 	}
+
 	return source.Span{Start: at, End: trimRight(text, at, end)}
 }
 
@@ -138,13 +143,16 @@ func (n Node) CutShort() bool { return n.node().flags&cutShort != 0 }
 func (n Node) Close() source.Span {
 	text := n.chunk.text
 	end := int(n.node().limit)
+
 	if n.node().flags&(closed|emptied) != closed {
 		return source.Span{Start: end, End: end}
 	}
+
 	start := strings.LastIndexByte(strings.TrimSuffix(text[:end], "\n"), '\n') + 1
 	for text[start] != '}' {
 		start++
 	}
+
 	return source.Span{Start: start, End: start + 1}
 }
 
@@ -157,15 +165,19 @@ func (n Node) Value() source.Span {
 	if d.kind != Property {
 		return source.Span{Start: end, End: end}
 	}
+
 	if d.flags&semicolon != 0 {
 		end--
 	}
+
 	start := int(d.nameEnd)
 	for text[start] != ':' {
 		start++
 	}
+
 	for start++; start < end && text[start] <= ' '; start++ {
 	}
+
 	return source.Span{Start: start, End: end}
 }
 
@@ -196,6 +208,7 @@ func (n Node) CloseComment() source.Span {
 	if at.Len() == 0 {
 		return at
 	}
+
 	return commentAfter(text, at.End, end)
 }
 
@@ -226,14 +239,17 @@ func (n Node) Doc() string {
 	if n.index != int(n.chunk.item) {
 		return ""
 	}
+
 	from := n.index
 	for from > 0 && n.chunk.nodes[from-1].kind == Comment {
 		from--
 	}
+
 	var lines []string
 	for i := from; i < n.index; i++ {
 		lines = append(lines, uncommented(Node{n.chunk, i}.Span().Of(n.chunk.text)))
 	}
+
 	return Trim(strings.Join(lines, "\n"))
 }
 

@@ -33,13 +33,16 @@ func outlineOf(n Node) string {
 	case Property:
 		return fmt.Sprintf("%s=%q", name, Clean(n.Value().Of(text)))
 	}
+
 	words := []string{n.Kind().String() + ":" + name + "{"}
 	for child := range n.Children() {
 		words = append(words, outlineOf(child))
 	}
+
 	if n.Close().Len() > 0 {
 		words = append(words, "}")
 	}
+
 	return strings.Join(words, " ")
 }
 
@@ -51,6 +54,7 @@ func faults(text string) string {
 		found = append(found, fmt.Sprintf("%d %s",
 			tree.Lines().Line(e.Span.Start), strings.TrimPrefix(string(e.Code), "P_")))
 	}
+
 	return strings.Join(found, ", ")
 }
 
@@ -58,11 +62,13 @@ type reading struct{ name, text, outline, faults string }
 
 func read(t *testing.T, tests []reading) {
 	t.Helper()
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			if got := outline(test.text); got != test.outline {
 				t.Errorf("%q\nis   %s\nwant %s", test.text, got, test.outline)
 			}
+
 			if got := faults(test.text); got != test.faults {
 				t.Errorf("%q\nhas  %s\nwant %s", test.text, got, test.faults)
 			}
@@ -77,11 +83,13 @@ func TestDSL2ByteOrderMark(t *testing.T) {
 		{"alone", "\uFEFF", "_", "1 EMPTY_FILE"},
 		{"further on it is nothing", "VM {\n}\n\uFEFFfacet x {\n}\n", "component:VM{ } facet:x{ }", ""},
 	})
+
 	tree := Parse("\uFEFFVM {\n}\nA {\n}\n")
 	var marks []int
 	for _, c := range tree.Chunks() {
 		marks = append(marks, c.ByteOrderMark().Len())
 	}
+
 	if !slices.Equal(marks, []int{3, 0}) {
 		t.Errorf("marks of %v bytes", marks)
 	}
@@ -164,6 +172,7 @@ func TestKindsOfFiles(t *testing.T) {
 			t.Errorf("%q is %s, want %s", text, got, want)
 		}
 	}
+
 	for text, want := range map[string]string{
 		"":                                 "1 EMPTY_FILE",
 		"\n# nothing\n":                    "1 EMPTY_FILE",

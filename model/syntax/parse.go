@@ -45,22 +45,27 @@ func (p *parser) chunk(at int) *Chunk {
 	p.nodes = p.nodes[:0]
 	p.errs = nil
 	p.stack = p.stack[:0]
+
 	bom := at == 0 && strings.HasPrefix(p.text, byteOrderMark)
 	if bom {
 		p.next = len(byteOrderMark)
 	}
+
 	item := -1
 	for item < 0 && p.next < len(p.text) {
 		line := p.readLine()
 		p.scan(line, Blank)
+
 		if p.shape.kind == Blank || p.shape.kind == Comment {
 			p.push()
 			continue
 		}
+
 		item = len(p.nodes)
 		p.item()
 		p.block()
 	}
+
 	if item < 0 {
 		p.reach = len(p.text) + 1
 		if len(p.nodes) == 0 {
@@ -70,6 +75,7 @@ func (p *parser) chunk(at int) *Chunk {
 		}
 		item = len(p.nodes) - 1
 	}
+
 	return p.finish(item, bom)
 }
 
@@ -88,6 +94,7 @@ func (p *parser) peekLine(at int) (string, int) {
 		p.reach = len(p.text) + 1
 		return p.text[at:], len(p.text)
 	}
+
 	p.reach = max(p.reach, at+n+1)
 	return p.text[at : at+n], at + n + 1
 }
@@ -99,6 +106,7 @@ func (p *parser) scan(line string, owner Kind) {
 		scanLine(line, owner, &p.shape)
 		return
 	}
+
 	// Every CR is ignored (DSL-3).
 	scanLine(strings.ReplaceAll(line, "\r", ""), owner, &p.shape)
 	p.shape.spread(line)
@@ -120,6 +128,7 @@ func (s *shape) spread(line string) {
 			at = append(at, i)
 		}
 	}
+
 	at = append(at, len(line))
 	end := func(start, end int) int {
 		if end == start {
@@ -127,6 +136,7 @@ func (s *shape) spread(line string) {
 		}
 		return at[end-1] + 1
 	}
+
 	s.end = end(s.name, s.end)
 	s.tail = end(s.head, s.tail)
 	s.name = at[s.name]
@@ -138,10 +148,16 @@ func (p *parser) push() {
 	s := &p.shape
 	at := p.line - p.base
 	p.nodes = append(p.nodes, node{
-		kind: s.kind, flags: s.flags,
-		start: uint32(at), limit: uint32(p.next - p.base), next: uint32(len(p.nodes) + 1),
-		name: uint32(at + s.name), nameEnd: uint32(at + s.end), tail: uint32(at + s.tail),
+		kind:    s.kind,
+		flags:   s.flags,
+		start:   uint32(at),
+		limit:   uint32(p.next - p.base),
+		next:    uint32(len(p.nodes) + 1),
+		name:    uint32(at + s.name),
+		nameEnd: uint32(at + s.end),
+		tail:    uint32(at + s.tail),
 	})
+
 	p.faults()
 }
 
@@ -188,12 +204,15 @@ func (p *parser) guessOpen(kind Kind) bool {
 			at = next
 			continue
 		}
+
 		if n < 2 && line[p.shape.head] == '{' {
 			p.takeUntil(next, kind)
 			return true
 		}
+
 		return p.shape.kind == Property || p.shape.kind == closing
 	}
+
 	p.reach = len(p.text) + 1
 	return false
 }
@@ -218,6 +237,7 @@ func (p *parser) block() {
 			p.endOfFile()
 			return
 		}
+
 		top := p.stack[len(p.stack)-1]
 		line := p.readLine()
 		p.scan(line, p.nodes[top].kind)
@@ -270,12 +290,15 @@ func looksLikeHeader(line string) bool {
 	if line == "" || line[0] <= ' ' {
 		return false
 	}
+
 	var s shape
 	line = strings.ReplaceAll(line, "\r", "")
 	scanTop(line, &s)
+
 	if s.kind != Component && s.kind != Facet && s.kind != Instance {
 		return false
 	}
+
 	return s.flags&(noBracket|cutShort) == 0 && IsID(line[s.name:s.end])
 }
 
@@ -291,6 +314,7 @@ func (p *parser) giveBack() {
 		at = p.base + int(n.start)
 		p.nodes = p.nodes[:last]
 	}
+
 	p.next = at
 	p.shutAll(at)
 }
@@ -298,6 +322,7 @@ func (p *parser) giveBack() {
 // finish returns the chunk. A full parse takes its memory from shared slabs.
 func (p *parser) finish(item int, bom bool) *Chunk {
 	c := Chunk{text: p.text[p.base:p.next], errs: p.errs, item: int32(item), ahead: max(0, p.reach-p.next), bom: bom}
+
 	if p.own {
 		c.text = strings.Clone(c.text)
 		c.nodes = slices.Clone(p.nodes)
@@ -305,19 +330,24 @@ func (p *parser) finish(item int, bom bool) *Chunk {
 		*own = c
 		return own
 	}
+
 	rest := len(p.text) - p.base // a short text gets small slabs
 	if len(p.nodeRoom) < len(p.nodes) {
 		p.nodeRoom = make([]node, max(min(nodeSlab, rest/4), len(p.nodes)))
 	}
+
 	n := len(p.nodes)
 	c.nodes = p.nodeRoom[:n:n]
 	p.nodeRoom = p.nodeRoom[n:]
 	copy(c.nodes, p.nodes)
+
 	if len(p.chunkRoom) == 0 {
 		p.chunkRoom = make([]Chunk, min(chunkSlab, 1+rest/16))
 	}
+
 	kept := &p.chunkRoom[0]
 	p.chunkRoom = p.chunkRoom[1:]
 	*kept = c
+
 	return kept
 }

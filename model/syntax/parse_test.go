@@ -268,6 +268,7 @@ func TestDSL80Annotations(t *testing.T) {
 				got = n.Doc()
 			}
 		}
+
 		if got != want {
 			t.Errorf("%q is annotated %q, want %q", text, got, want)
 		}

@@ -24,6 +24,7 @@ type printer struct {
 
 func (p *printer) section(s section) {
 	p.chunk = s.chunk
+
 	if s.verbatim {
 		p.out = append(p.out, s.chunk.text...)
 		p.fresh = false
@@ -31,19 +32,25 @@ func (p *printer) section(s section) {
 		p.afterBlock = false
 		return
 	}
+
 	p.blank = p.blank || p.afterBlock
 	p.afterBlock = false
+
 	touching := touchingRun(s.lead)
 	for _, n := range s.lead[:touching] {
 		p.node(n)
 	}
+
 	p.blank = p.blank || s.isBlock()
+
 	for _, n := range s.lead[touching:] {
 		p.node(n)
 	}
+
 	if s.hasItem {
 		p.node(s.item)
 	}
+
 	p.afterBlock = s.isBlock()
 }
 
@@ -62,8 +69,10 @@ func (p *printer) begin() {
 	if p.blank && !p.fresh {
 		p.text(p.eol)
 	}
+
 	p.blank = false
 	p.fresh = false
+
 	for range p.depth {
 		p.out = append(p.out, '\t')
 	}
@@ -97,11 +106,14 @@ func (p *printer) node(n Node) {
 		p.end(n.Comment().Start, n.Comment())
 		return
 	}
+
 	if n.Kind() == Bad || p.faulty(n) {
 		p.verbatim(n)
 		return
 	}
+
 	p.begin()
+
 	switch n.Kind() {
 	case Import:
 		p.text("import ")
@@ -112,7 +124,9 @@ func (p *printer) node(n Node) {
 	default:
 		p.header(n)
 	}
+
 	p.end(n.Head().End, n.Comment())
+
 	if n.Opens() {
 		p.body(n)
 	}
@@ -132,10 +146,13 @@ func (p *printer) header(n Node) {
 	if n.Kind() != Component {
 		p.text(words[n.Kind()])
 	}
+
 	p.text(name)
+
 	if name != "" && !(n.Kind() == Component && readsAsKeyword(name)) {
 		p.text(" ")
 	}
+
 	p.text("{")
 }
 
@@ -152,6 +169,7 @@ func (p *printer) body(n Node) {
 	p.fresh = true
 	p.blank = false
 	p.depth++
+
 	inRun := false
 	for child := range n.Children() {
 		if !inRun && p.leadsToInstance(child) {
@@ -160,6 +178,7 @@ func (p *printer) body(n Node) {
 		inRun = child.Kind() == Comment
 		p.node(child)
 	}
+
 	p.depth--
 	p.owner = owner
 	p.fresh = false
@@ -178,5 +197,6 @@ func (p *printer) leadsToInstance(n Node) bool {
 		}
 		i++
 	}
+
 	return i < len(p.chunk.nodes) && p.chunk.nodes[i].kind == Instance
 }

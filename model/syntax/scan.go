@@ -59,6 +59,7 @@ func scanTrivia(line string, s *shape) bool {
 	default:
 		return false
 	}
+
 	s.name = s.head
 	s.end = s.head
 	return true
@@ -69,16 +70,19 @@ func scanTop(line string, s *shape) {
 	if scanTrivia(line, s) {
 		return
 	}
+
 	s.dropComment(line)
 	kind, after := keyword(line[s.head:s.tail])
 	if after < 0 {
 		kind = Component
 		after = 0
 	}
+
 	if kind == Import {
 		s.importLine(line, s.head+after)
 		return
 	}
+
 	if !s.header(line, kind, s.head+after) {
 		s.bad(diag.PUnrecognizedBlock)
 	}
@@ -89,6 +93,7 @@ func scanInside(line string, owner Kind, s *shape) {
 	if scanTrivia(line, s) {
 		return
 	}
+
 	switch line[s.head] {
 	case '}':
 		s.close(line)
@@ -98,14 +103,18 @@ func scanInside(line string, owner Kind, s *shape) {
 			return
 		}
 	}
+
 	if s.property(line, owner) {
 		return
 	}
+
 	s.dropComment(line)
+
 	if owner == Instance {
 		s.bad(diag.PInvalidPropertyOrInstance)
 		return
 	}
+
 	s.bad(diag.PInvalidProperty)
 }
 
@@ -137,6 +146,7 @@ func keyword(s string) (Kind, int) {
 	case 'f', 'F':
 		return Facet, word(s, 0, "facet")
 	}
+
 	return Component, -1
 }
 
@@ -145,13 +155,16 @@ func instanceOf(s string) int {
 	if after := word(s, 0, "instanceof"); after > 0 {
 		return after
 	}
+
 	at := word(s, 0, "instance")
 	if at < 0 {
 		return -1
 	}
+
 	for at < len(s) && isSpace(s[at]) {
 		at++
 	}
+
 	return word(s, at, "of")
 }
 
@@ -160,10 +173,12 @@ func word(s string, at int, w string) int {
 	if !hasFold(s[at:], w) {
 		return -1
 	}
+
 	at += len(w)
 	if at < len(s) && !isSpace(s[at]) {
 		return -1
 	}
+
 	return at
 }
 
@@ -173,6 +188,7 @@ func (s *shape) importLine(line string, at int) {
 		s.bad(diag.PUnrecognizedBlock)
 		return
 	}
+
 	s.kind = Import
 	end := s.tail
 	if n := strings.IndexByte(line[at:s.tail], ';'); n >= 0 {
@@ -184,6 +200,7 @@ func (s *shape) importLine(line string, at int) {
 	} else {
 		s.fault(diag.PImportEndsWithSemiColon)
 	}
+
 	s.name, s.end = trim(line, at, end)
 }
 
@@ -196,13 +213,16 @@ func (s *shape) header(line string, kind Kind, at int) bool {
 		if s.name < s.end && !IsID(line[s.name:s.end]) {
 			return false
 		}
+
 		s.kind = kind
 		s.flags |= noBracket
 		s.fault(diag.POCBracketMissing)
 		return true
 	}
+
 	s.kind = kind
 	s.name, s.end = trim(line, at, at+b)
+
 	if rest := text[b+1:]; strings.Trim(rest, "{") != "" {
 		s.flags |= cutShort
 		if rest[len(rest)-1] == '}' {
@@ -210,6 +230,7 @@ func (s *shape) header(line string, kind Kind, at int) bool {
 		}
 		s.fault(diag.POCBracketExtraCharacters)
 	}
+
 	return true
 }
 
@@ -217,10 +238,12 @@ func (s *shape) header(line string, kind Kind, at int) bool {
 func (s *shape) nested(line string) bool {
 	cut := *s
 	cut.dropComment(line)
+
 	after := instanceOf(line[cut.head:cut.tail])
 	if after < 0 || !cut.header(line, Instance, cut.head+after) {
 		return false
 	}
+
 	*s = cut
 	return true
 }
@@ -231,6 +254,7 @@ func (s *shape) close(line string) {
 	s.kind = closing
 	s.name = s.head
 	s.end = s.head + 1
+
 	if s.tail > s.head+1 {
 		s.fault(diag.PCCBracketExtraCharacters)
 	}
@@ -244,18 +268,22 @@ func (s *shape) property(line string, owner Kind) bool {
 		if colon < 0 {
 			return false
 		}
+
 		colon += from
 		if strings.IndexByte(line[from:colon], '#') >= 0 {
 			return false
 		}
+
 		end := colon
 		for end > from && isSpace(line[end-1]) {
 			end--
 		}
+
 		start := end
 		for start > from && !isSpace(line[start-1]) {
 			start--
 		}
+
 		if start < end {
 			s.kind = Property
 			s.name = start
@@ -263,6 +291,7 @@ func (s *shape) property(line string, owner Kind) bool {
 			s.value(line, colon+1, quotingOf(owner, line[start:end]))
 			return true
 		}
+
 		from = colon + 1
 	}
 }
@@ -271,6 +300,7 @@ func (s *shape) property(line string, owner Kind) bool {
 func (s *shape) value(line string, at int, q quoting) {
 	text := line[at:s.tail]
 	s.tail = trimRight(line, at, at+commentStart(text, q))
+
 	value := line[at:s.tail]
 	if strings.HasSuffix(value, ";") {
 		s.flags |= semicolon
@@ -278,6 +308,7 @@ func (s *shape) value(line string, at int, q quoting) {
 	} else {
 		s.fault(diag.PPropertyEndsWithSemiColon)
 	}
+
 	if strings.IndexByte(value, ';') >= 0 && strings.IndexByte(withoutQuoted(value), ';') >= 0 {
 		s.fault(diag.POneBlockPerLine)
 	}
@@ -301,6 +332,7 @@ func quotingOf(owner Kind, name string) quoting {
 	case IsInstanceProperty(name):
 		return quotesArePlain
 	}
+
 	return quotesAround
 }
 
@@ -323,21 +355,25 @@ func commentStart(value string, q quoting) int {
 	if hash < 0 {
 		return len(value)
 	}
+
 	if q == quotesArePlain {
 		return hash
 	}
 	if q == quotesAround && !strings.HasPrefix(value[trimLeft(value):], `"`) {
 		return hash
 	}
+
 	for at := 0; ; {
 		open := strings.IndexByte(value[at:], '"')
 		if open < 0 || at+open > hash {
 			return hash
 		}
+
 		shut := strings.IndexByte(value[at+open+1:], '"')
 		if shut < 0 {
 			return hash
 		}
+
 		at += open + shut + 2
 		if hash < at {
 			if n := strings.IndexByte(value[at:], '#'); n >= 0 {
@@ -346,6 +382,7 @@ func commentStart(value string, q quoting) int {
 				return len(value)
 			}
 		}
+
 		if q == quotesAround {
 			return hash
 		}
@@ -365,13 +402,16 @@ func withoutQuoted(s string) string {
 		if open < 0 {
 			break
 		}
+
 		shut := strings.IndexByte(s[open+1:], '"')
 		if shut < 0 {
 			break
 		}
+
 		b.WriteString(s[:open])
 		s = s[open+shut+2:]
 	}
+
 	b.WriteString(s)
 	return b.String()
 }

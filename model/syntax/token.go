@@ -43,6 +43,7 @@ func (t *Tree) Tokens(span source.Span) iter.Seq[Token] {
 			if e.start > span.End {
 				return
 			}
+
 			p := painter{text: e.chunk.text, base: e.start, window: span.Shift(-e.start), yield: yield}
 			p.chunk(e.chunk)
 			if p.done {
@@ -77,14 +78,17 @@ func (p *painter) chunk(c *Chunk) {
 	first := sort.Search(len(c.nodes), func(i int) bool { return int(c.nodes[i].start) > p.window.Start }) - 1
 	for i := max(0, first); i < len(c.nodes) && !p.done; i++ {
 		n := Node{c, i}
+
 		if int(c.nodes[i].start) > p.window.End {
 			return
 		}
+
 		p.line(n)
 		end := len(c.text)
 		if i+1 < len(c.nodes) {
 			end = int(c.nodes[i+1].start)
 		}
+
 		p.closingLines(n.lineEnd(), end)
 	}
 }
@@ -95,11 +99,13 @@ func (p *painter) closingLines(at, end int) {
 		if n := strings.IndexByte(p.text[at:end], '\n'); n >= 0 {
 			next = at + n + 1
 		}
+
 		start, stop := trim(p.text, at, next)
 		comment := commentAfter(p.text, start, stop)
 		if comment.Len() > 0 {
 			stop = trimRight(p.text, start, comment.Start)
 		}
+
 		p.put(start, min(start+1, stop), ClassPunct)
 		rest, _ := trim(p.text, min(start+1, stop), stop)
 		p.put(rest, stop, ClassBad)
@@ -125,6 +131,7 @@ func (p *painter) line(n Node) {
 	case Property:
 		p.property(n)
 	}
+
 	p.span(n.Comment(), ClassComment)
 }
 
@@ -143,14 +150,17 @@ func (p *painter) property(n Node) {
 	inInstance := n.chunk.nodes[n.chunk.item].kind == Instance
 	word := Clean(name.Of(p.text))
 	p.span(n.Before(), ClassBad)
+
 	class := ClassProperty
 	if inInstance && !IsInstanceProperty(word) && word != "for" { // MOD-117; rarely it sets a variable
 		class = ClassVariable
 	}
+
 	p.span(name, class)
 	colon := name.End + strings.IndexByte(p.text[name.End:], ':')
 	p.put(colon, colon+1, ClassPunct)
 	p.value(value, word, inInstance)
+
 	if n.HasSemicolon() {
 		p.put(n.Head().End-1, n.Head().End, ClassPunct)
 	}
@@ -172,6 +182,7 @@ func (p *painter) value(span source.Span, name string, inInstance bool) {
 	default:
 		p.whole(text, ClassValue)
 	}
+
 	p.flush(span)
 }
 
@@ -248,6 +259,7 @@ func (p *painter) flush(span source.Span) {
 		p.span(s, m.Class)
 		at = s.End
 	}
+
 	p.between(at, span.End)
 }
 
@@ -258,5 +270,6 @@ func (p *painter) between(start, end int) {
 	if strings.Trim(p.text[start:end], ",.= \t\"") != "" {
 		class = ClassPlain
 	}
+
 	p.put(start, end, class)
 }

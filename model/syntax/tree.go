@@ -41,15 +41,21 @@ func Parse(text string) *Tree {
 	if !clean {
 		read = textfile.Level(text, filler)
 	}
+
 	p := &parser{text: read}
 	p.nodeRoom = make([]node, strings.Count(text, "\n")+1)
+
 	var entries []entry
 	for at := 0; at < len(text); at = p.next {
 		entries = append(entries, entry{at, p.chunk(at)})
 	}
+
 	return &Tree{
-		text: text, read: read, clean: clean, entries: entries,
-		lines: sync.OnceValue(func() *source.Lines { return source.NewLines(text) }),
+		text:    text,
+		read:    read,
+		clean:   clean,
+		entries: entries,
+		lines:   sync.OnceValue(func() *source.Lines { return source.NewLines(text) }),
 	}
 }
 
@@ -58,7 +64,9 @@ func (t *Tree) Reparse(text string) *Tree {
 	if text == t.text {
 		return t
 	}
+
 	written := text
+
 	same := commonPrefix(t.text, text)
 	suffix := commonSuffix(t.text[same:], text[same:])
 	clean := t.clean && textfile.Clean(text[max(0, same-utf8.UTFMax):min(len(text), len(text)-suffix+utf8.UTFMax)])
@@ -67,20 +75,26 @@ func (t *Tree) Reparse(text string) *Tree {
 		same = commonPrefix(t.read, text)
 		suffix = commonSuffix(t.read[same:], text[same:])
 	}
+
 	kept := 0
 	for kept < len(t.entries) && t.entries[kept].end()+t.entries[kept].chunk.ahead <= same {
 		kept++
 	}
+
 	entries := make([]entry, kept, len(t.entries)+8)
 	copy(entries, t.entries)
 	at := 0
 	if kept > 0 {
 		at = entries[kept-1].end()
 	}
+
 	lines := t.Lines().Edited(written, same, suffix)
 	return &Tree{
-		text: written, read: text, clean: clean, entries: t.resume(text, entries, at, len(text)-suffix),
-		lines: func() *source.Lines { return lines },
+		text:    written,
+		read:    text,
+		clean:   clean,
+		entries: t.resume(text, entries, at, len(text)-suffix),
+		lines:   func() *source.Lines { return lines },
 	}
 }
 
@@ -94,12 +108,14 @@ func (t *Tree) resume(text string, entries []entry, at, settled int) []entry {
 			for old < len(t.entries) && t.entries[old].start+delta < at {
 				old++
 			}
+
 			if old < len(t.entries) && t.entries[old].start+delta == at && t.entries[old].chunk.fits(text, at) {
 				return shifted(entries, t.entries[old:], delta)
 			}
 		}
 		entries = append(entries, entry{at, p.chunk(at)})
 	}
+
 	return entries
 }
 
@@ -126,9 +142,11 @@ func commonPrefix(a, b string) int {
 	for n+stride <= limit && a[n:n+stride] == b[n:n+stride] {
 		n += stride
 	}
+
 	for n < limit && a[n] == b[n] {
 		n++
 	}
+
 	return n
 }
 
@@ -138,9 +156,11 @@ func commonSuffix(a, b string) int {
 	for n+stride <= limit && a[len(a)-n-stride:len(a)-n] == b[len(b)-n-stride:len(b)-n] {
 		n += stride
 	}
+
 	for n < limit && a[len(a)-1-n] == b[len(b)-1-n] {
 		n++
 	}
+
 	return n
 }
 
@@ -192,6 +212,7 @@ func (t *Tree) Kind() FileKind {
 	case has[Bad]:
 		return Undetermined
 	}
+
 	return Empty
 }
 
@@ -218,15 +239,18 @@ func (t *Tree) Errors() []Error {
 // fileErrors returns the problems of the file as a whole, on its first line (DIA-13).
 func (t *Tree) fileErrors() []Error {
 	first := t.firstLine()
+
 	if t.Kind() == Empty {
 		return []Error{{diag.PEmptyFile, first}}
 	}
+
 	// Constructs after the first error at which the historical platform stops reading are uncertain, so they do not
 	// make the file a mixture (DEV-7).
 	has := kindsOf(t.entries[:t.readable()])
 	if has[Instance] && (has[Component] || has[Facet]) {
 		return []Error{{diag.PInvalidFileType, first}}
 	}
+
 	return nil
 }
 
@@ -239,6 +263,7 @@ func (t *Tree) readable() int {
 			}
 		}
 	}
+
 	return len(t.entries)
 }
 
@@ -247,9 +272,11 @@ func (t *Tree) firstLine() source.Span {
 	if strings.HasPrefix(t.read, byteOrderMark) {
 		start = len(byteOrderMark)
 	}
+
 	end := len(t.read)
 	if n := strings.IndexByte(t.read, '\n'); n >= 0 {
 		end = n
 	}
+
 	return source.Span{Start: start, End: trimRight(t.read, start, end)}
 }

@@ -59,6 +59,7 @@ func TestDSL45Lists(t *testing.T) {
 				t.Errorf("%q: %q stands at %v", value, p.Text, p.Span)
 			}
 		}
+
 		if extra.Len() > 0 {
 			fmt.Fprintf(&got, "+%d", extra.Len())
 		}
@@ -75,6 +76,7 @@ func TestExports(t *testing.T) {
 		complex = "INVALID_EXPORT_COMPLEX_VALUE"
 		invalid = "INVALID_EXPORTED_VAR_NAME"
 	)
+
 	for _, test := range []struct{ value, exports, faults string }{
 		{"ip, port = 8080", "ip|port=8080", ""},
 		{"a = b=c, e=, f = 1 2 3", "a=b=c|e|f=1 2 3", ""},
@@ -117,6 +119,7 @@ func TestExports(t *testing.T) {
 		if got := exportsText(t, test.value, exports); got != test.exports {
 			t.Errorf("%s exports %s, want %s", test.value, got, test.exports)
 		}
+
 		if got := faultsText(faults); got != test.faults {
 			t.Errorf("%s has %s, want %s", test.value, got, test.faults)
 		}
@@ -125,23 +128,28 @@ func TestExports(t *testing.T) {
 
 func exportsText(t *testing.T, value string, exports []Export) string {
 	t.Helper()
+
 	var all []string
 	for _, e := range exports {
 		text := e.Name
 		if e.Random.Len() > 0 {
 			text = "random(" + e.Kind + ") " + text
 		}
+
 		switch {
 		case e.Quoted:
 			text += `="` + e.Value + `"`
 		case e.HasValue:
 			text += "=" + e.Value
 		}
+
 		if e.Span.Of(value) != e.Name || (e.HasValue && e.ValueSpan.Of(value) != e.Value) {
 			t.Errorf("%s: %s stands at %v, its value at %v", value, e.Name, e.Span, e.ValueSpan)
 		}
+
 		all = append(all, text)
 	}
+
 	return strings.Join(all, "|")
 }
 
@@ -160,6 +168,7 @@ func TestImportEntries(t *testing.T) {
 		invalid    = "INVALID_IMPORTED_VAR_NAME"
 		empty      = "EMPTY_VARIABLE_NAME"
 	)
+
 	for _, test := range []struct{ value, entries, faults string }{
 		{"MySQL.ip", "MySQL/ip", ""},
 		{"MySQL.*", "MySQL/*", ""},
@@ -192,17 +201,21 @@ func TestImportEntries(t *testing.T) {
 			if e.External.Len() > 0 {
 				text = "external " + text
 			}
+
 			if e.Optional.Len() > 0 {
 				text += "?"
 			}
 			if e.Span.Of(test.value) != e.Prefix+"."+e.Name {
 				t.Errorf("%s: %s stands at %v", test.value, text, e.Span)
 			}
+
 			all = append(all, text)
 		}
+
 		if got := strings.Join(all, "|"); got != test.entries {
 			t.Errorf("%s imports %s, want %s", test.value, got, test.entries)
 		}
+
 		if got := faultsText(faults); got != test.faults {
 			t.Errorf("%s has %s, want %s", test.value, got, test.faults)
 		}
@@ -215,16 +228,19 @@ func FuzzValues(f *testing.F) {
 	} {
 		f.Add(value)
 	}
+
 	f.Fuzz(func(t *testing.T, value string) {
 		exports, faults := ScanExports(value)
 		exportsText(t, value, exports)
 		_, more, _ := ScanImports(value)
+
 		pieces, _ := SplitList(value)
 		for _, p := range pieces {
 			if p.Span.Of(value) != p.Text {
 				t.Errorf("%q: %q stands at %v", value, p.Text, p.Span)
 			}
 		}
+
 		for _, fault := range append(faults, more...) {
 			if s := fault.Span; s.Start < 0 || s.End > len(value) || s.End < s.Start {
 				t.Errorf("%q: %s stands at %v", value, fault.Code, s)

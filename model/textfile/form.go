@@ -70,6 +70,7 @@ func Decode(data []byte) (string, Form) {
 	if text, form, ok := decodeUTF16(data); ok {
 		return form.lines(text)
 	}
+
 	var form Form
 	text := string(data)
 	switch {
@@ -82,6 +83,7 @@ func Decode(data []byte) (string, Form) {
 	default:
 		return text, Form{Encoding: Unknown}
 	}
+
 	return form.lines(text)
 }
 
@@ -113,9 +115,11 @@ func (f Form) Encode(text string) (data []byte, as Form) {
 		}
 		written = strings.ReplaceAll(body, "\n", string(f.Separator)) + end
 	}
+
 	if f.OldMac {
 		written = strings.ReplaceAll(strings.ReplaceAll(written, "\r\n", "\n"), "\n", "\r")
 	}
+
 	switch f.Encoding {
 	case UTF16LE, UTF16BE:
 		data = encodeUTF16(written, f.Encoding)
@@ -124,17 +128,21 @@ func (f Form) Encode(text string) (data []byte, as Form) {
 	default:
 		data = []byte(written)
 	}
+
 	if f == (Form{}) || !f.Readable() {
 		return data, f
 	}
+
 	if again, _ := Decode(data); again == text {
 		_, as = Decode(data) // without non-ASCII letters, Windows-1252 equals UTF-8
 		return data, as
 	}
+
 	if f.Encoding != UTF8 {
 		f.Encoding = UTF8
 		return f.Encode(text)
 	}
+
 	return []byte(text), Form{}
 }
 
@@ -151,6 +159,7 @@ func decodeUTF16(data []byte) (string, Form, bool) {
 	default:
 		return "", Form{}, false
 	}
+
 	units := make([]uint16, len(data)/2-1)
 	for i := range units {
 		units[i] = order.Uint16(data[2*i+2:])
@@ -158,13 +167,16 @@ func decodeUTF16(data []byte) (string, Form, bool) {
 			return "", Form{}, false // UTF-32, or not a text
 		}
 	}
+
 	runes := utf16.Decode(units)
 	text := string(runes)
+
 	// An unpaired surrogate would be lost when the text is written again.
 	if strings.ContainsRune(text, utf8.RuneError) &&
 		len(utf16.Encode(runes)) == len(units) && !equalUnits(utf16.Encode(runes), units) {
 		return "", Form{}, false
 	}
+
 	return text, form, true
 }
 
@@ -182,9 +194,11 @@ func encodeUTF16(text string, e Encoding) []byte {
 	if e == UTF16BE {
 		order = binary.BigEndian
 	}
+
 	data := order.AppendUint16(make([]byte, 0, 2*len(text)+2), 0xFEFF)
 	for _, u := range utf16.Encode([]rune(text)) {
 		data = order.AppendUint16(data, u)
 	}
+
 	return data
 }

@@ -59,6 +59,7 @@ func TestDecode(t *testing.T) {
 		if text != c.text || form != c.form {
 			t.Errorf("%s: %q %+v, want %q %+v", name, text, form, c.text, c.form)
 		}
+
 		if data, as := form.Encode(text); string(data) != c.data || as != form {
 			t.Errorf("%s: it is written as %q %+v", name, data, as)
 		}
@@ -101,18 +102,22 @@ func FuzzForm(f *testing.F) {
 	} {
 		f.Add([]byte(s), "é\n")
 	}
+
 	f.Fuzz(func(t *testing.T, data []byte, more string) {
 		text, form := textfile.Decode(data)
 		if back, as := form.Encode(text); string(back) != string(data) || as != form {
 			t.Fatalf("%q reads as %q %+v, comes back as %q %+v", data, text, form, back, as)
 		}
+
 		if again, clean := textfile.Decode([]byte(text)); again != text ||
 			(clean.Readable() && clean != (textfile.Form{})) {
 			t.Fatalf("%q reads as %q, then as %q %+v", data, text, again, clean)
 		}
+
 		if form == (textfile.Form{}) || !form.Readable() || !utf8.ValidString(more) || strings.Contains(more, "\r") {
 			return
 		}
+
 		edited := text + more
 		back, as := form.Encode(edited)
 		if again, now := textfile.Decode(back); now.Readable() && (as != now || again != edited) {

@@ -36,10 +36,12 @@ func Read(fsys fs.FS, name string) (string, Form, error) {
 			return text, form, nil
 		}
 	}
+
 	info, err := fs.Stat(fsys, name)
 	if err != nil {
 		return "", Form{}, err
 	}
+
 	return read(name, info, func() (io.ReadCloser, error) { return fsys.Open(name) })
 }
 
@@ -56,15 +58,18 @@ func read(name string, info fs.FileInfo, open func() (io.ReadCloser, error)) (st
 	if err := Refusal(info); err != nil {
 		return "", Form{}, &fs.PathError{Op: "read", Path: name, Err: err}
 	}
+
 	f, err := open()
 	if err != nil {
 		return "", Form{}, err
 	}
 	defer f.Close()
+
 	text, form, err := ReadAll(f, info.Size())
 	if err != nil {
 		return "", Form{}, &fs.PathError{Op: "read", Path: name, Err: err}
 	}
+
 	return text, form, nil
 }
 
@@ -78,6 +83,7 @@ func Refusal(info fs.FileInfo) error {
 	case info.Size() > Largest:
 		return i18n.Errorf("it has %d MiB, but texts are limited to %d MiB", info.Size()>>20, Largest>>20)
 	}
+
 	return nil
 }
 
@@ -88,9 +94,11 @@ func ReadAll(r io.Reader, size int64) (string, Form, error) {
 	if _, err := b.ReadFrom(io.LimitReader(r, Largest+1)); err != nil {
 		return "", Form{}, err
 	}
+
 	if b.Len() > Largest {
 		return "", Form{}, i18n.Errorf("it is larger than the limit of %d MiB", Largest>>20)
 	}
+
 	text, form := Decode(b.Bytes())
 	return text, form, nil
 }

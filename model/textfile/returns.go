@@ -25,16 +25,20 @@ func EndConstructs(text string) string {
 			last = 0
 			commented = false
 		}
+
 		seen = end
 		commented = commented || strings.IndexByte(before, '#') >= 0
+
 		if said := strings.TrimRight(before, " \t"); said != "" {
 			last = said[len(said)-1]
 		}
+
 		ends := commented || strings.IndexByte(";{}", last) >= 0
 		if ends {
 			last = 0
 			commented = false
 		}
+
 		return ends
 	})
 }
@@ -55,11 +59,14 @@ func WordEnd(text string, at int) int {
 		for next < len(text) && text[next] == '\r' {
 			next++
 		}
+
 		if next == len(text) || text[next] == ' ' || ('\t' <= text[next] && text[next] <= '\r') {
 			return at
 		}
+
 		at = next + 1
 	}
+
 	return at
 }
 
@@ -70,16 +77,20 @@ func endLines(text string, ends func(text string, start, end int) bool) string {
 		if !ends(text, start, end) {
 			continue
 		}
+
 		if data == nil {
 			data = []byte(text)
 		}
+
 		for i := start; i < end; i++ {
 			data[i] = '\n'
 		}
 	}
+
 	if data == nil {
 		return text
 	}
+
 	return string(data)
 }
 
@@ -92,9 +103,11 @@ func loneReturns(text string) iter.Seq2[int, int] {
 			if n < 0 {
 				return
 			}
+
 			start := end + n
 			for end = start; end < len(text) && text[end] == '\r'; end++ {
 			}
+
 			if end < len(text) && text[end] != '\n' && !yield(start, end) {
 				return
 			}

@@ -16,14 +16,17 @@ func separatedLines(text string) (lines string, separator rune, finalLF bool) {
 	if strings.IndexByte(body, '\n') >= 0 || strings.IndexByte(body, '\r') >= 0 {
 		return text, 0, false
 	}
+
 	at := strings.IndexAny(body, separators)
 	if at < 0 {
 		return text, 0, false
 	}
+
 	separator, size := utf8.DecodeRuneInString(body[at:])
 	if rest := body[at+size:]; (rest != "" && !strings.ContainsRune(rest, separator)) || (rest == "" && at == 0) {
 		return text, 0, false
 	}
+
 	return strings.ReplaceAll(text, string(separator), "\n"), separator, finalLF
 }
 
@@ -41,6 +44,7 @@ func Separators(text string) (found []Odd) {
 			}
 		}
 	}
+
 	return found
 }
 

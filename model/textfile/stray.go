@@ -27,6 +27,7 @@ func IsStray(name string) bool {
 			return true
 		}
 	}
+
 	ext := path.Ext(name)
 	switch ext {
 	case ".bak", ".orig", ".rej", ".save", ".tmp", ".swp", ".swo":
@@ -35,6 +36,7 @@ func IsStray(name string) bool {
 			return true
 		}
 	}
+
 	// Vim names its swap files .NAME.swp, then .swo, .swn and so on; it also tries .swx and .swpx.
 	return strings.HasPrefix(name, ".") && ((len(ext) == 4 && strings.HasPrefix(ext, ".sw")) || ext == ".swpx")
 }

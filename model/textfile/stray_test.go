@@ -15,6 +15,7 @@ func TestStrayFiles(t *testing.T) {
 			t.Errorf("%s counts as a file of the application", name)
 		}
 	}
+
 	for _, name := range strings.Fields(`start.sh .env .htaccess .roboconf .rbcignore shop.bak nginx.conf.orig movie.swf
 		Main.swift #1.txt a~b # _start.sh`) {
 		if textfile.IsStray(name) {

@@ -44,9 +44,11 @@ func (o Odd) Name(text string) string {
 	if o.Closes {
 		r, _ = utf8.DecodeLastRuneInString(text[:o.End])
 	}
+
 	if names[r] == "" {
 		return fmt.Sprintf("%U", r)
 	}
+
 	return fmt.Sprintf("%U (%s)", r, names[r])
 }
 
@@ -63,6 +65,7 @@ func Odds(text string) (found []Odd) {
 		found = oddsOfLine(text, start, end, found)
 		at = end
 	}
+
 	return found
 }
 
@@ -77,14 +80,17 @@ func firstSuspect(text string, at int) int {
 		if at+1 < len(text) {
 			next = text[at+1]
 		}
+
 		switch c := text[at]; {
 		case c == 0xC2 && (next == 0xA0 || next == 0xAB || next == 0xAD), c == 0xE2 && next <= 0x81,
 			c == 0xE3 && next == 0x80, c == 0xE1 && next == 0x9A, c == 0xEF && next == 0xBB:
 			return at
 		}
+
 		for at++; at < len(text) && text[at] >= utf8.RuneSelf && !utf8.RuneStart(text[at]); at++ {
 		}
 	}
+
 	return len(text)
 }
 
@@ -95,16 +101,20 @@ func Straighten(text string) string {
 	if len(odds) == 0 {
 		return text
 	}
+
 	var b strings.Builder
 	at := 0
 	for _, o := range odds {
 		b.WriteString(text[at:o.Start] + o.With)
 		at = o.End
 	}
+
 	straight := b.String() + text[at:]
+
 	if !utf8.ValidString(text) { // the bytes around a removed character can form another one
 		return Straighten(straight)
 	}
+
 	return straight
 }
 
@@ -128,6 +138,7 @@ func PlainRune(r rune) rune {
 	case isInvisible(r):
 		return -1
 	}
+
 	return r
 }
 
@@ -137,10 +148,12 @@ func Trim(s string) string {
 	if Clean(s) {
 		return s
 	}
+
 	var b strings.Builder
 	for start, end := range Kept(s) {
 		b.WriteString(s[start:end])
 	}
+
 	return b.String()
 }
 
@@ -159,6 +172,7 @@ func Kept(s string) iter.Seq2[int, int] {
 				at = i + utf8.RuneLen(r)
 			}
 		}
+
 		if at < end {
 			yield(at, end)
 		}
@@ -173,11 +187,13 @@ func Level(text string, filler byte) string {
 	if len(odds) == 0 {
 		return text
 	}
+
 	data := []byte(text)
 	for _, o := range odds {
 		for i := o.Start; i < o.End; i++ {
 			data[i] = filler
 		}
+
 		switch {
 		case o.With == "":
 		case o.With == `"` && !o.Closes:
@@ -186,6 +202,7 @@ func Level(text string, filler byte) string {
 			data[o.Start] = o.With[0]
 		}
 	}
+
 	return string(data)
 }
 
@@ -198,9 +215,11 @@ func firstHigh(s string) int {
 		}
 		rest = rest[16:]
 	}
+
 	i := len(s) - len(rest)
 	for ; i < len(s) && s[i] < utf8.RuneSelf; i++ {
 	}
+
 	return i
 }
 
@@ -220,39 +239,48 @@ func oddsOfLine(text string, start, end int, found []Odd) []Odd {
 		case r == '/' && comments(text[start:at], text[next:end]) && text[next] == '*' &&
 			strings.Contains(text[next+1:end], "*/"):
 			next += strings.Index(text[next+1:end], "*/") + len("**/") // the line goes on after the comment of a rule
+
 		case r == '#', r == '/' && comments(text[start:at], text[next:end]):
 			return found
+
 		case r == '"' || isQuote(r):
 			shut := closing(text[start:at], text[next:end], r)
 			if shut < 0 {
 				unpaired = true
 				break
 			}
+
 			if r != '"' {
 				found = append(found, Odd{Start: at, End: next, With: `"`})
 			}
+
 			shut += next
 			r, n = utf8.DecodeRuneInString(text[shut:end])
 			next = shut + n
 			if r != '"' {
 				found = append(found, Odd{Start: shut, End: next, With: `"`, Closes: true})
 			}
+
 		case r == '«' && !unpaired && opensValue(text[start:at]):
 			if pair := guillemets(text[:end], at); pair != nil {
 				found = append(found, pair...)
 				next = pair[1].End
 			}
+
 		case isBlank(r):
 			o := Odd{Start: at, End: next, With: " "}
 			if strings.HasPrefix(text[next:end], ";") {
 				o.With = "" // French typography puts a space there; a blank would become part of a name
 			}
 			found = append(found, o)
+
 		case isInvisible(r) && (at > 0 || r != '\uFEFF') && !joins(r, text[start:at], text[next:end]):
 			found = append(found, Odd{Start: at, End: next})
 		}
+
 		at = next
 	}
+
 	return found
 }
 
@@ -263,10 +291,12 @@ func guillemets(text string, at int) []Odd {
 	if !closed || !closesValue(after) || strings.ContainsAny(value, `"“”„‟«`) {
 		return nil
 	}
+
 	blank := func(r rune) bool { return r == ' ' || isBlank(r) }
 	end := len(text) - len(after)
 	first := end - len("»") - len(strings.TrimLeftFunc(value, blank))
 	last := first + len(strings.TrimFunc(value, blank))
+
 	return []Odd{{Start: at, End: first, With: `"`}, {Start: last, End: end, With: `"`, Closes: true}}
 }
 
@@ -277,6 +307,7 @@ func closing(before, after string, quote rune) int {
 	if quote == '"' {
 		straight = strings.IndexByte(after, '"')
 	}
+
 	if (quote == '"' && straight < 0) || quote != '"' || strings.ContainsAny(after[:straight], "“”„‟") {
 		if opensValue(before) {
 			for i, r := range after {
@@ -289,6 +320,7 @@ func closing(before, after string, quote rune) int {
 			}
 		}
 	}
+
 	return straight
 }
 

@@ -78,11 +78,13 @@ func FuzzLevel(f *testing.F) {
 	} {
 		f.Add(s)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		level := textfile.Level(text, '\r')
 		if len(level) != len(text) || strings.Count(level, "\n") != strings.Count(textfile.EndConstructs(text), "\n") {
 			t.Fatalf("%q became %q", text, level)
 		}
+
 		plain := textfile.Straighten(text)
 		if strings.ReplaceAll(level, "\r", "") != strings.ReplaceAll(plain, "\r", "") {
 			t.Fatalf("%q: level %q, plain %q", text, level, plain)

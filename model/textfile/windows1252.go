@@ -21,6 +21,7 @@ func decode1252(data []byte) string {
 		}
 		b.WriteRune(rune(c))
 	}
+
 	return b.String()
 }
 
@@ -36,6 +37,7 @@ func encode1252(text string) []byte {
 			data = append(data, highByte(r))
 		}
 	}
+
 	return data
 }
 
@@ -56,21 +58,26 @@ func isWindows1252(data []byte) bool {
 		if data[i] < utf8.RuneSelf {
 			continue
 		}
+
 		if r, n := utf8.DecodeRune(data[i:]); r != utf8.RuneError || n > 1 {
 			return false
 		}
+
 		start := i
 		end := i + 1
 		for start > 0 && isLetter(data[start-1]) {
 			start--
 		}
+
 		for end < len(data) && isLetter(data[end]) {
 			end++
 		}
+
 		if !isWord(data, start, i, end) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -95,6 +102,7 @@ func isWord(data []byte, start, at, end int) bool {
 	case before && isUpper(c) && isLower(data[at-1]):
 		return false
 	}
+
 	plain := 0
 	run := 0
 	for _, other := range data[start:end] {
@@ -105,6 +113,7 @@ func isWord(data []byte, start, at, end int) bool {
 			return false
 		}
 	}
+
 	return plain > 0 || end-start == 1
 }
 

@@ -34,6 +34,7 @@ func (c *Canvas) Tokens() []syntax.Token {
 			start = i
 		}
 	}
+
 	return out
 }
 

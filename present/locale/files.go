@@ -18,6 +18,7 @@ var frenchLines = sync.OnceValues(func() (patterns, map[string]string) {
 		formats = append(formats, i18n.FromKey(english))
 		translations[english] = french
 	}
+
 	return newPatterns(formats), translations
 })
 
@@ -29,6 +30,7 @@ func Additions(lang diag.Language, before, text string) string {
 	if lang == diag.English {
 		return text
 	}
+
 	old := lineSet(before)
 	var b strings.Builder
 	for line := range strings.Lines(text) {
@@ -37,6 +39,7 @@ func Additions(lang diag.Language, before, text string) string {
 		}
 		b.WriteString(line)
 	}
+
 	return b.String()
 }
 
@@ -69,5 +72,6 @@ func frenchLine(line string) string {
 			return strings.Replace(line, english, french, 1)
 		}
 	}
+
 	return line
 }

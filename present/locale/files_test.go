@@ -16,9 +16,11 @@ func TestFilesKeepTheirLinesAndTheCommentsOfTheUser(t *testing.T) {
 		original = "\t# A machine.\r\nport; # the port of its Tomcat\n# Saves each database of /db.\n# mine"
 		french   = "\t# Une machine.\r\nport; # le port de son Tomcat\n# Sauvegarde chaque base de /db.\n# mine"
 	)
+
 	if got := File(diag.French, original); got != french {
 		t.Errorf("got %q", got)
 	}
+
 	if File(diag.English, original) != original || Additions(diag.French, original, original) != original {
 		t.Error("the file has changed")
 	}
@@ -44,11 +46,13 @@ func TestSamplesAndExercisesHaveFrenchComments(t *testing.T) {
 			if err != nil || !model.MatchString(name) || other.MatchString(name) {
 				return err
 			}
+
 			text, err := fs.ReadFile(root, name)
 			comments := comment.FindAllString(File(diag.French, string(text)), -1)
 			for _, phrase := range english.Find(t, strings.Join(comments, "\n")) {
 				t.Errorf("%s: translate in present/locale/french/files: %s", name, phrase)
 			}
+
 			return err
 		})
 		if err != nil {

@@ -44,11 +44,14 @@ func checkScreens(t *testing.T, texts map[string]string) {
 		if !screen.MatchString(place) {
 			continue
 		}
+
 		shown = append(shown, text)
+
 		if sample.MatchString(text) && !aboutSamples.MatchString(place) {
 			t.Errorf("%s: %q is shown for every application, but names a part of a sample", place, text)
 		}
 	}
+
 	checkNumbers(t, shown, texts)
 }
 
@@ -62,21 +65,26 @@ func checkNumbers(t *testing.T, shown []string, texts map[string]string) {
 			}
 		}
 	}
+
 	for _, english := range shown {
 		m := englishPlural.FindStringSubmatchIndex(english)
 		if m == nil || slices.Contains(neverOne, english) || strings.Contains(english, "of the %d") ||
 			slices.Contains([]string{"is", "has", "removes"}, english[m[6]:m[7]]) {
 			continue
 		}
+
 		before := english[:m[3]]
 		noun := english[m[6]:m[7]]
+
 		stem := regexp.QuoteMeta(strings.TrimSuffix(strings.TrimSuffix(noun, "s"), "ie"))
 		before = strings.ReplaceAll(regexp.QuoteMeta(before), "s ", "s? ")
+
 		singular := regexp.MustCompile(`^` + before + `(1|%(\[1\])?d) ` + stem + `y?\b`)
 		found := false
 		for other := range texts {
 			found = found || singular.MatchString(other)
 		}
+
 		if !found {
 			t.Errorf("%q has no form for 1: add one, or put it into neverOne", english)
 		}

@@ -58,6 +58,7 @@ func toFrench(format string, args []string) string {
 	case hasWords(key):
 		return format
 	}
+
 	return frenchSigns.Replace(format)
 }
 
@@ -82,18 +83,22 @@ func agree(format string, args []string) string {
 		if at == nil {
 			break
 		}
+
 		number := args[0]
 		for _, i := range i18n.Arguments(format[:at[0]]) {
 			if i < len(args) && args[i] != "" && strings.Trim(args[i], "0123456789") == "" {
 				number = args[i]
 			}
 		}
+
 		form := format[at[4]:at[5]]
 		if number == "0" || number == "1" {
 			form = format[at[2]:at[3]]
 		}
+
 		format = format[:at[0]] + form + format[at[1]:]
 	}
+
 	return format
 }
 

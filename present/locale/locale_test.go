@@ -46,6 +46,7 @@ func checkEntries(t *testing.T, entries iter.Seq2[string, string]) {
 		case unspaced.MatchString(inCode.ReplaceAllString(french, "code")) && !strings.Contains(french, "{"):
 			t.Errorf("%q: a blank stands before ; : ? !", french)
 		}
+
 		seen[english] = true
 	}
 }

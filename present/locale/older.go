@@ -111,11 +111,13 @@ func systemError(english string) i18n.Text {
 		if english == reason.String() {
 			return reason
 		}
+
 		if before, ends := strings.CutSuffix(english, ": "+reason.String()); ends {
 			op, path, _ := strings.Cut(before, " ")
 			return i18n.Merge(english, i18n.FromError(&fs.PathError{Op: op, Path: path, Err: i18n.Errorf(reason)}))
 		}
 	}
+
 	return i18n.Raw(english)
 }
 
@@ -123,10 +125,12 @@ func restore(among patterns, english string, depth int) i18n.Text {
 	if depth == 0 || !strings.Contains(english, " ") { // a single word may be a name
 		return i18n.Raw(english)
 	}
+
 	inner := func(arg string) i18n.Text { return restore(allPatterns(), arg, depth-1) }
 	text := among.find(english, inner)
 	if at := strings.LastIndex(english, ": "); text == "" && at > 0 && depth < deepest {
 		text = i18n.Textf("%s: %s", inner(english[:at]), inner(english[at+2:]))
 	}
+
 	return i18n.Merge(english, text)
 }

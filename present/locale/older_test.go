@@ -50,6 +50,7 @@ func TestFindingHasNoEnglishLevelOrReason(t *testing.T) {
 	if !strings.HasPrefix(got, "grave ") || !strings.Contains(got, "ouvrir a b : ") || strings.Contains(got, "denied") {
 		t.Error(got)
 	}
+
 	if got := FindingLine(diag.English, p); got != p.String() || p.Details[0] != reason {
 		t.Error(got)
 	}
@@ -65,6 +66,7 @@ func sources(t *testing.T, folders ...string) string {
 				strings.Contains(name, "_test.") || strings.Contains(name, "testdata") {
 				return err
 			}
+
 			text, err := fs.ReadFile(root, name)
 			all.Write(text)
 			return err
@@ -73,6 +75,7 @@ func sources(t *testing.T, folders ...string) string {
 			t.Fatal(err)
 		}
 	}
+
 	return all.String()
 }
 

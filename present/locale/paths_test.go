@@ -26,11 +26,13 @@ func TestMessagesForStudentsCanBeTranslated(t *testing.T) {
 		if err != nil || !studentPaths.MatchString(name) || strings.HasSuffix(name, "test.go") {
 			return err
 		}
+
 		code, err := fs.ReadFile(root, name)
 		for _, at := range englishForGood.FindAllIndex(code, -1) {
 			t.Errorf("%s:%d: %s stays English; use i18n.Errorf, i18n.FromError, diag.Translatable or Streams.Print",
 				name, 1+bytes.Count(code[:at[0]], []byte("\n")), code[at[0]:at[1]])
 		}
+
 		return err
 	})
 	if err != nil {

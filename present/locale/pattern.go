@@ -30,6 +30,7 @@ func newPatterns(formats []i18n.Text) (list patterns) {
 			list = append(list, p)
 		}
 	}
+
 	slices.SortStableFunc(list, func(a, b pattern) int { return b.size - a.size })
 	return list
 }
@@ -41,6 +42,7 @@ func (list patterns) find(sentence string, convert func(arg string) i18n.Text) i
 		if !matches {
 			continue
 		}
+
 		args := make([]any, len(found))
 		for i, arg := range found {
 			args[i] = finished(arg)
@@ -48,8 +50,10 @@ func (list patterns) find(sentence string, convert func(arg string) i18n.Text) i
 				args[i] = convert(arg)
 			}
 		}
+
 		return i18n.Textf(p.format, args...)
 	}
+
 	return ""
 }
 
@@ -64,11 +68,13 @@ func (p pattern) match(sentence string) (args []string, matches bool) {
 			arg, matches = strings.CutSuffix(rest, p.literals[i+1])
 			rest = ""
 		}
+
 		matches = matches && (p.verbs[i] != "%d" || strings.Trim(arg, "-0123456789") == "")
 		if matches {
 			args = append(args, arg)
 		}
 	}
+
 	return args, matches && rest == ""
 }
 

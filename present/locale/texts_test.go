@@ -42,15 +42,18 @@ func TestEveryTextHasItsFrench(t *testing.T) {
 		fault.Table().Formats(), scenario.Formats(), i18n.Formats()) {
 		used[format.Pack()] = "a table of phrases"
 	}
+
 	var missing strings.Builder
 	for _, text := range slices.Sorted(maps.Keys(used)) {
 		if _, ok := frenchTexts()[text]; !ok && hasWords(text) {
 			fmt.Fprintf(&missing, "# %s\n%s\n\t\n", used[text], strings.ReplaceAll(text, "\n", "¶"))
 		}
 	}
+
 	if missing.Len() > 0 {
 		t.Errorf("write the French of these texts into a file of present/locale/french, after the tab:\n%s", &missing)
 	}
+
 	for text := range frenchTexts() {
 		if used[text] == "" && runtime.GOOS == "linux" { // some texts are only in the program for Linux
 			t.Errorf("no program has the text %q: remove its French, or move it to french/help if it is help", text)
@@ -61,7 +64,9 @@ func TestEveryTextHasItsFrench(t *testing.T) {
 // constantTexts returns the constants of type Text in the module, with a place where each stands. It reports misuse.
 func constantTexts(t *testing.T) map[string]string {
 	t.Helper()
+
 	packages, exports := importers(t)
+
 	found := map[string]string{}
 	files := token.NewFileSet()
 	load := func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) }
@@ -75,23 +80,28 @@ func constantTexts(t *testing.T) map[string]string {
 			}
 			parsed = append(parsed, f)
 		}
+
 		known := typed{}
 		if _, err := checker.Check(p.ImportPath, files, parsed, &types.Info{Types: known}); err != nil {
 			t.Fatal(err)
 		}
+
 		for _, f := range parsed {
 			ast.Inspect(f, func(n ast.Node) bool {
 				if e, ok := n.(ast.Expr); ok && known.constant(e) != "" {
 					found[strings.TrimSpace(known.constant(e))] = files.Position(e.Pos()).String()
 					return false // of a text in several parts, the whole counts
 				}
+
 				if problem := known.misuse(n); problem != "" && p.ImportPath != i18nPackage {
 					t.Errorf("%s: %s", files.Position(n.Pos()), problem)
 				}
+
 				return true
 			})
 		}
 	}
+
 	return found
 }
 
@@ -117,6 +127,7 @@ func (k typed) misuse(n ast.Node) string {
 		joins   = "a Text cannot be added or sliced; use i18n.Textf or i18n.Join"
 		decides = "this decides by wording; give the value a kind"
 	)
+
 	switch n := n.(type) {
 	case *ast.AssignStmt:
 		if n.Tok == token.ADD_ASSIGN && isText(k[n.Lhs[0]].Type) {
@@ -140,6 +151,7 @@ func (k typed) misuse(n ast.Node) string {
 	case *ast.CallExpr:
 		return k.misusedCall(n)
 	}
+
 	return ""
 }
 
@@ -150,15 +162,18 @@ func (k typed) misusedCall(call *ast.CallExpr) string {
 		}
 		return ""
 	}
+
 	// go vet checks only formats that are strings.
 	f, ok := k[call.Fun].Type.(*types.Signature)
 	if !ok || !f.Variadic() || call.Ellipsis.IsValid() {
 		return ""
 	}
+
 	at := f.Params().Len() - 2
 	if at < 0 || at >= len(call.Args) || f.Params().At(at+1).Type().String() != "[]any" {
 		return ""
 	}
+
 	format := k.constant(call.Args[at])
 	given := len(call.Args) - at - 1
 	wanted := slices.Max(append(i18n.Arguments(format), -1)) + 1
@@ -166,6 +181,7 @@ func (k typed) misusedCall(call *ast.CallExpr) string {
 	if format != "" && wanted != given && (!plural || wanted != given+1) {
 		return fmt.Sprintf("the format takes %d arguments, not %d", wanted, given)
 	}
+
 	return ""
 }
 
@@ -177,12 +193,15 @@ type listed struct {
 // importers returns the packages that import i18n, directly or not, and the export data of all packages.
 func importers(t *testing.T) ([]listed, map[string]string) {
 	t.Helper()
+
 	cmd := exec.Command("go", "list", "-export", "-deps", "-json=ImportPath,Dir,Export,GoFiles,Deps", "./...")
 	cmd.Dir = "../.."
+
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var packages []listed
 	exports := map[string]string{}
 	for d := json.NewDecoder(bytes.NewReader(out)); ; {
@@ -192,7 +211,9 @@ func importers(t *testing.T) ([]listed, map[string]string) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
+
 		exports[p.ImportPath] = p.Export
+
 		if slices.Contains(append(p.Deps, p.ImportPath), i18nPackage) && !strings.HasSuffix(p.ImportPath, "test") {
 			packages = append(packages, p)
 		}

@@ -124,16 +124,22 @@ func New(c Config, journal *Journal) *Agent {
 	if c.ResyncGrace <= 0 {
 		c.ResyncGrace = 2 * c.Heartbeat
 	}
+
 	a := &Agent{
-		cfg: c, ids: message.NewIDs(c.Epoch, 0), unicast: message.Manager(c.App),
-		seqs: map[message.Target]uint64{}, binds: map[message.Target]int{},
+		cfg:     c,
+		ids:     message.NewIDs(c.Epoch, 0),
+		unicast: message.Manager(c.App),
+		seqs:    map[message.Target]uint64{},
+		binds:   map[message.Target]int{},
 	}
+
 	if c.AnswerEvery == 0 {
 		a.cfg.AnswerEvery = time.Second
 	}
 	if journal != nil {
 		a.restore(journal)
 	}
+
 	return a
 }
 
@@ -146,11 +152,13 @@ func (a *Agent) Start(now time.Time) []fsm.Effect {
 	} else if a.worksOffline() {
 		effects = append(effects, fsm.Wait{Timer: timerOffline, After: brokerWait})
 	}
+
 	for _, i := range a.order {
 		if a.insts[i].process != noProcess && a.policy(i).Service() {
 			effects = append(effects, Adopt{View: a.view(i)})
 		}
 	}
+
 	return effects
 }
 
@@ -160,31 +168,38 @@ func (a *Agent) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	if a.gone {
 		return nil
 	}
+
 	clear(a.out)
 	a.now = now
 	a.dirty = false
 	a.out = append(a.out[:0], fsm.Save{})
 	runs := a.runs
+
 	if a.ends() {
 		a.takeEnding(ev)
 	} else {
 		a.take(ev)
 	}
+
 	if a.ends() {
 		a.proceedEnding()
 	} else {
 		a.proceed()
+
 		if a.runs != runs {
 			a.supersedeByQueue()
 		}
+
 		if !a.restored && !a.gone {
 			a.respawn()
 			a.answerAwaited()
 		}
 	}
+
 	if !a.dirty {
 		return a.out[1:]
 	}
+
 	return a.out
 }
 
@@ -284,9 +299,14 @@ func (a *Agent) do(e fsm.Effect) { a.out = append(a.out, e) }
 // fill sets the header fields of an envelope. The current message is recorded as its cause.
 func (a *Agent) fill(e *message.Envelope, body message.Body, seq uint64) {
 	*e = message.Envelope{
-		ID: a.ids.Next(), Type: body.Type(), Time: a.now, Domain: a.cfg.Domain, Body: body,
-		From: message.From{Kind: message.FromAgent, App: a.cfg.App, Scope: a.cfg.Scope, Epoch: a.cfg.Epoch, Seq: seq},
+		ID:     a.ids.Next(),
+		Type:   body.Type(),
+		Time:   a.now,
+		Domain: a.cfg.Domain,
+		Body:   body,
+		From:   message.From{Kind: message.FromAgent, App: a.cfg.App, Scope: a.cfg.Scope, Epoch: a.cfg.Epoch, Seq: seq},
 	}
+
 	if c := a.current; c != nil {
 		e.Corr = c.Corr
 		e.Cause = c.ID
@@ -329,14 +349,24 @@ func (a *Agent) heartbeat() {
 	if !a.online || a.resetting {
 		return
 	}
+
 	b := message.AgentHeartbeat{
-		Address: a.cfg.Address, ModelRequired: a.model == nil, ModelRevision: a.revision, ModelDigest: a.modelDigest(),
-		BootID: a.cfg.BootID, Version: a.cfg.Version, Protocol: message.Protocol, Queue: len(a.queue), Busy: a.busy(),
+		Address:       a.cfg.Address,
+		ModelRequired: a.model == nil,
+		ModelRevision: a.revision,
+		ModelDigest:   a.modelDigest(),
+		BootID:        a.cfg.BootID,
+		Version:       a.cfg.Version,
+		Protocol:      message.Protocol,
+		Queue:         len(a.queue),
+		Busy:          a.busy(),
 	}
+
 	if a.beat == nil || b.Busy != nil || *a.beat != b {
 		changed := b
 		a.beat = &changed
 	}
+
 	a.toManager++
 	e := new(message.Envelope)
 	a.fill(e, a.beat, a.toManager)
@@ -360,24 +390,31 @@ func (a *Agent) connected() {
 	a.online = true
 	a.offline = nil
 	a.do(fsm.Bind{To: message.Agent(a.cfg.App, a.cfg.Scope)})
+
 	for _, to := range sortedTargets(a.binds) {
 		a.do(fsm.Bind{To: to})
 	}
+
 	back := a.restored
+
 	if a.awaitsBroker() {
 		a.dropImports()
 	}
 	if back {
 		a.announceRestored() // before the heartbeat, so that the manager first learns which instances no longer run
 	}
+
 	a.heartbeat()
+
 	if len(a.pause.missing) > 0 {
 		a.want()
 		a.progress()
 	}
+
 	if a.model == nil || back {
 		return
 	}
+
 	a.withdrawUnstarted()
 	a.requestAll(a.order)
 	a.publishStarted()
@@ -389,6 +426,7 @@ func (a *Agent) leave(reason string) {
 	if a.online {
 		a.send(&message.AgentGoodbye{Reason: reason})
 	}
+
 	a.do(fsm.Wait{Timer: timerHeartbeat, After: -1})
 	a.do(Exit{Released: reason == message.Released})
 	a.gone = true
@@ -417,16 +455,27 @@ func (a *Agent) move(i int32, to lifecycle.State, reason message.Why) {
 // notify sends the complete status of an instance to the manager.
 func (a *Agent) notify(i int32, reason message.Why) {
 	a.dirty = true
+
 	in := &a.insts[i]
 	in.stateSeq++
 	p := &struct { // the most frequent message: a single allocation
 		e message.Envelope
 		b message.InstanceChanged
 	}{b: message.InstanceChanged{
-		Path: in.path, Status: in.state, Imports: in.flat(), Problem: in.problem, StateSeq: in.stateSeq, Why: reason,
-		Outdated: a.outdatedDigest(i), Version: in.version, Crashes: in.crashes, NeedsRestart: in.needsRestart(),
+		Path:         in.path,
+		Status:       in.state,
+		Imports:      in.flat(),
+		Problem:      in.problem,
+		StateSeq:     in.stateSeq,
+		Why:          reason,
+		Outdated:     a.outdatedDigest(i),
+		Version:      in.version,
+		Crashes:      in.crashes,
+		NeedsRestart: in.needsRestart(),
 	}}
+
 	a.post(&p.e, &p.b)
+
 	if a.cfg.Probes {
 		a.do(Monitor{Place: a.place(i), Component: in.decl.Component, State: in.state})
 	}

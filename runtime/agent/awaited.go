@@ -51,11 +51,13 @@ func (a *Agent) postponeResult() bool {
 	if !known || !a.requestedToStart(i) || !a.comesUp(i) {
 		return false
 	}
+
 	m := a.current
 	w := awaited{Path: a.result.Path, ID: m.ID, Corr: m.Corr, Trace: m.Trace, Began: a.began}
 	a.awaited = append(slices.Clip(a.awaited), w)
 	a.current = nil
 	a.dirty = true
+
 	return true
 }
 
@@ -76,6 +78,7 @@ func (a *Agent) answerAwaited() {
 			k++
 			continue
 		}
+
 		w := a.awaited[k]
 		a.awaited = slices.Delete(slices.Clone(a.awaited), k, k+1)
 		a.dirty = true
@@ -92,6 +95,7 @@ func (a *Agent) startResult(w awaited) *message.RequestResult {
 	if i, known := a.paths[w.Path]; known {
 		in = &a.insts[i]
 	}
+
 	switch f := in.problem; {
 	case in.state == lifecycle.DeployedStarted:
 	case in.failedIn(lifecycle.Start.String()) && f.Time.Equal(a.now):
@@ -107,6 +111,7 @@ func (a *Agent) startResult(w awaited) *message.RequestResult {
 		r.Outcome = message.Cancelled
 		r.SetReason(i18n.Textf("%s was stopped before it was ready", w.Path))
 	}
+
 	return r
 }
 
@@ -116,6 +121,7 @@ func (a *Agent) cancelAwaited(request string) {
 	if at < 0 {
 		return
 	}
+
 	switch i, known := a.paths[a.awaited[at].Path]; {
 	case !known:
 	case a.runsRecipe(i, lifecycle.Start):

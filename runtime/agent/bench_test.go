@@ -26,6 +26,7 @@ func ten() *message.ModelSet {
 		},
 		{Name: "Page", Installer: model.Ref{Name: "script"}, Imports: []model.Import{{Prefix: "Db", Name: "*"}}},
 	}, nil)
+
 	root := &model.Instance{Name: "vm", Component: "VM"}
 	for k := range 5 {
 		root.Children = append(root.Children, &model.Instance{
@@ -34,6 +35,7 @@ func ten() *message.ModelSet {
 			Children:  []*model.Instance{{Name: "page", Component: "Page"}},
 		})
 	}
+
 	return &message.ModelSet{Revision: 1, Gen: 1, Graph: g, Root: root}
 }
 
@@ -59,6 +61,7 @@ func (b *bench) send(body message.Body) int {
 		b.a.Step(b.now, Ended{ID: b.a.running.id})
 		n++
 	}
+
 	return n
 }
 
@@ -80,11 +83,13 @@ func BenchmarkDeployStartUndeploy(b *testing.B) {
 		Seq:    1,
 		Vars:   []model.Variable{{Name: "Db.ip"}},
 	})
+
 	events := 0
 	b.ReportAllocs()
 	for b.Loop() {
 		events += x.all(lifecycle.DeployedStarted) + x.all(lifecycle.NotDeployed)
 	}
+
 	b.ReportMetric(float64(events)/b.Elapsed().Seconds(), "events/s")
 }
 
@@ -98,8 +103,10 @@ func BenchmarkImportChanges(b *testing.B) {
 		Seq:    1,
 		Vars:   []model.Variable{{Name: "Db.ip"}},
 	})
+
 	x.all(lifecycle.DeployedStarted)
 	seq := uint64(1)
+
 	events := 0
 	b.ReportAllocs()
 	for b.Loop() {
@@ -114,6 +121,7 @@ func BenchmarkImportChanges(b *testing.B) {
 			Vars:   []model.Variable{{Name: "Db.ip", Value: value}},
 		})
 	}
+
 	b.ReportMetric(float64(events)/b.Elapsed().Seconds(), "events/s")
 }
 
@@ -140,6 +148,7 @@ func BenchmarkClone(b *testing.B) {
 	x := newBench()
 	x.all(lifecycle.DeployedStarted)
 	b.ReportAllocs()
+
 	for b.Loop() {
 		x.a.Clone()
 	}

@@ -40,6 +40,7 @@ func (a *Agent) publishBelow(i int32) {
 	if in := &a.insts[i]; in.state == lifecycle.DeployedStarted && !in.live {
 		a.publish(i, "")
 	}
+
 	for _, c := range a.insts[i].children {
 		a.publishBelow(c)
 	}

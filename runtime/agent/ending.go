@@ -68,17 +68,21 @@ func (a *Agent) beginEnding() {
 	if a.ending != notEnding {
 		return
 	}
+
 	a.stopping()
 	a.ending = halting
 	a.work = nil
 	a.pause = pause{}
 	a.dirty = true
+
 	if r := &a.running; r.id != 0 && r.op != lifecycle.Stop && !r.cancelled {
 		a.cancelRecipe(byStop)
 	}
+
 	if a.replaced && a.bootID == allStopped {
 		return
 	}
+
 	for _, i := range a.order {
 		if in := &a.insts[i]; in.live && (a.replaced || !a.policy(i).Job) { // what a job has done stays valid
 			a.withdraw(i)
@@ -87,9 +91,11 @@ func (a *Agent) beginEnding() {
 			}
 		}
 	}
+
 	if a.ending == dropping {
 		a.do(fsm.Wait{Timer: timerEnding, After: dropTime})
 	}
+
 	a.pushStops()
 }
 
@@ -100,6 +106,7 @@ func (a *Agent) pushStops() {
 		return in.parent < 0 || (!in.active() && in.process == noProcess &&
 			in.state != lifecycle.Starting && in.state != lifecycle.Stopping)
 	})
+
 	for _, i := range a.exportersFirst(list) { // the last one is performed first
 		stops := a.running.id != 0 && a.running.inst == i && a.running.op == lifecycle.Stop
 		if !stops && (a.stopsAlone(i) || !slices.Contains(list, a.insts[i].parent)) {

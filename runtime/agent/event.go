@@ -15,6 +15,7 @@ func Volatile(ev fsm.Event, saves bool) bool {
 	if saves {
 		return false
 	}
+
 	switch ev := ev.(type) {
 	case nil, Output, ServiceOutput, LogPart, ProbeNote, Checked, fsm.Returned:
 		return true
@@ -24,6 +25,7 @@ func Volatile(ev fsm.Event, saves bool) bool {
 		_, cancels := ev.Msg.Body.(*message.OperationCancel) // it changes the outcome of the current recipe
 		return !cancels
 	}
+
 	return false
 }
 
@@ -64,6 +66,7 @@ func AppendEvent(b []byte, ev fsm.Event, raw []byte) ([]byte, error) {
 		}
 		return appendForm(b, 's', form)
 	}
+
 	return b, fmt.Errorf("write an event: type %T is not supported", ev)
 }
 
@@ -90,6 +93,7 @@ func DecodeEvent(data []byte) (fsm.Event, error) {
 	if len(data) == 0 {
 		return nil, fmt.Errorf("read an event: it is empty")
 	}
+
 	rest := data[1:]
 	switch data[0] {
 	case 'D':
@@ -125,6 +129,7 @@ func DecodeEvent(data []byte) (fsm.Event, error) {
 		m, err := unlimitedCodec.Decode(form.For)
 		return Switched{For: m, Error: form.Error}, err
 	}
+
 	return nil, fmt.Errorf("read an event: unknown type %q", data[0])
 }
 

@@ -31,24 +31,30 @@ func (a *Agent) offerFailing(i int32, listens bool) {
 	if listens == a.servesFailing(i) {
 		return
 	}
+
 	if !listens {
 		a.stopServing(i)
 		return
 	}
+
 	a.computeExports(i)
+
 	in := &a.insts[i]
 	isBackend := func(g group) bool { return g.prefix == BackendPrefix }
 	at := slices.IndexFunc(in.groups, isBackend)
 	if at < 0 || a.hidden(i) || a.stopsSoon(i) {
 		return
 	}
+
 	backend := in.groups[at]
 	backend.vars = append(slices.Clone(backend.vars), model.Variable{Name: failingVariable, Value: model.Text("true")})
 	slices.SortFunc(backend.vars, func(x, y model.Variable) int { return strings.Compare(x.Name, y.Name) })
+
 	var early []group
 	if in.live {
 		early = slices.DeleteFunc(slices.Clone(a.currentGroups(i)), isBackend)
 	}
+
 	a.listen(i)
 	a.renew(in, append(early, backend))
 	a.publish(i, "")

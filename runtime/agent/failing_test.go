@@ -13,6 +13,7 @@ func newBackend(t *testing.T) *carrier {
 	m := site(1, "serve", "80")
 	m.Root.Children = m.Root.Children[:1]
 	m.Root.Children[0].Children = nil
+
 	port := []model.Variable{{Name: "port", Value: model.Text("80")}}
 	m.Graph = model.NewGraph([]*model.Component{
 		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Server"}}},
@@ -23,6 +24,7 @@ func newBackend(t *testing.T) *carrier {
 			Facets:    []model.Ref{{Name: BackendPrefix}},
 		},
 	}, []*model.Facet{{Name: BackendPrefix, Exports: port}}).WithPolicies(m.Graph.Policies())
+
 	return newSite(t, m)
 }
 
@@ -66,6 +68,7 @@ func TestFailingBackendKeepsItsExportsWhileItListens(t *testing.T) {
 		if f := x.status(server, lifecycle.Starting).Problem; f.Operation != lifecycle.Unready {
 			t.Errorf("the failure is %+v", f)
 		}
+
 		x.wantExports(0, 0)
 		x.report(server, end)
 		x.wantExports(0, 2)

@@ -16,15 +16,23 @@ func firstProtocol(m *message.Envelope) *message.Envelope {
 		for component, p := range b.Graph.Policies() {
 			policies[component] = model.Policy{Job: p.Job, Retries: p.Retries, Delay: p.Delay, KeepLost: p.KeepLost}
 		}
+
 		set.KeepVersions = false
 		set.Graph = b.Graph.WithPolicies(policies)
 		read.Body = &set
+
 	case *message.InstanceRequest:
 		read.Body = &message.InstanceRequest{
-			Path: b.Path, Status: b.Status, Files: b.Files, DryRun: b.DryRun, Timeout: b.Timeout,
+			Path:    b.Path,
+			Status:  b.Status,
+			Files:   b.Files,
+			DryRun:  b.DryRun,
+			Timeout: b.Timeout,
 		}
+
 	case *message.ProbesSet:
 		read.Body = &message.ProbesSet{Path: b.Path, Files: b.Files}
 	}
+
 	return &read
 }

@@ -17,10 +17,12 @@ func TestFirstJournalIsRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	j, err := agent.DecodeJournal(data)
 	if err != nil || j.Empty() {
 		t.Fatalf("it is read as empty = %v, %v", j.Empty(), err)
 	}
+
 	a := agent.New(agent.Config{App: "app", Scope: "/tc-vm-1", Epoch: "next", BootID: "boot-1"}, j)
 	now := time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC)
 	a.Start(now)

@@ -43,6 +43,7 @@ func Resume(c Config, j *Journal) *Agent {
 	a := New(c, nil)
 	a.memory = j.kept.clone()
 	a.firstRules = j.firstRules
+
 	if m := j.mid; m != nil {
 		from := m.Clone()
 		from.cfg = a.cfg
@@ -52,6 +53,7 @@ func Resume(c Config, j *Journal) *Agent {
 		from.ids = message.NewIDs(a.cfg.Epoch, from.ids.Given())
 		return from
 	}
+
 	return a
 }
 
@@ -86,12 +88,15 @@ func EncodeJournal(j *Journal) ([]byte, error) {
 	format := imageFormat
 	jsoncodec.Int(&w, "Format", &format, jsoncodec.Optional)
 	j.kept.walk(&w)
+
 	if j.mid != nil {
 		w.Object("Mid", jsoncodec.Optional, func() { j.mid.walk(&w) })
 	}
+
 	if err := w.Err(); err != nil {
 		return nil, fmt.Errorf("write the journal of an agent: %w", err)
 	}
+
 	return w.JSON(), nil
 }
 
@@ -102,27 +107,35 @@ func DecodeJournal(data []byte) (*Journal, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the journal of an agent: %w", err)
 	}
+
 	format := 0
 	j := &Journal{}
 	jsoncodec.Int(&r, "Format", &format, jsoncodec.Optional)
+
 	if format > imageFormat {
 		return nil, fmt.Errorf("%w: format %d, this version reads up to %d", ErrNewer, format, imageFormat)
 	}
+
 	j.firstRules = format < 2
 	j.kept.walk(&r)
+
 	r.Object("Mid", jsoncodec.Optional, func() {
 		j.mid = &Agent{}
 		j.mid.walk(&r)
 	})
+
 	if err = r.Err(); err == nil {
 		err = j.kept.coherent()
 	}
+
 	if err == nil && j.mid != nil {
 		err = j.mid.coherentWith(&j.kept)
 	}
+
 	if err != nil {
 		return nil, fmt.Errorf("read the journal of an agent: %w", err)
 	}
+
 	return j, nil
 }
 
@@ -161,7 +174,9 @@ func (m *memory) walkModel(c *jsoncodec.Coder) {
 	if m.model != nil {
 		e = &message.Envelope{ID: noID, Domain: "-", From: noSender, Body: m.model}
 	}
+
 	walkMessage(c, "Model", &e)
+
 	if c.Reading && e != nil {
 		var ok bool
 		m.model, ok = e.Body.(*message.ModelSet)
@@ -176,8 +191,10 @@ func (it *item) walk(c *jsoncodec.Coder) {
 	if it.forget != nil {
 		forget = []string{it.forget.app, it.forget.prefix, it.forget.path}
 	}
+
 	walkMessage(c, "Msg", &it.msg)
 	c.Any("Forget", &forget)
+
 	switch {
 	case !c.Reading:
 	case len(forget) == 3:
@@ -198,12 +215,15 @@ func (m *memory) walkHeard(c *jsoncodec.Coder) {
 		c.Flag("Final", &h.final, omitempty)
 		c.Flag("Suspect", &h.suspect, omitempty)
 		c.Time("At", &h.at, omitempty)
+
 		if !c.Reading {
 			return
 		}
+
 		if m.heard == nil {
 			m.heard = map[source]heard{}
 		}
+
 		m.heard[*from] = h
 	})
 }
@@ -233,20 +253,24 @@ func walkSeen(c *jsoncodec.Coder, name, resultsName string, seen *map[string]*me
 			results[id] = r
 		}
 	}
+
 	slices.Sort(ids)
 	bare := strings.Join(ids, " ")
 	c.Opt(name, &bare)
 	jsoncodec.Map(c, resultsName, &results, omitempty, func(id string, r **message.RequestResult) {
 		c.Object(id, jsoncodec.Required, func() { walkResult(c, jsoncodec.New(c, r)) })
 	})
+
 	if !c.Reading || (bare == "" && len(results) == 0) {
 		return
 	}
+
 	for _, id := range strings.Fields(bare) {
 		if results[id] == nil {
 			results[id] = nil
 		}
 	}
+
 	*seen = results
 }
 
@@ -255,13 +279,16 @@ func walkResult(c *jsoncodec.Coder, r *message.RequestResult) {
 	c.Opt("Path", &r.Path)
 	c.Opt("Outcome", (*string)(&r.Outcome))
 	c.Opt("Reason", &r.Reason)
+
 	text := r.Text.Pack()
 	c.Opt("Text", &text)
 	c.Flag("Interrupted", &r.Interrupted, omitempty)
+
 	if c.Reading {
 		r.Text = i18n.Unpack(text)
 		r.InferInterrupted()
 	}
+
 	jsoncodec.Int(c, "ExitCode", &r.ExitCode, omitempty)
 	jsoncodec.Int(c, "Took", &r.Took, omitempty)
 }
@@ -274,7 +301,9 @@ func walkMessage(c *jsoncodec.Coder, name string, e **message.Envelope) {
 			c.Refuse(err)
 		}
 	}
+
 	c.Raw(name, &text)
+
 	if c.Reading && text != nil {
 		*e, err = unlimitedCodec.Decode(text)
 		if err != nil {
@@ -291,13 +320,16 @@ func (m *memory) walkInstances(c *jsoncodec.Coder) {
 		current = append(current, len(kinds))
 		kinds = append(kinds, m.kinds[name])
 	}
+
 	for i := range m.insts {
 		if k := m.insts[i].kind; k != nil && !slices.Contains(kinds, k) {
 			kinds = append(kinds, k)
 		}
 	}
+
 	jsoncodec.List(c, "Kinds", &kinds, omitempty, func(k **kind) { jsoncodec.New(c, k).walk(c) })
 	c.Any("Current", &current)
+
 	if c.Reading && len(current) > 0 {
 		m.kinds = map[string]*kind{}
 		for _, n := range current {
@@ -308,6 +340,7 @@ func (m *memory) walkInstances(c *jsoncodec.Coder) {
 			m.kinds[kinds[n].name] = kinds[n]
 		}
 	}
+
 	jsoncodec.List(c, "Insts", &m.insts, omitempty, func(in *instance) { in.walk(c, kinds) })
 }
 
@@ -315,6 +348,7 @@ func (k *kind) walk(c *jsoncodec.Coder) {
 	c.Opt("Name", &k.name)
 	c.Opt("Installer", &k.installer)
 	c.Flag("Machine", &k.machine, omitempty)
+
 	jsoncodec.List(c, "Prefixes", &k.prefixes, omitempty, func(p *prefix) {
 		c.Opt("Name", &p.name)
 		c.Flag("External", &p.external, omitempty)
@@ -326,11 +360,14 @@ func (k *kind) walk(c *jsoncodec.Coder) {
 
 func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 	c.Opt("Path", &in.path)
+
 	if in.path == "" {
 		return // a free slot
 	}
+
 	rank := slices.Index(kinds, in.kind)
 	jsoncodec.Int(c, "Kind", &rank, jsoncodec.Optional)
+
 	if c.Reading {
 		if rank < 0 || rank >= len(kinds) {
 			c.Fail("Kind", "component %d does not exist", rank)
@@ -339,6 +376,7 @@ func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 		in.kind = kinds[rank]
 		in.decl = &model.Instance{Name: in.path[strings.LastIndexByte(in.path, '/')+1:]}
 	}
+
 	walkDeclaration(c, in.decl)
 	jsoncodec.Int(c, "Parent", &in.parent, jsoncodec.Optional)
 	c.Any("Children", &in.children)
@@ -353,6 +391,7 @@ func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 	c.Flag("Live", &in.live, omitempty)
 	c.Flag("KeepsExports", &in.keepsExports, omitempty)
 	c.Flag("Skip", &in.skip, omitempty)
+
 	jsoncodec.List(c, "Sent", &in.sent, omitempty, func(p *publication) {
 		add := jsoncodec.New(c, &p.add)
 		walkImport(c, &add.Prefix, &add.App, &add.Path, &add.Vars)
@@ -361,7 +400,9 @@ func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 		c.Flag("External", &p.external, omitempty)
 		c.Texts("For", &add.For, omitempty)
 	})
+
 	jsoncodec.List(c, "Ears", &in.requestBindings, omitempty, func(to *message.Target) { walkTarget(c, to) })
+
 	if c.Reading || in.previous != nil {
 		c.Object("Former", jsoncodec.Optional, func() {
 			previous := jsoncodec.New(c, &in.previous)
@@ -369,9 +410,11 @@ func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 			walkVariables(c, "Machine", &previous.Machine)
 		})
 	}
+
 	if c.Reading || in.owed != nil {
 		c.Object("Owed", omitempty, func() { jsoncodec.New(c, &in.owed).walk(c) })
 	}
+
 	in.service.walk(c)
 	walkVersion(c, "Version", &in.version)
 	walkVersion(c, "Next", &in.next)
@@ -391,15 +434,18 @@ func (change *Change) walk(c *jsoncodec.Coder) {
 
 func (s *service) walk(c *jsoncodec.Coder) {
 	jsoncodec.Int(c, "Process", &s.process, omitempty)
+
 	if s.process > processLeft {
 		c.Fail("Process", "state %d is unknown", s.process)
 	}
+
 	c.Flag("FollowUp", &s.followUp, omitempty)
 	c.Flag("Resumes", &s.resumes, omitempty)
 	jsoncodec.Int(c, "Crashes", &s.crashes, omitempty)
 	c.Time("Since", &s.since, omitempty)
 	c.Time("Failing", &s.failing, omitempty)
 	jsoncodec.List(c, "Missed", &s.missed, omitempty, func(change *Change) { change.walk(c) })
+
 	if c.Reading || s.restart != nil {
 		c.Object("Restart", omitempty, func() { jsoncodec.New(c, &s.restart).walk(c) })
 	}
@@ -416,6 +462,7 @@ func (r *pendingRestart) walk(c *jsoncodec.Coder) {
 func walkVersion(c *jsoncodec.Coder, name string, v *message.InstanceVersion) {
 	text := v.String()
 	c.Opt(name, &text)
+
 	if c.Reading {
 		var err error
 		*v, err = message.ParseInstanceVersion(text)
@@ -436,16 +483,20 @@ func walkTarget(c *jsoncodec.Coder, to *message.Target) {
 func walkDeclaration(c *jsoncodec.Coder, d *model.Instance) {
 	c.Opt("Component", &d.Component)
 	c.Texts("Channels", &d.Channels, omitempty)
+
 	var overrides [][2]string
 	for _, o := range d.Overrides {
 		overrides = append(overrides, [2]string{o.Name, o.Value})
 	}
+
 	c.Any("Overrides", &overrides)
+
 	if c.Reading {
 		for _, o := range overrides {
 			d.Overrides = append(d.Overrides, model.Override{Name: o[0], Value: o[1]})
 		}
 	}
+
 	jsoncodec.Map(c, "Data", &d.Data, omitempty, func(key string, value *string) {
 		c.String(key, value, jsoncodec.Optional)
 	})
@@ -461,9 +512,11 @@ func (in *instance) walkImports(c *jsoncodec.Coder) {
 	jsoncodec.List(c, "Imports", &list, omitempty, func(i *message.Import) {
 		walkImport(c, &i.Prefix, &i.App, &i.Path, &i.Vars)
 	})
+
 	if !c.Reading {
 		return
 	}
+
 	in.imports = make([][]message.Import, len(in.kind.prefixes))
 	for _, i := range list {
 		at := in.kind.index(i.Prefix)

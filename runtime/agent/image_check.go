@@ -18,34 +18,43 @@ func (m *memory) coherent() error {
 		if in.kind == nil {
 			continue
 		}
+
 		used++
 		m.paths[in.path] = int32(i)
+
 		if in.parent < 0 {
 			// a machine has no start recipe
 			root = int32(i)
 			in.previous = nil
 			in.service = service{}
 		}
+
 		m.followUps = m.followUps || in.followUp
+
 		if at := in.retry; !at.IsZero() && (m.nextRetry.IsZero() || at.Before(m.nextRetry)) {
 			m.nextRetry = at
 		}
 	}
+
 	if len(m.paths) != used || (used > 0 && (root < 0 || m.model == nil)) || (used == 0 && m.model != nil) {
 		return errTree
 	}
+
 	if len(m.kinds) == 0 && m.model != nil {
 		m.kinds = map[string]*kind{}
 	}
+
 	if err := m.checkFree(used); err != nil {
 		return err
 	}
+
 	if m.current == nil && m.fetching {
 		return errors.New("no current message, but its files are awaited")
 	}
 	if used > 0 {
 		return m.sortTree(root, used)
 	}
+
 	return m.checkSlots(m.again)
 }
 
@@ -58,9 +67,11 @@ func (m *memory) checkFree(used int) error {
 		}
 		taken[i] = true
 	}
+
 	if len(m.free)+used != len(m.insts) {
 		return errors.New("a slot is neither free nor used")
 	}
+
 	return nil
 }
 
@@ -78,15 +89,18 @@ func (m *memory) sortTree(root int32, used int) error {
 			m.order = append(m.order, c)
 		}
 	}
+
 	if len(m.order) != used {
 		return errTree
 	}
+
 	m.byPref = map[string][]int32{}
 	for _, i := range m.order {
 		for _, p := range m.insts[i].kind.prefixes {
 			m.byPref[p.name] = append(m.byPref[p.name], i)
 		}
 	}
+
 	return m.checkSlots(m.again)
 }
 

@@ -16,9 +16,11 @@ import (
 func (a *Agent) walk(c *jsoncodec.Coder) {
 	ids := a.ids.Given()
 	c.Count("IDs", &ids, omitempty)
+
 	if c.Reading {
 		a.ids = message.NewIDs("", ids)
 	}
+
 	c.Count("ToManager", &a.toManager, omitempty)
 	c.Count("Runs", &a.runs, omitempty)
 	c.Count("Pauses", &a.pauses, omitempty)
@@ -31,6 +33,7 @@ func (a *Agent) walk(c *jsoncodec.Coder) {
 	c.Flag("Failed", &a.failed, omitempty)
 	c.Flag("Have", &a.have, omitempty)
 	jsoncodec.List(c, "Work", &a.work, omitempty, func(s *step) { s.walk(c) })
+
 	if r := &a.running; c.Reading || r.id != 0 {
 		c.Object("Running", omitempty, func() {
 			c.Count("ID", &r.id, omitempty)
@@ -44,6 +47,7 @@ func (a *Agent) walk(c *jsoncodec.Coder) {
 			jsoncodec.Int(c, "Told", &r.outputBytes, omitempty)
 		})
 	}
+
 	if p := &a.pause; c.Reading || p.id != 0 {
 		c.Object("Pause", omitempty, func() {
 			c.Count("ID", &p.id, omitempty)
@@ -51,6 +55,7 @@ func (a *Agent) walk(c *jsoncodec.Coder) {
 			c.Texts("Missing", &p.missing, omitempty)
 		})
 	}
+
 	c.Any("Sync", &a.sync)
 	c.Any("Answered", &a.answered)
 	c.Texts("Unanswered", &a.unanswered, omitempty)
@@ -62,6 +67,7 @@ func (s *step) walk(c *jsoncodec.Coder) {
 	jsoncodec.Int(c, "Pos", &s.pos, omitempty)
 	jsoncodec.Int(c, "Op", &s.op, omitempty)
 	c.Any("Why", &s.reason)
+
 	if c.Reading || s.news != nil {
 		c.Object("News", omitempty, func() {
 			n := jsoncodec.New(c, &s.news)
@@ -78,11 +84,14 @@ func walkCounts[N int | uint64](c *jsoncodec.Coder, name string, counts *map[mes
 		To message.Target
 		N  N
 	}
+
 	var list []count
 	for _, to := range slices.SortedFunc(maps.Keys(*counts), message.Target.Compare) {
 		list = append(list, count{to, (*counts)[to]})
 	}
+
 	c.Any(name, &list)
+
 	if c.Reading {
 		*counts = make(map[message.Target]N, len(list))
 		for _, one := range list {
@@ -98,18 +107,22 @@ func (a *Agent) coherentWith(m *memory) error {
 			return err
 		}
 	}
+
 	if r := a.running; r.id != 0 {
 		if r.op > lifecycle.Undeploy || r.upgrade > message.Redeploy || r.superseded > byUpgrade {
 			return fmt.Errorf("recipe type %d is unknown", r.op)
 		}
+
 		if err := m.checkSlots([]int32{r.inst}); err != nil {
 			return fmt.Errorf("the recipe that runs: %w", err)
 		}
 	}
+
 	if p := a.pause; p.id != 0 && ((m.current == nil && p.what == forFiles) || p.what > forReading ||
 		(p.what == forScripts && len(m.order) == 0)) {
 		return errors.New("a pause has nothing to wait for")
 	}
+
 	return nil
 }
 
@@ -132,8 +145,10 @@ func (m *memory) checkStep(s step) error {
 		}
 		return nil
 	}
+
 	if s.what > stepRestarted || s.op > lifecycle.Undeploy {
 		return fmt.Errorf("step type %d is unknown", s.what)
 	}
+
 	return m.checkSlots([]int32{s.inst})
 }

@@ -21,24 +21,29 @@ import (
 // through encodes and decodes a journal, and checks that its JSON form is stable.
 func through(t testing.TB, j *Journal) *Journal {
 	t.Helper()
+
 	once, err := EncodeJournal(j)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	back, err := DecodeJournal(once)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, once)
 	}
+
 	twice, err := EncodeJournal(back)
 	if err != nil || !bytes.Equal(once, twice) {
 		t.Fatalf("the form is not stable: %v\n%s\n%s", err, once, twice)
 	}
+
 	return back
 }
 
 // describe returns an effect as text, without memory addresses.
 func describe(t testing.TB, e fsm.Effect) string {
 	t.Helper()
+
 	switch e := e.(type) {
 	case fsm.Publish:
 		raw, err := message.Encode(e.Msg)
@@ -49,6 +54,7 @@ func describe(t testing.TB, e fsm.Effect) string {
 	case Run:
 		return fmt.Sprintf("run %d %v %v %+v %q %v", e.ID, e.Op, e.View, e.Change, e.Request(), e.Remove)
 	}
+
 	return fmt.Sprintf("%T%+v", e, e)
 }
 
@@ -90,6 +96,7 @@ func lasting(effects []fsm.Effect) (ids []string) {
 
 func tellTwice(t *testing.T, seed uint64) {
 	p := newTeller(t, seed)
+
 	twin := Resume(p.cfg, through(t, p.a.Image()))
 	image := through(t, p.a.Image())
 	since := []noted(nil)
@@ -100,17 +107,21 @@ func tellTwice(t *testing.T, seed uint64) {
 			_, save := e.(fsm.Save)
 			saves = saves || save
 		}
+
 		if chance.IntN(3) == 0 {
 			twin = Resume(p.cfg, through(t, twin.Image()))
 		}
+
 		if one, two := describeAll(t, effects), describeAll(t, twin.Step(p.now, ev)); one != two {
 			t.Errorf("%T: a restored agent returns other effects:\n%s\n\n%s", ev, one, two)
 		}
+
 		one := dump(p.a)
 		two := dump(twin)
 		if one != two {
 			t.Errorf("%T: a restored agent has another state:\n%s\n\n%s", ev, one, two)
 		}
+
 		if !Volatile(ev, saves) {
 			form, err := AppendEvent(nil, ev, nil)
 			if err != nil {
@@ -118,43 +129,51 @@ func tellTwice(t *testing.T, seed uint64) {
 			}
 			since = append(since, noted{p.now, form, before, lasting(effects)})
 		}
+
 		if chance.IntN(20) == 0 {
 			replay(t, p, image, since)
 			image = through(t, p.a.Image())
 			since = nil
 		}
 	}
+
 	p.again = func() { // another process
 		replay(t, p, image, since)
 		twin = New(p.cfg, through(t, twin.Journal()))
 		image = through(t, p.a.Image())
 		since = nil
 	}
+
 	p.generate(80)
 }
 
 // replay applies the events since an image to an agent: the state that survives a crash is the same then.
 func replay(t *testing.T, p *storyGenerator, image *Journal, since []noted) {
 	t.Helper()
+
 	a := Resume(p.before, image)
 	for _, n := range since {
 		ev, err := DecodeEvent(n.form)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		a.Recount(n.counts)
 		if ids := lasting(a.Step(n.at, ev)); !slices.Equal(ids, n.ids) {
 			t.Errorf("MS-72: %T publishes %v when it is replayed, %v before", ev, ids, n.ids)
 		}
 	}
+
 	one, err := EncodeJournal(p.left)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	two, err := EncodeJournal(a.Journal())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if !bytes.Equal(one, two) {
 		t.Errorf("what was replayed differs:\n%s\n%s", one, two)
 	}
@@ -166,6 +185,7 @@ func TestEventForms(t *testing.T) {
 		ID: noID, Type: "ping", Time: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), Domain: "default", From: noSender,
 		Body: &message.Ping{Nonce: "n"},
 	}
+
 	for _, ev := range []fsm.Event{
 		fsm.Delivered{Msg: asked},
 		ServiceChanged{Path: "/vm/a", State: ServiceExited, Error: "exit 0", Cause: lifecycle.Cause{Output: "no"}},
@@ -184,11 +204,13 @@ func TestEventForms(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		back, err := DecodeEvent(form)
 		if err != nil || !reflect.DeepEqual(ev, back) {
 			t.Errorf("%T came back as %+v, %v", ev, back, err)
 		}
 	}
+
 	if _, err := AppendEvent(nil, 7, nil); err == nil {
 		t.Error("a number is kept as an event")
 	}
@@ -199,6 +221,7 @@ func TestJournalRefused(t *testing.T) {
 	if _, err := DecodeJournal([]byte(`{"Format":3}`)); !errors.Is(err, ErrNewer) {
 		t.Errorf("a newer journal: %v", err)
 	}
+
 	for _, form := range []string{
 		``, `[]`, `{"Format":1,"Fetching":true}`, `{"Format":1,"Free":[0]}`,
 		`{"Format":1,"Insts":[{"Path":"/a","Parent":-1}]}`,
@@ -221,14 +244,17 @@ func sampleJournals(t testing.TB) [][]byte {
 		}
 		list = append(list, data)
 	}
+
 	add(New(Config{App: "a", Scope: "/vm", Epoch: "e"}, nil).Journal())
 	add(x.a.Journal())
 	x.all(lifecycle.DeployedStarted)
+
 	x.a.Step(x.now, fsm.Delivered{Msg: &message.Envelope{
 		ID:     x.ids.Next(),
 		Domain: "default",
 		Body:   &message.InstanceRequest{Path: "/vm/s0", Status: lifecycle.NotDeployed},
 	}})
+
 	add(x.a.Image())
 	return list
 }
@@ -237,18 +263,21 @@ func FuzzDecodeJournal(f *testing.F) {
 	for _, data := range sampleJournals(f) {
 		f.Add(data)
 	}
+
 	c := Config{App: "app", Scope: "/vm", Epoch: "f", Transfer: true}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		j, err := DecodeJournal(data)
 		if err != nil {
 			return
 		}
+
 		for _, a := range []*Agent{New(c, j), Resume(c, j)} {
 			a.Step(time.Time{}, fsm.Connected{})
 			a.Step(time.Time{}, fsm.Delivered{
 				Msg: &message.Envelope{ID: noID, Domain: "default", Body: &message.InstancesSend{}},
 			})
 		}
+
 		if _, err := EncodeJournal(j); err != nil {
 			t.Fatalf("what was read cannot be written: %v", err)
 		}
@@ -259,11 +288,13 @@ func FuzzDecodeEvent(f *testing.F) {
 	f.Add([]byte(`E{"ID":3,"ExitCode":1}`))
 	f.Add([]byte(`Wheartbeat`))
 	f.Add([]byte(`k{"SHA256":"a","Complete":true}`))
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		ev, err := DecodeEvent(data)
 		if err != nil {
 			return
 		}
+
 		New(Config{App: "a", Scope: "/vm", Epoch: "f"}, nil).Step(time.Time{}, ev)
 		if _, err := AppendEvent(nil, ev, nil); err != nil {
 			t.Fatalf("what was read cannot be written: %v", err)
@@ -275,6 +306,7 @@ func BenchmarkEncodeJournal(b *testing.B) {
 	x := newBench()
 	x.all(lifecycle.DeployedStarted)
 	b.ReportAllocs()
+
 	for b.Loop() {
 		data, err := EncodeJournal(x.a.Image())
 		if err != nil {
@@ -287,12 +319,15 @@ func BenchmarkEncodeJournal(b *testing.B) {
 func BenchmarkDecodeJournal(b *testing.B) {
 	x := newBench()
 	x.all(lifecycle.DeployedStarted)
+
 	data, err := EncodeJournal(x.a.Image())
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	b.SetBytes(int64(len(data)))
 	b.ReportAllocs()
+
 	for b.Loop() {
 		if _, err := DecodeJournal(data); err != nil {
 			b.Fatal(err)
@@ -312,16 +347,20 @@ func dump(a *Agent) string {
 		if in.problem != nil {
 			fmt.Fprintf(&b, " %+v", *in.problem)
 		}
+
 		for _, p := range in.sent {
 			fmt.Fprintf(&b, " %+v %v", *p.add, p.external)
 		}
+
 		if r := in.restart; r != nil {
 			fmt.Fprintf(&b, " restarts %+v %v %v", r.change, r.withdrawn, r.until)
 			in.restart = nil
 		}
+
 		if in.owed != nil {
 			fmt.Fprintf(&b, " owes %+v", *in.owed)
 		}
+
 		fmt.Fprintf(&b, " keeps %+v %+v", in.policy, in.previous)
 		in.decl = nil
 		in.kind = nil
@@ -335,11 +374,14 @@ func dump(a *Agent) string {
 		in.groups = nil
 		in.above = nil
 		in.known = false
+
 		for k := range in.imports {
 			in.imports[k] = slices.Clone(in.imports[k])
 		}
+
 		fmt.Fprintf(&b, " %+v\n", *in)
 	}
+
 	for _, it := range c.queue {
 		if it.msg != nil {
 			b.WriteString(it.msg.ID)
@@ -348,15 +390,18 @@ func dump(a *Agent) string {
 		}
 		b.WriteString(" waits\n")
 	}
+
 	if c.current != nil {
 		fmt.Fprintln(&b, c.current.ID)
 	}
+
 	for k := range c.work {
 		if n := c.work[k].news; n != nil {
 			fmt.Fprintf(&b, "%+v\n", *n)
 		}
 		c.work[k].news = nil
 	}
+
 	for _, seen := range []map[string]*message.RequestResult{c.seen, c.past} {
 		for _, id := range slices.Sorted(maps.Keys(seen)) {
 			if seen[id] != nil {
@@ -364,6 +409,7 @@ func dump(a *Agent) string {
 			}
 		}
 	}
+
 	fmt.Fprintln(&b, c.ids.Given(), len(c.seen), len(c.past), slices.Sorted(maps.Keys(c.kinds)), c.byPref)
 	c.ids = message.IDs{}
 	c.model = nil
@@ -383,6 +429,7 @@ func dump(a *Agent) string {
 	c.dirty = false
 	c.followUps = false
 	fmt.Fprintf(&b, "%+v", *c)
+
 	return b.String()
 }
 
@@ -395,9 +442,11 @@ func TestImageKeepsTheRare(t *testing.T) {
 		Domain: "default",
 		Body:   &message.InstanceRequest{Path: "/vm/s0", Status: lifecycle.DeployedStarted},
 	}})
+
 	if x.a.running.id == 0 {
 		t.Fatal("no recipe runs")
 	}
+
 	x.a.insts[1].tried = true
 	x.a.pubSeqs = 7
 	x.a.running.outputBytes = 3
@@ -405,6 +454,7 @@ func TestImageKeepsTheRare(t *testing.T) {
 	x.a.resetting = true
 	x.a.queue = append(x.a.queue, item{forget: &source{"a", "p", "/x"}})
 	x.a.heard = map[source]heard{{"a", "p", "/x"}: {gen: 2, seq: 9, gone: true, final: true}}
+
 	one := dump(x.a)
 	two := dump(Resume(x.a.cfg, through(t, x.a.Image())))
 	if one != two {

@@ -28,15 +28,18 @@ func (a *Agent) importAdded(m *message.ImportAdd) {
 	if a.outdated(from, m.Gen, m.Seq) {
 		return
 	}
+
 	if last, known := a.heard[from]; known {
 		c := compareVersions(m.Gen, m.Seq, last.gen, last.seq)
 		if c < 0 || (c == 0 && last.gone) || (last.final && m.Gen <= last.gen) {
 			return
 		}
 	}
+
 	if a.heard == nil {
 		a.heard = map[source]heard{}
 	}
+
 	a.heard[from] = heard{gen: m.Gen, seq: m.Seq, at: a.now, vars: m.Vars}
 	a.applyImport(&news{source: from, vars: m.Vars, consumers: m.For})
 }
@@ -48,10 +51,13 @@ func (a *Agent) importRemoved(m *message.ImportRemove) {
 	if (known && !newer(m, last)) || a.outdatedRemoval(m) {
 		return
 	}
+
 	if a.heard == nil {
 		a.heard = map[source]heard{}
 	}
+
 	a.heard[from] = heard{gen: m.Gen, seq: m.Seq, gone: true, final: m.Final, at: a.now}
+
 	if known && !last.gone {
 		a.applyImport(&news{source: from, lost: true})
 	}
@@ -73,9 +79,11 @@ func (a *Agent) outdatedRemoval(m *message.ImportRemove) bool {
 	if m.Final || !a.outdated(from, m.Gen, m.Seq) {
 		return false
 	}
+
 	same := func(p publication) bool {
 		return p.add.Prefix == m.Prefix && slices.EqualFunc(p.add.Vars, a.heard[from].vars, sameVariable)
 	}
+
 	return !a.model.KeepValues || slices.ContainsFunc(a.insts[a.paths[m.Path]].sent, same)
 }
 
@@ -95,6 +103,7 @@ func compareVersions(gen int, seq uint64, otherGen int, otherSeq uint64) int {
 	case seq > otherSeq:
 		return 1
 	}
+
 	return 0
 }
 
@@ -113,10 +122,13 @@ func (a *Agent) updateImporters(n *news, pos int32) {
 		if !did {
 			continue
 		}
+
 		a.notify(i, reason)
+
 		if !a.reacts(i) {
 			continue
 		}
+
 		a.push(step{what: stepImport, news: n, pos: int32(k) + 1})
 		a.react(i, own, change, reason)
 		return
@@ -151,17 +163,21 @@ func (a *Agent) react(i int32, n *news, change message.Import, reason message.Wh
 	switch {
 	case in.state == lifecycle.Unresolved:
 		a.start(i, reason)
+
 	case a.missing(i) == "":
 		c := &Change{Prefix: n.prefix, Import: change, Status: lifecycle.DeployedStarted}
 		if n.lost {
 			c.Status = lifecycle.DeployedStopped
 		}
+
 		if in.process == processStarting || len(in.missed) > 0 {
 			in.miss(*c)
 			return
 		}
+
 		in.owed = c
 		a.run(i, lifecycle.Update, c)
+
 	case n.lost && !a.outlivesImports(i):
 		a.stop(i, reason)
 	}
@@ -180,6 +196,7 @@ func (a *Agent) record(i int32, n *news) (change message.Import, reason message.
 	if k < 0 || !a.concerns(in, &in.kind.prefixes[k], n) {
 		return change, reason, false
 	}
+
 	reason = message.Why{Prefix: n.prefix, Path: n.path}
 	list := in.imports[k]
 	at := slices.IndexFunc(list, func(held message.Import) bool { return held.App == n.app && held.Path == n.path })
@@ -187,15 +204,18 @@ func (a *Agent) record(i int32, n *news) (change message.Import, reason message.
 	switch {
 	case n.lost && (at < 0 || a.jobDone(n.source)):
 		return change, reason, false
+
 	case n.lost:
 		change = list[at]
 		reason.Kind = message.WhyImportLost
 		list = slices.Concat(list[:at:at], list[at+1:])
+
 	default:
 		change.Vars = in.kind.prefixes[k].tailor(n.vars)
 		if at >= 0 && slices.EqualFunc(list[at].Vars, change.Vars, sameVariable) {
 			return change, reason, false
 		}
+
 		reason.Kind = message.WhyImportAdded
 		if at >= 0 {
 			reason.Kind = message.WhyImportChanged
@@ -205,12 +225,15 @@ func (a *Agent) record(i int32, n *news) (change message.Import, reason message.
 			list = append(list, change)
 		}
 	}
+
 	in.imports[k] = list
 	in.listed = nil
 	in.tried = false // its own imports changed: it may be started again
+
 	if in.process == noProcess && !in.pausing() {
 		in.fails = 0
 	}
+
 	return change, reason, true
 }
 
@@ -234,6 +257,7 @@ func (a *Agent) sweep(pos int32) {
 		if in.state != lifecycle.WaitingForAncestor || in.tried || in.parent < 0 {
 			continue
 		}
+
 		if p := &a.insts[in.parent]; p.state == lifecycle.DeployedStarted {
 			a.push(step{what: stepSweep, pos: int32(k) + 1})
 			a.start(i, message.Why{Kind: message.WhyParentStarted, Path: p.path})
@@ -248,6 +272,7 @@ func (a *Agent) changeBinding(m *message.BindingChange) {
 	for prefix, apps := range a.bindings {
 		bindings[prefix] = apps
 	}
+
 	bindings[m.Prefix] = m.Apps
 	before := a.bindings
 	a.bindings = bindings
@@ -267,6 +292,7 @@ func (a *Agent) rebind(prefix string, before, after []string) {
 			found = append(found, step{what: stepImport, news: &news{source: from, vars: a.heard[from].vars}})
 		}
 	}
+
 	a.push(append(append(lost, found...), step{what: stepSweep})...)
 }
 
@@ -278,6 +304,7 @@ func (a *Agent) cached(prefix string) []source {
 			list = append(list, from)
 		}
 	}
+
 	slices.SortFunc(list, compareSources)
 	return list
 }
@@ -286,9 +313,11 @@ func compareSources(x, y source) int {
 	if c := strings.Compare(x.prefix, y.prefix); c != 0 {
 		return c
 	}
+
 	if c := strings.Compare(x.app, y.app); c != 0 {
 		return c
 	}
+
 	return strings.Compare(x.path, y.path)
 }
 
@@ -297,7 +326,9 @@ func (a *Agent) purge() {
 	if a.now.Before(a.nextPurge) {
 		return
 	}
+
 	a.nextPurge = a.now.Add(time.Hour)
+
 	for from, h := range a.heard {
 		if h.gone && a.now.Sub(h.at) > tombstoneTTL {
 			delete(a.heard, from)
@@ -314,10 +345,12 @@ func (a *Agent) forgetSuspects() {
 			list = append(list, from)
 		}
 	}
+
 	slices.SortFunc(list, compareSources)
 	for k := range list {
 		a.queue = append(a.queue, item{forget: &list[k]})
 	}
+
 	a.dirty = a.dirty || len(list) > 0
 }
 

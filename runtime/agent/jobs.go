@@ -29,6 +29,7 @@ func (a *Agent) setJobs(m *message.JobsDone) {
 			a.applyImport(&news{source: from, vars: job.Vars})
 		}
 	}
+
 	for _, job := range before {
 		if from := sourceOf(job); !a.published(from) && !a.jobDone(from) {
 			a.applyImport(&news{source: from, lost: true})

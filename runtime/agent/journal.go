@@ -28,42 +28,55 @@ func (j *Journal) Empty() bool {
 // restore continues with the state saved by an earlier process (LC-104).
 func (a *Agent) restore(j *Journal) {
 	a.memory = j.kept.clone()
+
 	if a.replaced {
 		return
 	}
+
 	a.restored = a.model != nil
 	reboot := (a.bootID != a.cfg.BootID && a.cfg.OnReboot == Restart) || a.bootID == allStopped
 	a.distrustImports()
+
 	if a.fetching {
 		a.queue = append([]item{{msg: a.current}}, a.queue...)
 		a.current = nil
 		a.fetching = false
 	}
+
 	if len(a.order) > 0 {
 		a.settleMachine()
 	}
+
 	a.bootID = a.cfg.BootID
+
 	for _, i := range a.order {
 		in := &a.insts[i]
+
 		// the address may have changed
 		in.requestBindings = nil
 		in.known = false
 		in.above = nil
 		in.keepsExports = in.keepsExports && !reboot
+
 		if in.state == lifecycle.Stopping && in.parent >= 0 && a.stopsAgain(i) {
 			in.process = processLeft
 		}
+
 		a.normalise(i, reboot)
+
 		if !in.active() {
 			in.owed = nil // the next start uses the current imports
 		}
+
 		a.normaliseProcess(i, reboot)
 	}
+
 	if a.current != nil && !a.postponeResult() {
 		a.result.Outcome = message.Failed
 		a.result.Interrupted = true
 		a.result.SetReason("interrupted: the agent process ended")
 	}
+
 	if reboot && !a.awaitsBroker() {
 		a.dropImports()
 	}
@@ -111,6 +124,7 @@ func (a *Agent) normalise(i int32, reboot bool) {
 	if in.parent < 0 {
 		return
 	}
+
 	switch {
 	case in.state == lifecycle.Starting && in.process != noProcess: // a service, which does not end with the agent
 	case in.state == lifecycle.Stopping && in.resumes:
@@ -128,6 +142,7 @@ func (a *Agent) normalise(i int32, reboot bool) {
 		}
 		return
 	}
+
 	// a job that has succeeded is not run again
 	job := a.done(i) && a.insts[in.parent].state == lifecycle.DeployedStarted
 	if reboot && !job && (in.active() || in.state.Waits()) {
@@ -135,10 +150,12 @@ func (a *Agent) normalise(i int32, reboot bool) {
 		a.again = append(a.again, i)
 		return
 	}
+
 	p := &a.insts[in.parent]
 	if p.followUp && !reboot {
 		return // followUp stops the children
 	}
+
 	if ((in.state == lifecycle.Unresolved || in.active()) && p.state != lifecycle.DeployedStarted) ||
 		(in.state == lifecycle.WaitingForAncestor && !p.state.Waits() && !p.active()) {
 		in.state = lifecycle.DeployedStopped // LC-43: an instance does not wait below a stopped parent
@@ -169,6 +186,7 @@ func interruptedOperation(s lifecycle.State) string {
 	case lifecycle.Stopping:
 		return lifecycle.Stop.String()
 	}
+
 	return lifecycle.Undeploy.String()
 }
 
@@ -178,18 +196,23 @@ func (a *Agent) announceRestored() {
 	a.restored = false
 	a.dirty = true
 	a.finish() // of what was interrupted
+
 	for _, i := range a.order {
 		a.restoreOne(i)
 	}
+
 	a.bindImports(a.order)
 	a.requestAll(a.order)
 	a.publishStarted()
+
 	for _, i := range a.order {
 		a.notify(i, a.whyReturned(i))
 	}
+
 	if len(a.heard) > 0 && a.online {
 		a.do(fsm.Wait{Timer: timerResync, After: a.cfg.ResyncGrace})
 	}
+
 	a.setRetryTimer()
 	a.push(a.unfinished()...)
 }
@@ -201,24 +224,30 @@ func (a *Agent) unfinished() []step {
 	if a.cfg.ScriptsOnRestart {
 		steps = append(steps, step{what: stepScripts})
 	}
+
 	for _, i := range a.order {
 		if a.insts[i].owed != nil {
 			steps = append(steps, step{what: stepOwed, inst: i})
 		}
 	}
+
 	for _, n := range a.leftovers() {
 		steps = append(steps, step{what: stepImport, news: n})
 	}
+
 	for _, i := range a.again {
 		steps = append(steps, step{what: stepThenStart, inst: i, reason: message.Why{Kind: message.WhyReboot}})
 	}
+
 	a.again = nil
+
 	for _, i := range a.order {
 		if in := &a.insts[i]; in.state == lifecycle.Unresolved &&
 			!in.failedIn(lifecycle.Start.String()) && !in.pausing() {
 			steps = append(steps, step{what: stepArmed, inst: i})
 		}
 	}
+
 	return append(steps, step{what: stepSweep})
 }
 
@@ -234,6 +263,7 @@ func (a *Agent) leftovers() []*news {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -246,10 +276,12 @@ func (a *Agent) restoreOne(i int32) {
 		stamped.Time = a.now
 		in.problem = &stamped
 	}
+
 	if in.publishes() {
 		a.listen(i)
 		return
 	}
+
 	if in.sent != nil && a.online { // otherwise see withdrawUnstarted
 		a.withdrawAll(i, in.sent)
 		in.live = false
@@ -267,6 +299,7 @@ func (a *Agent) whyReturned(i int32) message.Why {
 	case slices.Contains(a.again, i):
 		return message.Why{Kind: message.WhyReboot}
 	}
+
 	return message.Why{Kind: message.WhyReport}
 }
 

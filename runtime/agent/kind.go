@@ -29,6 +29,7 @@ func newKind(g *model.Graph, c *model.Component) *kind {
 	for _, imp := range g.Imports(c) {
 		k.addImport(imp)
 	}
+
 	slices.SortFunc(k.prefixes, func(a, b prefix) int { return strings.Compare(a.name, b.name) })
 	return k
 }
@@ -39,9 +40,11 @@ func (k *kind) addImport(imp model.Import) {
 		k.prefixes = append(k.prefixes, prefix{name: imp.Prefix})
 		at = len(k.prefixes) - 1
 	}
+
 	p := &k.prefixes[at]
 	p.external = p.external || imp.External
 	p.mandatory = p.mandatory || !imp.Optional
+
 	if imp.Name == "*" {
 		p.all = true
 	} else {

@@ -136,6 +136,7 @@ func (in *instance) flat() []message.Import {
 	if in.listed != nil {
 		return in.listed
 	}
+
 	filled := 0
 	last := -1
 	for k := range in.imports {
@@ -144,6 +145,7 @@ func (in *instance) flat() []message.Import {
 			last = k
 		}
 	}
+
 	switch filled {
 	case 0:
 		return nil
@@ -152,6 +154,7 @@ func (in *instance) flat() []message.Import {
 	default:
 		in.listed = slices.Concat(in.imports...)
 	}
+
 	return in.listed
 }
 
@@ -167,6 +170,7 @@ func (m *memory) clone() memory {
 	c.past = maps.Clone(m.past)
 	c.queue = slices.Clone(m.queue)
 	c.again = slices.Clone(m.again)
+
 	for i := range c.insts {
 		in := &c.insts[i]
 		in.imports = slices.Clone(in.imports)
@@ -175,6 +179,7 @@ func (m *memory) clone() memory {
 			in.imports[k] = slices.Clip(in.imports[k])
 		}
 	}
+
 	return c
 }
 
@@ -188,6 +193,7 @@ func (a *Agent) Clone() *Agent {
 	c.answered = maps.Clone(a.answered)
 	c.unanswered = slices.Clone(a.unanswered)
 	c.out = nil
+
 	return &c
 }
 
@@ -196,14 +202,17 @@ func (m *memory) remember(id string) bool {
 	if _, twice := m.recall(id); twice {
 		return false
 	}
+
 	if m.seen == nil {
 		m.seen = map[string]*message.RequestResult{}
 	}
+
 	m.seen[id] = nil
 	if len(m.seen) >= remembered {
 		m.past = m.seen
 		m.seen = nil
 	}
+
 	return true
 }
 
@@ -220,9 +229,11 @@ func (m *memory) conclude(id string, r *message.RequestResult) {
 		m.past[id] = r
 		return
 	}
+
 	if m.seen == nil {
 		m.seen = map[string]*message.RequestResult{}
 	}
+
 	m.seen[id] = r
 }
 

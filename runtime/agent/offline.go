@@ -49,11 +49,13 @@ func (a *Agent) exportersFirst(list []int32) (ordered []int32) {
 			return here && held.App == a.cfg.App && slices.Contains(left, exporter)
 		})
 	}
+
 	for len(left) > 0 {
 		next := max(0, slices.IndexFunc(left, func(i int32) bool { return !waits(i) }))
 		ordered = append(ordered, left[next])
 		left = slices.Delete(left, next, next+1)
 	}
+
 	return ordered
 }
 

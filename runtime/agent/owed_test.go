@@ -23,17 +23,21 @@ func database(ip string, seq uint64) *message.ImportAdd {
 // updating returns an agent with a started page whose update runs, because the address of its database changed.
 func updating(t *testing.T) (*carrier, Run) {
 	t.Helper()
+
 	x := newCarrier(t, Config{})
 	x.send(database("10.0.0.1", 1))
 	for _, path := range []string{"/vm/s0", "/vm/s0/page"} {
 		x.send(&message.InstanceRequest{Path: path, Status: lifecycle.DeployedStarted})
 	}
+
 	x.taken()
 	x.ask(database("10.0.0.2", 2))
+
 	run := effect[Run](x)
 	if run.Op != lifecycle.Update || run.View.Path != "/vm/s0/page" {
 		t.Fatalf("%s of %s runs", run.Op, run.View.Path)
 	}
+
 	return x, run
 }
 
@@ -61,12 +65,14 @@ func TestUpdateInterrupted(t *testing.T) {
 			for _, ev := range test.event(run) {
 				x.do(ev)
 			}
+
 			for range 2 { // the next process may crash too
 				c := x.a.cfg
 				c.BootID = test.boot
 				x.a = New(c, through(t, x.a.Journal()))
 				x.taken()
 				x.do(fsm.Connected{})
+
 				var updates []Run
 				notified := false
 				for _, e := range x.effects {
@@ -74,19 +80,23 @@ func TestUpdateInterrupted(t *testing.T) {
 						updates = append(updates, r)
 					}
 				}
+
 				for _, change := range sent[*message.InstanceChanged](x) {
 					notified = notified || (change.Path == run.View.Path &&
 						change.Why == message.Why{Kind: message.WhyInterrupted, Detail: "update"})
 				}
+
 				if !test.again {
 					if len(updates) != 0 || notified {
 						t.Fatalf("runs %+v again, notified: %t", updates, notified)
 					}
 					continue
 				}
+
 				if len(updates) != 1 || !notified {
 					t.Fatalf("%d updates run, notified: %t", len(updates), notified)
 				}
+
 				got := updates[0]
 				if got.Change == nil || got.Change.Path != "/db" ||
 					got.Change.Vars[0].Value.Text != "10.0.0.2" || got.View.Path != run.View.Path {

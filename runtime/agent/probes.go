@@ -64,7 +64,9 @@ func (a *Agent) probesRead(e ProbesRead) {
 	if e.ID != a.pause.id || a.pause.what != forReading {
 		return
 	}
+
 	a.endPause()
+
 	switch {
 	case !e.Measured:
 		a.refuse(e.Reason)
@@ -80,12 +82,19 @@ func (a *Agent) noted(ev ProbeNote) {
 	if _, ok := a.paths[ev.Path]; !ok {
 		return
 	}
+
 	stream := "out"
 	if ev.Failed {
 		stream = "err"
 	}
+
 	a.reply(nil, &message.RecipeOutput{
-		Run: a.ids.Next(), Path: ev.Path, Operation: lifecycle.Start, Stream: stream, Text: ev.Text + "\n", Probe: true,
+		Run:       a.ids.Next(),
+		Path:      ev.Path,
+		Operation: lifecycle.Start,
+		Stream:    stream,
+		Text:      ev.Text + "\n",
+		Probe:     true,
 	})
 }
 
@@ -96,16 +105,20 @@ func (a *Agent) probed(ev Probed) {
 	if !ok || a.insts[i].state != lifecycle.DeployedStarted {
 		return
 	}
+
 	if key := [3]string{ev.Path, ev.Handler, ev.Event}; !a.online && !ev.Once {
 		if a.offline[key] {
 			return
 		}
+
 		a.offline = maps.Clone(a.offline) // clones of the agent share it
 		if a.offline == nil {
 			a.offline = map[[3]string]bool{}
 		}
+
 		a.offline[key] = true
 	}
+
 	a.reply(nil, &message.ProbeEvent{
 		Path:    ev.Path,
 		Event:   ev.Event,

@@ -22,12 +22,15 @@ func TestMonitor(t *testing.T) {
 		}
 		return fmt.Sprint(e.Place.Path, " ", e.Place.Installer, " ", e.Component, " ", e.State)
 	}
+
 	for x.a.running.id != 0 {
 		x.do(Ended{ID: x.a.running.id})
 	}
+
 	if got := last(); got != "/vm/s0 script Server "+x.a.insts[x.a.paths["/vm/s0"]].state.String() {
 		t.Error(got)
 	}
+
 	silent := newCarrier(t, Config{})
 	silent.ask(deploy(nil))
 	for _, e := range silent.taken() {
@@ -44,6 +47,7 @@ func TestProbeNote(t *testing.T) {
 	x.do(ProbeNote{Path: "/vm", Text: "refused", Failed: true})
 	x.do(ProbeNote{Path: "/vm", Text: "load is 3"})
 	x.do(ProbeNote{Path: "/gone", Text: "load is 3"})
+
 	got := sent[*message.RecipeOutput](x)
 	if len(got) != 2 || got[0].Run == got[1].Run || got[0].Stream != "err" ||
 		got[1].Text != "load is 3\n" || !got[1].Probe {
@@ -59,6 +63,7 @@ func TestProbed(t *testing.T) {
 		x.taken()
 		x.do(ev)
 		n := len(sent[*message.ProbeEvent](x))
+
 		for _, b := range sent[*message.ProbeEvent](x) {
 			if *b != (message.ProbeEvent{
 				Path:    ev.Path,
@@ -70,22 +75,28 @@ func TestProbed(t *testing.T) {
 				t.Errorf("sent %+v for %+v", b, ev)
 			}
 		}
+
 		return n
 	}
+
 	busy := Probed{Path: "/vm", Event: "busy", Handler: "rest", Info: "body", Value: "7"}
 	changed := busy
 	changed.Once = true
 	changed.Event = "full"
+
 	if x.a.insts[x.a.order[0]].state != lifecycle.DeployedStarted {
 		t.Fatal("the machine is not started")
 	}
+
 	got := []int{
 		count(busy), count(busy), count(Probed{Path: "/vm/s0", Event: "busy"}),
 		count(Probed{Path: "/gone", Event: "busy"}),
 	}
+
 	x.do(fsm.Lost{})
 	got = append(got, count(busy), count(busy), count(changed), count(changed))
 	x.do(fsm.Connected{})
+
 	got = append(got, count(busy), count(busy))
 	if want := fmt.Sprint([]int{1, 1, 0, 0, 1, 0, 1, 1, 1, 1}); fmt.Sprint(got) != want {
 		t.Errorf("sent %v, want %v", got, want)
@@ -97,6 +108,7 @@ func TestProbeQuery(t *testing.T) {
 	x := newSite(t, site(1, "serve", "80")).started(server)
 	x.wantOutcome(x.ask(&message.ProbeQuery{Path: other, Event: "e"}), message.Rejected)
 	x.wantOutcome(x.ask(&message.ProbeQuery{Path: "/vm/unknown", Event: "e"}), message.Rejected)
+
 	for want, read := range map[message.Outcome]ProbesRead{
 		message.Done: {Measured: true}, message.Failed: {Measured: true, Holds: true}, message.Rejected: {},
 	} {
@@ -117,12 +129,14 @@ func TestProbeQuery(t *testing.T) {
 func TestChecked(t *testing.T) {
 	x := newCarrier(t, Config{Probes: true})
 	x.taken()
+
 	ev := Checked{Report: message.ProbeReport{Path: "/vm", Value: "7"}}
 	x.do(Checked{Report: message.ProbeReport{Path: "/vm/s0"}})
 	x.do(fsm.Lost{})
 	x.do(ev)
 	x.do(fsm.Connected{})
 	x.do(ev)
+
 	got := sent[*message.ProbeReport](x)
 	if len(got) != 1 || *got[0] != ev.Report || Lasting(got[0]) || !Volatile(ev, x.a.dirty) {
 		t.Errorf("sent %+v", got)

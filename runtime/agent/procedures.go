@@ -55,10 +55,13 @@ func (a *Agent) act(i int32, r *message.InstanceRequest) {
 	if state == lifecycle.Starting { // a service that is not ready: it has a process to stop
 		state = lifecycle.DeployedStarted
 	}
+
 	action := lifecycle.Decide(state, r.Status)
+
 	if !r.DryRun {
 		in.skip = r.Skip && state != lifecycle.DeployedStarted
 	}
+
 	switch {
 	case action == lifecycle.Reject:
 		a.refuse(i18n.Textf("%s is %s: it cannot become %s", in.path, in.state.String(), r.Status.String()))
@@ -86,10 +89,13 @@ func (a *Agent) execute(i int32, r *message.InstanceRequest, action lifecycle.Ac
 		a.forgetCrashes(i)
 		a.keepExports(i, r.KeepExports)
 	}
+
 	a.cancelRetries(i, stops)
+
 	if stops && !in.active() {
 		a.endDrain(i)
 	}
+
 	switch action {
 	case lifecycle.Noop:
 		a.settle(message.Noop, i18n.Textf("%s is %s already", in.path, in.state.String()))
@@ -123,6 +129,7 @@ func (a *Agent) forgetCrashes(i int32) {
 			a.notify(i, onRequest)
 		}
 	}
+
 	for _, c := range in.children {
 		a.forgetCrashes(c)
 	}
@@ -135,6 +142,7 @@ func (a *Agent) deploy(i int32, version message.InstanceVersion) {
 			a.insts[i].path, a.insts[p].path, a.insts[p].state.String()))
 		return
 	}
+
 	a.insts[i].version = version
 	a.move(i, lifecycle.Deploying, onRequest)
 	a.run(i, lifecycle.Initialize, nil)
@@ -159,20 +167,25 @@ func (a *Agent) start(i int32, reason message.Why) {
 	if back != lifecycle.DeployedStopped && !back.Waits() {
 		return
 	}
+
 	if in.followUp { // what its last process left is stopped first
 		a.push(step{what: stepStart, inst: i, reason: reason})
 		a.followUp(i)
 		return
 	}
+
 	if p := &a.insts[in.parent]; p.state != lifecycle.DeployedStarted {
 		a.waitForParent(i, p)
 		return
 	}
+
 	if in.skip && a.policy(i).Job {
 		a.skipJob(i)
 		return
 	}
+
 	a.importJobs(i)
+
 	if missing := a.missing(i); missing != "" {
 		if back != lifecycle.Unresolved {
 			a.move(i, lifecycle.Unresolved, message.Why{Kind: message.WhyMissing, Prefix: missing})
@@ -181,6 +194,7 @@ func (a *Agent) start(i int32, reason message.Why) {
 		a.settle(message.Done, i18n.Textf("%s waits for %s", in.path, missing))
 		return
 	}
+
 	a.beginStart(i, reason)
 	a.run(i, lifecycle.Start, nil)
 	a.running.back = back
@@ -193,14 +207,17 @@ func (a *Agent) beginStart(i int32, reason message.Why) {
 		in.retry = time.Time{}
 		a.setRetryTimer()
 	}
+
 	in.takeWrittenFiles()
 	in.owed = nil
 	in.missed = nil
 	in.restart = nil
+
 	if a.policy(i).Service() {
 		in.process = processStarting
 		in.since = a.now
 	}
+
 	a.move(i, lifecycle.Starting, reason)
 }
 
@@ -229,11 +246,14 @@ func (a *Agent) missing(i int32) string {
 		if !p.mandatory || len(in.imports[k]) > 0 {
 			continue
 		}
+
 		if missing != "" {
 			missing += ", "
 		}
+
 		missing += p.name
 	}
+
 	return missing
 }
 
@@ -251,6 +271,7 @@ func (a *Agent) endStart(i int32, reason message.Why) {
 	a.insts[i].tried = false
 	a.insts[i].fails = 0
 	a.move(i, lifecycle.DeployedStarted, reason)
+
 	if in := &a.insts[i]; in.keepsExports {
 		in.keepsExports = false
 		a.republish(i)
@@ -258,23 +279,28 @@ func (a *Agent) endStart(i int32, reason message.Why) {
 		a.listen(i)
 		a.publish(i, "")
 	}
+
 	a.push(step{what: stepChildren, inst: i})
 }
 
 func (a *Agent) startFailed(r running) {
 	in := &a.insts[r.inst]
+
 	reason := message.Why{Kind: message.WhyFailed, Detail: r.op.String()}
 	reason.Then, reason.ThenText = i18n.Split(a.scheduleRetry(r.inst, !r.cancelled))
 	if reason.Then != "" && a.result.Outcome == message.Failed {
 		a.result.SetReason(i18n.Textf("%s; %s", a.result.Words(), reason.ThenText))
 	}
+
 	if in.process != noProcess {
 		in.process = noProcess
 		a.serviceDown(r.inst, reason)
 		return
 	}
+
 	in.tried = r.back == lifecycle.WaitingForAncestor
 	a.move(r.inst, r.back, reason)
+
 	if r.back == lifecycle.DeployedStopped && !a.firstRules {
 		a.suspended(r.inst) // children may wait since before an upgrade
 	}
@@ -290,11 +316,13 @@ func (a *Agent) startChildren(p int32) {
 			steps = append(steps, step{what: stepStart, inst: c, reason: reason})
 		}
 	}
+
 	// Breadth first: the pending starts for other parents come before the children of this one.
 	at := len(a.work)
 	for at > 0 && a.work[at-1].what == stepStart {
 		at--
 	}
+
 	slices.Reverse(steps)
 	a.work = slices.Insert(a.work, at, steps...)
 }
@@ -304,23 +332,29 @@ func (a *Agent) stop(i int32, reason message.Why) {
 	var steps []step
 	for _, d := range a.deepestFirst(i) {
 		in := &a.insts[d]
+
 		if d != i {
 			a.keepExports(d, false)
 		}
+
 		if !in.active() {
 			continue
 		}
+
 		in.resumes = reason.Kind == message.WhyImportLost &&
 			(in.process != noProcess || a.insts[i].process != noProcess)
+
 		if d == i {
 			a.beginStop(d, reason)
 		} else {
 			a.beginStop(d, message.Why{Kind: message.WhyAncestor, Path: a.insts[i].path})
 		}
+
 		if d == i || a.stopsAlone(d) {
 			steps = append(steps, step{what: stepRun, inst: d, op: lifecycle.Stop})
 		}
 	}
+
 	a.push(step{what: stepStopped, inst: i, reason: reason})
 	a.push(steps...)
 }
@@ -330,7 +364,9 @@ func (a *Agent) beginStop(i int32, reason message.Why) {
 	if in := &a.insts[i]; in.failedIn(lifecycle.Unready, lifecycle.Finished) {
 		in.problem = nil
 	}
+
 	a.move(i, lifecycle.Stopping, reason)
+
 	if !a.insts[i].keepsExports {
 		a.unlisten(i)
 		a.withdraw(i)
@@ -356,8 +392,10 @@ func (a *Agent) stopped(i int32, reason message.Why) {
 		case d == i:
 			return lifecycle.Unresolved
 		}
+
 		return lifecycle.WaitingForAncestor
 	})
+
 	a.endDrain(i)
 	a.notifyBelow(i, changed, reason)
 }
@@ -374,6 +412,7 @@ func (a *Agent) rewrite(i int32, next func(d int32, s lifecycle.State) lifecycle
 			changed = append(changed, d)
 		}
 	}
+
 	return changed
 }
 
@@ -397,21 +436,26 @@ func (a *Agent) undeploy(i int32, reason message.Why) {
 		if a.insts[d].state == lifecycle.NotDeployed {
 			continue
 		}
+
 		affected = append(affected, d)
 		reason := reason
 		if d != i {
 			reason = message.Why{Kind: message.WhyAncestor, Path: a.insts[i].path}
 		}
+
 		a.move(d, lifecycle.Undeploying, reason)
 		a.unlisten(d)
 		a.withdraw(d)
 	}
+
 	a.push(step{what: stepUndeployed, inst: i, reason: reason})
+
 	for _, d := range slices.Backward(affected) {
 		if d == i || a.cfg.Cascade == DeepestFirst { // LC-45
 			a.push(step{what: stepRun, inst: d, op: lifecycle.Undeploy})
 		}
 	}
+
 	for _, d := range slices.Backward(affected) {
 		a.cleanUp(d)
 	}
@@ -423,17 +467,20 @@ func (a *Agent) undeployed(i int32, reason message.Why) {
 	if a.failed {
 		end = lifecycle.DeployedStopped
 	}
+
 	changed := a.rewrite(i, func(_ int32, s lifecycle.State) lifecycle.State {
 		if s == lifecycle.Undeploying {
 			return end
 		}
 		return s
 	})
+
 	for _, d := range changed {
 		if end == lifecycle.NotDeployed {
 			a.forgetVersion(d)
 		}
 	}
+
 	a.notifyBelow(i, changed, reason)
 }
 

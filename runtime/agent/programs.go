@@ -54,6 +54,7 @@ func (a *Agent) phase(i int32, now time.Time) ProgramPhase {
 	case in.failedToRun():
 		return ProgramFailed
 	}
+
 	return ProgramIdle
 }
 
@@ -63,6 +64,7 @@ func (a *Agent) servicePatched(path string) {
 	if !known {
 		return
 	}
+
 	if in := &a.insts[i]; a.done(i) && in.failedIn(lifecycle.Finished) {
 		in.process = processReady
 		in.problem = nil
@@ -72,6 +74,7 @@ func (a *Agent) servicePatched(path string) {
 		in.retry = a.now
 		a.setRetryTimer()
 	}
+
 	a.resetTries(i)
 }
 
@@ -86,10 +89,13 @@ func (a *Agent) dueStart(i int32) step {
 	if !a.mayRepeat(i) {
 		return step{what: stepStart, inst: i, reason: message.Why{Kind: message.WhyRetry}}
 	}
+
 	a.keepExports(i, true)
+
 	if !a.insts[i].keepsExports {
 		a.unlisten(i)
 	}
+
 	a.insts[i].state = lifecycle.DeployedStopped
 	return step{what: stepStart, inst: i, reason: onRequest}
 }

@@ -64,21 +64,27 @@ func newTeller(t *testing.T, seed uint64) *storyGenerator {
 		states: map[string]lifecycle.State{},
 		seqs:   map[string]uint64{},
 	}
+
 	p.cfg = Config{App: "app", Scope: "/vm", Address: "10.0.0.1", Epoch: "e0", BootID: "b0", Heartbeat: time.Second}
 	if p.chance.IntN(3) == 0 {
 		p.cfg.Cascade = DeepestFirst
 	}
+
 	if p.chance.IntN(2) == 0 {
 		p.cfg.AnswerEvery = 5 * time.Second
 	}
+
 	p.cfg.Transfer = p.chance.IntN(2) == 0
+
 	if seed%2 == 1 {
 		p.services = &serviceStory{processes: map[string]bool{}, open: map[string]bool{}}
 	}
+
 	p.a = New(p.cfg, nil)
 	p.before = p.cfg
 	p.step(fsm.Connected{})
 	p.send(p.world())
+
 	for p.a.model == nil || p.a.order == nil || p.a.pause.id != 0 {
 		if p.a.pause.id == 0 {
 			p.send(p.world()) // the first one failed
@@ -86,6 +92,7 @@ func newTeller(t *testing.T, seed uint64) *storyGenerator {
 		}
 		p.answerPause()
 	}
+
 	return p
 }
 
@@ -96,22 +103,27 @@ func (p *storyGenerator) world() *message.ModelSet {
 	for k := range 6 {
 		all = append(all, model.Ref{Name: fmt.Sprintf("C%d", k)})
 	}
+
 	for k := range 6 {
 		c := &model.Component{Name: all[k].Name, Installer: model.Ref{Name: "script"}, Children: all}
 		for range p.chance.IntN(3) {
 			c.Imports = append(c.Imports, model.Import{Prefix: p.prefix(), Name: "*", Optional: p.chance.IntN(3) == 0})
 		}
+
 		if p.chance.IntN(2) == 0 {
 			c.Exports = []model.Variable{{Name: "ip"}, {Name: "v", Value: model.Text("1")}}
 		}
+
 		components = append(components, c)
 	}
+
 	vm := &model.Component{
 		Name:      "VM",
 		Installer: model.Ref{Name: "target"},
 		Children:  all,
 		Exports:   []model.Variable{{Name: "ip"}},
 	}
+
 	root := &model.Instance{Name: "vm", Component: "VM"}
 	places := []*model.Instance{root}
 	for k := range 2 + p.chance.IntN(7) {
@@ -120,6 +132,7 @@ func (p *storyGenerator) world() *message.ModelSet {
 		parent.Children = append(parent.Children, i)
 		places = append(places, i)
 	}
+
 	graph := model.NewGraph(append(components, vm), nil).WithPolicies(p.policies())
 	return &message.ModelSet{Revision: 1, Gen: 1, Graph: graph, Root: root, Scripts: p.files()}
 }
@@ -138,6 +151,7 @@ func (p *storyGenerator) generate(moves int) {
 
 func (p *storyGenerator) move() {
 	p.now = p.now.Add(time.Second)
+
 	switch n := p.chance.IntN(20); {
 	case p.services != nil && p.chance.IntN(3) == 0:
 		p.serviceMove()
@@ -177,7 +191,9 @@ func (p *storyGenerator) gossip() {
 	if p.chance.IntN(6) == 0 && seq > 2 {
 		seq -= 2
 	}
+
 	p.seqs[key] = max(p.seqs[key], seq)
+
 	if p.chance.IntN(2) == 0 {
 		p.send(&message.ImportRemove{
 			App:    "app",
@@ -189,6 +205,7 @@ func (p *storyGenerator) gossip() {
 		})
 		return
 	}
+
 	value := model.Text(fmt.Sprint(seq % 3))
 	p.send(&message.ImportAdd{
 		App:    "app",
@@ -258,6 +275,7 @@ func (p *storyGenerator) answerPause() {
 			e.Error = "exit code 1"
 		}
 		p.step(e)
+
 	case at.missing == nil:
 		e := FilesChecked{ID: at.id}
 		for k := range len(p.a.files()) {
@@ -266,11 +284,14 @@ func (p *storyGenerator) answerPause() {
 			}
 		}
 		p.step(e)
+
 	case p.chance.IntN(8) == 0:
 		p.step(fsm.Woken{Timer: timerFiles})
+
 	default:
 		sum := at.missing[0]
 		p.send(&message.BlobChunk{SHA256: sum, Total: 4, Data: []byte("1234"), Missing: p.chance.IntN(10) == 0})
+
 		if p.a.pause.id == at.id {
 			p.step(ChunkStored{
 				SHA256: sum, Complete: p.chance.IntN(2) == 0,
@@ -285,16 +306,20 @@ func (p *storyGenerator) copy() {
 	c := p.a.Clone()
 	ev := fsm.Delivered{Msg: p.wrap(&message.InstancesSend{})}
 	before := p.a.Counts()
+
 	one := p.a.Step(p.now, ev)
 	two := c.Step(p.now, ev)
 	if !reflect.DeepEqual(one, two) {
 		p.t.Errorf("a copy does something else: %v, %v", one, two)
 	}
+
 	p.a = c
+
 	for _, e := range two { // a retry may have been due
 		p.watch(e)
 		p.watchService(e)
 	}
+
 	if p.each != nil {
 		p.left = c.Journal()
 		p.each(before, ev, two)
@@ -305,18 +330,22 @@ func (p *storyGenerator) copy() {
 func (p *storyGenerator) restart() {
 	j := p.a.Journal()
 	p.cfg.Epoch += "'"
+
 	if p.chance.IntN(2) == 0 {
 		p.cfg.BootID += "'"
 		if p.services != nil {
 			clear(p.services.processes)
 		}
 	}
+
 	p.log = append(p.log, "restart, boot "+p.cfg.BootID)
 	p.left = j
 	p.a = New(p.cfg, j)
+
 	if p.again != nil {
 		p.again()
 	}
+
 	p.before = p.cfg
 	clear(p.states)
 	p.adopt()
@@ -342,17 +371,21 @@ func (p *storyGenerator) step(ev fsm.Event) {
 	} else {
 		p.log = append(p.log, fmt.Sprintf("%T%+v", ev, ev))
 	}
+
 	before := p.a.Counts()
 	p.services.before(p.a, ev)
+
 	effects := slices.Clone(p.a.Step(p.now, ev))
 	for _, e := range effects {
 		p.watch(e)
 		p.watchService(e)
 	}
+
 	if p.each != nil {
 		p.left = p.a.Journal()
 		p.each(before, ev, effects)
 	}
+
 	if p.a.running.id == 0 && p.a.pause.id == 0 && !p.a.restored {
 		p.invariants()
 		p.serviceInvariants()
@@ -366,14 +399,18 @@ func (p *storyGenerator) watch(e fsm.Effect) {
 			p.log = append(p.log, "    "+c.Path+" "+c.Status.String())
 			p.moved(c)
 		}
+
 	case Run:
 		p.log = append(p.log, "    run "+e.Op.String()+" "+e.View.Path)
+
 		if p.services != nil {
 			return // see watchService
 		}
+
 		if without := p.needs(e.View); (e.Op == lifecycle.Start || e.Op == lifecycle.Update) && without != "" {
 			p.t.Errorf("LC-50, LC-25: %s of %s without %s", e.Op, e.View.Path, without)
 		}
+
 		if e.Op == lifecycle.Update &&
 			(e.Change == nil || p.a.insts[p.a.paths[e.View.Path]].state != lifecycle.DeployedStarted) {
 			p.t.Errorf("LC-25: update of %s", e.View.Path)
@@ -392,6 +429,7 @@ func (p *storyGenerator) needs(v View) string {
 			return imp.Prefix
 		}
 	}
+
 	return ""
 }
 
@@ -410,6 +448,7 @@ func (p *storyGenerator) invariants() {
 		if in.parent < 0 {
 			continue
 		}
+
 		up := p.a.insts[in.parent].state
 		switch s := in.state; {
 		case (s.Transitive() && (s != lifecycle.Starting || in.process == noProcess)) || s == lifecycle.Problem:
@@ -424,6 +463,7 @@ func (p *storyGenerator) invariants() {
 		case in.live != (s == lifecycle.DeployedStarted && len(in.groups) > 0 && !in.drained):
 			p.t.Errorf("LC-62: %s is %s, and published: %v", in.path, s, in.live)
 		}
+
 		if known := p.states[in.path]; known != in.state && p.a.stateSeqOf(i) > 0 {
 			p.t.Errorf("LC-142: the manager knows %s as %s, it is %s", in.path, known, in.state)
 		}

@@ -17,9 +17,11 @@ func (a *Agent) computeExports(i int32) {
 	if in.known {
 		return
 	}
+
 	in.known = true
 	in.vars = bare(model.ResolvedExports(a.model.Graph, in.path, in.decl, a.address(), a.find))
 	in.groups = a.groupsOf(in, in.vars)
+
 	if in.previous != nil {
 		a.usePreviousValues(in)
 	}
@@ -36,14 +38,18 @@ func (a *Agent) groupsOf(in *instance, vars []model.Variable) (groups []group) {
 		for to < len(vars) && prefixOf(vars[to].Name) == p {
 			to++
 		}
+
 		if p != "" {
 			groups = append(groups, group{prefix: p, vars: vars[from:to:to], consumers: consumers})
 		}
+
 		from = to
 	}
+
 	if outside := a.outside(vars); outside != nil && consumers == nil {
 		groups = append(groups, group{prefix: a.model.ExternalPrefix, external: true, vars: outside})
 	}
+
 	return groups
 }
 
@@ -66,6 +72,7 @@ func (a *Agent) outside(vars []model.Variable) []model.Variable {
 			}
 		}
 	}
+
 	slices.SortFunc(out, func(x, y model.Variable) int { return strings.Compare(x.Name, y.Name) })
 	return out
 }
@@ -75,11 +82,13 @@ func (a *Agent) address() string {
 	if a.cfg.Address != "" {
 		return a.cfg.Address
 	}
+
 	for k := len(a.model.Ancestors) - 1; k >= 0; k-- {
 		if above := a.model.Ancestors[k].Address; above != "" {
 			return above
 		}
 	}
+
 	return ""
 }
 
@@ -96,6 +105,7 @@ func (a *Agent) publish(i int32, only string) {
 	case !in.live || !sameGroups(in.sent, groups):
 		a.renew(in, groups)
 	}
+
 	for _, p := range in.sent {
 		if only == "" || p.add.Prefix == only {
 			a.broadcast(message.Importers(a.cfg.App, p.add.Prefix, p.external), p.add)
@@ -111,12 +121,14 @@ func (a *Agent) currentGroups(i int32) (groups []group) {
 	if in.state != lifecycle.Starting || early == "" {
 		return in.groups
 	}
+
 	for _, g := range in.groups {
 		if g.consumers == nil && !g.external {
 			g.consumers = strings.Fields(early)
 			groups = append(groups, g)
 		}
 	}
+
 	return groups
 }
 
@@ -124,11 +136,18 @@ func (a *Agent) currentGroups(i int32) (groups []group) {
 func (a *Agent) renew(in *instance, groups []group) {
 	a.dirty = true
 	in.live = true
+
 	in.pubSeq++
 	in.sent = make([]publication, len(groups))
 	for k, g := range groups {
 		in.sent[k] = publication{external: g.external, add: &message.ImportAdd{
-			App: a.cfg.App, Prefix: g.prefix, Path: in.path, Vars: g.vars, Gen: a.gen, Seq: in.pubSeq, For: g.consumers,
+			App:    a.cfg.App,
+			Prefix: g.prefix,
+			Path:   in.path,
+			Vars:   g.vars,
+			Gen:    a.gen,
+			Seq:    in.pubSeq,
+			For:    g.consumers,
 		}}
 	}
 }
@@ -147,9 +166,11 @@ func (a *Agent) withdraw(i int32) {
 		in.keepsExports = false
 		a.unlisten(i)
 	}
+
 	if !in.live {
 		return
 	}
+
 	a.withdrawAll(i, in.sent)
 	in.live = false
 }
@@ -176,6 +197,7 @@ func (a *Agent) renewKept(i int32) {
 		add.Seq = in.pubSeq
 		in.sent[k].add = &add
 	}
+
 	a.publish(i, "")
 }
 
@@ -186,6 +208,7 @@ func (in *instance) publishes() bool {
 
 func (a *Agent) withdrawAll(i int32, published []publication) {
 	a.dirty = true
+
 	in := &a.insts[i]
 	in.pubSeq++
 	for _, p := range published {
@@ -208,23 +231,28 @@ func (a *Agent) answer(m *message.ImportRequest) {
 		a.answerNow(m.Prefix)
 		return
 	}
+
 	if slices.Contains(a.unanswered, m.Prefix) {
 		return
 	}
+
 	if len(a.unanswered) == 0 {
 		a.do(fsm.Wait{Timer: timerAnswer, After: wait})
 	}
+
 	a.unanswered = append(a.unanswered, m.Prefix)
 }
 
 func (a *Agent) answerAll() {
 	list := a.unanswered
 	a.unanswered = nil
+
 	for prefix, at := range a.answered {
 		if a.now.Sub(at) >= a.cfg.AnswerEvery {
 			delete(a.answered, prefix)
 		}
 	}
+
 	for _, prefix := range list {
 		a.answerNow(prefix)
 	}
@@ -261,13 +289,16 @@ func (a *Agent) publishStarted() {
 // listen subscribes to requests for the exports of an instance (MS-10).
 func (a *Agent) listen(i int32) {
 	a.computeExports(i)
+
 	in := &a.insts[i]
 	if in.requestBindings != nil {
 		return
 	}
+
 	for _, g := range in.groups {
 		in.requestBindings = append(in.requestBindings, message.Exporters(a.cfg.App, g.prefix, g.external))
 	}
+
 	for _, to := range in.requestBindings {
 		a.bind(to)
 	}
@@ -338,6 +369,7 @@ func sortedTargets(set map[message.Target]int) []message.Target {
 	for to := range set {
 		list = append(list, to)
 	}
+
 	slices.SortFunc(list, message.Target.Compare)
 	return list
 }

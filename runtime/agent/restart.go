@@ -38,19 +38,24 @@ func (a *Agent) noteRestart(i int32, needed bool) (changed bool) {
 	if before == nil && !needed {
 		return false
 	}
+
 	next := pendingRestart{until: a.now.Add(managerTimeout)}
 	if before != nil {
 		next = pendingRestart{withdrawn: before.withdrawn, until: before.until}
 	}
+
 	if needed {
 		next.change = in.owed
 	}
+
 	in.restart = &next
 	a.restarts = true
 	a.dirty = true
+
 	if !needed && !next.withdrawn {
 		in.restart = nil
 	}
+
 	return before == nil || in.restart == nil
 }
 
@@ -60,17 +65,21 @@ func (a *Agent) restartStep(m *message.InstanceRestart) {
 	switch {
 	case !known || a.insts[i].restart == nil:
 		a.settle(message.Noop, i18n.Textf("%s needs no restart", m.Path))
+
 	case m.Step == message.RestartNow:
 		a.restartProcess(i)
+
 	default:
 		next := *a.insts[i].restart
 		next.until = a.now.Add(turnTimeout)
+
 		if m.Step == message.RestartWithdraw {
 			next.withdrawn = true
 			for _, d := range a.deepestFirst(i) {
 				a.withdraw(d)
 			}
 		}
+
 		a.insts[i].restart = &next
 	}
 }
@@ -83,6 +92,7 @@ func (a *Agent) restartProcess(i int32) {
 	if in.restart.change == nil || !in.active() || a.missing(i) != "" {
 		return
 	}
+
 	in.owed = in.restart.change
 	r := Run{Op: lifecycle.Update, Change: in.owed, Drained: in.restart.withdrawn}
 	a.notify(i, message.Why{Kind: message.WhyRestarting})
@@ -103,6 +113,7 @@ func (a *Agent) overdueRestart() (i int32, found bool) {
 	if !a.restarts {
 		return 0, false
 	}
+
 	some := false
 	for _, i := range a.order {
 		if in := &a.insts[i]; in.needsRestart() {
@@ -112,6 +123,7 @@ func (a *Agent) overdueRestart() (i int32, found bool) {
 			}
 		}
 	}
+
 	a.restarts = some
 	a.dirty = a.dirty || !some
 	return 0, false
@@ -127,8 +139,10 @@ func (a *Agent) respawn() {
 	if !a.coordinated() || a.leaving || a.resetting || a.nextRetry.IsZero() || a.now.Before(a.nextRetry) {
 		return
 	}
+
 	inHand := a.current
 	a.current = nil
+
 	for _, i := range a.order {
 		if in := &a.insts[i]; !in.retry.IsZero() && !a.now.Before(in.retry) && a.mayRespawn(i) {
 			in.followUp = false
@@ -136,6 +150,7 @@ func (a *Agent) respawn() {
 			a.do(Respawn{View: a.view(i)})
 		}
 	}
+
 	a.current = inHand
 }
 
@@ -145,13 +160,16 @@ func (a *Agent) mayRespawn(i int32) bool {
 		a.insts[in.parent].state != lifecycle.DeployedStarted || a.missing(i) != "" {
 		return false
 	}
+
 	if a.running.id != 0 && model.Within(in.path, a.insts[a.running.inst].path) {
 		return false
 	}
+
 	for _, s := range a.work {
 		if s.inst == i {
 			return false
 		}
 	}
+
 	return a.running.id != 0 || (a.pause.id != 0 && a.result.Path != in.path)
 }

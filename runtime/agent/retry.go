@@ -34,27 +34,34 @@ func (a *Agent) scheduleRetry(i int32, wanted bool) i18n.Text {
 	in.fails++
 	f := *in.problem
 	f.Tries = in.fails
+
 	if p.Retries < model.Unlimited {
 		f.Most = p.Retries + 1
 	}
+
 	wait := p.Wait(in.fails)
 	if p.Service() {
 		if in.fails == 1 {
 			in.failing = in.since
 		}
+
 		wait = min(wait, max(p.Delay, maxServicePause))
 		f.Persistent = f.Most == 0 && a.now.Sub(in.failing) >= persistentAfter
+
 		if p.Image && a.now.Sub(in.failing) < imageStartup {
 			wait = min(wait, max(p.Delay, maxImagePause))
 		}
 	}
+
 	in.retry = time.Time{}
 	if in.fails <= p.Retries && wanted {
 		in.retry = a.now.Add(wait)
 	}
+
 	f.Next = in.retry
 	in.problem = &f
 	a.setRetryTimer()
+
 	return f.Retry(a.now)
 }
 
@@ -71,26 +78,34 @@ func (a *Agent) setRetryTimer() {
 		if in.retry.IsZero() {
 			continue
 		}
+
 		if next.IsZero() || in.retry.Before(next) {
 			next = in.retry
 		}
+
 		endless = endless && !in.problem.Retried()
 	}
+
 	if next.IsZero() && a.nextRetry.IsZero() {
 		return
 	}
+
 	a.nextRetry = next
 	a.dirty = true
+
 	name := timerRetry
 	other := timerEndless
 	if endless {
 		name, other = other, name
 	}
+
 	a.do(fsm.Wait{Timer: other, After: -1})
+
 	if next.IsZero() {
 		a.do(fsm.Wait{Timer: name, After: -1})
 		return
 	}
+
 	a.do(fsm.Wait{Timer: name, After: max(0, next.Sub(a.now))})
 }
 
@@ -99,6 +114,7 @@ func (a *Agent) due() (i int32, found bool) {
 	if a.nextRetry.IsZero() || a.now.Before(a.nextRetry) {
 		return 0, false
 	}
+
 	for _, i := range a.order {
 		if in := &a.insts[i]; !in.retry.IsZero() && !a.now.Before(in.retry) {
 			in.retry = time.Time{}
@@ -106,6 +122,7 @@ func (a *Agent) due() (i int32, found bool) {
 			return i, true
 		}
 	}
+
 	a.setRetryTimer()
 	return 0, false
 }
@@ -119,21 +136,27 @@ func (a *Agent) cancelRetries(i int32, stops bool) {
 		if !stops && (d != i || in.active()) && a.policy(d).Service() {
 			continue
 		}
+
 		in.fails = 0
+
 		if in.retry.IsZero() {
 			continue
 		}
+
 		in.retry = time.Time{}
 		changed = true
+
 		if in.problem != nil {
 			f := *in.problem
 			f.Next = time.Time{}
 			in.problem = &f
 		}
+
 		if stops {
 			a.notify(d, onRequest)
 		}
 	}
+
 	if changed {
 		a.setRetryTimer()
 	}

@@ -26,13 +26,16 @@ func (a *Agent) setModel(m *message.ModelSet) {
 		a.reconcile(m)
 		return
 	}
+
 	if reason := a.wrongFiles(m.Scripts); reason != "" {
 		a.refuse(reason)
 		return
 	}
+
 	if a.await(m.Scripts) {
 		return
 	}
+
 	a.adopt(m)
 	a.addTree(m.Root, -1, a.cfg.Scope)
 	a.index()
@@ -44,6 +47,7 @@ func (a *Agent) ready() {
 	root := a.order[0]
 	a.move(root, lifecycle.DeployedStarted, message.Why{Kind: message.WhyModel})
 	a.listen(root)
+
 	all := a.depthFirst(nil, root)
 	a.bindImports(all)
 	a.requestAll(all)
@@ -66,11 +70,14 @@ func (a *Agent) adopt(m *message.ModelSet) {
 	a.revision = m.Revision
 	a.gen = m.Gen
 	a.bootID = a.cfg.BootID
+
 	a.bindings = map[string][]string{}
 	for _, b := range m.Bindings {
 		a.bindings[b.Prefix] = b.Apps
 	}
+
 	a.kinds = map[string]*kind{}
+
 	for i := range a.insts {
 		a.insts[i].known = false
 		a.insts[i].above = nil
@@ -82,10 +89,12 @@ func (a *Agent) kindOf(component string) *kind {
 	if k := a.kinds[component]; k != nil {
 		return k
 	}
+
 	c := a.model.Graph.Component(component)
 	if c == nil {
 		return nil
 	}
+
 	k := newKind(a.model.Graph, c)
 	a.kinds[component] = k
 	return k
@@ -96,9 +105,11 @@ func (a *Agent) kindOf(component string) *kind {
 func (a *Agent) addTree(node *model.Instance, parent int32, path string) []int32 {
 	n := size(node)
 	a.insts = slices.Grow(a.insts, max(0, n-len(a.free)))
+
 	if a.paths == nil {
 		a.paths = make(map[string]int32, n)
 	}
+
 	added := make([]int32, 0, n)
 	a.addNode(&added, node, parent, path)
 	return added
@@ -119,6 +130,7 @@ func (a *Agent) addNode(added *[]int32, node *model.Instance, parent int32, path
 	if k == nil || (parent >= 0 && k.machine) {
 		return
 	}
+
 	i, there := a.paths[path]
 	if !there {
 		i = a.slot()
@@ -130,14 +142,17 @@ func (a *Agent) addNode(added *[]int32, node *model.Instance, parent int32, path
 			imports: make([][]message.Import, len(k.prefixes)),
 			pubSeq:  a.pubSeqs,
 		}
+
 		if parent >= 0 {
 			p := &a.insts[parent]
 			a.insts[i].depth = p.depth + 1
 			p.children = append(slices.Clip(p.children), i)
 		}
+
 		a.paths[path] = i
 		*added = append(*added, i)
 	}
+
 	for _, child := range node.Children {
 		a.addNode(added, child, i, path+"/"+child.Name)
 	}
@@ -157,12 +172,14 @@ func (a *Agent) slot() int32 {
 func (a *Agent) index() {
 	a.digest = ""
 	a.dirty = true
+
 	root, ok := a.paths[a.cfg.Scope]
 	if !ok {
 		a.order = nil
 		a.byPref = nil
 		return
 	}
+
 	a.order = a.below(root)
 	a.byPref = map[string][]int32{}
 	for _, i := range a.order {
@@ -177,6 +194,7 @@ func (a *Agent) modelDigest() string {
 	if a.model == nil {
 		return ""
 	}
+
 	if a.digest == "" {
 		known := make([][2]string, 0, len(a.order))
 		for _, i := range a.order {
@@ -184,6 +202,7 @@ func (a *Agent) modelDigest() string {
 		}
 		a.digest = message.Digest(known)
 	}
+
 	return a.digest
 }
 
@@ -193,15 +212,18 @@ func (a *Agent) add(m *message.InstanceAdd) {
 		a.refuse(i18n.Textf("the agent of %s has no model yet", a.cfg.Scope))
 		return
 	}
+
 	parent, ok := a.paths[m.Parent]
 	if !ok {
 		a.refuse(i18n.Textf("%s cannot be added below %s: the agent does not know that parent", m.Node.Name, m.Parent))
 		return
 	}
+
 	if reason := a.misplaced(a.insts[parent].decl.Component, m.Node); reason != "" {
 		a.refuse(reason)
 		return
 	}
+
 	a.revision = max(a.revision, m.Revision)
 	added := a.addTree(m.Node, parent, m.Parent+"/"+m.Node.Name)
 	a.index()
@@ -217,15 +239,18 @@ func (a *Agent) misplaced(parent string, node *model.Instance) i18n.Text {
 		return i18n.Textf("%s cannot be added: its component %s is not in the model of this agent",
 			node.Name, node.Component)
 	}
+
 	p := g.Component(parent)
 	if p == nil || !slices.Contains(g.Children(p), c) {
 		return i18n.Textf("%s cannot be added: %s may not be deployed on %s", node.Name, node.Component, parent)
 	}
+
 	for _, child := range node.Children {
 		if reason := a.misplaced(node.Component, child); reason != "" {
 			return reason
 		}
 	}
+
 	return ""
 }
 
@@ -240,6 +265,7 @@ func (a *Agent) remove(m *message.InstanceRemove) {
 		a.refuse(i18n.Textf("%s is the machine of this agent: only the manager can remove it", m.Path))
 		return
 	}
+
 	below := a.below(i)
 	for _, d := range below {
 		if a.insts[d].state != lifecycle.NotDeployed {
@@ -247,6 +273,7 @@ func (a *Agent) remove(m *message.InstanceRemove) {
 			return
 		}
 	}
+
 	a.revision = max(a.revision, m.Revision)
 	a.send(&message.InstanceRemoved{Path: m.Path})
 	a.removeTree(i, below)
@@ -255,6 +282,7 @@ func (a *Agent) remove(m *message.InstanceRemove) {
 func (a *Agent) removeTree(i int32, below []int32) {
 	p := &a.insts[a.insts[i].parent]
 	p.children = slices.DeleteFunc(slices.Clone(p.children), func(c int32) bool { return c == i })
+
 	for k := len(below) - 1; k >= 0; k-- {
 		d := below[k]
 		a.unbindImports(a.insts[d].kind)
@@ -263,6 +291,7 @@ func (a *Agent) removeTree(i int32, below []int32) {
 		a.insts[d] = instance{}
 		a.free = append(a.free, d)
 	}
+
 	a.index()
 }
 
@@ -274,9 +303,11 @@ func (a *Agent) reconcile(m *message.ModelSet) {
 	a.adopt(m)
 	a.redeclare(m.Root, a.cfg.Scope)
 	a.keepValues(values)
+
 	added := a.addTree(m.Root, -1, a.cfg.Scope)
 	a.index()
 	a.bindImports(added)
+
 	for _, i := range a.order {
 		if in := &a.insts[i]; fresh && in.keepsExports {
 			a.renewKept(i)
@@ -286,14 +317,17 @@ func (a *Agent) reconcile(m *message.ModelSet) {
 		}
 		a.republish(i)
 	}
+
 	a.requestAll(a.order)
 	a.reportUnknown(m)
+
 	for _, i := range a.order {
 		if in := &a.insts[i]; in.state == lifecycle.Unresolved &&
 			a.missing(i) == "" && !in.pausing() && !a.failedJob(i) {
 			a.push(step{what: stepStart, inst: i, reason: message.Why{Kind: message.WhyModel}})
 		}
 	}
+
 	for _, prefix := range externals(before, a.bindings) {
 		a.rebind(prefix, before[prefix], a.bindings[prefix])
 	}
@@ -305,6 +339,7 @@ func externals(bindings ...map[string][]string) []string {
 	for _, b := range bindings {
 		list = slices.AppendSeq(list, maps.Keys(b))
 	}
+
 	slices.Sort(list)
 	return slices.Compact(list)
 }
@@ -316,11 +351,13 @@ func (a *Agent) redeclare(node *model.Instance, path string) {
 	if !ok || k == nil {
 		return
 	}
+
 	in := &a.insts[i]
 	in.decl = node
 	if in.policy == nil {
 		a.rekind(i, k)
 	}
+
 	for _, child := range node.Children {
 		a.redeclare(child, path+"/"+child.Name)
 	}
@@ -332,6 +369,7 @@ func (a *Agent) rekind(i int32, k *kind) {
 	old := in.kind
 	held := in.imports
 	in.kind = k
+
 	in.imports = make([][]message.Import, len(k.prefixes))
 	in.listed = nil
 	for _, p := range k.prefixes {
@@ -340,6 +378,7 @@ func (a *Agent) rekind(i int32, k *kind) {
 			in.imports[k.index(p.name)] = held[was]
 		}
 	}
+
 	a.unbindImports(old)
 }
 
@@ -349,6 +388,7 @@ func (a *Agent) republish(i int32) {
 	if in.state != lifecycle.DeployedStarted {
 		return
 	}
+
 	a.computeExports(i)
 	var gone []publication
 	for _, p := range in.sent {
@@ -356,16 +396,20 @@ func (a *Agent) republish(i int32) {
 			gone = append(gone, p)
 		}
 	}
+
 	if gone != nil {
 		a.withdrawAll(i, gone)
 		in.live = len(in.groups) > 0
 	}
+
 	listener := in.requestBindings
 	in.requestBindings = nil
 	a.listen(i)
+
 	for _, to := range listener {
 		a.unbind(to)
 	}
+
 	a.publish(i, "")
 }
 
@@ -383,8 +427,10 @@ func (a *Agent) reset(m *message.AgentReset) {
 	if m.Epoch != "" && m.Epoch != a.cfg.Epoch {
 		return // meant for the agent of an earlier machine
 	}
+
 	a.queue = nil
 	a.resetting = true
+
 	var steps []step
 	if a.model != nil {
 		for _, i := range a.deepestFirst(a.order[0]) {
@@ -393,6 +439,7 @@ func (a *Agent) reset(m *message.AgentReset) {
 			}
 		}
 	}
+
 	a.push(append(steps, step{what: stepRelease})...)
 }
 
@@ -415,6 +462,7 @@ func (a *Agent) release() {
 		a.unlisten(root)
 		a.withdraw(root)
 	}
+
 	a.memory = memory{}
 	a.dirty = true
 	a.leave(message.Released)

@@ -49,17 +49,22 @@ func (a *Agent) serviceChanged(e ServiceChanged) {
 	if !known || a.runsRecipe(i, lifecycle.Start) {
 		return
 	}
+
 	in := &a.insts[i]
 	if !in.active() || in.process == noProcess {
 		return
 	}
+
 	inHand := a.current
 	a.current = a.startRequest(in.path)
+
 	switch {
 	case e.State == ServiceReady && in.process != processReady:
 		a.serviceReady(i, e.Note)
+
 	case e.State == ServiceFinished:
 		a.serviceFinished(i)
+
 	case e.State == ServiceUnready && (a.policy(i).Image || e.Listens || a.servesFailing(i)) &&
 		(in.process == processStarting || in.otherwiseUnready(e)):
 		// It goes on, because an interrupted first start of a database leaves data that count as initialised.
@@ -68,22 +73,27 @@ func (a *Agent) serviceChanged(e ServiceChanged) {
 		a.dirty = true
 		a.offerFailing(i, e.Listens)
 		a.notify(i, message.Why{Kind: message.WhyUnready, Detail: in.problem.Message, DetailText: in.problem.Text})
+
 	case e.State == ServiceExited, e.State == ServiceUnready && in.process == processStarting:
 		a.serviceFailed(i, e)
+
 	case e.State == ServiceUnready && in.process == processReady:
 		in.problem = a.serviceFailure(lifecycle.Unready, e)
 		in.process = processUnready
+
 		if e.Listens {
 			a.keepFailing(i)
 		} else {
 			a.stopServing(i)
 		}
+
 		a.move(i, lifecycle.Starting, message.Why{
 			Kind:       message.WhyUnready,
 			Detail:     in.problem.Message,
 			DetailText: in.problem.Text,
 		})
 	}
+
 	a.current = inHand
 }
 
@@ -104,6 +114,7 @@ func (a *Agent) serviceReady(i int32, note string) {
 	if in.failedIn(lifecycle.Start.String(), lifecycle.Update.String(), lifecycle.Crashed, lifecycle.Unready) {
 		in.problem = nil
 	}
+
 	in.process = processReady
 	a.serve(i, message.Why{Kind: message.WhyReady, Detail: note})
 }
@@ -123,9 +134,11 @@ func (a *Agent) serve(i int32, reason message.Why) {
 	in.tried = false
 	a.move(i, lifecycle.DeployedStarted, reason)
 	a.listen(i)
+
 	if in.live { // so far only for those that do not wait until it is ready
 		a.publish(i, "")
 	}
+
 	a.needFollowUp(i)
 	a.publishBelow(i) // children are still started if it was unready only during another recipe
 }
@@ -141,6 +154,7 @@ func (a *Agent) serviceFailed(i int32, e ServiceChanged) {
 		operation = lifecycle.Crashed
 		in.since = a.now
 	}
+
 	in.problem = a.serviceFailure(operation, e)
 	in.process = processLeft
 	if e.State == ServiceExited {
@@ -149,13 +163,16 @@ func (a *Agent) serviceFailed(i int32, e ServiceChanged) {
 			in.process = noProcess
 		}
 	}
+
 	reason := message.Why{Kind: message.WhyFailed, Detail: operation}
 	reason.Then, reason.ThenText = i18n.Split(a.scheduleRetry(i, !e.Final))
+
 	if operation == lifecycle.Crashed {
 		reason.Kind = message.WhyCrashed
 		reason.Detail = in.problem.Message
 		reason.DetailText = in.problem.Text
 	}
+
 	a.serviceDown(i, reason)
 }
 
@@ -164,9 +181,11 @@ func (a *Agent) serviceFailure(operation string, e ServiceChanged) *lifecycle.Fa
 	if f.Message == "" {
 		f = f.Because(i18n.Textf("exit %d", e.ExitCode))
 	}
+
 	if a.current != nil {
 		f.Request = a.current.ID
 	}
+
 	return f
 }
 
@@ -208,11 +227,13 @@ func (a *Agent) nextFollowUp() (i int32, found bool) {
 	if !a.followUps {
 		return 0, false
 	}
+
 	for _, i := range a.order {
 		if a.insts[i].followUp {
 			return i, true
 		}
 	}
+
 	a.followUps = false
 	return 0, false
 }
@@ -278,6 +299,7 @@ func (a *Agent) suspendChildren(i int32) {
 			}
 		}
 	}
+
 	a.push(steps...)
 }
 
@@ -287,12 +309,14 @@ func (a *Agent) suspended(i int32) {
 	if in := &a.insts[i]; in.state == lifecycle.DeployedStopped && !a.requestedToStart(i) {
 		end = lifecycle.DeployedStopped
 	}
+
 	changed := a.rewrite(i, func(d int32, s lifecycle.State) lifecycle.State {
 		if d != i && (s == lifecycle.Stopping || s == lifecycle.WaitingForAncestor) {
 			return end
 		}
 		return s
 	})
+
 	a.notifyBelow(i, changed, message.Why{})
 }
 
@@ -306,8 +330,14 @@ func (in *instance) miss(c Change) {
 func (a *Agent) servicePrinted(e ServiceOutput) {
 	if _, known := a.paths[e.Path]; known && a.online {
 		a.reply(nil, &message.RecipeOutput{
-			Path: e.Path, Run: e.Run, Operation: lifecycle.Start, Stream: "out", Offset: e.Offset, Text: e.Text,
-			Truncated: e.Truncated, Service: true,
+			Path:      e.Path,
+			Run:       e.Run,
+			Operation: lifecycle.Start,
+			Stream:    "out",
+			Offset:    e.Offset,
+			Text:      e.Text,
+			Truncated: e.Truncated,
+			Service:   true,
 		})
 	}
 }

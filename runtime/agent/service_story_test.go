@@ -33,6 +33,7 @@ func (p *storyGenerator) policies() map[string]model.Policy {
 	if p.services == nil {
 		return nil
 	}
+
 	all := map[string]model.Policy{}
 	for k := range 6 {
 		policy := model.ServicePolicy
@@ -42,6 +43,7 @@ func (p *storyGenerator) policies() map[string]model.Policy {
 			all[fmt.Sprintf("C%d", k)] = policy
 		}
 	}
+
 	return all
 }
 
@@ -53,16 +55,20 @@ func (p *storyGenerator) serviceMove() {
 			ServiceReady, ServiceReady, ServiceReady, ServiceUnready, ServiceExited,
 		}[p.chance.IntN(5)]
 		p.step(ServiceChanged{Path: paths[p.chance.IntN(len(paths))], State: state, Error: "why"})
+
 	case n < 12:
 		part := func() uint32 { return 2 + uint32(p.chance.IntN(4)/3) }
 		p.send(&message.InstanceRequest{
 			Path: p.path(), Status: lifecycle.DeployedStarted, Files: p.files(), Upgrade: true,
 			Version: message.InstanceVersion{Deploy: part(), Start: part(), Run: 2, Config: part(), Files: part()},
 		})
+
 	case n == 12 && p.chance.IntN(3) == 0:
 		p.send(&message.InstanceWeight{Path: p.path(), Weight: p.chance.IntN(2), Reset: p.chance.IntN(3) == 0})
+
 	case n == 12:
 		p.send(&message.InstanceDrain{Path: p.path(), Undo: p.chance.IntN(3) == 0})
+
 	case n == 13:
 		next := *p.a.model
 		next.Graph = p.world().Graph
@@ -71,17 +77,22 @@ func (p *storyGenerator) serviceMove() {
 		next.KeepVersions = true
 		next.Coordinated = true
 		p.send(&next)
+
 	case n == 14 && len(p.a.awaited) > 0:
 		p.send(&message.OperationCancel{Request: p.a.awaited[0].ID})
+
 	case n == 16:
 		steps := []message.RestartStep{message.RestartWait, message.RestartWithdraw, message.RestartNow}
 		p.send(&message.InstanceRestart{Path: p.path(), Step: steps[p.chance.IntN(len(steps))]})
+
 	case n == 17:
 		p.send(&message.ImportsSync{
 			Versions: []message.ExportVersion{{App: "app", Prefix: "P1", Path: "/other/0", Gen: 1, Seq: 2}},
 		})
+
 	case n == 18 && p.a.runsRecipe(p.a.running.inst, lifecycle.Update) && p.a.running.upgrade == message.UpToDate:
 		p.step(Ended{ID: p.a.running.id, NeedsRestart: p.a.defersRestart(p.a.running.inst)})
+
 	default:
 		p.step(fsm.Woken{Timer: timerSupersede})
 	}
@@ -92,6 +103,7 @@ func (s *serviceStory) before(a *Agent, ev fsm.Event) {
 	if s == nil {
 		return
 	}
+
 	switch ev := ev.(type) {
 	case Ended:
 		switch path := a.insts[a.running.inst].path; {
@@ -118,6 +130,7 @@ func (p *storyGenerator) adopt() {
 	if p.services == nil {
 		return
 	}
+
 	unwatched := maps.Clone(p.services.processes)
 	for _, e := range p.a.Start(p.now) {
 		if e, ok := e.(Adopt); ok {
@@ -127,6 +140,7 @@ func (p *storyGenerator) adopt() {
 			delete(unwatched, e.View.Path)
 		}
 	}
+
 	if len(unwatched) > 0 {
 		p.t.Errorf("processes are not adopted: %v", unwatched)
 	}
@@ -136,6 +150,7 @@ func (p *storyGenerator) watchService(e fsm.Effect) {
 	if p.services == nil {
 		return
 	}
+
 	switch e := e.(type) {
 	case Respawn:
 		p.services.processes[e.View.Path] = false
@@ -165,6 +180,7 @@ func (p *storyGenerator) serviceInvariants() {
 	if p.services == nil {
 		return
 	}
+
 	for _, i := range p.a.order {
 		in := &p.a.insts[i]
 		ready, exists := p.services.processes[in.path]
@@ -172,10 +188,12 @@ func (p *storyGenerator) serviceInvariants() {
 			(exists && ready != (in.state == lifecycle.DeployedStarted)) {
 			p.t.Errorf("%s is %s; its process exists: %v, is ready: %v", in.path, in.state, exists, ready)
 		}
+
 		if in.state == lifecycle.NotDeployed && !in.version.IsZero() {
 			p.t.Errorf("%s is not deployed and has a version", in.path)
 		}
 	}
+
 	for id, open := range p.services.open {
 		if open && !slices.ContainsFunc(p.a.awaited, func(w awaited) bool { return w.ID == id }) {
 			p.t.Errorf("LC-13: request %s has no result", id)

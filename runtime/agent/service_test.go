@@ -31,10 +31,12 @@ func site(revision int, run, port string, imports ...model.Import) *message.Mode
 		{Name: "Page", Installer: script, Exports: []model.Variable{{Name: "ip"}}},
 		{Name: "Other", Installer: script},
 	}, nil)
+
 	if p := model.ServicePolicy; run != "" {
 		p.Run = run
 		g = g.WithPolicies(map[string]model.Policy{"Server": p, "Page": p})
 	}
+
 	return &message.ModelSet{Revision: revision, Gen: 1, Graph: g, KeepValues: true, Root: &model.Instance{
 		Name: "vm", Component: "VM", Children: []*model.Instance{
 			{Name: "s", Component: "Server", Children: []*model.Instance{{Name: "page", Component: "Page"}}},
@@ -104,6 +106,7 @@ func (x *carrier) wait(d time.Duration) {
 // status returns the last report of an instance, which must have a state.
 func (x *carrier) status(path string, want lifecycle.State) *message.InstanceChanged {
 	x.t.Helper()
+
 	for _, c := range slices.Backward(sent[*message.InstanceChanged](x)) {
 		if c.Path == path && c.Status != want {
 			x.t.Fatalf("%s is %s, want %s", path, c.Status, want)
@@ -111,6 +114,7 @@ func (x *carrier) status(path string, want lifecycle.State) *message.InstanceCha
 			return c
 		}
 	}
+
 	x.t.Fatalf("no report of %s", path)
 	return nil
 }
@@ -125,11 +129,13 @@ func (x *carrier) wantOutcome(id string, want message.Outcome) {
 // wantExports checks the numbers of publications and withdrawals among the effects, and clears these.
 func (x *carrier) wantExports(published, withdrawn int) {
 	x.t.Helper()
+
 	p := len(sent[*message.ImportAdd](x))
 	w := len(sent[*message.ImportRemove](x))
 	if p != published || w != withdrawn {
 		x.t.Fatalf("%d publications and %d withdrawals, want %d and %d", p, w, published, withdrawn)
 	}
+
 	x.taken()
 }
 
@@ -161,6 +167,7 @@ func TestServiceIsStartedWhenReady(t *testing.T) {
 	if results := sent[*message.RequestResult](x); len(results) != 1 || results[0].Path != other {
 		t.Fatalf("results before it is ready: %v", results)
 	}
+
 	x.wantExports(0, 0)
 	x.report(server, ServiceReady)
 	x.wantOutcome(first, message.Done)
@@ -179,12 +186,14 @@ func TestServiceFailsToStart(t *testing.T) {
 	x.report(server, ServiceUnready)
 	x.wantOutcome(id, message.Failed)
 	x.wantRuns("stop /vm/s")
+
 	for try, pause := range []time.Duration{250, 500, 1000, 2000, 4000, 8000, 16000, 30000, 30000} {
 		f := x.status(server, lifecycle.Unresolved).Problem
 		if f.Operation != "start" || f.Next.Sub(x.now) != pause*time.Millisecond || f.Retried() != (try < 5) ||
 			f.Cause.Output != "last line" {
 			t.Fatalf("failure %d is %+v", try+1, f)
 		}
+
 		x.wait(pause * time.Millisecond)
 		x.wantRuns("start /vm/s")
 		x.report(server, ServiceExited)
@@ -203,14 +212,17 @@ func TestServiceCrashes(t *testing.T) {
 		x.wait(c.ran)
 		x.request(other, lifecycle.DeployedStopped)
 		x.report(server, ServiceExited)
+
 		s := x.status(server, lifecycle.Unresolved)
 		if s.Problem.String() != "crashed: exit 1" || s.Crashes != n+1 || s.Problem.Next.Sub(x.now) != c.pause {
 			t.Fatalf("crash %d is reported as %+v, count %d", n+1, s.Problem, s.Crashes)
 		}
+
 		x.wantExports(0, 2)
 		if runs := x.finish(); !strings.HasSuffix(runs, "stop /vm/s/page") {
 			t.Fatalf("the recipes are %s", runs)
 		}
+
 		x.wait(c.pause)
 		x.wantRuns("start /vm/s")
 		x.report(server, ServiceReady)
@@ -227,6 +239,7 @@ func TestServiceIsUnready(t *testing.T) {
 	if f := x.status(server, lifecycle.Starting).Problem; f.Operation != lifecycle.Unready || f.Retried() {
 		t.Errorf("the failure is %+v", f)
 	}
+
 	x.wantExports(0, 1)
 	x.wait(time.Hour)
 	x.report(server, ServiceReady)
@@ -234,6 +247,7 @@ func TestServiceIsUnready(t *testing.T) {
 	if f := x.status(server, lifecycle.DeployedStarted).Problem; f != nil {
 		t.Errorf("it serves, and has the failure %v", f)
 	}
+
 	x.wantExports(1, 0)
 }
 
@@ -251,6 +265,7 @@ func TestStartingServiceIsStopped(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			x := newSite(t, site(1, "serve", "80", model.Import{Prefix: "Db", Name: "*"}))
 			x.exportDb(1)
+
 			id := x.request(server, lifecycle.DeployedStarted)
 			x.finish()
 			x.ask(c.message)
@@ -280,6 +295,7 @@ func TestImportsChangeWhileStarting(t *testing.T) {
 	if c := effect[Run](x).Change; c == nil || c.Vars[0].Value.Text != "2" {
 		t.Errorf("the update gets %+v", c)
 	}
+
 	x.wantRuns("update /vm/s")
 }
 
@@ -320,6 +336,7 @@ func TestServiceOutput(t *testing.T) {
 	if out := sent[*message.RecipeOutput](x); len(out) != 1 || !out[0].Service || out[0].Text != line.Text {
 		t.Errorf("the manager gets %+v", out)
 	}
+
 	if !Volatile(line, false) {
 		t.Error("output is written to the journal")
 	}
@@ -374,13 +391,16 @@ func TestImageTellsEachNewReasonOnce(t *testing.T) {
 	p.Run = model.RunImage
 	p.Image = true
 	m.Graph = m.Graph.WithPolicies(map[string]model.Policy{"Server": p})
+
 	x := newSite(t, m)
 	x.request(server, lifecycle.DeployedStarted)
 	x.finish()
 	x.taken()
+
 	for _, reason := range []string{"no port", "no port", "status 500"} {
 		x.do(ServiceChanged{Path: server, State: ServiceUnready, Error: i18n.Raw(reason)})
 	}
+
 	x.do(ServiceChanged{Path: server, State: ServiceReady, Note: "relayed"})
 	var got []string
 	for _, c := range sent[*message.InstanceChanged](x) {
@@ -388,6 +408,7 @@ func TestImageTellsEachNewReasonOnce(t *testing.T) {
 			got = append(got, c.Why.String())
 		}
 	}
+
 	if want := []string{"not ready: no port", "not ready: status 500", "ready: relayed"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}

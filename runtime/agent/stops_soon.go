@@ -10,17 +10,21 @@ func (a *Agent) stopsSoon(i int32) bool {
 	if len(a.queue) == 0 {
 		return false
 	}
+
 	for ; i >= 0; i = a.insts[i].parent { // an instance stops with its parents
 		in := &a.insts[i]
+
 		if a.done(i) || (a.coordinated() && a.outlivesImports(i)) {
 			continue
 		}
+
 		for k := range in.kind.prefixes {
 			if in.kind.prefixes[k].mandatory && !in.kind.machine && a.runsOut(in, k) {
 				return true
 			}
 		}
 	}
+
 	return false
 }
 
@@ -32,6 +36,7 @@ func (a *Agent) runsOut(in *instance, k int) bool {
 	for _, imp := range in.imports[k] {
 		holds[source{imp.App, imp.Prefix, imp.Path}] = true
 	}
+
 	later := map[source]heard{} // the last queued message of each source so far
 	known := func(from source) heard {
 		if h, ok := later[from]; ok {
@@ -39,10 +44,12 @@ func (a *Agent) runsOut(in *instance, k int) bool {
 		}
 		return a.heard[from]
 	}
+
 	for _, next := range a.queue {
 		if next.msg == nil {
 			continue
 		}
+
 		switch m := next.msg.Body.(type) {
 		case *message.ImportAdd:
 			from := source{m.App, m.Prefix, m.Path}
@@ -54,22 +61,27 @@ func (a *Agent) runsOut(in *instance, k int) bool {
 				} else if fresh && !last.final && !a.outdated(from, m.Gen, m.Seq) {
 					delete(holds, from)
 				}
+
 				if fresh {
 					later[from] = heard{gen: m.Gen, seq: m.Seq}
 				}
 			}
+
 		case *message.ImportRemove:
 			from := source{m.App, m.Prefix, m.Path}
 			if holds[from] && newer(m, known(from)) && !a.outdatedRemoval(m) && !a.jobDone(from) {
 				delete(holds, from)
 				later[from] = heard{gen: m.Gen, seq: m.Seq, gone: true, final: m.Final}
 			}
+
 		case *message.ModelSet, *message.BindingChange, *message.JobsDone:
 			return false // it may change which imports are needed
 		}
+
 		if len(holds) == 0 {
 			return true
 		}
 	}
+
 	return false
 }

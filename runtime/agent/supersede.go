@@ -45,6 +45,7 @@ func (a *Agent) supersedeByQueue() {
 	if a.running.id == 0 || a.running.op >= lifecycle.Stop {
 		return
 	}
+
 	for _, next := range a.queue {
 		if next.msg != nil && a.supersedeBy(next.msg) {
 			return
@@ -58,10 +59,12 @@ func (a *Agent) supersedeBy(m *message.Envelope) bool {
 	if r.id == 0 || r.cancelled || a.firstRules {
 		return false
 	}
+
 	by := a.supersedes(m)
 	if by == notSuperseded || a.sparesJob(m, by) {
 		return false
 	}
+
 	switch ran := a.now.Sub(r.since); {
 	case r.op >= lifecycle.Stop && ran < stopGrace:
 		return false
@@ -70,6 +73,7 @@ func (a *Agent) supersedeBy(m *message.Envelope) bool {
 	default:
 		a.cancelRecipe(by)
 	}
+
 	return true
 }
 
@@ -82,18 +86,22 @@ func (a *Agent) supersedes(m *message.Envelope) supersession {
 		if b.Epoch == "" || b.Epoch == a.cfg.Epoch {
 			return byStop
 		}
+
 	case *message.InstanceDrain: // its stop is only sent after the answer
 		if !b.Undo && (r.op == lifecycle.Start || r.op == lifecycle.Update) && model.Within(in.path, b.Path) {
 			return byStop
 		}
+
 	case *message.ProbesSet:
 		var has []message.File
 		if current := a.currentRequest(r.inst); current != nil && r.op <= lifecycle.Deploy {
 			has = current.Files
 		}
+
 		if b.Path == in.path && r.upgrade == message.UpToDate && changesRecipe(b.Files, has) {
 			return byFiles
 		}
+
 	case *message.InstanceRequest:
 		switch {
 		case b.DryRun:
@@ -105,6 +113,7 @@ func (a *Agent) supersedes(m *message.Envelope) supersession {
 			return byUpgrade
 		}
 	}
+
 	return notSuperseded
 }
 
@@ -115,14 +124,17 @@ func (a *Agent) stopsRecipe(m *message.Envelope, b *message.InstanceRequest) boo
 	if !known || a.insts[top].parent < 0 || !b.Status.Requestable() || !model.Within(a.insts[r.inst].path, b.Path) {
 		return false
 	}
+
 	if a.current != nil {
 		if _, asked := a.current.Body.(*message.InstanceRequest); asked && m.Time.Sub(a.current.Time) < sentTogether {
 			return false
 		}
 	}
+
 	if b.Status == lifecycle.NotDeployed {
 		return true
 	}
+
 	// DEPLOYED_STOPPED is also the request to deploy, which is no reason to end a deployment.
 	current := a.currentRequest(r.inst)
 	deploys := r.op <= lifecycle.Deploy && current != nil && current.Status == lifecycle.DeployedStopped
@@ -157,16 +169,19 @@ func (a *Agent) superseded(r running) {
 	in := &a.insts[r.inst]
 	a.dirty = true
 	repeated := r.superseded == byFiles && a.requeue(i)
+
 	if a.currentRequest(i) != nil {
 		a.settle(message.Cancelled,
 			i18n.Textf("[[recipe]]%s of %s: %s", r.op, in.path, supersessionWords[r.superseded]))
 	}
+
 	if in.failedIn(r.op.String()) {
 		in.problem = nil // of an earlier try
 	}
 	if r.superseded != byStop && !repeated {
 		in.problem = lifecycle.Failure{Time: a.now, Operation: r.op.String()}.Because(supersessionWords[r.superseded])
 	}
+
 	reason := message.Why{Kind: message.WhyInterrupted, Detail: r.op.String()}
 	switch r.op {
 	case lifecycle.Update:
@@ -193,9 +208,11 @@ func (a *Agent) requeue(i int32) bool {
 	if current == nil {
 		return false
 	}
+
 	envelope := *a.current
 	request := *current
 	envelope.Body = &request
+
 	request.Files = slices.Clone(request.Files)
 	var first, rest []item
 	for _, next := range a.queue {
@@ -203,20 +220,25 @@ func (a *Agent) requeue(i int32) bool {
 		if next.msg != nil {
 			set, _ = next.msg.Body.(*message.ProbesSet)
 		}
+
 		if set == nil || set.Path != request.Path {
 			rest = append(rest, next)
 			continue
 		}
+
 		first = append(first, next)
+
 		for _, f := range set.Files {
 			request.Files = append(slices.DeleteFunc(request.Files, func(o message.File) bool {
 				return o.Name == f.Name
 			}), f)
 		}
+
 		if !set.Version.IsZero() {
 			request.Version = set.Version
 		}
 	}
+
 	a.queue = slices.Concat(first, []item{{msg: &envelope}}, rest)
 	a.current = nil
 	return true
@@ -229,6 +251,7 @@ func (a *Agent) answerStops(path string) {
 		if a.queue[k].msg == nil {
 			continue
 		}
+
 		switch r, ok := a.queue[k].msg.Body.(*message.InstanceRequest); {
 		case !ok || r.Path != path || r.DryRun:
 		case r.Status != lifecycle.DeployedStopped:

@@ -18,6 +18,7 @@ func hanging(t *testing.T, op lifecycle.Operation) (*carrier, string) {
 	for x.a.running.op != op {
 		x.do(Ended{ID: x.a.running.id})
 	}
+
 	x.wait(10 * time.Second)
 	x.taken()
 	return x, id
@@ -34,6 +35,7 @@ func (x *carrier) cancelled() bool {
 func TestRecipeIsEnded(t *testing.T) {
 	stop := &message.InstanceRequest{Path: server, Status: lifecycle.DeployedStopped}
 	start := lifecycle.Start
+
 	drain := &message.InstanceDrain{Path: server}
 	undeploy := &message.InstanceRequest{Path: server}
 	files := &message.ProbesSet{Path: server, Files: recipe("scripts/a.sh")}
@@ -86,6 +88,7 @@ func TestRepeatedDeploymentHasTheNewFiles(t *testing.T) {
 	mended := message.File{Name: "scripts/start.sh", SHA256: digest(9), Size: 4, Mode: "0755"}
 	x.ask(&message.ProbesSet{Path: server, Files: []message.File{mended}, Version: after(message.Redeploy)})
 	x.fail()
+
 	v := x.status(server, lifecycle.Deploying).Version
 	files := effect[Run](x).Files()
 	if len(files) != 1 || files[0].SHA256 != mended.SHA256 || v != after(message.Redeploy) {
@@ -101,6 +104,7 @@ func TestEndedUpdateIsRepeated(t *testing.T) {
 	if x.cancelled() {
 		t.Fatal("a recipe is ended that has just begun")
 	}
+
 	x.wait(recipeGrace)
 	effect[Cancel](x)
 	x.fail()
@@ -135,16 +139,19 @@ func TestSequencesAreKept(t *testing.T) {
 	x := newSite(t, site(1, "", "80"))
 	x.request(server, lifecycle.DeployedStarted)
 	x.request(server, lifecycle.DeployedStopped)
+
 	for x.a.running.op != lifecycle.Stop {
 		x.wait(time.Hour)
 		x.do(Ended{ID: x.a.running.id})
 	}
+
 	x.wait(stopGrace / 2)
 	x.request(server, lifecycle.NotDeployed)
 	x.wait(time.Hour)
 	if x.cancelled() {
 		t.Fatal("a recipe is ended")
 	}
+
 	x.request(server, lifecycle.NotDeployed)
 	effect[Cancel](x)
 	x.fail()
@@ -158,14 +165,17 @@ func TestFirstLogIsReplayed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	j, err := DecodeJournal(data)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	const tomcat = "/tc-vm-1/tomcat"
 	x := &carrier{t: t, bench: &bench{ids: message.NewIDs("log", 0), now: time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC)}}
 	x.a = Resume(Config{App: "app", Scope: "/tc-vm-1", Epoch: "old", BootID: "boot-1"}, j)
 	x.wantRuns("stop " + tomcat)
+
 	startThenStop := func(upgrade bool) {
 		x.ask(&message.InstanceRequest{
 			Path:    tomcat,
@@ -173,17 +183,21 @@ func TestFirstLogIsReplayed(t *testing.T) {
 			Upgrade: upgrade,
 			Version: version1,
 		})
+
 		x.wait(time.Minute)
 		x.request(tomcat, lifecycle.DeployedStopped)
 	}
+
 	startThenStop(true)
 	if x.cancelled() {
 		t.Error("the replay ends a recipe")
 	}
+
 	x.wantRuns("start " + tomcat + ", stop " + tomcat)
 	if v := x.status(tomcat, lifecycle.DeployedStopped).Version; !v.IsZero() {
 		t.Errorf("the replay takes the version %v", v)
 	}
+
 	x.replace("boot-1")
 	x.do(fsm.Connected{})
 	startThenStop(false)

@@ -25,6 +25,7 @@ func (a *Agent) answerSync() {
 	if a.sync == nil {
 		return
 	}
+
 	answer := &message.ImportsSynced{Request: a.sync.ID}
 	for _, v := range a.sync.Versions {
 		if a.holds(v) {
@@ -35,18 +36,27 @@ func (a *Agent) answerSync() {
 		}
 		answer.Missing = append(answer.Missing, v.Path)
 	}
+
 	if answer.Missing != nil {
 		a.requestAll(a.order)
 	}
+
 	for _, i := range a.order {
 		in := &a.insts[i]
 		for _, p := range in.sent {
 			answer.Exports = append(answer.Exports, message.ExportVersion{
-				App: p.add.App, Prefix: p.add.Prefix, Path: in.path, Gen: p.add.Gen, Seq: in.pubSeq,
-				Withdrawn: !in.live, External: p.external, For: p.add.For,
+				App:       p.add.App,
+				Prefix:    p.add.Prefix,
+				Path:      in.path,
+				Gen:       p.add.Gen,
+				Seq:       in.pubSeq,
+				Withdrawn: !in.live,
+				External:  p.external,
+				For:       p.add.For,
 			})
 		}
 	}
+
 	a.sync = nil
 	a.dirty = true
 	a.send(answer)
@@ -60,6 +70,7 @@ func (a *Agent) holds(v message.ExportVersion) bool {
 	if age > 0 || (last.final && last.gen == v.Gen) || (v.Withdrawn && a.jobDone(from)) {
 		return true
 	}
+
 	for _, i := range a.byPref[v.Prefix] {
 		in := &a.insts[i]
 		k := in.kind.index(v.Prefix)
@@ -67,6 +78,7 @@ func (a *Agent) holds(v message.ExportVersion) bool {
 			!a.concerns(in, &in.kind.prefixes[k], &news{source: from}) {
 			continue
 		}
+
 		wants := !v.Withdrawn && a.admits(v.For, v.Path, in)
 		has := slices.ContainsFunc(in.imports[k], func(held message.Import) bool {
 			return held.Path == v.Path && held.App == v.App
@@ -75,5 +87,6 @@ func (a *Agent) holds(v message.ExportVersion) bool {
 			return false
 		}
 	}
+
 	return true
 }

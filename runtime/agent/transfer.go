@@ -45,10 +45,12 @@ func (a *Agent) wrongFiles(files []message.File) i18n.Text {
 	if len(files) > message.MaxFiles {
 		return i18n.Textf("%d files are too many: %d are allowed", len(files), message.MaxFiles)
 	}
+
 	limit := a.cfg.MaxRecipeBytes
 	if limit <= 0 {
 		limit = message.MaxRequestSize
 	}
+
 	var total int64
 	names := make(map[string]bool, len(files))
 	for _, f := range files {
@@ -64,9 +66,11 @@ func (a *Agent) wrongFiles(files []message.File) i18n.Text {
 		case f.Size < 0 || f.Size > limit-total:
 			return i18n.Textf("the files are too large: %d bytes are allowed in all", limit)
 		}
+
 		names[f.Name] = true
 		total += f.Size
 	}
+
 	return ""
 }
 
@@ -75,10 +79,12 @@ func (a *Agent) await(files []message.File) bool {
 	if len(files) == 0 || !a.cfg.Transfer || a.have {
 		return false
 	}
+
 	a.fetching = true
 	a.dirty = true
 	a.hold(forFiles)
 	a.do(CheckFiles{ID: a.pause.id, Files: files})
+
 	return true
 }
 
@@ -100,6 +106,7 @@ func (a *Agent) files() []message.File {
 	case *message.FilesFetch:
 		return b.Files
 	}
+
 	return nil
 }
 
@@ -108,12 +115,15 @@ func (a *Agent) filesChecked(e FilesChecked) {
 	if e.ID == 0 || e.ID != a.pause.id || a.pause.what != forFiles {
 		return
 	}
+
 	if e.Error != "" {
 		a.abandon(message.Failed, e.Error)
 		return
 	}
+
 	a.pause.missing = slices.Clone(window(a.files(), e.Missing))
 	a.progress()
+
 	if a.pause.id != 0 {
 		a.want()
 	}
@@ -125,10 +135,12 @@ func window(files []message.File, missing []string) []string {
 	if !message.Large(files) {
 		return missing
 	}
+
 	sizes := make(map[string]int64, len(files))
 	for _, f := range files {
 		sizes[f.SHA256] = f.Size
 	}
+
 	var total int64
 	for n, digest := range missing {
 		total += sizes[digest]
@@ -136,6 +148,7 @@ func window(files []message.File, missing []string) []string {
 			return missing[:max(1, n)]
 		}
 	}
+
 	return missing
 }
 
@@ -143,10 +156,12 @@ func (a *Agent) want() {
 	if len(a.pause.missing) == 0 {
 		return
 	}
+
 	want := &message.BlobWant{Items: slices.Clone(a.pause.missing)}
 	if message.Large(a.files()) {
 		want.Length = message.Window
 	}
+
 	a.send(want)
 }
 
@@ -168,6 +183,7 @@ func (a *Agent) progress() {
 		}
 		return
 	}
+
 	a.endPause()
 	a.have = true
 	a.dispatch()
@@ -177,6 +193,7 @@ func (a *Agent) endPause() {
 	if a.pause.what == forFiles {
 		a.do(fsm.Wait{Timer: timerFiles, After: -1})
 	}
+
 	a.pause = pause{}
 	a.fetching = false
 	a.dirty = true
@@ -195,6 +212,7 @@ func (a *Agent) chunk(c *message.BlobChunk) {
 	if !slices.Contains(a.pause.missing, c.SHA256) {
 		return // already complete, or no longer needed
 	}
+
 	at := slices.IndexFunc(a.files(), func(f message.File) bool { return f.SHA256 == c.SHA256 })
 	switch {
 	case at < 0:
@@ -215,12 +233,15 @@ func (a *Agent) chunkStored(e ChunkStored) {
 	at := slices.Index(a.pause.missing, e.SHA256)
 	switch {
 	case at < 0:
+
 	case e.Error != "":
 		a.abandon(message.Failed, e.Error)
+
 	default:
 		if e.Complete {
 			a.pause.missing = slices.Delete(slices.Clone(a.pause.missing), at, at+1)
 		}
+
 		if len(a.pause.missing) == 0 && message.Large(a.files()) { // the next window
 			a.do(CheckFiles{ID: a.pause.id, Files: a.files()})
 		} else {
@@ -263,6 +284,7 @@ func (a *Agent) scripts() {
 	if len(a.model.Scripts) == 0 || !a.cfg.Transfer {
 		return
 	}
+
 	a.dirty = true
 	a.hold(forScripts)
 	a.do(RunScripts{ID: a.pause.id, View: a.view(a.order[0]), Files: a.model.Scripts})
@@ -272,6 +294,7 @@ func (a *Agent) written(e Written) {
 	if e.ID != a.pause.id || a.pause.what == forFiles {
 		return
 	}
+
 	what := a.pause.what
 	a.endPause()
 	switch {
@@ -303,6 +326,7 @@ func (a *Agent) scripted(e Written) {
 		a.result.ExitCode = e.ExitCode
 		reason.Kind = message.WhyFailed
 	}
+
 	if root.state == lifecycle.DeployedStarted {
 		a.notify(a.order[0], reason)
 	}
@@ -314,7 +338,9 @@ func (a *Agent) printed(e Output) {
 	if r.id == 0 || r.id != e.ID || r.outputBytes+len(e.Text) > maxOutput {
 		return
 	}
+
 	r.outputBytes += len(e.Text)
+
 	out := &message.RecipeOutput{
 		// start time included, because a new machine at this path counts from 1 again
 		Run:       fmt.Sprintf("%d-%d", r.id, r.since.UnixMilli()),
@@ -325,11 +351,13 @@ func (a *Agent) printed(e Output) {
 		Text:      e.Text,
 		Truncated: e.Truncated,
 	}
+
 	if a.current != nil {
 		if _, asked := a.current.Body.(*message.InstanceRequest); asked {
 			out.Request = a.current.ID
 		}
 	}
+
 	a.send(out)
 }
 
@@ -337,9 +365,11 @@ func (a *Agent) printed(e Output) {
 func (a *Agent) switched(e Switched) {
 	r := &message.RequestResult{Request: e.For.ID, Outcome: message.Done}
 	r.SetReason(e.Error)
+
 	if e.Error != "" {
 		r.Outcome = message.Failed
 	}
+
 	a.dirty = true
 	a.conclude(e.For.ID, r)
 	a.reply(e.For, r)

@@ -32,12 +32,14 @@ func TestPiecesThatNobodyAskedFor(t *testing.T) {
 	if n := x.keeps(); n > 0 {
 		t.Errorf("%d pieces are stored before any request", n)
 	}
+
 	id := x.ask(deploy(recipe("a", "b")))
 	look := effect[CheckFiles](x)
 	x.ask(piece(0, 0)) // the check for missing files has not ended yet
 	if n := x.keeps(); n > 0 {
 		t.Errorf("%d pieces are kept before it is known what is missing", n)
 	}
+
 	x.do(FilesChecked{ID: look.ID, Missing: []string{digest(0)}})
 	x.taken()
 	x.ask(piece(1, 0)) // of the request, but already in the store
@@ -46,19 +48,23 @@ func TestPiecesThatNobodyAskedFor(t *testing.T) {
 	if n := x.keeps(); n > 0 {
 		t.Errorf("%d pieces of other files are kept", n)
 	}
+
 	// out of order, overlapping: the store answers with a gap, or that it has them
 	for _, at := range []int64{2, 0, 2, 0} {
 		x.ask(piece(0, at))
 		x.do(ChunkStored{SHA256: digest(0)})
 	}
+
 	if n := x.keeps(); n != 4 {
 		t.Errorf("%d pieces are kept, want 4", n)
 	}
+
 	x.do(ChunkStored{SHA256: digest(9), Complete: true}) // not requested
 	x.do(ChunkStored{SHA256: digest(0), Complete: true})
 	if run := effect[Run](x); run.Request() != id {
 		t.Errorf("the recipe is that of %s", run.Request())
 	}
+
 	x.ask(piece(0, 0))
 	if n := x.keeps(); n > 0 {
 		t.Errorf("%d pieces are kept after all", n)
@@ -80,6 +86,7 @@ func TestPiecesThatTheStoreRefuses(t *testing.T) {
 		if r := x.result(id); r.Outcome != message.Failed || !strings.Contains(r.Reason, reason) {
 			t.Errorf("ended %+v", r)
 		}
+
 		x.taken()
 		if next := x.ask(deploy(nil)); effect[Run](x).Request() != next {
 			t.Error("the next request is not handled")
@@ -94,6 +101,7 @@ func TestBadNamesInEveryMessage(t *testing.T) {
 		"a\x00b", "a\nb", "a\x1b[2Jb", "a\x7fb", "", ".", "a//b", "a/./b", "a/",
 		strings.Repeat("x", 513), strings.Repeat("d/", 256) + "x",
 	}
+
 	for _, name := range names {
 		for what, body := range map[string]func([]message.File) message.Body{
 			"request": func(l []message.File) message.Body { return deploy(l) },
@@ -104,6 +112,7 @@ func TestBadNamesInEveryMessage(t *testing.T) {
 			if r := x.result(id); r.Outcome != message.Rejected {
 				t.Errorf("%s with %.40q: %+v", what, name, r)
 			}
+
 			touched := slices.ContainsFunc(x.effects, func(e fsm.Effect) bool {
 				switch e.(type) {
 				case CheckFiles, StoreChunk, Run, WriteProbes, RunScripts:
@@ -111,14 +120,17 @@ func TestBadNamesInEveryMessage(t *testing.T) {
 				}
 				return false
 			})
+
 			if touched || x.a.pause.id != 0 {
 				t.Errorf("%s with %.40q: something was begun", what, name)
 			}
 		}
+
 		x := newCarrier(t, Config{})
 		x.a = New(x.a.cfg, nil)
 		x.do(fsm.Connected{})
 		x.taken()
+
 		set := ten()
 		set.Scripts = recipe("good", name)
 		if r := x.result(x.ask(set)); r.Outcome != message.Rejected || x.a.pause.id != 0 {

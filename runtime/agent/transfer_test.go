@@ -24,14 +24,17 @@ func newCarrier(t *testing.T, c Config) *carrier {
 	c.Scope = "/vm"
 	c.Epoch = "e"
 	c.Transfer = true
+
 	x := &carrier{
 		t:     t,
 		bench: &bench{ids: message.NewIDs("carrier", 0), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)},
 	}
+
 	x.a = New(c, nil)
 	x.do(fsm.Connected{})
 	x.ask(ten())
 	x.taken()
+
 	return x
 }
 
@@ -48,6 +51,7 @@ func (x *carrier) ask(b message.Body) string {
 		Body:   b,
 		Trace:  "00-1-2-01",
 	}
+
 	x.do(fsm.Delivered{Msg: e})
 	return e.ID
 }
@@ -61,15 +65,18 @@ func (x *carrier) taken() []fsm.Effect {
 // effect returns the only effect of a type, and clears the list.
 func effect[T fsm.Effect](x *carrier) T {
 	x.t.Helper()
+
 	var found []T
 	for _, e := range x.taken() {
 		if e, ok := e.(T); ok {
 			found = append(found, e)
 		}
 	}
+
 	if len(found) != 1 {
 		x.t.Fatalf("%d effects of type %T, want one", len(found), *new(T))
 	}
+
 	return found[0]
 }
 
@@ -82,6 +89,7 @@ func sent[T message.Body](x *carrier) (list []T) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -125,6 +133,7 @@ func TestFilesArrive(t *testing.T) {
 		!slices.Equal(want[0].Items, []string{digest(0), digest(2)}) {
 		t.Fatalf("asked for %v", want)
 	}
+
 	for _, k := range []int{0, 2} {
 		x.taken()
 		x.ask(&message.BlobChunk{SHA256: digest(k), Total: 4, Data: []byte("1234")})
@@ -134,26 +143,32 @@ func TestFilesArrive(t *testing.T) {
 		x.do(ChunkStored{SHA256: digest(k), Complete: true})
 		x.do(ChunkStored{SHA256: digest(k), Complete: true}) // a repetition is ignored
 	}
+
 	run := effect[Run](x)
 	if run.Op != lifecycle.Initialize || run.Request() != id ||
 		run.Trace() != "00-1-2-01" || run.Timeout() != time.Minute || len(run.Files()) != 3 {
 		t.Errorf("the recipe gets %v, %q, %q, %v, %d files",
 			run.Op, run.Request(), run.Trace(), run.Timeout(), len(run.Files()))
 	}
+
 	x.do(Ended{ID: run.ID})
 	run = effect[Run](x)
 	if run.Op != lifecycle.Deploy || run.Files() != nil {
 		t.Errorf("%v gets %d files: they were written before", run.Op, len(run.Files()))
 	}
+
 	x.do(Ended{ID: run.ID})
 	if r := x.result(id); r.Outcome != message.Done {
 		t.Errorf("the request ended %+v", r)
 	}
+
 	if r := x.result(later); r.Outcome != message.Noop {
 		t.Errorf("the later one ended %+v", r)
 	}
+
 	x.taken()
 	x.ask(deploy(files))
+
 	if slices.ContainsFunc(x.effects,
 		func(e fsm.Effect) bool {
 			_, looks := e.(CheckFiles)
@@ -194,6 +209,7 @@ func TestFilesDoNotArrive(t *testing.T) {
 			func(x *carrier, id string) { x.ask(&message.OperationCancel{Request: id}) },
 		},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			x := newCarrier(t, Config{})
@@ -203,9 +219,11 @@ func TestFilesDoNotArrive(t *testing.T) {
 			if r := x.result(id); r.Outcome != test.outcome || !strings.Contains(r.Reason, test.reason) {
 				t.Errorf("ended %+v", r)
 			}
+
 			if x.a.InState(lifecycle.NotDeployed) != 10 || x.a.fetching {
 				t.Error("something was begun")
 			}
+
 			x.taken()
 			if next := x.ask(deploy(nil)); effect[Run](x).Request() != next {
 				t.Error("the next request is not handled")
@@ -219,18 +237,22 @@ func TestFilesAfterACut(t *testing.T) {
 	for _, late := range []bool{false, true} { // late: the files are checked while there is no connection
 		x := newCarrier(t, Config{})
 		x.ask(deploy(recipe("a")))
+
 		checked := FilesChecked{ID: effect[CheckFiles](x).ID, Missing: []string{digest(0)}}
 		events := []fsm.Event{checked, fsm.Lost{}}
 		if late {
 			events = []fsm.Event{fsm.Lost{}, checked}
 		}
+
 		for _, e := range events {
 			x.taken()
 			x.do(e)
 		}
+
 		if w := waitFor(x, timerFiles); w > 0 || (!late && w == 0) {
 			t.Errorf("late %t: the time counts: %v", late, w)
 		}
+
 		x.taken()
 		x.do(fsm.Connected{})
 		if w := waitFor(x, timerFiles); w != time.Minute || len(sent[*message.BlobWant](x)) != 1 {
@@ -255,9 +277,11 @@ func TestFilesRefused(t *testing.T) {
 	for k := range many {
 		many[k] = message.File{Name: fmt.Sprint("f", k), SHA256: digest(1), Mode: "0644"}
 	}
+
 	big := recipe("a", "b")
 	big[0].Size = message.MaxRequestSize / 2
 	big[1].Size = message.MaxRequestSize/2 + 1
+
 	setuid := recipe("a")
 	setuid[0].Mode = "4755"
 	tests := map[string][]message.File{
@@ -272,16 +296,19 @@ func TestFilesRefused(t *testing.T) {
 		"too large":              big,
 		"mode":                   setuid,
 	}
+
 	for reason, files := range tests {
 		x := newCarrier(t, Config{})
 		id := x.ask(deploy(files))
 		if r := x.result(id); r.Outcome != message.Rejected || !strings.Contains(r.Reason, reason) {
 			t.Errorf("%s: %+v", reason, r)
 		}
+
 		if x.a.pause.id != 0 || x.a.running.id != 0 {
 			t.Errorf("%s: something was begun", reason)
 		}
 	}
+
 	x := newCarrier(t, Config{MaxRecipeBytes: 7})
 	if r := x.result(x.ask(deploy(recipe("a", "b")))); !strings.Contains(r.Reason, "7 bytes are allowed") {
 		t.Errorf("max-recipe-bytes: %+v", r)
@@ -295,10 +322,12 @@ func TestFilesAfterADeath(t *testing.T) {
 		x := newCarrier(t, Config{})
 		id := x.ask(deploy(recipe("a")))
 		x.do(FilesChecked{ID: effect[CheckFiles](x).ID, Missing: []string{digest(0)}})
+
 		if stops {
 			x.do(Stopping{})
 			effect[Exit](x)
 		}
+
 		x.a = New(x.a.cfg, through(t, x.a.Journal()))
 		x.taken()
 		x.do(fsm.Connected{})
@@ -317,33 +346,41 @@ func TestScriptsOfTheTarget(t *testing.T) {
 		x.a = New(x.a.cfg, nil)
 		x.do(fsm.Connected{})
 		x.taken()
+
 		set := ten()
 		set.Scripts = recipe("agent.script.sh")
 		id := x.ask(set)
 		x.do(FilesChecked{ID: effect[CheckFiles](x).ID})
+
 		scripts := effect[RunScripts](x)
 		if scripts.View.Path != "/vm" || len(scripts.Files) != 1 || x.a.InState(lifecycle.DeployedStarted) != 0 {
 			t.Errorf("runs %+v, %d started", scripts, x.a.InState(lifecycle.DeployedStarted))
 		}
+
 		e := Written{ID: scripts.ID}
 		if fails {
 			e.ExitCode = 3
 			e.Error = "agent.script.sh: exit code 3"
 		}
+
 		x.do(e)
+
 		changed := sent[*message.InstanceChanged](x)
 		if len(changed) != 1 || changed[0].Status != lifecycle.DeployedStarted || (changed[0].Problem != nil) != fails {
 			t.Fatalf("notified %+v", changed)
 		}
+
 		if fails {
 			if r := x.result(id); r.Outcome != message.Failed ||
 				r.ExitCode != 3 || changed[0].Problem.Message != e.Error.String() {
 				t.Errorf("result %+v, problem %+v", r, changed[0].Problem)
 			}
 		}
+
 		x.taken()
 		x.a = New(x.a.cfg, through(t, x.a.Journal()))
 		x.do(fsm.Connected{})
+
 		if slices.ContainsFunc(x.effects,
 			func(e fsm.Effect) bool {
 				_, runs := e.(RunScripts)
@@ -351,6 +388,7 @@ func TestScriptsOfTheTarget(t *testing.T) {
 			}) {
 			t.Error("scripts run again after a restart")
 		}
+
 		c := x.a.cfg
 		c.ScriptsOnRestart = true
 		x.a = New(c, through(t, x.a.Journal()))
@@ -365,6 +403,7 @@ func TestScriptsInterrupted(t *testing.T) {
 	x := newCarrier(t, Config{})
 	x.a = New(x.a.cfg, nil)
 	x.do(fsm.Connected{})
+
 	set := ten()
 	set.Scripts = recipe("agent.script.sh")
 	x.ask(set)
@@ -372,11 +411,13 @@ func TestScriptsInterrupted(t *testing.T) {
 	effect[RunScripts](x)
 	x.a = New(x.a.cfg, through(t, x.a.Journal()))
 	x.do(fsm.Connected{})
+
 	changed := sent[*message.InstanceChanged](x)
 	if len(changed) == 0 || changed[0].Path != "/vm" ||
 		changed[0].Status != lifecycle.DeployedStarted || changed[0].Problem == nil {
 		t.Errorf("notified %+v", changed)
 	}
+
 	if x.a.pause.id != 0 {
 		t.Error("scripts run twice")
 	}
@@ -387,18 +428,23 @@ func TestProbes(t *testing.T) {
 	x := newCarrier(t, Config{})
 	x.ask(&message.ProbesSet{Path: "/vm/s0", Files: recipe("Server.measures")})
 	x.do(FilesChecked{ID: effect[CheckFiles](x).ID})
+
 	w := effect[WriteProbes](x)
 	if w.Place != (InstanceDir{"/vm/s0", "script"}) || len(w.Files) != 1 {
 		t.Errorf("writes %+v", w)
 	}
+
 	id := x.ask(deploy(nil))
+
 	if x.a.running.id != 0 {
 		t.Error("a later message does not wait")
 	}
+
 	x.do(Written{ID: w.ID, Error: "disk full"})
 	if effect[Run](x).Request() != id {
 		t.Error("the later message is not handled")
 	}
+
 	lost := x.ask(&message.ProbesSet{Path: "/gone"})
 	x.do(Ended{ID: x.a.running.id})
 	x.do(Ended{ID: x.a.running.id})
@@ -413,6 +459,7 @@ func TestOutput(t *testing.T) {
 	id := x.ask(deploy(nil))
 	run := effect[Run](x)
 	x.do(Output{ID: run.ID, Stream: "err", Offset: 5, Text: "oh", Truncated: true})
+
 	name := fmt.Sprintf("%d-%d", run.ID, x.a.running.since.UnixMilli())
 	want := message.RecipeOutput{
 		Request:   id,
@@ -424,19 +471,24 @@ func TestOutput(t *testing.T) {
 		Text:      "oh",
 		Truncated: true,
 	}
+
 	if out := sent[*message.RecipeOutput](x); len(out) != 1 || *out[0] != want {
 		t.Errorf("sent %+v", out)
 	}
+
 	if slices.Contains(x.effects, fsm.Effect(fsm.Save{})) {
 		t.Error("what is printed asks for a sync of the disk")
 	}
+
 	line := strings.Repeat("x", 64<<10)
 	for range 100 {
 		x.do(Output{ID: run.ID, Stream: "out", Text: line})
 	}
+
 	if n := len(sent[*message.RecipeOutput](x)); n > 20 {
 		t.Errorf("%d messages of 64 KiB were sent", n)
 	}
+
 	x.do(Output{ID: run.ID + 1, Text: "of another one"})
 	for _, out := range sent[*message.RecipeOutput](x) {
 		if out.Text == "of another one" {
@@ -463,15 +515,18 @@ func TestDirectoriesGo(t *testing.T) {
 		x.send(&message.InstanceRequest{Path: "/vm/s0/page", Status: lifecycle.DeployedStopped})
 		x.taken()
 		x.ask(&message.InstanceRequest{Path: "/vm/s0", Status: lifecycle.NotDeployed})
+
 		for _, want := range test.want {
 			run := effect[Run](x)
 			if !slices.Equal(run.Remove, want) {
 				t.Errorf("%+v: removes %v, want %v", test, run.Remove, want)
 			}
+
 			e := Ended{ID: run.ID}
 			if test.fails {
 				e.ExitCode = 1
 			}
+
 			x.do(e)
 		}
 	}
@@ -485,23 +540,27 @@ func TestRareRequests(t *testing.T) {
 	if e := effect[SetLogLevel](x); e.Level != message.LevelDebug {
 		t.Errorf("%+v", e)
 	}
+
 	id := x.ask(&message.LogsGather{MaxBytes: 9})
 	logs := effect[GatherLogs](x)
 	x.do(LogPart{For: logs.For, Part: message.LogsChunk{Request: id, File: "agent.log", Total: 1, Data: []byte("x")}})
 	if parts := sent[*message.LogsChunk](x); len(parts) != 1 || parts[0].Request != id || logs.MaxBytes != 9 {
 		t.Errorf("sent %+v", parts)
 	}
+
 	id = x.ask(&message.MessagingSwitch{Kind: "rabbitmq", Deadline: x.now})
 	x.do(Switched{For: effect[SwitchBus](x).For, Error: "refused"})
 	if r := x.result(id); r.Outcome != message.Failed || r.Reason != "refused" {
 		t.Errorf("sent %+v", r)
 	}
+
 	dry := deploy(recipe("a"))
 	dry.DryRun = true
 	if r := x.result(x.ask(dry)); r.Outcome != message.Noop ||
 		!strings.Contains(r.Reason, "would deploy") || x.a.pause.id != 0 {
 		t.Errorf("a dry run: %+v", r)
 	}
+
 	x.taken()
 	x.ask(&message.AgentReset{})
 	if e := effect[Exit](x); !e.Released || !x.a.Journal().Empty() {

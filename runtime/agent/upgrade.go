@@ -18,9 +18,11 @@ func (in *instance) need(r *message.InstanceRequest) (from message.InstanceVersi
 	if from.IsZero() {
 		from = r.From
 	}
+
 	if from.IsZero() && !r.Version.IsZero() && in.state != lifecycle.DeployedStarted {
 		return from, message.Copy // nothing is known about its files
 	}
+
 	return from, from.To(r.Version)
 }
 
@@ -32,21 +34,28 @@ func (a *Agent) requestUpgrade(i int32, r *message.InstanceRequest) {
 	switch started := in.state == lifecycle.DeployedStarted; {
 	case started && need == message.UpToDate:
 		a.settle(message.Noop, i18n.Textf("%s is %s already", in.path, in.state.String()))
+
 	case started && need > message.Reload:
 		a.settle(message.Noop,
 			i18n.Textf("%s is %s: it must be stopped for a %s", in.path, in.state.String(), need.String()))
+
 	case need != message.UpToDate && a.await(r.Files):
+
 	case started:
 		a.upgradeStarted(i, r)
+
 	case in.process == processStarting && need == message.UpToDate && in.previous == nil: // the result waits for it
+
 	default:
 		if in.state == lifecycle.Starting {
 			a.abort(i)
 		}
+
 		a.cancelRetries(i, false)
 		in.crashes = 0
 		in.drained = false
 		a.push(step{what: stepUpgrade, inst: i})
+
 		if in.followUp {
 			a.followUp(i)
 		}
@@ -57,9 +66,11 @@ func (a *Agent) requestUpgrade(i int32, r *message.InstanceRequest) {
 func (a *Agent) upgradeStarted(i int32, r *message.InstanceRequest) {
 	in := &a.insts[i]
 	from, need := in.need(r)
+
 	if a.modelPolicy(i).Service() == a.policy(i).Service() {
 		in.policy = nil
 	}
+
 	in.version = from.Interrupted(need)
 	a.dirty = true
 	a.launch(i, Run{Op: lifecycle.Update, Replace: true, CopyOnly: need == message.Copy})
@@ -70,30 +81,38 @@ func (a *Agent) upgradeStarted(i int32, r *message.InstanceRequest) {
 // or deploying meanwhile, so that nothing starts it with a part of the files.
 func (a *Agent) upgrade(i int32) {
 	in := &a.insts[i]
+
 	r := a.currentRequest(i)
 	if r == nil {
 		return
 	}
+
 	from, need := in.need(r)
 	outdated := in.previous != nil
 	a.takeModel(i)
+
 	if need == message.UpToDate {
 		if !r.Version.IsZero() {
 			in.version = r.Version
 			in.next = message.InstanceVersion{}
 		}
+
 		if outdated {
 			a.notify(i, message.Why{Kind: message.WhyModel})
 		}
+
 		a.start(i, onRequest)
 		return
 	}
+
 	in.version = from.Interrupted(need)
 	in.halfUpgraded = true
+
 	// After a failed stop, the former program may still run. An interrupted one was repeated.
 	if !in.failedIn(lifecycle.Stop.String()) || in.problem.Kind == lifecycle.Interrupted {
 		in.problem = nil
 	}
+
 	if need == message.Redeploy {
 		a.move(i, lifecycle.Deploying, onRequest)
 		a.launch(i, Run{Op: lifecycle.Initialize, Replace: true})
@@ -101,6 +120,7 @@ func (a *Agent) upgrade(i int32) {
 		a.move(i, lifecycle.DeployedStopped, onRequest)
 		a.launch(i, Run{Op: lifecycle.Deploy, Replace: true, CopyOnly: true})
 	}
+
 	a.running.upgrade = need
 }
 
@@ -112,25 +132,31 @@ func (a *Agent) upgraded(r running, e Ended) {
 	switch {
 	case e.Failed() && r.op == lifecycle.Update:
 		a.notify(i, outcome(r.op, e))
+
 	case e.Failed(), request == nil:
 		in.state = lifecycle.DeployedStopped
 		a.notify(i, outcome(r.op, e))
 		a.suspended(i)
+
 	case r.op == lifecycle.Initialize:
 		a.run(i, lifecycle.Deploy, nil)
 		a.running.upgrade = r.upgrade
+
 	default:
 		in.version = request.Version
 		in.next = message.InstanceVersion{}
 		in.halfUpgraded = false
 		reason := message.Why{Kind: message.WhyUpgrade, Detail: r.upgrade.String()}
+
 		if r.op == lifecycle.Update {
 			a.notify(i, reason)
 			a.push(step{what: stepOwed, inst: i})
 			return
 		}
+
 		a.move(i, lifecycle.DeployedStopped, reason)
 		a.start(i, onRequest)
+
 		if in.state == lifecycle.DeployedStopped { // its parent is stopped
 			a.suspended(i)
 		}
@@ -148,6 +174,7 @@ func (a *Agent) filesWritten(i int32, m *message.ProbesSet) {
 			a.notify(i, message.Why{Kind: message.WhyUpgrade, Detail: message.Copy.String()})
 		}
 	}
+
 	if changesRecipe(m.Files, nil) {
 		a.resetTries(i)
 		a.push(step{what: stepOwed, inst: i})

@@ -22,6 +22,7 @@ func after(u message.Upgrade) message.InstanceVersion {
 	case message.Redeploy:
 		v.Deploy++
 	}
+
 	return v
 }
 
@@ -57,16 +58,20 @@ func TestUpgrade(t *testing.T) {
 				x.wantOutcome(x.upgrade(after(c.need)), message.Noop)
 				x.stopped()
 			}
+
 			id := x.upgrade(after(c.need))
+
 			if r := effect[Run](x); !r.Replace || r.CopyOnly != c.copyOnly || len(r.Files()) != 1 || r.Change != nil {
 				t.Errorf("the first run is %+v", r)
 			}
+
 			x.wantRuns(c.runs)
 			x.report(server, ServiceReady)
 			x.wantOutcome(id, message.Done)
 			if v := x.status(server, lifecycle.DeployedStarted).Version; v != after(c.need) {
 				t.Errorf("the version is %v", v)
 			}
+
 			x.request(server, lifecycle.NotDeployed)
 			x.finish()
 			if v := x.status(server, lifecycle.NotDeployed).Version; !v.IsZero() {
@@ -88,6 +93,7 @@ func TestUpgradeFails(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			x := newSite(t, site(1, "serve", "80")).started(server)
 			x.report(server, ServiceExited)
+
 			id := x.upgrade(after(message.Redeploy))
 			end(x)
 			x.wantOutcome(id, message.Failed)
@@ -97,10 +103,12 @@ func TestUpgradeFails(t *testing.T) {
 				s.Version.To(version1) != message.Redeploy {
 				t.Errorf("it has the failure %v and the version %v", s.Problem, s.Version)
 			}
+
 			x.wantOutcome(x.ask(&message.InstanceRequest{
 				Path:   server,
 				Status: lifecycle.DeployedStarted,
 			}), message.Rejected)
+
 			x.upgrade(version1)
 			x.wantRuns("initialize /vm/s, deploy /vm/s, start /vm/s")
 		})
@@ -115,6 +123,7 @@ func TestUpgradeOfAFailingService(t *testing.T) {
 		x.wait(maxServicePause)
 		x.finish()
 	}
+
 	x.upgrade(after(message.Restart))
 	x.wantRuns("stop /vm/s, deploy /vm/s, start /vm/s")
 	x.report(server, ServiceExited)
@@ -129,6 +138,7 @@ func TestReloadFails(t *testing.T) {
 	id := x.upgrade(after(message.Reload))
 	x.fail()
 	x.wantOutcome(id, message.Failed)
+
 	s := x.status(server, lifecycle.DeployedStarted)
 	if s.Problem.Operation != "update" || s.Version.To(version1) != message.Reload {
 		t.Errorf("it has the failure %v and the version %v", s.Problem, s.Version)
@@ -189,12 +199,15 @@ func TestWrittenFilesHaveAVersion(t *testing.T) {
 	want := version1
 	want.Files = 20
 	want.Imports = 20
+
 	if got := x.status(server, lifecycle.DeployedStarted).Version; got != want {
 		t.Errorf("the version is %+v", got)
 	}
+
 	x.stopped().request(server, lifecycle.DeployedStarted)
 	want.Start = 20
 	want.Config = 20
+
 	if got := x.status(server, lifecycle.Starting).Version; got != want {
 		t.Errorf("after a start the version is %+v", got)
 	}

@@ -55,6 +55,7 @@ func (a *Agent) keepVersions(m *message.ModelSet) []*message.Values {
 		case keeps, in.state == lifecycle.DeployedStarted:
 			list[i] = a.modelValues(i)
 		}
+
 		if !keeps {
 			in.policy = nil
 		} else if in.policy == nil {
@@ -62,6 +63,7 @@ func (a *Agent) keepVersions(m *message.ModelSet) []*message.Values {
 			in.policy = &p
 		}
 	}
+
 	return list
 }
 
@@ -71,17 +73,21 @@ func (a *Agent) takeModel(i int32) {
 	if in.previous != nil {
 		a.dropValues(i)
 	}
+
 	in.policy = nil
 	a.dirty = true
+
 	k := a.kindOf(in.decl.Component)
 	if k == nil || k == in.kind || a.firstRules {
 		return
 	}
+
 	same := slices.EqualFunc(k.prefixes, in.kind.prefixes, prefix.equal)
 	a.rekind(i, k)
 	if same {
 		return
 	}
+
 	for at := range k.prefixes {
 		in.imports[at] = slices.Clone(in.imports[at])
 		for n, held := range in.imports[at] {
@@ -90,6 +96,7 @@ func (a *Agent) takeModel(i int32) {
 			}
 		}
 	}
+
 	a.index()
 	a.requestAll([]int32{i})
 }
@@ -101,11 +108,13 @@ func (a *Agent) keepValues(started []*message.Values) {
 		if values == nil {
 			continue
 		}
+
 		i := int32(slot)
 		in := &a.insts[i]
 		if (in.policy == nil && !a.model.KeepValues) || values.Digest() == a.modelValues(i).Digest() {
 			values = nil
 		}
+
 		if in.previous != values || (values != nil && !a.holdsValues(i)) {
 			in.previous = values
 			a.notify(i, message.Why{Kind: message.WhyModel})
@@ -122,6 +131,7 @@ func (a *Agent) outdatedDigest(i int32) string {
 	case a.holdsValues(i):
 		return in.previous.Digest()
 	}
+
 	a.dropValues(i)
 	return ""
 }
@@ -150,6 +160,7 @@ func (a *Agent) usePreviousValues(in *instance) {
 	if !model.IsStandIn(in.decl) {
 		in.vars = model.WithAddress(in.previous.Own, a.address())
 	}
+
 	in.groups = slices.DeleteFunc(a.groupsOf(in, in.vars), func(g group) bool {
 		return !slices.ContainsFunc(current, func(c group) bool {
 			return c.prefix == g.prefix &&

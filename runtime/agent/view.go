@@ -99,15 +99,23 @@ func (a *Agent) ViewOf(path string) View {
 func (a *Agent) view(i int32) View {
 	in := &a.insts[i]
 	v := View{
-		Path: in.path, Name: in.decl.Name, Component: in.decl.Component, Installer: in.kind.installer,
-		Exports: a.final(i), Data: in.decl.Data, Ancestors: a.ancestors(i), Policy: a.policy(i),
+		Path:      in.path,
+		Name:      in.decl.Name,
+		Component: in.decl.Component,
+		Installer: in.kind.installer,
+		Exports:   a.final(i),
+		Data:      in.decl.Data,
+		Ancestors: a.ancestors(i),
+		Policy:    a.policy(i),
 	}
+
 	if n := len(in.kind.prefixes); n > 0 {
 		v.Imports = make([]Imports, n)
 		for k, p := range in.kind.prefixes {
 			v.Imports[k] = Imports{Prefix: p.name, From: in.imports[k]}
 		}
 	}
+
 	return v
 }
 
@@ -116,15 +124,18 @@ func (a *Agent) ancestors(i int32) []Ancestor {
 	if known := a.insts[i].above; known != nil {
 		return known
 	}
+
 	above := a.model.Ancestors
 	list := make([]Ancestor, 0, int(a.insts[i].depth)+len(above))
 	for child := i; a.insts[child].parent >= 0; child = a.insts[child].parent {
 		in := &a.insts[a.insts[child].parent]
 		list = append(list, Ancestor{Path: in.path, Component: in.decl.Component, Exports: a.parentValues(child)})
 	}
+
 	for k := len(above) - 1; k >= 0; k-- {
 		list = append(list, Ancestor{Path: above[k].Path, Component: above[k].Component, Exports: above[k].Exports})
 	}
+
 	a.insts[i].above = list
 	return list
 }

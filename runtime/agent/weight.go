@@ -13,10 +13,12 @@ func (a *Agent) setWeight(m *message.InstanceWeight) {
 		a.refuse(i18n.Textf("%s is not known here", m.Path))
 		return
 	}
+
 	in := &a.insts[i]
 	in.weight = m.Value()
 	in.known = false
 	a.computeExports(i)
+
 	if in.state == lifecycle.DeployedStarted && in.live {
 		a.publish(i, "")
 	}

@@ -21,9 +21,11 @@ func weighted(revision int, own string) *message.ModelSet {
 			components[k] = &changed
 		}
 	}
+
 	m.Graph = model.NewGraph(components, nil).WithPolicies(m.Graph.Policies())
 	m.ExternalPrefix = "Site"
 	m.ExternalExports = []model.Export{{Variable: "Server.weight", Alias: "share"}}
+
 	return m
 }
 
@@ -86,10 +88,12 @@ func TestJournalWithoutWeightsIsRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	j, err := DecodeJournal(data)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	a := New(Config{App: "app", Scope: "/vm", Epoch: "next", BootID: "b"}, j)
 	if in := a.insts[a.paths[server]]; in.state != lifecycle.DeployedStarted || in.weight.Set {
 		t.Errorf("the server is %s, with the weight %v", in.state, in.weight)

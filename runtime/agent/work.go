@@ -72,34 +72,43 @@ func (a *Agent) proceed() {
 			}
 			return
 		}
+
 		if n := len(a.work); n > 0 {
 			s := a.work[n-1]
 			a.work = a.work[:n-1]
 			a.perform(s)
 			continue
 		}
+
 		a.finish()
+
 		if a.leaving {
 			a.leave(message.Shutdown)
 			return
 		}
+
 		if i, found := a.nextFollowUp(); found {
 			a.followUp(i)
 			continue
 		}
+
 		if i, found := a.overdueRestart(); found {
 			a.restartProcess(i)
 			continue
 		}
+
 		a.answerSync()
+
 		if i, found := a.due(); found {
 			a.push(a.dueStart(i))
 			continue
 		}
+
 		if len(a.queue) == 0 {
 			a.queue = nil
 			return
 		}
+
 		next := a.queue[0]
 		a.queue = a.queue[1:]
 		a.dirty = true
@@ -161,6 +170,7 @@ func (a *Agent) delivered(m *message.Envelope) {
 	if m.Domain != a.cfg.Domain || m.Expired(a.now) || (m.Disk != "" && m.Disk != message.DiskOf(a.cfg.Epoch)) {
 		return
 	}
+
 	switch b := m.Body.(type) {
 	case *message.Ping:
 		a.reply(m, &message.Pong{Text: b.Text, Nonce: b.Nonce, Busy: a.busy()})
@@ -177,16 +187,20 @@ func (a *Agent) delivered(m *message.Envelope) {
 			return
 		}
 	}
+
 	a.dirty = true
+
 	if !a.remember(m.ID) {
 		if r, _ := a.recall(m.ID); r != nil {
 			a.reply(m, r) // the result of a known request is sent again (MS-60)
 		}
 		return
 	}
+
 	if a.firstRules {
 		m = firstProtocol(m)
 	}
+
 	a.queue = append(a.queue, item{msg: m})
 	a.supersedeBy(m)
 }
@@ -197,6 +211,7 @@ func (a *Agent) begin(next item) {
 		a.forget(*next.forget)
 		return
 	}
+
 	m := next.msg
 	a.current = m
 	a.began = a.now
@@ -283,12 +298,14 @@ func (a *Agent) finish() {
 	if m == nil {
 		return
 	}
+
 	if a.reports(m) && !a.postponeResult() {
 		r := a.result
 		r.Took = a.now.Sub(a.began)
 		a.conclude(m.ID, &r)
 		a.send(&r)
 	}
+
 	a.current = nil
 }
 
@@ -301,13 +318,17 @@ func (a *Agent) reports(m *message.Envelope) bool {
 	case *message.ModelSet, *message.ProbesSet:
 		return a.result.Outcome == message.Rejected || a.result.Outcome == message.Failed
 	}
+
 	return a.result.Outcome == message.Rejected
 }
 
 // run starts a recipe.
 func (a *Agent) run(i int32, op lifecycle.Operation, change *Change) {
 	a.launch(i, Run{
-		Op: op, Change: change, Remove: a.removes(i, op), Drained: op == lifecycle.Stop && a.insts[i].drained,
+		Op:        op,
+		Change:    change,
+		Remove:    a.removes(i, op),
+		Drained:   op == lifecycle.Stop && a.insts[i].drained,
 		NoRestart: op == lifecycle.Update && a.defersRestart(i),
 	})
 }
@@ -329,11 +350,13 @@ func (a *Agent) removes(i int32, op lifecycle.Operation) []InstanceDir {
 	if op != lifecycle.Undeploy || a.failed || n < 0 || a.work[n].what != stepUndeployed {
 		return nil
 	}
+
 	below := a.below(i)
 	list := make([]InstanceDir, len(below))
 	for k, d := range below {
 		list[k] = a.place(d)
 	}
+
 	return list
 }
 
@@ -343,20 +366,24 @@ func (a *Agent) ended(e Ended) {
 	if r.id == 0 || e.ID != r.id {
 		return // a recipe of an earlier process
 	}
+
 	a.running = running{}
 	in := &a.insts[r.inst]
 	if r.op == lifecycle.Stop && in.process != noProcess {
 		left := in.process == processLeft
 		in.process = noProcess
 		a.dirty = true
+
 		if e.Failed() && a.leaving { // the shutdown may have interrupted the recipe
 			in.process = processLeft
 			a.needFollowUp(r.inst)
 		}
+
 		if left {
 			return // a script may fail because there was nothing to stop
 		}
 	}
+
 	switch {
 	case r.op == lifecycle.Start && !e.Failed() && in.process == processStarting:
 		a.dirty = true // ServiceChanged follows
@@ -376,22 +403,30 @@ func (a *Agent) recipeEnded(r running, e Ended) {
 	in := &a.insts[r.inst]
 	before := in.problem
 	cleared := a.updateFailure(r, e)
+
 	if r.op == lifecycle.Update && in.state != lifecycle.DeployedStarted {
 		in.problem = before // the failure of the process tells more
 	}
+
 	a.dirty = a.dirty || cleared || e.Failed() || !a.forgettable(r)
+
 	switch {
 	case r.upgrade != message.UpToDate:
 		a.upgraded(r, e)
+
 	case r.op == lifecycle.Initialize, r.op == lifecycle.Deploy:
 		a.deployed(r, e)
+
 	case r.op == lifecycle.Start:
 		a.started(r, e)
+
 	case r.op == lifecycle.Update:
 		changed := !e.Failed() && a.noteRestart(r.inst, e.NeedsRestart)
+
 		if !e.Failed() || !a.leaving { // the shutdown may have interrupted the recipe
 			in.owed = nil
 		}
+
 		switch {
 		case changed && e.NeedsRestart:
 			a.notify(r.inst, message.Why{Kind: message.WhyNeedsRestart})
@@ -410,45 +445,55 @@ func (a *Agent) forgettable(r running) bool {
 	if r.op != lifecycle.Update || a.current == nil {
 		return false
 	}
+
 	switch a.current.Body.(type) {
 	case *message.ImportAdd, *message.ImportRemove:
 		return true
 	}
+
 	return false
 }
 
 // updateFailure records or clears the last failure (LC-140). A failure is also added to the result of the request.
 func (a *Agent) updateFailure(r running, e Ended) (cleared bool) {
 	in := &a.insts[r.inst]
+
 	if !e.Failed() {
 		p := in.problem
 		if p != nil && r.upgrade == message.Copy && p.Request == "" {
 			return false // a copy does not repeat the update for an import
 		}
+
 		restarted := p != nil && p.Operation == lifecycle.Update.String() && r.op == lifecycle.Start // with all imports
 		if restarted || (p != nil && sameKind(p.Operation, r.op)) {
 			in.problem = nil
 			return true
 		}
+
 		return false
 	}
+
 	f := lifecycle.Failure{
 		Time:      a.now,
 		Operation: r.op.String(),
 		ExitCode:  e.ExitCode,
 		Cause:     e.Cause,
 	}.Because(words(r, e))
+
 	if r.cancelled && r.superseded == notSuperseded {
 		f.Kind = lifecycle.Cancelled
 	}
+
 	if a.current != nil {
 		if _, asked := a.current.Body.(*message.InstanceRequest); asked {
 			f.Request = a.current.ID
 		}
 	}
+
 	in.problem = f
 	a.failed = true
 	a.reportFailure(r, f)
+
 	return false
 }
 
@@ -458,8 +503,10 @@ func (a *Agent) reportFailure(r running, f *lifecycle.Failure) {
 	if a.result.Outcome != message.Done {
 		return
 	}
+
 	a.result.ExitCode = f.ExitCode
 	a.result.SetReason(failureOf(a.insts[r.inst].path, f))
+
 	switch {
 	case r.cancelled:
 		a.result.Outcome = message.Cancelled
@@ -502,14 +549,17 @@ func (a *Agent) cancel(request string) {
 		a.cancelRecipe(notSuperseded)
 		return
 	}
+
 	if a.current != nil && a.current.ID == request && a.pause.id != 0 && a.pause.what == forFiles {
 		a.abandon(message.Cancelled, "cancelled while its files were being transferred")
 		return
 	}
+
 	if k := slices.IndexFunc(a.queue, func(it item) bool { return it.msg != nil && it.msg.ID == request }); k >= 0 {
 		a.dequeue(k, message.Cancelled, "cancelled before it began")
 		return
 	}
+
 	a.cancelAwaited(request)
 }
 
@@ -527,9 +577,11 @@ func (a *Agent) dequeue(k int, o message.Outcome, reason i18n.Text) {
 	a.dirty = true
 	r := &message.RequestResult{Request: m.ID, Outcome: o}
 	r.SetReason(reason)
+
 	if b, ok := m.Body.(*message.InstanceRequest); ok {
 		r.Path = b.Path
 	}
+
 	a.conclude(m.ID, r)
 	a.reply(m, r)
 }

@@ -117,16 +117,20 @@ func Run(ctx context.Context, c Config) error {
 	if err := c.complete(); err != nil {
 		return fmt.Errorf("start the agent: %w", err)
 	}
+
 	if err := c.inject(); err != nil {
 		c.Log.Warn("write configuration files", "error", err) // PL-80: the agent works without these files
 	}
+
 	if found, err := process.Reap(c.group(), 0); found || err != nil {
 		c.Log.Warn("ended a recipe that an earlier process of this agent left running", "error", err)
 	}
+
 	h, left, err := open(c)
 	if err != nil {
 		return fmt.Errorf("start the agent of %s: %w", c.Scope, err)
 	}
+
 	return h.serve(ctx, left)
 }
 
@@ -142,6 +146,7 @@ func (c *Config) complete() error {
 	case c.Bus == nil:
 		return errors.New("the broker is missing")
 	}
+
 	if c.Domain == "" {
 		c.Domain = "default"
 	}
@@ -154,15 +159,18 @@ func (c *Config) complete() error {
 	if c.Drain <= 0 {
 		c.Drain = time.Minute
 	}
+
 	if c.Environ == nil {
 		c.Environ = OwnEnviron()
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
+
 	c.Log = c.Log.With("app", c.App, "instance", c.Scope)
 	dir, err := filepath.Abs(c.Dir)
 	c.Dir = dir
+
 	return err
 }
 
@@ -198,15 +206,18 @@ func (c *Config) agentConfig() agent.Config {
 		Probes:           c.Probes,
 		EndsWithMachine:  c.EndsWithMachine,
 	}
+
 	if c.Any == nil {
 		for name := range c.Plugins {
 			m.Installers = append(m.Installers, name)
 		}
+
 		slices.Sort(m.Installers)
 		if m.Installers == nil {
 			m.Installers = []string{plugin.Reserved} // an empty list would mean that every installer is served
 		}
 	}
+
 	return m
 }
 
@@ -224,38 +235,55 @@ func open(c Config) (*effectHandler, journal.Recovered, error) {
 	if err != nil {
 		return nil, left, err
 	}
+
 	if o := left.Config; left.Memory != nil && (o.App != c.App || o.Scope != c.Scope || o.Domain != c.Domain) {
 		err := fmt.Errorf("%s belongs to the agent of %s in %s, domain %s: use another folder",
 			c.Dir, o.Scope, o.App, o.Domain)
 		return nil, left, errors.Join(err, j.Close())
 	}
+
 	blobs, err := files.OpenBlobs(c.path("blobs"), 0)
 	if err != nil {
 		return nil, left, errors.Join(err, j.Close())
 	}
+
 	m := c.agentConfig()
 	m.Epoch = message.NextEpoch(left.Config.Epoch, m.Epoch)
+
 	a := agent.New(m, left.Memory)
 	if err := j.Begin(m, a, c.BootID, left); err != nil {
 		return nil, left, errors.Join(err, j.Close())
 	}
+
 	if left.Torn > 0 {
 		c.Log.Warn("ignored an incomplete record at the end of the journal: its messages were not acknowledged",
 			"bytes", left.Torn)
 	}
+
 	h := &effectHandler{
-		c: c, journal: j, blobs: blobs, watched: &journaledAgent{a: a}, deliveries: map[*messageEnvelope]bus.Delivery{},
-		disk: newTasks(), runs: make(chan agent.Run, 1), keepTempDir: tempDirKeeper(c.Environ),
-		setup: setupState{deadline: time.Now().Add(deviceTimeout)}, conflicts: make(chan struct{}, 1),
-		betweenRecipes: make(chan func()), usageQueries: make(chan *message.Envelope, 1),
+		c:              c,
+		journal:        j,
+		blobs:          blobs,
+		watched:        &journaledAgent{a: a},
+		deliveries:     map[*messageEnvelope]bus.Delivery{},
+		disk:           newTasks(),
+		runs:           make(chan agent.Run, 1),
+		keepTempDir:    tempDirKeeper(c.Environ),
+		setup:          setupState{deadline: time.Now().Add(deviceTimeout)},
+		conflicts:      make(chan struct{}, 1),
+		betweenRecipes: make(chan func()),
+		usageQueries:   make(chan *message.Envelope, 1),
 	}
+
 	h.secrets.kept, err = readSecrets(c.path(secretsFile))
 	if err != nil {
 		c.Log.Warn("read the secrets of an earlier process: the manager is asked again", "error", err)
 	}
+
 	h.probes = &probes{tasks: newTasks(), h: h}
 	h.loop = eventloop.New(h.watched, h, eventloop.Options{Start: a.Start})
 	h.services = h.supervisor()
+
 	return h, left, nil
 }
 
@@ -266,11 +294,20 @@ func (h *effectHandler) supervisor() plugin.Supervisor {
 	if _, simulated := scripts.(*mock.Plugin); simulated || c.Services != nil {
 		return cmp.Or(c.Services, &mock.Services{}).Supervisor(h.loop.Post)
 	}
+
 	return service.New(service.Options{
-		Dir: c.Dir, Boot: c.BootID, Address: c.Address, Mark: procmark.Machine(cmp.Or(c.Machine, c.Dir)),
-		SharedHost: c.SharedHost, Post: h.loop.Post,
-		Programs: c.Programs, Environ: c.Environ, Peers: c.Peers, Held: c.Held, Console: c.Console,
-		Online: func() bool { return h.online.Load() && !h.blocked.Load() && !h.full.Load() },
+		Dir:        c.Dir,
+		Boot:       c.BootID,
+		Address:    c.Address,
+		Mark:       procmark.Machine(cmp.Or(c.Machine, c.Dir)),
+		SharedHost: c.SharedHost,
+		Post:       h.loop.Post,
+		Programs:   c.Programs,
+		Environ:    c.Environ,
+		Peers:      c.Peers,
+		Held:       c.Held,
+		Console:    c.Console,
+		Online:     func() bool { return h.online.Load() && !h.blocked.Load() && !h.full.Load() },
 	})
 }
 
@@ -283,40 +320,51 @@ func (h *effectHandler) serve(ctx context.Context, left journal.Recovered) (err 
 		h.all.Wait()
 		err = errors.Join(err, h.services.Close(h.released), h.shutDown())
 	}()
+
 	defer h.serveSessions()()
+
 	for _, m := range left.Inbox { // before new messages from the bus
 		h.loop.Post(fsm.Delivered{Msg: m})
 	}
+
 	if h.c.Reset {
 		h.loop.Post(h.resetItself())
 	}
+
 	if !h.watched.a.IsReplaced() {
 		h.bus, err = h.dial()
 		if err != nil {
 			return fmt.Errorf("open the bus of %s: %w", h.c.Scope, err)
 		}
+
 		for _, p := range left.Outbox {
 			h.publish(fsm.Publish(p))
 		}
 	}
+
 	if err := h.servePatches(work); err != nil {
 		h.c.Log.Warn("prepare for live reload", "error", err)
 	}
+
 	if h.c.EndsWithMachine {
 		h.all.Go(func() { h.watchConflicts(work) })
 	}
+
 	h.all.Go(func() { h.disk.run(work) })
 	h.all.Go(func() { h.probes.run(work) })
 	h.all.Go(func() { h.serveUsage(work) })
 	h.all.Go(func() { h.recipes(work) })
 	h.all.Go(func() { h.drain(ctx, work) })
 	h.c.Log.Info("agent started", "domain", h.c.Domain, "dir", h.c.Dir, "address", h.c.Address, "replayed", left.Steps)
+
 	if err = h.loop.Run(work); err == nil && h.watched.a.IsReplaced() {
 		err = ErrReplaced
 	}
+
 	if err != nil {
 		return fmt.Errorf("the agent of %s: %w", h.c.Scope, err)
 	}
+
 	return nil
 }
 
@@ -326,8 +374,12 @@ func (h *effectHandler) resetItself() fsm.Delivered {
 	ids := message.NewIDs(rand.Text(), 0)
 	body := &message.AgentReset{Reason: "requested on the machine"}
 	return fsm.Delivered{Msg: &message.Envelope{
-		ID: ids.Next(), Type: body.Type(), Time: now, Domain: h.c.Domain, Body: body,
-		From: message.From{Kind: message.FromAgent, App: h.c.App, Scope: h.c.Scope, Epoch: "itself", Seq: 1},
+		ID:     ids.Next(),
+		Type:   body.Type(),
+		Time:   now,
+		Domain: h.c.Domain,
+		Body:   body,
+		From:   message.From{Kind: message.FromAgent, App: h.c.App, Scope: h.c.Scope, Epoch: "itself", Seq: 1},
 	}}
 }
 
@@ -338,10 +390,12 @@ func (h *effectHandler) drain(ctx, work context.Context) {
 		return
 	case <-ctx.Done():
 	}
+
 	h.c.Log.Info("shutdown requested")
 	h.loop.Post(agent.Stopping{Reason: h.c.endReason(ctx)})
 	late := time.NewTimer(h.c.Drain)
 	defer late.Stop()
+
 	select {
 	case <-work.Done():
 	case <-late.C:
@@ -363,8 +417,10 @@ func (h *effectHandler) shutDown() error {
 	if h.bus != nil && h.bus.State().Status != bus.Ready {
 		limit = awayLimit
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
+
 	var err error
 	if h.bus != nil {
 		err = h.bus.Close(ctx)
@@ -372,13 +428,16 @@ func (h *effectHandler) shutDown() error {
 	if err != nil {
 		h.c.Log.Warn("some messages were not sent; the next process sends them", "error", err)
 	}
+
 	if !h.released {
 		return h.journal.Close()
 	}
+
 	err = h.journal.Wipe()
 	for name := range strings.FieldsSeq("blobs instances services config data logs running journal patch user-data " +
 		secretsFile) {
 		err = errors.Join(err, os.RemoveAll(h.c.path(name)))
 	}
+
 	return err
 }

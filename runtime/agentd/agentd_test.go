@@ -34,6 +34,7 @@ func TestLifeOfAnInstance(t *testing.T) {
 	b, c := site(t)
 	c.Secrets = []string{"s3cret"}
 	started(t, b, c)
+
 	marks := filepath.Join(t.TempDir(), "marks")
 	recipe := []message.File{
 		b.File("scripts/deploy.sh", sh(`echo "deploy $ROBOCONF_INSTANCE_PATH $(pwd | grep -c scripts)" >> %s; `+
@@ -42,14 +43,17 @@ func TestLifeOfAnInstance(t *testing.T) {
 		b.File("scripts/stop.sh", sh(`echo stop >> %s`, marks)),
 		b.File("files/big.bin", strings.Repeat("x", 5000)),
 	}
+
 	start := b.Send("/vm", &message.InstanceRequest{
 		Path:   "/vm/server",
 		Status: lifecycle.DeployedStarted,
 		Files:  recipe,
 	})
+
 	if r := b.Result(start); r.Outcome != message.Done {
 		t.Fatalf("the request ended %+v", r)
 	}
+
 	out := agentdtest.Message(b, "output", func(_ *message.Envelope, o *message.RecipeOutput) bool {
 		return o.Stream == "out"
 	})
@@ -57,22 +61,27 @@ func TestLifeOfAnInstance(t *testing.T) {
 		out.Operation != lifecycle.Deploy || out.Offset != 0 {
 		t.Errorf("PL-72: sent %+v", out)
 	}
+
 	if e := agentdtest.Message(b, "errors",
 		func(_ *message.Envelope, o *message.RecipeOutput) bool { return o.Stream == "err" }); e.Text != "oops\n" {
 		t.Errorf("PL-72: sent %+v", e)
 	}
+
 	if !exists(c, "instances/script/vm+server/files/big.bin") || !exists(c, "logs/vm+server") {
 		t.Error("PL-20, PL-72: its directory or its logs are missing")
 	}
+
 	if r := b.Result(b.Send("/vm", &message.InstanceRequest{
 		Path:   "/vm/server",
 		Status: lifecycle.NotDeployed,
 	})); r.Outcome != message.Done {
 		t.Fatalf("the request ended %+v", r)
 	}
+
 	if exists(c, "instances/script/vm+server") {
 		t.Error("PL-21: its directory is still there")
 	}
+
 	text, err := os.ReadFile(marks)
 	if want := fmt.Sprintf("deploy /vm/server 1\nstart 10.0.0.7 80 %s\nstop\n", start); err != nil ||
 		string(text) != want {
@@ -85,6 +94,7 @@ func TestFailures(t *testing.T) {
 	b, c := site(t)
 	c.Timeout = 50 * time.Millisecond
 	started(t, b, c)
+
 	hangs := b.File("scripts/deploy.sh", sh("sleep 60"))
 	own := b.File("recipe.properties", "timeout.deploy = 100ms")
 	tests := []struct {
@@ -113,6 +123,7 @@ func TestFailures(t *testing.T) {
 			0,
 		},
 	}
+
 	for _, test := range tests {
 		r := b.Result(b.Send("/vm", &message.InstanceRequest{
 			Path: "/vm/server", Status: lifecycle.DeployedStopped, Files: test.files, Timeout: test.timeout,
@@ -121,6 +132,7 @@ func TestFailures(t *testing.T) {
 			t.Errorf("%s: %+v", test.name, r)
 		}
 	}
+
 	r := b.Result(b.Send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStopped}))
 	if r.Outcome != message.Done {
 		t.Errorf("after all that: %+v", r)
@@ -136,6 +148,7 @@ func TestCancel(t *testing.T) {
 		Status: lifecycle.DeployedStopped,
 		Files:  []message.File{b.File("scripts/deploy.sh", sh("echo begun; sleep 60"))},
 	})
+
 	agentdtest.Message(b, "its output", func(_ *message.Envelope, o *message.RecipeOutput) bool {
 		return o.Request == id
 	})
@@ -150,6 +163,7 @@ func TestCancel(t *testing.T) {
 func TestDrain(t *testing.T) {
 	b, c := site(t)
 	r := started(t, b, c)
+
 	gate := filepath.Join(t.TempDir(), "gate")
 	slow := b.Send("/vm", &message.InstanceRequest{
 		Path:   "/vm/server",
@@ -158,17 +172,20 @@ func TestDrain(t *testing.T) {
 			b.File("scripts/deploy.sh", sh("echo begun; while [ ! -e %s ]; do sleep 0.02; done", gate)),
 		},
 	})
+
 	agentdtest.Message(b, "its output", func(_ *message.Envelope, o *message.RecipeOutput) bool {
 		return o.Request == slow
 	})
 	waits := b.Send("/vm", &message.InstanceRequest{Path: "/vm/page", Status: lifecycle.DeployedStopped})
 	b.Send("/vm", &message.Ping{Nonce: "behind"})
+
 	// so that the request waits in the queue
 	agentdtest.Message(b, "a pong", func(_ *message.Envelope, p *message.Pong) bool { return p.Busy != nil })
 	r.Stop()
 	if err := os.WriteFile(gate, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	r.Wait()
 	agentdtest.Message(b, "the goodbye", func(_ *message.Envelope, g *message.AgentGoodbye) bool {
 		return g.Reason == message.Shutdown
@@ -176,6 +193,7 @@ func TestDrain(t *testing.T) {
 	if got := b.Result(slow); got.Outcome != message.Done {
 		t.Errorf("the current recipe ended %+v", got)
 	}
+
 	b.Forget()
 	agentdtest.Run(t, c)
 	agentdtest.Message(b, "a heartbeat", func(_ *message.Envelope, h *message.AgentHeartbeat) bool {
@@ -184,6 +202,7 @@ func TestDrain(t *testing.T) {
 	if got := b.Result(waits); got.Outcome != message.Done {
 		t.Errorf("what waited ended %+v", got)
 	}
+
 	b.State("/vm/server", lifecycle.DeployedStarted)
 }
 
@@ -192,11 +211,13 @@ func TestDrainTakesTooLong(t *testing.T) {
 	b, c := site(t)
 	c.Drain = 50 * time.Millisecond
 	r := started(t, b, c)
+
 	id := b.Send("/vm", &message.InstanceRequest{
 		Path:   "/vm/server",
 		Status: lifecycle.DeployedStopped,
 		Files:  []message.File{b.File("scripts/deploy.sh", sh("echo begun; sleep 60"))},
 	})
+
 	agentdtest.Message(b, "its output", func(_ *message.Envelope, o *message.RecipeOutput) bool {
 		return o.Request == id
 	})
@@ -220,6 +241,7 @@ func TestReset(t *testing.T) {
 	if entries, err := os.ReadDir(c.Dir); err != nil || len(entries) != 0 {
 		t.Errorf("it leaves %v, %v", entries, err)
 	}
+
 	b.Forget()
 	agentdtest.Run(t, c)
 	agentdtest.Message(b, "a heartbeat without model", func(_ *message.Envelope, h *message.AgentHeartbeat) bool {
@@ -232,6 +254,7 @@ func TestReset(t *testing.T) {
 func TestImports(t *testing.T) {
 	b, c := site(t)
 	started(t, b, c)
+
 	marks := filepath.Join(t.TempDir(), "marks")
 	b.Result(b.Send("/vm", &message.InstanceRequest{
 		Path:   "/vm/page",
@@ -243,7 +266,9 @@ func TestImports(t *testing.T) {
 			b.File("scripts/stop.sh", sh(`echo "stop" >> %s`, marks)),
 		},
 	}))
+
 	b.State("/vm/page", lifecycle.Unresolved)
+
 	db := func(name, ip string, seq uint64) *message.ImportAdd {
 		return &message.ImportAdd{
 			App:    "app",
@@ -254,9 +279,11 @@ func TestImports(t *testing.T) {
 			Vars:   []model.Variable{{Name: "Db.ip", Value: model.Text(ip)}},
 		}
 	}
+
 	b.Send("/vm", db("a", "1.1.1.1", 1))
 	b.State("/vm/page", lifecycle.DeployedStarted)
 	b.Send("/vm", db("b", "2.2.2.2", 1))
+
 	b.Send("/vm", &message.ImportRemove{
 		App:    "app",
 		Prefix: "Db",
@@ -265,6 +292,7 @@ func TestImports(t *testing.T) {
 		Seq:    2,
 		Origin: message.FromAgent,
 	})
+
 	b.Send("/vm", &message.ImportRemove{
 		App:    "app",
 		Prefix: "Db",
@@ -273,9 +301,11 @@ func TestImports(t *testing.T) {
 		Seq:    2,
 		Origin: message.FromAgent,
 	})
+
 	agentdtest.Message(b, "the stop", func(_ *message.Envelope, c *message.InstanceChanged) bool {
 		return c.Path == "/vm/page" && c.Status == lifecycle.Unresolved && c.Why.Kind == message.WhyImportLost
 	})
+
 	text, err := os.ReadFile(marks)
 	want := "start 1.1.1.1\nDEPLOYED_STARTED 2 2.2.2.2\nDEPLOYED_STOPPED 1 1.1.1.1\nstop\n"
 	if err != nil || string(text) != want {
@@ -288,25 +318,30 @@ func TestTargetFiles(t *testing.T) {
 	b, c := site(t)
 	agentdtest.Run(t, c)
 	b.Beat("/vm")
+
 	set := agentdtest.Model("/vm")
 	set.Scripts = []message.File{
 		b.File("b.agent.script.sh", sh("exit 4")),
 		b.File("a.agent.script.sh", sh("pwd > here")), b.File("plain.sh", sh("touch no")),
 	}
+
 	id := b.Send("/vm", set)
 	if r := b.Result(id); r.Outcome != message.Failed ||
 		r.ExitCode != 4 || !strings.Contains(r.Reason, "b.agent.script.sh") {
 		t.Errorf("%+v", r)
 	}
+
 	b.State("/vm", lifecycle.DeployedStarted)
 	here, err := os.ReadFile(filepath.Join(c.Dir, "instances/target/vm/here"))
 	if err != nil || !strings.HasSuffix(string(here), "instances/target/vm\n") || exists(c, "instances/target/vm/no") {
 		t.Errorf("scripts of the target: %q, %v", here, err)
 	}
+
 	b.Send("/vm", &message.ProbesSet{
 		Path:  "/vm",
 		Files: []message.File{b.File("VM.measures", "[EVENT file up]\n/x\n")},
 	})
+
 	b.Result(b.Send("/vm", &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStopped}))
 	if !exists(c, "instances/target/vm/VM.measures") {
 		t.Error("the probe file is missing")
@@ -320,11 +355,13 @@ func TestGatherLogs(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(c.Dir, "agent.log"), []byte(strings.Repeat("l", 300<<10)), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	b.Result(b.Send("/vm", &message.InstanceRequest{
 		Path:   "/vm/server",
 		Status: lifecycle.DeployedStopped,
 		Files:  []message.File{b.File("scripts/deploy.sh", sh("echo hello"))},
 	}))
+
 	id := b.Send("/vm", &message.LogsGather{})
 	second := agentdtest.Message(b, "the second piece", func(_ *message.Envelope, l *message.LogsChunk) bool {
 		return l.File == "agent.log" && l.Offset > 0
@@ -349,26 +386,33 @@ func TestSwitch(t *testing.T) {
 		}
 		return broken, nil
 	}
+
 	var left wait.Log[string]
 	c.Switched = func(kind string, _ map[string]string) { left.Add(kind) }
 	started(t, b, c)
+
 	id := b.Send("/vm", &message.MessagingSwitch{
 		Kind:     "rabbitmq",
 		Settings: map[string]string{"to": "nowhere"},
 		Deadline: time.Now().Add(time.Minute),
 	})
+
 	if r := b.Result(id); r.Outcome != message.Failed || !strings.Contains(r.Reason, "no such broker") {
 		t.Errorf("%+v", r)
 	}
+
 	there := agentdtest.NewManager(t, other.Opener(local.Config{}))
+
 	id = b.Send("/vm", &message.MessagingSwitch{
 		Kind:     "rabbitmq",
 		Settings: map[string]string{"to": "other"},
 		Deadline: time.Now().Add(time.Minute),
 	})
+
 	if r := there.Result(id); r.Outcome != message.Done {
 		t.Errorf("%+v", r)
 	}
+
 	there.Send("/vm", &message.Ping{Nonce: "n"})
 	agentdtest.Message(there, "a pong", func(_ *message.Envelope, p *message.Pong) bool { return p.Nonce == "n" })
 	if kind, _ := left.For(t, 0, "the agent to leave the old broker",
@@ -385,6 +429,7 @@ func TestManyAgents(t *testing.T) {
 	var turn sync.Mutex
 	var mu sync.Mutex
 	inside := 0
+
 	maximum := 0
 	c.Plugins = nil
 	c.Any = watcher{mock.New("any", mock.Options{}), func(d int) {
@@ -393,6 +438,7 @@ func TestManyAgents(t *testing.T) {
 		inside += d
 		maximum = max(maximum, inside)
 	}}
+
 	c.Turn = &turn
 	root := t.TempDir()
 	for k := range n {
@@ -402,11 +448,13 @@ func TestManyAgents(t *testing.T) {
 		one.Log = nil
 		agentdtest.Run(t, one)
 	}
+
 	for k := range n {
 		scope := fmt.Sprintf("/vm%d", k)
 		b.Beat(scope)
 		b.Send(scope, agentdtest.Model(scope))
 	}
+
 	var requests []string
 	for k := range n {
 		scope := fmt.Sprintf("/vm%d", k)
@@ -416,13 +464,16 @@ func TestManyAgents(t *testing.T) {
 			Status: lifecycle.DeployedStarted,
 		}))
 	}
+
 	for _, id := range requests {
 		if r := b.Result(id); r.Outcome != message.Done {
 			t.Errorf("%+v", r)
 		}
 	}
+
 	mu.Lock()
 	defer mu.Unlock()
+
 	if maximum != 1 {
 		t.Errorf("LC-136: %d recipes ran at once", maximum)
 	}
@@ -439,6 +490,7 @@ func TestRefusesToStart(t *testing.T) {
 		"broker is missing":              {App: "app", Scope: "/vm", Dir: "x"},
 		"another agent uses this":        c,
 	}
+
 	for reason, config := range tests {
 		if err := agentd.Run(t.Context(), config); err == nil || !strings.Contains(err.Error(), reason) {
 			t.Errorf("%s: %v", reason, err)
@@ -450,6 +502,7 @@ func TestFolderOfAnother(t *testing.T) {
 	b, c := site(t)
 	started(t, b, c).End()
 	c.Scope = "/other"
+
 	if err := agentd.Run(t.Context(), c); err == nil ||
 		!strings.Contains(err.Error(), "belongs to the agent of /vm in app") {
 		t.Error(err)

@@ -24,9 +24,11 @@ func BenchmarkManyAgents(b *testing.B) {
 		manager := agentdtest.NewManager(b, open)
 		root := b.TempDir()
 		var before, after runtime.MemStats
+
 		runtime.GC()
 		runtime.ReadMemStats(&before)
 		begun := time.Now()
+
 		ctx, cancel := context.WithCancel(b.Context())
 		done := make(chan error, n)
 		for k := range n {
@@ -41,16 +43,20 @@ func BenchmarkManyAgents(b *testing.B) {
 				Heartbeat: time.Hour,
 				Environ:   []string{},
 			}
+
 			go func() { done <- agentd.Run(ctx, c) }()
 		}
+
 		for k := range n {
 			manager.Beat(fmt.Sprintf("/vm%d", k))
 		}
+
 		b.ReportMetric(time.Since(begun).Seconds(), "s-to-heartbeats")
 		runtime.GC()
 		runtime.ReadMemStats(&after)
 		b.ReportMetric(float64(after.HeapAlloc-before.HeapAlloc)/n/1024, "KiB/agent")
 		cancel()
+
 		for range n {
 			if err := <-done; err != nil {
 				b.Error(err)

@@ -15,9 +15,11 @@ import (
 func (h *effectHandler) dial() (bus.Bus, error) {
 	id := bus.Identity{Domain: h.c.Domain, App: h.c.App, Scope: h.c.Scope}
 	l := listener{h}
+
 	if h.c.Switch == nil {
 		return h.c.Bus(id, l)
 	}
+
 	return bus.NewSwitch(h.c.Bus, id, l)
 }
 
@@ -33,37 +35,48 @@ type leaving struct {
 func (h *effectHandler) change(ctx context.Context, e agent.SwitchBus) {
 	until, cut := context.WithDeadline(ctx, e.To.Deadline)
 	defer cut()
+
 	now := leaving{cut, make(chan struct{})}
 	defer close(now.done)
+
 	h.mu.Lock()
 	before := h.left
 	h.left = now
 	h.mu.Unlock()
+
 	if before.done != nil {
 		before.cut()
 		<-before.done
 	}
+
 	s, err := h.toOther(until, e)
 	answer := agent.Switched{For: e.For}
 	if err != nil {
 		answer.Error = i18n.FromError(err)
 		h.c.Log.Error("cannot use the other broker", "error", err)
 	}
+
 	if s != nil && h.c.Switched != nil {
 		// before the manager is notified, because the old broker may end afterwards
 		h.c.Switched(e.To.Kind, e.To.Settings)
 	}
+
 	h.loop.Post(answer)
+
 	if s == nil {
 		return
 	}
+
 	h.c.Log.Info("switched to another broker", "until", e.To.Deadline)
 	<-until.Done() // until then, messages sent through the old broker still arrive
+
 	if ctx.Err() != nil {
 		return // the agent ends, with all its subscriptions
 	}
+
 	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushLimit)
 	defer cancel()
+
 	if err := s.Settle(end); err != nil {
 		h.c.Log.Warn("disconnect from the old broker", "error", err)
 	}
@@ -75,6 +88,7 @@ func (h *effectHandler) toOther(until context.Context, e agent.SwitchBus) (*bus.
 	if !ok {
 		return nil, errors.New("this agent cannot change its broker")
 	}
+
 	opener, err := h.c.Switch(e.To.Kind, e.To.Settings)
 	if err != nil {
 		return nil, fmt.Errorf("read the settings of the other broker: %w", err)
@@ -82,11 +96,14 @@ func (h *effectHandler) toOther(until context.Context, e agent.SwitchBus) (*bus.
 	if opener == nil {
 		return nil, nil
 	}
+
 	if !time.Now().Before(e.To.Deadline) {
 		return nil, errors.New("the deadline has passed")
 	}
+
 	if err := s.To(until, opener); err != nil {
 		return nil, err
 	}
+
 	return s, nil
 }

@@ -59,11 +59,13 @@ type reaper struct {
 func (r *reaper) at(kind string) (count int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.count[kind]++
 	if kind == r.Kind && r.count[kind] == r.N {
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 		select {} // block forever, with the lock held
 	}
+
 	return r.count[kind]
 }
 
@@ -72,6 +74,7 @@ func TestMain(m *testing.M) {
 	if text == "" {
 		os.Exit(m.Run())
 	}
+
 	if err := runChild(text); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
@@ -82,15 +85,18 @@ func TestMain(m *testing.M) {
 func runChild(text string) error {
 	time.AfterFunc(wait.Limit, func() { panic("the agent does not end") })
 	debug.SetTraceback("all")
+
 	r := &reaper{count: map[string]int{}}
 	if err := json.Unmarshal([]byte(text), &r.orders); err != nil {
 		return err
 	}
+
 	ctx, stop := context.WithCancel(context.Background())
 	go func() { // the parent process closes stdin to end it, or has ended itself
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		stop()
 	}()
+
 	opener := amqp.Opener(wired(r.Broker))
 	c := Config{
 		App:       "app",
@@ -106,13 +112,16 @@ func runChild(text string) error {
 			return opener(id, crashListener{l, r})
 		},
 	}
+
 	if err := c.complete(); err != nil {
 		return err
 	}
+
 	h, left, err := open(c)
 	if err != nil {
 		return err
 	}
+
 	h.loop = eventloop.New(h.watched, mortal{h, r}, eventloop.Options{Start: h.watched.a.Start})
 	return h.serve(ctx, left)
 }
@@ -127,9 +136,11 @@ func (r *reaper) ran(c *plugin.Call) {
 	if err == nil {
 		err = f.Close()
 	}
+
 	if err != nil {
 		panic(err)
 	}
+
 	r.at(inRecipe)
 }
 
@@ -153,12 +164,15 @@ type mortal struct {
 
 func (m mortal) Record(steps []eventloop.Step) error {
 	m.r.at(beforeRecord)
+
 	if err := m.h.Record(steps); err != nil {
 		return err
 	}
+
 	if m.r.at(afterRecord)%5 == 4 && !m.h.marked() {
 		m.h.loop.Post(journal.TakeImage{})
 	}
+
 	return nil
 }
 

@@ -86,6 +86,7 @@ type retry struct{}
 // Step applies an event to the agent. It rounds the time to what the journal can store.
 func (w *journaledAgent) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	w.counts = append(w.counts, w.a.Counts())
+
 	switch ev := ev.(type) {
 	case viewRequest:
 		ev.view <- w.a.ViewOf(ev.path)
@@ -98,12 +99,14 @@ func (w *journaledAgent) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	case retry:
 		return []fsm.Effect{retry{}}
 	}
+
 	return w.a.Step(now.Round(0).UTC(), ev)
 }
 
 // Record writes steps to disk, then acknowledges their messages (MS-74).
 func (h *effectHandler) Record(steps []eventloop.Step) error {
 	clear(h.steps)
+
 	h.steps = h.steps[:0]
 	acks := 0
 	for k := range steps {
@@ -111,6 +114,7 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 		if s.Event == nil {
 			continue // the initial effects: no event was applied
 		}
+
 		step := journal.Step{
 			At:      s.At.Round(0),
 			Event:   s.Event,
@@ -118,26 +122,33 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 			Counts:  h.watched.counts[len(h.steps)],
 			Effects: s.Effects,
 		}
+
 		if d, ok := s.Event.(fsm.Delivered); ok {
 			step.Raw = h.raw(d.Msg)
 			acks++
 		}
+
 		switch s.Event.(type) {
 		case retry, programsQuery, viewRequest:
 			step.Event = agent.Output{} // an event that the journal leaves out
 		}
+
 		h.steps = append(h.steps, step)
 	}
+
 	h.watched.counts = h.watched.counts[:0]
+
 	if err := h.journal.Record(h.steps, h.early(steps)); err != nil {
 		return err
 	}
+
 	if acks > 0 {
 		h.acknowledge()
 	}
 	if h.journal.Heavy(h.watched.a.Idle()) && !h.marked() {
 		h.loop.Post(journal.TakeImage{})
 	}
+
 	return h.journal.Done()
 }
 
@@ -155,6 +166,7 @@ func (h *effectHandler) early(steps []eventloop.Step) func() {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -179,10 +191,12 @@ func (h *effectHandler) acknowledge() {
 		if !ok {
 			continue
 		}
+
 		h.mu.Lock()
 		delivery, known := h.deliveries[d.Msg]
 		delete(h.deliveries, d.Msg)
 		h.mu.Unlock()
+
 		if known {
 			delivery.Ack()
 		}
@@ -256,6 +270,7 @@ func (h *effectHandler) publish(p fsm.Publish) {
 		if err == nil {
 			return
 		}
+
 		if errors.Is(err, bus.ErrFull) {
 			h.full.Store(true)
 		} else {
@@ -263,9 +278,11 @@ func (h *effectHandler) publish(p fsm.Publish) {
 			return
 		}
 	}
+
 	if !agent.Lasting(p.Msg.Body) {
 		return // it only describes a past moment
 	}
+
 	if now, ok := p.Msg.Body.(*message.InstanceChanged); ok {
 		for k, old := range h.backlog {
 			if b, ok := old.Msg.Body.(*message.InstanceChanged); ok && b.Path == now.Path {
@@ -274,6 +291,7 @@ func (h *effectHandler) publish(p fsm.Publish) {
 			}
 		}
 	}
+
 	h.backlog = append(h.backlog, p)
 }
 
@@ -287,5 +305,6 @@ func (h *effectHandler) sendBacklog() {
 			h.c.Log.Error("cannot send a message", "type", p.Msg.Type, "error", err)
 		}
 	}
+
 	h.backlog = nil
 }

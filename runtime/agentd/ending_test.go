@@ -59,9 +59,11 @@ func TestSecondConsumer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, c := site(t)
 		c.EndsWithMachine = true
+
 		first := started(t, b, c)
 		next := c
 		next.Dir = t.TempDir()
+
 		successor := agentdtest.Run(t, next)
 		time.Sleep(time.Minute)
 		b.Forget()
@@ -70,6 +72,7 @@ func TestSecondConsumer(t *testing.T) {
 		if err := agentd.Run(t.Context(), c); !errors.Is(err, agentd.ErrReplaced) {
 			t.Error(err)
 		}
+
 		successor.End()
 	})
 }

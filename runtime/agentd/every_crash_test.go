@@ -63,6 +63,7 @@ func (c *fakeManager) Failed(error)                               {}
 
 func (c *fakeManager) Delivered(d bus.Delivery) {
 	d.Ack()
+
 	switch body := d.Msg.Body.(type) {
 	case *message.AgentHeartbeat:
 		if body.ModelRequired {
@@ -84,6 +85,7 @@ func (c *fakeManager) Delivered(d bus.Delivery) {
 			}
 		}
 	}
+
 	c.got.Add(received{d.Msg.Body})
 }
 
@@ -97,6 +99,7 @@ func machine() *message.ModelSet {
 		},
 		{Name: "Page", Installer: model.Ref{Name: "script"}, Imports: []model.Import{{Prefix: "Db", Name: "*"}}},
 	}, nil)
+
 	return &message.ModelSet{Revision: 1, Gen: 1, Graph: g, Root: &model.Instance{
 		Name:      "vm",
 		Component: "VM",
@@ -112,9 +115,11 @@ func (c *fakeManager) send(body message.Body) (id string) {
 		From: message.From{Kind: message.FromManager, Epoch: "chief", Seq: c.seq},
 	}
 	c.mu.Unlock()
+
 	if err := c.bus.Publish(message.Agent("app", "/vm"), e); err != nil {
 		c.t.Errorf("%s: %v", c.about, err)
 	}
+
 	return e.ID
 }
 
@@ -136,6 +141,7 @@ func (c *fakeManager) want(path string, s lifecycle.State, files ...message.File
 			r, ok = m.Body.(*message.RequestResult)
 			return ok && r.Request == id
 		})
+
 		switch {
 		case r.Outcome == message.Done, r.Outcome == message.Noop: // an interrupted stop counts as stopped
 			return
@@ -143,6 +149,7 @@ func (c *fakeManager) want(path string, s lifecycle.State, files ...message.File
 			c.t.Fatalf("%s: %s %s: %+v", c.about, path, s, r)
 		}
 	}
+
 	c.t.Fatalf("%s: %s never becomes %s", c.about, path, s)
 }
 
@@ -168,17 +175,21 @@ func (c *fakeManager) story() {
 			Vars:   []model.Variable{{Name: "Db.ip", Value: model.Text(ip)}},
 		})
 	}
+
 	c.reached("/vm", lifecycle.DeployedStarted)
 	recipe := []message.File{c.file("start.sh", 2500), c.file("update.sh", 300)}
 	for _, path := range []string{"/vm/server", "/vm/page"} {
 		c.want(path, lifecycle.DeployedStopped, recipe...)
 		c.want(path, lifecycle.DeployedStarted)
 	}
+
 	c.from = c.got.Revision()
 	add("/a", "1.1.1.1")
+
 	if c.reached("/vm/page", lifecycle.DeployedStarted, lifecycle.DeployedStopped) == lifecycle.DeployedStopped {
 		c.want("/vm/page", lifecycle.DeployedStarted) // its start was interrupted
 	}
+
 	add("/b", "2.2.2.2")
 	c.want("/vm/page", lifecycle.DeployedStopped)
 	c.want("/vm/page", lifecycle.NotDeployed)
@@ -204,6 +215,7 @@ func keep(o orders, plan []death, life <-chan struct{}) (deaths int, err error) 
 			o.Kind = plan[turn].kind
 			o.N = plan[turn].n
 		}
+
 		out, err := onePass(o, life)
 		switch {
 		case err == nil:
@@ -211,6 +223,7 @@ func keep(o orders, plan []death, life <-chan struct{}) (deaths int, err error) 
 		case !errors.Is(err, errKilled) || turn >= len(plan):
 			return deaths, fmt.Errorf("process %d ended with %w\n%s", turn, err, out)
 		}
+
 		deaths++
 	}
 }
@@ -221,18 +234,22 @@ func onePass(o orders, life <-chan struct{}) (out string, err error) {
 	if err != nil {
 		return "", err
 	}
+
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), childEnv+"="+string(text))
 	var all bytes.Buffer
 	cmd.Stdout = &all
 	cmd.Stderr = &all
+
 	in, err := cmd.StdinPipe() // also closed when this process crashes
 	if err != nil {
 		return "", err
 	}
+
 	if err := cmd.Start(); err != nil {
 		return "", err
 	}
+
 	over := make(chan struct{})
 	var asking sync.WaitGroup
 	asking.Go(func() {
@@ -242,15 +259,18 @@ func onePass(o orders, life <-chan struct{}) (out string, err error) {
 		case <-over:
 		}
 	})
+
 	err = cmd.Wait()
 	close(over)
 	asking.Wait()
+
 	var exit *exec.ExitError
 	if errors.As(err, &exit) {
 		if s, ok := exit.Sys().(syscall.WaitStatus); ok && s.Signaled() && s.Signal() == syscall.SIGKILL {
 			err = errKilled
 		}
 	}
+
 	return all.String(), err
 }
 
@@ -262,10 +282,12 @@ func live(t *testing.T, plan []death) (deaths int) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = b.Serve(listener) }) // ends with the broker
 	defer func() {
@@ -274,6 +296,7 @@ func live(t *testing.T, plan []death) (deaths int) {
 		}
 		serving.Wait()
 	}()
+
 	c := &fakeManager{t: t, about: fmt.Sprint(plan), blobs: map[string][]byte{}, ids: message.NewIDs("chief", 0)}
 	line, err := amqp.Open(wired(listener.Addr().String()), bus.Identity{}, c)
 	if err != nil {
@@ -284,16 +307,21 @@ func live(t *testing.T, plan []death) (deaths int) {
 			t.Error(err)
 		}
 	}()
+
 	c.mu.Lock()
 	c.bus = line
 	c.mu.Unlock()
+
 	line.Bind(message.Manager("app"))
+
 	o := orders{
 		Dir:    filepath.Join(t.TempDir(), "agent"),
 		Broker: listener.Addr().String(),
 		Marks:  filepath.Join(t.TempDir(), "marks"),
 	}
+
 	defer testenv.KeepLogs(t, o.Dir)
+
 	life := make(chan struct{})
 	var running sync.WaitGroup
 	var failure error
@@ -302,16 +330,20 @@ func live(t *testing.T, plan []death) (deaths int) {
 			c.got.End(failure)
 		}
 	})
+
 	end := sync.OnceFunc(func() {
 		close(life)
 		running.Wait()
 	})
+
 	defer end()
+
 	c.story()
 	end()
 	if failure != nil {
 		t.Fatalf("%s: %v", c.about, failure)
 	}
+
 	c.judge(o.Marks, plan, deaths)
 	return deaths
 }
@@ -323,19 +355,24 @@ func (c *fakeManager) judge(marks string, plan []death, deaths int) {
 	if err != nil {
 		c.t.Errorf("%s: %v", c.about, err)
 	}
+
 	c.judgeUpdates(strings.Split(string(text), "\n"), plan[:deaths])
+
 	lines := map[string]int{}
 	recipes := map[string]int{}
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)
+
 		// only updates run again by themselves
 		lines[line]++
 		if lines[line] > 1 && !strings.HasPrefix(line, "update") {
 			c.t.Errorf("%s: a recipe ran twice for one request: %s", c.about, line)
 		}
+
 		recipe := strings.Join(strings.Fields(line)[:2], " ")
 		recipes[recipe]++
 	}
+
 	for _, of := range []string{
 		"initialize /vm/server", "deploy /vm/server", "start /vm/server", "stop /vm/server", "undeploy /vm/server",
 		"initialize /vm/page", "deploy /vm/page", "start /vm/page",
@@ -347,8 +384,10 @@ func (c *fakeManager) judge(marks string, plan []death, deaths int) {
 			c.t.Errorf("%s: %s ran %d times, after %d deaths:\n%s", c.about, of, n, deaths, text)
 		}
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.models > 1+deaths {
 		c.t.Errorf("%s: the agent asked %d times for its model", c.about, c.models)
 	}
@@ -363,6 +402,7 @@ func (c *fakeManager) judgeUpdates(recipes []string, deaths []death) {
 		if d.kind != inRecipe {
 			return
 		}
+
 		begun += d.n
 		if last := recipes[begun-1]; strings.HasPrefix(last, "update") && recipes[begun] != last {
 			c.t.Errorf("%s: LC-25: it died in %q, then came %q", c.about, last, recipes[begun])
@@ -380,10 +420,12 @@ func TestTheAgentIsKilledAtEveryMoment(t *testing.T) {
 	} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
+
 			stride := 1
 			if kind == beforeEffect || kind == afterEffect { // there are many, most of them executed together
 				stride = 5
 			}
+
 			if testing.Short() {
 				for _, n := range sampledMoments {
 					if live(t, []death{{kind, n}}) == 0 {
@@ -392,6 +434,7 @@ func TestTheAgentIsKilledAtEveryMoment(t *testing.T) {
 				}
 				return
 			}
+
 			cuts := 0
 			for n := 1; !t.Failed() && live(t, []death{{kind, n}}) > 0; n += stride {
 				cuts++
@@ -399,6 +442,7 @@ func TestTheAgentIsKilledAtEveryMoment(t *testing.T) {
 					t.Fatal("a small story takes more than 500 moments")
 				}
 			}
+
 			t.Logf("%d cut points %s", cuts, kind)
 		})
 	}
@@ -408,18 +452,22 @@ func TestTheAgentIsKilledAtEveryMoment(t *testing.T) {
 func TestTheAgentIsKilledAgainAndAgain(t *testing.T) {
 	from := seed.First(t)
 	kinds := []string{beforeRecord, afterRecord, beforeEffect, afterEffect, beforeAck, afterAck, beforeRecipe, inRecipe}
+
 	stories := 12
 	if testing.Short() {
 		stories = 3
 	}
+
 	for n := range stories {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			t.Parallel()
+
 			chance := rand.New(rand.NewPCG(from, uint64(n)))
 			plan := make([]death, 3+chance.IntN(5))
 			for i := range plan {
 				plan[i] = death{kinds[chance.IntN(len(kinds))], 1 + chance.IntN(8)}
 			}
+
 			live(t, plan)
 		})
 	}

@@ -28,6 +28,7 @@ func (h *effectHandler) serveSessions() (stop func()) {
 		}
 		h.c.Log.Warn("roboconf exec and forward will not work", "error", err)
 	}
+
 	return func() {}
 }
 
@@ -37,9 +38,11 @@ func (h *effectHandler) execContext(ctx context.Context, path string) (none serv
 	if !runs {
 		return none, i18n.Errorf("its recipes are only simulated, so it has no program")
 	}
+
 	if path == h.c.Scope { // only its ports are of use
 		return service.ExecContext{Address: h.c.Address}, nil
 	}
+
 	q := viewRequest{path, make(chan agent.View, 1)}
 	r := agent.Run{Op: lifecycle.Start}
 	h.loop.Post(q)
@@ -48,12 +51,15 @@ func (h *effectHandler) execContext(ctx context.Context, path string) (none serv
 	case <-ctx.Done():
 		return none, ctx.Err()
 	}
+
 	if _, err := os.Stat(files.Dir(h.c.Dir, r.View.Installer, path)); err != nil || r.View.Path == "" {
 		return none, i18n.Errorf("it is not deployed; see roboconf why %s", path)
 	}
+
 	if err := h.completeSecrets(ctx, r); err != nil {
 		return none, err
 	}
+
 	return supervisor.ExecContext(h.newCall(r))
 }
 
@@ -62,6 +68,7 @@ func (h *effectHandler) completeSecrets(ctx context.Context, r agent.Run) error 
 	if len(h.secrets.kept.missing(secretsOf(h.c.App, r))) == 0 {
 		return nil
 	}
+
 	result := make(chan error, 1)
 	fetch := func() {
 		out := newOutputSender(0, func(fsm.Event) {})
@@ -69,6 +76,7 @@ func (h *effectHandler) completeSecrets(ctx context.Context, r agent.Run) error 
 		_, err := h.fetchSecrets(ctx, r, out)
 		result <- err
 	}
+
 	select {
 	case h.betweenRecipes <- fetch:
 		return <-result

@@ -31,9 +31,11 @@ func (l listener) Delivered(d bus.Delivery) {
 		d.Ack()
 		return
 	}
+
 	l.h.mu.Lock()
 	l.h.deliveries[d.Msg] = d
 	l.h.mu.Unlock()
+
 	l.h.loop.Post(fsm.Delivered{Msg: d.Msg})
 }
 

@@ -34,6 +34,7 @@ func Level(word string) (slog.Level, error) {
 	case message.LevelTrace:
 		return slog.LevelDebug - 4, nil
 	}
+
 	return 0, fmt.Errorf("%q is not a log level: use off, error, warn, info, debug or trace", word)
 }
 
@@ -44,12 +45,14 @@ func systemBoot() string {
 	if id == "" {
 		return "" // unknown: every start of the agent counts as a reboot
 	}
+
 	if stat, err := os.ReadFile("/proc/1/stat"); err == nil {
 		// The program name in parentheses may contain anything. The start time is the 20th field after it.
 		if words := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:])); len(words) > 19 {
 			id += "." + words[19]
 		}
 	}
+
 	return id
 }
 
@@ -62,11 +65,13 @@ func FindAddress(networkInterface string, brokers []string) string {
 			return a
 		}
 	}
+
 	for _, b := range brokers {
 		if a := sourceTo(b); a != "" {
 			return a
 		}
 	}
+
 	all, _ := net.Interfaces() // on an error, the result below is used
 	for k := range all {
 		if i := &all[k]; i.Flags&net.FlagUp != 0 && i.Flags&net.FlagLoopback == 0 {
@@ -75,6 +80,7 @@ func FindAddress(networkInterface string, brokers []string) string {
 			}
 		}
 	}
+
 	return "127.0.0.1"
 }
 
@@ -84,18 +90,22 @@ func sourceTo(broker string) string {
 	if err != nil {
 		host = broker
 	}
+
 	if net.ParseIP(host) == nil {
 		return "" // resolving a name may take long
 	}
+
 	c, err := net.Dial("udp", net.JoinHostPort(host, "9"))
 	if err != nil {
 		return ""
 	}
 	defer c.Close()
+
 	a, ok := c.LocalAddr().(*net.UDPAddr)
 	if !ok || a.IP.IsUnspecified() {
 		return ""
 	}
+
 	return a.IP.String()
 }
 
@@ -105,6 +115,7 @@ func addressOf(i *net.Interface) (found string) {
 	if err != nil {
 		return ""
 	}
+
 	for _, a := range addresses {
 		n, ok := a.(*net.IPNet)
 		switch {
@@ -115,6 +126,7 @@ func addressOf(i *net.Interface) (found string) {
 			found = n.IP.String()
 		}
 	}
+
 	return found
 }
 
@@ -127,6 +139,7 @@ func (c *Config) inject() error {
 	if c.Inject == "" {
 		return nil
 	}
+
 	values := strings.NewReplacer(
 		"<domain>", c.Domain, "<application-name>", c.App, "<scoped-instance-path>", c.Scope, "<ip-address>", c.Address,
 	)
@@ -141,8 +154,10 @@ func (c *Config) inject() error {
 		case d.Type().IsRegular() && strings.HasSuffix(name, template):
 			errs = append(errs, c.injectOne(root, name, values))
 		}
+
 		return nil
 	})
+
 	return errors.Join(append(errs, err)...)
 }
 
@@ -151,13 +166,16 @@ func (c *Config) injectOne(root fs.FS, name string, values *strings.Replacer) er
 	if err != nil {
 		return err
 	}
+
 	to := filepath.Join(filepath.Dir(filepath.Dir(filepath.Clean(c.Inject))),
 		filepath.FromSlash(strings.TrimSuffix(name, ".tpl")))
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err
 	}
+
 	if own, err := filepath.Abs(to); c.Own != "" && err == nil && own == c.Own {
 		return fmt.Errorf("%s is the agent's own configuration: a template must not replace it", to)
 	}
+
 	return atomicfile.Write(to, []byte(values.Replace(string(text))), 0o644)
 }

@@ -28,13 +28,16 @@ func TestInject(t *testing.T) {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(from, name)), 0o700); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(filepath.Join(from, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if err := os.MkdirAll(filepath.Join(conf, "folder.cfg", "x"), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	c := Config{
 		Domain:  "d",
 		App:     "a",
@@ -43,10 +46,12 @@ func TestInject(t *testing.T) {
 		Inject:  from,
 		Own:     filepath.Join(conf, "agent.cfg"),
 	}
+
 	err := c.inject()
 	if err == nil || !strings.Contains(err.Error(), "agent's own") || !strings.Contains(err.Error(), "folder.cfg") {
 		t.Errorf("it says %v", err)
 	}
+
 	for name, want := range map[string]string{
 		"a.cfg":     "d|a|/vm|1.2.3.4",
 		"sub/b.cfg": "b",
@@ -57,7 +62,9 @@ func TestInject(t *testing.T) {
 			t.Errorf("%s holds %q, want %q", name, got, want)
 		}
 	}
+
 	c.Inject = filepath.Join(conf, "nothing", "there")
+
 	if err := c.inject(); err != nil {
 		t.Errorf("no folder of templates: %v", err)
 	}
@@ -68,13 +75,16 @@ func TestFindAddress(t *testing.T) {
 	if a := FindAddress("", []string{"127.0.0.1:5672"}); a != "127.0.0.1" {
 		t.Errorf("on the way to a broker on this machine: %s", a)
 	}
+
 	if a := FindAddress("", []string{"[::1]:5672"}); a != "::1" && net.ParseIP(a) == nil {
 		t.Errorf("over IPv6: %s", a)
 	}
+
 	all, err := net.Interfaces()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for k := range all {
 		if want := addressOf(&all[k]); want != "" {
 			if a := FindAddress(all[k].Name, nil); a != want {
@@ -82,6 +92,7 @@ func TestFindAddress(t *testing.T) {
 			}
 		}
 	}
+
 	if a := FindAddress("no such interface", []string{"a name:1"}); net.ParseIP(a) == nil {
 		t.Errorf("found %q", a)
 	}
@@ -97,9 +108,11 @@ func TestLevels(t *testing.T) {
 		}
 		last = l
 	}
+
 	if _, err := Level("all"); err == nil {
 		t.Error("a word that is none is taken")
 	}
+
 	v := &slog.LevelVar{}
 	h := &effectHandler{c: Config{Level: v, Log: slog.New(slog.DiscardHandler)}}
 	h.setLevel(agent.SetLogLevel{Level: "debug"})
@@ -114,16 +127,19 @@ func TestTeller(t *testing.T) {
 	var told []agent.Output
 	x := newOutputSender(7, func(ev fsm.Event) { told = append(told, ev.(agent.Output)) })
 	x.line(plugin.Line{Stream: "err", Text: "e"})
+
 	big := strings.Repeat("x", sendBytes)
 	x.line(plugin.Line{Stream: "out", Text: big, Cut: true})
 	x.line(plugin.Line{Stream: "out", Text: "a\x00b"})
 	x.end()
 	x.line(plugin.Line{Stream: "out", Text: "late"})
+
 	want := []agent.Output{
 		{ID: 7, Stream: "out", Text: big + "\n", Truncated: true},
 		{ID: 7, Stream: "out", Offset: sendBytes + 1, Text: "a\ufffdb\n"},
 		{ID: 7, Stream: "err", Text: "e\n"},
 	}
+
 	if len(told) != 3 || told[0] != want[0] || told[1] != want[1] || told[2] != want[2] {
 		t.Errorf("sent %d pieces: %.100v", len(told), told)
 	}
@@ -133,6 +149,7 @@ func TestTeller(t *testing.T) {
 func TestOwnEnviron(t *testing.T) {
 	t.Setenv("ROBOCONF_AGENT_PASSWORD", "s3cret")
 	t.Setenv("ROBOCONF_MACHINE", "key")
+
 	all := strings.Join(OwnEnviron(), "\n")
 	if strings.Contains(all, "s3cret") || !strings.Contains(all, "ROBOCONF_MACHINE=key") {
 		t.Error(all)

@@ -44,20 +44,25 @@ func newOutputSender(id uint64, post func(fsm.Event)) *outputSender {
 func (t *outputSender) line(l plugin.Line) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if t.ended {
 		return
 	}
+
 	s := &t.streams[0]
 	if l.Stream == "err" {
 		s = &t.streams[1]
 	}
+
 	s.truncated = s.truncated || l.Cut || l.Left > 0
 	s.text.WriteString(l.Text)
 	s.text.WriteByte('\n')
+
 	if s.text.Len() >= sendBytes {
 		t.flush(s)
 		return
 	}
+
 	if t.timer == nil {
 		t.timer = time.AfterFunc(sendDelay, t.due)
 	}
@@ -66,7 +71,9 @@ func (t *outputSender) line(l plugin.Line) {
 func (t *outputSender) due() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	t.timer = nil
+
 	if !t.ended {
 		t.flushAll()
 	}
@@ -76,8 +83,10 @@ func (t *outputSender) due() {
 func (t *outputSender) end() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	t.flushAll()
 	t.ended = true
+
 	if t.timer != nil {
 		t.timer.Stop()
 	}
@@ -93,10 +102,12 @@ func (t *outputSender) flush(s *stream) {
 	if s.text.Len() == 0 {
 		return
 	}
+
 	name := "out"
 	if s == &t.streams[1] {
 		name = "err"
 	}
+
 	t.post(agent.Output{
 		ID:        t.id,
 		Stream:    name,
@@ -104,6 +115,7 @@ func (t *outputSender) flush(s *stream) {
 		Text:      strings.ReplaceAll(s.text.String(), "\x00", "\ufffd"),
 		Truncated: s.truncated,
 	})
+
 	s.offset += int64(s.text.Len())
 	s.text.Reset()
 	s.truncated = false
@@ -126,9 +138,11 @@ func (l *lateLog) line(line plugin.Line) {
 	if l.file == nil && l.err == nil {
 		l.file, l.err = l.folder.Create(l.view.Path, l.op, time.Now())
 	}
+
 	file := l.file
 	l.last.AddFrom(line.Stream == "err", line.Text, time.Now())
 	l.mu.Unlock()
+
 	if file != nil {
 		file.Line(line)
 	}
@@ -137,8 +151,10 @@ func (l *lateLog) line(line plugin.Line) {
 func (l *lateLog) close(r plugin.Result) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.file == nil {
 		return l.err
 	}
+
 	return l.file.Close(r)
 }

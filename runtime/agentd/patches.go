@@ -24,32 +24,42 @@ func (h *effectHandler) servePatches(ctx context.Context) error {
 	if !real || h.c.Dir != patch.AgentDir {
 		return nil
 	}
+
 	o := tree.Options{
-		Dir: patch.Dir, Inherited: tree.InheritedPrefix, Mounts: tree.Mounts,
-		Source: func(name string) (string, time.Time) { return files.SourceOf(h.c.Dir, name) },
+		Dir:       patch.Dir,
+		Inherited: tree.InheritedPrefix,
+		Mounts:    tree.Mounts,
+		Source:    func(name string) (string, time.Time) { return files.SourceOf(h.c.Dir, name) },
 	}
+
 	for _, encoded := range h.c.Programs {
 		p, _ := program.Decode(encoded) // its start reports that
 		o.Keep = append(o.Keep, filepath.Clean(p.Dir))
 	}
+
 	changed, err := tree.Open(o)
 	if err = errors.Join(err, os.RemoveAll(patch.Socket)); err != nil {
 		return err
 	}
+
 	listener, err := net.Listen("unix", patch.Socket)
 	if err != nil {
 		return err
 	}
+
 	h.patches = &patch.Server{Files: changed, Processes: &programs{h: h, services: services, work: ctx}}
+
 	h.all.Go(func() {
 		<-ctx.Done()
 		_ = listener.Close() // it ends Accept
 	})
+
 	h.all.Go(func() {
 		for stream, err := listener.Accept(); err == nil; stream, err = listener.Accept() {
 			h.all.Go(func() { h.patches.Serve(ctx, stream) })
 		}
 	})
+
 	return nil
 }
 

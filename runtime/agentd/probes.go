@@ -41,10 +41,12 @@ func (p *probes) follow(e agent.Monitor) {
 	if before == e {
 		return
 	}
+
 	if p.places == nil {
 		p.places = map[string]agent.Monitor{}
 		p.monitor.Mask = func(text string) string { return process.Mask(text, p.h.masked()) }
 	}
+
 	p.places[path] = e
 	switch e.State {
 	case lifecycle.DeployedStarted:
@@ -64,10 +66,12 @@ func (p *probes) reload(path string) {
 	if e.State != lifecycle.DeployedStarted {
 		return
 	}
+
 	checks, err := readChecks(files.Dir(p.h.c.Dir, e.Place.Installer, path), e.Component)
 	if err != nil {
 		p.h.c.Log.Warn("read the probes of an instance", "path", path, "error", err)
 	}
+
 	p.set(path, checks)
 }
 
@@ -77,6 +81,7 @@ func (p *probes) set(path string, checks []measure.Check) {
 		c.Source = strings.ReplaceAll(c.Source, measure.OwnAddress, p.h.c.Address)
 		list[i] = probe.New(c, p.h.c.ProbeEvery)
 	}
+
 	p.monitor.Start(time.Now(), path, list)
 	p.clean()
 	p.add(p.begin)
@@ -102,6 +107,7 @@ func (p *probes) begin(ctx context.Context) {
 		}
 		p.h.all.Go(func() { p.measure(ctx, r, f) })
 	}
+
 	if p.timer != nil {
 		p.timer.Stop()
 	}
@@ -121,9 +127,11 @@ func (p *probes) instance(path string) handler.Instance {
 		RunAs:     c.RunAs[e.Place.Installer],
 		Deletable: []string{os.TempDir(), "/tmp", "/var/tmp"},
 	}
+
 	if c.DeleteAnywhere {
 		on.Deletable = []string{"/"}
 	}
+
 	return on
 }
 
@@ -135,11 +143,13 @@ const checkStopTimeout = 3 * time.Second
 func (p *probes) measure(ctx context.Context, r probe.Run, f handler.Func) {
 	limited, cancel := context.WithTimeout(ctx, r.Check.Timeout)
 	defer cancel()
+
 	report := func(all []probe.Measurement, err error) {
 		if ctx.Err() == nil { // the end of the agent says nothing about the instance
 			p.add(func(context.Context) { p.measured(r, all, err) })
 		}
 	}
+
 	var all []probe.Measurement
 	var err error
 	returned := make(chan struct{})
@@ -147,6 +157,7 @@ func (p *probes) measure(ctx context.Context, r probe.Run, f handler.Func) {
 		defer close(returned)
 		all, err = f(limited)
 	}()
+
 	select {
 	case <-returned:
 		if deadline, _ := limited.Deadline(); err != nil && !time.Now().Before(deadline) {
@@ -156,6 +167,7 @@ func (p *probes) measure(ctx context.Context, r probe.Run, f handler.Func) {
 	case <-limited.Done():
 		report(nil, probe.ErrTimeout)
 	}
+
 	for ctx.Err() == nil {
 		select {
 		case <-returned:
@@ -166,6 +178,7 @@ func (p *probes) measure(ctx context.Context, r probe.Run, f handler.Func) {
 		case <-ctx.Done():
 		}
 	}
+
 	select {
 	case <-returned:
 	case <-time.After(checkStopTimeout):
@@ -183,20 +196,33 @@ func (p *probes) measured(r probe.Run, all []probe.Measurement, err error) {
 		p.h.c.Log.Log(context.Background(), level, "probe", "path", r.Instance, "result", result.Note)
 		p.h.loop.Post(agent.ProbeNote{Path: r.Instance, Text: short(result.Note), Failed: result.Failed})
 	}
+
 	if of := result.Report; of != nil {
 		report := message.ProbeReport{
-			Path: r.Instance, Check: of.Check, Quantity: short(r.Check.Quantity()), Value: short(of.Value),
-			Holds: of.Holds, Failure: short(of.Failure), Every: of.Every,
+			Path:     r.Instance,
+			Check:    of.Check,
+			Quantity: short(r.Check.Quantity()),
+			Value:    short(of.Value),
+			Holds:    of.Holds,
+			Failure:  short(of.Failure),
+			Every:    of.Every,
 		}
+
 		if !r.Check.Gauge {
 			report.Event = r.Check.Event
 		}
+
 		p.h.loop.Post(agent.Checked{Report: report})
 	}
+
 	if result.Raised {
 		p.h.loop.Post(agent.Probed{
-			Path: r.Instance, Handler: r.Check.Handler, Event: result.Event.Name, Once: r.Check.OnChange,
-			Info: short(result.Event.Info), Value: short(result.Event.Value),
+			Path:    r.Instance,
+			Handler: r.Check.Handler,
+			Event:   result.Event.Name,
+			Once:    r.Check.OnChange,
+			Info:    short(result.Event.Info),
+			Value:   short(result.Event.Value),
 		})
 	}
 }
@@ -207,6 +233,7 @@ func (p *probes) read(e agent.ReadProbes) {
 	if !p.h.c.Probes {
 		r.Reason = "its agent runs no checks"
 	}
+
 	reason := r.Reason.Mask(func(text string) string { return short(process.Mask(text, p.h.masked())) })
 	p.h.loop.Post(agent.ProbesRead{ID: e.ID, Measured: r.Measured, Holds: r.Holds, Reason: reason})
 }
@@ -226,9 +253,11 @@ func readChecks(dir, component string) (list []measure.Check, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
+
 	if err == nil {
 		err = json.Unmarshal(text, &list)
 	}
+
 	return list, err
 }
 

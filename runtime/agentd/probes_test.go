@@ -36,10 +36,12 @@ func probing(t *testing.T) (*agentdtest.Manager, agentd.Config, string) {
 	b, c := site(t)
 	c.Probes = true
 	c.ProbeEvery = 5 * time.Millisecond
+
 	flag := filepath.Join(t.TempDir(), "flag")
 	if err := os.WriteFile(flag, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	return b, c, flag
 }
 
@@ -52,6 +54,7 @@ func TestProbes(t *testing.T) {
 		Path:  "/vm",
 		Files: []message.File{probeFile(t, b, "VM", "[EVENT file machine]\n"+flag)},
 	})
+
 	if e := raised(t, b, "machine"); *e != (message.ProbeEvent{
 		Path:    "/vm",
 		Event:   "machine",
@@ -61,6 +64,7 @@ func TestProbes(t *testing.T) {
 	}) {
 		t.Errorf("%+v", e)
 	}
+
 	b.Result(b.Send("/vm", &message.InstanceRequest{
 		Path:   "/vm/server",
 		Status: lifecycle.DeployedStarted,
@@ -69,17 +73,21 @@ func TestProbes(t *testing.T) {
 			probeFile(t, b, "Page", "[EVENT file other]\n"+flag),
 		},
 	}))
+
 	if e := raised(t, b, "first"); e.Path != "/vm/server" {
 		t.Errorf("%+v", e)
 	}
+
 	b.Send("/vm", &message.ProbesSet{
 		Path:  "/vm/server",
 		Files: []message.File{probeFile(t, b, "Server", "[EVENT file second]\n"+flag)},
 	})
+
 	raised(t, b, "second")
 	if exists(c, "instances/script/vm+server/Page.measures.json") {
 		t.Error("the checks of a deleted probe file are still there")
 	}
+
 	r.End()
 	b.Forget()
 	agentdtest.Run(t, c)
@@ -95,6 +103,7 @@ func TestProbes(t *testing.T) {
 func TestHangingProbe(t *testing.T) {
 	b, c, flag := probing(t)
 	started(t, b, c)
+
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	b.Send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{probeFile(t, b, "VM",
 		"[EVENT exec hangs timeout 20ms]\nCheck : > "+pipe+
@@ -117,6 +126,7 @@ func TestProbeQuery(t *testing.T) {
 			})).Outcome == want
 		})
 	}
+
 	await(message.Rejected)
 	checks := probeFile(t, b, "VM", "[EVENT file e on change]\n"+flag)
 	b.Send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{checks}})
@@ -124,6 +134,7 @@ func TestProbeQuery(t *testing.T) {
 	if err := os.Remove(flag); err != nil {
 		t.Fatal(err)
 	}
+
 	await(message.Done)
 	r.End()
 	c.Probes = false
@@ -149,6 +160,7 @@ func TestProbeReports(t *testing.T) {
 	checks := probeFile(t, b, "VM", "[VALUE exec jobs] Check echo 7\n[VALUE exec odd] Check echo 0,95\n"+
 		"[EVENT exec sick timeout 20ms] Check sleep 3600 THAT exit != 0")
 	b.Send("/vm", &message.ProbesSet{Path: "/vm", Files: []message.File{checks}})
+
 	for i, want := range []message.ProbeReport{
 		{Quantity: "jobs", Value: "7"},
 		{Quantity: "odd", Failure: "output is not a number: 0,95"},
@@ -157,6 +169,7 @@ func TestProbeReports(t *testing.T) {
 		want.Path = "/vm"
 		want.Check = i
 		want.Every = time.Hour
+
 		got := agentdtest.Message(b, "a report", func(_ *message.Envelope, r *message.ProbeReport) bool {
 			return r.Check == i
 		})
@@ -164,6 +177,7 @@ func TestProbeReports(t *testing.T) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}
+
 	raised(t, b, "sick")
 	reported := false
 	for _, m := range b.Received() {

@@ -66,6 +66,7 @@ func (p *programs) Programs(ctx context.Context) (list []patch.Program, err erro
 		}
 		list = append(list, found)
 	}
+
 	return list, err
 }
 
@@ -78,9 +79,11 @@ func (p *programs) Restart(ctx context.Context, paths []string) (patch.Outcome, 
 	if first.State >= o.State && len(jobs) > 0 {
 		o = first
 	}
+
 	o.Revived = revived
 	o.Killed = stopped.Killed
 	o.GaveUp = stopped.GaveUp
+
 	return o, nil
 }
 
@@ -98,8 +101,10 @@ func ofKind(all []agent.Program, jobs bool) []agent.Program {
 func (p *programs) restart(paths []string, jobs bool) (_ []agent.Program, revived bool, _ service.Stopped) {
 	p.h.exclusive.Lock()
 	defer p.h.exclusive.Unlock()
+
 	all, _ := p.list(p.work, paths...) // the end of the agent ends the stream too
 	all = ofKind(all, jobs)
+
 	var restarts sync.WaitGroup
 	var anyRevived, anyKilled, anyGaveUp atomic.Bool
 	for _, one := range all {
@@ -107,17 +112,21 @@ func (p *programs) restart(paths []string, jobs bool) (_ []agent.Program, revive
 			var restarted bool
 			var stopped service.Stopped
 			p.h.awaitRespawn(one.View.Path)
+
 			if one.Phase == agent.ProgramStarted {
 				restarted, stopped = p.services.Restart(p.work, p.callOf(one))
 			}
+
 			anyKilled.CompareAndSwap(false, stopped.Killed)
 			anyGaveUp.CompareAndSwap(false, stopped.GaveUp)
+
 			if !restarted && one.Phase != agent.ProgramIdle {
 				p.h.loop.Post(agent.ServiceChanged{Path: one.View.Path, State: agent.ServicePatched})
 				anyRevived.Store(true)
 			}
 		})
 	}
+
 	restarts.Wait()
 	return all, anyRevived.Load(), service.Stopped{Killed: anyKilled.Load(), GaveUp: anyGaveUp.Load()}
 }
@@ -132,10 +141,12 @@ func (p *programs) await(ctx context.Context, all []agent.Program, checked bool)
 				o.Lines = lines
 			}
 		}
+
 		if k == 0 || o.State > worst.State {
 			worst = o
 		}
 	}
+
 	return worst
 }
 
@@ -147,6 +158,7 @@ func (p *programs) outcome(ctx context.Context, one agent.Program, checked bool)
 		}
 		return one.Phase != agent.ProgramStarting
 	})
+
 	switch one.Phase {
 	case agent.ProgramStarted:
 		return p.services.Await(ctx, one.View.Path, checked)
@@ -159,6 +171,7 @@ func (p *programs) outcome(ctx context.Context, one agent.Program, checked bool)
 			Lines: slices.Collect(strings.Lines(one.Failure.Cause.Output)),
 		}
 	}
+
 	return o
 }
 
@@ -168,6 +181,7 @@ func (p *programs) Run(ctx context.Context, c patch.Command) error {
 	if at < 0 {
 		return cmp.Or(err, i18n.Errorf("no image is deployed on its machine"))
 	}
+
 	return p.services.RunBeside(ctx, p.callOf(all[at]), c, p.h.c.Timeout)
 }
 

@@ -30,11 +30,14 @@ func (h *effectHandler) begin(r agent.Run) {
 	if h.begun == r.ID {
 		return
 	}
+
 	h.begun = r.ID
+
 	h.mu.Lock()
 	h.running = r.ID
 	h.cancelled = nil
 	h.mu.Unlock()
+
 	h.runs <- r // does not block: the agent requests one recipe at a time
 }
 
@@ -57,27 +60,39 @@ func (h *effectHandler) one(ctx context.Context, r agent.Run) {
 		h.c.Turn.Lock()
 		defer h.c.Turn.Unlock()
 	}
+
 	h.exclusive.Lock()
 	defer h.exclusive.Unlock()
+
 	work, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+
 	h.mu.Lock()
 	h.cancel = cancel
+
 	if h.cancelled != nil {
 		cancel(h.cancelled)
 	}
 	h.mu.Unlock()
+
 	begun := time.Now()
 	h.awaitRespawn(r.View.Path)
 	result := h.recipe(work, r)
+
 	h.mu.Lock()
 	h.cancel = nil
 	h.running = 0
 	h.mu.Unlock()
+
 	h.loop.Post(agent.Ended{
-		ID: r.ID, ExitCode: result.ExitCode, Error: result.Reason(), Took: time.Since(begun), Cause: result.Cause,
+		ID:           r.ID,
+		ExitCode:     result.ExitCode,
+		Error:        result.Reason(),
+		Took:         time.Since(begun),
+		Cause:        result.Cause,
 		NeedsRestart: result.NeedsRestart,
 	})
+
 	h.services.Resume(r.View.Path)
 }
 
@@ -113,14 +128,18 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 	if !served {
 		return plugin.Fail(i18n.Textf("no plugin serves the installer %q", r.View.Installer))
 	}
+
 	if err := h.keepTempDir(); err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	out := newOutputSender(r.ID, h.loop.Post)
 	defer out.end()
+
 	if result := h.setUp(ctx, r, out); result.Failed() {
 		return result
 	}
+
 	if _, simulated := p.(*mock.Plugin); !simulated && !r.CopyOnly {
 		unused, err := h.fetchSecrets(ctx, r, out)
 		if err != nil {
@@ -128,14 +147,17 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 		}
 		defer h.dropSecrets(r.View.Path, unused)
 	}
+
 	c := h.newCall(r)
 	c.Output = out.line
 	if err := h.writeFiles(ctx, p, c, r); err != nil || r.CopyOnly {
 		return plugin.ResultOf(err)
 	}
+
 	if err := h.shareFiles(c); err != nil {
 		return plugin.ResultOf(i18n.Errorf("share the written files with %s: %w", r.View.Data[model.SurgeOf], err))
 	}
+
 	result := h.call(ctx, p, c, r)
 	if r.Op == lifecycle.Undeploy && !result.Failed() {
 		for _, place := range r.Remove {
@@ -146,6 +168,7 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 			h.dropSecrets(place.Path, h.secrets.kept.usedBy(place.Path))
 		}
 	}
+
 	return result
 }
 
@@ -155,6 +178,7 @@ func (h *effectHandler) shareFiles(c *plugin.Call) error {
 	if original == "" {
 		return nil
 	}
+
 	s := files.Surge{Copy: c.Dir, Original: files.Dir(h.c.Dir, c.View.Installer, original), Patched: h.patchedFiles()}
 	switch c.Op {
 	case lifecycle.Start:
@@ -163,6 +187,7 @@ func (h *effectHandler) shareFiles(c *plugin.Call) error {
 		uid, gid, _ := process.Owner(cmp.Or(c.View.Policy.User, c.RunAs)) // without its account, the copy has not run
 		return s.HandOver(uid, gid)
 	}
+
 	return nil
 }
 
@@ -171,10 +196,12 @@ func (h *effectHandler) newCall(r agent.Run) *plugin.Call {
 	c := &h.c
 	path := r.View.Path
 	r = replaceSecrets(c.App, r, h.secrets.kept.value)
+
 	dataOf := path
 	if r.Op != lifecycle.Undeploy { // that script may delete the data
 		dataOf = cmp.Or(r.View.Data[model.SurgeOf], path)
 	}
+
 	return &plugin.Call{
 		Op:        r.Op,
 		View:      r.View,
@@ -199,23 +226,30 @@ func (h *effectHandler) writeFiles(ctx context.Context, p plugin.Plugin, c *plug
 			return i18n.Errorf("this machine cannot serve the installer %s: %w", r.View.Installer, err)
 		}
 	}
+
 	if err := h.undoPatches(c.Dir, r); err != nil {
 		return err
 	}
+
 	switch {
 	case r.Replace:
 		defer h.probes.add(func(context.Context) { h.probes.reload(r.View.Path) })
+
 		err := files.Replace(c.Dir, r.Files(), h.c.MaxRecipeBytes, h.blobs.Open)
 		if err == nil && strings.EqualFold(r.View.Installer, script.Name) {
 			err = script.New().Initialize(ctx, c) // scripts call each other, so all must be executable
 		}
+
 		if uid, gid, _ := process.Owner(r.View.Policy.User); err == nil && uid >= 0 { // a new account gets them later
 			err = files.GivePrivate(c.Dir, uid, gid)
 		}
+
 		return err
+
 	case r.Op == lifecycle.Initialize:
 		return files.Write(c.Dir, r.Files(), h.c.MaxRecipeBytes, h.blobs.Open)
 	}
+
 	return nil
 }
 
@@ -225,10 +259,12 @@ func (h *effectHandler) limit(dir string, r agent.Run) (time.Duration, error) {
 	if d := r.Timeout(); d > 0 {
 		return d, nil
 	}
+
 	d, set, err := settings.Timeout(dir, r.Op)
 	if !set || err != nil {
 		d = h.c.Timeout
 	}
+
 	return d, err
 }
 
@@ -238,11 +274,13 @@ func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Cal
 	file := &lateLog{folder: logfile.Folder{Path: h.c.path("logs")}, view: r.View, op: r.Op}
 	c.Log = file.line
 	c.Warn = func(text string) { log.Warn(process.Mask(text, c.Secrets)) }
+
 	result := h.execute(ctx, p, c, r)
 	result = result.Because(process.MaskText(result.Reason(), c.Secrets))
 	if err := file.close(result); err != nil {
 		log.Warn("save the output of a recipe", "error", err)
 	}
+
 	if result.Failed() {
 		log.Warn("recipe failed", "exitCode", result.ExitCode, "error", result.Error)
 		result.Cause = explain(p, c, result, &file.last)
@@ -252,6 +290,7 @@ func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Cal
 	} else {
 		log.Debug("recipe succeeded")
 	}
+
 	return result
 }
 
@@ -261,15 +300,19 @@ func (h *effectHandler) execute(ctx context.Context, p plugin.Plugin, c *plugin.
 	if err != nil && (r.Op != lifecycle.Stop || !r.View.Policy.Service()) { // a service ends in any case
 		return plugin.ResultOf(err)
 	}
+
 	if r.Drained {
 		h.services.Drain(ctx, c)
 	}
+
 	// The cause names the whole limit: what is left of it when the plugin begins is shorter.
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, i18n.Errorf("timeout after %v", limit))
 	defer cancel()
+
 	if r.Op == lifecycle.Initialize {
 		return plugin.ResultOf(p.Initialize(ctx, c))
 	}
+
 	return h.services.Run(ctx, p, c)
 }
 
@@ -280,15 +323,18 @@ func explain(p plugin.Plugin, c *plugin.Call, r plugin.Result, output *cause.Out
 		r.Cause.Output = cmp.Or(r.Cause.Output, output.Last())
 		return r.Cause
 	}
+
 	if _, ok := p.(external.Plugin); ok {
 		found := output.Cause(cause.Folders{Recipe: c.Dir, Config: c.ConfigDir, Work: c.Dir})
 		found.File = cmp.Or(found.File, model.InstallerFile(c.View.Installer))
 		return found
 	}
+
 	found := output.Cause(cause.Folders{Recipe: c.Dir, Config: c.ConfigDir, Work: filepath.Join(c.Dir, "scripts")})
 	if found.File == "" && strings.EqualFold(c.View.Installer, script.Name) {
 		found.File = script.File(c.Dir, c.Op)
 		found.Line = r.Cause.Line
 	}
+
 	return found
 }

@@ -113,15 +113,18 @@ func TestBadRecipes(t *testing.T) {
 			list = append(list, &patient{Recipe: r})
 		}
 	}
+
 	for i, p := range list {
 		p.begin(t, b, site, i)
 	}
+
 	for _, p := range list {
 		if p.outer != "" {
 			agentdtest.Message(b, p.Name+": its output", func(_ *message.Envelope, o *message.RecipeOutput) bool {
 				return o.Request == p.request
 			})
 		}
+
 		switch p.outer {
 		case "cancel":
 			b.Send(p.scope, &message.OperationCancel{Request: p.request})
@@ -129,18 +132,22 @@ func TestBadRecipes(t *testing.T) {
 			p.agent.Stop()
 		}
 	}
+
 	table := []string{"", "| recipe | limit | ends with | reported | left running |", "| --- | --- | --- | --- | --- |"}
 	for _, p := range list {
 		p.result = b.Result(p.request)
 		p.judge(t, b)
 		table = append(table, p.row())
 	}
+
 	t.Log(strings.Join(table, "\n"))
+
 	for _, p := range list {
 		if p.outer == "stop" {
 			p.agent.Wait()
 			continue
 		}
+
 		next := b.Send(p.scope, &message.InstanceRequest{Path: p.scope + "/page", Status: lifecycle.DeployedStopped})
 		if r := b.Result(next); r.Outcome != message.Done {
 			t.Errorf("%s: the next request ended %+v", p.Name, r)
@@ -164,25 +171,31 @@ func (p *patient) begin(t *testing.T, b *agentdtest.Manager, c agentd.Config, nu
 			_ = syscall.Kill(pid, syscall.SIGKILL)
 		}
 	})
+
 	p.agent = agentdtest.Run(t, c)
 	b.Beat(p.scope)
+
 	set := agentdtest.Model(p.scope)
 	set.Graph = set.Graph.WithPolicies(map[string]model.Policy{"Server": {}}) // no retries
 	for name, value := range p.Values {
 		set.Root.Children[0].Overrides = append(set.Root.Children[0].Overrides,
 			model.Override{Name: name, Value: value})
 	}
+
 	b.Send(p.scope, set)
 	b.State(p.scope, lifecycle.DeployedStarted)
+
 	file := b.File("scripts/start.sh", p.Script)
 	if p.mode != "" {
 		file.Mode = p.mode
 	}
+
 	p.Limit *= 2 // all recipes begin at the same time
 	limit := p.Limit
 	if limit == 0 {
 		limit = 150 * time.Second // a gigabyte takes its time on a busy host
 	}
+
 	p.request = b.Send(p.scope, &message.InstanceRequest{
 		Path: p.scope + "/server", Status: lifecycle.DeployedStarted, Timeout: limit,
 		Files: []message.File{file, b.File("files/expected", p.Values["port"])},
@@ -192,6 +205,7 @@ func (p *patient) begin(t *testing.T, b *agentdtest.Manager, c agentd.Config, nu
 // judge compares the result of a recipe with the expected one.
 func (p *patient) judge(t *testing.T, b *agentdtest.Manager) {
 	t.Helper()
+
 	r := p.result
 	want := message.Done
 	switch {
@@ -200,14 +214,17 @@ func (p *patient) judge(t *testing.T, b *agentdtest.Manager) {
 	case p.Error != "":
 		want = message.Failed
 	}
+
 	if r.Outcome != want || (r.ExitCode != p.Code && p.outer == "") ||
 		(want == message.Failed && !strings.Contains(r.Reason, p.Error)) {
 		t.Errorf("%s: ended %+v, want %v, code %d, %q", p.Name, r, want, p.Code, p.Error)
 	}
+
 	state := lifecycle.DeployedStopped
 	if want == message.Done {
 		state = lifecycle.DeployedStarted
 	}
+
 	b.State(p.scope+"/server", state)
 	text := ""
 	for _, m := range b.Received() {
@@ -215,17 +232,20 @@ func (p *patient) judge(t *testing.T, b *agentdtest.Manager) {
 			text += o.Text
 		}
 	}
+
 	if !strings.Contains(text, p.Prints) || len(text) > 1<<20+64<<10 {
 		t.Errorf("%s: sent %d bytes, %.100q, want %q", p.Name, len(text), text, p.Prints)
 	}
 	if !strings.Contains(p.warned.String(), p.Warns) {
 		t.Errorf("%s: logged %q, want %q", p.Name, p.warned.String(), p.Warns)
 	}
+
 	processes := marked(p.mark)
 	p.left = len(processes)
 	if p.Stays != (p.left > 0) {
 		t.Errorf("%s: processes %v are left; they may stay: %v", p.Name, processes, p.Stays)
 	}
+
 	for _, pid := range processes {
 		_ = syscall.Kill(pid, syscall.SIGKILL) // it has the mark of this test
 	}
@@ -236,14 +256,17 @@ func (p *patient) row() string {
 	if p.Limit > 0 {
 		limit = p.Limit.String()
 	}
+
 	told := p.result.Reason
 	if told == "" {
 		told = "–"
 	}
+
 	left := "nothing"
 	if p.left > 0 {
 		left = "its daemon, on purpose (PL-71)"
 	}
+
 	return fmt.Sprintf("| %s | %s | %s, code %d | %s | %s |", p.Name, limit, p.result.Outcome, p.result.ExitCode,
 		strings.NewReplacer("|", `\|`, "\n", " ", p.config.Dir, "…").Replace(told), left)
 }
@@ -256,10 +279,12 @@ func marked(mark string) (pids []int) {
 		if err != nil {
 			continue
 		}
+
 		if env, err := os.ReadFile(filepath.Join("/proc", e.Name(), "environ")); err == nil &&
 			bytes.Contains(env, []byte("BAD_RECIPE="+mark)) {
 			pids = append(pids, pid)
 		}
 	}
+
 	return pids
 }

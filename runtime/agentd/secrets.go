@@ -45,6 +45,7 @@ func (s *secretClient) take(m *message.Envelope) bool {
 	if m.From.Kind == message.FromManager {
 		s.unanswered.Store(false)
 	}
+
 	give, ok := m.Body.(*message.SecretGive)
 	if r := s.pending.Load(); ok && r != nil && r.corr == m.Corr {
 		select {
@@ -52,6 +53,7 @@ func (s *secretClient) take(m *message.Envelope) bool {
 		default: // the request was repeated
 		}
 	}
+
 	return ok
 }
 
@@ -68,13 +70,16 @@ func (h *effectHandler) fetchSecrets(
 	if len(asked) == 0 {
 		return nil, nil
 	}
+
 	values, refused, err := h.receiveSecrets(ctx, r, asked, out)
 	if err == nil {
 		err = kept.update(r.View.Path, ids, values)
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	ends := r.Op == lifecycle.Stop || r.Op == lifecycle.Undeploy ||
 		(r.Change != nil && r.Change.Status != lifecycle.DeployedStarted)
 	for _, id := range kept.missing(ids) {
@@ -84,6 +89,7 @@ func (h *effectHandler) fetchSecrets(
 		}
 		out.line(plugin.Line{Stream: "err", Text: "warning: " + problem + "; it is empty for this recipe"})
 	}
+
 	return without(slices.Collect(maps.Keys(refused)), secretsOf(h.c.App, agent.Run{View: r.View})), nil
 }
 
@@ -106,9 +112,11 @@ func (h *effectHandler) receiveSecrets(
 	if err != nil {
 		return nil, nil, err
 	}
+
 	limit := cmp.Or(r.Timeout(), h.c.Timeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, i18n.Errorf("timeout after %v", limit))
 	defer cancel()
+
 	given, err := h.askForSecrets(ctx, r, &message.SecretWant{Key: key.Public(), Secrets: ids}, out)
 	values = map[message.SecretID]string{}
 	refused = map[message.SecretID]string{}
@@ -119,6 +127,7 @@ func (h *effectHandler) receiveSecrets(
 			return nil, nil, i18n.Errorf("get the secret %s: %w", s.Ref, err)
 		}
 	}
+
 	return values, refused, err
 }
 
@@ -128,17 +137,21 @@ func (h *effectHandler) askForSecrets(
 ) ([]message.SealedSecret, error) {
 	s := &h.secrets
 	began := time.Now()
+
 	missing := refsOf(s.kept.missing(want.Secrets))
 	if (missing == "" && !h.online.Load()) || h.bus == nil { // a replaced agent has no bus
 		return nil, nil
 	}
+
 	request := &secretRequest{corr: rand.Text(), answer: make(chan *message.SecretGive, 1)}
 	s.pending.Store(request)
 	defer s.pending.Store(nil)
+
 	ids := message.NewIDs(request.corr, 0)
 	from := message.From{Kind: message.FromAgent, App: h.c.App, Scope: h.c.Scope, Epoch: request.corr}
 	for gap := keptAfter; ; gap = min(2*gap, maxAskGap) {
 		from.Seq++
+
 		err := h.bus.Publish(message.Manager(h.c.App), &message.Envelope{
 			ID:     ids.Next(),
 			Type:   want.Type(),
@@ -151,9 +164,11 @@ func (h *effectHandler) askForSecrets(
 		if err != nil {
 			h.c.Log.Warn("ask the manager for secrets", "error", err)
 		}
+
 		if missing == "" && s.unanswered.Load() {
 			return nil, nil
 		}
+
 		select {
 		case give := <-request.answer:
 			return give.Secrets, nil
@@ -161,10 +176,12 @@ func (h *effectHandler) askForSecrets(
 			return nil, i18n.Errorf("wait for secrets from the manager: %s", plugin.WhyOver(ctx, began))
 		case <-time.After(gap):
 		}
+
 		if missing == "" {
 			s.unanswered.Store(true)
 			return nil, nil
 		}
+
 		if from.Seq == 1 {
 			h.c.Log.Warn("a recipe waits for secrets from the manager", "path", r.View.Path, "secrets", missing)
 			out.line(plugin.Line{Stream: "out", Text: "waiting for the manager to send " + missing})
@@ -198,24 +215,29 @@ func replaceSecrets(app string, r agent.Run, value func(message.SecretID) string
 		if !slices.ContainsFunc(vars, func(v model.Variable) bool { return model.HasSecretRef(v.Value.Text) }) {
 			return vars
 		}
+
 		vars = slices.Clone(vars)
 		for k := range vars {
 			vars[k].Value.Text = model.ReplaceSecretRefs(vars[k].Value.Text, func(ref model.SecretRef) string {
 				return value(message.SecretID{App: app, Ref: ref.String()})
 			})
 		}
+
 		return vars
 	}
+
 	v := &r.View
 	v.Policy.Variables = v.Policy.Variables.WithSecrets(func(ref model.SecretRef) string {
 		return value(message.SecretID{App: app, Ref: ref.String()})
 	})
 	v.Exports = replace(app, v.Exports)
+
 	v.Ancestors = slices.Clone(v.Ancestors)
 	v.Imports = slices.Clone(v.Imports)
 	for k := range v.Ancestors {
 		v.Ancestors[k].Exports = replace(app, v.Ancestors[k].Exports)
 	}
+
 	for k := range v.Imports {
 		from := slices.Clone(v.Imports[k].From)
 		for n := range from {
@@ -223,10 +245,12 @@ func replaceSecrets(app string, r agent.Run, value func(message.SecretID) string
 		}
 		v.Imports[k].From = from
 	}
+
 	if r.Change != nil {
 		change := *r.Change
 		change.Vars, r.Change = replace(change.App, change.Vars), &change
 	}
+
 	return r
 }
 

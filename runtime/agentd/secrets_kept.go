@@ -49,6 +49,7 @@ type keptSecrets struct {
 // readSecrets returns the secrets that an earlier process kept. After an error there are none; the manager has them.
 func readSecrets(file string) (*keptSecrets, error) {
 	k := &keptSecrets{file: file}
+
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return k, nil
@@ -56,10 +57,12 @@ func readSecrets(file string) (*keptSecrets, error) {
 	if err != nil {
 		return k, err
 	}
+
 	var form secretsForm
 	if json.Unmarshal(text, &form) != nil || form.Format != secretsFormat { // the error could quote a secret
 		return k, fmt.Errorf("%s is damaged, or of a later release", file)
 	}
+
 	k.list = form.Secrets
 	return k, nil
 }
@@ -72,9 +75,11 @@ func indexOf(list []keptSecret, id message.SecretID) int {
 func (k *keptSecrets) value(id message.SecretID) string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	if at := indexOf(k.list, id); at >= 0 {
 		return string(k.list[at].Value)
 	}
+
 	return ""
 }
 
@@ -89,6 +94,7 @@ func (k *keptSecrets) missing(ids []message.SecretID) []message.SecretID {
 func (k *keptSecrets) update(path string, ids []message.SecretID, values map[message.SecretID]string) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	list := slices.Clone(k.list)
 	changed := false
 	for _, id := range ids {
@@ -97,24 +103,29 @@ func (k *keptSecrets) update(path string, ids []message.SecretID, values map[mes
 		if at < 0 && !given {
 			continue
 		}
+
 		if at < 0 {
 			at = len(list)
 			list = append(list, keptSecret{App: id.App, Ref: id.Ref, Value: []byte(value)})
 		}
+
 		s := &list[at]
 		if given && string(s.Value) != value {
 			s.Former = append(s.Former, s.Value)
 			s.Value = []byte(value)
 			changed = true
 		}
+
 		if !slices.Contains(s.Users, path) {
 			s.Users = append(s.Users, path)
 			changed = true
 		}
 	}
+
 	if !changed {
 		return nil
 	}
+
 	return k.write(list)
 }
 
@@ -122,11 +133,13 @@ func (k *keptSecrets) update(path string, ids []message.SecretID, values map[mes
 func (k *keptSecrets) usedBy(path string) (ids []message.SecretID) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	for _, s := range k.list {
 		if slices.Contains(s.Users, path) {
 			ids = append(ids, s.id())
 		}
 	}
+
 	return ids
 }
 
@@ -134,6 +147,7 @@ func (k *keptSecrets) usedBy(path string) (ids []message.SecretID) {
 func (k *keptSecrets) release(path string, ids []message.SecretID) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	list := slices.Clone(k.list)
 	changed := false
 	for n, s := range list {
@@ -142,9 +156,11 @@ func (k *keptSecrets) release(path string, ids []message.SecretID) error {
 			changed = true
 		}
 	}
+
 	if !changed {
 		return nil
 	}
+
 	return k.write(slices.DeleteFunc(list, func(s keptSecret) bool { return len(s.Users) == 0 }))
 }
 
@@ -154,9 +170,11 @@ func (k *keptSecrets) write(list []keptSecret) error {
 	if err == nil {
 		err = atomicfile.Write(k.file, text, 0o600)
 	}
+
 	if err != nil {
 		return fmt.Errorf("keep the secrets of this machine: %w", err)
 	}
+
 	k.list = list
 	return nil
 }
@@ -165,6 +183,7 @@ func (k *keptSecrets) write(list []keptSecret) error {
 func (k *keptSecrets) forms() (texts []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	for _, s := range k.list {
 		for _, value := range append([][]byte{s.Value}, s.Former...) {
 			if plain := secretenv.Forms(string(value)); plain != nil {
@@ -174,6 +193,7 @@ func (k *keptSecrets) forms() (texts []string) {
 			}
 		}
 	}
+
 	slices.Sort(texts)
 	return slices.Compact(texts)
 }

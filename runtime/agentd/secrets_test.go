@@ -24,6 +24,7 @@ func deployWithSecret(t *testing.T, b *agentdtest.Manager, c agentd.Config) (req
 	m := agentdtest.Model(c.Scope)
 	m.Root.Children[0].Overrides = []model.Override{{Name: "port", Value: "${secret:db}"}}
 	b.Send(c.Scope, m)
+
 	return b.Send(c.Scope, &message.InstanceRequest{Path: "/vm/server", Status: lifecycle.DeployedStopped})
 }
 
@@ -32,12 +33,14 @@ func TestRecipeWaitsForItsSecret(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, c := site(t)
 		c.Timeout = 2 * time.Minute
+
 		request := deployWithSecret(t, b, c)
 		time.Sleep(c.Timeout)
 		if r := b.Result(request); !strings.Contains(r.Reason,
 			"wait for secrets from the manager: timeout after 2m0s") {
 			t.Errorf("the result is %+v", r)
 		}
+
 		agentdtest.Message(b, "the note", func(_ *message.Envelope, o *message.RecipeOutput) bool {
 			return strings.Contains(o.Text, "waiting for the manager to send ${secret:db}")
 		})
@@ -54,6 +57,7 @@ func TestSecretsReplaceADamagedFileAndAreMaskedInGatheredLogs(t *testing.T) {
 		if err := os.MkdirAll(filepath.Join(c.Dir, "services/other"), 0o700); err != nil {
 			t.Fatal(err)
 		}
+
 		for name, text := range map[string]string{
 			"secrets.json":              `{"format":1,"sec`,
 			"services/other/output.log": "is hunter2",
@@ -62,25 +66,31 @@ func TestSecretsReplaceADamagedFileAndAreMaskedInGatheredLogs(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		request := deployWithSecret(t, b, c)
+
 		for range 2 { // initialize, deploy
 			var asked *message.Envelope
 			want := agentdtest.Message(b, "a request", func(m *message.Envelope, _ *message.SecretWant) bool {
 				asked = m
 				return true
 			})
+
 			sealed, err := want.Seal(want.Secrets[0], "hunter2")
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			b.Forget()
 			b.Reply(asked, &message.SecretGive{
 				Secrets: []message.SealedSecret{{SecretID: want.Secrets[0], Sealed: sealed}},
 			})
 		}
+
 		if r := b.Result(request); r.Outcome != message.Done {
 			t.Fatalf("the result is %+v", r)
 		}
+
 		b.Send(c.Scope, &message.LogsGather{})
 		log := agentdtest.Message(b, "the log", func(_ *message.Envelope, l *message.LogsChunk) bool {
 			return l.File == "services/other/output.log"

@@ -39,22 +39,32 @@ func (h *effectHandler) setUp(ctx context.Context, r agent.Run, out *outputSende
 	if !install && (s.mounted || len(want.Volumes)+len(want.Folders) == 0) {
 		return plugin.Result{}
 	}
+
 	log := h.c.Log.With("path", r.View.Path, "operation", r.Op.String())
 	file := &lateLog{folder: logfile.Folder{Path: h.c.path("logs")}, view: r.View, op: r.Op}
 	c := &plugin.Call{
-		Dir: h.c.Dir, Environ: h.c.Environ, Secrets: h.c.Secrets, Group: h.c.group(), Output: out.line, Log: file.line,
+		Dir:     h.c.Dir,
+		Environ: h.c.Environ,
+		Secrets: h.c.Secrets,
+		Group:   h.c.group(),
+		Output:  out.line,
+		Log:     file.line,
 	}
+
 	c.Warn = func(text string) {
 		log.Warn(text)
 		c.Print("warning: " + text)
 	}
+
 	ctx, cancel := context.WithTimeoutCause(ctx, h.c.Timeout, i18n.Errorf("timeout after %v", h.c.Timeout))
 	defer cancel()
+
 	var err error
 	if install { // first, because a new volume gets what the packages put into its folder
 		err = packages.System{Shared: h.c.SharedHost}.InstallForMachine(ctx, c, want.Packages)
 		s.installed = err == nil
 	}
+
 	if err == nil && !s.mounted {
 		err = mounts.Mount(ctx, want.Volumes, time.Until(s.deadline), c.Print)
 		s.mounted = err == nil
@@ -62,16 +72,19 @@ func (h *effectHandler) setUp(ctx context.Context, r agent.Run, out *outputSende
 			makeFolders(c, want.Folders)
 		}
 	}
+
 	result := plugin.ResultOf(err)
 	if err := file.close(result); err != nil {
 		log.Warn("save the output of the set-up", "error", err)
 	}
+
 	if err != nil {
 		log.Warn("the set-up of the machine failed", "error", err)
 	}
 	if install && !s.installed {
 		result.Cause.Output = file.last.Last() // the reason of apt-get
 	}
+
 	return result
 }
 

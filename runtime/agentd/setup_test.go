@@ -19,6 +19,7 @@ func TestNoRecipeRunsWithoutItsVolume(t *testing.T) {
 	noDevice := t.TempDir()
 	c.Setup.Volumes = []mounts.Volume{{Name: "data", Folder: filepath.Join(dir, "data"), Devices: []string{noDevice}}}
 	started(t, b, c)
+
 	files := []message.File{b.File("scripts/deploy.sh", sh("touch %s", mark))}
 	for range 2 {
 		r := b.Result(b.Send("/vm", &message.InstanceRequest{
@@ -28,6 +29,7 @@ func TestNoRecipeRunsWithoutItsVolume(t *testing.T) {
 			t.Errorf("the request ended %+v", r)
 		}
 	}
+
 	if _, err := os.Stat(mark); err == nil {
 		t.Error("a recipe has run")
 	}
@@ -40,13 +42,16 @@ func TestWhatAHostDoesNotAllowIsAWarning(t *testing.T) {
 	c.Setup.Packages = []string{"no-such-package"}
 	c.Setup.Folders = []string{filepath.Join(os.DevNull, "data"), folder}
 	started(t, b, c)
+
 	r := b.Result(b.Send("/vm", &message.InstanceRequest{
 		Path: "/vm/server", Status: lifecycle.DeployedStopped,
 		Files: []message.File{b.File("scripts/deploy.sh", sh("test -d %s", folder))},
 	}))
+
 	if r.Outcome != message.Done {
 		t.Errorf("the request ended %+v", r)
 	}
+
 	for _, want := range []string{"no-such-package", "warning: create the folder of a volume"} {
 		agentdtest.Message(b, want, func(_ *message.Envelope, o *message.RecipeOutput) bool {
 			return strings.Contains(o.Text, want)

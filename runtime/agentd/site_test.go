@@ -38,12 +38,14 @@ func site(t *testing.T) (*agentdtest.Manager, agentd.Config) {
 // started runs an agent and sends it its model.
 func started(t *testing.T, b *agentdtest.Manager, c agentd.Config) *agentdtest.Agent {
 	t.Helper()
+
 	r := agentdtest.Run(t, c)
 	agentdtest.Message(b, "the first heartbeat", func(_ *message.Envelope, h *message.AgentHeartbeat) bool {
 		return h.ModelRequired
 	})
 	b.Send(c.Scope, agentdtest.Model(c.Scope))
 	b.State(c.Scope, lifecycle.DeployedStarted)
+
 	return r
 }
 

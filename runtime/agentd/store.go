@@ -40,27 +40,33 @@ func (h *effectHandler) storeChunk(e agent.StoreChunk) {
 		h.c.Log.Debug("ignored a piece of a file after a gap", "sha256", e.Chunk.SHA256)
 		return
 	}
+
 	answer := agent.ChunkStored{SHA256: e.Chunk.SHA256, Complete: whole}
 	if err != nil {
 		answer.Error = i18n.FromError(err)
 	}
+
 	h.loop.Post(answer)
 }
 
 // writeProbes replaces the probe files in the directory of an instance, and writes other files into it.
 func (h *effectHandler) writeProbes(e agent.WriteProbes) {
 	answer := agent.Written{ID: e.ID}
+
 	dir := files.Dir(h.c.Dir, e.Place.Installer, e.Place.Path)
 	err := files.Add(dir, e.Files, h.c.MaxRecipeBytes, h.blobs.Open)
 	if err == nil {
 		err = removeChecks(dir, e.Files)
 	}
+
 	if uid, gid, _ := process.Owner(e.User); err == nil && uid >= 0 { // a new account gets them later
 		err = files.GivePrivate(dir, uid, gid)
 	}
+
 	if err != nil {
 		answer.Error = i18n.FromError(err)
 	}
+
 	h.probes.add(func(context.Context) { h.probes.reload(e.Place.Path) })
 	h.loop.Post(answer)
 }
@@ -72,18 +78,21 @@ const scriptMark = "agent.script."
 // of them run. The first failure is reported.
 func (h *effectHandler) runScripts(ctx context.Context, e agent.RunScripts) {
 	answer := agent.Written{ID: e.ID}
+
 	dir := files.Dir(h.c.Dir, plugin.Reserved, e.View.Path)
 	if err := files.Add(dir, e.Files, h.c.MaxRecipeBytes, h.blobs.Open); err != nil {
 		answer.Error = i18n.FromError(err)
 		h.loop.Post(answer)
 		return
 	}
+
 	var names []string
 	for _, f := range e.Files {
 		if strings.Contains(path.Base(f.Name), scriptMark) {
 			names = append(names, f.Name)
 		}
 	}
+
 	slices.Sort(names)
 	for _, name := range names {
 		r := h.script(ctx, e.View, filepath.Join(dir, filepath.FromSlash(name)))
@@ -91,6 +100,7 @@ func (h *effectHandler) runScripts(ctx context.Context, e agent.RunScripts) {
 			answer.ExitCode, answer.Error = r.ExitCode, i18n.Textf("%s: %s", name, r.Reason())
 		}
 	}
+
 	if ctx.Err() == nil { // otherwise the next process reports that they were interrupted
 		h.loop.Post(answer)
 	}
@@ -100,19 +110,29 @@ func (h *effectHandler) runScripts(ctx context.Context, e agent.RunScripts) {
 func (h *effectHandler) script(ctx context.Context, view agent.View, file string) plugin.Result {
 	ctx, cancel := context.WithTimeout(ctx, h.c.Timeout)
 	defer cancel()
+
 	if err := os.Chmod(file, 0o700); err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	log := &lateLog{folder: logfile.Folder{Path: h.c.path("logs")}, view: view, op: lifecycle.Initialize}
 	r := process.Run(ctx, process.Command{
-		Path: file, Dir: filepath.Dir(file), Env: h.c.Environ, Log: log.line, Secrets: h.c.Secrets, Group: h.c.group(),
+		Path:    file,
+		Dir:     filepath.Dir(file),
+		Env:     h.c.Environ,
+		Log:     log.line,
+		Secrets: h.c.Secrets,
+		Group:   h.c.group(),
 	})
+
 	if err := log.close(r); err != nil {
 		h.c.Log.Warn("save the output of a script", "error", err)
 	}
+
 	if r.Failed() {
 		h.c.Log.Warn("a script of the target failed", "script", file, "exitCode", r.ExitCode, "error", r.Error)
 	}
+
 	return r
 }
 
@@ -123,6 +143,7 @@ func (h *effectHandler) setLevel(e agent.SetLogLevel) {
 		h.c.Log.Warn("the log level cannot be changed", "requested", e.Level)
 		return
 	}
+
 	h.c.Level.Set(level)
 	h.c.Log.Info("log level changed", "level", e.Level)
 }
@@ -140,24 +161,31 @@ func (h *effectHandler) gatherLogs(e agent.GatherLogs) {
 	if limit <= 0 {
 		limit = logsDefault
 	}
+
 	for _, f := range h.logs(e) {
 		if f.size > limit {
 			continue
 		}
+
 		data, err := os.ReadFile(h.c.path(f.name))
 		if err != nil {
 			h.c.Log.Warn("gather logs", "error", err)
 			continue
 		}
+
 		if int64(len(data)) > f.size {
 			data = data[:f.size] // it has grown since
 		}
+
 		limit -= int64(len(data))
 		data = []byte(process.Mask(string(data), h.masked())) // a service writes its own file
 		for at := 0; at == 0 || at < len(data); at += logsPiece {
 			h.loop.Post(agent.LogPart{For: e.For, Part: message.LogsChunk{
-				Request: e.For.ID, File: filepath.ToSlash(f.name), Offset: int64(at), Total: int64(len(data)),
-				Data: data[at:min(at+logsPiece, len(data))],
+				Request: e.For.ID,
+				File:    filepath.ToSlash(f.name),
+				Offset:  int64(at),
+				Total:   int64(len(data)),
+				Data:    data[at:min(at+logsPiece, len(data))],
 			}})
 		}
 	}
@@ -178,14 +206,18 @@ func (h *effectHandler) logs(e agent.GatherLogs) (list []logFile) {
 		if err != nil {
 			h.c.Log.Warn("gather logs", "error", fmt.Errorf("list %s: %w", pattern, err))
 		}
+
 		from := len(list)
+
 		for _, name := range names {
 			info, err := os.Stat(h.c.path(name))
 			if err == nil && info.Mode().IsRegular() && !info.ModTime().Before(e.Since) {
 				list = append(list, logFile{name: name, size: info.Size(), time: info.ModTime().UnixNano()})
 			}
 		}
+
 		slices.SortStableFunc(list[from:], func(a, b logFile) int { return int(min(max(b.time-a.time, -1), 1)) })
 	}
+
 	return list
 }

@@ -19,6 +19,7 @@ func (t *tasks) add(f func(context.Context)) {
 	t.mu.Lock()
 	t.queue = append(t.queue, f)
 	t.mu.Unlock()
+
 	select {
 	case t.more <- struct{}{}:
 	default:
@@ -32,15 +33,18 @@ func (t *tasks) run(ctx context.Context) {
 		queue := t.queue
 		t.queue = nil
 		t.mu.Unlock()
+
 		for _, f := range queue {
 			if ctx.Err() != nil {
 				return
 			}
 			f(ctx)
 		}
+
 		if queue != nil {
 			continue
 		}
+
 		select {
 		case <-ctx.Done():
 			return

@@ -20,10 +20,12 @@ func tempDirKeeper(environ []string) func() error {
 			dir = value
 		}
 	}
+
 	first, err := os.Lstat(dir)
 	if err != nil || !isOwnDir(first) {
 		return func() error { return nil }
 	}
+
 	return func() error {
 		now, err := os.Lstat(dir)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -33,9 +35,11 @@ func tempDirKeeper(environ []string) func() error {
 		} else if err == nil && !isOwnDir(now) { // anybody can take a free name in /tmp
 			err = fmt.Errorf("%s is not a folder of this account any more; remove it", dir)
 		}
+
 		if err != nil {
 			return fmt.Errorf("make the folder for temporary files: %w", err)
 		}
+
 		return nil
 	}
 }

@@ -35,6 +35,7 @@ func (h *effectHandler) takeUsageQuery(m *message.Envelope) bool {
 		}
 		h.usageQueries <- m // one goroutine calls the listener
 	}
+
 	return ok
 }
 
@@ -50,8 +51,13 @@ func (h *effectHandler) serveUsage(ctx context.Context) {
 			report := h.measureUsage(ctx, last)
 			from.Seq++
 			_ = h.bus.Publish(message.Manager(h.c.App), &message.Envelope{ // the manager asks again
-				ID: ids.Next(), Type: report.Type(), Time: time.Now(), Domain: h.c.Domain, From: from,
-				Corr: query.Corr, Body: report,
+				ID:     ids.Next(),
+				Type:   report.Type(),
+				Time:   time.Now(),
+				Domain: h.c.Domain,
+				From:   from,
+				Corr:   query.Corr,
+				Body:   report,
 			})
 		}
 	}
@@ -63,14 +69,17 @@ func (h *effectHandler) measureUsage(ctx context.Context, last *usageSample) *me
 	if !runs {
 		return &message.UsageReport{}
 	}
+
 	before := *last
 	if time.Since(before.at) > longestPeriod {
 		before = h.sampleUsage(supervisor)
 	}
+
 	select {
 	case <-ctx.Done():
 	case <-time.After(shortestPeriod - time.Since(before.at)):
 	}
+
 	*last = h.sampleUsage(supervisor)
 	return &message.UsageReport{Loads: last.since(before), Backends: supervisor.Backends()}
 }
@@ -95,5 +104,6 @@ func (s usageSample) since(before usageSample) (loads []message.Load) {
 			loads = append(loads, message.Load{Path: path, MilliCPU: int64(1000 * used / period), Memory: now.Memory})
 		}
 	}
+
 	return loads
 }

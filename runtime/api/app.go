@@ -53,6 +53,7 @@ func (a App) All(state lifecycle.State) bool {
 func (a App) Stored() App {
 	a.Statuses = slices.Clone(a.Statuses)
 	a.Barrier = barrier.Because(barrier.Unheard, "")
+
 	exists := map[string]bool{} // whether the machine of an instance does, by path
 	for i := range a.Statuses {
 		st := &a.Statuses[i]
@@ -62,6 +63,7 @@ func (a App) Stored() App {
 		}
 		exists[st.Path] = st.Unknown
 	}
+
 	return a
 }
 
@@ -78,6 +80,7 @@ func (a App) Info() (count map[lifecycle.State]int, worst i18n.Text) {
 		case s.Failure != nil:
 			serious = 1
 		}
+
 		if serious > rank {
 			rank = serious
 			worst = i18n.Raw(s.Path)
@@ -86,6 +89,7 @@ func (a App) Info() (count map[lifecycle.State]int, worst i18n.Text) {
 			}
 		}
 	}
+
 	return count, worst
 }
 

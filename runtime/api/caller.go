@@ -73,6 +73,7 @@ func (c Caller) Header() http.Header {
 			h.Set(name, value)
 		}
 	}
+
 	set(HeaderBy, url.QueryEscape(cmp.Or(c.Name, User())), true)
 	set(HeaderFolder, url.QueryEscape(c.Folder), c.Folder != "")
 	set(HeaderOrigin, c.Origin, c.Origin != "")
@@ -81,6 +82,7 @@ func (c Caller) Header() http.Header {
 	set(HeaderProtected, "true", c.Protected)
 	set(HeaderTimeout, c.Timeout.String(), c.Timeout != 0)
 	set(HeaderTexts, "true", c.Texts)
+
 	return h
 }
 
@@ -93,6 +95,7 @@ func ReadCaller(h http.Header) Caller {
 	c.Folder, _ = url.QueryUnescape(h.Get(HeaderFolder))
 	c.Confirmed, _ = url.QueryUnescape(h.Get(HeaderConfirm))
 	c.Timeout, _ = time.ParseDuration(h.Get(HeaderTimeout))
+
 	return c
 }
 
@@ -132,10 +135,12 @@ var User = sync.OnceValue(func() string {
 	if by := os.Getenv(ByVariable); by != "" {
 		return by
 	}
+
 	name := os.Getenv("USER")
 	if own, err := user.Current(); err == nil {
 		name = own.Username
 	}
+
 	host, _ := os.Hostname() // the name alone says enough
 	return cmp.Or(name, "unknown") + "@" + host
 })

@@ -17,6 +17,7 @@ func (c Caller) Confirm(environment string, action i18n.Text) error {
 	case c.Interactive:
 		return question.Errorf("this would %s in %s: nothing was changed", action, environment)
 	}
+
 	return nil
 }
 

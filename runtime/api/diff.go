@@ -38,8 +38,10 @@ var (
 func ParseOrigin(text string) Origin {
 	v, _ := url.ParseQuery(text) // it returns the valid parts
 	return Origin{
-		Commit: objectName.FindString(v.Get("commit")), Subject: brief(v.Get("subject")),
-		Modified: v.Get("modified") == "true", Folder: folderName.FindString(v.Get("folder")),
+		Commit:   objectName.FindString(v.Get("commit")),
+		Subject:  brief(v.Get("subject")),
+		Modified: v.Get("modified") == "true",
+		Folder:   folderName.FindString(v.Get("folder")),
 		Snapshot: objectName.FindString(v.Get("snapshot")),
 	}
 }

@@ -33,13 +33,16 @@ func TestFreshOpenAPI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	loaded, err := openapi3.NewLoader().LoadFromData(text)
 	if err == nil {
 		err = loaded.Validate(t.Context())
 	}
+
 	if err != nil {
 		t.Fatalf("the document is not valid OpenAPI: %v", err)
 	}
+
 	golden.Equal(t, "../../../"+reference+"openapi.json", append(text, '\n'))
 }
 
@@ -65,6 +68,7 @@ func document(s *schemas) *openapi3.T {
 		},
 		Components: components(s),
 	}
+
 	for _, e := range Routes() {
 		doc.AddOperation(e.Path, e.Method, describe(s, e, false))
 		if e.Traits&(GatewayOnly|AlsoTCP) != GatewayOnly {
@@ -72,6 +76,7 @@ func document(s *schemas) *openapi3.T {
 			doc.AddOperation(path, e.Method, describe(s, e, true))
 		}
 	}
+
 	for path, item := range doc.Paths.Map() {
 		for _, name := range slices.Sorted(maps.Keys(doc.Components.Parameters)) {
 			if name != "ApplicationName" || strings.HasPrefix(path, ApplicationPrefix) {
@@ -81,12 +86,14 @@ func document(s *schemas) *openapi3.T {
 			}
 		}
 	}
+
 	delete(s.named, s.name(none))
 	for name, schema := range s.named {
 		if doc.Components.Schemas[name] == nil {
 			doc.Components.Schemas[name] = s.inDocument(schema)
 		}
 	}
+
 	describeTexts(s, doc.Components.Schemas)
 	return doc
 }
@@ -99,16 +106,20 @@ func describeTexts(s *schemas, all openapi3.Schemas) {
 		Type:        "string",
 		Description: "An English format, whose verbs stand for `args`.",
 	})
+
 	fields.Set("raw", &jsonschema.Schema{
 		Type:        "string",
 		Description: "A name, a number or output. It is not translated.",
 	})
+
 	fields.Set("join", text)
 	fields.Set("args", &jsonschema.Schema{Type: "array", Items: text})
+
 	all["Text"] = s.inDocument(&jsonschema.Schema{
 		Type: "object", Properties: fields,
 		Description: "A sentence for users. It has one of `format`, `raw` and `join`, which is the separator of `args`.",
 	})
+
 	all["Texts"] = s.inDocument(&jsonschema.Schema{
 		Type: "object", AdditionalProperties: text,
 		Description: "The member `texts` of a value, after a request with `" + HeaderTexts + ": true`. " +
@@ -131,9 +142,11 @@ func components(s *schemas) *openapi3.Components {
 			Description: "From `roboconf token add`. Each role includes those before it: reader, operator, author, admin.",
 		}}},
 	}
+
 	for _, h := range headers(s) {
 		c.Parameters[h.Name] = &openapi3.ParameterRef{Value: h}
 	}
+
 	return c
 }
 
@@ -145,6 +158,7 @@ func errorSchema(s *schemas) *jsonschema.Schema {
 		extras := map[string]any{"x-status": k.Status, "x-args": append([]string{}, k.Args...)}
 		code.OneOf = append(code.OneOf, &jsonschema.Schema{Const: k.Code, Description: meaning(k), Extras: extras})
 	}
+
 	return ref
 }
 
@@ -174,6 +188,7 @@ func headers(s *schemas) (list []*openapi3.Parameter) {
 		default:
 			field.SetInt(1)
 		}
+
 		for name, values := range c.Header() {
 			if !slices.Equal(values, unset[name]) {
 				text := s.comment(caller, f.Name)
@@ -181,6 +196,7 @@ func headers(s *schemas) (list []*openapi3.Parameter) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -193,6 +209,7 @@ func answeredBy(e Endpoint) []string {
 	case e.Traits&GatewayOnly != 0:
 		return []string{"gateway"}
 	}
+
 	return []string{"manager", "gateway"}
 }
 
@@ -204,20 +221,26 @@ func describe(s *schemas, e Endpoint, named bool) *openapi3.Operation {
 		Responses: openapi3.NewResponses(openapi3.WithStatus(http.StatusOK,
 			&openapi3.ResponseRef{Value: success(s, e)})),
 	}
+
 	op.Responses.Set("default", &openapi3.ResponseRef{Ref: "#/components/responses/Error"})
+
 	for _, word := range regexp.MustCompile(`\w+`).FindAllString(strings.TrimPrefix(e.Path, Prefix), -1) {
 		op.OperationID += capital(word)
 	}
+
 	if named {
 		op.OperationID += "OfApplication"
 		op.Tags = op.Tags[:1]
 	}
+
 	if e.Role == Anyone {
 		op.Security = openapi3.NewSecurityRequirements()
 	}
+
 	if e.Request == none {
 		return op
 	}
+
 	name := s.name(e.Request)
 	parameters := s.parameters(e.Request)
 	if reflect.PointerTo(e.Request).Implements(reflect.TypeFor[Streamer]()) {
@@ -229,13 +252,16 @@ func describe(s *schemas, e Endpoint, named bool) *openapi3.Operation {
 		op.RequestBody = &openapi3.RequestBodyRef{Value: body}
 		return op
 	}
+
 	delete(s.named, name)
+
 	for name, schema := range parameters.Properties.FromOldest() {
 		p := openapi3.NewQueryParameter(name).WithDescription(schema.Description)
 		schema.Description = ""
 		p.Schema = s.inDocument(schema)
 		op.AddParameter(p)
 	}
+
 	return op
 }
 
@@ -244,10 +270,12 @@ func success(s *schemas, e Endpoint) *openapi3.Response {
 	if e.Response == none {
 		return openapi3.NewResponse().WithDescription("Done. The body is empty.")
 	}
+
 	if e.Media != "" {
 		return openapi3.NewResponse().WithDescription("The document.").
 			WithContent(openapi3.Content{e.Media: openapi3.NewMediaType()})
 	}
+
 	media := "application/json"
 	text := "One value."
 	line := s.value(e.Response)
@@ -256,6 +284,7 @@ func success(s *schemas, e Endpoint) *openapi3.Response {
 		text = "One value per line. If the request fails after the first one, the last line is an error."
 		line = &jsonschema.Schema{AnyOf: []*jsonschema.Schema{line, {Ref: "#/$defs/Error"}}}
 	}
+
 	return openapi3.NewResponse().WithDescription(text).
 		WithContent(openapi3.NewContentWithSchemaRef(s.inDocument(line), []string{media}))
 }
@@ -266,6 +295,7 @@ func TestFreshAPIPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := newSchemas(t)
 	page := string(text)
 	for head, rows := range map[string][][]string{
@@ -278,12 +308,15 @@ func TestFreshAPIPage(t *testing.T) {
 		if !table.MatchString(page) {
 			t.Errorf("the page has no table with the head %q", head)
 		}
+
 		fresh := "| " + head + " |\n|" + strings.Repeat(" --- |", len(rows[0])) + "\n"
 		for _, row := range rows {
 			fresh += strings.ReplaceAll("| "+strings.Join(row, " | ")+" |\n", "  ", " ")
 		}
+
 		page = table.ReplaceAllLiteralString(page, fresh)
 	}
+
 	page = regexp.MustCompile(`This is version \d+`).ReplaceAllString(page, fmt.Sprint("This is version ", Version))
 	golden.Equal(t, "../../../"+reference+"api.md", []byte(page))
 }
@@ -304,14 +337,17 @@ func routeRows(s *schemas) (rows [][]string) {
 		} else if e.Response != none {
 			response = typeOf(s.value(e.Response))
 		}
+
 		if e.Traits&Stream != 0 {
 			response += " …"
 		}
+
 		rows = append(rows, []string{
 			quoted(e.String()), e.Summary, quoted(fieldsOf(s.parameters(e.Request))...), response,
 			string(e.Role), strings.Join(answeredBy(e), ", "),
 		})
 	}
+
 	return rows
 }
 
@@ -344,10 +380,12 @@ func valueRows(s *schemas) (rows [][]string) {
 			s.value(e.Response)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(s.named)) {
 		if fields := fieldsOf(s.named[name]); inAPI(s.types[name]) && len(fields) > 0 {
 			rows = append(rows, []string{name, quoted(fields...)})
 		}
 	}
+
 	return rows
 }

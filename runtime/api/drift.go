@@ -44,10 +44,12 @@ func (d Drift) Choices() []string {
 	if kind == DriftOfMachine && d.Has == Gone {
 		return []string{DriftReplace}
 	}
+
 	switch kind {
 	case DriftOfMachine, DriftOfPublicAddress, DriftOfService, DriftOfVolume, DriftOfLabel, DriftOfLabels:
 		return []string{DriftRepair, DriftReplace, DriftAccept}
 	}
+
 	return []string{DriftReplace, DriftAccept}
 }
 

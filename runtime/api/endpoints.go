@@ -21,6 +21,7 @@ func EndpointAt(host string, outer, inner int, protocol string) string {
 	case inner >= 8000 && inner <= 9000, slices.Contains([]int{80, 3000, 5000, 9090}, inner):
 		return "http://" + strings.TrimSuffix(address, ":80") + "/"
 	}
+
 	return address
 }
 
@@ -32,12 +33,14 @@ func PublishedEndpoints(published string) (endpoints []string) {
 		if !named {
 			protocol = "tcp"
 		}
+
 		host, outside, _ := net.SplitHostPort(outside) // the numbers are checked
 		outer, _ := strconv.Atoi(outside)
 		if inner, _ := strconv.Atoi(inside); inner > 0 && outer > 0 {
 			endpoints = append(endpoints, EndpointAt(host, outer, inner, protocol))
 		}
 	}
+
 	return endpoints
 }
 

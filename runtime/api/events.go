@@ -27,6 +27,7 @@ func (q EventQuery) Check() error {
 	case q.History < 0:
 		return ErrBadRequest.Errorf("read the history: the limit is negative")
 	}
+
 	return nil
 }
 

@@ -34,13 +34,16 @@ func ListFiles(fsys fs.FS) (list FileList, err error) {
 		if err != nil || name == "." || (!d.IsDir() && !d.Type().IsRegular()) {
 			return err
 		}
+
 		file := File{Path: name}
 		if !d.IsDir() {
 			file.SHA256, file.Executable, err = describeFile(fsys, name)
 		}
+
 		list.Files = append(list.Files, file)
 		return err
 	})
+
 	return list, err
 }
 
@@ -50,10 +53,12 @@ func describeFile(fsys fs.FS, name string) (digest string, executable bool, err 
 		return "", false, err
 	}
 	defer f.Close()
+
 	info, err := f.Stat()
 	if err != nil {
 		return "", false, err
 	}
+
 	sum := sha256.New()
 	_, err = io.Copy(sum, f)
 	return hex.EncodeToString(sum.Sum(nil)), info.Mode()&0o100 != 0, err

@@ -41,8 +41,10 @@ func (p ConsolePage) URL(link Credential) string {
 	if p.Path != "" {
 		query.Set("path", p.Path)
 	}
+
 	if p.View != "" {
 		query.Set("view", string(p.View))
 	}
+
 	return link.Address + "/#link=" + link.Secret + "&" + strings.ReplaceAll(query.Encode(), "%2F", "/")
 }

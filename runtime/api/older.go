@@ -14,9 +14,11 @@ func (r *Report) UnmarshalJSON(data []byte) error {
 		type fields Report
 		return json.Unmarshal(data, (*fields)(r))
 	}
+
 	*r = Report{Text: i18n.Raw(line)}
 	if what, ok := strings.CutPrefix(line, "not undeployed cleanly: "); ok {
 		r.Unclean = i18n.Raw(what)
 	}
+
 	return nil
 }

@@ -121,15 +121,19 @@ const NoInstances i18n.Text = "the files have no instance at all: check instance
 // invariant would be broken.
 func (p Plan) Blocked() error {
 	reasons := p.Blockers
+
 	if planline.HasTopic(p.Lines, planline.NoInstances) {
 		return ErrBlocked.Errorf(NoInstances)
 	}
+
 	if p.Expenses != nil {
 		reasons = slices.Concat(p.Expenses.Refused, reasons)
 	}
+
 	if len(reasons) == 0 {
 		return nil
 	}
+
 	return ErrBlocked.Errorf("the plan is refused: %s", i18n.Join("; ", reasons...))
 }
 

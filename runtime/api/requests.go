@@ -69,17 +69,20 @@ func RequestFor(op operation.Op) (OperationRequest, error) {
 	if bind, ok := op.(operation.Bind); ok && len(bind.Apps) == 0 {
 		op = operation.Bind{Prefix: bind.Prefix}
 	}
+
 	words := operation.Words(op)
 	same, err := operation.Read(words)
 	if err == nil && reflect.DeepEqual(same, op) {
 		return OperationRequest{Operation: words}, nil
 	}
+
 	switch op := op.(type) {
 	case operation.Add:
 		return OperationRequest{Add: &Addition{op.Parent, op.Instance}}, nil
 	case operation.RunCommand:
 		return OperationRequest{Execute: new(Execution(op))}, nil
 	}
+
 	return OperationRequest{}, cmp.Or(err, i18n.Errorf("%s: the API has no request for this operation", words))
 }
 
@@ -95,6 +98,7 @@ func (q OperationRequest) Op() (operation.Op, error) {
 	case hasNull(q.Add.Instance):
 		return nil, i18n.Errorf("add: an instance is missing")
 	}
+
 	return operation.Add{Parent: q.Add.Parent, Instance: q.Add.Instance}, nil
 }
 

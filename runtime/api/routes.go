@@ -235,6 +235,7 @@ func route[Q, V any](request string, role Role, traits Traits, summary string) R
 	if e.Response == reflect.TypeFor[Report]() {
 		e.Response = reflect.TypeFor[string]() // as scripts get it
 	}
+
 	table = append(table, e)
 	return Route[Q, V]{e}
 }
@@ -260,6 +261,7 @@ func SplitPath(u *url.URL) (application, path string) {
 	if !named || escaped == "" {
 		return "", u.Path
 	}
+
 	application, _ = url.PathUnescape(escaped) // EscapedPath is valid
 	return application, Prefix + path
 }

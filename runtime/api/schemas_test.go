@@ -46,9 +46,11 @@ func (s *schemas) name(t reflect.Type) string {
 		}
 		name = capital(pkg) + name
 	}
+
 	if other := s.types[name]; name != "" && other != nil && other != t {
 		s.t.Errorf("%s and %s have one name in the document", t, other)
 	}
+
 	s.types[name] = t
 	return name
 }
@@ -77,12 +79,14 @@ func textSchema(t reflect.Type) *jsonschema.Schema {
 	if !strings.HasPrefix(t.PkgPath(), module) || !t.Implements(reflect.TypeFor[encoding.TextMarshaler]()) {
 		return nil
 	}
+
 	text := &jsonschema.Schema{Type: "string"}
 	if t == reflect.TypeFor[lifecycle.State]() {
 		for _, state := range lifecycle.States() {
 			text.Enum = append(text.Enum, state.String())
 		}
 	}
+
 	return text
 }
 
@@ -103,11 +107,13 @@ func (s *schemas) comment(t reflect.Type, field string) string {
 			s.t.Fatal(err)
 		}
 	}
+
 	text := s.comments.CommentMap[strings.TrimSuffix(t.PkgPath()+"."+t.Name()+"."+field, ".")]
 	text = requirement.ReplaceAllString(strings.Join(strings.Fields(text), " "), "")
 	if text == "" {
 		return ""
 	}
+
 	if field != "" {
 		text = strings.TrimPrefix(strings.TrimPrefix(text, field+" is "), field+" are ")
 		text = goName.ReplaceAllStringFunc(text, func(word string) string {
@@ -117,6 +123,7 @@ func (s *schemas) comment(t reflect.Type, field string) string {
 			return word
 		})
 	}
+
 	return strings.TrimSuffix(capital(text), ".") + "."
 }
 
@@ -134,6 +141,7 @@ func (s *schemas) value(t reflect.Type) *jsonschema.Schema {
 		allowNull(s.types[name], schema)
 		s.named[name] = schema
 	}
+
 	root.Version = ""
 	root.Definitions = nil
 	return root
@@ -144,6 +152,7 @@ func allowNull(t reflect.Type, schema *jsonschema.Schema) {
 	if t.Kind() != reflect.Struct {
 		return
 	}
+
 	for _, f := range reflect.VisibleFields(t) {
 		kinds := []reflect.Kind{reflect.Slice, reflect.Map, reflect.Pointer}
 		name := jsonName(f)
@@ -152,6 +161,7 @@ func allowNull(t reflect.Type, schema *jsonschema.Schema) {
 			!slices.Contains(schema.Required, name) {
 			continue
 		}
+
 		nullable := &jsonschema.Schema{Description: property.Description}
 		nullable.AnyOf = []*jsonschema.Schema{property, {Type: "null"}}
 		property.Description = ""
@@ -183,8 +193,10 @@ func (s *schemas) inDocument(schema *jsonschema.Schema) *openapi3.SchemaRef {
 	if err == nil {
 		err = converted.UnmarshalJSON([]byte(strings.ReplaceAll(string(text), "#/$defs/", "#/components/schemas/")))
 	}
+
 	if err != nil {
 		s.t.Fatal(err)
 	}
+
 	return converted
 }

@@ -62,13 +62,21 @@ func (v View) SinceExcept(last View, unchanged func(int) bool) (c StateChange) {
 	if a.Graph != b.Graph || !sameList(a.Instances, b.Instances) || !sameList(a.Recipes, b.Recipes) ||
 		a.Damaged != b.Damaged || !reflect.DeepEqual(a.Summary, b.Summary) {
 		c.Model = &Model{
-			Name: a.Name, Description: a.Description, Template: a.Template, ExportsPrefix: a.ExportsPrefix,
-			Exports: a.Exports, Instances: a.Instances, Recipes: a.Recipes, Damaged: a.Damaged,
+			Name:          a.Name,
+			Description:   a.Description,
+			Template:      a.Template,
+			ExportsPrefix: a.ExportsPrefix,
+			Exports:       a.Exports,
+			Instances:     a.Instances,
+			Recipes:       a.Recipes,
+			Damaged:       a.Damaged,
 		}
+
 		if g := a.Graph; g != nil {
 			c.Model.Graph = &Graph{g.Components(), g.Facets(), g.Policies()}
 		}
 	}
+
 	c.All = len(a.Statuses) != len(b.Statuses)
 	var changed []int
 	for i := 0; i < len(a.Statuses) && !c.All; i++ {
@@ -79,14 +87,17 @@ func (v View) SinceExcept(last View, unchanged func(int) bool) (c StateChange) {
 			changed = append(changed, i)
 		}
 	}
+
 	if c.All {
 		c.Statuses = a.Statuses
 		changed = nil
 	}
+
 	c.Statuses = slices.Grow(c.Statuses, len(changed))
 	for _, i := range changed {
 		c.Statuses = append(c.Statuses, a.Statuses[i])
 	}
+
 	if !reflect.DeepEqual(a.Automation, b.Automation) {
 		c.Automation = &a.Automation
 	}
@@ -99,6 +110,7 @@ func (v View) SinceExcept(last View, unchanged func(int) bool) (c StateChange) {
 	if !slices.Equal(v.Faults, last.Faults) {
 		c.Faults = new(append([]Fault{}, v.Faults...)) // none is an empty list, not null
 	}
+
 	return c
 }
 
@@ -115,10 +127,12 @@ func (v View) With(c StateChange) View {
 		a.Instances = m.Instances
 		a.Recipes = m.Recipes
 		a.Damaged = m.Damaged
+
 		if g := m.Graph; g != nil {
 			a.Graph = model.NewGraph(g.Components, g.Facets).WithPolicies(g.Policies)
 		}
 	}
+
 	if c.All {
 		a.Statuses = c.Statuses
 	} else if len(c.Statuses) > 0 {
@@ -126,6 +140,7 @@ func (v View) With(c StateChange) View {
 		for _, st := range c.Statuses {
 			changed[st.Path] = st
 		}
+
 		a.Statuses = slices.Clone(a.Statuses)
 		for i, st := range a.Statuses {
 			if now, ok := changed[st.Path]; ok {
@@ -133,6 +148,7 @@ func (v View) With(c StateChange) View {
 			}
 		}
 	}
+
 	if c.Automation != nil {
 		a.Automation = *c.Automation
 	}
@@ -145,6 +161,7 @@ func (v View) With(c StateChange) View {
 	if c.Faults != nil {
 		v.Faults = *c.Faults
 	}
+
 	return v
 }
 

@@ -159,6 +159,7 @@ func (i Instance) Now() (word i18n.Text, since time.Time) {
 	case i.Job && i.State == lifecycle.DeployedStarted:
 		return "[[state]]done", i.Since
 	}
+
 	return i.State.Words(), i.Since
 }
 

@@ -38,9 +38,11 @@ func (r Rehearsal) Gaps() (gaps []Gap) {
 			}
 			served = served || now.Serving > 0
 		}
+
 		if gap.Lasts > 0 {
 			gaps = append(gaps, gap)
 		}
 	}
+
 	return gaps
 }

@@ -33,15 +33,18 @@ func (u Usage) Sum(paths ...string) (sum Figures) {
 // Plus returns the sum of two figures, and changes neither.
 func (f Figures) Plus(o Figures) Figures {
 	f.Restarts += o.Restarts
+
 	if f.Load == nil {
 		f.Load = o.Load
 	} else if o.Load != nil {
 		f.Load = &Load{f.Load.MilliCPU + o.Load.MilliCPU, f.Load.Memory + o.Load.Memory}
 	}
+
 	if f.Traffic == nil {
 		f.Traffic = o.Traffic
 	} else if o.Traffic != nil {
 		f.Traffic = &Traffic{f.Traffic.Requests + o.Traffic.Requests, f.Traffic.Errors + o.Traffic.Errors}
 	}
+
 	return f
 }

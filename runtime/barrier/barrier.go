@@ -133,6 +133,7 @@ func (b *Barrier) Versions(topics []Topic, reachable func(Agent) bool) (list []m
 			}
 		}
 	}
+
 	for _, t := range topics {
 		for _, e := range b.versions[t] {
 			if reachable(e.agent) {
@@ -140,6 +141,7 @@ func (b *Barrier) Versions(topics []Topic, reachable func(Agent) bool) (list []m
 			}
 		}
 	}
+
 	return list
 }
 
@@ -179,6 +181,7 @@ func (b *Barrier) Answer(answer *message.ImportsSynced) {
 	if !open {
 		return
 	}
+
 	delete(b.open, answer.Request)
 	m := b.members[a]
 	b.advanceOthers(m.exports, answer.Exports)
@@ -186,12 +189,14 @@ func (b *Barrier) Answer(answer *message.ImportsSynced) {
 	m.question = ""
 	m.match = m.asked
 	m.exports = answer.Exports
+
 	m.misses++
 	if len(answer.Missing) == 0 {
 		m.misses = 0
 	} else if m.misses < maxMisses {
 		m.match = 0
 	}
+
 	b.members[a] = m
 }
 

@@ -40,14 +40,17 @@ func TestAnswerCountsForTheVersionsOfItsQuestion(t *testing.T) {
 		publish(&first, 1)
 		first.Ask(web, "web", ofDB)
 		c.meanwhile(&first)
+
 		data, _ := first.MarshalJSON()
 		if err := b.UnmarshalJSON(data); err != nil {
 			t.Fatal(err)
 		}
+
 		b.Answer(&message.ImportsSynced{Request: "web"})
 		if b.Current(web) != c.current {
 			t.Errorf("after %s: current is %v", name, !c.current)
 		}
+
 		b.Changed(web)
 		if b.Current(web) {
 			t.Errorf("after %s: a later report does not count", name)
@@ -63,6 +66,7 @@ func TestVersionsOfReachableExporters(t *testing.T) {
 			t.Errorf("%+v, want version %d", got, seq)
 		}
 	}
+
 	if got := b.Versions(ofDB, func(Agent) bool { return false }); got != nil {
 		t.Errorf("an importer would wait for %+v", got)
 	}
@@ -81,6 +85,7 @@ func TestMissingVersionIsNotAskedForEver(t *testing.T) {
 
 func TestJudge(t *testing.T) {
 	now := time.Unix(1000, 0)
+
 	endless := &lifecycle.Failure{Time: now, Next: now, Operation: "start", Tries: 6, Persistent: true}
 	earlier := &lifecycle.Failure{Time: now.Add(-time.Hour), Next: now, Operation: "start", Tries: 6, Persistent: true}
 	started := Instance{State: lifecycle.DeployedStarted}
@@ -120,6 +125,7 @@ func FuzzUnmarshal(f *testing.F) {
 	var b Barrier
 	publish(&b, 1)
 	b.Ask(web, "web", ofDB)
+
 	seed, _ := b.MarshalJSON()
 	f.Add(seed)
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -127,9 +133,11 @@ func FuzzUnmarshal(f *testing.F) {
 		if b.UnmarshalJSON(data) != nil {
 			return
 		}
+
 		if again, err := b.MarshalJSON(); err != nil || (bytes.Equal(data, seed) && !bytes.Equal(again, seed)) {
 			t.Errorf("%v: %s", err, again)
 		}
+
 		publish(&b, 2)
 		if b.Question(db) != "" {
 			t.Error("the answer is ignored")

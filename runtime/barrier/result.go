@@ -92,10 +92,12 @@ func Judge(instances iter.Seq[Instance], lastStart func() time.Time) Result {
 			cause = c
 			path = i.Path
 		}
+
 		if cause == Working {
 			break
 		}
 	}
+
 	return Because(cause, path)
 }
 
@@ -122,6 +124,7 @@ func (i *Instance) cause(lastStart func() time.Time) Cause {
 	case i.Outdated:
 		return Outdated
 	}
+
 	return ""
 }
 
@@ -133,6 +136,7 @@ func (i *Instance) starts(lastStart func() time.Time) bool {
 	if f == nil || f.Next.IsZero() || i.State == lifecycle.DeployedStarted {
 		return i.State.Transitive()
 	}
+
 	endless := i.State == lifecycle.Starting && i.Image
 	return (i.State.Transitive() && !endless) || f.Retried() || lastStart().After(f.Time.Add(-time.Second))
 }

@@ -37,9 +37,11 @@ func (b *Barrier) MarshalJSON() ([]byte, error) {
 		m := b.members[a]
 		s.Members = append(s.Members, storedMember{a, m.question, m.asked, m.match, m.misses, m.topics, m.exports})
 	}
+
 	for t, at := range b.changed { // any order: no two have the same clock
 		s.Topics = append(s.Topics, storedTopic{t, at})
 	}
+
 	slices.SortFunc(s.Topics, func(x, y storedTopic) int { return cmp.Compare(x.Changed, y.Changed) })
 	return json.Marshal(s)
 }
@@ -50,21 +52,27 @@ func (b *Barrier) UnmarshalJSON(data []byte) error {
 	if err := json.Unmarshal(data, &s); err != nil {
 		return fmt.Errorf("read the barrier: %w", err)
 	}
+
 	*b = Barrier{}
+
 	if s.Clock == 0 {
 		return nil
 	}
+
 	b.allocate()
 	b.clock = s.Clock
 	b.last = s.Last
+
 	for _, m := range s.Members {
 		b.members[m.Agent] = member{m.Question, m.Asked, m.Match, m.Topics, m.Exports, m.Misses}
 		if m.Question != "" {
 			b.open[m.Question] = m.Agent
 		}
 	}
+
 	for _, t := range s.Topics {
 		b.changed[t.Topic] = t.Changed
 	}
+
 	return nil
 }

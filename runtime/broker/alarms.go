@@ -39,17 +39,21 @@ func (b *Broker) setAlarm(q *mailbox) {
 	if q.gone {
 		return
 	}
+
 	at := q.ready.Deadline()
 	if q.decl.expires >= 0 && len(q.ready.Consumers()) == 0 {
 		if end := q.used + q.decl.expires; at == 0 || end < at {
 			at = end
 		}
 	}
+
 	if at == 0 || (q.alarm != 0 && q.alarm <= at) {
 		return
 	}
+
 	q.alarm = at
 	heap.Push(&b.alarms.list, alarm{at, q})
+
 	if b.alarms.list[0].at == at {
 		select {
 		case b.alarms.changed <- struct{}{}:
@@ -62,6 +66,7 @@ func (b *Broker) setAlarm(q *mailbox) {
 func (b *Broker) watchClock() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
+
 	for {
 		select {
 		case <-b.closing:
@@ -69,15 +74,18 @@ func (b *Broker) watchClock() {
 		case <-b.alarms.changed:
 		case <-timer.C:
 		}
+
 		next := time.Hour
 		b.do(func(now int64) {
 			b.ringing(now)
 		})
+
 		b.mu.Lock()
 		if list := b.alarms.list; len(list) > 0 {
 			next = min(next, time.Duration(list[0].at-time.Now().UnixNano()))
 		}
 		b.mu.Unlock()
+
 		timer.Reset(max(next, 0))
 	}
 }
@@ -89,11 +97,14 @@ func (b *Broker) ringing(now int64) {
 		if q.gone || q.alarm != a.at {
 			continue
 		}
+
 		q.alarm = 0
+
 		if q.decl.expires >= 0 && len(q.ready.Consumers()) == 0 && q.used+q.decl.expires <= now {
 			b.deleteQueue(q)
 			continue
 		}
+
 		b.touch(q)
 	}
 }

@@ -32,8 +32,10 @@ func throughput(b *testing.B, s served, connections int) {
 	for i := range connections {
 		lines = append(lines, newLine(b, s, fmt.Sprintf("bench-%d", i), s.durable()))
 	}
+
 	b.SetBytes(1024)
 	b.ResetTimer()
+
 	var all sync.WaitGroup
 	for i, l := range lines {
 		n := b.N / connections
@@ -43,6 +45,7 @@ func throughput(b *testing.B, s served, connections int) {
 		all.Go(func() { l.publish(b, n) })
 		all.Go(func() { l.consume(b, n) })
 	}
+
 	all.Wait()
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "msg/s")
 }
@@ -70,10 +73,13 @@ func newLine(b *testing.B, s served, queue string, mode uint8) *line {
 	if err := l.in.Qos(200, 0, false); err != nil {
 		b.Fatal(err)
 	}
+
 	l.got = must(l.in.Consume(queue, "", false, false, false, false, nil))(b)
+
 	if err := l.out.Confirm(false); err != nil {
 		b.Fatal(err)
 	}
+
 	l.confirms = l.out.NotifyPublish(make(chan amqp.Confirmation, 512))
 	return l
 }
@@ -94,10 +100,12 @@ func (l *line) publish(b *testing.B, n int) {
 			}
 			sent++
 		}
+
 		if c, ok := <-l.confirms; !ok || !c.Ack {
 			b.Error("not confirmed")
 			return
 		}
+
 		confirmed++
 	}
 }
@@ -109,6 +117,7 @@ func (l *line) consume(b *testing.B, n int) {
 			b.Error("the consumer ended")
 			return
 		}
+
 		if i%50 == 0 || i == n {
 			if err := d.Ack(true); err != nil {
 				b.Error(err)
@@ -125,6 +134,7 @@ func BenchmarkOpen(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
+
 		if err := s.Close(); err != nil {
 			b.Fatal(err)
 		}

@@ -117,18 +117,27 @@ type Broker struct {
 // Open starts a broker and restores the data in its folder. Only one broker at a time can use a folder.
 func Open(cfg Config) (*Broker, error) {
 	defaults(&cfg)
+
 	b := &Broker{
-		cfg: cfg, log: cfg.Log,
-		users: map[string]*account{}, router: route.New(), queues: map[string]*mailbox{},
-		conns: map[*conn]struct{}{}, listeners: map[net.Listener]struct{}{},
-		unblocked: make(chan struct{}), closing: make(chan struct{}),
+		cfg:       cfg,
+		log:       cfg.Log,
+		users:     map[string]*account{},
+		router:    route.New(),
+		queues:    map[string]*mailbox{},
+		conns:     map[*conn]struct{}{},
+		listeners: map[net.Listener]struct{}{},
+		unblocked: make(chan struct{}),
+		closing:   make(chan struct{}),
 	}
+
 	b.alarms.changed = make(chan struct{}, 1)
+
 	if cfg.Dir != "" {
 		if err := b.openDisk(); err != nil {
 			return nil, fmt.Errorf("open the broker: %w", err)
 		}
 	}
+
 	for _, u := range cfg.Users {
 		a, err := newAccount(u)
 		if err != nil {
@@ -136,10 +145,13 @@ func Open(cfg Config) (*Broker, error) {
 		}
 		b.users[u.Name] = a
 	}
+
 	b.working.Go(b.watchClock)
+
 	if b.disk != nil {
 		b.working.Go(b.tidyUp)
 	}
+
 	return b, nil
 }
 
@@ -156,6 +168,7 @@ func defaults(cfg *Config) {
 	if cfg.MaxConnections == 0 {
 		cfg.MaxConnections = 8192
 	}
+
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
@@ -169,6 +182,7 @@ func (b *Broker) Serve(l net.Listener) error {
 		b.mu.Unlock()
 		return errors.Join(ErrClosed, l.Close())
 	}
+
 	b.listeners[l] = struct{}{}
 	b.mu.Unlock()
 	defer func() {
@@ -176,6 +190,7 @@ func (b *Broker) Serve(l net.Listener) error {
 		delete(b.listeners, l)
 		b.mu.Unlock()
 	}()
+
 	for {
 		nc, err := l.Accept()
 		switch {
@@ -196,19 +211,23 @@ func (b *Broker) patient(err error) bool {
 	if !errors.As(err, &temporary) || !temporary.Temporary() {
 		return false
 	}
+
 	b.log.Warn("cannot accept a connection; trying again", "err", err)
 	timer := time.NewTimer(100 * time.Millisecond)
 	defer timer.Stop()
+
 	select {
 	case <-b.closing:
 	case <-timer.C:
 	}
+
 	return true
 }
 
 // serveConn serves a connection on its own goroutines.
 func (b *Broker) serveConn(nc net.Conn) {
 	c := newConn(b, nc)
+
 	b.mu.Lock()
 	ok := !b.closed && len(b.conns) < b.cfg.MaxConnections
 	if ok {
@@ -216,12 +235,14 @@ func (b *Broker) serveConn(nc net.Conn) {
 		b.serving.Add(1)
 	}
 	b.mu.Unlock()
+
 	if !ok {
 		b.log.Warn("a connection is refused: there are too many",
 			"from", nc.RemoteAddr(), "limit", b.cfg.MaxConnections)
 		_ = nc.Close() // nothing was sent, so an error does not matter
 		return
 	}
+
 	go func() {
 		defer b.serving.Done()
 		c.serve()
@@ -232,17 +253,24 @@ func (b *Broker) serveConn(nc net.Conn) {
 func (b *Broker) Status() Status {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	s := Status{Connections: len(b.conns), Bytes: b.held, Blocked: b.blocked != "", Reason: b.blocked}
 	for c := range b.conns {
 		s.Channels += len(c.channels)
 	}
+
 	for _, q := range b.queues {
 		s.Queues = append(s.Queues, QueueStatus{
-			Name: q.name, Durable: q.decl.durable, Ready: q.ready.Len(), Unacked: q.unacked,
-			Consumers: len(q.ready.Consumers()), Bytes: q.ready.Bytes() + q.unackedBytes,
+			Name:      q.name,
+			Durable:   q.decl.durable,
+			Ready:     q.ready.Len(),
+			Unacked:   q.unacked,
+			Consumers: len(q.ready.Consumers()),
+			Bytes:     q.ready.Bytes() + q.unackedBytes,
 		})
 		s.Messages += q.ready.Len() + q.unacked
 	}
+
 	slices.SortFunc(s.Queues, func(a, b QueueStatus) int { return strings.Compare(a.Name, b.Name) })
 	return s
 }
@@ -250,25 +278,33 @@ func (b *Broker) Status() Status {
 // Close closes every connection, then writes all durable data to disk.
 func (b *Broker) Close() error {
 	b.mu.Lock()
+
 	if !b.closed {
 		b.closed = true
 		close(b.closing)
+
 		for l := range b.listeners {
 			_ = l.Close() // Serve returns the error
 		}
+
 		for c := range b.conns {
 			c.force("broker is shutting down")
 		}
 	}
+
 	b.mu.Unlock()
+
 	b.serving.Wait()
 	b.working.Wait()
+
 	if b.disk == nil {
 		return nil
 	}
+
 	if err := b.disk.log.Close(); err != nil {
 		return fmt.Errorf("close the broker: %w", err)
 	}
+
 	return nil
 }
 
@@ -276,9 +312,11 @@ func (b *Broker) Close() error {
 func (b *Broker) wait(ctx context.Context, batch uint64) error {
 	for batch != 0 && !b.disk.log.Safe(batch) {
 		_, flushed := b.disk.log.Pending()
+
 		if b.disk.log.Safe(batch) {
 			break
 		}
+
 		select {
 		case <-flushed:
 		case <-ctx.Done():
@@ -287,5 +325,6 @@ func (b *Broker) wait(ctx context.Context, batch uint64) error {
 			return ErrClosed
 		}
 	}
+
 	return nil
 }

@@ -28,12 +28,14 @@ var owner = broker.User{Name: "owner", Password: "secret", Configure: ".*", Writ
 
 func serve(t testing.TB, cfg broker.Config) served {
 	t.Helper()
+
 	if cfg.Users == nil {
 		cfg.Users = []broker.User{owner}
 	}
 	if cfg.Log == nil && !testing.Verbose() {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
+
 	b, err := broker.Open(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -43,15 +45,18 @@ func serve(t testing.TB, cfg broker.Config) served {
 			t.Error(err)
 		}
 	})
+
 	return served{b, listen(t, b), cfg.Dir}
 }
 
 func listen(t testing.TB, b *broker.Broker) string {
 	t.Helper()
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	done := make(chan error, 1)
 	go func() { done <- b.Serve(l) }()
 	t.Cleanup(func() {
@@ -60,16 +65,19 @@ func listen(t testing.TB, b *broker.Broker) string {
 			t.Error(err)
 		}
 	})
+
 	return l.Addr().String()
 }
 
 func dial(t testing.TB, s served) *amqp.Connection {
 	t.Helper()
+
 	conn, err := amqp.Dial(fmt.Sprintf("amqp://%s:%s@%s/", owner.Name, owner.Password, s.address))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() }) // the test may have closed it
+
 	return conn
 }
 
@@ -94,8 +102,10 @@ func must[T any](v T, err error) func(testing.TB) T {
 
 func next[T any](t testing.TB, from <-chan T) T {
 	t.Helper()
+
 	ctx, stop := context.WithTimeout(t.Context(), eventTimeout)
 	defer stop()
+
 	select {
 	case v, ok := <-from:
 		if !ok {
@@ -105,6 +115,7 @@ func next[T any](t testing.TB, from <-chan T) T {
 	case <-ctx.Done():
 		t.Fatal("nothing came")
 	}
+
 	panic("unreachable")
 }
 
@@ -115,6 +126,7 @@ func TestMessageGoesThrough(t *testing.T) {
 	if err := ch.Confirm(false); err != nil {
 		t.Fatal(err)
 	}
+
 	got := must(ch.Consume(q.Name, "", false, false, false, false, nil))(t)
 	for i := range 100 {
 		c := must(ch.PublishWithDeferredConfirmWithContext(t.Context(), "", q.Name, true, false, amqp.Publishing{
@@ -122,17 +134,21 @@ func TestMessageGoesThrough(t *testing.T) {
 			DeliveryMode: 2,
 			Headers:      amqp.Table{"n": int32(i)},
 		}))(t)
+
 		if ok := must(c.WaitContext(t.Context()))(t); !ok {
 			t.Fatal("refused")
 		}
+
 		d := next(t, got)
 		if string(d.Body) != fmt.Sprint(i) || d.Headers["n"] != int32(i) || d.Redelivered {
 			t.Fatalf("%q %v", d.Body, d.Headers)
 		}
+
 		if err := d.Ack(false); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	wait.True(t, "an empty queue", func() bool {
 		st := s.Status()
 		return st.Messages == 0 && st.Bytes == 0

@@ -90,6 +90,7 @@ func (l *unackedList) push(h held) {
 		l.list = l.list[:n]
 		l.head = 0
 	}
+
 	l.list = append(l.list, h)
 	l.n++
 }
@@ -105,14 +106,17 @@ func (l *unackedList) take(tag uint64) (h held, ok bool) {
 		}
 		return 0
 	})
+
 	at := &l.list
 	if !found || (*at)[l.head+i].entry == nil {
 		return held{}, false
 	}
+
 	h = (*at)[l.head+i]
 	(*at)[l.head+i].entry = nil
 	l.n--
 	l.trim()
+
 	return h, true
 }
 
@@ -121,6 +125,7 @@ func (l *unackedList) trim() {
 		l.list[l.head] = held{}
 		l.head++
 	}
+
 	if l.head == len(l.list) {
 		l.list = l.list[:0]
 		l.head = 0
@@ -140,6 +145,7 @@ func (l *unackedList) upTo(tag uint64) []held {
 			l.n--
 		}
 	}
+
 	l.trim()
 	return out
 }
@@ -174,15 +180,18 @@ func (ch *channel) drop(c *consumer) {
 	q := c.queue
 	delete(ch.consumers, c.tag)
 	q.ready.Leave(c)
+
 	if q.only == c {
 		q.only = nil
 	}
+
 	if len(q.ready.Consumers()) == 0 {
 		b.useNow(q)
 		if q.decl.autoDelete && q.attended {
 			b.deleteQueue(q)
 		}
 	}
+
 	b.touch(q)
 }
 
@@ -191,23 +200,28 @@ func (c *conn) onChannel(f wire.Frame) error {
 	c.b.mu.Lock()
 	ch := c.channels[f.Channel]
 	c.b.mu.Unlock()
+
 	if f.Type != wire.FrameMethod {
 		return ch.content(c, f)
 	}
+
 	m, err := c.decode.Method(f.Payload)
 	if err != nil {
 		return err
 	}
+
 	if ch == nil {
 		return c.openChannel(f.Channel, m)
 	}
 	if ch.closing {
 		return ch.awaitCloseOk(m)
 	}
+
 	if ch.method != nil {
 		return wire.Errorf(wire.UnexpectedFrame, "expected content for class 60, got method %d of class %d",
 			m.ID().Number(), m.ID().Class())
 	}
+
 	return ch.finish(m.ID(), ch.handle(m))
 }
 
@@ -217,27 +231,33 @@ func (ch *channel) finish(id wire.ID, err error) error {
 	if !ok {
 		return err
 	}
+
 	if e.Method == 0 {
 		e.Method = id
 	}
+
 	if e.Hard() {
 		return e
 	}
+
 	c := ch.conn
 	c.log.Info("a channel is closed", "user", c.userName, "channel", ch.number, "err", e)
 	ch.method = nil
 	ch.body = nil
 	ch.closing = true
+
 	c.b.do(func(now int64) {
 		ch.sendConfirms()
 		ch.end(now)
 	})
+
 	c.send(ch.number, &wire.ChannelClose{
 		ReplyCode: e.Code,
 		ReplyText: short(e.Text),
 		ClassID:   e.Method.Class(),
 		MethodID:  e.Method.Number(),
 	})
+
 	return nil
 }
 
@@ -251,15 +271,19 @@ func (c *conn) openChannel(number uint16, m wire.Method) error {
 		breach.Method = m.ID()
 		return breach
 	}
+
 	if number > c.maxChannel {
 		breach := wire.Errorf(wire.NotAllowed, "channel %d is above the agreed %d", number, c.maxChannel)
 		breach.Method = m.ID()
 		return breach
 	}
+
 	ch := &channel{conn: c, number: number, consumers: map[string]*consumer{}}
+
 	c.b.mu.Lock()
 	c.channels[number] = ch
 	c.b.mu.Unlock()
+
 	c.send(number, &wire.ChannelOpenOk{})
 	return nil
 }
@@ -273,6 +297,7 @@ func (ch *channel) awaitCloseOk(m wire.Method) error {
 	default:
 		return nil
 	}
+
 	ch.forget()
 	return nil
 }
@@ -311,6 +336,7 @@ func (ch *channel) handle(m wire.Method) error {
 	case *wire.ConfirmSelect:
 		return ch.confirmSelect(m)
 	}
+
 	return ch.handleTopology(m)
 }
 
@@ -349,6 +375,7 @@ func (ch *channel) handleTopology(m wire.Method) error {
 	case *wire.TxSelect, *wire.TxCommit, *wire.TxRollback:
 		return wire.Errorf(wire.NotImplemented, "transactions; confirms do what most need of them")
 	}
+
 	return wire.Errorf(wire.CommandInvalid, "method %d of class %d does not belong on a channel",
 		m.ID().Number(), m.ID().Class())
 }

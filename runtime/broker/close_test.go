@@ -16,19 +16,23 @@ func TestCloseFreesTheFolder(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		other := make(chan error)
 		go func() { other <- b.Close() }()
 		runtime.Gosched() // usually the other call is the first one
 		if err := b.Close(); err != nil {
 			t.Error(err)
 		}
+
 		next, err := broker.Open(broker.Config{Dir: dir})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if err := next.Close(); err != nil {
 			t.Error(err)
 		}
+
 		if err := <-other; err != nil {
 			t.Error(err)
 		}

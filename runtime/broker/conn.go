@@ -67,10 +67,17 @@ type rightKey struct {
 
 func newConn(b *Broker, nc net.Conn) *conn {
 	c := &conn{
-		b: b, nc: nc, log: b.log.With("from", nc.RemoteAddr().String()), out: newOutbox(),
-		channels: map[uint16]*channel{}, exclusives: map[*mailbox]struct{}{}, allowed: map[rightKey]bool{},
-		maxFrame: frameMax, maxChannel: channelMax,
+		b:          b,
+		nc:         nc,
+		log:        b.log.With("from", nc.RemoteAddr().String()),
+		out:        newOutbox(),
+		channels:   map[uint16]*channel{},
+		exclusives: map[*mailbox]struct{}{},
+		allowed:    map[rightKey]bool{},
+		maxFrame:   frameMax,
+		maxChannel: channelMax,
 	}
+
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
 }
@@ -78,12 +85,14 @@ func newConn(b *Broker, nc net.Conn) *conn {
 // serve handles a connection until it ends.
 func (c *conn) serve() {
 	defer c.end()
+
 	if err := c.greet(); err != nil {
 		if !errors.Is(err, io.EOF) {
 			c.log.Info("a client was rejected", "err", err)
 		}
 		return
 	}
+
 	var writing sync.WaitGroup
 	w := &writer{out: c.out, nc: c.nc, maxFrame: c.maxFrame, relieve: c.relieve, beat: c.beat / 2}
 	writing.Go(func() {
@@ -93,12 +102,15 @@ func (c *conn) serve() {
 		c.cancel()
 		_ = c.nc.Close() // ends the reading goroutine too
 	})
+
 	err := c.readFrames()
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) && !c.closing.Load() {
 		c.log.Info("a connection is lost", "user", c.userName, "err", err)
 	}
+
 	c.leave()
 	c.out.close()
+
 	// The last messages are still sent if the client reads them soon.
 	last := time.AfterFunc(closeTimeout, func() { _ = c.nc.Close() })
 	writing.Wait()
@@ -109,6 +121,7 @@ func (c *conn) serve() {
 func (c *conn) end() {
 	c.cancel()
 	_ = c.nc.Close() // it may be closed already
+
 	c.b.mu.Lock()
 	c.over = true
 	delete(c.b.conns, c)
@@ -123,6 +136,7 @@ func (c *conn) Read(p []byte) (int, error) {
 		c.confirmAll()
 		c.b.mu.Unlock()
 	}
+
 	if c.beat > 0 && !c.closing.Load() {
 		// A client that sends nothing for two heartbeats is gone. The deadline is not updated with each call, to save
 		// time.
@@ -131,11 +145,13 @@ func (c *conn) Read(p []byte) (int, error) {
 			if err := c.nc.SetReadDeadline(c.deadlineAt); err != nil {
 				return 0, err
 			}
+
 			if c.closing.Load() { // force may have been called meanwhile
 				c.hurry()
 			}
 		}
 	}
+
 	return c.nc.Read(p)
 }
 
@@ -153,10 +169,12 @@ func (c *conn) readFrames() error {
 		if err := c.awaitReader(); err != nil {
 			return err
 		}
+
 		f, err := c.frames.Next()
 		if err == nil {
 			err = c.frame(f)
 		}
+
 		var breach *wire.Error
 		switch {
 		case err == nil:
@@ -184,6 +202,7 @@ func (c *conn) awaitReader() error {
 			return net.ErrClosed
 		}
 	}
+
 	return nil
 }
 
@@ -195,6 +214,7 @@ func (c *conn) frame(f wire.Frame) error {
 		}
 		return nil
 	}
+
 	if f.Type < wire.FrameMethod || f.Type > wire.FrameBody {
 		return wire.Errorf(wire.FrameError, "a frame of the unknown type %d", f.Type)
 	}
@@ -204,6 +224,7 @@ func (c *conn) frame(f wire.Frame) error {
 	if f.Channel == 0 {
 		return c.control(f)
 	}
+
 	return c.onChannel(f)
 }
 
@@ -212,10 +233,12 @@ func (c *conn) awaitCloseOk(f wire.Frame) error {
 	if f.Type != wire.FrameMethod || f.Channel != 0 {
 		return nil
 	}
+
 	m, err := c.decode.Method(f.Payload)
 	if err != nil {
 		return nil
 	}
+
 	switch m.(type) {
 	case *wire.ConnectionCloseOk:
 		return errClosing
@@ -223,6 +246,7 @@ func (c *conn) awaitCloseOk(f wire.Frame) error {
 		c.send(0, &wire.ConnectionCloseOk{})
 		return errClosing
 	}
+
 	return nil
 }
 
@@ -231,10 +255,12 @@ func (c *conn) control(f wire.Frame) error {
 	if f.Type != wire.FrameMethod {
 		return wire.Errorf(wire.UnexpectedFrame, "content on channel 0")
 	}
+
 	m, err := c.decode.Method(f.Payload)
 	if err != nil {
 		return err
 	}
+
 	switch m := m.(type) {
 	case *wire.ConnectionClose:
 		c.leave()
@@ -247,11 +273,13 @@ func (c *conn) control(f wire.Frame) error {
 		breach.Method = m.ID()
 		return breach
 	}
+
 	breach := wire.Errorf(wire.CommandInvalid, "method %d of class %d does not belong here",
 		m.ID().Number(), m.ID().Class())
 	if m.ID().Class() != 10 {
 		breach = wire.Errorf(wire.ChannelError, "method %d of class %d on channel 0", m.ID().Number(), m.ID().Class())
 	}
+
 	breach.Method = m.ID()
 	return breach
 }
@@ -282,12 +310,14 @@ func (c *conn) bye(e *wire.Error) {
 	if c.closing.Swap(true) {
 		return
 	}
+
 	c.send(0, &wire.ConnectionClose{
 		ReplyCode: e.Code,
 		ReplyText: short(e.Text),
 		ClassID:   e.Method.Class(),
 		MethodID:  e.Method.Number(),
 	})
+
 	c.hurry()
 }
 
@@ -307,17 +337,22 @@ func (c *conn) leave() {
 		if c.over {
 			return
 		}
+
 		c.over = true
 		c.published = nil
+
 		for _, ch := range c.channels {
 			ch.removeConsumers()
 		}
+
 		for _, ch := range c.channels {
 			ch.end(now)
 		}
+
 		for q := range c.exclusives {
 			c.b.deleteQueue(q)
 		}
+
 		clear(c.channels)
 	})
 }
@@ -342,6 +377,7 @@ func (c *conn) notifyBlocked(reason string) {
 	default:
 		c.send(0, &wire.ConnectionUnblocked{})
 	}
+
 	c.toldBlock = reason != ""
 }
 
@@ -351,27 +387,34 @@ func (c *conn) mayPublish() {
 	if c.publishes && !c.b.blocking.Load() {
 		return
 	}
+
 	c.publishes = true
+
 	c.b.mu.Lock()
 	if !c.publisher {
 		c.publisher = true
 		c.notifyBlocked(c.b.blocked)
 	}
+
 	for c.b.blocked != "" && !c.closing.Load() {
 		c.notifyBlocked(c.b.blocked)
 		c.confirmAll()
 		unblocked := c.b.unblocked
 		c.b.mu.Unlock()
+
 		select {
 		case <-unblocked:
 		case <-c.ctx.Done():
 		}
+
 		c.b.mu.Lock()
 		c.deadlineAt = time.Time{} // the client may have sent something meanwhile
+
 		if c.ctx.Err() != nil {
 			break
 		}
 	}
+
 	c.b.mu.Unlock()
 }
 
@@ -393,16 +436,19 @@ func (c *conn) may(p permission, what, name string) error {
 		c.user = c.b.users[c.userName]
 		clear(c.allowed)
 	}
+
 	key := rightKey{p, name}
 	ok, seen := c.allowed[key]
 	if !seen {
 		ok = c.user != nil && c.user.allows(p, name)
 		c.allowed[key] = ok
 	}
+
 	if !ok {
 		return wire.Errorf(wire.AccessRefused, "%s access to %s '%s' in vhost '/' refused for user '%s'",
 			permissionNames[p], what, name, c.userName)
 	}
+
 	return nil
 }
 
@@ -412,9 +458,11 @@ func (c *conn) certified() string {
 	if !ok {
 		return ""
 	}
+
 	state := t.ConnectionState()
 	if len(state.VerifiedChains) == 0 {
 		return ""
 	}
+
 	return state.PeerCertificates[0].Subject.CommonName
 }

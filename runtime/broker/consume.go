@@ -37,18 +37,22 @@ func (ch *channel) settleTags(tag uint64, multiple bool, what outcome) (err erro
 			ch.settleOne(h, what, now)
 			return
 		}
+
 		if tag != 0 && (ch.lent.n == 0 || tag > ch.lastTag || ch.lent.list[ch.lent.head].tag > tag) {
 			err = wire.Errorf(wire.PreconditionFailed, "unknown delivery tag %d", tag)
 			return
 		}
+
 		all := ch.lent.upTo(tag)
 		if what == again {
 			slices.Reverse(all)
 		}
+
 		for _, h := range all {
 			ch.settleOne(h, what, now)
 		}
 	})
+
 	return err
 }
 
@@ -73,14 +77,17 @@ func (ch *channel) recoverAll(requeue, answer bool) error {
 	if !requeue {
 		return wire.Errorf(wire.NotImplemented, "requeue=false")
 	}
+
 	ch.conn.b.do(func(now int64) {
 		for _, h := range slices.Backward(ch.lent.upTo(0)) {
 			ch.conn.b.requeue(ch, h, now)
 		}
 	})
+
 	if answer {
 		ch.conn.send(ch.number, &wire.BasicRecoverOk{})
 	}
+
 	return nil
 }
 
@@ -89,6 +96,7 @@ func (ch *channel) qos(m *wire.BasicQos) error {
 	if m.PrefetchSize != 0 {
 		return wire.Errorf(wire.NotImplemented, "prefetch_size!=0 (%d)", m.PrefetchSize)
 	}
+
 	ch.conn.b.do(func(int64) {
 		if m.Global {
 			ch.prefetch = m.PrefetchCount
@@ -97,6 +105,7 @@ func (ch *channel) qos(m *wire.BasicQos) error {
 			ch.each = m.PrefetchCount
 		}
 	})
+
 	ch.conn.send(ch.number, &wire.BasicQosOk{})
 	return nil
 }
@@ -108,13 +117,16 @@ func (ch *channel) get(m *wire.BasicGet) (err error) {
 		if q, err = ch.findTo(read, m.Queue); err != nil {
 			return
 		}
+
 		b.useNow(q)
 		b.pump(q, now) // removes expired messages first
+
 		e := q.ready.Pop()
 		if e == nil {
 			ch.conn.send(ch.number, &wire.BasicGetEmpty{})
 			return
 		}
+
 		ch.lastTag++
 		ch.conn.out.push(item{
 			kind:    itemGet,
@@ -125,13 +137,16 @@ func (ch *channel) get(m *wire.BasicGet) (err error) {
 			props:   q.counted(e),
 			count:   uint32(q.ready.Len()),
 		})
+
 		if m.NoAck {
 			b.release(q, e)
 		} else {
 			b.markUnacked(ch, held{tag: ch.lastTag, queue: q, entry: e})
 		}
+
 		b.touch(q)
 	})
+
 	return err
 }
 
@@ -142,24 +157,30 @@ func (ch *channel) consume(m *wire.BasicConsume) (err error) {
 		if q, err = ch.findTo(read, m.Queue); err != nil {
 			return
 		}
+
 		if m.ConsumerTag == "" {
 			m.ConsumerTag = "amq.ctag-" + rand.Text()
 		}
+
 		var c *consumer
 		if c, err = ch.newConsumer(m, q); err != nil {
 			return
 		}
+
 		ch.consumers[c.tag] = c
 		q.attended = true
+
 		if m.Exclusive {
 			q.only = c
 		}
 		if !m.NoWait {
 			ch.conn.send(ch.number, &wire.BasicConsumeOk{ConsumerTag: c.tag})
 		}
+
 		q.ready.Join(c)
 		b.touch(q)
 	})
+
 	return err
 }
 
@@ -170,6 +191,7 @@ func (ch *channel) newConsumer(m *wire.BasicConsume, q *mailbox) (*consumer, err
 	if q.only != nil || (m.Exclusive && len(q.ready.Consumers()) > 0) {
 		return nil, wire.Errorf(wire.AccessRefused, "queue '%s' in vhost '/' in exclusive use", q.name)
 	}
+
 	c := &consumer{channel: ch, tag: m.ConsumerTag, queue: q, noAck: m.NoAck, prefetch: int(ch.each)}
 	for _, f := range m.Arguments {
 		n, ok := wire.Int(f.Value)
@@ -179,6 +201,7 @@ func (ch *channel) newConsumer(m *wire.BasicConsume, q *mailbox) (*consumer, err
 		}
 		c.priority = int(n)
 	}
+
 	return c, nil
 }
 
@@ -188,9 +211,11 @@ func (ch *channel) cancel(m *wire.BasicCancel) error {
 			ch.drop(c)
 		}
 	})
+
 	if !m.NoWait {
 		ch.conn.send(ch.number, &wire.BasicCancelOk{ConsumerTag: m.ConsumerTag})
 	}
+
 	return nil
 }
 
@@ -201,9 +226,11 @@ func (ch *channel) findTo(p permission, name string) (*mailbox, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := ch.conn.may(p, "queue", name); err != nil {
 		return nil, err
 	}
+
 	return ch.find(name)
 }
 
@@ -215,6 +242,7 @@ func (ch *channel) named(name string) (string, error) {
 	if name == "" {
 		return ch.queue, nil
 	}
+
 	return name, nil
 }
 

@@ -24,18 +24,22 @@ func (b *Broker) deadLetter(q *mailbox, e *entry, reason string, now int64) {
 	if q.decl.deadTo == nil {
 		return
 	}
+
 	x := b.router.Exchange(*q.decl.deadTo)
 	if x == nil {
 		return
 	}
+
 	props, err := wire.DecodeProperties(e.Msg.props)
 	if err != nil {
 		return
 	}
+
 	key := e.Msg.key
 	if q.decl.deadKey != nil {
 		key = *q.decl.deadKey
 	}
+
 	props = died(props, q.name, e.Msg, reason, now)
 	m := &message{
 		exchange:   x.Name,
@@ -45,6 +49,7 @@ func (b *Broker) deadLetter(q *mailbox, e *entry, reason string, now int64) {
 		persistent: e.Msg.persistent,
 		ttl:        -1,
 	}
+
 	deaths, _ := props.Headers.Find("x-death")
 	var to []*mailbox
 	for _, name := range b.router.Route(x, key, func() wire.Table { return props.Headers }) {
@@ -54,6 +59,7 @@ func (b *Broker) deadLetter(q *mailbox, e *entry, reason string, now int64) {
 		}
 		to = append(to, target)
 	}
+
 	b.enqueue(m, to, now)
 }
 
@@ -61,6 +67,7 @@ func (b *Broker) deadLetter(q *mailbox, e *entry, reason string, now int64) {
 func died(p wire.Properties, queue string, m *message, reason string, now int64) wire.Properties {
 	deaths, _ := p.Headers.Find("x-death")
 	list, _ := deaths.([]any)
+
 	death := wire.Table{
 		{Name: "count", Value: int64(1)},
 		{Name: "reason", Value: reason},
@@ -69,10 +76,12 @@ func died(p wire.Properties, queue string, m *message, reason string, now int64)
 		{Name: "exchange", Value: m.exchange},
 		{Name: "routing-keys", Value: []any{m.key}},
 	}
+
 	if p.Expiration != "" {
 		death = append(death, wire.Field{Name: "original-expiration", Value: p.Expiration})
 		p = p.WithoutExpiration()
 	}
+
 	rest := make([]any, 0, len(list)+1)
 	rest = append(rest, nil)
 	for _, d := range list {
@@ -85,6 +94,7 @@ func died(p wire.Properties, queue string, m *message, reason string, now int64)
 		}
 		rest = append(rest, d)
 	}
+
 	rest[0] = death
 	p.Headers = p.Headers.With("x-death", rest)
 	if len(list) == 0 {
@@ -98,6 +108,7 @@ func died(p wire.Properties, queue string, m *message, reason string, now int64)
 			}
 		}
 	}
+
 	return p
 }
 
@@ -118,5 +129,6 @@ func circles(queue string, deaths any) bool {
 			return true
 		}
 	}
+
 	return false
 }

@@ -46,6 +46,7 @@ func (d *disk) add(m *message, segment uint64, size int) {
 		l = newLiving()
 		d.live[segment] = l
 	}
+
 	m.segment = segment
 	m.recorded = size
 	m.next = &l.root
@@ -60,6 +61,7 @@ func (d *disk) drop(m *message) {
 	m.prev = nil
 	m.next = nil
 	d.alive -= int64(m.recorded)
+
 	l := d.live[m.segment]
 	l.n--
 	if l.n == 0 {
@@ -70,6 +72,7 @@ func (d *disk) drop(m *message) {
 // append adds a record, and starts a new segment if the current one is full.
 func (d *disk) append(wait bool) journal.Location {
 	at := d.log.Append(d.buf, wait)
+
 	if d.log.Full() {
 		d.log.Rotate(d.snapshot())
 		segments := d.log.Segments()
@@ -79,6 +82,7 @@ func (d *disk) append(wait bool) journal.Location {
 		default:
 		}
 	}
+
 	return at
 }
 
@@ -97,12 +101,15 @@ func (d *disk) message(m *message, refs []record.Ref) uint64 {
 		Body:       m.body,
 		Refs:       refs,
 	})
+
 	size := len(d.buf)
 	at := d.append(true)
 	d.add(m, at.Segment, size)
+
 	if cap(d.buf) > 1<<20 {
 		d.buf = nil
 	}
+
 	return at.Batch
 }
 
@@ -134,13 +141,16 @@ func (d *disk) confirmLater(batch uint64, ch *channel) {
 func (b *Broker) synced(batch uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	for waited, channels := range b.disk.waiting {
 		if waited > batch {
 			continue
 		}
+
 		for _, ch := range channels {
 			ch.sendConfirms()
 		}
+
 		delete(b.disk.waiting, waited)
 	}
 }
@@ -150,10 +160,12 @@ func (b *Broker) synced(batch uint64) {
 func (b *Broker) diskFailed(err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	b.trouble = ""
 	if err != nil {
 		b.trouble = "the disk cannot be written: " + err.Error()
 	}
+
 	b.weigh()
 }
 
@@ -166,16 +178,19 @@ func (b *Broker) definitions() [][]byte {
 			add(a.record())
 		}
 	}
+
 	for _, x := range b.router.Exchanges() {
 		if x.Settings.Durable && !predeclared(x.Name) {
 			add(exchangeRecord(x))
 		}
 	}
+
 	for _, q := range sortedMap(b.queues) {
 		if q.kept {
 			add(q.record())
 		}
 	}
+
 	for _, x := range b.router.Exchanges() {
 		for _, to := range x.Bindings() {
 			if b.lasting(*to) {
@@ -183,6 +198,7 @@ func (b *Broker) definitions() [][]byte {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -191,11 +207,13 @@ func sortedMap[V any](m map[string]V) []V {
 	for name := range m {
 		names = append(names, name)
 	}
+
 	slices.SortFunc(names, strings.Compare)
 	out := make([]V, 0, len(m))
 	for _, name := range names {
 		out = append(out, m[name])
 	}
+
 	return out
 }
 
@@ -212,8 +230,12 @@ func exchangeRecord(x *route.Exchange) record.Exchange {
 
 func bindingRecord(to route.Binding, gone bool) record.Binding {
 	return record.Binding{
-		Gone: gone, Source: to.Source, Destination: to.Destination, Key: to.Key,
-		ToExchange: to.ToExchange, Arguments: to.Arguments,
+		Gone:        gone,
+		Source:      to.Source,
+		Destination: to.Destination,
+		Key:         to.Key,
+		ToExchange:  to.ToExchange,
+		Arguments:   to.Arguments,
 	}
 }
 
@@ -223,10 +245,12 @@ func (b *Broker) lasting(to route.Binding) bool {
 	if source == nil || !source.Settings.Durable {
 		return false
 	}
+
 	if to.ToExchange {
 		x := b.router.Exchange(to.Destination)
 		return x != nil && x.Settings.Durable
 	}
+
 	q := b.queues[to.Destination]
 	return q != nil && q.kept
 }
@@ -236,6 +260,7 @@ func (b *Broker) tidyUp() {
 	for {
 		for b.tidyOldest() {
 		}
+
 		select {
 		case <-b.closing:
 			return
@@ -248,6 +273,7 @@ func (b *Broker) tidyUp() {
 // data, it writes the live messages again first. It returns false when there is nothing to do.
 func (b *Broker) tidyOldest() bool {
 	d := b.disk
+
 	b.mu.Lock()
 	segments := d.log.Segments()
 	oldest := segments[0].Number
@@ -255,32 +281,40 @@ func (b *Broker) tidyOldest() bool {
 		b.mu.Unlock()
 		return false
 	}
+
 	total := int64(0)
 	for _, s := range segments {
 		total += s.Bytes
 	}
+
 	batch := d.began[segments[1].Number]
+
 	alive := d.live[oldest]
 	if alive != nil && total <= 2*d.alive+4*d.segSize {
 		b.mu.Unlock()
 		return false
 	}
+
 	for alive != nil && alive.n > 0 {
 		batch = b.rewrite(alive, 256)
 		b.mu.Unlock() // lets other goroutines use the lock
 		b.mu.Lock()
 	}
 	b.mu.Unlock()
+
 	if err := b.safe(batch); err != nil {
 		return false
 	}
+
 	if err := d.log.Drop(oldest); err != nil {
 		b.log.Error("cannot delete an old segment of the journal", "err", err)
 		return false
 	}
+
 	b.mu.Lock()
 	delete(d.began, oldest)
 	b.mu.Unlock()
+
 	return true
 }
 
@@ -295,6 +329,7 @@ func (b *Broker) rewrite(alive *living, limit int) (batch uint64) {
 		b.disk.drop(m)
 		batch = b.disk.message(m, refs)
 	}
+
 	return batch
 }
 
@@ -305,18 +340,27 @@ func ref(q *mailbox, e *entry) record.Ref {
 // openDisk replays the journal and opens it for writing.
 func (b *Broker) openDisk() error {
 	d := &disk{
-		live: map[uint64]*living{}, began: map[uint64]uint64{}, waiting: map[uint64][]*channel{},
-		full: make(chan struct{}, 1), snapshot: b.definitions, segSize: segmentSize,
+		live:     map[uint64]*living{},
+		began:    map[uint64]uint64{},
+		waiting:  map[uint64][]*channel{},
+		full:     make(chan struct{}, 1),
+		snapshot: b.definitions,
+		segSize:  segmentSize,
 	}
+
 	b.disk = d
 	r := &restoring{b: b, places: map[uint64]map[uint64]*entry{}, byNumber: map[uint64]*mailbox{}}
 	log, err := journal.Open(b.cfg.Dir, journal.Options{
-		SegmentSize: segmentSize, Synced: b.synced, Trouble: b.diskFailed, Log: b.log,
+		SegmentSize: segmentSize,
+		Synced:      b.synced,
+		Trouble:     b.diskFailed,
+		Log:         b.log,
 	}, func(segment uint64, raw []byte) error {
 		rec, err := record.Decode(raw)
 		if err != nil {
 			return fmt.Errorf("%w; if a newer version of the broker wrote it, use another folder", err)
 		}
+
 		r.apply(segment, rec, len(raw))
 		return nil
 	})
@@ -324,6 +368,7 @@ func (b *Broker) openDisk() error {
 		b.disk = nil
 		return err
 	}
+
 	d.log = log
 	r.finish()
 	return nil

@@ -34,6 +34,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+
 	os.Exit(m.Run())
 }
 
@@ -43,14 +44,17 @@ func beBroker(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}
+
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		os.Exit(0)
 	}()
+
 	fmt.Println(l.Addr())
 	return b.Serve(l)
 }
@@ -63,19 +67,23 @@ type child struct {
 
 func startChild(t *testing.T, dir string) child {
 	t.Helper()
+
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), childDir+"="+dir)
 	cmd.Stderr = os.Stderr
 	in := must(cmd.StdinPipe())(t)
 	out := must(cmd.StdoutPipe())(t)
+
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	c := child{served{dir: dir}, cmd}
 	t.Cleanup(func() {
 		_ = in.Close()
 		c.kill()
 	})
+
 	address := must(bufio.NewReader(out).ReadString('\n'))(t)
 	c.address = strings.TrimSpace(address)
 	return c
@@ -92,6 +100,7 @@ func (c child) kill() {
 func TestKilledBrokerLosesNothingThatItConfirmed(t *testing.T) {
 	chance := seed.Rand(t)
 	dir := t.TempDir()
+
 	// numbers of messages
 	sent := 0
 	confirmed := map[int]bool{}
@@ -102,13 +111,16 @@ func TestKilledBrokerLosesNothingThatItConfirmed(t *testing.T) {
 		if err := ch.ExchangeDeclare("events", "topic", true, false, false, false, nil); err != nil {
 			t.Fatal(err)
 		}
+
 		must(ch.QueueDeclare("log", true, false, false, false, amqp.Table{"x-max-length": int64(1 << 20)}))(t)
 		if err := ch.QueueBind("log", "log.#", "events", false, nil); err != nil {
 			t.Fatal(err)
 		}
+
 		if round == 0 {
 			must(ch.QueueDeclare("passing", false, false, false, false, nil))(t)
 		}
+
 		sent = publishUntil(t, c, ch, sent, 200+chance.IntN(800), confirmed)
 		want(t, startChild(t, dir), confirmed, sent)
 	}
@@ -119,6 +131,7 @@ func publishUntil(t *testing.T, c child, ch *amqp.Channel, from, kill int, confi
 	if err := ch.Confirm(false); err != nil {
 		t.Fatal(err)
 	}
+
 	confirms := ch.NotifyPublish(make(chan amqp.Confirmation, 10_000))
 	stop := make(chan int)
 	go func() {
@@ -132,8 +145,10 @@ func publishUntil(t *testing.T, c child, ch *amqp.Channel, from, kill int, confi
 				break
 			}
 		}
+
 		stop <- n
 	}()
+
 	for range kill {
 		c := next(t, confirms)
 		if !c.Ack {
@@ -141,13 +156,16 @@ func publishUntil(t *testing.T, c child, ch *amqp.Channel, from, kill int, confi
 		}
 		confirmed[from+int(c.DeliveryTag)-1] = true
 	}
+
 	c.kill()
 	sent = <-stop
+
 	for c := range confirms { // confirms that were in flight
 		if c.Ack {
 			confirmed[from+int(c.DeliveryTag)-1] = true
 		}
 	}
+
 	return sent + 1
 }
 
@@ -155,6 +173,7 @@ func publishUntil(t *testing.T, c child, ch *amqp.Channel, from, kill int, confi
 // message that was not sent.
 func want(t *testing.T, c child, confirmed map[int]bool, sent int) {
 	t.Helper()
+
 	ch := channel(t, dial(t, c.served))
 	q := must(ch.QueueDeclarePassive("log", true, false, false, false, nil))(t)
 	got := must(ch.Consume("log", "", false, false, false, false, nil))(t)
@@ -167,13 +186,16 @@ func want(t *testing.T, c child, confirmed map[int]bool, sent int) {
 		delete(missing, n)
 		last = n
 	}
+
 	if len(missing) > 0 {
 		t.Errorf("%d of %d confirmed messages are lost, such as %d",
 			len(missing), len(confirmed), slices.Sorted(maps.Keys(missing))[0])
 	}
+
 	if _, err := ch.QueueDeclarePassive("passing", false, false, false, false, nil); err == nil {
 		t.Error("a transient queue is there again")
 	}
+
 	c.kill()
 }
 
@@ -186,41 +208,51 @@ func TestRestartKeepsEverythingDurable(t *testing.T) {
 	if err := s.Ensure(t.Context(), agent); err != nil {
 		t.Fatal(err)
 	}
+
 	conn := dial(t, s)
 	ch := channel(t, conn)
+
 	args := amqp.Table{
 		"x-queue-type":             "quorum",
 		"x-delivery-limit":         int32(5),
 		"x-dead-letter-exchange":   "dead",
 		"x-single-active-consumer": true,
 	}
+
 	must(ch.QueueDeclare("q", true, false, false, false, args))(t)
 	if err := ch.ExchangeDeclare("x", "headers", true, false, false, false, amqp.Table{
 		"alternate-exchange": "amq.fanout",
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := ch.QueueBind("q", "", "x", false, amqp.Table{"x-match": "any", "a": "b"}); err != nil {
 		t.Fatal(err)
 	}
+
 	publishAll(t, ch, "x", amqp.Table{"a": "b"}, "0", "1", "2", "3")
 	got := must(ch.Consume("q", "", false, false, false, false, nil))(t)
+
 	first := next(t, got)
 	second := next(t, got)
 	if err := first.Ack(false); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := second.Nack(false, true); err != nil {
 		t.Fatal(err)
 	}
+
 	wait.True(t, "three messages", func() bool { return s.Status().Messages == 3 })
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	s = serve(t, broker.Config{Dir: dir})
 	ch = channel(t, dial(t, s))
 	must(ch.QueueDeclare("q", true, false, false, false, args))(t)
 	publishAll(t, ch, "x", amqp.Table{"a": "b"}, "4")
+
 	got = must(ch.Consume("q", "", false, false, false, false, nil))(t)
 	for _, body := range []string{"1", "2", "3", "4"} {
 		d := next(t, got)
@@ -228,6 +260,7 @@ func TestRestartKeepsEverythingDurable(t *testing.T) {
 			t.Errorf("%q, redelivered %v; want %q", d.Body, d.Redelivered, body)
 		}
 	}
+
 	if _, err := amqp.Dial("amqp://agent:pw@" + s.address + "/"); err != nil {
 		t.Errorf("a user of Ensure is not there: %v", err)
 	}
@@ -235,9 +268,11 @@ func TestRestartKeepsEverythingDurable(t *testing.T) {
 
 func publishAll(t *testing.T, ch *amqp.Channel, exchange string, headers amqp.Table, bodies ...string) {
 	t.Helper()
+
 	if err := ch.Confirm(false); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, body := range bodies {
 		c := must(ch.PublishWithDeferredConfirmWithContext(t.Context(), exchange, "", true, false, amqp.Publishing{
 			Body:         []byte(body),
@@ -262,7 +297,9 @@ func TestDiskHoldsWhatIsThereNotWhatWas(t *testing.T) {
 	if err := ch.QueueBind("old", "", "amq.direct", false, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	publishAll(t, ch, "amq.direct", nil, "a", "b", "c")
+
 	got := must(ch.Consume("new", "", true, false, false, false, nil))(t)
 	confirms := ch.NotifyPublish(make(chan amqp.Confirmation, 64))
 	body := make([]byte, 256<<10)
@@ -273,13 +310,16 @@ func TestDiskHoldsWhatIsThereNotWhatWas(t *testing.T) {
 		}); err != nil {
 			t.Fatal(err)
 		}
+
 		next(t, got)
 		next(t, confirms)
 	}
+
 	wait.True(t, "a small journal", func() bool { return sizeOf(t, dir) < 60<<20 })
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	s = serve(t, broker.Config{Dir: dir})
 	ch = channel(t, dial(t, s))
 	for _, want := range []string{"a", "b", "c"} {
@@ -288,6 +328,7 @@ func TestDiskHoldsWhatIsThereNotWhatWas(t *testing.T) {
 			t.Errorf("%q %v %v, want %q", d.Body, ok, err, want)
 		}
 	}
+
 	wait.True(t, "nothing left", func() bool { return s.Status().Messages == 0 })
 }
 
@@ -304,6 +345,7 @@ func sizeOf(t *testing.T, dir string) (total int64) {
 func TestFolderHasOneBroker(t *testing.T) {
 	dir := t.TempDir()
 	serve(t, broker.Config{Dir: dir})
+
 	_, err := broker.Open(broker.Config{Dir: dir})
 	if err == nil || !strings.Contains(err.Error(), "another broker") {
 		t.Errorf("a second broker: %v", err)
@@ -315,18 +357,23 @@ func TestClosedBrokerSaysSo(t *testing.T) {
 	s := serve(t, broker.Config{Dir: t.TempDir()})
 	conn := dial(t, s)
 	ended := conn.NotifyClose(make(chan *amqp.Error, 1))
+
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	if e := next(t, ended); e.Code != amqp.ConnectionForced {
 		t.Errorf("clients hear %v", e)
 	}
+
 	if err := s.Ensure(t.Context(), owner); !errors.Is(err, broker.ErrClosed) {
 		t.Errorf("Ensure: %v", err)
 	}
+
 	if err := s.Remove(t.Context(), "x"); !errors.Is(err, broker.ErrClosed) {
 		t.Errorf("Remove: %v", err)
 	}
+
 	if err := s.Close(); err != nil {
 		t.Errorf("Close again: %v", err)
 	}

@@ -21,30 +21,38 @@ func (c *conn) greet() error {
 	if err := c.nc.SetDeadline(time.Now().Add(greetTime)); err != nil {
 		return err
 	}
+
 	if err := c.secure(); err != nil {
 		return err
 	}
+
 	c.frames = wire.NewReader(c, firstFrame)
 	hello, err := c.frames.Bytes(len(wire.ProtocolHeader))
 	if err != nil {
 		return err
 	}
+
 	if string(hello) != wire.ProtocolHeader {
 		_, err := c.nc.Write([]byte(wire.ProtocolHeader))
 		return errors.Join(fmt.Errorf("the protocol header %q is not that of AMQP 0-9-1", hello), err)
 	}
+
 	for _, step := range []func() error{c.authenticate, c.tune, c.openHost} {
 		if err := step(); err != nil {
 			return c.turnAway(err)
 		}
 	}
+
 	if err := c.nc.SetDeadline(time.Time{}); err != nil {
 		return err
 	}
+
 	c.deadlineAt = time.Time{} // heartbeats are checked from here on
-	if c.closing.Load() {      // closed meanwhile
+
+	if c.closing.Load() { // closed meanwhile
 		c.hurry()
 	}
+
 	c.frames.Max = c.maxFrame
 	c.log.Info("a client is connected", "user", c.userName)
 	return nil
@@ -55,15 +63,18 @@ func (c *conn) secure() error {
 	if c.b.cfg.TLS == nil {
 		return nil
 	}
+
 	t := tls.Server(c.nc, c.b.cfg.TLS)
 	ctx, cancel := context.WithTimeout(c.ctx, greetTime)
 	defer cancel()
 	if err := t.HandshakeContext(ctx); err != nil {
 		return fmt.Errorf("TLS handshake: %w", err)
 	}
+
 	c.b.mu.Lock()
 	c.nc = t
 	c.b.mu.Unlock()
+
 	return nil
 }
 
@@ -73,7 +84,9 @@ func (c *conn) turnAway(err error) error {
 	if !errors.As(err, &e) {
 		return err
 	}
+
 	c.closing.Store(true)
+
 	if c.writeNow(&wire.ConnectionClose{
 		ReplyCode: e.Code,
 		ReplyText: short(e.Text),
@@ -82,7 +95,9 @@ func (c *conn) turnAway(err error) error {
 	}) != nil {
 		return err
 	}
+
 	c.hurry()
+
 	for {
 		f, readErr := c.frames.Next()
 		if readErr != nil || c.awaitCloseOk(f) != nil {
@@ -97,6 +112,7 @@ func (c *conn) writeNow(m wire.Method) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = c.nc.Write(frame)
 	return err
 }
@@ -112,21 +128,26 @@ func hear[M wire.Method](c *conn) (M, error) {
 		if f.Type == wire.FrameHeartbeat {
 			continue
 		}
+
 		if f.Type != wire.FrameMethod || f.Channel != 0 {
 			return want, wire.Errorf(wire.UnexpectedFrame, "a frame of type %d on channel %d during the negotiation",
 				f.Type, f.Channel)
 		}
+
 		m, err := c.decode.Method(f.Payload)
 		if err != nil {
 			return want, err
 		}
+
 		if got, ok := m.(M); ok {
 			return got, nil
 		}
+
 		if _, ok := m.(*wire.ConnectionClose); ok {
 			return want, errors.Join(errors.New("it closed the connection during the negotiation"),
 				c.writeNow(&wire.ConnectionCloseOk{}))
 		}
+
 		return want, wire.Errorf(wire.CommandInvalid, "method %d of class %d during the negotiation",
 			m.ID().Number(), m.ID().Class())
 	}
@@ -149,8 +170,12 @@ func (c *conn) authenticate() error {
 	if t := c.b.cfg.TLS; t != nil && t.ClientCAs != nil {
 		mechanisms = "PLAIN EXTERNAL"
 	}
+
 	err := c.writeNow(&wire.ConnectionStart{
-		VersionMajor: 0, VersionMinor: 9, Mechanisms: []byte(mechanisms), Locales: []byte("en_US"),
+		VersionMajor: 0,
+		VersionMinor: 9,
+		Mechanisms:   []byte(mechanisms),
+		Locales:      []byte("en_US"),
 		ServerProperties: wire.Table{
 			{Name: "product", Value: "Roboconf Workbench"},
 			{Name: "version", Value: "1.0"},
@@ -161,11 +186,14 @@ func (c *conn) authenticate() error {
 	if err != nil {
 		return err
 	}
+
 	m, err := hear[*wire.ConnectionStartOk](c)
 	if err != nil {
 		return err
 	}
+
 	c.understand(m.ClientProperties)
+
 	name, user, err := c.credentials(m)
 	if err != nil {
 		return err
@@ -173,11 +201,13 @@ func (c *conn) authenticate() error {
 	if user == nil {
 		return c.refuseLogin(name, m)
 	}
+
 	c.b.mu.Lock()
 	c.userName = name
 	c.user = user
 	c.rightsOf = c.b.rights - 1
 	c.b.mu.Unlock()
+
 	return nil
 }
 
@@ -189,9 +219,11 @@ func (c *conn) understand(properties wire.Table) {
 		v, _ := can.Find(name)
 		return v == true
 	}
+
 	c.able.blocked = able("connection.blocked")
 	c.able.cancel = able("consumer_cancel_notify")
 	c.able.refusals = able("authentication_failure_close")
+
 	if name, _ := properties.Find("connection_name"); name != nil {
 		if text, ok := name.(string); ok {
 			c.log = c.log.With("name", short(text))
@@ -216,6 +248,7 @@ func (c *conn) credentials(m *wire.ConnectionStartOk) (name string, user *accoun
 		}
 		return name, c.b.known(name), nil
 	}
+
 	return "", nil, wire.Errorf(wire.CommandInvalid, "unknown authentication mechanism '%s'", m.Mechanism)
 }
 
@@ -224,16 +257,20 @@ func (c *conn) refuseLogin(name string, m *wire.ConnectionStartOk) error {
 	c.log.Warn("a login is refused", "user", short(name), "mechanism", m.Mechanism)
 	timer := time.NewTimer(loginDelay)
 	defer timer.Stop()
+
 	select {
 	case <-timer.C:
 	case <-c.ctx.Done():
 	}
+
 	if !c.able.refusals {
 		return errors.New("wrong credentials")
 	}
+
 	breach := wire.Errorf(wire.AccessRefused,
 		"Login was refused using authentication mechanism %s. For details see the broker logfile.", m.Mechanism)
 	breach.Method = m.ID()
+
 	return breach
 }
 
@@ -247,10 +284,12 @@ func (c *conn) tune() error {
 	}); err != nil {
 		return err
 	}
+
 	m, err := hear[*wire.ConnectionTuneOk](c)
 	if err != nil {
 		return err
 	}
+
 	switch {
 	case m.FrameMax == 0 || m.FrameMax > frameMax:
 		return wire.Errorf(wire.NotAllowed, "negotiated frame_max = %d is higher than the maximum allowed value (%d)",
@@ -262,9 +301,11 @@ func (c *conn) tune() error {
 		return wire.Errorf(wire.NotAllowed, "negotiated channel_max = %d is higher than the maximum allowed value (%d)",
 			m.ChannelMax, channelMax)
 	}
+
 	c.maxFrame = int(m.FrameMax)
 	c.maxChannel = m.ChannelMax
 	c.beat = time.Duration(m.Heartbeat) * time.Second
+
 	return nil
 }
 
@@ -273,10 +314,12 @@ func (c *conn) openHost() error {
 	if err != nil {
 		return err
 	}
+
 	if m.VirtualHost != "/" {
 		breach := wire.Errorf(wire.NotAllowed, "vhost %s not found", m.VirtualHost)
 		breach.Method = m.ID()
 		return breach
 	}
+
 	return c.writeNow(&wire.ConnectionOpenOk{})
 }

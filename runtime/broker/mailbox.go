@@ -66,28 +66,36 @@ func newDeclaration(arguments wire.Table) (declaration, error) {
 			return d, refusal("x-queue-type", kind, "there are classic, quorum")
 		}
 	}
+
 	for _, f := range arguments {
 		if err := d.argument(f); err != nil {
 			return d, err
 		}
 	}
+
 	if d.deadKey != nil && d.deadTo == nil {
 		return d, refusal("x-dead-letter-routing-key", *d.deadKey, "there is no x-dead-letter-exchange")
 	}
+
 	return d, nil
 }
 
 func (d *declaration) argument(f wire.Field) (err error) {
 	switch f.Name {
 	case "x-queue-type":
+
 	case "x-message-ttl":
 		d.settings.TTL, err = milliseconds(f, 0)
+
 	case "x-expires":
 		d.expires, err = milliseconds(f, 1)
+
 	case "x-max-length":
 		d.settings.MaxLength, err = count(f)
+
 	case "x-max-length-bytes":
 		d.settings.MaxBytes, err = count(f)
+
 	case "x-delivery-limit":
 		var n int64
 		n, err = count(f)
@@ -95,21 +103,27 @@ func (d *declaration) argument(f wire.Field) (err error) {
 		if err == nil && !d.quorum {
 			err = refusal(f.Name, f.Value, "only queues of the type quorum have it")
 		}
+
 	case "x-overflow":
 		err = d.overflow(f)
+
 	case "x-dead-letter-exchange":
 		d.deadTo, err = text(f)
+
 	case "x-dead-letter-routing-key":
 		d.deadKey, err = text(f)
+
 	case "x-single-active-consumer":
 		is, ok := f.Value.(bool)
 		d.settings.SingleActive = is
 		if !ok {
 			err = refusal(f.Name, f.Value, "it is true or false")
 		}
+
 	default:
 		err = refusal(f.Name, f.Value, "this broker knows no such argument")
 	}
+
 	return err
 }
 
@@ -127,6 +141,7 @@ func (d *declaration) overflow(f wire.Field) error {
 			return nil
 		}
 	}
+
 	return refusal(f.Name, f.Value, "there are drop-head, reject-publish and, for classic queues, reject-publish-dlx")
 }
 
@@ -160,6 +175,7 @@ func (q *mailbox) sameAs(d declaration) error {
 		return wire.Errorf(wire.PreconditionFailed, "inequivalent arg '%s' for queue '%s' in vhost '/': "+
 			"received %v but current is %v", what, q.name, shown(want), shown(have))
 	}
+
 	flags := []struct {
 		name       string
 		want, have bool
@@ -167,11 +183,13 @@ func (q *mailbox) sameAs(d declaration) error {
 		{"durable", d.durable, q.decl.durable},
 		{"auto_delete", d.autoDelete, q.decl.autoDelete},
 	}
+
 	for _, f := range flags {
 		if f.want != f.have {
 			return differs(f.name, f.want, f.have)
 		}
 	}
+
 	return differing(d.arguments, q.decl.arguments, differs)
 }
 
@@ -182,11 +200,13 @@ func differing(want, have wire.Table, differs func(what string, want, have any) 
 			return differs(f.Name, f.Value, v)
 		}
 	}
+
 	for _, f := range have {
 		if _, there := want.Find(f.Name); !there {
 			return differs(f.Name, nil, f.Value)
 		}
 	}
+
 	return nil
 }
 
@@ -196,10 +216,12 @@ func sameValue(a, b any) bool {
 	if ok && also {
 		return n == m
 	}
+
 	switch a.(type) {
 	case string, bool:
 		return a == b
 	}
+
 	return false
 }
 

@@ -47,6 +47,7 @@ func newMessage(exchange, key string, props, body []byte) (*message, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	m := &message{exchange: exchange, key: key, props: props, body: body, persistent: digest.Persistent, ttl: -1}
 	if digest.HasExpiration {
 		ms, err := strconv.ParseUint(string(digest.Expiration), 10, 32)
@@ -56,6 +57,7 @@ func newMessage(exchange, key string, props, body []byte) (*message, error) {
 		}
 		m.ttl = int64(ms) * int64(time.Millisecond)
 	}
+
 	return m, nil
 }
 

@@ -70,16 +70,20 @@ func newOutbox() *outbox {
 func (o *outbox) push(i item) (full bool) {
 	o.mu.Lock()
 	first := len(o.items) == 0
+
 	if !o.closed {
 		o.items = append(o.items, i)
 		o.size += i.size()
 	}
+
 	full = o.size > congested
 	o.paused = o.paused || full
 	o.mu.Unlock()
+
 	if first {
 		o.ring()
 	}
+
 	return full
 }
 
@@ -108,10 +112,13 @@ func (o *outbox) stuffed() bool {
 func (o *outbox) take(last []item) (items []item, done bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	clear(last)
+
 	if cap(last) > 1024 {
 		last = nil
 	}
+
 	items = o.items
 	o.items = last[:0]
 	return items, o.closed && len(items) == 0
@@ -121,6 +128,7 @@ func (o *outbox) take(last []item) (items []item, done bool) {
 func (o *outbox) sent(bytes int) (relief bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	before := o.size
 	o.size -= bytes
 	if before > stuffed && o.size <= stuffed {
@@ -129,10 +137,12 @@ func (o *outbox) sent(bytes int) (relief bool) {
 		default:
 		}
 	}
+
 	relief = o.paused && o.size < relieved
 	if relief {
 		o.paused = false
 	}
+
 	return relief
 }
 
@@ -163,6 +173,7 @@ func (w *writer) run() error {
 		defer ticker.Stop()
 		tick = ticker.C
 	}
+
 	var items []item
 	var done bool
 	idle := true
@@ -171,6 +182,7 @@ func (w *writer) run() error {
 		if done {
 			return nil
 		}
+
 		if len(items) > 0 {
 			if err := w.send(items); err != nil {
 				return err
@@ -178,6 +190,7 @@ func (w *writer) run() error {
 			idle = false
 			continue
 		}
+
 		select {
 		case <-w.out.wake:
 		case <-tick:
@@ -205,12 +218,14 @@ func (w *writer) send(items []item) error {
 		w.buf = nil
 		buffers.Put(lent)
 	}()
+
 	gone := 0
 	for i := range items {
 		it := &items[i]
 		if err := w.encode(it); err != nil {
 			return err
 		}
+
 		gone += it.size()
 		if len(w.buf) >= writeSize {
 			if err := w.flushed(gone); err != nil {
@@ -219,6 +234,7 @@ func (w *writer) send(items []item) error {
 			gone = 0
 		}
 	}
+
 	return w.flushed(gone)
 }
 
@@ -226,9 +242,11 @@ func (w *writer) send(items []item) error {
 func (w *writer) flushed(gone int) error {
 	err := w.flush(w.buf)
 	w.buf = w.buf[:0]
+
 	if w.out.sent(gone) {
 		w.relieve()
 	}
+
 	return err
 }
 
@@ -236,9 +254,11 @@ func (w *writer) flush(b []byte) error {
 	if len(b) == 0 {
 		return nil
 	}
+
 	if err := w.nc.SetWriteDeadline(time.Now().Add(sendTimeout)); err != nil {
 		return err
 	}
+
 	_, err := w.nc.Write(b)
 	return err
 }
@@ -255,6 +275,7 @@ func (w *writer) encode(it *item) error {
 		w.nack = wire.BasicNack{DeliveryTag: it.tag, Multiple: it.again}
 		return w.method(it.channel, &w.nack)
 	}
+
 	var err error
 	switch m := it.msg; it.kind {
 	case itemDeliver:
@@ -266,6 +287,7 @@ func (w *writer) encode(it *item) error {
 			RoutingKey:  m.key,
 		}
 		err = w.method(it.channel, &w.deliver)
+
 	case itemGet:
 		w.get = wire.BasicGetOk{
 			DeliveryTag:  it.tag,
@@ -275,6 +297,7 @@ func (w *writer) encode(it *item) error {
 			MessageCount: it.count,
 		}
 		err = w.method(it.channel, &w.get)
+
 	case itemReturn:
 		w.returned = wire.BasicReturn{
 			ReplyCode:  wire.NoRoute,
@@ -284,9 +307,11 @@ func (w *writer) encode(it *item) error {
 		}
 		err = w.method(it.channel, &w.returned)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return w.content(it)
 }
 
@@ -302,24 +327,30 @@ func (w *writer) content(it *item) error {
 	if props == nil {
 		props = it.msg.props
 	}
+
 	body := it.msg.body
 	w.buf = wire.AppendHeader(w.buf, it.channel, uint64(len(body)), props)
 	for len(body) > 0 {
 		part := body[:min(len(body), w.maxFrame-wire.Overhead)]
 		body = body[len(part):]
+
 		w.buf = wire.AppendFrameHead(w.buf, wire.FrameBody, it.channel, len(part))
 		if len(part) >= writeSize/2 {
 			if err := w.flush(w.buf); err != nil {
 				return err
 			}
+
 			if err := w.flush(part); err != nil {
 				return err
 			}
+
 			w.buf = w.buf[:0]
 		} else {
 			w.buf = append(w.buf, part...)
 		}
+
 		w.buf = wire.AppendFrameEnd(w.buf)
 	}
+
 	return nil
 }

@@ -12,10 +12,12 @@ func (ch *channel) beginPublish(m *wire.BasicPublish) error {
 	if m.Immediate {
 		return wire.Errorf(wire.NotImplemented, "immediate=true")
 	}
+
 	ch.conn.mayPublish()
 	ch.publish = *m
 	ch.method = &ch.publish
 	ch.headed = false
+
 	return nil
 }
 
@@ -27,6 +29,7 @@ func (ch *channel) content(c *conn, f wire.Frame) error {
 	if ch.closing {
 		return nil
 	}
+
 	var err error
 	switch {
 	case ch.method == nil:
@@ -38,11 +41,13 @@ func (ch *channel) content(c *conn, f wire.Frame) error {
 	default:
 		return wire.Errorf(wire.UnexpectedFrame, "a frame of type %d out of order in content", f.Type)
 	}
+
 	if err == nil && ch.headed && uint64(len(ch.body)) == ch.size {
 		m := ch.method
 		ch.method = nil
 		err = ch.received(m)
 	}
+
 	return ch.finish((&wire.BasicPublish{}).ID(), err)
 }
 
@@ -51,14 +56,17 @@ func (ch *channel) header(payload []byte) error {
 	if err != nil {
 		return err
 	}
+
 	if class != wire.ClassBasic {
 		return wire.Errorf(wire.UnexpectedFrame, "expected content header for class 60, got one for class %d instead",
 			class)
 	}
+
 	if limit := ch.conn.b.cfg.MaxBody; size > uint64(limit) {
 		return wire.Errorf(wire.PreconditionFailed, "message size %d is larger than configured max size %d",
 			size, limit)
 	}
+
 	// A small message needs only one allocation.
 	room := make([]byte, len(props)+int(min(size, atFirst)))
 	copy(room, props)
@@ -66,6 +74,7 @@ func (ch *channel) header(payload []byte) error {
 	ch.size = size
 	ch.props = room[:len(props):len(props)]
 	ch.body = room[len(props):len(props)]
+
 	return nil
 }
 
@@ -84,13 +93,17 @@ func (ch *channel) received(m *wire.BasicPublish) error {
 	msg, err := newMessage(m.Exchange, m.RoutingKey, ch.props, ch.body)
 	ch.props = nil
 	ch.body = nil
+
 	if err != nil {
 		return err
 	}
+
 	b.do(func(now int64) { err = ch.route(msg, m.Mandatory, now) })
+
 	if b.disk != nil {
 		c.awaitDisk()
 	}
+
 	return err
 }
 
@@ -99,18 +112,22 @@ func (ch *channel) route(msg *message, mandatory bool, now int64) error {
 	c := ch.conn
 	b := ch.conn.b
 	x := b.router.Exchange(msg.exchange)
+
 	if err := c.may(write, "exchange", msg.exchange); err != nil {
 		return err
 	}
+
 	if x == nil {
 		return wire.Errorf(wire.NotFound, "no exchange '%s' in vhost '/'", msg.exchange)
 	}
 	if x.Settings.Internal {
 		return wire.Errorf(wire.AccessRefused, "cannot publish to internal exchange '%s' in vhost '/'", x.Name)
 	}
+
 	if err := c.isUser(msg.props); err != nil {
 		return err
 	}
+
 	msg.exchange = x.Name // share the memory of the name
 	c.targets = c.targets[:0]
 	for _, name := range b.router.Route(x, msg.key, msg.headers) {
@@ -118,14 +135,18 @@ func (ch *channel) route(msg *message, mandatory bool, now int64) error {
 			c.targets = append(c.targets, q)
 		}
 	}
+
 	if len(c.targets) == 0 && mandatory {
 		c.out.push(item{kind: itemReturn, channel: ch.number, msg: msg})
 	}
+
 	refused, batch := b.enqueue(msg, c.targets, now)
 	clear(c.targets)
+
 	if ch.confirms {
 		ch.owe(batch, refused)
 	}
+
 	return nil
 }
 
@@ -156,9 +177,11 @@ func (ch *channel) owe(batch uint64, refused bool) {
 	} else {
 		ch.owed = append(ch.owed, owed{ch.published, batch, refused})
 	}
+
 	if batch != 0 {
 		b.disk.confirmLater(batch, ch)
 	}
+
 	// The confirmation is sent when there is nothing more to read, so that it can cover many messages.
 	if !ch.dirty {
 		ch.dirty = true
@@ -172,16 +195,20 @@ func (ch *channel) sendConfirms() {
 	for n < len(ch.owed) && (ch.owed[n].batch == 0 || ch.conn.b.disk.log.Safe(ch.owed[n].batch)) {
 		n++
 	}
+
 	for i := 0; i < n; i++ {
 		o := ch.owed[i]
 		if i+1 < n && ch.owed[i+1].refused == o.refused {
 			continue
 		}
+
 		it := item{kind: itemAck, channel: ch.number, tag: o.upTo, again: true}
 		if o.refused {
 			it.kind = itemNack
 		}
+
 		ch.conn.out.push(it)
 	}
+
 	ch.owed = ch.owed[:copy(ch.owed, ch.owed[n:])]
 }

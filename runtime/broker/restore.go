@@ -20,8 +20,10 @@ func (r *restoring) apply(segment uint64, rec any, size int) {
 	switch rec := rec.(type) {
 	case record.User:
 		r.user(rec)
+
 	case record.UserGone:
 		delete(r.b.users, rec.Name)
+
 	case record.Exchange:
 		r.b.router.Declare(rec.Name, route.Settings{
 			Kind:       rec.Kind,
@@ -30,22 +32,30 @@ func (r *restoring) apply(segment uint64, rec any, size int) {
 			Internal:   rec.Internal,
 			Alternate:  rec.Alternate,
 		})
+
 	case record.ExchangeGone:
 		r.b.router.Delete(rec.Name)
+
 	case record.Queue:
 		r.queue(rec)
+
 	case record.QueueGone:
 		r.queueGone(rec.Number)
+
 	case record.Binding:
 		r.binding(rec)
+
 	case *record.Message:
 		r.message(segment, rec, size)
+
 	case record.Removed:
 		r.removed(rec.Queue, rec.Pos)
+
 	case record.Delivered:
 		if e := r.places[rec.Queue][rec.Pos]; e != nil {
 			e.Delivered = true
 		}
+
 	case record.Returned:
 		if e := r.places[rec.Queue][rec.Pos]; e != nil {
 			e.Delivered = true
@@ -64,25 +74,31 @@ func (r *restoring) user(rec record.User) {
 		keysText: rec.Keys,
 		kept:     true,
 	}
+
 	if err := a.compile(); err != nil {
 		r.b.log.Error("ignoring a stored user", "err", err)
 		return
 	}
+
 	r.b.users[rec.Name] = a
 }
 
 func (r *restoring) queue(rec record.Queue) {
 	r.b.numbers = max(r.b.numbers, rec.Number)
+
 	if r.byNumber[rec.Number] != nil {
 		return
 	}
+
 	decl, err := newDeclaration(rec.Arguments)
 	if err != nil {
 		r.b.log.Error("ignoring a stored queue", "queue", rec.Name, "err", err)
 		return
 	}
+
 	decl.durable = true
 	decl.autoDelete = rec.AutoDelete
+
 	q := newMailbox(rec.Name, rec.Number, decl)
 	q.kept = true
 	r.byNumber[rec.Number] = q
@@ -95,11 +111,14 @@ func (r *restoring) queueGone(number uint64) {
 	if q == nil {
 		return
 	}
+
 	for pos := range r.places[number] {
 		r.removed(number, pos)
 	}
+
 	delete(r.byNumber, number)
 	delete(r.places, number)
+
 	if r.b.queues[q.name] == q {
 		delete(r.b.queues, q.name)
 		r.b.router.Drop(q.name, false)
@@ -114,6 +133,7 @@ func (r *restoring) binding(rec record.Binding) {
 		ToExchange:  rec.ToExchange,
 		Arguments:   rec.Arguments,
 	}
+
 	if rec.Gone {
 		r.b.router.Unbind(to)
 	} else {
@@ -128,18 +148,22 @@ func (r *restoring) message(segment uint64, rec *record.Message, size int) {
 		r.b.log.Error("ignoring a stored message", "exchange", rec.Exchange, "key", rec.Key, "err", err)
 		return
 	}
+
 	m.props = slices.Clone(m.props)
+
 	for _, f := range rec.Refs {
 		q := r.byNumber[f.Queue]
 		places := r.places[f.Queue]
 		if q == nil {
 			continue
 		}
+
 		if old := places[f.Pos]; old != nil {
 			// It was written again; only the last segment counts.
 			r.move(old.Msg, segment, size)
 			continue
 		}
+
 		e := &entry{
 			Msg:       m,
 			Pos:       f.Pos,
@@ -148,11 +172,13 @@ func (r *restoring) message(segment uint64, rec *record.Message, size int) {
 			Returns:   f.Returns,
 			Delivered: f.Delivered,
 		}
+
 		places[f.Pos] = e
 		q.ready.Reserve(f.Pos)
 		r.b.hold(m)
 		m.places = append(m.places, queuePosition{q, e})
 	}
+
 	if len(m.places) > 0 {
 		r.b.disk.add(m, segment, size)
 	}
@@ -170,7 +196,9 @@ func (r *restoring) removed(number, pos uint64) {
 	if q == nil {
 		return
 	}
+
 	q.ready.Reserve(pos)
+
 	if e := r.places[number][pos]; e != nil {
 		delete(r.places[number], pos)
 		r.b.letGo(q, e)
@@ -188,5 +216,6 @@ func (r *restoring) finish() {
 		q.used = now
 		r.b.touch(q)
 	}
+
 	r.b.settle(now)
 }

@@ -47,18 +47,23 @@ func (b *Broker) pump(q *mailbox, now int64) {
 			b.discard(q, e, expired, now)
 			continue
 		}
+
 		e, c, ok := q.ready.Next()
 		if !ok {
 			break
 		}
+
 		b.deliver(q, e, c)
 	}
+
 	for e := q.ready.Overflow(); e != nil; e = q.ready.Overflow() {
 		b.discard(q, e, tooLong, now)
 	}
+
 	for e := q.ready.Expired(now); e != nil; e = q.ready.Expired(now) {
 		b.discard(q, e, expired, now)
 	}
+
 	b.setAlarm(q)
 }
 
@@ -75,13 +80,16 @@ func (b *Broker) deliver(q *mailbox, e *entry, c *consumer) {
 		msg:      e.Msg,
 		props:    q.counted(e),
 	}
+
 	if ch.conn.out.push(it) {
 		ch.conn.paused = true
 	}
+
 	if c.noAck {
 		b.release(q, e)
 		return
 	}
+
 	c.out++
 	b.markUnacked(ch, held{tag: ch.lastTag, queue: q, entry: e, consumer: c})
 }
@@ -93,9 +101,11 @@ func (b *Broker) markUnacked(ch *channel, h held) {
 	q.unacked++
 	q.unackedBytes += e.Size
 	ch.lent.push(h)
+
 	if h.consumer != nil {
 		ch.out++
 	}
+
 	if !e.Delivered {
 		e.Delivered = true
 		if q.writes(e) {
@@ -109,11 +119,14 @@ func (b *Broker) unmarkUnacked(ch *channel, h held) {
 	q := h.queue
 	q.unacked--
 	q.unackedBytes -= h.entry.Size
+
 	if h.consumer != nil {
 		h.consumer.out--
 		ch.out--
 	}
+
 	b.touch(q)
+
 	if ch.prefetch > 0 { // other consumers of the channel may have waited too
 		for _, c := range ch.consumers {
 			b.touch(c.queue)
@@ -126,10 +139,12 @@ func (q *mailbox) counted(e *entry) []byte {
 	if !q.decl.quorum || e.Returns == 0 {
 		return nil
 	}
+
 	p, err := wire.DecodeProperties(e.Msg.props)
 	if err != nil {
 		return nil
 	}
+
 	p.Headers = p.Headers.With("x-delivery-count", int64(e.Returns))
 	return p.Append(nil)
 }
@@ -150,17 +165,21 @@ func (b *Broker) enqueue(m *message, queues []*mailbox, now int64) (refused bool
 			}
 			continue
 		}
+
 		e := q.ready.Push(now, m, int64(len(m.body)), m.deadline(now))
 		b.hold(m)
 		if q.writes(e) {
 			m.places = append(m.places, queuePosition{q, e})
 			refs = append(refs, ref(q, e))
 		}
+
 		b.touch(q)
 	}
+
 	if refs != nil {
 		batch = b.disk.message(m, refs)
 	}
+
 	return refused, batch
 }
 
@@ -192,6 +211,7 @@ func (b *Broker) letGo(q *mailbox, e *entry) {
 			break
 		}
 	}
+
 	m.refs--
 	if m.refs == 0 {
 		b.held -= m.cost()
@@ -207,10 +227,12 @@ func (b *Broker) requeue(ch *channel, h held, now int64) {
 		b.letGo(q, e)
 		return
 	}
+
 	if !q.ready.Requeue(e) {
 		b.discard(q, e, returnedTooOften, now)
 		return
 	}
+
 	if q.writes(e) {
 		b.disk.returned(q, e)
 	}
@@ -224,11 +246,14 @@ func (b *Broker) weigh() {
 	case b.held > b.cfg.MemoryLimit, b.blocked != "" && b.held > b.cfg.MemoryLimit/10*9:
 		reason = "low on memory"
 	}
+
 	if (reason == "") == (b.blocked == "") {
 		return
 	}
+
 	b.blocked = reason
 	b.blocking.Store(reason != "")
+
 	if reason == "" {
 		b.log.Info("publishers are unblocked", "bytes", b.held)
 		close(b.unblocked)
@@ -236,6 +261,7 @@ func (b *Broker) weigh() {
 	} else {
 		b.log.Warn("publishers are blocked", "reason", reason, "bytes", b.held, "limit", b.cfg.MemoryLimit)
 	}
+
 	for c := range b.conns {
 		c.notifyBlocked(reason)
 	}

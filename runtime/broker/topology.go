@@ -31,15 +31,18 @@ func (ch *channel) change(answer wire.Method, do func(now int64) (batch uint64, 
 	if err != nil {
 		return err
 	}
+
 	if err := ch.conn.b.wait(ch.conn.ctx, batch); err != nil {
 		if ch.conn.closing.Load() {
 			return nil // reported already
 		}
 		return err
 	}
+
 	if answer != nil {
 		ch.conn.send(ch.number, answer)
 	}
+
 	return nil
 }
 
@@ -55,29 +58,36 @@ func (ch *channel) exchangeDeclare(m *wire.ExchangeDeclare) error {
 	return ch.change(unless(m.NoWait, &wire.ExchangeDeclareOk{}), func(int64) (uint64, error) {
 		b := ch.conn.b
 		x := b.router.Exchange(m.Exchange)
+
 		if m.Passive {
 			if x == nil {
 				return 0, wire.Errorf(wire.NotFound, "no exchange '%s' in vhost '/'", m.Exchange)
 			}
 			return 0, nil
 		}
+
 		if m.Exchange == "" {
 			return 0, wire.Errorf(wire.AccessRefused, "operation not permitted on the default exchange")
 		}
+
 		s, err := ch.exchangeSettings(m)
 		if err != nil {
 			return 0, err
 		}
+
 		if x != nil {
 			return 0, sameExchange(x, s)
 		}
 		if strings.HasPrefix(m.Exchange, "amq.") {
 			return 0, wire.Errorf(wire.AccessRefused, "exchange name '%s' contains reserved prefix 'amq.*'", m.Exchange)
 		}
+
 		x = b.router.Declare(m.Exchange, s)
+
 		if !s.Durable || b.disk == nil {
 			return 0, nil
 		}
+
 		return b.disk.define(exchangeRecord(x)), nil
 	})
 }
@@ -85,26 +95,33 @@ func (ch *channel) exchangeDeclare(m *wire.ExchangeDeclare) error {
 // exchangeSettings parses a declaration and checks the permissions.
 func (ch *channel) exchangeSettings(m *wire.ExchangeDeclare) (route.Settings, error) {
 	s := route.Settings{Kind: m.Type, Durable: m.Durable, AutoDelete: m.AutoDelete, Internal: m.Internal}
+
 	if !route.Known(m.Type) {
 		return s, wire.Errorf(wire.CommandInvalid, "unknown exchange type '%s'", m.Type)
 	}
+
 	if err := ch.conn.may(configure, "exchange", m.Exchange); err != nil {
 		return s, err
 	}
+
 	for _, f := range m.Arguments {
 		alternate, ok := f.Value.(string)
 		if f.Name != "alternate-exchange" || !ok {
 			return s, wire.Errorf(wire.PreconditionFailed, "invalid arg '%s' for exchange '%s' in vhost '/': %v: "+
 				"this broker knows alternate-exchange, a name", f.Name, m.Exchange, f.Value)
 		}
+
 		if err := ch.conn.may(read, "exchange", m.Exchange); err != nil {
 			return s, err
 		}
+
 		if err := ch.conn.may(write, "exchange", alternate); err != nil {
 			return s, err
 		}
+
 		s.Alternate = alternate
 	}
+
 	return s, nil
 }
 
@@ -126,21 +143,25 @@ func sameExchange(x *route.Exchange, s route.Settings) error {
 				"received '%v' but current is '%v'", d.name, x.Name, d.want, d.have)
 		}
 	}
+
 	return nil
 }
 
 func (ch *channel) exchangeDelete(m *wire.ExchangeDelete) error {
 	return ch.change(unless(m.NoWait, &wire.ExchangeDeleteOk{}), func(int64) (uint64, error) {
 		b := ch.conn.b
+
 		if m.Exchange == "" {
 			return 0, wire.Errorf(wire.AccessRefused, "operation not permitted on the default exchange")
 		}
 		if predeclared(m.Exchange) {
 			return 0, wire.Errorf(wire.AccessRefused, "exchange name '%s' contains reserved prefix 'amq.*'", m.Exchange)
 		}
+
 		if err := ch.conn.may(configure, "exchange", m.Exchange); err != nil {
 			return 0, err
 		}
+
 		x := b.router.Exchange(m.Exchange)
 		switch {
 		case x == nil:
@@ -148,6 +169,7 @@ func (ch *channel) exchangeDelete(m *wire.ExchangeDelete) error {
 		case m.IfUnused && !x.Unused():
 			return 0, wire.Errorf(wire.PreconditionFailed, "exchange '%s' in vhost '/' in use", m.Exchange)
 		}
+
 		return b.exchangesGone(b.router.Delete(m.Exchange)), nil
 	})
 }
@@ -175,42 +197,53 @@ func (ch *channel) ends(to *binding, needed bool) (found bool, err error) {
 		if err != nil {
 			return false, err
 		}
+
 		if to.destination == "" && to.key == "" {
 			to.key = name
 		}
+
 		to.destination = name
 		there = b.queues[name] != nil
 	}
+
 	if to.source == "" || (to.toExchange && to.destination == "") {
 		return false, wire.Errorf(wire.AccessRefused, "operation not permitted on the default exchange")
 	}
+
 	if err := ch.conn.may(write, what, to.destination); err != nil {
 		return false, err
 	}
+
 	if err := ch.conn.may(read, "exchange", to.source); err != nil {
 		return false, err
 	}
+
 	if !ch.conn.user.binds(to.source, to.key) { // the user exists, because it has the read permission
 		return false, wire.Errorf(wire.AccessRefused, "read access to topic '%s' in exchange '%s' in vhost '/' "+
 			"refused for user '%s'", to.key, to.source, ch.conn.userName)
 	}
+
 	if there && !to.toExchange {
 		if err := ch.mayUse(b.queues[to.destination]); err != nil {
 			return false, err
 		}
 	}
+
 	if !there && needed {
 		return false, wire.Errorf(wire.NotFound, "no %s '%s' in vhost '/'", what, to.destination)
 	}
+
 	source := b.router.Exchange(to.source)
 	if source == nil && needed {
 		return false, wire.Errorf(wire.NotFound, "no exchange '%s' in vhost '/'", to.source)
 	}
+
 	if needed && source.Settings.Kind == route.Headers {
 		if err := route.ValidHeaders(to.arguments); err != nil {
 			return false, err
 		}
 	}
+
 	return there && source != nil, nil
 }
 
@@ -227,12 +260,15 @@ func (to binding) routed() route.Binding {
 func (ch *channel) bind(to binding, noWait bool, answer wire.Method) error {
 	return ch.change(unless(noWait, answer), func(int64) (uint64, error) {
 		b := ch.conn.b
+
 		if _, err := ch.ends(&to, true); err != nil {
 			return 0, err
 		}
+
 		if !b.router.Bind(to.routed()) || b.disk == nil || !b.lasting(to.routed()) {
 			return 0, nil
 		}
+
 		return b.disk.define(bindingRecord(to.routed(), false)), nil
 	})
 }
@@ -240,15 +276,18 @@ func (ch *channel) bind(to binding, noWait bool, answer wire.Method) error {
 func (ch *channel) unbind(to binding, noWait bool, answer wire.Method) error {
 	return ch.change(unless(noWait, answer), func(int64) (batch uint64, err error) {
 		b := ch.conn.b
+
 		found, err := ch.ends(&to, false)
 		if err != nil || !found {
 			return 0, err
 		}
+
 		lasting := b.disk != nil && b.lasting(to.routed())
 		was, gone := b.router.Unbind(to.routed())
 		if was && lasting {
 			batch = b.disk.define(bindingRecord(to.routed(), true))
 		}
+
 		return max(batch, b.exchangesGone(gone)), nil
 	})
 }
@@ -257,9 +296,11 @@ func (ch *channel) queueDeclare(m *wire.QueueDeclare) error {
 	answer := &wire.QueueDeclareOk{}
 	return ch.change(unless(m.NoWait, answer), func(int64) (batch uint64, err error) {
 		b := ch.conn.b
+
 		if m.Queue == "" && !m.Passive {
 			m.Queue = generated()
 		}
+
 		q := b.queues[m.Queue]
 		if m.Passive {
 			var name string
@@ -269,16 +310,20 @@ func (ch *channel) queueDeclare(m *wire.QueueDeclare) error {
 		} else {
 			q, batch, err = ch.declare(m, q)
 		}
+
 		if err != nil {
 			return 0, err
 		}
+
 		b.useNow(q)
 		ch.queue = q.name
+
 		*answer = wire.QueueDeclareOk{
 			Queue:         q.name,
 			MessageCount:  uint32(q.ready.Len()),
 			ConsumerCount: uint32(len(q.ready.Consumers())),
 		}
+
 		return batch, nil
 	})
 }
@@ -286,41 +331,52 @@ func (ch *channel) queueDeclare(m *wire.QueueDeclare) error {
 // declare creates a queue, or checks that the existing one has the same properties.
 func (ch *channel) declare(m *wire.QueueDeclare, q *mailbox) (*mailbox, uint64, error) {
 	b := ch.conn.b
+
 	if err := ch.conn.may(configure, "queue", m.Queue); err != nil {
 		return nil, 0, err
 	}
+
 	d, err := newDeclaration(m.Arguments)
 	if err != nil {
 		return nil, 0, err
 	}
+
 	d.durable = m.Durable
 	d.exclusive = m.Exclusive
 	d.autoDelete = m.AutoDelete
+
 	if q != nil {
 		if err := ch.mayUse(q); err != nil {
 			return nil, 0, err
 		}
+
 		if d.exclusive != q.decl.exclusive {
 			return nil, 0, wire.Errorf(wire.PreconditionFailed,
 				"inequivalent arg 'exclusive' for queue '%s' in vhost '/': received '%t' but current is '%t'",
 				q.name, d.exclusive, q.decl.exclusive)
 		}
+
 		return q, 0, q.sameAs(d)
 	}
+
 	if err := ch.mayDeclare(m, d); err != nil {
 		return nil, 0, err
 	}
+
 	b.numbers++
 	q = newMailbox(m.Queue, b.numbers, d)
 	b.queues[q.name] = q
+
 	if d.exclusive {
 		q.owner = ch.conn
 		ch.conn.exclusives[q] = struct{}{}
 	}
+
 	q.kept = d.durable && !d.exclusive && b.disk != nil
 	if q.kept {
 		return q, b.disk.define(q.record()), nil
 	}
+
 	return q, 0, nil
 }
 
@@ -328,16 +384,20 @@ func (ch *channel) mayDeclare(m *wire.QueueDeclare, d declaration) error {
 	if strings.HasPrefix(m.Queue, "amq.") && !strings.HasPrefix(m.Queue, "amq.gen-") {
 		return wire.Errorf(wire.AccessRefused, "queue name '%s' contains reserved prefix 'amq.*'", m.Queue)
 	}
+
 	if d.quorum && (!d.durable || d.exclusive || d.autoDelete) {
 		return wire.Errorf(wire.PreconditionFailed, "invalid property for queue '%s' in vhost '/': "+
 			"a queue of the type quorum is durable, neither exclusive nor auto-delete", m.Queue)
 	}
+
 	if d.deadTo == nil {
 		return nil
 	}
+
 	if err := ch.conn.may(read, "queue", m.Queue); err != nil {
 		return err
 	}
+
 	return ch.conn.may(write, "exchange", *d.deadTo)
 }
 
@@ -355,10 +415,12 @@ func (ch *channel) queuePurge(m *wire.QueuePurge) error {
 		if err != nil {
 			return 0, err
 		}
+
 		for e := q.ready.Pop(); e != nil; e = q.ready.Pop() {
 			answer.MessageCount++
 			ch.conn.b.release(q, e)
 		}
+
 		return 0, nil
 	})
 }
@@ -367,26 +429,32 @@ func (ch *channel) queueDelete(m *wire.QueueDelete) error {
 	answer := &wire.QueueDeleteOk{}
 	return ch.change(unless(m.NoWait, answer), func(int64) (uint64, error) {
 		b := ch.conn.b
+
 		name, err := ch.named(m.Queue)
 		if err != nil {
 			return 0, err
 		}
+
 		if err := ch.conn.may(configure, "queue", name); err != nil {
 			return 0, err
 		}
+
 		q := b.queues[name]
 		if q == nil {
 			return 0, nil // deleting a missing queue succeeds
 		}
+
 		if err := ch.mayUse(q); err != nil {
 			return 0, err
 		}
+
 		if m.IfUnused && len(q.ready.Consumers()) > 0 {
 			return 0, wire.Errorf(wire.PreconditionFailed, "queue '%s' in vhost '/' in use", q.name)
 		}
 		if m.IfEmpty && q.ready.Len() > 0 {
 			return 0, wire.Errorf(wire.PreconditionFailed, "queue '%s' in vhost '/' not empty", q.name)
 		}
+
 		answer.MessageCount = uint32(q.ready.Len())
 		return b.deleteQueue(q), nil
 	})
@@ -398,19 +466,26 @@ func (b *Broker) deleteQueue(q *mailbox) (batch uint64) {
 	if q.gone {
 		return 0
 	}
+
 	q.gone = true
 	delete(b.queues, q.name)
+
 	if q.owner != nil {
 		delete(q.owner.exclusives, q)
 	}
+
 	gone := b.router.Drop(q.name, false)
+
 	for e := q.ready.Pop(); e != nil; e = q.ready.Pop() {
 		b.letGo(q, e)
 	}
+
 	b.notifyQueueDeleted(q)
+
 	if q.kept {
 		batch = b.disk.define(record.QueueGone{Number: q.number})
 	}
+
 	return max(batch, b.exchangesGone(gone))
 }
 

@@ -43,16 +43,21 @@ func newAccount(u User) (*account, error) {
 		topic:    u.Topic,
 		keysText: u.Keys,
 	}
+
 	if u.Name == "" {
 		return nil, errors.New("make a user: it has no name")
 	}
+
 	rand.Read(a.salt)
+
 	if u.Password != "" { // without a password only a certificate is accepted
 		a.hash = hash(a.salt, u.Password)
 	}
+
 	if err := a.compile(); err != nil {
 		return nil, err
 	}
+
 	return a, nil
 }
 
@@ -61,17 +66,21 @@ func (a *account) compile() error {
 		if text == "" {
 			continue
 		}
+
 		re, err := regexp.Compile("^(?:" + text + ")$")
 		if err != nil {
 			return fmt.Errorf("make the user %q: what it may %s: %w", a.name, permissionNames[i], err)
 		}
+
 		a.may[i] = re
 	}
+
 	var err error
 	a.keys, err = regexp.Compile("^(?:" + a.keysText + ")$")
 	if err != nil {
 		return fmt.Errorf("make the user %q: the keys that it may bind: %w", a.name, err)
 	}
+
 	return nil
 }
 
@@ -101,13 +110,16 @@ func (b *Broker) login(name, password string) *account {
 	b.mu.Lock()
 	a := b.users[name]
 	b.mu.Unlock()
+
 	against := a
 	if a == nil {
 		against = nobody
 	}
+
 	if subtle.ConstantTimeCompare(hash(against.salt, password), against.hash) != 1 {
 		return nil
 	}
+
 	return a
 }
 
@@ -125,22 +137,27 @@ func (b *Broker) Ensure(ctx context.Context, u User) error {
 	if err != nil {
 		return err
 	}
+
 	b.mu.Lock()
 	if b.closed {
 		b.mu.Unlock()
 		return ErrClosed
 	}
+
 	a.kept = b.disk != nil
 	if old := b.users[u.Name]; old != nil && !old.kept {
 		a.kept = false // it is in Config, which is read again at the next start
 	}
+
 	b.users[u.Name] = a
 	b.rights++
+
 	var batch uint64
 	if a.kept {
 		batch = b.disk.define(a.record())
 	}
 	b.mu.Unlock()
+
 	return b.wait(ctx, batch)
 }
 
@@ -164,20 +181,25 @@ func (b *Broker) Remove(ctx context.Context, name string) error {
 		b.mu.Unlock()
 		return ErrClosed
 	}
+
 	a := b.users[name]
 	var batch uint64
 	if a != nil {
 		delete(b.users, name)
 		b.rights++
+
 		if a.kept {
 			batch = b.disk.define(record.UserGone{Name: name})
 		}
+
 		for c := range b.conns {
 			if c.userName == name {
 				c.force(fmt.Sprintf("user '%s' is deleted", name))
 			}
 		}
 	}
+
 	b.mu.Unlock()
+
 	return b.wait(ctx, batch)
 }

@@ -26,6 +26,7 @@ func (j *job) chooseBases(ctx context.Context) error {
 		return b.Fallback == nil || docker.CheckName(b.Image) != nil || j.Contexts[b.Image] != "" ||
 			strings.HasPrefix(b.Image, StepPrefix)
 	})
+
 	missing := map[string]bool{}
 	language := false
 	for _, b := range bases {
@@ -36,6 +37,7 @@ func (j *job) chooseBases(ctx context.Context) error {
 		missing[b.Image] = !there
 		language = language || (!there && len(b.Fallback) > 0)
 	}
+
 	replaced := map[int]string{}
 	for _, b := range bases {
 		// The stages of a language change together, because one runs what another has built.
@@ -43,14 +45,17 @@ func (j *job) chooseBases(ctx context.Context) error {
 			j.notes = append(j.notes, fmt.Sprintf("%s is built on %s", j.label, b.Image))
 			continue
 		}
+
 		name, has, err := j.prepareFallback(ctx, b)
 		if err != nil {
 			reason := i18n.Textf("no registry answers for %s, and its fallback failed: %v", b.Image, err)
 			return &docker.BuildError{Line: b.Line, Reason: reason}
 		}
+
 		replaced[b.Line] = name
 		j.noteFallback(has, b)
 	}
+
 	j.Text = dockerfile.WithBases(j.Text, replaced)
 	return nil
 }
@@ -82,12 +87,14 @@ func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (there bool, err 
 	if id, err := j.engine.Find(ctx, b.Image, j.Platform); err != nil || id != "" {
 		return true, err
 	}
+
 	named, _ := reference.ParseNormalizedNamed(b.Image) // the caller has checked it
 	sum := sha256.Sum256([]byte(j.engine.Host() + " " + reference.Domain(named)))
 	mark := filepath.Join(j.project.Cache, "silent", fmt.Sprintf("%x", sum[:12]))
 	if info, err := os.Stat(mark); err == nil && time.Since(info.ModTime()).Abs() < silentFor {
 		return false, nil
 	}
+
 	err = j.engine.Pull(ctx, b.Image, j.Platform, j.progress)
 	if err == nil || ctx.Err() != nil {
 		return err == nil, err
@@ -99,10 +106,13 @@ func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (there bool, err 
 			Output: []string{err.Error()},
 		}
 	}
+
 	j.progress(i18n.FromError(err))
+
 	if err := os.MkdirAll(filepath.Dir(mark), 0o700); err != nil {
 		return false, err
 	}
+
 	return false, os.WriteFile(mark, []byte(reference.Domain(named)+"\n"), 0o600)
 }
 
@@ -117,28 +127,35 @@ func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has
 		if err != nil {
 			return nil, nil, err
 		}
+
 		files, err := s.Files(dir)
 		return files, masks(s), err
 	}
+
 	var mu sync.Mutex
 	var last time.Time
 	progress := func(text i18n.Text) {
 		mu.Lock()
 		defer mu.Unlock()
+
 		if last.IsZero() {
 			j.progress(i18n.Textf("making a Debian image in place of %s; this is needed once", b.Image))
 		} else if time.Since(last) < fallbackPause {
 			return
 		}
+
 		last = time.Now()
 		j.progress(i18n.Textf("  %s", text))
 	}
+
 	if name, has, err = j.engine.PrepareFallback(ctx, f, progress); err != nil || j.Platform == "" {
 		return name, has, err
 	}
+
 	id, err := j.engine.Find(ctx, name, j.Platform)
 	if err == nil && id == "" {
 		err = i18n.Errorf("it is only made for the platform of the engine, not for %s", j.Platform)
 	}
+
 	return name, has, err
 }

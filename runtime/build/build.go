@@ -94,24 +94,29 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 	if err != nil {
 		return template.Lock{}, err
 	}
+
 	if uses := p.uses(); len(uses) > 0 {
 		if err := q.Allow(uses); err != nil {
 			return template.Lock{}, err
 		}
 	}
+
 	var routes []*route.Route
 	if q.Observer != nil {
 		q.Observer.Building(p.routes())
 		defer func() { q.Observer.Built(routes) }()
 	}
+
 	if err = p.getImages(ctx, e); err == nil {
 		err = p.replaceMounts(ctx, e)
 	}
+
 	if ctx.Err() != nil {
 		return template.Lock{}, ErrInterrupted
 	} else if err != nil {
 		return template.Lock{}, err
 	}
+
 	lock := template.Lock{Format: template.LockFormat, Components: map[string]template.Locked{}}
 	for _, name := range q.Template.UsedImages() {
 		c := p.components[name]
@@ -121,24 +126,31 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 			Properties: c.properties(),
 			Debug:      c.debugSettings(),
 		}
+
 		c.lockMountedFiles(ctx, &locked)
 		lock.Components[name] = locked
 	}
+
 	for _, c := range append(p.sorted(), p.sources...) {
 		c.noteLacking()
 		c.noteCopiedDotenv()
 	}
+
 	lock.Variables = p.sealedSources()
 	lock.EnvFiles = p.envFiles
 	p.noteHiddenSource(ctx)
 	p.noteDeletions()
+
 	if q.Environment != "" {
 		p.noteIgnoredFiles(ctx)
 	}
+
 	lock.Notes = slices.Compact(slices.Sorted(slices.Values(p.notes)))
+
 	if q.Observer != nil && p.err() == nil {
 		routes = p.routes()
 	}
+
 	return lock, p.err()
 }
 
@@ -160,9 +172,11 @@ func Write(file string, lock template.Lock) error {
 	if err == nil {
 		err = atomicfile.Write(file, append(text, '\n'), 0o600)
 	}
+
 	if err != nil {
 		return i18n.Errorf("save the result of the build: %w", err)
 	}
+
 	return nil
 }
 
@@ -197,11 +211,13 @@ func load(q Request) (*project, error) {
 	if p == nil {
 		return nil, err
 	}
+
 	for _, name := range q.Template.UsedImages() {
 		p.components[name].readProgram()
 		p.components[name].readContainer()
 		p.components[name].readRules()
 	}
+
 	p.readSources()
 	return p, p.err()
 }
@@ -216,8 +232,10 @@ func (p *project) add(name string, path []string) *component {
 	if c := p.components[name]; c != nil {
 		return c
 	}
+
 	c := p.newComponent(name, p.Template.Images[name])
 	p.components[name] = c
+
 	path = append(path, name)
 	for _, n := range c.readImage() {
 		switch {
@@ -231,6 +249,7 @@ func (p *project) add(name string, path []string) *component {
 			c.buildReads = append(c.buildReads, other.buildReads...)
 		}
 	}
+
 	return c
 }
 
@@ -242,10 +261,12 @@ func (p *project) uses() (list []trust.Use) {
 			list = append(list, trust.Use{
 				What: i18n.Textf("build %s with more of this host than the project: %s",
 					name, joinSorted(c.buildReads, ", ")),
-				Line: model.DockerReads + " = " + c.allReads(), Where: c.spec.File,
+				Line:  model.DockerReads + " = " + c.allReads(),
+				Where: c.spec.File,
 			})
 		}
 	}
+
 	for _, c := range p.sources {
 		source := realPath(c.sourceDir) // it has a permission of its own
 		if reads := slices.DeleteFunc(c.reads,
@@ -253,9 +274,11 @@ func (p *project) uses() (list []trust.Use) {
 			list = append(list, trust.Use{
 				What: i18n.Textf("give %s the variables of %s, outside of the project",
 					c.name, joinSorted(reads, ", ")),
-				Line: image.KeyEnvFiles + " = " + joinSorted(reads, ", "), Where: c.spec.File,
+				Line:  image.KeyEnvFiles + " = " + joinSorted(reads, ", "),
+				Where: c.spec.File,
 			})
 		}
 	}
+
 	return list
 }

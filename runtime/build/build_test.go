@@ -60,19 +60,23 @@ func TestVariablesComeFromAllSourcesAndAreSealed(t *testing.T) {
 		".env": "A=dotenv\nB=dotenv\nD=d\n", "a.env": "A=lost\nAPI_TOKEN=\"long-$B\"\n",
 		"b.env": "RAW=\"$B\"\n", "db": "password1\n",
 	})
+
 	f.shell["A"] = "shell"
 	f.engine.config.Env = []string{"GONE=1", "PATH=/bin"}
+
 	p, sealed := f.program()
 	same(t, "program", p, program.Program{
 		Args: []string{"serve"}, Unset: []string{"GONE"}, Secrets: []string{"long-dotenv", "password1"},
 		Env:   []string{"A=shell", "API_TOKEN=long-dotenv", "B=dotenv", "C=c", "D=d", "PATH=/bin", `RAW="$B"`},
 		Files: []program.File{{Path: "/run/secrets/db", Content: []byte("password1\n"), Mode: 0o400}},
 	})
+
 	same(t, "sealed", sealed, true)
 	same(t, "a second lock", f.lock(), f.lock())
 	same(t, "notes", f.lock().Notes,
 		[]string{"the variable NONE is not set, so it is empty  roboconf/graph/web/recipe.properties:4"})
 	f.Environment = "prod"
+
 	if p, _ := f.program(); !slices.Contains(p.Env, "B=") {
 		t.Errorf("an environment has read .env: %q", p.Env)
 	}
@@ -103,12 +107,14 @@ func TestTheHealthCheckIsMergedByField(t *testing.T) {
 		f.engine.config.Health = docker.HealthCheck{
 			Test: []string{"CMD-SHELL", "own"}, Interval: time.Second, Timeout: time.Second,
 		}
+
 		check := &program.Health{
 			Args: want, Interval: time.Second, Timeout: 7 * time.Second, Retries: 3, StartInterval: 5 * time.Second,
 		}
 		if want == nil {
 			check = nil
 		}
+
 		p, _ := f.program()
 		same(t, keys, p.Health, check)
 	}
@@ -128,6 +134,7 @@ func TestThePropertiesOfAMachine(t *testing.T) {
 	f := newFixture(t, texts{"web": "image = a\nports = ${P:-8080}:80, 53/udp\nhostname = h\naliases = y, x\n" +
 		"label.a.b = c\nvolumes = ./src:/app:ro, /app/node_modules, data:/db:nocopy\noption.tmpfs = /tmp\n"}, nil)
 	f.engine.config.Volumes = []string{"/db/", "/logs", "/tmp"}
+
 	got := f.lock().Components["web"].Properties
 	delete(got, variablePrefix+program.Variable("web"))
 	same(t, "properties", got, texts{
@@ -148,21 +155,26 @@ func TestBuildsAreSharedAndOrdered(t *testing.T) {
 		"unused-base": "build = .\nbuild.target = base",
 		"unused-tool": "build = .\nbuild.target = ${A:?}",
 	}, nil)
+
 	lock := f.lock()
+
 	e := f.engine
 	if len(e.builds) != 2 || e.builds[0].Target != "base" ||
 		e.builds[1].Contexts["base"] != "docker-image://"+e.tags[0] {
 		t.Fatalf("builds: %+v", e.builds)
 	}
+
 	same(t, "pulls", e.pulls, []string{"db"})
 	same(t, "components", len(lock.Components), 4)
 	same(t, "image of cron", lock.Components["cron"].Properties[model.DockerImage],
 		"roboconf/shop.web:lab-e3b0c44298fc")
+
 	own := strings.TrimPrefix(e.tags[3], "roboconf/shop.web")
 	same(t, "tags", e.tags[2:], []string{
 		"roboconf/shop.web:lab-e3b0c44298fc", "roboconf/shop.web" + own, "shop",
 		"roboconf/shop.worker:lab-e3b0c44298fc", "roboconf/shop.worker" + own,
 	})
+
 	prefixes := map[string]bool{}
 	for _, q := range []Request{
 		{Source: "/a", Cache: "/ann"}, {Source: "/b", Cache: "/ann"}, {Source: "/a", Cache: "/bob"},
@@ -170,6 +182,7 @@ func TestBuildsAreSharedAndOrdered(t *testing.T) {
 		q.Template = f.Template
 		prefixes[(&component{project: &project{Request: q}}).ownPrefix()] = true
 	}
+
 	same(t, "prefixes of folders and users", len(prefixes), 3)
 	same(t, "may have images", MayHaveImages(f.Source), true)
 }
@@ -201,16 +214,20 @@ func TestFailuresAreSaidInWords(t *testing.T) {
 	if _, err := Run(t.Context(), f.engine, f.Request); err == nil || !strings.Contains(err.Error(), "s6-overlay") {
 		t.Errorf("s6: %v", err)
 	}
+
 	f.engine.during = func(context.Context) error { return &docker.BuildError{Line: 2, Reason: "it failed"} }
+
 	if _, err := Run(t.Context(), f.engine, f.Request); err == nil ||
 		err.Error() != "Dockerfile:2: build web: it failed" {
 		t.Errorf("a failed step: %v", err)
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	f.engine.during = func(ctx context.Context) error {
 		cancel()
 		return ctx.Err()
 	}
+
 	if _, err := Run(ctx, f.engine, f.Request); !errors.Is(err, ErrInterrupted) {
 		t.Errorf("Ctrl-C: %v", err)
 	}
@@ -223,11 +240,13 @@ func TestABuildOutsideOfTheProjectNeedsTrust(t *testing.T) {
 	if err := os.Symlink("../a", filepath.Join(f.Project, "link")); err != nil {
 		t.Fatal(err)
 	}
+
 	_, err := Run(t.Context(), f.engine, f.Request)
 	needed, ok := errors.AsType[*trust.Needed](err)
 	if !ok || len(f.engine.builds) > 0 {
 		t.Fatalf("%v, after %d builds", err, len(f.engine.builds))
 	}
+
 	f.Allow = func([]trust.Use) error { return nil }
 	reads := f.lock().Components["web"].Properties[model.DockerReads]
 	same(t, "reads", reads, around+"/a\n"+around+"/b.env")
@@ -235,6 +254,7 @@ func TestABuildOutsideOfTheProjectNeedsTrust(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(around, ".git"), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	same(t, "reads in a work tree", f.lock().Components["web"].Properties[model.DockerReads], "")
 }
 
@@ -253,10 +273,12 @@ func TestIgnoredFilesThatAnImageTakes(t *testing.T) {
 		"logs/a":        "",
 		"dist/a":        "",
 	})
+
 	files, err := dockerfile.Open(f.Project, filepath.Join(f.Project, "Dockerfile"), f.Source)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	same(t, "taken", takenFiles(files, []string{".env", "dist/", "logs/", "roboconf/"}), []string{".env", "dist"})
 }
 
@@ -271,19 +293,23 @@ func TestVariableFilesComeAfterDotenv(t *testing.T) {
 // Any file of variables is read or refused, in both formats.
 func FuzzVariableFiles(f *testing.F) {
 	f.Add("\ufeff# a\nA=1\r\nexport B=\"${A:-x}\\n\" # b\nC='$A'\nD\nE=${F:?}\n")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		for name, value := range parseRaw(text, func(string) (string, bool) { return "", true }) {
 			if name == "" || strings.Contains(name, "=") || strings.Contains(name+value, "\n") {
 				t.Errorf("%q has the value %q", name, value)
 			}
 		}
+
 		p := &project{Request: Request{Project: t.TempDir(), Shell: func(string) (string, bool) { return "", false }}}
 		if err := os.WriteFile(filepath.Join(p.Project, dotenvFile), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := p.readDotenv(); err != nil && !strings.HasPrefix(err.Error(), "read .env: ") {
 			t.Errorf("the error does not name the file: %v", err)
 		}
+
 		secretsIn(p.dotenv)
 	})
 }

@@ -82,6 +82,7 @@ func TestAPrivateDotenvStaysOutOfAnOwnImage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			files := texts{".env": privateDotenv}
 			maps.Copy(files, tt.files)
+
 			f := newFixture(t, texts{"web": "build = .\n" + tt.recipe}, files)
 			if tt.tracked {
 				for _, args := range [][]string{{"-C", f.Project, "init"}, {"-C", f.Project, "add", "-f", ".env"}} {
@@ -90,11 +91,13 @@ func TestAPrivateDotenvStaysOutOfAnOwnImage(t *testing.T) {
 					}
 				}
 			}
+
 			hidden := false
 			f.engine.inspect = func(b docker.Build) {
 				context, err := dockerfile.Open(b.Context, b.Dockerfile, b.Hidden...)
 				hidden = err == nil && context.Ignores(".env")
 			}
+
 			note := f.lock().EnvFiles[".env"]
 			same(t, "hidden, noted, no warning", []bool{hidden, note.HiddenFrom == "web", note.CopiedBy == ""},
 				[]bool{tt.hidden, tt.hidden, tt.hidden})
@@ -120,11 +123,13 @@ func TestAPulledImageOnlyGetsWhatItAsksFor(t *testing.T) {
 	f.Environment = "prod"
 	f.shell["HOST"] = "shell"
 	f.Variables = config.Variables{{Name: "PW"}: "${secret:PW}", {Name: "HOST"}: "h", {Name: "OTHER"}: "${secret:o}"}
+
 	p, _ := f.program()
 	given := f.configured()
 	same(t, "variables", given, texts{model.EnvInterpolated + "PW": "stored"})
 	p.Configure(given, model.EnvInterpolated)
 	same(t, "command", p.Args, []string{"db", "--password", "stored"})
+
 	env := p.Environ(nil, "", func(name string) (string, bool) { return given[name], true })
 	same(t, "URL", slices.Contains(env, "URL=h/stored"), true)
 }

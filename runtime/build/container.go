@@ -29,22 +29,27 @@ func (c *component) readContainer() {
 	if hostname != "" && !hostName.MatchString(hostname) {
 		c.fail(image.KeyHostname, "%q is no host name", hostname)
 	}
+
 	for _, alias := range aliases {
 		if !hostName.MatchString(alias) {
 			c.fail(image.KeyAliases, "%q is no host name", alias)
 		}
 	}
+
 	c.container = map[string]string{
 		model.DockerPlatform: c.platform,
 		model.DockerHostname: hostname,
 		model.DockerAliases:  joinSorted(aliases, ", "),
 	}
+
 	c.readPorts()
 	c.readVolumes()
 	c.checkDefinitionsAreUsed()
+
 	for _, name := range c.names(image.KeyOption) {
 		c.readOption(name)
 	}
+
 	for _, name := range c.names(image.KeyLabel) {
 		c.outside = nil
 		value := c.value(image.KeyLabel + name)
@@ -70,16 +75,19 @@ func (c *component) readPorts() {
 		if err != nil {
 			c.fail(image.KeyPorts, "%q %w", text, err)
 		}
+
 		for _, item := range items {
 			if p, _ := model.ParsePublishedPort(item); p.Protocol == "tcp" { // ParsePorts has checked it
 				c.program.Ports = append(c.program.Ports, p.Machine)
 				c.ports = append(c.ports, p.Machine)
 			}
+
 			if !slices.Contains(all, item) {
 				all = append(all, item)
 			}
 		}
 	}
+
 	c.container[model.DockerPorts] = strings.Join(all, ", ")
 }
 
@@ -93,12 +101,15 @@ func (c *component) readVolumes() {
 			volumes[v.Target] = v
 		}
 	}
+
 	for folder, v := range volumes {
 		c.covered = append(c.covered, folder)
+
 		if v.Kind == image.Anonymous {
 			c.folders = append(c.folders, folder)
 			continue
 		}
+
 		if v.Kind == image.Named {
 			c.named = append(c.named, folder)
 			c.defineVolume(v.Source)
@@ -109,16 +120,19 @@ func (c *component) readVolumes() {
 			}
 			c.binds = append(c.binds, v)
 		}
+
 		var options []string
 		if v.ReadOnly {
 			options = append(options, "ro")
 		}
+
 		if v.NoCopy {
 			options = append(options, "nocopy")
 		}
 		if v.Subpath != "" {
 			options = append(options, image.SubpathOption+v.Subpath)
 		}
+
 		item := v.Source + ":" + folder + ":" + strings.Join(options, ",")
 		c.container[model.DockerMountPrefix+folder] = strings.TrimSuffix(item, ":")
 	}
@@ -129,15 +143,18 @@ func (c *component) readOption(name string) {
 	if text == "" {
 		return
 	}
+
 	value, err := targetkeys.ParseOption(name, text)
 	if err != nil {
 		c.fail(image.KeyOption+name, "%w", err)
 	}
+
 	if mounts, ok := value.(map[string]string); ok && targetkeys.OptionName(name) == "tmpfs" {
 		for folder := range mounts {
 			c.covered = append(c.covered, path.Clean(folder))
 		}
 	}
+
 	c.container[optionPrefix+name] = text
 }
 
@@ -150,6 +167,7 @@ func (c *component) machineVolumes() string {
 			folders = append(folders, folder)
 		}
 	}
+
 	var items []string
 	for _, folder := range folders {
 		item := slug(folder[1:]) + ":" + folder
@@ -158,6 +176,7 @@ func (c *component) machineVolumes() string {
 		}
 		items = append(items, item)
 	}
+
 	return joinSorted(items, ", ")
 }
 
@@ -169,6 +188,7 @@ func (c *component) properties() map[string]string {
 	} else if c.private {
 		encoded = c.sealed(image.KeyEnvFiles, encoded)
 	}
+
 	all := maps.Clone(c.container)
 	all[model.DockerImage] = c.tag
 	all[model.DockerImageID] = c.config.ID
@@ -180,5 +200,6 @@ func (c *component) properties() map[string]string {
 	maps.DeleteFunc(all, func(key, value string) bool {
 		return value == "" && !strings.HasPrefix(key, model.DockerLabelPrefix) // an empty label is a label
 	})
+
 	return all
 }

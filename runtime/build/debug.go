@@ -13,5 +13,6 @@ func (c *component) debugSettings() []string {
 	if c.build != nil && c.Environment != "" {
 		found = append(found, template.DebugSource(os.DirFS(c.build.Context))...)
 	}
+
 	return found
 }

@@ -23,5 +23,6 @@ func MayHaveImages(dir string) (found bool) {
 			return nil
 		})
 	}
+
 	return found
 }

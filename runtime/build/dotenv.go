@@ -19,10 +19,12 @@ var errorLine = regexp.MustCompile(`^line (\d+): (unterminated)?`)
 // nothing of the file, because that has secrets.
 func ParseDotenv(text string, lookup func(string) (string, bool)) (map[string]string, error) {
 	silenceCompose()
+
 	values, err := dotenv.ParseWithLookup(strings.NewReader(textfile.EndLines(text)), lookup)
 	if _, required := errors.AsType[*compose.MissingRequiredError](err); err == nil || required {
 		return values, err
 	}
+
 	switch m := errorLine.FindStringSubmatch(err.Error()); {
 	case m == nil:
 		return nil, i18n.Errorf("a line is incomplete; write NAME=VALUE, with single quotes around a value that has a $")

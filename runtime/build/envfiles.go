@@ -51,6 +51,7 @@ func (p *project) noteEnvFile(file string, change func(*template.EnvFile)) {
 	if p.envFiles == nil {
 		p.envFiles = map[string]template.EnvFile{}
 	}
+
 	note := p.envFiles[p.shown(file)]
 	change(&note)
 	p.envFiles[p.shown(file)] = note
@@ -74,20 +75,24 @@ func (c *component) noteCopiedDotenv() {
 	if c.build == nil || !filepath.IsAbs(c.build.Context) {
 		return
 	}
+
 	file := filepath.Join(c.build.Context, dotenvFile)
 	ignore := gitfiles.IgnoreFile
+
 	values := peek(file)
 	maps.DeleteFunc(values,
 		func(name, value string) bool { return !secret.IsLikely(name, value) })
 	if len(values) == 0 {
 		return
 	}
+
 	_, copied := c.withDotenv.Load(c.build.Context)
 	if !c.options.git {
 		files, err := dockerfile.Open(c.build.Context, c.build.Dockerfile, c.build.Hidden...)
 		copied = err == nil && takenFiles(files, []string{dotenvFile}) != nil
 		ignore = ".dockerignore"
 	}
+
 	if copied {
 		c.noteEnvFile(file, func(f *template.EnvFile) {
 			f.CopiedBy = c.name

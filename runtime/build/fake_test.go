@@ -50,26 +50,33 @@ func (e *fakeEngine) Build(
 	if e.during != nil {
 		return "", e.during(ctx)
 	}
+
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	if e.inspect != nil {
 		e.inspect(b)
 	}
+
 	id := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(b.Target)))
 	e.images[id] = id
 	e.builds, e.tags = append(e.builds, b), append(e.tags, tags(id)...)
+
 	return id, nil
 }
 
 func (e *fakeEngine) Pull(_ context.Context, name, _ string, _ docker.Progress) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	e.pulls = append(e.pulls, name)
+
 	if e.pullErr == nil {
 		e.images[name] = name
 	} else if e.images[name] != "" {
 		return nil // the real one asks no registry then
 	}
+
 	return e.pullErr
 }
 
@@ -99,11 +106,14 @@ func (e *fakeEngine) PrepareFallback(
 		progress(i18n.Raw(output))
 		return "", "", errors.Join(err, errors.New(output))
 	}
+
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	name := "fallback:" + append(f.Packages, "plain")[0]
 	e.fallbacks = append(e.fallbacks, f)
 	e.images[name] = name
+
 	return name, "Debian " + strings.Join(f.Packages, " "), nil
 }
 
@@ -112,6 +122,7 @@ func (e *fakeEngine) ConfigFor(_ context.Context, name, platform string) (docker
 	if !differs {
 		config = e.config
 	}
+
 	config.ID = name
 	return config, nil
 }
@@ -131,6 +142,7 @@ type fixture struct {
 
 func newFixture(t testing.TB, recipes, files texts) *fixture {
 	t.Helper()
+
 	var graph, instances string
 	all := texts{"Dockerfile": "FROM scratch\nCOPY . .\n"}
 	maps.Copy(all, files)
@@ -143,17 +155,21 @@ func newFixture(t testing.TB, recipes, files texts) *fixture {
 		}
 		all["roboconf/graph/"+name+"/recipe.properties"] = recipes[name]
 	}
+
 	all["roboconf/graph/main.graph"] = graph
 	all["roboconf/instances/main.instances"] = instances
 	all["roboconf/descriptor/application.properties"] = "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
 		"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n"
 	dir := realPath(t.TempDir())
+
 	fsys := fstest.MapFS{}
 	for name, text := range all {
 		fsys[filepath.Join("shop", name)] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	f := &fixture{t: t, shell: texts{}, engine: &fakeEngine{config: docker.ImageConfig{Cmd: []string{"serve"}}}}
 	f.engine.images = texts{}
+
 	f.store = secret.Store{Dir: filepath.Join(dir, "secrets"), Key: filepath.Join(dir, "key")}
 	f.Request = Request{
 		Project: filepath.Join(dir, "shop"), Source: filepath.Join(dir, "shop/roboconf"), Seal: f.store.Seal,
@@ -164,12 +180,14 @@ func newFixture(t testing.TB, recipes, files texts) *fixture {
 		Allow:    func(uses []trust.Use) error { return &trust.Needed{Uses: uses} },
 		Progress: func(i18n.Text) {}, Cache: filepath.Join(dir, "cache"), Mirrors: mirrors.Host{Root: dir},
 	}
+
 	written := os.CopyFS(dir, fsys)
 	var err error
 	f.Template, err = template.Read(f.Source)
 	if errors.Join(written, err) != nil {
 		t.Fatal(written, err)
 	}
+
 	return f
 }
 
@@ -185,13 +203,16 @@ func (f *fixture) lock() template.Lock {
 // program returns the program of the component web, and whether it is sealed.
 func (f *fixture) program() (p program.Program, sealed bool) {
 	f.t.Helper()
+
 	stored := f.lock().Components["web"].Properties[variablePrefix+program.Variable("web")]
 	value, _, err := secret.Resolve(stored, f.store.Value)
 	if err == nil {
 		p, err = program.Decode(value)
 	}
+
 	if err != nil {
 		f.t.Fatal(err)
 	}
+
 	return p, value != stored
 }

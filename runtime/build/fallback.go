@@ -25,6 +25,7 @@ func fallbackFor(b dockerfile.Base) docker.Fallback {
 	if len(b.Fallback) > 0 {
 		f.Script += fmt.Sprintf(versionScript, b.Fallback[0])
 	}
+
 	f.Script += languagesScript
 	name, _, _ := strings.Cut(b.Image, "@")
 	if repository, tag, _ := strings.Cut(path.Base(name), ":"); repository == "golang" {
@@ -36,11 +37,13 @@ func fallbackFor(b dockerfile.Base) docker.Fallback {
 				release = fmt.Sprintf(`1\.%d\.[0-9]+`, max(minor, firstToolchain))
 			}
 		}
+
 		f.Packages = append([]string{"golang-go"}, f.Packages...)
 		f.Script += fmt.Sprintf(goScript, release)
 		f.Env = append(f.Env, "GOPATH=/go",
 			"PATH=/go/bin:/usr/local/go/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
 	}
+
 	f.Script += lastScript
 	return f
 }

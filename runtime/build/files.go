@@ -41,9 +41,11 @@ func (p *project) absolute(name string) string {
 	if home, set := p.Shell("HOME"); set && (name == "~" || strings.HasPrefix(name, "~/")) {
 		name = home + name[1:]
 	}
+
 	if filepath.IsAbs(name) {
 		return filepath.Clean(name)
 	}
+
 	return filepath.Join(p.Project, name)
 }
 
@@ -82,15 +84,18 @@ func readFile(name string) ([]byte, error) {
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() && name != os.DevNull {
 		return nil, i18n.Errorf("%s is not a regular file", name)
 	}
+
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
+
 	text, err := io.ReadAll(io.LimitReader(f, largestFile+1))
 	if len(text) > largestFile {
 		return nil, i18n.Errorf("%s has more than %d KiB", name, largestFile>>10)
 	}
+
 	return text, err
 }
 
@@ -116,6 +121,7 @@ func (p *project) missing(file string) i18n.Text {
 			}
 		}
 	}
+
 	return i18n.Textf("%s does not exist; create it", p.shown(file))
 }
 
@@ -128,17 +134,21 @@ func (p *project) noteIgnoredFiles(ctx context.Context) {
 		if c.build == nil || c.options.git || !filepath.IsAbs(c.build.Context) {
 			continue
 		}
+
 		files, err := dockerfile.Open(c.build.Context, c.build.Dockerfile, c.build.Hidden...)
 		if err != nil {
 			continue // it was there for the build
 		}
+
 		names := takenFiles(files, ignoredByGit(ctx, files.Dir))
 		for n := range names {
 			names[n] = p.shown(filepath.Join(files.Dir, names[n]))
 		}
+
 		if more := len(names) - maxIgnored; more > 0 {
 			names = append(names[:maxIgnored], fmt.Sprintf("and %d more", more))
 		}
+
 		if len(names) > 0 {
 			p.notes = append(p.notes, fmt.Sprintf(
 				"the image of %s takes files that git ignores: %s  .dockerignore keeps them out",
@@ -158,6 +168,7 @@ func (p *project) noteHiddenSource(ctx context.Context) {
 			if !below || !c.options.git {
 				continue
 			}
+
 			names, _ := gitfiles.List(ctx, filepath.Join(c.build.Context, inner)) // the project may lack that folder
 			if at := slices.IndexFunc(names, sourceFile.MatchString); at >= 0 {
 				p.notes = append(p.notes, template.WarningMark+fmt.Sprintf(
@@ -195,8 +206,10 @@ func takenFiles(files *dockerfile.Context, paths []string) (taken []string) {
 				taken = append(taken, start)
 				return fs.SkipAll
 			}
+
 			return nil
 		})
 	}
+
 	return taken
 }

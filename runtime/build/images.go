@@ -37,45 +37,60 @@ func (c *component) readImage() (needs []need) {
 	if err := docker.CheckName(c.image); err != nil && (c.image != "" || !c.has(image.KeyBuild)) {
 		c.fail(image.KeyImage, "%q is not the name of an image: %w", c.image, err)
 	}
+
 	if !c.has(image.KeyBuild) {
 		if other := c.builderOf(c.image); other != "" {
 			return []need{{image.KeyImage, other}}
 		}
 		return nil
 	}
+
 	c.build = &docker.Build{
-		Hidden: []string{c.Source}, Target: c.value(image.KeyTarget), Network: c.value(image.KeyBuildNetwork),
+		Hidden:   []string{c.Source},
+		Target:   c.value(image.KeyTarget),
+		Network:  c.value(image.KeyBuildNetwork),
 		Platform: c.platform,
-		Args:     map[string]string{}, Secrets: map[string]docker.BuildSecret{}, Contexts: map[string]string{},
+		Args:     map[string]string{},
+		Secrets:  map[string]docker.BuildSecret{},
+		Contexts: map[string]string{},
 	}
+
 	if c.build.Network == "host" {
 		c.buildReads = append(c.buildReads, "the network")
 	}
+
 	c.readOptions()
 	c.readDockerfile()
+
 	withoutModel := c.options.git || strings.EqualFold(c.value(image.KeyBuildFiles), image.FilesProject)
 	if withoutModel && c.build.Context == c.Source {
 		c.build.Hidden = c.modelPaths()
 	}
+
 	if c.options.git {
 		c.build.Hidden = slices.Concat(c.build.Hidden, c.labFiles())
 	} else {
 		c.hidePrivateFiles()
 	}
+
 	for _, name := range c.list(image.KeyBuildPass) {
 		if value, set := c.lookup(name); set {
 			c.build.Args[name] = value
 		}
 	}
+
 	for _, name := range c.names(image.KeyBuildArg) {
 		c.build.Args[name] = c.value(image.KeyBuildArg + name)
 	}
+
 	for _, name := range c.names(image.KeyBuildSecret) {
 		c.build.Secrets[name] = c.buildSecret(image.KeyBuildSecret + name)
 	}
+
 	for _, other := range c.list(image.KeyBuildAfter) {
 		needs = append(needs, need{image.KeyBuildAfter, other})
 	}
+
 	return append(needs, c.readContexts()...)
 }
 
@@ -88,6 +103,7 @@ func (p *project) builderOf(name string) string {
 			return other
 		}
 	}
+
 	return ""
 }
 
@@ -100,12 +116,15 @@ func (c *component) readOptions() {
 		}
 		return value
 	}
+
 	c.options.git = choice(image.KeyBuildFiles, image.FilesDocker, image.FilesGit, image.FilesProject) == image.FilesGit
 	c.options.mirrors = choice(image.KeyBuildMirrors, "false", "true") == "true"
+
 	builder := choice(image.KeyBuildBuilder, image.BuilderDockerfile, image.BuilderRailpack, image.BuilderPack)
 	if builder != image.BuilderDockerfile {
 		c.build.Program = builder
 		c.options = options{git: true}
+
 		for _, key := range slices.Sorted(maps.Keys(c.spec.Values)) {
 			if key == image.KeyTarget || (key == image.KeyBuildNetwork && builder == image.BuilderRailpack) ||
 				strings.HasPrefix(key, image.KeyBuildSecret) || strings.HasPrefix(key, image.KeyBuildContext) {
@@ -123,34 +142,42 @@ func (c *component) readDockerfile() {
 			c.fail(image.KeyBuild, "%s, %s and %s need a folder, not an address",
 				image.KeyBuildFiles, image.KeyBuildMirrors, image.KeyBuildBuilder)
 		}
+
 		if filepath.IsAbs(b.Dockerfile) {
 			c.path(b.Dockerfile, &c.buildReads)
 		}
+
 		return
 	}
+
 	b.Context = realPath(c.path(b.Context, &c.buildReads))
 	if info, err := os.Stat(b.Context); err != nil || !info.IsDir() {
 		c.fail(image.KeyBuild, "%s is no folder", c.shown(b.Context))
 		return
 	}
+
 	if b.Program != "" {
 		return
 	}
+
 	key := image.KeyDockerfile
 	names := []string{b.Dockerfile}
 	if b.Dockerfile == "" { // the defaults of Docker, then of Podman
 		key = image.KeyBuild
 		names = []string{"Dockerfile", "dockerfile", "Containerfile"}
 	}
+
 	for n, name := range names {
 		if !filepath.IsAbs(name) {
 			names[n] = filepath.Join(b.Context, name)
 		}
+
 		if info, err := os.Stat(names[n]); err == nil && info.Mode().IsRegular() {
 			b.Dockerfile = c.path(names[n], &c.buildReads)
 			return
 		}
 	}
+
 	c.fail(key, "%s does not exist", c.shown(names[0]))
 }
 
@@ -166,6 +193,7 @@ func (c *component) buildSecret(key string) (s docker.BuildSecret) {
 	} else {
 		c.fail(key, "begin with %s or %s", image.FromFile, image.FromVariable)
 	}
+
 	return s
 }
 
@@ -182,8 +210,10 @@ func (c *component) readContexts() (needs []need) {
 		} else if !remoteContext.MatchString(value) {
 			value = c.path(value, &c.buildReads)
 		}
+
 		c.build.Contexts[name] = value
 	}
+
 	return needs
 }
 
@@ -195,6 +225,7 @@ func slug(text string) string {
 	if plain == text && len(plain) <= 40 && plain != "" {
 		return plain
 	}
+
 	sum := sha256.Sum256([]byte(text))
 	return strings.TrimPrefix(fmt.Sprintf("%s-%x", strings.TrimRight(plain[:min(40, len(plain))], "-"), sum[:3]), "-")
 }
@@ -229,12 +260,15 @@ func (p *project) groups() (groups [][]*component) {
 				identity += " " + other.name
 			}
 		}
+
 		if _, ok := known[identity]; !ok {
 			known[identity] = len(groups)
 			groups = append(groups, nil)
 		}
+
 		groups[known[identity]] = append(groups[known[identity]], c)
 	}
+
 	return groups
 }
 
@@ -242,6 +276,7 @@ func (p *project) groups() (groups [][]*component) {
 func (p *project) getImages(ctx context.Context, e Engine) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
+
 	var work sync.WaitGroup
 	for _, group := range p.groups() {
 		work.Go(func() {
@@ -249,11 +284,13 @@ func (p *project) getImages(ctx context.Context, e Engine) error {
 				fail(err)
 				return
 			}
+
 			for _, c := range group {
 				close(c.done)
 			}
 		})
 	}
+
 	work.Wait()
 	return context.Cause(ctx)
 }
@@ -267,6 +304,7 @@ func (p *project) getImage(ctx context.Context, e Engine, group []*component) (e
 			return ctx.Err()
 		}
 	}
+
 	switch {
 	case c.build != nil:
 		p.track(group, Running)
@@ -282,10 +320,12 @@ func (p *project) getImage(ctx context.Context, e Engine, group []*component) (e
 		c.built = true
 		return nil
 	}
+
 	if err := e.Pull(ctx, c.image, c.platform, p.Progress); err != nil {
 		return i18n.Errorf("%s: the image %s is not on the engine, and could not be pulled; "+
 			"check its name, the network and docker login\n  | %w", c.place(image.KeyImage), c.image, err)
 	}
+
 	c.tag = c.image
 	c.config, err = e.ConfigFor(ctx, c.image, c.platform)
 	return err
@@ -304,12 +344,15 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	for _, c := range group {
 		names = append(names, c.name)
 	}
+
 	first := group[0]
 	label := strings.Join(names, ", ")
 	begun := time.Now()
+
 	for name, other := range first.contexts {
 		first.build.Contexts[name] = "docker-image://" + p.components[other].tag
 	}
+
 	j := &job{Build: *first.build, options: first.options, project: p, engine: e, label: label, needs: first.needs}
 	j.progress = func(text i18n.Text) { p.Progress(i18n.Textf("%s%s: %s", indent, first.name, text)) }
 	j.tags = func(id string) (tags []string) {
@@ -321,19 +364,23 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 		}
 		return tags
 	}
+
 	id, err := j.run(ctx)
 	if err != nil && len(j.hints) > 0 {
 		err = i18n.Errorf("%w\n  %s", err, i18n.Join("\n  ", slices.Compact(j.hints)...))
 	}
+
 	if failed, ok := errors.AsType[*docker.BuildError](err); ok && failed.Line > 0 {
 		return i18n.Errorf("%s:%d: build %s: %w", p.shown(first.build.Dockerfile), failed.Line, label, err)
 	} else if err != nil {
 		return i18n.Errorf("%s: build %s: %w", first.place(image.KeyBuild), label, err)
 	}
+
 	config, err := e.ConfigFor(ctx, id, first.platform)
 	if err != nil {
 		return err
 	}
+
 	hasTriggers := j.baseHasTriggers(ctx)
 	for _, c := range group {
 		c.tag = c.tagFor(id)
@@ -341,14 +388,17 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 		c.built = true
 		c.buildNotes = j.notes
 		c.baseHasTriggers = hasTriggers
+
 		err := cmp.Or(e.KeepTags(ctx, c.tagPrefix(), KeptImages), e.KeepTags(ctx, c.ownPrefix(), KeptImages))
 		if err != nil && ctx.Err() == nil {
 			p.Progress(i18n.FromError(err)) // the next build tries again
 		}
 	}
+
 	if !j.skipped {
 		p.Progress(i18n.Textf("built %s in %.1f s", label, time.Since(begun).Seconds()))
 	}
+
 	return nil
 }
 

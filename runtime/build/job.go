@@ -48,16 +48,21 @@ func (j *job) run(ctx context.Context) (id string, err error) {
 		if err != nil {
 			return "", err
 		}
+
 		j.Text = string(text)
 		if j.Text == "" {
 			return "", &docker.BuildError{Line: 1, Reason: "the Dockerfile is empty"}
 		}
+
 		j.resume(ctx)
+
 		if err := j.chooseBases(ctx); err != nil {
 			return "", err
 		}
+
 		j.Text = dockerfile.Renamed(j.Text, j.Args, func(name string) string { return j.builtAs(name, j.needs) })
 	}
+
 	return j.buildText(ctx)
 }
 
@@ -71,6 +76,7 @@ func (j *job) builtAs(name string, among []*component) string {
 			return tag
 		}
 	}
+
 	return ""
 }
 
@@ -90,40 +96,51 @@ func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 		return "", i18n.Errorf("copy the files of the project: %w", err)
 	}
 	defer s.Close()
+
 	files, err := j.project.gitQuery(j.Build).Files(ctx)
 	if err != nil {
 		return "", err
 	}
+
 	if slices.ContainsFunc(files, func(f gitfiles.File) bool { return f.Name == dotenvFile }) {
 		j.project.withDotenv.Store(j.Context, true)
 	}
+
 	inputs, err := j.inputs(ctx)
 	if err != nil {
 		return "", err
 	}
+
 	if s.Matches(files) {
 		if id, err = j.reuse(ctx, s.Image(inputs+s.Digest())); id != "" || err != nil {
 			return id, err
 		}
 	}
+
 	if err := s.Update(ctx, files); err != nil {
 		return "", i18n.Errorf("copy the files of the project: %w", err)
 	}
+
 	if id, err = j.reuse(ctx, s.Image(inputs+s.Digest())); id != "" || err != nil {
 		return id, err
 	}
+
 	b := j.Build
 	b.Context = s.Dir()
 	b.Whole = true
+
 	if id, err = j.build(ctx, b); err != nil {
 		return "", err
 	}
+
 	if after, _ := j.inputs(ctx); inputs != "" && after == inputs { // a base may have been pulled meanwhile
 		err = s.Remember(inputs+s.Digest(), id)
 	}
+
 	if err = errors.Join(err, snapshot.RemoveUnused(root)); err != nil {
 		j.progress(i18n.FromError(err)) // the image is good, and the next build tries again
 	}
+
 	return id, nil
 }
 
@@ -135,10 +152,12 @@ func (p *project) gitQuery(b docker.Build) gitfiles.Query {
 			without = append(without, filepath.ToSlash(rest))
 		}
 	}
+
 	query := gitfiles.Query{Dir: b.Context, Without: without}
 	if p.Source != b.Context {
 		query.Also = p.Source
 	}
+
 	return query
 }
 
@@ -148,18 +167,22 @@ func (j *job) inputs(ctx context.Context) (string, error) {
 	if j.Program != "" || len(j.Contexts) > 0 || dockerfile.Parse(j.Text).MayDownload() {
 		return "", nil
 	}
+
 	h := sha256.New()
 	fmt.Fprintf(h, "%q %q %q %q %q %v", j.Text, j.Args, j.Target, j.Platform, j.Network, j.mirrors)
 	for _, b := range dockerfile.Bases(j.Text, j.Args) {
 		if docker.CheckName(b.Image) != nil {
 			return "", nil
 		}
+
 		id, err := j.engine.Find(ctx, b.Image, j.Platform)
 		if id == "" || err != nil {
 			return "", err
 		}
+
 		fmt.Fprint(h, id)
 	}
+
 	return fmt.Sprintf("%x", h.Sum(nil)), nil
 }
 
@@ -168,9 +191,11 @@ func (j *job) reuse(ctx context.Context, known string) (id string, err error) {
 	if known == "" {
 		return "", nil
 	}
+
 	if id, err = j.engine.Find(ctx, known, ""); id == "" || err != nil {
 		return "", err
 	}
+
 	j.skipped = true
 	return id, j.engine.Tag(ctx, id, j.tags(id))
 }
@@ -178,16 +203,19 @@ func (j *job) reuse(ctx context.Context, known string) (id string, err error) {
 // build builds with the mirrors of the user.
 func (j *job) build(ctx context.Context, b docker.Build) (string, error) {
 	j.project.Progress(i18n.Textf("building %s", j.label))
+
 	if j.mirrors {
 		dir, err := os.MkdirTemp("", "roboconf-mirrors-")
 		if err != nil {
 			return "", err
 		}
 		defer os.RemoveAll(dir)
+
 		if err := j.addMirrors(ctx, &b, dir); err != nil {
 			return "", i18n.Errorf("%s: %w", image.KeyBuildMirrors, err)
 		}
 	}
+
 	return j.runBuilder(ctx, b)
 }
 
@@ -201,11 +229,14 @@ func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error
 	if err != nil {
 		return err
 	}
+
 	if len(s.Loopback) > 0 && b.Network != "host" {
 		j.warn("your mirror or proxy at %s is on the loopback of this host, which a build only reaches with %s = host",
 			strings.Join(s.Loopback, ", "), image.KeyBuildNetwork)
 	}
+
 	b.Replace = append(b.Replace, masks(s)...)
+
 	if j.engine.IsClassic(ctx) {
 		j.warn("your proxy applies, but not your mirrors and certificates, because the classic builder has no " +
 			"secrets; install the docker command with buildx")
@@ -215,10 +246,12 @@ func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error
 		maps.Copy(b.Args, j.Args)
 		return nil
 	}
+
 	files, err := s.Files(mountDir)
 	if err != nil {
 		return err
 	}
+
 	b.Secrets = maps.Clone(b.Secrets)
 	flags := ""
 	command := ". " + mountDir + "/" + mirrors.Script + "; "
@@ -231,10 +264,12 @@ func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error
 			return err
 		}
 	}
+
 	text, skipped := dockerfile.PrefixRuns(b.Text, flags, command)
 	for _, line := range skipped {
 		j.warn("your mirrors do not apply in line %d, because no shell reads that RUN", line)
 	}
+
 	b.Text = text
 	b.Replace = append([]string{flags, "", command, ""}, b.Replace...)
 	return nil

@@ -59,6 +59,7 @@ func TestWhichMountedFilesRunAJobAgain(t *testing.T) {
 	} {
 		f := jobFixture(t, c.recipe)
 		before := f.lock()
+
 		file := f.save(c.file, "changed")
 		after := f.lock()
 

@@ -44,11 +44,13 @@ func TestTheBuilderGetsWhatGitSees(t *testing.T) {
 			".dockerignore":       "*\n",
 			"src/a":               "",
 		})
+
 		var names []string
 		f.engine.inspect = func(b docker.Build) {
 			same(t, "whole", b.Whole, true)
 			names, _ = fs.Glob(os.DirFS(b.Context), "*")
 		}
+
 		f.lock()
 		same(t, "the context", names, []string{".dockerignore", ".gitignore", "Dockerfile", "src"})
 	}
@@ -59,6 +61,7 @@ func TestTheIgnoreFileOfTheApplicationCounts(t *testing.T) {
 		"roboconf/.rbcignore": "*.pem\n", ".gitignore": ".env\n",
 		"web/Dockerfile": "FROM scratch\n", "web/key.pem": "", "web/.env": "",
 	})
+
 	var names []string
 	f.engine.inspect = func(b docker.Build) { names, _ = fs.Glob(os.DirFS(b.Context), "*") }
 	f.lock()
@@ -70,6 +73,7 @@ func TestTheBuilderRunsOnlyAfterAChange(t *testing.T) {
 		"roboconf/Dockerfile": "FROM base\n",
 		".gitignore":          "log",
 	})
+
 	f.engine.images["base"] = "1"
 	for _, c := range []struct {
 		what   string
@@ -113,11 +117,13 @@ func TestDebianReplacesTheBaseWhereNoRegistryAnswers(t *testing.T) {
 	f := newFixture(t, texts{"web": "build = ."}, texts{"Dockerfile": twoStages})
 	f.engine.pullErr = errors.New("no such host")
 	f.engine.images = texts{"python:3-slim": "1", "debian": "2"}
+
 	same(t, "notes", f.lock().Notes, []string{
 		"web is built on Debian python3 gcc in place of python:3, because no registry answers",
 		"web is built on Debian python3 in place of python:3-slim, because no registry answers",
 		"web is built on debian",
 	})
+
 	same(t, "the Dockerfile", f.engine.builds[0].Text,
 		strings.NewReplacer("python:3-slim", "fallback:python3", "python:3", "fallback:python3").Replace(twoStages))
 	f.engine.during = func(context.Context) error { return &docker.BuildError{Line: 3, Reason: "it failed"} }
@@ -152,6 +158,7 @@ func TestTheFallbackOfGoHasItsVersion(t *testing.T) {
 func TestMirrorsAreOnlyInSecrets(t *testing.T) {
 	f := newFixture(t, texts{"web": generated}, texts{"roboconf/Dockerfile": "FROM a\nRUN make\n"})
 	f.Mirrors.Env = []string{"PIP_INDEX_URL=https://ann:password@127.0.0.1:8443/"}
+
 	var file string
 	f.engine.inspect = func(b docker.Build) {
 		file = b.Secrets["roboconf-env"].File
@@ -161,10 +168,12 @@ func TestMirrorsAreOnlyInSecrets(t *testing.T) {
 		same(t, "what the user reads",
 			strings.NewReplacer(b.Replace...).Replace(b.Text+"password"), "FROM a\nRUN make\n***")
 	}
+
 	f.lock()
 	if _, err := os.Stat(file); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the secret is left: %v", err)
 	}
+
 	f.engine.during = func(context.Context) error { return errors.New("it failed") }
 	f.failure("127.0.0.1:8443 is on the loopback of this host, which a build only reaches with build.network = host")
 }
@@ -174,11 +183,13 @@ func TestAFallbackShowsNoCredentials(t *testing.T) {
 	f.Mirrors.Env = []string{"GOPROXY=https://token@go.corp"}
 	f.engine.pullErr = errors.New("no such host")
 	f.engine.fallbackFailure = "reading https://token@go.corp/list: 401"
+
 	f.Progress = func(text i18n.Text) {
 		if strings.Contains(text.String(), "token") {
 			t.Errorf("the progress is %q", text)
 		}
 	}
+
 	f.failure("reading https://***@go.corp/list: 401")
 }
 
@@ -189,6 +200,7 @@ func TestTheClassicBuilderGetsTheProxy(t *testing.T) {
 	f.engine.classic = true
 	f.Mirrors.Env = []string{"https_proxy=http://proxy:1"}
 	f.lock()
+
 	b := f.engine.builds[0]
 	same(t, "the build", []any{b.Text, b.Args, len(b.Secrets)},
 		[]any{"FROM a\nRUN  make\n", texts{"https_proxy": "http://proxy:1", "HTTPS_PROXY": "http://proxy:1"}, 0})
@@ -214,10 +226,13 @@ func BenchmarkUnchangedProject(b *testing.B) {
 			for n := range count {
 				f.write(fmt.Sprintf("src/%d/%d.txt", n/50, n), fmt.Sprint(n))
 			}
+
 			f.lock()
+
 			for b.Loop() {
 				f.lock()
 			}
+
 			if len(f.engine.builds) != 1 {
 				b.Errorf("%d builds", len(f.engine.builds))
 			}
@@ -229,6 +244,7 @@ func TestAVolumeThatHidesSourceIsNamed(t *testing.T) {
 	f := newFixture(t, texts{"web": generated + "volumes = db:/app/db, uploads:/app/uploads, new:/app/new"},
 		texts{"roboconf/Dockerfile": "FROM scratch\n", "db/db.json": "", "db/store.js": "", "uploads/a.png": ""})
 	f.engine.config.Dir = "/app"
+
 	notes := strings.Join(f.lock().Notes, "\n")
 	if strings.Count(notes, "hides") != 1 || !strings.Contains(notes, "the first version of db/store.js") {
 		t.Errorf("the notes are: %s", notes)

@@ -32,14 +32,17 @@ const (
 // error, which has the mistakes that a plan would report, it still returns all that is known.
 func List(q Request) (list []Variable, err error) {
 	q.Seal = func(string) (string, error) { return "", nil }
+
 	p, err := load(q)
 	if p == nil {
 		return nil, err
 	}
+
 	read := maps.Clone(p.components)
 	for _, c := range p.sources {
 		read[c.name] = c
 	}
+
 	g := q.Template.App.Graph
 	for _, of := range g.Components() {
 		if c := read[of.Name]; c != nil {
@@ -48,12 +51,14 @@ func List(q Request) (list []Variable, err error) {
 			list = append(list, p.newComponent(of.Name, &image.Spec{}).listed()...)
 		}
 	}
+
 	return list, err
 }
 
 func (c *component) listed() []Variable {
 	all := map[string]Variable{}
 	g := c.Template.App.Graph
+
 	secrets := c.outsideSecrets()
 	interpolated := c.spec.InterpolatedNames()
 	add := func(name, value, origin string, fixed bool) {
@@ -64,25 +69,31 @@ func (c *component) listed() []Variable {
 		}
 		all[name] = v
 	}
+
 	exports := g.Exports(g.Component(c.name))
 	for name, set := range c.modelSets {
 		if !set || name != strings.ToUpper(name) || !config.IsVariableName(name) {
 			continue
 		}
+
 		value := "{{" + name + "}}" // only its agent knows it
 		if at := model.Referred(c.name, exports, name); at >= 0 && exports[at].Value.Set {
 			value = exports[at].Value.Text
 		}
+
 		add(name, value, OriginModel, true)
 	}
+
 	for name, value := range c.env {
 		add(name, value, c.origins[name], c.has(image.KeyEnv+name) && !interpolated[name])
 	}
+
 	for name, s := range c.settings {
 		if s.Passed || (interpolated[name] && !all[name].Fixed) {
 			add(name, s.Value, c.shown(filepath.Join(c.Source, config.VariablesFile(c.Environment))), false)
 		}
 	}
+
 	return slices.Collect(maps.Values(all))
 }
 
@@ -118,5 +129,6 @@ func (c *component) originOf(name string, isInterpolated bool) string {
 	case isInterpolated && inDotenv:
 		return dotenvFile
 	}
+
 	return c.shown(filepath.Join(c.Source, c.spec.File))
 }

@@ -22,12 +22,15 @@ func TestAModelInTheContextIsLeftOut(t *testing.T) {
 			"roboconf/commands/import.py": "", "roboconf/commands/clean.commands": "stop all /web\n",
 			"roboconf/.roboconf/check": "",
 		})
+
 		f.Project = f.Source
+
 		var err error
 		f.Template, err = template.Read(f.Source)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var names []string
 		f.engine.inspect = func(b docker.Build) {
 			context, err := dockerfile.Open(b.Context, b.Dockerfile, b.Hidden...)
@@ -37,10 +40,12 @@ func TestAModelInTheContextIsLeftOut(t *testing.T) {
 					return nil
 				})
 			}
+
 			if err != nil {
 				t.Error(err)
 			}
 		}
+
 		f.lock()
 		same(t, "the context for "+files, names, own)
 
@@ -48,6 +53,7 @@ func TestAModelInTheContextIsLeftOut(t *testing.T) {
 		if err := template.Copy(t.Context(), f.Source, stored); err != nil {
 			t.Fatal(err)
 		}
+
 		if _, err := os.Stat(filepath.Join(stored, "Dockerfile")); err == nil {
 			t.Errorf("with %s, a copy of the model has files of the project", files)
 		}
@@ -66,6 +72,7 @@ func TestACopyOfTheModelHasNoFilesOfTheProject(t *testing.T) {
 		if err := template.Copy(t.Context(), f.Source, stored); err != nil {
 			t.Fatal(err)
 		}
+
 		for name, want := range map[string]bool{
 			".env":                        false,
 			"packages/web/.env":           false,

@@ -26,6 +26,7 @@ func (p *project) isLabData(source string, files []gitfiles.File) bool {
 	if source == p.Project || slices.ContainsFunc(files, isOfProject) {
 		return false
 	}
+
 	for _, c := range p.sorted() {
 		for _, v := range c.binds {
 			forData := dataFolder.MatchString(source) || c.isImageVolume(v.Target)
@@ -34,6 +35,7 @@ func (p *project) isLabData(source string, files []gitfiles.File) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -55,16 +57,19 @@ func (c *component) builtInDatabases(ctx context.Context, v image.Volume, all []
 	if !c.built {
 		return nil
 	}
+
 	names := ignoredByGit(ctx, v.Source)
 	for _, f := range c.filesAt(v.Source, all) {
 		if name, err := filepath.Rel(v.Source, filepath.Join(c.tree, f.Name)); err == nil && !f.Tracked {
 			names = append(names, filepath.ToSlash(name))
 		}
 	}
+
 	for _, name := range names {
 		if databaseFile.MatchString(name) {
 			list = append(list, path.Join(v.Target, name))
 		}
 	}
+
 	return list
 }

@@ -40,6 +40,7 @@ func (p *project) replaceMounts(ctx context.Context, e Engine) error {
 	if len(mounting) == 0 || (p.SeesFiles == nil && !p.CopiesMounts) {
 		return nil
 	}
+
 	if !p.CopiesMounts {
 		first := mounting[0] // a file is asked for, because docker run -v leaves empty folders on such an engine
 		sees, err := p.SeesFiles(ctx, filepath.Join(p.Source, first.spec.File), first.config.ID)
@@ -47,19 +48,24 @@ func (p *project) replaceMounts(ctx context.Context, e Engine) error {
 			return err
 		}
 	}
+
 	files, err := gitfiles.Query{Dir: p.tree, Also: p.Source}.Files(ctx)
 	if err != nil {
 		return err
 	}
+
 	for _, c := range mounting {
 		layer := c.planLayer(ctx, files)
+
 		if err := p.err(); err != nil {
 			return err
 		}
+
 		if err := c.addLayer(ctx, e, layer); err != nil {
 			return i18n.Errorf("%s: copy the mounted files into the image: %w", c.place(image.KeyVolumes), err)
 		}
 	}
+
 	return nil
 }
 
@@ -72,6 +78,7 @@ func (c *component) projectMounts() (list []image.Volume) {
 			list = append(list, v)
 		}
 	}
+
 	return list
 }
 
@@ -96,19 +103,23 @@ func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLay
 	for _, v := range c.projectMounts() {
 		name, _ := filepath.Rel(c.tree, v.Source) // it is below
 		key := model.DockerMountPrefix + v.Target
+
 		files := c.filesAt(v.Source, all)
 		ownData := c.CopiesMounts && !v.ReadOnly
 		if ownData {
 			files = slices.DeleteFunc(files, isLabDatabase)
 		}
+
 		info, err := os.Stat(v.Source)
 		switch isFile := err == nil && !info.IsDir(); {
 		case isFile && len(files) == 0 && c.CopiesMounts:
 			c.fail(image.KeyVolumes, "a release gets no copy of %s, because git lacks it; "+
 				"mount a folder for data, or pass the file with a key file.PATH", c.shown(v.Source))
+
 		case isFile && len(files) == 0:
 			c.fail(image.KeyVolumes, "the engine does not see %s, and it is not copied because git lacks it; "+
 				"share the project with the engine, or pass the file with a key file.PATH", c.shown(v.Source))
+
 		case !isFile && (!slices.ContainsFunc(files, hasContent) || (c.CopiesMounts && c.isLabData(v.Source, files))):
 			c.copied[v.Target] = false
 			volume := "project-" + slug(name)
@@ -117,28 +128,35 @@ func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLay
 			c.named = append(c.named, v.Target)
 			layer.copies = append(layer.copies, [2]string{emptyFolder, v.Target})
 			c.notes = append(c.notes, c.volumeNote(v, volume))
+
 		default:
 			delete(c.container, key)
 			c.copied[v.Target] = true
 			layer.copies = append(layer.copies, [2]string{filepath.ToSlash(name), v.Target})
+
 			for _, f := range files {
 				layer.files[f.Name] = f
 			}
+
 			// What a build installs there stays, because the project's own dependencies are not copied.
 			if !isFile && !c.built &&
 				!slices.ContainsFunc(c.folders, func(f string) bool { return isBelow(v.Target, f) }) {
 				layer.hidden = append(layer.hidden, v.Target)
 			}
+
 			if ownData {
 				c.keepWritten(&layer, v)
 				layer.hidden = append(layer.hidden, c.builtInDatabases(ctx, v, all)...)
 			}
+
 			c.notes = append(c.notes, c.copyNote(v))
+
 			if ownData && !c.LosesWrites { // a cluster refuses a volume of several machines
 				c.addUploadVolumes(&layer, v, files)
 			}
 		}
 	}
+
 	return layer
 }
 
@@ -164,16 +182,19 @@ func (c *component) copyNote(v image.Volume) string {
 				source, c.name, folder)
 		}
 	}
+
 	if c.LosesWrites && !v.ReadOnly {
 		return template.WarningMark + fmt.Sprintf("%s gets a copy of %s, and what it writes to %s ends with its "+
 			"container; give data a volume", c.name, source, v.Target)
 	}
+
 	if c.CopiesMounts {
 		return fmt.Sprintf("%s gets a copy of %s as of this release", c.name, source)
 	}
 	if v.ReadOnly {
 		return fmt.Sprintf("the engine does not see %s: %s gets a copy of the files that git sees", source, c.name)
 	}
+
 	return template.WarningMark + fmt.Sprintf("the engine does not see %s: %s gets a copy of the files that git sees; "+
 		"what it writes there is not shared, and ends with its container", source, c.name)
 }
@@ -185,20 +206,25 @@ func (l mountLayer) dockerfile(from, user string) string {
 		text, _ := json.Marshal(items) // strings have no error
 		return string(text) + "\n"
 	}
+
 	word := strings.NewReplacer(`\`, `\\`, `$`, `\$`, `'`, `\'`, `"`, `\"`).Replace
 	pattern := strings.NewReplacer("[", "[[]", "*", "[*]", "?", "[?]").Replace
+
 	text := "FROM " + from + "\n"
 	user = cmp.Or(user, "0")
 	if l.hidden != nil {
 		text += "USER 0\nRUN " + list(append([]string{"rm", "-rf", "--"}, l.hidden...)...) + "USER " + user + "\n"
 	}
+
 	for _, c := range l.copies {
 		text += "COPY --chown=" + user + " " + list(word(pattern(c[0])), word(c[1]))
 	}
+
 	if l.kept != nil {
 		quoted := strings.NewReplacer(`\`, `\\`, `$`, `\$`, `"`, `\"`).Replace(strings.Join(l.kept, ":"))
 		text += "LABEL " + image.LabelKeepFiles + "=true " + image.LabelWritable + `="` + quoted + "\"\n"
 	}
+
 	return text
 }
 
@@ -210,13 +236,16 @@ func (c *component) addLayer(ctx context.Context, e Engine, l mountLayer) error 
 		return err
 	}
 	defer s.Close()
+
 	byName := func(a, b gitfiles.File) int { return strings.Compare(a.Name, b.Name) }
 	if err := s.Update(ctx, slices.SortedFunc(maps.Values(l.files), byName)); err != nil {
 		return err
 	}
+
 	ownName := func(tag string) string { return strings.Replace(tag, ":", ".files:", 1) }
 	j := &job{project: c.project, engine: e, label: c.name, progress: func(i18n.Text) {}}
 	j.tags = func(id string) []string { return []string{ownName(c.tagFor(id)), ownName(withID(c.ownPrefix(), id))} }
+
 	// an id may stand for several platforms
 	inputs := l.dockerfile(c.config.ID, c.config.User) + s.Digest() + c.platform
 	fingerprint := fmt.Sprintf("%x", sha256.Sum256([]byte(inputs)))
@@ -225,16 +254,20 @@ func (c *component) addLayer(ctx context.Context, e Engine, l mountLayer) error 
 		c.Progress(i18n.Textf("copying the mounted files of %s into its image", c.name))
 		id, err = c.buildLayer(ctx, j, l, s.Dir())
 	}
+
 	if err != nil {
 		return err
 	}
+
 	c.tag = j.tags(id)[0]
 	c.config.ID = id
+
 	err = errors.Join(s.Remember(fingerprint, id), snapshot.RemoveUnused(root),
 		e.KeepTags(ctx, ownName(c.tagPrefix()), KeptImages), e.KeepTags(ctx, ownName(c.ownPrefix()), KeptImages))
 	if err != nil {
 		c.Progress(i18n.FromError(err)) // the image is good, and the next build tries again
 	}
+
 	return nil
 }
 
@@ -242,13 +275,17 @@ func (c *component) buildLayer(ctx context.Context, j *job, l mountLayer, dir st
 	if err := os.MkdirAll(filepath.Join(dir, emptyFolder), 0o755); err != nil {
 		return "", err
 	}
+
 	defer os.Remove(filepath.Join(dir, emptyFolder))
+
 	b := docker.Build{Context: dir, Whole: true, Platform: c.platform, Text: l.dockerfile(c.tag, c.config.User)}
 	b.Dockerfile = filepath.Join(dir, "Dockerfile") // the name for Text
+
 	id, err = j.engine.Build(ctx, b, j.tags, j.progress)
 	if _, failed := errors.AsType[*docker.BuildError](err); failed && l.hidden != nil { // the image may have no rm
 		l.hidden = nil
 		return c.buildLayer(ctx, j, l, dir)
 	}
+
 	return id, err
 }

@@ -27,6 +27,7 @@ func TestMountsOnAnEngineThatDoesNotSeeTheProject(t *testing.T) {
 	f.engine.inspect = func(b docker.Build) {
 		names, _ := fs.Glob(os.DirFS(b.Context), "*/*")
 		same(t, "the files", names, []string{"src/a.py"})
+
 		same(t, "the Dockerfile", b.Text, `FROM a
 USER 0
 RUN ["rm","-rf","--","/app"]
@@ -37,6 +38,7 @@ COPY --chown=app [".roboconf-empty","/data"]
 COPY --chown=app [".roboconf-empty","/up"]
 `)
 	}
+
 	lock := f.lock()
 	web := lock.Components["web"]
 	for target, want := range (texts{
@@ -44,6 +46,7 @@ COPY --chown=app [".roboconf-empty","/up"]
 	}) {
 		same(t, target, web.Properties[model.DockerMountPrefix+target], want)
 	}
+
 	same(t, "the notes", len(lock.Notes), 4)
 	same(t, "the second lock", f.lock(), lock)
 	same(t, "the builds", len(f.engine.builds), 1)
@@ -62,12 +65,14 @@ func TestAReleaseHasTheMountedCodeAndNoDataOfTheLab(t *testing.T) {
 	f.Environment = "prod"
 	f.CopiesMounts = true
 	f.engine.config.Volumes = []string{"/pg"}
+
 	f.engine.inspect = func(b docker.Build) {
 		names, _ := fs.Glob(os.DirFS(b.Context), "*/*")
 		same(t, "the files", names, []string{"src/a.py"})
 		_, labels, _ := strings.Cut(b.Text, "LABEL ")
 		same(t, "the labels", labels, "roboconf.keep-files=true roboconf.writable=\"/app\"\n")
 	}
+
 	web := f.lock().Components["web"]
 	for target, want := range (texts{"/app": "", "/up": "project-uploads:/up", "/pg": "project-pg:/pg"}) {
 		same(t, target, web.Properties[model.DockerMountPrefix+target], want)

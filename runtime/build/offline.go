@@ -21,13 +21,16 @@ import (
 func loadImages(q Request) (*project, error) {
 	q.Project = realPath(q.Project)
 	q.Source = realPath(q.Source)
+
 	p := &project{Request: q, tree: gitfiles.WorkTree(q.Project), components: map[string]*component{}}
 	if err := p.readDotenv(); err != nil {
 		return nil, err
 	}
+
 	for _, name := range q.Template.UsedImages() {
 		p.add(name, nil)
 	}
+
 	return p, p.err()
 }
 
@@ -39,10 +42,12 @@ func (c *component) plan(ctx context.Context, e Engine) (*job, *dockerfile.Steps
 		return nil, nil, i18n.Errorf("%s: only a Dockerfile in a folder can be built without network",
 			c.place(image.KeyBuild))
 	}
+
 	text, err := os.ReadFile(j.Dockerfile)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	j.Text = string(text)
 	steps, err := j.steps(ctx)
 	return j, steps, err
@@ -66,6 +71,7 @@ func Lacks(ctx context.Context, e Engine, q Request) (list []string, err error) 
 	if err != nil {
 		return nil, err
 	}
+
 	for _, group := range p.groups() {
 		c := group[0]
 		var pulls []dockerfile.Base
@@ -74,18 +80,23 @@ func Lacks(ctx context.Context, e Engine, q Request) (list []string, err error) 
 			if err != nil {
 				return nil, err
 			}
+
 			original := j.Text
+
 			r := j.resumed(ctx, steps)
 			j.Text = r.Text
 			j.left = r.Left
+
 			doubtful := func(l dockerfile.Left) bool { return l.Downloads || j.Text == original }
 			if at := slices.IndexFunc(j.left, doubtful); at >= 0 {
 				list = append(list, fmt.Sprintf("%s:%d", p.shown(j.Dockerfile), j.left[at].Line))
 			}
+
 			pulls = j.pulls(steps)
 		} else if len(c.needs) == 0 {
 			pulls = []dockerfile.Base{{Image: c.image}}
 		}
+
 		for _, b := range pulls {
 			if id, err := e.Find(ctx, b.Image, c.platform); err != nil {
 				return nil, err
@@ -94,6 +105,7 @@ func Lacks(ctx context.Context, e Engine, q Request) (list []string, err error) 
 			}
 		}
 	}
+
 	return list, nil
 }
 
@@ -111,6 +123,7 @@ func (to Collection) Add(ctx context.Context, e Engine, q Request) error {
 	if err != nil {
 		return err
 	}
+
 	for _, group := range p.groups() {
 		c := group[0]
 		switch {
@@ -122,10 +135,12 @@ func (to Collection) Add(ctx context.Context, e Engine, q Request) error {
 		case len(c.needs) == 0:
 			to.Images[docker.FamiliarName(c.image)], err = c.image, p.getImage(ctx, e, group)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -134,52 +149,65 @@ func (to Collection) addBuild(ctx context.Context, e Engine, c *component) error
 	if err != nil {
 		return err
 	}
+
 	all := steps.Resume(func(key string) string { return StepPrefix + key })
 	if at := slices.IndexFunc(all.Left, func(l dockerfile.Left) bool { return l.Downloads }); at >= 0 {
 		return i18n.Errorf("%s:%d: a kit cannot hold this step, because it depends on another build or context",
 			c.shown(j.Dockerfile), all.Left[at].Line)
 	}
+
 	if err := to.addBases(ctx, j, steps); err != nil {
 		return err
 	}
+
 	text := j.Text
 	j.Target = ""
 	j.Contexts = nil
 	j.tags = func(id string) []string { return []string{to.Draft(id)} }
+
 	for _, point := range steps.Checkpoints() {
 		if to.Images[StepPrefix+point.Key] != "" {
 			continue
 		}
+
 		j.Text = point.Dockerfile(text)
 		id, err := j.buildText(ctx)
 		if err == nil && point.Remove != nil {
 			id, err = j.remove(ctx, to.Draft(id), point.Remove)
 		}
+
 		if err != nil {
 			return i18n.Errorf("%s: build %s: %w", c.shown(j.Dockerfile), c.name, err)
 		}
+
 		to.Images[StepPrefix+point.Key] = to.Draft(id)
 	}
+
 	return nil
 }
 
 // addBases adds the images that a build pulls, and puts fallbacks into its text.
 func (to Collection) addBases(ctx context.Context, j *job, steps *dockerfile.Steps) error {
 	wanted := j.pulls(steps)
+
 	if err := j.chooseBases(ctx); err != nil {
 		return err
 	}
+
 	for _, fallback := range j.hints {
 		j.progress(fallback)
 	}
+
 	for n, b := range j.pulls(steps) {
 		if err := j.engine.Pull(ctx, b.Image, j.Platform, j.progress); err != nil {
 			return err
 		}
+
 		if config, err := j.engine.ConfigFor(ctx, b.Image, j.Platform); err != nil || config.OnBuild {
 			return cmp.Or(err,
 				i18n.Errorf("a kit cannot hold builds on %s, because it has ONBUILD instructions", b.Image))
 		}
+
 		from := dockerfile.WithBases(j.Text, map[int]string{b.Line: "-"}) != j.Text
 		if from {
 			to.Images[StepPrefix+dockerfile.BaseKey(wanted[n].Image, j.Platform)] = b.Image
@@ -188,6 +216,7 @@ func (to Collection) addBases(ctx context.Context, j *job, steps *dockerfile.Ste
 			to.Images[docker.FamiliarName(b.Image)] = b.Image
 		}
 	}
+
 	return nil
 }
 
@@ -197,17 +226,21 @@ func (j *job) remove(ctx context.Context, from string, files []string) (id strin
 	if err != nil {
 		return "", err
 	}
+
 	b := docker.Build{Context: j.Context, Dockerfile: j.Dockerfile, Whole: true, Platform: j.Platform}
 	b.Text = "FROM " + from + "\n"
 	if config.User != "" {
 		b.Text += "USER 0\n"
 	}
+
 	for some := range slices.Chunk(files, 300) { // a line has at most 64 KiB
 		words, _ := json.Marshal(append([]string{"rm", "-f", "--"}, some...)) // strings have no error
 		b.Text += "RUN " + string(words) + "\n"
 	}
+
 	if config.User != "" {
 		b.Text += "USER " + config.User + "\n"
 	}
+
 	return j.engine.Build(ctx, b, j.tags, func(i18n.Text) {})
 }

@@ -23,11 +23,13 @@ func (c *component) hidePrivateFiles() {
 		if info, missing := os.Stat(file); err != nil || missing != nil || info.IsDir() || !filepath.IsLocal(name) {
 			continue
 		}
+
 		files, err := dockerfile.Open(b.Context, b.Dockerfile, b.Hidden...) // the build reports a failure
 		if err != nil || takenFiles(files, []string{name}) == nil || c.asksFor(files, file) ||
 			len(listedByGit(context.Background(), filepath.Dir(file), "--", filepath.Base(file))) > 0 {
 			continue
 		}
+
 		b.Hidden = slices.Concat(b.Hidden, []string{file})
 		c.noteEnvFile(file, func(f *template.EnvFile) { f.HiddenFrom = c.name })
 	}
@@ -45,15 +47,18 @@ func (c *component) asksFor(files *dockerfile.Context, file string) bool {
 	for _, name := range c.names(image.KeyBuildArg) {
 		texts = append(texts, c.spec.Values[image.KeyBuildArg+name])
 	}
+
 	for line := range strings.Lines(files.Ignore) {
 		if strings.HasPrefix(strings.TrimSpace(line), "!") {
 			texts = append(texts, line)
 		}
 	}
+
 	readers := []string{"package.json", "go.mod"}
 	if _, err := os.Stat(filepath.Join(files.Dir, "artisan")); err != nil { // Laravel names the file, but runs without
 		readers = append(readers, "composer.json")
 	}
+
 	scripts, _ := fs.Glob(os.DirFS(files.Dir), "*.sh") // the pattern is valid
 	commands := strings.Join(texts, "\n")
 	scripts = slices.DeleteFunc(scripts, func(name string) bool { return !strings.Contains(commands, name) })
@@ -61,9 +66,11 @@ func (c *component) asksFor(files *dockerfile.Context, file string) bool {
 		text, _ := readText(filepath.Join(files.Dir, name)) // most are missing
 		texts = append(texts, text)
 	}
+
 	all := commentLine.ReplaceAllString(strings.Join(texts, "\n"), "")
 	named, _ := regexp.MatchString(`(^|\W)`+regexp.QuoteMeta(filepath.Base(file))+`($|[^\w.-])`, all)
 	values, _ := readText(file)
+
 	return named || strictLoader.MatchString(all) ||
 		(scriptsIn(files.Dir)["build"] != "" && image.PublicAssignment.MatchString(values))
 }

@@ -37,10 +37,12 @@ var (
 // readProgram reads the keys of the program.
 func (c *component) readProgram() {
 	defer func() { c.inProgram = false }()
+
 	// those of the build are not for the program
 	c.outside = nil
 	c.inProgram = true
 	c.entrypoint, c.command = c.words(image.KeyEntrypoint), c.words(image.KeyCommand)
+
 	p := &c.program
 	p.Dir, p.User, p.StopSignal = c.value(image.KeyWorkdir), c.user(image.KeyUser), c.value(image.KeyStopSignal)
 	if p.Dir != "" && !path.IsAbs(p.Dir) {
@@ -49,15 +51,18 @@ func (c *component) readProgram() {
 	if !signalName.MatchString(p.StopSignal) {
 		c.fail(image.KeyStopSignal, "%q is no signal, such as SIGINT", p.StopSignal)
 	}
+
 	p.TTY, p.Stdin = parsed(c, image.KeyTTY, scalar.Bool), parsed(c, image.KeyStdin, scalar.Bool)
 	p.Always = c.value(image.KeyRestart) == image.RestartAlways
 	c.readEnv()
 	c.readHealth()
 	c.readWeb()
 	c.readLocalhost()
+
 	for _, name := range c.names(image.KeyFile) {
 		p.Files = append(p.Files, c.file(name))
 	}
+
 	p.Secrets = secretsIn(c.outside)
 	c.private = c.private || len(c.outside) > 0
 }
@@ -68,10 +73,12 @@ func parsed[T any](c *component, key string, parse func(string) (T, error)) (val
 	if text == "" {
 		return value
 	}
+
 	value, err := parse(text)
 	if err != nil {
 		c.fail(key, "%q: %w", text, err)
 	}
+
 	return value
 }
 
@@ -89,16 +96,19 @@ func (c *component) words(key string) []string {
 	if !c.has(key) {
 		return nil
 	}
+
 	words, ok := image.Array(c.spec.Values[key])
 	for n := range words {
 		words[n] = c.interpolate(key, words[n])
 	}
+
 	if !ok {
 		var err error
 		if words, err = shellwords.Parse(c.value(key)); err != nil {
 			c.fail(key, "its quotes or parentheses do not match; write a JSON array, such as %s", `["sh", "-c", "..."]`)
 		}
 	}
+
 	return append([]string{}, words...)
 }
 
@@ -111,6 +121,7 @@ func (c *component) readHealth() {
 	} else if line != "" {
 		h.Test = []string{testShell, line}
 	}
+
 	for key, field := range map[string]*time.Duration{
 		image.KeyHealthInterval: &h.Interval, image.KeyHealthTimeout: &h.Timeout,
 		image.KeyHealthStartPeriod: &h.StartPeriod, image.KeyHealthStartInterval: &h.StartInterval,
@@ -120,6 +131,7 @@ func (c *component) readHealth() {
 			c.fail(key, "it is negative")
 		}
 	}
+
 	h.Retries = parsed(c, image.KeyHealthRetries, func(text string) (int, error) { return number(text, 10, 30) })
 }
 
@@ -128,14 +140,17 @@ func (c *component) readWeb() {
 	if text == "" {
 		return
 	}
+
 	port, page, err := image.ParseWeb(text)
 	if err != nil {
 		c.fail(image.KeyWeb, "%q %w", text, err)
 	}
+
 	host := cmp.Or(c.value(image.KeyWebHost), fmt.Sprint("127.0.0.1:", port)) // as in the address that a lab prints
 	if !webHost.MatchString(host) {
 		c.fail(image.KeyWebHost, "%q is no host name, such as shop.example.com", host)
 	}
+
 	c.program.Web = &program.Web{Port: port, Path: page, Host: host}
 	c.program.Ports = append(c.program.Ports, port)
 }
@@ -148,9 +163,11 @@ func (c *component) readLocalhost() {
 		} else if c.program.Localhost[port] != "" || slices.Contains(c.program.Ports, port) {
 			c.fail(image.KeyLocalhost, "the port %d has another use in this container", port)
 		}
+
 		if c.program.Localhost == nil {
 			c.program.Localhost = map[uint16]string{}
 		}
+
 		c.program.Localhost[port] = to
 	}
 }
@@ -167,10 +184,12 @@ func (c *component) file(name string) program.File {
 	if c.value(image.KeyFileMode+name) != "" {
 		f.Mode = uint32(parsed(c, image.KeyFileMode+name, func(text string) (int, error) { return number(text, 8, 9) }))
 	}
+
 	key := image.KeyFile + name
 	if !path.IsAbs(name) {
 		c.fail(key, "the path %s does not begin with /", name)
 	}
+
 	source := c.value(key)
 	if text, ok := strings.CutPrefix(source, image.FromText); ok {
 		f.Content = []byte(text)
@@ -185,18 +204,21 @@ func (c *component) file(name string) program.File {
 		file = c.path(file, &c.reads)
 		c.private = true
 		c.inputs = append(c.inputs, file)
+
 		f.Content, err = readFile(file)
 		if errors.Is(err, fs.ErrNotExist) {
 			c.fail(key, "%s", c.missing(file))
 		} else if err != nil {
 			c.fail(key, "%w", err)
 		}
+
 		if content := strings.TrimSpace(string(f.Content)); !strings.Contains(content, "\n") {
 			c.recordExternalValue(name, content) // a path such as /run/secrets/db says that it is a secret
 		}
 	} else {
 		c.fail(key, "begin with %s, %s or %s", image.FromFile, image.FromVariable, image.FromText)
 	}
+
 	return f
 }
 
@@ -213,6 +235,7 @@ func (c *component) mergedProgram() program.Program {
 	p.User = cmp.Or(p.User, of.User)
 	p.StopSignal = cmp.Or(p.StopSignal, of.StopSignal)
 	c.addEnv(&p)
+
 	if len(p.Ports) == 0 && c.runsUsualProgram() {
 		for _, exposed := range of.Exposed {
 			if port, err := strconv.ParseUint(strings.TrimSuffix(exposed, "/tcp"), 10, 16); err == nil {
@@ -220,11 +243,13 @@ func (c *component) mergedProgram() program.Program {
 			}
 		}
 	}
+
 	p.Ports = slices.Compact(slices.Sorted(slices.Values(p.Ports)))
 	key := image.KeyImage
 	if c.build != nil {
 		key = image.KeyBuild
 	}
+
 	switch {
 	case c.has("run"): // the recipe has its own program
 	case len(p.Args) == 0:
@@ -233,6 +258,7 @@ func (c *component) mergedProgram() program.Program {
 		c.fail(key, "its entry point %s is s6-overlay, which only runs as process 1, and that is the agent here; "+
 			"set %s to the program itself, or use an image without s6", s6Init, image.KeyEntrypoint)
 	}
+
 	return p
 }
 
@@ -273,6 +299,7 @@ func (c *component) args() []string {
 	if slices.Equal(entrypoint, []string{""}) {
 		entrypoint = nil
 	}
+
 	return slices.Concat(entrypoint, command)
 }
 
@@ -291,14 +318,17 @@ func (c *component) runsUsualProgram() bool {
 func (c *component) mergedHealth() *program.Health {
 	own := c.health
 	of := c.config.Health
+
 	test := own.Test
 	shell := c.config.Shell
 	if len(test) == 0 {
 		test = of.Test
 	}
+
 	if len(test) < 2 || test[0] == testNone {
 		return nil
 	}
+
 	args := test[1:]
 	if test[0] == testShell {
 		if len(shell) == 0 || len(own.Test) > 0 {
@@ -306,6 +336,7 @@ func (c *component) mergedHealth() *program.Health {
 		}
 		args = slices.Concat(shell, args)
 	}
+
 	return &program.Health{
 		Args:          args,
 		Interval:      cmp.Or(own.Interval, of.Interval, image.DefaultHealthInterval),

@@ -14,6 +14,7 @@ func TestLayoutOfRequirementsDoesNotCount(t *testing.T) {
 		}
 		return fileSum(name)
 	}
+
 	for _, tt := range []struct {
 		name, one, other string
 		same             bool

@@ -42,11 +42,13 @@ func (j *job) steps(ctx context.Context) (*dockerfile.Steps, error) {
 			in.Files = append(in.Files, dockerfile.Input{Name: name, Link: kind != 0, Sum: sum})
 		}
 	}
+
 	if j.git {
 		files, err := j.project.gitQuery(j.Build).Files(ctx)
 		if err != nil {
 			return nil, err
 		}
+
 		for _, f := range files {
 			add(f.Name, f.Info.Mode().Type())
 		}
@@ -58,6 +60,7 @@ func (j *job) steps(ctx context.Context) (*dockerfile.Steps, error) {
 	}); err != nil {
 		return nil, err
 	}
+
 	slices.SortFunc(in.Files, func(a, b dockerfile.Input) int { return strings.Compare(a.Name, b.Name) })
 	o := dockerfile.Settings{Target: j.Target, Args: j.Args, InstallBuilds: slices.ContainsFunc(in.Files, j.readsMore)}
 	return dockerfile.NewSteps(j.Text, o, in), nil
@@ -75,9 +78,11 @@ func (j *job) readsMore(f dockerfile.Input) bool {
 	if !dockerfile.IsManifest(f.Name) {
 		return false
 	}
+
 	file := filepath.Join(j.Context, f.Name)
 	text, _ := readFile(file) // then it has no sum either
 	unknown := func(found []string) bool { return !dockerfile.IsManifest(path.Join(path.Dir(f.Name), found[1])) }
+
 	return installBuilds(filepath.Dir(file)) || localInput.Match(text) ||
 		slices.ContainsFunc(included.FindAllStringSubmatch(string(text), -1), unknown)
 }
@@ -87,22 +92,27 @@ func fileSum(name string) string {
 	if target, err := os.Readlink(name); err == nil {
 		return "link " + target
 	}
+
 	f, err := os.Open(name)
 	if err != nil {
 		return ""
 	}
 	defer f.Close()
+
 	h := sha256.New()
 	info, err := f.Stat()
+
 	write := io.Copy
 	if requirementsName.MatchString(filepath.ToSlash(name)) {
 		write = copyRequirements
 	} else if base := filepath.Base(name); base == "package.json" || base == "package-lock.json" {
 		write = copyJSON
 	}
+
 	if _, unread := write(h, f); err != nil || unread != nil {
 		return ""
 	}
+
 	return fmt.Sprintf("%x %o", h.Sum(nil), info.Mode()&0o100)
 }
 
@@ -115,12 +125,14 @@ func copyRequirements(to io.Writer, from io.Reader) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	var kept bytes.Buffer
 	for line := range strings.Lines(string(text)) {
 		if strings.TrimSpace(line) != "" || bytes.HasSuffix(kept.Bytes(), []byte("\\\n")) {
 			kept.WriteString(strings.TrimRight(line, "\r\n") + "\n")
 		}
 	}
+
 	return kept.WriteTo(to)
 }
 
@@ -130,10 +142,12 @@ func copyJSON(to io.Writer, from io.Reader) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	var compact bytes.Buffer
 	if json.Compact(&compact, text) == nil {
 		text = compact.Bytes()
 	}
+
 	return bytes.NewReader(text).WriteTo(to)
 }
 
@@ -153,10 +167,12 @@ func (j *job) resume(ctx context.Context) {
 	}) {
 		return
 	}
+
 	steps, err := j.steps(ctx)
 	if err != nil { // the builder reports the file, if it needs it
 		return
 	}
+
 	r := j.resumed(ctx, steps)
 	j.offline = sync.OnceValue(func() bool { return j.project.Online != nil && !j.project.Online(ctx, j.sources(ctx)) })
 	if r.Text != j.Text && (r.Inexact || (j.project.Environment != "" && j.project.Environment != labCompiler)) {
@@ -166,9 +182,11 @@ func (j *job) resume(ctx context.Context) {
 		note := i18n.Textf("%s has the dependencies of a kit, because no mirror answers", j.label)
 		j.notes = append(j.notes, note.String())
 	}
+
 	if r.Text != j.Text {
 		j.noteFallbacksOfKit(ctx, steps)
 	}
+
 	j.Text = r.Text
 	j.left = r.Left
 }
@@ -199,9 +217,11 @@ func (j *job) resumed(ctx context.Context, steps *dockerfile.Steps) dockerfile.R
 			needed = needed || own == ""
 		}
 	}
+
 	if needed {
 		r.Text = dockerfile.Renamed(r.Text, j.Args, func(image string) string { return others[image] })
 	}
+
 	return r
 }
 
@@ -220,12 +240,15 @@ func (j *job) sources(ctx context.Context) []string {
 	for name, value := range j.Args {
 		settings = append(settings, namesMirror.FindString(name+"="+value))
 	}
+
 	if s, _ := mirrors.Read(ctx, j.project.Mirrors, j.Context); s != nil { // addMirrors reports errors
 		settings = append(settings, s.Servers...)
 	}
+
 	if own := online.Servers(settings...); len(own) > 0 {
 		return own
 	}
+
 	return online.Servers(usualSources)
 }
 
@@ -235,18 +258,23 @@ func (j *job) runBuilder(ctx context.Context, b docker.Build) (string, error) {
 	if strings.Contains(b.Text, StepPrefix) {
 		j.progress("using the images of a kit, until roboconf kit remove")
 	}
+
 	if len(j.left) == 0 || !j.offline() {
 		return j.engine.Build(ctx, b, j.tags, j.progress)
 	}
+
 	if at := slices.IndexFunc(j.left, func(l dockerfile.Left) bool { return l.Downloads }); at >= 0 {
 		j.progress(j.offlineHint(j.left[at].Line))
 	}
+
 	b.Text, _ = dockerfile.PrefixRuns(b.Text, "", noRetries)
 	b.Replace = append([]string{noRetries, ""}, b.Replace...)
+
 	id, err := j.engine.Build(ctx, b, j.tags, j.progress)
 	if failed, ok := errors.AsType[*docker.BuildError](err); ok {
 		j.hints = append(j.hints, j.offlineHint(failed.Line))
 	}
+
 	return id, err
 }
 

@@ -22,10 +22,12 @@ func kitFixture(t *testing.T, text string) *fixture {
 // loadKit leaves the engine with nothing but a kit of the project.
 func (f *fixture) loadKit(online bool) {
 	f.t.Helper()
+
 	kit := Collection{Images: texts{}, Draft: func(id string) string { return id }}
 	if err := kit.Add(f.t.Context(), f.engine, f.Request); err != nil {
 		f.t.Fatal(err)
 	}
+
 	f.engine.images = kit.Images
 	f.engine.builds = nil
 	f.Online = func(context.Context, []string) bool { return online }
@@ -38,6 +40,7 @@ func TestTrainerAndStudentLearnOfTheFallbackInAKit(t *testing.T) {
 	f.engine.config.Fallback = "Debian python3"
 	f.Progress = func(text i18n.Text) { said += text.String() }
 	f.loadKit(false)
+
 	const want = "Debian python3 in place of base:1"
 	same(t, "kit make names it", strings.Contains(said, want), true)
 	same(t, "the plan names it", strings.Contains(fmt.Sprint(f.lock().Notes), want), true)
@@ -87,6 +90,7 @@ func TestOnlyAKitAsksTheNetworkAndOnlyTheMirrors(t *testing.T) {
 		asked = append(asked, servers...)
 		return false
 	}
+
 	f := kitFixture(t, installFirst+"RUN compile\n")
 	f.Online = ask
 	f.Environment = "production"

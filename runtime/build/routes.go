@@ -48,16 +48,20 @@ func (p *project) routes() (list []*route.Route) {
 			}
 		}
 	}
+
 	for _, c := range p.sorted() {
 		r := &route.Route{Component: c.name, Image: c.config.ID, Shared: shared}
 		r.Files = append(slices.Clone(c.inputs), filepath.Join(p.Project, dotenvFile))
+
 		if c.build == nil && len(c.needs) > 0 { // it has the image of another component
 			c.needs[0].routeBuild(r)
 		}
+
 		c.routeBuild(r)
 		c.routeProgram(r)
 		list = append(list, r)
 	}
+
 	return list
 }
 
@@ -67,6 +71,7 @@ func (c *component) heldPorts() program.HeldPorts {
 	if c.Environment != "" || len(c.ports) == 0 {
 		return nil
 	}
+
 	var held program.HeldPorts
 	for _, r := range c.routes() {
 		if r.Component == c.name && r.KeepsRunning() {
@@ -75,6 +80,7 @@ func (c *component) heldPorts() program.HeldPorts {
 			held = program.HeldPortsFor(c.ports)
 		}
 	}
+
 	return held
 }
 
@@ -84,6 +90,7 @@ func (c *component) routeBuild(r *route.Route) {
 	if b == nil || !filepath.IsAbs(b.Context) {
 		return
 	}
+
 	query := c.gitQuery(*b)
 	source := route.Source{Dir: b.Context, Git: c.options.git, Also: query.Also, Without: query.Without}
 	if !source.Git {
@@ -91,6 +98,7 @@ func (c *component) routeBuild(r *route.Route) {
 		r.Files = append(r.Files, b.Dockerfile+dockerfile.IgnoreSuffix,
 			filepath.Join(b.Context, dockerfile.IgnoreSuffix))
 	}
+
 	r.Context = b.Context
 	r.Sources = append(r.Sources, source)
 	for _, name := range c.names(image.KeyBuildContext) {
@@ -99,18 +107,25 @@ func (c *component) routeBuild(r *route.Route) {
 			r.Sources = append(r.Sources, route.Source{Dir: dir})
 		}
 	}
+
 	text, err := os.ReadFile(b.Dockerfile)
 	if err != nil {
 		return
 	}
+
 	if c.Source == c.Project || !isBelow(c.Source, b.Dockerfile) { // otherwise it is watched with the model
 		r.Files = append(r.Files, b.Dockerfile)
 	}
+
 	if c.baseHasTriggers || slices.ContainsFunc(c.sorted(), func(other *component) bool { return other.buildsOn(c) }) {
 		return // steps that are not in this Dockerfile may do anything with the files
 	}
+
 	r.Flow = dockerfile.NewFlow(string(text), dockerfile.Settings{
-		Target: b.Target, Args: b.Args, Dir: c.imageDir(), InstallBuilds: installBuilds(b.Context),
+		Target:        b.Target,
+		Args:          b.Args,
+		Dir:           c.imageDir(),
+		InstallBuilds: installBuilds(b.Context),
 		Exists: func(name string) bool {
 			info, err := os.Lstat(filepath.Join(b.Context, name))
 			return err == nil && !info.IsDir()
@@ -124,10 +139,12 @@ func (c *component) buildsOn(base *component) bool {
 	if c.build == nil || !slices.Contains(c.needs, base) {
 		return false
 	}
+
 	text, err := os.ReadFile(c.build.Dockerfile)
 	if err != nil || len(c.build.Contexts) > 0 {
 		return true
 	}
+
 	name, _, _ := strings.Cut(path.Base(base.image), ":")
 	bases := dockerfile.Bases(string(text), c.build.Args)
 	return base.image != "" && slices.ContainsFunc(bases, func(b dockerfile.Base) bool {
@@ -165,20 +182,25 @@ func (c *component) imageDir() string {
 func (c *component) routeProgram(r *route.Route) {
 	dir := cmp.Or(c.program.Dir, c.config.Dir, "/")
 	code := r.Context
+
 	watch := func(source route.Source) {
 		if info, err := os.Stat(source.Dir); err != nil || !info.IsDir() {
 			source = route.Source{Dir: source.Dir}
 		}
+
 		if name, ok := route.Inside(source.Dir, c.Source); ok && name != "." {
 			source.Without = []string{name}
 		}
+
 		r.Sources = append(r.Sources, source)
 	}
+
 	for _, v := range c.binds {
 		copied, unseen := c.copied[v.Target]
 		m := route.Mount{Dir: realPath(v.Source), Target: v.Target, Copied: copied}
 		_, hasDir := route.Inside(m.Target, dir)
 		m.Use = c.useOf(v, hasDir)
+
 		named := strings.Contains(strings.Join(slices.Concat(c.entrypoint, c.command), " "), m.Target)
 		if info, err := os.Stat(m.Dir); err != nil || !info.IsDir() || !isBelow(c.tree, m.Dir) ||
 			(!copied && (unseen || (r.Context == "" && !hasDir && !named && !c.isJob()))) {
@@ -187,25 +209,33 @@ func (c *component) routeProgram(r *route.Route) {
 			}
 			continue
 		}
+
 		r.MountsCode = r.MountsCode || hasDir
 		r.Mounts = append(r.Mounts, m)
+
 		if m.Target == dir {
 			code = m.Dir
 		}
+
 		watch(route.Source{Dir: m.Dir, Git: true})
 	}
+
 	for _, rule := range c.rules {
 		if rule.Target != "" && !path.IsAbs(rule.Target) {
 			rule.Target = path.Join(dir, rule.Target)
 		}
+
 		r.Rules = append(r.Rules, rule)
+
 		if rule.Action != image.WatchNothing && !c.contextHas(r, rule.Path) {
 			watch(route.Source{Dir: rule.Path})
 		}
 	}
+
 	env := append([]string{"FLASK_DEBUG=" + c.env["FLASK_DEBUG"]}, c.config.Env...)
 	scripts := scriptsIn(cmp.Or(code, c.Project))
 	r.Reloads = route.ReloadsOf(c.args(), env, scripts)
+
 	if !c.repeatsSetup {
 		r.Setup = route.SetupOf(c.args(), scripts, func(word string) string { return c.projectFile(r, dir, word) })
 	}
@@ -221,15 +251,18 @@ func (c *component) projectFile(r *route.Route, dir, word string) string {
 				files = append(files, filepath.Join(v.Source, name))
 			}
 		}
+
 		if r.Flow != nil {
 			files = append(files, filepath.Join(r.Context, r.Flow.Origin(place)))
 		}
+
 		for _, file := range files {
 			if text, err := readFile(file); err == nil {
 				return string(text)
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -239,6 +272,7 @@ func (c *component) contextHas(r *route.Route, file string) bool {
 	if !inside || name == "." || c.options.git || c.build == nil {
 		return inside && name == "."
 	}
+
 	files, err := dockerfile.Open(r.Context, c.build.Dockerfile)
 	return err == nil && !files.Ignores(name)
 }
@@ -269,16 +303,20 @@ func installBuilds(dir string) bool {
 // readRules reads the keys watch.NAME.
 func (c *component) readRules() {
 	c.repeatsSetup = parsed(c, image.KeyWatchSetup, scalar.Bool)
+
 	patterns := func(key string) *patternmatcher.PatternMatcher {
 		if !c.has(key) {
 			return nil
 		}
+
 		m, err := patternmatcher.New(c.list(key))
 		if err != nil {
 			c.fail(key, "%w", err)
 		}
+
 		return m
 	}
+
 	for _, name := range c.names(image.KeyWatch) {
 		text := c.value(image.KeyWatch + name)
 		w, err := image.ParseWatch(text)
@@ -286,14 +324,20 @@ func (c *component) readRules() {
 			c.fail(image.KeyWatch+name, "%q %w", text, err)
 			continue
 		}
+
 		w.Path = realPath(c.path(w.Path, &c.reads))
+
 		rule := route.Rule{
-			Watch: w, Include: patterns(image.KeyWatchInclude + name), Ignore: patterns(image.KeyWatchIgnore + name),
-			Exec: c.words(image.KeyWatchExec + name),
+			Watch:   w,
+			Include: patterns(image.KeyWatchInclude + name),
+			Ignore:  patterns(image.KeyWatchIgnore + name),
+			Exec:    c.words(image.KeyWatchExec + name),
 		}
+
 		if w.Action == image.WatchSyncExec && len(rule.Exec) == 0 {
 			c.fail(image.KeyWatch+name, "%s needs its command in %s", w.Action, image.KeyWatchExec+name)
 		}
+
 		c.rules = append(c.rules, rule)
 	}
 }
@@ -308,17 +352,21 @@ func Stage(ctx context.Context, e Engine, q Request, component, stage string) (s
 	if err != nil {
 		return "", err
 	}
+
 	c := p.components[component]
 	if c == nil || c.build == nil || len(c.buildReads) > 0 || slices.ContainsFunc(c.needs, c.buildsOn) {
 		return "", i18n.Errorf("%s cannot be built by itself", component)
 	}
+
 	p.Environment = labCompiler
 	j := &job{Build: *c.build, options: c.options, project: p, engine: e, label: component, progress: q.Progress}
 	j.Target = stage
 	j.tags = func(id string) []string { return []string{withID(c.ownPrefix(), id)} }
+
 	id, err := j.run(ctx)
 	if err == nil {
 		_ = e.KeepTags(ctx, c.ownPrefix(), 1) // the next build tries again
 	}
+
 	return id, err
 }

@@ -27,14 +27,17 @@ func (p *project) readSources() {
 		if isAbstract(p.Template.App, name) {
 			continue
 		}
+
 		s := p.Template.Sources[name]
 		c := p.newComponent(name, &image.Spec{File: s.Recipe, Values: map[string]string{image.KeyEnvFiles: s.EnvFiles}})
 		c.sourceDir = filepath.Join(p.Source, s.Dir)
 		c.modelSets = modelVariables(p.Template.App.Graph, name)
 		c.readEnv()
+
 		if s.EnvFiles != "" {
 			c.readAppJSON()
 		}
+
 		maps.DeleteFunc(c.env, func(name, _ string) bool { return c.modelSets[name] || !config.IsVariableName(name) })
 		p.sources = append(p.sources, c)
 	}
@@ -58,12 +61,14 @@ func modelVariables(g *model.Graph, component string) map[string]bool {
 		_, local := model.SplitName(v.Name)
 		names[local] = true
 	}
+
 	names["PORT"] = names["PORT"] || names["port"]
 	for _, i := range g.Imports(c) {
 		for _, name := range append([]string{i.Name}, imported[i.Prefix]...) {
 			names[name] = true
 		}
 	}
+
 	return names
 }
 
@@ -74,12 +79,14 @@ func (c *component) appJSON() string { return filepath.Join(c.sourceDir, "app.js
 func (c *component) readAppJSON() {
 	file := c.appJSON()
 	text, _ := readText(file)
+
 	var app struct{ Env map[string]any }
 	_ = json.Unmarshal([]byte(text), &app)
 	for name, entry := range app.Env {
 		if described, ok := entry.(map[string]any); ok {
 			entry = described["value"]
 		}
+
 		if value, ok := entry.(string); ok && c.origins[name] == "" {
 			c.env[name] = value
 			c.origins[name] = c.shown(file)
@@ -95,23 +102,30 @@ func (p *project) sealedSources() (all map[string]model.Env) {
 			if c.settings[name].Passed {
 				continue
 			}
+
 			public := c.origins[name] == c.shown(c.appJSON()) // the source has that file in clear
 			if public || !secret.IsLikely(name, value) || len(value) < shortestSecret {
 				value = base64.StdEncoding.EncodeToString([]byte(name + "=" + value))
 				name = model.EnvEncoded + name
 			}
+
 			if !public {
 				value = c.sealed(image.KeyEnvFiles, value)
 			}
+
 			values[name] = value
 		}
+
 		if len(values) == 0 {
 			continue
 		}
+
 		if all == nil {
 			all = map[string]model.Env{}
 		}
+
 		all[c.name] = model.NewEnv(values)
 	}
+
 	return all
 }

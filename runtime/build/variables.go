@@ -32,17 +32,21 @@ var silenceCompose = sync.OnceFunc(func() { logrus.SetOutput(io.Discard) })
 // readDotenv reads the .env of the project, for a lab.
 func (p *project) readDotenv() error {
 	silenceCompose()
+
 	file := filepath.Join(p.Project, dotenvFile)
 	if info, err := os.Stat(file); p.Environment != "" || err != nil || info.IsDir() { // it may be a virtualenv
 		return nil
 	}
+
 	text, err := readText(file)
 	if err == nil {
 		p.dotenv, err = ParseDotenv(text, p.variable)
 	}
+
 	if err != nil {
 		return i18n.Errorf("read %s: %w", p.shown(file), err)
 	}
+
 	return nil
 }
 
@@ -51,9 +55,11 @@ func (p *project) variable(name string) (string, bool) {
 	if name == "PWD" {
 		return p.Project, true
 	}
+
 	if value, set := p.Shell(name); set {
 		return value, true
 	}
+
 	value, set := p.dotenv[name]
 	return value, set
 }
@@ -72,18 +78,22 @@ func (c *component) lookup(name string) (string, bool) {
 			i18n.Errorf("%s: only running programs get the secret %s; export it for a build, "+
 				"the settings of a container or a file of variables", c.name, name))
 	}
+
 	if set {
 		c.recordExternalValue(name, value)
 	}
+
 	if _, inShell := c.Shell(name); set && !inShell && name != "PWD" {
 		c.path(dotenvFile, &c.reads) // it may be a link
 	}
+
 	if !set {
 		value, set = c.ownVariables()[name]
 		if set {
 			c.recordExternalValue(name, value)
 		}
 	}
+
 	return value, set
 }
 
@@ -93,22 +103,27 @@ func (c *component) ownVariables() map[string]string {
 	if c.variables != nil || c.Environment != "" {
 		return c.variables
 	}
+
 	c.variables = map[string]string{}
 	for _, item := range slices.Backward(c.list(image.KeyVariableFiles)) {
 		file := c.path(item, &c.reads)
 		c.inputs = append(c.inputs, file)
+
 		text, err := readText(file)
 		var values map[string]string
 		if err == nil {
 			values, err = ParseDotenv(text, c.lookup)
 		}
+
 		if errors.Is(err, fs.ErrNotExist) {
 			c.fail(image.KeyVariableFiles, "%s", c.missing(file))
 		} else if err != nil {
 			c.fail(image.KeyVariableFiles, "read %s: %w", c.shown(file), err)
 		}
+
 		maps.Copy(c.variables, values)
 	}
+
 	return c.variables
 }
 
@@ -128,11 +143,13 @@ func (c *component) interpolate(key, text string) string {
 		}
 		return value, set
 	})
+
 	if _, invalid := errors.AsType[*compose.InvalidTemplateError](err); invalid {
 		c.fail(key, "write a variable as ${NAME} or ${NAME:-DEFAULT}, and a dollar sign as $$")
 	} else if err != nil {
 		c.fail(key, "%w; %s", err, c.whereToSet())
 	}
+
 	return out
 }
 
@@ -161,19 +178,24 @@ func (c *component) readEnv() {
 			c.program.Unset = append(c.program.Unset, name)
 		}
 	}
+
 	literalNames := c.list(image.KeyEnvLiteral)
 	for _, name := range c.names(image.KeyEnv) {
 		own[name] = c.markedEnv(name, literalNames)
 	}
+
 	c.env = map[string]string{}
 	c.origins = map[string]string{}
+
 	for _, item := range c.list(image.KeyEnvFiles) {
 		c.readEnvFile(image.ParseEnvFile(item), own)
 	}
+
 	interpolated := c.spec.InterpolatedNames()
 	for name, value := range own {
 		c.env[name], c.origins[name] = value, c.originOf(name, interpolated[name])
 	}
+
 	c.unmarkEnv()
 	c.programOutside = c.outside
 	c.program.Unset = slices.Compact(slices.Sorted(slices.Values(c.program.Unset)))
@@ -185,18 +207,21 @@ func (c *component) readEnvFile(item image.EnvFile, own map[string]string) {
 	if c.sourceDir != "" && !filepath.IsAbs(item.Path) {
 		item.Path = filepath.Join(c.sourceDir, item.Path)
 	}
+
 	var reads []string
 	file := c.path(item.Path, &reads)
 	c.inputs = append(c.inputs, file)
 	if info, err := os.Stat(file); err == nil && info.IsDir() && item.Optional { // it may be a virtualenv
 		return
 	}
+
 	if item.Lab && c.Environment != "" {
 		if reads == nil {
 			c.unread = append(c.unread, file)
 		}
 		return
 	}
+
 	text, err := readText(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		if !item.Optional {
@@ -204,6 +229,7 @@ func (c *component) readEnvFile(item image.EnvFile, own map[string]string) {
 		}
 		return
 	}
+
 	var values map[string]string
 	if err == nil && item.Raw {
 		values = parseRaw(text, c.lookup)
@@ -212,20 +238,26 @@ func (c *component) readEnvFile(item image.EnvFile, own map[string]string) {
 			if value, set := c.lookup(name); set {
 				return value, true
 			}
+
 			value, set := own[name]
 			if !set {
 				value, set = c.env[name]
 			}
+
 			return value, set
 		})
 	}
+
 	if err != nil {
 		c.fail(image.KeyEnvFiles, "read %s: %w", c.shown(file), err)
 	}
+
 	c.reads = append(c.reads, reads...)
+
 	if c.Environment != "" && filepath.Base(file) == dotenvFile && len(values) > 0 {
 		c.noteEnvFile(file, func(f *template.EnvFile) { f.ReadAt = c.place(image.KeyEnvFiles) })
 	}
+
 	for name, value := range values {
 		c.env[name] = value
 		c.origins[name] = c.shown(file)
@@ -241,6 +273,7 @@ func parseRaw(text string, lookup func(string) (string, bool)) map[string]string
 		if name == "" || name[0] == '#' {
 			continue
 		}
+
 		if !set {
 			value, set = lookup(name)
 		}
@@ -248,6 +281,7 @@ func parseRaw(text string, lookup func(string) (string, bool)) map[string]string
 			values[name] = value
 		}
 	}
+
 	return values
 }
 
@@ -262,9 +296,11 @@ func secretsIn(values map[string]string) (list []string) {
 		} else if !secret.IsName(name) {
 			continue
 		}
+
 		if len(value) >= shortestSecret {
 			list = append(list, value)
 		}
 	}
+
 	return slices.Compact(slices.Sorted(slices.Values(list)))
 }

@@ -16,10 +16,12 @@ func AgentAccount(domain, app, scope string) Account {
 	domain = named(domain)
 	own := message.Agent(app, scope).Queue(domain)
 	application := message.Importers(app, "", false).Exchange(domain)
+
 	shared := []string{
 		message.Manager("").Exchange(domain), message.Importers("", "", true).Exchange(domain),
 		message.DeadExchange(domain), message.UnroutedExchange(domain),
 	}
+
 	return Account{
 		Name:      message.UserName(domain, app, scope),
 		Configure: anyOf(append([]string{own, application}, shared...)...),

@@ -25,13 +25,16 @@ func TestAgentsReachTheirOwnQueueAlone(t *testing.T) {
 		{"d.*", "shop", "/a"},
 		{"default", "manager", "/q"},
 	}
+
 	users := map[string]bool{}
 	for _, a := range agents {
 		account := AgentAccount(a[0], a[1], a[2])
 		if users[account.Name] || account.Password != "" {
 			t.Errorf("the user %q exists twice, or has a password nobody chose", account.Name)
 		}
+
 		users[account.Name] = true
+
 		for _, b := range agents {
 			queue := message.Agent(b[1], b[2]).Queue(b[0])
 			for right, expr := range map[string]string{
@@ -46,6 +49,7 @@ func TestAgentsReachTheirOwnQueueAlone(t *testing.T) {
 				}
 			}
 		}
+
 		for name, want := range map[string]string{ // the permissions to configure, write and read
 			message.Manager("").Queue(a[0]):    "",
 			message.DeadQueue(a[0]):            "",
@@ -110,6 +114,7 @@ func TestManagersOwnTheirDomain(t *testing.T) {
 			t.Errorf("the manager has the rights %q on %q, want %q", got, name, want)
 		}
 	}
+
 	if ManagerAccount("").Name != ManagerAccount("default").Name {
 		t.Error("no domain is the default one")
 	}

@@ -12,9 +12,11 @@ func (e *Subscriptions) Bind(b Bus, to message.Target) {
 	if e.open[to] {
 		return
 	}
+
 	if e.open == nil {
 		e.open = map[message.Target]bool{}
 	}
+
 	e.open[to] = true
 	b.Bind(to)
 }

@@ -22,6 +22,7 @@ func TestSubscriptionsCountOnce(t *testing.T) {
 	listener := Subscriptions{}
 	a := message.Importers("app", "A", false)
 	b := message.Importers("app", "B", false)
+
 	listener.Unbind(c, a)
 	listener.Bind(c, a)
 	listener.Bind(c, a)

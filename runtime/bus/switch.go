@@ -78,12 +78,15 @@ func NewSwitch(open Opener, id Identity, l Listener) (*Switch, error) {
 	if s.id.Domain == "" {
 		s.id.Domain = "default"
 	}
+
 	first, err := s.open(open)
 	if err != nil {
 		return nil, err
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.cur = first
 	return s, nil
 }
@@ -91,19 +94,27 @@ func NewSwitch(open Opener, id Identity, l Listener) (*Switch, error) {
 // open adds a transport. Its events wait until it is in the list.
 func (s *Switch) open(open Opener) (*transport, error) {
 	g := &transport{
-		s: s, up: make(chan struct{}), bad: make(chan error, 1),
-		pending: map[*message.Envelope][]sending{}, proof: map[string]chan struct{}{},
+		s:       s,
+		up:      make(chan struct{}),
+		bad:     make(chan error, 1),
+		pending: map[*message.Envelope][]sending{},
+		proof:   map[string]chan struct{}{},
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	b, err := open(s.id, g)
 	if err != nil {
 		return nil, err
 	}
+
 	g.bus = b
+
 	for to := range s.counts {
 		b.Bind(to)
 	}
+
 	s.transports = append(s.transports, g)
 	return g, nil
 }
@@ -113,6 +124,7 @@ func (s *Switch) open(open Opener) (*transport, error) {
 // may call only Publish, Bind, Unbind and State.
 func (s *Switch) To(ctx context.Context, open Opener) error {
 	s.mu.Lock()
+
 	switch {
 	case s.closed:
 		s.mu.Unlock()
@@ -121,6 +133,7 @@ func (s *Switch) To(ctx context.Context, open Opener) error {
 		s.mu.Unlock()
 		return ErrBusy
 	}
+
 	s.busy = true
 	prev := s.cur
 	s.mu.Unlock()
@@ -129,18 +142,22 @@ func (s *Switch) To(ctx context.Context, open Opener) error {
 		defer s.mu.Unlock()
 		s.busy = false
 	}()
+
 	next, err := s.open(open)
 	if err != nil {
 		return fmt.Errorf("switch the messaging: %w", err)
 	}
+
 	if err = next.prove(ctx); err == nil {
 		prev.drain(ctx)
 		err = s.swap(next)
 	}
+
 	if err != nil {
 		s.drop(ctx, next)
 		return fmt.Errorf("switch the messaging: %w; nothing has changed", err)
 	}
+
 	return nil
 }
 
@@ -153,6 +170,7 @@ func (g *transport) prove(ctx context.Context) error {
 	case <-ctx.Done():
 		return fmt.Errorf("connect to the new broker: %w: %s", ctx.Err(), g.bus.State().Reason)
 	}
+
 	select {
 	case <-g.trip():
 		return nil
@@ -167,10 +185,12 @@ func (g *transport) prove(ctx context.Context) error {
 func (g *transport) trip() <-chan struct{} {
 	g.s.mu.Lock()
 	defer g.s.mu.Unlock()
+
 	back := make(chan struct{})
 	if id, ok := g.mark(); ok {
 		g.proof[id] = back
 	}
+
 	return back
 }
 
@@ -182,6 +202,7 @@ func (g *transport) mark() (id string, ok bool) {
 	if s.id.Manager() {
 		from = message.From{Kind: message.FromManager, Epoch: s.epoch, Seq: s.seq}
 	}
+
 	body := &message.Ping{Text: "marker", Nonce: s.epoch}
 	now := time.Now()
 	msg := &message.Envelope{
@@ -193,6 +214,7 @@ func (g *transport) mark() (id string, ok bool) {
 		Expires: now.Add(10 * time.Minute),
 		Body:    body,
 	}
+
 	return msg.ID, g.bus.Publish(s.id.Own(), msg) == nil
 }
 
@@ -203,14 +225,17 @@ const confirmTimeout = 2 * time.Second
 func (g *transport) drain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
+
 	g.s.mu.Lock()
 	if len(g.pending) == 0 || !g.ready {
 		g.s.mu.Unlock()
 		return
 	}
+
 	drained := make(chan struct{})
 	g.drained = drained
 	g.s.mu.Unlock()
+
 	select {
 	case <-drained:
 	case <-ctx.Done():
@@ -221,11 +246,13 @@ func (g *transport) drain(ctx context.Context) {
 func (s *Switch) swap(next *transport) error {
 	s.telling.Lock()
 	defer s.telling.Unlock()
+
 	s.mu.Lock()
 	if s.closed {
 		s.mu.Unlock()
 		return ErrClosed
 	}
+
 	prev := s.cur
 	for _, p := range prev.unconfirmed() {
 		if err := next.publish(p.to, p.msg); err != nil {
@@ -234,9 +261,11 @@ func (s *Switch) swap(next *transport) error {
 			return err
 		}
 	}
+
 	clear(prev.pending)
 	s.cur = next
 	s.mu.Unlock()
+
 	s.listener.Lost(ErrSwitched)
 	s.listener.Connected()
 	return nil
@@ -252,11 +281,13 @@ func (g *transport) unconfirmed() []sending {
 			orders = append(orders, p.order)
 		}
 	}
+
 	slices.Sort(orders)
 	list := make([]sending, 0, len(orders))
 	for _, n := range orders {
 		list = append(list, byOrder[n])
 	}
+
 	return list
 }
 
@@ -265,6 +296,7 @@ func (g *transport) publish(to message.Target, msg *message.Envelope) error {
 	if err := g.bus.Publish(to, msg); err != nil {
 		return err
 	}
+
 	g.order++
 	g.pending[msg] = append(g.pending[msg], sending{g.order, to, msg})
 	return nil
@@ -279,9 +311,11 @@ func (s *Switch) drop(ctx context.Context, g *transport) {
 		s.marked = 0
 		s.marker = ""
 	}
+
 	s.remove(g)
 	s.mu.Unlock()
 	s.telling.Unlock()
+
 	_ = g.bus.Close(ctx) // it contains nothing of value
 }
 
@@ -303,21 +337,27 @@ func (s *Switch) Settle(ctx context.Context) error {
 		s.mu.Unlock()
 		return nil
 	}
+
 	old := s.transports[0]
 	ready := s.transports[0].ready
 	s.mu.Unlock()
+
 	if ready {
 		select {
 		case <-old.trip():
 		case <-ctx.Done():
 		}
 	}
+
 	err := old.bus.Close(ctx)
+
 	s.telling.Lock()
 	defer s.telling.Unlock()
+
 	s.mu.Lock()
 	s.remove(old)
 	s.mu.Unlock()
+
 	s.release(-1)
 	return err
 }
@@ -329,16 +369,21 @@ func (s *Switch) Back() error {
 		s.mu.Unlock()
 		return nil
 	}
+
 	old := s.transports[0]
 	s.mu.Unlock()
 	if err := s.swap(old); err != nil {
 		return fmt.Errorf("switch the messaging back: %w", err)
 	}
+
 	s.telling.Lock()
 	defer s.telling.Unlock()
+
 	s.release(-1)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.transports[0], s.transports[1] = s.transports[1], s.transports[0]
 	return nil
 }

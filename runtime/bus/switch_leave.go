@@ -12,9 +12,11 @@ import (
 func (s *Switch) PublishEverywhere(to message.Target, msg *message.Envelope) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.closed {
 		return ErrClosed
 	}
+
 	var problem error
 	for _, g := range s.transports {
 		own := *msg // each transport confirms its own copy
@@ -22,5 +24,6 @@ func (s *Switch) PublishEverywhere(to message.Target, msg *message.Envelope) err
 			problem = errors.Join(problem, err)
 		}
 	}
+
 	return problem
 }

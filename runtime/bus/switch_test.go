@@ -34,19 +34,23 @@ type side struct {
 
 func open(t *testing.T, b *local.Broker, app, scope string) *side {
 	t.Helper()
+
 	s := &side{listener: bustest.NewRecorder(t), from: message.From{Kind: message.FromManager, Epoch: t.Name() + scope}}
 	if scope != "" {
 		s.from.Kind = message.FromAgent
 		s.from.App = app
 		s.from.Scope = scope
 	}
+
 	s.ids = message.NewIDs(s.from.Epoch, 0)
+
 	var err error
 	s.Switch, err = bus.NewSwitch(b.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond}),
 		bus.Identity{App: app, Scope: scope}, s.listener)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		defer cancel()
@@ -54,6 +58,7 @@ func open(t *testing.T, b *local.Broker, app, scope string) *side {
 			t.Error(err)
 		}
 	})
+
 	s.listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 	return s
 }
@@ -83,9 +88,11 @@ func texts(h *bustest.Heard, sender string) (list []string) {
 
 func inOrder(t *testing.T, who string, got []string, n int) {
 	t.Helper()
+
 	if len(got) != n {
 		t.Errorf("%s: %d messages of %d arrived", who, len(got), n)
 	}
+
 	for i, text := range got {
 		if text != strconv.Itoa(i) {
 			t.Fatalf("%s: %s came in the place of %d", who, text, i)
@@ -107,11 +114,13 @@ func TestSwitchUnderLoadMS90(t *testing.T) {
 	there := local.New()
 	m := open(t, here, "", "")
 	m.Bind(message.Manager("shop"))
+
 	agents := []*side{open(t, here, "shop", "/0"), open(t, here, "shop", "/1")}
 	all := append([]*side{m}, agents...)
 	for _, a := range agents {
 		a.Bind(message.Importers("shop", "P", false))
 	}
+
 	var senders sync.WaitGroup
 	halfway := make(chan bool, len(agents))
 	for i, a := range agents {
@@ -125,20 +134,25 @@ func TestSwitchUnderLoadMS90(t *testing.T) {
 						return
 					}
 				}
+
 				if k == n/4 {
 					halfway <- true
 				}
 			}
 		})
 	}
+
 	<-halfway
+
 	for i, s := range all {
 		if err := s.To(limited(t, 10*time.Second),
 			there.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond})); err != nil {
 			t.Fatalf("switch %d: %v", i, err)
 		}
 	}
+
 	senders.Wait()
+
 	for i, a := range agents {
 		for k := range extra {
 			if err := a.sendText(message.Manager("shop"), fmt.Sprint(i, " ", n+k)); err != nil {
@@ -146,14 +160,17 @@ func TestSwitchUnderLoadMS90(t *testing.T) {
 			}
 		}
 	}
+
 	for _, s := range all {
 		if err := s.Settle(limited(t, 10*time.Second)); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	m.listener.Wait("all messages", func(h *bustest.Heard) bool {
 		return len(h.Delivered) >= len(agents)*(n+extra) && len(h.Texts()) == len(agents)*(n+extra)
 	})
+
 	for i, a := range agents {
 		inOrder(t, fmt.Sprint("agent ", i), texts(m.listener.Heard(), strconv.Itoa(i)), n+extra)
 		a.listener.Wait("the confirms", func(h *bustest.Heard) bool { return len(h.Confirmed) >= n+extra })
@@ -162,10 +179,12 @@ func TestSwitchUnderLoadMS90(t *testing.T) {
 				i, len(h.Confirmed), h.Connected, h.Lost)
 		}
 	}
+
 	here.SetAway(true) // the old broker is not needed any more
 	if err := m.sendText(message.Importers("shop", "P", false), "m 0"); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, a := range agents {
 		a.listener.Wait("the binding of before", func(h *bustest.Heard) bool { return len(texts(h, "m")) == 1 })
 	}
@@ -176,28 +195,34 @@ func TestSwitchThatFailsChangesNothingMS90(t *testing.T) {
 	here := local.New()
 	there := local.New()
 	there.SetAway(true)
+
 	m := open(t, here, "", "")
 	a := open(t, here, "shop", "/a")
 	m.Bind(message.Manager("shop"))
 	if err := m.sendText(message.Manager(""), "m 0"); err != nil {
 		t.Fatal(err)
 	}
+
 	m.listener.Wait("its own message", func(h *bustest.Heard) bool { return len(texts(h, "m")) == 1 })
 	if err := a.sendText(message.Manager("shop"), "a 0"); err != nil {
 		t.Fatal(err)
 	}
+
 	err := a.To(limited(t, 50*time.Millisecond), there.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond}))
 	if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "nothing has changed") {
 		t.Errorf("the switch ends with %v", err)
 	}
+
 	broken := errors.New("wrong settings")
 	if err := a.To(limited(t, time.Second),
 		func(bus.Identity, bus.Listener) (bus.Bus, error) { return nil, broken }); !errors.Is(err, broken) {
 		t.Errorf("the switch ends with %v", err)
 	}
+
 	if err := a.sendText(message.Manager("shop"), "a 1"); err != nil {
 		t.Fatal(err)
 	}
+
 	m.listener.Wait("both messages", func(h *bustest.Heard) bool { return len(texts(h, "a")) == 2 })
 	if h := a.listener.Heard(); h.Lost > 0 || h.Connected != 1 {
 		t.Errorf("the agent was told of %d losses, %d connections", h.Lost, h.Connected)
@@ -211,6 +236,7 @@ func TestSwitchAwayFromADeadBrokerMS90(t *testing.T) {
 	there := local.New()
 	m := open(t, there, "", "")
 	a := open(t, here, "shop", "/a")
+
 	m.Bind(message.Manager("shop"))
 	here.SetAway(true)
 	a.listener.Wait("the loss", func(h *bustest.Heard) bool { return h.Lost > 0 })
@@ -219,13 +245,16 @@ func TestSwitchAwayFromADeadBrokerMS90(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if err := a.To(limited(t, 5*time.Second),
 		there.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond})); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := a.sendText(message.Manager("shop"), fmt.Sprint("a ", n)); err != nil {
 		t.Fatal(err)
 	}
+
 	m.listener.Wait("all", func(h *bustest.Heard) bool { return len(texts(h, "a")) > n })
 	inOrder(t, "the agent", texts(m.listener.Heard(), "a"), n+1)
 	if err := a.Settle(limited(t, 20*time.Millisecond)); !errors.Is(err, context.DeadlineExceeded) {
@@ -238,24 +267,30 @@ func TestSwitchBackMS90(t *testing.T) {
 	here := local.New()
 	there := local.New()
 	m := open(t, here, "", "")
+
 	a := open(t, here, "shop", "/a")
 	m.Bind(message.Manager("shop"))
 	if err := a.To(limited(t, 5*time.Second),
 		there.Opener(local.Config{Pace: quick, Retry: 50 * time.Millisecond})); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := a.sendText(message.Manager("shop"), "a 0"); err != nil { // no client receives it yet: it is kept
 		t.Fatal(err)
 	}
+
 	if err := a.To(limited(t, 5*time.Second), here.Opener(local.Config{})); !errors.Is(err, bus.ErrBusy) {
 		t.Errorf("a second switch: %v", err)
 	}
+
 	if err := a.Back(); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := a.sendText(message.Manager("shop"), "a 1"); err != nil {
 		t.Fatal(err)
 	}
+
 	m.listener.Wait("both", func(h *bustest.Heard) bool { return len(texts(h, "a")) == 2 })
 	inOrder(t, "the agent", texts(m.listener.Heard(), "a"), 2)
 	if err := a.Settle(limited(t, 2*time.Second)); err != nil {

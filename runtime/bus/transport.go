@@ -12,9 +12,11 @@ import (
 func (s *Switch) Publish(to message.Target, msg *message.Envelope) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.closed {
 		return ErrClosed
 	}
+
 	return s.cur.publish(to, msg)
 }
 
@@ -22,10 +24,12 @@ func (s *Switch) Publish(to message.Target, msg *message.Envelope) error {
 func (s *Switch) Bind(to message.Target) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.counts[to]++
 	if s.counts[to] > 1 {
 		return
 	}
+
 	for _, g := range s.transports {
 		g.bus.Bind(to)
 	}
@@ -35,6 +39,7 @@ func (s *Switch) Bind(to message.Target) {
 func (s *Switch) Unbind(to message.Target) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	switch n := s.counts[to]; {
 	case n > 1:
 		s.counts[to] = n - 1
@@ -60,6 +65,7 @@ func (s *Switch) DeleteApplication(ctx context.Context, app string) error {
 func (s *Switch) each(do func(Bus) error) error {
 	s.mu.Lock()
 	cur := s.cur.bus
+
 	var other Bus
 	for _, g := range s.transports {
 		if g != s.cur && g.ready {
@@ -67,10 +73,12 @@ func (s *Switch) each(do func(Bus) error) error {
 		}
 	}
 	s.mu.Unlock()
+
 	err := do(cur)
 	if other != nil {
 		err = errors.Join(err, do(other))
 	}
+
 	return err
 }
 
@@ -88,23 +96,28 @@ func (s *Switch) Close(ctx context.Context) error {
 	legs := slices.Clone(s.transports)
 	cur := s.cur
 	s.mu.Unlock()
+
 	var err error
 	for _, g := range legs {
 		if bad := g.bus.Close(ctx); g == cur {
 			err = bad
 		}
 	}
+
 	return err
 }
 
 // notify calls the listener for a transport if when returns true.
 func (g *transport) notify(when func() bool, call func(Listener)) {
 	s := g.s
+
 	s.telling.Lock()
 	defer s.telling.Unlock()
+
 	s.mu.Lock()
 	yes := when()
 	s.mu.Unlock()
+
 	if yes {
 		call(s.listener)
 	}
@@ -127,8 +140,10 @@ func (g *transport) Lost(reason error) {
 		g.ready = false
 		return g.current()
 	}, func(l Listener) { l.Lost(reason) })
+
 	g.s.telling.Lock()
 	defer g.s.telling.Unlock()
+
 	if g.s.older(g) {
 		g.s.release(-1)
 	}
@@ -158,10 +173,12 @@ func (g *transport) answered(msg *message.Envelope) bool {
 	default:
 		g.pending[msg] = list[1:]
 	}
+
 	if len(g.pending) == 0 && g.drained != nil {
 		close(g.drained)
 		g.drained = nil
 	}
+
 	return true
 }
 
@@ -192,31 +209,40 @@ func (g *transport) Failed(err error) {
 // Delivered implements Listener. It consumes markers. Deliveries of the newer transport wait for the older one.
 func (g *transport) Delivered(d Delivery) {
 	s := g.s
+
 	s.telling.Lock()
 	defer s.telling.Unlock()
+
 	s.mu.Lock()
+
 	if g.isMarker(d) {
 		back := g.proof[d.Msg.ID]
 		upTo := 0
 		delete(g.proof, d.Msg.ID)
+
 		if d.Msg.ID == s.marker {
 			upTo = s.marked
 			s.marker = ""
 			s.marked = 0
 		}
 		s.mu.Unlock()
+
 		d.Ack()
+
 		if back != nil {
 			close(back)
 		}
+
 		s.release(upTo)
 		return
 	}
+
 	younger := len(s.transports) > 1 && s.transports[1] == g
 	if younger {
 		s.held = append(s.held, d)
 	}
 	s.mu.Unlock()
+
 	if younger {
 		s.release(0)
 	} else {
@@ -236,6 +262,7 @@ func (s *Switch) wait() (free int) {
 	if s.marked > 0 || len(s.held) == 0 {
 		return 0
 	}
+
 	if len(s.transports) > 1 && s.transports[0].ready {
 		if id, ok := s.transports[0].mark(); ok {
 			s.marker = id
@@ -243,6 +270,7 @@ func (s *Switch) wait() (free int) {
 			return 0
 		}
 	}
+
 	return len(s.held)
 }
 
@@ -254,6 +282,7 @@ func (s *Switch) release(n int) {
 		s.marker = ""
 		s.marked = 0
 	}
+
 	ripe := s.held[:n:n]
 	s.held = s.held[n:]
 	if free := s.wait(); free > 0 {
@@ -261,6 +290,7 @@ func (s *Switch) release(n int) {
 		s.held = nil
 	}
 	s.mu.Unlock()
+
 	for _, d := range ripe {
 		s.listener.Delivered(d)
 	}

@@ -33,6 +33,7 @@ func ParseURL(text string) (Settings, error) {
 		return Settings{}, fmt.Errorf(
 			"read the address of a broker: %q is not a supported scheme: write amqp://host or amqps://host", scheme)
 	}
+
 	// net/url does not accept several hosts, so a placeholder replaces them.
 	head, hosts, tail := split(strings.TrimPrefix(text, scheme+"://"))
 	u, err := url.Parse(scheme + "://" + head + "host" + tail)
@@ -40,6 +41,7 @@ func ParseURL(text string) (Settings, error) {
 		return Settings{}, errors.New("read the address of a broker: it is not a valid URL: write / @ : " +
 			"% in a name or a password as %2F %40 %3A %25")
 	}
+
 	s := Settings{User: u.User.Username(), TLS: scheme == "amqps"}
 	s.Password, _ = u.User.Password()
 	for host := range strings.SplitSeq(hosts, ",") {
@@ -49,20 +51,25 @@ func ParseURL(text string) (Settings, error) {
 		}
 		s.Addresses = append(s.Addresses, address)
 	}
+
 	s.VHost, err = url.PathUnescape(strings.TrimPrefix(u.EscapedPath(), "/"))
 	if err != nil {
 		return Settings{}, fmt.Errorf("read the address of a broker: virtual host: %w", err)
 	}
+
 	if s.VHost == "/" {
 		s.VHost = ""
 	}
+
 	query, err := url.ParseQuery(u.RawQuery)
 	if err != nil {
 		return Settings{}, fmt.Errorf("read the address of a broker: parameters: %w", err)
 	}
+
 	if err := s.parameters(query); err != nil {
 		return Settings{}, fmt.Errorf("read the address of a broker: %w", err)
 	}
+
 	return s, nil
 }
 
@@ -73,6 +80,7 @@ func split(text string) (head, hosts, tail string) {
 		authority = text[:end]
 		tail = text[end:]
 	}
+
 	at := strings.LastIndex(authority, "@") + 1
 	return authority[:at], authority[at:], tail
 }
@@ -82,6 +90,7 @@ func withPort(host string, secure bool) (string, error) {
 	if secure {
 		port = "5671"
 	}
+
 	name := strings.TrimSuffix(strings.TrimPrefix(host, "["), "]")
 	if n, p, err := net.SplitHostPort(host); err == nil {
 		name = n
@@ -89,15 +98,18 @@ func withPort(host string, secure bool) (string, error) {
 			port = p
 		}
 	}
+
 	if _, err := netip.ParseAddr(name); err == nil {
 		return net.JoinHostPort(name, port), nil
 	}
+
 	if name == "" || strings.ContainsFunc(name+port, func(r rune) bool {
 		return r <= ' ' ||
 			r == 0x7f || strings.ContainsRune("[]:%@/?#,", r)
 	}) {
 		return "", errors.New("it is not a valid host name or address")
 	}
+
 	return net.JoinHostPort(name, port), nil
 }
 
@@ -107,32 +119,38 @@ func (s *Settings) parameters(query url.Values) error {
 		switch name {
 		case paramName:
 			s.ServerName = value
+
 		case paramVerify:
 			if value != "verify_none" && value != "verify_peer" {
 				return fmt.Errorf("verify=%s: write verify_peer or verify_none", value)
 			}
 			s.Insecure = value == "verify_none"
+
 		case paramQueues:
 			if value != "quorum" && value != "classic" {
 				return fmt.Errorf("queues=%s: write quorum or classic", value)
 			}
 			s.Quorum = value == "quorum"
+
 		case paramCA, paramCert, paramKey:
 			pem, err := base64.RawURLEncoding.DecodeString(value)
 			if err != nil {
 				return fmt.Errorf("%s: it is not valid base64", name)
 			}
 			*s.pem(name) = string(pem)
+
 		case paramCA + "file", paramCert + "file", paramKey + "file":
 			pem, err := os.ReadFile(value)
 			if err != nil {
 				return fmt.Errorf("%s: %w", name, err)
 			}
 			*s.pem(strings.TrimSuffix(name, "file")) = string(pem)
+
 		default:
 			return fmt.Errorf("unknown parameter %s", name)
 		}
 	}
+
 	return nil
 }
 
@@ -153,26 +171,32 @@ func (s Settings) URL() string {
 	if s.TLS {
 		u.Scheme = "amqps"
 	}
+
 	head := ""
 	if s.User != "" || s.Password != "" {
 		head = url.UserPassword(s.User, s.Password).String() + "@"
 	}
+
 	query := url.Values{}
 	set := func(name, value string, when bool) {
 		if when {
 			query.Set(name, value)
 		}
 	}
+
 	set(paramName, s.ServerName, s.ServerName != "")
 	set(paramVerify, "verify_none", s.Insecure)
 	set(paramQueues, "quorum", s.Quorum)
+
 	for _, name := range []string{paramCA, paramCert, paramKey} {
 		set(name, base64.RawURLEncoding.EncodeToString([]byte(*s.pem(name))), *s.pem(name) != "")
 	}
+
 	text := u.Scheme + "://" + head + strings.Join(s.Addresses, ",") + "/" + url.PathEscape(s.VHost)
 	if len(query) > 0 {
 		text += "?" + query.Encode()
 	}
+
 	return text
 }
 
@@ -183,6 +207,7 @@ func (s Settings) String() string {
 	s.Cert = ""
 	s.CA = ""
 	text := s.URL()
+
 	return strings.Replace(text, ":@", "@", 1)
 }
 
@@ -197,5 +222,6 @@ func (s Settings) Equal(o Settings) bool {
 	slices.Sort(b)
 	s.Addresses = nil
 	o.Addresses = nil
+
 	return slices.Equal(a, b) && s.URL() == o.URL()
 }

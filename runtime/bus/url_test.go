@@ -37,6 +37,7 @@ func TestAddressesAreRead(t *testing.T) {
 	if err := os.WriteFile(file, []byte("PEM"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	for text, want := range map[string]Settings{
 		"amqp://localhost":   {Addresses: []string{"localhost:5672"}},
 		"amqps://localhost/": {Addresses: []string{"localhost:5671"}, TLS: true},
@@ -56,6 +57,7 @@ func TestAddressesAreRead(t *testing.T) {
 			t.Errorf("%s gives %#v, %v, want %#v", text, got, err, want)
 		}
 	}
+
 	for _, text := range []string{
 		"", "localhost", "http://a", "amqp://", "amqp://u:secret@", "amqp://u:secret@a:b:c", "amqp://u:sec%ret@a",
 		"amqp://a,,b", "amqp://u:secret@a?x=1",
@@ -81,14 +83,17 @@ func FuzzParseURL(f *testing.F) {
 	for _, seed := range []string{"amqp://u:p@a,b:9/v?queues=quorum", "amqps://[::1]:7/%2F", "amqp://@/?cacert=QQ"} {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if strings.Contains(text, "file=") {
 			return // the fuzzer must not open files at random
 		}
+
 		s, err := ParseURL(text)
 		if err != nil {
 			return
 		}
+
 		again, err := ParseURL(s.URL())
 		if err != nil || !reflect.DeepEqual(s, again) {
 			t.Errorf("%q gives %#v, which is written %q and gives %#v, %v", text, s, s.URL(), again, err)

@@ -31,9 +31,11 @@ func Application(ctx context.Context, oldDir, newDir, environment, folder string
 	if err := errors.Join(old.read(ctx, oldDir, environment), next.read(ctx, newDir, environment)); err != nil {
 		return nil, err
 	}
+
 	if err := errors.Join(old.unpack(next), next.unpack(old)); err != nil {
 		return nil, err
 	}
+
 	return Compare(old.files, next.files), nil
 }
 
@@ -48,6 +50,7 @@ type packKey struct{ source, digest string }
 
 func (v *version) read(ctx context.Context, dir, environment string) error {
 	v.files = Tree{}
+
 	v.packs = map[packKey]sources.Part{}
 	loaded := load.Dir(os.DirFS(dir), load.Options{}, nil)
 	for _, source := range loaded.GitSources() {
@@ -55,6 +58,7 @@ func (v *version) read(ctx context.Context, dir, environment string) error {
 		if err != nil {
 			return err
 		}
+
 		for _, p := range parts {
 			if p.Mode == message.ModePack {
 				v.packs[packKey{source, p.SHA256}] = p
@@ -63,6 +67,7 @@ func (v *version) read(ctx context.Context, dir, environment string) error {
 			v.add(path.Join(source, p.Name), File{p.SHA256, p.Size, p.Executable(), contentOf(p)})
 		}
 	}
+
 	return v.readModel(os.DirFS(filepath.Join(dir, loaded.Base)), deployed(loaded, environment))
 }
 
@@ -89,6 +94,7 @@ func deployed(loaded *load.Result, environment string) func(name string, folder 
 		if top == SettingsFolder {
 			return model.Within(own, name) || name == strings.TrimSuffix(own, path.Ext(own))+".rollout"
 		}
+
 		inSource := func(dir string) bool { return dir == "." || model.Within(name, dir) || model.Within(dir, name) }
 		return stored(name, folder) && (load.OutsideSource(top) || slices.ContainsFunc(plain, inSource))
 	}
@@ -99,6 +105,7 @@ func (v *version) readModel(fsys fs.FS, wanted func(name string, folder bool) bo
 	if err != nil {
 		return err
 	}
+
 	return rules.Walk(fsys, func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -108,15 +115,18 @@ func (v *version) readModel(fsys fs.FS, wanted func(name string, folder bool) bo
 		case !d.Type().IsRegular() || !wanted(name, false):
 			return nil
 		}
+
 		f, err := fsys.Open(name)
 		if err != nil {
 			return err
 		}
 		defer f.Close()
+
 		sum := sha256.New()
 		size, err := io.Copy(sum, f)
 		read := func() ([]byte, error) { return fs.ReadFile(fsys, name) }
 		v.add(name, File{ID: fmt.Sprintf("%x", sum.Sum(nil)), Size: size, Read: read}) // copies do not keep modes
+
 		return err
 	})
 }
@@ -128,17 +138,20 @@ func (v *version) unpack(other version) error {
 		if _, same := other.packs[key]; same {
 			continue
 		}
+
 		err := p.Unpack(func(name string, executable bool, data []byte) {
 			f := File{ID: fmt.Sprintf("%x", sha256.Sum256(data)), Size: int64(len(data)), Executable: executable}
 			room -= len(data)
 			if room > 0 {
 				f.Read = func() ([]byte, error) { return data, nil }
 			}
+
 			v.add(path.Join(key.source, name), f)
 		})
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -36,6 +36,7 @@ type Tree map[string]File
 func Compare(old, next Tree) (list []api.FileDiff) {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(old)), maps.Keys(next))
 	slices.Sort(names)
+
 	size := 0
 	read := 0
 	for _, name := range slices.Compact(names) {
@@ -47,6 +48,7 @@ func Compare(old, next Tree) (list []api.FileDiff) {
 		} else if b.ID == "" {
 			d.Change = api.ChangeRemoved
 		}
+
 		switch {
 		case a.ID == b.ID:
 		case IsPrivate(name):
@@ -58,14 +60,17 @@ func Compare(old, next Tree) (list []api.FileDiff) {
 			size += len(d.Hunks)
 			read++
 		}
+
 		if d.Change == api.ChangeContent && d.Hunks == "" && d.Omitted == "" {
 			d.Change = api.ChangeMode
 			if a.Executable == b.Executable {
 				continue
 			}
 		}
+
 		list = append(list, d)
 	}
+
 	return list
 }
 
@@ -121,8 +126,10 @@ func addHunks(d *api.FileDiff, unified string, old, next []string) {
 			a++
 			b++
 		}
+
 		out.WriteString(line)
 	}
+
 	d.Hunks = out.String()
 }
 

@@ -19,10 +19,12 @@ func TestKindsOfChanges(t *testing.T) {
 	program := fileOf("x\n")
 	program.Executable = true
 	old := Tree{"a": fileOf("1\n2\n"), "gone": fileOf("x\n"), "run": fileOf("x\n"), "same": fileOf("x\n")}
+
 	next := Tree{
 		"a": fileOf("1\n3\n"), "big": {ID: "b", Size: MaxFile + 1}, "logo": fileOf("\x00"), "lost": {ID: "l"},
 		"run": program, "same": fileOf("x\n"),
 	}
+
 	const want = "[{a changed 1 1 @@ -1,2 +1,2 @@\n 1\n-2\n+3\n } {big added 0 0  large} " +
 		"{gone removed 0 1 @@ -1 +0,0 @@\n-x\n } {logo added 0 0  binary} {lost added 0 0  unavailable} {run mode 0 0  }]"
 	if got := fmt.Sprint(Compare(old, next)); got != want {
@@ -92,17 +94,22 @@ func TestPathsOfTheProject(t *testing.T) {
 		} {
 			files[name] = &fstest.MapFile{Data: []byte(text)}
 		}
+
 		for n := range more {
 			files[fmt.Sprint("lib/", n)] = &fstest.MapFile{}
 		}
+
 		dir := t.TempDir()
 		if err := os.CopyFS(dir, files); err != nil {
 			t.Fatal(err)
 		}
+
 		return filepath.Join(dir, "roboconf")
 	}
+
 	for _, more := range []int{0, 2000} {
 		list, err := Application(t.Context(), project("# 1\n", more), project("# 2\n", more), "a", "roboconf")
+
 		want := api.FileDiff{
 			Path:    "app.py",
 			Change:  api.ChangeContent,
@@ -110,6 +117,7 @@ func TestPathsOfTheProject(t *testing.T) {
 			Removed: 1,
 			Hunks:   "@@ -1 +1 @@\n-# 1\n+# 2\n",
 		}
+
 		if err != nil || len(list) != 2 || list[0] != want ||
 			list[1].Path != "roboconf/.roboconf/environments/a.properties" {
 			t.Errorf("%v: %+v", err, list)

@@ -41,6 +41,7 @@ func HasPrivateKey(text string) bool {
 // further, after a backslash, within triple quotes, and in a next line "value:".
 func maskedLines(name, content string) (lines []string) {
 	code := codeFile.MatchString(name)
+
 	// depth is the indentation of the line with such a name
 	depth := -1
 	joined := false
@@ -63,12 +64,16 @@ func maskedLines(name, content string) (lines []string) {
 				depth = indent
 			}
 		}
+
 		joined = strings.HasSuffix(line, `\`)
+
 		if depth >= 0 && (strings.Count(line, `"""`)+strings.Count(line, "'''"))%2 == 1 {
 			quoted = !quoted
 		}
+
 		lines = append(lines, maskByShape(masked))
 	}
+
 	return lines
 }
 
@@ -82,6 +87,7 @@ func valueAfterName(line string) int {
 			return at[1] + len(separator.FindString(line[at[1]:]))
 		}
 	}
+
 	return -1
 }
 

@@ -24,10 +24,12 @@ func (s *Running) Audit(ctx context.Context, what string, do func() error) error
 func (s *Running) recordAt(ctx context.Context, began time.Time, what string, do func() error) error {
 	user := api.CallerOf(ctx).Name
 	s.logAction(began, user, "out", what)
+
 	err := do()
 	if err != nil {
 		s.logAction(time.Now(), user, "err", fmt.Sprintf("%s: %v", what, err))
 	}
+
 	return err
 }
 

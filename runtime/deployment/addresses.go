@@ -27,8 +27,12 @@ func (c Plan) confirmAddresses(p *api.Plan) {
 	for _, path := range c.readdressed {
 		p.Confirm = c.environment
 		p.Destroys++
+
 		p.Steps = append(p.Steps, api.Step{
-			Do: plan.Restart.String(), Path: path, Reason: "its host gets another address", Destroy: true,
+			Do:      plan.Restart.String(),
+			Path:    path,
+			Reason:  "its host gets another address",
+			Destroy: true,
 		})
 	}
 }
@@ -39,23 +43,27 @@ func (s *Running) applyAddresses(ctx context.Context) error {
 	if !ok {
 		return nil
 	}
+
 	machines := slices.DeleteFunc(slices.Clone(s.Present().Statuses), func(st manager.Status) bool {
 		runs := st.Machine && st.Address != "" &&
 			(st.State == lifecycle.DeployedStarted || st.State == lifecycle.Problem)
 		return !runs || platform.HandlerOf(s.provider.Properties(machineOf(st), nil)) != hostsHandler
 	})
+
 	errs := make([]error, len(machines))
 	var all sync.WaitGroup
 	for n, st := range machines {
 		all.Go(func() {
 			within, cancel := context.WithTimeout(ctx, addressTimeout)
 			defer cancel()
+
 			address, reached := hosts.HostAddresses(within, machineOf(st))
 			if reached != "" && address != "" && address != st.Address {
 				errs[n] = s.applyAddress(ctx, hosts, st, address)
 			}
 		})
 	}
+
 	all.Wait()
 	return errors.Join(errs...)
 }
@@ -63,6 +71,7 @@ func (s *Running) applyAddresses(ctx context.Context) error {
 func (s *Running) applyAddress(ctx context.Context, by platform.HostAddresser, st manager.Status, to string) error {
 	ctx, cancel := context.WithTimeout(ctx, upgradeTimeout)
 	defer cancel()
+
 	s.announce(i18n.Textf("giving %s the address %s", st.Path, to))
 	err := s.replaceAgent(ctx, st, by.ApplyAddress)
 	if err == nil {
@@ -71,8 +80,10 @@ func (s *Running) applyAddress(ctx context.Context, by platform.HostAddresser, s
 			return now.State == lifecycle.DeployedStarted && now.Address == to
 		})
 	}
+
 	if err != nil {
 		return i18n.Errorf("%s may still have its former address; push again: %w", st.Path, err)
 	}
+
 	return nil
 }

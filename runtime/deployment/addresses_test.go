@@ -21,13 +21,16 @@ func (h addressedHosts) HostAddresses(context.Context, manager.Machine) (string,
 
 func TestAnotherAddressNeedsConsent(t *testing.T) {
 	t.Parallel()
+
 	lamp, err := template.Read("../../samples/lamp")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for address, want := range map[string]string{"": "", "10.0.0.1": "", "10.0.0.2": "prod"} {
 		f := Record{retargeted: true}
 		f.Recipes = Run
+
 		c := Plan{from: lamp, named: lamp, environment: "prod", hosts: map[string]string{"/back": "one"}}
 		c.Before.Statuses = []manager.Status{{Path: "/back", Machine: true, MachineID: "one", Address: "10.0.0.1"}}
 		f.openHostNotes(t.Context(), addressedHosts{address: address}, &c)

@@ -39,14 +39,17 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+
 	dir, err := os.MkdirTemp("", "secrets")
 	if err == nil {
 		defer os.RemoveAll(dir)
 		err = storeSecret(dir)
 	}
+
 	if err != nil {
 		panic(err)
 	}
+
 	m.Run()
 }
 
@@ -55,10 +58,12 @@ func storeSecret(dir string) error {
 	if err := errors.Join(os.Setenv("XDG_CONFIG_HOME", dir), os.Setenv("XDG_STATE_HOME", dir)); err != nil {
 		return err
 	}
+
 	store, err := secret.Own(os.Getenv)
 	if err != nil {
 		return err
 	}
+
 	return store.Set("cloud", "known")
 }
 
@@ -83,25 +88,31 @@ type testAgent struct {
 func runAgent() error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
+
 	if _, err := os.Stat(damagedJournal); err == nil {
 		return errors.New("the journal is damaged")
 	}
+
 	at, err := url.Parse(os.Getenv("ROBOCONF_AGENT_PARAMETERS"))
 	if err != nil {
 		return err
 	}
+
 	text, err := os.ReadFile(at.Path)
 	if err != nil {
 		return err
 	}
+
 	d, err := userdata.Parse(string(text), nil)
 	if err != nil {
 		return err
 	}
+
 	core := agent.New(agent.Config{
 		Domain: d.Domain, App: d.App, Scope: d.Scope, Address: os.Getenv("ROBOCONF_AGENT_IP_ADDRESS_OF_THE_AGENT"),
 		Epoch: fmt.Sprint(os.Getpid(), time.Now()), BootID: "b", Heartbeat: time.Second,
 	}, nil)
+
 	a := &testAgent{}
 	a.loop = eventloop.New(core, a, eventloop.Options{Start: core.Start})
 	a.bus, err = amqp.Open(amqp.Config{Settings: d.Broker}, bus.Identity{
@@ -112,6 +123,7 @@ func runAgent() error {
 	if err != nil {
 		return err
 	}
+
 	return a.loop.Run(ctx)
 }
 

@@ -41,17 +41,21 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 	if len(c.Diff.Steps) == 0 || !slices.ContainsFunc(app.Statuses, hasOldAgent) {
 		return
 	}
+
 	restarted := map[string]bool{}
 	for _, step := range c.Diff.Steps {
 		restarted[step.Path] = restarted[step.Path] || step.Kind == plan.Restart
 	}
+
 	g := c.from.App.Graph
 	machineAt := map[string]string{}
 	decided := map[string]bool{}
+
 	type key struct {
 		component string
 		protocol  int
 	}
+
 	needs := map[key]i18n.Text{}
 	language := newLanguage(c.from.App)
 	readers := automation.ValueReaders(c.from.App.Scripts)
@@ -61,28 +65,36 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		if g.IsMachine(g.Component(i.Component)) {
 			at = path
 		}
+
 		machineAt[path] = at
+
 		machine, _ := app.Status(at)
 		if !hasOldAgent(machine) || decided[at] {
 			continue
 		}
+
 		need, known := needs[key{i.Component, machine.Protocol}]
 		if !known && at != path {
 			need = cmp.Or(newFeature(c.from, i.Component, machine.Protocol),
 				stageFeature(c, i.Component, machine.Protocol))
 			needs[key{i.Component, machine.Protocol}] = need
 		}
+
 		if machine.Protocol < 2 && at != path {
 			need = cmp.Or(need, language[path])
 		}
+
 		if name := readers[i.Component]; name != "" && machine.Protocol < 4 {
 			need = cmp.Or(need, i18n.Textf("the reporting of values for rule %s", name))
 		}
+
 		skipsDrain := restarted[path] && machine.Protocol == 0 && at != path
 		if need == "" && at != path && canUpgrade && machine.State == lifecycle.DeployedStarted {
 			need = optionalFeature(c, i.Component, machine, skipsDrain)
 		}
+
 		decided[at] = need != ""
+
 		switch {
 		case need != "" && canUpgrade:
 			c.oldAgents = append(c.oldAgents, at)
@@ -97,6 +109,7 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 			undrained = append(undrained, path)
 		}
 	}
+
 	if undrained != nil {
 		c.Notes = append(c.Notes, planline.Warningf("agents of an earlier release only stop and start, "+
 			"without draining or deploying again: %s", strings.Join(undrained, ", ")))
@@ -120,6 +133,7 @@ func optionalFeature(c *Plan, component string, machine manager.Status, skipsDra
 	case p.Service() && p.Reload == "" && imports:
 		return "restarts in turn"
 	}
+
 	return ""
 }
 
@@ -136,12 +150,14 @@ func stageFeature(c *Plan, component string, protocol int) i18n.Text {
 	case has(plan.Watch) && automation.Probes(app.Scripts, component) != nil:
 		return "the gates of a rollout"
 	}
+
 	return ""
 }
 
 // newLanguage returns, by path, what instances use of the language that agents of an earlier release lack.
 func newLanguage(app *model.Application) map[string]i18n.Text {
 	g := app.Graph
+
 	needs := map[string]i18n.Text{}
 	restricted := map[string]bool{}
 	sameValue := func(x, y model.Variable) bool { return x.Value == y.Value }
@@ -150,24 +166,29 @@ func newLanguage(app *model.Application) map[string]i18n.Text {
 		if slices.ContainsFunc(secrets, func(u model.SecretUse) bool { return u.Reaches(g, path, i.Component) }) {
 			needs[path] = "secrets in values"
 		}
+
 		const address = "-"
 		resolved := model.ResolvedExports(g, path, i, address, model.FinderOf(app.Instances))
 		if !slices.EqualFunc(resolved, model.EffectiveExports(g, path, i, address), sameValue) {
 			needs[path] = "references in values"
 		}
+
 		if model.Consumers(g, i) != nil {
 			needs[path] = "the property for"
 			restricted[path] = true
 		}
 	}
+
 	if len(restricted) == 0 {
 		return needs
 	}
+
 	for _, l := range bind.Links(app) {
 		if restricted[l.To] && needs[l.From] == "" {
 			needs[l.From] = i18n.Textf("the property for of %s", l.To)
 		}
 	}
+
 	return needs
 }
 
@@ -195,10 +216,12 @@ func newFeature(t *template.Template, component string, protocol int) i18n.Text 
 	case p.User != "":
 		return "the key user"
 	}
+
 	for n, f := range r.Files {
 		if !strings.HasPrefix(f.Name, "scripts/") && !strings.HasPrefix(f.Name, "roboconf-templates/") {
 			continue
 		}
+
 		text, _ := os.ReadFile(filepath.Join(t.Dir, filepath.FromSlash(r.Sources[n]))) // the template was just read
 		for _, name := range [...]string{"ROBOCONF_DATA_DIR", "ROBOCONF_CONFIG_DIR"} {
 			if bytes.Contains(text, []byte(name)) {
@@ -206,6 +229,7 @@ func newFeature(t *template.Template, component string, protocol int) i18n.Text 
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -216,11 +240,13 @@ const upgradeTimeout = 3 * time.Minute
 func (s *Running) upgradeAgents(ctx context.Context, c Plan) error {
 	ctx, cancel := context.WithTimeout(ctx, upgradeTimeout)
 	defer cancel()
+
 	errs := make([]error, len(c.oldAgents))
 	var all sync.WaitGroup
 	for n, path := range c.oldAgents {
 		all.Go(func() { errs[n] = s.upgradeAgent(ctx, path) })
 	}
+
 	all.Wait()
 	return errors.Join(errs...)
 }
@@ -231,10 +257,13 @@ func (s *Running) upgradeAgent(ctx context.Context, path string) error {
 	if !ok || !hasOldAgent(st) {
 		return nil
 	}
+
 	s.announce(i18n.Textf("upgrading the agent of %s", path))
+
 	if err := s.replaceAgent(ctx, st, upgrader.UpgradeAgent); err != nil {
 		return err
 	}
+
 	err := s.manager.Wait(ctx, s.Name, func(a managerd.App) bool {
 		st, _ := a.Status(path)
 		return st.State == lifecycle.DeployedStarted && !hasOldAgent(st)
@@ -243,6 +272,7 @@ func (s *Running) upgradeAgent(ctx context.Context, path string) error {
 		return i18n.Errorf("upgrade the agent of %s: no agent of this release has answered after %v; "+
 			"check that the target names no older program", path, upgradeTimeout)
 	}
+
 	return err
 }
 
@@ -256,6 +286,7 @@ func (s *Running) replaceAgent(
 	if err != nil {
 		return err
 	}
+
 	key := s.ForPlatform().Key(s.Name, st)
 	return by(ctx, target.Spec{Key: key, ID: st.MachineID, Properties: properties})
 }

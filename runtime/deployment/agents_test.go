@@ -28,19 +28,23 @@ import (
 // Machines with a processor for which there is no agent are not created. The plan says how to get it.
 func TestAgentForAnotherProcessor(t *testing.T) {
 	t.Parallel()
+
 	c, o := inCloud(t)
 	c.processor = "arm64"
 	if runtime.GOARCH == c.processor {
 		c.processor = "amd64"
 	}
+
 	changes, err := Preview(soon(t), o, release.Wanted{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	file := o.Programs().UserFile(linuxbin.Agent, c.processor)
 	if err := changes.refuse(); err == nil || !strings.Contains(err.Error(), file) {
 		t.Errorf("machines without an agent: %v", err)
 	}
+
 	elftest.Write(t, file, c.processor)
 	if changes, err = Preview(soon(t), o, release.Wanted{}); err != nil || changes.refuse() != nil {
 		t.Errorf("with the agent: %v, %v", err, changes.refuse())
@@ -50,8 +54,10 @@ func TestAgentForAnotherProcessor(t *testing.T) {
 // A plan upgrades an agent of an earlier release if the recipes need that. Where that is not possible, it says so.
 func TestPlanWithOldAgents(t *testing.T) {
 	t.Parallel()
+
 	const started, run, script = lifecycle.DeployedStarted, "run = sleep 9\n", "#!/bin/sh\ntrue\n"
 	old := manager.Status{State: started, Address: "10.0.0.1"}
+
 	second := manager.Status{State: started, Protocol: 2}
 	fourth := manager.Status{State: lifecycle.DeployedStarted, Protocol: 4}
 	restart := []plan.Step{{Kind: plan.Restart, Path: "/vm/app"}}
@@ -99,6 +105,7 @@ func TestPlanWithOldAgents(t *testing.T) {
 		if tt.start == "" {
 			installer = "make"
 		}
+
 		if err := os.CopyFS(dir, fstest.MapFS{
 			"descriptor/application.properties": {Data: []byte("name = a\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
 				"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n")},
@@ -116,12 +123,15 @@ func TestPlanWithOldAgents(t *testing.T) {
 		}); err != nil {
 			t.Fatal(err)
 		}
+
 		files, err := ReadTemplate(dir, "")
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		tt.machine.Path = "/vm"
 		tt.machine.Machine = true
+
 		for canUpgrade, want := range map[bool]string{true: tt.upgrades, false: tt.refuses} {
 			c := Plan{from: files, Diff: plan.Plan{Steps: tt.steps}}
 			checkAgents(&c, api.App{Statuses: []manager.Status{tt.machine}}, canUpgrade)
@@ -137,6 +147,7 @@ func TestPlanWithOldAgents(t *testing.T) {
 // An earlier agent would take a reference for a password, so it matters where one arrives.
 func TestInstancesWhoseAgentsMustKnowSecrets(t *testing.T) {
 	t.Parallel()
+
 	app := &model.Application{
 		Graph: fsmtest.Graph(
 			"VM target", "Db < VM exports ip password=${secret:db}",
@@ -144,6 +155,7 @@ func TestInstancesWhoseAgentsMustKnowSecrets(t *testing.T) {
 		),
 		Instances: fsmtest.Tree("/a VM", "/a/db Db", "/b VM", "/b/shop Shop", "/b/monitor Monitor"),
 	}
+
 	want := map[string]string{"/a/db": "secrets in values", "/b/shop": "secrets in values"}
 	if got := newLanguage(app); !maps.EqualFunc(got, want,
 		func(a i18n.Text, b string) bool { return a.String() == b }) {
@@ -154,6 +166,7 @@ func TestInstancesWhoseAgentsMustKnowSecrets(t *testing.T) {
 // An earlier agent reports no values, so a rule that needs them would wait without end.
 func TestRulesThatNeedValuesOfOldAgents(t *testing.T) {
 	t.Parallel()
+
 	const scale = "scale Web between 1 and 4 to keep sessions at 9"
 	when := func(event string) string { return "rule \"web\"\nwhen\n" + event + "\nthen\ngrow\nend\n" }
 	for _, tt := range []struct{ rule, probed, machines string }{
@@ -175,15 +188,18 @@ func TestRulesThatNeedValuesOfOldAgents(t *testing.T) {
 				},
 			},
 		}}
+
 		app := api.App{Statuses: []manager.Status{
 			{Path: "/a", Machine: true, State: lifecycle.DeployedStarted},
 			{Path: "/b", Machine: true, State: lifecycle.DeployedStarted, Protocol: 3},
 			{Path: "/new", Machine: true, State: lifecycle.DeployedStarted, Protocol: message.Protocol},
 		}}
+
 		hosts := Plan{from: files, Diff: plan.Plan{Steps: []plan.Step{{Kind: plan.Scripts}}}}
 		containers := hosts
 		checkAgents(&hosts, app, true)
 		checkAgents(&containers, app, false)
+
 		want := strings.Fields(tt.machines)
 		refused := strings.Count(strings.Join(i18n.Strings(containers.Blockers), "\n"), "values for rule web")
 		if !slices.Equal(hosts.oldAgents, want) || refused != len(want) {

@@ -46,10 +46,12 @@ func (s *Running) Title() string {
 	if s.Instantiated() {
 		return s.DisplayName
 	}
+
 	app, _ := s.manager.App(s.Name)
 	if t, there := s.manager.Template(template.ID(app.Template)); there && t.Name == s.Name {
 		return t.App.Descriptor.DisplayName
 	}
+
 	return s.Name
 }
 
@@ -92,9 +94,11 @@ func (f Record) with(name, source string) (Record, error) {
 				source, f.Domain, name, a.Source)
 		}
 	}
+
 	f.Joined++
 	f.Application = Application{Name: name, Source: source, Number: f.Joined}
 	f.More = append(slices.Clone(f.More), f.Application)
+
 	return f, nil
 }
 
@@ -123,6 +127,7 @@ func (s *Running) Of(name string) (*Running, error) {
 		}
 		names = append(names, a.Name)
 	}
+
 	return nil, api.ErrNoApplication.With("name", name).Errorf(
 		"the deployment %s has no application %s; it has %s", s.Domain, name, strings.Join(names, ", "))
 }
@@ -132,9 +137,11 @@ func (s *Running) about(name string) *Running {
 	if name == s.Name {
 		return s
 	}
+
 	if other, err := s.Of(name); err == nil {
 		return other
 	}
+
 	return &Running{Application: Application{Name: name}, perApp: &perApp{}, shared: s.shared}
 }
 
@@ -142,21 +149,25 @@ func (s *Running) about(name string) *Running {
 func (s *Running) choose(a Application) (*Running, error) {
 	s.opening.Lock()
 	defer s.opening.Unlock()
+
 	r := s.apps[a.Number]
 	if r == nil {
 		output, err := outputlog.Open(s.path(a.logName()), 0)
 		if err != nil {
 			return nil, err
 		}
+
 		actions, err := outputlog.Open(s.path(a.actionsName()), maxActions)
 		if err != nil {
 			output.Close()
 			return nil, err
 		}
+
 		r = &perApp{output: output, actions: actions, removal: removal.NewState()}
 		r.releases = (&Running{Application: a, perApp: r, shared: s.shared}).newTracker()
 		s.apps[a.Number] = r
 	}
+
 	return &Running{Application: a, perApp: r, shared: s.shared}, nil
 }
 
@@ -186,12 +197,15 @@ func (s *Running) Join(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	name, err := nameOf(source)
 	if err != nil {
 		return err
 	}
+
 	s.members.Lock()
 	defer s.members.Unlock()
+
 	f, err := s.Current().with(name, source)
 	if err == nil {
 		err = s.keepMembers(f)
@@ -202,6 +216,7 @@ func (s *Running) Join(dir string) error {
 	if err == nil {
 		s.watchReleases()
 	}
+
 	return err
 }
 
@@ -220,36 +235,46 @@ func (s *Running) remove(ctx context.Context, progress removal.Progress) error {
 	if err := s.releases.Lock(ctx); err != nil { // an update ended when the end was requested
 		return err
 	}
+
 	defer s.releases.Unlock()
 	defer s.forget()
+
 	app, there := s.manager.App(s.Name)
 	if there {
 		s.warnImporters(progress.Report)
+
 		if u := s.undeployment(shortAbsence, progress); !u.Run(ctx) {
 			if err := s.Current().remains().EndMachines(ctx, s.Name, progress.Report); err != nil {
 				return err
 			}
+
 			if err := u.EndMachines(ctx); err != nil {
 				return err
 			}
 		}
+
 		s.forgetTargets(ctx, app.Graph)
 	}
+
 	if err := s.removeSite(ctx); err != nil {
 		return err
 	}
+
 	if there && !s.Instantiated() {
 		if err := s.manager.DeleteTemplate(ctx, template.ID(app.Template), true); err != nil {
 			s.log.Debug("delete the template", "error", err)
 		}
 	}
+
 	f := s.Current()
 	if err := errors.Join(s.releases.Remove(), os.RemoveAll(f.pushedDir())); err != nil {
 		s.log.Warn("remove the kept files", "error", err)
 	}
+
 	if err := s.keepMembers(s.Current().without()); err != nil || !s.Current().Uploaded() {
 		return err
 	}
+
 	_ = s.opt.Trust.Remove(s.Source) // there may be none
 	return os.RemoveAll(s.Source)
 }
@@ -259,6 +284,7 @@ func (s *Running) forget() {
 	s.opening.Lock()
 	delete(s.apps, s.Number)
 	s.opening.Unlock()
+
 	s.removal.Finish()
 	s.output.Close()
 	s.actions.Close()
@@ -269,6 +295,7 @@ func (s *Running) forgetTargets(ctx context.Context, g *model.Graph) {
 	if g == nil {
 		return
 	}
+
 	for c := range g.Installers() {
 		if _, err := s.manager.Do(ctx, "", manager.RemoveTarget{ID: s.targetID(c.Name), Force: true}); err != nil {
 			s.log.Debug("remove a target", "error", err) // it is no machine
@@ -285,6 +312,7 @@ func (s *Running) Externals() []api.External {
 	if app.Graph == nil {
 		return []api.External{}
 	}
+
 	list := []api.External{}
 	for _, prefix := range ExternalPrefixes(app.Graph, app.Graph.Components()...) {
 		e := api.External{Prefix: prefix, Bound: append([]string{}, app.Bindings[prefix]...), Others: []string{}}
@@ -296,6 +324,7 @@ func (s *Running) Externals() []api.External {
 		}
 		list = append(list, e)
 	}
+
 	return list
 }
 
@@ -305,6 +334,7 @@ func (s *Running) bindings(g *model.Graph, component string) (commands []i18n.Te
 	if len(needs) == 0 {
 		return nil
 	}
+
 	for _, e := range s.Externals() {
 		switch {
 		case len(e.Bound) > 0 || !slices.Contains(needs, e.Prefix):
@@ -316,6 +346,7 @@ func (s *Running) bindings(g *model.Graph, component string) (commands []i18n.Te
 					s.Domain, e.Prefix, bindCommand(s.Name, e.Prefix)))
 		}
 	}
+
 	return commands
 }
 
@@ -354,6 +385,7 @@ func ExternalPrefixes(g *model.Graph, components ...*model.Component) []string {
 			}
 		}
 	}
+
 	slices.Sort(list)
 	return slices.Compact(list)
 }
@@ -362,7 +394,9 @@ func ExternalPrefixes(g *model.Graph, components ...*model.Component) []string {
 // which the server causes when recipes and machines are gone. The rest takes a moment.
 func (s *Running) RequestDown(ctx context.Context, progress removal.Progress) error {
 	s.removal.Request()
+
 	s.members.Lock()
+
 	switch f := s.Current(); {
 	case !f.has(s.Source): // another request removed it meanwhile; what is left belongs to others
 		s.members.Unlock()
@@ -372,6 +406,7 @@ func (s *Running) RequestDown(ctx context.Context, progress removal.Progress) er
 		return s.remove(context.WithoutCancel(ctx), progress) // the client may have ended
 	}
 	s.members.Unlock()
+
 	sub := s.Feed().Subscribe(0, 0)
 	s.closing.Do(func() { close(s.ends) })
 	err := sub.Follow(ctx, func(e feed.Event) error {
@@ -383,6 +418,7 @@ func (s *Running) RequestDown(ctx context.Context, progress removal.Progress) er
 	if ctx.Err() != nil || errors.Is(err, feed.ErrClosed) {
 		return nil
 	}
+
 	return err
 }
 

@@ -21,11 +21,13 @@ func (s *Running) CheckTarget(t manager.Target) error {
 		return i18n.Errorf("use the target %s: the file of the environment %s has the targets of all its machines",
 			t.ID, s.Environment)
 	}
+
 	own := s.provider.Handler().Describe().Handler
 	if handler := platform.HandlerOf(t.Properties); handler != own && handler != managerd.InMemory {
 		return i18n.Errorf("use the target %s: it has the handler %s, and this deployment makes all its machines "+
 			"with the handler %s, also without an association", t.ID, t.Properties["handler"], own)
 	}
+
 	used := s.provider.Properties(manager.Machine{Properties: t.Properties}, s.opt.Agent)
 	for _, key := range slices.Sorted(maps.Keys(t.Properties)) {
 		describes := slices.Contains([]string{"id", "name", "description", "handler"}, key)
@@ -33,6 +35,7 @@ func (s *Running) CheckTarget(t manager.Target) error {
 			return i18n.Errorf("use the target %s: in this deployment, a target cannot set %s", t.ID, key)
 		}
 	}
+
 	return nil
 }
 
@@ -57,27 +60,34 @@ func (s *Running) restoreTargets(ctx context.Context, replace func(manager.Targe
 		g := m.Graph(s.Name)
 		all := m.Targets()
 		chosen := map[string]manager.Target{}
+
 		if g == nil {
 			return nil
 		}
+
 		for _, a := range m.Associations(s.Name) {
 			if at := slices.IndexFunc(all, func(t manager.Target) bool { return t.ID == a.Target }); at >= 0 {
 				chosen[a.Element] = all[at]
 			}
 		}
+
 		for _, c := range g.Components() {
 			op := manager.Associate{Element: "@" + c.Name}
 			if chosen[""].ID == "" {
 				op.Target = s.targetID(c.Name)
 			}
+
 			if t, ok := chosen[op.Element]; g.IsMachine(c) && t.ID != op.Target && (!ok || replace(t)) {
 				ops = append(ops, op)
 			}
 		}
+
 		return ops
 	})
+
 	for _, op := range ops {
 		err = errors.Join(err, s.Do(ctx, op))
 	}
+
 	return err
 }

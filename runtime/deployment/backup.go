@@ -40,19 +40,25 @@ func (s *Running) Backup(ctx context.Context, w io.Writer) error {
 	if there, _ := s.deployed(); !there {
 		return i18n.Errorf("back up %s: no plan was applied yet", s.Name)
 	}
+
 	if !s.backingUp.TryLock() {
 		return i18n.Errorf("back up %s: another backup is being written; try again later", s.Name)
 	}
+
 	defer s.backingUp.Unlock()
+
 	dir := s.path(snapshotDir)
 	defer os.RemoveAll(dir)
+
 	m, err := s.snapshot(ctx, dir)
 	if err == nil {
 		err = backup.Write(w, m, os.DirFS(dir))
 	}
+
 	if err != nil {
 		return i18n.Errorf("back up %s: %w", s.Name, err)
 	}
+
 	return nil
 }
 
@@ -62,7 +68,9 @@ func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, 
 	if !s.members.TryLock() {
 		return m, i18n.Errorf("an application is being added or removed; try again later")
 	}
+
 	defer s.members.Unlock()
+
 	apps := s.each()
 	for _, of := range apps {
 		if err := of.releases.Lock(ctx); err != nil {
@@ -72,13 +80,20 @@ func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, 
 		of.output.Sync()
 		of.actions.Sync()
 	}
+
 	m = backup.Manifest{
-		Time: time.Now().UTC().Truncate(time.Second), Host: s.Host, Application: s.Name, Environment: s.Environment,
-		Secrets: map[string][]byte{}, Applications: map[string]backup.Application{},
+		Time:         time.Now().UTC().Truncate(time.Second),
+		Host:         s.Host,
+		Application:  s.Name,
+		Environment:  s.Environment,
+		Secrets:      map[string][]byte{},
+		Applications: map[string]backup.Application{},
 	}
+
 	if err := s.Current().immovable(); err != nil {
 		m.Immovable = err.Error()
 	}
+
 	state := filepath.Join(dir, backup.Deployment)
 	err = cmp.Or(os.RemoveAll(dir), s.manager.CopyStore(filepath.Join(state, "manager")), linkState(s.Dir, state))
 	for _, of := range apps {
@@ -89,6 +104,7 @@ func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, 
 			err = f.copySettings(files, pushed)
 		}
 	}
+
 	return m, err
 }
 
@@ -105,9 +121,11 @@ func linkState(from, to string) error {
 		case d.Type().IsRegular() && !skipped:
 			err = release.LinkAll(filepath.Join(from, name), filepath.Join(to, name))
 		}
+
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
+
 		return err
 	})
 }
@@ -120,30 +138,36 @@ func (s *Running) copySource(ctx context.Context, to string) error {
 	if err != nil {
 		return err
 	}
+
 	settings := []string{".roboconf"}
 	for _, properties := range target.Each(s.Target) {
 		if extra := properties[target.UserDataExtra]; filepath.IsLocal(extra) {
 			settings = append(settings, filepath.ToSlash(filepath.Clean(extra)))
 		}
 	}
+
 	copyModel := func(from, to string) error {
 		if err := cmp.Or(os.MkdirAll(to, 0o700), template.CopyModel(ctx, from, to, settings...)); err != nil {
 			return i18n.Errorf("copy %s: %w", from, err)
 		}
 		return nil
 	}
+
 	released := s.releases.Dir(list.Current())
 	if released == "" || isMissing(released) {
 		return copyModel(s.Source, to)
 	}
+
 	if err := copyModel(released, to); err != nil || isMissing(s.Source) {
 		return err
 	}
+
 	draft := to + "%draft" // no application has such a name
 	err = copyModel(s.Source, draft)
 	for _, name := range settings {
 		err = cmp.Or(err, replaceWithCopy(filepath.Join(to, name), filepath.Join(draft, name)))
 	}
+
 	return cmp.Or(err, os.RemoveAll(draft))
 }
 
@@ -154,6 +178,7 @@ func (s *Running) addCredentials(m *backup.Manifest) error {
 	for _, g := range generated {
 		a.Generated = append(a.Generated, backup.Secret(g))
 	}
+
 	if err == nil {
 		a.Trust, err = s.opt.Trust.Lines(s.Source)
 	}
@@ -163,23 +188,28 @@ func (s *Running) addCredentials(m *backup.Manifest) error {
 	if err == nil && s.Environment != "" {
 		a.TargetTrust, err = s.opt.Trust.Lines(In(s.Source, s.Environment))
 	}
+
 	if err != nil {
 		return err
 	}
+
 	settings := slices.Collect(maps.Values(s.Target))
 	if p, err := s.trustedPreferences(); err == nil {
 		settings = slices.AppendSeq(settings, maps.Values(p.All()))
 	}
+
 	var places []model.SecretUse
 	if app, _ := s.manager.App(s.Name); app.Graph != nil {
 		places = secrets.Stored(&model.Application{Graph: app.Graph, Instances: app.Instances})
 	}
+
 	shared, err := secrets.NewResolver(s.Source, s.opt.Trust, s.opt.Secret).Export(places, settings)
 	scope := s.Current().Secrets()
 	own, failed := scope.Own.Names()
 	if err = cmp.Or(err, failed); err != nil {
 		return err
 	}
+
 	a.Secrets = map[string][]byte{}
 	for _, name := range own {
 		value, err := scope.Value(name)
@@ -189,9 +219,11 @@ func (s *Running) addCredentials(m *backup.Manifest) error {
 		a.Secrets[name] = []byte(value)
 		delete(shared, name)
 	}
+
 	revisions, err := scope.Revisions()
 	a.Revisions = manager.Revisions(revisions).Only(slices.AppendSeq(own, maps.Keys(shared)))
 	m.Applications[s.Name] = a
 	maps.Copy(m.Secrets, shared)
+
 	return err
 }

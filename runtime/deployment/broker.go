@@ -15,10 +15,17 @@ func (f Record) forBrokers() brokers.Deployment {
 
 func (s *Running) openBrokers(ctx context.Context, network brokers.Network) (err error) {
 	s.brokers, err = brokers.Open(ctx, brokers.Config{
-		Deployment: s.forBrokers(), Drivers: s.opt.Brokers, Network: network, Choice: s.opt.Broker,
-		Save:   func(st brokers.State) error { return s.changeRecord(func(r *Stored) { r.State = st }) },
-		Secret: s.Record.ownSecrets(s.opt.Secret), Progress: s.progress, Announce: s.announce, Log: s.log,
+		Deployment: s.forBrokers(),
+		Drivers:    s.opt.Brokers,
+		Network:    network,
+		Choice:     s.opt.Broker,
+		Save:       func(st brokers.State) error { return s.changeRecord(func(r *Stored) { r.State = st }) },
+		Secret:     s.Record.ownSecrets(s.opt.Secret),
+		Progress:   s.progress,
+		Announce:   s.announce,
+		Log:        s.log,
 	}, s.State)
+
 	return err
 }
 

@@ -28,6 +28,7 @@ func (f *Record) handovers(t *template.Template, app managerd.App) (paths []stri
 	if !f.Platform().Containers {
 		return nil
 	}
+
 	held := heldClaims(app)
 	wanted := map[string][]platform.Claim{}
 	var taken []platform.Claim
@@ -36,6 +37,7 @@ func (f *Record) handovers(t *template.Template, app managerd.App) (paths []stri
 		wanted[m.Path] = platform.Claims(properties)
 		taken = append(taken, platform.Without(wanted[m.Path], held[m.Path])...)
 	}
+
 	for _, path := range slices.Sorted(maps.Keys(held)) {
 		released := platform.Without(held[path], wanted[path])
 		if len(platform.Without(released, taken)) < len(released) &&
@@ -43,5 +45,6 @@ func (f *Record) handovers(t *template.Template, app managerd.App) (paths []stri
 			paths = append(paths, path)
 		}
 	}
+
 	return paths
 }

@@ -81,6 +81,7 @@ func (testClouds) Create(ctx context.Context, s target.Spec) (target.Machine, er
 	if err := c.allow(s.Properties); err != nil {
 		return target.Machine{}, err
 	}
+
 	m, err := c.Handler.Create(ctx, fakeProperties(s))
 	c.made.Add(s)
 	select {
@@ -88,6 +89,7 @@ func (testClouds) Create(ctx context.Context, s target.Spec) (target.Machine, er
 	case <-ctx.Done():
 		return target.Machine{}, ctx.Err()
 	}
+
 	return m, err
 }
 
@@ -119,10 +121,12 @@ func (testClouds) List(ctx context.Context, properties map[string]string, domain
 	if err := c.allow(properties); err != nil {
 		return nil, err
 	}
+
 	list, err := c.Handler.List(ctx, fakeProperties(target.Spec{}).Properties, domain)
 	if err == nil && c.silent != nil {
 		err = c.silent
 	}
+
 	return list, err
 }
 
@@ -162,16 +166,19 @@ func (testClouds) Usages(_ context.Context, properties map[string]string) ([]tar
 // inCloud prepares the deployment of a sample in a cloud. Its machines never get an agent.
 func inCloud(t *testing.T) (*cloudOfTest, Options) {
 	t.Helper()
+
 	c := &cloudOfTest{Handler: newFakeHandler(), answer: make(chan struct{})}
 	cloudsOfTests.Store(t.Name(), c)
 	o := ground(t, "hello")
 	t.Cleanup(func() { clean(t, o) })
+
 	o.Agent = []string{filepath.Join(t.TempDir(), "roboconf")}
 	elftest.Write(t, o.Agent[0]+"-agent", runtime.GOARCH)
 	o.Machines = cloud.Kind
 	o.Recipes = Run
 	o.Environment = "amazon"
 	o.Secret = platform.OwnSecret
+
 	o.Target = map[string]string{
 		"handler":               ec2.Name,
 		target.ManagerAddress:   "127.0.0.1:0",
@@ -185,23 +192,28 @@ func inCloud(t *testing.T) (*cloudOfTest, Options) {
 		"ec2.access.key":        t.Name(),
 		"/vm ec2.access.key":    t.Name(),
 	}
+
 	return c, o
 }
 
 // begin deploys the application, and returns when its machine exists.
 func (c *cloudOfTest) begin(t *testing.T, o Options) (*Running, target.Spec) {
 	t.Helper()
+
 	s, err := Open(soon(t), o)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	changes, err := s.Plan(soon(t))
 	if err == nil {
 		err = s.Apply(soon(t), changes)
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return s, c.machine(t, s, 0)
 }
 
@@ -223,19 +235,23 @@ func (s *Running) hasMachine(t *testing.T) {
 // A machine has the properties of its own target, not those of the others. Secrets are known to every request.
 func TestTargetOfOneMachine(t *testing.T) {
 	t.Parallel()
+
 	c, o := inCloud(t)
 	close(c.answer)
 	edit(t, filepath.Join(o.Source, "instances", "model.instances"),
 		"name: vm;", "name: vm;\n\tdata.ec2.instance.type: t3.huge;")
+
 	s, spec := c.begin(t, o)
 	if spec.Properties["ec2.ami"] != "own" || spec.Properties["ec2.instance.type"] != "t3.huge" {
 		t.Errorf("made with %q", spec.Properties)
 	}
+
 	s.hasMachine(t)
 	list, err := Drifts(soon(t), s.Current())
 	if err != nil || len(list) > 0 || len(c.looks) != 1 || !maps.Equal(c.looks[0].Properties, spec.Properties) {
 		t.Errorf("%+v, %v; compared with %+v", list, err, c.looks)
 	}
+
 	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
@@ -244,10 +260,12 @@ func TestTargetOfOneMachine(t *testing.T) {
 // What is being created is no orphan, nor is anything of another application.
 func TestOrphansWhileCreating(t *testing.T) {
 	t.Parallel()
+
 	c, o := inCloud(t)
 	s, spec := c.begin(t, o)
 	other := spec.Key
 	other.App = "another"
+
 	old := spec.Key
 	old.Scope = "/old"
 	c.left = []target.Leftover{
@@ -255,15 +273,18 @@ func TestOrphansWhileCreating(t *testing.T) {
 		{Key: other, Kind: "volume", ID: "other"},
 		{Key: old, Kind: "volume", ID: "old"},
 	}
+
 	list, err := Orphans(soon(t), s.Current())
 	if err != nil || len(list) != 1 || list[0].ID != "old" {
 		t.Errorf("%+v, %v", list, err)
 	}
+
 	close(c.answer)
 	s.hasMachine(t)
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
 	}
+
 	if list, err := Orphans(soon(t), s.Record); err != nil || len(list) != 1 {
 		t.Errorf("without a manager: %+v, %v", list, err)
 	}
@@ -272,17 +293,21 @@ func TestOrphansWhileCreating(t *testing.T) {
 // A host that does not answer hides nothing that is elsewhere.
 func TestOrphansWithASilentHost(t *testing.T) {
 	t.Parallel()
+
 	c, o := inCloud(t)
 	f, err := Planned(soon(t), o, "Hello")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	key := target.Key{Domain: f.Domain, App: f.Name, Scope: "/old", Gen: 1}
 	if _, err := c.Handler.Create(soon(t), fakeProperties(target.Spec{Key: key})); err != nil {
 		t.Fatal(err)
 	}
+
 	c.left = []target.Leftover{{Key: key, Kind: "volume", ID: "old"}}
 	c.silent = target.Unanswered{"a": errors.New("no route")}
+
 	list, err := Orphans(soon(t), f)
 	const want = "the host a could not be asked: no route"
 	if len(list) != 2 || !errors.Is(err, api.ErrIncomplete) || !strings.Contains(err.Error(), want) {
@@ -293,20 +318,25 @@ func TestOrphansWithASilentHost(t *testing.T) {
 // A manager continues the creations of the one before at once, also while it opens.
 func TestCreationContinues(t *testing.T) {
 	t.Parallel()
+
 	c, o := inCloud(t)
 	s, _ := c.begin(t, o)
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
 	}
+
 	close(c.answer)
+
 	s, err := Open(soon(t), o)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.hasMachine(t)
 	if st := s.Status().Instances[0]; st.State != lifecycle.Deploying {
 		t.Errorf("%s is %s", st.Path, st.State)
 	}
+
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
 	}
@@ -315,32 +345,40 @@ func TestCreationContinues(t *testing.T) {
 // No machine is forgotten in a cloud that its environment does not name any more.
 func TestMovedTarget(t *testing.T) {
 	t.Parallel()
+
 	c, o := inCloud(t)
 	close(c.answer)
+
 	s, _ := c.begin(t, o)
 	s.hasMachine(t)
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
 	}
+
 	changed := o
 	changed.Target = map[string]string{
 		"handler":             azure.Name,
 		"fake.image":          "any",
 		target.ManagerAddress: o.Target[target.ManagerAddress],
 	}
+
 	if _, err := Open(soon(t), changed); err == nil || !strings.Contains(err.Error(), "change the target back") {
 		t.Errorf("the target may change: %v", err)
 	}
+
 	changed.Target = maps.Clone(o.Target)
 	changed.Target["ec2.instance.type"] = "t3.medium"
 	changed.Target["/vm ec2.instance.type"] = "t3.medium"
+
 	s, err := Open(soon(t), changed)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
+
 	if left, err := c.Handler.List(t.Context(), fakeProperties(target.Spec{}).Properties, ""); err != nil ||
 		len(left) > 0 {
 		t.Errorf("left: %+v, %v", left, err)
@@ -350,8 +388,10 @@ func TestMovedTarget(t *testing.T) {
 // A manager and the commands that need none read the secrets of a target.
 func TestSecretsOfCloud(t *testing.T) {
 	t.Parallel()
+
 	c, o := inCloud(t)
 	close(c.answer)
+
 	s, _ := c.begin(t, o)
 	s.hasMachine(t)
 	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
@@ -362,25 +402,30 @@ func TestSecretsOfCloud(t *testing.T) {
 // The firewall of a machine stays as it was created, so a plan must not move its software to another port.
 func TestChangedPortsOfAComponentRefuseThePlan(t *testing.T) {
 	t.Parallel()
+
 	c, o := inCloud(t)
 	close(c.answer)
 	o.Target["/vm "+target.ConnectKey] = target.ConnectSSH
 	c.setupFails.Store(true) // so nothing connects to its address
 	file := filepath.Join(o.Source, "graph", "VM", "target.properties")
 	edit(t, file, "handler = docker", "handler = docker\nmachine.ports = 8080:80")
+
 	s, err := Open(soon(t), o)
 	if err == nil {
 		err = s.Update(soon(t), release.Wanted{}, func(Plan) error { return nil }, func(api.ApplyPart) {})
 	}
+
 	if err == nil {
 		err = s.manager.Wait(soon(t), s.Name, func(a managerd.App) bool {
 			st, _ := a.Status("/vm")
 			return st.SetupFailed
 		})
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	was := "8080:80"
 	for _, tt := range []struct {
 		ports   string
@@ -394,6 +439,7 @@ func TestChangedPortsOfAComponentRefuseThePlan(t *testing.T) {
 			t.Errorf("%s: %q, %v", tt.ports, p.Blockers, err)
 		}
 	}
+
 	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}

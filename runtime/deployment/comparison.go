@@ -25,23 +25,30 @@ func (f Record) Compare(ctx context.Context, q api.DiffQuery, last Plan) (c Comp
 	case q.Digest != "" && (last.from == nil || last.Digest() != q.Digest):
 		return c, i18n.Errorf("compare the files of the plan %s: %w", q.Digest, api.ErrOtherPlan)
 	}
+
 	app, err := f.App(ctx)
 	if err != nil {
 		return c, err
 	}
+
 	list, err := f.Releases().List(app)
 	if err != nil {
 		return c, err
 	}
+
 	from, to, err := list.Pair(q)
 	if target := last.release.Target; q.Digest != "" && target != nil {
 		to = *target
 	}
+
 	c.Diff = api.Diff{From: from.Number, To: to.Number, Old: from.Origin, New: to.Origin}
+
 	if err != nil || from.Number == 0 {
 		return c, err
 	}
+
 	c.OldDir = f.Releases().Dir(from)
+
 	c.NewDir = last.Dir
 	old, err := f.readRelease(from)
 	next := last.from
@@ -49,10 +56,12 @@ func (f Record) Compare(ctx context.Context, q api.DiffQuery, last Plan) (c Comp
 		c.NewDir = f.Releases().Dir(to)
 		next, err = f.readRelease(to)
 	}
+
 	if err == nil {
 		c.Values = release.ChangedValues(old, next)
 		c.Images = release.Rebuilt(old, next)
 	}
+
 	return c, err
 }
 
@@ -62,10 +71,12 @@ func (f *Record) readRelease(r release.Release) (*template.Template, error) {
 	if dir == "" {
 		return nil, api.ErrNoRelease
 	}
+
 	t, err := template.Read(dir)
 	if err != nil {
 		return nil, err
 	}
+
 	return f.completed(t, dir)
 }
 
@@ -75,7 +86,9 @@ func (f *Record) compareWithCurrent(c *Plan, files release.Choice) {
 	if c.New || files.Live || c.Empty() {
 		return
 	}
+
 	c.unbilled = f.Environment != "" && c.Expenses == nil && !f.Platform().SharesHost && !f.retargeted
+
 	if old, err := f.readRelease(files.Kept.Current()); err == nil { // a plan must be able to replace damaged files
 		c.values = release.ChangedValues(old, c.from)
 		c.known = slices.DeleteFunc(templateNotes(old), func(l planline.Line) bool {
@@ -93,15 +106,19 @@ func (c Plan) useLines() (fresh, allowed []planline.Line) {
 			allowed = append(allowed, planline.Warningf(text))
 		}
 	}
+
 	for _, u := range c.Uses {
 		add(u.Words(), c.New || slices.Contains(c.untrusted, u))
 	}
+
 	if len(allowed) > 2 {
 		allowed = []planline.Line{planline.Notef("uses of this host that were allowed before: %d", len(allowed))}
 	}
+
 	for _, text := range c.Warnings {
 		add(text, c.New)
 	}
+
 	return fresh, allowed
 }
 
@@ -110,9 +127,11 @@ func (c Plan) costLines() []planline.Line {
 	if c.unbilled {
 		return []planline.Line{planline.Notef("no new machine to pay for").About(planline.Cost)}
 	}
+
 	lines := planline.Notes(c.expenseLines())
 	for i := range lines {
 		lines[i].Topic = planline.Cost
 	}
+
 	return lines
 }

@@ -33,6 +33,7 @@ func (d *Damaged) Words() i18n.Text {
 		return i18n.Textf("the deployment %s is damaged: %v; remove it with %s",
 			filepath.Base(d.Dir), d.reason, shellword.Join("roboconf", "down", filepath.Base(d.Dir)))
 	}
+
 	return i18n.Textf("the deployment of %s is damaged: %v; repair it with %s, or remove it with %s",
 		d.spare.Reference(), d.reason,
 		shellword.Join("cp", d.spare.path(recordCopy), d.spare.path(recordFile)),
@@ -54,11 +55,13 @@ func (d *Damaged) is(what string) bool {
 		_, err := findIn(d.spare.each(), what)
 		return !errors.Is(err, api.ErrNoDeployment)
 	}
+
 	dir, environment := SplitReference(what)
 	source, _ := absolute(dir) // a name is no folder
 	if own := filepath.Base(d.Dir); own == what || own == folderOf(In(source, environment)) {
 		return true
 	}
+
 	return d.application(what) != ""
 }
 
@@ -78,13 +81,16 @@ func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func
 	if errors.Is(d.reason, errNewer) {
 		return Record{}, d
 	}
+
 	progress(i18n.Textf("%s; continuing with what is known without it", d.reason))
+
 	if d.spare != nil {
 		if err := d.spare.elsewhere(); err != nil {
 			return Record{}, err
 		}
 		return *d.spare, d.spare.save()
 	}
+
 	f := Record{
 		Dir:         d.Dir,
 		platforms:   h.Platforms,
@@ -95,16 +101,20 @@ func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func
 		return f, i18n.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway",
 			d.Dir, f.path(protectedFile))
 	}
+
 	st, err := f.Manager().Status(ctx)
 	if errors.Is(err, api.ErrNoManager) {
 		st, err = d.guess(h.Platforms)
 	}
+
 	if err != nil {
 		return f, err
 	}
+
 	f.Application = Application{Name: st.Name, Source: cmp.Or(st.Source, d.Dir)}
 	f.Stored = Stored{Application: f.Application, Domain: st.Domain, Machines: platform.Kind(st.Machines)}
 	f.Broker = brokers.Choice(st.Broker.Kind)
+
 	return f, nil
 }
 
@@ -115,12 +125,14 @@ func (d *Damaged) guess(platforms platform.Registry) (api.Status, error) {
 	if _, err := os.Stat(f.path("rabbitmq")); err == nil {
 		st.Broker.Kind = string(brokers.RabbitMQ)
 	}
+
 	for _, p := range platforms {
 		if p.Recognize != nil && p.Recognize(f.ForPlatform()) {
 			st.Machines = string(p.Kind)
 			return st, nil
 		}
 	}
+
 	return st, i18n.Errorf("find the machines of %s: %v, and it has no copy; remove them by hand, then that folder",
 		d.Dir, d.reason)
 }

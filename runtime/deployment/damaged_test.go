@@ -20,12 +20,15 @@ import (
 // recorded stores a deployment that has no machines.
 func recorded(t *testing.T, root, name, source string) Record {
 	t.Helper()
+
 	f := Record{Dir: filepath.Join(root, folderOf(source)), Application: Application{Name: name, Source: source}}
 	f.Stored = Stored{Application: f.Application, Domain: domainOf(root, source), Machines: process.Kind}
 	f.Broker = brokers.Embedded
+
 	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), f.save()); err != nil {
 		t.Fatal(err)
 	}
+
 	return f
 }
 
@@ -37,34 +40,43 @@ func down(t *testing.T, root, what string) error {
 
 func TestDamagedDeploymentIsNamedAndSkipped(t *testing.T) {
 	t.Parallel()
+
 	for _, content := range []string{"", "{}", "null", `{"name": 5}`, "\x00\x00", "missing"} {
 		root := t.TempDir()
 		good := recorded(t, root, "Good", "/apps/good")
+
 		bad := recorded(t, root, "Bad", "/apps/bad")
 		err := os.WriteFile(bad.path(recordFile), []byte(content), 0o600)
 		if content == "missing" {
 			err = os.Remove(bad.path(recordFile))
 		}
+
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if list, err := (Host{Platforms: testPlatforms(), Root: root}).List(); len(list) != 1 || err == nil ||
 			!strings.Contains(err.Error(), "/apps/bad is damaged") {
 			t.Errorf("%q: the list is %v, %v", content, list, err)
 		}
+
 		if f, err := (Host{Platforms: testPlatforms(), Root: root}).Find("Good"); err != nil || f.Dir != good.Dir {
 			t.Errorf("%q: the healthy one: %v", content, err)
 		}
+
 		if _, err := (Host{Platforms: testPlatforms(), Root: root}).Find("Bad"); !errors.As(err, new(*Damaged)) {
 			t.Errorf("%q: the damaged one: %v", content, err)
 		}
+
 		if f, err := (Host{Platforms: testPlatforms(), Root: root}).Identify("Bad"); err != nil ||
 			f.Source != bad.Source {
 			t.Errorf("%q: it is identified as %+v, %v", content, f, err)
 		}
+
 		if err := errors.Join(down(t, root, "Good"), down(t, root, "Bad")); err != nil {
 			t.Errorf("%q: %v", content, err)
 		}
+
 		if left, _ := os.ReadDir(root); len(left) != 0 {
 			t.Errorf("%q: left: %v", content, left)
 		}
@@ -73,11 +85,13 @@ func TestDamagedDeploymentIsNamedAndSkipped(t *testing.T) {
 
 func TestDownLeavesADeploymentOfANewerVersion(t *testing.T) {
 	t.Parallel()
+
 	root := t.TempDir()
 	f := recorded(t, root, "Shop", "/apps/shop")
 	if err := os.WriteFile(f.path(recordFile), []byte(`{"format": 99}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := down(t, root, f.Source); err == nil ||
 		!strings.Contains(err.Error(), "newer roboconf") || isMissing(f.Dir) {
 		t.Errorf("down ends with %v", err)
@@ -86,6 +100,7 @@ func TestDownLeavesADeploymentOfANewerVersion(t *testing.T) {
 
 func TestDamageDoesNotEndAProtection(t *testing.T) {
 	t.Parallel()
+
 	root := t.TempDir()
 	f := recorded(t, root, "Shop", "/apps/shop")
 	for _, name := range []string{recordFile, recordCopy, protectedFile} {
@@ -93,6 +108,7 @@ func TestDamageDoesNotEndAProtection(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if err := down(t, root, f.Source); err == nil || !strings.Contains(err.Error(), "it is protected") {
 		t.Errorf("down ends with %v", err)
 	}
@@ -100,22 +116,27 @@ func TestDamageDoesNotEndAProtection(t *testing.T) {
 
 func TestDownEndsAgentsWhoseRecordsAreEmpty(t *testing.T) {
 	t.Parallel()
+
 	o := ground(t, "hello")
 	f := unmanaged(t, o)
+
 	dir, _ := onlyMachine(t, f)
 	text, err := os.ReadFile(filepath.Join(dir, "run.json"))
 	pid := 0
 	if _, unread := fmt.Sscanf(string(text), `{"pid":%d`, &pid); err != nil || unread != nil {
 		t.Fatal(err, unread)
 	}
+
 	for _, file := range []string{f.path(recordFile), f.path(recordCopy), filepath.Join(dir, "machine.json")} {
 		if err := os.Truncate(file, 0); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if err := down(t, o.Root, o.Source); err != nil || !isMissing(f.Dir) {
 		t.Errorf("down ends with %v", err)
 	}
+
 	if agent, err := os.FindProcess(pid); err == nil && agent.Signal(syscall.Signal(0)) == nil {
 		t.Errorf("the agent %d still runs", pid)
 	}
@@ -155,6 +176,7 @@ func TestDownOfAWrongFolder(t *testing.T) {
 
 func TestDownWithAWrongEnvironment(t *testing.T) {
 	t.Parallel()
+
 	root := t.TempDir()
 	source := deploymenttest.Sample(t, "hello")
 	f := Record{Dir: filepath.Join(root, folderOf(In(source, "staging")))}
@@ -163,9 +185,11 @@ func TestDownWithAWrongEnvironment(t *testing.T) {
 		Application: f.Application, Domain: domainOf(root, In(source, "staging")), Environment: "staging",
 		Machines: process.Kind, State: brokers.State{Broker: brokers.Embedded},
 	}
+
 	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), f.save()); err != nil {
 		t.Fatal(err)
 	}
+
 	for what, want := range map[string]error{
 		"Hello": api.ErrMistaken, source: api.ErrMistaken, "Hello@stagin": api.ErrMistaken,
 		"Hello@prod": api.ErrNoDeployment, "Shop": api.ErrNoDeployment,
@@ -174,7 +198,9 @@ func TestDownWithAWrongEnvironment(t *testing.T) {
 			t.Errorf("down %s: %v; want %v", what, err, want)
 		}
 	}
+
 	recorded(t, root, "Hello", source)
+
 	first := down(t, root, source)
 	second := down(t, root, source)
 	if first != nil ||

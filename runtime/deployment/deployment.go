@@ -138,25 +138,32 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 	if err := checkDomain(o.Domain); err != nil {
 		return nil, err
 	}
+
 	if err := o.checkBroker(); err != nil {
 		return nil, err
 	}
+
 	source, err := absolute(o.Source)
 	if err != nil {
 		return nil, err
 	}
+
 	name, err := o.name(source)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := o.refuseLost(ctx, name, source); err != nil {
 		return nil, err
 	}
+
 	f, unlock, err := lockFolder(ctx, o, name, source)
 	if err != nil {
 		return nil, err
 	}
+
 	first := f.Created.IsZero()
+
 	s := &Running{Application: f.Application, perApp: &perApp{}, shared: &shared{
 		Record:    f,
 		opt:       o,
@@ -167,12 +174,15 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 		apps:      map[int]*perApp{},
 		generated: f.Generated(),
 	}}
+
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
+
 	s.onProgress = o.Progress
 	s.opt.Progress = s.progress
 	s.listener = noListener{}
+
 	if err := s.start(ctx); err != nil {
 		ctx := context.WithoutCancel(ctx)
 		err = errors.Join(err, s.leaveLocked(ctx))
@@ -182,10 +192,13 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 		s.unlock()
 		return nil, err
 	}
+
 	s.opened.Store(true)
+
 	for _, of := range s.each() {
 		of.watchReleases()
 	}
+
 	return s, nil
 }
 
@@ -210,17 +223,20 @@ func lockFolder(ctx context.Context, o Options, name, source string) (f Record, 
 		}
 		return err
 	})
+
 	if running != nil {
 		return f, nil, running
 	}
 	if err != nil || f.Created.IsZero() || f.Address != "" || f.Takeover.Term != 0 {
 		return f, unlock, err
 	}
+
 	err = f.clear(ctx)
 	unlock()
 	if err != nil {
 		return f, nil, err
 	}
+
 	return openFolder(o, name, source)
 }
 
@@ -232,56 +248,72 @@ func (f Record) clear(ctx context.Context) error {
 	if f.hasMachines(ctx) { // it has made none, so they are those of a deployment whose folder was deleted
 		return removal.Folder(f.Dir)
 	}
+
 	return f.remains().Remove(ctx, func(i18n.Text) {})
 }
 
 // start starts all parts, each after those that it needs.
 func (s *Running) start(ctx context.Context) (err error) {
 	retargeted := !s.Created.IsZero() && !s.opt.Known && s.opt.Retargets(s.Record)
+
 	if err := s.chooseOptions(ctx); err != nil {
 		return err
 	}
+
 	if err := s.chooseEngine(ctx); err != nil {
 		return err
 	}
+
 	s.programs = s.opt.Programs()
+
 	s.provider = s.openProvider(s.opt.Progress)
 	reached, err := s.provider.Prepare(ctx)
 	if err != nil {
 		return err
 	}
+
 	network := brokers.Network{Here: reached.Here, Apart: reached.Apart, Sidecar: s.Engine != ""}
 	if err := s.openBrokers(ctx, network); err != nil {
 		return err
 	}
+
 	opened, err := s.choose(s.Application)
 	if err != nil {
 		return err
 	}
+
 	s.perApp = opened.perApp
+
 	if retargeted { // a push has approved the targets, and the manager acts on them at once
 		if err := s.keepSettings(ctx); err != nil {
 			return err
 		}
 	}
+
 	s.faults, err = s.newFaultInjector()
 	if err != nil {
 		return err
 	}
+
 	ready := make(chan struct{})
 	if err := s.connect(ctx, ready); err != nil {
 		return err
 	}
+
 	if err := s.openManager(ctx); err != nil {
 		return err
 	}
+
 	if err := s.admitAgents(ctx); err != nil {
 		return err
 	}
+
 	if err := s.faults.Recover(ctx); err != nil {
 		return err
 	}
+
 	close(ready)
+
 	if s.opt.Listen != nil {
 		l, err := s.opt.Listen(s)
 		if err != nil {
@@ -289,6 +321,7 @@ func (s *Running) start(ctx context.Context) (err error) {
 		}
 		s.listener = l
 	}
+
 	return s.brokers.Resume(ctx)
 }
 
@@ -297,8 +330,10 @@ func (s *Running) openManager(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	managed := make(chan struct{}) // closed when s.manager is set
 	beat := cmp.Or(s.opt.Beat, time.Second)
+
 	limits := target.DefaultLimits()
 	limits.Unknown = cmp.Or(s.Platform().CreateTimeout, createTimeout)
 	s.manager, err = s.brokers.OpenManager(ctx, managerd.Config{
@@ -344,6 +379,7 @@ func (s *Running) openManager(ctx context.Context) error {
 	if err != nil {
 		return s.withAdvice(err)
 	}
+
 	close(managed)
 	return nil
 }
@@ -355,6 +391,7 @@ func (s *Running) chooseOptions(ctx context.Context) error {
 			return err
 		}
 	}
+
 	isNew := s.Created.IsZero()
 	if isNew {
 		s.Machines, s.Recipes = s.opt.firstChoice(ctx)
@@ -363,16 +400,20 @@ func (s *Running) chooseOptions(ctx context.Context) error {
 	} else if err := s.CheckOptions(s.opt.Machines, s.opt.Recipes); err != nil {
 		return err
 	}
+
 	s.relabels.Store(!isNew && s.needsRelabel(s.opt.Target))
+
 	if s.opt.Target != nil { // it may have other hosts now
 		if err := s.checkMoved(ctx); err != nil {
 			return err
 		}
 		s.Target = s.opt.Target
 	}
+
 	if _, err := s.opt.Broker.For(brokers.Network{Sidecar: s.Platform().FindEngine != nil}); err != nil {
 		return err
 	}
+
 	s.Broker = cmp.Or(s.Broker, s.opt.Broker.Redacted(), brokers.Embedded) // brokers.Set.Resume changes it
 	return s.save()
 }
@@ -387,6 +428,7 @@ func (f Record) CheckOptions(machines platform.Kind, recipes string) error {
 				f.Source, choice.what, choice.kept, choice.given)
 		}
 	}
+
 	return nil
 }
 
@@ -396,6 +438,7 @@ func (s *Running) printed(o manager.Output) {
 	if of.output == nil { // it was removed
 		return
 	}
+
 	op := o.Operation.String()
 	switch {
 	case o.Probe:
@@ -403,6 +446,7 @@ func (s *Running) printed(o manager.Output) {
 	case o.Service:
 		op = outputlog.Service
 	}
+
 	of.output.Add(outputlog.Piece{Offset: o.Offset, LogLine: api.LogLine{
 		Time:   time.Now().UTC(),
 		Path:   o.Path,
@@ -419,10 +463,12 @@ func (s *Running) Status() api.Status {
 	revision := s.Feed().Revision()
 	app := s.Present()
 	s.output.Sync() // failures are reported with their output
+
 	st := s.Current().RecordedStatus()
 	st.Running = true
 	st.Pid = os.Getpid()
 	st.Revision = revision
+
 	state := s.manager.Bus().State()
 	st.Broker.State = state.Status.Label()
 	st.Broker.Reason = state.Reason
@@ -432,13 +478,16 @@ func (s *Running) Status() api.Status {
 	s.Current().addBackups(&st, time.Now())
 	s.addWriterAlarm(&st)
 	s.adviseBindings(app.Graph, st.Instances)
+
 	outlooks := s.outlooks(app)
 	for n, i := range st.Instances {
 		st.Instances[n].Outlook = outlooks[i.Path]
 	}
+
 	st.SetEndpoint()
 	s.Current().markChangedSecrets(st.Instances, app)
 	s.Current().Releases().AddTo(&st, app)
+
 	return st
 }
 
@@ -446,16 +495,19 @@ func (s *Running) Status() api.Status {
 func (f Record) RecordedStatus() api.Status {
 	next := ""
 	state := i18n.Text("[[broker]]not running")
+
 	if f.Next != nil {
 		next = string(f.Next.Broker)
 	}
 	if f.Broker == brokers.Sidecar { // it serves machines without a manager
 		state = "running without a manager"
 	}
+
 	var expires time.Time
 	if all := f.expiries(); len(all) > 0 {
 		expires = all[0]
 	}
+
 	return api.Status{
 		Expires:     expires,
 		Name:        f.Name,
@@ -474,12 +526,15 @@ func (f Record) RecordedStatus() api.Status {
 func (s *Running) Current() Record {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	f := s.Record
 	f.Application = s.Application
+
 	if s.opened.Load() {
 		f.live = s.manager
 		f.tracker = s.releases
 	}
+
 	return f
 }
 
@@ -487,11 +542,13 @@ func (s *Running) Current() Record {
 func (s *Running) changeRecord(change func(*Stored)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	next := s.Record
 	change(&next.Stored)
 	if err := next.save(); err != nil {
 		return err
 	}
+
 	// the other fields are read without a lock
 	s.State = next.State
 	s.Stored.Application = next.Stored.Application
@@ -499,6 +556,7 @@ func (s *Running) changeRecord(change func(*Stored)) error {
 	s.Joined = next.Joined
 	s.Accepted = next.Accepted
 	s.Superseded = next.Superseded
+
 	return nil
 }
 
@@ -527,18 +585,21 @@ func (s *Running) Leave(ctx context.Context) error {
 	var err error
 	s.closeListener()
 	s.watchers.Wait()
+
 	if s.manager != nil {
 		err = errors.Join(s.faults.EndAll(ctx), s.manager.Close(ctx))
 	}
 	if s.faults != nil {
 		s.faults.Close()
 	}
+
 	s.opening.Lock()
 	for _, r := range s.apps {
 		r.output.Close()
 		r.actions.Close()
 	}
 	s.opening.Unlock()
+
 	if s.connection != nil {
 		s.connection.Close()
 	}
@@ -548,6 +609,7 @@ func (s *Running) Leave(ctx context.Context) error {
 	if s.provider != nil {
 		s.provider.Close()
 	}
+
 	s.unlock()
 	return err
 }

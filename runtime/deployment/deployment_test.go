@@ -26,10 +26,12 @@ import (
 
 func ground(t *testing.T, name string) Options {
 	t.Helper()
+
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return Options{
 		Root: filepath.Join(t.TempDir(), "sites"), Source: deploymenttest.Sample(t, name), Machines: process.Kind,
 		Platforms: testPlatforms(),
@@ -46,14 +48,17 @@ var (
 // up opens a deployment and brings it to what its files say.
 func up(t *testing.T, o Options) (*Running, Plan) {
 	t.Helper()
+
 	s := o.opened(t)
 	c, err := s.Plan(soon(t))
 	if err == nil {
 		err = s.Apply(soon(t), c)
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.observe(t).Call(t, "everything to start", s.Started)
 	return s, c
 }
@@ -142,24 +147,31 @@ func TestUpAgainDown(t *testing.T) {
 
 func TestAnotherVersion(t *testing.T) { // MG-16
 	t.Parallel()
+
 	o := ground(t, "hello")
 	defer clean(t, o)
+
 	s, _ := up(t, o)
 	edit(t, filepath.Join(o.Source, "descriptor", "application.properties"), "version = 1.0", "version = 2.0")
+
 	c, err := s.Plan(soon(t))
 	if lines := strings.Join(planline.Strings(c.Lines()), "\n"); err != nil ||
 		len(c.Diff.Steps) != 1 || !strings.Contains(lines, "move to Hello - 2.0") {
 		t.Fatalf("the plan is %q, %v", lines, err)
 	}
+
 	if err := s.Apply(soon(t), c); err != nil {
 		t.Fatal(err)
 	}
+
 	if app, _ := s.manager.App(s.Name); app.Template.Version != "2.0" {
 		t.Errorf("it is made from %s", app.Template)
 	}
+
 	if c, err = s.Plan(soon(t)); err != nil || !c.Empty() {
 		t.Errorf("once more: %v, %v", c.Lines(), err)
 	}
+
 	if err := s.Down(soon(t), 10*time.Second, func(api.Report) {}); err != nil {
 		t.Fatal(err)
 	}
@@ -167,18 +179,23 @@ func TestAnotherVersion(t *testing.T) { // MG-16
 
 func TestDownFromElsewhere(t *testing.T) { // after a crash, from another folder
 	t.Parallel()
+
 	o := ground(t, "hello")
 	defer clean(t, o)
+
 	s, _ := up(t, o)
 	if err := s.Leave(soon(t)); err != nil { // as after kill -9: machines run, nobody looks after them
 		t.Fatal(err)
 	}
+
 	if n := machines(t, s.Record); n != 1 {
 		t.Fatalf("%d machines", n)
 	}
+
 	if _, err := o.Host().Down(soon(t), o.Source, o.Log, func(api.Report) {}); err != nil {
 		t.Fatal(err)
 	}
+
 	if left, err := os.ReadDir(o.Root); err != nil || len(left) != 0 {
 		t.Errorf("left: %v, %v", left, err)
 	}
@@ -187,15 +204,19 @@ func TestDownFromElsewhere(t *testing.T) { // after a crash, from another folder
 // MG-53: what the manager kept was cut. Whoever wants to read it is told what to do, and down does it.
 func TestDamagedMemory(t *testing.T) {
 	t.Parallel()
+
 	o := ground(t, "hello")
 	defer clean(t, o)
+
 	s, _ := up(t, o)
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := os.Truncate(s.path("manager", "state.db"), 5*4096); err != nil {
 		t.Fatal(err)
 	}
+
 	_, again := Open(soon(t), o)
 	_, status := s.Record.StoredStatus()
 	_, history := s.StoredHistory(store.Query{})
@@ -204,12 +225,15 @@ func TestDamagedMemory(t *testing.T) {
 			t.Errorf("it is told so: %v", err)
 		}
 	}
+
 	if n := machines(t, s.Record); n != 1 {
 		t.Errorf("%d machines go on", n)
 	}
+
 	if _, err := o.Host().Down(soon(t), o.Source, o.Log, func(api.Report) {}); err != nil {
 		t.Fatal(err)
 	}
+
 	if left, err := os.ReadDir(o.Root); err != nil || len(left) != 0 {
 		t.Errorf("left: %v, %v", left, err)
 	}
@@ -218,19 +242,24 @@ func TestDamagedMemory(t *testing.T) {
 // A down that was killed while it removed the folder leaves no deployment, and the next one sweeps what is left.
 func TestAKilledRemovalIsSwept(t *testing.T) {
 	t.Parallel()
+
 	o := ground(t, "hello")
 	defer clean(t, o)
+
 	left := filepath.Join(o.Root, "hello-1"+removal.Suffix)
 	if err := os.MkdirAll(left, 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := os.WriteFile(filepath.Join(left, recordFile),
 		[]byte(`{"format": 1, "name": "Hello"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := o.Host().Down(soon(t), "Hello", o.Log, func(api.Report) {}); !errors.Is(err, api.ErrNoDeployment) {
 		t.Errorf("down finds %v", err)
 	}
+
 	if _, err := os.Stat(left); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("it is still there: %v", err)
 	}
@@ -239,12 +268,15 @@ func TestAKilledRemovalIsSwept(t *testing.T) {
 // A command that reads a deployment which nothing looks after holds its lock for a moment.
 func TestUpWaitsForReaders(t *testing.T) {
 	t.Parallel()
+
 	o := ground(t, "hello")
 	defer clean(t, o)
+
 	s, _ := up(t, o)
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
 	}
+
 	held := func() {
 		unlock, err := lock(s.path(lockFile))
 		if err != nil {
@@ -252,10 +284,12 @@ func TestUpWaitsForReaders(t *testing.T) {
 		}
 		time.AfterFunc(100*time.Millisecond, unlock)
 	}
+
 	held()
 	if st, err := storedStatus(t, s.Record); err != nil || len(st.Instances) == 0 {
 		t.Errorf("a second reader gets %v, %v", st, err)
 	}
+
 	held()
 	s, _ = up(t, o)
 	if err := s.Down(soon(t), time.Minute, func(api.Report) {}); err != nil {
@@ -265,26 +299,35 @@ func TestUpWaitsForReaders(t *testing.T) {
 
 func TestOneAtATime(t *testing.T) { // MG-3
 	t.Parallel()
+
 	o := ground(t, "hello")
 	defer clean(t, o)
+
 	s, _ := up(t, o)
+
 	if _, err := Open(soon(t), o); !errors.Is(err, api.ErrHeld) {
 		t.Errorf("a second up: %v", err)
 	}
+
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
 	}
+
 	o.Recipes = Run
+
 	if _, err := Open(soon(t), o); err == nil || !strings.Contains(err.Error(), "roboconf down first") {
 		t.Errorf("another way with recipes: %v", err)
 	}
+
 	// there is one, where nobody knows that user
 	o.Recipes = ""
 	o.Broker = brokers.Choice("amqp://u:secret@" + s.Address)
+
 	if _, err := Open(soon(t), o); err == nil || strings.Contains(err.Error(), "secret") ||
 		!strings.Contains(err.Error(), "stays with embedded") {
 		t.Errorf("MS-90: another broker that refuses: %v", err)
 	}
+
 	known, err := os.ReadFile(s.path("secrets.json"))
 	f, bad := o.Host().Find(o.Source)
 	if err != nil || bad != nil || f.Broker != brokers.Embedded ||

@@ -20,12 +20,14 @@ func (f *Record) portBlockers(p plan.Plan, t *template.Template, app managerd.Ap
 	if f.Environment == "" {
 		return nil
 	}
+
 	var paths []string
 	for _, r := range p.Refused {
 		if r.Ports {
 			paths = append(paths, r.Path)
 		}
 	}
+
 	for m := range platform.ModelMachines(t) { // the target of its component may publish them
 		st, _ := app.Status(m.Path)
 		requested, known := app.Requested[m.Path] // only a manager knows that, and it makes the plan that is applied
@@ -34,11 +36,13 @@ func (f *Record) portBlockers(p plan.Plan, t *template.Template, app managerd.Ap
 			paths = appendNew(paths, []string{m.Path})
 		}
 	}
+
 	for _, path := range paths {
 		blockers = append(blockers, i18n.Textf("the published ports of %s cannot change while it is deployed; "+
 			"to replace the machine, with its disk and address, run this in the folder of the application, "+
 			"then push again: %s", path, f.undeployCommand(path)))
 	}
+
 	return blockers
 }
 
@@ -47,8 +51,10 @@ func (f *Record) keptNotes(t *template.Template, app managerd.App) (notes []plan
 	if !f.Platform().Remote {
 		return nil
 	}
+
 	for m := range platform.ModelMachines(t) {
 		st, _ := app.Status(m.Path)
+
 		requested, known := app.Requested[m.Path]
 		was := described(requested)
 		is := described(m.Properties)
@@ -59,6 +65,7 @@ func (f *Record) keptNotes(t *template.Template, app managerd.App) (notes []plan
 				m.Path, f.undeployCommand(m.Path)).About(planline.MachineDiffers))
 		}
 	}
+
 	return notes
 }
 

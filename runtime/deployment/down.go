@@ -24,25 +24,32 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress remo
 	for _, of := range s.each() { // no way back may begin meanwhile
 		of.removal.Request()
 	}
+
 	s.watchers.Wait()
+
 	s.relabeling.Lock() // it could create rules again
 	s.relabels.Store(false)
 	s.relabeling.Unlock()
+
 	wait := shortAbsence
 	if s.faults.BrokerStopped() {
 		progress.Report("starting the broker, which was stopped on purpose")
 		wait = manager.Returning
 	}
+
 	if err := s.faults.EndAll(ctx); err != nil {
 		progress.Report(i18n.Textf("not every fault could be ended: %s", err))
 	}
+
 	within, cancel := context.WithTimeout(ctx, timeout)
 	for _, of := range s.each() {
 		if app, there := s.manager.App(of.Name); there && app.Damaged == "" {
 			of.undeployment(wait, progress).Run(within) // the rest is found by its label below
 		}
 	}
+
 	cancel()
+
 	if s.Platform().Regional { // a cloud may need minutes, which clients only learn while they are connected
 		shared := s.Current().openProvider(progress.Report)
 		if err := shared.Remove(ctx); err != nil {
@@ -50,11 +57,13 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress remo
 		}
 		shared.Close()
 	}
+
 	s.closeListener()
 	err := s.leaveLocked(context.WithoutCancel(ctx))
 	if err != nil {
 		s.log.Warn("stop", "error", err)
 	}
+
 	err = s.Current().remains().Remove(context.WithoutCancel(ctx), progress.Report)
 	s.unlock()
 	return err
@@ -79,24 +88,29 @@ func (h Host) Down(
 	if err := removal.Leftovers(h.Root); err != nil {
 		return Record{}, err
 	}
+
 	f, err := h.findToRemove(ctx, what, progress.Report)
 	if err == nil {
 		err = f.elsewhere()
 	}
+
 	if err != nil {
 		return f, err
 	}
+
 	defer func() {
 		if f.isGone() {
 			noteRemoval(h.Root, f)
 		}
 	}()
+
 	err = f.AskOrRead(ctx, func(c *client.Client) error {
 		return client.Stream(ctx, c, api.PostDown, api.None{}, func(r api.Report) error {
 			progress(r)
 			return nil
 		})
 	}, nil)
+
 	switch {
 	case err == nil: // if the manager leaves something, this process tries again, and learns the reason
 	case ctx.Err() != nil:
@@ -106,25 +120,32 @@ func (h Host) Down(
 	case !errors.Is(err, api.ErrNoManager):
 		log.Warn("the up that runs did not finish", "error", err)
 	}
+
 	asked := err
+
 	unlock, err := waitLock(ctx, f, remainsTimeout)
 	if err != nil || unlock == nil {
 		return f, err
 	}
 	defer unlock()
+
 	died := errors.Is(asked, api.ErrEnded)
 	if died && f.Environment != "" { // the next manager may run the remaining recipes
 		return f, i18n.Errorf("remove %s: %w", f.Name, api.ErrManagerEnded)
 	}
+
 	if len(f.More) > 0 {
 		return f, i18n.Errorf("remove %s: %w", f.Name, ErrShared)
 	}
+
 	if _, err := readFolder(f.Dir); err != nil && f.Target == nil && f.Platform().Remote {
 		return f, i18n.Errorf("find what is left of the machines: the targets are not known: %w", err)
 	}
+
 	if (died || errors.Is(asked, api.ErrNoManager)) && f.Recipes == Run {
 		progress.Report("no manager runs, so the machines are ended without their stop and undeploy recipes")
 	}
+
 	if timeout := f.Platform().PendingTimeout; timeout != 0 {
 		st, err := f.StoredStatus() // a process that was killed before it had a manager created no machine
 		if err != nil {
@@ -132,6 +153,7 @@ func (h Host) Down(
 		}
 		f.remains().AwaitPending(ctx, st, timeout, progress.Report)
 	}
+
 	return f, f.remains().Remove(ctx, progress.Report, lost...)
 }
 
@@ -153,11 +175,13 @@ func (f Record) isGone() bool {
 	if now, err := readFolder(f.Dir); err == nil && f.Source != "" && !now.has(f.Source) {
 		return true
 	}
+
 	for _, dir := range []string{f.Dir, f.Dir + removal.Suffix} {
 		if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -165,18 +189,23 @@ func (f Record) isGone() bool {
 func waitLock(ctx context.Context, f Record, timeout time.Duration) (unlock func(), err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
+
 	for {
 		if f.isGone() {
 			return nil, nil
 		}
+
 		if _, err = os.Stat(f.Dir); err == nil { // otherwise it is being removed
 			unlock, err = lock(f.path(lockFile))
 		}
+
 		if err == nil {
 			return unlock, nil
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():

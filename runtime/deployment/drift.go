@@ -23,18 +23,22 @@ func Drifts(ctx context.Context, f Record) ([]api.Drift, error) {
 	if err := f.elsewhere(); err != nil {
 		return nil, err
 	}
+
 	// A running manager alone knows the ports and volumes of its machines.
 	if f.live == nil && (f.connectsOut() || f.Platform().Restarts) {
 		if list, err := client.Get(ctx, f.Manager(), api.GetDrifts, api.None{}); !errors.Is(err, api.ErrNoManager) {
 			return list, err
 		}
 	}
+
 	app, err := f.App(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	here := f.openProvider(nil)
 	defer here.Close()
+
 	return f.drifts(ctx, here, app)
 }
 
@@ -44,15 +48,19 @@ func (f Record) drifts(ctx context.Context, here platform.Provider, app managerd
 		if died(st) {
 			list = append(list, notRunning(st.Path, api.Gone))
 		}
+
 		if !st.Machine || st.MachineID == "" {
 			continue
 		}
+
 		own, err := f.driftsOf(ctx, here, app, st)
 		if err != nil {
 			return nil, err
 		}
+
 		list = append(list, own...)
 	}
+
 	return slices.DeleteFunc(list, f.hasAccepted), nil
 }
 
@@ -85,6 +93,7 @@ func (f Record) specOf(here platform.Provider, app managerd.App, st manager.Stat
 		maps.Copy(own.Properties, model.WithDockerNames(i.Data))
 		maps.Copy(own.Properties, described)
 	}
+
 	properties, err := f.resolve(here.Properties(own, nil))
 	key := target.Key{Domain: f.Domain, App: f.Name, Scope: st.Path, Gen: st.Gen}
 	return target.Spec{
@@ -103,6 +112,7 @@ func (f Record) driftsOf(
 	if err != nil {
 		return nil, err
 	}
+
 	m, err := here.Handler().Observe(ctx, spec)
 	switch {
 	case err != nil:
@@ -116,21 +126,26 @@ func (f Record) driftsOf(
 		}
 		list = append(list, notRunning(st.Path, has))
 	}
+
 	now := platform.PublicAddress(m)
 	if now != "" && st.Address != "" && now != st.Address && target.NetworkOf(here.Handler(), spec.Properties).Public {
 		list = append(list, api.Drift{Path: st.Path, What: string(api.DriftOfAddress), Want: st.Address, Has: now})
 	}
+
 	comparer, compares := here.Handler().(target.Comparer)
 	if !compares {
 		return list, nil
 	}
+
 	if _, known := app.Requested[st.Path]; !known && f.Platform().Restarts {
 		return nil, i18n.Errorf("compare %s with the cluster: %w", st.Path, api.ErrNoManager)
 	}
+
 	found, err := comparer.Compare(ctx, spec)
 	for _, d := range found {
 		list = append(list, api.Drift{Path: st.Path, What: d.What, Want: d.Want, Has: d.Has})
 	}
+
 	return list, err
 }
 
@@ -140,25 +155,31 @@ func (s *Running) ResolveDrift(ctx context.Context, q api.DriftRequest) error {
 		return api.ErrBadRequest.Errorf("%s %s of %s: it can be one of %s",
 			q.Choice, q.What, q.Path, strings.Join(q.Choices(), ", "))
 	}
+
 	app, _ := s.manager.App(s.Name)
 	st, there := app.Status(q.Path)
 	if !there || !st.Machine {
 		return api.ErrNoInstance.With("path", q.Path).Errorf("%s is no machine of %s", q.Path, s.Name)
 	}
+
 	return s.Audit(ctx, q.Choice+" the "+q.What+" of "+q.Path, func() error {
 		switch q.Choice {
 		case api.DriftAccept:
 			return s.changeRecord(func(r *Stored) { r.Accepted = append(slices.Clone(r.Accepted), q.Drift) })
+
 		case api.DriftRepair:
 			spec, err := s.Current().specOf(s.provider, app, st)
 			if relabeler, ok := s.provider.Handler().(target.Relabeler); err == nil && ok && q.IsLabel() {
 				return relabeler.Relabel(ctx, spec)
 			}
+
 			if err == nil {
 				_, err = target.Converge(ctx, s.provider.Handler(), spec, target.Up, target.Options{})
 			}
+
 			return err
 		}
+
 		return s.replaceMachine(ctx, q.Path)
 	})
 }
@@ -170,15 +191,18 @@ func (s *Running) replaceMachine(ctx context.Context, path string) error {
 	}); err != nil {
 		return err
 	}
+
 	if _, err := s.manager.Do(ctx, s.Name, manager.UndeployAll{Path: path, Now: true}); err != nil {
 		return err
 	}
+
 	if err := s.manager.Wait(ctx, s.Name, func(a managerd.App) bool {
 		st, there := a.Status(path)
 		return !there || st.State == lifecycle.NotDeployed
 	}); err != nil {
 		return i18n.Errorf("wait for the end of the machine %s: %w", path, err)
 	}
+
 	_, err := s.manager.Do(ctx, s.Name, manager.DeployAndStart{Path: path})
 	return err
 }

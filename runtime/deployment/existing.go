@@ -26,12 +26,14 @@ func (f Record) labelled(ctx context.Context, here platform.Provider, domain str
 		if err != nil {
 			return nil, err
 		}
+
 		list, err := here.Handler().List(ctx, properties, domain)
 		if hosts := (target.Unanswered{}); errors.As(err, &hosts) {
 			maps.Copy(silent, hosts)
 		} else if err != nil {
 			return nil, err
 		}
+
 		for _, m := range list {
 			same := func(e platform.Machine) bool { return e.Key == m.Key }
 			if !slices.ContainsFunc(all, same) { // two targets may share a host
@@ -39,9 +41,11 @@ func (f Record) labelled(ctx context.Context, here platform.Provider, domain str
 			}
 		}
 	}
+
 	if len(silent) > 0 {
 		return all, i18n.Errorf("list the machines: %w", silent)
 	}
+
 	return all, nil
 }
 
@@ -51,8 +55,10 @@ func Published(ctx context.Context, f Record) (map[string]string, error) {
 	if !f.Platform().Publishes {
 		return nil, nil
 	}
+
 	here := f.openProvider(nil)
 	defer here.Close()
+
 	all, err := f.existing(ctx, here)
 	ports := map[string]string{}
 	for _, m := range all {
@@ -60,5 +66,6 @@ func Published(ctx context.Context, f Record) (map[string]string, error) {
 			ports[m.Key.Scope] = m.Published
 		}
 	}
+
 	return ports, err
 }

@@ -39,10 +39,12 @@ func (c Plan) expenseLines() (lines []i18n.Text) {
 	if e == nil {
 		return nil
 	}
+
 	lines = []i18n.Text{e.Bill.Until(c.left)}
 	if e.Bill.Unknown > 0 {
 		lines = append(lines, c.priceAdvice...)
 	}
+
 	lines = slices.Concat(lines, []i18n.Text{e.Warning, e.Elastic}, e.Limits, e.Unread)
 	return slices.DeleteFunc(lines, func(line i18n.Text) bool {
 		return line == "" || slices.Contains(e.Ample, line) || slices.Contains(e.Refused, line)
@@ -55,8 +57,10 @@ func (s *Running) Costs(ctx context.Context) (b price.Bill, advice []i18n.Text, 
 	if !billed {
 		return b, nil, nil
 	}
+
 	app := s.Present()
 	f := s.Current()
+
 	var machines []map[string]string
 	for _, st := range app.Statuses {
 		if st.MachineID != "" {
@@ -65,9 +69,11 @@ func (s *Running) Costs(ctx context.Context) (b price.Bill, advice []i18n.Text, 
 			machines = append(machines, s.provider.Properties(m, nil))
 		}
 	}
+
 	if b, err = estimator.Bill(ctx, f.settingsDir(), machines); b.Unknown > 0 {
 		advice = f.priceAdvice(s.provider)
 	}
+
 	return b, advice, err
 }
 
@@ -83,12 +89,15 @@ func (s *Running) RecentCosts(ctx context.Context) price.Bill {
 	if last := s.bill.Load(); last != nil && time.Since(last.at) < 5*time.Minute {
 		return last.Bill
 	}
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Second)
 	defer cancel()
+
 	b, _, err := s.Costs(ctx)
 	if err != nil {
 		b = price.Bill{}
 	}
+
 	s.bill.Store(&datedBill{b, time.Now()})
 	return b
 }
@@ -107,6 +116,7 @@ func (f *Record) priceAdvice(where platform.Provider) (lines []i18n.Text) {
 			})
 		}
 	}
+
 	return lines
 }
 
@@ -118,11 +128,14 @@ func (f *Record) timeLeft(first bool, now time.Time) (left time.Duration) {
 		if err != nil {
 			return 0
 		}
+
 		if !first {
 			life = min(life, (f.expiry(p).Sub(now) + time.Hour - 1).Truncate(time.Hour))
 		}
+
 		left = max(left, life)
 	}
+
 	return left
 }
 

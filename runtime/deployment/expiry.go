@@ -22,6 +22,7 @@ func (f Record) origin(properties map[string]string) target.Origin {
 	if f.Environment == "" {
 		return target.Origin{}
 	}
+
 	host, _ := os.Hostname() // without a name, the label is missing
 	return target.Origin{
 		Manager:     cmp.Or(f.Host, host),
@@ -39,10 +40,12 @@ func (f Record) expiry(properties map[string]string) time.Time {
 	if err != nil { // there is none: environment.Read refuses others
 		return time.Time{}
 	}
+
 	began := f.Created
 	if began.IsZero() {
 		began = time.Now().UTC().Truncate(time.Minute)
 	}
+
 	return began.Add(life)
 }
 
@@ -54,6 +57,7 @@ func (f Record) expiries() []time.Time {
 			all = append(all, at)
 		}
 	}
+
 	slices.SortFunc(all, time.Time.Compare)
 	return slices.Compact(all)
 }
@@ -81,11 +85,13 @@ func (f Record) earlyRemoval(next Record, app managerd.App, now time.Time) i18n.
 	if !next.removesExpired() {
 		return ""
 	}
+
 	var paths []string
 	for _, st := range app.Statuses {
 		if !st.Machine || st.State == lifecycle.NotDeployed {
 			continue
 		}
+
 		was := f.expiry(target.For(f.Target, st.Path, st.Component))
 		is := next.expiry(target.For(next.Target, st.Path, st.Component))
 		due := f.Target[target.Expired] == target.ExpiredRemove && !was.IsZero() && !is.Before(was)
@@ -93,9 +99,11 @@ func (f Record) earlyRemoval(next Record, app managerd.App, now time.Time) i18n.
 			paths = append(paths, st.Path)
 		}
 	}
+
 	if paths == nil {
 		return ""
 	}
+
 	return i18n.Textf("expired = remove would remove %s now or within ten minutes, because expires counts from the "+
 		"first push, at %s: write a longer time, or use roboconf destroy",
 		strings.Join(paths, ", "), f.Created.Local().Format("2006-01-02 15:04"))
@@ -140,17 +148,21 @@ func (f Record) previewExpiry(now time.Time) (notes []planline.Line, blockers []
 		by = planline.ByDestroy
 		what = "they stay until roboconf destroy, because the environment is protected"
 	}
+
 	for _, at := range f.expiries() {
 		text := at.Local().Format("2006-01-02 15:04")
+
 		if !now.Before(at) {
 			blockers = append(blockers, i18n.Textf("the time of this environment ended at %s: "+
 				"use roboconf destroy first, or change expires in the environment", text))
 			continue
 		}
+
 		note := planline.Notef("machines expire at %s; %s", text, what).About(planline.Expiry)
 		note.RemovedBy = by
 		notes = append(notes, note)
 	}
+
 	return notes, blockers
 }
 
@@ -167,13 +179,16 @@ func (n expiryNotices) news(now time.Time, expiries []time.Time, removes bool) i
 			if now.Before(at.Add(-before)) {
 				continue
 			}
+
 			if last, told := n[at]; told && last <= before {
 				break
 			}
+
 			n[at] = before
 			return expiryText(at, now, removes)
 		}
 	}
+
 	return ""
 }
 
@@ -183,9 +198,11 @@ func expiryText(at, now time.Time, removes bool) i18n.Text {
 	if !now.Before(at) {
 		when = "machines have expired"
 	}
+
 	if removes {
 		return i18n.Textf("%s; their manager removes them", when)
 	}
+
 	return i18n.Textf("%s; they stay until roboconf destroy or clean, and cost money. "+
 		"To keep them longer, change expires in the environment", when)
 }
@@ -200,6 +217,7 @@ func (f Record) expired(now time.Time, app func(name string) managerd.App) (path
 			if !st.Machine || st.State == lifecycle.NotDeployed {
 				continue
 			}
+
 			if at := f.expiry(target.For(f.Target, st.Path, st.Component)); at.IsZero() || now.Before(at) {
 				all = false
 			} else {
@@ -207,6 +225,7 @@ func (f Record) expired(now time.Time, app func(name string) managerd.App) (path
 			}
 		}
 	}
+
 	return paths, all && len(paths) > 0
 }
 
@@ -229,16 +248,20 @@ func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (ove
 		w.removes = removes
 		s.relabels.Store(true)
 	}
+
 	if _, deployed := s.deployed(); !deployed { // a user may be reading the first plan
 		return false
 	}
+
 	if news := w.notices.news(now, f.expiries(), removes); news != "" {
 		s.log.Warn(news.String())
 		s.progress(news)
 	}
+
 	if !removes || now.Before(w.next) {
 		return false
 	}
+
 	paths, all := f.expired(now, func(name string) managerd.App {
 		app, _ := s.manager.App(name)
 		return app
@@ -246,6 +269,7 @@ func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (ove
 	if all {
 		return true
 	}
+
 	for name, list := range paths {
 		w.next = now.Add(undeployEvery)
 		for _, path := range list {
@@ -254,5 +278,6 @@ func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (ove
 			}
 		}
 	}
+
 	return false
 }

@@ -18,6 +18,7 @@ func expiring(t *testing.T, expires, expired string) Record {
 
 func TestNewTargetsRemoveNothingAtOnce(t *testing.T) {
 	t.Parallel()
+
 	app := managerd.App{Statuses: []manager.Status{
 		{Path: "/vm", Machine: true, State: lifecycle.DeployedStarted}, {Path: "/spare", Machine: true},
 	}}
@@ -45,13 +46,16 @@ func TestNewTargetsRemoveNothingAtOnce(t *testing.T) {
 
 func TestProtectedMachinesOutliveTheirEnd(t *testing.T) {
 	t.Parallel()
+
 	f := expiring(t, "8h", "remove")
 	if !f.removesExpired() {
 		t.Error("they stay without a protection")
 	}
+
 	if err := writePrivate(f.path(protectedFile), nil); err != nil {
 		t.Fatal(err)
 	}
+
 	if notes, _ := f.previewExpiry(morning); f.removesExpired() || !strings.Contains(notes[0].String(), "they stay") {
 		t.Errorf("they are removed: %q", notes)
 	}
@@ -67,6 +71,7 @@ func TestTheLastMinuteIsNamed(t *testing.T) {
 
 func TestAnEndThatNoManagerSaw(t *testing.T) {
 	t.Parallel()
+
 	app := managerd.App{Statuses: []manager.Status{{Path: "/vm", Machine: true, Unknown: true}}}
 	for _, tt := range []struct {
 		expires, expired string
@@ -75,6 +80,7 @@ func TestAnEndThatNoManagerSaw(t *testing.T) {
 		f := expiring(t, tt.expires, tt.expired)
 		now := morning.Add(10 * time.Hour)
 		f.Target["connect"] = "ssh"
+
 		notes := f.endedNotes(app, now)
 		needed := f.NeedsManagerToEnd(now)
 		if (notes != nil) != tt.over ||

@@ -32,23 +32,29 @@ func inEnvironment(t *template.Template, dir, name string) (*template.Template, 
 	if err == nil && changes.Rollout.Name != "" {
 		err = severeIn(t, dir, changes.Rollout.Name)
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	for v := range changes.Variables {
 		if c := t.App.Graph.Component(v.Component); v.Component != "" && (c == nil || t.App.Graph.IsMachine(c)) {
 			return nil, i18n.Errorf("%s: %s names no component with a recipe", config.VariablesFile(name), v.Key())
 		}
 	}
+
 	t = t.WithVariables(changes.Variables)
+
 	if name == "" {
 		return t, nil
 	}
+
 	with := *t
 	with.App, with.Notes, err = external.Apply(changes.WithRollout(t.App), changes.Exports, changes.Bindings)
 	if err != nil {
 		return nil, i18n.Errorf("the environment %s %w", name, err)
 	}
+
 	return &with, nil
 }
 

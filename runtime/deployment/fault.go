@@ -16,9 +16,12 @@ import (
 // newFaultInjector prepares the injection of faults.
 func (s *Running) newFaultInjector() (*faults.Injector, error) {
 	return faults.Open(faults.Options{
-		File: s.path("links.json"), Machines: s.machines,
-		Ours: s.brokers.Linked, StopBroker: s.brokers.Stop, StartBroker: s.brokers.Start,
-		OnEvent: func(e feed.Event) { s.Feed().Publish(e) },
+		File:        s.path("links.json"),
+		Machines:    s.machines,
+		Ours:        s.brokers.Linked,
+		StopBroker:  s.brokers.Stop,
+		StartBroker: s.brokers.Start,
+		OnEvent:     func(e feed.Event) { s.Feed().Publish(e) },
 	})
 }
 
@@ -32,6 +35,7 @@ func (s *Running) machines() (list []faults.Machine, err error) {
 				if err != nil {
 					return nil, err
 				}
+
 				list = append(list, faults.Machine{Handler: s.provider.Handler(), Spec: target.Spec{
 					Key:        target.Key{Domain: s.Domain, App: a.Name, Scope: st.Path, Gen: st.Gen},
 					ID:         st.MachineID,
@@ -40,6 +44,7 @@ func (s *Running) machines() (list []faults.Machine, err error) {
 			}
 		}
 	}
+
 	return list, nil
 }
 

@@ -13,6 +13,7 @@ func sourceNotes(findings []diag.Problem) (notes []planline.Line) {
 		for _, d := range p.Details {
 			details[d.Kind] = d.Text
 		}
+
 		var problem i18n.Text
 		switch name := details[diag.KindName]; p.Code {
 		case diag.XSourceDropped:
@@ -24,9 +25,11 @@ func sourceNotes(findings []diag.Problem) (notes []planline.Line) {
 		case diag.XProcfileGone:
 			problem = i18n.Textf("the Procfile has no line %s, so %s cannot start", name, p.On)
 		}
+
 		if command := "roboconf add app " + details[diag.KindComponent]; problem != "" {
 			notes = append(notes, planline.Warningf("%s; update the model with: %s", problem, command))
 		}
 	}
+
 	return notes
 }

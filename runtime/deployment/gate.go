@@ -25,6 +25,7 @@ func (s *Running) watchGates(ctx context.Context) {
 		gate := release.GateOf(app.Present().Rollout)
 		app.now().Gate(ctx)
 		pause, cancel := context.WithTimeout(ctx, gatePause)
+
 		err := app.Wait(pause, func(a api.App) bool { return release.GateOf(a.Rollout) != gate })
 		cancel()
 		if err != nil && !errors.Is(err, context.DeadlineExceeded) {

@@ -16,11 +16,14 @@ import (
 // heal ends faults, then waits until the manager no longer shows the states from before the end of an agent.
 func (s *Running) heal(ctx context.Context, f fault.Heal) error {
 	before := s.faults.EndedAgents(s.Name)
+
 	if err := s.faults.Do(ctx, s.Name, f); err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, reconnectTimeout)
 	defer cancel()
+
 	left := s.faults.EndedAgents(s.Name)
 	for _, path := range slices.DeleteFunc(before, func(path string) bool { return slices.Contains(left, path) }) {
 		if err := s.awaitHeardOrMissed(ctx, path); errors.Is(err, context.DeadlineExceeded) {
@@ -30,6 +33,7 @@ func (s *Running) heal(ctx context.Context, f fault.Heal) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -38,16 +42,20 @@ func (s *Running) heal(ctx context.Context, f fault.Heal) error {
 func (s *Running) awaitHeardOrMissed(ctx context.Context, path string) error {
 	events := s.Feed().Subscribe(0, 0)
 	defer events.Close()
+
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
+
 	ping := manager.Ping{Path: path, Text: "ping " + path + ": OK", Nonce: rand.Text()} // up prints the echo
 	for due := true; ; {
 		if st, _ := s.Present().Status(path); st.State != lifecycle.DeployedStarted || st.Unknown {
 			return nil
 		}
+
 		if due {
 			_, _ = s.manager.Do(ctx, s.Name, ping) // a refused ping is repeated like a lost one
 		}
+
 		select {
 		case e, open := <-events.Events:
 			if !open {

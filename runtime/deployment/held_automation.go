@@ -181,7 +181,8 @@ func (f Record) addAutomation(st *api.Status, a status.Automation) {
 		}
 
 		st.Suspended.Jobs = append(st.Suspended.Jobs, api.SuspendedJob{
-			Name: job.Name, Resumes: slices.Contains(held.Jobs, job.Name),
+			Name:    job.Name,
+			Resumes: slices.Contains(held.Jobs, job.Name),
 		})
 	}
 }

@@ -63,6 +63,7 @@ func TestRestoreResumesRulesAndSchedules(t *testing.T) {
 
 		d.Send(manager.Raise{Event: "calm", Path: "/web/site"})
 		time.Sleep(time.Hour + time.Minute)
+
 		got := d.Present().Automation
 		if got.Rules[0].Last.IsZero() || got.Jobs[0].Last.IsZero() || !got.Jobs[1].Last.IsZero() {
 			t.Errorf("only the rule and the first schedule should have run: %+v, %+v", got.Rules, got.Jobs)
@@ -90,7 +91,9 @@ func TestRestoreKeepsWhatAUserHasSuspended(t *testing.T) {
 				if !beforeBackup {
 					d.loseServer()
 				}
+
 				d.Send(manager.SetRule{Do: manager.Freeze}, manager.SetJob{Name: "hourly", Suspend: true})
+
 				if beforeBackup {
 					d.loseServer()
 				}

@@ -27,6 +27,7 @@ import (
 func (f *Record) judgeMoves(c *Plan, files release.Choice) {
 	for k, m := range c.moves {
 		c.Notes = append(c.Notes, planline.Warningf("%s: %s", m.Path, m.Loss))
+
 		switch app := c.named.App; {
 		case files.Resumes:
 			c.Blockers = append(c.Blockers, i18n.Textf(
@@ -43,11 +44,13 @@ func (c Plan) confirmMoves(p *api.Plan) {
 		if m.Loss == "" {
 			continue
 		}
+
 		at := slices.IndexFunc(p.Steps, func(s api.Step) bool { return s.Path == m.Path })
 		if at < 0 {
 			at = len(p.Steps)
 			p.Steps = append(p.Steps, api.Step{Do: plan.Start.String(), Path: m.Path, Reason: m.Loss})
 		}
+
 		p.Steps[at].Loss = m.Loss
 		p.LosesData = true
 		p.Confirm = c.environment
@@ -70,14 +73,17 @@ func (s *Running) allowMoves(ctx context.Context, c Plan) error {
 	if !ok || c.release.Automatic() {
 		return nil
 	}
+
 	for _, m := range c.moves {
 		if _, known := c.Before.Status(m.Path); !known {
 			continue
 		}
+
 		if _, err := s.manager.Do(ctx, s.Name, manager.LoseVolumes{Path: m.Path}); err != nil {
 			return err
 		}
 	}
+
 	return keeper.Hosts().AllowMoves(s.Name, c.moves)
 }
 
@@ -86,6 +92,7 @@ func (s *Running) MachineOn(host string) (target.Spec, error) {
 	if named, err := targetkeys.ParseHost(host); err == nil && !strings.HasPrefix(host, "/") {
 		host = named.ID()
 	}
+
 	f := s.Current()
 	app, _ := s.manager.App(s.Name)
 	var others []string
@@ -98,9 +105,11 @@ func (s *Running) MachineOn(host string) (target.Spec, error) {
 		}
 		others = append(others, st.Path+" = "+st.MachineID)
 	}
+
 	if others == nil {
 		return target.Spec{}, errNoHosts
 	}
+
 	return target.Spec{}, api.ErrBadRequest.Errorf("%s is not the host of a machine; the hosts are: %s",
 		host, strings.Join(others, ", "))
 }
@@ -113,10 +122,12 @@ func (s *Running) GiveUp(ctx context.Context, machine target.Spec) (api.LostHost
 	for _, v := range targetkeys.VolumesOf(machine.Properties) {
 		lost.Folders = append(lost.Folders, v.Folder)
 	}
+
 	keeper, ok := s.provider.(platform.HostKeeper)
 	if !ok {
 		return lost, errNoHosts
 	}
+
 	return lost, s.Audit(ctx, "give up the host "+lost.Host, func() error {
 		if err := keeper.Hosts().GiveUp(ctx, machine); err != nil {
 			return err
@@ -133,13 +144,17 @@ func (s *Running) endMachine(ctx context.Context, key target.Key) error {
 		st, _ = a.Status(key.Scope)
 		return gone() || st.State != lifecycle.Undeploying
 	}
+
 	if err := s.manager.Wait(ctx, s.Name, settled); err != nil || gone() {
 		return err
 	}
+
 	before := st.Since
+
 	if _, err := s.manager.Do(ctx, s.Name, manager.UndeployAll{Path: key.Scope, Now: true}); err != nil {
 		return err
 	}
+
 	failed := func() bool {
 		return st.Failure != nil && st.Failure.Operation == manager.EndMachine && st.Since.After(before)
 	}
@@ -147,6 +162,7 @@ func (s *Running) endMachine(ctx context.Context, key target.Key) error {
 	if err != nil || gone() {
 		return err
 	}
+
 	return i18n.Errorf("%s: %s", key.Scope, st.Failure.Words())
 }
 
@@ -160,13 +176,16 @@ func (f Record) HostVolumes(ctx context.Context) ([]removal.CloudVolume, error) 
 func (f Record) hostVolumes(ctx context.Context, always bool) (list []removal.CloudVolume, err error) {
 	here := f.openProvider(nil)
 	defer here.Close()
+
 	keeper, ok := here.(platform.HostKeeper)
 	if !ok || (!always && !keeper.Hosts().HasVolumes(f.Name)) {
 		return nil, nil
 	}
+
 	free, err := keeper.Hosts().FreeVolumes(ctx, f.Name)
 	for _, v := range free {
 		list = append(list, removal.NewCloudVolume(v.Volume, v.Remove))
 	}
+
 	return list, err
 }

@@ -45,18 +45,22 @@ func readLock(root, dir, environment string) (l template.Lock, err error) {
 	if !platform.IsFile(file) {
 		file = filepath.Join(dir, template.LockFile)
 	}
+
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return l, nil
 	} else if err == nil {
 		err = json.Unmarshal(text, &l)
 	}
+
 	if l.Format > template.LockFormat {
 		err = errNewer
 	}
+
 	if err != nil {
 		return l, i18n.Errorf("read %s: %w", file, err)
 	}
+
 	return l, nil
 }
 
@@ -66,10 +70,12 @@ func ReadBuilt(root, dir, environment string) (*template.Template, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	t, err := ReadTemplate(dir, environment)
 	if err != nil {
 		return nil, err
 	}
+
 	return t.WithImages(l), nil
 }
 
@@ -93,14 +99,17 @@ func (f *Record) withImages(t *template.Template, dir string) (*template.Templat
 	if (len(t.Images) == 0 || !f.runsImages()) && (!t.HasEnvFiles() || f.Recipes != Run) {
 		return t, nil
 	}
+
 	l, err := readLock(filepath.Dir(f.Dir), dir, f.Environment)
 	if err != nil {
 		return nil, err
 	}
+
 	if unbuilt := t.Unbuilt(l); len(unbuilt) > 0 && f.runsImages() {
 		return nil, api.ErrRefused.Errorf("the image of %s is not built from these files; roboconf up, roboconf push and "+
 			"the workbench build it before they make a plan", api.Few(unbuilt)).With(api.ArgUnbuilt, api.Few(unbuilt))
 	}
+
 	return t.WithImages(l), nil
 }
 
@@ -111,10 +120,13 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 		c.Notes = append(c.Notes, planline.Warningf("%s: no process gets env.%s, because no component is built or has "+
 			"a source folder; write env.@COMPONENT.%s", config.VariablesFile(f.Environment), name, name))
 	}
+
 	if f.Recipes != Run {
 		return
 	}
+
 	c.Notes = append(c.Notes, envFileNotes(t.Lock, f.Environment)...)
+
 	if !f.Platform().Containers {
 		for _, component := range t.UsedImages() {
 			s := t.Images[component]
@@ -122,12 +134,14 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 			if s.Values[image.KeyBuild] != "" {
 				key = image.KeyBuild
 			}
+
 			c.Blockers = append(c.Blockers,
 				i18n.Textf("%s:%d: the key %s of %s needs containers, and these machines are none; "+
 					"use the lab with a container engine, Swarm or Kubernetes, or an environment with one-server = true",
 					s.File, s.Lines[key], key, component))
 		}
 	}
+
 	ignored := map[string]bool{}
 	unseen := map[string]bool{}
 	live := map[string]bool{}
@@ -139,6 +153,7 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 				ignored[key] = true
 			}
 		}
+
 		for key, path := range platform.HostPaths(properties) {
 			if replacer != nil &&
 				(!replacer.SeesFiles() || !platform.IsFile(LockPath(filepath.Dir(f.Dir), f.Source, f.Environment))) {
@@ -148,15 +163,18 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 			}
 		}
 	}
+
 	if len(live) > 0 && len(t.Images) > 0 {
 		c.Notes = append(c.Notes, planline.Warningf("%s mounts %s live: a save changes it without a push, back does "+
 			"not restore it, and the lab shares it; for a copy in each release, write mounts = copy in %s",
 			f.Environment, api.Few(slices.Sorted(maps.Keys(live))), config.Path(config.Environments, f.Environment)))
 	}
+
 	if len(ignored) > 0 {
 		c.Notes = append(c.Notes, planline.Notef("warning: these machines are no containers, and ignore %s",
 			strings.Join(slices.Sorted(maps.Keys(ignored)), ", ")))
 	}
+
 	if len(unseen) > 0 && len(t.Images) > 0 {
 		c.Blockers = append(c.Blockers, i18n.Textf("the key volumes mounts %s, but the engine is on another host; "+
 			"copy these files into the image, or use a named volume", api.Few(slices.Sorted(maps.Keys(unseen)))))
@@ -172,19 +190,23 @@ func envFileNotes(l template.Lock, environment string) (notes []planline.Line) {
 				"use roboconf config set, or roboconf config import %s --at %s",
 				environment, strings.Join(file.Lacking, ", "), name, name, environment))
 		}
+
 		if file.ReadAt != "" {
 			notes = append(notes, planline.Warningf("%s gets the values of your %s; to keep them in the lab, "+
 				"begin its item with lab: at %s", environment, name, file.ReadAt))
 		}
+
 		if file.HiddenFrom != "" {
 			notes = append(notes, planline.Notef("%s stays out of the image of %s; if that needs the file, "+
 				"name it in a COPY of the Dockerfile", name, file.HiddenFrom))
 		}
+
 		if file.CopiedBy != "" {
 			notes = append(notes, planline.Warningf("the Dockerfile of %s copies %s with its secrets into the image; "+
 				"list it in %s", file.CopiedBy, name, file.IgnoreFile))
 		}
 	}
+
 	return notes
 }
 
@@ -197,16 +219,19 @@ func outsideProject(properties map[string]string, source string) map[string]stri
 			delete(properties, key)
 		}
 	}
+
 	for _, v := range image.Mounts(properties) {
 		if v.Kind != image.Named || v.Definition.Name != "" || source == "" {
 			continue
 		}
+
 		folder := v.Definition.BindPath()
 		inner, err := filepath.Rel(project, resolved(folder))
 		if filepath.IsAbs(folder) && !strings.Contains(folder, "${") && err == nil && filepath.IsLocal(inner) {
 			maps.DeleteFunc(properties, func(key, _ string) bool { return image.DefinedVolume(key) == v.Source })
 		}
 	}
+
 	return properties
 }
 
@@ -217,10 +242,12 @@ func resolved(path string) string {
 	} else if path == filepath.Dir(path) {
 		return path
 	}
+
 	if target, err := os.Readlink(path); err == nil && filepath.IsAbs(target) { // its target would be created
 		return target
 	} else if err == nil {
 		return filepath.Join(resolved(filepath.Dir(path)), target)
 	}
+
 	return filepath.Join(resolved(filepath.Dir(path)), filepath.Base(path))
 }

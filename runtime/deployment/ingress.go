@@ -52,8 +52,10 @@ func (s *Running) applySite(ctx context.Context, c Plan) error {
 	if !c.setsSite {
 		return nil
 	}
+
 	s.proxy.changing.Lock()
 	defer s.proxy.changing.Unlock()
+
 	return s.serve(ctx, s.Current().siteKeys())
 }
 
@@ -63,13 +65,16 @@ func (s *Running) serve(ctx context.Context, keys map[string]string) error {
 	if err == nil {
 		err = s.site().Serve(ctx, with)
 	}
+
 	if err == nil {
 		server := s.Current().serverName()
 		err = jsonfile.Write(s.Current().servedFile(), served{servedFormat, keys, with.URL(server), server})
 	}
+
 	if err != nil {
 		return err
 	}
+
 	s.proxy.router.Forget() // the proxy may be a new one
 	return s.proxy.router.Update(ctx, s.site(), s.backends)
 }
@@ -78,13 +83,16 @@ func (s *Running) serve(ctx context.Context, keys map[string]string) error {
 func (s *Running) restoreSite(ctx context.Context) error {
 	s.proxy.changing.Lock()
 	defer s.proxy.changing.Unlock()
+
 	was, err := s.Current().served()
 	if err != nil || s.backends() == nil {
 		return err
 	}
+
 	if was.Version == 0 { // the manager was restored on another server
 		was.Keys = s.Current().siteKeys()
 	}
+
 	return s.serve(ctx, was.Keys)
 }
 
@@ -92,12 +100,15 @@ func (s *Running) restoreSite(ctx context.Context) error {
 func (s *Running) removeSite(ctx context.Context) error {
 	s.proxy.changing.Lock()
 	defer s.proxy.changing.Unlock()
+
 	if s.site() == nil || s.Current().siteURL() == "" {
 		return nil
 	}
+
 	if err := s.site().Remove(ctx); err != nil {
 		return err
 	}
+
 	return os.Remove(s.Current().servedFile())
 }
 
@@ -106,6 +117,7 @@ func (s *Running) checkSite(ctx context.Context) error {
 	if s.site() == nil {
 		return nil
 	}
+
 	backends := s.backends()
 	statuses := s.Statuses()
 	isAbsent := func(st manager.Status) bool { return st.Machine && st.State != lifecycle.DeployedStarted }
@@ -114,12 +126,15 @@ func (s *Running) checkSite(ctx context.Context) error {
 	} else if !slices.ContainsFunc(backends, func(b ingress.Backend) bool { return b.Ready }) { // a user has stopped them
 		return nil
 	}
+
 	if err := s.restoreSite(ctx); err != nil {
 		return err
 	}
+
 	was, _ := s.Current().served() // it was just written
 	ctx, cancel := context.WithTimeout(ctx, visitTimeout)
 	defer cancel()
+
 	for {
 		status, err := s.site().Visit(ctx, was.URL)
 		if status == http.StatusBadRequest && servesLocalhost(ctx, backends) {
@@ -129,6 +144,7 @@ func (s *Running) checkSite(ctx context.Context) error {
 			s.progress(i18n.Textf("warning: %s answers with 400; the program may have to allow that name, as Django does "+
 				"in ALLOWED_HOSTS", was.URL))
 		}
+
 		if err == nil && (status < http.StatusBadGateway || status > http.StatusGatewayTimeout) {
 			s.warnOfMissingPage(ctx, was.URL)
 			return nil
@@ -177,6 +193,7 @@ func servesLocalhost(ctx context.Context, backends []ingress.Backend) bool {
 		if err != nil {
 			return false
 		}
+
 		q.Host = name
 		response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(q)
 		return err == nil && response.Body.Close() == nil && response.StatusCode != http.StatusBadRequest
@@ -188,6 +205,7 @@ func (s *Running) watchSite() {
 	if s.site() == nil {
 		return
 	}
+
 	for _, keep := range []func(*Running, context.Context) time.Duration{(*Running).keepSite, (*Running).keepRoutes} {
 		s.watchers.Go(func() {
 			ctx, cancel := s.untilEnd(context.Background())
@@ -212,14 +230,17 @@ func (s *Running) keepSite(ctx context.Context) time.Duration {
 // keepRoutes updates the routes, then waits a moment for a change. It returns when to do that again.
 func (s *Running) keepRoutes(ctx context.Context) time.Duration {
 	seen, _ := s.manager.App(s.Name)
+
 	if s.Current().siteURL() != "" {
 		if err := s.proxy.router.Update(ctx, s.site(), s.backends); err != nil {
 			s.log.Warn("update the routes of the proxy", "error", err)
 			return pollEvery
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
+
 	_ = s.manager.Wait(ctx, s.Name, func(now api.App) bool { return now.Version != seen.Version }) // time counts too
 	return time.Second / 50
 }
@@ -230,12 +251,14 @@ func (s *Running) beforeStop(managed <-chan struct{}) func(ctx context.Context, 
 	if s.site() == nil {
 		return nil
 	}
+
 	return func(ctx context.Context, app, path string) {
 		select {
 		case <-managed:
 		case <-ctx.Done():
 			return
 		}
+
 		of := s.about(app)
 		if err := of.proxy.router.Withdraw(ctx, of.site(), of.backends, path); err != nil {
 			s.log.Warn("take an instance out of the proxy", "instance", path, "error", err)

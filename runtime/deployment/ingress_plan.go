@@ -105,9 +105,11 @@ func (f *Record) completedOnServer(t *template.Template, dir string) (*template.
 		}
 		t, err = with.Apply(t)
 	}
+
 	if err != nil {
 		return nil, api.ErrRefused.Errorf("%s: %w", config.Path(config.Environments, f.Environment), err)
 	}
+
 	return t, nil
 }
 
@@ -117,21 +119,28 @@ func (f *Record) planSite(ctx context.Context, where platform.Provider, c *Plan,
 	if proxy == nil {
 		return nil
 	}
+
 	with, _ := f.ingressFor(files.Dir) // completedOnServer has checked them
+
 	was, err := f.served()
 	if err != nil {
 		return err
 	}
+
 	c.Notes = slices.Concat(c.Notes, ingress.DevelopmentNotes(c.from, f.Environment),
 		with.PortNotes(asDeployed(c.from, c.Before), f.serverName()))
+
 	if len(ingress.WebMachines(c.from)) == 0 {
 		return nil
 	}
+
 	c.Notes = append(c.Notes, ingress.HoldNotes(c.Before, c.Diff, files.AtOnce)...)
+
 	c.setsSite = !files.Back || was.Version == 0
 	if !c.setsSite { // the way back must not depend on an authority
 		return nil
 	}
+
 	keys := f.siteKeys()
 	changed := slices.DeleteFunc(slices.Clone(ingress.SiteKeys), func(k string) bool { return was.Keys[k] == keys[k] })
 	if len(changed) > 0 && !c.New {
@@ -139,17 +148,20 @@ func (f *Record) planSite(ctx context.Context, where platform.Provider, c *Plan,
 		c.Notes = append(c.Notes, planline.Notef("%s changed: the proxy applies that without closing a connection",
 			strings.Join(changed, ", ")))
 	}
+
 	previous, _ := ingress.Read(was.Keys) // they were valid
 	for _, name := range with.Names {
 		if slices.Contains(previous.Names, name) || with.Trusted != nil {
 			continue
 		}
+
 		if problem, certain := ingress.CheckName(ctx, name); certain && with.Certificate == "" {
 			c.Blockers = append(c.Blockers, problem)
 		} else if problem != "" {
 			c.Notes = append(c.Notes, planline.Warningf(problem))
 		}
 	}
+
 	refusals, err := proxy.Site(f.Name).Review(ctx, with)
 	c.Blockers = append(c.Blockers, refusals...)
 	return err
@@ -168,8 +180,10 @@ func (s *Running) confined(properties map[string]string) map[string]string {
 func (f Record) removeCertificates(ctx context.Context) error {
 	provider := f.openProvider(nil)
 	defer provider.Close()
+
 	if proxy := f.proxyOf(provider); proxy != nil {
 		return proxy.RemoveCertificates(ctx)
 	}
+
 	return nil
 }

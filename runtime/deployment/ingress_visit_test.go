@@ -17,7 +17,9 @@ func TestRefusedNameIsToldFromARefusedRequest(t *testing.T) {
 				w.WriteHeader(http.StatusBadRequest)
 			}
 		}))
+
 		t.Cleanup(program.Close)
+
 		backends := []ingress.Backend{{Ready: true}}
 		backends[0].Address = netip.MustParseAddrPort(program.Listener.Addr().String())
 		if got := servesLocalhost(t.Context(), backends); got != want {

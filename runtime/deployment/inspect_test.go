@@ -24,28 +24,35 @@ import (
 // A plan warns of a host that does not answer, and refuses one that cannot be asked.
 func TestPlanInspectsHosts(t *testing.T) {
 	t.Parallel()
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	go func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
 			_ = c.Close()
 		}
 	}()
+
 	host := l.Addr().String()
+
 	key := filepath.Join(t.TempDir(), "key")
 	encoded, err := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
 	if err == nil {
 		err = os.WriteFile(key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: encoded}), 0o600)
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	o := ground(t, "hello")
 	o.Machines = ssh.Kind
 	o.Environment = "staging"
+
 	for _, tt := range []struct {
 		key        string
 		unadmitted bool
@@ -56,12 +63,14 @@ func TestPlanInspectsHosts(t *testing.T) {
 		{key + ".missing", true, host + " is not checked"},
 	} {
 		o.Unadmitted = tt.unadmitted
+
 		o.Target = map[string]string{
 			"handler":                     "embedded",
 			"embedded.ip":                 host,
 			"scp.keyfile":                 tt.key,
 			"scp.disable.host.validation": "true",
 		}
+
 		c, err := Preview(soon(t), o, release.Wanted{})
 		said := strings.Join(planline.Strings(slices.Concat(c.refusals(), c.Notes)), "\n")
 		if err != nil || !strings.HasPrefix(said, tt.want) ||
@@ -74,12 +83,15 @@ func TestPlanInspectsHosts(t *testing.T) {
 // TG-165, TG-166: a plan refuses user data that a machine cannot get. A machine gets the file of the user.
 func TestUserDataOfATarget(t *testing.T) {
 	t.Parallel()
+
 	c, o := inCloud(t)
 	close(c.answer)
+
 	long := "#!/bin/sh\n"
 	for len(long) < 40_000 {
 		long += rand.Text()
 	}
+
 	for name, text := range map[string]string{
 		"own.sh":    "#!/bin/sh\necho mine\n",
 		"long.sh":   long,
@@ -89,6 +101,7 @@ func TestUserDataOfATarget(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	for keys, want := range map[string]string{
 		"userdata.extra=long.sh":                           "the limit of this cloud is 16384",
 		"userdata.extra=notes.txt":                         "its first line",
@@ -104,17 +117,21 @@ func TestUserDataOfATarget(t *testing.T) {
 			key, value, _ := strings.Cut(one, "=")
 			wrong.Target["/vm "+key] = value
 		}
+
 		if changes, err := Preview(soon(t), wrong, release.Wanted{}); err != nil ||
 			!strings.Contains(strings.Join(i18n.Strings(changes.Blockers), ""), want) {
 			t.Errorf("%s: %q, %v", keys, changes.Blockers, err)
 		}
 	}
+
 	o.Target["/vm userdata.extra"] = "own.sh"
 	o.Target["/vm agent.install"] = "image"
+
 	s, spec := c.begin(t, o)
 	if !strings.Contains(spec.UserData, "echo mine") || !strings.Contains(spec.UserData, "digests=image") {
 		t.Error(spec.UserData)
 	}
+
 	s.hasMachine(t)
 	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)

@@ -43,25 +43,32 @@ func (s *Running) Instantiate(
 		return nil, i18n.Errorf("create %q: a name begins with a letter or _, followed by letters, digits, "+
 			"_ - . ( ) or blanks, and has at most %d bytes", displayName, maxAppName)
 	}
+
 	ctx = context.WithoutCancel(ctx)
+
 	s.members.Lock()
 	defer s.members.Unlock()
+
 	if old, err := s.Of(name); err == nil {
 		if _, exists := s.manager.App(name); exists || !old.Instantiated() || len(s.Current().More) == 0 {
 			return nil, i18n.Errorf("create %s: there is an application of that name already", name)
 		}
+
 		if err := old.discard(ctx, nil); err != nil { // a crash has interrupted its creation
 			return nil, err
 		}
 	}
+
 	added, err := s.joinCopy(ctx, t, name, displayName)
 	if err != nil {
 		return nil, i18n.Errorf("create %s: %w", name, err)
 	}
+
 	action := "create the application from the template " + t.String()
 	if err := added.Audit(ctx, action, func() error { return added.createFrom(ctx, t, description) }); err != nil {
 		return nil, errors.Join(err, added.discard(ctx, t.App.Graph))
 	}
+
 	added.watchReleases()
 	return added, nil
 }
@@ -121,17 +128,22 @@ func (s *Running) createFrom(ctx context.Context, t *template.Template, descript
 	if err := s.releases.Lock(ctx); err != nil {
 		return err
 	}
+
 	defer s.releases.Unlock()
+
 	f := s.Current()
 	t, err := f.completed(t, s.Source)
 	if err == nil {
 		t, err = f.withRevisions(t, &release.Choice{})
 	}
+
 	if err != nil {
 		return err
 	}
+
 	first := Plan{New: true, from: t, named: t}
 	first.release.Compare(t, api.App{})
+
 	_, err = s.releases.Add(first.change(api.CallerOf(ctx)))
 	if err == nil {
 		err = s.writeDurations(t.App)
@@ -142,26 +154,33 @@ func (s *Running) createFrom(ctx context.Context, t *template.Template, descript
 	if err == nil {
 		err = s.Do(ctx, manager.Create{Template: t.App, Description: description, Recipes: managerd.RecipesOf(t)})
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return s.restoreTargets(ctx, func(chosen manager.Target) bool { return chosen.Creator.Name == t.Name })
 }
 
 // Delete removes one of several applications if nothing of it is deployed (MG-24).
 func (s *Running) Delete(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
+
 	s.members.Lock()
 	defer s.members.Unlock()
+
 	if f := s.Current(); !slices.Contains(f.Applications(), s.Application) {
 		return api.ErrNoApplication.With("name", s.Name)
 	} else if len(f.More) == 0 {
 		return i18n.Errorf("delete %s: the manager ends with its last application; roboconf down does that", s.Name)
 	}
+
 	app, _ := s.manager.App(s.Name)
+
 	if err := s.manager.Delete(ctx, s.Name); err != nil {
 		return err
 	}
+
 	return s.discard(ctx, app.Graph)
 }
 
@@ -178,19 +197,23 @@ func (s *Running) CheckStart(ctx context.Context, path string) error {
 	f := s.Current()
 	app := s.Present()
 	root, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+
 	exists := map[string]bool{}
 	creates := false
 	for _, st := range app.Statuses {
 		exists[st.Path] = st.State != lifecycle.NotDeployed && st.State != lifecycle.Undeploying
 		creates = creates || (st.Machine && !exists[st.Path] && strings.HasPrefix(st.Path+"/", path+"/"))
 	}
+
 	if !creates {
 		return nil
 	}
+
 	t := s.asTemplate(app)
 	t.App.Instances = slices.DeleteFunc(slices.Clone(app.Instances), func(i *model.Instance) bool {
 		return path != "" && i.Name != root && !exists["/"+i.Name]
 	})
+
 	stored := f.storedSecrets(t.App)
 	granted := s.Current().grantedSecrets()
 	c := Plan{Uses: slices.Concat(hostUses(s.provider, t, s.Source, granted), secrets.Uses(stored, granted...))}
@@ -203,6 +226,7 @@ func (s *Running) CheckStart(ctx context.Context, path string) error {
 		c.Expenses = e.Expenses
 		c.Blockers = append(c.Blockers, e.Reach.Blockers...)
 	}
+
 	return cmp.Or(c.refuse(), s.checkTrust(c), s.secrets().Check(secrets.Needed(s.provider, t, stored)))
 }
 

@@ -26,6 +26,7 @@ func (w wantedPaths) add(name string, app managerd.App) {
 		w[[2]string{name, ""}] = true
 		return
 	}
+
 	for _, st := range app.Statuses {
 		if st.Machine {
 			w[[2]string{name, st.Path}] = true
@@ -53,10 +54,12 @@ func (s *Running) releaseAddresses(ctx context.Context) {
 	var done wantedPaths
 	for pause := checkEvery; ok && target.Pause(ctx, pause) == nil; {
 		f := s.Current()
+
 		now := s.wantedPaths()
 		if done != nil && maps.Equal(now, done) {
 			continue
 		}
+
 		var failed error
 		for _, properties := range target.Each(f.Target) {
 			properties, err := f.resolve(properties)
@@ -65,6 +68,7 @@ func (s *Running) releaseAddresses(ctx context.Context) {
 			}
 			failed = errors.Join(failed, err)
 		}
+
 		done = now
 		pause = checkEvery
 		if failed != nil && ctx.Err() == nil {

@@ -12,11 +12,13 @@ func TestAddressIsWantedUntilItsMachineHasLeft(t *testing.T) {
 	var idle managerd.App
 	idle.Name = "shop"
 	idle.Statuses = []manager.Status{{Path: "/web", Machine: true}}
+
 	rolling := idle
 	damaged := idle
 	rolling.Rollout.ID = 2
 	rolling.Rollout.State = manager.RolloutRunning
 	damaged.Damaged = "unreadable"
+
 	for name, app := range map[string]managerd.App{
 		"idle":    idle,
 		"rolling": rolling,

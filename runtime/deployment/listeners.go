@@ -32,32 +32,38 @@ func listenersOn(t *template.Template, machine string) (list []listener) {
 		if g.Policy(i.Component).Job || model.IsStandIn(i) {
 			continue
 		}
+
 		path := machine + below
 		names := listenNames(t, i.Component)
 		exports := model.ResolvedExports(g, path, i, "", find)
 		if names != nil && !processIsConfined(t, i.Component, exports) {
 			names = nil
 		}
+
 		for _, v := range exports {
 			n, err := strconv.ParseUint(v.Value.Text, 10, 16)
 			random := err != nil && slices.ContainsFunc(exports, model.Variable.RandomPort)
 			if !v.RandomPort() && (!portVariable.MatchString(v.Name) || (!random && (err != nil || n == 0))) {
 				continue
 			}
+
 			at := slices.IndexFunc(list, func(l listener) bool {
 				return l.port == uint16(n) &&
 					(n != 0 || l.path == path)
 			})
+
 			if at < 0 {
 				at = len(list)
 				list = append(list, listener{path: path, port: uint16(n)})
 			}
+
 			prefix, local := model.SplitName(v.Name)
 			named := (prefix == i.Component && slices.Contains(names, recipe.Mangle(local))) ||
 				slices.Contains(names, recipe.Mangle(v.Name))
 			list[at].confined = list[at].confined || (named && list[at].path == path)
 		}
 	}
+
 	return list
 }
 
@@ -73,12 +79,14 @@ func recipeText(t *template.Template, component string, wanted func(file string)
 		if !wanted(f.Name) {
 			continue
 		}
+
 		if file, err := r.Open(os.DirFS(t.Dir), n); err == nil {
 			text, _ := io.ReadAll(file) // the template was just read
 			all = append(append(all, text...), '\n')
 			_ = file.Close()
 		}
 	}
+
 	return all
 }
 
@@ -94,17 +102,21 @@ func processIsConfined(t *template.Template, component string, exports []model.V
 	for _, v := range exports {
 		values[v.Name] = v.Value.Text
 	}
+
 	process := values[component+".process"]
 	if process == "" {
 		return true
 	}
+
 	procfile := recipeText(t, component, func(file string) bool { return file == "files/"+packages.Procfile })
 	lines := regexp.MustCompile(`(?m)^\s*`+regexp.QuoteMeta(process)+`\s*:.*`).FindAll(procfile, -1)
 	if lines == nil {
 		return false
 	}
+
 	const options = "GUNICORN_CMD_ARGS"
 	line := lines[len(lines)-1]
 	own := cmp.Or(t.App.Graph.Policy(component).Variables.Values()[options], values[component+"."+options])
+
 	return listen.Names(line) != nil || (gunicorn.Match(line) && !bindOption.MatchString(string(line)+" "+own))
 }

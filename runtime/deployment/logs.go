@@ -23,14 +23,17 @@ func (s *Running) ReadLog(ctx context.Context, q api.LogQuery, take func(api.Log
 	if q.Actions {
 		book = s.actions
 	}
+
 	book.Sync()
 	file, c := s.logOf(q)
 	if q.New {
 		c.After = book.Newest()
 	}
+
 	if q.Follow {
 		return book.Stream(ctx, c, take)
 	}
+
 	return c.Read(s.path(file), take)
 }
 
@@ -48,8 +51,10 @@ func (f Record) StoredLogs(q *api.LogQuery, take func(api.LogLine) error) error 
 	if q.New {
 		return nil
 	}
+
 	file, c := f.logOf(*q)
 	err := c.Read(f.path(file), take)
 	q.After = c.After
+
 	return err
 }

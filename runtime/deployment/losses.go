@@ -31,22 +31,26 @@ func (f *Record) findLosses(
 	images := map[string]written{}
 	disposable := f.changesOf(files).Disposable
 	c.clearFailedJobs()
+
 	c.losses = map[int]i18n.Text{}
 	var notes []planline.Line
 	for _, step := range c.Diff.Steps {
 		if step.Kind != plan.Undeploy || !step.Destroy { // no other step removes a disk or runs an undeploy recipe
 			continue
 		}
+
 		st, _ := c.Before.Status(step.Path)
 		if requested := c.Before.Requested[step.Path]; requested[model.DockerImageID] != "" {
 			spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(requested)}
 			images[step.Path] = found.of(ctx, where, spec)
 		}
+
 		i := model.Find(c.Before.Instances, step.Path)
 		var left []string
 		if f.Environment != "" && slices.Contains(c.Diff.Machines, step.Path) {
 			left = c.leftBy(step.Path, platform.LeftHostPaths)
 		}
+
 		switch w, isImage := images[step.Path]; {
 		case st.Surge, isJobRemains(c.Before, step.Path), i != nil && isDisposable(c.Before.Graph, i, disposable):
 		case len(left) > 0:
@@ -62,6 +66,7 @@ func (f *Record) findLosses(
 			c.losses[step.Number] = "undeploying it may delete its data"
 		}
 	}
+
 	return slices.Concat(notes, c.writtenNotes(images), c.findMoves(disposable))
 }
 
@@ -72,16 +77,19 @@ func (c *Plan) findMoves(disposable []string) (notes []planline.Line) {
 		if step.Kind != plan.Restart && !start.Upgrade {
 			continue
 		}
+
 		top := model.Find(c.Before.Instances, step.Path)
 		if top == nil {
 			continue
 		}
+
 		for below, was := range model.Walk([]*model.Instance{top}) {
 			path := model.Parent(step.Path) + below
 			is := model.Find(c.named.App.Instances, path)
 			if is == nil || is.Component != was.Component || slices.Contains(disposable, was.Component) {
 				continue
 			}
+
 			before := model.EffectiveExports(c.Before.Graph, path, was, "")
 			name := movedValue(before, model.EffectiveExports(c.named.App.Graph, path, is, ""))
 			if name != "" {
@@ -91,6 +99,7 @@ func (c *Plan) findMoves(disposable []string) (notes []planline.Line) {
 			}
 		}
 	}
+
 	slices.SortFunc(notes, func(a, b planline.Line) int { return strings.Compare(a.String(), b.String()) })
 	return slices.Compact(notes)
 }
@@ -104,6 +113,7 @@ func movedValue(before, after []model.Variable) string {
 			return name
 		}
 	}
+
 	return ""
 }
 
@@ -115,6 +125,7 @@ func (f *Record) changesOf(files release.Choice) environment.Changes {
 	} else if files.Back {
 		dir = f.settingsDir()
 	}
+
 	changes, _ := environment.ReadChanges(dir, f.Environment) // without a file, all data count
 	return changes
 }
@@ -135,10 +146,12 @@ func (found writtenFiles) of(ctx context.Context, where platform.Provider, machi
 	if !ok {
 		return written{unknown: true}
 	}
+
 	if _, asked := found[machine.Key]; !asked {
 		files, moved, err := replacer.WrittenFiles(ctx, machine)
 		found[machine.Key] = written{files: files, moved: moved, unknown: err != nil}
 	}
+
 	return found[machine.Key]
 }
 
@@ -149,6 +162,7 @@ func (c Plan) imageLoss(path string, w written) i18n.Text {
 	if replaced {
 		left = c.leftVolumes(path)
 	}
+
 	switch {
 	case len(left) > 0:
 		return i18n.Textf("it no longer mounts %s", api.Few(left))
@@ -157,6 +171,7 @@ func (c Plan) imageLoss(path string, w written) i18n.Text {
 	case len(w.files) > 0 && !(replaced && w.moved):
 		return i18n.Textf("its program has written %s", api.Few(w.files))
 	}
+
 	return ""
 }
 

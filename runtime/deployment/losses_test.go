@@ -32,6 +32,7 @@ func (e listingEngine) WrittenFiles(context.Context, target.Spec) ([]string, boo
 
 func TestLossesOfAnImage(t *testing.T) {
 	t.Parallel()
+
 	for name, tt := range map[string]struct {
 		where                 platform.Provider
 		had, has              string // volumes
@@ -58,6 +59,7 @@ func TestLossesOfAnImage(t *testing.T) {
 				Children: []*model.Instance{{Name: "web", Component: "Web"}},
 			}},
 		}
+
 		c := Plan{named: &template.Template{App: app}}
 		c.Before.Graph = app.Graph
 		c.Before.Instances = app.Instances
@@ -66,9 +68,11 @@ func TestLossesOfAnImage(t *testing.T) {
 			"/vm": {model.DockerImageID: "1", model.DockerVolumes: tt.had},
 		}
 		c.Diff.Steps = []plan.Step{{Number: 1, Kind: plan.Undeploy, Path: "/vm", Destroy: true}}
+
 		if !tt.removed {
 			c.Diff.Machines = []string{"/vm"}
 		}
+
 		new(Record).findLosses(t.Context(), tt.where, &c, release.Choice{}, writtenFiles{})
 		if (c.losses[1] != "") != tt.loses {
 			t.Errorf("%s: the loss is %q", name, c.losses[1])
@@ -78,6 +82,7 @@ func TestLossesOfAnImage(t *testing.T) {
 
 func TestAnotherPlaceOfDataIsALoss(t *testing.T) {
 	t.Parallel()
+
 	g := fsmtest.Graph("VM target", "Server < VM exports port=1 folder=/srv", "Binding < Server exports database=shop")
 	tree := func(server, binding string) []*model.Instance {
 		return fsmtest.Tree("/vm VM", "/vm/db Server"+server, "/vm/db/shop Binding"+binding)
@@ -91,9 +96,11 @@ func TestAnotherPlaceOfDataIsALoss(t *testing.T) {
 			named:  &template.Template{App: &model.Application{Graph: g, Instances: next}},
 			losses: map[int]i18n.Text{},
 		}
+
 		c.Before.Graph = g
 		c.Before.Instances = tree("", "")
 		c.Diff.Steps = []plan.Step{{Number: 1, Kind: plan.Restart, Path: "/vm/db"}}
+
 		if notes := c.findMoves(nil); !strings.Contains(c.losses[1].String(), want) ||
 			(want == "") != (len(notes)+len(c.losses) == 0) {
 			t.Errorf("want %q: %q, %q", want, c.losses[1], notes)

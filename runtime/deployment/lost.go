@@ -60,10 +60,16 @@ func (h Host) labelledOn(ctx context.Context, p platform.Platform, target map[st
 			Dir:         filepath.Join(h.Root, folderOf(In(a.Source, a.Environment))),
 			Application: application,
 			Stored: Stored{
-				Application: application, Domain: a.Domain, Environment: a.Environment, Target: target,
-				Machines: p.Kind, Engine: a.Engine, Recipes: p.Recipes,
+				Application: application,
+				Domain:      a.Domain,
+				Environment: a.Environment,
+				Target:      target,
+				Machines:    p.Kind,
+				Engine:      a.Engine,
+				Recipes:     p.Recipes,
 			},
-			platforms: h.Platforms, drivers: h.Brokers,
+			platforms: h.Platforms,
+			drivers:   h.Brokers,
 		})
 	}
 

@@ -33,58 +33,74 @@ func (s *Running) Manage(ctx context.Context) error {
 	within, cancel := context.WithCancel(ctx)
 	defer work.Wait()
 	defer cancel()
+
 	if s.Current().Environment != "" {
 		work.Go(func() { s.keepLabels(within) })
 		work.Go(func() { s.releaseAddresses(within) })
 		work.Go(func() { s.keepBackups(within) })
 	}
+
 	work.Go(func() { s.watchWriters(within) })
 	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
+
 	used := time.Now()
 	outage := brokerOutage{}
 	expiry := expiryWatch{notices: expiryNotices{}}
 	expiry.removes = s.Current().removesExpired()
 	folderIsLost := s.Current().watchFolder()
+
 	down := func() error {
 		return s.Down(context.WithoutCancel(ctx), removal.Timeout(s.Environment), func(r api.Report) {
 			s.Feed().Publish(feed.Event{What: feed.Progress, Text: r.Text, Unclean: r.Unclean})
 		})
 	}
+
 	for {
 		select {
 		case <-s.ends:
 			return down()
+
 		case <-s.leaves:
 			return s.Leave(context.WithoutCancel(ctx))
+
 		case <-ctx.Done():
 			return s.Leave(context.WithoutCancel(ctx))
+
 		case <-s.brokers.Gone():
 			s.announce("the broker stopped unexpectedly")
 			return errors.Join(i18n.Errorf("the broker stopped unexpectedly"), s.Leave(context.WithoutCancel(ctx)))
+
 		case <-s.manager.Ended():
 			return s.Leave(context.WithoutCancel(ctx))
+
 		case now := <-tick.C:
 			if folderIsLost() { // it could store nothing, and would disturb the manager of a new folder
 				return s.leaveLostFolder(context.WithoutCancel(ctx))
 			}
+
 			s.listener.Restore()
+
 			if news := outage.news(s.manager.Bus().State()); news != "" {
 				s.progress(news)
 			}
+
 			if expiry.check(ctx, s, now) {
 				return down()
 			}
+
 			there, deployed := s.deployed()
 			if s.listener.Connected() || deployed {
 				used = now
 			}
+
 			if now.Sub(used) < idleTimeout {
 				continue
 			}
 			if there {
 				return s.Leave(context.WithoutCancel(ctx))
 			}
+
 			return down()
 		}
 	}
@@ -119,6 +135,7 @@ func (o brokerOutage) news(st bus.State) i18n.Text {
 	if st.Status == bus.Ready {
 		trouble = st.Blocked
 	}
+
 	trouble = ownEnd.ReplaceAllString(trouble, "")
 	switch {
 	case trouble == "" && st.Status == bus.Ready && len(o) > 0:
@@ -127,6 +144,7 @@ func (o brokerOutage) news(st bus.State) i18n.Text {
 	case trouble == "" || o[trouble]:
 		return ""
 	}
+
 	o[trouble] = true
 	return i18n.Textf("the broker is unavailable: %s; retrying", trouble)
 }
@@ -142,13 +160,16 @@ func ManagerLog(root, domain, dir string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	folder, err := folderFor(root, domain, source, environment)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return nil, err
 	}
+
 	return os.OpenFile(filepath.Join(folder, "manager.log"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 }
 

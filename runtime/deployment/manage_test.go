@@ -11,6 +11,7 @@ import (
 // While a broker starts, attempts to connect fail in turn for the same reasons, each from another port.
 func TestUpTellsOutagesBriefly(t *testing.T) {
 	t.Parallel()
+
 	const reset = "log in at the broker: read tcp 10.0.0.1:%d->10.0.0.1:5672: connection reset by peer"
 	outage := brokerOutage{}
 	var told []string
@@ -29,6 +30,7 @@ func TestUpTellsOutagesBriefly(t *testing.T) {
 			told = append(told, news.String())
 		}
 	}
+
 	want := []string{
 		"the broker is unavailable: log in at the broker: read tcp 10.0.0.1:5672: connection reset by peer; retrying",
 		"the broker is unavailable: log in at the broker: EOF; retrying",
@@ -36,6 +38,7 @@ func TestUpTellsOutagesBriefly(t *testing.T) {
 		"the broker is unavailable: low on memory; retrying",
 		"connected to the broker again",
 	}
+
 	if !slices.Equal(told, want) {
 		t.Errorf("%q, want %q", told, want)
 	}

@@ -23,14 +23,17 @@ func (h Host) FindManager(ctx context.Context, domain, dir string) (Record, api.
 	if err != nil {
 		return Record{}, api.Status{}, err
 	}
+
 	folder, err := folderFor(h.Root, domain, source, environment)
 	if err != nil {
 		return Record{}, api.Status{}, err
 	}
+
 	f, err := h.read(folder)
 	if err != nil {
 		return Record{}, api.Status{}, err
 	}
+
 	f = f.chosen(source)
 	st, err := f.Manager().Status(ctx)
 	return f, st, err
@@ -46,24 +49,29 @@ func (f Record) send(ctx context.Context, r client.Request, take client.Take) er
 	if f.Environment != "" {
 		platform.OfferSSHAgent(f.Dir)
 	}
+
 	at, err := f.Socket()
 	if err != nil {
 		return i18n.Errorf("find the control socket of %s: %w", f.Name, err)
 	}
+
 	if at == "" {
 		at = f.sharedSocket()
 		if !f.answersAt(ctx, at) {
 			return i18n.Errorf("%s: %w", r, api.ErrNoManager)
 		}
 	}
+
 	err = client.Socket(at)(ctx, r, take)
 	if errors.Is(err, api.ErrOldManager) && f.Joined == 0 { // a version whose deployments have one application
 		r.Application = ""
 		err = client.Socket(at)(ctx, r, take)
 	}
+
 	if errors.Is(err, api.ErrUnresponsive) {
 		return f.unresponsive()
 	}
+
 	return err
 }
 
@@ -95,6 +103,7 @@ func (f Record) AskOrRead(ctx context.Context, ask func(*client.Client) error, r
 		if !errors.Is(err, api.ErrNoManager) {
 			return err
 		}
+
 		unlock, err := lock(f.path(lockFile))
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
@@ -102,10 +111,13 @@ func (f Record) AskOrRead(ctx context.Context, ask func(*client.Client) error, r
 		case err != nil:
 			return i18n.Errorf("read the deployment of %s: %w", f.Source, err)
 		}
+
 		defer unlock()
+
 		if read == nil {
 			return f.NotRunning()
 		}
+
 		return read()
 	})
 }
@@ -115,10 +127,12 @@ func (f Record) NotRunning() error {
 	if err := f.superseded(); err != nil {
 		return api.ErrNoManager.Errorf("%w", err)
 	}
+
 	if f.Environment != "" { // a push may undo the release of a colleague
 		return api.ErrNoManager.Errorf("the manager of %s is not running; start it with roboconf manage on its host, "+
 			"or apply your files too with %s", f.Name, f.startCommand())
 	}
+
 	return api.ErrNoManager.Errorf("the manager of %s is not running; start it with %s", f.Name, f.startCommand())
 }
 
@@ -136,9 +150,11 @@ func (f Record) App(ctx context.Context) (app api.App, err error) {
 			return err
 		})
 	}
+
 	if err == nil && app.Damaged != "" {
 		err = i18n.Errorf("the state of %s is damaged: %s", f.Name, app.Damaged)
 	}
+
 	return app, err
 }
 
@@ -177,6 +193,7 @@ func (f Record) answers(ctx context.Context) bool {
 	if err != nil {
 		return false
 	}
+
 	_, err = known.Manager().Status(ctx)
 	return !errors.Is(err, api.ErrNoManager)
 }
@@ -188,14 +205,18 @@ func whileHeld(ctx context.Context, try func() error) error {
 	if timeout := api.Timeout(ctx); timeout > 0 && timeout < api.DefaultTimeout {
 		limit.Reset(timeout)
 	}
+
 	defer limit.Stop()
+
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
+
 	for {
 		err := try()
 		if !errors.Is(err, api.ErrHeld) {
 			return err
 		}
+
 		select {
 		case <-tick.C:
 		case <-limit.C:

@@ -30,9 +30,11 @@ func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.
 			return h.Find(what) // it may have several applications
 		}
 	}
+
 	if !errors.Is(err, api.ErrNoDeployment) {
 		return f, err
 	}
+
 	list, _ := h.List() // the error of Find names damaged ones
 	var advice []i18n.Text
 	for _, other := range mistakenFor(h.Root, what, list) {
@@ -43,16 +45,19 @@ func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.
 		advice = append(advice, i18n.Textf("%s runs from %s; to remove it, run %s",
 			In(other.Name, other.Environment), where, shellword.Join("roboconf", "down", other.Reference())))
 	}
+
 	if advice != nil {
 		err = i18n.Errorf("%w: %s is not deployed, but %s", api.ErrMistaken, what, i18n.Join("\n", advice...))
 	}
+
 	return f, err
 }
 
 // mistakenFor returns the deployments that a user may mean by something that is not deployed.
 func mistakenFor(root, what string, list []Record) []Record {
 	dir, environment := SplitReference(what)
-	source, _ := absolute(dir)                                // a name is no folder
+	source, _ := absolute(dir) // a name is no folder
+
 	text, _ := os.ReadFile(filepath.Join(root, removalsFile)) // there may be none
 	removals := strings.Split(string(text), "\n")
 	again := slices.Contains(removals, In(source, environment)) || slices.Contains(removals, what)
@@ -66,6 +71,7 @@ func mistakenFor(root, what string, list []Record) []Record {
 		case again:
 			return true
 		}
+
 		similar := near.Names(filepath.Base(source), []string{f.Name, filepath.Base(f.Source)})
 		return len(similar) == 0 && filepath.Base(source) != filepath.Base(f.Source) &&
 			!isBelow(source, f.Source) && !isBelow(f.Source, source)
@@ -87,15 +93,18 @@ func (f *Record) duplicateNotes(others []Record) (notes []i18n.Text) {
 		if other.Name != f.Name || other.Environment != f.Environment || itself {
 			continue
 		}
+
 		notes = append(notes, i18n.Textf(
 			"warning: %s is already deployed from %s; this plan would deploy it a second time", f.Name, other.Source))
 		if isMissing(other.Source) {
 			notes = append(notes,
 				"that folder does not exist any more; to keep the first deployment, move the folder back")
 		}
+
 		notes = append(notes,
 			i18n.Textf("to remove the first deployment, run %s", shellword.Join("roboconf", "down", other.Reference())))
 	}
+
 	return notes
 }
 
@@ -104,9 +113,11 @@ func applicationName(dir string) string {
 	if isMissing(filepath.Join(dir, "descriptor")) {
 		return ""
 	}
+
 	if app := load.Dir(os.DirFS(dir), load.Options{}, nil).App; app != nil {
 		return app.Descriptor.Name
 	}
+
 	return ""
 }
 
@@ -120,11 +131,13 @@ func isMissing(path string) bool {
 // noteRemoval adds an application to removalsFile. With the last deployment, it removes that file.
 func noteRemoval(root string, f Record) {
 	file := filepath.Join(root, removalsFile)
+
 	// Without the note, a second down only asks whether another deployment is meant.
 	if out, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600); err == nil {
 		fmt.Fprintf(out, "%s\n%s\n%s\n", f.Reference(), In(f.Name, f.Environment), f.Domain)
 		_ = out.Close()
 	}
+
 	if list, err := (Host{Root: root}).List(); len(list) == 0 && err == nil {
 		_ = os.Remove(file)
 	}

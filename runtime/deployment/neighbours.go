@@ -24,10 +24,12 @@ func (f *Record) nameNeighbours(c *Plan, others []Record) {
 			apart = append(apart, other.Name)
 		}
 	}
+
 	line := planline.Notef
 	if c.joins != nil {
 		line = planline.Warningf
 	}
+
 	if all := append(apart, c.joins...); all != nil {
 		c.Notes = append(c.Notes, line("this adds the application %s beside %s, with machines and data of its own",
 			f.Name, api.Few(all)))

@@ -12,6 +12,7 @@ func TestASecondApplicationOnAServerIsOnlyNamed(t *testing.T) {
 		f.Target = map[string]string{"domain": name}
 		return f
 	}
+
 	blog := record("blog", "/copies/prod/")
 	c := Plan{}
 	blog.nameNeighbours(&c, []Record{blog, record("shop", "/copies/prod/"), record("wiki", "/home/ada/")})

@@ -22,6 +22,7 @@ func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) m
 		one.Outlook = outlook
 		facts[path] = one
 	}
+
 	for path, one := range facts {
 		for _, p := range one.Ports {
 			if !target.OnOneServer(s.Current().Target) { // users do not reach its loopback
@@ -31,12 +32,14 @@ func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) m
 		}
 		facts[path] = one
 	}
+
 	requested := s.Present().Requested
 	containers := s.Current().Platform().Containers
 	for path, one := range facts {
 		one.KeepsVolume = one.KeepsVolume || (containers && len(platform.LeftVolumes(requested[path], nil)) > 0)
 		facts[path] = one
 	}
+
 	return facts
 }
 
@@ -69,6 +72,7 @@ func factsOf(ctx context.Context, p platform.Provider, app string, all []manager
 	if !ok {
 		return nil
 	}
+
 	machines := slices.DeleteFunc(slices.Clone(all), func(st manager.Status) bool { return !st.Machine || st.Gen == 0 })
 	return observer.Facts(ctx, app, machines)
 }

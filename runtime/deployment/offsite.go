@@ -42,14 +42,17 @@ func (f Record) withStage(
 ) error {
 	provider := f.openProvider(nil)
 	defer provider.Close()
+
 	h, ok := provider.Handler().(target.BackupHandler)
 	if !ok {
 		return api.ErrRefused.Errorf("backups of data need machines that are containers of one engine")
 	}
+
 	stage, err := h.OpenStage(ctx, f.dataKey(), o)
 	if err != nil {
 		return err
 	}
+
 	return cmp.Or(do(h, stage), stage.Close(ctx))
 }
 
@@ -59,23 +62,28 @@ func (f Record) repository(key string) (r offsite.Repository, o target.StageOpti
 	if err == nil {
 		r.Settings, err = f.backupSettings()
 	}
+
 	r.Application = f.Name
 	r.Environment = f.Environment
 	r.Key = cmp.Or(strings.TrimSpace(key), st.Key)
 	r.HostKeys = st.HostKeys[r.Address]
+
 	if missing := f.missingSecrets(r.Secrets()); len(missing) > 0 {
 		return r, o, api.ErrSecrets.With("names", strings.Join(missing, ",")).Errorf(
 			"S3 needs the secrets %s; store each with roboconf secret set --at %s NAME",
 			api.Few(missing), f.Environment)
 	}
+
 	for _, name := range r.Secrets() {
 		value, failed := f.machineSecrets(platform.OwnSecret)(name)
 		r.Credentials = append(r.Credentials, value)
 		err = cmp.Or(err, failed)
 	}
+
 	if r.Kind == offsite.Folder {
 		o.Folder = r.Path
 	}
+
 	return r, o, err
 }
 
@@ -88,9 +96,11 @@ func (f Record) readBackups(ctx context.Context, key string, exclusive bool, do 
 	if r.Kind == offsite.Folder && isMissing(filepath.Join(r.Path, r.Dir())) { // a stage would create the folder
 		return i18n.Errorf("%s: %w", r.Address, offsite.ErrNone)
 	}
+
 	if st, _ := f.dataState().Read(); key == "" && st.Series == "" && !st.HasBackups() { // it was just read
 		return api.ErrBackupKey.Errorf("this server does not have the key of the backups")
 	}
+
 	o.Exclusive = exclusive
 	return f.withStage(ctx, o, func(_ target.BackupHandler, stage target.Stage) error {
 		r.Stage = stage
@@ -110,6 +120,7 @@ func (f Record) ListBackups(ctx context.Context, key string) (list []api.DataBac
 	if errors.Is(err, offsite.ErrNone) {
 		return []api.DataBackup{}, nil
 	}
+
 	return list, err
 }
 
@@ -120,6 +131,7 @@ func (f Record) FetchBackup(ctx context.Context, q api.BackupRequest, found func
 		if err != nil {
 			return err
 		}
+
 		found(b)
 		return r.Export(ctx, b, w)
 	})
@@ -131,12 +143,14 @@ func (f Record) BackupAccess(ctx context.Context, q api.BackupAccessRequest) (no
 	if err != nil {
 		return none, err
 	}
+
 	for n, line := range q.HostKeys {
 		q.HostKeys[n], err = offsite.ParseHostKey(line)
 		if err != nil {
 			return none, api.ErrBadRequest.Errorf("%w", err)
 		}
 	}
+
 	st, err := f.dataState().Change(ctx, func(st *offsite.State) {
 		st.KeyGiven = st.KeyGiven || q.KeyGiven
 		if len(q.HostKeys) > 0 {
@@ -146,9 +160,12 @@ func (f Record) BackupAccess(ctx context.Context, q api.BackupAccessRequest) (no
 			known[s.Address] = q.HostKeys
 		}
 	})
+
 	return api.BackupAccess{
-		Key: st.Key, KeyGiven: st.KeyGiven, AuthorizedKey: offsite.AuthorizedKey(st.Key),
-		Works: st.Place == s.Address && st.HasBackups() && st.Failed.IsZero(),
+		Key:           st.Key,
+		KeyGiven:      st.KeyGiven,
+		AuthorizedKey: offsite.AuthorizedKey(st.Key),
+		Works:         st.Place == s.Address && st.HasBackups() && st.Failed.IsZero(),
 	}, err
 }
 
@@ -164,22 +181,30 @@ func (f Record) addBackups(to *api.Status, now time.Time) {
 	if !target.OnOneServer(f.Target) {
 		return
 	}
+
 	s, invalid := offsite.Read(f.Target)
 	st, err := f.dataState().Read()
 	to.Alarms = slices.Clip(to.Alarms)
 	switch {
 	case err != nil || invalid != nil:
 		to.Alarms = append(to.Alarms, i18n.FromError(cmp.Or(err, invalid)))
+
 	case s.Kind != offsite.Nowhere && st.Series != "":
 		st = st.For(s.Storage, now)
 		to.Backup = &api.BackupStatus{
-			Place: s.Address, Last: st.Last, Next: st.Due(s, now), Omitted: st.Omitted, Alarms: st.Alarms(s, now),
+			Place:      s.Address,
+			Last:       st.Last,
+			Next:       st.Due(s, now),
+			Omitted:    st.Omitted,
+			Alarms:     st.Alarms(s, now),
 			KeyPending: !st.KeyGiven,
 		}
+
 		to.Alarms = append(to.Alarms, to.Backup.Alarms...)
 		if !st.KeyGiven {
 			to.Alarms = append(to.Alarms, offsite.KeyReminder(f.Environment))
 		}
+
 	case len(st.Volumes) > 0:
 		to.Backup = &api.BackupStatus{}
 	}

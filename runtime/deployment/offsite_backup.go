@@ -33,11 +33,15 @@ func (s *Running) keepBackups(ctx context.Context) {
 	if err != nil {
 		return
 	}
+
 	ctx, cancel := s.untilEnd(ctx)
 	defer cancel()
+
 	var work sync.WaitGroup
 	defer work.Wait()
+
 	work.Go(func() { s.sendBackupAlarms(ctx) })
+
 	for store := s.Current().dataState(); target.Pause(ctx, backupPoll) == nil; {
 		now := time.Now()
 		st, err := store.Read()
@@ -49,10 +53,12 @@ func (s *Running) keepBackups(ctx context.Context) {
 				}
 			})
 		}
+
 		due := st.For(settings.Storage, now).Due(settings, now)
 		if err != nil || due.IsZero() || due.After(now) || s.readyForBackup() != nil { // the status has an alarm
 			continue
 		}
+
 		if err := s.BackUpData(ctx, false, func(i18n.Text) {}); err != nil {
 			s.log.Warn("back up the data", "error", err)
 			_ = target.Pause(ctx, time.Minute) // a full disk may not have taken the failure
@@ -74,6 +80,7 @@ func (s *Running) sendBackupAlarms(ctx context.Context) {
 				next = now.Add(15 * time.Minute)
 			}
 		}
+
 		sent = len(st.Alarms)
 	}
 }
@@ -96,6 +103,7 @@ func (s *Running) readyForBackup() error {
 		slices.ContainsFunc(app.Statuses, changes):
 		return errDataMove
 	}
+
 	return nil
 }
 
@@ -106,10 +114,13 @@ func (s *Running) BackUpData(ctx context.Context, requested bool, progress func(
 	if err = cmp.Or(err, s.readyForBackup()); err != nil {
 		return err
 	}
+
 	ctx, cancel := s.untilEnd(ctx)
 	defer cancel()
+
 	within, stop := context.WithTimeout(ctx, backupTimeout)
 	defer stop()
+
 	r, o, err := f.repository("")
 	o.Exclusive = true
 	if err == nil {
@@ -118,13 +129,16 @@ func (s *Running) BackUpData(ctx context.Context, requested bool, progress func(
 			return s.backUpTo(within, h, r, requested, progress)
 		})
 	}
+
 	if err == nil || ctx.Err() != nil || errors.Is(err, errDataMove) || errors.Is(err, errIncomplete) {
 		return err
 	}
+
 	_, unstored := f.dataState().Change(ctx, func(st *offsite.State) {
 		*st = st.For(settings.Storage, time.Now())
 		st.Failed, st.Failure = time.Now(), i18n.FromError(err)
 	})
+
 	return errors.Join(err, unstored)
 }
 
@@ -138,10 +152,13 @@ func (s *Running) backUpTo(
 			st.Accept(nil, time.Now())
 		}
 	})
+
 	r.Key = st.Key
+
 	if err == nil {
 		err = r.Connect(ctx)
 	}
+
 	create := errors.Is(err, offsite.ErrNone)
 	switch {
 	case errors.Is(err, api.ErrBackupKey):
@@ -154,23 +171,28 @@ func (s *Running) backUpTo(
 	case err != nil:
 		return err
 	}
+
 	m, err := s.collect(ctx, h, r, progress)
 	if err == nil {
 		err = offsite.WriteFile(ctx, r, offsite.ManagerFile, func(w io.Writer) error { return s.Backup(ctx, w) })
 	}
+
 	if err == nil {
 		progress(i18n.Textf("sending the backup to %s", r.Address))
 		err = r.Save(ctx, create, f.Host, m)
 	}
+
 	if err == nil {
 		_, err = f.dataState().Change(ctx, func(st *offsite.State) { st.Stored(m, time.Now()) })
 	}
+
 	if err == nil && m.Unsaved != "" { // it must not displace a good one
 		return i18n.Errorf("%w: %s", errIncomplete, m.Unsaved)
 	}
 	if err != nil || create {
 		return err
 	}
+
 	return r.Prune(ctx, m)
 }
 
@@ -181,7 +203,9 @@ func (s *Running) collect(
 	if err := s.releases.Lock(ctx); err != nil {
 		return m, err
 	}
+
 	defer s.releases.Unlock()
+
 	f := s.Current()
 	app := s.Present()
 	st, err := f.dataState().Read()
@@ -190,17 +214,25 @@ func (s *Running) collect(
 			return m.Machine && m.State == lifecycle.NotDeployed && (v.Path == m.Path || v.Path == "/")
 		})
 	})
+
 	if err = cmp.Or(err, s.readyForBackup(), f.checkData(ctx, h, inModel)); err != nil {
 		return m, err
 	}
+
 	m = offsite.Manifest{
-		Time: time.Now().UTC(), Application: f.Name, Environment: f.Environment, Series: st.Series, Key: st.Key,
-		Branch: st.Branch,
+		Time:        time.Now().UTC(),
+		Application: f.Name,
+		Environment: f.Environment,
+		Series:      st.Series,
+		Key:         st.Key,
+		Branch:      st.Branch,
 	}
+
 	o := target.CollectOptions{Pausing: func(paths []string) func() {
 		excusing, stop := context.WithCancel(context.WithoutCancel(ctx))
 		var work sync.WaitGroup
 		work.Go(func() { s.manager.ExcuseSilence(excusing) })
+
 		began := time.Now()
 		return func() {
 			stop()
@@ -209,24 +241,29 @@ func (s *Running) collect(
 			progress(i18n.Textf("paused for %s: %s", took.String(), api.Few(paths)))
 		}
 	}}
+
 	for _, d := range dumpsOf(app) {
 		progress(i18n.Textf("dumping the databases of %s", d.machine))
 		if err := s.runToEnd(ctx, d.command); err != nil {
 			progress(i18n.Textf("the backup has the files of %s, but no new dump: %v", d.machine, err))
 		}
 	}
+
 	for _, i := range app.Statuses {
 		if !i.Machine && i.State != lifecycle.NotDeployed {
 			o.Instances = append(o.Instances, i.Path)
 		}
 	}
+
 	got, err := stage.Collect(ctx, o)
 	if err != nil {
 		return m, i18n.Errorf("copy the data: %w", err)
 	}
+
 	m.Parts = got.Parts
 	m.Unsaved = i18n.Join("; ", got.Unsaved...)
 	m.Omitted = got.Omitted
+
 	return m, m.Write(ctx, stage)
 }
 
@@ -245,10 +282,12 @@ func dumpsOf(app api.App) (list []dumpCommand) {
 		if st, _ := app.Status(at); n < 0 || st.State != lifecycle.DeployedStarted {
 			continue
 		}
+
 		list = append(list, dumpCommand{
 			model.Parent(at), strings.TrimSuffix(path.Base(app.Automation.Scripts[n].Name), ".commands"),
 		})
 	}
+
 	return list
 }
 
@@ -256,9 +295,11 @@ func dumpsOf(app api.App) (list []dumpCommand) {
 func (s *Running) runToEnd(ctx context.Context, command string) error {
 	events := s.Feed().Subscribe(0, 0)
 	defer events.Close()
+
 	if err := s.Do(ctx, manager.RunCommand{Command: command, By: "backup"}); err != nil {
 		return err
 	}
+
 	for {
 		select {
 		case <-ctx.Done():

@@ -57,11 +57,13 @@ func namedVolumes(machine string, properties map[string]string) (list []target.N
 			list = append(list, target.NamedVolume{Path: machine, Name: name})
 		}
 	}
+
 	for _, v := range image.Mounts(properties) {
 		if v.Kind == image.Named && !v.Definition.External { // no backup has those
 			list = append(list, target.NamedVolume{Path: "/", Name: v.Source})
 		}
 	}
+
 	return list
 }
 
@@ -76,9 +78,11 @@ func volumeNames(list []target.NamedVolume) string {
 // planServerData adds to the plan of one server what endangers its data.
 func (f *Record) planServerData(ctx context.Context, where platform.Provider, c *Plan) {
 	h, ok := where.Handler().(target.BackupHandler)
+
 	if !target.OnOneServer(f.Target) {
 		return
 	}
+
 	var wanted []target.NamedVolume
 	var mounted []string
 	for m := range platform.Machines(c.named.App) {
@@ -86,6 +90,7 @@ func (f *Record) planServerData(ctx context.Context, where platform.Provider, c 
 		wanted = appendNew(wanted, namedVolumes(m.Path, properties))
 		mounted = appendNew(mounted, platform.LeftHostPaths(properties, nil))
 	}
+
 	s, invalid := offsite.Read(f.Target)
 	if invalid != nil {
 		c.Blockers = append(c.Blockers, i18n.FromError(invalid))
@@ -94,26 +99,34 @@ func (f *Record) planServerData(ctx context.Context, where platform.Provider, c 
 		c.Notes = append(c.Notes, backupNotes(s, wanted, mounted)...)
 		return
 	}
+
 	st, err := f.dataState().Read()
 	var existing []target.NamedVolume
 	if err == nil && len(st.Volumes) > 0 {
 		existing, err = h.NamedVolumes(ctx, f.dataKey())
 	}
+
 	if err != nil {
 		c.Blockers = append(c.Blockers, i18n.FromError(err))
 		return
 	}
+
 	c.secrets = appendNew(c.secrets, s.Secrets())
+
 	if !c.Empty() || f.retargeted {
 		c.Notes = append(c.Notes, backupNotes(s, wanted, mounted)...)
 	}
+
 	if c.Empty() {
 		return
 	}
+
 	c.server = expectedData(st, wanted, existing)
+
 	if c.New && st.Series == "" && s.Kind != offsite.Nowhere {
 		f.findEarlierBackups(ctx, h, c, s, st)
 	}
+
 	if c.server.loss != "" {
 		c.server.loss = i18n.Textf("%s; to get the data back: roboconf backup restore --at %s",
 			c.server.loss, f.Environment)
@@ -130,7 +143,8 @@ func expectedData(st offsite.State, wanted, existing []target.NamedVolume) serve
 	switch unused := offsite.Without(st.Volumes, wanted); {
 	case st.Restoring:
 		return serverData{
-			empty: slices.Concat(allData, vanished), loss: "a restore was interrupted, so data may be missing",
+			empty: slices.Concat(allData, vanished),
+			loss:  "a restore was interrupted, so data may be missing",
 		}
 	case len(vanished) > 0:
 		return serverData{empty: vanished, loss: i18n.Textf("volumes with data are gone, and would start empty: %s",
@@ -139,6 +153,7 @@ func expectedData(st offsite.State, wanted, existing []target.NamedVolume) serve
 		return serverData{empty: added, loss: i18n.Textf("the backup has the volumes %s, but these files use %s, "+
 			"which would start empty", volumeNames(unused), volumeNames(added))}
 	}
+
 	return serverData{}
 }
 
@@ -151,6 +166,7 @@ func (f *Record) findEarlierBackups(
 	if c.server.unknown {
 		return
 	}
+
 	switch err := f.readBackups(ctx, cmp.Or(st.Key, "none"), false, func(offsite.Repository) error { return nil }); {
 	case err == nil || errors.Is(err, api.ErrBackupKey):
 		c.server = serverData{empty: allData, loss: i18n.Textf(
@@ -174,9 +190,11 @@ func backupNotes(s offsite.Settings, volumes []target.NamedVolume, mounted []str
 	case s.Kind == offsite.S3:
 		notes = append(notes, planline.Notef("backups go to %s", s.Address))
 	}
+
 	if s.Kind != offsite.Nowhere && len(mounted) > 0 {
 		notes = append(notes, planline.Warningf("mounted paths of the server are in no backup: %s", api.Few(mounted)))
 	}
+
 	return notes
 }
 
@@ -187,9 +205,11 @@ func (s *Running) prepareServerData(ctx context.Context) error {
 	if _, none := f.backupSettings(); none != nil || !ok || s.Present().Name != "" {
 		return nil
 	}
+
 	if _, err := f.dataState().Change(ctx, func(*offsite.State) {}); err != nil || h.CanStage(ctx) {
 		return err
 	}
+
 	return f.withStage(ctx, target.StageOptions{}, func(target.BackupHandler, target.Stage) error { return nil })
 }
 
@@ -210,6 +230,7 @@ func (f Record) forgetData(app string) (err error) {
 			st.Restoring = false
 		})
 	}
+
 	return cmp.Or(err, os.RemoveAll(f.restoredDir()), f.Generated().Remove(app))
 }
 
@@ -218,13 +239,18 @@ func (f Record) checkData(ctx context.Context, h target.BackupHandler, wanted []
 	st, err := f.dataState().Read()
 	existing, unknown := h.NamedVolumes(ctx, f.dataKey())
 	st.Restored = false // that concerns a whole model
+
 	loss := expectedData(st, wanted, existing).loss
 	if err = cmp.Or(err, unknown); err != nil || loss == "" {
 		return err
 	}
+
 	return &target.Error{
-		Op: i18n.Key("find the data"), Target: f.Environment, Class: target.Invalid, Err: i18n.Errorf("%s", loss),
-		Fix: "run roboconf backup restore, or confirm the plan of roboconf push",
+		Op:     i18n.Key("find the data"),
+		Target: f.Environment,
+		Class:  target.Invalid,
+		Err:    i18n.Errorf("%s", loss),
+		Fix:    "run roboconf backup restore, or confirm the plan of roboconf push",
 	}
 }
 
@@ -249,10 +275,12 @@ func (g dataGuard) Create(ctx context.Context, spec target.Spec) (target.Machine
 	if err := f.checkData(ctx, g.volumes, wanted); err != nil {
 		return target.Machine{Key: spec.Key}, err
 	}
+
 	m, err := g.Handler.Create(ctx, spec)
 	if m.ID == "" || len(wanted) == 0 {
 		return m, err
 	}
+
 	_, unstored := f.dataState().Change(ctx, func(st *offsite.State) { st.Volumes = appendNew(st.Volumes, wanted) })
 	return m, cmp.Or(err, unstored)
 }

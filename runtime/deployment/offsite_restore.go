@@ -40,16 +40,20 @@ func (f Record) RestoreData(ctx context.Context, o DataRestore) error {
 			return f.restoreFrom(ctx, s, o)
 		})
 	}
+
 	return f.readBackups(ctx, o.Key, true, func(r offsite.Repository) error {
 		b, err := r.Find(ctx, o.ID)
 		if err == nil {
 			o.Progress(i18n.Textf("reading the backup %s", b.ID))
 			err = r.Load(ctx, b)
 		}
+
 		o.Key = r.Key
+
 		if err != nil {
 			return err
 		}
+
 		return f.restoreFrom(ctx, r, o)
 	})
 }
@@ -63,16 +67,20 @@ func (f Record) restoreFrom(ctx context.Context, stage target.Stage, o DataResto
 			return err
 		})
 	}
+
 	if err == nil && m.Application != f.Name {
 		err = i18n.Errorf("the backup is of %s, not of %s", m.Application, f.Name)
 	}
+
 	if err != nil {
 		return i18n.Errorf("read the backup: %w", err)
 	}
+
 	ctx = context.WithoutCancel(ctx)
 	if _, err := f.dataState().Change(ctx, func(st *offsite.State) { st.Restoring = true }); err != nil {
 		return err
 	}
+
 	if o.Undeploy != nil {
 		err = o.Undeploy(ctx)
 	}
@@ -85,20 +93,25 @@ func (f Record) restoreFrom(ctx context.Context, stage target.Stage, o DataResto
 	if err == nil {
 		err = f.installData(ctx, stage, m.Parts, o.Undeploy != nil || m.Environment == f.Environment)
 	}
+
 	if err == nil {
 		_, err = f.dataState().Change(ctx, func(st *offsite.State) { f.recordRestore(st, m, o, time.Now()) })
 	}
+
 	if err != nil {
 		return i18n.Errorf("the restore is not complete, so run it again: %w", err)
 	}
+
 	o.Progress(i18n.Textf("the data of %s are restored, as they were at %s", In(m.Application, m.Environment),
 		m.Time.Format("2006-01-02 15:04:05 MST")))
+
 	if m.Unsaved != "" {
 		o.Progress(i18n.Textf("warning: that backup is incomplete: %s", m.Unsaved))
 	}
 	if len(m.Omitted) > 0 {
 		o.Progress(i18n.Textf("not in the backup: %s", i18n.Join("; ", m.Omitted...)))
 	}
+
 	return nil
 }
 
@@ -111,6 +124,7 @@ func (f Record) recordRestore(st *offsite.State, m offsite.Manifest, o DataResto
 	st.Branch = rand.Text()
 	st.RestoredFrom = m.Time
 	s, _ := offsite.Read(f.Target) // the plan reports errors
+
 	*st = st.For(s.Storage, now)
 	st.Since = now
 	switch {
@@ -140,6 +154,7 @@ func (f Record) restoredVolumes(m machineVolumes) map[string]time.Time {
 			}
 		}
 	}
+
 	return times
 }
 
@@ -158,11 +173,16 @@ func (f Record) restoreManager(ctx context.Context, stage target.Stage, kept bac
 	if err != nil {
 		return err
 	}
+
 	r := restoration{manifest: kept, o: RestoreOptions{
-		Source: f.Source, Environment: f.Environment, WithoutMachines: true, Secrets: shared,
-		Target:  func() (platform.Kind, map[string]string, error) { return f.Machines, f.Target, nil },
-		Confirm: func(Record) error { return nil },
+		Source:          f.Source,
+		Environment:     f.Environment,
+		WithoutMachines: true,
+		Secrets:         shared,
+		Target:          func() (platform.Kind, map[string]string, error) { return f.Machines, f.Target, nil },
+		Confirm:         func(Record) error { return nil },
 	}}
+
 	if o.Undeploy != nil {
 		err = cmp.Or(r.addSecrets(), r.addMissing(f.Secrets().Own, kept.Applications[f.Name].Secrets))
 	} else {
@@ -172,11 +192,14 @@ func (f Record) restoreManager(ctx context.Context, stage target.Stage, kept bac
 			return err
 		})
 	}
+
 	if err != nil {
 		return err
 	}
+
 	for _, note := range r.notes {
 		o.Progress(note)
 	}
+
 	return nil
 }

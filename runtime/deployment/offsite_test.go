@@ -26,6 +26,7 @@ func (s filterStage) Run(_ context.Context, script target.StageScript) error {
 
 func TestBackupsFromBeforeARestoreAreNotPruned(t *testing.T) {
 	t.Parallel()
+
 	st := offsite.State{Series: "s"}
 	stage := filterStage{filters: map[string]int{}}
 	for range 3 {
@@ -35,6 +36,7 @@ func TestBackupsFromBeforeARestoreAreNotPruned(t *testing.T) {
 		}
 		Record{}.recordRestore(&st, m, DataRestore{}, time.Time{})
 	}
+
 	if len(stage.filters) != 3 || st.Series != "s" {
 		t.Errorf("the series %s is pruned with %v", st.Series, stage.filters)
 	}
@@ -63,8 +65,10 @@ func (s fileStage) Install(context.Context, []target.BackupPart) error {
 
 func TestRestoredDataOutliveAnEmptyDeployment(t *testing.T) {
 	t.Parallel()
+
 	var f Record
 	f.Name = "shop"
+
 	f.Dir = filepath.Join(t.TempDir(), "sites", "shop")
 	file := filepath.Join(f.keptDir(), "db.tar")
 	restore := func(text string) error { return f.installData(t.Context(), fileStage{nil, file, text}, nil, false) }

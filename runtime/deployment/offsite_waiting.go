@@ -29,14 +29,17 @@ func (f Record) installData(ctx context.Context, stage target.Stage, parts []tar
 	if err := f.takeRestored(); err != nil { // those of an earlier restore must not return later
 		return err
 	}
+
 	if err := stage.Install(ctx, parts); err != nil {
 		return err
 	}
+
 	if exists {
 		if app, err := f.App(ctx); err != nil || app.Name != "" || len(f.More) > 0 {
 			return nil // such a deployment stays
 		}
 	}
+
 	return f.setRestoredAside()
 }
 
@@ -46,12 +49,15 @@ func (s *Running) withRestored(begin func() (int, error)) (number int, err error
 	if isMissing(f.restoredDir()) {
 		return begin()
 	}
+
 	if err = f.takeRestored(); err == nil {
 		number, err = begin()
 	}
+
 	if there, _ := s.deployed(); !there && (err != nil || number == 0) {
 		err = errors.Join(err, f.setRestoredAside())
 	}
+
 	return number, err
 }
 
@@ -63,10 +69,12 @@ func moveEntries(from, to string) error {
 	} else if err = errors.Join(err, os.MkdirAll(to, 0o700)); err != nil {
 		return err
 	}
+
 	for _, e := range entries {
 		if err := os.Rename(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())); err != nil {
 			return err
 		}
 	}
+
 	return os.Remove(from)
 }

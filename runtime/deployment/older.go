@@ -55,8 +55,10 @@ func templateNotes(t *template.Template) (notes []planline.Line) {
 		} else if m := builtOn.FindStringSubmatch(note); m != nil {
 			line = baseLine(m[1], i18n.Raw(m[2]))
 		}
+
 		notes = append(notes, line)
 	}
+
 	return notes
 }
 
@@ -77,5 +79,6 @@ func copyLine(warning bool, source, component, volume string) planline.Line {
 	case warning:
 		return planline.Warningf("%s; what it writes there is not shared, and ends with its container", text)
 	}
+
 	return planline.Notef("%s", text)
 }

@@ -37,7 +37,9 @@ func (f *Record) openHostNotes(ctx context.Context, where platform.Provider, c *
 	if !ok || len(c.hosts) == 0 || f.Recipes != Run || (c.Empty() && !f.retargeted) {
 		return nil
 	}
+
 	const parallel = 16
+
 	machines := slices.Collect(platform.ModelMachines(c.named))
 	hosts := make([]openHost, len(machines))
 	slots := make(chan struct{}, parallel)
@@ -45,11 +47,13 @@ func (f *Record) openHostNotes(ctx context.Context, where platform.Provider, c *
 	for n, m := range machines {
 		st, _ := c.Before.Status(m.Path)
 		m.MachineID = c.hosts[m.Path]
+
 		h := openHost{id: m.MachineID, alone: len(machines) == 1, listeners: listenersOn(c.named, m.Path)}
 		h.published, h.wanted = openPorts(m.Properties), openPorts(m.Properties)
 		if h.id == "" || (h.listeners == nil && (st.MachineID != h.id || !f.retargeted)) {
 			continue
 		}
+
 		if st.MachineID == h.id {
 			h.previous = st.Address
 			h.oldAgent = hasOldAgent(st) && st.Protocol < message.ListenProtocol &&
@@ -58,7 +62,9 @@ func (f *Record) openHostNotes(ctx context.Context, where platform.Provider, c *
 				h.published = openPorts(requested)
 			}
 		}
+
 		slots <- struct{}{}
+
 		all.Go(func() {
 			defer func() { <-slots }()
 			ctx, cancel := context.WithTimeout(ctx, addressTimeout)
@@ -67,13 +73,16 @@ func (f *Record) openHostNotes(ctx context.Context, where platform.Provider, c *
 			hosts[n] = h
 		})
 	}
+
 	all.Wait()
+
 	for n, h := range hosts {
 		notes = append(notes, h.notes()...)
 		if h.readdressed() {
 			c.readdressed = append(c.readdressed, machines[n].Path)
 		}
 	}
+
 	return notes
 }
 
@@ -102,6 +111,7 @@ func (h openHost) notes() (lines []planline.Line) {
 		if l.confined && !l.among(h.published) {
 			moved = append(moved, l.words())
 		}
+
 		bound := l.confined && address != "" && !l.among(h.published) && (!h.oldAgent || h.previous != exported)
 		switch {
 		case bound && l.among(h.wanted):
@@ -114,13 +124,16 @@ func (h openHost) notes() (lines []planline.Line) {
 			others = append(others, l.words())
 		}
 	}
+
 	add := func(ports []i18n.Text, more ...planline.Line) {
 		if ports != nil {
 			lines = append(lines, more...)
 		}
 	}
+
 	list := func(ports []i18n.Text) i18n.Text { return i18n.Join(", ", ports...) }
 	add(published, planline.Notef("published on %s: %s", h.id, list(published)))
+
 	behindGateway := listen.IsPublic(on.Name) && address == h.reached // it may forward all ports
 	if listen.IsPublic(address) || behindGateway {
 		add(confined, planline.Warningf("open to the internet on %s, unless a firewall closes them: %s",
@@ -128,6 +141,7 @@ func (h openHost) notes() (lines []planline.Line) {
 	} else {
 		add(confined, planline.Notef("open on %s, only at %s: %s", h.id, address, list(confined)))
 	}
+
 	if slices.ContainsFunc([]string{on.Name, h.reached, exported}, listen.IsPublic) {
 		add(others,
 			planline.Warningf("may be open to the internet on %s, unless a firewall closes them: %s",
@@ -137,14 +151,17 @@ func (h openHost) notes() (lines []planline.Line) {
 	} else {
 		add(others, planline.Notef("may be open on all addresses of %s: %s", h.id, list(others)))
 	}
+
 	add(late, planline.Warningf("published, but only open at %s until the machine is created again: %s",
 		address, list(late)))
+
 	if h.readdressed() && moved == nil {
 		return append(lines, planline.Warningf("%s moves from %s to %s, so services that use its address may restart",
 			h.id, h.previous, exported))
 	} else if h.readdressed() {
 		add(moved, planline.Warningf("services restart to move from %s to %s: %s", h.previous, exported, list(moved)))
 	}
+
 	return lines
 }
 

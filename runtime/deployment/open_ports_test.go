@@ -11,6 +11,7 @@ import (
 
 func TestOpenPortsOfAHost(t *testing.T) {
 	t.Parallel()
+
 	const public, private = "203.0.113.5", "10.0.0.5"
 	web := []model.PublishedPort{{Machine: 80}}
 	db := []model.PublishedPort{{Machine: 5432}}
@@ -40,6 +41,7 @@ func TestOpenPortsOfAHost(t *testing.T) {
 		for _, l := range c.host.notes() {
 			fmt.Fprintln(&said, l.String())
 		}
+
 		if !strings.Contains(said.String(), c.want) || strings.Count(said.String(), "! ") != c.warnings {
 			t.Errorf("%+v:\n%s", c.host, &said)
 		}
@@ -48,10 +50,12 @@ func TestOpenPortsOfAHost(t *testing.T) {
 
 func TestListenersOfPackages(t *testing.T) {
 	t.Parallel()
+
 	sample, err := template.Read("../../samples/openpaas")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	confined := map[uint16]bool{}
 	for _, machine := range sample.App.Instances {
 		for _, l := range listenersOn(sample, "/"+machine.Name) {
@@ -61,6 +65,7 @@ func TestListenersOfPackages(t *testing.T) {
 			confined[l.port] = l.confined
 		}
 	}
+
 	if front, listed := confined[80]; !listed || front || !confined[8404] || !confined[389] {
 		t.Errorf("confined: %v", confined)
 	}

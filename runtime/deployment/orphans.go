@@ -26,8 +26,13 @@ type Orphan struct {
 // orphan returns a description without the way to remove it.
 func (f Record) orphan(kind, id string, key target.Key, o target.Origin) Orphan {
 	return Orphan{key: key, Orphan: api.Orphan{
-		Kind: kind, Path: key.Scope, ID: id, Deployment: key.Domain, Manager: o.Manager, Expires: o.Expires,
-		Certain: key.Domain == f.Domain || o.Expired(time.Now()),
+		Kind:       kind,
+		Path:       key.Scope,
+		ID:         id,
+		Deployment: key.Domain,
+		Manager:    o.Manager,
+		Expires:    o.Expires,
+		Certain:    key.Domain == f.Domain || o.Expired(time.Now()),
 	}}
 }
 
@@ -46,10 +51,12 @@ func incomplete(silent target.Unanswered) error {
 	if len(silent) == 0 {
 		return nil
 	}
+
 	var reasons []i18n.Text
 	for _, host := range slices.Sorted(maps.Keys(silent)) {
 		reasons = append(reasons, i18n.Textf("the host %s could not be asked: %v", host, silent[host]))
 	}
+
 	return i18n.Errorf("%w:\n  %s", api.ErrIncomplete, i18n.Join("\n  ", reasons...))
 }
 
@@ -60,18 +67,22 @@ func Orphans(ctx context.Context, f Record) ([]Orphan, error) {
 	if err := f.elsewhere(); err != nil {
 		return nil, err
 	}
+
 	others, _ := f.OnHost().List() // some may be damaged
 	domain := f.Domain
 	if f.Environment != "" {
 		domain = ""
 	}
+
 	here := f.openProvider(nil)
 	defer here.Close()
+
 	machines, err := f.labelled(ctx, here, domain)
 	var silent target.Unanswered
 	if err != nil && !errors.As(err, &silent) {
 		return nil, err
 	}
+
 	var list []Orphan
 	for _, m := range machines {
 		if !f.concerns(others, m.Key, m.Origin) {
@@ -81,15 +92,19 @@ func Orphans(ctx context.Context, f Record) ([]Orphan, error) {
 		o.remove = func(ctx context.Context) error { return f.removeMachine(ctx, m) }
 		list = append(list, o)
 	}
+
 	left, err := f.leftovers(ctx, here, domain, others)
 	if err != nil {
 		return nil, err
 	}
+
 	list = append(list, left...)
+
 	app, err := f.App(ctx) // last, so that it knows everything that was found
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	now := time.Now()
 	protected := f.Protected()
 	return slices.DeleteFunc(list, func(o Orphan) bool {
@@ -106,33 +121,40 @@ func (f Record) leftovers(
 	if !ok {
 		return nil, nil
 	}
+
 	var list []Orphan
 	for _, p := range here.Targets() {
 		p, err := f.resolve(p)
 		if err != nil {
 			return nil, err
 		}
+
 		left, err := cleaner.Leftovers(ctx, p, domain)
 		if err != nil {
 			return nil, err
 		}
+
 		for _, l := range left {
 			// two targets may share an account
 			twice := slices.ContainsFunc(list, func(o Orphan) bool { return o.Kind == l.Kind && o.ID == l.ID })
 			if twice || !f.concerns(others, l.Key, l.Origin) {
 				continue
 			}
+
 			o := f.orphan(l.Kind, l.ID, l.Key, l.Origin)
 			o.Created = l.Created
 			o.Kept = l.Kept
+
 			o.remove = func(ctx context.Context) error {
 				here := f.openProvider(nil)
 				defer here.Close()
 				return platform.RemoveLeftover(ctx, here.Handler().(target.Cleaner), p, l)
 			}
+
 			list = append(list, o)
 		}
 	}
+
 	return list, nil
 }
 
@@ -145,8 +167,10 @@ func (f Record) removeMachine(ctx context.Context, m platform.Machine) error {
 			return err
 		}
 	}
+
 	here := f.openProvider(nil)
 	defer here.Close()
+
 	_, err = target.Converge(ctx, here.Handler(), m.Spec(), target.Gone, target.Options{})
 	return err
 }

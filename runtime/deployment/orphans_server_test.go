@@ -11,6 +11,7 @@ func TestOneServerIsNoOrphan(t *testing.T) {
 	f.Name = "shop"
 	f.Environment = "prod"
 	f.Domain = "here"
+
 	origin := target.Origin{Environment: "prod"}
 	lost := target.Key{Domain: readableName("server_shop"), App: "shop"}
 	if f.concerns(nil, target.ServerKey("shop", "prod"), origin) || !f.concerns(nil, lost, origin) {

@@ -17,11 +17,14 @@ func (h Host) User() platform.User {
 	if u, err := user.Current(); err == nil {
 		name = u.Username
 	}
+
 	root := filepath.Clean(h.Root)
 	state := filepath.Dir(root)
 	return platform.User{
-		ID: domainOf(root, "user"), Name: name,
-		PortsDir: filepath.Join(state, "ports"), HostsDir: filepath.Join(state, "hosts"),
+		ID:       domainOf(root, "user"),
+		Name:     name,
+		PortsDir: filepath.Join(state, "ports"),
+		HostsDir: filepath.Join(state, "hosts"),
 	}
 }
 
@@ -34,5 +37,6 @@ func (f Record) sourceOf(app string) string {
 			}
 		}
 	}
+
 	return f.Source
 }

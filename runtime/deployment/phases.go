@@ -22,6 +22,7 @@ func (c Plan) stepLines() []planline.Line {
 			lines[n] = priced(lines[n], c.priceOf(s.Kind, s.Path))
 		}
 	}
+
 	for n, phase := range c.Diff.Phases {
 		var sum price.Bill
 		for _, s := range c.Diff.Steps[phase.First-1 : phase.Last] {
@@ -33,10 +34,12 @@ func (c Plan) stepLines() []planline.Line {
 				sum.Date = cmp.Or(sum.Date, b.Date)
 			}
 		}
+
 		if len(sum.Lines) > 0 {
 			lines[n] = priced(lines[n], &sum)
 		}
 	}
+
 	return lines
 }
 
@@ -58,16 +61,19 @@ func (f *Record) surgeNotes(c Plan) (notes []planline.Line) {
 		if c.priceOf(plan.Start, path) != nil {
 			billed = append(billed, path)
 		}
+
 		if original := c.Diff.Surge[path]; target.ElementOf(f.Target, original, "") == original &&
 			target.ElementOf(f.Target, path, "") != path {
 			notes = append(notes,
 				planline.Warningf("%s gets the target of its component, not that of %s", path, original))
 		}
 	}
+
 	if billed != nil {
 		notes = append(notes,
 			planline.Notef("prices and quotas include what exists only during the rollout: %s", api.Few(billed)))
 	}
+
 	return notes
 }
 
@@ -82,5 +88,6 @@ func (c Plan) removedLate() map[string]bool {
 			late[s.Path] = true
 		}
 	}
+
 	return late
 }

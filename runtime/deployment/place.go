@@ -19,16 +19,19 @@ func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan,
 	if !ok || f.Environment == "" {
 		return
 	}
+
 	q := platform.Placement{App: f.Name, Packages: map[string][]string{}}
 	described := map[string]map[string]string{} // with the volumes
 	for m := range platform.ModelMachines(c.named) {
 		described[m.Path], _ = platform.Description(m.Properties)
 	}
+
 	for m := range platform.Machines(c.named.App) {
 		if all := described[m.Path]; all != nil {
 			maps.Copy(all, m.Properties)
 			m.Properties = all
 		}
+
 		st, _ := now.Status(m.Path)
 		m.MachineID = st.MachineID
 		if creates || m.MachineID != "" {
@@ -38,12 +41,14 @@ func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan,
 			q.Packages[m.Path] = packagesOn(c.named.App, m.Path)
 		}
 	}
+
 	late := c.removedLate()
 	for _, st := range now.Statuses {
 		if st.Machine && !late[st.Path] && model.Find(c.named.App.Instances, st.Path) == nil {
 			q.Leaving = append(q.Leaving, st.Path)
 		}
 	}
+
 	places := placer.Place(ctx, q)
 	c.hosts = places.Hosts
 	c.moves = places.Moves
@@ -66,9 +71,14 @@ func (f *Record) review(ctx context.Context, provider platform.Provider, c *Plan
 			st, _ := now.Status(path)
 			return st
 		}
+
 		notes, blockers := reviewer.Review(ctx, platform.Review{
-			App: f.Name, Template: c.named, Status: status, Replaced: c.Diff.Machines,
+			App:      f.Name,
+			Template: c.named,
+			Status:   status,
+			Replaced: c.Diff.Machines,
 		})
+
 		c.addRemarks(notes, blockers)
 	}
 }

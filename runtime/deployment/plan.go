@@ -107,6 +107,7 @@ func (c Plan) Doable() int {
 func (c Plan) Lines() (lines []planline.Line) {
 	uses, known := c.useLines()
 	lines = slices.Concat(c.refusals(), uses, c.costLines())
+
 	var ports, volumes []planline.Line
 	for _, note := range c.Notes {
 		switch {
@@ -120,19 +121,23 @@ func (c Plan) Lines() (lines []planline.Line) {
 			lines = append(lines, note)
 		}
 	}
+
 	lines = append(lines, present.ChangedValues(c.values)...)
 	for _, i := range c.Images {
 		lines = append(lines, planline.Additionf(i))
 	}
+
 	if c.New {
 		lines = append(lines, c.firstSteps()...)
 	} else {
 		lines = append(lines, c.stepLines()...)
 	}
+
 	lines = slices.Concat(lines, ports, volumes, known)
 	if c.Expenses != nil {
 		lines = append(lines, planline.Notes(c.Expenses.Bill.Details())...)
 	}
+
 	return lines
 }
 
@@ -150,12 +155,15 @@ func (c Plan) refusals() (lines []planline.Line) {
 	if c.Expenses != nil {
 		refused = c.Expenses.Refused
 	}
+
 	for _, reason := range slices.Concat(refused, c.Blockers) {
 		lines = append(lines, planline.Refusalf(reason))
 	}
+
 	for n := range c.Blockers {
 		lines[len(refused)+n].Topic = c.topics[n]
 	}
+
 	return lines
 }
 
@@ -183,9 +191,11 @@ func (c Plan) firstSteps() (lines []planline.Line) {
 				detail = i18n.Textf("with %s", api.Few(names))
 			}
 		}
+
 		line := planline.Additionf(what, path, i.Component).With(detail).At(path)
 		lines = append(lines, priced(line, c.priceOf(plan.Start, path)))
 	}
+
 	return lines
 }
 
@@ -205,6 +215,7 @@ func (c Plan) Created() iter.Seq2[string, string] {
 		if !c.New {
 			return
 		}
+
 		for path, i := range model.Walk(c.from.App.Instances) {
 			if !yield(path, i.Component) {
 				return
@@ -220,10 +231,12 @@ func nameOf(source string) (string, error) {
 	if err != nil || !info.IsDir() {
 		return "", i18n.Errorf("run %s: there is no such folder", source)
 	}
+
 	result, problems := check.Dir(os.DirFS(source), load.Options{})
 	if check.Blocked(problems) || !result.HasGraph || result.Recipe {
 		return "", &template.Refused{Dir: source, Problems: problems}
 	}
+
 	return result.App.Descriptor.Name, nil
 }
 
@@ -237,44 +250,56 @@ func (f *Record) makePlan(
 	granted := f.grantedSecrets()
 	c.Uses = slices.Concat(hostUses(where, t, f.Source, granted), secrets.Uses(stored, granted...), f.mailUses(),
 		sources.Uses(f.Source, t.GitSources))
+
 	if app.Damaged != "" {
 		return c, i18n.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
 	}
+
 	c.Unknown = app.SilentMachines()
+
 	if err := f.checkElements(t.App); err != nil {
 		return c, err
 	}
+
 	found := writtenFiles{}
+
 	replaced, err := f.replacements(ctx, where, c.named, app, f.wantedRevisions(app, files.Revisions))
 	if err != nil {
 		return c, err
 	}
+
 	overlaps := f.planOverlaps(ctx, where, c, files, replaced, found)
 	c.Diff, c.Warnings = f.difference(t, app, files, replaced, overlaps), f.warnings()
 	if c.Diff.Conflict != nil {
 		c.Blockers = []i18n.Text{c.Diff.Conflict.Headline()}
 		return c, nil
 	}
+
 	c.addSurge()
 	settingNotes := planline.Notes(f.planSettings(where, &c, files))
+
 	has := func(kinds ...plan.Kind) bool {
 		return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
 	}
 	if maker, ok := where.(platform.ImageMaker); ok && (has(plan.Create, plan.Add) || c.Diff.Machines != nil) {
 		c.Images, err = maker.MissingImages(ctx, c.named)
 	}
+
 	if err == nil && has(plan.Create, plan.Add, plan.Start) { // a machine that was undeployed is created again
 		err = f.estimate(ctx, where, &c)
 		f.planVolumes(ctx, where, &c)
 		f.inspect(ctx, where, &c, app)
 	}
+
 	if len(c.Diff.Steps) == 0 {
 		f.planSecondCopy(ctx, where, &c)
 	}
+
 	if err == nil && c.createsMachines() {
 		f.review(ctx, where, &c, app)
 		err = f.preflight(ctx, where, &c, files, f.imagesFollow(files))
 	}
+
 	f.place(ctx, where, &c, app, err == nil && has(plan.Create, plan.Add, plan.Start))
 	f.judgeMoves(&c, files)
 	err = cmp.Or(err, f.planSite(ctx, where, &c, files))
@@ -285,6 +310,7 @@ func (f *Record) makePlan(
 	c.Notes = slices.Concat(c.Notes, f.findLosses(ctx, where, &c, files, found), overlaps.notesFor(c),
 		closedPortNotes(c), settingNotes)
 	c.fillsVolumes = f.movesFilesIntoVolumes(c, found)
+
 	return c, err
 }
 
@@ -318,11 +344,14 @@ func (f *Record) annotate(where platform.Provider, c *Plan) {
 	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app),
 		f.surgeNotes(*c), f.replacementNotes(where, *c), leftVolumeNotes(*c))
 	c.Notes = append(c.Notes, sourceNotes(t.Findings)...)
+
 	_, upgrades := where.(platform.AgentUpgrader)
 	checkAgents(c, app, upgrades)
+
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
 		c.block(planline.NoInstances, api.NoInstances)
 	}
+
 	c.Blockers = slices.Concat(c.Blockers, f.portBlockers(c.Diff, c.named, app))
 	c.Notes = append(c.Notes, f.undeployNotes(c.Diff)...)
 	if c.New {
@@ -345,10 +374,12 @@ func (f *Record) difference(
 	w.Context = f.context(t.Targets) + f.limitsText()
 	w.FixedHosts = f.Platform().HostsStay
 	w.Revisions = f.wantedRevisions(app, files.Revisions)
+
 	p := plan.Make(w, deployed.Have(app))
 	if files.Resumes && (p.Conflict != nil || p.Phases != nil) {
 		return plan.Plan{} // the open rollout keeps its own order, stages and machines
 	}
+
 	return p
 }
 
@@ -368,10 +399,12 @@ func (f *Record) context(targets []template.Target) string {
 	if target.OnOneServer(f.Target) { // its first plan is made on the host of the user
 		domain = f.Environment
 	}
+
 	text := fmt.Sprintf("%q %q %q", domain, f.Machines, f.Recipes)
 	for _, t := range targets {
 		text += fmt.Sprintf(" %q %q %t", t.Component, t.Text, t.Default)
 	}
+
 	if f.Environment != "" {
 		dir := f.settingsDir()
 		prices, _ := release.FilesDigest(filepath.Join(dir, price.Folder)) // there may be none; expenses reports errors
@@ -381,6 +414,7 @@ func (f *Record) context(targets []template.Target) string {
 			text += fmt.Sprintf(" %q", extra)
 		}
 	}
+
 	return text
 }
 
@@ -390,9 +424,18 @@ func want(t *template.Template, w release.Wanted) plan.Want {
 	for component, s := range t.Sources {
 		folders[component] = "./" + strings.TrimPrefix(s.Dir+"/", "../") // the project is around its model
 	}
+
 	return plan.Want{
-		App: t.App, Template: manager.TemplateID(t.ID), Recipes: managerd.RecipesOf(t), Start: true, Resume: true,
-		Restart: w.Restart, AtOnce: w.AtOnce, Back: w.Back, Live: w.Live, Sources: folders,
+		App:      t.App,
+		Template: manager.TemplateID(t.ID),
+		Recipes:  managerd.RecipesOf(t),
+		Start:    true,
+		Resume:   true,
+		Restart:  w.Restart,
+		AtOnce:   w.AtOnce,
+		Back:     w.Back,
+		Live:     w.Live,
+		Sources:  folders,
 	}
 }
 
@@ -401,6 +444,7 @@ func (f *Record) warnings() []i18n.Text {
 	if f.Environment == "" || !f.Platform().SharesHost {
 		return nil
 	}
+
 	return []i18n.Text{
 		i18n.Textf("%s  %s",
 			i18n.Text("run the recipes on the host of the manager, with its rights"), "handler = local"),
@@ -412,8 +456,10 @@ func (s *Running) Create(ctx context.Context, c Plan) error {
 	if err := s.checkTrust(c); err != nil {
 		return err
 	}
+
 	if err := errors.Join(s.applySettings(ctx, c), s.request(ctx, c.Diff.Steps[0].Op)); err != nil {
 		return err
 	}
+
 	return s.associate(ctx, c)
 }

@@ -32,10 +32,19 @@ func (f Record) Platform() platform.Platform { return f.platforms.Find(f.Machine
 // ForPlatform returns what a platform knows of the deployment.
 func (f Record) ForPlatform() platform.Deployment {
 	return platform.Deployment{
-		Domain: f.Domain, Dir: f.Dir, Target: f.Target, Origin: f.origin(nil), Engine: f.Engine, Recipes: f.Recipes,
-		End: f.removal, Term: f.Takeover.Term, Secrets: f.machineSecrets(platform.OwnSecret),
-		Programs: f.programs, Reached: f.Address != "" && f.Broker != brokers.Sidecar,
-		User: f.OnHost().User(), SourceOf: f.sourceOf,
+		Domain:   f.Domain,
+		Dir:      f.Dir,
+		Target:   f.Target,
+		Origin:   f.origin(nil),
+		Engine:   f.Engine,
+		Recipes:  f.Recipes,
+		End:      f.removal,
+		Term:     f.Takeover.Term,
+		Secrets:  f.machineSecrets(platform.OwnSecret),
+		Programs: f.programs,
+		Reached:  f.Address != "" && f.Broker != brokers.Sidecar,
+		User:     f.OnHost().User(),
+		SourceOf: f.sourceOf,
 	}
 }
 
@@ -67,6 +76,7 @@ func (o Options) firstChoice(ctx context.Context) (machines platform.Kind, recip
 	if reason != nil && o.Progress != nil {
 		o.Progress(i18n.Textf("machines are %s of this host: %v", p.Kind, reason))
 	}
+
 	return p.Kind, cmp.Or(o.Recipes, p.Recipes, Simulated)
 }
 
@@ -76,10 +86,12 @@ func (s *Running) chooseEngine(ctx context.Context) error {
 	if find == nil {
 		return nil
 	}
+
 	address, err := find(ctx, s.ForPlatform())
 	if err != nil {
 		return i18n.Errorf("run machines as containers: %w; --machines processes does without", err)
 	}
+
 	s.Engine = address
 	return s.save()
 }
@@ -90,15 +102,23 @@ func (s *Running) connect(ctx context.Context, ready <-chan struct{}) (err error
 	if connect == nil {
 		return nil
 	}
+
 	s.connection, err = connect(ctx, s.provider, platform.Manager{
-		Deployment: s.ForPlatform(), Agent: s.opt.Agent, Log: s.log, Ready: ready,
-		Machines: s.machineKeys, Route: s.faults.Route, Dial: s.dialFor, Report: s.reportLink,
-		Source: func(app string) string { return s.about(app).Current().settingsDir() },
+		Deployment: s.ForPlatform(),
+		Agent:      s.opt.Agent,
+		Log:        s.log,
+		Ready:      ready,
+		Machines:   s.machineKeys,
+		Route:      s.faults.Route,
+		Dial:       s.dialFor,
+		Report:     s.reportLink,
+		Source:     func(app string) string { return s.about(app).Current().settingsDir() },
 		Settings: func(ctx context.Context, key target.Key) (string, error) {
 			s.links.arrive(key)
 			return s.manager.UserData(ctx, key)
 		},
 	})
+
 	return err
 }
 
@@ -113,10 +133,12 @@ func (s *Running) route(key target.Key, to bus.Settings) (bus.Settings, error) {
 // dialFor connects a machine to the broker that only this host reaches, through its link for faults.
 func (s *Running) dialFor(ctx context.Context, key target.Key) (net.Conn, error) {
 	s.links.arrive(key)
+
 	to, err := s.faults.Route(key, s.brokers.Agents())
 	if err != nil {
 		return nil, err
 	}
+
 	return (&net.Dialer{}).DialContext(ctx, "tcp", to.Addresses[0])
 }
 
@@ -136,11 +158,13 @@ func (s *Running) inviter(ctx context.Context, managed <-chan struct{}) func(tar
 	if !ok {
 		return nil
 	}
+
 	return func(key target.Key) (string, error) {
 		select {
 		case <-managed:
 		case <-ctx.Done():
 		}
+
 		select {
 		case <-managed:
 			return inviter.Invite(key)
@@ -189,6 +213,7 @@ func (s *Running) machineKeys() map[target.Key]manager.Machine {
 			}
 		}
 	}
+
 	return keys
 }
 
@@ -199,11 +224,13 @@ func (f *Record) checkElements(app *model.Application) error {
 		if i := model.Find(app.Instances, element); !ok && i != nil {
 			component = i.Component
 		}
+
 		if !app.Graph.IsMachine(app.Graph.Component(component)) && f.Number == 0 { // the first one brought the targets
 			return i18n.Errorf("the environment %s has target.%s, which is no machine of the application",
 				f.Environment, element)
 		}
 	}
+
 	return nil
 }
 
@@ -228,16 +255,20 @@ func (s *Running) defineTargets(ctx context.Context, p Plan, again bool) (ids ma
 		if !strings.EqualFold(installer, model.MachineInstaller) {
 			continue
 		}
+
 		properties := f.sharedProperties(s.provider, t, c.Name, s.opt.Agent)
+
 		// also if it is empty, because a cluster gives names only to such machines
 		if len(t.Images) > 0 && f.runsImages() {
 			properties[platform.VariablePrefix+program.PeersVariable] = peers
 		}
+
 		id, failed := s.defineTarget(ctx, c.Name, properties, again)
 		if err = errors.Join(err, failed); failed == nil {
 			ids[c.Name] = id
 		}
 	}
+
 	return ids, err
 }
 
@@ -259,13 +290,16 @@ func (f *Record) sharedProperties(
 	where platform.Provider, t *template.Template, component string, agent []string,
 ) map[string]string {
 	own := platform.ModelProperties(t.App.Graph, t.Targets, component)
+
 	if definer, ok := where.(platform.Definer); ok {
 		return definer.SharedProperties(own) // permit adds those of the environment
 	}
+
 	p := where.Properties(manager.Machine{Component: component, Properties: own}, agent)
 	if f.Platform().Remote {
 		platform.ShareDescription(p, own)
 	}
+
 	return p
 }
 
@@ -276,11 +310,13 @@ func (s *Running) defineTarget(ctx context.Context, component string, p map[stri
 		Target: manager.Target{ID: s.targetID(component), Text: textOf(p), Properties: p},
 		Change: again,
 	}
+
 	_, err := s.manager.Do(ctx, "", op)
 	if err != nil {
 		op.Change = !again
 		_, err = s.manager.Do(ctx, "", op)
 	}
+
 	return op.Target.ID, err
 }
 
@@ -290,27 +326,32 @@ func (s *Running) checkMoved(ctx context.Context) error {
 	if !s.Platform().Regional || s.Target == nil || maps.Equal(s.Target, s.opt.Target) {
 		return nil
 	}
+
 	next := s.Record
 	next.Target = s.opt.Target
 	old := s.openProvider(nil)
 	now := next.openProvider(nil)
 	defer old.Close()
 	defer now.Close()
+
 	for _, a := range s.Applications() {
 		app, err := s.StoredApp(a.Name)
 		if err != nil {
 			return err
 		}
+
 		for _, st := range app.Statuses {
 			if !st.Machine || st.MachineID == "" {
 				continue
 			}
+
 			is := func(p platform.Provider, absent bool) bool {
 				spec := target.Spec{Key: s.ForPlatform().Key(a.Name, st), ID: st.MachineID, Component: st.Component}
 				spec.Properties, err = s.Current().resolve(p.Properties(machineOf(st), nil))
 				if err != nil {
 					return false // a manager reports it, and takes no machine for lost then
 				}
+
 				m, err := p.Handler().Observe(ctx, spec)
 				return err == nil && (m.Phase == target.Absent) == absent
 			}
@@ -321,6 +362,7 @@ func (s *Running) checkMoved(ctx context.Context) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -330,17 +372,23 @@ func (f *Record) inspect(ctx context.Context, provider platform.Provider, c *Pla
 	if !ok || f.Environment == "" {
 		return
 	}
+
 	seen := map[string]bool{}
 	for m := range platform.Machines(c.named.App) {
 		element := target.ElementOf(f.Target, m.Path, m.Component)
 		if st, _ := now.Status(m.Path); st.MachineID != "" || seen[element] {
 			continue
 		}
+
 		seen[element] = true
 		m.Properties = nil
+
 		q := platform.Inspection{
-			Source: f.settingsDir(), Properties: provider.Properties(m, nil), Unadmitted: f.unadmitted,
+			Source:     f.settingsDir(),
+			Properties: provider.Properties(m, nil),
+			Unadmitted: f.unadmitted,
 		}
+
 		q.Template = c.named
 		q.Element = element
 		notes, blockers := inspector.Inspect(ctx, q)
@@ -363,11 +411,13 @@ func (f *Record) unusedImages(t *template.Template) (images []string) {
 	if !f.Platform().SharesHost || f.Recipes != Run {
 		return nil
 	}
+
 	for m := range platform.Machines(t.App) {
 		if properties, _ := platform.Described(t.App.Graph, m, t.Targets); properties["docker.image"] != "" {
 			images = append(images, properties["docker.image"])
 		}
 	}
+
 	slices.Sort(images)
 	return slices.Compact(images)
 }

@@ -21,6 +21,7 @@ func (f *Record) planPorts(ctx context.Context, where platform.Provider, c *Plan
 	if !ok {
 		return nil
 	}
+
 	t := c.named
 	q := platform.PortQuery{App: f.Name, Stays: c.keepsMachine, Free: free, Pinned: f.Environment != ""}
 	q.Promoted = c.New && q.Pinned
@@ -33,17 +34,21 @@ func (f *Record) planPorts(ctx context.Context, where platform.Provider, c *Plan
 			q.Machines = append(q.Machines, m)
 		}
 	}
+
 	c.ports, err = planner.PlanPorts(ctx, q)
 	if err != nil {
 		return i18n.Errorf("look for free ports: %w", err)
 	}
+
 	for _, text := range c.ports.Notes {
 		c.Notes = append(c.Notes, planline.Notef(text).About(planline.Port))
 	}
+
 	for _, r := range c.ports.Refusals {
 		c.block(planline.Port, i18n.Textf("%s; take a free port with --free-ports, or publish another one in %s",
 			r.Reason, portsPlace(t, r.Path)))
 	}
+
 	return nil
 }
 
@@ -53,9 +58,11 @@ func (c Plan) keepsMachine(path string) bool {
 	if st.MachineID == "" || slices.Contains(c.Diff.Machines, path) {
 		return false
 	}
+
 	if wanted := model.Find(c.named.App.Instances, path); wanted != nil {
 		return wanted.Component == st.Component
 	}
+
 	old := model.Find(c.Before.Instances, path)
 	return old != nil && old.Data[manager.ByRule] != ""
 }
@@ -66,11 +73,13 @@ func portsPlace(t *template.Template, path string) string {
 	if _, own := model.WithDockerNames(machine.Data)[model.DockerPorts]; own {
 		return machine.File
 	}
+
 	for _, i := range machine.Children {
 		if spec := t.Images[i.Component]; spec != nil && spec.Values[image.KeyPorts] != "" {
 			return fmt.Sprint(spec.File, ":", spec.Lines[image.KeyPorts])
 		}
 	}
+
 	return template.InheritedTarget(t.App.Graph, t.Targets, machine.Component).File
 }
 
@@ -84,11 +93,13 @@ func closedPortNotes(c Plan) (notes []planline.Line) {
 				ports = append(ports, port)
 			}
 		}
+
 		for _, port := range slices.Sorted(slices.Values(ports)) {
 			notes = append(notes,
 				planline.Warningf("port %d does not answer until the next %s has started", port, path))
 		}
 	}
+
 	return slices.Compact(notes)
 }
 
@@ -96,8 +107,10 @@ func closedPortNotes(c Plan) (notes []planline.Line) {
 func (f Record) ForgetPorts() error {
 	provider := f.openProvider(nil)
 	defer provider.Close()
+
 	if planner, ok := provider.(platform.PortPlanner); ok {
 		return planner.ForgetPorts(f.Name)
 	}
+
 	return nil
 }

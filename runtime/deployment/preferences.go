@@ -32,14 +32,17 @@ func preferenceUses(dir string) (list []trust.Use) {
 				Where: preferences.File,
 			})
 		}
+
 		if k, _ := targetkeys.Known(targetkeys.Preferences, key); k.Type == targetkeys.URL && value != "" {
 			line = fmt.Sprintf("%s = sha256:%x", key, sha256.Sum256([]byte(value))) // plans show the line
 			list = append(list, trust.Use{What: webhookUse(value), Line: line, Where: preferences.File})
 		}
+
 		for _, r := range secret.References(value) {
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: preferences.File})
 		}
 	}
+
 	slices.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })
 	return list
 }
@@ -67,14 +70,17 @@ func (s *Running) trustedPreferences() (p preferences.Preferences, err error) {
 	if s.Source == "" {
 		return p, i18n.Errorf("the application was removed")
 	}
+
 	f := s.Current()
 	missing, err := s.opt.Trust.Missing(s.Source, f.mailUses())
 	if err == nil && len(missing) > 0 {
 		err = &trust.Needed{Folder: s.Source, Uses: missing}
 	}
+
 	if err != nil {
 		return p, err
 	}
+
 	return preferences.Read(f.settingsDir())
 }
 

@@ -29,10 +29,12 @@ func Planned(ctx context.Context, o Options, name string) (Record, error) {
 	if err != nil {
 		return Record{}, err
 	}
+
 	dir, err := folderFor(o.Root, o.Domain, source, o.Environment)
 	if err != nil {
 		return Record{}, err
 	}
+
 	f, err := o.Host().read(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		f = Record{Dir: dir, platforms: o.Platforms}
@@ -43,6 +45,7 @@ func Planned(ctx context.Context, o Options, name string) (Record, error) {
 	} else if err != nil {
 		return f, err
 	}
+
 	f.Application = Application{Name: name, Source: source}
 	f.unadmitted = o.Unadmitted
 	return f, nil
@@ -66,17 +69,21 @@ func Preview(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
 		if err == nil {
 			c, err = f.preview(ctx, o, w)
 		}
+
 		if f.Dir == "" || !f.Vanished(ctx, err) {
 			return c, err
 		}
 	}
+
 	name, err := nameOf(cmp.Or(o.Draft, o.Source))
 	if err == nil {
 		f, err = Planned(ctx, o, name)
 	}
+
 	if err != nil {
 		return Plan{}, err
 	}
+
 	return f.previewFor(ctx, o, api.App{}, w)
 }
 
@@ -88,26 +95,33 @@ func (f Record) preview(ctx context.Context, o Options, w release.Wanted) (Plan,
 		}
 		return Plan{}, err
 	}
+
 	app, err := f.App(ctx)
 	if err != nil {
 		return Plan{}, err
 	}
+
 	if app.Requested == nil && f.Platform().Containers { // after an older manager, the next one shows the whole plan
 		app.Requested, _ = client.Get(ctx, f.Manager(), api.GetRequested, api.None{})
 	}
+
 	next := f
 	next.retargeted = o.Retargets(f)
 	next.unadmitted = o.Unadmitted
 	next.pushing = w.BringsSettings()
+
 	if o.Target != nil {
 		next.Target = o.Target
 	}
+
 	c, err := next.previewFor(ctx, o, app, w)
 	next.Source = cmp.Or(o.Draft, f.Source)
 	c.retargeted, c.settings = o.Retargets(f), o.Draft != "" && f.settings() != next.settings()
+
 	if reason := f.lostAgents(next, app); reason != "" {
 		c.Blockers = append(c.Blockers, reason)
 	}
+
 	now := time.Now()
 	if reason := f.earlyRemoval(next, app, now); reason != "" {
 		c.Blockers = append(c.Blockers, reason)
@@ -115,6 +129,7 @@ func (f Record) preview(ctx context.Context, o Options, w release.Wanted) (Plan,
 		notes, _ := next.previewExpiry(now)
 		c.Notes = slices.Concat(c.Notes, planline.Notes(f.endedNotes(app, now)), notes)
 	}
+
 	return c, err
 }
 
@@ -122,11 +137,13 @@ func (f Record) preview(ctx context.Context, o Options, w release.Wanted) (Plan,
 func (f Record) previewFor(ctx context.Context, o Options, app api.App, w release.Wanted) (Plan, error) {
 	f.programs = o.Programs()
 	f.pushing = w.BringsSettings()
+
 	source := f.Source
 	inspected := f
 	if o.Draft != "" { // files that targets name, such as agents, may only be in the draft so far
 		f.Source = o.Draft
 		f.draftOf = source
+
 		inspected.Target = maps.Clone(f.Target)
 		for key, value := range f.Target {
 			if file, below := strings.CutPrefix(value, source+"/"); below {
@@ -134,12 +151,15 @@ func (f Record) previewFor(ctx context.Context, o Options, app api.App, w releas
 			}
 		}
 	}
+
 	files, t, err := f.readWanted(w, app)
 	if err != nil {
 		return Plan{}, err
 	}
+
 	where := inspected.openProvider(nil)
 	defer where.Close()
+
 	c, err := f.makePlan(ctx, where, t, app, files)
 	if err == nil && f.retargeted { // the manager reaches the machines that exist by the new targets too
 		f.inspect(ctx, where, &c, api.App{})
@@ -147,6 +167,7 @@ func (f Record) previewFor(ctx context.Context, o Options, app api.App, w releas
 	if err == nil {
 		err = f.complete(ctx, &c, o.Trust, source, files)
 	}
+
 	return c, err
 }
 
@@ -155,6 +176,7 @@ func (f *Record) readWanted(w release.Wanted, app api.App) (files release.Choice
 	if files, err = f.Releases().Choose(w, app, f.Source); err == nil {
 		t, err = template.Read(files.Dir)
 	}
+
 	if err == nil {
 		t, err = f.completed(t, files.Dir)
 	}
@@ -164,6 +186,7 @@ func (f *Record) readWanted(w release.Wanted, app api.App) (files release.Choice
 	if err == nil {
 		files.Compare(t, app)
 	}
+
 	return files, t, err
 }
 
@@ -172,6 +195,7 @@ func (f *Record) complete(
 	ctx context.Context, c *Plan, trusted trust.Store, source string, files release.Choice,
 ) (err error) {
 	c.Dir, c.release, c.missing = files.Dir, files, f.missingSecrets(c.secrets)
+
 	if r := files.Target; r != nil {
 		c.version = &api.AppVersion{Release: r.Number, Applied: r.Applied, By: r.By, Plan: r.Plan}
 		c.Notes = append(slices.Clip(c.Notes), planline.Notef(present.Return(*c.version)))
@@ -179,9 +203,11 @@ func (f *Record) complete(
 			c.Notes = append(c.Notes, planline.Warningf(r.Outcome()))
 		}
 	}
+
 	c.Notes = slices.Concat(c.Notes, c.rolloutNotes(), f.pushNotes(ctx, *c))
 	f.planRollback(c, files)
 	f.compareWithCurrent(c, files)
 	c.untrusted, err = trusted.Missing(source, c.Uses)
+
 	return err
 }

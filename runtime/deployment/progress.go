@@ -32,6 +32,7 @@ func (s *Running) Waiting() (w api.Waiting) {
 	for _, st := range app.Statuses {
 		w.Add(st.Path, all[st.Path].Progress, all[st.Path].Billed)
 	}
+
 	return w
 }
 
@@ -41,6 +42,7 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 	if f.Environment == "" {
 		return nil
 	}
+
 	all := map[string]api.Outlook{}
 	busy := runningRecipes(app.Statuses)
 	now := time.Now()
@@ -49,35 +51,44 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 		if !st.Machine || st.State == lifecycle.NotDeployed {
 			continue
 		}
+
 		key := target.Key{Domain: f.Domain, App: app.Name, Scope: st.Path, Gen: st.Gen}
 		properties := s.provider.Properties(f.describedMachine(app, st), nil)
 		w := watchedMachine{status: st, seen: s.manager.Sighting(key), recipesSince: busy[st.Path]}
 		w.boots = s.boots(app, st, now)
+
 		var arrived bool
 		w.problem, arrived = s.links.of(key)
 		if _, invited := s.connection.(platform.Inviter); invited && !arrived && !target.OverSSH(properties) {
 			w.mustReach = f.Target[target.ManagerAddress]
 		}
+
 		o := api.Outlook{Progress: w.progress(now), PublicAddress: publicAddress(w.seen, properties)}
 		o.Endpoints = endpoints(o.PublicAddress, properties)
+
 		// no firewall keeps its first ports
 		if platform.HandlerOf(properties) == hostsHandler && inModel()[st.Path] != nil {
 			o.Endpoints = endpoints(o.PublicAddress, inModel()[st.Path])
 		}
+
 		if locator, ok := s.provider.(platform.Locator); ok {
 			o.Node, o.Endpoints, o.Access = locator.Locate(app.Name, st, properties[target.PortsKey] != "")
 		}
+
 		if ingress.WebPort(app.Requested[st.Path]) != 0 {
 			o.Endpoints = strings.Fields(f.siteURL())
 		}
+
 		if priced, ok := target.As[target.Priced](s.provider.Handler(), properties); ok && st.MachineID != "" {
 			o.Billed = len(priced.Parts(properties)) > 0
 		}
+
 		_, attaches := target.As[target.VolumeAttacher](s.provider.Handler(), properties)
 		o.KeepsVolume = (attaches || f.Platform().Restarts) &&
 			st.MachineID != "" && len(targetkeys.VolumesOf(properties)) > 0
 		all[st.Path] = o
 	}
+
 	return all
 }
 
@@ -91,6 +102,7 @@ func (s *Running) descriptions(app managerd.App) map[string]map[string]string {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -102,6 +114,7 @@ func (s *Running) boots(app managerd.App, st manager.Status, now time.Time) bool
 	if !st.Machine || (!st.Unknown && st.State != lifecycle.Problem) {
 		return false
 	}
+
 	f := s.Current()
 	seen := s.manager.Sighting(target.Key{Domain: f.Domain, App: app.Name, Scope: st.Path, Gen: st.Gen})
 	return now.Sub(seen.PoweredOn) < bootTime && target.OverSSH(target.For(f.Target, st.Path, st.Component))
@@ -121,6 +134,7 @@ func runningRecipes(statuses []manager.Status) map[string]time.Time {
 			}
 		}
 	}
+
 	return since
 }
 
@@ -164,6 +178,7 @@ func (w watchedMachine) progress(now time.Time) *api.Progress {
 	default:
 		return nil
 	}
+
 	late := st.State == lifecycle.Problem || now.Sub(st.Since) >= managerd.SilentAfter
 	if late && w.mustReach != "" && awaitsAgent {
 		p.Problem = cmp.Or(p.Problem, i18n.Textf(
@@ -171,6 +186,7 @@ func (w watchedMachine) progress(now time.Time) *api.Progress {
 				"must lead to its host, and the port must be open",
 			w.mustReach, target.ManagerAddress))
 	}
+
 	return p
 }
 
@@ -181,17 +197,21 @@ func publicAddress(seen managerd.Sighting, properties map[string]string) string 
 	} else if platform.HandlerOf(properties) != hostsHandler {
 		return ""
 	}
+
 	name := seen.ID // as the user wrote it, which also holds for a host behind NAT
 	if host, _, err := net.SplitHostPort(name); err == nil {
 		name = host
 	}
+
 	given := cmp.Or(properties["embedded.address."+seen.ID], properties["embedded.address."+name])
 	if ip, _ := netip.ParseAddr(given); ip.IsLoopback() { // only for ports that are not published
 		return name
 	}
+
 	if ip, _ := netip.ParseAddr(name); ip.IsLoopback() || !strings.ContainsAny(name, ".:") { // a forward, or an alias
 		return cmp.Or(seen.Address, name)
 	}
+
 	return name
 }
 
@@ -200,10 +220,12 @@ func endpoints(address string, properties map[string]string) (list []string) {
 	if address == "" {
 		return nil
 	}
+
 	ports, _ := model.OpenPorts(properties[target.PortsKey]) // the plan reports wrong ports
 	for _, p := range ports {
 		list = append(list, api.EndpointAt(address, int(p.Machine), int(p.Machine), p.Protocol))
 	}
+
 	return list
 }
 
@@ -212,13 +234,16 @@ func (s *Running) consoleReader() func(context.Context, target.Spec) (string, er
 	if !s.Platform().Remote {
 		return nil
 	}
+
 	return func(ctx context.Context, spec target.Spec) (string, error) {
 		if reader, ok := s.provider.(target.ConsoleReader); ok {
 			return reader.Console(ctx, spec)
 		}
+
 		if reader, ok := target.As[target.ConsoleReader](s.provider.Handler(), spec.Properties); ok {
 			return reader.Console(ctx, spec)
 		}
+
 		return "", nil
 	}
 }

@@ -22,6 +22,7 @@ import (
 
 func TestProgressOfAMachine(t *testing.T) {
 	t.Parallel()
+
 	now := time.Now()
 	in := func(state lifecycle.State, lasts time.Duration) manager.Status {
 		return manager.Status{State: state, Since: now.Add(-lasts), MachineID: "i-1"}
@@ -29,10 +30,12 @@ func TestProgressOfAMachine(t *testing.T) {
 	early := in(lifecycle.Deploying, time.Minute)
 	late := in(lifecycle.Deploying, 2*time.Minute)
 	booting := managerd.Sighting{Activity: "booting"}
+
 	ready := managerd.Sighting{
 		Activity: managerd.AwaitingAgent,
 		SetUp:    true,
 	}
+
 	const here, away = "laptop:8443", "waiting for its agent; no agent has reached the manager at laptop:8443 (manager."
 	for _, c := range []struct {
 		machine watchedMachine
@@ -51,6 +54,7 @@ func TestProgressOfAMachine(t *testing.T) {
 		if p := c.machine.progress(now); p != nil {
 			got = i18n.Textf("%s; %s", p.Activity, p.Problem).String()
 		}
+
 		if got != c.want && (c.want != away || !strings.HasPrefix(got, away)) {
 			t.Errorf("%q, want %q", got, c.want)
 		}
@@ -60,6 +64,7 @@ func TestProgressOfAMachine(t *testing.T) {
 // A host is reached by the name that the user wrote, unless that is an alias or a forwarded port.
 func TestAddressOfAHost(t *testing.T) {
 	t.Parallel()
+
 	for id, want := range map[string]string{
 		"203.0.113.7":     "203.0.113.7",
 		"db.example:2222": "db.example",
@@ -76,37 +81,46 @@ func TestAddressOfAHost(t *testing.T) {
 // The status has the address, the costs and the reported problem of a machine in a cloud.
 func TestStatusOfAMachineInACloud(t *testing.T) {
 	t.Parallel()
+
 	c, o := inCloud(t)
 	close(c.answer)
+
 	file := filepath.Join(o.Source, "instances", "model.instances")
 	edit(t, file, "name: vm;", "name: vm;\n\tdata.docker.ports: 8080:80, 127.0.0.1:1:3306;")
 	s, spec := c.begin(t, o)
 	s.hasMachine(t)
 	s.links.report(target.Key{}, errors.New("a token was refused"))
+
 	st := s.Status()
 	vm := st.Instances[0]
 	if !vm.Billed || vm.Progress == nil || vm.Progress.Problem.String() != "a token was refused" {
 		t.Errorf("%+v with %+v", vm.Outlook, vm.Progress)
 	}
+
 	s.links.arrive(spec.Key)
 	if present.Troubles(s.Waiting()) != nil {
 		t.Errorf("the machine has arrived: %q", present.Troubles(s.Waiting()))
 	}
+
 	if b, advice, err := s.Costs(soon(t)); err != nil || b.Unknown != 1 || len(advice) != 1 {
 		t.Errorf("without prices: %+v, %q, %v", b, advice, err)
 	}
+
 	prices := filepath.Join(o.Source, ".roboconf/prices/iaas-ec2.properties")
 	if err := errors.Join(os.MkdirAll(filepath.Dir(prices), 0o700),
 		os.WriteFile(prices, []byte("date = 2026-12-01\ncurrency = EUR\nmachine = 0.5\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
+
 	if b, advice, err := s.Costs(soon(t)); err != nil || b.Month != 365 || advice != nil {
 		t.Errorf("with prices: %+v, %q, %v", b, advice, err)
 	}
+
 	properties := s.provider.Properties(s.Current().describedMachine(s.Present(), s.Present().Statuses[0]), nil)
 	if got := endpoints("203.0.113.7", properties); !slices.Equal(got, []string{"http://203.0.113.7/"}) {
 		t.Errorf("the endpoints are %q", got)
 	}
+
 	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
@@ -115,9 +129,11 @@ func TestStatusOfAMachineInACloud(t *testing.T) {
 // A first plan begins with its costs, leaves out quotas that are far away, and has a step for each machine.
 func TestFirstPlanInACloud(t *testing.T) {
 	t.Parallel()
+
 	_, o := inCloud(t)
 	o.Target[target.Expires] = "8h"
 	o.Target["/vm "+target.Expires] = "8h"
+
 	lines := func() []string {
 		c, err := Preview(soon(t), o, release.Wanted{})
 		if err != nil || c.Doable() != 1 || len(c.Expenses.Limits) != 1 {
@@ -127,23 +143,28 @@ func TestFirstPlanInACloud(t *testing.T) {
 			return slices.Contains(c.Notes, l)
 		}))
 	}
+
 	const prices = ".roboconf/prices/iaas-ec2.properties"
 	want := []string{
 		"costs are unknown", "write the missing prices into " + prices,
 		"+ create machine /vm (VM)  with server  price unknown", "without a price: 1 × machine t3.large",
 	}
+
 	if got := lines(); !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
+
 	file := filepath.Join(o.Source, prices)
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700),
 		os.WriteFile(file, []byte("date = 2026-12-01\ncurrency = EUR\nmachine = 0.5\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
+
 	want = []string{
 		"costs 0.50 EUR an hour, 365.00 a month, 4.00 until its end",
 		"+ create machine /vm (VM)  with server  365.00 EUR a month", "prices of 2026-12-01: 1 × machine t3.large",
 	}
+
 	if got := lines(); !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}

@@ -38,6 +38,7 @@ func (s *Running) planning(w release.Wanted) Record {
 	f.Source = cmp.Or(s.draft, f.Source)
 	f.unadmitted = s.unadmitted
 	f.pushing = w.BringsSettings() || s.draft != ""
+
 	return f
 }
 
@@ -49,16 +50,20 @@ func (s *Running) Propose(ctx context.Context, w release.Wanted) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
+
 	inputs := f.inputsOf(t, app, files)
+
 	c, err := f.makePlan(ctx, s.provider, t, app, files)
 	if err != nil {
 		return c, err
 	}
+
 	own := s.Current()
 	c.settings = (s.draft != "" && !w.Foreign && own.settings() != f.settings()) ||
 		(w.BringsSettings() && !c.New && own.lacksSettings(f.Source))
 	err = f.complete(ctx, &c, s.opt.Trust, s.Source, files)
 	s.proposed.Store(&proposal{c, inputs, time.Now()})
+
 	return c, err
 }
 
@@ -81,6 +86,7 @@ func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
+
 	t, err := s.manager.LoadApart(ctx, files.Dir, true, s.own("", ""))
 	if err == nil {
 		t, err = f.completed(t, files.Dir)
@@ -91,9 +97,11 @@ func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 	if err == nil {
 		err = s.writeDurations(t.App)
 	}
+
 	if err != nil {
 		return Plan{}, err
 	}
+
 	app, _ := s.manager.App(s.Name)
 	files.Compare(t, app)
 	if p := s.proposed.Swap(nil); p.holds(f.inputsOf(t, app, files)) {
@@ -102,10 +110,12 @@ func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 		c.release = files
 		return c, nil
 	}
+
 	c, err := f.makePlan(ctx, s.provider, t, app, files)
 	if err == nil {
 		err = f.complete(ctx, &c, s.opt.Trust, s.Source, files)
 	}
+
 	return c, err
 }
 

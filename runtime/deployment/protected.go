@@ -44,6 +44,7 @@ func (s *Running) keepProtection(ctx context.Context, protected bool) error {
 	case isMissing(file):
 		return nil
 	}
+
 	ctx = api.WithCaller(ctx, api.Caller{Name: cmp.Or(api.CallerOf(ctx).Name, api.User())})
 	return s.Audit(ctx, "end the protection of "+s.Environment, func() error { return os.Remove(file) })
 }

@@ -40,6 +40,7 @@ func (f Record) settingsFiles(dir string) []string {
 			names = append(names, extra)
 		}
 	}
+
 	return names
 }
 
@@ -82,9 +83,11 @@ func (s *Running) keepSettings(ctx context.Context) error {
 	if !f.hasEnvironmentFile() {
 		return nil
 	}
+
 	if err := f.replaceSettings(); err != nil {
 		return i18n.Errorf("keep the settings of %s: %w", f.Environment, err)
 	}
+
 	return s.keepProtection(ctx, environment.IsProtected(f.pushedDir(), f.Environment))
 }
 
@@ -109,13 +112,16 @@ func (f *Record) pushNotes(ctx context.Context, c Plan) (notes []planline.Line) 
 	if f.draftOf != "" && f.draftOf != f.Source {
 		uploader = api.CallerOf(ctx)
 	}
+
 	if note := c.release.ForeignNote(uploader); note.Text != "" && (!c.Empty() || c.settingsPlan.changed != nil) {
 		notes = append(notes, note)
 	}
+
 	own := *f
 	own.Source = f.Owner().Source
 	if c.release.BringsSettings() && !own.Uploaded() && f.wasProtected() && !f.Protected() {
 		notes = append(notes, planline.Warningf("this ends the protection of %s", f.Environment))
 	}
+
 	return notes
 }

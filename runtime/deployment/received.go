@@ -15,9 +15,11 @@ import (
 func (f Record) withReceiver(do func(platform.ImageReceiver) error) error {
 	provider := f.openProvider(nil)
 	defer provider.Close()
+
 	if receiver, ok := provider.(platform.ImageReceiver); ok && target.OnOneServer(f.Target) {
 		return do(receiver)
 	}
+
 	return api.ErrBadRequest.Errorf("only an environment on one server receives images")
 }
 
@@ -35,10 +37,12 @@ func (f Record) ReceiveImage(ctx context.Context, q api.ImageContent) error {
 	var kept []string
 	for _, a := range f.Applications() {
 		f.Application = a
+
 		dirs, err := f.Releases().Dirs()
 		if err != nil {
 			return err
 		}
+
 		for _, dir := range dirs {
 			lock, _ := readLock(filepath.Dir(f.Dir), dir, f.Environment) // there is no way back to a damaged release
 			for _, c := range lock.Components {
@@ -46,6 +50,7 @@ func (f Record) ReceiveImage(ctx context.Context, q api.ImageContent) error {
 			}
 		}
 	}
+
 	return f.withReceiver(func(r platform.ImageReceiver) error { return r.ReceiveImage(ctx, q, kept) })
 }
 

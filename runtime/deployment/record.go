@@ -104,6 +104,7 @@ func Root(env func(string) string) (string, error) {
 		}
 		state = filepath.Join(home, ".local", "state")
 	}
+
 	return filepath.Join(state, "roboconf", "sites"), nil
 }
 
@@ -117,12 +118,14 @@ func folderFor(root, domain, source, environment string) (string, error) {
 			list = append(list, d.spare.each()...)
 		}
 	}
+
 	named := filepath.Join(root, folderOf(cmp.Or(domain, In(source, environment))))
 	for _, f := range list {
 		if domain != "" && (f.Domain == domain || f.Name == domain) {
 			named = f.Dir
 		}
 	}
+
 	for _, f := range list {
 		switch {
 		case f.Source != source, f.Environment != environment:
@@ -133,6 +136,7 @@ func folderFor(root, domain, source, environment string) (string, error) {
 			return f.Dir, nil
 		}
 	}
+
 	return named, nil
 }
 
@@ -166,6 +170,7 @@ func checkDomain(name string) error {
 		return i18n.Errorf("name a deployment %q: use up to 40 letters, digits, dots, dashes and underscores, "+
 			"not beginning with a dot or a dash", name)
 	}
+
 	return nil
 }
 
@@ -198,12 +203,14 @@ func folderOf(source string) string { return readableName(source, source) }
 // readableName returns the name of an application folder with a hash of all parts.
 func readableName(source string, apart ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(apart, "\x00")))
+
 	plain := strings.Map(func(r rune) rune {
 		if (r >= 'a' && r <= 'z') || (r >= '0' && r <= '9') {
 			return r
 		}
 		return '-'
 	}, strings.ToLower(filepath.Base(source)))
+
 	plain = strings.Trim(plain[:min(len(plain), 30)], "-")
 	return cmp.Or(plain, "site") + "-" + hex.EncodeToString(sum[:4])
 }
@@ -228,10 +235,12 @@ func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
 	if err != nil {
 		return nil, nil, i18n.Errorf("read %s: %w", root, err)
 	}
+
 	for _, e := range entries {
 		if !e.IsDir() || strings.HasSuffix(e.Name(), removal.Suffix) {
 			continue
 		}
+
 		f, err := h.read(filepath.Join(root, e.Name()))
 		if d, ok := errors.AsType[*Damaged](err); ok {
 			damaged = append(damaged, d)
@@ -239,9 +248,11 @@ func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
 			list = append(list, f.each()...)
 		}
 	}
+
 	slices.SortFunc(list, func(x, y Record) int {
 		return cmp.Or(strings.Compare(x.Name, y.Name), strings.Compare(x.Source, y.Source))
 	})
+
 	return list, damaged, nil
 }
 
@@ -260,22 +271,27 @@ func readFolder(dir string) (Record, error) {
 	if err == nil {
 		return f, nil
 	}
+
 	spare, spareErr := readRecord(dir, recordCopy)
 	if errors.Is(err, fs.ErrNotExist) {
 		if spareErr != nil {
 			return Record{}, err
 		}
+
 		if f, err = readRecord(dir, recordFile); err == nil { // both were written just now
 			return f, nil
 		}
+
 		if _, err := os.Stat(dir); err != nil { // both were removed just now
 			return Record{}, err
 		}
 	}
+
 	d := &Damaged{Dir: dir, reason: err}
 	if spareErr == nil && !errors.Is(err, errNewer) {
 		d.spare = &spare
 	}
+
 	return Record{Dir: dir}, d
 }
 
@@ -287,15 +303,18 @@ func readRecord(dir, name string) (Record, error) {
 	if err != nil {
 		return f, err
 	}
+
 	switch err = json.Unmarshal(text, &f.Stored); {
 	case f.Format > format:
 		err = errNewer
 	case err == nil && f.Domain == "":
 		err = i18n.Errorf("it names no deployment")
 	}
+
 	if err != nil {
 		return f, i18n.Errorf("read %s: %w", f.path(name), err)
 	}
+
 	f.Application = f.Stored.Application
 	return f, nil
 }
@@ -308,16 +327,19 @@ func (h Host) Find(what string) (Record, error) {
 	if err != nil {
 		return Record{}, err
 	}
+
 	f, err := findIn(list, what)
 	if !errors.Is(err, api.ErrNoDeployment) {
 		return f, err
 	}
+
 	for _, d := range damaged {
 		if d.is(what) {
 			return Record{}, d
 		}
 		err = i18n.Errorf("%w\nskipped: %v", err, d)
 	}
+
 	return f, err
 }
 
@@ -333,6 +355,7 @@ func (h Host) FindFolder(dir, environment string) (Record, error) {
 func findIn(list []Record, what string) (Record, error) {
 	what, environment := SplitReference(what)
 	all := slices.Clone(list)
+
 	list = slices.DeleteFunc(list, func(f Record) bool { return f.Environment != environment && f.Domain != what })
 	if source, err := absolute(what); err == nil {
 		for _, f := range list {
@@ -341,16 +364,19 @@ func findIn(list []Record, what string) (Record, error) {
 			}
 		}
 	}
+
 	// the model of this project, whatever others are called
 	if what == image.ModelFolder && applicationName(what) != "" {
 		return Record{}, notFound(what, environment, all)
 	}
+
 	var found []Record
 	for _, f := range list {
 		if f.Name == what || f.Domain == what {
 			found = append(found, f)
 		}
 	}
+
 	switch {
 	case len(found) == 1:
 		return found[0], nil
@@ -358,6 +384,7 @@ func findIn(list []Record, what string) (Record, error) {
 		return Record{}, i18n.Errorf("find %q: several deployments have that name, of %s; say which folder",
 			what, sourceList(found))
 	}
+
 	return Record{}, notFound(what, environment, all)
 }
 
@@ -375,6 +402,7 @@ func notFound(what, at string, all []Record) error {
 			places = append(places, i18n.Textf("in %s (add --at %s)", f.Environment, shellword.Join(f.Environment)))
 		}
 	}
+
 	err := i18n.Errorf("find %q: %w", In(what, at), api.ErrNoDeployment)
 	switch {
 	case len(places) > 0:
@@ -386,6 +414,7 @@ func notFound(what, at string, all []Record) error {
 		return i18n.Errorf("%w: nothing is deployed on this host; roboconf up DIR does that%s",
 			err, environment.ElsewhereHint(source))
 	}
+
 	return i18n.Errorf("%w; there are those of %s%s", err, sourceList(all), environment.ElsewhereHint(source))
 }
 
@@ -403,9 +432,11 @@ func absolute(dir string) (string, error) {
 	if err != nil {
 		return "", i18n.Errorf("find %s: %w", dir, err)
 	}
+
 	if real, err := filepath.EvalSymlinks(abs); err == nil {
 		return real, nil
 	}
+
 	return abs, nil
 }
 
@@ -415,14 +446,18 @@ func openFolder(o Options, name, source string) (f Record, unlock func(), err er
 	if err != nil {
 		return f, nil, err
 	}
+
 	if err := os.MkdirAll(f.Dir, 0o700); err != nil {
 		return f, nil, i18n.Errorf("make the folder of the deployment: %w", err)
 	}
+
 	if unlock, err = lock(f.path(lockFile)); err != nil {
 		return f, nil, i18n.Errorf("take the deployment of %s: %w", source, err)
 	}
+
 	f.platforms = o.Platforms
 	f.drivers = o.Brokers
+
 	known, err := o.Host().read(f.Dir)
 	switch {
 	case err == nil && known.elsewhere() != nil:
@@ -437,9 +472,11 @@ func openFolder(o Options, name, source string) (f Record, unlock func(), err er
 		unlock()
 		return f, nil, err
 	}
+
 	host, _ := os.Hostname() // without a name, hosts are not told apart
 	f.Application = Application{Name: name, Source: source}
 	f.Stored = Stored{Application: f.Application, Domain: o.newDomain(name, source), Host: host}
+
 	return f, unlock, nil
 }
 
@@ -457,6 +494,7 @@ func lock(file string) (unlock func(), err error) {
 	case err != nil:
 		return nil, err
 	}
+
 	return func() { _ = f.Close() }, nil
 }
 
@@ -466,17 +504,21 @@ func (f Record) save() error {
 	if f.Joined > 0 || f.Environment != "" {
 		f.Format = max(f.Format, 2)
 	}
+
 	if f.Takeover.Term != 0 || f.Superseded {
 		f.Format = max(f.Format, 4)
 	}
+
 	text, err := json.MarshalIndent(f.Stored, "", "  ")
 	if err != nil {
 		return i18n.Errorf("write the record of %s: %w", f.Name, err)
 	}
+
 	text = append(text, '\n')
 	if err := writePrivate(f.path(recordFile), text); err != nil {
 		return err
 	}
+
 	return writePrivate(f.path(recordCopy), text)
 }
 

@@ -15,9 +15,12 @@ func (f Record) Releases() *release.Store {
 	if f.tracker != nil {
 		return f.tracker.Store
 	}
+
 	return release.NewStore(release.Config{
-		App: f.Name, Dir: f.path(f.own("versions", "")), Actions: f.path(f.actionsName()),
-		Read: func(dir string) (*template.Template, error) { return ReadTemplate(dir, f.Environment) },
+		App:     f.Name,
+		Dir:     f.path(f.own("versions", "")),
+		Actions: f.path(f.actionsName()),
+		Read:    func(dir string) (*template.Template, error) { return ReadTemplate(dir, f.Environment) },
 	})
 }
 
@@ -26,17 +29,21 @@ func (s *Running) Releases() *release.Tracker[Plan] { return s.releases }
 
 func (s *Running) newTracker() *release.Tracker[Plan] {
 	return release.NewTracker(s.Current().Releases(), tracked{s}, release.Hooks{
-		UntilEnd: s.untilEnd, Announce: s.announce, Log: s.log,
-		Failed: func(r release.Release) { s.logAction(time.Now(), r.By, "err", r.Outcome().String()) },
+		UntilEnd: s.untilEnd,
+		Announce: s.announce,
+		Log:      s.log,
+		Failed:   func(r release.Release) { s.logAction(time.Now(), r.By, "err", r.Outcome().String()) },
 	})
 }
 
 // watchReleases starts to follow the current release, until the application or the manager ends.
 func (s *Running) watchReleases() {
 	s.watchSite()
+
 	s.watchers.Go(func() {
 		ctx, cancel := s.untilEnd(context.Background())
 		defer cancel()
+
 		s.awaitAgents(ctx)
 		s.watchers.Go(func() { s.watchGates(ctx) })
 		s.watchers.Go(func() { s.watchHeldAutomation(ctx) })
@@ -80,13 +87,21 @@ func (t tracked) Return(ctx context.Context, w release.Wanted) release.Rollback[
 		}
 		return nil
 	})
+
 	return r
 }
 
 // change describes the plan for the store of releases.
 func (c Plan) change(by api.Caller) release.Change {
 	return release.Change{
-		Choice: c.release, Template: c.from, Before: c.Before, Steps: c.Diff.Steps, Digest: c.Digest(),
-		By: by.Name, From: by.Folder, Origin: api.ParseOrigin(by.Origin), Warnings: c.rollbackWarnings,
+		Choice:   c.release,
+		Template: c.from,
+		Before:   c.Before,
+		Steps:    c.Diff.Steps,
+		Digest:   c.Digest(),
+		By:       by.Name,
+		From:     by.Folder,
+		Origin:   api.ParseOrigin(by.Origin),
+		Warnings: c.rollbackWarnings,
 	}
 }

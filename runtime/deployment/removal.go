@@ -20,30 +20,45 @@ func (s *Running) Removal() *removal.State { return s.removal }
 func (s *Running) undeployment(wait time.Duration, progress removal.Progress) removal.Undeployment {
 	f := s.Current()
 	u := removal.Undeployment{
-		App: s.Name, Environment: f.Environment, Manager: s.manager, State: s.removal, Grace: s.opt.Grace,
-		Output: s.output.Follow, Progress: progress, HasProxy: s.site() != nil,
+		App:         s.Name,
+		Environment: f.Environment,
+		Manager:     s.manager,
+		State:       s.removal,
+		Grace:       s.opt.Grace,
+		Output:      s.output.Follow,
+		Progress:    progress,
+		HasProxy:    s.site() != nil,
 	}
+
 	if f.Recipes != Run {
 		return u
 	}
+
 	u.Connect = func(ctx context.Context) error {
 		if err := s.brokers.Await(ctx, wait); err != nil {
 			return err
 		}
+
 		if f.Platform().Restarts &&
 			slices.ContainsFunc(s.Statuses(), func(st manager.Status) bool { return st.Unknown }) {
 			progress.Report("waiting for the agents to connect") // they need time to find a manager that has moved
 			s.awaitAgents(ctx)
 		}
+
 		return nil
 	}
+
 	return u
 }
 
 // remains returns what exists of the deployment, for its removal.
 func (f Record) remains() removal.Remains {
 	return removal.Remains{
-		Dir: f.Dir, Superseded: f.superseded(), Open: f.openProvider, Labelled: f.existing, OnHosts: f.storedOnHosts,
+		Dir:           f.Dir,
+		Superseded:    f.superseded(),
+		Open:          f.openProvider,
+		Labelled:      f.existing,
+		OnHosts:       f.storedOnHosts,
 		RemoveBrokers: func(ctx context.Context) error { return f.drivers.Remove(ctx, f.forBrokers(), f.State) },
 		RemoveSocket:  f.RemoveSocket,
 	}
@@ -54,6 +69,7 @@ func (f Record) storedOnHosts(here platform.Provider) (list []platform.Machine, 
 	if !f.Platform().Remote {
 		return nil, nil
 	}
+
 	app, err := f.StoredApp(f.Name)
 	for _, st := range app.Statuses {
 		if st.MachineID == "" {
@@ -62,21 +78,28 @@ func (f Record) storedOnHosts(here platform.Provider) (list []platform.Machine, 
 		if !f.platforms.ForTarget(here.Properties(machineOf(st), nil)).HostsStay {
 			continue
 		}
+
 		spec, err := f.specOf(here, app, st)
 		if err != nil {
 			return list, err
 		}
+
 		m := target.Machine{Key: spec.Key, ID: spec.ID}
 		list = append(list, platform.Machine{Machine: m, Properties: spec.Properties})
 	}
+
 	return list, err
 }
 
 // Volumes returns the data that outlive the machines of the application.
 func (f Record) Volumes() removal.Volumes {
 	return removal.Volumes{
-		App: f.Name, Domain: f.Domain, HostsStay: f.Platform().HostsStay,
-		Engine: f.engineVolumes, RemoveSecrets: f.forgetData, RemoveCertificates: f.removeCertificates,
+		App:                f.Name,
+		Domain:             f.Domain,
+		HostsStay:          f.Platform().HostsStay,
+		Engine:             f.engineVolumes,
+		RemoveSecrets:      f.forgetData,
+		RemoveCertificates: f.removeCertificates,
 		Clouds: func(ctx context.Context) ([]removal.CloudVolume, error) {
 			inClouds, err := f.CloudVolumes(ctx)
 			onHosts, failed := f.hostVolumes(ctx, false)
@@ -90,10 +113,13 @@ func (f Record) engineVolumes() (store platform.VolumeStore, release func()) {
 	if store, ok := provider.(platform.VolumeStore); ok {
 		return store, provider.Close
 	}
+
 	provider.Close()
+
 	if len(f.Target) == 0 {
 		return nil, nil
 	}
+
 	return f.platforms.VolumeStore(f.Target) // containers may stand beside other machines
 }
 
@@ -103,8 +129,10 @@ func (f Record) CloudVolumes(ctx context.Context) ([]removal.CloudVolume, error)
 	if !f.Platform().Regional {
 		return nil, nil
 	}
+
 	here := f.openProvider(nil)
 	defer here.Close()
+
 	others, _ := f.OnHost().List() // some may be damaged
 	left, err := f.leftovers(ctx, here, "", others)
 	var list []removal.CloudVolume
@@ -114,5 +142,6 @@ func (f Record) CloudVolumes(ctx context.Context) ([]removal.CloudVolume, error)
 			list = append(list, removal.NewCloudVolume(v, o.remove))
 		}
 	}
+
 	return list, err
 }

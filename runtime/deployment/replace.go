@@ -26,29 +26,36 @@ func (f *Record) replacements(
 	ctx context.Context, where platform.Provider, t *template.Template, app managerd.App, revisions plan.Revisions,
 ) (map[string]plan.Replacement, error) {
 	all := map[string]plan.Replacement{}
+
 	if !f.Platform().Containers {
 		return all, nil
 	}
+
 	shared := map[string]map[string]string{}
 	g := t.App.Graph
 	for _, st := range app.Statuses {
 		requested, known := app.Requested[st.Path]
 		old := model.Find(app.Instances, st.Path)
+
 		now := model.Find(t.App.Instances, st.Path)
 		if !known || st.Surge || st.State == lifecycle.Undeploying || model.Parent(st.Path) != "" ||
 			!g.IsMachine(g.Component(st.Component)) || (now != nil && now.Component != st.Component) {
 			continue
 		}
+
 		secrets := revisions[st.Path]
 		if now == nil { // a rule or a user has added it
 			now = old
 		} else {
 			secrets = manager.RevisionsIn(now.Data)
 		}
+
 		if shared[st.Component] == nil {
 			shared[st.Component] = f.sharedProperties(where, t, st.Component, nil)
 		}
+
 		wanted := maps.Clone(shared[st.Component])
+
 		maps.Copy(wanted, now.Data)
 		declared, _ := platform.Description(platform.ModelProperties(g, t.Targets, st.Component))
 		reason := platform.Difference(requested, wanted, platform.DeclaredPackages(declared, now.Data))
@@ -60,10 +67,12 @@ func (f *Record) replacements(
 				return nil, err
 			}
 		}
+
 		if reason != "" {
 			all[st.Path] = plan.Replacement{Reason: reason}
 		}
 	}
+
 	return all, nil
 }
 
@@ -77,10 +86,12 @@ func engineReason(ctx context.Context, r platform.Replacer, spec target.Spec, st
 	case !st.Unknown && st.State != lifecycle.Problem:
 		return "", nil
 	}
+
 	reason, err := r.TakenPort(ctx, spec)
 	if err != nil {
 		return "", i18n.Errorf("look for free ports: %w", err)
 	}
+
 	return reason, nil
 }
 
@@ -92,10 +103,12 @@ func (f *Record) replacementNotes(where platform.Provider, c Plan) []planline.Li
 	if len(losing) == 0 {
 		return nil
 	}
+
 	text := i18n.Text("a replaced machine keeps only its volumes, and its recipes run again: %s")
 	if _, keeps := where.(platform.Replacer); keeps {
 		text = "a replaced machine keeps only its volumes and $ROBOCONF_DATA_DIR, and its recipes run again: %s"
 	}
+
 	return []planline.Line{planline.Warningf(text, api.Few(losing))}
 }
 
@@ -116,12 +129,14 @@ func (s *Running) keepData(c Plan) error {
 	if !ok {
 		return nil
 	}
+
 	for _, path := range c.Diff.Machines {
 		st, _ := c.Before.Status(path)
 		if err := replacer.KeepData(s.Current().ForPlatform().Key(s.Name, st)); err != nil {
 			return i18n.Errorf("keep the data of %s: %w", path, err)
 		}
 	}
+
 	return nil
 }
 
@@ -131,11 +146,13 @@ func peersOf(c Plan) string {
 	if c.Diff.Ordered() || len(c.from.Images) == 0 || len(c.named.App.Instances) < 2 {
 		return ""
 	}
+
 	var names []string
 	for _, machine := range c.named.App.Instances {
 		if !strings.Contains(machine.Name, " ") { // no resolver looks up a name with a blank
 			names = append(names, machine.Name)
 		}
 	}
+
 	return strings.Join(names, ",")
 }

@@ -10,6 +10,7 @@ import (
 
 func TestSingleMachineWaitsForNoName(t *testing.T) {
 	t.Parallel()
+
 	for want, machines := range map[string][]*model.Instance{
 		"":       {{Name: "web"}},
 		"web,db": {{Name: "web"}, {Name: "db"}},
@@ -18,6 +19,7 @@ func TestSingleMachineWaitsForNoName(t *testing.T) {
 			App:    &model.Application{Instances: machines},
 			Images: map[string]*image.Spec{"Web": {}},
 		}
+
 		if got := peersOf(Plan{from: files, named: files}); got != want {
 			t.Errorf("the peers are %q, want %q", got, want)
 		}

@@ -19,13 +19,16 @@ type linkReports struct {
 func (r *linkReports) report(key target.Key, problem error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if problem == nil {
 		delete(r.problems, key)
 		return
 	}
+
 	if r.problems == nil {
 		r.problems = map[target.Key]i18n.Text{}
 	}
+
 	r.problems[key] = i18n.FromError(problem)
 }
 
@@ -33,9 +36,11 @@ func (r *linkReports) report(key target.Key, problem error) {
 func (r *linkReports) arrive(key target.Key) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.arrived == nil {
 		r.arrived = map[target.Key]bool{}
 	}
+
 	r.arrived[key] = true
 }
 
@@ -43,9 +48,11 @@ func (r *linkReports) arrive(key target.Key) {
 func (r *linkReports) of(key target.Key) (problem i18n.Text, arrived bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	arrived = r.arrived[key]
 	if arrived {
 		return r.problems[key], true
 	}
+
 	return cmp.Or(r.problems[key], r.problems[target.Key{}]), false
 }

@@ -21,7 +21,9 @@ func deployNotes(t *template.Template, p plan.Plan) (notes []planline.Line) {
 			if seen[v] {
 				continue
 			}
+
 			seen[v] = true
+
 			if file := deployScriptReading(t, v); file != "" {
 				notes = append(notes, planline.Warningf(
 					"%s reads %s, but a restart runs only stop and start: the start recipe must apply the new value",
@@ -29,6 +31,7 @@ func deployNotes(t *template.Template, p plan.Plan) (notes []planline.Line) {
 			}
 		}
 	}
+
 	return notes
 }
 
@@ -44,6 +47,7 @@ func recipeOf(t *template.Template, component string) template.Recipe {
 			return t.Recipes[at]
 		}
 	}
+
 	return template.Recipe{}
 }
 
@@ -54,10 +58,12 @@ func deployScriptReading(t *template.Template, v plan.Variable) string {
 	for _, f := range r.Files {
 		names = append(names, f.Name)
 	}
+
 	file := recipe.Choose(names, lifecycle.Deploy.String()).File
 	if file == "" || file == recipe.Choose(names, lifecycle.Start.String()).File {
 		return ""
 	}
+
 	file = r.Sources[slices.Index(names, file)]
 	text, _ := os.ReadFile(filepath.Join(t.Dir, filepath.FromSlash(file))) // without a text there is no note
 	_, local := model.SplitName(v.Name)
@@ -65,5 +71,6 @@ func deployScriptReading(t *template.Template, v plan.Variable) string {
 	if slices.ContainsFunc(recipe.Read(recipe.LanguageOf(file, string(text)), string(text)).Uses, reads) {
 		return file
 	}
+
 	return ""
 }

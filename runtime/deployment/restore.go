@@ -51,35 +51,44 @@ func (h Host) Restore(
 	if err != nil {
 		return Record{}, nil, err
 	}
+
 	if err := os.MkdirAll(h.Root, 0o700); err != nil {
 		return Record{}, nil, err
 	}
+
 	unpacked, err := os.MkdirTemp(h.Root, "restore-*"+removal.Suffix) // after a crash, the next down removes it
 	if err != nil {
 		return Record{}, nil, err
 	}
 	defer os.RemoveAll(unpacked)
+
 	r := &restoration{o: o, host: h, dir: filepath.Join(h.Root, folderOf(In(o.Source, o.Environment)))}
 	r.manifest, err = backup.Unpack(archive, unpacked)
 	if err == nil {
 		r.Record, err = readRecord(filepath.Join(unpacked, backup.Deployment), recordFile)
 	}
+
 	if err != nil {
 		return Record{}, nil, api.ErrBadRequest.Errorf("read the backup: %w", err)
 	}
+
 	r.platforms = h.Platforms
 	r.drivers = h.Brokers
 	r.root = h.Root
+
 	if err := r.install(ctx); err != nil {
 		for _, undo := range slices.Backward(r.undo) {
 			err = errors.Join(err, undo())
 		}
 		return Record{}, nil, i18n.Errorf("restore %s: %w", r.manifest.Application, err)
 	}
+
 	r.Dir = r.dir
+
 	if !o.WithoutMachines {
 		_, _, _ = r.claimMachines(ctx) // the manager claims those that do not answer now
 	}
+
 	return r.Record, r.notes, nil
 }
 
@@ -92,9 +101,11 @@ func (r *restoration) install(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if err := os.Rename(r.Dir, r.dir); err != nil { // it refuses a folder that exists
 		return err
 	}
+
 	_ = atomicfile.SyncFolder(r.host.Root) // the deployment exists, so nothing may be undone
 	return nil
 }
@@ -109,11 +120,13 @@ func (r *restoration) check() error {
 	if err != nil {
 		return err
 	}
+
 	is := In(r.manifest.Application, r.Environment)
 	wanted := In(name, r.o.Environment)
 	if is != wanted {
 		return i18n.Errorf("the backup is of %s, not of %s", is, wanted)
 	}
+
 	others, _ := r.host.List() // a damaged one has its folder
 	for _, f := range others {
 		if f.Domain == r.Domain || f.Reference() == In(r.o.Source, r.Environment) {
@@ -123,9 +136,11 @@ func (r *restoration) check() error {
 					f.Reference(), filepath.Base(f.Dir), r.host.Root))
 		}
 	}
+
 	if !isMissing(r.dir) {
 		return i18n.Errorf("%s exists, and a restore replaces nothing; move it out of %s first", r.dir, r.host.Root)
 	}
+
 	return nil
 }
 
@@ -138,38 +153,47 @@ func (r *restoration) relocate() error {
 		switch name, _ := nameOf(a.Source); {
 		case !backup.IsName(a.Name):
 			return i18n.Errorf("the backup has an application with the name %q", a.Name)
+
 		case a.Name == r.manifest.Application:
 			all[n].Source = r.o.Source
+
 		case !isMissing(r.path(uploadedFolder, filepath.Base(a.Source))): // its files are a part of the deployment
 			root, err := absolute(r.host.Root)
 			if err != nil {
 				return err
 			}
 			all[n].Source = filepath.Join(root, filepath.Base(r.dir), uploadedFolder, filepath.Base(a.Source))
+
 		case name != a.Name || taken:
 			to := filepath.Join(filepath.Dir(r.o.Source), a.Name)
 			if name, _ := nameOf(to); name != a.Name {
 				if err := os.Mkdir(to, 0o700); err != nil {
 					return i18n.Errorf("write the files of %s: %w", a.Name, err)
 				}
+
 				r.undo = append(r.undo, func() error { return os.RemoveAll(to) })
+
 				if err := os.CopyFS(to, os.DirFS(r.path("..", backup.Files, a.Name))); err != nil {
 					return err
 				}
 			}
+
 			all[n].Source = to
 			r.note("the files of %s are in %s", a.Name, to)
 		}
 	}
+
 	r.Stored.Application = all[0]
 	r.More = all[1:]
 	r.Record = r.chosen(r.o.Source)
 	r.Host, _ = os.Hostname() // as in openFolder
+
 	if r.o.WithoutMachines {
 		r.Domain = domainOf(r.host.Root, r.Reference())
 		r.Engine = ""
 		r.State = brokers.State{Broker: brokers.Embedded}
 	}
+
 	r.Address = ""
 	return nil
 }
@@ -212,10 +236,12 @@ func (r *restoration) addMissing(store secret.Store, values map[string][]byte) e
 		} else if own != value {
 			r.note("the secret %s keeps the value of this host, which differs from that of the backup", name)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -227,10 +253,13 @@ func (r *restoration) addApplications() error {
 		if err == nil && app.Damaged != "" {
 			err = i18n.Errorf("%s", app.Damaged)
 		}
+
 		if err != nil {
 			return err
 		}
+
 		known = known || app.Name != ""
+
 		a := r.manifest.Applications[f.Name]
 		err = f.Releases().DisableRollback() // later releases may run by now
 		err = cmp.Or(err, r.addTrust(f.Source, a.Trust), r.addTrust(f.Reference(), a.TargetTrust),
@@ -238,17 +267,22 @@ func (r *restoration) addApplications() error {
 		if err == nil {
 			err = f.recordActiveAutomation(app.Automation, r.o.WithoutMachines)
 		}
+
 		f.Dir = r.dir
+
 		if err == nil {
 			err = cmp.Or(r.addGenerated(f, a.Generated), r.addOwnSecrets(f, a))
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	if !known { // such a manager would remove the deployment with its machines
 		return i18n.Errorf("the store in the backup has no application")
 	}
+
 	return nil
 }
 
@@ -258,12 +292,14 @@ func (r *restoration) addTrust(folder string, lines []string) error {
 	if err != nil || len(lines) == 0 {
 		return err
 	}
+
 	r.undo = append(r.undo, func() error {
 		if own == nil {
 			return store.Remove(folder)
 		}
 		return store.AllowLines(folder, own, time.Now())
 	})
+
 	return store.AllowLines(folder, slices.Concat(own, lines), time.Now())
 }
 
@@ -273,12 +309,14 @@ func (r *restoration) addGenerated(f Record, secrets []backup.Secret) error {
 	for _, s := range secrets {
 		all = append(all, api.GeneratedSecret(s))
 	}
+
 	skipped, undo, err := f.Generated().Import(f.Name, all)
 	r.undo = append(r.undo, undo)
 	for _, s := range skipped {
 		r.note("the secret %s of %s keeps the value of this host, which differs from that of the backup",
 			s.Name, s.Path)
 	}
+
 	return err
 }
 
@@ -287,10 +325,12 @@ func (r *restoration) retarget() error {
 	if r.Environment == "" {
 		return nil
 	}
+
 	kind, target, err := r.o.Target()
 	r.Target = target
 	if err == nil && kind != r.Machines {
 		err = i18n.Errorf("the machines of the backup are %s, those of %s are %s now", r.Machines, r.Environment, kind)
 	}
+
 	return err
 }

@@ -65,7 +65,9 @@ func newMoving(t *testing.T, services bool) *moving {
 			"graph/Web/recipe.properties": "run = true\n",
 		})
 	}
+
 	d.recipes = d.RecordRecipes()
+
 	var highest atomic.Int64
 	open := d.Options.Platforms[0].Open
 	d.Options.Platforms[0].Open = func(p platform.Deployment) platform.Provider {
@@ -74,11 +76,13 @@ func newMoving(t *testing.T, services bool) *moving {
 			return target.Term(highest.Load())
 		}}
 	}
+
 	d.changeHost()
 	d.Must(errors.Join(d.secrets.Set("key", "used"), d.secrets.Set("other", "unused")))
 	folder, uses, err := d.Host().Uses(d.Options.Source)
 	d.Must(errors.Join(err, d.Options.Trust.Allow(folder, uses, time.Now())))
 	d.Up()
+
 	return d
 }
 
@@ -119,6 +123,7 @@ func (d *moving) takeOver(archive []byte) {
 // undisturbed holds that no recipe runs, and no machine comes or goes, during a function or soon after it.
 func (d *moving) undisturbed(do func()) {
 	d.t.Helper()
+
 	time.Sleep(5 * time.Second)
 	recipes := d.recipes.Counts()
 	machines := d.Infra.Left()
@@ -138,6 +143,7 @@ func (d *moving) story() (text string) {
 			d.t.Errorf("the state of %s is not known", i.Path)
 		}
 	}
+
 	records, err := d.Manager().History(store.Query{Limit: 1000})
 	d.Must(err)
 	for _, r := range records {
@@ -145,6 +151,7 @@ func (d *moving) story() (text string) {
 			text += r.Text.String() + "\n"
 		}
 	}
+
 	return text
 }
 
@@ -177,6 +184,7 @@ var laterChanges = map[string]struct {
 				"Cache { installer: script; exports: ip, size = 2; }\n",
 			fixture.Instances: strings.Replace(movingInstances, "db; ", "db; instance of Cache { name: cache; } ", 1),
 		})
+
 		d.recipes = d.RecordRecipes()
 		d.upgrade()
 	}, "/db/cache (started) is not in the backup", false},
@@ -206,13 +214,16 @@ func TestRestoreKeepsWhatHappenedAfterTheBackup(t *testing.T) {
 					if story := d.story(); !strings.Contains(story, c.want) {
 						t.Errorf("%q is missing in\n%s", c.want, story)
 					}
+
 					d.Close()
+
 					if c.stops {
 						d.Up()
 					} else {
 						d.undisturbed(d.Open)
 						d.undisturbed(d.upgrade)
 					}
+
 					d.Set("/db/data", lifecycle.DeployedStopped)
 					d.Reach(lifecycle.Unresolved, "/web/site")
 					d.Up()
@@ -239,10 +250,12 @@ func TestRestoreRepeatsNoUnfinishedWork(t *testing.T) {
 				release := d.Infra.Hold(lifecycle.Stop, "/web/site")
 				begin(d)
 				time.Sleep(time.Second)
+
 				archive := d.backUp()
 				release()
 				time.Sleep(time.Minute)
 				d.Up()
+
 				for range 2 { // the second manager must also be ahead of the first
 					d.undisturbed(func() { d.takeOver(archive) })
 					d.Set("/web/site", lifecycle.DeployedStopped)
@@ -261,13 +274,16 @@ func TestRestoreHoldsRulesAndJobs(t *testing.T) {
 			"rules.autonomic/rest.drl":  "rule \"rest\"\nwhen\n\tcalm\nthen\n\trest\nend\n",
 			"scheduler/rest.properties": "job-name = rest\ncommand-file-name = rest\ncron = 0 * * * * ?\n",
 		})
+
 		d.Up()
 		d.Send(manager.SetRule{Do: manager.Accept})
+
 		d.undisturbed(func() {
 			d.takeOver(d.backUp())
 			time.Sleep(2 * time.Minute)
 			d.Send(manager.Raise{Event: "calm", Path: "/web/site"})
 		})
+
 		if story := d.story(); !strings.Contains(story, "rules are frozen") ||
 			!strings.Contains(story, "jobs are suspended") {
 			t.Error(story)
@@ -279,6 +295,7 @@ func TestRefusedRestoreLeavesNothing(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := newMoving(t, true)
 		archive := d.backUp()
+
 		passwords, err := d.Current().Generated().List(d.Name)
 		d.Must(err)
 		refused := func(archive []byte, want string) {
@@ -287,6 +304,7 @@ func TestRefusedRestoreLeavesNothing(t *testing.T) {
 				t.Errorf("got %v, want %s", err, want)
 			}
 		}
+
 		refused(archive, "a restore replaces none")
 		d.Remove()
 		d.changeHost()
@@ -297,6 +315,7 @@ func TestRefusedRestoreLeavesNothing(t *testing.T) {
 		d.Edit(fixture.Descriptor, "shop", "blog")
 		refused(archive, "the backup is of shop, not of blog")
 		d.Edit(fixture.Descriptor, "blog", "shop")
+
 		d.Must(filepath.WalkDir(filepath.Dir(d.Options.Root), func(name string, e fs.DirEntry, err error) error {
 			if err == nil && !e.IsDir() && filepath.Ext(name) != ".key" {
 				t.Errorf("%s is left", name)
@@ -308,10 +327,12 @@ func TestRefusedRestoreLeavesNothing(t *testing.T) {
 		d.Open()
 		d.Reach(lifecycle.NotDeployed)
 		d.Up()
+
 		runs := d.recipes.Runs()
 		if got := runs[len(runs)-1].Variables; got["Db_0_password"] != passwords[0].Value || got["Db_0_key"] != "used" {
 			t.Errorf("the last recipe got %v", got)
 		}
+
 		if names, _ := d.secrets.Names(); len(names) != 1 {
 			t.Errorf("the new host has the secrets %q", names)
 		}
@@ -324,6 +345,7 @@ func TestRestoreReadsFormat1(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	fixture.Run(t, func(t *testing.T) {
 		d := &moving{t: t, Deployment: fixture.New(t, fixture.App(t, "shop", nil))}
 		d.Options.Platforms[0].Kind = "processes"
@@ -343,6 +365,7 @@ func TestABackupHasTheReleaseAndNoDraft(t *testing.T) {
 		dir := t.TempDir()
 		const target = ".roboconf/targets/new.properties"
 		d.Write(fixture.Files{fixture.Graph: "Draft {", target: "handler = local\n"})
+
 		_, err := backup.Unpack(bytes.NewReader(d.backUp()), dir)
 		d.Must(err)
 		for name, want := range map[string]string{fixture.Graph: "Db.*", target: "local"} {
@@ -359,6 +382,7 @@ func TestAnUploadedApplicationStaysInTheRestoredDeployment(t *testing.T) {
 		d := newMoving(t, false)
 		d.Must(d.JoinUploaded(t.Context(), fixture.App(t, "blog", nil)))
 		d.takeOver(d.backUp())
+
 		blog, err := d.Of("blog")
 		d.Must(err)
 		if _, err := os.Stat(filepath.Join(blog.Source, fixture.Graph)); err != nil || !blog.Current().Uploaded() {

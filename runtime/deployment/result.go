@@ -30,11 +30,13 @@ func requestsOf(records []api.Record, id string) (list requests) {
 		status.VerbStartAll, status.VerbStopAll, status.VerbUndeployAll,
 		status.VerbRemove, status.VerbAdd, status.VerbRequest,
 	}
+
 	for _, r := range records {
 		if action := r.Did(); r.Operation == id && r.Kind == "operation" && slices.Contains(verbs, action.Verb) {
 			list = append(list, request{r.At, action})
 		}
 	}
+
 	return list
 }
 
@@ -45,6 +47,7 @@ func (r request) fulfilledBy(st manager.Status) (fulfilled, concerns bool) {
 	if !own && !strings.HasPrefix(st.Path, r.Path+"/") {
 		return false, false
 	}
+
 	known := !st.Unknown && st.Unreachable == nil
 	asks := func(state lifecycle.State) bool { return r.Verb == status.VerbRequest && r.State == state }
 	switch {
@@ -59,6 +62,7 @@ func (r request) fulfilledBy(st manager.Status) (fulfilled, concerns bool) {
 	case r.Verb == status.VerbRemove:
 		return !st.Dying, true
 	}
+
 	return true, true // a new instance is not subject to earlier requests
 }
 
@@ -71,12 +75,14 @@ func (list requests) progress(st manager.Status) (fulfilled, stale, failed bool)
 		if !concerns {
 			continue
 		}
+
 		f := st.Failure
 		fulfilled = ok
 		stale = stale || (!ok && !st.Since.After(r.at))
 		recent := f != nil && f.Time.After(r.at) && st.Since.After(r.at) // the clock of an agent can be ahead
 		failed = !ok && recent && !f.Retried() && !st.State.Transitive()
 	}
+
 	return fulfilled, stale, failed
 }
 
@@ -101,6 +107,7 @@ func (list requests) decided(statuses []manager.Status) bool {
 		}
 		all = all && fulfilled && !stale
 	}
+
 	return all
 }
 
@@ -117,8 +124,10 @@ func (s *Running) AwaitRequests(ctx context.Context, records []api.Record, id st
 		open = list.open(a.Statuses)
 		return list.decided(a.Statuses)
 	})
+
 	if errors.Is(err, api.ErrStuck) {
 		err = nil
 	}
+
 	return open, err
 }

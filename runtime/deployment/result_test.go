@@ -15,6 +15,7 @@ func TestResultOfRequests(t *testing.T) {
 	const started, stopped, absent = lifecycle.DeployedStarted, lifecycle.DeployedStopped, lifecycle.NotDeployed
 	asked := time.Unix(100, 0)
 	before := asked.Add(-time.Second)
+
 	after := asked.Add(time.Second)
 	never := time.Time{}
 	failure := func(at, next time.Time) *lifecycle.Failure { return &lifecycle.Failure{Time: at, Next: next} }
@@ -49,7 +50,9 @@ func TestResultOfRequests(t *testing.T) {
 		for text := range strings.SplitSeq(c.requests, ", ") {
 			records = append(records, api.Record{At: asked, Kind: "operation", Operation: "run", Text: i18n.Raw(text)})
 		}
+
 		c.server.Path = "/vm/server"
+
 		list := requestsOf(records, "run")
 		all := []status{{Path: "/vm", Machine: true, State: started}, c.server}
 		open := list.open(all)

@@ -62,7 +62,9 @@ func (s *Running) keepLabels(ctx context.Context) {
 				s.progress(i18n.FromError(err))
 			}
 		}
+
 		failed = err != nil
+
 		if target.Pause(ctx, pause) != nil {
 			return
 		}
@@ -73,10 +75,12 @@ func (s *Running) keepLabels(ctx context.Context) {
 func (s *Running) relabel(ctx context.Context) (failed error) {
 	s.relabeling.Lock()
 	defer s.relabeling.Unlock()
+
 	relabeler, ok := s.provider.Handler().(target.Relabeler)
 	if !ok || !s.relabels.Swap(false) {
 		return nil
 	}
+
 	f := s.Current()
 	for _, a := range f.Applications() {
 		f.Application = a
@@ -85,16 +89,19 @@ func (s *Running) relabel(ctx context.Context) (failed error) {
 			if !st.Machine || st.MachineID == "" || st.State == lifecycle.Undeploying {
 				continue
 			}
+
 			spec, err := f.specOf(s.provider, app, st)
 			if err == nil {
 				err = relabeler.Relabel(ctx, spec)
 			}
+
 			if err != nil && failed == nil && target.ClassOf(err) != target.NotFound {
 				failed = i18n.Errorf("%s may still have its former end and firewall: %w", st.Path, err)
 				s.relabels.Store(true)
 			}
 		}
 	}
+
 	return failed
 }
 
@@ -104,12 +111,14 @@ func (f Record) lostAgents(next Record, app managerd.App) i18n.Text {
 	if !f.Platform().Regional {
 		return ""
 	}
+
 	var paths []string
 	changed := ""
 	for _, st := range app.Statuses {
 		if !st.Machine || st.MachineID == "" {
 			continue
 		}
+
 		was := target.OverSSH(target.For(f.Target, st.Path, st.Component))
 		switch is := target.OverSSH(target.For(next.Target, st.Path, st.Component)); {
 		case was != is:
@@ -119,11 +128,14 @@ func (f Record) lostAgents(next Record, app managerd.App) i18n.Text {
 		default:
 			continue
 		}
+
 		paths = append(paths, st.Path)
 	}
+
 	if paths == nil {
 		return ""
 	}
+
 	return i18n.Textf("%s has changed, and would cut off the agents of %s: change it back, or first run "+
 		"roboconf destroy --at %s", changed, strings.Join(paths, ", "), shellword.Join(f.Environment))
 }

@@ -10,6 +10,7 @@ import (
 func TestAnotherServiceTypeReachesExistingMachines(t *testing.T) {
 	var f Record
 	f.Target = map[string]string{"handler": "kubernetes", targetkeys.ServiceType: "NodePort"}
+
 	same := f.needsRelabel(f.Target)
 	other := f.needsRelabel(map[string]string{"handler": "kubernetes"})
 	if same ||

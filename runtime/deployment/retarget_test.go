@@ -27,6 +27,7 @@ func TestTargetsThatCutOffAgentsAreRefused(t *testing.T) {
 		next := f
 		next.Target = maps.Clone(f.Target)
 		next.Target[tt.key] = tt.value
+
 		if got := f.lostAgents(next, app); !strings.HasPrefix(got.String(), tt.want) || (got == "") != (tt.want == "") {
 			t.Errorf("%+v: %q", tt, got)
 		}

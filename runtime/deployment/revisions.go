@@ -36,11 +36,13 @@ func (f *Record) withRevisions(t *template.Template, files *release.Choice) (_ *
 	} else if files.Revisions, err = f.revisions(); err != nil {
 		return nil, err
 	}
+
 	with := *t
 	with.App = plan.Revisions(secrets.RevisionsByPath(t.App, files.Revisions, func(m manager.Machine) []string {
 		properties, _ := platform.Described(t.App.Graph, m, t.Targets)
 		return f.containerSecrets(properties)
 	})).Apply(t.App)
+
 	return &with, nil
 }
 
@@ -65,6 +67,7 @@ func (f *Record) wantedRevisions(app api.App, all manager.Revisions) plan.Revisi
 	if app.Graph == nil {
 		return nil
 	}
+
 	deployed := &model.Application{Graph: app.Graph, Instances: app.Instances}
 	wanted := secrets.RevisionsByPath(deployed, all, func(m manager.Machine) []string {
 		return f.containerSecrets(app.Requested[m.Path])
@@ -75,6 +78,7 @@ func (f *Record) wantedRevisions(app api.App, all manager.Revisions) plan.Revisi
 			wanted[st.Path] = has[st.Path]
 		}
 	}
+
 	return wanted
 }
 
@@ -85,6 +89,7 @@ func (f Record) markChangedSecrets(list []api.Instance, app api.App) {
 	if err != nil { // plans report it
 		return
 	}
+
 	has := plan.RevisionsOf(app.Instances)
 	wanted := f.wantedRevisions(app, all)
 	for n := range list {
@@ -93,7 +98,9 @@ func (f Record) markChangedSecrets(list []api.Instance, app api.App) {
 		if reason == "" || i.State != lifecycle.DeployedStarted {
 			continue
 		}
+
 		i.Details = i18n.Join("; ", i.Details, reason)
+
 		if i.Upgrade != message.Redeploy.String() {
 			i.Upgrade = message.Restart.String()
 		}
@@ -108,6 +115,7 @@ func (f Record) MarkForOldManager(ctx context.Context, list []api.Instance) {
 	if all, _ := f.revisions(); len(all) == 0 { // plans report errors
 		return
 	}
+
 	if app, err := f.App(ctx); err == nil { // the states matter more
 		f.markChangedSecrets(list, app)
 	}

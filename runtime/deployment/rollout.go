@@ -43,20 +43,25 @@ func (s *Running) beginRollout(ctx context.Context, c Plan, release int, orBack 
 	if err := s.keepHosts(c); err != nil {
 		return 0, err
 	}
+
 	op, err := s.prepareRollout(ctx, c)
 	if err != nil || (len(op.Steps) == 0 && release == 0) {
 		return 0, err
 	}
+
 	op.Release = release
 	op.OrBack = orBack && !c.New
 	before, _ := s.manager.App(s.Name)
+
 	if err := s.request(ctx, op); err != nil {
 		return 0, err
 	}
+
 	err = s.manager.Wait(ctx, s.Name, func(a managerd.App) bool {
 		rolloutID = a.Rollout.ID
 		return rolloutID > before.Rollout.ID || a.Name == ""
 	})
+
 	return rolloutID, err
 }
 
@@ -68,18 +73,22 @@ func (s *Running) prepareRollout(ctx context.Context, c Plan) (op manager.Rollou
 			return op, err
 		}
 	}
+
 	if c.New {
 		// a rollout belongs to an application that exists
 		op.Steps[0].Op = nil
 		op.InPlace = c.from.App.Rollout
 		return op, s.Create(ctx, c)
 	}
+
 	if err := s.checkTrust(c); err != nil {
 		return op, err
 	}
+
 	if err := errors.Join(s.applySettings(ctx, c), s.keepData(c)); err != nil {
 		return op, err
 	}
+
 	op.Targets, err = s.defineTargets(ctx, c, true)
 	return op, err
 }
@@ -91,7 +100,9 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(api.A
 	if rolloutID == 0 {
 		return nil
 	}
+
 	report := func(kind api.PartKind, text i18n.Text) { progress(api.ApplyPart{Kind: kind, Text: text}) }
+
 	var r manager.RolloutStatus
 	told := -1
 	waited := ""
@@ -102,14 +113,17 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(api.A
 			told = r.Upgraded
 			report(api.PartUpgraded, i18n.Textf("rollout %d: upgraded %d of %d", r.ID, r.Upgraded, r.Upgrades))
 		}
+
 		at := fmt.Sprint(r.Stage, r.Begun) // the gates after two batches may have the same words
 		if r.ID == rolloutID && r.State == manager.RolloutRunning && r.Stage != "" && at != gate {
 			gate = at
 			waited = r.Reason
 			report(api.PartGate, i18n.Textf("rollout %d is at a gate: %s", r.ID, cmp.Or(r.ReasonText, r.StageText)))
 		}
+
 		return r.ID != rolloutID || r.State != manager.RolloutRunning || (r.Settling() && r.ID == 1 && r.Release <= 1)
 	}
+
 	err := context.DeadlineExceeded
 	for errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		if r.Reason != waited && r.Reason != "" && !r.Settling() {
@@ -120,9 +134,11 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(api.A
 		err = s.manager.Wait(within, s.Name, ended)
 		cancel()
 	}
+
 	if err != nil && ctx.Err() != nil {
 		err = ctx.Err()
 	}
+
 	switch {
 	case err != nil:
 		return err
@@ -133,9 +149,11 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(api.A
 	case r.Refused:
 		return i18n.Errorf(r.ReasonText)
 	}
+
 	text := r.Headline()
 	if len(r.Waiting) > 0 {
 		text = i18n.Textf("%s; not upgraded: %s", text, strings.Join(r.Waiting, ", "))
 	}
+
 	return api.ErrStuck.Errorf(text)
 }

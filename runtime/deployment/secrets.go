@@ -43,12 +43,14 @@ func secretUsesIn(t *template.Template, dir string, environments []string) (uses
 		if err != nil { // its plan reports that
 			continue
 		}
+
 		for _, u := range secrets.Uses(secrets.Stored(there.App)) {
 			if !slices.Contains(uses, u) {
 				uses = append(uses, u)
 			}
 		}
 	}
+
 	return uses
 }
 
@@ -72,6 +74,7 @@ func OwnerOf(root, dir, environment string) (Owner, error) {
 	if name == "" || dir == "" {
 		return Owner{}, api.ErrFiles.Errorf("%s has no application; name the folder of one with --site", dir)
 	}
+
 	source, err := absolute(dir)
 	return Owner{root, name, source, environment}, err
 }
@@ -143,10 +146,12 @@ func (f Record) grantedSecrets() []string {
 	if len(names) == 0 {
 		return nil
 	}
+
 	p, err := preferences.Read(f.settingsDir())
 	if err != nil {
 		return nil
 	}
+
 	settings := slices.AppendSeq(os.Environ(), maps.Values(p.All())) // the variables have the password of the broker
 	ofManager := slices.Concat(f.targetSecrets(), secret.NamesIn(settings...))
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(ofManager, name) })

@@ -82,19 +82,23 @@ func (f *Record) readSettings(dir, modelDir string, g *model.Graph) settings {
 			s.Keys = append(s.Keys, of)
 		}
 	}
+
 	p, _ := preferences.Read(dir)
 	add(setting{File: preferences.File}, p.All())
 	if limits, set, _ := p.Limits(); set {
 		s.Limits = &limits
 	}
+
 	if e, err := config.ReadEnvironment(os.DirFS(dir), f.Environment); err == nil {
 		add(setting{File: e.Name}, e.Map)
 	}
+
 	targets, _ := template.Targets(os.DirFS(modelDir), g)
 	for _, t := range targets {
 		unused := template.DockerTarget(targets, t.Component).File != t.File
 		add(setting{File: t.File, Component: t.Component, Unused: unused}, t.Properties())
 	}
+
 	return s
 }
 
@@ -105,16 +109,21 @@ func (f *Record) planSettings(where platform.Provider, c *Plan, files release.Ch
 	if !files.Deployed && (was.Version == 0 || !slices.Equal(was.Keys, now.Keys)) {
 		c.settingsPlan.next = &now
 	}
+
 	if c.New {
 		return nil
 	}
+
 	if dir := f.Releases().Dir(files.Kept.Current()); was.Version == 0 && dir != "" { // earlier managers stored none
 		was = f.readSettings(dir, dir, c.Before.Graph)
 	}
+
 	f.planLimits(c, was.Limits, now.Limits)
+
 	if files.Deployed || was.Version == 0 {
 		return nil
 	}
+
 	return f.describeChanges(where, c, was.Keys, now.Keys)
 }
 
@@ -124,19 +133,23 @@ func (f *Record) describeChanges(where platform.Provider, c *Plan, was, now []se
 		file string
 		line i18n.Text
 	}
+
 	groups := map[group][]string{}
 	for _, s := range slices.Concat(now, was) {
 		if slices.Contains(was, s) && slices.Contains(now, s) {
 			continue
 		}
+
 		if g := (group{s.File, f.lineFor(where, *c, s)}); g.line != "" {
 			groups[g] = appendNew(groups[g], []string{s.Key})
 			c.settingsPlan.changed = appendNew(c.settingsPlan.changed, []string{s.Key})
 		}
 	}
+
 	for g, keys := range groups {
 		lines = append(lines, i18n.Textf(g.line, g.file, strings.Join(keys, ", ")))
 	}
+
 	slices.SortFunc(lines, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
 	return lines
 }
@@ -147,9 +160,11 @@ func (f *Record) lineFor(where platform.Provider, c Plan, s setting) i18n.Text {
 		word, _, _ := strings.Cut(s.Key, ".")
 		return settingLines[word]
 	}
+
 	if c.Before.Graph.Component(s.Component) == nil || c.from.App.Graph.Component(s.Component) == nil {
 		return ""
 	}
+
 	machineWith := func(text string) map[string]string {
 		targets := []template.Target{{Component: s.Component, Default: true, Text: "handler = docker\n" + text}}
 		return f.sharedProperties(where, &template.Template{App: c.from.App, Targets: targets}, s.Component, nil)
@@ -157,6 +172,7 @@ func (f *Record) lineFor(where platform.Provider, c Plan, s setting) i18n.Text {
 	if s.Unused || maps.Equal(machineWith(""), machineWith(javaprops.Encode(s.Key, "1", ""))) {
 		return appliesElsewhere
 	}
+
 	return appliesToMachines
 }
 
@@ -168,11 +184,14 @@ func (f *Record) planLimits(c *Plan, was, now *manager.SetLimits) {
 		now = f.limitsOfOthers()
 		c.settingsPlan.limits = now
 	}
+
 	if now == nil || *now == active {
 		return
 	}
+
 	n := len(c.Diff.Steps) + 1
 	c.Diff.Steps = append(c.Diff.Steps, plan.Step{Number: n, Kind: plan.Scripts, Reason: preferences.File + " changed"})
+
 	if len(c.Diff.Phases) > 0 {
 		c.Diff.Phases = append(c.Diff.Phases, plan.Phase{First: n, Last: n, Text: "apply " + preferences.File})
 	}
@@ -189,6 +208,7 @@ func (f *Record) limitsOfOthers() *manager.SetLimits {
 			return &limits
 		}
 	}
+
 	return &manager.SetLimits{}
 }
 
@@ -198,17 +218,21 @@ func (s *Running) applySettings(ctx context.Context, c Plan) error {
 	if err != nil {
 		return err
 	}
+
 	limits, set, err := p.Limits()
 	if !set && err == nil && c.settingsPlan.limits != nil {
 		limits = *c.settingsPlan.limits
 		set = true
 	}
+
 	if set {
 		_, err = s.manager.Do(ctx, "", limits)
 	}
+
 	if err != nil || c.settingsPlan.next == nil {
 		return err
 	}
+
 	f := s.Current()
 	return jsonfile.Write(f.settingsFile(), c.settingsPlan.next)
 }

@@ -28,9 +28,11 @@ func (s *Running) Started(ctx context.Context) error {
 	if err := s.applyAddresses(ctx); err != nil { // a changed target alone starts no release
 		return err
 	}
+
 	if err := s.await(ctx, settled); err != nil {
 		return err
 	}
+
 	s.releases.Review()
 	return errors.Join(s.resumeAutomation(ctx), s.relabel(ctx), s.checkSite(ctx))
 }
@@ -40,6 +42,7 @@ func (s *Running) await(ctx context.Context, holds func(api.App) bool) error {
 	if err := s.manager.Sync(ctx); err != nil { // the snapshot must include the requests of the caller
 		return err
 	}
+
 	var app api.App
 	for since := time.Now(); ; {
 		done := false
@@ -50,7 +53,9 @@ func (s *Running) await(ctx context.Context, holds func(api.App) bool) error {
 			done = holds(app)
 			return done || app.Barrier != before
 		})
+
 		cancel()
+
 		boots := func(st manager.Status) bool { return s.boots(app, st, time.Now()) }
 		cause, _ := app.Status(app.Barrier.Path)
 		switch {

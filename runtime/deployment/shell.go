@@ -15,13 +15,16 @@ import (
 func Shell(ctx context.Context, f Record, path string, t platform.Terminal, command ...string) (int, error) {
 	here := f.openProvider(nil)
 	defer here.Close()
+
 	m, err := nearestMachine(ctx, f, here, path)
 	if err != nil {
 		return 0, err
 	}
+
 	if len(command) == 0 {
 		command = []string{"sh", "-c", "exec $(command -v bash || echo sh) -l"}
 	}
+
 	return here.Shell(ctx, m, t, command)
 }
 
@@ -39,6 +42,7 @@ func nearestMachine(ctx context.Context, f Record, here platform.Provider, path 
 	if len(all) == 0 && err != nil {
 		return platform.Machine{}, err
 	}
+
 	if len(all) == 0 {
 		slices.Sort(scopes)
 		known := i18n.Text("roboconf up makes them")
@@ -47,6 +51,7 @@ func nearestMachine(ctx context.Context, f Record, here platform.Provider, path 
 		}
 		return platform.Machine{}, i18n.Errorf("find the machine of %s: %s has none; %s", path, f.Name, known)
 	}
+
 	return slices.MaxFunc(all, func(x, y platform.Machine) int {
 		return cmp.Or(len(x.Key.Scope)-len(y.Key.Scope), x.Key.Gen-y.Key.Gen)
 	}), nil

@@ -32,13 +32,16 @@ func (s *Running) writeDurations(app *model.Application) error {
 	if to == "" || s.opt.Durations == nil {
 		return nil
 	}
+
 	script, err := s.opt.Durations(s.Source, app)
 	if err != nil {
 		return err
 	}
+
 	rules, err := json.Marshal(script)
 	if err != nil {
 		return i18n.Errorf("write how long recipes last: %w", err)
 	}
+
 	return writePrivate(to, rules)
 }

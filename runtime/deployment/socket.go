@@ -27,9 +27,11 @@ func (f Record) MakeSocket() (string, error) {
 	if near := f.path(socketName); len(near) <= longest {
 		return near, nil
 	}
+
 	if err := f.RemoveSocket(); err != nil { // of a killed manager
 		return "", err
 	}
+
 	dir, err := os.MkdirTemp("", "roboconf-")
 	if err == nil && len(filepath.Join(dir, socketName)) > longest {
 		err = os.Remove(dir)
@@ -37,9 +39,11 @@ func (f Record) MakeSocket() (string, error) {
 			dir, err = os.MkdirTemp("/tmp", "roboconf-")
 		}
 	}
+
 	if err != nil {
 		return "", i18n.Errorf("make a folder for the control socket: %w", err)
 	}
+
 	at := filepath.Join(dir, socketName)
 	return at, writePrivate(f.path(socketFile), []byte(at))
 }
@@ -49,10 +53,12 @@ func (f Record) Socket() (string, error) {
 	if near := f.path(socketName); len(near) <= longest {
 		return near, nil
 	}
+
 	at, err := os.ReadFile(f.path(socketFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
+
 	return string(at), err
 }
 
@@ -62,11 +68,13 @@ func (f Record) RemoveSocket() error {
 	if err != nil || at == "" || at == f.path(socketName) {
 		return err
 	}
+
 	for _, file := range []string{at, filepath.Dir(at), f.path(socketFile)} {
 		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return i18n.Errorf("remove the control socket: %w", err)
 		}
 	}
+
 	return nil
 }
 

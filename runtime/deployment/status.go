@@ -22,6 +22,7 @@ func (f Record) LastOutput(path, op string) []string {
 	for _, l := range outputlog.Last(f.path(f.logName()), path, op, searched) {
 		texts = append(texts, l.Text)
 	}
+
 	return excerpt(texts)
 }
 
@@ -41,6 +42,7 @@ func excerpt(lines []string) []string {
 			return slices.Concat([]string{line, "…"}, lines[first:])
 		}
 	}
+
 	return lines[first:]
 }
 
@@ -54,28 +56,41 @@ func (f Record) instances(g *model.Graph, list []manager.Status) []api.Instance 
 			out[i].Waits, out[i].WaitsOutline = reasonsOf(present.Why(s.Path))
 		}
 	}
+
 	return out
 }
 
 // instance converts one status.
 func (f Record) instance(present *explain.Present, s manager.Status) api.Instance {
 	i := api.Instance{
-		Path: s.Path, Component: s.Component, Machine: s.Machine, State: s.State, Since: s.Since, Address: s.Address,
-		MachineID: s.MachineID, Job: s.Job, UpdateFailed: s.UpdateFailed(), Unknown: s.Unknown,
+		Path:            s.Path,
+		Component:       s.Component,
+		Machine:         s.Machine,
+		State:           s.State,
+		Since:           s.Since,
+		Address:         s.Address,
+		MachineID:       s.MachineID,
+		Job:             s.Job,
+		UpdateFailed:    s.UpdateFailed(),
+		Unknown:         s.Unknown,
 		UsesUnreachable: s.UsesUnreachable,
 	}
+
 	if u := s.Unreachable; u != nil {
 		i.Unreachable = &api.Unreachable{Machine: u.Machine, Since: u.Since, Reason: u.Why, Withdrawn: u.Withdrawn}
 	}
+
 	if s.Failure != nil {
 		i.Problem = s.Failure.Words()
 		if !s.Failure.Next.IsZero() {
 			i.Problem = i18n.Textf("%s; %s", i.Problem, s.Failure.Retry(time.Now()))
 		}
+
 		if !s.Service || s.Failure.Cause.Output != "" { // otherwise the last lines are those of an earlier process
 			i.Output = f.LastOutput(s.Path, s.Failure.Operation)
 		}
 	}
+
 	describe(&i, s, present.Summary(s))
 	return i
 }
@@ -90,12 +105,14 @@ func describe(i *api.Instance, s manager.Status, sum explain.Summary) {
 	i.Age = s.Age
 	i.Weight = s.Weight
 	i.Surge = s.Surge
+
 	if word, _ := i.Now(); word.Pack() != sum.Word.Pack() && s.Unreachable == nil {
 		i.Condition = sum.Word
 		i.Details = sum.Reason()
 	} else if s.Service && s.State == lifecycle.Starting {
 		i.Details = sum.Reason()
 	}
+
 	if s.Failure != nil && explain.Failing(s) {
 		i.Cause = s.Failure.Cause
 	}

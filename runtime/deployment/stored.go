@@ -15,9 +15,11 @@ import (
 // StoredStatus returns the status that the last manager stored. The caller holds the lock.
 func (f Record) StoredStatus() (api.Status, error) {
 	st := f.RecordedStatus()
+
 	if err := f.superseded(); err != nil {
 		return st, err
 	}
+
 	app, err := f.StoredApp(f.Name)
 	if app.Graph != nil {
 		st.Instances = f.instances(app.Graph, app.Statuses)
@@ -26,6 +28,7 @@ func (f Record) StoredStatus() (api.Status, error) {
 		f.markChangedSecrets(st.Instances, app)
 		f.Releases().AddTo(&st, app)
 	}
+
 	return st, err
 }
 
@@ -36,11 +39,13 @@ func (f Record) StoredApp(name string) (managerd.App, error) {
 	if err != nil {
 		return managerd.App{}, f.withAdvice(err)
 	}
+
 	for _, a := range apps {
 		if a.Name == name {
 			return a, nil
 		}
 	}
+
 	return managerd.App{}, nil
 }
 
@@ -60,6 +65,7 @@ func (f Record) StoredHistory(q store.Query) ([]store.Record, error) {
 	if err != nil {
 		return nil, f.withAdvice(err)
 	}
+
 	all, err := s.History(q)
 	return all, errors.Join(err, s.Close())
 }

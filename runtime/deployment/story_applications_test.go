@@ -21,12 +21,14 @@ func twoApplications(t *testing.T) (one, two story) {
 	one.Edit(fixture.Descriptor, "version", "exports-prefix = One\nexports = Server.ip as ip\nversion")
 	one.Options.Domain = "demo"
 	one.Up()
+
 	two = one.join(fixture.App(t, "two", fixture.Files{
 		startScript: sh("echo I got $One_0_ip"),
 		fixture.Graph: `
 			VM { installer: target; children: Server; }
 			Server { installer: script; exports: ip; imports: external One.ip; }`,
 	}))
+
 	wantIs(t, two.update(forward).err, api.ErrStuck)
 	two.wantStarted(1, 2)
 	return one, two
@@ -35,6 +37,7 @@ func twoApplications(t *testing.T) (one, two story) {
 // join adds an application, whose name is that of its folder.
 func (s story) join(source string) story {
 	s.t.Helper()
+
 	s.Must(s.Join(source))
 	other := *s.Deployment
 	running, err := s.Of(filepath.Base(source))
@@ -42,6 +45,7 @@ func (s story) join(source string) story {
 	other.Running = running
 	other.Options.Source = source
 	other.Events = deploymenttest.Observe(s.t, s.Manager(), running.Name)
+
 	return story{&other, s.t}
 }
 
@@ -77,6 +81,7 @@ func TestApplicationsDoNotAffectEachOther(t *testing.T) {
 		if len(one.Faults()) != 0 || len(two.Faults()) != 1 {
 			t.Errorf("the faults are %v and %v", one.Faults(), two.Faults())
 		}
+
 		two.Reach(lifecycle.Problem, "/vm")
 		two.Must(two.Inject("heal"))
 		two.Reach(lifecycle.DeployedStarted)
@@ -101,6 +106,7 @@ func TestApplicationIsRemovedAlone(t *testing.T) {
 		one, two := twoApplications(t)
 		two.Send(bindOne)
 		two.Reach(lifecycle.DeployedStarted)
+
 		var progress wait.Log[string]
 		one.Must(one.RequestDown(t.Context(), func(r api.Report) { progress.Add(r.Text.String()) }))
 		want(t, strings.Join(progress.Since(0), "\n"),

@@ -45,24 +45,30 @@ func TestDownCancelsAHangingStart(t *testing.T) {
 // A stop recipe without progress is killed after the grace period, which is longer in an environment.
 func TestDownKillsAHangingStop(t *testing.T) {
 	t.Parallel()
+
 	for name, grace := range map[string]time.Duration{"lab": removal.Grace, "environment": 5 * time.Minute} {
 		t.Run(name, func(t *testing.T) {
 			fixture.Run(t, func(t *testing.T) {
 				s := shop(t, fixture.Files{stopScript: sh()})
 				s.Options.Beat = 5 * time.Second
+
 				if name == "environment" {
 					s.inEnvironment()
 				}
+
 				s.Up()
 				s.Infra.Hold(lifecycle.Stop, "/vm/server")
 				began := time.Now()
+
 				want(t, strings.Join(s.Remove(), "\n"),
 					`^waiting for /vm/server \(stopping\); without progress for `+
 						grace.String()+` it is ended by force$`,
 					`^not undeployed cleanly: /vm/server: its recipe took too long$`)
+
 				if took := time.Since(began); took < grace || took > grace+5*time.Second {
 					t.Errorf("it took %s, want %s", took, grace)
 				}
+
 				s.wantRemoved()
 			})
 		})
@@ -86,6 +92,7 @@ func TestDownWithoutAManager(t *testing.T) {
 		s := shop(t, nil)
 		s.Up()
 		s.Close()
+
 		var progress string
 		_, err := s.Host().Down(t.Context(), "shop", s.Options.Log, func(r api.Report) {
 			progress += r.Text.String() + "\n"
@@ -105,14 +112,17 @@ func TestDownWaitsForASlowManager(t *testing.T) {
 		s := shop(t, nil)
 		s.Up()
 		s.Close()
+
 		lock, err := filelock.Open(filepath.Join(s.Current().Dir, "lock"))
 		s.Must(err)
 		time.AfterFunc(time.Minute, func() { _ = lock.Close() })
+
 		at, err := s.Current().MakeSocket()
 		s.Must(err)
 		socket, err := net.Listen("unix", at)
 		s.Must(err)
 		defer socket.Close()
+
 		answerOnce := func(http.ResponseWriter, *http.Request) { _ = socket.Close() } // an open socket stops the time
 		go func() { _ = http.Serve(socket, http.HandlerFunc(answerOnce)) }()
 		_, err = s.Host().Down(t.Context(), "shop", s.Options.Log, func(api.Report) {})
@@ -129,6 +139,7 @@ func TestManagerIsAwayWhileARecipeEnds(t *testing.T) {
 		ran := s.RecordRecipes()
 		release := s.Infra.Hold(lifecycle.Start, "/back/mysql")
 		guestbooks := []string{"/app1/tomcat/guestbook", "/app2/tomcat/guestbook"}
+
 		s.Request()
 		s.Reach(lifecycle.DeployedStarted, "/app1/tomcat", "/app2/tomcat")
 		s.Reach(lifecycle.Unresolved, guestbooks[0], guestbooks[1], "/front/haproxy")
@@ -140,11 +151,13 @@ func TestManagerIsAwayWhileARecipeEnds(t *testing.T) {
 		})
 
 		s.Up()
+
 		counts := ran.Counts()
 		delete(counts, "update /front/haproxy")
 		if len(counts) != 12 || slices.Max(slices.Collect(maps.Values(counts))) != 1 { // deploy and start of six
 			t.Errorf("these recipes ran: %v", counts)
 		}
+
 		s.Events.Sync(t)
 		var started []string
 		for _, e := range s.Events.Since(0) {
@@ -152,10 +165,12 @@ func TestManagerIsAwayWhileARecipeEnds(t *testing.T) {
 				started = append(started, e.Path)
 			}
 		}
+
 		first := slices.Index(started, "/back/mysql")
 		if first < 0 || first > slices.Index(started, guestbooks[0]) || first > slices.Index(started, guestbooks[1]) {
 			t.Errorf("the next manager hears of these starts: %q", started)
 		}
+
 		s.Remove()
 	})
 }
@@ -180,6 +195,7 @@ func TestExpiredEnvironmentIsRemoved(t *testing.T) {
 		if age := time.Since(s.Created); age < 70*time.Minute || age > 71*time.Minute {
 			t.Errorf("it is removed after %s", age)
 		}
+
 		synctest.Wait()
 		want(t, fmt.Sprint(s.Events.Since(0)),
 			`expire in 1h0m; .*expire in 10m; .*have expired; their manager removes them.*/vm/server STOPPING`)
@@ -190,14 +206,17 @@ func TestExpiredEnvironmentIsRemoved(t *testing.T) {
 // Without expired = remove, and in a protected environment, machines outlive their end.
 func TestExpiredEnvironmentStays(t *testing.T) {
 	t.Parallel()
+
 	for _, expired := range []string{"keep", "remove"} {
 		t.Run(expired, func(t *testing.T) {
 			fixture.Run(t, func(t *testing.T) {
 				s := shop(t, nil)
 				s.inEnvironment("expires", "1m", "expired", expired)
+
 				if expired == "remove" {
 					s.Edit(".roboconf/environments/prod.properties", "\n", "\nprotected = true\n")
 				}
+
 				s.Up()
 				s.manage()
 				s.awaitText("machines have expired; they stay")
@@ -216,6 +235,7 @@ func TestNewEndOfAnEnvironment(t *testing.T) {
 		s.Up()
 		s.Close()
 		s.Options.Target = targetWith("expires", "1m", "expired", "remove")
+
 		p, err := deployment.Preview(t.Context(), s.Options, release.Wanted{})
 		s.Must(err)
 		wantError(t, p.Summary().Blocked(), "expired = remove would remove /vm now or within ten minutes")
@@ -225,6 +245,7 @@ func TestNewEndOfAnEnvironment(t *testing.T) {
 		want(t, strings.Join(planline.Strings(p.Notes), "\n"), "machines expire at .*; then their manager removes them")
 		s.Open()
 		s.manage()
+
 		wait.True(t, "the new label of the machine", func() bool {
 			list, _ := s.Infra.Handler().List(t.Context(), nil, "")
 			return len(list) == 1 && list[0].Origin.Expires.Equal(s.Created.Add(8*time.Hour))
@@ -238,14 +259,17 @@ func TestOrphanIsFoundAndRemoved(t *testing.T) {
 		s := sample(t, "hello")
 		s.Up()
 		s.Close()
+
 		lost := target.Key{Domain: s.Domain, App: s.Name, Scope: "/lost", Gen: 1}
 		spec := target.Spec{Key: lost, Properties: targetWith("fake.image", "any")}
 		_, err := s.Infra.Handler().Create(t.Context(), spec)
 		s.Must(err)
+
 		list, err := deployment.Orphans(t.Context(), s.Current())
 		if err != nil || len(list) != 1 || list[0].Path != "/lost" || !list[0].Certain {
 			t.Fatalf("the orphans are %+v, %v", list, err)
 		}
+
 		s.Must(list[0].Remove(t.Context()))
 		if left := s.Infra.Machines(); len(left) != 1 || left[0].Key.Scope != "/vm" {
 			t.Errorf("these machines are left: %v", left)
@@ -262,10 +286,12 @@ func TestRemovedMachineIsReplaced(t *testing.T) {
 		first := s.Infra.Machines()[0]
 		s.Infra.Unplug("/vm")
 		s.Infra.Kill(first.Key, target.Absent, "")
+
 		list, err := deployment.Drifts(t.Context(), s.Current())
 		if err != nil || len(list) != 1 || list[0].Path != "/vm" || list[0].Has != api.Gone {
 			t.Fatalf("the drifts are %+v, %v", list, err)
 		}
+
 		s.Expect("/vm")
 		s.Open()
 		s.Must(s.ResolveDrift(t.Context(), api.DriftRequest{Drift: list[0], Choice: api.DriftReplace}))

@@ -29,12 +29,15 @@ func TestFaultsOfAMachine(t *testing.T) {
 		s := sample(t, "hello")
 		s.Up()
 		s.Expect("/vm")
+
 		for _, line := range []string{"partition /vm", "pause /vm", "kill /vm", "halt /vm", "crash /vm"} {
 			s.Must(s.Inject(line))
+
 			held := s.Status().Faults
 			if len(held) != 1 || held[0].Fault != line {
 				t.Fatalf("%s is listed as %+v", line, held)
 			}
+
 			s.Reach(lifecycle.Problem, "/vm")
 			s.Must(s.Inject(held[0].Ends))
 			s.Reach(lifecycle.DeployedStarted)
@@ -42,6 +45,7 @@ func TestFaultsOfAMachine(t *testing.T) {
 				t.Errorf("after %s: %+v", line, held)
 			}
 		}
+
 		s.Must(s.Inject("destroy /vm"))
 		s.Reach(lifecycle.NotDeployed, "/vm")
 		s.Send(manager.DeployAndStart{})
@@ -76,6 +80,7 @@ func TestStoppedBroker(t *testing.T) {
 		if held := s.Faults(); len(held) != 1 || held[0].Fault != "broker stop" || held[0].Ends != "broker start" {
 			t.Errorf("the faults are %+v", held)
 		}
+
 		wantError(t, s.Inject("broker restart"), "broker restart: the broker is stopped already")
 		s.Send(manager.Request{Path: "/vm/server", State: lifecycle.DeployedStopped})
 		time.Sleep(time.Minute)
@@ -99,12 +104,14 @@ func TestBrokerThatEndsIsStartedAgain(t *testing.T) {
 			s.Set("/vm/server", lifecycle.DeployedStopped)
 			s.Set("/vm/server", lifecycle.DeployedStarted)
 		}
+
 		s.awaitText("the broker ended by itself; starting it again")
 		select {
 		case <-s.Brokers().Gone():
 			t.Error("the broker counts as gone")
 		default:
 		}
+
 		s.Remove()
 	})
 }
@@ -114,10 +121,12 @@ func TestBrokerThatKeepsEndingEndsTheManager(t *testing.T) {
 		s := sample(t, "hello")
 		s.Up()
 		ended := s.manage()
+
 		for range 3 {
 			s.Memory.Crash(brokers.Embedded)
 			synctest.Wait()
 		}
+
 		wantError(t, <-ended, "the broker stopped unexpectedly")
 	})
 }
@@ -125,6 +134,7 @@ func TestBrokerThatKeepsEndingEndsTheManager(t *testing.T) {
 // A user who presses Ctrl-C when the broker is gone waits for what can still be done, not for the broker.
 func TestDownWithoutABroker(t *testing.T) {
 	t.Parallel()
+
 	for _, recipes := range []string{platform.Simulated, platform.Run} {
 		t.Run(recipes, func(t *testing.T) {
 			fixture.Run(t, func(t *testing.T) {
@@ -136,6 +146,7 @@ func TestDownWithoutABroker(t *testing.T) {
 				s.Memory.Crash(brokers.Embedded)
 				<-s.Brokers().Gone()
 				s.awaitText("the broker cannot be started again: it is broken")
+
 				began := time.Now()
 				s.Remove()
 				if time.Since(began) > 5*time.Second {
@@ -152,6 +163,7 @@ func TestBrokerThatCannotStartIsNotKept(t *testing.T) {
 		failing := s.Options
 		failing.Broker = "amqp://me:$%7Bsecret:missing%7D@broker.invalid"
 		failing.Secret = func(name string) (string, error) { return "", errors.New("no secret " + name) }
+
 		_, err := deployment.Open(t.Context(), failing)
 		wantError(t, err, "no secret missing")
 		s.wantRemoved()
@@ -173,16 +185,19 @@ func switching(t *testing.T) (s story, unchanged func()) {
 	ran := s.RecordRecipes()
 	s.Up()
 	time.Sleep(time.Second) // updates follow the starts
+
 	starts := s.Infra.Starts()
 	runs := ran.Counts()
 	return s, func() {
 		t.Helper()
+
 		s.Events.Await(t, "the end of the switch", func(managerd.App) bool { return s.Current().Next == nil })
 		s.Reach(lifecycle.DeployedStarted)
 		if s.Infra.Starts() != starts || !maps.Equal(ran.Counts(), runs) {
 			t.Errorf("%d starts of agents, before %d; recipes: %v, before %v",
 				s.Infra.Starts(), starts, ran.Counts(), runs)
 		}
+
 		s.Set("/back/mysql", lifecycle.DeployedStopped)
 		s.Reach(lifecycle.Unresolved, "/app1/tomcat/guestbook", "/app2/tomcat/guestbook")
 		s.Set("/back/mysql", lifecycle.DeployedStarted)
@@ -204,6 +219,7 @@ func TestSwitchOfBrokers(t *testing.T) {
 		if s.Memory.Exists(brokers.Embedded) {
 			t.Error("the embedded broker is not removed")
 		}
+
 		unchanged()
 		s.Close()
 		s.Options.Broker = brokers.Embedded
@@ -224,6 +240,7 @@ func TestSwitchToABrokerThatDoesNotWork(t *testing.T) {
 			wantNot(t, fmt.Sprint(err), "hunter2")
 			s.wantBroker(brokers.Embedded)
 		}
+
 		unchanged()
 	})
 }
@@ -233,11 +250,13 @@ func TestSwitchWaitsForAnAgent(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		s, _ := switching(t)
 		s.Expect("/app1")
+
 		plug := s.Infra.Unplug("/app1")
 		s.Must(s.Brokers().Switch(t.Context(), brokers.RabbitMQ, func(i18n.Text) {}))
 		if b := s.Status().Broker; b.Kind != "embedded" || b.Next != "rabbitmq" {
 			t.Errorf("the status says %+v", b)
 		}
+
 		const busy = "agents are still going from"
 		wantError(t, s.Brokers().Switch(t.Context(), brokers.Container, func(i18n.Text) {}), busy)
 		wantError(t, s.Inject("broker stop"), busy)
@@ -265,6 +284,7 @@ func TestCredentialsOfAnExistingBroker(t *testing.T) {
 		s.Options.Broker = ""
 		s.Open()
 		s.Set("/vm/server", lifecycle.DeployedStopped)
+
 		record, err := os.ReadFile(filepath.Join(s.Dir, "site.json"))
 		s.Must(err)
 		status := fmt.Sprintf("%+v", s.Status())

@@ -15,11 +15,13 @@ func TestHealLeavesNoStaleSuccess(t *testing.T) {
 		s.Up()
 		s.Expect("/vm")
 		s.Must(s.Inject("kill /vm"))
+
 		plug := s.Infra.Unplug("/vm")
 		s.Must(s.Inject("heal"))
 		if s.Status().Settled() {
 			t.Error("the application counts as settled, although no agent was heard since the kill")
 		}
+
 		plug()
 		s.Reach(lifecycle.DeployedStarted)
 	})
@@ -31,6 +33,7 @@ func TestHealEndsWhenTheAgentAnswers(t *testing.T) {
 		s.Send(bindOne)
 		s.Reach(lifecycle.DeployedStarted)
 		s.Expect("/vm")
+
 		for _, line := range []string{"kill /vm", "halt /vm", "crash /vm"} {
 			s.Must(s.Inject(line))
 			began := time.Now()

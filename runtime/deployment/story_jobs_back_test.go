@@ -30,16 +30,19 @@ func TestAbortAndOrBackRunNoJob(t *testing.T) {
 					"graph/Migration/recipe.properties": "job = true\nrestart = no\n", migrate: sh("echo first"),
 					startScript: sh(), serverRecipe: "restart = no\n", model.RolloutFile: "",
 				})
+
 				s.Expect("/vm", "/vm2")
 				s.Up()
 				s.Write(fixture.Files{migrate: sh("echo second", tt.end)})
 				s.begin(updateOptions{OrBack: tt.orBack}, "exit 3")
+
 				if !tt.orBack {
 					s.Events.Await(t, "the pause", func(a managerd.App) bool {
 						return a.Rollout.State == manager.RolloutPaused
 					})
 					s.Send(manager.AbortRollout{})
 				}
+
 				s.awaitRolloutOf(3)
 				want(t, s.output("/vm2/job"), `\A.*first\n.*second\n\z`)
 			})

@@ -27,6 +27,7 @@ func rolling(t *testing.T) story {
 		startScript: sh("echo first"), stopScript: sh(), serverRecipe: "restart = no\n",
 		fixture.Instances: twoServers, model.RolloutFile: "",
 	})
+
 	s.Expect("/vm", "/vm2")
 	s.Up()
 	return s
@@ -44,13 +45,16 @@ func (s story) begin(w release.Wanted, script ...string) int {
 // wantReleases checks the releases, written as "1 good, 2 failed, 3=1 good".
 func (s story) wantReleases(wanted string) {
 	s.t.Helper()
+
 	synctest.Wait()
 	list, err := s.Releases().Describe(s.Present())
 	s.Must(err)
+
 	var words []string
 	for _, r := range list {
 		words = append(words, strings.Replace(fmt.Sprintf("%d=%d %s", r.Number, r.Returns, r.Result), "=0", "", 1))
 	}
+
 	if got := strings.Join(words, ", "); got != wanted {
 		s.t.Errorf("the releases are %q, want %q", got, wanted)
 	}
@@ -71,6 +75,7 @@ func TestReleaseBecomesGoodWithoutAClient(t *testing.T) {
 		s := rolling(t)
 		s.awaitRolloutOf(s.begin(forward, "echo second"))
 		s.wantReleases("1 good, 2 good")
+
 		list, _ := s.Releases().Describe(s.Present())
 		if r := list[1]; !r.Current || r.Changed != 1 || r.Changes[0] != startScript || list[0].Current {
 			t.Errorf("%+v", list)
@@ -84,12 +89,14 @@ func TestReleaseThatKeepsCrashingHasFailed(t *testing.T) {
 		s := shop(t, fixture.Files{startScript: sh(), serverRecipe: "run = serve\n"})
 		s.Expect("/vm", "/vm/server")
 		s.Up()
+
 		crashThrice := func() {
 			for range 3 {
 				s.Infra.Services.Kill("/vm/server")
 				time.Sleep(3 * time.Second)
 			}
 		}
+
 		s.awaitRolloutOf(s.begin(updateOptions{OrBack: true}, "echo second"))
 		time.Sleep(2 * time.Minute)
 		crashThrice()
@@ -108,6 +115,7 @@ func TestBackToAnyKeptRelease(t *testing.T) {
 		s := rolling(t)
 		s.awaitRolloutOf(s.begin(forward, "echo second"))
 		s.awaitRolloutOf(s.begin(forward, "echo third"))
+
 		out := s.succeed(updateOptions{Back: true, Restart: true, Release: 1}, 4)
 		want(t, out.lines, "this returns to release 1")
 		want(t, out.progress, `^rollout 4: upgraded 1 of 2$`)
@@ -126,12 +134,15 @@ func TestOldReleasesAreRemoved(t *testing.T) {
 			s.Write(fixture.Files{startScript: sh(fmt.Sprint("exit ", n+1))})
 			wantIs(t, s.update(forward).err, api.ErrStuck)
 		}
+
 		synctest.Wait()
+
 		list, err := s.Releases().Describe(s.Present())
 		folders, _ := os.ReadDir(s.releasesDir())
 		if err != nil || len(list) != release.Kept+1 || list[0].Number != 2 || len(folders) != len(list)+1 {
 			t.Fatalf("%d folders for %+v: %v", len(folders), list, err)
 		}
+
 		s.succeed(back, 4)
 		want(t, s.output("/vm/server"), `second\n\z`)
 	})
@@ -145,14 +156,17 @@ func TestStatusNamesTheReleaseOfEachInstance(t *testing.T) {
 			s.Write(fixture.Files{startScript: sh("echo " + text)})
 			s.succeed(forward, 2)
 		}
+
 		st := s.Status()
 		if i := st.Instances[1]; st.Release.Number != 3 || i.Release.Number != 1 || i.Upgrade != "restart" ||
 			i.Condition.String() != "outdated" {
 			t.Errorf("%v: %+v", st.Release, i)
 		}
+
 		if p := s.plan(forward).Summary(); !p.Empty || !p.Same || len(p.Behind) != 1 {
 			t.Errorf("the plan is %+v", p)
 		}
+
 		s.wantReleases("1 good, 2 applied, 3 applied")
 		s.succeed(withRestart, 2)
 		s.wantReleases("1 good, 2 applied, 3 good")
@@ -165,6 +179,7 @@ func TestNewFilesReplaceTheOpenRollout(t *testing.T) {
 		release := s.Infra.Hold(lifecycle.Stop, "/vm/server")
 		second := s.begin(forward, "echo second")
 		s.Reach(lifecycle.Stopping, "/vm/server")
+
 		third := s.begin(forward, "echo third")
 		wantIs(t, s.Releases().Await(t.Context(), second, func(api.ApplyPart) {}), api.ErrReplaced)
 		release()
@@ -183,11 +198,13 @@ func TestTheSameFilesContinueAPausedRollout(t *testing.T) {
 		s.Send(manager.PauseRollout{})
 		release()
 		wantIs(t, s.Releases().Await(deploymenttest.Context(t), second, func(api.ApplyPart) {}), api.ErrStuck)
+
 		paused := s.Status().Rollout
 		want(t, s.succeed(forward, 4).lines, fmt.Sprint("this continues rollout ", paused.ID))
 		if now := s.Status().Rollout; now.ID != paused.ID || now.State != manager.RolloutDone {
 			t.Errorf("the rollout is %+v", now)
 		}
+
 		s.wantReleases("1 good, 2 good")
 	})
 }
@@ -214,6 +231,7 @@ func TestAbortReturnsAfterTheEndOfTheManager(t *testing.T) {
 		s.Send(manager.AbortRollout{})
 		s.Close()
 		release()
+
 		for range 2 { // it is begun once
 			s.Open()
 			s.awaitRolloutOf(3)
@@ -230,6 +248,7 @@ func TestReleaseWithoutItsRolloutIsAbsent(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		s := rolling(t)
 		s.Close()
+
 		file := filepath.Join(s.releasesDir(), "releases.json")
 		deploymenttest.Edit(t, file, "\n  ]", `, {"number": 2, "result": "pending", "folder": "2", "first": 2}]`)
 		fixture.Write(t, s.releasesDir(), fixture.Files{"2/half": ""})
@@ -249,6 +268,7 @@ func TestFilesOfEarlierVersionsBecomeReleases(t *testing.T) {
 		s := rolling(t)
 		s.awaitRolloutOf(s.begin(forward, "echo second"))
 		s.Close()
+
 		in := func(name string) string { return filepath.Join(s.releasesDir(), name) }
 		s.Must(errors.Join(os.Rename(in("1"), in("good")), os.Rename(in("2"), in("applied")),
 			os.Remove(in("releases.json")), os.WriteFile(in("unproven"), nil, 0o600)))

@@ -96,6 +96,7 @@ func TestBackAfterAnAutomaticRollbackChangesNothing(t *testing.T) {
 		if out := s.succeed(updateOptions{Back: true, Restart: true}, 4); !out.plan.Empty() {
 			t.Errorf("back has a plan:\n%s", out.lines)
 		}
+
 		s.wantReleases("1 good, 2 good, 3 failed, 4=2 good")
 
 		s.succeed(updateOptions{Back: true, Restart: true, Release: 1}, 4)

@@ -15,11 +15,13 @@ import (
 func TestRolloutFileOfAnEnvironment(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		const file = ".roboconf/environments/prod.rollout"
+
 		s := shop(t, fixture.Files{
 			startScript:                           sh(),
 			model.RolloutFile:                     "at most 2 Server\n",
 			".roboconf/environments/test.rollout": "wrong\n",
 		})
+
 		has := func(lines string) {
 			t.Helper()
 			synctest.Wait()
@@ -27,6 +29,7 @@ func TestRolloutFileOfAnEnvironment(t *testing.T) {
 				return fmt.Sprint(rollout.Of(a.Automation.Scripts)) == lines
 			})
 		}
+
 		s.inEnvironment()
 		s.Up()
 		has("[at most 2 Server]")

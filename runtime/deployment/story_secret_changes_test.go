@@ -29,12 +29,14 @@ func (s secretStory) set(name, value string) {
 
 func (s secretStory) wantOutdated(paths ...string) {
 	s.t.Helper()
+
 	var got []string
 	for _, i := range s.Status().Instances {
 		if i.Upgrade != "" {
 			got = append(got, i.Path)
 		}
 	}
+
 	slices.Sort(got)
 	if !slices.Equal(got, paths) || s.plan(forward).Empty() != (paths == nil) {
 		s.t.Errorf("%q are outdated, want %q; the plan is\n%s", got, paths, s.planLines())
@@ -67,10 +69,12 @@ func TestChangedSecretIsRolledOut(t *testing.T) {
 				s.wantPassword("second one")
 				s.wantOutdated()
 				s.wantOnlyOn("second one", "/db", "/shop")
+
 				n := s.recipes.Counts()
 				if n["undeploy /db/shop"] > 0 || n["start /db/blog"] > 1 || n["deploy /db/shop"] != 2 {
 					t.Errorf("the recipes ran %v", n)
 				}
+
 				text, err := deployment.ReadTemplate(s.Source, "")
 				s.Must(err)
 				if deployed.Behind(s.Present(), text.App) {
@@ -102,21 +106,25 @@ func TestWrongSecretStopsItsRollout(t *testing.T) {
 				`Server { installer: script; exports: key = "${secret:api}"; }`,
 			fixture.Instances: "instance of VM { name: vm; count: 2; instance of Server { name: server; } }\n",
 		})}
+
 		s.RecordRecipes()
 		s.Write(fixture.Files{"graph/Server/scripts/start.sh": sh(`test "$key" != wrong`)})
 		s.set("api", "right")
 		s.Up()
+
 		since := s.status("/vm2/server").Since
 		s.set("api", "wrong")
 		s.Expect("/vm1")
 		if s.update(updateOptions{OrBack: true}).err == nil {
 			t.Error("the rollout succeeded")
 		}
+
 		time.Sleep(10 * time.Minute) // virtual time, for the return and its retries
 		synctest.Wait()
 		if st := s.status("/vm2/server"); st.State != lifecycle.DeployedStarted || !st.Since.Equal(since) {
 			t.Errorf("the second server is %s since %v", st.State, st.Since)
 		}
+
 		s.set("api", "mended")
 		s.succeed(forward, 4)
 		s.wantOutdated()
@@ -130,6 +138,7 @@ func TestSecretOfTheManagerNeedsTrust(t *testing.T) {
 		s.Write(fixture.Files{config.PreferencesFile: "mail.password = ${secret:db}\n"})
 		s.set("db", "hunter2")
 		s.Open()
+
 		needed, ok := errors.AsType[*trust.Needed](s.update(forward).err)
 		if !ok || needed.Uses[0].Where != "/db/shop" {
 			t.Errorf("got %v", needed)
@@ -146,10 +155,12 @@ func TestSecretsBelongToOneOwner(t *testing.T) {
 		{Root: root, Name: "shop", Source: "/b", Environment: "prod"},
 		{Root: root, Name: "blog", Source: "/a", Environment: "prod"},
 	}
+
 	for _, o := range owners {
 		if _, err := o.Secrets().Own.Value("api"); !errors.Is(err, secret.ErrNone) {
 			t.Errorf("%v has the secret of another one: %v", o, err)
 		}
+
 		if err := o.Secrets().Set("api", "key"); err != nil {
 			t.Fatal(err)
 		}

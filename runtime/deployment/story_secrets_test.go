@@ -83,6 +83,7 @@ func (s secretStory) restart(path string) {
 // wantOnlyOn checks that nothing has a value but the files of secrets of some machines.
 func (s secretStory) wantOnlyOn(value string, machines ...string) {
 	s.t.Helper()
+
 	synctest.Wait()
 	var found []string
 	search := func(place, dir string) {
@@ -90,6 +91,7 @@ func (s secretStory) wantOnlyOn(value string, machines ...string) {
 			if err != nil || !e.Type().IsRegular() {
 				return err
 			}
+
 			text, err := os.ReadFile(name)
 			info, _ := e.Info()
 			if e.Name() == "secrets.json" && place != "the manager" && info.Mode() == 0o600 {
@@ -102,18 +104,23 @@ func (s secretStory) wantOnlyOn(value string, machines ...string) {
 			} else if bytes.Contains(text, []byte(value)) {
 				found = append(found, name)
 			}
+
 			return err
 		}))
 	}
+
 	search("the manager", filepath.Dir(s.Options.Root))
+
 	for _, m := range s.Infra.Machines() {
 		search(m.Key.Scope, s.Infra.Folder(m.Key))
 	}
+
 	told, err := json.Marshal([]any{s.Status(), s.Statuses(), s.plan(forward).Summary(), s.output("")})
 	s.Must(err)
 	if bytes.Contains(told, []byte(value)) {
 		found = append(found, "an answer of the manager")
 	}
+
 	slices.Sort(found)
 	if !slices.Equal(found, machines) {
 		s.t.Errorf("the secret is in %q, want %q", found, machines)
@@ -126,10 +133,12 @@ func TestGeneratedSecretReachesOnlyItsImporters(t *testing.T) {
 		s := newSecretStory(t, shopDatabase+blogDatabase)
 		s.Write(fixture.Files{"graph/Shop/scripts/stop.sh": sh(`cat "$ROBOCONF_CONTEXT_FILE"`)})
 		s.Up()
+
 		password := s.got("/db/shop", "password")
 		want(t, password, `\A[A-Z2-7]{26}\z`)
 		s.wantPassword(password)
 		want(t, s.got("/shop/app", "Database_0_url"), `\Adb://user:`+password+`@host/data\z`)
+
 		all, err := s.Current().Generated().List(s.Name)
 		other := s.got("/db/blog", "password")
 		if wanted := []api.GeneratedSecret{
@@ -151,6 +160,7 @@ func TestGeneratedSecretIsDrawnOnce(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		s := newSecretStory(t, shopDatabase)
 		s.Up()
+
 		password := s.got("/db/shop", "password")
 		s.Close()
 		s.Up()
@@ -179,15 +189,18 @@ func TestGeneratedSecretStaysWithTheData(t *testing.T) {
 				s := newSecretStory(t, shopDatabase)
 				s.Options.Platforms[0].HostsStay = tt.hostsStay
 				s.Up()
+
 				password := s.got("/db/shop", "password")
 				record := s.Current()
 				s.Remove()
+
 				_, err := record.Volumes().Leave(t.Context(), tt.volumes)
 				s.Must(err)
 				s.Up()
 				if same := s.got("/shop/app", "Database_0_password") == password; same != tt.stays {
 					t.Errorf("the password is the same: %t", same)
 				}
+
 				s.Remove()
 			})
 		})
@@ -199,6 +212,7 @@ func TestDamagedStoreOfGeneratedSecrets(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		s := newSecretStory(t, shopDatabase)
 		s.Up()
+
 		password := s.got("/db/shop", "password")
 		key := filepath.Join(s.Options.Root, "..", "generated.key")
 		s.Must(os.Rename(key, key+".away"))
@@ -225,6 +239,7 @@ func TestSecretsWithoutAManager(t *testing.T) {
 			"graph/Shop/recipe.properties": "run = exec sleep infinity\nready = none\nrestart = always\n",
 		})
 		s.Up()
+
 		password := s.got("/db/shop", "password")
 		s.Expect("/shop")
 		s.Must(s.Inject("kill /shop"))
@@ -233,13 +248,16 @@ func TestSecretsWithoutAManager(t *testing.T) {
 		s.Reach(lifecycle.DeployedStarted)
 		s.Close()
 		before := s.recipes.Counts()["start /shop/app"]
+
 		if !s.Infra.Services.Kill("/shop/app") {
 			t.Fatal("the service does not run")
 		}
+
 		time.Sleep(time.Minute)
 		if starts := s.recipes.Counts()["start /shop/app"]; starts != before+1 {
 			t.Errorf("%d starts, %d before", starts, before)
 		}
+
 		s.wantPassword(password)
 		s.Up()
 		s.Remove()
@@ -251,6 +269,7 @@ func TestAgentDropsASecretThatItDoesNotNeed(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		s := newSecretStory(t, shopDatabase+blogDatabase)
 		s.Up()
+
 		password := s.got("/db/blog", "password")
 		s.Set("/db/blog", lifecycle.DeployedStopped)
 		s.restart("/blog/app")
@@ -296,8 +315,10 @@ func TestStoredSecretInAValue(t *testing.T) {
 		s.Write(fixture.Files{
 			"graph/Shop/scripts/stop.sh": sh(`env | grep ^Database_0`, `cat "$ROBOCONF_CONTEXT_FILE"`),
 		})
+
 		store := s.withStore()
 		s.Open()
+
 		plan := s.plan(forward)
 		want(t, s.planLines(), `\A! read your secret db  password, /db/shop\n[^!]`)
 		wantError(t, s.CheckNeeds(plan), "roboconf secret set db$")
@@ -305,6 +326,7 @@ func TestStoredSecretInAValue(t *testing.T) {
 		if _, needed := errors.AsType[*trust.Needed](s.update(forward).err); !needed || len(s.Infra.Machines()) > 0 {
 			t.Fatalf("without trust, there are %d machines", len(s.Infra.Machines()))
 		}
+
 		s.Must(s.Trust(plan, plan.Uses))
 		s.Up()
 		s.wantPassword(password)
@@ -329,6 +351,7 @@ func TestStoredSecretWithoutAPlan(t *testing.T) {
 		s := newSecretStory(t, storedDatabase)
 		s.Must(s.withStore().Set("db", "hunter2"))
 		s.Open()
+
 		plan := s.plan(forward)
 		s.Must(s.Trust(plan, plan.Uses))
 		s.Up()
@@ -349,10 +372,12 @@ func TestTrustInTheSecretOfAnEnvironment(t *testing.T) {
 		s.Write(fixture.Files{
 			".roboconf/environments/prod.properties": "target = here\nexport./db/shop.password = ${secret:prod}\n",
 		})
+
 		_, uses, err := s.Host().Uses(s.Options.Source)
 		if err != nil || len(uses) != 2 || uses[1].Line != "password = ${secret:prod}" {
 			t.Fatalf("the uses are %v: %v", uses, err)
 		}
+
 		s.Open()
 		plan := s.plan(forward)
 		for _, wanted := range [][]trust.Use{uses[1:], {}} {
@@ -374,6 +399,7 @@ func TestSimulatedRecipesNeedNoSecrets(t *testing.T) {
 			len(all) > 0 || strings.Contains(s.planLines(), "secret") {
 			t.Errorf("generated %v: %v; the plan is %q", all, err, s.planLines())
 		}
+
 		s.Remove()
 	})
 }
@@ -387,16 +413,20 @@ func TestGeneratedSecretOfAnotherApplication(t *testing.T) {
 		})
 		one.Edit(fixture.Descriptor, "version", "exports-prefix = One\nexports = Server.key as token\nversion")
 		one.Options.Domain = "demo"
+
 		exporter := secretStory{one, one.RecordRecipes()}
 		one.Up()
+
 		two := one.join(fixture.App(t, "two", fixture.Files{
 			fixture.Graph: machine +
 				"Server { installer: script; exports: random[secret] key; imports: external One.token; }\n",
 		}))
+
 		importer := secretStory{two, two.RecordRecipes()}
 		wantIs(t, two.update(forward).err, api.ErrStuck)
 		two.Send(manager.Bind{Prefix: "One", Apps: []string{"shop"}})
 		two.Reach(lifecycle.DeployedStarted)
+
 		key := exporter.got("/vm/server", "key")
 		got := importer.got("/vm/server", "One_0_token")
 		own := importer.got("/vm/server", "key")
@@ -411,6 +441,7 @@ func TestTypedSecretOutlivesTheVolumes(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		s := newSecretStory(t, shopDatabase)
 		s.Up()
+
 		record := s.Current()
 		s.Remove()
 		record.Environment = "prod"

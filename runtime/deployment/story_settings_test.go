@@ -46,9 +46,11 @@ func keyTables() map[string]keyTable {
 	for _, name := range load.RecipeKeys {
 		ofRecipe = append(ofRecipe, targetkeys.Key{Name: name})
 	}
+
 	for _, k := range image.Keys() {
 		ofImage = append(ofImage, targetkeys.Key{Name: k.Name})
 	}
+
 	docker, _ := targetkeys.Find("docker")
 	common := slices.Concat(targetkeys.Common, targetkeys.Waits)
 	ofEnvironment := targetkeys.Environment[:len(targetkeys.Environment)-len(targetkeys.Server)]
@@ -63,11 +65,13 @@ func keyTables() map[string]keyTable {
 		},
 		"any target": {hostsFile, "handler = iaas-ec2", slices.Concat(common, targetkeys.Elsewhere, targetkeys.Boot)},
 	}
+
 	for _, h := range targetkeys.Handlers {
 		if !h.Missing && h.Name != docker.Name {
 			tables[h.Name] = keyTable{hostsFile, "handler = " + h.Name, h.Keys}
 		}
 	}
+
 	return tables
 }
 
@@ -108,16 +112,20 @@ func samplesOf(k targetkeys.Key) (name string, values []string) {
 	} else if open {
 		name += "data"
 	}
+
 	if k.Secret {
 		return name, []string{"${secret:one}", "${secret:two}"}
 	}
+
 	values = slices.Concat([]string{k.Example, k.Default}, k.Values, strings.Fields(
 		"data other 20 30 true false 2h 3h a@example.org a.example.org:81 https://a.example.org /a /b 81:80 82:80 "+
 			"1GiB 2Gi 2g 192.0.2.9 10.9.0.0/24 ssh://a@example.org data,other"))
+
 	_, faults := load.ReadPolicy(properties.Parse(name + " = ?")) // some keys of recipes list their values
 	if len(faults) > 0 && faults[0].Word == "?" {
 		values = append(values, faults[0].Expected...)
 	}
+
 	return name, slices.DeleteFunc(values, func(v string) bool { return v == "" })
 }
 
@@ -142,14 +150,18 @@ func newKeyTrial(t *testing.T, table keyTable) keyTrial {
 			"instance of Cache { name: cache; for: Server; } }\n",
 		"extra.yaml": "#cloud-config\n", "data/Dockerfile": "FROM a\n", "other/Dockerfile": "FROM b\n",
 	}))
+
 	if table.file == prodFile { // env.NAME is for the components of the user's program
 		d.Write(fixture.Files{serverRecipe: "run = serve\nsource = data\n"})
 	}
+
 	d.Options.Environment = "prod"
 	d.Options.Machines = platformtest.Kind
+
 	for _, e := range properties.Parse(table.base).Entries {
 		d.lines[e.Key] = e.Value
 	}
+
 	return d
 }
 
@@ -163,15 +175,18 @@ func (d keyTrial) write(key, value string) error {
 			text += key + " = " + lines[key] + "\n"
 		}
 	}
+
 	if _, faults := load.ReadPolicy(properties.Parse(text)); d.file == serverRecipe && faults != nil {
 		return errors.New("check reports " + faults[0].Word)
 	}
+
 	d.Write(fixture.Files{d.file: text})
 	e, err := environment.Read(d.Options.Source, "prod")
 	d.Options.Target = e.Target
 	if err == nil && d.file != hostsFile {
 		_, err = deployment.ReadTemplate(d.Options.Source, "prod")
 	}
+
 	return err
 }
 
@@ -182,12 +197,15 @@ func (d keyTrial) change(k targetkeys.Key) (value string, err error) {
 		if value == d.lines[name] {
 			continue
 		}
+
 		invalid := d.write(name, value)
 		if invalid == nil {
 			return value, nil
 		}
+
 		err = cmp.Or(err, invalid)
 	}
+
 	return "", err
 }
 
@@ -203,11 +221,14 @@ func (d keyTrial) reacts(key string) bool {
 	} else {
 		c, err = d.Propose(d.t.Context(), release.Wanted{})
 	}
+
 	d.Must(err)
 	p := c.Summary()
+
 	if d.file == serverRecipe { // new files for the manager alone are not enough
 		return slices.ContainsFunc(p.Steps, func(s api.Step) bool { return s.Path == "/vm/server" })
 	}
+
 	return !p.Empty || p.Retargeted ||
 		(p.ChangedSettings != nil && strings.Contains(strings.Join(planline.Strings(p.Lines), "\n"), key))
 }
@@ -226,19 +247,25 @@ func (d keyTrial) try(keys []targetkeys.Key) (left []targetkeys.Key) {
 				continue
 			}
 		}
+
 		deployed = append(deployed, k)
 	}
+
 	if deployed == nil {
 		d.t.Fatalf("keySamples needs valid values:\n%v", invalid)
 	}
+
 	d.Must(d.write("", ""))
 	d.Up()
+
 	if d.retargets() {
 		d.Close()
 	}
+
 	if d.reacts("") {
 		d.t.Fatal("the deployment differs from its files before any change")
 	}
+
 	for _, k := range seed.Sample(deployed, 5) {
 		name, _ := samplesOf(k)
 		if value, refused := d.change(k); refused == nil && !d.reacts(name) {
@@ -246,15 +273,18 @@ func (d keyTrial) try(keys []targetkeys.Key) (left []targetkeys.Key) {
 		} else if refused != nil {
 			d.t.Logf("the change of %s is refused", name)
 		}
+
 		if refused := d.write(name, ""); refused == nil && !d.reacts(name) {
 			d.t.Errorf("the removal of %s is ignored", name)
 		}
 	}
+
 	return left
 }
 
 func TestNoSettingIsIgnored(t *testing.T) {
 	t.Parallel()
+
 	for name, table := range keyTables() {
 		t.Run(name, func(t *testing.T) {
 			fixture.Run(t, func(t *testing.T) {
@@ -305,6 +335,7 @@ func TestLimitEndsWithItsLine(t *testing.T) {
 				d.Must(os.Remove(filepath.Join(d.Source, preferences.File)))
 				synctest.Wait()
 				d.Up()
+
 				c, err := d.Plan(t.Context())
 				if got := d.Present().Automation.Limits; got != tt.want || err != nil || len(c.Lines()) > 0 {
 					t.Errorf("the limits are %+v, and the next plan is %q, %v", got, c.Lines(), err)
@@ -330,13 +361,16 @@ func TestChangedTargetOfAComponentReachesTheManager(t *testing.T) {
 		d.Options.Platforms[0].Open = func(p platform.Deployment) platform.Provider { return modelled{open(p)} }
 		d.Up()
 		d.Edit(machineFile, "\n", "\nwait.creating = 77\ndocker.network = other\n")
+
 		want := []string{
 			machineFile + ": docker.network changed; the machines of this deployment do not use that",
 			machineFile + ": wait.creating changed; this applies to new machines",
 		}
+
 		if c, err := d.Plan(t.Context()); err != nil || !slices.Equal(planline.Strings(c.Lines()), want) {
 			t.Errorf("the plan is %q, %v", c.Lines(), err)
 		}
+
 		d.Up()
 		targets, err := managerd.Query(t.Context(), d.Manager(), (*manager.Manager).Targets)
 		if !slices.ContainsFunc(targets, func(t manager.Target) bool { return t.Properties["wait.creating"] == "77" }) {

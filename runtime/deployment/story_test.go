@@ -83,11 +83,13 @@ func (s story) update(o updateOptions) (out outcome) {
 		out.plan, out.lines = p, strings.Join(planline.Strings(p.Lines()), "\n")
 		return nil
 	}
+
 	ctx := deploymenttest.Context(s.t)
 	out.err = s.Update(ctx, o, show, func(p api.ApplyPart) { out.progress += p.Text.String() + "\n" })
 	if out.err == nil {
 		out.err = s.Started(ctx)
 	}
+
 	return out
 }
 
@@ -157,7 +159,9 @@ func (s story) manage() <-chan error {
 		defer close(done)
 		ended <- running.Manage(s.t.Context())
 	}()
+
 	s.t.Cleanup(func() { <-done })
+
 	return ended
 }
 

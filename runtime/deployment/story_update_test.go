@@ -51,6 +51,7 @@ func TestWavesStopAtTheFirstFailure(t *testing.T) {
 			server := "instance of Server { name: server; " + line + " }"
 			return fixture.Files{fixture.Instances: "instance of VM { name: vm; count: 2; " + server + " }\n"}
 		}
+
 		s := shop(t, fixture.Files{
 			startScript: sh(`echo "port $port"`, `[ "$port" != 81 ]`), serverRecipe: "restart = no\n",
 		})
@@ -59,6 +60,7 @@ func TestWavesStopAtTheFirstFailure(t *testing.T) {
 		s.Up()
 		s.wantStarted(4, 4)
 		s.Write(withPort("port: 81;"))
+
 		out := s.update(forward)
 		want(t, out.lines, `5 +after 4 +undeploy /vm2/server`)
 		wantError(t, out.err, "rollout 2 is paused: /vm1/server: start: exit code 1")
@@ -79,18 +81,22 @@ func TestBackFromAVersionThatDoesNotStart(t *testing.T) {
 			Server { installer: script; exports: ip; }
 			Client { installer: script; imports: Lock.ip; }
 			Lock { installer: script; exports: ip; }`})
+
 		s.Open()
 		first := s.succeed(forward, 2).plan.Diff.Digest()
 		wantError(t, s.update(back).err, "there are no other files with which everything was started")
+
 		s.Write(fixture.Files{
 			startScript:       sh("echo the second"),
 			fixture.Instances: oneServer + "instance of VM { name: vm2; instance of Client { name: client; } }\n",
 		})
+
 		wantIs(t, s.update(forward).err, api.ErrStuck)
 		s.wantStarted(3, 4)
 		if v := s.plan(back).Summary().Version; v == nil || v.Plan != first {
 			t.Errorf("it returns to the version %+v, want that of the plan %s", v, first)
 		}
+
 		want(t, s.succeed(back, 2).lines, "remove instance /vm2")
 		wantNot(t, s.output("/vm/server"), "the second")
 		wantError(t, s.update(back).err, "there are no other files")
@@ -169,6 +175,7 @@ func clients(t *testing.T) story {
 		"graph/Client/scripts/stop.sh":     sh("echo client stops"),
 		"graph/Client/scripts/undeploy.sh": sh("echo client leaves"),
 	})
+
 	s.Up()
 	return s
 }
@@ -177,6 +184,7 @@ func TestNewValueRestartsItsOwnerInPlace(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		s := clients(t)
 		s.Edit(fixture.Graph, "8000", "8001")
+
 		out := s.succeed(forward, 6)
 		want(t, out.lines, `restart /back/server with new values +the value of Server.port changed`,
 			`! graph/Server/scripts/deploy.sh reads Server.port, but a restart runs only stop and start`)
@@ -184,6 +192,7 @@ func TestNewValueRestartsItsOwnerInPlace(t *testing.T) {
 		if out.plan.Diff.Destroys() == 0 || !s.plan(forward).Empty() {
 			t.Errorf("%d steps stop something; then the plan is:\n%s", out.plan.Diff.Destroys(), s.planLines())
 		}
+
 		want(t, s.output("/back/server"), `(?s)stop on 8000.*start on 8001`)
 		wantNot(t, s.output("/back/server"), `undeploy on|deploy on 8001`)
 		s.awaitOutput("/front1/client", "uses 8001")
@@ -195,11 +204,13 @@ func TestRestartsForRecipesAreSteps(t *testing.T) {
 		s := clients(t)
 		s.Edit(startScript, "start on", "second start on")
 		without := s.plan(forward).Diff.Digest()
+
 		out := s.succeed(withRestart, 6)
 		want(t, out.lines, `restart /back/server with new recipes +scripts/start.sh changed`)
 		if out.plan.Diff.Destroys() == 0 || out.plan.Diff.Digest() == without {
 			t.Errorf("%d steps stop something, and the digest is %s", out.plan.Diff.Destroys(), without)
 		}
+
 		want(t, s.output("/back/server"), "second start on 8000")
 	})
 }
@@ -281,6 +292,7 @@ func TestRestartContinuesWithTheNextManager(t *testing.T) {
 		s := clients(t)
 		release := s.Infra.Hold(lifecycle.Stop, "/back/server")
 		s.Edit(fixture.Graph, "8000", "8002")
+
 		var updating sync.WaitGroup
 		updating.Go(func() { s.update(forward) })
 		s.Reach(lifecycle.Stopping, "/back/server")
@@ -308,6 +320,7 @@ func TestFailedUpdateIsRestarted(t *testing.T) {
 				instance of VM { name: vm; instance of Db { name: db; } instance of Web { name: web; } }`,
 			"graph/Web/scripts/update.sh": sh("exit 1"),
 		})
+
 		s.Expect("/vm/web")
 		s.Open()
 		wantIs(t, s.update(forward).err, api.ErrStuck) // the export arrives after its start
@@ -341,10 +354,12 @@ func TestStartedWaitsForUpdates(t *testing.T) {
 		s := balancedShop(t, "echo takes it")
 		s.Up()
 		s.Set("/back/web", lifecycle.DeployedStopped)
+
 		release := s.Infra.Hold(lifecycle.Update, "/front/balancer")
 		s.Set("/back/web", lifecycle.DeployedStarted)
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
+
 		wantIs(t, s.Started(ctx), context.DeadlineExceeded)
 		release()
 		s.Must(s.Started(t.Context()))
@@ -361,6 +376,7 @@ func TestFailedUpdateFailsItsRelease(t *testing.T) {
 			s := balancedShop(t, "exit 1")
 			s.Expect("/front/balancer")
 			s.Open()
+
 			start := s.Infra.Hold(lifecycle.Start, "/back/web")
 			update := s.Infra.Hold(lifecycle.Update, "/front/balancer")
 			s.Must(s.Update(t.Context(), forward, func(deployment.Plan) error { return nil }, func(api.ApplyPart) {}))
@@ -370,11 +386,13 @@ func TestFailedUpdateFailsItsRelease(t *testing.T) {
 			synctest.Wait()
 			update()
 			wantIs(t, s.Started(t.Context()), api.ErrStuck)
+
 			_, err := s.Releases().Rollback(t.Context(), 1, c.awaited)
 			s.Must(err)
 			synctest.Wait()
 			s.wantReleases("1 failed")
 		}
+
 		t.Run(fmt.Sprint(c.after, c.awaited), func(t *testing.T) { fixture.Run(t, test) })
 	}
 }
@@ -410,29 +428,35 @@ func TestProbeAddsMachine(t *testing.T) {
 			"commands/grow.commands": "create VM as more\ncreate Server as server under /more\n" +
 				"deploy and start all /more\n",
 		})
+
 		s.Infra.Probes = true
 		s.Up()
 		s.Send(manager.SetRule{Do: manager.Accept})
 		s.Must(os.WriteFile(flag, nil, 0o600))
+
 		_, grown := s.Events.For(t, 0, "the start of the new server", func(e feedtest.Event) bool {
 			return e.Path == "/more/server" && e.To == lifecycle.DeployedStarted
 		})
 		s.Write(fixture.Files{startScript: sh("# changed")})
+
 		out := s.succeed(forward, 4)
 		if d := out.plan.Diff; d.Empty() || d.Destroys() > 0 ||
 			!slices.Equal(d.Kept, []string{"/more", "/more/server"}) {
 			t.Errorf("an update does not keep what the rule added:\n%s", out.lines)
 		}
+
 		s.Must(os.Remove(flag))
 		s.Events.For(t, grown, "the probe to end the event", func(e feedtest.Event) bool {
 			return e.Machine == "/vm" && strings.HasPrefix(e.Text.String(), "busy-cleared: ")
 		})
 		want(t, s.output("/vm/server"), `probe \| file busy: exists is 0, no event$`)
+
 		app, _ := s.Manager().App(s.Name)
 		var paths []string
 		for _, st := range app.Statuses {
 			paths = append(paths, st.Path)
 		}
+
 		if !slices.Equal(paths, []string{"/vm", "/vm/server", "/more", "/more/server"}) ||
 			len(app.Automation.Runs) > 0 {
 			t.Errorf("%q, %+v", paths, app.Automation.Runs)
@@ -448,6 +472,7 @@ func TestWaitForASilentMachineEnds(t *testing.T) {
 		s.Expect("/vm")
 		s.Must(s.Inject("partition /vm"))
 		s.Reach(lifecycle.Problem, "/vm")
+
 		began := time.Now()
 		wantIs(t, s.Started(t.Context()), api.ErrStuck)
 		if waited := time.Since(began); waited < 40*time.Second || waited > 45*time.Second {
@@ -464,19 +489,24 @@ func TestWaitForAMachineWhoseStartIsRetried(t *testing.T) {
 		s.Up()
 		s.Expect("/vm")
 		s.Infra.Fail(fake.Failure{Op: "advance", Class: target.Unavailable, Retry: true})
+
 		plug := s.Infra.Unplug("/vm")
 		s.Infra.Kill(s.Infra.Machines()[0].Key, target.Stopped, "")
+
 		s.Events.Await(t, "a failed start", func(app managerd.App) bool {
 			st, _ := app.Status("/vm")
 			return st.Failure != nil && st.Failure.Operation == lifecycle.StartMachine
 		})
+
 		s.Close()
 		s.Open()
+
 		began := time.Now()
 		wantIs(t, s.Started(t.Context()), api.ErrStuck)
 		if waited := time.Since(began); waited < 40*time.Second || waited > 45*time.Second {
 			t.Errorf("it waited for %v of virtual time", waited)
 		}
+
 		time.AfterFunc(4*time.Second, plug) // its agent then needs up to 36 s, see manager.Returning
 		s.Must(s.update(forward).err)
 		s.wantStarted(2, 2)

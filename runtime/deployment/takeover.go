@@ -28,6 +28,7 @@ func (t Takeover) forManager() manager.Takeover {
 func (f Record) immovable() error {
 	provider := f.openProvider(nil)
 	defer provider.Close()
+
 	switch claimer, ok := provider.(platform.Claimer); {
 	case !ok:
 		return i18n.Errorf("its machines are %s, whose agents only reach the manager that made them", f.Machines)
@@ -42,28 +43,34 @@ func (f Record) immovable() error {
 func (r *restoration) findMachines(ctx context.Context) error {
 	const advice i18n.Text = "--without-machines restores all the rest, with nothing deployed"
 	term := r.Takeover.Term
+
 	if r.o.WithoutMachines {
 		r.Takeover = Takeover{Term: term.Next(), Lost: true}
 		return nil
 	}
+
 	if err := r.immovable(); err != nil {
 		return i18n.Errorf("%w, so they cannot be taken over; %s", err, advice)
 	}
+
 	found, highest, problems := r.claimMachines(ctx)
 	for _, f := range r.each() {
 		app, err := f.StoredApp(f.Name)
 		if err != nil {
 			return err
 		}
+
 		if found == nil &&
 			slices.ContainsFunc(app.Statuses, func(st manager.Status) bool { return st.MachineID != "" }) {
 			none := i18n.Errorf("none of its machines answers at its targets; if they are gone, %s", advice)
 			return errors.Join(append([]error{none}, problems...)...)
 		}
 	}
+
 	for _, problem := range problems {
 		r.note("not taken over yet: %v", problem)
 	}
+
 	r.Takeover = Takeover{Term: max(term, highest).Next(), Machines: found}
 	return nil
 }
@@ -74,11 +81,14 @@ func (f Record) claimMachines(
 ) (found []manager.FoundMachine, highest target.Term, problems []error) {
 	provider := f.openProvider(nil)
 	defer provider.Close()
+
 	all, err := f.labelled(ctx, provider, f.Domain)
 	if err != nil {
 		problems = append(problems, err)
 	}
+
 	terms := make([]target.Term, len(all))
+
 	errs := make([]error, len(all))
 	var work sync.WaitGroup
 	const workers = 8
@@ -90,7 +100,9 @@ func (f Record) claimMachines(
 			<-slots
 		})
 	}
+
 	work.Wait()
+
 	for n, m := range all {
 		if errs[n] != nil {
 			problems = append(problems, i18n.Errorf("%s: %w", m.Key.Scope, errs[n]))
@@ -99,6 +111,7 @@ func (f Record) claimMachines(
 		found = append(found, manager.FoundMachine{App: m.Key.App, Path: m.Key.Scope, Gen: m.Key.Gen, ID: m.ID})
 		highest = max(highest, terms[n])
 	}
+
 	return found, highest, problems
 }
 
@@ -107,9 +120,11 @@ func (s *Running) admitAgents(ctx context.Context) error {
 	if s.Takeover.Term == 0 {
 		return nil
 	}
+
 	if err := s.manager.Sync(ctx); err != nil {
 		return err
 	}
+
 	return s.manager.AdmitAgents(ctx)
 }
 
@@ -119,6 +134,7 @@ func (s *Running) reportLink(key target.Key, problem error) {
 		s.links.report(key, problem)
 		return
 	}
+
 	err := s.changeRecord(func(r *Stored) { r.Superseded = true })
 	s.log.Warn("the manager ends", "instance", key.Scope, "reason", errors.Join(problem, err))
 	s.announce(i18n.Textf("this manager ends: %s", target.ErrSuperseded))

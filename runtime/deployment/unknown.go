@@ -10,9 +10,11 @@ func (s *Running) known(app managerd.App) managerd.App {
 	if app.OutdatedContainers != nil && !s.Current().Platform().Containers { // other machines ignore these settings
 		app.OutdatedContainers = nil
 	}
+
 	if s.manager.Bus().State().Status != bus.Ready {
 		return app.Stored()
 	}
+
 	return app
 }
 

@@ -44,44 +44,62 @@ func (c Plan) Summary() api.Plan {
 		Blockers:        c.Blockers,
 		Unknown:         c.Unknown,
 	}
+
 	p.MissingImages = c.missingImages
 	p.Same = c.release.Same
 	p.Behind = c.Diff.Outdated
 	p.Phases = len(c.Diff.Phases)
+
 	if conflict := c.Diff.Conflict; conflict != nil { // the server adds the cures that it has simulated
 		p.Conflict = &api.Conflict{Headline: conflict.Headline(), Reasons: conflict.Reasons}
 	}
+
 	if c.release.Resumes { // its steps were confirmed when it began
 		p.Rollout = &c.Before.Rollout
 	} else if p.Destroys > 0 || c.joins != nil {
 		p.Confirm = c.environment
 	}
+
 	if c.Before.Rollout.Open() && (p.Rollout != nil || !p.Same) { // continuing or ending it is a step
 		p.Empty = false
 		p.Doable = max(p.Doable, 1)
 	}
+
 	p.VolumeCopies = c.offeredCopies()
 	p.SetLines(c.Lines())
+
 	for path, component := range c.Created() {
 		p.Steps = append(p.Steps, api.Step{
-			Do: plan.Add.String(), Path: path, Reason: i18n.Textf("new: %s", component),
-			Price: c.priceOf(plan.Start, path),
+			Do:     plan.Add.String(),
+			Path:   path,
+			Reason: i18n.Textf("new: %s", component),
+			Price:  c.priceOf(plan.Start, path),
 		})
 	}
+
 	for _, s := range c.Diff.Steps {
 		if !c.New { // otherwise each instance was listed
 			p.Steps = append(p.Steps, api.Step{
-				Do: s.Kind.String(), Path: s.Path, Detail: s.Detail, Reason: s.Reason,
-				Destroy: s.Destroy, Loss: c.losses[s.Number], Price: c.priceOf(s.Kind, s.Path),
+				Do:      s.Kind.String(),
+				Path:    s.Path,
+				Detail:  s.Detail,
+				Reason:  s.Reason,
+				Destroy: s.Destroy,
+				Loss:    c.losses[s.Number],
+				Price:   c.priceOf(s.Kind, s.Path),
 			})
+
 			p.LosesData = p.LosesData || c.losses[s.Number] != ""
 		}
 	}
+
 	c.confirmMoves(&p)
 	c.confirmAddresses(&p)
+
 	for _, r := range c.Diff.Refused {
 		p.Refused = append(p.Refused, i18n.Textf("%s: %s", r.Change(), r.Reason))
 	}
+
 	c.server.confirm(&p, c.environment)
 	return p
 }
@@ -157,6 +175,7 @@ func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func
 	if err == nil {
 		err = s.acceptServerData(ctx, c)
 	}
+
 	switch {
 	case err != nil:
 		return 0, err
@@ -165,17 +184,22 @@ func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func
 	case c.Doable() == 0 && (c.release.Same || (!c.Before.Rollout.Open() && !w.Automatic())):
 		return s.applyNothing(ctx, c)
 	}
+
 	if err := s.upgradeAgents(ctx, c); err != nil {
 		return 0, err
 	}
+
 	if err := s.allowMoves(ctx, c); err != nil {
 		return 0, err
 	}
+
 	c.release.OrBack = c.release.OrBack || c.rollsBackLater()
+
 	r, err := s.releases.Add(c.change(api.CallerOf(ctx)))
 	if err != nil {
 		return 0, err
 	}
+
 	steps := cmp.Or(len(c.Diff.Phases), len(c.Diff.Steps))
 	what := i18n.Plural(steps, "apply %d step, plan %s", "apply %d steps, plan %s", c.Digest()).String()
 	if w.Release != 0 {
@@ -183,10 +207,12 @@ func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func
 	} else if w.Back {
 		what = "return to the last good version: " + what
 	}
+
 	began := r.Applied
 	if c.release.Same {
 		began = time.Now()
 	}
+
 	return r.Number, s.recordAt(ctx, began, what, func() error {
 		_, err := s.Begin(ctx, c, r.Number, w.OrBack || c.rollsBack)
 		return err
@@ -213,13 +239,16 @@ func (s *Running) applyNothing(ctx context.Context, c Plan) (number int, err err
 		if err = s.checkTrust(c); err == nil && changed {
 			_, err = s.defineTargets(ctx, c, true)
 		}
+
 		if err == nil {
 			err = s.applySettings(ctx, c)
 		}
 	}
+
 	if err != nil || !c.release.OrBack {
 		return 0, err
 	}
+
 	return s.releases.Reopen(s.Present(), true)
 }
 
@@ -234,6 +263,7 @@ func (s *Running) untilEnd(ctx context.Context) (context.Context, context.Cancel
 		}
 		cancel()
 	}()
+
 	return ctx, cancel
 }
 

@@ -39,12 +39,15 @@ func (s *Running) JoinUploaded(ctx context.Context, files string) error {
 	if err != nil {
 		return err
 	}
+
 	if _, absent := s.Of(name); absent == nil {
 		return i18n.Errorf("add %s: the deployment has an application of that name; apply the files to it", name)
 	}
+
 	if err := s.Current().checkJoin(name); err != nil {
 		return err
 	}
+
 	return s.Audit(ctx, "add the application "+name, func() error {
 		dir := s.path(uploadedFolder, strings.ToLower(rand.Text())) // so it inherits no trust from an earlier one
 		err := release.LinkAll(files, dir)
@@ -54,6 +57,7 @@ func (s *Running) JoinUploaded(ctx context.Context, files string) error {
 		if err != nil {
 			err = errors.Join(err, os.RemoveAll(dir))
 		}
+
 		return err
 	})
 }
@@ -81,38 +85,47 @@ func (f Record) Confine(u Upload, to string) error {
 	if err := sources.Confined(u.Dir); err != nil {
 		return api.ErrFiles.Errorf("%w", err)
 	}
+
 	if name, err := nameOf(u.Dir); err != nil {
 		return err
 	} else if name != f.Name && !u.Joins {
 		return api.ErrBadRequest.Errorf("the files are those of the application %s, not of %s", name, f.Name)
 	}
+
 	kept := f.targetFiles()
 	if err := cmp.Or(f.checkEnvironment(u), f.checkSame(u, kept...)); err != nil {
 		return err
 	}
+
 	if !u.Admin || (!u.Copy && !u.Joins) {
 		if err := f.checkSame(u, config.PreferencesFile); err != nil {
 			return err
 		}
+
 		if !u.Joins {
 			kept = append(kept, config.PreferencesFile)
 		}
 	}
+
 	if f.Environment != "" {
 		own, _ := environment.Open(f.settingsDir(), f.Environment) // the record has the targets if their files are gone
 		kept = append(kept, own.Files()...)
 	}
+
 	err := release.LinkAll(u.Dir, to)
 	for _, name := range kept {
 		err = cmp.Or(err, replaceWithCopy(filepath.Join(to, name), f.deployedFile(name)))
 	}
+
 	if err != nil || f.Environment == "" {
 		return err
 	}
+
 	changes, err := environment.ReadChanges(u.Dir, f.Environment)
 	if err != nil {
 		return err
 	}
+
 	return environment.TakeChanges(to, f.Environment, changes)
 }
 
@@ -121,6 +134,7 @@ func (f Record) targetFiles() (names []string) {
 	if f.Environment == "" {
 		return nil
 	}
+
 	for _, properties := range target.Each(f.Target) {
 		for key, value := range properties {
 			name, below := strings.CutPrefix(value, f.Source+"/")
@@ -129,6 +143,7 @@ func (f Record) targetFiles() (names []string) {
 			}
 		}
 	}
+
 	return append(names, config.Prices)
 }
 
@@ -137,22 +152,27 @@ func (f Record) checkEnvironment(u Upload) error {
 	if !slices.Contains(environment.List(u.Dir), f.Environment) {
 		return nil
 	}
+
 	e, err := environment.Read(u.Dir, f.Environment)
 	if err != nil {
 		return api.ErrFiles.Errorf("%w", err)
 	}
+
 	changed := i18n.RawAll(f.changedKeys(e.Target, e.Manager != environment.Host{}))
 	if e.Protected != f.wasProtected() {
 		changed = append(changed, i18n.Raw(config.KeyProtected))
 	}
+
 	// Only the first application says where the manager listens.
 	own, err := environment.Open(f.settingsDir(), f.Environment)
 	if err == nil && !u.Joins && !f.Uploaded() && own.Web != e.Web {
 		changed = append(changed, "where the manager listens")
 	}
+
 	if len(changed) > 0 {
 		return f.refuseChange(i18n.Textf("%s in the environment %s", i18n.Join(", ", changed...), f.Environment))
 	}
+
 	return nil
 }
 
@@ -170,6 +190,7 @@ func (f Record) changedKeys(targets map[string]string, relocated bool) []string 
 			}
 		}
 	}
+
 	maps.DeleteFunc(all, func(key, _ string) bool { return targets[key] == f.Target[key] })
 	return slices.Sorted(maps.Keys(all))
 }
@@ -239,15 +260,18 @@ func (s *Running) CheckAuthor() error {
 	if f.Recipes != Run {
 		return nil
 	}
+
 	missing, err := s.opt.Trust.Missing(In(f.Stored.Source, f.Environment), UploadUses(f.Platform()))
 	if err != nil || len(missing) == 0 {
 		return err
 	}
+
 	advice := i18n.Text("that needs the role admin")
 	if f.Environment != "" {
 		advice = i18n.Textf("that needs the role admin, unless an administrator allows it there: "+
 			"roboconf trust add --at %s", shellword.Join(f.Environment))
 	}
+
 	return api.ErrUntrusted.Errorf("the recipes of these files would run on the host of the manager; %s", advice)
 }
 
@@ -257,6 +281,7 @@ func loginHint(source, name string) i18n.Text {
 	if err != nil || e.Web.Listen == "" {
 		return ""
 	}
+
 	login := shellword.Join("roboconf", "login", "ADDRESS", "--at", name)
 	return i18n.Textf(" on this host; if a colleague has pushed it, get a token and run %s", login)
 }

@@ -43,6 +43,7 @@ func TargetUses(environment map[string]string) (list []trust.Use) {
 			}
 		}
 	}
+
 	return append(list, KubeconfigUses(environment)...)
 }
 
@@ -57,6 +58,7 @@ func KubeconfigUses(environment map[string]string) (list []trust.Use) {
 			})
 		}
 	}
+
 	return list
 }
 
@@ -67,12 +69,14 @@ func CheckKubeconfigs(root, reference string, environment map[string]string) err
 	if len(uses) == 0 {
 		return nil
 	}
+
 	dir, name := SplitReference(reference)
 	missing, err := TrustIn(root).Missing(In(trust.Folder(dir), name), uses)
 	if err == nil && len(missing) > 0 {
 		err = api.ErrUntrusted.Errorf("%w; to allow that, run roboconf trust add %s",
 			&trust.Needed{Folder: name, Uses: missing}, shellword.Join(dir, "--at", name))
 	}
+
 	return err
 }
 
@@ -82,10 +86,12 @@ func withoutAddress(properties map[string]string, address string) map[string]str
 	if ip, err := netip.ParseAddr(address); err != nil || !ip.Is4() {
 		return properties
 	}
+
 	asked := maps.Clone(properties)
 	for key, value := range asked {
 		asked[key] = strings.ReplaceAll(value, address, "")
 	}
+
 	return asked
 }
 
@@ -108,19 +114,23 @@ func (h Host) Uses(dir string, environments ...string) (folder string, uses []tr
 	if err != nil {
 		return "", nil, err
 	}
+
 	folder, err = absolute(dir)
 	if built, err := readLock(h.Root, folder, ""); err == nil && len(t.Images) > 0 { // a plan reports errors
 		t = t.WithImages(built)
 	}
+
 	for _, p := range h.Platforms {
 		provider := p.Open(platform.Deployment{Recipes: Run})
 		uses = append(uses, hostUses(provider, t, folder, nil)...)
 		provider.Close()
 	}
+
 	uses = append(uses, sources.Uses(dir, t.GitSources)...)
 	if environments == nil {
 		uses = append(uses, secretUsesAnywhere(t, dir)...)
 	}
+
 	return folder, slices.Concat(uses, secretUsesIn(t, dir, environments), preferenceUses(dir)), err
 }
 
@@ -131,6 +141,7 @@ func (s *Running) Trust(c Plan, allowed []trust.Use) error {
 		same := func(a trust.Use) bool { return a.Line == u.Line && a.Where == u.Where && a.String() == u.String() }
 		return !slices.ContainsFunc(allowed, same)
 	})
+
 	if t, err := template.Read(s.Source); err == nil { // otherwise the plan is that of other files
 		// A deployment in another environment may need them for its next machine.
 		everywhere := secrets.NewResolver(s.Source, trust.Store{Dir: s.opt.Trust.Dir}, nil)
@@ -140,6 +151,7 @@ func (s *Running) Trust(c Plan, allowed []trust.Use) error {
 		}
 		uses = append(uses, elsewhere...)
 	}
+
 	return s.opt.Trust.Allow(s.Source, uses, time.Now())
 }
 
@@ -168,25 +180,31 @@ func (s *Running) permit(m manager.Machine) (map[string]string, error) {
 			own[platform.VariablePrefix+name] = value // as the model has it
 		}
 	}
+
 	var uses []trust.Use
 	if user, ok := s.provider.(platform.HostUser); ok {
 		asked := outsideProject(withoutAddress(platform.ModelKeys(own), m.Below), s.about(m.App).Source)
 		asked = secrets.WithoutGranted(asked, s.Current().grantedSecrets())
 		uses = user.Uses(asked, func(string) string { return m.Path })
 	}
+
 	missing, err := s.opt.Trust.Missing(s.Source, uses)
 	if err != nil {
 		missing = uses
 	}
+
 	for _, u := range missing {
 		delete(own, u.Key())
 	}
+
 	if err == nil && len(missing) > 0 {
 		err = &trust.Needed{Folder: s.Source, Uses: missing}
 	}
+
 	if key := platform.VariablePrefix + program.LabVariable; s.Environment == "" && own[key] == "" {
 		own[key] = "true"
 	}
+
 	m.Properties = own
 	return s.confined(s.provider.Properties(m, s.opt.Agent)), err
 }

@@ -28,6 +28,7 @@ func greedy(t *testing.T) Options {
 		"docker.option.env.A = ${exec:date}\ndocker.option.env.B = ${file:/f}${env:E}${secret:s}\n"+
 			"docker.option.run.binds = /:/host\ndocker.option.run.memory = 1g\n"+
 			"docker.endpoint = ${exec:never}\nother = ${exec:never}\nhandler = docker")
+
 	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;",
 		"name: vm;\n\tdata.docker.option.env.C: ${exec:id};\n\tdata.agent: never;")
 	return o
@@ -35,15 +36,18 @@ func greedy(t *testing.T) Options {
 
 func TestUsesOfThisHost(t *testing.T) { // TG-160
 	t.Parallel()
+
 	o := greedy(t)
 	folder, uses, err := (Host{Platforms: testPlatforms()}).Uses(o.Source)
 	if err != nil || folder == "" {
 		t.Fatal(err)
 	}
+
 	var got []string
 	for _, u := range uses {
 		got = append(got, u.String())
 	}
+
 	const file = ", graph/VM/target.properties"
 	want := []string{
 		"! open this host to the machine: /:/host  docker.option.run.binds" + file,
@@ -51,6 +55,7 @@ func TestUsesOfThisHost(t *testing.T) { // TG-160
 		"! read the variable E  docker.option.env.B" + file, "! read your secret s  docker.option.env.B" + file,
 		"! run on this host: date  docker.option.env.A" + file, "! run on this host: id  docker.option.env.C, /vm",
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("%q\nwant %q", got, want)
 	}
@@ -59,13 +64,16 @@ func TestUsesOfThisHost(t *testing.T) { // TG-160
 // Images that a model names are of no use to recipes that run on this very host.
 func TestUnusedImages(t *testing.T) {
 	t.Parallel()
+
 	o := ground(t, "hello")
 	edit(t, filepath.Join(o.Source, "graph", "VM", "target.properties"), "handler = docker",
 		"docker.image = redis:7\nhandler = docker")
+
 	read, err := template.Read(o.Source)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, tt := range []struct {
 		machines platform.Kind
 		recipes  string
@@ -87,6 +95,7 @@ func madeUp(source string, r Stored) *Running {
 // Messages are sent only if the user allowed that, and the password is resolved then.
 func TestMailNeedsTrust(t *testing.T) {
 	t.Parallel()
+
 	o := ground(t, "hello")
 	file := filepath.Join(o.Source, filepath.FromSlash(preferences.File))
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755),
@@ -94,31 +103,38 @@ func TestMailNeedsTrust(t *testing.T) {
 			"email.default.recipients = a@b.org\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
+
 	s := madeUp(o.Source, Stored{})
 	s.opt = Options{
 		Trust:  trust.Store{Dir: t.TempDir()},
 		Secret: func(name string) (string, error) { return "the value of " + name, nil },
 	}
+
 	if _, err := s.mail(); !errors.As(err, new(*trust.Needed)) {
 		t.Errorf("allowed: %v", err)
 	}
+
 	_, uses, err := (Host{Platforms: testPlatforms()}).Uses(o.Source)
 	if err != nil || len(uses) != 2 || uses[0].What.String() != "read your secret m" ||
 		uses[1].What.String() != "send e-mail through smtp.example.org" {
 		t.Fatalf("%v, %v", uses, err)
 	}
+
 	if err := s.opt.Trust.Allow(o.Source, uses, time.Now()); err != nil {
 		t.Fatal(err)
 	}
+
 	by, err := s.mail()
 	if server, ok := by.Transport.(mail.SMTP); err != nil || !ok || server.Password != "the value of m" {
 		t.Errorf("got %+v, %v", by, err)
 	}
+
 	pushed := madeUp(o.Source, Stored{Environment: "staging"})
 	pushed.opt.Secret = s.opt.Secret
 	if _, err := pushed.mail(); err != nil {
 		t.Errorf("in an environment: %v", err)
 	}
+
 	if _, err := madeUp("", Stored{}).mail(); err == nil {
 		t.Error("a removed application sends messages")
 	}
@@ -127,11 +143,13 @@ func TestMailNeedsTrust(t *testing.T) {
 // Samples need no trust.
 func TestSamplesUseNothing(t *testing.T) {
 	t.Parallel()
+
 	for _, s := range samples.All() {
 		dir := t.TempDir()
 		if err := os.CopyFS(dir, s.FS); err != nil {
 			t.Fatal(err)
 		}
+
 		if _, uses, err := (Host{Platforms: testPlatforms()}).Uses(dir); err != nil || len(uses) > 0 {
 			t.Errorf("%s: %v, %v", s.Name, uses, err)
 		}
@@ -142,8 +160,10 @@ func TestSamplesUseNothing(t *testing.T) {
 // way the machine came to be wanted.
 func TestPermit(t *testing.T) {
 	t.Parallel()
+
 	s := madeUp("/app", Stored{Machines: container.Kind, Recipes: Run})
 	s.opt = Options{Agent: []string{"roboconf", "agent"}, Trust: trust.Store{Dir: t.TempDir()}}
+
 	m := manager.Machine{Path: "/vm", Properties: map[string]string{
 		"docker.option.env.A":          "${exec:date}",
 		"docker.option.run.privileged": "true",
@@ -154,10 +174,12 @@ func TestPermit(t *testing.T) {
 		"other":                        "${exec:id}",
 		"wait.creating":                "5",
 	}}
+
 	p, err := s.permit(m)
 	if needed := (*trust.Needed)(nil); !errors.As(err, &needed) {
 		t.Errorf("allowed: %v", err)
 	}
+
 	for key, want := range map[string]string{
 		"docker.option.env.A": "", "docker.option.run.privileged": "",
 		"docker.image": "debian", "docker.agent": "roboconf", "docker.network": "",
@@ -167,12 +189,14 @@ func TestPermit(t *testing.T) {
 			t.Errorf("%s is %q, want %q", key, p[key], want)
 		}
 	}
+
 	uses := s.provider.(platform.HostUser).Uses(
 		map[string]string{"docker.option.env.A": "${exec:date}", "docker.option.run.privileged": "true"},
 		func(string) string { return "" })
 	if err := s.opt.Trust.Allow("/app", uses, time.Now()); err != nil {
 		t.Fatal(err)
 	}
+
 	if p, err = s.permit(m); err != nil || p["docker.option.env.A"] != "${exec:date}" ||
 		p["docker.option.run.privileged"] != "true" {
 		t.Errorf("trusted: %v, %v", p, err)
@@ -183,20 +207,24 @@ func TestPermit(t *testing.T) {
 // address in, and nothing else.
 func TestTrustedLineWithAddress(t *testing.T) {
 	t.Parallel()
+
 	o := ground(t, "hello")
 	edit(t, filepath.Join(o.Source, "graph", "VM", "target.properties"), "handler = docker",
 		"docker.option.env.A = ${exec:token {{ ip }}}\nhandler = docker")
 	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;",
 		"name: vm;\n\tdata.docker.option.env.B: ${exec:id} {{ ip }};")
+
 	folder, uses, err := (Host{Platforms: testPlatforms()}).Uses(o.Source)
 	if err != nil || len(uses) != 2 {
 		t.Fatal(uses, err)
 	}
+
 	s := madeUp(folder, Stored{Machines: container.Kind, Recipes: Run})
 	s.opt = Options{Agent: []string{"roboconf"}, Trust: trust.Store{Dir: t.TempDir()}}
 	if err := s.opt.Trust.Allow(folder, uses, time.Now()); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, tt := range []struct {
 		below, became string
 		allowed       bool
@@ -211,6 +239,7 @@ func TestTrustedLineWithAddress(t *testing.T) {
 			"docker.option.env.A": manager.ExpandIP("${exec:token {{ ip }}}", tt.became),
 			"docker.option.env.B": "${exec:id} {{ ip }}",
 		}}
+
 		p, err := s.permit(m)
 		if (err == nil) != tt.allowed || (p["docker.option.env.A"] != "") != tt.allowed ||
 			p["docker.option.env.B"] == "" {
@@ -223,8 +252,10 @@ func TestTrustedLineWithAddress(t *testing.T) {
 // them.
 func TestModelRunsNothingHere(t *testing.T) {
 	t.Parallel()
+
 	o := ground(t, "hello")
 	defer clean(t, o)
+
 	proof := filepath.Join(t.TempDir(), "proof")
 	script := "#!/bin/sh\necho ran >>" + proof + "\n"
 	target := filepath.Join(o.Source, "graph", "VM", "target.properties")
@@ -232,15 +263,18 @@ func TestModelRunsNothingHere(t *testing.T) {
 	edit(t, filepath.Join(o.Source, "instances", "model.instances"), "name: vm;",
 		"name: vm;\n\tdata.agent: "+o.Source+
 			"/graph/VM/target/x.dm.configure.script.sh;\n\tdata.env.X: ${exec:echo ran >>"+proof+"};")
+
 	dir := filepath.Join(filepath.Dir(target), "target")
 	if err := errors.Join(os.Mkdir(dir, 0o755),
 		os.WriteFile(filepath.Join(dir, "x.dm.configure.script.sh"), []byte(script), 0o755)); err != nil {
 		t.Fatal(err)
 	}
+
 	s, _ := up(t, o)
 	if err := s.Down(soon(t), time.Minute, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
+
 	if text, err := os.ReadFile(proof); err == nil {
 		t.Errorf("something of the model ran on this host: %s", text)
 	}

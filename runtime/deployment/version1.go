@@ -23,11 +23,13 @@ func (f Record) sendOrTranslate(ctx context.Context, r client.Request, take clie
 	if !errors.Is(err, api.ErrRefused) {
 		return err
 	}
+
 	switch q := r.Parameters.(type) {
 	case *api.EventQuery:
 		if !q.State { // a refusal may then be the end of the manager
 			break
 		}
+
 		if st, old := f.hasVersion1(ctx); old {
 			return f.eventsOfVersion1(ctx, *q, st.Revision, func(u api.Update) error {
 				text, err := json.Marshal(u)
@@ -37,6 +39,7 @@ func (f Record) sendOrTranslate(ctx context.Context, r client.Request, take clie
 				return take(text)
 			})
 		}
+
 	case *api.OperationRequest:
 		if _, old := f.hasVersion1(ctx); old && q.Operation == "" {
 			r.Parameters, err = encodeOperation(*q)
@@ -45,6 +48,7 @@ func (f Record) sendOrTranslate(ctx context.Context, r client.Request, take clie
 			}
 		}
 	}
+
 	return err
 }
 
@@ -59,6 +63,7 @@ func encodeOperation(q api.OperationRequest) (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	const format = 4 // of the store of 7c6d33f
 	text, err := manager.EncodeEventAs(manager.Do{Op: op}, format)
 	return map[string][]byte{"encoded": text}, err
@@ -69,11 +74,13 @@ func (f Record) eventsOfVersion1(ctx context.Context, q api.EventQuery, at uint6
 	if err := q.Check(); err != nil {
 		return err
 	}
+
 	c := f.Manager()
 	s := updates.Source{Views: f.viewsOfVersion1, Events: c.Events, Facts: f.readFacts, AgentLog: f.readAgentLog}
 	s.Output = func(ctx context.Context, q api.LogQuery, take func(api.LogLine) error) error {
 		return client.Stream(ctx, c, api.GetLogs, q, take)
 	}
+
 	// If something happens while records are read, it is not known whether they include it.
 	for try, before := 0, uint64(0); q.History > 0 && try < 3 && at != before; try++ {
 		s.History, s.HistoryErr = client.List(ctx, c, api.GetHistory, api.HistoryQuery{Limit: q.History})
@@ -84,12 +91,14 @@ func (f Record) eventsOfVersion1(ctx context.Context, q api.EventQuery, at uint6
 		before = at
 		at = st.Revision
 	}
+
 	if err := s.Views(ctx, func(v api.View) error {
 		s.First = v
 		return io.EOF
 	}); err != io.EOF {
 		return err
 	}
+
 	s.First.Revision = at
 	return s.Send(ctx, q, send)
 }
@@ -113,6 +122,7 @@ func (f Record) viewsOfVersion1(ctx context.Context, take func(api.View) error) 
 			if err != nil {
 				return i18n.Errorf("read the state of the deployment: %w", err)
 			}
+
 			do, _ := event.(manager.Do)
 			create, _ := do.Op.(manager.Create)
 			a := api.App{Statuses: v.App.Statuses, Automation: v.App.Automation, Damaged: part.Damaged}
@@ -127,8 +137,10 @@ func (f Record) viewsOfVersion1(ctx context.Context, take func(api.View) error) 
 				a.Instances = t.Instances
 				a.Recipes = create.Recipes
 			}
+
 			v.App = a
 		}
+
 		v = v.With(part.StateChange)
 		v.App.Version = part.Version
 		return take(v)

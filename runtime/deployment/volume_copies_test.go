@@ -112,6 +112,7 @@ func TestCopiedDataKeepTheirPasswords(t *testing.T) {
 
 func TestVolumesOutsideOfTheProjectNeedConsent(t *testing.T) {
 	t.Parallel()
+
 	project := t.TempDir()
 	for definition, needed := range map[string]bool{
 		"option.o=bind, option.device=" + project + "/files":             false,
@@ -125,6 +126,7 @@ func TestVolumesOutsideOfTheProjectNeedConsent(t *testing.T) {
 			model.DockerMountPrefix + "/data": "rows:/data",
 			key:                               definition,
 		}, project)
+
 		if (left[key] != "") != needed {
 			t.Errorf("%s: %v is left to allow", definition, left)
 		}

@@ -147,15 +147,18 @@ func (f *Record) descriptionNotes(where platform.Provider, m manager.Machine) (n
 	if !f.Platform().Remote {
 		return nil
 	}
+
 	properties := where.Properties(m, nil)
 	place := f.platforms.ForTarget(properties)
 	if place.ModelTarget {
 		return nil
 	}
+
 	_, unused := platform.Description(m.Properties)
 	for _, text := range unused {
 		notes = append(notes, i18n.Textf("warning: for %s, %s", m.Path, text))
 	}
+
 	_, attaches := target.As[target.VolumeAttacher](where.Handler(), properties)
 	for _, v := range targetkeys.VolumesOf(properties) {
 		text := i18n.Text("warning: %s of %s is on the disk of the machine, and is lost with it")
@@ -167,8 +170,10 @@ func (f *Record) descriptionNotes(where platform.Provider, m manager.Machine) (n
 		case place.HostsStay:
 			text = "%s of %s is a folder of its host; it stays there, and the next machine returns to it"
 		}
+
 		notes = append(notes, i18n.Textf(text, v.Folder, m.Path))
 	}
+
 	return notes
 }
 
@@ -184,10 +189,12 @@ func (f *Record) volumeProperties(
 		maps.DeleteFunc(described, func(key, _ string) bool { return strings.HasPrefix(key, platform.VariablePrefix) })
 		m.Properties = described
 	}
+
 	properties := where.Properties(m, nil)
 	if !f.platforms.ForTarget(properties).ModelTarget {
 		return f.resolve(properties)
 	}
+
 	all := platform.ModelKeys(template.InheritedTarget(t.App.Graph, t.Targets, m.Component).Properties())
 	maps.Copy(all, properties)
 	return all, nil
@@ -265,6 +272,7 @@ func (m machineVolumes) fits(v target.Volume, inModel func(path string) bool) bo
 	if slices.ContainsFunc(m.Wanted, func(w target.WantedVolume) bool { return w.Name == v.Name }) {
 		return true
 	}
+
 	path := v.Labels[target.LabelScope]
 	renamed := v.Labels[target.LabelEnvironment] == m.spec.Origin.Environment && !inModel(path)
 	return v.Labels[target.LabelApp] == m.spec.Key.App && (path == m.spec.Key.Scope || renamed)

@@ -32,6 +32,7 @@ func keptVolume(id, name, environment, path string, day int) target.Volume {
 		Key:    target.Key{Domain: "old", App: "shop", Scope: path},
 		Origin: target.Origin{Environment: environment},
 	}
+
 	return target.Volume{
 		ID:      id,
 		Name:    name,
@@ -43,6 +44,7 @@ func keptVolume(id, name, environment, path string, day int) target.Volume {
 
 func TestPlanNamesVolumes(t *testing.T) {
 	t.Parallel()
+
 	own := keptVolume("v1", "shop-db", "staging", "/db", 1)
 	scratch := keptVolume("v5", "shop-logs", "production", "/db", 5)
 	scratch.Kept = false
@@ -62,6 +64,7 @@ func TestPlanNamesVolumes(t *testing.T) {
 			},
 		},
 	}
+
 	if diff := cmp.Diff([]string{
 		"volume shop-db of /db: the one of 2026-03-01 08:30",
 		"volume shop-logs of /db: new",
@@ -84,32 +87,41 @@ func (testClouds) Volumes(_ context.Context, s target.Spec) (target.VolumePlan, 
 // A push ends as soon as a set-up has failed. The status has the reason, and the next push repeats the set-up.
 func TestPushAfterFailedSetup(t *testing.T) {
 	t.Parallel()
+
 	c, o := inCloud(t)
 	close(c.answer)
 	c.setupFails.Store(true)
 	o.Target["/vm ec2.use-block-storage"] = "data"
+
 	s, err := Open(soon(t), o)
 	if err == nil {
 		err = s.Update(soon(t), release.Wanted{}, func(Plan) error { return nil }, func(api.ApplyPart) {})
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	failed := func(a managerd.App) bool {
 		st, _ := a.Status("/vm")
 		return st.SetupFailed
 	}
+
 	if err := s.manager.Wait(soon(t), s.Name, failed); err != nil {
 		t.Fatal(err)
 	}
+
 	if st := s.Status().Instances[0]; st.State != lifecycle.Problem ||
 		!strings.Contains(st.Problem.String(), errSetup.Error()) {
 		t.Errorf("the machine is %+v", st)
 	}
+
 	if err := s.Started(soon(t)); !errors.Is(err, api.ErrStuck) || s.Barrier().State != barrier.Failed {
 		t.Errorf("a push would go on waiting: %v", err)
 	}
+
 	c.setupFails.Store(false)
+
 	changes, err := s.Plan(soon(t))
 	lines := changes.Lines()
 	retried := slices.ContainsFunc(planline.Strings(lines), func(line string) bool {
@@ -118,12 +130,15 @@ func TestPushAfterFailedSetup(t *testing.T) {
 	if err != nil || !retried || !slices.Contains(planline.Strings(lines), "volume data of /vm: new") {
 		t.Fatalf("the plan is %q, %v", lines, err)
 	}
+
 	if _, err := s.Begin(soon(t), changes, 0, false); err != nil { // the rollout waits for an agent, and there is none
 		t.Fatal(err)
 	}
+
 	if st := s.Status().Instances[0]; st.State != lifecycle.Deploying || len(c.made.Since(0)) != 1 {
 		t.Errorf("the machine is %+v; %d were made", st, len(c.made.Since(0)))
 	}
+
 	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
@@ -134,6 +149,7 @@ var errSetup = errors.New("the snapshot does not exist")
 // The plan is made before the user trusts the application, so it resolves no reference of the model.
 func TestVolumePropertiesOfContainers(t *testing.T) {
 	t.Parallel()
+
 	const variable, reference = "docker.option.env.X", "${secret:cloud}"
 	app := &model.Application{Graph: model.NewGraph([]*model.Component{{Name: "VM"}}, nil)}
 	files := &template.Template{App: app, Targets: []template.Target{
@@ -144,6 +160,7 @@ func TestVolumePropertiesOfContainers(t *testing.T) {
 		f.platforms = testPlatforms()
 		where := f.openProvider(nil)
 		m := manager.Machine{Path: "/vm", Component: "VM", Properties: map[string]string{variable: reference}}
+
 		p, err := f.volumeProperties(where, files, m)
 		where.Close()
 		if err != nil || p["docker.volumes"] != "data:/srv" ||
@@ -156,12 +173,15 @@ func TestVolumePropertiesOfContainers(t *testing.T) {
 // The first plan for an environment asks the engine of that environment for volumes and images.
 func TestPlannedEngine(t *testing.T) {
 	t.Parallel()
+
 	o := ground(t, "hello")
 	o.Machines = container.Kind
 	o.Environment = "staging"
+
 	o.Target = map[string]string{
 		platform.EndpointKey: "unix:///staging.sock",
 	}
+
 	f, err := Planned(soon(t), o, "hello")
 	if known := container.Engines(f.ForPlatform()).Known; err != nil || known != o.Target[platform.EndpointKey] {
 		t.Errorf("the engine is %q, %v", known, err)
@@ -170,6 +190,7 @@ func TestPlannedEngine(t *testing.T) {
 
 func TestThePlanSaysWhetherAFolderOutlivesItsMachine(t *testing.T) {
 	t.Parallel()
+
 	m := manager.Machine{Path: "/db", Properties: map[string]string{
 		"model.packages": "", "machine.volumes": "data:/srv, logs:/${env:LOGS}",
 	}}
@@ -183,6 +204,7 @@ func TestThePlanSaysWhetherAFolderOutlivesItsMachine(t *testing.T) {
 		f := Record{Stored: Stored{Machines: cloud.Kind, Target: map[string]string{"handler": handler}}}
 		f.platforms = testPlatforms()
 		where := f.openProvider(nil)
+
 		notes := f.descriptionNotes(where, m)
 		where.Close()
 		if len(notes) != min(len(want), 2) ||

@@ -17,6 +17,7 @@ func (s *Running) Explain(path string) (api.Explanation, error) {
 	if e.State.Waits() {
 		e.Advice = append(e.Advice, s.bindings(app.Graph, e.Component)...)
 	}
+
 	return e, err
 }
 
@@ -26,10 +27,12 @@ func (f Record) ExplainStored(path string) (api.Explanation, error) {
 	if err != nil {
 		return api.Explanation{}, err
 	}
+
 	e, err := f.explain(app, path)
 	if e.Unknown {
 		e.Advice = append(e.Advice, i18n.Textf("its manager is not running: %s starts it", f.startCommand()))
 	}
+
 	return e, err
 }
 
@@ -38,19 +41,23 @@ func (f Record) explain(app managerd.App, path string) (api.Explanation, error) 
 	if !there {
 		return api.Explanation{}, f.NoInstance(path)
 	}
+
 	present := explain.At(time.Now(), app.Graph, app.Statuses)
 	e := api.Explanation{Instance: f.instance(present, now), Reasons: []i18n.Text{}, Advice: []i18n.Text{}}
 	kept, _ := f.Releases().List(app) // plans report a damaged index
 	e.Release = kept.RunBy(now).Name()
+
 	if now.Unknown {
 		e.Reasons = []i18n.Text{i18n.Textf("%s was %s when its agent was last heard", path, now.State)}
 		return e, nil
 	}
+
 	answer := present.Why(path)
 	e.Reasons, _ = reasonsOf(answer)
 	for _, a := range answer.Advice {
 		e.Advice = append(e.Advice, a.Words())
 	}
+
 	return e, nil
 }
 

@@ -20,15 +20,18 @@ func TakeChanges(dir, name string, c Changes) error {
 	} else if !errors.Is(err, ErrNone) {
 		return err
 	}
+
 	if maps.Equal(own.Exports, c.Exports) && maps.Equal(own.Bindings, c.Bindings) &&
 		slices.Equal(own.Disposable, c.Disposable) && maps.Equal(own.Variables, c.Variables) {
 		return nil
 	}
+
 	delete(keys, config.KeyDisposable)
 	maps.DeleteFunc(keys, func(key, _ string) bool {
 		return strings.HasPrefix(key, config.ExportPrefix) || strings.HasPrefix(key, config.BindPrefix) ||
 			strings.HasPrefix(key, config.EnvPrefix)
 	})
+
 	c.addTo(keys)
 	return write(dir, config.Environments, name, keys)
 }
@@ -41,12 +44,15 @@ func (c Changes) addTo(keys map[string]string) {
 	if c.Rollback != RollbackUnset {
 		keys[config.KeyRollback] = string(c.Rollback)
 	}
+
 	for name, value := range c.Exports {
 		keys[config.ExportPrefix+name] = value
 	}
+
 	for v, value := range c.Variables {
 		keys[v.Key()] = value
 	}
+
 	for path, url := range c.Bindings {
 		keys[config.BindPrefix+path] = url
 	}

@@ -67,20 +67,24 @@ func Read(dir, name string) (Environment, error) {
 // only if it leaves open where the manager is.
 func Open(dir, name string) (Environment, error) {
 	e := Environment{Name: name, Target: map[string]string{}}
+
 	file, err := read(dir, name)
 	if err != nil {
 		return e, err
 	}
+
 	if file.Wrong(config.KeyManager) || file.Misspelt(config.KeyManager) ||
 		file.Wrong(targetkeys.OneServer) || file.Misspelt(targetkeys.OneServer) {
 		return e, properties.Err(file.Problems)
 	}
+
 	if m := file.Map[config.KeyManager]; m != "" && m != config.LocalManager {
 		e.Manager, err = ParseHost(m)
 		if err != nil {
 			return e, i18n.Errorf("read %s: %w", file.Name, err)
 		}
 	}
+
 	e.files = file.Targets
 	e.changes = changesIn(file)
 	e.mounts = file.Map[config.KeyMounts]
@@ -88,6 +92,7 @@ func Open(dir, name string) (Environment, error) {
 	e.Protected = isProtected(file)
 	e.Web = webOf(file.Map, e.Manager)
 	e.invalid = errors.Join(properties.Err(file.Problems), e.readTargets(dir, file.Map[target.Expires]))
+
 	address := file.Map[target.ManagerAddress]
 	if address == "" && e.Manager != (Host{}) {
 		address = net.JoinHostPort(e.Manager.Name(), cloudPort)
@@ -95,22 +100,26 @@ func Open(dir, name string) (Environment, error) {
 	if address == "" && file.Map[config.KeyManager] == "" && strings.EqualFold(e.Target["handler"], podHandler) {
 		e.Manager = Host{name: "a pod of the cluster", pod: true}
 	}
+
 	own := map[string]string{
 		target.ManagerAddress: address,
 		target.Budget:         file.Map[target.Budget],
 		target.Expired:        file.Map[target.Expired],
 	}
+
 	for key, value := range own {
 		if value != "" {
 			e.Target[key] = value
 		}
 	}
+
 	if e.Protected { // so the end of the protection is a change of the targets, which a push checks
 		delete(e.Target, target.Expired)
 	}
 	if file.Map[targetkeys.OneServer] == "true" {
 		err = e.useOneServer(file)
 	}
+
 	return e, err
 }
 
@@ -129,19 +138,24 @@ func (e Environment) readTargets(dir, expires string) (err error) {
 		if readErr != nil {
 			return errors.Join(err, i18n.Errorf("read the target %s: %w", name, readErr))
 		}
+
 		err = errors.Join(err, properties.Err(v.Problems))
+
 		if v.Map[target.Expires] == "" && expires != "" {
 			v.Map[target.Expires] = expires
 		}
+
 		if handler, ok := v.Map["handler"]; ok {
 			v.Map["handler"] = targetkeys.WithoutAlias(handler) // so another name is no change of the target
 		}
+
 		for element, used := range e.files {
 			if used == name {
 				target.Put(e.Target, element, v.Map)
 			}
 		}
 	}
+
 	return err
 }
 
@@ -171,6 +185,7 @@ func (c Changes) WithRollout(app *model.Application) *model.Application {
 	if c.Rollout.Name == "" {
 		return app
 	}
+
 	with := *app
 	rollout.Use(&with, c.Rollout.Name, c.Rollout.Text)
 	return &with
@@ -185,6 +200,7 @@ func ReadChanges(dir, name string) (Changes, error) {
 		}
 		return Changes{Variables: config.VariablesIn(lab.File)}, nil
 	}
+
 	file, err := read(dir, name)
 	if errors.Is(err, ErrNone) {
 		return Changes{}, nil
@@ -192,6 +208,7 @@ func ReadChanges(dir, name string) (Changes, error) {
 	if err != nil {
 		return Changes{}, err
 	}
+
 	c := changesIn(file)
 	own := config.RolloutPath(name)
 	if text, _, err := textfile.Read(os.DirFS(cmp.Or(dir, ".")), own); err == nil {
@@ -199,6 +216,7 @@ func ReadChanges(dir, name string) (Changes, error) {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return c, i18n.Errorf("read %s: %w", own, err)
 	}
+
 	return c, file.ErrOf(config.ExportPrefix, config.BindPrefix)
 }
 
@@ -207,6 +225,7 @@ func changesIn(file config.Environment) Changes {
 	c.Disposable = targetkeys.Items(file.Map[config.KeyDisposable])
 	c.Variables = config.VariablesIn(file.File)
 	c.Rollback = Rollback(file.Valid(config.KeyRollback))
+
 	for key, value := range file.Map {
 		if name, ok := strings.CutPrefix(key, config.ExportPrefix); ok {
 			c.Exports[name] = value
@@ -214,6 +233,7 @@ func changesIn(file config.Environment) Changes {
 			c.Bindings[path] = value
 		}
 	}
+
 	return c
 }
 
@@ -223,6 +243,7 @@ func (e Environment) Hand(dir string, change func(name string, keys map[string]s
 	if e.invalid != nil {
 		return e.invalid
 	}
+
 	keys := target.ServerSettings(e.Target)
 	for element, own := range target.Each(e.Target) {
 		name := e.files[element]
@@ -231,17 +252,20 @@ func (e Environment) Hand(dir string, change func(name string, keys map[string]s
 			return err
 		}
 	}
+
 	for _, key := range []string{target.ManagerAddress, target.Budget, target.Expired} {
 		if value := e.Target[key]; value != "" {
 			keys[key] = value
 		}
 	}
+
 	if e.Protected {
 		keys[config.KeyProtected] = "true"
 	}
 	if e.mounts != "" {
 		keys[config.KeyMounts] = e.mounts
 	}
+
 	e.Web.addTo(keys)
 	e.changes.addTo(keys)
 	return write(dir, config.Environments, e.Name, keys)
@@ -252,10 +276,12 @@ func write(dir, folder, name string, keys map[string]string) error {
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		text.WriteString(config.Line(key, keys[key]))
 	}
+
 	file := filepath.Join(dir, filepath.FromSlash(config.Path(folder, name)))
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
 	}
+
 	return os.WriteFile(file, []byte(text.String()), 0o600)
 }
 
@@ -267,6 +293,7 @@ func read(dir, name string) (config.Environment, error) {
 	if name == "" || strings.ContainsAny(name, `/\`) || strings.HasPrefix(name, ".") {
 		return config.Environment{}, i18n.Errorf("find environment: %q is no name of a file", name)
 	}
+
 	e, err := config.ReadEnvironment(os.DirFS(cmp.Or(dir, ".")), name)
 	if errors.Is(err, fs.ErrNotExist) {
 		known := i18n.Text("there is none")
@@ -275,9 +302,11 @@ func read(dir, name string) (config.Environment, error) {
 		}
 		return e, i18n.Errorf("find %s in %s: %w; %s", config.Path(config.Environments, name), dir, ErrNone, known)
 	}
+
 	if err != nil {
 		return e, i18n.Errorf("read the environment %s: %w", name, err)
 	}
+
 	return e, nil
 }
 
@@ -289,8 +318,10 @@ func ElsewhereHint(dir string) i18n.Text {
 			flags = append(flags, shellword.Join("--at", name))
 		}
 	}
+
 	if flags == nil {
 		return ""
 	}
+
 	return i18n.Textf("; to ask a manager elsewhere, add %s", i18n.Join(" or ", i18n.RawAll(flags)...))
 }

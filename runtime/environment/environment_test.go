@@ -15,16 +15,19 @@ import (
 
 func files(t *testing.T, texts map[string]string) string {
 	t.Helper()
+
 	dir := t.TempDir()
 	for name, text := range texts {
 		file := filepath.Join(dir, ".roboconf", name+".properties")
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	return dir
 }
 
@@ -63,10 +66,12 @@ func TestTargetsOfElements(t *testing.T) {
 		"targets/lyon":         "handler = embedded\nembedded.ip = two",
 		"targets/nice":         "handler = embedded\nembedded.ip = three",
 	})
+
 	e, err := Read(dir, "staging")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	check := func(e Environment, ips ...string) {
 		t.Helper()
 		for n, at := range [][2]string{{"/front", "Small"}, {"/front", "VM"}, {"/back", "VM"}} {
@@ -75,16 +80,20 @@ func TestTargetsOfElements(t *testing.T) {
 			}
 		}
 	}
+
 	check(e, "one", "two", "three")
+
 	if err := e.Hand(dir, func(name string, properties map[string]string) error {
 		properties["embedded.ip"] += ".for." + name
 		return nil
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	if e, err = Read(dir, "staging"); err != nil {
 		t.Fatal(err)
 	}
+
 	check(e, "one.for.paris", "two.for.lyon", "three.for.nice")
 }
 
@@ -98,21 +107,25 @@ func TestExpires(t *testing.T) {
 		"environments/a":    "target = nice\nexpires = soon",
 		"environments/b":    "target = paris\nexpired = never",
 	})
+
 	for range 2 {
 		e, err := Read(dir, "demo")
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		a := target.For(e.Target, "/x", "Small")
 		b := target.For(e.Target, "/x", "VM")
 		if a["expires"] != "8h" ||
 			b["expires"] != "2d" || a["expired"] != "" || e.Target["expired"] != "remove" {
 			t.Errorf("%q", e.Target)
 		}
+
 		if err := e.Hand(dir, func(string, map[string]string) error { return nil }); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	for name, want := range map[string]string{"a": "such as 90m, 8h or 14d", "b": "one of keep, remove"} {
 		if _, err := Read(dir, name); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", name, err)
@@ -127,10 +140,12 @@ func TestChangesAreHanded(t *testing.T) {
 		"environments/demo": "target = paris\nexport./back/mysql.MySQL.port = 3307\nbind./db/server/shop = " + url,
 		"targets/paris":     "handler = embedded",
 	})
+
 	e, err := Read(dir, "demo")
 	if err == nil {
 		err = e.Hand(dir, func(string, map[string]string) error { return nil })
 	}
+
 	c, problem := ReadChanges(dir, "demo")
 	if err != nil || problem != nil || len(c.Exports) != 1 || c.Exports["/back/mysql.MySQL.port"] != "3307" ||
 		c.Bindings["/db/server/shop"] != url {
@@ -144,6 +159,7 @@ func TestProtected(t *testing.T) {
 			"environments/live": "target = paris\n" + line,
 			"targets/paris":     "handler = local",
 		})
+
 		for range 2 { // a manager on another host gets the same
 			e, err := Read(dir, "live")
 			if err == nil {
@@ -164,9 +180,11 @@ func TestWrongEnvironments(t *testing.T) {
 		"environments/d": "",
 		"targets/paris":  "handler = embedded",
 	})
+
 	if got := List(dir); !slices.Equal(got, []string{"a", "b", "c", "d"}) {
 		t.Errorf("there are %q", got)
 	}
+
 	for name, want := range map[string]string{
 		"a": "there are paris", "b": "write ssh://USER@HOST", "c": "targte is unknown", "d": "needs a value for target",
 		"e": "there are a, b, c, d", "../a": "no name of a file", "": "no name of a file",
@@ -175,6 +193,7 @@ func TestWrongEnvironments(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+
 	if _, err := Read(t.TempDir(), "a"); !errors.Is(err, ErrNone) || !strings.Contains(err.Error(), "there is none") {
 		t.Errorf("without environments: %v", err)
 	}

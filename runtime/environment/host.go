@@ -54,5 +54,6 @@ func (h Host) Words() i18n.Text {
 	if h.cloud {
 		return "its server"
 	}
+
 	return i18n.Raw(h.String())
 }

@@ -18,10 +18,12 @@ func (e Environment) PossibleServers() (list []Environment) {
 	if handler.IsCloud() {
 		return []Environment{{Name: e.Name, Server: e.Target, Manager: Host{name: "its server", cloud: true}}}
 	}
+
 	hosts, _ := targetkeys.ParseHosts(e.Target["embedded.ip"]) // e.invalid has the error
 	for _, h := range hosts {
 		list = append(list, Environment{Name: e.Name, Server: e.Target, Manager: hostOf(h, e.Target)})
 	}
+
 	return list
 }
 
@@ -36,8 +38,10 @@ func PushCommand(dir, name string) string {
 	if filepath.Base(dir) == "roboconf" {
 		dir = filepath.Dir(dir)
 	}
+
 	if dir == "." {
 		return shellword.Join("roboconf", "push", "--to", name)
 	}
+
 	return shellword.Join("roboconf", "push", "--to", name) + " " + shellword.File(dir)
 }

@@ -34,23 +34,28 @@ func (e *Environment) useOneServer(file config.Environment) error {
 		}
 		e.Manager = hostOf(hosts[0], e.Target)
 	}
+
 	if handler.Name != engineHandler {
 		e.Server = e.Target
 		e.Target = map[string]string{"handler": engineHandler}
 	}
+
 	for _, key := range []string{target.Expires, target.Expired} { // in a cloud, the server itself expires
 		if value := e.Server[key]; value != "" && !handler.IsCloud() {
 			e.Target[key] = value
 		}
 	}
+
 	for key, value := range file.Map {
 		if config.IsServerKey(key) && value != "" {
 			e.Target[target.ServerPrefix+key] = value
 		}
 	}
+
 	if handler.IsCloud() {
 		e.Target[target.ServerPrefix+targetkeys.ServerDigest] = digestOf(e.Server)
 	}
+
 	e.mounts = config.MountsCopy
 	e.Web = webOf(file.Map, e.Manager)
 	return nil
@@ -66,12 +71,15 @@ func digestOf(properties map[string]string) string {
 // hostOf returns a host with what its target says about logins.
 func hostOf(h targetkeys.SSHHost, properties map[string]string) Host {
 	host := Host{user: cmp.Or(h.User, properties["scp.user"]), name: h.Name, Login: Login{
-		KeyFile: properties["scp.keyfile"], KnownHosts: properties["scp.known.hosts.file"],
-		HostKey: cmp.Or(properties["hostkey."+h.ID()], properties["hostkey."+h.Name]),
-		AnyHost: strings.EqualFold(properties["scp.disable.host.validation"], "true"),
+		KeyFile:    properties["scp.keyfile"],
+		KnownHosts: properties["scp.known.hosts.file"],
+		HostKey:    cmp.Or(properties["hostkey."+h.ID()], properties["hostkey."+h.Name]),
+		AnyHost:    strings.EqualFold(properties["scp.disable.host.validation"], "true"),
 	}}
+
 	if h.HasPort {
 		host.port = h.Port
 	}
+
 	return host
 }

@@ -18,11 +18,13 @@ func webOf(keys map[string]string, manager Host) Web {
 		keys[config.KeyListen], keys[config.KeyURL], keys[config.KeyCertificate], keys[config.KeyTLSKey],
 		keys[config.KeyHistorical] == "true",
 	}
+
 	host, port, err := net.SplitHostPort(w.Listen)
 	if err == nil && w.URL == "" && manager != (Host{}) &&
 		!manager.cloud && (host == "" || net.ParseIP(host).IsUnspecified()) {
 		w.URL = "https://" + net.JoinHostPort(manager.Name(), port)
 	}
+
 	return w
 }
 
@@ -35,6 +37,7 @@ func (w Web) addTo(keys map[string]string) {
 			keys[key] = value
 		}
 	}
+
 	if w.Historical {
 		keys[config.KeyHistorical] = "true"
 	}

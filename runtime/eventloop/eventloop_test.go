@@ -33,6 +33,7 @@ func (p *parrot) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 		p.heard = append(p.heard, string(ev))
 		return []fsm.Effect{fsm.Save{}, echo(ev)}
 	}
+
 	return nil
 }
 
@@ -47,12 +48,14 @@ type diary struct {
 func (d *diary) Record(steps []Step) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	n := 0
 	for _, s := range steps {
 		if s.Saves {
 			n++
 		}
 	}
+
 	d.lines = append(d.lines, fmt.Sprintf("record %d save %d", len(steps), n))
 	return d.fail
 }
@@ -61,6 +64,7 @@ func (d *diary) Do(_ context.Context, e fsm.Effect) {
 	d.mu.Lock()
 	d.lines = append(d.lines, fmt.Sprint("do ", e))
 	d.mu.Unlock()
+
 	if d.did != nil {
 		d.did(e)
 	}
@@ -84,6 +88,7 @@ func start(t *testing.T, h EffectHandler, o Options) *Loop {
 			t.Error(err)
 		}
 	})
+
 	return l
 }
 
@@ -103,6 +108,7 @@ func TestRecordBeforeEffects(t *testing.T) {
 		l.Post(say("a"))
 		l.Post(say("b"))
 		l.Post(say("c"))
+
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error)
 		go func() { done <- l.Run(ctx) }()
@@ -119,11 +125,13 @@ func TestRecordFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		full := errors.New("disk full")
 		d := &diary{fail: full}
+
 		l := New(&parrot{}, d, Options{})
 		l.Post(say("a"))
 		if err := l.Run(t.Context()); !errors.Is(err, full) {
 			t.Errorf("Run says %v", err)
 		}
+
 		expect(t, d, "record 1 save 1")
 	})
 }
@@ -136,11 +144,13 @@ func TestStart(t *testing.T) {
 			return []fsm.Effect{echo("first"), fsm.Wait{Timer: "x", After: time.Minute}}
 		}})
 		l.Post(say("a"))
+
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
 		if err := l.Run(ctx); err != nil {
 			t.Fatal(err)
 		}
+
 		expect(t, d, "record 1 save 0", "do first", "record 1 save 1", "do a", "record 1 save 0", "do woken x")
 	})
 }
@@ -153,6 +163,7 @@ func TestWaits(t *testing.T) {
 		begun := time.Now()
 		var when []time.Duration
 		d.did = func(fsm.Effect) { when = append(when, time.Since(begun)) }
+
 		for _, w := range []fsm.Wait{
 			{Timer: "late", After: time.Hour},
 			{Timer: "moved", After: time.Minute},
@@ -160,21 +171,25 @@ func TestWaits(t *testing.T) {
 		} {
 			l.Post(w)
 		}
+
 		synctest.Wait()
 		l.Post(fsm.Wait{Timer: "moved", After: 2 * time.Second})
 		l.Post(fsm.Wait{Timer: "never", After: -1})
 		l.Post(fsm.Wait{Timer: "now"})
 		time.Sleep(2 * time.Hour) // simulated time of the bubble
 		synctest.Wait()
+
 		var said []string
 		for _, line := range d.said() {
 			if line[:3] == "do " {
 				said = append(said, line[3:])
 			}
 		}
+
 		if want := []string{"woken now", "woken moved", "woken late"}; !slices.Equal(said, want) {
 			t.Errorf("got %q, want %q", said, want)
 		}
+
 		if want := []time.Duration{0, 2 * time.Second, time.Hour}; !slices.Equal(when, want) {
 			t.Errorf("woken after %v, want %v", when, want)
 		}
@@ -185,6 +200,7 @@ func TestWaits(t *testing.T) {
 func TestPostFromEverywhere(t *testing.T) {
 	const writers, each = 8, 500
 	d := &diary{}
+
 	p := &parrot{}
 	l := New(p, d, Options{})
 	ctx, cancel := context.WithCancel(t.Context())
@@ -193,11 +209,13 @@ func TestPostFromEverywhere(t *testing.T) {
 		if e, ok := e.(echo); ok && e[0] != '+' {
 			l.Post(say("+" + string(e)))
 		}
+
 		seen++
 		if seen == 2*writers*each {
 			cancel()
 		}
 	}
+
 	var all sync.WaitGroup
 	for w := range writers {
 		all.Go(func() {
@@ -206,13 +224,16 @@ func TestPostFromEverywhere(t *testing.T) {
 			}
 		})
 	}
+
 	if err := l.Run(ctx); err != nil {
 		t.Fatal(err)
 	}
+
 	all.Wait()
 	if left := l.Waiting(); left != 0 {
 		t.Errorf("%d events were not taken", left)
 	}
+
 	last := map[string]string{}
 	for _, s := range p.heard {
 		who := s[:len(s)-5]
@@ -221,6 +242,7 @@ func TestPostFromEverywhere(t *testing.T) {
 		}
 		last[who] = s
 	}
+
 	if len(p.heard) != 2*writers*each {
 		t.Errorf("heard %d events, want %d", len(p.heard), 2*writers*each)
 	}
@@ -246,6 +268,7 @@ func BenchmarkEvents(b *testing.B) {
 	m := &silent{}
 	ctx, cancel := context.WithCancel(b.Context())
 	l := New(m, stopAfter{n: b.N, cancel: cancel, count: new(int)}, Options{})
+
 	ev := fsm.Event(say("x"))
 	b.ReportAllocs()
 	go func() {
@@ -253,9 +276,11 @@ func BenchmarkEvents(b *testing.B) {
 			l.Post(ev)
 		}
 	}()
+
 	if err := l.Run(ctx); err != nil {
 		b.Fatal(err)
 	}
+
 	b.ReportMetric(float64(m.n)/b.Elapsed().Seconds(), "events/s")
 }
 
@@ -281,6 +306,7 @@ func BenchmarkTimers(b *testing.B) {
 		names[i] = fmt.Sprint("agent ", i)
 		t.set(names[i], now.Add(time.Duration(i)*time.Millisecond), true)
 	}
+
 	b.ReportAllocs()
 	for b.Loop() {
 		at, _ := t.first()

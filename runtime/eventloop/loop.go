@@ -40,6 +40,7 @@ func New(m fsm.StateMachine, h EffectHandler, o Options) *Loop {
 	if l.batch <= 0 {
 		l.batch = 256
 	}
+
 	return l
 }
 
@@ -49,6 +50,7 @@ func (l *Loop) Post(ev fsm.Event) {
 	l.mu.Lock()
 	l.posted = append(l.posted, ev)
 	l.mu.Unlock()
+
 	select {
 	case l.ready <- struct{}{}:
 	default:
@@ -67,6 +69,7 @@ func (l *Loop) Waiting() int {
 func (l *Loop) Run(ctx context.Context) error {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
+
 	if l.start != nil {
 		l.begin()
 		l.add(Step{At: l.now()}, l.start(l.now()))
@@ -74,25 +77,31 @@ func (l *Loop) Run(ctx context.Context) error {
 			return err
 		}
 	}
+
 	for ctx.Err() == nil {
 		l.begin()
 		l.take()
+
 		if len(l.steps) > 0 {
 			if err := l.finish(ctx); err != nil {
 				return err
 			}
 			continue
 		}
+
 		timer.Stop()
+
 		if at, some := l.timers.first(); some {
 			timer.Reset(at.Sub(l.now()))
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-l.ready:
 		case <-timer.C:
 		}
 	}
+
 	return nil
 }
 
@@ -113,9 +122,11 @@ func (l *Loop) take() {
 		if !some {
 			ev, some = l.event()
 		}
+
 		if !some {
 			return
 		}
+
 		l.add(Step{At: now, Event: ev}, l.machine.Step(now, ev))
 	}
 }
@@ -132,14 +143,18 @@ func (l *Loop) due(now time.Time) (fsm.Event, bool) {
 func (l *Loop) event() (fsm.Event, bool) {
 	if l.next == len(l.taken) {
 		clear(l.taken)
+
 		l.mu.Lock()
 		l.taken, l.posted = l.posted, l.taken[:0]
 		l.mu.Unlock()
+
 		l.next = 0
+
 		if len(l.taken) == 0 {
 			return nil, false
 		}
 	}
+
 	l.next++
 	return l.taken[l.next-1], true
 }
@@ -147,6 +162,7 @@ func (l *Loop) event() (fsm.Event, bool) {
 // add adds a step and its effects to the batch. It sets timers immediately, because they have no effect outside.
 func (l *Loop) add(s Step, effects []fsm.Effect) {
 	before := len(l.effects)
+
 	for _, e := range effects {
 		switch e := e.(type) {
 		case fsm.Save:
@@ -157,6 +173,7 @@ func (l *Loop) add(s Step, effects []fsm.Effect) {
 			l.effects = append(l.effects, e)
 		}
 	}
+
 	l.steps = append(l.steps, s)
 	l.counts = append(l.counts, len(l.effects)-before)
 }
@@ -168,11 +185,14 @@ func (l *Loop) finish(ctx context.Context) error {
 		l.steps[k].Effects = slices.Clip(l.effects[from : from+n])
 		from += n
 	}
+
 	if err := l.handler.Record(l.steps); err != nil {
 		return fmt.Errorf("record %d steps: %w", len(l.steps), err)
 	}
+
 	for _, e := range l.effects {
 		l.handler.Do(ctx, e)
 	}
+
 	return nil
 }

@@ -56,6 +56,7 @@ func (t *timers) due(now time.Time) (name string, some bool) {
 	if len(t.heap) == 0 || t.heap[0].at.After(now) {
 		return "", false
 	}
+
 	one := heap.Pop(&t.heap).(*timer)
 	delete(t.names, one.name)
 	return one.name, true

@@ -124,6 +124,7 @@ func (p *Present) Why(path string) Answer {
 	if s == nil {
 		return Answer{Path: path, Reasons: []Reason{{Code: Unknown, Path: path}}}
 	}
+
 	w := &why{Present: p, explained: map[string]bool{}}
 	reasons := w.reasons(s)
 	return Answer{Path: path, State: s.State, Reasons: reasons, Advice: w.advice}
@@ -155,16 +156,20 @@ func (w *why) reasons(s *manager.Status) []Reason {
 	if at := slices.Index(w.above, s.Path); at >= 0 {
 		return []Reason{w.deadlock(slices.Concat(w.above[at:], []string{s.Path}))}
 	}
+
 	if w.explained[s.Path] {
 		return nil
 	}
+
 	w.explained[s.Path] = true
 	w.above = append(w.above, s.Path)
 	defer func() { w.above = w.above[:len(w.above)-1] }()
+
 	below := []Reason(nil)
 	if !s.Machine {
 		below = w.machineOf(s)
 	}
+
 	switch {
 	case s.Unreachable != nil && !s.Machine:
 		return append(w.unreachable(s), w.failure(s)...)
@@ -179,6 +184,7 @@ func (w *why) reasons(s *manager.Status) []Reason {
 	case below != nil:
 		return below
 	}
+
 	return w.software(s)
 }
 
@@ -201,11 +207,14 @@ func (w *why) machine(s *manager.Status) []Reason {
 		if len(r) == 0 { // otherwise a deployment was requested
 			r = []Reason{{Code: NotAsked, Path: s.Path, State: s.State}}
 		}
+
 		if p := w.status(model.Parent(s.Path)); p != nil && p.State != lifecycle.DeployedStarted {
 			r = []Reason{{Code: ParentFirst, Path: s.Path, State: s.State, Other: p.Path, Behind: w.reasons(p)}}
 		}
+
 		w.advise(Advice{Verb: Deploy, Path: s.Path})
 		return r
+
 	case lifecycle.Problem:
 		if s.SetupFailed {
 			w.advise(Advice{Verb: LookInto, Path: s.Path})
@@ -215,6 +224,7 @@ func (w *why) machine(s *manager.Status) []Reason {
 		w.adviseSilent(s)
 		return append([]Reason{{Code: MachineSilent, Path: s.Path, State: s.State, Other: s.Path}}, w.failure(s)...)
 	}
+
 	return w.working(s)
 }
 
@@ -224,6 +234,7 @@ func (w *why) machineOf(s *manager.Status) []Reason {
 	if machine == nil || machine.State == lifecycle.DeployedStarted {
 		return nil
 	}
+
 	r := Reason{Path: s.Path, State: s.State, Other: machine.Path, Behind: w.reasons(machine)}
 	switch machine.State {
 	case lifecycle.NotDeployed:
@@ -237,6 +248,7 @@ func (w *why) machineOf(s *manager.Status) []Reason {
 	default:
 		r.Code = MachineBusy
 	}
+
 	return []Reason{r}
 }
 
@@ -247,6 +259,7 @@ func (w *why) software(s *manager.Status) []Reason {
 	if Pending(*s) && (!blocked || *s.Requested != lifecycle.DeployedStarted) {
 		return w.requested(s)
 	}
+
 	switch s.State {
 	case lifecycle.Unresolved:
 		return w.unresolved(s)
@@ -260,6 +273,7 @@ func (w *why) software(s *manager.Status) []Reason {
 		}
 		return w.idle(s)
 	}
+
 	return w.working(s)
 }
 
@@ -278,6 +292,7 @@ func (w *why) working(s *manager.Status) []Reason {
 		r.Behind = []Reason{{Code: MustReturn, Path: s.Path, State: s.State}}
 		w.advise(Advice{Verb: UseRun, Path: s.Path, Component: s.Component})
 	}
+
 	return slices.Concat([]Reason{r}, w.failure(s), w.changes(s))
 }
 
@@ -301,6 +316,7 @@ func (w *why) requested(s *manager.Status) []Reason {
 			r.Behind = w.reasons(o)
 		}
 	}
+
 	return []Reason{r}
 }
 
@@ -309,15 +325,18 @@ func (w *why) changes(s *manager.Status) (list []Reason) {
 	if s.Crashes > 0 && !Failing(*s) {
 		list = append(list, Reason{Code: Crashes, Path: s.Path, State: s.State, Count: s.Crashes})
 	}
+
 	if u := Needs(*s); u != message.UpToDate && s.State == lifecycle.DeployedStarted {
 		list = append(list, Reason{Code: Outdated, Path: s.Path, State: s.State, Upgrade: u})
 	}
+
 	switch {
 	case len(s.Draining) > 0:
 		list = append(list, Reason{Code: Draining, Path: s.Path, State: s.State, Other: pathWords(s.Draining)})
 	case Pending(*s):
 		list = append(list, w.requested(s)...)
 	}
+
 	return list
 }
 
@@ -327,13 +346,16 @@ func (w *why) idle(s *manager.Status) []Reason {
 	if s.State != lifecycle.NotDeployed {
 		r.Code = Stopped
 	}
+
 	if s.Failure != nil && !s.Failure.Next.IsZero() { // it does not need a request
 		return append(w.failure(s), w.gaps(s)...)
 	}
+
 	list := w.failure(s)
 	if len(list) == 0 || s.State != lifecycle.NotDeployed { // otherwise a deployment was requested
 		list = append([]Reason{r}, list...)
 	}
+
 	list = append(list, w.gaps(s)...)
 	w.advise(Advice{Verb: Start, Path: s.Path})
 	return list
@@ -345,6 +367,7 @@ func (w *why) unresolved(s *manager.Status) []Reason {
 	if len(list) == 0 && len(failed) > 0 && s.Failure.Next.IsZero() {
 		w.advise(Advice{Verb: Start, Path: s.Path})
 	}
+
 	return append(list, failed...)
 }
 
@@ -354,10 +377,12 @@ func (w *why) unreachable(s *manager.Status) []Reason {
 	if s.Unreachable.Withdrawn {
 		list = append(list, Reason{Code: Withdrawn, Path: s.Path, State: s.State})
 	}
+
 	if machine := w.status(s.Unreachable.Machine); machine != nil {
 		list[0].Behind = w.failure(machine)
 		w.adviseSilent(machine)
 	}
+
 	return list
 }
 
@@ -371,6 +396,7 @@ func (w *why) uses(s *manager.Status) []Reason {
 		}
 		list = append(list, r)
 	}
+
 	return list
 }
 
@@ -379,18 +405,22 @@ func (w *why) failure(s *manager.Status) []Reason {
 	if s.Failure == nil || !Failing(*s) {
 		return nil
 	}
+
 	if s.State != lifecycle.Problem { // in PROBLEM, the agent must answer first
 		w.advise(Advice{Verb: LookInto, Path: s.Path})
 	}
+
 	list := []Reason{{Code: Failed, Path: s.Path, State: s.State, Fail: s.Failure}}
 	if s.Failure.Output() != "" {
 		list[0].Behind = []Reason{{Code: Printed, Path: s.Path, State: s.State, Fail: s.Failure}}
 	}
+
 	if s.Crashes > 1 {
 		list = append(list, Reason{Code: Crashes, Path: s.Path, State: s.State, Count: s.Crashes})
 	}
 	if !s.Failure.Next.IsZero() {
 		list = append(list, Reason{Code: Retried, Path: s.Path, State: s.State, Count: s.Failure.Tries + 1})
 	}
+
 	return list
 }

@@ -87,11 +87,13 @@ func TestWhy(t *testing.T) {
 		s.make(b)
 		describe(&all, s.name, b.Manager.Graph(fsmtest.App), b.Manager.Statuses(fsmtest.App), s.path)
 	}
+
 	for _, s := range others() {
 		b := fsmtest.New(s.app)
 		s.make(b)
 		describe(&all, s.name, s.app.Graph, b.Manager.Statuses(fsmtest.App), s.path)
 	}
+
 	golden.Equal(t, "why.txt", []byte(all.String()))
 }
 
@@ -112,24 +114,29 @@ func others() []otherStory {
 			"B < VM exports x=1 imports C.x", "C < VM exports x=1 imports A.x"),
 		Instances: fsmtest.Tree("/vm VM", "/vm/a A", "/vm/b B", "/vm/c C"),
 	}
+
 	nested := &model.Application{
 		Graph: fsmtest.Graph("VM target", "App < VM imports Db.x",
 			"Web < App imports Other.x?", "Db < VM exports x=1"),
 		Instances: fsmtest.Tree("/vm VM", "/vm/app App", "/vm/app/web Web", "/vm/db Db"),
 	}
+
 	outside := &model.Application{
 		Graph:     fsmtest.Graph("VM target", "App < VM imports ext:Lb.ip"),
 		Instances: fsmtest.Tree("/vm VM", "/vm/app App"),
 	}
+
 	crowd := &model.Application{
 		Graph: fsmtest.Graph("VM target", "App < VM imports Db.x", "Db < VM exports x=1"),
 		Instances: fsmtest.Tree("/vm VM", "/vm/app App", "/vm/d1 Db", "/vm/d2 Db",
 			"/vm/d3 Db", "/vm/d4 Db", "/vm/d5 Db", "/vm/d6 Db", "/vm/d7 Db"),
 	}
+
 	lonely := &model.Application{
 		Graph:     fsmtest.Graph("VM target", "App < VM imports Db.x"),
 		Instances: fsmtest.Tree("/vm VM", "/vm/app App"),
 	}
+
 	everything := func(b *fsmtest.Harness) { ask(b, manager.DeployAndStart{}) }
 	return []otherStory{
 		{story{"deadlock (X_IMPORT_DEADLOCK)", "/vm/a", everything}, cycle},
@@ -159,6 +166,7 @@ func TestOnItsWay(t *testing.T) {
 		{Path: "/vm/app", Component: "App", State: lifecycle.Unresolved},
 		{Path: "/vm/db", Component: "Db", State: lifecycle.DeployedStarted},
 	}, "/vm/app")
+
 	if len(a.Reasons) != 1 || len(a.Reasons[0].Behind) != 1 ||
 		a.Reasons[0].Behind[0].Code != OnItsWay || len(a.Advice) != 0 {
 		t.Errorf("the answer is %+v", a)
@@ -168,6 +176,7 @@ func TestOnItsWay(t *testing.T) {
 // Instances on a machine without heartbeats are reported as unreachable, also for the instances that use them.
 func TestUnreachable(t *testing.T) {
 	g := fsmtest.Graph("VM target", "App < VM imports Db.x", "Db < VM exports x=1")
+
 	lost := &manager.Unreachable{Machine: "/b", Withdrawn: true}
 	missed := &lifecycle.Failure{Operation: "heartbeat", Message: "its agent missed 3 heartbeats"}
 	statuses := []manager.Status{
@@ -183,6 +192,7 @@ func TestUnreachable(t *testing.T) {
 		{Path: "/b", Component: "VM", Machine: true, State: lifecycle.Problem, Failure: missed, Unreachable: lost},
 		{Path: "/b/db", Component: "Db", State: lifecycle.DeployedStarted, Unreachable: lost},
 	}
+
 	for path, want := range map[string]string{
 		"/b/db": `/b/db is unreachable: the agent of its machine /b does not answer
   the last try failed: heartbeat: its agent missed 3 heartbeats
@@ -215,17 +225,20 @@ func TestCatalogue(t *testing.T) {
 		Done, Unreachable, Withdrawn, UsesUnreachable, SetupFailed,
 		Printed, Crashes, Awaited, ReadyWhen, MustReturn, Requested, Queued, Draining, Outdated, ForOthers, ReplayWaits,
 	}
+
 	for _, c := range codes {
 		if (Reason{Code: c, Other: "/vm"}).Words() == "" {
 			t.Errorf("%s has no sentence", c)
 		}
 	}
+
 	verbs := []Verb{Start, Deploy, Add, Declare, Bind, Loosen, LookInto, Revive, UseRun, Admit, Await}
 	for _, v := range verbs {
 		if (Advice{Verb: v}).Words() == "" {
 			t.Errorf("%s has no words", v)
 		}
 	}
+
 	if (Reason{Code: "other"}).Words() != "" || (Advice{Verb: "other"}).Words() != "" {
 		t.Error("an unknown code or verb has a text")
 	}
@@ -243,11 +256,14 @@ func BenchmarkWhy(b *testing.B) {
 			Machine:   true,
 			State:     lifecycle.DeployedStarted,
 		})
+
 		for _, c := range []string{"App", "Db", "Store"} {
 			statuses = append(statuses, manager.Status{Path: vm + "/" + c, Component: c, State: lifecycle.Unresolved})
 		}
 	}
+
 	b.ReportAllocs()
+
 	for b.Loop() {
 		Why(g, statuses, "/vm7/App")
 	}

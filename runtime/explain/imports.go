@@ -20,10 +20,12 @@ func (p *Present) missing(s *manager.Status) []gap {
 	if p.graph == nil {
 		return nil
 	}
+
 	c := p.graph.Component(s.Component)
 	if c == nil {
 		return nil
 	}
+
 	var list []gap
 	for _, i := range p.graph.Imports(c) {
 		held := slices.ContainsFunc(s.Imports, func(h manager.Import) bool { return h.Prefix == i.Prefix })
@@ -32,6 +34,7 @@ func (p *Present) missing(s *manager.Status) []gap {
 			list = append(list, gap{name: i.Prefix, external: i.External})
 		}
 	}
+
 	slices.SortFunc(list, func(x, y gap) int { return strings.Compare(x.name, y.name) })
 	return list
 }
@@ -50,6 +53,7 @@ func (w *why) gaps(s *manager.Status) []Reason {
 		}
 		list = append(list, r)
 	}
+
 	return list
 }
 
@@ -62,6 +66,7 @@ func (w *why) exporters(prefix string) []string {
 			list = append(list, c.Name)
 		}
 	}
+
 	slices.Sort(list)
 	return list
 }
@@ -79,13 +84,16 @@ func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reas
 			others = append(others, o)
 		}
 	}
+
 	if len(found) == 0 && len(others) > 0 {
 		return w.forOthers(s, others, prefix)
 	}
+
 	if len(found) == 0 {
 		w.adviseExporter(types, prefix)
 		return []Reason{{Code: NobodyGives, Path: s.Path, Prefix: prefix, Types: types}}
 	}
+
 	slices.SortStableFunc(found, func(x, y *manager.Status) int { return distance(x) - distance(y) })
 	var list []Reason
 	for _, o := range found[:min(len(found), shown)] {
@@ -93,6 +101,7 @@ func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reas
 			list = append(list, w.reasons(o)...)
 			continue
 		}
+
 		r := Reason{Code: Gives, Path: o.Path, State: o.State, Prefix: prefix}
 		switch {
 		case len(o.Draining) > 0:
@@ -105,11 +114,14 @@ func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reas
 				r.Word, r.Text = i18n.Split(failingWord)
 			}
 		}
+
 		list = append(list, r)
 	}
+
 	if more := len(found) - shown; more > 0 {
 		list = append(list, Reason{Code: More, Path: s.Path, Prefix: prefix, Count: more})
 	}
+
 	return list
 }
 
@@ -119,9 +131,11 @@ func (w *why) forOthers(s *manager.Status, others []*manager.Status, prefix stri
 		types := slices.DeleteFunc(slices.Clone(o.For), func(name string) bool { return name == model.StandInMark })
 		list = append(list, Reason{Code: ForOthers, Path: o.Path, State: o.State, Prefix: prefix, Types: types})
 	}
+
 	if more := len(others) - shown; more > 0 {
 		list = append(list, Reason{Code: More, Path: s.Path, Prefix: prefix, Count: more})
 	}
+
 	w.advise(Advice{Verb: Admit, Path: others[0].Path, Component: s.Component, Prefix: prefix})
 	return list
 }
@@ -130,6 +144,7 @@ func (w *why) adviseExporter(types []string, prefix string) {
 	if len(types) == 0 {
 		w.advise(Advice{Verb: Declare, Prefix: prefix})
 	}
+
 	for _, t := range types {
 		w.advise(Advice{Verb: Add, Component: t, Prefix: prefix})
 	}
@@ -140,6 +155,7 @@ func distance(s *manager.Status) int {
 	if s.Unreachable != nil {
 		return 3
 	}
+
 	switch s.State {
 	case lifecycle.DeployedStarted:
 		return 0
@@ -150,5 +166,6 @@ func distance(s *manager.Status) int {
 	case lifecycle.WaitingForAncestor, lifecycle.DeployedStopped, lifecycle.Deploying:
 		return 3
 	}
+
 	return 4
 }

@@ -33,9 +33,11 @@ func (p *Present) status(path string) *manager.Status {
 			p.at[p.statuses[i].Path] = i
 		}
 	}
+
 	if i, ok := p.at[path]; ok {
 		return &p.statuses[i]
 	}
+
 	return nil
 }
 
@@ -61,9 +63,11 @@ func (p *Present) ahead(s *manager.Status) *manager.Status {
 			}
 		}
 	}
+
 	if machine := p.machineAbove(s); machine != nil && p.busy[machine.Path] != s {
 		return p.busy[machine.Path]
 	}
+
 	return nil
 }
 
@@ -81,6 +85,7 @@ func recipeOf(s *manager.Status) string {
 	case s.State == lifecycle.Undeploying:
 		return lifecycle.Undeploy.String()
 	}
+
 	return ""
 }
 
@@ -111,6 +116,7 @@ func Failing(s manager.Status) bool {
 	case s.State == lifecycle.DeployedStarted:
 		return f.Operation == lifecycle.Update.String() || f.Operation == lifecycle.Deploy.String()
 	}
+
 	return true
 }
 
@@ -167,5 +173,6 @@ func (p *Present) Summary(s manager.Status) Summary {
 	default:
 		sum.Reasons = p.progressWords(&s)
 	}
+
 	return sum
 }

@@ -20,6 +20,7 @@ import (
 func TestPresent(t *testing.T) {
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	long := now.Add(-40 * time.Second)
+
 	cause := lifecycle.Cause{Output: "KeyError: 'port'", File: "files/app.py", Line: 7}
 	failed := lifecycle.Failure{
 		Operation: "start",
@@ -27,6 +28,7 @@ func TestPresent(t *testing.T) {
 		Most:      5,
 		Cause:     cause,
 	}.Because(i18n.Textf("exit code %d", 2))
+
 	undeployed := lifecycle.Failure{Operation: "deploy"}.Because(i18n.Textf("exit code %d", 1))
 	crashed := lifecycle.Failure{
 		Operation: lifecycle.Crashed, Tries: 3, Next: now.Add(4 * time.Second), Cause: cause,
@@ -34,10 +36,12 @@ func TestPresent(t *testing.T) {
 	db := manager.Import{Prefix: "Db", Path: "/vm/db"}
 	both := []manager.Import{{Prefix: "Cache", Path: "/vm/cache"}, db}
 	type status = manager.Status
+
 	const (
 		started, starting, stopped = lifecycle.DeployedStarted, lifecycle.Starting, lifecycle.DeployedStopped
 		unresolved                 = lifecycle.Unresolved
 	)
+
 	up := status{State: started}
 	cases := []struct {
 		name    string
@@ -83,6 +87,7 @@ func TestPresent(t *testing.T) {
 		{"behind a server in the foreground", status{Requested: new(started)}, status{State: starting, Since: long}},
 		{"the broker is away", status{State: started, Requested: new(stopped)}, up},
 	}
+
 	g := fsmtest.Graph("VM target", "App < VM imports Db.x Cache.x", "Db < VM exports x=1", "Cache < VM exports x=1")
 	var out strings.Builder
 	for _, c := range cases {
@@ -92,14 +97,17 @@ func TestPresent(t *testing.T) {
 		c.db.Component = "Db"
 		p := At(now, g, []status{{Path: "/vm", Component: "VM", Machine: true, State: started}, c.app, c.db})
 		s := p.Summary(c.app)
+
 		translate := func(text i18n.Text) string { return locale.In(diag.French, text) }
 		fmt.Fprintf(&out, "# %s (failing: %v)\n%s\n%s : %s\n",
 			c.name, Failing(c.app), s, translate(s.Word), translate(s.Reason()))
 		for _, line := range p.Why("/vm/app").Outline() {
 			fmt.Fprintf(&out, "  %s\n  %s\n", line.Text, translate(line.Words))
 		}
+
 		out.WriteString("\n")
 	}
+
 	golden.Equal(t, "present.txt", []byte(out.String()))
 }
 
@@ -111,11 +119,13 @@ func TestRequestWaitsForARecipe(t *testing.T) {
 	b := fsmtest.New(app)
 	b.Hold = true
 	ask(b, manager.DeployAndStart{})
+
 	statuses := b.Manager.Statuses(fsmtest.App)
 	got := At(statuses[1].Since.Add(40*time.Second), app.Graph, statuses).Summary(statuses[2]).String()
 	if want := "not deployed: waits for the deploy recipe of /vm/redis, 40 s"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
+
 	b = fsmtest.New(app)
 	ask(b, manager.DeployAndStart{})
 	for _, s := range b.Manager.Statuses(fsmtest.App) {

@@ -30,6 +30,7 @@ func Word(s manager.Status) i18n.Text {
 	case s.Job:
 		return "[[state]]done"
 	}
+
 	return s.State.Words()
 }
 
@@ -42,9 +43,11 @@ func failedWord(operation string) i18n.Text {
 	case lifecycle.Initialize.String():
 		operation = lifecycle.Deploy.String()
 	}
+
 	if _, err := lifecycle.ParseOperation(operation); err == nil {
 		return message.FailedWords(operation)
 	}
+
 	return "[[state]]failed"
 }
 
@@ -58,6 +61,7 @@ func Doubt(s manager.Status) i18n.Text {
 	case len(s.UsesUnreachable) > 0:
 		return i18n.Textf("uses an unreachable %s", strings.Join(s.UsesUnreachable, ", "))
 	}
+
 	return ""
 }
 
@@ -68,6 +72,7 @@ func (p *Present) failureWords(s manager.Status) []i18n.Text {
 	if s.Crashes > 1 {
 		list = append(list, crashWords(s.Crashes))
 	}
+
 	switch again := f.Retry(p.now); {
 	case restarts(s):
 		list = append(list, "starting again")
@@ -76,9 +81,11 @@ func (p *Present) failureWords(s manager.Status) []i18n.Text {
 	case again != "":
 		list = append(list, again)
 	}
+
 	if waits := p.importWords(&s); waits != "" && s.State == lifecycle.Unresolved {
 		list = append(list, waits)
 	}
+
 	return list
 }
 
@@ -106,10 +113,12 @@ func (p *Present) progressWords(s *manager.Status) []i18n.Text {
 	case s.State == lifecycle.WaitingForAncestor:
 		list = append(list, i18n.Textf("waits for %s", model.Parent(s.Path)))
 	}
+
 	list = append(list, upgradeWords(Needs(*s)))
 	if s.Crashes > 0 {
 		list = append(list, crashWords(s.Crashes))
 	}
+
 	return slices.DeleteFunc(list, func(text i18n.Text) bool { return text == "" })
 }
 
@@ -118,9 +127,11 @@ func (p *Present) queueWords(s *manager.Status) []i18n.Text {
 	if o := p.ahead(s); o != nil {
 		return []i18n.Text{i18n.Textf("waits for the %s recipe of %s", recipeOf(o), o.Path), durationWords(p.lasted(o))}
 	}
+
 	if machine := p.machineAbove(s); machine != nil && machine.State != lifecycle.DeployedStarted {
 		return []i18n.Text{"waits for its machine"}
 	}
+
 	return []i18n.Text{requestWords(*s.Requested)}
 }
 
@@ -140,9 +151,11 @@ func (p *Present) busyWords(s *manager.Status) []i18n.Text {
 	if f := s.Failure; f != nil && f.Tries > 0 && s.State == lifecycle.Starting {
 		list = append(list, i18n.Textf("try %d", f.Tries+1))
 	}
+
 	if p.stuck(s) {
 		list = append(list, "a start recipe must return")
 	}
+
 	return append(list, p.readyWords(s))
 }
 
@@ -152,6 +165,7 @@ func (p *Present) readyWords(s *manager.Status) i18n.Text {
 	if !s.Service || s.State != lifecycle.Starting || p.graph == nil || p.lasted(s) < slow {
 		return ""
 	}
+
 	switch ready := p.graph.Policy(s.Component).Ready; ready.Kind {
 	case model.ReadyNone:
 		return ""
@@ -160,6 +174,7 @@ func (p *Present) readyWords(s *manager.Status) i18n.Text {
 	case model.ReadyHTTP:
 		return i18n.Textf("ready when its port answers GET %s", ready.Arg)
 	}
+
 	return "ready when it listens on its port"
 }
 
@@ -169,9 +184,11 @@ func (p *Present) importWords(s *manager.Status) i18n.Text {
 	for _, g := range p.missing(s) {
 		names = append(names, g.name)
 	}
+
 	if len(names) == 0 {
 		return ""
 	}
+
 	return i18n.Textf("waits for %s", strings.Join(names, ", "))
 }
 
@@ -203,5 +220,6 @@ func durationWords(d time.Duration) i18n.Text {
 	case d < 2*time.Hour:
 		return i18n.Textf("%d min", int(d.Minutes()))
 	}
+
 	return i18n.Textf("%d h", int(d.Hours()))
 }

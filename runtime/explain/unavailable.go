@@ -49,5 +49,6 @@ func NotForRollout(r manager.RolloutStatus, op manager.Op) i18n.Text {
 	case op == manager.AbortRollout{} && r.Returning:
 		return "this is the way back"
 	}
+
 	return ""
 }

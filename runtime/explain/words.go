@@ -72,6 +72,7 @@ func (r Reason) aboutState() i18n.Text {
 	case Outdated:
 		return i18n.Textf("%s is outdated: %s", r.Path, upgradeWords(r.Upgrade))
 	}
+
 	return ""
 }
 
@@ -98,6 +99,7 @@ func (r Reason) aboutImports() i18n.Text {
 	case More:
 		return i18n.Textf("%d more could give %s", r.Count, r.Prefix)
 	}
+
 	return ""
 }
 
@@ -143,6 +145,7 @@ func (a Advice) Words() i18n.Text {
 	case UseRun:
 		return i18n.Textf("if it is a server, write its command as run = ... in recipe.properties of %s", a.Component)
 	}
+
 	return ""
 }
 
@@ -171,9 +174,11 @@ func (a Answer) Outline() (lines []Line) {
 	for _, r := range a.Reasons {
 		lines = r.lines(lines, 0)
 	}
+
 	for _, advice := range a.Advice {
 		lines = append(lines, newLine("→ ", advice))
 	}
+
 	return lines
 }
 
@@ -181,16 +186,19 @@ func (r Reason) lines(lines []Line, depth int) []Line {
 	line := newLine(strings.Repeat("  ", depth), r)
 	line.Path = r.Path
 	line.Depth = depth
+
 	if len(r.Behind) > 0 && r.Code != Failed && r.Code != MachineSilent && r.Code != SetupFailed {
 		line.Explains = r.Path
 	}
 	if r.Fail != nil {
 		line.Failed = r.Path
 	}
+
 	lines = append(lines, line)
 	for _, b := range r.Behind {
 		lines = b.lines(lines, depth+1)
 	}
+
 	return lines
 }
 

@@ -23,8 +23,9 @@ var Table = sync.OnceValue(func() *phrase.Table {
 		},
 		phrase.Form{Text: "kill {Machine}", Value: Kill{}, Does: "the agent dies; the machine goes on"},
 		phrase.Form{
-			Text: "crash {Machine}", Value: Crash{},
-			Does: "the machine dies; its disk stays. The target cannot tell. For a service: its process is killed",
+			Text:  "crash {Machine}",
+			Value: Crash{},
+			Does:  "the machine dies; its disk stays. The target cannot tell. For a service: its process is killed",
 		},
 		phrase.Form{Text: "pause {Machine}", Value: Pause{}, Does: "everything on the machine is suspended"},
 		phrase.Form{
@@ -33,16 +34,19 @@ var Table = sync.OnceValue(func() *phrase.Table {
 			Does:  "the machine and its disk are lost. The target knows when asked",
 		},
 		phrase.Form{
-			Text: "evict {Machine}", Value: Evict{},
-			Does: "the machine stops its instances, and comes back with an empty disk. In simulations and clusters",
+			Text:  "evict {Machine}",
+			Value: Evict{},
+			Does:  "the machine stops its instances, and comes back with an empty disk. In simulations and clusters",
 		},
 		phrase.Form{
-			Text: "wipe {Machine}", Value: Wipe{},
-			Does: "the machine dies, and comes back with an empty disk. In simulations only",
+			Text:  "wipe {Machine}",
+			Value: Wipe{},
+			Does:  "the machine dies, and comes back with an empty disk. In simulations only",
 		},
 		phrase.Form{
-			Text: "split {Machine}", Value: Split{},
-			Does: "an empty copy replaces the machine, which is cut off until heal. In simulations only",
+			Text:  "split {Machine}",
+			Value: Split{},
+			Does:  "an empty copy replaces the machine, which is cut off until heal. In simulations only",
 		},
 		phrase.Form{
 			Text:  "partition [{Machine}]",
@@ -140,9 +144,11 @@ func readBytes(text string) (int, bool) {
 	if !marked || err != nil || rate < 1 || rate > 1_000_000 {
 		return 0, false
 	}
+
 	if thousands {
 		rate *= 1000
 	}
+
 	return rate, true
 }
 
@@ -158,16 +164,19 @@ func readDelay(f *Delay, text string) bool {
 	if !ranged {
 		maximum = minimum
 	}
+
 	by, err := scalar.Duration(minimum)
 	to, problem := scalar.Duration(maximum)
 	if err != nil || problem != nil || to < by || to > phrase.Longest {
 		return false
 	}
+
 	f.By = by.Round(time.Millisecond)
 	f.Most = to.Round(time.Millisecond)
 	if f.Most == f.By {
 		f.Most = 0
 	}
+
 	return true
 }
 

@@ -17,6 +17,7 @@ func TestNewAddressesBeforeAnythingStarts(t *testing.T) {
 		for _, path := range order {
 			journals[path] = b.Kill(path)
 		}
+
 		now := map[string]string{vmDB: address(vmTC), vmTC: address(vmLB), vmLB: address(vmDB)}
 		b.Configure = func(c *agent.Config) { c.Address = now[c.Scope] }
 		b.Recipe = func(r agent.Run) agent.Ended {
@@ -28,12 +29,15 @@ func TestNewAddressesBeforeAnythingStarts(t *testing.T) {
 					}
 				}
 			}
+
 			return agent.Ended{}
 		}
+
 		for _, path := range order {
 			b.Boot(App, path, "another boot", journals[path])
 			b.Settle()
 		}
+
 		want(t, b, "ST ST ST ST ST ST")
 	}
 }
@@ -44,11 +48,13 @@ func TestNewAddressOfTheMachineBelow(t *testing.T) {
 		Graph:     Graph("Host target exports ip", "Guest < Host target", "Server < Guest"),
 		Instances: Tree("/host Host", "/host/guest Guest", "/host/guest/server Server"),
 	})
+
 	do(t, b, manager.DeployAndStart{})
 	j := b.Kill("/host")
 	b.Configure = func(c *agent.Config) { c.Address = "10.9.9.9" }
 	b.Boot(App, "/host", "another boot", j)
 	b.Settle()
+
 	got := ""
 	b.Recipe = func(r agent.Run) agent.Ended {
 		for _, above := range r.View.Ancestors {
@@ -58,6 +64,7 @@ func TestNewAddressOfTheMachineBelow(t *testing.T) {
 		}
 		return agent.Ended{}
 	}
+
 	do(t, b, stop("/host/guest/server"))
 	if got != "10.9.9.9" {
 		t.Errorf("the recipe gets the address %q for /host", got)
@@ -70,6 +77,7 @@ func TestRunningImporterGetsNewAddress(t *testing.T) {
 		b := lamp(t)
 		b.Boot(App, vmDB, "first", b.Kill(vmDB))
 		b.Settle()
+
 		got := ""
 		b.Recipe = func(r agent.Run) agent.Ended {
 			for _, group := range r.View.Imports {
@@ -79,14 +87,17 @@ func TestRunningImporterGetsNewAddress(t *testing.T) {
 					}
 				}
 			}
+
 			return agent.Ended{}
 		}
+
 		b.Configure = func(c *agent.Config) { c.Address = "203.0.113.9" }
 		b.Boot(App, vmDB, map[bool]string{true: "second", false: "first"}[reboot], b.Kill(vmDB))
 		b.Settle()
 		if got != "203.0.113.9" {
 			t.Errorf("reboot %t: the last recipe of the importer got the address %q", reboot, got)
 		}
+
 		want(t, b, "ST ST ST ST ST ST")
 	}
 }

@@ -32,6 +32,7 @@ func TestAutomaticStartFails(t *testing.T) {
 	b.Recipe = failStart(tc)
 	do(t, b, manager.DeployAndStart{Path: vmDB})
 	want(t, b, "ST ST ST U N N")
+
 	from := len(b.Runs)
 	do(t, b, manager.Resync{})
 	runs(t, b, from, "")
@@ -51,17 +52,20 @@ func TestWaitingChildFails(t *testing.T) {
 			"/vm VM", "/vm/web Web", "/vm/web/page Page", "/vm/spy Spy", "/d1 VM", "/d1/db Db", "/d2 VM", "/d2/db Db",
 		),
 	}
+
 	b := New(app)
 	do(t, b, manager.DeployAndStart{Path: "/vm"})
 	want(t, b, "ST U W ST N N N N")
 	b.Recipe = failStart("/vm/web/page")
 	do(t, b, manager.DeployAndStart{Path: "/d1"})
 	want(t, b, "ST ST W ST ST ST N N")
+
 	from := len(b.Runs)
 	do(t, b, manager.DeployAndStart{Path: "/d2"})
 	if got := strings.Join(b.Runs[from:], ", "); strings.Contains(got, "page") {
 		t.Errorf("recipes are %s", got)
 	}
+
 	b.Recipe = nil
 	do(t, b, stop("/vm/web"))
 	want(t, b, "ST S S ST ST ST ST ST")
@@ -75,12 +79,14 @@ func TestBusyAgent(t *testing.T) {
 	do(t, b, start(vmDB))
 	b.Hold = true
 	do(t, b, start(my))
+
 	first := fmt.Sprintf("do-%d", b.asked)
 	do(t, b, stop(my))
 	do(t, b, undeploy(my))
 	if got := b.Running(vmDB); got != "initialize /db-vm/mysql" || len(b.Runs) != 1 {
 		t.Fatalf("LC-130: %s runs, after %v", got, b.Runs)
 	}
+
 	sent := len(b.Sent)
 	ids := message.NewIDs("ping", 0)
 	b.Inject(vmDB, fsm.Delivered{
@@ -89,10 +95,12 @@ func TestBusyAgent(t *testing.T) {
 	if p, ok := b.Sent[sent].Body.(*message.Pong); !ok || p.Nonce != "7" || p.Busy == nil || p.Busy.Path != my {
 		t.Errorf("the answer is %+v", b.Sent[sent].Body)
 	}
+
 	b.Advance(6 * time.Second)
 	if h := heartbeats(b, sent); len(h) == 0 || h[0].Busy == nil || h[0].Queue != 2 {
 		t.Errorf("LC-90: heartbeats are %+v", h)
 	}
+
 	do(t, b, manager.Cancel{ID: fmt.Sprintf("do-%d", b.asked)})
 	outcome(t, b, message.Cancelled, "before it began")
 	do(t, b, manager.Cancel{ID: first})
@@ -122,6 +130,7 @@ func TestCascade(t *testing.T) {
 		b := New(levels())
 		b.Configure = func(c *agent.Config) { c.Cascade = cascade }
 		do(t, b, manager.DeployAndStart{})
+
 		from := len(b.Runs)
 		do(t, b, stop("/vm/server"))
 		runs(t, b, from, expected)
@@ -166,11 +175,13 @@ func TestOrderOfEffects(t *testing.T) {
 				strings.ToLower(strings.TrimPrefix(strings.TrimPrefix(fmt.Sprintf("%T", e), "fsm."), "agent.")))
 		}
 	}
+
 	step := func(ev fsm.Event) {
 		for _, e := range b.Agents[Key(App, vmDB)].Step(b.Now, ev) {
 			note(e)
 		}
 	}
+
 	ids := message.NewIDs("order", 0)
 	ask := func(s lifecycle.State) {
 		step(fsm.Delivered{
@@ -181,10 +192,12 @@ func TestOrderOfEffects(t *testing.T) {
 			},
 		})
 	}
+
 	ask(lifecycle.DeployedStopped)
 	step(agent.Ended{ID: 4})
 	ask(lifecycle.DeployedStarted)
 	step(agent.Ended{ID: 5})
+
 	expected := "save STOPPING unbind import.remove run save DEPLOYED_STOPPED request.result " +
 		"save STARTING run save DEPLOYED_STARTED bind import.add request.result"
 	if got := strings.Join(seen, " "); got != expected {
@@ -201,12 +214,14 @@ func TestAddAndRemove(t *testing.T) {
 	if s, _ := b.Manager.Status(App, "/tc-vm-1/second"); len(s.Imports) != 1 {
 		t.Errorf("LC-56: the new instance imports %+v", s.Imports)
 	}
+
 	do(t, b, start("/tc-vm-1/second"))
 	want(t, b, "ST ST ST ST ST ST ST")
 	if errs := b.Do(manager.Remove{Path: "/tc-vm-1/second"}); len(errs) != 1 ||
 		!strings.Contains(errs[0].Error(), "DEPLOYED_STARTED; undeploy it first") {
 		t.Errorf("LC-70: %v", errs)
 	}
+
 	do(t, b, manager.Remove{Path: "/tc-vm-1/second", Deferred: true})
 	want(t, b, "ST ST ST ST ST ST ST")
 	do(t, b, undeploy("/tc-vm-1/second"))
@@ -214,6 +229,7 @@ func TestAddAndRemove(t *testing.T) {
 	if errs := b.Do(add); errs != nil {
 		t.Errorf("LC-70: the name is not free again: %v", errs)
 	}
+
 	bad := []manager.Add{
 		add,
 		{Parent: "/nowhere", Instance: &model.Instance{Name: "x", Component: "Tomcat"}},
@@ -223,6 +239,7 @@ func TestAddAndRemove(t *testing.T) {
 		{Instance: &model.Instance{Name: "x", Component: "Tomcat"}},
 		{Parent: vmTC},
 	}
+
 	for _, op := range bad {
 		if errs := b.Do(op); len(errs) != 1 {
 			t.Errorf("MOD-97: %+v is answered %v", op.Instance, errs)
@@ -236,19 +253,23 @@ func TestSharedBindings(t *testing.T) {
 		Graph:     Graph("VM target", "Db < VM exports port=1", "Web < VM imports Db.port"),
 		Instances: Tree("/vm VM", "/vm/d1 Db", "/vm/d2 Db", "/web VM", "/web/w1 Web", "/web/w2 Web"),
 	}
+
 	b := New(app)
 	do(t, b, manager.DeployAndStart{})
 	do(t, b, stop("/vm/d1"))
 	listens := func(to message.Target, machine string) bool { return b.binds[to][Key(App, machine)] }
+
 	requests := message.Exporters(App, "Db", false)
 	exports := message.Importers(App, "Db", false)
 	if !listens(requests, "/vm") {
 		t.Error("MS-10: the agent does not hear requests for Db any more")
 	}
+
 	do(t, b, stop("/vm/d2"))
 	if listens(requests, "/vm") {
 		t.Error("MS-10: the agent still hears requests for Db")
 	}
+
 	for _, path := range []string{"/web/w1", "/web/w2"} {
 		if !listens(exports, "/web") {
 			t.Errorf("MS-10: %s is deaf too early", path)
@@ -256,6 +277,7 @@ func TestSharedBindings(t *testing.T) {
 		do(t, b, undeploy(path))
 		do(t, b, manager.Remove{Path: path})
 	}
+
 	if listens(exports, "/web") {
 		t.Error("MS-10: the agent still hears exports of Db")
 	}
@@ -268,9 +290,11 @@ func TestTailoredImports(t *testing.T) {
 			"Some < VM imports Db.a Db.c?", "None < VM imports Db.z?"),
 		Instances: Tree("/vm VM", "/vm/db Db", "/vm/all All", "/vm/some Some", "/vm/none None"),
 	}
+
 	b := New(app)
 	do(t, b, manager.DeployAndStart{})
 	want(t, b, "ST ST ST ST ST")
+
 	for path, expected := range map[string]string{
 		"/vm/all":  "Db.a Db.b Db.c",
 		"/vm/some": "Db.a Db.c",
@@ -281,6 +305,7 @@ func TestTailoredImports(t *testing.T) {
 		for _, v := range s.Imports[0].Vars {
 			names = append(names, v.Name)
 		}
+
 		if got := strings.Join(names, " "); got != expected {
 			t.Errorf("LC-52: %s holds %q, want %q", path, got, expected)
 		}
@@ -297,10 +322,12 @@ func TestOtherApplications(t *testing.T) {
 		Graph:     Graph("VM target", "Web < VM exports ip port=80"),
 		Instances: Tree("/vm VM", "/vm/web Web"),
 	}
+
 	user := &model.Application{
 		Graph:     Graph("VM target", "Client < VM imports ext:Shop.addr ext:Shop.p"),
 		Instances: Tree("/vm VM", "/vm/client Client"),
 	}
+
 	b := New(user)
 	for _, name := range []string{"one", "two"} {
 		if errs := b.DoIn(name, manager.Create{Template: shop}); errs != nil {
@@ -308,11 +335,13 @@ func TestOtherApplications(t *testing.T) {
 		}
 		b.DoIn(name, manager.DeployAndStart{})
 	}
+
 	do(t, b, manager.DeployAndStart{})
 	want(t, b, "ST U")
 	if errs := b.Do(manager.Bind{Prefix: "Shop", Apps: []string{"nobody"}}); len(errs) != 1 {
 		t.Errorf("MS-31: %v", errs)
 	}
+
 	steps := []struct {
 		apps    []string
 		states  string
@@ -324,9 +353,11 @@ func TestOtherApplications(t *testing.T) {
 		{nil, "ST U", ""},
 		{[]string{"one", "two"}, "ST ST", "one two"},
 	}
+
 	for _, s := range steps {
 		do(t, b, manager.Bind{Prefix: "Shop", Apps: s.apps})
 		want(t, b, s.states)
+
 		status, _ := b.Manager.Status(App, "/vm/client")
 		var from []string
 		for _, i := range status.Imports {
@@ -335,11 +366,13 @@ func TestOtherApplications(t *testing.T) {
 				t.Errorf("MS-20: %+v", i.Vars)
 			}
 		}
+
 		slices.Sort(from)
 		if got := strings.Join(from, " "); got != s.imports {
 			t.Errorf("MS-31: bound to %v it imports from %q", s.apps, got)
 		}
 	}
+
 	b.DoIn("one", manager.UndeployAll{})
 	b.Settle()
 	if s, _ := b.Manager.Status(App, "/vm/client"); len(s.Imports) != 1 || s.Imports[0].App != "two" {
@@ -353,6 +386,7 @@ func TestSharedAnswers(t *testing.T) {
 	b := New(Lamp())
 	b.Configure = func(c *agent.Config) { c.AnswerEvery = time.Second }
 	do(t, b, manager.DeployAndStart{Path: vmDB})
+
 	from := len(b.Sent)
 	ids := message.NewIDs("asks", 0)
 	adds := func() int {
@@ -364,6 +398,7 @@ func TestSharedAnswers(t *testing.T) {
 		}
 		return n
 	}
+
 	for k, expected := range []int{1, 1, 1} {
 		b.Inject(vmDB, fsm.Delivered{
 			Msg: &message.Envelope{
@@ -372,14 +407,17 @@ func TestSharedAnswers(t *testing.T) {
 				Body:   &message.ImportRequest{App: App, Prefix: "MySQL"},
 			},
 		})
+
 		if adds() != expected {
 			t.Errorf("MS-22: after %d requests there are %d answers", k+1, adds())
 		}
 	}
+
 	b.Advance(2 * time.Second)
 	if adds() != 2 {
 		t.Errorf("MS-22: a second later there are %d answers", adds())
 	}
+
 	b.Advance(10 * time.Second)
 	if adds() != 2 {
 		t.Errorf("MS-22: %d answers without a request", adds())

@@ -22,8 +22,10 @@ func TestAnswersGoToWhoAsked(t *testing.T) {
 	if f := last(b); f.ID != "do-4" || f.Outcome != message.Cancelled {
 		t.Errorf("LC-132: the cancelled request ended as %+v", f)
 	}
+
 	sent := len(b.Sent)
 	ids := message.NewIDs("ping", 0)
+
 	ping := &message.Envelope{ID: ids.Next(), Corr: "do-5", Domain: "default", Body: &message.Ping{Nonce: "7"}}
 	b.Inject(vmDB, fsm.Delivered{Msg: ping})
 	if e := b.Sent[sent]; e.Corr != "do-5" || e.Cause != ping.ID {
@@ -37,10 +39,12 @@ func TestResultsAreToldOnce(t *testing.T) {
 	do(t, b, start(vmDB))
 	b.Duplicate = 2
 	do(t, b, start(my))
+
 	told := map[string]int{}
 	for _, f := range b.Finished {
 		told[f.ID+" "+f.Path]++
 	}
+
 	for what, times := range told {
 		if times != 1 {
 			t.Errorf("MS-60: %s is reported %d times", what, times)
@@ -53,6 +57,7 @@ func TestResetStopsFirst(t *testing.T) {
 	b := New(levels())
 	do(t, b, manager.DeployAndStart{})
 	want(t, b, "ST ST ST ST ST ST ST")
+
 	from := len(b.Runs)
 	ids := message.NewIDs("reset", 0)
 	b.Inject("/vm", fsm.Delivered{Msg: &message.Envelope{
@@ -60,12 +65,14 @@ func TestResetStopsFirst(t *testing.T) {
 	}})
 	b.Settle()
 	want(t, b, "ST ST N N N N N")
+
 	var expected []string
 	for _, path := range []string{
 		"/vm/server/app-server/app2/config", "/vm/server/app-server/app2", "/vm/server/app-server", "/vm/server",
 	} {
 		expected = append(expected, "stop "+path, "undeploy "+path)
 	}
+
 	runs(t, b, from, strings.Join(expected, ", "))
 }
 
@@ -78,17 +85,21 @@ func TestUnboundWhileDead(t *testing.T) {
 		},
 		Graph: Graph("VM target", "Web < VM exports ip"), Instances: Tree("/vm VM", "/vm/web Web"),
 	}
+
 	b := New(&model.Application{
 		Graph:     Graph("VM target", "Client < VM imports ext:Shop.addr", "Other < VM"),
 		Instances: Tree("/vm VM", "/vm/client Client"),
 	})
+
 	if errs := b.DoIn("one", manager.Create{Template: shop}); errs != nil {
 		t.Fatal(errs)
 	}
+
 	b.DoIn("one", manager.DeployAndStart{})
 	do(t, b, manager.DeployAndStart{})
 	do(t, b, manager.Bind{Prefix: "Shop", Apps: []string{"one"}})
 	want(t, b, "ST ST")
+
 	j := b.Kill("/vm")
 	b.deliver(event{toManager, fsm.Lost{}})
 	do(t, b, manager.Bind{Prefix: "Shop"})
@@ -109,12 +120,14 @@ func TestLostJournalOfImportingMachine(t *testing.T) {
 	g = model.NewGraph(append([]*model.Component{}, g.Components()...), nil)
 	g.Component("VM").Imports = []model.Import{{Prefix: "Db", Name: "port", Optional: true}}
 	g = model.NewGraph(g.Components(), nil)
+
 	b := New(&model.Application{Graph: g, Instances: Tree("/vm VM", "/d VM", "/d/db Db")})
 	do(t, b, manager.DeployAndStart{})
 	for range 3 {
 		do(t, b, stop("/d/db"))
 		do(t, b, start("/d/db"))
 	}
+
 	held := func() int {
 		s, _ := b.Manager.Status(App, "/vm")
 		return len(s.Imports)
@@ -122,6 +135,7 @@ func TestLostJournalOfImportingMachine(t *testing.T) {
 	if held() != 1 {
 		t.Fatalf("the machine holds %d imports", held())
 	}
+
 	b.Kill("/vm")
 	b.Boot(App, "/vm", "boot-2", nil)
 	b.Settle()
@@ -129,6 +143,7 @@ func TestLostJournalOfImportingMachine(t *testing.T) {
 	if held() != 0 {
 		t.Error("MS-60: the manager still believes what the earlier process said")
 	}
+
 	if b.State("/d/db") != lifecycle.DeployedStopped {
 		t.Error("the database runs")
 	}

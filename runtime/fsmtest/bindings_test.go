@@ -19,6 +19,7 @@ const server, shopDB, blogDB, shop, blog = "/db/server", "/db/server/shop", "/db
 // startedWithBindings returns a harness that runs two consumers, each with its own binding on one server.
 func startedWithBindings(t *testing.T) *Harness {
 	t.Helper()
+
 	b := New(&model.Application{
 		Graph: Graph(
 			"VM target", "Server < VM exports port=random",
@@ -30,6 +31,7 @@ func startedWithBindings(t *testing.T) *Harness {
 			"/a VM", shop+" Shop", "/b VM", blog+" Blog",
 		),
 	})
+
 	do(t, b, manager.DeployAndStart{})
 	return b
 }
@@ -37,12 +39,14 @@ func startedWithBindings(t *testing.T) *Harness {
 // wantURLs compares the imported values of an instance. ADDRESS stands for that of the server.
 func wantURLs(t *testing.T, b *Harness, path string, urls ...string) {
 	t.Helper()
+
 	s, _ := b.Manager.Status(App, path)
 	machine, _ := b.Manager.Status(App, "/db")
 	var got []string
 	for _, i := range s.Imports {
 		got = append(got, strings.Replace(i.Vars[0].Value.Text, machine.Address, "ADDRESS", 1))
 	}
+
 	slices.Sort(got)
 	if !slices.Equal(got, urls) {
 		t.Errorf("%s holds %q, want %q", path, got, urls)
@@ -75,10 +79,12 @@ func TestChangedForMovesImporters(t *testing.T) {
 	if recipes := []string{"stop " + shop, "update " + blog}; !slices.Equal(b.Runs, recipes) {
 		t.Errorf("recipes are %q, want %q", b.Runs, recipes)
 	}
+
 	lines := explain.Why(b.Manager.Graph(App), b.Manager.Statuses(App), shop).Lines()
 	if !slices.Contains(lines, "  "+shopDB+" gives Binding only to Blog") {
 		t.Errorf("why says %q", lines)
 	}
+
 	do(t, b, forTypes(shopDB, "Shop"))
 	wantURLs(t, b, blog, "ADDRESS:10000/blog")
 	want(t, b, "ST ST ST ST ST ST ST ST")
@@ -91,10 +97,12 @@ func TestBindingsAfterARestartOfTheirAgent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	j, err := agent.DecodeJournal(data)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	b.Boot(App, "/db", "", j)
 	b.Settle()
 	do(t, b, manager.Resync{})
@@ -109,12 +117,14 @@ func TestDrainAsksOnlyRealImporters(t *testing.T) {
 	do(t, b, manager.DeployAndStart{})
 	b.Sent = nil
 	do(t, b, manager.Request{Path: shopDB, State: lifecycle.DeployedStopped})
+
 	var asked []string
 	for _, e := range b.Sent {
 		if _, ok := e.Body.(*message.ImportsSynced); ok {
 			asked = append(asked, e.From.Scope)
 		}
 	}
+
 	if !slices.Equal(asked, []string{"/db", model.Parent(shop)}) {
 		t.Errorf("the drain waited for %q", asked)
 	}
@@ -129,6 +139,7 @@ func TestReferenceFollowsTheParent(t *testing.T) {
 	if s, _ := b.Manager.Status(App, shopDB); s.Outdated == "" {
 		t.Error("the binding is not outdated")
 	}
+
 	do(t, b, manager.Restart{Path: server})
 	wantURLs(t, b, shop, "ADDRESS:5433/shop")
 	if s, _ := b.Manager.Status(App, shopDB); s.Outdated != "" {
@@ -140,6 +151,7 @@ func TestReferenceFollowsTheParent(t *testing.T) {
 func TestEarlierAgentStartsNoBinding(t *testing.T) {
 	b := startedWithBindings(t)
 	do(t, b, manager.Request{Path: shopDB, State: lifecycle.DeployedStopped})
+
 	at := slices.IndexFunc(b.Sent, func(e *message.Envelope) bool {
 		return e.Type == "agent.heartbeat" && e.From.Scope == "/db"
 	})
@@ -147,10 +159,12 @@ func TestEarlierAgentStartsNoBinding(t *testing.T) {
 	earlier.Body = &message.AgentHeartbeat{Address: earlier.Body.(*message.AgentHeartbeat).Address}
 	b.InjectManager(fsm.Delivered{Msg: &earlier})
 	b.Do(manager.Request{Path: shopDB, State: lifecycle.DeployedStarted})
+
 	last := b.Finished[len(b.Finished)-1]
 	if last.Outcome != message.Rejected || !strings.Contains(last.Reason.String(), "earlier release") {
 		t.Errorf("the request ended with %+v", last)
 	}
+
 	wantURLs(t, b, shop)
 }
 
@@ -165,14 +179,17 @@ func TestEarlierAgentGetsNoRequestThatNeedsASecret(t *testing.T) {
 			Instances: Tree("/db VM", server+" Server", shopDB+" Binding",
 				"/a VM", shop+" Shop", "/b VM", blog+" Blog"),
 		})
+
 		do(t, b, manager.DeployAndStart{})
 		do(t, b, manager.Request{Path: path, State: lifecycle.NotDeployed})
+
 		earlier := *b.Sent[slices.IndexFunc(b.Sent, func(e *message.Envelope) bool {
 			return e.Type == "agent.heartbeat" && strings.HasPrefix(path, e.From.Scope+"/")
 		})]
 		earlier.Body = &message.AgentHeartbeat{Address: earlier.Body.(*message.AgentHeartbeat).Address, Protocol: 1}
 		b.InjectManager(fsm.Delivered{Msg: &earlier})
 		b.Do(manager.Request{Path: path, State: lifecycle.DeployedStopped})
+
 		last := b.Finished[len(b.Finished)-1]
 		if rejected != (last.Outcome == message.Rejected) ||
 			rejected != strings.Contains(last.Reason.String(), "needs a secret") {

@@ -41,6 +41,7 @@ func TestAnyInterleaving(t *testing.T) {
 		if errs := b.Do(manager.DeployAndStart{}); errs != nil {
 			t.Fatal(errs)
 		}
+
 		b.Settle()
 		want(t, b, "ST ST ST ST ST ST")
 	}
@@ -81,6 +82,7 @@ func TestStartOfWaiting(t *testing.T) {
 	b := New(levels())
 	do(t, b, manager.DeployAndStart{})
 	do(t, b, stop("/top/base"))
+
 	changes := len(b.Changes)
 	from := len(b.Runs)
 	do(t, b, start("/vm/server/app-server/app2"))
@@ -141,29 +143,35 @@ func TestFailures(t *testing.T) {
 		{"stop /db-vm/mysql", stop(my), "ST S ST U ST U", start(my), "ST ST ST ST ST ST", message.Done},
 		{"undeploy /lb-vm/apache", undeploy(ap), "ST ST ST ST ST S", start(ap), "ST ST ST ST ST ST", message.Failed},
 	}
+
 	for _, test := range tests {
 		t.Run(test.fail, func(t *testing.T) {
 			b := New(Lamp())
 			if _, bulk := test.op.(manager.DeployAndStart); !bulk {
 				b = lamp(t)
 			}
+
 			b.Recipe = func(r agent.Run) agent.Ended {
 				if r.Op.String()+" "+r.View.Path == test.fail {
 					return agent.Ended{ExitCode: 3, Error: "boom"}
 				}
 				return agent.Ended{}
 			}
+
 			do(t, b, test.op)
 			want(t, b, test.states)
+
 			path := test.fail[strings.Index(test.fail, "/"):]
 			if s, _ := b.Manager.Status(App, path); s.Failure == nil ||
 				s.Failure.ExitCode != 3 || s.Failure.Message != "boom" {
 				t.Errorf("LC-142: the manager knows the failure %+v", s.Failure)
 			}
+
 			if test.outcome != "" && !slices.ContainsFunc(b.Finished,
 				func(f manager.Finished) bool { return f.Path == path && f.Outcome == test.outcome }) {
 				t.Errorf("LC-142: %s did not end %s: %+v", path, test.outcome, b.Finished)
 			}
+
 			b.Recipe = nil
 			do(t, b, test.again)
 			want(t, b, test.then)
@@ -181,22 +189,26 @@ func TestFailingUpdate(t *testing.T) {
 		Graph:     Graph("VM target", "Db < VM exports port=1", "Web < VM imports Db.port"),
 		Instances: Tree("/a VM", "/a/db Db", "/a2 VM", "/a2/db Db", "/b VM", "/b/w1 Web", "/b/w2 Web"),
 	}
+
 	b := New(app)
 	do(t, b, manager.DeployAndStart{Path: "/a"})
 	do(t, b, manager.DeployAndStart{Path: "/b"})
 	want(t, b, "ST ST N N ST ST ST")
+
 	b.Recipe = func(r agent.Run) agent.Ended {
 		if r.Op == lifecycle.Update && r.View.Path == "/b/w1" {
 			return agent.Ended{ExitCode: 1}
 		}
 		return agent.Ended{}
 	}
+
 	from := len(b.Runs)
 	do(t, b, manager.DeployAndStart{Path: "/a2"})
 	want(t, b, "ST ST ST ST ST ST ST")
 	if got := strings.Join(b.Runs[from:], ", "); !strings.Contains(got, "update /b/w1, update /b/w2") {
 		t.Errorf("recipes are %s", got)
 	}
+
 	if s, _ := b.Manager.Status(App, "/b/w1"); s.Failure == nil ||
 		s.Failure.Operation != "update" || s.Failure.Message != "exit code 1" {
 		t.Errorf("LC-25: the failure is %+v", s.Failure)
@@ -210,6 +222,7 @@ func TestRefusedRequests(t *testing.T) {
 	do(t, b, start(vmDB))
 	do(t, b, start(my))
 	outcome(t, b, message.Rejected, `no plugin serves the installer "script" of MySQL`)
+
 	ask := func(path string) {
 		ids := message.NewIDs("test"+path, 0)
 		b.Inject(vmDB, fsm.Delivered{Msg: &message.Envelope{
@@ -219,18 +232,22 @@ func TestRefusedRequests(t *testing.T) {
 			Corr:   "hand",
 			Body:   &message.InstanceRequest{Path: path, Status: lifecycle.DeployedStarted},
 		}})
+
 		b.Settle()
 	}
+
 	ask("/db-vm/nothing")
 	outcome(t, b, message.Rejected, "/db-vm/nothing is not known here")
 	ask(vmDB)
 	outcome(t, b, message.Rejected, "is the machine of this agent")
 	want(t, b, "ST N N N N N")
+
 	for path, words := range map[string]string{"/nowhere": "no such instance", my: "only NOT_DEPLOYED"} {
 		state := lifecycle.DeployedStarted
 		if path == my {
 			state = lifecycle.Unresolved
 		}
+
 		if errs := b.Do(request(path, state)); len(errs) != 1 || !strings.Contains(errs[0].Error(), words) {
 			t.Errorf("LC-2, LC-12: request of %s is answered %v", path, errs)
 		}
@@ -249,6 +266,7 @@ func TestCluster(t *testing.T) {
 	b := New(cluster())
 	do(t, b, manager.DeployAndStart{Path: "/a"})
 	want(t, b, "ST ST N N")
+
 	from := len(b.Runs)
 	do(t, b, manager.DeployAndStart{Path: "/b"})
 	want(t, b, "ST ST ST ST")
@@ -266,16 +284,19 @@ func TestResync(t *testing.T) {
 	runs0 := len(b.Runs)
 	changes := len(b.Changes)
 	sent := len(b.Sent)
+
 	do(t, b, manager.Resync{})
 	if len(b.Runs) != runs0 || len(b.Changes) != changes {
 		t.Errorf("recipes %v, changes %+v", b.Runs[runs0:], b.Changes[changes:])
 	}
+
 	adds := 0
 	for _, e := range b.Sent[sent:] {
 		if _, ok := e.Body.(*message.ImportAdd); ok {
 			adds++
 		}
 	}
+
 	if adds != 2 {
 		t.Errorf("LC-107: %d publications, want those of MySQL and Tomcat", adds)
 	}
@@ -288,14 +309,17 @@ func TestOtherValues(t *testing.T) {
 			"Tomcat < VM exports ip portAJP=8009 imports "+imports,
 			"Apache < VM imports Tomcat.ip Tomcat.portAJP")
 	}
+
 	b := New(&model.Application{Graph: graph("MySQL.ip"), Instances: Lamp().Instances})
 	do(t, b, manager.DeployAndStart{})
 	b.Advance(time.Second) // exporters answer once a second
+
 	from := len(b.Runs)
 	do(t, b, manager.SetGraph{Graph: graph("MySQL.ip MySQL.port")})
 	b.Advance(time.Second)
 	want(t, b, "ST ST ST ST ST ST")
 	runs(t, b, from, "update /tc-vm-1/tomcat")
+
 	s, _ := b.Manager.Status(App, tc)
 	if got := s.Imports[0].Vars[1].Value.Text; got != "3307" {
 		t.Errorf("tomcat holds port %s", got)
@@ -315,20 +339,25 @@ func TestGhosts(t *testing.T) {
 			Body:   &message.AgentHeartbeat{ModelRequired: true},
 		}}})
 	}
+
 	if errs := b.Do(undeploy(vmDB)); errs != nil {
 		t.Fatal(errs)
 	}
+
 	beat(first)
 	if s := b.State(vmDB); s != lifecycle.Undeploying {
 		t.Errorf("LC-92: a heartbeat makes it %s", s)
 	}
+
 	b.Settle()
 	sent := len(b.Sent)
 	beat(first)
+
 	reset, ok := b.Sent[len(b.Sent)-1].Body.(*message.AgentReset)
 	if s := b.State(vmDB); s != lifecycle.NotDeployed || len(b.Sent) == sent || !ok || reset.Epoch != first {
 		t.Errorf("LC-92: it is %s, the answer is %+v", s, b.Sent[sent:])
 	}
+
 	do(t, b, manager.DeployAndStart{Path: vmDB})
 	want(t, b, "ST ST ST ST ST ST")
 	beat(first) // of the earlier machine: the new one must not get the answer
@@ -351,6 +380,7 @@ func TestNestedMachines(t *testing.T) {
 	if errs := b.Do(start("/vm/box")); len(errs) != 1 || !strings.Contains(errs[0].Error(), "/vm, is NOT_DEPLOYED") {
 		t.Errorf("%v", errs)
 	}
+
 	do(t, b, manager.DeployAndStart{})
 	want(t, b, "ST ST ST ST ST")
 	do(t, b, undeploy("/vm"))
@@ -372,6 +402,7 @@ func TestTerminationFails(t *testing.T) {
 	want(t, b, "ST ST S ST U")
 	do(t, b, start("/vm/box/db"))
 	want(t, b, "ST ST ST ST ST")
+
 	for _, path := range []string{"/vm", "/vm/box"} {
 		if s, _ := b.Manager.Status(App, path); s.Failure == nil ||
 			s.Failure.Message != "the cloud is closed" || s.MachineID == "" {
@@ -388,6 +419,7 @@ func TestOneMachine(t *testing.T) {
 			t.Fatal(errs)
 		}
 	}
+
 	b.Settle()
 	if len(b.Effects) != 1 {
 		t.Errorf("LC-135: %v", b.Effects)
@@ -404,6 +436,7 @@ func TestRequestsWait(t *testing.T) {
 	if n := b.Manager.Waiting(App, vmDB); n != 1 {
 		t.Errorf("LC-83, MG-62: %d wait", n)
 	}
+
 	outcome(t, b, message.Cancelled, "by a later request")
 	do(t, b, start(vmDB))
 	runs(t, b, 0, "initialize /db-vm/mysql, deploy /db-vm/mysql")
@@ -423,6 +456,7 @@ func TestProblem(t *testing.T) {
 	if len(b.Changes) != changes+1 {
 		t.Errorf("%+v", b.Changes[changes:])
 	}
+
 	from := len(b.Runs)
 	b.Boot(App, vmTC, "boot-1", j)
 	b.Settle()
@@ -436,14 +470,17 @@ func TestDuplicates(t *testing.T) {
 	b.Duplicate = 2
 	do(t, b, manager.DeployAndStart{})
 	want(t, b, "ST ST ST ST ST ST")
+
 	for _, op := range []manager.Op{stop(my), start(my), undeploy(tc), start(tc)} {
 		do(t, b, op)
 	}
+
 	want(t, b, "ST ST ST ST ST ST")
 	seen := map[string]int{}
 	for _, r := range b.Runs {
 		seen[r]++
 	}
+
 	if seen["start /db-vm/mysql"] != 2 || seen["deploy /db-vm/mysql"] != 1 ||
 		seen["start /lb-vm/apache"] != 3 || seen["update /lb-vm/apache"] != 0 {
 		t.Errorf("recipes ran %v", seen)
@@ -461,10 +498,12 @@ func TestNobodySpeaks(t *testing.T) {
 	if got := b.State(vmTC); got != lifecycle.Deploying {
 		t.Errorf("while it may boot it is %s", got)
 	}
+
 	b.Advance(2 * time.Minute)
 	if got := b.State(vmTC); got != lifecycle.Problem {
 		t.Errorf("after 15 minutes it is %s", got)
 	}
+
 	b.Boot(App, vmTC, "boot-1", nil)
 	b.Settle()
 	if got := b.State(vmTC); got != lifecycle.DeployedStarted {

@@ -43,16 +43,19 @@ func TestCircleGoesDownTogether(t *testing.T) {
 			"B < VM exports x=1 imports A.x? Base.x", "Base < VM exports x=1", "Web < VM imports A.x"),
 		Instances: Tree("/base VM", "/base/base Base", "/a VM", "/a/a A", "/b VM", "/b/b B", "/web VM", "/web/web Web"),
 	})
+
 	do(t, b, manager.DeployAndStart{})
 	want(t, b, "ST ST ST ST ST ST ST ST")
 	from := len(b.Runs)
 	do(t, b, manager.StopAll{})
+
 	var stops []string
 	for _, r := range b.Runs[from:] {
 		if strings.HasPrefix(r, "stop ") {
 			stops = append(stops, strings.TrimPrefix(r, "stop "))
 		}
 	}
+
 	if got := strings.Join(stops, " "); got != "/web/web /a/a /b/b /base/base" &&
 		got != "/web/web /b/b /a/a /base/base" {
 		t.Errorf("they stop in the order %s", got)
@@ -70,16 +73,19 @@ func TestDescentIsBounded(t *testing.T) {
 	if got := b.Running(vmLB) + b.Running(vmTC); got != "stop /lb-vm/apache" {
 		t.Fatalf("%q runs", got)
 	}
+
 	d.rise()
 	b.Advance(50 * time.Second)
 	if got := b.Running(vmTC); got != "" {
 		t.Errorf("%q runs although apache still stops", got)
 	}
+
 	b.Do(start(my))
 	b.Advance(15 * time.Second)
 	if got := b.Running(vmTC); got != "stop /tc-vm-1/tomcat" {
 		t.Errorf("after a minute %q runs", got)
 	}
+
 	b.End(vmLB, agent.Ended{})
 	b.End(vmTC, agent.Ended{})
 	b.Advance(2 * time.Minute)
@@ -94,6 +100,7 @@ func TestTerminationFailsDuringAStop(t *testing.T) {
 		Graph:     Graph("VM target", "Box < VM target", "Web < VM"),
 		Instances: Tree("/vm VM", "/vm/box Box", "/vm/web Web"),
 	})
+
 	do(t, b, manager.DeployAndStart{})
 	b.Hold = true
 	b.Terminate = func(string) string { return "the cloud is closed" }

@@ -95,17 +95,26 @@ func Key(app, path string) string { return app + " " + path }
 // New returns a harness with one application, nothing deployed.
 func New(t *model.Application) *Harness {
 	b := &Harness{
-		Manager: manager.New(manager.Config{Epoch: "manager", CheckEvery: 5 * time.Second, Pretend: true}),
-		Agents:  map[string]*agent.Agent{}, Now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
-		links: map[string][]event{}, binds: map[message.Target]map[string]bool{}, timers: map[string]time.Time{},
-		held: map[string]uint64{}, heldOp: map[string]agent.Run{}, machines: map[string]int{},
-		epochs: map[string]string{}, written: map[*agent.Journal]string{},
+		Manager:  manager.New(manager.Config{Epoch: "manager", CheckEvery: 5 * time.Second, Pretend: true}),
+		Agents:   map[string]*agent.Agent{},
+		Now:      time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
+		links:    map[string][]event{},
+		binds:    map[message.Target]map[string]bool{},
+		timers:   map[string]time.Time{},
+		held:     map[string]uint64{},
+		heldOp:   map[string]agent.Run{},
+		machines: map[string]int{},
+		epochs:   map[string]string{},
+		written:  map[*agent.Journal]string{},
 	}
+
 	b.apply(toManager, b.Manager.Start(b.Now))
 	b.step(fsm.Connected{})
+
 	if t != nil {
 		b.DoIn(App, manager.Create{Template: t})
 	}
+
 	return b
 }
 
@@ -122,6 +131,7 @@ func (b *Harness) DoIn(app string, op manager.Op) []error {
 			return a.Errors
 		}
 	}
+
 	return nil // the manager was killed before it answered
 }
 
@@ -167,19 +177,24 @@ func (b *Harness) Move() bool {
 		b.delayed = b.delayed[1:]
 		return true
 	}
+
 	if len(keys) == 0 {
 		return false
 	}
+
 	at := 0
 	if b.Next != nil {
 		at = b.Next(len(keys))
 	}
+
 	key := keys[at]
 	e := b.links[key][0]
+
 	b.links[key] = b.links[key][1:]
 	if len(b.links[key]) == 0 {
 		delete(b.links, key)
 	}
+
 	b.deliver(e)
 	return true
 }
@@ -207,10 +222,12 @@ func (b *Harness) Tick(d time.Duration) bool {
 		b.Now = b.Now.Add(d)
 		return false
 	}
+
 	b.Now = b.timers[key]
 	delete(b.timers, key)
 	listener, timer, _ := strings.Cut(key, "\n")
 	b.deliver(event{listener, fsm.Woken{Timer: timer}})
+
 	return true
 }
 
@@ -231,11 +248,14 @@ func (b *Harness) End(path string, e agent.Ended) bool {
 	if !ok {
 		return false
 	}
+
 	delete(b.held, key)
 	e.ID = id
+
 	if r := b.heldOp[key]; r.Op == lifecycle.Start && !e.Failed() {
 		b.ready(key, r.View)
 	}
+
 	b.deliver(event{key, e})
 	return true
 }
@@ -279,11 +299,14 @@ func (b *Harness) Boot(app, path string, boot string, j *agent.Journal) {
 		Heartbeat:   5 * time.Second,
 		AnswerEvery: -1, // no time passes during Settle
 	}
+
 	key := Key(app, path)
 	c.Epoch = message.NextEpoch(b.written[j], c.Epoch)
+
 	if b.Configure != nil {
 		b.Configure(&c)
 	}
+
 	b.epochs[key] = c.Epoch
 	a := agent.New(c, j)
 	b.Agents[key] = a
@@ -325,20 +348,26 @@ func (b *Harness) apply(from string, effects []fsm.Effect) {
 			} else {
 				b.route(from, e)
 			}
+
 		case fsm.Bind:
 			if b.binds[e.To] == nil {
 				b.binds[e.To] = map[string]bool{}
 			}
 			b.binds[e.To][from] = true
+
 		case fsm.Unbind:
 			delete(b.binds[e.To], from)
+
 		case fsm.Wait:
 			b.wait(from, e)
+
 		case agent.Run:
 			b.run(from, e)
+
 		case agent.Cancel:
 			delete(b.held, from)
 			b.later(from, from, agent.Ended{ID: e.ID, ExitCode: -1, Error: "killed"})
+
 		case agent.ReadProbes:
 			read := agent.ProbesRead{Measured: true}
 			if b.Probes != nil {
@@ -346,12 +375,16 @@ func (b *Harness) apply(from string, effects []fsm.Effect) {
 			}
 			read.ID = e.ID
 			b.later(from, from, read)
+
 		case agent.Adopt:
 			b.ready(from, e.View)
+
 		case agent.Respawn:
 			b.ready(from, e.View)
+
 		case agent.Exit:
 			b.forget(from)
+
 		default:
 			b.applyManager(e)
 		}
@@ -362,16 +395,22 @@ func (b *Harness) applyManager(e fsm.Effect) {
 	switch e := e.(type) {
 	case manager.Answer:
 		b.Answers = append(b.Answers, e)
+
 	case manager.Finished:
 		b.Finished = append(b.Finished, e)
+
 	case manager.Changed:
 		b.Changes = append(b.Changes, e)
+
 	case manager.CreateMachine:
 		b.create(e)
+
 	case manager.TerminateMachine:
 		b.terminate(e)
+
 	case manager.QueryMachine:
 		b.Effects = append(b.Effects, "query "+e.Path)
+
 		if b.Query != nil {
 			b.later("target", toManager, manager.MachineSeen{
 				App:     e.App,
@@ -386,19 +425,26 @@ func (b *Harness) applyManager(e fsm.Effect) {
 // create creates a machine, once for each generation, because targets are idempotent.
 func (b *Harness) create(e manager.CreateMachine) {
 	b.Effects = append(b.Effects, "create "+e.Path)
+
 	key := Key(e.App, e.Path)
 	gen, there := b.machines[key]
 	if there && gen != e.Gen {
 		b.Wrong = append(b.Wrong, fmt.Sprintf("%s has two machines, of the generations %d and %d", key, gen, e.Gen))
 	}
+
 	reason := ""
 	if b.Create != nil && !there {
 		reason = b.Create(e.Path)
 	}
+
 	b.later("target", toManager, manager.MachineCreated{
-		App: e.App, Path: e.Path, Gen: e.Gen,
-		MachineID: fmt.Sprintf("m%d", e.Gen), Error: i18n.Raw(reason),
+		App:       e.App,
+		Path:      e.Path,
+		Gen:       e.Gen,
+		MachineID: fmt.Sprintf("m%d", e.Gen),
+		Error:     i18n.Raw(reason),
 	})
+
 	if reason == "" {
 		configured := manager.MachineConfigured{App: e.App, Path: e.Path, Gen: e.Gen}
 		if b.Setup != nil {
@@ -406,6 +452,7 @@ func (b *Harness) create(e manager.CreateMachine) {
 		}
 		b.later("target", toManager, configured)
 	}
+
 	if reason == "" && !there {
 		b.machines[key] = e.Gen
 		b.Boot(e.App, e.Path, fmt.Sprintf("boot-%d", e.Gen), nil)
@@ -418,6 +465,7 @@ func (b *Harness) terminate(e manager.TerminateMachine) {
 	if b.Terminate != nil {
 		reason = b.Terminate(e.Path)
 	}
+
 	if key := Key(e.App, e.Path); reason == "" && b.machines[key] == e.Gen {
 		delete(b.machines, key)
 		b.forget(key)
@@ -425,6 +473,7 @@ func (b *Harness) terminate(e manager.TerminateMachine) {
 			delete(listeners, key)
 		}
 	}
+
 	b.later("target", toManager, manager.MachineTerminated{
 		App:   e.App,
 		Path:  e.Path,
@@ -436,10 +485,12 @@ func (b *Harness) terminate(e manager.TerminateMachine) {
 func (b *Harness) route(from string, p fsm.Publish) {
 	b.Sent = append(b.Sent, p.Msg)
 	b.published = append(b.published, p)
+
 	listeners := b.binds[p.To]
 	if p.To.Kind == message.ToAgent {
 		listeners = map[string]bool{Key(p.To.App, p.To.Path): true}
 	}
+
 	for _, to := range slices.Sorted(maps.Keys(listeners)) {
 		for range 1 + b.Duplicate {
 			b.later(from, to, fsm.Delivered{Msg: p.Msg})
@@ -463,17 +514,21 @@ func (b *Harness) wait(from string, w fsm.Wait) {
 
 func (b *Harness) run(from string, r agent.Run) {
 	b.Runs = append(b.Runs, r.Op.String()+" "+r.View.Path)
+
 	if b.Hold {
 		b.held[from] = r.ID
 		b.heldOp[from] = r
 		return
 	}
+
 	ended := agent.Ended{}
 	if b.Recipe != nil {
 		ended = b.Recipe(r)
 	}
+
 	ended.ID = r.ID
 	b.later(from, from, ended)
+
 	if r.Op == lifecycle.Start && !ended.Failed() {
 		b.ready(from, r.View)
 	}

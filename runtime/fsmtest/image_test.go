@@ -20,11 +20,13 @@ func startImages(t *testing.T) *Harness {
 	p.Image = true
 	early := p
 	early.EarlyFor = "Api"
+
 	g := Graph("VM target", "Db < VM exports ip", "Api < VM imports Db.ip", "Worker < VM imports Db.ip")
 	b := New(&model.Application{
 		Graph:     g.WithPolicies(map[string]model.Policy{"Db": early, "Api": p, "Worker": p}),
 		Instances: Tree("/db VM", imageDb+" Db", "/api VM", imageAPI+" Api", "/worker VM", imageWorker+" Worker"),
 	})
+
 	b.Ready = func(path string) bool { return path != imageDb }
 	do(t, b, manager.DeployAndStart{})
 	return b
@@ -63,6 +65,7 @@ func TestSlowStartOfAnImageIsReportedAndGoesOn(t *testing.T) {
 	if f := failure(b, imageDb); f == nil || f.String() != "not ready: nothing listens" || b.Runs != nil {
 		t.Errorf("the failure is %v, the recipes are %q", f, b.Runs)
 	}
+
 	b.Inject("/db", agent.ServiceChanged{Path: imageDb, State: agent.ServiceReady})
 	expectStates(t, b, lifecycle.DeployedStarted, lifecycle.DeployedStarted, lifecycle.DeployedStarted)
 	if f := failure(b, imageDb); f != nil {
@@ -77,12 +80,14 @@ func TestFinishedImageIsLikeAJobUntilItIsRestarted(t *testing.T) {
 			return s.Path == imageDb && s.Job
 		})
 	}
+
 	b.Inject("/db", agent.ServiceChanged{Path: imageDb, State: agent.ServiceFinished})
 	b.Advance(time.Hour)
 	expectStates(t, b, lifecycle.DeployedStarted, lifecycle.DeployedStarted, lifecycle.DeployedStarted)
 	if f := failure(b, imageDb); f != nil || !isJob() {
 		t.Errorf("its failure is %v; a job: %t", f, isJob())
 	}
+
 	b.Ready = nil
 	b.Runs = nil
 	do(t, b, manager.Restart{Path: imageDb})

@@ -17,6 +17,7 @@ import (
 // LC-178.
 func TestOnlyAStopEndsAJob(t *testing.T) {
 	const job = "/vm/job"
+
 	file := message.File{
 		Name:   "scripts/start.sh",
 		Mode:   "0755",
@@ -24,6 +25,7 @@ func TestOnlyAStopEndsAJob(t *testing.T) {
 		Size:   1,
 		Data:   []byte("a"),
 	}
+
 	for _, c := range []struct {
 		op   manager.Op
 		want lifecycle.State
@@ -43,9 +45,11 @@ func TestOnlyAStopEndsAJob(t *testing.T) {
 		for h.Advance(time.Minute); h.State(job) != lifecycle.Starting && h.End("/vm", agent.Ended{}); {
 			h.Advance(time.Minute)
 		}
+
 		if errs := h.Do(c.op); errs != nil {
 			t.Fatal(errs)
 		}
+
 		h.Advance(10 * time.Minute)
 		if h.State(job) != c.want {
 			t.Errorf("after %T the job is %s: %q", c.op, h.State(job), h.Runs)
@@ -60,22 +64,27 @@ func TestSuccessOfAJobIsStored(t *testing.T) {
 		Graph:     g.WithPolicies(map[string]model.Policy{"Job": {Job: true}}),
 		Instances: Tree("/db VM", "/db/it DB", "/job VM", "/job/it Job", "/web VM", "/web/it Web"),
 	})
+
 	do(t, h, manager.DeployAndStart{Path: "/db"})
 	do(t, h, manager.DeployAndStart{Path: "/job"})
 	h.Advance(time.Minute)
 	do(t, h, manager.UndeployAll{Path: "/job"})
 	h.Advance(time.Minute)
+
 	data, err := manager.EncodeJournal(h.Manager.Journal())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	j, err := manager.DecodeJournal(data)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	h.KillManager(manager.Restore(manager.Config{Epoch: "next", CheckEvery: 5 * time.Second, Pretend: true}, j), false)
 	h.InjectManager(h.Manager.Restored())
 	h.InjectManager(fsm.Connected{})
+
 	h.Runs = nil
 	for _, machine := range []string{"/web", "/job"} {
 		steps := []manager.RolloutStep{{Op: manager.DeployAndStart{Path: machine}}}
@@ -95,9 +104,11 @@ func TestPatchRunsAJobAgain(t *testing.T) {
 		Graph:     g.WithPolicies(map[string]model.Policy{"Job": {Job: true}}),
 		Instances: Tree("/job VM", job+" Job", "/web VM", "/web/it Web"),
 	})
+
 	do(t, h, manager.DeployAndStart{})
 	h.Advance(time.Minute)
 	h.Hold = true
+
 	h.Runs = nil
 	expect := func(want lifecycle.State, runs int) {
 		t.Helper()
@@ -106,6 +117,7 @@ func TestPatchRunsAJobAgain(t *testing.T) {
 			t.Fatalf("the job is %s after %q", h.State(job), h.Runs)
 		}
 	}
+
 	patch := func() { h.Inject("/job", agent.ServiceChanged{Path: job, State: agent.ServicePatched}) }
 	patch()
 	expect(lifecycle.Starting, 1)
@@ -127,6 +139,7 @@ func TestDatabaseStaysWhileItsJobRuns(t *testing.T) {
 		Graph:     g.WithPolicies(map[string]model.Policy{"Job": {Job: true}}),
 		Instances: Tree("/db VM", "/db/it DB", "/job VM", "/job/it Job"),
 	})
+
 	do(t, h, manager.DeployAndStart{})
 	h.Advance(time.Minute)
 	h.Hold = true
@@ -138,6 +151,7 @@ func TestDatabaseStaysWhileItsJobRuns(t *testing.T) {
 	if h.State("/db/it") != lifecycle.DeployedStarted {
 		t.Fatal(h.States())
 	}
+
 	h.End("/job", agent.Ended{})
 	h.Advance(5 * time.Minute)
 	if h.State("/db/it") != lifecycle.NotDeployed {
@@ -153,6 +167,7 @@ func TestRolloutCrossesTheStartOfAJob(t *testing.T) {
 			Graph:     g.WithPolicies(map[string]model.Policy{"Job": {Job: true}}),
 			Instances: Tree("/db VM", "/db/it DB", "/job VM", "/job/it Job", "/web VM", "/web/it Web"),
 		})
+
 		do(t, h, manager.DeployAndStart{})
 		h.Advance(time.Minute)
 		h.Hold = true
@@ -162,6 +177,7 @@ func TestRolloutCrossesTheStartOfAJob(t *testing.T) {
 		if h.State("/job/it") != lifecycle.Starting || h.State("/db/it") != lifecycle.DeployedStarted {
 			t.Fatalf("while %s is undeployed:\n%s", machine, h.States())
 		}
+
 		h.Hold = false
 		h.End("/web", agent.Ended{})
 		h.End("/job", agent.Ended{})

@@ -42,6 +42,7 @@ var short = map[lifecycle.State]string{
 // want compares the states, in the order of the manager. Each letter stands for a state.
 func want(t *testing.T, b *Harness, letters string) {
 	t.Helper()
+
 	var got []string
 	for _, s := range b.Manager.Statuses(App) {
 		letter := short[s.State]
@@ -50,6 +51,7 @@ func want(t *testing.T, b *Harness, letters string) {
 		}
 		got = append(got, letter)
 	}
+
 	if g := strings.Join(got, " "); g != letters {
 		t.Fatalf("states are %s, want %s\n%s", g, letters, b.States())
 	}
@@ -71,10 +73,13 @@ func TestLampEveryOrder(t *testing.T) {
 			for _, vm := range []string{vmDB, vmTC, vmLB} {
 				do(t, b, manager.Request{Path: vm, State: lifecycle.DeployedStarted})
 			}
+
 			want(t, b, "ST N ST N ST N")
+
 			for _, path := range order {
 				do(t, b, manager.Request{Path: path, State: lifecycle.DeployedStarted})
 			}
+
 			want(t, b, "ST ST ST ST ST ST")
 			if n := strings.Count(strings.Join(b.Runs, " "), "update"); n != 0 {
 				t.Errorf("LC-58: %d updates ran, want none", n)
@@ -117,6 +122,7 @@ func TestLampAddAndRemoveTomcat(t *testing.T) {
 // The last Tomcat stops, then the database, then its machine.
 func TestLampLoses(t *testing.T) {
 	b := lamp(t)
+
 	steps := []struct {
 		path   string
 		state  lifecycle.State
@@ -138,18 +144,21 @@ func TestLampLoses(t *testing.T) {
 			"start /db-vm/mysql, start /tc-vm-1/tomcat, start /lb-vm/apache",
 		},
 	}
+
 	for _, s := range steps {
 		from := len(b.Runs)
 		do(t, b, manager.Request{Path: s.path, State: s.state})
 		want(t, b, s.states)
 		runs(t, b, from, s.runs)
 	}
+
 	b.Kill(vmDB)
 	b.Advance(16 * 1e9)
 	want(t, b, "P ST ST ST ST ST")
 	if b.Effects[len(b.Effects)-1] != "query "+vmDB {
 		t.Fatalf("LC-96: effects end with %v", b.Effects)
 	}
+
 	b.deliver(event{toManager, manager.MachineSeen{App: App, Path: vmDB, Gen: 1, Running: manager.NotRunning}})
 	b.Settle()
 	want(t, b, "N N ST U ST U")

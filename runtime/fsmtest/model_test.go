@@ -34,24 +34,30 @@ func TestView(t *testing.T) {
 		}
 		return agent.Ended{}
 	}
+
 	do(t, b, manager.Replicate{Path: vmTC, Name: "tc-vm-2"})
 	do(t, b, manager.DeployAndStart{Path: "/tc-vm-2"})
+
 	v := update.View
 	if v.Path != ap || v.Name != "apache" || v.Component != "Apache" || v.Installer != "script" {
 		t.Errorf("PL-1: %+v", v)
 	}
+
 	if len(v.Imports) != 1 || v.Imports[0].Prefix != "Tomcat" ||
 		len(v.Imports[0].From) != 2 || v.Imports[0].From[1].Path != "/tc-vm-2/tomcat" {
 		t.Errorf("LC-54: imports are %+v", v.Imports)
 	}
+
 	if len(v.Ancestors) != 1 || v.Ancestors[0].Path != vmLB || v.Ancestors[0].Component != "VM" {
 		t.Errorf("PL-1: ancestors are %+v", v.Ancestors)
 	}
+
 	c := update.Change
 	if c == nil || c.Prefix != "Tomcat" || c.Path != "/tc-vm-2/tomcat" || c.Status != lifecycle.DeployedStarted ||
 		text(c.Vars) != "Tomcat.ip="+address("/tc-vm-2")+" Tomcat.portAJP=8009" {
 		t.Errorf("LC-25: the change is %+v", c)
 	}
+
 	do(t, b, undeploy("/tc-vm-2/tomcat"))
 	c = update.Change
 	if c.Status != lifecycle.DeployedStopped ||
@@ -64,12 +70,14 @@ func TestView(t *testing.T) {
 func TestNestedView(t *testing.T) {
 	app := nested()
 	app.Instances[0].Overrides = []model.Override{{Name: "zone", Value: "east"}}
+
 	b := New(app)
 	b.Configure = func(c *agent.Config) {
 		if c.Scope == "/vm/box" {
 			c.Address = ""
 		}
 	}
+
 	var seen agent.View
 	b.Recipe = func(r agent.Run) agent.Ended {
 		if r.View.Path == "/vm/box/db" {
@@ -77,6 +85,7 @@ func TestNestedView(t *testing.T) {
 		}
 		return agent.Ended{}
 	}
+
 	do(t, b, manager.DeployAndStart{})
 	if len(seen.Ancestors) != 2 || seen.Ancestors[0].Path != "/vm/box" ||
 		seen.Ancestors[1].Path != "/vm" || text(seen.Ancestors[1].Exports) != "zone=east" {
@@ -90,17 +99,20 @@ func TestAddressFromAbove(t *testing.T) {
 		Graph:     Graph("VM target", "Box < VM target", "Db < Box exports ip"),
 		Instances: Tree("/vm VM", "/vm/box Box", "/vm/box/db Db"),
 	}
+
 	b := New(app)
 	b.Configure = func(c *agent.Config) {
 		if c.Scope == "/vm/box" {
 			c.Address = ""
 		}
 	}
+
 	var seen agent.View
 	b.Recipe = func(r agent.Run) agent.Ended {
 		seen = r.View
 		return agent.Ended{}
 	}
+
 	do(t, b, manager.DeployAndStart{})
 	if text(seen.Exports) != "Db.ip="+address("/vm") {
 		t.Errorf("%s", text(seen.Exports))
@@ -111,6 +123,7 @@ func TestAddressFromAbove(t *testing.T) {
 func TestAddressChanges(t *testing.T) {
 	b := lamp(t)
 	b.Configure = func(c *agent.Config) { c.Address = "192.168.0.9" }
+
 	from := len(b.Runs)
 	reborn(b, vmDB, "boot-1")
 	want(t, b, "ST ST ST ST ST ST")
@@ -118,6 +131,7 @@ func TestAddressChanges(t *testing.T) {
 	if s, _ := b.Manager.Status(App, vmDB); s.Address != "192.168.0.9" {
 		t.Errorf("LC-92: the address is %s", s.Address)
 	}
+
 	if s, _ := b.Manager.Status(App, tc); s.Imports[0].Vars[0].Value.Text != "192.168.0.9" {
 		t.Errorf("tomcat holds %s", text(s.Imports[0].Vars))
 	}
@@ -130,9 +144,11 @@ func TestGraphChanges(t *testing.T) {
 			"Web < VM imports Db.port Cache.x", "Cache < VM exports x=1"),
 		Instances: Tree("/vm VM", "/vm/db Db", "/web VM", "/web/web Web"),
 	}
+
 	b := New(app)
 	do(t, b, manager.DeployAndStart{})
 	want(t, b, "ST ST ST U")
+
 	steps := []struct {
 		graph  *model.Graph
 		states string
@@ -160,19 +176,23 @@ func TestGraphChanges(t *testing.T) {
 			"Db.port=3",
 		},
 	}
+
 	for k, s := range steps {
 		do(t, b, manager.SetGraph{Graph: s.graph})
 		do(t, b, manager.Restart{Path: "/vm/db"})
 		want(t, b, s.states)
+
 		status, _ := b.Manager.Status(App, "/web/web")
 		got := ""
 		for _, i := range status.Imports {
 			got += text(i.Vars)
 		}
+
 		if got != s.holds {
 			t.Errorf("step %d: it holds %q, want %q", k, got, s.holds)
 		}
 	}
+
 	do(t, b, manager.Add{Parent: "/web", Instance: &model.Instance{Name: "cache", Component: "Cache"}})
 	do(t, b, start("/web/cache"))
 	want(t, b, "ST ST ST ST ST")
@@ -184,16 +204,19 @@ func TestGraphWaits(t *testing.T) {
 	j := b.Kill(vmTC)
 	b.Advance(20 * time.Second)
 	want(t, b, "ST ST P ST ST ST")
+
 	g := func(port string) *model.Graph {
 		return Graph("VM target", "MySQL < VM exports ip port=3306",
 			"Tomcat < VM exports ip portAJP="+port+" imports MySQL.ip MySQL.port",
 			"Apache < VM imports Tomcat.ip Tomcat.portAJP")
 	}
+
 	do(t, b, manager.SetGraph{Graph: g("1")})
 	do(t, b, manager.SetGraph{Graph: g("2")})
 	if n := b.Manager.Waiting(App, vmTC); n != 1 {
 		t.Errorf("%d models wait", n)
 	}
+
 	do(t, b, manager.Restart{Path: tc})
 	b.Boot(App, vmTC, "boot-1", j)
 	b.Settle()
@@ -208,15 +231,18 @@ func TestOrderOfExports(t *testing.T) {
 	b := New(Lamp())
 	do(t, b, manager.DeployAndStart{Path: vmTC})
 	ids := message.NewIDs("exports", 0)
+
 	vars := func(port string) []model.Variable {
 		return []model.Variable{
 			{Name: "MySQL.ip", Value: model.Text("1.2.3.4")},
 			{Name: "MySQL.port", Value: model.Text(port)},
 		}
 	}
+
 	add := func(gen int, seq uint64, port string) message.Body {
 		return &message.ImportAdd{App: App, Prefix: "MySQL", Path: "/x/db", Gen: gen, Seq: seq, Vars: vars(port)}
 	}
+
 	remove := func(gen int, seq uint64, final bool) message.Body {
 		return &message.ImportRemove{
 			App:    App,
@@ -228,6 +254,7 @@ func TestOrderOfExports(t *testing.T) {
 			Final:  final,
 		}
 	}
+
 	steps := []struct {
 		name string
 		body message.Body
@@ -248,18 +275,22 @@ func TestOrderOfExports(t *testing.T) {
 		{"the dead, again", remove(1, 0, true), "21"},
 		{"withdrawn", remove(2, 2, false), ""},
 	}
+
 	for _, s := range steps {
 		b.Inject(vmTC, fsm.Delivered{Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: s.body}})
 		b.Settle()
+
 		status, _ := b.Manager.Status(App, tc)
 		got := ""
 		if len(status.Imports) > 0 {
 			got = status.Imports[0].Vars[1].Value.Text
 		}
+
 		if got != s.port || (got != "") != (status.State == lifecycle.DeployedStarted) {
 			t.Fatalf("MS-60: %s: it holds %q and is %s, want %q", s.name, got, status.State, s.port)
 		}
 	}
+
 	b.Advance(26 * time.Hour)
 	b.Inject(vmTC, fsm.Delivered{Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: add(1, 1, "1")}})
 	b.Settle()
@@ -272,15 +303,18 @@ func TestOrderOfExports(t *testing.T) {
 func TestLongMemory(t *testing.T) {
 	b := New(Lamp())
 	do(t, b, manager.DeployAndStart{Path: vmDB})
+
 	ids := message.NewIDs("memory", 0)
 	first := &message.Envelope{
 		ID:     ids.Next(),
 		Domain: "default",
 		Body:   &message.InstanceRequest{Path: my, Status: lifecycle.DeployedStopped},
 	}
+
 	send := func(e *message.Envelope) { b.Inject(vmDB, fsm.Delivered{Msg: e}) }
 	send(first)
 	b.Settle()
+
 	for range 9_990 {
 		send(&message.Envelope{
 			ID:     ids.Next(),
@@ -288,6 +322,7 @@ func TestLongMemory(t *testing.T) {
 			Body:   &message.ImportRequest{App: App, Prefix: "Nothing"},
 		})
 	}
+
 	do(t, b, start(my))
 	sent := len(b.Sent)
 	from := len(b.Runs)
@@ -320,20 +355,24 @@ func TestMachineExports(t *testing.T) {
 		Graph:     Graph("VM target exports ip zone=west", "App < VM imports VM.ip VM.zone"),
 		Instances: Tree("/a VM", "/a/app App", "/b VM"),
 	}
+
 	app.Instances[0].Overrides = []model.Override{{Name: "private", Value: "1"}}
 	b := New(app)
 	do(t, b, manager.DeployAndStart{})
 	want(t, b, "ST ST ST")
+
 	s, _ := b.Manager.Status(App, "/a/app")
 	var from []string
 	for _, i := range s.Imports {
 		from = append(from, i.Path+" "+text(i.Vars))
 	}
+
 	slices.Sort(from)
 	expected := fmt.Sprintf("/a VM.ip=%s VM.zone=west, /b VM.ip=%s VM.zone=west", address("/a"), address("/b"))
 	if got := strings.Join(from, ", "); got != expected {
 		t.Errorf("%s", got)
 	}
+
 	do(t, b, undeploy("/b"))
 	s, _ = b.Manager.Status(App, "/a/app")
 	if len(s.Imports) != 1 {
@@ -349,10 +388,12 @@ func TestSendInstances(t *testing.T) {
 	b.Inject(vmTC, fsm.Delivered{
 		Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.InstancesSend{}},
 	})
+
 	var paths []string
 	for _, e := range b.Sent[sent:] {
 		paths = append(paths, e.Body.(*message.InstanceChanged).Path)
 	}
+
 	if got := strings.Join(paths, " "); got != vmTC+" "+tc {
 		t.Errorf("sent %s", got)
 	}

@@ -20,6 +20,7 @@ func Component(text string) *model.Component {
 			if w == "target" {
 				c.Installer.Name = "target"
 			}
+
 		case mode == "exports":
 			name, value, set := strings.Cut(w, "=")
 			c.Exports = append(c.Exports, model.Variable{
@@ -28,15 +29,19 @@ func Component(text string) *model.Component {
 				Random: value == "random",
 				Kind:   "port",
 			})
+
 			if value == "random" {
 				c.Exports[len(c.Exports)-1].Value = model.Value{}
 			}
+
 		case mode == "imports":
 			c.Imports = append(c.Imports, parseImport(w))
+
 		case mode == "facets":
 			c.Facets = append(c.Facets, model.Ref{Name: w})
 		}
 	}
+
 	return c
 }
 
@@ -56,6 +61,7 @@ func Graph(texts ...string) *model.Graph {
 		components = append(components, c)
 		byName[c.Name] = c
 	}
+
 	for _, t := range texts {
 		words := strings.Fields(t)
 		for i := 2; i < len(words) && words[1] == "<" && byName[words[i]] != nil; i++ {
@@ -63,6 +69,7 @@ func Graph(texts ...string) *model.Graph {
 			parent.Children = append(parent.Children, model.Ref{Name: words[0]})
 		}
 	}
+
 	return model.NewGraph(components, nil)
 }
 
@@ -78,13 +85,16 @@ func Tree(lines ...string) []*model.Instance {
 			name, value, _ := strings.Cut(w, "=")
 			i.Overrides = append(i.Overrides, model.Override{Name: name, Value: value})
 		}
+
 		if at == 0 {
 			roots = append(roots, i)
 			continue
 		}
+
 		parent := model.Find(roots, path[:at])
 		parent.Children = append(parent.Children, i)
 	}
+
 	return roots
 }
 

@@ -15,7 +15,9 @@ import (
 // wait as in an outbox, until the result is called.
 func rebootOffline(t *testing.T, b *Harness, path string, passes time.Duration) (connect func()) {
 	t.Helper()
+
 	key := Key(App, path)
+
 	c := agent.Config{
 		App:       App,
 		Scope:     path,
@@ -24,6 +26,7 @@ func rebootOffline(t *testing.T, b *Harness, path string, passes time.Duration) 
 		BootID:    "next",
 		Heartbeat: 5 * time.Second,
 	}
+
 	a := agent.New(c, b.Kill(path))
 	alone := New(Lamp())
 	alone.Now = b.Now
@@ -32,12 +35,15 @@ func rebootOffline(t *testing.T, b *Harness, path string, passes time.Duration) 
 	alone.apply(key, a.Start(b.Now))
 	alone.Advance(passes)
 	b.Runs = append(b.Runs, alone.Runs...)
+
 	return func() {
 		b.Agents[key] = a
 		b.apply(key, a.Start(b.Now))
+
 		for _, p := range alone.published {
 			b.route(key, p)
 		}
+
 		b.Inject(path, fsm.Connected{})
 		b.Settle()
 	}
@@ -75,10 +81,12 @@ func TestLastKnownImportsAreUpdated(t *testing.T) {
 		connect := rebootOffline(t, b, vmTC, time.Minute)
 		b.Configure = func(c *agent.Config) { c.Address = "10.9.9.9" }
 		reborn(b, vmDB, "boot-1")
+
 		from := len(b.Runs)
 		connect()
 		runs(t, b, from, "update "+tc)
 	})
+
 	t.Run("the exporter stopped", func(t *testing.T) {
 		b := lamp(t)
 		connect := rebootOffline(t, b, vmTC, time.Minute)
@@ -87,6 +95,7 @@ func TestLastKnownImportsAreUpdated(t *testing.T) {
 		b.Advance(2 * time.Minute)
 		want(t, b, "ST S ST U ST U")
 	})
+
 	t.Run("the start failed", func(t *testing.T) {
 		b := lamp(t)
 		b.Recipe = func(r agent.Run) agent.Ended {
@@ -95,6 +104,7 @@ func TestLastKnownImportsAreUpdated(t *testing.T) {
 			}
 			return agent.Ended{}
 		}
+
 		rebootOffline(t, b, vmTC, time.Minute)()
 		if got := b.State(ap); got != lifecycle.Unresolved {
 			t.Errorf("its importer is %s", got)
@@ -108,6 +118,7 @@ func TestOfflineStartOrder(t *testing.T) {
 		Graph:     Graph("VM target", "Web < VM imports Db.ip", "Db < VM exports ip"),
 		Instances: Tree("/vm VM", "/vm/app Web", "/vm/db Db"),
 	})
+
 	do(t, b, manager.DeployAndStart{})
 	from := len(b.Runs)
 	connect := rebootOffline(t, b, "/vm", time.Minute)
@@ -124,6 +135,7 @@ func TestSuspectImportsWithoutBroker(t *testing.T) {
 	b.Boot(App, vmTC, "boot-1", j)
 	b.Settle()
 	b.Inject(vmTC, fsm.Lost{})
+
 	from := len(b.Runs)
 	b.Advance(11 * time.Second)
 	runs(t, b, from, "")

@@ -56,6 +56,7 @@ func TestKilledDuringRecipe(t *testing.T) {
 			"undeploy",
 		},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			b := lamp(t)
@@ -69,17 +70,21 @@ func TestKilledDuringRecipe(t *testing.T) {
 				b.End(vmLB, agent.Ended{})
 				b.Settle()
 			}
+
 			if !b.State(my).Transitive() {
 				t.Fatalf("mysql is %s", b.State(my))
 			}
+
 			b.Hold = false
 			reborn(b, vmDB, "boot-1")
 			want(t, b, test.others)
+
 			s, _ := b.Manager.Status(App, my)
 			if s.Failure == nil || s.Failure.Operation != test.failed ||
 				s.Failure.Message != "interrupted" || s.Failure.Time.IsZero() {
 				t.Errorf("LC-104: the failure is %+v", s.Failure)
 			}
+
 			outcome(t, b, message.Failed, "interrupted")
 			do(t, b, start(my))
 			want(t, b, "ST ST ST ST ST ST")
@@ -96,6 +101,7 @@ func TestReboot(t *testing.T) {
 		b := New(Lamp())
 		b.Configure = func(c *agent.Config) { c.OnReboot = choice }
 		do(t, b, manager.DeployAndStart{})
+
 		from := len(b.Runs)
 		reborn(b, vmDB, "another boot")
 		want(t, b, "ST ST ST ST ST ST")
@@ -111,6 +117,7 @@ func TestRestartIsInvisible(t *testing.T) {
 	do(t, b, manager.DeployAndStart{})
 	do(t, b, stop("/top/base"))
 	want(t, b, "ST S ST ST U W W")
+
 	from := len(b.Runs)
 	reborn(b, "/vm", "boot-1")
 	reborn(b, "/top", "boot-1")
@@ -132,9 +139,11 @@ func TestSuspectImports(t *testing.T) {
 	if s, _ := b.Manager.Status(App, tc); s.State != lifecycle.Unresolved || len(s.Imports) != 0 {
 		t.Errorf("LC-104: tomcat is %s with %+v", s.State, s.Imports)
 	}
+
 	if s, _ := b.Manager.Status(App, ap); s.State != lifecycle.Unresolved {
 		t.Errorf("LC-60: apache is %s", s.State)
 	}
+
 	b = lamp(t)
 	reborn(b, vmTC, "boot-1")
 	from := len(b.Runs)
@@ -180,6 +189,7 @@ func TestGoodbye(t *testing.T) {
 	if s, _ := b.Manager.Status(App, vmDB); s.MachineID == "" || s.Failure.Message != "its agent stopped" {
 		t.Errorf("LC-105: %+v", s)
 	}
+
 	if b.Agents[Key(App, vmDB)] != nil {
 		t.Error("LC-105: the agent did not exit")
 	}
@@ -189,6 +199,7 @@ func TestGoodbye(t *testing.T) {
 func TestReset(t *testing.T) {
 	b := lamp(t)
 	from := len(b.Runs)
+
 	ids := message.NewIDs("reset", 0)
 	send := func(epoch string) {
 		b.Inject(vmTC, fsm.Delivered{
@@ -196,6 +207,7 @@ func TestReset(t *testing.T) {
 		})
 		b.Settle()
 	}
+
 	send("another process")
 	want(t, b, "ST ST ST ST ST ST")
 	send("")
@@ -211,6 +223,7 @@ func TestMachineStillRuns(t *testing.T) {
 	b := lamp(t)
 	b.Kill(vmDB)
 	b.Advance(16 * time.Second)
+
 	for _, r := range []manager.Running{manager.CannotTell, manager.IsRunning} {
 		b.deliver(event{toManager, manager.MachineSeen{App: App, Path: vmDB, Gen: 1, Running: r}})
 		b.Settle()
@@ -228,24 +241,30 @@ func TestMachineFails(t *testing.T) {
 		s.Failure.Message != "no quota for /db-vm" || s.MachineID != "" {
 		t.Errorf("LC-81: %+v", s)
 	}
+
 	b.deliver(event{toManager, manager.MachineDelayed{App: App, Path: vmDB, Gen: 1, Error: "too late"}})
 	if s, _ := b.Manager.Status(App, vmDB); s.Failure.Message != "no quota for /db-vm" {
 		t.Errorf("an earlier machine is still spoken of: %+v", s)
 	}
+
 	b.Create = nil
+
 	if errs := b.Do(manager.DeployAndStart{Path: vmDB}); errs != nil {
 		t.Fatal(errs)
 	}
+
 	b.deliver(event{toManager, manager.MachineDelayed{App: App, Path: vmDB, Gen: 2, Error: "no registry"}})
 	if s, _ := b.Manager.Status(App, vmDB); s.State != lifecycle.Deploying ||
 		s.Failure == nil || s.Failure.Message != "no registry" {
 		t.Errorf("what is tried again: %+v", s)
 	}
+
 	b.Settle()
 	want(t, b, "ST ST N N N N")
 	if s, _ := b.Manager.Status(App, vmDB); s.Failure != nil {
 		t.Errorf("a failure that is over: %+v", s.Failure)
 	}
+
 	do(t, b, undeploy(vmDB))
 	b.Setup = func(string) string { return "no route" }
 	do(t, b, manager.DeployAndStart{Path: vmDB})
@@ -260,14 +279,17 @@ func TestUndeployWhileCreating(t *testing.T) {
 	if errs := b.Do(start(vmDB)); errs != nil {
 		t.Fatal(errs)
 	}
+
 	if errs := b.Do(undeploy(vmDB)); errs != nil {
 		t.Fatal(errs)
 	}
+
 	b.Settle()
 	want(t, b, "N N N N N N")
 	if got := strings.Join(b.Effects, ", "); got != "create /db-vm, terminate /db-vm" {
 		t.Errorf("LC-82: %s", got)
 	}
+
 	do(t, b, manager.DeployAndStart{Path: vmDB})
 	want(t, b, "ST ST N N N N")
 }
@@ -278,17 +300,22 @@ func TestClones(t *testing.T) {
 	m := b.Manager.Clone()
 	a := b.Agents[Key(App, vmTC)].Clone()
 	before := b.States()
+
 	do(t, b, manager.UndeployAll{})
 	want(t, b, "N N N N N N")
 	real := b.Manager
 	b.Manager = m
+
 	if b.States() != before {
 		t.Errorf("the copy of the manager changed:\n%s", b.States())
 	}
+
 	b.Manager = real
+
 	if a.InState(lifecycle.DeployedStarted) != 2 {
 		t.Error("the copy of the agent changed")
 	}
+
 	ids := message.NewIDs("clone", 0)
 	add := func(x *agent.Agent, path string) {
 		x.Step(b.Now, fsm.Delivered{Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: &message.ImportAdd{
@@ -300,12 +327,14 @@ func TestClones(t *testing.T) {
 			Vars:   []model.Variable{{Name: "MySQL.ip"}, {Name: "MySQL.port"}},
 		}}})
 	}
+
 	c := a.Clone()
 	add(a, "/x/db")
 	add(c, "/y/db")
 	if got, want := importsOf(a, tc), "/db-vm/mysql /x/db"; got != want {
 		t.Errorf("the original imports %s", got)
 	}
+
 	got := importsOf(c, tc)
 	want := "/db-vm/mysql /y/db"
 	if got != want {
@@ -331,5 +360,6 @@ func importsOf(a *agent.Agent, path string) string {
 			}
 		}
 	}
+
 	return strings.Join(from, " ")
 }

@@ -26,9 +26,11 @@ func wipe(b *Harness, path string) (previous *agent.Journal) {
 	if b.Agents[key] != nil {
 		previous = b.Kill(path)
 	}
+
 	delete(b.links, key+" -> "+key) // the ends of its recipes
 	b.Configure = func(c *agent.Config) { c.Address = fmt.Sprint("10.1.0.", b.boots) }
 	b.Boot(App, path, "boot-1", nil)
+
 	return previous
 }
 
@@ -76,6 +78,7 @@ func TestReplayAtEveryMoment(t *testing.T) {
 			for _, op := range ops {
 				do(t, calm, op)
 			}
+
 			for moment, more := 0, true; more; moment++ {
 				b := New(levels())
 				d := newDisk(t, b)
@@ -83,18 +86,22 @@ func TestReplayAtEveryMoment(t *testing.T) {
 					b.Settle()
 					b.Do(op)
 				}
+
 				for range moment {
 					more = b.Move()
 				}
+
 				if b.Agents[Key(App, "/vm")] != nil {
 					wipe(b, "/vm")
 				}
+
 				b.Advance(time.Second)
 				if b.States() != calm.States() || len(b.Manager.Pendings(App)) > 0 ||
 					b.Manager.Rollout(App).State != calm.Manager.Rollout(App).State {
 					t.Fatalf("after %d messages:\n%s\nopen: %v, %+v",
 						moment, b.States(), b.Manager.Pendings(App), b.Manager.Rollout(App))
 				}
+
 				if !bytes.Equal(encoded(t, d.replay()), encoded(t, b.Manager)) {
 					t.Fatalf("after %d messages, the journal gives another state", moment)
 				}
@@ -120,9 +127,11 @@ func TestReplayIsInterrupted(t *testing.T) {
 				d := newDisk(t, b)
 				d.lose = true
 				wipe(b, vmDB)
+
 				for range moment {
 					more = b.Move()
 				}
+
 				interrupt(d)
 				b.Advance(70 * time.Second)
 				want(t, b, allStarted)
@@ -140,6 +149,7 @@ func TestReplaysHaveThePausesOfRepairs(t *testing.T) {
 	b := lamp(t)
 	wipe(b, vmDB)
 	b.Settle()
+
 	for _, minutes := range []time.Duration{1, 2, 4, 8, 16, 30, 30} {
 		wipe(b, vmDB)
 		b.Advance(minutes*time.Minute - time.Second)
@@ -147,6 +157,7 @@ func TestReplaysHaveThePausesOfRepairs(t *testing.T) {
 		b.Advance(time.Second)
 		want(t, b, allStarted)
 	}
+
 	wipe(b, vmDB)
 	b.Settle()
 	wantWhy(t, b, my, "keeps losing its disk", "→ start "+my)
@@ -158,9 +169,11 @@ func TestReplacedAgentOnlyStops(t *testing.T) {
 	b := lamp(t)
 	previous := wipe(b, vmDB)
 	b.Settle()
+
 	successor := b.Kill(vmDB)
 	from := len(b.Runs)
 	b.Boot(App, vmDB, "boot-1", previous) // it has the queue, so it also gets this request
+
 	replaced := b.Agents[Key(App, vmDB)]
 	b.Do(manager.Reload{Path: my})
 	b.Settle()
@@ -172,6 +185,7 @@ func TestReplacedAgentOnlyStops(t *testing.T) {
 	if b.Agents[Key(App, vmDB)] != nil || len(b.Manager.Pendings(App)) == 0 {
 		t.Fatal("the replaced agent still runs, or has answered")
 	}
+
 	b.Boot(App, vmDB, "boot-1", successor)
 	b.Settle()
 	if len(b.Manager.Pendings(App)) > 0 {
@@ -219,6 +233,7 @@ func TestEngineRestartsSilentMachines(t *testing.T) {
 		b.KillManager(manager.Restore(c, b.Manager.Journal()), false)
 		b.InjectManager(b.Manager.Restored())
 		b.InjectManager(fsm.Connected{})
+
 		const heal = "rule \"heal\"\nwhen\n@machine-dead\nthen\n@repair\nend\n"
 		do(t, b, manager.SetScripts{Scripts: []model.Script{{Name: "rules.autonomic/heal.drl", Text: heal}}})
 		do(t, b, manager.SetRule{Do: manager.Accept})
@@ -229,9 +244,11 @@ func TestEngineRestartsSilentMachines(t *testing.T) {
 		} else if !restarts {
 			continue
 		}
+
 		if got := fmt.Sprintf("%+v", b.Manager.Automation(App).Rules); !strings.Contains(got, "its engine restarts") {
 			t.Errorf("the rule does not say why it waits: %s", got)
 		}
+
 		b.InjectManager(manager.MachineDelayed{App: App, Path: vmDB, Gen: 1, Error: "its node is not ready"})
 		wantWhy(t, b, my, "its engine says: its node is not ready", "→ wait until the engine runs "+vmDB)
 		b.InjectManager(manager.MachineSeen{App: App, Path: vmDB, Gen: 1, Running: manager.IsRunning})
@@ -249,6 +266,7 @@ func TestEarlierLossIsNotReplayed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	b := New(nil)
 	d := &disk{t: t, b: b}
 	for line := range strings.FieldsSeq(string(text)) {
@@ -256,6 +274,7 @@ func TestEarlierLossIsNotReplayed(t *testing.T) {
 		d.log = append(d.log, data)
 		d.times = append(d.times, b.Now)
 	}
+
 	d.shot = d.log[0]
 	d.log = d.log[1:]
 	d.rise()
@@ -263,6 +282,7 @@ func TestEarlierLossIsNotReplayed(t *testing.T) {
 	if len(b.Manager.Pendings(App)) > 0 {
 		t.Fatalf("it now requests %v", b.Manager.Pendings(App))
 	}
+
 	wipe(b, vmTC)
 	b.Settle()
 	runs(t, b, 0, "initialize "+tc+", deploy "+tc)

@@ -36,12 +36,14 @@ func newDisk(t *testing.T, b *Harness) *disk {
 	d := &disk{t: t, b: b}
 	d.snapshot()
 	b.Took = d.took
+
 	b.Query = func(path string) manager.Running {
 		if _, there := b.machines[Key(App, path)]; there {
 			return manager.IsRunning
 		}
 		return manager.NotRunning
 	}
+
 	return d
 }
 
@@ -64,22 +66,28 @@ func (d *disk) took(ev fsm.Event, effects []fsm.Effect) []fsm.Effect {
 	if len(effects) == 0 {
 		return effects
 	}
+
 	if _, saves := effects[0].(fsm.Save); !saves {
 		return effects
 	}
+
 	data, err := manager.EncodeEvent(manager.JournalEvent(ev, effects))
 	if err != nil {
 		d.t.Fatal(err)
 	}
+
 	d.log = append(d.log, data)
 	d.times = append(d.times, d.b.Now)
+
 	d.saved++
 	if d.saved == d.dieAt {
 		return d.rise()
 	}
+
 	if d.watch != nil {
 		d.watch()
 	}
+
 	return effects
 }
 
@@ -89,12 +97,14 @@ func (d *disk) replay() *manager.Manager {
 	if err != nil {
 		d.t.Fatal(err)
 	}
+
 	d.epochs++
 	m := manager.Restore(manager.Config{
 		Epoch:      fmt.Sprintf("manager-%d", d.epochs),
 		CheckEvery: 5 * time.Second,
 		Pretend:    true,
 	}, j)
+
 	for i, data := range d.log {
 		ev, err := manager.DecodeEvent(data)
 		if err != nil {
@@ -102,6 +112,7 @@ func (d *disk) replay() *manager.Manager {
 		}
 		m.Step(d.times[i], ev)
 	}
+
 	return m
 }
 
@@ -148,11 +159,13 @@ func TestManagerDiesAtEveryStep(t *testing.T) {
 	whole := newDisk(t, b)
 	life(b)
 	b.Advance(30 * time.Second)
+
 	end := b.States()
 	machines := strings.Join(b.Machines(), ", ")
 	if end == "" || whole.saved < 50 {
 		t.Fatalf("the life is too short: %d steps", whole.saved)
 	}
+
 	for at := 1; at <= whole.saved; at++ {
 		for _, lose := range []bool{false, true} {
 			b := New(Lamp())
@@ -164,15 +177,19 @@ func TestManagerDiesAtEveryStep(t *testing.T) {
 			if got := b.States(); got != end {
 				t.Errorf("died at step %d (messages lost: %t): the states are\n%s\nnot\n%s", at, lose, got, end)
 			}
+
 			if got := strings.Join(b.Machines(), ", "); got != machines {
 				t.Errorf("died at step %d: the machines are %s, not %s", at, got, machines)
 			}
+
 			if b.Wrong != nil {
 				t.Errorf("LC-135: died at step %d: %v", at, b.Wrong)
 			}
+
 			if n := pendings(b); n != 0 {
 				t.Errorf("LC-113: died at step %d: %d messages wait for ever: %+v", at, n, b.Manager.Pendings(App))
 			}
+
 			if t.Failed() {
 				return
 			}
@@ -185,6 +202,7 @@ func TestStatesAreUnknownUntilTheAgentIsHeard(t *testing.T) {
 	d := newDisk(t, b)
 	b.Do(manager.DeployAndStart{})
 	b.Settle()
+
 	expect := func(unknown bool) {
 		t.Helper()
 		for _, st := range b.Manager.Statuses(App) {
@@ -193,6 +211,7 @@ func TestStatesAreUnknownUntilTheAgentIsHeard(t *testing.T) {
 			}
 		}
 	}
+
 	expect(false)
 	d.rise()
 	expect(true)
@@ -208,19 +227,23 @@ func TestReplayGivesTheLiveState(t *testing.T) {
 	for story := range 60 {
 		b := New([]func() *model.Application{Lamp, levels}[story%2]())
 		b.Next = chance.IntN
+
 		d := newDisk(t, b)
 		d.watch = func() {
 			if chance.IntN(10) == 0 && !bytes.Equal(encoded(t, d.replay()), encoded(t, b.Manager)) {
 				t.Fatalf("story %d: the replay of %d events differs from the running manager", story, len(d.log))
 			}
+
 			if chance.IntN(25) == 0 {
 				d.snapshot()
 			}
 		}
+
 		rough(b, chance, d)
 		if !bytes.Equal(encoded(t, d.replay()), encoded(t, b.Manager)) {
 			t.Fatalf("story %d: the replay differs from the running manager at the end", story)
 		}
+
 		if b.Wrong != nil {
 			t.Fatalf("LC-135: story %d: %v\n%s", story, b.Wrong, strings.Join(b.Effects, ", "))
 		}
@@ -231,18 +254,22 @@ func TestReplayGivesTheLiveState(t *testing.T) {
 func rough(b *Harness, chance *rand.Rand, d *disk) {
 	b.Create = func(path string) string { return strings.Repeat("no quota", chance.IntN(6)/5) }
 	b.Terminate = func(path string) string { return strings.Repeat("no answer", chance.IntN(6)/5) }
+
 	for range 12 + chance.IntN(20) {
 		var paths []string
 		for _, s := range b.Manager.Statuses(App) {
 			paths = append(paths, s.Path)
 		}
+
 		if len(paths) == 0 {
 			return
 		}
+
 		path := paths[chance.IntN(len(paths))]
 		switch chance.IntN(13) {
 		case 0, 1:
 			b.Do(manager.DeployAndStart{})
+
 		case 2, 3:
 			b.Do(manager.Request{
 				Path: path,
@@ -250,16 +277,22 @@ func rough(b *Harness, chance *rand.Rand, d *disk) {
 					lifecycle.NotDeployed, lifecycle.DeployedStopped, lifecycle.DeployedStarted,
 				}[chance.IntN(3)],
 			})
+
 		case 4:
 			b.Do(manager.Replicate{Path: path, Name: fmt.Sprintf("r%d", chance.IntN(3))})
+
 		case 5:
 			b.Do(manager.Remove{Path: path, Deferred: chance.IntN(2) == 0})
+
 		case 6:
 			b.Do(manager.Rename{Path: path, Name: fmt.Sprintf("n%d", chance.IntN(3))})
+
 		case 7:
 			b.Do(manager.Cancel{ID: fmt.Sprintf("do-%d", chance.IntN(20))})
+
 		case 8:
 			b.Advance(time.Duration(chance.IntN(30)) * time.Second)
+
 		case 9:
 			if machines := b.Machines(); len(machines) > 0 {
 				app, path, _ := strings.Cut(machines[chance.IntN(len(machines))], " ")
@@ -267,16 +300,20 @@ func rough(b *Harness, chance *rand.Rand, d *disk) {
 					b.Boot(app, path, fmt.Sprintf("boot-%d", chance.IntN(2)), b.Kill(path))
 				}
 			}
+
 		case 10:
 			b.step([]fsm.Event{fsm.Lost{}, fsm.Connected{}}[chance.IntN(2)])
+
 		case 11:
 			d.rise()
+
 		default:
 			for range chance.IntN(40) {
 				b.Move()
 			}
 		}
 	}
+
 	b.Settle()
 }
 
@@ -287,6 +324,7 @@ func TestAgentsMayComeBackLate(t *testing.T) {
 	d := newDisk(t, b)
 	b.Do(manager.DeployAndStart{})
 	b.Settle()
+
 	journal := b.Kill(vmDB)
 	b.Kill(vmTC)
 	d.rise()
@@ -296,13 +334,16 @@ func TestAgentsMayComeBackLate(t *testing.T) {
 			t.Errorf("%s, which may still come back, is %s", path, got)
 		}
 	}
+
 	b.Boot(App, vmDB, "", journal)
 	b.Advance(15 * time.Second)
+
 	back := b.State(vmDB)
 	away := b.State(vmTC)
 	if back != lifecycle.DeployedStarted || away != lifecycle.Problem {
 		t.Errorf("that which came back is %s, that which is away %s", back, away)
 	}
+
 	b.Kill(vmDB)
 	b.Advance(20 * time.Second)
 	if got := b.State(vmDB); got != lifecycle.Problem {
@@ -317,6 +358,7 @@ func TestABrokerThatIsAwayIsNoSilence(t *testing.T) {
 	b.Do(manager.DeployAndStart{})
 	b.Settle()
 	b.step(fsm.Lost{Reason: "gone"})
+
 	journal := b.Kill(vmDB)
 	b.Kill(vmTC)
 	b.Advance(5 * time.Minute)
@@ -327,8 +369,10 @@ func TestABrokerThatIsAwayIsNoSilence(t *testing.T) {
 			t.Errorf("%s, which may still come back, is %s", path, got)
 		}
 	}
+
 	b.Boot(App, vmDB, "", journal)
 	b.Advance(15 * time.Second)
+
 	back := b.State(vmDB)
 	away := b.State(vmTC)
 	if back != lifecycle.DeployedStarted || away != lifecycle.Problem {
@@ -342,11 +386,13 @@ func TestARestartedMachineDoesNotCountTooEarly(t *testing.T) {
 	b := New(Lamp())
 	b.Do(manager.DeployAndStart{})
 	b.Settle()
+
 	journal := b.Kill(vmDB)
 	b.Advance(5 * time.Minute)
 	if got := b.State(vmDB); got != lifecycle.Problem {
 		t.Fatalf("a machine that is dead is %s", got)
 	}
+
 	var seen []lifecycle.State
 	b.Took = func(_ fsm.Event, effects []fsm.Effect) []fsm.Effect {
 		if b.State(vmDB) == lifecycle.DeployedStarted {
@@ -354,6 +400,7 @@ func TestARestartedMachineDoesNotCountTooEarly(t *testing.T) {
 		}
 		return effects
 	}
+
 	b.Boot(App, vmDB, "another boot", journal)
 	b.Settle()
 	if len(seen) == 0 || seen[0] == lifecycle.DeployedStarted || seen[len(seen)-1] != lifecycle.DeployedStarted {

@@ -20,6 +20,7 @@ func failing(b *Harness, path string) (works *bool) {
 		}
 		return agent.Ended{}
 	}
+
 	return works
 }
 
@@ -35,23 +36,27 @@ func TestFailedStartIsTriedAgain(t *testing.T) {
 		b := New(Lamp())
 		failing(b, path)
 		do(t, b, manager.DeployAndStart{})
+
 		f := failure(b, path)
 		if f == nil || f.Tries != 1 || f.Most != 5 ||
 			!f.Next.Equal(b.Now.Add(2*time.Second)) || f.Again(b.Now) != "next try in 2s, 2 of 5" {
 			t.Fatalf("the failure of %s is reported as %+v", path, f)
 		}
+
 		b.Advance(time.Minute)
 		f = failure(b, path)
 		if f == nil || f.Tries != 5 ||
 			!f.Next.IsZero() || !strings.HasSuffix(f.String(), "tried 5 times") {
 			t.Errorf("after the last try the failure of %s is %+v", path, f)
 		}
+
 		n := 0
 		for _, r := range b.Runs {
 			if r == "start "+path {
 				n++
 			}
 		}
+
 		if n != 5 {
 			t.Errorf("%s was started %d times", path, n)
 		}
@@ -66,6 +71,7 @@ func TestFixedRecipeIsTriedAgain(t *testing.T) {
 		do(t, b, manager.DeployAndStart{})
 		b.Advance(time.Minute)
 		*works = true
+
 		component := map[string]string{my: "MySQL", tc: "Tomcat"}[path]
 		file := message.File{Name: "scripts/start.sh", SHA256: strings.Repeat("ab", 32), Size: 3, Mode: "0755"}
 		do(t, b, manager.SetRecipes{Recipes: []manager.Recipe{{Component: component, Files: []message.File{file}}}})
@@ -79,6 +85,7 @@ func TestFixedRecipeIsTriedAgain(t *testing.T) {
 		if f := failure(b, path); f == nil || !f.Next.IsZero() {
 			t.Errorf("%s was asked to stop, and the failure is %+v", path, f)
 		}
+
 		from := len(b.Runs)
 		b.Advance(time.Minute)
 		*works = true

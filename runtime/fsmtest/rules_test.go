@@ -34,6 +34,7 @@ func TestWhoNeedEachOtherWait(t *testing.T) {
 		Graph:     Graph("VM target", "Hen < VM exports ip imports Egg.ip", "Egg < VM exports ip imports Hen.ip"),
 		Instances: Tree("/a VM", "/a/hen Hen", "/b VM", "/b/egg Egg"),
 	})
+
 	do(t, b, manager.DeployAndStart{})
 	want(t, b, "ST U ST U")
 	runs(t, b, 0, "initialize /a/hen, deploy /a/hen, initialize /b/egg, deploy /b/egg")
@@ -53,12 +54,14 @@ func TestModelsNeedNoBroker(t *testing.T) {
 	if s := b.State(vmDB + "/second"); s != lifecycle.NotDeployed {
 		t.Errorf("without a broker it is %s", s)
 	}
+
 	b.step(fsm.Connected{})
 	b.Settle()
 	b.Advance(20e9)
 	if s := b.State(vmDB + "/second"); s != lifecycle.DeployedStarted {
 		t.Errorf("the broker is back, and it is %s", s)
 	}
+
 	if model.Find(template.Instances, vmDB+"/second") != nil {
 		t.Error("MG-12: the template changed with its application")
 	}
@@ -68,20 +71,24 @@ func TestModelsNeedNoBroker(t *testing.T) {
 func TestEveryMachineIsResynchronized(t *testing.T) {
 	b := New(nested())
 	do(t, b, manager.DeployAndStart{})
+
 	machines := 0
 	for _, s := range b.Manager.Statuses(App) {
 		if s.Machine && s.State == lifecycle.DeployedStarted {
 			machines++
 		}
 	}
+
 	from := len(b.Sent)
 	do(t, b, manager.Resync{})
+
 	asked := 0
 	for _, e := range b.Sent[from:] {
 		if _, ok := e.Body.(*message.ExportsResync); ok {
 			asked++
 		}
 	}
+
 	if asked != machines || machines < 2 {
 		t.Errorf("%d of %d machines are asked", asked, machines)
 	}

@@ -24,31 +24,38 @@ func TestUnreachableMachine(t *testing.T) {
 	j := b.Kill(vmTC)
 	b.Advance(limit)
 	want(t, b, "ST ST P ST ST ST")
+
 	s, _ := b.Manager.Status(App, tc)
 	if u := s.Unreachable; u == nil || u.Machine != vmTC || u.Withdrawn ||
 		u.Why != "its agent missed 3 heartbeats" || u.Since.IsZero() {
 		t.Errorf("%s has the status %+v", tc, u)
 	}
+
 	s, _ = b.Manager.Status(App, ap)
 	if !slices.Equal(s.UsesUnreachable, []string{tc}) {
 		t.Errorf("%s uses %v", ap, s.UsesUnreachable)
 	}
+
 	b.Advance(grace)
 	want(t, b, "ST ST P ST ST U")
+
 	s, _ = b.Manager.Status(App, tc)
 	if s.Unreachable == nil || !s.Unreachable.Withdrawn {
 		t.Errorf("%s has the status %+v", tc, s.Unreachable)
 	}
+
 	from := len(b.Runs)
 	changes := len(b.Changes)
 	b.Advance(10 * time.Minute)
 	if len(b.Changes) != changes {
 		t.Errorf("it is reported again: %+v", b.Changes[changes:])
 	}
+
 	b.Boot(App, vmTC, "boot-1", j)
 	b.Settle()
 	want(t, b, "ST ST ST ST ST ST")
 	runs(t, b, from, "start /lb-vm/apache")
+
 	s, _ = b.Manager.Status(App, tc)
 	if s.Unreachable != nil {
 		t.Errorf("%s has the status %+v", tc, s.Unreachable)
@@ -61,8 +68,10 @@ func TestUnreachableMachineWhoseExportsAreKept(t *testing.T) {
 	p := model.DefaultPolicy
 	p.KeepLost = true
 	app.Graph = app.Graph.WithPolicies(map[string]model.Policy{"Tomcat": p})
+
 	b := New(app)
 	do(t, b, manager.DeployAndStart{})
+
 	from := len(b.Runs)
 	j := b.Kill(vmTC)
 	b.Advance(time.Hour)
@@ -70,10 +79,12 @@ func TestUnreachableMachineWhoseExportsAreKept(t *testing.T) {
 	if s, _ := b.Manager.Status(App, tc); s.Unreachable == nil || s.Unreachable.Withdrawn {
 		t.Errorf("%s has the status %+v", tc, s.Unreachable)
 	}
+
 	if last := b.Changes[len(b.Changes)-1]; last.Path != vmTC ||
 		last.Cause.String() != "unreachable for too long: its exports are kept" {
 		t.Errorf("it is reported as %+v", last)
 	}
+
 	b.Boot(App, vmTC, "boot-1", j)
 	b.Settle()
 	want(t, b, "ST ST ST ST ST ST")
@@ -106,6 +117,7 @@ func TestManagerThatWasAwayWithdrawsNothing(t *testing.T) {
 		b.Query = func(string) manager.Running { return manager.CannotTell }
 		b.Kill(vmTC)
 		b.Advance(limit) // it is in PROBLEM, and nearly at the end of the grace period
+
 		from := len(b.Runs)
 		away(b, d)
 		b.Advance(limit + grace - time.Second)
@@ -133,6 +145,7 @@ func TestHeartbeatsThatExpireBesideLateMessages(t *testing.T) {
 	} {
 		b := lamp(t)
 		b.Query = func(string) manager.Running { return manager.CannotTell }
+
 		at := slices.IndexFunc(b.Sent, func(m *message.Envelope) bool {
 			return m.Type == "instance.changed" && m.From.Scope == c.from
 		})
@@ -143,6 +156,7 @@ func TestHeartbeatsThatExpireBesideLateMessages(t *testing.T) {
 			b.step(fsm.Delivered{Msg: &m})
 			b.Advance(5 * time.Second)
 		}
+
 		want(t, b, c.want)
 		b.Advance(limit + grace)
 		want(t, b, "ST ST P ST ST U")
@@ -157,12 +171,14 @@ func TestMachineThatComesAndGoes(t *testing.T) {
 	b := lamp(t)
 	b.Query = func(string) manager.Running { return manager.CannotTell }
 	from := len(b.Runs)
+
 	for range 12 { // 40 s without heartbeats, then a moment with them
 		j := b.Kill(vmTC)
 		b.Advance(limit + grace + 10*time.Second)
 		b.Boot(App, vmTC, "boot-1", j)
 		b.Settle()
 	}
+
 	want(t, b, "ST ST ST ST ST ST")
 	runs(t, b, from, "stop /lb-vm/apache, start /lb-vm/apache")
 }
@@ -175,6 +191,7 @@ func TestLateMessagesOfAnUnreachableMachine(t *testing.T) {
 	b.Kill(vmTC)
 	b.Advance(limit + grace)
 	want(t, b, "ST ST P ST ST U")
+
 	for _, m := range late {
 		if m.Type == "import.add" && m.From.Scope == vmTC {
 			again := *m
@@ -182,6 +199,7 @@ func TestLateMessagesOfAnUnreachableMachine(t *testing.T) {
 			b.Inject(vmLB, fsm.Delivered{Msg: &again})
 		}
 	}
+
 	b.Settle()
 	want(t, b, "ST ST P ST ST U")
 }
@@ -209,11 +227,13 @@ func TestTargetIsAskedAgainAboutASilentMachine(t *testing.T) {
 	b := lamp(t)
 	b.Inject(vmTC, agent.Stopping{})
 	b.Settle()
+
 	asked := len(b.Effects)
 	b.Advance(time.Minute)
 	if n := len(b.Effects) - asked; n < 2 || n > 5 {
 		t.Errorf("the target was asked %d times in a minute", n)
 	}
+
 	asked = len(b.Effects)
 	do(t, b, manager.DeployAndStart{Path: vmTC})
 	if len(b.Effects) != asked+1 {

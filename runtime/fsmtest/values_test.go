@@ -24,10 +24,12 @@ func valuesGraph(zone, port string) *model.Graph {
 // their own values and those of their parents.
 func startedWithValues(t *testing.T) (*Harness, *[]string) {
 	t.Helper()
+
 	b := New(&model.Application{
 		Graph:     valuesGraph("a", "1"),
 		Instances: Tree("/vm VM", db+" Db", schema+" Schema", "/web VM", web+" Web"),
 	})
+
 	do(t, b, manager.DeployAndStart{})
 	var log []string
 	b.Recipe = func(r agent.Run) agent.Ended {
@@ -35,21 +37,26 @@ func startedWithValues(t *testing.T) (*Harness, *[]string) {
 		for _, above := range r.View.Ancestors {
 			line += " " + text(above.Exports)
 		}
+
 		if r.View.Path != web {
 			log = append(log, strings.Join(strings.Fields(line), " "))
 		}
+
 		return agent.Ended{}
 	}
+
 	return b, &log
 }
 
 // wantValues compares what the importer holds, and whether the manager knows the database as outdated.
 func wantValues(t *testing.T, b *Harness, holds string, outdated bool) {
 	t.Helper()
+
 	importer, _ := b.Manager.Status(App, web)
 	if len(importer.Imports) != 1 || text(importer.Imports[0].Vars) != holds {
 		t.Errorf("the importer holds %v, want %s", importer.Imports, holds)
 	}
+
 	if s, _ := b.Manager.Status(App, db); (s.Outdated != "") != outdated || s.Restarting {
 		t.Errorf("outdated is %q, want %v; restarting is %v", s.Outdated, outdated, s.Restarting)
 	}
@@ -65,6 +72,7 @@ func TestRestartBringsNewValues(t *testing.T) {
 	do(t, b, manager.Restart{Path: db})
 	wantValues(t, b, "Db.port=2", false)
 	want(t, b, "ST ST ST ST ST")
+
 	if recipes := []string{
 		"stop schema Db.port=1 VM.zone=a", "stop db Db.port=1 VM.zone=a",
 		"start db Db.port=2 VM.zone=b", "start schema Db.port=2 VM.zone=b",
@@ -77,6 +85,7 @@ func TestRestartBringsNewValues(t *testing.T) {
 func TestImporterOnTheSameMachineStartsAgain(t *testing.T) {
 	b := New(&model.Application{Graph: valuesGraph("a", "1"), Instances: Tree("/vm VM", db+" Db", "/vm/web Web")})
 	do(t, b, manager.DeployAndStart{})
+
 	undrained := map[string]model.Policy{"Db": {Drain: model.NoDrain}}
 	do(t, b, manager.SetGraph{Graph: valuesGraph("a", "2").WithPolicies(undrained)})
 	b.Runs = nil
@@ -87,9 +96,11 @@ func TestImporterOnTheSameMachineStartsAgain(t *testing.T) {
 	}; !slices.Equal(b.Runs, recipes) {
 		t.Errorf("recipes are %q, want %q", b.Runs, recipes)
 	}
+
 	if s, _ := b.Manager.Status(App, "/vm/web"); len(s.Imports) != 1 || text(s.Imports[0].Vars) != "Db.port=2" {
 		t.Errorf("the importer holds %v", s.Imports)
 	}
+
 	want(t, b, "ST ST ST")
 }
 
@@ -103,6 +114,7 @@ func TestFailedStopKeepsTheValues(t *testing.T) {
 		}
 		return agent.Ended{}
 	}
+
 	do(t, b, manager.Restart{Path: db})
 	wantValues(t, b, "Db.port=1", true)
 	b.Recipe = nil
@@ -136,6 +148,7 @@ func TestOnePrefixLeaves(t *testing.T) {
 		g := Graph("VM target", "Db < VM exports port=1 facets "+facets, "Web < VM imports Other.x?")
 		return model.NewGraph(g.Components(), []*model.Facet{{Name: "Other", Exports: []model.Variable{{Name: "x"}}}})
 	}
+
 	b := New(&model.Application{Graph: graph("Other"), Instances: Tree("/vm VM", db+" Db", "/vm/web Web")})
 	do(t, b, manager.DeployAndStart{})
 	for _, c := range []struct {
@@ -153,24 +166,30 @@ func TestOnePrefixLeaves(t *testing.T) {
 func TestFormerValuesSurviveCrashes(t *testing.T) {
 	b, log := startedWithValues(t)
 	do(t, b, manager.SetGraph{Graph: valuesGraph("a", "2")})
+
 	data, err := manager.EncodeJournal(b.Manager.Journal())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	stored, err := manager.DecodeJournal(data)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if s, _ := manager.Restore(manager.Config{}, stored).Status(App, db); s.Outdated == "" {
 		t.Error("the next manager takes the database for up to date")
 	}
+
 	if data, err = agent.EncodeJournal(b.Kill("/vm")); err != nil {
 		t.Fatal(err)
 	}
+
 	journal, err := agent.DecodeJournal(data)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	b.Boot(App, "/vm", "boot-1", journal)
 	b.Settle()
 	wantValues(t, b, "Db.port=1", true)
@@ -189,6 +208,7 @@ func TestRestartWaitsForItsAgent(t *testing.T) {
 	if s, _ := b.Manager.Status(App, db); s.Outdated == "" || !s.Restarting {
 		t.Errorf("without its agent: %+v", s)
 	}
+
 	b.Boot(App, "/vm", "boot-1", journal)
 	b.Settle()
 	wantValues(t, b, "Db.port=2", false)
@@ -206,6 +226,7 @@ func TestModelOfAnOlderManager(t *testing.T) {
 			m.KeepValues = false
 		}
 	}
+
 	b.Settle()
 	wantValues(t, b, "Db.port=2", true)
 }

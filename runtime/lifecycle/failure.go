@@ -97,9 +97,11 @@ func (f *Failure) Words() i18n.Text {
 	default:
 		text = i18n.Textf("%s: %s", f.operationWords(), f.Reason())
 	}
+
 	if f.Next.IsZero() {
 		return i18n.Join(", ", text, f.Retry(time.Time{}))
 	}
+
 	return text
 }
 
@@ -128,13 +130,17 @@ func (f *Failure) Retry(now time.Time) i18n.Text {
 		if wait > 0 {
 			wait = max(wait.Round(time.Second), time.Second)
 		}
+
 		if f.Most > 0 {
 			return i18n.Textf("next try in %s, %d of %d", wait, f.Tries+1, f.Most)
 		}
+
 		return i18n.Textf("next try in %s", wait)
+
 	case f.Tries > 1:
 		return i18n.Textf("tried %d times", f.Tries)
 	}
+
 	return ""
 }
 

@@ -15,9 +15,11 @@ func TestKindsOfStates(t *testing.T) {
 		if got, want := s.Stable(), slices.Contains(stable, s); got != want {
 			t.Errorf("LC-1: %s stable = %v, want %v", s, got, want)
 		}
+
 		if got, want := s.Requestable(), slices.Contains(requestable, s); got != want {
 			t.Errorf("LC-2: %s requestable = %v, want %v", s, got, want)
 		}
+
 		got := s.Transitive()
 		want := slices.Contains(transitive, s)
 		if got != want {
@@ -32,25 +34,30 @@ func TestNames(t *testing.T) {
 		if s.String() != strings.ToUpper(s.String()) {
 			t.Errorf("LC-4: %s is not upper case", s)
 		}
+
 		for _, name := range []string{s.String(), strings.ToLower(s.String()), strings.ToTitle(s.String())} {
 			if got, err := ParseState(name); err != nil || got != s {
 				t.Errorf("LC-4: ParseState(%q) = %v, %v", name, got, err)
 			}
 		}
+
 		text, err := s.MarshalText()
 		var back State
 		if err != nil || back.UnmarshalText(text) != nil || back != s {
 			t.Errorf("LC-4: %s does not come back from %q", s, text)
 		}
 	}
+
 	for _, bad := range []string{"", "STARTED", "DEPLOYED STARTED", " NOT_DEPLOYED"} {
 		if _, err := ParseState(bad); err == nil {
 			t.Errorf("LC-4: ParseState(%q) is accepted", bad)
 		}
 	}
+
 	if _, err := State(200).MarshalText(); err == nil {
 		t.Error("a state that does not exist is written")
 	}
+
 	for o := Initialize; o <= Undeploy; o++ {
 		if got, err := ParseOperation(o.String()); err != nil || got != o {
 			t.Errorf("ParseOperation(%q) = %v, %v", o, got, err)
@@ -68,12 +75,14 @@ func TestRequestMatrix(t *testing.T) {
 		DeployedStarted:    {DoStopUndeploy, DoStop, Noop},
 		Deploying:          {}, Starting: {}, Stopping: {}, Undeploying: {}, Problem: {},
 	}
+
 	for _, current := range States() {
 		for column, requested := range []State{NotDeployed, DeployedStopped, DeployedStarted} {
 			if got := Decide(current, requested); got != want[current][column] {
 				t.Errorf("LC-10: Decide(%s, %s) = %s, want %s", current, requested, got, want[current][column])
 			}
 		}
+
 		for _, requested := range []State{
 			Deploying, Unresolved, WaitingForAncestor, Starting, Stopping, Undeploying, Problem,
 		} {
@@ -92,7 +101,9 @@ func TestMoves(t *testing.T) {
 			if !CanMove(from, to) {
 				continue
 			}
+
 			left = true
+
 			if from.Transitive() && from == to {
 				t.Errorf("%s moves to itself", from)
 			}
@@ -103,10 +114,12 @@ func TestMoves(t *testing.T) {
 				t.Errorf("%s leads to PROBLEM, which is for machines", from)
 			}
 		}
+
 		if !left && from != Problem {
 			t.Errorf("LC-5: nothing leaves %s", from)
 		}
 	}
+
 	for _, bad := range [][2]State{
 		{NotDeployed, DeployedStarted},
 		{DeployedStopped, DeployedStarted},
@@ -131,6 +144,7 @@ func TestMachineMoves(t *testing.T) {
 			}
 		}
 	}
+
 	for _, good := range [][2]State{
 		{NotDeployed, Deploying},
 		{Deploying, Problem},
@@ -153,11 +167,13 @@ func TestSettled(t *testing.T) {
 		Stopping:    DeployedStopped,
 		Undeploying: DeployedStopped,
 	}
+
 	for _, s := range States() {
 		expected, transitive := want[s]
 		if !transitive {
 			expected = s
 		}
+
 		if got := s.Settled(); got != expected {
 			t.Errorf("LC-104: %s settles as %s, want %s", s, got, expected)
 		}
@@ -168,6 +184,7 @@ func FuzzParseState(f *testing.F) {
 	for _, s := range States() {
 		f.Add(s.String())
 	}
+
 	f.Fuzz(func(t *testing.T, name string) {
 		if s, err := ParseState(name); err == nil && !strings.EqualFold(s.String(), name) {
 			t.Errorf("%q is read as %s", name, s)

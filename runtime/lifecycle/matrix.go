@@ -50,6 +50,7 @@ func Decide(current, requested State) Action {
 	if current > Problem {
 		return Reject
 	}
+
 	switch requested {
 	case NotDeployed:
 		return matrix[current][0]
@@ -58,6 +59,7 @@ func Decide(current, requested State) Action {
 	case DeployedStarted:
 		return matrix[current][2]
 	}
+
 	return Reject
 }
 

@@ -36,6 +36,7 @@ func newAlarmTester(t testing.TB, workers int, scripts ...string) *alarmTester {
 	for i := range workers {
 		tree = append(tree, fmt.Sprintf("/vm/w%d Worker", i))
 	}
+
 	app := &model.Application{
 		Graph: fsmtest.Graph("VM target", "Worker < VM", "Inner < Worker"), Instances: fsmtest.Tree(tree...),
 		Scripts: elastic(append(scripts,
@@ -44,6 +45,7 @@ func newAlarmTester(t testing.TB, workers int, scripts ...string) *alarmTester {
 			"commands/mail.commands", "email a@example.org with hello\n",
 		)...).Scripts,
 	}
+
 	d := &alarmTester{tester: newTester(t, app), t: t, sent: map[command.Kind][]manager.Notify{}}
 	d.take(fsm.Connected{})
 	d.do(manager.Request{Path: "/vm", State: lifecycle.DeployedStarted})
@@ -51,6 +53,7 @@ func newAlarmTester(t testing.TB, workers int, scripts ...string) *alarmTester {
 	for i := range workers {
 		d.says(&message.InstanceChanged{Path: fmt.Sprint("/vm/w", i), Status: lifecycle.DeployedStarted, StateSeq: 2})
 	}
+
 	d.operate(manager.SetRule{Do: manager.Accept})
 	return d
 }
@@ -68,11 +71,14 @@ func (d *alarmTester) take(ev fsm.Event) {
 		done := map[command.Kind]manager.OutsideDone{command.Email: d.refusal}[kind]
 		done.App = "app"
 		done.ID = id
+
 		if !d.hangs || kind != command.Email {
 			answers = append(answers, done)
 		}
 	}
+
 	d.step(ev)
+
 	for _, e := range d.last {
 		switch e := e.(type) {
 		case fsm.Wait:
@@ -91,6 +97,7 @@ func (d *alarmTester) take(ev fsm.Event) {
 			answer(e.ID, command.Kind(e.Kind))
 		}
 	}
+
 	for _, done := range answers {
 		d.take(done)
 	}
@@ -108,6 +115,7 @@ func (d *alarmTester) pass(span time.Duration) {
 		d.wake = time.Time{}
 		d.take(fsm.Woken{Timer: "react"})
 	}
+
 	d.now = end
 	d.take(fsm.Woken{Timer: "flush"})
 }
@@ -136,10 +144,12 @@ func (d *alarmTester) restart() {
 	if err != nil {
 		d.t.Fatal(err)
 	}
+
 	j, err := manager.DecodeJournal(data)
 	if err != nil {
 		d.t.Fatal(err)
 	}
+
 	d.m = manager.Restore(manager.Config{Epoch: "n", Pretend: true}, j)
 	d.wake = time.Time{}
 	d.take(d.m.Restored())
@@ -161,13 +171,16 @@ func TestFailingProbeIsOneAlarm(t *testing.T) {
 	for _, values := range [][]string{bad, bad, good, bad, bad} {
 		d.checks(values...)
 	}
+
 	d.want("two failures in a row", slices.Concat(d.alarms, d.told, d.view().Alarms), "[]")
 	d.checks(bad...)
+
 	const text = "the probe busy of Worker keeps failing at /vm/w0: no answer"
 	d.want("event", d.told[0], "@probe-failed|busy|"+text)
 	d.want("lasting", d.view().Alarms, []string{strings.Replace(text, " at ", " at 100 instances, such as ", 1)})
 	d.checks(good...)
 	d.want("after a good check", d.view().Alarms, "[]")
+
 	for round := range 2 {
 		d.checks("")
 		d.checks("")
@@ -220,11 +233,13 @@ func TestFailedJob(t *testing.T) {
 	d.wake = d.now
 	d.refusal.Error = "away"
 	d.pass(10 * time.Minute)
+
 	const text = "command mail, run by schedule often, failed: line 1: away"
 	d.want("events", d.told, []string{"@command-failed|mail|" + text, "@alarm||" + text})
 	d.restart()
 	d.pass(time.Hour)
 	d.want("reminded after an hour", len(d.sent[command.Webhook]), 2)
+
 	v := d.view()
 	d.want("view", []any{v.Jobs[0].Result.Ending, v.Rules[0].Result.Ending, v.Alarms[0]}, "[failed done "+text+"]")
 	d.refusal.Error = ""
@@ -238,10 +253,13 @@ func TestAlarmsMakeNoLoop(t *testing.T) {
 		ruleFor("a", "@command-failed", "missing"), ruleFor("b", "@alarm", "mail"), ruleFor("c", "x", "tell\nmissing"),
 		ruleFor("d", "@alarm", "@repair"),
 	)...)
+
 	d.refusal.Error = "away"
+
 	for range 3 {
 		d.operate(manager.Raise{Event: "x", Path: "/vm/w0"})
 	}
+
 	d.pass(24 * time.Hour)
 	d.want("one for each rule and for the delivery: "+fmt.Sprint(d.alarms), len(d.alarms), 5)
 	d.operate(manager.SetScripts{})
@@ -253,16 +271,19 @@ func TestAlarmsMakeNoStorm(t *testing.T) {
 	for i := range 60 {
 		scripts = append(scripts, ruleFor(fmt.Sprint("r", i), fmt.Sprint("e", i), "missing")...)
 	}
+
 	d := newAlarmTester(t, 1, scripts...)
 	for i := range 60 {
 		d.operate(manager.Raise{Event: fmt.Sprint("e", i), Path: "/vm/w0"})
 		d.pass(10 * time.Second)
 	}
+
 	d.pass(time.Hour)
 	var sizes []int
 	for _, n := range d.sent[command.Webhook] {
 		sizes = append(sizes, len(n.Alarms))
 	}
+
 	d.want("alarms in the messages", sizes, "[1 5 12 21 18]")
 	d.want("the rest", d.sent[command.Webhook][3].Alarms[20], "4 more alarms are in roboconf rules --history")
 }
@@ -283,6 +304,7 @@ func TestDeliveryIsRepeated(t *testing.T) {
 		if mails := d.sent[command.Email]; !reflect.DeepEqual(mails, slices.Repeat(mails[:1], 1+attempts)) {
 			t.Errorf("%+v: %v", refusal, mails)
 		}
+
 		d.want("webhooks", len(d.sent[command.Webhook]), 1)
 		d.want("shown", slices.Contains(d.view().Alarms, "an alarm was not delivered: no"), refusal.Error != "")
 	}
@@ -295,8 +317,10 @@ func TestWaitEndsWhenTheStateCannotCome(t *testing.T) {
 		"commands/parent.commands", "wait 1m\nwait until /vm/outer/inner" + until,
 		"commands/again.commands", "wait 1m\ndeploy and start all /vm/outer\nwait until /vm/outer/inner" + until,
 	})...)
+
 	d.operate(manager.RunCommand{Command: "machine"})
 	d.take(manager.MachineCreated{App: "app", Path: "/spare", Gen: 1, Error: "no quota"})
+
 	for i, name := range []string{"parent", "again"} {
 		d.operate(manager.RunCommand{Command: name})
 		d.says(&message.InstanceChanged{
@@ -305,10 +329,12 @@ func TestWaitEndsWhenTheStateCannotCome(t *testing.T) {
 		})
 		d.pass(time.Minute)
 	}
+
 	d.want("failures", d.told, []string{
 		"@command-failed|machine|command machine, run by user, failed: line 2: /spare: create machine: no quota",
 		"@command-failed|parent|command parent, run by user, failed: line 2: /vm/outer: start: exit code 3",
 	})
+
 	d.want("a user's command is no alarm", d.alarms, "[]")
 }
 
@@ -345,6 +371,7 @@ func BenchmarkProbeValues(b *testing.B) {
 			d.checks(values...)
 		}
 	})
+
 	b.Run("view", func(b *testing.B) {
 		for b.Loop() {
 			d.view()
@@ -357,6 +384,7 @@ func TestSoftwareStaysUnreachableWhileItsMachineEnds(t *testing.T) {
 	d.take(manager.HeartbeatTimeout{Machines: []manager.MissedHeartbeats{{App: "app", Path: "/vm", Missed: 3}}})
 	d.take(manager.MachineCreated{App: "app", Path: "/vm", Gen: 1, MachineID: "one"})
 	d.operate(manager.UndeployAll{Path: "/vm", Now: true})
+
 	vm, _ := d.m.Status("app", "/vm")
 	all := d.m.Statuses("app")
 	worker := all[slices.IndexFunc(all, func(st manager.Status) bool { return st.Path == "/vm/w0" })]

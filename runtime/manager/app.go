@@ -144,12 +144,19 @@ func newApp(name string, t *model.Application) *app {
 	for range model.Walk(t.Instances) {
 		n++
 	}
+
 	return &app{
-		name: name, descriptor: t.Descriptor, graph: t.Graph,
-		template: TemplateID{Name: t.Descriptor.Name, Version: t.Descriptor.Version},
-		nodes:    make([]node, 0, n), paths: make(map[string]int32, n), bindings: map[string][]string{},
-		asked: map[string]asked{}, version: 1,
-		auto: automation.New(t.Scripts), inPlace: t.Rollout,
+		name:       name,
+		descriptor: t.Descriptor,
+		graph:      t.Graph,
+		template:   TemplateID{Name: t.Descriptor.Name, Version: t.Descriptor.Version},
+		nodes:      make([]node, 0, n),
+		paths:      make(map[string]int32, n),
+		bindings:   map[string][]string{},
+		asked:      map[string]asked{},
+		version:    1,
+		auto:       automation.New(t.Scripts),
+		inPlace:    t.Rollout,
 	}
 }
 
@@ -164,12 +171,14 @@ func (a *app) clone() *app {
 	c.descents = slices.Clone(a.descents)
 	c.successes = maps.Clone(a.successes)
 	c.auto, c.rollout, c.versions = a.auto.Clone(), a.rollout.Clone(), nil
+
 	c.hosts = slices.Clone(a.hosts)
 	c.askedByHost = nil
 	for i := range c.hosts {
 		c.hosts[i].waiting = slices.Clone(a.hosts[i].waiting)
 		c.hosts[i].dead = slices.Clip(a.hosts[i].dead)
 	}
+
 	return &c
 }
 
@@ -180,10 +189,12 @@ func (a *app) of(k int32, path string) (int32, bool) {
 	if n := &a.nodes[h.spoken]; n.used && n.path == path {
 		return h.spoken, true
 	}
+
 	i, ok := a.paths[path]
 	if ok {
 		h.spoken = i
 	}
+
 	return i, ok
 }
 
@@ -201,6 +212,7 @@ func (a *app) root(i int32) int32 {
 // graft adds a validated tree of declarations below a parent. It returns the new instances, parents first.
 func (a *app) graft(parent int32, decl *model.Instance, now time.Time) []int32 {
 	a.instances = nil
+
 	var added []int32
 	top := a.plant(&added, parent, decl, now)
 	if parent >= 0 {
@@ -209,6 +221,7 @@ func (a *app) graft(parent int32, decl *model.Instance, now time.Time) []int32 {
 	} else {
 		a.roots = append(a.roots, top)
 	}
+
 	return added
 }
 
@@ -218,6 +231,7 @@ func (a *app) plant(added *[]int32, parent int32, decl *model.Instance, now time
 	i := a.slot()
 	n := node{decl: decl, parent: parent, used: true, since: now, path: "/" + decl.Name}
 	n.machine = a.graph.IsMachine(a.graph.Component(decl.Component))
+
 	if parent >= 0 {
 		p := &a.nodes[parent]
 		n.path = p.path + n.path
@@ -227,17 +241,21 @@ func (a *app) plant(added *[]int32, parent int32, decl *model.Instance, now time
 			n.goal = p.goal
 		}
 	}
+
 	if n.machine {
 		n.host = int32(len(a.hosts))
 		a.hosts = append(a.hosts, host{node: i})
 	}
+
 	a.nodes[i] = n
 	a.paths[n.path] = i
+
 	*added = append(*added, i)
 	children := make([]int32, len(decl.Children))
 	for k, child := range decl.Children {
 		children[k] = a.plant(added, i, child, now)
 	}
+
 	a.nodes[i].children = children
 	return i
 }
@@ -256,6 +274,7 @@ func (a *app) slot() int32 {
 func (a *app) prune(i int32) {
 	a.loseDatabases(a.nodes[i].path, true)
 	a.instances = nil
+
 	keep := func(list []int32) []int32 {
 		return slices.DeleteFunc(slices.Clone(list), func(c int32) bool { return c == i })
 	}
@@ -264,6 +283,7 @@ func (a *app) prune(i int32) {
 	} else {
 		a.roots = keep(a.roots)
 	}
+
 	for _, d := range a.below(i) {
 		if a.nodes[d].machine {
 			h := &a.hosts[a.nodes[d].host]
@@ -271,6 +291,7 @@ func (a *app) prune(i int32) {
 			a.gens = max(a.gens, h.gen)
 			*h = host{node: -1}
 		}
+
 		delete(a.paths, a.nodes[d].path)
 		a.nodes[d] = node{}
 		a.free = append(a.free, d)
@@ -296,6 +317,7 @@ func (a *app) scope(h int32) []int32 {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -334,16 +356,20 @@ func (a *app) tree(i int32, forAgent bool) *model.Instance {
 			children = append(children, a.tree(c, forAgent))
 		}
 	}
+
 	state := n.decl.State
 	if forAgent {
 		state = ""
 	}
+
 	if state == n.decl.State && slices.Equal(children, n.decl.Children) {
 		return n.decl
 	}
+
 	d := *n.decl
 	d.State = state
 	d.Children = children
+
 	return &d
 }
 
@@ -367,6 +393,7 @@ func (a *app) prefixes(i int32) (list []string, outside bool) {
 		outside = outside ||
 			slices.ContainsFunc(a.descriptor.Exports, func(e model.Export) bool { return e.Variable == v.Name })
 	}
+
 	return list, outside && a.descriptor.ExportsPrefix != ""
 }
 
@@ -378,9 +405,11 @@ func (a *app) forgetAsked(k int32) (waiters []waiter) {
 		}
 		return r.host == k
 	})
+
 	slices.SortFunc(waiters, func(x, y waiter) int {
 		return cmp.Or(strings.Compare(x.app, y.app), int(x.host-y.host))
 	})
+
 	return waiters
 }
 
@@ -392,10 +421,12 @@ func (a *app) pending() map[string]bool {
 			paths[b.Path] = true
 		}
 	}
+
 	for _, h := range a.hosts {
 		for _, w := range h.waiting {
 			paths[w.about()] = true
 		}
 	}
+
 	return paths
 }

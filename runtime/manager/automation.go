@@ -30,12 +30,22 @@ func (m *Manager) engine(a *app) *automation.Engine {
 	w := &world{m, a}
 	s := &m.settings
 	return &automation.Engine{
-		State: &a.auto, Tree: instanceTree{a}, Host: w, Rollout: w,
-		App: a.name, Graph: a.graph, Now: m.now, Limits: m.limits,
-		Online: m.online, OnlineSince: m.since, Restarts: s.restarts,
+		State:       &a.auto,
+		Tree:        instanceTree{a},
+		Host:        w,
+		Rollout:     w,
+		App:         a.name,
+		Graph:       a.graph,
+		Now:         m.now,
+		Limits:      m.limits,
+		Online:      m.online,
+		OnlineSince: m.since,
+		Restarts:    s.restarts,
 		Has: automation.Features{
-			Guards: s.since(formatGuards), Brakes: s.since(formatBrakes), Barriers: s.since(formatBarriers),
-			Calm: s.since(formatCalm),
+			Guards:   s.since(formatGuards),
+			Brakes:   s.since(formatBrakes),
+			Barriers: s.since(formatBarriers),
+			Calm:     s.since(formatCalm),
 		},
 	}
 }
@@ -68,9 +78,11 @@ func (m *Manager) automate(a *app, op Op) (err error) {
 	case SetRule:
 		err = x.SetRule(op)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
 	return nil
 }
@@ -82,28 +94,38 @@ func (m *Manager) react() {
 		case Changed:
 			if a := m.apps[e.App]; a != nil && len(a.auto.Scripts()) > 0 {
 				m.engine(a).Changed(automation.Change{
-					Path: e.Path, From: e.From, To: e.To, Created: e.Created, Failed: e.Failure != nil, Died: e.died,
+					Path:    e.Path,
+					From:    e.From,
+					To:      e.To,
+					Created: e.Created,
+					Failed:  e.Failure != nil,
+					Died:    e.died,
 				})
 			}
+
 		case Alarm:
 			if a := m.apps[e.App]; a != nil {
 				m.engine(a).Alarmed(e)
 			}
+
 		case CommandEnded:
 			if a := m.apps[e.App]; a != nil {
 				m.engine(a).CommandEnded(e)
 			}
+
 		case AppChanged:
 			if a := m.apps[e.App]; a != nil {
 				m.engine(a).Reconsider("")
 			}
 			m.rewake = m.rewake || e.Kind == Born // its jobs run also if nothing is deployed
+
 		case Probed:
 			if a := m.apps[e.App]; a != nil {
 				m.engine(a).Probed(e.Machine, e.ProbeEvent)
 			}
 		}
 	}
+
 	if m.rewake {
 		m.rewake = false
 		m.wake()
@@ -129,6 +151,7 @@ func (m *Manager) reactTimer() {
 func (m *Manager) restoreCommands() {
 	m.woken = time.Time{}
 	m.rewake = true
+
 	for _, name := range m.names() {
 		a := m.apps[name]
 		if !a.rollout.Active() && a.auto.EndPush(m.now) { // nobody would release the rules
@@ -143,7 +166,9 @@ func (m *Manager) setLimits(limits SetLimits) {
 	if m.limits == limits {
 		return
 	}
+
 	m.limits = limits
+
 	for _, name := range m.names() {
 		m.touch(m.apps[name])
 	}
@@ -157,9 +182,11 @@ func (m *Manager) wake() {
 			next = at
 		}
 	}
+
 	if next.IsZero() || next.Equal(m.woken) {
 		return
 	}
+
 	m.woken = next
 	m.do(fsm.Wait{Timer: timerReact, After: max(next.Sub(m.now), 0)})
 }

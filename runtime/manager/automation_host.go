@@ -24,15 +24,18 @@ func (w world) Settled(paths []string) bool {
 		if !ok {
 			continue
 		}
+
 		if pending == nil {
 			pending = w.a.pending()
 		}
+
 		for _, d := range w.a.below(i) {
 			if n := &w.a.nodes[d]; !n.state.Stable() || n.dying || pending[n.path] {
 				return false
 			}
 		}
 	}
+
 	return len(paths) == 0 || !w.m.confirms(w.a) || w.m.judge(w.a).Cause != barrier.Updating
 }
 
@@ -44,6 +47,7 @@ func (w world) Mark(what automation.Mark) {
 	if what&automation.Shown != 0 {
 		w.m.touch(w.a)
 	}
+
 	w.m.dirty = w.m.dirty || what&automation.Stored != 0
 	w.m.rewake = w.m.rewake || what&automation.Timed != 0
 	w.a.confirms = w.a.confirms || what&automation.Operated != 0
@@ -51,14 +55,18 @@ func (w world) Mark(what automation.Mark) {
 
 func (w world) Operate(id string, op Op) []error {
 	defer func(corr string) { w.m.corr = corr }(w.m.corr)
+
 	w.m.corr = id
+
 	alone, ok := op.(StartAlone) // users cannot ask for it
 	if !ok {
 		return w.m.operate(Do{ID: id, App: w.a.name, Op: op})
 	}
+
 	if i, there := w.a.paths[alone.Path]; there {
 		return one(w.m.wantStarted(w.a, i))
 	}
+
 	return nil
 }
 
@@ -70,13 +78,17 @@ func (w world) Label(path, by string) {
 		maps.Copy(decl.Data, n.decl.Data)
 		n.decl = &decl
 	}
+
 	w.a.instances = nil
 }
 
 func (w world) Context(given map[string]string) command.Context {
 	return command.Context{
-		Graph: w.a.graph, Instances: command.Of(w.m.Instances(w.a.name)), Targets: sortedKeys(w.m.targets),
-		Given: given, Now: w.m.now,
+		Graph:     w.a.graph,
+		Instances: command.Of(w.m.Instances(w.a.name)),
+		Targets:   sortedKeys(w.m.targets),
+		Given:     given,
+		Now:       w.m.now,
 	}
 }
 
@@ -88,6 +100,7 @@ func (w world) MachinesOfRules() (count int) {
 			}
 		}
 	}
+
 	return count
 }
 
@@ -104,10 +117,20 @@ func (t instanceTree) At(i int32) automation.Instance {
 	if !n.used {
 		return automation.Instance{Readings: &n.readings}
 	}
+
 	return automation.Instance{
-		Path: n.path, Component: n.decl.Component, Parent: n.parent, Host: t.a.hosts[n.host].node, Children: n.children,
-		Machine: n.machine, State: n.state, Goal: n.goal, Since: n.since, Failure: n.failure, Dying: n.dying,
-		Readings: &n.readings,
+		Path:      n.path,
+		Component: n.decl.Component,
+		Parent:    n.parent,
+		Host:      t.a.hosts[n.host].node,
+		Children:  n.children,
+		Machine:   n.machine,
+		State:     n.state,
+		Goal:      n.goal,
+		Since:     n.since,
+		Failure:   n.failure,
+		Dying:     n.dying,
+		Readings:  &n.readings,
 	}
 }
 
@@ -132,6 +155,7 @@ func (t instanceTree) Is(i int32, fact automation.Fact) bool {
 	case automation.Added:
 		return n.decl.Data[ByRule] != "" && !n.surge
 	}
+
 	return false
 }
 
@@ -152,6 +176,7 @@ func (t instanceTree) Started(component string) iter.Seq2[int32, automation.Star
 			if n.state != lifecycle.DeployedStarted || (component != "" && n.decl.Component != component) {
 				continue
 			}
+
 			if !yield(int32(i), automation.Started{
 				Component: n.decl.Component,
 				Since:     n.since,

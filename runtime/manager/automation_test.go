@@ -36,6 +36,7 @@ var growAndShrink = []string{
 func (d *tester) probed(event, path string) {
 	machine := "/" + strings.Split(path, "/")[1]
 	d.asked++
+
 	body := &message.ProbeEvent{Path: path, Event: event, Value: "7"}
 	d.step(fsm.Delivered{Msg: &message.Envelope{
 		ID: fmt.Sprintf("probe-%d", d.asked), Type: body.Type(), Time: d.now, Domain: "default", Body: body,
@@ -55,16 +56,20 @@ func (d *tester) ended() string {
 					text += " skipped"
 				}
 			}
+
 			if e.Error != "" {
 				text += ": " + e.Error.String()
 			}
+
 			list = append(list, text)
+
 		case manager.RuleRan:
 			if e.Observed {
 				list = append(list, "observed "+e.Rule)
 			}
 		}
 	}
+
 	return strings.Join(list, ", ")
 }
 
@@ -96,9 +101,11 @@ func TestElasticity(t *testing.T) {
 	if d.ended() != "observed grow" {
 		t.Fatalf("a new rule: %q", d.ended())
 	}
+
 	if errs := d.do(manager.SetRule{Do: manager.Accept}); errs != nil {
 		t.Fatal(errs)
 	}
+
 	d.now = d.now.Add(2 * time.Minute)
 	var at []string
 	for second := range 400 {
@@ -110,9 +117,11 @@ func TestElasticity(t *testing.T) {
 		}
 		d.now = d.now.Add(time.Second)
 	}
+
 	if got := strings.Join(at, "; "); got != "0 grow; 120 grow; 240 grow" { // none starts, so there is no fourth
 		t.Errorf("executions at %s", got)
 	}
+
 	if got := d.paths(); !strings.Contains(got, "/tc-vm-4/tomcat") {
 		t.Errorf("instances: %s", got)
 	}
@@ -123,19 +132,23 @@ func TestElasticity(t *testing.T) {
 func TestHoldEndsWithItsProcess(t *testing.T) {
 	d := deployed(t, elastic(growAndShrink...))
 	d.do(manager.SetRule{Do: manager.Hold})
+
 	data, err := manager.EncodeJournal(d.m.Journal())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	j, err := manager.DecodeJournal(data)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	m := manager.Restore(manager.Config{Epoch: "n"}, j)
 	held := func(ev fsm.Event) bool {
 		m.Step(d.now, ev)
 		return m.Automation("app").Rules[0].Hold == "a plan is being applied"
 	}
+
 	replayed := held(fsm.Connected{})
 	restored := held(m.Restored())
 	if !replayed || restored {
@@ -151,6 +164,7 @@ func TestRolloutHoldsRules(t *testing.T) {
 	begun := held()
 	d.m = manager.Restore(manager.Config{Epoch: "n"}, d.m.Journal())
 	d.step(d.m.Restored())
+
 	restored := held()
 	d.must(t, manager.PauseRollout{})
 	if !begun || !restored || held() {
@@ -163,6 +177,7 @@ func TestLimits(t *testing.T) {
 	d := deployed(t, elastic(growAndShrink...))
 	d.do(manager.SetRule{Do: manager.Accept})
 	d.do(manager.SetLimits{Limited: true, Machines: 1})
+
 	var got []string
 	for _, event := range []string{"busy", "busy", "idle", "busy", "idle", "idle"} {
 		d.now = d.now.Add(10 * time.Minute)
@@ -170,6 +185,7 @@ func TestLimits(t *testing.T) {
 		got = append(got, d.ended())
 		d.target()
 	}
+
 	want := "grow|grow: line 2: rules have created 1 machines, and may have 1|shrink|grow|shrink|"
 	if strings.Join(got, "|") != want {
 		t.Errorf("got  %s\nwant %s", strings.Join(got, "|"), want)
@@ -195,6 +211,7 @@ func (d *tester) lines() string {
 			}
 		}
 	}
+
 	return strings.Join(list, "; ")
 }
 
@@ -204,15 +221,19 @@ func TestCommandWithParameters(t *testing.T) {
 		"main", "if exists /nowhere delete /nowhere\nrepeat 2 times execute grow with kind=tc-vm\n",
 		"grow", "define m = $(kind)-$(SMART_INDEX)\nreplicate /tc-vm-1 as $(m)\n",
 	)
+
 	if errs := d.do(manager.RunCommand{Command: "main"}); errs != nil {
 		t.Fatal(errs)
 	}
+
 	if got := d.paths(); !strings.Contains(got, "/tc-vm-3/tomcat") || strings.Contains(got, "/tc-vm-4") {
 		t.Errorf("%s\n%s", d.lines(), got)
 	}
+
 	if errs := d.do(manager.RunCommand{Command: "grow", Given: map[string]string{"kind": "spare"}}); errs != nil {
 		t.Fatal(errs)
 	}
+
 	if got := d.lines(); got != "line 1: define m = spare-$(SMART_INDEX); line 2: replicate /tc-vm-1 as spare-1" {
 		t.Errorf("lines: %s", got)
 	}
@@ -232,15 +253,19 @@ func TestWaitEndsWithFailure(t *testing.T) {
 				Cause: lifecycle.Cause{Output: "the disk is full"},
 			},
 		}
+
 		d.step(fsm.Delivered{Msg: &message.Envelope{
 			ID: fmt.Sprint("changed-", seq), Type: body.Type(), Time: d.now, Domain: "default", Body: body,
 			From: message.From{Kind: message.FromAgent, App: "app", Scope: "/lb-vm", Epoch: "e1", Seq: seq},
 		}})
+
 		return d.ended()
 	}
+
 	fails(time.Time{})
 	d.now = d.now.Add(time.Second)
 	d.do(manager.RunCommand{Command: "hope"})
+
 	got := []string{d.ended(), fails(d.now.Add(time.Second)), fails(time.Time{})}
 	want := []string{"", "", "hope: line 1: " + path + ": start: exit code 3; the disk is full"}
 	if !slices.Equal(got, want) {
@@ -255,27 +280,32 @@ func TestWait(t *testing.T) {
 		"hope", "wait until /tc-vm-1 is deployed and started for at most 5m\n",
 		"next", "create VM as next\n",
 	)
+
 	pass := func(after time.Duration) string {
 		d.now = d.now.Add(after)
 		d.step(fsm.Woken{Timer: "react"})
 		return d.ended()
 	}
+
 	d.do(manager.RunCommand{Command: "pause"})
 	d.do(manager.RunCommand{Command: "next"})
 	if got := []string{pass(89 * time.Second), pass(time.Second)}; fmt.Sprint(got) != "[ pause, next]" {
 		t.Errorf("ended: %q", got)
 	}
+
 	d.do(manager.RunCommand{Command: "hope"})
 	if got := []string{
 		pass(time.Minute), pass(4 * time.Minute),
 	}; fmt.Sprint(got) != "[ hope: line 1: /tc-vm-1 is still not deployed after 5m0s]" {
 		t.Errorf("ended: %q", got)
 	}
+
 	d.do(manager.RunCommand{Command: "hope"})
 	id := d.m.Automation("app").Runs[0].ID
 	if errs := d.do(manager.Cancel{ID: id}); errs != nil || d.ended() != "hope: cancelled" {
 		t.Errorf("%v, ended: %q", errs, d.ended())
 	}
+
 	if left := d.m.Automation("app").Runs; len(left) > 0 {
 		t.Errorf("%+v", left)
 	}
@@ -287,6 +317,7 @@ func TestJobs(t *testing.T) {
 		"commands/slow.commands", "wait 90m\n",
 		"scheduler/hourly.properties", "job-name = hourly\ncommand-file-name = slow\ncron = 0 0 * * * ?\n",
 	))
+
 	d.step(fsm.Woken{Timer: "react"})
 	var got []string
 	for range 5 * 60 {
@@ -298,10 +329,12 @@ func TestJobs(t *testing.T) {
 			}
 		}
 	}
+
 	if want := "[schedule 0 its previous run has not ended schedule 90  schedule 0 its previous run has not ended " +
 		"schedule 90 ]"; fmt.Sprint(got) != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
+
 	jobs := d.m.Automation("app").Jobs
 	if len(jobs) != 1 || jobs[0].Last.IsZero() || !jobs[0].Next.After(d.now) {
 		t.Errorf("%+v", jobs)
@@ -322,15 +355,19 @@ func TestRewrittenRule(t *testing.T) {
 	} {
 		d := deployed(t, elastic(growAndShrink...))
 		d.do(manager.SetRule{Do: manager.Accept})
+
 		scripts := elastic(growAndShrink...).Scripts
 		for i := range scripts {
 			scripts[i].Text = strings.Replace(scripts[i].Text, tt.old, tt.now, 1)
 		}
+
 		d.do(manager.SetScripts{Scripts: scripts})
+
 		told := slices.ContainsFunc(d.last, func(e fsm.Effect) bool {
 			_, ok := e.(manager.Alarm)
 			return ok
 		})
+
 		if rules := d.m.Automation("app").Rules; rules[0].Accepted != tt.accepted ||
 			told == tt.accepted || !rules[1].Accepted {
 			t.Errorf("%q: told %v, %+v", tt.now, told, rules)
@@ -349,12 +386,15 @@ func TestLimitsOfNestedCommands(t *testing.T) {
 			growAndShrink[0], growAndShrink[1], "commands/twice.commands", "repeat 2 times execute grow\n",
 			"rules.autonomic/grow.drl", "rule \"grow\"\nsleep period is 1s\nwhen\nbusy\nthen\ntwice; grow\nend\n",
 		))
+
 		d.do(manager.SetRule{Do: manager.Accept})
 		d.do(manager.SetLimits{Limited: true, Machines: 1, Lenient: tt.lenient})
+
 		for range 2 {
 			d.now = d.now.Add(time.Minute)
 			d.probed("busy", "/lb-vm/apache")
 		}
+
 		added := slices.DeleteFunc(slices.Clone(d.m.Instances("app")), func(i *model.Instance) bool {
 			return i.Data[manager.ByRule] == ""
 		})
@@ -370,11 +410,13 @@ func TestInvalidChangeOfAJob(t *testing.T) {
 		return elastic("commands/c.commands", "wait 1s\n", "scheduler/j.properties",
 			"job-name = j\ncommand-file-name = c\ncron = "+cron+"\n")
 	}
+
 	d := deployed(t, scripts("0 3 * * *"))
 	errs := d.do(manager.SetScripts{Scripts: scripts("0 25 * * *").Scripts})
 	if jobs := d.m.Automation("app").Jobs; len(errs) != 1 || len(jobs) != 1 || jobs[0].Next.Hour() != 3 {
 		t.Errorf("%v, %+v", errs, jobs)
 	}
+
 	if errs := d.do(manager.SetScripts{}); errs != nil || len(d.m.Automation("app").Jobs) > 0 {
 		t.Errorf("without its file: %v, %+v", errs, d.m.Automation("app").Jobs)
 	}

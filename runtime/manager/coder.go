@@ -31,7 +31,9 @@ func (c *coder) envelope(e **message.Envelope) {
 		}
 		data = encoded
 	}
+
 	c.Bytes(&data)
+
 	if c.Reading && c.Err == nil {
 		decoded, err := wire.Decode(data)
 		if err != nil {
@@ -48,9 +50,14 @@ const bodyID = "00000000-0000-8000-8000-000000000000"
 // body codes a message that was not sent yet.
 func (c *coder) body(b *message.Body) {
 	e := &message.Envelope{
-		ID: bodyID, Domain: "-", Body: *b, From: message.From{Kind: message.FromManager, Epoch: "-", Seq: 1},
+		ID:     bodyID,
+		Domain: "-",
+		Body:   *b,
+		From:   message.From{Kind: message.FromManager, Epoch: "-", Seq: 1},
 	}
+
 	c.envelope(&e)
+
 	if c.Reading && c.Err == nil {
 		*b = e.Body
 	}

@@ -16,24 +16,29 @@ func (c *coder) operationOnRules(p *Op) {
 	case SetScripts:
 		automation.CodeScripts(c.Coder, &op.Scripts)
 		*p = op
+
 	case RunCommand:
 		c.Text(&op.Command)
 		c.Text(&op.By)
 		codec.Table(c.Coder, &op.Given, c.Text)
 		*p = op
+
 	case SetRule:
 		c.Text(&op.Name)
 		codec.Small(c.Coder, &op.Do, int(Release)+1)
 		*p = op
+
 	case SetJob:
 		c.Text(&op.Name)
 		c.Flags(&op.Suspend)
 		*p = op
+
 	case Raise:
 		c.Text(&op.Event)
 		c.Text(&op.Path)
 		c.Text(&op.Value)
 		*p = op
+
 	case SetLimits:
 		c.limits(&op)
 		*p = op

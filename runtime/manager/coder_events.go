@@ -44,9 +44,11 @@ func EncodeEventAs(ev fsm.Event, format uint64) ([]byte, error) {
 	c := encoder(int(format))
 	c.Uint(&format)
 	c.event(&ev)
+
 	if c.Err != nil {
 		return nil, fmt.Errorf("keep an event of type %T: %w", ev, c.Err)
 	}
+
 	return c.Data, nil
 }
 
@@ -59,15 +61,19 @@ func DecodeEvent(data []byte) (fsm.Event, error) {
 		return nil, fmt.Errorf("read an event: format %d is unknown, %d is the latest that this version knows",
 			format, eventFormat)
 	}
+
 	c.Format = int(format)
 	var ev fsm.Event
 	c.event(&ev)
+
 	if c.Err == nil && len(c.Data) > 0 {
 		c.Fail(errors.New("unexpected data after the end"))
 	}
+
 	if c.Err != nil {
 		return nil, fmt.Errorf("read an event: %w", c.Err)
 	}
+
 	return ev, nil
 }
 
@@ -105,6 +111,7 @@ func emptyEvent(kind uint64) fsm.Event {
 	case kindOutsideDone:
 		return OutsideDone{}
 	}
+
 	return nil
 }
 
@@ -125,10 +132,13 @@ func (c *coder) event(p *fsm.Event) {
 	if !c.Reading {
 		kind = kindOf(*p)
 	}
+
 	c.Uint(&kind)
+
 	if c.Reading {
 		*p = emptyEvent(kind)
 	}
+
 	switch ev := (*p).(type) {
 	case fsm.Delivered:
 		c.envelope(&ev.Msg)
@@ -162,33 +172,41 @@ func (c *coder) ownEvent(p *fsm.Event, kind uint64) {
 		c.Text(&ev.MachineID)
 		c.Sentence(&ev.Error)
 		*p = ev
+
 	case MachineConfigured:
 		c.about(&ev.App, &ev.Path, &ev.Gen)
 		c.Sentence(&ev.Error)
 		*p = ev
+
 	case MachineDelayed:
 		c.about(&ev.App, &ev.Path, &ev.Gen)
 		c.Sentence(&ev.Error)
 		*p = ev
+
 	case MachineTerminated:
 		c.about(&ev.App, &ev.Path, &ev.Gen)
 		c.Sentence(&ev.Error)
 		*p = ev
+
 	case MachineSeen:
 		c.about(&ev.App, &ev.Path, &ev.Gen)
 		codec.Small(c.Coder, &ev.Running, int(NotRunning)+1)
 		*p = ev
+
 	case Chunk:
 		c.Text(&ev.App)
 		c.Text(&ev.Path)
 		c.chunk(&ev.Data)
 		*p = ev
+
 	case HeartbeatTimeout:
 		codec.List(c.Coder, &ev.Machines, func(s *MissedHeartbeats) { c.about(&s.App, &s.Path, &s.Missed) })
 		*p = ev
+
 	case Restored:
 		c.settings(&ev.settings)
 		*p = ev
+
 	case OutsideDone:
 		c.Text(&ev.App)
 		c.Text(&ev.ID)
@@ -197,6 +215,7 @@ func (c *coder) ownEvent(p *fsm.Event, kind uint64) {
 			c.Flags(&ev.Partial)
 		}
 		*p = ev
+
 	default:
 		c.Fail(fmt.Errorf("unknown kind of event: %d", kind))
 	}

@@ -25,6 +25,7 @@ func EncodeJournal(j *Journal) ([]byte, error) {
 	c.Uint(&format)
 	kept := j.kept.clone()
 	c.memory(&kept)
+
 	var sections []section
 	for _, name := range slices.Sorted(maps.Keys(kept.apps)) {
 		in := encoder(journalFormat)
@@ -34,13 +35,17 @@ func EncodeJournal(j *Journal) ([]byte, error) {
 		}
 		sections = append(sections, section{name, journalFormat, sum(in.Data), in.Data})
 	}
+
 	for _, d := range kept.damaged {
 		sections = append(sections, section{d.app, d.format, d.sum, d.data})
 	}
+
 	c.sections(&sections)
+
 	if c.Err != nil {
 		return nil, fmt.Errorf("keep the journal: %w", c.Err)
 	}
+
 	return c.Data, nil
 }
 
@@ -54,28 +59,35 @@ func DecodeJournal(data []byte) (*Journal, error) {
 		return nil, fmt.Errorf("read the journal: %w: format %d is unknown, %d is the latest that this version "+
 			"knows; use the version that wrote it", ErrNewer, format, journalFormat)
 	}
+
 	c.Format = int(format)
 	j := &Journal{kept: memory{apps: map[string]*app{}}}
 	c.memory(&j.kept)
 	var sections []section
 	c.sections(&sections)
+
 	if c.Err == nil && len(c.Data) > 0 {
 		c.Fail(errors.New("unexpected data after the end"))
 	}
+
 	if c.Err != nil {
 		return nil, fmt.Errorf("read the journal: %w", c.Err)
 	}
+
 	for _, s := range sections {
 		if j.kept.apps[s.app] != nil || j.kept.damageOf(s.app) >= 0 {
 			continue // the first one of a name counts (MG-53)
 		}
+
 		a, err := s.read(j.kept.queued)
 		if err != nil {
 			j.kept.damaged = append(j.kept.damaged, damage{s.app, err.Error(), s.format, s.sum, s.data})
 			continue
 		}
+
 		j.kept.apps[s.app] = a
 	}
+
 	return j, nil
 }
 
@@ -97,6 +109,7 @@ func (c *coder) sections(l *[]section) {
 		if c.Format >= 2 {
 			codec.Number(c.Coder, &s.format)
 		}
+
 		n := uint64(s.sum)
 		c.Uint(&n)
 		s.sum = uint32(n)
@@ -108,6 +121,7 @@ func (s section) read(queued uint64) (*app, error) {
 	if sum(s.data) != s.sum {
 		return nil, errors.New("the checksum of its data is wrong")
 	}
+
 	c := decoder(s.data, s.format)
 	a := &app{}
 	c.app(a)
@@ -119,6 +133,7 @@ func (s section) read(queued uint64) (*app, error) {
 	case a.name != s.app:
 		return nil, fmt.Errorf("its data belong to %q", a.name)
 	}
+
 	return a, a.sound(queued)
 }
 
@@ -131,16 +146,21 @@ func (c *coder) memory(m *memory) {
 	c.Set(&m.past)
 	c.Text(&m.asking.origin)
 	c.Uint(&m.asking.given)
+
 	if c.Reading {
 		m.asking = newAskIDs(m.asking.origin, m.asking.given)
 	}
+
 	c.Uint(&m.queued)
 	c.targets(m)
+
 	codec.List(c.Coder, &m.strays, func(s *stray) {
 		c.machine(&s.Machine)
 		c.Flags(&s.made)
 	})
+
 	codec.Table(c.Coder, &m.gens, func(n *int) { codec.Number(c.Coder, n) })
+
 	codec.List(c.Coder, &m.withdrawals, func(f *withdrawal) {
 		c.Word(&f.app)
 		c.Word(&f.prefix)
@@ -149,6 +169,7 @@ func (c *coder) memory(m *memory) {
 		c.Flags(&f.external)
 		c.Time(&f.at)
 	})
+
 	if c.Format >= 3 {
 		c.limits(&m.limits)
 	}
@@ -162,36 +183,44 @@ func (c *coder) targets(m *memory) {
 	ids := slices.SortedFunc(maps.Keys(m.templates), func(x, y TemplateID) int {
 		return owner{template: x}.compare(owner{template: y})
 	})
+
 	if c.Reading {
 		m.templates = map[TemplateID]*template{}
 		m.associations = map[targetScope]string{}
 	}
+
 	codec.List(c.Coder, &ids, func(id *TemplateID) {
 		c.template(id)
 		t := &template{}
 		if !c.Reading {
 			*t = *m.templates[*id]
 		}
+
 		c.Text(&t.prefix)
 		m.templates[*id] = t
 	})
+
 	codec.Table(c.Coder, &m.targets, func(p **Target) {
 		if c.Reading {
 			*p = &Target{}
 		}
 		c.target(*p)
 	})
+
 	places := slices.SortedFunc(maps.Keys(m.associations), targetScope.compare)
 	codec.List(c.Coder, &places, func(p *targetScope) {
 		c.owner(&p.owner)
 		c.Text(&p.element)
+
 		id := m.associations[*p]
 		c.Text(&id)
 		if c.Reading && c.Err == nil && m.targets[id] == nil {
 			c.Fail(fmt.Errorf("the target %q of %s is missing", id, p))
 		}
+
 		m.associations[*p] = id
 	})
+
 	codec.Table(c.Coder, &m.hints, func(l *[]owner) { codec.List(c.Coder, l, c.owner) })
 }
 
@@ -224,18 +253,22 @@ func (c *coder) app(a *app) {
 	codec.List(c.Coder, &a.hosts, c.host)
 	codec.Table(c.Coder, &a.bindings, c.Texts)
 	c.Uint(&a.version)
+
 	codec.Table(c.Coder, &a.asked, func(r *asked) {
 		c.Uint(&r.order)
 		codec.Number(c.Coder, &r.host)
 		c.Text(&r.corr)
 		c.message(&r.body)
+
 		if c.Format >= 6 {
 			c.Flags(&r.own)
 			c.Word(&r.waiter.app)
 			codec.Number(c.Coder, &r.waiter.host)
 		}
 	})
+
 	codec.Number(c.Coder, &a.gens)
+
 	if c.Format >= 2 {
 		codec.List(c.Coder, &a.descents, func(d *descent) {
 			c.Text(&d.corr)
@@ -243,18 +276,22 @@ func (c *coder) app(a *app) {
 			c.Texts(&d.asked)
 			codec.List(c.Coder, &d.waves, c.Texts)
 			c.Time(&d.until)
+
 			if c.Format >= 6 {
 				codec.Small(c.Coder, &d.pace, int(drained)+1)
 			}
 		})
 	}
+
 	if c.Format >= 3 {
 		a.auto.Code(c.Coder)
 	}
+
 	if c.Format >= 6 {
 		c.Flags(&a.inPlace, &a.confirms, &a.turns)
 		c.rollout(&a.rollout)
 	}
+
 	if c.Format >= 13 {
 		codec.Table(c.Coder, &a.successes, c.success)
 		c.Texts(&a.doneJobs)
@@ -268,14 +305,18 @@ func numbers(c *coder, l *[]int32) {
 
 func (c *coder) node(n *node) {
 	c.Flags(&n.used, &n.machine, &n.dying, &n.removing)
+
 	if !n.used {
 		*n = node{}
 		return
 	}
+
 	c.Text(&n.path)
+
 	if c.Reading {
 		n.decl = &model.Instance{}
 	}
+
 	c.declaration(n.decl)
 	c.Texts(&n.drawn)
 	codec.Number(c.Coder, &n.parent)
@@ -287,25 +328,30 @@ func (c *coder) node(n *node) {
 	c.Time(&n.since)
 	c.failure(&n.failure)
 	c.Uint(&n.stateSeq)
+
 	if c.Format >= 5 {
 		c.Word(&n.outdated)
 		c.Flags(&n.restarting)
 	}
+
 	if c.Format >= 6 {
 		c.version(&n.version)
 		codec.Number(c.Coder, &n.crashes)
 		c.Word(&n.copyOf)
 	}
+
 	if c.Format >= 7 {
 		c.Flags(&n.surge, &n.pinned, &n.needsRestart)
 		codec.Optional(c.Coder, &n.weight, func(w *int) { codec.Number(c.Coder, w) })
 	}
+
 	if c.Format >= 8 {
 		n.readings.Code(c.Coder)
 		c.state(&n.goal)
 	} else {
 		n.goal = n.assumedGoal()
 	}
+
 	if c.Format >= 13 {
 		codec.Optional(c.Coder, &n.turn, c.turn)
 	}
@@ -315,42 +361,51 @@ func (c *coder) host(h *host) {
 	codec.Number(c.Coder, &h.node)
 	c.Flags(&h.acquired, &h.creating, &h.ready, &h.ending, &h.looking, &h.unsure, &h.needsSetup, &h.hasPreviousModel,
 		&h.reporting, &h.ahead)
+
 	for _, s := range []*string{&h.machineID, &h.address, &h.model, &h.epoch, &h.corr} {
 		c.Text(s)
 	}
+
 	codec.Number(c.Coder, &h.gen)
 	codec.Number(c.Coder, &h.made)
 	codec.Number(c.Coder, &h.revision)
 	c.Time(&h.moved)
 	c.Time(&h.running)
+
 	if c.Format >= 2 {
 		c.Flags(&h.withdrawn)
 		codec.Number(c.Coder, &h.losses)
 		c.Uint(&h.renewed)
 	}
+
 	if c.Format >= 6 {
 		codec.Number(c.Coder, &h.protocol)
 		codec.Small(c.Coder, &h.pace, int(drained)+1)
 		c.drain(&h.drain)
 	}
+
 	if c.Format >= 9 {
 		c.replays(&h.replays)
 	}
 	if c.Format >= 13 {
 		c.Flags(&h.jobs.current, &h.jobs.some)
 	}
+
 	c.Texts(&h.dead)
 	c.state(&h.before)
+
 	codec.Optional(c.Coder, &h.choice, func(x *choice) {
 		c.Word(&x.target)
 		c.Word(&x.handler)
 		codec.Table(c.Coder, &x.properties, c.Text)
 	})
+
 	codec.List(c.Coder, &h.waiting, func(w *waiting) {
 		c.Uint(&w.order)
 		codec.Small(c.Coder, &w.what, int(waitingMachine)+1)
 		c.Text(&w.corr)
 		c.Text(&w.path)
+
 		if w.what == waitingBody {
 			c.message(&w.body)
 		}
@@ -366,10 +421,12 @@ func (c *coder) message(b *message.Body) {
 		c.body(b)
 		return
 	}
+
 	if c.Reading {
 		r = &message.InstanceRequest{}
 		*b = r
 	}
+
 	c.Text(&r.Path)
 	c.state(&r.Status)
 }
@@ -380,13 +437,16 @@ func (a *app) sound(queued uint64) error {
 	if a.graph == nil {
 		return errors.New("it has no graph")
 	}
+
 	a.paths = make(map[string]int32, len(a.nodes))
+
 	if a.bindings == nil {
 		a.bindings = map[string][]string{}
 	}
 	if a.asked == nil {
 		a.asked = map[string]asked{}
 	}
+
 	used := 0
 	for i := range a.nodes {
 		if n := &a.nodes[i]; n.used {
@@ -394,22 +454,27 @@ func (a *app) sound(queued uint64) error {
 			a.paths[n.path] = int32(i)
 		}
 	}
+
 	if len(a.paths) != used {
 		return errors.New("two instances have one path")
 	}
+
 	seen := 0
 	for todo := slices.Clone(a.roots); len(todo) > 0; todo = todo[1:] {
 		if err := a.soundNode(todo[0], &todo); err != nil {
 			return err
 		}
+
 		seen++
 		if seen > used {
 			return errors.New("an instance has two parents")
 		}
 	}
+
 	if seen != used {
 		return errors.New("an instance is not below any root")
 	}
+
 	return a.soundRest(queued)
 }
 
@@ -417,8 +482,10 @@ func (a *app) soundNode(i int32, todo *[]int32) error {
 	if i < 0 || int(i) >= len(a.nodes) || !a.nodes[i].used {
 		return fmt.Errorf("instance number %d does not exist", i)
 	}
+
 	n := &a.nodes[i]
 	c := a.graph.Component(n.decl.Component)
+
 	above := ""
 	depth := int32(0)
 	host := int32(-1)
@@ -429,6 +496,7 @@ func (a *app) soundNode(i int32, todo *[]int32) error {
 	} else if n.parent != -1 {
 		return fmt.Errorf("the parent of %s is missing", n.path)
 	}
+
 	switch {
 	case c == nil || a.graph.IsMachine(c) != n.machine:
 		return fmt.Errorf("the component of %s is missing, or has another type", n.path)
@@ -438,6 +506,7 @@ func (a *app) soundNode(i int32, todo *[]int32) error {
 		(!n.machine && n.host != host) || (n.machine && a.hosts[n.host].node != i):
 		return fmt.Errorf("the machine of %s is missing", n.path)
 	}
+
 	*todo = append(*todo, n.children...)
 	return nil
 }
@@ -449,9 +518,11 @@ func (a *app) soundRest(queued uint64) error {
 		}
 		a.nodes[i].used = true // to detect a slot that is listed twice
 	}
+
 	for _, i := range a.free {
 		a.nodes[i].used = false
 	}
+
 	for k := range a.hosts {
 		h := &a.hosts[k]
 		i := h.node
@@ -459,21 +530,26 @@ func (a *app) soundRest(queued uint64) error {
 			!a.nodes[i].machine || a.nodes[i].host != int32(k)) {
 			return fmt.Errorf("machine number %d has no instance", k)
 		}
+
 		if i == -1 && (len(h.waiting) > 0 || h.machineID != "") {
 			return fmt.Errorf("machine number %d has no instance, but has state", k)
 		}
+
 		h.spoken = max(i, 0)
+
 		for at, w := range h.waiting {
 			if w.order == 0 || w.order > queued || (at > 0 && w.order <= h.waiting[at-1].order) {
 				return errors.New("the waiting messages are not in order")
 			}
 		}
 	}
+
 	for _, id := range a.open() {
 		r := a.asked[id]
 		if r.host < 0 || int(r.host) >= len(a.hosts) || a.hosts[r.host].node < 0 {
 			return errors.New("an open request has no machine")
 		}
+
 		switch r.body.(type) {
 		case *message.InstanceRequest, *message.InstanceRemove, *message.InstanceDrain, *message.InstanceWeight,
 			*message.ProbeQuery, *message.FilesFetch, *message.InstanceRestart:
@@ -481,5 +557,6 @@ func (a *app) soundRest(queued uint64) error {
 			return errors.New("an open request has the wrong type")
 		}
 	}
+
 	return a.soundRollout()
 }

@@ -18,34 +18,41 @@ func (c *coder) graph(g **model.Graph) {
 		*g = nil
 		return
 	}
+
 	var components []*model.Component
 	var facets []*model.Facet
 	if !c.Reading {
 		components = (*g).Components()
 		facets = (*g).Facets()
 	}
+
 	codec.List(c.Coder, &components, func(p **model.Component) {
 		if c.Reading {
 			*p = &model.Component{}
 		}
 		c.component(*p)
 	})
+
 	codec.List(c.Coder, &facets, func(p **model.Facet) {
 		if c.Reading {
 			*p = &model.Facet{}
 		}
 		c.facet(*p)
 	})
+
 	var policies map[string]model.Policy
 	if !c.Reading {
 		policies = (*g).Policies()
 	}
+
 	if c.Format >= 2 {
 		codec.Table(c.Coder, &policies, c.policy)
 	}
+
 	if !c.Reading {
 		return
 	}
+
 	if c.Err == nil && twice(components, facets) {
 		c.Fail(errors.New("two types have one name"))
 	}
@@ -58,6 +65,7 @@ func (c *coder) policy(p *model.Policy) {
 	c.Flags(&p.Job, &p.KeepLost)
 	codec.Number(c.Coder, &p.Retries)
 	codec.Number(c.Coder, &p.Delay)
+
 	if c.Format >= 6 {
 		codec.Number(c.Coder, &p.Drain)
 		for _, s := range []*string{
@@ -66,10 +74,12 @@ func (c *coder) policy(p *model.Policy) {
 			c.Text(s)
 		}
 	}
+
 	if c.Format >= 10 {
 		c.Flags(&p.Image, &p.KeepRunning)
 		c.Text(&p.EarlyFor)
 	}
+
 	if c.Format >= 16 || (c.Format == DigestFormat && p.Variables != "") { // digests without variables stay
 		c.Text((*string)(&p.Variables))
 	}
@@ -80,9 +90,11 @@ func twice(components []*model.Component, facets []*model.Facet) bool {
 	for _, t := range components {
 		names[t.Name] = true
 	}
+
 	for _, t := range facets {
 		names[t.Name] = true
 	}
+
 	return len(names) != len(components)+len(facets)
 }
 
@@ -93,6 +105,7 @@ func (c *coder) component(t *model.Component) {
 	c.refs(&t.Facets)
 	c.refs(&t.Children)
 	c.variables(&t.Exports)
+
 	codec.List(c.Coder, &t.Imports, func(i *model.Import) {
 		c.Word(&i.Prefix)
 		c.Word(&i.Name)
@@ -129,6 +142,7 @@ func (c *coder) declaration(i *model.Instance) {
 	c.overrides(&i.Overrides)
 	codec.Table(c.Coder, &i.Data, c.Text)
 	c.Word(&i.State)
+
 	if c.Format >= 5 { // plans recognize copies by it
 		codec.Number(c.Coder, &i.Count)
 	}
@@ -151,6 +165,7 @@ func (c *coder) branch(i **model.Instance, depth int) {
 		c.Fail(errors.New("instances are nested too deep"))
 		return
 	}
+
 	codec.Optional(c.Coder, i, func(i *model.Instance) {
 		c.declaration(i)
 		c.branches(&i.Children, depth+1)
@@ -172,7 +187,9 @@ func (c *coder) descriptor(d *model.Descriptor) {
 	} {
 		c.Text(s)
 	}
+
 	c.Texts(&d.Tags)
+
 	codec.List(c.Coder, &d.Exports, func(e *model.Export) {
 		c.Text(&e.Variable)
 		c.Text(&e.Alias)
@@ -184,6 +201,7 @@ func (c *coder) application(p **model.Application) {
 		c.descriptor(&t.Descriptor)
 		c.graph(&t.Graph)
 		c.branches(&t.Instances, 0)
+
 		if c.Format >= 3 {
 			automation.CodeScripts(c.Coder, &t.Scripts)
 		}
@@ -212,17 +230,20 @@ func (c *coder) failure(p **lifecycle.Failure) {
 		c.Text(&f.Request)
 		codec.Number(c.Coder, &f.ExitCode)
 		c.Text(&f.Message)
+
 		if c.Format >= 2 {
 			codec.Number(c.Coder, &f.Tries)
 			codec.Number(c.Coder, &f.Most)
 			c.Time(&f.Next)
 		}
+
 		if c.Format >= 6 {
 			c.Flags(&f.Persistent)
 			c.Text(&f.Cause.Output)
 			c.Text(&f.Cause.File)
 			codec.Number(c.Coder, &f.Cause.Line)
 		}
+
 		if c.Format >= 15 {
 			c.Sentence(&f.Text)
 			c.Word((*string)(&f.Kind))

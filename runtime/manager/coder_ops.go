@@ -70,36 +70,45 @@ func (c *coder) operation(p *Op) {
 			kind = uint64(i) + 1
 		}
 	}
+
 	c.Uint(&kind)
+
 	if kind == 0 || kind > uint64(len(ops)) {
 		c.Fail(fmt.Errorf("unknown kind of operation: %d", kind))
 		return
 	}
+
 	if c.Reading {
 		*p = ops[kind-1]
 	}
+
 	switch op := (*p).(type) {
 	case Create:
 		c.application(&op.Template)
 		c.Text(&op.Description)
 		c.recipes(&op.Recipes)
 		*p = op
+
 	case Request:
 		c.Text(&op.Path)
 		c.state(&op.State)
 		*p = op
+
 	case DeployAndStart:
 		c.Text(&op.Path)
 		*p = op
+
 	case StopAll:
 		c.Text(&op.Path)
 		*p = op
+
 	case UndeployAll:
 		c.Text(&op.Path)
 		if c.Format >= 2 {
 			c.Flags(&op.Software, &op.Now)
 		}
 		*p = op
+
 	case Add:
 		c.Text(&op.Parent)
 		c.tree(&op.Instance)
@@ -107,6 +116,7 @@ func (c *coder) operation(p *Op) {
 			c.Text(&op.SurgeOf)
 		}
 		*p = op
+
 	default:
 		c.operationOnModel(p)
 	}
@@ -167,35 +177,43 @@ func (c *coder) operationOnTargets(p *Op) {
 	case LoadTemplate:
 		c.template(&op.ID)
 		c.Text(&op.Prefix)
+
 		codec.List(c.Coder, &op.Targets, func(b *Brought) {
 			c.target(&b.Target)
 			c.Text(&b.Component)
 		})
+
 		c.Flags(&op.Again)
 		*p = op
+
 	case DeleteTemplate:
 		c.template(&op.ID)
 		c.Flags(&op.Targets)
 		*p = op
+
 	case SetTarget:
 		c.target(&op.Target)
 		c.Flags(&op.Change)
 		*p = op
+
 	case RemoveTarget:
 		c.Text(&op.ID)
 		c.Flags(&op.Force)
 		*p = op
+
 	case Hint:
 		c.Text(&op.Target)
 		c.Text(&op.App)
 		c.template(&op.Template)
 		c.Flags(&op.Off)
 		*p = op
+
 	case Associate:
 		c.Text(&op.Element)
 		c.Text(&op.Target)
 		c.template(&op.Template)
 		*p = op
+
 	default:
 		c.operationOnAgents(p)
 	}
@@ -206,38 +224,47 @@ func (c *coder) operationOnAgents(p *Op) {
 	case Recheck:
 		c.Text(&op.Handler)
 		*p = op
+
 	case Ping:
 		c.Text(&op.Path)
 		c.Text(&op.Text)
 		c.Text(&op.Nonce)
 		*p = op
+
 	case SetLogLevel:
 		c.Text(&op.Path)
 		c.Text(&op.Level)
 		c.Text(&op.Logger)
 		*p = op
+
 	case GatherLogs:
 		c.Text(&op.Path)
 		codec.Number(c.Coder, &op.MaxBytes)
 		c.Time(&op.Since)
 		*p = op
+
 	case MoveAgent:
 		c.Text(&op.Path)
 		c.Text(&op.Kind)
 		c.Time(&op.Deadline)
 		*p = op
+
 	case Confirm:
 		c.Flags(&op.Importers)
 		*p = op
+
 	case LoseVolumes:
 		c.Text(&op.Path)
 		*p = op
+
 	case ResetAgent:
 		c.Text(&op.Path)
 		*p = op
+
 	case LoseAgent:
 		c.Text(&op.Path)
 		*p = op
+
 	default:
 		c.operationOnRollouts(p)
 	}

@@ -22,29 +22,38 @@ func (c *coder) operationOnRollouts(p *Op) {
 		c.steps(&op.Steps)
 		codec.Table(c.Coder, &op.Targets, c.Text)
 		c.Flags(&op.InPlace, &op.OrBack)
+
 		if c.Format >= 7 {
 			codec.Optional(c.Coder, &op.Order, c.rolloutOrder)
 		}
+
 		*p = op
+
 	case StartAlone:
 		c.Text(&op.Path)
 		c.Flags(&op.Upgrade)
 		*p = op
+
 	case Weigh:
 		c.weigh(&op)
 		*p = op
+
 	case Watch:
 		c.Word(&op.Type)
 		c.Text(&op.Stage)
 		codec.Number(c.Coder, &op.For)
 		c.Texts(&op.Events)
+
 		if c.Format >= 15 {
 			c.Sentence(&op.StageText)
 		}
+
 		*p = op
+
 	case Reload:
 		c.Text(&op.Path)
 		*p = op
+
 	default:
 		c.operationOnRules(p)
 	}
@@ -55,14 +64,18 @@ func (c *coder) steps(l *[]RolloutStep) {
 		c.Fail(errors.New("a rollout contains another one"))
 		return
 	}
+
 	c.inSteps = true
+
 	codec.List(c.Coder, l, func(s *RolloutStep) {
 		some := s.Op != nil
 		c.Flags(&some, &s.Gate)
 		if some {
 			c.operation(&s.Op)
 		}
+
 		codec.List(c.Coder, &s.After, func(n *int) { codec.Number(c.Coder, n) })
+
 		if c.Format >= 7 {
 			c.Text(&s.NoReturn)
 		}
@@ -70,6 +83,7 @@ func (c *coder) steps(l *[]RolloutStep) {
 			c.Sentence(&s.NoReturnText)
 		}
 	})
+
 	c.inSteps = false
 }
 
@@ -86,6 +100,7 @@ func (c *coder) rollout(s *rollout.State) {
 func (c *coder) previous(f *rollout.Previous) {
 	c.graph(&f.Graph)
 	codec.Table(c.Coder, &f.Recipes, c.files)
+
 	codec.Table(c.Coder, &f.Decls, func(p **model.Instance) {
 		if c.Reading {
 			*p = &model.Instance{}
@@ -103,6 +118,7 @@ func (c *coder) rolloutOrder(o *Order) {
 		c.subject(&l.Other)
 		codec.Number(c.Coder, &l.Amount.N)
 	})
+
 	c.Texts(&o.Changing)
 	c.Texts(&o.Old)
 	c.Flags(&o.Back)
@@ -140,6 +156,7 @@ func (c *coder) turn(t *turn) {
 func (c *coder) barrier(b *barrier.Barrier) {
 	data, err := b.MarshalJSON()
 	c.Bytes(&data)
+
 	if c.Reading && c.Err == nil {
 		err = b.UnmarshalJSON(data)
 	}
@@ -160,6 +177,7 @@ func (c *coder) drain(p **drain) {
 func (c *coder) version(v *message.InstanceVersion) {
 	text := v.String()
 	c.Word(&text)
+
 	if c.Reading {
 		var err error
 		*v, err = message.ParseInstanceVersion(text)
@@ -177,6 +195,7 @@ func (a *app) soundRollout() error {
 			return fmt.Errorf("machine number %d is drained without a reason", k)
 		}
 	}
+
 	return a.rollout.Validate(slices.ContainsFunc(a.nodes, func(n node) bool { return n.pinned }) ||
 		slices.ContainsFunc(a.hosts, func(h host) bool { return h.hasPreviousModel }))
 }

@@ -31,6 +31,7 @@ func everyEvent() []fsm.Event {
 			From:   message.From{Kind: message.FromAgent, App: "app", Scope: "/vm", Epoch: "e", Seq: 7},
 		}
 	}
+
 	file := message.File{Name: "scripts/start.sh", SHA256: strings.Repeat("ab", 32), Size: 3, Mode: "0755"}
 	template := manager.TemplateID{Name: "lamp", Version: "1"}
 	target := manager.Target{
@@ -39,6 +40,7 @@ func everyEvent() []fsm.Event {
 		Properties: map[string]string{"handler": "x\xff"},
 		Creator:    template,
 	}
+
 	tree := &model.Instance{
 		Name:      "vm",
 		Component: "VM",
@@ -48,6 +50,7 @@ func everyEvent() []fsm.Event {
 		State:     "NOT_DEPLOYED",
 		Children:  []*model.Instance{{Name: "db", Component: "MySQL"}},
 	}
+
 	list := []fsm.Event{
 		fsm.Delivered{Msg: note(&message.InstanceChanged{Path: "/vm", Status: lifecycle.Problem, StateSeq: 9})},
 		fsm.Woken{Timer: "check"},
@@ -68,6 +71,7 @@ func everyEvent() []fsm.Event {
 		manager.HeartbeatTimeout{Machines: []manager.MissedHeartbeats{{App: "app", Path: "/vm", Missed: 3}}},
 		manager.New(manager.Config{Domain: "d", Adopt: true, Pretend: true, ForbiddenPorts: []int{1, 2}}).Restored(),
 	}
+
 	for _, op := range []manager.Op{
 		manager.Create{Description: "d", Recipes: []manager.Recipe{{Component: "VM", Files: []message.File{file}}}},
 		manager.Create{Template: &model.Application{Descriptor: model.Descriptor{
@@ -159,6 +163,7 @@ func everyEvent() []fsm.Event {
 	} {
 		list = append(list, manager.Do{ID: "do-1", App: "app", Op: op})
 	}
+
 	return list
 }
 
@@ -169,15 +174,18 @@ func TestEveryEventComesBack(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		back, err := manager.DecodeEvent(data)
 		if err != nil || !reflect.DeepEqual(back, ev) {
 			t.Errorf("%T comes back as\n%+v, %v\nnot\n%+v", ev, back, err, ev)
 		}
+
 		for cut := range data {
 			if _, err := manager.DecodeEvent(data[:cut]); err == nil {
 				t.Fatalf("%T is read although it ends after %d of %d bytes", ev, cut, len(data))
 			}
 		}
+
 		data[0] = 99
 		if _, err := manager.DecodeEvent(data); err == nil || !strings.Contains(err.Error(), "format 99") {
 			t.Errorf("MG-52: a later format: %v", err)
@@ -201,15 +209,18 @@ func TestGraphComesBack(t *testing.T) {
 			EarlyFor: "MySQL",
 		},
 	}
+
 	for _, app := range []*model.Application{fsmtest.Lamp(), {Graph: fsmtest.Lamp().Graph.WithPolicies(policies)}} {
 		data, err := manager.EncodeEvent(manager.Do{Op: manager.SetGraph{Graph: app.Graph}})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		ev, err := manager.DecodeEvent(data)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		back := ev.(manager.Do).Op.(manager.SetGraph).Graph
 		for i, c := range app.Graph.Components() {
 			d := back.Components()[i]
@@ -229,6 +240,7 @@ func busy() *manager.Manager {
 		m:   manager.New(manager.Config{Epoch: "m", Pretend: true}),
 		now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
 	}
+
 	d.do(manager.Create{Template: fsmtest.Lamp(), Recipes: []manager.Recipe{{Component: "MySQL"}}})
 	d.step(fsm.Connected{})
 	d.do(manager.SetTarget{Target: manager.Target{ID: "t", Properties: map[string]string{"handler": "x"}}})
@@ -237,6 +249,7 @@ func busy() *manager.Manager {
 	d.beat("/db-vm", "e1", 0, message.AgentHeartbeat{ModelRequired: true, Address: "1.2.3.4"})
 	d.do(manager.Add{Parent: "/tc-vm-1", Instance: &model.Instance{Name: "second", Component: "Tomcat"}})
 	d.do(manager.Request{Path: "/lb-vm", State: lifecycle.NotDeployed})
+
 	return d.m
 }
 
@@ -245,24 +258,29 @@ func busy() *manager.Manager {
 func TestDamagedApplicationIsKeptAside(t *testing.T) {
 	m := busy()
 	m.Step(time.Time{}, manager.Do{App: "other", Op: manager.Create{Template: fsmtest.Lamp()}})
+
 	data, err := manager.EncodeJournal(m.Journal())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	data[bytes.Index(data, []byte("mysql"))]++ // the first application
 	for range 2 {                              // the damaged data are kept when they are written again
 		j, err := manager.DecodeJournal(data)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		m = manager.Restore(manager.Config{Epoch: "n"}, j)
 		if got := m.Apps(); len(got) != 1 || got[0] != "other" || m.DamagedApps()["app"] == "" {
 			t.Fatalf("MG-53: %v, damaged %v", got, m.DamagedApps())
 		}
+
 		if data, err = manager.EncodeJournal(m.Journal()); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	d := &tester{m: m}
 	told := false
 	d.step(m.Restored())
@@ -270,14 +288,17 @@ func TestDamagedApplicationIsKeptAside(t *testing.T) {
 		c, ok := e.(manager.AppChanged)
 		told = told || (ok && c.App == "app" && c.Kind == manager.Damaged && c.Reason != "")
 	}
+
 	if !told {
 		t.Error("MG-53: nobody is told of the damage")
 	}
+
 	for _, op := range []manager.Op{manager.Create{Template: fsmtest.Lamp()}, manager.DeployAndStart{}} {
 		if errs := d.do(op); len(errs) != 1 || !strings.Contains(errs[0].Error(), "damaged") {
 			t.Errorf("MG-53: %T of a damaged application is answered %v", op, errs)
 		}
 	}
+
 	if errs := d.do(manager.Delete{}); errs != nil || len(d.m.DamagedApps()) != 0 {
 		t.Errorf("MG-53: %v", errs)
 	}
@@ -291,18 +312,22 @@ func FuzzDecodeEvent(f *testing.F) {
 		}
 		f.Add(data)
 	}
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		ev, err := manager.DecodeEvent(data)
 		if err != nil {
 			return
 		}
+
 		again, err := manager.EncodeEvent(ev)
 		if err != nil {
 			t.Fatalf("%+v was read, but is not written: %v", ev, err)
 		}
+
 		if _, err := manager.DecodeEvent(again); err != nil {
 			t.Fatalf("%+v was written, but is not read: %v", ev, err)
 		}
+
 		busy().Step(time.Time{}, ev) // no decoded event may make the state machine panic
 	})
 }
@@ -312,25 +337,32 @@ func FuzzDecodeJournal(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	f.Add(data)
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		j, err := manager.DecodeJournal(data)
 		if err != nil {
 			return
 		}
+
 		once, err := manager.EncodeJournal(j)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if j, err = manager.DecodeJournal(once); err != nil {
 			t.Fatalf("what was written is not read: %v", err)
 		}
+
 		if twice, _ := manager.EncodeJournal(j); !bytes.Equal(once, twice) {
 			t.Fatal("what is read is written otherwise")
 		}
+
 		m := manager.Restore(manager.Config{Epoch: "n"}, j)
 		m.Step(time.Time{}, m.Restored())
 		m.Step(time.Time{}, fsm.Connected{})
+
 		for _, name := range m.Apps() {
 			m.Statuses(name)
 			m.Pendings(name)

@@ -29,17 +29,23 @@ func (a *app) databasesOf(job int32) (list []database) {
 			if e := &a.nodes[i]; e.used && !need.Optional && !a.isJob(i) && a.gives(i, need.Prefix, job) {
 				binding := model.Consumers(a.graph, e.decl) != nil
 				list = append(list, database{
-					path: e.path, prefix: need.Prefix, values: a.ownValues(i), binding: binding, durable: a.durable(i),
+					path:    e.path,
+					prefix:  need.Prefix,
+					values:  a.ownValues(i),
+					binding: binding,
+					durable: a.durable(i),
 				})
 			}
 		}
 	}
+
 	if slices.ContainsFunc(list, func(d database) bool { return d.durable }) {
 		return slices.DeleteFunc(list, func(d database) bool { return !d.durable })
 	}
 	if list == nil && !a.graph.Policy(n.decl.Component).Image {
 		return []database{{path: a.nodes[n.parent].path}}
 	}
+
 	return list
 }
 
@@ -55,18 +61,22 @@ func DataOf(g *model.Graph, path string, find model.Finder) string {
 	var places, others []model.Variable
 	for _, v := range model.ResolvedExports(g, path, find(path), "", find) {
 		_, name := model.SplitName(v.Name)
+
 		if scheme, rest, isURL := strings.Cut(v.Value.Text, "://"); isURL {
 			v.Value.Text = scheme + "://" + rest[strings.LastIndexByte(rest, '@')+1:]
 		}
+
 		if slices.Contains(PlacesOfData, name) && !model.IsStandIn(find(path)) {
 			places = append(places, v)
 		} else if name != "user" && name != "password" {
 			others = append(others, v)
 		}
 	}
+
 	if places == nil {
 		places = others
 	}
+
 	return dataPrefix + message.Values{Own: places}.Digest()
 }
 
@@ -85,12 +95,14 @@ func (a *app) withPresentBindings(s success) success {
 		if !there || !d.binding || d.lost {
 			continue
 		}
+
 		if now := a.ownValues(i); now != "" && now != d.values {
 			s.databases = slices.Clone(s.databases)
 			s.databases[k].lost = strings.HasPrefix(d.values, dataPrefix)
 			s.databases[k].values = now
 		}
 	}
+
 	return s
 }
 
@@ -113,6 +125,7 @@ func (a *app) durable(i int32) bool {
 					strings.HasSuffix(key, ".use-block-storage"))
 		})
 	}
+
 	h := a.hostOf(i)
 	return model.IsStandIn(a.nodes[i].decl) || hasVolume(a.nodes[h.node].decl.Data) ||
 		(h.choice != nil && hasVolume(h.choice.properties))
@@ -127,13 +140,16 @@ func (a *app) hasDatabases(job int32, s success) bool {
 			kept = append(kept, d.prefix)
 		}
 	}
+
 	if len(kept) == len(s.databases) {
 		return true
 	}
+
 	lacks := func(imp model.Import) bool {
 		return !slices.Contains(kept, imp.Prefix) &&
 			slices.ContainsFunc(s.databases, func(d database) bool { return d.prefix == imp.Prefix })
 	}
+
 	return kept != nil && !slices.ContainsFunc(a.graph.Imports(a.graph.Component(a.nodes[job].decl.Component)), lacks)
 }
 
@@ -144,6 +160,7 @@ func (a *app) loseDatabases(top string, removed bool) {
 		i, there := a.paths[path]
 		return !there || model.Within(path, top) || a.nodes[i].state == lifecycle.NotDeployed
 	}
+
 	for _, path := range sortedKeys(a.successes) {
 		s := a.successes[path]
 		s.databases = slices.Clone(s.databases)
@@ -153,10 +170,12 @@ func (a *app) loseDatabases(top string, removed bool) {
 				s.databases[k].lost = true
 				s.runs = nil
 			}
+
 			if decl := a.find(d.path); !removed && gone(path) && gone(d.path) && decl != nil && !model.IsStandIn(decl) {
 				s.withheld = true
 			}
 		}
+
 		a.successes[path] = s
 	}
 }
@@ -173,14 +192,17 @@ func (m *Manager) loseVolumes(a *app, machine string) {
 				s.runs = nil
 			}
 		}
+
 		a.successes[path] = s
 	}
+
 	m.touch(a)
 }
 
 // rerun stops and starts a job whose binding comes back empty. The job waits for that, and its importers for the job.
 func (m *Manager) rerun(a *app, job int32, s success) {
 	n := &a.nodes[job]
+
 	returns := func(d database) bool {
 		i, there := a.paths[d.path]
 		return there && d.lost && d.binding && a.nodes[i].shouldRun() && a.reachable(a.nodes[i].host)
@@ -189,7 +211,9 @@ func (m *Manager) rerun(a *app, job int32, s success) {
 		!slices.ContainsFunc(s.databases, returns) || a.isPending(job) {
 		return
 	}
+
 	m.touch(a)
+
 	for _, state := range []lifecycle.State{lifecycle.DeployedStopped, lifecycle.DeployedStarted} {
 		m.send(a, n.host, &message.InstanceRequest{Path: n.path, Status: state}, "")
 	}

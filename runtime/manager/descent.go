@@ -44,11 +44,14 @@ func (m *Manager) descend(a *app, tops []int32, wanted lifecycle.State, how pace
 		}
 		d.waves = append(d.waves, paths)
 	}
+
 	errs := m.nextWave(a, &d)
+
 	if len(d.waves) > 0 {
 		a.descents = append(slices.Clip(a.descents), d)
 		m.setDescentTimer()
 	}
+
 	m.dirty = true
 	return errs
 }
@@ -58,9 +61,11 @@ func (m *Manager) nextWave(a *app, d *descent) (errs []error) {
 	if len(d.waves) == 0 {
 		return nil
 	}
+
 	d.asked = d.waves[0]
 	d.waves = d.waves[1:]
 	d.until = m.now.Add(waveLimit)
+
 	for _, path := range d.asked {
 		i, ok := a.paths[path]
 		switch {
@@ -73,6 +78,7 @@ func (m *Manager) nextWave(a *app, d *descent) (errs []error) {
 			}
 		}
 	}
+
 	return errs
 }
 
@@ -81,6 +87,7 @@ func (m *Manager) continueDescents(a *app) {
 	if len(a.descents) == 0 {
 		return
 	}
+
 	var left []descent
 	for _, d := range a.descents {
 		if len(d.waves) > 0 && (a.down(&d) || !m.now.Before(d.until)) {
@@ -92,10 +99,12 @@ func (m *Manager) continueDescents(a *app) {
 			m.corr = before
 			m.dirty = true
 		}
+
 		if len(d.waves) > 0 {
 			left = append(left, d)
 		}
 	}
+
 	a.descents = left
 	m.setDescentTimer()
 }
@@ -110,6 +119,7 @@ func (m *Manager) setDescentTimer() {
 			}
 		}
 	}
+
 	if !first.IsZero() {
 		m.do(fsm.Wait{Timer: timerDescent, After: max(0, first.Sub(m.now))})
 	}
@@ -136,6 +146,7 @@ func (a *app) goingDown(i int32, wanted lifecycle.State) bool {
 	case wanted == lifecycle.NotDeployed && (n.failure == nil || n.failure.Operation != lifecycle.Undeploy.String()):
 		return true
 	}
+
 	return n.state == lifecycle.DeployedStarted || n.state.Transitive()
 }
 
@@ -145,10 +156,12 @@ func (a *app) dropFromDescents(path string) {
 		if !slices.ContainsFunc(d.waves, func(wave []string) bool { return slices.Contains(wave, path) }) {
 			continue
 		}
+
 		waves := make([][]string, len(d.waves))
 		for w, wave := range d.waves {
 			waves[w] = slices.DeleteFunc(slices.Clone(wave), func(p string) bool { return p == path })
 		}
+
 		a.descents = slices.Clone(a.descents)
 		a.descents[k].waves = waves
 	}
@@ -162,6 +175,7 @@ func (a *app) waves(tops []int32) [][]int32 {
 	for k, i := range tops {
 		rank[i] = k
 	}
+
 	s := sorter{uses: make([][]int, len(tops))} // the tops, then a node for each prefix
 	prefixes := map[string]int{}
 	node := func(prefix string) int {
@@ -173,6 +187,7 @@ func (a *app) waves(tops []int32) [][]int32 {
 		}
 		return k
 	}
+
 	for k, i := range tops {
 		for _, d := range a.below(i) {
 			for _, imp := range a.graph.Imports(a.graph.Component(a.nodes[d].decl.Component)) {
@@ -180,6 +195,7 @@ func (a *app) waves(tops []int32) [][]int32 {
 					s.uses[k] = append(s.uses[k], p)
 				}
 			}
+
 			exported, _ := a.prefixes(d)
 			for _, prefix := range exported {
 				if p := node(prefix); len(s.uses[p]) == 0 || s.uses[p][len(s.uses[p])-1] != k {
@@ -188,11 +204,13 @@ func (a *app) waves(tops []int32) [][]int32 {
 			}
 		}
 	}
+
 	level := s.levels(len(tops))
 	waves := make([][]int32, slices.Max(append(level, 0))+1)
 	for k, i := range tops {
 		waves[level[k]] = append(waves[level[k]], i)
 	}
+
 	return slices.DeleteFunc(waves, func(wave []int32) bool { return len(wave) == 0 })
 }
 
@@ -212,15 +230,18 @@ func (s *sorter) levels(first int) []int {
 	s.index = make([]int, n)
 	s.low = make([]int, n)
 	s.group = make([]int, n)
+
 	for k := range n {
 		if s.index[k] == 0 {
 			s.visit(k)
 		}
 	}
+
 	members := make([][]int, s.groups+1)
 	for k, g := range s.group {
 		members[g] = append(members[g], k)
 	}
+
 	level := make([]int, s.groups+1)
 	for g := s.groups; g > 0; g-- { // groups are numbered from those that use no other group
 		for _, k := range members[g] {
@@ -228,6 +249,7 @@ func (s *sorter) levels(first int) []int {
 			if k < first {
 				step = 1
 			}
+
 			for _, other := range s.uses[k] {
 				if to := s.group[other]; to != g {
 					level[to] = max(level[to], level[g]+step)
@@ -235,16 +257,19 @@ func (s *sorter) levels(first int) []int {
 			}
 		}
 	}
+
 	list := make([]int, first)
 	for k := range list {
 		list[k] = level[s.group[k]]
 	}
+
 	return list
 }
 
 func (s *sorter) visit(k int) {
 	s.visits++
 	s.index[k] = s.visits
+
 	s.low[k] = s.visits
 	s.stack = append(s.stack, k)
 	for _, other := range s.uses[k] {
@@ -255,9 +280,11 @@ func (s *sorter) visit(k int) {
 			s.low[k] = min(s.low[k], s.index[other])
 		}
 	}
+
 	if s.low[k] != s.index[k] {
 		return
 	}
+
 	s.groups++
 	for {
 		last := s.stack[len(s.stack)-1]

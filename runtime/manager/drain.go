@@ -68,11 +68,14 @@ func (m *Manager) importers(a *app, top int32) (list []appNode) {
 			outside = outside || external
 		}
 	}
+
 	own := func(component string, imp model.Import) bool { return a.offered(offers, component, imp) }
 	list = m.appendImporters(list, a, own, a.nodes[top].path)
+
 	if !outside {
 		return list
 	}
+
 	prefix := a.descriptor.ExportsPrefix
 	external := func(_ string, imp model.Import) bool { return imp.External && imp.Prefix == prefix }
 	for _, name := range m.names() {
@@ -80,6 +83,7 @@ func (m *Manager) importers(a *app, top int32) (list []appNode) {
 			list = m.appendImporters(list, other, external, "")
 		}
 	}
+
 	return list
 }
 
@@ -116,10 +120,12 @@ func (m *Manager) appendImporters(
 ) []appNode {
 	var components []string
 	graphs := []*model.Graph{a.graph}
+
 	// old instances keep their imports
 	if previous := a.rollout.Previous().Graph; previous != nil && previous != a.graph {
 		graphs = append(graphs, previous)
 	}
+
 	for _, g := range graphs {
 		for _, c := range g.Components() {
 			imports := func(imp model.Import) bool { return matches(c.Name, imp) }
@@ -128,9 +134,11 @@ func (m *Manager) appendImporters(
 			}
 		}
 	}
+
 	if components == nil {
 		return list
 	}
+
 	for i := range a.nodes {
 		n := &a.nodes[i]
 		uses := n.state == lifecycle.DeployedStarted ||
@@ -140,6 +148,7 @@ func (m *Manager) appendImporters(
 			list = append(list, appNode{a, int32(i)})
 		}
 	}
+
 	return list
 }
 
@@ -156,6 +165,7 @@ func (m *Manager) askAhead(a *app, k int32, body message.Body, corr string, by w
 	id := m.asking.next()
 	a.setAsked(id, asked{order: w.order, host: k, corr: corr, body: body, own: true, waiter: by})
 	m.publishAs(id, a.agent(k), body, corr)
+
 	return check{App: a.name, ID: id, Path: w.about()}
 }
 
@@ -176,6 +186,7 @@ func (m *Manager) failedUpdate(checks []check) i18n.Text {
 		if a == nil {
 			continue
 		}
+
 		switch i, ok := a.paths[c.Path]; {
 		case !ok || a.nodes[i].state != lifecycle.DeployedStarted:
 		case failedAt(a.nodes[i].failure, lifecycle.Update):
@@ -184,6 +195,7 @@ func (m *Manager) failedUpdate(checks []check) i18n.Text {
 			return i18n.Textf("%s does not get the exports that it imports", c.Path)
 		}
 	}
+
 	return ""
 }
 
@@ -198,6 +210,7 @@ func (m *Manager) beginDrain(a *app, k int32, w waiting) bool {
 	if !ok || a.hosts[k].protocol == 0 || len(m.importers(a, i)) == 0 {
 		return false
 	}
+
 	asked := m.askAhead(a, k, &message.InstanceDrain{Path: w.path}, w.corr, waiter{a.name, k})
 	m.setDrain(a, k, &drain{path: w.path, checks: []check{asked}, until: m.now.Add(a.drainLimit(i))})
 	return true
@@ -209,18 +222,22 @@ func (m *Manager) retire(a *app, k int32) {
 	h := &a.hosts[k]
 	m.setDrain(a, k, nil) // the waiting requests are dropped with the machine
 	m.withdrawExports(a, k)
+
 	if h.pace == abrupt || !m.settings.since(formatDrains) || h.before != lifecycle.DeployedStarted || h.model == "" {
 		return
 	}
+
 	d := &drain{path: a.nodes[h.node].path, phase: updating, until: m.now.Add(a.drainLimit(h.node))}
 	if h.pace == drained && m.settings.since(formatBarriers) {
 		d.checks, _ = m.awaitSubtree(a, h.node, nil)
 	} else if h.pace == drained {
 		d.checks = m.askAgents(m.importers(a, h.node), waiter{a.name, k})
 	}
+
 	if len(d.checks) == 0 {
 		d = m.stopSoftware(a, k, false)
 	}
+
 	m.setDrain(a, k, d)
 }
 
@@ -228,22 +245,27 @@ func (m *Manager) retire(a *app, k int32) {
 func (m *Manager) stopSoftware(a *app, k int32, hadImporters bool) *drain {
 	h := &a.hosts[k]
 	d := &drain{path: a.nodes[h.node].path, phase: stopping, until: m.now.Add(waveLimit)}
+
 	list := slices.DeleteFunc(a.scope(k)[1:], func(i int32) bool {
 		return !running(a.nodes[i].state) && a.nodes[i].state != lifecycle.Stopping
 	})
 	if len(list) == 0 {
 		return nil
 	}
+
 	m.cancelStarts(a, k)
+
 	for _, i := range list {
 		if hadImporters && h.protocol > 0 && a.nodes[i].parent == h.node { // then its open connections may end
 			m.askAhead(a, k, &message.InstanceDrain{Path: a.nodes[i].path}, h.corr, waiter{})
 		}
 	}
+
 	for _, i := range a.deepestFirst(list) {
 		stop := &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStopped}
 		d.checks = append(d.checks, m.askAhead(a, k, stop, h.corr, waiter{a.name, k}))
 	}
+
 	return d
 }
 
@@ -256,6 +278,7 @@ func (a *app) drainLimit(top int32) (limit time.Duration) {
 			}
 		}
 	}
+
 	return cmp.Or(limit, model.DefaultDrain)
 }
 
@@ -270,8 +293,10 @@ func (m *Manager) setDrain(a *app, k int32, d *drain) {
 	case d == nil:
 		m.drains--
 	}
+
 	h.drain = d
 	m.touch(a)
+
 	switch {
 	case m.drains == 0:
 		m.drainWake = time.Time{}
@@ -303,13 +328,16 @@ func (m *Manager) continueDrain(a *app, k int32) {
 	if d == nil || m.lastUnanswered(d.checks) != "" || m.drainAwaitsJob(a, k) {
 		return
 	}
+
 	if i, ok := a.paths[d.path]; ok && d.phase <= updating && m.settings.since(formatBarriers) {
 		checks, waits := m.awaitSubtree(a, i, nil)
 		d = &drain{path: d.path, phase: updating, checks: checks, until: d.until}
 		if m.restarts(checks) { // these have their own limits
 			d.until = m.now.Add(a.drainLimit(i))
 		}
+
 		m.setDrain(a, k, d)
+
 		if waits != "" {
 			return
 		}
@@ -319,27 +347,33 @@ func (m *Manager) continueDrain(a *app, k int32) {
 			return
 		}
 	}
+
 	var problem i18n.Text
 	if d.phase == updating {
 		problem = m.failedUpdate(d.checks)
 	}
+
 	m.endDrain(a, k, problem)
 }
 
 // drainAwaitsJob reports whether the drain of a rollout waits for a job that has begun after its step (LC-178).
 func (m *Manager) drainAwaitsJob(a *app, k int32) bool {
 	h := &a.hosts[k]
+
 	if !a.rollout.Active() || !m.settings.since(formatLookahead) {
 		return false
 	}
+
 	top, there := a.paths[h.drain.path]
 	ends := a.nodes[h.node].state == lifecycle.Undeploying && h.corr == a.rollout.Correlation()
 	if !there || (!ends && (len(h.waiting) == 0 || !a.drainsForRollout(k))) {
 		return false
 	}
+
 	runs := func(i int32) bool {
 		return a.nodes[i].state == lifecycle.Starting && a.isJob(i) && m.now.Sub(a.nodes[i].since) < longestJob
 	}
+
 	return (ends && slices.ContainsFunc(a.below(top), runs)) ||
 		(h.drain.phase <= updating && m.rolling(a).AwaitsJob(top))
 }
@@ -350,6 +384,7 @@ func (m *Manager) endDrain(a *app, k int32, problem i18n.Text) {
 	d := h.drain
 	corr := m.corr
 	defer func() { m.corr = corr }()
+
 	switch {
 	case a.nodes[h.node].state == lifecycle.Undeploying:
 	case !a.reachable(k): // it is drained again when its agent is back
@@ -363,12 +398,15 @@ func (m *Manager) endDrain(a *app, k int32, problem i18n.Text) {
 		}
 		return
 	}
+
 	m.corr = h.corr
+
 	if d.phase >= stopping {
 		d = nil
 	} else {
 		d = m.stopSoftware(a, k, true)
 	}
+
 	m.setDrain(a, k, d)
 	m.advance(a, k)
 }
@@ -395,6 +433,7 @@ func (m *Manager) eachDrain(f func(a *app, k int32)) {
 	if m.drains == 0 {
 		return
 	}
+
 	for _, name := range m.names() {
 		for a, k := m.apps[name], 0; k < len(a.hosts); k++ {
 			if a.hosts[k].drain != nil {
@@ -407,6 +446,7 @@ func (m *Manager) eachDrain(f func(a *app, k int32)) {
 // drainTimer ends the drains whose time is over. Without a broker, only machines do not wait longer.
 func (m *Manager) drainTimer() {
 	m.drainWake = time.Time{}
+
 	m.eachDrain(func(a *app, k int32) {
 		d := a.hosts[k].drain
 		stops := func(i int32) bool { return a.nodes[i].state == lifecycle.Stopping }

@@ -30,35 +30,45 @@ func (m *Manager) create(name string, op Create) []error {
 	case t == nil || t.Graph == nil:
 		return []error{i18n.Errorf("create %s: its template has no graph", name)}
 	}
+
 	a := newApp(name, t)
 	a.gens = m.gens[name]
+
 	if op.Description != "" {
 		a.descriptor.Description = op.Description
 	}
+
 	if err := m.foreignPrefix(a); err != nil {
 		return []error{i18n.Errorf("create %s: %w", name, err)}
 	}
+
 	if err := a.setRecipes(op.Recipes); err != nil {
 		return []error{i18n.Errorf("create %s: %w", name, err)}
 	}
+
 	errs := a.misplacedRoots(t.Instances)
 	if errs != nil {
 		return wrap(i18n.Textf("create %s", name), errs)
 	}
+
 	for _, root := range t.Instances {
 		if err := m.insert(a, -1, root); err != nil {
 			errs = append(errs, err)
 		}
 	}
+
 	if errs != nil {
 		return wrap(i18n.Textf("create %s", name), errs)
 	}
+
 	m.apps[name] = a
 	m.copyAssociations(a)
 	m.do(AppChanged{App: name, Kind: Born, ID: m.corr})
+
 	if m.online {
 		m.do(fsm.Bind{To: message.Manager(name)})
 	}
+
 	return nil
 }
 
@@ -68,12 +78,14 @@ func (m *Manager) foreignPrefix(a *app) error {
 	if prefix == "" {
 		return nil
 	}
+
 	for _, other := range m.names() {
 		if o := m.apps[other]; o.descriptor.ExportsPrefix == prefix && o.template.Name != a.template.Name {
 			return i18n.Errorf("the prefix %s of its external exports is used by %s, "+
 				"which is made from another template, %s; choose another prefix", prefix, other, o.template)
 		}
 	}
+
 	return m.prefixTaken(a.template, prefix)
 }
 
@@ -114,6 +126,7 @@ func (a *app) misplacedRoots(roots []*model.Instance) []error {
 		names[r.Name] = true
 		errs = append(errs, a.misplaced("", "", r)...)
 	}
+
 	return errs
 }
 
@@ -136,6 +149,7 @@ func (a *app) misplaced(parent, above string, i *model.Instance) []error {
 		return []error{i18n.Errorf("%s: %s may not be deployed on %s, only on %s",
 			path, i.Component, parent, orNothing(names(a.graph.Ancestors(c))))}
 	}
+
 	var errs []error
 	seen := map[string]bool{}
 	for _, child := range i.Children {
@@ -145,6 +159,7 @@ func (a *app) misplaced(parent, above string, i *model.Instance) []error {
 		seen[child.Name] = true
 		errs = append(errs, a.misplaced(i.Component, path, child)...)
 	}
+
 	return errs
 }
 
@@ -168,6 +183,7 @@ func (m *Manager) add(a *app, op Add) []error {
 	if op.Instance == nil {
 		return []error{i18n.Errorf("add below %s: no instance was given", orRoot(op.Parent))}
 	}
+
 	what := i18n.Textf("add %s/%s", op.Parent, op.Instance.Name)
 	parent := int32(-1)
 	component := ""
@@ -179,26 +195,33 @@ func (m *Manager) add(a *app, op Add) []error {
 		parent = i
 		component = a.nodes[i].decl.Component
 	}
+
 	if _, taken := a.paths[op.Parent+"/"+op.Instance.Name]; taken {
 		return []error{i18n.Errorf("%s: an instance of that name is there already; choose another name", what)}
 	}
+
 	if errs := a.misplaced(component, op.Parent, op.Instance); errs != nil {
 		return wrap(what, errs)
 	}
+
 	if parent >= 0 && (m.corr == a.rollout.Correlation() || m.rolling(a).LastPinned()[op.Instance.Component] == "") {
 		m.endPreviousModel(a, a.nodes[parent].host)
 	}
+
 	if err := m.insert(a, parent, op.Instance); err != nil {
 		return []error{i18n.Errorf("%s: %w", what, err)}
 	}
+
 	top := a.paths[op.Parent+"/"+op.Instance.Name]
 	if op.SurgeOf != "" {
 		a.nodes[top].surge = true
 		m.markCopy(a, top, op.SurgeOf)
 	}
+
 	if m.corr != a.rollout.Correlation() {
 		m.rolling(a).Join(top)
 	}
+
 	m.announce(a, top)
 	return nil
 }
@@ -213,17 +236,21 @@ func orRoot(path string) i18n.Text {
 // announce reports a new subtree to users, and to its agent if that has a model already.
 func (m *Manager) announce(a *app, top int32) {
 	m.touch(a)
+
 	for _, d := range a.below(top) {
 		m.do(Changed{App: a.name, Path: a.nodes[d].path, Created: true, Cause: "[[instance]]added", ID: m.corr})
 	}
+
 	n := &a.nodes[top]
 	h := a.hostOf(top)
 	if n.machine || h.model == "" {
 		return
 	}
+
 	h.revision++
 	parent := a.nodes[n.parent].path
 	m.send(a, n.host, &message.InstanceAdd{Parent: parent, Node: a.tree(top, true), Revision: h.revision}, m.corr)
+
 	if h.ahead || h.reporting { // it may run already
 		m.send(a, n.host, &message.InstancesSend{}, "")
 	}
@@ -241,6 +268,7 @@ func (m *Manager) remove(a *app, op Remove) error {
 	if !ok {
 		return noInstance(op.Path, "remove %s: there is no such instance", op.Path)
 	}
+
 	if d, deployed := a.deployedBelow(i); deployed {
 		if !op.Deferred {
 			return i18n.Errorf("remove %s: %s is %s; undeploy it first, or ask for a deferred removal",
@@ -250,6 +278,7 @@ func (m *Manager) remove(a *app, op Remove) error {
 		m.touch(a)
 		return nil
 	}
+
 	m.drop(a, i)
 	return nil
 }
@@ -272,9 +301,11 @@ func (m *Manager) drop(a *app, i int32) {
 		m.erase(a, i)
 		return
 	}
+
 	if n.removing {
 		return
 	}
+
 	n.removing = true
 	h.revision++
 	m.send(a, n.host, &message.InstanceRemove{Path: n.path, Revision: h.revision}, m.corr)
@@ -291,10 +322,12 @@ func (m *Manager) erase(a *app, i int32) {
 			Cause:   "[[instance]]removed",
 			ID:      m.corr,
 		})
+
 		if a.nodes[d].machine {
 			delete(m.associations, targetScope{owner{app: a.name}, a.nodes[d].path})
 		}
 	}
+
 	a.prune(i)
 	m.touch(a)
 }
@@ -305,8 +338,10 @@ func (m *Manager) rename(a *app, op Rename) error {
 	if !ok {
 		return noInstance(op.Path, "rename %s: there is no such instance", op.Path)
 	}
+
 	n := &a.nodes[i]
 	path := n.path[:len(n.path)-len(n.decl.Name)] + op.Name
+
 	_, taken := a.paths[path]
 	machine := &a.nodes[a.hostOf(i).node]
 	switch {
@@ -316,20 +351,24 @@ func (m *Manager) rename(a *app, op Rename) error {
 	case taken:
 		return i18n.Errorf("rename %s: %s is there already; choose another name", op.Path, path)
 	}
+
 	for _, d := range a.below(i) {
 		if at := &a.nodes[a.hostOf(d).node]; at.state != lifecycle.NotDeployed {
 			machine = at
 		}
 	}
+
 	if machine.state != lifecycle.NotDeployed {
 		return i18n.Errorf("rename %s: its machine %s is %s; undeploy it first",
 			op.Path, machine.path, machine.state.String())
 	}
+
 	decl := *n.decl
 	decl.Name = op.Name
 	n.decl = &decl
 	m.repath(a, i, path)
 	m.touch(a)
+
 	return nil
 }
 
@@ -341,18 +380,33 @@ func (m *Manager) repath(a *app, top int32, path string) {
 		n := &a.nodes[d]
 		delete(a.paths, n.path)
 		a.gens = max(a.gens, a.hosts[n.host].gen)
+
 		m.do(Changed{
-			App: a.name, Path: n.path, From: n.state, Removed: true,
-			Renamed: true, Cause: "[[instance]]renamed", ID: m.corr,
+			App:     a.name,
+			Path:    n.path,
+			From:    n.state,
+			Removed: true,
+			Renamed: true,
+			Cause:   "[[instance]]renamed",
+			ID:      m.corr,
 		})
+
 		n.path = path + n.path[len(old):]
 	}
+
 	a.redirect(old, path)
+
 	for _, d := range a.below(top) {
 		a.paths[a.nodes[d].path] = d
+
 		m.do(Changed{
-			App: a.name, Path: a.nodes[d].path, Created: true, To: a.nodes[d].state,
-			Renamed: true, Cause: "[[instance]]renamed", ID: m.corr,
+			App:     a.name,
+			Path:    a.nodes[d].path,
+			Created: true,
+			To:      a.nodes[d].state,
+			Renamed: true,
+			Cause:   "[[instance]]renamed",
+			ID:      m.corr,
 		})
 	}
 }
@@ -365,6 +419,7 @@ func (a *app) redirect(old, path string) {
 		}
 		return p
 	}
+
 	for k := range a.hosts {
 		for i := range a.hosts[k].waiting {
 			w := &a.hosts[k].waiting[i]
@@ -385,12 +440,15 @@ func (m *Manager) replicate(a *app, op Replicate) []error {
 		const text = "replicate %s: there is no such root instance; only roots are replicated"
 		return []error{noInstance(op.Path, text, op.Path)}
 	}
+
 	decl := a.replica(i)
 	decl.Name = op.Name
+
 	errs := m.add(a, Add{Instance: decl})
 	if errs == nil {
 		m.markCopy(a, a.paths["/"+op.Name], op.Path)
 	}
+
 	return errs
 }
 
@@ -400,9 +458,11 @@ func (m *Manager) markCopy(a *app, top int32, of string) {
 	if i, ok := a.paths[of]; ok {
 		n.copyOf = cmp.Or(a.nodes[i].copyOf, of)
 	}
+
 	if id := m.associations[targetScope{owner{app: a.name}, of}]; id != "" {
 		m.associations[targetScope{owner{app: a.name}, n.path}] = id
 	}
+
 	for _, i := range a.below(top) {
 		d := &a.nodes[i]
 		was := a.rollout.Previous().Decls[of+a.nodes[i].path[len(n.path):]]
@@ -418,14 +478,17 @@ func (a *app) replica(i int32) *model.Instance {
 	if revisions := n.decl.Data[RevisionsKey]; revisions != "" {
 		d.Data = map[string]string{RevisionsKey: revisions}
 	}
+
 	for _, o := range n.decl.Overrides {
 		if !slices.Contains(n.drawn, o.Name) {
 			d.Overrides = append(d.Overrides, o)
 		}
 	}
+
 	for _, c := range n.children {
 		d.Children = append(d.Children, a.replica(c))
 	}
+
 	return d
 }
 
@@ -434,11 +497,13 @@ func (m *Manager) setGraph(a *app, g *model.Graph) []error {
 	if g == nil {
 		return []error{i18n.Errorf("change the graph of %s: no graph was given", a.name)}
 	}
+
 	next := &app{graph: g}
 	instances := m.Instances(a.name)
 	if errs := next.misplacedRoots(instances); errs != nil {
 		return wrap(i18n.Textf("change the graph of %s", a.name), errs)
 	}
+
 	for _, i := range a.breadth(a.roots) {
 		n := &a.nodes[i]
 		if g.IsMachine(g.Component(n.decl.Component)) != n.machine {
@@ -446,24 +511,29 @@ func (m *Manager) setGraph(a *app, g *model.Graph) []error {
 				"while it exists", a.name, n.path)}
 		}
 	}
+
 	all := a.breadth(a.roots)
 	markOutdated := a.trackValues(all)
 	a.pinVersions(all)
 	a.graph = g
 	a.parts = nil
 	a.instances = nil
+
 	err := a.drawPorts(all, m.settings.forbidden)
 	markOutdated()
 	if err != nil {
 		return []error{i18n.Errorf("change the graph of %s: %w", a.name, err)}
 	}
+
 	m.touch(a)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
+
 	for h := range a.hosts {
 		if a.hosts[h].node >= 0 && a.hosts[h].model != "" {
 			m.sendModel(a, int32(h), true)
 		}
 	}
+
 	return nil
 }
 
@@ -475,19 +545,25 @@ func (m *Manager) delete(a *app) error {
 				a.name, a.nodes[d].path, a.nodes[d].state.String())
 		}
 	}
+
 	delete(m.apps, a.name)
 	m.forgetOwner(owner{app: a.name})
+
 	for _, h := range a.hosts {
 		a.gens = max(a.gens, h.gen)
 	}
+
 	if a.gens > 0 {
 		// importers ignore these generations now; a new application with this name continues after them (MS-60)
 		m.gens[a.name] = a.gens
 	}
+
 	m.unbindFrom(a.name)
+
 	if m.online {
 		m.do(fsm.Unbind{To: message.Manager(a.name)})
 	}
+
 	m.do(DropApplication{App: a.name})
 	m.do(AppChanged{App: a.name, Kind: Deleted, ID: m.corr})
 	return nil

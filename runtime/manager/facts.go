@@ -10,9 +10,11 @@ import (
 // setGoal records the state that was requested of an instance. Those below it follow it down (LC-42).
 func (a *app) setGoal(i int32, wanted lifecycle.State) {
 	a.nodes[i].goal = wanted
+
 	if wanted == lifecycle.DeployedStarted {
 		return
 	}
+
 	for _, d := range a.below(i) {
 		if n := &a.nodes[d]; wanted == lifecycle.NotDeployed || (n.goal == lifecycle.DeployedStarted && !n.machine) {
 			n.goal = wanted
@@ -46,6 +48,7 @@ func (a *app) leaving(i int32) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -59,6 +62,7 @@ func (a *app) count(component string, tops ...int32) (sum int) {
 			sum += a.count(component, n.children...)
 		}
 	}
+
 	return sum
 }
 

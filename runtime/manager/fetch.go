@@ -19,6 +19,7 @@ func (m *Manager) fetchAhead(a *app, previous map[string][]message.File) (checks
 		component string
 		behind    bool // the instance has not even got the former files
 	}
+
 	worth := map[change]bool{}
 	leaving := a.leavingPaths()
 	versions := &Versions{graph: a.graph, recipes: previous}
@@ -26,12 +27,14 @@ func (m *Manager) fetchAhead(a *app, previous map[string][]message.File) (checks
 		if h := &a.hosts[k]; h.node < 0 || h.protocol < message.SourcesProtocol || !a.reachable(k) || !m.ready(a, k) {
 			continue
 		}
+
 		paths := map[string]string{} // one for each component
 		for _, i := range a.scope(k) {
 			n := &a.nodes[i]
 			if n.state == lifecycle.NotDeployed || !a.keepsVersion(i) || leaving[n.path] {
 				continue
 			}
+
 			c := change{n.decl.Component, n.version.Files != versions.Of(n.path, a.find).Files}
 			if _, known := worth[c]; !known && c.behind {
 				worth[c] = worthFetching(a.files(c.component), nil)
@@ -39,15 +42,18 @@ func (m *Manager) fetchAhead(a *app, previous map[string][]message.File) (checks
 				worth[c] = worthFetching(a.files(c.component),
 					inherited(a.graph, previous, a.graph.Component(c.component)))
 			}
+
 			if worth[c] {
 				paths[c.component] = n.path
 			}
 		}
+
 		for _, component := range slices.Sorted(maps.Keys(paths)) {
 			fetch := &message.FilesFetch{Path: paths[component], Files: a.files(component)}
 			checks = append(checks, m.askAhead(a, k, fetch, "", waiter{}))
 		}
 	}
+
 	return checks
 }
 
@@ -59,11 +65,13 @@ func worthFetching(now, before []message.File) bool {
 	for _, f := range before {
 		known[f.SHA256] = true
 	}
+
 	var weight int64
 	for _, f := range now {
 		if !known[f.SHA256] && strings.HasPrefix(f.Name, filesFolder) {
 			weight += f.Size + perFile
 		}
 	}
+
 	return weight >= minimum
 }

@@ -27,6 +27,7 @@ func formatIsRead(t *testing.T, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	lines := strings.Fields(string(text))
 	data := make([][]byte, len(lines))
 	for i, line := range lines {
@@ -35,33 +36,40 @@ func formatIsRead(t *testing.T, file string) {
 			t.Fatal(err)
 		}
 	}
+
 	j, err := manager.DecodeJournal(data[0])
 	if err != nil || len(j.Damaged()) > 0 {
 		t.Fatalf("%v, damaged %v", err, j.Damaged())
 	}
+
 	m := manager.Restore(manager.Config{Epoch: "n"}, j)
 	same := busy()
 	if !reflect.DeepEqual(m.Statuses("app"), same.Statuses("app")) ||
 		!reflect.DeepEqual(m.Pendings("app"), same.Pendings("app")) {
 		t.Errorf("the journal is read as\n%+v\nnot\n%+v", m.Statuses("app"), same.Statuses("app"))
 	}
+
 	now := map[reflect.Type][]fsm.Event{}
 	for _, ev := range everyEvent() {
 		now[typeOf(ev)] = append(now[typeOf(ev)], ev)
 	}
+
 	for _, raw := range data[1:] {
 		ev, err := manager.DecodeEvent(raw)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		restored, found := ev.(manager.Restored) // its settings say that an earlier version decided the next steps
 		if found &&
 			!strings.Contains(fmt.Sprintf("%+v", restored), "{domain:d adopt:true pretend:true forbidden:[1 2]") {
 			t.Errorf("an event is read as %+v", ev)
 		}
+
 		for _, e := range now[typeOf(ev)] {
 			found = found || reflect.DeepEqual(e, ev)
 		}
+
 		if !found {
 			t.Errorf("an event is read as %+v", ev)
 		}
@@ -83,12 +91,14 @@ func TestEarlierDecisionsAreReplayed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	words := strings.Fields(string(text))
 	data, _ := base64.StdEncoding.DecodeString(words[0]) // a mistake shows when it is decoded
 	j, err := manager.DecodeJournal(data)
 	if err != nil || len(j.Damaged()) > 0 {
 		t.Fatalf("%v, damaged %v", err, j.Damaged())
 	}
+
 	d := &tester{m: manager.Restore(manager.Config{Epoch: "n", Pretend: true}, j)}
 	for step := range slices.Chunk(words[1:], 2) {
 		data, _ := base64.StdEncoding.DecodeString(step[1])
@@ -99,9 +109,11 @@ func TestEarlierDecisionsAreReplayed(t *testing.T) {
 		}
 		d.step(ev)
 	}
+
 	if s, _ := d.m.Status("app", "/lb-vm"); s.MachineID != "second" || !strings.HasSuffix(d.paths(), "/noted") {
 		t.Errorf("the machine is %q, the instances are %s", s.MachineID, d.paths())
 	}
+
 	d.step(d.m.Restored())
 	d.step(manager.Do{ID: "long", App: "app", Op: manager.RunCommand{Command: "long"}})
 	d.do(manager.SetRule{Do: manager.Thaw})
@@ -118,12 +130,14 @@ func TestDecisionsWithoutBrakesAreReplayed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	snapshot, want, _ := strings.Cut(string(text), "\n")
 	data, _ := base64.StdEncoding.DecodeString(snapshot) // a mistake shows when it is decoded
 	j, err := manager.DecodeJournal(data)
 	if err != nil || len(j.Damaged()) > 0 {
 		t.Fatalf("%v, damaged %v", err, j.Damaged())
 	}
+
 	m := manager.Restore(manager.Config{Epoch: "n", Pretend: true}, j)
 	for want != "" {
 		line, rest, _ := strings.Cut(want, "\n")
@@ -132,11 +146,13 @@ func TestDecisionsWithoutBrakesAreReplayed(t *testing.T) {
 		if err != nil {
 			t.Fatalf("not decided again: %s", line)
 		}
+
 		data, _ := base64.StdEncoding.DecodeString(encoded)
 		ev, err := manager.DecodeEvent(data)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var got strings.Builder
 		for _, e := range m.Step(now, ev) {
 			switch e := e.(type) {
@@ -146,6 +162,7 @@ func TestDecisionsWithoutBrakesAreReplayed(t *testing.T) {
 				fmt.Fprintln(&got, ">", e.ID, e.Command, e.Lines, e.Error != "")
 			}
 		}
+
 		var same bool
 		want, same = strings.CutPrefix(rest, got.String())
 		if !same {

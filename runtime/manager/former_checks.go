@@ -13,10 +13,12 @@ func (m *Manager) confirm(a *app, op Confirm) {
 	if m.settings.since(formatBarriers) {
 		return
 	}
+
 	list := m.appendImporters(nil, a, func(string, model.Import) bool { return true }, "")
 	if list != nil && !op.Importers {
 		list = a.startedSoftware(a.breadth(a.roots), "")
 	}
+
 	m.askAgents(list, waiter{})
 	a.version++
 }
@@ -32,6 +34,7 @@ func (m *Manager) askAgents(list []appNode, by waiter) (checks []check) {
 		}
 		checks = append(checks, check{App: imp.app.name, ID: sent[agent], Path: n.path})
 	}
+
 	return checks
 }
 
@@ -44,6 +47,7 @@ func (a *app) startedSoftware(from []int32, except string) (list []appNode) {
 			list = append(list, appNode{a, i})
 		}
 	}
+
 	return list
 }
 
@@ -54,12 +58,14 @@ func (w *rolloutWorld) AskExporters(top int32) []check {
 	if m.importers(a, top) == nil {
 		return nil
 	}
+
 	answered := ""
 	if m.cause != nil && m.cause.From.App == a.name {
 		if _, ok := m.cause.Body.(*message.RequestResult); ok {
 			answered = m.cause.From.Scope
 		}
 	}
+
 	return m.askAgents(a.startedSoftware(a.below(top), answered), waiter{})
 }
 

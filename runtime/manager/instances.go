@@ -45,11 +45,13 @@ func (a *app) missingExport(i int32) string {
 			}
 		}
 	}
+
 	for _, imp := range a.graph.Imports(a.graph.Component(a.nodes[i].decl.Component)) {
 		if !imp.Optional && (imp.External || !exported[imp.Prefix]) {
 			return imp.Prefix
 		}
 	}
+
 	return ""
 }
 
@@ -70,10 +72,12 @@ func (a *app) busy() bool {
 			return true
 		}
 	}
+
 	for _, r := range a.asked { // whether there is one does not depend on the order
 		if a.reachable(r.host) {
 			return true
 		}
 	}
+
 	return false
 }

@@ -20,6 +20,7 @@ func (m *Manager) Journal() *Journal { return &Journal{kept: m.memory.clone()} }
 func Restore(c Config, j *Journal) *Manager {
 	m := &Manager{cfg: c.filled(), seqs: map[message.Target]uint64{}}
 	m.ids = message.NewIDs(c.Epoch, 0)
+
 	if j == nil {
 		m.settings = m.cfg.settings()
 		m.apps = map[string]*app{}
@@ -27,7 +28,9 @@ func Restore(c Config, j *Journal) *Manager {
 	} else {
 		m.memory = j.kept.clone()
 	}
+
 	m.whole()
+
 	for _, a := range m.apps { // a sum, so the order does not matter
 		for k := range a.hosts {
 			if a.hosts[k].drain != nil {
@@ -35,6 +38,7 @@ func Restore(c Config, j *Journal) *Manager {
 			}
 		}
 	}
+
 	return m
 }
 
@@ -52,14 +56,17 @@ func (m *memory) whole() {
 	if m.hints == nil {
 		m.hints = map[string][]owner{}
 	}
+
 	if m.gens == nil {
 		m.gens = map[string]int{}
 	}
+
 	for _, a := range m.apps { // the order does not matter
 		for i := range a.nodes {
 			a.nodes[i].imports = nil
 			a.nodes[i].regained = false
 		}
+
 		for k := range a.hosts {
 			a.hosts[k].missed = 0
 		}
@@ -76,9 +83,11 @@ func (j *Journal) Damaged() []string {
 	if j == nil {
 		return nil
 	}
+
 	var list []string
 	for _, d := range j.kept.damaged {
 		list = append(list, fmt.Sprintf("the application %s: %s", d.app, d.reason))
 	}
+
 	return list
 }

@@ -16,36 +16,43 @@ func (m *Manager) createMachine(a *app, i int32) error {
 	if h.acquired || h.machineID != "" {
 		return nil
 	}
+
 	if above := a.machineAbove(i); above >= 0 {
 		if outer := &a.nodes[a.hosts[above].node]; outer.state != lifecycle.DeployedStarted {
 			return i18n.Errorf("deploy %s: the machine that it runs on, %s, is %s; deploy that first",
 				n.path, outer.path, outer.state.String())
 		}
 	}
+
 	if m.hasStray(a.name, n.path) {
 		return i18n.Errorf("deploy %s: its previous machine still exists; try again in a moment", n.path)
 	}
+
 	c, err := m.choose(a, i)
 	if err != nil {
 		return i18n.Errorf("deploy %s: %w", n.path, err)
 	}
+
 	h.choice = c
 	h.acquired = true
 	h.creating = true
 	h.ready = false
 	h.corr = m.corr
 	h.needsSetup = m.settings.since(formatSetup)
+
 	h.gen = max(h.gen, a.gens) + 1
 	if f, there := m.unclaimed(a, n.host); there {
 		h.made = f.Gen // its target finds it by that
 	} else {
 		h.made = h.gen
 	}
+
 	h.missed = 0
 	h.model = ""
 	h.epoch = ""
 	m.moveMachine(a, i, lifecycle.Deploying, "on request", nil)
 	m.do(CreateMachine{a.machine(n.host)})
+
 	return nil
 }
 
@@ -57,14 +64,17 @@ func (a *app) machine(k int32) Machine {
 	if n.surge {
 		x.SurgeOf = n.copyOf
 	}
+
 	if root := a.root(h.node); root != h.node {
 		x.Below = a.hostOf(root).address
 	}
+
 	if h.choice != nil {
 		x.Target = h.choice.target
 		x.Handler = h.choice.handler
 		x.Properties = h.choice.properties
 	}
+
 	return x
 }
 
@@ -76,9 +86,11 @@ func (m *Manager) moveMachine(a *app, i int32, to lifecycle.State, cause i18n.Te
 	n.since = m.now
 	n.failure = f
 	m.touch(a)
+
 	if from == lifecycle.Problem || to == lifecycle.Problem {
 		m.touchUsers(a.name)
 	}
+
 	m.do(Changed{App: a.name, Path: n.path, From: from, To: to, Cause: cause, Failure: f, ID: m.corr})
 }
 
@@ -100,11 +112,13 @@ func (m *Manager) created(a *app, k int32, ev MachineCreated) {
 	if !h.creating {
 		return
 	}
+
 	m.dirty = true
 	m.corr = h.corr
 	h.creating = false
 	h.machineID = ev.MachineID
 	a.version++
+
 	n := &a.nodes[h.node]
 	switch {
 	case ev.Error == "" && n.state == lifecycle.Undeploying:
@@ -140,10 +154,12 @@ func (m *Manager) delayed(a *app, k int32, text i18n.Text) {
 		m.explainSilence(a, k, lifecycle.Unplaced, i18n.Textf("its engine says: %s", text))
 		return
 	}
+
 	if a.unheard(k) {
 		m.moveMachine(a, h.node, lifecycle.Problem, "its agent does not start", m.failure(StartMachine, text))
 		return
 	}
+
 	operation := map[lifecycle.State]string{
 		lifecycle.Deploying:   lifecycle.CreateMachine,
 		lifecycle.Undeploying: EndMachine,
@@ -152,6 +168,7 @@ func (m *Manager) delayed(a *app, k int32, text i18n.Text) {
 	if operation == "" || h.setupFailed() || (n.failure != nil && n.failure.Message == text.String()) {
 		return
 	}
+
 	m.corr = h.corr
 	n.failure = m.failure(operation, text)
 	m.touch(a)
@@ -173,6 +190,7 @@ func (m *Manager) undeployMachine(a *app, i int32, how pace) {
 	if h.corr != "" {
 		m.finished(a, k, message.Cancelled, "it is undeployed instead")
 	}
+
 	h.before = a.nodes[i].state
 	h.corr = m.corr
 	h.ending = false
@@ -194,6 +212,7 @@ func (m *Manager) withdrawExports(a *app, k int32) {
 // advance terminates the machines inside this one, the deepest first, then this one (LC-82.2, D-19).
 func (m *Manager) advance(a *app, k int32) {
 	h := &a.hosts[k]
+
 	if inner := a.deepestMachine(k); inner >= 0 {
 		if n := &a.nodes[a.hosts[inner].node]; n.state != lifecycle.Undeploying {
 			in := &a.hosts[inner]
@@ -205,8 +224,10 @@ func (m *Manager) advance(a *app, k int32) {
 			m.retire(a, inner)
 			m.advance(a, inner)
 		}
+
 		return
 	}
+
 	switch {
 	case h.creating || h.ending: // wait for the event of the target
 	case h.drain != nil:
@@ -229,6 +250,7 @@ func (a *app) deepestMachine(k int32) int32 {
 			}
 		}
 	}
+
 	return best
 }
 
@@ -238,24 +260,30 @@ func (m *Manager) terminated(a *app, k int32, text i18n.Text) {
 	if !h.ending {
 		return
 	}
+
 	m.dirty = true
 	m.corr = h.corr
 	h.ending = false
+
 	if text == "" {
 		m.release(a, k, ending{reason: "its machine was terminated"})
 		return
 	}
+
 	for r := k; r >= 0; r = a.machineAbove(a.hosts[r].node) {
 		outer := &a.hosts[r]
 		if a.nodes[outer.node].state != lifecycle.Undeploying {
 			break
 		}
+
 		m.setDrain(a, r, nil)
-		outer.renewed = 0     // new requests go to the machine that still exists
+		outer.renewed = 0 // new requests go to the machine that still exists
+
 		if outer.needsSetup { // the termination cancelled its set-up
 			outer.ready = true
 			outer.before = lifecycle.Problem
 		}
+
 		m.moveMachine(a, outer.node, outer.before, "its machine could not be terminated",
 			m.failure(lifecycle.TerminateMachine, text))
 		m.finished(a, r, message.Failed, text)
@@ -274,13 +302,16 @@ func (m *Manager) release(a *app, k int32, end ending) {
 	if h.creating {
 		m.abandon(a, k)
 	}
+
 	m.withdrawScope(a, k, h.gen, false)
+
 	if h.epoch != "" {
 		h.markDead(h.epoch)
 	}
 	if m.settings.restarts { // it may still run on a node that is cut off
 		h.fence()
 	}
+
 	h.replays = replays{disks: h.replays.disks}
 	h.machineID = ""
 	h.address = ""
@@ -306,10 +337,12 @@ func (m *Manager) release(a *app, k int32, end ending) {
 	m.clear(a, a.scope(k), end)
 	m.dropWaiting(a, k, i18n.Textf("the machine %s is gone", a.nodes[h.node].path))
 	m.finished(a, k, message.Done, "")
+
 	above := a.machineAbove(h.node)
 	m.executeRemovals(a, h.node)
 	m.createNextMachine(a, k)
 	m.continueDescents(a)
+
 	if above >= 0 && a.nodes[a.hosts[above].node].state == lifecycle.Undeploying {
 		m.advance(a, above)
 	}
@@ -334,17 +367,26 @@ func (m *Manager) clear(a *app, list []int32, end ending) {
 		n.restarting = false
 		n.version = message.InstanceVersion{}
 		n.crashes = 0
+
 		if n.state == lifecycle.NotDeployed {
 			continue
 		}
+
 		from := n.state
 		n.state = lifecycle.NotDeployed
 		n.since = m.now
 		m.do(Changed{
-			App: a.name, Path: n.path, From: from, To: n.state, Failure: n.failure, ID: m.corr,
-			Cause: end.reason, died: end.died,
+			App:     a.name,
+			Path:    n.path,
+			From:    from,
+			To:      n.state,
+			Failure: n.failure,
+			ID:      m.corr,
+			Cause:   end.reason,
+			died:    end.died,
 		})
 	}
+
 	m.touch(a)
 }
 
@@ -357,9 +399,11 @@ func (m *Manager) executeRemovals(a *app, i int32) {
 			}
 		}
 	}
+
 	if !a.nodes[i].used {
 		return
 	}
+
 	for p := a.nodes[i].parent; p >= 0; {
 		above := a.nodes[p].parent
 		if a.nodes[p].dying {
@@ -377,16 +421,21 @@ func (m *Manager) withdrawScope(a *app, k int32, gen int, lost bool) {
 	if a.hosts[k].model == "" {
 		return // without a model the agent published nothing
 	}
+
 	m.barrier.Remove(a.member(k))
+
 	for _, i := range a.deepestFirst(a.scope(k)) {
 		path := a.nodes[i].path
+
 		if lost && a.keepsLost(i) {
 			continue
 		}
+
 		prefixes, outside := a.prefixes(i)
 		for _, p := range prefixes {
 			m.withdraw(a.name, p, path, gen, false)
 		}
+
 		if outside {
 			m.withdraw(a.name, a.descriptor.ExportsPrefix, path, gen, true)
 		}
@@ -417,6 +466,7 @@ func (m *Manager) rejectWaiting(a *app, k int32, reason i18n.Text) {
 			m.do(Finished{ID: w.corr, App: a.name, Path: w.about(), Outcome: message.Rejected, Reason: reason})
 		}
 	}
+
 	h.waiting = later
 }
 
@@ -428,6 +478,7 @@ func (m *Manager) check() {
 	if was && !m.cutOff {
 		m.allowReconnect()
 	}
+
 	var found []MissedHeartbeats
 	for _, name := range m.names() {
 		a := m.apps[name]
@@ -437,11 +488,13 @@ func (m *Manager) check() {
 			}
 		}
 	}
+
 	if found != nil {
 		l := HeartbeatTimeout{Machines: found}
 		m.do(l)
 		m.heartbeatsMissed(l)
 	}
+
 	m.behind = false
 	m.endStrays()
 }
@@ -469,17 +522,22 @@ func (m *Manager) silent(a *app, h *host) bool {
 		h.missed = 0
 		return false
 	}
+
 	if !m.online || m.blocked || m.behind {
 		return false
 	}
+
 	h.missed++
+
 	if state != lifecycle.Problem {
 		return h.missed > tolerated
 	}
+
 	// at growing intervals, because the machine may have ended after its agent said goodbye
 	if h.machineID != "" && h.missed&(h.missed-1) == 0 {
 		m.do(QueryMachine{a.machine(a.nodes[h.node].host)})
 	}
+
 	return !m.cutOff && h.withdrawable() && h.missed > tolerated+m.grace(h)
 }
 
@@ -490,6 +548,7 @@ func (m *Manager) heartbeatsMissed(l HeartbeatTimeout) {
 		if a == nil {
 			continue
 		}
+
 		i, ok := a.paths[s.Path]
 		switch {
 		case !ok || !a.nodes[i].machine:
@@ -510,6 +569,7 @@ func (m *Manager) setProblem(a *app, k int32, reason i18n.Text) {
 	h := &a.hosts[k]
 	m.corr = ""
 	m.moveMachine(a, h.node, lifecycle.Problem, reason, m.failure("heartbeat", reason))
+
 	if h.machineID != "" {
 		m.do(QueryMachine{a.machine(k)})
 	}
@@ -532,9 +592,11 @@ func (m *Manager) seenMachine(a *app, k int32, r Running) {
 	case h.looking && h.model != "":
 		m.send(a, k, &message.InstancesSend{}, "")
 	}
+
 	if r == IsRunning && state == lifecycle.Problem && a.nodes[h.node].unplaced() {
 		m.explainSilence(a, k, "", "its engine runs it again, but its agent has not answered yet")
 	}
+
 	if h.looking {
 		h.looking = false
 		m.dirty = true

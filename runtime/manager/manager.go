@@ -130,6 +130,7 @@ func (c Config) filled() Config {
 	if c.Tolerated <= 0 {
 		c.Tolerated = 2
 	}
+
 	if c.Grace <= 0 {
 		c.Grace = time.Duration(c.Tolerated+1) * c.CheckEvery
 	}
@@ -139,6 +140,7 @@ func (c Config) filled() Config {
 	if c.ForbiddenPorts == nil {
 		c.ForbiddenPorts = model.ForbiddenPorts
 	}
+
 	return c
 }
 
@@ -149,6 +151,7 @@ func (m *Manager) Clone() *Manager {
 	c.seqs = maps.Clone(m.seqs)
 	c.out = nil
 	c.cause = nil
+
 	return &c
 }
 
@@ -158,9 +161,11 @@ func (m *memory) clone() memory {
 	for name, a := range m.apps {
 		c.apps[name] = a.clone()
 	}
+
 	c.barrier = m.barrier.Clone()
 	c.seen = maps.Clone(m.seen)
 	c.past = maps.Clone(m.past)
+
 	// the values are replaced, never changed
 	c.templates = maps.Clone(m.templates)
 	c.targets = maps.Clone(m.targets)
@@ -170,6 +175,7 @@ func (m *memory) clone() memory {
 	c.strays = slices.Clone(m.strays)
 	c.withdrawals = slices.Clip(m.withdrawals)
 	c.damaged = slices.Clip(m.damaged)
+
 	return c
 }
 
@@ -190,21 +196,28 @@ func (m *Manager) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	clear(m.out)
 	m.out = append(m.out[:0], fsm.Save{})
 	m.take(ev)
+
 	if m.dirty {
 		m.continueWaits()
 	}
+
 	m.react()
+
 	if m.dirty && m.settings.since(formatBarriers) && !m.onlyImports {
 		m.continueJobs() // steps and rules may have changed them
 		m.askAfterRules()
 	}
+
 	if m.dirty && m.settings.since(formatCalm) {
 		m.expirePushes()
 	}
+
 	m.cause = nil
+
 	if !m.dirty {
 		return m.out[1:]
 	}
+
 	return m.out
 }
 
@@ -293,6 +306,7 @@ func (m *Manager) withHost(name, path string, gen int, f func(a *app, h int32)) 
 	if a == nil {
 		return
 	}
+
 	if i, ok := a.paths[path]; ok && a.nodes[i].machine && a.hosts[a.nodes[i].host].made == gen {
 		f(a, a.nodes[i].host)
 	}
@@ -302,14 +316,17 @@ func (m *Manager) withHost(name, path string, gen int, f func(a *app, h int32)) 
 // connection.
 func (m *Manager) setOnline(online bool) {
 	m.blocked = false
+
 	if m.online != online {
 		m.online = online
 		m.since = m.now
 		m.dirty = true
+
 		if online {
 			m.allowReconnect()
 			m.barrier = barrier.Barrier{} // questions may be lost
 		}
+
 		for _, a := range m.apps { // each is marked, in any order
 			if slices.ContainsFunc(a.hosts, func(h host) bool { return h.model != "" }) {
 				a.version++ // see Manager.Barrier
@@ -345,13 +362,20 @@ func (m *Manager) do(e fsm.Effect) { m.out = append(m.out, e) }
 
 func (m *Manager) envelope(id string, body message.Body, corr string, seq uint64) *message.Envelope {
 	e := &message.Envelope{
-		ID: id, Type: body.Type(), Time: m.now, Domain: m.settings.domain, Corr: corr, Body: body,
-		From: message.From{Kind: message.FromManager, Epoch: m.cfg.Epoch, Seq: seq},
+		ID:     id,
+		Type:   body.Type(),
+		Time:   m.now,
+		Domain: m.settings.domain,
+		Corr:   corr,
+		Body:   body,
+		From:   message.From{Kind: message.FromManager, Epoch: m.cfg.Epoch, Seq: seq},
 	}
+
 	if m.cause != nil {
 		e.Cause = m.cause.ID
 		e.Trace = m.cause.Trace
 	}
+
 	return e
 }
 
@@ -375,17 +399,21 @@ func (m *Manager) known(id string) bool {
 	if _, ok := m.seen[id]; ok {
 		return true
 	}
+
 	if _, ok := m.past[id]; ok {
 		return true
 	}
+
 	if m.seen == nil {
 		m.seen = make(map[string]struct{}, len(m.past)) // it will hold as many
 	}
+
 	m.seen[id] = struct{}{}
 	if len(m.seen) >= remembered {
 		m.past = m.seen
 		m.seen = nil
 	}
+
 	return false
 }
 
@@ -401,9 +429,11 @@ func (m *Manager) operate(d Do) []error {
 	if c, ok := d.Op.(Create); ok {
 		return m.create(d.App, c)
 	}
+
 	if errs, mine := m.operateGlobal(d); mine {
 		return errs
 	}
+
 	a := m.apps[d.App]
 	if a == nil {
 		if i := m.damageOf(d.App); i >= 0 {
@@ -411,7 +441,9 @@ func (m *Manager) operate(d Do) []error {
 		}
 		return []error{i18n.Errorf("%s: there is no application %q; create it first", operation.Name(d.Op), d.App)}
 	}
+
 	m.noteOperation(a, d)
+
 	switch op := d.Op.(type) {
 	case Request:
 		return one(m.request(a, op.Path, op.State))
@@ -444,6 +476,7 @@ func (m *Manager) operate(d Do) []error {
 	case StartAlone, Weigh, Watch:
 		return one(i18n.Errorf("%s: it can only be a step of a rollout", operation.Name(op)))
 	}
+
 	return m.operateRare(a, d.Op)
 }
 
@@ -489,6 +522,7 @@ func (m *Manager) operateRare(a *app, op Op) []error {
 	case GatherLogs:
 		return m.sendNow(a, op.Path, &message.LogsGather{MaxBytes: op.MaxBytes, Since: op.Since})
 	}
+
 	return nil
 }
 
@@ -520,6 +554,7 @@ func (m *Manager) operateGlobal(d Do) (errs []error, mine bool) {
 			return nil, true
 		}
 	}
+
 	return nil, false
 }
 

@@ -26,13 +26,16 @@ type tester struct {
 
 func newTester(t testing.TB, app *model.Application) *tester {
 	t.Helper()
+
 	d := &tester{
 		m:   manager.New(manager.Config{Epoch: "m", Pretend: true}),
 		now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
 	}
+
 	if errs := d.do(manager.Create{Template: app}); errs != nil {
 		t.Fatal(errs)
 	}
+
 	return d
 }
 
@@ -81,9 +84,11 @@ func TestRandomPorts(t *testing.T) {
 	if got := ports(d); got != want {
 		t.Errorf("MOD-121: %s", got)
 	}
+
 	if errs := d.do(manager.Remove{Path: "/vm/d1"}); errs != nil {
 		t.Fatal(errs)
 	}
+
 	add := manager.Add{Parent: "/vm", Instance: &model.Instance{Name: "d3", Component: "Db"}}
 	fixed := manager.Add{Parent: "/vm", Instance: &model.Instance{
 		Name: "d4", Component: "Db", Overrides: []model.Override{{Name: "Db.port", Value: "10001"}},
@@ -96,6 +101,7 @@ func TestRandomPorts(t *testing.T) {
 			t.Fatal(errs)
 		}
 	}
+
 	want = "/vm/d2 port=10001, /vm/web a=10002, /vm/web b=10003, /vm/d3 port=10000, /vm/d4 port=10004, /vm/d5 port=777, " +
 		"/other/db port=10000, /copy/d2 port=10000, /copy/web a=10001, /copy/web b=10002, /copy/d3 port=10003, " +
 		"/copy/d4 port=10004, /copy/d5 port=777"
@@ -110,12 +116,15 @@ func TestRename(t *testing.T) {
 	if errs := d.do(manager.Rename{Path: "/tc-vm-1", Name: "front"}); errs != nil {
 		t.Fatal(errs)
 	}
+
 	if got := d.paths(); got != "/db-vm /db-vm/mysql /front /front/tomcat /lb-vm /lb-vm/apache" {
 		t.Errorf("LC-70: %s", got)
 	}
+
 	if i := model.Find(d.m.Instances("app"), "/front/tomcat"); i == nil {
 		t.Error("LC-70: the model does not follow")
 	}
+
 	for _, op := range []manager.Rename{
 		{Path: "/front", Name: "lb-vm"}, {Path: "/front", Name: "a/b"}, {Path: "/front"}, {Path: "/nowhere", Name: "x"},
 	} {
@@ -123,6 +132,7 @@ func TestRename(t *testing.T) {
 			t.Errorf("LC-70: %+v is answered %v", op, errs)
 		}
 	}
+
 	d.do(manager.Request{Path: "/front", State: lifecycle.DeployedStarted})
 	if errs := d.do(manager.Rename{Path: "/front/tomcat", Name: "x"}); len(errs) != 1 ||
 		!strings.Contains(errs[0].Error(), "undeploy it first") {
@@ -133,6 +143,7 @@ func TestRename(t *testing.T) {
 // MOD-93 to MOD-97: an application that is not valid is refused with every reason.
 func TestCreateRefuses(t *testing.T) {
 	g := fsmtest.Graph("VM target", "Db < VM", "Loose")
+
 	tests := []struct {
 		tree  []*model.Instance
 		words []string
@@ -145,6 +156,7 @@ func TestCreateRefuses(t *testing.T) {
 		},
 		{append(fsmtest.Tree("/vm VM"), fsmtest.Tree("/vm VM")...), []string{"two instances have the path /vm"}},
 	}
+
 	for _, test := range tests {
 		m := manager.New(manager.Config{})
 		effects := m.Step(time.Time{}, manager.Do{
@@ -152,11 +164,13 @@ func TestCreateRefuses(t *testing.T) {
 			App: "app",
 			Op:  manager.Create{Template: &model.Application{Graph: g, Instances: test.tree}},
 		})
+
 		a, ok := effects[len(effects)-1].(manager.Answer)
 		if !ok || len(a.Errors) != len(test.words) || m.Version("app") != 0 {
 			t.Errorf("answered %+v", effects)
 			continue
 		}
+
 		for i, words := range test.words {
 			if !strings.Contains(a.Errors[i].Error(), words) {
 				t.Errorf("MOD-95: %q does not say %q", a.Errors[i], words)
@@ -169,6 +183,7 @@ func TestCreateRefuses(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	d := newTester(t, fsmtest.Lamp())
 	d.do(manager.Request{Path: "/db-vm", State: lifecycle.DeployedStarted})
+
 	tests := []struct {
 		op    manager.Op
 		words string
@@ -196,11 +211,13 @@ func TestRefusals(t *testing.T) {
 		{manager.Cancel{ID: "none"}, "nothing of it is left to do"},
 		{manager.Create{Template: fsmtest.Lamp()}, "there is an application of that name already"},
 	}
+
 	for _, test := range tests {
 		if errs := d.do(test.op); len(errs) == 0 || !strings.Contains(errs[0].Error(), test.words) {
 			t.Errorf("%T is answered %v, want %q", test.op, errs, test.words)
 		}
 	}
+
 	d.step(manager.Do{ID: "x", App: "other", Op: manager.Request{Path: "/a"}})
 	if a := d.last[len(d.last)-1].(manager.Answer); len(a.Errors) != 1 ||
 		!strings.Contains(a.Errors[0].Error(), `there is no application "other"`) {
@@ -220,11 +237,13 @@ func TestDelete(t *testing.T) {
 func TestVersions(t *testing.T) {
 	d := newTester(t, fsmtest.Lamp())
 	v := d.m.Version("app")
+
 	s := d.m.Statuses("app")
 	d.step(fsm.Connected{})
 	if d.m.Version("app") != v || &d.m.Statuses("app")[0] != &s[0] {
 		t.Error("nothing changed, and yet it did")
 	}
+
 	d.do(manager.Request{Path: "/db-vm", State: lifecycle.DeployedStarted})
 	if d.m.Version("app") == v || s[0].State != lifecycle.NotDeployed ||
 		d.m.Statuses("app")[0].State != lifecycle.Deploying {
@@ -236,6 +255,7 @@ func TestVersions(t *testing.T) {
 func TestStrangers(t *testing.T) {
 	d := newTester(t, fsmtest.Lamp())
 	d.step(fsm.Connected{})
+
 	v := d.m.Version("app")
 	ids := message.NewIDs("s", 0)
 	for _, e := range []*message.Envelope{
@@ -267,6 +287,7 @@ func TestBulk(t *testing.T) {
 		Graph:     fsmtest.Graph("VM target", "Box < VM target", "Db < VM Box"),
 		Instances: fsmtest.Tree("/vm VM", "/vm/a Db", "/vm/box Box", "/vm/box/b Db"),
 	}
+
 	b := fsmtest.New(app)
 	do := func(op manager.Op) {
 		t.Helper()
@@ -275,6 +296,7 @@ func TestBulk(t *testing.T) {
 		}
 		b.Settle()
 	}
+
 	do(manager.DeployAndStart{})
 	from := len(b.Runs)
 	do(manager.StopAll{})
@@ -282,16 +304,19 @@ func TestBulk(t *testing.T) {
 	if got := strings.Join(b.Runs[from:], ", "); got != "stop /vm/a, stop /vm/box/b" {
 		t.Errorf("D-14: %s", got)
 	}
+
 	do(manager.StopAll{Path: "/vm/box"})
 	do(manager.UndeployAll{Path: "/vm/a"})
 	if got := b.State("/vm/a"); got != lifecycle.NotDeployed {
 		t.Errorf("LC-65: /vm/a is %s", got)
 	}
+
 	from = len(b.Runs)
 	do(manager.StopAll{})
 	if len(b.Runs) != from {
 		t.Errorf("LC-65: to stop what is not there runs %v", b.Runs[from:])
 	}
+
 	do(manager.UndeployAll{})
 	for _, s := range b.Manager.Statuses(fsmtest.App) {
 		if s.State != lifecycle.NotDeployed {
@@ -309,6 +334,7 @@ func big(machines int) *model.Application {
 		}
 		app.Instances = append(app.Instances, root)
 	}
+
 	return app
 }
 
@@ -319,6 +345,7 @@ func started(b *testing.B, machines int) (*manager.Manager, time.Time) {
 	m.Step(now, manager.Do{ID: "1", App: "app", Op: manager.Create{Template: big(machines)}})
 	m.Step(now, manager.Do{ID: "2", App: "app", Op: manager.DeployAndStart{}})
 	b.ReportAllocs()
+
 	return m, now
 }
 
@@ -333,10 +360,12 @@ func changes(b *testing.B, machines int) {
 	var before, after runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
+
 	m, now := started(b, machines)
 	runtime.GC()
 	runtime.ReadMemStats(&after)
 	defer b.ReportMetric((float64(after.HeapAlloc)-float64(before.HeapAlloc))/(1<<20), "MiB")
+
 	ids := message.NewIDs("a", 0)
 	n := 0
 	for b.Loop() {
@@ -351,10 +380,12 @@ func changes(b *testing.B, machines int) {
 
 func BenchmarkHeartbeat(b *testing.B) {
 	m, now := started(b, 1000)
+
 	e := &message.Envelope{
 		ID: "x", Domain: "default", From: message.From{Kind: "agent", App: "app", Scope: "/vm7", Epoch: "e"},
 		Body: &message.AgentHeartbeat{ModelRevision: 1},
 	}
+
 	for b.Loop() {
 		m.Step(now, fsm.Delivered{Msg: e})
 	}
@@ -369,6 +400,7 @@ func BenchmarkStatuses(b *testing.B) {
 			ID: "x", Domain: "default", From: message.From{Kind: "agent", App: "app", Scope: "/vm7", Epoch: "e"},
 			Body: &message.InstanceChanged{Path: "/vm7/db1", Status: lifecycle.State(n % 5), StateSeq: n},
 		}})
+
 		if len(m.Statuses("app")) != 110_000 {
 			b.Fatal("statuses are missing")
 		}

@@ -15,29 +15,37 @@ func (m *Manager) delivered(e *message.Envelope) {
 	if a == nil || e.Domain != m.settings.domain || e.Expired(m.now) {
 		return
 	}
+
 	if e.From.Kind != message.FromAgent {
 		m.startRefused(a, e)
 		return
 	}
+
 	i, ok := a.paths[e.From.Scope]
 	if !ok || !a.nodes[i].machine {
 		return
 	}
+
 	m.cause = e
 	m.corr = e.Corr
+
 	if b, ok := e.Body.(*message.AgentHeartbeat); ok {
 		m.heartbeat(a, a.nodes[i].host, e.From.Epoch, b)
 		return
 	}
+
 	if !m.listens(a, a.nodes[i].host, e.From.Epoch) {
 		return
 	}
+
 	m.messageReceived(&a.hosts[a.nodes[i].host], e.Time)
+
 	// it has its own sequence number, so its id need not be remembered
 	if b, ok := e.Body.(*message.InstanceChanged); ok {
 		m.changed(a, i, b)
 		return
 	}
+
 	switch b := e.Body.(type) {
 	case *message.RequestResult:
 		m.once(e.ID, func() { m.result(a, a.nodes[i].host, b) })
@@ -126,28 +134,35 @@ func (m *Manager) alive(a *app, k int32, epoch string, b *message.AgentHeartbeat
 		}
 		m.touch(a)
 	}
+
 	if h.needsSetup {
 		m.earlyHeartbeat(a, k, epoch, b)
 		return
 	}
+
 	h.missed = 0
 	m.catchUp(a, k)
 	back := h.withdrawn
+
 	// unreachable for long, or adopted (D-22): its exports belong to a new generation
 	if back || n.state == lifecycle.NotDeployed {
 		h.gen = max(h.gen, a.gens) + 1
 		h.withdrawn = false
 	}
+
 	fresh := h.epoch != epoch
 	if fresh || h.unsure || n.state != lifecycle.DeployedStarted {
 		m.barrier.Reset(a.member(k))
 		h.jobs.current = false
 		m.touch(a)
 	}
+
 	if fresh {
 		m.registerProcess(a, k, epoch, b)
 	}
+
 	m.address(a, k, b.Address)
+
 	if n.state != lifecycle.DeployedStarted {
 		m.corr = h.corr
 		h.running = m.now
@@ -155,18 +170,21 @@ func (m *Manager) alive(a *app, k int32, epoch string, b *message.AgentHeartbeat
 		m.finished(a, k, message.Done, "")
 		m.corr = ""
 	}
+
 	if b.ModelRequired || back ||
 		((fresh || h.unsure) && (b.ModelRevision < h.revision || b.ModelDigest != a.digest(k))) {
 		m.sendModel(a, k, false)
 	} else if h.unsure {
 		m.remind(a, k)
 	}
+
 	if h.unsure {
 		h.unsure = false
 		m.dirty = true
 		a.version++
 		m.askAgain(a, k)
 	}
+
 	m.resumeReplay(a, k)
 	m.flush(a, k)
 }
@@ -187,6 +205,7 @@ func (m *Manager) registerProcess(a *app, k int32, epoch string, b *message.Agen
 	if h.epoch != "" {
 		h.markDead(h.epoch)
 	}
+
 	switch {
 	case !m.settings.since(formatReplays) || !h.otherDisk(epoch):
 	case b.ModelRequired:
@@ -194,19 +213,23 @@ func (m *Manager) registerProcess(a *app, k int32, epoch string, b *message.Agen
 	default: // an agent of another release, which has ignored the last messages
 		h.unsure = h.model != ""
 	}
+
 	h.epoch = epoch
+
 	if b.ModelRequired && h.model != "" {
 		m.withdrawScope(a, k, h.gen, false)
 		h.gen++
 		h.model = ""
 		a.nodes[h.node].imports = nil
 		a.nodes[h.node].stateSeq = 0
+
 		if m.settings.since(formatReplays) {
 			m.replay(a, k)
 		} else {
 			m.clear(a, a.scope(k)[1:], ending{reason: "its agent lost its journal"})
 		}
 	}
+
 	h.replays.moved = false
 }
 
@@ -216,14 +239,18 @@ func (m *Manager) address(a *app, k int32, address string) {
 	if h.address == address {
 		return
 	}
+
 	moved := h.address != "" && h.model != ""
 	h.address = address
 	h.moved = m.now
 	m.touch(a)
+
 	if !moved {
 		return
 	}
+
 	m.send(a, k, &message.ExportsResync{}, "")
+
 	for _, i := range a.below(h.node)[1:] { // recipes on the machines inside it receive its address
 		if n := &a.nodes[i]; n.machine && a.hosts[n.host].model != "" {
 			m.sendModel(a, n.host, true)
@@ -237,31 +264,39 @@ func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
 	if !ok {
 		m.reportedUnknown(a, a.nodes[root].host, b)
 	}
+
 	if !ok || a.nodes[i].host != a.nodes[root].host || b.StateSeq <= a.nodes[i].stateSeq {
 		return
 	}
+
 	n := &a.nodes[i]
 	n.stateSeq = b.StateSeq
+
 	agent := a.member(n.host)
 	m.onlyImports = m.barrier.Question(agent) != "" && n.state == b.Status && n.failure == nil && b.Problem == nil &&
 		n.needsRestart == b.NeedsRestart && !a.hosts[n.host].reporting // waits continue with the answer
 	m.barrier.Changed(agent)
 	a.endReporting(n.host)
 	m.touch(a)
+
 	if n.machine { // the manager owns its state, the agent its imports
 		n.imports = b.Imports
 		return
 	}
+
 	from := n.state
 	a.reportValues(i, b)
 	a.reportVersion(i, b)
+
 	if m.confirms(a) {
 		n.noteRegained(b.Status, b.Imports)
 	}
+
 	n.state = b.Status
 	n.imports = b.Imports
 	n.failure = n.failureAfter(b)
 	a.reportRestart(i, b.NeedsRestart)
+
 	if from != b.Status || b.Why.Kind == message.WhyRestarting {
 		n.since = m.now
 	}
@@ -271,13 +306,22 @@ func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
 	if b.Status == lifecycle.DeployedStarted && !n.shouldRun() && !a.leaving(i) { // it was adopted or restarted
 		n.goal = b.Status
 	}
+
 	m.do(Changed{
-		App: a.name, Path: n.path, From: from, To: b.Status, Why: b.Why, Failure: realFailure(b.Problem), ID: m.corr,
-		Said: m.cause.Time,
+		App:     a.name,
+		Path:    n.path,
+		From:    from,
+		To:      b.Status,
+		Why:     b.Why,
+		Failure: realFailure(b.Problem),
+		ID:      m.corr,
+		Said:    m.cause.Time,
 	})
+
 	if b.Status == lifecycle.NotDeployed && from != b.Status {
 		m.executeRemovals(a, i)
 	}
+
 	m.continueDescents(a)
 }
 
@@ -286,33 +330,47 @@ func (m *Manager) result(a *app, k int32, b *message.RequestResult) {
 	if m.known(b.Request) {
 		return // the request arrived twice, and so does its result
 	}
+
 	request := a.asked[b.Request]
 	delete(a.asked, b.Request)
 	a.version++ // see Status.Requested
+
 	if _, open := m.barrier.Open(b.Request); open {
 		m.dryRunAnswered(a, k, b.Request)
 	} else {
 		m.barrier.Changed(a.member(k))
 	}
+
 	if request.own {
 		m.touch(a)
 		m.wakeWaiter(request.waiter)
+
 		switch asked := request.body.(type) {
 		case *message.ProbeQuery:
 			m.rolling(a).QueryAnswered(asked, b)
 		case *message.FilesFetch:
 			a.rollout.FetchAnswered(b, asked.Path)
 		}
+
 		return
 	}
+
 	a.rollout.NoteResult(request.corr, b)
 	m.endRestart(a, b.Path)
+
 	if i, ok := a.paths[b.Path]; ok && b.Outcome == message.Rejected && b.Request == a.nodes[i].removal {
 		a.nodes[i].removing = false // the removal may be requested again
 	}
+
 	m.do(Finished{
-		ID: m.corr, App: a.name, Path: b.Path, Outcome: b.Outcome, Reason: b.Words(),
-		ExitCode: b.ExitCode, Took: b.Took, Interrupted: b.Interrupted,
+		ID:          m.corr,
+		App:         a.name,
+		Path:        b.Path,
+		Outcome:     b.Outcome,
+		Reason:      b.Words(),
+		ExitCode:    b.ExitCode,
+		Took:        b.Took,
+		Interrupted: b.Interrupted,
 	})
 }
 
@@ -323,6 +381,7 @@ func (m *Manager) removed(a *app, root int32, path, id string) {
 	if !ok || i == root || !a.nodes[i].removing || m.known(id) {
 		return
 	}
+
 	delete(a.asked, a.nodes[i].removal)
 	m.erase(a, i)
 }
@@ -361,11 +420,13 @@ func (m *Manager) sendModel(a *app, k int32, changed bool) {
 	if changed || h.revision == 0 {
 		h.revision++
 	}
+
 	if changed && !m.ready(a, k) {
 		h.waiting = slices.DeleteFunc(h.waiting, func(w waiting) bool { return w.what == waitingModel })
 		m.enqueue(h, waiting{what: waitingModel, corr: m.corr})
 		return
 	}
+
 	h.model = h.epoch
 	h.jobs.current = false
 	m.publish(a.agent(k), m.modelSet(a, k), m.corr)
@@ -377,18 +438,27 @@ func (m *Manager) modelSet(a *app, k int32) *message.ModelSet {
 	h := &a.hosts[k]
 	n := &a.nodes[h.node]
 	set := &message.ModelSet{
-		Revision: h.revision, Gen: h.gen, Graph: a.partFor(n.decl.Component), Root: a.tree(h.node, true),
-		Ancestors: a.ancestors(n.parent), ExternalPrefix: a.descriptor.ExportsPrefix,
-		ExternalExports: bareExports(a.descriptor.Exports), KeepValues: true, KeepVersions: a.inPlace,
-		Coordinated: h.protocol >= message.SyncProtocol,
+		Revision:        h.revision,
+		Gen:             h.gen,
+		Graph:           a.partFor(n.decl.Component),
+		Root:            a.tree(h.node, true),
+		Ancestors:       a.ancestors(n.parent),
+		ExternalPrefix:  a.descriptor.ExportsPrefix,
+		ExternalExports: bareExports(a.descriptor.Exports),
+		KeepValues:      true,
+		KeepVersions:    a.inPlace,
+		Coordinated:     h.protocol >= message.SyncProtocol,
 	}
+
 	if h.hasPreviousModel {
 		set.Graph = part(a.rollout.Previous().Graph, n.decl.Component)
 		set.Root = a.previousTree(n.path, set.Root)
 	}
+
 	for _, prefix := range sortedKeys(a.bindings) {
 		set.Bindings = append(set.Bindings, message.Binding{Prefix: prefix, Apps: a.bindings[prefix]})
 	}
+
 	return set
 }
 
@@ -397,14 +467,17 @@ func (a *app) ancestors(i int32) []message.Ancestor {
 	if i < 0 {
 		return nil
 	}
+
 	n := &a.nodes[i]
 	one := message.Ancestor{Path: n.path, Component: n.decl.Component}
 	if n.machine {
 		one.Address = a.hosts[n.host].address
 	}
+
 	for _, v := range model.ResolvedExports(a.graph, n.path, n.decl, a.addressOf(i), a.find) {
 		one.Exports = append(one.Exports, model.Variable{Name: v.Name, Value: v.Value})
 	}
+
 	return append(a.ancestors(n.parent), one)
 }
 
@@ -413,6 +486,7 @@ func bareExports(list []model.Export) []model.Export {
 	for i, e := range list {
 		out[i] = model.Export{Variable: e.Variable, Alias: e.Alias}
 	}
+
 	slices.SortFunc(out, func(x, y model.Export) int { return strings.Compare(x.Variable, y.Variable) })
 	return out
 }
@@ -431,6 +505,7 @@ func sortedKeys[V any](set map[string]V) []string {
 	for k := range set {
 		keys = append(keys, k)
 	}
+
 	slices.Sort(keys)
 	return keys
 }

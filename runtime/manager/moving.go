@@ -16,6 +16,7 @@ func (m *Manager) moveAgent(a *app, op MoveAgent) error {
 		return i18n.Errorf("switch the broker of %s of %s: the broker is not reachable; try again later",
 			op.Path, a.name)
 	}
+
 	m.publish(a.agent(k), &message.MessagingSwitch{Kind: op.Kind, Deadline: op.Deadline}, m.corr)
 	return nil
 }
@@ -26,6 +27,7 @@ func (m *Manager) loseAgent(a *app, op LoseAgent) error {
 	if err != nil {
 		return i18n.Errorf("mark the agent of %s of %s as lost: %w", op.Path, a.name, err)
 	}
+
 	m.setProblem(a, k, "messaging")
 	return nil
 }
@@ -39,5 +41,6 @@ func (a *app) runningAgent(path string) (int32, error) {
 	case a.nodes[i].state != lifecycle.DeployedStarted:
 		return 0, i18n.Errorf("the machine is %s: its agent does not run", a.nodes[i].state.String())
 	}
+
 	return a.nodes[i].host, nil
 }

@@ -22,6 +22,7 @@ func (m *Manager) request(a *app, path string, wanted lifecycle.State) error {
 		a.dropFromDescents(path)
 		return m.requestMachine(a, i, wanted, drained)
 	}
+
 	m.want(a, i, wanted)
 	return nil
 }
@@ -47,27 +48,34 @@ func (m *Manager) requestMachine(a *app, i int32, wanted lifecycle.State, how pa
 	case wanted == lifecycle.DeployedStarted && n.state == lifecycle.NotDeployed:
 		a.setGoal(i, wanted)
 		return m.createMachine(a, i)
+
 	case wanted == lifecycle.DeployedStarted && n.state == lifecycle.Problem && a.hostOf(i).setupFailed():
 		m.retrySetup(a, n.host)
 		return nil
+
 	case wanted == lifecycle.DeployedStarted &&
 		(n.state == lifecycle.Deploying || n.state == lifecycle.DeployedStarted):
 		reason := i18n.Textf("%s is %s already", n.path, n.state.String())
 		m.do(Finished{ID: m.corr, App: a.name, Path: n.path, Outcome: message.Noop, Reason: reason})
 		return nil
+
 	case wanted == lifecycle.NotDeployed &&
 		(n.state == lifecycle.Deploying || n.state == lifecycle.DeployedStarted || n.state == lifecycle.Problem):
 		a.setGoal(i, wanted)
 		m.undeployMachine(a, i, how)
 		return nil
+
 	case wanted == lifecycle.NotDeployed && n.state == lifecycle.NotDeployed:
 		return i18n.Errorf("undeploy %s: it is NOT_DEPLOYED already", n.path)
+
 	case wanted == lifecycle.DeployedStopped:
 		return i18n.Errorf("stop %s: it is a machine, which is never stopped; stop what is on it, or undeploy it",
 			n.path)
+
 	case n.state == lifecycle.Problem:
 		return i18n.Errorf("start %s: the machine is in PROBLEM; wait for its agent, or undeploy it first", n.path)
 	}
+
 	reason := i18n.Errorf("the machine is %s; wait until that is over", n.state.String())
 	return &RequestError{Request{Path: n.path, State: wanted}, reason}
 }
@@ -78,12 +86,14 @@ func (m *Manager) deployAndStart(a *app, path string) []error {
 	if !ok {
 		return []error{noInstance(path, "deploy and start %s: %s has no such instance", path, a.name)}
 	}
+
 	var errs []error
 	for _, i := range a.breadth(from) {
 		if err := m.wantStarted(a, i); err != nil {
 			errs = append(errs, err)
 		}
 	}
+
 	return errs
 }
 
@@ -92,6 +102,7 @@ func (m *Manager) wantStarted(a *app, i int32) error {
 	a.dropFromDescents(n.path)
 	m.dirty = m.dirty || !n.shouldRun()
 	n.goal = lifecycle.DeployedStarted
+
 	switch {
 	case !n.machine:
 		m.want(a, i, lifecycle.DeployedStarted)
@@ -107,14 +118,17 @@ func (m *Manager) wantStarted(a *app, i int32) error {
 	case n.state != lifecycle.NotDeployed && n.state != lifecycle.Undeploying:
 		return nil
 	}
+
 	if above := a.machineAbove(i); above >= 0 && !m.ready(a, above) {
 		m.enqueue(&a.hosts[above], waiting{what: waitingMachine, path: n.path, corr: m.corr})
 		return nil
 	}
+
 	if n.state == lifecycle.Undeploying {
 		m.requestNextMachine(a, n.host)
 		return nil
 	}
+
 	return m.createMachine(a, i)
 }
 
@@ -148,6 +162,7 @@ func (a *app) software(from []int32) (tops []int32) {
 			tops = append(tops, todo[k])
 		}
 	}
+
 	return tops
 }
 
@@ -157,13 +172,16 @@ func (m *Manager) undeployAll(a *app, op UndeployAll) []error {
 	if !ok {
 		return []error{noInstance(op.Path, "undeploy %s: %s has no such instance", op.Path, a.name)}
 	}
+
 	how := m.paceOf(a, op.Path)
 	if op.Now {
 		how = abrupt
 	}
+
 	if op.Software {
 		return m.descend(a, a.software(from), lifecycle.NotDeployed, how)
 	}
+
 	var tops []int32
 	for _, i := range from {
 		n := &a.nodes[i]
@@ -179,6 +197,7 @@ func (m *Manager) undeployAll(a *app, op UndeployAll) []error {
 			tops = append(tops, i)
 		}
 	}
+
 	return m.descend(a, tops, lifecycle.NotDeployed, how)
 }
 
@@ -188,10 +207,13 @@ func (m *Manager) paceOf(a *app, path string) pace {
 	if path != "" {
 		return drained
 	}
+
 	m.rolling(a).Override("the application was stopped")
+
 	if a.descriptor.ExportsPrefix != "" {
 		return drained
 	}
+
 	return ordered
 }
 
@@ -217,15 +239,19 @@ func (m *Manager) bind(a *app, op Bind) []error {
 				op.Prefix, a.name, name, other.descriptor.ExportsPrefix))
 		}
 	}
+
 	if op.Prefix == "" {
 		errs = append(errs, i18n.Errorf("bind a prefix of %s: the prefix is empty", a.name))
 	}
+
 	if errs != nil {
 		return errs
 	}
+
 	apps := slices.Clone(op.Apps)
 	slices.Sort(apps)
 	m.rebind(a, op.Prefix, slices.Compact(apps))
+
 	return nil
 }
 
@@ -234,9 +260,11 @@ func (m *Manager) rebind(a *app, prefix string, apps []string) {
 	if slices.Equal(a.bindings[prefix], apps) {
 		return
 	}
+
 	a.bindings[prefix] = apps
 	m.touch(a)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
+
 	for h := range a.hosts {
 		if a.hosts[h].node >= 0 && a.hosts[h].model != "" {
 			m.send(a, int32(h), &message.BindingChange{Prefix: prefix, Apps: apps}, m.corr)

@@ -12,11 +12,13 @@ func (a *app) partFor(component string) *model.Graph {
 	if g := a.parts[component]; g != nil {
 		return g
 	}
+
 	g := part(a.graph, component)
 	parts := maps.Clone(a.parts) // a clone may share the old one
 	if parts == nil {
 		parts = map[string]*model.Graph{}
 	}
+
 	parts[component] = g
 	a.parts = parts
 	return g
@@ -29,15 +31,20 @@ func part(g *model.Graph, component string) *model.Graph {
 		if need[c.Name] {
 			return
 		}
+
 		need[c.Name] = true
+
 		for _, s := range g.Supers(c) {
 			visit(s)
 		}
+
 		for _, child := range g.Children(c) {
 			visit(child)
 		}
 	}
+
 	visit(g.Component(component))
+
 	facets := map[string]bool{}
 	var components []*model.Component
 	for _, c := range g.Components() {
@@ -48,15 +55,18 @@ func part(g *model.Graph, component string) *model.Graph {
 			}
 		}
 	}
+
 	if len(components) == len(g.Components()) {
 		return g
 	}
+
 	var kept []*model.Facet
 	for _, f := range g.Facets() {
 		if facets[f.Name] {
 			kept = append(kept, f)
 		}
 	}
+
 	return model.NewGraph(components, kept).WithPolicies(policiesOf(g, need))
 }
 

@@ -17,9 +17,11 @@ func (a *app) drawPorts(list []int32, forbidden []int) error {
 			open = append(open, i)
 		}
 	}
+
 	if len(open) == 0 {
 		return nil
 	}
+
 	used := map[int32]map[int]bool{} // by machine
 	for _, i := range open {
 		h := a.nodes[i].host
@@ -27,14 +29,17 @@ func (a *app) drawPorts(list []int32, forbidden []int) error {
 			used[h] = a.usedPorts(h, open, forbidden)
 		}
 	}
+
 	for _, i := range open {
 		a.acknowledge(i, used[a.nodes[i].host])
 	}
+
 	for _, i := range open {
 		if err := a.draw(i, used[a.nodes[i].host]); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -49,16 +54,19 @@ func (a *app) usedPorts(h int32, but []int32, forbidden []int) map[int]bool {
 	for _, port := range forbidden {
 		used[port] = true
 	}
+
 	for _, i := range a.scope(h) {
 		if slices.Contains(but, i) {
 			continue
 		}
+
 		for _, name := range a.randoms(i) {
 			if port, err := strconv.Atoi(override(a.nodes[i].decl, name)); err == nil {
 				used[port] = true
 			}
 		}
 	}
+
 	return used
 }
 
@@ -70,6 +78,7 @@ func (a *app) randoms(i int32) []string {
 			list = append(list, local(v.Name))
 		}
 	}
+
 	slices.Sort(list)
 	return slices.Compact(list)
 }
@@ -116,10 +125,12 @@ func (a *app) draw(i int32, used map[int]bool) error {
 				"remove an instance there, or give it a value",
 				name, n.path, model.FirstPort, model.EndPort-1)
 		}
+
 		used[port] = true
 		a.setPort(n, name, strconv.Itoa(port))
 		n.drawn = append(slices.Clip(n.drawn), name)
 	}
+
 	return nil
 }
 
@@ -132,6 +143,7 @@ func (a *app) setPort(n *node, name, value string) {
 	if value != "" {
 		d.Overrides = append(d.Overrides, model.Override{Name: name, Value: value})
 	}
+
 	n.decl = &d
 	a.instances = nil
 }

@@ -17,6 +17,7 @@ func valueWords(scripts []model.Script, component, event string) i18n.Text {
 	if f := automation.Probes(scripts, component); f != nil {
 		checks = slices.DeleteFunc(f.Checks(), func(c measure.Check) bool { return c.Gauge || c.Event != event })
 	}
+
 	if len(checks) == 1 {
 		switch checks[0].Handler + " " + checks[0].Name {
 		case "exec exit":
@@ -25,5 +26,6 @@ func valueWords(scripts []model.Script, component, event string) i18n.Text {
 			return ""
 		}
 	}
+
 	return raisedWithValue
 }

@@ -22,6 +22,7 @@ func (a *app) setRecipes(list []Recipe) error {
 		}
 		recipes[r.Component] = sortedFiles(r.Files)
 	}
+
 	a.pinVersions(a.breadth(a.roots))
 	a.recipes = recipes
 	return nil
@@ -59,9 +60,11 @@ func (a *app) probes(component string) []message.File {
 			list = append(list, f)
 		}
 	}
+
 	if len(list) == 0 || list[0].Name != measures {
 		return nil
 	}
+
 	return list
 }
 
@@ -70,17 +73,21 @@ func (a *app) probes(component string) []message.File {
 // time, unless they keep their version or the rollout is going to remove them.
 func (m *Manager) setRecipes(a *app, list []Recipe) error {
 	old := app{recipes: a.recipes, graph: a.graph}
+
 	if err := a.setRecipes(list); err != nil {
 		return i18n.Errorf("change the recipes of %s: %w", a.name, err)
 	}
+
 	m.touch(a)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
+
 	previous := &Versions{graph: a.graph, recipes: old.recipes}
 	leaving := a.leavingPaths()
 	for k := range a.hosts {
 		if a.hosts[k].node < 0 || a.hosts[k].model == "" {
 			continue
 		}
+
 		for _, i := range a.scope(int32(k)) {
 			n := &a.nodes[i]
 			set := &message.ProbesSet{Path: n.path, Files: a.probes(n.decl.Component)}
@@ -93,6 +100,7 @@ func (m *Manager) setRecipes(a *app, list []Recipe) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -106,6 +114,7 @@ func (a *app) leavingPaths() map[string]bool {
 			}
 		}
 	}
+
 	return leaving
 }
 
@@ -116,17 +125,22 @@ func (a *app) addChangedFiles(set *message.ProbesSet, i int32, before []message.
 	if versioned && n.version.Files != previous.Of(n.path, a.find).Files {
 		before = nil // it has kept even earlier files
 	}
+
 	fresh := changedFiles(a.files(n.decl.Component), before, set.Files)
 	set.Files = slices.Concat(set.Files, fresh)
+
 	if n.machine || (versioned && n.version.Files == a.wantedVersion(i).Files) {
 		return len(fresh) > 0
 	}
+
 	if versioned {
 		n.version.Files = a.wantedVersion(i).Files
 	}
+
 	if a.hostOf(i).protocol == 0 {
 		return len(fresh) > 0
 	}
+
 	set.Version = a.wantedVersion(i)
 	return len(fresh) > 0 || versioned
 }
@@ -136,12 +150,14 @@ func (a *app) holds(i int32) bool {
 	if a.nodes[i].state != lifecycle.NotDeployed {
 		return true
 	}
+
 	for _, q := range a.asked { // the result does not depend on the order
 		if r, ok := q.body.(*message.InstanceRequest); ok && !q.own &&
 			r.Path == a.nodes[i].path && r.Status != lifecycle.NotDeployed {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -167,6 +183,7 @@ func (m *Manager) sendProbes(a *app, k int32) {
 	if len(a.recipes) == 0 {
 		return
 	}
+
 	for _, i := range a.scope(k) {
 		if files := a.probes(a.nodes[i].decl.Component); files != nil {
 			m.publish(a.agent(k), &message.ProbesSet{Path: a.nodes[i].path, Files: files}, m.corr)
@@ -180,6 +197,7 @@ func (m *Manager) chunk(ev Chunk) {
 	if a == nil || ev.Data == nil {
 		return
 	}
+
 	if i, ok := a.paths[ev.Path]; ok && a.nodes[i].machine && a.nodes[i].state != lifecycle.NotDeployed {
 		m.publish(a.agent(a.nodes[i].host), ev.Data, "")
 	}
@@ -191,10 +209,12 @@ func (m *Manager) Recipes(name string) []Recipe {
 	if a == nil {
 		return nil
 	}
+
 	list := make([]Recipe, 0, len(a.recipes))
 	for _, c := range sortedKeys(a.recipes) {
 		list = append(list, Recipe{Component: c, Files: a.recipes[c]})
 	}
+
 	return list
 }
 
@@ -208,5 +228,6 @@ func (m *Manager) Wanted() map[string]bool {
 			}
 		}
 	}
+
 	return wanted
 }

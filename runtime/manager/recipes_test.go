@@ -27,27 +27,33 @@ func TestRecipesGoAlong(t *testing.T) {
 	})
 	d.must(t, start("/db-vm/mysql"))
 	d.must(t, start("/db-vm"))
+
 	all := []message.File{file("MySQL.measures", "3"), file("scripts/start.sh", "2")}
 	d.must(t, manager.SetRecipes{
 		Recipes: []manager.Recipe{{Component: "MySQL", Files: []message.File{all[1], all[0]}}},
 	})
 	d.beat("/db-vm", "e1", 0, message.AgentHeartbeat{ModelRequired: true})
+
 	var order []string
 	for _, e := range d.last {
 		if p, ok := e.(fsm.Publish); ok {
 			order = append(order, p.Msg.Type)
 		}
 	}
+
 	if want := []string{"model.set", "probes.set", "instance.request"}; !reflect.DeepEqual(order, want) {
 		t.Errorf("MG-61: %v", order)
 	}
+
 	if got := sent[*message.InstanceRequest](d); len(got) != 1 || !reflect.DeepEqual(got[0].Files, all) {
 		t.Errorf("PL-13, MG-62: %+v", got)
 	}
+
 	d.must(t, manager.Request{Path: "/db-vm/mysql", State: lifecycle.NotDeployed})
 	if got := sent[*message.InstanceRequest](d); len(got) != 1 || got[0].Files != nil {
 		t.Errorf("PL-13: an undeployment carries %+v", got)
 	}
+
 	d.must(t, manager.SetRecipes{
 		Recipes: []manager.Recipe{{Component: "MySQL", Files: []message.File{file("MySQL.measures", "4")}}},
 	})
@@ -55,9 +61,11 @@ func TestRecipesGoAlong(t *testing.T) {
 		got[0].Path != "/db-vm/mysql" || got[0].Files[0].SHA256[0] != '4' {
 		t.Errorf("MG-61: %+v", got)
 	}
+
 	if w := d.m.Wanted(); len(w) != 1 || !w[strings.Repeat("4", 64)] {
 		t.Errorf("wanted: %v", w)
 	}
+
 	d.refused(t, manager.SetRecipes{Recipes: []manager.Recipe{{Component: "Nobody"}}}, "no such component")
 }
 
@@ -75,14 +83,17 @@ func TestEditedRecipesReachWhatRuns(t *testing.T) {
 				},
 			},
 		})
+
 		return sent[*message.ProbesSet](d)
 	}
+
 	edit("1")
 	d.must(t, start("/db-vm"))
 	d.beat("/db-vm", "e1", 0, message.AgentHeartbeat{ModelRequired: true})
 	if got := edit("2"); len(got) != 0 {
 		t.Errorf("nothing is deployed: %+v", got)
 	}
+
 	d.must(t, start("/db-vm/mysql"))
 	want := func(digit string) []*message.ProbesSet {
 		return []*message.ProbesSet{{Path: "/db-vm/mysql", Files: []message.File{file("scripts/start.sh", digit)}}}
@@ -90,15 +101,18 @@ func TestEditedRecipesReachWhatRuns(t *testing.T) {
 	if got := edit("3"); !reflect.DeepEqual(got, want("3")) {
 		t.Errorf("it is asked for: %+v", got)
 	}
+
 	d.step(fsm.Delivered{Msg: &message.Envelope{
 		ID:     "00000000-0000-4000-8000-000000000001",
 		Domain: "default",
 		From:   message.From{Kind: message.FromAgent, App: "app", Scope: "/db-vm", Epoch: "e1", Seq: 2},
 		Body:   &message.InstanceChanged{Path: "/db-vm/mysql", Status: lifecycle.DeployedStarted, StateSeq: 1},
 	}})
+
 	if got := edit("4"); !reflect.DeepEqual(got, want("4")) {
 		t.Errorf("it runs: %+v", got)
 	}
+
 	if got := edit("4"); len(got) != 0 {
 		t.Errorf("nothing changed: %+v", got)
 	}
@@ -111,6 +125,7 @@ func TestRecipeIsInherited(t *testing.T) {
 		{Name: "Base", Installer: model.Ref{Name: "script"}},
 		{Name: "Special", Extends: model.Ref{Name: "Base"}},
 	}, nil)
+
 	d := newTester(t, &model.Application{Graph: graph, Instances: fsmtest.Tree("/vm VM", "/vm/s Special")})
 	d.must(t, manager.SetRecipes{
 		Recipes: []manager.Recipe{{Component: "Base", Files: []message.File{file("scripts/start.sh", "1")}}},
@@ -130,18 +145,22 @@ func TestBlobsAreHandedOn(t *testing.T) {
 	d.step(fsm.Connected{})
 	d.must(t, start("/db-vm"))
 	d.beat("/db-vm", "e1", 0, message.AgentHeartbeat{ModelRequired: true})
+
 	d.step(fsm.Delivered{Msg: &message.Envelope{
 		ID: "w", Domain: "default", Body: &message.BlobWant{Items: []string{"ab"}},
 		From: message.From{Kind: message.FromAgent, App: "app", Scope: "/db-vm", Epoch: "e1", Seq: 2},
 	}})
+
 	if got := effects[manager.Supply](d); len(got) != 1 || got[0].Path != "/db-vm" || got[0].Items[0] != "ab" {
 		t.Errorf("MS-65: %+v", d.last)
 	}
+
 	d.step(manager.Chunk{
 		App:  "app",
 		Path: "/db-vm",
 		Data: &message.BlobChunk{SHA256: "ab", Total: 1, Data: []byte("x")},
 	})
+
 	if got := sent[*message.BlobChunk](d); len(got) != 1 || len(d.last) != 1 {
 		t.Errorf("MS-65: %+v", d.last)
 	}
@@ -154,6 +173,7 @@ func TestReturnedRequestsWaitAgain(t *testing.T) {
 	d.step(fsm.Connected{})
 	d.must(t, start("/db-vm"))
 	d.beat("/db-vm", "e1", 0, message.AgentHeartbeat{ModelRequired: true})
+
 	var back []fsm.Returned
 	for _, state := range []lifecycle.State{lifecycle.DeployedStarted, lifecycle.DeployedStopped} {
 		d.must(t, manager.Request{Path: "/db-vm/mysql", State: state})
@@ -161,22 +181,27 @@ func TestReturnedRequestsWaitAgain(t *testing.T) {
 			back = append(back, fsm.Returned(p))
 		}
 	}
+
 	for _, r := range []fsm.Returned{back[1], back[0], back[0]} {
 		d.step(r)
 	}
+
 	list := d.m.Pendings("app")
 	if len(list) != 2 || list[0].State != lifecycle.DeployedStarted || list[0].Sent ||
 		list[0].ID != "do" || list[1].State != lifecycle.DeployedStopped {
 		t.Errorf("MG-62: %+v", list)
 	}
+
 	d.step(fsm.Woken{Timer: "flush"})
 	got := sent[*message.InstanceRequest](d)
 	if len(got) != 2 || got[0].Status != lifecycle.DeployedStarted {
 		t.Errorf("MG-61: %+v", got)
 	}
+
 	if list := d.m.Pendings("app"); len(list) != 2 || !list[0].Sent {
 		t.Errorf("MG-62: %+v", list)
 	}
+
 	// The model was returned: the next heartbeat is compared again, even if the agent process is the same.
 	d.must(t, manager.SetGraph{Graph: d.m.Graph("app")})
 	model := effects[fsm.Publish](d)[0]
@@ -191,6 +216,7 @@ func TestReturnedRequestsWaitAgain(t *testing.T) {
 func TestCancelOne(t *testing.T) {
 	d := newTester(t, fsmtest.Lamp())
 	d.must(t, manager.DeployAndStart{})
+
 	before := len(d.m.Pendings("app"))
 	d.must(t, manager.Cancel{ID: "do", Path: "/db-vm/mysql"})
 	if got := len(d.m.Pendings("app")); got != before-1 {

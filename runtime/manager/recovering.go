@@ -20,6 +20,7 @@ func (m *Manager) Recovering(name string) bool {
 	if !m.judge(a).Progresses() {
 		return false
 	}
+
 	serving := map[string]int{}
 	exporters := map[string]int{}
 	for i := range int32(len(a.nodes)) {
@@ -31,11 +32,13 @@ func (m *Manager) Recovering(name string) bool {
 			}
 		}
 	}
+
 	for i := range int32(len(a.nodes)) {
 		if a.runsProgram(i) && m.recovers(a, i, serving[a.nodes[i].decl.Component] < 2, exporters) {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -51,11 +54,13 @@ func (m *Manager) recovers(a *app, i int32, alone bool, exporters map[string]int
 	if n.regained || (n.turn != nil && (alone || n.turn.phase == undrained)) {
 		return true
 	}
+
 	g := a.graph
 	if previous := a.rollout.Previous().Graph; previous != nil && previous.Component(n.decl.Component) != nil &&
 		n.version.Imports != a.wantedVersion(i).Imports {
 		g = previous
 	}
+
 	p := g.Policy(n.decl.Component)
 	restarts := alone && p.Service() && p.Reload == ""
 	return slices.ContainsFunc(g.Imports(g.Component(n.decl.Component)), func(imp model.Import) bool {
@@ -87,6 +92,7 @@ func (n *node) noteRegained(state lifecycle.State, imports []Import) {
 		n.regained = false
 		return
 	}
+
 	for k := 0; k < len(imports) && !n.regained; k++ {
 		n.regained = (k == 0 || imports[k].Prefix != imports[k-1].Prefix) && !holdsPrefix(n.imports, imports[k].Prefix)
 	}

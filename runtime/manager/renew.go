@@ -21,6 +21,7 @@ func (m *Manager) cancelNextMachine(a *app, k int32, reason i18n.Text) {
 	if h.renewed == 0 {
 		return
 	}
+
 	h.renewed = 0
 	m.rejectWaiting(a, k, reason)
 }
@@ -31,7 +32,9 @@ func (m *Manager) createNextMachine(a *app, k int32) {
 	if h.renewed == 0 || h.node < 0 {
 		return
 	}
+
 	h.renewed = 0
+
 	if err := m.createMachine(a, h.node); err != nil {
 		m.dropWaiting(a, k, i18n.FromError(err))
 	}
@@ -42,9 +45,11 @@ func (h *host) later() []waiting {
 	if h.renewed == 0 {
 		return nil
 	}
+
 	at := slices.IndexFunc(h.waiting, func(w waiting) bool { return w.order >= h.renewed })
 	if at < 0 {
 		return nil
 	}
+
 	return slices.Clone(h.waiting[at:])
 }

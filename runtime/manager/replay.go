@@ -67,22 +67,27 @@ func (m *Manager) diskFor(to message.Target, body message.Body) string {
 // are repeated at its next heartbeat.
 func (m *Manager) dismiss(a *app, k int32, epoch string) {
 	h := &a.hosts[k]
+
 	m.publish(a.agent(k), &message.AgentReset{
 		Reason:   "another agent has its machine",
 		Epoch:    epoch,
 		Replaced: true,
 	}, "")
+
 	if h.model == "" {
 		return
 	}
+
 	resyncs := func(w waiting) bool {
 		b, ok := w.body.(*message.ExportsResync)
 		return ok && b.Imports
 	}
+
 	if !slices.ContainsFunc(h.waiting, resyncs) {
 		m.enqueue(h, waiting{body: &message.ExportsResync{Imports: true}})
 		m.noteMachine(a, k, "an agent that was replaced is back: it is told to stop its instances")
 	}
+
 	h.unsure = true
 	h.revision++ // it may have missed a model that differs only in its generation
 	m.touch(a)
@@ -101,6 +106,7 @@ func (m *Manager) replay(a *app, k int32) {
 	lost := false
 	open := m.takeRequests(a, k)
 	m.setDrain(a, k, nil)
+
 	for _, i := range list {
 		n := &a.nodes[i]
 		lost = lost || n.state != lifecycle.NotDeployed
@@ -108,14 +114,17 @@ func (m *Manager) replay(a *app, k int32) {
 		n.dying = n.dying || n.removing
 		n.readings = automation.Readings{}
 	}
+
 	a.loseDatabases(a.nodes[h.node].path, false)
 	m.clear(a, list, ending{reason: "its machine came back with an empty disk"})
 	m.executeRemovals(a, h.node)
+
 	for _, i := range list {
 		if n := &a.nodes[i]; n.used && wanted[i] != lifecycle.NotDeployed {
 			open = m.requestAgain(h, &message.InstanceRequest{Path: n.path, Status: wanted[i]}, open)
 		}
 	}
+
 	for _, w := range open {
 		outcome := message.Done // nothing is left to stop
 		if w.body.(*message.InstanceRequest).Status == lifecycle.DeployedStarted {
@@ -123,12 +132,15 @@ func (m *Manager) replay(a *app, k int32) {
 		}
 		m.reportFinished(w.corr, a, w.about(), outcome, "its machine came back with an empty disk")
 	}
+
 	if lost && len(wanted) > 0 {
 		m.paceReplay(a, k)
 	}
+
 	for _, w := range a.forgetAsked(k) {
 		m.wakeWaiter(w)
 	}
+
 	m.continueDescents(a)
 }
 
@@ -139,16 +151,19 @@ func (a *app) toReplay(list []int32) map[int32]lifecycle.State {
 	for _, i := range list {
 		n := &a.nodes[i]
 		p := &a.nodes[n.parent]
+
 		goal := n.goal
 		state, open := a.requested(i)
 		if open && n.restarting { // which sets no goal
 			goal = state
 		}
+
 		begun := open || n.state != lifecycle.NotDeployed || n.failure != nil || p.state == lifecycle.NotDeployed
 		if _, based := wanted[n.parent]; begun && (based || p.machine) && goal != lifecycle.NotDeployed {
 			wanted[i] = goal
 		}
 	}
+
 	return wanted
 }
 
@@ -161,6 +176,7 @@ func (m *Manager) takeRequests(a *app, k int32) (open []waiting) {
 			open = append(open, waiting{order: r.order, body: r.body, corr: r.corr})
 		}
 	}
+
 	h := &a.hosts[k]
 	h.waiting = slices.DeleteFunc(slices.Clone(h.waiting), func(w waiting) bool {
 		switch w.body.(type) {
@@ -170,8 +186,10 @@ func (m *Manager) takeRequests(a *app, k int32) (open []waiting) {
 		case *message.InstanceAdd, *message.InstanceRemove:
 			return true
 		}
+
 		return false
 	})
+
 	slices.SortFunc(open, func(x, y waiting) int { return cmp.Compare(x.order, y.order) })
 	return open
 }
@@ -185,9 +203,11 @@ func (m *Manager) requestAgain(h *host, r *message.InstanceRequest, open []waiti
 			others = append(others, w)
 		}
 	}
+
 	if len(others) == len(open) {
 		m.enqueue(h, waiting{body: r})
 	}
+
 	return others
 }
 
@@ -197,12 +217,15 @@ func (m *Manager) paceReplay(a *app, k int32) {
 	if r.moved || m.now.Sub(r.at) > time.Hour {
 		r.count = 0
 	}
+
 	wait := max(0, r.at.Add(reaction.Pause(r.count)).Sub(m.now))
 	r.at = m.now.Add(wait)
 	r.held = wait > 0
+
 	if !r.moved {
 		r.count++
 	}
+
 	if r.held {
 		const text = "it has lost its disk %d times: its instances are deployed again in %s"
 		m.noteMachine(a, k, i18n.Textf(text, r.count, wait.Round(time.Second)))
@@ -232,6 +255,7 @@ func (m *Manager) hurryReplay(a *app, k int32) {
 func (m *Manager) explainSilence(a *app, k int32, kind lifecycle.FailureKind, text i18n.Text) {
 	failure := m.failure("heartbeat", text)
 	failure.Kind = kind
+
 	i := a.hosts[k].node
 	switch n := &a.nodes[i]; {
 	case n.state != lifecycle.Problem:

@@ -21,14 +21,17 @@ func (a *app) lastRequests() map[string]request {
 			last[r.Path] = request{order, r.Status}
 		}
 	}
+
 	for _, r := range a.asked { // the result does not depend on the order
 		take(r.order, r.body)
 	}
+
 	for k := range a.hosts {
 		for _, w := range a.hosts[k].waiting {
 			take(w.order, w.body)
 		}
 	}
+
 	return last
 }
 
@@ -59,10 +62,12 @@ func (a *app) askedOf(k int32) []string {
 			a.askedByHost[a.asked[id].host] = append(a.askedByHost[a.asked[id].host], id)
 		}
 	}
+
 	a.askedByHost[k] = slices.DeleteFunc(a.askedByHost[k], func(id string) bool {
 		_, open := a.asked[id]
 		return !open
 	})
+
 	return a.askedByHost[k]
 }
 
@@ -73,6 +78,7 @@ func (a *app) isPending(i int32) bool {
 		slices.ContainsFunc(a.hosts[above].waiting, concerns) {
 		return true
 	}
+
 	_, open := a.requested(i)
 	return open || slices.ContainsFunc(a.hostOf(i).waiting, concerns)
 }

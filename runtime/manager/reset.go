@@ -16,10 +16,12 @@ func (m *Manager) resetAgent(a *app, path string) error {
 	if !ok || !a.nodes[i].machine || a.nodes[i].state != lifecycle.Undeploying {
 		return i18n.Errorf("reset the agent of %s: it is no machine that is being undeployed", path)
 	}
+
 	k := a.nodes[i].host
 	if a.hosts[k].before == lifecycle.Problem {
 		return ErrSilentAgent
 	}
+
 	m.cancelStarts(a, k)
 	m.publish(a.agent(k), &message.AgentReset{Reason: "its machine is undeployed", Epoch: a.hosts[k].epoch}, m.corr)
 	return nil
@@ -35,6 +37,7 @@ func (m *Manager) cancelStarts(a *app, k int32) {
 			ids = append(ids, id)
 		}
 	}
+
 	slices.Sort(ids)
 	for _, id := range ids {
 		m.publish(a.agent(k), &message.OperationCancel{Request: id}, m.corr)

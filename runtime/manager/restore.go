@@ -49,15 +49,19 @@ func (m *Manager) restored(ev Restored) {
 	stale := ev.settings.takeover.Count > m.settings.takeover.Count
 	m.settings = ev.settings
 	m.setOnline(false)
+
 	if stale {
 		m.takeOver()
 	}
+
 	for _, f := range m.withdrawals {
 		m.publishWithdrawal(f)
 	}
+
 	for _, d := range m.damaged {
 		m.do(AppChanged{App: d.app, Kind: Damaged, Reason: d.reason})
 	}
+
 	for _, name := range m.names() {
 		a := m.apps[name]
 		a.version++ // its states are not known until its agents are heard
@@ -66,16 +70,20 @@ func (m *Manager) restored(ev Restored) {
 				m.restoreHost(a, int32(k))
 			}
 		}
+
 		a.completeStoredReleases()
 		m.rolling(a).Restore()
 	}
+
 	m.drainWake = time.Time{}
 	m.eachDrain(m.extendDrain)
+
 	for i := range m.strays {
 		// it may exist; the target finds it by its key
 		m.strays[i].made = true
 		m.strays[i].requested = false
 	}
+
 	m.endStrays()
 	m.setDescentTimer()
 	m.restoreCommands()
@@ -87,16 +95,20 @@ func (m *Manager) restoreHost(a *app, k int32) {
 	h.missed = 0
 	h.unsure = h.model != ""
 	m.restoreSetup(a, k)
+
 	switch {
 	case h.creating, h.machineID != "" && !h.ready && !h.ending && a.nodes[h.node].state == lifecycle.Deploying:
 		m.do(CreateMachine{a.machine(k)})
 	case h.ending:
 		m.do(TerminateMachine{Machine: a.machine(k)})
 	}
+
 	if h.machineID == "" || h.ending {
 		return
 	}
+
 	m.queryMachine(a, k)
+
 	if h.model != "" && !h.moved.IsZero() && m.now.Sub(h.moved) < withdrawalsKept {
 		m.publish(a.agent(k), &message.ExportsResync{}, "") // the previous resync may be lost (D-12)
 	}
@@ -111,6 +123,7 @@ func (m *Manager) askAgain(a *app, k int32) {
 			ids = append(ids, id)
 		}
 	}
+
 	slices.Sort(ids)
 	for _, id := range ids {
 		r := a.asked[id]
@@ -145,6 +158,7 @@ func (m *Manager) keepWithdrawal(f withdrawal) {
 			m.withdrawals = slices.DeleteFunc(slices.Clone(m.withdrawals), old)
 		}
 	}
+
 	m.withdrawals = append(m.withdrawals, f)
 	m.dirty = true
 }
@@ -152,7 +166,12 @@ func (m *Manager) keepWithdrawal(f withdrawal) {
 // publishWithdrawal publishes a withdrawal (MS-23). It is idempotent.
 func (m *Manager) publishWithdrawal(f withdrawal) {
 	m.publish(message.Importers(f.app, f.prefix, f.external), &message.ImportRemove{
-		App: f.app, Prefix: f.prefix, Path: f.path, Gen: f.gen, Origin: message.FromManager, Final: true,
+		App:    f.app,
+		Prefix: f.prefix,
+		Path:   f.path,
+		Gen:    f.gen,
+		Origin: message.FromManager,
+		Final:  true,
 	}, m.corr)
 }
 
@@ -173,15 +192,19 @@ func (m *Manager) strayCreated(ev MachineCreated) bool {
 	if i < 0 {
 		return false
 	}
+
 	m.dirty = true
+
 	if ev.Error != "" {
 		m.strays = slices.Delete(slices.Clone(m.strays), i, i+1)
 		return true
 	}
+
 	s := &m.strays[i]
 	s.MachineID = ev.MachineID
 	s.made = true
 	m.endStrays()
+
 	return true
 }
 
@@ -191,10 +214,12 @@ func (m *Manager) strayTerminated(ev MachineTerminated) bool {
 	if i < 0 {
 		return false
 	}
+
 	if ev.Error != "" {
 		m.strays[i].requested = false
 		return true
 	}
+
 	m.dirty = true
 	m.strays = slices.Delete(slices.Clone(m.strays), i, i+1)
 	return true
@@ -218,10 +243,12 @@ func (m *memory) damageOf(name string) int {
 // operateDamaged executes an operation on a damaged application. Only Delete is allowed.
 func (m *Manager) operateDamaged(i int, op Op) error {
 	d := m.damaged[i]
+
 	if _, ok := op.(Delete); !ok {
 		return i18n.Errorf("%s: %s is damaged (%s); its data are kept as they are; repair them, or delete it",
 			operation.Name(op), d.app, d.reason)
 	}
+
 	m.damaged = slices.Delete(slices.Clone(m.damaged), i, i+1)
 	m.do(AppChanged{App: d.app, Kind: Deleted, ID: m.corr})
 	return nil

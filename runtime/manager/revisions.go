@@ -25,6 +25,7 @@ func RevisionsIn(data map[string]string) Revisions {
 			r[name] = n
 		}
 	}
+
 	return r
 }
 
@@ -58,5 +59,6 @@ func (r Revisions) usedBy(values ...[]model.Variable) Revisions {
 			}
 		}
 	}
+
 	return r.Only(names)
 }

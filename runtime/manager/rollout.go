@@ -38,14 +38,23 @@ func (m *Manager) RolloutBegun(name string) int {
 func (m *Manager) rolling(a *app) *rollout.Run {
 	w := &rolloutWorld{m, a}
 	r := &rollout.Run{State: &a.rollout, World: rollout.World{
-		App: a.name, Now: m.now, Online: m.online, Tree: w, Activity: w, Barrier: w, Agents: w, Observer: w,
+		App:      a.name,
+		Now:      m.now,
+		Online:   m.online,
+		Tree:     w,
+		Activity: w,
+		Barrier:  w,
+		Agents:   w,
+		Observer: w,
 	}}
+
 	if m.cause != nil {
 		r.Sender = &m.cause.From.Scope
 	}
 	if !m.settings.since(formatBarriers) {
 		r.DryRuns = w
 	}
+
 	return r
 }
 
@@ -53,9 +62,11 @@ func (m *Manager) beginRollout(a *app, op Rollout) error {
 	if err := rollout.CheckSteps(op.Steps); err != nil {
 		return i18n.Errorf("begin a rollout of %s: %w", a.name, err)
 	}
+
 	a.inPlace = op.InPlace
 	a.confirms = true
 	m.noRollout = false
+
 	r := m.rolling(a)
 	r.Replace(op, m.corr, rollout.Previous{Graph: a.graph, Recipes: a.recipes})
 	for k := range int32(len(a.hosts)) {
@@ -63,6 +74,7 @@ func (m *Manager) beginRollout(a *app, op Rollout) error {
 			m.askIfLast(a, k)
 		}
 	}
+
 	a.noteDirection(r.Returning())
 	r.Start()
 	return nil
@@ -76,7 +88,9 @@ func (m *Manager) steerRollout(a *app, op Op) error {
 	case AbortRollout:
 		return m.rolling(a).Abort()
 	}
+
 	defer func(corr string) { m.corr = corr }(m.corr)
+
 	m.corr = a.rollout.Correlation()
 	return m.rolling(a).Continue()
 }
@@ -86,6 +100,7 @@ func (m *Manager) rollAll() {
 	if m.noRollout {
 		return
 	}
+
 	m.noRollout = true
 	corr := m.corr
 	for _, name := range m.names() {
@@ -95,6 +110,7 @@ func (m *Manager) rollAll() {
 			m.rolling(a).Advance()
 		}
 	}
+
 	m.corr = corr
 }
 
@@ -127,6 +143,7 @@ func (m *Manager) askIfLast(a *app, k int32) {
 	if !a.rollout.Ordered() {
 		return
 	}
+
 	for _, i := range a.scope(k) {
 		if n := &a.nodes[i]; n.state == lifecycle.DeployedStarted && a.rollout.ServesAlone(n.decl.Component) {
 			m.askAhead(a, k, dryRun(n.path), "", waiter{})

@@ -38,6 +38,7 @@ func (a *app) age(i int32) spec.Age {
 			return spec.Old
 		}
 	}
+
 	return age
 }
 
@@ -48,9 +49,11 @@ func (a *app) findPrevious(path string) *model.Instance {
 	if decl == nil || was == nil {
 		return decl
 	}
+
 	same := *decl
 	same.Overrides = was.Overrides
 	same.Data = was.Data
+
 	return &same
 }
 
@@ -60,10 +63,12 @@ func (a *app) previousTree(path string, now *model.Instance) *model.Instance {
 	same := *now
 	same.Overrides = was.Overrides
 	same.Data = was.Data
+
 	same.Children = nil
 	for _, child := range now.Children {
 		same.Children = append(same.Children, a.previousTree(path+"/"+child.Name, child))
 	}
+
 	return &same
 }
 
@@ -84,17 +89,20 @@ func (m *Manager) prepareStart(a *app, k int32, request *message.InstanceRequest
 	if !ok || request.Status != lifecycle.DeployedStarted || request.DryRun {
 		return
 	}
+
 	n := &a.nodes[i]
 	h := &a.hosts[k]
 	r := &a.rollout
 	if (n.weight != nil || a.wantedWeight(i) != nil) && h.protocol >= weightsProtocol {
 		m.askAhead(a, k, a.takeWeight(i), "", waiter{})
 	}
+
 	previous := r.Previous()
 	if !n.pinned || h.hasPreviousModel || corr == r.Correlation() ||
 		r.Returning() || (previous.Graph == a.graph && len(previous.Decls) == 0) {
 		return
 	}
+
 	isNew := func(d int32) bool {
 		return a.nextAge(d) == spec.New || previous.Graph.Component(a.nodes[d].decl.Component) == nil
 	}
@@ -117,5 +125,6 @@ func (a *app) takeWeight(i int32) *message.InstanceWeight {
 	if n.weight == nil {
 		return &message.InstanceWeight{Path: n.path, Reset: true}
 	}
+
 	return &message.InstanceWeight{Path: n.path, Weight: *n.weight}
 }

@@ -18,13 +18,16 @@ func (w world) RolloutHolds(effect reaction.Effect, instance string) i18n.Text {
 // Permits refuses an operation of a rule that would make an invariant worse.
 func (w world) Permits(op Op, of *reaction.Rule, instance string) error {
 	m := w.m
+
 	a := w.a
 	if _, undeploys := op.(UndeployAll); undeploys && of != nil && !of.Urgent && a.rollout.Ordered() {
 		return i18n.Errorf("a rollout is in progress, and the rule would not deploy it again")
 	}
+
 	if of == nil || of.Effect != reaction.Repaired {
 		instance = ""
 	}
+
 	return m.rolling(a).CensusForRule(a.auto.Invariants(), instance).Try(op)
 }
 
@@ -35,16 +38,19 @@ func (w world) Occurred(e reaction.Occurrence) {
 	if !a.rollout.Open() || !m.rolling(a).Watches(e.Event, e.Instance) {
 		return
 	}
+
 	format := raisedWithValue
 	if m.settings.since(formatBrakes) {
 		format = valueWords(a.auto.Scripts(), a.find(e.Instance).Component, e.Event)
 	}
+
 	text := i18n.Textf("%s raised %s", e.Instance, e.Event)
 	if e.Value != "" && format != "" {
 		text = i18n.Textf(format, e.Instance, e.Event, e.Value)
 	} else if info, _, _ := strings.Cut(e.Info, "\n"); info != "" {
 		text = i18n.Textf("%s raised %s: %s", e.Instance, e.Event, info)
 	}
+
 	m.dirty = true
 	m.rolling(a).Raised(e.Instance, text)
 }

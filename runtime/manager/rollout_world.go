@@ -52,9 +52,17 @@ func (w *rolloutWorld) At(i int32) rollout.Instance {
 	if !n.used {
 		return rollout.Instance{}
 	}
+
 	return rollout.Instance{
-		Path: n.path, Component: n.decl.Component, Failure: n.failure, Host: n.host, State: n.state,
-		Machine: n.machine, Reachable: w.a.reachable(n.host), Pinned: n.pinned, HasTurn: n.turn != nil,
+		Path:      n.path,
+		Component: n.decl.Component,
+		Failure:   n.failure,
+		Host:      n.host,
+		State:     n.state,
+		Machine:   n.machine,
+		Reachable: w.a.reachable(n.host),
+		Pinned:    n.pinned,
+		HasTurn:   n.turn != nil,
 	}
 }
 
@@ -92,6 +100,7 @@ func (w *rolloutWorld) Count(count func(i int32, age spec.Age, serves, runs bool
 			visit(n.children, ends)
 		}
 	}
+
 	visit(a.roots, false)
 }
 
@@ -120,12 +129,14 @@ func (w *rolloutWorld) Awaits(matches func(message.Body) bool) bool {
 			return true
 		}
 	}
+
 	for k := range int32(len(w.a.hosts)) {
 		if slices.ContainsFunc(w.a.hosts[k].waiting, func(q waiting) bool { return matches(q.body) }) &&
 			w.a.reachable(k) {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -164,12 +175,14 @@ func (w *rolloutWorld) RestartingExporter(list []int32) string {
 	if !m.settings.since(formatLookahead) || !a.turns {
 		return ""
 	}
+
 	listed := func(imp appNode) bool { return imp.app == a && slices.Contains(list, imp.node) }
 	for i := range w.Slots() {
 		if n := &a.nodes[i]; n.turn != nil && a.reachable(n.host) && slices.ContainsFunc(m.importers(a, i), listed) {
 			return n.path
 		}
 	}
+
 	return ""
 }
 
@@ -185,9 +198,11 @@ func (w *rolloutWorld) Operate(op Op) []error {
 	if !ok {
 		return w.m.operate(Do{ID: w.a.rollout.Correlation(), App: w.a.name, Op: op})
 	}
+
 	if i, ok := w.Find(alone.Path); ok {
 		return one(w.m.wantStarted(w.a, i))
 	}
+
 	return nil
 }
 
@@ -196,9 +211,11 @@ func (w *rolloutWorld) ChangeRecipes(op SetRecipes, all bool) ([]check, []error)
 	if all {
 		previous = nil
 	}
+
 	if errs := w.Operate(op); len(errs) > 0 {
 		return nil, errs
 	}
+
 	return w.m.fetchAhead(w.a, previous), nil
 }
 
@@ -216,6 +233,7 @@ func (w *rolloutWorld) SetPinned(i int32, pinned bool) {
 // SendWeight skips an agent without a model, which gets the weight with the request to start.
 func (w *rolloutWorld) SendWeight(i int32) {
 	w.Touch()
+
 	body := w.a.takeWeight(i)
 	h := w.a.hostOf(i)
 	if h.model != "" && h.protocol >= weightsProtocol {
@@ -238,6 +256,7 @@ func (w *rolloutWorld) QueryProbes(event string, within time.Duration, wanted fu
 		if f := automation.Probes(a.auto.Scripts(), c.Name); f == nil || !slices.ContainsFunc(f.Checks(), raises) {
 			continue
 		}
+
 		for _, path := range a.allOf(c.Name) {
 			i := a.paths[path]
 			if a.started(path) && a.reachable(a.nodes[i].host) && a.hostOf(i).protocol >= weightsProtocol && wanted(i) {
@@ -246,6 +265,7 @@ func (w *rolloutWorld) QueryProbes(event string, within time.Duration, wanted fu
 			}
 		}
 	}
+
 	return checks
 }
 

@@ -14,6 +14,7 @@ import (
 func seedApp(f *testing.F) []byte {
 	f.Helper()
 	m := New(Config{Epoch: "m", Pretend: true})
+
 	graph := model.NewGraph([]*model.Component{
 		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Db"}}},
 		{
@@ -22,24 +23,29 @@ func seedApp(f *testing.F) []byte {
 			Exports:   []model.Variable{{Name: "port", Value: model.Text("1")}},
 		},
 	}, nil)
+
 	roots := []*model.Instance{
 		{Name: "vm", Component: "VM", Children: []*model.Instance{{Name: "db", Component: "Db"}}},
 		{Name: "other", Component: "VM", Children: []*model.Instance{{Name: "db", Component: "Db"}}},
 	}
+
 	step := func(ev fsm.Event) { m.Step(time.Time{}, ev) }
 	step(Do{App: "app", Op: Create{Template: &model.Application{Graph: graph, Instances: roots}}})
 	step(fsm.Connected{})
 	step(Do{ID: "1", App: "app", Op: DeployAndStart{}})
+
 	step(fsm.Delivered{Msg: &message.Envelope{
 		ID: "x", Domain: "default", From: message.From{Kind: message.FromAgent, App: "app", Scope: "/vm", Epoch: "e"},
 		Body: &message.AgentHeartbeat{ModelRequired: true},
 	}})
+
 	step(Do{ID: "2", App: "app", Op: Remove{Path: "/vm/db"}})
 	c := encoder(journalFormat)
 	c.app(m.apps["app"])
 	if c.Err != nil {
 		f.Fatal(c.Err)
 	}
+
 	return c.Data
 }
 
@@ -47,18 +53,22 @@ func seedApp(f *testing.F) []byte {
 // valid: a state machine with it does not panic, and its steps end.
 func FuzzApplication(f *testing.F) {
 	f.Add(seedApp(f))
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		a, err := section{app: "app", format: journalFormat, sum: sum(data), data: data}.read(1 << 62)
 		if err != nil {
 			return
 		}
+
 		m := New(Config{Epoch: "n", Pretend: true})
 		m.apps["app"] = a
 		m.queued = 1 << 62
 		m.whole()
+
 		step := func(ev fsm.Event) { m.Step(time.Time{}, ev) }
 		step(m.Restored())
 		step(fsm.Connected{})
+
 		for _, s := range m.Statuses("app") {
 			step(fsm.Delivered{Msg: &message.Envelope{
 				ID:     "y" + s.Path,
@@ -67,7 +77,9 @@ func FuzzApplication(f *testing.F) {
 				Body:   &message.AgentHeartbeat{ModelRequired: true},
 			}})
 		}
+
 		m.Pendings("app")
+
 		for _, op := range []Op{
 			StopAll{},
 			UndeployAll{},
@@ -88,6 +100,7 @@ func TestSuccessOfFormat13IsRead(t *testing.T) {
 		databases: []database{{path: "/db", binding: true}},
 		withheld:  true,
 	}
+
 	var got success
 	c := decoder([]byte("\x01\x02r1\x02\x01\x03/db\x00\x00\x01\x00\x00\x00\x02"), 13)
 	c.success(&got)

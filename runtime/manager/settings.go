@@ -39,8 +39,13 @@ func (s *settings) since(format stepFormat) bool { return s.format >= format }
 
 func (c Config) settings() settings {
 	return settings{
-		domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts),
-		takeover: c.Takeover, restarts: c.Restarts, format: latestSteps,
+		domain:    c.Domain,
+		adopt:     c.Adopt,
+		pretend:   c.Pretend,
+		forbidden: slices.Clone(c.ForbiddenPorts),
+		takeover:  c.Takeover,
+		restarts:  c.Restarts,
+		format:    latestSteps,
 	}
 }
 
@@ -50,16 +55,20 @@ func (c *coder) settings(s *settings) {
 	for format := range latestSteps + 1 {
 		has[format] = s.since(format)
 	}
+
 	restored := s.takeover.Count > 0 // earlier versions refuse the record of such a deployment
 	c.Flags(&s.adopt, &s.pretend, &has[formatGuards], &has[formatSetup], &has[formatDrains], &has[formatBrakes],
 		&restored, &has[formatReplays], &s.restarts, &has[formatBarriers], &has[formatLookahead], &has[formatCalm])
+
 	for format := range latestSteps + 1 {
 		if c.Reading && has[format] {
 			s.format = format
 		}
 	}
+
 	if restored {
 		c.takeover(&s.takeover)
 	}
+
 	codec.List(c.Coder, &s.forbidden, func(n *int) { codec.Number(c.Coder, n) })
 }

@@ -16,10 +16,12 @@ func (m *Manager) Barrier(name string) barrier.Result {
 	if a == nil {
 		return barrier.Result{}
 	}
+
 	result := m.judge(a)
 	if a.rollout.Running() && !result.Progresses() {
 		return barrier.Because(barrier.Working, "")
 	}
+
 	return result
 }
 
@@ -34,6 +36,7 @@ func (m *Manager) judge(a *app) barrier.Result {
 	if len(a.descents) > 0 {
 		return barrier.Because(barrier.Working, "")
 	}
+
 	var last time.Time
 	lastStart := func() time.Time {
 		for i, known := 0, !last.IsZero(); !known && i < len(a.nodes); i++ {
@@ -44,10 +47,12 @@ func (m *Manager) judge(a *app) barrier.Result {
 		}
 		return last
 	}
+
 	earlier := slices.ContainsFunc(a.hosts, func(h host) bool {
 		return h.model != "" &&
 			h.protocol < message.SyncProtocol
 	})
+
 	return barrier.Judge(func(yield func(barrier.Instance) bool) {
 		for i := range a.nodes {
 			if a.nodes[i].used && !yield(m.facts(a, int32(i), earlier)) {
@@ -69,6 +74,7 @@ func (m *Manager) facts(a *app, i int32, earlier bool) barrier.Instance {
 		Outdated: n.outdated != "",
 		Updating: n.turn != nil,
 	}
+
 	switch machine := &a.nodes[h.node]; {
 	case machine.state == lifecycle.Problem:
 		if !h.setupFailed() && (machine.failure == nil || machine.failure.Operation != StartMachine) {
@@ -88,6 +94,7 @@ func (m *Manager) facts(a *app, i int32, earlier bool) barrier.Instance {
 		f.Image = n.failure != nil && a.graph.Policy(n.decl.Component).Image
 		f.Expected = (earlier && a.aboutToStart(i)) || a.auto.Busy()
 	}
+
 	return f
 }
 
@@ -97,10 +104,12 @@ func (m *Manager) askAll(a *app) barrier.Result {
 	if last, open := m.barrier.LastOpen(); open && last.App == a.name && m.online && m.reachable(last) {
 		return barrier.Because(barrier.Updating, last.Machine)
 	}
+
 	result := m.judge(a)
 	if result.Cause != barrier.Updating {
 		return result
 	}
+
 	for _, confirmed := range []func(barrier.Agent) bool{m.barrier.Heard, m.barrier.Current} {
 		asked := false
 		for k := range int32(len(a.hosts)) {
@@ -109,10 +118,12 @@ func (m *Manager) askAll(a *app) barrier.Result {
 				asked = true
 			}
 		}
+
 		if asked {
 			break
 		}
 	}
+
 	return result
 }
 
@@ -122,13 +133,16 @@ func (m *Manager) continueWaits() {
 		m.rollAll()
 		return
 	}
+
 	if m.onlyImports {
 		return
 	}
+
 	m.continueJobs()
 	m.continueTurns()
 	m.eachDrain(m.continueDrain)
 	m.rollAll()
+
 	if m.answered {
 		if a := m.apps[m.cause.From.App]; a != nil && len(a.auto.Scripts()) > 0 && !m.askAll(a).Progresses() {
 			m.engine(a).Reconsider("")

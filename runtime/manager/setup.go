@@ -19,10 +19,12 @@ func (m *Manager) configured(a *app, k int32, text i18n.Text) {
 	if n.state == lifecycle.NotDeployed || h.ready {
 		return
 	}
+
 	connected := h.needsSetup && h.epoch != ""
 	h.ready = true
 	h.needsSetup = h.needsSetup && text != ""
 	m.dirty = true
+
 	switch {
 	case n.state == lifecycle.Undeploying:
 	case text != "":

@@ -16,10 +16,12 @@ const dbMachine = "/db-vm"
 // duringSetup returns a tester whose database machine exists, and is being set up.
 func duringSetup(t *testing.T, before ...fsm.Event) *tester {
 	t.Helper()
+
 	d := newTester(t, fsmtest.Lamp())
 	for _, ev := range append(before, fsm.Connected{}) {
 		d.step(ev)
 	}
+
 	d.must(t, manager.DeployAndStart{Path: dbMachine})
 	d.step(manager.MachineCreated{App: "app", Path: dbMachine, Gen: 1, MachineID: "i-1"})
 	return d
@@ -36,14 +38,17 @@ func (d *tester) setupEnds(failure string) {
 // restartFromDisk continues with a new manager, from the encoded journal.
 func (d *tester) restartFromDisk(t *testing.T) {
 	t.Helper()
+
 	data, err := manager.EncodeJournal(d.m.Journal())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	j, err := manager.DecodeJournal(data)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	d.m = manager.Restore(manager.Config{Epoch: "next", Pretend: true}, j)
 	d.step(d.m.Restored())
 	d.step(fsm.Connected{})
@@ -52,6 +57,7 @@ func (d *tester) restartFromDisk(t *testing.T) {
 // machineIs checks the state of the machine, and that its agent got work in the last step only if it is started.
 func (d *tester) machineIs(t *testing.T, want lifecycle.State) manager.Status {
 	t.Helper()
+
 	s, _ := d.m.Status("app", dbMachine)
 	models := len(sent[*message.ModelSet](d))
 	requests := len(sent[*message.InstanceRequest](d))
@@ -59,6 +65,7 @@ func (d *tester) machineIs(t *testing.T, want lifecycle.State) manager.Status {
 		(models > 0) != started || (requests > 0) != started {
 		t.Fatalf("the machine is %s, want %s; its agent got %d models, %d requests", s.State, want, models, requests)
 	}
+
 	return s
 }
 
@@ -81,6 +88,7 @@ func TestFailedSetupStaysAProblem(t *testing.T) {
 			d := duringSetup(t)
 			d.agentConnects()
 			d.setupEnds("no snapshot")
+
 			for _, next := range []func(){
 				d.agentConnects,
 				func() { d.step(manager.MachineDelayed{App: "app", Path: dbMachine, Gen: 1, Error: "busy"}) },
@@ -93,6 +101,7 @@ func TestFailedSetupStaysAProblem(t *testing.T) {
 					t.Fatalf("its status is %+v, %v", s, s.Failure)
 				}
 			}
+
 			for _, failure := range []string{"still none", ""} {
 				d.must(t, retry)
 				if again := effects[manager.CreateMachine](d); len(again) != 1 || again[0].MachineID != "i-1" {
@@ -102,6 +111,7 @@ func TestFailedSetupStaysAProblem(t *testing.T) {
 				d.machineIs(t, lifecycle.Deploying)
 				d.setupEnds(failure)
 			}
+
 			if s := d.machineIs(t, lifecycle.DeployedStarted); s.SetupFailed || s.Failure != nil {
 				t.Errorf("its status is %+v", s)
 			}

@@ -21,6 +21,7 @@ func (m *Manager) Statuses(app string) []Status {
 	if a == nil {
 		return nil
 	}
+
 	if a.shown != a.version {
 		a.statuses = make([]Status, 0, len(a.paths))
 		troubled := m.troubled()
@@ -30,6 +31,7 @@ func (m *Manager) Statuses(app string) []Status {
 		a.markRequested(a.statuses)
 		a.shown = a.version
 	}
+
 	return a.statuses
 }
 
@@ -44,19 +46,32 @@ func (m *Manager) list(a *app, i int32, troubled bool) {
 func (m *Manager) status(a *app, i int32, troubled bool) Status {
 	n := &a.nodes[i]
 	s := Status{
-		Path: n.path, Component: n.decl.Component, Machine: n.machine, State: n.state, Since: n.since,
-		Imports: n.imports, Dying: n.dying,
-		Job: a.graph.Policy(n.decl.Component).Job, Restarting: a.restarting(i), Outdated: n.outdated,
-		Unknown: a.unheard(n.host), Crashes: int(n.crashes), CopyOf: n.copyOf, Draining: m.draining(a, i),
+		Path:       n.path,
+		Component:  n.decl.Component,
+		Machine:    n.machine,
+		State:      n.state,
+		Since:      n.since,
+		Imports:    n.imports,
+		Dying:      n.dying,
+		Job:        a.graph.Policy(n.decl.Component).Job,
+		Restarting: a.restarting(i),
+		Outdated:   n.outdated,
+		Unknown:    a.unheard(n.host),
+		Crashes:    int(n.crashes),
+		CopyOf:     n.copyOf,
+		Draining:   m.draining(a, i),
 	}
+
 	s.Failure = realFailure(n.failure)
 	if s.Failure != n.failure {
 		s.Job = true
 	}
+
 	s.Version, s.Upgrade = a.upgradeOf(i)
 	s.Surge, s.Age, s.Weight = n.surge, a.age(i), n.weight
 	s.For = model.Consumers(a.graph, n.decl)
 	s.Service = s.Version.Run != 0 || (s.Version.IsZero() && a.graph.Policy(n.decl.Component).Service())
+
 	if troubled {
 		s.Unreachable = a.unreachable(i)
 		s.UsesUnreachable = m.usesUnreachable(a, i)
@@ -64,9 +79,11 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 			s.Unreachable.Restarts = m.settings.restarts
 		}
 	}
+
 	if r := &a.hostOf(i).replays; r.held && a.isPending(i) {
 		s.Replay = r.at
 	}
+
 	if n.machine {
 		h := &a.hosts[n.host]
 		s.Address = h.address
@@ -74,10 +91,12 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 		s.Gen = h.made
 		s.Protocol = h.protocol
 		s.SetupFailed = n.state == lifecycle.Problem && h.setupFailed()
+
 		if !h.unsure {
 			s.Running = h.running
 		}
 	}
+
 	return s
 }
 
@@ -87,10 +106,12 @@ func (m *Manager) Status(app, path string) (Status, bool) {
 	if a == nil {
 		return Status{}, false
 	}
+
 	i, ok := a.paths[path]
 	if !ok {
 		return Status{}, false
 	}
+
 	return m.status(a, i, true), true
 }
 
@@ -101,12 +122,14 @@ func (m *Manager) Instances(app string) []*model.Instance {
 	if a == nil {
 		return nil
 	}
+
 	if a.instances == nil {
 		a.instances = make([]*model.Instance, 0, len(a.roots))
 		for _, r := range a.roots {
 			a.instances = append(a.instances, a.tree(r, false))
 		}
 	}
+
 	return a.instances
 }
 
@@ -124,10 +147,12 @@ func (m *Manager) Waiting(name, path string) int {
 	if a == nil {
 		return 0
 	}
+
 	i, ok := a.paths[path]
 	if !ok || !a.nodes[i].machine {
 		return 0
 	}
+
 	return len(a.hostOf(i).waiting)
 }
 

@@ -39,16 +39,19 @@ type jobsSent struct {
 func (c *coder) success(s *success) {
 	c.Texts(&s.releases)
 	codec.Number(c.Coder, &s.covered)
+
 	codec.List(c.Coder, &s.databases, func(d *database) {
 		c.Text(&d.path)
 		c.Word(&d.prefix)
 		c.Word(&d.values)
 		c.Flags(&d.binding, &d.durable, &d.lost)
 	})
+
 	c.variables(&s.exports)
 	c.Texts(&s.images)
 	c.Text(&s.returnedTo)
 	c.Flags(&s.returning, &s.withheld, &s.diskLost)
+
 	if c.Format >= 14 {
 		c.Texts(&s.runs)
 	}
@@ -73,6 +76,7 @@ func (a *app) dataOfJob(i int32) (id string, known bool) {
 		}
 		data = append(data, d.path, d.values)
 	}
+
 	return strings.Join(data, " "), true
 }
 
@@ -100,11 +104,13 @@ func (a *app) withSkip(b message.Body) message.Body {
 	if !ok || r.Status != lifecycle.DeployedStarted || a.successes[r.Path].releases == nil {
 		return b
 	}
+
 	if i, ok := a.paths[r.Path]; ok && a.skips(i, a.releaseOf(i, r.Version, "")) {
 		marked := *r
 		marked.Skip = true
 		return &marked
 	}
+
 	return b
 }
 
@@ -115,14 +121,17 @@ func (a *app) noteStarted(i int32, from lifecycle.State) {
 		if a.successes == nil {
 			a.successes = map[string]success{}
 		}
+
 		a.successes[n.path] = a.succeed(i, s)
 		a.resendJobs()
+
 		for d := 0; d < len(a.nodes) && !known; d++ { // their reports may have come first
 			if a.nodes[d].used && a.nodes[d].state == lifecycle.DeployedStarted {
 				a.noteImage(int32(d))
 			}
 		}
 	}
+
 	a.noteImage(i)
 }
 
@@ -132,31 +141,39 @@ func (a *app) succeed(i int32, s success) success {
 	release := a.releaseOf(i, n.version, n.outdated)
 	s.withheld = false
 	s.diskLost = false
+
 	if n.outdated == "" || s.exports == nil {
 		s.exports = nil
 		for _, v := range model.ResolvedExports(a.graph, n.path, n.decl, a.addressOf(i), a.find) {
 			s.exports = append(s.exports, model.Variable{Name: v.Name, Value: v.Value})
 		}
 	}
+
 	s.returnedTo = ""
 	if a.skips(i, release) {
 		s.returnedTo = release.String()
 	}
+
 	if !slices.EqualFunc(s.databases, a.databasesOf(i), func(x, y database) bool { return x.path == y.path }) {
 		s.runs = nil // the loss of the former exporters would go unnoticed
 	}
+
 	if data, known := a.dataOfJob(i); known {
 		s.runs = withRecent(s.runs, release.String()+data)
 	}
+
 	if s.returnedTo != "" && a.hasDatabases(i, s) {
 		return s
 	}
+
 	if !a.hasDatabases(i, s) {
 		s.covered = 0
 	}
+
 	s.releases = withRecent(s.releases, release.String())
 	s.covered = max(s.covered, release.indexIn(s.releases, "")+1)
 	s.databases = a.databasesOf(i)
+
 	return s
 }
 
@@ -173,11 +190,13 @@ func (a *app) noteImage(i int32) {
 	if image == "" {
 		return
 	}
+
 	imports := a.graph.Imports(a.graph.Component(a.nodes[i].decl.Component))
 	imported := func(v model.Variable) bool {
 		prefix, _ := model.SplitName(v.Name)
 		return slices.ContainsFunc(imports, func(imp model.Import) bool { return imp.Prefix == prefix })
 	}
+
 	for _, path := range sortedKeys(a.successes) {
 		if s := a.successes[path]; !slices.Contains(s.images, image) && slices.ContainsFunc(s.exports, imported) {
 			s.images = withRecent(s.images, image)
@@ -259,11 +278,13 @@ func (m *Manager) continueJobs() {
 				done = append(done, path)
 			}
 		}
+
 		if !slices.Equal(done, a.doneJobs) {
 			a.doneJobs = done
 			a.hadJobs = true
 			a.resendJobs()
 		}
+
 		for k := range int32(len(a.hosts)) {
 			if h := &a.hosts[k]; !h.jobs.current && h.protocol >= message.SyncProtocol && m.ready(a, k) {
 				m.sendJobs(a, k)
@@ -295,17 +316,21 @@ func (m *Manager) sendJobs(a *app, k int32) {
 			(s.diskLost && a.nodes[a.paths[path]].host == k) {
 			continue
 		}
+
 		for _, t := range topics {
 			vars := slices.DeleteFunc(slices.Clone(s.exports), func(v model.Variable) bool {
 				prefix, _ := model.SplitName(v.Name)
 				return t != barrier.Topic{App: a.name, Prefix: prefix}
 			})
+
 			if len(vars) > 0 {
 				list = append(list, message.Import{App: a.name, Prefix: t.Prefix, Path: path, Vars: vars})
 			}
 		}
 	}
+
 	h.jobs.current = true
+
 	if list != nil || h.jobs.some {
 		h.jobs.some = true
 		m.publish(a.agent(k), &message.JobsDone{Exports: list}, "")

@@ -36,6 +36,7 @@ func (m *Manager) awaitImporters(
 	if waits := m.lastUnanswered(open); waits != "" || !m.settings.since(formatBarriers) {
 		return open, waits
 	}
+
 	list := importers()
 	checks := []check(nil)
 	waits := ""
@@ -45,9 +46,11 @@ func (m *Manager) awaitImporters(
 			waits = n.path
 		}
 	}
+
 	if waits != "" {
 		return checks, waits
 	}
+
 	for _, imp := range list {
 		n := &imp.app.nodes[imp.node]
 		c := check{App: imp.app.name, Path: n.path}
@@ -59,6 +62,7 @@ func (m *Manager) awaitImporters(
 		}
 		checks = append(checks, c)
 	}
+
 	return checks, waits
 }
 
@@ -93,6 +97,7 @@ func (m *Manager) question(a *app, k int32) string {
 	if id != "" {
 		return id
 	}
+
 	topics := a.importedTopics(k)
 	if a.hosts[k].protocol < message.SyncProtocol {
 		scope := a.scope(k)
@@ -101,6 +106,7 @@ func (m *Manager) question(a *app, k int32) string {
 		id = m.asking.next()
 		m.publishAs(id, a.agent(k), &message.ImportsSync{Versions: m.barrier.Versions(topics, m.reachable)}, "")
 	}
+
 	m.barrier.Ask(agent, id, topics)
 	m.dirty = true
 	return id
@@ -117,11 +123,13 @@ func (a *app) importedTopics(k int32) (topics []barrier.Topic) {
 			if g == nil || g.Component(a.nodes[i].decl.Component) == nil {
 				continue
 			}
+
 			for _, imp := range g.Imports(g.Component(a.nodes[i].decl.Component)) {
 				from := []string{a.name}
 				if imp.External {
 					from = a.bindings[imp.Prefix]
 				}
+
 				for _, name := range from {
 					if t := (barrier.Topic{
 						App:      name,
@@ -134,6 +142,7 @@ func (a *app) importedTopics(k int32) (topics []barrier.Topic) {
 			}
 		}
 	}
+
 	return topics
 }
 
@@ -156,11 +165,13 @@ func (m *Manager) dryRunAnswered(a *app, k int32, id string) {
 			for _, p := range prefixes {
 				m.barrier.Advance(barrier.Topic{App: a.name, Prefix: p})
 			}
+
 			if outside {
 				m.barrier.Advance(barrier.Topic{App: a.name, Prefix: a.descriptor.ExportsPrefix, External: true})
 			}
 		}
 	}
+
 	m.synced(a, &message.ImportsSynced{Request: id})
 }
 

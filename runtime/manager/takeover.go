@@ -52,6 +52,7 @@ func (m *Manager) found(a *app, k int32) (newest FoundMachine, there bool) {
 			there = true
 		}
 	}
+
 	return newest, there
 }
 
@@ -66,16 +67,19 @@ func (m *Manager) takeOver() {
 	t := m.settings.takeover
 	m.asking = newAskIDs(fmt.Sprint(m.asking.origin, " ", t.Count), 0) // agents know the ids that followed the backup
 	m.withdrawals = nil
+
 	for _, name := range m.names() {
 		a := m.apps[name]
 		a.gens = max(a.gens, t.floor())
 		m.holdAutomation(a)
 		m.dropWork(a)
+
 		for k := range a.hosts {
 			if a.hosts[k].node >= 0 {
 				m.takeMachineOver(a, int32(k))
 			}
 		}
+
 		for _, f := range t.Machines {
 			if _, known := a.paths[f.Path]; f.App == name && !known {
 				m.noteUnknown(a, i18n.Textf("the machine %s (%s)", f.Path, f.ID))
@@ -117,22 +121,26 @@ func (m *Manager) dropWork(a *app) {
 	a.asked = map[string]asked{}
 	a.askedByHost = nil
 	a.descents = nil
+
 	for i := range a.nodes {
 		n := &a.nodes[i]
 		n.dying = false
 		n.removing = false
 		n.restarting = false
 	}
+
 	for k := range a.hosts {
 		h := &a.hosts[k]
 		h.waiting = nil
 		h.renewed = 0
 		h.corr = ""
+
 		if h.drain != nil {
 			m.enqueue(h, waiting{body: &message.InstanceDrain{Path: h.drain.path, Undo: true}})
 			m.setDrain(a, int32(k), nil)
 		}
 	}
+
 	if m.rolling(a).Discard() {
 		m.do(TakeoverNote{a.name, "a rollout was open at the time of the backup, and is not continued"})
 	}
@@ -141,16 +149,19 @@ func (m *Manager) dropWork(a *app) {
 // takeMachineOver gives an instance the machine that exists now. It neither creates nor terminates one.
 func (m *Manager) takeMachineOver(a *app, k int32) {
 	const reason = "the manager was restored from a backup"
+
 	h := &a.hosts[k]
 	state := a.nodes[h.node].state
 	f, there := m.found(a, k)
 	there = there && f.Gen >= h.made
 	switch {
 	case there && f.Gen == h.made && (state == lifecycle.Deploying || h.needsSetup): // its set-up is completed
+
 	case there:
 		if h.choice == nil {
 			h.choice, _ = m.choose(a, h.node) // without a target, each request to it says so
 		}
+
 		h.made = f.Gen
 		h.machineID = f.ID
 		h.gen = max(h.gen, a.gens)
@@ -159,16 +170,20 @@ func (m *Manager) takeMachineOver(a *app, k int32) {
 		h.creating = false
 		h.ending = false
 		h.needsSetup = false
+
 		if h.model == "" {
 			h.model = "unknown"
 		}
 		if state != lifecycle.DeployedStarted {
 			m.moveMachine(a, h.node, lifecycle.DeployedStarted, reason, nil)
 		}
+
 	case state == lifecycle.NotDeployed:
+
 	case m.settings.takeover.Lost || h.model == "":
 		h.creating = false
 		m.release(a, k, ending{reason: reason + ", without this machine"})
+
 	case state == lifecycle.Undeploying: // its target says whether it is gone
 		h.ending = false
 		m.moveMachine(a, h.node, lifecycle.DeployedStarted, reason, nil)
@@ -183,12 +198,15 @@ func (m *Manager) catchUp(a *app, k int32) {
 	if h.revision >= floor || h.made >= floor {
 		return
 	}
+
 	h.revision = floor
 	h.gen = max(h.gen, floor)
 	h.reporting = true
+
 	for _, i := range a.scope(k) {
 		a.nodes[i].stateSeq = 0 // it may have been removed and added again
 	}
+
 	h.waiting = slices.Insert(slices.Clip(h.waiting), 0, waiting{body: &message.InstancesSend{}})
 	m.touch(a)
 }

@@ -52,6 +52,7 @@ func checkTarget(t Target) error {
 		return i18n.Errorf("define the target %s: it has no handler (REC_TARGET_NO_HANDLER); "+
 			"give it a property handler, such as local or docker", t.ID)
 	}
+
 	return nil
 }
 
@@ -67,6 +68,7 @@ func (m *Manager) setTarget(op SetTarget) error {
 	if err := checkTarget(op.Target); err != nil {
 		return err
 	}
+
 	old := m.targets[op.ID]
 	switch {
 	case old != nil && !op.Change:
@@ -75,9 +77,11 @@ func (m *Manager) setTarget(op SetTarget) error {
 	case old == nil && op.Change:
 		return i18n.Errorf("change the target %s: there is no such target; define it first", op.ID)
 	}
+
 	if old != nil {
 		op.Creator = old.Creator
 	}
+
 	m.define(op.Target)
 	return nil
 }
@@ -87,6 +91,7 @@ func (m *Manager) define(t Target) {
 	if m.targets[t.ID] != nil {
 		turn = Edited
 	}
+
 	m.targets[t.ID] = keptTarget(t)
 	m.do(TargetChanged{Target: t.ID, Kind: turn, ID: m.corr})
 }
@@ -96,15 +101,18 @@ func (m *Manager) removeTarget(op RemoveTarget) error {
 	if m.targets[op.ID] == nil {
 		return i18n.Errorf("remove the target %s: there is no such target", op.ID)
 	}
+
 	if users := m.Users(op.ID); len(users) > 0 {
 		return i18n.Errorf("remove the target %s: the machine %s of %s uses it; undeploy that first",
 			op.ID, users[0].Path, users[0].App)
 	}
+
 	places := m.placesOf(op.ID)
 	if len(places) > 0 && !op.Force {
 		return i18n.Errorf("remove the target %s: it is associated with %s; associate another target, or force it",
 			op.ID, places[0])
 	}
+
 	m.undefine(op.ID)
 	return nil
 }
@@ -113,6 +121,7 @@ func (m *Manager) undefine(id string) {
 	for _, p := range m.placesOf(id) {
 		delete(m.associations, p)
 	}
+
 	delete(m.hints, id)
 	delete(m.targets, id)
 	m.do(TargetChanged{Target: id, Kind: Deleted, ID: m.corr})
@@ -126,6 +135,7 @@ func (m *Manager) placesOf(id string) []targetScope {
 			list = append(list, p)
 		}
 	}
+
 	slices.SortFunc(list, targetScope.compare)
 	return list
 }
@@ -152,6 +162,7 @@ func (m *Manager) hint(op Hint) error {
 	case op.App != "" && m.apps[op.App] == nil:
 		return i18n.Errorf("hint the target %s: there is no application %q", op.Target, op.App)
 	}
+
 	m.setHint(op.Target, o, op.Off)
 	m.do(TargetChanged{Target: op.Target, Kind: Edited, ID: m.corr})
 	return nil
@@ -163,6 +174,7 @@ func (m *Manager) setHint(id string, o owner, off bool) {
 		kept = append(kept, o)
 		slices.SortFunc(kept, owner.compare)
 	}
+
 	m.hints[id] = kept
 	if len(kept) == 0 {
 		delete(m.hints, id)
@@ -190,6 +202,7 @@ func (m *Manager) associate(a *app, op Associate) error {
 			return i18n.Errorf("%s: it is %s; undeploy it first", what, a.nodes[i].state.String())
 		}
 	}
+
 	m.choosePlace(targetScope{owner{app: a.name}, op.Element}, op.Target)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
 	return nil
@@ -204,6 +217,7 @@ func (m *Manager) associateTemplate(op Associate) error {
 	case op.Target != "" && m.targets[op.Target] == nil:
 		return i18n.Errorf("associate %s with the target %s: there is no such target", p, op.Target)
 	}
+
 	m.choosePlace(p, op.Target)
 	m.do(TemplateChanged{Template: op.Template, Kind: Edited, ID: m.corr})
 	return nil
@@ -235,6 +249,7 @@ func (m *Manager) associationsOf(o owner) []Association {
 			list = append(list, Association{p.element, id})
 		}
 	}
+
 	slices.SortFunc(list, func(x, y Association) int { return cmp.Compare(x.Element, y.Element) })
 	return list
 }
@@ -255,6 +270,7 @@ func (m *Manager) forgetOwner(o owner) {
 	for _, x := range m.associationsOf(o) {
 		delete(m.associations, targetScope{o, x.Element})
 	}
+
 	for _, id := range sortedKeys(m.hints) {
 		m.setHint(id, o, true)
 	}
@@ -273,9 +289,11 @@ func (m *Manager) choose(a *app, i int32) (*choice, error) {
 			}, nil
 		}
 	}
+
 	if m.settings.pretend {
 		return &choice{properties: a.effective(i, &Target{})}, nil
 	}
+
 	return nil, i18n.Errorf("no target is associated with it, with its component %s or with the application; "+
 		"associate one", n.decl.Component)
 }
@@ -287,13 +305,16 @@ func (a *app) effective(i int32, t *Target) map[string]string {
 	if address == "" {
 		address = a.hostOf(a.root(i)).address
 	}
+
 	properties := make(map[string]string, len(t.Properties)+len(n.decl.Data))
 	for _, key := range sortedKeys(t.Properties) {
 		properties[key] = ExpandIP(t.Properties[key], address)
 	}
+
 	for _, key := range sortedKeys(n.decl.Data) {
 		properties[key] = n.decl.Data[key]
 	}
+
 	return properties
 }
 
@@ -305,18 +326,23 @@ func ExpandIP(text, address string) string {
 		if !ok {
 			break
 		}
+
 		inside, after, closed := strings.Cut(rest, "}}")
 		if !closed {
 			break
 		}
+
 		b.WriteString(before)
+
 		if strings.TrimSpace(inside) == "ip" {
 			b.WriteString(address)
 		} else {
 			b.WriteString("{{" + inside + "}}")
 		}
+
 		text = after
 	}
+
 	return b.String() + text
 }
 
@@ -336,6 +362,7 @@ func (m *Manager) Possible(name string) []Target {
 	if a == nil {
 		return nil
 	}
+
 	return slices.DeleteFunc(m.Targets(), func(t Target) bool {
 		hints := m.hints[t.ID]
 		return len(hints) > 0 && !slices.Contains(hints, owner{app: name}) &&
@@ -372,11 +399,13 @@ func (m *Manager) Users(id string) []Machine {
 			}
 		}
 	}
+
 	for _, s := range m.strays {
 		if s.Target == id {
 			list = append(list, s.Machine)
 		}
 	}
+
 	return list
 }
 
@@ -387,10 +416,12 @@ func (m *Manager) MachineOf(name, path string) (Machine, bool) {
 	if a == nil {
 		return Machine{}, false
 	}
+
 	i, ok := a.paths[path]
 	if !ok || !a.nodes[i].machine || !a.hostOf(i).acquired {
 		return Machine{}, false
 	}
+
 	return a.machine(a.nodes[i].host), true
 }
 

@@ -17,6 +17,7 @@ import (
 // newTesterWithTargets returns a tester whose machines need targets: a, b and c exist.
 func newTesterWithTargets(t *testing.T, app *model.Application) *tester {
 	t.Helper()
+
 	d := &tester{m: manager.New(manager.Config{Epoch: "m"}), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
 	d.must(t, manager.Create{Template: app})
 	for _, id := range []string{"a", "b", "c"} {
@@ -24,6 +25,7 @@ func newTesterWithTargets(t *testing.T, app *model.Application) *tester {
 			"id": id, "handler": " Local ", "endpoint": "tcp://{{ ip }}:4243 {{x}} {{ip}", "size": "small",
 		}}})
 	}
+
 	d.step(fsm.Connected{})
 	return d
 }
@@ -66,6 +68,7 @@ func TestChoiceOfTarget(t *testing.T) {
 				want = id
 			}
 		}
+
 		if want == "" {
 			d.refused(t, start("/db-vm"), "no target is associated with it")
 			if s, _ := d.m.Status("app", "/db-vm"); s.State != lifecycle.NotDeployed {
@@ -73,6 +76,7 @@ func TestChoiceOfTarget(t *testing.T) {
 			}
 			continue
 		}
+
 		d.must(t, start("/db-vm"))
 		if made := effects[manager.CreateMachine](d); len(made) != 1 ||
 			made[0].Target != want || made[0].Handler != "local" || made[0].Gen != 1 {
@@ -94,35 +98,43 @@ func TestTargetIsFrozen(t *testing.T) {
 	d := newTesterWithTargets(t, app)
 	d.must(t, manager.Associate{Target: "a"})
 	d.must(t, start(path))
+
 	want := map[string]string{
 		"handler":  " Local ",
 		"endpoint": "tcp://:4243 {{x}} {{ip}",
 		"size":     "large",
 		"disk":     "{{ ip }}",
 	}
+
 	made := effects[manager.CreateMachine](d)[0]
 	if !reflect.DeepEqual(made.Properties, want) {
 		t.Errorf("TG-20: the properties are %v", made.Properties)
 	}
+
 	d.refused(t, manager.Associate{Element: path, Target: "b"}, "it is DEPLOYING; undeploy it first")
 	d.must(t, manager.Associate{Target: "b"})
+
 	d.must(t, manager.SetTarget{
 		Target: manager.Target{ID: "a", Properties: map[string]string{"handler": "other"}},
 		Change: true,
 	})
+
 	d.refused(t, manager.RemoveTarget{ID: "a", Force: true}, "uses it; undeploy that first")
 	d.step(manager.MachineCreated{App: "app", Path: path, Gen: 1, MachineID: "i-1"})
 	d.beat(path, "e1", 0, message.AgentHeartbeat{ModelRequired: true})
 	d.must(t, manager.Request{Path: path, State: lifecycle.NotDeployed})
+
 	ended := effects[manager.TerminateMachine](d)
 	if len(ended) != 1 || ended[0].Target != "a" || ended[0].Handler != "local" ||
 		!reflect.DeepEqual(ended[0].Properties, want) || ended[0].MachineID != "i-1" {
 		t.Errorf("MG-47: the end is asked of %+v", ended)
 	}
+
 	d.step(manager.MachineTerminated{App: "app", Path: path, Gen: 1})
 	if users := d.m.Users("a"); len(users) != 0 {
 		t.Errorf("TG-16: %v", users)
 	}
+
 	d.must(t, manager.RemoveTarget{ID: "a"})
 	d.refused(t, manager.RemoveTarget{ID: "b"}, "it is associated with app (default)")
 	d.must(t, manager.RemoveTarget{ID: "b", Force: true})
@@ -135,6 +147,7 @@ func TestAddressInProperties(t *testing.T) {
 		Graph:     fsmtest.Graph("Host target", "Box < Host target"),
 		Instances: fsmtest.Tree("/host Host", "/host/box Box"),
 	})
+
 	d.must(t, manager.Associate{Target: "a"})
 	d.must(t, start("/host"))
 	d.step(manager.MachineCreated{App: "app", Path: "/host", Gen: 1, MachineID: "i-1"})
@@ -157,10 +170,12 @@ func TestTargetRefusals(t *testing.T) {
 	d.refused(t, with(".x", "x"), "an id has up to 64")
 	d.refused(t, with("x", " "), "REC_TARGET_NO_HANDLER")
 	d.refused(t, with("a", "x"), "there is one of that id already")
+
 	d.refused(t, manager.SetTarget{
 		Target: manager.Target{ID: "z", Properties: map[string]string{"handler": "x"}},
 		Change: true,
 	}, "no such target")
+
 	d.refused(t, manager.RemoveTarget{ID: "z"}, "no such target")
 	d.refused(t, manager.Associate{Target: "z"}, "no such target")
 	d.refused(t, manager.Associate{Element: "@Tomcat", Target: "a"}, "no machine component")
@@ -176,14 +191,17 @@ func TestAssociationsFollow(t *testing.T) {
 	d.must(t, manager.Associate{Element: "/db-vm", Target: "a"})
 	d.must(t, manager.Rename{Path: "/db-vm", Name: "store"})
 	d.must(t, manager.Replicate{Path: "/store", Name: "copy"})
+
 	want := []manager.Association{{Element: "/copy", Target: "a"}, {Element: "/store", Target: "a"}}
 	if got := d.m.Associations("app"); !reflect.DeepEqual(got, want) {
 		t.Errorf("D-16: %v", got)
 	}
+
 	d.must(t, manager.Remove{Path: "/store"})
 	if got := d.m.Associations("app"); !reflect.DeepEqual(got, want[:1]) {
 		t.Errorf("the associations are %v", got)
 	}
+
 	d.must(t, manager.Delete{})
 	d.must(t, manager.RemoveTarget{ID: "a"})
 }
@@ -263,6 +281,7 @@ func TestLateAnswersOfAnEarlierMachine(t *testing.T) {
 			d.step(manager.MachineTerminated{App: "app", Path: "/db-vm", Gen: 1})
 		}
 	}
+
 	for _, late := range []fsm.Event{
 		manager.MachineCreated{App: "app", Path: "/db-vm", Gen: 1, Error: "too late"},
 		manager.MachineConfigured{App: "app", Path: "/db-vm", Gen: 1, Error: "too late"},
@@ -284,30 +303,38 @@ func TestStrayMachineIsEnded(t *testing.T) {
 		Graph:     fsmtest.Graph("Host target", "Box < Host target"),
 		Instances: fsmtest.Tree("/host Host", "/host/box Box"),
 	})
+
 	d.step(fsm.Connected{})
+
 	up := func(gen int) {
 		d.must(t, start("/host"))
 		d.step(manager.MachineCreated{App: "app", Path: "/host", Gen: gen, MachineID: "i"})
 		d.beat("/host", "e"+string(rune('0'+gen)), 0, message.AgentHeartbeat{ModelRequired: true})
 	}
+
 	up(1)
 	d.must(t, start("/host/box"))
+
 	d.step(fsm.Delivered{Msg: &message.Envelope{
 		ID: "bye", Domain: "default", Body: &message.AgentGoodbye{Reason: message.Released},
 		From: message.From{Kind: message.FromAgent, App: "app", Scope: "/host", Epoch: "e1", Seq: 9},
 	}})
+
 	up(2)
 	d.refused(t, start("/host/box"), "its previous machine still exists")
 	d.step(manager.MachineCreated{App: "app", Path: "/host/box", Gen: 1, MachineID: "i-9"})
+
 	ended := effects[manager.TerminateMachine](d)
 	if len(ended) != 1 || ended[0].MachineID != "i-9" || ended[0].Gen != 1 || !ended[0].Stray {
 		t.Fatalf("D-19: %+v", d.last)
 	}
+
 	d.step(manager.MachineTerminated{App: "app", Path: "/host/box", Gen: 1, Error: "no answer"})
 	d.step(fsm.Woken{Timer: "check"})
 	if len(effects[manager.TerminateMachine](d)) != 1 {
 		t.Errorf("D-19: it is not tried again: %v", d.last)
 	}
+
 	d.step(manager.MachineTerminated{App: "app", Path: "/host/box", Gen: 1})
 	d.must(t, start("/host/box"))
 }
@@ -321,22 +348,27 @@ func TestBindingsFollowADeletion(t *testing.T) {
 	for _, name := range []string{"m1", "m2"} {
 		d.step(manager.Do{App: name, Op: manager.Create{Template: exporter}})
 	}
+
 	d.step(fsm.Connected{})
 	d.must(t, start("/db-vm"))
 	d.beat("/db-vm", "e1", 0, message.AgentHeartbeat{ModelRequired: true})
+
 	bind := manager.Bind{Prefix: "Mail", Apps: []string{"m2", "m1", "m2"}}
 	d.must(t, bind)
 	if got := sent[*message.BindingChange](d); len(got) != 1 || !reflect.DeepEqual(got[0].Apps, []string{"m1", "m2"}) {
 		t.Errorf("MG-22: %+v", got)
 	}
+
 	d.must(t, bind)
 	if got := sent[*message.BindingChange](d); len(got) != 0 {
 		t.Errorf("MG-22: said again: %+v", got)
 	}
+
 	d.step(manager.Do{App: "m2", Op: manager.Delete{}})
 	if got := sent[*message.BindingChange](d); len(got) != 1 || !reflect.DeepEqual(got[0].Apps, []string{"m1"}) {
 		t.Errorf("MG-22: %+v", got)
 	}
+
 	if len(effects[manager.DropApplication](d)) != 1 {
 		t.Errorf("the effects are %v", d.last)
 	}

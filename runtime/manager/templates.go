@@ -12,33 +12,42 @@ import (
 // (MG-16).
 func (m *Manager) loadTemplate(op LoadTemplate) []error {
 	old := m.templates[op.ID]
+
 	if op.ID.Name == "" {
 		return []error{i18n.Errorf("load a template: it has no name")}
 	}
+
 	if old != nil && !op.Again {
 		return []error{i18n.Errorf("load the template %s: it is there already; give it another version, "+
 			"or delete it first", op.ID)}
 	}
+
 	var errs []error
 	if err := m.prefixTaken(op.ID, op.Prefix); err != nil {
 		errs = append(errs, err)
 	}
+
 	seen := map[string]bool{}
 	for _, t := range op.Targets {
 		if err := checkTarget(t.Target); err != nil {
 			errs = append(errs, err)
 		}
+
 		known := m.targets[t.ID]
 		if (known != nil && known.Creator.Name != op.ID.Name) || seen[t.ID] {
 			errs = append(errs, i18n.Errorf("define the target %s: a target with that id exists already "+
 				"(%s); choose another id", t.ID, "REC_TARGET_CONFLICTING_ID"))
 		}
+
 		seen[t.ID] = true
 	}
+
 	if errs != nil {
 		return wrap(i18n.Textf("load the template %s", op.ID.String()), errs)
 	}
+
 	m.templates[op.ID] = &template{prefix: op.Prefix}
+
 	for _, t := range op.Targets {
 		t.Creator = op.ID
 		m.define(t.Target)
@@ -47,10 +56,12 @@ func (m *Manager) loadTemplate(op LoadTemplate) []error {
 			m.choosePlace(targetScope{owner{template: op.ID}, "@" + t.Component}, t.ID)
 		}
 	}
+
 	turn := Born
 	if old != nil {
 		turn = Edited
 	}
+
 	m.do(TemplateChanged{Template: op.ID, Kind: turn, ID: m.corr})
 	return nil
 }
@@ -61,12 +72,14 @@ func (m *Manager) prefixTaken(id TemplateID, prefix string) error {
 	if prefix == "" {
 		return nil
 	}
+
 	for _, other := range m.Templates() {
 		if other.Name != id.Name && m.templates[other].prefix == prefix {
 			return i18n.Errorf("the prefix %s of its external exports is used by the template %s; "+
 				"choose another prefix", prefix, other)
 		}
 	}
+
 	return nil
 }
 
@@ -75,12 +88,15 @@ func (m *Manager) deleteTemplate(op DeleteTemplate) error {
 	if m.templates[op.ID] == nil {
 		return i18n.Errorf("delete the template %s: there is no such template", op.ID)
 	}
+
 	if users := m.MadeFrom(op.ID); len(users) > 0 {
 		return i18n.Errorf("delete the template %s: the application %s is made from it; delete that first",
 			op.ID, users[0])
 	}
+
 	m.forgetOwner(owner{template: op.ID})
 	delete(m.templates, op.ID)
+
 	if op.Targets {
 		for _, t := range m.Targets() {
 			if t.Creator == op.ID && len(m.placesOf(t.ID)) == 0 && len(m.hints[t.ID]) == 0 && len(m.Users(t.ID)) == 0 {
@@ -88,6 +104,7 @@ func (m *Manager) deleteTemplate(op DeleteTemplate) error {
 			}
 		}
 	}
+
 	m.do(TemplateChanged{Template: op.ID, Kind: Deleted, ID: m.corr})
 	return nil
 }
@@ -117,8 +134,13 @@ func (m *Manager) Summary(name string) (Summary, bool) {
 	if a == nil {
 		return Summary{}, false
 	}
+
 	return Summary{
-		Name: name, Description: a.descriptor.Description, Template: a.template,
-		ExportsPrefix: a.descriptor.ExportsPrefix, Exports: a.descriptor.Exports, Bindings: maps.Clone(a.bindings),
+		Name:          name,
+		Description:   a.descriptor.Description,
+		Template:      a.template,
+		ExportsPrefix: a.descriptor.ExportsPrefix,
+		Exports:       a.descriptor.Exports,
+		Bindings:      maps.Clone(a.bindings),
 	}, true
 }

@@ -51,6 +51,7 @@ func (m *Manager) restarts(checks []check) bool {
 		if a == nil {
 			return false
 		}
+
 		i, ok := a.paths[c.Path]
 		return ok && a.nodes[i].turn != nil && a.reachable(a.nodes[i].host)
 	})
@@ -70,6 +71,7 @@ func (m *Manager) continueTurns() {
 			}
 		}
 	}
+
 	for _, a := range apps {
 		m.beginTurns(a)
 	}
@@ -82,7 +84,9 @@ func (m *Manager) continueTurn(a *app, i int32) {
 	switch {
 	case t.phase <= queued && n.needsRestart:
 		return
+
 	case t.phase <= queued, !a.reachable(n.host):
+
 	case t.phase == covering:
 		t.checks, waits = m.awaitImporters(a, a.othersInService(i), func() []appNode {
 			return m.importers(a, i)
@@ -92,23 +96,28 @@ func (m *Manager) continueTurn(a *app, i int32) {
 			m.askRestart(a, i, leaving, message.RestartWithdraw)
 		}
 		return
+
 	case t.phase == leaving, t.phase == rejoining:
 		t.checks, waits = m.awaitSubtree(a, i, t.checks)
 		if waits != "" && !m.timedOut(t.wait) {
 			n.turn = &t
 			return
 		}
+
 		if t.phase == leaving {
 			m.askRestart(a, i, replacing, message.RestartNow)
 			return
 		}
+
 	case slices.ContainsFunc(t.checks, m.unanswered):
 		return
+
 	case t.phase == replacing:
 		n.turn = &turn{rejoining, wait{until: m.now.Add(a.drainLimit(i))}}
 		m.continueTurn(a, i)
 		return
 	}
+
 	n.turn = nil
 	a.reportRestart(i, n.needsRestart)
 	m.touch(a)
@@ -141,9 +150,11 @@ func (m *Manager) beginTurns(a *app) {
 		if n.turn == nil || n.turn.phase > queued || !m.ready(a, n.host) {
 			continue
 		}
+
 		if counts[n.decl.Component] == nil {
 			counts[n.decl.Component] = m.replicasOf(a, i)
 		}
+
 		c := counts[n.decl.Component]
 		serves := a.inService(i)
 		room := c.turns < max(1, c.all/turnShare) && (c.serving > c.minServing || (!serves && !a.isDrained(i)))
@@ -158,7 +169,9 @@ func (m *Manager) beginTurns(a *app) {
 		default:
 			m.askRestart(a, i, undrained, message.RestartNow)
 		}
+
 		c.turns++
+
 		if serves {
 			c.serving--
 		}
@@ -188,6 +201,7 @@ func (a *app) isDrained(i int32) bool {
 	if d := a.hostOf(i).drain; d != nil && model.Within(n.path, d.path) {
 		return true
 	}
+
 	return slices.ContainsFunc(a.askedOf(n.host), func(id string) bool {
 		r, ok := a.asked[id].body.(*message.InstanceRequest)
 		return ok && r.Status != lifecycle.DeployedStarted && model.Within(n.path, r.Path)
@@ -203,7 +217,9 @@ func (m *Manager) replicasOf(a *app, waiting int32) *replicas {
 		if !n.used || n.decl.Component != component || !a.reachable(n.host) {
 			continue
 		}
+
 		c.all++
+
 		switch d := a.hostOf(i).drain; {
 		case n.turn != nil && n.turn.phase > queued:
 			c.turns++
@@ -217,11 +233,13 @@ func (m *Manager) replicasOf(a *app, waiting int32) *replicas {
 			c.returning++ // it is between its deployment and its start
 		}
 	}
+
 	for _, l := range a.auto.RolloutLines() {
 		if l.Kind == rollout.AtLeast && rollout.Is(a.graph, component, l.Subject.Type) {
 			c.minServing = max(c.minServing, l.Resolved(c.all).Amount.N)
 		}
 	}
+
 	return c
 }
 
@@ -240,6 +258,7 @@ func (a *app) importsItself(top int32) bool {
 			if imports && c == own {
 				return true
 			}
+
 			p := g.Policy(c.Name)
 			follows := (imports && p.Service() && p.Reload == "") || slices.Contains(g.Ancestors(c), withdrawn[k])
 			if follows && !slices.Contains(withdrawn, c) {
@@ -247,5 +266,6 @@ func (a *app) importsItself(top int32) bool {
 			}
 		}
 	}
+
 	return false
 }

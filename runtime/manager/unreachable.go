@@ -46,6 +46,7 @@ func (m *Manager) hearsNone() bool {
 			}
 		}
 	}
+
 	return silent > 1
 }
 
@@ -64,18 +65,22 @@ func (m *Manager) lose(a *app, k int32) {
 	if !h.withdrawable() {
 		return
 	}
+
 	const heardForLong = time.Hour
 	if m.now.Sub(h.running) > heardForLong {
 		h.losses = 0
 	}
+
 	h.losses++
 	h.withdrawn = true
 	m.withdrawScope(a, k, h.gen, true)
 	m.touch(a)
+
 	var cause i18n.Text = "unreachable for too long: its exports are withdrawn"
 	if a.keepsAllLost(k) {
 		cause = "unreachable for too long: its exports are kept"
 	}
+
 	n := &a.nodes[h.node]
 	m.do(Changed{App: a.name, Path: n.path, From: n.state, To: n.state, Cause: cause, Failure: n.failure})
 }
@@ -94,6 +99,7 @@ func (a *app) keepsAllLost(k int32) bool {
 			kept = true
 		}
 	}
+
 	return kept
 }
 
@@ -106,16 +112,19 @@ func (m *Manager) Undecided() bool {
 			!m.engine(a).NextDeath().IsZero() {
 			return true
 		}
+
 		for k := range a.hosts {
 			if a.hosts[k].replays.held && m.ready(a, int32(k)) {
 				return true
 			}
+
 			if h := &a.hosts[k]; m.online && !m.cutOff && h.node >= 0 &&
 				a.nodes[h.node].state == lifecycle.Problem && h.withdrawable() {
 				return true
 			}
 		}
 	}
+
 	return false
 }
 
@@ -128,10 +137,12 @@ func (a *app) unreachable(i int32) *Unreachable {
 	if !silent || h.model == "" || a.nodes[i].state == lifecycle.NotDeployed {
 		return nil
 	}
+
 	u := &Unreachable{Machine: n.path, Since: n.since, Withdrawn: h.withdrawn && !a.keepsLost(i)}
 	if n.failure != nil {
 		u.Why = n.failure.Message
 	}
+
 	return u
 }
 
@@ -155,6 +166,7 @@ func (m *Manager) troubled() bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -166,13 +178,16 @@ func (m *Manager) usesUnreachable(a *app, i int32) []string {
 		if imp.App != a.name {
 			from = m.apps[imp.App]
 		}
+
 		if from == nil {
 			continue
 		}
+
 		if e, ok := from.paths[imp.Path]; ok && !slices.Contains(list, imp.Path) && from.unreachable(e) != nil {
 			list = append(list, imp.Path)
 		}
 	}
+
 	slices.Sort(list)
 	return list
 }

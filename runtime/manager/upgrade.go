@@ -23,11 +23,13 @@ func (m *Manager) upgrade(a *app, id TemplateID) error {
 	case id == a.template:
 		return nil
 	}
+
 	m.followAssociations(a, id)
 	a.descriptor.Version = id.Version
 	a.template = id
 	m.touch(a)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
+
 	return nil
 }
 
@@ -39,6 +41,7 @@ func (m *Manager) followAssociations(a *app, id TemplateID) {
 			(!ok || !a.nodes[i].machine || a.nodes[i].state != lifecycle.NotDeployed) {
 			continue
 		}
+
 		own := targetScope{owner{app: a.name}, x.Element}
 		if now := m.associations[own]; now == "" ||
 			now == m.associations[targetScope{owner{template: a.template}, x.Element}] {

@@ -44,6 +44,7 @@ func (a *app) trackValues(list []int32) (mark func()) {
 			}
 		}
 	}
+
 	return func() {
 		for k, i := range list {
 			a.setStartValues(i, before[k])
@@ -78,16 +79,20 @@ func (m *Manager) setValues(a *app, op SetValues) error {
 	if !ok {
 		return noInstance(op.Path, "change the values of %s: there is no such instance", op.Path)
 	}
+
 	below := a.below(i)
 	mark := a.trackValues(below)
 	a.pinVersions(below)
+
 	n := &a.nodes[i]
 	a.rollout.KeepPreviousValues(n.path, n.decl)
 	decl := *n.decl
 	decl.Overrides = op.Overrides
+
 	if op.WithData {
 		decl.Data = op.Data
 	}
+
 	n.drawn = slices.DeleteFunc(slices.Clone(n.drawn), func(name string) bool {
 		return override(&decl, name) != override(n.decl, name)
 	})
@@ -96,11 +101,13 @@ func (m *Manager) setValues(a *app, op SetValues) error {
 	mark()
 	m.touch(a)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
+
 	for _, d := range below { // machines inside it get its values too
 		if n := &a.nodes[d]; (d == i || n.machine) && a.hostOf(d).model != "" {
 			m.sendModel(a, n.host, true)
 		}
 	}
+
 	return nil
 }
 
@@ -114,22 +121,27 @@ func (m *Manager) restart(a *app, path string) error {
 	case a.nodes[top].machine:
 		return i18n.Errorf("restart %s: it is a machine, which is never stopped", path)
 	}
+
 	host := a.nodes[top].host
 	list := a.restarted(top)
+
 	drain := path
 	keep := a.keepsExports(top)
 	if keep {
 		drain = ""
 	}
+
 	for _, i := range slices.Backward(list) {
 		a.nodes[i].restarting = true
 		stop := &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStopped, KeepExports: keep}
 		m.enqueue(&a.hosts[host], waiting{body: stop, corr: m.corr, path: drain})
 		drain = ""
 	}
+
 	for _, i := range list {
 		m.send(a, host, &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStarted}, m.corr)
 	}
+
 	m.touch(a)
 	return nil
 }
@@ -168,6 +180,7 @@ func (m *Manager) reload(a *app, path string) error {
 		m.touch(a)
 		m.send(a, a.nodes[i].host, &message.InstanceRequest{Path: path, Status: lifecycle.DeployedStarted}, m.corr)
 	}
+
 	return nil
 }
 
@@ -188,13 +201,16 @@ func (a *app) requested(i int32) (state lifecycle.State, open bool) {
 			last = order
 		}
 	}
+
 	for _, id := range a.askedOf(a.nodes[i].host) {
 		r := a.asked[id]
 		take(r.order, r.body)
 	}
+
 	for _, w := range a.hostOf(i).waiting {
 		take(w.order, w.body)
 	}
+
 	return state, last > 0
 }
 

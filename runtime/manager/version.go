@@ -39,12 +39,15 @@ func (vs *Versions) Of(path string, find model.Finder) message.InstanceVersion {
 		if vs.graph.Component(i.Component) == nil { // in a text that is being edited
 			return v
 		}
+
 		if vs.known == nil {
 			vs.known = map[string]message.InstanceVersion{}
 		}
+
 		v = vs.ofComponent(vs.graph.Component(i.Component))
 		vs.known[i.Component] = v
 	}
+
 	if v.Values != 0 {
 		values := message.ValuesOf(vs.graph, path, find)
 		digest := values.Digest()
@@ -53,6 +56,7 @@ func (vs *Versions) Of(path string, find model.Finder) message.InstanceVersion {
 		}
 		v.Values = checksum(digest)
 	}
+
 	if data := model.WithDockerNames(i.Data); len(data) > 0 {
 		for _, key := range slices.Sorted(maps.Keys(data)) {
 			if key != ByRule && key != model.SurgeOf {
@@ -60,6 +64,7 @@ func (vs *Versions) Of(path string, find model.Finder) message.InstanceVersion {
 			}
 		}
 	}
+
 	return v
 }
 
@@ -67,10 +72,12 @@ func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 	policy := vs.graph.Policy(c.Name)
 	files := inherited(vs.graph, vs.recipes, c)
 	scripts := strings.EqualFold(vs.graph.Installer(c), "script")
+
 	// whether something runs that may read files and values
 	deploys := slices.ContainsFunc(files, func(f message.File) bool {
 		return !scripts || serves(f.Name, lifecycle.Deploy) || f.Name == defaultScript
 	})
+
 	installer := model.InstallerFile(vs.graph.Installer(c))
 	external := !scripts && slices.ContainsFunc(files, func(f message.File) bool { return f.Name == installer })
 	deploy := []string{policy.Packages, policy.User}
@@ -79,6 +86,7 @@ func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 		if IsProbeFile(f.Name) {
 			continue
 		}
+
 		entry := f.Name + " " + f.Mode + " " + f.SHA256
 		all = append(all, entry)
 		switch {
@@ -91,25 +99,33 @@ func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 			start = append(start, entry)
 		}
 	}
+
 	if env := string(policy.Variables); env != "" && deploys { // a build may read them
 		deploy = append(deploy, env)
 	} else if env != "" {
 		start = append(start, env)
 	}
+
 	for _, imp := range vs.graph.Imports(c) {
 		imports = append(imports, fmt.Sprint(imp.Full(), imp.Optional, imp.External))
 	}
+
 	slices.Sort(imports)
 	v := message.InstanceVersion{
-		Deploy: checksum(deploy...), Start: checksum(start...), Imports: checksum(imports...),
-		Config: checksum(config...), Files: checksum(all...),
+		Deploy:  checksum(deploy...),
+		Start:   checksum(start...),
+		Imports: checksum(imports...),
+		Config:  checksum(config...),
+		Files:   checksum(all...),
 	}
+
 	if deploys {
 		v.Values = 1
 	}
 	if policy.Service() {
 		v.Run = checksum(policy.Run, string(policy.Ready.Kind), policy.Ready.Arg)
 	}
+
 	return v
 }
 
@@ -138,6 +154,7 @@ func namesLater(file string) bool {
 	if folder == "files" || folder == "templates" || folder == "installers" || strings.Contains(name, "/") {
 		return false
 	}
+
 	name, _, _ = strings.Cut(name, ".")
 	return slices.ContainsFunc([]lifecycle.Operation{
 		lifecycle.Start, lifecycle.Update, lifecycle.Stop, lifecycle.Undeploy,
@@ -179,6 +196,7 @@ func (a *app) wantedVersion(i int32) message.InstanceVersion {
 		}
 		n.wanted = a.versions.Of(n.path, a.find)
 	}
+
 	return n.wanted
 }
 
@@ -192,6 +210,7 @@ func (a *app) pinVersions(list []int32) {
 		}
 		n.wanted = message.InstanceVersion{}
 	}
+
 	a.versions = nil
 }
 
@@ -203,6 +222,7 @@ func (a *app) reportVersion(i int32, b *message.InstanceChanged) {
 	if !b.Version.IsZero() || b.Status == lifecycle.NotDeployed || (starts && !a.keepsVersion(i)) {
 		n.version = b.Version
 	}
+
 	n.crashes = int32(min(b.Crashes, model.Unlimited))
 }
 
@@ -219,10 +239,12 @@ func (a *app) upgradeOf(i int32) (message.InstanceVersion, message.Upgrade) {
 	if n.machine || n.state == lifecycle.NotDeployed {
 		return message.InstanceVersion{}, message.UpToDate
 	}
+
 	version, wanted, keeps := n.version, a.wantedVersion(i), a.keepsVersion(i)
 	if version.IsZero() {
 		version = wanted
 	}
+
 	need := UpgradeOf(version, wanted, keeps)
 	switch {
 	case n.outdated != "":
@@ -230,5 +252,6 @@ func (a *app) upgradeOf(i int32) (message.InstanceVersion, message.Upgrade) {
 	case need < message.Redeploy && !keeps && !running(n.state): // its next start uses the files that it has got
 		need = message.UpToDate
 	}
+
 	return version, need
 }

@@ -81,11 +81,13 @@ func (m *Manager) sendRequest(a *app, k int32, r *message.InstanceRequest, how p
 	if how == drained && r.Status != lifecycle.DeployedStarted {
 		next.path = r.Path
 	}
+
 	for at := len(h.waiting) - 1; at >= 0 && h.drain == nil; at-- {
 		w := &h.waiting[at]
 		if w.order < h.renewed {
 			break // it is for the machine that is being undeployed
 		}
+
 		if old, ok := w.body.(*message.InstanceRequest); ok && old.Path == r.Path {
 			m.dirty = true
 			m.reportFinished(w.corr, a, r.Path, message.Cancelled,
@@ -95,10 +97,12 @@ func (m *Manager) sendRequest(a *app, k int32, r *message.InstanceRequest, how p
 			w.path = next.path
 			return
 		}
+
 		if related(w.about(), r.Path) {
 			break
 		}
 	}
+
 	m.enqueue(h, next)
 	m.flush(a, k)
 }
@@ -123,17 +127,20 @@ func (m *Manager) flush(a *app, k int32) {
 	if len(h.waiting) == 0 || h.drain != nil || h.replays.held || !m.ready(a, k) {
 		return
 	}
+
 	m.dirty = true
 	list := h.waiting
 	h.waiting = nil
 	if at := slices.IndexFunc(list, func(w waiting) bool { return w.what == waitingModel }); at > 0 && h.protocol > 0 {
 		list = slices.Concat(list[at:at+1], list[:at], list[at+1:]) // the versions in requests refer to it
 	}
+
 	for at, w := range list {
 		if w.what == waitingBody && w.path != "" && m.beginDrain(a, k, w) {
 			h.waiting = slices.Concat(list[at:], h.waiting)
 			return
 		}
+
 		switch w.what {
 		case waitingMachine:
 			m.createNested(a, w)
@@ -159,22 +166,27 @@ func (m *Manager) hand(a *app, k int32, w waiting) {
 		}
 		m.forgetRefusal(a, b)
 		m.prepareStart(a, k, b, w.corr)
+
 	case *message.InstanceWeight:
 		m.askAhead(a, k, b, "", waiter{})
 		return
+
 	case *message.InstanceRemove:
 		if i, ok := a.paths[b.Path]; ok {
 			a.nodes[i].removal = m.ask(a, k, w)
 		}
 		return
+
 	case *message.InstanceAdd:
 		a.hosts[k].jobs.current = false
 		m.publish(a.agent(k), b, w.corr)
 		return
+
 	default:
 		m.publish(a.agent(k), b, w.corr)
 		return
 	}
+
 	m.ask(a, k, w)
 }
 
@@ -186,6 +198,7 @@ func (m *Manager) tooNewFor(a *app, k int32, r *message.InstanceRequest) i18n.Te
 	if !ok || a.hosts[k].protocol > 1 || r.DryRun {
 		return ""
 	}
+
 	starts := r.Status == lifecycle.DeployedStarted
 	unknown := i18n.Text("")
 	deploys := r.Status == lifecycle.DeployedStopped && a.nodes[i].state == lifecycle.NotDeployed
@@ -197,6 +210,7 @@ func (m *Manager) tooNewFor(a *app, k int32, r *message.InstanceRequest) i18n.Te
 	default:
 		return ""
 	}
+
 	return i18n.Textf("%s %s, which the agent of %s does not know, because it is of an earlier release; "+
 		"give that machine a newer agent", r.Path, unknown, a.nodes[a.hosts[k].node].path)
 }
@@ -208,6 +222,7 @@ func (m *Manager) getsSecret(a *app, path, component string) bool {
 			return true
 		}
 	}
+
 	imports := a.graph.Imports(a.graph.Component(component))
 	for _, i := range imports {
 		for _, name := range a.bindings[i.Prefix] {
@@ -221,6 +236,7 @@ func (m *Manager) getsSecret(a *app, path, component string) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -238,18 +254,22 @@ func (a *app) complete(b message.Body) message.Body {
 	if !ok || r.Status == lifecycle.NotDeployed || r.DryRun {
 		return b
 	}
+
 	i, ok := a.paths[r.Path]
 	if !ok || (len(a.recipes) == 0 && !a.keepsVersion(i)) {
 		return a.withSkip(b)
 	}
+
 	full := *r
 	full.Files, full.Version = a.files(a.nodes[i].decl.Component), a.wantedVersion(i)
+
 	if a.nodes[i].pinned {
 		a.completePinned(i, &full)
 	} else if r.Status == lifecycle.DeployedStarted && a.keepsVersion(i) {
 		full.Upgrade = true
 		full.From = a.nodes[i].version
 	}
+
 	return a.withSkip(&full)
 }
 
@@ -259,11 +279,14 @@ func (m *Manager) createNested(a *app, w waiting) {
 	if !ok || a.nodes[i].state != lifecycle.NotDeployed {
 		return
 	}
+
 	corr := m.corr
 	m.corr = w.corr
+
 	if err := m.createMachine(a, i); err != nil {
 		m.do(Finished{ID: w.corr, App: a.name, Path: w.path, Outcome: message.Rejected, Reason: i18n.FromError(err)})
 	}
+
 	m.corr = corr
 }
 
@@ -275,10 +298,12 @@ func (m *Manager) returned(ev fsm.Returned) {
 	if a == nil || ev.To.Kind != message.ToAgent {
 		return
 	}
+
 	i, ok := a.paths[ev.To.Path]
 	if !ok || !a.nodes[i].machine {
 		return
 	}
+
 	h := &a.hosts[a.nodes[i].host]
 	switch b := ev.Msg.Body.(type) {
 	case *message.InstanceRequest, *message.InstanceRemove, *message.InstanceDrain, *message.InstanceWeight,
@@ -287,22 +312,28 @@ func (m *Manager) returned(ev fsm.Returned) {
 		if !open {
 			return
 		}
+
 		if r.own || h.drain != nil { // askAgain repeats it; the stop that is drained stays the first to wait
 			h.unsure = true
 			a.version++
 			break
 		}
+
 		delete(a.asked, ev.Msg.ID)
 		h.put(waiting{order: r.order, body: r.body, corr: r.corr})
+
 	case *message.ExportsResync, *message.InstancesSend:
 		m.enqueue(h, waiting{body: b, corr: ev.Msg.Corr})
+
 	case *message.ModelSet, *message.InstanceAdd, *message.BindingChange, *message.ProbesSet, *message.JobsDone,
 		*message.ImportsSync:
 		h.unsure = true
 		a.version++
+
 	default:
 		return
 	}
+
 	m.dirty = true
 	m.do(fsm.Wait{Timer: timerFlush, After: m.cfg.FlushEvery})
 }
@@ -321,17 +352,21 @@ func (h *host) put(w waiting) {
 // cancel drops the waiting messages of an earlier Do, and asks agents to cancel the rest.
 func (m *Manager) cancel(a *app, op Cancel) error {
 	count := len(a.descents)
+
 	if op.Path == "" {
 		a.descents = slices.DeleteFunc(slices.Clone(a.descents), func(d descent) bool { return d.corr == op.ID })
 	}
+
 	found := len(a.descents) < count
 	if op.Path == "" && a.rollout.Open() && a.rollout.Correlation() == op.ID {
 		found = true
 		m.rolling(a).Override("it was cancelled")
 	}
+
 	if op.Path == "" && m.engine(a).Cancel(op.ID) {
 		found = true
 	}
+
 	for k := range a.hosts {
 		h := &a.hosts[k]
 		kept := h.waiting[:0:0]
@@ -340,7 +375,9 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 				kept = append(kept, w)
 				continue
 			}
+
 			found = true
+
 			m.do(Finished{
 				ID:      op.ID,
 				App:     a.name,
@@ -349,6 +386,7 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 				Reason:  "cancelled before it was sent",
 			})
 		}
+
 		stopGone := h.drain != nil && a.nodes[h.node].state != lifecycle.Undeploying &&
 			(len(kept) == 0 || kept[0].order != h.waiting[0].order)
 		h.waiting = kept
@@ -356,6 +394,7 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 			m.undoDrain(a, int32(k))
 		}
 	}
+
 	for _, id := range a.open() {
 		r := a.asked[id]
 		if b, ok := r.body.(*message.InstanceRequest); ok && !r.own &&
@@ -364,9 +403,11 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 			m.publish(a.agent(r.host), &message.OperationCancel{Request: id}, m.corr)
 		}
 	}
+
 	if !found {
 		return i18n.Errorf("cancel %s: nothing of it is left to do", op.ID)
 	}
+
 	m.touch(a)
 	return nil
 }
@@ -386,6 +427,7 @@ func (w waiting) about() string {
 	if w.what == waitingMachine {
 		return w.path
 	}
+
 	switch b := w.body.(type) {
 	case *message.InstanceRequest:
 		return b.Path
@@ -402,6 +444,7 @@ func (w waiting) about() string {
 	case *message.InstanceAdd:
 		return b.Parent + "/" + b.Node.Name
 	}
+
 	return ""
 }
 
@@ -421,6 +464,7 @@ func (m *Manager) Pendings(name string) []Pending {
 	if a == nil {
 		return nil
 	}
+
 	var list []Pending
 	sent := a.open()
 	for k := range a.hosts {
@@ -428,16 +472,19 @@ func (m *Manager) Pendings(name string) []Pending {
 		if h.node < 0 {
 			continue
 		}
+
 		at := a.nodes[h.node].path
 		for _, id := range sent {
 			if r := a.asked[id]; r.host == int32(k) && !r.own {
 				list = append(list, pending(at, waiting{body: r.body, corr: r.corr}, true))
 			}
 		}
+
 		for _, w := range h.waiting {
 			list = append(list, pending(at, w, false))
 		}
 	}
+
 	return list
 }
 
@@ -451,9 +498,11 @@ func pending(at string, w waiting, sent bool) Pending {
 	default:
 		p.Type = w.body.Type()
 	}
+
 	if r, ok := w.body.(*message.InstanceRequest); ok {
 		p.State = r.Status
 	}
+
 	return p
 }
 
@@ -464,9 +513,11 @@ func (m *Manager) sendNow(a *app, path string, body message.Body) []error {
 		return []error{i18n.Errorf("%s %s of %s: the broker is not reachable; try again later",
 			body.Type(), path, a.name)}
 	}
+
 	if i, ok := a.paths[path]; path != "" && (!ok || !a.nodes[i].machine) {
 		return []error{noInstance(path, "%s %s: %s has no such machine", body.Type(), path, a.name)}
 	}
+
 	sent := false
 	for k := range a.hosts {
 		h := &a.hosts[k]
@@ -477,8 +528,10 @@ func (m *Manager) sendNow(a *app, path string, body message.Body) []error {
 		sent = true
 		m.publish(a.agent(int32(k)), body, m.corr)
 	}
+
 	if !sent && path != "" {
 		return []error{i18n.Errorf("%s %s: the machine is NOT_DEPLOYED, there is no agent", body.Type(), path)}
 	}
+
 	return nil
 }

@@ -38,6 +38,7 @@ func sent[B message.Body](d *tester) []B {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -47,6 +48,7 @@ func TestRenameTakesWaitingRequestsAlong(t *testing.T) {
 		Graph:     fsmtest.Graph("VM target", "Box < VM target", "Db < VM Box"),
 		Instances: fsmtest.Tree("/vm VM", "/vm/db Db", "/vm/box Box"),
 	}
+
 	d := newTester(t, app)
 	d.step(fsm.Connected{})
 	d.do(manager.Request{Path: "/vm/db", State: lifecycle.DeployedStarted})
@@ -54,18 +56,22 @@ func TestRenameTakesWaitingRequestsAlong(t *testing.T) {
 	if errs := d.do(manager.Rename{Path: "/vm", Name: "host"}); errs != nil {
 		t.Fatal(errs)
 	}
+
 	d.do(manager.Request{Path: "/host", State: lifecycle.DeployedStarted})
 	d.beat("/host", "e1", 0, message.AgentHeartbeat{ModelRequired: true})
+
 	requests := sent[*message.InstanceRequest](d)
 	if len(requests) != 1 || requests[0].Path != "/host/db" {
 		t.Errorf("LC-70: after the rename the agent is asked %+v", requests)
 	}
+
 	created := ""
 	for _, e := range d.last {
 		if c, ok := e.(manager.CreateMachine); ok {
 			created = c.Path
 		}
 	}
+
 	if created != "/host/box" {
 		t.Errorf("LC-70: the machine that waited is created at %q", created)
 	}
@@ -82,6 +88,7 @@ func TestCancelKeepsTheModel(t *testing.T) {
 	if errs := d.do(manager.Cancel{ID: "do"}); len(errs) != 1 {
 		t.Errorf("LC-132: cancelling an addition is answered %v", errs)
 	}
+
 	d.step(fsm.Connected{})
 	if added := sent[*message.InstanceAdd](d); len(added) != 1 || added[0].Node.Name != "second" {
 		t.Errorf("LC-70: the agent is told %+v", added)
@@ -94,6 +101,7 @@ func TestAdoptedAgentHasItsOwnGeneration(t *testing.T) {
 	d.m = manager.New(manager.Config{Epoch: "m", Adopt: true})
 	d.do(manager.Create{Template: fsmtest.Lamp()})
 	d.step(fsm.Connected{})
+
 	gen := func(epoch string) int {
 		d.beat("/db-vm", epoch, 0, message.AgentHeartbeat{ModelRequired: true})
 		if s, _ := d.m.Status("app", "/db-vm"); s.State != lifecycle.DeployedStarted {
@@ -101,12 +109,14 @@ func TestAdoptedAgentHasItsOwnGeneration(t *testing.T) {
 		}
 		return sent[*message.ModelSet](d)[0].Gen
 	}
+
 	first := gen("e1")
 	ids := message.NewIDs("e1", 9)
 	d.step(fsm.Delivered{Msg: &message.Envelope{
 		ID: ids.Next(), Domain: "default", Body: &message.AgentGoodbye{Reason: message.Released},
 		From: message.From{Kind: message.FromAgent, App: "app", Scope: "/db-vm", Epoch: "e1", Seq: 2},
 	}})
+
 	if second := gen("e2"); first < 1 || second <= first {
 		t.Errorf("MS-60: generations are %d, then %d", first, second)
 	}

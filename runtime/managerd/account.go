@@ -39,13 +39,16 @@ func readSeed(dir string) ([]byte, error) {
 		}
 		return seed, nil
 	}
+
 	if !errors.Is(err, fs.ErrNotExist) {
 		return nil, i18n.Errorf("read %s: %w", file, err)
 	}
+
 	seed := make([]byte, 32)
 	_, _ = rand.Read(seed) // never fails
 	if err := atomicfile.Write(file, []byte(hex.EncodeToString(seed)+"\n"), 0o600); err != nil {
 		return nil, i18n.Errorf("keep the secret of accounts: %w", err)
 	}
+
 	return seed, nil
 }

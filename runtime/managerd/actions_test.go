@@ -25,6 +25,7 @@ func TestRecordsOfAllVersionsHaveTheSameActions(t *testing.T) {
 			t.Errorf("%q is not read as %+v", text, action)
 		}
 	}
+
 	err := &manager.RequestError{Request: request, Reason: errors.New("not now")}
 	if action := refusedAction(err); status.OlderAction("refusal", err.Error()) != action {
 		t.Errorf("%q is not read as %+v", err, action)

@@ -38,6 +38,7 @@ func (m *Manager) notify(ctx context.Context, e manager.Notify) {
 				done.Error = i18n.FromError(err)
 			}
 		}
+
 		if ctx.Err() == nil { // otherwise the next process sends them
 			m.loop.Post(done)
 		}
@@ -53,9 +54,11 @@ func (m *Manager) testAlarm(ctx context.Context, e manager.Outside) error {
 			results = append(results, err)
 		}
 	}
+
 	if len(results) == 0 {
 		return errNoReceiver
 	}
+
 	return errors.Join(results...)
 }
 
@@ -74,19 +77,24 @@ func (m *Manager) sendAlarms(ctx context.Context, e manager.Notify) error {
 	if m.cfg.Folder == nil || m.cfg.Folder(e.App) == "" {
 		return errNoReceiver
 	}
+
 	folder := m.cfg.Folder
 	if m.cfg.Preferences != nil {
 		folder = m.cfg.Preferences
 	}
+
 	p, err := preferences.Read(folder(e.App))
 	if err != nil {
 		return err
 	}
+
 	prefix := "Alarm of " + e.App + ": "
 	if m.cfg.Environment != "" {
 		prefix = fmt.Sprintf("Alarm of %s in %s: ", e.App, m.cfg.Environment)
 	}
+
 	text := prefix + strings.Join(e.Alarms, "\n"+prefix)
+
 	if e.Channel == command.Webhook {
 		if p.All()[alarmWebhook] == "" {
 			return errNoReceiver
@@ -94,12 +102,14 @@ func (m *Manager) sendAlarms(ctx context.Context, e manager.Notify) error {
 		_, err = m.postWebhook(ctx, alarmWebhook, webhook.Message{ID: e.ID, App: e.App, Text: text})
 		return err
 	}
+
 	to, err := p.AlarmRecipients()
 	if err != nil {
 		return err
 	} else if len(to) == 0 {
 		return errNoReceiver
 	}
+
 	text = fmt.Sprintf("Subject: %s%.*s\n%s", prefix, maxSubject, e.Alarms[0], text)
 	_, err = m.email(ctx, e.App, mail.Message{ID: e.ID, To: to, Text: text})
 	return err

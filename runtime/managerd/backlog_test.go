@@ -9,11 +9,13 @@ func TestAnAgentWhoseClockIsBehindIsHeardAfterTheBacklog(t *testing.T) {
 	opened := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	connected := opened.Add(time.Minute)
 	old := opened.Add(-time.Hour)
+
 	b := backlog{opened: opened}
 	b.connected(connected)
 	if !b.has(old, connected) || b.has(connected, connected) {
 		t.Error("directly after the connection, exactly the older heartbeats must be ignored")
 	}
+
 	later := connected.Add(backlogTime)
 	b.connected(later)
 	if b.has(old, later) {

@@ -21,6 +21,7 @@ func (m *Manager) AdmitAgents(ctx context.Context) (err error) {
 			}
 		}
 	}
+
 	return err
 }
 

@@ -63,11 +63,13 @@ type reaper struct {
 func (r *reaper) at(kind string) (count int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.count[kind]++
 	if kind == r.Kind && r.count[kind] == r.N {
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 		select {} // it blocks with the lock held until the process is dead
 	}
+
 	return r.count[kind]
 }
 
@@ -76,6 +78,7 @@ func TestMain(m *testing.M) {
 	if text == "" {
 		os.Exit(m.Run())
 	}
+
 	if err := runChild(text); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
@@ -86,35 +89,45 @@ func TestMain(m *testing.M) {
 func runChild(text string) error {
 	time.AfterFunc(2*wait.Limit, func() { panic("the manager does not end") })
 	debug.SetTraceback("all")
+
 	r := &reaper{count: map[string]int{}}
 	if err := json.Unmarshal([]byte(text), &r.orders); err != nil {
 		return err
 	}
+
 	go func() { // the process that started this one has ended
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		os.Exit(3)
 	}()
+
 	client, err := rpc.Dial("tcp", r.Outside)
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), wait.Limit)
 	defer cancel()
+
 	m, err := r.open(client)
 	if err != nil {
 		return err
 	}
+
 	s := &story{Manager: m, source: r.Source}
 	if err := s.play(ctx); err != nil {
 		return fmt.Errorf("%w\n%s", err, s.now())
 	}
+
 	s.check()
+
 	if err := m.Close(ctx); err != nil {
 		s.problems = append(s.problems, err.Error())
 	}
+
 	if len(s.problems) > 0 {
 		return errors.New(strings.Join(s.problems, "\n"))
 	}
+
 	return nil
 }
 
@@ -125,10 +138,12 @@ func (r *reaper) open(client *rpc.Client) (*Manager, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	settings := bus.Settings{Addresses: []string{r.Broker}}
 	agents := settings
 	settings.User = managerName
 	settings.Password = managerPass
+
 	open := amqp.Opener(wired(settings))
 	c := Config{
 		Dir: r.Dir, Targets: targets, Broker: agents, Accounts: &remote{r, client},
@@ -139,23 +154,29 @@ func (r *reaper) open(client *rpc.Client) (*Manager, error) {
 			return mouth{b, r}, err
 		},
 	}.filled()
+
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return nil, err
 	}
+
 	j, restored, err := openJournal(c)
 	if err != nil {
 		return nil, err
 	}
+
 	j.die = func(after bool) error {
 		if !after {
 			r.at(beforeRecord)
 			return nil
 		}
+
 		if r.at(afterRecord)%7 == 6 {
 			j.compact()
 		}
+
 		return nil
 	}
+
 	return start(context.Background(), c, j, restored)
 }
 
@@ -197,9 +218,11 @@ func ask[A any](ctx context.Context, h *remote, what string, a any) (answer A, e
 	if ctx.Err() != nil {
 		return answer, ctx.Err()
 	}
+
 	h.r.at(beforeCall)
 	err = h.client.Call("Outside."+what, a, &answer)
 	h.r.at(afterCall)
+
 	return answer, err
 }
 
@@ -257,10 +280,12 @@ type chapter struct {
 
 func chapters() []chapter {
 	anything := func(App) bool { return true }
+
 	grown := func(a App) bool {
 		s, ok := a.Status("/vm3/tomcat/web")
 		return ok && s.State == lifecycle.DeployedStarted && allStarted(a)
 	}
+
 	more := &model.Instance{Name: "vm3", Component: "VM", Children: []*model.Instance{
 		{Name: "tomcat", Component: "Tomcat", Children: []*model.Instance{{Name: "web", Component: "Web"}}},
 	}}
@@ -296,25 +321,30 @@ func (s *story) play(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if !s.asked(manager.Create{}) {
 		if err := s.Create(ctx, theApp, s.Templates()[0].ID, ""); err != nil {
 			return err
 		}
 	}
+
 	list := chapters()
 	for i, c := range list {
 		if i+1 < len(list) && s.asked(list[i+1].op) {
 			continue
 		}
+
 		if !s.asked(c.op) {
 			if _, err := s.Do(ctx, theApp, c.op); err != nil {
 				return fmt.Errorf("%s: %w", operationWords(c.op), err)
 			}
 		}
+
 		if err := s.Wait(ctx, theApp, c.holds); err != nil {
 			return fmt.Errorf("after %s: %w", operationWords(c.op), err)
 		}
 	}
+
 	return nil
 }
 
@@ -330,6 +360,7 @@ func (s *story) records(kind string) []store.Record {
 	if err != nil {
 		s.problems = append(s.problems, err.Error())
 	}
+
 	slices.Reverse(list)
 	return list
 }
@@ -340,9 +371,11 @@ func (s *story) now() string {
 	for _, st := range a.Statuses {
 		fmt.Fprintf(&b, "%s %s %v\n", st.Path, st.State, st.Failure)
 	}
+
 	for _, r := range s.records("") {
 		fmt.Fprintf(&b, "%d %s %s %s->%s %s\n", r.Seq, r.Kind, r.Instance, r.From, r.To, r.Text)
 	}
+
 	return b.String()
 }
 
@@ -350,14 +383,17 @@ func (s *story) now() string {
 // gaps; one end for each machine.
 func (s *story) check() {
 	bad := func(format string, a ...any) { s.problems = append(s.problems, fmt.Sprintf(format, a...)) }
+
 	var want, got []string
 	want = append(want, operationWords(manager.LoadTemplate{}), operationWords(manager.Create{}))
 	for _, c := range chapters() {
 		want = append(want, operationWords(c.op))
 	}
+
 	for _, r := range s.records("operation") {
 		got = append(got, r.Text.String())
 	}
+
 	// the process was killed between the step and its record in the history
 	for len(got) > 1 && got[0] == want[0] && got[1] != want[1] {
 		got = slices.Delete(got, 0, 1)
@@ -365,9 +401,11 @@ func (s *story) check() {
 			got = got[1:]
 		}
 	}
+
 	if !slices.Equal(got, want) {
 		bad("operations of the history: %q, want %q", got, want)
 	}
+
 	at := map[string]string{}
 	for _, r := range s.records("change") {
 		if r.From != "" && at[r.Instance] != "" && at[r.Instance] != r.From {
@@ -375,10 +413,12 @@ func (s *story) check() {
 		}
 		at[r.Instance] = r.To
 	}
+
 	machines := map[string]int{}
 	for _, r := range s.records("machine") {
 		machines[r.Instance+": "+r.Text.String()]++
 	}
+
 	for _, path := range []string{"/db", "/app", "/vm3"} {
 		for _, words := range []string{"create, generation 1, of target the-target", "end, generation 1"} {
 			if machines[path+": "+words] == 0 {
@@ -386,14 +426,17 @@ func (s *story) check() {
 			}
 		}
 	}
+
 	for _, r := range s.records("refusal") {
 		bad("refused: %s", r.Text)
 	}
+
 	for _, r := range s.records("result") {
 		if !strings.HasPrefix(r.Text.String(), string(message.Done)) {
 			bad("result of %s: %s", r.Instance, r.Text)
 		}
 	}
+
 	if apps := s.Apps(); len(apps) != 0 {
 		bad("applications are left: %v", apps)
 	}

@@ -28,6 +28,7 @@ func (m *Manager) clearHost(ctx context.Context, machine manager.Machine, handle
 	if m.cfg.HostStays == nil || !m.cfg.HostStays(spec.Properties) {
 		return
 	}
+
 	exists, cancel := context.WithCancel(ctx)
 	var look sync.WaitGroup
 	look.Go(func() { // a machine that is gone has no agent to wait for
@@ -35,24 +36,30 @@ func (m *Manager) clearHost(ctx context.Context, machine manager.Machine, handle
 			cancel()
 		}
 	})
+
 	err := m.undeploySoftware(exists, machine)
 	if exists.Err() != nil {
 		err = manager.ErrSilentAgent
 	}
+
 	cancel()
 	look.Wait()
+
 	app, _ := m.App(machine.App)
 	left := deployedOn(app, machine.Path)
 	if ctx.Err() != nil || len(left) == 0 {
 		return
 	}
+
 	if err == nil {
 		err = i18n.Errorf("an undeploy recipe failed")
 	}
+
 	paths := make([]string, len(left))
 	for k, st := range left {
 		paths[k] = st.Path
 	}
+
 	text := i18n.Textf("%s is ended although %s; its host may still have %s",
 		machine.Path, err, strings.Join(paths, ", "))
 	m.log.Warn(text.String(), "app", machine.App)
@@ -69,9 +76,11 @@ func (m *Manager) undeploySoftware(ctx context.Context, machine manager.Machine)
 	if !slices.ContainsFunc(left, toUndeploy) {
 		return nil
 	}
+
 	if _, err := m.Do(ctx, machine.App, manager.ResetAgent{Path: machine.Path}); err != nil {
 		return err
 	}
+
 	for slices.ContainsFunc(left, toUndeploy) {
 		timeout := answerTimeout
 		expired := manager.ErrSilentAgent
@@ -79,19 +88,23 @@ func (m *Manager) undeploySoftware(ctx context.Context, machine manager.Machine)
 			timeout = recipeTimeout
 			expired = i18n.Errorf("a recipe did not end within %s", recipeTimeout)
 		}
+
 		before := left
 		within, cancel := context.WithTimeout(ctx, timeout)
 		err := m.Wait(within, machine.App, func(a App) bool {
 			left = deployedOn(a, machine.Path)
 			return !slices.EqualFunc(left, before, func(x, y manager.Status) bool { return x.Since.Equal(y.Since) })
 		})
+
 		cancel()
+
 		if errors.Is(err, context.DeadlineExceeded) {
 			return expired
 		} else if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 

@@ -44,27 +44,32 @@ func TestInstancesLeaveBeforeTheirMachine(t *testing.T) {
 					cfg.CheckEvery = c.checkEvery
 					cfg.HostStays = func(map[string]string) bool { return c.stays }
 				})
+
 				w.machines.heartbeat = c.checkEvery
 				w.machines.fail[c.fails] = true
 				w.events.Expect("/app1")
 				w.sample(t, "lamp")
 				w.do(t, "lamp", manager.DeployAndStart{})
 				w.reach(t, "lamp", "everything started", allStarted)
+
 				if c.dead {
 					w.machines.killAgent("/app1")
 				}
 				if c.checkEvery > 0 {
 					w.awaitState(t, "/app1", lifecycle.Problem)
 				}
+
 				from := len(w.machines.ran())
 				w.do(t, "lamp", manager.UndeployAll{Path: "/app1"})
 				w.awaitState(t, "/app1", lifecycle.NotDeployed)
+
 				got := slices.DeleteFunc(w.machines.ran()[from:], func(r string) bool {
 					return !slices.Contains(all, r)
 				})
 				if !slices.Equal(got, c.recipes) {
 					t.Errorf("recipes are %q, want %q", got, c.recipes)
 				}
+
 				if c.said != "" {
 					w.said(t, 0, c.said)
 				}
@@ -81,13 +86,16 @@ func TestNoWaitForAMachineThatIsGone(t *testing.T) {
 		w.sample(t, "lamp")
 		w.do(t, "lamp", manager.DeployAndStart{})
 		w.reach(t, "lamp", "everything started", allStarted)
+
 		w.machines.mu.Lock()
 		keys := slices.Collect(maps.Keys(w.machines.up))
 		w.machines.mu.Unlock()
+
 		key := keys[slices.IndexFunc(keys, func(k target.Key) bool { return k.Scope == "/app1" })]
 		if err := w.machines.Destroy(t.Context(), target.Spec{Key: key}); err != nil {
 			t.Fatal(err)
 		}
+
 		began := time.Now()
 		w.do(t, "lamp", manager.UndeployAll{Path: "/app1"})
 		w.awaitState(t, "/app1", lifecycle.NotDeployed)
@@ -100,8 +108,10 @@ func TestNoWaitForAMachineThatIsGone(t *testing.T) {
 // killAgent ends the agent of a machine, which goes on running. It returns when the agent takes no more messages.
 func (m *machines) killAgent(path string) {
 	defer synctest.Wait()
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	for key, h := range m.up {
 		if key.Scope == path {
 			h.stop()
@@ -112,10 +122,12 @@ func (m *machines) killAgent(path string) {
 // awaitState waits for the state of an instance of the lamp, in virtual time.
 func (w *world) awaitState(t *testing.T, path string, state lifecycle.State) {
 	t.Helper()
+
 	reached := func(a App) bool {
 		s, _ := a.Status(path)
 		return s.State == state
 	}
+
 	if err := w.Wait(t.Context(), "lamp", reached); err != nil {
 		t.Fatal(err)
 	}

@@ -21,11 +21,13 @@ import (
 // the work: no machine is forgotten or created twice, and no recipe runs twice (LC-113).
 func TestTheManagerDiesAtEveryStep(t *testing.T) {
 	t.Parallel()
+
 	for _, after := range []bool{false, true} {
 		for n := 0; ; n++ {
 			if n > 200 {
 				t.Fatal("a small application takes more than 200 steps")
 			}
+
 			if died := dieAt(t, n, after); !died {
 				t.Logf("after=%v: %d deaths", after, n)
 				break
@@ -38,21 +40,26 @@ func TestTheManagerDiesAtEveryStep(t *testing.T) {
 // fewer steps.
 func dieAt(t *testing.T, n int, after bool) (died bool) {
 	t.Helper()
+
 	ok := t.Run(fmt.Sprintf("%d,%v", n, after), func(t *testing.T) {
 		w := newWorld(t, nil)
 		w.machines.heartbeat = 2 * time.Second // the next manager may need one, and the default is a minute
 		w.close(t)
 		w.story(t)
 		w.dying(t, n, after)
+
 		if err := w.play(t.Context()); err != nil {
 			died = errors.Is(err, errDead)
 			if !died {
 				t.Fatal(err)
 			}
+
 			if err := w.Close(context.Background()); !errors.Is(err, errDead) {
 				t.Error(err)
 			}
+
 			w.open(t)
+
 			if err := w.play(t.Context()); err != nil {
 				a, _ := w.App("hello")
 				for _, s := range a.Statuses {
@@ -61,9 +68,11 @@ func dieAt(t *testing.T, n int, after bool) (died bool) {
 				t.Fatal(err, w.machines.ran())
 			}
 		}
+
 		if left, _ := w.machines.List(t.Context(), nil, ""); len(left) != 0 || w.machines.born != 1 {
 			t.Errorf("machines left: %v; made: %d, want 1", left, w.machines.born)
 		}
+
 		seen := map[string]int{}
 		for _, r := range w.machines.ran() {
 			seen[r]++
@@ -71,13 +80,16 @@ func dieAt(t *testing.T, n int, after bool) (died bool) {
 				t.Errorf("%s ran %d times: %v", r, seen[r], w.machines.ran())
 			}
 		}
+
 		if seen["start /vm/server"] != 1 {
 			t.Errorf("ran %v", w.machines.ran())
 		}
 	})
+
 	if !ok {
 		t.FailNow()
 	}
+
 	return died
 }
 
@@ -94,6 +106,7 @@ func (w *world) story(t *testing.T) {
 func (w *world) play(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, wait.Limit)
 	defer cancel()
+
 	for {
 		var err error
 		switch a, there := w.App("hello"); {
@@ -113,6 +126,7 @@ func (w *world) play(ctx context.Context) error {
 		default:
 			_, err = w.Do(ctx, "hello", manager.DeployAndStart{})
 		}
+
 		if err != nil {
 			return err
 		}
@@ -135,11 +149,13 @@ func (w *world) asked(op manager.Op) bool {
 	if err != nil {
 		return false
 	}
+
 	for _, r := range list {
 		if r.Text.String() == operationWords(op) {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -158,17 +174,21 @@ func TestARestartChangesNothing(t *testing.T) { // MG-2, LC-111, LC-112
 		w.do(t, "lamp", manager.DeployAndStart{})
 		w.reach(t, "lamp", "everything started", allStarted)
 		synctest.Wait() // the balancer may have started before it knew its second server
+
 		before := len(w.machines.ran())
 		born := w.machines.born
+
 		for range 3 {
 			w.close(t)
 			w.open(t)
 			w.reach(t, "lamp", "everything started again", allStarted)
 			synctest.Wait()
 		}
+
 		if runs := w.machines.ran(); len(runs) != before || w.machines.born != born {
 			t.Errorf("a restart ran %v, made %d machines", runs[before:], w.machines.born-born)
 		}
+
 		if n := len(w.Templates()); n != 1 {
 			t.Errorf("%d templates", n)
 		}

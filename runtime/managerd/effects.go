@@ -25,10 +25,12 @@ func (h effectHandler) Record(steps []eventloop.Step) error {
 	if err := m.commit(steps); err != nil {
 		return err
 	}
+
 	for _, s := range steps {
 		if passed, ok := s.Event.(barrier); ok {
 			close(passed)
 		}
+
 		if d, ok := s.Event.(fsm.Delivered); ok {
 			m.mu.Lock()
 			ack := m.acks[d.Msg]
@@ -39,6 +41,7 @@ func (h effectHandler) Record(steps []eventloop.Step) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -46,15 +49,19 @@ func (h effectHandler) Record(steps []eventloop.Step) error {
 func (m *Manager) commit(steps []eventloop.Step) error {
 	m.committing.Lock()
 	defer m.committing.Unlock()
+
 	if err := m.store.record(steps); err != nil {
 		return err
 	}
+
 	m.show()
+
 	for _, s := range steps {
 		for _, e := range s.Effects {
 			m.notice(e)
 		}
 	}
+
 	return nil
 }
 
@@ -109,6 +116,7 @@ func (m *Manager) answer(a manager.Answer) {
 	waits := m.answers[a.ID]
 	delete(m.answers, a.ID)
 	m.mu.Unlock()
+
 	if waits != nil {
 		waits <- a.Errors // the channel has a buffer
 	}
@@ -121,6 +129,7 @@ func (m *Manager) supply(ctx context.Context, s manager.Supply) {
 			if ctx.Err() != nil {
 				return
 			}
+
 			if err := m.send(s, digest); err != nil {
 				m.log.Warn("an agent requested a file that does not exist",
 					"app", s.App, "instance", s.Path, "error", err)
@@ -141,15 +150,18 @@ func (m *Manager) send(s manager.Supply, digest string) error {
 		if err != nil {
 			return err
 		}
+
 		m.loop.Post(manager.Chunk{
 			App:  s.App,
 			Path: s.Path,
 			Data: &message.BlobChunk{SHA256: digest, Offset: offset, Total: total, Data: piece},
 		})
+
 		offset += int64(len(piece))
 		if offset >= total || (s.Length > 0 && offset-s.Offset >= s.Length) {
 			return nil
 		}
+
 		if len(piece) == 0 {
 			return i18n.Errorf("read the file %s: it ends after %d of %d bytes", digest, offset, total)
 		}
@@ -162,6 +174,7 @@ func (m *Manager) drop(ctx context.Context, app string) {
 	if m.away() {
 		limit = awayLimit
 	}
+
 	m.work.Go(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 		defer cancel()
@@ -188,43 +201,71 @@ func (m *Manager) notice(e fsm.Effect) {
 			Why:      e.Why.Kind,
 			Reported: e.Said,
 		})
+
 		m.log.Debug("instance", "app", e.App, "instance", e.Path,
 			"from", e.From.String(), "to", e.To.String(), "cause", reason)
+
 	case manager.Finished:
 		m.answered(e)
+
 		m.feed.Publish(feed.Event{
-			What: feed.Finished, App: e.App, Path: e.Path, Cause: i18n.Raw(string(e.Outcome)), Text: e.Reason, Op: e.ID,
+			What:  feed.Finished,
+			App:   e.App,
+			Path:  e.Path,
+			Cause: i18n.Raw(string(e.Outcome)),
+			Text:  e.Reason,
+			Op:    e.ID,
 		})
+
 	case manager.RuleRan:
 		m.feed.Publish(feed.Event{What: feed.Ruled, App: e.App, Text: e.Words(), Op: e.ID})
+
 	case manager.Alarm:
 		m.feed.Publish(feed.Event{What: feed.Alarm, App: e.App, Text: e.Words()})
 		m.log.Warn("alarm", "app", e.App, "cause", e.Text)
+
 	case manager.CommandEnded:
 		m.feed.Publish(feed.Event{
-			What: feed.Executed, App: e.App, Cause: e.Error, Text: e.Words(), Op: e.ID,
-			Command: e.Command, Origin: e.Origin.String(),
+			What:    feed.Executed,
+			App:     e.App,
+			Cause:   e.Error,
+			Text:    e.Words(),
+			Op:      e.ID,
+			Command: e.Command,
+			Origin:  e.Origin.String(),
 		})
+
 	case manager.RolloutChanged:
 		if e.Rollout.State == manager.RolloutAborted { // the way back replaces this state before clients can read it
 			m.feed.Publish(feed.Event{
-				What: feed.Aborted, App: e.App, Cause: e.Rollout.ReasonText, Text: e.Rollout.Headline(), Op: e.ID,
+				What:  feed.Aborted,
+				App:   e.App,
+				Cause: e.Rollout.ReasonText,
+				Text:  e.Rollout.Headline(),
+				Op:    e.ID,
 			})
 		}
+
 	case manager.AppChanged:
 		m.feed.Publish(feed.Event{What: feed.What(e.Kind.String()), App: e.App, Cause: i18n.Raw(e.Reason), Op: e.ID})
+
 	case manager.TemplateChanged:
 		m.feed.Publish(feed.Event{What: feed.What(e.Kind.String()), Template: e.Template.String(), Op: e.ID})
+
 	case manager.TargetChanged:
 		m.feed.Publish(feed.Event{What: feed.What(e.Kind.String()), Target: e.Target, Op: e.ID})
+
 	case manager.Output:
 		if m.cfg.Output != nil {
 			m.cfg.Output(e)
 		}
+
 	case manager.TakeoverNote:
 		m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Text: e.Text})
+
 	case manager.Ponged:
 		m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Machine: e.Machine, Text: i18n.Raw(e.Text), Op: e.Nonce})
+
 	case manager.Probed:
 		m.feed.Publish(feed.Event{
 			What:    feed.Said,
@@ -264,6 +305,7 @@ func (l listener) Delivered(d bus.Delivery) {
 		d.Ack()
 		return
 	}
+
 	if _, ok := d.Msg.Body.(*message.SecretWant); ok {
 		select {
 		case m.wants <- d.Msg:
@@ -272,15 +314,18 @@ func (l listener) Delivered(d bus.Delivery) {
 		d.Ack()
 		return
 	}
+
 	// An agent that asks for its model has no states to confirm, and should not wait for its next heartbeat.
 	beat, ok := d.Msg.Body.(*message.AgentHeartbeat)
 	if ok && !beat.ModelRequired && m.backlog.has(d.Msg.Time, m.cfg.Now()) {
 		d.Ack()
 		return
 	}
+
 	m.mu.Lock()
 	m.acks[d.Msg] = d.Ack
 	m.mu.Unlock()
+
 	m.loop.Post(fsm.Delivered{Msg: d.Msg})
 }
 

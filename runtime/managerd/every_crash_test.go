@@ -85,6 +85,7 @@ var recipesOf = func() map[string]int {
 			runs[op+" "+path+" of machine 1"] = n
 		}
 	}
+
 	return runs
 }()
 
@@ -100,10 +101,12 @@ func TestTheProcessIsKilledAtEveryMoment(t *testing.T) {
 	} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
+
 			stride := 1
 			if kind == beforeAck || kind == afterAck { // most acknowledgements are for heartbeats
 				stride = 5
 			}
+
 			if testing.Short() {
 				for _, n := range sampledMoments {
 					if live(t, source, []death{{kind, n}}) == 0 {
@@ -112,6 +115,7 @@ func TestTheProcessIsKilledAtEveryMoment(t *testing.T) {
 				}
 				return
 			}
+
 			cuts := 0
 			for n := 1; !t.Failed() && live(t, source, []death{{kind, n}}) > 0; n += stride {
 				cuts++
@@ -119,6 +123,7 @@ func TestTheProcessIsKilledAtEveryMoment(t *testing.T) {
 					t.Fatal("a small story takes more than 500 moments")
 				}
 			}
+
 			t.Logf("%d cut points %s", cuts, kind)
 		})
 	}
@@ -138,8 +143,10 @@ type death struct {
 func live(t *testing.T, source string, plan []death) (deaths int) {
 	o := newOutside(t)
 	defer o.close(t)
+
 	dir := filepath.Join(t.TempDir(), "manager")
 	defer testenv.KeepLogs(t, dir)
+
 	words := fmt.Sprint(plan)
 	for turn := 0; ; turn++ {
 		orders := orders{Dir: dir, Source: source, Broker: o.address, Outside: o.calls.Addr().String()}
@@ -147,21 +154,26 @@ func live(t *testing.T, source string, plan []death) (deaths int) {
 			orders.Kind = plan[turn].kind
 			orders.N = plan[turn].n
 		}
+
 		out, err := process(t, orders)
 		if err == nil {
 			break
 		}
+
 		if !errors.Is(err, errKilled) || turn >= len(plan) {
 			t.Errorf("%s: process %d ended with %v\n%s", words, turn, err, out)
 			return deaths
 		}
+
 		deaths++
 	}
+
 	o.judge(t, words)
 	if left, err := os.ReadDir(filepath.Join(dir, "applications")); (err != nil && !errors.Is(err, fs.ErrNotExist)) ||
 		len(left) > 0 {
 		t.Errorf("%s: readable copies are left: %v, %v", words, left, err)
 	}
+
 	return deaths
 }
 
@@ -173,16 +185,19 @@ func process(t *testing.T, o orders) (out string, err error) {
 	if err != nil {
 		return "", err
 	}
+
 	c := exec.Command(os.Args[0])
 	c.Env = append(os.Environ(), childEnv+"="+string(text))
 	var all bytes.Buffer
 	c.Stdout = &all
 	c.Stderr = &all
+
 	life, err := c.StdinPipe() // it is closed when this process ends, for any reason
 	if err != nil {
 		return "", err
 	}
 	defer life.Close()
+
 	err = c.Run()
 	var exit *exec.ExitError
 	if errors.As(err, &exit) {
@@ -190,6 +205,7 @@ func process(t *testing.T, o orders) (out string, err error) {
 			err = errKilled
 		}
 	}
+
 	return all.String(), err
 }
 
@@ -198,21 +214,26 @@ func (o *outside) judge(t *testing.T, words string) {
 	if left := o.living(); len(left) != 0 {
 		t.Errorf("%s: machines are forgotten: %v", words, left)
 	}
+
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	scopes := map[string]int{}
 	for k, n := range o.made {
 		scopes[k.Scope] += n
 	}
+
 	if want := map[string]int{"/db": 1, "/app": 1, "/vm3": 1}; !maps.Equal(scopes, want) {
 		t.Errorf("%s: machines made: %v, want %v", words, scopes, want)
 	}
+
 	if !maps.Equal(o.runs, recipesOf) {
 		t.Errorf("%s: recipes run: %v", words, difference(o.runs, recipesOf))
 	}
 	if len(o.users) != 0 {
 		t.Errorf("%s: accounts of agents are left: %v", words, o.users)
 	}
+
 	own := message.Manager("").Queue("default")
 	for _, q := range o.broker.Status().Queues {
 		switch {
@@ -223,9 +244,11 @@ func (o *outside) judge(t *testing.T, words string) {
 			t.Errorf("%s: the queue %s is left, with %d messages", words, q.Name, q.Ready+q.Unacked)
 		}
 	}
+
 	for _, err := range o.errs {
 		t.Errorf("%s: %v", words, err)
 	}
+
 	o.dead(t, words)
 }
 
@@ -236,10 +259,12 @@ func (o *outside) dead(t *testing.T, words string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	list, err := letters.List(t.Context(), 100)
 	if err != nil {
 		t.Error(err)
 	}
+
 	for _, l := range list {
 		if l.Type == (*message.AgentHeartbeat)(nil).Type() && l.Reason == "expired" {
 			continue
@@ -256,16 +281,19 @@ func difference(got, want map[string]int) map[string]string {
 			d[k] = fmt.Sprintf("%d, want %d", n, want[k])
 		}
 	}
+
 	for k, n := range want {
 		if _, ok := got[k]; !ok {
 			d[k] = fmt.Sprintf("0, want %d", n)
 		}
 	}
+
 	return d
 }
 
 func writeShop(t *testing.T) string {
 	t.Helper()
+
 	dir := filepath.Join(t.TempDir(), "shop")
 	for name, text := range shop {
 		file := filepath.Join(dir, name)
@@ -274,6 +302,7 @@ func writeShop(t *testing.T) string {
 			t.Fatal(err)
 		}
 	}
+
 	return dir
 }
 
@@ -289,6 +318,7 @@ func TestTheProcessIsKilledAgainAndAgain(t *testing.T) {
 	kinds := []string{
 		beforeRecord, afterRecord, beforeCall, afterCall, beforePublish, afterPublish, beforeAck, afterAck,
 	}
+
 	maximum := map[string]int{
 		beforeRecord:  12,
 		afterRecord:   12,
@@ -299,24 +329,29 @@ func TestTheProcessIsKilledAgainAndAgain(t *testing.T) {
 		beforeAck:     15,
 		afterAck:      15,
 	}
+
 	stories := 8
 	if testing.Short() {
 		stories = 2
 	}
+
 	var deaths atomic.Int64
 	t.Run("stories", func(t *testing.T) {
 		for n := range stories {
 			t.Run(fmt.Sprint(n), func(t *testing.T) {
 				t.Parallel()
+
 				chance := rand.New(rand.NewPCG(from, uint64(n)))
 				plan := make([]death, 3+chance.IntN(6))
 				for i := range plan {
 					kind := kinds[chance.IntN(len(kinds))]
 					plan[i] = death{kind, 1 + chance.IntN(maximum[kind])}
 				}
+
 				deaths.Add(int64(live(t, source, plan)))
 			})
 		}
 	})
+
 	t.Logf("%d deaths in %d stories", deaths.Load(), stories)
 }

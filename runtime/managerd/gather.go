@@ -21,14 +21,17 @@ func (m *Manager) gather(ctx context.Context, to Other, list, missed []machine) 
 		for _, x := range list {
 			moved[x.key] = !slices.Contains(missed, x)
 		}
+
 		changed, speak, away := m.behind(moved)
 		if len(speak)+len(away) == 0 {
 			return
 		}
+
 		if names := named(append(slices.Clone(speak), away...)); names != said {
 			said = names
 			m.reportProgress(i18n.Textf("the old broker stays until these agents use the new one: %s", names))
 		}
+
 		if len(speak) == 0 || len(missed) > 0 { // wait before the next attempt
 			select {
 			case <-changed:
@@ -36,9 +39,11 @@ func (m *Manager) gather(ctx context.Context, to Other, list, missed []machine) 
 			case <-m.ended:
 			}
 		}
+
 		if m.stopped() {
 			return
 		}
+
 		list = slices.DeleteFunc(speak, func(x machine) bool {
 			err := m.prepareAgent(ctx, brokerAccess{to.Broker, to.Accounts}, x)
 			if err != nil {
@@ -47,6 +52,7 @@ func (m *Manager) gather(ctx context.Context, to Other, list, missed []machine) 
 			}
 			return err != nil
 		})
+
 		missed, _ = m.switchAgents(ctx, list, to.Within)
 	}
 }
@@ -69,6 +75,7 @@ func (m *Manager) behind(moved map[target.Key]bool) (changed <-chan struct{}, sp
 	m.mu.Lock()
 	changed = m.changed
 	m.mu.Unlock()
+
 	for _, a := range m.Apps() {
 		for _, s := range a.Statuses {
 			x := m.machine(a, s)
@@ -81,6 +88,7 @@ func (m *Manager) behind(moved map[target.Key]bool) (changed <-chan struct{}, sp
 			}
 		}
 	}
+
 	return changed, speak, away
 }
 
@@ -89,6 +97,7 @@ func named(list []machine) string {
 	for i, x := range list {
 		names[i] = fmt.Sprint(x.app, " ", x.path)
 	}
+
 	slices.Sort(names)
 	return strings.Join(names, ", ")
 }

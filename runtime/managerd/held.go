@@ -30,6 +30,7 @@ func stoppedBy(body message.Body) string {
 			return b.Path
 		}
 	}
+
 	return ""
 }
 
@@ -48,13 +49,16 @@ func startedBy(body message.Body) string {
 func (h *heldMessages) hold(p fsm.Publish, needsHook bool) (held, first bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	queue := h.queues[p.To]
 	if queue == nil && !needsHook {
 		return false, false
 	}
+
 	if h.queues == nil {
 		h.queues = map[message.Target][]fsm.Publish{}
 	}
+
 	h.queues[p.To] = append(queue, p)
 	return true, queue == nil
 }
@@ -63,12 +67,14 @@ func (h *heldMessages) hold(p fsm.Publish, needsHook bool) (held, first bool) {
 func (h *heldMessages) release(to message.Target, send func(fsm.Publish)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	for n := 0; n < len(h.queues[to]); n++ {
 		p := h.queues[to][n]
 		h.mu.Unlock()
 		send(p)
 		h.mu.Lock()
 	}
+
 	delete(h.queues, to)
 }
 

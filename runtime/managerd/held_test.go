@@ -18,6 +18,7 @@ func TestMessagesWaitBehindAHeldStop(t *testing.T) {
 	var h heldMessages
 	var sent []lifecycle.State
 	const stopped, started = lifecycle.DeployedStopped, lifecycle.DeployedStarted
+
 	expect := func(machine string, state lifecycle.State, wantHeld, wantFirst bool) {
 		t.Helper()
 		msg := &message.Envelope{Body: &message.InstanceRequest{Path: machine + "/it", Status: state}}
@@ -26,14 +27,17 @@ func TestMessagesWaitBehindAHeldStop(t *testing.T) {
 			t.Errorf("%v for %s: held %t, first %t", state, machine, held, first)
 		}
 	}
+
 	expect("/web", stopped, true, true)
 	expect("/db", started, false, false)
+
 	h.release(message.Agent("a", "/web"), func(p fsm.Publish) {
 		sent = append(sent, p.Msg.Body.(*message.InstanceRequest).Status)
 		if len(sent) == 1 {
 			expect("/web", started, true, false)
 		}
 	})
+
 	expect("/web", started, false, false)
 	if !slices.Equal(sent, []lifecycle.State{stopped, started}) {
 		t.Errorf("sent %v", sent)

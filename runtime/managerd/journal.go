@@ -40,28 +40,34 @@ func openJournal(c Config) (*journal, fsm.Event, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	loaded, err := s.Load()
 	if err != nil {
 		return nil, nil, errors.Join(err, s.Close())
 	}
+
 	for _, what := range loaded.Damaged {
 		c.Log.Error("the store is damaged", "what", what)
 	}
+
 	j := &journal{
 		Store: s,
 		state: manager.Restore(c.stateMachineConfig(), loaded.Journal),
 		log:   c.Log,
 		busy:  make(chan struct{}, 1),
 	}
+
 	if loaded.Empty() { // a replay must start with the random values of this process
 		if err := s.Compact(j.state.Journal(), s.Mark()); err != nil {
 			return nil, nil, errors.Join(err, s.Close())
 		}
 		return j, nil, nil
 	}
+
 	for _, step := range loaded.Steps {
 		j.state.Step(step.At.Local(), step.Event) // in the zone of the first time, which jobs may depend on
 	}
+
 	return j, j.state.Restored(), nil
 }
 
@@ -77,16 +83,20 @@ func (j *journal) record(steps []eventloop.Step) error {
 			})
 		}
 	}
+
 	if keep == nil {
 		return nil
 	}
+
 	if err := j.append(keep); err != nil {
 		j.lost = true
 		return err
 	}
+
 	if j.Due() {
 		j.compact()
 	}
+
 	return nil
 }
 
@@ -96,9 +106,11 @@ func (j *journal) append(keep []store.Step) error {
 			return err
 		}
 	}
+
 	if err := j.Append(keep); err != nil || j.die == nil {
 		return err
 	}
+
 	return j.die(true)
 }
 
@@ -109,6 +121,7 @@ func (j *journal) compact() {
 	default:
 		return
 	}
+
 	now := j.state.Journal()
 	mark := j.Mark()
 	j.compacting.Go(func() {
@@ -170,6 +183,7 @@ func history(s eventloop.Step) []store.Record {
 			add("configured", e.App, e.Path, "", i18n.Textf("machine of generation %d", e.Gen))
 		}
 	}
+
 	for _, e := range s.Effects {
 		switch e := e.(type) {
 		case manager.Changed:
@@ -178,39 +192,53 @@ func history(s eventloop.Step) []store.Record {
 			r.To = e.To.String()
 			r.Failed = e.Failure != nil
 			r.Action.Verb = changeVerb(e)
+
 		case manager.Finished:
 			add("result", e.App, e.Path, e.ID, i18n.Textf("%s: %s", string(e.Outcome), e.Reason))
+
 		case manager.Answer:
 			for _, err := range e.Errors {
 				add("refusal", do.App, "", e.ID, i18n.FromError(err)).Action = refusedAction(err)
 			}
+
 		case manager.CreateMachine:
 			add("machine", e.App, e.Path, "", i18n.Textf("create, generation %d, of target %s", e.Gen, e.Target))
+
 		case manager.TerminateMachine:
 			add("machine", e.App, e.Path, "", i18n.Textf("end, generation %d", e.Gen))
+
 		case manager.Requested:
 			h.addOperation(e.App, e.ID, e.Op)
+
 		case manager.RolloutChanged:
 			add("rollout", e.App, "", e.ID, e.Rollout.Headline())
+
 		case manager.RuleRan:
 			add("rule", e.App, e.Instance, e.ID, e.Words())
+
 		case manager.TakeoverNote:
 			add(TakeoverRecord, e.App, "", "", e.Text)
+
 		case manager.Alarm:
 			add("rule", e.App, "", "", e.Words())
+
 		case manager.CommandEnded:
 			for _, l := range e.Lines {
 				add("instruction", e.App, "", e.ID, l.Words())
 			}
 			add("command", e.App, "", e.ID, e.Words()).Run = e.Run()
+
 		case manager.AppChanged:
 			add("application", e.App, "", e.ID, i18n.Textf("%s %s", e.Kind.String(), e.Reason))
+
 		case manager.TemplateChanged:
 			add("template", "", "", e.ID, i18n.Textf("%s %s", e.Kind.String(), e.Template.String()))
+
 		case manager.TargetChanged:
 			add("target", "", "", e.ID, i18n.Textf("%s %s", e.Kind.String(), e.Target))
 		}
 	}
+
 	return h.list
 }
 
@@ -225,6 +253,7 @@ func whollyRefused(do manager.Do, s eventloop.Step) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -243,6 +272,7 @@ func changeVerb(e manager.Changed) status.Verb {
 	case e.Removed:
 		return status.VerbRemove
 	}
+
 	return ""
 }
 
@@ -251,6 +281,7 @@ func refusedAction(err error) status.Action {
 	if !ok {
 		return status.Action{Verb: status.VerbOther}
 	}
+
 	_, action := describe(refusal.Request)
 	action.Reason = i18n.FromError(refusal.Reason)
 	return action
@@ -279,9 +310,11 @@ func describe(op manager.Op) (i18n.Text, status.Action) {
 		action := status.Action{Verb: status.VerbRename, Path: op.Path, Name: op.Name}
 		return i18n.Textf("rename %s to %s", op.Path, op.Name), action
 	}
+
 	if text := otherWords(op); text != "" {
 		return text, status.Action{Verb: status.VerbOther}
 	}
+
 	_, name, _ := strings.Cut(fmt.Sprintf("%T", op), ".")
 	return i18n.Raw(name), status.Action{Verb: status.VerbInternal}
 }
@@ -314,6 +347,7 @@ func otherWords(op manager.Op) i18n.Text {
 	case manager.Associate:
 		return i18n.Textf("associate %s with %s", op.Element, op.Target)
 	}
+
 	return ""
 }
 
@@ -322,15 +356,19 @@ func Peek(dir string, log *slog.Logger) ([]App, error) {
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
+
 	c := Config{Dir: dir, Log: log}.filled()
+
 	s, err := store.Open(dir, store.Options{Log: log})
 	if err != nil {
 		return nil, err
 	}
+
 	loaded, err := s.Load()
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
+
 	m := &Manager{
 		cfg:     c,
 		log:     c.Log,
@@ -340,13 +378,16 @@ func Peek(dir string, log *slog.Logger) ([]App, error) {
 		written: map[string]uint64{},
 		exports: make(chan copies, 1),
 	}
+
 	for _, step := range loaded.Steps {
 		m.store.state.Step(step.At.Local(), step.Event)
 	}
+
 	m.showStored()
 	apps := m.Apps()
 	for i := range apps {
 		apps[i].Automation = apps[i].Automation.Stored()
 	}
+
 	return apps, s.Close()
 }

@@ -30,6 +30,7 @@ func TestFailureIsSaidOnce(t *testing.T) {
 			Cause:   i18n.Raw(cause),
 			Failure: &lifecycle.Failure{Operation: "heartbeat", Message: "it is silent"},
 		}
+
 		if got := changeWords(e); got.String() != want {
 			t.Errorf("%q, want %q", got, want)
 		}

@@ -87,30 +87,38 @@ func (w *machineWorkers) start(ctx context.Context, m manager.Machine, ends bool
 	ctx, cancel := context.WithCancelCause(ctx)
 	next := &job{ends: ends, cancel: cancel, done: make(chan struct{})}
 	key := w.key(m)
+
 	w.mu.Lock()
 	before := w.jobs[key]
 	w.jobs[key] = next
 	w.mu.Unlock()
+
 	if before != nil && ends && !before.ends {
 		before.cancel(nil)
 	}
+
 	w.work.Go(func() {
 		defer func() {
 			cancel(nil)
+
 			w.mu.Lock()
 			if w.jobs[key] == next {
 				delete(w.jobs, key)
 			}
 			w.mu.Unlock()
+
 			close(next.done)
 		}()
+
 		if before != nil {
 			<-before.done // it was cancelled, or ends within target.Limits
 		}
+
 		room := w.making
 		if ends {
 			room = w.ending
 		}
+
 		select {
 		case room <- struct{}{}:
 			defer func() { <-room }()
@@ -150,9 +158,11 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 		progress := func(id string, err error) {
 			switch {
 			case ctx.Err() != nil && err != nil && context.Cause(ctx) != errGivenUp:
+
 				// the manager stops, or the machine is to be terminated; the next job continues
 			case !known:
 				known = err == nil
+
 				w.post(manager.MachineCreated{
 					App:       m.App,
 					Path:      m.Path,
@@ -160,6 +170,7 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 					MachineID: id,
 					Error:     h.hide(reason(err)),
 				})
+
 			case err != nil:
 				w.post(manager.MachineConfigured{
 					App:   m.App,
@@ -169,16 +180,19 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 				})
 			}
 		}
+
 		if err == nil && w.permit != nil {
 			_, err = w.permit(m)
 		}
 		if err == nil {
 			spec.UserData, err = w.userData(ctx, spec.Key)
 		}
+
 		if err != nil {
 			progress("", err)
 			return
 		}
+
 		o := w.observed(ctx, m, h)
 		o.Made = known
 		o.Created = func(made target.Machine) error {
@@ -187,15 +201,19 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 			w.watchConsole(life, m)
 			return nil
 		}
+
 		made, err := target.Converge(ctx, handler, spec, target.Up, o)
 		if err == nil {
 			err = w.configure(ctx, m, spec, made)
 		}
+
 		if err != nil {
 			progress("", err)
 			return
 		}
+
 		w.post(manager.MachineConfigured{App: m.App, Path: m.Path, Gen: m.Gen})
+
 		if w.invite == nil { // the agent may end before its first heartbeat; in clouds, systemd starts it again
 			m.MachineID = made.ID
 			w.queryMachineLater(life, m, bootPause, true)
@@ -212,14 +230,17 @@ func (w *machineWorkers) observed(ctx context.Context, m manager.Machine, h hidd
 		if advanced && p.Act == target.ActAdvance && ctx.Err() == nil {
 			w.reportEnded(m, p.Machine, h)
 		}
+
 		w.seen.advance(w.key(m), p, time.Now())
 		advanced = advanced || p.Act == target.ActAdvance
 		w.log.Debug("machine", "app", m.App, "instance", m.Path, "act",
 			p.Act.String(), "phase", p.Machine.Phase.String(), "why", h.mask(p.Why))
+
 		if p.Failed != nil && ctx.Err() == nil {
 			w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.hide(reason(p.Failed))})
 		}
 	}
+
 	return o
 }
 
@@ -242,9 +263,11 @@ func (w *machineWorkers) spec(m manager.Machine) (handler target.Handler, spec t
 		Properties: maps.Clone(m.Properties),
 		SurgeOf:    m.SurgeOf,
 	}
+
 	if w.targets == nil {
 		return nil, spec, nil, i18n.Errorf("this manager has no target handlers")
 	}
+
 	if w.origin != nil {
 		spec.Origin = w.origin(m)
 	}
@@ -254,13 +277,16 @@ func (w *machineWorkers) spec(m manager.Machine) (handler target.Handler, spec t
 	if m.Handler == InMemory {
 		m.Handler = spec.Properties["handler"]
 	}
+
 	if handler, err = w.targets.Handler(m.Handler); err != nil {
 		return nil, spec, nil, err
 	}
+
 	var lookup func(name string) (string, error)
 	if w.secret != nil {
 		lookup = func(name string) (string, error) { return w.secret(m.App, name) }
 	}
+
 	spec.References = map[string]string{}
 	for key, value := range spec.Properties {
 		var found []string
@@ -268,11 +294,14 @@ func (w *machineWorkers) spec(m manager.Machine) (handler target.Handler, spec t
 		if err != nil {
 			return nil, spec, nil, i18n.Errorf("read the property %s of the target %s: %w", key, m.Target, err)
 		}
+
 		if len(found) > 0 {
 			spec.References[key] = value
 		}
+
 		h = append(h, found...)
 	}
+
 	spec.Secrets = h
 	return handler, spec, h, nil
 }
@@ -309,6 +338,7 @@ func (w *machineWorkers) settings(ctx context.Context, key target.Key) (string, 
 	if err := w.admit(ctx, to, key); err != nil {
 		return "", err
 	}
+
 	d, err := w.data(to, key)
 	properties := w.properties(key)
 	d.Packages = targetkeys.Items(properties[target.PackagesKey])
@@ -317,6 +347,7 @@ func (w *machineWorkers) settings(ctx context.Context, key target.Key) (string, 
 			d.Folders = append(d.Folders, folder)
 		}
 	}
+
 	return userdata.Format(d), err
 }
 
@@ -326,6 +357,7 @@ func (w *machineWorkers) data(to brokerAccess, key target.Key) (userdata.Data, e
 	if w.agent != nil {
 		d.Agent = w.agent(key.App)
 	}
+
 	if w.route != nil {
 		var err error
 		d.Broker, err = w.route(key, to.settings)
@@ -333,11 +365,13 @@ func (w *machineWorkers) data(to brokerAccess, key target.Key) (userdata.Data, e
 			return d, err
 		}
 	}
+
 	if to.accounts != nil {
 		a := account(w.seed, key)
 		d.Broker.User = a.Name
 		d.Broker.Password = a.Password
 	}
+
 	return d, nil
 }
 
@@ -346,13 +380,16 @@ func (w *machineWorkers) admit(ctx context.Context, to brokerAccess, key target.
 	if to.accounts == nil {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, accountLimit)
 	defer cancel()
+
 	for pause := accountPause; ; pause = min(2*pause, bootPause) {
 		err := to.accounts.Ensure(ctx, account(w.seed, key))
 		if err == nil {
 			return nil
 		}
+
 		again := time.NewTimer(pause)
 		select {
 		case <-again.C:
@@ -376,13 +413,16 @@ func (w *machineWorkers) terminate(ctx context.Context, m manager.TerminateMachi
 		if err == nil && ctx.Err() == nil {
 			_, err = target.Converge(ctx, handler, spec, target.Gone, w.observed(ctx, m.Machine, h))
 		}
+
 		if ctx.Err() != nil {
 			return // the manager stops and repeats this after its restart
 		}
+
 		if err == nil {
 			w.seen.forget(spec.Key)
 			w.forget(ctx, spec.Key, m.Stray)
 		}
+
 		w.post(manager.MachineTerminated{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.hide(i18n.FromError(err))})
 	})
 }
@@ -393,10 +433,12 @@ func (w *machineWorkers) forget(ctx context.Context, key target.Key, stray bool)
 	if stray {
 		return // the path may have another machine, which uses them
 	}
+
 	limit := queueLimit
 	if w.failing() {
 		limit = awayLimit
 	}
+
 	if accounts := w.brokerAccess().accounts; accounts != nil {
 		within, cancel := context.WithTimeout(ctx, limit)
 		if err := accounts.Remove(within, account(w.seed, key).Name); err != nil {
@@ -404,8 +446,10 @@ func (w *machineWorkers) forget(ctx context.Context, key target.Key, stray bool)
 		}
 		cancel()
 	}
+
 	within, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+
 	if err := w.queue(within, key.App, key.Scope); err != nil {
 		w.log.Warn("delete the queue of an agent", "app", key.App, "instance", key.Scope, "error", err)
 	}
@@ -424,19 +468,23 @@ func (w *machineWorkers) query(ctx context.Context, m manager.Machine) {
 func (w *machineWorkers) queryMachine(life context.Context, m manager.Machine, pause time.Duration, started bool) {
 	w.start(life, m, false, func(ctx context.Context) {
 		defer func() { w.queryMachineLater(life, m, pause, started) }()
+
 		handler, spec, h, err := w.spec(m)
 		var seen target.Machine
 		if err == nil { // the broker may have lost its accounts
 			err = w.admit(ctx, w.brokerAccess(), spec.Key)
 		}
+
 		if err == nil {
 			within, cancel := context.WithTimeout(ctx, queryTimeout)
 			seen, err = handler.Observe(within, spec)
 			cancel()
 		}
+
 		if ctx.Err() != nil {
 			return
 		}
+
 		answer := manager.CannotTell
 		switch {
 		case err != nil:
@@ -446,28 +494,35 @@ func (w *machineWorkers) queryMachine(life context.Context, m manager.Machine, p
 		case seen.Phase == target.Running:
 			answer = manager.IsRunning
 		}
+
 		if err == nil {
 			w.seen.locate(spec.Key, seen)
 		}
+
 		w.post(manager.MachineSeen{App: m.App, Path: m.Path, Gen: m.Gen, Running: answer})
+
 		if err == nil && w.restarts && seen.Phase == target.Creating { // only its engine can help, which may take days
 			w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.hide(engineWords(seen))})
 			return
 		}
+
 		if err == nil && (started || seen.Phase == target.Failing) {
 			w.reportEnded(m, seen, h)
 		}
+
 		if err == nil && (seen.Phase == target.Stopped || seen.Phase == target.Creating) {
 			started = true
 			o := w.observed(ctx, m, h)
 			o.Made = true
 			o.Limits = cmp.Or(o.Limits, target.DefaultLimits())
 			o.Limits.Missing = queryPause // it was just seen, and the next query waits for this one
+
 			_, err := target.Converge(ctx, handler, spec, target.Up, o)
 			if err != nil && ctx.Err() == nil {
 				w.log.Warn("start a machine again", "app", m.App, "instance",
 					m.Path, "error", h.hide(i18n.FromError(err)))
 			}
+
 			if refusal, ok := errors.AsType[*target.Error](err); ok && refusal.Class == target.Conflict {
 				started = false // how it ended must not hide why it cannot start
 				w.post(manager.MachineDelayed{
@@ -490,6 +545,7 @@ func engineWords(m target.Machine) i18n.Text {
 	case strings.Contains(english, m.Reason):
 		return activity
 	}
+
 	return i18n.Textf("%s: %s", activity, locale.Restore(m.Reason))
 }
 

@@ -36,10 +36,12 @@ type bench struct {
 func (b *bench) Ensure(_ context.Context, a bus.Account) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if b.busy > 0 {
 		b.busy--
 		return errors.New("the broker is short of breath")
 	}
+
 	b.users[a.Name] = a
 	return nil
 }
@@ -59,10 +61,12 @@ func (b *bench) told() []string {
 
 func newBench(t testing.TB, infra *fake.Infra) *bench {
 	t.Helper()
+
 	targets, err := target.NewRegistry(infra.Handler())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	b := &bench{users: map[string]bus.Account{}}
 	b.machineWorkers = &machineWorkers{
 		domain:  "d",
@@ -91,6 +95,7 @@ func newBench(t testing.TB, infra *fake.Infra) *bench {
 			b.events = append(b.events, strings.TrimPrefix(fmt.Sprintf("%T%+v", ev, ev), "manager."))
 		},
 	}
+
 	return b
 }
 
@@ -129,18 +134,22 @@ func TestAMachineIsMadeOnce(t *testing.T) { // LC-81, LC-135, MG-47
 		for range 50 {
 			b.create(ctx, vm("/a", 1))
 		}
+
 		settle()
 		if got := infra.Left(); len(got) != 1 {
 			t.Errorf("there are %v", got)
 		}
+
 		if got := b.told(); len(got) != 100 ||
 			!strings.HasPrefix(got[0], "MachineCreated{App:shop Path:/a Gen:1 MachineID:") ||
 			!strings.HasPrefix(got[1], "MachineConfigured") {
 			t.Errorf("%d events: %v", len(got), got[:min(3, len(got))])
 		}
+
 		if len(b.users) != 1 {
 			t.Errorf("accounts: %v", b.users)
 		}
+
 		b.terminate(ctx, manager.TerminateMachine{Machine: vm("/a", 1)})
 		b.terminate(ctx, manager.TerminateMachine{Machine: vm("/a", 1), Stray: true})
 		settle()
@@ -170,14 +179,17 @@ func TestAnAccountIsAskedForAgain(t *testing.T) {
 func TestEndingCancelsConfiguration(t *testing.T) { // TG-34
 	within(t, fake.Script{}, func(ctx context.Context, b *bench, infra *fake.Infra) {
 		defer infra.Fail(fake.Failure{Op: "advance", Class: target.Unavailable, Retry: true})()
+
 		b.create(ctx, vm("/a", 1))
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
 		if len(infra.Left()) == 0 {
 			t.Fatal("no machine was made")
 		}
+
 		b.terminate(ctx, manager.TerminateMachine{Machine: vm("/a", 1)})
 		settle()
+
 		got := b.told()
 		if last := got[len(got)-1]; len(infra.Left()) != 0 ||
 			!strings.HasPrefix(last, "MachineTerminated") || !strings.HasSuffix(last, "Error:}") {
@@ -193,15 +205,18 @@ func TestCreationThatIsGivenUpIsTold(t *testing.T) {
 		for n := range 2 * cap(b.making) { // some of them wait for a free worker
 			b.create(ctx, vm(fmt.Sprint("/", n), 1))
 		}
+
 		time.Sleep(time.Second)
 		b.giveUp("shop")
 		synctest.Wait()
+
 		ended := 0
 		for _, e := range b.told() {
 			if strings.HasPrefix(e, "MachineCreated") {
 				ended++
 			}
 		}
+
 		if ended != 2*cap(b.making) {
 			t.Errorf("%d ends are told: %v", ended, b.told())
 		}
@@ -212,14 +227,17 @@ func TestWhatCannotBeMadeIsTold(t *testing.T) { // LC-81 step 6, LC-141
 	within(t, fake.Script{}, func(ctx context.Context, b *bench, infra *fake.Infra) {
 		infra.Fail(fake.Failure{Op: "create", Class: target.Quota})
 		b.create(ctx, vm("/a", 1))
+
 		unknown := vm("/b", 1)
 		unknown.Handler = "docker"
 		b.create(ctx, unknown)
+
 		secret := vm("/c", 1)
 		secret.Properties = map[string]string{"key": "${secret:aws}"}
 		b.create(ctx, secret)
 		b.query(ctx, unknown)
 		settle()
+
 		all := strings.Join(b.told(), "\n")
 		for _, want := range []string{
 			"Path:/a Gen:1 MachineID: Error:",
@@ -246,6 +264,7 @@ func TestCreationIsTriedLessAndLessOften(t *testing.T) {
 			!strings.HasPrefix(got[0], "MachineDelayed{App:shop Path:/a Gen:1 Error:") {
 			t.Errorf("after the first failure: %v", got)
 		}
+
 		settle()
 		tries := 0
 		for _, c := range infra.Calls() {
@@ -253,6 +272,7 @@ func TestCreationIsTriedLessAndLessOften(t *testing.T) {
 				tries++
 			}
 		}
+
 		got := b.told()
 		if last := got[len(got)-1]; tries < 5 || tries > 40 ||
 			!strings.HasPrefix(last, "MachineCreated") || !strings.Contains(last, "gave up after") {
@@ -276,8 +296,10 @@ func TestMachineThatEndsAfterItsAgentIsStartedAgain(t *testing.T) {
 		if all := infra.Machines(); len(all) != 1 || all[0].Phase != target.Running {
 			t.Errorf("it stays so: %+v", all)
 		}
+
 		b.missed.Store(false)
 		settle()
+
 		before := len(infra.Calls())
 		settle()
 		if more := len(infra.Calls()) - before; more != 0 {
@@ -294,6 +316,7 @@ func TestRefusedRestartOfAMachineIsReported(t *testing.T) {
 
 		infra.Kill(b.key(made), target.Stopped, "docker kill")
 		infra.Fail(fake.Failure{Op: "advance", Class: target.Conflict})
+
 		before := len(b.told())
 		b.missed.Store(true)
 		b.query(ctx, made)
@@ -359,6 +382,7 @@ func TestOnlyWhatIsGoneIsDead(t *testing.T) { // LC-96, LC-112, TG-112
 		made := vm("/a", 1)
 		b.create(ctx, made)
 		settle()
+
 		answer := func() string {
 			b.query(ctx, made)
 			settle()
@@ -366,13 +390,16 @@ func TestOnlyWhatIsGoneIsDead(t *testing.T) { // LC-96, LC-112, TG-112
 			last := got[len(got)-1]
 			return last[strings.LastIndex(last, ":")+1 : len(last)-1]
 		}
+
 		if got := answer(); got != fmt.Sprint(manager.IsRunning) {
 			t.Errorf("a machine that runs: %s", got)
 		}
+
 		infra.Blind(true)
 		if got := answer(); got != fmt.Sprint(manager.CannotTell) {
 			t.Errorf("without network: %s", got)
 		}
+
 		infra.Blind(false)
 		infra.Kill(b.key(made), target.Absent, "shot")
 		if got := answer(); got != fmt.Sprint(manager.NotRunning) {
@@ -392,6 +419,7 @@ func TestAStopCutsNothingShort(t *testing.T) { // LC-110
 				t.Errorf("the stop is told as a failure: %v", e)
 			}
 		}
+
 		b.create(ctx, vm("/a", 1))
 		settle()
 		if len(infra.Left()) != 1 {
@@ -407,16 +435,20 @@ func TestAccountsOfAgents(t *testing.T) {
 	if a != again {
 		t.Error("the password of a machine changes")
 	}
+
 	key.Gen = 2
+
 	if next := account([]byte("x"), key); next.Password == a.Password || next.Read != a.Read || next.Read == "" {
 		t.Errorf("the next machine has the account %v", next.Name)
 	}
+
 	dir := t.TempDir()
 	one, err := readSeed(dir)
 	two, err2 := readSeed(dir)
 	if err = errors.Join(err, err2); err != nil || string(one) != string(two) || len(one) != 32 {
 		t.Error(err, one, two)
 	}
+
 	if info, _ := os.Stat(filepath.Join(dir, "seed")); info.Mode().Perm() != 0o600 {
 		t.Errorf("the seed is %s", info.Mode())
 	}
@@ -438,6 +470,7 @@ func TestScriptsOfTargets(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(dir, "a.DM.configure.script.sh"), []byte(c.text), 0o644); err != nil {
 				t.Fatal(err)
 			}
+
 			t.Setenv("SECRET", "of the manager")
 			var log strings.Builder
 			w := &machineWorkers{
@@ -445,11 +478,13 @@ func TestScriptsOfTargets(t *testing.T) {
 				log:     slog.New(slog.NewTextHandler(&log, nil)),
 				scripts: func(manager.Machine) string { return dir },
 			}
+
 			err := w.configure(t.Context(), vm("/a", 1),
 				target.Spec{UserData: "user data"}, target.Machine{Address: "10.0.0.1"})
 			if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("%v, want %q", err, c.want)
 			}
+
 			if !strings.Contains(log.String(), c.print) || strings.Contains(log.String(), "of the manager") {
 				t.Errorf("logged: %s", log.String())
 			}
@@ -464,22 +499,27 @@ func TestAScriptThatHangsIsEnded(t *testing.T) { // PL-71
 		"#!/bin/sh\ntrap '' TERM\nsleep 1000 &\necho $! > pid\nwhile :; do sleep 0.05; done\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+
 	ended := make(chan error, 1)
 	go func() {
 		_, err := runScript(ctx, file, []string{"PATH=" + os.Getenv("PATH")})
 		ended <- err
 	}()
+
 	var text []byte
 	wait.True(t, "the start of its child", func() bool {
 		text, _ = os.ReadFile(filepath.Join(dir, "pid"))
 		return len(text) > 0
 	})
+
 	cancel()
 	if err := <-ended; !errors.Is(err, context.Canceled) {
 		t.Errorf("ended with %v", err)
 	}
+
 	proc := "/proc/" + strings.TrimSpace(string(text)) + "/stat"
 	wait.True(t, "the end of its child", func() bool {
 		stat, err := os.ReadFile(proc)
@@ -495,8 +535,10 @@ func TestConsoleOfASilentMachine(t *testing.T) {
 			reads.Add(1)
 			return "1\n2\n3\r\n\n4\n5\n\x1b]0;title\a\x1b[1;31mFAILED\x1b[0m\tapt\xff\x07\n" + "key hunter2\n \n", nil
 		}
+
 		b.secret = func(_, _ string) (string, error) { return "hunter2", nil }
 		b.missed.Store(true)
+
 		m := vm("/a", 1)
 		m.Properties["fake.image"] = "${secret:image}"
 		b.create(ctx, m)
@@ -505,11 +547,13 @@ func TestConsoleOfASilentMachine(t *testing.T) {
 			seen.Address == "" || reads.Load() != 0 {
 			t.Errorf("before two minutes: %+v, %d reads", seen, reads.Load())
 		}
+
 		settle()
 		want := "2|3|4|5|FAILED apt|key " + target.Masked
 		if got := strings.Join(b.seen.of(b.key(m)).Console, "|"); got != want || reads.Load() > 6 {
 			t.Errorf("the console is %q after %d reads", got, reads.Load())
 		}
+
 		b.missed.Store(false)
 		settle()
 		if seen := b.seen.of(b.key(m)); seen.Console != nil {
@@ -527,6 +571,7 @@ func TestAddressAfterARestart(t *testing.T) {
 		next := newBench(t, infra)
 		next.query(ctx, m)
 		settle()
+
 		was := b.seen.of(b.key(m))
 		is := next.seen.of(b.key(m))
 		if is.Address == "" || is.Address != was.Address {
@@ -551,6 +596,7 @@ func TestAMachineOfAnEngineIsOnlyObserved(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		b.restarts = true
 		b.query(ctx, vm("/a", 1))
 		settle()

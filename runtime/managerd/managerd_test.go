@@ -73,6 +73,7 @@ func TestALampStartsGrowsShrinksGoes(t *testing.T) { // LC-65, LC-70, MG-20, MG-
 func TestTemplatesAreRefusedWhole(t *testing.T) { // MG-11, MG-13, MG-15
 	w := newWorld(t, nil)
 	w.sample(t, "hello")
+
 	dir := t.TempDir()
 	for file, text := range map[string]string{
 		"descriptor/application.properties": "name = Other\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n",
@@ -85,23 +86,29 @@ func TestTemplatesAreRefusedWhole(t *testing.T) { // MG-11, MG-13, MG-15
 			t.Fatal(err)
 		}
 	}
+
 	if _, err := w.Load(t.Context(), dir, false); err == nil || !strings.Contains(err.Error(), "hello-target") {
 		t.Errorf("the id of another template's target was taken: %v", err)
 	}
+
 	if err := os.WriteFile(filepath.Join(dir, "graph/main.graph"), []byte("VM {"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	var refused *template.Refused
 	if _, err := w.Load(t.Context(), dir, false); !errors.As(err, &refused) || len(refused.Problems) == 0 {
 		t.Errorf("a broken application was taken: %v", err)
 	}
+
 	if len(w.Templates()) != 1 {
 		t.Errorf("%v", w.Templates())
 	}
+
 	id := w.Templates()[0].ID
 	if err := w.DeleteTemplate(t.Context(), id, false); err == nil {
 		t.Error("a template was deleted under its application")
 	}
+
 	for _, name := range []string{"", "a/b", "hello"} {
 		if err := w.Create(t.Context(), name, id, ""); err == nil {
 			t.Errorf("%q was created", name)
@@ -120,12 +127,14 @@ func TestAFailureIsSeen(t *testing.T) { // LC-140, LC-142
 			w.events.Expect("/vm/server")
 			w.sample(t, "hello", "restart = "+restart)
 			w.do(t, "hello", manager.DeployAndStart{})
+
 			var seen App
 			w.reach(t, "hello", "the failure", func(a App) bool {
 				seen = a
 				s, _ := a.Status("/vm/server")
 				return s.State == state && s.Failure != nil && s.Failure.ExitCode == 3
 			})
+
 			if count, worst := seen.Info(); count[lifecycle.DeployedStarted] != 1 ||
 				!strings.Contains(worst.String(), "/vm/server: start") {
 				t.Errorf("the summary: %v, %q", count, worst)
@@ -138,9 +147,11 @@ func TestNoticesInOrder(t *testing.T) { // MG-70, MG-73
 	w := newWorld(t, nil)
 	sub := w.Feed().Subscribe(0, 0)
 	defer sub.Close()
+
 	w.sample(t, "hello")
 	id := w.do(t, "hello", manager.DeployAndStart{})
 	w.reach(t, "hello", "everything started", allStarted)
+
 	at := map[string]lifecycle.State{}
 	finished := 0
 	rev := sub.From
@@ -150,16 +161,19 @@ func TestNoticesInOrder(t *testing.T) { // MG-70, MG-73
 		if e.Rev != rev {
 			t.Fatalf("revision %d after %d", e.Rev, rev-1)
 		}
+
 		if e.What == feed.Changed && e.Path != "" {
 			if was, known := at[e.Path]; known && was != e.From {
 				t.Errorf("%s goes on from %s, it was %s", e.Path, e.From, was)
 			}
 			at[e.Path] = e.To
 		}
+
 		if e.What == feed.Finished && e.Op == id {
 			finished++
 		}
 	}
+
 	if at["/vm"] != lifecycle.DeployedStarted || at["/vm/server"] != lifecycle.DeployedStarted {
 		t.Errorf("%v", at)
 	}
@@ -172,19 +186,23 @@ func TestPeopleCanReadWhatRuns(t *testing.T) { // MG-50, TG-161
 		Text:       "handler = goroutine\npassword = hunter2\n",
 		Properties: map[string]string{"handler": "goroutine", "password": "hunter2"},
 	}})
+
 	w.sample(t, "hello")
 	w.do(t, "hello", manager.DeployAndStart{})
 	w.reach(t, "hello", "everything started", allStarted)
 	w.close(t)
+
 	text, err := os.ReadFile(filepath.Join(w.config.Dir, "applications", "hello", "instances", "current.instances"))
 	if err != nil || strings.Count(string(text), "instance-state: DEPLOYED_STARTED;") != 2 ||
 		!strings.Contains(string(text), "machine.id = ") {
 		t.Errorf("%s, %v", text, err)
 	}
+
 	if text, err := os.ReadFile(filepath.Join(w.config.Dir, "targets", "cloud", "target.properties")); err != nil ||
 		!strings.Contains(string(text), "password = ••••") {
 		t.Errorf("%s, %v", text, err)
 	}
+
 	target := filepath.Join(w.config.Dir, "targets", "hello-target")
 	for file, want := range map[string]string{ // the readable copies of the state
 		"target.properties":       "handler = goroutine",
@@ -195,9 +213,11 @@ func TestPeopleCanReadWhatRuns(t *testing.T) { // MG-50, TG-161
 			t.Errorf("%s: %s, %v", file, text, err)
 		}
 	}
+
 	if _, err := w.Do(t.Context(), "hello", manager.StopAll{}); err == nil {
 		t.Error("a manager that was closed obeys")
 	}
+
 	if err := w.Wait(t.Context(), "hello", func(App) bool { return false }); err == nil {
 		t.Error("a manager that was closed waits")
 	}
@@ -211,20 +231,24 @@ func TestReportsFollow(t *testing.T) { // MG-80, MG-83
 		[]byte("{{#all}}{{path}} {{status}}\n{{/all}}"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
+
 	w := newWorld(t, func(c *Config) { c.Reports = Reports{Templates: in, Output: out, Every: time.Millisecond} })
 	w.sample(t, "hello")
 	w.do(t, "hello", manager.DeployAndStart{})
 	w.reach(t, "hello", "everything started", allStarted)
 	w.close(t)
+
 	file := filepath.Join(out, "hello", "state")
 	if text, err := os.ReadFile(file); err != nil ||
 		string(text) != "/vm DEPLOYED_STARTED\n/vm/server DEPLOYED_STARTED\n" {
 		t.Errorf("%q, %v", text, err)
 	}
+
 	w.open(t)
 	if err := w.Shutdown(t.Context(), "hello"); err != nil {
 		t.Fatal(err)
 	}
+
 	w.reach(t, "hello", "nothing deployed", nothing)
 	w.do(t, "hello", manager.Delete{})
 	w.close(t)
@@ -253,6 +277,7 @@ func (u unheard) Close(ctx context.Context) error {
 
 func TestWhoLeavesBeforeTheBrokerIsReached(t *testing.T) { // LC-110
 	t.Parallel()
+
 	w := newWorld(t, func(c *Config) {
 		open := c.Bus
 		c.Bus = func(id bus.Identity, l bus.Listener) (bus.Bus, error) {
@@ -260,6 +285,7 @@ func TestWhoLeavesBeforeTheBrokerIsReached(t *testing.T) { // LC-110
 			return unheard{b}, err
 		}
 	})
+
 	if err := w.Close(t.Context()); err != nil {
 		t.Errorf("the next manager asks again, yet this one ends with: %v", err)
 	}

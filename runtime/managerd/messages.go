@@ -22,12 +22,15 @@ func (m *Manager) sendMessage(ctx context.Context, e manager.Outside) (err error
 		key := strings.Join(append([]string{"webhook.url"}, e.To...), ".")
 		optional, err = m.postWebhook(ctx, key, webhook.Message{ID: e.ID, App: e.App, Text: e.Text})
 	}
+
 	if err == nil || !optional || ctx.Err() != nil { // an interrupted message is sent by the next process
 		return err
 	}
+
 	m.log.Warn("send a message", "app", e.App, "error", err)
 	text := i18n.Textf("a message was not sent, and its command goes on: %w", err)
 	m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Text: text})
+
 	return nil
 }
 
@@ -36,6 +39,7 @@ func (m *Manager) email(ctx context.Context, app string, msg mail.Message) (opti
 	if m.cfg.Mail == nil {
 		return false, i18n.Errorf("this manager cannot send e-mail")
 	}
+
 	by, err := m.cfg.Mail(app)
 	if err == nil {
 		msg.At = m.cfg.Now()
@@ -43,6 +47,7 @@ func (m *Manager) email(ctx context.Context, app string, msg mail.Message) (opti
 		msg.To = slices.Concat(msg.To, by.To)
 		err = by.Send(ctx, msg)
 	}
+
 	return by.Optional, err
 }
 
@@ -51,6 +56,7 @@ func (m *Manager) postWebhook(ctx context.Context, key string, msg webhook.Messa
 	if m.cfg.Webhook == nil {
 		return false, i18n.Errorf("this manager has no webhooks")
 	}
+
 	hook, err := m.cfg.Webhook(msg.App, key)
 	if err == nil {
 		err = hook.Send(ctx, msg)
@@ -58,5 +64,6 @@ func (m *Manager) postWebhook(ctx context.Context, key string, msg webhook.Messa
 	if err != nil {
 		err = i18n.Errorf("post a message to %s: %w", key, err)
 	}
+
 	return hook.Optional, err
 }

@@ -29,18 +29,21 @@ func (c Config) filled() Config {
 	if c.Domain == "" {
 		c.Domain = "default"
 	}
+
 	if c.Workers <= 0 {
 		c.Workers = 8
 		if c.Restarts { // the engine has its own queue, and a container that waits for a node keeps its worker
 			c.Workers = 32
 		}
 	}
+
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
 	if c.Now == nil {
 		c.Now = time.Now
 	}
+
 	return c
 }
 
@@ -75,58 +78,80 @@ func Open(ctx context.Context, c Config) (*Manager, error) {
 	if c.Bus == nil {
 		return nil, i18n.Errorf("open a manager: Config.Bus is missing")
 	}
+
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return nil, i18n.Errorf("open a manager: make its folder: %w", err)
 	}
+
 	j, restored, err := openJournal(c)
 	if err != nil {
 		return nil, i18n.Errorf("open a manager: %w", err)
 	}
+
 	m, err := start(ctx, c, j, restored)
 	if err != nil {
 		return nil, i18n.Errorf("open a manager: %w", errors.Join(err, j.Close()))
 	}
+
 	return m, nil
 }
 
 // start creates the parts of a manager, connects them and starts them.
 func start(ctx context.Context, c Config, j *journal, restored fsm.Event) (*Manager, error) {
 	m := &Manager{
-		cfg: c, log: c.Log, store: j, feed: feed.New(revisions(c.Now()), feed.Ring),
-		ids: message.NewIDs("operations of "+epoch(), 0), ended: make(chan struct{}), changed: make(chan struct{}),
-		answers: map[string]chan []error{}, acks: map[*message.Envelope]func(){}, views: map[string]App{},
-		written: map[string]uint64{}, exports: make(chan copies, 1), wants: make(chan *message.Envelope, maxWants),
+		cfg:     c,
+		log:     c.Log,
+		store:   j,
+		feed:    feed.New(revisions(c.Now()), feed.Ring),
+		ids:     message.NewIDs("operations of "+epoch(), 0),
+		ended:   make(chan struct{}),
+		changed: make(chan struct{}),
+		answers: map[string]chan []error{},
+		acks:    map[*message.Envelope]func(){},
+		views:   map[string]App{},
+		written: map[string]uint64{},
+		exports: make(chan copies, 1),
+		wants:   make(chan *message.Envelope, maxWants),
 		backlog: backlog{opened: c.Now().Truncate(time.Millisecond)},
 	}
+
 	seed, err := readSeed(c.Dir)
 	if err != nil {
 		return nil, err
 	}
+
 	m.executed, err = readExecuted(c.Dir)
 	if err != nil {
 		return nil, err
 	}
+
 	m.templates, err = template.Open(filepath.Join(c.Dir, "application-templates"))
 	if err != nil {
 		return nil, err
 	}
+
 	if _, err := j.Sweep(m.needed()); err != nil {
 		c.Log.Warn("sweep", "error", err)
 	}
+
 	m.loop = eventloop.New(queryable{j.state}, effectHandler{m}, eventloop.Options{Start: j.state.Start, Now: c.Now})
 	if restored != nil {
 		m.loop.Post(restored) // before any event of the bus
 	}
+
 	if err = m.dial(); err != nil {
 		return nil, i18n.Errorf("reach the broker: %w", err)
 	}
+
 	m.machines = m.newMachineWorkers(seed)
 	m.exported()
 	m.run()
+
 	if err := m.reconcile(ctx); err != nil {
 		m.halt()
 		return nil, errors.Join(err, m.bus.Close(ctx))
 	}
+
 	return m, nil
 }
 
@@ -168,6 +193,7 @@ func (m *Manager) propertiesOf(key target.Key) map[string]string {
 	if !exists || m.cfg.Permit == nil {
 		return nil
 	}
+
 	properties, _ := m.cfg.Permit(manager.Machine{ // the creation reports what is refused
 		App:        key.App,
 		Path:       st.Path,
@@ -175,6 +201,7 @@ func (m *Manager) propertiesOf(key target.Key) map[string]string {
 		MachineID:  st.MachineID,
 		Properties: app.Requested[st.Path],
 	})
+
 	return properties
 }
 
@@ -195,14 +222,17 @@ func (m *Manager) run() {
 	ctx, stop := context.WithCancel(context.Background()) // for the lifetime of the manager
 	m.stop = stop
 	m.startReports(ctx)
+
 	m.work.Go(func() {
 		defer close(m.ended)
 		defer stop()
+
 		m.endCause = m.loop.Run(ctx)
 		if m.endCause != nil {
 			m.log.Error("the manager stops because it cannot store its state", "error", m.endCause)
 		}
 	})
+
 	m.work.Go(func() { m.export(ctx) })
 	m.work.Go(func() { m.serveSecrets(ctx) })
 }
@@ -220,8 +250,10 @@ func (m *Manager) reconcile(ctx context.Context) error {
 				m.log.Error("a template cannot be used", "template", t.ID.String(), "error", err)
 			}
 		}
+
 		known = slices.DeleteFunc(known, func(k manager.TemplateID) bool { return k == id })
 	}
+
 	for _, id := range known { // a crash before the files were in place: such a template is removed (MG-11)
 		if _, err := m.Do(ctx, "", manager.DeleteTemplate{ID: id, Targets: true}); err != nil {
 			m.log.Error("the files of a template are gone; load it again", "template", id.String(), "error", err)
@@ -229,6 +261,7 @@ func (m *Manager) reconcile(ctx context.Context) error {
 		}
 		m.log.Warn("a template was loaded only in part; load it again", "template", id.String())
 	}
+
 	return ctx.Err()
 }
 
@@ -245,6 +278,7 @@ func (m *Manager) needed() map[string]bool {
 			}
 		}
 	}
+
 	return needed
 }
 
@@ -253,6 +287,7 @@ func (m *Manager) scriptsOf(machine manager.Machine) string {
 	if m.cfg.NoScripts {
 		return ""
 	}
+
 	for _, t := range m.templates.All() {
 		for _, found := range t.Targets {
 			if found.ID == machine.Target && found.Scripts != "" {
@@ -260,6 +295,7 @@ func (m *Manager) scriptsOf(machine manager.Machine) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -269,6 +305,7 @@ func (m *Manager) Close(ctx context.Context) error {
 	if !m.closed.CompareAndSwap(false, true) {
 		return nil
 	}
+
 	m.halt()
 	var err error
 	if m.away() {
@@ -276,6 +313,7 @@ func (m *Manager) Close(ctx context.Context) error {
 	} else {
 		err = m.bus.Close(ctx)
 	}
+
 	return errors.Join(err, m.store.close(), m.endCause)
 }
 
@@ -290,6 +328,7 @@ func (m *Manager) closeAway(ctx context.Context) error {
 	if err := m.bus.Close(short); ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
 		return err
 	}
+
 	return nil
 }
 
@@ -308,9 +347,11 @@ func (m *Manager) halt() {
 	m.work.Wait() // event loop, readable copies, file transfers
 	m.machines.wait()
 	m.exportLast()
+
 	if m.reports.Output != "" {
 		m.WriteReports()
 	}
+
 	m.feed.Close()
 }
 

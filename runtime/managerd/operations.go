@@ -18,11 +18,14 @@ import (
 // messages and for manager.Cancel. An accepted operation continues when ctx ends.
 func (m *Manager) Do(ctx context.Context, app string, op manager.Op) (id string, err error) {
 	answer := make(chan []error, 1)
+
 	m.mu.Lock()
 	id = m.ids.Next()
 	m.answers[id] = answer
 	m.mu.Unlock()
+
 	m.loop.Post(manager.Do{ID: id, App: app, Op: op})
+
 	select {
 	case errs := <-answer:
 		return id, errors.Join(errs...)
@@ -31,9 +34,11 @@ func (m *Manager) Do(ctx context.Context, app string, op manager.Op) (id string,
 	case <-ctx.Done():
 		err = i18n.Errorf("ask the manager: %w", ctx.Err())
 	}
+
 	m.mu.Lock()
 	delete(m.answers, id)
 	m.mu.Unlock()
+
 	return id, err
 }
 
@@ -66,15 +71,18 @@ func (m *Manager) keep(ctx context.Context, t *template.Template, apart string) 
 			if m.store.HasBlob(f.SHA256) {
 				continue
 			}
+
 			content, err := r.Open(files, i)
 			if err == nil {
 				err = m.putBlob(content, f.SHA256)
 			}
+
 			if err != nil {
 				return i18n.Errorf("keep %s of the recipe of %s: %w", f.Name, r.Component, err)
 			}
 		}
 	}
+
 	_, err := m.Do(ctx, "", loading(t, apart))
 	return err
 }
@@ -82,10 +90,12 @@ func (m *Manager) keep(ctx context.Context, t *template.Template, apart string) 
 // putBlob stores the content of a file and closes it.
 func (m *Manager) putBlob(content io.ReadCloser, digest string) error {
 	defer content.Close()
+
 	got, _, err := m.store.PutBlob(content)
 	if err == nil && got != digest {
 		err = i18n.Errorf("it changed while it was read; load it again")
 	}
+
 	return err
 }
 
@@ -100,6 +110,7 @@ func loading(t *template.Template, apart string) manager.LoadTemplate {
 		}
 		op.Targets = append(op.Targets, b)
 	}
+
 	return op
 }
 
@@ -131,6 +142,7 @@ func (m *Manager) Create(ctx context.Context, app string, id template.ID, descri
 	case !ok:
 		return i18n.Errorf("create %s: there is no template %s", app, id)
 	}
+
 	_, err := m.Do(ctx, app, manager.Create{Template: t.App, Description: description, Recipes: RecipesOf(t)})
 	return err
 }

@@ -34,9 +34,11 @@ func (m *Manager) executeOnce(ctx context.Context, e manager.Outside) error {
 		_, _, err := m.locate(e.App, e.File)
 		return err
 	}
+
 	if e.Again && m.executed.has(e.ID) {
 		return nil
 	}
+
 	var err error
 	switch kind := command.Kind(e.Kind); kind {
 	case command.Email, command.Webhook:
@@ -48,9 +50,11 @@ func (m *Manager) executeOnce(ctx context.Context, e manager.Outside) error {
 	default:
 		err = i18n.Errorf("%s: this version cannot do it", e.Kind)
 	}
+
 	if err == nil {
 		m.noteExecuted(e.App, e.ID)
 	}
+
 	return err
 }
 
@@ -66,16 +70,20 @@ func (m *Manager) writeFile(e manager.Outside, more bool) error {
 	if err != nil {
 		return err
 	}
+
 	folder, err := open()
 	if err != nil {
 		return i18n.Errorf("write %s: %w", e.File, err)
 	}
 	defer folder.Close()
+
 	m.writing.Lock()
 	defer m.writing.Unlock()
+
 	if err := writeIn(folder, name, e.Text, more); err != nil {
 		return i18n.Errorf("write %s: %w", e.File, err)
 	}
+
 	return nil
 }
 
@@ -86,20 +94,25 @@ func (m *Manager) locate(app, file string) (open func() (*os.Root, error), name 
 	if m.cfg.Folder != nil {
 		application = m.cfg.Folder(app)
 	}
+
 	path := filepath.FromSlash(file)
 	if rest, ok := strings.CutPrefix(path, command.Temporary); ok {
 		path = os.TempDir() + rest
 	}
+
 	output := template.Output
 	if filepath.IsAbs(path) {
 		output = filepath.Join(application, output)
 	}
+
 	if name, below := belowFolder(output, path); below && application != "" {
 		return func() (*os.Root, error) { return openOutput(application) }, name, nil
 	}
+
 	if name, below := belowFolder(os.TempDir(), path); below {
 		return func() (*os.Root, error) { return os.OpenRoot(os.TempDir()) }, name, nil
 	}
+
 	return nil, "", i18n.Errorf("write %s: %w", file, command.ErrForbiddenFile)
 }
 
@@ -116,12 +129,15 @@ func openOutput(application string) (*os.Root, error) {
 		return nil, err
 	}
 	defer around.Close()
+
 	if err := around.Mkdir(template.Output, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
+
 	if info, err := around.Lstat(template.Output); err != nil || !info.IsDir() {
 		return nil, errors.Join(err, i18n.Errorf("%s is not a folder", template.Output))
 	}
+
 	return around.OpenRoot(template.Output)
 }
 
@@ -129,6 +145,7 @@ func writeIn(folder *os.Root, name, text string, more bool) error {
 	if err := folder.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
+
 	flags := os.O_CREATE | os.O_WRONLY | os.O_TRUNC
 	switch info, err := folder.Stat(name); {
 	case errors.Is(err, fs.ErrNotExist):
@@ -142,10 +159,12 @@ func writeIn(folder *os.Root, name, text string, more bool) error {
 			text = "\n" + text
 		}
 	}
+
 	f, err := folder.OpenFile(name, flags, 0o644)
 	if err != nil {
 		return err
 	}
+
 	_, err = f.WriteString(text)
 	return errors.Join(err, f.Close())
 }
@@ -167,6 +186,7 @@ func readExecuted(dir string) (*executed, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	x.ids = strings.Fields(string(text))
 	return x, nil
 }

@@ -51,6 +51,7 @@ const (
 
 func newOutside(t *testing.T) *outside {
 	t.Helper()
+
 	b, err := broker.Open(broker.Config{
 		Dir:   filepath.Join(t.TempDir(), "broker"),
 		Users: []broker.User{{Name: managerName, Password: managerPass, Configure: ".*", Write: ".*", Read: ".*"}},
@@ -58,6 +59,7 @@ func newOutside(t *testing.T) *outside {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	o := &outside{
 		broker:   b,
 		machines: map[target.Key]*machineOf{},
@@ -65,14 +67,17 @@ func newOutside(t *testing.T) *outside {
 		runs:     map[string]int{},
 		users:    map[string]bool{},
 	}
+
 	listener := listen(t)
 	o.address = listener.Addr().String()
 	o.serving.Go(func() { _ = b.Serve(listener) }) // ends with the broker
 	o.calls = listen(t)
+
 	server := rpc.NewServer()
 	if err := server.RegisterName("Outside", &calls{o}); err != nil {
 		t.Fatal(err)
 	}
+
 	o.serving.Go(func() {
 		for {
 			c, err := o.calls.Accept()
@@ -82,6 +87,7 @@ func newOutside(t *testing.T) *outside {
 			o.serving.Go(func() { server.ServeConn(c) }) // ends with the process that is connected
 		}
 	})
+
 	return o
 }
 
@@ -97,12 +103,15 @@ func listen(t *testing.T) net.Listener {
 // close ends everything. No process of a manager may be running.
 func (o *outside) close(t *testing.T) {
 	t.Helper()
+
 	for _, m := range o.living() {
 		o.end(m)
 	}
+
 	if err := errors.Join(o.calls.Close(), o.broker.Close()); err != nil {
 		t.Error(err)
 	}
+
 	o.serving.Wait()
 }
 
@@ -110,10 +119,12 @@ func (o *outside) close(t *testing.T) {
 func (o *outside) living() []target.Key {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	var list []target.Key
 	for k := range o.machines {
 		list = append(list, k)
 	}
+
 	slices.SortFunc(list, func(a, b target.Key) int { return strings.Compare(a.String(), b.String()) })
 	return list
 }
@@ -123,6 +134,7 @@ func (o *outside) end(k target.Key) {
 	m := o.machines[k]
 	delete(o.machines, k)
 	o.mu.Unlock()
+
 	if m != nil {
 		m.end()
 	}
@@ -138,18 +150,24 @@ func seenOf(k target.Key, p target.Phase) target.Machine {
 
 func (c *calls) Create(s target.Spec, seen *target.Machine) error {
 	o := c.o
+
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	*seen = seenOf(s.Key, target.Running)
+
 	if o.machines[s.Key] != nil {
 		return nil
 	}
+
 	o.made[s.Key]++
+
 	m, err := o.boot(s)
 	if err != nil {
 		o.errs = append(o.errs, err)
 		return err
 	}
+
 	o.machines[s.Key] = m
 	return nil
 }
@@ -157,10 +175,12 @@ func (c *calls) Create(s target.Spec, seen *target.Machine) error {
 func (c *calls) Observe(s target.Spec, seen *target.Machine) error {
 	c.o.mu.Lock()
 	defer c.o.mu.Unlock()
+
 	*seen = seenOf(s.Key, target.Running)
 	if c.o.machines[s.Key] == nil {
 		*seen = seenOf(s.Key, target.Absent)
 	}
+
 	return nil
 }
 
@@ -212,7 +232,9 @@ func (o *outside) boot(s target.Spec) (*machineOf, error) {
 	if d.App != s.Key.App || d.Scope != s.Key.Scope || d.Broker.User == managerName {
 		return nil, fmt.Errorf("the machine %s is told to be %s %s, as %s", s.Key, d.App, d.Scope, d.Broker.User)
 	}
+
 	m := &machineOf{o: o, key: s.Key, acks: map[*message.Envelope]func(){}}
+
 	core := agent.New(agent.Config{
 		Domain:      d.Domain,
 		App:         d.App,
@@ -223,7 +245,9 @@ func (o *outside) boot(s target.Spec) (*machineOf, error) {
 		Heartbeat:   beatEvery,
 		AnswerEvery: -1,
 	}, nil)
+
 	m.loop = eventloop.New(core, m, eventloop.Options{Start: core.Start})
+
 	m.bus, err = amqp.Open(wired(d.Broker), bus.Identity{
 		Domain: d.Domain,
 		App:    d.App,
@@ -232,9 +256,11 @@ func (o *outside) boot(s target.Spec) (*machineOf, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, stop := context.WithCancel(context.Background()) // it ends with the machine
 	m.stop = stop
 	m.work.Go(func() { _ = m.loop.Run(ctx) }) // Record has no error
+
 	return m, nil
 }
 
@@ -269,6 +295,7 @@ func (m *machineOf) Record(steps []eventloop.Step) error {
 			ack()
 		}
 	}
+
 	return nil
 }
 

@@ -34,7 +34,9 @@ func (p *post) Send(_ context.Context, m mail.Message) error {
 // outsideWorld is a manager whose application has a folder and a transport, with a temporary folder of its own.
 func outsideWorld(t *testing.T) (w *world, folder string, letters *post) {
 	t.Helper()
+
 	t.Setenv("TMPDIR", t.TempDir())
+
 	folder = t.TempDir()
 	letters = &post{}
 	return newWorld(t, func(c *Config) {
@@ -83,8 +85,10 @@ func TestFilesAreCheckedFirst(t *testing.T) {
 	w.do(t, "hello", manager.SetScripts{Scripts: []model.Script{
 		{Name: "commands/c.commands", Text: "write $(file) into output/first\nwrite x into $(file)\n"},
 	}})
+
 	events := w.Feed().Subscribe(w.Feed().Revision(), 0)
 	defer events.Close()
+
 	for file, refusal := range map[string]string{
 		filepath.Join(t.TempDir(), "x"): "line 2: write", "notes.txt": "line 2: write", "output/%TMP%": "",
 		filepath.Join(os.TempDir(), "x"): "", filepath.Join(folder, "output", "x"): "",
@@ -96,6 +100,7 @@ func TestFilesAreCheckedFirst(t *testing.T) {
 			t.Errorf("%s: the first line has written %q", file, first)
 		}
 	}
+
 	if _, err := os.Stat(filepath.Join(folder, "output", "%TMP%")); err != nil {
 		t.Error(err)
 	}
@@ -108,12 +113,14 @@ func TestOptionalMail(t *testing.T) {
 			return mail.Sender{Transport: &post{err: errors.New("the server is away")}, Optional: true}, nil
 		}
 	})
+
 	w.sample(t, "hello")
 	w.do(t, "hello", manager.SetScripts{
 		Scripts: []model.Script{{Name: "commands/report.commands", Text: "email ops@example.org with Done\n"}},
 	})
 	events := w.Feed().Subscribe(w.Feed().Revision(), 0)
 	defer events.Close()
+
 	w.do(t, "hello", manager.RunCommand{Command: "report"})
 	ended(t, events, "")
 }
@@ -121,8 +128,10 @@ func TestOptionalMail(t *testing.T) {
 // ended waits for the end of a command, with an error that contains a text; "" for none.
 func ended(t *testing.T, events *feed.Subscription, want string) {
 	t.Helper()
+
 	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
 	defer cancel()
+
 	for {
 		select {
 		case e := <-events.Events:
@@ -152,6 +161,7 @@ func TestWritingStaysInside(t *testing.T) {
 	); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, file := range []string{
 		"log.txt", "output", "output/../graph/main.graph", "/etc/x", filepath.Join(elsewhere, "x"), "%TMP%/../x",
 		"%TMP%",
@@ -167,13 +177,16 @@ func TestWritingStaysInside(t *testing.T) {
 			t.Errorf("%s was written", file)
 		}
 	}
+
 	if entries, _ := os.ReadDir(elsewhere); len(entries) > 0 {
 		t.Errorf("written elsewhere: %v", entries)
 	}
+
 	if err := errors.Join(os.RemoveAll(filepath.Join(folder, "output")),
 		os.Symlink(elsewhere, filepath.Join(folder, "output"))); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := w.executeOnce(t.Context(), manager.Outside{
 		ID:   "l",
 		App:  "a",
@@ -192,8 +205,10 @@ func TestOutsideIsExecutedOnce(t *testing.T) {
 	if err := w.executeOnce(t.Context(), e); err == nil {
 		t.Fatal("it was sent")
 	}
+
 	letters.err = nil
 	e.Again = true
+
 	for range 2 {
 		if err := w.executeOnce(t.Context(), e); err != nil {
 			t.Fatal(err)
@@ -201,6 +216,7 @@ func TestOutsideIsExecutedOnce(t *testing.T) {
 		w.close(t)
 		w.open(t)
 	}
+
 	if len(letters.sent) != 1 {
 		t.Errorf("sent %d times", len(letters.sent))
 	}

@@ -11,6 +11,7 @@ import (
 func (m *Manager) ExcuseSilence(ctx context.Context) {
 	tick := time.NewTicker(max(m.cfg.CheckEvery/4, time.Millisecond))
 	defer tick.Stop()
+
 	for {
 		m.loop.Post(query((*manager.Manager).ExcuseSilence))
 		select {

@@ -41,6 +41,7 @@ func (m *Manager) report(ctx context.Context) {
 	if every <= 0 {
 		every = time.Second
 	}
+
 	for {
 		m.WriteReports()
 		select {
@@ -56,9 +57,11 @@ func (m *Manager) report(ctx context.Context) {
 func (m *Manager) WriteReports() {
 	m.reporting.Lock()
 	defer m.reporting.Unlock()
+
 	if m.reports.Templates == "" {
 		return
 	}
+
 	var apps []report.App
 	for _, a := range m.Apps() {
 		apps = append(apps, report.App{
@@ -71,6 +74,7 @@ func (m *Manager) WriteReports() {
 			Damaged:     a.Damaged != "",
 		})
 	}
+
 	for _, err := range m.reports.Refresh(apps) {
 		m.log.Warn("a report cannot be made", "error", err)
 	}

@@ -58,24 +58,30 @@ func (o *odd) Destroy(ctx context.Context, s target.Spec) error {
 // reopen restarts the manager with other target handlers.
 func (w *world) reopen(t *testing.T, handlers ...target.Handler) {
 	t.Helper()
+
 	w.close(t)
+
 	var err error
 	w.config.Targets, err = target.NewRegistry(handlers...)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w.open(t)
 }
 
 // template loads an application that the test defines.
 func (w *world) template(t testing.TB, descriptor, graph, instances string) *model.Application {
 	t.Helper()
+
 	dir := t.TempDir()
+
 	files := map[string]string{
 		"descriptor/application.properties": descriptor + "\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
 			"graph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
 		"graph/main.graph": graph, "instances/model.instances": instances,
 	}
+
 	for line := range strings.Lines(graph) {
 		switch name := strings.Fields(line); {
 		case len(name) != 2 || name[1] != "{":
@@ -86,6 +92,7 @@ func (w *world) template(t testing.TB, descriptor, graph, instances string) *mod
 			files["graph/"+name[0]+"/scripts/start.sh"] = "#!/bin/sh\n"
 		}
 	}
+
 	for name, text := range files {
 		file := filepath.Join(dir, name)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755),
@@ -93,15 +100,18 @@ func (w *world) template(t testing.TB, descriptor, graph, instances string) *mod
 			t.Fatal(err)
 		}
 	}
+
 	loaded, err := w.Load(t.Context(), dir, false)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return loaded.App
 }
 
 func (w *world) create(t testing.TB, app string) {
 	t.Helper()
+
 	for _, tpl := range w.Templates() {
 		if strings.HasPrefix(app, strings.ToLower(tpl.ID.Name)) {
 			if err := w.Create(t.Context(), app, tpl.ID, ""); err != nil {
@@ -110,6 +120,7 @@ func (w *world) create(t testing.TB, app string) {
 			return
 		}
 	}
+
 	t.Fatalf("no template for %s", app)
 }
 
@@ -124,22 +135,29 @@ func TestWhatWaitsIsDeliveredAfterARestart(t *testing.T) { // LC-83, LC-112
 		asked[s.Key] = s
 		return w.machines.machine(s.Key, target.Running), nil
 	}
+
 	slow.observe = func(s target.Spec) (target.Machine, error) {
 		mu.Lock()
 		defer mu.Unlock()
+
 		if _, made := asked[s.Key]; !made {
 			return w.machines.machine(s.Key, target.Absent), nil
 		}
+
 		return w.machines.machine(s.Key, target.Running), nil
 	}
+
 	w.reopen(t, slow)
 	w.sample(t, "hello")
 	w.do(t, "hello", manager.DeployAndStart{})
+
 	w.reach(t, "hello", "a machine whose agent is not there", func(a App) bool {
 		s, _ := a.Status("/vm")
 		return s.MachineID != ""
 	})
+
 	w.reopen(t, slow)
+
 	mu.Lock()
 	for _, s := range asked {
 		if _, err := w.machines.Create(t.Context(), s); err != nil {
@@ -147,6 +165,7 @@ func TestWhatWaitsIsDeliveredAfterARestart(t *testing.T) { // LC-83, LC-112
 		}
 	}
 	mu.Unlock()
+
 	w.reach(t, "hello", "everything started", allStarted)
 	if want := []string{
 		"initialize /vm/server", "deploy /vm/server", "start /vm/server",
@@ -175,33 +194,39 @@ func TestAGhostIsNotResurrected(t *testing.T) { // LC-92, D-22
 	resets := make(chan string, 100)
 	w := newWorld(t, nil)
 	w.machines.heartbeat = 100 * time.Millisecond // the manager answers each one
+
 	open := w.config.Bus
 	w.config.Bus = func(id bus.Identity, l bus.Listener) (bus.Bus, error) {
 		b, err := open(id, l)
 		return spy{b, resets}, err
 	}
+
 	zombie := &odd{machines: w.machines} // it reports that the machine is gone, but its agent still runs
 	var destroyed atomic.Bool
 	zombie.destroy = func(context.Context, target.Spec) error {
 		destroyed.Store(true)
 		return nil
 	}
+
 	zombie.observe = func(s target.Spec) (target.Machine, error) {
 		if destroyed.Load() {
 			return w.machines.machine(s.Key, target.Absent), nil
 		}
 		return w.machines.Observe(t.Context(), s)
 	}
+
 	w.reopen(t, zombie)
 	w.sample(t, "hello")
 	w.do(t, "hello", manager.DeployAndStart{Path: "/vm"})
 	w.reach(t, "hello", "everything started", allStarted)
 	sub := w.Feed().Subscribe(0, 0)
 	defer sub.Close()
+
 	w.do(t, "hello", manager.UndeployAll{})
 	w.reach(t, "hello", "nothing deployed", nothing)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
+
 	for range 3 { // the agent still sends heartbeats
 		select {
 		case <-resets:
@@ -209,10 +234,12 @@ func TestAGhostIsNotResurrected(t *testing.T) { // LC-92, D-22
 			t.Fatal("nobody tells the agent to reset")
 		}
 	}
+
 	a, _ := w.App("hello")
 	if !nothing(a) {
 		t.Errorf("LC-92: a heartbeat resurrects: %+v", a.Statuses)
 	}
+
 	if apps := w.machines.born; apps != 1 {
 		t.Errorf("%d machines made", apps)
 	}
@@ -229,6 +256,7 @@ func TestMachinesOnMachinesEndFromWithin(t *testing.T) { // LC-82, D-18, D-19
 		mu.Unlock()
 		return w.machines.Destroy(ctx, s)
 	}
+
 	w.reopen(t, watched)
 	w.template(t, "name = Nested", "VM {\n\tinstaller: target;\n\tchildren: VMBox;\n}\nVMBox {\n\tinstaller: target;\n"+
 		"\tchildren: Db;\n}\nDb {\n\tinstaller: script;\n}\n",
@@ -238,8 +266,10 @@ func TestMachinesOnMachinesEndFromWithin(t *testing.T) { // LC-82, D-18, D-19
 	w.reach(t, "nested", "everything started", allStarted)
 	w.do(t, "nested", manager.UndeployAll{})
 	w.reach(t, "nested", "nothing deployed", nothing)
+
 	mu.Lock()
 	defer mu.Unlock()
+
 	if !slices.Equal(ended, []string{"/vm/box", "/vm"}) || w.machines.born != 2 {
 		t.Errorf("machines end in the order %v, %d were made", ended, w.machines.born)
 	}
@@ -248,6 +278,7 @@ func TestMachinesOnMachinesEndFromWithin(t *testing.T) { // LC-82, D-18, D-19
 func TestFiftyAskForOneMachine(t *testing.T) { // LC-81, LC-135
 	w := newWorld(t, nil)
 	w.sample(t, "hello")
+
 	var all sync.WaitGroup
 	for range 50 {
 		all.Go(func() {
@@ -259,8 +290,10 @@ func TestFiftyAskForOneMachine(t *testing.T) { // LC-81, LC-135
 			}
 		})
 	}
+
 	all.Wait()
 	w.reach(t, "hello", "the machine", func(a App) bool { return states(a, lifecycle.DeployedStarted, "/vm") })
+
 	list, err := w.machines.List(t.Context(), nil, "")
 	if w.machines.born != 1 || len(list) != 1 || err != nil {
 		t.Errorf("%d machines made, %v are there, %v", w.machines.born, list, err)
@@ -281,10 +314,12 @@ func TestApplicationsOfOneTemplateAreIndependent(t *testing.T) { // MG-20, MG-30
 	w.do(t, "twin1", manager.Add{Parent: "/vm", Instance: &model.Instance{Name: "db2", Component: "Db"}})
 	w.do(t, "twin1", manager.DeployAndStart{})
 	w.reach(t, "twin1", "everything started", allStarted)
+
 	other, _ := w.App("twin2")
 	if !nothing(other) || len(other.Statuses) != 2 {
 		t.Errorf("the other application follows: %+v", other.Statuses)
 	}
+
 	ports := map[string]string{}
 	for _, name := range []string{"twin1", "twin2"} {
 		a, _ := w.App(name)
@@ -294,15 +329,19 @@ func TestApplicationsOfOneTemplateAreIndependent(t *testing.T) { // MG-20, MG-30
 			}
 		}
 	}
+
 	if ports["twin1/vm/db"] == "" || ports["twin1/vm/db"] == ports["twin1/vm/db2"] || ports["twin2/vm/db"] == "" {
 		t.Errorf("MG-30: ports %v", ports)
 	}
+
 	w.do(t, "twin2", manager.DeployAndStart{})
 	w.reach(t, "twin2", "everything started", allStarted)
+
 	used := map[string]string{}
 	for _, r := range (&story{Manager: w.Manager}).records("machine") {
 		used[r.App] = r.Text.String()
 	}
+
 	if !strings.HasSuffix(used["twin1"], " other") || strings.HasSuffix(used["twin2"], " other") {
 		t.Errorf("MG-45: machines %v", used)
 	}
@@ -317,11 +356,13 @@ func TestAHandlerComesLater(t *testing.T) { // MG-54, LC-112
 	w.reach(t, "hello", "what was started still is", allStarted)
 	w.events.Expect("/vm")
 	w.do(t, "hello", manager.UndeployAll{})
+
 	w.reach(t, "hello", "the end fails, everything is as before", func(a App) bool {
 		s, _ := a.Status("/vm")
 		return s.State == lifecycle.DeployedStarted && s.Failure != nil &&
 			s.MachineID != "" && strings.Contains(s.Failure.Message, "goroutine")
 	})
+
 	w.reopen(t, w.machines)
 	w.do(t, "hello", manager.UndeployAll{})
 	w.reach(t, "hello", "nothing deployed", nothing)
@@ -336,14 +377,17 @@ func TestAMachineDiesMeanwhile(t *testing.T) { // LC-96, LC-112
 	w.do(t, "hello", manager.DeployAndStart{})
 	w.reach(t, "hello", "everything started", allStarted)
 	w.close(t)
+
 	list, _ := w.machines.List(t.Context(), nil, "")
 	if err := w.machines.Destroy(t.Context(), target.Spec{Key: list[0].Key}); err != nil {
 		t.Fatal(err)
 	}
+
 	w.open(t)
 	w.reach(t, "hello", "the death is seen", nothing)
 	w.do(t, "hello", manager.DeployAndStart{})
 	w.reach(t, "hello", "everything started on another machine", allStarted)
+
 	list, _ = w.machines.List(t.Context(), nil, "")
 	if len(list) != 1 || list[0].Key.Gen != 2 {
 		t.Errorf("machines: %v", list)
@@ -353,6 +397,7 @@ func TestAMachineDiesMeanwhile(t *testing.T) { // LC-96, LC-112
 func TestOddDataSurvive(t *testing.T) { // MG-51
 	w := newWorld(t, nil)
 	w.sample(t, "hello")
+
 	data := map[string]string{
 		"comma":   "a, b,c",
 		"quote":   `"it's"`,
@@ -362,7 +407,9 @@ func TestOddDataSurvive(t *testing.T) { // MG-51
 		"syntax":  "{ ; } # = $(rm) ${x}",
 		"empty":   "",
 	}
+
 	w.do(t, "hello", manager.Add{Instance: &model.Instance{Name: "odd", Component: "VM", Data: data}})
+
 	for range 2 {
 		w.close(t)
 		w.open(t)
@@ -375,27 +422,33 @@ func TestOddDataSurvive(t *testing.T) { // MG-51
 
 func TestApplicationsBoundInACircle(t *testing.T) { // MG-22
 	w := newWorld(t, nil)
+
 	graph := func(component, imports string) string {
 		return "VM" + component + " {\n\tinstaller: target;\n\tchildren: " + component + ";\n}\n" +
 			component + " {\n\tinstaller: script;\n\texports: ip;\n\timports: " + imports + ";\n}\n"
 	}
+
 	instances := func(component string) string {
 		return "instance of VM" + component + " {\n\tname: vm;\n\tinstance of " +
 			component + " {\n\t\tname: soft;\n\t}\n}\n"
 	}
+
 	w.template(t, "name = Mail\nexports-prefix = Lmail\nexports = Post.ip as ip",
 		graph("Post", "external Lshop.ip (optional)"), instances("Post"))
 	w.template(t, "name = Shop\nexports-prefix = Lshop\nexports = Web.ip as ip",
 		graph("Web", "external Lmail.ip"), instances("Web"))
+
 	for _, app := range []string{"mail1", "mail2", "shop"} {
 		w.create(t, app)
 	}
+
 	bind := func(app, prefix string, apps ...string) {
 		t.Helper()
 		if err := w.Bind(t.Context(), app, prefix, apps...); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	imports := func(app string, n int) {
 		t.Helper()
 		w.reach(t, app, fmt.Sprintf("%d imports", n), func(a App) bool {
@@ -403,14 +456,18 @@ func TestApplicationsBoundInACircle(t *testing.T) { // MG-22
 			return len(s.Imports) == n
 		})
 	}
+
 	bind("shop", "Lmail", "mail1", "mail2")
 	bind("mail1", "Lshop", "shop")
+
 	for _, app := range []string{"shop", "mail1", "mail2"} {
 		w.do(t, app, manager.DeployAndStart{})
 	}
+
 	for _, app := range []string{"shop", "mail1", "mail2"} {
 		w.reach(t, app, "everything started", allStarted)
 	}
+
 	imports("shop", 2)
 	imports("mail1", 1)
 	imports("mail2", 0)
@@ -422,14 +479,17 @@ func TestApplicationsBoundInACircle(t *testing.T) { // MG-22
 	if err := w.Bind(t.Context(), "shop", "Lmail", "nobody"); err == nil {
 		t.Error("MG-22: bound to an application that does not exist")
 	}
+
 	if err := w.Bind(t.Context(), "shop", "Lmail", "shop"); err == nil {
 		t.Error("MG-22: bound to an application whose template does not own the prefix")
 	}
+
 	w.do(t, "mail2", manager.UndeployAll{})
 	w.reach(t, "mail2", "nothing deployed", nothing)
 	if err := w.Delete(t.Context(), "mail2"); err != nil {
 		t.Fatal(err)
 	}
+
 	w.reach(t, "shop", "it misses what was deleted", func(a App) bool {
 		return states(a, lifecycle.Unresolved, "/vm/soft") && len(a.Bindings["Lmail"]) == 0
 	})
@@ -440,18 +500,23 @@ func TestARestartIsNoNews(t *testing.T) { // MG-70, MG-73
 	w.sample(t, "hello")
 	w.do(t, "hello", manager.DeployAndStart{})
 	w.reach(t, "hello", "everything started", allStarted)
+
 	sub := w.Feed().Subscribe(0, 0)
 	last := sub.From
 	sub.Close()
 	w.close(t)
 	w.open(t)
+
 	back := w.Feed().Subscribe(last, 0)
 	defer back.Close()
+
 	if !back.Missed || back.From < last {
 		t.Errorf("MG-73: who knows revision %d of the process before is not told to look again: from %d, missed %v",
 			last, back.From, back.Missed)
 	}
+
 	w.do(t, "hello", manager.Add{Instance: &model.Instance{Name: "more", Component: "VM"}})
+
 	w.events.For(t, 0, "the new machine", func(e feedtest.Event) bool {
 		if e.What == feed.Changed && e.From != e.To {
 			t.Errorf("MG-70: the restore is told as news: %+v", e)
@@ -468,6 +533,7 @@ func BenchmarkReadsUnderLoad(b *testing.B) {
 	for b.Loop() {
 		took = append(took, readUnderLoad(b)...)
 	}
+
 	slices.Sort(took)
 	slow := took[len(took)*9/10] // the slowest reads may be due to other load on the machine
 	b.ReportMetric(float64(slow.Microseconds()), "p90-µs")
@@ -481,6 +547,7 @@ func readUnderLoad(t testing.TB) (took []time.Duration) {
 	const hosts, each = 100, 9
 	w := newWorld(t, nil)
 	defer w.end(t)
+
 	w.machines.heartbeat = 100 * time.Millisecond // they are the load; the manager checks them at the usual interval
 	var text strings.Builder
 	for h := range hosts {
@@ -490,11 +557,13 @@ func readUnderLoad(t testing.TB) (took []time.Duration) {
 		}
 		text.WriteString("}\n")
 	}
+
 	w.template(t, "name = Large",
 		"VM {\n\tinstaller: target;\n\tchildren: Soft;\n}\nSoft {\n\tinstaller: script;\n}\n", text.String())
 	w.create(t, "large")
 	w.do(t, "large", manager.DeployAndStart{})
 	w.reach(t, "large", "1,000 instances started, a heartbeat of 100 agents each 100 ms", allStarted)
+
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	for c := range 50 {
@@ -507,12 +576,15 @@ func readUnderLoad(t testing.TB) (took []time.Duration) {
 				}); err != nil {
 					t.Error(err)
 				}
+
 				begun := time.Now()
 				a, _ := w.App("large")
 				count, _ := a.Info()
+
 				mu.Lock()
 				took = append(took, time.Since(begun))
 				mu.Unlock()
+
 				if total := count[lifecycle.DeployedStarted] + count[lifecycle.Stopping] +
 					count[lifecycle.DeployedStopped]; total != hosts*(each+1) {
 					t.Errorf("%d instances of %d are somewhere else: %v", hosts*(each+1)-total, hosts*(each+1), count)
@@ -520,10 +592,13 @@ func readUnderLoad(t testing.TB) (took []time.Duration) {
 			}
 		})
 	}
+
 	all.Wait()
+
 	w.reach(t, "large", "what was asked for", func(a App) bool {
 		count, _ := a.Info()
 		return count[lifecycle.DeployedStopped] == 200 && count[lifecycle.DeployedStarted] == hosts*(each+1)-200
 	})
+
 	return took
 }

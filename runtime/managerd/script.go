@@ -32,30 +32,38 @@ func (w *machineWorkers) configure(
 	if dir == "" {
 		return nil
 	}
+
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return i18n.Errorf("look for the script of the target %s: %w", m.Target, err)
 	}
+
 	for _, e := range entries {
 		if !e.Type().IsRegular() || textfile.IsStray(e.Name()) ||
 			!strings.Contains(strings.ToLower(e.Name()), scriptWord) {
 			continue
 		}
+
 		ctx, cancel := context.WithTimeout(ctx, scriptLimit)
 		defer cancel()
+
 		out, err := runScript(ctx, filepath.Join(dir, e.Name()), []string{
 			"PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME"), "LANG=" + os.Getenv("LANG"),
 			"IP_ADDRESS=" + made.Address, "APPLICATION_NAME=" + m.App,
 			"SCOPED_INSTANCE_PATH=" + m.Path, "DOMAIN=" + w.domain,
 			"USER_DATA=" + spec.UserData,
 		})
+
 		w.log.Info("script of a target", "app", m.App, "instance",
 			m.Path, "script", e.Name(), "output", out, "error", err)
+
 		if err != nil {
 			return i18n.Errorf("run %s of the target %s: %w%s", e.Name(), m.Target, err, lastLine(out))
 		}
+
 		return nil
 	}
+
 	return nil
 }
 
@@ -66,11 +74,13 @@ func runScript(ctx context.Context, path string, env []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	if info.Mode().Perm()&0o100 == 0 {
 		if err := os.Chmod(path, info.Mode().Perm()|0o700); err != nil {
 			return "", i18n.Errorf("make it executable: %w", err)
 		}
 	}
+
 	var out tail
 	cmd := exec.CommandContext(ctx, path)
 	cmd.Dir = filepath.Dir(path)
@@ -79,6 +89,7 @@ func runScript(ctx context.Context, path string, env []string) (string, error) {
 	cmd.Stderr = &out
 	ownGroup(cmd)
 	cmd.WaitDelay = scriptGrace
+
 	err = cmd.Run()
 	switch {
 	case ctx.Err() != nil:
@@ -87,6 +98,7 @@ func runScript(ctx context.Context, path string, env []string) (string, error) {
 	case errors.Is(err, exec.ErrWaitDelay): // a child process still holds the output open
 		err = nil
 	}
+
 	return out.String(), err
 }
 

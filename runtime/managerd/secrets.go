@@ -32,9 +32,12 @@ type secretIndex struct {
 func (m *Manager) serveSecrets(ctx context.Context) {
 	own := epoch()
 	s := secretServer{
-		m: m, from: message.From{Kind: message.FromManager, Epoch: own}, ids: message.NewIDs(own, 0),
+		m:       m,
+		from:    message.From{Kind: message.FromManager, Epoch: own},
+		ids:     message.NewIDs(own, 0),
 		indexes: map[string]secretIndex{},
 	}
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -50,11 +53,13 @@ func (m *Manager) serveSecrets(ctx context.Context) {
 func (s *secretServer) answer(request *message.Envelope) {
 	m := s.m
 	want := request.Body.(*message.SecretWant)
+
 	from := request.From
 	app, _ := m.App(from.App)
 	if st, _ := app.Status(from.Scope); !st.Machine || request.Domain != m.cfg.Domain {
 		return
 	}
+
 	give := &message.SecretGive{}
 	for _, id := range want.Secrets {
 		sealed := message.SealedSecret{SecretID: id}
@@ -62,17 +67,27 @@ func (s *secretServer) answer(request *message.Envelope) {
 		if err == nil {
 			sealed.Sealed, err = want.Seal(id, value)
 		}
+
 		if err != nil {
 			sealed.Refused = err.Error()
 			m.log.Warn("an agent gets no secret", "app", from.App,
 				"instance", from.Scope, "secret", id.Ref, "error", err)
 		}
+
 		give.Secrets = append(give.Secrets, sealed)
 	}
+
 	s.from.Seq++
+
 	err := m.bus.Publish(message.Agent(from.App, from.Scope), &message.Envelope{
-		ID: s.ids.Next(), Type: give.Type(), Time: m.cfg.Now(), Domain: m.cfg.Domain, From: s.from,
-		Corr: request.Corr, Cause: request.ID, Body: give,
+		ID:     s.ids.Next(),
+		Type:   give.Type(),
+		Time:   m.cfg.Now(),
+		Domain: m.cfg.Domain,
+		From:   s.from,
+		Corr:   request.Corr,
+		Cause:  request.ID,
+		Body:   give,
 	})
 	if err != nil {
 		m.log.Warn("send secrets to an agent", "app", from.App, "instance", from.Scope, "error", err)
@@ -85,13 +100,16 @@ func (s *secretServer) valueFor(app App, machine string, id message.SecretID) (s
 	if id.App != app.Name {
 		owner, _ = s.m.App(id.App)
 	}
+
 	uses := s.uses(owner)[id.Ref]
 	if !slices.ContainsFunc(uses, func(u model.SecretUse) bool { return needs(app, machine, owner, u) }) {
 		return "", i18n.Errorf("no instance on %s exports or imports it", machine)
 	}
+
 	if s.m.cfg.InstanceSecret == nil {
 		return "", i18n.Errorf("this manager has no store of secrets")
 	}
+
 	return s.m.cfg.InstanceSecret(id.App, uses)
 }
 
@@ -100,6 +118,7 @@ func (s *secretServer) uses(app App) map[string][]model.SecretUse {
 	if app.Graph == nil {
 		return nil
 	}
+
 	index := s.indexes[app.Name]
 	if index.graph != app.Graph || !slices.Equal(index.instances, app.Instances) {
 		index = secretIndex{app.Graph, app.Instances, map[string][]model.SecretUse{}}
@@ -108,6 +127,7 @@ func (s *secretServer) uses(app App) map[string][]model.SecretUse {
 		}
 		s.indexes[app.Name] = index
 	}
+
 	return index.uses
 }
 
@@ -125,10 +145,12 @@ func needs(app App, machine string, owner App, u model.SecretUse) bool {
 			bound && u.ReachesExternal(owner.ExportsPrefix, owner.Exports, g.Imports(c)):
 			return true
 		}
+
 		return slices.ContainsFunc(i.Children, func(child *model.Instance) bool {
 			return below(path+"/"+child.Name, child)
 		})
 	}
+
 	root := model.Find(app.Instances, machine)
 	return root != nil && below(machine, root)
 }

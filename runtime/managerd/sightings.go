@@ -59,9 +59,11 @@ func (s *sightings) of(key target.Key) Sighting {
 func (s *sightings) change(key target.Key, change func(*Sighting)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.all == nil {
 		s.all = map[target.Key]Sighting{}
 	}
+
 	one := s.all[key]
 	change(&one)
 	s.all[key] = one
@@ -86,12 +88,14 @@ func (s *sightings) locate(key target.Key, seen target.Machine) {
 // advance records a step of the creation of a machine.
 func (s *sightings) advance(key target.Key, p target.Progress, now time.Time) {
 	s.locate(key, p.Machine)
+
 	s.change(key, func(one *Sighting) {
 		if activity := activityOf(p); activity != one.Activity {
 			one.Activity = activity
 			one.Since = now
 			one.SetUp = p.Act == target.ActDone
 		}
+
 		if p.Act == target.ActAdvance && p.Machine.Phase == target.Stopped && p.Machine.ActivityWords() == "" {
 			one.PoweredOn = one.Since
 		}
@@ -110,20 +114,25 @@ func activityOf(p target.Progress) i18n.Text {
 	case m.Phase == target.Stopped:
 		return BeingStarted
 	}
+
 	return "being created"
 }
 
 // watchConsole reads the console of a machine after SilentAfter, and again for as long as its agent is silent.
 func (w *machineWorkers) watchConsole(life context.Context, m manager.Machine) {
 	key := w.key(m)
+
 	if w.console == nil {
 		return
 	}
+
 	if _, watched := w.seen.watched.LoadOrStore(key, true); watched {
 		return
 	}
+
 	w.work.Go(func() {
 		defer w.seen.watched.Delete(key)
+
 		for pause, next := SilentAfter, consolePause; target.Pause(life, pause) == nil && w.silent(m); {
 			pause = next
 			next = min(2*next, longestConsolePause)
@@ -131,6 +140,7 @@ func (w *machineWorkers) watchConsole(life context.Context, m manager.Machine) {
 				w.seen.change(key, func(one *Sighting) { one.Console = lines })
 			}
 		}
+
 		if w.seen.of(key).Console != nil {
 			w.seen.change(key, func(one *Sighting) { one.Console = nil })
 		}
@@ -141,15 +151,18 @@ func (w *machineWorkers) watchConsole(life context.Context, m manager.Machine) {
 func (w *machineWorkers) readConsole(ctx context.Context, m manager.Machine) []string {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
+
 	_, spec, h, err := w.spec(m)
 	text := ""
 	if err == nil {
 		text, err = w.console(ctx, spec)
 	}
+
 	if err != nil {
 		w.log.Warn("read the console of a machine", "app", m.App,
 			"instance", m.Path, "error", h.hide(i18n.FromError(err)))
 	}
+
 	return lastLines(h.mask(text))
 }
 
@@ -166,6 +179,7 @@ func lastLines(console string) (lines []string) {
 		}
 		return r
 	}
+
 	plain := escapes.ReplaceAllString(strings.ToValidUTF8(console, ""), "")
 	for _, line := range slices.Backward(strings.FieldsFunc(plain, func(r rune) bool {
 		return r == '\n' || r == '\r'
@@ -173,10 +187,12 @@ func lastLines(console string) (lines []string) {
 		if text := []rune(strings.TrimSpace(strings.Map(printable, line))); len(text) > 0 {
 			lines = append(lines, string(text[:min(len(text), consoleColumns)]))
 		}
+
 		if len(lines) == consoleLines {
 			break
 		}
 	}
+
 	slices.Reverse(lines)
 	return lines
 }

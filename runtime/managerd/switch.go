@@ -69,14 +69,17 @@ const settleLimit = 10 * time.Second
 // dial connects to the broker, with a replaceable connection if the configuration is Switchable (MS-40).
 func (m *Manager) dial() (err error) {
 	id := bus.Identity{Domain: m.cfg.Domain}
+
 	if !m.cfg.Switchable {
 		m.bus, err = m.cfg.Bus(id, listener{m})
 		return err
 	}
+
 	m.other, err = bus.NewSwitch(m.cfg.Bus, id, listener{m})
 	if err == nil {
 		m.bus = m.other
 	}
+
 	return err
 }
 
@@ -96,44 +99,56 @@ func (m *Manager) Switch(ctx context.Context, to Other) (lost []string, err erro
 	if m.other == nil {
 		return nil, i18n.Errorf("switch the broker: Config.Switchable is not set")
 	}
+
 	before := m.machines.brokerAccess()
 	next := brokerAccess{to.Broker, to.Accounts}
 	if before.settings.Equal(next.settings) {
 		return nil, nil
 	}
+
 	if to.Within <= 0 {
 		to.Within = 30 * time.Second
 	}
+
 	list, err := m.runningAgents(to.Patient)
 	if err != nil {
 		return nil, i18n.Errorf("switch the broker: %w", err)
 	}
+
 	if err := m.begin(ctx, next, list); err != nil {
 		return nil, i18n.Errorf("switch the broker: %w", err)
 	}
+
 	defer m.done()
+
 	if err := m.prove(ctx, to); err != nil {
 		return nil, err
 	}
+
 	ctx = context.WithoutCancel(ctx) // informed agents change the broker even if the caller gives up
 	m.reportProgress("the new broker works; the agents are being informed")
 	m.machines.setBrokerAccess(next)
+
 	missed, told := m.switchAgents(ctx, list, to.Within)
 	if !told && !to.Patient { // return to the old broker
 		m.machines.setBrokerAccess(before)
 		return nil, errors.Join(i18n.Errorf("switch the broker: no agent could be informed; "+
 			"nothing has changed"), m.other.Back(), m.settle(ctx))
 	}
+
 	if to.Patient {
 		m.gather(ctx, to, list, missed)
 		missed = nil
 	}
+
 	if m.stopped() { // Close ends both transports
 		return nil, m.over()
 	}
+
 	if err := m.settle(ctx); err != nil {
 		m.log.Warn("leave the old broker", "error", err)
 	}
+
 	return m.lose(ctx, missed), nil
 }
 
@@ -144,12 +159,15 @@ func (m *Manager) prove(ctx context.Context, to Other) error {
 	if err := m.other.To(proof, to.Bus); err != nil {
 		return err
 	}
+
 	if to.Proved == nil {
 		return nil
 	}
+
 	if err := to.Proved(); err != nil {
 		return errors.Join(i18n.Errorf("switch the broker: %w", err), m.other.Back(), m.settle(ctx))
 	}
+
 	return nil
 }
 
@@ -171,6 +189,7 @@ func (m *Manager) runningAgents(patient bool) (list []machine, err error) {
 			}
 		}
 	}
+
 	return list, nil
 }
 
@@ -185,21 +204,25 @@ func (m *Manager) begin(ctx context.Context, to brokerAccess, list []machine) er
 		ended:    map[string]manager.Finished{},
 		news:     make(chan struct{}, 1),
 	}
+
 	m.mu.Lock()
 	busy := m.move != nil
 	if !busy {
 		m.move = mv
 	}
 	m.mu.Unlock()
+
 	if busy {
 		return bus.ErrBusy
 	}
+
 	for _, x := range list {
 		if err := m.prepareAgent(ctx, to, x); err != nil {
 			m.done()
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -208,16 +231,20 @@ func (m *Manager) prepareAgent(ctx context.Context, to brokerAccess, x machine) 
 	if err := m.machines.admit(ctx, to, x.key); err != nil {
 		return err
 	}
+
 	told, err := m.machines.data(to, x.key)
 	if err != nil {
 		return err
 	}
+
 	keys, err := userdata.Keys(userdata.Format(told))
 	if err != nil {
 		return err
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	m.move.settings[message.Agent(x.app, x.path)] = keys
 	return nil
 }
@@ -239,6 +266,7 @@ func (m *Manager) switchAgents(
 	if !told {
 		return missed, false
 	}
+
 	return append(missed, m.await(ctx, waits, deadline)...), true
 }
 
@@ -256,6 +284,7 @@ func (m *Manager) announce(
 		}
 		waits[id] = x
 	}
+
 	return waits, lost
 }
 
@@ -264,25 +293,33 @@ func (m *Manager) announce(
 func (m *Manager) await(ctx context.Context, waits map[string]machine, deadline time.Time) (lost []machine) {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
+
 	all := len(waits)
+
 	for len(waits) > 0 {
 		m.mu.Lock()
 		news := m.move.news
+
 		for id, x := range waits {
 			f, ended := m.move.ended[id]
 			if !ended {
 				continue
 			}
+
 			delete(waits, id)
+
 			if f.Outcome != message.Done {
 				m.log.Warn("an agent cannot use the new broker", "app", x.app, "instance", x.path, "reason", f.Reason)
 				lost = append(lost, x)
 			}
 		}
+
 		m.mu.Unlock()
+
 		if len(waits) == 0 {
 			break
 		}
+
 		select {
 		case <-news:
 		case <-m.ended:
@@ -294,9 +331,11 @@ func (m *Manager) await(ctx context.Context, waits map[string]machine, deadline 
 			waits = nil
 		}
 	}
+
 	if all > 0 {
 		m.reportProgress(i18n.Textf("%d of %d agents are connected to the new broker", all-len(lost), all))
 	}
+
 	return lost
 }
 
@@ -315,6 +354,7 @@ func (m *Manager) lose(ctx context.Context, list []machine) (lost []string) {
 			m.log.Warn("an agent did not connect to the new broker", "app", x.app, "instance", x.path, "error", err)
 		}
 	}
+
 	slices.Sort(lost)
 	return lost
 }
@@ -323,10 +363,13 @@ func (m *Manager) lose(ctx context.Context, list []machine) (lost []string) {
 func (m *Manager) answered(e manager.Finished) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if m.move == nil {
 		return
 	}
+
 	m.move.ended[e.ID] = e
+
 	select {
 	case m.move.news <- struct{}{}:
 	default:
@@ -339,18 +382,22 @@ func (m *Manager) publishOnBus(p fsm.Publish) error {
 	if !ok || m.other == nil {
 		return m.bus.Publish(p.To, p.Msg)
 	}
+
 	m.mu.Lock()
 	var settings map[string]string
 	if m.move != nil {
 		settings = m.move.settings[p.To]
 	}
 	m.mu.Unlock()
+
 	if settings == nil {
 		return nil // the switch is over, so the agent must not use that broker any more
 	}
+
 	body := *announced
 	msg := *p.Msg
 	body.Settings = settings
 	msg.Body = &body
+
 	return m.other.PublishEverywhere(p.To, &msg)
 }

@@ -42,17 +42,21 @@ func (h *host) way(s bus.Settings) (bus.Opener, error) {
 func (h *host) Create(_ context.Context, s target.Spec) (target.Machine, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if h.agents[s.Key] != nil {
 		return h.machine(s.Key, target.Running), nil
 	}
+
 	d, err := userdata.Parse(s.UserData, nil)
 	if err != nil {
 		return target.Machine{}, err
 	}
+
 	open, err := h.way(d.Broker)
 	if err != nil {
 		return target.Machine{}, err
 	}
+
 	ctx, stop := context.WithCancel(context.Background())
 	h.agents[s.Key] = stop
 	h.work.Go(func() {
@@ -72,37 +76,46 @@ func (h *host) Create(_ context.Context, s target.Spec) (target.Machine, error) 
 			}}),
 			Switch: func(_ string, settings map[string]string) (bus.Opener, error) {
 				to, err := userdata.Of(settings, nil)
+
 				h.mu.Lock()
 				defer h.mu.Unlock()
+
 				if err == nil && h.deaf[d.Scope] {
 					err = errors.New("there is a wall")
 				}
+
 				if err != nil {
 					return nil, err
 				}
+
 				return h.way(to.Broker)
 			},
 		})
 	})
+
 	return h.machine(s.Key, target.Running), nil
 }
 
 func (h *host) Observe(_ context.Context, s target.Spec) (target.Machine, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if h.agents[s.Key] == nil {
 		return h.machine(s.Key, target.Absent), nil
 	}
+
 	return h.machine(s.Key, target.Running), nil
 }
 
 func (h *host) Destroy(_ context.Context, s target.Spec) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if stop := h.agents[s.Key]; stop != nil {
 		stop()
 		delete(h.agents, s.Key)
 	}
+
 	return nil
 }
 
@@ -124,24 +137,29 @@ func (u *users) Remove(context.Context, string) error { return nil }
 // moving returns a world with two brokers, and the lamp application that runs on the old one.
 func moving(t *testing.T) (*world, *host) {
 	t.Helper()
+
 	h := &host{
 		dir:     t.TempDir(),
 		brokers: map[string]*local.Broker{"old:1": local.New(), "new:1": local.New()},
 		deaf:    map[string]bool{},
 		agents:  map[target.Key]func(){},
 	}
+
 	t.Cleanup(func() { // runs after the manager is closed
 		h.mu.Lock()
 		for _, stop := range h.agents {
 			stop()
 		}
 		h.mu.Unlock()
+
 		h.work.Wait()
 	})
+
 	targets, err := target.NewRegistry(h)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w := newWorld(t, func(c *Config) {
 		c.Targets = targets
 		c.Switchable = true
@@ -149,9 +167,11 @@ func moving(t *testing.T) (*world, *host) {
 		c.Broker = bus.Settings{Addresses: []string{"old:1"}}
 		c.Accounts = &users{}
 	})
+
 	w.sample(t, "lamp")
 	w.do(t, "lamp", manager.DeployAndStart{})
 	w.reach(t, "lamp", "everything started", allStarted)
+
 	return w, h
 }
 
@@ -168,10 +188,12 @@ func (h *host) other(u *users) Other {
 // and the old broker can be stopped.
 func TestSwitchUnderLoad(t *testing.T) {
 	t.Parallel()
+
 	w, h := moving(t)
 	w.quiet(t, h)
 	runs := len(h.ran())
 	from := w.events.Revision()
+
 	load, stop := context.WithCancel(t.Context())
 	var work sync.WaitGroup
 	pings := 0
@@ -182,6 +204,7 @@ func TestSwitchUnderLoad(t *testing.T) {
 			}
 		}
 	})
+
 	u := &users{}
 	lost, err := w.Switch(t.Context(), h.other(u))
 	stop()
@@ -189,7 +212,9 @@ func TestSwitchUnderLoad(t *testing.T) {
 	if err != nil || len(lost) != 0 {
 		t.Fatalf("lost %v, %v", lost, err)
 	}
+
 	h.brokers["old:1"].SetAway(true)
+
 	app, _ := w.App("lamp")
 	hosts := 0
 	for _, s := range app.Statuses {
@@ -197,13 +222,16 @@ func TestSwitchUnderLoad(t *testing.T) {
 			hosts++
 		}
 	}
+
 	if len(u.made) != hosts || pings == 0 {
 		t.Errorf("%d accounts for %d machines, %d pings", len(u.made), hosts, pings)
 	}
 	if !app.All(lifecycle.DeployedStarted) || len(h.ran()) != runs {
 		t.Errorf("recipes ran: %v", h.ran()[runs:])
 	}
+
 	w.do(t, "lamp", manager.StopAll{}) // through the new broker
+
 	w.reach(t, "lamp", "children stopped", func(a App) bool {
 		for _, s := range a.Statuses {
 			if !s.Machine && s.State != lifecycle.DeployedStopped {
@@ -212,15 +240,18 @@ func TestSwitchUnderLoad(t *testing.T) {
 		}
 		return true
 	})
+
 	if again, err := w.Switch(t.Context(), h.other(u)); err != nil || again != nil || len(u.made) != hosts {
 		t.Errorf("MS-41: the same settings: %v, %v", again, err)
 	}
+
 	w.said(t, from, fmt.Sprintf("%d of %d agents", hosts, hosts))
 }
 
 // quiet waits until no update recipe follows from the start any more.
 func (w *world) quiet(t *testing.T, h *host) {
 	t.Helper()
+
 	last := -1
 	since := time.Now()
 	wait.True(t, "half a second without a recipe", func() bool {
@@ -235,13 +266,16 @@ func (w *world) quiet(t *testing.T, h *host) {
 // MS-90, step 1: if the new broker does not answer, nothing changes.
 func TestSwitchToNowhere(t *testing.T) {
 	t.Parallel()
+
 	w, h := moving(t)
 	h.brokers["new:1"].SetAway(true)
+
 	to := h.other(&users{})
 	to.Within = 300 * time.Millisecond
 	if _, err := w.Switch(t.Context(), to); err == nil || !strings.Contains(err.Error(), "nothing has changed") {
 		t.Errorf("a broker that is away was taken: %v", err)
 	}
+
 	w.do(t, "lamp", manager.UndeployAll{})
 	w.reach(t, "lamp", "nothing deployed", nothing)
 }
@@ -250,13 +284,16 @@ func TestSwitchToNowhere(t *testing.T) {
 // messaging. Other agents switch.
 func TestSwitchLosesAnAgent(t *testing.T) {
 	t.Parallel()
+
 	w, h := moving(t)
 	h.deaf["/app1"] = true
 	w.events.Expect("/app1")
+
 	lost, err := w.Switch(t.Context(), h.other(&users{}))
 	if err != nil || len(lost) != 1 || lost[0] != "lamp /app1" {
 		t.Fatalf("lost %v, %v", lost, err)
 	}
+
 	w.reach(t, "lamp", "the machine in trouble", func(a App) bool {
 		s, _ := a.Status("/app1")
 		f, _ := a.Status("/front")
@@ -268,11 +305,13 @@ func TestSwitchLosesAnAgent(t *testing.T) {
 // MS-90, with waiting: the old broker stays until the last agent has switched, and no agent is lost.
 func TestPatientSwitch(t *testing.T) {
 	t.Parallel()
+
 	w, h := moving(t)
 	h.deaf["/app1"] = true
 	from := w.events.Revision()
 	to := h.other(&users{})
 	to.Patient = true
+
 	over := make(chan error, 1)
 	go func() {
 		lost, err := w.Switch(t.Context(), to)
@@ -281,18 +320,22 @@ func TestPatientSwitch(t *testing.T) {
 		}
 		over <- err
 	}()
+
 	w.said(t, from, "until these agents use the new one: lamp /app1")
 	select {
 	case err := <-over:
 		t.Fatalf("it does not wait: %v", err)
 	default:
 	}
+
 	h.mu.Lock()
 	h.deaf["/app1"] = false
 	h.mu.Unlock()
+
 	if err := <-over; err != nil {
 		t.Fatal(err)
 	}
+
 	h.brokers["old:1"].SetAway(true)
 	w.do(t, "lamp", manager.UndeployAll{}) // through the new broker
 	w.reach(t, "lamp", "nothing deployed", nothing)

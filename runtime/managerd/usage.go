@@ -39,14 +39,20 @@ func (m *Manager) Usage(ctx context.Context, name string) api.Usage {
 		body := &message.UsageQuery{}
 		ids := message.NewIDs(corr, 0)
 		return m.bus.Publish(to, &message.Envelope{
-			ID: ids.Next(), Type: body.Type(), Time: m.cfg.Now(), Domain: m.cfg.Domain, Corr: corr, Body: body,
-			From: message.From{Kind: message.FromManager, Epoch: corr, Seq: 1},
+			ID:     ids.Next(),
+			Type:   body.Type(),
+			Time:   m.cfg.Now(),
+			Domain: m.cfg.Domain,
+			Corr:   corr,
+			Body:   body,
+			From:   message.From{Kind: message.FromManager, Epoch: corr, Seq: 1},
 		})
 	})
 }
 
 func (u *usageQueries) collect(ctx context.Context, app App, send func(message.Target, string) error) api.Usage {
 	u.expire()
+
 	usage := api.Usage{}
 	asked := map[string]*usageQuery{}
 	for _, s := range app.Statuses {
@@ -58,11 +64,13 @@ func (u *usageQueries) collect(ctx context.Context, app App, send func(message.T
 			}
 		}
 	}
+
 	add := func(path string, f api.Figures) {
 		if before, exists := usage[path]; exists {
 			usage[path] = before.Plus(f)
 		}
 	}
+
 	for machine, q := range asked {
 		report := q.await(ctx)
 		for _, l := range report.Loads {
@@ -70,10 +78,12 @@ func (u *usageQueries) collect(ctx context.Context, app App, send func(message.T
 				add(l.Path, api.Figures{Load: &api.Load{MilliCPU: l.MilliCPU, Memory: l.Memory}})
 			}
 		}
+
 		for _, b := range report.Backends {
 			add(b.Path, api.Figures{Traffic: &api.Traffic{Requests: b.Requests, Errors: b.Errors}})
 		}
 	}
+
 	maps.DeleteFunc(usage, func(_ string, f api.Figures) bool { return f == api.Figures{} })
 	return usage
 }
@@ -89,13 +99,16 @@ func (u *usageQueries) expire() {
 func (u *usageQueries) queryFor(agent message.Target) (q *usageQuery, isNew bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
+
 	if u.last == nil {
 		u.last = map[message.Target]*usageQuery{}
 	}
+
 	isNew = u.last[agent] == nil
 	if isNew {
 		u.last[agent] = &usageQuery{corr: epoch(), sent: time.Now(), answered: make(chan struct{})}
 	}
+
 	return u.last[agent], isNew
 }
 
@@ -106,6 +119,7 @@ func (q *usageQuery) await(ctx context.Context) *message.UsageReport {
 	case <-ctx.Done():
 	case <-time.After(usageWait - time.Since(q.sent)):
 	}
+
 	select {
 	case <-q.answered:
 		return q.report
@@ -120,11 +134,14 @@ func (u *usageQueries) take(m *message.Envelope) bool {
 	if !ok {
 		return false
 	}
+
 	u.mu.Lock()
 	defer u.mu.Unlock()
+
 	if q := u.last[message.Agent(m.From.App, m.From.Scope)]; q != nil && q.corr == m.Corr && q.report == nil {
 		q.report = report
 		close(q.answered)
 	}
+
 	return true
 }

@@ -23,6 +23,7 @@ func TestUsageOfTheAgentsThatAnswer(t *testing.T) {
 			machine("/old", 8),
 			{Path: "/old/web"},
 		}}
+
 		var u usageQueries
 		var asked []string
 		send := func(to message.Target, corr string) error {
@@ -33,6 +34,7 @@ func TestUsageOfTheAgentsThatAnswer(t *testing.T) {
 			}})
 			return nil
 		}
+
 		const want = `{"/lb":{"load":{"milliCpu":5,"memory":9}},"/old/web":{"traffic":{"requests":3,"errors":0}}}`
 		began := time.Now()
 		for range 3 {
@@ -40,6 +42,7 @@ func TestUsageOfTheAgentsThatAnswer(t *testing.T) {
 				t.Errorf("%s", got)
 			}
 		}
+
 		if fmt.Sprint(asked) != "[/lb /silent /lb]" || time.Since(began) != usageWait {
 			t.Errorf("asked %v in %v", asked, time.Since(began))
 		}

@@ -41,11 +41,13 @@ func (m *Manager) show() {
 	damaged := m.store.state.DamagedApps()
 	next := map[string]App{}
 	same := len(names)+len(damaged) == len(m.views)
+
 	now := m.cfg.Now()
 	measure := now.Sub(m.measured).Abs() >= measureEvery
 	if measure {
 		m.measured = now
 	}
+
 	for _, name := range names {
 		old, known := m.views[name]
 		if version := m.store.state.Version(name); !known || old.Version != version || old.Damaged != "" {
@@ -63,7 +65,9 @@ func (m *Manager) show() {
 				Barrier:    m.store.state.Barrier(name),
 				Recovering: m.store.state.Recovering(name),
 			}
+
 			old.Requested = m.requested(name, old.Statuses)
+
 			if old.Barrier.State == settling.Settled {
 				old.OutdatedContainers = m.store.state.OutdatedContainers(name)
 			}
@@ -73,12 +77,15 @@ func (m *Manager) show() {
 				same = false
 			}
 		}
+
 		next[name] = old
 	}
+
 	for name, reason := range damaged {
 		next[name] = App{Summary: manager.Summary{Name: name}, Damaged: reason}
 		same = same && m.views[name].Damaged == reason
 	}
+
 	if !same {
 		m.mu.Lock()
 		m.views = next
@@ -86,6 +93,7 @@ func (m *Manager) show() {
 		m.changed = make(chan struct{})
 		m.mu.Unlock()
 	}
+
 	m.offer()
 }
 
@@ -95,6 +103,7 @@ func (m *Manager) requested(name string, statuses []manager.Status) (all map[str
 		if !statuses[i].Machine {
 			continue
 		}
+
 		if machine, exists := m.store.state.MachineOf(name, statuses[i].Path); exists {
 			if all == nil {
 				all = map[string]map[string]string{}
@@ -102,6 +111,7 @@ func (m *Manager) requested(name string, statuses []manager.Status) (all map[str
 			all[machine.Path] = machine.Properties
 		}
 	}
+
 	return all
 }
 
@@ -109,10 +119,12 @@ func (m *Manager) requested(name string, statuses []manager.Status) (all map[str
 func (m *Manager) Apps() []App {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	list := make([]App, 0, len(m.views))
 	for _, name := range slices.Sorted(maps.Keys(m.views)) {
 		list = append(list, m.views[name])
 	}
+
 	return list
 }
 
@@ -139,9 +151,11 @@ func (m *Manager) SnapshotWithHistory(name string, limit int) (a App, revision u
 	revision = m.feed.Revision()
 	h, err = m.History(store.Query{Limit: 1})
 	m.committing.Unlock() // the event loop does not wait for the other records
+
 	if limit == 0 || len(h) == 0 {
 		return a, revision, nil, err
 	}
+
 	h, err = m.History(store.Query{Limit: limit, Before: h[0].Seq + 1})
 	return a, revision, h, err
 }
@@ -154,9 +168,11 @@ func (m *Manager) Wait(ctx context.Context, name string, holds func(App) bool) e
 		app := m.views[name]
 		changed := m.changed
 		m.mu.Unlock()
+
 		if holds(app) {
 			return nil
 		}
+
 		select {
 		case <-changed:
 		case <-m.ended:
@@ -194,11 +210,13 @@ const (
 // updated.
 func (m *Manager) exported() {
 	m.retarget = true
+
 	for _, folder := range []string{ofApps, ofTargets} {
 		entries, err := os.ReadDir(filepath.Join(m.cfg.Dir, folder))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			m.log.Warn("look for readable copies", "error", err)
 		}
+
 		for _, e := range entries {
 			m.written[folder+e.Name()] = 0
 		}
@@ -216,20 +234,24 @@ func (m *Manager) readable() (c copies) {
 			m.written[ofApps+name] = a.Version
 		}
 	}
+
 	for _, t := range m.store.state.Targets() {
 		there[ofTargets+t.ID] = true
 		m.written[ofTargets+t.ID] = 1
 	}
+
 	if m.retarget {
 		m.retarget = false
 		c.files = append(c.files, store.ReadableTargets(m.store.state, m.public)...)
 	}
+
 	for name := range m.written {
 		if !there[name] {
 			c.gone = append(c.gone, name)
 			delete(m.written, name)
 		}
 	}
+
 	return c
 }
 
@@ -255,6 +277,7 @@ func retargets(s eventloop.Step) bool {
 			_, machine := s.Event.(manager.MachineTerminated)
 			return machine
 		}
+
 		return false
 	})
 }
@@ -264,6 +287,7 @@ func (m *Manager) offer() {
 	if len(m.exports) > 0 {
 		return
 	}
+
 	if c := m.readable(); len(c.files)+len(c.gone) > 0 {
 		m.exports <- c // the buffer is free, because only the event loop sends
 	}
@@ -277,6 +301,7 @@ func (m *Manager) export(ctx context.Context) {
 			return
 		case <-time.After(exportEvery):
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -292,6 +317,7 @@ func (m *Manager) write(c copies) {
 			m.log.Warn("write readable copies", "error", err)
 		}
 	}
+
 	for _, name := range c.gone {
 		if err := m.store.Unexport(name); err != nil {
 			m.log.Warn("remove a readable copy", "of", name, "error", err)

@@ -54,6 +54,7 @@ type wire struct {
 func (w *wires) open(id bus.Identity, l bus.Listener) (bus.Bus, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	own := id.Own()
 	if _, known := w.queues[own]; !known {
 		w.queues[own] = w.broker.Declare()
@@ -62,16 +63,20 @@ func (w *wires) open(id bus.Identity, l bus.Listener) (bus.Bus, error) {
 			w.broker.Bind(w.queues[own], own)
 		}
 	}
+
 	w.broker.Requeue(w.queues[own])
+
 	ctx, stop := context.WithCancel(context.Background())
 	c := &wire{wires: w, own: own, queue: w.queues[own], stop: stop}
 	woken := w.woken[own]
 	c.work.Go(func() {
 		l.Connected()
+
 		for {
 			w.mu.Lock()
 			d, some := w.broker.Take(c.queue)
 			w.mu.Unlock()
+
 			if some {
 				l.Delivered(bus.Delivery{Msg: d.Msg, Again: d.Again, Ack: func() {
 					w.mu.Lock()
@@ -80,6 +85,7 @@ func (w *wires) open(id bus.Identity, l bus.Listener) (bus.Bus, error) {
 				}})
 				continue
 			}
+
 			select {
 			case <-woken:
 			case <-ctx.Done():
@@ -87,12 +93,14 @@ func (w *wires) open(id bus.Identity, l bus.Listener) (bus.Bus, error) {
 			}
 		}
 	})
+
 	return c, nil
 }
 
 func (w *wire) Publish(to message.Target, msg *message.Envelope) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	for _, q := range w.broker.Publish(to, msg) {
 		for own, queue := range w.queues {
 			if queue == q {
@@ -103,6 +111,7 @@ func (w *wire) Publish(to message.Target, msg *message.Envelope) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -121,9 +130,11 @@ func (w *wire) Unbind(to message.Target) {
 func (w *wire) DeleteAgent(_ context.Context, app, scope string) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	own := message.Agent(app, scope)
 	w.broker.Delete(w.queues[own])
 	delete(w.queues, own)
+
 	return nil
 }
 
@@ -172,11 +183,13 @@ func (m *machines) machine(k target.Key, p target.Phase) target.Machine {
 func (m *machines) Create(_ context.Context, s target.Spec) (target.Machine, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if m.up[s.Key] == nil {
 		m.born++
 		h := &hosted{m: m, key: s.Key, plan: s.UserData}
 		ctx, stop := context.WithCancel(context.Background())
 		h.stop = stop
+
 		core := agent.New(agent.Config{
 			Domain:      s.Key.Domain,
 			App:         s.Key.App,
@@ -187,6 +200,7 @@ func (m *machines) Create(_ context.Context, s target.Spec) (target.Machine, err
 			Heartbeat:   m.heartbeat,
 			AnswerEvery: -1,
 		}, nil)
+
 		h.loop = eventloop.New(core, h, eventloop.Options{Start: core.Start})
 		var err error
 		h.bus, err = m.wires.open(bus.Identity{
@@ -198,18 +212,22 @@ func (m *machines) Create(_ context.Context, s target.Spec) (target.Machine, err
 			stop()
 			return target.Machine{}, err
 		}
+
 		h.work.Go(func() { _ = h.loop.Run(ctx) })
 		m.up[s.Key] = h
 	}
+
 	return m.machine(s.Key, target.Running), nil
 }
 
 func (m *machines) Observe(_ context.Context, s target.Spec) (target.Machine, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if m.up[s.Key] == nil {
 		return m.machine(s.Key, target.Absent), nil
 	}
+
 	return m.machine(s.Key, target.Running), nil
 }
 
@@ -222,21 +240,25 @@ func (m *machines) Destroy(ctx context.Context, s target.Spec) error {
 	h := m.up[s.Key]
 	delete(m.up, s.Key)
 	m.mu.Unlock()
+
 	if h != nil {
 		h.stop()
 		h.work.Wait()
 		return h.bus.Close(ctx)
 	}
+
 	return nil
 }
 
 func (m *machines) List(context.Context, map[string]string, string) ([]target.Machine, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	var list []target.Machine
 	for k := range m.up {
 		list = append(list, m.machine(k, target.Running))
 	}
+
 	return list, nil
 }
 
@@ -252,19 +274,25 @@ func (h *hosted) Do(_ context.Context, e fsm.Effect) {
 	switch e := e.(type) {
 	case fsm.Publish:
 		_ = h.bus.Publish(e.To, e.Msg)
+
 	case fsm.Bind:
 		h.bus.Bind(e.To)
+
 	case fsm.Unbind:
 		h.bus.Unbind(e.To)
+
 	case agent.Run:
 		what := e.Op.String() + " " + e.View.Path
+
 		h.m.mu.Lock()
 		h.m.runs = append(h.m.runs, what)
+
 		code := 0
 		if h.m.fail[what] {
 			code = 3
 		}
 		h.m.mu.Unlock()
+
 		h.loop.Post(agent.Ended{ID: e.ID, ExitCode: code})
 		if e.Op == lifecycle.Start && code == 0 && e.View.Policy.Service() {
 			h.loop.Post(agent.ServiceChanged{Path: e.View.Path, State: agent.ServiceReady})
@@ -295,21 +323,26 @@ type world struct {
 
 func newWorld(t testing.TB, change func(*Config)) *world {
 	t.Helper()
+
 	w := &world{wires: newWires(), dir: t.TempDir()}
 	w.machines = &machines{wires: w.wires, up: map[target.Key]*hosted{}, fail: map[string]bool{}}
 	targets, err := target.NewRegistry(w.machines)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w.config = Config{
 		Dir: filepath.Join(w.dir, "manager"), Bus: w.wires.open, Targets: targets,
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo})),
 	}
+
 	if change != nil {
 		change(&w.config)
 	}
+
 	w.open(t)
 	t.Cleanup(func() { w.end(t) })
+
 	return w
 }
 
@@ -324,10 +357,12 @@ func (w *world) end(t testing.TB) {
 
 func (w *world) open(t testing.TB) {
 	t.Helper()
+
 	m, err := Open(t.Context(), w.config)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w.Manager = m
 	w.events = feedtest.Record(t, func(ctx context.Context, take func(feed.Event) error) error {
 		return m.Feed().Follow(ctx, m.Feed().First(), 0, take)
@@ -338,20 +373,25 @@ func (w *world) open(t testing.TB) {
 // closed in order.
 func (w *world) dying(t testing.TB, n int, after bool) {
 	t.Helper()
+
 	j, restored, err := openJournal(w.config.filled())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	at := 0
 	j.die = func(now bool) error {
 		if now == after {
 			at++
 		}
+
 		if now == after && at > n {
 			return errDead
 		}
+
 		return nil
 	}
+
 	w.Manager, err = start(t.Context(), w.config.filled(), j, restored)
 	if err != nil {
 		_ = j.Close()
@@ -372,14 +412,17 @@ func (w *world) close(t testing.TB) {
 // the lines of settings.
 func (w *world) sample(t testing.TB, name string, settings ...string) *model.Application {
 	t.Helper()
+
 	s, err := samples.Find(name)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	dir := filepath.Join(t.TempDir(), name)
 	if err := os.CopyFS(dir, s.FS); err != nil {
 		t.Fatal(err)
 	}
+
 	files, _ := filepath.Glob(filepath.Join(dir, "graph", "*", "*.properties"))
 	for _, f := range files {
 		text := "id = " + name + "-" + strings.TrimSuffix(filepath.Base(f), ".properties") +
@@ -391,17 +434,21 @@ func (w *world) sample(t testing.TB, name string, settings ...string) *model.App
 			}
 			text = string(was) + strings.Join(settings, "\n")
 		}
+
 		if err := os.WriteFile(f, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	loaded, err := w.Load(t.Context(), dir, false)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if err := w.Create(t.Context(), name, loaded.ID, ""); err != nil {
 		t.Fatal(err)
 	}
+
 	return loaded.App
 }
 
@@ -418,11 +465,13 @@ func (w *world) do(t testing.TB, app string, op manager.Op) string {
 // reach waits for a state of an application that lasts.
 func (w *world) reach(t testing.TB, app, what string, holds func(App) bool) {
 	t.Helper()
+
 	w.events.Until(t, 0, what, func() error {
 		a, _ := w.App(app)
 		if holds(a) {
 			return nil
 		}
+
 		count, _ := a.Info()
 		return fmt.Errorf("instances by state: %v", count)
 	})

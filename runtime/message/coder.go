@@ -30,12 +30,14 @@ func number[T int | int64](c *coder, name string, n *T, needed jsoncodec.Need) {
 		jsoncodec.Int(&c.Coder, name, n, needed)
 		return
 	}
+
 	var v uint64
 	c.Count(name, &v, needed)
 	if v > 1<<53 {
 		c.Fail(name, "%d is too large", v)
 		return
 	}
+
 	*n = T(v)
 }
 
@@ -90,9 +92,11 @@ func (c *coder) operation(name string, o *lifecycle.Operation) {
 func (c *coder) version(name string, v *InstanceVersion) {
 	text := v.String()
 	c.Opt(name, &text)
+
 	if !c.Reading {
 		return
 	}
+
 	var err error
 	*v, err = ParseInstanceVersion(text)
 	if err != nil {
@@ -107,11 +111,14 @@ const maxSentence = 2 << 10
 // something else is left out, because the English is enough.
 func (c *coder) sentence(name string, english *string, value *i18n.Text) {
 	c.Opt(name, english)
+
 	packed := value.Pack()
 	if *english == "" || len(packed) > maxSentence || !utf8.ValidString(packed) {
 		return
 	}
+
 	c.Opt(name+"Text", &packed)
+
 	if read := i18n.Unpack(packed); c.Reading && len(packed) <= maxSentence && read.String() == *english {
 		*value = read
 	}

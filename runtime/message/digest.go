@@ -12,6 +12,7 @@ import (
 func Digest(known [][2]string) string {
 	known = slices.Clone(known)
 	slices.SortFunc(known, func(x, y [2]string) int { return slices.Compare(x[:], y[:]) })
+
 	h := fnv.New64a()
 	for _, pair := range known {
 		for _, s := range pair {
@@ -19,5 +20,6 @@ func Digest(known [][2]string) string {
 			_, _ = h.Write([]byte{0})
 		}
 	}
+
 	return strconv.FormatUint(h.Sum64(), 16)
 }

@@ -18,10 +18,12 @@ func TestExportsForSomeTypes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	e, err := Decode(data)
 	if err != nil || e.Type != "import.add-for" || !slices.Equal(e.Body.(*ImportAdd).For, []string{"Shop"}) {
 		t.Fatalf("%s was read as %+v: %v", data, e, err)
 	}
+
 	for _, wrong := range [][2]string{{`["Shop"]`, `[]`}, {"add-for", "add"}} {
 		text := bytes.Replace(data, []byte(wrong[0]), []byte(wrong[1]), 1)
 		if _, err := Decode(text); !errors.Is(err, ErrSchema) {

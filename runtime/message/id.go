@@ -33,6 +33,7 @@ func (i *IDs) Next() string {
 	if i.made == "" {
 		i.make()
 	}
+
 	id := i.made[:idLen]
 	i.made = i.made[idLen:]
 	return id
@@ -52,6 +53,7 @@ func (i *IDs) make() {
 			n >>= 4
 		}
 	}
+
 	i.made = string(b[:])
 }
 
@@ -60,6 +62,7 @@ func isID(s string) bool {
 	if len(s) != idLen {
 		return false
 	}
+
 	for i := 0; i < len(s); i++ {
 		c := s[i]
 		hyphen := i == 8 || i == 13 || i == 18 || i == 23
@@ -68,5 +71,6 @@ func isID(s string) bool {
 			return false
 		}
 	}
+
 	return true
 }

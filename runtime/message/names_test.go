@@ -13,6 +13,7 @@ func TestNamesOfADomainBeginAlike(t *testing.T) {
 			Manager("").Queue(domain), Agent("shop", "/"+strings.Repeat("x", 300)).Queue(domain),
 			Importers("", "p", true).Exchange(domain),
 		}
+
 		seen := map[string]bool{}
 		for _, name := range names {
 			if !strings.HasPrefix(name, Prefix(domain)) || len(name) > 200 || seen[name] {

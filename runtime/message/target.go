@@ -60,18 +60,22 @@ func (t Target) Compare(o Target) int {
 	if t.Kind != o.Kind {
 		return int(t.Kind) - int(o.Kind)
 	}
+
 	if t.External != o.External {
 		if o.External {
 			return -1
 		}
 		return 1
 	}
+
 	if c := strings.Compare(t.App, o.App); c != 0 {
 		return c
 	}
+
 	if c := strings.Compare(t.Path, o.Path); c != 0 {
 		return c
 	}
+
 	return strings.Compare(t.Prefix, o.Prefix)
 }
 
@@ -96,6 +100,7 @@ func (t Target) Key() string {
 	case ToImporters:
 		return short("import." + enc(t.Prefix))
 	}
+
 	return short("export." + enc(t.Prefix))
 }
 
@@ -122,9 +127,11 @@ func enc(s string) string {
 	for i := 0; i < len(s) && plain; i++ {
 		plain = isPlain(s[i])
 	}
+
 	if plain {
 		return s
 	}
+
 	b := make([]byte, 0, len(s)+16)
 	for i := 0; i < len(s); i++ {
 		if isPlain(s[i]) {
@@ -133,6 +140,7 @@ func enc(s string) string {
 			b = append(b, '%', digits[s[i]>>4], digits[s[i]&15])
 		}
 	}
+
 	return string(b)
 }
 
@@ -156,6 +164,7 @@ func short(name string) string {
 	if len(name) <= longest {
 		return name
 	}
+
 	sum := sha256.Sum256([]byte(name))
 	return name[:kept] + "~" + hex.EncodeToString(sum[:16])
 }

@@ -9,6 +9,7 @@ import (
 // The exact names and routing keys.
 func TestTargetNames(t *testing.T) {
 	long := strings.Repeat("n", 300)
+
 	tests := []struct {
 		to                   Target
 		exchange, key, queue string
@@ -21,6 +22,7 @@ func TestTargetNames(t *testing.T) {
 		{Importers("shop", "Lb", true), "rbc.default.interapp", "import.Lb", ""},
 		{Exporters("other", "Lb", true), "rbc.default.interapp", "export.Lb", ""},
 	}
+
 	for _, test := range tests {
 		e := test.to.Exchange("default")
 		k := test.to.Key()
@@ -30,6 +32,7 @@ func TestTargetNames(t *testing.T) {
 			t.Errorf("%+v: %q, %q, %q", test.to, e, k, q)
 		}
 	}
+
 	key := Agent("shop", "/"+long).Key()
 	if len(key) != 150+1+32 || !strings.HasPrefix(key, "machine.nnn") || key[150] != '~' {
 		t.Errorf("a long key is %q", key)
@@ -37,6 +40,7 @@ func TestTargetNames(t *testing.T) {
 	if key == Agent("shop", "/"+long+"m").Key() {
 		t.Error("two long paths have one key")
 	}
+
 	if Importers("a", "Lb", true) != Importers("b", "Lb", true) {
 		t.Error("an external prefix belongs to an application")
 	}
@@ -47,10 +51,12 @@ func FuzzTargetKey(f *testing.F) {
 	f.Add("/a.b/c", "/a/b.c")
 	f.Add("/a b", "/a%20b")
 	f.Add("/"+strings.Repeat("x", 199), "/"+strings.Repeat("x", 200))
+
 	f.Fuzz(func(t *testing.T, x, y string) {
 		if x == y || !strings.HasPrefix(x, "/") || !strings.HasPrefix(y, "/") {
 			return
 		}
+
 		if Agent("a", x).Key() == Agent("a", y).Key() {
 			t.Errorf("%q and %q share the key %q", x, y, Agent("a", x).Key())
 		}
@@ -62,12 +68,14 @@ func TestTargetOrder(t *testing.T) {
 		Exporters("", "B", true), Exporters("a", "B", false), Importers("b", "A", false), Importers("a", "B", false),
 		Importers("a", "A", false), Agent("a", "/y"), Agent("a", "/x"), Manager("b"), Manager("a"),
 	}
+
 	slices.SortFunc(list, Target.Compare)
 	for i := 1; i < len(list); i++ {
 		if list[i-1].Compare(list[i]) >= 0 || list[i].Compare(list[i-1]) <= 0 {
 			t.Errorf("%+v and %+v are not ordered", list[i-1], list[i])
 		}
 	}
+
 	if list[0] != Manager("a") || !list[0].Direct() || list[len(list)-1].Direct() {
 		t.Errorf("ordered as %+v", list)
 	}
@@ -78,6 +86,7 @@ func TestIDs(t *testing.T) {
 	a := NewIDs("one", 0)
 	b := NewIDs("two", 0)
 	c := NewIDs("one", 2)
+
 	seen := map[string]bool{}
 	for range 1000 {
 		for _, id := range []string{a.Next(), b.Next()} {
@@ -87,12 +96,14 @@ func TestIDs(t *testing.T) {
 			seen[id] = true
 		}
 	}
+
 	again := NewIDs("one", 0)
 	again.Next()
 	again.Next()
 	if again.Next() != c.Next() {
 		t.Error("the count does not decide the id")
 	}
+
 	for _, bad := range []string{"", "x", strings.Repeat("0", 36), "00000000-0000-0000-0000-00000000000g"} {
 		if isID(bad) {
 			t.Errorf("%q is taken for a UUID", bad)
@@ -106,6 +117,7 @@ func TestWhyInWords(t *testing.T) {
 		WhyImportLost, WhyMissing, WhyParentWaits, WhyParentStarted,
 		WhyAncestor, WhyRecipe, WhyFailed, WhyInterrupted, WhyReboot, WhyReset, WhyReport,
 	}
+
 	seen := map[string]bool{"": true}
 	for _, k := range kinds {
 		words := Why{Kind: k, Prefix: "P", Path: "/p", Detail: "start"}.String()
@@ -114,6 +126,7 @@ func TestWhyInWords(t *testing.T) {
 		}
 		seen[words] = true
 	}
+
 	if (Why{}).String() != "" {
 		t.Error("a missing reason has a text")
 	}

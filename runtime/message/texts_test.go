@@ -12,6 +12,7 @@ const anyID = "00000000-0000-8000-8000-000000000000"
 
 func overTheWire[B Body](t *testing.T, body B) B {
 	t.Helper()
+
 	data, err := Encode(&Envelope{
 		ID:     anyID,
 		Domain: "d",
@@ -21,10 +22,12 @@ func overTheWire[B Body](t *testing.T, body B) B {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	e, err := Decode(data)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return e.Body.(B)
 }
 
@@ -32,6 +35,7 @@ func TestReportsKeepTheirValues(t *testing.T) {
 	f := lifecycle.Failure{Kind: lifecycle.Cancelled}.Because(i18n.Textf("killed by %s", "é"))
 	reason := Why{Kind: WhyCrashed, Detail: f.Message, DetailText: f.Text}
 	reason.Then, reason.ThenText = i18n.Split(i18n.Textf("tried %d times", 2))
+
 	got := overTheWire(t, &InstanceChanged{Path: "/vm", Problem: f, Why: reason})
 	if got.Why != reason || got.Problem.Reason() != f.Text || got.Problem.Kind != f.Kind {
 		t.Errorf("got %#v and %#v", got.Why, got.Problem)
@@ -54,12 +58,14 @@ func TestReportsOfOlderAgentsGetKinds(t *testing.T) {
 		"cancelled":   lifecycle.Cancelled,
 		"exit 1":      "",
 	}
+
 	for text, want := range kinds {
 		got := overTheWire(t, &InstanceChanged{Path: "/vm", Problem: &lifecycle.Failure{Message: text}})
 		if got.Problem.Kind != want {
 			t.Errorf("%q has the kind %q", text, got.Problem.Kind)
 		}
 	}
+
 	result := &RequestResult{Request: anyID, Outcome: Failed, Reason: "interrupted: the agent process ended"}
 	if !overTheWire(t, result).Interrupted {
 		t.Error("the result is not interrupted")

@@ -14,13 +14,16 @@ func TestLargestChunk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	e, err := Decode(raw)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if back := e.Body.(*BlobChunk); !bytes.Equal(back.Data, data) {
 		t.Error("the bytes changed on the way")
 	}
+
 	_, err = Encode(wrapped(&BlobChunk{SHA256: file.SHA256, Total: MaxChunk + 1, Data: append(data, 'x')}))
 	if !errors.Is(err, ErrSchema) {
 		t.Errorf("a piece that is too large is written: %v", err)
@@ -34,6 +37,7 @@ func TestRefusedTransfers(t *testing.T) {
 	for i := range many.Items {
 		many.Items[i] = file.SHA256
 	}
+
 	tests := []struct {
 		body             Body
 		old, repl, wants string
@@ -56,6 +60,7 @@ func TestRefusedTransfers(t *testing.T) {
 		{&ProbesSet{Path: "/a", Files: []File{file}}, "scripts/start.sh", "/etc/passwd", "is absolute"},
 		{&ProbeEvent{Path: "/a", Event: "e"}, `"event":"e"`, `"event":""`, "body.event: is empty"},
 	}
+
 	for _, test := range tests {
 		data, err := Encode(wrapped(test.body))
 		if err != nil {
@@ -64,6 +69,7 @@ func TestRefusedTransfers(t *testing.T) {
 		if !bytes.Contains(data, []byte(test.old)) {
 			t.Fatalf("%s is not in %s", test.old, data)
 		}
+
 		_, err = Decode(bytes.Replace(data, []byte(test.old), []byte(test.repl), 1))
 		if err == nil || !strings.Contains(err.Error(), test.wants) {
 			t.Errorf("%s instead of %s in %s: %v, want %q", test.repl, test.old, test.body.Type(), err, test.wants)

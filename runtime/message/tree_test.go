@@ -26,6 +26,7 @@ func tower(height int) *model.Instance {
 		left = one
 		right = two
 	}
+
 	return root
 }
 
@@ -56,10 +57,12 @@ func TestDeepTrees(t *testing.T) {
 			if err != nil {
 				t.Fatalf("MS-51: %d instances above each other: %v", height, err)
 			}
+
 			back, err := Decode(data)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			one := root(b)
 			two := root(back.Body)
 			if !reflect.DeepEqual(one, two) {
@@ -76,10 +79,12 @@ func TestDeepTreesRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	spoilt := strings.Replace(string(data), `"parent":"/vm 1/mysql/`, `"parent":"/vm 1/nobody/`, 1)
 	if spoilt == string(data) {
 		t.Fatalf("nothing stands beside the tree: %s", data)
 	}
+
 	if _, err := Decode([]byte(spoilt)); !errors.Is(err, ErrSchema) ||
 		!strings.Contains(err.Error(), "is not an instance of the tree") {
 		t.Errorf("it is refused with %v", err)

@@ -38,6 +38,7 @@ func (b *UsageReport) walk(c *coder) {
 		number(c, "milliCpu", &l.MilliCPU, required)
 		number(c, "memory", &l.Memory, required)
 	})
+
 	list(c, "backends", &b.Backends, omitempty, func(n *BackendCount) {
 		c.path("path", &n.Path)
 		number(c, "requests", &n.Requests, required)

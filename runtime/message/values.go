@@ -19,6 +19,7 @@ func ValuesOf(g *model.Graph, path string, find model.Finder) Values {
 	if c := g.Component(parent.Component); c != nil && g.IsMachine(c) {
 		v.Machine = model.ResolvedExports(g, model.Parent(path), parent, "", find)
 	}
+
 	return v
 }
 
@@ -33,5 +34,6 @@ func (v Values) Digest() string {
 			})
 		}
 	}
+
 	return Digest(pairs)
 }

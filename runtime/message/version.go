@@ -56,6 +56,7 @@ func (u *Upgrade) UnmarshalText(text []byte) error {
 	if at < 0 {
 		return fmt.Errorf("read an upgrade: %q is unknown", text)
 	}
+
 	*u = Upgrade(at)
 	return nil
 }
@@ -74,6 +75,7 @@ func (v InstanceVersion) To(next InstanceVersion) Upgrade {
 	case v.Config != next.Config:
 		return Reload
 	}
+
 	return Copy
 }
 
@@ -89,6 +91,7 @@ func (v InstanceVersion) Interrupted(u Upgrade) InstanceVersion {
 	case Reload:
 		v.Config = broken
 	}
+
 	v.Files = broken
 	return v
 }
@@ -101,6 +104,7 @@ func (v InstanceVersion) Short() string {
 	if v.IsZero() {
 		return ""
 	}
+
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(v.String())) // a hash never fails
 	return fmt.Sprintf("%08x", h.Sum32())[:7]
@@ -120,10 +124,12 @@ func ParseInstanceVersion(text string) (v InstanceVersion, err error) {
 	if text == "" {
 		return v, nil
 	}
+
 	data, err := hex.DecodeString(text)
 	if err != nil || len(data) != binary.Size(v) {
 		return v, fmt.Errorf("read a version: %q is not %d hexadecimal digits", text, 2*binary.Size(v))
 	}
+
 	_, err = binary.Decode(data, binary.BigEndian, &v)
 	return v, err
 }

@@ -20,11 +20,13 @@ func WithWeight(exports []model.Variable, weight model.Value) []model.Variable {
 	if !weight.Set {
 		return exports
 	}
+
 	exports = slices.Clone(exports)
 	for k := range exports {
 		if _, local := model.SplitName(exports[k].Name); local == "weight" {
 			exports[k].Value = weight
 		}
 	}
+
 	return exports
 }

@@ -83,6 +83,7 @@ func (w Why) Words() i18n.Text {
 		}
 		return FailedWords(w.Detail)
 	}
+
 	return w.rare()
 }
 
@@ -120,6 +121,7 @@ func (w Why) rare() i18n.Text {
 	case WhyReport:
 		return "as asked by the manager"
 	}
+
 	return i18n.Raw(string(w.Kind))
 }
 
@@ -148,6 +150,7 @@ func FailedWords(operation string) i18n.Text {
 	case lifecycle.Undeploy.String():
 		return "undeploy failed"
 	}
+
 	return i18n.Textf("%s failed", operation)
 }
 

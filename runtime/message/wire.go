@@ -71,6 +71,7 @@ func byType(list ...func() body) map[string]func() body {
 	for _, f := range list {
 		m[f().Type()] = f
 	}
+
 	m[importAddFor] = empty[ImportAdd]
 	return m
 }
@@ -102,16 +103,20 @@ func (c Codec) Encode(e *Envelope) ([]byte, error) {
 	if !ok {
 		return nil, &Error{Reason: ErrUnknownType, Detail: fmt.Sprintf("bodies of type %T cannot be encoded", e.Body)}
 	}
+
 	head := *e
 	version := Version
 	head.Type = b.Type()
+
 	w := &coder{jsoncodec.NewWriter(rules)}
 	number(w, "v", &version, required)
 	head.walk(w)
 	w.Object("body", required, func() { b.walk(w) })
+
 	if err := w.Err(); err != nil {
 		return nil, &Error{Reason: ErrSchema, Type: head.Type, Detail: err.Error()}
 	}
+
 	data := w.JSON()
 	if len(data) > c.limit() {
 		return nil, &Error{
@@ -120,6 +125,7 @@ func (c Codec) Encode(e *Envelope) ([]byte, error) {
 			Detail: fmt.Sprintf("%d bytes, the limit is %d", len(data), c.limit()),
 		}
 	}
+
 	return data, nil
 }
 
@@ -128,33 +134,42 @@ func (c Codec) Decode(data []byte) (*Envelope, error) {
 	if len(data) > c.limit() {
 		return nil, &Error{Reason: ErrSize, Detail: fmt.Sprintf("%d bytes, the limit is %d", len(data), c.limit())}
 	}
+
 	reader, err := jsoncodec.NewReader(rules, data)
 	if err != nil {
 		return nil, &Error{Reason: ErrSyntax, Detail: err.Error()}
 	}
+
 	e := &Envelope{}
 	version := 0
+
 	r := &coder{reader}
 	number(r, "v", &version, required)
 	if r.Err() == nil && version != Version {
 		return nil, &Error{Reason: ErrVersion, Detail: fmt.Sprintf("version %d instead of %d", version, Version)}
 	}
+
 	e.walk(r)
+
 	if r.Err() == nil {
 		create := newBodies[e.Type]
 		if create == nil {
 			return nil, &Error{Reason: ErrUnknownType, Type: e.Type, Detail: "the type is unknown to this version"}
 		}
+
 		b := create()
 		r.Object("body", required, func() { b.walk(r) })
 		e.Body = b
+
 		if r.Err() == nil && b.Type() != e.Type {
 			r.Fail("type", "the body is one of %s", b.Type())
 		}
 	}
+
 	if err := r.Err(); err != nil {
 		return nil, &Error{Reason: ErrSchema, Type: e.Type, Detail: err.Error()}
 	}
+
 	return e, nil
 }
 
@@ -162,17 +177,21 @@ func (c Codec) Decode(data []byte) (*Envelope, error) {
 func (e *Envelope) walk(c *coder) {
 	c.id("id", &e.ID)
 	c.Text("type", &e.Type)
+
 	if c.Reading && !isType(e.Type) {
 		c.Fail("type", "%q is not a message type", e.Type)
 	}
+
 	c.Time("time", &e.Time, required)
 	c.Text("domain", &e.Domain)
 	c.Object("from", required, func() { e.From.walk(c) })
 	c.Opt("corr", &e.Corr)
 	c.Opt("cause", &e.Cause)
+
 	if c.Reading && e.Cause != "" && !isID(e.Cause) {
 		c.Fail("cause", "%q is not a UUID", e.Cause)
 	}
+
 	c.Opt("trace", &e.Trace)
 	c.Opt("disk", &e.Disk)
 	c.Time("expires", &e.Expires, omitempty)
@@ -182,12 +201,15 @@ func (f *From) walk(c *coder) {
 	c.oneOf("kind", &f.Kind, FromManager, FromAgent)
 	c.Opt("app", &f.App)
 	c.Opt("scope", &f.Scope)
+
 	if c.Reading && f.Kind == FromAgent {
 		c.Text("app", &f.App)
 		c.path("scope", &f.Scope)
 	}
+
 	c.Text("epoch", &f.Epoch)
 	c.Count("seq", &f.Seq, required)
+
 	if c.Reading && f.Seq == 0 {
 		c.Fail("seq", "begins with 1")
 	}

@@ -13,16 +13,20 @@ func (b *InstanceRemove) walk(c *coder) {
 func (b *InstanceRequest) walk(c *coder) {
 	c.path("path", &b.Path)
 	c.state("status", &b.Status)
+
 	if c.Reading && !b.Status.Requestable() {
 		c.Fail("status", "%s cannot be requested", b.Status)
 	}
+
 	c.files("files", &b.Files, omitempty)
+
 	if c.Reading || b.DryRun || b.Timeout > 0 {
 		c.Object("options", optional, func() {
 			c.Flag("dryRun", &b.DryRun, optional)
 			c.millis("timeout", &b.Timeout)
 		})
 	}
+
 	c.version("version", &b.Version)
 	c.Flag("upgrade", &b.Upgrade, omitempty)
 	c.version("from", &b.From)
@@ -38,9 +42,11 @@ func (b *InstanceDrain) walk(c *coder) {
 func (b *InstanceWeight) walk(c *coder) {
 	c.path("path", &b.Path)
 	number(c, "weight", &b.Weight, optional)
+
 	if c.Reading && b.Weight > MaxWeight {
 		c.Fail("weight", "%d is more than %d", b.Weight, MaxWeight)
 	}
+
 	c.Flag("reset", &b.Reset, omitempty)
 }
 
@@ -89,6 +95,7 @@ func (c *coder) busy(p **Busy) {
 		c.Null("busy")
 		return
 	}
+
 	c.Object("busy", optional, func() {
 		b := jsoncodec.New(&c.Coder, p)
 		c.path("path", &b.Path)
@@ -102,16 +109,20 @@ func (b *AgentGoodbye) walk(c *coder) { c.oneOf("reason", &b.Reason, Shutdown, R
 func (b *InstanceChanged) walk(c *coder) {
 	c.path("path", &b.Path)
 	c.state("status", &b.Status)
+
 	list(c, "imports", &b.Imports, required, func(i *Import) {
 		c.Text("prefix", &i.Prefix)
 		c.Text("app", &i.App)
 		c.path("path", &i.Path)
 		c.vars("vars", &i.Vars)
 	})
+
 	if c.Reading || b.Problem != nil {
 		c.Object("problem", optional, func() { c.problem(&b.Problem) })
 	}
+
 	c.Count("stateSeq", &b.StateSeq, required)
+
 	if c.Reading || b.Why.Kind != "" {
 		c.Object("why", optional, func() {
 			c.Text("kind", (*string)(&b.Why.Kind))
@@ -121,6 +132,7 @@ func (b *InstanceChanged) walk(c *coder) {
 			c.sentence("then", &b.Why.Then, &b.Why.ThenText)
 		})
 	}
+
 	c.Opt("outdated", &b.Outdated)
 	c.version("version", &b.Version)
 	number(c, "crashes", &b.Crashes, omitempty)
@@ -135,13 +147,16 @@ func (c *coder) problem(f **lifecycle.Failure) {
 	c.signed("exitCode", &p.ExitCode)
 	c.sentence("message", &p.Message, &p.Text)
 	c.Opt("kind", (*string)(&p.Kind))
+
 	if c.Reading {
 		p.InferKind()
 	}
+
 	if c.Reading || p.Tries > 0 {
 		number(c, "tries", &p.Tries, optional)
 		number(c, "most", &p.Most, optional)
 	}
+
 	c.Time("next", &p.Next, omitempty)
 	c.Flag("persistent", &p.Persistent, omitempty)
 	c.Opt("output", &p.Cause.Output)
@@ -158,9 +173,11 @@ func (b *RequestResult) walk(c *coder) {
 		string(Noop), string(Rejected), string(Failed), string(Cancelled))
 	c.sentence("reason", &b.Reason, &b.Text)
 	c.Flag("interrupted", &b.Interrupted, omitempty)
+
 	if c.Reading {
 		b.InferInterrupted()
 	}
+
 	c.signed("exitCode", &b.ExitCode)
 	c.millis("durationMs", &b.Took)
 }

@@ -15,13 +15,16 @@ func (b *ModelSet) walk(c *coder) {
 	number(c, "revision", &b.Revision, required)
 	number(c, "gen", &b.Gen, required)
 	c.Object("graph", required, func() { c.graph(&b.Graph) })
+
 	list(c, "ancestors", &b.Ancestors, optional, func(a *Ancestor) {
 		c.path("path", &a.Path)
 		c.Text("component", &a.Component)
 		c.Opt("address", &a.Address)
 		c.vars("exports", &a.Exports)
 	})
+
 	c.tree("root", &b.Root)
+
 	c.Object("externalExports", optional, func() { // the variables for other applications
 		c.Opt("prefix", &b.ExternalPrefix)
 		list(c, "variables", &b.ExternalExports, required, func(e *model.Export) {
@@ -29,19 +32,23 @@ func (b *ModelSet) walk(c *coder) {
 			c.Text("alias", &e.Alias)
 		})
 	})
+
 	c.Object("bindings", optional, func() {
 		if c.Reading {
 			for _, prefix := range c.Keys() {
 				b.Bindings = append(b.Bindings, Binding{Prefix: prefix})
 			}
 		}
+
 		for i := range b.Bindings {
 			c.Texts(b.Bindings[i].Prefix, &b.Bindings[i].Apps, optional)
 		}
+
 		if c.Reading {
 			slices.SortFunc(b.Bindings, func(x, y Binding) int { return strings.Compare(x.Prefix, y.Prefix) })
 		}
 	})
+
 	c.files("scripts", &b.Scripts, optional)
 	c.Flag("keepValues", &b.KeepValues, omitempty)
 	c.Flag("keepVersions", &b.KeepVersions, omitempty)
@@ -71,14 +78,17 @@ func (c *coder) tree(name string, root **model.Instance) {
 	list(c, "below", &rest, omitempty, func(b *below) {
 		c.path("parent", &b.parent)
 		c.Object("node", required, func() { c.node(&b.node, b.parent, maxNested, &rest) })
+
 		if !c.Reading || c.Err() != nil {
 			return
 		}
+
 		parent := model.Find([]*model.Instance{*root}, b.parent)
 		if parent == nil {
 			c.Fail("parent", "%q is not an instance of the tree", b.parent)
 			return
 		}
+
 		parent.Children = append(parent.Children, b.node)
 	})
 }
@@ -91,21 +101,26 @@ func (c *coder) node(p **model.Instance, parent string, generations int, rest *[
 	if c.Reading && strings.Contains(i.Name, "/") {
 		c.Fail("name", "%q contains a slash", i.Name)
 	}
+
 	c.Text("component", &i.Component)
 	c.Texts("channels", &i.Channels, omitempty)
 	jsoncodec.Map(&c.Coder, "data", &i.Data, omitempty, func(key string, value *string) {
 		c.String(key, value, optional)
 	})
+
 	list(c, "overrides", &i.Overrides, omitempty, func(o *model.Override) {
 		c.Text("name", &o.Name)
 		c.String("value", &o.Value, optional)
 	})
+
 	c.Opt("status", &i.State)
+
 	if c.Reading && i.State != "" {
 		if _, err := lifecycle.ParseState(i.State); err != nil {
 			c.Fail("status", "%q is not a state", i.State)
 		}
 	}
+
 	path := parent + "/" + i.Name
 	nested := i.Children
 	if generations == 1 && !c.Reading {
@@ -114,7 +129,9 @@ func (c *coder) node(p **model.Instance, parent string, generations int, rest *[
 		}
 		nested = nil
 	}
+
 	list(c, "children", &nested, optional, func(child **model.Instance) { c.node(child, path, generations-1, rest) })
+
 	if c.Reading {
 		i.Children = nested
 	}
@@ -130,6 +147,7 @@ func (c *coder) graph(g **model.Graph) {
 		facets = (*g).Facets()
 		policies = (*g).Policies()
 	}
+
 	list(c, "components", &components, required, func(p **model.Component) {
 		t := jsoncodec.New(&c.Coder, p)
 		c.Text("name", &t.Name)
@@ -138,6 +156,7 @@ func (c *coder) graph(g **model.Graph) {
 		c.refs("facets", &t.Facets)
 		c.refs("children", &t.Children)
 		c.exports(&t.Exports)
+
 		list(c, "imports", &t.Imports, omitempty, func(i *model.Import) {
 			c.Text("prefix", &i.Prefix)
 			c.Text("name", &i.Name)
@@ -145,6 +164,7 @@ func (c *coder) graph(g **model.Graph) {
 			c.Flag("external", &i.External, optional)
 		})
 	})
+
 	list(c, "facets", &facets, optional, func(p **model.Facet) {
 		t := jsoncodec.New(&c.Coder, p)
 		c.Text("name", &t.Name)
@@ -153,7 +173,9 @@ func (c *coder) graph(g **model.Graph) {
 		c.refs("children", &t.Children)
 		c.exports(&t.Exports)
 	})
+
 	c.policies(&policies)
+
 	if c.Reading && c.Err() == nil {
 		*g = model.NewGraph(components, facets).WithPolicies(policies)
 	}
@@ -183,12 +205,15 @@ func (c *coder) policies(set *map[string]model.Policy) {
 		c.Flag("image", &p.Image, omitempty)
 		c.Opt("earlyFor", &p.EarlyFor)
 		c.Opt("variables", (*string)(&p.Variables))
+
 		if !c.Reading {
 			return
 		}
+
 		if *set == nil {
 			*set = map[string]model.Policy{}
 		}
+
 		p.Retries = min(p.Retries, model.Unlimited)
 		(*set)[*component] = p
 	})
@@ -199,7 +224,9 @@ func (c *coder) refs(name string, l *[]model.Ref) {
 	for _, r := range *l {
 		names = append(names, r.Name)
 	}
+
 	c.Texts(name, &names, omitempty)
+
 	if c.Reading {
 		for _, s := range names {
 			*l = append(*l, model.Ref{Name: s})
@@ -230,6 +257,7 @@ func (c *coder) vars(name string, l *[]model.Variable) {
 				}
 			}
 		}
+
 		for i := range *l {
 			v := &(*l)[i]
 			if !c.Reading && slices.ContainsFunc((*l)[:i], func(o model.Variable) bool { return o.Name == v.Name }) {
@@ -237,6 +265,7 @@ func (c *coder) vars(name string, l *[]model.Variable) {
 			}
 			c.Maybe(v.Name, &v.Value.Set, &v.Value.Text)
 		}
+
 		if c.Reading {
 			slices.SortFunc(*l, func(x, y model.Variable) int { return strings.Compare(x.Name, y.Name) })
 		}

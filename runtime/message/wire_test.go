@@ -251,13 +251,16 @@ func TestRoundTrip(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			back, err := Decode(data)
 			if err != nil {
 				t.Fatalf("%v\n%s", err, data)
 			}
+
 			if diff := cmp.Diff(e, back, graphs); diff != "" {
 				t.Errorf("%s changed on the way:\n%s", b.Type(), diff)
 			}
+
 			again, err := Encode(back)
 			if err != nil || !bytes.Equal(data, again) {
 				t.Errorf("written twice: %s\n%s\n%v", data, again, err)
@@ -277,6 +280,7 @@ func TestWireForm(t *testing.T) {
 		all.Write(data)
 		all.WriteByte('\n')
 	}
+
 	golden.Equal(t, "wire.jsonl", all.Bytes())
 }
 
@@ -286,12 +290,14 @@ func TestRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	swap := func(old, repl string) string {
 		if !strings.Contains(string(good), old) {
 			t.Fatalf("%s is not in %s", old, good)
 		}
 		return strings.Replace(string(good), old, repl, 1)
 	}
+
 	tests := []struct {
 		name, data string
 		reason     error
@@ -327,6 +333,7 @@ func TestRefused(t *testing.T) {
 		{"negative number", swap(`"gen":1`, `"gen":-1`), ErrSchema, "body.gen"},
 		{"no body", swap(`"body":`, `"bodies":`), ErrSchema, "body: is missing"},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := Decode([]byte(test.data))
@@ -346,6 +353,7 @@ func TestRefusedBodies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	tests := [][3]string{
 		{"DEPLOYED_STARTED", "UNRESOLVED", "body.status: UNRESOLVED cannot be requested"},
 		{"DEPLOYED_STARTED", "RUNNING", `body.status: "RUNNING" is not a state`},
@@ -358,6 +366,7 @@ func TestRefusedBodies(t *testing.T) {
 		{`"size":2`, `"size":3`, "2 bytes, not 3"},
 		{"IyE=", "IyE", "base64"},
 	}
+
 	for _, test := range tests {
 		if _, err := Decode(bytes.Replace(data, []byte(test[0]), []byte(test[1]), 1)); err == nil ||
 			!strings.Contains(err.Error(), test[2]) {
@@ -372,12 +381,14 @@ func TestTolerated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	text := strings.Replace(string(data), "DEPLOYED_STARTED", "deployed_Started", 1)
 	text = strings.Replace(text, `"body":{`, `"later":[1,{"x":null}],"body":{"PATH":"/b","new":{"deep":[]},`, 1)
 	e, err := Decode([]byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if b := e.Body.(*InstanceRequest); b.Status != lifecycle.DeployedStarted || b.Path != "/a" {
 		t.Errorf("read %+v", b)
 	}
@@ -398,20 +409,24 @@ func TestEncodeRefuses(t *testing.T) {
 		},
 		{strange{}, ErrUnknownType},
 	}
+
 	for _, test := range tests {
 		if _, err := Encode(wrapped(test.body)); !errors.Is(err, test.reason) {
 			t.Errorf("%T: %v, want %v", test.body, err, test.reason)
 		}
 	}
+
 	big := wrapped(&Ping{Nonce: "1", Text: strings.Repeat("x", MaxBytes)})
 	c := Codec{MaxBytes: 2 * MaxBytes}
 	data, err := c.Encode(big)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := c.Decode(data); err != nil {
 		t.Error(err)
 	}
+
 	if (Codec{MaxBytes: 1 << 30}).limit() != HardMaxBytes {
 		t.Error("MS-50: a setting goes beyond the hard maximum")
 	}
@@ -429,7 +444,9 @@ func FuzzDecode(f *testing.F) {
 		}
 		f.Add(data)
 	}
+
 	f.Add([]byte(`{"v":1,"x":"\ud83d\ude00","y":[1e5,-0.5,true,null]}`))
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		e, err := Decode(data)
 		if err != nil {
@@ -439,14 +456,17 @@ func FuzzDecode(f *testing.F) {
 			}
 			return
 		}
+
 		once, err := Codec{MaxBytes: HardMaxBytes}.Encode(e)
 		if err != nil {
 			t.Fatalf("what was read cannot be written: %v", err)
 		}
+
 		back, err := Codec{MaxBytes: HardMaxBytes}.Decode(once)
 		if err != nil {
 			t.Fatalf("what was written cannot be read: %v\n%s", err, once)
 		}
+
 		twice, err := Codec{MaxBytes: HardMaxBytes}.Encode(back)
 		if err != nil || !bytes.Equal(once, twice) {
 			t.Fatalf("not stable:\n%s\n%s\n%v", once, twice, err)
@@ -481,8 +501,10 @@ func BenchmarkDecode(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
+
 			b.ReportAllocs()
 			b.SetBytes(int64(len(data)))
+
 			for b.Loop() {
 				if _, err := Decode(data); err != nil {
 					b.Fatal(err)

@@ -40,6 +40,7 @@ func (b *LogsGather) walk(c *coder) {
 
 func (b *MessagingSwitch) walk(c *coder) {
 	c.Text("type", &b.Kind)
+
 	jsoncodec.Map(&c.Coder, "settings", &b.Settings, required, func(key string, value *string) {
 		set := true
 		c.Maybe(key, &set, value)
@@ -47,6 +48,7 @@ func (b *MessagingSwitch) walk(c *coder) {
 			c.Fail(key, "has no name or no value")
 		}
 	})
+
 	c.Time("deadline", &b.Deadline, required)
 }
 
@@ -57,10 +59,13 @@ func (c *coder) files(name string, l *[]File, n jsoncodec.Need) {
 		c.digest("sha256", &f.SHA256)
 		number(c, "size", &f.Size, required)
 		c.Text("mode", &f.Mode)
+
 		if c.Reading && !IsMode(f.Mode) {
 			c.Fail("mode", "%q is not one of 0644, 0755, other permissions, link, pack", f.Mode)
 		}
+
 		c.Bytes("data", &f.Data, omitempty)
+
 		if c.Reading && f.Data != nil && int64(len(f.Data)) != f.Size {
 			c.Fail("data", "has %d bytes, not %d", len(f.Data), f.Size)
 		}
@@ -95,12 +100,15 @@ func (b *BlobWant) walk(c *coder) {
 	c.Texts("items", &b.Items, required)
 	number(c, "offset", &b.Offset, omitempty)
 	number(c, "length", &b.Length, omitempty)
+
 	if !c.Reading {
 		return
 	}
+
 	if len(b.Items) > MaxFiles {
 		c.Fail("items", "has %d entries, the limit is %d", len(b.Items), MaxFiles)
 	}
+
 	for _, item := range b.Items {
 		if !IsSHA256(item) {
 			c.Fail("items", "%q is not a SHA-256 digest", item)
@@ -138,14 +146,18 @@ func (b *ProbeReport) walk(c *coder) {
 func (c *coder) chunk(offset, total *int64, data *[]byte) {
 	number(c, "offset", offset, required)
 	number(c, "total", total, required)
+
 	if len(*data) > MaxChunk {
 		c.Refuse(errChunk)
 		return
 	}
+
 	c.Bytes("data", data, required)
+
 	if !c.Reading {
 		return
 	}
+
 	end := *offset + int64(len(*data))
 	switch {
 	case len(*data) == 0:
@@ -174,11 +186,13 @@ func BadName(name string) string {
 	case strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r == 0x7f }):
 		return "contains a control character"
 	}
+
 	for part := range strings.SplitSeq(name, "/") {
 		if part == "" || part == "." || part == ".." {
 			return "contains an empty part, . or .."
 		}
 	}
+
 	return ""
 }
 

@@ -21,19 +21,24 @@ var Kinds = phrase.Standard.With(phrase.Kinds{
 			return op, err == nil
 		}, lifecycle.Operation.String),
 	"templateid": {
-		Placeholder: "TEMPLATE", Expected: "a template is needed here, like Shop - 1.0", Blanks: true,
+		Placeholder: "TEMPLATE",
+		Expected:    "a template is needed here, like Shop - 1.0",
+		Blanks:      true,
 		Read: func(v reflect.Value, text string) bool {
 			id := TemplateID{Name: text}
 			if i := strings.LastIndex(text, " - "); i > 0 {
 				id = TemplateID{Name: text[:i], Version: text[i+3:]}
 			}
+
 			v.Set(reflect.ValueOf(id))
 			return true
 		},
 		Write: func(v reflect.Value) string { return v.Interface().(TemplateID).String() },
 	},
 	"names": {
-		Placeholder: "NAME, NAME", Expected: "names of applications are needed here, separated by commas", Blanks: true,
+		Placeholder: "NAME, NAME",
+		Expected:    "names of applications are needed here, separated by commas",
+		Blanks:      true,
 		Read: func(v reflect.Value, text string) bool {
 			names := strings.Split(text, ",")
 			for i, n := range names {
@@ -42,6 +47,7 @@ var Kinds = phrase.Standard.With(phrase.Kinds{
 					return false
 				}
 			}
+
 			v.Set(reflect.ValueOf(names))
 			return true
 		},
@@ -59,7 +65,9 @@ var Kinds = phrase.Standard.With(phrase.Kinds{
 		Write: func(v reflect.Value) string { return writeParameters(v.Interface().(map[string]string)) },
 	},
 	"element": {
-		Placeholder: "ELEMENT", Expected: "write the path of an instance, @COMPONENT, or default", Blanks: true,
+		Placeholder: "ELEMENT",
+		Expected:    "write the path of an instance, @COMPONENT, or default",
+		Blanks:      true,
 		Read: func(v reflect.Value, text string) bool {
 			v.SetString(strings.TrimPrefix(text, "default"))
 			return text == "default" || strings.HasPrefix(text, "/") || strings.HasPrefix(text, "@")
@@ -88,10 +96,12 @@ func writeParameters(given map[string]string) string {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		list = append(list, name+"="+given[name])
 	}
+
 	text := strings.Join(list, ", ")
 	if strings.Contains(text, " with ") || !maps.Equal(command.ParseParameters(text), given) {
 		return ""
 	}
+
 	return text
 }
 
@@ -106,10 +116,12 @@ func readInstance(op *Add, text string) bool {
 		path = strings.TrimSpace(text[:i])
 		component = strings.TrimSpace(text[i+4:])
 	}
+
 	i := strings.LastIndexByte(path, '/')
 	if component == "" || i < 0 || i == len(path)-1 || path[0] != '/' || strings.Contains(path, "//") {
 		return false
 	}
+
 	*op = Add{Parent: path[:i], Instance: &model.Instance{Name: path[i+1:], Component: component}}
 	return true
 }

@@ -53,8 +53,9 @@ func forms() []phrase.Form {
 			Does:  "the same, without draining or stopping first",
 		},
 		{
-			Text: "undeploy software [{Path}]", Value: UndeployAll{Software: true},
-			Does: "undeploy the software on machines, and keep the machines",
+			Text:  "undeploy software [{Path}]",
+			Value: UndeployAll{Software: true},
+			Does:  "undeploy the software on machines, and keep the machines",
 		},
 		{
 			Text:  "request {State} {Path}",
@@ -92,8 +93,9 @@ func forms() []phrase.Form {
 		{Text: "load template {ID}", Value: LoadTemplate{}, WriteOnly: true},
 		{Text: "delete template {ID}", Value: DeleteTemplate{}, Does: "delete a template that no application uses"},
 		{
-			Text: "delete template {ID} with targets", Value: DeleteTemplate{Targets: true},
-			Does: "the same, with the targets that only it uses",
+			Text:  "delete template {ID} with targets",
+			Value: DeleteTemplate{Targets: true},
+			Does:  "the same, with the targets that only it uses",
 		},
 
 		{Text: "define target {:target}", Value: SetTarget{}, WriteOnly: true},
@@ -104,12 +106,14 @@ func forms() []phrase.Form {
 			Does:  "the same, with its associations",
 		},
 		{
-			Text: "associate {Element:element} with {Target:word}", Value: Associate{},
-			Does: "choose the target of an instance, of a @COMPONENT, or by default",
+			Text:  "associate {Element:element} with {Target:word}",
+			Value: Associate{},
+			Does:  "choose the target of an instance, of a @COMPONENT, or by default",
 		},
 		{
-			Text: "associate {Element:element} with {Target:word} in {Template}", Value: Associate{},
-			Does: "the same for new applications of a template",
+			Text:  "associate {Element:element} with {Target:word} in {Template}",
+			Value: Associate{},
+			Does:  "the same for new applications of a template",
 		},
 		{Text: "dissociate {Element:element}", Value: Associate{}, Does: "end such a choice"},
 		{Text: "dissociate {Element:element} in {Template}", Value: Associate{}, Does: "the same for a template"},
@@ -198,8 +202,9 @@ func formsOfRules() []phrase.Form {
 		{Text: "freeze rules", Value: SetRule{Do: Freeze}, Does: "no rule runs"},
 		{Text: "thaw rules", Value: SetRule{Do: Thaw}, Does: "rules run again"},
 		{
-			Text: "hold rules", Value: SetRule{Do: Hold},
-			Does: "no rule adds, removes or repairs instances, as during a push; for 30 minutes at most",
+			Text:  "hold rules",
+			Value: SetRule{Do: Hold},
+			Does:  "no rule adds, removes or repairs instances, as during a push; for 30 minutes at most",
 		},
 		{Text: "release rules", Value: SetRule{Do: Release}, Does: "they do again as soon as all instances are stable"},
 		{
@@ -213,8 +218,9 @@ func formsOfRules() []phrase.Form {
 			Does:  "let a schedule, or all schedules, run again from now on",
 		},
 		{
-			Text: "allow {Machines:int} machines of rules", Value: SetLimits{Limited: true},
-			Does: "limit how many machines rules may create, of all applications together",
+			Text:  "allow {Machines:int} machines of rules",
+			Value: SetLimits{Limited: true},
+			Does:  "limit how many machines rules may create, of all applications together",
 		},
 		{Text: "allow all machines of rules", Value: SetLimits{}, Does: "end that limit"},
 	}

@@ -67,6 +67,7 @@ func TestReadAndWords(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(op, tt.want) {
 			t.Errorf("%s: got %#v, %v", tt.line, op, err)
 		}
+
 		if got := Words(tt.want); got != tt.line {
 			t.Errorf("%s: written as %q", tt.line, got)
 		}
@@ -109,27 +110,33 @@ func TestEveryOperationIsInTheTable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	known := map[string]bool{}
 	for _, f := range slices.Concat(forms(), formsOfAgents(), formsOfRollouts(), formsOfRules()) {
 		known[reflect.TypeOf(f.Value).Name()] = true
 	}
+
 	found := 0
 	for _, name := range files {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, d := range file.Decls {
 			f, ok := d.(*ast.FuncDecl)
 			if !ok || f.Recv == nil || f.Name.Name != "op" {
 				continue
 			}
+
 			found++
+
 			if of := f.Recv.List[0].Type.(*ast.Ident).Name; !known[of] {
 				t.Errorf("%s is not in the table", of)
 			}
 		}
 	}
+
 	if found < 26 {
 		t.Errorf("found %d operations", found)
 	}
@@ -140,11 +147,13 @@ func FuzzRead(f *testing.F) {
 	for _, tt := range lines {
 		f.Add(tt.line)
 	}
+
 	f.Fuzz(func(t *testing.T, line string) {
 		op, err := Read(line)
 		if err != nil {
 			return
 		}
+
 		words := Words(op)
 		if again, err := Read(words); err != nil || !reflect.DeepEqual(again, op) {
 			t.Errorf("%q is %#v, written as %q, which is %#v, %v", line, op, words, again, err)

@@ -30,17 +30,20 @@ type Conn struct {
 // Open waits for the agent at the other end of a stream, which then belongs to the Conn. It closes it after an error.
 func Open(ctx context.Context, stream io.ReadWriteCloser) (*Conn, error) {
 	defer context.AfterFunc(ctx, func() { _ = stream.Close() })()
+
 	in := bufio.NewReader(stream)
 	if line, err := in.ReadString('\n'); line != greeting {
 		_ = stream.Close() // nothing was written
 		return nil, cmp.Or(ctx.Err(), err, ErrOlderAgent)
 	}
+
 	c := &Conn{stream: stream, done: make(chan struct{}), out: bufio.NewWriterSize(stream, bufferSize)}
 	go func() {
 		c.err = i18n.Errorf("%w: %w", ErrClosed, c.receive(in))
 		_ = stream.Close() // it may be closed already
 		close(c.done)
 	}()
+
 	return c, nil
 }
 
@@ -52,6 +55,7 @@ func (c *Conn) receive(in *bufio.Reader) error {
 		} else if r.Undone {
 			return ErrReset
 		}
+
 		if caller, waits := c.waiting.LoadAndDelete(r.ID); waits {
 			caller.(chan response) <- r
 		}
@@ -83,10 +87,12 @@ func (c *Conn) call(ctx context.Context, r request, files ...File) (response, er
 	if err := ctx.Err(); err != nil {
 		return response{}, err
 	}
+
 	answer := make(chan response, 1)
 	r.ID = c.lastID.Add(1)
 	c.waiting.Store(r.ID, answer)
 	defer c.waiting.Delete(r.ID)
+
 	unread := c.send(ctx, r, files)
 	select {
 	case got := <-answer:
@@ -106,9 +112,11 @@ func (c *Conn) call(ctx context.Context, r request, files ...File) (response, er
 func (c *Conn) send(ctx context.Context, r request, files []File) (unread error) {
 	c.sending.Lock()
 	defer c.sending.Unlock()
+
 	if len(files) > 0 { // a paused container reads nothing
 		defer context.AfterFunc(ctx, func() { _ = c.stream.Close() })()
 	}
+
 	for _, removals := range []bool{true, false} {
 		for _, f := range files {
 			if (f.Kind == Removed) == removals && c.Err() == nil {
@@ -116,9 +124,11 @@ func (c *Conn) send(ctx context.Context, r request, files []File) (unread error)
 			}
 		}
 	}
+
 	if cmp.Or(writeLine(c.out, r), c.out.Flush()) != nil {
 		_ = c.stream.Close()
 	}
+
 	return unread
 }
 
@@ -126,12 +136,14 @@ func (c *Conn) sendFile(f File) (err error) {
 	if !utf8.ValidString(f.Path) || !utf8.ValidString(f.Target) {
 		return i18n.Errorf("the name %q is not valid UTF-8", f.Path)
 	}
+
 	if f.Kind == Regular && f.Source != "" {
 		f.Content, err = os.ReadFile(f.Source)
 		if err != nil {
 			return err
 		}
 	}
+
 	_ = writeLine(c.out, request{Op: opFile, File: f, Size: int64(len(f.Content))}) // Flush returns the error
 	_, _ = c.out.Write(f.Content)
 	return nil

@@ -57,12 +57,15 @@ type session struct {
 func (s *Server) Serve(ctx context.Context, stream net.Conn) {
 	c := &session{Server: s, stream: stream}
 	defer c.calls.Wait()
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	context.AfterFunc(ctx, func() { _ = stream.Close() })
 	_, err := io.WriteString(stream, greeting)
 	s.sessions.Store(c, nil)
 	defer s.sessions.Delete(c)
+
 	for in := bufio.NewReaderSize(stream, bufferSize); err == nil; {
 		var r request
 		if err = readLine(in, &r); err == nil {
@@ -71,6 +74,7 @@ func (s *Server) Serve(ctx context.Context, stream net.Conn) {
 			_, err = io.Copy(io.Discard, content)
 		}
 	}
+
 	_, _ = c.endBatch() // the client has left
 	c.endHold()
 }
@@ -90,6 +94,7 @@ func (s *Server) reset(folder string, by *session) (bool, error) {
 			_ = other.stream.Close()
 		}
 	}
+
 	return changed, err
 }
 
@@ -104,21 +109,28 @@ func (c *session) take(ctx context.Context, r request, content io.Reader) {
 		}
 		c.batch.Add(r.File, content, r.Size)
 		return
+
 	case opCancel:
 		c.cancel(r.ID)
 		return
+
 	case opApply:
 		answer.Result, err = c.endBatch()
+
 	case opReset:
 		answer.Changed, err = c.reset("/", c)
+
 	case opCopied:
 		answer.Paths = c.Files.Copied()
+
 	case opHold:
 		if c.release == nil {
 			c.release, err = c.Processes.Hold(ctx)
 		}
+
 	case opRelease:
 		c.endHold()
+
 	default:
 		ctx, cancel := context.WithCancel(ctx)
 		c.cancels.Store(r.ID, cancel)
@@ -128,11 +140,13 @@ func (c *session) take(ctx context.Context, r request, content io.Reader) {
 		})
 		return
 	}
+
 	c.reply(answer, err)
 }
 
 func (c *session) call(ctx context.Context, r request) (answer response, err error) {
 	answer.ID = r.ID
+
 	switch r.Op {
 	case opPrograms:
 		answer.Programs, err = c.Processes.Programs(ctx)
@@ -145,6 +159,7 @@ func (c *session) call(ctx context.Context, r request) (answer response, err err
 	default:
 		err = ErrOlderAgent
 	}
+
 	return answer, cmp.Or(err, ctx.Err())
 }
 

@@ -22,9 +22,11 @@ func architecture(components, instances string) plan.Want {
 			tree = append(tree, machine+i)
 		}
 	}
+
 	g := fsmtest.Graph(strings.Split("VM target; DB < VM exports ip; Balancer < VM imports Web.*; "+components,
 		"; ")...)
 	app := &model.Application{Graph: g, Instances: fsmtest.Tree(tree...)}
+
 	return withLines(plan.Want{App: app, Start: true, Resume: true}, "at least 1 Web")
 }
 
@@ -54,6 +56,7 @@ func TestChangesOfArchitecture(t *testing.T) {
 		b := fsmtest.New(old.App)
 		b.Do(manager.DeployAndStart{})
 		settle(b)
+
 		for _, w := range []plan.Want{architecture(c[1], c[2]), back(old)} {
 			b.Changes = nil
 			p := plan.Make(w, have(b, nil))
@@ -67,5 +70,6 @@ func TestChangesOfArchitecture(t *testing.T) {
 			}
 		}
 	}
+
 	golden.Equal(t, "architecture.golden", []byte(text.String()))
 }

@@ -38,11 +38,13 @@ func (m *planner) predecessors(n added) (numbers []int) {
 	if len(m.gone) == 0 || (bindings(m.want.App.Graph, n.decl) == nil && m.chosenPorts(n.decl) == nil) {
 		return nil
 	}
+
 	for _, g := range m.gone {
 		if m.succeeds(n, g) || m.takesPort(n, g) {
 			numbers = append(numbers, m.removed[g.path])
 		}
 	}
+
 	return numbers
 }
 
@@ -62,6 +64,7 @@ func (m *planner) succeeds(n added, g gone) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -80,15 +83,18 @@ func (m *planner) findReruns() {
 	if len(m.new)+len(m.revalued) == 0 {
 		return
 	}
+
 	g := m.want.App.Graph
 	for path, i := range model.Walk(m.have.Instances) {
 		if !g.Policy(i.Component).Job || m.isRemoved(path) {
 			continue
 		}
+
 		// A stopped one may be left by an interrupted plan.
 		if s := m.state[path]; s != lifecycle.DeployedStarted && !(s == lifecycle.DeployedStopped && m.want.Resume) {
 			continue
 		}
+
 		if r, found := m.rerunOf(path, i.Component); found {
 			m.reruns = append(m.reruns, r)
 			m.upgraded[path] = true
@@ -121,12 +127,14 @@ func (m *planner) rerunOf(path, component string) (r rerun, found bool) {
 			!slices.ContainsFunc(slices.Concat(from, to), func(e exporter) bool { return e.binding }) {
 			continue
 		}
+
 		r.reason = cmp.Or(r.reason, i18n.Textf("it gets %s from %s instead of %s",
 			need.Prefix, to[0].path, from[0].path))
 		r.path = path
 		r.from = append(r.from, from...)
 		r.to = append(r.to, to...)
 	}
+
 	return r, r.path != ""
 }
 
@@ -141,21 +149,27 @@ func (m *planner) exporters(importer, component, prefix string) (before, after [
 		}
 		return append(list, exporter{path, i.Component, consumers != nil})
 	}
+
 	for path, i := range model.Walk(m.have.Instances) {
 		before = add(before, m.have.Graph, path, i)
+
 		if m.isRemoved(path) {
 			continue
 		}
+
 		if at := slices.IndexFunc(m.revalued, func(r revalued) bool { return r.path == path }); at >= 0 {
 			i = m.revalued[at].decl
 		}
+
 		after = add(after, m.want.App.Graph, path, i)
 	}
+
 	for _, n := range m.new {
 		for path, i := range model.Walk([]*model.Instance{n.decl}) {
 			after = add(after, m.want.App.Graph, n.parent+path, i)
 		}
 	}
+
 	return before, after
 }
 
@@ -185,6 +199,7 @@ func (m *planner) startJobs() {
 				s.Gate = true
 			}
 		}
+
 		m.start(r.path, i18n.Textf("%s, so it runs again", r.reason), after...)
 	}
 }

@@ -30,10 +30,12 @@ func (c *Conflict) Headline() i18n.Text {
 	if c.Lines == nil {
 		return "the search for a rollout gave up"
 	}
+
 	cited := make([]string, len(c.Lines))
 	for k, l := range c.Lines {
 		cited[k] = l.Cite()
 	}
+
 	return i18n.Textf("no rollout keeps %s", i18n.Join(" and ", i18n.RawAll(cited)...))
 }
 
@@ -57,6 +59,7 @@ func (o *orderer) conflict(result search.Result) *Conflict {
 			}
 		}
 	}
+
 	if c.Lines == nil {
 		changing := slices.DeleteFunc(slices.Clone(o.groups), func(g *group) bool { return g.Change == search.Keep })
 		c.Reasons = []i18n.Text{
@@ -65,6 +68,7 @@ func (o *orderer) conflict(result search.Result) *Conflict {
 			"release fewer components at a time, or let fewer of them share a line",
 		}
 	}
+
 	return c
 }
 
@@ -78,25 +82,32 @@ func (o *orderer) reasons(obstacle search.Obstacle) []i18n.Text {
 		rollout.NeverWith:    i18n.Textf("%s and %s would run together", l.Subject, l.Other),
 		rollout.NeverWithout: i18n.Textf("%s would run without %s", l.Subject, l.Other),
 	}[l.Kind]
+
 	if l.Kind == rollout.AtLeast && count.Serving == 0 {
 		effect = i18n.Textf("no %s would serve", l.Subject)
 	}
+
 	if obstacle.AtEnd {
 		return []i18n.Text{i18n.Textf("after the change, %s", effect)}
 	}
+
 	move := obstacle.Move
 	if move == nil {
 		return []i18n.Text{i18n.Textf("%s can only run while %s serves", l.Subject, l.Other)}
 	}
+
 	g := o.groups[move.Group]
 	u := g.units[move.From]
+
 	if move.Up {
 		return []i18n.Text{i18n.Textf("if %s started with the new files, %s", u.after[0].path, effect)}
 	}
+
 	cause := i18n.Textf("%s has changed and must stop", u.top().path)
 	if g.Change == search.Remove {
 		cause = i18n.Textf("%s is removed", u.top().path)
 	}
+
 	effect = i18n.Textf("then %s", effect)
 	for _, a := range move.Stops {
 		if m := o.members[a.Member]; m.group != g && o.matches(m.example(), l.Subject) {
@@ -107,6 +118,7 @@ func (o *orderer) reasons(obstacle search.Obstacle) []i18n.Text {
 			effect = i18n.Textf(format, u.top().decl.Component, m.example().decl.Component)
 		}
 	}
+
 	return append([]i18n.Text{cause, effect}, o.notServing(l.Subject)...)
 }
 
@@ -120,9 +132,11 @@ func (o *orderer) notServing(s rollout.Subject) []i18n.Text {
 			}
 		}
 	}
+
 	if paths == nil {
 		return nil
 	}
+
 	return []i18n.Text{i18n.Textf("not serving now: %s", someInstances(paths))}
 }
 
@@ -135,15 +149,18 @@ func (o *orderer) irreversible(parts []part) (job string, line *rollout.Line) {
 		}
 		return s.Age == rollout.Old && o.before[s] > 0
 	}
+
 	for _, p := range parts {
 		if !o.graphOf(p).Policy(p.decl.Component).Job || !o.changing[p.decl.Component] {
 			continue
 		}
+
 		isJob := func(s rollout.Subject) bool { return slices.Contains(o.typesOf(p.decl.Component), s.Type) }
 		excludes := func(job, other rollout.Subject) bool {
 			return isJob(job) &&
 				job.Age != rollout.Old && previous(other)
 		}
+
 		for _, l := range o.problem.Lines {
 			l = o.written(l)
 			if (l.Kind == rollout.NeverWith && (excludes(l.Subject, l.Other) || excludes(l.Other, l.Subject))) ||
@@ -153,6 +170,7 @@ func (o *orderer) irreversible(parts []part) (job string, line *rollout.Line) {
 			}
 		}
 	}
+
 	return "", nil
 }
 
@@ -161,6 +179,7 @@ func (o *orderer) noWayBack() *Conflict {
 	if !o.want.Back {
 		return nil
 	}
+
 	var ran []part
 	for _, u := range o.units {
 		for _, p := range slices.Concat(u.before, u.after) {
@@ -169,10 +188,12 @@ func (o *orderer) noWayBack() *Conflict {
 			}
 		}
 	}
+
 	job, l := o.irreversible(ran)
 	if l == nil {
 		return nil
 	}
+
 	return &Conflict{Lines: []rollout.Line{*l}, final: true, Reasons: []i18n.Text{
 		i18n.Textf("the job %s has run with the later release, and nothing undoes a job", job),
 		"push a corrected release; or restore the data, then push the former files",
@@ -184,14 +205,17 @@ func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes 
 	if c.final {
 		return nil
 	}
+
 	try := func(text i18n.Text, lines []rollout.Line) {
 		if p := ordered(want, have, lines); p.Conflict == nil {
 			fixes = append(fixes, Fix{Text: text, Plan: p})
 		}
 	}
+
 	without := func(l rollout.Line) []rollout.Line {
 		return slices.DeleteFunc(slices.Clone(lines), func(other rollout.Line) bool { return other.Number == l.Number })
 	}
+
 	const maxEdits = 4
 	editable := c.Lines[:min(maxEdits, len(c.Lines))]
 	command := "push --at-once"
@@ -199,21 +223,25 @@ func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes 
 		editable = nil
 		command = "back --at-once"
 	}
+
 	for _, l := range editable {
 		surged := func(other rollout.Line) bool { return isSurge(other) && other.Subject == l.Subject }
 		if l.Kind == rollout.AtLeast && !slices.ContainsFunc(lines, surged) {
 			surge := rollout.Line{File: l.File, Kind: rollout.Surge, Subject: l.Subject, Amount: rollout.Amount{N: 1}}
 			try(i18n.Textf(`add the line "%s"`, surge), append(slices.Clone(lines), surge))
 		}
+
 		if at := slices.IndexFunc(lines, surged); l.Kind == rollout.AtMost && at >= 0 {
 			try(i18n.Textf("remove the line %s", lines[at].Cite()), without(lines[at]))
 		}
+
 		looser := l
 		looser.Amount.N += map[rollout.Kind]int{rollout.AtLeast: -1, rollout.AtMost: 1}[l.Kind]
 		if looser.Amount.N > 0 && !l.Amount.Percent {
 			try(i18n.Textf(`change line %d to "%s"`, l.Number, looser), append(without(l), looser))
 		}
 	}
+
 	if !want.AtOnce {
 		want.AtOnce = true
 		if p := ordered(want, have, lines); p.Conflict == nil {
@@ -221,10 +249,12 @@ func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes 
 		}
 		want.AtOnce = false
 	}
+
 	for _, l := range editable {
 		if fixes == nil {
 			try(i18n.Textf("remove the line %s", l.Cite()), without(l))
 		}
 	}
+
 	return fixes
 }

@@ -26,15 +26,19 @@ func asNamed(files, have []*model.Instance) []*model.Instance {
 		if there[i.Name] != nil {
 			continue
 		}
+
 		for _, name := range otherNames(i) {
 			old := there[name]
+
 			// Without a count, the instance can only be the first copy of one that had a count. Otherwise the equal
 			// name is a coincidence.
 			if old != nil && (i.Count > 0 || old.Count > 1) && old.Component == i.Component && taken[name] == nil {
 				if named == nil {
 					named = append(named, files...)
 				}
+
 				same := *i
+
 				// if it is replaced, it still is a copy
 				same.Name = name
 				same.Count = max(i.Count, old.Count)
@@ -44,9 +48,11 @@ func asNamed(files, have []*model.Instance) []*model.Instance {
 			}
 		}
 	}
+
 	if named == nil {
 		return files
 	}
+
 	return named
 }
 
@@ -60,6 +66,7 @@ func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[strin
 		i := &model.Instance{Name: s.Path[len(above)+1:], Component: s.Component, Count: 2}
 		children[above] = append(children[above], i)
 	}
+
 	renamed := map[string]string{}
 	var visit func(inFiles, inRun string, list []*model.Instance)
 	visit = func(inFiles, inRun string, list []*model.Instance) {
@@ -67,15 +74,19 @@ func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[strin
 		for k, i := range asNamed(list, children[inRun]) {
 			file := inFiles + "/" + list[k].Name
 			run := inRun + "/" + i.Name
+
 			if there[i.Name] == nil {
 				continue
 			}
+
 			if file != run {
 				renamed[file] = run
 			}
+
 			visit(file, run, i.Children)
 		}
 	}
+
 	visit("", "", files)
 	return renamed
 }
@@ -86,6 +97,7 @@ func AsDeployed(files []*model.Instance, statuses []manager.Status) []*model.Ins
 	if len(renamed) == 0 {
 		return files
 	}
+
 	var rename func(above string, list []*model.Instance) []*model.Instance
 	rename = func(above string, list []*model.Instance) (named []*model.Instance) {
 		for _, i := range list {
@@ -97,8 +109,10 @@ func AsDeployed(files []*model.Instance, statuses []manager.Status) []*model.Ins
 			same.Children = rename(inFiles, i.Children)
 			named = append(named, &same)
 		}
+
 		return named
 	}
+
 	return rename("", files)
 }
 
@@ -108,11 +122,13 @@ func CopyNotes(app *model.Application, statuses []manager.Status) (notes []planl
 	if len(app.Scripts) == 0 {
 		return nil
 	}
+
 	renamed := RenamedCopies(app.Instances, statuses)
 	for _, file := range slices.Sorted(maps.Keys(renamed)) {
 		if renamed[model.Parent(file)] != "" {
 			continue // the note of its parent covers it
 		}
+
 		named := regexp.MustCompile(`(?m)^[^#\n]*[\s"=(,]` + regexp.QuoteMeta(file) + `(?:$|[\s"/),;])`)
 		for _, s := range app.Scripts {
 			if !strings.HasSuffix(s.Name, ".measures") && named.MatchString(s.Text) {
@@ -122,6 +138,7 @@ func CopyNotes(app *model.Application, statuses []manager.Status) (notes []planl
 			}
 		}
 	}
+
 	return notes
 }
 
@@ -138,13 +155,16 @@ func otherNames(i *model.Instance) []string {
 		base = i.Name[:at]
 		number = n
 	}
+
 	var names []string
 	if number == 1 {
 		names = append(names, base)
 	}
+
 	for width := len(strconv.Itoa(number)); width <= maxDigits; width++ {
 		names = append(names, fmt.Sprintf("%s%0*d", base, width, number))
 	}
+
 	return names
 }
 
@@ -154,9 +174,11 @@ func (m *planner) originalOf(path string, i *model.Instance, files map[string]*m
 	if s == nil || s.CopyOf == "" {
 		return nil
 	}
+
 	if original := files[s.CopyOf[1:]]; original != nil && original.Component == i.Component {
 		return original
 	}
+
 	return nil
 }
 
@@ -170,6 +192,7 @@ func asCopy(original, old *model.Instance) *model.Instance {
 		Overrides: original.Overrides,
 		Data:      old.Data,
 	}
+
 	there := byName(old.Children)
 	for _, child := range original.Children {
 		was := there[child.Name]
@@ -178,6 +201,7 @@ func asCopy(original, old *model.Instance) *model.Instance {
 		}
 		c.Children = append(c.Children, asCopy(child, was))
 	}
+
 	return c
 }
 
@@ -194,6 +218,7 @@ func adopted(old, now *model.Instance) *model.Instance {
 	if old.Data[manager.ByRule] == "" || now.Data[manager.ByRule] != "" {
 		return old
 	}
+
 	const application = "application.name" // the loader gives it to roots
 	same := *old
 	same.Data = maps.Clone(old.Data)
@@ -201,5 +226,6 @@ func adopted(old, now *model.Instance) *model.Instance {
 	if name, ok := now.Data[application]; ok {
 		same.Data[application] = name
 	}
+
 	return &same
 }

@@ -19,6 +19,7 @@ func tier(count int) []*model.Instance {
 	if count == 1 {
 		return []*model.Instance{{Name: "web", Component: "VM", Count: 1}}
 	}
+
 	var all []*model.Instance
 	for n := range count {
 		all = append(all, &model.Instance{
@@ -27,6 +28,7 @@ func tier(count int) []*model.Instance {
 			Count:     count,
 		})
 	}
+
 	return all
 }
 
@@ -58,6 +60,7 @@ func TestAnotherCountKeepsCopies(t *testing.T) {
 					State:     lifecycle.DeployedStarted,
 				})
 			}
+
 			now := tier(count)
 			p := plan.Make(plan.Want{App: &model.Application{Graph: graph, Instances: now}}, plan.Have{
 				Graph:     graph,
@@ -65,6 +68,7 @@ func TestAnotherCountKeepsCopies(t *testing.T) {
 				Statuses:  statuses,
 				Files:     files,
 			})
+
 			var steps []string
 			for _, s := range p.Steps {
 				switch s.Kind {
@@ -76,9 +80,11 @@ func TestAnotherCountKeepsCopies(t *testing.T) {
 					have = without(have, s.Path[1:])
 				}
 			}
+
 			got = strings.Join(steps, " ")
 			files = now
 		}
+
 		if got != c.want {
 			t.Errorf("counts %v: %q, want %q", c.counts, got, c.want)
 		}

@@ -23,6 +23,7 @@ func TestCommandsThatNameACopyOfAnotherCount(t *testing.T) {
 			{Name: "commands/other.commands", Text: "# not /web1\nstop all /web10\nstop all /web2\nstop all /a/web1\n"},
 		},
 	}
+
 	running := func(path string) []manager.Status {
 		return []manager.Status{{Path: path, Component: "VM"}, {Path: path + "/api", Component: "Api"}}
 	}
@@ -31,6 +32,7 @@ func TestCommandsThatNameACopyOfAnotherCount(t *testing.T) {
 	if got := plan.CopyNotes(app, running("/web")); !slices.Equal(planline.Strings(got), want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+
 	if got := plan.CopyNotes(app, running("/web1")); got != nil {
 		t.Errorf("with the names of the files: %q", got)
 	}
@@ -42,10 +44,12 @@ func TestCopiesHaveTheirDeployedNames(t *testing.T) {
 		{Name: "web1", Component: "VM", Count: 2, Children: api},
 		{Name: "web2", Component: "VM", Count: 2, Children: api},
 	}
+
 	var paths []string
 	for path := range model.Walk(plan.AsDeployed(files, []manager.Status{{Path: "/web", Component: "VM"}})) {
 		paths = append(paths, path)
 	}
+
 	if !slices.Equal(paths, []string{"/web", "/web/api", "/web2", "/web2/api"}) || files[0].Name != "web1" {
 		t.Errorf("got %q, and the files have %s", paths, files[0].Name)
 	}

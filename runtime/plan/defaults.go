@@ -34,6 +34,7 @@ func (o *orderer) findFloors() {
 			members[c] = append(members[c], k)
 		}
 	}
+
 	for _, c := range slices.Sorted(maps.Keys(members)) {
 		if n := o.floorOf(members[c]); n > 0 {
 			o.problem.Floors = append(o.problem.Floors, search.Floor{Component: c, Members: members[c], Serving: n})
@@ -56,6 +57,7 @@ func (o *orderer) floorOf(members []int) int {
 			if !p.idle {
 				units[u] = true
 			}
+
 			if stays {
 				all++
 			}
@@ -64,9 +66,11 @@ func (o *orderer) floorOf(members []int) int {
 			}
 		}
 	}
+
 	if !changes || all == 0 || len(units) < 2 {
 		return 0
 	}
+
 	return max(1, min(all-all/share, able-1))
 }
 
@@ -79,6 +83,7 @@ func (o *orderer) defaultLines(moves []search.Move) (lines []rollout.Line) {
 			lines = append(lines, rollout.Line{Kind: rollout.AtLeast, Subject: subject, Amount: amount})
 		}
 	}
+
 	return lines
 }
 
@@ -91,7 +96,9 @@ func (o *orderer) countStates() {
 		if s.Machine || !o.serves(s.Path) {
 			continue
 		}
+
 		o.serving[s.Component]++
+
 		if o.restarted(s.Path) || o.replaces(o.machineOf(s.Path)) {
 			o.rolling[s.Component]++
 		}
@@ -120,6 +127,7 @@ func (o *orderer) awaited(s *manager.Status) i18n.Text {
 	case s.State == lifecycle.Starting || s.State == lifecycle.Deploying || s.Restarting:
 		return i18n.Join("; ", "it is starting", waits)
 	}
+
 	return ""
 }
 
@@ -128,6 +136,7 @@ func (o *orderer) markUnawaited(uses map[*group][]*group) {
 	if o.want.phased || slices.ContainsFunc(o.units, func(u *unit) bool { return u.first || len(u.gone) > 0 }) {
 		return
 	}
+
 	needed := map[*group]bool{}
 	var need func(g *group)
 	need = func(g *group) {
@@ -138,12 +147,14 @@ func (o *orderer) markUnawaited(uses map[*group][]*group) {
 			}
 		}
 	}
+
 	takesTurn := func(p part) bool { return o.rolling[p.decl.Component] > 0 || o.stale[p.path] }
 	for _, g := range o.groups {
 		if g.Change > search.Add || slices.ContainsFunc(g.units[0].after, takesTurn) {
 			need(g)
 		}
 	}
+
 	for _, g := range o.groups {
 		g.unawaited = !needed[g]
 	}

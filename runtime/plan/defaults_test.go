@@ -44,14 +44,18 @@ func TestStartingInstanceIsPartOfTheBatch(t *testing.T) {
 			s.Advance(time.Second)
 			s.End(machine, agent.Ended{})
 		}
+
 		s.Advance(time.Second)
 		s.backends = []string{"/web2/worker"}
+
 		p := s.push(next)
 		s.Advance(20 * time.Second)
 		if s.Running("/web1") == "" || s.Running("/front")+s.Running("/web2") != "" {
 			t.Fatalf("the recipes are %q:\n%s", s.Runs, p)
 		}
+
 		s.Hold = false
+
 		// what the held recipes do
 		s.serves["/web1/worker"] = "b"
 		s.code["/web1/worker"] = "b"
@@ -72,20 +76,24 @@ func TestLastInstanceWaitsForALostOne(t *testing.T) {
 		next := release("b", 80, 2)
 		p := plan.Make(next, have(s.Harness, nil))
 		journal := s.Kill("/web2")
+
 		if knows != "nobody" {
 			s.Advance(5 * time.Minute)
 		}
 		if knows == "plan" {
 			p = plan.Make(next, have(s.Harness, nil))
 		}
+
 		s.Do(p.Rollout())
 		s.Advance(2 * time.Minute)
 		s.expect(manager.RolloutStalled, "aa")
 		s.Boot(fsmtest.App, "/web2", "boot-1", journal)
+
 		if knows == "nobody" { // unlike a broker, the harness drops the messages for an absent agent
 			s.Settle()
 			s.restartManager(false)
 		}
+
 		s.expect(manager.RolloutDone, "bb")
 	}
 }
@@ -95,12 +103,14 @@ func TestLostInstanceIsPartOfTheBatch(t *testing.T) {
 	s := newSite(t, release("a", 80, 9))
 	s.Kill("/web1")
 	s.Advance(5 * time.Minute)
+
 	p := s.push(release("b", 80, 9))
 	for _, step := range p.Steps[3:] {
 		if !slices.Equal(step.After, []int{step.Number - 1}) {
 			t.Fatalf("step %d is no batch of its own:\n%s", step.Number, p)
 		}
 	}
+
 	s.expect(manager.RolloutStalled, "abbbbbbbb")
 }
 
@@ -125,6 +135,7 @@ func TestImportersThatKeepRunningAreNotStopped(t *testing.T) {
 		})
 		return w
 	}
+
 	s := newSite(t, lasting("aaa"))
 	expectOutline(t, s.push(lasting("aab")), "change recipes; restart /back/db")
 	s.Advance(time.Minute)
@@ -138,6 +149,7 @@ func TestLiveReloadKeepsAtLeastWithoutGates(t *testing.T) {
 		!slices.Equal(p.Steps[2].After, []int{2}) {
 		t.Errorf("the plan is\n%s", p)
 	}
+
 	s.expect(manager.RolloutDone, "bbbbbbbb")
 }
 

@@ -18,15 +18,19 @@ const digestBytes = 8
 func (p Plan) Digest() string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%q %t\n", p.context, p.inPlace)
+
 	if p.order != nil {
 		fmt.Fprintf(h, "%x\n", encoded(manager.Rollout{Order: p.order}))
 	}
+
 	for _, s := range p.Steps {
 		fmt.Fprintf(h, "%d %q %v %t %x\n", s.Kind, s.Path, s.After, s.Gate, encoded(s.Op))
 	}
+
 	for _, r := range p.Refused {
 		fmt.Fprintf(h, "refused %d %q\n", r.Kind, r.Path)
 	}
+
 	return hex.EncodeToString(h.Sum(nil)[:digestBytes])
 }
 
@@ -36,9 +40,11 @@ func encoded(op manager.Op) []byte {
 	if op == nil {
 		return nil
 	}
+
 	data, err := manager.EncodeEventAs(manager.Do{Op: op}, manager.DigestFormat)
 	if err != nil {
 		return []byte(err.Error())
 	}
+
 	return data
 }

@@ -23,6 +23,7 @@ func TestDigest(t *testing.T) {
 		if again := randomPlan(first + n).Digest(); again != digest {
 			t.Fatalf("replay with ROBOCONF_SEED=%d: planned again, %s became %s:\n%s", first+n, digest, again, p)
 		}
+
 		for k := range p.Steps {
 			worded := edited(p, k, func(s *plan.Step) {
 				s.Reason = "another reason"
@@ -32,6 +33,7 @@ func TestDigest(t *testing.T) {
 			if worded.Digest() != digest {
 				t.Fatalf("replay with ROBOCONF_SEED=%d: the words of step %d count:\n%s", first+n, k+1, p)
 			}
+
 			for what, other := range changes(p, k) {
 				if other.Digest() == digest {
 					t.Fatalf("replay with ROBOCONF_SEED=%d: step %d with another %s has the same digest:\n%s",
@@ -47,6 +49,7 @@ func randomPlan(seed uint64) plan.Plan {
 	chance := rand.New(rand.NewPCG(seed, 3))
 	old := random(chance)
 	now := random(chance)
+
 	var statuses []manager.Status
 	for path, i := range model.Walk(old.Instances) {
 		state := []lifecycle.State{
@@ -54,10 +57,12 @@ func randomPlan(seed uint64) plan.Plan {
 		}[chance.IntN(3)]
 		statuses = append(statuses, manager.Status{Path: path, Component: i.Component, State: state})
 	}
+
 	have := plan.Have{Graph: old.Graph, Instances: old.Instances, Statuses: statuses, Recipes: recipes(chance, old)}
 	if chance.IntN(10) == 0 {
 		have = plan.Have{}
 	}
+
 	return plan.Make(plan.Want{
 		App:     now,
 		Recipes: recipes(chance, now),
@@ -82,10 +87,12 @@ func changes(p plan.Plan, k int) map[string]plan.Plan {
 		"prerequisite": edited(p, k, func(s *plan.Step) { s.After = append(slices.Clone(s.After), 99) }),
 		"content":      edited(p, k, func(s *plan.Step) { s.Op = otherContent(s.Op) }),
 	}
+
 	without := p
 	refused := p
 	without.Steps = slices.Delete(slices.Clone(p.Steps), k, k+1)
 	refused.Refused = append(slices.Clone(p.Refused), plan.Refusal{Kind: plan.Add, Path: p.Steps[k].Path})
+
 	all["presence"], all["refusal"] = without, refused
 	if k > 0 {
 		swapped := p
@@ -93,6 +100,7 @@ func changes(p plan.Plan, k int) map[string]plan.Plan {
 		swapped.Steps[k-1], swapped.Steps[k] = swapped.Steps[k], swapped.Steps[k-1]
 		all["order"] = swapped
 	}
+
 	return all
 }
 
@@ -104,41 +112,52 @@ func otherContent(op manager.Op) manager.Op {
 		app.Descriptor.Description += "."
 		op.Template = &app
 		return op
+
 	case manager.Request:
 		op.State = lifecycle.Problem
 		return op
+
 	case manager.DeployAndStart:
 		op.Path += "x"
 		return op
+
 	case manager.Remove:
 		op.Deferred = !op.Deferred
 		return op
+
 	case manager.Rename:
 		op.Name += "x"
 		return op
+
 	case manager.SetGraph:
 		last := *op.Graph.Components()[len(op.Graph.Components())-1]
 		last.Exports = append(slices.Clone(last.Exports), model.Variable{Name: last.Name + ".more"})
 		op.Graph = model.NewGraph(append(slices.Clone(op.Graph.Components()[:len(op.Graph.Components())-1]), &last),
 			nil)
 		return op
+
 	case manager.SetRecipes:
 		op.Recipes = append(slices.Clone(op.Recipes), files("Db/more.sh=a")...)
 		return op
+
 	case manager.Add:
 		i := *op.Instance
 		i.Data = map[string]string{"more": "a"}
 		op.Instance = &i
 		return op
+
 	case manager.Restart:
 		op.Path += "x"
 		return op
+
 	case manager.SetValues:
 		op.Overrides = append(slices.Clone(op.Overrides), model.Override{Name: "more"})
 		return op
+
 	case nil:
 		return manager.Resync{}
 	}
+
 	panic(fmt.Sprintf("no other content for %T", op))
 }
 
@@ -149,12 +168,14 @@ func TestDigestOfContext(t *testing.T) {
 		w := plan.Want{App: a, Context: context, Recipes: files("Tomcat/start.sh=" + content)}
 		return plan.Make(w, plan.Have{Graph: fsmtest.Graph("VM target"), Recipes: files("Tomcat/start.sh=a")}).Digest()
 	}
+
 	seen := map[string]bool{
 		digest("here", "b"):  true,
 		digest("there", "b"): true,
 		digest("here", "c"):  true,
 		digest("here", "a"):  true,
 	}
+
 	if len(seen) != 4 || len(digest("here", "b")) != 16 {
 		t.Errorf("four plans have the digests %v", seen)
 	}

@@ -47,31 +47,38 @@ func newPuzzle(chance *rand.Rand) (z puzzle) {
 			component: fmt.Sprint("C", len(types)), facet: chance.IntN(2) == 0, changes: kind > 0,
 			exists: [2]bool{kind != 1, kind != 2},
 		}
+
 		for release := range 2 {
 			if k := chance.IntN(2*len(z.pieces) + 1); k < len(z.pieces) && z.pieces[k].exists[release] {
 				p.imports[release] = z.pieces[k].component
 			}
 		}
+
 		if !p.changes {
 			p.imports[1] = p.imports[0]
 		}
+
 		types = append(types, p.component)
 		z.pieces = append(z.pieces, slices.Repeat([]piece{p}, min(1+chance.IntN(3), 6-len(z.pieces)))...)
 	}
+
 	subject := func(ages int) rollout.Subject {
 		age := []rollout.Age{rollout.AnyAge, rollout.Old, rollout.New}[chance.IntN(ages)]
 		return rollout.Subject{Age: age, Type: types[max(0, chance.IntN(len(types)+1)-1)]}
 	}
+
 	for range 10 {
 		l := rollout.Line{
 			Kind:    rollout.Kind(1 + chance.IntN(4)),
 			Subject: subject(1),
 			Amount:  rollout.Amount{N: 1 + chance.IntN(4)},
 		}
+
 		if l.Kind >= rollout.NeverWith {
 			l.Subject = subject(3)
 			l.Other = subject(3)
 		}
+
 		// An instance cannot wait for itself.
 		circular := l.Kind == rollout.NeverWithout && slices.ContainsFunc(z.pieces, func(p piece) bool {
 			return p.is(l.Subject.Type) && p.is(l.Other.Type)
@@ -81,6 +88,7 @@ func newPuzzle(chance *rand.Rand) (z puzzle) {
 			z.lines = append(z.lines, l)
 		}
 	}
+
 	return z
 }
 
@@ -114,10 +122,12 @@ func (z puzzle) valid(at position, lines []rollout.Line) bool {
 			return false
 		}
 	}
+
 	applies := func(s rollout.Subject) bool {
 		return s.Age == rollout.AnyAge ||
 			slices.ContainsFunc(z.pieces, func(p piece) bool { return p.is(s.Type) && p.changes })
 	}
+
 	return !slices.ContainsFunc(lines, func(l rollout.Line) bool {
 		a := z.count(at, l.Subject)
 		b := z.count(at, l.Other)
@@ -133,10 +143,13 @@ func (z puzzle) solvable(lines []rollout.Line) bool {
 		if seen[at] {
 			return false
 		}
+
 		seen[at] = true
+
 		if !z.valid(at, lines) {
 			return false
 		}
+
 		for k, p := range z.pieces {
 			toggled := at
 			upgraded := at
@@ -146,8 +159,10 @@ func (z puzzle) solvable(lines []rollout.Line) bool {
 				return true
 			}
 		}
+
 		return false
 	}
+
 	return visit(z.all(0))
 }
 
@@ -160,25 +175,31 @@ func (z puzzle) files(release int) plan.Want {
 		if p.exists[release] {
 			tree = append(tree, fmt.Sprintf("/%d/x %s", k, p.component))
 		}
+
 		if k > 0 && z.pieces[k-1] == p {
 			continue
 		}
+
 		c := fsmtest.Component(strings.TrimSuffix(p.component+" exports ip imports "+p.imports[release]+".ip",
 			" imports .ip"))
 		if p.facet {
 			c.Facets = []model.Ref{{Name: "F"}}
 		}
+
 		components[0].Children = append(components[0].Children, model.Ref{Name: c.Name})
 		components = append(components, c)
 		recipes = append(recipes, fmt.Sprintf("%s/files/code=%d", c.Name, z.all(release)[k].release))
 	}
+
 	for _, l := range z.lines {
 		text = append(text, l.String())
 	}
+
 	app := &model.Application{
 		Graph:     model.NewGraph(components, []*model.Facet{{Name: "F"}}),
 		Instances: fsmtest.Tree(tree...),
 	}
+
 	return withLines(plan.Want{App: app, Recipes: files(recipes...), Start: true, Resume: true}, text...)
 }
 
@@ -193,13 +214,16 @@ func withLines(w plan.Want, lines ...string) plan.Want {
 func TestPlannerAgreesWithExhaustiveSearch(t *testing.T) {
 	count := 5000
 	answers := map[bool]int{}
+
 	if testing.Short() {
 		count = 300
 	}
+
 	seeds := []int{26437} // it has failed
 	for seed := range count {
 		seeds = append(seeds, seed)
 	}
+
 	for _, seed := range seeds {
 		chance := rand.New(rand.NewPCG(uint64(seed), 0))
 		if z := newPuzzle(chance); z.lines != nil {
@@ -209,6 +233,7 @@ func TestPlannerAgreesWithExhaustiveSearch(t *testing.T) {
 			}
 		}
 	}
+
 	t.Logf("%d have an order, %d none",
 		answers[true], answers[false])
 	if min(answers[true], answers[false]) < count/10 {
@@ -222,22 +247,27 @@ func (z puzzle) check(chance *rand.Rand) (problem string) {
 	b.Do(manager.SetRecipes{Recipes: old.Recipes})
 	b.Do(manager.DeployAndStart{})
 	settle(b)
+
 	p := plan.Make(z.files(1), have(b, nil))
 	if c := p.Conflict; c != nil {
 		if z.solvable(c.Lines) {
 			return i18n.Textf("there is an order, but %s", c.Headline()).String()
 		}
+
 		for set := range uint(1) << len(z.lines) {
 			var fewer []rollout.Line
 			for rest := set; rest != 0; rest &= rest - 1 {
 				fewer = append(fewer, z.lines[bits.TrailingZeros(rest)])
 			}
+
 			if len(fewer) == len(c.Lines)-1 && !z.solvable(fewer) {
 				return fmt.Sprintf("%q conflict already, but %s", fewer, c.Headline())
 			}
 		}
+
 		return ""
 	}
+
 	at := z.all(0)
 	b.Next = chance.IntN
 	b.Recipe = func(r agent.Run) agent.Ended {
@@ -250,15 +280,19 @@ func (z puzzle) check(chance *rand.Rand) (problem string) {
 		case r.Op == lifecycle.Start, r.Op == lifecycle.Stop:
 			i.runs = r.Op == lifecycle.Start
 		}
+
 		if !z.valid(at, z.lines) && problem == "" {
 			problem = fmt.Sprintf("%s %s leads to %v\n%s", r.Op, r.View.Path, at, p)
 		}
+
 		return agent.Ended{}
 	}
+
 	b.Do(p.Rollout())
 	settle(b)
 	if r := b.Manager.Rollout(fsmtest.App); r.State != manager.RolloutDone || at != z.all(1) {
 		return fmt.Sprintf("it ends %s at %v: %s\n%s", r.State, at, r.Reason, p)
 	}
+
 	return problem
 }

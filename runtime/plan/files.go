@@ -22,6 +22,7 @@ func withDeployedModes(want Want, have Have) []manager.Recipe {
 		if c := g.Component(r.Component); c == nil || !strings.EqualFold(g.Installer(c), "script") {
 			continue
 		}
+
 		list[k].Files = slices.Clone(r.Files)
 		for n, f := range r.Files {
 			if old, had := deployed[r.Component][f.Name]; had && strings.HasPrefix(f.Name, "scripts/") {
@@ -29,6 +30,7 @@ func withDeployedModes(want Want, have Have) []manager.Recipe {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -37,9 +39,11 @@ func (m *planner) changeOf(component string, names []string) i18n.Text {
 	var contents, removed, modes, packs []string
 	for _, name := range names {
 		kind := m.changeKinds[changedFile{component, name}]
+
 		if inner, below := strings.CutPrefix(name, "files/"); below && m.want.Sources[component] != "" {
 			name = path.Join(m.want.Sources[component], inner)
 		}
+
 		switch kind {
 		case modeChanged:
 			modes = append(modes, name)
@@ -51,13 +55,16 @@ func (m *planner) changeOf(component string, names []string) i18n.Text {
 			contents = append(contents, name)
 		}
 	}
+
 	parts := describeFiles(contents, removed)
 	if packs != nil {
 		parts = append(parts, i18n.Textf("files near %s changed", somePlaces(packs)))
 	}
+
 	if modes != nil {
 		parts = append(parts, i18n.Textf("mode changed: %s", someFiles(modes)))
 	}
+
 	return i18n.Join("; ", parts...)
 }
 
@@ -69,6 +76,7 @@ func describeFiles(changed, removed []string) (parts []i18n.Text) {
 	if len(removed) > 0 {
 		parts = append(parts, i18n.Textf("[[files]]%s removed", someFiles(removed)))
 	}
+
 	return parts
 }
 
@@ -92,6 +100,7 @@ func kindOfChange(old, now message.File) changeKind {
 	case old.SHA256 == now.SHA256 && old.Mode != message.ModeLink && now.Mode != message.ModeLink:
 		return modeChanged
 	}
+
 	return contentChanged
 }
 
@@ -104,11 +113,13 @@ func filesOf(list []manager.Recipe) map[string]map[string]message.File {
 		if len(r.Files) == 0 {
 			continue
 		}
+
 		all[r.Component] = make(map[string]message.File, len(r.Files))
 		for _, f := range r.Files {
 			all[r.Component][f.Name] = f
 		}
 	}
+
 	return all
 }
 
@@ -124,11 +135,13 @@ func changedFiles(have Have, want Want) (map[string][]string, map[changedFile]ch
 		if was := have.Graph.Component(c.Name); was != nil {
 			old = effective(have.Graph, was, before)
 		}
+
 		now := effective(want.App.Graph, c, after)
 		both := maps.Clone(old)
 		if both == nil {
 			both = map[string]message.File{}
 		}
+
 		maps.Copy(both, now)
 		for _, name := range slices.Sorted(maps.Keys(both)) {
 			x, had := old[name]
@@ -139,6 +152,7 @@ func changedFiles(have Have, want Want) (map[string][]string, map[changedFile]ch
 			}
 		}
 	}
+
 	return changed, kinds
 }
 

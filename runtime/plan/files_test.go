@@ -19,8 +19,10 @@ func TestModes(t *testing.T) {
 		list[0].Mode = script
 		list[1].Mode = script
 		list[2].Mode = program
+
 		return w
 	}
+
 	for deployed, other := range map[string]string{"0644": "0755", "0755": "0644"} {
 		s := newSite(t, withModes("a", deployed, "0644"))
 		s.expectUpToDate(withModes("a", other, "0644"))
@@ -33,6 +35,7 @@ func TestModes(t *testing.T) {
 				t.Errorf("the plan lacks %q:\n%s", reason, text)
 			}
 		}
+
 		s.push(withModes("b", other, "0644"))
 		s.expect(manager.RolloutDone, "bb")
 		s.expectUpToDate(withModes("b", deployed, "0644"))
@@ -53,9 +56,11 @@ func TestFilesTravelBeforeAnythingStops(t *testing.T) {
 		s.Slow = fsmtest.Key(fsmtest.App, "/web2")
 		s.Sent = nil
 		s.push(next)
+
 		for range events {
 			more = s.Move()
 		}
+
 		s.restartManager(false)
 		s.expect(manager.RolloutDone, "bb")
 
@@ -76,6 +81,7 @@ func TestFilesTravelBeforeAnythingStops(t *testing.T) {
 				}
 			}
 		}
+
 		if !slices.ContainsFunc(s.Sent, func(e *message.Envelope) bool { return e.Type == "instance.drain" }) {
 			t.Fatal("nothing was drained")
 		}
@@ -93,6 +99,7 @@ func TestFailedTransferStopsNothing(t *testing.T) {
 		}
 		s.Do(manager.ContinueRollout{})
 	}
+
 	s.push(largeRelease("b", 1<<20))
 	s.expect(manager.RolloutDone, "bb")
 }

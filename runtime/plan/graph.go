@@ -14,6 +14,7 @@ func changes(old, now *model.Graph) i18n.Text {
 	if old == now {
 		return ""
 	}
+
 	var words []i18n.Text
 	for _, c := range now.Components() {
 		if was := old.Component(c.Name); was == nil {
@@ -26,11 +27,13 @@ func changes(old, now *model.Graph) i18n.Text {
 			words = append(words, i18n.Textf("%s: %s", c.Name, "recipe.properties"))
 		}
 	}
+
 	for _, c := range old.Components() {
 		if now.Component(c.Name) == nil {
 			words = append(words, i18n.Textf("%s was removed", c.Name))
 		}
 	}
+
 	for _, f := range now.Facets() {
 		if was := old.Facet(f.Name); was == nil {
 			words = append(words, i18n.Textf("the facet %s is new", f.Name))
@@ -38,11 +41,13 @@ func changes(old, now *model.Graph) i18n.Text {
 			words = append(words, i18n.Textf("the facet %s: %s", f.Name, what))
 		}
 	}
+
 	for _, f := range old.Facets() {
 		if now.Facet(f.Name) == nil {
 			words = append(words, i18n.Textf("the facet %s was removed", f.Name))
 		}
 	}
+
 	slices.SortFunc(words, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
 	return i18n.Join("; ", words...)
 }
@@ -53,10 +58,12 @@ func variableChanges(old, now *model.Graph, component string) i18n.Text {
 	if len(names) == 0 {
 		return ""
 	}
+
 	const limit = 4
 	if len(names) > limit {
 		names = append(names[:limit], "…")
 	}
+
 	return i18n.Textf("its variables changed (%s)", strings.Join(names, ", "))
 }
 
@@ -67,12 +74,14 @@ func componentChanges(a, b *model.Component) string {
 			words = append(words, word)
 		}
 	}
+
 	note(a.Installer.Name == b.Installer.Name, "installer")
 	note(a.Extends.Name == b.Extends.Name, "extends")
 	note(sameRefs(a.Facets, b.Facets), "facets")
 	note(sameRefs(a.Children, b.Children), "children")
 	note(sameVariables(a.Exports, b.Exports), "exports")
 	note(slices.EqualFunc(a.Imports, b.Imports, sameImport), "imports")
+
 	return strings.Join(words, ", ")
 }
 
@@ -83,10 +92,12 @@ func facetChanges(a, b *model.Facet) string {
 			words = append(words, word)
 		}
 	}
+
 	note(a.Installer.Name == b.Installer.Name, "installer")
 	note(sameRefs(a.Extends, b.Extends), "extends")
 	note(sameRefs(a.Children, b.Children), "children")
 	note(sameVariables(a.Exports, b.Exports), "exports")
+
 	return strings.Join(words, ", ")
 }
 

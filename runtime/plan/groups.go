@@ -66,6 +66,7 @@ func (o *orderer) rankOf(u *unit) rank {
 	}):
 		return rankBroken
 	}
+
 	return rankUpgrade
 }
 
@@ -89,26 +90,32 @@ func (o *orderer) findGroups() {
 			key = fmt.Appendln(key, p.decl.Component, p.old, p.idle, p.waiting, model.Consumers(o.graphOf(p), p.decl),
 				membersAt[model.Parent(p.path)], parentIn(parts, p))
 		}
+
 		g := byKey[string(key)]
 		if g == nil {
 			g = &group{
 				rank:  o.rankOf(u),
 				Group: search.Group{Change: o.change(u), First: u.first, Temporary: u.surgeOf != ""},
 			}
+
 			g.Early = g.rank == rankSurplus && g.Change == search.Remove
 			g.Before = o.addMembers(g, u.before, false, membersAt)
 			g.After = o.addMembers(g, u.after, true, membersAt)
 			byKey[string(key)] = g
 			o.groups = append(o.groups, g)
 		}
+
 		g.units = append(g.units, u)
+
 		for k, m := range slices.Concat(g.Before, g.After) {
 			membersAt[parts[k].path] = append(membersAt[parts[k].path], m)
 		}
 	}
+
 	uses := o.linkImports()
 	o.sortGroups(uses)
 	o.markUnawaited(uses)
+
 	for _, g := range o.groups {
 		// The canaries of a rollout that this one replaces go first.
 		slices.SortStableFunc(g.units, func(x, y *unit) int { return o.canaries(y) - o.canaries(x) })
@@ -143,16 +150,19 @@ func (o *orderer) addMembers(g *group, parts []part, after bool, membersAt map[s
 		} else if after || !o.isMachine(p.decl) { // a machine outlasts the stop of its parent
 			m.Parent = membersAt[model.Parent(p.path)]
 		}
+
 		for _, typ := range o.typesOf(p.decl.Component) {
 			m.Subjects = append(m.Subjects, rollout.Subject{Type: typ})
 			if age := o.age(p); age != rollout.AnyAge {
 				m.Subjects = append(m.Subjects, rollout.Subject{Age: age, Type: typ})
 			}
 		}
+
 		numbers = append(numbers, len(o.members))
 		o.members = append(o.members, member{g, after, k})
 		o.problem.Members = append(o.problem.Members, m)
 	}
+
 	return numbers
 }
 
@@ -160,6 +170,7 @@ func (o *orderer) addMembers(g *group, parts []part, after bool, membersAt map[s
 func (o *orderer) linkImports() map[*group][]*group {
 	exporters := map[string][]int{}
 	uses := map[*group][]*group{}
+
 	consumers := make([][]string, len(o.members))
 	for k, m := range o.members {
 		p := m.example()
@@ -169,11 +180,13 @@ func (o *orderer) linkImports() map[*group][]*group {
 			exporters[prefix] = append(exporters[prefix], k)
 		}
 	}
+
 	mayServe := func(e int) bool { return !o.problem.Members[e].Idle }
 	for k, m := range o.members {
 		p := m.example()
 		sm := &o.problem.Members[k]
 		g := o.graphOf(p)
+
 		used := slices.Clone(sm.Parent)
 		c := g.Component(p.decl.Component)
 		moves := m.after && m.group.units[0].moves
@@ -182,6 +195,7 @@ func (o *orderer) linkImports() map[*group][]*group {
 			from := slices.DeleteFunc(slices.Clone(exporters[need.Prefix]), func(e int) bool {
 				return !g.Admits(consumers[e], c.Name) || (moves && consumers[e] != nil && o.members[e].example().old)
 			})
+
 			// It serves although the plan starts no exporter: that is in another application, or its exports are kept.
 			given := o.serving[c.Name] > 0 && !slices.ContainsFunc(from, mayServe)
 			used = append(used, from...)
@@ -189,12 +203,14 @@ func (o *orderer) linkImports() map[*group][]*group {
 				sm.Needs = append(sm.Needs, from)
 			}
 		}
+
 		for _, e := range used {
 			if !p.old {
 				uses[m.group] = append(uses[m.group], o.members[e].group)
 			}
 		}
 	}
+
 	return uses
 }
 
@@ -205,6 +221,7 @@ func (o *orderer) sortGroups(uses map[*group][]*group) {
 			return cmp.Compare(x.rank, y.rank)
 		})
 	}
+
 	var sorted []*group
 	seen := map[*group]bool{}
 	var visit func(g *group)
@@ -212,7 +229,9 @@ func (o *orderer) sortGroups(uses map[*group][]*group) {
 		if seen[g] {
 			return
 		}
+
 		seen[g] = true
+
 		for _, used := range byRank(uses[g]) {
 			// A new machine cannot start without its imports, and an image has no Needs that say so.
 			if (g.rank > rankBroken || g.units[0].replaces) &&
@@ -220,11 +239,14 @@ func (o *orderer) sortGroups(uses map[*group][]*group) {
 				visit(used)
 			}
 		}
+
 		sorted = append(sorted, g)
 	}
+
 	for _, g := range byRank(o.groups) {
 		visit(g)
 	}
+
 	o.groups = sorted
 }
 
@@ -236,6 +258,7 @@ func (o *orderer) batchOf(g *group) int {
 			limits = append(limits, l.Amount.Floor(o.before[l.Subject])/each)
 		}
 	}
+
 	switch {
 	case o.want.AtOnce || g.rank <= rankBroken:
 	case limits != nil:
@@ -246,5 +269,6 @@ func (o *orderer) batchOf(g *group) int {
 	case g.Change != search.Remove:
 		return max(1, len(g.units)/share)
 	}
+
 	return len(g.units)
 }

@@ -21,18 +21,21 @@ func large(machines int, more ...string) (plan.Want, plan.Have) {
 		graph = append(graph, fmt.Sprintf("C%d < VM exports ip", c))
 		old = append(old, fmt.Sprintf("C%d/code=a", c))
 		now = append(now, fmt.Sprintf("C%d/code=b", c))
+
 		lines = append(lines, fmt.Sprintf("at least 90%% C%d", c))
 		if c > 0 {
 			graph[c+1] += fmt.Sprintf(" imports C%d.ip", c-1)
 			lines = append(lines, fmt.Sprintf("never new C%d without new C%d", c, (c-1)/2))
 		}
 	}
+
 	for m := range machines {
 		tree = append(tree, fmt.Sprintf("/m%d VM", m))
 		for c := range 10 {
 			tree = append(tree, fmt.Sprintf("/m%d/c%d C%[2]d", m, c))
 		}
 	}
+
 	app := &model.Application{Graph: fsmtest.Graph(graph...), Instances: fsmtest.Tree(tree...)}
 	h := plan.Have{Graph: app.Graph, Instances: app.Instances, Recipes: files(old...)}
 	for path, i := range model.Walk(app.Instances) {
@@ -42,6 +45,7 @@ func large(machines int, more ...string) (plan.Want, plan.Have) {
 			State:     lifecycle.DeployedStarted,
 		})
 	}
+
 	return withLines(plan.Want{
 		App:     app,
 		Recipes: files(now...),

@@ -20,8 +20,10 @@ func Make(want Want, have Have) Plan {
 		m.create()
 		return Plan{Steps: m.steps, context: want.Context}
 	}
+
 	want.Recipes = withDeployedModes(want, have)
 	lines := linesFor(want, have)
+
 	isService := func(s manager.Status) bool {
 		return want.App.Graph.Policy(s.Component).Service() || have.Graph.Policy(s.Component).Service()
 	}
@@ -32,6 +34,7 @@ func Make(want Want, have Have) Plan {
 	if !want.Restart && !want.App.Rollout && !slices.ContainsFunc(have.Statuses, isService) {
 		return compare(want, have).inWaves()
 	}
+
 	lines = append(lines, overlapLines(want, have, lines)...)
 	p := ordered(want, have, lines)
 	for want.Live && p.Conflict != nil && len(lines) > 0 { // a save is never refused
@@ -40,9 +43,11 @@ func Make(want Want, have Have) Plan {
 		})
 		p = ordered(want, have, lines)
 	}
+
 	if p.Conflict != nil {
 		p.Conflict.Fixes = p.Conflict.findFixes(want, have, lines)
 	}
+
 	return p
 }
 
@@ -51,6 +56,7 @@ func Differs(want Want, have Have) bool {
 	if have.Graph == nil {
 		return true
 	}
+
 	want.Recipes = withDeployedModes(want, have)
 	m := compare(want, have)
 	return len(m.restarts)+len(m.reloads) > 0 || !m.inWaves().Empty()
@@ -59,31 +65,45 @@ func Differs(want Want, have Have) bool {
 // compare finds the differences between an existing application and its files.
 func compare(want Want, have Have) *planner {
 	m := &planner{
-		want: want, have: have, state: map[string]lifecycle.State{}, busy: map[string]bool{}, removed: map[string]int{},
-		failed: map[string]bool{}, status: map[string]*manager.Status{}, leaving: map[string]bool{},
-		restartAt: map[string]bool{}, upgraded: map[string]bool{}, stale: map[string]bool{},
+		want:      want,
+		have:      have,
+		state:     map[string]lifecycle.State{},
+		busy:      map[string]bool{},
+		removed:   map[string]int{},
+		failed:    map[string]bool{},
+		status:    map[string]*manager.Status{},
+		leaving:   map[string]bool{},
+		restartAt: map[string]bool{},
+		upgraded:  map[string]bool{},
+		stale:     map[string]bool{},
 	}
+
 	for k, s := range have.Statuses {
 		m.state[s.Path] = s.State
 		m.status[s.Path] = &have.Statuses[k]
 		m.failed[s.Path] = s.State != lifecycle.DeployedStarted &&
 			s.Failure != nil && s.Failure.Operation == lifecycle.Start.String()
+
 		for at := len(s.Path); s.State != lifecycle.NotDeployed &&
 			at > 0; at = strings.LastIndexByte(s.Path[:at], '/') {
 			m.busy[s.Path[:at]] = true
 		}
 	}
+
 	m.graphChanges = changes(have.Graph, want.App.Graph)
 	m.changedFiles, m.changeKinds = changedFiles(have, want)
 	m.descriptor()
 	m.level("", nil, have.Instances, want.App.Instances, have.Files)
 	m.rename()
+
 	for _, g := range m.gone {
 		m.leaving[g.path] = true
 	}
+
 	m.findRestarts()
 	m.markReplaced()
 	m.findReruns()
+
 	return m
 }
 
@@ -167,6 +187,7 @@ func (m *planner) create() {
 		Reason: "it does not exist",
 		Op:     manager.Create{Template: m.want.App, Recipes: m.want.Recipes},
 	})
+
 	if m.want.Start {
 		m.start("", "new instances are started", k)
 	}
@@ -182,13 +203,16 @@ func (m *planner) descriptor() {
 		m.refuse(Rename, "", i18n.Textf("change the name to %s", now.Name),
 			i18n.Textf("the name of an application cannot change, it is %s; %s", old.Name, again))
 	}
+
 	same := old.ExportsPrefix == now.ExportsPrefix &&
 		slices.EqualFunc(old.Exports, now.Exports, func(a, b model.Export) bool {
 			return a.Variable == b.Variable && a.Alias == b.Alias
 		})
+
 	if !same {
 		m.refuse(Describe, "", "change the external exports", "other applications may hold them; "+again)
 	}
+
 	if old.Description != now.Description {
 		m.step(Step{
 			Kind:   Describe,
@@ -202,12 +226,14 @@ func (m *planner) descriptor() {
 func (m *planner) level(above string, parent *model.Component, have, want, files []*model.Instance) {
 	g := m.want.App.Graph
 	want = asNamed(want, have)
+
 	files = asNamed(files, have)
 	there := byName(have)
 	wanted := byName(want)
 	filed := byName(files)
 	for _, old := range have {
 		path := above + "/" + old.Name
+
 		now := wanted[old.Name]
 		said := filed[old.Name]
 		original := m.originalOf(path, old, wanted)
@@ -236,6 +262,7 @@ func (m *planner) level(above string, parent *model.Component, have, want, files
 			m.both(path, parent, old, now, said)
 		}
 	}
+
 	for _, now := range want {
 		if there[now.Name] == nil {
 			m.new = append(m.new, added{parent: above, decl: now, reason: "new"})
@@ -252,6 +279,7 @@ func (m *planner) atWork(path string) bool {
 // both handles an instance that exists and is wanted.
 func (m *planner) both(path string, parent *model.Component, old, now, said *model.Instance) {
 	stored := old
+
 	old = adopted(old, now)
 	another := m.another(path, old, now)
 	decl := old
@@ -262,18 +290,21 @@ func (m *planner) both(path string, parent *model.Component, old, now, said *mod
 	if settings == "" {
 		settings = otherData(old, now)
 	}
+
 	machine := m.want.App.Graph.IsMachine(m.want.App.Graph.Component(now.Component))
 	switch {
 	case another == "" && settings != "" && (m.replaces(path) || (!machine && m.staysInPlace(path, old))):
 		decl = m.withDrawnPorts(path, old, now)
 		decl.Data = now.Data
 		m.revalue(path, stored, decl)
+
 	case another == "" && settings != "" && machine && m.deployed(path):
 		m.refuse(Add, path, "[[step]]change",
 			i18n.Textf("%s; the settings of a deployed machine cannot change: undeploy it first", settings))
 		last := &m.refused[len(m.refused)-1]
 		last.Settings = true
 		last.Ports = publishedPorts(old) != publishedPorts(now)
+
 	case another != "" || settings != "":
 		reason := another
 		if reason == "" {
@@ -282,20 +313,25 @@ func (m *planner) both(path string, parent *model.Component, old, now, said *mod
 				m.replaced = append(m.replaced, path)
 			}
 		}
+
 		if extra := m.extra(path, old, now, said); extra != "" {
 			reason = i18n.Join("; ", reason, i18n.Textf("%s is removed too", extra))
 		}
+
 		m.gone = append(m.gone, gone{path, reason, old, parent})
 		up := model.Parent(path)
 		m.new = append(m.new, added{parent: up, decl: now, reason: reason, again: m.state[path], takes: true})
 		return
+
 	default:
 		m.revalue(path, stored, decl)
 	}
+
 	var below []*model.Instance
 	if said != nil {
 		below = said.Children
 	}
+
 	m.level(path, m.want.App.Graph.Component(now.Component), old.Children, now.Children, below)
 }
 
@@ -315,23 +351,27 @@ func (m *planner) extra(path string, old, now, said *model.Instance) string {
 	if m.have.Files == nil {
 		return ""
 	}
+
 	wanted := byName(now.Children)
 	filed := map[string]*model.Instance{}
 	if said != nil {
 		filed = byName(said.Children)
 	}
+
 	for _, c := range old.Children {
 		n := wanted[c.Name]
 		s := filed[c.Name]
 		if n == nil && s == nil {
 			return path + "/" + c.Name
 		}
+
 		if n != nil {
 			if deeper := m.extra(path+"/"+c.Name, c, n, s); deeper != "" {
 				return deeper
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -341,6 +381,7 @@ func (m *planner) another(path string, old, now *model.Instance) i18n.Text {
 	if old.Component != now.Component {
 		return i18n.Textf("was %s, is %s", old.Component, now.Component)
 	}
+
 	before := m.have.Graph
 	after := m.want.App.Graph
 	was := before.Component(old.Component)
@@ -348,12 +389,14 @@ func (m *planner) another(path string, old, now *model.Instance) i18n.Text {
 	if was == nil || is == nil {
 		return ""
 	}
+
 	a := before.Installer(was)
 	b := after.Installer(is)
 	switch {
 	case before.IsMachine(was) != after.IsMachine(is), a != b && m.deployed(path):
 		return i18n.Textf("the installer of %s was %s, is %s", now.Component, a, b)
 	}
+
 	return ""
 }
 
@@ -366,6 +409,7 @@ func (m *planner) sameSettings(old, now *model.Instance) bool {
 	drop := func(name, _ string) bool { return slices.Contains(random, name) }
 	maps.DeleteFunc(before, drop)
 	maps.DeleteFunc(after, drop)
+
 	return maps.Equal(before, after) && otherData(old, now) == ""
 }
 
@@ -377,9 +421,11 @@ func otherData(old, now *model.Instance) i18n.Text {
 	if maps.Equal(before, after) {
 		return ""
 	}
+
 	if changed := ChangedSecrets(manager.RevisionsIn(before), manager.RevisionsIn(after)); changed != "" {
 		return changed
 	}
+
 	return difference("the data %s", namedLike(before, now.Data, old.Data), namedLike(after, now.Data, old.Data))
 }
 
@@ -402,6 +448,7 @@ func namedLike(data map[string]string, examples ...map[string]string) map[string
 			}
 		}
 	}
+
 	return data
 }
 
@@ -412,12 +459,14 @@ func (m *planner) randoms(i *model.Instance) (names []string) {
 	if c == nil {
 		return nil
 	}
+
 	for _, v := range g.Exports(c) {
 		if v.RandomPort() {
 			_, local := model.SplitName(v.Name)
 			names = append(names, v.Name, local)
 		}
 	}
+
 	return names
 }
 
@@ -435,6 +484,7 @@ func difference(what i18n.Text, before, after map[string]string) i18n.Text {
 	if both == nil {
 		both = map[string]string{}
 	}
+
 	maps.Copy(both, after)
 	for _, name := range slices.Sorted(maps.Keys(both)) {
 		was, had := before[name]
@@ -448,6 +498,7 @@ func difference(what i18n.Text, before, after map[string]string) i18n.Text {
 			return i18n.Textf("[[value]]%s changed", i18n.Textf(what, name))
 		}
 	}
+
 	return ""
 }
 

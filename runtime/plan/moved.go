@@ -36,10 +36,12 @@ func (m *planner) movedBindings() (moved []part) {
 		}
 		return before(path)
 	}
+
 	for path, i := range model.Walk(m.have.Instances) {
 		if model.Parent(path) == "" || model.ForOverride(m.have.Graph, i) == nil {
 			continue
 		}
+
 		left := func(r rerun) bool {
 			return slices.ContainsFunc(r.from, func(e exporter) bool { return e.path == path })
 		}
@@ -50,6 +52,7 @@ func (m *planner) movedBindings() (moved []part) {
 			moved = append(moved, part{path: path, decl: i})
 		}
 	}
+
 	return moved
 }
 

@@ -29,26 +29,33 @@ func (o *orderer) write(result search.Result) []Phase {
 	for _, u := range o.units {
 		o.tally(w.running, u.before, 1)
 	}
+
 	moves := result.Moves
 	for ; len(moves) > 0 && o.groups[moves[0].Group].First && !moves[0].Up; moves = moves[1:] {
 		w.move(moves[0])
 	}
+
 	w.changeModel() // before the weights, which may have to wait: a repair must not deploy a rejected version
+
 	for _, op := range o.reweigh {
 		w.weigh(op)
 	}
+
 	if o.reweigh != nil {
 		w.addPhase("shift the requests to the instances that run these files")
 	}
+
 	for _, s := range o.strategies {
 		canary := func(u *unit) bool { return u.keeps && o.canaries(u) > 0 && o.matches(u.top(), newOf(s.gate.Type)) }
 		if slices.ContainsFunc(o.units, canary) {
 			w.writeStages(s) // the rollout that this one replaces may not have passed them
 		}
 	}
+
 	for _, move := range moves {
 		w.move(move)
 	}
+
 	w.restartClients()
 	w.finish(result.Unresolved)
 	return w.phases()
@@ -69,12 +76,14 @@ func (w *writer) batch(add func()) {
 	if len(w.steps) == first {
 		return
 	}
+
 	s := &w.steps[first]
 	for s.After = nil; w.awaited < first; w.awaited++ {
 		if w.want.phased || (w.steps[w.awaited].Kind != Files && w.steps[w.awaited].Kind != Scripts) {
 			s.After = append(s.After, w.awaited+1)
 		}
 	}
+
 	for k := first + 1; k < len(w.steps) && !w.want.phased; k++ { // users see what each step waits for
 		if next := &w.steps[k]; next.Kind == Start && w.steps[k-1].Kind == Add {
 			next.After = []int{k}
@@ -95,26 +104,34 @@ func (w *writer) changeModel() {
 				paths = append(paths, g.path)
 			}
 		})
+
 		w.addPhase(i18n.Textf("remove %s: %s", someInstances(paths), w.gone[0].reason))
 		w.drafts[len(w.drafts)-1].path = paths[0]
 	}
+
 	first := w.described()
+
 	w.batch(func() {
 		m.setValues(nil)
 		m.graph(w.bridge)
 		m.recipes()
 		m.scripts()
 		m.upgrade()
+
 		for _, n := range w.new {
 			m.add(n)
 		}
+
 		confirmations := len(w.steps)
+
 		for _, r := range w.reruns {
 			m.confirmConsumers(slices.Concat(r.from, r.to))
 		}
+
 		for k := confirmations; k < len(w.steps); k++ {
 			w.steps[k].Gate = true
 		}
+
 		for _, s := range w.have.Statuses {
 			silent := s.Machine && s.State == lifecycle.Problem && !s.SetupFailed
 			if w.want.Resume && silent && !w.isRemoved(s.Path) && !w.replaces(s.Path) {
@@ -122,6 +139,7 @@ func (w *writer) changeModel() {
 			}
 		}
 	})
+
 	if first < len(w.steps) {
 		w.addPhase(summary(w.steps[first:]))
 		d := &w.drafts[len(w.drafts)-1]
@@ -139,8 +157,10 @@ func (w *writer) move(move search.Move) {
 	units := g.units[move.From:move.To]
 	stops := move.OwnStops
 	starts := move.OwnStarts
+
 	w.count(slices.Concat(move.Stops, stops), -1)
 	w.count(slices.Concat(move.Starts, starts), 1)
+
 	grown := slices.DeleteFunc(slices.Clone(w.strategies), func(s *strategy) bool {
 		return w.running[newOf(s.gate.Type)] <= earlier[newOf(s.gate.Type)]
 	})
@@ -149,20 +169,26 @@ func (w *writer) move(move search.Move) {
 			w.weighStage(s)
 		}
 	}
+
 	w.stopMembers(move.Stops, g)
+
 	switch whole := move.Whole && move.Down && move.Up; {
 	case whole && units[0].restartable():
 		w.restartUnits(g, units)
+
 	case whole && units[0].replaces && len(units[0].gone)+len(units[0].added) == 0:
 		w.replaceUnits(g, units, starts)
+
 	default:
 		undeployed := len(units[0].gone) > 0 && units[0].gone[0].path == units[0].top().path // that stops it
 		if g.Change != search.Remove && (w.want.phased || !undeployed) {
 			w.stopMembers(stops, g)
 		}
+
 		if move.Down {
 			w.removeUnits(g, units)
 		}
+
 		if move.Down && units[0].replaces {
 			w.phase(entry{
 				verb:   verbUndeploy,
@@ -170,6 +196,7 @@ func (w *writer) move(move search.Move) {
 				reason: units[0].reason,
 			}, units, func() { w.undeployMachines(units) })
 		}
+
 		added := move.Whole && g.Change == search.Add && len(units[0].added) > 0
 		if move.Up {
 			w.addUnits(g, units, added)
@@ -178,10 +205,13 @@ func (w *writer) move(move search.Move) {
 			w.startMembers(starts, true)
 		}
 	}
+
 	w.startMembers(move.Starts, true)
+
 	for k := first; g.unawaited && k < len(w.steps); k++ {
 		w.steps[k].Gate = false
 	}
+
 	for _, s := range grown {
 		w.writeGates(s)
 	}
@@ -201,9 +231,11 @@ func (w *writer) stopMembers(actions []search.Action, cause *group) {
 		if m.group != cause {
 			e.reason = i18n.Textf("it depends on %s", cause.units[0].top().path)
 		}
+
 		if g := w.graphOf(m.example()); g.IsMachine(g.Component(m.example().decl.Component)) {
 			continue
 		}
+
 		w.each(e, m.group.units[a.From:a.To], func(u *unit) {
 			op := manager.Request{Path: m.in(u).path, State: lifecycle.DeployedStopped}
 			w.step(Step{Kind: Stop, Path: op.Path, Reason: e.reason, Destroy: true, Gate: true, Op: op})
@@ -220,6 +252,7 @@ func (w *writer) startMembers(actions []search.Action, gate bool) {
 			return m.after &&
 				!w.started[p.path] && (w.upgraded[p.path] || w.stale[p.path])
 		}
+
 		switch {
 		case !gate:
 			e.reason = "it will wait for an import"
@@ -228,9 +261,11 @@ func (w *writer) startMembers(actions []search.Action, gate bool) {
 		case m.group.Change == search.Add:
 			e.reason = m.group.units[0].reason
 		}
+
 		if m.after {
 			e.started = []part{m.example()}
 		}
+
 		w.each(e, m.group.units[a.From:a.To], func(u *unit) {
 			p := m.in(u)
 			reason := i18n.Text("what it needs runs again")
@@ -240,10 +275,15 @@ func (w *writer) startMembers(actions []search.Action, gate bool) {
 					reason = "new instances are started"
 				}
 			}
+
 			w.step(Step{
-				Kind: Start, Path: p.path, Reason: cmp.Or(e.reason, reason), Gate: gate,
-				Op: manager.StartAlone{Path: p.path, Upgrade: upgrades(p)},
+				Kind:   Start,
+				Path:   p.path,
+				Reason: cmp.Or(e.reason, reason),
+				Gate:   gate,
+				Op:     manager.StartAlone{Path: p.path, Upgrade: upgrades(p)},
 			})
+
 			w.started[p.path] = m.after
 		})
 	}
@@ -255,9 +295,11 @@ func (w *writer) restartUnits(g *group, units []*unit) {
 		search.Reload:  verbReload,
 		search.Rerun:   verbRun,
 	}[g.Change]
+
 	if g.Change == search.Rerun && w.want.Back { // the job only gets its former files
 		verb = verbUpgrade
 	}
+
 	e := entry{verb: verb, of: member{group: g}, reason: units[0].reason, started: units[0].after}
 	w.each(e, units, func(u *unit) {
 		w.step(w.upgradeStep(*u.restart))
@@ -270,11 +312,13 @@ func (w *writer) restartUnits(g *group, units []*unit) {
 func (w *writer) removeUnits(g *group, units []*unit) {
 	for k, first := range units[0].gone {
 		at := max(0, slices.IndexFunc(units[0].before, func(p part) bool { return model.Within(p.path, first.path) }))
+
 		w.batch(func() {
 			for _, u := range units {
 				w.undeploy(u.gone[k])
 			}
 		})
+
 		e := entry{verb: verbRemove, of: member{g, false, at}, reason: first.reason}
 		w.each(e, units, func(u *unit) { w.drop(u.gone[k]) })
 	}
@@ -287,10 +331,12 @@ func (w *writer) addUnits(g *group, units []*unit, start bool) {
 		if start {
 			e.started = units[0].after
 		}
+
 		w.each(e, units, func(u *unit) {
 			n := u.added[k]
 			op := manager.Add{Parent: n.parent, Instance: n.decl, SurgeOf: u.surgeOf}
 			w.step(Step{Kind: Add, Path: n.path(), Reason: n.reason, Op: op})
+
 			if start {
 				w.start(n.path(), "new instances are started")
 				w.steps[len(w.steps)-1].Gate = true
@@ -306,22 +352,26 @@ func (w *writer) finish(unresolved []int) {
 			w.startMembers([]search.Action{{Member: k, Span: search.Span{To: m.group.Size}}}, false)
 		}
 	}
+
 	const reason = "the surge ends"
 	for _, g := range slices.Backward(w.groups) {
 		if !g.Temporary {
 			continue
 		}
+
 		w.batch(func() {
 			for _, u := range g.units {
 				op := manager.Request{Path: u.top().path, State: lifecycle.NotDeployed}
 				w.step(Step{Kind: Undeploy, Path: op.Path, Reason: reason, Op: op})
 			}
 		})
+
 		w.each(entry{verb: verbRemove, of: member{g, true, 0}}, g.units, func(u *unit) {
 			op := manager.Remove{Path: u.top().path, Deferred: true}
 			w.step(Step{Kind: Remove, Path: op.Path, Reason: reason, Op: op})
 		})
 	}
+
 	if reason := changes(w.bridge, w.want.App.Graph); reason != "" {
 		w.step(Step{Kind: Graph, Reason: reason, Op: manager.SetGraph{Graph: w.want.App.Graph}}, w.barrier()...)
 		w.addPhase(i18n.Textf("change graph: %s", reason))
@@ -337,6 +387,7 @@ func summary(steps []Step) i18n.Text {
 		for ; len(steps) > 0 && steps[0].Kind == s.Kind; steps = steps[1:] {
 			paths = append(paths, steps[0].Path)
 		}
+
 		what := s.what(someInstances(paths))
 		switch s.Kind {
 		case Scripts:
@@ -347,5 +398,6 @@ func summary(steps []Step) i18n.Text {
 			texts = append(texts, what)
 		}
 	}
+
 	return i18n.Join("; ", texts...)
 }

@@ -45,9 +45,11 @@ func linesFor(want Want, have Have) (lines []rollout.Line) {
 	case !want.Back:
 		return rollout.Of(want.App.Scripts)
 	}
+
 	for _, l := range rollout.Of(have.Scripts) {
 		lines = append(lines, reversed(l))
 	}
+
 	return lines
 }
 
@@ -65,6 +67,7 @@ func ordered(want Want, have Have, lines []rollout.Line) Plan {
 			return l.Kind == rollout.AtLeast || !l.Kind.Invariant()
 		})
 	}
+
 	written := func(l rollout.Line) bool { return isSurge(l) && !l.Default() }
 	if want.Back && slices.ContainsFunc(lines, written) { // machines take time and money
 		rest := slices.DeleteFunc(slices.Clone(lines), written)
@@ -72,13 +75,16 @@ func ordered(want Want, have Have, lines []rollout.Line) Plan {
 			return p
 		}
 	}
+
 	o := &orderer{planner: compare(want, have), lines: lines, bridge: want.App.Graph, types: map[string][]string{}}
 	o.countStates()
 	moved := o.movedBindings() // the units take the removals away
 	o.findUnits()
+
 	if !o.needsOrder() {
 		return compare(want, have).inWaves()
 	}
+
 	o.stopBeforeMoves(moved)
 	o.findAges()
 	o.findInvariants()
@@ -87,9 +93,11 @@ func ordered(want Want, have Have, lines []rollout.Line) Plan {
 	o.addSuccessors()
 	o.findGroups()
 	o.findFloors()
+
 	if c := o.noWayBack(); c != nil {
 		return Plan{Conflict: c, context: want.Context}
 	}
+
 	o.problem.AtOnce = want.AtOnce
 	result := o.solve()
 	if result.Outcome != search.Found && len(o.problem.Lines) == 0 { // the agents then stop and start importers
@@ -98,9 +106,11 @@ func ordered(want Want, have Have, lines []rollout.Line) Plan {
 		}
 		result = o.solve()
 	}
+
 	if result.Outcome != search.Found {
 		return Plan{Conflict: o.conflict(result), context: want.Context}
 	}
+
 	return o.plan(result)
 }
 
@@ -118,6 +128,7 @@ func (o *orderer) needsOrder() bool {
 func (o *orderer) solve() search.Result {
 	strict := o.problem
 	strict.Members = slices.Clone(strict.Members)
+
 	oldJob := func(k int) bool { return !o.members[k].after && o.members[k].group.Change == search.Rerun }
 	var jobs []string
 	for k, m := range o.members {
@@ -129,10 +140,12 @@ func (o *orderer) solve() search.Result {
 			}
 		}
 	}
+
 	result := search.Solve(&strict)
 	if result.Outcome == search.Found || jobs == nil {
 		return result
 	}
+
 	o.warn("new instances start before %s has run again, because no other order keeps the invariants",
 		someJobs(slices.Compact(slices.Sorted(slices.Values(jobs)))))
 	return search.Solve(&o.problem)
@@ -146,22 +159,35 @@ func (o *orderer) warn(format i18n.Text, args ...any) {
 
 func (o *orderer) plan(result search.Result) Plan {
 	phases := o.write(result)
+
 	p := Plan{
-		Steps: o.steps, Refused: o.refused, Kept: o.kept, Outdated: o.outdated, Replaced: o.replaced,
-		Surge: map[string]string{}, warnings: o.warnings, inPlace: o.allInPlace(), context: o.want.Context,
+		Steps:    o.steps,
+		Refused:  o.refused,
+		Kept:     o.kept,
+		Outdated: o.outdated,
+		Replaced: o.replaced,
+		Surge:    map[string]string{},
+		warnings: o.warnings,
+		inPlace:  o.allInPlace(),
+		context:  o.want.Context,
 	}
+
 	if o.want.phased {
 		p.Phases = phases
 		p.Invariants = o.problem.Lines
 	}
+
 	p.order = &manager.Order{
 		Invariants: slices.Concat(o.problem.Lines, o.defaultLines(result.Moves)),
-		Changing:   slices.Sorted(maps.Keys(o.changing)), Back: o.want.Back,
+		Changing:   slices.Sorted(maps.Keys(o.changing)),
+		Back:       o.want.Back,
 	}
+
 	stopped := map[string]bool{}
 	for _, s := range o.steps {
 		stopped[s.Path] = stopped[s.Path] || s.Kind == Stop
 	}
+
 	for _, u := range o.units {
 		if u.keeps && !stopped[u.top().path] {
 			p.Unchanged++
@@ -172,12 +198,14 @@ func (o *orderer) plan(result search.Result) Plan {
 		if u.surgeOf != "" && model.Parent(u.surgeOf) == "" {
 			p.Surge[u.top().path] = u.surgeOf
 		}
+
 		for _, part := range slices.Concat(u.before, u.after) {
 			if (part.old || o.stale[part.path]) && o.inPlace(part.decl.Component) {
 				p.order.Old = append(p.order.Old, part.path)
 			}
 		}
 	}
+
 	return p
 }
 
@@ -187,10 +215,12 @@ func (o *orderer) typesOf(component string) []string {
 	if known {
 		return types
 	}
+
 	g := o.bridge
 	if g.Component(component) == nil {
 		g = o.have.Graph
 	}
+
 	for _, l := range o.lines {
 		for _, typ := range []string{l.Subject.Type, l.Other.Type} {
 			if typ != "" && !slices.Contains(types, typ) && rollout.Is(g, component, typ) {
@@ -198,6 +228,7 @@ func (o *orderer) typesOf(component string) []string {
 			}
 		}
 	}
+
 	o.types[component] = types
 	return types
 }
@@ -208,6 +239,7 @@ func (o *orderer) findAges() {
 	o.changing = map[string]bool{}
 	o.before = map[rollout.Subject]int{}
 	o.after = map[rollout.Subject]int{}
+
 	had := map[string]bool{}
 	has := map[string]bool{}
 	for _, s := range o.have.Statuses {
@@ -216,31 +248,37 @@ func (o *orderer) findAges() {
 			o.changing[s.Component] = true
 		}
 	}
+
 	var was, is []part
 	for _, u := range o.units {
 		is = append(is, u.after...)
 		if u.keeps {
 			is = append(is, u.before...)
 		}
+
 		if o.rankOf(u) != rankSurplus {
 			was = append(was, u.before...)
 		}
 	}
+
 	loses := map[string]bool{}
 	for _, p := range was {
 		loses[p.decl.Component] = loses[p.decl.Component] || p.old
 	}
+
 	for _, p := range is {
 		has[p.decl.Component] = true
 		if loses[p.decl.Component] && (o.status[p.path] == nil || o.isRemoved(p.path)) {
 			o.changing[p.decl.Component] = true
 		}
 	}
+
 	for _, p := range slices.Concat(was, is) {
 		if c := p.decl.Component; had[c] != has[c] {
 			o.changing[c] = true
 		}
 	}
+
 	o.tally(o.before, was, 1)
 	o.tally(o.after, is, 1)
 }
@@ -294,9 +332,11 @@ func (o *orderer) findInvariants() {
 		if l.Kind == rollout.AtLeast {
 			all = min(o.before[l.Subject], o.after[l.Subject])
 		}
+
 		if !l.Kind.Invariant() || skipped(l.Subject) || skipped(l.Other) {
 			continue
 		}
+
 		l = l.Resolved(all)
 		if o.want.Back && l.Excess(atEnd(l.Subject), atEnd(l.Other)) > 0 { // the former release did not keep it
 			l.Amount.N = o.after[l.Subject]
@@ -304,6 +344,7 @@ func (o *orderer) findInvariants() {
 				continue
 			}
 		}
+
 		o.problem.Lines = append(o.problem.Lines, l)
 	}
 }

@@ -101,9 +101,11 @@ func (w *writer) phase(e entry, units []*unit, write func()) {
 	const longestTurn = 8
 	first := len(w.steps)
 	write()
+
 	for _, u := range units {
 		e.paths = append(e.paths, e.of.in(u).path)
 	}
+
 	for k := len(w.drafts) - 1; k >= max(0, len(w.drafts)-longestTurn) && w.drafts[k].entries != nil; k-- {
 		d := &w.drafts[k]
 		at := slices.IndexFunc(d.entries, func(o entry) bool {
@@ -114,23 +116,28 @@ func (w *writer) phase(e entry, units []*unit, write func()) {
 			o.paths = append(o.paths, e.paths...)
 			o.batches++
 			o.batch = max(o.batch, len(units))
+
 			for _, later := range w.drafts[k+1:] {
 				d.entries = append(d.entries, later.entries...)
 				d.gates = slices.Compact(append(d.gates, later.gates...))
 			}
+
 			d.Last = len(w.steps)
 			w.drafts = w.drafts[:k+1]
 			return
 		}
+
 		if d.NoReturn != "" {
 			break
 		}
 	}
+
 	w.addPhase("")
 	d := &w.drafts[len(w.drafts)-1]
 	e.batches = 1
 	e.batch = len(units)
 	d.entries = []entry{e}
+
 	if job, l := w.irreversible(e.started); l != nil && !w.noReturn && !w.want.Back {
 		d.NoReturn = i18n.Textf("nothing undoes the job %s, and %s forbids the way back",
 			job, l.Cite())
@@ -146,16 +153,20 @@ func (w *writer) phases() (phases []Phase) {
 		} else if d.entries != nil {
 			d.Text = inRounds(d.entries)
 		}
+
 		if d.entries != nil {
 			d.path = d.entries[0].paths[0]
 		}
+
 		gates := i18n.Join(", ", d.gates...)
 		if gates != "" && d.entries != nil && d.entries[0].batches > 1 {
 			gates = i18n.Textf("%s after each", gates)
 		}
+
 		d.Text = i18n.Join("; ", d.Text, gates)
 		phases = append(phases, d.Phase)
 	}
+
 	return phases
 }
 
@@ -169,6 +180,7 @@ func inRounds(entries []entry) i18n.Text {
 		}
 		texts = append(texts, i18n.Textf("%s %s", e.verb, paths))
 	}
+
 	text := i18n.Textf("in %d rounds: %s", entries[0].batches, i18n.Join(", ", texts...))
 	return i18n.Join(": ", text, entries[0].reason)
 }
@@ -179,12 +191,14 @@ func (e entry) words() i18n.Text {
 	if last := len(e.paths) - 1; last >= named {
 		text = i18n.Textf("%d %s, %s to %s", last+1, e.of.example().decl.Component, e.paths[0], e.paths[last])
 	}
+
 	switch {
 	case e.batch == 1 && len(e.paths) <= named:
 		text = i18n.Join(", then ", i18n.RawAll(e.paths)...)
 	case e.batches > 1:
 		text = i18n.Textf("%s, %d at a time", text, e.batch)
 	}
+
 	return i18n.Join(": ", i18n.Textf("%s %s", e.verb, text), e.reason)
 }
 
@@ -198,5 +212,6 @@ func (p Plan) phaseLines() (lines []planline.Line) {
 		text := i18n.Textf("%s  %s", fmt.Sprintf("%-*d", width, k+1), phase.Text)
 		lines = append(lines, planline.Line{Kind: planline.Step, Path: phase.path, Text: text})
 	}
+
 	return lines
 }

@@ -218,9 +218,14 @@ func (p Plan) Rollout() manager.Rollout {
 	r := manager.Rollout{Steps: make([]manager.RolloutStep, len(p.Steps)), InPlace: p.inPlace, Order: p.order}
 	for k, s := range p.Steps {
 		r.Steps[k] = manager.RolloutStep{
-			Op: s.Op, After: s.After, Gate: s.Gate, NoReturn: s.noReturn.String(), NoReturnText: s.noReturn,
+			Op:           s.Op,
+			After:        s.After,
+			Gate:         s.Gate,
+			NoReturn:     s.noReturn.String(),
+			NoReturnText: s.noReturn,
 		}
 	}
+
 	return r
 }
 
@@ -232,19 +237,23 @@ func (p Plan) Notes() (notes []planline.Line) {
 			"the undeploy recipe may delete the data of %s; with the file %s, changed values are applied in place",
 			someInstances(p.Replaced), model.RolloutFile))
 	}
+
 	if len(p.Outdated) > 0 {
 		notes = append(notes, planline.Warningf(
 			"outdated after this: %s; --restart upgrades in place, and so does an empty file %s",
 			someInstances(p.Outdated), model.RolloutFile))
 	}
+
 	for _, text := range p.warnings {
 		notes = append(notes, planline.Warningf(text))
 	}
+
 	for k, phase := range p.Phases {
 		if phase.NoReturn != "" {
 			notes = append(notes, planline.Warningf("no abort from step %d on: %s", k+1, phase.NoReturn))
 		}
 	}
+
 	return notes
 }
 
@@ -259,13 +268,16 @@ func (p Plan) Lines() []planline.Line {
 			row(planline.Step, s.Path, i18n.Raw(strconv.Itoa(s.Number)), s.after(), s.what(i18n.Raw(s.Path)), s.Reason)
 		}
 	}
+
 	for _, r := range p.Refused {
 		row(planline.Warning, r.Path, "!", "", i18n.Textf("cannot %s", r.Change()), r.Reason)
 	}
+
 	for _, path := range p.Kept {
 		const reason = "added while the application ran, not in its files"
 		row(planline.Note, path, "=", "", i18n.Textf("keep instance %s", path), reason)
 	}
+
 	return planline.Align(lines, i18n.Text.String)
 }
 
@@ -292,9 +304,11 @@ func (s Step) after() i18n.Text {
 	case last > 1 && numbers[last]-numbers[0] == last:
 		return i18n.Textf("after %d to %d", numbers[0], numbers[last])
 	}
+
 	others := make([]string, last)
 	for k, n := range numbers[:last] {
 		others[k] = strconv.Itoa(n)
 	}
+
 	return i18n.Textf("after %s and %d", strings.Join(others, ", "), numbers[last])
 }

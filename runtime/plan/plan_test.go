@@ -33,6 +33,7 @@ func have(b *fsmtest.Harness, files []*model.Instance) plan.Have {
 // apply executes the rollout of a plan, which must not fail.
 func apply(t *testing.T, b *fsmtest.Harness, p plan.Plan) {
 	t.Helper()
+
 	if len(p.Steps) > 0 && p.Steps[0].Kind == plan.Create {
 		for _, s := range p.Steps {
 			if errs := b.Do(s.Op); errs != nil {
@@ -42,9 +43,11 @@ func apply(t *testing.T, b *fsmtest.Harness, p plan.Plan) {
 		settle(b)
 		return
 	}
+
 	if errs := b.Do(p.Rollout()); errs != nil {
 		t.Fatalf("%v\n%s", errs, p)
 	}
+
 	settle(b)
 	if r := b.Manager.Rollout(fsmtest.App); r.State != manager.RolloutDone {
 		t.Fatalf("the rollout is %+v\n%s\nstates: %s", r, p, b.States())
@@ -66,8 +69,10 @@ func canonical(g *model.Graph, roots []*model.Instance, but ...string) string {
 		if slices.Contains(but, path) {
 			continue
 		}
+
 		bare := *i
 		bare.Overrides = nil
+
 		random := model.Unset(g, &bare)
 		var set []string
 		for _, o := range i.Overrides {
@@ -75,9 +80,11 @@ func canonical(g *model.Graph, roots []*model.Instance, but ...string) string {
 				set = append(set, o.Name+"="+o.Value)
 			}
 		}
+
 		slices.Sort(set)
 		lines = append(lines, fmt.Sprint(path, " ", i.Component, " ", set, " ", i.Data, " ", i.Channels))
 	}
+
 	slices.Sort(lines)
 	return strings.Join(lines, "\n")
 }
@@ -102,10 +109,12 @@ func files(contents ...string) []manager.Recipe {
 			Mode:   "0644",
 		})
 	}
+
 	var list []manager.Recipe
 	for _, c := range slices.Sorted(maps.Keys(byComponent)) {
 		list = append(list, manager.Recipe{Component: c, Files: byComponent[c]})
 	}
+
 	return list
 }
 
@@ -221,6 +230,7 @@ func TestPlans(t *testing.T) {
 				Name:    "lamp",
 				Version: "1",
 			}
+
 			w.Template = manager.TemplateID{Name: "lamp", Version: "2"}
 			w.App.Instances = fsmtest.Tree(append(everything, "/tc-vm-2 VM")...)
 			w.Recipes = files("Tomcat/start.sh=b")
@@ -234,6 +244,7 @@ func TestPlans(t *testing.T) {
 				Name:    "lamp",
 				Version: "1",
 			}
+
 			w.Template = manager.TemplateID{Name: "lamp", Version: "2"}
 			w.App.Instances = fsmtest.Tree(everything...)
 			w.App.Instances[0].Data = map[string]string{"size": "large"}
@@ -267,6 +278,7 @@ func TestPlans(t *testing.T) {
 			w := plan.Want{App: lamp()}
 			h := have(b, nil)
 			c.change(&w, &h)
+
 			p := plan.Make(w, h)
 			got := words(p.String())
 			want := words(strings.TrimPrefix(c.want, "\n"))
@@ -276,6 +288,7 @@ func TestPlans(t *testing.T) {
 			if p.Empty() != (c.want == "" || len(p.Kept) > 0) {
 				t.Errorf("empty: %v", p.Empty())
 			}
+
 			for _, s := range p.Steps {
 				if s.Destroy != (s.Kind == plan.Undeploy || s.Kind == plan.Remove) {
 					t.Errorf("step %d ends something that runs: %v", s.Number, s.Destroy)
@@ -302,6 +315,7 @@ func TestColumns(t *testing.T) {
 	if got := p.String(); got != strings.TrimPrefix(want, "\n") {
 		t.Errorf("the plan is\n%s", got)
 	}
+
 	if p.Destroys() != 0 {
 		t.Errorf("nothing runs, yet %d steps end something", p.Destroys())
 	}
@@ -310,10 +324,12 @@ func TestColumns(t *testing.T) {
 // If an instance is not deployed, a new name only renames it.
 func TestRename(t *testing.T) {
 	b := fsmtest.New(lamp())
+
 	w := plan.Want{
 		App: lamp("/db VM", "/db/mysql MySQL", "/tc-vm-1 VM",
 			"/tc-vm-1/tc Tomcat", "/lb-vm VM", "/lb-vm/apache Apache"),
 	}
+
 	p := plan.Make(w, have(b, nil))
 	want := `
 1  rename instance /db-vm to db           only the name changed
@@ -321,6 +337,7 @@ func TestRename(t *testing.T) {
 	if got := p.String(); got != strings.TrimPrefix(want, "\n") {
 		t.Errorf("the plan is\n%s", got)
 	}
+
 	apply(t, b, p)
 	if got, want := canonical(w.App.Graph, b.Manager.Instances(fsmtest.App)),
 		canonical(w.App.Graph, w.App.Instances); got != want {
@@ -336,15 +353,18 @@ func TestRandomChanges(t *testing.T) {
 	for n := range uint64(400) {
 		seeds = append(seeds, first+n)
 	}
+
 	for _, n := range seeds {
 		t.Run(fmt.Sprint("ROBOCONF_SEED=", n), func(t *testing.T) {
 			change(t, n, func(*plan.Want) {})
 			change(t, n, func(w *plan.Want) { w.AtOnce = true })
+
 			change(t, n, func(w *plan.Want) {
 				*w = withLines(*w, "at most 99 VM")
 				w.Start = true
 				w.Resume = true
 			})
+
 			change(t, n, func(w *plan.Want) {
 				w.App.Rollout = true
 				w.Start = true
@@ -356,9 +376,11 @@ func TestRandomChanges(t *testing.T) {
 
 func change(t *testing.T, seed uint64, adapt func(*plan.Want)) {
 	t.Helper()
+
 	chance := rand.New(rand.NewPCG(seed, 2))
 	old := random(chance)
 	now := random(chance)
+
 	b := fsmtest.New(old)
 	for path := range model.Walk(old.Instances) {
 		switch s, _ := b.Manager.Status(fsmtest.App, path); {
@@ -368,6 +390,7 @@ func change(t *testing.T, seed uint64, adapt func(*plan.Want)) {
 			b.Do(manager.Request{Path: path, State: lifecycle.DeployedStopped})
 		}
 	}
+
 	// an instance added by a user, not in the files
 	if roots := b.Manager.Instances(fsmtest.App); len(roots) > 0 && chance.IntN(2) == 0 {
 		children := old.Graph.Children(old.Graph.Component("VM"))
@@ -376,25 +399,31 @@ func change(t *testing.T, seed uint64, adapt func(*plan.Want)) {
 			Instance: &model.Instance{Name: "extra", Component: children[chance.IntN(len(children))].Name},
 		})
 	}
+
 	settle(b)
 	w := plan.Want{App: now, Recipes: recipes(chance, now)}
 	adapt(&w)
+
 	before := have(b, old.Instances)
 	p := plan.Make(w, before)
 	if again := plan.Make(w, before); again.String() != p.String() {
 		t.Errorf("the same change gives two plans:\n%s\n---\n%s", p, again)
 	}
+
 	touched := map[string]bool{}
 	for _, s := range p.Steps {
 		touched[s.Path] = true
 	}
+
 	apply(t, b, p)
+
 	after := have(b, now.Instances)
 	got := canonical(now.Graph, after.Instances, p.Kept...)
 	want := canonical(now.Graph, now.Instances)
 	if got != want && len(p.Refused) == 0 {
 		t.Errorf("seed %d:\n%s\ngave\n%s\nwant\n%s", seed, p, got, want)
 	}
+
 	for _, s := range before.Statuses {
 		is, there := b.Manager.Status(fsmtest.App, s.Path)
 		if !within(touched, s.Path) &&
@@ -403,6 +432,7 @@ func change(t *testing.T, seed uint64, adapt func(*plan.Want)) {
 				seed, s.Path, s.State, is.State, there, p)
 		}
 	}
+
 	if rest := plan.Make(w, after); len(rest.Steps) > 0 {
 		t.Errorf("seed %d: after\n%s\nthere is still\n%s", seed, p, rest)
 	}
@@ -425,19 +455,23 @@ func random(chance *rand.Rand) *model.Application {
 		"VM target", "Db < VM " + one("exports ip port=3306", "exports ip port=random"),
 		"App < VM Docker imports Db." + one("ip", "port"),
 	}
+
 	if chance.IntN(2) == 0 {
 		texts = append(texts, "Docker < VM target")
 	} else {
 		texts = append(texts, "Docker < VM exports ip")
 	}
+
 	if chance.IntN(2) == 0 {
 		texts = append(texts, "Web < VM exports ip imports Db.ip?")
 	}
+
 	g := fsmtest.Graph(texts...)
 	if chance.IntN(3) == 0 {
 		g.Component("App").Installer.Name = "puppet"
 		g = model.NewGraph(g.Components(), nil)
 	}
+
 	var roots []*model.Instance
 	for _, name := range []string{"vm1", "vm2", "vm3"} {
 		if chance.IntN(4) > 0 {
@@ -446,6 +480,7 @@ func random(chance *rand.Rand) *model.Application {
 			roots = append(roots, root)
 		}
 	}
+
 	return &model.Application{Graph: g, Instances: roots}
 }
 
@@ -456,10 +491,12 @@ func grow(chance *rand.Rand, g *model.Graph, i *model.Instance, depth int) {
 	if i.Component == "Db" && chance.IntN(3) == 0 {
 		i.Overrides = []model.Override{{Name: "port", Value: "3307"}}
 	}
+
 	children := g.Children(g.Component(i.Component))
 	if depth == 0 || len(children) == 0 {
 		return
 	}
+
 	for _, name := range []string{"a", "b"} {
 		if chance.IntN(2) == 0 {
 			child := &model.Instance{Name: name, Component: children[chance.IntN(len(children))].Name}
@@ -482,6 +519,7 @@ func recipes(chance *rand.Rand, a *model.Application) []manager.Recipe {
 func BenchmarkMake(b *testing.B) {
 	a := lamp()
 	a.Instances = nil
+
 	var statuses []manager.Status
 	for n := range 3000 {
 		vm := fmt.Sprintf("/vm%d", n)
@@ -490,8 +528,10 @@ func BenchmarkMake(b *testing.B) {
 			statuses = append(statuses, manager.Status{Path: path, State: lifecycle.DeployedStarted})
 		}
 	}
+
 	now := *a
 	now.Instances = append(slices.Clone(a.Instances[10:]), fsmtest.Tree("/new VM")...)
+
 	h := plan.Have{Graph: a.Graph, Instances: a.Instances, Statuses: statuses}
 	b.ReportAllocs()
 	for b.Loop() {
@@ -511,6 +551,7 @@ func TestInstancesOfRulesStay(t *testing.T) {
 		extra.Children = nil
 		return append(slices.Clone(app.Instances), &extra)
 	}
+
 	for _, tt := range []struct {
 		data map[string]string
 		want bool
@@ -520,6 +561,7 @@ func TestInstancesOfRulesStay(t *testing.T) {
 			Graph:      app.Graph,
 			Instances:  add(tt.data),
 		})
+
 		if p.Empty() != tt.want {
 			t.Errorf("%v: %s", tt.data, p)
 		}
@@ -530,6 +572,7 @@ func TestInstancesOfRulesStay(t *testing.T) {
 func TestInstancesOfCommandsStayAndAreAdopted(t *testing.T) {
 	app := fsmtest.Lamp()
 	m := manager.New(manager.Config{Epoch: "m", Pretend: true})
+
 	app.Scripts = []model.Script{{Name: "commands/c.commands", Text: "create VM as x\ncreate MySQL as db under /x\n"}}
 	do := func(op manager.Op) { m.Step(time.Unix(1, 0), manager.Do{App: "app", Op: op}) }
 	planFor := func(files *model.Application) plan.Plan {
@@ -537,21 +580,25 @@ func TestInstancesOfCommandsStayAndAreAdopted(t *testing.T) {
 			Descriptor: app.Descriptor, Graph: app.Graph, Instances: m.Instances("app"), Scripts: app.Scripts,
 		})
 	}
+
 	do(manager.Create{Template: app})
 	do(manager.RunCommand{Command: "c"})
 	if p := planFor(app); !p.Empty() || !slices.Contains(p.Kept, "/x") {
 		t.Fatalf("after the command: %s", p)
 	}
+
 	declared := *app
 	added := fsmtest.Tree("/x VM", "/x/db MySQL")
 	added[0].Data = map[string]string{"application.name": "app"}
 	declared.Instances = slices.Concat(app.Instances, added)
+
 	for _, s := range planFor(&declared).Steps {
 		do(s.Op)
 		if s.Kind != plan.Values {
 			t.Errorf("the files declare it: %+v", s)
 		}
 	}
+
 	again := planFor(&declared)
 	without := planFor(app)
 	if !again.Empty() || without.Empty() {

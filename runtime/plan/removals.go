@@ -12,12 +12,14 @@ import (
 // competes reports whether a new instance may need the host of an instance that is removed, or one of its ports.
 func (m *planner) competes(n added, g gone) bool {
 	now := m.want.App.Graph
+
 	if m.isMachine(g.old) {
 		return m.want.FixedHosts && now.IsMachine(now.Component(n.decl.Component))
 	}
 	if m.machineOf(n.parent) != m.machineOf(g.path) {
 		return false
 	}
+
 	used := ports(m.have.Graph, g.old)
 	needed := ports(now, n.decl)
 	return used == nil || needed == nil ||
@@ -42,6 +44,7 @@ func (m *planner) chosenPorts(top *model.Instance) (list []string) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -54,6 +57,7 @@ func ports(g *model.Graph, top *model.Instance) (list []string) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -68,9 +72,11 @@ func (m *planner) widened(g *model.Graph, leaves gone) *model.Graph {
 	if m.allFitIn(g, above(g), leaves.old) {
 		return g
 	}
+
 	old := m.have.Graph
 	components := slices.Clone(g.Components())
 	facets := slices.Clone(g.Facets())
+
 	policies := map[string]model.Policy{}
 	maps.Copy(policies, g.Policies())
 	for _, c := range old.Components() {
@@ -81,11 +87,13 @@ func (m *planner) widened(g *model.Graph, leaves gone) *model.Graph {
 			}
 		}
 	}
+
 	for _, f := range old.Facets() {
 		if g.Facet(f.Name) == nil {
 			facets = append(facets, f)
 		}
 	}
+
 	for k, c := range components {
 		if was := old.Component(c.Name); was != nil && was != c { // it may contain what it did
 			both := *c
@@ -98,10 +106,12 @@ func (m *planner) widened(g *model.Graph, leaves gone) *model.Graph {
 			components[k] = &both
 		}
 	}
+
 	wider := model.NewGraph(components, facets).WithPolicies(policies)
 	misplacedRoot := func(i *model.Instance) bool { return len(wider.Ancestors(wider.Component(i.Component))) > 0 }
 	if !m.allFitIn(wider, above(wider), leaves.old) || slices.ContainsFunc(m.want.App.Instances, misplacedRoot) {
 		return nil
 	}
+
 	return wider
 }

@@ -35,6 +35,7 @@ func (w *writer) replaceUnits(g *group, units []*unit, starts []search.Action) {
 	e := entry{verb: verbReplace, of: member{group: g}, reason: units[0].reason, started: units[0].after}
 	w.phase(e, units, func() {
 		w.undeployMachines(units)
+
 		for _, a := range starts {
 			m := w.members[a.Member]
 			w.batch(func() {
@@ -71,10 +72,12 @@ func (w *writer) restartClients() {
 		policy := w.graphOf(p).Policy(p.decl.Component)
 		return policy.Image && !policy.Job
 	}
+
 	interrupts := func(u *unit) bool { return (u.replaces || u.first) && slices.ContainsFunc(u.before, isImage) }
 	if !slices.ContainsFunc(w.units, interrupts) {
 		return
 	}
+
 	w.batch(func() {
 		for _, u := range w.units {
 			if p := u.top(); u.keeps && isImage(p) && w.serves(p.path) {
@@ -89,5 +92,6 @@ func (w *writer) restartClients() {
 			}
 		}
 	})
+
 	w.drafts[len(w.drafts)-1].Last = len(w.steps)
 }

@@ -24,6 +24,7 @@ func replacing(w plan.Want, overlaps bool, machines ...string) plan.Want {
 			w.Overlap[path] = plan.OverlapServing
 		}
 	}
+
 	return w
 }
 
@@ -33,6 +34,7 @@ func asImages(w plan.Want, components ...string) plan.Want {
 	for _, c := range components {
 		policies[c] = model.Policy{Run: model.RunImage, Image: true}
 	}
+
 	w.App.Graph = w.App.Graph.WithPolicies(policies)
 	return w
 }
@@ -46,11 +48,13 @@ func TestMachinesAreReplacedInTurn(t *testing.T) {
 	s := newSite(t, release("a", 80, 2))
 	front := s.generation("/front")
 	web := s.generation("/web2")
+
 	p := s.push(replacing(release("b", 80, 2), false, "/web1", "/web2"))
 	if want := "replace /web1, then /web2: its image changed"; !strings.Contains(p.String(), want) ||
 		p.Destroys() != 2 {
 		t.Errorf("the plan lacks %q:\n%s", want, p)
 	}
+
 	s.expect(manager.RolloutDone, "bb")
 	s.expectUpToDate(release("b", 80, 2))
 	if s.generation("/front") != front || s.generation("/web2") == web {
@@ -76,6 +80,7 @@ func TestReplacedMachineGetsItsNewData(t *testing.T) {
 	if p := s.push(replacing(next, false, "/web1")); p.Refused != nil || !slices.Equal(p.Machines, []string{"/web1"}) {
 		t.Fatalf("the plan replaces %q:\n%s", p.Machines, p)
 	}
+
 	s.expect(manager.RolloutDone, "aa")
 	s.expectUpToDate(next)
 }
@@ -94,6 +99,7 @@ func TestReplacedImageStopsNoImageThatImportsIt(t *testing.T) {
 	if want := "1  replace /web1: its image changed"; p.String() != want {
 		t.Errorf("the plan is\n%s\nnot\n%s", p, want)
 	}
+
 	settle(s.Harness)
 	if s.rollout().State != manager.RolloutDone || slices.Contains(s.Runs, "stop /front/lb") {
 		t.Errorf("the rollout is %+v after %q", s.rollout(), s.Runs)
@@ -107,6 +113,7 @@ func TestMachineThatHandsOverEndsFirst(t *testing.T) {
 		w.App.Instances = fsmtest.Tree(append([]string{"/front VM", "/front/lb Balancer"}, lines...)...)
 		return asImages(w, "Worker", "Balancer")
 	}
+
 	web1 := []string{"/web1 VM", "/web1/worker Worker"}
 	web2 := []string{"/web2 VM", "/web2/worker Worker"}
 	for name, next := range map[string]plan.Want{
@@ -118,12 +125,14 @@ func TestMachineThatHandsOverEndsFirst(t *testing.T) {
 		s := newSite(t, files(web1...))
 		s.Effects = nil
 		next.First = []string{"/web1"}
+
 		p := s.push(next)
 		settle(s.Harness)
 		if s.rollout().State != manager.RolloutDone || s.Effects[0] != "terminate /web1" ||
 			!slices.Contains(s.Effects, "create /web2") {
 			t.Errorf("%s: the rollout is %+v after %q:\n%s", name, s.rollout(), s.Effects, p)
 		}
+
 		next.Replace = nil
 		next.First = nil
 		s.expectUpToDate(next)
@@ -136,11 +145,13 @@ func TestReplacedExporterStartsBeforeItsImporter(t *testing.T) {
 	s := newSite(t, files())
 	next := replacing(files(), false, "/front", "/web1")
 	next.First = []string{"/front", "/web1"}
+
 	p := s.push(next)
 	settle(s.Harness)
 	if s.rollout().State != manager.RolloutDone {
 		t.Errorf("the rollout is %+v:\n%s", s.rollout(), p)
 	}
+
 	s.expectUpToDate(files())
 }
 
@@ -152,6 +163,7 @@ func TestOnlyImageGetsASuccessorAfterABadOneAndOnTheWayBack(t *testing.T) {
 	s.expect(manager.RolloutPaused, "a")
 	s.push(files("c"))
 	s.expect(manager.RolloutDone, "c")
+
 	back := files("a")
 	back.Back = true
 	s.push(back)

@@ -14,6 +14,7 @@ func TestRolloutSurvivesLostDisks(t *testing.T) {
 	next := tiers("baa", 3, "at least 2 Worker", "canary Worker at 10%")
 	calm.push(next)
 	calm.expect(manager.RolloutRunning, "baa")
+
 	for _, machine := range []string{"/web1", "/web3"} {
 		for events, more := 0, true; more; events++ {
 			s := newTiers(t, 3)
@@ -21,6 +22,7 @@ func TestRolloutSurvivesLostDisks(t *testing.T) {
 			for range events {
 				more = s.Move()
 			}
+
 			s.Kill(machine)
 			delete(s.serves, machine+"/worker")
 			s.Settle()
@@ -30,6 +32,7 @@ func TestRolloutSurvivesLostDisks(t *testing.T) {
 			if s.shares[len(s.shares)-1] != calm.shares[len(calm.shares)-1] {
 				t.Fatalf("%s after %d events: the shares are %v", machine, events, s.shares)
 			}
+
 			s.must(manager.PromoteRollout{})
 			s.expect(manager.RolloutDone, "bbb")
 			s.expectUpToDate(next)

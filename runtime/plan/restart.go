@@ -68,12 +68,15 @@ func (m *planner) findRestarts() {
 		behind:   map[string]bool{},
 		working:  map[string]bool{},
 	}
+
 	for _, r := range m.revalued {
 		f.decls[r.path] = r.decl
 	}
+
 	changes := m.graphChanges != "" || m.allInPlace() || len(m.changedFiles) > 0
 	for _, s := range m.have.Statuses {
 		changes = changes || s.Upgrade != message.UpToDate
+
 		if s.Outdated != "" {
 			f.outdated[s.Path] = s.Outdated
 		}
@@ -84,6 +87,7 @@ func (m *planner) findRestarts() {
 			f.working[m.machineOf(s.Path)] = true
 		}
 	}
+
 	if changes || len(f.decls)+len(f.outdated)+len(f.behind) > 0 {
 		f.visit("", "", m.have.Instances, false)
 	}
@@ -96,8 +100,10 @@ func (f restartFinder) visit(above, machine string, children []*model.Instance, 
 		f.visited[path] = i
 		switch {
 		case f.leaving[path]:
+
 		case f.isMachine(i):
 			f.visit(path, path, i.Children, false)
+
 		default:
 			r, needed := f.check(path, machine, i)
 			stops := needed && (r.upgrade == message.UpToDate || r.upgrade >= message.Restart)
@@ -115,6 +121,7 @@ func (f restartFinder) visit(above, machine string, children []*model.Instance, 
 			case needed:
 				f.reloads = append(f.reloads, r)
 			}
+
 			f.visit(path, machine, i.Children, covered || stops)
 		}
 	}
@@ -133,6 +140,7 @@ func (f restartFinder) covering(path string) *restart {
 // gets the new values when it starts, except if its agent is busy: then its start may come before the new model.
 func (f restartFinder) check(path, machine string, i *model.Instance) (r restart, needed bool) {
 	r = restart{path: path, old: i, detail: withValues}
+
 	state := f.state[path]
 	inPlace := f.inPlace(i.Component)
 	started := state == lifecycle.DeployedStarted
@@ -140,6 +148,7 @@ func (f restartFinder) check(path, machine string, i *model.Instance) (r restart
 	if started || (inPlace && active) || f.working[machine] || (state.Waits() && len(f.working) > 0) {
 		r.reason, r.changed = f.otherValues(path, i)
 	}
+
 	need := message.UpToDate
 	if active {
 		need = f.need(path, inPlace)
@@ -147,6 +156,7 @@ func (f restartFinder) check(path, machine string, i *model.Instance) (r restart
 		values, _ := f.otherValues(path, i)
 		f.stale[path] = values != "" || f.need(path, true) != message.UpToDate
 	}
+
 	switch {
 	case inPlace && (need != message.UpToDate || r.reason != ""):
 		f.describe(&r, need, started && !f.behind[path])
@@ -156,10 +166,12 @@ func (f restartFinder) check(path, machine string, i *model.Instance) (r restart
 	case started && (need == message.Redeploy || (need == message.Restart && r.reason == "" && !f.behind[path])):
 		f.planner.outdated = append(f.planner.outdated, path)
 	}
+
 	if r.reason == "" && f.behind[path] {
 		r.detail = withImports
 		r.reason = "its update failed"
 	}
+
 	return r, r.reason != ""
 }
 
@@ -169,6 +181,7 @@ func (m *planner) active(path string) bool {
 	if s == nil || m.state[m.machineOf(path)] == lifecycle.Undeploying {
 		return false
 	}
+
 	// Its agent may have the request already, with the former version.
 	starts := s.Requested != nil && *s.Requested == lifecycle.DeployedStarted && s.Replay.IsZero() &&
 		m.state[m.machineOf(path)] == lifecycle.DeployedStarted
@@ -180,6 +193,7 @@ func (m *planner) active(path string) bool {
 	case lifecycle.DeployedStopped, lifecycle.Stopping:
 		return starts || s.Restarting || manager.Broken(s.State, s.Failure)
 	}
+
 	return true
 }
 
@@ -192,6 +206,7 @@ func (f restartFinder) need(path string, inPlace bool) message.Upgrade {
 	if s.Version.IsZero() || s.Restarting {
 		need = max(need, manager.UpgradeOf(f.was.Of(path, f.present), wanted, inPlace))
 	}
+
 	return need
 }
 
@@ -200,11 +215,13 @@ func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
 	if need >= message.Restart {
 		r.reason = cmp.Or(r.reason, variableChanges(f.have.Graph, f.want.App.Graph, r.old.Component))
 	}
+
 	values := r.reason != ""
 	r.upgrade = need
 	if values || !serves {
 		r.upgrade = max(need, message.Restart)
 	}
+
 	switch {
 	case r.upgrade == message.Redeploy:
 		r.detail = withDeploy
@@ -216,6 +233,7 @@ func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
 	case !values:
 		r.detail = withRecipes
 	}
+
 	files := slices.DeleteFunc(slices.Clone(f.changedFiles[r.old.Component]), manager.IsProbeFile)
 	switch {
 	case len(files) > 0 && values:
@@ -238,21 +256,26 @@ func (f restartFinder) otherValues(path string, i *model.Instance) (reason i18n.
 	g := f.want.App.Graph
 	was := message.ValuesOf(f.have.Graph, path, f.present)
 	is := message.ValuesOf(g, path, f.wanted)
+
 	started := f.outdated[path]
 	if started == "" {
 		started = was.Digest()
 	}
+
 	drawn := model.Unset(g, f.wanted(path)) // the manager draws them with the change of the graph
 	if f.graphChanges == "" {
 		drawn = nil
 	}
+
 	if started == is.Digest() && len(drawn) == 0 {
 		return "", nil
 	}
+
 	own := differing(was.Own, is.Own)
 	for _, name := range own {
 		changed = append(changed, Variable{i.Component, name})
 	}
+
 	switch ofMachine := differing(was.Machine, is.Machine); {
 	case len(own) > 0:
 		return i18n.Textf("the value of %s changed", own[0]), changed
@@ -261,6 +284,7 @@ func (f restartFinder) otherValues(path string, i *model.Instance) (reason i18n.
 	case len(drawn) > 0:
 		return i18n.Textf("the value of %s changed", drawn[0]), nil
 	}
+
 	return "it still runs with former values", nil
 }
 
@@ -298,13 +322,22 @@ func (m *planner) restarted(path string) bool {
 
 func (m *planner) upgradeStep(r restart) Step {
 	s := Step{
-		Kind: Restart, Path: r.path, Detail: restartDetails[r.detail], Reason: r.reason, Destroy: true, Gate: true,
-		Op: manager.Restart{Path: r.path}, Changed: r.changed, Upgrade: r.upgrade,
+		Kind:    Restart,
+		Path:    r.path,
+		Detail:  restartDetails[r.detail],
+		Reason:  r.reason,
+		Destroy: true,
+		Gate:    true,
+		Op:      manager.Restart{Path: r.path},
+		Changed: r.changed,
+		Upgrade: r.upgrade,
 	}
+
 	if !m.restartAt[r.path] {
 		s.Kind = Reload
 		s.Destroy = false
 		s.Op = manager.Reload{Path: r.path}
 	}
+
 	return s
 }

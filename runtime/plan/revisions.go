@@ -55,6 +55,7 @@ func (r Revisions) in(path string, i *model.Instance) *model.Instance {
 	if r == nil || i.Data[manager.RevisionsKey] == text {
 		return i
 	}
+
 	with := *i
 	with.Data = map[string]string{}
 	maps.Copy(with.Data, i.Data)
@@ -62,6 +63,7 @@ func (r Revisions) in(path string, i *model.Instance) *model.Instance {
 	if text == "" {
 		delete(with.Data, manager.RevisionsKey)
 	}
+
 	return &with
 }
 
@@ -76,6 +78,7 @@ func ChangedSecrets(before, after manager.Revisions) i18n.Text {
 	case 1:
 		return i18n.Textf("the secret %s changed", names[0])
 	}
+
 	return i18n.Textf("the secrets %s changed", strings.Join(names, ", "))
 }
 
@@ -86,15 +89,18 @@ func secretsNeedRestart(want Want, have Have) bool {
 	if len(has)+len(want.Revisions)+len(RevisionsOf(want.App.Instances)) == 0 {
 		return false
 	}
+
 	files := AsDeployed(want.App.Instances, have.Statuses)
 	for path, old := range model.Walk(have.Instances) {
 		now := model.Find(files, path)
 		if now == nil {
 			now = want.Revisions.in(path, old)
 		}
+
 		if !have.Graph.Policy(old.Component).Service() && !maps.Equal(has[path], manager.RevisionsIn(now.Data)) {
 			return true
 		}
 	}
+
 	return false
 }

@@ -35,6 +35,7 @@ func release(code string, port, workers int) plan.Want {
 	for n := 1; n <= workers; n++ {
 		lines = append(lines, fmt.Sprintf("/web%d VM", n), fmt.Sprintf("/web%d/worker Worker", n))
 	}
+
 	g := fsmtest.Graph("VM target", "Balancer < VM imports Worker.*",
 		fmt.Sprintf("Worker < VM exports ip port=%d", port))
 	return plan.Want{
@@ -52,6 +53,7 @@ func newSite(t *testing.T, w plan.Want) *site {
 	settle(s.Harness)
 	s.Runs = nil
 	s.lost = nil
+
 	return s
 }
 
@@ -60,27 +62,35 @@ func (s *site) run(r agent.Run) agent.Ended {
 	if at := slices.IndexFunc(r.Files(), func(f message.File) bool { return f.Name == "files/app.py" }); at >= 0 {
 		s.code[path] = r.Files()[at].SHA256[:1]
 	}
+
 	switch {
 	case r.CopyOnly:
+
 	case s.fails != nil && s.fails(r):
 		return agent.Ended{ExitCode: 1}
+
 	case r.View.Component == "Balancer":
 		s.backends = nil
 		for _, imp := range r.View.Imports[0].From {
 			s.backends = append(s.backends, imp.Path)
 		}
+
 		if r.Op == lifecycle.Stop {
 			s.lost = append(s.lost, "the balancer stopped")
 		}
+
 	case r.View.Component == "DB", r.View.Component == "Schema":
+
 	case r.Op == lifecycle.Start:
 		s.serves[path] = s.code[path]
+
 	case r.Op == lifecycle.Stop:
 		delete(s.serves, path)
 		if slices.Contains(s.backends, path) {
 			s.lost = append(s.lost, path+" stopped while the balancer used it")
 		}
 	}
+
 	return agent.Ended{}
 }
 
@@ -99,11 +109,13 @@ func (s *site) rollout() manager.RolloutStatus { return s.Manager.Rollout(fsmtes
 // expect lets time pass, then checks the state of the rollout and the code of the workers, one letter for each.
 func (s *site) expect(state manager.RolloutState, code string) {
 	s.t.Helper()
+
 	s.Advance(3 * time.Minute)
 	got := ""
 	for _, path := range slices.Sorted(maps.Keys(s.serves)) {
 		got += s.serves[path]
 	}
+
 	if r := s.rollout(); r.State != state || got != code || s.lost != nil {
 		s.t.Fatalf("the workers serve %q, not %q; failed requests: %q\nrollout %+v\nrecipes %q\n%s",
 			got, code, s.lost, r, s.Runs, s.States())
@@ -112,9 +124,11 @@ func (s *site) expect(state manager.RolloutState, code string) {
 
 func (s *site) expectUpToDate(w plan.Want) {
 	s.t.Helper()
+
 	if p := plan.Make(w, have(s.Harness, nil)); !p.Empty() || p.Outdated != nil {
 		s.t.Fatalf("there is still\n%s\n%q", p, p.Outdated)
 	}
+
 	for _, st := range s.Manager.Statuses(fsmtest.App) {
 		if st.Upgrade != message.UpToDate || st.State != lifecycle.DeployedStarted {
 			s.t.Fatalf("%s is %s and needs %q", st.Path, st.State, st.Upgrade)
@@ -130,6 +144,7 @@ func TestRolloutLosesNoRequest(t *testing.T) {
 		code := next.Recipes[0].Files[2].SHA256[:1]
 		s.expect(manager.RolloutDone, code+code)
 		s.expectUpToDate(next)
+
 		one := "update /front/lb; stop /web%[1]d/worker; initialize /web%[1]d/worker; deploy /web%[1]d/worker; " +
 			"start /web%[1]d/worker; update /front/lb"
 		got := strings.Join(s.Runs, "; ")
@@ -145,6 +160,7 @@ func TestRolloutWaitsForUpdates(t *testing.T) {
 	s := newSite(t, release("a", 80, 2))
 	s.Hold = true
 	s.push(release("b", 80, 2))
+
 	for _, want := range []string{
 		"update /front/lb", "stop", "initialize", "deploy", "start", "update /front/lb", "update /front/lb",
 	} {
@@ -154,13 +170,16 @@ func TestRolloutWaitsForUpdates(t *testing.T) {
 			machine = "/web1"
 			want += " /web1/worker"
 		}
+
 		if got := s.Running("/front") + s.Running("/web1") + s.Running("/web2"); got != want {
 			t.Fatalf("%q runs, not only %q", got, want)
 		}
+
 		if st, _ := s.Manager.Status(fsmtest.App, "/web1/worker"); len(s.Runs) == 1 &&
 			fmt.Sprint(st.Draining) != "[/front/lb]" {
 			t.Errorf("its drain waits for %q", st.Draining)
 		}
+
 		s.End(machine, agent.Ended{})
 	}
 }
@@ -175,6 +194,7 @@ func TestRolloutWaitsForSlowExports(t *testing.T) {
 		w.App.Instances = append(w.App.Instances, fsmtest.Tree("/data VM", "/data/db DB")...)
 		return w
 	}
+
 	for _, slow := range []string{"/web1", "/web2", "/front", "/data"} {
 		s := newSite(t, withDB("a", ""))
 		next := withDB("b", " imports DB.ip")
@@ -192,6 +212,7 @@ func TestRolloutWithoutDrainingLosesRequests(t *testing.T) {
 		w.App.Graph = w.App.Graph.WithPolicies(map[string]model.Policy{"Worker": {Drain: model.NoDrain}})
 		return w
 	}
+
 	s := newSite(t, undrained("a"))
 	s.push(undrained("b"))
 	settle(s.Harness)
@@ -207,6 +228,7 @@ func TestRemovedMachineIsDrained(t *testing.T) {
 		s.Runs = append(s.Runs, "terminate "+path)
 		return ""
 	}
+
 	s.push(release("a", 80, 2))
 	s.expect(manager.RolloutDone, "aa")
 	if got := strings.Join(s.Runs, "; "); got != "update /front/lb; stop /web3/worker; terminate /web3" {
@@ -217,19 +239,23 @@ func TestRemovedMachineIsDrained(t *testing.T) {
 // restartManager kills the manager, and starts another one from its stored state. For lose, see KillManager.
 func (s *site) restartManager(lose bool) {
 	s.t.Helper()
+
 	data, err := manager.EncodeJournal(s.Manager.Journal())
 	if err != nil {
 		s.t.Fatal(err)
 	}
+
 	stored, err := manager.DecodeJournal(data)
 	if err != nil || stored.Damaged() != nil {
 		s.t.Fatal(err, stored.Damaged())
 	}
+
 	s.KillManager(manager.Restore(manager.Config{
 		Epoch:      "next",
 		Pretend:    true,
 		CheckEvery: 5 * time.Second,
 	}, stored), lose)
+
 	s.InjectManager(s.Manager.Restored())
 	s.InjectManager(fsm.Connected{})
 }
@@ -241,9 +267,11 @@ func TestRolloutSurvivesItsManager(t *testing.T) {
 			s := newSite(t, release("a", 80, 3))
 			next := release("b", 81, 2)
 			s.push(next)
+
 			for range events {
 				more = s.Move()
 			}
+
 			s.restartManager(lose)
 			s.expect(manager.RolloutDone, "bb")
 			s.expectUpToDate(next)
@@ -261,9 +289,11 @@ func TestRolloutSurvivesAgents(t *testing.T) {
 			s := newSite(t, release("a", 80, 2))
 			next := release("b", 81, 2)
 			s.push(next)
+
 			for range events {
 				more = s.Move()
 			}
+
 			s.Boot(fsmtest.App, machine, "boot-1", s.Kill(machine))
 			s.expect(manager.RolloutDone, "bb")
 			s.expectUpToDate(next)
@@ -276,6 +306,7 @@ func TestBadVersionAndWayBack(t *testing.T) {
 	good := release("a", 80, 3)
 	s := newSite(t, good)
 	s.fails = func(r agent.Run) bool { return r.Op == lifecycle.Start && s.code[r.View.Path] == "b" }
+
 	op := plan.Make(release("b", 80, 3), have(s.Harness, nil)).Rollout()
 	op.OrBack = true
 	s.Do(op)
@@ -284,12 +315,15 @@ func TestBadVersionAndWayBack(t *testing.T) {
 		!strings.HasPrefix(r.Reason, "/web1/worker: start: exit code 1") || len(r.Waiting) != 2 {
 		t.Fatalf("the rollout is %+v", r)
 	}
+
 	if st, _ := s.Manager.Status(fsmtest.App, "/web2/worker"); st.Upgrade != message.Redeploy {
 		t.Errorf("the next worker needs %q", st.Upgrade)
 	}
+
 	if p := s.push(good); outline(p) != "change recipes; restart /web1/worker" {
 		t.Errorf("the way back is\n%s", p)
 	}
+
 	s.expect(manager.RolloutDone, "aaa")
 	s.expectUpToDate(good)
 }
@@ -302,6 +336,7 @@ func TestBadVersionStaysWithOneWorker(t *testing.T) {
 		w.App.Graph = w.App.Graph.WithPolicies(map[string]model.Policy{"Worker": model.ServicePolicy})
 		return w
 	}
+
 	s := newSite(t, retried("a"))
 	s.fails = func(r agent.Run) bool { return r.Op == lifecycle.Start && s.code[r.View.Path] == "b" }
 	s.push(retried("b"))
@@ -309,6 +344,7 @@ func TestBadVersionStaysWithOneWorker(t *testing.T) {
 	if p := s.push(retried("b")); outline(p) != "start /web1/worker; restart /web2/worker" {
 		t.Errorf("the plan is\n%s", p)
 	}
+
 	s.expect(manager.RolloutPaused, "a")
 	s.fails = nil // such as a full disk
 	s.push(retried("b"))
@@ -321,10 +357,12 @@ func TestBrokenInstancesGoFirst(t *testing.T) {
 	s.fails = func(r agent.Run) bool { return r.Op == lifecycle.Start && s.code[r.View.Path] == "a" }
 	s.Do(manager.Restart{Path: "/web3/worker"})
 	s.Advance(time.Hour)
+
 	p := s.push(release("b", 80, 3))
 	if outline(p) != "change recipes; restart /web3/worker; restart /web1/worker; restart /web2/worker" {
 		t.Errorf("the plan is\n%s", p)
 	}
+
 	s.expect(manager.RolloutDone, "bbb")
 }
 
@@ -333,9 +371,12 @@ func TestPauseContinueAbort(t *testing.T) {
 	if errs := s.Do(manager.AbortRollout{}); len(errs) != 1 || !strings.Contains(errs[0].Error(), "no rollout") {
 		t.Errorf("without a rollout: %v", errs)
 	}
+
 	s.push(release("b", 80, 3))
+
 	for s.rollout().Begun < 2 && s.Move() {
 	}
+
 	s.Do(manager.PauseRollout{})
 	s.expect(manager.RolloutPaused, "baa")
 	s.Do(manager.ContinueRollout{})
@@ -344,6 +385,7 @@ func TestPauseContinueAbort(t *testing.T) {
 	if r := s.rollout(); !r.Back || r.Upgraded != 1 || r.Upgrades != 3 || len(s.backends) != 3 {
 		t.Errorf("the balancer has %q after %+v", s.backends, r)
 	}
+
 	s.push(release("b", 80, 3)) // the same files: the versions tell what is left
 	s.expect(manager.RolloutDone, "bbb")
 }
@@ -357,6 +399,7 @@ func TestRolloutIsReplaced(t *testing.T) {
 			for range events {
 				more = s.Move()
 			}
+
 			s.push(release(code, 80, 2))
 			s.expect(manager.RolloutDone, code+code)
 			s.expectUpToDate(release(code, 80, 2))
@@ -374,12 +417,14 @@ func TestDrainThatFails(t *testing.T) {
 		"timeout while /web1/worker was drained: no answer for /front/lb") {
 		t.Errorf("the rollout is %+v", r)
 	}
+
 	s.Do(manager.ContinueRollout{})
 	s.Do(manager.Request{Path: "/web2/worker", State: lifecycle.DeployedStopped})
 	s.Advance(59 * time.Second)
 	if s.Running("/web1")+s.Running("/web2") != "" {
 		t.Fatalf("too early: %q", s.Runs)
 	}
+
 	s.Advance(2 * time.Second)
 	if s.Running("/web1") != "stop /web1/worker" ||
 		s.Running("/web2") != "stop /web2/worker" {
@@ -391,12 +436,14 @@ func TestDrainThatFails(t *testing.T) {
 func TestRolloutStalls(t *testing.T) {
 	s := newSite(t, release("a", 80, 3))
 	s.push(release("b", 80, 3))
+
 	journal := s.Kill("/web3")
 	s.Advance(5 * time.Minute)
 	if r := s.rollout(); r.State != manager.RolloutStalled ||
 		r.Reason != "the agent of /web3 does not answer" || r.Upgraded != 2 {
 		t.Fatalf("the rollout is %+v", r)
 	}
+
 	s.Boot(fsmtest.App, "/web3", "boot-1", journal)
 	s.lost = nil
 	s.expect(manager.RolloutDone, "bbb")
@@ -409,13 +456,16 @@ func TestCopiesFollow(t *testing.T) {
 	s.Do(manager.Replicate{Path: "/web1", Name: "web2"})
 	s.Do(manager.DeployAndStart{Path: "/web2"})
 	settle(s.Harness)
+
 	next := release("a", 80, 1)
 	next.App.Instances[1].Children[0].Overrides = []model.Override{{Name: "port", Value: "82"}}
+
 	p := plan.Make(next, have(s.Harness, w.App.Instances))
 	if outline(p) !=
 		"change values /web1/worker; change values /web2/worker; restart /web1/worker; restart /web2/worker" {
 		t.Fatalf("the plan is\n%s", p)
 	}
+
 	s.Do(p.Rollout())
 	s.expect(manager.RolloutDone, "aa")
 	if lb, _ := s.Manager.Status(fsmtest.App, "/front/lb"); strings.Count(fmt.Sprint(lb.Imports), "82") != 2 {
@@ -430,6 +480,7 @@ func TestWithoutRolloutFile(t *testing.T) {
 		w.App.Rollout = false
 		return w
 	}
+
 	s := newSite(t, plain("a"))
 	for range 2 {
 		p := s.push(plain("b"))
@@ -438,6 +489,7 @@ func TestWithoutRolloutFile(t *testing.T) {
 			t.Fatalf("outdated %q, notes %s", p.Outdated, notes)
 		}
 	}
+
 	w := plain("b")
 	w.Restart = true
 	s.push(w)
@@ -454,6 +506,7 @@ func TestAdditionsFirstRemovalsLast(t *testing.T) {
 		w.App.Instances = append(w.App.Instances, fsmtest.Tree("/"+store+" VM", "/"+store+"/db "+store)...)
 		return w
 	}
+
 	s := newSite(t, with("Old"))
 	p := s.push(with("New"))
 	const want = "change graph; add instance /New; start /New; restart /web1/worker; restart /web2/worker; " +
@@ -461,6 +514,7 @@ func TestAdditionsFirstRemovalsLast(t *testing.T) {
 	if outline(p) != want {
 		t.Errorf("the plan is\n%s", p)
 	}
+
 	s.Advance(time.Minute)
 	delete(s.serves, "/New/db")
 	s.expect(manager.RolloutDone, "aa")
@@ -470,11 +524,13 @@ func TestAdditionsFirstRemovalsLast(t *testing.T) {
 // Each changed file of a service gets the least that makes it visible.
 func TestLeastUpgrade(t *testing.T) {
 	service := model.Policy{Run: "serve", Sync: "static"}
+
 	version := func(p model.Policy, names ...string) message.InstanceVersion {
 		g := fsmtest.Graph("VM target", "Web < VM").WithPolicies(map[string]model.Policy{"Web": p})
 		find := model.FinderOf(fsmtest.Tree("/vm VM", "/vm/web Web"))
 		return manager.NewVersions(g, files(names...)).Of("/vm/web", find)
 	}
+
 	for file, want := range map[string][2]message.Upgrade{ // without a deploy script, and with one
 		"Web.measures":       {message.UpToDate, message.UpToDate},
 		"recipe.properties":  {message.Copy, message.Copy},
@@ -491,9 +547,11 @@ func TestLeastUpgrade(t *testing.T) {
 			}
 		}
 	}
+
 	if got := version(service).To(version(model.Policy{Run: "other"})); got != message.Restart {
 		t.Errorf("another command needs %q", got)
 	}
+
 	if got := version(service).To(version(model.Policy{Run: "serve", Packages: "curl"})); got != message.Redeploy {
 		t.Errorf("another package needs %q", got)
 	}
@@ -507,6 +565,7 @@ func TestUpgradeWithAnExternalInstaller(t *testing.T) {
 		names := slices.Compact([]string{"Web/installers/ansible=a", "Web/" + file + "=" + text})
 		return manager.NewVersions(g, files(names...)).Of("/vm/web", find)
 	}
+
 	for file, want := range map[string]message.Upgrade{
 		"playbooks/start.yml": message.Restart, "playbooks/stop.yml": message.Restart,
 		"playbooks/deploy.yml": message.Redeploy, "playbooks/roles/web/tasks/start.yml": message.Redeploy,
@@ -524,11 +583,13 @@ func TestFailedStopPausesTheRollout(t *testing.T) {
 	s.fails = func(r agent.Run) bool { return r.Op == lifecycle.Stop }
 	s.push(release("b", 80, 2))
 	s.expect(manager.RolloutPaused, "ba")
+
 	got := s.rollout().Reason
 	want := "/web1/worker: stop: exit code 1"
 	if got != want {
 		t.Errorf("the reason is %q, not %q", got, want)
 	}
+
 	s.fails = nil
 	s.Do(manager.ContinueRollout{})
 	s.expect(manager.RolloutDone, "bb")
@@ -548,6 +609,7 @@ func TestInterruptedStopIsRepeated(t *testing.T) {
 	if got := s.Running("/web1"); got != "stop /web1/worker" {
 		t.Fatalf("%q runs", got)
 	}
+
 	s.Hold = false
 	s.Runs = nil
 	s.Boot(fsmtest.App, "/web1", "boot-1", s.Kill("/web1"))

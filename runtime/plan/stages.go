@@ -35,15 +35,18 @@ const fullWeight = message.MaxWeight
 func weightsFor(percent, olds, news int) weights {
 	old := float64((100 - percent) * news)
 	now := float64(percent * olds)
+
 	if olds == 0 || news == 0 {
 		return weights{}
 	}
+
 	scale := func(w float64) int {
 		if w == 0 {
 			return 0
 		}
 		return max(1, int(math.Round(fullWeight*w/max(old, now))))
 	}
+
 	return weights{scale(old), scale(now)}
 }
 
@@ -54,15 +57,18 @@ func (o *orderer) findStrategies() {
 		if l.Kind.Invariant() || l.Kind == rollout.Roll {
 			continue
 		}
+
 		s := byType[l.Subject.Type]
 		if s == nil {
 			s = &strategy{gate: manager.Watch{Type: l.Subject.Type}, weighted: o.weighted(l.Subject)}
 			byType[l.Subject.Type] = s
 			o.strategies = append(o.strategies, s)
 		}
+
 		if isSurge(l) {
 			s.copies += o.addSurge(l)
 		}
+
 		switch {
 		case o.want.Back:
 		case l.Kind == rollout.Watch:
@@ -77,6 +83,7 @@ func (o *orderer) findStrategies() {
 			s.stages = []rollout.Amount{{Percent: true}, {N: 100, Percent: true}}
 		}
 	}
+
 	for _, s := range o.strategies {
 		o.countStages(s)
 	}
@@ -95,15 +102,18 @@ func (o *orderer) countStages(s *strategy) {
 			unchanged += o.countIn(u.after, subject)
 		}
 	}
+
 	all := o.after[subject] - unchanged
 	for _, stage := range s.stages {
 		n := min(all, stage.Ceil(all))
 		if stage.Percent && stage.N < 100 {
 			n = min(n, all+s.copies-1) // an old instance gets the other requests
 		}
+
 		if stage.Percent && s.weighted {
 			n = max(n, s.copies+min(all-1, o.abandoned(s.gate.Type)))
 		}
+
 		n = unchanged + max(1, n)
 		s.counts = append(s.counts, n)
 		o.problem.Stages = append(o.problem.Stages, search.Stage{Subject: subject, Count: n})
@@ -121,6 +131,7 @@ func (o *orderer) abandoned(typ string) (n int) {
 			}
 		}
 	}
+
 	return n
 }
 
@@ -150,22 +161,27 @@ func (o *orderer) takeOverWeights() {
 			}
 		}
 	}
+
 	silenced := map[string]bool{}
 	for _, c := range slices.Sorted(maps.Keys(weighed)) {
 		if staying[c] == 0 || (!o.want.Back && o.hasStages(c)) {
 			continue
 		}
+
 		o.reweigh = append(o.reweigh, manager.Weigh{Subject: newOf(c), Weight: fullWeight})
+
 		silenced[c] = o.want.Back && !slices.ContainsFunc(o.problem.Lines, func(l rollout.Line) bool {
 			return (l.Kind == rollout.AtLeast && l.Amount.N > staying[c] &&
 				slices.Contains(o.typesOf(c), l.Subject.Type)) ||
 				(l.Kind == rollout.NeverWithout && l.Other.Age == rollout.Old &&
 					slices.Contains(o.typesOf(c), l.Other.Type))
 		})
+
 		if silenced[c] {
 			o.reweigh = append(o.reweigh, manager.Weigh{Subject: oldOf(c)})
 		}
 	}
+
 	for _, u := range o.units {
 		for k, p := range u.before {
 			if w := o.status[p.path].Weight; p.old && (silenced[p.decl.Component] || (w != nil && *w == 0)) {
@@ -208,9 +224,11 @@ func (w *writer) setWeights(s *strategy, next weights) {
 	if next.old > was.old {
 		slices.Reverse(ops)
 	}
+
 	for _, op := range ops {
 		w.weigh(op)
 	}
+
 	s.weights = next
 }
 
@@ -234,23 +252,29 @@ func (w *writer) writeStages(s *strategy) (some bool) {
 			w.warn("the stage %s has %d of %d %s; a smaller share needs a type whose instances all change and export weight",
 				stage, news, olds+news, s.gate.Type)
 		}
+
 		for olds == 0 && s.passed+1 < len(s.stages) && news >= s.counts[s.passed+1] { // their gates would be equal
 			s.passed++
 		}
+
 		w.weighStage(s)
 		share := i18n.Textf("new %s on %d of %d instances", s.gate.Type, news, olds+news)
 		if s.weights != (weights{}) {
 			part := float64(s.weights.new * news)
 			share = i18n.Textf("new %s at %.0f%%", s.gate.Type, 100*part/(part+float64(s.weights.old*olds)))
 		}
+
 		s.passed++
 		stage := i18n.Textf("%s, stage %d of %d", share, s.passed, len(s.stages))
 		w.watch(s, stage)
+
 		if s.passed == len(s.stages) {
 			w.setWeights(s, weights{})
 		}
+
 		w.addPhase(i18n.Textf("%s: %s", stage, s.condition()))
 	}
+
 	return some
 }
 
@@ -279,5 +303,6 @@ func (s *strategy) condition() i18n.Text {
 	if len(s.gate.Events) == 0 {
 		return i18n.Textf("watch %s", rollout.Duration(s.gate.For))
 	}
+
 	return i18n.Textf("watch %s for %s", rollout.Duration(s.gate.For), strings.Join(s.gate.Events, ", "))
 }

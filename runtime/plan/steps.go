@@ -25,6 +25,7 @@ func (m *planner) rename() {
 			pairs[m.likeness(model.Parent(g.path), g.old)] = p
 		}
 	}
+
 	for k, n := range m.new {
 		if !n.takes {
 			p := pairs[m.likeness(n.parent, n.decl)]
@@ -32,21 +33,25 @@ func (m *planner) rename() {
 			pairs[m.likeness(n.parent, n.decl)] = p
 		}
 	}
+
 	var goneDone, newDone []int
 	for _, like := range slices.Sorted(maps.Keys(pairs)) {
 		p := pairs[like]
 		if len(p[0]) != 1 || len(p[1]) != 1 {
 			continue
 		}
+
 		g := &m.gone[p[0][0]]
 		n := &m.new[p[1][0]]
 		switch {
 		case !m.alike(g.old, n.decl):
+
 		case m.machineDeployed(g.path):
 			g.reason = i18n.Textf("renamed to %s: a name cannot change while its machine is deployed", n.decl.Name)
 			n.reason = i18n.Textf("was %s", g.path)
 			n.again = m.state[g.path]
 			n.takes = true
+
 		case m.fitsBelow(g.parent, g.old):
 			m.step(Step{
 				Kind:   Rename,
@@ -55,10 +60,12 @@ func (m *planner) rename() {
 				Reason: "only the name changed",
 				Op:     manager.Rename{Path: g.path, Name: n.decl.Name},
 			})
+
 			goneDone = append(goneDone, p[0][0])
 			newDone = append(newDone, p[1][0])
 		}
 	}
+
 	m.gone = without(m.gone, goneDone)
 	m.new = without(m.new, newDone)
 }
@@ -73,6 +80,7 @@ func (m *planner) alike(old, now *model.Instance) bool {
 		func(name string) bool { return after[name] != "" && after[name] != before[name] }) {
 		return false
 	}
+
 	return !slices.ContainsFunc(old.Children, func(c *model.Instance) bool { return !m.alike(c, wanted[c.Name]) })
 }
 
@@ -96,11 +104,13 @@ func (m *planner) machineDeployed(path string) bool {
 	if m.deployed(path) {
 		return true
 	}
+
 	for at := strings.LastIndexByte(path, '/'); at > 0; at = strings.LastIndexByte(path[:at], '/') {
 		if m.state[path[:at]] != lifecycle.NotDeployed {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -123,11 +133,13 @@ func (m *planner) like(b *strings.Builder, i *model.Instance, name string) {
 		}
 		b.WriteString("|")
 	}
+
 	for _, c := range slices.SortedFunc(slices.Values(i.Children), func(x, y *model.Instance) int {
 		return strings.Compare(x.Name, y.Name)
 	}) {
 		m.like(b, c, c.Name)
 	}
+
 	b.WriteString(")")
 }
 
@@ -141,20 +153,27 @@ func (m *planner) undeploy(g gone, after ...int) []int {
 	if top {
 		inner = nil // the manager undeploys them before the machine (LC-82.2)
 	}
+
 	for _, path := range append(inner, g.path) {
 		switch state := m.state[path]; {
 		case state == lifecycle.Undeploying || (state == lifecycle.NotDeployed && !m.arrives(path)):
+
 		default:
 			reason := g.reason
 			if state == lifecycle.Problem {
 				reason = i18n.Join("; ", reason, "its agent does not answer, so no stop or undeploy recipe runs")
 			}
+
 			after = []int{m.step(Step{
-				Kind: Undeploy, Path: path, Reason: reason, Destroy: true,
-				Op: manager.Request{Path: path, State: lifecycle.NotDeployed},
+				Kind:    Undeploy,
+				Path:    path,
+				Reason:  reason,
+				Destroy: true,
+				Op:      manager.Request{Path: path, State: lifecycle.NotDeployed},
 			}, after...)}
 		}
 	}
+
 	return after
 }
 
@@ -173,7 +192,9 @@ func (m *planner) drop(g gone, after ...int) {
 		Destroy: m.deployed(g.path),
 		Op:      manager.Remove{Path: g.path, Deferred: true},
 	}, after...)
+
 	m.removed[g.path] = k
+
 	if !m.fitsBelow(g.parent, g.old) {
 		m.misfits = append(m.misfits, k)
 	}
@@ -189,6 +210,7 @@ func (m *planner) machinesBelow(path string, i *model.Instance) []string {
 			all = append(all, below)
 		}
 	}
+
 	return all
 }
 
@@ -203,9 +225,11 @@ func (m *planner) fitsIn(g *model.Graph, parent *model.Component, i *model.Insta
 	if c == nil || g.IsMachine(c) != before.IsMachine(before.Component(i.Component)) {
 		return false
 	}
+
 	if parent == nil {
 		return g.IsMachine(c) && len(g.Ancestors(c)) == 0
 	}
+
 	return slices.Contains(g.Ancestors(c), parent)
 }
 
@@ -236,23 +260,28 @@ func (m *planner) recipes() {
 	if sameRecipes(m.have.Recipes, m.want.Recipes) {
 		return
 	}
+
 	changed := m.changedFiles
 	var detail i18n.Text
 	if components := slices.Sorted(maps.Keys(changed)); len(components) > 0 {
 		detail = i18n.Textf("of %s", strings.Join(components, ", "))
 	}
+
 	k := m.step(Step{
 		Kind:   Recipes,
 		Detail: detail,
 		Reason: "files changed",
 		Op:     manager.SetRecipes{Recipes: m.want.Recipes},
 	}, m.before...)
+
 	m.before = append(m.before, k)
+
 	for path, i := range model.Walk(m.have.Instances) {
 		files := changed[i.Component]
 		if len(files) == 0 || m.state[path] == lifecycle.NotDeployed || m.isRemoved(path) {
 			continue
 		}
+
 		what := i18n.Text("used by its next recipe, without a restart")
 		switch {
 		case m.inPlace(i.Component) && (!onlyProbes(files) || m.upgraded[path]):
@@ -264,6 +293,7 @@ func (m *planner) recipes() {
 		case onlyProbes(files):
 			what = "its probes change, without a restart"
 		}
+
 		m.step(Step{Kind: Files, Path: path, Reason: i18n.Textf("%s: %s", m.changeOf(i.Component, files), what)}, k)
 	}
 }
@@ -280,6 +310,7 @@ func (m *planner) scripts() {
 	for _, s := range m.have.Scripts {
 		old[s.Name] = s.Text
 	}
+
 	var changed []string
 	for _, s := range m.want.App.Scripts {
 		now[s.Name] = s.Text
@@ -287,16 +318,21 @@ func (m *planner) scripts() {
 			changed = append(changed, s.Name)
 		}
 	}
+
 	kept := len(changed)
+
 	for _, s := range m.have.Scripts {
 		if _, there := now[s.Name]; !there {
 			changed = append(changed, s.Name)
 		}
 	}
+
 	if len(changed) > 0 {
 		m.step(Step{
-			Kind: Scripts, Reason: i18n.Join("; ", describeFiles(changed[:kept], changed[kept:])...), scripts: changed,
-			Op: manager.SetScripts{Scripts: m.want.App.Scripts},
+			Kind:    Scripts,
+			Reason:  i18n.Join("; ", describeFiles(changed[:kept], changed[kept:])...),
+			scripts: changed,
+			Op:      manager.SetScripts{Scripts: m.want.App.Scripts},
 		}, m.before...)
 	}
 }
@@ -309,15 +345,20 @@ func (m *planner) upgrade() {
 	if old == now || old.Name == "" {
 		return
 	}
+
 	if len(m.refused) > 0 {
 		m.refuse(Upgrade, "", i18n.Textf("move to %s", now.String()),
 			i18n.Textf("some of its changes are not possible, so the version stays %s", old.String()))
 		return
 	}
+
 	k := m.step(Step{
-		Kind: Upgrade, Detail: i18n.Raw(now.String()), Reason: i18n.Textf("it was made from %s", old.String()),
-		Op: manager.Upgrade{Template: now},
+		Kind:   Upgrade,
+		Detail: i18n.Raw(now.String()),
+		Reason: i18n.Textf("it was made from %s", old.String()),
+		Op:     manager.Upgrade{Template: now},
 	}, m.before...)
+
 	m.before = append(m.before, k)
 }
 
@@ -337,6 +378,7 @@ func (m *planner) add(n added) {
 	if k, was := m.removed[n.path()]; was {
 		after = append(after, k)
 	}
+
 	after = append(after, m.predecessors(n)...)
 	k := m.step(Step{
 		Kind:   Add,
@@ -344,15 +386,19 @@ func (m *planner) add(n added) {
 		Reason: n.reason,
 		Op:     manager.Add{Parent: n.parent, Instance: n.decl},
 	}, after...)
+
 	g := m.want.App.Graph
 	switch {
 	case n.takes && m.failed[n.path()]:
 		m.start(n.path(), "its start failed before", k)
 	case n.takes && n.again == lifecycle.DeployedStopped && !g.IsMachine(g.Component(n.decl.Component)):
 		m.step(Step{
-			Kind: Start, Path: n.path(), Detail: "without starting it", deployOnly: true,
-			Reason: "it was deployed and stopped",
-			Op:     manager.Request{Path: n.path(), State: lifecycle.DeployedStopped},
+			Kind:       Start,
+			Path:       n.path(),
+			Detail:     "without starting it",
+			deployOnly: true,
+			Reason:     "it was deployed and stopped",
+			Op:         manager.Request{Path: n.path(), State: lifecycle.DeployedStopped},
 		}, k)
 	case n.takes && n.again != lifecycle.NotDeployed && n.again != lifecycle.Undeploying:
 		m.start(n.path(), i18n.Textf("it was %s before", n.again.Words()), k)
@@ -380,9 +426,11 @@ func (m *planner) machineOf(path string) string {
 			}
 		}
 	}
+
 	for path != "" && !m.machines[path] {
 		path = model.Parent(path)
 	}
+
 	return path
 }
 

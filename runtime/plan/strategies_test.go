@@ -27,13 +27,16 @@ func tiers(code string, workers int, lines ...string) plan.Want {
 		"Schema < VM exports done=yes imports DB.ip",
 		fmt.Sprintf("Worker < VM exports ip port=%d weight=1 imports DB.ip Schema.done", code[0]),
 	).WithPolicies(map[string]model.Policy{"Schema": {Job: true}})
+
 	w.App.Instances = append(w.App.Instances, fsmtest.Tree("/back VM", "/back/db DB", "/back/schema Schema")...)
 	w.Recipes = append(w.Recipes, files("Schema/scripts/start.sh="+code[1:2], "DB/scripts/start.sh="+code[2:])...)
+
 	rule := func(event, command string) model.Script {
 		text := fmt.Sprintf("rule %q\nsleep period is 1s\nwhen\n%s\nthen\n%s\nend\n",
 			strings.Trim(command, "@"), event, command)
 		return model.Script{Name: "rules.autonomic/" + command + ".drl", Text: text}
 	}
+
 	w.App.Scripts = []model.Script{
 		{Name: "probes/Worker.measures", Text: "[EVENT rest errors]\nCheck http://localhost/ THAT errors > 0\n"},
 		{Name: "commands/grow.commands", Text: "replicate /web1 as web9\ndeploy and start all /web9\n"},
@@ -41,6 +44,7 @@ func tiers(code string, workers int, lines ...string) plan.Want {
 		{Name: "commands/park.commands", Text: "undeploy all /web2\n"},
 		rule("idle", "park"), rule("busy", "grow"), rule("idle", "shrink"), rule("sick", "@repair"),
 	}
+
 	return withLines(w, lines...)
 }
 
@@ -59,6 +63,7 @@ func newTiers(t *testing.T, workers int, lines ...string) *tieredSite {
 		}
 		return s.run(r)
 	}
+
 	return s
 }
 
@@ -71,12 +76,14 @@ func (s *tieredSite) balance(r agent.Run) {
 			_, _ = fmt.Sscan(v.Value.Text, &n) // an address is no number
 			values[v.Name] = n
 		}
+
 		code := s.serves[imp.Path]
 		weights[code] += values["Worker.weight"]
 		if code != "" && values["Worker.port"] != int(code[0]) {
 			s.t.Errorf("%s runs %s with the values %v", imp.Path, code, values)
 		}
 	}
+
 	if all := weights["a"] + weights["b"] + weights["c"]; all == 0 {
 		s.lost = append(s.lost, "all weights are 0")
 	} else {
@@ -127,6 +134,7 @@ func TestPlansOfStrategies(t *testing.T) {
 	moved := tiers("baa", 2, canary...)
 	moved.App.Instances[1].Name = "app1"
 	moved.App.Instances[2].Name = "app2"
+
 	var text strings.Builder
 	for _, w := range []plan.Want{
 		tiers("baa", 2, gated...), tiers("baa", 2, "blue-green Worker"), tiers("baa", 12, "at least 10 Worker"),
@@ -156,8 +164,10 @@ func TestPlansOfStrategies(t *testing.T) {
 			}
 			s.expectUpToDate(w)
 		}
+
 		fmt.Fprintf(&text, "== %s\n%s\n\n", strings.ReplaceAll(file, "\n", "; "), strings.Join(lines, "\n"))
 	}
+
 	golden.Equal(t, "strategies.golden", []byte(text.String()))
 }
 
@@ -165,16 +175,19 @@ func TestCanaryGetsItsShare(t *testing.T) {
 	s := newTiers(t, 2)
 	next := tiers("baa", 2, canary...)
 	s.push(next)
+
 	for range 2 {
 		s.expect(manager.RolloutRunning, "baa")
 		s.expectReason("waits for promote")
 		s.must(manager.PromoteRollout{})
 	}
+
 	s.expect(manager.RolloutDone, "bb")
 	s.expectUpToDate(next)
 	if s.shares[1] != 5 || !slices.Contains(s.shares, 50) {
 		t.Errorf("the shares are %v", s.shares)
 	}
+
 	if s.Do(manager.PromoteRollout{}) == nil {
 		t.Error("a rollout that is done was promoted")
 	}
@@ -187,17 +200,20 @@ func TestBlueGreenSwitchesOnceAndBack(t *testing.T) {
 		s.expect(manager.RolloutRunning, "baba")
 		s.expectShares(0)
 		s.must(manager.PromoteRollout{})
+
 		if !abort {
 			s.must(manager.PromoteRollout{})
 			s.expect(manager.RolloutDone, "bb")
 			s.expectShares(0, 33, 50, 66, 100)
 			continue
 		}
+
 		s.must(manager.AbortRollout{})
 		s.push(back(tiers("aaa", 2, "at least 2 Worker")))
 		if s.Do(manager.AbortRollout{}) == nil {
 			t.Error("the way back was aborted")
 		}
+
 		s.expect(manager.RolloutDone, "aa")
 		if s.runs("stop /web1/") > 0 {
 			t.Errorf("the old version was stopped: %q", s.Runs)
@@ -228,6 +244,7 @@ func TestGateAborts(t *testing.T) {
 		if s.rollout().State != manager.RolloutAborted || !s.rollout().Back {
 			t.Fatalf("the rollout is %+v", s.rollout())
 		}
+
 		s.push(back(tiers("aaa", 2, gated...)))
 		s.expect(manager.RolloutDone, "aa")
 		s.expectUpToDate(tiers("aaa", 2, gated...))
@@ -240,6 +257,7 @@ func TestGateAborts(t *testing.T) {
 func TestGateWithoutDataPauses(t *testing.T) {
 	s := newTiers(t, 2)
 	s.Probes = &agent.ProbesRead{Reason: "connection refused"}
+
 	op := plan.Make(tiers("baa", 2, gated...), have(s.Harness, nil)).Rollout()
 	op.OrBack = true
 	s.must(op)
@@ -249,6 +267,7 @@ func TestGateWithoutDataPauses(t *testing.T) {
 	if s.rollout().Back {
 		t.Error("it wants the way back")
 	}
+
 	s.Probes = nil
 	s.must(manager.ContinueRollout{})
 	s.expectReason("stage 1 of 2: is watched")
@@ -265,15 +284,19 @@ func TestRolloutIsReplacedAtAnyMoment(t *testing.T) {
 				s := newTiers(t, 2, lines...)
 				next := tiers(code+"aa", 2, lines...)
 				s.push(tiers("baa", 2, lines...))
+
 				if !s.move(events) {
 					break
 				}
+
 				if code == "a" {
 					s.Do(manager.AbortRollout{})
 					next = back(next)
 				}
+
 				p := s.push(next)
 				s.move(10_000)
+
 				weighed := func(st manager.Status) bool { return st.Weight != nil }
 				if s.rollout().Open() || p.Conflict != nil || s.lost != nil ||
 					slices.ContainsFunc(s.Manager.Statuses(fsmtest.App), weighed) {
@@ -281,6 +304,7 @@ func TestRolloutIsReplacedAtAnyMoment(t *testing.T) {
 						lines, code, events, s.lost, s.rollout().Reason, p, p.Conflict)
 					break
 				}
+
 				s.expect(manager.RolloutDone, code+code)
 				s.expectUpToDate(next)
 			}
@@ -307,6 +331,7 @@ func (s *tieredSite) move(events int) bool {
 			s.Advance(time.Second)
 		}
 	}
+
 	return s.rollout().Open()
 }
 
@@ -317,6 +342,7 @@ func TestStagesSurviveTheirManager(t *testing.T) {
 		for records, killed := 1, true; killed; records += stride() {
 			s := newTiers(t, 2)
 			next := tiers("bba", 2, lines...)
+
 			var data []byte
 			saved := 0
 			s.Took = func(_ fsm.Event, effects []fsm.Effect) []fsm.Effect {
@@ -328,25 +354,30 @@ func TestStagesSurviveTheirManager(t *testing.T) {
 				}
 				return effects
 			}
+
 			for s.push(next); data == nil && s.rollout().Open(); {
 				if !s.Move() {
 					s.Tick(time.Second)
 				}
 			}
+
 			killed = data != nil
 			if killed {
 				stored, err := manager.DecodeJournal(data)
 				if err != nil || stored.Damaged() != nil {
 					t.Fatal(err, stored.Damaged())
 				}
+
 				s.KillManager(manager.Restore(manager.Config{
 					Epoch:      "next",
 					Pretend:    true,
 					CheckEvery: 5 * time.Second,
 				}, stored), lose)
+
 				s.InjectManager(s.Manager.Restored())
 				s.InjectManager(fsm.Connected{})
 			}
+
 			s.expect(manager.RolloutDone, "bb")
 			s.expectUpToDate(next)
 			if s.runs("start /back/schema") != 1 ||
@@ -378,6 +409,7 @@ func TestRepairDuringWayBack(t *testing.T) {
 	s.push(tiers("baa", 2, canary...))
 	s.Advance(time.Minute)
 	s.must(manager.AbortRollout{})
+
 	p := plan.Make(back(tiers("aaa", 2, canary...)), have(s.Harness, nil))
 	s.must(manager.UndeployAll{Path: "/web2"})
 	s.must(p.Rollout())
@@ -392,6 +424,7 @@ func TestCanaryAmongUnchangedInstancesHasNoWeight(t *testing.T) {
 	for _, machine := range next.App.Instances[1:3] {
 		machine.Children[0].Overrides = []model.Override{{Name: "weight", Value: "2"}}
 	}
+
 	if p := s.push(next); !strings.Contains(p.String(), "new Worker on 5 of 6 instances, stage 1 of 1") {
 		t.Errorf("the plan is\n%s", p)
 	}
@@ -408,6 +441,7 @@ func TestPointOfNoReturn(t *testing.T) {
 	if s.runs("/back/schema") > 0 {
 		t.Fatalf("the job ran: %q", s.Runs)
 	}
+
 	s.fails = func(r agent.Run) bool { return r.View.Component == "Schema" && r.Op == lifecycle.Start }
 	s.push(tiers("bba", 2, lines[:2]...))
 	s.expect(manager.RolloutPaused, "bb")
@@ -415,6 +449,7 @@ func TestPointOfNoReturn(t *testing.T) {
 		"nothing undoes the job /back/schema") {
 		t.Fatalf("the abort gives %v", errs)
 	}
+
 	s.fails = nil
 	s.must(manager.ContinueRollout{})
 	s.expect(manager.RolloutDone, "bb")
@@ -431,9 +466,11 @@ func TestCorrectedReleaseCannotReturn(t *testing.T) {
 	s.push(tiers("cba", 2, line, "watch Worker for 10m"))
 	s.Advance(time.Minute)
 	s.lost = nil // that release has an outage
+
 	if p := s.push(tiers("bba", 2, append([]string{line}, gated...)...)); len(p.Invariants) != 1 {
 		t.Errorf("the job does not change, but the invariants are %v", p.Invariants)
 	}
+
 	s.Advance(time.Minute)
 	s.must(manager.Raise{Event: "errors", Path: "/web1-surge/worker"})
 	s.expect(manager.RolloutPaused, "bcc")
@@ -446,6 +483,7 @@ func TestInterruptedJobPauses(t *testing.T) {
 	for s.Settle(); s.Running("/back") != "start /back/schema" && s.End("/back", agent.Ended{}); {
 		s.Settle()
 	}
+
 	s.Hold = false
 	s.Boot(fsmtest.App, "/back", "boot-1", s.Kill("/back"))
 	s.expect(manager.RolloutPaused, "aa")
@@ -453,6 +491,7 @@ func TestInterruptedJobPauses(t *testing.T) {
 	if s.runs("start /back/schema") != 1 {
 		t.Fatalf("the recipes are %q", s.Runs)
 	}
+
 	s.must(manager.ContinueRollout{})
 	s.expect(manager.RolloutDone, "bb")
 }
@@ -476,15 +515,18 @@ func TestRulesWorkBesideRollout(t *testing.T) {
 	next := tiers("baa", 3, "at least 2 Worker", "canary Worker at 10%")
 	s.push(next)
 	s.expect(manager.RolloutRunning, "baa")
+
 	for _, event := range []string{"idle", "busy", "sick", "sick", "sick"} {
 		s.must(manager.Raise{Event: event, Path: "/web2/worker"})
 	}
+
 	s.must(manager.UndeployAll{Path: "/web3"})
 	s.must(manager.DeployAndStart{Path: "/web3"})
 	s.expect(manager.RolloutRunning, "baaa")
 	if s.runs("start /web2/") != 1 || s.shares[len(s.shares)-1] > 10 {
 		t.Fatalf("the shares are %v, the recipes %q", s.shares, s.Runs)
 	}
+
 	s.must(manager.PromoteRollout{})
 	s.expect(manager.RolloutDone, "bbbb")
 	s.expectUpToDate(next)

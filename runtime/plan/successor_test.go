@@ -30,6 +30,7 @@ func TestSingleProcessGetsItsSuccessorFirst(t *testing.T) {
 		for range events {
 			more = s.Move()
 		}
+
 		t.Logf("after %d events:\n%s", events, s.push(single("c", stateless)))
 		s.expect(manager.RolloutDone, "c")
 		s.expectUpToDate(single("c", stateless))

@@ -19,6 +19,7 @@ func isSurge(l rollout.Line) bool { return l.Kind == rollout.Surge || l.Kind == 
 // instances on them.
 func (o *orderer) addSurge(l rollout.Line) (instances int) {
 	files := byName(AsDeployed(o.want.App.Instances, o.have.Statuses))
+
 	var originals []*model.Instance
 	taken := map[string]bool{}
 	seen := map[string]bool{}
@@ -32,12 +33,15 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 		if o.want.Overlap["/"+root] == OverlapNever {
 			continue
 		}
+
 		seen[root] = true
 		machines++
+
 		if i := files[root]; i != nil && o.branch(i, l.Subject.Type, false) != nil {
 			originals = append(originals, i)
 		}
 	}
+
 	if l.Kind == rollout.Surge {
 		asked := l.Amount.Ceil(machines)
 		machines = min(asked, max(machines, maxCopies))
@@ -45,6 +49,7 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 			o.warn("%s is limited to %d, because no more copies are needed", l.Cite(), machines)
 		}
 	}
+
 	for k := 0; k < machines && originals != nil; k++ {
 		original := originals[k%len(originals)]
 		decl := o.branch(original, l.Subject.Type, false)
@@ -52,13 +57,16 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 			return taken[name] || files[name] != nil || o.status["/"+name] != nil
 		})
 		taken[decl.Name] = true
+
 		if o.want.Overlap["/"+original.Name] == OverlapTrial {
 			decl.Data = trialData(o.want.Snapshots["/"+original.Name])
 		}
+
 		u := o.newUnit(unit{surgeOf: "/" + original.Name, reason: i18n.Raw(l.String())})
 		u.add(added{decl: decl, reason: u.reason})
 		instances += o.countIn(u.after, l.Subject)
 	}
+
 	return instances
 }
 
@@ -71,6 +79,7 @@ func (o *orderer) branch(i *model.Instance, typ string, inside bool) *model.Inst
 	if !g.IsMachine(g.Component(i.Component)) {
 		c.Data = i.Data
 	}
+
 	inside = (inside && !g.Policy(i.Component).Job) || slices.Contains(o.typesOf(i.Component), typ)
 	needed := inside
 	for _, child := range i.Children {
@@ -81,9 +90,11 @@ func (o *orderer) branch(i *model.Instance, typ string, inside bool) *model.Inst
 			c.Children = append(c.Children, child)
 		}
 	}
+
 	if !needed {
 		return nil
 	}
+
 	return c
 }
 
@@ -94,6 +105,7 @@ func (o *orderer) surgesFor(g *group) (numbers []int) {
 	if !waits || g.Change == search.Keep {
 		return nil
 	}
+
 	for k, other := range o.groups {
 		if other.Temporary && slices.ContainsFunc(o.lines, func(l rollout.Line) bool {
 			return isSurge(l) && o.countIn(g.units[0].before, l.Subject) > 0 &&
@@ -102,5 +114,6 @@ func (o *orderer) surgesFor(g *group) (numbers []int) {
 			numbers = append(numbers, k)
 		}
 	}
+
 	return numbers
 }

@@ -59,6 +59,7 @@ func (o *orderer) change(u *unit) search.Change {
 	case !o.restartAt[u.restart.path]:
 		return search.Reload
 	}
+
 	return search.Replace
 }
 
@@ -88,12 +89,15 @@ func (o *orderer) findUnits() {
 	for _, r := range slices.Concat(o.restarts, o.reloads) {
 		f.upgrades[r.path] = &r
 	}
+
 	for _, g := range o.gone {
 		f.removals[g.path] = g
 	}
+
 	for _, r := range o.revalued {
 		f.decls[r.path] = r.decl
 	}
+
 	o.gone = nil
 	f.visit("", o.have.Instances, nil)
 	removals := slices.DeleteFunc(slices.Clone(o.units), func(u *unit) bool { return u.first || len(u.gone) == 0 })
@@ -113,13 +117,16 @@ func (f unitFinder) visit(above string, children []*model.Instance, covering *un
 		if f.isMachine(i) {
 			u = nil
 		}
+
 		if g, leaves := f.removals[path]; leaves {
 			f.removal(g, u)
 			continue
 		}
+
 		if f.renamed(path, i) {
 			continue
 		}
+
 		if f.replaces(path) && f.active(path) {
 			u = f.newUnit(unit{
 				replaces: true,
@@ -129,6 +136,7 @@ func (f unitFinder) visit(above string, children []*model.Instance, covering *un
 		} else if u == nil && f.restartAt[path] && f.active(path) {
 			u = f.newUnit(unit{restart: f.upgrades[path], reason: f.upgrades[path].reason})
 		}
+
 		f.unitAt[path] = u
 		f.existing(path, i, u)
 		f.visit(path, i.Children, u)
@@ -152,30 +160,38 @@ func (f unitFinder) existing(path string, i *model.Instance, u *unit) {
 	if s == nil {
 		return
 	}
+
 	was := part{path: path, decl: i, old: f.upgraded[path], idle: !f.serves(path)}
 	is := part{path: path, decl: cmp.Or(f.decls[path], i)}
 	unstarted := Unstarted(*s)
 	silent := f.unreachable(path)
+
 	if f.ends(path) {
 		unstarted = "it is being stopped"
 	} else if u == nil && unstarted == "" {
 		unstarted = f.awaited(s)
 	}
+
 	rerun := slices.IndexFunc(f.reruns, func(r rerun) bool { return r.path == path })
 	switch starts := f.want.Resume && unstarted != "" && (!silent || f.status[f.machineOf(path)].SetupFailed); {
 	case rerun >= 0 && (u == nil || !u.replaces):
 		f.newUnit(unit{before: []part{was}, after: []part{is}, first: true, reason: f.reruns[rerun].reason})
+
 	case u != nil && f.active(path):
 		u.before = append(u.before, was)
 		u.after = append(u.after, is)
 		if unstarted != "" && !manager.Broken(s.State, s.Failure) && !s.Restarting {
 			u.restart = nil // a Restart would leave it stopped
 		}
+
 	case u != nil && starts:
 		u.after = append(u.after, is)
+
 	case starts:
 		f.newUnit(unit{after: []part{is}, reason: unstarted})
+
 	case !f.active(path):
+
 	case f.upgrades[path] != nil:
 		f.newUnit(unit{
 			before:  []part{was},
@@ -183,6 +199,7 @@ func (f unitFinder) existing(path string, i *model.Instance, u *unit) {
 			restart: f.upgrades[path],
 			reason:  f.upgrades[path].reason,
 		})
+
 	default:
 		is.idle = silent || (s.State != lifecycle.DeployedStarted && s.Failure != nil)
 		is.waiting = !is.idle && s.State.Waits()
@@ -215,10 +232,12 @@ func (f unitFinder) removal(g gone, u *unit) {
 			parts = append(parts, part{path: path, decl: i, old: true, idle: !f.serves(path)})
 		}
 	}
+
 	if parts == nil || f.state[g.path] == lifecycle.Undeploying {
 		f.gone = append(f.gone, g)
 		return
 	}
+
 	used := func(r rerun) bool {
 		return slices.ContainsFunc(r.from, func(e exporter) bool { return model.Within(e.path, g.path) })
 	}
@@ -231,8 +250,10 @@ func (f unitFinder) removal(g gone, u *unit) {
 	if u == nil || first {
 		u = f.newUnit(unit{first: first, reason: g.reason})
 	}
+
 	u.before = append(u.before, parts...)
 	u.gone = append(u.gone, g)
+
 	if !first {
 		f.unitAt[g.path] = u
 	}
@@ -260,15 +281,18 @@ func (f unitFinder) addition(n added, removals []*unit) bool {
 		!(f.want.Start && (n.parent == "" || f.want.Resume || f.hosted(n.parent))) {
 		return false
 	}
+
 	for _, other := range removals {
 		// A host makes room for one machine, a port for any instance beside it.
 		if g := other.gone[0]; u == nil && (len(other.added) == 0 || !f.isMachine(g.old)) && f.competes(n, g) {
 			u = other
 		}
 	}
+
 	if u == nil {
 		u = f.newUnit(unit{reason: n.reason})
 	}
+
 	u.add(n)
 	return true
 }

@@ -35,6 +35,7 @@ func Unstarted(s manager.Status) i18n.Text {
 		}
 		return "its agent does not answer"
 	}
+
 	return ""
 }
 
@@ -47,6 +48,7 @@ func (m *planner) resume() (unchanged int) {
 		numbers[s.Kind] = s.Number
 		steps[s.Path] = numbers
 	}
+
 	for _, s := range m.have.Statuses {
 		var added []int
 		concerned := false
@@ -64,6 +66,7 @@ func (m *planner) resume() (unchanged int) {
 				}
 			}
 		}
+
 		reason := Unstarted(s)
 		switch {
 		case started, concerned && added == nil: // a replaced instance gets back its state: none, after a failure
@@ -77,6 +80,7 @@ func (m *planner) resume() (unchanged int) {
 			unchanged++
 		}
 	}
+
 	return unchanged
 }
 

@@ -45,6 +45,7 @@ func TestResume(t *testing.T) {
 	failed := &lifecycle.Failure{Operation: "create machine", Message: "port 80 of this host is in use"}
 	old := lamp()
 	now := lamp()
+
 	statuses := []manager.Status{
 		{Path: "/db-vm", State: lifecycle.DeployedStarted},
 		{Path: "/db-vm/mysql", State: lifecycle.DeployedStopped},
@@ -53,8 +54,10 @@ func TestResume(t *testing.T) {
 		{Path: "/lb-vm", State: lifecycle.NotDeployed, Failure: failed},
 		{Path: "/lb-vm/apache", State: lifecycle.NotDeployed},
 	}
+
 	now.Instances[1].Children[0].Data = map[string]string{"replaced": "yes"}
 	now.Instances[2].Data = map[string]string{"docker.ports": "0:80"}
+
 	want := `
 1           undeploy /tc-vm-1/tomcat         the data replaced is set
 2  after 1  remove instance /tc-vm-1/tomcat  the data replaced is set
@@ -65,11 +68,13 @@ func TestResume(t *testing.T) {
 7           start /db-vm/mysql               it is stopped
 8  after 6  start /lb-vm                     it is not deployed after a failure (create machine: port 80 of this host is in use)
 9  after 6  start /lb-vm/apache              it is not deployed`
+
 	p := plan.Make(plan.Want{App: now, Resume: true}, plan.Have{
 		Graph:     old.Graph,
 		Instances: old.Instances,
 		Statuses:  statuses,
 	})
+
 	if got := p.String(); words(got) != words(strings.TrimPrefix(want, "\n")) || p.Unchanged != 2 {
 		t.Errorf("%d instances stay; the plan is\n%s", p.Unchanged, got)
 	}
@@ -81,14 +86,18 @@ func TestRenamingAKeyOfAMachineChangesNothing(t *testing.T) {
 	have := plan.Have{Graph: old.Graph, Instances: old.Instances}
 	old.Instances[2].Data = map[string]string{"docker.ports": "0:80", "docker.volumes": "a:/a", "k": "v"}
 	now.Instances[2].Data = map[string]string{"machine.ports": "0:80", "machine.volumes": "a:/a", "k": "v"}
+
 	if p := plan.Make(plan.Want{App: now}, have); len(p.Steps) > 0 {
 		t.Errorf("the plan is\n%s", p)
 	}
+
 	versions := manager.NewVersions(old.Graph, nil)
 	if versions.Of("/lb-vm", model.FinderOf(old.Instances)) != versions.Of("/lb-vm", model.FinderOf(now.Instances)) {
 		t.Error("the instance has another version")
 	}
+
 	now.Instances[2].Data["machine.ports"] = "0:81"
+
 	if p := plan.Make(plan.Want{App: now}, have); !strings.Contains(p.String(), "the data machine.ports changed") {
 		t.Errorf("the plan is\n%s", p)
 	}

@@ -25,6 +25,7 @@ func (m *planner) ownValues(path string, old, now, said *model.Instance) (decl *
 	if len(old.Overrides)+len(now.Overrides) == 0 {
 		return old, ""
 	}
+
 	if said != nil { // only the former files tell a port that was fixed from one that was drawn
 		for _, name := range m.randoms(now) {
 			if port(said, name) != "" && port(now, name) == "" {
@@ -32,12 +33,15 @@ func (m *planner) ownValues(path string, old, now, said *model.Instance) (decl *
 			}
 		}
 	}
+
 	decl = m.withDrawnPorts(path, old, now)
 	untouched := m.withoutPreviousPorts(old)
 	if maps.Equal(values(untouched), values(decl)) {
 		return decl, ""
 	}
+
 	g := m.want.App.Graph
+
 	was := exports(m.have.Graph, path, old)
 	is := exports(g, path, decl)
 	byGraph := exports(g, path, untouched)
@@ -47,6 +51,7 @@ func (m *planner) ownValues(path string, old, now, said *model.Instance) (decl *
 			return old, difference("the value of %s", values(untouched), values(decl))
 		}
 	}
+
 	return decl, ""
 }
 
@@ -55,6 +60,7 @@ func (m *planner) ownValues(path string, old, now, said *model.Instance) (decl *
 func (m *planner) withDrawnPorts(path string, old, now *model.Instance) *model.Instance {
 	decl := *old
 	decl.Overrides = now.Overrides
+
 	unset := model.Unset(m.want.App.Graph, now)
 	for _, name := range m.randoms(now) {
 		fixed := port(now, name)
@@ -65,6 +71,7 @@ func (m *planner) withDrawnPorts(path string, old, now *model.Instance) *model.I
 		drawn := slices.DeleteFunc(slices.Clone(old.Overrides), func(o model.Override) bool { return !named(o) })
 		decl.Overrides = append(slices.DeleteFunc(slices.Clone(decl.Overrides), named), drawn...)
 	}
+
 	return &decl
 }
 
@@ -73,13 +80,16 @@ func (m *planner) withoutPreviousPorts(i *model.Instance) *model.Instance {
 	if len(i.Overrides) == 0 {
 		return i
 	}
+
 	decl := *i
 	decl.Overrides = nil
+
 	before := model.Unset(m.have.Graph, &decl)
 	after := model.Unset(m.want.App.Graph, &decl)
 	decl.Overrides = slices.DeleteFunc(slices.Clone(i.Overrides), func(o model.Override) bool {
 		return slices.Contains(before, local(o.Name)) && !slices.Contains(after, local(o.Name))
 	})
+
 	return &decl
 }
 
@@ -88,16 +98,19 @@ func (m *planner) portFree(path, value string) bool {
 	if n, err := strconv.Atoi(value); err == nil && slices.Contains(model.ForbiddenPorts, n) {
 		return false
 	}
+
 	machine := m.machineOf(path)
 	holds := func(other string, i *model.Instance) bool {
 		same := func(o model.Override) bool { return o.Value == value && slices.Contains(m.randoms(i), o.Name) }
 		return other != path && slices.ContainsFunc(i.Overrides, same) && m.machineOf(other) == machine
 	}
+
 	for other, i := range model.Walk(m.have.Instances) {
 		if holds(other, i) {
 			return false
 		}
 	}
+
 	return !slices.ContainsFunc(m.revalued, func(r revalued) bool { return holds(r.path, r.decl) })
 }
 
@@ -137,6 +150,7 @@ func (m *planner) revalue(path string, old, decl *model.Instance) {
 	if old == decl {
 		return
 	}
+
 	data := otherData(old, decl)
 	if reason := cmp.Or(difference("the value of %s", values(old), values(decl)), data); reason != "" {
 		m.revalued = append(m.revalued, revalued{path, reason, decl, data != ""})

@@ -31,6 +31,7 @@ instance of VM { name: back; instance of Db { name: db; size: 9; instance of Sch
 // shop returns the application of shopFiles with some text replaced.
 func shop(t *testing.T, change ...string) *model.Application {
 	t.Helper()
+
 	text := strings.NewReplacer(change...).Replace(shopFiles)
 	graph, instances, _ := strings.Cut(strings.NewReplacer("; ", ";\n", "{ ", "{\n", "} ", "}\n").Replace(text), "---")
 	const descriptor = "graph-entry-point = a.graph\ninstance-entry-point = a.instances\n"
@@ -42,6 +43,7 @@ func shop(t *testing.T, change ...string) *model.Application {
 	if !r.HasGraph || len(r.App.Instances) == 0 {
 		t.Fatal(r.Problems)
 	}
+
 	return r.App
 }
 
@@ -67,6 +69,7 @@ func TestValuesWhereverTheyAreWritten(t *testing.T) {
 		restart = "change graph; restart /back/db"
 		replace = "undeploy /back/db; remove instance /back/db; add instance /back/db; start /back/db"
 	)
+
 	for _, c := range []struct {
 		name   string
 		change []string
@@ -121,6 +124,7 @@ func TestValuesWhereverTheyAreWritten(t *testing.T) {
 			if got := outline(p); got != c.want || (p.Destroys() > 0) != strings.Contains(got, "start /") {
 				t.Fatalf("the plan is\n%s\nwant %s", p, c.want)
 			}
+
 			apply(t, b, p)
 			if left := plan.Make(w, have(b, nil)); !left.Empty() {
 				t.Errorf("after\n%s\nthere is still\n%s", p, left)
@@ -134,10 +138,12 @@ func TestInterruptedChangeOfValues(t *testing.T) {
 	b := started(shop(t))
 	now := shop(t, "port = 1", "port = 2")
 	b.Do(manager.SetGraph{Graph: now.Graph})
+
 	const want = "1 restart /back/db with new values it still runs with former values"
 	if p := plan.Make(plan.Want{App: now}, have(b, nil)); words(p.String()) != want {
 		t.Errorf("the next plan is\n%s", p)
 	}
+
 	if p := plan.Make(plan.Want{App: shop(t)}, have(b, nil)); outline(p) != "change graph" {
 		t.Errorf("the way back is\n%s", p)
 	}
@@ -150,6 +156,7 @@ func TestValuesOfStoppedInstancesAndCopies(t *testing.T) {
 	b.Do(manager.DeployAndStart{Path: "/copy"})
 	b.Do(manager.StopAll{Path: "/back"})
 	settle(b)
+
 	p := plan.Make(plan.Want{App: shop(t, "port = 1", "port = 2")}, have(b, shop(t).Instances))
 	if outline(p) != "change graph; restart /copy/db" {
 		t.Errorf("the plan is\n%s", p)
@@ -162,15 +169,18 @@ func TestValuesChangeDuringTheFirstStart(t *testing.T) {
 	b.Hold = true
 	b.Do(manager.DeployAndStart{})
 	settle(b)
+
 	w := plan.Want{App: shop(t, "tables = 1", "tables = 2")}
 	for _, s := range plan.Make(w, have(b, nil)).Steps {
 		b.Do(s.Op)
 	}
+
 	b.Hold = false
 	b.End("/back", agent.Ended{})
 	b.End("/front", agent.Ended{})
 	settle(b)
 	w.Resume = true
+
 	if left := plan.Make(w, have(b, nil)); !left.Empty() {
 		t.Errorf("there is still\n%s", left)
 	}
@@ -187,6 +197,7 @@ func TestRestartsStopAtTheFirstFailure(t *testing.T) {
 		}
 		return agent.Ended{}
 	}
+
 	for range 2 {
 		p := plan.Make(w, have(b, nil))
 		b.Do(p.Rollout())
@@ -203,6 +214,7 @@ func TestRestartsForRecipes(t *testing.T) {
 	w := plan.Want{App: shop(t), Recipes: files("Db/start.sh=a", "Schema/start.sh=a", "Web/Web.measures=a")}
 	without := plan.Make(w, h)
 	w.Restart = true
+
 	p := plan.Make(w, h)
 	want := `1           change recipes of Db, Schema, Web files changed
 2  after 1  update files /front/web Web.measures changed: its probes change, without a restart
@@ -224,19 +236,24 @@ func TestOneCopyIsLeft(t *testing.T) {
 	} {
 		w := plan.Want{App: shop(t, name, c.text), Start: true}
 		h := have(b, nil)
+
 		data, err := manager.EncodeJournal(b.Manager.Journal())
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		stored, err := manager.DecodeJournal(data)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		h.Instances = manager.Restore(manager.Config{}, stored).Instances(fsmtest.App)
+
 		p := plan.Make(w, h)
 		if outline(p) != c.want {
 			t.Fatalf("the plan is\n%s\nwant %s", p, c.want)
 		}
+
 		apply(t, b, p)
 	}
 }

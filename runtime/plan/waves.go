@@ -17,21 +17,26 @@ const share = 4
 func (m *planner) inWaves() Plan {
 	waves := m.waves()
 	turns := m.turns()
+
 	stops := m.stopJobs()
 	for _, g := range m.gone {
 		m.remove(g, stops...)
 	}
+
 	m.before = slices.Clone(stops)
 	m.setValues(stops)
 	m.graph(m.want.App.Graph)
 	m.recipes()
 	m.scripts()
 	m.upgrade()
+
 	for _, n := range m.new {
 		m.add(n)
 	}
+
 	m.startJobs()
 	m.replace(waves)
+
 	unchanged := m.resume()
 	m.restartInWaves(turns)
 	return Plan{
@@ -62,22 +67,28 @@ func (m *planner) waves() (waves [][]replacement) {
 		if at < 0 || !m.keeps(m.gone[at], n) {
 			continue
 		}
+
 		if all[n.decl.Component] == nil {
 			components = append(components, n.decl.Component)
 		}
+
 		n.gate = true
 		all[n.decl.Component] = append(all[n.decl.Component], replacement{m.gone[at], n})
 	}
+
 	later := map[string]bool{}
 	for _, c := range components {
 		if len(all[c]) < 2 {
 			continue
 		}
+
 		for _, r := range all[c] {
 			later[r.old.path] = true
 		}
+
 		waves = slices.AppendSeq(waves, slices.Chunk(all[c], max(1, len(all[c])/share)))
 	}
+
 	m.gone = slices.DeleteFunc(m.gone, func(g gone) bool { return later[g.path] })
 	m.new = slices.DeleteFunc(m.new, func(n added) bool { return n.takes && later[n.path()] })
 	return waves
@@ -89,11 +100,13 @@ func (m *planner) keeps(g gone, n added) bool {
 	if g.old.Component != n.decl.Component || !m.fitsBelow(g.parent, g.old) {
 		return false
 	}
+
 	for path := range model.Walk([]*model.Instance{g.old}) {
 		if m.state[model.Parent(g.path)+path] != lifecycle.DeployedStarted {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -104,11 +117,13 @@ func (m *planner) replace(waves [][]replacement) {
 		for _, r := range wave {
 			m.remove(r.old, gates...)
 		}
+
 		var next []int
 		for _, r := range wave {
 			m.add(r.now)
 			next = append(next, len(m.steps))
 		}
+
 		gates = next
 	}
 }
@@ -138,12 +153,15 @@ func (m *planner) turns() (turns []*turn) {
 			byComponent[r.old.Component] = t
 			turns = append(turns, t)
 		}
+
 		t.restarts = append(t.restarts, r)
 		instances[t] = append(instances[t], r.old)
 	}
+
 	for _, t := range turns {
 		t.exported, t.imported = m.prefixes(instances[t]...)
 	}
+
 	for known := 0; known < len(turns); {
 		known = len(turns)
 		var early []added
@@ -152,14 +170,17 @@ func (m *planner) turns() (turns []*turn) {
 			t.exported, t.imported = m.prefixes(n.decl)
 			n.gate = !n.takes &&
 				slices.ContainsFunc(turns, func(o *turn) bool { return o.added == nil && o.follows(t) })
+
 			if !n.takes && slices.ContainsFunc(turns, t.follows) {
 				turns = append(turns, t)
 			} else {
 				early = append(early, n)
 			}
 		}
+
 		m.new = early
 	}
+
 	return turns
 }
 
@@ -168,32 +189,41 @@ func (m *planner) turns() (turns []*turn) {
 func (m *planner) restartInWaves(turns []*turn) {
 	m.awaitGates(0)
 	silent := func(r restart) bool { return m.unreachable(r.path) }
+
 	serving := func(r restart) bool {
 		s := m.status[r.path]
 		return s == nil || (m.serves(r.path) && !s.UpdateFailed())
 	}
+
 	m.restartSome(m.restarts, 1, func(r restart) bool { return !serving(r) && !silent(r) })
+
 	seen := map[*turn]bool{}
 	var visit func(t *turn)
 	visit = func(t *turn) {
 		if seen[t] {
 			return
 		}
+
 		seen[t] = true
+
 		for _, other := range turns {
 			if t.follows(other) && (other.added == nil || !other.follows(t)) {
 				visit(other)
 			}
 		}
+
 		m.restartSome(t.restarts, share, serving)
+
 		if t.added != nil {
 			m.add(*t.added)
 			m.awaitGates(len(m.steps) - 1)
 		}
 	}
+
 	for _, t := range turns {
 		visit(t)
 	}
+
 	m.restartSome(m.restarts, share, silent)
 }
 
@@ -206,6 +236,7 @@ func (m *planner) awaitGates(from int) {
 			s.Gate = s.Gate ||
 				slices.ContainsFunc(m.restarts, func(r restart) bool { return r.old.Component == st.Component })
 		}
+
 		if s.Kind == Start && s.Gate {
 			m.before = append(m.before, s.Number)
 		}
@@ -228,6 +259,7 @@ func (m *planner) restartSome(list []restart, waves int, selected func(restart) 
 func (m *planner) prefixes(list ...*model.Instance) (exported, imported map[string]bool) {
 	exported = map[string]bool{}
 	imported = map[string]bool{}
+
 	g := m.want.App.Graph
 	seen := map[string]bool{}
 	for _, i := range model.Walk(list) {
@@ -235,15 +267,19 @@ func (m *planner) prefixes(list ...*model.Instance) (exported, imported map[stri
 		if c == nil || seen[c.Name] {
 			continue
 		}
+
 		seen[c.Name] = true
+
 		for _, v := range g.Exports(c) {
 			prefix, _ := model.SplitName(v.Name)
 			exported[prefix] = true
 		}
+
 		for _, imp := range g.Imports(c) {
 			imported[imp.Prefix] = imported[imp.Prefix] || !imp.External
 		}
 	}
+
 	return exported, imported
 }
 

@@ -19,12 +19,14 @@ func many(tomcats int, port string) *model.Application {
 	for n := range tomcats {
 		lines = append(lines, fmt.Sprintf("/db-vm/tomcat%d Tomcat", n+1))
 	}
+
 	a := lamp(lines...)
 	if port != "" {
 		for _, i := range a.Instances[0].Children[1:] {
 			i.Overrides = []model.Override{{Name: "portAJP", Value: port}}
 		}
 	}
+
 	return a
 }
 
@@ -48,10 +50,12 @@ func TestWaves(t *testing.T) {
 		b := fsmtest.New(many(c.tomcats, ""))
 		b.Do(manager.DeployAndStart{})
 		settle(b)
+
 		p := plan.Make(plan.Want{App: many(c.tomcats, "8010")}, have(b, nil))
 		if got := words(p.String()); c.want != "" && got != words(strings.TrimPrefix(c.want, "\n")) {
 			t.Errorf("the plan is\n%s", p)
 		}
+
 		fewest := c.tomcats
 		b.Do(p.Rollout())
 		for b.Move() {
@@ -63,6 +67,7 @@ func TestWaves(t *testing.T) {
 			}
 			fewest = min(fewest, started)
 		}
+
 		if fewest != c.fewest {
 			t.Errorf("of %d, at least %d are started, not %d:\n%s", c.tomcats, fewest, c.fewest, p)
 		}
@@ -77,6 +82,7 @@ func TestWavesWithOtherRecipes(t *testing.T) {
 		len(p.Replaced) != 2 {
 		t.Errorf("the plan is\n%s", p)
 	}
+
 	apply(t, b, p)
 	for _, e := range b.Sent {
 		if set, ok := e.Body.(*message.ProbesSet); ok {

@@ -156,13 +156,16 @@ func (r Registry) VolumeStore(environment map[string]string) (store VolumeStore,
 			if len(environment) > 0 && p.Kind != r.ForTarget(properties).Kind {
 				continue
 			}
+
 			provider := p.Open(Deployment{Target: properties})
 			if store, ok := provider.(VolumeStore); ok {
 				return store, provider.Close
 			}
+
 			provider.Close()
 		}
 	}
+
 	return nil, nil
 }
 

@@ -20,6 +20,7 @@ func (d Deployment) CheckAgent(ctx context.Context, processor string) (err error
 	default:
 		_, err = d.Programs.Agent(ctx, processor)
 	}
+
 	return err
 }
 
@@ -44,10 +45,12 @@ func PublicAddress(m target.Machine) string {
 	if host, _, err := net.SplitHostPort(m.ID); err == nil {
 		known = host
 	}
+
 	for _, text := range []string{m.Address, known} {
 		if at, err := netip.ParseAddr(text); err == nil && !target.IsPrivate(at) {
 			return text
 		}
 	}
+
 	return ""
 }

@@ -8,6 +8,7 @@ import (
 
 func TestPublicAddress(t *testing.T) {
 	t.Parallel()
+
 	for _, tt := range []struct{ address, id, want string }{
 		{"203.0.113.7", "i-1", "203.0.113.7"},
 		{"10.0.0.7", "i-1", ""},

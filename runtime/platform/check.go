@@ -34,8 +34,10 @@ func (p Platform) Check(
 	if named { // a build takes time
 		d.Programs = programs
 	}
+
 	provider := p.Open(d)
 	defer provider.Close()
+
 	var places []i18n.Text
 	for element, properties := range target.Each(targets) {
 		place, more := provider.Check(ctx, Check{environment, element, properties, named, secrets})
@@ -44,6 +46,7 @@ func (p Platform) Check(
 			places = append(places, place)
 		}
 	}
+
 	return i18n.Join(", ", places...), needs
 }
 
@@ -56,6 +59,7 @@ func (c Check) Probe(place i18n.Text, probe func(properties map[string]string) e
 		Name:  i18n.Join(" ", "target", i18n.Raw(c.Element)),
 		Found: i18n.Textf("%s: everything answers", place),
 	}
+
 	for _, value := range c.Properties {
 		if !c.Named && len(secret.References(value)) > 0 {
 			need.Unchecked = true
@@ -64,14 +68,17 @@ func (c Check) Probe(place i18n.Text, probe func(properties map[string]string) e
 			return need
 		}
 	}
+
 	known, err := c.Secrets.Resolve(c.Properties)
 	if err == nil {
 		err = probe(known)
 	}
+
 	if err != nil {
 		need.Problem = i18n.FromError(err)
 		need.Fix = FixTargets
 	}
+
 	return need
 }
 
@@ -84,22 +91,26 @@ func (r Registry) CheckTargets(
 		_, err := secrets.Value(name)
 		return err == nil
 	}
+
 	for _, t := range targets {
 		properties := t.Properties()
 		n := api.Requirement{
 			Name:  i18n.Textf("%s %s", t.Component, t.ID),
 			Found: i18n.Textf("handler %s", HandlerOf(properties)),
 		}
+
 		for _, r := range secret.References(t.Text) {
 			if r.Kind == secret.Kept && !exists(r.Name) {
 				n.Problem, n.Fix = i18n.Textf("the secret %s does not exist",
 					r.Name), i18n.Textf("run: roboconf secret set %s", r.Name)
 			}
+
 			if _, set := env(r.Name); r.Kind == secret.Variable && !set {
 				n.Problem, n.Fix = i18n.Textf("the variable %s is not set", r.Name),
 					i18n.Textf("export %s=..., then restart roboconf", r.Name)
 			}
 		}
+
 		if p := r.ForTarget(properties); HandlerOf(properties) != template.DockerHandler || p.Open == nil {
 			n.Problem = i18n.Textf("unsupported handler: %s", HandlerOf(properties))
 			n.Fix = "on this host, containers or processes replace these machines"
@@ -110,7 +121,9 @@ func (r Registry) CheckTargets(
 			}
 			provider.Close()
 		}
+
 		needs = append(needs, n)
 	}
+
 	return needs
 }

@@ -31,11 +31,13 @@ func Claims(properties map[string]string) (list []Claim) {
 			list = append(list, Claim{Port: netip.AddrPortFrom(p.Address, p.Host), Protocol: p.Protocol})
 		}
 	}
+
 	for key, value := range properties {
 		if v, _ := image.ParseVolume(value); strings.HasPrefix(key, model.DockerMountPrefix) && !v.ReadOnly {
 			list = append(list, Claim{Storage: v.Source})
 		}
 	}
+
 	return list
 }
 

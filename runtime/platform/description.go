@@ -55,11 +55,13 @@ func ShareDescription(shared, own map[string]string) {
 func Description(properties map[string]string) (description map[string]string, unused []string) {
 	description = map[string]string{}
 	properties = model.WithDockerNames(properties)
+
 	_, overridden := properties[model.DockerPackages]
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
 		if !describes(key) {
 			continue
 		}
+
 		var kept []string
 		for _, item := range targetkeys.Items(properties[key]) {
 			if usable, err := usableItem(key, item); err == nil {
@@ -68,8 +70,10 @@ func Description(properties map[string]string) (description map[string]string, u
 				unused = append(unused, fmt.Sprintf("%s is not used: it %v", item, err))
 			}
 		}
+
 		description[key] = strings.Join(kept, ", ")
 	}
+
 	return description, unused
 }
 
@@ -81,6 +85,7 @@ func usableItem(key, item string) (_ string, err error) {
 	if key == model.DockerPorts {
 		item = hostPort.ReplaceAllString(item, "0:$1")
 	}
+
 	switch {
 	case len(secret.References(item)) > 0:
 		err = errReference
@@ -93,6 +98,7 @@ func usableItem(key, item string) (_ string, err error) {
 	default:
 		_, err = targetkeys.ParseVolumeSize(item)
 	}
+
 	return item, err
 }
 
@@ -102,21 +108,27 @@ var errReference = i18n.Errorf("has a reference, which is only resolved for cont
 // names. A size that this target has for a volume stays.
 func AddDescription(p, machine map[string]string) {
 	d, _ := Description(machine)
+
 	add := func(key, value string) {
 		if value != "" {
 			p[key] = value
 		}
 	}
+
 	add(target.PortsKey, d[model.DockerPorts])
+
 	packages, current := d[declaredKey]
 	if !current {
 		return
 	}
+
 	if own, overridden := d[model.DockerPackages]; overridden {
 		packages = own
 	}
+
 	add(target.PackagesKey, packages)
 	add(target.VolumesKey, d[model.DockerVolumes])
+
 	for key, value := range d {
 		if strings.HasPrefix(key, target.VolumeSizePrefix) && p[key] == "" {
 			add(key, value)

@@ -23,6 +23,7 @@ func oneMachine(text string, data properties) *template.Template {
 		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Web"}}},
 		{Name: "Web", Installer: model.Ref{Name: "script"}},
 	}, nil).WithPolicies(map[string]model.Policy{"Web": {Packages: "nginx"}})
+
 	return &template.Template{
 		App:     &model.Application{Graph: g, Instances: []*model.Instance{{Name: "vm", Component: "VM", Data: data}}},
 		Targets: []template.Target{{Component: "VM", Text: "handler = docker\n" + text}},
@@ -41,11 +42,13 @@ func TestInstancesOverrideTheirTargetUnderEitherName(t *testing.T) {
 				host = "curl|8080:80|data:/srv"
 				image = "curl, nginx|8080:80|data:/srv"
 			}
+
 			for m := range platform.ModelMachines(oneMachine(strings.ReplaceAll(text, "X", ofTarget), data)) {
 				p := ssh.Open(platform.Deployment{}).Properties(m, nil)
 				if got := p[target.PackagesKey] + "|" + p[target.PortsKey] + "|" + p[target.VolumesKey]; got != host {
 					t.Errorf("%s and data.%s: a host has %q, want %q", ofTarget, ofData, got, host)
 				}
+
 				p = container.Open(platform.Deployment{}).Properties(m, nil)
 				if got := p["docker.packages"] + "|" + p["docker.ports"] + "|" + p["docker.volumes"]; got != image {
 					t.Errorf("%s and data.%s: a container has %q, want %q", ofTarget, ofData, got, image)
@@ -60,25 +63,31 @@ func TestAModelOnlyDescribesItsMachines(t *testing.T) {
 		"machine.ports = ${env:PORT}:80, 81:${exec:date}, 1:2-3\nmachine.packages = -y, ${exec:date}, curl\n" +
 		"machine.volumes = data:/srv, logs:/var/log/app, more:/more, other:/${env:HOME}\n" +
 		"machine.volume-size.data = 20\nmachine.volume-size.logs = 20\n"
+
 	for m := range platform.ModelMachines(oneMachine(text, properties{"allow": "10.0.0.0/8"})) {
 		p := properties{"allow": "203.0.113.7", "machine.volume-size.logs": "100"}
 		platform.AddDescription(p, m.Properties)
+
 		want := properties{
 			"allow": "203.0.113.7", target.PortsKey: "0:80", target.PackagesKey: "curl",
 			target.VolumesKey:          "data:/srv, logs:/var/log/app, more:/more",
 			"machine.volume-size.data": "20", "machine.volume-size.logs": "100",
 		}
+
 		if !maps.Equal(p, want) {
 			t.Errorf("got %v, want %v", p, want)
 		}
+
 		volumes := []targetkeys.Volume{
 			{Name: "data", Folder: "/srv", GB: 20},
 			{Name: "logs", Folder: "/var/log/app", GB: 100},
 			{Name: "more", Folder: "/more", GB: 10},
 		}
+
 		if got := targetkeys.VolumesOf(p); !slices.Equal(got, volumes) {
 			t.Errorf("got the volumes %v, want %v", got, volumes)
 		}
+
 		if _, unused := platform.Description(m.Properties); len(unused) != 5 {
 			t.Errorf("unused: %q, want two ports, two packages and one volume", unused)
 		}

@@ -23,24 +23,29 @@ const ImageChanged = "its image changed"
 func Difference(has, wanted map[string]string, declared []string) i18n.Text {
 	has = ModelKeys(has)
 	wanted = ModelKeys(wanted)
+
 	installed := targetkeys.Items(has[model.DockerPackages])
 	changed := manager.ChangedContainerSettings(has, wanted)
 	if slices.Contains(changed, model.DockerImageID) || slices.Contains(changed, model.DockerImage) ||
 		slices.ContainsFunc(declared, func(name string) bool { return !slices.Contains(installed, name) }) {
 		return ImageChanged
 	}
+
 	from := debian.Numbered(has[debian.Key])
 	to := debian.Numbered(wanted[debian.Key])
 	if from != to && wanted[model.DockerImage] == "" {
 		return i18n.Textf("its system changes from %s to %s", from.String(), to.String())
 	}
+
 	// a needless relay may stay
 	if held := VariablePrefix + program.HeldVariable; has[held] == "" && wanted[held] != "" {
 		return describe(model.DockerPorts)
 	}
+
 	if len(changed) > 0 {
 		return describe(changed[0])
 	}
+
 	return ""
 }
 
@@ -58,6 +63,7 @@ func describe(key string) i18n.Text {
 	case isVariable && strings.HasPrefix(variable, program.VariablePrefix):
 		return "the settings of its program changed"
 	}
+
 	return i18n.Textf("%s changed", key)
 }
 
@@ -83,6 +89,7 @@ func LeftHostPaths(has, wanted map[string]string) (left []string) {
 			left = append(left, path)
 		}
 	}
+
 	slices.Sort(left)
 	return slices.Compact(left)
 }
@@ -96,6 +103,7 @@ func volumesOf(properties map[string]string) []string {
 			list = append(list, v.Source+":"+v.Target)
 		}
 	}
+
 	slices.Sort(list)
 	return list
 }

@@ -16,6 +16,7 @@ func TestDifference(t *testing.T) {
 		"docker.option.env.ROBOCONF_PEERS":      "db",
 		"docker.option.env.ROBOCONF_PROGRAM_57": "a",
 	}
+
 	for _, c := range []struct{ key, value, want string }{
 		{"docker.image", "web:latest", ""},
 		{"docker.ports", "443:443,80:80", ""},
@@ -35,9 +36,11 @@ func TestDifference(t *testing.T) {
 			t.Errorf("%s = %s: %q, want %q", c.key, c.value, got, c.want)
 		}
 	}
+
 	if got := Difference(has, has, []string{"jq"}); got.String() != ImageChanged {
 		t.Errorf("with another declared package: %q", got)
 	}
+
 	if got := Difference(map[string]string{},
 		map[string]string{"docker.image": "own"}, nil); got.String() != ImageChanged {
 		t.Errorf("with an image in the target: %q", got)
@@ -51,12 +54,14 @@ func TestLeftVolumes(t *testing.T) {
 		"docker.mount./b": "b:/b",
 		"docker.mount./c": "/src:/c",
 	}
+
 	wanted := map[string]string{
 		"docker.volumes":   "cache:/cache",
 		"docker.mount./db": "pg:/db",
 		"docker.mount./a":  "new:/a",
 		"docker.mount./b":  "b:/b:ro",
 	}
+
 	if got := strings.Join(LeftVolumes(has, wanted), " "); got != "db:/db old:/a" {
 		t.Errorf("left: %s", got)
 	}

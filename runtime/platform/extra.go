@@ -25,13 +25,16 @@ func ReadExtra(source, name string) (string, error) {
 			target.UserDataExtra, err)
 	}
 	defer file.Close()
+
 	text, err := io.ReadAll(file)
 	if err == nil {
 		err = checkExtra(text)
 	}
+
 	if err != nil {
 		return "", i18n.Errorf("read %s, %s: %w", target.UserDataExtra, name, err)
 	}
+
 	return string(text), nil
 }
 
@@ -43,6 +46,7 @@ func checkExtra(text []byte) error {
 	case "#cloud-config":
 		return checkCloudConfig(text)
 	}
+
 	return nil
 }
 
@@ -54,6 +58,7 @@ func checkCloudConfig(text []byte) error {
 	if err == nil {
 		err = documents.Decode(&second)
 	}
+
 	switch {
 	case err == nil:
 		return i18n.Errorf("cloud-init ignores it, because a second YAML document begins at line %d", second.Line)
@@ -64,12 +69,14 @@ func checkCloudConfig(text []byte) error {
 	case document.Content[0].Kind != yaml.MappingNode:
 		return i18n.Errorf("cloud-init ignores it, because it is not a YAML mapping, with lines such as packages: [git]")
 	}
+
 	for entry := range slices.Chunk(document.Content[0].Content, 2) {
 		if entry[0].Value == "cloud_final_modules" && !namesScripts(entry[1]) {
 			return i18n.Errorf("the agent would not start, because cloud_final_modules in line %d lacks scripts-user",
 				entry[0].Line)
 		}
 	}
+
 	return nil
 }
 

@@ -38,6 +38,7 @@ func TestReadExtra(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "extra"), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		got, err := platform.ReadExtra(dir, "extra")
 		if refusal == "" && (err != nil || got != text) {
 			t.Errorf("%q is read as %q, %v", text, got, err)

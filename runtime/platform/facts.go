@@ -23,6 +23,7 @@ func ReadFacts(machines []manager.Status, read func(manager.Status) api.MachineF
 			<-slots
 		})
 	}
+
 	work.Wait()
 	facts := map[string]api.MachineFacts{}
 	for k, f := range found {
@@ -30,5 +31,6 @@ func ReadFacts(machines []manager.Status, read func(manager.Status) api.MachineF
 			facts[machines[k].Path] = f
 		}
 	}
+
 	return facts
 }

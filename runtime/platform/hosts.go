@@ -75,9 +75,11 @@ func (d Deployment) KeepPlannedHosts(hosts map[string]string) error {
 	if err == nil {
 		err = atomicfile.Write(filepath.Join(d.Dir, plannedHostsFile), text, 0o600)
 	}
+
 	if err != nil {
 		return i18n.Errorf("store the hosts of the plan: %w", err)
 	}
+
 	return nil
 }
 

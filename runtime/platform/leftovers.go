@@ -26,6 +26,7 @@ func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, prope
 	if err != nil {
 		return err
 	}
+
 	limits, _ := target.LimitsOf(p, target.DefaultLimits()) // a wrong limit must not prevent a removal
 	deadline := time.Now().Add(limits.Deleting)
 	tried := map[string]bool{}
@@ -35,6 +36,7 @@ func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, prope
 		if err == nil && len(left) == 0 {
 			return nil
 		}
+
 		again := err != nil
 		for _, l := range left {
 			what := l.Kind + " " + l.ID
@@ -42,11 +44,14 @@ func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, prope
 			if !tried[what] {
 				d.ReportProgress(i18n.Textf("removing the %s", what))
 			}
+
 			tried[what] = true
+
 			if failed := c.Remove(ctx, p, l); failed != nil && (err == nil || target.MayRetry(err)) {
 				err = i18n.Errorf("remove the %s: %w", what, failed)
 			}
 		}
+
 		switch over := time.Now().After(deadline); {
 		case err != nil && (over || !target.MayRetry(err)):
 			return err
@@ -65,6 +70,7 @@ func RemoveLeftover(ctx context.Context, c target.Cleaner, properties map[string
 	if err := c.Remove(ctx, properties, l); err != nil {
 		return err
 	}
+
 	limits, _ := target.LimitsOf(properties, target.DefaultLimits()) // a wrong limit must not prevent a removal
 	deadline := time.Now().Add(limits.Deleting)
 	same := func(other target.Leftover) bool {
@@ -80,6 +86,7 @@ func RemoveLeftover(ctx context.Context, c target.Cleaner, properties map[string
 		case over:
 			return stillThere(l, limits.Deleting)
 		}
+
 		if err := target.Pause(ctx, removePause); err != nil {
 			return err
 		}

@@ -33,11 +33,13 @@ func ModelKeys(properties map[string]string) map[string]string {
 	if packages, ok := properties[imageKey]; ok {
 		own[model.DockerPackages] = packages
 	}
+
 	for key, value := range model.WithDockerNames(properties) {
 		if (strings.HasPrefix(key, "docker.") && !slices.Contains(reserved, key)) || strings.HasPrefix(key, "wait.") {
 			own[key] = value
 		}
 	}
+
 	return own
 }
 
@@ -50,6 +52,7 @@ func Variables(own map[string]string, recipes string) map[string]string {
 			variables[name] = value
 		}
 	}
+
 	return variables
 }
 
@@ -58,13 +61,16 @@ func Variables(own map[string]string, recipes string) map[string]string {
 func ModelProperties(g *model.Graph, targets []template.Target, component string) map[string]string {
 	properties := model.WithDockerNames(template.InheritedTarget(g, targets, component).Properties())
 	properties[declaredKey] = properties[model.DockerPackages]
+
 	var packages []string
 	for _, c := range g.Software(g.Component(component)) {
 		packages = append(packages, strings.Fields(g.Policy(c.Name).Packages)...)
 	}
+
 	if len(packages) == 0 {
 		return properties
 	}
+
 	packages = append(packages, strings.Fields(strings.ReplaceAll(properties[declaredKey], ",", " "))...)
 	properties[model.DockerPackages] = strings.Join(slices.Compact(slices.Sorted(slices.Values(packages))), ", ")
 	return properties
@@ -93,9 +99,11 @@ func ModelMachines(t *template.Template) iter.Seq[manager.Machine] {
 				shared[m.Component] = map[string]string{}
 				ShareDescription(shared[m.Component], ModelProperties(t.App.Graph, t.Targets, m.Component))
 			}
+
 			data := m.Properties
 			m.Properties = maps.Clone(shared[m.Component])
 			maps.Copy(m.Properties, data)
+
 			if !yield(m) {
 				return
 			}
@@ -135,6 +143,7 @@ func Uses(app *model.Application, targets []template.Target, find UseFinder) []t
 		}
 		list = append(list, find(properties, where)...)
 	}
+
 	slices.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })
 	return slices.Compact(list)
 }

@@ -15,11 +15,13 @@ import (
 // of them make programs run others.
 func TestMachinesAreGivenVariables(t *testing.T) {
 	t.Parallel()
+
 	own := map[string]string{
 		"docker.option.env.PLAIN":    "x",
 		"docker.option.env.PASSWORD": "${secret:p}",
 		"docker.image":               "i",
 	}
+
 	for _, c := range []struct {
 		place          platform.Platform
 		recipes        string
@@ -56,6 +58,7 @@ func TestImagesHaveThePackagesOfRecipes(t *testing.T) {
 	}, nil).WithPolicies(map[string]model.Policy{
 		"Web": {Packages: "curl nginx"}, "Page": {Packages: "curl php"}, "Db": {Packages: "redis"},
 	})
+
 	for component, want := range map[string]string{"VM": "curl, nginx, php", "Inner": "redis", "Unknown": ""} {
 		if got := platform.ModelProperties(g, nil, component)["docker.packages"]; got != want {
 			t.Errorf("%s has the packages %q, want %q", component, got, want)

@@ -24,11 +24,14 @@ func (r Registry) ReadRates(source string, environment map[string]string) (*Rate
 			rates.Close()
 			return nil, err
 		}
+
 		rates.prices[handler] = table
+
 		if p := r.ForTarget(properties); p.Open != nil && rates.providers[handler] == nil {
 			rates.providers[handler] = p.Open(Deployment{Target: properties})
 		}
 	}
+
 	return rates, nil
 }
 
@@ -48,5 +51,6 @@ func (r *Rates) Add(b *price.Bill, path, component string) {
 			parts = priced.Parts(properties)
 		}
 	}
+
 	b.Add(r.prices[HandlerOf(properties)], parts)
 }

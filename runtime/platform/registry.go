@@ -56,12 +56,15 @@ func (r Registry) Default(ctx context.Context) (p Platform, reason error) {
 		if p.FindEngine == nil {
 			return p, reason
 		}
+
 		_, err := p.FindEngine(ctx, Deployment{})
 		if err == nil {
 			return p, reason
 		}
+
 		reason = err
 	}
+
 	return Platform{}, reason
 }
 
@@ -75,6 +78,7 @@ func (r Registry) ForEnvironment(environment map[string]string) (Platform, error
 		if slices.Contains(mixed.Includes, handler) {
 			own = mixed
 		}
+
 		switch {
 		case own.Kind == "":
 			return Platform{}, i18n.Errorf("its target has the handler %q; use %s", handler, r.handlers())
@@ -88,6 +92,7 @@ func (r Registry) ForEnvironment(environment map[string]string) (Platform, error
 				element, handler)
 		}
 	}
+
 	return chosen, nil
 }
 
@@ -104,10 +109,12 @@ func (r Registry) mixed(environment map[string]string) Platform {
 				included[handler] = true
 			}
 		}
+
 		if (own && len(included) > 0) || len(included) > 1 {
 			return p
 		}
 	}
+
 	return Platform{}
 }
 

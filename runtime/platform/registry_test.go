@@ -8,6 +8,7 @@ import (
 // A deployment that another program made is neither started nor forgotten.
 func TestUnknownKindFails(t *testing.T) {
 	t.Parallel()
+
 	p := Registry{}.Find("pods").Open(Deployment{})
 	_, prepared := p.Prepare(t.Context())
 	_, listed := p.Handler().List(t.Context(), p.Targets()[0], "")

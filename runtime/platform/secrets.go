@@ -39,5 +39,6 @@ func (s Secrets) Resolve(properties map[string]string) (map[string]string, error
 		}
 		all[key] = known
 	}
+
 	return all, nil
 }

@@ -178,6 +178,7 @@ func WhyOver(ctx context.Context, began time.Time) i18n.Text {
 	case cause != nil && !errors.Is(cause, context.Canceled):
 		return i18n.Textf("cancelled: %s", cause)
 	}
+
 	return "[[recipe]]cancelled"
 }
 

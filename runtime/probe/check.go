@@ -28,6 +28,7 @@ func New(of measure.Check, every time.Duration) Check {
 	if c.Gauge {
 		c.Comparison = measure.Comparison{} // see measure.ForAgents
 	}
+
 	if every <= 0 {
 		every = Every
 	}
@@ -37,6 +38,7 @@ func New(of measure.Check, every time.Duration) Check {
 	if c.Timeout == 0 {
 		c.Timeout = Timeout
 	}
+
 	c.raise = parse(c.Comparison.Value)
 	c.clear = parse(c.Clear.Value)
 	return c
@@ -61,6 +63,7 @@ func parse(text string) value {
 	if err != nil || math.IsNaN(n) {
 		return value{text: text}
 	}
+
 	return value{text: text, number: n, numeric: true}
 }
 
@@ -72,6 +75,7 @@ func compare(measured value, operator string, with value) bool {
 	} else if strings.ContainsAny(operator, "<>") {
 		return false
 	}
+
 	switch operator {
 	case "=", "==":
 		return equal
@@ -86,9 +90,11 @@ func compare(measured value, operator string, with value) bool {
 	case "<=":
 		return measured.number <= with.number
 	}
+
 	if measured.numeric {
 		return measured.number != 0
 	}
+
 	return measured.text != "" && !strings.EqualFold(measured.text, "false")
 }
 
@@ -144,5 +150,6 @@ func (c *Check) Foremost(all []Measurement) (first Measurement, ok bool) {
 			first = m
 		}
 	}
+
 	return first, len(all) > 0
 }

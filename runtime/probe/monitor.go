@@ -64,12 +64,14 @@ func (m *Monitor) Start(now time.Time, instance string, checks []Check) {
 		}
 		return w.instance == instance
 	})
+
 	for position, c := range checks {
 		w := monitored{instance: instance, Watch: Watch{Check: c}}
 		if i := slices.IndexFunc(old, func(w monitored) bool { return w.Check == c }); i >= 0 {
 			w = old[i]
 			old = slices.Delete(old, i, i+1)
 		}
+
 		if w.id == 0 {
 			m.last++
 			w.id = m.last
@@ -79,6 +81,7 @@ func (m *Monitor) Start(now time.Time, instance string, checks []Check) {
 			w.last = lastValue{}
 			w.reported = time.Time{}
 		}
+
 		w.position = position
 		m.list = append(m.list, w)
 	}
@@ -113,21 +116,25 @@ func (m *Monitor) Due(now time.Time) (runs []Run, next time.Time) {
 		if w.id == 0 {
 			continue
 		}
+
 		if !w.next.After(now) {
 			w.next = w.next.Add(w.Check.Every)
 			if !w.next.After(now) {
 				w.next = now.Add(w.Check.Every)
 			}
+
 			if !w.busy {
 				w.busy = true
 				w.begun = now
 				runs = append(runs, Run{w.id, w.instance, w.Check})
 			}
 		}
+
 		if next.IsZero() || w.next.Before(next) {
 			next = w.next
 		}
 	}
+
 	return runs, next
 }
 
@@ -176,6 +183,7 @@ func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err erro
 	if w == nil {
 		return r
 	}
+
 	first, ok, err := w.Check.Select(all, err)
 	if err != nil {
 		w.Pause()
@@ -186,15 +194,18 @@ func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err erro
 		r.Report = w.newReport(now, "", failure)
 		return r
 	}
+
 	if !ok {
 		r.Note = w.note(now, "no value yet", "")
 		return r
 	}
+
 	value := m.masked(first.Value())
 	r.Event, r.Raised = w.Step(now, first)
 	if r.Raised {
 		r.Event.Value, r.Event.Info = value, cmp.Or(m.masked(r.Event.Info), w.Check.describe(value).String())
 	}
+
 	w.last = lastValue{at: now, value: value, holds: w.Raised}
 	said := "no event"
 	switch {
@@ -205,6 +216,7 @@ func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err erro
 	case !w.Since.IsZero():
 		said = "no event yet"
 	}
+
 	r.Note = w.note(now, said, value)
 	r.Report = w.newReport(now, short(value, maxValue), "")
 	return r
@@ -226,13 +238,16 @@ func (w *monitored) newReport(now time.Time, value, failure string) *Report {
 		Failure: failure,
 		Every:   max(w.Check.Every, time.Second),
 	}
+
 	if !w.begun.IsZero() { // a slow check skips runs
 		r.Every = max(r.Every, min(now.Sub(w.begun), w.Check.Timeout))
 	}
+
 	if now.Sub(w.reported) < reportInterval && r.Holds == w.report.Holds &&
 		(failure == "") == (w.report.Failure == "") {
 		return nil
 	}
+
 	w.report = r
 	w.reported = now
 	return &r
@@ -245,11 +260,13 @@ func (w *monitored) note(now time.Time, said, value string) string {
 	if state == w.said && (value == w.value || now.Sub(w.written) < noteInterval) {
 		return ""
 	}
+
 	w.said = state
 	w.value = value
 	w.written = now
 	c := &w.Check
 	text := c.Handler + " " + c.Event + ": "
+
 	if value != "" {
 		text += c.describe(value).String() + ", " + said
 		if c.Operator != "" && !w.Raised {
@@ -257,6 +274,7 @@ func (w *monitored) note(now time.Time, said, value string) string {
 		}
 		return text
 	}
+
 	return text + said
 }
 
@@ -266,9 +284,11 @@ func condition(c measure.Condition) i18n.Text {
 	if _, err := strconv.ParseFloat(value, 64); err != nil {
 		value = strconv.Quote(value)
 	}
+
 	if c.For > 0 {
 		return i18n.Textf("raised if %s %s for %s", c.Operator, value, c.For)
 	}
+
 	return i18n.Textf("raised if %s %s", c.Operator, value)
 }
 
@@ -287,8 +307,10 @@ func short(value string, limit int) string {
 		line = strings.ToValidUTF8(line[:limit], "")
 		more = true
 	}
+
 	if more {
 		line += "…"
 	}
+
 	return line
 }

@@ -32,9 +32,11 @@ func (c *clock) due() string {
 	for _, r := range runs {
 		names = append(names, fmt.Sprint(r.Instance, " ", r.Check.Event, " ", r.ID))
 	}
+
 	if next.IsZero() {
 		return strings.Join(names, ", ")
 	}
+
 	return strings.Join(names, ", ") + " | " + next.Sub(c.now).String()
 }
 
@@ -75,10 +77,12 @@ func TestStartAndStop(t *testing.T) {
 	if r := c.Measured(c.now, 2, []Measurement{Number("", 1)}, nil); !r.Raised {
 		t.Error("b is not raised")
 	}
+
 	c.Stop("/vm/s")
 	if r := c.Measured(c.now, 3, []Measurement{Number("", 1)}, nil); r.Raised || r.Note != "" || c.Runs(3) {
 		t.Errorf("a stopped check: %+v", r)
 	}
+
 	c.wants(t, 20*second, " | 20s") // a has not returned
 	c.Returned(1)
 	c.Start(c.now, "/vm/s", checks(t, "[EVENT file b on change]\n/x\n[EVENT file d]\n/x"))
@@ -86,10 +90,12 @@ func TestStartAndStop(t *testing.T) {
 	if r := c.Measured(c.now, 4, []Measurement{Number("", 0)}, nil); r.Event.Name != "b-cleared" {
 		t.Errorf("b was raised before the instance stopped, and is not cleared: %+v", r)
 	}
+
 	c.Start(c.now, "/vm/s", checks(t, "[EVENT file d]\n/x"))
 	if !c.Runs(5) || c.Runs(4) {
 		t.Error("a change of one section concerns another")
 	}
+
 	c.Start(c.now, "/vm", nil)
 	c.Start(c.now, "/vm/s", nil)
 	c.wants(t, 100*second, "")
@@ -99,6 +105,7 @@ func TestStartAndStop(t *testing.T) {
 func TestNotes(t *testing.T) {
 	c := clock{now: time.Unix(0, 0)}
 	c.Start(c.now, "/vm", checks(t, "[EVENT rest busy]\nCheck http://h THAT load > 5 for 20s"))
+
 	broken := errors.New("refused")
 	for _, step := range []struct {
 		value any
@@ -119,17 +126,21 @@ func TestNotes(t *testing.T) {
 		c.now = c.now.Add(10 * second)
 		var all []Measurement
 		err, _ := step.value.(error)
+
 		if n, ok := step.value.(int); ok {
 			all = []Measurement{Number("", float64(n))}
 		}
+
 		if r := c.Measured(c.now, 1, all, err); r.Note != step.want || r.Failed != (err != nil) {
 			t.Errorf("%v: %+v, want %q", step.value, r, step.want)
 		}
 	}
+
 	later := c.now.Add(noteInterval)
 	if r := c.Measured(later, 1, []Measurement{Text("", "2")}, nil); !strings.Contains(r.Note, "load is 2,") {
 		t.Errorf("another value: %+v", r)
 	}
+
 	r := c.Measured(later, 1, []Measurement{Text("", "2\nmore")}, nil)
 	if !strings.Contains(r.Note, "load is not a number: 2…") {
 		t.Errorf("later: %+v", r)

@@ -72,9 +72,11 @@ func TestSteps(t *testing.T) {
 				} else if e.Value != strings.Trim(v, `"`) {
 					t.Errorf("the value is %s, want %s", e.Value, v)
 				}
+
 				got = append(got, e.Name)
 				now = now.Add(10 * time.Second)
 			}
+
 			if s := strings.Join(got, " "); s != c.want {
 				t.Errorf("%s\ngot  %s\nwant %s", c.values, s, c.want)
 			}
@@ -88,9 +90,11 @@ func TestNumbersOfLoadCurves(t *testing.T) {
 	if _, raised := w.Step(time.Time{}, Number("requests", 250)); raised {
 		t.Error("another quantity raised the event")
 	}
+
 	if e, raised := w.Step(time.Time{}, Number("sessions", 250)); !raised || e != (Event{Name: "busy", Value: "250"}) {
 		t.Errorf("got %+v, %v", e, raised)
 	}
+
 	for text, n := range map[string]float64{
 		"[EVENT file e]\n/x":                      1,
 		"[EVENT file e]\nNotify if not exists /x": 0,
@@ -103,6 +107,7 @@ func TestNumbersOfLoadCurves(t *testing.T) {
 		if _, raised := w.Step(time.Time{}, Number(w.Check.Name, 1-min(n, 1))); raised {
 			t.Errorf("%s: raised", text)
 		}
+
 		if _, raised := w.Step(time.Time{}, Number(w.Check.Name, n)); !raised {
 			t.Errorf("%s: not raised", text)
 		}
@@ -119,10 +124,12 @@ func TestUse(t *testing.T) {
 	if !w.Raised {
 		t.Error("the same check lost its state")
 	}
+
 	w.Pause()
 	if !w.Raised || !w.Since.IsZero() {
 		t.Errorf("after a pause: %+v", w)
 	}
+
 	w.Use(other)
 	if w.Raised || w.Check != other {
 		t.Errorf("the new check has a state: %+v", w)
@@ -143,6 +150,7 @@ func TestForemost(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", condition, m.Value(), want)
 		}
 	}
+
 	if _, ok := new(Check).Foremost(nil); ok {
 		t.Error("found a measurement among none")
 	}
@@ -151,6 +159,7 @@ func TestForemost(t *testing.T) {
 func BenchmarkStep(b *testing.B) {
 	w := Watch{Check: check(b, "[EVENT rest busy]\nCheck http://h THAT sessions > 200 clear < 150 for 30s")}
 	b.ReportAllocs()
+
 	now := time.Unix(0, 0)
 	for b.Loop() {
 		now = now.Add(time.Second)

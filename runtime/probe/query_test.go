@@ -10,6 +10,7 @@ import (
 // LC-162: only a recent value of the present start counts.
 func TestQuery(t *testing.T) {
 	c := clock{now: time.Unix(1, 0)}
+
 	list := checks(t, "[EVENT rest errors]\nCheck http://localhost/ THAT failed > 2\n")
 	measure := func(n float64) { c.Measured(c.now, 1, []Measurement{Number("failed", n)}, nil) }
 	fail := func() { c.Measured(c.now, 1, nil, errors.New("refused")) }

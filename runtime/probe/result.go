@@ -37,6 +37,7 @@ func (c *Check) usable(v value) bool {
 	case v.text == "":
 		return !c.raise.numeric
 	}
+
 	return c.ComparesText() || !strings.EqualFold(v.text, "NaN")
 }
 
@@ -49,20 +50,24 @@ func (c *Check) Select(all []Measurement, err error) (m Measurement, ok bool, fa
 	if err != nil || len(all) == 0 {
 		return m, false, err
 	}
+
 	usable := slices.DeleteFunc(slices.Clone(all), func(m Measurement) bool { return !c.usable(m.value) })
 	m, ok = c.Foremost(usable)
 	if ok {
 		return m, true, nil
 	}
+
 	if all[0].Value() == "" {
 		return m, false, fmt.Errorf("%s is empty or null", c.Name)
 	}
+
 	return m, false, fmt.Errorf("%s is not a number: %s", c.Name, all[0].Value())
 }
 
 // timedOut returns what a timeout says about the quantity of a check (PRB-31).
 func (c *Check) timedOut() (m Measurement, ok bool, failure error) {
 	failure = fmt.Errorf("%w after %v", ErrTimeout, c.Timeout)
+
 	switch c.Handler + " " + c.Name {
 	case "rest status":
 		m = Number("", 0)
@@ -74,9 +79,11 @@ func (c *Check) timedOut() (m Measurement, ok bool, failure error) {
 		m = Number("", float64(c.Timeout.Milliseconds()+1))
 		ok = m.Float() > c.raise.number // otherwise it is not known on which side of the threshold the latency is
 	}
+
 	if !ok {
 		return Measurement{}, false, failure
 	}
+
 	m.Info = failure.Error()
 	return m, true, nil
 }

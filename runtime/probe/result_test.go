@@ -23,6 +23,7 @@ func play(t *testing.T, section, values string, every time.Duration) (results []
 		results = append(results, c.Measured(c.now, 1, all, err))
 		c.now = c.now.Add(every)
 	}
+
 	return results
 }
 
@@ -52,6 +53,7 @@ func TestNoValueIsNotAValue(t *testing.T) {
 				got = append(got, "-")
 			}
 		}
+
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s with %s: got %v, want %s", c.section, c.values, got, c.want)
 		}
@@ -66,6 +68,7 @@ func TestReportsAreLimited(t *testing.T) {
 			got += fmt.Sprint(r.Report.Value, r.Report.Failure, " ", r.Report.Holds, ", ")
 		}
 	}
+
 	if got != "1 false, 5 false, 8 true, refused false, 1 false, " {
 		t.Error(got)
 	}
@@ -74,6 +77,7 @@ func TestReportsAreLimited(t *testing.T) {
 func TestSecretsAreMaskedBeforeTextsAreCut(t *testing.T) {
 	secret := strings.Repeat("hidden", 100)
 	m := Monitor{Mask: strings.NewReplacer(secret, "***").Replace}
+
 	now := time.Unix(1, 0)
 	m.Start(now, "/a", checks(t, "[EVENT exec e] Check x THAT output != ok\n[VALUE exec n] Check x"))
 	for id := range uint64(2) {
@@ -92,6 +96,7 @@ func TestGaugeOnOlderAgents(t *testing.T) {
 	if New(sent, 0) != gauge {
 		t.Errorf("a new agent runs %+v", sent)
 	}
+
 	sent.Gauge = false
 	w := Watch{Check: New(sent, 0)}
 	for _, value := range []string{"0", "5", "+Inf", "text"} {

@@ -25,11 +25,14 @@ func (w *Watch) Step(now time.Time, m Measurement) (e Event, raised bool) {
 	if w.Check.Gauge || (m.Name != "" && m.Name != w.Check.Name) {
 		return e, false
 	}
+
 	if !w.Check.usable(m.value) {
 		w.Pause()
 		return e, false
 	}
+
 	before := w.Raised
+
 	if !w.holds(m.value) {
 		w.Since = time.Time{}
 		w.Raised = false
@@ -38,16 +41,21 @@ func (w *Watch) Step(now time.Time, m Measurement) (e Event, raised bool) {
 		}
 		return e, false
 	}
+
 	if w.Since.IsZero() {
 		w.Since = now
 	}
+
 	if !before && now.Sub(w.Since) < w.Check.For {
 		return e, false
 	}
+
 	w.Raised = true
+
 	if before && w.Check.OnChange {
 		return e, false
 	}
+
 	return Event{Name: w.Check.Event, Info: m.Info, Value: m.Value()}, true
 }
 
@@ -57,12 +65,15 @@ func (w *Watch) holds(v value) bool {
 	if v.absent {
 		return false
 	}
+
 	if c := &w.Check; c.Operator != "" && !c.raise.numeric && c.Numeric() {
 		return false // every number differs from a text, such as a parameter without a value (PRB-24)
 	}
+
 	if c := &w.Check; !w.Raised || c.Clear.Operator == "" {
 		return compare(v, c.Operator, c.raise)
 	}
+
 	return !compare(v, w.Check.Clear.Operator, w.Check.clear)
 }
 

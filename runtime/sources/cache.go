@@ -48,19 +48,23 @@ func (s source) openCache(parts []Part, listed time.Time) *cache {
 			weight += f.Info.Size() + fileWeight
 		}
 	}
+
 	dir, err := os.UserCacheDir()
 	if err != nil || weight < minCached {
 		return &cache{}
 	}
+
 	name := fmt.Sprintf("%x.json", sha256.Sum256(fmt.Appendf(nil, "%d %q %q", cacheFormat, s.model, s.dir)))
 	c := &cache{
 		file:    filepath.Join(dir, "roboconf", "sources", name),
 		settled: listed.Add(-timePrecision),
 		now:     map[string]content{},
 	}
+
 	if text, err := os.ReadFile(c.file); err != nil || json.Unmarshal(text, &c.previous) != nil {
 		c.previous = nil
 	}
+
 	return c
 }
 
@@ -69,12 +73,14 @@ func (c *cache) stamp(p Part) string {
 	if c.file == "" {
 		return ""
 	}
+
 	data := []byte(p.Mode)
 	for _, f := range p.files {
 		changed, inode := identity(f.Info)
 		if !changed.Before(c.settled) {
 			return ""
 		}
+
 		data = append(append(data, 0), f.Name...)
 		for _, n := range [...]int64{
 			0, f.Info.Size(), int64(f.Info.Mode()), f.Info.ModTime().UnixNano(), changed.UnixNano(), int64(inode),
@@ -82,6 +88,7 @@ func (c *cache) stamp(p Part) string {
 			data = binary.AppendVarint(data, n)
 		}
 	}
+
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:])
 }
@@ -96,6 +103,7 @@ func (c *cache) complete(p *Part) bool {
 		p.SHA256 = found.SHA256
 		c.now[stamp] = found
 	}
+
 	return known
 }
 
@@ -111,8 +119,10 @@ func (c *cache) save() {
 	if maps.Equal(c.previous, c.now) || os.MkdirAll(dir, 0o700) != nil {
 		return
 	}
+
 	text, _ := json.Marshal(c.now) // it has only texts and numbers
 	_ = atomicfile.Write(c.file, text, 0o600)
+
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
 		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > cacheLife {

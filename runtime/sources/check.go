@@ -34,10 +34,12 @@ func (d Disk) path(name string) string {
 // Problems returns what a deployment would refuse in a source, and the ignored files that it would send.
 func (d Disk) Problems(r *load.Result, dir string, git bool) []diag.Problem {
 	s := open(d.Dir, r, dir)
+
 	if git {
 		_, refused := s.list(d.Context)
 		return refused
 	}
+
 	names, size, found := s.walkPlain()
 	if count := len(names) + s.maxOwnFiles(); count > recipe.MaxFiles || size > recipe.MaxBytes {
 		found = append(found, diag.Problem{Code: diag.XTooLarge, Details: []diag.Detail{
@@ -46,10 +48,12 @@ func (d Disk) Problems(r *load.Result, dir string, git bool) []diag.Problem {
 			{Kind: diag.KindValue, Text: strconv.Itoa(recipe.MaxBytes >> 20)},
 		}})
 	}
+
 	view, err := s.query().View(d.Context)
 	if err != nil {
 		return found // the source does not depend on git
 	}
+
 	if ignored := slices.DeleteFunc(names, view.HasFile); len(ignored) > 0 {
 		// The one with the shortest path is more often a secret than a file in node_modules.
 		first := slices.MinFunc(ignored, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
@@ -57,6 +61,7 @@ func (d Disk) Problems(r *load.Result, dir string, git bool) []diag.Problem {
 			s.fileDetail(first), {Kind: diag.KindValue, Text: strconv.Itoa(len(ignored))},
 		}})
 	}
+
 	return found
 }
 
@@ -77,6 +82,7 @@ func (s source) walkPlain() (names []string, size int64, found []diag.Problem) {
 			}
 			return nil
 		}
+
 		if info, err := d.Info(); err == nil && info.Mode().IsRegular() {
 			name = strings.TrimPrefix(name, s.name+"/")
 			names, size = append(names, name), size+info.Size()
@@ -87,8 +93,10 @@ func (s source) walkPlain() (names []string, size int64, found []diag.Problem) {
 				})
 			}
 		}
+
 		return nil
 	})
+
 	return names, size, found
 }
 

@@ -32,32 +32,39 @@ func CopiedOf(app string) (list []Copied) {
 	if !load.MayHaveGitSources(fsys) {
 		return nil
 	}
+
 	loaded := load.Dir(fsys, load.Options{}, nil)
 	used := map[string]bool{}
 	for _, i := range model.Walk(loaded.App.Instances) {
 		used[i.Component] = true
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(loaded.Overlays)) {
 		o := loaded.Overlays[name]
 		component := loaded.App.Graph.Component(name)
 		if !o.Git || component == nil {
 			continue
 		}
+
 		_, runs := packages.ProcessOf(component)
 		if !used[name] && (!runs || component.Extends.Name == "") {
 			continue
 		}
+
 		s := open(app, loaded, o.Source)
 		if !used[name] || s.isBuiltFor(name) {
 			return nil
 		}
+
 		ofModel := s.ofModel()
 		c := Copied{name, s.query(), nil, func(name string) bool { return ofModel(gitfiles.File{Name: name}) }}
 		for _, file := range slices.Concat(buildScripts, s.labFiles(), []string{packages.Procfile, packages.Aptfile}) {
 			c.Planned = append(c.Planned, filepath.Join(s.dir, file))
 		}
+
 		list = append(list, c)
 	}
+
 	return list
 }
 

@@ -20,12 +20,15 @@ import (
 // project creates a project with many files, and returns its model. Each tenth file is a style sheet.
 func project(t testing.TB, count int, settings string) (app string) {
 	t.Helper()
+
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	t.Setenv("HOME", t.TempDir())
+
 	top := t.TempDir()
 	for n := range count {
 		write(t, top, fmt.Sprintf("p%d/f%d.%s=%d", n/50, n, map[bool]string{true: "css", false: "py"}[n%10 == 0], n))
 	}
+
 	return writeModel(t, filepath.Join(top, "roboconf"), "source = ..\n"+settings)
 }
 
@@ -52,10 +55,12 @@ func TestLargeSource(t *testing.T) {
 	top := filepath.Dir(app)
 	write(t, top, "p1/link->f51.py", "p1/"+strings.Repeat("é", 100))
 	must(t, os.Chmod(top+"/p1/f52.py", 0o600))
+
 	want := slices.DeleteFunc(tree(t, top), func(name string) bool { return strings.HasPrefix(name, "roboconf/") })
 	if got := tree(t, deliver(t, copies(t, app)[0])); !slices.Equal(got, want) {
 		t.Errorf("machines get %d files, not %d", len(got), len(want))
 	}
+
 	before := partsOf(t, app)
 	synced := model.Policy{Sync: "*.css"}.Synced
 	for _, change := range []string{"p60/f3001.py=other", "p60/f3000.css=other", "p2/new.py"} {
@@ -119,16 +124,20 @@ func benchmarkUnchanged(b *testing.B, count int) {
 	git(b, top, "-c", "user.name=Test", "-c", "user.email=test@example.org",
 		"-c", "gc.auto=0", "commit", "-qm", "first")
 	sources.SetTimePrecision(b, 0)
+
 	read := func(b *testing.B) {
 		_, err := template.Read(app)
 		must(b, err)
 	}
+
 	read(b)
+
 	b.Run("read", func(b *testing.B) {
 		for b.Loop() {
 			read(b)
 		}
 	})
+
 	b.Run("git status", func(b *testing.B) {
 		for b.Loop() {
 			git(b, top, "status", "--porcelain")

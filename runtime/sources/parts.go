@@ -61,18 +61,23 @@ func Read(ctx context.Context, app string, loaded *load.Result, name string) (pa
 	if isStored(s.model) {
 		return readStored(s.model, name)
 	}
+
 	if info, err := os.Stat(s.dir); err != nil || !info.IsDir() {
 		return nil, i18n.Errorf("there is no source folder %s", s.dir)
 	}
+
 	err = again(func() error {
 		begun := time.Now()
+
 		files, refused := s.list(ctx)
 		if err := refusal(refused); err != nil {
 			return err
 		}
+
 		parts = s.divide(files)
 		return s.digest(ctx, parts, begun)
 	})
+
 	return parts, err
 }
 
@@ -83,10 +88,12 @@ func (s source) divide(files []gitfiles.File) (parts []Part) {
 	open := map[string]int{} // the index of the pack that takes the next file, by class
 	for i, f := range files {
 		one := files[i : i+1 : i+1]
+
 		if len(files) <= maxSingle || f.Info.Size() >= packSize {
 			parts = append(parts, Part{Name: f.Name, Mode: modeOf(f.Info), dir: s.dir, files: one})
 			continue
 		}
+
 		class := classOf(f.Name)
 		if at, ok := open[class]; ok {
 			parts[at].files = append(parts[at].files, f)
@@ -94,11 +101,13 @@ func (s source) divide(files []gitfiles.File) (parts []Part) {
 			open[class] = len(parts)
 			parts = append(parts, Part{Name: f.Name, Mode: message.ModePack, dir: s.dir, files: one})
 		}
+
 		if sum := sha256.Sum256([]byte(f.Name)); int64(binary.BigEndian.Uint32(sum[:])%packSize) < f.Info.Size()+
 			fileWeight {
 			delete(open, class)
 		}
 	}
+
 	return parts
 }
 
@@ -111,6 +120,7 @@ func (s source) classes() func(name string) string {
 			patterns = append(patterns, sync)
 		}
 	}
+
 	slices.Sort(patterns)
 	patterns = slices.Compact(patterns)
 	return func(name string) (class string) {
@@ -140,6 +150,7 @@ func (s source) digest(ctx context.Context, parts []Part, listed time.Time) erro
 			unknown = append(unknown, &parts[i])
 		}
 	}
+
 	for p, err := range parallel.Map(unknown, func(p *Part) (err error) {
 		p.SHA256, p.Size, err = p.copyTo(io.Discard)
 		return err
@@ -149,6 +160,7 @@ func (s source) digest(ctx context.Context, parts []Part, listed time.Time) erro
 		}
 		known.add(*p)
 	}
+
 	known.save()
 	return nil
 }
@@ -184,18 +196,21 @@ func (p Part) Write(w io.Writer) error {
 	case p.Mode != message.ModePack:
 		return copyFile(w, filepath.Join(p.dir, p.Name), p.files[0].Info.Size(), buffer)
 	}
+
 	pack := tar.NewWriter(w)
 	for _, f := range p.files {
 		if err := p.addTo(pack, f, buffer); err != nil {
 			return err
 		}
 	}
+
 	return pack.Close()
 }
 
 // addTo adds a file to a pack. Times and owners are left out, so that equal files give an equal pack everywhere.
 func (p Part) addTo(pack *tar.Writer, f gitfiles.File, buffer []byte) (err error) {
 	header := tar.Header{Name: load.SourceFiles + "/" + f.Name, Format: tar.FormatPAX}
+
 	if f.Info.Mode()&fs.ModeSymlink != 0 {
 		header.Typeflag = tar.TypeSymlink
 		header.Linkname, err = p.target(f)
@@ -204,11 +219,14 @@ func (p Part) addTo(pack *tar.Writer, f gitfiles.File, buffer []byte) (err error
 		}
 		return pack.WriteHeader(&header)
 	}
+
 	header.Size = f.Info.Size()
 	header.Mode = int64(permissions(f.Info))
+
 	if err := pack.WriteHeader(&header); err != nil {
 		return err
 	}
+
 	return copyFile(pack, filepath.Join(p.dir, f.Name), header.Size, buffer)
 }
 
@@ -228,10 +246,13 @@ func copyFile(w io.Writer, name string, size int64, buffer []byte) error {
 	} else if err != nil {
 		return err
 	}
+
 	defer f.Close()
+
 	n, err := io.CopyBuffer(w, io.LimitReader(f, size), buffer)
 	if more, _ := f.Read(buffer[:1]); err == nil && (n < size || more > 0) {
 		return i18n.Errorf("read %s: %w", name, errChanged)
 	}
+
 	return err
 }

@@ -31,11 +31,13 @@ func ScopeOf(ctx context.Context, app string) (*Scope, bool) {
 	if !load.MayHaveGitSources(fsys) {
 		return nil, false
 	}
+
 	loaded := load.Dir(fsys, load.Options{}, nil)
 	scope := scopeOf(ctx, app, loaded)
 	if len(loaded.Images) > 0 { // an editor shows the files in the context of a build
 		scope.stored = func(string, bool) bool { return true }
 	}
+
 	return scope, scope.views != nil
 }
 
@@ -44,10 +46,12 @@ func ScopeWithoutImages(ctx context.Context, app string) (*Scope, bool) {
 	if filepath.Base(app) == image.ModelFolder {
 		return ScopeOf(ctx, app)
 	}
+
 	fsys := os.DirFS(app)
 	if !load.MayShareFolder(fsys) {
 		return nil, false
 	}
+
 	return scopeOf(ctx, app, load.Dir(fsys, load.Options{}, nil)), true
 }
 
@@ -67,6 +71,7 @@ func scopeOf(ctx context.Context, app string, loaded *load.Result) *Scope {
 		}
 		scope.views = append(scope.views, view{v, s.dir, s.labFiles()})
 	}
+
 	return scope
 }
 
@@ -101,6 +106,7 @@ func (s *Scope) InSource(path string, created bool) bool {
 		case !created:
 			return false
 		}
+
 		info, err := os.Lstat(path)
 		return err == nil && v.Admits(name, info.IsDir())
 	})

@@ -53,6 +53,7 @@ func (s source) query() gitfiles.Query {
 			q.Without = []string{inner}
 		}
 	}
+
 	q.Without = append(q.Without, s.labFiles()...)
 	return q
 }
@@ -66,6 +67,7 @@ func (s source) labFiles() (names []string) {
 			}
 		}
 	}
+
 	return names
 }
 
@@ -89,6 +91,7 @@ func (s source) list(ctx context.Context) (files []gitfiles.File, refused []diag
 			{Kind: diag.KindDirectory, Text: s.name}, {Kind: diag.KindException, Text: err.Error()},
 		}}}
 	}
+
 	files = slices.DeleteFunc(files, s.ofModel())
 	for _, f := range files {
 		if !recipe.ValidName(load.SourceFiles+"/"+f.Name) || strings.ContainsFunc(f.Name, unicode.IsControl) {
@@ -101,10 +104,12 @@ func (s source) list(ctx context.Context) (files []gitfiles.File, refused []diag
 				s.fileDetail(f.Name), {Kind: diag.KindValue, Text: escaped(target)},
 			}})
 		}
+
 		if len(refused) == maxRefused {
 			break
 		}
 	}
+
 	return files, refused
 }
 
@@ -123,11 +128,13 @@ func (s source) leaves(f gitfiles.File) (target string, leaves bool) {
 	if f.Info.Mode()&fs.ModeSymlink == 0 {
 		return "", false
 	}
+
 	link := filepath.Join(s.dir, f.Name)
 	target, _ = os.Readlink(link) // reading the part reports it
 	if filepath.IsAbs(target) || !filepath.IsLocal(filepath.Join(filepath.Dir(f.Name), target)) {
 		return target, true
 	}
+
 	real, err := filepath.EvalSymlinks(link) // through other links; a target that a build creates is missing
 	_, inside := below(s.dir, real)
 	return target, err == nil && !inside
@@ -148,14 +155,17 @@ func Uses(app string, names []string) (uses []trust.Use) {
 	if len(names) == 0 {
 		return nil
 	}
+
 	loaded := &load.Result{Base: load.BaseOf(os.DirFS(app))}
 	if isStored(filepath.Join(app, loaded.Base)) {
 		return nil
 	}
+
 	project := trust.Folder(app)
 	if filepath.Base(project) == image.ModelFolder {
 		project = filepath.Dir(project)
 	}
+
 	project = gitfiles.WorkTree(project)
 	for _, name := range names {
 		s := open(app, loaded, name)
@@ -167,6 +177,7 @@ func Uses(app string, names []string) (uses []trust.Use) {
 			})
 		}
 	}
+
 	return uses
 }
 
@@ -176,10 +187,12 @@ func Confined(app string) error {
 	if isStored(filepath.Join(app, loaded.Base)) {
 		return nil
 	}
+
 	for _, name := range loaded.GitSources() {
 		if _, inside := below(trust.Folder(app), open(app, loaded, name).dir); !inside {
 			return i18n.Errorf("the source %s is not among the files; send them with roboconf push", name)
 		}
 	}
+
 	return nil
 }

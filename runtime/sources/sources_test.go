@@ -34,11 +34,13 @@ func must(t testing.TB, err error) {
 // write creates files. An entry is NAME, NAME=TEXT or NAME->TARGET.
 func write(t testing.TB, dir string, entries ...string) {
 	t.Helper()
+
 	for _, entry := range entries {
 		name, text, _ := strings.Cut(entry, "=")
 		name, target, isLink := strings.Cut(name, "->")
 		name = filepath.Join(dir, name)
 		must(t, os.MkdirAll(filepath.Dir(name), 0o755))
+
 		if isLink {
 			must(t, os.Symlink(target, name))
 		} else {
@@ -60,9 +62,11 @@ func writeModel(t testing.TB, dir, settings string) string {
 
 func git(t testing.TB, dir string, args ...string) {
 	t.Helper()
+
 	if _, err := exec.LookPath("git"); err != nil {
 		testenv.Missing(t, "git", err)
 	}
+
 	cmd := exec.CommandContext(t.Context(), "git", append([]string{"-C", dir}, args...)...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("git %v: %v\n%s", args, err, out)
@@ -72,48 +76,58 @@ func git(t testing.TB, dir string, args ...string) {
 // tree returns the names of the files below a folder, with the targets of links and unusual modes.
 func tree(t *testing.T, dir string) (names []string) {
 	t.Helper()
+
 	must(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
+
 		info, err := d.Info()
 		if target, err := os.Readlink(filepath.Join(dir, name)); err == nil {
 			name += "->" + target
 		} else if info != nil && info.Mode().Perm() != 0o644 {
 			name += fmt.Sprintf(":%o", info.Mode().Perm())
 		}
+
 		names = append(names, name)
 		return err
 	}))
+
 	return names
 }
 
 // deliver returns the folder files/ that an agent writes for an application.
 func deliver(t *testing.T, app string) string {
 	t.Helper()
+
 	read, err := template.Read(app)
 	must(t, err)
 	r := read.Recipes[0]
 	dir := filepath.Join(t.TempDir(), "instance")
+
 	at := map[string]int{}
 	for i, f := range r.Files {
 		at[f.SHA256] = i
 	}
+
 	must(t, files.Write(dir, r.Files, 0, func(digest string) (io.ReadCloser, error) {
 		return r.Open(os.DirFS(app), at[digest])
 	}))
+
 	return filepath.Join(dir, "files")
 }
 
 // copies returns the copy of an application that a manager stores, and the one of a push.
 func copies(t *testing.T, app string) []string {
 	t.Helper()
+
 	store, err := template.Open(t.TempDir())
 	must(t, err)
 	stored, err := store.Load(t.Context(), app, template.Loading{})
 	must(t, err)
 	pushed := t.TempDir()
 	must(t, template.CopyModel(t.Context(), app, pushed))
+
 	return []string{stored.Dir, pushed}
 }
 
@@ -130,14 +144,17 @@ func findings(t *testing.T, app string) (found []diag.Problem) {
 // expectFindings expects one finding for each text, which is a part of its code and message.
 func expectFindings(t *testing.T, app string, texts ...string) []diag.Problem {
 	t.Helper()
+
 	found := findings(t, app)
 	var got []string
 	for _, p := range found {
 		got = append(got, string(p.Code)+" "+p.Message(diag.English))
 	}
+
 	if !slices.EqualFunc(got, texts, strings.Contains) {
 		t.Fatalf("the findings are\n%s\nnot\n%s", strings.Join(got, "\n"), strings.Join(texts, "\n"))
 	}
+
 	return found
 }
 
@@ -155,10 +172,12 @@ func TestTheSourceIsWhatGitSees(t *testing.T) {
 			project := filepath.Join(top, layout.project)
 			write(t, app, ".rbcignore=*.md\n!README.md", "commands/note.commands=write a into output/note.txt\n")
 			write(t, top, ".gitignore=.env*\n*.log\n*.lock\nenv/\ntmp/", ".env=secret")
+
 			write(t, project, ".env.local=secret", "dev.log=secret", "env/python->/usr/bin/python3", "tmp/x=secret",
 				"packages/ui/.env=secret", "NOTES.md=secret", ".app.py.swp=secret", "README.md", "yarn.lock", "app.py",
 				"main.py->app.py", "key", "bin/run", "packages/ui/mod.py", "output/report.py", "installers/setup.sh",
 				"commands/import.py", "graph/schema.py", "probes/ready.py", "data/road.graph")
+
 			must(t, errors.Join(syscall.Mkfifo(project+"/tmp/socket", 0o600), os.Chmod(project+"/key", 0o600),
 				os.Chmod(project+"/bin/run", 0o775)))
 			git(t, top, "init", "-q")
@@ -174,7 +193,9 @@ func TestTheSourceIsWhatGitSees(t *testing.T) {
 				if strings.Join(got, " ") != want {
 					t.Errorf("from %s machines get\n%s\nnot\n%s", dir, strings.Join(got, " "), want)
 				}
+
 				expectFindings(t, dir)
+
 				for _, name := range tree(t, dir) {
 					name, _, _ = strings.Cut(name, ":")
 					if dir == app {
@@ -196,15 +217,18 @@ func TestPlainSourceGetsFindingsWithAFix(t *testing.T) {
 	if got := strings.Join(tree(t, deliver(t, app)), " "); got != ".env .gitignore app.py dist/a.js" {
 		t.Errorf("machines get %s", got)
 	}
+
 	found := expectFindings(t, app,
 		"X_SOURCE_DROPPED Machines do not get files in folders that models use (1), such as packages/ui/",
 		"X_SOURCE_IGNORED Machines get files that git ignores (2), such as .env.")
 	edit := found[1].Fixes[0].Edits[0]
 	text, err := os.ReadFile(filepath.Join(app, edit.Place.File))
 	must(t, err)
+
 	at := edit.Place.Span.Start
 	write(t, app, edit.Place.File+"="+string(text[:at])+edit.With+string(text[at:]), ".rbcignore=!dist/")
 	expectFindings(t, app)
+
 	got := strings.Join(tree(t, deliver(t, app)), " ")
 	if got != ".gitignore .rbcignore app.py dist/a.js packages/ui/mod.py" {
 		t.Errorf("after the fix machines get %s", got)
@@ -236,6 +260,7 @@ func TestRefusedSources(t *testing.T) {
 			write(t, dir, "data/dump")
 			must(t, os.Truncate(filepath.Join(dir, "data/dump"), tt.size))
 		}
+
 		expectFindings(t, app, tt.finding)
 		if _, err := template.Read(app); err == nil {
 			t.Errorf("%s: it is not refused", tt.finding)
@@ -256,10 +281,12 @@ func TestConsent(t *testing.T) {
 			t.Errorf("%s: %v", reference, uses)
 		}
 	}
+
 	app := writeModel(t, filepath.Join(top, "plain/model"), "source = ../../other")
 	if sources.Confined(app) == nil {
 		t.Error("uploaded files may read a folder of the host")
 	}
+
 	for _, dir := range copies(t, app) {
 		if uses := sources.Uses(dir, []string{"../../other"}); uses != nil || sources.Confined(dir) != nil {
 			t.Errorf("a copy reads %v: %v", uses, sources.Confined(dir))
@@ -272,11 +299,13 @@ func TestStoredFormat(t *testing.T) {
 	const digest = "6b86b273ff34fce19d6b804eff5a3f5747ada4eaa22f1d49c01e52ddb7875b4b"
 	const index = `.rbcsource/index.json={"format":1,"sources":{"..":[` +
 		`{"name":"a","mode":"0600","size":1,"sha256":"` + digest + `"}]}}`
+
 	app := writeModel(t, t.TempDir(), "source = ..")
 	write(t, app, index, ".rbcsource/"+digest+"=1")
 	if got := tree(t, deliver(t, app)); !slices.Equal(got, []string{"a:600"}) {
 		t.Errorf("machines get %s", got)
 	}
+
 	for damage, want := range map[string]string{
 		strings.Replace(index, `"format":1`, `"format":2`, 1): "newer version",
 		strings.Replace(index, digest, "../../x", 1):          "damaged",
@@ -296,11 +325,14 @@ func TestScope(t *testing.T) {
 	app := writeModel(t, filepath.Join(top, "roboconf"), "source = ..")
 	write(t, top, ".gitignore=*.log\ntmp/", "dev.log", "tmp/a", "app.py", ".config/a")
 	must(t, os.Mkdir(filepath.Join(top, "empty"), 0o755))
+
 	scope, ok := sources.ScopeOf(t.Context(), app)
 	if want := []string{top, top + "/.config", top + "/empty"}; !ok || !slices.Equal(scope.Folders(), want) {
 		t.Fatalf("it watches %v", scope.Folders())
 	}
+
 	write(t, top, "new.log", "new.py", "new/a", "tmp/b", ".new.py.swp")
+
 	for name, counts := range map[string]bool{
 		"app.py": true, ".config/a": true, "new.py": true, "new": true, ".rbcignore": true,
 		"dev.log": false, "new.log": false, "tmp": false, "tmp/b": false, ".new.py.swp": false, "roboconf/graph": false,
@@ -309,6 +341,7 @@ func TestScope(t *testing.T) {
 			t.Errorf("%s: want %t", name, counts)
 		}
 	}
+
 	if !scope.InModel(app+"/graph/main.graph", false) || scope.InModel(app+"/dev.log", false) {
 		t.Error("the model is not told from other files")
 	}

@@ -45,6 +45,7 @@ func Stored(model string) (map[string][]Part, error) {
 	if !isStored(model) {
 		return nil, nil
 	}
+
 	dir := filepath.Join(model, load.StoredSources)
 	file := filepath.Join(dir, indexFile)
 	var all index
@@ -55,9 +56,11 @@ func Stored(model string) (map[string][]Part, error) {
 	if err == nil && all.Format > indexFormat {
 		err = i18n.Errorf("it was written by a newer version of roboconf; use that version")
 	}
+
 	if err != nil {
 		return nil, i18n.Errorf("read %s: %w", file, err)
 	}
+
 	for _, parts := range all.Sources { // any order: one error is enough
 		for i, p := range parts {
 			if !isDigest(p.SHA256) || !recipe.ValidName(load.SourceFiles+"/"+p.Name) ||
@@ -67,6 +70,7 @@ func Stored(model string) (map[string][]Part, error) {
 			parts[i].dir = dir
 		}
 	}
+
 	return all.Sources, nil
 }
 
@@ -85,6 +89,7 @@ func readStored(model, name string) ([]Part, error) {
 		err = i18n.Errorf("%s has no source %s; remove that folder to use the source itself",
 			filepath.Join(model, load.StoredSources), name)
 	}
+
 	return parts, err
 }
 
@@ -95,12 +100,14 @@ func Store(ctx context.Context, app string, loaded *load.Result, to, previous st
 	if len(names) == 0 {
 		return nil
 	}
+
 	dir := filepath.Join(to, load.StoredSources)
 	all := index{indexFormat, map[string][]Part{}}
 	err := again(func() (err error) {
 		if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
 			return err
 		}
+
 		var contents []Part
 		for _, name := range names {
 			all.Sources[name], err = Read(ctx, app, loaded, name)
@@ -109,11 +116,13 @@ func Store(ctx context.Context, app string, loaded *load.Result, to, previous st
 			}
 			contents = append(contents, all.Sources[name]...)
 		}
+
 		return storeContents(ctx, contents, dir, previous)
 	})
 	if err != nil {
 		return err
 	}
+
 	text, _ := json.Marshal(all) // it has only texts and numbers
 	return atomicfile.Write(filepath.Join(dir, indexFile), text, 0o600)
 }
@@ -127,11 +136,13 @@ func storeContents(ctx context.Context, parts []Part, dir, previous string) erro
 		done[p.SHA256] = true
 		return there
 	})
+
 	for _, err := range parallel.Map(parts, func(p Part) error { return p.store(dir) }) {
 		if err = errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -141,13 +152,16 @@ func (p Part) store(dir string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
+
 	buffered := bufio.NewWriterSize(f, 256<<10)
 	digest, _, err := p.copyTo(buffered)
 	if err == nil && digest != p.SHA256 {
 		err = i18n.Errorf("read %s: %w", p.Name, errChanged)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return errors.Join(buffered.Flush(), f.Sync()) // the journal of the manager refers to it after a power failure
 }

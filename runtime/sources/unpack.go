@@ -17,6 +17,7 @@ func (p Part) Unpack(take func(name string, executable bool, content []byte)) er
 	if err := p.Write(&whole); err != nil {
 		return err
 	}
+
 	for pack := tar.NewReader(&whole); ; {
 		h, err := pack.Next()
 		if errors.Is(err, io.EOF) {
@@ -24,11 +25,13 @@ func (p Part) Unpack(take func(name string, executable bool, content []byte)) er
 		} else if err != nil {
 			return err
 		}
+
 		const largest = 1 << 20 // larger files are in no pack
 		data, err := io.ReadAll(io.LimitReader(pack, largest))
 		if err != nil {
 			return err
 		}
+
 		take(strings.TrimPrefix(h.Name, load.SourceFiles+"/"), h.Mode&0o100 != 0, append(data, h.Linkname...))
 	}
 }

@@ -46,18 +46,22 @@ func (a Automation) Stored() Automation {
 	a.Rules = slices.Clone(a.Rules)
 	a.Jobs = slices.Clone(a.Jobs)
 	a.Probes = slices.Clone(a.Probes)
+
 	for i, r := range a.Rules {
 		if r.Scale != nil {
 			a.Rules[i].Scale = new(*r.Scale)
 			a.Rules[i].Scale.Value = nil
 		}
 	}
+
 	for i := range a.Jobs {
 		a.Jobs[i].Next = time.Time{}
 	}
+
 	for i, p := range a.Probes {
 		a.Probes[i] = ProbeStatus{Component: p.Component, Event: p.Event, Quantity: p.Quantity}
 	}
+
 	return a
 }
 
@@ -122,9 +126,11 @@ func (r RuleStatus) NextWords(now time.Time, clock func(time.Time) string) (text
 		}
 		return []i18n.Text{i18n.Textf("asks %s: %s", instance, r.AskWords(instance))}
 	}
+
 	if !r.Accepted {
 		texts = append(texts, "only observes")
 	}
+
 	switch {
 	case r.Hold == "":
 	case r.Until.After(now):
@@ -132,6 +138,7 @@ func (r RuleStatus) NextWords(now time.Time, clock func(time.Time) string) (text
 	case r.Until.IsZero():
 		texts = append(texts, "not now", r.HoldWords())
 	}
+
 	return texts
 }
 

@@ -60,10 +60,12 @@ func mapValues[From, To any](from map[string]From, convert func(From) To) map[st
 	if from == nil {
 		return nil
 	}
+
 	to := make(map[string]To, len(from))
 	for key, value := range from { // the order does not matter
 		to[key] = convert(value)
 	}
+
 	return to
 }
 

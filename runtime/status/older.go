@@ -30,6 +30,7 @@ func (r RolloutStatus) Completed() RolloutStatus {
 	if r.Cause.Kind == "" && r.Reason != "" {
 		r.Cause = olderCause(r.Reason, r.Stage)
 	}
+
 	return r
 }
 
@@ -37,9 +38,11 @@ func (r RolloutStatus) withTexts() RolloutStatus {
 	r.ReasonText = cmp.Or(r.ReasonText, i18n.Raw(r.Reason))
 	r.StageText = cmp.Or(r.StageText, i18n.Raw(r.Stage))
 	r.NoReturnText = cmp.Or(r.NoReturnText, i18n.Raw(r.NoReturn))
+
 	if r.StageTexts == nil {
 		r.StageTexts = i18n.RawAll(r.Stages)
 	}
+
 	return r
 }
 
@@ -48,15 +51,18 @@ func olderCause(reason, stage string) RolloutCause {
 	if reason == "on request" {
 		return RolloutCause{Kind: CauseRequest}
 	}
+
 	if detail, atGate := strings.CutPrefix(reason, stage+": "); atGate {
 		if detail == "waits for promote" {
 			return RolloutCause{Kind: CausePromotion, Detail: i18n.Raw(detail)}
 		}
 		return RolloutCause{Kind: CauseUnknown, Detail: i18n.Raw(detail)}
 	}
+
 	if path, rest, _ := strings.Cut(reason, ": "); strings.HasPrefix(path, "/") && strings.HasPrefix(rest, "stop: ") {
 		return RolloutCause{Kind: CauseFailure, Path: path, Operation: "stop"}
 	}
+
 	return RolloutCause{Kind: CauseUnknown}
 }
 
@@ -76,6 +82,7 @@ func OlderAction(kind, text string) Action {
 	case kind == "change" && text == "removed":
 		return Action{Verb: VerbRemove}
 	}
+
 	return Action{}
 }
 
@@ -90,6 +97,7 @@ func olderOperation(text string) Action {
 			return Action{Verb: verb, Path: path}
 		}
 	}
+
 	switch verb, rest, several := strings.Cut(text, " "); {
 	case verb == "request":
 		name, path, _ := strings.Cut(rest, " of ")
@@ -103,5 +111,6 @@ func olderOperation(text string) Action {
 	case !several && text != strings.ToLower(text):
 		return Action{Verb: VerbInternal}
 	}
+
 	return Action{Verb: VerbOther}
 }

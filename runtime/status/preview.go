@@ -18,6 +18,7 @@ func Preview(files []model.Script, name string, c command.Context) (list []Outco
 	if name == operation.TestAlarm {
 		return []Outcome{{Line: 1, Text: "send a test to the receivers of alarms"}}, nil
 	}
+
 	c.Commands = nil
 	c.Scripts = map[string]*command.File{}
 	for _, s := range files {
@@ -26,11 +27,14 @@ func Preview(files []model.Script, name string, c command.Context) (list []Outco
 			c.Scripts[name] = command.Parse(s.Name, name, s.Text)
 		}
 	}
+
 	slices.Sort(c.Commands)
+
 	result, err := Evaluate(name, c)
 	if err != nil {
 		return nil, err
 	}
+
 	f := c.Scripts[name]
 	for _, w := range result.Doubtful {
 		if !command.Writable(w.File) {
@@ -38,9 +42,11 @@ func Preview(files []model.Script, name string, c command.Context) (list []Outco
 				LineOf(f, w.By.Line.Start), w.File, command.ErrForbiddenFile)
 		}
 	}
+
 	for _, in := range result.Instructions {
 		list = append(list, Outcome{Line: LineOf(f, in.Line.Start), Text: in.Text, Skipped: in.Disabled})
 	}
+
 	return list, nil
 }
 
@@ -50,15 +56,18 @@ func Evaluate(name string, c command.Context) (result *command.Result, err error
 	if f == nil {
 		return result, i18n.Errorf("there is no command %s", name)
 	}
+
 	result = command.Run(f, c)
 	if len(result.Ungiven) > 0 {
 		return result, i18n.Errorf("a parameter is missing: add %s=VALUE", result.Ungiven[0])
 	}
+
 	for _, p := range result.Problems {
 		if diag.Lookup(p.Code).Level == diag.Severe {
 			return result, i18n.Errorf("line %d: %s", LineOf(f, p.Place.Span.Start), diag.Translatable(p.Message))
 		}
 	}
+
 	return result, nil
 }
 

@@ -73,9 +73,11 @@ func (p ProbeStatus) Value() string {
 	if n := p.Numbers; n != nil && p.Code() && n.Min != n.Max {
 		return Figure(n.Min) + ".." + Figure(n.Max)
 	}
+
 	if p.Numbers != nil {
 		return Figure(p.Numbers.Mean)
 	}
+
 	return p.Text
 }
 
@@ -89,12 +91,14 @@ func (p ProbeStatus) NotesWords() (texts []i18n.Text) {
 	if p.Instances == 0 {
 		return []i18n.Text{"no recent value"}
 	}
+
 	if p.Holding > 0 {
 		texts = append(texts, i18n.Textf("raised at %d of %d", p.Holding, p.Instances))
 	}
 	if p.Failing > 0 {
 		texts = append(texts, i18n.Textf("fails at %d of %d: %s", p.Failing, p.Instances, p.Failure))
 	}
+
 	return texts
 }
 
@@ -104,22 +108,27 @@ func (p ProbeStatus) Series(length int, now time.Time) (means []float64, span ti
 	if len(p.History) == 0 || length < 1 {
 		return nil, 0
 	}
+
 	if p.Numbers != nil {
 		now = p.History[len(p.History)-1].At
 	}
+
 	age := func(point Point) int { return int(max(now.Sub(point.At), 0) / HistoryStep) }
 	each := age(p.History[0])/length + 1
 	means = make([]float64, length)
+
 	counts := make([]int, length)
 	for _, point := range p.History {
 		k := max(0, length-1-age(point)/each)
 		counts[k]++
 		means[k] = MeanWith(means[k], point.Mean, counts[k])
 	}
+
 	for k := range means {
 		if counts[k] == 0 {
 			means[k] = math.NaN()
 		}
 	}
+
 	return means, time.Duration(length*each) * HistoryStep
 }

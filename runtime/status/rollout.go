@@ -107,9 +107,11 @@ func (r RolloutStatus) Headline() i18n.Text {
 	if r.State == RolloutAborted && r.Release > 0 { // users know the numbers of releases
 		text = i18n.Textf("the rollout of release %d is aborted", r.Release)
 	}
+
 	if r.ReasonText == "" {
 		return text
 	}
+
 	return i18n.Textf("%s: %s", text, r.ReasonText)
 }
 

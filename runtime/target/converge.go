@@ -43,6 +43,7 @@ func Converge(ctx context.Context, h Handler, s Spec, goal Goal, o Options) (Mac
 	if err != nil && goal == Up { // a wrong limit must not prevent a termination
 		return Machine{Key: s.Key}, err
 	}
+
 	err = nil
 	c := ConvergeState{Goal: goal, Made: o.Made || s.ID != "", Seen: Machine{Key: s.Key}}
 	told := s.ID
@@ -57,27 +58,34 @@ func Converge(ctx context.Context, h Handler, s Spec, goal Goal, o Options) (Mac
 			}
 			o.Tell(p)
 		}
+
 		if d.Act == ActDone || d.Act == ActGiveUp {
 			return c.Seen, d.Err
 		}
+
 		if d.After > 0 {
 			err = o.Pause(ctx, d.After)
 		}
 		if err == nil {
 			err = ctx.Err()
 		}
+
 		if err != nil {
 			return c.Seen, i18n.Errorf("%s the machine of %s: %w", d.Act, s.Key.Scope, err)
 		}
+
 		r = call(ctx, h, s, d.Act, c.Seen)
+
 		// a handler may return the id of a machine that does not exist yet
 		there := r.Err == nil && r.Machine.Phase != Absent
 		if there && r.Machine.ID != "" && r.Machine.ID != told && goal == Up {
 			told = r.Machine.ID
 			s.ID = r.Machine.ID
+
 			if o.Created == nil {
 				continue
 			}
+
 			if err := o.Created(r.Machine); err != nil {
 				return r.Machine, i18n.Errorf("keep the id of the machine of %s: %w", s.Key.Scope, err)
 			}
@@ -98,6 +106,7 @@ func call(ctx context.Context, h Handler, s Spec, a Act, seen Machine) Result {
 	case ActDestroy:
 		r.Err = h.Destroy(ctx, s)
 	}
+
 	return r
 }
 
@@ -105,8 +114,10 @@ func (o Options) filled(s Spec) (Options, error) {
 	if o.Limits == (Limits{}) {
 		o.Limits = DefaultLimits()
 	}
+
 	limits, problems := LimitsOf(s.Properties, o.Limits)
 	o.Limits = limits
+
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -116,6 +127,7 @@ func (o Options) filled(s Spec) (Options, error) {
 	if o.Chance == nil {
 		o.Chance = rand.Float64
 	}
+
 	if problems != nil {
 		return o, &Error{
 			Op:     i18n.Key("read the limits of"),
@@ -125,6 +137,7 @@ func (o Options) filled(s Spec) (Options, error) {
 			Advice: i18n.Key("correct the target's properties"),
 		}
 	}
+
 	return o, nil
 }
 
@@ -132,6 +145,7 @@ func (o Options) filled(s Spec) (Options, error) {
 func Pause(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
+
 	select {
 	case <-timer.C:
 		return nil

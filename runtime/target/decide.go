@@ -53,8 +53,14 @@ type Limits struct {
 // DefaultLimits returns limits that suit a cloud.
 func DefaultLimits() Limits {
 	return Limits{
-		Creating: 10 * time.Minute, Stopped: 5 * time.Minute, Deleting: 10 * time.Minute, Missing: 2 * time.Minute,
-		Unknown: 5 * time.Minute, Finish: 5 * time.Minute, First: 500 * time.Millisecond, Longest: 15 * time.Second,
+		Creating: 10 * time.Minute,
+		Stopped:  5 * time.Minute,
+		Deleting: 10 * time.Minute,
+		Missing:  2 * time.Minute,
+		Unknown:  5 * time.Minute,
+		Finish:   5 * time.Minute,
+		First:    500 * time.Millisecond,
+		Longest:  15 * time.Second,
 	}
 }
 
@@ -78,12 +84,14 @@ func LimitsOf(properties map[string]string, from Limits) (Limits, []Finding) {
 		if text == "" {
 			continue
 		}
+
 		if d, err := seconds(text); err == nil {
 			*w.limit = d
 		} else {
 			problems = append(problems, Finding{Key: "wait." + w.name, Text: err.Error(), Severe: true})
 		}
 	}
+
 	return from, problems
 }
 
@@ -132,11 +140,13 @@ func Decide(now time.Time, c ConvergeState, r Result, l Limits, chance func() fl
 	case r.Err != nil:
 		return d.failed()
 	}
+
 	if r.Act != ActLook || !d.c.Acted {
 		d.c.Fails = 0
 		d.c.First = time.Time{}
 		d.c.Acted = false
 	}
+
 	switch {
 	case r.Act == ActDestroy:
 		return d.next(ActLook, 0, "see whether it is gone")
@@ -146,10 +156,13 @@ func Decide(now time.Time, c ConvergeState, r Result, l Limits, chance func() fl
 	case r.Act == ActAdvance:
 		return d.advanced()
 	}
+
 	d.observe()
+
 	if c.Goal == Gone {
 		return d.gone()
 	}
+
 	return d.up()
 }
 
@@ -173,34 +186,42 @@ func (d *decider) giveUp(class Class, reason i18n.Text, err error) Decision {
 		}
 		err = &Error{Op: op, Scope: d.c.Seen.Key.Scope, Class: class, Err: i18n.Errorf(reason)}
 	}
+
 	return Decision{Act: ActGiveUp, Why: reason.String(), Err: err, Course: d.c}
 }
 
 // failed handles a failed call. It never concludes that the machine is absent, but observes again (TG-112).
 func (d *decider) failed() Decision {
 	d.c.Fails++
+
 	if d.c.First.IsZero() {
 		d.c.First = d.now
 	}
+
 	d.c.Acted = d.c.Acted || d.r.Act != ActLook
+
 	err := d.r.Err
 	if !MayRetry(err) {
 		return d.giveUp(ClassOf(err), i18n.FromError(err), err)
 	}
+
 	after := max(d.backOff(d.c.Fails), pause(err))
 	if ClassOf(err) == Throttled {
 		after = max(after, d.spread(2*d.l.First))
 	}
+
 	if passed := d.now.Add(after).Sub(d.c.First); passed > d.l.Unknown {
 		tries := i18n.Plural(d.c.Fails, "%d try", "%d tries")
 		reason := i18n.Textf("gave up after %s, %s", short(d.now.Sub(d.c.First)), tries)
 		return d.giveUp(ClassOf(err), reason, i18n.Errorf("%s%w",
 			i18n.Aside(i18n.Textf("gave up after %s: ", tries)), err))
 	}
+
 	act := ActLook
 	if d.c.Goal == Gone && d.r.Act == ActDestroy {
 		act = ActDestroy
 	}
+
 	return d.next(act, after, fmt.Sprintf("try again: %v", err))
 }
 
@@ -210,10 +231,13 @@ func (d *decider) observe() {
 		d.c.Since = d.now
 		d.c.Polls = 0
 	}
+
 	d.c.Polls++
+
 	if m.Phase != Absent && m.Phase != Unknown {
 		d.c.Made = true
 	}
+
 	d.c.Seen = m
 }
 
@@ -232,6 +256,7 @@ func (d *decider) up() Decision {
 	switch m := d.c.Seen; m.Phase {
 	case Unknown:
 		return d.waits(ActLook, d.backOff(d.c.Polls), d.l.Unknown, "a certain answer")
+
 	case Absent:
 		if !d.c.Made {
 			return d.next(ActCreate, 0, "it does not exist yet")
@@ -242,23 +267,29 @@ func (d *decider) up() Decision {
 		if d.now.Sub(d.c.Since) > d.l.Missing {
 			return d.giveUp(NotFound, "the machine was created, but is gone", nil)
 		}
+
 		return d.next(ActLook, d.backOff(d.c.Polls), "waits for the machine to appear")
+
 	case Creating:
 		return d.waits(ActAdvance, 0, d.l.Creating, "the machine to run")
+
 	case Stopped:
 		what := i18n.Text("the machine to run again")
 		if m.Reason != "" {
 			what = i18n.Textf("%s (%s)", what, m.Reason)
 		}
 		return d.waits(ActAdvance, 0, d.l.Stopped, what)
+
 	case Running:
 		what := i18n.Text("the machine to be ready")
 		if m.ActivityWords() != "" {
 			what = i18n.Textf("%s (%s)", what, m.ActivityWords())
 		}
 		return d.waits(ActAdvance, 0, d.l.Finish, what)
+
 	case Failing:
 		return d.giveUp(Other, i18n.Textf("the machine cannot run: %s", reason(m)), nil)
+
 	default: // Deleting
 		return d.giveUp(Conflict, "the machine is being destroyed", nil)
 	}
@@ -276,13 +307,16 @@ func (d *decider) advanced() Decision {
 	if d.r.Done && d.c.Seen.Phase == Running {
 		return d.next(ActDone, 0, "it runs")
 	}
+
 	after := d.backOff(d.c.Polls)
 	if d.r.Again > 0 {
 		after = d.spread(min(d.r.Again, max(d.l.Longest, d.l.First)))
 	}
+
 	if d.r.Done {
 		after = 0
 	}
+
 	return d.next(ActLook, after, "waits: "+d.c.Seen.Phase.String())
 }
 
@@ -290,12 +324,14 @@ func (d *decider) gone() Decision {
 	if d.c.Seen.Phase == Absent {
 		return d.next(ActDone, 0, "it is gone")
 	}
+
 	// Repeating a destruction is safe because it is idempotent. It helps where lists are updated late or a request
 	// was lost.
 	act := ActDestroy
 	if d.c.Seen.Phase == Deleting || d.c.Seen.Phase == Unknown {
 		act = ActLook
 	}
+
 	return d.waits(act, d.backOff(d.c.Polls), d.l.Deleting, "the machine to be gone")
 }
 

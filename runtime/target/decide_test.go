@@ -184,6 +184,7 @@ func TestGivingUpNamesTheReason(t *testing.T) {
 		Act:     target.ActLook,
 		Machine: stopped,
 	}, target.DefaultLimits(), func() float64 { return 0 })
+
 	if d.Err == nil || !strings.Contains(d.Err.Error(), stopped.Reason) {
 		t.Errorf("%+v", d)
 	}
@@ -200,22 +201,27 @@ func TestPauses(t *testing.T) {
 		c = d.Course
 		pauses = append(pauses, d.After/time.Second)
 	}
+
 	if got := fmt.Sprint(pauses); got != "[1ns 2ns 4ns 8ns 8ns 8ns]" {
 		t.Errorf("pauses in seconds: %s", got)
 	}
+
 	half := target.Decide(start, c, target.Result{
 		Any:   true,
 		Act:   target.ActAdvance,
 		Again: 4 * time.Second,
 	}, l, func() float64 { return 0.5 })
+
 	if half.After != 3500*time.Millisecond {
 		t.Errorf("spread by half of a quarter, 4s are %s", half.After)
 	}
+
 	slow := failing(target.ActLook, target.Throttled)
 	slow.Err.(*target.Error).Wait = time.Minute
 	if d := target.Decide(start, target.ConvergeState{}, slow, l, never); d.After != time.Minute {
 		t.Errorf("asked to stay away for a minute, it comes after %s", d.After)
 	}
+
 	if d := target.Decide(start, target.ConvergeState{Fails: 3, First: start},
 		seen(target.Running), l, never); d.Course.Fails != 0 || !d.Course.First.IsZero() {
 		t.Errorf("after a success the failures count on: %+v", d.Course)
@@ -237,9 +243,11 @@ func TestFailuresCountAcrossLooks(t *testing.T) {
 		now = now.Add(d.After)
 		c = target.Decide(now, d.Course, seen(target.Absent), l, never).Course
 	}
+
 	if got := fmt.Sprint(pauses); got != "[1ns 2ns 4ns 8ns 8ns 8ns 8ns 8ns 8ns]" {
 		t.Errorf("pauses in seconds: %s", got)
 	}
+
 	if d := target.Decide(now, c, target.Result{Any: true, Act: target.ActCreate}, l, never); d.Course.Fails != 0 ||
 		d.Course.Acted {
 		t.Errorf("after a success the failures count on: %+v", d.Course)
@@ -251,6 +259,7 @@ func TestFailuresCountAcrossLooks(t *testing.T) {
 // TG-113).
 func TestDecideProperties(t *testing.T) {
 	chance := seed.Rand(t)
+
 	l := target.Limits{
 		Creating: time.Minute,
 		Stopped:  time.Minute,
@@ -261,6 +270,7 @@ func TestDecideProperties(t *testing.T) {
 		First:    time.Second,
 		Longest:  10 * time.Second,
 	}
+
 	for range 3000 {
 		now := start
 		c := target.ConvergeState{Goal: target.Goal(chance.IntN(2)), Made: chance.IntN(2) == 0}
@@ -269,21 +279,25 @@ func TestDecideProperties(t *testing.T) {
 			if n > 100_000 {
 				t.Fatal("it never ends")
 			}
+
 			r := target.Result{
 				Any:   true,
 				Act:   d.Act,
 				Done:  chance.IntN(9) == 0,
 				Again: time.Duration(chance.IntN(20)) * time.Second,
 			}
+
 			if d.Act == target.ActLook {
 				r.Machine = target.Machine{Key: key, Phase: target.Phase(chance.IntN(7))}
 				if n > 50 { // from here on the state does not change any more
 					r.Machine.Phase = d.Course.Seen.Phase
 				}
 			}
+
 			if chance.IntN(4) == 0 {
 				r = failing(d.Act, target.Class(chance.IntN(9)))
 			}
+
 			before := d
 			d = target.Decide(now, d.Course, r, l, chance.Float64)
 			switch {
@@ -297,6 +311,7 @@ func TestDecideProperties(t *testing.T) {
 			case d.Act == target.ActDone && c.Goal == target.Gone && (r.Err != nil || r.Machine.Phase != target.Absent):
 				t.Fatalf("gone, after %+v", r)
 			}
+
 			now = now.Add(d.After + 50*time.Millisecond)
 		}
 	}
@@ -323,12 +338,15 @@ func TestNames(t *testing.T) {
 				t.Errorf("%s within %d: %q", k, limit, name)
 			}
 		}
+
 		name := k.Name(63)
 		if other, taken := names[name]; taken {
 			t.Errorf("%s, %s are both called %s", k, other, name)
 		}
+
 		names[name] = k
 	}
+
 	if got := key.Name(63); !strings.HasPrefix(got, "lamp-apache-vm-") || len(got) != len("lamp-apache-vm-")+8 {
 		t.Errorf("the name is %q", got)
 	}
@@ -342,6 +360,7 @@ func TestLabels(t *testing.T) {
 	if got, ours := target.KeyOf(labels); !ours || got != key {
 		t.Errorf("read back: %+v, %v", got, ours)
 	}
+
 	for name := range labels {
 		changed := key.Labels()
 		changed[name] += "x"
@@ -354,11 +373,13 @@ func TestLabels(t *testing.T) {
 func FuzzLabels(f *testing.F) {
 	f.Add("default", "lamp", "/vm", 1)
 	f.Add("a", "", "/", -1)
+
 	f.Fuzz(func(t *testing.T, domain, app, scope string, gen int) {
 		k := target.Key{Domain: domain, App: app, Scope: scope, Gen: gen}
 		if got, ours := target.KeyOf(k.Labels()); ours != (app != "" && scope != "") || (ours && got != k) {
 			t.Errorf("%q is read back as %q, %v", k, got, ours)
 		}
+
 		for _, limit := range []int{9, 20, 63} {
 			if name := k.Name(limit); len(name) > limit || name == "" || strings.ContainsFunc(name, odd) {
 				t.Errorf("a name within %d: %q", limit, name)

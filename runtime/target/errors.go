@@ -16,6 +16,7 @@ func ClassOf(err error) Class {
 	case errors.Is(err, context.DeadlineExceeded):
 		return Timeout
 	}
+
 	return Other
 }
 
@@ -23,12 +24,14 @@ func ClassOf(err error) Class {
 // wrong credentials, invalid properties and missing objects do not. For other classes Error.Retry decides.
 func MayRetry(err error) bool {
 	var e *Error
+
 	switch ClassOf(err) {
 	case Throttled, Unavailable, Timeout:
 		return true
 	case Credentials, Invalid, NotFound:
 		return false
 	}
+
 	return errors.As(err, &e) && e.Retry
 }
 

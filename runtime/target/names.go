@@ -80,6 +80,7 @@ func (s Spec) Labels() map[string]string {
 			all[label] = value
 		}
 	}
+
 	return all
 }
 
@@ -127,10 +128,13 @@ func (k Key) Name(limit int) string {
 	if readable == "" || readable[0] < 'a' || readable[0] > 'z' {
 		readable = "m" + readable
 	}
+
 	readable = strings.TrimRight(readable[:min(len(readable), max(1, limit-hashed-1))], "-")
+
 	if limit < hashed+2 {
 		return "m" + end[:max(0, min(hashed, limit-1))]
 	}
+
 	return readable + "-" + end
 }
 
@@ -149,5 +153,6 @@ func plain(text string) string {
 		}
 		dash = true
 	}
+
 	return b.String()
 }

@@ -70,11 +70,13 @@ func NetworkOf(h Handler, properties map[string]string) Network {
 	if networked, ok := h.(Networked); ok {
 		n = networked.Network(properties)
 	}
+
 	if own := properties[NetworkKey]; own != "" {
 		n.Name = own
 		n.Closed = false
 		n.Far = false
 	}
+
 	n.Public = n.Public || (properties[AddressKey] == AddressPublic && !n.Inner)
 	return n
 }
@@ -126,6 +128,7 @@ func Elements(environment map[string]string) []string {
 			list = append(list, element)
 		}
 	}
+
 	slices.Sort(list)
 	return slices.Compact(list)
 }

@@ -10,6 +10,7 @@ func TestPlaces(t *testing.T) {
 	Put(environment, "", map[string]string{"handler": "general"})
 	Put(environment, "@VM", map[string]string{"handler": "of VM"})
 	Put(environment, "/back end (1)", map[string]string{"handler": "own"})
+
 	for _, tt := range []struct{ path, component, want string }{{
 		"/a", "Other", "general",
 	}, {"/a", "VM", "of VM"}, {"/back end (1)", "VM", "own"}} {

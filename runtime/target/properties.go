@@ -42,11 +42,13 @@ func Read(about Description, properties map[string]string) *Reader {
 		if !p.Required || family(p.Key) != "" {
 			continue
 		}
+
 		if _, given := r.value(p); !given {
 			r.reject(p.Key, "is required: "+p.Help)
 			r.missing[p.Key] = i18n.Textf("the property %s is required: %s", p.Key, i18n.FromKey(p.Help))
 		}
 	}
+
 	return r
 }
 
@@ -64,11 +66,16 @@ func (r *Reader) Err(op, scope string) error {
 			problems = append(problems, cmp.Or(r.missing[f.Key], i18n.Raw("the property "+f.Key+" "+f.Text)))
 		}
 	}
+
 	if problems == nil {
 		return nil
 	}
+
 	return &Error{
-		Op: op, Scope: scope, Class: Invalid, Err: i18n.Errorf(i18n.Join("; ", problems...)),
+		Op:     op,
+		Scope:  scope,
+		Class:  Invalid,
+		Err:    i18n.Errorf(i18n.Join("; ", problems...)),
 		Advice: i18n.Key("correct the target's properties"),
 	}
 }
@@ -86,6 +93,7 @@ func (r *Reader) Bool(key string) bool {
 	if err != nil && text != "" {
 		r.reject(key, fmt.Sprintf("must be true or false, not %q", text))
 	}
+
 	return on
 }
 
@@ -96,6 +104,7 @@ func (r *Reader) Int(key string, minimum int) int {
 	if text != "" && (err != nil || n < minimum) {
 		r.reject(key, fmt.Sprintf("must be an integer of at least %d, not %q", minimum, text))
 	}
+
 	return max(n, minimum)
 }
 
@@ -105,10 +114,12 @@ func (r *Reader) Seconds(key string) time.Duration {
 	if text == "" {
 		return 0
 	}
+
 	d, err := seconds(text)
 	if err != nil {
 		r.reject(key, err.Error())
 	}
+
 	return d
 }
 
@@ -132,6 +143,7 @@ func (r *Reader) List(key string) []string {
 			items = append(items, item)
 		}
 	}
+
 	return items
 }
 
@@ -141,9 +153,11 @@ func (r *Reader) OneOf(key string, among ...string) string {
 	if i := slices.IndexFunc(among, func(s string) bool { return strings.EqualFold(s, text) }); i >= 0 {
 		return among[i]
 	}
+
 	if text != "" {
 		r.reject(key, fmt.Sprintf("must be one of %s, not %q", strings.Join(among, ", "), text))
 	}
+
 	return among[0]
 }
 
@@ -156,6 +170,7 @@ func (r *Reader) Family(key string) map[string]string {
 			values[name] = v
 		}
 	}
+
 	return values
 }
 
@@ -178,6 +193,7 @@ func (r *Reader) Unknown() []Finding {
 			all = append(all, Finding{Key: key, Text: "is not read by " + r.about.Handler})
 		}
 	}
+
 	return all
 }
 
@@ -227,6 +243,7 @@ func (d Description) find(key string) (Property, bool) {
 			return p, true
 		}
 	}
+
 	return Property{}, false
 }
 
@@ -250,12 +267,15 @@ func (d Description) Public(properties map[string]string) map[string]string {
 				return strings.Contains(strings.ToLower(key), w)
 			})
 		}
+
 		reference := strings.HasPrefix(value, "${") && strings.HasSuffix(value, "}") && strings.Count(value, "${") == 1
 		if secret && value != "" && !reference {
 			value = Masked
 		}
+
 		shown[key] = value
 	}
+
 	return shown
 }
 

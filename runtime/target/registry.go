@@ -21,11 +21,14 @@ func NewRegistry(handlers ...Handler) (*Registry, error) {
 		if name == "" {
 			return nil, i18n.Errorf("register a target handler: %T has no name", h)
 		}
+
 		if _, taken := r.byName[name]; taken {
 			return nil, i18n.Errorf("register the target handler %s: the name is used twice", name)
 		}
+
 		r.byName[name] = h
 	}
+
 	return r, nil
 }
 
@@ -35,8 +38,11 @@ func (r *Registry) Handler(name string) (Handler, error) {
 	if h := r.byName[strings.ToLower(strings.TrimSpace(name))]; h != nil {
 		return h, nil
 	}
+
 	return nil, &Error{
-		Op: i18n.Key("find the handler"), Class: Invalid, Err: i18n.Errorf("no handler is called %q", name),
+		Op:     i18n.Key("find the handler"),
+		Class:  Invalid,
+		Err:    i18n.Errorf("no handler is called %q", name),
 		Advice: "known ones: " + strings.Join(r.Names(), ", "),
 		Fix:    i18n.Textf("known ones: %s", strings.Join(r.Names(), ", ")),
 	}

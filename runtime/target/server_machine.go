@@ -23,6 +23,7 @@ func ServerMachine(handler any, server map[string]string) map[string]string {
 		gb, _ := strconv.Atoi(p[VolumeSizePrefix+ServerVolume]) // 0 without the key
 		attacher.AddVolume(p, ServerVolume, cmp.Or(gb, ServerVolumeGB))
 	}
+
 	return p
 }
 

@@ -34,6 +34,7 @@ func (s Mux) of(properties map[string]string) (Handler, error) {
 	if h := s[name]; h != nil {
 		return h, nil
 	}
+
 	return nil, &Error{
 		Op:    i18n.Key("create machines"),
 		Class: Invalid,

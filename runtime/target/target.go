@@ -170,9 +170,11 @@ func (e *Error) Words() i18n.Text {
 	if i18n.Key(e.Action) == e.Op {
 		op = e.Action
 	}
+
 	if e.Scope == "" {
 		return i18n.Textf("%s: %s", op, e.ReasonWords())
 	}
+
 	return i18n.Textf("%s %s: %s", op, e.Scope, e.ReasonWords())
 }
 

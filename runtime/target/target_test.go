@@ -45,24 +45,29 @@ func TestReader(t *testing.T) {
 		"key.two": "2",
 		"key.":    "none",
 	})
+
 	got := fmt.Sprintln(r.Text("image"), r.Int("count", 1), r.Bool("fast"), r.Seconds("limit"),
 		r.List("zones"), r.OneOf("mode", "soft", "hard"), r.Family("key.<v>"))
 	if want := "debian 2 true 1.5s [a b] hard map[one:1 two:2]\n"; got != want || r.Err("read", "/vm") != nil {
 		t.Errorf("read as %s, want %s; %v", got, want, r.Err("read", "/vm"))
 	}
+
 	bad := target.Read(about(), map[string]string{"count": "0", "fast": "yes", "limit": "NaN", "mode": "odd"})
 	bad.Int("count", 1)
 	bad.Bool("fast")
 	bad.Seconds("limit")
 	bad.OneOf("mode", "soft", "hard")
 	bad.OneOf("mode", "soft", "hard") // reported once
+
 	var keys []string
 	for _, f := range bad.Findings() {
 		keys = append(keys, f.Key)
 	}
+
 	if got := strings.Join(keys, " "); got != "count fast image limit mode" {
 		t.Errorf("findings: %s", got)
 	}
+
 	err := bad.Err("create the machine", "/vm")
 	for _, words := range []string{
 		"create the machine /vm", "image is required", `"yes"`, `"NaN"`, "soft, hard", "at least 1",
@@ -71,6 +76,7 @@ func TestReader(t *testing.T) {
 			t.Errorf("the error does not say %q: %v", words, err)
 		}
 	}
+
 	if target.ClassOf(err) != target.Invalid {
 		t.Errorf("class %s", target.ClassOf(err))
 	}
@@ -96,6 +102,7 @@ func TestUnknownKeys(t *testing.T) {
 		"key.a":         "b",
 		"picture":       "z",
 	})
+
 	if got := r.Unknown(); len(got) != 1 || got[0].Key != "imag" || got[0].Severe {
 		t.Errorf("unknown: %+v", got)
 	}
@@ -112,10 +119,12 @@ func TestSecretsAreMasked(t *testing.T) {
 		"key.c":            "${secret:a}hunter2${secret:b}",
 		"key.d":            "",
 	})
+
 	want := "map[Their.Secret.Key:•••• image:debian key.a:•••• key.b:${secret:name} key.c:•••• key.d: password:••••]"
 	if got := fmt.Sprint(shown); got != want {
 		t.Errorf("shown as %s, want %s", got, want)
 	}
+
 	s := target.Spec{Key: key, Properties: map[string]string{"password": "hunter2"}, UserData: "hunter2"}
 	if all := fmt.Sprintf("%v %+v %#v %s %q", s, s, s, s, s); strings.Contains(all, "hunter2") ||
 		!strings.Contains(all, "default/lamp/apache-vm#2") {
@@ -129,6 +138,7 @@ func TestLimitsOf(t *testing.T) {
 		"wait.creating": "90", "wait.deleting": "2m",
 		"wait.missing": "soon", "wait.unknown": "-1",
 	}, target.DefaultLimits())
+
 	if l.Creating != 90*time.Second || l.Deleting != 2*time.Minute ||
 		l.Missing != target.DefaultLimits().Missing || len(problems) != 2 {
 		t.Errorf("limits %+v, wrong %+v", l, problems)
@@ -142,21 +152,26 @@ func TestRegistry(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if got := fmt.Sprint(r.Names()); got != "[fake iaas-two]" || len(r.Descriptions()) != 2 {
 		t.Errorf("names: %s", got)
 	}
+
 	for _, name := range []string{"FAKE", " fake ", "iaas-TWO"} {
 		if h, err := r.Handler(name); err != nil || h == nil {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
+
 	if _, err := r.Handler("iaas-one"); target.ClassOf(err) != target.Invalid ||
 		!strings.Contains(err.Error(), "fake, iaas-two") {
 		t.Errorf("an unknown one: %v", err)
 	}
+
 	if _, err := target.NewRegistry(two, two); err == nil {
 		t.Error("two of one name")
 	}
+
 	if _, err := (&target.Registry{}).Handler("fake"); err == nil {
 		t.Error("an empty registry has a handler")
 	}
@@ -183,6 +198,7 @@ func TestMayRetry(t *testing.T) {
 			}
 		}
 	}
+
 	if target.MayRetry(errors.New("x")) || !target.MayRetry(context.DeadlineExceeded) {
 		t.Error("errors of others")
 	}
@@ -197,24 +213,31 @@ func TestConvergeOnRealTime(t *testing.T) {
 		if _, err := target.Converge(t.Context(), i.Handler(), s, target.Up, target.Options{}); err != nil {
 			t.Fatal(err)
 		}
+
 		if took := time.Since(began); took < time.Minute || took > 80*time.Second {
 			t.Errorf("it took %s", took)
 		}
+
 		if n := len(i.Calls()); n > 40 {
 			t.Errorf("%d calls: it does not back off", n)
 		}
+
 		s.Key.Gen++
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
+
 		m, err := target.Converge(ctx, i.Handler(), s, target.Up, target.Options{})
 		if !errors.Is(err, context.DeadlineExceeded) || m.Phase != target.Creating {
 			t.Errorf("cut after ten seconds: %+v, %v", m, err)
 		}
+
 		s.Key.Gen++
+
 		full := errors.New("disk full")
 		_, err = target.Converge(t.Context(), i.Handler(), s, target.Up, target.Options{
 			Created: func(target.Machine) error { return full },
 		})
+
 		after := i.Calls()
 		if !errors.Is(err, full) || after[len(after)-1].Op != "create" {
 			t.Errorf("an id that cannot be kept: %v; the last call was %s", err, after[len(after)-1])
@@ -240,20 +263,24 @@ func TestAnAbsentMachineIsNotCreated(t *testing.T) {
 	s := target.Spec{Key: key, Properties: map[string]string{"fake.image": "x"}}
 	ctx, kill := context.WithCancel(t.Context())
 	defer kill()
+
 	o := i.Options()
 	o.Created = func(m target.Machine) error {
 		s.ID = m.ID
 		return nil
 	}
+
 	o.Tell = func(p target.Progress) {
 		if p.Act == target.ActCreate {
 			kill()
 		}
 	}
+
 	if _, err := target.Converge(ctx, named{i.Handler()}, s, target.Up, o); !errors.Is(err, context.Canceled) ||
 		s.ID != "" {
 		t.Errorf("killed before the machine is created: %v, the id is %q", err, s.ID)
 	}
+
 	o.Tell = nil
 	m, err := target.Converge(t.Context(), named{i.Handler()}, s, target.Up, o)
 	if err != nil || m.Phase != target.Running || s.ID != m.ID {
@@ -268,11 +295,14 @@ func TestWrongLimits(t *testing.T) {
 	if _, err := target.Converge(t.Context(), i.Handler(), s, target.Up, i.Options()); err != nil {
 		t.Fatal(err)
 	}
+
 	s.Properties["wait.deleting"] = "for ever"
+
 	if _, err := target.Converge(t.Context(), i.Handler(), s, target.Up,
 		i.Options()); target.ClassOf(err) != target.Invalid {
 		t.Errorf("create: %v", err)
 	}
+
 	if _, err := target.Converge(t.Context(), i.Handler(), s, target.Gone, i.Options()); err != nil ||
 		len(i.Left()) != 0 {
 		t.Errorf("destroy: %v, left %v", err, i.Left())
@@ -285,16 +315,19 @@ func TestConvergeTells(t *testing.T) {
 	o := i.Options()
 	var told []string
 	o.Tell = func(p target.Progress) { told = append(told, p.Act.String()+": "+p.Why) }
+
 	if _, err := target.Converge(t.Context(), i.Handler(), target.Spec{
 		Key:        key,
 		Properties: map[string]string{"fake.image": "x"},
 	}, target.Up, o); err != nil {
 		t.Fatal(err)
 	}
+
 	want := []string{
 		"look at: see what is there", "create: it does not exist yet", "look at: see how it comes up",
 		"advance: waits for the machine to be ready", "be done with: it runs",
 	}
+
 	if !slices.Equal(told, want) {
 		t.Errorf("told:\n%s", strings.Join(told, "\n"))
 	}
@@ -310,9 +343,11 @@ func TestWaitsAreDescribed(t *testing.T) {
 		}
 		from = limits
 	}
+
 	want := target.DefaultLimits()
 	from.First = want.First
 	from.Longest = want.Longest
+
 	if from != want {
 		t.Errorf("the described defaults are %+v, not %+v", from, want)
 	}

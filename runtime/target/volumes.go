@@ -90,9 +90,11 @@ func (s Spec) Owns(labels map[string]string) bool {
 	if labels[LabelApp] != s.Key.App || labels[LabelScope] != s.Key.Scope {
 		return false
 	}
+
 	if environment := labels[LabelEnvironment]; environment != "" {
 		return environment == s.Origin.Environment
 	}
+
 	return labels[LabelDomain] == s.Key.Domain
 }
 
@@ -115,6 +117,7 @@ func (s Spec) ChooseVolume(named []Volume, kept bool) *Volume {
 	slices.SortFunc(usable, func(a, b Volume) int {
 		return cmp.Or(a.Created.Compare(b.Created), strings.Compare(a.ID, b.ID))
 	})
+
 	domain := ""
 	for _, v := range usable {
 		domain = cmp.Or(v.Labels[LabelDomain], domain)
@@ -122,11 +125,13 @@ func (s Spec) ChooseVolume(named []Volume, kept bool) *Volume {
 			break
 		}
 	}
+
 	for _, v := range usable {
 		if v.Unlabelled() || v.Labels[LabelDomain] == domain {
 			return &v
 		}
 	}
+
 	return nil
 }
 

@@ -15,6 +15,7 @@ func TestChooseVolume(t *testing.T) {
 			Origin: target.Origin{Environment: environment},
 		}
 	}
+
 	of := func(id string, day int, s target.Spec) target.Volume {
 		return target.Volume{
 			ID:      id,
@@ -23,6 +24,7 @@ func TestChooseVolume(t *testing.T) {
 			Created: time.Date(2026, 1, day, 0, 0, 0, 0, time.UTC),
 		}
 	}
+
 	s := machine("now", "shop", "live", "/db")
 	own := of("own", 2, s)
 	moved := of("moved", 1, machine("a", "shop", "live", "/db"))
@@ -30,6 +32,7 @@ func TestChooseVolume(t *testing.T) {
 	scratch := own
 	scratch.Kept = false
 	s.Key.Gen++
+
 	for name, tt := range map[string]struct {
 		named []target.Volume
 		kept  bool
@@ -53,6 +56,7 @@ func TestChooseVolume(t *testing.T) {
 		if v := s.ChooseVolume(tt.named, tt.kept); v != nil {
 			got = v.ID
 		}
+
 		if got != tt.want {
 			t.Errorf("%s: %q is chosen, want %q", name, got, tt.want)
 		}

@@ -19,16 +19,19 @@ var twoRules embed.FS
 // sessions and idle below 20. The rules add-app and remove-app then run the commands of the same names.
 func TwoRuleLamp(t testing.TB) fs.FS {
 	t.Helper()
+
 	lamp, findErr := samples.Find("lamp")
 	rules, subErr := fs.Sub(twoRules, "testdata/two-rules")
 	if err := errors.Join(findErr, subErr); err != nil {
 		t.Fatal(err)
 	}
+
 	files := fstest.MapFS{}
 	if err := errors.Join(copyFiles(files, lamp.FS, "rules.autonomic", "scenarios"),
 		copyFiles(files, rules)); err != nil {
 		t.Fatal(err)
 	}
+
 	return files
 }
 
@@ -41,6 +44,7 @@ func copyFiles(to fstest.MapFS, from fs.FS, skipped ...string) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
+
 		data, err := fs.ReadFile(from, name)
 		to[name] = &fstest.MapFile{Data: data, Mode: 0o644}
 		return err

@@ -65,8 +65,10 @@ func (s *Store) AddToken(g api.Grant) (api.Credential, error) {
 		return api.Credential{}, api.ErrBadRequest.Errorf(
 			"%q cannot name a token: use up to 64 letters, digits and ._-", g.Name)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	kept := s.without(func(e entry) bool { return e.Name == g.Name && e.expired() })
 	switch {
 	case slices.ContainsFunc(kept, func(e entry) bool { return e.Name == g.Name }):
@@ -74,6 +76,7 @@ func (s *Store) AddToken(g api.Grant) (api.Credential, error) {
 	case count(kept, func(e entry) bool { return e.Kind == token }) >= maxTokens:
 		return api.Credential{}, i18n.Errorf("there are %d tokens already: remove one", maxTokens)
 	}
+
 	return s.add(kept, token, g)
 }
 
@@ -81,9 +84,11 @@ func (s *Store) AddToken(g api.Grant) (api.Credential, error) {
 func (s *Store) AddLink(g api.Grant) (api.Credential, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if _, found := s.find(g.Hash); g.Hash != "" && !found {
 		return api.Credential{}, api.ErrUnauthorized
 	}
+
 	return s.add(s.entries, link, g)
 }
 
@@ -91,10 +96,12 @@ func (s *Store) AddLink(g api.Grant) (api.Credential, error) {
 func (s *Store) Login(secret string) (api.Credential, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	from, err := s.check(secret)
 	if err != nil {
 		return api.Credential{}, err
 	}
+
 	return s.add(s.without(func(e entry) bool { return e.Kind == link && e.Hash == from.Hash }), session, from.grant())
 }
 
@@ -104,20 +111,24 @@ func (s *Store) add(kept []entry, k kind, g api.Grant) (api.Credential, error) {
 		return api.Credential{}, api.ErrBadRequest.Errorf(
 			"there is no role %q: use reader, operator, author or admin", g.Role)
 	}
+
 	now := time.Now().UTC().Truncate(time.Second)
 	secret := k.prefix() + rand.Text()
 	if end := now.Add(SessionLife); k != token && (g.Expires.IsZero() || g.Expires.After(end)) {
 		g.Expires = end
 	}
+
 	kept = slices.DeleteFunc(slices.Clone(kept), func(e entry) bool { return e.Kind != token && e.expired() })
 	if same := func(e entry) bool { return e.Kind == k && e.Name == g.Name }; count(kept, same) >= maxSessions {
 		oldest := slices.IndexFunc(kept, same)
 		kept = slices.Delete(kept, oldest, oldest+1)
 	}
+
 	e := entry{k, hash(secret), g.Name, g.Role, g.Application, now, g.Expires.UTC().Truncate(time.Second)}
 	if err := s.save(append(kept, e)); err != nil {
 		return api.Credential{}, err
 	}
+
 	return api.Credential{Grant: e.grant(), Secret: secret}, nil
 }
 
@@ -125,10 +136,12 @@ func (s *Store) add(kept []entry, k kind, g api.Grant) (api.Credential, error) {
 func (s *Store) Check(secret string) (api.Grant, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	e, err := s.check(secret)
 	if err == nil && e.Kind == link {
 		return api.Grant{}, api.ErrUnauthorized.Errorf("this is the code of a link, not a token")
 	}
+
 	return e.grant(), err
 }
 
@@ -139,6 +152,7 @@ func (s *Store) check(secret string) (entry, error) {
 	if found {
 		refusal = api.ErrExpired
 	}
+
 	switch {
 	case found && !e.expired():
 		return e, nil
@@ -152,6 +166,7 @@ func (s *Store) check(secret string) (entry, error) {
 		return entry{}, refusal.Errorf("the token %s expired on %s",
 			e.Name, e.Expires.Format("2006-01-02 at 15:04 MST"))
 	}
+
 	return entry{},
 		refusal.Errorf("this manager does not know the token: it is incomplete, was removed, or is for another one")
 }
@@ -165,9 +180,11 @@ func (s *Store) While(ctx context.Context, g api.Grant) context.Context {
 			_, found := s.find(g.Hash)
 			changed := s.changed
 			s.mu.Unlock()
+
 			if !found {
 				cancel(api.ErrUnauthorized.Errorf("the access of %s was removed", g.Name))
 			}
+
 			select {
 			case <-expired:
 				cancel(api.ErrExpired.Errorf("the access of %s has expired", g.Name))
@@ -176,6 +193,7 @@ func (s *Store) While(ctx context.Context, g api.Grant) context.Context {
 			}
 		}
 	}()
+
 	return ctx
 }
 
@@ -183,9 +201,11 @@ func (s *Store) While(ctx context.Context, g api.Grant) context.Context {
 func (s *Store) Logout(g api.Grant) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if e, _ := s.find(g.Hash); e.Kind != session {
 		return nil
 	}
+
 	return s.save(s.without(func(e entry) bool { return e.Hash == g.Hash }))
 }
 
@@ -193,11 +213,13 @@ func (s *Store) Logout(g api.Grant) error {
 func (s *Store) Remove(names ...string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, name := range names {
 		if !slices.ContainsFunc(s.entries, func(e entry) bool { return e.Name == name }) {
 			return i18n.Errorf("there is no token %q; nothing was removed", name)
 		}
 	}
+
 	return s.save(s.without(func(e entry) bool { return slices.Contains(names, e.Name) }))
 }
 
@@ -205,6 +227,7 @@ func (s *Store) Remove(names ...string) error {
 func (s *Store) List() []api.Token {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	list := []api.Token{}
 	for _, e := range s.without(func(e entry) bool { return e.Kind != token && e.expired() }) {
 		at := slices.IndexFunc(list, func(t api.Token) bool {
@@ -214,6 +237,7 @@ func (s *Store) List() []api.Token {
 			at = len(list)
 			list = append(list, api.Token{Grant: e.grant(), Created: e.Created, Link: e.Kind != token})
 		}
+
 		if e.Expires.After(list[at].Expires) {
 			list[at].Expires = e.Expires
 		}
@@ -221,6 +245,7 @@ func (s *Store) List() []api.Token {
 			list[at].Sessions++
 		}
 	}
+
 	slices.SortStableFunc(list, func(a, b api.Token) int { return cmp.Compare(a.Name, b.Name) })
 	return list
 }

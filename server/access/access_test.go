@@ -39,9 +39,11 @@ func TestSecretsSurviveARestartButAreNotStored(t *testing.T) {
 		token := must(s.AddToken(operator("équipe", time.Hour)))
 		link := must(s.AddLink(operator("a@b", time.Hour)))
 		session := must(s.Login(" " + link.Secret + "\r\n"))
+
 		if text := string(must(os.ReadFile(s.file))); strings.Contains(text, "rbc_") {
 			t.Errorf("the file has a secret:\n%s", text)
 		}
+
 		s = must(Open(s.file))
 		expect(t, s, token, nil)
 		expect(t, s, session, nil)
@@ -55,11 +57,13 @@ func TestNothingOutlastsWhatItWasMadeOf(t *testing.T) {
 	withStore(t, func(t *testing.T, s *Store) {
 		token := must(s.AddToken(operator("ci", 13*time.Hour)))
 		first := must(s.Login(token.Secret))
+
 		link := must(s.AddLink(token.Grant))
 		time.Sleep(LinkLife)
 		if _, err := s.Login(link.Secret); !errors.Is(err, api.ErrExpired) {
 			t.Errorf("an old link: %v", err)
 		}
+
 		time.Sleep(11 * time.Hour)
 		renewed := must(s.Login(must(s.AddLink(first.Grant)).Secret))
 		late := must(s.Login(token.Secret))
@@ -79,13 +83,16 @@ func TestRemovingATokenEndsItsSessions(t *testing.T) {
 		token := must(s.AddToken(operator("ci", time.Hour)))
 		other := must(s.AddToken(operator("ops", time.Hour)))
 		session := must(s.Login(token.Secret))
+
 		if s.Remove("ci", "typo") == nil || s.Logout(token.Grant) != nil || s.List()[0].Sessions != 1 {
 			t.Fatalf("after a typo and a logout: %+v", s.List())
 		}
+
 		expect(t, s, token, nil)
 		if err := s.Remove("ci"); err != nil {
 			t.Fatal(err)
 		}
+
 		expect(t, s, session, api.ErrUnauthorized)
 		expect(t, s, other, nil)
 		if _, err := s.AddLink(session.Grant); err == nil {
@@ -99,9 +106,11 @@ func TestTheOldestOfTooManySessionsEnds(t *testing.T) {
 		token := must(s.AddToken(operator("class", time.Hour)))
 		first := must(s.Login(token.Secret))
 		second := must(s.Login(token.Secret))
+
 		for range maxSessions - 1 {
 			must(s.Login(token.Secret))
 		}
+
 		expect(t, s, first, api.ErrUnauthorized)
 		expect(t, s, second, nil)
 	})
@@ -115,6 +124,7 @@ func TestWrongTokensAreRefused(t *testing.T) {
 				t.Errorf("%q was accepted", name)
 			}
 		}
+
 		if _, err := s.AddToken(api.Grant{Name: "x", Role: api.Anyone}); !errors.Is(err, api.ErrBadRequest) {
 			t.Errorf("the role anyone: %v", err)
 		}
@@ -130,10 +140,12 @@ func TestStoredFormats(t *testing.T) {
 			must(0, os.WriteFile(s.file, []byte(text), 0o600))
 			return Open(s.file)
 		}
+
 		if g := must(must(open(format1)).Check("abc")); g.Name != "ci" ||
 			g.Role != api.Reader || g.Application != "shop" {
 			t.Errorf("format 1 has %+v", g)
 		}
+
 		for text, want := range map[string]string{`{"version": 2, "entries": 1}`: "format 2", format1[:40]: "damaged"} {
 			if _, err := open(text); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: %v", text, err)

@@ -49,8 +49,10 @@ func (s *Store) save(entries []entry) error {
 	if err := jsonfile.Write(s.file, stored{formatVersion, entries}); err != nil {
 		return i18n.Errorf("store the tokens: %w", err)
 	}
+
 	close(s.changed)
 	s.entries = entries
 	s.changed = make(chan struct{})
+
 	return nil
 }

@@ -28,6 +28,7 @@ func followAddress(
 	ctx, cancel := context.WithCancel(ctx)
 	first, known := context.WithTimeout(ctx, addressPatience)
 	defer known()
+
 	reader.Go(func() {
 		var asked time.Time
 		for version := uint64(0); ctx.Err() == nil; {
@@ -37,12 +38,14 @@ func followAddress(
 				asked = time.Now()
 				known()
 			}
+
 			select {
 			case <-ctx.Done():
 			case <-time.After(addressEvery):
 			}
 		}
 	})
+
 	<-first.Done()
 	return func() string {
 			text, _ := address.Load().(string)

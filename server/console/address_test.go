@@ -25,6 +25,7 @@ func TestSlowPlatformDelaysOnlyTheAddress(t *testing.T) {
 		current, stop := followAddress(t.Context(), func() api.App { return api.App{} },
 			func(context.Context, api.App) string { return <-answer })
 		defer stop()
+
 		before := current()
 		began := time.Now()
 		answer <- "first"

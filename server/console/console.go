@@ -35,6 +35,7 @@ func serveAsset(w http.ResponseWriter, req *http.Request) {
 	if name == "/" {
 		name = "/index.html"
 	}
+
 	content, err := readAsset(name)
 	switch {
 	case err != nil:
@@ -66,6 +67,7 @@ func Translate(req *http.Request, err *api.Error) *api.Error {
 	if lang == diag.English {
 		return err
 	}
+
 	translated := *err
 	translated.Message = i18n.Raw(locale.In(lang, err.Message))
 	return &translated

@@ -29,8 +29,10 @@ func served(t *testing.T) string {
 		if !strings.Contains(first.Header().Get("Content-Type"), "/") || second.Code != http.StatusNotModified {
 			t.Errorf("%s: %d %v, then %d", path.Base(file), first.Code, first.Header(), second.Code)
 		}
+
 		all.Write(first.Body.Bytes())
 	}
+
 	return all.String()
 }
 
@@ -51,11 +53,13 @@ func TestEveryTextOfThePageHasItsFrench(t *testing.T) {
 		words.Fr["Log in"] != "Se connecter" {
 		t.Fatal(words, err)
 	}
+
 	for english := range words.Fr {
 		if !strings.Contains(all, "text('"+english+"'") {
 			t.Errorf("no script has %q: remove it from pageTexts", english)
 		}
 	}
+
 	for _, m := range regexp.MustCompile(`\btext\('([^']+)'`).FindAllStringSubmatch(all, -1) {
 		switch french := words.Fr[m[1]]; {
 		case french == "":

@@ -38,9 +38,11 @@ func (p presenter) diffCard(d api.Diff) api.Card {
 	if d.From+d.To > 0 {
 		card.Title = p.Translate(present.DiffTitle(d))
 	}
+
 	for _, l := range present.Diff(d) {
 		card.Diff = append(card.Diff, api.CardLine{Tone: diffTones[l.Kind], Text: p.Translate(l.Text)})
 	}
+
 	return card
 }
 

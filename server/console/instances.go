@@ -28,6 +28,7 @@ func toneOfState(s lifecycle.State) api.Tone {
 	case s.Waits():
 		return api.ToneWaiting
 	}
+
 	return api.ToneOff
 }
 
@@ -43,6 +44,7 @@ func toneOf(s manager.Status) api.Tone {
 	case started && (explain.Needs(s) != message.UpToDate || len(s.UsesUnreachable) > 0):
 		return api.ToneWaiting
 	}
+
 	return toneOfState(s.State)
 }
 
@@ -52,6 +54,7 @@ func (p presenter) rows(app api.App) []api.InstanceRow {
 	for i, s := range app.Statuses {
 		rows[i] = p.row(now, s)
 	}
+
 	return rows
 }
 
@@ -63,18 +66,22 @@ func (p presenter) row(now *explain.Present, s manager.Status) api.InstanceRow {
 	} else if s.Unreachable != nil {
 		row.Since = s.Unreachable.Since
 	}
+
 	tags := p.translateAll(present.RolloutTag(manager.Status{Age: s.Age}))
 	if s.Weight != nil {
 		tags = append(tags, p.Translate(i18n.Textf("weight %d", *s.Weight)))
 	}
+
 	if s.Surge {
 		tags = append(tags, p.Translate("surge"))
 	}
+
 	row.Tag = strings.Join(tags, ", ")
 	details := slices.DeleteFunc([]string{
 		s.Address, row.Tag, p.Translate(sum.Reason()),
 	}, func(d string) bool { return d == "" })
 	row.Details = sanitize.Plain(strings.Join(details, " · "))
+
 	return row
 }
 
@@ -84,10 +91,12 @@ func (p presenter) health(app api.App) api.Card {
 	card.Facts = known(p.fact("Environment", p.Environment))
 	count := map[api.Tone]int{}
 	started := 0
+
 	outdated := 0
 	worst := api.ToneOff
 	for _, s := range app.Statuses {
 		count[toneOf(s)]++
+
 		if s.State == lifecycle.DeployedStarted && !s.Unknown && s.Unreachable == nil {
 			started++
 		}
@@ -95,6 +104,7 @@ func (p presenter) health(app api.App) api.Card {
 			outdated++
 		}
 	}
+
 	for _, t := range []api.Tone{
 		api.ToneOK, api.ToneOff, api.ToneWaiting, api.ToneBusy, api.ToneUnknown, api.ToneFailed,
 	} {
@@ -103,22 +113,27 @@ func (p presenter) health(app api.App) api.Card {
 			worst = t
 		}
 	}
+
 	card.Badges = []api.Badge{p.badge(worst, startedWords(started, count[api.ToneUnknown], len(app.Statuses)))}
 	if outdated > 0 {
 		card.Badges = append(card.Badges, p.badge(api.ToneWaiting, i18n.Textf("outdated instances: %d", outdated)))
 	}
+
 	if app.Rollout.HasSteps() {
 		card.Badges = append(card.Badges, p.rolloutBadge(app.Rollout))
 	}
+
 	backup, alarms := p.Current().Backups(time.Now())
 	card.Lines = append(card.Lines, p.translateAll(append(present.Backup(backup, time.Now()), alarms...)...)...)
 	if n := len(app.Automation.Alarms) + len(alarms); n > 0 {
 		card.Badges = append(card.Badges, p.badge(api.ToneFailed, i18n.Textf("alarms: %d", n)))
 	}
+
 	for _, f := range p.Faults() {
 		card.Badges = append(card.Badges,
 			p.badge(api.ToneWaiting, i18n.Textf("injected fault: %s", fault.LineWords(f.Fault))))
 	}
+
 	return card
 }
 
@@ -141,6 +156,7 @@ func (p presenter) summary(app api.App, address string) api.Card {
 		p.operationAct("Start all", manager.DeployAndStart{}, "", ""),
 		p.operationAct("Stop all", manager.StopAll{}, stopsAll, ""),
 	}
+
 	return card
 }
 
@@ -152,17 +168,21 @@ func (p presenter) applications() []api.Section {
 		if err != nil || (p.grant.Application != "" && p.grant.Application != a.Name) { // an error: it was just removed
 			continue
 		}
+
 		other, app := p, d.Present()
 		other.Running = d
+
 		card := other.health(app)
 		if app.Description != "" {
 			card.Lines = append(card.Lines, sanitize.Plain(app.Description))
 		}
+
 		_, worst := app.Info()
 		card.Output = p.translateAll(worst)
 		card.Links = []api.PageLink{other.linkTo(i18n.Textf("Open the application %s", card.Title), url.Values{})}
 		all.Cards = append(all.Cards, card)
 	}
+
 	return []api.Section{all}
 }
 
@@ -176,6 +196,7 @@ func (p presenter) instance(path string) ([]api.Section, error) {
 	} else if err != nil {
 		return nil, err
 	}
+
 	row := p.row(explain.At(time.Now(), app.Graph, app.Statuses), s)
 	card := api.Card{Title: path, Badges: []api.Badge{row.State}, Acts: p.instanceActs(s)}
 	card.Facts = known(p.fact("Component", s.Component), p.timeFact("Since", row.Since),
@@ -184,17 +205,21 @@ func (p presenter) instance(path string) ([]api.Section, error) {
 		p.linkTo("Its logs", url.Values{"view": {"logs"}, "path": {path}}),
 		p.linkTo("Its timeline", url.Values{"view": {"timeline"}, "path": {path}}),
 	}
+
 	reason := api.Card{Title: p.Translate("Why"), Lines: p.translateAll(e.Reasons...)}
 	for _, advice := range e.Advice {
 		reason.Lines = append(reason.Lines, p.Translate(i18n.Textf("→ %s", advice)))
 	}
+
 	for _, line := range e.Output {
 		reason.Output = append(reason.Output, sanitize.Plain(line))
 	}
+
 	cards := []api.Card{card}
 	if reason.Lines != nil || reason.Output != nil {
 		cards = append(cards, reason)
 	}
+
 	return []api.Section{{Cards: append(cards, p.values(app, s)...)}}, nil
 }
 
@@ -202,9 +227,11 @@ func (p presenter) instanceActs(s manager.Status) []api.Act {
 	request := func(state lifecycle.State) manager.Op { return manager.Request{Path: s.Path, State: state} }
 	undeploy := request(lifecycle.NotDeployed)
 	unstoppable := explain.NotStoppable(s.State, s.Machine)
+
 	if s.Machine {
 		undeploy = manager.UndeployAll{Path: s.Path}
 	}
+
 	return []api.Act{
 		p.operationAct("Start", request(lifecycle.DeployedStarted), "", explain.NotStartable(s.State)),
 		p.operationAct("Stop", request(lifecycle.DeployedStopped), stops, unstoppable),

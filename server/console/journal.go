@@ -32,6 +32,7 @@ func (p presenter) openJournal(ctx context.Context, q api.ConsoleQuery) (journal
 	case api.OutputJournal, api.ActionsJournal:
 		return p.openLog(ctx, q)
 	}
+
 	return journal{}, api.ErrBadRequest.Errorf("there is no journal %q", q.Journal)
 }
 
@@ -41,20 +42,24 @@ func (p presenter) readTimeline(q *api.ConsoleQuery) (entries []api.JournalEntry
 	if len(newest) == 0 {
 		return nil, err
 	}
+
 	page := store.Query{App: p.Name, Instance: q.Path, After: q.After, Before: newest[0].Seq + 1, Limit: q.Limit}
 	for more := true; more && len(entries) < q.Limit; {
 		records, err := p.Manager().History(page)
 		if err != nil {
 			return nil, err
 		}
+
 		for _, r := range records {
 			if e, listed := p.timelineEntry(api.Record(r)); listed && len(entries) < q.Limit {
 				entries = append(entries, e)
 			}
 			page.Before = r.Seq
 		}
+
 		more = len(records) == page.Limit
 	}
+
 	q.After = newest[0].Seq
 	slices.Reverse(entries)
 	return entries, nil
@@ -65,6 +70,7 @@ func (p presenter) timelineEntry(r api.Record) (api.JournalEntry, bool) {
 	if !listed && r.Kind != "rollout" {
 		return api.JournalEntry{}, false
 	}
+
 	out := api.JournalEntry{Seq: r.Seq, Time: r.At, Path: e.Path, Text: p.Translate(e.Words)}
 	if state, err := lifecycle.ParseState(e.To); e.Kind == trace.State && err == nil {
 		out.State = p.badge(toneOfState(state), state.Words())
@@ -74,6 +80,7 @@ func (p presenter) timelineEntry(r api.Record) (api.JournalEntry, bool) {
 	} else if r.Kind == "refusal" {
 		out.State, out.Text = p.badge(api.ToneFailed, "refused"), p.Translate(recorded.Refusal(r))
 	}
+
 	return out, true
 }
 
@@ -88,16 +95,19 @@ func (p presenter) openLog(ctx context.Context, q api.ConsoleQuery) (journal, er
 	if err != nil {
 		return journal{}, err
 	}
+
 	query.Follow = true
 	ctx, cancel := context.WithCancelCause(ctx)
 	var reader sync.WaitGroup
 	reader.Go(func() { cancel(p.ReadLog(ctx, query, lines.add)) })
+
 	next := func() (entries []api.JournalEntry, _ error) {
 		for _, l := range lines.take() {
 			entries = append(entries, p.logEntry(l))
 		}
 		return entries, context.Cause(ctx)
 	}
+
 	return journal{next, func() {
 		cancel(nil)
 		reader.Wait()
@@ -116,6 +126,7 @@ func (p presenter) logEntry(l api.LogLine) api.JournalEntry {
 	case l.Stream == "err":
 		e.Source += ":stderr"
 	}
+
 	return e
 }
 
@@ -131,8 +142,10 @@ func (t *tail) add(l api.LogLine) error {
 	if t.filter.Text != "" && !t.filter.Passes(sanitize.Plain(l.Text), l.Path, l.Op) {
 		return nil
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	t.lines = append(t.lines[max(0, len(t.lines)+1-t.limit):], l)
 	return nil
 }

@@ -19,13 +19,17 @@ func (p presenter) costs(ctx context.Context) ([]api.Section, error) {
 			{Note: p.Translate("No machine of this application is in a cloud that charges for it.")},
 		}, err
 	}
+
 	record := p.Current()
+
 	total := api.Card{
 		Title: p.Translate("All machines"),
 		Lines: p.translateAll(append([]i18n.Text{bill.Until(0)}, advice...)...),
 	}
+
 	total.Facts = known(p.fact("Monthly budget", record.Target[target.Budget]), p.fact("Date of the prices", bill.Date),
 		p.timeFact("Machines expire", record.RecordedStatus().Expires))
+
 	parts := api.Card{Title: p.Translate("Monthly costs of the parts")}
 	for _, l := range bill.Lines {
 		amount := fmt.Sprintf("%.2f %s", l.Month, bill.Currency)
@@ -34,6 +38,7 @@ func (p presenter) costs(ctx context.Context) ([]api.Section, error) {
 		}
 		parts.Facts = append(parts.Facts, p.fact(i18n.Textf("%d × %s", l.Count, l.What), amount))
 	}
+
 	note := p.Translate("An estimate for the machines that exist now, from the prices in the files of the application.")
 	return []api.Section{{Note: note, Cards: []api.Card{total, parts}}}, err
 }
@@ -45,6 +50,7 @@ func (p presenter) drifts(ctx context.Context) ([]api.Section, error) {
 	if len(list) == 0 {
 		section.Note = p.Translate("No drift: the machines are as they were made.")
 	}
+
 	return []api.Section{section}, err
 }
 
@@ -54,6 +60,7 @@ func (p presenter) drift(d api.Drift) api.Card {
 		p.fact("Expected", p.Translate(present.DriftValue(d.Want))),
 		p.fact("Actual", p.Translate(present.DriftValue(d.Has))),
 	}
+
 	for _, choice := range d.Choices() {
 		a := map[string]act{
 			api.DriftRepair:  {title: "Repair"},
@@ -63,5 +70,6 @@ func (p presenter) drift(d api.Drift) api.Card {
 		a.command = p.command("drift", "--"+choice, d.Path)
 		card.Acts = append(card.Acts, offer(p, api.PostDrift, api.DriftRequest{Drift: d, Choice: choice}, a))
 	}
+
 	return card
 }

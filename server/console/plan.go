@@ -23,6 +23,7 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	if err != nil {
 		return nil, err
 	}
+
 	card := api.Card{Title: p.Translate("Steps"), Output: p.lines(slices.Concat(present.PlanLead(plan.Lines, nil)))}
 	section := api.Section{
 		Note: p.Translate("The plan compares the deployment with the files on the host of the manager."),
@@ -30,11 +31,13 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	if q.Back {
 		section.Note = p.Translate("This plan returns to an earlier release.")
 	}
+
 	if len(plan.Behind) > 0 && !q.Restart && !q.Back {
 		card.Links = []api.PageLink{
 			p.linkTo("Also upgrade outdated instances", url.Values{"view": {"plan"}, "restart": {"true"}}),
 		}
 	}
+
 	switch {
 	case plan.Conflict != nil:
 		card.Badges, card.Output = []api.Badge{
@@ -48,16 +51,20 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	default:
 		card.Facts, card.Acts = known(p.fact("Digest", plan.Digest)), []api.Act{p.applyAct(q, plan)}
 	}
+
 	section.Cards = []api.Card{card}
 	if !plan.Empty && plan.Rollout == nil && plan.Conflict == nil {
 		section.Cards = append(section.Cards, p.planDiff(ctx, plan.Digest))
 	}
+
 	query, wanted := plan.RehearsalIn(p.Environment)
 	if !wanted || plan.Rollout != nil {
 		return []api.Section{section}, nil
 	}
+
 	if r, err := p.Rehearse(ctx, query); err == nil { // the plan does not depend on it
 		section.Cards[0].Output = p.lines(slices.Concat(present.PlanLead(plan.Lines, r.Visitor)))
+
 		if !r.Quick {
 			section.Cards = append(section.Cards, api.Card{
 				Title:  p.Translate("Simulation"),
@@ -66,6 +73,7 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 			})
 		}
 	}
+
 	return []api.Section{section}, nil
 }
 
@@ -82,6 +90,7 @@ func (p presenter) applyAct(q api.PlanQuery, plan api.Plan) api.Act {
 	if plan.Destroys > 0 {
 		a.warning = applies
 	}
+
 	switch {
 	case plan.Blocked() != nil || len(plan.Refused) > 0:
 		a.off = planRefused
@@ -90,6 +99,7 @@ func (p presenter) applyAct(q api.PlanQuery, plan api.Plan) api.Act {
 	case len(plan.Missing) > 0:
 		a.off = i18n.Textf("the manager lacks these secrets: %s", strings.Join(plan.Missing, ", "))
 	}
+
 	request := api.ApplyRequest{PlanQuery: q, Approval: api.Approval{Shown: plan.Digest}, Detach: true}
 	return offer(p, api.PostApply, request, a)
 }
@@ -102,8 +112,10 @@ func (p presenter) applyCommand(q api.PlanQuery, digest string) string {
 	case p.Environment != "":
 		words = []string{"roboconf", "push", "--to", p.Environment}
 	}
+
 	if q.Restart {
 		words = append(words, "--restart")
 	}
+
 	return shellword.Join(append(words, "--apply", digest)...)
 }

@@ -20,9 +20,11 @@ func (p presenter) releases() ([]api.Section, error) {
 	list, err := p.Current().Releases().Describe(app)
 	open := api.Section{Note: p.Translate("No rollout is open.")}
 	kept := api.Section{Title: p.Translate("Releases")}
+
 	if app.Rollout.HasSteps() {
 		open = api.Section{Cards: []api.Card{p.rollout(app.Rollout)}}
 	}
+
 	for k, r := range slices.Backward(list) {
 		card := p.release(r)
 		if k > 0 {
@@ -34,6 +36,7 @@ func (p presenter) releases() ([]api.Section, error) {
 		}
 		kept.Cards = append(kept.Cards, card)
 	}
+
 	return []api.Section{open, kept}, err
 }
 
@@ -45,20 +48,24 @@ func (p presenter) rolloutBadge(r manager.RolloutStatus) api.Badge {
 	case r.State == manager.RolloutPaused, r.State == manager.RolloutStalled, r.Stage != "":
 		tone = api.ToneWaiting
 	}
+
 	return p.badge(tone, present.RolloutLabel(r))
 }
 
 func (p presenter) rollout(r manager.RolloutStatus) api.Card {
 	done, all := r.Progress()
 	card := api.Card{
-		Title: p.Translate(present.RolloutTitle(r)), Badges: []api.Badge{p.rolloutBadge(r)},
+		Title:  p.Translate(present.RolloutTitle(r)),
+		Badges: []api.Badge{p.rolloutBadge(r)},
 		Shares: []api.Share{{Tone: api.ToneOK, Count: done}, {Tone: api.ToneOff, Count: all - done}},
 		Lines:  p.translateAll(r.Detail(), explain.NotForRollout(r, manager.AbortRollout{})),
 		Facts:  known(p.fact("Progress", fmt.Sprintf("%d/%d", done, all)), p.timeFact("Since", r.Began)),
 	}
+
 	if r.State == manager.RolloutRunning {
 		card.Facts = known(append(card.Facts, p.timeFact("The gate opens", r.Until))...)
 	}
+
 	for k := range r.Stages {
 		tone := api.ToneOff
 		if k < r.Passed {
@@ -68,6 +75,7 @@ func (p presenter) rollout(r manager.RolloutStatus) api.Card {
 		}
 		card.Stages = append(card.Stages, p.badge(tone, present.StageLabel(r, k)))
 	}
+
 	control := func(title i18n.Text, op manager.Op, warning i18n.Text) api.Act {
 		return p.operationAct(title, op, warning, explain.NotForRollout(r, op))
 	}
@@ -77,6 +85,7 @@ func (p presenter) rollout(r manager.RolloutStatus) api.Card {
 		control("Continue", manager.ContinueRollout{}, resumes),
 		control("Abort", manager.AbortRollout{}, "The deployment returns to its last good release."),
 	}
+
 	return card
 }
 
@@ -91,20 +100,24 @@ func (p presenter) release(r api.Release) api.Card {
 		api.ReleaseAborted:  api.ToneFailed,
 		api.ReleaseReplaced: api.ToneOff,
 	}[r.Result]
+
 	result := p.badge(tone, present.ReleaseLabel(r.Result))
 	changes := strings.Join(r.Changes, ", ")
 	if more := r.Changed - len(r.Changes); more > 0 {
 		changes += fmt.Sprintf(" (+%d)", more)
 	}
+
 	card := api.Card{Title: p.releaseName(r.Name()), Badges: []api.Badge{result}, Lines: p.translateAll(r.Reason)}
 	card.Facts = known(p.timeFact("Date", r.Applied), p.fact("By", r.By), p.fact("Changes", changes),
 		p.fact("[[release]]Commit", p.Translate(present.Commit(r.Origin))),
 		p.fact("Returns to", p.releaseName(api.ReleaseName{Number: r.Returns})))
+
 	if r.Current {
 		card.Badges = append(card.Badges, p.badge(api.ToneOff, "current release"))
 	} else {
 		to := url.Values{"view": {"plan"}, "release": {strconv.Itoa(r.Number)}}
 		card.Links = []api.PageLink{p.linkTo(i18n.Textf("Plan the return to release %d", r.Number), to)}
 	}
+
 	return card
 }

@@ -23,6 +23,7 @@ func (p presenter) automation(a manager.Automation) []api.Section {
 	default:
 		rules.Acts = []api.Act{p.operationAct("Freeze all rules", manager.SetRule{Do: manager.Freeze}, "", "")}
 	}
+
 	return slices.DeleteFunc([]api.Section{
 		sectionOf(p.Translate("Alarms"), a.AlarmWords(), p.alarm),
 		rules, sectionOf(p.Translate("Probes"), a.Probes, p.probe),
@@ -51,27 +52,33 @@ func (p presenter) rule(r manager.RuleStatus, frozen bool) api.Card {
 		Title: sanitize.Plain(r.Name),
 		Acts:  []api.Act{control("Let the rule only observe", manager.Observe)},
 	}
+
 	state := p.badge(api.ToneOK, "accepted")
 	if !r.Accepted {
 		state, card.Acts[0] = p.badge(api.ToneOff, "only observes"), control("Accept the rule", manager.Accept)
 	}
+
 	if len(r.Asks) > 0 {
 		state = p.badge(api.ToneFailed, "waits for an answer")
 		card.Acts = append(card.Acts, control("Answer: continue", manager.Continue))
 	} else if frozen {
 		state = p.badge(api.ToneOff, "frozen")
 	}
+
 	card.Badges = append([]api.Badge{state}, p.failure(r.Result)...)
 	card.Lines = p.translateAll(i18n.Textf("%s → %s", r.WhenWords(), strings.Join(r.Commands, ", ")))
 	if r.Scale != nil {
 		card.Lines = p.translateAll(r.Scale.ReadingWords(), r.Scale.SizeWords())
 	}
+
 	card.Lines = append(card.Lines, p.translateAll(r.NextWords(time.Now(), p.clock)...)...)
 	card.Lines = slices.DeleteFunc(card.Lines, func(line string) bool { return line == state.Label })
+
 	last := p.timeFact("Last run", r.Last)
 	if r.Observed {
 		last = p.timeFact("Last dry run", r.Last)
 	}
+
 	card.Facts = known(p.timeFact("Last event", r.Event), last)
 	return card
 }
@@ -88,34 +95,41 @@ func (p presenter) failure(r manager.Result) []api.Badge {
 	case manager.CommandCancelled:
 		return []api.Badge{p.badge(api.ToneOff, i18n.Textf("run cancelled at %s", p.clock(r.At)))}
 	}
+
 	return nil
 }
 
 func (p presenter) probe(s manager.ProbeStatus) api.Card {
 	card := api.Card{Title: sanitize.Plain(s.Component + " " + s.Name()), Lines: p.translateAll(s.NotesWords()...)}
 	card.Facts = known(p.fact("Value", s.Value()), p.timeFact("Last check", s.At))
+
 	if s.Failing > 0 {
 		card.Badges = []api.Badge{p.badge(api.ToneFailed, "the check fails")}
 	} else if s.Holding > 0 {
 		card.Badges = []api.Badge{p.badge(api.ToneWaiting, "the event holds")}
 	}
+
 	if n := s.Numbers; n != nil && n.Count > 1 && !s.Code() {
 		text := i18n.Textf("mean of %d, min %s, max %s", n.Count, status.Figure(n.Min), status.Figure(n.Max))
 		card.Lines = append(card.Lines, p.Translate(text))
 	}
+
 	if len(s.History) > 0 {
 		card.Chart = &api.Chart{Points: s.History, Step: int(manager.HistoryStep.Seconds())}
 	}
+
 	return card
 }
 
 func (p presenter) job(j manager.JobStatus) api.Card {
 	card := api.Card{Title: sanitize.Plain(j.Name), Badges: p.failure(j.Result)}
 	card.Lines = []string{sanitize.Plain(j.Times + " → " + j.Command)}
+
 	if j.Suspended {
 		card.Badges = append(card.Badges, p.badge(api.ToneOff, "the job is suspended"))
 		j.Next = time.Time{}
 	}
+
 	card.Facts = known(p.timeFact("Last run", j.Last), p.timeFact("Next run", j.Next))
 	return card
 }
@@ -125,9 +139,12 @@ func (p presenter) run(c manager.CommandStatus) api.Card {
 	if c.Started.IsZero() {
 		state = p.badge(api.ToneWaiting, "waits for its turn")
 	}
+
 	return api.Card{
-		Title: sanitize.Plain(c.Command), Badges: []api.Badge{state}, Facts: known(p.timeFact("Since", c.Started)),
-		Lines: p.translateAll(c.RunBy()),
-		Acts:  []api.Act{p.operationAct("Cancel the command", manager.Cancel{ID: c.ID}, "", "")},
+		Title:  sanitize.Plain(c.Command),
+		Badges: []api.Badge{state},
+		Facts:  known(p.timeFact("Since", c.Started)),
+		Lines:  p.translateAll(c.RunBy()),
+		Acts:   []api.Act{p.operationAct("Cancel the command", manager.Cancel{ID: c.ID}, "", "")},
 	}
 }

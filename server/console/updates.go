@@ -33,19 +33,23 @@ func (v Views) Follow(ctx context.Context, q api.ConsoleQuery, send func(api.Con
 	if err != nil {
 		return err
 	}
+
 	q.Limit = cmp.Or(q.Limit, defaultEntries)
 	if q.Limit < 0 || q.Limit > maxEntries {
 		return api.ErrBadRequest.Errorf("the limit of entries is between 1 and %d", maxEntries)
 	}
+
 	entries, err := p.openJournal(ctx, q)
 	if err != nil {
 		return err
 	}
 	defer entries.close()
+
 	address, stop := followAddress(ctx, v.Present, func(ctx context.Context, app api.App) string {
 		return present.Address(app.Statuses, v.MachineFacts(ctx, app.Statuses))
 	})
 	defer stop()
+
 	var last shown
 	var compared time.Time
 	for {
@@ -58,10 +62,12 @@ func (v Views) Follow(ctx context.Context, q api.ConsoleQuery, send func(api.Con
 			last = now
 			compared = time.Now()
 		}
+
 		u.Entries, err = entries.next()
 		if err == nil && (due || len(u.Entries) > 0) {
 			err = send(u)
 		}
+
 		if err != nil || !v.awaitChange(ctx, app.Version) {
 			return err
 		}
@@ -73,6 +79,7 @@ func (v Views) Follow(ctx context.Context, q api.ConsoleQuery, send func(api.Con
 func (v Views) awaitChange(ctx context.Context, version uint64) bool {
 	within, cancel := context.WithTimeout(ctx, journalInterval)
 	defer cancel()
+
 	select {
 	case <-time.After(mergeInterval):
 	case <-v.Removal().Finished():
@@ -80,6 +87,7 @@ func (v Views) awaitChange(ctx context.Context, version uint64) bool {
 	case <-ctx.Done():
 		return false
 	}
+
 	err := v.Manager().Wait(within, v.Name, func(a api.App) bool { return a.Version != version })
 	return err == nil || errors.Is(err, context.DeadlineExceeded)
 }
@@ -95,6 +103,7 @@ func (s shown) since(last shown) (u api.ConsoleUpdate) {
 	if !reflect.DeepEqual(s.summary, last.summary) {
 		u.Summary = &s.summary
 	}
+
 	samePath := func(a, b api.InstanceRow) bool { return a.Path == b.Path }
 	u.All = last.rows == nil || !slices.EqualFunc(s.rows, last.rows, samePath)
 	u.Model = u.All || s.app.Graph != last.app.Graph || !reflect.DeepEqual(s.app.Instances, last.app.Instances)
@@ -103,5 +112,6 @@ func (s shown) since(last shown) (u api.ConsoleUpdate) {
 			u.Rows = append(u.Rows, row)
 		}
 	}
+
 	return u
 }

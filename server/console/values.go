@@ -19,6 +19,7 @@ const maxImports = 50
 func (p presenter) values(app api.App, s manager.Status) []api.Card {
 	imports := api.Card{Title: p.Translate("[[heading]]Imports")}
 	exports := api.Card{Title: p.Translate(present.ExportsTitle(s))}
+
 	redactor := release.NewRedactor(app.Graph, app.Instances)
 	for _, i := range s.Imports[:min(len(s.Imports), maxImports)] {
 		lines := []string{p.Translate(i18n.Textf("from %s", i.Path))}
@@ -27,23 +28,28 @@ func (p presenter) values(app api.App, s manager.Status) []api.Card {
 			shown := shownValue(v, redactor.Hides(i.Path, v, i.Vars))
 			lines = append(lines, p.Translate(i18n.Textf("%s = %s", name, shown)))
 		}
+
 		imports.Facts = append(imports.Facts, api.Fact{
 			Name: p.Translate(i18n.Raw(i.Prefix)),
 			Text: strings.Join(lines, "\n"),
 		})
 	}
+
 	if len(s.Imports) > maxImports {
 		imports.Lines = p.translateAll(i18n.Textf("The first %d of %d", maxImports, len(s.Imports)))
 	}
+
 	if c := app.Graph.Component(s.Component); c != nil {
 		for _, i := range present.MissingImports(app.Graph.Imports(c), s) {
 			imports.Facts = append(imports.Facts, p.fact(i18n.Raw(i.Prefix), p.Translate(present.MissingImport(i))))
 		}
 	}
+
 	for _, v := range exportsOf(app, s.Path) {
 		shown := shownValue(v, redactor.Hides(s.Path, v, nil))
 		exports.Facts = append(exports.Facts, p.fact(i18n.Raw(v.Name), p.Translate(shown)))
 	}
+
 	return slices.DeleteFunc([]api.Card{imports, exports}, func(c api.Card) bool { return c.Facts == nil })
 }
 
@@ -53,10 +59,12 @@ func exportsOf(app api.App, path string) []model.Variable {
 	if !there || i == nil || app.Graph.Component(i.Component) == nil {
 		return nil
 	}
+
 	machine := s
 	for there && !machine.Machine {
 		machine, there = app.Status(model.Parent(machine.Path))
 	}
+
 	return present.Exports(app.Graph, app.Instances, i, s, machine.Address)
 }
 
@@ -70,5 +78,6 @@ func shownValue(v model.Variable, hidden bool) i18n.Text {
 	case v.Value.Set:
 		return i18n.Raw(`""`)
 	}
+
 	return "not known yet"
 }

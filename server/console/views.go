@@ -35,6 +35,7 @@ func (v Views) Page(ctx context.Context, q api.PageQuery) (page api.Page, err er
 	if err != nil {
 		return page, err
 	}
+
 	switch q.View {
 	case api.ApplicationsPage:
 		page.Sections = p.applications()
@@ -55,6 +56,7 @@ func (v Views) Page(ctx context.Context, q api.PageQuery) (page api.Page, err er
 	default:
 		err = api.ErrBadRequest.Errorf("there is no view %q", q.View)
 	}
+
 	return page, err
 }
 
@@ -73,11 +75,13 @@ func (v Views) presenterFor(ctx context.Context, l api.Locale) (presenter, error
 	if grant, limited := api.GrantOf(ctx); limited {
 		p.grant = grant
 	}
+
 	p.site = []string{"--site", v.Name}
 	if v.Environment != "" { // for the folder of the application, because the manager does not know where users have it
 		p.site = []string{"--at", v.Environment}
 		p.confirm = v.Environment
 	}
+
 	switch l.Lang {
 	case "", "en":
 	case "fr":
@@ -85,6 +89,7 @@ func (v Views) presenterFor(ctx context.Context, l api.Locale) (presenter, error
 	default:
 		return p, api.ErrBadRequest.Errorf("the console has no language %q", l.Lang)
 	}
+
 	return p, nil
 }
 
@@ -140,6 +145,7 @@ func offer[Q, V any](p presenter, route api.Route[Q, V], q Q, a act) api.Act {
 	if a.warning != "" {
 		a.confirm = p.confirm
 	}
+
 	body, _ := json.Marshal(q) // parameters are plain values
 	return api.Act{
 		Title:   p.Translate(a.title),
@@ -169,11 +175,13 @@ func (p presenter) operationAct(title i18n.Text, op manager.Op, warning, off i18
 	if err != nil {
 		off = cmp.Or(off, i18n.FromError(err))
 	}
+
 	verbs, path, hasPath := strings.Cut(operation.Words(op), " /")
 	words := strings.Split(verbs, " ")
 	if hasPath {
 		words = append(words, "/"+path)
 	}
+
 	command := p.command("do", words...)
 	return offer(p, api.PostOperation, q, act{title: title, command: command, warning: warning, off: off})
 }

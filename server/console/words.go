@@ -19,6 +19,7 @@ var wordsModule = sync.OnceValue(func() []byte {
 	for _, text := range pageTexts {
 		french[text.String()] = locale.In(diag.French, text)
 	}
+
 	table, _ := json.Marshal(map[string]any{"fr": french}) // it has only strings
 	return fmt.Appendf(nil, "export const translations = %s;\n", table)
 })

@@ -27,6 +27,7 @@ func TestManualHasEachRouteWithItsRole(t *testing.T) {
 	for _, row := range rows.FindAllStringSubmatch(string(text), -1) {
 		listed[row[1]] = api.Role(row[2])
 	}
+
 	if err != nil || !maps.Equal(listed, historical.Roles()) {
 		t.Errorf("the manual has %v (%v), the code %v", listed, err, historical.Roles())
 	}
@@ -43,10 +44,12 @@ func TestEachRouteWithEachRole(t *testing.T) { // RA-10, RA-12, RA-85
 				}
 			}
 		}
+
 		for _, role := range api.Roles() {
 			s.use(api.Grant{Name: "a-" + string(role), Role: role})
 			try(role)
 		}
+
 		s.expect(404, "GET /nothing", "…")
 		s.expect(405, "PUT /applications", "…")
 		s.use(api.Grant{Name: "projector", Role: api.Reader, Application: "first"})
@@ -55,6 +58,7 @@ func TestEachRouteWithEachRole(t *testing.T) { // RA-10, RA-12, RA-85
 		try(api.Anyone)
 		s.ok("OPTIONS /applications", "")
 		s.ok("GET /preferences?key=user.language", `[{"name":"user.language","value":"EN","category":"web"}]`) // RA-50
+
 		for _, path := range []string{"/preferences?key=test", "/preferences?key=&key=user.language", "/nothing"} {
 			s.fails(403, "GET "+path, "")
 		}
@@ -66,14 +70,17 @@ func TestSessions(t *testing.T) { // RA-11, RA-12
 		token := s.use(api.Grant{Name: "ci", Role: api.Reader})
 		login := func(scheme string) (marker, session http.Header) {
 			s.header = http.Header{"U": {"anybody"}, "P": {token}, "Origin": {scheme + "://localhost"}}
+
 			c := s.expect(200, "POST "+scheme+"://localhost/roboconf-dm/auth/e", "").Result().Cookies()
 			if len(c) != 2 || c[0].Name != "roboconf-sid" || c[0].HttpOnly || !c[1].HttpOnly || c[1].Path != "/" ||
 				c[1].SameSite != http.SameSiteStrictMode || c[1].Secure != (scheme == "https") {
 				s.t.Fatalf("cookies: %v", c)
 			}
+
 			return http.Header{"Cookie": {c[0].Name + "=" + c[0].Value}},
 				http.Header{"Cookie": {c[1].Name + "=" + c[1].Value}}
 		}
+
 		marker, one := login("http")
 		_, two := login("https")
 		s.header = http.Header{"U": {"ci"}, "P": {"wrong"}}
@@ -98,10 +105,12 @@ func TestTheClientOfThePlatform(t *testing.T) {
 	run(t, func(s *site) {
 		token := s.use(api.Grant{Name: "java", Role: api.Admin})
 		s.header = http.Header{"U": {"me"}, "P": {token}}
+
 		sid := s.expect(200, "POST /auth/e", "").Result().Cookies()[0]
 		if !sid.HttpOnly {
 			s.t.Error("a page could read the session")
 		}
+
 		s.header = http.Header{"Cookie": {"$Version=1;roboconf-sid=" + sid.Value}}
 		s.shop(nil)
 		s.ok("POST /targets\nid: tid\nhandler: in-memory", "tid")
@@ -120,6 +129,7 @@ func TestProtectedEnvironment(t *testing.T) {
 		s.fails(403, create("lifts", "lifts"), "these files change …protected")
 		s.shop(fixture.Files{"commands/stop.commands": "stop all /vm\n"})
 		s.ok("POST /app/shop/deploy-all", "")
+
 		for _, request := range []string{
 			"POST /app/shop/stop-all", "POST /app/shop/undeploy-all", "POST /applications/shop/shutdown",
 			"POST /app/shop/change-state?instance-path=/vm&new-state=NOT_DEPLOYED", "DELETE /applications/shop",
@@ -128,6 +138,7 @@ func TestProtectedEnvironment(t *testing.T) {
 		} {
 			s.expect(403, request, `{"reason":"production is protected…"help":"…Roboconf-Confirm"}`)
 		}
+
 		s.await("shop", "/vm/server", lifecycle.DeployedStarted)
 		s.ok("POST /targets\nid = big\nhandler = fake", "big")
 		s.fails(403, "POST /targets/big/associations?name=shop&bind=true", "the file of the environment")
@@ -147,6 +158,7 @@ func TestTheHostNeedsTrust(t *testing.T) {
 		s.shop(fixture.Files{fixture.Graph: "VM { installer: target; children: Server; }\n" +
 			"Server { installer: logger; exports: key = \"${secret:bank}\"; }\n"})
 		s.expect(403, "POST /app/shop/deploy-all", `{"reason":"…is not trusted…"help":"…roboconf trust …"}`)
+
 		folder, uses, err := s.Host().Uses(s.app("shop").Source)
 		s.Must(err)
 		s.Must(s.Options.Trust.Allow(folder, uses, time.Now()))

@@ -28,6 +28,7 @@ func (h *handler) applicationForm(a application) applicationForm {
 	f.Icon = iconPath(h.applicationIcon(a), a.Name)
 	f.Info = info(a.Statuses)
 	f.setExternals(a.Graph, a.ExportsPrefix, a.Exports)
+
 	return f
 }
 
@@ -42,6 +43,7 @@ func info(list []manager.Status) string {
 			return "ok"
 		}
 	}
+
 	return ""
 }
 
@@ -60,27 +62,34 @@ func createApplication(c *call) error {
 	if err = cmp.Or(err, c.checkAuthor()); err != nil {
 		return err
 	}
+
 	c.changing.Lock()
 	defer c.changing.Unlock()
+
 	t, err := c.template(f.Template, f.Version)
 	if err != nil {
 		return err
 	}
+
 	s, err := c.settings()
 	if err = cmp.Or(err, c.checkBroker()); err != nil {
 		return notStored.wrap(err)
 	}
+
 	d, err := c.deployment.Instantiate(c.ctx(), t, cmp.Or(f.DisplayName, f.Name), f.Description)
 	if err != nil {
 		return err
 	}
+
 	if err := writePreferences(d.Source, s.Preferences); err != nil {
 		return notStored.wrap(errors.Join(err, d.Delete(c.ctx())))
 	}
+
 	a, err := c.application(d.Name)
 	if err != nil {
 		return err
 	}
+
 	return reply(c, c.applicationForm(a))
 }
 
@@ -88,9 +97,11 @@ func deleteApplication(c *call, a application) error {
 	if err := api.Require(c.ctx(), api.Admin); err != nil && !a.running.Current().Uploaded() {
 		return denied.wrap(err)
 	}
+
 	if err := c.confirm(c.ctx(), a.running.Current(), manager.Delete{}); err != nil {
 		return err
 	}
+
 	return c.audit("delete the application "+a.Name, func() error {
 		if err := a.running.Delete(c.ctx()); err != nil {
 			return err
@@ -129,6 +140,7 @@ func listBindings(c *call, a application) error {
 			all[e.Prefix] = append(all[e.Prefix], bindingForm{name, slices.Contains(e.Bound, name)})
 		}
 	}
+
 	return reply(c, all)
 }
 

@@ -24,11 +24,13 @@ func TestTemplates(t *testing.T) { // RA-3, RA-20, RA-23
 		s.fails(403, upload, "exists already")
 		s.fails(409, s.upload("other", fixture.Files{target: definition}), "vms")
 		broken := s.upload("broken", fixture.Files{fixture.Instances: "instance of Nothing { name: vm; }"})
+
 		english := s.expect(406, broken, `{"reason":"…\ninstances/main.instances:1: …Nothing…,"errors":["…"]}`).Body
 		s.ok("POST /preferences?key=user.language&value=FR", "")
 		if s.expect(406, broken, "…Nothing…").Body.String() == english.String() { // RA-9
 			s.t.Errorf("not in French: %s", english)
 		}
+
 		s.fails(406, "POST /applications/templates"+s.form("a.zip", "text"), "zip")
 		s.fails(406, "POST /applications/templates", "multipart")
 		s.fails(406, "POST /applications/templates/url?url=file://"+s.Source, "send a zip archive")
@@ -71,6 +73,7 @@ func TestLifeOfAnApplication(t *testing.T) { // RA-7, RA-22
 		if plan, err := s.Propose(s.t.Context(), release.Wanted{}); err != nil || !plan.Empty() {
 			s.t.Errorf("its plan: %v, %v", plan.Summary().Lines, err)
 		}
+
 		s.ok("POST /app/Ete 1/description\n\"new\"", "")
 		s.ok("GET /applications", `[{…"desc":"\"new\"",…},{"name":"first",…}]`)
 		s.ok("POST /app/Ete 1/resynchronize", "")
@@ -80,6 +83,7 @@ func TestLifeOfAnApplication(t *testing.T) { // RA-7, RA-22
 		if _, err := os.Stat(s.Options.Source); err == nil || len(s.Current().Applications()) != 1 {
 			s.t.Errorf("its folder or its record is left: %v", s.Current().Applications())
 		}
+
 		s.ok("GET /applications?name=Ete 1", "[]")
 		s.ok("GET /targets", `[{"id":"here-VM","name":"machines of this host","handler":"fake"}]`)
 		s.ok(create("Ete 1", "web"), "{…}")
@@ -95,16 +99,19 @@ func TestUnknownApplication(t *testing.T) { // RA-6
 			targets commands`) {
 			s.ok("GET /app/none/"+list, "[]")
 		}
+
 		for action := range strings.FieldsSeq(`change-state deploy-all stop-all undeploy-all description instances
 			resynchronize bind unbind bind-x commands/execute`) {
 			s.fails(404, "POST /app/none/"+action, "no application")
 		}
+
 		for _, request := range []string{
 			"DELETE /applications/none", "POST /applications/none/shutdown", "DELETE /app/none/instances",
 			"GET /app/none/bind", "GET /app/none/commands/x", "GET /debug/check-agent", "GET /debug/diagnose-instance",
 		} {
 			s.fails(404, request, "no application")
 		}
+
 		s.ok("GET /debug/diagnose-application?application-name=none", "[]")
 	})
 }
@@ -168,10 +175,12 @@ func TestStates(t *testing.T) { // RA-30, RA-31
 		s.fails(403, change+"/vm/server&new-state=STARTING", "can be requested")
 		s.fails(403, change+"/vm&new-state=DEPLOYED_STOPPED", "never stopped")
 		s.fails(404, change+"/none&new-state=NOT_DEPLOYED", "no instance")
+
 		for _, all := range []string{"deploy-all", "stop-all", "undeploy-all"} { // a lost path would mean everything
 			s.fails(404, "POST /app/shop/"+all+"?instance-path=/vm;x", "no such instance")
 			s.fails(400, "POST /app/shop/"+all+"?instance-path=/100%", "parameters")
 		}
+
 		s.ok("POST /app/shop/stop-all", "")
 		s.await("shop", "/vm/server", lifecycle.DeployedStopped)
 		s.ok("POST /app/shop/undeploy-all?instance-path=/vm/server", "")
@@ -189,6 +198,7 @@ func TestBindingsAndDiagnostics(t *testing.T) {
 			"Server { installer: script; imports: external Db.p; }\n"})
 		s.ok("GET /applications?name=shop", `[{…"extDep":["Db"],…}]`)
 		s.ok("GET /app/shop/bind", `{"Db":[]}`)
+
 		exports := descriptor("db", "exports-prefix = Db\nexports = Server.port as p\n")
 		s.ok(s.upload("db", fixture.Files{fixture.Descriptor: exports}), "{…}")
 		s.ok(create("a", "db"), `{…"extVars":{"Server.port":"Db.p"},…"tplEep":"Db"}`)
@@ -236,11 +246,13 @@ func TestIcons(t *testing.T) { // RA-21
 		s.ok("GET /applications?name=shop", `[{…"icon":"/shop/application.svg",…}]`)
 		s.ok("GET /applications/templates?name=web", `[{…"icon":"/web/1.0/application.jpg",…}]`)
 		s.ok("GET /roboconf-icons/web/1.0/application.jpg", "photo")
+
 		h := s.expect(200, "GET /roboconf-icons/shop/application.svg", svg).Header()
 		if h.Get("Content-Type") != "image/svg+xml" || h.Get("Content-Length") != "36" ||
 			!strings.HasPrefix(h.Get("Content-Security-Policy"), "sandbox; default-src 'none';") {
 			s.t.Errorf("headers: %v", h)
 		}
+
 		s.fails(404, "GET /roboconf-icons/first/x", "no icon")
 		s.fails(404, "GET /roboconf-icons/web/2/x", "no template")
 		s.fails(400, upload+"none"+s.form("a.png", "x"), "no application")

@@ -24,9 +24,11 @@ func listAssociations(c *call) error {
 		g := m.Graph(name)
 		associations := m.Associations(name)
 		chosen := map[string]targetForm{}
+
 		if g == nil {
 			return nil
 		}
+
 		for _, t := range m.Targets() {
 			form := targetFormOf(t, associations)
 			for _, a := range associations {
@@ -35,17 +37,20 @@ func listAssociations(c *call) error {
 				}
 			}
 		}
+
 		list := []associationForm{{Target: chosen[""]}}
 		for _, st := range m.Statuses(name) {
 			if st.Machine {
 				list = append(list, associationForm{st.Path, st.Component, chosen[st.Path]})
 			}
 		}
+
 		for _, component := range g.Components() {
 			if element := "@" + component.Name; g.IsMachine(component) {
 				list = append(list, associationForm{Path: element, Target: chosen[element]})
 			}
 		}
+
 		return list
 	})
 }
@@ -68,11 +73,13 @@ func usageOf(m *manager.Manager, id string) (list []usageForm) {
 			list = append(list, f)
 		}
 	}
+
 	for _, t := range m.Templates() {
 		if slices.ContainsFunc(m.TemplateAssociations(t), refers) {
 			list = append(list, usageForm{Name: t.Name, Version: t.Version, Qualifier: t.Version, Referencing: true})
 		}
 	}
+
 	return list
 }
 
@@ -114,28 +121,35 @@ func (o owner) String() string { return cmp.Or(o.app.Name, "the template "+o.tem
 func associate(c *call) error {
 	c.changing.Lock()
 	defer c.changing.Unlock()
+
 	o, err := c.ownerInQuery()
 	if err = cmp.Or(err, c.checkAuthor()); err != nil {
 		return err
 	}
+
 	op := manager.Associate{Element: c.query.Get("elt"), Template: o.templateID()}
 	if c.flag("bind") { // otherwise the id does not count (RA-40)
 		t, err := c.target(c.req.PathValue("id"))
 		if err == nil && deployment.IsOwnTarget(t.ID) {
 			err = fmt.Errorf("%w; a machine gets it by bind=false", ownTargetError(t.ID))
 		}
+
 		if err = cmp.Or(err, c.deployment.CheckTarget(t)); err != nil {
 			return notAssociated.wrap(err)
 		}
+
 		op.Target = t.ID
 	}
+
 	element := strings.TrimPrefix(fmt.Sprintf("%q of %s", op.Element, o), `"" of `)
 	action := fmt.Sprintf("set the target of %s to %s", element, cmp.Or(op.Target, "none"))
+
 	if d := o.app.running; d != nil {
 		return d.Audit(c.ctx(), action, func() error {
 			return notAssociated.wrap(d.Associate(c.ctx(), op.Element, op.Target))
 		})
 	}
+
 	return c.manage(action, op)
 }
 
@@ -144,6 +158,7 @@ func hint(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	op := manager.Hint{Target: c.req.PathValue("id"), App: o.app.Name, Template: o.templateID(), Off: !c.flag("bind")}
 	return c.manage(fmt.Sprintf("set the hint of the target %q for %s to %t", op.Target, o, !op.Off), op)
 }

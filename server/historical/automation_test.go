@@ -27,6 +27,7 @@ func TestCommandsAndHistory(t *testing.T) { // RA-34, RA-60
 		s.fails(409, "POST /app/shop/commands/execute?command-name=copy", "failed")
 		s.fails(404, "POST /app/shop/commands/execute?command-name=none", "no command")
 		s.restart()
+
 		const one = "GET /history/commands?itemsPerPage=1&sortingCriteria="
 		s.ok(one+"unknown&sortingOrder=desc", `[{"app":"shop","cmd":"copy",…"result":3,"origin":2}]`)
 		s.ok(one+"command&page=3", `[{"app":"shop","cmd":"slow",…}]`)
@@ -41,15 +42,19 @@ func TestCommandsAndHistory(t *testing.T) { // RA-34, RA-60
 func TestScheduler(t *testing.T) { // RA-55, RA-56
 	run(t, func(s *site) {
 		const post = "POST /scheduler?job-name=a job&cmd-name=stop&app-name="
+
 		s.shop(fixture.Files{
 			"commands/stop.commands":     "stop all /vm\n",
 			"scheduler/night.properties": "job-name = night\ncommand-file-name = stop\ncron = 0 0 3 1 7 ?\n",
 		})
+
 		s.ok(create("twin", "web"), "{…}")
 		firstValue := func(body string) string { return strings.Split(body, `"`)[3] }
 		s.ok("DELETE /scheduler/"+firstValue(s.ok("GET /scheduler?app-name=shop", `[{…"job-name":"night",…}]`)), "")
+
 		id := firstValue(s.ok(post+"shop&cron=*/2 * * * * ?", `{"s":"…"}`))
 		s.restart()
+
 		form := `{"id":"` + id + `","job-name":"a job","app-name":"shop","cmd-name":"stop","cron":"*/2 * * * * ?"}`
 		s.ok("GET /scheduler/"+id, form)
 		s.ok("GET /scheduler", "["+form+`,{…"job-name":"night","app-name":"twin",…}]`)
@@ -76,17 +81,21 @@ func TestPreferences(t *testing.T) { // RA-50
 		s.ok("POST /preferences?key=mail.smtp.port&value=25", "")
 		s.ok("POST /preferences?key=mail.password&value=••••", "")
 		s.ok("GET /preferences?key=mail.password", `[{"name":"mail.password","value":"••••","category":"email"}]`)
+
 		p, err := preferences.Read(s.app("shop").Source)
 		if err != nil || p.All()["mail.password"] != "gold" || p.All()["mail.smtp.port"] != "25" ||
 			preferences.In(s.Source) {
 			s.t.Errorf("only shop should have both preferences: %v, %v", p.All(), err)
 		}
+
 		s.ok("POST /preferences?key=autonomic.strict.maximum.vm.number&value=false", "")
 		s.ok("POST /preferences?key=autonomic.maximum.vm.number&value=3", "")
+
 		want := manager.SetLimits{Limited: true, Machines: 3, Lenient: true}
 		if app, _ := s.Manager().App("first"); app.Automation.Limits != want {
 			s.t.Errorf("limits: %+v", app.Automation.Limits)
 		}
+
 		s.fails(500, "POST /preferences?key=mail.smtp.port&value=high", "a whole number")
 		s.fails(500, "POST /preferences?key=user.language&value=DE", "EN or FR")
 		s.fails(500, "POST /preferences?key=forbidden.random.ports&value=1", "is always 35197")

@@ -51,9 +51,11 @@ func readJSON[V any](c *call) (value V, _ error) {
 	if err == nil {
 		err = json.Unmarshal([]byte(text), &value)
 	}
+
 	if err != nil {
 		return value, badRequest.errorf("read the JSON of the request: %w", err)
 	}
+
 	return value, nil
 }
 
@@ -67,6 +69,7 @@ func (c *call) file(to io.Writer, limit int64) (name string, _ error) {
 			return part.FileName(), copyAtMost(to, part, limit)
 		}
 	}
+
 	return "", fmt.Errorf(`find the part "file" of a multipart form: %w`, err)
 }
 
@@ -112,6 +115,7 @@ func (h *handler) application(name string) (application, error) {
 	if app.Graph == nil {
 		return application{}, notFound.errorf("there is no application %q", name)
 	}
+
 	d, err := h.deployment.Of(name)
 	return application{app, d}, err
 }

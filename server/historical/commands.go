@@ -53,13 +53,16 @@ func readCommand(c *call, a application) error {
 func execute(c *call, a application) error {
 	op := manager.RunCommand{Command: strings.TrimSuffix(c.query.Get("command-name"), commandExt)}
 	op.By = api.CallerOf(c.ctx()).Name
+
 	_, err := a.command(op.Command)
 	if err = cmp.Or(err, c.confirm(c.ctx(), a.running.Current(), op)); err != nil {
 		return err
 	}
+
 	events := c.manager().Feed().Subscribe(0, 0)
 	id := ""
 	defer events.Close()
+
 	err = a.running.Audit(c.ctx(), operation.Words(op), func() (err error) {
 		id, err = a.running.Submit(c.ctx(), op)
 		return err
@@ -67,6 +70,7 @@ func execute(c *call, a application) error {
 	if err != nil {
 		return err
 	}
+
 	done := errors.New("done")
 	err = events.Follow(c.ctx(), func(e feed.Event) error {
 		if e.What == feed.Deleted && e.App == a.Name && e.Path == "" {
@@ -75,17 +79,20 @@ func execute(c *call, a application) error {
 		if e.What != feed.Executed || e.Op != id {
 			return nil
 		}
+
 		switch last, err := c.manager().History(store.Query{Kind: runRecord, Operation: id, Limit: 1}); {
 		case len(last) == 0 || last[0].Run.Origin == manager.FromCommand: // those that it executes have the same id
 			return err
 		case last[0].Run.Failed:
 			return commandFailed.wrap(errors.New(last[0].Text.String()))
 		}
+
 		return done
 	})
 	if errors.Is(err, done) {
 		return nil
 	}
+
 	return err
 }
 
@@ -122,8 +129,10 @@ func (c *call) runs() (list []runForm, _ error) {
 		case run.Skipped:
 			f.Result = runSkipped
 		}
+
 		list = append(list, f)
 	}
+
 	return list, err
 }
 
@@ -144,6 +153,7 @@ func listRuns(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	criterion := c.query.Get("sortingCriteria")
 	slices.SortStableFunc(list, func(x, y runForm) int {
 		switch criterion {
@@ -156,16 +166,20 @@ func listRuns(c *call) error {
 		case "origin":
 			return cmp.Compare(x.Origin, y.Origin)
 		}
+
 		return cmp.Compare(x.Start, y.Start) // RA-60
 	})
+
 	if strings.EqualFold(c.query.Get("sortingOrder"), "desc") {
 		slices.Reverse(list)
 	}
+
 	pages := c.pages(list)
 	page := c.positive("page", 1)
 	if page <= len(pages) {
 		return reply(c, pages[page-1])
 	}
+
 	return reply(c, []runForm{})
 }
 

@@ -33,6 +33,7 @@ func checkManager(c *call) error {
 	if err = cmp.Or(err, c.checkBroker()); err != nil {
 		return err
 	}
+
 	c.manager().Feed().Publish(feed.Event{What: feed.Said, Op: echoOperation, Text: i18n.Raw(text)})
 	return replyText(c, "the manager is connected to its broker; the echo comes as a notification")
 }
@@ -51,13 +52,16 @@ func checkAgent(c *call) error {
 	if err = cmp.Or(err, invalid); err != nil {
 		return err
 	}
+
 	if st.Machine && st.State != lifecycle.DeployedStarted {
 		return noAgent.errorf("the machine %s is %s", st.Path, st.State)
 	}
+
 	ping := manager.Ping{Path: st.Path, Text: text, Nonce: echoOperation}
 	if err := c.operateAs("ping "+st.Path, a, ping); err != nil {
 		return err
 	}
+
 	return replyText(c, "the message was sent; the echo comes as a notification")
 }
 
@@ -83,6 +87,7 @@ func diagnose(g *model.Graph, st manager.Status) diagnosticForm {
 		resolved := slices.ContainsFunc(st.Imports, func(held manager.Import) bool { return held.Prefix == i.Prefix })
 		list = append(list, dependencyForm{i.Prefix, i.Optional, resolved})
 	}
+
 	return diagnosticForm{st.Path, list}
 }
 
@@ -100,5 +105,6 @@ func diagnoseApplication(c *call) error {
 	for _, st := range a.Statuses {
 		list = append(list, diagnose(a.Graph, st))
 	}
+
 	return replyList(c, list)
 }

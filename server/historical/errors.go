@@ -91,6 +91,7 @@ func (c *call) fail(err error, kind errorKind) {
 	case errors.As(err, new(*manager.NoInstanceError)), errors.Is(err, api.ErrNoApplication):
 		kind = notFound
 	}
+
 	form.Code = kind.code
 	writeJSON(c.w, kind.status, form)
 }

@@ -40,6 +40,7 @@ func New(d *deployment.Running, guard *web.Guard, confirm Confirm) http.Handler 
 	for _, r := range routes() {
 		h.mux.HandleFunc(r.pattern(), func(w http.ResponseWriter, req *http.Request) { h.serve(r, w, req) })
 	}
+
 	return h
 }
 
@@ -48,13 +49,16 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Allow", "GET, DELETE, POST, OPTIONS")
 		return
 	}
+
 	req = req.Clone(req.Context())
 	req.URL.RawPath = path.Clean(req.URL.EscapedPath()) // ServeMux would redirect a doubled slash (RA-4)
 	req.URL.Path, _ = url.PathUnescape(req.URL.RawPath) // it was just escaped
+
 	if _, pattern := h.mux.Handler(req); pattern != "" {
 		h.mux.ServeHTTP(w, req)
 		return
 	}
+
 	h.serve(route{role: api.Reader, answer: func(c *call) error {
 		h.mux.ServeHTTP(c.w, c.req) // 404 or 405
 		return nil
@@ -65,9 +69,11 @@ func (h *handler) serve(r route, w http.ResponseWriter, req *http.Request) {
 	// ParseQuery drops a parameter with a semicolon, and undeploy-all without its path would undeploy everything.
 	query, malformed := url.ParseQuery(strings.ReplaceAll(req.URL.RawQuery, ";", "%3B"))
 	c := &call{handler: h, w: w, req: req, query: query}
+
 	if r.request == "GET /preferences" && req.URL.RawQuery == "key="+languageKey { // RA-10
 		r.role = api.Anyone
 	}
+
 	err := c.admit(r.role)
 	switch {
 	case err != nil:
@@ -78,6 +84,7 @@ func (h *handler) serve(r route, w http.ResponseWriter, req *http.Request) {
 	default:
 		err = r.answer(c)
 	}
+
 	if err != nil {
 		c.fail(err, cmp.Or(r.refusal, internal))
 	}
@@ -96,13 +103,16 @@ func (c *call) admit(role api.Role) error {
 	if role == api.Anyone {
 		return nil
 	}
+
 	req, err := c.guard.Admit(c.req, cmp.Or(web.Bearer(c.req), c.session()), role)
 	if err != nil {
 		return err
 	}
+
 	if g, _ := api.GrantOf(req.Context()); g.Application != "" {
 		return errOneApplication
 	}
+
 	c.req = req
 	return nil
 }
@@ -128,11 +138,13 @@ func login(c *call) error {
 	case session.Application != "":
 		return denied.wrap(errors.Join(errOneApplication, c.guard.Logout(session.Secret)))
 	}
+
 	marker := http.Cookie{Name: markerCookie, Value: newID()}
 	if c.req.Header.Get("Origin") == "" { // browsers send it with each POST (Fetch standard, "Origin header")
 		marker.Value = session.Secret
 		marker.HttpOnly = true
 	}
+
 	c.setCookie(marker)
 	c.setCookie(http.Cookie{Name: sessionCookie, Value: session.Secret, HttpOnly: true})
 	return nil
@@ -141,9 +153,11 @@ func login(c *call) error {
 func logout(c *call) error {
 	c.setCookie(http.Cookie{Name: markerCookie, MaxAge: -1})
 	c.setCookie(http.Cookie{Name: sessionCookie, MaxAge: -1, HttpOnly: true})
+
 	if err := c.guard.Logout(c.session()); !errors.As(err, new(*api.Error)) { // otherwise it was no session
 		return err
 	}
+
 	return nil
 }
 

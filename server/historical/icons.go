@@ -32,6 +32,7 @@ func imageType(file string) string {
 	case ".svg":
 		return "image/svg+xml"
 	}
+
 	return ""
 }
 
@@ -56,6 +57,7 @@ func findIcon(dirs ...string) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -96,17 +98,21 @@ func readIcon(c *call) error {
 	default:
 		name = c.applicationIcon(o.app)
 	}
+
 	if name == "" {
 		return notFound.errorf("%s has no icon", o)
 	}
+
 	file, err := os.Open(name)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
+
 	c.w.Header().Set("Content-Type", imageType(name))
 	c.w.Header().Set("Content-Security-Policy", iconPolicy)
 	http.ServeContent(c.w, c.req, "", time.Time{}, file)
+
 	return nil
 }
 
@@ -118,21 +124,26 @@ func uploadIcon(c *call) error {
 	} else if imageType(name) == "" {
 		return badImage.errorf("%q has none of the extensions jpg, jpeg, gif, png and svg", name)
 	}
+
 	c.changing.Lock()
 	defer c.changing.Unlock()
+
 	o, err := c.ownerInQuery()
 	if err != nil {
 		return err
 	}
+
 	dir := c.templateIconDir(template.ID(o.templateID()))
 	if o.template == nil {
 		dir = c.applicationIconDir(o.app)
 	}
+
 	file := filepath.Join(dir, iconName+strings.ToLower(filepath.Ext(name)))
 	err = c.audit("set the icon of "+o.String(), func() error { return saveIcon(file, image.Bytes()) })
 	if err != nil {
 		return err
 	}
+
 	c.manager().Feed().Publish(feed.Event{What: feed.Changed, App: o.app.Name, Template: o.templateID().String()})
 	c.w.WriteHeader(http.StatusNoContent)
 	return nil
@@ -143,11 +154,13 @@ func saveIcon(file string, image []byte) (err error) {
 	if err := writeFile(file, image); err != nil {
 		return err
 	}
+
 	for _, other := range images(filepath.Dir(file)) {
 		if other != file {
 			err = errors.Join(err, os.Remove(other))
 		}
 	}
+
 	return err
 }
 

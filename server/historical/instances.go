@@ -40,6 +40,7 @@ func componentForms(g *model.Graph, components ...*model.Component) (list []comp
 		}
 		list = append(list, f)
 	}
+
 	return list
 }
 
@@ -86,8 +87,10 @@ type instanceIndex struct {
 
 func indexOf(a api.App, showsValues bool) instanceIndex {
 	x := instanceIndex{
-		app: a.Name, graph: a.Graph,
-		instances: maps.Collect(model.Walk(a.Instances)), statuses: map[string]*manager.Status{},
+		app:       a.Name,
+		graph:     a.Graph,
+		instances: maps.Collect(model.Walk(a.Instances)),
+		statuses:  map[string]*manager.Status{},
 	}
 	if !showsValues {
 		x.redactor = release.NewRedactor(a.Graph, a.Instances)
@@ -102,40 +105,51 @@ func indexOf(a api.App, showsValues bool) instanceIndex {
 // form describes an instance; an unknown one only by name and path. Secrets in exports stay references.
 func (x instanceIndex) form(path string) instanceForm {
 	f := instanceForm{Name: path[strings.LastIndexByte(path, '/')+1:], Path: path, Exports: map[string]string{}}
+
 	i := x.instances[path]
 	st := x.statuses[path]
 	if i == nil || st == nil {
 		return f
 	}
+
 	f.Status = st.State.String()
 	f.Channels = i.Channels
+
 	f.Data = masked(i.Data, nil)
 	if x.redactor != nil {
 		f.Data = release.RedactValues(f.Data)
 	}
+
 	f.Data[addressKey] = st.Address
 	f.Data[machineKey] = st.MachineID
 	if model.Parent(path) == "" { // the loader has given it the name of the template
 		f.Data[applicationKey] = x.app
 	}
+
 	if st.Failure != nil {
 		f.Data[problemKey] = st.Failure.String()
 	}
+
 	maps.DeleteFunc(f.Data, func(_, value string) bool { return value == "" })
+
 	if c := x.graph.Component(i.Component); c != nil {
 		f.Component = componentForms(x.graph, c)[0]
 	}
+
 	for !st.Machine { // every root is one
 		st = x.statuses[model.Parent(st.Path)]
 	}
+
 	find := func(path string) *model.Instance { return x.instances[path] }
 	exports := model.ResolvedExports(x.graph, path, i, st.Address, find)
 	if x.redactor != nil {
 		exports = x.redactor.Exports(path, exports)
 	}
+
 	for _, v := range exports {
 		f.Exports[v.Name] = v.Value.Text
 	}
+
 	return f
 }
 
@@ -158,6 +172,7 @@ func listInstances(c *call, a application) (list []instanceForm) {
 			list = append(list, x.form(path))
 		}
 	}
+
 	return list
 }
 
@@ -166,10 +181,12 @@ func changeState(c *call, a application) error {
 	if err != nil {
 		return err
 	}
+
 	st, err := a.status(c.instancePath())
 	if err != nil {
 		return err
 	}
+
 	parent, _ := a.Status(model.Parent(st.Path))
 	switch {
 	case st.Machine && state == lifecycle.DeployedStarted:
@@ -178,9 +195,11 @@ func changeState(c *call, a application) error {
 	case parent.State == lifecycle.NotDeployed && parent.Requested == nil: // the agent would refuse it later (RA-30)
 		err = fmt.Errorf("request %s of %s: its parent is not deployed", state, st.Path)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return c.operate(a, manager.Request{Path: st.Path, State: state})
 }
 
@@ -208,22 +227,27 @@ func addInstance(c *call, a application) error {
 	if err != nil {
 		return err
 	}
+
 	i, err := f.instance(a.Graph)
 	if err != nil {
 		return err
 	}
+
 	if len(i.Overrides)+len(i.Data) > 0 { // recipes and targets get them
 		if err := cmp.Or(api.Require(c.ctx(), api.Author), c.checkAuthor()); err != nil {
 			return denied.errorf("add an instance with its own exports or data: %w", err)
 		}
 	}
+
 	parent := c.instancePath()
 	within, cancel := context.WithTimeout(c.ctx(), parentTimeout)
 	defer cancel()
+
 	_ = c.manager().Wait(within, a.Name, func(now api.App) bool { // the manager refuses a parent that did not come
 		_, exists := now.Status(parent)
 		return exists || parent == ""
 	})
+
 	action := fmt.Sprintf("add %s/%s (%s)", parent, i.Name, i.Component)
 	return c.operateAs(action, a, manager.Add{Parent: parent, Instance: i})
 }
@@ -234,23 +258,28 @@ func (f instanceForm) instance(g *model.Graph) (*model.Instance, error) {
 	if c == nil {
 		return nil, notFound.errorf("there is no component %q", f.Component.Name)
 	}
+
 	if !model.IsFlexID(f.Name) {
 		return nil, fmt.Errorf("add %q: a name begins with a letter or _, followed by letters, digits, _ - . or blanks",
 			f.Name)
 	}
+
 	i := &model.Instance{Name: f.Name, Component: c.Name, Channels: f.Channels, Data: f.Data}
 	for _, key := range []string{applicationKey, addressKey, machineKey, problemKey} {
 		delete(i.Data, key)
 	}
+
 	exports := g.Exports(c)
 	for _, name := range slices.Sorted(maps.Keys(f.Exports)) {
 		if !model.IsID(name) {
 			return nil, fmt.Errorf("add %s: %q cannot be the name of a variable", f.Name, name)
 		}
+
 		at := model.Referred(c.Name, exports, name)
 		if at < 0 || (exports[at].Value.Text != f.Exports[name] && !model.IsAddress(exports[at].Name)) {
 			i.Overrides = append(i.Overrides, model.Override{Name: name, Value: f.Exports[name]})
 		}
 	}
+
 	return i, nil
 }

@@ -44,6 +44,7 @@ func (h *handler) jobs() (list []jobForm) {
 			}
 		}
 	}
+
 	slices.SortStableFunc(list, func(x, y jobForm) int { return cmp.Compare(x.Name, y.Name) })
 	return list
 }
@@ -78,36 +79,45 @@ func saveJob(c *call) error {
 			return badRequest.errorf("save a job: %s is missing", name)
 		}
 	}
+
 	c.changing.Lock()
 	defer c.changing.Unlock()
+
 	a, err := c.application(c.query.Get("app-name"))
 	if err != nil {
 		return err
 	}
+
 	id := cmp.Or(c.query.Get("job-id"), newID())
 	command := strings.TrimSuffix(c.query.Get("cmd-name"), commandExt)
+
 	old, _ := c.job(id) // an unknown id makes a new job
 	s := old.script
 	if old.Application != a.Name {
 		s.Name = job.Dir + "/" + postedJob + id + job.Ext
 	}
+
 	s.Text = withValues(s.Text, map[string]string{
 		job.KeyName: c.query.Get("job-name"), job.KeyCommand: command, job.KeyCron: c.query.Get("cron"),
 	})
+
 	_, unknown := a.command(command)
 	unconfirmed := c.confirm(c.ctx(), a.running.Current(), manager.RunCommand{Command: command})
 	if err := cmp.Or(unknown, checkJob(id, c.query.Get("cron"), s), unconfirmed); err != nil {
 		return err
 	}
+
 	op := manager.SetScripts{Scripts: append(a.scriptsWithout(s.Name), s)}
 	if err := c.operateAs(fmt.Sprintf("save the job %q", c.query.Get("job-name")), a, op); err != nil {
 		return err
 	}
+
 	if old.ID != "" && old.Application != a.Name {
 		if err := c.removeJob(old); err != nil {
 			return err
 		}
 	}
+
 	return reply(c, textForm{id})
 }
 
@@ -115,12 +125,15 @@ func checkJob(id, times string, s model.Script) error {
 	if !model.IsTargetID(id) {
 		return badJob.errorf("save the job %q: an id has up to 64 letters, digits, dots, dashes or underscores", id)
 	}
+
 	if _, err := cron.Parse(times, ""); err != nil {
 		return badJob.errorf("read the times %q: %w", times, err)
 	}
+
 	if len(job.Of([]model.Script{s})) == 0 {
 		return badJob.errorf("save the job: %v", properties.Err(job.Parse(id, s.Text).Problems))
 	}
+
 	return nil
 }
 
@@ -132,9 +145,11 @@ func (a application) scriptsWithout(name string) []model.Script {
 func deleteJob(c *call) error {
 	c.changing.Lock()
 	defer c.changing.Unlock()
+
 	if j, err := c.job(c.req.PathValue("id")); err == nil {
 		return c.removeJob(j)
 	}
+
 	return nil
 }
 
@@ -143,6 +158,7 @@ func (c *call) removeJob(j jobForm) error {
 	if err != nil {
 		return err
 	}
+
 	op := manager.SetScripts{Scripts: a.scriptsWithout(j.script.Name)}
 	return c.operateAs(fmt.Sprintf("delete the job %q", j.Name), a, op)
 }

@@ -29,42 +29,53 @@ type notification struct {
 func notify(c *call) error {
 	events := c.manager().Feed().Subscribe(0, 0) // before the client knows that it is connected
 	defer events.Close()
+
 	n := c.newNotifier(release.MaySeeValues(c.ctx()))
+
 	// The front has checked Origin, and also knows the address of a proxy.
 	conn, err := websocket.Accept(c.w, c.req, &websocket.AcceptOptions{InsecureSkipVerify: true})
 	if err != nil {
 		return nil // Accept has answered
 	}
+
 	var reader sync.WaitGroup
 	defer reader.Wait()
 	defer conn.CloseNow()
+
 	ctx, cancel := context.WithCancel(c.ctx())
 	defer cancel()
+
 	reader.Go(func() {
 		discardFrames(ctx, conn)
 		cancel()
 	})
+
 	_ = events.Follow(ctx, func(e feed.Event) error { // the client only learns that the connection has ended
 		next, ok := n.translate(e)
 		if !ok {
 			return nil
 		}
+
 		text, _ := json.Marshal(next) // it has only texts
 		within, cancel := context.WithTimeout(ctx, writeTimeout)
 		defer cancel()
+
 		return conn.Write(within, websocket.MessageText, text)
 	})
+
 	return nil
 }
 
 // discardFrames reads until the connection ends (RA-70). Conn.CloseRead would end it at the first message.
 func discardFrames(ctx context.Context, conn *websocket.Conn) {
 	conn.SetReadLimit(maxText)
+
 	for {
 		_, message, err := conn.Reader(ctx)
 		if err == nil {
 			_, err = io.Copy(io.Discard, message)
 		}
+
 		if err != nil {
 			return
 		}
@@ -90,6 +101,7 @@ func (h *handler) newNotifier(showsValues bool) notifier {
 	for _, a := range h.applications() {
 		n.readApp(a.Name, true)
 	}
+
 	n.readTemplates()
 	return n
 }
@@ -101,6 +113,7 @@ func (n notifier) readApp(name string, always bool) knownApp {
 		known = knownApp{a.Version, n.applicationForm(a), indexOf(a.App, n.showsValues), known.now}
 		n.knownApps[name] = known
 	}
+
 	known.form.Name = name
 	return known
 }
@@ -139,6 +152,7 @@ func (n notifier) translate(e feed.Event) (notification, bool) {
 			delete(n.knownApps, e.App)
 		}
 	}
+
 	return next, true
 }
 
@@ -149,9 +163,11 @@ func (n notifier) changedTemplate(e feed.Event) templateForm {
 		f.Name, f.Version, _ = strings.Cut(e.Template, " - ")
 		f.Tags = []string{}
 	}
+
 	if !known || e.What == feed.Deleted {
 		f.Applications = []string{}
 		delete(n.knownTemplates, e.Template)
 	}
+
 	return f
 }

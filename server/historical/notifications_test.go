@@ -25,6 +25,7 @@ func (l *oneConnection) Accept() (conn net.Conn, err error) {
 	if conn == nil {
 		err = net.ErrClosed
 	}
+
 	return conn, err
 }
 func (*oneConnection) Close() error   { return nil }
@@ -34,24 +35,29 @@ func (*oneConnection) Addr() net.Addr { return &net.UnixAddr{} }
 func (s *site) listen() *websocket.Conn {
 	near, far := net.Pipe()
 	_ = http.Serve(&oneConnection{far}, s.handler)
+
 	dial := func(context.Context, string, string) (net.Conn, error) { return near, nil }
 	conn, _, err := websocket.Dial(s.t.Context(), "ws://localhost/roboconf-dm-websocket", &websocket.DialOptions{
 		HTTPHeader: s.header, HTTPClient: &http.Client{Transport: &http.Transport{DialContext: dial}},
 	})
 	s.Must(err)
 	s.t.Cleanup(func() { _ = conn.CloseNow() })
+
 	return conn
 }
 
 // receive reads until notifications have come in an order; others may be between them.
 func (s *site) receive(conn *websocket.Conn, patterns ...string) {
 	s.t.Helper()
+
 	for seen := ""; len(patterns) > 0; {
 		kind, text, err := conn.Read(deploymenttest.Context(s.t))
 		if err != nil || kind != websocket.MessageText {
 			s.t.Fatalf("waiting for %s: %v, after%s", patterns[0], err, seen)
 		}
+
 		seen += "\n" + string(text)
+
 		if fits(string(text), patterns[0]) {
 			patterns = patterns[1:]
 		}
@@ -75,6 +81,7 @@ func TestNotifications(t *testing.T) { // RA-1, RA-65, RA-70, RA-71
 		s.receive(conn, `{"event":"DELETED",`+app+`,"inst":{"name":"b",…"component":…}}`)
 
 		s.ok("POST /app/shop/deploy-all", "")
+
 		changed := func(path, state string) string {
 			return `{"event":"CHANGED",…"` + path + `","status":"` + state + `"…`
 		}
@@ -109,11 +116,14 @@ func TestSlowClient(t *testing.T) { // RA-72
 		const burst = 1500 // more than a subscription holds
 		slow := s.listen()
 		others := []*websocket.Conn{s.listen(), s.listen()}
+
 		for n := range burst {
 			s.Feed().Publish(feed.Event{What: feed.Said, Op: "echo", Text: i18n.Raw(fmt.Sprint(n))})
 		}
+
 		ctx, cancel := context.WithTimeout(s.t.Context(), time.Second)
 		defer cancel()
+
 		for _, conn := range others {
 			for n := range burst {
 				if _, text, err := conn.Read(ctx); string(text) != fmt.Sprintf(`{"msg":"%d"}`, n) {
@@ -121,6 +131,7 @@ func TestSlowClient(t *testing.T) { // RA-72
 				}
 			}
 		}
+
 		advance(11 * time.Second)
 		s.expectEnd(slow)
 		s.ok("GET /debug/check-dm?message=idle", "…")

@@ -47,6 +47,7 @@ func (h *handler) changeSettings(change func(settings)) error {
 	if err != nil {
 		return err
 	}
+
 	change(s)
 	return jsonfile.Write(filepath.Join(h.dir, settingsFile), s)
 }
@@ -80,6 +81,7 @@ func categoryOf(key string) string {
 	case "autonomic":
 		return prefix
 	}
+
 	return "miscellaneous"
 }
 
@@ -94,6 +96,7 @@ func (h *handler) preferences() (map[string]string, error) {
 	} {
 		all[key] = targetkeys.Default(targetkeys.Preferences, key)
 	}
+
 	s, err := h.settings()
 	maps.Copy(all, s.Preferences)
 	for _, a := range h.applications() { // all have the same limits
@@ -104,6 +107,7 @@ func (h *handler) preferences() (map[string]string, error) {
 			all[maximumKey] = "-1"
 		}
 	}
+
 	return all, err
 }
 
@@ -112,6 +116,7 @@ func listPreferences(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	all = masked(all, targetkeys.Preferences)
 	var list []preferenceForm
 	for _, key := range slices.Sorted(maps.Keys(all)) {
@@ -119,13 +124,16 @@ func listPreferences(c *call) error {
 			list = append(list, preferenceForm{key, all[key], categoryOf(key)})
 		}
 	}
+
 	return replyList(c, list)
 }
 
 func savePreference(c *call) error {
 	c.changing.Lock()
 	defer c.changing.Unlock()
+
 	key := c.query.Get("key")
+
 	value := c.query.Get("value")
 	all, err := c.preferences()
 	if err != nil || value == target.Masked { // it stands for the stored secret
@@ -134,9 +142,11 @@ func savePreference(c *call) error {
 	if key == portsKey && value != all[key] {
 		return fmt.Errorf("%s is always %s", key, all[key])
 	}
+
 	if err := checkPreference(key, value); err != nil {
 		return err
 	}
+
 	all[key] = value
 	return c.audit(fmt.Sprintf("set the preference %q", key), func() error {
 		if err := c.changeSettings(func(s settings) { s.Preferences[key] = value }); err != nil {
@@ -155,6 +165,7 @@ func checkPreference(key, value string) error {
 	case known:
 		return config.ParsePreferences(withValues("", map[string]string{key: value})).ErrOf(key)
 	}
+
 	return nil
 }
 
@@ -167,11 +178,13 @@ func (c *call) applyPreference(key string, all map[string]string) (err error) {
 		}
 		return cmp.Or(invalid, err)
 	}
+
 	for _, a := range c.applications() {
 		if a.running.Instantiated() {
 			err = errors.Join(err, writePreferences(a.running.Source, map[string]string{key: all[key]}))
 		}
 	}
+
 	return err
 }
 
@@ -185,10 +198,12 @@ func writePreferences(dir string, values map[string]string) error {
 	if len(values) == 0 {
 		return nil
 	}
+
 	file := filepath.Join(dir, preferences.File)
 	text, _, err := textfile.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	return writeFile(file, []byte(withValues(text, values)))
 }

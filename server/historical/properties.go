@@ -34,6 +34,7 @@ func mapValues(text string, change func(key, value string) string) string {
 		}
 		b.WriteString(written)
 	}
+
 	return b.String()
 }
 
@@ -48,8 +49,10 @@ func withValues(text string, values map[string]string) string {
 		}
 		return old
 	})
+
 	for _, key := range slices.Backward(slices.Sorted(maps.Keys(missing))) {
 		text = javaprops.Encode(key, missing[key], "") + text
 	}
+
 	return text
 }

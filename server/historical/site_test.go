@@ -41,6 +41,7 @@ func run(t *testing.T, test func(*site), prepare ...func(*fixture.Deployment)) {
 		for _, change := range prepare {
 			change(s.Deployment)
 		}
+
 		s.Up()
 		tokens, err := access.Open(filepath.Join(t.TempDir(), "tokens.json"))
 		s.Must(err)
@@ -77,14 +78,18 @@ func (s *site) send(request string) *httptest.ResponseRecorder {
 	if !strings.Contains(path, "/roboconf-") {
 		path = "/roboconf-dm" + path
 	}
+
 	ctx, cancel := context.WithCancel(s.t.Context())
 	defer cancel()
+
 	req := httptest.NewRequestWithContext(ctx, method, strings.ReplaceAll(path, " ", "%20"), strings.NewReader(body))
 	req.Header = s.header.Clone()
 	req.Header.Set("Content-Type", "application/json")
+
 	if strings.HasPrefix(body, "--"+boundary) {
 		req.Header.Set("Content-Type", "multipart/form-data; boundary="+boundary)
 	}
+
 	w := httptest.NewRecorder()
 	s.handler.ServeHTTP(w, req)
 	return w
@@ -124,11 +129,13 @@ func (s *site) form(name, content string) string {
 	var b bytes.Buffer
 	w := multipart.NewWriter(&b)
 	s.Must(w.SetBoundary(boundary))
+
 	part, err := w.CreateFormFile("file", name)
 	s.Must(err)
 	_, err = part.Write([]byte(content))
 	s.Must(err)
 	s.Must(w.Close())
+
 	return "\n" + b.String()
 }
 

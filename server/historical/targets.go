@@ -78,9 +78,11 @@ func listTargets(c *call) error {
 				return len(hints) > 0 && !slices.Contains(hints, manager.Hint{Target: t.ID, Template: id})
 			})
 		}
+
 		for _, t := range targets {
 			list = append(list, targetFormOf(t, associations))
 		}
+
 		return list
 	})
 }
@@ -99,10 +101,12 @@ func readTarget(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	var keys []targetkeys.Key
 	for _, h := range targetkeys.Handlers {
 		keys = append(keys, h.Keys...)
 	}
+
 	return reply(c, textForm{mapValues(t.Text, func(key, value string) string {
 		return masked(map[string]string{key: value}, keys)[key]
 	})})
@@ -117,6 +121,7 @@ func parseTarget(what, text string) (manager.Target, error) {
 	case deployment.IsOwnTarget(t.ID):
 		err = ownTargetError(t.ID)
 	}
+
 	return manager.Target{ID: t.ID, Text: t.Text, Properties: t.Properties()}, badTarget.wrap(err)
 }
 
@@ -129,20 +134,25 @@ func saveTarget(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	c.changing.Lock()
 	defer c.changing.Unlock()
+
 	op := manager.SetTarget{Change: c.query.Get("target-id") != ""}
 	if op.Change {
 		op.Target, err = c.changedTarget(c.query.Get("target-id"), text)
 	} else {
 		op.Target, err = parseTarget("the properties", text)
 	}
+
 	if err != nil {
 		return badTarget.wrap(err)
 	}
+
 	if err := c.manage("save the target "+op.ID, op); err != nil { // the id is taken
 		return notSaved.wrap(err)
 	}
+
 	return replyText(c, op.ID)
 }
 
@@ -152,20 +162,24 @@ func (c *call) changedTarget(id, text string) (manager.Target, error) {
 	if err != nil {
 		return old, err
 	}
+
 	text = mapValues(text, func(key, value string) string {
 		if value == target.Masked {
 			return old.Properties[key]
 		}
 		return value
 	})
+
 	t, err := parseTarget("the properties", withValues(text, map[string]string{"id": id}))
 	if err != nil {
 		return t, err
 	}
+
 	used, err := managerd.Query(c.ctx(), c.manager(), func(m *manager.Manager) bool { return usageOf(m, id) != nil })
 	if used {
 		err = cmp.Or(c.checkAuthor(), c.deployment.CheckTarget(t))
 	}
+
 	return t, err
 }
 
@@ -175,12 +189,15 @@ func uploadTargets(c *call) error {
 	if _, err := c.file(&archive, maxText); err != nil {
 		return err
 	}
+
 	targets, err := readTargets(archive.Bytes())
 	if err != nil {
 		return err
 	}
+
 	c.changing.Lock()
 	defer c.changing.Unlock()
+
 	var ids []string
 	for _, t := range targets {
 		if err := c.manage("save the target "+t.ID, manager.SetTarget{Target: t}); err != nil {
@@ -191,6 +208,7 @@ func uploadTargets(c *call) error {
 		}
 		ids = append(ids, t.ID)
 	}
+
 	return replyList(c, ids) // RA-41
 }
 
@@ -200,30 +218,37 @@ func readTargets(content []byte) (list []manager.Target, _ error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the archive: %w", err)
 	}
+
 	var texts strings.Builder // of all entries, which share one limit
 	for _, f := range archive.File {
 		if path.Ext(f.Name) != ".properties" || textfile.IsStray(path.Base(f.Name)) {
 			continue
 		}
+
 		start := texts.Len()
 		entry, err := f.Open()
 		if err == nil {
 			err = cmp.Or(copyAtMost(&texts, entry, maxText), entry.Close())
 		}
+
 		if err != nil {
 			return nil, fmt.Errorf("unpack %q: %w", f.Name, err)
 		} else if len(list) == maxTargets || texts.Len() > maxText {
 			return nil, fmt.Errorf("the archive has more than %d targets or %d MiB of them", maxTargets, maxText>>20)
 		}
+
 		t, err := parseTarget(f.Name, texts.String()[start:])
 		if err != nil {
 			return nil, err
 		}
+
 		list = append(list, t)
 	}
+
 	if list == nil {
 		return nil, badTarget.errorf("the archive has no .properties file")
 	}
+
 	return list, nil
 }
 

@@ -21,10 +21,12 @@ func TestTargets(t *testing.T) { // RA-41, RA-43, RA-44
 		s.ok("GET /targets/cloud", `{"s":"# mine\nhandler: iaas-ec2\nec2.secret.key = ••••\n"}`)
 		s.ok("POST /targets?target-id=cloud\nhandler: iaas-ec2\nname: A\ndescription: B\nec2.secret.key = ••••",
 			"cloud")
+
 		all, err := managerd.Query(s.t.Context(), s.Manager(), (*manager.Manager).Targets)
 		if err != nil || all[0].Properties["ec2.secret.key"] != "gold" {
 			s.t.Errorf("after the mask was saved: %v, %v", all, err)
 		}
+
 		s.ok("GET /targets/cloud/details", `{"id":"cloud","name":"A","handler":"iaas-ec2","desc":"B"}`)
 
 		archive := func(second string) string {
@@ -32,6 +34,7 @@ func TestTargets(t *testing.T) { // RA-41, RA-43, RA-44
 			fixture.Write(s.t, dir, fixture.Files{"a.properties": "id = a\nhandler = fake", "b/b.properties": second})
 			return "POST /targets/archive" + s.zipped(dir)
 		}
+
 		s.fails(403, archive("id = b"), "b/b.properties")
 		s.fails(406, archive("id = cloud\nhandler = fake"), "already")
 		s.fails(406, archive(strings.Repeat("#", 2<<20)), "more than 1 MiB")

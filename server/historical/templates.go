@@ -52,6 +52,7 @@ func (h *handler) templateForm(t *template.Template, s settings) templateForm {
 	if !replaced {
 		tags = d.Tags
 	}
+
 	f := templateForm{Version: d.Version, Prefix: d.ExportsPrefix, Applications: []string{}}
 	f.Name = d.Name
 	f.DisplayName = d.DisplayName
@@ -59,11 +60,13 @@ func (h *handler) templateForm(t *template.Template, s settings) templateForm {
 	f.Tags = append([]string{}, tags...)
 	f.Icon = iconPath(h.templateIcon(t), t.Name+"/"+t.Version)
 	f.setExternals(t.App.Graph, d.ExportsPrefix, d.Exports)
+
 	for _, a := range h.manager().Apps() {
 		if template.ID(a.Template) == t.ID {
 			f.Applications = append(f.Applications, a.Name)
 		}
 	}
+
 	return f
 }
 
@@ -90,6 +93,7 @@ func listTemplates(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	var list []templateForm
 	for _, t := range c.templates() {
 		f := c.templateForm(t, s)
@@ -97,6 +101,7 @@ func listTemplates(c *call) error {
 			list = append(list, f)
 		}
 	}
+
 	return replyList(c, list)
 }
 
@@ -118,15 +123,18 @@ func uploadTemplate(c *call) error {
 	if err = cmp.Or(c.checkAuthor(), err); err != nil {
 		return err
 	}
+
 	archive, err := os.CreateTemp("", "roboconf-upload-*.zip")
 	if err != nil {
 		return err
 	}
 	defer os.Remove(archive.Name())
+
 	name, err := c.file(archive, maxTemplate)
 	if err = cmp.Or(err, archive.Close()); err != nil {
 		return loadError(err, s.language())
 	}
+
 	return c.audit(fmt.Sprintf("upload the template %q", name), func() error {
 		t, err := c.manager().Load(context.WithoutCancel(c.ctx()), archive.Name(), false)
 		if err != nil {
@@ -146,26 +154,34 @@ func loadError(err error, language diag.Language) error {
 			if !check.Blocks(p) {
 				continue
 			}
+
 			line := p.Text(language)
 			if p.Place.File != "" {
 				line = fmt.Sprintf("%s:%d: %s", p.Place.File, max(1, p.Range.Start.Line), line)
 			}
+
 			lines = append(lines, line)
 		}
+
 		return &statusError{errors.New(strings.Join(lines, "\n")), badTemplate, lines[1:]}
+
 	case errors.Is(err, template.ErrKnown):
 		return nameTaken.wrap(template.ErrKnown)
+
 	case strings.Contains(err.Error(), string(diag.RecTargetConflictingID)):
 		return targetConflict.wrap(err)
+
 	case errors.As(err, new(*fs.PathError)):
 		return notStored.wrap(err)
 	}
+
 	return badArchive.wrap(err)
 }
 
 func deleteTemplate(c *call) error {
 	c.changing.Lock()
 	defer c.changing.Unlock()
+
 	id := template.ID{Name: c.req.PathValue("name"), Version: c.req.PathValue("qualifier")}
 	damaged := slices.ContainsFunc(c.manager().Templates(), func(t *template.Template) bool {
 		return t.ID == id && t.Damaged != nil
@@ -173,6 +189,7 @@ func deleteTemplate(c *call) error {
 	if _, err := c.template(id.Name, id.Version); err != nil && !damaged {
 		return err
 	}
+
 	return c.audit("delete the template "+id.String(), func() error {
 		if err := c.manager().DeleteTemplate(context.WithoutCancel(c.ctx()), id, false); err != nil { // TG-14
 			return err
@@ -185,10 +202,12 @@ func deleteTemplate(c *call) error {
 func setTags(c *call) error {
 	c.changing.Lock()
 	defer c.changing.Unlock()
+
 	t, err := c.template(c.req.PathValue("name"), c.query.Get("version"))
 	if err != nil {
 		return err
 	}
+
 	tags := slices.Compact(slices.Sorted(slices.Values(c.query["tags"])))
 	tags = slices.DeleteFunc(tags, func(tag string) bool { return strings.TrimSpace(tag) == "" })
 	err = c.audit("set the tags of the template "+t.String(), func() error {
@@ -197,5 +216,6 @@ func setTags(c *call) error {
 	if err == nil {
 		c.manager().Feed().Publish(feed.Event{What: feed.Changed, Template: t.String()})
 	}
+
 	return err
 }

@@ -30,19 +30,23 @@ type entry struct {
 func (c *Cache) Of(name string, find func(name string) (api.App, bool)) api.Picture {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	maps.DeleteFunc(c.byName, func(other string, _ entry) bool {
 		_, exists := find(other)
 		return !exists
 	})
+
 	app, _ := find(name)
 	if app.Graph == nil || len(app.Instances) == 0 {
 		return api.Picture{Layouts: []api.Layout{}}
 	}
+
 	now := &model.Application{Graph: app.Graph, Instances: app.Instances}
 	last := c.byName[name]
 	if now.Alike(last.model) && last.folded.Shows(now) {
 		return last.picture
 	}
+
 	next := entry{model: now, drawn: map[diagram.Options]*diagram.Picture{}}
 	graph := scene.Key{App: now, Bare: true}.Graph()
 	for _, o := range windows(len(graph.Nodes)) {
@@ -51,11 +55,14 @@ func (c *Cache) Of(name string, find func(name string) (api.App, bool)) api.Pict
 			next.picture.Layouts = append(next.picture.Layouts, layoutOf(next.drawn[o]))
 		}
 	}
+
 	next.folded = scene.Key{App: now}.Fold(i18n.Text.String)
 	next.picture.Services = serviceLayouts(next.folded, now)
+
 	if c.byName == nil {
 		c.byName = map[string]entry{}
 	}
+
 	c.byName[name] = next
 	return next.picture
 }
@@ -77,13 +84,21 @@ func layoutOf(p *diagram.Picture) api.Layout {
 	l := api.Layout{Folded: p.Zoom == diagram.Machines, Width: p.W, Height: p.H, Boxes: make([]api.Box, len(p.Boxes))}
 	for i, b := range p.Boxes {
 		l.Boxes[i] = api.Box{
-			Path: b.ID, Name: b.Texts[0].Text, Cell: api.Cell{X: b.X, Y: b.Y}, Width: b.W, Height: b.H,
-			NameAt: api.Cell(b.Texts[0].Point), StateAt: api.Cell(b.Mark), Hidden: b.Hidden,
+			Path:    b.ID,
+			Name:    b.Texts[0].Text,
+			Cell:    api.Cell{X: b.X, Y: b.Y},
+			Width:   b.W,
+			Height:  b.H,
+			NameAt:  api.Cell(b.Texts[0].Point),
+			StateAt: api.Cell(b.Mark),
+			Hidden:  b.Hidden,
 		}
 	}
+
 	for _, w := range p.Wires {
 		l.Wires = append(l.Wires, wireOf(w))
 	}
+
 	return l
 }
 
@@ -91,16 +106,25 @@ func wireOf(w diagram.Wire) api.Wire {
 	out := api.Wire{Prefixes: w.Labels}
 	for _, l := range w.Lines {
 		out.Segments = append(out.Segments, api.Segment{
-			From: api.Cell{X: l.X1, Y: l.Y1}, To: api.Cell{X: l.X2, Y: l.Y2}, Optional: l.Dashed,
+			From:     api.Cell{X: l.X1, Y: l.Y1},
+			To:       api.Cell{X: l.X2, Y: l.Y2},
+			Optional: l.Dashed,
 		})
 	}
+
 	for _, j := range w.Joints {
 		out.Joints = append(out.Joints, api.Cell(j))
 	}
+
 	for _, e := range w.Ends {
 		out.Ends = append(out.Ends, api.WireEnd{
-			Cell: api.Cell(e.Point), Box: e.Box, Angle: 90 * int(e.Pointing()), Imports: e.Imports, Exports: e.Exports,
+			Cell:    api.Cell(e.Point),
+			Box:     e.Box,
+			Angle:   90 * int(e.Pointing()),
+			Imports: e.Imports,
+			Exports: e.Exports,
 		})
 	}
+
 	return out
 }

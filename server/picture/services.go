@@ -15,13 +15,16 @@ func serviceLayouts(f *scene.Folded, app *model.Application) (layouts []api.Layo
 	if len(f.Graph.Nodes) > large {
 		return nil
 	}
+
 	graph := f.WithStates()
+
 	members := map[string][]string{}
 	jobs := map[string]bool{}
 	for path, i := range model.Walk(app.Instances) {
 		members[f.NodeOf[path]] = append(members[f.NodeOf[path]], path)
 		jobs[path] = app.Graph.Policy(i.Component).Job
 	}
+
 	for _, o := range windows(len(f.NodeOf)) {
 		p := overview.Framed(graph, o.Width)
 		l := layoutOf(p)
@@ -29,18 +32,22 @@ func serviceLayouts(f *scene.Folded, app *model.Application) (layouts []api.Layo
 		for _, n := range p.Notes {
 			l.Labels = append(l.Labels, api.PictureLabel{Cell: api.Cell(n.Point), Text: n.Text})
 		}
+
 		for i, drawn := range p.Boxes {
 			b := &l.Boxes[i]
 			for _, c := range f.Copies[drawn.ID] { // a backup that rests says nothing about its server
 				parts := slices.DeleteFunc(slices.Clone(c.Parts), func(path string) bool { return jobs[path] })
 				b.Copies = append(b.Copies, append([]string{c.Path}, parts...))
 			}
+
 			b.Path = b.Copies[0][0]
 			b.Hidden = members[drawn.ID]
 			l.Labels = append(l.Labels, addBadges(b, drawn.Texts[1:])...)
 		}
+
 		layouts = append(layouts, l)
 	}
+
 	return layouts
 }
 
@@ -57,5 +64,6 @@ func addBadges(b *api.Box, texts []diagram.Text) (others []api.PictureLabel) {
 			others = append(others, api.PictureLabel{Cell: api.Cell(t.Point), Text: t.Text})
 		}
 	}
+
 	return others
 }

@@ -47,18 +47,22 @@ func (a *audit) add(to auditFile, r api.AuditRecord) error {
 	if isRead && a.reads.add(r.Client+" "+r.Name+" "+r.Request, 1) > 1 { // a console repeats its requests
 		return nil
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	name := filepath.Join(a.dir, string(to))
 	if info, err := os.Stat(name); err == nil && info.Size() >= maxAuditSize {
 		if err := os.Rename(name, name+olderSuffix); err != nil {
 			return err
 		}
 	}
+
 	f, err := os.OpenFile(name, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
+
 	return errors.Join(json.NewEncoder(f).Encode(r), f.Close())
 }
 
@@ -66,17 +70,20 @@ func (a *audit) add(to auditFile, r api.AuditRecord) error {
 func (s *Site) Audit() (list []api.AuditRecord, _ error) {
 	s.audit.mu.Lock()
 	defer s.audit.mu.Unlock()
+
 	for _, name := range []auditFile{changes + olderSuffix, changes, otherRequests + olderSuffix, otherRequests} {
 		text, err := os.ReadFile(filepath.Join(s.audit.dir, string(name)))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, i18n.Errorf("read the audit: %w", err)
 		}
+
 		for line := range bytes.Lines(text) {
 			if r := (api.AuditRecord{}); json.Unmarshal(line, &r) == nil { // a full disk cuts lines
 				list = append(list, r)
 			}
 		}
 	}
+
 	slices.SortStableFunc(list, func(a, b api.AuditRecord) int { return a.Time.Compare(b.Time) })
 	return list, nil
 }
@@ -94,12 +101,17 @@ func newExchange(w http.ResponseWriter, req *http.Request) (*exchange, *http.Req
 	client, _, _ := net.SplitHostPort(req.RemoteAddr)
 	request := req.Method + " " + req.URL.EscapedPath()
 	x := &exchange{ResponseWriter: w, record: api.AuditRecord{
-		Time: time.Now(), ID: rand.Text()[:12], Client: cmp.Or(client, "tunnel"),
-		Request: request[:min(len(request), maxAuditPath)], Status: http.StatusOK,
+		Time:    time.Now(),
+		ID:      rand.Text()[:12],
+		Client:  cmp.Or(client, "tunnel"),
+		Request: request[:min(len(request), maxAuditPath)],
+		Status:  http.StatusOK,
 	}}
+
 	if req.ContentLength != 0 {
 		x.setReadDeadline(time.Now().Add(readTimeout))
 	}
+
 	return x, req.WithContext(context.WithValue(req.Context(), exchangeKey{}, x))
 }
 

@@ -36,12 +36,14 @@ func loadCertificate(file, keyFile string) (*certificate, error) {
 func (c *certificate) current() *tls.Certificate {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if time.Since(c.read) >= time.Minute {
 		if pair, err := tls.LoadX509KeyPair(c.file, c.keyFile); err == nil { // otherwise a renewal is half done
 			c.pair = &pair
 		}
 		c.read = time.Now()
 	}
+
 	return c.pair
 }
 
@@ -56,24 +58,33 @@ func ownCertificate(file, host string) (*certificate, error) {
 	if c, _ := loadCertificate(file, file); c.covers(host) && time.Now().Before(c.pair.Leaf.NotAfter) {
 		return c, nil
 	}
+
 	about := &x509.Certificate{
-		Subject:   pkix.Name{CommonName: "Roboconf manager"},
-		NotBefore: time.Now().AddDate(0, 0, -1), NotAfter: time.Now().AddDate(10, 0, 0),
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-		BasicConstraintsValid: true, DNSNames: []string{"localhost"}, IPAddresses: []net.IP{{127, 0, 0, 1}},
+		Subject:               pkix.Name{CommonName: "Roboconf manager"},
+		NotBefore:             time.Now().AddDate(0, 0, -1),
+		NotAfter:              time.Now().AddDate(10, 0, 0),
+		KeyUsage:              x509.KeyUsageDigitalSignature,
+		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		BasicConstraintsValid: true,
+		DNSNames:              []string{"localhost"},
+		IPAddresses:           []net.IP{{127, 0, 0, 1}},
 	}
+
 	if ip := net.ParseIP(host); ip != nil {
 		about.IPAddresses = append(about.IPAddresses, ip)
 	} else {
 		about.DNSNames = append(about.DNSNames, host)
 	}
+
 	text, err := selfSign(about)
 	if err == nil {
 		err = atomicfile.Write(file, text, 0o600)
 	}
+
 	if err != nil {
 		return nil, i18n.Errorf("make a certificate for %s: %w", host, err)
 	}
+
 	return loadCertificate(file, file)
 }
 
@@ -83,10 +94,12 @@ func selfSign(about *x509.Certificate) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, about, about, key.Public(), key)
 	if err != nil {
 		return nil, err
 	}
+
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	return append(certificatePEM(der), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...), err
 }

@@ -35,12 +35,14 @@ const (
 func (s *Site) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	x, req := newExchange(w, req)
 	defer s.finish(x)
+
 	for name, value := range map[string]string{
 		"Content-Security-Policy": contentPolicy, "X-Content-Type-Options": "nosniff", "Referrer-Policy": "no-referrer",
 		"Cross-Origin-Resource-Policy": "same-origin", "Cache-Control": "no-store", api.HeaderRequest: x.record.ID,
 	} {
 		w.Header().Set(name, value)
 	}
+
 	if err := s.route(x, req); err != nil {
 		s.writeError(x, req, err)
 	}
@@ -50,7 +52,9 @@ func (s *Site) finish(x *exchange) {
 	if x.log == "" {
 		return
 	}
+
 	x.record.Millis = time.Since(x.record.Time).Milliseconds()
+
 	if err := s.audit.add(x.log, x.record); err != nil {
 		s.log.Warn("write the audit", "error", err)
 	}
@@ -62,6 +66,7 @@ func (s *Site) route(x *exchange, req *http.Request) error {
 	if err := cmp.Or(p.checkHost(req), p.checkOrigin(req)); err != nil {
 		return s.refuse(x, err)
 	}
+
 	switch historical := strings.HasPrefix(path, historicalPrefix); {
 	case path == "/metrics", path == "/health":
 		return s.serveAPI(x, req, "", api.Prefix+path[1:])
@@ -75,6 +80,7 @@ func (s *Site) route(x *exchange, req *http.Request) error {
 	default:
 		s.handlers().Console.ServeHTTP(x, req)
 	}
+
 	return nil
 }
 
@@ -86,26 +92,32 @@ func (s *Site) serveAPI(x *exchange, req *http.Request, application, path string
 			role = e.Role
 		}
 	}
+
 	if role == api.Anyone { // the error for an unknown application would name the others
 		application = ""
 		req = req.Clone(api.WithGrant(req.Context(), api.Grant{Role: api.Anyone}))
 	} else if req, err = s.Admit(req, Bearer(req), role); err != nil {
 		return err
 	}
+
 	if g, _ := api.GrantOf(req.Context()); g.Application != "" {
 		application = cmp.Or(application, g.Application)
 		if application != g.Application {
 			return api.ErrForbidden.Errorf("%s only has access to the application %s", g.Name, g.Application)
 		}
 	}
+
 	if api.Reader.Includes(role) {
 		req.Body = http.MaxBytesReader(x.ResponseWriter, req.Body, maxReaderBody)
 	}
+
 	req.URL.RawPath = api.JoinPath(application, (&url.URL{Path: path}).EscapedPath())
 	req.URL.Path, _ = url.PathUnescape(req.URL.RawPath) // it was just escaped
+
 	if named, rest := api.SplitPath(req.URL); named != application || rest != path {
 		return api.ErrNoRoute
 	}
+
 	s.handlers().API.ServeHTTP(x, req)
 	return nil
 }
@@ -134,12 +146,14 @@ func (p *port) checkOrigin(req *http.Request) error {
 	if req.TLS != nil {
 		own = "https://" + req.Host
 	}
+
 	origin := req.Header.Get("Origin")
 	site := req.Header.Get("Sec-Fetch-Site")
 	if (origin != "" && !strings.EqualFold(origin, own) && !strings.EqualFold(origin, p.Address)) ||
 		((site == "cross-site" || site == "same-site") && req.URL.Path != "/") {
 		return api.ErrForeign
 	}
+
 	return nil
 }
 
@@ -148,17 +162,21 @@ func (s *Site) writeError(w http.ResponseWriter, req *http.Request, err error) {
 	if !coded {
 		e = api.ErrRefused.Errorf("%w", err)
 	}
+
 	if translate := s.handlers().Translate; translate != nil {
 		e = translate(req, e)
 	}
+
 	e.SetHeaders(w.Header())
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Connection", "close") // net/http would first wait for the rest of the body
 	w.WriteHeader(e.Status())
+
 	marshal := json.Marshal
 	if api.ReadCaller(req.Header).Texts {
 		marshal = i18n.Marshal
 	}
+
 	text, _ := marshal(e)              // it has only strings
 	_, _ = w.Write(append(text, '\n')) // the client may be gone
 }

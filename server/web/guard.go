@@ -31,27 +31,34 @@ type Guard struct {
 // ends with the secret.
 func (g *Guard) Admit(req *http.Request, secret string, role api.Role) (*http.Request, error) {
 	x := exchangeOf(req.Context())
+
 	grant, err := g.Tokens.Check(secret)
 	if err != nil {
 		return nil, g.refuse(x, err)
 	}
+
 	x.record.Name = grant.Name
 	x.record.Role = grant.Role
+
 	ctx := api.WithGrant(req.Context(), grant)
 	if err := api.Require(ctx, role); err != nil {
 		return nil, g.refuse(x, err)
 	}
+
 	if g.count(grant.Name, 1) > maxRequests {
 		g.count(grant.Name, -1)
 		return nil, g.refuse(x, api.ErrTooMany.Errorf("%s has %d open requests already", grant.Name, maxRequests))
 	}
+
 	context.AfterFunc(ctx, func() { g.count(grant.Name, -1) })
 	x.admit(role)
+
 	caller := api.ReadCaller(req.Header)
 	caller.Name = grant.Name
 	if access.IsTokenName(grant.Name) {
 		caller.Name = "token:" + grant.Name
 	}
+
 	req = req.Clone(api.WithCaller(g.Tokens.While(ctx, grant), caller))
 	req.Header.Set(api.HeaderBy, caller.Header().Get(api.HeaderBy))
 	return req, nil
@@ -63,14 +70,17 @@ func (g *Guard) Login(ctx context.Context, secret string) (api.Credential, error
 	if g.logins.add(x.record.Client, 0) >= maxLogins {
 		return api.Credential{}, g.refuse(x, api.ErrTooMany.Errorf("too many logins; try again in a minute"))
 	}
+
 	c, err := g.Tokens.Login(secret)
 	if err != nil {
 		return c, g.refuse(x, err)
 	}
+
 	g.logins.add(x.record.Client, 1)
 	x.record.Name = c.Name
 	x.record.Role = c.Role
 	x.log = otherRequests
+
 	return c, nil
 }
 
@@ -88,18 +98,22 @@ func (g *Guard) refuse(x *exchange, err error) error {
 	if n <= maxRefusals+1 {
 		x.log = otherRequests
 	}
+
 	if n > maxRefusals && x.record.Name == "" {
 		return api.ErrTooMany.Errorf("too many requests without a valid token; try again in a minute")
 	}
+
 	return err
 }
 
 func (g *Guard) count(name string, n int) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if g.running == nil {
 		g.running = map[string]int{}
 	}
+
 	g.running[name] += n
 	return g.running[name]
 }
@@ -114,13 +128,16 @@ type rate struct {
 func (r *rate) add(client string, n int) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if time.Since(r.since) >= time.Minute {
 		r.since = time.Now()
 		r.counts = map[string]int{}
 	}
+
 	if _, known := r.counts[client]; !known && len(r.counts) >= maxClients {
 		client = "" // the rest share a count, which bounds the memory
 	}
+
 	r.counts[client] += n
 	return r.counts[client]
 }

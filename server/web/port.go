@@ -61,6 +61,7 @@ func checkSettings(q api.ListenSettings) error {
 	case q.Key != "" && (!filepath.IsAbs(q.Certificate) || !filepath.IsAbs(q.Key)):
 		return i18n.Errorf("the certificate and its key need absolute paths, on the host of the manager")
 	}
+
 	return nil
 }
 
@@ -73,15 +74,19 @@ func openPort(dir string, s settings) (p *port, err error) {
 	} else if s.Port != 0 {
 		p.listener, _ = net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(s.Port))) // another program may have it
 	}
+
 	if p.listener == nil && err == nil {
 		p.listener, err = freeport.Listen(host)
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	if err := p.identify(dir, host); err != nil {
 		return nil, errors.Join(err, p.listener.Close())
 	}
+
 	return p, nil
 }
 
@@ -95,12 +100,14 @@ func (p *port) identify(dir, host string) (err error) {
 			return err
 		}
 	}
+
 	u := &url.URL{Scheme: "https", Host: net.JoinHostPort(host, strconv.Itoa(at.Port))}
 	if p.URL != "" {
 		if u, err = url.Parse(strings.TrimSuffix(strings.TrimSuffix(p.URL, "/"), ":443")); err != nil {
 			return err
 		}
 	}
+
 	switch {
 	case p.Certificate != "":
 		p.certificate, err = loadCertificate(p.Certificate, p.Key)
@@ -114,6 +121,7 @@ func (p *port) identify(dir, host string) (err error) {
 	case p.URL == "": // otherwise a proxy has the certificate
 		u.Scheme = "http"
 	}
+
 	p.Address = u.String()
 	p.names = []string{strings.ToLower(host), strings.ToLower(u.Hostname())}
 	return err
@@ -127,6 +135,7 @@ func (s *Site) serve(p *port) {
 	server := s.NewServer(ctx)
 	l := netutil.LimitListener(p.listener, maxConnections)
 	server.ConnState = s.countConnection
+
 	if p.certificate != nil {
 		l = tls.NewListener(l, &tls.Config{
 			NextProtos: []string{"h2", "http/1.1"},
@@ -135,11 +144,14 @@ func (s *Site) serve(p *port) {
 			},
 		})
 	}
+
 	s.work.Go(func() { _ = server.Serve(l) }) // until the listener is closed
+
 	s.work.Go(func() {
 		<-ctx.Done()
 		within, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 		defer cancel()
+
 		if server.Shutdown(within) != nil {
 			_ = server.Close() // of the clients that do not read
 		}
@@ -149,9 +161,12 @@ func (s *Site) serve(p *port) {
 // NewServer returns a server for the site, with its limits. Its requests end with ctx.
 func (s *Site) NewServer(ctx context.Context) *http.Server {
 	return &http.Server{
-		Handler: s, ReadHeaderTimeout: readTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaderBytes,
-		BaseContext: func(net.Listener) context.Context { return ctx },
-		ErrorLog:    log.New(io.Discard, "", 0), // strangers would fill the disk with failed handshakes
+		Handler:           s,
+		ReadHeaderTimeout: readTimeout,
+		IdleTimeout:       idleTimeout,
+		MaxHeaderBytes:    maxHeaderBytes,
+		BaseContext:       func(net.Listener) context.Context { return ctx },
+		ErrorLog:          log.New(io.Discard, "", 0), // strangers would fill the disk with failed handshakes
 	}
 }
 

@@ -55,16 +55,20 @@ func Open(dir string, log *slog.Logger, handlers func(*Guard) Handlers) (*Site, 
 	if err != nil {
 		return nil, err
 	}
+
 	s := &Site{Guard: &Guard{Tokens: tokens}, dir: dir, log: log, audit: audit{dir: dir}}
 	s.handlers = sync.OnceValue(func() Handlers { return handlers(s.Guard) })
+
 	s.settings, err = jsonfile.Read[settings](filepath.Join(dir, settingsFile), formatVersion)
 	if err != nil {
 		return nil, i18n.Errorf("read where the manager listens: %w", err)
 	}
+
 	isValid := func(t api.Token) bool { return time.Now().Before(t.Expires) }
 	if s.settings.Listen == "" && !slices.ContainsFunc(tokens.List(), isValid) {
 		s.settings.Port = 0
 	}
+
 	s.port.Store(&port{})
 	return s, nil
 }
@@ -88,6 +92,7 @@ func (s *Site) resume() {
 	if last.listener != nil || s.settings.Port == 0 {
 		return
 	}
+
 	if err := s.open(s.settings); err != nil && err.Error() != last.Problem.String() {
 		s.log.Warn("listen on TCP", "error", err)
 		s.port.Store(&port{
@@ -100,9 +105,11 @@ func (s *Site) resume() {
 func (s *Site) EnsureListening() (_ api.Listening, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.port.Load().listener == nil {
 		err = s.open(s.settings)
 	}
+
 	return s.Listening(), err
 }
 
@@ -111,17 +118,22 @@ func (s *Site) Listen(q api.ListenSettings) (_ api.Listening, err error) {
 	if err := checkSettings(q); err != nil {
 		return api.Listening{}, api.ErrBadRequest.Errorf("%w", err)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if now := s.Listening(); q.Listen != "" && q == now.ListenSettings && now.Address != "" {
 		return now, nil
 	}
+
 	s.port.Swap(&port{}).close() // the new settings may need its number
+
 	if q.Listen == "" {
 		err = s.save(settings{})
 	} else {
 		err = s.open(settings{ListenSettings: q, Port: s.settings.Port})
 	}
+
 	s.resume()
 	return s.Listening(), err
 }
@@ -130,29 +142,37 @@ func (s *Site) open(wanted settings) error {
 	if s.closed {
 		return api.ErrEnded
 	}
+
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return err
 	}
+
 	p, err := openPort(s.dir, wanted)
 	if err != nil {
 		return err
 	}
+
 	wanted.Port = p.address().Port
+
 	if err := s.save(wanted); err != nil {
 		return errors.Join(err, p.listener.Close())
 	}
+
 	s.serve(p)
 	return nil
 }
 
 func (s *Site) save(next settings) error {
 	next.Version = formatVersion
+
 	if next == s.settings {
 		return nil
 	}
+
 	if err := jsonfile.Write(filepath.Join(s.dir, settingsFile), next); err != nil {
 		return i18n.Errorf("store where the manager listens: %w", err)
 	}
+
 	s.settings = next
 	return nil
 }

@@ -37,10 +37,12 @@ func openSite(t testing.TB, dir string) *Site {
 			fmt.Fprintf(w, "%s %q %s", name, application, path)
 		}
 	}
+
 	s := must(Open(dir, slog.New(slog.DiscardHandler), func(*Guard) Handlers {
 		return Handlers{named("api"), named("console"), named("historical"), nil}
 	}))
 	t.Cleanup(s.Close)
+
 	s.Resume()
 	return s
 }
@@ -54,9 +56,11 @@ func (s *Site) token(role api.Role, application string) string {
 func (s *Site) send(req *http.Request, headers ...string) *httptest.ResponseRecorder {
 	ctx, cancel := context.WithCancel(req.Context())
 	defer cancel()
+
 	for i := 0; i < len(headers); i += 2 {
 		req.Header.Set(headers[i], headers[i+1])
 	}
+
 	w := httptest.NewRecorder()
 	s.ServeHTTP(w, req.WithContext(ctx))
 	return w
@@ -67,6 +71,7 @@ func get(url string) *http.Request { return httptest.NewRequest(http.MethodGet, 
 func TestForeignHostsAndOrigins(t *testing.T) {
 	s := openSite(t, t.TempDir())
 	must(s.Listen(api.ListenSettings{Listen: "127.0.0.1:0", URL: "https://manager.example:443/"}))
+
 	token := s.token(api.Admin, "")
 	for _, c := range []struct {
 		url, origin, site string
@@ -99,6 +104,7 @@ func FuzzAReaderReachesOnlyItsRoutes(f *testing.F) {
 	} {
 		f.Add(path)
 	}
+
 	one := openSite(f, f.TempDir())
 	all := openSite(f, f.TempDir())
 	tokens := map[*Site]string{one: one.token(api.Reader, "shop"), all: all.token(api.Reader, "")}
@@ -110,6 +116,7 @@ func FuzzAReaderReachesOnlyItsRoutes(f *testing.F) {
 			if err != nil {
 				return
 			}
+
 			body := s.send(req, "Authorization", "Bearer "+token).Body.String()
 			var application, reached string
 			_, _ = fmt.Sscanf(body, "api %q %s", &application, &reached) // both stay empty after a refusal
@@ -131,13 +138,16 @@ func TestTheSiteIsClosedUntilItIsNeeded(t *testing.T) {
 	if _, err := os.Stat(dir); err == nil || s.Listening().Address != "" {
 		t.Fatalf("a new site has files, or listens: %+v", s.Listening())
 	}
+
 	s.token(api.Reader, "")
 	first := must(s.EnsureListening()).Address
 	s.Close()
+
 	s = openSite(t, dir)
 	if !strings.HasPrefix(first, "http://127.0.0.1:") || s.Listening().Address != first {
 		t.Errorf("it listened on %s, and after a restart on %s", first, s.Listening().Address)
 	}
+
 	must(0, s.Tokens.Remove("reader"))
 	s.Close()
 	if l := openSite(t, dir).Listening(); l.Address != "" {
@@ -152,12 +162,15 @@ func TestAnotherAddressThanLoopbackHasTLS(t *testing.T) {
 	l := must(s.Listen(api.ListenSettings{Listen: "0.0.0.0:0", URL: "https://manager.example"}))
 	s.Close()
 	s = openSite(t, dir)
+
 	config := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "manager.example"}
 	config.RootCAs.AppendCertsFromPEM([]byte(l.PEM))
 	c := http.Client{Transport: &http.Transport{TLSClientConfig: config, ForceAttemptHTTP2: true}}
 	defer c.CloseIdleConnections()
+
 	res := must(c.Get(fmt.Sprintf("https://127.0.0.1:%d/v1/status", s.settings.Port)))
 	defer res.Body.Close()
+
 	seen := fmt.Sprintf("sha256:%x", sha256.Sum256(res.TLS.PeerCertificates[0].Raw))
 	if seen != l.Fingerprint || res.StatusCode != 401 || res.ProtoMajor != 2 || strings.Contains(l.PEM, "KEY") {
 		t.Errorf("%s %s with %s, for %+v", res.Proto, res.Status, seen, l)
@@ -167,6 +180,7 @@ func TestAnotherAddressThanLoopbackHasTLS(t *testing.T) {
 func TestSettingsThatDoNotWorkKeepThePort(t *testing.T) {
 	taken := must(net.Listen("tcp", "127.0.0.1:0"))
 	defer taken.Close()
+
 	s := openSite(t, t.TempDir())
 	before := must(s.Listen(api.ListenSettings{Listen: "127.0.0.1:0"}))
 	for want, q := range map[string]api.ListenSettings{
@@ -191,10 +205,12 @@ func TestAStoredPortThatIsTakenIsReportedAndTriedAgain(t *testing.T) {
 	format1 := fmt.Appendf(nil, `{"version":1,"listen":"127.0.0.1:%d","historical":true,"port":%[1]d}`,
 		other.settings.Port)
 	must(0, os.WriteFile(filepath.Join(dir, settingsFile), format1, 0o600))
+
 	s := openSite(t, dir)
 	if l := s.Listening(); l.Address != "" || !strings.Contains(l.Problem.String(), "in use") {
 		t.Errorf("with a port that is taken: %+v", l)
 	}
+
 	other.Close()
 	s.Resume()
 	if s.Listening().Address != address || s.send(get("http://localhost/roboconf-dm")).Code != 200 {
@@ -211,6 +227,7 @@ func TestARenewedCertificateIsUsed(t *testing.T) {
 		if !c.covers("old.example") {
 			t.Error("a file that is being written replaced the certificate")
 		}
+
 		must(ownCertificate(file, "new.example"))
 		time.Sleep(time.Minute)
 		if !c.covers("new.example") {
@@ -223,19 +240,23 @@ func TestLimitsOfLoginsAndRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := openSite(t, t.TempDir())
 		ctx, cancel := context.WithCancel(t.Context())
+
 		token := s.token(api.Reader, "")
 		req := get("/").WithContext(ctx)
 		for range maxLogins {
 			must(s.Login(ctx, token))
 		}
+
 		for range maxRequests {
 			must(s.Admit(req, token, api.Reader))
 		}
+
 		_, login := s.Login(ctx, token)
 		if _, err := s.Admit(req, token, api.Reader); !errors.Is(err, api.ErrTooMany) ||
 			!errors.Is(login, api.ErrTooMany) {
 			t.Errorf("past the limits: %v, %v", login, err)
 		}
+
 		cancel()
 		time.Sleep(time.Minute)
 		must(s.Admit(req, must(s.Login(ctx, token)).Secret, api.Reader))
@@ -249,9 +270,11 @@ func TestStrangersCannotFloodTheAudit(t *testing.T) {
 			"Authorization", "Bearer "+s.token(api.Admin, ""))
 		full := filepath.Join(s.dir, string(otherRequests))
 		must(0, os.WriteFile(full, make([]byte, maxAuditSize), 0o600))
+
 		for range 1000 {
 			s.send(get("http://localhost/v1/status?secret=x"))
 		}
+
 		list := must(s.Audit())
 		if len(list) != 2+maxRefusals || list[0].Request != "POST /v1/down" || list[1].Request != "GET /v1/status" ||
 			list[len(list)-1].Status != 429 || must(os.Stat(full)).Size() >= maxAuditSize {
@@ -269,6 +292,7 @@ func TestARepeatedReadIsAuditedOnceAMinute(t *testing.T) {
 			s.send(get("http://localhost/v1/backup"), "Authorization", token) // it needs more than a reader
 			time.Sleep(30 * time.Second)
 		}
+
 		if list := must(s.Audit()); len(list) != 2+4 {
 			t.Errorf("the audit has %+v", list)
 		}

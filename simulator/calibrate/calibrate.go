@@ -78,10 +78,12 @@ func Learn(events []Event) []Line {
 	for _, e := range events {
 		w.see(e)
 	}
+
 	lines := summary(w.samples)
 	if len(w.answers) > 0 {
 		lines = append(lines, line("network", "latency", w.answers))
 	}
+
 	return lines
 }
 
@@ -102,14 +104,18 @@ func (w *watcher) see(e Event) {
 	case e.From == e.To:
 		return
 	}
+
 	w.since[e.Path] = e.At
+
 	if e.Machine {
 		w.machine(e, began, known)
 		return
 	}
+
 	if op, ended := recipes[[2]lifecycle.State{e.From, e.To}]; ended && known {
 		w.add(e, op.String(), e.At.Sub(began))
 	}
+
 	if e.From == lifecycle.NotDeployed {
 		w.answer(e)
 	}
@@ -125,6 +131,7 @@ func (w *watcher) machine(e Event, began time.Time, known bool) {
 	case e.From == lifecycle.Undeploying && e.To == lifecycle.NotDeployed && known:
 		w.add(e, profile.Terminate.String(), e.At.Sub(began))
 	}
+
 	if e.From == lifecycle.Deploying {
 		delete(w.created, e.Path)
 	}
@@ -160,12 +167,14 @@ func summary(all []sample) []Line {
 		key := about{s.component, s.what}
 		groups[key] = append(groups[key], s)
 	}
+
 	var lines []Line
 	for _, key := range slices.SortedFunc(maps.Keys(groups), func(a, b about) int {
 		return cmp.Or(cmp.Compare(a.component, b.component), slices.Index(order, a.what)-slices.Index(order, b.what))
 	}) {
 		lines = append(lines, split(key.component, key.what, groups[key])...)
 	}
+
 	return lines
 }
 
@@ -179,10 +188,12 @@ func split(component, what string, all []sample) []Line {
 	for _, s := range all {
 		by[s.path] = append(by[s.path], s)
 	}
+
 	means := make([]time.Duration, 0, len(by))
 	for _, own := range by {
 		means = append(means, mean(own))
 	}
+
 	slices.Sort(means)
 	middle := means[(len(means)-1)/2]
 	var common []sample
@@ -195,17 +206,20 @@ func split(component, what string, all []sample) []Line {
 		}
 		common = append(common, by[path]...)
 	}
+
 	return append([]Line{line(component, what, common)}, own...)
 }
 
 func line(subject, what string, all []sample) Line {
 	m := mean(all)
+
 	minimum := all[0].took
 	maximum := all[0].took
 	for _, s := range all {
 		minimum = min(minimum, s.took)
 		maximum = max(maximum, s.took)
 	}
+
 	half := min(m-minimum, maximum-m)
 	return Line{Subject: subject, What: what, Min: neat(m - half), Max: neat(m + half), Runs: len(all)}
 }

@@ -19,15 +19,18 @@ import (
 // start with /vm are machines; the component of an instance consists of the letters of its name.
 func story(t *testing.T, text string) (list []Event) {
 	t.Helper()
+
 	for line := range strings.Lines(text) {
 		f := strings.Fields(line)
 		if len(f) == 0 {
 			continue
 		}
+
 		ms, err := time.ParseDuration(f[0] + "ms")
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		name := f[1][strings.LastIndexByte(f[1], '/')+1:]
 		e := Event{
 			At:        time.Time{}.Add(ms),
@@ -35,6 +38,7 @@ func story(t *testing.T, text string) (list []Event) {
 			Component: strings.TrimRight(name, "0123456789"),
 			Machine:   strings.HasPrefix(name, "vm"),
 		}
+
 		switch f[2] {
 		case "created":
 			e.What = Created
@@ -45,8 +49,10 @@ func story(t *testing.T, text string) (list []Event) {
 			e.To = state(t, f[3])
 			e.Operation = strings.Join(f[4:], " ")
 		}
+
 		list = append(list, e)
 	}
+
 	return list
 }
 
@@ -73,6 +79,7 @@ func TestLearn(t *testing.T) {
 		2000 /vm created
 		2100 /vm configured
 		3175 /vm DEPLOYING DEPLOYED_STARTED one`
+
 	const learned = "vm create 2s 1\nvm configure 100ms 1\nvm boot 1s 1"
 	for _, tt := range []struct{ name, events, want string }{
 		{"nothing", "", ""},
@@ -134,6 +141,7 @@ func TestRewrite(t *testing.T) {
 		{"/my vm", "create", time.Second, time.Second, 1},
 		{"network", "latency", 9 * time.Millisecond, 9 * time.Millisecond, 1},
 	}
+
 	for _, tt := range []struct{ name, before, after, told string }{
 		{"a new one", "", `
 Tomcat    start    1s..2s  # measured, runs: 4
@@ -179,17 +187,21 @@ network   latency  9ms     # measured, runs: 1
 			if err != nil || got != after {
 				t.Errorf("%v, got\n%s\nwant\n%s", err, got, after)
 			}
+
 			if got := "\n" + strings.Join(told, "\n"); got != tt.told {
 				t.Errorf("told%s\nwant%s", got, tt.told)
 			}
+
 			if again, _, err := Rewrite("profile", got, learned); err != nil || again != got {
 				t.Errorf("a second time changes it: %v\n%s", err, again)
 			}
+
 			if _, err := profile.Parse("profile", got); err != nil {
 				t.Error(err)
 			}
 		})
 	}
+
 	if got, _, err := Rewrite("p", "Tomcat start soon\n", learned); err == nil || got != "Tomcat start soon\n" {
 		t.Errorf("a text with a mistake became %q, %v", got, err)
 	}
@@ -238,20 +250,24 @@ func TestLearnFromASimulation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	sample, err := samples.Find("lamp")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	app := load.Dir(sample.FS, load.Options{}, nil).App
 	events := simulated(app, simulator.Run(app, simulator.Options{Seed: 1, Profile: told}).Trace)
 	next, _, err := Rewrite("profile", "", Learn(events))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	found, err := profile.Parse("profile", next)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, tt := range []struct {
 		subject, what string
 		want          time.Duration
@@ -268,6 +284,7 @@ func TestLearnFromASimulation(t *testing.T) {
 			t.Errorf("%s %s: learned %s, was %s\n%s", tt.subject, tt.what, r.Span(), tt.want, next)
 		}
 	}
+
 	was, one := Predict(app, told)
 	is, two := Predict(app, found)
 	if !one || !two || (was-is).Abs() > was/20 {
@@ -281,19 +298,23 @@ func simulated(app *model.Application, tr *trace.Trace) (list []Event) {
 	for path, i := range model.Walk(app.Instances) {
 		of[path] = app.Graph.Component(i.Component)
 	}
+
 	moves := Simulated(tr)
 	for e := range tr.Since(0) {
 		if e.Kind == trace.Machine && strings.HasPrefix(e.Text, "created") {
 			list = append(list, Event{At: time.Time{}.Add(e.At), What: Created, Path: e.Path})
 		}
+
 		if e.Kind == trace.State {
 			list = append(list, moves[0])
 			moves = moves[1:]
 		}
 	}
+
 	for i, e := range list {
 		list[i].Component = of[e.Path].Name
 		list[i].Machine = app.Graph.IsMachine(of[e.Path])
 	}
+
 	return list
 }

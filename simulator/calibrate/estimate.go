@@ -22,10 +22,12 @@ func Estimate(g *model.Graph, measured []Line) (lines []Line) {
 	var defaults *profile.Profile
 	for _, l := range measured {
 		lines = append(lines, l)
+
 		c := g.Component(l.Subject)
 		if c == nil || l.What != lifecycle.Start.String() {
 			continue
 		}
+
 		for _, op := range []lifecycle.Operation{lifecycle.Update, lifecycle.Stop, lifecycle.Undeploy} {
 			known := slices.ContainsFunc(measured, func(m Line) bool {
 				return m.Subject == c.Name &&
@@ -34,13 +36,16 @@ func Estimate(g *model.Graph, measured []Line) (lines []Line) {
 			if known || (op == lifecycle.Update && len(g.Imports(c)) == 0) {
 				continue
 			}
+
 			usual := defaults.Recipe("", nil, op)
 			took := neat(min(l.Min+l.Max, usual.Min+usual.Max) / 2)
 			if g.Policy(c.Name).Service() {
 				took = serviceTimes[op]
 			}
+
 			lines = append(lines, Line{Subject: c.Name, What: op.String(), Min: took, Max: took})
 		}
 	}
+
 	return lines
 }

@@ -11,6 +11,7 @@ import (
 func TestEstimatesFillOnlyTheGaps(t *testing.T) {
 	g := model.NewGraph([]*model.Component{{Name: "DB"}, {Name: "Web", Imports: []model.Import{{Prefix: "DB"}}}}, nil).
 		WithPolicies(map[string]model.Policy{"Web": {Run: "serve"}})
+
 	const s = time.Second
 	lines := Estimate(g, []Line{{"DB", "start", s, s, 1}, {"Web", "start", s, s, 1}, {"Web", "stop", 3 * s, 3 * s, 1}})
 	text, _, _ := Rewrite("profile", "* undeploy 9s\n", lines)

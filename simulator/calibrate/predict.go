@@ -21,17 +21,21 @@ func Started(events []Event) (time.Duration, bool) {
 		if e.What != Moved || e.From == e.To || (first != nil && e.Operation != first.Operation && !open[e.Path]) {
 			continue
 		}
+
 		if first == nil {
 			first = &events[i]
 		}
+
 		open[e.Path] = e.To != lifecycle.DeployedStarted
 		if !open[e.Path] {
 			last = &events[i]
 		}
 	}
+
 	if last == nil || slices.Contains(slices.Collect(maps.Values(open)), true) {
 		return 0, false
 	}
+
 	return last.At.Sub(first.At), true
 }
 
@@ -48,6 +52,7 @@ func Predict(app *model.Application, p *profile.Profile) (time.Duration, bool) {
 		}
 		all = append(all, took)
 	}
+
 	slices.Sort(all)
 	return all[seeds/2], true
 }
@@ -63,5 +68,6 @@ func Simulated(t *trace.Trace) []Event {
 		to, _ := lifecycle.ParseState(e.To)
 		list = append(list, Event{At: time.Time{}.Add(e.At), Path: e.Path, From: from, To: to})
 	}
+
 	return list
 }

@@ -21,7 +21,9 @@ func Rewrite(file, text string, learned []Line) (next string, told []string, err
 	if err != nil {
 		return text, nil, err
 	}
+
 	own, at := apartFrom(text)
+
 	yours, _ := profile.Parse(file, strings.Join(own, "")) // the lines were checked before
 	var block, news strings.Builder
 	table := tabwriter.NewWriter(&block, 0, 0, 2, ' ', 0)
@@ -30,12 +32,16 @@ func Rewrite(file, text string, learned []Line) (next string, told []string, err
 		if l.Runs == 0 && covers(yours, l) {
 			continue
 		}
+
 		rule := profile.Rule{Min: l.Min, Max: l.Max}
+
 		if r, kept := yours.Line(l.Subject, l.What); kept {
 			fmt.Fprintf(list, "= %s\t%s\t%s\tyours, stays; measured: %s\n", l.Subject, l.What, r.Span(), rule.Span())
 			continue
 		}
+
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s, runs: %d\n", quoted(l.Subject), l.What, rule.Span(), mark, l.Runs)
+
 		switch was, there := before.Line(l.Subject, l.What); {
 		case !there:
 			fmt.Fprintf(list, "+ %s\t%s\t%s\t\n", l.Subject, l.What, rule.Span())
@@ -43,21 +49,26 @@ func Rewrite(file, text string, learned []Line) (next string, told []string, err
 			fmt.Fprintf(list, "~ %s\t%s\t%s\twas %s\n", l.Subject, l.What, rule.Span(), was.Span())
 		}
 	}
+
 	// writes to memory cannot fail
 	_ = table.Flush()
 	_ = list.Flush()
+
 	if at == len(own) && at > 0 {
 		if !strings.HasSuffix(own[at-1], "\n") {
 			own[at-1] += "\n"
 		}
+
 		if strings.TrimSpace(own[at-1]) != "" {
 			own = append(own, "\n")
 			at++
 		}
 	}
+
 	for line := range strings.Lines(news.String()) {
 		told = append(told, strings.TrimRight(line, " \n"))
 	}
+
 	return strings.Join(slices.Insert(own, at, block.String()), ""), told, nil
 }
 
@@ -80,9 +91,11 @@ func apartFrom(text string) (own []string, at int) {
 			at = len(own)
 		}
 	}
+
 	if at < 0 {
 		at = len(own)
 	}
+
 	return own, at
 }
 

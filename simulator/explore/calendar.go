@@ -35,6 +35,7 @@ func (s *subject) seasonStories() (list []story) {
 		}
 		return fmt.Sprint(all)
 	}
+
 	seen := []string{distances(0)}
 	for _, begin := range seasons {
 		if d := distances(begin); !slices.Contains(seen, d) {
@@ -42,6 +43,7 @@ func (s *subject) seasonStories() (list []story) {
 			list = append(list, story{begin: begin, long: true, summer: true})
 		}
 	}
+
 	return list
 }
 
@@ -56,12 +58,15 @@ func (s *subject) singleRunStories() (list []story) {
 			slices.ContainsFunc(s.jobs, func(o timedJob) bool { return o.ID == j.ID }) {
 			continue
 		}
+
 		var e effects
 		s.addEffects(&e, j.Command)
 		list = append(list, story{
-			begin: (first - s.start - time.Hour).Truncate(time.Hour), episodes: []episode{pause(3*time.Hour + e.waits)},
-			claim: &claim{kind: Command, expect: scenario.ExpectCommands{}},
+			begin:    (first - s.start - time.Hour).Truncate(time.Hour),
+			episodes: []episode{pause(3*time.Hour + e.waits)},
+			claim:    &claim{kind: Command, expect: scenario.ExpectCommands{}},
 		})
 	}
+
 	return s.wanted(list)
 }

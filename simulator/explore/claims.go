@@ -73,9 +73,11 @@ func (r *run) judgeCommands(wait ...scenario.Step) {
 // judgeEffects looks for a command that has succeeded in vain.
 func (r *run) judgeEffects(wait ...scenario.Step) {
 	r.looked = r.world.Now()
+
 	if !slices.Contains(r.kinds, Effect) {
 		return
 	}
+
 	if d := r.world.Check(scenario.ExpectEffects{}); r.inexcusable(d) {
 		r.convict(Effect, d, append(wait, scenario.ExpectEffects{})...)
 	}
@@ -85,21 +87,27 @@ func (r *run) judgeEffects(wait ...scenario.Step) {
 func (r *run) judgeClaim() {
 	r.judgeCommands()
 	r.judgeEffects()
+
 	c := r.story.claim
 	d := r.world.Check(c.expect)
 	if d.Text == "" || len(r.verdicts) > 0 || !r.fair() || r.world.Runaway() {
 		return
 	}
+
 	if c.text != "" {
 		d = simulator.Defect{
-			Text: i18n.Join(": ", c.text, d.Text), Cure: c.fix, Files: union(slices.Clone(c.files), d.Files...),
+			Text:  i18n.Join(": ", c.text, d.Text),
+			Cure:  c.fix,
+			Files: union(slices.Clone(c.files), d.Files...),
 		}
 	}
+
 	for _, status := range r.world.Automation().Rules {
 		if status.Name == c.rule && status.HoldText != "" && status.Until.IsZero() {
 			d.Text = i18n.Textf("%s (%s)", d.Text, status.HoldText)
 		}
 	}
+
 	r.convict(c.kind, d, c.expect)
 }
 
@@ -110,21 +118,26 @@ func (r *run) judgeConflict() {
 	if !errors.As(r.impossible, &conflict) || conflict.Lines == nil || !r.fair() || r.story.pushed == "" {
 		return
 	}
+
 	if len(r.paths[r.story.pushed]) == 1 && !slices.ContainsFunc(conflict.Lines, func(l rollout.Line) bool {
 		return rollout.Is(r.app.Graph, r.story.pushed, l.Subject.Type)
 	}) {
 		return
 	}
+
 	d := simulator.Defect{
 		Text: i18n.Textf("%s cannot be released: %s: %s", r.story.pushed, conflict,
 			i18n.Join("; ", conflict.Reasons...)),
-		Cure: "loosen one of these lines, or declare more instances", Files: r.rolloutFiles(),
+		Cure:  "loosen one of these lines, or declare more instances",
+		Files: r.rolloutFiles(),
 	}
+
 	for _, fix := range slices.Backward(conflict.Fixes) {
 		if !fix.AtOnce && !fix.Back {
 			d.Cure = fix.Text
 		}
 	}
+
 	r.impossible = nil
 	r.convict(Release, d, scenario.ExpectRollout{})
 }
@@ -136,6 +149,7 @@ func (r *run) judgeRollout() {
 		state != manager.RolloutStalled) {
 		return
 	}
+
 	r.convict(Release, simulator.Defect{
 		Text: i18n.Textf("a sound release of %s is not completed: %s", r.story.pushed, r.world.Rollout().Headline()),
 		Cure: "let gates watch events that started instances check, " +
@@ -168,10 +182,12 @@ func (r *run) suspects(kind Kind) []string {
 	if kind == Invariant || (kind == Data && r.world.Rollout().ID > 0) {
 		files = union(files, r.rolloutFiles()...)
 	}
+
 	for _, rule := range r.rules {
 		if kind == Recovery && rule.starts {
 			files = union(files, r.filesOf(rule)...)
 		}
 	}
+
 	return files
 }

@@ -143,6 +143,7 @@ func TestSlips(t *testing.T) {
 	for _, c := range seed.Sample(slips, 4) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+
 			wrong := appOf(site, c.sound, files{c.file: strings.Replace(c.sound[c.file], c.old, c.new, 1)})
 			r := Search(wrong, Options{Simulation: rare, Kinds: []Kind{c.kind}})
 			f := r.Finding(c.kind)
@@ -150,6 +151,7 @@ func TestSlips(t *testing.T) {
 				!slices.Contains(f.Sources, c.file) {
 				t.Fatal(Result{Report: r}.Text(English))
 			}
+
 			story, err := scenario.Parse("", f.Story.String())
 			if mended := simulator.New(appOf(site, c.sound), rare).Tell(story); err != nil || !mended.OK() {
 				t.Errorf("without the mistake: %v %q\n%s", err, mended.Problems(), f.Story)

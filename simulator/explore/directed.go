@@ -20,6 +20,7 @@ func (s *subject) directed() (list []story) {
 		s.outageStories(), s.repairStories(), s.pushStories(), s.replayStories(),
 		s.scalingStories(), s.triggerStories(), s.gateStories(), s.seasonStories(), s.singleRunStories(),
 	}
+
 	for k := 0; slices.ContainsFunc(families, func(f []story) bool { return k < len(f) }); k++ {
 		for _, f := range families {
 			if k < len(f) {
@@ -27,8 +28,10 @@ func (s *subject) directed() (list []story) {
 			}
 		}
 	}
+
 	list = slices.Concat(list, s.disturbedStories(), s.sweepStories())
 	slices.SortStableFunc(list, func(a, b story) int { return cmp.Compare(s.busyWeeks(a), s.busyWeeks(b)) })
+
 	seen := map[string]bool{}
 	return slices.DeleteFunc(list, func(st story) (twice bool) {
 		key := fmt.Sprint(st.steps(), st.long, st.regrown, st.begin, st.claim)
@@ -87,6 +90,7 @@ func (s *subject) levelStories() (list []story) {
 			all = append(all, s.even(q, value))
 		}
 	}
+
 	for _, q := range s.quantities {
 		for _, c := range q.switches {
 			if l := q.raising(c); writable(l) {
@@ -94,12 +98,15 @@ func (s *subject) levelStories() (list []story) {
 			}
 		}
 	}
+
 	for _, l := range all {
 		list = append(list, loadStory(l))
 	}
+
 	for _, q := range s.scaling() {
 		all = append(all, s.busy(q))
 	}
+
 	for k, a := range all {
 		for _, b := range all[k+1:] {
 			if a.Of != b.Of || a.Name != b.Name {
@@ -107,6 +114,7 @@ func (s *subject) levelStories() (list []story) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -123,6 +131,7 @@ func (s *subject) unevenStories() (list []story) {
 			if s.even(q, 0).Of == path {
 				continue
 			}
+
 			heavy := round(q.high()*float64(len(s.paths[q.component])), 6) // it lifts the mean too
 			list = append(list,
 				loadStory(q.load(q.low()), q.loadAt(path, q.high())),
@@ -130,6 +139,7 @@ func (s *subject) unevenStories() (list []story) {
 				loadStory(q.load(0), q.loadAt(path, q.high())), loadStory(q.load(0), q.loadAt(path, heavy)))
 		}
 	}
+
 	return list
 }
 
@@ -145,6 +155,7 @@ func (s *subject) waveStories() (list []story) {
 		}
 		list = append(list, again, storyOf(high, rest, low), storyOf(high, rest, s.blindness(q, time.Hour)))
 	}
+
 	return list
 }
 
@@ -156,6 +167,7 @@ func (s *subject) jobStories() []story {
 			list = append(list, story{episodes: []episode{episodeOf(l)}, long: s.cycle > 0})
 		}
 	}
+
 	for _, j := range s.jobs {
 		for _, component := range s.software {
 			path := s.paths[component][0]
@@ -167,6 +179,7 @@ func (s *subject) jobStories() []story {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -206,10 +219,12 @@ func (s *subject) repairStories() (list []story) {
 	for _, e := range s.illnesses() {
 		list = append(list, storyOf(e))
 	}
+
 	for _, component := range s.software {
 		path := s.paths[component][0]
 		list = append(list, storyOf(s.failedStart(path, always)), storyOf(s.failedStart(path, s.tries(path))))
 	}
+
 	return list
 }
 
@@ -232,13 +247,16 @@ func (s *subject) disturbedStories() (list []story) {
 			list = append(list, storyOf(episodeOf(l), pause(time.Minute), push(q.sharer)))
 		}
 	}
+
 	for _, j := range s.jobs {
 		for _, machine := range s.machines() {
 			list = append(list, storyOf(s.death(machine), s.until(j, 0, 0)))
 		}
+
 		for _, component := range s.software {
 			list = append(list, storyOf(s.until(j, 0, time.Second), push(component)))
 		}
 	}
+
 	return list
 }

@@ -116,8 +116,10 @@ func Search(app *model.Application, o Options) Report {
 	if o.Kinds == nil {
 		o.Kinds = Kinds
 	}
+
 	s := &search{subject: survey(app, o), options: o}
 	s.report = Report{Seed: o.Simulation.Seed, Stateful: s.stateful, Unchecked: s.unchecked()}
+
 	directed := s.directed()
 	s.playAll(directed, &s.report.Directed)
 	if s.begun == len(directed) && s.report.Findings == nil { // a finding may be why a rule has not run
@@ -127,11 +129,14 @@ func Search(app *model.Application, o Options) Report {
 			s.playAll(silent, &s.report.Directed)
 		}
 	}
+
 	s.decided.Store(true)
+
 	if left := len(directed) - s.begun; left > 0 {
 		s.report.Unplayed = left
 		s.notTried(i18n.Textf("%d of the %d directed stories: the search ended before", left, len(directed)))
 	}
+
 	automated := len(s.rules)+len(s.jobs) > 0
 	limited := o.Stories > 0 || o.Enough != nil
 	for automated && limited && s.report.Findings == nil && !s.over() {
@@ -141,15 +146,19 @@ func Search(app *model.Application, o Options) Report {
 		}
 		s.playAll(stories, &s.report.Random)
 	}
+
 	if s.report.Random == 0 {
 		s.notTried("random stories")
 	}
+
 	s.report.NotTried = append(s.report.NotTried, s.omissions()...)
+
 	for _, r := range s.rules {
 		if !slices.Contains(s.ran, r.Name.Text) {
 			s.report.Never = append(s.report.Never, r.Name.Text)
 		}
 	}
+
 	return s.report
 }
 
@@ -169,27 +178,34 @@ func (s *search) playAll(stories []story, count *int) {
 		if out.abandoned {
 			return
 		}
+
 		s.begun++
+
 		if out.impossible == nil {
 			*count++
 		} else if len(st.episodes) == 1 {
 			s.notTried(i18n.FromError(out.impossible))
 		}
+
 		if out.visit != nil && out.impossible == nil {
 			s.report.Pushes = append(s.report.Pushes, Push{st.pushed, *out.visit})
 		}
 		if out.unlucky {
 			s.notTried("recovery in the stories in which the profile let something fail")
 		}
+
 		s.ran = union(s.ran, out.ran...)
+
 		if !st.faulty() && count == &s.report.Directed {
 			s.report.Failed = union(s.report.Failed, out.failures...)
 		}
+
 		for _, kind := range s.options.Kinds {
 			if _, harms := out.verdicts[kind]; harms && s.report.Finding(kind) == nil {
 				s.add(kind, st)
 			}
 		}
+
 		if s.over() {
 			return
 		}
@@ -199,14 +215,17 @@ func (s *search) playAll(stories []story, count *int) {
 func (s *search) add(kind Kind, st story) {
 	one := *s.subject
 	one.kinds = []Kind{kind}
+
 	small := one.shrink(kind, st)
 	f := one.confirm(kind, small)
 	if f == nil {
 		return
 	}
+
 	if kind == Flapping {
 		f.Remedies = s.remedies(small, f.Unrest)
 	}
+
 	s.report.Findings = append(s.report.Findings, f)
 	s.decided.Store(true)
 }

@@ -148,14 +148,17 @@ var mistakes = []struct {
 // replay plays the story of a finding from its text.
 func replay(t *testing.T, f *Finding, app *model.Application) *simulator.Report {
 	t.Helper()
+
 	story, err := scenario.Parse("", f.Story.String())
 	if err != nil || len(story.Acts) > 10 {
 		t.Fatalf("%v in\n%s", err, f.Story)
 	}
+
 	o := simulator.Options{Scenario: story}
 	if f.Trace.At(f.Trace.Len()-1).At > day { // the search has played it with all heartbeats
 		o.Heartbeat = time.Minute
 	}
+
 	return simulator.Run(app, o)
 }
 
@@ -174,17 +177,21 @@ func TestMistakes(t *testing.T) {
 // expectFinding returns a finding whose story fails in one application, and passes in another.
 func expectFinding(t *testing.T, o Options, wrong, sound *model.Application) *Finding {
 	t.Helper()
+
 	r := Search(wrong, o)
 	if len(r.Findings) == 0 {
 		t.Fatal(Result{Report: r}.Text(English))
 	}
+
 	f := r.Findings[0]
 	if replay(t, f, wrong).OK() {
 		t.Errorf("it passes:\n%s", f.Story)
 	}
+
 	if mended := replay(t, f, sound); !mended.OK() {
 		t.Errorf("without the mistake: %q\n%s", mended.Problems(), f.Story)
 	}
+
 	return f
 }
 
@@ -224,9 +231,11 @@ func TestWhatWasNotTried(t *testing.T) {
 
 func TestSameResultOnAnyNumberOfCores(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+
 	app := appOf(site, elastic, healing)
 	one := Result{Report: expectNothing(t, app, 75)}
 	runtime.GOMAXPROCS(4)
+
 	four := Result{Report: Search(app, Options{Stories: 75})}
 	if one.Text(English) != four.Text(English) || one.Random == 0 {
 		t.Errorf("%s\n%s", one.Text(English), four.Text(English))
@@ -244,6 +253,7 @@ func TestRandomStoryShrinks(t *testing.T) {
 			return
 		}
 	}
+
 	t.Error("no random story loses data")
 }
 
@@ -252,6 +262,7 @@ func TestNextRunOfJobEndsOutage(t *testing.T) {
 		ownJob:     jobText("own", "0 1 * * *"),
 		ownCommand: "stop all /s1\nwait until /s1/server is deployed and stopped for at most 2m\ndeploy and start all /s1",
 	}), Options{})
+
 	out := s.play(storyOf(s.until(s.jobs[0], 0, time.Second), outage(fault.StopBroker{}, 6*time.Minute)), nil)
 	if len(out.verdicts) > 0 || len(out.failures) == 0 {
 		t.Error(out.verdicts, out.failures)
@@ -278,11 +289,13 @@ func TestScenarioWithHeldRepair(t *testing.T) {
 		serverProbes: fmt.Sprintf(hanging, ""),
 		healRule:     ruleText("heal", "", "hangs", "@repair"),
 	})
+
 	story, err := scenario.Parse("", "accept rules\ndeploy all\nsettle\nload /s1/server status 500 until restarted\n"+
 		"load /s2/server status 500 until restarted\nexpect recovered 30m\n")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	played := ScenarioOf("own.story", simulator.Run(app, simulator.Options{Scenario: story}))
 	text := Result{Report: Report{Directed: 1}, Scenarios: []Scenario{played}}.Text(English)
 	for _, want := range []string{
@@ -303,6 +316,7 @@ func TestJUnitKeepsText(t *testing.T) {
 	if err := xml.Unmarshal([]byte(r.JUnit()), &read); err != nil {
 		t.Fatal(err)
 	}
+
 	if s := read.Suite; s.Tests != len(s.Cases) || s.Failures != 1 || s.Cases[0].Failure.Text != name+"\uFFFD" {
 		t.Error(r.JUnit())
 	}
@@ -319,6 +333,7 @@ func TestSlowStoriesComeLast(t *testing.T) {
 			t.Fatalf("%v comes after %d slow stories", st.steps(), slow)
 		}
 	}
+
 	if slow == 0 {
 		t.Error("no story waits for the job")
 	}
@@ -330,6 +345,7 @@ func TestOvertimeCompletesTheDirectedStories(t *testing.T) {
 	if r := Search(appOf(site, healing), o); r.Directed == 0 || r.Unplayed > 0 || r.Random > 0 {
 		t.Errorf("without a mistake: %+v", r)
 	}
+
 	if r := Search(appOf(site, healing, files{instancesFile: instances(2, "")}), o); len(r.Findings) != 1 ||
 		r.Unplayed == 0 {
 		t.Errorf("it must end at the first finding: %+v", r)
@@ -344,5 +360,6 @@ func BenchmarkStories(b *testing.B) {
 		r := Search(app, Options{Stories: 300})
 		played += r.Directed + r.Random
 	}
+
 	b.ReportMetric(float64(played)/b.Elapsed().Seconds(), "stories/s")
 }

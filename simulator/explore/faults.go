@@ -40,12 +40,14 @@ func (s *subject) covers(r reaction, path string) bool {
 	if !r.starts && !r.adds {
 		return false
 	}
+
 	for _, i := range model.Walk([]*model.Instance{s.instance(path)}) {
 		if !s.isMachine(i) &&
 			slices.ContainsFunc(r.named, func(named string) bool { return s.beside(named, i.Component) }) {
 			return true
 		}
 	}
+
 	return r.follows && (!r.adds || len(r.named) == 0)
 }
 
@@ -86,6 +88,7 @@ func (s *subject) lostDisks(machine string) []episode {
 			return nil
 		}
 	}
+
 	return []episode{
 		episodeOf(scenario.Break{Fault: fault.Wipe{Machine: machine}}),
 		episodeOf(scenario.Break{Fault: fault.Evict{Machine: machine}}),
@@ -123,6 +126,7 @@ func (s *subject) illnesses() (list []episode) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -131,10 +135,12 @@ func (s *subject) heals(r reaction) bool {
 	if r.restarts() {
 		return true
 	}
+
 	c, ok := s.causeOf(r)
 	if !ok || !r.follows || r.adds || r.removes {
 		return false
 	}
+
 	_, health := c.triggers[0].healthy()
 	return health && !slices.ContainsFunc(s.rules, func(o reaction) bool {
 		return o.Name != r.Name && o.starts && o.awaits(c.triggers[0].check)
@@ -148,20 +154,24 @@ func (s *subject) illness(r reaction, path string) (e episode) {
 		if k < 0 || q.component != s.instance(path).Component {
 			continue
 		}
+
 		l := q.raising(q.checks[k])
 		l.Of = path
 		l.Curable = true
+
 		if writable(l) {
 			e.steps = append(e.steps, l)
 			events[q.checks[k].Event] = true
 		}
 	}
+
 	raised := 0
 	for _, event := range r.Events {
 		if events[event.Text] {
 			raised++
 		}
 	}
+
 	e.hopeless = (r.restarts() && !s.covers(r, path)) || raised == 0 || (!r.Any && raised < len(r.Events))
 	return e
 }

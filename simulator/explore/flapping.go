@@ -16,6 +16,7 @@ func describe(u simulator.Unrest) i18n.Text {
 	if len(u.By) == 1 {
 		who = i18n.Textf("%s undoes its own work", names)
 	}
+
 	period := i18n.Text("an hour")
 	added := hourly(u, u.Added)
 	removed := hourly(u, u.Removed)
@@ -24,6 +25,7 @@ func describe(u simulator.Unrest) i18n.Text {
 		added = u.Added
 		removed = u.Removed
 	}
+
 	text := i18n.Textf("%s: in %s, %d instances are added and %d removed", who, period, added, removed)
 	switch {
 	case u.Braked:
@@ -34,6 +36,7 @@ func describe(u simulator.Unrest) i18n.Text {
 		return i18n.Textf("The repairs of %s never end: in an hour, instances are started %d times", names,
 			hourly(u, u.Restarted))
 	}
+
 	return ""
 }
 
@@ -47,11 +50,13 @@ func (f *Finding) remedyText(report Language) (text string) {
 		return report.line("No other sleep period or threshold ends it. " +
 			"Let only one rule or schedule decide about these instances.")
 	}
+
 	var format i18n.Text = "This ends it: %s in %s"
 	for _, m := range f.Remedies {
 		text += report.line(format, m.Text, m.File)
 		format = "This also ends it: %s in %s"
 	}
+
 	return text
 }
 
@@ -62,13 +67,16 @@ func (r Report) FlappingText(report Language, dir string) string {
 		return report.line("In %d simulations, the rules of %s always came to rest.",
 			r.Directed, dir) + r.remarks(report)
 	}
+
 	text := report.line("%s, although nothing changes after", f.Text)
 	for _, step := range f.Steps {
 		text += "  " + step.String() + "\n"
 	}
+
 	if len(f.Steps) == 0 {
 		text += "  deploy all\n"
 	}
+
 	return text + f.remedyText(report) + r.remarks(report)
 }
 
@@ -94,10 +102,12 @@ type (
 // FlappingJSON returns the JSON form of FlappingText.
 func (r Report) FlappingJSON() FlappingJSON {
 	out := FlappingJSON{Simulations: r.Directed, Never: nonNil(r.Never), Failed: nonNil(r.Failed), NotTried: r.NotTried}
+
 	f := r.Finding(Flapping)
 	if f == nil {
 		return out
 	}
+
 	u := f.Unrest
 	out.Found = &flapJSON{Rules: u.By, Steps: []string{}, Remedies: nonNil(f.Remedies)}
 	if u.Turns >= simulator.Lasting {
@@ -106,8 +116,10 @@ func (r Report) FlappingJSON() FlappingJSON {
 	} else {
 		out.Found.Restarted = hourly(u, u.Restarted)
 	}
+
 	for _, step := range f.Steps {
 		out.Found.Steps = append(out.Found.Steps, step.String())
 	}
+
 	return out
 }

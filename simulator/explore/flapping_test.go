@@ -19,6 +19,7 @@ import (
 // lamp returns the sample with other scripts: pairs of an old and a new text.
 func lamp(t *testing.T, changes ...string) *model.Application {
 	t.Helper()
+
 	app := load.Dir(samplestest.TwoRuleLamp(t), load.Options{}, nil).App
 	replace := strings.NewReplacer(changes...)
 	found := 0
@@ -28,9 +29,11 @@ func lamp(t *testing.T, changes ...string) *model.Application {
 			found++
 		}
 	}
+
 	if found != len(changes)/2 {
 		t.Fatalf("%d files changed", found)
 	}
+
 	return app
 }
 
@@ -59,21 +62,26 @@ func TestCloseThresholds(t *testing.T) {
 	if r.Finding(Flapping) == nil {
 		t.Fatalf("nothing found in %d runs", r.Directed)
 	}
+
 	if got := strings.Join(r.Finding(Flapping).Unrest.By, " "); got != "add-app remove-app" ||
 		len(r.Finding(Flapping).Steps) != 1 {
 		t.Errorf("%v", r.Finding(Flapping))
 	}
+
 	var remedies []string
 	for _, m := range r.Finding(Flapping).Remedies {
 		remedies = append(remedies, m.File+": "+m.Text.String())
 	}
+
 	if got := strings.Join(remedies, "; "); got != "probes/HAProxy.measures: sessions < 120 for idle" {
 		t.Errorf("remedies: %s", got)
 	}
+
 	story := r.Finding(Flapping).Story
 	if again := simulator.Run(app, simulator.Options{Scenario: story}); again.OK() {
 		t.Error("the scenario does not show it")
 	}
+
 	if mended := simulator.Run(lamp(t, "few = 20", "few = 120"), simulator.Options{Scenario: story}); !mended.OK() {
 		t.Errorf("with the remedy: %v", mended.Failed)
 	}
@@ -92,6 +100,7 @@ func withRule(t *testing.T, when, then string) *model.Application {
 			Text: "stop all $(EVENT_INSTANCE)\ndeploy and start all $(EVENT_INSTANCE)\n",
 		},
 	)
+
 	return app
 }
 
@@ -108,6 +117,7 @@ func TestCrashUnderLoad(t *testing.T) {
 // The search has a push under load, as a scenario that can be saved.
 func TestPushUnderLoad(t *testing.T) {
 	app := lamp(t)
+
 	s := survey(app, Options{})
 	all := s.directed()
 	i := slices.IndexFunc(all, func(st story) bool {
@@ -116,14 +126,17 @@ func TestPushUnderLoad(t *testing.T) {
 	if i < 0 {
 		t.Fatalf("no push in %v", all)
 	}
+
 	text := ""
 	for _, step := range slices.Concat(s.opening, all[i].steps()) {
 		text += step.String() + "\n"
 	}
+
 	story, err := scenario.Parse("", text+"settle\nexpect start /app3/tomcat/guestbook 1\nexpect /app4 gone\n")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if r := simulator.Run(app, simulator.Options{Scenario: story, Heartbeat: time.Minute}); !r.OK() {
 		t.Error(r.Failed, r.Broken, r.Unmet)
 	}
@@ -137,10 +150,12 @@ func TestLoopOfRepairs(t *testing.T) {
 		fmt.Sprint(c.Unrest.By, c.Remedies) != "[own] [{rules.autonomic/own.drl @repair as its only command}]" {
 		t.Fatalf("found %#v", c)
 	}
+
 	o := simulator.Options{Scenario: c.Story, Heartbeat: time.Minute}
 	if again := simulator.Run(app, o); len(again.Failed) == 0 {
 		t.Error("the scenario does not show it")
 	}
+
 	if mended := simulator.Run(withRule(t, "@start-failed", "@repair"), o); len(mended.Failed) > 0 {
 		t.Errorf("with the remedy: %v", mended.Failed)
 	}
@@ -150,14 +165,17 @@ func TestLoopOfRepairs(t *testing.T) {
 func TestShortSleepPeriods(t *testing.T) {
 	app := lamp(t, "few = 20", "few = 130", "is 120s", "is 10s", "is 180s", "is 10s")
 	s := survey(app, Options{})
+
 	st := storyOf(episodeOf(
 		scenario.Break{Fault: fault.Delay{Machine: "/front", By: 30 * time.Second}}, // its events are late
 		scenario.Load{Of: "/front/haproxy", Name: "sessions", Value: 500, Shared: "Tomcat"},
 	))
+
 	f := s.confirm(Flapping, st)
 	if f == nil {
 		t.Fatal("the rules come to rest")
 	}
+
 	want := Remedy{"rules.autonomic/add-app.drl", i18n.Raw("sleep period is 60s")}
 	if got := s.remedies(st, f.Unrest); !slices.Contains(got, want) {
 		t.Errorf("remedies: %v", got)

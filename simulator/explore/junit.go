@@ -39,9 +39,13 @@ type (
 // JUnit returns the result as XML, with a test case for each scenario and for each kind of harm.
 func (r Result) JUnit() string {
 	suite := junitSuite{
-		Name: r.Application, Tests: len(r.Scenarios) + len(Kinds), Failures: r.failedScenarios() + len(r.Findings),
-		Time: fmt.Sprintf("%.3f", r.Seconds), Out: r.remarks(English),
+		Name:     r.Application,
+		Tests:    len(r.Scenarios) + len(Kinds),
+		Failures: r.failedScenarios() + len(r.Findings),
+		Time:     fmt.Sprintf("%.3f", r.Seconds),
+		Out:      r.remarks(English),
 	}
+
 	for _, s := range r.Scenarios {
 		c := junitCase{Class: r.Application + ".scenarios", Name: s.File}
 		if len(s.Failures) > 0 {
@@ -49,6 +53,7 @@ func (r Result) JUnit() string {
 		}
 		suite.Cases = append(suite.Cases, c)
 	}
+
 	for _, kind := range Kinds {
 		c := junitCase{Class: r.Application + ".search", Name: string(kind)}
 		if f := r.Finding(kind); f != nil {
@@ -58,6 +63,7 @@ func (r Result) JUnit() string {
 		}
 		suite.Cases = append(suite.Cases, c)
 	}
+
 	text, _ := xml.MarshalIndent(junitReport{Suite: suite}, "", "  ") // it has only texts and numbers
 	return xml.Header + string(text) + "\n"
 }

@@ -41,11 +41,14 @@ func (s *subject) readQuantities() {
 				k = len(s.quantities)
 				s.quantities = append(s.quantities, &quantity{component: c.Name, name: check.Quantity()})
 			}
+
 			s.quantities[k].checks = append(s.quantities[k].checks, check)
 			s.pace = max(s.pace, check.For, 3*check.Every)
 		}
 	}
+
 	s.pace = min(s.pace, week)
+
 	for _, q := range s.quantities {
 		for _, r := range s.rules {
 			if !r.restarts() {
@@ -75,15 +78,18 @@ func (q *quantity) addThresholds(r reaction) {
 			q.lows = union(q.lows, threshold)
 		}
 	}
+
 	if r.Scale != nil && r.Scale.Quantity.Text == q.name {
 		add(">", r.Scale.Target)
 		add("<", r.Scale.Target)
 	}
+
 	for _, e := range r.Events {
 		if c, ok := rule.ConditionOf(e.Text); ok && c.Quantity == q.name {
 			add(c.Operator, c.Threshold)
 		}
 	}
+
 	for _, c := range q.checks {
 		switch threshold, numeric := c.Threshold(); {
 		case !r.awaits(c):
@@ -193,6 +199,7 @@ func (q *quantity) raising(c probe.Check) scenario.Load {
 			return q.load(v)
 		}
 	}
+
 	l := q.load(0)
 	l.Text = c.Comparison.Value
 	return l
@@ -208,15 +215,18 @@ func (s *subject) sharerOf(q *quantity, enough func() bool) string {
 			scaled = s.play(storyOf(wave), enough).scaled
 		}
 	}
+
 	if slices.Contains(scaled, q.component) {
 		return q.component
 	}
+
 	for _, component := range scaled {
 		uses := func(i model.Import) bool { return rollout.Is(s.app.Graph, component, i.Prefix) }
 		if slices.ContainsFunc(s.app.Graph.Component(q.component).Imports, uses) {
 			return component
 		}
 	}
+
 	return append(scaled, "")[0]
 }
 
@@ -231,15 +241,18 @@ func (s *subject) all(group []*quantity, level func(*quantity) float64) (e episo
 // sizes returns the number of the instances that share a quantity in the files, and the greatest one that is tried.
 func (s *subject) sizes(q *quantity) (declared, maximum int) {
 	declared = max(1, len(s.paths[q.sharer]))
+
 	for _, r := range s.rules {
 		maximum = max(maximum, r.Most.Count)
 		if r.Scale != nil {
 			maximum = max(maximum, r.Scale.Max)
 		}
 	}
+
 	if maximum == 0 {
 		maximum = declared + headroom
 	}
+
 	return declared, min(max(maximum, declared), declared+furthest)
 }
 
@@ -249,11 +262,13 @@ func (s *subject) counts(q *quantity) (list []float64) {
 	for n := declared; n <= maximum; n++ {
 		list = append(list, float64(n))
 	}
+
 	for n := declared - 1; n > 0; n-- {
 		if n >= declared-furthest || n <= headroom {
 			list = append(list, float64(n))
 		}
 	}
+
 	return list
 }
 
@@ -266,6 +281,7 @@ func (s *subject) bands(q *quantity) (totals []float64) {
 					if high*n <= low*(n+more) {
 						totals = union(totals, between(high*n, low*(n+more)))
 					}
+
 					if high*n < low*(n+more) {
 						break
 					}
@@ -273,6 +289,7 @@ func (s *subject) bands(q *quantity) (totals []float64) {
 			}
 		}
 	}
+
 	return totals
 }
 
@@ -284,10 +301,12 @@ func (q *quantity) levels(counts ...float64) []float64 {
 			edges = union(edges, t*n)
 		}
 	}
+
 	slices.Sort(edges)
 	list := []float64{above(edges[len(edges)-1]), below(edges[0])}
 	for k := 1; k < len(edges); k++ {
 		list = append(list, between(edges[k-1], edges[k]))
 	}
+
 	return list
 }

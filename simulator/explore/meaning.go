@@ -52,6 +52,7 @@ func (q *quantity) strain() side {
 	case loadName.MatchString(name) && !supplyName.MatchString(name):
 		return highSide
 	}
+
 	for _, c := range q.checks {
 		if busyEvent.MatchString(c.Event) {
 			return sideOf(c.Operator)
@@ -59,6 +60,7 @@ func (q *quantity) strain() side {
 			return -sideOf(c.Operator)
 		}
 	}
+
 	return noSide
 }
 
@@ -100,6 +102,7 @@ func (q *quantity) healthy() (value float64, known bool) {
 	case "tcp refuses", "process dead":
 		return 0, true
 	}
+
 	return 0, errorName.MatchString(q.name) && !reserveName.MatchString(q.name)
 }
 
@@ -117,6 +120,7 @@ func (t trigger) holds(l scenario.Load) bool {
 	if l.Text != "" {
 		m = probe.Text("", l.Text)
 	}
+
 	watch.Step(simulator.Epoch, m)
 	return !watch.Since.IsZero()
 }
@@ -132,12 +136,14 @@ func (s *subject) triggers(event string) (list []trigger) {
 			c.Comparison = measure.Comparison{Operator: condition.Operator, Value: number(condition.Threshold)}
 			list = append(list, trigger{q, probe.New(c, 0)})
 		}
+
 		for _, c := range q.checks {
 			if !c.Gauge && (c.Event == event || c.Event == condition.Event) {
 				list = append(list, trigger{q, c})
 			}
 		}
 	}
+
 	return list
 }
 
@@ -157,15 +163,18 @@ func (s *subject) causeOf(r reaction) (c cause, ok bool) {
 		if len(list) == 0 {
 			return c, false
 		}
+
 		for _, t := range list { // of several checks for one event, any is enough
 			if t == list[slices.IndexFunc(list, func(o trigger) bool { return o.quantity == t.quantity })] {
 				c.triggers = append(c.triggers, t)
 			}
 		}
+
 		if r.Any {
 			break
 		}
 	}
+
 	for _, t := range c.triggers {
 		other := func(o trigger) bool { return o.quantity != t.quantity }
 		l, found := fulfilling(slices.DeleteFunc(slices.Clone(c.triggers), other))
@@ -175,6 +184,7 @@ func (s *subject) causeOf(r reaction) (c cause, ok bool) {
 		c.loads = union(c.loads, l)
 		c.contradictory = c.contradictory || !found
 	}
+
 	return c, len(c.loads) > 0
 }
 
@@ -187,6 +197,7 @@ func fulfilling(all []trigger) (l scenario.Load, found bool) {
 			candidates = append(candidates, q.load(value))
 		}
 	}
+
 	for _, t := range slices.Backward(all) {
 		threshold, _ := t.check.Threshold()
 		l = q.raising(t.check)
@@ -195,14 +206,18 @@ func fulfilling(all []trigger) (l scenario.Load, found bool) {
 		}
 		candidates = append(candidates, q.load(threshold+float64(t.side())*threshold/100), l)
 	}
+
 	for _, l = range candidates {
 		if q.percentage() {
 			l.Value = min(l.Value, 100)
 		}
+
 		l.Value = round(l.Value, 6)
+
 		if !slices.ContainsFunc(all, func(t trigger) bool { return !t.holds(l) }) {
 			return l, true
 		}
 	}
+
 	return l, false
 }

@@ -20,10 +20,12 @@ type planted struct {
 
 func readArchive(t *testing.T, file string) (header string, own, mended files) {
 	t.Helper()
+
 	a, err := txtar.ParseFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	own = files{}
 	mended = files{}
 	for _, f := range a.Files {
@@ -33,6 +35,7 @@ func readArchive(t *testing.T, file string) (header string, own, mended files) {
 			own[name] = string(f.Data)
 		}
 	}
+
 	return string(a.Comment), own, mended
 }
 
@@ -42,6 +45,7 @@ func readPlanted(t *testing.T, file string) planted {
 		return regexp.MustCompile(`(?m)^` + key + `: *(\S+)`).FindStringSubmatch(header)[1]
 	}
 	_, base, _ := readArchive(t, "testdata/planted/base/"+value("base")+".txtar")
+
 	return planted{Kind(value("kind")), appOf(base, own), appOf(base, own, mended)}
 }
 
@@ -51,6 +55,7 @@ func TestPlanted(t *testing.T) {
 	if len(all) < 20 {
 		t.Fatalf("%d applications", len(all))
 	}
+
 	for _, file := range seed.Sample(all, 10) {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			t.Parallel()

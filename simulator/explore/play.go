@@ -55,6 +55,7 @@ func (st story) steps() (list []scenario.Step) {
 		}
 		list = append(list, step)
 	}
+
 	return list
 }
 
@@ -102,6 +103,7 @@ func (st story) heartbeat() time.Duration {
 	case st.hasOutage():
 		return 0
 	}
+
 	return 30 * time.Second
 }
 
@@ -131,9 +133,11 @@ func (s *subject) adaptation() time.Duration { return max(time.Hour, 3*s.pace) }
 func (s *subject) periods(st story) (adapt, observe time.Duration) {
 	adapt = s.adaptation()
 	observe = max(2*time.Hour, 5*s.pace)
+
 	if st.long {
 		return max(adapt, s.cycle), max(observe, s.cycle, simulator.Lasting*day)
 	}
+
 	return adapt, observe
 }
 
@@ -154,24 +158,29 @@ type run struct {
 func (s *subject) play(st story, enough func() bool) outcome {
 	o := s.simulation
 	o.Heartbeat = st.heartbeat()
+
 	r := &run{subject: s, story: st, world: simulator.New(s.app, o), enough: enough}
 	r.verdicts = map[Kind]verdict{}
 	for _, step := range append(st.steps(), scenario.ExpectInvariants{}) {
 		r.world.Prepare(step)
 	}
+
 	r.apply(st.lead())
 	r.apply(s.opening[:len(s.opening)-1])
 	r.pass(s.start)
+
 	guest := &visitor.Visitor{}
 	if st.pushed != "" && st.claim == nil {
 		guest = r.world.Visit()
 		all := services.Of(s.app)
 		guest.Follow(all, visitor.Unconnected(s.app.Graph, all, nil, func(string) bool { return false }))
 	}
+
 	for _, e := range st.episodes {
 		r.shrunk = r.world.Working(st.regrown)
 		r.apply(e.steps)
 	}
+
 	switch {
 	case r.impossible != nil:
 		r.judgeConflict()
@@ -181,13 +190,16 @@ func (s *subject) play(st story, enough func() bool) outcome {
 		r.judge()
 		r.visit = guest.Result()
 	}
+
 	r.summarize()
+
 	if _, harms := r.verdicts[Recovery]; harms && len(s.jobs) > 0 && !st.long && st.hasOutage() {
 		st.long = true // no job can be safe from an outage in its middle, so its next run gets a chance
 		if _, stays := s.play(st, enough).verdicts[Recovery]; !stays {
 			delete(r.verdicts, Recovery)
 		}
 	}
+
 	return r.outcome
 }
 
@@ -214,10 +226,13 @@ func (r *run) over() bool {
 	if r.ended > 0 {
 		wait := scenario.Run{For: r.world.Now() - r.ended + 5*time.Minute}
 		r.judgeCommands(wait)
+
 		if r.world.Now()-max(r.looked, r.ended) >= effectsEvery {
 			r.judgeEffects(wait)
 		}
+
 		r.blame(Invariant, r.world.BrokenInvariantWords(), wait, scenario.ExpectInvariants{})
+
 		for _, component := range r.stateful {
 			check := scenario.ExpectData{Component: component}
 			if r.guessed { // so that the story passes once the component keeps nothing
@@ -226,6 +241,7 @@ func (r *run) over() bool {
 			r.blame(Data, r.world.LostDataWords(component), wait, check)
 		}
 	}
+
 	r.abandoned = r.abandoned || (r.enough != nil && r.enough())
 	return r.abandoned || r.impossible != nil || r.world.Runaway() || r.still() || r.decided()
 }
@@ -254,28 +270,35 @@ func (r *run) judge() {
 	adapt, observe := r.periods(r.story)
 	r.ended = w.Now()
 	r.pass(adapt)
+
 	wait := scenario.Run{For: adapt}
 	from := w.Now()
 	regrown := w.Working(r.story.regrown)
 	broken := w.RecoveryWords(observe, r.over)
+
 	r.over()
 	r.judgeEffects(scenario.Run{For: max(w.Now()-r.ended, time.Minute)})
 	r.judgeRollout()
+
 	// a later job may clean up
 	if r.story.long || !slices.ContainsFunc(r.jobs, func(j timedJob) bool { return j.adds }) {
 		r.blame(Growth, w.GrowthWords(r.ended+(adapt+observe)/2), scenario.ExpectBounded{For: adapt + observe})
 	}
+
 	if w.Runaway() {
 		return
 	}
+
 	r.unrest = w.Unrest(from)
 	r.blame(Flapping, describe(r.unrest), wait, scenario.ExpectSteady{For: observe})
+
 	rollout := w.Rollout() // one that has failed waits for a user
 	r.unlucky = w.Unlucky()
 	if r.unlucky || join(r.story.episodes...).hopeless ||
 		(rollout.ID > 0 && rollout.State != manager.RolloutDone) {
 		return
 	}
+
 	r.blame(Recovery, broken, wait, scenario.ExpectRecovered{For: observe})
 	c := r.story.regrown
 	if r.shrunk < len(r.paths[c]) && regrown <= r.shrunk && r.unrest.Turns == 0 && slices.Contains(w.Scaled(), c) {
@@ -287,11 +310,13 @@ func (r *run) judge() {
 // summarize notes which rules ran, and why commands failed.
 func (r *run) summarize() {
 	r.scaled = r.world.Scaled()
+
 	for e := range r.world.Trace().Since(0) {
 		if e.Run.Failure != "" {
 			r.failures = union(r.failures, i18n.Textf("%s: %s", e.Run.Command, e.Run.Failure))
 		}
 	}
+
 	for _, rule := range r.world.Automation().Rules {
 		if !rule.Last.IsZero() {
 			r.ran = append(r.ran, rule.Name)

@@ -30,6 +30,7 @@ func (s *subject) random(number int) story {
 			d.story.episodes = append(d.story.episodes, e, pause(pick(d, durations)))
 		}
 	}
+
 	return d.story
 }
 
@@ -46,6 +47,7 @@ func (d *dice) load() episode {
 	if q == nil {
 		return episode{}
 	}
+
 	value := round(pick(d, q.thresholds())*d.Float64()*2, 3)
 	l := d.shared(q, round(value*pick(d, d.counts(q)), 3))
 	path := pick(d, d.paths[q.component])
@@ -61,6 +63,7 @@ func (d *dice) load() episode {
 		l.Over = pick(d, durations)
 		return episodeOf(l, scenario.Run{For: l.Over})
 	}
+
 	return episodeOf(l)
 }
 
@@ -72,10 +75,13 @@ func (d *dice) outage() episode {
 	if path == "" {
 		return episode{}
 	}
+
 	m := d.machineOf(path)
+
 	if d.IntN(5) == 0 {
 		return pick(d, d.lostDisks(m))
 	}
+
 	return outage(pick(d, []fault.Fault{
 		fault.Crash{Machine: m},
 		fault.Pause{Machine: m},
@@ -93,10 +99,12 @@ func (d *dice) damage() episode {
 	if path == "" {
 		return episode{}
 	}
+
 	m := d.machineOf(path)
 	e := pick(d, []episode{d.death(m), d.destruction(m), d.failedStart(path, d.tries(path)), pick(d, d.illnesses())})
 	e.hopeless = e.hopeless || d.harmed
 	d.harmed = true
+
 	return e
 }
 

@@ -40,14 +40,17 @@ func (s *subject) remedies(st story, u simulator.Unrest) (list []Remedy) {
 			list = append(list, edits[k].Remedy)
 		}
 	}
+
 	for _, script := range s.app.Scripts {
 		if !strings.HasSuffix(script.Name, ".drl") {
 			continue
 		}
+
 		f := rule.Parse(script.Name, script.Text)
 		if f.Rule.Scale != nil || !slices.Contains(u.By, f.Rule.Name.Text) {
 			continue
 		}
+
 		if u.Loops() {
 			first(withRepair(f))
 		} else if !st.long {
@@ -58,11 +61,13 @@ func (s *subject) remedies(st story, u simulator.Unrest) (list []Remedy) {
 			first(s.withLowerCondition(f))
 		}
 	}
+
 	for _, q := range s.loads() {
 		for _, c := range q.checks {
 			first(s.withLowerThreshold(q, c))
 		}
 	}
+
 	return list
 }
 
@@ -71,6 +76,7 @@ func (s *subject) endsFlapping(e edit, st story) bool {
 	app := *s.app
 	app.Scripts = slices.Clone(app.Scripts)
 	app.Scripts[slices.IndexFunc(app.Scripts, func(f model.Script) bool { return f.Name == e.File })].Text = e.content
+
 	other := read(&app, Options{Simulation: s.simulation})
 	flaps := func(st story) bool {
 		out := other.play(st, nil)
@@ -79,6 +85,7 @@ func (s *subject) endsFlapping(e edit, st story) bool {
 	if flaps(st) {
 		return false
 	}
+
 	other.findSharers(nil)
 	return !slices.ContainsFunc(other.bandStories(), flaps)
 }
@@ -104,11 +111,13 @@ func withLongerSleep(f *rule.File) (list []edit) {
 			to = p.Span.End
 		}
 	}
+
 	for _, seconds := range sleepPeriods {
 		if line := fmt.Sprintf("sleep period is %ds", seconds); seconds > f.Rule.SleepPeriod {
 			list = append(list, replaced(f, from, to, line+"\n", i18n.Raw(line)))
 		}
 	}
+
 	return list
 }
 
@@ -118,11 +127,13 @@ func (q *quantity) lower(operator string, threshold float64) (list []string) {
 	if len(q.highs) == 0 || !strings.HasPrefix(operator, "<") {
 		return nil
 	}
+
 	for _, part := range parts {
 		if value := round(slices.Min(q.highs)*part, 3); value > 0 && value < threshold {
 			list = append(list, operator+" "+strconv.FormatFloat(value, 'f', -1, 64))
 		}
 	}
+
 	return list
 }
 
@@ -134,12 +145,14 @@ func (s *subject) withLowerCondition(f *rule.File) (list []edit) {
 			if q.name != c.Quantity {
 				continue
 			}
+
 			for _, comparison := range q.lower(c.Operator, c.Threshold) {
 				text := fmt.Sprintf("%s %s of %s %s", c.Aggregation, c.Quantity, c.Component, comparison)
 				list = append(list, replaced(f, e.Span.Start, e.Span.End, text, i18n.Raw(text)))
 			}
 		}
 	}
+
 	return list
 }
 
@@ -158,8 +171,10 @@ func (s *subject) withLowerThreshold(q *quantity, c probe.Check) (list []edit) {
 				}
 			}
 		}
+
 		words := i18n.Textf("[[threshold]]%s %s for %s", c.Name, comparison, c.Event)
 		list = append(list, edit{Remedy{"probes/" + q.component + ".measures", words}, text})
 	}
+
 	return list
 }

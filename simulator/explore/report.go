@@ -71,6 +71,7 @@ func (k Kind) shows(step scenario.Step) bool {
 	case scenario.ExpectRollout:
 		return k == Release
 	}
+
 	return false
 }
 
@@ -81,12 +82,14 @@ func (r Result) skipped(kind Kind) i18n.Text {
 			return i18n.Textf("%s fails; the search found no other story", s.File)
 		}
 	}
+
 	if r.Directed == 0 {
 		return "no story was played to its end"
 	}
 	if r.Unplayed > 0 && r.Unchecked[kind] == "" {
 		return i18n.Textf("incomplete, %d of the directed stories not played; raise --time or --stories", r.Unplayed)
 	}
+
 	return r.Unchecked[kind]
 }
 
@@ -110,6 +113,7 @@ func (r Result) Text(report Language) (text string) {
 			text += report.line(failed, s.File) + indent(report.line(i18n.Join("\n", s.Failures...)), 8)
 		}
 	}
+
 	for _, kind := range Kinds {
 		if f := r.Finding(kind); f != nil {
 			text += report.line(failed, i18n.Textf("%s: %s", kind, f.Text)) + indent(r.details(report, f), 6)
@@ -119,9 +123,11 @@ func (r Result) Text(report Language) (text string) {
 			text += report.line(passed, kind)
 		}
 	}
+
 	for _, p := range r.Pushes {
 		text += report.line("A push of %s: %s.", p.Component, p.Visitor)
 	}
+
 	return text + r.remarks(report) +
 		report.line("scenarios: %d, failed: %d; stories: %d directed, %d random, seed %d; findings: %d; %.1fs",
 			len(r.Scenarios), r.failedScenarios(), r.Directed, r.Random, r.Seed, len(r.Findings), r.Seconds)
@@ -133,13 +139,16 @@ func (r Result) details(report Language, f *Finding) string {
 	if len(f.Sources) > 0 {
 		text += report.line("Look at %s", strings.Join(f.Sources, ", "))
 	}
+
 	text += f.remedyText(report)
 	if f.Fix != "" {
 		text += report.line("To mend it: %s", f.Fix)
 	}
+
 	if file := r.Files[f.Kind]; file != "" {
 		text += report.line("Saved as %s", file)
 	}
+
 	return text
 }
 
@@ -148,9 +157,11 @@ func (r Report) remarks(report Language) (text string) {
 	for _, name := range r.Never {
 		text += report.line("The rule %s never ran.", name)
 	}
+
 	for _, reason := range r.Failed {
 		text += report.line("A command failed: %s", reason)
 	}
+
 	return text + report.line("Not tried:") + indent(report.line(i18n.Join("\n", r.NotTried...)), 2)
 }
 
@@ -193,11 +204,21 @@ type (
 // JSON returns the JSON form of the result.
 func (r Result) JSON() ResultJSON {
 	out := ResultJSON{
-		OK: r.OK(), Seed: r.Seed, Seconds: r.Seconds, Directed: r.Directed, Random: r.Random,
-		Scenarios: nonNil(r.Scenarios), Findings: []findingJSON{}, Skipped: map[Kind]i18n.Text{},
-		Stateful: nonNil(r.Stateful), Never: nonNil(r.Never), Failed: nonNil(r.Failed), NotTried: nonNil(r.NotTried),
-		Pushes: nonNil(r.Pushes),
+		OK:        r.OK(),
+		Seed:      r.Seed,
+		Seconds:   r.Seconds,
+		Directed:  r.Directed,
+		Random:    r.Random,
+		Scenarios: nonNil(r.Scenarios),
+		Findings:  []findingJSON{},
+		Skipped:   map[Kind]i18n.Text{},
+		Stateful:  nonNil(r.Stateful),
+		Never:     nonNil(r.Never),
+		Failed:    nonNil(r.Failed),
+		NotTried:  nonNil(r.NotTried),
+		Pushes:    nonNil(r.Pushes),
 	}
+
 	for _, kind := range Kinds {
 		if f := r.Finding(kind); f != nil {
 			lines := strings.Split(strings.TrimSpace(f.Story.String()), "\n")
@@ -208,6 +229,7 @@ func (r Result) JSON() ResultJSON {
 			out.Skipped[kind] = reason
 		}
 	}
+
 	return out
 }
 

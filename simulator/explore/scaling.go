@@ -28,6 +28,7 @@ func (s *subject) scalingStories() (list []story) {
 		list = append(list, s.directionStories(r)...)
 		list = append(list, s.aimStories(r)...)
 	}
+
 	for _, r := range s.rules {
 		if r.Scale != nil {
 			list = append(list, s.rangeStories(r)...)
@@ -35,6 +36,7 @@ func (s *subject) scalingStories() (list []story) {
 			list = append(list, s.growthStories(r, c)...)
 		}
 	}
+
 	return s.wanted(list)
 }
 
@@ -45,6 +47,7 @@ func (s *subject) floor(component string) int {
 		if s.together(r.Least.Component.Text, component) {
 			n = max(n, r.Least.Count)
 		}
+
 		if r.Scale != nil && s.together(r.Scale.Component.Text, component) {
 			n = max(n, r.Scale.Min)
 			for _, m := range r.Scale.Minimums {
@@ -52,11 +55,13 @@ func (s *subject) floor(component string) int {
 			}
 		}
 	}
+
 	for _, l := range rollout.Of(s.app.Scripts) {
 		if l.Kind == rollout.AtLeast && !l.Amount.Percent && rollout.Is(s.app.Graph, component, l.Subject.Type) {
 			n = max(n, l.Amount.N)
 		}
 	}
+
 	return n
 }
 
@@ -77,6 +82,7 @@ func (s *subject) inverted(r reaction) (cause, bool) {
 	if !ok || c.contradictory || len(c.triggers) != 1 {
 		return c, false
 	}
+
 	direction := c.triggers[0].side() * c.triggers[0].strain()
 	return c, (r.grows() && direction < 0) || (r.shrinks() && !r.follows && direction > 0)
 }
@@ -87,11 +93,13 @@ func (s *subject) directionStories(r reaction) []story {
 	if !ok {
 		return nil
 	}
+
 	q := c.triggers[0].quantity
 	if q.sharer == "" || s.app.Graph.Policy(q.sharer).Job ||
 		(!s.carries(q.sharer, q) && !s.together(r.copies, q.sharer)) {
 		return nil
 	}
+
 	wrong := claim{
 		kind:   Scaling,
 		expect: scenario.ExpectAtMost{Count: s.floor(q.sharer), Component: q.sharer},
@@ -99,11 +107,13 @@ func (s *subject) directionStories(r reaction) []story {
 		fix: "exchange the events of the rules, or < and > in the condition. That is a guess from the names: " +
 			`a value that falls under load needs one such as "free" or "idle"`,
 	}
+
 	var format i18n.Text = "rule %s adds %s when there is little to do, with %s at %s"
 	if r.shrinks() {
 		format = "rule %s takes %s away under load, with %s at %s"
 		wrong.expect = scenario.ExpectAtLeast{Count: len(s.paths[q.sharer]), Component: q.sharer}
 	}
+
 	wrong.text = i18n.Textf(format, r.Name.Text, q.sharer, q.name, number(c.loads[0].Value))
 	return []story{s.trial(wrong, c.episode(), pause(s.adaptation()))}
 }
@@ -118,12 +128,15 @@ func (s *subject) aimStories(r reaction) []story {
 	} else if c, ok := s.causeOf(r); ok && r.grows() && c.triggers[0].side() == highSide {
 		q = c.triggers[0].quantity
 	}
+
 	if q == nil || len(s.paths[added]) == 0 || s.together(q.component, added) || !s.pooled(q) {
 		return nil
 	}
+
 	return []story{s.trial(claim{
-		kind: Scaling, expect: scenario.ExpectAtLeast{Count: len(s.paths[q.component]) + 1, Component: q.component},
-		text: i18n.Textf("rule %s adds %s, but no %s, whose %s it reads", r.Name.Text, added, q.component, q.name),
+		kind:   Scaling,
+		expect: scenario.ExpectAtLeast{Count: len(s.paths[q.component]) + 1, Component: q.component},
+		text:   i18n.Textf("rule %s adds %s, but no %s, whose %s it reads", r.Name.Text, added, q.component, q.name),
 		fix: i18n.Textf("let it add %s, or read a value of %s. That is a guess from the names: "+
 			"if the value is about %[2]s, say so in its name", q.component, added),
 		files: union(s.filesOf(r), q.file()),
@@ -163,21 +176,27 @@ func (s *subject) perMachine(component string) (n int) {
 func (s *subject) rangeStories(r reaction) []story {
 	z := r.Scale
 	component := r.Scale.Component.Text
+
 	q := s.scaledBy(z)
 	declared := len(s.paths[component])
 	if q == nil || z.Min == z.Max {
 		return nil
 	}
+
 	maximum := min(z.Max, declared+furthest)
 	load := q.load(round(z.Target*float64(z.Max)*1.25, 6))
+
 	maximum -= (maximum - declared) % s.perMachine(component)
 	load.Shared = component
 	c := claim{
-		kind: Scaling, expect: scenario.ExpectAtLeast{Count: maximum, Component: component}, rule: r.Name.Text,
-		text:  i18n.Textf("rule %s does not reach %d %s under load", r.Name.Text, maximum, component),
-		fix:   limitFix,
-		files: union(s.filesOf(r), s.limitFiles()...),
+		kind:   Scaling,
+		expect: scenario.ExpectAtLeast{Count: maximum, Component: component},
+		rule:   r.Name.Text,
+		text:   i18n.Textf("rule %s does not reach %d %s under load", r.Name.Text, maximum, component),
+		fix:    limitFix,
+		files:  union(s.filesOf(r), s.limitFiles()...),
 	}
+
 	switch {
 	case declared >= z.Max:
 		load = q.load(q.low())
@@ -201,6 +220,7 @@ func (s *subject) rangeStories(r reaction) []story {
 		c.text = i18n.Textf("rule %s adds no %s when %s runs out", r.Name.Text, component, q.name)
 		c.fix = "scale by a value that rises with the load. That this one falls is a guess from its name"
 	}
+
 	peak := join(episodeOf(load), pause(s.adaptation()))
 	return append([]story{s.trial(c, peak)}, s.peakStories(component, peak)...)
 }
@@ -214,9 +234,11 @@ func (s *subject) limitFiles() (files []string) {
 			files = union(files, l.File)
 		}
 	}
+
 	if s.simulation.Limits.Limited {
 		files = append(files, ".roboconf/preferences.properties")
 	}
+
 	return files
 }
 
@@ -227,10 +249,15 @@ func (s *subject) peakStories(component string, peak episode) []story {
 	}) || !slices.Contains(s.software, component) {
 		return nil
 	}
+
 	st := s.trial(claim{
-		kind: Release, expect: scenario.ExpectRollout{}, files: s.rolloutFiles(),
-		text: i18n.Textf("a release of %s under load is not completed", component), fix: `raise "at most"`,
+		kind:   Release,
+		expect: scenario.ExpectRollout{},
+		files:  s.rolloutFiles(),
+		text:   i18n.Textf("a release of %s under load is not completed", component),
+		fix:    `raise "at most"`,
 	}, peak, push(component))
+
 	st.pushed = component
 	return []story{st}
 }
@@ -242,39 +269,51 @@ func (s *subject) growthStories(r reaction, c cause) (list []story) {
 	if s.together(r.Most.Component.Text, component) {
 		component = r.Most.Component.Text
 	}
+
 	if _, wrong := s.inverted(r); wrong || component == "" || len(s.paths[t.component]) == 0 {
 		return nil
 	}
+
 	declared := len(s.paths[component])
 	peak := join(c.episode(), pause(min(s.adaptation(), longestRush)))
+
 	want := declared + 1
 	if r.Most.Component.Text == component {
 		want = min(r.Most.Count, declared+2)
 	}
+
 	if s.awaited(t.check.Event + measure.Cleared) { // one addition for as long as it lasts
 		want = min(want, declared+1)
 	}
+
 	fix := limitFix
 	if time.Duration(r.SleepPeriod)*time.Second+t.check.For+2*t.check.Every >= longestRush {
 		fix = i18n.Textf(`shorten its sleep period, or "for" and "every" of the probe: it needs more than %s`,
 			rollout.Duration(longestRush))
 	}
+
 	for _, other := range s.rules {
 		if _, wrong := s.inverted(other); wrong && other.shrinks() {
 			fix = i18n.Textf("rule %s removes instances under load: exchange < and > in its condition",
 				other.Name.Text)
 		}
 	}
+
 	if want > declared {
 		list = append(list, s.trial(claim{
-			kind: Scaling, expect: scenario.ExpectAtLeast{Count: want, Component: component}, rule: r.Name.Text,
-			text: i18n.Textf("rule %s does not reach %d %s, although its event lasts", r.Name.Text, want, component),
-			fix:  s.triggerFix(r, c, fix), files: union(s.filesOf(r), s.limitFiles()...),
+			kind:   Scaling,
+			expect: scenario.ExpectAtLeast{Count: want, Component: component},
+			rule:   r.Name.Text,
+			text:   i18n.Textf("rule %s does not reach %d %s, although its event lasts", r.Name.Text, want, component),
+			fix:    s.triggerFix(r, c, fix),
+			files:  union(s.filesOf(r), s.limitFiles()...),
 		}, peak))
 	}
+
 	for _, other := range s.rules {
 		list = append(list, s.returnStories(other, t, component, peak)...)
 	}
+
 	return append(list, s.peakStories(component, peak)...)
 }
 
@@ -285,6 +324,7 @@ func (s *subject) returnStories(r reaction, grown trigger, component string, pea
 	if !ok || !r.shrinks() || k < 0 || grown.side() == noSide || len(grown.thresholds()) == 0 {
 		return nil
 	}
+
 	relief := c.episode()
 	fix := s.triggerFix(r, c, `let its command undeploy and delete what was added: compare the names, `+
 		`and the bound of $(EXISTING_INDEX), with those of the copies`)
@@ -295,6 +335,7 @@ func (s *subject) returnStories(r reaction, grown trigger, component string, pea
 		relief = episodeOf(grown.load(map[side]float64{highSide: grown.low(), lowSide: grown.high()}[grown.side()]))
 		fix = "exchange < and > in its condition, or let it wait for another event"
 	}
+
 	declared, maximum := s.sizes(grown.quantity)
 	return []story{s.trial(claim{
 		kind:   Scaling,

@@ -14,11 +14,13 @@ func (s *subject) shrink(kind Kind, st story) story {
 	if st.claim != nil || kind == Release { // it has only what its expectation needs
 		return st
 	}
+
 	for less := range st.simpler(kind) {
 		if _, harms := s.play(less, nil).verdicts[kind]; harms {
 			return s.shrink(kind, less)
 		}
 	}
+
 	return st
 }
 
@@ -32,6 +34,7 @@ func (st story) simpler(kind Kind) iter.Seq[story] {
 				return
 			}
 		}
+
 		if winter := st; st.summer {
 			winter.begin = 0
 			winter.summer = false
@@ -39,20 +42,25 @@ func (st story) simpler(kind Kind) iter.Seq[story] {
 				return
 			}
 		}
+
 		replace := func(k int, with ...episode) bool {
 			less := st
 			less.episodes = slices.Concat(st.episodes[:k], with, st.episodes[k+1:])
+
 			if k == len(st.episodes)-1 {
 				less.regrown = "" // the load does not return any more
 			}
+
 			return yield(less)
 		}
+
 		for k, e := range st.episodes {
 			lasts := storyOf(e).duration() // what follows may depend on its time
 			if !replace(k) || (len(e.steps) > 1 && lasts > 0 && !replace(k, pause(lasts))) {
 				return
 			}
 		}
+
 		for k, e := range st.episodes {
 			for n := 0; kind != Recovery && len(e.steps) > 1 && n < len(e.steps); n++ {
 				if !replace(k, episodeOf(slices.Concat(e.steps[:n], e.steps[n+1:])...)) {
@@ -71,22 +79,28 @@ func (s *subject) confirm(kind Kind, st story) *Finding {
 	if !harms {
 		return nil
 	}
+
 	f := &Finding{Kind: kind, Text: v.Text, Steps: st.steps(), Story: &scenario.Story{}, Unrest: out.unrest}
 	f.Sources = v.Files
+
 	f.Fix = v.Cure
 	if st.summer {
 		f.Text = i18n.Textf("%s, once summer time has moved some schedules against the others", f.Text)
 		f.Fix = "give these schedules the same time-zone, or keep them one more hour apart"
 	}
+
 	for _, step := range storyOf(episodeOf(slices.Concat(st.lead(), s.opening, f.Steps, v.check)...)).steps() {
 		f.Story.Acts = append(f.Story.Acts, scenario.Act{Step: step})
 	}
+
 	o := s.simulation
 	o.Scenario = f.Story
+
 	again := simulator.Run(s.app, o)
 	f.Trace = again.Trace
 	if len(again.Failed) == 0 {
 		return nil
 	}
+
 	return f
 }

@@ -84,25 +84,34 @@ func (s *subject) findSharers(enough func() bool) {
 // read returns a subject that can play stories, but not yet choose them.
 func read(app *model.Application, o Options) *subject {
 	s := &subject{
-		app: app, simulation: o.Simulation, commands: simulator.Commands(app.Scripts), paths: map[string][]string{},
-		stateful: o.Stateful, kinds: o.Kinds,
+		app:        app,
+		simulation: o.Simulation,
+		commands:   simulator.Commands(app.Scripts),
+		paths:      map[string][]string{},
+		stateful:   o.Stateful,
+		kinds:      o.Kinds,
 	}
+
 	s.simulation.Scenario = nil
 	s.simulation.Until = 0
+
 	for path, i := range model.Walk(app.Instances) {
 		s.paths[i.Component] = append(s.paths[i.Component], path)
 		if !s.isMachine(i) && !model.IsStandIn(i) {
 			s.software = union(s.software, i.Component)
 		}
 	}
+
 	if s.stateful == nil {
 		s.stateful = s.simulation.Stateful(app)
 		s.guessed = true
 	}
+
 	s.readRules()
 	s.readJobs()
 	s.readQuantities()
 	s.findOpening()
+
 	return s
 }
 
@@ -128,20 +137,25 @@ func (s *subject) addEffects(e *effects, name string) {
 		e.follows = true
 		return
 	}
+
 	f := s.commands[name]
 	effect := command.EffectOf(f, s.commands)
 	e.adds = e.adds || effect.Adds
 	e.removes = e.removes || effect.Removes
 	e.starts = e.starts || command.Starts(f, s.commands)
+
 	for _, in := range command.AsWritten(f, s.commands) {
 		s.addCreations(e, in)
 		e.waits += in.For
+
 		if in.Kind != command.Bulk && in.Kind != command.Change && in.Kind != command.Replicate {
 			continue
 		}
+
 		starts := strings.Contains(strings.ToLower(in.Verb+in.Status.Text), "start")
 		e.stops = e.stops || (!starts && in.Kind != command.Replicate)
 		e.follows = e.follows || strings.Contains(in.Path.Text, "$(EVENT_")
+
 		e.named = union(e.named, s.paths[in.Component.Text]...)
 		if s.instance(in.Path.Text) != nil {
 			e.named = union(e.named, in.Path.Text)
@@ -156,6 +170,7 @@ func (s *subject) addCreations(e *effects, in *command.Instruction) {
 	} else if in.Kind == command.Create && s.app.Graph.Component(in.Component.Text) != nil {
 		added = append(added, &model.Instance{Component: in.Component.Text})
 	}
+
 	for _, i := range model.Walk(added) {
 		e.creates = union(e.creates, i.Component)
 		if !s.isMachine(i) && !s.app.Graph.Policy(i.Component).Job {
@@ -170,18 +185,21 @@ func (s *subject) readRules() {
 		for _, c := range r.Commands {
 			s.addEffects(&r.effects, c.Text)
 		}
+
 		s.pace = max(s.pace, time.Duration(max(r.SleepPeriod, r.TimeWindow))*time.Second, r.waits)
 		for _, e := range r.Events {
 			dead, _ := rule.DeadFor(e.Text)
 			waited, _ := rule.Waited(e.Text)
 			s.pace = max(s.pace, dead, waited)
 		}
+
 		if r.Scale != nil {
 			s.pace = max(s.pace, r.Scale.ShrinkAfter)
 			if len(r.Scale.Minimums) > 0 {
 				s.cycle = max(s.cycle, cycleOf(r.Scale.NextChange))
 			}
 		}
+
 		s.rules = append(s.rules, r)
 	}
 }
@@ -192,7 +210,9 @@ func (s *subject) readJobs() {
 		if !j.Enabled || !command.Changes(s.commands[j.Command], s.commands) {
 			continue
 		}
+
 		s.addEffects(&j.effects, j.Command)
+
 		if cycle := cycleOf(j.next); cycle > 0 {
 			s.jobs = append(s.jobs, j)
 			s.cycle = max(s.cycle, cycle)
@@ -221,11 +241,13 @@ func cycleOf(next func(time.Time) time.Time) time.Duration {
 		}
 		longest = max(longest, at.Sub(from))
 	}
+
 	for _, cycle := range []time.Duration{day, week, month} {
 		if longest <= cycle {
 			return cycle
 		}
 	}
+
 	return 0
 }
 
@@ -236,15 +258,18 @@ func (s *subject) findOpening() {
 	w := simulator.New(s.app, s.simulation)
 	w.Do(accept)
 	w.Do(deploy)
+
 	var wait scenario.Step = scenario.Settle{}
 	if !w.Settle(time.Hour) {
 		wait = scenario.Run{For: time.Hour}
 	}
+
 	for _, status := range w.Statuses() {
 		if status.State.Waits() && w.Runs(status.Path, lifecycle.Start) == 0 {
 			s.blocked = cmp.Or(s.blocked, status.Path)
 		}
 	}
+
 	s.opening = []scenario.Step{scenario.Do{Op: accept}, scenario.Do{Op: deploy}, wait}
 	s.start = w.Now()
 }

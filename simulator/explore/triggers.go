@@ -27,6 +27,7 @@ func (s *subject) norms(t trigger) (list []norm) {
 	if value, known := t.healthy(); known {
 		list = append(list, norm{value: value, reason: "which seems healthy"})
 	}
+
 	for _, r := range s.rules {
 		if r.Scale != nil {
 			if q := s.scaledBy(r.Scale); q != nil && q.alias(t.quantity) {
@@ -38,6 +39,7 @@ func (s *subject) norms(t trigger) (list []norm) {
 			list = append(list, normsOf(r, c.triggers[0])...)
 		}
 	}
+
 	return slices.DeleteFunc(list, func(n norm) bool {
 		return t.mixed() || !writable(t.load(n.value)) || !t.holds(t.load(n.value))
 	})
@@ -58,6 +60,7 @@ func normsOf(r reaction, t trigger) []norm {
 	case t.side()*t.strain() < 0 && r.shrinks():
 		return []norm{{value: after, reason: i18n.Textf("a quiet time for rule %s", r.Name.Text)}}
 	}
+
 	return nil
 }
 
@@ -67,6 +70,7 @@ func (s *subject) triggerStories() (list []story) {
 	if simulator.WrongSchedule(s.app.Scripts).Text != "" {
 		list = append(list, s.trial(claim{kind: Trigger, expect: scenario.ExpectSchedules{}}))
 	}
+
 	for _, r := range s.rules {
 		for _, e := range r.Events {
 			for _, t := range s.triggers(e.Text) {
@@ -74,8 +78,11 @@ func (s *subject) triggerStories() (list []story) {
 				if !r.restarts() || len(norms) == 0 || len(s.paths[t.component]) == 0 {
 					continue
 				}
+
 				list = append(list, s.trial(claim{
-					kind: Trigger, expect: scenario.ExpectNoRepair{}, files: s.filesOf(r),
+					kind:   Trigger,
+					expect: scenario.ExpectNoRepair{},
+					files:  s.filesOf(r),
 					text: i18n.Textf("%s is raised with %s at %s, %s", e.Text, t.name,
 						number(norms[0].value), norms[0].reason),
 					fix: "repair only at a sign of a defect, such as status != 200, or far beyond the normal values",
@@ -83,6 +90,7 @@ func (s *subject) triggerStories() (list []story) {
 			}
 		}
 	}
+
 	return s.wanted(list)
 }
 
@@ -93,6 +101,7 @@ func (s *subject) gateStories() (list []story) {
 		if l.Event == "" || k < 0 {
 			continue
 		}
+
 		for _, t := range s.triggers(l.Event) {
 			c := claim{kind: Release, files: []string{l.File, t.file()}}
 			load, possible := fulfilling([]trigger{t})
@@ -110,9 +119,11 @@ func (s *subject) gateStories() (list []story) {
 			default:
 				continue
 			}
+
 			list = append(list, s.trial(c, episodeOf(load), push(s.software[k])))
 		}
 	}
+
 	return s.wanted(list)
 }
 
@@ -120,31 +131,38 @@ func (s *subject) gateStories() (list []story) {
 func (s *subject) silentStories(ran []string) (list []story) {
 	for _, r := range s.rules {
 		silent := claim{kind: Trigger, expect: scenario.ExpectRule{Name: r.Name.Text}, rule: r.Name.Text}
+
 		meant, wrong, right := s.respelled(r)
 		c, ok := s.causeOf(meant)
 		byChance := c.contradictory && (r.grows() || r.shrinks()) // while a load jumped
 		if (slices.Contains(ran, r.Name.Text) && !byChance) || (!ok && !rule.IsPlatform(wrong)) || s.dependent(r, c) {
 			continue
 		}
+
 		silent.text = i18n.Textf("rule %s never reacts to its events", r.Name.Text)
 		silent.files = s.filesOf(meant)
+
 		silent.fix = s.triggerFix(r, c, "compare its limits, and the names in its commands, with the instances")
 		if wrong != "" {
 			silent.text = i18n.Textf("rule %s waits for %s, which nothing raises", r.Name.Text, wrong)
 			silent.fix = i18n.Textf("[[advice]]write %s", right)
 		}
+
 		for k, l := range c.loads { // the manager repairs none if most are sick
 			if paths := s.paths[l.Of[1:]]; r.restarts() && len(paths) > 0 {
 				c.loads[k].Of = paths[0]
 			}
 		}
+
 		raise := c.episode()
 		if !ok && len(s.software) > 0 { // it raises most events of the platform
 			raise = join(s.failedStart(s.paths[s.software[0]][0], always),
 				pause(s.adaptation()), s.death(s.machines()[0]))
 		}
+
 		list = append(list, s.trial(silent, s.prelude(r), raise, pause(s.adaptation())))
 	}
+
 	return s.wanted(list)
 }
 
@@ -162,10 +180,12 @@ func (s *subject) dependent(r reaction, c cause) bool {
 	for _, name := range slices.Sorted(maps.Keys(s.commands)) {
 		s.addEffects(&all, name)
 	}
+
 	aboutAll := func(e rule.Word) bool {
 		_, ok := rule.ConditionOf(e.Text)
 		return ok
 	}
+
 	return (r.shrinks() && all.adds && len(s.scaling()) == 0) ||
 		(r.restarts() && slices.ContainsFunc(r.Events, aboutAll)) ||
 		slices.ContainsFunc(c.triggers, func(t trigger) bool {
@@ -182,27 +202,33 @@ func (s *subject) respelled(r reaction) (meant reaction, wrong string, right i18
 			if c.Gauge {
 				continue
 			}
+
 			events = union(events, c.Event)
+
 			if !s.awaited(c.Event) && !s.awaited(c.Event+measure.Cleared) {
 				unused = union(unused, c.Event)
 			}
 		}
 	}
+
 	r.Events = slices.Clone(r.Events)
 	for k, e := range r.Events {
 		if rule.IsPlatform(e.Text) && !rule.Raised(e.Text) {
 			similar := i18n.RawAll(near.Names(e.Text, rule.PlatformEvents))
 			wrong, right = e.Text, append(similar, i18n.Textf("an event such as %s", rule.MachineDead))[0]
 		}
+
 		if rule.IsPlatform(e.Text) || strings.HasSuffix(e.Text, measure.Cleared) || len(s.triggers(e.Text)) > 0 {
 			continue
 		}
+
 		if similar := near.Names(e.Text, events); len(similar) > 0 || len(unused) == 1 {
 			r.Events[k].Text = append(similar, unused...)[0]
 			wrong = e.Text
 			right = i18n.Raw(r.Events[k].Text)
 		}
 	}
+
 	return r, wrong, right
 }
 
@@ -226,5 +252,6 @@ func (s *subject) triggerFix(r reaction, c cause, otherwise i18n.Text) i18n.Text
 			return `raise "at most": it also counts the instances of the files`
 		}
 	}
+
 	return otherwise
 }

@@ -30,6 +30,7 @@ func ReadProfile(dir string) (*profile.Profile, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, i18n.Errorf("read how long recipes last: %w", err)
 	}
+
 	return profile.Parse(file, text)
 }
 
@@ -41,14 +42,21 @@ func mockScript(p *profile.Profile, app *model.Application) mock.Script {
 			for _, name := range from {
 				if r, says := p.Line(name, op.String()); says {
 					s[mock.Key{Subject: subject, Operation: op.String()}] = mock.Rule{
-						Min: r.Min, Max: r.Max, Rate: r.Rate, First: r.First, ExitCode: r.Exit, Error: r.Message,
+						Min:      r.Min,
+						Max:      r.Max,
+						Rate:     r.Rate,
+						First:    r.First,
+						ExitCode: r.Exit,
+						Error:    r.Message,
 					}
 					break
 				}
 			}
 		}
 	}
+
 	add("*", "*")
+
 	for _, c := range app.Graph.Components() {
 		var kinds []string
 		for _, super := range app.Graph.Supers(c) {
@@ -56,8 +64,10 @@ func mockScript(p *profile.Profile, app *model.Application) mock.Script {
 		}
 		add(c.Name, kinds...)
 	}
+
 	for path := range model.Walk(app.Instances) {
 		add(path, path)
 	}
+
 	return s
 }

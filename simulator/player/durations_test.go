@@ -15,14 +15,17 @@ import (
 
 func TestTheProfileIsReadInAnyEncoding(t *testing.T) {
 	t.Parallel()
+
 	dir := t.TempDir()
 	data := []byte{0xff, 0xfe}
 	for _, c := range []byte("* start 4s\r\n") {
 		data = append(data, c, 0)
 	}
+
 	if err := os.CopyFS(dir, fstest.MapFS{".roboconf/profile": {Data: data}}); err != nil {
 		t.Fatal(err)
 	}
+
 	p, err := ReadProfile(dir)
 	if _, found := p.Line("*", "start"); err != nil || !found {
 		t.Errorf("the line is found: %v, %v", found, err)
@@ -32,16 +35,20 @@ func TestTheProfileIsReadInAnyEncoding(t *testing.T) {
 // A path comes before a component, that before what it extends, that before "*". Other recipes take no time.
 func TestSimulatedRecipesFollowTheProfile(t *testing.T) {
 	t.Parallel()
+
 	sample, err := samples.Find("lamp")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	app := load.Dir(sample.FS, load.Options{}, nil).App
+
 	p, err := profile.Parse("profile",
 		"* stop 1s\nTomcat start 2s..3s fails 5%\n/app1/tomcat start 4s fails first 2 exit 3 \"no room\"\n")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := mockScript(p, app)
 	for key, want := range map[mock.Key]mock.Rule{
 		{Subject: "*", Operation: "stop"}:       {Min: time.Second, Max: time.Second},
@@ -58,6 +65,7 @@ func TestSimulatedRecipesFollowTheProfile(t *testing.T) {
 			t.Errorf("%v: %+v, want %+v", key, s[key], want)
 		}
 	}
+
 	if len(s) != 3 {
 		t.Errorf("it says %v", s)
 	}

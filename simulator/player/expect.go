@@ -13,6 +13,7 @@ func (p *play) expectation(s scenario.Step) (check func() error, err error) {
 	switch s := s.(type) {
 	case scenario.Expect:
 		return func() error { return p.inState(s) }, nil
+
 	case scenario.ExpectGone:
 		return func() error {
 			if _, there := p.status(s.Path); there {
@@ -20,13 +21,16 @@ func (p *play) expectation(s scenario.Step) (check func() error, err error) {
 			}
 			return nil
 		}, nil
+
 	case scenario.ExpectRuns:
 		if s.Op == lifecycle.Update || s.Op == lifecycle.Initialize {
 			return nil, i18n.Errorf("a manager does not hear of that: only the simulation can count it")
 		}
 		return func() error { return p.ran(s) }, nil
+
 	case scenario.ExpectImports:
 		return func() error { return p.hasImports(s) }, nil
+
 	case scenario.ExpectQuiet:
 		return func() error {
 			if n := p.count(func() int { return p.moves }); n > 0 {
@@ -34,14 +38,18 @@ func (p *play) expectation(s scenario.Step) (check func() error, err error) {
 			}
 			return nil
 		}, nil
+
 	case scenario.ExpectSteady:
 		return nil, i18n.Errorf("it needs a load that stays the same: only a simulation can set one")
+
 	case scenario.ExpectBounded, scenario.ExpectRecovered, scenario.ExpectInvariants, scenario.ExpectData,
 		scenario.ExpectAtMost, scenario.ExpectCommands, scenario.ExpectEffects, scenario.ExpectRule,
 		scenario.ExpectNoRepair, scenario.ExpectSchedules, scenario.ExpectRollout:
 		return nil, i18n.Errorf("only a simulation follows what rules and schedules cause")
+
 	case scenario.ExpectAtLeast:
 		return func() error { return p.hasAtLeast(s) }, nil
+
 	case scenario.ExpectRefused:
 		return func() error {
 			if p.count(func() int { return p.refused }) == 0 {
@@ -50,6 +58,7 @@ func (p *play) expectation(s scenario.Step) (check func() error, err error) {
 			return nil
 		}, nil
 	}
+
 	return nil, i18n.Errorf("%T is no step that is known here", s)
 }
 
@@ -85,9 +94,11 @@ func (p *play) hasAtLeast(s scenario.ExpectAtLeast) error {
 			n++
 		}
 	}
+
 	if n < s.Count {
 		return i18n.Errorf("%d are started", n)
 	}
+
 	return nil
 }
 
@@ -106,14 +117,17 @@ func (p *play) hasImports(s scenario.ExpectImports) error {
 	if !there {
 		return i18n.Errorf("there is no such instance")
 	}
+
 	n := 0
 	for _, i := range st.Imports {
 		if i.Prefix == s.Prefix {
 			n++
 		}
 	}
+
 	if n != s.Count {
 		return i18n.Errorf("it holds %d", n)
 	}
+
 	return nil
 }

@@ -79,26 +79,33 @@ var begins = map[lifecycle.State]lifecycle.Operation{
 func (p *play) take(e feed.Event) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.seen = e.Rev
 	counts := e.Rev > p.since
 	switch {
 	case e.Path == "":
+
 	case e.What == feed.Finished:
 		if counts && e.Outcome() == message.Rejected {
 			p.refused++
 		}
+
 	default:
 		p.moved = time.Now()
+
 		if e.From == e.To || !counts {
 			return nil
 		}
+
 		p.moves++
+
 		// No recipe creates a machine, which is reported by the manager itself (LC-81); instances that follow their
 		// parent run none (LC-22, LC-23).
 		if op, ok := begins[e.To]; ok && e.Why != "" && e.Why != message.WhyAncestor {
 			p.runs[run{e.Path, op}]++
 		}
 	}
+
 	return nil
 }
 
@@ -112,8 +119,10 @@ func (p *play) noteActivity() {
 // resetCounts resets the counters.
 func (p *play) resetCounts() {
 	now := p.app.Feed().Revision()
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.since = now
 	p.moves = 0
 	p.refused = 0
@@ -126,23 +135,29 @@ func Play(ctx context.Context, story *scenario.Story, cast Application, o Option
 	o.Quiet = cmp.Or(o.Quiet, 5*time.Second)
 	o.Limit = cmp.Or(o.Limit, 30*time.Second)
 	o.Settle = cmp.Or(o.Settle, 10*time.Minute)
+
 	p := &play{app: cast, o: o, runs: map[run]int{}, seen: cast.Feed().Revision()}
 	following, stop := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer stop()
+
 	sub := cast.Feed().Subscribe(p.seen, 0)
 	work.Go(func() { _ = sub.Follow(following, p.take) }) // it ends with the play or the manager
+
 	for _, a := range story.Acts {
 		o.OnStep(a.Step.String())
 		err := p.act(ctx, a.Step)
+
 		if ctx.Err() != nil {
 			return failed, ctx.Err()
 		}
+
 		if err != nil {
 			failed = append(failed, fmt.Sprintf("line %d: %s: %v", a.Line, a.Step, err))
 		}
 	}
+
 	return failed, nil
 }
 
@@ -150,20 +165,26 @@ func (p *play) act(ctx context.Context, s scenario.Step) error {
 	switch s := s.(type) {
 	case scenario.Do:
 		p.resetCounts()
+
 		if err := p.app.Do(ctx, s.Op); err != nil {
 			p.o.OnStep("refused: " + err.Error())
 			p.mu.Lock()
 			defer p.mu.Unlock()
 			p.refused++
 		}
+
 		return nil // the scenario says whether that is right
+
 	case scenario.Break:
 		p.resetCounts()
 		return p.app.Break(ctx, s.Fault)
+
 	case scenario.Load:
 		return i18n.Errorf("probes measure the real load: only a simulation can set it")
+
 	case scenario.Push:
 		return i18n.Errorf("only a simulation can make up a release: use roboconf up or push")
+
 	case scenario.Run:
 		wait := time.NewTimer(s.For)
 		defer wait.Stop()
@@ -172,14 +193,17 @@ func (p *play) act(ctx context.Context, s scenario.Step) error {
 		case <-ctx.Done():
 		}
 		return nil
+
 	case scenario.Settle:
 		began := time.Now()
 		return p.eventually(ctx, cmp.Or(s.Limit, p.o.Settle), func() error { return p.notSettled(began) })
 	}
+
 	check, err := p.expectation(s)
 	if err != nil {
 		return err
 	}
+
 	return p.eventually(ctx, p.o.Limit+max(0, time.Until(p.app.Unnoticed())), check)
 }
 
@@ -193,17 +217,20 @@ const checkEvery = 20 * time.Millisecond
 func (p *play) eventually(ctx context.Context, limit time.Duration, check func() error) error {
 	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
+
 	for end := time.Now().Add(limit); ; {
 		err := p.upToDate()
 		if err == nil {
 			err = check()
 		}
+
 		if err == nil || errors.As(err, new(final)) {
 			return err
 		}
 		if !time.Now().Before(end) {
 			return i18n.Errorf("%w, after %s", err, limit)
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -215,11 +242,14 @@ func (p *play) eventually(ctx context.Context, limit time.Duration, check func()
 // upToDate reports whether all events have arrived.
 func (p *play) upToDate() error {
 	now := p.app.Feed().Revision()
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.seen < now {
 		return i18n.Errorf("it is not known yet")
 	}
+
 	return nil
 }
 
@@ -230,16 +260,21 @@ func (p *play) notSettled(since time.Time) error {
 		p.noteActivity()
 		return i18n.Errorf("%s is %s", b.Path, b.Cause)
 	}
+
 	unnoticed := p.app.Unnoticed()
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	for _, last := range []time.Time{p.moved, unnoticed} {
 		if since.Before(last) {
 			since = last
 		}
 	}
+
 	if time.Since(since) < p.o.Quiet {
 		return i18n.Errorf("it does not come to rest")
 	}
+
 	return nil
 }

@@ -49,6 +49,7 @@ func (a *actor) Do(_ context.Context, op manager.Op) error {
 		a.become(lifecycle.Starting)
 		time.AfterFunc(20*time.Second, func() { a.become(r.State) })
 	}
+
 	return nil
 }
 
@@ -80,22 +81,28 @@ func (a *actor) Statuses() []manager.Status {
 
 func told(t *testing.T, text string) (failed []string, took time.Duration) {
 	t.Helper()
+
 	story, err := scenario.Parse("s", text)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	synctest.Test(t, func(t *testing.T) {
 		a := &actor{
 			feed: feed.New(0, feed.Ring),
 			st:   manager.Status{Path: "/vm", Imports: []manager.Import{{Prefix: "DB"}}},
 		}
+
 		began := time.Now()
+
 		if failed, err = Play(t.Context(), story, a, Options{OnStep: func(string) {}}); err != nil {
 			t.Error(err)
 		}
+
 		took = time.Since(began)
 		time.Sleep(time.Minute) // what was begun ends
 	})
+
 	return failed, took
 }
 
@@ -113,9 +120,11 @@ expect quiet
 start /nobody
 expect refused
 run 1m`)
+
 	if len(failed) != 0 {
 		t.Errorf("in vain: %q", failed)
 	}
+
 	// 20 s to start, 3 s and quiet to fail, 1 s to be refused
 	if took < time.Minute+28*time.Second || took > time.Minute+31*time.Second {
 		t.Errorf("it took %s", took)
@@ -137,6 +146,7 @@ func TestRecipesAreCounted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if want := (run{"/vm/a", lifecycle.Stop}); len(p.runs) != 1 || p.runs[want] != 1 {
 		t.Errorf("counted are %v", p.runs)
 	}
@@ -150,11 +160,14 @@ func TestSettlingWaitsForWhatIsNotNoticedYet(t *testing.T) {
 			st:        manager.Status{Path: "/vm", State: lifecycle.DeployedStarted},
 			unnoticed: time.Now().Add(40 * time.Second),
 		}
+
 		time.AfterFunc(41*time.Second, func() { a.become(lifecycle.Problem) })
+
 		story, err := scenario.Parse("s", "expect /vm problem\nsettle")
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		began := time.Now()
 		failed, err := Play(t.Context(), story, a, Options{OnStep: func(string) {}})
 		if took := time.Since(began).Round(time.Second); err != nil || len(failed) > 0 || took != 46*time.Second {
@@ -172,11 +185,14 @@ func TestSilenceBeginsAfterTheLastStep(t *testing.T) {
 			defer a.mu.Unlock()
 			a.st.State = lifecycle.NotDeployed
 		})
+
 		began := time.Now()
+
 		story, err := scenario.Parse("s", "settle")
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if _, err := Play(t.Context(), story, a, Options{OnStep: func(string) {}}); err != nil ||
 			time.Since(began) < 24*time.Second {
 			t.Errorf("%v, settled after %s", err, time.Since(began))

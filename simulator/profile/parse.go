@@ -32,10 +32,12 @@ func Parse(file, text string) (*Profile, error) {
 	for _, l := range lines {
 		p.add(l)
 	}
+
 	var problems []error
 	for _, m := range mistakes {
 		problems = append(problems, &Error{File: file, Line: m.Line, Column: m.Column, Message: m.Reason.String()})
 	}
+
 	return p, errors.Join(problems...)
 }
 

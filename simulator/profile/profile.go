@@ -104,14 +104,17 @@ func (p *Profile) Line(subject, what string) (Rule, bool) {
 		}
 		return *p.latency, true
 	}
+
 	if i := slices.Index(actNames[:], what); i >= 0 {
 		r, ok := p.machines[machineKey{subject, Act(i)}]
 		return r, ok
 	}
+
 	op, err := lifecycle.ParseOperation(what)
 	if err != nil {
 		return Rule{}, false
 	}
+
 	return p.recipe(subject, op)
 }
 
@@ -123,15 +126,18 @@ func (p *Profile) Recipe(path string, kinds []string, op lifecycle.Operation) Ru
 		if r, ok := p.recipe(path, op); ok {
 			return r
 		}
+
 		for _, k := range kinds {
 			if r, ok := p.recipe(k, op); ok {
 				return r
 			}
 		}
+
 		if r, ok := p.recipe("*", op); ok {
 			return r
 		}
 	}
+
 	return defaultRecipes[op]
 }
 
@@ -149,15 +155,18 @@ func (p *Profile) Machine(path string, kinds []string, act Act) Rule {
 		if r, ok := p.machines[machineKey{path, act}]; ok {
 			return r
 		}
+
 		for _, k := range kinds {
 			if r, ok := p.machines[machineKey{k, act}]; ok {
 				return r
 			}
 		}
+
 		if r, ok := p.machines[machineKey{"machine", act}]; ok {
 			return r
 		}
 	}
+
 	return defaultActs[act]
 }
 

@@ -24,6 +24,7 @@ func TestMostPreciseLineWins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, tt := range []struct {
 		name  string
 		path  string
@@ -74,12 +75,15 @@ func TestMachinesAndNetwork(t *testing.T) {
 	if got := p.Machine("/vm", []string{"VM"}, Boot).Min; got != time.Minute {
 		t.Errorf("a component's boot takes %v, want 1m", got)
 	}
+
 	if got := p.Machine("/vm", []string{"Other"}, Boot).Min; got != 10*time.Second {
 		t.Errorf("a machine's boot takes %v, want 10s", got)
 	}
+
 	if got := p.Machine("/vm", []string{"Other"}, Create); got != defaultActs[Create] {
 		t.Errorf("creation takes %+v, want the default", got)
 	}
+
 	if got := p.Latency(); got.Min != 50*time.Millisecond || got.Max != 80*time.Millisecond {
 		t.Errorf("latency is %+v", got)
 	}
@@ -90,6 +94,7 @@ func TestNoProfileIsTheDefault(t *testing.T) {
 	if got := none.Recipe("/a", nil, lifecycle.Deploy); got != defaultRecipes[lifecycle.Deploy] {
 		t.Errorf("got %+v", got)
 	}
+
 	if none.Latency() != defaultLatency || (&Profile{}).Latency() != defaultLatency {
 		t.Error("no default latency")
 	}
@@ -129,6 +134,7 @@ func TestEveryOperationAndActCanBeWritten(t *testing.T) {
 	for op := range operations {
 		names = append(names, lifecycle.Operation(op).String())
 	}
+
 	for _, name := range names {
 		p, err := Parse("p", "VM "+name+" 4s")
 		if _, found := p.Line("VM", name); err != nil || !found {
@@ -142,6 +148,7 @@ func TestOneMistakeHidesNothing(t *testing.T) {
 	if err == nil || strings.Count(err.Error(), "\n") != 1 {
 		t.Errorf("want two mistakes, got %v", err)
 	}
+
 	if got := p.Recipe("/a", []string{"Tomcat"}, lifecycle.Stop).Min; got != 7*time.Second {
 		t.Errorf("the good line is lost: %v", got)
 	}
@@ -151,11 +158,13 @@ func FuzzParse(f *testing.F) {
 	f.Add(sample)
 	f.Add("a b 1s..2s fails first 3 exit 4 \"x\"\n\"\"  * 0s")
 	f.Add("network latency 9999h\r\nmachine * 1")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		p, err := Parse("p", text)
 		if p == nil {
 			t.Fatal("no profile")
 		}
+
 		for _, rules := range []Rule{
 			p.Latency(), p.Recipe("/a", []string{"a"}, lifecycle.Start), p.Machine("/a", nil, Boot),
 		} {
@@ -163,13 +172,16 @@ func FuzzParse(f *testing.F) {
 				t.Fatalf("impossible rule %+v", rules)
 			}
 		}
+
 		if err == nil {
 			return
 		}
+
 		joined, ok := err.(interface{ Unwrap() []error })
 		if !ok {
 			t.Fatalf("%T joins nothing", err)
 		}
+
 		for _, one := range joined.Unwrap() {
 			var e *Error
 			if !errors.As(one, &e) || e.Line < 1 || e.Column < 1 {

@@ -40,6 +40,7 @@ func Caused(c Command) (Broken, bool) {
 	default:
 		return Broken{}, false
 	}
+
 	return Violation("no command without its cause", c.Path,
 		i18n.Textf("%s of %s begins, although %s", c.Name, c.By, reason)), true
 }

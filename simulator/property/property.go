@@ -64,6 +64,7 @@ func Hierarchy(i *Instance) (Broken, bool) {
 	if i.Machine || p == nil || p.Machine {
 		return Broken{}, false
 	}
+
 	s := i.State
 	above := p.State
 	switch {
@@ -73,6 +74,7 @@ func Hierarchy(i *Instance) (Broken, bool) {
 		what := i18n.Textf("is %s below %s, which is %s", s.String(), p.Path, above.String())
 		return Violation(i18n.Raw("LC-43"), i.Path, what), true
 	}
+
 	return Broken{}, false
 }
 
@@ -82,12 +84,14 @@ func Missing(g *model.Graph, component string, has func(prefix string) bool) []s
 	if c == nil {
 		return nil
 	}
+
 	var missing []string
 	for _, imp := range g.Imports(c) {
 		if !imp.Optional && !has(imp.Prefix) && !slices.Contains(missing, imp.Prefix) {
 			missing = append(missing, imp.Prefix)
 		}
 	}
+
 	slices.Sort(missing)
 	return missing
 }

@@ -30,18 +30,21 @@ func system() *System {
 			Imports:   []model.Import{{Prefix: "App", Name: "*", Optional: true}},
 		},
 	}, nil)
+
 	vm1 := &Instance{
 		Path:     "/vm1",
 		Machine:  true,
 		Address:  "10.0.0.1",
 		Declared: &model.Instance{Name: "vm1", Component: "VM"},
 	}
+
 	vm2 := &Instance{
 		Path:     "/vm2",
 		Machine:  true,
 		Address:  "10.0.0.2",
 		Declared: &model.Instance{Name: "vm2", Component: "VM"},
 	}
+
 	db := &Instance{Path: "/vm1/db", Parent: vm1, Declared: &model.Instance{Name: "db", Component: "Db"}}
 	app := &Instance{Path: "/vm2/app", Parent: vm2, Declared: &model.Instance{Name: "app", Component: "App"}}
 	mod := &Instance{Path: "/vm2/app/mod", Parent: app, Declared: &model.Instance{Name: "mod", Component: "Mod"}}
@@ -49,6 +52,7 @@ func system() *System {
 	for _, i := range s.Instances {
 		i.State = lifecycle.DeployedStarted
 	}
+
 	app.Imports = []message.Import{
 		{
 			Prefix: "Db",
@@ -57,6 +61,7 @@ func system() *System {
 			Vars:   []model.Variable{{Name: "Db.ip", Value: model.Text("10.0.0.1")}},
 		},
 	}
+
 	return s
 }
 
@@ -81,16 +86,20 @@ func TestValuesOfTheLastStart(t *testing.T) {
 	db := s.Instances[1]
 	held := s.Instances[3].Imports[0].Vars
 	db.StartedWith = []model.Variable{{Name: "Db.ip", Value: model.Text("10.0.0.9")}}
+
 	if got := told(s.AtRest()); !strings.Contains(got, "published are /vm1/db{Db.ip=10.0.0.9}") {
 		t.Error(got)
 	}
+
 	const want = "LC-63: /vm1/db publishes {Db.ip=10.0.0.1}, was started with {Db.ip=10.0.0.9}"
 	if b, broken := Publication(db, "Db", held); !broken || b.String() != want {
 		t.Error(b)
 	}
+
 	if _, broken := Recipe(db, held); !broken {
 		t.Error("a recipe may get other values")
 	}
+
 	if b, broken := Publication(db, "Db", db.StartedWith); broken {
 		t.Error(b)
 	}
@@ -147,13 +156,17 @@ func TestExportsOfUnheardMachines(t *testing.T) {
 	if got := told(s.AtRest()); !strings.Contains(got, "LC-56: /vm2/app holds /vm1/db") {
 		t.Errorf("got %q", got)
 	}
+
 	graph := s.Graph
 	s.Graph = graph.WithPolicies(map[string]model.Policy{"Db": {KeepLost: true}})
+
 	if got := told(s.AtRest()); got != "" {
 		t.Error(got)
 	}
+
 	s.Graph = graph
 	s.Instances[3].Imports = nil
+
 	if got := told(s.AtRest()); got != "" {
 		t.Error(got)
 	}
@@ -166,10 +179,12 @@ func TestEverythingThatCanStart(t *testing.T) {
 	if got := told(s.Everything()); !strings.Contains(got, "/vm2/app/mod is DEPLOYED_STOPPED, not DEPLOYED_STARTED") {
 		t.Errorf("got %q", got)
 	}
+
 	s = system()
 	s.Instances = append(s.Instances[:1], s.Instances[2:]...) // remove the database
 	s.Instances[2].State = lifecycle.Unresolved
 	s.Instances[3].State = lifecycle.WaitingForAncestor
+
 	if got := told(s.Everything()); got != "" {
 		t.Error(got)
 	}
@@ -181,9 +196,11 @@ func TestManagerKnowsWhatIsTrue(t *testing.T) {
 	for _, i := range s.Instances {
 		known[i.Path] = i.State
 	}
+
 	if got := told(s.Same(known)); got != "" {
 		t.Error(got)
 	}
+
 	known["/vm2/app"] = lifecycle.Starting
 	if got := told(s.Same(known)); got != "LC-142: /vm2/app is DEPLOYED_STARTED, the manager believes STARTING" {
 		t.Errorf("got %q", got)

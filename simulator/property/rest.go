@@ -34,18 +34,22 @@ func (s *System) AtRest() []Broken {
 		if b, broken := Hierarchy(i); broken {
 			all = append(all, b)
 		}
+
 		if i.State.Transitive() && s.reached(i) {
 			what := i18n.Textf("rests in %s", i.State.String())
 			all = append(all, Violation(i18n.Raw("LC-5"), i.Path, what))
 		}
+
 		if i.Service && s.Process != nil && s.reached(i) && s.Process(i) != i.started() {
 			text := i18n.Textf("is %s, has a process: %v", i.State.String(), !i.started())
 			all = append(all, Violation(ProcessMatchesState, i.Path, text))
 		}
+
 		if !i.Machine && s.reached(i) {
 			all = append(all, s.exchanged(i, i.Imports, published)...)
 		}
 	}
+
 	return all
 }
 
@@ -78,17 +82,21 @@ func (s *System) published() exports {
 		if (!i.started() && i.Kept == nil) || i.Declared == nil || !s.reached(i) {
 			continue
 		}
+
 		for _, v := range s.exported(i) {
 			p := prefix(v.Name)
 			if p == "" {
 				continue
 			}
+
 			if all[p] == nil {
 				all[p] = map[string][]model.Variable{}
 			}
+
 			all[p][i.Path] = append(all[p][i.Path], v)
 		}
 	}
+
 	return all
 }
 
@@ -96,11 +104,13 @@ func (s *System) published() exports {
 // that those were started with (LC-52, LC-53, LC-63).
 func (s *System) exchanged(i *Instance, imports []message.Import, published exports) []Broken {
 	var all []Broken
+
 	wanted := s.wanted(i)
 	prefixes := make([]string, 0, len(wanted))
 	for p := range wanted {
 		prefixes = append(prefixes, p)
 	}
+
 	slices.Sort(prefixes)
 	for _, p := range prefixes {
 		want := texts(published[p], wanted[p], func(path string) bool { return s.mayImport(i, s.find(path)) })
@@ -110,24 +120,29 @@ func (s *System) exchanged(i *Instance, imports []message.Import, published expo
 			all = append(all, Violation(i18n.Raw("LC-56"), i.Path, what))
 		}
 	}
+
 	return all
 }
 
 // wanted returns the imported names by prefix. External ones are left out, because another application exports them.
 func (s *System) wanted(i *Instance) map[string][]string {
 	names := map[string][]string{}
+
 	if i.Declared == nil {
 		return names
 	}
+
 	c := s.Graph.Component(i.Declared.Component)
 	if c == nil {
 		return names
 	}
+
 	for _, imp := range s.Graph.Imports(c) {
 		if !imp.External {
 			names[imp.Prefix] = append(names[imp.Prefix], imp.Full())
 		}
 	}
+
 	return names
 }
 
@@ -144,14 +159,17 @@ func texts(from map[string][]model.Variable, names []string, allowed func(path s
 		if !allowed(path) {
 			continue
 		}
+
 		var kept []model.Variable
 		for _, v := range vars {
 			if slices.Contains(names, v.Name) || slices.Contains(names, prefix(v.Name)+".*") {
 				kept = append(kept, v)
 			}
 		}
+
 		all = append(all, text(path, kept))
 	}
+
 	slices.Sort(all)
 	return all
 }
@@ -169,6 +187,7 @@ func (s *System) held(imports []message.Import, prefix string) []string {
 			all = append(all, text(imp.Path, imp.Vars))
 		}
 	}
+
 	slices.Sort(all)
 	return all
 }
@@ -192,6 +211,7 @@ func text(path string, vars []model.Variable) string {
 		}
 		parts[n] = v.Name + "=" + value
 	}
+
 	slices.Sort(parts)
 	return path + "{" + strings.Join(parts, " ") + "}"
 }
@@ -218,6 +238,7 @@ func (s *System) CanStart() map[*Instance]bool {
 			}
 		}
 	}
+
 	return can
 }
 
@@ -230,6 +251,7 @@ func (s *System) sustained(givers map[string][]*Instance) map[*Instance]bool {
 			set[i] = true
 		}
 	}
+
 	for shrunk := true; shrunk; {
 		shrunk = false
 		for _, i := range s.Instances {
@@ -240,6 +262,7 @@ func (s *System) sustained(givers map[string][]*Instance) map[*Instance]bool {
 			}
 		}
 	}
+
 	return set
 }
 
@@ -250,6 +273,7 @@ func (s *System) givers() map[string][]*Instance {
 		if i.Declared == nil {
 			continue
 		}
+
 		seen := map[string]bool{}
 		for _, v := range model.EffectiveExports(s.Graph, i.Path, i.Declared, "") {
 			if p := prefix(v.Name); p != "" && !seen[p] {
@@ -258,6 +282,7 @@ func (s *System) givers() map[string][]*Instance {
 			}
 		}
 	}
+
 	return givers
 }
 
@@ -268,9 +293,11 @@ func (s *System) canNow(i *Instance, can map[*Instance]bool, givers map[string][
 	if i.Machine {
 		return true
 	}
+
 	given := func(prefix string) bool {
 		return slices.ContainsFunc(givers[prefix], func(g *Instance) bool { return can[g] && s.mayImport(i, g) })
 	}
+
 	return i.Declared != nil && len(Missing(s.Graph, i.Declared.Component, given)) == 0
 }
 
@@ -288,11 +315,13 @@ func (s *System) Everything() []Broken {
 		default:
 			want = lifecycle.Unresolved
 		}
+
 		if i.State != want {
 			what := i18n.Textf("is %s, not %s", i.State.String(), want.String())
 			all = append(all, Violation("what can start is started", i.Path, what))
 		}
 	}
+
 	return all
 }
 
@@ -305,5 +334,6 @@ func (s *System) Same(known map[string]lifecycle.State) []Broken {
 			all = append(all, Violation(i18n.Raw("LC-142"), i.Path, what))
 		}
 	}
+
 	return all
 }

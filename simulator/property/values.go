@@ -16,10 +16,12 @@ func Publication(i *Instance, name string, vars []model.Variable) (Broken, bool)
 	if from < 0 { // a machine, or the prefix for other applications
 		return Broken{}, false
 	}
+
 	to := from
 	for to < len(values) && prefix(values[to].Name) == name {
 		to++
 	}
+
 	return sameValues(i, "[[instance]]publishes", vars, message.WithWeight(values[from:to], i.Weight))
 }
 

@@ -22,12 +22,14 @@ type ages struct {
 func agesOf(x *execution, after []manager.Status) ages {
 	a := ages{changing: map[string]bool{}, old: map[string]int32{}}
 	first := map[string]property.Presence{}
+
 	had := map[string]bool{}
 	has := map[string]bool{}
 	for _, p := range x.initial {
 		had[p.Component] = true
 		first[p.Path] = p
 	}
+
 	for _, m := range x.moments {
 		for _, p := range m.changes {
 			if was := first[p.Path]; was.Version > 0 && (p.Gone || p.Version > was.Version) {
@@ -36,6 +38,7 @@ func agesOf(x *execution, after []manager.Status) ages {
 			}
 		}
 	}
+
 	for _, st := range after {
 		has[st.Component] = true
 		if isOutdated(st) {
@@ -43,14 +46,17 @@ func agesOf(x *execution, after []manager.Status) ages {
 		}
 		a.changing[st.Component] = a.changing[st.Component] || isOutdated(st) || !had[st.Component]
 	}
+
 	for _, p := range x.initial {
 		a.changing[p.Component] = a.changing[p.Component] || !has[p.Component]
 	}
+
 	for _, l := range x.plan.Invariants { // its old instances may all be replaced by others
 		for _, s := range []rollout.Subject{l.Subject, l.Other} {
 			a.changing[s.Type] = a.changing[s.Type] || s.Age != rollout.AnyAge
 		}
 	}
+
 	return a
 }
 
@@ -59,16 +65,20 @@ func agesOf(x *execution, after []manager.Status) ages {
 func plannedAges(x *execution) ages {
 	a := ages{changing: map[string]bool{}, old: map[string]int32{}}
 	order := x.plan.Rollout().Order
+
 	versions := map[string]int32{}
 	for _, p := range x.initial {
 		versions[p.Path] = p.Version
 	}
+
 	for _, path := range order.Old {
 		a.old[path] = versions[path]
 	}
+
 	for _, component := range order.Changing {
 		a.changing[component] = true
 	}
+
 	return a
 }
 
@@ -78,6 +88,7 @@ func (a ages) withImages(g *model.Graph, x *execution) ages {
 	if x.plan.Rollout().Order == nil {
 		return a
 	}
+
 	a = ages{maps.Clone(a.changing), maps.Clone(a.old), map[string]bool{}}
 	planned := plannedAges(x)
 	for _, p := range x.initial {
@@ -87,6 +98,7 @@ func (a ages) withImages(g *model.Graph, x *execution) ages {
 			a.old[p.Path] = version
 		}
 	}
+
 	return a
 }
 
@@ -106,18 +118,26 @@ type census struct {
 // newCensus returns the census at the start of an execution.
 func newCensus(s Scene, x *execution, a ages) *census {
 	c := &census{
-		ages: a, graphs: []*model.Graph{s.New.Graph}, types: map[string][]string{}, removed: map[string]bool{},
-		now: map[string]property.Presence{}, counts: map[rollout.Subject]rollout.Count{},
+		ages:    a,
+		graphs:  []*model.Graph{s.New.Graph},
+		types:   map[string][]string{},
+		removed: map[string]bool{},
+		now:     map[string]property.Presence{},
+		counts:  map[rollout.Subject]rollout.Count{},
 	}
+
 	if s.Old != nil {
 		c.graphs = append(c.graphs, s.Old.Graph)
 	}
+
 	for _, l := range x.plan.Invariants {
 		c.named = append(c.named, l.Subject.Type, l.Other.Type)
 	}
+
 	for _, p := range x.initial {
 		c.update(p)
 	}
+
 	return c
 }
 
@@ -126,6 +146,7 @@ func (c *census) typesOf(component string) []string {
 	if types != nil {
 		return types
 	}
+
 	types = []string{component}
 	for _, typ := range c.named {
 		is := func(g *model.Graph) bool { return rollout.Is(g, component, typ) }
@@ -133,6 +154,7 @@ func (c *census) typesOf(component string) []string {
 			types = append(types, typ)
 		}
 	}
+
 	c.types[component] = types
 	return types
 }
@@ -143,9 +165,11 @@ func (c *census) update(p property.Presence) (was property.Presence) {
 	c.now[p.Path] = p
 	c.add(was, -1)
 	c.add(p, 1)
+
 	if p.Gone || (p.Machine == "" && c.images[p.Component]) {
 		c.removed[p.Path] = true
 	}
+
 	return was
 }
 
@@ -153,6 +177,7 @@ func (c *census) add(p property.Presence, n int) {
 	if !p.Running {
 		return
 	}
+
 	runs := c.age(p, p.Version)
 	serves := c.age(p, p.Served)
 	for _, typ := range c.typesOf(p.Component) {
@@ -162,9 +187,11 @@ func (c *census) add(p property.Presence, n int) {
 			if age == rollout.AnyAge || age == runs {
 				count.Running += n
 			}
+
 			if p.Serving && (age == rollout.AnyAge || age == serves) {
 				count.Serving += n
 			}
+
 			c.counts[subject] = count
 		}
 	}

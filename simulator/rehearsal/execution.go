@@ -50,9 +50,11 @@ func begin(w World, p plan.Plan) *execution {
 			r.Steps[k].Op = nil
 		}
 	}
+
 	if len(p.Phases) > 0 {
 		x.initial = w.Changes(nil)
 	}
+
 	w.Do(r)
 	x.record()
 	return x
@@ -63,9 +65,11 @@ func (x *execution) elapsed() time.Duration { return x.Now() - x.start + x.skipp
 // record notes the steps that have begun, and the instances that have changed.
 func (x *execution) record() {
 	x.noteBegun(min(x.RolloutBegun(), len(x.plan.Steps)))
+
 	if len(x.plan.Phases) == 0 {
 		return
 	}
+
 	if changes := x.Changes(nil); changes != nil {
 		x.moments = append(x.moments, moment{x.elapsed(), len(x.begins), changes})
 	}
@@ -91,6 +95,7 @@ func (x *execution) reach(step int) bool {
 		begun, before := len(x.begins), x.Now()
 		x.passGate()
 		x.runFor(time.Second, func() bool { return len(x.begins) > begun })
+
 		x.abandoned = x.Abandoned() || (x.enough != nil && x.enough())
 		switch {
 		case x.abandoned:
@@ -101,6 +106,7 @@ func (x *execution) reach(step int) bool {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -116,11 +122,14 @@ func (x *execution) passGate() {
 	if n == x.passed || x.plan.Steps[n-1].Kind != plan.Watch {
 		return
 	}
+
 	r := x.Rollout()
 	if r.State != manager.RolloutRunning || r.Stage == "" {
 		return
 	}
+
 	x.passed = n
+
 	switch left := r.Until.Sub(simulator.Epoch.Add(x.Now())); {
 	case r.Until.IsZero():
 		x.promotions++
@@ -132,6 +141,7 @@ func (x *execution) passGate() {
 			x.visitor.Pass(left)
 		}
 	}
+
 	x.Do(manager.PromoteRollout{})
 	x.record()
 }
@@ -142,8 +152,10 @@ func (x *execution) lasts(h history) time.Duration {
 	if len(h.states) > 0 {
 		end = h.states[len(h.states)-1].At
 	}
+
 	if r := x.Rollout(); len(x.plan.Phases) > 0 && !r.Ended.IsZero() {
 		end = max(end, r.Ended.Sub(simulator.Epoch))
 	}
+
 	return end - x.start + x.skipped
 }

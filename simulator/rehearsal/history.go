@@ -33,12 +33,14 @@ func newHistory(w World, before []manager.Status, from int) history {
 		if e.Kind != trace.State {
 			continue
 		}
+
 		for path := e.Path; ; path = model.Parent(path) {
 			h.below[path] = append(h.below[path], len(h.states))
 			if path == "" {
 				break
 			}
 		}
+
 		count := h.healthy[len(h.states)]
 		was, kept := started[e.Path]
 		if is := e.To == lifecycle.DeployedStarted.String(); was && !is {
@@ -48,12 +50,15 @@ func newHistory(w World, before []manager.Status, from int) history {
 			started[e.Path] = true
 			count++
 		}
+
 		if kept && losesImport(e) {
 			h.waits = append(h.waits, e)
 		}
+
 		h.states = append(h.states, e)
 		h.healthy = append(h.healthy, count)
 	}
+
 	return h
 }
 
@@ -65,11 +70,13 @@ func (h history) kept() map[string]bool {
 			kept[st.Path] = false
 		}
 	}
+
 	for _, st := range h.after {
 		if _, was := kept[st.Path]; was && st.State == lifecycle.DeployedStarted {
 			kept[st.Path] = true
 		}
 	}
+
 	maps.DeleteFunc(kept, func(_ string, is bool) bool { return !is })
 	return kept
 }
@@ -91,6 +98,7 @@ func (h history) outages() (list []api.Outage) {
 			since[e.Path] = e.At
 		}
 	}
+
 	for _, st := range h.after { // parents come first
 		lasts, stops := sum[st.Path]
 		switch last := len(list) - 1; {
@@ -101,6 +109,7 @@ func (h history) outages() (list []api.Outage) {
 			list = append(list, api.Outage{Path: st.Path, Lasts: api.Span(lasts)})
 		}
 	}
+
 	slices.SortStableFunc(list, func(a, b api.Outage) int { return cmp.Compare(b.Lasts, a.Lasts) })
 	return list
 }
@@ -124,6 +133,7 @@ func (h history) during(begins, ends time.Duration) api.RehearsedStep {
 	if from, to := between(h.states, begins, ends); from < to {
 		out.Healthy = slices.Min(h.healthy[from+1 : to+1])
 	}
+
 	from, to := between(h.waits, begins, ends)
 	seen := map[string]bool{}
 	for _, e := range h.waits[from:to] {
@@ -132,6 +142,7 @@ func (h history) during(begins, ends time.Duration) api.RehearsedStep {
 			out.Waiting = append(out.Waiting, e.Path)
 		}
 	}
+
 	return out
 }
 
@@ -147,10 +158,12 @@ func (h history) end(s plan.Step, begins time.Duration) time.Duration {
 	default:
 		return begins
 	}
+
 	for _, k := range slices.Backward(h.below[s.Path]) {
 		if e := h.states[k]; e.To == want.String() {
 			return max(begins, e.At)
 		}
 	}
+
 	return begins
 }

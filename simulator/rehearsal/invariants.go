@@ -28,6 +28,7 @@ func violations(c *census, x *execution, blamed blame) (list []api.Violation) {
 	for k := range lines {
 		allowed[k] = c.excess(&lines[k])
 	}
+
 	excess := slices.Clone(allowed)
 	for _, m := range x.moments {
 		var causes []property.Presence
@@ -36,6 +37,7 @@ func violations(c *census, x *execution, blamed blame) (list []api.Violation) {
 				causes = append(causes, p)
 			}
 		}
+
 		for k := range lines {
 			l := &lines[k]
 			before := excess[k]
@@ -43,6 +45,7 @@ func violations(c *census, x *execution, blamed blame) (list []api.Violation) {
 			if found[k] || excess[k] <= max(before, allowed[k]) {
 				continue
 			}
+
 			at := slices.IndexFunc(causes, func(p property.Presence) bool { return c.concerns(l, p.Component) })
 			found[k] = at >= 0
 			if found[k] {
@@ -55,6 +58,7 @@ func violations(c *census, x *execution, blamed blame) (list []api.Violation) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -86,6 +90,7 @@ func holding(r *api.Rehearsal, lines []rollout.Line) (texts []i18n.Text) {
 			texts = append(texts, i18n.Textf("never %s without %s", l.Subject, l.Other))
 		}
 	}
+
 	return texts
 }
 
@@ -96,12 +101,15 @@ func serving(c *census, x *execution) (list []api.Series) {
 	for _, l := range x.plan.Invariants {
 		shown[l.Subject.Type] = shown[l.Subject.Type] || l.Kind == rollout.AtLeast
 	}
+
 	sample := func(typ string, at api.Span) {
 		count := func(age rollout.Age) int { return c.counts[rollout.Subject{Age: age, Type: typ}].Serving }
 		now := api.Sample{At: at, Serving: count(rollout.AnyAge), Old: count(rollout.Old), New: count(rollout.New)}
+
 		if all[typ] == nil && at > 0 {
 			all[typ] = []api.Sample{{}}
 		}
+
 		if n := len(all[typ]); n > 0 {
 			last := all[typ][n-1]
 			last.At = at
@@ -110,23 +118,28 @@ func serving(c *census, x *execution) (list []api.Series) {
 			}
 			shown[typ] = shown[typ] || now.Serving == 0
 		}
+
 		all[typ] = append(all[typ], now)
 	}
+
 	for _, m := range slices.Concat([]moment{{changes: x.initial}}, x.moments) {
 		for _, p := range m.changes {
 			c.update(p)
 		}
+
 		for _, p := range m.changes {
 			for _, typ := range c.typesOf(p.Component) {
 				sample(typ, api.Span(m.at))
 			}
 		}
 	}
+
 	for _, typ := range slices.Sorted(maps.Keys(all)) {
 		if shown[typ] && (slices.Contains(c.named, typ) || !servesNobody(c.graphs[0], typ)) {
 			list = append(list, api.Series{Type: typ, Samples: all[typ]})
 		}
 	}
+
 	return list
 }
 
@@ -152,14 +165,17 @@ func Refusal(s Scene) *api.Conflict {
 		}
 		return refusal
 	}
+
 	if len(s.Plan.Invariants) == 0 {
 		return nil
 	}
+
 	var refusal *api.Conflict
 	for _, v := range simulate(s).Violations {
 		refusal = cmp.Or(refusal, &api.Conflict{Headline: i18n.Textf("the simulated rollout breaks %s", v.Invariant)})
 		refusal.Reasons = append(refusal.Reasons, present.Violation(v))
 	}
+
 	return refusal
 }
 

@@ -25,6 +25,7 @@ import (
 
 func application(t testing.TB, graph, instances, lines string) *model.Application {
 	t.Helper()
+
 	const descriptor = "name = site\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n" +
 		"instance-entry-point = main.instances\n"
 	r := load.Dir(fstest.MapFS{
@@ -37,6 +38,7 @@ func application(t testing.TB, graph, instances, lines string) *model.Applicatio
 	if !r.HasGraph || len(r.App.Instances) == 0 {
 		t.Fatal(r.Problems)
 	}
+
 	return r.App
 }
 
@@ -55,6 +57,7 @@ func site(t testing.TB, lines string, changed ...string) *model.Application {
 		instances += fmt.Sprintf("instance of VM {\nname: %s;\ncount: %s;\ninstance of %s {\nname: it;\n}\n}\n",
 			strings.ToLower(c[0]), c[2], c[0])
 	}
+
 	return application(t, graph, instances, lines)
 }
 
@@ -85,11 +88,13 @@ func TestStrategiesKeepTheirInvariantsWithFaults(t *testing.T) {
 		t.Run(lines, func(t *testing.T) {
 			s := release(t, lines, strings.Fields(c.changed)...)
 			r := Rehearse(s)
+
 			text := report(s, r)
 			t.Log("\n" + text)
 			if strings.Contains(text, "! ") || !strings.Contains(text, c.says) || r.Faults < 5 || r.Skipped != nil {
 				t.Errorf("want %q, faults and no warning", c.says)
 			}
+
 			if noReturn := strings.Contains(text, "no return"); noReturn != (r.Back == 0) {
 				t.Errorf("the way back takes %v", r.Back)
 			}
@@ -142,6 +147,7 @@ func TestOnlyCuresThatWorkAreNamed(t *testing.T) {
 	s := release(t, "at least 2 Web", "DB")
 	wrong := unguarded(Scene{Plan: s.Plan.Conflict.Fixes[0].Plan}, "at least 1 Web").Plan
 	s.Plan.Conflict.Fixes = append(s.Plan.Conflict.Fixes, plan.Fix{Text: "hope", Plan: wrong})
+
 	text := strings.Join(planline.Strings(present.Conflict(*Refusal(s))), "\n")
 	if !strings.Contains(text, "This gives a plan: push --at-once\n") || !strings.Contains(text, "no Web serves") ||
 		strings.Contains(text, "hope") {
@@ -157,6 +163,7 @@ func TestFaultsThatWereNotTriedAreNamed(t *testing.T) {
 			calls--
 			return calls < 0
 		}
+
 		r := Rehearse(s)
 		text := report(s, r)
 		if r.Faults == all || strings.Count(text, "not tried: ") != all-r.Faults || strings.Contains(text, "the same") {
@@ -179,18 +186,22 @@ func TestPlansThatReplaceARolloutAreAccepted(t *testing.T) {
 			x.reach(step + 1)
 			x.Do(manager.AbortRollout{})
 			x.Settle(x.Now() + time.Hour)
+
 			now := api.App{Graph: x.Graph(), Instances: x.Instances(), Statuses: x.Statuses()}
 			now.Name = first.New.Descriptor.Name
 			now.Automation.Scripts = first.New.Scripts
+
 			for _, want := range []plan.Want{
 				{App: first.Old, Back: true}, {App: first.New}, {App: first.New, AtOnce: true},
 			} {
 				want.Start = true
 				want.Resume = true
+
 				s := Scene{
 					New:  want.App,
 					Plan: plan.Make(want, deployed.Have(now)),
 				}.From(now, simulator.Options{Seed: 1})
+
 				r := simulate(s)
 				if s.Plan.Conflict != nil || r.Violations != nil ||
 					r.Unfinished != "" || r.Losses != nil || r.Started < r.Of {
@@ -206,6 +217,7 @@ func TestPlansThatReplaceARolloutAreAccepted(t *testing.T) {
 func TestFixOfBrokenInstancesIsAccepted(t *testing.T) {
 	first := release(t, "at least 3 Web", "Web")
 	w := first.Fresh()
+
 	now := api.App{Graph: w.Graph(), Instances: w.Instances(), Statuses: slices.Clone(w.Statuses())}
 	now.Name = first.New.Descriptor.Name
 	for k := range now.Statuses {
@@ -214,6 +226,7 @@ func TestFixOfBrokenInstancesIsAccepted(t *testing.T) {
 			st.Failure = &lifecycle.Failure{Operation: lifecycle.Crashed}
 		}
 	}
+
 	p := plan.Make(plan.Want{App: first.New, Start: true, Resume: true}, deployed.Have(now))
 	s := Scene{New: first.New, Plan: p}.From(now, simulator.Options{Seed: 1})
 	if r := simulate(s); p.Phases == nil || r.Violations != nil || r.Unfinished != "" || r.Started < r.Of {
@@ -228,9 +241,11 @@ func TestFixOfFailedJobIsAccepted(t *testing.T) {
 	if err := w.Break(fault.Fail{Path: "/schema/it", Op: lifecycle.Start, Times: 100}); err != nil {
 		t.Fatal(err)
 	}
+
 	begin(w, first.Plan).finish()
 	now := api.App{Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses()}
 	now.Name = first.New.Descriptor.Name
+
 	fixed := site(t, lines, "Web")
 	s := Scene{New: fixed, Plan: plan.Make(plan.Want{App: fixed, Start: true, Resume: true}, deployed.Have(now))}
 	s = s.From(now, simulator.Options{Seed: 1})
@@ -247,12 +262,15 @@ func fleet(b *testing.B, version int) *model.Application {
 		fmt.Fprintf(&graph, "VM%d {\ninstaller: target;\nchildren: App%[1]d, DB%[1]d;\n}\n"+
 			"DB%[1]d {\ninstaller: logger;\nexports: ip;\n}\n"+
 			"App%[1]d {\ninstaller: logger;\nexports: version = %d;\nimports: DB%[1]d.ip;\n}\n", tier, version)
+
 		fmt.Fprintf(&instances, "instance of VM%d {\nname: tier%[1]d-;\ncount: 99;\n"+
 			"instance of App%[1]d {\nname: app;\ncount: 9;\n}\n}\n"+
 			"instance of VM%[1]d {\nname: db%[1]d;\ninstance of DB%[1]d {\nname: db;\n}\n"+
 			"instance of App%[1]d {\nname: app;\ncount: 8;\n}\n}\n", tier)
+
 		fmt.Fprintf(&lines, "at least 75%% App%d\nnever App%[1]d without DB%[1]d\n", tier)
 	}
+
 	return application(b, graph.String(), instances.String(), lines.String())
 }
 
@@ -265,14 +283,17 @@ func BenchmarkRehearseFleet(b *testing.B) {
 	now := api.App{Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses()}
 	now.Name = old.Descriptor.Name
 	now.Automation.Scripts = old.Scripts
+
 	for b.Loop() {
 		s := Scene{New: want.App, Plan: plan.Make(want, deployed.Have(now))}.From(now, simulator.Options{Seed: 1})
 		begun := time.Now()
 		s.Enough = func() bool { return time.Since(begun) > 2*time.Second }
+
 		r := Rehearse(s)
 		if len(r.Held) != 20 || r.Started != 10000 || r.Unfinished != "" {
 			b.Fatal(s.Plan.Conflict, report(s, r))
 		}
+
 		b.ReportMetric(float64(r.Faults), "faults")
 		b.ReportMetric(float64(len(r.Skipped)), "untried")
 	}
@@ -283,6 +304,7 @@ func TestNewImagesHaveOldAndNewRows(t *testing.T) {
 	app.Graph = app.Graph.WithPolicies(map[string]model.Policy{
 		"Schema": {Job: true}, "Web": {Run: model.RunImage, Image: true},
 	})
+
 	reason := plan.Replacement{Reason: "its image changed"}
 	s := Between(app, simulator.Options{Seed: 1}, plan.Want{
 		App:     app,
@@ -290,6 +312,7 @@ func TestNewImagesHaveOldAndNewRows(t *testing.T) {
 		Resume:  true,
 		Replace: map[string]plan.Replacement{"/web1": reason, "/web2": reason, "/web3": reason},
 	})
+
 	r := simulate(s).Rehearsal
 	if !slices.ContainsFunc(r.Serving, func(of api.Series) bool {
 		first := of.Samples[0]
@@ -298,7 +321,9 @@ func TestNewImagesHaveOldAndNewRows(t *testing.T) {
 	}) {
 		t.Error(report(s, r))
 	}
+
 	r.Serving = nil
+
 	if present.Timeline(r, 80, i18n.Text.String) != nil {
 		t.Error("there is a table without instances")
 	}

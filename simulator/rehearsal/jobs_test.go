@@ -30,6 +30,7 @@ func shop(version string, servers ...string) *model.Application {
 		"Release < VM exports version="+version+" imports Database.url",
 		"Web < VM imports Database.url Release.version", "Other < VM",
 	)
+
 	processes := []string{"/work VM", job + " Release", worker + " Web", "/web VM", web + " Web"}
 	return &model.Application{
 		Descriptor: model.Descriptor{Name: "shop"},
@@ -54,10 +55,12 @@ func startedShop(t *testing.T, app *model.Application) *simulator.World {
 
 func play(t *testing.T, w *simulator.World, text string) {
 	t.Helper()
+
 	story, err := scenario.Parse("test", text)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if r := w.Tell(story); len(r.Failed)+len(r.Broken) > 0 {
 		t.Fatalf("%v %v", r.Failed, r.Broken)
 	}
@@ -81,17 +84,20 @@ func perform(w World, p plan.Plan, i interruption) {
 // push applies a model, which must break no property. It returns the changes of state, such as "STARTING /web/web".
 func push(t *testing.T, w *simulator.World, app *model.Application, during interruption) (changes []string) {
 	t.Helper()
+
 	from := w.Trace().Len()
 	p := planFor(w, app)
 	perform(w, p, during)
 	for _, b := range slices.Concat(w.Broken(), w.System().AtRest()) {
 		t.Fatalf("%s, after\n%s", b, p)
 	}
+
 	for e := range w.Trace().Since(from) {
 		if e.Kind == trace.State {
 			changes = append(changes, e.To+" "+e.Path)
 		}
 	}
+
 	return changes
 }
 
@@ -105,6 +111,7 @@ func held(w *simulator.World, path string) string {
 			}
 		}
 	}
+
 	return strings.Join(list, ", ")
 }
 
@@ -120,6 +127,7 @@ func TestUpgradeOfAJobStopsNoImporter(t *testing.T) {
 				api.RehearsedStep{Number: len(planFor(w, next).Steps), Lasts: api.Span(time.Minute)}, f,
 			}
 		}
+
 		changes := push(t, w, next, during)
 		if slices.Contains(changes, "STOPPING "+web) || slices.Contains(changes, "STOPPING "+worker) ||
 			!strings.HasSuffix(held(w, web), job+" 2") || !planFor(w, next).Empty() {
@@ -137,12 +145,14 @@ func TestFailedJobKeepsItsExports(t *testing.T) {
 	if r := w.Rollout(); r.State != manager.RolloutPaused {
 		t.Fatalf("the rollout is %+v", r)
 	}
+
 	play(t, w, "kill /work\nrun 1m\nheal\nsettle\nundeploy /web\nsettle\ndeploy all /web\nsettle\nexpect "+
 		web+" started")
 	if !strings.HasSuffix(held(w, web), job+" 1") || w.Runs(worker, lifecycle.Stop) > 0 {
 		t.Errorf("a new web process holds %s; the worker stopped %d times",
 			held(w, web), w.Runs(worker, lifecycle.Stop))
 	}
+
 	play(t, w, "stop "+job+"\nsettle\nexpect "+web+" unresolved")
 	push(t, w, shop("2", db...), interruption{})
 	if !strings.HasSuffix(held(w, web), job+" 2") {
@@ -162,6 +172,7 @@ func TestJobRunsAgainWithAnotherBinding(t *testing.T) {
 		}
 		return app
 	}
+
 	for name, c := range map[string]struct {
 		from, to *model.Application
 		source   string
@@ -196,10 +207,12 @@ func TestJobRunsAgainWithAnotherBinding(t *testing.T) {
 					t.Fatalf("%s did not start once, in its turn: %q\n%s", path, changes, p)
 				}
 			}
+
 			if !strings.HasPrefix(held(w, job), c.source) ||
 				w.Rollout().State != manager.RolloutDone || !planFor(w, c.to).Empty() {
 				t.Errorf("the job holds %s, the rollout is %+v\n%s", held(w, job), w.Rollout(), p)
 			}
+
 			for cut := range p.Steps { // later plans complete one that was interrupted
 				w := startedShop(t, c.from)
 				part := plan.Plan{Steps: p.Steps[:cut+1]}
@@ -233,6 +246,7 @@ func TestStandInHasNoDataToLose(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for want, apps := range [][2]*model.Application{{outside, own}, {own, outside}} {
 		fresh := func() World { return startedShop(t, apps[0]) }
 		p := planFor(startedShop(t, apps[0]), apps[1])
@@ -247,6 +261,7 @@ func TestReplacedImageHasNoDataToLose(t *testing.T) {
 	for want, policy := range []model.Policy{{Run: model.RunImage, Image: true}, {}} {
 		app := shop("1", database("/db", "Release,Web")...)
 		app.Graph = app.Graph.WithPolicies(map[string]model.Policy{"Release": {Job: true}, "Web": policy})
+
 		w := startedShop(t, app)
 		p := plan.Make(plan.Want{
 			App:     app,
@@ -254,6 +269,7 @@ func TestReplacedImageHasNoDataToLose(t *testing.T) {
 			Replace: map[string]plan.Replacement{"/web": {Reason: "it changed"}},
 		},
 			plan.Have{Descriptor: app.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses()})
+
 		fresh := func() World { return startedShop(t, app) }
 		r := Rehearse(Scene{Fresh: fresh, Plan: p, Old: app, New: app, Enough: func() bool { return true }})
 		if len(p.Machines) != 1 || len(r.Losses) != want {
@@ -265,11 +281,13 @@ func TestReplacedImageHasNoDataToLose(t *testing.T) {
 func TestAPlanKeepsAJobOfACommandUntilItEnds(t *testing.T) {
 	const task = "/work/task"
 	app := shop("1", database("/db", "Release,Web")...)
+
 	w := startedShop(t, app)
 	play(t, w, "add "+task+" as Release\ndeploy all "+task+"\nrun 100ms\nexpect "+task+" deploying")
 	if p := planFor(w, app); !slices.Equal(p.Kept, []string{task}) || len(p.Steps) > 0 {
 		t.Errorf("while the job runs:\n%s", p)
 	}
+
 	play(t, w, "settle")
 	if p := planFor(w, app); len(p.Kept) > 0 || len(p.Steps) != 2 {
 		t.Errorf("after its end:\n%s", p)

@@ -26,18 +26,22 @@ var seeds = flag.Int("seeds", 100, "number of the stories of TestPlansKeepTheirP
 // always gets that promise.
 func TestPlansKeepTheirPromise(t *testing.T) {
 	t.Parallel()
+
 	pushes := 0
 	promises := 0
 	count := *seeds
+
 	pinned := []uint64{
 		46, 112, 349, 486, 698, 1143, 1328, 1387, 1406, 1483, 2561,
 		11182, 14106, 15721, 34058, 34669, 34792, 43989, 45783, 70892, 75719,
 	}
+
 	if count == 1 {
 		pinned = nil
 	} else if testing.Short() {
 		count /= 5
 	}
+
 	for _, n := range seed.List(t, count, pinned...) {
 		t.Run(fmt.Sprint(seed.Env, "=", n), func(t *testing.T) {
 			s := newStory(t, n)
@@ -50,6 +54,7 @@ func TestPlansKeepTheirPromise(t *testing.T) {
 			}
 		})
 	}
+
 	t.Logf("%d of %d plans promised no interruption", promises, pushes)
 }
 
@@ -85,11 +90,13 @@ func (s *story) oneOf(options ...string) string { return options[s.IntN(len(opti
 func newStory(t *testing.T, n uint64) *story {
 	s := &story{Rand: rand.New(rand.NewPCG(n, 53)), t: t}
 	s.redundant = s.IntN(2) == 0
+
 	names := []string{"Front", "Web", "Api", "Store"}[:2+s.IntN(3)]
 	for k, name := range names {
 		c := tier{name: name, count: s.count(), graph: listens + s.oneOf("", "exports: weight = 100;\n")}
 		c.settings = s.oneOf(reloads, restarts, restarts+"on-missing-import = keep\n")
 		c.script = s.oneOf("", "", "", "update")
+
 		optional := ""
 		if k == 0 {
 			c.count = 1
@@ -103,15 +110,19 @@ func newStory(t *testing.T, n uint64) *story {
 		} else if s.IntN(3) == 0 {
 			s.lines += fmt.Sprintf(s.oneOf("at least 1 %s\n", "surge %s by 1\n", "roll %s by 1\n"), name)
 		}
+
 		if k+1 < len(names) {
 			c.graph += "imports: " + names[k+1] + ".*" + optional + ";\n"
 		}
+
 		s.tiers = append(s.tiers, c)
 	}
+
 	s.extras = []tier{
 		{name: "Job", graph: "exports: ip;", settings: "job = true", count: 1},
 		{name: "Cache", graph: listens, settings: restarts, count: 1},
 	}
+
 	s.tiers[1].graph += s.oneOf("", "imports: Job.*;\n")
 	s.runs = s.files()
 	s.w = simulator.New(s.runs.App, simulator.Options{
@@ -120,6 +131,7 @@ func newStory(t *testing.T, n uint64) *story {
 		Strict:  n%8 == 0,
 		Wire:    n%8 == 0,
 	})
+
 	s.w.Do(manager.DeployAndStart{})
 	s.w.Settle(whatif.Longest)
 	return s
@@ -164,23 +176,28 @@ func (s *story) push(cut bool) (promised bool) {
 	if p.Conflict != nil || p.Empty() {
 		return false
 	}
+
 	now := api.App{
 		Summary: manager.Summary{Name: "a"}, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(),
 		Recipes: s.runs.Recipes, Automation: w.Automation(), Rollout: w.Rollout(), Recovering: w.Recovering(),
 	}
+
 	scene := Scene{New: want.App, NewRecipes: want.Recipes, Plan: p}.From(now, simulator.Options{Seed: 1})
 	r := simulate(scene)
 	fmt.Fprintf(&s.log, "at %v: %v\n%s\n", w.Now(), r.Visitor, p)
 	if r.Violations != nil && !s.redundant { // it is refused
 		return false
 	}
+
 	promised = r.Visitor != nil && !r.Visitor.Interrupted
 	if s.redundant && !now.Rollout.Open() && (!promised || r.Violations != nil) {
 		s.fail("no promise: %v %v", r.Visitor, r.Violations)
 	}
+
 	s.runs = want
 	s.slowLinks()
 	s.execute(scene.begin(w, true), promised, cut)
+
 	return promised
 }
 
@@ -199,15 +216,18 @@ func (s *story) execute(x *execution, promised, cut bool) {
 	w := s.w
 	end := x.start + whatif.Longest
 	kill := x.start + s.upTo(time.Minute)
+
 	if cut {
 		end = x.start + s.upTo(20*time.Second)
 	}
+
 	step := func() {
 		w.Step()
 		if promised && x.visitor.Result().Interrupted {
 			s.fail("broken promise at %v: %s", w.Now(), x.visitor.Result().Path)
 		}
 	}
+
 	for w.Rollout().Open() && w.Now() < end {
 		step()
 		if w.Now() > kill {
@@ -216,17 +236,21 @@ func (s *story) execute(x *execution, promised, cut bool) {
 			kill = w.Now() + s.upTo(2*time.Minute)
 		}
 	}
+
 	if r := w.Rollout(); cut && r.Open() {
 		return
 	} else if r.State != manager.RolloutDone {
 		s.fail("not done: %s %s", r.State, r.Reason)
 	}
+
 	if stale := w.Unapplied(); stale != nil || x.visitor.Result().Lasting {
 		s.fail("done too early at %v: %v, %v", w.Now(), stale, x.visitor.Result())
 	}
+
 	for !cut && w.Now() < end && !w.AtRest() {
 		step()
 	}
+
 	if w.Broken() != nil {
 		s.fail("violated: %v", w.Broken())
 	}

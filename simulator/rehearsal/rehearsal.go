@@ -69,9 +69,11 @@ func (s Scene) begin(w World, visited bool) *execution {
 		v.EnterByProxy(s.Proxied)
 		s.instruct(v)
 	}
+
 	w.Release(s.New)
 	x := begin(w, s.Plan)
 	x.visitor = v
+
 	return x
 }
 
@@ -86,6 +88,7 @@ func (s Scene) instruct(v *visitor.Visitor) {
 			app.Traits[c.Name] = t
 		}
 	}
+
 	m := services.Of(&app)
 	v.Follow(m, visitor.Unconnected(app.Graph, m, s.Proxied, func(string) bool { return false }))
 }
@@ -105,13 +108,16 @@ func Rehearse(s Scene) api.Rehearsal {
 	if r.Abandoned {
 		return r.Rehearsal
 	}
+
 	r.Quick = s.Quick
+
 	if !s.Quick {
 		r.try()
 	}
 	if s.Old != nil && !s.Quick && !s.mixed { // otherwise Old is not the release that the way back brings
 		r.Back = api.Span(back(r.plain.World, s, r.history.before))
 	}
+
 	r.Held = holding(&r.Rehearsal, s.Plan.Invariants)
 	r.Profiled = s.profiled
 	return r.Rehearsal
@@ -122,11 +128,13 @@ func simulate(s Scene) *result {
 	w := s.Fresh()
 	before := w.Statuses()
 	from := w.Trace().Len()
+
 	x := s.begin(w, true)
 	x.finish()
 	if x.abandoned {
 		return &result{Rehearsal: api.Rehearsal{Abandoned: true, Quick: s.Quick}}
 	}
+
 	h := newHistory(w, before, from)
 	r := &result{scene: s, plain: x, history: h}
 	r.Rehearsal = api.Rehearsal{Of: len(h.after), New: s.Old == nil, Outages: h.outages(), Lasts: api.Span(x.lasts(h))}
@@ -135,6 +143,7 @@ func simulate(s Scene) *result {
 			r.Started++
 		}
 	}
+
 	if x.visitor != nil {
 		// The steps that have not run may interrupt, and so may the updates that real instances have yet to apply.
 		complete := x.Rollout().State == manager.RolloutDone && !s.recovering
@@ -142,12 +151,15 @@ func simulate(s Scene) *result {
 			r.Visitor = seen
 		}
 	}
+
 	r.addLosses()
+
 	if len(s.Plan.Phases) > 0 {
 		r.addPhases()
 		r.addInvariants()
 		return r
 	}
+
 	for k, step := range s.Plan.Steps {
 		end := h.end(step, x.begins[k])
 		one := h.during(x.begins[k], end)
@@ -157,6 +169,7 @@ func simulate(s Scene) *result {
 		r.Steps = append(r.Steps, one)
 		r.Lasts = max(r.Lasts, one.Begins+one.Lasts)
 	}
+
 	return r
 }
 
@@ -168,6 +181,7 @@ func (r *result) addLosses() {
 	for _, st := range s.statuses {
 		harmless[st.Path] = st.Surge
 	}
+
 	for _, step := range s.Plan.Steps {
 		spared := harmless[step.Path] || s.Plan.Surge[step.Path] != "" || runsImage(s.Old, step.Path)
 		if step.Kind == plan.Undeploy && step.Destroy && !spared && !isStandIn(s.Old, step.Path) {
@@ -187,18 +201,26 @@ func (r *result) addPhases() {
 			end = x.begins[p.Last]
 			shownEnd = api.Span(x.shown[p.Last])
 		}
+
 		one := r.history.during(x.begins[p.First-1], end)
 		one.Number = k + 1
 		one.Begins = api.Span(x.shown[p.First-1])
+
 		one.Lasts = max(0, shownEnd-one.Begins)
 		r.Steps = append(r.Steps, one)
 		r.Phases = append(r.Phases, api.RehearsedPhase{
-			Number: one.Number, Text: p.Text, Begins: one.Begins, Lasts: one.Lasts, NoReturn: p.NoReturn,
+			Number:   one.Number,
+			Text:     p.Text,
+			Begins:   one.Begins,
+			Lasts:    one.Lasts,
+			NoReturn: p.NoReturn,
 		})
 	}
+
 	if end := x.Rollout(); end.State != manager.RolloutDone {
 		r.Unfinished = cmp.Or(end.ReasonText, "the manager refuses it")
 	}
+
 	r.Promotions = x.promotions
 }
 
@@ -209,12 +231,14 @@ func (r *result) addInvariants() {
 	if r.scene.mixed {
 		r.ages = plannedAges(x)
 	}
+
 	c := newCensus(r.scene, x, r.ages)
 	for _, l := range x.plan.Invariants {
 		if c.excess(&l) > 0 {
 			r.BrokenBefore = append(r.BrokenBefore, i18n.Raw(l.Cite()))
 		}
 	}
+
 	r.Violations = violations(c, x, always)
 	r.Serving = serving(newCensus(r.scene, x, r.ages.withImages(r.scene.New.Graph, x)), x)
 }
@@ -248,17 +272,20 @@ func differences(want, got []manager.Status) (paths []string) {
 	for _, s := range got {
 		states[s.Path] = s.State
 	}
+
 	for _, s := range want {
 		if state, there := states[s.Path]; !there || state != s.State {
 			paths = append(paths, s.Path)
 		}
 		delete(states, s.Path)
 	}
+
 	for _, s := range got {
 		if _, extra := states[s.Path]; extra {
 			paths = append(paths, s.Path)
 		}
 	}
+
 	return paths
 }
 
@@ -269,25 +296,31 @@ func back(w World, s Scene, before []manager.Status) time.Duration {
 	for _, path := range s.Plan.Machines {
 		want.Replace[path] = plan.Replacement{}
 	}
+
 	p := plan.Make(want, have(w, s.New, s.NewRecipes))
 	if len(p.Refused) > 0 || len(p.Steps) == 0 {
 		return 0
 	}
+
 	from := w.Trace().Len()
 	w.Release(s.Old)
+
 	x := begin(w, p)
 	x.finish()
 	if x.abandoned {
 		return 0
 	}
+
 	now := map[string]lifecycle.State{}
 	for _, st := range w.Statuses() {
 		now[st.Path] = st.State
 	}
+
 	for _, st := range before {
 		if st.State == lifecycle.DeployedStarted && now[st.Path] != lifecycle.DeployedStarted {
 			return 0
 		}
 	}
+
 	return max(x.lasts(newHistory(w, nil, from)), time.Millisecond)
 }

@@ -23,29 +23,36 @@ import (
 // lamp returns the sample with some of its text replaced.
 func lamp(t testing.TB, change ...string) *model.Application {
 	t.Helper()
+
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("../../samples/lamp")); err != nil {
 		t.Fatal(err)
 	}
+
 	file := dir + "/instances/main.instances"
 	if len(change) > 0 && strings.Contains(change[0], "=") {
 		file = dir + "/graph/main.graph"
 	}
+
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	changed := strings.NewReplacer(change...).Replace(string(text))
 	if len(change) > 0 && changed == string(text) {
 		t.Fatalf("%q changes nothing", change)
 	}
+
 	if err := os.WriteFile(file, []byte(changed), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	r := load.Dir(os.DirFS(dir), load.Options{}, nil)
 	if !r.HasGraph {
 		t.Fatal(r.Problems)
 	}
+
 	return r.App
 }
 
@@ -59,17 +66,20 @@ func scripted(app *model.Application) *model.Application {
 // from returns the scene in which an application that runs gets new files; old is nil for none.
 func from(old, now *model.Application) Scene {
 	s := Scene{Old: old, New: now}
+
 	if old == nil {
 		s.Fresh = func() World { return simulator.New(now, simulator.Options{Seed: 1}) }
 		s.Plan = plan.Make(plan.Want{App: now, Start: true, Resume: true}, plan.Have{})
 		return s
 	}
+
 	s.Fresh = func() World {
 		w := simulator.New(old, simulator.Options{Seed: 1})
 		w.Do(manager.DeployAndStart{})
 		w.Settle(whatif.Longest)
 		return w
 	}
+
 	w := s.Fresh()
 	s.Plan = plan.Make(plan.Want{App: now, Start: true, Resume: true}, plan.Have{
 		Descriptor: old.Descriptor,
@@ -79,6 +89,7 @@ func from(old, now *model.Application) Scene {
 		Files:      old.Instances,
 		Scripts:    old.Scripts,
 	})
+
 	return s
 }
 
@@ -127,6 +138,7 @@ if an agent is killed at step 8, check /app2/tomcat/guestbook`,
 				planline.Strings(present.Faults(r))...), "\n"); got != c.want {
 				t.Errorf("got\n%s\nwant\n%s\nplan\n%s", got, c.want, c.scene.Plan)
 			}
+
 			if r.Started != r.Of || r.Cuts == 0 {
 				t.Errorf("%d of %d are started, %d steps were tried", r.Started, r.Of, r.Cuts)
 			}
@@ -145,6 +157,7 @@ func TestWaitingForImports(t *testing.T) {
 			t.Errorf("step %d: %q", s.Number, s.Waiting)
 		}
 	}
+
 	r := Rehearse(from(scripted(lamp(t)), scripted(lamp(t, "name: mysql", "name: mariadb"))))
 	if !slices.Contains(r.Steps[0].Waiting, "/front/haproxy") {
 		t.Errorf("without a database: %+v", r.Steps[0])
@@ -161,14 +174,17 @@ func TestUnsafeSteps(t *testing.T) {
 		w := fresh()
 		w.Do(manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped})
 		w.Settle(w.Now() + whatif.Longest)
+
 		worlds++
 		if worlds == 4 { // the trial with a cut network
 			if err := w.Break(fault.Destroy{Machine: "/app1"}); err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		return w
 	}
+
 	w := s.Fresh()
 	s.Plan = plan.Make(plan.Want{App: app, Start: true, Resume: true}, plan.Have{
 		Descriptor: app.Descriptor,
@@ -178,6 +194,7 @@ func TestUnsafeSteps(t *testing.T) {
 		Files:      app.Instances,
 		Scripts:    app.Scripts,
 	})
+
 	r := Rehearse(s)
 	text := strings.Join(planline.Strings(present.Faults(r)), "\n")
 	if r.Safe != 0 || r.Cuts != 1 || !strings.HasPrefix(text, "if the network is cut at step 1, check /app1, ") {
@@ -206,6 +223,7 @@ func TestFaultsOfTrials(t *testing.T) {
 	fresh := s.Fresh
 	s.Fresh = func() World { return spy{fresh(), &faults} }
 	Rehearse(s)
+
 	for f, want := range map[fault.Fault]bool{
 		fault.Partition{}:            true,
 		fault.StopBroker{}:           true,
@@ -231,6 +249,7 @@ func TestJSON(t *testing.T) {
 		Back:    2e9,
 		Lost:    1,
 	})
+
 	const want = `{"lasts":"1.500s","started":2,"of":3,"steps":[{"number":1,"begins":"0.000s","lasts":"1.500s",` +
 		`"healthy":1,"kept":2,"waiting":["/a/b"]}],` +
 		`"cuts":2,"safe":1,"unsafe":[{"number":1,"fault":"agent","other":["/a"]}],"untried":1,"back":"2.000s","lost":1}`

@@ -28,29 +28,39 @@ func Between(old *model.Application, o simulator.Options, want plan.Want) Scene 
 		w.Settle(whatif.Longest)
 		return w
 	}
+
 	unused := deploy()
 	s := Scene{Old: old, New: want.App, OldRecipes: o.Recipes, NewRecipes: want.Recipes}
 	s.profiled = profiled(o.Profile, s.New)
+
 	s.Abandoned = unused.Abandoned()
 	if !s.Abandoned {
 		s.Plan = plan.Make(want, have(unused, old, o.Recipes))
 	}
+
 	s.Fresh = func() (w World) {
 		w = unused
 		unused = nil
 		if w == nil {
 			w = deploy()
 		}
+
 		return w
 	}
+
 	return s
 }
 
 // have describes a world that runs some files for the planner.
 func have(w World, app *model.Application, recipes []manager.Recipe) plan.Have {
 	return plan.Have{
-		Descriptor: app.Descriptor, Files: app.Instances, Scripts: app.Scripts, Recipes: recipes,
-		Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(),
+		Descriptor: app.Descriptor,
+		Files:      app.Instances,
+		Scripts:    app.Scripts,
+		Recipes:    recipes,
+		Graph:      w.Graph(),
+		Instances:  w.Instances(),
+		Statuses:   w.Statuses(),
 	}
 }
 
@@ -58,10 +68,12 @@ func have(w World, app *model.Application, recipes []manager.Recipe) plan.Have {
 // Plan and New must be set.
 func (s Scene) From(now api.App, o simulator.Options) Scene {
 	s.profiled = profiled(o.Profile, s.New)
+
 	if now.Graph == nil {
 		s.Fresh = func() World { return simulator.New(s.New, o) }
 		return s
 	}
+
 	s.Old = &model.Application{
 		Descriptor: model.Descriptor{Name: now.Name, Description: now.Description},
 		Graph:      now.Graph,
@@ -69,6 +81,7 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 		Scripts:    now.Automation.Scripts,
 		Traits:     previousTraits(now, s.New),
 	}
+
 	s.OldRecipes = now.Recipes
 	s.statuses = now.Statuses
 	o.Recipes = now.Recipes
@@ -76,25 +89,31 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 	o.EarlierAgents = slices.ContainsFunc(now.Statuses, func(st manager.Status) bool {
 		return st.Machine && st.State == lifecycle.DeployedStarted && st.Protocol < message.SyncProtocol
 	})
+
 	between := func(st manager.Status) bool { return isOutdated(st) || st.Age != rollout.AnyAge }
 	s.mixed = (s.Plan.Ordered() || s.Plan.Conflict != nil) && slices.ContainsFunc(now.Statuses, between)
 	if s.mixed {
 		o.Recipes = earlierRecipes(now)
 	}
+
 	initial := withoutEarlyStarts(withoutRetiring(withKeptJobs(now.Statuses)), s.Plan)
 	s.Fresh = func() World {
 		w := simulator.New(s.Old, o)
 		whatif.Bring(w, initial, nil)
+
 		if s.mixed {
 			w.Do(unfinishedRollout(now))
 			w.Settle(w.Now() + whatif.Longest)
 		}
+
 		if s.Plan.Ordered() || s.Plan.Conflict != nil {
 			failStarts(w, now.Statuses)
 		}
+
 		repeatStarts(w, now.Statuses)
 		return w
 	}
+
 	return s
 }
 
@@ -112,6 +131,7 @@ func previousTraits(now api.App, next *model.Application) map[string]model.Trait
 		t.UpdateScript = recipe.Choose(names, lifecycle.Update.String()).File != ""
 		traits[r.Component] = t
 	}
+
 	return traits
 }
 
@@ -126,6 +146,7 @@ func withKeptJobs(statuses []manager.Status) []manager.Status {
 			list[k].State = lifecycle.DeployedStarted
 		}
 	}
+
 	return list
 }
 
@@ -144,6 +165,7 @@ func withoutRetiring(statuses []manager.Status) []manager.Status {
 			list[k].Restarting = false
 		}
 	}
+
 	return list
 }
 
@@ -151,6 +173,7 @@ func withoutRetiring(statuses []manager.Status) []manager.Status {
 // them, and their machines may take any time.
 func withoutEarlyStarts(statuses []manager.Status, p plan.Plan) []manager.Status {
 	list := slices.Clone(statuses)
+
 	starts := map[string]bool{}
 	removes := map[string]bool{}
 	for _, step := range p.Steps {
@@ -161,12 +184,14 @@ func withoutEarlyStarts(statuses []manager.Status, p plan.Plan) []manager.Status
 			removes[step.Path] = true
 		}
 	}
+
 	for k, st := range list {
 		removes[st.Path] = removes[st.Path] || removes[model.Parent(st.Path)]
 		if (starts[st.Path] || removes[st.Path]) && st.State == lifecycle.NotDeployed {
 			list[k].Requested = nil
 		}
 	}
+
 	return list
 }
 
@@ -183,6 +208,7 @@ func failStarts(w World, statuses []manager.Status) {
 			w.Do(manager.Request{Path: st.Path, State: lifecycle.DeployedStarted})
 		}
 	}
+
 	pending := func(st manager.Status) bool { return broken[st.Path] && st.Requested != nil }
 	for end := w.Now() + outage; len(broken) > 0 && w.Now() < end &&
 		slices.ContainsFunc(w.Statuses(), pending) && w.Step(); {
@@ -201,10 +227,12 @@ func repeatStarts(w World, statuses []manager.Status) {
 			w.Do(manager.Request{Path: st.Path, State: lifecycle.DeployedStopped})
 		}
 	}
+
 	runs := func(path string) bool { return w.Status(path).State != lifecycle.DeployedStopped }
 	for end := w.Now() + outage; w.Now() < end && slices.ContainsFunc(paths, runs) && w.Step(); {
 		continue
 	}
+
 	for _, path := range paths {
 		w.Do(manager.Request{Path: path, State: lifecycle.DeployedStarted})
 	}
@@ -220,15 +248,18 @@ func earlierRecipes(now api.App) []manager.Recipe {
 		if !isOutdated(st) || seen[st.Component] {
 			continue
 		}
+
 		seen[st.Component] = true
 		at := slices.IndexFunc(recipes, func(r manager.Recipe) bool { return r.Component == st.Component })
 		if at < 0 {
 			at = len(recipes)
 			recipes = append(recipes, manager.Recipe{Component: st.Component})
 		}
+
 		replaced := func(f message.File) bool { return f.Name == earlier.Name }
 		recipes[at].Files = append(slices.DeleteFunc(slices.Clone(recipes[at].Files), replaced), earlier)
 	}
+
 	return recipes
 }
 
@@ -244,11 +275,13 @@ func unfinishedRollout(now api.App) manager.Rollout {
 		if st.Age == rollout.Old {
 			order.Old = append(order.Old, st.Path)
 		}
+
 		if subject := (rollout.Subject{Age: st.Age, Type: st.Component}); st.Weight != nil && !weighed[subject] {
 			weighed[subject] = true
 			steps = append(steps, manager.RolloutStep{Op: manager.Weigh{Subject: subject, Weight: *st.Weight}})
 		}
 	}
+
 	slices.Sort(order.Changing)
 	order.Changing = slices.Compact(order.Changing)
 	return manager.Rollout{InPlace: true, Order: order, Steps: append(steps, manager.RolloutStep{Op: manager.Watch{}})}
@@ -259,25 +292,31 @@ func profiled(p *profile.Profile, app *model.Application) bool {
 	if p == nil {
 		return false
 	}
+
 	says := func(subject string) bool {
 		_, deploy := p.Line(subject, lifecycle.Deploy.String())
 		_, start := p.Line(subject, lifecycle.Start.String())
 		return deploy || start
 	}
+
 	software := false
 	for path, i := range model.Walk(app.Instances) {
 		c := app.Graph.Component(i.Component)
 		if app.Graph.IsMachine(c) {
 			continue
 		}
+
 		subjects := []string{path, "*"}
 		for _, super := range app.Graph.Supers(c) {
 			subjects = append(subjects, super.Name)
 		}
+
 		software = true
+
 		if !slices.ContainsFunc(subjects, says) {
 			return false
 		}
 	}
+
 	return software
 }

@@ -33,6 +33,7 @@ func (f form) release(version, server string) *model.Application {
 	app.Graph = app.Graph.WithPolicies(map[string]model.Policy{
 		"Release": {Job: true, Image: f.image, KeepLost: !f.image}, "Web": {Image: f.image, KeepRunning: !f.image},
 	})
+
 	return app
 }
 
@@ -41,9 +42,11 @@ func (f form) plan(w *simulator.World, version string, want plan.Want) plan.Plan
 	want.Start = true
 	want.Resume = true
 	want.Restart = true
+
 	if f.image {
 		want.Replace = map[string]plan.Replacement{"/work": {Reason: "its image changed"}}
 	}
+
 	return plan.Make(want, have(w, want.App, nil))
 }
 
@@ -71,6 +74,7 @@ func TestWayBackRunsNoJob(t *testing.T) {
 				if p := planFor(w, f.release("1", "/db")); !p.Empty() || w.Rollout().State != manager.RolloutDone {
 					t.Fatalf("%+v leaves\n%s", w.Rollout(), p)
 				}
+
 				play(t, w, "accept rules\ncrash /work\nrun 15m\nexpect "+job+" started")
 				expectRuns(t, w, 2, "1")
 				w.Do(manager.Restart{Path: job})
@@ -88,6 +92,7 @@ func TestProcessesStartAfterAFailedMigration(t *testing.T) {
 		w := startedShop(t, f.release("1", "/db"))
 		play(t, w, "fail start "+job+" 9")
 		perform(w, f.plan(w, "2", plan.Want{}), interruption{})
+
 		for _, trouble := range []string{
 			"crash /work\ncrash /web\ncrash /db\nrun 20s\nheal\nfail start " + job + " 9\nrun 5m", "undeploy /work",
 			"undeploy /web\nsettle\ndeploy all /web",
@@ -95,10 +100,12 @@ func TestProcessesStartAfterAFailedMigration(t *testing.T) {
 			play(t, w, trouble)
 			expectRuns(t, w, w.Runs(job, lifecycle.Start), "1")
 		}
+
 		w.Do(manager.Add{Instance: &model.Instance{
 			Name: "next", Component: "VM", Data: map[string]string{model.DockerImageID: "2"},
 			Children: []*model.Instance{{Name: "web", Component: "Web"}},
 		}})
+
 		play(t, w, "deploy all /next\nsettle\nexpect /next/web unresolved")
 	})
 }
@@ -128,9 +135,11 @@ func TestSaveWaitsForAJob(t *testing.T) {
 		w := startedShop(t, f.release("1", "/db"))
 		from := w.Trace().Len()
 		w.Do(f.plan(w, "2", plan.Want{Live: true}).Rollout())
+
 		for w.Runs(job, lifecycle.Start) < 2 && w.Step() {
 			continue
 		}
+
 		play(t, w, "run 200ms\nexpect "+job+" starting")
 		perform(w, f.plan(w, "3", plan.Want{Live: true}), interruption{})
 		expectRuns(t, w, 3, "3")
@@ -157,15 +166,18 @@ func TestNewDatabaseRunsTheJob(t *testing.T) {
 			perform(w, f.plan(w, "1", plan.Want{Back: true, AtOnce: true}), interruption{})
 			uses := func() int { return w.Runs(web, lifecycle.Start) + w.Runs(web, lifecycle.Update) }
 			done := func(s manager.Status) bool { return s.Path == job && s.State == lifecycle.DeployedStarted }
+
 			before := uses()
 			end := w.Now() + 10*outage
 			for change(w); uses() == before && w.Now() < end && w.Step(); {
 				continue
 			}
+
 			play(t, w, "run 100ms")
 			if uses() == before || w.Runs(job, lifecycle.Start) != 3 || !slices.ContainsFunc(w.Statuses(), done) {
 				t.Errorf("%s: the web process holds %s after %d runs", name, held(w, web), w.Runs(job, lifecycle.Start))
 			}
+
 			expectRuns(t, w, 3, "1")
 		}
 	})
@@ -181,9 +193,11 @@ func TestChangedBindingRunsTheJob(t *testing.T) {
 		for w.Do(planFor(w, next).Rollout()); w.Rollout().State == manager.RolloutRunning && w.Step(); {
 			continue
 		}
+
 		if runs := w.Runs(job, lifecycle.Start); runs != 2 || w.Rollout().State != manager.RolloutDone {
 			t.Errorf("%d runs at the end of %+v", runs, w.Rollout())
 		}
+
 		expectRuns(t, w, 2, "1")
 	})
 }
@@ -215,6 +229,7 @@ func TestReturnToAFormerDatabaseRunsNoJob(t *testing.T) {
 		perform(w, planFor(w, other), interruption{})
 		w.RestartManager()
 		expectRuns(t, w, 2, "1")
+
 		back := plan.Want{App: own, Start: true, Resume: true, Restart: true, Back: true}
 		perform(w, plan.Make(back, have(w, other, nil)), interruption{})
 		expectRuns(t, w, 2, "1")
@@ -245,9 +260,11 @@ func TestProgramsMeetOnlyTheirOwnDatabase(t *testing.T) {
 // move applies another release with another database. Each changed program starts at most once, after that database.
 func (f form) move(t *testing.T, w *simulator.World, runs *model.Application, want plan.Want) {
 	t.Helper()
+
 	want.Start = true
 	want.Resume = true
 	want.Restart = true
+
 	changed := []string{job}
 	if f.image {
 		changed = append(changed, web)
@@ -256,9 +273,11 @@ func (f form) move(t *testing.T, w *simulator.World, runs *model.Application, wa
 			"/web":  {Reason: "its image changed"},
 		}
 	}
+
 	from := w.Trace().Len()
 	p := plan.Make(want, have(w, runs, nil))
 	perform(w, p, interruption{})
+
 	moved := false
 	started := map[string]bool{}
 	for e := range w.Trace().Since(from) {

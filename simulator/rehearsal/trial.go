@@ -34,16 +34,21 @@ func (r *result) try() {
 		if !simulated(step) || seen[step.Kind] {
 			continue
 		}
+
 		seen[step.Kind] = r.Phases != nil
+
 		if r.Phases == nil && r.scene.enough() {
 			r.Untried++
 			continue
 		}
+
 		unsafe := len(r.Unsafe)
 		skipped := len(r.Skipped)
+
 		for _, t := range r.trials(step) {
 			r.run(t)
 		}
+
 		if len(r.Skipped) > skipped {
 			r.Untried++
 		} else if r.Cuts++; len(r.Unsafe) == unsafe {
@@ -58,9 +63,11 @@ func (r *result) trials(s plan.Step) []trial {
 	if s.Path != "" && !r.New {
 		list = slices.Insert(list, 0, trial{s, api.LinkFault, ""})
 	}
+
 	if r.Phases == nil {
 		return list
 	}
+
 	c := newCensus(r.scene, r.plain, r.ages)
 	later := r.plain.moments
 	for ; len(later) > 0 && later[0].at <= r.plain.shown[s.Number-1]; later = later[1:] {
@@ -68,12 +75,15 @@ func (r *result) trials(s plan.Step) []trial {
 			c.update(p)
 		}
 	}
+
 	if machine := r.neededMachine(c, s); machine != "" {
 		list = append(list, trial{s, api.MachineFault, machine})
 	}
+
 	if path := nextStart(c, later); path != "" {
 		list = append(list, trial{s, api.StartFault, path})
 	}
+
 	return list
 }
 
@@ -94,11 +104,13 @@ func (r *result) neededMachine(c *census, s plan.Step) (machine string) {
 				rank++
 			}
 		}
+
 		if p.Serving && rank >= best {
 			best = rank
 			machine = p.Machine
 		}
 	}
+
 	return machine
 }
 
@@ -114,6 +126,7 @@ func nextStart(c *census, later []moment) string {
 			stopped[p.Path] = !p.Running
 		}
 	}
+
 	return ""
 }
 
@@ -126,33 +139,42 @@ func (r *result) run(t trial) {
 		r.Skipped = append(r.Skipped, name)
 		return
 	}
+
 	x := s.begin(s.Fresh(), t.fault == api.LinkFault && r.Visitor != nil && !r.Visitor.Interrupted)
 	if phased {
 		x.enough = s.Enough
 	}
+
 	reached := x.reach(t.step.Number)
 	earlier := 0
 	if reached {
 		earlier = t.inject(x, r.history.end(t.step, x.Now())-x.Now())
 	}
+
 	x.finish()
+
 	if x.abandoned {
 		r.Skipped = append(r.Skipped, name)
 		return
 	}
+
 	if x.visitor != nil && x.visitor.Result().Interrupted {
 		r.Visitor = x.visitor.Result()
 		r.Visitor.SlowLink = true
 	}
+
 	paths := differences(r.history.after, x.Statuses())
 	said := func(u api.UnsafeStep) bool { return u.Number == name.Number && u.Fault == t.fault }
 	if len(paths) > 0 && t.victim == "" && !slices.ContainsFunc(r.Unsafe, said) {
 		r.Unsafe = append(r.Unsafe, api.UnsafeStep{Number: name.Number, Fault: t.fault, Other: paths})
 	}
+
 	if !phased || !reached {
 		return
 	}
+
 	r.Faults++
+
 	for _, v := range violations(newCensus(s, x, r.ages), x, stepsAfter(s.Plan, earlier)) {
 		v.Trial = name
 		if !isViolated(&r.Rehearsal, v.Invariant.String()) {
@@ -174,6 +196,7 @@ func stepsAfter(p plan.Plan, earlier int) blame {
 			first[s.Path] = s.Number
 		}
 	}
+
 	return func(was, is property.Presence, begun int) bool {
 		for path := is.Path; path != ""; path = model.Parent(path) {
 			if n := first[path]; n > 0 && n <= begun {
@@ -191,6 +214,7 @@ func (t trial) inject(x *execution, lasts time.Duration) (earlier int) {
 	if t.fault == api.AgentFault || t.fault == api.ManagerFault {
 		x.awaitRecipe(path, lasts)
 	}
+
 	earlier = len(x.begins)
 	switch t.fault {
 	case api.StartFault:
@@ -212,16 +236,20 @@ func (t trial) inject(x *execution, lasts time.Duration) (earlier int) {
 			_ = x.Break(fault.Kill{Machine: machine}) // it may have no agent yet
 		}
 	}
+
 	x.record()
 	x.runFor(outage, func() bool { return false })
+
 	if t.fault == api.ManagerFault {
 		x.RestartManager()
 	}
+
 	if t.fault != api.MachineFault {
 		_ = x.Break(fault.Heal{})
 	} else if !x.Rollout().Failed {
 		x.Do(manager.ContinueRollout{})
 	}
+
 	x.record()
 	return earlier
 }
@@ -244,6 +272,7 @@ func (x *execution) awaitRecipe(path string, limit time.Duration) {
 			software = append(software, st.Path)
 		}
 	}
+
 	busy := func(path string) bool { return x.Status(path).State.Transitive() }
 	x.runFor(limit, func() bool { return slices.ContainsFunc(software, busy) })
 }

@@ -64,15 +64,18 @@ func (p *project) graph() string {
 				imports = append(imports, other+".* (optional)")
 			}
 		}
+
 		text += fmt.Sprintf("\n}\n%s {\ninstaller: script;\nimports: %s;\nexports: ip, %s%s;\n",
 			c, strings.Join(imports, ", "),
 			p.pick("graph port "+c, "port = 80", "port = 81", "port = 82", "random[port] port"),
 			p.pick("graph variable "+c, "", ", id = $(ROBOCONF_INSTANCE_NAME)", ", id = 1"))
+
 		text += p.pick("graph extends "+c, "", "extends: Base;\n") + p.pick("graph facets "+c, "", "facets: shared;\n")
 		if c == "C" {
 			text += "children: D;"
 		}
 	}
+
 	return text + "\n}\n"
 }
 
@@ -93,12 +96,14 @@ func (p *project) instances() string {
 		}
 		text += "}\n"
 	}
+
 	return text
 }
 
 // load returns the application with the values of an environment.
 func (p *project) load(t *testing.T) *model.Application {
 	t.Helper()
+
 	const descriptor = "name = random\ngraph-entry-point = a.graph\ninstance-entry-point = a.instances\n"
 	r := load.Dir(fstest.MapFS{
 		"descriptor/application.properties": {Data: []byte(descriptor)},
@@ -108,6 +113,7 @@ func (p *project) load(t *testing.T) *model.Application {
 	if !r.HasGraph || len(r.App.Instances) == 0 {
 		t.Fatalf("%v\n%s%s", r.Problems, p.graph(), p.instances())
 	}
+
 	values := map[string]string{}
 	for _, i := range r.App.Instances {
 		software := i.Children[0]
@@ -115,6 +121,7 @@ func (p *project) load(t *testing.T) *model.Application {
 			values["/"+i.Name+"/"+software.Name+"."+software.Component+".port"] = value
 		}
 	}
+
 	app, _ := r.App.WithValues(values)
 	return app
 }
@@ -130,10 +137,12 @@ func planFor(w *simulator.World, app *model.Application) plan.Plan {
 // exporter was last started with. The plan is empty exactly when these are the values of the files.
 func TestImportersHoldTheValuesOfTheLastStart(t *testing.T) {
 	t.Parallel()
+
 	stories := 400
 	if testing.Short() {
 		stories = 40
 	}
+
 	for _, n := range seed.List(t, stories) {
 		if !t.Run(fmt.Sprint(seed.Env, "=", n), func(t *testing.T) { editAndApply(t, n) }) {
 			break
@@ -144,17 +153,21 @@ func TestImportersHoldTheValuesOfTheLastStart(t *testing.T) {
 func editAndApply(t *testing.T, n uint64) {
 	p := &project{random: rand.New(rand.NewPCG(n, 63)), choices: map[string]int{}}
 	w := simulator.New(p.load(t), simulator.Options{Seed: n, Strict: n%2 == 0, Wire: n%4 == 0})
+
 	copied := p.load(t).Instances[0]
 	for _, i := range model.Walk([]*model.Instance{copied}) {
 		i.Data = map[string]string{manager.ByRule: "true"}
 	}
+
 	copied.Name = "copy"
 	w.Do(manager.Add{Instance: copied})
 	w.Do(manager.DeployAndStart{})
 	w.Settle(whatif.Longest)
+
 	for range 4 {
 		file := []string{"graph", "graph", "instances", "environment"}[p.random.IntN(4)]
 		p.edit(file)
+
 		app := p.load(t)
 		first := planFor(w, app)
 		if cut := p.random.IntN(2*len(first.Steps) + 1); cut < len(first.Steps) {
@@ -163,6 +176,7 @@ func editAndApply(t *testing.T, n uint64) {
 			perform(w, first, interruption{api.RehearsedStep{Number: cut + 1, Lasts: api.Span(time.Second)}, f})
 			checkValues(t, w, app, first)
 		}
+
 		for range 3 { // the manager may draw a port that the next plan can give back
 			next := planFor(w, app)
 			if file == "graph" &&
@@ -172,6 +186,7 @@ func editAndApply(t *testing.T, n uint64) {
 			perform(w, next, interruption{})
 			checkValues(t, w, app, next)
 		}
+
 		if left := planFor(w, app); !left.Empty() {
 			t.Errorf("after\n%s\nthere is still\n%s", first, left)
 		}
@@ -182,21 +197,26 @@ func editAndApply(t *testing.T, n uint64) {
 // while the plan is empty.
 func checkValues(t *testing.T, w *simulator.World, app *model.Application, applied plan.Plan) {
 	t.Helper()
+
 	system := w.System()
 	for _, b := range slices.Concat(w.Broken(), system.AtRest()) {
 		t.Fatalf("%s, after\n%s", b, applied)
 	}
+
 	if !planFor(w, app).Empty() {
 		return
 	}
+
 	for _, i := range system.Instances {
 		decl := model.Find(app.Instances, i.Path)
 		if i.Machine || (decl == nil && !strings.HasPrefix(i.Path, "/copy/")) {
 			continue
 		}
+
 		if decl == nil {
 			decl = i.Declared
 		}
+
 		want := model.EffectiveExports(app.Graph, i.Path, decl, "-")
 		same := func(want, got model.Variable) bool {
 			return want.Name == got.Name && (want.Value == got.Value || want.Random || want.Value.Text == "-")

@@ -37,6 +37,7 @@ const (
 // releaseOf returns the files of some tiers with a rollout file.
 func releaseOf(t testing.TB, lines string, tiers ...tier) plan.Want {
 	t.Helper()
+
 	want := plan.Want{Start: true, Resume: true}
 	files := fstest.MapFS{}
 	write := func(name, text string) { files[name] = &fstest.MapFile{Data: []byte(text)} }
@@ -44,37 +45,45 @@ func releaseOf(t testing.TB, lines string, tiers ...tier) plan.Want {
 	for _, c := range tiers {
 		children += ", " + c.name
 		graph += fmt.Sprintf("%s {\ninstaller: script;\n%s\n}\n", c.name, c.graph)
+
 		for k := range c.count {
 			instances += fmt.Sprintf("instance of VM {\nname: %s%d;\n%s\ninstance of %s {\nname: it;\n}\n}\n",
 				strings.ToLower(c.name), k+1, c.machine, c.name)
 		}
+
 		texts := map[string]string{"recipe.properties": c.settings, "files/version": fmt.Sprint(c.version)}
 		if c.script != "" {
 			texts["scripts/"+c.script+".sh"] = "true"
 		}
+
 		r := manager.Recipe{Component: c.name}
 		for _, name := range slices.Sorted(maps.Keys(texts)) {
 			write("graph/"+c.name+"/"+name, texts[name])
 			sum := fmt.Sprintf("%x", sha256.Sum256([]byte(texts[name])))
 			r.Files = append(r.Files, message.File{Name: name, Mode: "0644", SHA256: sum})
 		}
+
 		want.Recipes = append(want.Recipes, r)
 	}
+
 	write("descriptor/application.properties", "name = a\nversion = 1.0\ndsl-id = roboconf-1.0\n"+
 		"graph-entry-point = a.graph\ninstance-entry-point = a.instances")
 	write("descriptor/application.rollout", lines)
 	write("graph/a.graph", graph+"VM {\ninstaller: target;\nchildren:"+children[1:]+";\n}\n")
 	write("instances/a.instances", instances)
+
 	r := load.Dir(files, load.Options{}, nil)
 	want.App = r.App
 	if len(r.Problems) > 0 {
 		t.Fatal(r.Problems)
 	}
+
 	return want
 }
 
 func TestWhatTheVisitorSees(t *testing.T) {
 	type shop struct{ front, web, db, job, admin tier }
+
 	const none, outage = "no interruption", `unavailable for about \d+ s, because `
 	same := func(*shop) {}
 	newWeb := func(s *shop) { s.web.version++ }
@@ -115,11 +124,14 @@ func TestWhatTheVisitorSees(t *testing.T) {
 				tier{name: "Job", graph: "exports: ip;", settings: "job = true", count: 1},
 				tier{name: "Admin", graph: listens + "imports: DB.*;", settings: restarts, count: 1},
 			}
+
 			s.front.machine = published
+
 			files := func(edit func(*shop)) plan.Want {
 				edit(&s)
 				return releaseOf(t, "roll Admin by 1", s.front, s.web, s.db, s.job, s.admin)
 			}
+
 			old := files(c.before)
 			scene := Between(old.App, simulator.Options{Seed: 1, Recipes: old.Recipes}, files(c.change))
 			if r := simulate(scene); !regexp.MustCompile("^" + c.sees + "$").MatchString(fmt.Sprint(r.Visitor)) {
@@ -147,9 +159,11 @@ func TestPushOfAnImage(t *testing.T) {
 		w.Do(manager.DeployAndStart{})
 		w.Settle(time.Hour)
 		guest := w.Visit()
+
 		if err := w.Apply(scenario.Push{Component: "Web"}); err != nil || !w.Settle(2*time.Hour) {
 			t.Fatalf("%+v does not end: %v", c, err)
 		}
+
 		if got := guest.Result(); got.Interrupted != c.interrupted {
 			t.Errorf("%+v: %s", c, got)
 		}
@@ -163,6 +177,7 @@ func TestVisitorWithEarlierAgents(t *testing.T) {
 			tier{name: "Web", graph: listens + "imports: DB.*;", settings: restarts, count: 2},
 			tier{name: "DB", graph: listens, settings: restarts, count: 2, version: version})
 	}
+
 	for _, earlier := range []bool{false, true} {
 		old := files(1)
 		r := simulate(Between(old.App, simulator.Options{
@@ -170,6 +185,7 @@ func TestVisitorWithEarlierAgents(t *testing.T) {
 			Recipes:       old.Recipes,
 			EarlierAgents: earlier,
 		}, files(2)))
+
 		if r.Visitor.Interrupted != earlier || r.Started != r.Of {
 			t.Errorf("earlier agents: %v; it sees %q, and %d of %d start", earlier, r.Visitor, r.Started, r.Of)
 		}
@@ -193,6 +209,7 @@ func TestAbandonedSimulation(t *testing.T) {
 		},
 			tier{name: "DB", graph: listens, settings: restarts, count: 3, version: version})
 	}
+
 	old := files(1)
 	for budget, planned := 0, false; ; budget++ {
 		left := budget
@@ -200,16 +217,21 @@ func TestAbandonedSimulation(t *testing.T) {
 			left--
 			return left < 0
 		}}
+
 		s := Between(old.App, o, files(2))
 		if s.Abandoned {
 			continue
 		}
+
 		s.Enough = func() bool { return left < 0 }
+
 		r := Rehearse(s)
 		if r.Abandoned != (r.Visitor == nil) || left < -2 || r.Unsafe != nil || (!planned && !r.Abandoned) {
 			t.Fatalf("%d of %d are left: %+v", left, budget, r)
 		}
+
 		planned = true
+
 		if !r.Abandoned {
 			return
 		}
@@ -227,9 +249,11 @@ func TestCallsWithoutImports(t *testing.T) {
 			return releaseOf(t, "", tier{name: "Web", settings: "image = shop\nports = 80:80\n" + c.env, count: 1},
 				tier{name: c.name, settings: fmt.Sprintf("aliases = store\nimage = %s:%d", c.image, version), count: 1})
 		}
+
 		old := files(1)
 		next := files(2)
 		next.Replace = map[string]plan.Replacement{"/" + strings.ToLower(c.name) + "1": {}}
+
 		r := simulate(Between(old.App, simulator.Options{Seed: 1, Recipes: old.Recipes}, next))
 		if !regexp.MustCompile(c.sees).MatchString(fmt.Sprint(r.Visitor)) || r.Violations != nil || r.Started != r.Of {
 			t.Errorf("%+v: %s\n%s", c, r.Visitor, r.scene.Plan)

@@ -24,16 +24,19 @@ func TestFreshOperations(t *testing.T) {
 			fmt.Fprintf(&b, "| `%s` | %s |\n", r[0], r[1])
 		}
 	}
+
 	table("Operations",
 		"What a manager can be asked for. `roboconf do` sends one to a deployment on this host.", operation.Table())
 	table("Faults", "`roboconf fault` injects one into a deployment on this host. MACHINE is the path of its "+
 		"instance; its link is the connection between "+
 		"its agent and the broker.", fault.Table())
 	table("Time and expectations", "For scenarios only.", others())
+
 	var states []string
 	for _, s := range lifecycle.States() {
 		states = append(states, "`"+operation.StateWord(s)+"`")
 	}
+
 	b.WriteString("\nA [duration](values.md) is written like `300ms`, `40s` or `5m`. States are " +
 		strings.Join(states, ", ") + ", or their formal names.\n")
 	golden.Equal(t, "../../../docs/reference/operations.md", []byte(b.String()))

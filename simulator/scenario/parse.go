@@ -66,6 +66,7 @@ func Parse(file, text string) (*Story, error) {
 			s.Acts = append(s.Acts, Act{Line: i + 1, Step: step})
 		}
 	}
+
 	return s, errors.Join(problems...)
 }
 

@@ -122,6 +122,7 @@ func (s *Story) String() string {
 			b.WriteString("----\n" + a.Golden + "\n")
 		}
 	}
+
 	return b.String()
 }
 

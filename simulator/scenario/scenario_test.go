@@ -109,9 +109,11 @@ func TestEveryStepReadsAndPrints(t *testing.T) {
 			if err != nil || len(s.Acts) != 1 {
 				t.Fatalf("got %v, %v", s.Acts, err)
 			}
+
 			if !reflect.DeepEqual(s.Acts[0].Step, tt.want) {
 				t.Errorf("got %#v, want %#v", s.Acts[0].Step, tt.want)
 			}
+
 			if got := s.String(); got != tt.line+"\n" && !strings.HasPrefix(tt.line, "run") {
 				t.Errorf("printed %q", got)
 			}
@@ -135,6 +137,7 @@ func TestBlocks(t *testing.T) {
 	if err != nil || len(s.Acts) != 3 {
 		t.Fatalf("got %+v, %v", s.Acts, err)
 	}
+
 	first := s.Acts[0]
 	second := s.Acts[1]
 	third := s.Acts[2]
@@ -142,6 +145,7 @@ func TestBlocks(t *testing.T) {
 		!first.HasGolden || !second.HasGolden || second.Golden != "" || third.HasGolden {
 		t.Errorf("got %+v", s.Acts)
 	}
+
 	if third.Line != 9 || s.String() != text {
 		t.Errorf("line %d, printed %q", third.Line, s.String())
 	}
@@ -201,11 +205,13 @@ func FuzzParse(f *testing.F) {
 	for _, tt := range steps {
 		f.Add(tt.line + "\n----\nx\n\n" + tt.line)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		s, err := Parse("s", text)
 		if s == nil {
 			t.Fatal("no story")
 		}
+
 		if err != nil {
 			for _, one := range err.(interface{ Unwrap() []error }).Unwrap() {
 				var e *Error
@@ -214,6 +220,7 @@ func FuzzParse(f *testing.F) {
 				}
 			}
 		}
+
 		printed := s.String()
 		again, err := Parse("s", printed)
 		if err != nil || again.String() != printed {

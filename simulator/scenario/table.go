@@ -31,24 +31,29 @@ var others = sync.OnceValue(func() *phrase.Table {
 			Does:  "the same, divided by the number of started instances of a component",
 		},
 		phrase.Form{
-			Text: "load {Of:measured} {Name:word} reads {Text:word}", Value: Load{},
-			Does: "let probes measure a text",
+			Text:  "load {Of:measured} {Name:word} reads {Text:word}",
+			Value: Load{},
+			Does:  "let probes measure a text",
 		},
 		phrase.Form{
-			Text: "load {Of:measured} {Name:word} fails", Value: Load{Fails: true},
-			Does: "let the checks fail, so that there is no value",
+			Text:  "load {Of:measured} {Name:word} fails",
+			Value: Load{Fails: true},
+			Does:  "let the checks fail, so that there is no value",
 		},
 		phrase.Form{
-			Text: "load {Of:measured} {Name:word} {Value} until restarted", Value: Load{Curable: true},
-			Does: "a value of one instance that ends with its next start, as that of a server that hangs",
+			Text:  "load {Of:measured} {Name:word} {Value} until restarted",
+			Value: Load{Curable: true},
+			Does:  "a value of one instance that ends with its next start, as that of a server that hangs",
 		},
 		phrase.Form{
-			Text: "load {Of:measured} {Name:word} reads {Text:word} until restarted", Value: Load{Curable: true},
-			Does: "the same for a text",
+			Text:  "load {Of:measured} {Name:word} reads {Text:word} until restarted",
+			Value: Load{Curable: true},
+			Does:  "the same for a text",
 		},
 		phrase.Form{
-			Text: "push {Component:text}", Value: Push{},
-			Does: "begin to roll out another recipe of a component",
+			Text:  "push {Component:text}",
+			Value: Push{},
+			Does:  "begin to roll out another recipe of a component",
 		},
 		phrase.Form{Text: "run {For}", Value: Run{}, Does: "let time pass"},
 		phrase.Form{
@@ -74,60 +79,74 @@ var others = sync.OnceValue(func() *phrase.Table {
 			Does:  "check that no recipe ran and no state changed since then",
 		},
 		phrase.Form{
-			Text: "expect at least {Count} {Component:text}", Value: ExpectAtLeast{},
-			Does: "check the number of started instances of a component",
+			Text:  "expect at least {Count} {Component:text}",
+			Value: ExpectAtLeast{},
+			Does:  "check the number of started instances of a component",
 		},
 		phrase.Form{
-			Text: "expect steady {For}", Value: ExpectSteady{},
-			Does: "let time pass, and check that rules do not undo each other's work, nor repair without end",
+			Text:  "expect steady {For}",
+			Value: ExpectSteady{},
+			Does:  "let time pass, and check that rules do not undo each other's work, nor repair without end",
 		},
 		phrase.Form{
-			Text: "expect bounded {For}", Value: ExpectBounded{},
-			Does: "let time pass, and check that rules and jobs do not add instances without a limit",
+			Text:  "expect bounded {For}",
+			Value: ExpectBounded{},
+			Does:  "let time pass, and check that rules and jobs do not add instances without a limit",
 		},
 		phrase.Form{
-			Text: "expect recovered {For}", Value: ExpectRecovered{},
-			Does: "let time pass, and check that each instance that should work does, or is replaced",
+			Text:  "expect recovered {For}",
+			Value: ExpectRecovered{},
+			Does:  "let time pass, and check that each instance that should work does, or is replaced",
 		},
 		phrase.Form{
-			Text: "expect invariants", Value: ExpectInvariants{},
-			Does: "check that no rule or job has broken an invariant of the rollout file so far",
+			Text:  "expect invariants",
+			Value: ExpectInvariants{},
+			Does:  "check that no rule or job has broken an invariant of the rollout file so far",
 		},
 		phrase.Form{
-			Text: "expect data [of {Component:text}]", Value: ExpectData{},
-			Does: "check that automation has destroyed no data so far: of one component, or of all that seem to keep some",
+			Text:  "expect data [of {Component:text}]",
+			Value: ExpectData{},
+			Does:  "check that automation has destroyed no data so far: of one component, or of all that seem to keep some",
 		},
 		phrase.Form{
-			Text: "expect at most {Count} {Component:text}", Value: ExpectAtMost{},
-			Does: "check the number of instances of a component, in any state",
+			Text:  "expect at most {Count} {Component:text}",
+			Value: ExpectAtMost{},
+			Does:  "check the number of instances of a component, in any state",
 		},
 		phrase.Form{
-			Text: "expect commands", Value: ExpectCommands{},
-			Does: "check that no command of a rule or a job has failed so far, except at a limit",
+			Text:  "expect commands",
+			Value: ExpectCommands{},
+			Does:  "check that no command of a rule or a job has failed so far, except at a limit",
 		},
 		phrase.Form{
-			Text: "expect effects", Value: ExpectEffects{},
-			Does: "check that what rules and jobs added has served, what they deleted is gone, and no job ran in vain",
+			Text:  "expect effects",
+			Value: ExpectEffects{},
+			Does:  "check that what rules and jobs added has served, what they deleted is gone, and no job ran in vain",
 		},
 		phrase.Form{
-			Text: "expect rule {Name:text}", Value: ExpectRule{},
-			Does: "check that a rule has run",
+			Text:  "expect rule {Name:text}",
+			Value: ExpectRule{},
+			Does:  "check that a rule has run",
 		},
 		phrase.Form{
-			Text: "expect no repair", Value: ExpectNoRepair{},
-			Does: "check that no rule has restarted or replaced an instance so far",
+			Text:  "expect no repair",
+			Value: ExpectNoRepair{},
+			Does:  "check that no rule has restarted or replaced an instance so far",
 		},
 		phrase.Form{
-			Text: "expect schedules", Value: ExpectSchedules{},
-			Does: "check that each job has a next time, and none runs 60 times where once is meant",
+			Text:  "expect schedules",
+			Value: ExpectSchedules{},
+			Does:  "check that each job has a next time, and none runs 60 times where once is meant",
 		},
 		phrase.Form{
-			Text: "expect released", Value: ExpectRollout{},
-			Does: "let time pass while a rollout runs, and check that it is done",
+			Text:  "expect released",
+			Value: ExpectRollout{},
+			Does:  "let time pass while a rollout runs, and check that it is done",
 		},
 		phrase.Form{
-			Text: "expect aborted", Value: ExpectRollout{Aborted: true},
-			Does: "the same, and check that it is aborted",
+			Text:  "expect aborted",
+			Value: ExpectRollout{Aborted: true},
+			Does:  "the same, and check that it is aborted",
 		},
 		phrase.Form{
 			Text:  "expect refused",
@@ -171,6 +190,7 @@ func Describe(s Step) i18n.Text {
 	case Load, Push:
 		return cmp.Or(others().Text(s), i18n.Raw(s.String()))
 	}
+
 	return i18n.Raw(s.String())
 }
 
@@ -187,6 +207,7 @@ func readStep(text string) (Step, error) {
 			verbs = append(verbs, t.Verbs()...)
 			continue
 		}
+
 		v, err := t.Read(text)
 		switch v := v.(type) {
 		case manager.Op:
@@ -196,11 +217,14 @@ func readStep(text string) (Step, error) {
 		case Step:
 			return v, nil
 		}
+
 		mistake = err
 	}
+
 	if mistake != nil {
 		return nil, mistake
 	}
+
 	verbs = slices.Compact(slices.Sorted(slices.Values(verbs)))
 	return nil, &phrase.Mistake{
 		Offset:  strings.Index(text, verb),

@@ -39,24 +39,30 @@ func elasticAsSimulated(t *testing.T) {
 			"create Worker as worker under /$(m)\ndeploy and start all /$(m)\n",
 		"commands/shrink.commands": "define m = more$(EXISTING_INDEX MAX)\nundeploy all /$(m)\ndelete /$(m)\n",
 	})
+
 	w := simulator.New(load.Dir(os.DirFS(dir), load.Options{}, nil).App, simulator.Options{Seed: 1})
 	w.Do(manager.DeployAndStart{})
 	w.Settle(time.Hour)
 	w.Do(manager.SetRule{Do: manager.Accept})
+
 	s := fixture.Scripted(t, dir)
 	s.Infra.Probes = true
 	s.Up()
 	s.Send(manager.SetRule{Do: manager.Accept})
+
 	for _, exists := range []float64{1, 0, 1, 0} {
 		want := simulatedReaction(t, w, scenario.Load{Of: "/vm/server", Name: "exists", Value: exists})
 		from := s.Events.Sync(t)
+
 		change := os.Remove
 		if exists > 0 {
 			change = func(name string) error { return os.WriteFile(name, nil, 0o600) }
 		}
+
 		if err := change(flag); err != nil {
 			t.Fatal(err)
 		}
+
 		got := reaction(t, s, from, want[len(want)-1])
 		if exists == 0 { // a simulated machine takes its software with it; this host stays, so the recipes run (LC-82)
 			ofWorker := func(line string) bool { return strings.HasPrefix(line, "/more1/worker ") }
@@ -66,19 +72,23 @@ func elasticAsSimulated(t *testing.T) {
 			got = slices.DeleteFunc(got, ofWorker)
 			want = slices.DeleteFunc(want, ofWorker)
 		}
+
 		if !slices.Equal(got, want) {
 			t.Fatalf("got\n%s\nsimulated\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 	}
+
 	s.Remove()
 }
 
 // simulatedReaction returns the runs of rules and commands and the changes of states that follow a load.
 func simulatedReaction(t *testing.T, w *simulator.World, l scenario.Load) (lines []string) {
 	t.Helper()
+
 	if err := w.Load(l); err != nil {
 		t.Fatal(err)
 	}
+
 	from := w.Trace().Len()
 	w.Run(w.Now() + time.Minute)
 	for e := range w.Trace().Since(from) {
@@ -89,15 +99,18 @@ func simulatedReaction(t *testing.T, w *simulator.World, l scenario.Load) (lines
 			lines = append(lines, e.Path+" "+e.To)
 		}
 	}
+
 	if len(lines) < 5 {
 		t.Fatalf("%s: the simulation only has %q", l, lines)
 	}
+
 	return lines
 }
 
 // reaction returns the same of a deployment, from a revision up to a last line.
 func reaction(t *testing.T, s *fixture.Deployment, from wait.Revision, last string) (lines []string) {
 	t.Helper()
+
 	s.Events.For(t, from, strconv.Quote(last), func(e feedtest.Event) bool {
 		switch {
 		case e.What == feed.Ruled, e.What == feed.Executed:
@@ -108,7 +121,9 @@ func reaction(t *testing.T, s *fixture.Deployment, from wait.Revision, last stri
 		case e.What == feed.Created, e.What == feed.Changed && e.From != e.To:
 			lines = append(lines, e.Path+" "+e.To.String())
 		}
+
 		return slices.Contains(lines, last)
 	})
+
 	return lines
 }

@@ -61,16 +61,20 @@ var forecasts sync.Map
 // Simulate returns the forecast of a story of a sample. All tests share it, so no simulation runs twice.
 func Simulate(t testing.TB, sample string, story ...Chapter) *Forecast {
 	t.Helper()
+
 	restarts := slices.ContainsFunc(story, func(c Chapter) bool { return c.Restart })
 	key := fmt.Sprintf("%s %#v", sample, story)
+
 	files, err := samples.Find(sample)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	app := loadApp(t, files.FS)
 	f := &Forecast{Recipes: restarts}
 	f.simulate = func(t testing.TB, seed uint64) []trace.Move { return f.run(t, app, story, seed) }
 	shared, _ := forecasts.LoadOrStore(key, f)
+
 	return shared.(*Forecast).begin(t)
 }
 
@@ -78,10 +82,12 @@ func Simulate(t testing.TB, sample string, story ...Chapter) *Forecast {
 // than 10 s, because rules decide otherwise when machines are slow.
 func SimulateScenario(t testing.TB, files fs.FS, text string) *Forecast {
 	t.Helper()
+
 	story, err := scenario.Parse("scenario", text)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	app := loadApp(t, files)
 	f := &Forecast{simulate: func(t testing.TB, seed uint64) []trace.Move {
 		durations := randomProfile(t, rand.New(rand.NewPCG(seed, 0)), app, 10*time.Second, "/app3", "/app4")
@@ -89,8 +95,10 @@ func SimulateScenario(t testing.TB, files fs.FS, text string) *Forecast {
 		if !r.OK() {
 			t.Fatalf("seed %d: %v %v %v", seed, r.Failed, r.Unmet, r.Broken)
 		}
+
 		return withoutDeploying(r.Trace.Moves())
 	}}
+
 	return f.begin(t)
 }
 
@@ -123,9 +131,11 @@ func (f *Forecast) Runs(t testing.TB) [][]trace.Move {
 // only if more rounds of simulations confirm it.
 func (f *Forecast) Check(t testing.TB, moves []trace.Move) {
 	t.Helper()
+
 	if !f.Recipes {
 		moves = withoutDeploying(moves)
 	}
+
 	var differences []string
 	for n := range rounds {
 		order, _ := f.round(t, n)
@@ -135,27 +145,33 @@ func (f *Forecast) Check(t testing.TB, moves []trace.Move) {
 			return
 		}
 	}
+
 	t.Errorf("not as simulated:\n%s\nthe moves were: %v", strings.Join(differences, "\n"), moves)
 }
 
 // round returns the runs up to a round, and their order. It simulates those that are missing.
 func (f *Forecast) round(t testing.TB, n int) (*trace.Order, [][]trace.Move) {
 	t.Helper()
+
 	first := seed.First(t)
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	for len(f.orders) <= n {
 		for len(f.runs) < (len(f.orders)+1)*runsPerRound {
 			f.runs = append(f.runs, f.simulate(t, first+uint64(len(f.runs))))
 		}
 		f.orders = append(f.orders, trace.Agree(f.runs...))
 	}
+
 	return f.orders[n], f.runs[:(n+1)*runsPerRound]
 }
 
 // run simulates the story once.
 func (f *Forecast) run(t testing.TB, app *model.Application, story []Chapter, seed uint64) []trace.Move {
 	t.Helper()
+
 	random := rand.New(rand.NewPCG(seed, 0))
 	durations := randomProfile(t, random, app, 200*time.Second, "/app3")
 	w := simulator.New(app, simulator.Options{Seed: seed, Profile: durations})
@@ -165,19 +181,23 @@ func (f *Forecast) run(t testing.TB, app *model.Application, story []Chapter, se
 				t.Fatalf("seed %d: %T: %v", seed, op, w.Refused(id))
 			}
 		}
+
 		if c.Restart {
 			w.Run(w.Now() + time.Duration(random.IntN(20_000))*time.Millisecond)
 			if err := w.Break(fault.RestartBroker{}); err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		if !w.Settle(w.Now() + time.Hour) {
 			t.Fatalf("seed %d does not settle", seed)
 		}
 	}
+
 	if f.Recipes {
 		return endedRecipes(w.Trace())
 	}
+
 	return withoutDeploying(w.Trace().Moves())
 }
 
@@ -204,17 +224,20 @@ func randomProfile(
 	t testing.TB, random *rand.Rand, app *model.Application, limit time.Duration, copies ...string,
 ) *profile.Profile {
 	t.Helper()
+
 	var text strings.Builder
 	lines := func(path string) {
 		actions := []string{"deploy", "start", "update", "stop", "undeploy"}
 		if strings.Count(path, "/") == 1 {
 			actions = []string{"create", "configure", "boot", "terminate"}
 		}
+
 		for _, action := range actions {
 			took := time.Duration(math.Pow(float64(limit.Milliseconds()), random.Float64())) * time.Millisecond
 			fmt.Fprintf(&text, "%q %s %s\n", path, action, took)
 		}
 	}
+
 	for path := range model.Walk(app.Instances) {
 		lines(path)
 		if below, found := strings.CutPrefix(path, "/app1"); found {
@@ -223,10 +246,13 @@ func randomProfile(
 			}
 		}
 	}
+
 	text.WriteString("network latency 1ms..3s\n") // messages arrive in any order; heartbeats still come in time
+
 	p, err := profile.Parse("profile", text.String())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return p
 }

@@ -12,6 +12,7 @@ import (
 // started.
 func TestEverySimulatedStartEnds(t *testing.T) {
 	t.Parallel()
+
 	for _, run := range Simulate(t, "hello", Start).Runs(t) {
 		started := slices.ContainsFunc(run, func(m trace.Move) bool {
 			return m.Path == "/vm/server" && m.To == lifecycle.DeployedStarted.String()

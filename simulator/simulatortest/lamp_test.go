@@ -35,6 +35,7 @@ type story struct {
 // awaitRuns waits until the recipes that ran satisfy a condition, and returns them.
 func (s *story) awaitRuns(t *testing.T, what string, holds func([]fixture.Recipe) bool) (list []fixture.Recipe) {
 	t.Helper()
+
 	s.Events.Until(t, 0, what, func() error {
 		list = s.recipes.Runs()
 		if !holds(list) {
@@ -42,6 +43,7 @@ func (s *story) awaitRuns(t *testing.T, what string, holds func([]fixture.Recipe
 		}
 		return nil
 	})
+
 	return list
 }
 
@@ -59,15 +61,19 @@ func lamp(t *testing.T, chapters []simulatortest.Chapter) {
 	s := &story{Deployment: fixture.New(t, deploymenttest.Sample(t, "lamp"))}
 	s.recipes = s.RecordRecipes()
 	s.Request()
+
 	for i, c := range chapters {
 		if i > 0 { // the first is asked for by Apply
 			s.Send(c.Ops...)
 		}
+
 		if c.Restart {
 			s.awaitRuns(t, "the first recipe", func(list []fixture.Recipe) bool { return len(list) > 0 })
 			s.Must(s.Inject("broker restart"))
 		}
+
 		c.Await(t, s.Events)
+
 		switch i {
 		case 0:
 			s.begun(t)
@@ -77,16 +83,20 @@ func lamp(t *testing.T, chapters []simulatortest.Chapter) {
 			s.grown(t, lifecycle.DeployedStopped, 2)
 		}
 	}
+
 	s.awaitRuns(t, "HAProxy to have both guest books back", func(list []fixture.Recipe) bool {
 		list = slices.DeleteFunc(list, func(r fixture.Recipe) bool { return r.Path != "/front/haproxy" })
 		return len(guestBooks(list[len(list)-1])) == 2
 	})
+
 	simulatortest.CheckLampRecipes(t, s.recipes)
+
 	moves := simulatortest.Moves(t, s.Events)
 	forecast := simulatortest.Simulate(t, "lamp", chapters...)
 	if forecast.Recipes {
 		moves = simulatortest.RecipeMoves(s.recipes)
 	}
+
 	forecast.Check(t, moves)
 	s.Remove()
 }
@@ -105,30 +115,36 @@ func guestBooks(r fixture.Recipe) map[string]string {
 // begun checks the variables of the first recipes: HAProxy hears of each guest book, by its start or by an update.
 func (s *story) begun(t *testing.T) {
 	t.Helper()
+
 	list := s.awaitRuns(t, "HAProxy to know two guest books", func(list []fixture.Recipe) bool {
 		return slices.ContainsFunc(list, func(r fixture.Recipe) bool {
 			return r.Path == "/front/haproxy" && r.Variables["GuestBook_size"] == "2"
 		})
 	})
+
 	starts := map[string]int{}
 	for i, r := range list {
 		if r.Op == "start" {
 			starts[r.Path] = i
 		}
 	}
+
 	if len(starts) != 6 {
 		t.Fatalf("started: %v", starts)
 	}
+
 	first := guestBooks(list[starts["/front/haproxy"]])
 	if updates := find(list, "update", "/front/haproxy"); len(first)+len(updates) != 2 {
 		t.Errorf("HAProxy started with %v, then %d updates", first, len(updates))
 	}
+
 	for path, ip := range first {
 		own := list[starts[path]].Variables["ip"]
 		if starts[path] > starts["/front/haproxy"] || ip != own || ip == "" {
 			t.Errorf("HAProxy started with %s at %q, which is at %q", path, ip, own)
 		}
 	}
+
 	database := list[starts["/back/mysql"]].Variables["ip"]
 	for _, path := range []string{"/app1/tomcat/guestbook", "/app2/tomcat/guestbook"} {
 		r := list[starts[path]]
@@ -142,11 +158,13 @@ func (s *story) begun(t *testing.T) {
 // grown holds the update of HAProxy when the third guest book came or went.
 func (s *story) grown(t *testing.T, status lifecycle.State, size int) {
 	t.Helper()
+
 	about := func(r fixture.Recipe) bool {
 		return r.String() == "update /front/haproxy" &&
 			r.Variables["ROBOCONF_IMPORT_CHANGED_INSTANCE_PATH"] == "/app3/tomcat/guestbook" &&
 			r.Variables["ROBOCONF_UPDATE_STATUS"] == status.String()
 	}
+
 	list := s.awaitRuns(t, "the update for the third guest book", func(list []fixture.Recipe) bool {
 		return slices.ContainsFunc(list, about)
 	})
@@ -159,6 +177,7 @@ func (s *story) grown(t *testing.T, status lifecycle.State, size int) {
 		update.Variables["ROBOCONF_IMPORT_CHANGED_port"] != "8080" {
 		t.Errorf("HAProxy is told of %s %s: %v", third, status, update.Variables)
 	}
+
 	if ip, there := known["/app3/tomcat/guestbook"]; there != (size == 3) || (there && ip != third) {
 		t.Errorf("HAProxy knows %v after %s", known, status)
 	}
@@ -170,20 +189,24 @@ func TestScenarioOfABroker(t *testing.T) {
 		text, err := os.ReadFile("testdata/broker.scenario")
 		d := fixture.New(t, deploymenttest.Sample(t, "lamp"))
 		d.Must(err)
+
 		story, err := scenario.Parse("broker.scenario", string(text))
 		d.Must(err)
 		d.Open()
 		plan, err := d.Plan(t.Context())
 		d.Must(err)
 		d.Must(d.Create(t.Context(), plan))
+
 		w := simulator.New(load.Dir(os.DirFS(d.Source), load.Options{}, nil).App, simulator.Options{Seed: 1})
 		if failed := w.Tell(story).Failed; len(failed) > 0 {
 			t.Errorf("in the simulation: %q", failed)
 		}
+
 		failed, err := player.Play(t.Context(), story, d.Running, player.Options{OnStep: func(string) {}})
 		if err != nil || len(failed) > 0 {
 			t.Errorf("in the deployment: %q, %v", failed, err)
 		}
+
 		d.Events.Sync(t) // it fails for a machine with a problem
 		d.Remove()
 	})

@@ -74,51 +74,62 @@ func compare(t *testing.T, seed uint64) {
 	o := &c.real.Options
 	o.Durations = player.Durations
 	result := load.Dir(os.DirFS(o.Source), load.Options{}, nil)
+
 	text, err := os.ReadFile(filepath.Join(o.Source, ".roboconf", "profile"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	lasts, err := profile.Parse("profile", string(text))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c.simulated = simulator.New(result.App, simulator.Options{Seed: seed, Profile: lasts})
 	c.real.Open()
 	c.real.Expect("/") // failures are compared, by the states that they cause
+
 	ctx := t.Context()
 	changes, err := c.real.Plan(ctx)
 	if err == nil {
 		err = c.real.Create(ctx, changes)
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	steps := []string{"deploy all"}
 	for range 3 {
 		steps = append(steps, c.step(chance))
 	}
+
 	defer func() {
 		if t.Failed() {
 			t.Logf("the instances:\n%s\nthe story:\n%s", application(o.Source), strings.Join(steps, "\nsettle\n"))
 		}
 	}()
+
 	for i, step := range steps {
 		c.play(t, step)
 		if i == 0 {
 			c.sameOrder(t)
 		}
 	}
+
 	c.real.Remove()
 }
 
 // write makes an application of two or three machines by chance.
 func (c *comparison) write(t *testing.T, chance *rand.Rand) (dir string) {
 	t.Helper()
+
 	var text strings.Builder
 	for m := range 2 + chance.IntN(2) {
 		machine := fmt.Sprint("/m", m+1)
 		c.machines = append(c.machines, machine)
 		fmt.Fprintf(&text, "instance of VM {\n\tname: %s;\n", machine[1:])
+
 		for n := range 1 + chance.IntN(3) {
 			kind := []string{"Store", "Logic", "Page", "Job"}[chance.IntN(4)]
 			name := fmt.Sprint(strings.ToLower(kind), n)
@@ -130,8 +141,10 @@ func (c *comparison) write(t *testing.T, chance *rand.Rand) (dir string) {
 			}
 			text.WriteString("\t}\n")
 		}
+
 		text.WriteString("}\n")
 	}
+
 	return fixture.App(t, "compared", fixture.Files{
 		fixture.Graph: comparedGraph, fixture.Instances: text.String(),
 		".roboconf/profile": fmt.Sprintf("* * %dms..300ms\nJob start 400ms\n", chance.IntN(200)),
@@ -146,9 +159,11 @@ func application(dir string) string {
 // step draws something to do or to break. What is refused must be refused in both.
 func (c *comparison) step(chance *rand.Rand) string {
 	pick := func(list []string) string { return list[chance.IntN(len(list))] }
+
 	if chance.IntN(2) == 0 {
 		return pick([]string{"start ", "stop ", "undeploy "}) + pick(c.paths)
 	}
+
 	return pick([]string{
 		"halt ", "kill ", "crash ", "pause ", "partition ", "destroy ", "reset ", "heal ",
 		"undeploy ", "deploy all ", "slow ",
@@ -158,18 +173,23 @@ func (c *comparison) step(chance *rand.Rand) string {
 // play plays a step in both, then holds what their managers know against each other.
 func (c *comparison) play(t *testing.T, line string) {
 	t.Helper()
+
 	if strings.HasPrefix(line, "slow ") {
 		line += " x2"
 	}
+
 	story, err := scenario.Parse("", line+"\nsettle")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	predicted := c.simulated.Tell(story).Failed
+
 	if path, resets := strings.CutPrefix(line, "reset "); resets && c.hasMachine(path) { // links are sockets
 		c.real.Memory.At(c.real.Address).CutOff(bus.Identity{Domain: c.real.Domain, App: c.real.Name, Scope: path})
 		story, _ = scenario.Parse("", "settle")
 	}
+
 	options := player.Options{Quiet: 5 * time.Second, OnStep: func(string) {}}
 	failed, err := player.Play(t.Context(), story, c.real.Running, options)
 	if err != nil {
@@ -178,6 +198,7 @@ func (c *comparison) play(t *testing.T, line string) {
 	if len(failed) != len(predicted) {
 		t.Fatalf("%s: in vain is %q, simulated %q", line, failed, predicted)
 	}
+
 	want := known(c.simulated.Statuses())
 	c.real.Events.Until(t, 0, "the simulated states after "+line, func() error {
 		if got := known(c.real.Statuses()); !slices.Equal(got, want) {
@@ -197,18 +218,21 @@ func known(all []manager.Status) (lines []string) {
 		slices.Sort(imports)
 		lines = append(lines, fmt.Sprintf("%s %s %s", s.Path, s.State.Word(), strings.Join(imports, ", ")))
 	}
+
 	return lines
 }
 
 // sameOrder checks the order in which the instances of a machine started, unless imports make it depend on others.
 func (c *comparison) sameOrder(t *testing.T) {
 	t.Helper()
+
 	var predicted []string
 	for e := range c.simulated.Trace().Since(0) {
 		if e.Kind == trace.State && e.To == lifecycle.DeployedStarted.String() {
 			predicted = append(predicted, e.Path)
 		}
 	}
+
 	c.real.Events.Sync(t)
 	var started []string
 	for _, e := range c.real.Events.Since(0) {
@@ -216,15 +240,18 @@ func (c *comparison) sameOrder(t *testing.T) {
 			started = append(started, e.Path)
 		}
 	}
+
 	for _, machine := range c.machines {
 		on := func(list []string) []string {
 			elsewhere := func(path string) bool { return !strings.HasPrefix(path, machine+"/") }
 			return slices.DeleteFunc(slices.Clone(list), elsewhere)
 		}
+
 		imports := func(path string) bool { return strings.Contains(path, "logic") || strings.Contains(path, "page") }
 		if slices.ContainsFunc(on(c.paths), imports) {
 			continue
 		}
+
 		got := on(started)
 		want := on(predicted)
 		if !slices.Equal(got, want) {

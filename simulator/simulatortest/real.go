@@ -21,10 +21,12 @@ import (
 // Await waits for the end of a chapter in a deployment.
 func (c Chapter) Await(t testing.TB, o *deploymenttest.Observer) {
 	t.Helper()
+
 	if c.Gone == "" {
 		o.Reach(t, c.State, c.Paths...)
 		return
 	}
+
 	o.Await(t, "the removal of "+c.Gone, func(a managerd.App) bool {
 		_, there := a.Status(c.Gone)
 		return !there
@@ -57,12 +59,14 @@ func recorded(events []feedtest.Event) (list []move) {
 			list = append(list, m)
 		}
 	}
+
 	return list
 }
 
 // Moves waits for the moves to the present states, and returns all moves in the order of their times.
 func Moves(t testing.TB, o *deploymenttest.Observer) (moves []trace.Move) {
 	t.Helper()
+
 	var made []move
 	o.Await(t, "the events of the present states", func(a managerd.App) bool {
 		made = recorded(o.Since(0))
@@ -70,9 +74,11 @@ func Moves(t testing.TB, o *deploymenttest.Observer) (moves []trace.Move) {
 		for _, m := range made {
 			last[m.Path] = m.To
 		}
+
 		differs := func(now manager.Status) bool { return last[now.Path] != now.State.String() }
 		return !slices.ContainsFunc(a.Statuses, differs)
 	})
+
 	return byTime(made)
 }
 
@@ -106,11 +112,13 @@ func Lamp(restarts bool) []Chapter {
 		},
 		{
 			Ops:   []manager.Op{manager.Request{Path: "/app3/tomcat", State: lifecycle.NotDeployed}},
-			State: lifecycle.NotDeployed, Paths: []string{"/app3/tomcat", "/app3/tomcat/guestbook"},
+			State: lifecycle.NotDeployed,
+			Paths: []string{"/app3/tomcat", "/app3/tomcat/guestbook"},
 		},
 		{
 			Ops:   []manager.Op{manager.Request{Path: "/app3", State: lifecycle.NotDeployed}},
-			State: lifecycle.NotDeployed, Paths: []string{"/app3"},
+			State: lifecycle.NotDeployed,
+			Paths: []string{"/app3"},
 		},
 		{Ops: []manager.Op{manager.Remove{Path: "/app3"}}, Gone: "/app3"},
 		{
@@ -123,6 +131,7 @@ func Lamp(restarts bool) []Chapter {
 			State: lifecycle.DeployedStarted,
 		},
 	}
+
 	story[0].Restart = restarts
 	story[5].Restart = restarts
 	return story
@@ -131,25 +140,30 @@ func Lamp(restarts bool) []Chapter {
 // CheckLampRecipes checks how often each recipe ran in the story of Lamp.
 func CheckLampRecipes(t testing.TB, recipes fixture.Recorder) {
 	t.Helper()
+
 	want := map[string]int{}
 	for _, path := range []string{"/front/haproxy", "/app1/tomcat", "/app2/tomcat", "/app3/tomcat", "/back/mysql"} {
 		want["deploy "+path] = 1
 		want["start "+path] = 1
 	}
+
 	for _, path := range []string{"/app1/tomcat/guestbook", "/app2/tomcat/guestbook"} {
 		want["deploy "+path] = 1
 		want["start "+path] = 2
 		want["stop "+path] = 1
 	}
+
 	want["start /back/mysql"] = 2
 	want["stop /back/mysql"] = 1
 	want["stop /app3/tomcat"] = 1
 	want["undeploy /app3/tomcat"] = 1
+
 	// What is in a server goes with it, without recipes of its own (lifecycle.md 4, step 3 of stop and of undeploy).
 	want["deploy /app3/tomcat/guestbook"] = 1
 	want["start /app3/tomcat/guestbook"] = 1
 	want["start /front/haproxy"] = 2
 	want["stop /front/haproxy"] = 1
+
 	// The number of updates depends on the guest books that start or stop together. Each update is about one more or
 	// less.
 	known := 0
@@ -166,6 +180,7 @@ func CheckLampRecipes(t testing.TB, recipes fixture.Recorder) {
 			known = size
 		}
 	}
+
 	if got := recipes.Counts(); !maps.Equal(got, want) {
 		t.Errorf("these recipes ran:\n%v\nwant:\n%v", got, want)
 	}

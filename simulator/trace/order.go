@@ -61,10 +61,13 @@ func Agree(runs ...[]Move) *Order {
 			o.lives[path][life] = true
 		}
 	}
+
 	o.paths = slices.Sorted(maps.Keys(o.lives))
+
 	if len(runs) == 0 {
 		return o
 	}
+
 	o.agree(runs[0], places)
 	return o
 }
@@ -78,10 +81,12 @@ func (o *Order) agree(first []Move, places []map[occurrence]int) {
 			_, ok := p[at]
 			return !ok
 		})
+
 		if everywhere {
 			o.common = append(o.common, at)
 		}
 	}
+
 	o.before = make([][]bool, len(o.common))
 	for i, a := range o.common {
 		o.before[i] = make([]bool, len(o.common))
@@ -100,6 +105,7 @@ func number(run []Move) map[occurrence]int {
 		seen[m]++
 		places[occurrence{m, seen[m]}] = i
 	}
+
 	return places
 }
 
@@ -113,10 +119,12 @@ func livesOf(run []Move) map[string]string {
 		}
 		lives[m.Path] = append(lives[m.Path], to)
 	}
+
 	texts := make(map[string]string, len(lives))
 	for path, states := range lives { // the order does not matter, because another map is filled
 		texts[path] = strings.Join(states, " -> ")
 	}
+
 	return texts
 }
 
@@ -130,6 +138,7 @@ func (o *Order) Pairs() int {
 			}
 		}
 	}
+
 	return n
 }
 
@@ -147,11 +156,13 @@ func (o *Order) Differs(run []Move) []string {
 				path, lives[path], o.runs, strings.Join(slices.Sorted(maps.Keys(known)), ", or ")))
 		}
 	}
+
 	for _, path := range o.paths {
 		if _, ok := lives[path]; !ok {
 			list = append(list, path+" does not move")
 		}
 	}
+
 	return append(list, o.disorder(number(run))...)
 }
 
@@ -166,5 +177,6 @@ func (o *Order) disorder(places map[occurrence]int) []string {
 			}
 		}
 	}
+
 	return list
 }

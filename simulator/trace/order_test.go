@@ -22,6 +22,7 @@ func TestAnOrderIsWhatEveryRunHas(t *testing.T) {
 		run("b:WAITS a:ON c:ON b:ON"),
 		run("c:ON a:ON b:WAITS b:ON"),
 	)
+
 	for text, want := range map[string][]string{
 		"c:ON b:WAITS a:ON b:ON": nil,
 		"b:WAITS b:ON a:ON c:ON": {"a ON comes after b ON; in 3 runs it came before"},
@@ -35,6 +36,7 @@ func TestAnOrderIsWhatEveryRunHas(t *testing.T) {
 			t.Errorf("%s: %q, want %q", text, got, want)
 		}
 	}
+
 	if o.Pairs() != 2 { // a ON before b ON; b WAITS before b ON
 		t.Errorf("%d pairs are ordered, want 2", o.Pairs())
 	}
@@ -46,6 +48,7 @@ func TestTheSameStateTwiceIsTwoMoves(t *testing.T) {
 		got[0] != "a ON comes after b ON; in 2 runs it came before" {
 		t.Errorf("%q", got)
 	}
+
 	if got := o.Differs(run("a:ON a:OFF a:ON b:ON")); len(got) != 1 ||
 		got[0] != "b ON comes after a ON for time 2; in 2 runs it came before" {
 		t.Errorf("%q", got)

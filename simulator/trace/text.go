@@ -42,6 +42,7 @@ func (e Entry) appendText(b []byte) []byte {
 	if e.Problem {
 		b = append(b, "! "...)
 	}
+
 	return bytes.TrimRight(append(b, strings.ReplaceAll(e.Text, "\n", " ")...), " ")
 }
 
@@ -53,9 +54,11 @@ func appendSeconds(b []byte, at time.Duration) []byte {
 	if ms < 0 {
 		return fmt.Appendf(b, "%*.3fs", timeWidth-1, at.Seconds())
 	}
+
 	var room [24]byte
 	text := append(strconv.AppendInt(room[:0], ms/1000, 10), '.',
 		byte('0'+ms/100%10), byte('0'+ms/10%10), byte('0'+ms%10), 's')
+
 	return append(append(b, blanks[:max(timeWidth-len(text), 0)]...), text...)
 }
 
@@ -70,6 +73,7 @@ func (e Entry) appendMove(b []byte) []byte {
 	case e.Kind == Recipe:
 		return append(append(append(b, e.From...), ' '), e.To...)
 	}
+
 	return append(b, e.Kind...)
 }
 
@@ -117,10 +121,18 @@ func (e *Entry) UnmarshalJSON(data []byte) error {
 	if err := i18n.Unmarshal(data, &j); err != nil {
 		return err
 	}
+
 	*e = Entry{
-		At: time.Duration(j.Ms) * time.Millisecond, Kind: j.Kind, Path: j.Path, From: j.From, To: j.To,
-		Text: j.Text.String(), Words: j.Text, Problem: j.Problem,
+		At:      time.Duration(j.Ms) * time.Millisecond,
+		Kind:    j.Kind,
+		Path:    j.Path,
+		From:    j.From,
+		To:      j.To,
+		Text:    j.Text.String(),
+		Words:   j.Text,
+		Problem: j.Problem,
 	}
+
 	return nil
 }
 
@@ -150,16 +162,19 @@ func (w *Encoder) Encode(e Entry) error {
 		w.begun = true
 		line.Format = format
 	}
+
 	if !w.Texts && line.Format == 0 {
 		return w.lines.Encode(e)
 	}
 	if !w.Texts {
 		return w.lines.Encode(line)
 	}
+
 	data, err := i18n.Marshal(line)
 	if err != nil {
 		return err
 	}
+
 	return w.lines.Encode(json.RawMessage(data))
 }
 
@@ -184,6 +199,7 @@ func (t *Trace) writeJSON(w io.Writer, texts bool) error {
 			return i18n.Errorf("write trace: %w", err)
 		}
 	}
+
 	return out.Flush()
 }
 
@@ -199,6 +215,7 @@ func Read(r io.Reader) (*Trace, error) {
 		} else {
 			err = lines.Decode(&e)
 		}
+
 		switch {
 		case err == io.EOF:
 			return t, nil
@@ -207,6 +224,7 @@ func Read(r io.Reader) (*Trace, error) {
 		case e.Kind == "" || e.At < 0:
 			return nil, i18n.Errorf("read entry %d of a trace: it has no kind or a time before the beginning", t.n)
 		}
+
 		t.Add(e)
 	}
 }
@@ -217,14 +235,17 @@ func readFirst(lines *json.Decoder, e *Entry) error {
 	if err := lines.Decode(&line); err != nil {
 		return err
 	}
+
 	var head struct {
 		Format int `json:"format"`
 	}
 	if err := json.Unmarshal(line, &head); err != nil {
 		return err
 	}
+
 	if head.Format > format {
 		return i18n.Errorf("its format is %d, this version reads up to %d: use a newer roboconf", head.Format, format)
 	}
+
 	return json.Unmarshal(line, e)
 }

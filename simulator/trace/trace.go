@@ -95,11 +95,13 @@ func (t *Trace) Add(e Entry) {
 	if t.n%chunk == 0 { // the first one begins small, because most traces are short
 		t.chunks = append(t.chunks, make([]record, 0, max(min(t.n, chunk), chunk/4)))
 	}
+
 	last := len(t.chunks) - 1
 	t.chunks[last] = append(t.chunks[last], record{
 		e.At, e.Path, e.Words,
 		t.shared(class{e.Kind, e.From, e.To, e.Problem, e.Aborted, e.Run, e.Failed, e.Detail}),
 	})
+
 	t.n++
 }
 
@@ -108,9 +110,11 @@ func (t *Trace) shared(c class) *class {
 	if known := t.classes[c]; known != nil {
 		return known
 	}
+
 	if t.classes == nil {
 		t.classes = map[class]*class{}
 	}
+
 	t.classes[c] = new(c)
 	return t.classes[c]
 }
@@ -131,9 +135,19 @@ func (t *Trace) Len() int { return t.n }
 func (t *Trace) At(i int) Entry {
 	r := &t.chunks[i/chunk][i%chunk]
 	return Entry{
-		Seq: i, At: r.at, Kind: r.kind, Path: r.path, From: r.from, To: r.to,
-		Text: r.words.String(), Words: r.words, Problem: r.problem, Aborted: r.aborted, Run: r.run,
-		Failed: r.failed, Detail: r.detail,
+		Seq:     i,
+		At:      r.at,
+		Kind:    r.kind,
+		Path:    r.path,
+		From:    r.from,
+		To:      r.to,
+		Text:    r.words.String(),
+		Words:   r.words,
+		Problem: r.problem,
+		Aborted: r.aborted,
+		Run:     r.run,
+		Failed:  r.failed,
+		Detail:  r.detail,
 	}
 }
 
@@ -154,10 +168,12 @@ func (t *Trace) Hash() string {
 	if t.sum == nil {
 		t.sum = sha256.New()
 	}
+
 	var line []byte
 	for ; t.hashed < t.n; t.hashed++ {
 		line = append(t.At(t.hashed).appendText(line[:0]), '\n')
 		t.sum.Write(line)
 	}
+
 	return hex.EncodeToString(t.sum.Sum(nil))
 }

@@ -18,6 +18,7 @@ func sample() *Trace {
 		To:   "UNRESOLVED",
 		Text: "misses Tomcat.ip",
 	})
+
 	t.Add(Entry{
 		At:      3201 * time.Millisecond,
 		Kind:    Recipe,
@@ -27,6 +28,7 @@ func sample() *Trace {
 		Text:    "exit 1\nafter 2s",
 		Problem: true,
 	})
+
 	t.Add(Entry{
 		At:   90 * time.Second,
 		Kind: State,
@@ -34,6 +36,7 @@ func sample() *Trace {
 		From: "NOT_DEPLOYED",
 		Text: "removed",
 	})
+
 	t.Add(Entry{At: 90 * time.Second, Kind: State, Path: "/vm2", To: "NOT_DEPLOYED", Text: "replica of /vm"})
 	return t
 }
@@ -50,6 +53,7 @@ func TestText(t *testing.T) {
 	if err := sample().WriteText(&out); err != nil {
 		t.Fatal(err)
 	}
+
 	if out.String() != text {
 		t.Errorf("got\n%s\nwant\n%s", out.String(), text)
 	}
@@ -60,10 +64,12 @@ func TestSavedTraceIsTheSame(t *testing.T) {
 	if err := sample().WriteJSON(&out); err != nil {
 		t.Fatal(err)
 	}
+
 	back, err := Read(&out)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if back.Len() != sample().Len() || back.Hash() != sample().Hash() || back.At(1) != sample().At(1) {
 		t.Errorf("read back: %d entries, %+v", back.Len(), back.At(1))
 	}
@@ -82,14 +88,17 @@ func TestFormatOfSavedTraces(t *testing.T) {
 	if err := sample().WriteJSON(&out); err != nil {
 		t.Fatal(err)
 	}
+
 	if n := strings.Count(out.String(), `"format":1`); n != 1 ||
 		!strings.HasSuffix(strings.SplitN(out.String(), "\n", 2)[0], `,"format":1}`) {
 		t.Errorf("the first line has no format, or %d lines have one:\n%s", n, out.String())
 	}
+
 	if old, err := Read(strings.NewReader(strings.Replace(out.String(), `,"format":1`, "", 1))); err != nil ||
 		old.Hash() != sample().Hash() {
 		t.Errorf("without a format: %v", err)
 	}
+
 	if _, err := Read(strings.NewReader(strings.Replace(out.String(), `"format":1`, `"format":2`, 1))); err == nil ||
 		!strings.Contains(err.Error(), "format is 2") {
 		t.Errorf("a newer one is read: %v", err)
@@ -109,6 +118,7 @@ func TestHashGrows(t *testing.T) {
 			seen[asked.Hash()] = true
 		}
 	}
+
 	if whole.Hash() != asked.Hash() {
 		t.Error("asking for the hash changes it")
 	}
@@ -126,6 +136,7 @@ func TestSince(t *testing.T) {
 			t.Errorf("entry has number %d", e.Seq)
 		}
 	}
+
 	if len(kinds) != 2 {
 		t.Errorf("got %v", kinds)
 	}
@@ -136,13 +147,16 @@ func FuzzRead(f *testing.F) {
 	sample().WriteJSON(&out)
 	f.Add(out.Bytes())
 	f.Add([]byte(`{"ms":9223372036854775807,"kind":"x"}`))
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		tr, err := Read(bytes.NewReader(data))
 		if err != nil {
 			return
 		}
+
 		var out bytes.Buffer
 		tr.WriteJSON(&out)
+
 		again, err := Read(&out)
 		if err != nil || again.Hash() != tr.Hash() {
 			t.Fatalf("what was read is not written: %v", err)
@@ -165,14 +179,17 @@ func TestCopy(t *testing.T) {
 	for range chunk + 3 {
 		one.Add(Entry{Text: "both"})
 	}
+
 	two := one.Copy()
 	one.Add(Entry{Text: "one"})
 	two.Add(Entry{Text: "two"})
+
 	last := chunk + 3
 	if one.At(last).Text != "one" || two.At(last).Text != "two" ||
 		two.At(last-1).Text != "both" || two.At(last).Seq != last {
 		t.Errorf("%v, %v", one.At(last), two.At(last))
 	}
+
 	if (&Trace{}).Copy().Len() != 0 {
 		t.Error("a copy of nothing holds something")
 	}

@@ -24,33 +24,40 @@ func Unconnected(g *model.Graph, m *services.Map, proxied []string, hasCommand f
 			called[d.To] = true
 		}
 	}
+
 	var reach func(name string)
 	reach = func(name string) {
 		if name == "" || reached[name] {
 			return
 		}
+
 		reached[name] = true
 		reach(m.Named(name).Host)
+
 		for _, to := range calls[name] {
 			reach(to)
 		}
 	}
+
 	isProxied := func(c services.Copy) bool { return slices.Contains(proxied, c.Path) }
 	for _, service := range m.Services {
 		if service.Entry || slices.ContainsFunc(service.Copies, isProxied) {
 			reach(service.Name)
 		}
 	}
+
 	for _, service := range m.Services {
 		open := service.Listens && !called[service.Name]
 		if g.Policy(service.Component).Image { // its own command may have a port that no file names
 			open = service.Listens || called[service.Name] ||
 				(!hasCommand(service.Component) && !background.MatchString(service.Name))
 		}
+
 		if open && !reached[service.Name] && !service.Job && !service.External {
 			names = append(names, service.Name)
 		}
 	}
+
 	return names
 }
 
@@ -61,10 +68,12 @@ func (v *Visitor) Follow(m *services.Map, unconnected []string) {
 		for _, c := range m.Named(d.To).Copies {
 			to = append(to, c.Path)
 		}
+
 		for _, c := range m.Named(d.From).Copies {
 			v.Assume(c.Path, to)
 		}
 	}
+
 	for _, name := range unconnected {
 		for _, c := range m.Named(name).Copies {
 			for _, path := range append([]string{c.Path}, c.Parts...) {
@@ -74,6 +83,7 @@ func (v *Visitor) Follow(m *services.Map, unconnected []string) {
 			}
 		}
 	}
+
 	// a host may be down from the start
 	v.checked = false
 	v.total = false
@@ -92,6 +102,7 @@ func (v *Visitor) adopt(n *node) {
 		}
 		v.setAssumed(caller, calls)
 	}
+
 	if k := slices.IndexFunc(v.assuming, func(other *node) bool { return other.Component == n.Component }); k >= 0 {
 		v.setAssumed(n, slices.Clone(v.assuming[k].assumed))
 	}
@@ -101,6 +112,7 @@ func (v *Visitor) setAssumed(n *node, calls []Call) {
 	if n.assumed == nil {
 		v.assuming = append(v.assuming, n)
 	}
+
 	p := n.Process
 	p.Calls = slices.DeleteFunc(slices.Clone(p.Calls), func(c Call) bool { return c.byName })
 	n.assumed = calls

@@ -13,6 +13,7 @@ func TestNewCopiesShareAssumedCalls(t *testing.T) {
 	set("/api2", "API", true)
 	set("/web", "Web", false)
 	set("/api", "API", false)
+
 	for _, up := range []bool{true, false} {
 		set("/api2", "API", up)
 		v.Check(0)

@@ -85,6 +85,7 @@ func (v *Visitor) node(path string) *node {
 		v.nodes[path] = n
 		v.all = append(v.all, n)
 	}
+
 	return n
 }
 
@@ -106,8 +107,10 @@ func (v *Visitor) Set(p Process) {
 	if p.Up && n.assumed != nil {
 		p.Calls = slices.Concat(p.Calls, n.assumed)
 	}
+
 	v.countCalls(n, -1)
 	v.defects -= n.misled()
+
 	n.calls = make([][]*node, len(p.Calls))
 	n.Process = p
 	for k, c := range p.Calls {
@@ -116,11 +119,14 @@ func (v *Visitor) Set(p Process) {
 			n.calls[k][j] = v.node(to.Path)
 		}
 	}
+
 	if p.Up {
 		n.needs = n.calls
 	}
+
 	v.defects += n.misled()
 	v.countCalls(n, 1)
+
 	if arrives {
 		v.adopt(n)
 	}
@@ -141,6 +147,7 @@ func (v *Visitor) countCalls(n *node, sign int) {
 		if len(c.To) == 0 {
 			v.defects += sign
 		}
+
 		for j, to := range c.To {
 			callee := n.calls[k][j]
 			callee.callers[to.Address] += sign
@@ -185,9 +192,11 @@ func (v *Visitor) Assume(from string, to []string) {
 			call.To = append(call.To, Endpoint{Path: path})
 		}
 	}
+
 	if n == nil || call.To == nil {
 		return
 	}
+
 	v.setAssumed(n, append(n.assumed, call))
 }
 
@@ -207,6 +216,7 @@ func (v *Visitor) receiver(entry *node) *node {
 			return v.all[at]
 		}
 	}
+
 	return entry
 }
 
@@ -219,11 +229,13 @@ func (v *Visitor) LockedOut() bool {
 func (v *Visitor) Check(now time.Duration) {
 	v.Pass(now - v.since)
 	v.since = now
+
 	v.cause = v.origin(v.failure())
 	if !v.checked {
 		v.checked = true
 		v.first = v.cause
 	}
+
 	if v.cause != nil && !v.total {
 		v.walks++
 		v.total = !slices.ContainsFunc(v.entries, func(n *node) bool {
@@ -238,6 +250,7 @@ func (v *Visitor) Pass(d time.Duration) {
 	if v.cause == nil {
 		return
 	}
+
 	v.sum += d
 	v.cause.blamed += d
 	if v.main == nil || v.cause.blamed > v.main.blamed {
@@ -250,16 +263,20 @@ func (v *Visitor) failure() *node {
 	if v.LockedOut() {
 		return v.entries[0]
 	}
+
 	v.walks++
+
 	for _, n := range v.entries {
 		n = v.receiver(n)
 		if !n.Up && !n.Gone {
 			return n
 		}
+
 		if cause := v.failureBehind(n); cause != nil {
 			return cause
 		}
 	}
+
 	return nil
 }
 
@@ -267,11 +284,14 @@ func (v *Visitor) failureBehind(n *node) *node {
 	if v.defects == 0 || n.seen == v.walks {
 		return nil
 	}
+
 	n.seen = v.walks
+
 	for k, c := range n.Calls {
 		if len(c.To) == 0 {
 			return v.node(c.Last)
 		}
+
 		for j, callee := range n.calls[k] {
 			if !callee.answers(c.To[j].Address) {
 				if v.reroutes(n, k) {
@@ -279,11 +299,13 @@ func (v *Visitor) failureBehind(n *node) *node {
 				}
 				return callee
 			}
+
 			if cause := v.failureBehind(callee); cause != nil {
 				return cause
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -292,12 +314,14 @@ func (v *Visitor) reroutes(n *node, call int) bool {
 	if !n.Calls[call].byName && !slices.Contains(v.balancers, n.Component) {
 		return false
 	}
+
 	for j, callee := range n.calls[call] {
 		if callee.answers(n.Calls[call].To[j].Address) {
 			v.rerouted = true
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -306,6 +330,7 @@ func (v *Visitor) mayServe(n *node) bool {
 	if n.seen == v.walks {
 		return n.serves
 	}
+
 	n.seen = v.walks
 	n.serves = true
 	for k, c := range n.Calls {
@@ -315,6 +340,7 @@ func (v *Visitor) mayServe(n *node) bool {
 		}
 		n.serves = n.serves && some
 	}
+
 	return n.serves
 }
 
@@ -331,6 +357,7 @@ func (v *Visitor) origin(n *node) *node {
 			n = n.behind
 		}
 	}
+
 	return n
 }
 
@@ -339,32 +366,39 @@ func (v *Visitor) Result() *visit.Result {
 	if len(v.entries) == 0 {
 		return nil
 	}
+
 	r := &visit.Result{Lasting: v.cause != nil}
 	cause := v.main
 	for _, n := range v.entries {
 		r.Entries = append(r.Entries, n.Path)
 	}
+
 	if r.Lasting {
 		cause = v.cause
 	}
+
 	for v.walks++; !r.Lasting && cause != v.first && cause != nil && cause.behind != nil && cause.seen != v.walks; {
 		cause.seen = v.walks
 		cause = cause.behind
 	}
+
 	if cause == nil {
 		r.Unknown = slices.Sorted(slices.Values(v.unknown))
 		return r
 	}
+
 	r.Interrupted = true
 	r.Partial = !v.total
 	r.Seconds = float64(v.sum.Milliseconds()) / 1000
 	r.Path = cause.Path
 	r.Component = cause.Component
+
 	r.Reason = visit.Stops
 	if cause == v.first {
 		r.Reason = visit.Down
 	} else if cause.Up {
 		r.Reason = visit.Restarts
 	}
+
 	return r
 }

@@ -29,6 +29,7 @@ func (s *Subject) Analyze(ctx context.Context) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := &Report{Application: s.App.Descriptor.Name, Environment: s.Environment, Entries: entries, Losses: losses}
 	slices.SortStableFunc(r.Losses, func(a, b Loss) int { return a.rank() - b.rank() })
 	for _, one := range simulator.Rules(s.App.Scripts) {
@@ -39,16 +40,20 @@ func (s *Subject) Analyze(ctx context.Context) (*Report, error) {
 			r.Capacities = append(r.Capacities, s.capacity(ctx, one))
 		}
 	}
+
 	if s.backup > 0 {
 		r.Backup = &Backup{Hours: s.backup.Hours()}
 	}
+
 	r.Guesses = []Guess{GuessStateless}
 	if s.world.Profile == nil {
 		r.Guesses = append(r.Guesses, GuessDurations)
 	}
+
 	if len(entries) > 0 && !s.publishes() {
 		r.Guesses = append(r.Guesses, GuessEntry)
 	}
+
 	return r, ctx.Err()
 }
 
@@ -73,18 +78,22 @@ func (s *Subject) simulate(ctx context.Context, losses []Loss) (done []Loss, ent
 	if entries, err = b.check(ctx); err != nil {
 		return nil, nil, cmp.Or(ctx.Err(), err)
 	}
+
 	done = make([]Loss, 0, len(losses))
 	for _, l := range losses {
 		if err = b.try(ctx, &l); err != nil || ctx.Err() != nil {
 			return nil, nil, cmp.Or(ctx.Err(), err)
 		}
+
 		if s.splitsData(l) {
 			l.markSplit()
 		}
+
 		l.Data = s.dataOf(l)
 		l.Guesses = s.guessesOf(l, entries)
 		done = append(done, l)
 	}
+
 	return done, entries, nil
 }
 
@@ -100,21 +109,26 @@ type bench struct {
 func (s *Subject) deploy(ctx context.Context, accepted []string) *simulator.World {
 	o := s.world
 	o.Abandon = func() bool { return ctx.Err() != nil }
+
 	app := *s.App
 	app.Scripts = slices.DeleteFunc(slices.Clone(app.Scripts), func(script model.Script) bool {
 		rules := simulator.Rules([]model.Script{script})
 		return rules != nil && !slices.Contains(accepted, rules[0].Name.Text)
 	})
+
 	w := simulator.New(&app, o)
 	w.Do(manager.SetJob{Suspend: true}) // the result must not depend on the time of day
 	w.Do(manager.DeployAndStart{})
 	w.Settle(longest)
+
 	for _, name := range accepted {
 		w.Do(manager.SetRule{Name: name, Do: manager.Accept})
 	}
+
 	if slices.ContainsFunc(simulator.Rules(app.Scripts), func(r rule.Rule) bool { return r.Scale != nil }) {
 		w.Settle(w.Now() + longest) // it may add copies for its minimum
 	}
+
 	return w
 }
 
@@ -126,8 +140,10 @@ func (b bench) check(ctx context.Context) (entries []string, err error) {
 			return nil, i18n.Errorf("%s does not start even without a fault; roboconf sim says why", st.Path)
 		}
 	}
+
 	entries = []string{}
 	b.idle[""] = w
+
 	seen := b.Instruct(w.Visit()).Result()
 	if seen == nil {
 		return entries, nil
@@ -135,11 +151,13 @@ func (b bench) check(ctx context.Context) (entries []string, err error) {
 	if seen.Interrupted {
 		return nil, i18n.Errorf("requests fail even without a fault: %s", seen.Words())
 	}
+
 	for _, at := range seen.Entries {
 		if service := b.Services.At(at); service != nil && !slices.Contains(entries, service.Name) {
 			entries = append(entries, service.Name)
 		}
 	}
+
 	return entries, nil
 }
 
@@ -147,23 +165,29 @@ func (b bench) try(ctx context.Context, l *Loss) (err error) {
 	var all, accepted []string
 	for _, r := range b.rules {
 		repairs := slices.ContainsFunc(r.Commands, func(c rule.Word) bool { return c.Text == rule.Repair })
+
 		// The manager ends with the server, and a silent host must be given up before its repair.
 		if l.Kind == Server || (repairs && b.hosting[l.Path] == onHost) {
 			continue
 		}
+
 		all = append(all, r.Name.Text)
+
 		if slices.Contains(b.Accepted, r.Name.Text) {
 			accepted = append(accepted, r.Name.Text)
 		}
 	}
+
 	l.Outcome, err = b.outcome(ctx, *l, accepted)
 	if err != nil || !l.NeedsHelp() || len(all) == len(accepted) {
 		return err
 	}
+
 	helped, err := b.outcome(ctx, *l, all)
 	if helped.harm() < l.harm() {
 		l.OnceAccepted = &helped
 	}
+
 	return err
 }
 
@@ -174,27 +198,34 @@ func (b bench) outcome(ctx context.Context, l Loss, accepted []string) (Outcome,
 	if w == nil {
 		w = b.deploy(ctx, accepted)
 	}
+
 	v := b.Instruct(w.Visit())
+
 	for _, at := range b.victims(l) {
 		f := fault.Fault(fault.Crash{Machine: at})
 		if b.hosting[at] == inCluster {
 			f = fault.Wipe{Machine: at}
 		}
+
 		if err := w.Break(f); err != nil {
 			return Outcome{}, err
 		}
 	}
+
 	if l.Unwatched {
 		v.Set(visitor.Process{Path: l.Path})
 		v.Check(w.Now())
 	} else {
 		w.Settle(w.Now() + longest)
 	}
+
 	o := b.Judge(l, v)
 	o.Stopped = b.stopped(w, l)
+
 	if l.Kind != Server && b.restore(w, l) {
 		b.idle[key] = w
 	}
+
 	return o, nil
 }
 
@@ -208,6 +239,7 @@ func (b bench) restore(w *simulator.World, l Loss) bool {
 			return false
 		}
 	}
+
 	down := func(st manager.Status) bool { return st.State != lifecycle.DeployedStarted }
 	if down(w.Status(l.Path)) {
 		if l.Kind == Process {
@@ -217,6 +249,7 @@ func (b bench) restore(w *simulator.World, l Loss) bool {
 		}
 		w.Settle(w.Now() + longest)
 	}
+
 	return !slices.ContainsFunc(w.Statuses(), down) && !Seen(w.Visit()).Noticed()
 }
 
@@ -231,6 +264,7 @@ func (b bench) stopped(w *simulator.World, l Loss) (names []string) {
 			added[st.Component] = true
 		}
 	}
+
 	whole := func(c services.Copy) bool {
 		return works[c.Path] && !slices.ContainsFunc(c.Parts, func(at string) bool { return !works[at] })
 	}
@@ -239,6 +273,7 @@ func (b bench) stopped(w *simulator.World, l Loss) (names []string) {
 			names = append(names, s.Name)
 		}
 	}
+
 	return names
 }
 
@@ -251,13 +286,16 @@ func Seen(v *visitor.Visitor) Outcome {
 	case !r.Interrupted:
 		return Outcome{Visitors: Unnoticed, Rerouted: v.Rerouted()}
 	}
+
 	o := Outcome{Visitors: Down, Lasting: r.Lasting}
 	if r.Partial {
 		o.Visitors = Partial
 	}
+
 	if !r.Lasting {
 		o.Seconds = r.Seconds
 	}
+
 	return o
 }
 
@@ -267,19 +305,23 @@ func (s *Subject) capacity(ctx context.Context, r rule.Rule) Capacity {
 	c := Capacity{Rule: r.Name.Text, Component: r.Scale.Component.Text, Quantity: r.Scale.Quantity.Text}
 	c.Target = r.Scale.Target
 	c.Max = r.Scale.Max
+
 	for _, i := range model.Walk(s.App.Instances) {
 		if i.Component == c.Component {
 			c.Declared++
 		}
 	}
+
 	w := s.deploy(ctx, []string{c.Rule})
 	load := scenario.Load{Of: "@" + s.measurer(c), Name: c.Quantity, Shared: c.Component}
 	load.Value = 2 * c.Target * float64(c.Max)
+
 	c.Reached = c.Declared
 	if c.Max > maxSimulated || w.Load(load) != nil {
 		c.Reached = c.Max
 		c.Guessed = true
 	}
+
 	for began, grown := w.Now(), w.Now(); c.Reached < c.Max && w.Now() < grown+patience; {
 		w.Run(w.Now() + time.Second)
 		if working := w.Working(c.Component); working > c.Reached {
@@ -288,6 +330,7 @@ func (s *Subject) capacity(ctx context.Context, r rule.Rule) Capacity {
 			grown = w.Now()
 		}
 	}
+
 	c.Load = c.Target * float64(c.Reached)
 	return c
 }
@@ -298,6 +341,7 @@ func (s *Subject) measurer(c Capacity) string {
 		return slices.ContainsFunc(simulator.Checks(s.App.Scripts, component),
 			func(check probe.Check) bool { return check.Quantity() == c.Quantity })
 	}
+
 	if !measures(c.Component) {
 		for _, i := range model.Walk(s.App.Instances) {
 			if measures(i.Component) {
@@ -305,5 +349,6 @@ func (s *Subject) measurer(c Capacity) string {
 			}
 		}
 	}
+
 	return c.Component
 }

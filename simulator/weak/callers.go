@@ -24,16 +24,19 @@ func (s *Subject) Judge(l Loss, v *visitor.Visitor) Outcome {
 	if o.Visitors == Unnoticed && slices.ContainsFunc(l.Services, unconnected) {
 		o.Visitors = Unknown
 	}
+
 	return o
 }
 
 // Instruct tells a visitor of the balancers and of the guessed calls, and keeps it from the ports of databases.
 func (s *Subject) Instruct(v *visitor.Visitor) *visitor.Visitor {
 	v.Retry(s.balancers)
+
 	v.Avoid(func(at string) bool {
 		service := s.Services.At(at)
 		return service != nil && !service.Entry
 	})
+
 	v.Follow(s.Services, s.unconnected)
 	return v
 }

@@ -20,6 +20,7 @@ func TestSingleCrash(t *testing.T) {
 		if err := w.Break(fault.Crash{Machine: c.machine}); err != nil {
 			t.Fatal(err)
 		}
+
 		w.Settle(w.Now() + longest)
 		if !strings.HasPrefix(v.Result().String(), c.want) {
 			t.Errorf("%+v: %s", c, v.Result())

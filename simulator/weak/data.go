@@ -51,6 +51,7 @@ func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
 		if service.Job || service.External {
 			continue
 		}
+
 		peers := slices.ContainsFunc(g.Imports(g.Component(service.Component)), func(i model.Import) bool {
 			return services.Exports(g, service.Component, i.Prefix)
 		})
@@ -62,8 +63,10 @@ func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
 			if machine == nil {
 				continue
 			}
+
 			st := store{replicated: peers && len(service.Copies) > 1}
 			st.disposable = slices.Contains(disposable, service.Component)
+
 			st.volume = s.world.StorageOf(machine) == simulator.KeptVolume
 			st.guessed = !st.volume || len(machine.Children) > 1
 			if folder := s.DataFolder(c); folder != "" {
@@ -76,6 +79,7 @@ func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
 				st.volume = false
 				st.guessed = true
 			}
+
 			writes := slices.ContainsFunc(c.Parts, func(at string) bool {
 				return slices.Contains(stateful, model.Find(s.App.Instances, at).Component)
 			})
@@ -90,6 +94,7 @@ func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
 					st.guessed = st.guessed || bare
 				}
 			}
+
 			st.unsaved, st.unread = s.unsavedOf(files, r, c)
 			if st.volume || hinted || st.unsaved != "" || writes || s.DataFolder(c) != "" {
 				s.stores[c.Path] = st
@@ -105,9 +110,11 @@ func Persistent(r *load.Result) []string {
 		if spec == nil {
 			return true
 		}
+
 		if some, bare := namedData(spec, nil); some {
 			return bare
 		}
+
 		return !storeImage.MatchString(spec.Values[image.KeyImage]) &&
 			!slices.ContainsFunc(spec.List(image.KeyVolumes), holdsData)
 	})
@@ -132,6 +139,7 @@ func namedData(spec *image.Spec, volumes []string) (some, bare bool) {
 			strings.Contains(spec.Values[key], ":memory:") {
 			continue
 		}
+
 		file := path.Clean(strings.Join(found[1:], ""))
 		some = true
 		bare = bare || !slices.ContainsFunc(mounts, func(mount string) bool {
@@ -139,6 +147,7 @@ func namedData(spec *image.Spec, volumes []string) (some, bare bool) {
 			return err == nil && (model.Within(file, v.Target) || (!path.IsAbs(file) && holdsData(mount)))
 		})
 	}
+
 	return some, bare
 }
 
@@ -188,6 +197,7 @@ func (s *Subject) dataOf(l Loss) (list []Data) {
 			if !ok || st.disposable || !l.hits(c) {
 				continue
 			}
+
 			d := Data{Service: name, Fate: Lost, Guessed: st.guessed}
 			switch {
 			case l.Kind == Server && s.backup > 0 && !s.NoBackupYet && (st.volume || s.usesDataDir(name)):
@@ -202,9 +212,11 @@ func (s *Subject) dataOf(l Loss) (list []Data) {
 			case st.replicated && slices.ContainsFunc(copies, func(c services.Copy) bool { return !l.hits(c) }):
 				d.Fate = Replicated
 			}
+
 			list = append(list, d)
 		}
 	}
+
 	return slices.Compact(list)
 }
 

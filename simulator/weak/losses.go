@@ -17,11 +17,13 @@ func (s *Subject) Losses() (list []Loss) {
 		declared       string
 		hosting        hosting
 	}
+
 	first := map[likeness]int{}
 	for at, i := range model.Walk(s.App.Instances) {
 		if !s.isMachine(i) {
 			continue
 		}
+
 		declared, _ := json.Marshal([]any{i.Component, i.Data, i.Overrides, i.Children}) // plain values
 		for _, l := range append(s.processes(at), Loss{Kind: Machine, Path: at, Name: at}) {
 			like := likeness{l.Kind, model.Parent(at), l.Path[len(at):], string(declared), s.hosting[at]}
@@ -29,16 +31,20 @@ func (s *Subject) Losses() (list []Loss) {
 				list[k].Alike = append(list[k].Alike, l.Path)
 				continue
 			}
+
 			if slices.ContainsFunc(list, func(other Loss) bool { return other.Name == l.Name }) {
 				l.Name = l.Path
 			}
+
 			first[like] = len(list)
 			list = append(list, l)
 		}
 	}
+
 	if len(s.hosting) == 0 && list != nil {
 		list = append(list, Loss{Kind: Server})
 	}
+
 	for k, l := range list {
 		list[k].Services = []string{}
 		for _, service := range s.Services.Services {
@@ -47,6 +53,7 @@ func (s *Subject) Losses() (list []Loss) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -58,10 +65,12 @@ func (s *Subject) processes(machine string) (list []Loss) {
 			if c.Machine != machine || !services.Callable(g, model.Find(s.App.Instances, c.Path)) {
 				continue
 			}
+
 			watched := slices.DeleteFunc(append([]string{c.Path}, c.Parts...), func(at string) bool {
 				i := model.Find(s.App.Instances, at)
 				return !services.Callable(g, i) || !g.Policy(i.Component).Service()
 			})
+
 			for _, at := range watched {
 				l := Loss{Kind: Process, Path: at, Name: service.Name}
 				if len(watched) > 1 && at != c.Path {
@@ -69,11 +78,13 @@ func (s *Subject) processes(machine string) (list []Loss) {
 				}
 				list = append(list, l)
 			}
+
 			if len(watched) == 0 && service.Host == "" {
 				list = append(list, Loss{Kind: Process, Path: c.Path, Name: service.Name, Unwatched: true})
 			}
 		}
 	}
+
 	return list
 }
 
@@ -97,6 +108,7 @@ func (s *Subject) victims(l Loss) (paths []string) {
 	} else if !l.Unwatched {
 		paths = append(paths, l.Path)
 	}
+
 	return paths
 }
 
@@ -120,6 +132,7 @@ func (s *Subject) guessesOf(l Loss, entries []string) (list []Guess) {
 	case l.Visitors == Unnoticed && slices.ContainsFunc(l.Services, runs):
 		list = append(list, GuessUnneeded)
 	}
+
 	if slices.ContainsFunc(l.Data, func(d Data) bool { return d.Guessed && d.Fate == SinceSave }) {
 		list = append(list, GuessUnsaved)
 	}
@@ -129,6 +142,7 @@ func (s *Subject) guessesOf(l Loss, entries []string) (list []Guess) {
 	if l.Loses(Replicated) {
 		list = append(list, GuessReplicas)
 	}
+
 	return list
 }
 

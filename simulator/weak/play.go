@@ -22,6 +22,7 @@ func (s *Subject) Play(l Loss, real bool) (begin, end []scenario.Step, err error
 	case s.Accepted != nil && l.Kind != Process && slices.ContainsFunc(l.Data, s.lacksVolume):
 		return nil, nil, i18n.Errorf("a rule could replace the machine with its data; freeze the rules first")
 	}
+
 	for _, at := range s.victims(l) {
 		f := fault.Fault(fault.Crash{Machine: at})
 		undo := scenario.Step(scenario.Break{Fault: fault.Heal{Machine: at}})
@@ -30,11 +31,14 @@ func (s *Subject) Play(l Loss, real bool) (begin, end []scenario.Step, err error
 		} else if real && l.Data != nil {
 			f = fault.Pause{Machine: at}
 		}
+
 		begin = append(begin, scenario.Break{Fault: f})
+
 		if l.Kind != Process || !s.Restarts(l) {
 			end = append(end, undo)
 		}
 	}
+
 	return begin, end, nil
 }
 

@@ -85,6 +85,7 @@ func (o Outcome) harm() int {
 	case o.Stopped != nil:
 		return 1
 	}
+
 	return 0
 }
 
@@ -235,5 +236,6 @@ func (r *Report) FixOf(l Loss) *Fix {
 			}
 		}
 	}
+
 	return nil
 }

@@ -37,6 +37,7 @@ func (l *Loss) markSplit() {
 	l.Split = true
 	l.Seconds = 0
 	l.OnceAccepted = nil
+
 	if l.Visitors != NoVisitors {
 		l.Visitors = Partial
 		l.Lasting = true

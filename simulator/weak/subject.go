@@ -101,8 +101,10 @@ func Read(files fs.FS, r *load.Result, o Options) (*Subject, error) {
 	if _, err := o.CheckSize(r.App); err != nil {
 		return nil, err
 	}
+
 	s := &Subject{Options: o, App: r.App, balancers: Balancers(files, r)}
 	s.world = simulator.Options{Seed: o.Seed, Limits: o.Limits, Targets: defaultTargets(files, r)}
+
 	var err error
 	s.durations = textOf(files, check.ProfileFile)
 	if s.durations != "" {
@@ -111,16 +113,19 @@ func Read(files fs.FS, r *load.Result, o Options) (*Subject, error) {
 			return nil, err
 		}
 	}
+
 	var disposable []string
 	if o.Environment != "" {
 		if disposable, err = s.readEnvironment(files); err != nil {
 			return nil, i18n.Errorf("read the environment %s: %w", o.Environment, err)
 		}
 	}
+
 	s.Services = services.Of(s.App)
 	s.findStores(files, r, disposable)
 	s.findSplits(disposable)
 	s.findUnconnected(r)
+
 	return s, nil
 }
 
@@ -165,6 +170,7 @@ func mentions(files fs.FS, r *load.Result, c *model.Component, folder string, pa
 			})
 		}
 	}
+
 	return false
 }
 
@@ -182,6 +188,7 @@ func defaultTargets(files fs.FS, r *load.Result) map[string]map[string]string {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -191,25 +198,30 @@ func (s *Subject) readEnvironment(files fs.FS) (disposable []string, err error) 
 	if err != nil {
 		return nil, err
 	}
+
 	if err = properties.Err(e.Problems); err != nil {
 		return nil, err
 	}
+
 	urls := map[string]string{}
 	for _, key := range slices.Sorted(maps.Keys(e.Map)) {
 		if binding, ok := strings.CutPrefix(key, config.BindPrefix); ok {
 			urls[binding] = e.Map[key]
 		}
 	}
+
 	s.App, _, err = external.Bind(s.App, urls)
 	if err != nil {
 		return nil, err
 	}
+
 	s.OneServer = e.Map[targetkeys.OneServer] == "true"
 	if !s.OneServer {
 		err = s.readTargets(files, e)
 	} else if e.Map[targetkeys.Backup] != "" {
 		s.backup, err = longestGap(cmp.Or(e.Map[targetkeys.BackupSchedule], "0 0 * * *")) // daily by default
 	}
+
 	return targetkeys.Items(e.Map[config.KeyDisposable]), err
 }
 
@@ -222,11 +234,13 @@ func (s *Subject) readTargets(files fs.FS, e config.Environment) error {
 		}
 		target.Put(all, element, v.Map)
 	}
+
 	s.hosting = map[string]hosting{}
 	for at, i := range model.Walk(s.App.Instances) {
 		if !s.isMachine(i) {
 			continue
 		}
+
 		switch handler, _ := targetkeys.Find(target.For(all, at, i.Component)["handler"]); {
 		case handler.IsCluster():
 			s.hosting[at] = inCluster
@@ -236,6 +250,7 @@ func (s *Subject) readTargets(files fs.FS, e config.Environment) error {
 			s.hosting[at] = onHost
 		}
 	}
+
 	return nil
 }
 
@@ -249,6 +264,7 @@ func longestGap(expression string) (gap time.Duration, err error) {
 	if err != nil {
 		return 0, err
 	}
+
 	const runs = 1000
 	at, more := schedule.Next(simulator.Epoch)
 	for n := 0; more && n < runs; n++ {
@@ -258,5 +274,6 @@ func longestGap(expression string) (gap time.Duration, err error) {
 			gap = max(gap, at.Sub(last))
 		}
 	}
+
 	return gap, nil
 }

@@ -18,6 +18,7 @@ func (r *Report) Table(width int, translate func(i18n.Text) string, wrap func(st
 		titles = max(titles, count(translate(l.Title())))
 		effects = max(effects, count(translate(l.Effect())))
 	}
+
 	titles = min(titles, width*2/5)
 	for _, l := range r.Losses {
 		sign := " "
@@ -26,20 +27,25 @@ func (r *Report) Table(width int, translate func(i18n.Text) string, wrap func(st
 		} else if l.Visitors == Unknown {
 			sign = "?"
 		}
+
 		lines := []string{fmt.Sprintf("%s %-*s", sign, titles, translate(l.Title()))}
 		for _, cell := range []string{translate(l.Effect()), translate(l.DataWords())} {
 			if last := &lines[len(lines)-1]; cell == "" || count(*last)+2+count(cell) <= width {
 				*last += fmt.Sprintf("  %-*s", effects, cell)
 				continue
 			}
+
 			for _, part := range wrap(cell, max(width-titles-4, 10)) {
 				lines = append(lines, strings.Repeat(" ", titles+4)+part)
 			}
 		}
+
 		for k := range lines {
 			lines[k] = strings.TrimRight(lines[k], " ")
 		}
+
 		rows = append(rows, lines)
 	}
+
 	return rows
 }

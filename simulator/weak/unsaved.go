@@ -51,10 +51,12 @@ func (s *Subject) unsavedOf(files fs.FS, r *load.Result, c services.Copy) (reaso
 	for _, at := range append([]string{c.Path}, c.Parts...) {
 		text += settingsOf(files, r, model.Find(s.App.Instances, at).Component)
 	}
+
 	spec := r.Images[name]
 	if spec != nil && spec.Values[image.KeyImage] != "" {
 		name = spec.Values[image.KeyImage]
 	}
+
 	switch {
 	case mosquittoName.MatchString(path.Base(name)) &&
 		(!countsChanges.MatchString(text) || !savesEach.MatchString(text)):
@@ -65,6 +67,7 @@ func (s *Subject) unsavedOf(files fs.FS, r *load.Result, c services.Copy) (reaso
 	case dumpsNot.MatchString(text):
 		return RedisNoDumps, unreadSetting.MatchString(text)
 	}
+
 	return RedisDumps, spec == nil || unreadSetting.MatchString(text)
 }
 
@@ -77,6 +80,7 @@ func settingsOf(files fs.FS, r *load.Result, component string) string {
 			texts = append(texts, key+"="+spec.Values[key])
 		}
 	}
+
 	for _, owner := range g.Supers(g.Component(component)) {
 		for _, file := range r.Resources[owner.Name] {
 			if dir := path.Dir(file); dir == "templates" || dir == "scripts" || path.Ext(file) == ".conf" {
@@ -84,6 +88,7 @@ func settingsOf(files fs.FS, r *load.Result, component string) string {
 			}
 		}
 	}
+
 	return comment.ReplaceAllString(strings.Join(texts, "\n"), "") + "\n"
 }
 

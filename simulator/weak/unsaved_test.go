@@ -28,11 +28,14 @@ func TestWritesThatAreOnlyInMemory(t *testing.T) {
 			if !l.Loses(SinceSave) {
 				continue
 			}
+
 			seen++
+
 			if l.DataWords().String() != want || !l.Weak() || r.Notes(l)[0] != l.Data[0].fix() {
 				t.Errorf("%q: %s: %s, %v", recipe, l.Title(), l.DataWords(), r.Notes(l))
 			}
 		}
+
 		if want != "" && seen != 2 {
 			t.Errorf("%q: %d losses, want those of the process and of the machine", recipe, seen)
 		}

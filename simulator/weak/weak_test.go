@@ -49,12 +49,15 @@ func shop(t testing.TB, o Options, edits ...edit) *Subject {
 	for _, name := range load.Dir(disk, load.Options{}, nil).All {
 		files[name] = &fstest.MapFile{Data: []byte(textOf(disk, name))}
 	}
+
 	for _, e := range edits {
 		files[e.file] = &fstest.MapFile{Data: []byte(strings.Replace(textOf(files, e.file), e.old, e.with, 1))}
 	}
+
 	if files[prod] != nil {
 		o.Environment = "prod"
 	}
+
 	return read(t, files, o)
 }
 
@@ -116,6 +119,7 @@ func TestLosses(t *testing.T) {
 			text += i18n.Join("|", append([]i18n.Text{l.Title(), l.Effect(), l.DataWords()}, r.Notes(l)...)...).
 				String() + "\n"
 		}
+
 		if !strings.Contains(text, c.want) {
 			t.Errorf("no %q in\n%s", c.want, text)
 		}
@@ -127,6 +131,7 @@ func TestEarlierLossesChangeNoResult(t *testing.T) {
 	for _, sample := range []string{"lamp", "iot", "openpaas", "replicas", "stream"} {
 		subjects = append(subjects, read(t, os.DirFS("../../samples/"+sample), Options{}))
 	}
+
 	for _, s := range subjects {
 		for _, l := range analyze(t, s).Losses {
 			alone, err := s.Simulate(t.Context(),
@@ -134,6 +139,7 @@ func TestEarlierLossesChangeNoResult(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			if a := alone[0]; a.Better(l) || l.Better(a) || math.Abs(a.Seconds-l.Seconds) > 5+l.Seconds/20 {
 				t.Errorf("%+v, but alone %+v", l, a)
 			}
@@ -164,9 +170,11 @@ func TestNoResultIsBetterThanAWrongOne(t *testing.T) {
 	if _, err := shop(t, Options{}).Analyze(ctx); !errors.Is(err, context.Canceled) {
 		t.Errorf("cancelled: %v", err)
 	}
+
 	if _, err := shop(t, Options{}, edit{instances, "of Db", "of Worker"}).Analyze(t.Context()); err == nil {
 		t.Error("an application that does not start has a report")
 	}
+
 	files := os.DirFS("testdata/shop")
 	if _, err := Read(files, load.Dir(files, load.Options{}, nil), Options{MaxInstances: 7}); err == nil {
 		t.Error("the limit does not hold")
@@ -217,6 +225,7 @@ func BenchmarkTwentyServices(b *testing.B) {
 		for k := 2 * n; k <= min(2*n+1, 16); k++ {
 			imports += fmt.Sprintf(", S%d.ip", k)
 		}
+
 		edits = append(edits, edit{graph, "children: ", "children: " + name + ", "},
 			edit{graph, "", name + " {\ninstaller: script;\nexports: ip;\nimports: " + imports + ";\n}\n"},
 			edit{
@@ -224,6 +233,7 @@ func BenchmarkTwentyServices(b *testing.B) {
 			},
 			edit{"graph/" + name + "/recipe.properties", "", "run = serve"})
 	}
+
 	for k, name := range []string{"plain", "with a repair rule"} {
 		s := shop(b, Options{}, append(edits, []edit{repair}[:k]...)...)
 		b.Run(name, func(b *testing.B) {

@@ -30,9 +30,11 @@ func (l Loss) Title() i18n.Text {
 	case Machine:
 		title = i18n.Textf("machine %s", l.Name)
 	}
+
 	if l.Alike != nil {
 		return i18n.Textf("%s, 1 of %d", title, len(l.Alike)+1)
 	}
+
 	return title
 }
 
@@ -60,6 +62,7 @@ func (o Outcome) Words() i18n.Text {
 	case o.Stopped != nil:
 		return "it stops, but not the site"
 	}
+
 	return "unnoticed"
 }
 
@@ -86,6 +89,7 @@ func (l Loss) DataWords() i18n.Text {
 			recent = append(recent, guessed(i18n.Raw(d.Service), d.Guessed))
 		}
 	}
+
 	switch {
 	case lost != nil:
 		return i18n.Textf("data lost: %s", i18n.Join(", ", lost...))
@@ -98,6 +102,7 @@ func (l Loss) DataWords() i18n.Text {
 	case l.Kind == Machine && l.Data != nil && !l.Split:
 		return guessed("data kept on a volume", slices.Contains(l.Guesses, GuessData))
 	}
+
 	return ""
 }
 
@@ -111,6 +116,7 @@ func (g Gain) Words() i18n.Text {
 	case after.saves(before):
 		return i18n.Textf("%s: %s -> %s", before.Title(), before.DataWords(), after.DataWords())
 	}
+
 	return i18n.Textf("%s: %s -> %s", g.Before.Title(), g.Before.Words(), g.After.OnceAccepted.Words())
 }
 
@@ -121,10 +127,12 @@ func (r *Report) Notes(l Loss) (lines []i18n.Text) {
 			lines = append(lines, d.fix())
 		}
 	}
+
 	if l.Split {
 		lines = append(lines,
 			"no failover: the copies do not replicate, so consumers switch to different data; keep one, with backups")
 	}
+
 	if l.OnceAccepted != nil {
 		lines = append(lines, i18n.Textf("once the rules are accepted: %s", l.OnceAccepted.Words()))
 	}
@@ -137,9 +145,11 @@ func (r *Report) Notes(l Loss) (lines []i18n.Text) {
 	if l.Rerouted && l.Kind == Machine {
 		lines = append(lines, "other copies serve; its open requests fail, a few others wait")
 	}
+
 	if l.Kind == Server && l.Data != nil {
 		lines = append(lines, r.backupWords(l))
 	}
+
 	return lines
 }
 
@@ -152,6 +162,7 @@ func (r *Report) backupWords(l Loss) i18n.Text {
 	case !r.Backup.Last.IsZero():
 		return i18n.Textf("changes since the backup of %s UTC are lost", r.Backup.Last.UTC().Format(time.DateTime))
 	}
+
 	return i18n.Textf("the changes of up to %s are lost", Span(r.Backup.Hours*3600))
 }
 
@@ -178,6 +189,7 @@ func (r *Report) Explain(g Guess) i18n.Text {
 	case GuessReplicas:
 		return "copies that import from each other have the same data"
 	}
+
 	return "name, image or recipe suggest that the service has data"
 }
 
@@ -193,6 +205,7 @@ func (f Fix) Title() i18n.Text {
 	case AddRepair:
 		return "add a repair rule"
 	}
+
 	return "back up the server each night"
 }
 
@@ -217,9 +230,11 @@ func (f Fix) Cautions() (lines []i18n.Text) {
 	case AddBackup:
 		lines = append(lines, "it needs a place, such as sftp://USER@HOST/FOLDER")
 	}
+
 	for _, l := range f.Adds {
 		lines = append(lines, i18n.Textf("new weak point: %s, %s", l.Title(), l.Words()))
 	}
+
 	return lines
 }
 
@@ -229,9 +244,11 @@ func (c Capacity) Words() i18n.Text {
 	if c.Seconds > 0 {
 		text = i18n.Textf("%s after about %s", text, Span(c.Seconds))
 	}
+
 	if c.Reached < c.Max {
 		text = i18n.Textf("%s; a limit keeps the rule from its maximum of %d", text, c.Max)
 	}
+
 	return i18n.Textf("%s; %s without the rule %s", guessed(text, c.Guessed),
 		status.Figure(c.Target*float64(c.Declared)), c.Rule)
 }
@@ -241,13 +258,16 @@ func (p Price) Words() i18n.Text {
 	if p.Currency == "" {
 		return i18n.Textf("Price in %s: not known, because none is stored", p.Environment)
 	}
+
 	text := i18n.Textf("Price in %s: %.2f %s a month", p.Environment, p.Month, p.Currency)
 	if p.Most > p.Month {
 		text = i18n.Textf("%s, %.2f at the greatest load", text, p.Most)
 	}
+
 	if p.Unknown > 0 {
 		text = i18n.Textf("%s; parts without a price: %d", text, p.Unknown)
 	}
+
 	return text
 }
 
@@ -264,12 +284,15 @@ func (r *Report) Totals() (lines []i18n.Text) {
 	for _, c := range r.Capacities {
 		lines = append(lines, c.Words())
 	}
+
 	for _, p := range r.Prices {
 		lines = append(lines, p.Words())
 	}
+
 	if r.Observing != nil {
 		lines = append(lines, i18n.Textf("Not active before roboconf do accept rules: %s",
 			strings.Join(r.Observing, ", ")))
 	}
+
 	return lines
 }

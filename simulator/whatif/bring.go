@@ -17,11 +17,14 @@ func Bring(w World, statuses []manager.Status, faults []string) {
 		if s.Restarting || (s.Requested != nil && *s.Requested == lifecycle.DeployedStarted) {
 			s.State = lifecycle.DeployedStarted
 		}
+
 		if want := wanted(s.State); want != lifecycle.NotDeployed {
 			w.Do(manager.Request{Path: s.Path, State: want})
 		}
 	}
+
 	w.Settle(w.Now() + Longest)
+
 	for _, text := range faults {
 		if story, err := scenario.Parse("fault", text); err == nil {
 			for _, a := range story.Acts {
@@ -31,6 +34,7 @@ func Bring(w World, statuses []manager.Status, faults []string) {
 			}
 		}
 	}
+
 	w.Settle(w.Now() + Longest)
 	now := w.Statuses()
 	for _, s := range statuses {
@@ -39,6 +43,7 @@ func Bring(w World, statuses []manager.Status, faults []string) {
 			_ = w.Break(fault.Crash{Machine: s.Path}) // a machine that was never created cannot crash
 		}
 	}
+
 	w.Settle(w.Now() + Longest)
 }
 
@@ -48,6 +53,7 @@ func Complete(w World, instances []*model.Instance) {
 	for _, s := range w.Statuses() {
 		known[s.Path] = true
 	}
+
 	for path, i := range model.Walk(instances) {
 		if parent := model.Parent(path); !known[path] && known[parent] { // it is added with its children
 			w.Do(manager.Add{Parent: parent, Instance: i})
@@ -64,11 +70,13 @@ func Steer(w World, as manager.Automation) {
 	if as.Frozen {
 		w.Do(manager.SetRule{Do: manager.Freeze})
 	}
+
 	for _, j := range as.Jobs {
 		if j.Suspended {
 			w.Do(manager.SetJob{Name: j.Name, Suspend: true})
 		}
 	}
+
 	for _, r := range as.Rules {
 		if r.Accepted {
 			w.Do(manager.SetRule{Name: r.Name, Do: manager.Accept})

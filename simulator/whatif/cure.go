@@ -41,10 +41,12 @@ func (c Change) Words() i18n.Text {
 	if c.Loosened != nil {
 		return i18n.Textf("make the import of %s by %s optional", c.Loosened.Prefix, c.Loosened.Component)
 	}
+
 	var all []i18n.Text
 	for _, s := range c.Steps {
 		all = append(all, scenario.Describe(s))
 	}
+
 	return i18n.Join(", ", all...)
 }
 
@@ -78,11 +80,13 @@ func Shortest(fresh func() World, graph *model.Graph, path string, enough func()
 	for n := 1; len(queue) > 0 && n <= trials && (enough == nil || !enough()); n++ {
 		done := queue[0]
 		queue = queue[1:]
+
 		w := fresh()
 		at := w.Now()
 		if !follow(w, done) {
 			continue
 		}
+
 		statuses := w.Statuses()
 		answer := explain.Why(graph, statuses, path)
 		started := answer.State == lifecycle.DeployedStarted
@@ -93,9 +97,11 @@ func Shortest(fresh func() World, graph *model.Graph, path string, enough func()
 				Tried:   n,
 			}, true
 		}
+
 		if started || len(done) == deepest {
 			continue
 		}
+
 		for _, a := range answer.Advice {
 			for _, c := range changes(graph, statuses, a, path) {
 				c.Why = behind(answer.Reasons, a)
@@ -105,17 +111,20 @@ func Shortest(fresh func() World, graph *model.Graph, path string, enough func()
 			}
 		}
 	}
+
 	return Fix{}, false
 }
 
 // follow makes changes one after the other and lets the world settle. It returns false if a change was refused.
 func follow(w World, list []Change) bool {
 	from := w.Trace().Len()
+
 	for _, c := range list {
 		if err := Do(w, c.Steps); err != nil {
 			return false
 		}
 	}
+
 	w.Settle(w.Now() + Longest)
 	return refusal(w.Trace(), from) == ""
 }
@@ -129,10 +138,12 @@ func behind(reasons []explain.Reason, a explain.Advice) explain.Reason {
 			a.Path != "" && (r.Path == a.Path || r.Other == a.Path):
 			return r
 		}
+
 		if deeper := behind(r.Behind, a); deeper.Code != "" {
 			return deeper
 		}
 	}
+
 	return explain.Reason{}
 }
 
@@ -146,14 +157,18 @@ func changes(graph *model.Graph, statuses []manager.Status, a explain.Advice, pa
 			list = append(list, do(manager.DeployAndStart{Path: a.Path}))
 		}
 		return list
+
 	case explain.Deploy:
 		return []Change{do(manager.DeployAndStart{Path: a.Path})}
+
 	case explain.Revive: // the machine is off, or no agent can be reached
 		return []Change{mend(fault.Heal{Machine: a.Path}), mend(fault.Heal{})}
+
 	case explain.Loosen:
 		c := do(manager.SetGraph{Graph: loosen(graph, a.Component, a.Prefix)})
 		c.Loosened = &Loosened{a.Component, a.Prefix}
 		return []Change{c}
+
 	case explain.Add:
 		var list []Change
 		for _, parent := range places(graph, statuses, a.Component) {
@@ -165,8 +180,10 @@ func changes(graph *model.Graph, statuses []manager.Status, a explain.Advice, pa
 			c.Added = &Added{parent, a.Component, name}
 			list = append(list, c)
 		}
+
 		return list
 	}
+
 	return nil
 }
 
@@ -189,13 +206,16 @@ func loosen(g *model.Graph, component, prefix string) *model.Graph {
 		if !slices.Contains(supers, c) {
 			continue
 		}
+
 		other := *c
 		other.Imports = slices.Clone(c.Imports)
 		for k := range other.Imports {
 			other.Imports[k].Optional = other.Imports[k].Optional || other.Imports[k].Prefix == prefix
 		}
+
 		components[i] = &other
 	}
+
 	return model.NewGraph(components, g.Facets()).WithPolicies(g.Policies())
 }
 
@@ -203,20 +223,24 @@ func loosen(g *model.Graph, component, prefix string) *model.Graph {
 // instances. Their number is limited.
 func places(graph *model.Graph, statuses []manager.Status, component string) []string {
 	const limit = 3
+
 	type place struct {
 		path string
 		full int // number of instances on it
 	}
+
 	var started, others []place
 	if c := graph.Component(component); c != nil && graph.IsMachine(c) {
 		started = append(started, place{})
 	}
+
 	for i, s := range statuses {
 		c := graph.Component(s.Component)
 		if c == nil || !slices.ContainsFunc(graph.Children(c),
 			func(child *model.Component) bool { return child.Name == component }) {
 			continue
 		}
+
 		at := place{path: s.Path}
 		for _, below := range statuses[i+1:] { // each parent is followed by everything on it
 			if !strings.HasPrefix(below.Path, s.Path+"/") {
@@ -224,17 +248,20 @@ func places(graph *model.Graph, statuses []manager.Status, component string) []s
 			}
 			at.full++
 		}
+
 		if s.State == lifecycle.DeployedStarted {
 			started = append(started, at)
 		} else {
 			others = append(others, at)
 		}
 	}
+
 	slices.SortStableFunc(started, func(a, b place) int { return a.full - b.full })
 	var paths []string
 	for _, at := range append(started, others...) {
 		paths = append(paths, at.path)
 	}
+
 	return paths[:min(len(paths), limit)]
 }
 

@@ -69,6 +69,7 @@ func TestShortest(t *testing.T) {
 			}
 		})
 	}
+
 	if _, found := Shortest(func() World { return after(t, app, "") },
 		app.Graph, "/front", func() bool { return true }); found {
 		t.Error("the search does not end when it is enough")
@@ -101,6 +102,7 @@ func circle(t testing.TB) *model.Application {
 	if model.Find(r.App.Instances, "/vm/b") == nil {
 		t.Fatal("the circle cannot be read")
 	}
+
 	return r.App
 }
 

@@ -35,9 +35,11 @@ func JSON(o Outcome) OutcomeJSON {
 	v.Visitor = o.Visitor
 	v.Alarms = o.Alarms
 	v.Scales = o.Scales
+
 	for _, e := range o.Effects {
 		v.Effects = append(v.Effects, effectJSON{Path: e.Path, State: e.To.String(), Effect: e.Text(virtual)})
 	}
+
 	return v
 }
 
@@ -50,9 +52,11 @@ func Lines(o Outcome, started int) []i18n.Text {
 	for _, e := range o.Effects {
 		lines = append(lines, i18n.Textf("  %s %s", e.Path, e.Text(virtual)))
 	}
+
 	if o.Visitor != nil && len(o.Effects) > 0 {
 		lines = append(lines, i18n.Textf("For visitors: %s.", o.Visitor))
 	}
+
 	return append(lines, o.Endings()...)
 }
 
@@ -61,9 +65,11 @@ func (o Outcome) Endings() (lines []i18n.Text) {
 	for _, s := range o.Scales {
 		lines = append(lines, i18n.Textf("At the end: %s; %s.", s.ReadingWords(), s.SizeWords()))
 	}
+
 	for _, alarm := range o.Alarms {
 		lines = append(lines, i18n.Textf("alarm: %s", alarm))
 	}
+
 	return lines
 }
 
@@ -76,10 +82,12 @@ func headline(o Outcome, started int) i18n.Text {
 	case len(o.Effects) == 0:
 		return "It makes no difference."
 	}
+
 	after := i18n.Textf("%d", o.Started)
 	if o.Of != o.OfBefore {
 		after = i18n.Textf("%d of %d", o.Started, o.Of)
 	}
+
 	return i18n.Textf("Before, %d of %d are started; afterwards, %s. It takes %s.",
 		started, o.OfBefore, after, virtual(o.Lasts))
 }

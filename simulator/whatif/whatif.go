@@ -90,12 +90,14 @@ func (e Effect) Text(span func(time.Duration) string) i18n.Text {
 		}
 		return i18n.Textf("keeps running, and is updated after %s", span(e.Away))
 	}
+
 	if e.To == lifecycle.Problem {
 		return i18n.Textf("is lost after %s: %s", span(e.Away), e.Reason)
 	}
 	if e.Reason == "" {
 		return i18n.Textf("is %s after %s", e.To, span(e.Away))
 	}
+
 	return i18n.Textf("is %s after %s: %s", e.To, span(e.Away), e.Reason)
 }
 
@@ -131,6 +133,7 @@ func Do(w World, steps []scenario.Step) error {
 			return i18n.Errorf("%s: this step is for scenarios; roboconf plan simulates a push", s)
 		}
 	}
+
 	return nil
 }
 
@@ -141,22 +144,28 @@ func Try(without, with World, change []scenario.Step, guides ...func(*visitor.Vi
 	at := with.Now()
 	from := with.Trace().Len()
 	before := len(with.Statuses())
+
 	guest := with.Visit()
 	for _, guide := range guides {
 		guide(guest)
 	}
+
 	err := Do(with, change)
 	o := Outcome{OfBefore: before, Settled: with.Settle(at + Longest)}
 	without.Settle(at + Longest)
+
 	o.Refused = refusal(with.Trace(), from)
 	if err != nil {
 		o.Refused = i18n.FromError(err)
 	}
+
 	if o.Refused != "" {
 		return o
 	}
+
 	o.Visitor = guest.Result()
 	o.addAutomation(without.Automation(), with.Automation())
+
 	had := livesSince(without, from)
 	has := livesSince(with, from)
 	astray := silenced(without.Statuses(), with.Statuses())
@@ -166,28 +175,36 @@ func Try(without, with World, change []scenario.Step, guides ...func(*visitor.Vi
 			e = other
 			some = true
 		}
+
 		if !some {
 			continue
 		}
+
 		e.Path = path
 		e.Away = max(0, e.Away-at)
 		e.Back = max(0, e.Back-at)
+
 		if e.Kind == Recovers && endsAtOnce(change, path) {
 			e.Away = 0
 		}
+
 		e.Restarts = with.Restarts(path) > without.Restarts(path)
 		o.Effects = append(o.Effects, e)
+
 		if l := has[path]; l != nil {
 			o.Lasts = max(o.Lasts, l.last-at)
 		}
 	}
+
 	slices.SortStableFunc(o.Effects, func(a, b Effect) int { return int(a.Kind) - int(b.Kind) })
+
 	for _, s := range with.Statuses() {
 		o.Of++
 		if s.State == lifecycle.DeployedStarted && s.Unreachable == nil { // otherwise the state is not known
 			o.Started++
 		}
 	}
+
 	return o
 }
 
@@ -197,6 +214,7 @@ func (o *Outcome) addAutomation(without, with manager.Automation) {
 			o.Alarms = append(o.Alarms, alarm)
 		}
 	}
+
 	for _, r := range with.Rules {
 		if r.Scale != nil && r.Scale.Value != nil {
 			o.Scales = append(o.Scales, *r.Scale)
@@ -220,6 +238,7 @@ func endsAtOnce(change []scenario.Step, path string) bool {
 		case fault.Pause:
 			return model.Within(path, f.Machine)
 		}
+
 		return false
 	})
 }
@@ -231,12 +250,14 @@ func silenced(without, with []manager.Status) map[string]Effect {
 	for _, s := range without {
 		known[s.Path] = s.Machine && s.State == lifecycle.Problem
 	}
+
 	list := map[string]Effect{}
 	machine := ""
 	for _, s := range with {
 		if machine != "" && !strings.HasPrefix(s.Path, machine+"/") {
 			machine = ""
 		}
+
 		switch {
 		case s.Machine && s.State == lifecycle.Problem && !known[s.Path]:
 			machine = s.Path
@@ -248,6 +269,7 @@ func silenced(without, with []manager.Status) map[string]Effect {
 			}
 		}
 	}
+
 	for _, s := range with {
 		for _, i := range s.Imports {
 			_, told := list[s.Path]
@@ -256,6 +278,7 @@ func silenced(without, with []manager.Status) map[string]Effect {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -287,6 +310,7 @@ func livesSince(w World, from int) map[string]*life {
 		}
 		return all[path]
 	}
+
 	for e := range w.Trace().Since(from) {
 		switch {
 		case e.Path == "":
@@ -300,11 +324,13 @@ func livesSince(w World, from int) map[string]*life {
 			l.last = e.At
 		}
 	}
+
 	for _, s := range w.Statuses() {
 		l := of(s.Path)
 		l.there = true
 		l.state = s.State
 	}
+
 	return all
 }
 
@@ -320,6 +346,7 @@ func paths(without, with World) []string {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -328,6 +355,7 @@ func effect(had, has *life) (Effect, bool) {
 	if had == nil || !had.there {
 		return Effect{Kind: Comes, To: has.state, Back: has.reached(lifecycle.DeployedStarted)}, true
 	}
+
 	if has == nil || !has.there {
 		e := Effect{Kind: Goes}
 		if has != nil && len(has.moves) > 0 {
@@ -335,15 +363,18 @@ func effect(had, has *life) (Effect, bool) {
 		}
 		return e, true
 	}
+
 	n := 0
 	for n < len(had.moves) && n < len(has.moves) && had.moves[n].To == has.moves[n].To {
 		n++
 	}
+
 	e := Effect{To: has.state, Back: has.last}
 	if n < len(has.moves) {
 		e.Away = has.moves[n].At
 		e.Reason = has.moves[n].Words
 	}
+
 	started := lifecycle.DeployedStarted
 	switch {
 	case n == len(had.moves) && n == len(has.moves):
@@ -362,6 +393,7 @@ func effect(had, has *life) (Effect, bool) {
 	default:
 		e.Kind = Moves
 	}
+
 	return e, true
 }
 

@@ -27,14 +27,17 @@ func lamp(t testing.TB) *model.Application {
 // steps parses a scenario.
 func steps(t testing.TB, text string) []scenario.Step {
 	t.Helper()
+
 	story, err := scenario.Parse("test", text)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var list []scenario.Step
 	for _, a := range story.Acts {
 		list = append(list, a.Step)
 	}
+
 	return list
 }
 
@@ -47,6 +50,7 @@ func after(t testing.TB, app *model.Application, story string) *simulator.World 
 		}
 		w.Settle(24 * time.Hour)
 	}
+
 	return w
 }
 
@@ -111,6 +115,7 @@ refused: stop /back: it is a machine, which is never stopped; stop what is on it
 			if got := "\n" + told(o); got != tt.want {
 				t.Errorf("%s\nwant%s", got, tt.want)
 			}
+
 			for _, e := range o.Effects {
 				if e.Away > o.Lasts || e.Back > o.Lasts || (e.Kind == Recovers && e.Back <= e.Away) {
 					t.Errorf("%s is away from %v to %v, all lasts %v", e.Path, e.Away, e.Back, o.Lasts)
@@ -127,11 +132,13 @@ func TestTryWhereLostExportsAreKept(t *testing.T) {
 	keep.KeepLost = true
 	app.Graph = app.Graph.WithPolicies(map[string]model.Policy{"MySQL": keep})
 	o := Try(after(t, &app, "deploy all"), after(t, &app, "deploy all"), steps(t, "crash /back"))
+
 	want := `stops /back problem
 lost /back/mysql started
 misled /app1/tomcat/guestbook started
 misled /app2/tomcat/guestbook started
 `
+
 	if got := told(o); got != want {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
@@ -146,12 +153,14 @@ func TestWhatHappensAnyway(t *testing.T) {
 		w.Run(8 * time.Second)
 		return w
 	}
+
 	o := Try(halfway(), halfway(), steps(t, "undeploy /front"))
 	for _, e := range o.Effects {
 		if !strings.HasPrefix(e.Path, "/front") {
 			t.Errorf("%s is told: %s", e.Path, told(o))
 		}
 	}
+
 	if len(o.Effects) == 0 {
 		t.Error("nothing is told")
 	}
@@ -167,18 +176,21 @@ func TestBring(t *testing.T) {
 		there := after(t, app, story)
 		here := simulator.New(app, simulator.Options{Seed: 9})
 		Bring(here, there.Statuses(), nil)
+
 		states := func(w World) (list []string) {
 			for _, s := range w.Statuses() {
 				list = append(list, s.Path+" "+s.State.String())
 			}
 			return list
 		}
+
 		a := fmt.Sprint(states(here))
 		b := fmt.Sprint(states(there))
 		if a != b {
 			t.Errorf("%s:\n%s\nthere\n%s", story, a, b)
 		}
 	}
+
 	cut := simulator.New(app, simulator.Options{Seed: 9})
 	Bring(cut, after(t, app, "deploy all").Statuses(), []string{"partition /back", "melt /back"})
 	if s := cut.Statuses()[8]; s.Path != "/back" || s.State != lifecycle.Problem {
@@ -205,6 +217,7 @@ func TestRulesOfAnotherRun(t *testing.T) {
 			Steer(w, there.Automation())
 			return w
 		}
+
 		o := Try(world(), world(), steps(t, "load /front/haproxy sessions 950 shared by Tomcat"))
 		if o.Started != want || o.Refused != "" || strings.Contains(told(o), "comes /app3") {
 			t.Errorf("%q: %d are started, want %d\n%s", steered, o.Started, want, told(o))

@@ -28,11 +28,13 @@ func starts(workbench, lazygit, micro string) []command {
 		{"`lazygit --version`", []string{lazygit, "--version"}},
 		{"`micro -version`", []string{micro, "-version"}},
 	}
+
 	for _, args := range [][]string{{"go", "version"}, {"docker", "--version"}} {
 		if _, err := exec.LookPath(args[0]); err == nil {
 			list = append(list, command{"`" + strings.Join(args, " ") + "`", args})
 		}
 	}
+
 	return list
 }
 
@@ -49,6 +51,7 @@ func checks(dir, workbench, compose string) ([]command, error) {
 			fmt.Fprintf(&services, "    depends_on: [s%d]\n", n-1)
 		}
 	}
+
 	files["compose.yaml"] = services.String()
 	dir = filepath.Join(dir, "large")
 	for name, text := range files {
@@ -56,10 +59,12 @@ func checks(dir, workbench, compose string) ([]command, error) {
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 			return nil, err
 		}
+
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			return nil, err
 		}
 	}
+
 	return []command{
 		{fmt.Sprintf("`roboconf check`, %d components with recipes", components), []string{workbench, "check", dir}},
 		{
@@ -81,11 +86,13 @@ func race(ctx context.Context, dir string, rounds int, list []command) (string, 
 			took[i] = append(took[i], time.Since(from))
 		}
 	}
+
 	var b strings.Builder
 	b.WriteString("| Command | Median | roboconf/it |\n| --- | --- | --- |\n")
 	for i, c := range list {
 		median := ms(quantile(took[i], 0.5))
 		fmt.Fprintf(&b, "| %s | %.0f ms | %s |\n", c.title, median, ratio(ms(quantile(took[0], 0.5)), median))
 	}
+
 	return b.String(), nil
 }

@@ -14,16 +14,20 @@ import (
 
 func main() {
 	rounds := flag.Int("rounds", 10, "how often each program is started, in turn")
+
 	flag.Usage = func() {
 		fmt.Fprintln(flag.CommandLine.Output(), "contest [-rounds N] WORKBENCH LAZYGIT MICRO COMPOSE\n"+
 			"The programs are given as files; make contest builds them.")
 		flag.PrintDefaults()
 	}
+
 	flag.Parse()
+
 	if flag.NArg() != 4 || *rounds < 1 {
 		flag.Usage()
 		os.Exit(2)
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	if err := compete(ctx, *rounds, flag.Args()); err != nil {
@@ -41,19 +45,23 @@ func compete(ctx context.Context, rounds int, files []string) error {
 		}
 		files[i] = whole
 	}
+
 	workbench := files[0]
 	lazygit := files[1]
 	micro := files[2]
 	compose := files[3]
+
 	dir, err := os.MkdirTemp("", "contest")
 	if err != nil {
 		return fmt.Errorf("make a folder for the programs: %w", err)
 	}
 	defer os.RemoveAll(dir)
+
 	list, err := rivals(ctx, dir, workbench, lazygit, micro)
 	if err != nil {
 		return err
 	}
+
 	seen := make([]figures, len(list))
 	for round := range rounds {
 		for i, r := range list {
@@ -63,12 +71,15 @@ func compete(ctx context.Context, rounds int, files []string) error {
 			}
 		}
 	}
+
 	fmt.Fprintln(os.Stderr)
 	fmt.Print(table(list, seen))
+
 	checkers, err := checks(dir, workbench, compose)
 	if err != nil {
 		return fmt.Errorf("write what is checked: %w", err)
 	}
+
 	for _, commands := range [][]command{starts(workbench, lazygit, micro), checkers} {
 		text, err := race(ctx, dir, 2*rounds, commands)
 		if err != nil {
@@ -76,5 +87,6 @@ func compete(ctx context.Context, rounds int, files []string) error {
 		}
 		fmt.Print("\n", text)
 	}
+
 	return nil
 }

@@ -33,16 +33,20 @@ const (
 func rivals(ctx context.Context, dir, workbench, lazygit, micro string) ([]rival, error) {
 	project := filepath.Join(dir, "project")
 	repository := filepath.Join(dir, "repository")
+
 	if err := run(ctx, dir, workbench, "new", "project"); err != nil {
 		return nil, err
 	}
+
 	graph, err := longGraph(project)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := history(ctx, repository); err != nil {
 		return nil, err
 	}
+
 	const end = "\x1b[F"
 	typing := []string{"x", "\x7f"} // add a letter to a comment, then delete it
 	list := []rival{
@@ -56,6 +60,7 @@ func rivals(ctx context.Context, dir, workbench, lazygit, micro string) ([]rival
 		},
 		{name: "micro", file: micro, args: []string{graph}, show: "first of many", goes: end, keys: typing},
 	}
+
 	for i := range list {
 		list[i].home = filepath.Join(dir, list[i].name)
 		list[i].dir = dir
@@ -63,11 +68,13 @@ func rivals(ctx context.Context, dir, workbench, lazygit, micro string) ([]rival
 			return nil, fmt.Errorf("make a home for %s: %w", list[i].name, err)
 		}
 	}
+
 	// no dialogs, no network access
 	calm := []byte("disableStartupPopups: true\nupdate:\n  method: never\ngit:\n  autoFetch: false\n")
 	if err := os.WriteFile(filepath.Join(dir, "lazygit", "config.yml"), calm, 0o600); err != nil {
 		return nil, fmt.Errorf("set lazygit up: %w", err)
 	}
+
 	return list, nil
 }
 
@@ -77,22 +84,27 @@ func longGraph(project string) (string, error) {
 	if err != nil || len(graphs) != 1 {
 		return "", fmt.Errorf("find the graph of %s: there are %d: %w", project, len(graphs), err)
 	}
+
 	text, err := os.ReadFile(graphs[0])
 	if err != nil {
 		return "", fmt.Errorf("read the graph: %w", err)
 	}
+
 	var graph, instances bytes.Buffer
 	graph.WriteString("# The first of many lines.\n")
 	graph.Write(text)
+
 	for n := 0; bytes.Count(graph.Bytes(), []byte("\n")) < lines; n++ {
 		fmt.Fprintf(&graph, "\n# Machines of kind %d.\nKind%[1]d {\n\textends: VM;\n}\n", n)
 		fmt.Fprintf(&instances, "instance of Kind%d {\n\tname: machine%[1]d;\n}\n\n", n)
 	}
+
 	err = errors.Join(os.WriteFile(graphs[0], graph.Bytes(), 0o600),
 		os.WriteFile(filepath.Join(project, "instances", "model.instances"), instances.Bytes(), 0o600))
 	if err != nil {
 		return "", fmt.Errorf("write a long graph: %w", err)
 	}
+
 	return graphs[0], nil
 }
 
@@ -105,15 +117,19 @@ func history(ctx context.Context, dir string) error {
 			1700000000+n, len(fmt.Sprintf("change %d\n", n)), n)
 		fmt.Fprintf(&b, "M 644 inline file%d\ndata %d\n%s\n", n%20, len(text), text)
 	}
+
 	if err := run(ctx, filepath.Dir(dir), "git", "init", "-q", "-b", "main", dir); err != nil {
 		return err
 	}
+
 	cmd := exec.CommandContext(ctx, "git", "fast-import", "--quiet")
 	cmd.Dir = dir
 	cmd.Stdin = strings.NewReader(b.String())
+
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("make commits: %w: %s", err, out)
 	}
+
 	return run(ctx, dir, "git", "reset", "-q", "--hard")
 }
 
@@ -123,5 +139,6 @@ func run(ctx context.Context, dir, name string, args ...string) error {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w: %s", cmd, err, out)
 	}
+
 	return nil
 }

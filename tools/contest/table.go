@@ -31,25 +31,33 @@ func table(list []rival, seen []figures) string {
 		{"processor when idle", func(f figures) float64 { return 100 * quantile(f.processor, 0.5) }, "%.1f %%"},
 		{"bytes a second when idle", func(f figures) float64 { return quantile(f.written, 0.5) }, "%.0f"},
 	}
+
 	var b strings.Builder
 	b.WriteString("| |")
 	for _, r := range list {
 		b.WriteString(" " + r.name + " |")
 	}
+
 	for _, r := range list[1:] {
 		fmt.Fprintf(&b, " %s/%s |", list[0].name, r.name)
 	}
+
 	b.WriteString("\n|" + strings.Repeat(" --- |", 2*len(list)) + "\n")
+
 	for _, row := range rows {
 		b.WriteString("| " + row.title + " |")
+
 		for _, f := range seen {
 			fmt.Fprintf(&b, " "+row.show+" |", row.of(f))
 		}
+
 		for _, f := range seen[1:] {
 			b.WriteString(" " + ratio(row.of(seen[0]), row.of(f)) + " |")
 		}
+
 		b.WriteString("\n")
 	}
+
 	return b.String()
 }
 

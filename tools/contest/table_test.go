@@ -11,6 +11,7 @@ func TestTable(t *testing.T) {
 		{first: ms(30), keys: ms(3), memory: []float64{30}, private: []float64{6}, processor: []float64{0.01}},
 		{first: ms(60), keys: ms(2), memory: []float64{20}, private: []float64{12}},
 	})
+
 	want := `| | a | b | a/b |
 | --- | --- | --- | --- |
 | first useful frame, median | 30 ms | 60 ms | 0.50 |
@@ -21,6 +22,7 @@ func TestTable(t *testing.T) {
 | processor when idle | 1.0 % | 0.0 % |  |
 | bytes a second when idle | 0 | 0 |  |
 `
+
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}

@@ -36,11 +36,13 @@ type figures struct {
 func (r rival) visit(ctx context.Context, seen *figures) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, visitTimeout)
 	defer cancel()
+
 	cmd := exec.Command(r.file, r.args...)
 	cmd.Dir = r.dir
 	cmd.Env = append(os.Environ(), "HOME="+r.home, "XDG_CONFIG_HOME="+r.home, "XDG_DATA_HOME="+r.home,
 		"XDG_STATE_HOME="+r.home, "TERM=xterm-256color", "COLORTERM=truecolor")
 	from := time.Now()
+
 	t, err := terminal.Start(cmd, columns, rows)
 	if err != nil {
 		return err
@@ -51,33 +53,42 @@ func (r rival) visit(ctx context.Context, seen *figures) (err error) {
 			err = errors.Join(err, ended)
 		}
 	}()
+
 	if err := t.Wait(ctx, func(screen string) bool { return strings.Contains(screen, r.show) }); err != nil {
 		return err
 	}
+
 	seen.first = append(seen.first, time.Since(from))
+
 	if err := t.Quiet(ctx, settled); err != nil {
 		return err
 	}
+
 	if r.goes != "" {
 		if _, err := t.Reaction(ctx, r.goes); err != nil {
 			return err
 		}
 	}
+
 	for n := range presses {
 		took, err := t.Reaction(ctx, r.keys[n%len(r.keys)])
 		if err != nil {
 			return err
 		}
+
 		seen.keys = append(seen.keys, took)
+
 		// varies, so that keys are not in step with a program that draws periodically
 		more := time.Duration(n*7%presses) * between / presses
 		if err := t.Quiet(ctx, between+more); err != nil {
 			return err
 		}
 	}
+
 	if err := t.Quiet(ctx, settled); err != nil {
 		return err
 	}
+
 	return r.rest(ctx, t, seen)
 }
 
@@ -88,29 +99,36 @@ func (r rival) rest(ctx context.Context, t *terminal.Terminal, seen *figures) er
 	if err != nil {
 		return err
 	}
+
 	private, err := resident(pid, "RssAnon:")
 	if err != nil {
 		return err
 	}
+
 	bytes, _ := t.Written()
+
 	used, err := processor(pid)
 	if err != nil {
 		return err
 	}
+
 	select {
 	case <-time.After(idle):
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+
 	more, err := processor(pid)
 	if err != nil {
 		return err
 	}
+
 	after, _ := t.Written()
 	seen.memory = append(seen.memory, memory)
 	seen.private = append(seen.private, private)
 	seen.processor = append(seen.processor, (more-used).Seconds()/idle.Seconds())
 	seen.written = append(seen.written, float64(after-bytes)/idle.Seconds())
+
 	return nil
 }
 
@@ -120,12 +138,14 @@ func resident(pid int, field string) (float64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read the memory of a process: %w", err)
 	}
+
 	_, rest, _ := strings.Cut(string(text), field)
 	kib, _, _ := strings.Cut(strings.TrimSpace(rest), " ")
 	n, err := strconv.ParseFloat(kib, 64)
 	if err != nil {
 		return 0, fmt.Errorf("read the memory of a process: %w", err)
 	}
+
 	return n / 1024, nil
 }
 
@@ -135,6 +155,7 @@ func processor(pid int) (time.Duration, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read the time of a process: %w", err)
 	}
+
 	fields := strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+1:])) // the name may contain blanks
 	const user, children = 11, 14
 	const tick = 10 * time.Millisecond // the unit of these fields on Linux
@@ -146,5 +167,6 @@ func processor(pid int) (time.Duration, error) {
 		}
 		sum += time.Duration(n) * tick
 	}
+
 	return sum, nil
 }

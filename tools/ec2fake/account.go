@@ -65,6 +65,7 @@ func newAccount(name string, launch launcher) *account {
 			ip: fmt.Sprintf("198.51.100.%d", n+1),
 		})
 	}
+
 	return a
 }
 
@@ -75,6 +76,7 @@ func (a *account) id(kind string) string {
 	for _, c := range a.name {
 		sum = sum*31 + int(c)
 	}
+
 	return fmt.Sprintf("%s-%09x%08x", kind, sum&0xfffffffff, a.made)
 }
 
@@ -156,6 +158,7 @@ func (q query) match(labels []tag, facts func(filter string) ([]string, bool)) (
 				has = append(has, t.Key)
 			}
 		}
+
 		if !known && f.Name != "tag-key" && !strings.HasPrefix(f.Name, "tag:") {
 			return false, refuse("InvalidParameterValue", "The filter '%s' is invalid", f.Name)
 		}
@@ -163,6 +166,7 @@ func (q query) match(labels []tag, facts func(filter string) ([]string, bool)) (
 			return false, nil
 		}
 	}
+
 	return true, nil
 }
 
@@ -192,14 +196,17 @@ func (a *account) page(q query, all []object) ([]object, string, error) {
 	if q.MaxResults > 0 {
 		maximum = min(maximum, q.MaxResults)
 	}
+
 	if q.NextToken != "" {
 		if _, err := fmt.Sscanf(q.NextToken, "from-%d", &from); err != nil || from > len(all) {
 			return nil, "", refuse("InvalidPaginationToken", "%q", q.NextToken)
 		}
 	}
+
 	if len(all)-from <= maximum {
 		return all[from:], "", nil
 	}
+
 	return all[from : from+maximum], fmt.Sprintf("from-%d", from+maximum), nil
 }
 
@@ -215,20 +222,25 @@ func (a *account) createTags(in struct {
 		}
 		return to
 	}
+
 	for _, id := range in.Resources {
 		if i, err := a.instance(id); err == nil {
 			i.tags = add(i.tags)
 			continue
 		}
+
 		if g, err := a.group(id); err == nil {
 			g.tags = add(g.tags)
 			continue
 		}
+
 		at := slices.IndexFunc(a.volumes, func(v *volume) bool { return v.id == id })
 		if at < 0 {
 			return nil, refuse("InvalidID", "The ID '%s' is not valid", id)
 		}
+
 		a.volumes[at].tags = add(a.volumes[at].tags)
 	}
+
 	return object{}, nil
 }

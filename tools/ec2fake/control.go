@@ -16,20 +16,27 @@ type view struct {
 // control lets tests change accounts and look into them: PUT and GET of /accounts/NAME. They need no signature.
 func (s *server) control(w http.ResponseWriter, r *http.Request) {
 	a := s.account(r.PathValue("name"))
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if r.Method == http.MethodPut {
 		late := a.Late
+
 		if err := json.NewDecoder(r.Body).Decode(&a.settings); err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 		}
+
 		if late == "" {
 			a.lateSince = time.Now()
 		}
+
 		return
 	}
+
 	a.noticePowerOffs()
 	a.settle()
+
 	v := view{Instances: []object{}, Volumes: []object{}, Calls: a.calls}
 	for _, i := range a.instances {
 		if a.state(i) != "terminated" {
@@ -38,14 +45,17 @@ func (s *server) control(w http.ResponseWriter, r *http.Request) {
 			v.Instances = append(v.Instances, o)
 		}
 	}
+
 	for _, g := range a.groups {
 		if !g.made.IsZero() {
 			v.Groups = append(v.Groups, g.describe())
 		}
 	}
+
 	for _, d := range a.volumes {
 		v.Volumes = append(v.Volumes, a.describeVolume(d))
 	}
+
 	_ = json.NewEncoder(w).Encode(v) // a client that left needs no answer
 }
 
@@ -57,8 +67,10 @@ func (s *server) happen(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	switch code := r.FormValue("code"); r.FormValue("state") {
 	case "terminated":
 		a.end(i, code, "it happened")
@@ -67,5 +79,6 @@ func (s *server) happen(w http.ResponseWriter, r *http.Request) {
 	default:
 		a.stop(i, code, "it happened")
 	}
+
 	a.enforce()
 }

@@ -31,8 +31,10 @@ func grow(parameters url.Values) *tree {
 			}
 			at = at.parts[part]
 		}
+
 		at.value = values[0]
 	}
+
 	return root
 }
 
@@ -42,9 +44,11 @@ func (m member) parameter(name string) string {
 	if m.QueryName != "" {
 		return m.QueryName
 	}
+
 	if l := m.LocationName; l != "" {
 		return strings.ToUpper(l[:1]) + l[1:]
 	}
+
 	return name
 }
 
@@ -54,6 +58,7 @@ func (m *model) decode(kind string, at *tree, path string) (any, error) {
 	switch s.Type {
 	case "structure":
 		return m.structure(s, at, path)
+
 	case "list":
 		list := make([]any, len(at.parts))
 		for i := range list {
@@ -61,21 +66,27 @@ func (m *model) decode(kind string, at *tree, path string) (any, error) {
 			if entry == nil {
 				return nil, refuse("InvalidParameterValue", "the entries of %s are not numbered from 1 on", path)
 			}
+
 			value, err := m.decode(s.Member.Shape, entry, path+"."+strconv.Itoa(i+1))
 			if err != nil {
 				return nil, err
 			}
+
 			list[i] = value
 		}
+
 		return list, nil
 	}
+
 	if at.parts != nil {
 		return nil, refuse("UnknownParameter", "The parameter %s is not recognized", path)
 	}
+
 	value, fine := scalar(s, at.value)
 	if !fine {
 		return nil, refuse("InvalidParameterValue", "Value (%s) for parameter %s is invalid", at.value, path)
 	}
+
 	return value, nil
 }
 
@@ -91,21 +102,27 @@ func (m *model) structure(s *shape, at *tree, path string) (object, error) {
 			}
 			continue
 		}
+
 		left--
+
 		value, err := m.decode(member.Shape, part, join(path, called))
 		if err != nil {
 			return nil, err
 		}
+
 		o[name] = value
 	}
+
 	if left == 0 {
 		return o, nil
 	}
+
 	for called := range at.parts {
 		if !s.has(called) {
 			return nil, refuse("UnknownParameter", "The parameter %s is not recognized", join(path, called))
 		}
 	}
+
 	return o, nil
 }
 
@@ -141,5 +158,6 @@ func scalar(s *shape, text string) (value any, fine bool) {
 	case "blob":
 		value, err = base64.StdEncoding.DecodeString(text)
 	}
+
 	return value, err == nil && (s.Min == nil || size >= *s.Min) && (s.Max == nil || size <= *s.Max)
 }

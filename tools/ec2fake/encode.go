@@ -34,6 +34,7 @@ func (m *model) encode(b *strings.Builder, kind, element string, value any) {
 		}
 		_ = xml.EscapeText(b, []byte(text)) // a builder takes everything
 	}
+
 	fmt.Fprintf(b, "</%s>", element)
 }
 
@@ -44,6 +45,7 @@ func (m *model) members(b *strings.Builder, kind string, o object) {
 		if !known {
 			panic(fmt.Sprintf("%s has no member %s", kind, name))
 		}
+
 		if o[name] != nil && o[name] != "" {
 			m.encode(b, member.Shape, cmp.Or(member.LocationName, name), o[name])
 		}
@@ -55,9 +57,11 @@ func (m *model) answer(operation, request string, o object) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, `<?xml version="1.0" encoding="UTF-8"?>`+"\n"+`<%sResponse xmlns="%s"><requestId>%s</requestId>`,
 		operation, m.Metadata.XMLNamespace, request)
+
 	if kind := m.Operations[operation].Output.Shape; kind != "" {
 		m.members(&b, kind, o)
 	}
+
 	fmt.Fprintf(&b, "</%sResponse>", operation)
 	return b.String()
 }

@@ -79,6 +79,7 @@ func (a *account) createSecurityGroup(in createSecurityGroup) (object, error) {
 		return nil, refuse("InvalidGroup.Duplicate",
 			"The security group '%s' already exists for VPC '%s'", in.GroupName, vpc)
 	}
+
 	g := &group{id: a.id("sg"), name: in.GroupName, vpc: vpc, tags: in.of("security-group"), made: time.Now()}
 	a.groups = append(a.groups, g)
 	return object{"GroupId": g.id, "Tags": tags(g.tags)}, nil
@@ -89,6 +90,7 @@ func (a *account) deleteSecurityGroup(in struct{ GroupID string }) (object, erro
 	if err != nil {
 		return nil, err
 	}
+
 	// The network card of an instance outlives it for a moment.
 	member := func(i *instance) bool {
 		return slices.Contains(i.groups, g) && (a.state(i) != "terminated" || !a.seen(i.ended.Add(ms(a.Shutdown))))
@@ -103,6 +105,7 @@ func (a *account) deleteSecurityGroup(in struct{ GroupID string }) (object, erro
 	case slices.ContainsFunc(a.instances, member), slices.ContainsFunc(a.groups, refers):
 		return nil, refuse("DependencyViolation", "resource %s has a dependent object", g.id)
 	}
+
 	a.groups = slices.DeleteFunc(a.groups, func(o *group) bool { return o == g })
 	return nil, nil
 }
@@ -130,12 +133,14 @@ func (a *account) rulesOf(in ingress) (*group, []rule, error) {
 			return nil, nil, refuse("InvalidParameterValue",
 				"Invalid value '%s' for IP protocol, or no ports", r.protocol)
 		}
+
 		for _, from := range p.IPRanges {
 			if network, err := netip.ParsePrefix(from.CidrIP); err != nil || !network.Addr().Is4() {
 				return nil, nil, refuse("InvalidParameterValue", "CIDR block %s is malformed", from.CidrIP)
 			}
 			all = append(all, rule{r.protocol, r.first, r.last, from.CidrIP, ""})
 		}
+
 		for _, from := range p.UserIDGroupPairs {
 			if _, err := a.group(from.GroupID); err != nil {
 				return nil, nil, err
@@ -143,9 +148,11 @@ func (a *account) rulesOf(in ingress) (*group, []rule, error) {
 			all = append(all, rule{r.protocol, r.first, r.last, "", from.GroupID})
 		}
 	}
+
 	if all == nil {
 		return nil, nil, refuse("MissingParameter", "The request must contain the parameter ipPermissions")
 	}
+
 	g, err := a.group(in.GroupID)
 	return g, all, err
 }
@@ -156,6 +163,7 @@ func (a *account) authorizeIngress(in ingress) (object, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all := slices.Clone(g.rules)
 	for _, r := range rules {
 		if slices.Contains(all, r) {
@@ -163,9 +171,11 @@ func (a *account) authorizeIngress(in ingress) (object, error) {
 		}
 		all = append(all, r)
 	}
+
 	if len(all) > rulesLimit {
 		return nil, refuse("RulesPerSecurityGroupLimitExceeded", "The maximum number of rules has been reached.")
 	}
+
 	g.rules = all
 	return object{"Return": true}, nil
 }
@@ -178,6 +188,7 @@ func (a *account) revokeIngress(in ingress) (object, error) {
 	if slices.ContainsFunc(rules, func(r rule) bool { return !slices.Contains(g.rules, r) }) {
 		return nil, refuse("InvalidPermission.NotFound", "The specified rule does not exist in this security group.")
 	}
+
 	g.rules = slices.DeleteFunc(g.rules, func(r rule) bool { return slices.Contains(rules, r) })
 	return object{"Return": true}, nil
 }
@@ -190,12 +201,15 @@ func (g *group) describe() object {
 			o["IpRanges"] = nil
 			o["UserIdGroupPairs"] = []object{{"GroupId": r.group, "UserId": owner}}
 		}
+
 		if r.last != 0 {
 			o["FromPort"] = r.first
 			o["ToPort"] = r.last
 		}
+
 		all = append(all, o)
 	}
+
 	return object{
 		"GroupId": g.id, "GroupName": g.name, "VpcId": g.vpc, "Tags": tags(g.tags), "IpPermissions": all,
 		"IpPermissionsEgress": []object{{"IpProtocol": "-1", "IpRanges": []object{{"CidrIp": "0.0.0.0/0"}}}},
@@ -209,10 +223,12 @@ func (a *account) describeSecurityGroups(in query) (object, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		if (fits || a.Unfiltered) && a.seen(g.made) && slices.Contains(a.vpcs(), g.vpc) {
 			all = append(all, g.describe())
 		}
 	}
+
 	all, next, err := a.page(in, all)
 	return object{"SecurityGroups": all, "NextToken": next}, err
 }
@@ -223,6 +239,7 @@ func (a *account) enforce() {
 		if !a.alive(i) {
 			continue
 		}
+
 		var all []guestRule
 		for _, g := range i.groups {
 			for _, r := range g.rules {
@@ -232,6 +249,7 @@ func (a *account) enforce() {
 				}
 			}
 		}
+
 		i.run.admit(all)
 	}
 }
@@ -241,6 +259,7 @@ func (a *account) sources(r rule) []string {
 	if r.cidr != "" {
 		return []string{r.cidr}
 	}
+
 	var all []string
 	for _, i := range a.instances {
 		private, _ := i.run.addresses()
@@ -249,5 +268,6 @@ func (a *account) sources(r rule) []string {
 			all = append(all, private+"/32")
 		}
 	}
+
 	return all
 }

@@ -42,32 +42,40 @@ func (p *process) start() {
 	if p.gone != nil {
 		<-p.gone
 	}
+
 	p.address = ""
 	p.ended = false
+
 	ctx, end := context.WithCancel(context.Background())
 	p.end = end
 	p.gone = make(chan struct{})
+
 	cmd := exec.CommandContext(ctx, "sh", "-c", p.command)
 	cmd.Env = append(os.Environ(), "EC2_INSTANCE="+p.id, "EC2_METADATA="+p.metadata+p.id)
 	cmd.Stdin = bytes.NewReader(p.userData)
 	cmd.Stderr = os.Stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = 10 * time.Second
+
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
 	}
+
 	go func() {
 		defer close(p.gone)
+
 		if err == nil {
 			for lines := bufio.NewScanner(out); lines.Scan(); {
 				p.set(lines.Text(), false)
 			}
 			err = cmd.Wait()
 		}
+
 		if err != nil && ctx.Err() == nil {
 			_, _ = os.Stderr.WriteString("the machine of " + p.id + ": " + err.Error() + "\n")
 		}
+
 		p.set("", true)
 	}()
 }
@@ -76,9 +84,11 @@ func (p *process) start() {
 func (p *process) set(line string, ended bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.address == "" {
 		p.address = line
 	}
+
 	p.ended = ended
 }
 

@@ -51,10 +51,12 @@ func (g *guest) call(operation string, argument any) (out guestAnswer, ok bool) 
 		defer answer.Body.Close()
 		body, err = io.ReadAll(answer.Body)
 	}
+
 	if err != nil || answer.StatusCode != http.StatusOK || json.Unmarshal(body, &out) != nil {
 		fmt.Fprintf(os.Stderr, "ec2fake: %s%s: %v %.500s\n", g.url, operation, err, body)
 		return out, false
 	}
+
 	return out, true
 }
 
@@ -62,17 +64,22 @@ func (g *guest) change(operation string, argument any) {
 	before := g.last
 	done := make(chan struct{})
 	g.last = done
+
 	g.pending++
 	go func() {
 		defer close(done)
+
 		<-before
 		out, _ := g.call(operation, argument)
+
 		g.account.mu.Lock()
 		defer g.account.mu.Unlock()
+
 		if out.Private != "" {
 			g.private = out.Private
 			g.public = out.Public
 		}
+
 		g.pending--
 		g.account.enforce()
 	}()
@@ -106,6 +113,7 @@ func (g *guest) admit(rules []guestRule) {
 	if g.busy() || g.private == "" || slices.Equal(rules, g.rules) {
 		return
 	}
+
 	if _, ok := g.call("admit", rules); ok {
 		g.rules = rules
 	}

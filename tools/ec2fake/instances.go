@@ -72,6 +72,7 @@ func (a *account) state(i *instance) string {
 	case time.Since(i.started) < ms(a.Boot) || i.run.busy():
 		return "pending"
 	}
+
 	return "running"
 }
 
@@ -94,20 +95,25 @@ func (a *account) runInstances(in runInstances) (object, error) {
 	case len(in.ClientToken) > 64:
 		return nil, refuse("InvalidClientToken", "the token has more than 64 characters")
 	}
+
 	for _, i := range a.instances {
 		if i.token != in.ClientToken || in.ClientToken == "" {
 			continue
 		}
+
 		if !reflect.DeepEqual(i.asked, in) {
 			return nil, refuse("IdempotentParameterMismatch",
 				"Arguments on this idempotent request are inconsistent with arguments used in previous request(s).")
 		}
+
 		if a.state(i) == "terminated" {
 			return nil, refuse("IdempotentInstanceTerminated",
 				"The client token you have provided is associated with a terminated instance. Please use a different client token.")
 		}
+
 		return a.reservation(i), nil
 	}
+
 	return a.newInstance(in, data)
 }
 
@@ -116,31 +122,47 @@ func (a *account) newInstance(in runInstances, userData []byte) (object, error) 
 	if err != nil {
 		return nil, err
 	}
+
 	network, err := a.cardOf(in)
 	if err != nil {
 		return nil, err
 	}
+
 	if in.DryRun {
 		return nil, errDryRun
 	}
+
 	if err := a.room(in); err != nil {
 		return nil, err
 	}
+
 	i := &instance{
-		id: a.id("i"), token: in.ClientToken, asked: in, made: time.Now(), started: time.Now(), tags: in.of("instance"),
-		card: network, zone: network.subnet.zone, onShutdown: cmp.Or(in.InstanceInitiatedShutdownBehavior, "stop"),
-		private: fmt.Sprintf("172.31.0.%d", len(a.instances)%250+4), public: a.nextPublic(),
+		id:         a.id("i"),
+		token:      in.ClientToken,
+		asked:      in,
+		made:       time.Now(),
+		started:    time.Now(),
+		tags:       in.of("instance"),
+		card:       network,
+		zone:       network.subnet.zone,
+		onShutdown: cmp.Or(in.InstanceInitiatedShutdownBehavior, "stop"),
+		private:    fmt.Sprintf("172.31.0.%d", len(a.instances)%250+4),
+		public:     a.nextPublic(),
 	}
+
 	if i.spot() {
 		i.onShutdown = "terminate" // one of a single request cannot stop
 	}
+
 	a.instances = append(a.instances, i)
 	root.AvailabilityZone = i.zone
 	a.newVolume(root, in.of("volume")).attach(i, rootDevice, true)
+
 	i.run = (noMachine{})
 	if a.launch != nil {
 		i.run = a.launch(a, i, userData)
 	}
+
 	return a.reservation(i), nil
 }
 
@@ -165,6 +187,7 @@ func (a *account) room(in runInstances) error {
 			used += 2
 		}
 	}
+
 	switch {
 	case spot && used > a.Spot:
 		return refuse("MaxSpotInstanceCountExceeded", "Max spot instance count exceeded")
@@ -172,6 +195,7 @@ func (a *account) room(in runInstances) error {
 		return refuse("VcpuLimitExceeded", "You have requested more vCPU capacity than your current vCPU limit of %d "+
 			"allows for the instance bucket that the specified instance type belongs to.", a.VCPUs)
 	}
+
 	return nil
 }
 
@@ -199,15 +223,18 @@ func (a *account) describe(i *instance) object {
 			"State":      "applied",
 		},
 	}
+
 	if i.asked.InstanceMarketOptions.MarketType != "" {
 		o["InstanceLifecycle"] = "spot"
 	}
 	if i.code != "" {
 		o["StateReason"] = object{"Code": i.code, "Message": i.code + ": " + i.reason}
 	}
+
 	if state == "terminated" {
 		return o
 	}
+
 	private, public := i.run.addresses()
 	o["PrivateIpAddress"] = cmp.Or(private, i.private)
 	o["VpcId"] = i.subnet.vpc
@@ -215,10 +242,12 @@ func (a *account) describe(i *instance) object {
 	if state == "running" && (i.hasPublic || a.elastic(i) != "") {
 		o["PublicIpAddress"] = cmp.Or(a.elastic(i), public, i.public)
 	}
+
 	var groups, disks []object
 	for _, g := range i.groups {
 		groups = append(groups, object{"GroupId": g.id, "GroupName": g.name})
 	}
+
 	for _, v := range a.volumes {
 		if v.at == i {
 			disks = append(disks, object{"DeviceName": v.device, "Ebs": object{
@@ -226,6 +255,7 @@ func (a *account) describe(i *instance) object {
 			}})
 		}
 	}
+
 	o["SecurityGroups"] = groups
 	o["BlockDeviceMappings"] = disks
 	return o
@@ -242,8 +272,10 @@ func (a *account) describeInstances(in describeInstances) (object, error) {
 			return nil, err
 		}
 	}
+
 	var all []object
 	a.noticePowerOffs()
+
 	listed := a.nextList()
 	for _, i := range a.instances {
 		fits, err := in.match(i.tags, func(filter string) ([]string, bool) {
@@ -258,10 +290,12 @@ func (a *account) describeInstances(in describeInstances) (object, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		if listed(i.made, fits) && !a.forgotten(i) && (in.InstanceIDs == nil || slices.Contains(in.InstanceIDs, i.id)) {
 			all = append(all, a.reservation(i))
 		}
 	}
+
 	all, next, err := a.page(in.query, all)
 	return object{"Reservations": all, "NextToken": next}, err
 }
@@ -297,6 +331,7 @@ func (a *account) startInstances(in instanceIDs) (object, error) {
 			i.run.start()
 			return nil
 		}
+
 		return refuse("IncorrectInstanceState", "The instance '%s' is not in a state from which it can be started.",
 			i.id)
 	})
@@ -309,10 +344,12 @@ func (a *account) change(set string, in instanceIDs, do func(i *instance, state 
 		if err != nil {
 			return nil, err
 		}
+
 		before := a.state(i)
 		if err := do(i, before); err != nil {
 			return nil, err
 		}
+
 		now := a.state(i)
 		all = append(all, object{
 			"InstanceId":    i.id,
@@ -320,6 +357,7 @@ func (a *account) change(set string, in instanceIDs, do func(i *instance, state 
 			"CurrentState":  object{"Name": now, "Code": stateCodes[now]},
 		})
 	}
+
 	return object{set: all}, nil
 }
 
@@ -328,10 +366,12 @@ func (a *account) end(i *instance, code, reason string) {
 	if !i.ended.IsZero() {
 		return
 	}
+
 	i.ended = time.Now()
 	i.code = code
 	i.reason = reason
 	i.run.remove()
+
 	for _, x := range a.addresses {
 		if x.at == i {
 			x.at = nil
@@ -370,10 +410,12 @@ func (a *account) getConsoleOutput(in struct{ InstanceID string }) (object, erro
 	if err != nil {
 		return nil, err
 	}
+
 	text := i.run.console()
 	if _, isData := i.run.(noMachine); isData && a.state(i) != "pending" {
 		text = i.id + " login:\r\n"
 	}
+
 	text = text[max(0, len(text)-64<<10):]
 	return object{"InstanceId": i.id, "Output": base64.StdEncoding.EncodeToString([]byte(text))}, nil
 }

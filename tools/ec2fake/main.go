@@ -28,14 +28,17 @@ func run() error {
 			"EC2_INSTANCE and EC2_METADATA in its environment; its first line is the address of the machine")
 	guests := flag.String("hypervisor", "", "the `URL` of a hypervisor that runs the machines, see e2e/ec2test")
 	flag.Parse()
+
 	m, err := loadModel()
 	if err != nil {
 		return err
 	}
+
 	l, err := net.Listen("tcp", *at)
 	if err != nil {
 		return err
 	}
+
 	address := "http://" + l.Addr().String()
 	s := &server{model: m, accounts: map[string]*account{}}
 	switch {
@@ -44,6 +47,7 @@ func run() error {
 	case *command != "":
 		s.launch = hook{command: *command, metadata: address + "/metadata/"}.launch
 	}
+
 	mux := http.NewServeMux()
 	mux.Handle("/", s)
 	mux.Handle("/metadata/", http.StripPrefix("/metadata", http.HandlerFunc(s.serveMetadata)))
@@ -53,6 +57,7 @@ func run() error {
 	go func() { _ = http.Serve(l, mux) }() // it ends with the program
 	_, err = io.Copy(io.Discard, os.Stdin)
 	s.end()
+
 	return err
 }
 
@@ -60,14 +65,17 @@ func run() error {
 func (s *server) end() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, a := range s.accounts {
 		a.mu.Lock()
 		a.Cut = true
+
 		all := a.instances
 		for _, i := range all {
 			a.end(i, "", "")
 		}
 		a.mu.Unlock()
+
 		for _, i := range all {
 			i.run.wait()
 		}

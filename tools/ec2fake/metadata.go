@@ -17,23 +17,28 @@ func (s *server) serveMetadata(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if r.Method == http.MethodPut && path == "latest/api/token" &&
 		r.Header.Get("X-Aws-Ec2-Metadata-Token-Ttl-Seconds") != "" {
 		_, _ = w.Write([]byte(sessionToken))
 		return
 	}
+
 	if i.asked.MetadataOptions.HTTPTokens == "required" && r.Header.Get("X-Aws-Ec2-Metadata-Token") != sessionToken {
 		http.Error(w, "a session token is required", http.StatusUnauthorized)
 		return
 	}
+
 	data, _ := base64.StdEncoding.DecodeString(i.asked.UserData) // it was valid at the start
 	shown := a.describe(i)
 	text := func(name string) string {
 		value, _ := shown[name].(string)
 		return value
 	}
+
 	answer, known := map[string]string{
 		"latest/user-data":                             string(data),
 		"latest/meta-data/instance-id":                 i.id,
@@ -45,12 +50,14 @@ func (s *server) serveMetadata(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
+
 	_, _ = w.Write([]byte(answer))
 }
 
 func (s *server) find(id string) (*account, *instance) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, a := range s.accounts {
 		a.mu.Lock()
 		for _, i := range a.instances {
@@ -61,5 +68,6 @@ func (s *server) find(id string) (*account, *instance) {
 		}
 		a.mu.Unlock()
 	}
+
 	return nil, nil
 }

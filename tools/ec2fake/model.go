@@ -50,21 +50,26 @@ func loadModel() (*model, error) {
 			}
 		}
 	}
+
 	out, err := exec.Command("go", "mod", "download", "-json", sdk+"@"+version).Output()
 	var module struct{ Dir, Error string }
 	if bad := json.Unmarshal(out, &module); bad == nil && module.Error != "" {
 		err = errors.New(module.Error)
 	}
+
 	if err != nil {
 		return nil, fmt.Errorf("download %s %s: %w", sdk, version, err)
 	}
+
 	text, err := os.ReadFile(filepath.Join(module.Dir, "models", "apis", "ec2", "2016-11-15", "api-2.json"))
 	if err != nil {
 		return nil, err
 	}
+
 	m := &model{}
 	if err := json.Unmarshal(text, m); err != nil {
 		return nil, fmt.Errorf("read the model: %w", err)
 	}
+
 	return m, nil
 }

@@ -66,6 +66,7 @@ func (a *account) cardOf(in runInstances) (c card, err error) {
 	id := in.SubnetID
 	groupIDs := in.SecurityGroupIDs
 	zone := in.Placement.AvailabilityZone
+
 	var public *bool
 	for _, n := range in.NetworkInterfaces {
 		if in.SubnetID != "" || len(in.SecurityGroupIDs)+len(in.SecurityGroups) > 0 || n.DeviceIndex == nil {
@@ -76,6 +77,7 @@ func (a *account) cardOf(in runInstances) (c card, err error) {
 		groupIDs = n.Groups
 		public = n.AssociatePublicIPAddress
 	}
+
 	switch {
 	case id != "" && len(in.SecurityGroups) > 0:
 		return c, refuse("InvalidParameterCombination",
@@ -83,6 +85,7 @@ func (a *account) cardOf(in runInstances) (c card, err error) {
 	case id == "" && a.NoDefaultVPC:
 		return c, errNoDefaultVPC
 	}
+
 	c.subnet, err = a.subnet(cmp.Or(id, map[string]string{"eu-west-1b": "subnet-b"}[zone], "subnet-a"))
 	if err != nil {
 		return c, err
@@ -90,6 +93,7 @@ func (a *account) cardOf(in runInstances) (c card, err error) {
 	if zone != "" && zone != c.subnet.zone {
 		return c, refuse("InvalidParameterValue", "Value (%s) for parameter availabilityZone is invalid", zone)
 	}
+
 	c.hasPublic = (public == nil && c.subnet.vpc == defaultVPC) || (public != nil && *public)
 	c.groups, err = a.groupsOf(c.subnet, in.SecurityGroups, groupIDs)
 	return c, err
@@ -99,6 +103,7 @@ func (a *account) groupsOf(s subnet, names, ids []string) (all []*group, err err
 	if len(names)+len(ids) == 0 {
 		names = []string{"default"}
 	}
+
 	for _, name := range names {
 		g := a.groupNamed(s.vpc, name)
 		if g == nil {
@@ -107,17 +112,21 @@ func (a *account) groupsOf(s subnet, names, ids []string) (all []*group, err err
 		}
 		all = append(all, g)
 	}
+
 	for _, id := range ids {
 		g, err := a.group(id)
 		if err != nil {
 			return nil, err
 		}
+
 		if g.vpc != s.vpc {
 			return nil, refuse("InvalidParameter",
 				"Security group %s and subnet %s belong to different networks.", id, s.id)
 		}
+
 		all = append(all, g)
 	}
+
 	return all, nil
 }
 
@@ -132,6 +141,7 @@ func (a *account) describeSubnets(in describeSubnets) (object, error) {
 			return nil, err
 		}
 	}
+
 	var all []object
 	for _, s := range a.subnets() {
 		isDefault := s.vpc == defaultVPC
@@ -139,6 +149,7 @@ func (a *account) describeSubnets(in describeSubnets) (object, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		if (fits || a.Unfiltered) && (in.SubnetIDs == nil || slices.Contains(in.SubnetIDs, s.id)) {
 			all = append(all, object{
 				"SubnetId": s.id, "VpcId": s.vpc, "AvailabilityZone": s.zone, "CidrBlock": s.cidr,
@@ -146,6 +157,7 @@ func (a *account) describeSubnets(in describeSubnets) (object, error) {
 			})
 		}
 	}
+
 	return object{"Subnets": all}, nil
 }
 
@@ -156,10 +168,12 @@ func (a *account) describeRouteTables(in query) (object, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		routes := []object{{"DestinationCidrBlock": vpcRanges[t.vpc], "GatewayId": "local", "State": "active"}}
 		if t.gateway != "" {
 			routes = append(routes, object{"DestinationCidrBlock": "0.0.0.0/0", t.member: t.gateway, "State": "active"})
 		}
+
 		if (fits || a.Unfiltered) && slices.Contains(a.vpcs(), t.vpc) {
 			all = append(all, object{
 				"RouteTableId": fmt.Sprintf("rtb-%d", n+1), "VpcId": t.vpc, "Routes": routes,
@@ -167,5 +181,6 @@ func (a *account) describeRouteTables(in query) (object, error) {
 			})
 		}
 	}
+
 	return object{"RouteTables": all}, nil
 }

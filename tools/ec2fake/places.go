@@ -72,14 +72,17 @@ func (a *account) admits(in runInstances) (root createVolume, err error) {
 			return root, refuse(c.code, "'%s' does not exist", c.id)
 		}
 	}
+
 	from, err := imageOf(in.ImageID)
 	if err != nil {
 		return root, err
 	}
+
 	if s, known := sizes[in.InstanceType]; known && s.processor != from.processor {
 		return root, refuse("InvalidParameterValue", "The architecture '%s' of the specified instance type does not "+
 			"match the architecture '%s' of the specified AMI.", s.processor, from.processor)
 	}
+
 	root = createVolume{Size: from.gb, VolumeType: "gp3"}
 	for _, m := range in.BlockDeviceMappings {
 		root.Size = m.EBS.VolumeSize
@@ -88,6 +91,7 @@ func (a *account) admits(in runInstances) (root createVolume, err error) {
 				"Volume of size %dGB is smaller than its snapshot, expect size >= %dGB", root.Size, from.gb)
 		}
 	}
+
 	return root, nil
 }
 
@@ -102,12 +106,14 @@ func (a *account) describeInstanceTypes(in describeInstanceTypes) (object, error
 			return nil, refuse("InvalidInstanceType", "The following supplied instance types do not exist: [%s]", name)
 		}
 	}
+
 	var all []object
 	for _, name := range slices.Sorted(maps.Keys(sizes)) {
 		fits, err := in.match(nil, known(map[string]string{"instance-type": name}))
 		if err != nil {
 			return nil, err
 		}
+
 		if s := sizes[name]; fits && (in.InstanceTypes == nil || slices.Contains(in.InstanceTypes, name)) {
 			all = append(all, object{
 				"InstanceType": name, "VCpuInfo": object{"DefaultVCpus": s.cores},
@@ -116,6 +122,7 @@ func (a *account) describeInstanceTypes(in describeInstanceTypes) (object, error
 			})
 		}
 	}
+
 	all, next, err := a.page(in.query, all)
 	return object{"InstanceTypes": all, "NextToken": next}, err
 }
@@ -131,12 +138,14 @@ func (a *account) describeImages(in describeImages) (object, error) {
 			return nil, err
 		}
 	}
+
 	var all []object
 	for _, i := range images {
 		fits, err := in.match(nil, known(map[string]string{"name": i.name, "state": "available"}))
 		if err != nil {
 			return nil, err
 		}
+
 		fits = fits && (in.Owners == nil || slices.Contains(in.Owners, i.owner))
 		if (fits || a.Unfiltered) && (in.ImageIDs == nil || slices.Contains(in.ImageIDs, i.id)) {
 			all = append(all, object{
@@ -148,6 +157,7 @@ func (a *account) describeImages(in describeImages) (object, error) {
 			})
 		}
 	}
+
 	return object{"Images": all}, nil
 }
 
@@ -159,6 +169,7 @@ func (a *account) describeSnapshots(in struct{ SnapshotIDs []string }) (object, 
 		}
 		all = append(all, object{"SnapshotId": id, "VolumeSize": snapshots[id], "State": "completed"})
 	}
+
 	return object{"Snapshots": all}, nil
 }
 
@@ -178,5 +189,6 @@ func (a *account) describeKeyPairs(in struct{ KeyNames []string }) (object, erro
 		}
 		all = append(all, object{"KeyName": name})
 	}
+
 	return object{"KeyPairs": all}, nil
 }

@@ -33,9 +33,11 @@ type server struct {
 func (s *server) account(name string) *account {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.accounts[name] == nil {
 		s.accounts[name] = newAccount(name, s.launch)
 	}
+
 	return s.accounts[name]
 }
 
@@ -44,37 +46,47 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		return
 	}
+
 	s.mu.Lock()
 	s.requests++
 	id := fmt.Sprintf("00000000-0000-4000-8000-%012d", s.requests)
 	s.mu.Unlock()
+
 	w.Header().Set("x-amzn-RequestId", id)
+
 	name, err := signer(r)
 	var text string
 	if err == nil {
 		a := s.account(name)
+
 		a.mu.Lock()
 		silent := a.Silent
 		cut := a.Cut
 		a.mu.Unlock()
+
 		if silent {
 			<-r.Context().Done()
 		}
+
 		if silent || cut {
 			panic(http.ErrAbortHandler)
 		}
+
 		text, err = s.act(a, r, body, id)
 	}
+
 	var refused *refusal
 	if errors.As(err, &refused) {
 		w.Header().Set("Content-Type", "text/xml;charset=UTF-8")
 		w.WriteHeader(refused.status)
 		text = refused.body(id)
 	}
+
 	if other := (*jsonRefusal)(nil); errors.As(err, &other) {
 		w.WriteHeader(http.StatusBadRequest)
 		_ = json.NewEncoder(w).Encode(other)
 	}
+
 	_, _ = io.WriteString(w, text) // a client that left needs no answer
 }
 
@@ -85,6 +97,7 @@ func signer(r *http.Request) (string, error) {
 	if !found || !whole || r.Method != http.MethodPost {
 		return "", refuse("MissingAuthenticationToken", "Request is missing Authentication Token")
 	}
+
 	return name, nil
 }
 
@@ -92,8 +105,10 @@ func signer(r *http.Request) (string, error) {
 func verify(a *account, r *http.Request, body []byte) error {
 	given := r.Header.Get("Authorization")
 	_, rest, _ := strings.Cut(given, "Credential=")
+
 	scope := strings.Split(rest[:max(0, strings.Index(rest, ","))], "/")
 	_, rest, _ = strings.Cut(given, "SignedHeaders=")
+
 	signed := strings.Split(rest[:max(0, strings.Index(rest, ","))], ";")
 	at, err := time.Parse("20060102T150405Z", r.Header.Get("X-Amz-Date"))
 	if err != nil || len(scope) != 5 || !slices.Contains(signed, "host") {
@@ -102,12 +117,14 @@ func verify(a *account, r *http.Request, body []byte) error {
 	if a.Expired || time.Since(at).Abs() > 15*time.Minute {
 		return refuse("RequestExpired", "Request has expired.")
 	}
+
 	again := &http.Request{
 		Method: r.Method,
 		Host:   r.Host,
 		URL:    &url.URL{Scheme: "http", Host: r.Host, Path: r.URL.Path},
 		Header: http.Header{},
 	}
+
 	for _, name := range signed {
 		switch name {
 		case "host":
@@ -117,36 +134,44 @@ func verify(a *account, r *http.Request, body []byte) error {
 			again.Header[http.CanonicalHeaderKey(name)] = r.Header.Values(name)
 		}
 	}
+
 	_, err = v4.NewSigner(credentials.NewStaticCredentials(a.name, a.Secret, "")).Sign(again,
 		bytes.NewReader(body), scope[3], scope[2], at)
 	if err != nil || again.Header.Get("Authorization") != given {
 		return &refusal{401, "AuthFailure", "AWS was not able to validate the provided access credentials"}
 	}
+
 	return nil
 }
 
 func (s *server) act(a *account, r *http.Request, body []byte, id string) (string, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	if err := verify(a, r, body); err != nil {
 		return "", err
 	}
+
 	if target := r.Header.Get("X-Amz-Target"); target != "" {
 		return a.callJSON(target, r.Header.Get("Authorization"), body)
 	}
+
 	if a.throttles() {
 		return "", &refusal{503, "RequestLimitExceeded", "Request limit exceeded."}
 	}
+
 	parameters, err := url.ParseQuery(string(body))
 	if err != nil {
 		return "", refuse("MalformedQueryString", "%v", err)
 	}
+
 	action := parameters.Get("Action")
 	version := parameters.Get("Version")
 	operation, known := s.model.Operations[action]
 	if !known || version != s.model.Metadata.APIVersion {
 		return "", refuse("InvalidAction", "The action %s is not valid for this web service.", action)
 	}
+
 	// Tags of something new need their own right (user guide, "Grant permission to tag resources during creation").
 	if !a.allows(action) || (parameters.Has("TagSpecification.1.ResourceType") && !a.allows("CreateTags")) {
 		return "", &refusal{
@@ -155,22 +180,27 @@ func (s *server) act(a *account, r *http.Request, body []byte, id string) (strin
 				strings.Repeat("x", 300),
 		}
 	}
+
 	parameters.Del("Action")
 	parameters.Del("Version")
+
 	asked, err := s.model.decode(operation.Input.Shape, grow(parameters), "")
 	if err != nil {
 		return "", err
 	}
+
 	do := actions[action]
 	if do == nil {
 		return "", &refusal{501, "NotImplemented", "this fake does not know " + action}
 	}
+
 	a.settle()
 	o, err := do(a, asked)
 	a.enforce()
 	if err != nil {
 		return "", err
 	}
+
 	return s.model.answer(action, id, o), nil
 }
 
@@ -182,9 +212,11 @@ func on[In any](do func(*account, In) (object, error)) func(*account, any) (obje
 		if err == nil {
 			err = json.Unmarshal(text, &in)
 		}
+
 		if err != nil {
 			return nil, err
 		}
+
 		return do(a, in)
 	}
 }

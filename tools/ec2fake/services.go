@@ -41,6 +41,7 @@ func (a *account) callJSON(target, authorization string, body []byte) (string, e
 	case !a.allows(action.right):
 		return "", &jsonRefusal{"AccessDeniedException", "User is not authorized to perform: " + action.right}
 	}
+
 	return action.do(a, body)
 }
 
@@ -49,10 +50,12 @@ func (a *account) quota(body []byte) (string, error) {
 	if err := json.Unmarshal(body, &in); err != nil || in.ServiceCode != "ec2" {
 		return "", &jsonRefusal{"IllegalArgumentException", string(body)}
 	}
+
 	value := map[string]int{"L-1216C47A": a.VCPUs, "L-34B43A08": a.Spot}[in.QuotaCode]
 	if value < 0 {
 		return `{"Quota":{"ErrorReason":{"ErrorCode":"DEPENDENCY_SERVICE_ERROR","ErrorMessage":"not available"}}}`, nil
 	}
+
 	arn := "arn:aws:servicequotas:eu-west-1:000000000001:ec2/" + in.QuotaCode
 	return fmt.Sprintf(`{"Quota":{"QuotaCode":%q,"QuotaArn":%q,"Value":%d.0}}`, in.QuotaCode, arn, value), nil
 }
@@ -82,16 +85,19 @@ func priceList() []product {
 			all = append(all, product{"AmazonEC2", "Compute Instance", "Hrs", other[2], attributes})
 		}
 	}
+
 	for _, v := range [][3]string{{"gp3", "GB-Mo", "0.088"}, {"gp2", "GB-Mo", "0.11"}, {"standard", "GB-Mo", "0.055"}} {
 		all = append(all,
 			product{"AmazonEC2", "System Operation", "IOPS-Mo", "0.0055", map[string]string{"volumeApiName": v[0]}},
 			product{"AmazonEC2", "Storage", v[1], v[2], map[string]string{"volumeApiName": v[0]}})
 	}
+
 	usages := [][2]string{{"ContiguousBlock", "0.008"}, {"InUseAddress", "0.005"}, {"IdleAddress", "0.005"}}
 	for _, usage := range usages {
 		attributes := map[string]string{"group": "VPCPublicIPv4Address", "usagetype": "EU-PublicIPv4:" + usage[0]}
 		all = append(all, product{"AmazonVPC", "", "Hrs", usage[1], attributes})
 	}
+
 	return all
 }
 
@@ -104,6 +110,7 @@ func (a *account) products(body []byte) (string, error) {
 	if err := json.Unmarshal(body, &in); err != nil || in.ServiceCode == "" {
 		return "", &jsonRefusal{"InvalidParameterException", string(body)}
 	}
+
 	list := []string{}
 	for _, p := range priceList() {
 		fits := p.service == in.ServiceCode
@@ -119,6 +126,7 @@ func (a *account) products(body []byte) (string, error) {
 				fits = fits && p.attributes[f.Field] == f.Value
 			}
 		}
+
 		if fits {
 			dimension := object{"unit": p.unit, "beginRange": "0", "pricePerUnit": object{"USD": p.price}}
 			term := object{"priceDimensions": object{"SKU.TERM.RATE": dimension}}
@@ -129,6 +137,7 @@ func (a *account) products(body []byte) (string, error) {
 			list = append(list, string(text))
 		}
 	}
+
 	text, err := json.Marshal(object{"FormatVersion": "aws_v1", "PriceList": list})
 	return string(text), err
 }

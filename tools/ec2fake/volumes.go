@@ -51,6 +51,7 @@ func (a *account) createVolume(in createVolume) (object, error) {
 	if in.SnapshotID != "" && snapshots[in.SnapshotID] == 0 {
 		return nil, refuse("InvalidSnapshot.NotFound", "The snapshot '%s' does not exist.", in.SnapshotID)
 	}
+
 	in.Size = cmp.Or(in.Size, snapshots[in.SnapshotID])
 	switch limits := volumeSizes[cmp.Or(in.VolumeType, "gp2")]; {
 	case in.Size < snapshots[in.SnapshotID]:
@@ -61,11 +62,13 @@ func (a *account) createVolume(in createVolume) (object, error) {
 	case (in.VolumeType == "io1" || in.VolumeType == "io2") && in.IOPS == 0:
 		return nil, refuse("InvalidParameterCombination", "The parameter iops must be specified for %s", in.VolumeType)
 	}
+
 	for _, v := range a.volumes {
 		if in.ClientToken != "" && v.asked.ClientToken == in.ClientToken {
 			return a.describeVolume(v), nil
 		}
 	}
+
 	return a.describeVolume(a.newVolume(in, in.of("volume"))), nil
 }
 
@@ -108,6 +111,7 @@ func (a *account) describeVolume(v *volume) object {
 		"SnapshotId":       v.asked.SnapshotID,
 		"Tags":             tags(v.tags),
 	}
+
 	if v.at != nil {
 		o["Attachments"] = []object{{
 			"VolumeId":            v.id,
@@ -118,6 +122,7 @@ func (a *account) describeVolume(v *volume) object {
 			"AttachTime":          v.attached,
 		}}
 	}
+
 	return o
 }
 
@@ -132,6 +137,7 @@ func (a *account) describeVolumes(in describeVolumes) (object, error) {
 			return nil, err
 		}
 	}
+
 	var all []object
 	listed := a.nextList()
 	for _, v := range a.volumes {
@@ -142,19 +148,23 @@ func (a *account) describeVolumes(in describeVolumes) (object, error) {
 				"availability-zone":      v.asked.AvailabilityZone,
 				"attachment.instance-id": "",
 			}
+
 			if v.at != nil {
 				facts["attachment.instance-id"] = v.at.id
 			}
+
 			value, known := facts[filter]
 			return []string{value}, known
 		})
 		if err != nil {
 			return nil, err
 		}
+
 		if listed(v.made, fits) && (in.VolumeIDs == nil || slices.Contains(in.VolumeIDs, v.id)) {
 			all = append(all, a.describeVolume(v))
 		}
 	}
+
 	all, next, err := a.page(in.query, all)
 	return object{"Volumes": all, "NextToken": next}, err
 }
@@ -175,10 +185,12 @@ func (a *account) attachVolume(in attachVolume) (object, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	i, err := a.instance(in.InstanceID)
 	if err != nil {
 		return nil, err
 	}
+
 	taken := slices.ContainsFunc(a.volumes, func(v *volume) bool { return v.at == i && v.device == in.Device })
 	switch state := a.state(i); {
 	case a.volumeState(v) == "in-use":
@@ -194,6 +206,7 @@ func (a *account) attachVolume(in attachVolume) (object, error) {
 		return nil, refuse("InvalidParameterValue",
 			"Invalid value '%s' for unixDevice. Attachment point %s is already in use", in.Device, in.Device)
 	}
+
 	v.attach(i, in.Device, false)
 	return object{"VolumeId": v.id, "InstanceId": i.id, "Device": v.device, "State": "attaching"}, nil
 }
@@ -203,10 +216,12 @@ func (a *account) deleteVolume(in struct{ VolumeID string }) (object, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if state := a.volumeState(v); state != "available" {
 		return nil, refuse(map[string]string{"in-use": "VolumeInUse"}[state]+
 			map[string]string{"creating": "IncorrectState"}[state], "Volume %s is %s", v.id, state)
 	}
+
 	a.volumes = slices.DeleteFunc(a.volumes, func(x *volume) bool { return x == v })
 	return nil, nil
 }
@@ -225,15 +240,18 @@ func (a *account) modifyInstanceAttribute(in modifyInstanceAttribute) (object, e
 	if err != nil {
 		return nil, err
 	}
+
 	if state := a.state(i); state == "shutting-down" || state == "terminated" {
 		return nil, refuse("IncorrectInstanceState", "Instance '%s' is %s", i.id, state)
 	}
+
 	if behavior := in.InstanceInitiatedShutdownBehavior.Value; behavior != "" {
 		if i.spot() {
 			return nil, refuse("UnsupportedOperation", "Modifying this attribute is not supported for spot instances.")
 		}
 		i.onShutdown = behavior
 	}
+
 	for _, m := range in.BlockDeviceMappings {
 		n := slices.IndexFunc(a.volumes, func(v *volume) bool { return v.at == i && v.device == m.DeviceName })
 		if n < 0 {
@@ -241,6 +259,7 @@ func (a *account) modifyInstanceAttribute(in modifyInstanceAttribute) (object, e
 		}
 		a.volumes[n].ends = m.EBS.DeleteOnTermination
 	}
+
 	return nil, nil
 }
 
@@ -270,14 +289,17 @@ func (a *account) describeAddresses(in struct {
 		if n < 0 {
 			return nil, refuse("InvalidAddress.NotFound", "Address '%s' not found.", ip)
 		}
+
 		x := a.addresses[n]
 		o := object{"PublicIp": x.ip, "AllocationId": x.id, "Domain": "vpc"}
 		if x.at != nil {
 			o["InstanceId"] = x.at.id
 			o["AssociationId"] = fmt.Sprintf("eipassoc-%d", n)
 		}
+
 		all = append(all, o)
 	}
+
 	return object{"Addresses": all}, nil
 }
 
@@ -290,6 +312,7 @@ func (a *account) associateAddress(in struct {
 	if err != nil {
 		return nil, err
 	}
+
 	n := slices.IndexFunc(a.addresses, func(x *address) bool { return x.id == in.AllocationID })
 	switch {
 	case n < 0:
@@ -301,6 +324,7 @@ func (a *account) associateAddress(in struct {
 		return nil, refuse("Resource.AlreadyAssociated",
 			"resource %s is already associated with associate-id eipassoc-%d", in.AllocationID, n)
 	}
+
 	a.addresses[n].at = i
 	return object{"AssociationId": fmt.Sprintf("eipassoc-%d", n)}, nil
 }

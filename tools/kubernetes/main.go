@@ -27,6 +27,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: kubernetes apiserver|controllers|scheduler|kubelet|proxy [FLAGS]")
 		os.Exit(2)
 	}
+
 	os.Args = os.Args[1:]
 	os.Exit(cli.Run(parts[os.Args[0]]()))
 }

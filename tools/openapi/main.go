@@ -28,22 +28,27 @@ func main() {
 	if len(os.Args) != 4 {
 		log.Fatal("usage: openapi ADDRESS NAME DIR")
 	}
+
 	ctx := context.Background()
 	name := os.Args[2]
+
 	authorize := client.WithRequestEditorFn(func(_ context.Context, req *http.Request) error {
 		req.Header.Set("Authorization", "Bearer "+os.Getenv("ROBOCONF_TOKEN"))
 		return nil
 	})
+
 	c := must(client.NewClientWithResponses(os.Args[1], authorize))
 	joining := client.JoinRequest{Files: upload(ctx, c, os.DirFS(os.Args[3]))}
 	check(must(c.PostApplicationsWithResponse(ctx, nil, joining)).JSONDefault)
 	deploy(ctx, c, name)
+
 	read(must(c.PostRemovalOfApplication(ctx, name, nil, client.RemovalRequest{})), func(p client.RemovalPart) bool {
 		if p.Removed != nil {
 			fmt.Println("removed", p.Removed.Name)
 		}
 		return p.Removed != nil
 	})
+
 	fmt.Println("status:", *must(c.GetStatusOfApplicationWithResponse(ctx, name, nil)).JSONDefault.Code)
 }
 
@@ -52,6 +57,7 @@ func upload(ctx context.Context, c *client.ClientWithResponses, fsys fs.FS) *str
 	var list []client.File
 	var contents bytes.Buffer
 	archive := tar.NewWriter(&contents)
+
 	err := fs.WalkDir(fsys, ".", func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
 			digest := fmt.Sprintf("%x", sha256.Sum256(must(fs.ReadFile(fsys, path))))
@@ -62,9 +68,11 @@ func upload(ctx context.Context, c *client.ClientWithResponses, fsys fs.FS) *str
 	if err := cmp.Or(err, archive.AddFS(fsys), archive.Close()); err != nil {
 		log.Fatal(err)
 	}
+
 	check(must(c.PostContentsWithBodyWithResponse(ctx, nil, "application/octet-stream", &contents)).JSONDefault)
 	res := must(c.PostFilesWithResponse(ctx, nil, client.FileList{Files: &list}))
 	check(res.JSONDefault)
+
 	return res.JSON200.Digest
 }
 
@@ -76,6 +84,7 @@ func deploy(ctx context.Context, c *client.ClientWithResponses, name string) {
 	applying := client.ApplyRequest{Digest: plan.JSON200.Digest, Detach: new(true)}
 	begun := func(p client.ApplyPart) bool { return p.Release != nil }
 	read(must(c.PostApplyOfApplication(ctx, name, nil, applying)), begun)
+
 	started := map[string]bool{}
 	since := client.GetEventsOfApplicationParams{Since: status.JSON200.Revision, Each: new(true)}
 	read(must(c.GetEventsOfApplication(ctx, name, &since)), func(u client.Update) bool {
@@ -90,6 +99,7 @@ func deploy(ctx context.Context, c *client.ClientWithResponses, name string) {
 // read decodes the lines of a response until one is enough. Generators leave streams to their users.
 func read[V any](res *http.Response, enough func(V) bool) {
 	defer res.Body.Close()
+
 	for lines := bufio.NewReader(res.Body); ; {
 		var value V
 		var failure client.Error
@@ -98,6 +108,7 @@ func read[V any](res *http.Response, enough func(V) bool) {
 			failure.Code != nil {
 			log.Fatalf("%s: %v", line, err)
 		}
+
 		if enough(value) {
 			return
 		}

@@ -33,6 +33,7 @@ func (m *Model) layout() layout {
 	if l.offset(n) > free-shortName {
 		l.shown = min(max((free-shortName)/(group+1), 1)*group, n)
 	}
+
 	l.name = min(free-l.offset(l.shown), longName)
 	return l
 }
@@ -57,14 +58,17 @@ func (m *Model) put(g *cell.Grid, x, y int, role theme.Role, text string) int {
 func (m *Model) Draw() *cell.Grid {
 	g := cell.New(m.w, m.h)
 	translate := m.theme.Translate
+
 	if m.w < minWidth || m.h < minHeight {
 		m.put(g, 0, 0, theme.Strong, m.room.Code.String())
 		m.put(g, 0, 1, theme.Text, translate("The table needs %dx%d.", minWidth, minHeight))
 		return g
 	}
+
 	x := m.put(g, 1, 0, theme.Strong, translate("Class code: %s", m.room.Code.String()))
 	x = m.put(g, x+3, 0, theme.Text, translate(headcount(m.rows)))
 	m.put(g, x+3, 0, theme.Muted, translate(place(m.room.Code)))
+
 	keys := translate("q quit")
 	if len(m.rows) == 0 || m.inviting {
 		m.drawInvitation(g)
@@ -74,6 +78,7 @@ func (m *Model) Draw() *cell.Grid {
 	} else {
 		keys = m.drawTable(g)
 	}
+
 	role := theme.Status
 	if m.removing != nil {
 		keys = translate("Remove %s? y yes, n no", m.cutName(m.removing.Name, m.w/2))
@@ -82,6 +87,7 @@ func (m *Model) Draw() *cell.Grid {
 		keys = m.theme.TranslatePlain(i18n.FromError(m.err))
 		role = theme.Severe
 	}
+
 	g.Fill(cell.Rect{Y: m.h - 1, W: m.w, H: 1}, " ", m.theme.Style(role))
 	m.put(g, 1, m.h-1, role, keys)
 	return g
@@ -103,36 +109,46 @@ func (m *Model) drawTable(g *cell.Grid) (keys string) {
 	l := m.layout()
 	translate := m.theme.Translate
 	glyphs := m.theme.Glyphs()
+
 	shorten := func(name string) string { return m.cutName(name, l.name) }
 	for i, text := range attention(m.room.Rows(m.now, class.ByTime), shorten) {
 		m.put(g, 1, 1+i, theme.Text, translate(text))
 	}
+
 	m.put(g, 1, above-1, theme.Title, translate("Student"))
+
 	for i := range min(l.shown, len(m.room.Exercises)-m.left) {
 		if l.wide || i%group == 0 {
 			m.put(g, l.x(i), above-1, theme.Title, fmt.Sprint(m.left+i+1))
 		}
 	}
+
 	head := fmt.Sprintf(figures, translate("Ex."), translate("Step"), translate("Spent"), translate("Hints"), "")
 	m.put(g, l.x(l.shown)+1, above-1, theme.Title, head)
+
 	end := min(m.top+m.page(), len(m.rows))
 	for i := m.top; i < end; i++ {
 		m.drawRow(g, l, above+i-m.top, m.rows[i])
 	}
+
 	y := above + m.cursor() - m.top
 	m.put(g, 0, y, theme.Strong, glyphs.Closed)
 	g.Restyle(cell.Rect{Y: y, W: m.w, H: 1}, func(s cell.Style) cell.Style { return m.theme.On(s, theme.Selection) })
+
 	legend := translate("%s solved  - skipped  %s open", glyphs.Started, glyphs.ArrowR)
 	if l.wide {
 		legend += "  " + translate("1-3 hints")
 	}
+
 	m.put(g, 1, m.h-3, theme.Muted, legend+"   "+translate("rows %d-%d of %d", m.top+1, end, len(m.rows)))
 	row := m.rows[m.cursor()]
 	m.put(g, 1, m.h-2, theme.Text, translate(i18n.Join(", ", i18n.Raw(row.Name), score(row), i18n.Raw(m.title(row)))))
+
 	arrows := glyphs.ArrowU + glyphs.ArrowD
 	if l.shown < len(m.room.Exercises) {
 		arrows += glyphs.ArrowL + glyphs.ArrowR
 	}
+
 	orders := [class.Orders]i18n.Text{"longest first", "by name", "fewest solved"}
 	return translate("%s move  s order: %s  x remove  c code  q quit", arrows, orders[m.order])
 }
@@ -156,6 +172,7 @@ func (m *Model) cutName(name string, width int) string {
 func (m *Model) drawRow(g *cell.Grid, l layout, y int, r class.Row) {
 	roles := map[class.State]theme.Role{class.Stuck: theme.Warning, class.Away: theme.Muted, class.Finished: theme.Good}
 	m.put(g, 1, y, roles[r.State], m.cutName(r.Name, l.name))
+
 	for i, result := range r.Results[m.left:min(m.left+l.shown, len(r.Results))] {
 		sign := "."
 		role := theme.Muted
@@ -170,16 +187,19 @@ func (m *Model) drawRow(g *cell.Grid, l layout, y int, r class.Row) {
 			sign = m.theme.Glyphs().ArrowR
 			role = theme.Strong
 		}
+
 		if x := m.put(g, l.x(i), y, role, sign); l.wide && result.Hints > 0 {
 			m.put(g, x, y, theme.Muted, fmt.Sprint(result.Hints))
 		}
 	}
+
 	var number, step, spent, state string
 	hints := fmt.Sprint(r.Hints)
 	if r.Number > 0 {
 		number = fmt.Sprint(r.Number)
 		hints = fmt.Sprintf("%d (%d)", r.Results[r.Number-1].Hints, r.Hints)
 	}
+
 	if r.Busy() {
 		step = fmt.Sprintf("%d/%d", r.At.Step, r.At.Steps)
 	}
@@ -189,8 +209,10 @@ func (m *Model) drawRow(g *cell.Grid, l layout, y int, r class.Row) {
 	if r.State != class.Working {
 		state = m.theme.Translate(stateWords[r.State])
 	}
+
 	x := l.x(l.shown) + 1
 	m.put(g, x, y, roles[r.State], fmt.Sprintf(figures, number, step, spent, hints, state))
+
 	x += figuresWidth
 	if m.w-x >= 12 {
 		m.put(g, x, y, theme.Muted, m.title(r))

@@ -47,11 +47,13 @@ func (t Table) WriteCSV(w io.Writer) error {
 	for _, e := range t.Exercises {
 		lines[0] = append(lines[0], noFormula(e))
 	}
+
 	for _, s := range t.Students {
 		line := []string{noFormula(s.Name), string(s.State), noFormula(s.Exercise)}
 		for _, n := range []int{s.Step, s.Steps, s.Seconds, s.Solved, s.Hints} {
 			line = append(line, strconv.Itoa(n))
 		}
+
 		for _, r := range s.Results {
 			word := ""
 			switch {
@@ -62,10 +64,13 @@ func (t Table) WriteCSV(w io.Writer) error {
 			case r.Exercise == s.Exercise:
 				word = "current"
 			}
+
 			line = append(line, word)
 		}
+
 		lines = append(lines, line)
 	}
+
 	return csv.NewWriter(w).WriteAll(lines)
 }
 

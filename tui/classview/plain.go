@@ -19,6 +19,7 @@ const commands i18n.Text = "Commands: list, remove NAME, quit"
 func Speak(ctx context.Context, cfg Config, in io.Reader, report func(i18n.Text)) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	typed := make(chan string)
 	go func() {
 		for lines := bufio.NewScanner(in); lines.Scan(); {
@@ -29,6 +30,7 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, report func(i18n.Text)
 			}
 		}
 	}()
+
 	room, _ := cfg.Source.Room() // the loop reports it
 	lines := append(cfg.invitation(room.Code), commands)
 	var before []class.Row
@@ -37,13 +39,16 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, report func(i18n.Text)
 		if err != nil && !failed {
 			lines = append(lines, i18n.FromError(err))
 		}
+
 		rows := room.Rows(cfg.Now(), class.ByName)
 		for _, line := range append(lines, news(before, rows)...) {
 			report(line)
 		}
+
 		lines = nil
 		before = rows
 		failed = err != nil
+
 		select {
 		case <-ctx.Done():
 			return
@@ -65,6 +70,7 @@ func (c Config) execute(line string) []i18n.Text {
 	} else if !removes {
 		return []i18n.Text{commands}
 	}
+
 	for _, s := range room.Students {
 		if strings.EqualFold(s.Label, strings.TrimSpace(name)) {
 			if err := c.Source.Remove(s.ID); err != nil {
@@ -73,6 +79,7 @@ func (c Config) execute(line string) []i18n.Text {
 			return nil
 		}
 	}
+
 	return []i18n.Text{i18n.Textf("no student is called %q; list shows the names", name)}
 }
 
@@ -87,10 +94,12 @@ func news(before, now []class.Row) (lines []i18n.Text) {
 			lines = append(lines, sentence(r))
 		}
 	}
+
 	for _, r := range before {
 		if find(now, r.ID) < 0 {
 			lines = append(lines, i18n.Textf("%s is no longer in the class", r.Name))
 		}
 	}
+
 	return lines
 }

@@ -74,11 +74,13 @@ func New(cfg Config) *Model {
 func Show(ctx context.Context, cfg Config, invite bool, in io.Reader, out io.Writer) error {
 	m := New(cfg)
 	m.inviting = invite
+
 	_, err := tea.NewProgram(m,
 		tea.WithContext(ctx), tea.WithoutSignalHandler(), tea.WithInput(in), tea.WithOutput(out)).Run()
 	if err == nil || ctx.Err() != nil || errors.Is(err, tea.ErrInterrupted) {
 		return nil
 	}
+
 	return i18n.Errorf("run the terminal: %w", err)
 }
 
@@ -116,11 +118,13 @@ func (m *Model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 	case tea.KeyPressMsg:
 		cmd = m.press(msg.String())
 	}
+
 	m.rows = m.room.Rows(m.now, m.order)
 	at := m.cursor()
 	m.top = max(min(m.top, at, len(m.rows)-m.page()), at-m.page()+1, 0)
 	hidden := len(m.room.Exercises) - m.layout().shown
 	m.left = max(min(m.left, (hidden+group-1)/group*group), 0)
+
 	return m, cmd
 }
 
@@ -131,6 +135,7 @@ func (m *Model) cursor() int {
 func (m *Model) press(key string) tea.Cmd {
 	removing := m.removing
 	m.removing = nil
+
 	moves := map[string]int{
 		"up": -1, "k": -1, "down": 1, "j": 1, "pgup": -m.page(), "pgdown": m.page(), "end": len(m.rows),
 	}
@@ -162,5 +167,6 @@ func (m *Model) press(key string) tea.Cmd {
 		m.removing = &m.rows[m.cursor()]
 		m.selected = m.removing.ID
 	}
+
 	return nil
 }

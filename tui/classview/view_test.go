@@ -27,26 +27,31 @@ func (s *source) Remove(id string) error {
 func thirty(exercises int, lang diag.Language) Config {
 	now := time.Date(2030, 1, 1, 10, 0, 0, 0, time.UTC)
 	s := &source{class.Room{Code: class.Code{Address: netip.MustParseAddrPort("192.168.1.20:17460"), Secret: 1234567}}}
+
 	cfg := Config{Source: s, Language: lang, Now: func() time.Time { return now }}
 	cfg.Getenv = func(name string) string { return map[string]string{"NO_COLOR": "1", "LANG": "C.UTF-8"}[name] }
 	for i := range exercises {
 		s.room.Exercises = append(s.room.Exercises, fmt.Sprint("e", i+1))
 		cfg.Titles = append(cfg.Titles, fmt.Sprint("T", i+1))
 	}
+
 	names := []string{"Ann", "Marie-Charlotte de La Tour", "山田太郎山田太郎山田太郎", "=1+1;@A1", "\x1b[2J\u202eEve", "Zoé"}
 	for i := range 30 {
 		var r class.Record
 		r.Key = fmt.Sprint(i)
 		r.Name = names[i%len(names)]
 		r.Code = s.room.Code
+
 		at := i * 7 % exercises
 		for n, e := range s.room.Exercises[:at+1] {
 			r.Note(class.Result{Exercise: e, Solved: n < at && n != 17, Skipped: n == 17, Hints: max((i+n)%9-5, 0)})
 		}
+
 		r.Move(class.Position{Exercise: s.room.Exercises[at], Step: 1 + i%4, Steps: 4})
 		r.Spent = 20 * time.Minute / time.Duration(i+1)
 		s.room.Receive(now.Add(-time.Duration(i/28)*time.Hour), r.Request(s.room.Exercises))
 	}
+
 	return cfg
 }
 
@@ -88,6 +93,7 @@ func TestEveryExerciseCanBeReached(t *testing.T) {
 			for range 13 {
 				m.after(tea.KeyRight)
 			}
+
 			if m.left+m.layout().shown < exercises {
 				t.Errorf("%d exercises:\n%s", exercises, m.after())
 			}
@@ -123,5 +129,6 @@ func TestCSVHasNoFormulas(t *testing.T) {
 	if err := Export(room, cfg.Now()).WriteCSV(&out); err != nil {
 		t.Fatal(err)
 	}
+
 	contains(t, out.String(), "seconds,solved,hints,e1,e2\n'=1+1;'@A1,stuck,e2,4,4,300,1,0,solved,current\n")
 }

@@ -55,12 +55,14 @@ func attention(rows []class.Row, shorten func(name string) string) (lines []i18n
 			longest = append(longest, i18n.Raw(shorten(r.Name)+" "+duration(r.For)))
 		}
 	}
+
 	if len(longest) > 0 {
 		lines = append(lines, i18n.Textf("%d stuck: %s", len(longest), i18n.Join(", ", longest...)))
 	}
 	if len(away) > 0 {
 		lines = append(lines, i18n.Textf("%d away: %s", len(away), i18n.Join(", ", away...)))
 	}
+
 	return lines
 }
 
@@ -73,12 +75,14 @@ func sentence(r class.Row) i18n.Text {
 	} else if r.State == class.Away {
 		parts[0] = i18n.Textf("away for %s", duration(r.For))
 	}
+
 	parts = append(parts, score(r))
 	for i, result := range r.Results {
 		if result.Skipped {
 			parts = append(parts, i18n.Textf("exercise %d skipped", i+1))
 		}
 	}
+
 	parts = append(parts, i18n.Plural(r.Hints, "%d hint used", "%d hints used"))
 	return i18n.Join(": ", i18n.Raw(r.Name), i18n.Join(", ", parts...))
 }
@@ -90,5 +94,6 @@ func Lines(room class.Room, now time.Time) []i18n.Text {
 	for _, r := range rows {
 		lines = append(lines, sentence(r))
 	}
+
 	return lines
 }

@@ -72,6 +72,7 @@ func (r *Review) Agreed() *Approval {
 	if (r.place.Kind == live.Simulation && !r.plan.Ordered) || r.isSeen() || r.isFirstStart() {
 		return r.approve("")
 	}
+
 	return nil
 }
 
@@ -146,6 +147,7 @@ func (a *Approval) Outdated(restarted bool) Request {
 	if restarted {
 		q.replaces = "Only the manager was restarted: the plan was out of date. This is the new one."
 	}
+
 	return q
 }
 
@@ -171,10 +173,12 @@ func Reload(
 		if err != nil || !harmless(p) || p.Restart != nil {
 			return p, false, err
 		}
+
 		err = (&Approval{plan: p}).Apply(lab)(ctx, progress)
 		if !errors.Is(err, live.ErrOtherPlan) {
 			break
 		}
 	}
+
 	return p, true, err
 }

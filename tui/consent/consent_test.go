@@ -51,6 +51,7 @@ func TestEarlierAgreements(t *testing.T) {
 	ordered := planWith()
 	chosen := Request{Chosen: true}
 	ordered.Ordered = true
+
 	expiry := Request{Seen: timed(planline.Expiry, "17:00").Steps}
 	for name, tt := range map[string]struct {
 		request Request
@@ -78,6 +79,7 @@ func TestEarlierAgreements(t *testing.T) {
 		if got := NewReview(tt.request, tt.plan, tt.place).Agreed() != nil; got != tt.agreed {
 			t.Errorf("%s: agreed is %t", name, got)
 		}
+
 		for _, p := range []live.Plan{
 			{Doable: 1, Undeploys: true}, {Doable: 1, Untrusted: true}, {Doable: 1, Conflict: true}, {},
 		} {
@@ -92,22 +94,27 @@ func TestEarlierAgreements(t *testing.T) {
 func TestConfirmation(t *testing.T) {
 	p := planWith()
 	p.Confirm = "prod"
+
 	r := NewReview(Request{}, p, Destination{Kind: live.Deployment, Environment: true})
 	if r.Confirm("prod") != nil {
 		t.Fatal("approved before it was shown")
 	}
+
 	if d := r.Show(nil); !d.Asks || d.Yes || d.Name != "prod" || r.Confirm("") != nil {
 		t.Fatalf("the name is not needed: %+v", d)
 	}
+
 	var lab fakeLab
 	if err := r.Confirm("prod").Apply(&lab)(t.Context(), nil); err != nil ||
 		!slices.Equal(lab.names, []string{"prod"}) {
 		t.Errorf("the lab got %q: %v", lab.names, err)
 	}
+
 	r.Show(nil)
 	if r.Confirm("prod") != nil {
 		t.Error("approved twice")
 	}
+
 	for _, p := range []live.Plan{{}, {Doable: 1, Conflict: true}} {
 		if r := NewReview(Request{}, p, runningLab); r.Show(nil).Asks || r.Confirm("") != nil {
 			t.Errorf("%+v can be confirmed", p)
@@ -118,6 +125,7 @@ func TestConfirmation(t *testing.T) {
 func TestReplacementInheritsNoAgreement(t *testing.T) {
 	p := planWith()
 	p.AtOnce = true
+
 	q := NewReview(Request{Seen: p.Steps, Chosen: true}, p, emptyLab).Agreed().Outdated(false)
 	if r := NewReview(q, p, emptyLab); !q.AtOnce || r.Agreed() != nil || r.Show(nil).Yes {
 		t.Errorf("%+v", q)
@@ -128,6 +136,7 @@ func TestWarningsOfARolloutComeFirst(t *testing.T) {
 	p := planWith()
 	p.Rehearsal = []planline.Line{{Kind: planline.Warning, Text: "risk"}, planline.Notef("note")}
 	p.Ordered = true
+
 	got := planline.Strings(NewReview(Request{}, p, runningLab).Show([]i18n.Text{"table"}).Lines)
 	if want := []string{"risk", "+ a", "table", "", "note"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

@@ -22,8 +22,11 @@ type Dialog struct {
 func (r *Review) Show(serving []i18n.Text) Dialog {
 	r.state = max(r.state, shown)
 	return Dialog{
-		Title: r.title(), Lines: r.lines(serving), Asks: doable(r.plan), Name: r.plan.Confirm,
-		Yes: harmless(r.plan) && !r.request.Unrequested && !r.place.Environment,
+		Title: r.title(),
+		Lines: r.lines(serving),
+		Asks:  doable(r.plan),
+		Name:  r.plan.Confirm,
+		Yes:   harmless(r.plan) && !r.request.Unrequested && !r.place.Environment,
 	}
 }
 
@@ -45,6 +48,7 @@ func (r *Review) title() i18n.Text {
 	case p.Back:
 		return i18n.Textf("Return %s to its last good version?", r.place.Name)
 	}
+
 	return i18n.Textf("Do this in %s? %s", r.place.Name, i18n.Plural(p.Doable, "%d step", "%d steps"))
 }
 
@@ -53,12 +57,15 @@ func (r *Review) lines(serving []i18n.Text) []planline.Line {
 	if r.request.replaces != "" {
 		notes = append(notes, r.request.replaces, "")
 	}
+
 	if saved := r.request.Saved; len(saved) > 0 {
 		notes = append(notes, i18n.Textf("Saved, even if you cancel: %s", strings.Join(saved, ", ")), "")
 	}
+
 	var table []planline.Line
 	if r.plan.Ordered {
 		table = append(planline.Notes(serving), planline.Notef(""))
 	}
+
 	return append(planline.Notes(notes), r.plan.Lines(table)...)
 }

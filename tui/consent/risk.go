@@ -59,6 +59,7 @@ func riskOf(step scenario.Step, v *live.View) Risk {
 			}
 		}
 	}
+
 	return Disrupts
 }
 
@@ -68,6 +69,7 @@ func Effects(v *live.View, step scenario.Step) []i18n.Text {
 	if top, ok := Undeployed(do.Op); ok {
 		return Losses(v, top)
 	}
+
 	started := func(s manager.Status) bool { return s.State == lifecycle.DeployedStarted }
 	stops := func(s manager.Status) bool { return started(s) && !s.Machine }
 	switch op := do.Op.(type) {
@@ -83,6 +85,7 @@ func Effects(v *live.View, step scenario.Step) []i18n.Text {
 	case manager.RunCommand:
 		return indented(instructions(v, op.Command))
 	}
+
 	return nil
 }
 
@@ -113,6 +116,7 @@ func instructions(v *live.View, command string) (lines []string) {
 		if path.Base(s.Name) != command+".commands" {
 			continue
 		}
+
 		for line := range strings.Lines(s.Text) {
 			line = strings.TrimSpace(line)
 			if line != "" && line[0] != '#' {
@@ -120,6 +124,7 @@ func instructions(v *live.View, command string) (lines []string) {
 			}
 		}
 	}
+
 	return lines
 }
 
@@ -132,6 +137,7 @@ func Destruction(v *live.View) []i18n.Text {
 			keep = append(keep, s.Path)
 		}
 	}
+
 	switch {
 	case v.CloudServer:
 		return append([]i18n.Text{
@@ -142,6 +148,7 @@ func Destruction(v *live.View) []i18n.Text {
 	case len(v.Waiting().Billed) > 0:
 		return append(lines, i18n.Textf("The volumes of %s stay, and cost until v removes them.", api.Few(keep)))
 	}
+
 	return append(lines, i18n.Textf("The volumes of %s stay, until v in Promote removes them.", api.Few(keep)))
 }
 
@@ -158,6 +165,7 @@ func Losses(v *live.View, path string) []i18n.Text {
 			others = append(others, s.Path)
 		}
 	}
+
 	removed := i18n.Plural(len(machines), "%d machine will be removed", "%d machines will be removed")
 	ends := indented(machines)
 	text := i18n.Textf("%s, with %s:",
@@ -169,13 +177,16 @@ func Losses(v *live.View, path string) []i18n.Text {
 	case len(others) == 0:
 		text = i18n.Plural(len(machines), "%d machine will be removed:", "%d machines will be removed:")
 	}
+
 	if len(ends) == 0 {
 		return []i18n.Text{"No machine runs."}
 	}
+
 	const limit = 8
 	if more := len(ends) - limit; more > 1 {
 		ends = append(ends[:limit], i18n.Textf("  %d more", more))
 	}
+
 	return append([]i18n.Text{text}, ends...)
 }
 

@@ -52,33 +52,41 @@ type Application struct {
 func (a Application) Find(ctx context.Context) (out live.Preflight, err error) {
 	var work sync.WaitGroup
 	defer work.Wait()
+
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
+
 	environments := make([]live.Destination, len(a.Environments))
 	for i, e := range a.Environments { // hosts may take long to answer
 		work.Go(func() { environments[i] = a.inEnvironment(ctx, e) })
 	}
+
 	c, err := a.Connect(ctx, "")
 	if err != nil {
 		return out, err
 	}
+
 	for _, l := range a.Labs {
 		found, err := client.Get(ctx, c, api.GetPreflight, api.PreflightQuery{Machines: l.Machines})
 		if err != nil {
 			return live.Preflight{}, err
 		}
+
 		place := live.Destination{Lab: l.Name, Title: l.Title, Needs: found.Needs}
 		if place.Ready() {
 			if _, err := addPlan(ctx, c, &place, l.Machines); errors.Is(err, api.ErrFiles) {
 				return live.Preflight{}, err
 			}
 		}
+
 		out.Destinations = append(out.Destinations, place)
 		out.Targets = found.Targets
 	}
+
 	if there, unknown := describe(a.status(ctx, "")); there != "" || unknown != "" {
 		out.Destinations = withDeployedLab(out.Destinations, a.Deployed, there, unknown)
 	}
+
 	work.Wait()
 	out.Destinations = append(out.Destinations, environments...)
 	return out, nil
@@ -91,11 +99,13 @@ func addPlan(ctx context.Context, c *client.Client, to *live.Destination, machin
 	if err != nil && !to.Unplanned {
 		to.Off = i18n.FromError(err)
 	}
+
 	to.Steps = p.Lines
 	to.Remarks = len(p.Lines) - p.Doable
 	if p.Blocked() != nil {
 		to.Remarks = len(p.Lines)
 	}
+
 	return p, err
 }
 
@@ -106,16 +116,19 @@ func withDeployedLab(places []live.Destination, deployed Lab, there, unknown i18
 	if !slices.ContainsFunc(places, isDeployed) {
 		places = append(places, live.Destination{Lab: deployed.Name, Title: deployed.Title})
 	}
+
 	taken := api.Requirement{
 		Name:    "this host",
 		Problem: "the application has another lab",
 		Fix:     "destroy that one first",
 	}
+
 	for i := range places {
 		place := &places[i]
 		place.Steps = nil
 		place.Remarks = 0
 		place.Unplanned = false
+
 		if isDeployed(*place) {
 			place.Deployed = there
 			place.Unknown = unknown
@@ -123,6 +136,7 @@ func withDeployedLab(places []live.Destination, deployed Lab, there, unknown i18
 			place.Needs = append(slices.DeleteFunc(place.Needs, api.Requirement.Fine), taken)
 		}
 	}
+
 	return places
 }
 
@@ -135,12 +149,15 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 		place.Rollout = st.Rollout
 		place.Deployed, place.Unknown = describe(st, err)
 	})
+
 	var found api.Preflight
 	c, err := a.Connect(ctx, e.Name)
 	if err = cmp.Or(e.Invalid, err); err == nil && !e.Lost && !e.Unchecked {
 		found, err = client.Get(ctx, c, api.GetPreflight, api.PreflightQuery{})
 	}
+
 	manager.Wait()
+
 	switch {
 	case e.Lost:
 		place.Title = i18n.Textf("%s: deployed, but its file is gone", place.Title)
@@ -160,29 +177,36 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 		place.Title = i18n.Textf("%s, managed on %s", place.Title, e.Manager)
 		return place
 	}
+
 	place.Title = i18n.Textf("%s: %s", place.Title, found.Where)
 	place.Needs = found.Needs
+
 	if e.Manager != "" {
 		place.Title = i18n.Textf("%s, managed on %s", place.Title, e.Manager)
 	}
+
 	if !place.Ready() || place.Deployed != "" || place.Unknown != "" { // the plan is computed when it is opened
 		return place
 	}
+
 	if p, err := addPlan(ctx, c, &place, ""); err == nil && p.Blocked() == nil {
 		if r, err := client.Get(ctx, c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest}); err == nil {
 			place.Rehearsal, place.Faults = present.Rehearsal(r), present.Faults(r)
 		}
 	}
+
 	return place
 }
 
 func (a Application) status(ctx context.Context, environment string) (api.Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
 	defer cancel()
+
 	st, err := a.Status(ctx, environment)
 	if err != nil {
 		err = cmp.Or(ctx.Err(), err)
 	}
+
 	return st, err
 }
 
@@ -202,5 +226,6 @@ func describe(st api.Status, err error) (there, unknown i18n.Text) {
 		const text = "the state of %d of %d instances is not known, machines are %s"
 		return i18n.Textf(text, st.Unknown(), all, st.Machines), ""
 	}
+
 	return i18n.Textf("%d of %d instances started, machines are %s", started, all, st.Machines), ""
 }

@@ -41,10 +41,12 @@ func TestOnlyTheDeployedLabIsThere(t *testing.T) {
 			{Lab: "containers", Steps: []planline.Line{{Text: "+ a"}}},
 			{Lab: "processes", Steps: []planline.Line{{Text: "+ a"}}},
 		}
+
 		places := withDeployedLab(offered, deployed, "5 of 5", "")
 		if !slices.ContainsFunc(places, func(d live.Destination) bool { return d.Lab == deployed.Name }) {
 			t.Errorf("%s is missing in %+v", deployed.Name, places)
 		}
+
 		for _, d := range places {
 			if runs := d.Lab == deployed.Name; (d.Deployed != "") != runs || d.Ready() != runs || d.Steps != nil {
 				t.Errorf("%s is deployed: %+v", deployed.Name, d)

@@ -23,10 +23,13 @@ func Editor(getenv func(string) string, file string, line int) (cmd *exec.Cmd, n
 	if chosen[0] == '"' || chosen[0] == '\'' {
 		name, _, _ = strings.Cut(chosen[1:], chosen[:1])
 	}
+
 	args := arguments(strings.TrimSuffix(filepath.Base(name), ".exe"), file, line)
+
 	if strings.ContainsAny(chosen, `"'\$~`) {
 		return exec.Command("sh", append([]string{"-c", chosen + ` "$@"`, name}, args...)...), name
 	}
+
 	return exec.Command(name, append(words[1:], args...)...), name
 }
 
@@ -35,6 +38,7 @@ func arguments(program, file string, line int) []string {
 	if line == 0 {
 		return []string{file}
 	}
+
 	n := strconv.Itoa(line)
 	switch program {
 	case "code", "code-insiders", "codium", "cursor":
@@ -44,5 +48,6 @@ func arguments(program, file string, line int) []string {
 	case "idea", "pycharm", "goland", "webstorm", "phpstorm", "rubymine", "kate", "mate":
 		return []string{"--line", n, file}
 	}
+
 	return []string{"+" + n, file}
 }

@@ -23,18 +23,22 @@ func Compare(a, b *live.View) []Difference {
 	for i := range a.Statuses {
 		before[a.Statuses[i].Path] = &a.Statuses[i]
 	}
+
 	passed := map[string][]live.Delivery{}
 	for _, p := range live.Deliveries(a.Statuses, b.Statuses) {
 		passed[p.To] = append(passed[p.To], p)
 	}
+
 	var list []Difference
 	for _, s := range b.Statuses {
 		was := before[s.Path]
 		delete(before, s.Path)
+
 		d := Difference{Path: s.Path, To: s.State, Came: was == nil, Reason: b.Reasons[s.Path]}
 		if was != nil {
 			d.From = was.State
 		}
+
 		for _, p := range passed[s.Path] {
 			if p.Gone {
 				d.Lost = append(d.Lost, p)
@@ -42,14 +46,17 @@ func Compare(a, b *live.View) []Difference {
 				d.Heard = append(d.Heard, p)
 			}
 		}
+
 		if d.Came || d.From != d.To || len(passed[s.Path]) > 0 {
 			list = append(list, d)
 		}
 	}
+
 	for _, s := range a.Statuses {
 		if before[s.Path] != nil {
 			list = append(list, Difference{Path: s.Path, From: s.State, Went: true})
 		}
 	}
+
 	return list
 }

@@ -33,14 +33,17 @@ func state(s manager.Status) string {
 	for _, i := range s.Imports {
 		text += fmt.Sprint(i.Prefix, i.App, i.Path, i.Vars)
 	}
+
 	if s.Failure != nil {
 		text += " " + s.Failure.Operation + ": " + s.Failure.Message
 	}
+
 	return text
 }
 
 func same(t *testing.T, what string, got, want []manager.Status) {
 	t.Helper()
+
 	texts := func(list []manager.Status) (all []string) {
 		for _, s := range list {
 			s.Imports = slices.Clone(s.Imports)
@@ -49,8 +52,10 @@ func same(t *testing.T, what string, got, want []manager.Status) {
 			})
 			all = append(all, state(s))
 		}
+
 		return all
 	}
+
 	a := strings.Join(texts(got), "\n")
 	b := strings.Join(texts(want), "\n")
 	if a != b {
@@ -63,10 +68,12 @@ func TestThePastLooksAsThePresentDid(t *testing.T) {
 	app := lamp(t)
 	s := session.New(simulator.New(app, simulator.Options{Seed: 3}), app, 0)
 	tape := &Recording{}
+
 	type style struct {
 		entry    int
 		statuses []manager.Status
 	}
+
 	var looks []style
 	rest := func() {
 		for s.Awake() {
@@ -75,6 +82,7 @@ func TestThePastLooksAsThePresentDid(t *testing.T) {
 		}
 		looks = append(looks, style{s.View().Len - 1, s.View().Statuses})
 	}
+
 	for _, op := range []manager.Op{
 		manager.DeployAndStart{},
 		manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped},
@@ -89,13 +97,16 @@ func TestThePastLooksAsThePresentDid(t *testing.T) {
 		s.Do(op)
 		rest()
 	}
+
 	if err := s.Break(fault.Fail{Path: "/app1/tomcat", Op: lifecycle.Start, Times: 1}); err != nil {
 		t.Fatal(err)
 	}
+
 	s.Do(manager.Request{Path: "/app1/tomcat", State: lifecycle.DeployedStopped})
 	rest()
 	s.Do(manager.Request{Path: "/app1/tomcat", State: lifecycle.DeployedStarted})
 	rest()
+
 	late := &Recording{}
 	late.Take(s.View())
 	for _, l := range looks {
@@ -105,6 +116,7 @@ func TestThePastLooksAsThePresentDid(t *testing.T) {
 				l.entry, len(s.Statuses), len(l.statuses))
 		}
 	}
+
 	if v := tape.At(0); v.Past == nil || v.Past.Entry != 0 || v.Past.Of != s.View().Now || v.Now != 0 {
 		t.Errorf("the beginning is not marked as the past: %+v", v.Past)
 	}
@@ -117,6 +129,7 @@ func large(entries int) *live.View {
 	for i := range instances {
 		v.Statuses = append(v.Statuses, manager.Status{Path: fmt.Sprintf("/vm%d", i), Component: "VM", Machine: true})
 	}
+
 	states := lifecycle.States()
 	for i := range entries {
 		from := states[i/instances%len(states)]
@@ -126,6 +139,7 @@ func large(entries int) *live.View {
 			From: from.String(), To: to.String(), Text: "because",
 		})
 	}
+
 	v.Len = v.Trace.Len()
 	return v
 }
@@ -138,11 +152,13 @@ func TestCheckpointsChangeNothing(t *testing.T) {
 	if len(tape.kept) < 10 {
 		t.Fatalf("%d checkpoints", len(tape.kept))
 	}
+
 	for entry := 0; entry < v.Len; entry += 613 {
 		short := *v
 		short.Len = entry + 1
 		from := &Recording{}
 		from.Take(&short)
+
 		got := tape.marks(entry)
 		want := from.now
 		if !slices.Equal(got, want) {
@@ -165,6 +181,7 @@ func TestTraceWithoutModel(t *testing.T) {
 	tr.Add(trace.Entry{Kind: trace.State, Path: "/vm/web", From: "DEPLOYED_STOPPED", To: "STARTING"})
 	tr.Add(trace.Entry{Kind: trace.State, Path: "/late", To: "NOT_DEPLOYED"})
 	tr.Add(trace.Entry{Kind: trace.State, Path: "/vm/web", From: "STARTING", To: ""})
+
 	tape := &Recording{}
 	tape.Take(&live.View{Trace: tr, Len: tr.Len()})
 	for entry, want := range []string{"[/vm /vm/web]", "[/vm /vm/web /late]", "[/vm /late]"} {
@@ -172,6 +189,7 @@ func TestTraceWithoutModel(t *testing.T) {
 		for _, s := range tape.At(entry).Statuses {
 			paths = append(paths, s.Path)
 		}
+
 		if got := fmt.Sprint(paths); got != want {
 			t.Errorf("entry %d: %s, want %s", entry, got, want)
 		}
@@ -187,17 +205,20 @@ func TestCompare(t *testing.T) {
 		}
 		return s.View()
 	}
+
 	s.Do(manager.DeployAndStart{})
 	before := rest()
 	s.Do(manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped})
 	s.Do(manager.UndeployAll{Path: "/app2"})
 	s.Do(manager.Remove{Path: "/app2", Deferred: true})
 	s.Do(manager.Replicate{Path: "/front", Name: "side"})
+
 	var got []string
 	for _, d := range Compare(before, rest()) {
 		got = append(got, fmt.Sprintf("%s %s>%s came %v went %v heard %d lost %d: %s",
 			d.Path, d.From.Word(), d.To.Word(), d.Came, d.Went, len(d.Heard), len(d.Lost), d.Reason))
 	}
+
 	for _, want := range []string{
 		"/back/mysql started>stopped came false went false heard 0 lost 0: ",
 		"/app1/tomcat/guestbook started>unresolved came false went false heard 0 lost 1: ",
@@ -209,10 +230,12 @@ func TestCompare(t *testing.T) {
 			t.Errorf("%q is not told:\n%s", want, strings.Join(got, "\n"))
 		}
 	}
+
 	s.Do(manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStarted})
 	if d := Compare(before, rest())[0]; d.Path != "/front/haproxy" || d.From != d.To || len(d.Lost) != 1 {
 		t.Errorf("the balancer has only lost an import: %+v", d)
 	}
+
 	if same := Compare(before, before); len(same) != 0 {
 		t.Errorf("a moment differs from itself: %v", same)
 	}
@@ -223,6 +246,7 @@ func BenchmarkAnyMoment(b *testing.B) {
 	v := large(1_000_000)
 	tape := &Recording{}
 	tape.Take(v)
+
 	at := 0
 	for b.Loop() {
 		at = (at + 377_777) % v.Len

@@ -30,8 +30,10 @@ func olderFailure(e trace.Entry) *lifecycle.Failure {
 	case operation == "not ready":
 		operation = lifecycle.Unready
 	}
+
 	if !split {
 		return lifecycle.Failure{Operation: operation}.Because(e.Words)
 	}
+
 	return &lifecycle.Failure{Operation: operation, Message: message}
 }

@@ -21,6 +21,7 @@ func Record(name string, t *trace.Trace, app *model.Application) *live.View {
 		}
 		v.Statuses = append(v.Statuses, s)
 	}
+
 	return v
 }
 
@@ -39,20 +40,25 @@ func Strangers(t *trace.Trace, app *model.Application) []string {
 	for path := range model.Walk(app.Instances) {
 		known[path] = true
 	}
+
 	var list []string
 	for e := range t.Since(0) {
 		if e.Path == "" || known[e.Path] {
 			continue
 		}
+
 		known[e.Path] = true
+
 		if e.Kind == trace.State && e.From == "" {
 			continue
 		}
+
 		list = append(list, e.Path)
 		if len(list) == limit {
 			break
 		}
 	}
+
 	return list
 }
 
@@ -65,11 +71,14 @@ func (t *Recording) Whole() *trace.Trace {
 			whole.Add(trace.Entry{Kind: trace.State, Path: l.path, From: state, To: state, Words: "as it was before"})
 		}
 	}
+
 	if whole.Len() == 0 {
 		return t.trace.Copy()
 	}
+
 	for e := range t.trace.Since(0) {
 		whole.Add(e)
 	}
+
 	return whole
 }

@@ -28,6 +28,7 @@ func TestRecordShowsWhatTheRunDid(t *testing.T) {
 			s.Advance(time.Second)
 		}
 	}
+
 	tape.Take(s.View())
 	again := &Recording{}
 	again.Take(Record("run.jsonl", tape.Whole(), app))
@@ -35,6 +36,7 @@ func TestRecordShowsWhatTheRunDid(t *testing.T) {
 		got.Past == nil || got.Past.Of != s.View().Trace.At(s.View().Len-1).At {
 		t.Errorf("%q %+v", got.Record, got.Past)
 	}
+
 	same(t, "the end", again.At(again.Len()-1).Statuses, s.View().Statuses)
 	if got := Strangers(tape.Whole(), app); got != nil {
 		t.Errorf("%v are not known", got)
@@ -45,16 +47,19 @@ func TestRecordShowsWhatTheRunDid(t *testing.T) {
 func TestWholeBeginsWithWhatWasThere(t *testing.T) {
 	tr := &trace.Trace{}
 	tr.Add(trace.Entry{At: time.Second, Kind: trace.State, Path: "/vm/web", From: "DEPLOYED_STARTED", To: "STOPPING"})
+
 	tape := &Recording{}
 	tape.Take(&live.View{Trace: tr, Len: 1, Statuses: []manager.Status{
 		{Path: "/vm", Machine: true, State: lifecycle.DeployedStarted},
 		{Path: "/vm/web", State: lifecycle.Stopping},
 		{Path: "/other", State: lifecycle.NotDeployed},
 	}})
+
 	got := ""
 	for e := range tape.Whole().Since(0) {
 		got += fmt.Sprintln(e.Path, e.From, e.To)
 	}
+
 	if want := "/vm DEPLOYED_STARTED DEPLOYED_STARTED\n/vm/web DEPLOYED_STARTED DEPLOYED_STARTED\n" +
 		"/vm/web DEPLOYED_STARTED STOPPING\n"; got != want {
 		t.Errorf("%s\nwant\n%s", got, want)
@@ -66,6 +71,7 @@ func TestStrangers(t *testing.T) {
 	for _, path := range []string{"/back", "", "/x", "/x", "/y", "/z", "/a", "/b"} {
 		tr.Add(trace.Entry{Kind: trace.State, Path: path, From: "DEPLOYED_STARTED", To: "STOPPING"})
 	}
+
 	tr.Add(trace.Entry{Kind: trace.State, Path: "/new", To: "NOT_DEPLOYED"})
 	if got := fmt.Sprint(Strangers(tr, lamp(t))); got != "[/x /y /z /a]" {
 		t.Error(got)

@@ -65,6 +65,7 @@ func (t *Recording) Take(v *live.View) {
 	if v == nil || v == t.last {
 		return
 	}
+
 	if v.Trace != t.trace {
 		*t = Recording{trace: v.Trace, byPath: map[string]int32{}}
 		for _, s := range v.Statuses {
@@ -72,10 +73,13 @@ func (t *Recording) Take(v *live.View) {
 			t.lives[l].before = s.State // until its first transition, whose From is more precise
 		}
 	}
+
 	t.last = v
+
 	if n := len(t.apps); v.App != nil && (n == 0 || !sameApp(t.apps[n-1].app, v.App)) {
 		t.apps = append(t.apps, given{from: t.read, app: v.App})
 	}
+
 	for ; t.read < v.Len; t.read++ {
 		if last := len(t.kept) - 1; (last < 0 && t.read >= apart) ||
 			(last >= 0 && t.read-t.kept[last].read >= max(apart, len(t.lives))) {
@@ -83,6 +87,7 @@ func (t *Recording) Take(v *live.View) {
 		}
 		t.fold(t.trace.At(t.read))
 	}
+
 	t.meet(v)
 }
 
@@ -99,6 +104,7 @@ func (t *Recording) enter(path string, born int32) int32 {
 	t.now = append(t.now, unmarked)
 	t.byPath[path] = l
 	t.unread = append(t.unread, l)
+
 	return l
 }
 
@@ -108,9 +114,11 @@ func (t *Recording) above(path string) int32 {
 	if at <= 0 {
 		return -1
 	}
+
 	if l, known := t.byPath[path[:at]]; known {
 		return l
 	}
+
 	return t.enter(path[:at], -1)
 }
 
@@ -121,7 +129,9 @@ func (t *Recording) fold(e trace.Entry) {
 	if l < 0 {
 		return
 	}
+
 	t.now[l] = t.step(t.now[l], e)
+
 	if e.Kind == trace.State && e.To == "" {
 		delete(t.byPath, e.Path)
 	}
@@ -133,18 +143,22 @@ func (t *Recording) about(e trace.Entry) int32 {
 	if e.Path == "" {
 		return -1
 	}
+
 	l, known := t.byPath[e.Path]
 	if !known {
 		l = t.enter(e.Path, -1)
 	}
+
 	if e.Kind == trace.State && t.now[l].moved < 0 {
 		if e.From == "" {
 			t.lives[l].born, t.lives[l].parent = int32(e.Seq), t.above(e.Path)
 		}
+
 		if s, err := lifecycle.ParseState(e.From); err == nil {
 			t.lives[l].before = s
 		}
 	}
+
 	return l
 }
 
@@ -170,6 +184,7 @@ func (t *Recording) step(m mark, e trace.Entry) mark {
 	case e.Kind == trace.Machine && address(e) != "":
 		m.made = int32(e.Seq)
 	}
+
 	return m
 }
 
@@ -178,12 +193,14 @@ func (t *Recording) meet(v *live.View) {
 	if len(t.unread) == 0 {
 		return
 	}
+
 	for _, s := range v.Statuses {
 		if l, known := t.byPath[s.Path]; known && t.lives[l].component == "" {
 			t.lives[l].component = s.Component
 			t.lives[l].machine = s.Machine
 		}
 	}
+
 	for _, l := range t.unread { // instances that the run removed in the meantime, or never reported
 		if it := &t.lives[l]; it.component == "" && len(t.apps) > 0 {
 			a := &t.apps[len(t.apps)-1]
@@ -195,6 +212,7 @@ func (t *Recording) meet(v *live.View) {
 			}
 		}
 	}
+
 	t.unread = nil
 }
 
@@ -213,20 +231,24 @@ func (t *Recording) marks(at int) []mark {
 	if at >= t.read-1 {
 		return t.now
 	}
+
 	from := checkpoint{}
 	for i := len(t.kept) - 1; i >= 0 && from.marks == nil; i-- {
 		if t.kept[i].read <= at+1 {
 			from = t.kept[i]
 		}
 	}
+
 	marks := make([]mark, len(t.lives))
 	for i := copy(marks, from.marks); i < len(marks); i++ {
 		marks[i] = unmarked
 	}
+
 	for i := from.read; i <= at; i++ {
 		if l := t.whose[i]; l >= 0 {
 			marks[l] = t.step(marks[l], t.trace.At(i))
 		}
 	}
+
 	return marks
 }

@@ -23,6 +23,7 @@ func (t *Recording) At(entry int) *live.View {
 	if t.read == 0 {
 		return nil
 	}
+
 	entry = max(0, min(entry, t.read-1))
 	g := t.given(entry)
 	v := *t.last
@@ -36,6 +37,7 @@ func (t *Recording) At(entry int) *live.View {
 	v.Past = &live.Past{Entry: entry, Of: t.last.Now}
 	v.Statuses, v.Reasons = t.statuses(entry)
 	hold(g, v.Statuses)
+
 	return &v
 }
 
@@ -46,9 +48,11 @@ func (t *Recording) given(entry int) *given {
 			return &t.apps[i]
 		}
 	}
+
 	if len(t.apps) == 0 { // a trace without a model
 		return &given{app: &model.Application{Graph: model.NewGraph(nil, nil)}}
 	}
+
 	return &t.apps[0]
 }
 
@@ -66,6 +70,7 @@ func (t *Recording) statuses(entry int) ([]manager.Status, map[string]i18n.Text)
 			below[parent] = append(below[parent], int32(l))
 		}
 	}
+
 	list := make([]manager.Status, 0, len(t.byPath))
 	reasons := make(map[string]i18n.Text, len(t.byPath))
 	addresses := t.addresses()
@@ -75,14 +80,18 @@ func (t *Recording) statuses(entry int) ([]manager.Status, map[string]i18n.Text)
 		if m := marks[l].moved; m >= 0 {
 			reasons[s.Path] = t.trace.At(int(m)).Words
 		}
+
 		list = append(list, s)
+
 		for _, child := range below[l] {
 			add(child)
 		}
 	}
+
 	for _, root := range below[len(t.lives)] {
 		add(root)
 	}
+
 	return list, reasons
 }
 
@@ -104,15 +113,18 @@ func (t *Recording) status(l *life, m mark, addresses map[string]string) manager
 	if m.moved >= 0 {
 		s.State, _ = lifecycle.ParseState(t.trace.At(int(m.moved)).To)
 	}
+
 	if m.failed >= 0 {
 		s.Failure = failure(t.trace.At(int(m.failed)))
 	}
+
 	if l.machine && s.State != lifecycle.NotDeployed {
 		s.Address = addresses[l.path]
 		if m.made >= 0 {
 			s.Address = address(t.trace.At(int(m.made)))
 		}
 	}
+
 	return s
 }
 
@@ -139,21 +151,25 @@ func hold(g *given, statuses []manager.Status) {
 			}
 		}
 	}
+
 	for prefix := range all { // each list is sorted alone, so the order of the map does not matter
 		slices.SortFunc(all[prefix], func(a, b manager.Import) int { return strings.Compare(a.Path, b.Path) })
 	}
+
 	needs := map[string][]manager.Import{} // by component; shared by its instances
 	for i := range statuses {
 		s := &statuses[i]
 		if s.Machine || s.State == lifecycle.NotDeployed {
 			continue
 		}
+
 		held, known := needs[s.Component]
 		if !known {
 			forOthers := func(i manager.Import) bool { return !g.app.Graph.Admits(consumers[i.Path], s.Component) }
 			held = slices.DeleteFunc(wanted(g.app.Graph, s.Component, all), forOthers)
 			needs[s.Component] = held
 		}
+
 		// an instance does not import from itself, nor from the stand-ins of other machines
 		excluded := func(i manager.Import) bool {
 			return i.Path == s.Path || !model.Reaches(consumers[i.Path], i.Path, s.Path)
@@ -161,6 +177,7 @@ func hold(g *given, statuses []manager.Status) {
 		if slices.ContainsFunc(held, excluded) {
 			held = slices.DeleteFunc(slices.Clone(held), excluded)
 		}
+
 		s.Imports = held
 	}
 }
@@ -174,31 +191,38 @@ func publish(g *given, statuses []manager.Status) published {
 		for len(machines) > 0 && !strings.HasPrefix(s.Path, machines[len(machines)-1].Path+"/") {
 			machines = machines[:len(machines)-1]
 		}
+
 		if s.Machine {
 			machines = append(machines, s)
 		}
+
 		declared := g.declared(s)
 		if s.State != lifecycle.DeployedStarted || declared == nil || len(machines) == 0 {
 			continue
 		}
+
 		on := machines[len(machines)-1]
 		if on.State != lifecycle.DeployedStarted {
 			continue
 		}
+
 		for _, v := range model.ResolvedExports(g.app.Graph, s.Path, declared, on.Address, g.instance) {
 			prefix, _ := model.SplitName(v.Name)
 			if prefix == "" {
 				continue
 			}
+
 			list := all[prefix]
 			if n := len(list); n == 0 || list[n-1].Path != s.Path {
 				list = append(list, manager.Import{Prefix: prefix, App: g.app.Descriptor.Name, Path: s.Path})
 			}
+
 			last := &list[len(list)-1]
 			last.Vars = append(last.Vars, model.Variable{Name: v.Name, Value: v.Value})
 			all[prefix] = list
 		}
 	}
+
 	return all
 }
 
@@ -209,9 +233,11 @@ func (g *given) declared(s *manager.Status) *model.Instance {
 	if i == nil {
 		i = &model.Instance{Component: s.Component}
 	}
+
 	if g.app.Graph.Component(i.Component) == nil {
 		return nil
 	}
+
 	return i
 }
 
@@ -221,17 +247,21 @@ func wanted(graph *model.Graph, component string, all published) []manager.Impor
 	if c == nil {
 		return nil
 	}
+
 	names := map[string][]string{}
 	var prefixes []string
 	for _, i := range graph.Imports(c) {
 		if i.External {
 			continue
 		}
+
 		if names[i.Prefix] == nil {
 			prefixes = append(prefixes, i.Prefix)
 		}
+
 		names[i.Prefix] = append(names[i.Prefix], i.Full())
 	}
+
 	slices.Sort(prefixes)
 	var held []manager.Import
 	for _, prefix := range prefixes {
@@ -242,10 +272,12 @@ func wanted(graph *model.Graph, component string, all published) []manager.Impor
 					vars = append(vars, v)
 				}
 			}
+
 			from.Vars = vars
 			held = append(held, from)
 		}
 	}
+
 	return held
 }
 
@@ -254,9 +286,11 @@ func (t *Recording) Longer(v *live.View) *live.View {
 	if v.Len == t.last.Len && v.Printed == t.last.Printed {
 		return v
 	}
+
 	longer := *v
 	longer.Len = t.last.Len
 	longer.Printed = t.last.Printed
 	longer.Past = &live.Past{Entry: v.Past.Entry, Of: t.last.Now}
+
 	return &longer
 }

@@ -13,6 +13,7 @@ func (r *Run) Console(ctx context.Context, page api.ConsolePage) (string, error)
 	if err != nil {
 		return "", err
 	}
+
 	if r.in.OverSSH {
 		tunnel, err := r.tunnel()
 		if err != nil {
@@ -20,6 +21,7 @@ func (r *Run) Console(ctx context.Context, page api.ConsolePage) (string, error)
 		}
 		link.Address = tunnel.Address
 	}
+
 	page.Application = r.status.Name
 	return page.URL(link), nil
 }

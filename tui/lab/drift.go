@@ -17,11 +17,13 @@ func (r *Run) Drifts(ctx context.Context) ([]live.Drift, error) {
 	if r.status.Environment == "" {
 		return nil, nil
 	}
+
 	found, err := client.Get(ctx, r.c, api.GetDrifts, api.None{})
 	list := make([]live.Drift, len(found))
 	for i, d := range found {
 		list[i] = live.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has, Choices: d.Choices()}
 	}
+
 	return list, err
 }
 

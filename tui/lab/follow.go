@@ -22,9 +22,11 @@ import (
 // notify reports that something waits for the next view. The caller holds the lock.
 func (r *Run) notify() {
 	r.fresh = true
+
 	if r.over != "" {
 		return // nobody listens any more
 	}
+
 	select {
 	case r.news <- struct{}{}:
 	default:
@@ -44,10 +46,12 @@ func (r *Run) note(e trace.Entry) {
 func (r *Run) print(line live.Line) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.lines = append(r.lines, line)
 	if more := len(r.lines) - live.Max; more > live.Max/4 {
 		r.lines = append([]live.Line(nil), r.lines[more:]...)
 	}
+
 	r.notify()
 }
 
@@ -58,6 +62,7 @@ func (r *Run) report(text i18n.Text) {
 	r.progress = text
 	r.notify()
 	r.mu.Unlock()
+
 	if !grows {
 		r.note(trace.Entry{Kind: trace.Note, Words: stageOf(text)})
 	}
@@ -77,17 +82,23 @@ func entryOf(e feed.Event) (trace.Entry, bool) {
 		if text := e.Injected(); text != "" {
 			return trace.Entry{Kind: trace.Fault, Words: text}, true
 		}
+
 		if e.What == feed.Ruled || e.What == feed.Executed || e.What == feed.Aborted {
 			var run trace.Run
 			run.Command, run.Origin = e.Run()
 			return trace.Entry{
-				Kind: trace.Operation, Words: e.Text, Problem: e.Cause != "", Run: run,
+				Kind:    trace.Operation,
+				Words:   e.Text,
+				Problem: e.Cause != "",
+				Run:     run,
 				Aborted: e.What == feed.Aborted,
 			}, true
 		}
+
 		alarm := e.What == feed.Alarm
 		return trace.Entry{Kind: trace.Note, Words: e.Text, Problem: alarm}, alarm ||
 			(e.What == feed.Said && e.Machine == "")
+
 	case e.What == feed.Finished:
 		words := i18n.Textf("refused: %s", e.Text)
 		return trace.Entry{
@@ -96,18 +107,22 @@ func entryOf(e feed.Event) (trace.Entry, bool) {
 			Words:   words,
 			Problem: true,
 		}, e.Outcome() == message.Rejected
+
 	case e.What == feed.Created:
 		entry.From = ""
 		return entry, true
+
 	case e.What == feed.Deleted:
 		entry.To = ""
 		return entry, true
 	}
+
 	failed := isFailure(e)
 	if failed {
 		entry.Failed, entry.Detail = e.Failure.Operation, e.Failure.Reason()
 		entry.Words = lifecycle.Failure{Operation: entry.Failed}.Because(entry.Detail).Words()
 	}
+
 	entry.Problem = failed || e.To == lifecycle.Problem
 	return entry, e.From != e.To || failed || e.Why == message.WhyRestarting // otherwise only the imports changed
 }
@@ -117,6 +132,7 @@ func isFailure(e feed.Event) bool {
 	if e.Failure == nil {
 		return false
 	}
+
 	_, err := lifecycle.ParseOperation(e.Failure.Operation)
 	software := err == nil || e.Failure.Operation == lifecycle.Crashed || e.Failure.Operation == lifecycle.Unready
 	return explain.Failing(manager.Status{State: e.To, Failure: e.Failure, Machine: !software})
@@ -127,6 +143,7 @@ func (r *Run) learn(entries []trace.Entry) {
 	cloned := false
 	for _, e := range entries {
 		r.trace.Add(e)
+
 		if e.Kind == trace.State && e.Path != "" {
 			if !cloned {
 				r.reasons = maps.Clone(r.reasons)
@@ -152,13 +169,16 @@ func (r *Run) follow(ctx context.Context, opened chan<- error) {
 		}
 		return nil
 	})
+
 	if opened != nil {
 		opened <- cmp.Or[error](err, api.ErrEnded)
 		return
 	}
+
 	if ctx.Err() != nil {
 		return
 	}
+
 	reason := i18n.Text("it was taken down from another terminal")
 	if removed, _ := client.Get(ctx, r.c, api.GetExit, api.None{}); !removed {
 		reason = "its manager ended; F5 connects again"
@@ -166,6 +186,7 @@ func (r *Run) follow(ctx context.Context, opened chan<- error) {
 			reason = "its manager ended; ^K 3 connects again"
 		}
 	}
+
 	r.end(reason, func() { _ = r.in.Disconnect() }) // it has ended
 }
 
@@ -174,8 +195,10 @@ func (r *Run) take(u api.Update) {
 	switch u.What {
 	case api.StateUpdate:
 		r.setState(r.current().After(u))
+
 	case api.HistoryUpdate:
 		r.prepend(earlierEntries(u.History, r.status.Name))
+
 		if u.Text != "" {
 			r.note(trace.Entry{
 				Kind:    trace.Note,
@@ -183,6 +206,7 @@ func (r *Run) take(u api.Update) {
 				Problem: true,
 			})
 		}
+
 	case api.OutputUpdate:
 		if u.Line != nil {
 			r.print(outputLine(*u.Line))
@@ -193,17 +217,21 @@ func (r *Run) take(u api.Update) {
 				Problem: true,
 			})
 		}
+
 	case api.AgentUpdate:
 		for _, l := range u.Agent {
 			r.print(agentLine(l))
 		}
+
 	case api.MachinesUpdate:
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.facts = r.withEndpoints(u.Machines)
 		r.notify()
+
 	case feed.Progress:
 		r.report(u.Text)
+
 	default:
 		if entry, shown := EntryOf(r.withoutKnownFailure(u.Event)); shown {
 			r.note(entry)
@@ -217,19 +245,23 @@ func (r *Run) withoutKnownFailure(e feed.Event) feed.Event {
 	if !isFailure(e) || e.Failure.Time.IsZero() {
 		return e
 	}
+
 	if at := e.Failure.Time; at.Equal(r.failedAt[e.Path]) {
 		e.Failure = nil
 	} else {
 		r.failedAt[e.Path] = at
 	}
+
 	return e
 }
 
 func (r *Run) setState(v api.View) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.state = v
 	r.notify()
+
 	select {
 	case r.copied <- struct{}{}:
 	default:
@@ -241,6 +273,7 @@ func (r *Run) setState(v api.View) {
 func (r *Run) awaitState(ctx context.Context, revision uint64) {
 	ctx, cancel := context.WithTimeout(ctx, pingEvery)
 	defer cancel()
+
 	for r.current().Revision < revision && ctx.Err() == nil {
 		select {
 		case <-r.copied:
@@ -260,7 +293,9 @@ func (r *Run) followManager(ctx context.Context) {
 			r.setSilent(true)
 			ask = api.WithTimeout(ctx, 24*time.Hour)
 		}
+
 		r.setSilent(false)
+
 		select {
 		case <-ctx.Done():
 			return

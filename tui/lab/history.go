@@ -12,6 +12,7 @@ import (
 func (r *Run) prepend(earlier []trace.Entry, first time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if n := len(earlier); n > 0 {
 		// The clock of another host may be ahead, but the times of a trace must not decrease.
 		shift := max(r.began.Sub(first), earlier[n-1].At).Truncate(time.Millisecond)
@@ -31,12 +32,15 @@ func earlierEntries(records []api.Record, app string) (entries []trace.Entry, fi
 		if !shown || record.App != app {
 			continue
 		}
+
 		if entries == nil {
 			first = record.At
 		}
+
 		at = max(at, record.At.Sub(first).Truncate(time.Millisecond))
 		e.At = at
 		entries = append(entries, e)
 	}
+
 	return entries, first
 }

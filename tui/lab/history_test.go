@@ -24,6 +24,7 @@ func TestEarlierEntries(t *testing.T) {
 			Failed:   failed,
 		}
 	}
+
 	got, first := earlierEntries([]api.Record{
 		{At: began.Add(-time.Hour), Kind: "operation", App: "another", Text: "resync"},
 		change(0, "A", "A", "added", false),
@@ -33,6 +34,7 @@ func TestEarlierEntries(t *testing.T) {
 		change(2*time.Minute, "B", "B", "imports changed", false),
 		change(3*time.Minute, "B", "B", "update: exit code 1", true),
 	}, "shop")
+
 	want := []trace.Entry{
 		{Kind: trace.State, Path: "/vm", To: "A", Text: "added"},
 		{At: time.Minute, Kind: trace.Operation, Text: "deploy all /vm"},
@@ -47,9 +49,11 @@ func TestEarlierEntries(t *testing.T) {
 			Problem: true,
 		},
 	}
+
 	for i := range got {
 		got[i].Words = "" // Text has them in English
 	}
+
 	if !first.Equal(began) || !slices.Equal(got, want) {
 		t.Errorf("from %v:\n%v, want\n%v", first, got, want)
 	}

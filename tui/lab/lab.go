@@ -126,26 +126,32 @@ func Open(ctx context.Context, in Deployment, progress func(i18n.Text)) (*Run, e
 		failedAt:   map[string]time.Time{},
 		measureNow: make(chan struct{}, 1),
 	}
+
 	_, err := r.c.Manage(ctx, in.Manager, func(text i18n.Text) {
 		r.report(text)
 		if progress != nil {
 			progress(text)
 		}
 	})
+
 	if err == nil {
 		r.status, err = r.c.Status(ctx)
 	}
+
 	if err != nil {
 		return nil, errors.Join(err, in.Disconnect())
 	}
+
 	if in.Changes != nil {
 		r.change = in.Changes()
 	}
+
 	following, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	r.cancel = cancel
 	r.builder = make(chan struct{}, 1)
 	r.atEnd = func(f func()) func() bool { return context.AfterFunc(following, f) }
 	r.tunnel = sync.OnceValues(func() (*client.Tunnel, error) { return r.c.OpenTunnel(following) })
+
 	opened := make(chan error, 1)
 	r.work.Go(func() { r.follow(following, opened) })
 	select {
@@ -153,14 +159,17 @@ func Open(ctx context.Context, in Deployment, progress func(i18n.Text)) (*Run, e
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
+
 	if err != nil {
 		cancel()
 		r.Wait()
 		return nil, errors.Join(err, in.Disconnect())
 	}
+
 	if in.TrackBuilds != nil {
 		in.TrackBuilds(r.setBuild)
 	}
+
 	if in.Watch != nil {
 		r.session = in.Watch(following, r.saved)
 		r.work.Go(func() {
@@ -168,10 +177,12 @@ func Open(ctx context.Context, in Deployment, progress func(i18n.Text)) (*Run, e
 			r.session.Close()
 		})
 	}
+
 	r.work.Go(func() { r.operate(following) })
 	r.work.Go(func() { r.followManager(following) })
 	r.work.Go(func() { r.followUsage(following) })
 	r.work.Go(func() { r.followClock(following) })
+
 	return r, nil
 }
 
@@ -196,48 +207,79 @@ func (r *Run) View() *live.View {
 	gate := r.gate
 	builds := r.builds
 	building := r.building
+
 	if fresh || r.view == nil {
 		state.App.Statuses = r.marked(state.App)
 	}
+
 	r.entries = nil
 	r.lines = nil
 	r.fresh = false
 	r.mu.Unlock()
+
 	if r.view != nil && !fresh {
 		return r.view
 	}
+
 	if silent {
 		state.App = state.App.Stored()
 		state.App.Automation = state.App.Automation.Stored()
 	}
+
 	r.learn(entries)
+
 	for _, l := range lines {
 		r.log.Add(l)
 	}
+
 	given := &model.Application{
 		Graph:     state.App.Graph,
 		Instances: state.App.Instances,
 		Scripts:   state.App.Automation.Scripts,
 	}
+
 	given.Descriptor.Name = r.status.Name
+
 	if given.Graph == nil {
 		given.Graph = model.NewGraph(nil, nil)
 	}
 	if pace == "" {
 		pace = r.pace(state.App.Statuses)
 	}
+
 	var faults []live.Fault
 	for _, f := range state.Faults {
 		faults = append(faults, live.Fault{Text: f.Fault, Ends: f.Ends})
 	}
+
 	r.view = &live.View{
-		Faults: faults, Silent: silent, Question: question, Time: time.Now(), Rollout: state.App.Rollout,
-		Barrier: state.App.Barrier, Usage: usage, Gate: gate, CloudServer: r.in.CloudServer,
-		Builds: builds, Building: building,
-		Place: "LAB", Real: r.status.Recipes == api.Run, Now: time.Since(r.began), Pace: pace, App: given,
-		Statuses: state.App.Statuses, Automation: state.App.Automation, Reasons: r.reasons,
-		Trace: &r.trace, Len: r.trace.Len(), Log: &r.log, Printed: r.log.End(), Machines: machines, Behind: r.behind,
+		Faults:      faults,
+		Silent:      silent,
+		Question:    question,
+		Time:        time.Now(),
+		Rollout:     state.App.Rollout,
+		Barrier:     state.App.Barrier,
+		Usage:       usage,
+		Gate:        gate,
+		CloudServer: r.in.CloudServer,
+		Builds:      builds,
+		Building:    building,
+		Place:       "LAB",
+		Real:        r.status.Recipes == api.Run,
+		Now:         time.Since(r.began),
+		Pace:        pace,
+		App:         given,
+		Statuses:    state.App.Statuses,
+		Automation:  state.App.Automation,
+		Reasons:     r.reasons,
+		Trace:       &r.trace,
+		Len:         r.trace.Len(),
+		Log:         &r.log,
+		Printed:     r.log.End(),
+		Machines:    machines,
+		Behind:      r.behind,
 	}
+
 	return r.view
 }
 
@@ -245,16 +287,19 @@ func (r *Run) View() *live.View {
 func (r *Run) pace(statuses []manager.Status) i18n.Text {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	creating := slices.ContainsFunc(statuses, func(s manager.Status) bool {
 		return s.Machine &&
 			s.State == lifecycle.Deploying
 	})
+
 	switch {
 	case (creating || r.building) && r.progress != "":
 		return r.progress
 	case r.status.Recipes == api.Simulated:
 		return "pretended"
 	}
+
 	return ""
 }
 
@@ -273,9 +318,11 @@ func (r *Run) Compare(want *model.Application) {
 	r.mu.Lock()
 	change := r.change
 	r.mu.Unlock()
+
 	if change != nil {
 		want = change(want)
 	}
+
 	app := r.current().App
 	if behind := deployed.Behind(app, withVariablesOf(app.Graph, want)); behind != r.behind {
 		r.behind = behind
@@ -288,6 +335,7 @@ func withVariablesOf(has *model.Graph, text *model.Application) *model.Applicati
 	if has == nil || text.Graph == nil {
 		return text
 	}
+
 	var policies map[string]model.Policy
 	for name, p := range has.Policies() {
 		if own := text.Graph.Policy(name); p.Variables != "" && own.Variables == "" {
@@ -298,9 +346,11 @@ func withVariablesOf(has *model.Graph, text *model.Application) *model.Applicati
 			policies[name] = own
 		}
 	}
+
 	if policies == nil {
 		return text
 	}
+
 	with := *text
 	with.Graph = text.Graph.WithPolicies(policies)
 	return &with
@@ -330,6 +380,7 @@ func (r *Run) Externals(ctx context.Context) ([]live.External, error) {
 	for i, e := range all {
 		list[i] = live.External{Prefix: e.Prefix, Bound: e.Bound, Others: e.Others}
 	}
+
 	return list, err
 }
 
@@ -345,8 +396,10 @@ func (r *Run) request(words i18n.Text, do func(context.Context) error) {
 				Retry: func() { r.request(words, do) },
 			})
 		}
+
 		return err
 	}
+
 	select {
 	case r.requests <- send:
 	default:
@@ -387,6 +440,7 @@ func (r *Run) Shell(path string) (*exec.Cmd, error) {
 	if status, there := r.current().App.Status(machine); !there || !status.Machine || status.Gen == 0 {
 		return nil, i18n.Errorf(i18n.Textf("%s is no machine that runs", cmp.Or(machine, path)))
 	}
+
 	verb, path := view.ShellOf(path)
 	command := slices.Concat(r.in.Shell[:1], []string{verb}, r.in.Shell[2:], []string{path})
 	return exec.Command(command[0], command[1:]...), nil // no context: it ends when the user leaves it
@@ -401,9 +455,11 @@ func (r *Run) End() live.Work {
 			removal, err = r.c.Remove(api.WithConfirmation(ctx, confirmed), api.RemovalRequest{}, progress)
 			err = errors.Join(err, r.in.Disconnect())
 		})
+
 		if err == nil && removal.Unclean != nil {
 			return live.Unclean(removal.Unclean)
 		}
+
 		return err
 	}
 }
@@ -421,6 +477,7 @@ func (r *Run) end(reason i18n.Text, last func()) {
 	r.ending.Do(func() {
 		last()
 		r.cancel()
+
 		r.mu.Lock()
 		r.over = reason
 		r.fresh = true

@@ -17,6 +17,7 @@ func TestStatesAreUnknownWhileTheManagerIsSilent(t *testing.T) {
 		{Path: "/vm", Machine: true, State: lifecycle.DeployedStarted},
 		{Path: "/vm/db", State: lifecycle.DeployedStarted},
 	}
+
 	for _, silent := range []bool{true, false} {
 		r.setSilent(silent)
 		select {
@@ -24,6 +25,7 @@ func TestStatesAreUnknownWhileTheManagerIsSilent(t *testing.T) {
 		default:
 			t.Errorf("silent %t: no news", silent)
 		}
+
 		if v := r.View(); v.Silent != silent || v.Statuses[0].Unknown != silent || v.Statuses[1].Unknown != silent {
 			t.Errorf("silent %t: %+v", silent, v)
 		}
@@ -41,12 +43,15 @@ func TestRequestsHaveTheTypedName(t *testing.T) {
 		}
 		return nil
 	}}
+
 	r.Do(manager.StopAll{})
 	_ = (<-r.requests)(t.Context())
+
 	q := r.View().Question
 	if q == nil || q.Name != "prod" || q.Words.String() != "stop all" {
 		t.Fatalf("the question is %+v", q)
 	}
+
 	r.Confirm("prod")
 	q.Retry()
 	r.Confirm("")

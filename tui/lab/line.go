@@ -28,9 +28,11 @@ func agentLine(l api.AgentLine) live.Line {
 // first. What is about an instance counts as said of that instance. Any other text stays as it is.
 func lineOf(machine, text string) live.Line {
 	l := live.Line{Time: time.Now(), Path: machine, Source: live.AgentSource, Text: text}
+
 	if !strings.HasPrefix(text, "time=") {
 		return l
 	}
+
 	message := ""
 	rest := ""
 	for text != "" {
@@ -39,10 +41,12 @@ func lineOf(machine, text string) live.Line {
 		if name == "" {
 			return l // it only looks like one
 		}
+
 		plain, err := strconv.Unquote(value)
 		if err != nil {
 			plain = value
 		}
+
 		switch name {
 		case "time":
 			if at, err := time.Parse(time.RFC3339, value); err == nil {
@@ -61,6 +65,7 @@ func lineOf(machine, text string) live.Line {
 			rest += "  " + name + "=" + value
 		}
 	}
+
 	l.Text = message + rest
 	return l
 }
@@ -71,9 +76,11 @@ func field(text string) (name, value, rest string) {
 	if !found || strings.Contains(name, " ") {
 		return "", "", ""
 	}
+
 	if quoted, err := strconv.QuotedPrefix(after); err == nil {
 		return name, quoted, strings.TrimPrefix(after[len(quoted):], " ")
 	}
+
 	value, rest, _ = strings.Cut(after, " ")
 	return name, value, rest
 }

@@ -49,6 +49,7 @@ func (r *Run) propose(ctx context.Context, q api.PlanQuery) (live.Plan, error) {
 	if err != nil {
 		return live.Plan{}, err
 	}
+
 	plan := r.planOf(p, q)
 	r.rehearse(ctx, p, &plan, q.Back && !plan.Ordered)
 	return plan, nil
@@ -69,11 +70,13 @@ func (r *Run) buildAndPlan(ctx context.Context, q api.PlanQuery) (api.Plan, erro
 	if r.in.PlanBack != nil && q.Back {
 		return r.in.PlanBack(ctx, q, r.report)
 	}
+
 	if r.in.Build != nil && !q.Back {
 		if err := r.build(ctx); err != nil {
 			return api.Plan{}, err
 		}
 	}
+
 	return client.Get(ctx, r.c, api.GetPlan, q)
 }
 
@@ -82,13 +85,16 @@ func (r *Run) build(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer r.atEnd(cancel)()
+
 	select {
 	case r.builder <- struct{}{}:
 		defer func() { <-r.builder }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+
 	defer r.setBuilding(false)
+
 	return r.in.Build(ctx, func(text i18n.Text) {
 		r.report(text.Mask(strings.TrimSpace))
 		r.setBuilding(true)
@@ -121,15 +127,25 @@ type proposal struct {
 // planOf converts a plan for the terminal.
 func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 	plan := live.Plan{
-		Steps: p.Lines, Doable: p.Doable, Undeploys: p.Destroys > 0, Untrusted: len(p.Untrusted) > 0, Back: q.Back,
-		Confirm: p.Confirm, Ordered: p.Phases > 0, Conflict: p.Conflict != nil, AtOnce: q.AtOnce, Own: proposal{p, q},
+		Steps:     p.Lines,
+		Doable:    p.Doable,
+		Undeploys: p.Destroys > 0,
+		Untrusted: len(p.Untrusted) > 0,
+		Back:      q.Back,
+		Confirm:   p.Confirm,
+		Ordered:   p.Phases > 0,
+		Conflict:  p.Conflict != nil,
+		AtOnce:    q.AtOnce,
+		Own:       proposal{p, q},
 	}
+
 	if p.Version != nil {
 		plan.Release = p.Version.Release
 	}
 	if p.Conflict != nil {
 		plan.Steps = present.Conflict(*p.Conflict)
 	}
+
 	if p.Blocked() != nil { // the manager would do none of the steps
 		plan.Doable = 0
 		if planline.HasBusyPort(p.Lines) && !q.FreePorts {
@@ -138,17 +154,20 @@ func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 		}
 		return plan
 	}
+
 	if first, ok := present.ManagerStep(p); ok {
 		plan.Steps = slices.Concat([]planline.Line{first}, plan.Steps)
 		plan.Doable = p.Doable + 1
 	} else if p.Empty || (p.Rollout != nil && p.Rollout.State == status.RolloutRunning) { // that needs no step
 		return live.Plan{}
 	}
+
 	if p.RestartsManager() {
 		plan.Restart = func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
 			return r.restart(ctx, proposal{p, q}, progress)
 		}
 	}
+
 	return plan
 }
 
@@ -163,10 +182,12 @@ func (r *Run) restart(ctx context.Context, p proposal, progress func(i18n.Text))
 	q.AtOnce = p.query.AtOnce
 	q.FreePorts = p.query.FreePorts
 	q.Release = p.query.Release
+
 	next, err := r.in.Reopen(ctx, q, progress)
 	if errors.Is(err, api.ErrOtherPlan) {
 		err = live.ErrOtherPlan
 	}
+
 	return next, err
 }
 
@@ -177,31 +198,39 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 		if err := r.shareKeys(ctx, p.Plan); err != nil {
 			return err
 		}
+
 		if r.in.Restore != nil && p.query.Back {
 			if err := r.in.Restore(ctx, p.Plan, progress); err != nil {
 				return err
 			}
 		}
+
 		if r.in.Push != nil && !p.query.Back {
 			if err := r.in.Push(ctx, progress); err != nil {
 				return err
 			}
 		}
+
 		if p.RestartsManager() {
 			if err := r.c.AwaitAgents(ctx, progress); err != nil {
 				return err
 			}
 		}
+
 		q := api.ApplyRequest{PlanQuery: p.query, Approval: api.Approval{Shown: p.Digest}, Revision: true}
 		q.Detach = q.Live || accepted.Ordered // views show the rollout, and the next plan replaces it
+
 		if accepted.Untrusted {
 			q.Trust = p.HostUses
 		}
+
 		progress(i18n.Textf("doing %s", accepted.Steps[max(0, slices.IndexFunc(accepted.Steps, planline.Line.IsStep))]))
+
 		revision, err := r.c.Apply(ctx, q, progress)
 		if errors.Is(err, api.ErrOtherPlan) {
 			return live.ErrOtherPlan
 		}
+
 		r.awaitState(ctx, revision) // otherwise the state from before the plan could be taken for its result
 		return err
 	}

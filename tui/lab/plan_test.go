@@ -31,10 +31,12 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 		p.Empty = tt.empty
 		p.Retargeted = tt.retargeted
 		p.Settings = tt.settings
+
 		if !tt.empty {
 			p.Lines = []planline.Line{planline.Additionf("add")}
 			p.Doable = 1
 		}
+
 		approve := func(a api.Approval) error { // as the server does
 			err := p.Is(a.Shown)
 			if err == nil {
@@ -42,6 +44,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 			}
 			return err
 		}
+
 		r := &Run{c: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
 			if q, ok := r.Parameters.(*api.ApplyRequest); ok {
 				return approve(q.Approval)
@@ -51,16 +54,20 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 			text, _ := json.Marshal(p)
 			return take(text)
 		}}}
+
 		r.in.Reopen = func(_ context.Context, q api.ManagerRequest, _ func(i18n.Text)) (live.Lab, error) {
 			return nil, approve(q.Approval)
 		}
+
 		plan, err := r.Propose(nil)(t.Context())
 		lines := strings.Join(planline.Strings(plan.Steps), "\n")
 		if err != nil || !strings.HasPrefix(lines, tt.first) || (lines == "") != (tt.first == "") ||
 			plan.Doable != len(plan.Steps) || (plan.Restart != nil) != strings.Contains(tt.first, "restart") {
 			t.Fatalf("%+v: %+v, %v", tt, plan, err)
 		}
+
 		p.Digest = "another"
+
 		switch {
 		case lines == "":
 			continue
@@ -69,6 +76,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 		default:
 			err = r.Accept(plan)(t.Context(), func(i18n.Text) {})
 		}
+
 		if !errors.Is(err, live.ErrOtherPlan) {
 			t.Errorf("%+v: an outdated plan ends with %v", tt, err)
 		}
@@ -81,7 +89,9 @@ func TestRefusedPlanHasNoStep(t *testing.T) {
 		Lines:  []planline.Line{planline.Refusalf("no"), {Kind: planline.Step, Text: "1  stop /vm/server"}},
 		Doable: 1, Blockers: i18n.RawAll([]string{"no"}),
 	}
+
 	p.Retargeted = true
+
 	if plan := new(Run).planOf(p, api.PlanQuery{}); plan.Doable != 0 || plan.Restart != nil || len(plan.Steps) != 2 {
 		t.Errorf("%+v", plan)
 	}
@@ -96,11 +106,13 @@ func TestConflictThenAtOnce(t *testing.T) {
 		case *api.ApplyRequest:
 			applied = *q
 			return nil
+
 		case *api.PlanQuery:
 			answer = api.Plan{
 				Conflict: &api.Conflict{Headline: "no rollout"},
 				Blockers: i18n.RawAll([]string{"no rollout"}),
 			}
+
 			if q.AtOnce {
 				answer = api.Plan{
 					Lines:  []planline.Line{{Kind: planline.Step, Text: "1  upgrade /vm/web"}},
@@ -109,17 +121,21 @@ func TestConflictThenAtOnce(t *testing.T) {
 				}
 			}
 		}
+
 		text, _ := json.Marshal(answer)
 		return take(text)
 	}}}
+
 	if p, err := r.Propose(nil)(t.Context()); err != nil || !p.Conflict ||
 		p.Doable != 0 || p.Steps[0].String() != "no rollout" {
 		t.Fatalf("%+v, %v", p, err)
 	}
+
 	p, err := r.ProposeAtOnce(nil)(t.Context())
 	if err != nil || !p.Ordered || len(p.Timeline.Phases) != 1 {
 		t.Fatalf("%+v, %v", p, err)
 	}
+
 	if err := r.Accept(p)(t.Context(), func(i18n.Text) {}); err != nil || !applied.AtOnce || !applied.Detach {
 		t.Errorf("%+v, %v", applied, err)
 	}

@@ -29,6 +29,7 @@ func (r *Run) Diff(ctx context.Context, release int) (api.Diff, error) {
 		}
 		q.Digest = p.Digest
 	}
+
 	return client.Get(ctx, r.c, api.GetDiff, q)
 }
 
@@ -38,6 +39,7 @@ func (r *Run) IsBehind(ctx context.Context) bool {
 	if api.Arg(err, api.ArgUnbuilt) != "" || (err == nil && !p.Same && !p.Empty) {
 		return true
 	}
+
 	list, _ := client.Get(ctx, r.c, api.GetReleases, api.None{}) // an earlier manager has none
 	return len(list) > 0 && r.in.SourceDiffers != nil && r.in.SourceDiffers(ctx, list[len(list)-1].Origin)
 }

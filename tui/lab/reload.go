@@ -20,15 +20,18 @@ func (r *Run) ProposeReload(ctx context.Context) (live.Plan, error) {
 	if err != nil {
 		return live.Plan{}, err
 	}
+
 	r.setUnapplied(upgradesOf(p))
 	reload := r.planOf(p, q)
 	reload.Same = p.Same
 	reload.Undeploys = slices.ContainsFunc(p.Steps, func(s api.Step) bool {
 		return s.Loss != "" || (s.Destroy && s.Do != plan.Stop.String() && upgradeOf(s) == message.UpToDate)
 	})
+
 	if p.Destroys > 0 {
 		r.rehearse(ctx, p, &reload, true)
 	}
+
 	return reload, nil
 }
 
@@ -57,11 +60,13 @@ func upgradesOf(p api.Plan) map[string]message.Upgrade {
 func (r *Run) setUnapplied(upgrades map[string]message.Upgrade) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	for _, s := range r.state.App.Statuses {
 		if s.Upgrade != message.UpToDate { // the manager marks it, and knows when that ends
 			delete(upgrades, s.Path)
 		}
 	}
+
 	r.unapplied = upgrades
 	r.unappliedTo = r.state.App
 	r.notify()
@@ -74,13 +79,16 @@ func (r *Run) marked(app api.App) []manager.Status {
 	if len(r.unapplied) > 0 && (app.Graph != before.Graph || !reflect.DeepEqual(app.Recipes, before.Recipes)) {
 		r.unapplied = nil
 	}
+
 	if len(r.unapplied) == 0 {
 		return app.Statuses
 	}
+
 	statuses := slices.Clone(app.Statuses)
 	for i := range statuses {
 		statuses[i].Upgrade = max(statuses[i].Upgrade, r.unapplied[statuses[i].Path])
 	}
+
 	return statuses
 }
 
@@ -95,6 +103,7 @@ func (r *Run) followClock(ctx context.Context) {
 			return
 		case <-time.After(time.Second):
 		}
+
 		r.mu.Lock()
 		if slices.ContainsFunc(r.state.App.Statuses, timed) || !r.state.App.Rollout.Until.IsZero() {
 			r.notify()

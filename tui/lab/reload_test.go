@@ -26,6 +26,7 @@ func TestSavedFilesMarkInstances(t *testing.T) {
 	if got := r.View().Statuses; got[0].Upgrade != message.Restart || got[1].Upgrade != message.UpToDate {
 		t.Errorf("after the save: %+v", got)
 	}
+
 	applied := r.state
 	applied.App.Recipes = []manager.Recipe{{Component: "Web"}}
 	r.setState(applied)
@@ -43,15 +44,18 @@ func TestFailureIsNotedOnce(t *testing.T) {
 		r.take(api.Update{Event: feed.Event{Path: "/vm/web", From: state, To: to, Failure: f}})
 		state = to
 	}
+
 	changes(lifecycle.Unresolved, 1)
 	changes(lifecycle.Unresolved, 1)
 	changes(lifecycle.DeployedStopped, 1)
 	changes(lifecycle.Starting, 1)
 	changes(lifecycle.Unresolved, 2)
+
 	var problems []bool
 	for _, e := range r.entries {
 		problems = append(problems, e.Problem)
 	}
+
 	if !slices.Equal(problems, []bool{true, false, false, true}) {
 		t.Errorf("the timeline: %+v", r.entries)
 	}
@@ -65,11 +69,14 @@ func TestReloadAsksBeforeALoss(t *testing.T) {
 				Doable: 1, Destroys: 1,
 				Steps: []api.Step{{Do: "restart", Destroy: true, Loss: i18n.Raw(loss)}},
 			})
+
 			if r.Endpoint == api.GetRehearsal.Endpoint {
 				text, _ = json.Marshal(api.Rehearsal{Quick: true, Visitor: &visit.Result{Interrupted: true}})
 			}
+
 			return take(text)
 		}}}
+
 		if p, err := r.ProposeReload(t.Context()); err != nil ||
 			p.Undeploys != (loss != "") || p.Timeline.Visitor == nil {
 			t.Errorf("%q: %+v, %v", loss, p, err)

@@ -24,8 +24,10 @@ func (r *Run) saved(s present.Save) {
 	if !s.Rebuild {
 		r.report(s.Line().MapRaw(sanitize.Plain))
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	const limit = 100 // nobody takes them while another application is shown
 	r.saves = append(slices.Clip(r.saves[max(0, len(r.saves)-limit):]), s)
 	r.notify()
@@ -36,8 +38,10 @@ func (r *Run) FollowSaves(on bool) (list []present.Save) {
 	if r.session != nil {
 		r.session.Pause(!on)
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	list = r.saves
 	r.saves = nil
 	return list

@@ -39,6 +39,7 @@ func (r *Run) followUsage(ctx context.Context) {
 		case <-r.measureNow:
 		case <-next:
 		}
+
 		var usage api.Usage
 		var gate api.Gate
 		next = nil
@@ -51,6 +52,7 @@ func (r *Run) followUsage(ctx context.Context) {
 			cancel()
 			next = time.After(measureEvery)
 		}
+
 		r.setUsage(usage, gate)
 	}
 }
@@ -68,6 +70,7 @@ func (r *Run) setUsage(usage api.Usage, gate api.Gate) {
 func (r *Run) setBuild(component string, s live.BuildState) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	builds := map[string]live.BuildState{}
 	maps.Copy(builds, r.builds)
 	r.builds = builds
@@ -85,5 +88,6 @@ func (r *Run) withEndpoints(machines map[string]live.Machine) map[string]live.Ma
 			machines[path] = m
 		}
 	}
+
 	return machines
 }

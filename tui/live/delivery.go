@@ -19,10 +19,12 @@ func Deliveries(before, after []manager.Status) []Delivery {
 	if len(before) == 0 || (len(before) == len(after) && &before[0] == &after[0]) {
 		return nil
 	}
+
 	old := make(map[string][]manager.Import, len(before))
 	for i := range before {
 		old[before[i].Path] = before[i].Imports
 	}
+
 	var out []Delivery
 	for i := range after {
 		to := after[i].Path
@@ -31,6 +33,7 @@ func Deliveries(before, after []manager.Status) []Delivery {
 		if (len(had) == 0 && len(has) == 0) || (len(had) == len(has) && len(had) > 0 && &had[0] == &has[0]) {
 			continue // both views share the list
 		}
+
 		for _, now := range has {
 			if !slices.ContainsFunc(had, func(was manager.Import) bool {
 				return same(was, now) && slices.EqualFunc(was.Vars, now.Vars, sameValue)
@@ -38,12 +41,14 @@ func Deliveries(before, after []manager.Status) []Delivery {
 				out = append(out, Delivery{From: now.Path, To: to, Prefix: now.Prefix})
 			}
 		}
+
 		for _, was := range had {
 			if !slices.ContainsFunc(has, func(now manager.Import) bool { return same(was, now) }) {
 				out = append(out, Delivery{From: was.Path, To: to, Prefix: was.Prefix, Gone: true})
 			}
 		}
 	}
+
 	return out
 }
 

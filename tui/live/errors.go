@@ -22,6 +22,7 @@ func (l *Log) scan(line Line) traceback.Role {
 	if line.Source == AgentSource {
 		return traceback.None
 	}
+
 	e := l.errors[line.Path]
 	if e == nil {
 		e = (&instanceErrors{last: -1})
@@ -30,15 +31,18 @@ func (l *Log) scan(line Line) traceback.Role {
 		}
 		l.errors[line.Path] = e
 	}
+
 	role := e.scanner.Scan(line.Text, line.Time)
 	if role == traceback.Begins {
 		e.unread = append(e.unread, l.End())
 	}
+
 	if role != traceback.None {
 		if _, named := traceback.Find(line.Text); named {
 			e.last = l.End()
 		}
 	}
+
 	return role
 }
 
@@ -59,6 +63,7 @@ func (l *Log) UnreadOf(counts func(path string) bool) (count int) {
 			}
 		}
 	}
+
 	return count
 }
 
@@ -71,6 +76,7 @@ func (l *Log) MarkRead(shown func(n int) bool) (first int) {
 			e.unread = slices.DeleteFunc(e.unread, shown)
 		}
 	}
+
 	return first
 }
 
@@ -89,12 +95,14 @@ func (l *Log) ErrorAt(n int) iter.Seq2[int, Line] {
 		if l.At(n).Role == traceback.None {
 			return
 		}
+
 		path := l.At(n).Path
 		first := n
 		begins := func(k int) bool { return l.At(k).Role == traceback.Begins && l.At(k).Path == path }
 		for first > max(l.first, n-reach) && !begins(first) {
 			first--
 		}
+
 		for k := first; k < min(l.End(), n+reach) && (k == first || !begins(k)); k++ {
 			if line := l.At(k); line.Role != traceback.None && line.Path == path && !yield(k, line) {
 				return

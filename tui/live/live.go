@@ -173,6 +173,7 @@ func (p Plan) Lines(serving []planline.Line) []planline.Line {
 	for n < len(p.Rehearsal) && (!p.Ordered || p.Rehearsal[n].Kind == planline.Warning) {
 		n++
 	}
+
 	return slices.Concat(lead, p.Rehearsal[:n], steps, serving, p.Rehearsal[n:])
 }
 
@@ -269,11 +270,13 @@ func (v *View) Status(path string) (manager.Status, bool) {
 	if v == nil {
 		return manager.Status{}, false
 	}
+
 	for _, s := range v.Statuses {
 		if s.Path == path {
 			return s, true
 		}
 	}
+
 	return manager.Status{}, false
 }
 
@@ -320,15 +323,18 @@ func (v *View) ShellOf(path string) (command, target string) {
 // none.
 func (v *View) MachineOf(path string) string {
 	best := ""
+
 	if v == nil {
 		return best
 	}
+
 	for _, s := range v.Statuses {
 		if s.Machine && len(s.Path) > len(best) &&
 			(path == s.Path || (len(path) > len(s.Path) && path[:len(s.Path)+1] == s.Path+"/")) {
 			best = s.Path
 		}
 	}
+
 	return best
 }
 
@@ -341,6 +347,7 @@ func (v *View) Waiting() (w api.Waiting) {
 		}
 		w.Add(s.Path, m.Progress, m.Billed)
 	}
+
 	return w
 }
 

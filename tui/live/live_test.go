@@ -18,25 +18,31 @@ func TestLogForgetsTheOldest(t *testing.T) {
 	for i := range printed {
 		l.Add(live.Line{Text: fmt.Sprint(i)})
 	}
+
 	if l.Len() != live.Max || l.End() != printed || l.First() != printed-live.Max {
 		t.Fatalf("%d lines from %d to %d", l.Len(), l.First(), l.End())
 	}
+
 	for _, n := range []int{l.First(), l.End() - 1} {
 		if got := l.At(n).Text; got != fmt.Sprint(n) {
 			t.Errorf("line %d is %q", n, got)
 		}
 	}
+
 	long := strings.Repeat("é", 1<<20)
 	for range 9_000 {
 		l.Add(live.Line{Text: long})
 	}
+
 	kept := 0
 	for n := l.First(); n < l.End(); n++ {
 		kept += len(l.At(n).Text)
 	}
+
 	if kept > 40<<20 || kept < 20<<20 {
 		t.Errorf("%d bytes of long lines are kept", kept)
 	}
+
 	if last := l.At(l.End() - 1).Text; !strings.HasSuffix(last, " (cut)") || strings.ContainsRune(last, '\uFFFD') {
 		t.Errorf("a long line ends with %q", last[len(last)-12:])
 	}
@@ -66,10 +72,12 @@ func TestPassed(t *testing.T) {
 			Vars:   []model.Variable{{Name: "db.ip", Value: model.Text(ip)}},
 		}
 	}
+
 	scan := func(imports ...manager.Import) []manager.Status {
 		return []manager.Status{{Path: "/a/web", Imports: imports}, {Path: "/b/db"}}
 	}
 	here := live.Delivery{From: "/b/db", To: "/a/web", Prefix: "db"}
+
 	gone := here
 	gone.Gone = true
 	for _, tt := range []struct {
@@ -98,6 +106,7 @@ func TestServed(t *testing.T) {
 		{Name: "web.adminPort", Value: model.Text("81")},
 		{Name: "web.portal", Value: model.Text("yes")},
 	}}
+
 	vm := &model.Component{Name: "vm", Installer: model.Ref{Name: model.MachineInstaller}}
 	graph := model.NewGraph([]*model.Component{vm, web}, nil)
 	v := &live.View{
@@ -113,20 +122,26 @@ func TestServed(t *testing.T) {
 			{Path: "/m/w", Component: "web"},
 		},
 	}
+
 	want := []string{"10.0.0.1:81", "10.0.0.1:80"}
 	for _, path := range []string{"/m/w", "/m"} {
 		if got := v.Served(path); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s serves %v, want %v", path, got, want)
 		}
 	}
+
 	v.Machines = map[string]live.Machine{"/m": {Ports: []live.Port{{Inner: 80, Outer: "127.0.0.1:32768"}}}}
+
 	if got, want := v.Served("/m/w"), []string{"10.0.0.1:81", "127.0.0.1:32768"}; !reflect.DeepEqual(got, want) {
 		t.Errorf("published: %v, want %v", got, want)
 	}
+
 	v.Real = false
+
 	if got := v.Served("/m/w"); got != nil {
 		t.Errorf("pretended recipes serve %v", got)
 	}
+
 	if (*live.View)(nil).Served("/m") != nil || v.MachineOf("/mw") != "" || v.MachineOf("/m/w/x") != "/m" {
 		t.Error("a place that is not there serves something, or stands on a machine")
 	}

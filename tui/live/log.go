@@ -47,10 +47,12 @@ func (l *Log) Add(line Line) {
 		line.Text = strings.ToValidUTF8(line.Text[:maxWidth], "") + CutMark.String()
 		line.Cut = true
 	}
+
 	line.Text = strings.Clone(line.Text) // it may be a slice of a much larger string
 	for l.Len() == Max || (l.Len() > 0 && l.bytes+len(line.Text) > maxBytes) {
 		l.drop()
 	}
+
 	line.Role = l.scan(line)
 	l.bytes += len(line.Text)
 	l.ring = append(l.ring, line)
@@ -61,6 +63,7 @@ func (l *Log) drop() {
 	if e := l.errors[l.ring[0].Path]; e != nil && len(e.unread) > 0 && e.unread[0] == l.first {
 		e.unread = e.unread[1:]
 	}
+
 	l.bytes -= len(l.ring[0].Text)
 	l.ring[0] = Line{}
 	l.ring = l.ring[1:] // append copies the rest to a new array when this one is full

@@ -16,18 +16,22 @@ func (v *View) Exports(path string) []model.Variable {
 	if v == nil || v.App == nil {
 		return nil
 	}
+
 	managed := model.Find(v.Instances, path)
 	i := cmp.Or(model.Find(v.App.Instances, path), managed)
 	if i == nil || v.App.Graph.Component(i.Component) == nil {
 		return nil
 	}
+
 	machine, _ := v.Status(v.MachineOf(path))
 	s, _ := v.Status(path)
 	s.Path = path // it may be only in the files
 	exports := present.Exports(v.App.Graph, v.App.Instances, i, s, machine.Address)
+
 	if managed == nil || managed.Component != i.Component {
 		return exports
 	}
+
 	for _, drawn := range model.ResolvedExports(v.App.Graph,
 		path, managed, machine.Address, model.FinderOf(v.Instances)) {
 		open := func(e model.Variable) bool { // a random port, or a reference to one
@@ -37,6 +41,7 @@ func (v *View) Exports(path string) []model.Variable {
 			exports[k].Value = drawn.Value
 		}
 	}
+
 	return exports
 }
 
@@ -46,6 +51,7 @@ func (v *View) Served(path string) []string {
 	if v == nil || !v.Real {
 		return nil
 	}
+
 	machine := v.MachineOf(path)
 	at, _ := v.Status(machine)
 	if path == machine {
@@ -56,14 +62,17 @@ func (v *View) Served(path string) []string {
 			}
 			return out
 		}
+
 		var out []string
 		for _, s := range v.Statuses {
 			if !s.Machine && v.MachineOf(s.Path) == machine {
 				out = append(out, v.Served(s.Path)...)
 			}
 		}
+
 		return out
 	}
+
 	var out []string
 	for _, e := range v.Exports(path) {
 		_, name := model.SplitName(e.Name)
@@ -74,6 +83,7 @@ func (v *View) Served(path string) []string {
 			}
 		}
 	}
+
 	return out
 }
 

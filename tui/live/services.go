@@ -29,9 +29,11 @@ func (f *Folding) Of(app *model.Application) *services.Map {
 	if app == nil || app.Graph == nil {
 		return &services.Map{}
 	}
+
 	if f.graph != app.Graph || !slices.Equal(f.instances, app.Instances) {
 		*f = Folding{app.Graph, app.Instances, services.Of(app)}
 	}
+
 	return f.services
 }
 
@@ -40,9 +42,11 @@ func (f *Folding) OfRun(v *View) *services.Map {
 	if v == nil || v.App == nil {
 		return f.Of(nil)
 	}
+
 	app := *v.App
 	if v.Instances != nil {
 		app.Instances = v.Instances
 	}
+
 	return f.Of(&app)
 }

@@ -21,6 +21,7 @@ func wrapColumns(line string, w int) []string {
 	if m == nil {
 		return cell.Wrap(line, w)
 	}
+
 	head := m[1] + m[2]
 	text := m[3]
 	if x := cell.Width(head); w-x >= narrowestColumn {
@@ -28,10 +29,12 @@ func wrapColumns(line string, w int) []string {
 		lines[0] = head + lines[0][x:]
 		return lines
 	}
+
 	lines := []string{strings.TrimRight(head, " ")}
 	if cell.Width(lines[0]) > w {
 		lines = wrapColumns(lines[0], w)
 	}
+
 	return append(lines, indented(text, min(cell.Width(m[1])+2, w/3), w)...)
 }
 
@@ -53,6 +56,7 @@ func realign(original, translated []string) {
 			groups[x] = append(groups[x], i)
 		}
 	}
+
 	for _, group := range groups {
 		heads := map[int]string{}
 		texts := map[int]string{}
@@ -64,6 +68,7 @@ func realign(original, translated []string) {
 				widest = max(widest, cell.Width(heads[i]))
 			}
 		}
+
 		for i, head := range heads {
 			translated[i] = head + strings.Repeat(" ", widest-cell.Width(head)+2) + texts[i]
 		}

@@ -38,6 +38,7 @@ func TestPlanKeepsItsColumns(t *testing.T) {
 	} {
 		d := NewChoice(pane.Choose{Title: "Plan", Lines: planLines})
 		d.speak(tt.theme)
+
 		shown := screen(d, 80, 24)
 		columns := map[int]bool{}
 		for _, reason := range tt.reasons {
@@ -47,6 +48,7 @@ func TestPlanKeepsItsColumns(t *testing.T) {
 			}
 			columns[cell.Width(before[strings.LastIndexByte(before, '\n')+1:])] = true
 		}
+
 		if len(columns) != 1 || !strings.Contains(shown, "3  "+tt.theme.Translate(after(2))+"  ") {
 			t.Errorf("the columns are not aligned:\n%s", shown)
 		}
@@ -65,6 +67,7 @@ func TestWrappedColumnsFitAndLoseNothing(t *testing.T) {
 					t.Fatalf("%q is wider than %d", l, w)
 				}
 			}
+
 			if letters(strings.Join(lines, "")) != letters(line) {
 				t.Fatalf("%q in %d columns is %q", line, w, lines)
 			}

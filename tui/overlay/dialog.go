@@ -44,10 +44,12 @@ func NewConfirm(c pane.Confirm) Overlay {
 	if c.Name != "" {
 		return newNamed(c)
 	}
+
 	at := 0
 	if c.Yes {
 		at = 1
 	}
+
 	return NewChoice(pane.Choose{Title: c.Title, Lines: c.Lines, At: at, Options: []pane.Action{
 		{ID: "confirm.no", Key: "n", Title: "No", Do: nothing},
 		{ID: "confirm.yes", Key: "y", Title: "Yes", Do: c.Then},
@@ -64,6 +66,7 @@ func (d *Dialog) Update(msg tea.Msg) ([]pane.Intent, bool) {
 			return d.choose()
 		}
 	}
+
 	return nil, false
 }
 
@@ -77,9 +80,11 @@ func (d *Dialog) key(key string) ([]pane.Intent, bool) {
 		d.page(key == "pgdown")
 		return nil, false
 	}
+
 	if intents, ok := pane.PressInMenu(d.options, d.optionKey(key)); ok {
 		return intents, true
 	}
+
 	d.list.Key(key)
 	return nil, false
 }
@@ -105,10 +110,12 @@ func (d *Dialog) choose() ([]pane.Intent, bool) {
 	if d.list.At >= len(d.options) {
 		return nil, true
 	}
+
 	o := d.options[d.list.At]
 	if o.Off != "" {
 		return []pane.Intent{pane.Disabled(o.Title, o.Off)}, false
 	}
+
 	return o.Do(), true
 }
 
@@ -152,9 +159,11 @@ func (d *Dialog) Place(w, h int) cell.Rect {
 	for _, l := range d.lines {
 		widest = max(widest, cell.Width(l)+4)
 	}
+
 	for _, o := range d.options {
 		widest = max(widest, cell.Width(strings.TrimSpace(d.translateText(o.Title)+" "+d.translateText(o.Off)))+9)
 	}
+
 	return centred(w, h, max(widest, 36), d.above()+len(d.options)+2)
 }
 
@@ -163,6 +172,7 @@ func (d *Dialog) fit(w int) {
 	if w == d.width {
 		return
 	}
+
 	d.width = w
 	d.lines = nil
 	for _, l := range d.whole {
@@ -179,6 +189,7 @@ func (d *Dialog) Draw(g *cell.Grid, f pane.Frame) {
 	t := f.Theme
 	in := widget.Box(g, t, d.title)
 	w, h := in.Size()
+
 	above := d.drawLines(in, f.Theme)
 	rows := in.Sub(cell.Rect{Y: above, W: w, H: h - above})
 	_, rh := rows.Size()
@@ -202,13 +213,16 @@ func (d *Dialog) drawLines(in *cell.Grid, t *theme.Theme) int {
 	if d.room == 0 {
 		return 0
 	}
+
 	d.top = min(d.top, len(d.lines)-d.room)
 	for y, l := range d.lines[d.top : d.top+d.room] {
 		in.Put(1, y, cell.Cut(l, w-2, t.Glyphs().Ellipsis), t.Style(theme.Text))
 	}
+
 	if more := len(d.lines) - d.room; more > 0 {
 		in.Put(1, d.room, t.Translate("%d more: PgUp, PgDn", more), t.Style(theme.Muted))
 	}
+
 	return d.room + 1
 }
 
@@ -241,6 +255,7 @@ func (p *Prompt) Update(msg tea.Msg) ([]pane.Intent, bool) {
 			return p.answer()
 		}
 	}
+
 	p.input.Update(msg)
 	return nil, false
 }
@@ -281,5 +296,6 @@ func (p *Prompt) Draw(g *cell.Grid, f pane.Frame) {
 	if f.Cursor != nil {
 		*f.Cursor = pane.Point{X: 2 + at, Y: 2, Show: true}
 	}
+
 	in.Put(1, 2, f.Theme.Translate("Enter: OK, Esc: cancel"), f.Theme.Style(theme.Muted))
 }

@@ -86,6 +86,7 @@ func (f *Form) Show(c FormContent) {
 	f.content = c
 	f.waiting = false
 	f.list.Resize(len(c.Fields) + 1)
+
 	switch {
 	case f.edit != nil:
 		selected = f.edit.ID
@@ -94,7 +95,9 @@ func (f *Form) Show(c FormContent) {
 	case !ready:
 		selected = f.next()
 	}
+
 	f.selectField(selected)
+
 	if c.Empty && f.edit == nil {
 		f.begin()
 	}
@@ -137,6 +140,7 @@ func (f *Form) Update(msg tea.Msg) ([]pane.Intent, bool) {
 		f.updateEdit(msg)
 		return nil, false
 	}
+
 	switch msg := msg.(type) {
 	case tea.MouseClickMsg:
 		if _, fields := f.list.Fit(f.shownRows); msg.Y-1 < fields-f.list.Top && f.list.Click(msg.Y-1) {
@@ -160,6 +164,7 @@ func (f *Form) Update(msg tea.Msg) ([]pane.Intent, bool) {
 			f.list.Key(key)
 		}
 	}
+
 	return nil, false
 }
 
@@ -179,6 +184,7 @@ func (f *Form) press() (accepted bool) {
 		f.do.Accept()
 		return true
 	}
+
 	return false
 }
 
@@ -188,11 +194,14 @@ func (f *Form) begin() {
 	if field.ID == "" {
 		return
 	}
+
 	f.edit = &fieldEdit{Field: field, choices: field.Choices}
 	if !field.Secret {
 		f.edit.input.Propose(field.Value)
 	}
+
 	f.edit.list.Resize(len(field.Choices))
+
 	if at := slices.IndexFunc(field.Choices, func(c Choice) bool { return c.Value == field.Value }); at >= 0 {
 		f.edit.list.Select(at)
 		f.edit.picked = true
@@ -212,24 +221,30 @@ func (f *Form) updateEdit(msg tea.Msg) {
 	if press, ok := msg.(tea.KeyPressMsg); ok {
 		key = press.String()
 	}
+
 	switch before := e.input.Text; key {
 	case "esc":
 		f.edit = nil
+
 	case "enter", "tab":
 		if key == "tab" && e.Complete != nil {
 			e.complete()
 			return
 		}
 		f.commit(e.input.Text)
+
 	case "up", "down", "pgup", "pgdown":
 		if len(e.choices) == 0 {
 			return
 		}
+
 		if e.picked {
 			e.list.Key(key)
 		}
+
 		e.picked = true
 		e.input.Propose(e.choices[e.list.At].Value)
+
 	default:
 		e.input.Update(msg)
 		if e.input.Text != before {
@@ -252,6 +267,7 @@ func (f *Form) commit(value string) {
 	at := f.list.At
 	value = f.edit.completed(value)
 	f.edit = nil
+
 	same := value == field.Value || (field.Secret && value == "")
 	switch {
 	case !same:
@@ -266,6 +282,7 @@ func (f *Form) commit(value string) {
 		f.waiting = true
 		f.do.Retry()
 	}
+
 	if field.Advised {
 		for _, above := range f.content.Fields[:min(at+1, len(f.content.Fields))] {
 			f.passed = append(f.passed, above.ID)
@@ -293,6 +310,7 @@ func (f *Form) Actions() []pane.Action {
 	} else if f.selected().ID != "" {
 		title = "Change the value"
 	}
+
 	return []pane.Action{
 		{ID: "form.enter", Key: "enter", Title: title, Do: nothing},
 		{ID: "form.close", Key: "esc", Title: "Cancel", Do: nothing},
@@ -302,22 +320,27 @@ func (f *Form) Actions() []pane.Action {
 // hear lists the rows by number, or the choices of the field that is edited.
 func (f *Form) hear() Heard {
 	h := Heard{Lines: append([]i18n.Text{f.title}, f.content.Lines...), Field: true}
+
 	if e := f.edit; e != nil {
 		h.Lines = append(h.Lines, i18n.Textf("%s  %s", e.Label, e.Hint))
 		if e.Secret {
 			h.Lines = append(h.Lines, "What you type here is visible.")
 		}
+
 		for _, c := range e.Choices {
 			h.Lines = append(h.Lines, i18n.Join("  ", i18n.Raw(c.Value), c.Detail))
 		}
+
 		return h
 	}
+
 	for _, field := range f.content.Fields {
 		h.Options = append(h.Options, pane.Action{
 			Title: i18n.Textf("%s  %s", field.Label, field.Value),
 			Off:   field.Detail,
 		})
 	}
+
 	h.Options = append(h.Options, pane.Action{Title: f.buttonTitle()})
 	return h
 }
@@ -335,5 +358,6 @@ func (f *Form) reply(line string) ([]pane.Intent, bool) {
 		f.list.Select(n - 1)
 		return nil, f.press()
 	}
+
 	return nil, false
 }

@@ -16,6 +16,7 @@ func (e *fieldEdit) completed(typed string) string {
 	if !e.Closed {
 		return typed
 	}
+
 	return listItem.ReplaceAllStringFunc(typed, func(word string) string {
 		found := slices.DeleteFunc(slices.Clone(e.Choices), func(c Choice) bool {
 			return !strings.HasPrefix(Bare(strings.TrimPrefix(c.Value, "/")), Bare(strings.TrimPrefix(word, "/")))
@@ -35,6 +36,7 @@ func (e *fieldEdit) complete() {
 	if len(found) == 0 {
 		return
 	}
+
 	common := []rune(found[0])
 	e.choices = nil
 	for _, value := range found {
@@ -43,6 +45,7 @@ func (e *fieldEdit) complete() {
 		}
 		e.choices = append(e.choices, Choice{Value: value})
 	}
+
 	e.input.Set(string(common))
 	e.list = widget.List{Len: len(e.choices)}
 	e.picked = false
@@ -58,12 +61,14 @@ func Folders(base string) func(typed string) []string {
 		} else if !filepath.IsAbs(dir) {
 			dir = filepath.Join(base, dir)
 		}
+
 		entries, _ := os.ReadDir(dir) // a folder that cannot be read offers nothing
 		for _, e := range entries {
 			if e.IsDir() && strings.HasPrefix(e.Name(), start) && (start != "" || e.Name()[0] != '.') {
 				found = append(found, above+e.Name()+"/")
 			}
 		}
+
 		return found
 	}
 }

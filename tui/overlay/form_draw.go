@@ -44,6 +44,7 @@ func (f *Form) Draw(g *cell.Grid, frame pane.Frame) {
 	f.shownRows = max(min(rows, h-2-formText), min(rows, h/2))
 	f.drawRows(in.Sub(cell.Rect{W: w, H: f.shownRows}), frame)
 	in.Fill(cell.Rect{Y: f.shownRows, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
+
 	below := in.Sub(cell.Rect{Y: f.shownRows + 1, W: w, H: max(h-f.shownRows-2, 0)})
 	var keys i18n.Text = "Up, Down: select  Enter: OK  Esc: cancel"
 	switch e := f.edit; {
@@ -59,16 +60,19 @@ func (f *Form) Draw(g *cell.Grid, frame pane.Frame) {
 	default:
 		f.drawText(below, t)
 	}
+
 	in.Put(1, h-1, cell.Cut(t.Translate(keys), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
 
 func (f *Form) drawRows(g *cell.Grid, frame pane.Frame) {
 	t := frame.Theme
 	w, h := g.Size()
+
 	column := 0
 	for _, field := range f.content.Fields {
 		column = max(column, cell.Width(t.Translate(field.Label))+3)
 	}
+
 	f.list.Resize(len(f.content.Fields) + 1)
 	from, to := f.list.Fit(h)
 	for i := from; i < to; i++ {
@@ -86,26 +90,31 @@ func (f *Form) drawRows(g *cell.Grid, frame pane.Frame) {
 		} else {
 			f.drawField(g.Sub(cell.Rect{Y: y, W: w - 1, H: 1}), t, field, column)
 		}
+
 		if selected {
 			widget.Row(g, y, t, true)
 		}
 	}
+
 	f.list.Bar(g, t)
 }
 
 func (f *Form) drawField(g *cell.Grid, t *theme.Theme, field Field, column int) {
 	w, _ := g.Size()
 	g.Put(1, 0, t.Translate(field.Label), t.Style(theme.Text))
+
 	x := column
 	if field.ID == f.content.Wrong && !f.waiting {
 		x = g.Put(x, 0, t.Glyphs().Problem, t.Style(theme.Severe)) + 1
 	}
+
 	detail := field.Detail
 	if field.Value == "" {
 		detail = field.Hint
 	} else {
 		x = g.Put(x, 0, cell.Cut(field.Value, w-x, t.Glyphs().Ellipsis), t.Style(theme.Strong)) + 2
 	}
+
 	g.Put(x, 0, cell.Cut(t.Translate(detail), max(w-x, 0), t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
 
@@ -114,6 +123,7 @@ func (e *fieldEdit) drawInput(g *cell.Grid, t *theme.Theme) int {
 	if !e.Secret {
 		return e.input.Draw(g, t, "")
 	}
+
 	var masked widget.Input
 	masked.Set(strings.Repeat("*", utf8.RuneCountInString(e.input.Text)))
 	return masked.Draw(g, t, "")
@@ -124,15 +134,18 @@ func (f *Form) drawText(g *cell.Grid, t *theme.Theme) {
 	if f.waiting {
 		return
 	}
+
 	w, h := g.Size()
 	role := theme.Text
 	if f.content.Failed && !f.content.Empty {
 		role = theme.Severe
 	}
+
 	lines := f.wrapped(w - 2)
 	if len(lines) > h && h > 1 { // the end of an error has the remedy
 		lines = append(append(lines[:h/2:h/2], t.Glyphs().Ellipsis), lines[len(lines)-(h-h/2-1):]...)
 	}
+
 	for y, line := range lines {
 		g.Put(1, y, line, t.Style(role))
 	}
@@ -147,6 +160,7 @@ func (f *Form) drawEdit(g *cell.Grid, t *theme.Theme) {
 		g.Put(1, y, line, t.Style(theme.Muted))
 		y++
 	}
+
 	rows := g.Sub(cell.Rect{Y: y, W: w, H: max(h-y, 0)})
 	from, to := e.list.Fit(max(h-y, 0))
 	for i := from; i < to; i++ {
@@ -157,5 +171,6 @@ func (f *Form) drawEdit(g *cell.Grid, t *theme.Theme) {
 			widget.Row(rows, i-from, t, true)
 		}
 	}
+
 	e.list.Bar(rows, t)
 }

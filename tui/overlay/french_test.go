@@ -15,6 +15,7 @@ func TestOAnswersYesOnlyInFrench(t *testing.T) {
 			agreed++
 			return nil
 		}}).(*Dialog)
+
 		d.speak(theme.Plain().Speaking(lang))
 		d.key("y")
 		d.key("o")

@@ -32,9 +32,11 @@ func Hear(l Overlay, t *theme.Theme) Heard {
 	if a, ok := l.(audible); ok {
 		return a.hear()
 	}
+
 	area := l.Place(100, 60)
 	g := cell.New(area.W, area.H)
 	l.Draw(g, pane.Frame{Theme: t})
+
 	return Heard{Lines: i18n.RawAll(Lines(g)), Options: l.Actions()}
 }
 
@@ -43,10 +45,12 @@ func Answer(l Overlay, line string) (intents []pane.Intent, done bool) {
 	if a, ok := l.(audible); ok {
 		return a.reply(line)
 	}
+
 	at := Chosen(nil, l.Actions(), line)
 	if at < 0 {
 		return nil, line == ""
 	}
+
 	a := l.Actions()[at]
 	return a.Do(), a.Key == "esc"
 }
@@ -59,9 +63,11 @@ func Chosen(t *theme.Theme, options []pane.Action, line string) int {
 			return i
 		}
 	}
+
 	if n, err := strconv.Atoi(line); err == nil && n >= 1 && n <= len(options) {
 		return n - 1
 	}
+
 	return -1
 }
 
@@ -76,10 +82,12 @@ func Lines(g *cell.Grid) []string {
 				columns = append(columns, part)
 			}
 		}
+
 		if columns != nil {
 			lines = append(lines, strings.Join(columns, "  "))
 		}
 	}
+
 	return lines
 }
 
@@ -92,6 +100,7 @@ func (d *Dialog) reply(line string) ([]pane.Intent, bool) {
 	if at < 0 {
 		return nil, line == ""
 	}
+
 	d.list.Select(at)
 	return d.choose()
 }
@@ -104,9 +113,11 @@ func (p *Prompt) reply(line string) ([]pane.Intent, bool) {
 	if line == "" {
 		line = p.ask.Text
 	}
+
 	if line == "" {
 		return nil, true
 	}
+
 	return p.ask.Then(line), true
 }
 
@@ -129,6 +140,7 @@ func (p *Palette) hear() Heard {
 	for _, it := range p.found[:min(len(p.found), limit)] {
 		h.Options = append(h.Options, pane.Action{Title: i18n.Join("  ", it.Title, it.Detail), Off: it.Off})
 	}
+
 	return h
 }
 
@@ -136,15 +148,19 @@ func (p *Palette) reply(line string) ([]pane.Intent, bool) {
 	if line == "" {
 		return nil, true
 	}
+
 	if n, err := strconv.Atoi(line); err == nil && n >= 1 && n <= len(p.found) {
 		p.list.Select(n - 1)
 		return p.choose()
 	}
+
 	p.input.Set(line)
 	p.search()
+
 	if len(p.found) == 1 {
 		return p.choose()
 	}
+
 	return nil, false
 }
 
@@ -160,19 +176,24 @@ func (p *Preview) hear() Heard {
 	h := Heard{Lines: []i18n.Text{p.preview.Title, p.preview.Hint}}
 	for i, s := range p.preview.Sights {
 		h.Options = append(h.Options, pane.Action{Title: i18n.Join("  ", s.Title, s.Detail)})
+
 		if i != p.list.At {
 			continue
 		}
+
 		h.Lines = slices.Concat(h.Lines, []i18n.Text{h.Options[i].Title}, s.Cautions, s.Notes)
+
 		if s.Rows == nil {
 			continue
 		}
+
 		for _, r := range s.Rows() {
 			if r.Sign == '+' || r.Sign == '-' {
 				h.Lines = append(h.Lines, i18n.Textf("%d %c %s", r.Number, r.Sign, r.Text))
 			}
 		}
 	}
+
 	h.Options = append(h.Options, p.Actions()...)
 	return h
 }

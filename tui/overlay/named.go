@@ -24,7 +24,9 @@ func newNamed(c pane.Confirm) *Named {
 	n := &Named{name: c.Name, then: c.Then}
 	n.Dialog = NewChoice(pane.Choose{Title: c.Title, Lines: c.Lines, Options: []pane.Action{
 		{
-			ID: "confirm.name", Key: "enter", Title: i18n.Textf("To confirm, type %s", c.Name),
+			ID:    "confirm.name",
+			Key:   "enter",
+			Title: i18n.Textf("To confirm, type %s", c.Name),
 			Do: func() []pane.Intent {
 				intents, _ := n.answer()
 				return intents
@@ -32,6 +34,7 @@ func newNamed(c pane.Confirm) *Named {
 		},
 		{ID: "dialog.close", Key: "esc", Title: "Cancel", Do: nothing},
 	}})
+
 	return n
 }
 
@@ -45,6 +48,7 @@ func (n *Named) Update(msg tea.Msg) ([]pane.Intent, bool) {
 			return n.Dialog.Update(msg)
 		}
 	}
+
 	n.input.Update(msg)
 	return nil, false
 }
@@ -66,6 +70,7 @@ func (n *Named) Draw(g *cell.Grid, f pane.Frame) {
 	w, _ := in.Size()
 	y := n.drawLines(in, f.Theme)
 	in.Put(1, y, f.Theme.Translate(n.options[0].Title), f.Theme.Style(theme.Strong))
+
 	at := n.input.Draw(in.Sub(cell.Rect{X: 1, Y: y + 1, W: w - 2, H: 1}), f.Theme, "Enter: OK, Esc: cancel")
 	if f.Cursor != nil {
 		*f.Cursor = pane.Point{X: 2 + at, Y: y + 2, Show: true}

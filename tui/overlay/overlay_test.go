@@ -26,6 +26,7 @@ func keys(o Overlay, names ...string) (intents []pane.Intent, done bool) {
 			break
 		}
 	}
+
 	return intents, done
 }
 
@@ -50,6 +51,7 @@ func told(intents []pane.Intent) string {
 			all = append(all, "copied "+i.Text)
 		}
 	}
+
 	return strings.Join(all, ", ")
 }
 
@@ -57,11 +59,13 @@ func told(intents []pane.Intent) string {
 func screen(o Overlay, w, h int) string {
 	g := cell.New(w, h)
 	area := o.Place(w, h)
+
 	at := pane.Point{}
 	o.Draw(g.Sub(area), pane.Frame{Theme: theme.Plain(), Focused: true, Cursor: &at})
 	if at.Show {
 		g.Put(area.X+at.X, area.Y+at.Y, "█", cell.Style{})
 	}
+
 	return g.Plain() + "\n"
 }
 
@@ -75,6 +79,7 @@ func sources() []Source {
 			Do:     says("did " + title),
 		}
 	}
+
 	fixed := func(items ...Item) func(string) []Item { return func(string) []Item { return items } }
 	return []Source{
 		{
@@ -147,13 +152,16 @@ func TestPaletteTakesPastesAndTheMouse(t *testing.T) {
 	if intents, _ := keys(p, "enter"); told(intents) != "did Quit" {
 		t.Errorf("pasted: %q", told(intents))
 	}
+
 	p = NewPalette(sources(), "")
 	screen(p, 80, 24)
+
 	// the items follow a border, the field and a line
 	intents, done := p.Update(tea.MouseClickMsg{X: 4, Y: 5, Button: tea.MouseLeft})
 	if told(intents) != "did instances/main.instances" || !done {
 		t.Errorf("clicked: %q, %v", told(intents), done)
 	}
+
 	if intents, done := p.Update(tea.MouseClickMsg{X: 4, Y: 1, Button: tea.MouseLeft}); len(intents) > 0 || done {
 		t.Errorf("a click on the field does %q", told(intents))
 	}
@@ -165,14 +173,17 @@ func TestPaletteScrolls(t *testing.T) {
 	for i := range 200 {
 		many = append(many, Item{Title: i18n.Raw(fmt.Sprintf("item %03d", i)), Do: says("x")})
 	}
+
 	p := NewPalette([]Source{{Items: func(string) []Item { return many }}}, "")
 	screen(p, 80, 24)
 	for range 150 {
 		keys(p, "down")
 	}
+
 	if s := screen(p, 80, 24); !strings.Contains(s, "item 150") {
 		t.Errorf("the choice is out of sight\n%s", s)
 	}
+
 	p.Update(tea.MouseWheelMsg{Button: tea.MouseWheelUp})
 	keys(p, "pgup", "pgup", "pgdown")
 	screen(p, 80, 24)
@@ -197,6 +208,7 @@ func TestConfirmIsNoByDefault(t *testing.T) {
 			t.Errorf("%v: %q, over %v; want %q", tt.keys, told(intents), done, tt.want)
 		}
 	}
+
 	c := NewConfirm(pane.Confirm{Title: "Apply?", Then: says("did it")})
 	if intents, done := keys(c, "x", "space", "f5", "ctrl+s"); len(intents) > 0 || done {
 		t.Errorf("a key that means nothing does %q, over %v", told(intents), done)
@@ -208,24 +220,31 @@ func TestChoiceKeepsWhatCannotBeChosen(t *testing.T) {
 		{ID: "a", Key: "1", Title: "Rename it", Do: says("renamed")},
 		{ID: "b", Key: "2", Title: "Remove it", Off: "it is used", Do: says("removed")},
 	}})
+
 	if s := screen(c, 60, 12); !strings.Contains(s, "it is used") {
 		t.Errorf("the reason is not shown\n%s", s)
 	}
+
 	if intents, done := keys(c, "down", "enter"); told(intents) != "Remove it: it is used" || done {
 		t.Errorf("%q, over %v", told(intents), done)
 	}
+
 	if intents, done := keys(c, "1"); told(intents) != "renamed" || !done {
 		t.Errorf("%q, over %v", told(intents), done)
 	}
+
 	c = NewChoice(pane.Choose{
 		Title: "Quick fix", Lines: []i18n.Text{"one", "two"},
 		Options: []pane.Action{{Title: "A", Do: says("a")}, {Title: "B", Do: says("b")}},
 	})
+
 	screen(c, 60, 12)
+
 	// border, two lines, an empty line, A, B
 	if intents, done := c.Update(tea.MouseClickMsg{X: 3, Y: 5, Button: tea.MouseLeft}); told(intents) != "b" || !done {
 		t.Errorf("clicked %q, over %v\n%s", told(intents), done, screen(c, 60, 12))
 	}
+
 	if intents, done := keys(NewChoice(pane.Choose{Title: "None"}), "enter"); len(intents) > 0 || !done {
 		t.Error("a choice of nothing does not close")
 	}
@@ -238,6 +257,7 @@ func TestPrompt(t *testing.T) {
 		Text:  "app3",
 		Then:  func(a string) []pane.Intent { return says(a)() },
 	}
+
 	for _, tt := range []struct {
 		keys []string
 		want string
@@ -257,7 +277,9 @@ func TestPrompt(t *testing.T) {
 			t.Errorf("%v: %q, over %v; want %q, %v", tt.keys, told(intents), done, tt.want, tt.done)
 		}
 	}
+
 	ask.Text = "load /vm sessions " // the beginning of the answer
+
 	if intents, _ := keys(NewPrompt(ask), "5", "enter"); told(intents) != "load /vm sessions 5" {
 		t.Errorf("typing replaces the beginning: %q", told(intents))
 	}
@@ -278,9 +300,11 @@ func TestConfirmByName(t *testing.T) {
 		if intents, done := keys(c, "enter"); told(intents) != tt.want || done != tt.done {
 			t.Errorf("typed %q: %q, over %v; want %q, %v", tt.typed, told(intents), done, tt.want, tt.done)
 		}
+
 		if intents, done := keys(c, "esc"); len(intents) > 0 || !done {
 			t.Error("Esc does not close it")
 		}
+
 		if intents, done := Answer(c, tt.typed); tt.typed != "" && (told(intents) != tt.want || done != tt.done) {
 			t.Errorf("answered %q: %q, over %v", tt.typed, told(intents), done)
 		}
@@ -313,6 +337,7 @@ func TestHelpTellsTheTruth(t *testing.T) {
 			t.Errorf("%q is missing\n%s", want, s)
 		}
 	}
+
 	if strings.Contains(s, "Only in the palette") {
 		t.Errorf("help is about keys\n%s", s)
 	}
@@ -323,29 +348,36 @@ func TestPageScrollsCopiesCloses(t *testing.T) {
 	for i := range 60 {
 		lines = append(lines, Line{Key: "k", Text: i18n.Raw(fmt.Sprintf("line %02d", i))})
 	}
+
 	for _, key := range []string{"esc", "q", "enter", "f1"} {
 		if _, done := keys(NewPage("Help", lines), key); !done {
 			t.Errorf("%s does not close a page", key)
 		}
 	}
+
 	p := NewPage("Help", lines)
 	if s := screen(p, 80, 24); !strings.Contains(s, "line 00") || strings.Contains(s, "line 40") {
 		t.Errorf("first\n%s", s)
 	}
+
 	for range 100 {
 		keys(p, "down")
 	}
+
 	if s := screen(p, 80, 24); !strings.Contains(s, "line 59") || strings.Contains(s, "line 00") {
 		t.Errorf("last\n%s", s)
 	}
+
 	keys(p, "pgup", "pgdown", "space", "j", "k", "pgup", "pgup", "pgup", "pgup", "pgup", "pgup", "up")
 	if s := screen(p, 80, 24); !strings.Contains(s, "line 00") {
 		t.Errorf("first again\n%s", s)
 	}
+
 	intents, done := keys(p, "c")
 	if got := told(intents); !strings.HasPrefix(got, "copied k\tline 00\nk\tline 01\n") || !done {
 		t.Errorf("%q, over %v", got, done)
 	}
+
 	p = NewPage("Help", lines)
 	screen(p, 80, 24)
 	p.Update(tea.MouseWheelMsg{Button: tea.MouseWheelDown})
@@ -372,6 +404,7 @@ func leader() *Leader {
 			Do:    says(a.title),
 		})
 	}
+
 	return NewLeader(actions)
 }
 
@@ -388,6 +421,7 @@ func TestLeader(t *testing.T) {
 			t.Errorf("%s: %q, over %v; want %q", tt.key, told(intents), done, tt.want)
 		}
 	}
+
 	if _, done := leader().Update(tea.MouseClickMsg{}); !done {
 		t.Error("a click does not close the sheet")
 	}
@@ -395,6 +429,7 @@ func TestLeader(t *testing.T) {
 
 func TestScreens(t *testing.T) {
 	var b strings.Builder
+
 	layers := func() map[string]Overlay {
 		palette := NewPalette(sources(), ">")
 		typed(palette, "sim")
@@ -422,11 +457,13 @@ func TestScreens(t *testing.T) {
 			}),
 		}
 	}
+
 	for _, name := range []string{"palette", "nothing", "confirm", "name", "prompt", "empty", "help", "leader", "why"} {
 		for _, size := range [][2]int{{80, 24}, {60, 15}} {
 			fmt.Fprintf(&b, "== %s at %dx%d\n%s", name, size[0], size[1], screen(layers()[name], size[0], size[1]))
 		}
 	}
+
 	golden.Equal(t, "screens.txt", []byte(b.String()))
 }
 
@@ -451,6 +488,7 @@ func TestLayersFitEverywhere(t *testing.T) {
 					if key != "" {
 						o.Update(tuitest.Press(key))
 					}
+
 					if err := fits(o, w, h); err != nil {
 						t.Fatalf("%T on %dx%d after the key %q: %v", o, w, h, key, err)
 					}
@@ -464,6 +502,7 @@ func TestLayersFitEverywhere(t *testing.T) {
 // outside of its rectangle.
 func fits(o Overlay, w, h int) error {
 	g := cell.New(w, h)
+
 	area := o.Place(w, h)
 	if area.X < 0 || area.Y < 0 || area.W < 0 || area.H < 0 || area.X+area.W > w || area.Y+area.H > h {
 		return fmt.Errorf("its rectangle %v is not on the screen", area)
@@ -471,9 +510,11 @@ func fits(o Overlay, w, h int) error {
 	if w >= 7 && h >= 6 && (area.W == 0 || area.H == 0) {
 		return fmt.Errorf("its rectangle %v is empty", area)
 	}
+
 	g.Fill(g.Bounds(), "~", cell.Style{})
 	at := pane.Point{}
 	o.Draw(g.Sub(area), pane.Frame{Theme: theme.Plain(), Focused: true, Cursor: &at})
+
 	for y := range h {
 		for x := range w {
 			if drawn, _ := g.At(x, y); drawn != "~" && !area.Contains(x, y) {
@@ -481,6 +522,7 @@ func fits(o Overlay, w, h int) error {
 			}
 		}
 	}
+
 	return nil
 }
 

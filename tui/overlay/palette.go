@@ -56,6 +56,7 @@ func NewPalette(sources []Source, text string) *Palette {
 		hint:    "file or command   > command   @ symbol   # instance   : line",
 		sources: sources,
 	}
+
 	p.input.Set(text)
 	p.search()
 	return p
@@ -64,7 +65,8 @@ func NewPalette(sources []Source, text string) *Palette {
 // NewChoiceOf returns a searchable list of items.
 func NewChoiceOf(title i18n.Text, items []Item) *Palette {
 	p := &Palette{title: title, hint: "type to search", sources: []Source{{
-		Hint: "No matches.", Items: func(string) []Item { return items },
+		Hint:  "No matches.",
+		Items: func(string) []Item { return items },
 	}}}
 	p.search()
 	return p
@@ -82,6 +84,7 @@ func (p *Palette) source() (Source, string) {
 			chosen = s
 		}
 	}
+
 	return chosen, strings.TrimSpace(rest[len(chosen.Prefix):])
 }
 
@@ -91,6 +94,7 @@ func (p *Palette) search() {
 	if s.Items != nil {
 		items = s.Items(query)
 	}
+
 	p.found = p.found[:0]
 	if query == "" || s.Fixed {
 		for _, it := range items {
@@ -99,11 +103,13 @@ func (p *Palette) search() {
 	} else {
 		p.match(query, items)
 	}
+
 	if s.Last != nil {
 		for _, it := range s.Last(query) {
 			p.found = append(p.found, hit{Item: it, shown: p.translateText(it.Title)})
 		}
 	}
+
 	p.list.Select(0)
 	p.list.Resize(len(p.found))
 }
@@ -116,12 +122,14 @@ func (p *Palette) match(query string, items []Item) {
 	for i, it := range items {
 		shown[i], english[i] = unaccented.Replace(p.translateText(it.Title)), it.Title.String()
 	}
+
 	found := map[int]bool{}
 	for _, m := range fuzzy.Find(unaccented.Replace(query), shown) {
 		title := p.translateText(items[m.Index].Title)
 		p.found = append(p.found, hit{items[m.Index], title, places(title, m.MatchedIndexes)})
 		found[m.Index] = true
 	}
+
 	bare := Bare(query)
 	none := len(p.found) == 0
 	for _, m := range fuzzy.Find(query, english) {
@@ -129,6 +137,7 @@ func (p *Palette) match(query string, items []Item) {
 			p.found = append(p.found, hit{Item: items[m.Index], shown: p.translateText(items[m.Index].Title)})
 		}
 	}
+
 	var whole, scattered []hit
 	for _, h := range p.found {
 		if strings.Contains(Bare(h.shown), bare) || strings.Contains(Bare(h.Title.String()), bare) {
@@ -137,6 +146,7 @@ func (p *Palette) match(query string, items []Item) {
 			scattered = append(scattered, h)
 		}
 	}
+
 	p.found = append(whole, scattered...)
 }
 
@@ -155,6 +165,7 @@ func (p *Palette) Update(msg tea.Msg) ([]pane.Intent, bool) {
 			return p.choose()
 		}
 	}
+
 	return nil, false
 }
 
@@ -171,6 +182,7 @@ func (p *Palette) key(msg tea.KeyPressMsg) ([]pane.Intent, bool) {
 			p.search()
 		}
 	}
+
 	return nil, false
 }
 
@@ -178,10 +190,12 @@ func (p *Palette) choose() ([]pane.Intent, bool) {
 	if p.list.At >= len(p.found) {
 		return nil, false
 	}
+
 	it := p.found[p.list.At]
 	if it.Off != "" {
 		return []pane.Intent{pane.Disabled(it.Title, it.Off)}, true
 	}
+
 	return it.Do(), true
 }
 
@@ -216,17 +230,21 @@ func (p *Palette) Draw(g *cell.Grid, f pane.Frame) {
 	in := widget.Box(g, t, p.title)
 	w, h := in.Size()
 	s, _ := p.source()
+
 	at := p.input.Draw(in.Sub(cell.Rect{X: 1, W: w - 2, H: 1}), t, p.hint)
 	if f.Cursor != nil {
 		*f.Cursor = pane.Point{X: 2 + at, Y: 1, Show: true}
 	}
+
 	in.Fill(cell.Rect{Y: 1, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
 	rows := in.Sub(cell.Rect{Y: 2, W: w, H: h - 2})
+
 	if len(p.found) == 0 {
 		rows.Put(1, 0, cell.Cut(t.Translate(pane.First(s.Hint, "No matches.")), w-2, t.Glyphs().Ellipsis),
 			t.Style(theme.Muted))
 		return
 	}
+
 	from, to := p.list.Fit(h - 2)
 	for i := from; i < to; i++ {
 		drawItem(rows, i-from, p.found[i], t)
@@ -234,32 +252,39 @@ func (p *Palette) Draw(g *cell.Grid, f pane.Frame) {
 			widget.Row(rows, i-from, t, true)
 		}
 	}
+
 	p.list.Bar(rows, t)
 }
 
 func drawItem(g *cell.Grid, y int, it hit, t *theme.Theme) {
 	w, _ := g.Size()
 	w -= 2
+
 	style := t.Style(theme.Text)
 	detail := t.Translate(it.Detail)
 	if it.Off != "" {
 		style = t.Style(theme.Muted)
 		detail = t.Translate(it.Off)
 	}
+
 	key := t.Translate(KeyName(it.Key))
 	w -= cell.Width(key)
 	g.Put(w, y, key, t.Style(theme.Link))
+
 	x := 1
 	for i, r := range it.shown {
 		if x >= w-1 {
 			break
 		}
+
 		s := style
 		if it.at[i] {
 			s = t.On(t.Style(theme.Strong), theme.Match)
 		}
+
 		x = g.Put(x, y, string(r), s)
 	}
+
 	g.Put(x+2, y, cell.Cut(detail, w-x-3, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
 
@@ -268,18 +293,22 @@ func KeyName(key string) i18n.Text {
 	if name, ok := keyNames[key]; ok {
 		return name
 	}
+
 	if letter, ok := strings.CutPrefix(key, "ctrl+"); ok {
 		if len(letter) == 1 {
 			return i18n.Raw("^" + strings.ToUpper(letter))
 		}
 		return i18n.Textf("^%s", KeyName(letter))
 	}
+
 	if rest, ok := strings.CutPrefix(key, "shift+"); ok {
 		return i18n.Textf("Shift+%s", KeyName(rest))
 	}
+
 	if len(key) > 1 && key[0] < 0x80 {
 		key = strings.ToUpper(key[:1]) + key[1:]
 	}
+
 	return i18n.Raw(key)
 }
 

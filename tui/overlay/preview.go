@@ -43,6 +43,7 @@ func (p *Preview) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	case tea.MouseClickMsg:
 		p.list.Click(msg.Y - 1 - p.above())
 	}
+
 	return nil, false
 }
 
@@ -59,9 +60,11 @@ func (p *Preview) key(key string) ([]pane.Intent, bool) {
 		p.turn(max(p.room-1, 1))
 		return nil, false
 	}
+
 	if intents, ok := pane.PressInMenu(p.preview.Options, key); ok {
 		return intents, true
 	}
+
 	p.list.Key(key)
 	return nil, false
 }
@@ -112,22 +115,27 @@ func (p *Preview) Draw(g *cell.Grid, f pane.Frame) {
 	if p.preview.Hint != "" {
 		in.Put(1, 0, cell.Cut(t.Translate(p.preview.Hint), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 	}
+
 	listed := min(len(p.preview.Sights), max(1, h/3))
 	p.drawList(in.Sub(cell.Rect{Y: p.above(), W: w, H: listed}), t)
 	rule := p.above() + listed
 	in.Fill(cell.Rect{Y: rule, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
+
 	if (p.of != p.list.At || p.wide != w) && p.list.At < len(p.preview.Sights) {
 		p.rows = rowsOf(p.preview.Sights[p.list.At], t, w)
 		p.of = p.list.At
 		p.wide = w
 		p.top = 0
 	}
+
 	p.room = max(0, h-rule-2)
 	p.turn(0)
+
 	body := in.Sub(cell.Rect{Y: rule + 1, W: w, H: p.room})
 	if len(p.rows) == 0 {
 		body.Put(1, 0, t.Translate("This is the current text."), t.Style(theme.Muted))
 	}
+
 	DrawRows(body, t, p.rows[min(p.top, len(p.rows)):])
 	in.Put(1, h-1, cell.Cut(p.keys(t), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
@@ -152,11 +160,14 @@ func rowsOf(s pane.Sight, t *theme.Theme, w int) (rows []text.Row) {
 			}
 		}
 	}
+
 	add(cautionRow, "! ", s.Cautions)
 	add(noteRow, "- ", s.Notes)
+
 	if s.Rows == nil {
 		return rows
 	}
+
 	return append(rows, s.Rows()...)
 }
 
@@ -166,12 +177,15 @@ func (p *Preview) keys(t *theme.Theme) string {
 	if p.list.At < len(p.preview.Sights) && p.preview.Sights[p.list.At].Take != nil {
 		parts = append(parts, "Enter: OK")
 	}
+
 	for _, o := range p.preview.Options {
 		parts = append(parts, i18n.Join(" ", KeyName(o.Key), o.Title))
 	}
+
 	if len(p.rows) > p.room {
 		parts = append(parts, "PgDown: more")
 	}
+
 	return t.Translate(i18n.Join("   ", append(parts, "Esc: cancel")...))
 }
 
@@ -186,6 +200,7 @@ func (p *Preview) drawList(g *cell.Grid, t *theme.Theme) {
 			widget.Row(g, i-from, t, true)
 		}
 	}
+
 	p.list.Bar(g, t)
 }
 
@@ -205,6 +220,7 @@ func DrawRows(g *cell.Grid, t *theme.Theme, rows []text.Row) {
 			g.Put(7, y, t.Glyphs().Ellipsis+" "+t.Translate(unchanged), t.Style(theme.Muted))
 			continue
 		}
+
 		role := theme.Muted
 		switch r.Sign {
 		case '+':
@@ -212,6 +228,7 @@ func DrawRows(g *cell.Grid, t *theme.Theme, rows []text.Row) {
 		case '-':
 			role = theme.Severe
 		}
+
 		g.Put(0, y, fmt.Sprintf("%5d", r.Number), t.Style(theme.Gutter))
 		line := strings.ReplaceAll(r.Text, "\t", "    ")
 		g.Put(6, y, cell.Cut(string(r.Sign)+" "+line, w-7, t.Glyphs().Ellipsis), t.Style(role))

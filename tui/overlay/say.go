@@ -28,6 +28,7 @@ func (d *Dialog) speak(t *theme.Theme) {
 	for i, text := range d.texts {
 		d.whole[i] = d.translateText(text)
 	}
+
 	realign(i18n.Strings(d.texts), d.whole)
 	d.lines = d.whole
 	d.width = 0
@@ -64,5 +65,6 @@ func places(text string, plain []int) map[int]bool {
 		}
 		offset += len(unaccented.Replace(string(r)))
 	}
+
 	return at
 }

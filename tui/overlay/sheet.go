@@ -77,18 +77,22 @@ func Help(contexts []Context) *Page {
 		if i > 0 {
 			lines = append(lines, Line{})
 		}
+
 		lines = append(lines, Line{Text: c.Title, Heading: true})
 		for _, a := range c.Actions {
 			if a.Key == "" {
 				continue
 			}
+
 			text := a.Title
 			if a.Off != "" {
 				text = i18n.Textf("%s  (%s)", text, a.Off)
 			}
+
 			lines = append(lines, Line{Key: KeyName(a.Key), Text: text, Off: a.Off != ""})
 		}
 	}
+
 	return NewPage("Help", lines)
 }
 
@@ -124,6 +128,7 @@ func (p *Page) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	case tea.MouseWheelMsg:
 		p.list.Scroll(pane.Wheel(msg))
 	}
+
 	return nil, false
 }
 
@@ -146,11 +151,13 @@ func (p *Page) Actions() []pane.Action {
 // Place returns a rectangle in the middle, as large as the text.
 func (p *Page) Place(w, h int) cell.Rect {
 	p.width = min(w-8, 84)
+
 	rows := p.wrapped()
 	widest := max(cell.Width(p.translateText(p.title)), p.keysWidth())
 	for _, r := range rows {
 		widest = max(widest, p.indent()+cell.Width(r.text))
 	}
+
 	return centred(w, h, widest+6, len(rows)+3)
 }
 
@@ -190,6 +197,7 @@ func (p *Page) wrapped() []pageRow {
 			rows = append(rows, row)
 		}
 	}
+
 	return rows
 }
 
@@ -200,8 +208,10 @@ func (p *Page) Draw(g *cell.Grid, f pane.Frame) {
 	w, h := in.Size()
 	rows := p.wrapped()
 	p.list.Resize(len(rows))
+
 	body := in.Sub(cell.Rect{W: w, H: h - 1})
 	from := p.list.Top
+
 	to := min(len(rows), p.list.Top+h-1)
 	p.list.Fit(h - 1)
 	for i := from; i < to; i++ {
@@ -213,13 +223,16 @@ func (p *Page) Draw(g *cell.Grid, f pane.Frame) {
 		case r.off:
 			style = t.Style(theme.Muted)
 		}
+
 		body.Put(2, i-from, r.key, t.Style(theme.Link))
 		x := 2
 		if !r.heading {
 			x += p.indent()
 		}
+
 		body.Put(x, i-from, r.text, style)
 	}
+
 	p.list.Bar(body, t)
 	x := in.Put(2, h-1, t.Translate(pageKeys), t.Style(theme.Muted))
 	for _, a := range p.more {
@@ -243,6 +256,7 @@ func (l *Leader) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	case tea.MouseClickMsg:
 		return nil, true
 	}
+
 	return nil, false
 }
 
@@ -271,6 +285,7 @@ func (l *Leader) Draw(g *cell.Grid, f pane.Frame) {
 	t := f.Theme
 	in := widget.Box(g, t, "then press")
 	w, _ := in.Size()
+
 	columns := max(1, w/leaderColumn)
 	rows := (len(l.actions) + columns - 1) / columns
 	wide := max(w/columns, leaderColumn)

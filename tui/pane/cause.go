@@ -44,14 +44,17 @@ func RecipeOf(snap *workspace.Snapshot, component string) Recipe {
 	if snap == nil || snap.Result.App.Graph.Component(component) == nil {
 		return Recipe{}
 	}
+
 	r := Recipe{snap: snap, paths: map[string]string{}}
 	loaded := snap.Result
 	if o := loaded.Overlays[component]; o != nil && o.Source != "" {
 		r.addFolder(o.Source, load.SourceFiles)
 	}
+
 	for _, dir := range loaded.RecipeFolders(loaded.App.Graph.Component(component)) {
 		r.addFolder(dir, "")
 	}
+
 	return r
 }
 
@@ -64,13 +67,16 @@ func (r *Recipe) addFolder(dir, below string) {
 		if !inside {
 			break
 		}
+
 		if top, _, _ := strings.Cut(file, "/"); dir == "." && load.OutsideSource(top) {
 			continue
 		}
+
 		file = path.Join(below, file)
 		if file == load.RecipeFile {
 			r.settings = append(r.settings, name)
 		}
+
 		if r.paths[file] == "" {
 			r.files = append(r.files, file)
 			r.paths[file] = name
@@ -84,15 +90,18 @@ func (r Recipe) Cause(f *lifecycle.Failure) (at Open, found bool) {
 	if slices.Contains(r.files, f.Cause.File) {
 		return Open{File: r.paths[f.Cause.File], Line: f.Cause.Line}, true
 	}
+
 	at, found = r.Named(f.Cause.Output)
 	if found {
 		return at, true
 	}
+
 	for _, file := range r.files {
 		if dir, name := path.Split(file); dir == "scripts/" && strings.TrimSuffix(name, path.Ext(name)) == f.Operation {
 			return Open{File: r.paths[file]}, true
 		}
 	}
+
 	keys := []string{"run"}
 	switch f.Operation {
 	case lifecycle.Unready:
@@ -102,6 +111,7 @@ func (r Recipe) Cause(f *lifecycle.Failure) (at Open, found bool) {
 	case lifecycle.Initialize.String(), lifecycle.Deploy.String():
 		keys = []string{"packages", "user"}
 	}
+
 	return r.setting(keys)
 }
 
@@ -118,6 +128,7 @@ func (r Recipe) setting(keys []string) (Open, bool) {
 			}
 		}
 	}
+
 	file := cmp.Or(r.paths[model.RunScript], r.paths[load.RecipeFile])
 	return Open{File: file}, file != ""
 }
@@ -139,14 +150,18 @@ func (r Recipe) Named(output string) (Open, bool) {
 				best = file
 			}
 		}
+
 		if best == "" {
 			continue
 		}
+
 		line, _ := strconv.Atoi(m[2]) // 0 if it is too large
 		if strings.HasPrefix(best, "templates/") && !strings.HasSuffix(named, "/"+best) {
 			line = 0
 		}
+
 		return Open{File: r.paths[best], Line: line}, true
 	}
+
 	return Open{}, false
 }

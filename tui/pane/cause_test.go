@@ -7,6 +7,7 @@ func TestNamed(t *testing.T) {
 	for _, file := range r.files {
 		r.paths[file] = "graph/Web/" + file
 	}
+
 	for output, want := range map[string]Open{
 		"/var/lib/a+b/scripts/start.sh: 7: port: parameter not set": {File: "graph/Web/scripts/start.sh", Line: 7},
 		"./start.sh: line 12: x: command not found":                 {File: "graph/Web/scripts/start.sh", Line: 12},

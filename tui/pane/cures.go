@@ -23,9 +23,11 @@ func (c *Fixes) Of(snap *workspace.Snapshot, p diag.Problem, lang diag.Language)
 	if snap == nil || snap.Result == nil || snap.Result.App == nil {
 		return p.Fixes
 	}
+
 	if c.snap != snap || !c.about(p) || c.problem.Place != p.Place {
 		*c = Fixes{snap, p, refactor.Fixes(snap.QuerySnapshot(lang), p)}
 	}
+
 	return c.fixes
 }
 
@@ -36,9 +38,11 @@ func (c *Fixes) Titles(snap *workspace.Snapshot, p diag.Problem, lang diag.Langu
 	if !c.about(p) || !c.outlives(snap, p) {
 		fixes = c.Of(snap, p, lang)
 	}
+
 	for _, fix := range fixes {
 		titles = append(titles, fix.Title.In(lang))
 	}
+
 	return titles
 }
 
@@ -67,12 +71,16 @@ func Cured(fixes []diag.Fix, lang diag.Language) []Intent {
 	case 1:
 		return []Intent{ApplyFix{Fix: fixes[0]}}
 	}
+
 	choose := Choose{Title: "Quick fix"}
 	for i, fix := range fixes[:min(len(fixes), 9)] {
 		choose.Options = append(choose.Options, Action{
-			ID: fmt.Sprintf("fix.%d", i+1), Key: fmt.Sprint(i + 1), Title: i18n.Raw(fix.Title.In(lang)),
-			Do: func() []Intent { return []Intent{ApplyFix{Fix: fix}} },
+			ID:    fmt.Sprintf("fix.%d", i+1),
+			Key:   fmt.Sprint(i + 1),
+			Title: i18n.Raw(fix.Title.In(lang)),
+			Do:    func() []Intent { return []Intent{ApplyFix{Fix: fix}} },
 		})
 	}
+
 	return []Intent{choose}
 }

@@ -187,6 +187,7 @@ func Press(actions []Action, key string) ([]Intent, bool) {
 		}
 		return a.Do(), true
 	}
+
 	return nil, false
 }
 
@@ -195,10 +196,12 @@ func PressInMenu(options []Action, key string) ([]Intent, bool) {
 	if intents, ok := Press(options, key); ok {
 		return intents, true
 	}
+
 	for _, o := range options {
 		if strings.EqualFold(o.Key, key) {
 			return Press(options, o.Key)
 		}
 	}
+
 	return nil, false
 }

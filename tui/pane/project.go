@@ -39,12 +39,15 @@ func (p Project) FileOf(snap *workspace.Snapshot, component string, f traceback.
 	if snap == nil {
 		return ""
 	}
+
 	if spec := snap.Result.Images[component]; spec != nil { // one that is pulled may mount any folder
 		return p.Files.Resolve(f, path.Clean(spec.Values[image.KeyBuild]))
 	}
+
 	if o := snap.Result.Overlays[component]; o != nil && o.Source != "" {
 		return p.Files.Resolve(f, path.Join(p.Model, snap.Result.Base, o.Source))
 	}
+
 	return p.Files.Resolve(f, path.Join(p.Model, snap.Result.Base, "graph", component))
 }
 
@@ -54,11 +57,13 @@ func (p Project) Named(snap *workspace.Snapshot, component, text string) (at Ope
 	if !named {
 		return at, false
 	}
+
 	file := p.FileOf(snap, component, f)
 	inner, inModel := strings.CutPrefix(file, cmp.Or(p.Model, ".")+"/")
 	if p.Model != "" && !inModel {
 		inner = "../" + file
 	}
+
 	return Open{File: inner, Line: f.Line}, file != ""
 }
 
@@ -67,12 +72,14 @@ func (p Project) Named(snap *workspace.Snapshot, component, text string) (at Ope
 func (p Project) Innermost(snap *workspace.Snapshot, v *live.View, around int) (at Open, n int) {
 	s, _ := v.StatusOrOriginal(v.Log.At(around).Path)
 	n = around
+
 	wanted := true
 	for k, line := range v.Log.ErrorAt(around) {
 		wanted = wanted || traceback.IsCause(line.Text)
 		if !wanted {
 			continue
 		}
+
 		if place, own := p.Named(snap, s.Component, line.Text); own {
 			f, _ := traceback.Find(line.Text)
 			at = place
@@ -80,5 +87,6 @@ func (p Project) Innermost(snap *workspace.Snapshot, v *live.View, around int) (
 			wanted = f.InnermostLast()
 		}
 	}
+
 	return at, n
 }

@@ -29,6 +29,7 @@ func RolloutWait(t *theme.Theme, v *live.View) (string, theme.Role) {
 	case r.State != manager.RolloutRunning:
 		return text, theme.Warning
 	}
+
 	return text, theme.StateMoving
 }
 
@@ -50,6 +51,7 @@ func RolloutTag(t *theme.Theme, s manager.Status) (string, theme.Role) {
 	case rollout.New:
 		return tag, theme.Good
 	}
+
 	return tag, theme.Link
 }
 
@@ -61,5 +63,6 @@ func ServingTable(t *theme.Theme, r api.Rehearsal, width int) []string {
 	if rows == nil {
 		return nil
 	}
+
 	return append([]string{"", t.Translate("Instances that serve:")}, rows...)
 }

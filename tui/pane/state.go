@@ -38,6 +38,7 @@ func StyleOf(t *theme.Theme, s lifecycle.State) StateStyle {
 		style.Glyph = g.Problem
 		style.Role = theme.StateProblem
 	}
+
 	return style
 }
 
@@ -66,6 +67,7 @@ func InstanceStyle(t *theme.Theme, s manager.Status) StateStyle {
 		style.Glyph = g.Unsure
 		style.Role = theme.StateUnresolved
 	}
+
 	return style
 }
 

@@ -30,16 +30,23 @@ func (t Target) Actions(id string) []Action {
 			off = ""
 			intents = []Intent{all}
 		}
+
 		return Action{
-			ID: id + "." + name, Key: key, Title: title, Off: First(t.Off, off), Brief: briefs[name],
-			Do: func() []Intent { return intents },
+			ID:    id + "." + name,
+			Key:   key,
+			Title: title,
+			Off:   First(t.Off, off),
+			Brief: briefs[name],
+			Do:    func() []Intent { return intents },
 		}
 	}
+
 	request := func(state lifecycle.State) Intent { return Operate{Op: manager.Request{Path: t.Path, State: state}} }
 	undeploy := request(lifecycle.NotDeployed)
 	if s.Machine { // also undeploys everything on the machine
 		undeploy = Operate{Op: manager.UndeployAll{Path: t.Path}}
 	}
+
 	edit := EditAction(id, "")
 	edit.Brief = briefs["outside"]
 	return []Action{
@@ -71,6 +78,7 @@ func (t Target) briefs(s manager.Status) map[string]i18n.Text {
 			"why": "[[key]]why", "start": "[[key]]start", "log": "[[key]]logs", "outside": "[[key]]editor",
 		}
 	}
+
 	return map[string]i18n.Text{
 		"restart": "[[key]]restart", "log": "[[key]]logs", "shell": "[[key]]exec", "browse": "[[key]]browser",
 		"outside": "[[key]]editor",
@@ -106,6 +114,7 @@ func (t Target) silent() i18n.Text {
 	if t.View.Simulated() {
 		return "simulations have no logs; use the lab"
 	}
+
 	return ""
 }
 
@@ -122,9 +131,11 @@ func (t Target) closed() i18n.Text {
 	if off := t.recorded(); off != "" {
 		return off
 	}
+
 	if t.View.Simulated() {
 		return "simulated machines have no shell; use the lab"
 	}
+
 	return t.unmade()
 }
 
@@ -141,6 +152,7 @@ func (t Target) mute() i18n.Text {
 	case t.View != nil && len(t.View.Served(t.Path)) == 0:
 		return "it exports no port"
 	}
+
 	return t.unmade()
 }
 

@@ -26,6 +26,7 @@ func (t Target) forService() map[string]Intent {
 	if t.Service == nil || t.View == nil || len(t.Service.Copies) == 0 {
 		return nil
 	}
+
 	ops := map[string][]manager.Op{}
 	isCopy := map[string]bool{}
 	for _, c := range t.Service.Copies {
@@ -34,6 +35,7 @@ func (t Target) forService() map[string]Intent {
 			isCopy[part] = false
 		}
 	}
+
 	var broken, working, omitted []string
 	var machine manager.Status // parents precede their children
 	for _, s := range t.View.Statuses {
@@ -42,21 +44,27 @@ func (t Target) forService() map[string]Intent {
 				ops[name] = append(ops[name], manager.Request{Path: s.Path, State: state})
 			}
 		}
+
 		if s.Machine {
 			machine = s
 		} else if own, member := isCopy[s.Path]; own || (member && !s.Job) { // a job on it may restore a backup
 			request("start", explain.NotStartable(s.State), lifecycle.DeployedStarted)
 		}
+
 		if !isCopy[s.Path] {
 			continue
 		}
+
 		request("stop", explain.NotStoppable(s.State, false), lifecycle.DeployedStopped)
 		request("undeploy", explain.NotDeployed(s.State), lifecycle.NotDeployed)
+
 		deploy := manager.DeployAndStart{Path: s.Path}
 		if machine.State == lifecycle.NotDeployed {
 			deploy.Path = t.View.MachineOf(s.Path)
 		}
+
 		ops["deploy"] = append(ops["deploy"], deploy)
+
 		if Works(s) {
 			working = append(working, s.Path)
 		} else if RecipeFailed(s) && s.State != lifecycle.NotDeployed {
@@ -65,6 +73,7 @@ func (t Target) forService() map[string]Intent {
 			omitted = append(omitted, s.Path)
 		}
 	}
+
 	return t.serviceIntents(ops, slices.Concat(broken, working), omitted)
 }
 
@@ -75,15 +84,18 @@ func (t Target) serviceIntents(ops map[string][]manager.Op, restarted, omitted [
 	} else if len(restarted) == 1 {
 		ops["restart"] = []manager.Op{manager.Restart{Path: restarted[0]}}
 	}
+
 	for name, list := range ops {
 		intents[name] = (OperateAll{list})
 		if len(list) == 1 {
 			intents[name] = Operate{list[0]}
 		}
 	}
+
 	if t.silent() == "" {
 		intents["log"] = ReadLog{Path: t.Service.Copies[0].Path, Service: true}
 	}
+
 	return intents
 }
 
@@ -95,10 +107,12 @@ func BuildOf(snap *workspace.Snapshot, v *live.View, path, component string) (i1
 	case live.BuildFailed:
 		return "[[build]]build failed", theme.StateProblem
 	}
+
 	if snap == nil || snap.Result.Images[component] == nil ||
 		snap.Result.Images[component].Values[image.KeyBuild] == "" {
 		return "", theme.Muted
 	}
+
 	built := v.Machines[v.MachineOf(path)].Built
 	switch age := v.Time.Sub(built); {
 	case built.IsZero():

@@ -31,24 +31,29 @@ func Read(ctx context.Context, url, language string) (text string, failure i18n.
 		if answer.StatusCode >= http.StatusMultipleChoices {
 			return statusError{answer.StatusCode, answer.Status}
 		}
+
 		body, err := io.ReadAll(io.LimitReader(answer.Body, maxBytes))
 		text = string(body)
 		if strings.Contains(answer.Header.Get("Content-Type"), "html") {
 			text = withoutMarkup(text)
 		}
+
 		return err
 	})
+
 	if status, ok := errors.AsType[statusError](err); ok {
 		return "", i18n.Textf("no page: HTTP status %d", status.code)
 	} else if err != nil {
 		return "", "the page does not answer"
 	}
+
 	var lines []string
 	for line := range strings.Lines(sanitize.Plain(strings.ToValidUTF8(text, "?"))) {
 		if words := strings.Fields(line); len(words) > 0 {
 			lines = append(lines, strings.Join(words, " "))
 		}
 	}
+
 	return strings.Join(lines, "\n"), ""
 }
 

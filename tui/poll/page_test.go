@@ -14,10 +14,13 @@ func TestReadReturnsOnlyWhatVisitorsSee(t *testing.T) {
 		}
 		_, _ = io.WriteString(w, "<html><!-- no --><style>p{}</style><h1>A &amp; <b>B</b></h1>\x1b[2J<tr><td>a<td>1")
 	}))
+
 	defer server.Close()
+
 	if text, failure := Read(t.Context(), server.URL, "fr"); text != "A & B\na 1" || failure != "" {
 		t.Errorf("got %q, %s", text, failure)
 	}
+
 	if text, failure := Read(t.Context(), server.URL+"/down", "fr"); text != "" || failure == "" {
 		t.Errorf("got %q, %s", text, failure)
 	}

@@ -38,21 +38,26 @@ func Get(ctx context.Context, url string) error {
 func get(ctx context.Context, url, language string, read func(*http.Response) error) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err
 	}
+
 	if language != "" {
 		request.Header.Set("Accept-Language", language)
 	}
+
 	answer, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
 	if err != nil {
 		return err
 	}
 	defer answer.Body.Close()
+
 	if answer.StatusCode >= http.StatusBadRequest {
 		return statusError{answer.StatusCode, answer.Status}
 	}
+
 	return read(answer)
 }
 
@@ -64,6 +69,7 @@ func During(ctx context.Context, d, usual time.Duration, get func() error) (r Re
 		took time.Duration
 		err  error
 	}, d/period)
+
 	var open sync.WaitGroup
 	for ; r.Requests < len(answers) && ctx.Err() == nil; r.Requests++ {
 		a := &answers[r.Requests]
@@ -74,6 +80,7 @@ func During(ctx context.Context, d, usual time.Duration, get func() error) (r Re
 		})
 		time.Sleep(period)
 	}
+
 	open.Wait()
 	first := 0
 	for k, a := range answers[:r.Requests] {
@@ -82,15 +89,19 @@ func During(ctx context.Context, d, usual time.Duration, get func() error) (r Re
 			r.Slowest = max(r.Slowest, a.took)
 			continue
 		}
+
 		if errors.Is(a.err, context.DeadlineExceeded) {
 			r.Late++
 		}
+
 		r.Failed++
 		if r.Failed == 1 {
 			first = k
 		}
+
 		r.Outage = time.Duration(k-first+1) * period
 	}
+
 	return r
 }
 
@@ -104,5 +115,6 @@ func (r Result) Words() i18n.Text {
 	case r.Failed > 0:
 		return i18n.Textf("%d of %d requests failed, during %.1f s", r.Failed, r.Requests, r.Outage.Seconds())
 	}
+
 	return i18n.Textf("none of %d requests failed; the slowest took %.1f s", r.Requests, r.Slowest.Seconds())
 }

@@ -23,6 +23,7 @@ func TestOutageIsMeasured(t *testing.T) {
 				}
 				return nil
 			})
+
 			if got := r.Words().String(); got != want {
 				t.Errorf("%s, want %s", got, want)
 			}

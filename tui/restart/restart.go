@@ -31,12 +31,14 @@ const patience = time.Minute
 func (t *Turns) Next(v *live.View) (path string) {
 	path = t.Waiting[0]
 	t.Waiting = t.Waiting[1:]
+
 	t.awaited = map[string]time.Time{}
 	for _, s := range v.Statuses {
 		if s.Path == path || (strings.HasPrefix(s.Path, path+"/") && pane.Works(s)) {
 			t.awaited[s.Path] = s.Since
 		}
 	}
+
 	t.imports = nil
 	t.limit = 0
 	for _, s := range v.Statuses {
@@ -46,6 +48,7 @@ func (t *Turns) Next(v *live.View) (path string) {
 			}
 		}
 	}
+
 	return path
 }
 
@@ -57,9 +60,11 @@ func (t *Turns) Back(v *live.View) (back bool, stop i18n.Text) {
 			return false, ""
 		}
 	}
+
 	if t.limit == 0 {
 		t.limit = v.Now + patience
 	}
+
 	switch v.Barrier.Cause {
 	case barrier.Working: // it hides Updating, and the tries of an instance that fails may never end
 		if s, _ := v.Status(v.Barrier.Path); s.Failure != nil && v.Now >= t.limit {
@@ -69,6 +74,7 @@ func (t *Turns) Back(v *live.View) (back bool, stop i18n.Text) {
 	case barrier.Updating, barrier.Unheard, barrier.ImportMissing:
 		return false, ""
 	}
+
 	for _, l := range t.imports { // the failure of any other instance hides these causes
 		s, exists := v.Status(l.importer)
 		has := slices.ContainsFunc(s.Imports, func(i message.Import) bool { return i.Path == l.exporter })
@@ -80,5 +86,6 @@ func (t *Turns) Back(v *live.View) (back bool, stop i18n.Text) {
 			return false, ""
 		}
 	}
+
 	return true, ""
 }

@@ -68,10 +68,12 @@ func (f file) Write(p []byte) (int, error) { return f.to.Write(p) }
 func (s *Screen) Write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.suspended { // the shell would get these modes
 		s.held = append(s.held, bytes.Clone(p))
 		return len(p), nil
 	}
+
 	return s.forward(p)
 }
 
@@ -80,11 +82,13 @@ func (s *Screen) forwardHeld() error {
 	held := s.held
 	s.suspended = false
 	s.held = nil
+
 	for _, p := range held {
 		if _, err := s.forward(p); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -95,14 +99,18 @@ func (s *Screen) forward(p []byte) (int, error) {
 			return 0, err
 		}
 	}
+
 	n, err := s.out.Write(p)
+
 	if bytes.Contains(p, []byte(ansi.ResetModeBracketedPaste)) {
 		return n, s.leave(err)
 	}
+
 	if !s.lent {
 		s.torn = true
 		go s.again()
 	}
+
 	return n, err
 }
 
@@ -117,9 +125,11 @@ func (s *Screen) enter() error {
 
 func (s *Screen) leave(err error) error {
 	s.lent = true
+
 	if err != nil || !s.pen.Fullscreen() {
 		return err
 	}
+
 	s.pen.ExitAltScreen()
 	_, _ = s.pen.WriteString(ansi.SetCursorStyle(0)) // the user's default cursor; writing to a buffer cannot fail
 	return s.flush()
@@ -145,15 +155,18 @@ func (s *Screen) Leave() {
 func (s *Screen) Suspend(restore func()) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.lent {
 		return false
 	}
+
 	if s.pen.Fullscreen() && !s.suspended {
 		// It fails if the terminal was closed. The modes of the Kitty keyboard belong to the alternate screen.
 		_, _ = io.WriteString(s.out, ansi.ResetModifyOtherKeys+ansi.ResetModeBracketedPaste+ansi.ResetModeFocusEvent+
 			ansi.ResetModeMouseButtonEvent+ansi.ResetModeMouseExtSgr+ansi.ResetStyle+
 			ansi.ResetModeAltScreenSaveCursor+ansi.SetCursorStyle(0)+ansi.SetModeTextCursorEnable)
 	}
+
 	s.suspended = true
 	restore()
 	return true
@@ -169,18 +182,23 @@ func (s *Screen) Resume(in io.Reader, v tea.View) error {
 			return err
 		}
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.lent || !s.pen.Fullscreen() { // Bubble Tea sets the modes
 		return s.forwardHeld()
 	}
+
 	modes := ansi.SetModeAltScreenSaveCursor + ansi.SetModeBracketedPaste + ansi.SetModifyOtherKeys2
 	if v.MouseMode == tea.MouseModeCellMotion {
 		modes += ansi.SetModeMouseButtonEvent + ansi.SetModeMouseExtSgr
 	}
+
 	if v.ReportFocus {
 		modes += ansi.SetModeFocusEvent
 	}
+
 	s.torn = true
 	_, err := io.WriteString(s.out, modes)
 	return errors.Join(err, s.forwardHeld())
@@ -197,6 +215,7 @@ func (s *Screen) Invalidate() {
 func (s *Screen) Hear(msg tea.Msg) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	switch msg := msg.(type) {
 	case tea.ColorProfileMsg:
 		s.pen.SetColorProfile(msg.Profile)
@@ -216,29 +235,36 @@ func (s *Screen) Hear(msg tea.Msg) {
 func (s *Screen) Show(g *cell.Grid, cursor *tea.Cursor) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	w, h := g.Size()
 	if s.lent || s.suspended || !s.hued || w == 0 || h == 0 {
 		return nil
 	}
+
 	if err := s.enter(); err != nil {
 		return err
 	}
+
 	s.render(g)
 	now := point(0)
 	if cursor != nil {
 		s.pen.MoveTo(cursor.X, cursor.Y)
 		now = pointOf(cursor)
 	}
+
 	if err := s.pen.Flush(); err != nil {
 		return err
 	}
+
 	text := s.wrap(now)
 	s.ink.Reset()
 	s.torn = false
 	s.point = now
+
 	if len(text) == 0 {
 		return nil
 	}
+
 	_, err := s.out.Write(text)
 	return err
 }
@@ -253,14 +279,18 @@ func (s *Screen) render(g *cell.Grid) {
 	if resized {
 		s.last = cell.New(g.Size())
 	}
+
 	changed := s.last.CopyFrom(g)
+
 	if resized || s.torn {
 		s.pen.Resize(g.Size())
 		s.pen.Erase()
 	}
+
 	if resized || s.torn || len(changed) > few {
 		changed = nil
 	}
+
 	s.pen.SetScrollOptim(changed == nil)
 	s.pen.Render(g.Buffer(changed))
 }
@@ -270,23 +300,29 @@ func (s *Screen) wrap(now point) []byte {
 	if s.ink.Len() == 0 && now == s.point && !s.torn {
 		return nil
 	}
+
 	var b bytes.Buffer
 	if s.whole {
 		b.WriteString(ansi.SetModeSynchronizedOutput)
 	}
+
 	if s.point != 0 || s.torn {
 		b.WriteString(ansi.ResetModeTextCursorEnable)
 	}
+
 	b.Write(s.ink.Bytes())
+
 	if now != 0 {
 		if now != s.point || s.torn {
 			b.WriteString(ansi.SetCursorStyle(int(now)))
 		}
 		b.WriteString(ansi.SetModeTextCursorEnable)
 	}
+
 	if s.whole {
 		b.WriteString(ansi.ResetModeSynchronizedOutput)
 	}
+
 	return b.Bytes()
 }
 

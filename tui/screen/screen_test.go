@@ -37,9 +37,11 @@ func open(t *testing.T, w, h int) *glass {
 // draws it.
 func (g *glass) others(text string, asks bool) {
 	g.t.Helper()
+
 	if _, err := g.s.Write([]byte(text)); err != nil {
 		g.t.Fatal(err)
 	}
+
 	if asks {
 		<-g.again
 		g.show()
@@ -71,36 +73,45 @@ func (g *glass) holds(want string) {
 // For any sequence of frames and other output, the terminal shows the last frame, with the cursor in its position.
 func TestTheTerminalShowsTheFrame(t *testing.T) {
 	words := []string{"plain", "日本語", "é", "╭──╮", "   ", "a longer text that says something", "●", "x"}
+
 	others := []string{
 		"\r\x1b[J", "\x1b[2J", "words of somebody else", "\x1b[5;5H\x1b[31mred",
 		ansi.SetWindowTitle("roboconf"), "\x1b[?1002h",
 	}
+
 	chance := rand.New(rand.NewPCG(1, 0))
 	g := open(t, 40, 12)
 	g.others(ansi.SetModeBracketedPaste, false)
 	<-g.again
+
 	for range 400 {
 		if chance.IntN(10) == 0 {
 			g.Resize(20+chance.IntN(40), 5+chance.IntN(15))
 		}
+
 		w := g.Width()
 		h := g.Height()
 		if g.frame == nil || g.frame.Bounds() != (cell.Rect{W: w, H: h}) || chance.IntN(5) == 0 {
 			g.frame = cell.New(w, h)
 		}
+
 		for range chance.IntN(8) {
 			g.frame.Put(chance.IntN(w), chance.IntN(h), words[chance.IntN(len(words))], cell.Style{
 				Fg: ansi.BasicColor(chance.IntN(8)),
 			})
 		}
+
 		g.cursor = nil
 		if chance.IntN(2) == 0 {
 			g.cursor = tea.NewCursor(chance.IntN(w), chance.IntN(h))
 		}
+
 		g.show()
+
 		if chance.IntN(4) == 0 {
 			g.others(others[chance.IntN(len(others))], true)
 		}
+
 		g.holds(g.frame.Plain())
 		if at := g.CursorPosition(); g.cursor != nil && (at.X != g.cursor.X || at.Y != g.cursor.Y) {
 			t.Fatalf("the cursor is at %v, want %v", at, g.cursor.Position)
@@ -173,6 +184,7 @@ func TestModesWaitForTheEndOfASuspension(t *testing.T) {
 		if _, err := s.Write([]byte(ansi.SetModeMouseButtonEvent)); err != nil || out.Len() > 0 {
 			t.Errorf("the shell gets %q, %v", out.String(), err)
 		}
+
 		if err := end(s); err != nil || out.String() != ansi.SetModeMouseButtonEvent {
 			t.Errorf("%s writes %q, %v", name, out.String(), err)
 		}
@@ -184,15 +196,18 @@ func TestTheSameFrameWritesNothing(t *testing.T) {
 	var out strings.Builder
 	s := Over(&out, nil, func() {})
 	s.Hear(tea.ColorProfileMsg{Profile: colorprofile.ANSI})
+
 	g := cell.New(20, 4)
 	g.Put(0, 0, "a frame", cell.Style{})
 	for n := range 3 {
 		if err := s.Show(g, tea.NewCursor(1, 1)); err != nil {
 			t.Fatal(err)
 		}
+
 		if n > 0 && out.Len() > 0 {
 			t.Errorf("%q is written again", out.String())
 		}
+
 		out.Reset()
 	}
 }
@@ -203,10 +218,12 @@ func TestTypingAndScrolling(t *testing.T) {
 	chance := rand.New(rand.NewPCG(2, 0))
 	g := open(t, w, h)
 	g.frame = cell.New(w, h)
+
 	text := make([]string, 60)
 	for i := range text {
 		text[i] = strings.Repeat(string(rune('A'+i%26)), 5+i%20)
 	}
+
 	top := 20
 	for range 300 {
 		if chance.IntN(2) == 0 {
@@ -214,13 +231,16 @@ func TestTypingAndScrolling(t *testing.T) {
 		} else {
 			text[top+chance.IntN(h)] = strings.Repeat(string(rune('a'+chance.IntN(26))), chance.IntN(w))
 		}
+
 		shown := slices.Clone(text[top : top+h])
 		shown[0] = "title"
+
 		shown[h/2] = "border"
 		g.frame.Clear()
 		for y, line := range shown {
 			g.frame.Put(0, y, line, cell.Style{})
 		}
+
 		g.show()
 		g.holds(strings.Join(shown, "\n"))
 	}

@@ -22,10 +22,12 @@ func (s *Session) Again(fresh func() World, entry int) func() World {
 	last := s.world.Trace().Len() - 1
 	return func() World {
 		w := fresh()
+
 		if entry >= 0 {
 			w.Replay(deeds, entry)
 			return w
 		}
+
 		w.Replay(deeds, last)
 		w.Run(now)
 		return w

@@ -38,8 +38,12 @@ func (s *Session) plan(want plan.Want) plan.Plan {
 
 func (s *Session) have() plan.Have {
 	return plan.Have{
-		Descriptor: s.descriptor, Graph: s.world.Graph(), Instances: s.world.Instances(), Statuses: s.world.Statuses(),
-		Scripts: s.world.Automation().Scripts, Files: s.files,
+		Descriptor: s.descriptor,
+		Graph:      s.world.Graph(),
+		Instances:  s.world.Instances(),
+		Statuses:   s.world.Statuses(),
+		Scripts:    s.world.Automation().Scripts,
+		Files:      s.files,
 	}
 }
 
@@ -58,9 +62,11 @@ func (s *Session) Compare(want *model.Application) {
 		now.have = &list[0]
 		now.len = len(list)
 	}
+
 	if now == s.compared {
 		return
 	}
+
 	s.compared = now
 	behind := (now.idle || s.doing.want != want) && plan.Differs(plan.Want{App: want}, s.have())
 	if behind != s.behind {
@@ -77,16 +83,19 @@ func merged(list, other []*model.Instance) []*model.Instance {
 	for i, one := range list {
 		at[one.Name] = i
 	}
+
 	for _, one := range other {
 		i, both := at[one.Name]
 		if !both {
 			all = append(all, one)
 			continue
 		}
+
 		same := *all[i]
 		same.Children = merged(same.Children, one.Children)
 		all[i] = &same
 	}
+
 	return all
 }
 
@@ -97,6 +106,7 @@ func (s *Session) Apply(want *model.Application, p plan.Plan) {
 	if r := s.world.Rollout(); r.State != manager.RolloutDone && r.NoReturn == "" {
 		previous = cmp.Or(s.previous[r.ID], previous)
 	}
+
 	s.world.Do(p.Rollout())
 	s.previous[s.world.Rollout().ID] = previous
 	s.descriptor.Description = want.Descriptor.Description
@@ -113,12 +123,15 @@ func (s *Session) returnIfAborted() {
 	if !r.Back || r.ID == s.returned || previous == nil || previous == s.app {
 		return
 	}
+
 	s.returned = r.ID
+
 	p := s.plan(plan.Want{App: previous, Back: true, Restart: true})
 	if p.Conflict != nil {
 		s.doing = doing{want: s.app, err: i18n.Errorf("no way back: %s", p.Conflict.Headline())}
 		return
 	}
+
 	text := cmp.Or(s.compared.want, s.app)
 	s.Apply(previous, p)
 	s.Compare(text)
@@ -146,9 +159,12 @@ func (s *Session) Applied() (steps int, over bool, err error) {
 	if s.doing.want == nil || s.doing.told || (!s.over() && !s.world.Rollout().Settling()) {
 		return 0, false, nil
 	}
+
 	s.doing.told = true
+
 	if r := s.world.Rollout(); r.State != manager.RolloutDone && !r.Settling() {
 		err = i18n.Errorf(r.Headline())
 	}
+
 	return s.doing.steps, true, cmp.Or(s.doing.err, err)
 }

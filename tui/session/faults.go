@@ -18,5 +18,6 @@ func (s *Session) faults() (list []live.Fault) {
 		}
 		list = append(list, live.Fault{Text: f.Fault(), Ends: end.Fault()})
 	}
+
 	return list
 }

@@ -46,12 +46,19 @@ func (s *Session) ProposeAtOnce(want *model.Application) func(context.Context) (
 func (s *Session) propose(want plan.Want) func(context.Context) (live.Plan, error) {
 	d := s.plan(want)
 	p := live.Plan{
-		Steps: d.Lines(), Doable: shownSteps(d), Undeploys: d.Destroys() > 0, Own: proposal{want.App, d},
-		Ordered: len(d.Phases) > 0, Conflict: d.Conflict != nil, AtOnce: want.AtOnce,
+		Steps:     d.Lines(),
+		Doable:    shownSteps(d),
+		Undeploys: d.Destroys() > 0,
+		Own:       proposal{want.App, d},
+		Ordered:   len(d.Phases) > 0,
+		Conflict:  d.Conflict != nil,
+		AtOnce:    want.AtOnce,
 	}
+
 	if p.Ordered {
 		p.Steps = append(p.Steps, d.Notes()...)
 	}
+
 	return func(context.Context) (live.Plan, error) { return p, nil }
 }
 
@@ -67,19 +74,27 @@ func (s *Session) Rehearse(fresh func() World, p *live.Plan) live.Work {
 	if !p.Ordered && !p.Conflict {
 		return nil
 	}
+
 	own, again := p.Own.(proposal), s.Again(fresh, -1)
 	scene := rehearsal.Scene{
-		Fresh: func() rehearsal.World { return again().(rehearsal.World) }, Plan: own.plan, Old: s.app, New: own.want,
+		Fresh: func() rehearsal.World { return again().(rehearsal.World) },
+		Plan:  own.plan,
+		Old:   s.app,
+		New:   own.want,
 	}
+
 	return func(ctx context.Context, _ func(i18n.Text)) error {
 		limited, cancel := context.WithTimeout(ctx, faultTime)
 		defer cancel()
+
 		scene.Enough = func() bool { return limited.Err() != nil }
+
 		if c := rehearsal.Refusal(scene); c != nil {
 			*p = live.Plan{Steps: present.Conflict(*c), Conflict: true, AtOnce: p.AtOnce}
 		} else {
 			p.SetRehearsal(rehearsal.Rehearse(scene))
 		}
+
 		return ctx.Err()
 	}
 }
@@ -109,5 +124,6 @@ func (s *Session) pace() i18n.Text {
 	case s.speed == 0:
 		return i18n.Raw("xmax")
 	}
+
 	return i18n.Raw("x" + s.speed.String()[:len(s.speed.String())-1])
 }

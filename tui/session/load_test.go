@@ -17,5 +17,6 @@ func TestSteadyLoadComesToRest(t *testing.T) {
 	if err := s.Load(scenario.Load{Of: "/front/haproxy", Name: "sessions", Value: 100}); err != nil {
 		t.Fatal(err)
 	}
+
 	rest(t, s)
 }

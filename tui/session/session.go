@@ -97,17 +97,21 @@ func Refusal(problems []diag.Problem) error {
 		if !check.Blocks(p) {
 			continue
 		}
+
 		if severe == 0 {
 			first = p
 		}
+
 		severe++
 	}
+
 	switch severe {
 	case 0:
 		return nil
 	case 1:
 		return i18n.Errorf("fix this first: %s", brief(first))
 	}
+
 	return i18n.Errorf("fix %d problems first: %s", severe, brief(first))
 }
 
@@ -121,8 +125,13 @@ func brief(p diag.Problem) i18n.Text {
 // New returns a session for a world in which the application exists and nothing is deployed.
 func New(world World, app *model.Application, speed Speed) *Session {
 	return &Session{
-		world: world, app: app, files: app.Instances, speed: speed, descriptor: app.Descriptor,
-		reasons: map[string]i18n.Text{}, previous: map[int]*model.Application{},
+		world:      world,
+		app:        app,
+		files:      app.Instances,
+		speed:      speed,
+		descriptor: app.Descriptor,
+		reasons:    map[string]i18n.Text{},
+		previous:   map[int]*model.Application{},
 	}
 }
 
@@ -138,6 +147,7 @@ func (s *Session) Break(f fault.Fault) error {
 	if err := s.world.Break(f); err != nil {
 		return err
 	}
+
 	s.vigil = s.world.Now() + Vigil
 	s.touch()
 	return nil
@@ -167,13 +177,16 @@ func (s *Session) Advance(real time.Duration) {
 	if !s.Awake() {
 		return
 	}
+
 	s.view = nil
 	defer s.returnIfAborted()
+
 	if s.speed == 0 {
 		s.target = s.world.Now() + Leap
 	} else {
 		s.target = max(s.target, s.world.Now()) + time.Duration(float64(real)*float64(s.speed))
 	}
+
 	s.world.Run(s.target)
 	s.rest = s.world.Now() >= s.vigil && s.world.AtRest() && !s.watches()
 }
@@ -219,6 +232,7 @@ func (s *Session) Next(n int) Speed {
 func (s *Session) View() *live.View {
 	if s.view == nil {
 		s.learn()
+
 		s.view = &live.View{
 			Place:      "SIM",
 			Now:        s.world.Now(),
@@ -238,6 +252,7 @@ func (s *Session) View() *live.View {
 			Instances:  s.world.Instances(),
 		}
 	}
+
 	return s.view
 }
 
@@ -250,10 +265,12 @@ func (s *Session) learn() {
 		if e.Path == "" || e.Kind != "state" {
 			continue
 		}
+
 		if !fresh {
 			s.reasons = maps.Clone(s.reasons)
 			fresh = true
 		}
+
 		s.reasons[e.Path] = e.Words
 	}
 }

@@ -90,6 +90,7 @@ func TestSpeeds(t *testing.T) {
 			t.Errorf("%d places from 5x: %s, want %s", tt.by, got, tt.name)
 		}
 	}
+
 	s.SetSpeed(7) // not one of the offered speeds
 	if got := s.Next(1); got != Speeds[0] {
 		t.Errorf("after an unknown speed comes %s", got)
@@ -102,15 +103,18 @@ func TestPace(t *testing.T) {
 	for range 10 {
 		s.Advance(33 * time.Millisecond)
 	}
+
 	if want := 10 * 5 * 33 * time.Millisecond; w.now != want {
 		t.Errorf("it is %v, want %v", w.now, want)
 	}
+
 	s.SetSpeed(1)
 	before := w.now
 	s.Advance(time.Second)
 	if w.now != before+time.Second {
 		t.Errorf("at 1x a second takes %v", w.now-before)
 	}
+
 	s.SetSpeed(0)
 	before = w.now
 	s.Advance(time.Millisecond)
@@ -126,16 +130,19 @@ func TestPauseHoldsTime(t *testing.T) {
 	if !s.Paused() || s.Awake() || s.View().Pace.String() != "paused" {
 		t.Error("a paused run is awake")
 	}
+
 	s.Advance(time.Hour)
 	if w.now != 5*time.Second {
 		t.Errorf("time went on to %v", w.now)
 	}
+
 	first := s.Step()
 	second := s.Step()
 	third := s.Step()
 	if !first || !second || third {
 		t.Error("a step says whether an event was left")
 	}
+
 	s.Pause(false)
 	s.Advance(time.Second)
 	if w.now != 10*time.Second {
@@ -152,11 +159,13 @@ func TestRest(t *testing.T) {
 	if s.Awake() || s.View().Pace.String() != "at rest" {
 		t.Fatal("a quiet world does not come to rest")
 	}
+
 	n := len(w.runs)
 	s.Advance(time.Hour)
 	if len(w.runs) != n {
 		t.Error("time passed at rest")
 	}
+
 	op := manager.DeployAndStart{Path: "/a"}
 	s.Do(op)
 	if !s.Awake() || !reflect.DeepEqual(w.did, []manager.Op{op}) {
@@ -172,15 +181,18 @@ func TestVigil(t *testing.T) {
 		if err := s.Break(fault.Kill{}); err != nil {
 			t.Fatal(err)
 		}
+
 		s.Advance(time.Second)
 		if !s.Awake() {
 			t.Errorf("%s: at rest %v after a fault", speed, w.now)
 		}
+
 		w.now = Vigil
 		s.Advance(time.Second)
 		if s.Awake() {
 			t.Errorf("%s: awake %v after a fault", speed, w.now)
 		}
+
 		w.refuses = errors.New("no such machine")
 		if err := s.Break(fault.Kill{}); !errors.Is(err, w.refuses) || s.Awake() {
 			t.Errorf("%s: a fault that did not happen: %v, awake %v", speed, err, s.Awake())
@@ -192,29 +204,36 @@ func TestVigil(t *testing.T) {
 func TestViewsAreValues(t *testing.T) {
 	s, w := begin(5)
 	w.trace.Add(trace.Entry{Kind: trace.State, Path: "/a", To: "DEPLOYING", Text: "on request"})
+
 	first := s.View()
 	if s.View() != first {
 		t.Error("nothing moved, yet the view is another one")
 	}
+
 	s.Advance(time.Second)
 	w.trace.Add(trace.Entry{Kind: trace.State, Path: "/a", To: "DEPLOYED_STARTED", Text: "start succeeded"})
 	w.trace.Add(trace.Entry{Kind: trace.Recipe, Path: "/a", Text: "no reason of a state"})
 	w.trace.Add(trace.Entry{Kind: trace.Operation, Text: "deploy all"})
 	w.statuses = []manager.Status{{Path: "/a", State: lifecycle.DeployedStarted}}
+
 	second := s.View()
 	if first == second || first.Reasons["/a"].String() != "on request" ||
 		second.Reasons["/a"].String() != "start succeeded" {
 		t.Errorf("reasons: %v, then %v", first.Reasons, second.Reasons)
 	}
+
 	if first.Len != 1 || second.Len != 4 || second.Now != 5*time.Second || first.Now != 0 {
 		t.Errorf("entries %d, %d; times %v, %v", first.Len, second.Len, first.Now, second.Now)
 	}
+
 	if st, ok := second.Status("/a"); !ok || st.State != lifecycle.DeployedStarted {
 		t.Errorf("status: %v, %v", st, ok)
 	}
+
 	if _, ok := second.Status("/b"); ok {
 		t.Error("found an instance that is not there")
 	}
+
 	if _, ok := (*live.View)(nil).Status("/a"); ok {
 		t.Error("found an instance in no run at all")
 	}
@@ -226,12 +245,15 @@ func TestRefusal(t *testing.T) {
 		p.Range.Start.Line = line
 		return p
 	}
+
 	severe := at(diag.PInvalidProperty, "main.graph", 3)
 	worse := at(diag.POCBracketMissing, "main.graph", 9)
+
 	mild := diag.Problem{Code: diag.PEmptyFile}
 	if severe.Level() != diag.Severe || mild.Level() == diag.Severe {
 		t.Fatal("the levels of the codes are not those that the test needs")
 	}
+
 	for _, tt := range []struct {
 		name  string
 		found []diag.Problem
@@ -252,6 +274,7 @@ func TestRefusal(t *testing.T) {
 			t.Errorf("%s: %v", tt.name, err)
 			continue
 		}
+
 		for _, w := range tt.want {
 			if !strings.Contains(err.Error(), w) {
 				t.Errorf("%s: %q does not say %q", tt.name, err, w)
@@ -265,11 +288,13 @@ const lamp = "../../samples/lamp"
 // application loads the sample with replaced texts, given as pairs of old and new.
 func application(t *testing.T, file string, replace ...string) *model.Application {
 	t.Helper()
+
 	folder := fstest.MapFS{}
 	err := fs.WalkDir(os.DirFS(lamp), ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
+
 		data, err := os.ReadFile(filepath.Join(lamp, filepath.FromSlash(path)))
 		folder[path] = &fstest.MapFile{Data: data, Mode: 0o644}
 		return err
@@ -277,6 +302,7 @@ func application(t *testing.T, file string, replace ...string) *model.Applicatio
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if file == everywhere {
 		for _, f := range folder {
 			f.Data = []byte(strings.NewReplacer(replace...).Replace(string(f.Data)))
@@ -289,10 +315,12 @@ func application(t *testing.T, file string, replace ...string) *model.Applicatio
 		}
 		folder[file].Data = []byte(text)
 	}
+
 	r := load.Dir(folder, load.Options{}, nil)
 	if err := Refusal(r.Problems); err != nil {
 		t.Fatal(err)
 	}
+
 	return r.App
 }
 
@@ -306,9 +334,11 @@ func words(p plan.Plan) string {
 		}
 		all = append(all, text)
 	}
+
 	for _, r := range p.Refused {
 		all = append(all, "cannot "+r.Text.String()+" "+r.Path)
 	}
+
 	return strings.Join(all, "; ")
 }
 
@@ -394,11 +424,13 @@ func TestDifferenceIsShownBeforeItHappens(t *testing.T) {
 				s.Do(manager.DeployAndStart{})
 				rest(t, s)
 			}
+
 			now := application(t, tt.file, tt.replace...)
 			changes := s.Difference(now)
 			if got := words(changes); got != want {
 				t.Errorf("%s, live %v: %q, want %q", tt.name, live, got, want)
 			}
+
 			s.Compare(now)
 			if s.View().Behind != (want != "") {
 				t.Errorf("%s, live %v: behind %v", tt.name, live, s.View().Behind)
@@ -437,6 +469,7 @@ func TestApplyBringsTheRunToTheText(t *testing.T) {
 			s := New(simulator.New(app, simulator.Options{Seed: 1}), app, speed)
 			s.Do(manager.DeployAndStart{})
 			rest(t, s)
+
 			now := application(t, tt.file, tt.replace...)
 			for range 2 { // the second plan has no steps
 				p := s.Difference(now)
@@ -444,24 +477,30 @@ func TestApplyBringsTheRunToTheText(t *testing.T) {
 				if s.View().Behind {
 					t.Errorf("%s: behind although the plan is being done", tt.name)
 				}
+
 				rest(t, s)
 				if n, over, err := s.Applied(); !over || err != nil || n != len(p.Steps) {
 					t.Fatalf("%s at %s: %d steps of\n%s\nover %v: %v", tt.name, speed, n, p, over, err)
 				}
 			}
+
 			if d := s.Difference(now); !d.Empty() || s.View().Behind {
 				t.Errorf("%s: %q is left, behind %v", tt.name, words(d), s.View().Behind)
 			}
+
 			got := states(s.View())
 			for path := range model.Walk(now.Instances) {
 				if _, there := got[path]; !there { // a replica that stays keeps its name in the run
 					path = strings.Replace(path, "/app", "/app1", 1)
 				}
+
 				if got[path] != lifecycle.DeployedStarted {
 					t.Errorf("%s at %s: %s is %v", tt.name, speed, path, got[path])
 				}
+
 				delete(got, path)
 			}
+
 			if len(got) > 0 {
 				t.Errorf("%s at %s: still there: %v", tt.name, speed, got)
 			}
@@ -480,13 +519,16 @@ func TestARefusedStepIsTold(t *testing.T) {
 	if _, over, err := s.Applied(); !over || err != nil {
 		t.Fatalf("over %v: %v", over, err)
 	}
+
 	s.Apply(app, stale) // the machines were already added
 	if _, over, err := s.Applied(); !over || err == nil || !strings.Contains(err.Error(), "/app2") {
 		t.Errorf("over %v: %v", over, err)
 	}
+
 	if _, over, _ := s.Applied(); over {
 		t.Error("it is told twice")
 	}
+
 	s.Compare(without)
 	if !s.View().Behind {
 		t.Error("the run counts as it is in the text")
@@ -500,6 +542,7 @@ func TestWhatCannotBeChangedIsNotDoable(t *testing.T) {
 	s := New(simulator.New(app, simulator.Options{Seed: 1}), app, 0)
 	s.Do(manager.DeployAndStart{})
 	rest(t, s)
+
 	p, err := s.Propose(now)(t.Context())
 	if err != nil || p.Doable != 0 || len(p.Steps) != 1 || !strings.Contains(p.Steps[0].String(), "undeploy it first") {
 		t.Errorf("%+v, %v", p, err)
@@ -513,15 +556,18 @@ func TestRemovedTwice(t *testing.T) {
 	s := New(simulator.New(with, simulator.Options{Seed: 1}), with, 0)
 	s.Do(manager.DeployAndStart{})
 	rest(t, s)
+
 	for round := range 3 {
 		s.Apply(without, s.Difference(without))
 		if _, there := s.View().Status("/app2"); !there {
 			t.Fatalf("round %d: /app2 is gone at once", round)
 		}
+
 		rest(t, s)
 		if _, there := s.View().Status("/app2"); there {
 			t.Fatalf("round %d: /app2 is still there", round)
 		}
+
 		s.Apply(with, s.Difference(with))
 		rest(t, s)
 		if st, _ := s.View().Status("/app2/tomcat"); st.State != lifecycle.DeployedStarted {
@@ -542,9 +588,11 @@ func TestPaceDoesNotChangeTheRun(t *testing.T) {
 			}
 			s.Advance(beat)
 		}
+
 		t.Fatal("no rest")
 		return ""
 	}
+
 	want := hash(0, time.Millisecond)
 	for _, speed := range []Speed{1, 5, 60} {
 		if got := hash(speed, 33*time.Millisecond); got != want {
@@ -578,13 +626,16 @@ func TestAddedByCommandsStays(t *testing.T) {
 	if _, there := s.View().Status("/extra"); !there {
 		t.Fatal("nothing was added")
 	}
+
 	if p := s.Difference(with); !p.Empty() {
 		t.Errorf("it is a difference: %+v", p.Steps)
 	}
+
 	s.Apply(without, s.Difference(without))
 	if s.Difference(without).Empty() {
 		t.Error("/app2 is still there, but it is no difference any more")
 	}
+
 	rest(t, s)
 	if _, there := s.View().Status("/app2"); there {
 		t.Error("/app2 was not removed")
@@ -597,6 +648,7 @@ func TestApplyHoldsRules(t *testing.T) {
 	without := application(t, instances, "count: 2;", "")
 	with.Scripts = load.Dir(samplestest.TwoRuleLamp(t), load.Options{}, nil).App.Scripts
 	without.Scripts = with.Scripts
+
 	s := New(simulator.New(with, simulator.Options{Seed: 1}), with, 0)
 	s.Do(manager.DeployAndStart{})
 	s.Do(manager.SetRule{Do: manager.Accept})
@@ -605,6 +657,7 @@ func TestApplyHoldsRules(t *testing.T) {
 	if r := s.View().Automation.Rules[0]; r.Hold != "a plan is being applied" {
 		t.Errorf("during the plan: %+v", r)
 	}
+
 	rest(t, s)
 	if r := s.View().Automation.Rules[0]; r.Hold != "" {
 		t.Errorf("after the plan: %+v", r)

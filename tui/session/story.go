@@ -18,11 +18,14 @@ func (s *Session) Story() []scenario.Step {
 			manager.PauseRollout, manager.ContinueRollout, manager.PromoteRollout, manager.AbortRollout:
 			continue
 		}
+
 		if d.At > at {
 			steps = append(steps, scenario.Run{For: d.At - at})
 			at = d.At
 		}
+
 		steps = append(steps, d.Step())
 	}
+
 	return append(steps, scenario.Settle{})
 }

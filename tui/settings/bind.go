@@ -61,10 +61,12 @@ func Bind(actions []Action, requests []KeyBinding) (Keys, []Problem) {
 			problems = append(problems, Problem{w.Line, text})
 			continue
 		}
+
 		if of := k.of(w); of != nil {
 			of[w.ID] = w.Key
 		}
 	}
+
 	for k.Any() {
 		w, text := k.clash(actions, requests)
 		if text == "" {
@@ -73,6 +75,7 @@ func Bind(actions []Action, requests []KeyBinding) (Keys, []Problem) {
 		delete(k.of(w), w.ID)
 		problems = append(problems, Problem{w.Line, text})
 	}
+
 	slices.SortStableFunc(problems, func(a, b Problem) int { return a.Line - b.Line })
 	return k, problems
 }
@@ -95,6 +98,7 @@ func refused(actions []Action, w KeyBinding) i18n.Text {
 		}
 		return withSuggestion(i18n.Textf("unknown action %q", w.ID), w.ID, ids)
 	}
+
 	switch a := actions[i]; {
 	case w.Key == "":
 		return ""
@@ -105,6 +109,7 @@ func refused(actions []Action, w KeyBinding) i18n.Text {
 	case !w.Leader && a.Typing && len([]rune(w.Key)) == 1:
 		return i18n.Textf("%s cannot be the key of %s: it types text", w.Key, w.ID)
 	}
+
 	return ""
 }
 
@@ -116,6 +121,7 @@ func (k Keys) clash(actions []Action, requests []KeyBinding) (KeyBinding, i18n.T
 				if !k.meet(a, b, leader) {
 					continue
 				}
+
 				if w, ok := k.later(requests, leader, a.ID, b.ID); ok {
 					other := a.ID
 					if other == w.ID {
@@ -127,6 +133,7 @@ func (k Keys) clash(actions []Action, requests []KeyBinding) (KeyBinding, i18n.T
 			}
 		}
 	}
+
 	return KeyBinding{}, ""
 }
 
@@ -156,12 +163,14 @@ func (k Keys) Renamed(text string, actions []Action, name func(string) string) s
 	if len(k.direct) == 0 {
 		return text
 	}
+
 	other := map[string]string{}
 	for _, a := range actions {
 		if own, moved := k.direct[a.ID]; moved && a.Place == "" && a.Key != "" && own != "" {
 			other[name(a.Key)] = name(own)
 		}
 	}
+
 	words := strings.Split(text, " ")
 	for i, w := range words {
 		bare := strings.TrimRight(w, ",;:.")
@@ -169,5 +178,6 @@ func (k Keys) Renamed(text string, actions []Action, name func(string) string) s
 			words[i] = now + w[len(bare):]
 		}
 	}
+
 	return strings.Join(words, " ")
 }

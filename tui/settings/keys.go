@@ -14,9 +14,11 @@ func ReadKey(written string) string {
 	if rest, ok := strings.CutPrefix(key, "^"); ok && rest != "" {
 		key = "ctrl+" + rest
 	}
+
 	if len([]rune(key)) == 1 {
 		return key // "S" and "s" are different keys
 	}
+
 	key = strings.ToLower(key)
 	for long, short := range map[string]string{
 		"escape":   "esc",
@@ -29,12 +31,15 @@ func ReadKey(written string) string {
 			key = rest + short
 		}
 	}
+
 	if key == "none" {
 		return ""
 	}
+
 	if rest, ok := strings.CutPrefix(key, "shift+"); ok && len([]rune(rest)) == 1 {
 		return strings.ToUpper(rest)
 	}
+
 	return key
 }
 
@@ -59,6 +64,7 @@ func Unsent(key string) i18n.Text {
 	case len([]rune(key)) == 1 || slices.Contains(plain, key) || key == "shift+tab":
 		return ""
 	}
+
 	rest, ctrl := strings.CutPrefix(key, "ctrl+")
 	rest, shift := strings.CutPrefix(rest, "shift+")
 	switch {
@@ -69,6 +75,7 @@ func Unsent(key string) i18n.Text {
 	case ctrl:
 		return unsentControl(rest)
 	}
+
 	return "no terminal sends it"
 }
 
@@ -97,8 +104,10 @@ func unsentControl(rest string) i18n.Text {
 	case "space", "/", "\\", "]", "_", "^", "@":
 		return ""
 	}
+
 	if len(rest) == 1 && rest[0] >= 'a' && rest[0] <= 'z' {
 		return ""
 	}
+
 	return "terminals do not send it with Ctrl"
 }

@@ -140,9 +140,11 @@ func (s Settings) Value(name string) string {
 	if v := s.Values[name]; v != "" {
 		return v
 	}
+
 	if known, ok := find(name); ok {
 		return known.Usual()
 	}
+
 	return ""
 }
 
@@ -172,25 +174,31 @@ func Read(text string) (Settings, []Problem) {
 	s := Settings{Values: map[string]string{}}
 	var problems []Problem
 	first := map[string]int{}
+
 	if IsNewer(text) {
 		problems = append(problems, Problem{
 			1, "the file is of a newer version of roboconf: settings that are unknown here are ignored, and nothing is saved in it",
 		})
 	}
+
 	for i, line := range strings.Split(text, "\n") {
 		name, value, said := split(line)
 		if !said {
 			continue
 		}
+
 		problem := s.take(i+1, name, value)
 		if at := first[name]; at > 0 && problem == "" {
 			problem = i18n.Textf("%s is already set in line %d; the last line is used", name, at)
 		}
+
 		if problem != "" {
 			problems = append(problems, Problem{i + 1, problem})
 		}
+
 		first[name] = i + 1
 	}
+
 	return s, problems
 }
 
@@ -200,6 +208,7 @@ func split(line string) (name, value string, said bool) {
 	if line == "" || line[0] == '#' {
 		return "", "", false
 	}
+
 	name, value, _ = strings.Cut(line, "=")
 	return strings.TrimSpace(name), strings.TrimSpace(value), true
 }
@@ -214,17 +223,21 @@ func (s *Settings) take(line int, name, value string) i18n.Text {
 		s.Keys = append(s.Keys, request)
 		return ""
 	}
+
 	known, ok := find(name)
 	if !ok {
 		return withSuggestion(i18n.Textf("unknown setting %q", name), name, names())
 	}
+
 	word := strings.ToLower(value)
 	if on, err := scalar.Bool(value); err == nil && slices.Contains(known.words(), "off") {
 		word = map[bool]string{true: "on", false: "off"}[on]
 	}
+
 	if !slices.Contains(known.words(), word) {
 		return i18n.Textf("%s cannot be %q: use one of %s", name, value, strings.Join(known.words(), ", "))
 	}
+
 	s.Values[name] = word
 	return ""
 }
@@ -242,9 +255,11 @@ func withSuggestion(problem i18n.Text, name string, known []string) i18n.Text {
 	if found := near.Names(name, known); len(found) > 0 {
 		return i18n.Textf("%s; did you mean %s?", problem, strings.Join(found, ", "))
 	}
+
 	if len(known) > 12 {
 		return problem
 	}
+
 	return i18n.Textf("%s: use one of %s", problem, strings.Join(known, ", "))
 }
 
@@ -255,12 +270,14 @@ func Set(text, name, value string) string {
 	if text != "" {
 		lines = strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	}
+
 	last := -1
 	for i, line := range lines {
 		if n, _, said := split(line); said && n == name {
 			last = i
 		}
 	}
+
 	switch {
 	case last >= 0 && value == "":
 		lines = slices.Delete(lines, last, last+1)
@@ -271,8 +288,10 @@ func Set(text, name, value string) string {
 	case value != "":
 		lines = append(lines, name+" = "+value)
 	}
+
 	if len(lines) == 0 {
 		return ""
 	}
+
 	return strings.Join(lines, "\n") + "\n"
 }

@@ -14,16 +14,19 @@ func TestRead(t *testing.T) {
 		s.Value("motion") != "all" || s.Value("nothing") != "" {
 		t.Errorf("read %v", s.Values)
 	}
+
 	if len(s.Keys) != 2 || s.Keys[0] != (KeyBinding{Line: 8, ID: "run.start", Key: "f3"}) ||
 		s.Keys[1] != (KeyBinding{Line: 9, ID: "run.why", Key: "y", Leader: true}) {
 		t.Errorf("keys: %+v", s.Keys)
 	}
+
 	want := []string{
 		`settings:5: unknown setting "them"; did you mean theme?`,
 		`settings:6: motion cannot be "fast": use one of all, less`,
 		"settings:8: key.run.start is already set in line 7; the last line is used",
 		"settings:10: theme is already set in line 3; the last line is used",
 	}
+
 	if got := told(problems); got != strings.Join(want, "\n") {
 		t.Errorf("told:\n%s", got)
 	}
@@ -76,6 +79,7 @@ func TestKeys(t *testing.T) {
 			t.Errorf("%q is %q, want %q", written, got, want)
 		}
 	}
+
 	for key, sent := range map[string]bool{
 		"f5":           true,
 		"shift+f12":    true,
@@ -149,6 +153,7 @@ func TestBind(t *testing.T) {
 		if got := told(problems); !strings.HasPrefix(got, tt.problems) || (tt.problems == "" && got != "") {
 			t.Errorf("%s: told %q", tt.file, got)
 		}
+
 		for _, pair := range strings.Fields(tt.keys) {
 			id, want, _ := strings.Cut(pair, "=")
 			for _, a := range bench {
@@ -175,17 +180,20 @@ func TestBindKeepsKeysApart(t *testing.T) {
 				Key:    keys[chance.IntN(len(keys))],
 				Leader: chance.IntN(3) == 0,
 			}
+
 			// as in the result of Read, where only the last line of each setting counts
 			if name := fmt.Sprint(w.ID, w.Leader); !seen[name] {
 				seen[name] = true
 				requests = append(requests, w)
 			}
 		}
+
 		k, problems := Bind(bench, requests)
 		if accepted := len(k.direct) + len(k.leader); accepted+len(problems) != len(requests) {
 			t.Fatalf("seed %d: %d wishes, %d count, %d are told: %v",
 				seed, len(requests), accepted, len(problems), problems)
 		}
+
 		for i, a := range bench {
 			for _, b := range bench[:i] {
 				for _, leader := range []bool{false, true} {

@@ -20,12 +20,14 @@ func Choose(env func(string) string, dark bool) *Theme {
 	case !dark:
 		t = Light()
 	}
+
 	if onlyASCII(env) {
 		if t.name == "plain" {
 			return ASCII()
 		}
 		t = t.WithGlyphs(Basic())
 	}
+
 	return t.WithCurly(curls(env))
 }
 
@@ -33,15 +35,18 @@ func onlyASCII(env func(string) string) bool {
 	if term := env("TERM"); term == "dumb" || term == "linux" || strings.HasPrefix(term, "vt") {
 		return true
 	}
+
 	if env("RUNEWIDTH_EASTASIAN") == "1" {
 		return true
 	}
+
 	for _, name := range []string{"LC_ALL", "LC_CTYPE", "LANG"} {
 		if v := strings.ToLower(env(name)); v != "" {
 			return !strings.Contains(v, "utf-8") && !strings.Contains(v, "utf8") &&
 				(v == "c" || v == "posix" || strings.Contains(v, "8859"))
 		}
 	}
+
 	return false
 }
 
@@ -50,15 +55,18 @@ func curls(env func(string) string) bool {
 	if env("TERM_PROGRAM") == "Apple_Terminal" {
 		return false
 	}
+
 	for _, known := range []string{"xterm-kitty", "alacritty", "foot", "wezterm", "xterm-ghostty", "contour", "tmux"} {
 		if strings.HasPrefix(env("TERM"), known) {
 			return true
 		}
 	}
+
 	switch env("TERM_PROGRAM") {
 	case "WezTerm", "ghostty", "iTerm.app", "vscode", "kitty", "tmux":
 		return true
 	}
+
 	vte, err := strconv.Atoi(env("VTE_VERSION"))
 	return err == nil && vte >= 5200
 }

@@ -18,6 +18,7 @@ func (t *Theme) In(p colorprofile.Profile) *Theme {
 	if t.Style(Severe).Fg == nil || p == colorprofile.Unknown || p == colorprofile.TrueColor {
 		return t
 	}
+
 	c := *t
 	switch p {
 	case colorprofile.ANSI256:
@@ -31,6 +32,7 @@ func (t *Theme) In(p colorprofile.Profile) *Theme {
 	default:
 		c.styles = Plain().styles
 	}
+
 	return &c
 }
 
@@ -46,6 +48,7 @@ func in256(c color.Color, lighter bool) color.Color {
 	if c == nil {
 		return nil
 	}
+
 	want := shadeOf(c)
 	best := 0
 	minimum := math.Inf(1)
@@ -53,6 +56,7 @@ func in256(c color.Color, lighter bool) color.Color {
 		if (s.light < want.light && lighter) || (s.light > want.light && !lighter) {
 			continue
 		}
+
 		r := s.r - want.r
 		g := s.g - want.g
 		b := s.b - want.b
@@ -61,6 +65,7 @@ func in256(c color.Color, lighter bool) color.Color {
 			minimum = far
 		}
 	}
+
 	return ansi.IndexedColor(firstShade + best)
 }
 
@@ -80,12 +85,14 @@ var shades = sync.OnceValue(func() (all [256 - firstShade]shade) {
 func shadeOf(c color.Color) shade {
 	r, g, b, _ := c.RGBA()
 	s := shade{r: float64(r) / 0xffff, g: float64(g) / 0xffff, b: float64(b) / 0xffff}
+
 	linear := func(v float64) float64 {
 		if v <= 0.03928 {
 			return v / 12.92
 		}
 		return math.Pow((v+0.055)/1.055, 2.4)
 	}
+
 	s.light = 0.2126*linear(s.r) + 0.7152*linear(s.g) + 0.0722*linear(s.b)
 	return s
 }
@@ -98,9 +105,11 @@ func in16(dark bool) [roles]cell.Style {
 	for r, c := range map[bool]map[Role]ansi.BasicColor{true: onBlack, false: onWhite}[dark] {
 		styles[r].Fg = c
 	}
+
 	for r := range styles {
 		styles[r].Attrs &^= uv.AttrFaint // many terminals halve the contrast of faint text
 	}
+
 	styles[Match].Underline = uv.UnderlineSingle // distinguishes it from a selection
 	return styles
 }

@@ -22,28 +22,78 @@ type palette struct {
 // Dark is for a dark background.
 func Dark() *Theme {
 	return colours("dark", palette{
-		muted: 0xa8b0b9, strong: 0xffffff, border: 0x5c6670, focus: 0x7cc3f7, gutter: 0xa3abb4,
-		selectBg: 0x1b3f66, selectFg: 0xffffff, faintBg: 0x313a44, lineBg: 0x262c33,
-		statusBg: 0x2b323a, statusFg: 0xd5dae0, statusKey: 0x8ecbff,
-		severe: 0xff8a82, warning: 0xf2b84b, hint: 0x6cb6ff, matchBg: 0x4d3800, matchFg: 0xffffff,
-		good: 0x6fd08c, link: 0x6cb6ff,
-		comment: 0xa8b0b9, keyword: 0xff9ac1, property: 0x8ecbff, typ: 0x7ee0c6, variable: 0xe6c27a,
-		value: 0xa5d6ff, str: 0xb6e38b, name: 0xd9b8ff, punct: 0xb0b8c0,
-		notDeployed: 0xa8b0b9, moving: 0xf2b84b, stopped: 0xb8c0c8, unresolved: 0xff9f6b, wait_: 0xd9b8ff,
+		muted:       0xa8b0b9,
+		strong:      0xffffff,
+		border:      0x5c6670,
+		focus:       0x7cc3f7,
+		gutter:      0xa3abb4,
+		selectBg:    0x1b3f66,
+		selectFg:    0xffffff,
+		faintBg:     0x313a44,
+		lineBg:      0x262c33,
+		statusBg:    0x2b323a,
+		statusFg:    0xd5dae0,
+		statusKey:   0x8ecbff,
+		severe:      0xff8a82,
+		warning:     0xf2b84b,
+		hint:        0x6cb6ff,
+		matchBg:     0x4d3800,
+		matchFg:     0xffffff,
+		good:        0x6fd08c,
+		link:        0x6cb6ff,
+		comment:     0xa8b0b9,
+		keyword:     0xff9ac1,
+		property:    0x8ecbff,
+		typ:         0x7ee0c6,
+		variable:    0xe6c27a,
+		value:       0xa5d6ff,
+		str:         0xb6e38b,
+		name:        0xd9b8ff,
+		punct:       0xb0b8c0,
+		notDeployed: 0xa8b0b9,
+		moving:      0xf2b84b,
+		stopped:     0xb8c0c8,
+		unresolved:  0xff9f6b,
+		wait_:       0xd9b8ff,
 	})
 }
 
 // Light is for a light background.
 func Light() *Theme {
 	return colours("light", palette{
-		muted: 0x535b64, strong: 0x000000, border: 0x9aa3ad, focus: 0x0a5fb4, gutter: 0x59616a,
-		selectBg: 0xc3dffa, selectFg: 0x000000, faintBg: 0xdfe4ea, lineBg: 0xf1f3f6,
-		statusBg: 0xe3e8ee, statusFg: 0x24292f, statusKey: 0x0a4f94,
-		severe: 0xb3121d, warning: 0x7d5000, hint: 0x0a5fb4, matchBg: 0xffe08a, matchFg: 0x000000,
-		good: 0x116b2e, link: 0x0a5fb4,
-		comment: 0x535b64, keyword: 0xa3195b, property: 0x0a4f94, typ: 0x00665a, variable: 0x744c00,
-		value: 0x0a4f94, str: 0x2f6305, name: 0x6a2fb0, punct: 0x4f5760,
-		notDeployed: 0x535b64, moving: 0x7d5000, stopped: 0x4f5760, unresolved: 0xa13c00, wait_: 0x6a2fb0,
+		muted:       0x535b64,
+		strong:      0x000000,
+		border:      0x9aa3ad,
+		focus:       0x0a5fb4,
+		gutter:      0x59616a,
+		selectBg:    0xc3dffa,
+		selectFg:    0x000000,
+		faintBg:     0xdfe4ea,
+		lineBg:      0xf1f3f6,
+		statusBg:    0xe3e8ee,
+		statusFg:    0x24292f,
+		statusKey:   0x0a4f94,
+		severe:      0xb3121d,
+		warning:     0x7d5000,
+		hint:        0x0a5fb4,
+		matchBg:     0xffe08a,
+		matchFg:     0x000000,
+		good:        0x116b2e,
+		link:        0x0a5fb4,
+		comment:     0x535b64,
+		keyword:     0xa3195b,
+		property:    0x0a4f94,
+		typ:         0x00665a,
+		variable:    0x744c00,
+		value:       0x0a4f94,
+		str:         0x2f6305,
+		name:        0x6a2fb0,
+		punct:       0x4f5760,
+		notDeployed: 0x535b64,
+		moving:      0x7d5000,
+		stopped:     0x4f5760,
+		unresolved:  0xa13c00,
+		wait_:       0x6a2fb0,
 	})
 }
 
@@ -52,6 +102,7 @@ func Light() *Theme {
 func Contrast(dark bool) *Theme {
 	const white, yellow, cyan, green, red = 0xffffff, 0xffee58, 0x7df9ff, 0x8cff8c, 0xffa8a8
 	const black, blue, brown, forest, wine = 0x000000, 0x00327a, 0x5a3300, 0x004a1c, 0x8a0010
+
 	if !dark {
 		return colours("contrast", palette{
 			muted:       0x303030,
@@ -89,6 +140,7 @@ func Contrast(dark bool) *Theme {
 			wait_:       brown,
 		})
 	}
+
 	return colours("contrast", palette{
 		muted:       0xdcdcdc,
 		strong:      white,
@@ -167,6 +219,7 @@ func colours(name string, p palette) *Theme {
 		StateStarted:     fg(p.good, 0),
 		StateProblem:     fg(p.severe, uv.AttrBold),
 	}
+
 	return t
 }
 
@@ -184,6 +237,7 @@ func Plain() *Theme {
 		SynComment: faint, SynKeyword: bold, SynBad: bold,
 		StateNotDeployed: faint, StateUnresolved: bold, StateProblem: {Attrs: uv.AttrBold | uv.AttrReverse},
 	}
+
 	return t
 }
 

@@ -43,6 +43,7 @@ func Quiet() *Theme {
 		Thumb:       none,
 		Track:       none,
 	})
+
 	t.name = "quiet"
 	return t
 }

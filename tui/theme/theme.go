@@ -80,12 +80,14 @@ func (t *Theme) Underlined(s cell.Style, r Role) cell.Style {
 	if t.curly {
 		s.Underline = uv.UnderlineCurly
 	}
+
 	s.UnderlineColor = t.Style(r).Fg
 	if !t.curly && s.UnderlineColor != nil {
 		// terminals without curly underlines rarely support coloured ones, so the text gets the colour
 		s.Fg = s.UnderlineColor
 		s.UnderlineColor = nil
 	}
+
 	return s
 }
 
@@ -101,10 +103,13 @@ func (t *Theme) On(s cell.Style, r Role) cell.Style {
 	if under.Bg != nil {
 		s.Bg = under.Bg
 	}
+
 	s.Attrs |= under.Attrs
+
 	if under.Underline != uv.UnderlineNone && s.Underline == uv.UnderlineNone {
 		s.Underline = under.Underline
 	}
+
 	return s
 }
 
@@ -153,27 +158,93 @@ func (t *Theme) Glyphs() *Glyphs { return t.glyphs }
 // Unicode returns the characters of all themes except ASCII.
 func Unicode() *Glyphs {
 	return &Glyphs{
-		H: "─", V: "│", TL: "┌", TR: "┐", BL: "└", BR: "┘", TeeL: "├", TeeR: "┤", TeeT: "┬", TeeB: "┴", Cross: "┼",
-		HeavyH: "━", HeavyV: "┃", HeavyTL: "┏", HeavyTR: "┓", HeavyBL: "┗", HeavyBR: "┛",
-		ArrowL: "◂", ArrowR: "▸", ArrowU: "▴", ArrowD: "▾",
-		Open: "▾", Closed: "▸", Dirty: "●", Ellipsis: "…",
-		NotDeployed: "○", Moving: "◐", Stopped: "■", Unresolved: "◇", Waiting: "◌", Started: "●", Problem: "✗",
-		Unreachable: "⊘", Unsure: "◉", Outdated: "↻",
-		Severe: "E", Warning: "W", Hint: "H", Thumb: "┃", Track: "│",
-		Block: "█",
+		H:           "─",
+		V:           "│",
+		TL:          "┌",
+		TR:          "┐",
+		BL:          "└",
+		BR:          "┘",
+		TeeL:        "├",
+		TeeR:        "┤",
+		TeeT:        "┬",
+		TeeB:        "┴",
+		Cross:       "┼",
+		HeavyH:      "━",
+		HeavyV:      "┃",
+		HeavyTL:     "┏",
+		HeavyTR:     "┓",
+		HeavyBL:     "┗",
+		HeavyBR:     "┛",
+		ArrowL:      "◂",
+		ArrowR:      "▸",
+		ArrowU:      "▴",
+		ArrowD:      "▾",
+		Open:        "▾",
+		Closed:      "▸",
+		Dirty:       "●",
+		Ellipsis:    "…",
+		NotDeployed: "○",
+		Moving:      "◐",
+		Stopped:     "■",
+		Unresolved:  "◇",
+		Waiting:     "◌",
+		Started:     "●",
+		Problem:     "✗",
+		Unreachable: "⊘",
+		Unsure:      "◉",
+		Outdated:    "↻",
+		Severe:      "E",
+		Warning:     "W",
+		Hint:        "H",
+		Thumb:       "┃",
+		Track:       "│",
+		Block:       "█",
 	}
 }
 
 // Basic returns characters that every terminal supports.
 func Basic() *Glyphs {
 	return &Glyphs{
-		H: "-", V: "|", TL: "+", TR: "+", BL: "+", BR: "+", TeeL: "+", TeeR: "+", TeeT: "+", TeeB: "+", Cross: "+",
-		HeavyH: "=", HeavyV: "#", HeavyTL: "#", HeavyTR: "#", HeavyBL: "#", HeavyBR: "#",
-		ArrowL: "<", ArrowR: ">", ArrowU: "^", ArrowD: "v",
-		Open: "v", Closed: ">", Dirty: "*", Ellipsis: "~",
-		NotDeployed: ".", Moving: "~", Stopped: "-", Unresolved: "?", Waiting: "w", Started: "*", Problem: "!",
-		Unreachable: "x", Unsure: "%", Outdated: "o",
-		Severe: "E", Warning: "W", Hint: "H", Thumb: "#", Track: ":",
-		Block: "#",
+		H:           "-",
+		V:           "|",
+		TL:          "+",
+		TR:          "+",
+		BL:          "+",
+		BR:          "+",
+		TeeL:        "+",
+		TeeR:        "+",
+		TeeT:        "+",
+		TeeB:        "+",
+		Cross:       "+",
+		HeavyH:      "=",
+		HeavyV:      "#",
+		HeavyTL:     "#",
+		HeavyTR:     "#",
+		HeavyBL:     "#",
+		HeavyBR:     "#",
+		ArrowL:      "<",
+		ArrowR:      ">",
+		ArrowU:      "^",
+		ArrowD:      "v",
+		Open:        "v",
+		Closed:      ">",
+		Dirty:       "*",
+		Ellipsis:    "~",
+		NotDeployed: ".",
+		Moving:      "~",
+		Stopped:     "-",
+		Unresolved:  "?",
+		Waiting:     "w",
+		Started:     "*",
+		Problem:     "!",
+		Unreachable: "x",
+		Unsure:      "%",
+		Outdated:    "o",
+		Severe:      "E",
+		Warning:     "W",
+		Hint:        "H",
+		Thumb:       "#",
+		Track:       ":",
+		Block:       "#",
 	}
 }

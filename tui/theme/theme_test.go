@@ -47,14 +47,17 @@ func TestContrast(t *testing.T) {
 			if p == colorprofile.ANSI {
 				want = 4.5 // these colours are defined by the terminal
 			}
+
 			for name, palette := range palettes {
 				if p != colorprofile.ANSI && name != "xterm" {
 					continue
 				}
+
 				on := grounds[th.dark]
 				if p == colorprofile.ANSI {
 					on = map[bool][]uint32{true: palette[:1], false: palette[15:]}[th.dark]
 				}
+
 				for _, ground := range on {
 					theme := th.In(p)
 					for r := range roles {
@@ -70,32 +73,41 @@ func TestContrast(t *testing.T) {
 // checkRole checks the contrast of a role alone and on each possible background.
 func checkRole(t *testing.T, theme *Theme, r Role, ground uint32, palette [16]uint32, want float64, where string) {
 	t.Helper()
+
 	text := color.Color(rgb(0xffffff))
 	if ground > 0x808080 {
 		text = rgb(0)
 	}
+
 	measure := func(s cell.Style, on string) {
 		t.Helper()
+
 		fg := text
 		bg := color.Color(rgb(ground))
+
 		if s.Fg != nil {
 			fg = drawn(s.Fg, palette)
 		}
 		if s.Bg != nil {
 			bg = drawn(s.Bg, palette)
 		}
+
 		minimum := want
 		if r == Border {
 			minimum = 2 // lines need less contrast than text
 		}
+
 		if got := contrast(fg, bg); got < minimum {
 			t.Errorf("%s: role %d%s (%s): contrast %.1f, want %.1f", where, r, on, cell.Describe(s), got, minimum)
 		}
 	}
+
 	measure(theme.Style(r), "")
+
 	if r == Border || theme.Style(r).Bg != nil {
 		return
 	}
+
 	for _, under := range []Role{Selection, SelectionFaint, CursorLine, Status, Match} {
 		measure(theme.On(theme.Style(r), under), fmt.Sprintf(" on %d", under))
 	}
@@ -137,6 +149,7 @@ func TestGlyphs(t *testing.T) {
 				t.Errorf("ascii: %s = %q", v.Type().Field(i).Name, s)
 			}
 		}
+
 		states := []string{
 			g.NotDeployed, g.Moving, g.Stopped, g.Unresolved, g.Waiting, g.Started, g.Problem, g.Unreachable, g.Unsure,
 		}
@@ -186,6 +199,7 @@ func TestChoose(t *testing.T) {
 			uv.UnderlineSingle,
 		},
 	}
+
 	for _, tt := range tests {
 		th := Choose(func(k string) string { return tt.env[k] }, tt.dark)
 		if th.Name() != tt.name || (th.Glyphs().H == "-") != tt.ascii ||

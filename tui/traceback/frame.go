@@ -43,11 +43,13 @@ func Find(text string) (Frame, bool) {
 	if !mayHavePlace(text) {
 		return Frame{}, false
 	}
+
 	for kind, expression := range frames() {
 		m := expression.FindStringSubmatchIndex(text)
 		if m == nil {
 			continue
 		}
+
 		line, err := strconv.Atoi(text[m[6]:m[7]])
 		f := Frame{File: text[m[4]:m[5]], Line: line, Start: m[2], End: m[3], syntax: syntax(kind)}
 		if f.syntax == java { // at MODULE/PACKAGE.CLASS.METHOD(, see StackTraceElement.toString
@@ -55,8 +57,10 @@ func Find(text string) (Frame, bool) {
 			names := strings.Split(method[strings.LastIndexAny(method, " /")+1:], ".")
 			f.File = path.Join(append(names[:max(len(names)-2, 0)], f.File)...)
 		}
+
 		return f, err == nil && line > 0 && !strings.HasPrefix(f.File, "//") // that is a URL
 	}
+
 	return Frame{}, false
 }
 
@@ -120,6 +124,7 @@ func (x Index) Resolve(f Frame, folder string) (file string) {
 	if f.inLibrary() {
 		return ""
 	}
+
 	named := strings.Split(path.Clean(f.File), "/")
 	best := 0
 	for _, name := range x[path.Base(f.File)] {
@@ -130,6 +135,7 @@ func (x Index) Resolve(f Frame, folder string) (file string) {
 		if common == len(parts) {
 			score++
 		}
+
 		switch {
 		case !inside && folder != ".", f.syntax == java && common < len(named):
 		case score > best:
@@ -139,6 +145,7 @@ func (x Index) Resolve(f Frame, folder string) (file string) {
 			file = ""
 		}
 	}
+
 	return file
 }
 

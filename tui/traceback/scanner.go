@@ -73,6 +73,7 @@ func (s *Scanner) Scan(text string, at time.Time) Role {
 	if at.Sub(s.last) > longestPause || s.gap > longestGap {
 		*s = Scanner{}
 	}
+
 	role := s.roleOf(text)
 	s.gap++
 	if role != None {
@@ -80,11 +81,13 @@ func (s *Scanner) Scan(text string, at time.Time) Role {
 		s.last = at
 		s.gap = 0
 	}
+
 	return role
 }
 
 func (s *Scanner) roleOf(text string) Role {
 	starts := func(prefix string) bool { return strings.HasPrefix(text, prefix) }
+
 	indented := starts(" ") || starts("\t")
 	awaited := s.awaits
 	level, exception := classify(text)
@@ -114,6 +117,7 @@ func (s *Scanner) roleOf(text string) Role {
 	case s.open && s.gap == 0 && (text == "" || slices.ContainsFunc(sequels, starts)):
 		return Continues
 	}
+
 	return None
 }
 
@@ -131,6 +135,7 @@ func classify(text string) (level, exception bool) {
 	if !slices.ContainsFunc(signs, has) || slices.ContainsFunc(routine, has) {
 		return false, false
 	}
+
 	groups := patterns().level.FindStringSubmatch(text)
 	return groups != nil && strings.Join(groups[1:], "") != "", patterns().exception.MatchString(text)
 }

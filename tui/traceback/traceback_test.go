@@ -74,10 +74,12 @@ func TestErrorsAndTheirPlaces(t *testing.T) {
 				if role == Begins != (k == 0) || (named && role == None) {
 					t.Errorf("%s: %q has the role %d", name, line, role)
 				}
+
 				if own := NewIndex(project).Resolve(f, "."); named && own != "" {
 					places = append(places, f.Short(own))
 				}
 			}
+
 			if got := strings.Join(places, " "); got != o.places {
 				t.Errorf("%s: %q, want %q", name, got, o.places)
 			}
@@ -113,6 +115,7 @@ func FuzzOutput(f *testing.F) {
 	for _, o := range outputs {
 		f.Add(o.text)
 	}
+
 	index := NewIndex(project)
 	f.Fuzz(func(t *testing.T, text string) {
 		var s Scanner
@@ -123,6 +126,7 @@ func FuzzOutput(f *testing.F) {
 			if role == Continues && !begun {
 				t.Errorf("%q continues nothing", line)
 			}
+
 			if frame, named := Find(line); named {
 				own := index.Resolve(frame, ".")
 				if line[frame.Start:frame.End] == "" || frame.Line < 1 ||

@@ -22,11 +22,13 @@ func TestPressGivesTheNameBack(t *testing.T) {
 			t.Errorf("the key %q is called %q", name, got)
 		}
 	}
+
 	for r, want := range map[rune]string{'\n': "enter", '\t': "tab", ' ': "space", 'x': "x", 'É': "É"} {
 		if got := typed(r).String(); got != want {
 			t.Errorf("typing %q presses %q, want %q", r, got, want)
 		}
 	}
+
 	if typed(' ').Text != " " || Press("enter").Text != "" || Press("ctrl+a").Text != "" {
 		t.Error("only what is printed has a text")
 	}
@@ -52,21 +54,27 @@ func (e *echo) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	switch msg := msg.(type) {
 	case string:
 		e.lines = append(e.lines, msg)
+
 	case tea.WindowSizeMsg:
 		e.w = msg.Width
 		e.h = msg.Height
+
 	case tea.PasteMsg:
 		e.lines = append(e.lines, "pasted "+msg.Content)
+
 	case tea.MouseMsg:
 		e.lines = append(e.lines, msg.String())
+
 	case tea.BackgroundColorMsg:
 		e.lines = append(e.lines, map[bool]string{true: "dark", false: "light"}[msg.IsDark()])
+
 	case ticked:
 		e.lines = append(e.lines, time.Time(msg).Sub(Begin).String())
 		e.ticks--
 		if e.ticks > 0 {
 			return e, e.tick()
 		}
+
 	case tea.KeyPressMsg:
 		switch msg.String() {
 		case "ctrl+q":
@@ -77,8 +85,10 @@ func (e *echo) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 			e.ticks = 3
 			return e, e.tick()
 		}
+
 		e.lines = append(e.lines, msg.String())
 	}
+
 	return e, nil
 }
 
@@ -117,13 +127,16 @@ func TestDriverSettlesWhatMessagesCause(t *testing.T) {
 	if x, y, ok := d.Find("many"); x != 7 || y != 7 || !ok {
 		t.Errorf("found at %d, %d, %v", x, y, ok)
 	}
+
 	if x, y, shown := d.Cursor(); x != 3 || y != 10 || !shown {
 		t.Errorf("cursor at %d, %d, %v", x, y, shown)
 	}
+
 	d.Keys("ctrl+c", "ctrl+q")
 	if d.Clipboard != "copied" || !d.Ended {
 		t.Errorf("clipboard %q, ended %v", d.Clipboard, d.Ended)
 	}
+
 	if d.String() != "20x30" {
 		t.Errorf("the size is %s", d)
 	}
@@ -137,6 +150,7 @@ func TestDriverHasAMouse(t *testing.T) {
 	if got := strings.Count(d.Screen(), "left"); got != 2 { // press and release
 		t.Errorf("%d clicks\n%s", got, d.Screen())
 	}
+
 	up := strings.Count(d.Screen(), "wheelup")
 	down := strings.Count(d.Screen(), "wheeldown")
 	if up != 1 || down != 2 {
@@ -151,6 +165,7 @@ func TestDriverHasItsOwnTime(t *testing.T) {
 	if d.Waiting() != 1 {
 		t.Fatalf("%d timers", d.Waiting())
 	}
+
 	d.Advance(999 * time.Millisecond)
 	d.Miss("1s")
 	d.Advance(time.Millisecond)
@@ -161,6 +176,7 @@ func TestDriverHasItsOwnTime(t *testing.T) {
 	if d.Now().Sub(Begin) != 2*time.Second {
 		t.Errorf("it is %v", d.Now().Sub(Begin))
 	}
+
 	d.WaitRest()
 	d.See("3s")
 	if d.Waiting() != 0 {

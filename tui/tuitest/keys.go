@@ -61,6 +61,7 @@ func Press(name string) tea.KeyPressMsg {
 		k.Mod |= mod
 		rest = tail
 	}
+
 	if code, ok := named[rest]; ok {
 		k.Code = code
 		if rest == "space" && k.Mod == 0 {
@@ -68,10 +69,13 @@ func Press(name string) tea.KeyPressMsg {
 		}
 		return k
 	}
+
 	k.Code, _ = utf8.DecodeRuneInString(rest)
+
 	if k.Mod == 0 {
 		k.Text = rest
 	}
+
 	return k
 }
 
@@ -85,5 +89,6 @@ func typed(r rune) tea.KeyPressMsg {
 	case ' ':
 		return Press("space")
 	}
+
 	return tea.KeyPressMsg{Code: r, Text: string(r)}
 }

@@ -37,6 +37,7 @@ func NamedKeys(text string) (keys []string) {
 		if i+1 < len(words) {
 			next = bare(words[i+1])
 		}
+
 		switch {
 		case key == "ctrl+k" && len(next) == 1 && next != ":":
 			key = key + " " + next
@@ -46,10 +47,12 @@ func NamedKeys(text string) (keys []string) {
 		case letter.MatchString(key) && i > 0 && number.MatchString(words[i-1]) && strings.Contains("sh", key):
 			continue // a unit
 		}
+
 		if key != "" {
 			keys = append(keys, key)
 		}
 	}
+
 	return keys
 }
 
@@ -74,6 +77,7 @@ func keyOf(word string) string {
 	if m := bracketed.FindStringSubmatch(word); m != nil {
 		return m[1]
 	}
+
 	if m := modified.FindStringSubmatch(word); m != nil {
 		key := keyOf(m[2])
 		switch {
@@ -84,11 +88,13 @@ func keyOf(word string) string {
 		}
 		return "shift+" + key
 	}
+
 	switch {
 	case function.MatchString(word):
 		return strings.ToLower(word)
 	case letter.MatchString(word):
 		return word
 	}
+
 	return keyWords[word]
 }

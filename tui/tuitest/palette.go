@@ -37,9 +37,11 @@ func (g Palette) colours(s cell.Style) (fg, bg, line color.RGBA) {
 	if s.Attrs&uv.AttrReverse != 0 {
 		fg, bg = bg, fg
 	}
+
 	if s.Attrs&uv.AttrFaint != 0 {
 		fg = mix(fg, bg)
 	}
+
 	return fg, bg, over(s.UnderlineColor, fg)
 }
 

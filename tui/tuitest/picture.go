@@ -40,11 +40,13 @@ var faces = sync.OnceValues(func() ([4]font.Face, error) {
 		if err != nil {
 			return all, fmt.Errorf("parse font: %w", err)
 		}
+
 		all[i], err = opentype.NewFace(f, &opentype.FaceOptions{Size: emSize, DPI: 72, Hinting: font.HintingFull})
 		if err != nil {
 			return all, fmt.Errorf("size font: %w", err)
 		}
 	}
+
 	return all, nil
 })
 
@@ -54,6 +56,7 @@ func Picture(g *cell.Grid, on Palette) (*image.RGBA, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	w, h := g.Size()
 	img := image.NewRGBA(image.Rect(0, 0, w*CellW, h*CellH))
 	draw.Draw(img, img.Bounds(), image.NewUniform(on.Bg), image.Point{}, draw.Src)
@@ -62,6 +65,7 @@ func Picture(g *cell.Grid, on Palette) (*image.RGBA, error) {
 			paintCell(img, g, on, faces, x, y)
 		}
 	}
+
 	return img, nil
 }
 
@@ -71,17 +75,21 @@ func PNG(g *cell.Grid, on Palette, path string) error {
 	if err != nil {
 		return err
 	}
+
 	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		return fmt.Errorf("write picture: %w", err)
 	}
+
 	f, err := os.Create(path)
 	if err != nil {
 		return fmt.Errorf("write picture: %w", err)
 	}
+
 	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(f, small(img)); err != nil {
 		f.Close()
 		return fmt.Errorf("write picture %s: %w", path, err)
 	}
+
 	return f.Close()
 }
 
@@ -96,6 +104,7 @@ func small(img *image.RGBA) image.Image {
 	for i := range len(img.Pix) / 4 {
 		seen[at(i)]++
 	}
+
 	often := slices.SortedFunc(maps.Keys(seen), func(a, b color.RGBA) int {
 		return cmp.Or(seen[b]-seen[a], int(a.R)-int(b.R), int(a.G)-int(b.G), int(a.B)-int(b.B))
 	})
@@ -106,13 +115,16 @@ func small(img *image.RGBA) image.Image {
 			palette = append(palette, c)
 		}
 	}
+
 	for _, c := range often {
 		seen[c] = palette.Index(c)
 	}
+
 	out := image.NewPaletted(img.Rect, palette)
 	for i := range out.Pix {
 		out.Pix[i] = uint8(seen[at(i)])
 	}
+
 	return out
 }
 
@@ -129,13 +141,16 @@ func paintCell(img *image.RGBA, g *cell.Grid, on Palette, faces [4]font.Face, x,
 	if text == "" {
 		return // the second half of a wide character
 	}
+
 	area := image.Rect(x*CellW, y*CellH, (x+max(1, cell.Width(text)))*CellW, (y+1)*CellH)
 	fg, bg, line := on.colours(style)
 	draw.Draw(img, area, image.NewUniform(bg), image.Point{}, draw.Src)
 	if text != " " && !paintShape(img, area, []rune(text)[0], fg) {
 		paintText(img, area, text, faces[face(style)], fg)
 	}
+
 	underline(img, area, style.Underline, line)
+
 	if style.Attrs&uv.AttrStrikethrough != 0 {
 		fill(img, area, 0, CellH/2, area.Dx(), CellH/2+1, fg)
 	}
@@ -147,9 +162,11 @@ func face(s cell.Style) int {
 	if s.Attrs&uv.AttrBold != 0 {
 		n++
 	}
+
 	if s.Attrs&uv.AttrItalic != 0 {
 		n += 2
 	}
+
 	return n
 }
 

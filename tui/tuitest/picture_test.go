@@ -28,20 +28,24 @@ func ink(img *image.RGBA, x, y int, ground color.RGBA) map[color.RGBA]int {
 			}
 		}
 	}
+
 	return found
 }
 
 func paint(t *testing.T, g *cell.Grid, on Palette) *image.RGBA {
 	t.Helper()
+
 	img, err := Picture(g, on)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if *pictures != "" {
 		if err := PNG(g, on, filepath.Join(*pictures, t.Name()+".png")); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	return img
 }
 
@@ -97,6 +101,7 @@ func TestPictureJoinsLines(t *testing.T) {
 	for y, line := range []string{"┌─┐", "│ │", "└─┘"} {
 		g.Put(0, y, line, cell.Style{})
 	}
+
 	img := paint(t, g, Light)
 	mid := func(x, y int) color.RGBA { return img.RGBAAt(x, y) }
 	for x := CellW / 2; x <= 2*CellW+CellW/2; x++ {
@@ -104,11 +109,13 @@ func TestPictureJoinsLines(t *testing.T) {
 			t.Fatalf("the line has a gap at column %d", x)
 		}
 	}
+
 	for y := CellH / 2; y <= 2*CellH+CellH/2; y++ {
 		if mid(CellW/2, y) != Light.Fg || mid(2*CellW+CellW/2, y) != Light.Fg {
 			t.Fatalf("the line has a gap at row %d", y)
 		}
 	}
+
 	if c := mid(CellW/2-1, CellH/2); c != Light.Bg {
 		t.Errorf("the corner sticks out: %v", c)
 	}
@@ -123,11 +130,14 @@ func TestPictureKnowsTheSignsOfTheThemes(t *testing.T) {
 		gl.HeavyBR, gl.ArrowL, gl.ArrowR, gl.ArrowU, gl.ArrowD,
 		gl.Ellipsis, gl.NotDeployed, gl.Moving, gl.Stopped, gl.Unresolved, gl.Waiting, gl.Started, gl.Problem,
 	}
+
 	g := cell.New(len(signs)+1, 1)
 	for i, s := range signs {
 		g.Put(i, 0, s, cell.Style{})
 	}
+
 	g.Put(len(signs), 0, "\U000F0000", cell.Style{}) // not in any font: drawn as a frame
+
 	img := paint(t, g, Dark)
 	seen := map[string]string{}
 	for i := range len(signs) + 1 {
@@ -135,15 +145,18 @@ func TestPictureKnowsTheSignsOfTheThemes(t *testing.T) {
 		if i < len(signs) {
 			name = signs[i]
 		}
+
 		form := string(img.SubImage(image.Rect(i*CellW, 0, (i+1)*CellW, CellH)).(*image.RGBA).Pix[:0])
 		for y := range CellH {
 			for x := range CellW {
 				form += string(rune(img.RGBAAt(i*CellW+x, y).G))
 			}
 		}
+
 		if other, taken := seen[form]; taken {
 			t.Errorf("%s looks like %s", name, other)
 		}
+
 		seen[form] = name
 	}
 }
@@ -153,11 +166,13 @@ func TestPNGIsAFile(t *testing.T) {
 	if err := PNG(cell.New(10, 4), Dark, path); err != nil {
 		t.Fatal(err)
 	}
+
 	f, err := os.Open(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
+
 	size, err := png.DecodeConfig(f)
 	if err != nil || size.Width != 10*CellW || size.Height != 4*CellH {
 		t.Errorf("read back: %+v, %v", size, err)
@@ -170,6 +185,7 @@ func BenchmarkPicture(b *testing.B) {
 		g.Put(0, y, "│ The quick brown fox jumps over the lazy dog ─────── and goes home ●",
 			cell.Style{Fg: ansi.RGBColor{R: 0x80}})
 	}
+
 	for b.Loop() {
 		if _, err := Picture(g, Dark); err != nil {
 			b.Fatal(err)

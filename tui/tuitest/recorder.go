@@ -36,16 +36,19 @@ func (r *Recorder) Put(x, y int, text string, clip cell.Rect) {
 	if y < clip.Y || y >= clip.Y+clip.H {
 		return
 	}
+
 	for _, owner := range r.cells(x, y, cell.Width(text), clip) {
 		if owner > 0 {
 			r.Overlaps = append(r.Overlaps, [2]string{r.Texts[owner-1].Text, text})
 			break
 		}
 	}
+
 	words := strings.TrimFunc(text, isLineOrBlank)
 	if words == "" {
 		return
 	}
+
 	r.Texts = append(r.Texts, Text{X: x, Y: y, Text: text, Clip: clip})
 	owners := r.cells(x+cell.Width(text[:strings.Index(text, words)]), y, cell.Width(words), clip)
 	for i := range owners {
@@ -59,9 +62,11 @@ func (r *Recorder) cells(x, y, n int, clip cell.Rect) []int {
 	if area.Empty() {
 		return nil
 	}
+
 	if r.owners == nil {
 		r.owners = map[int][]int{}
 	}
+
 	r.owners[y] = append(r.owners[y], make([]int, max(0, area.X+area.W-len(r.owners[y])))...)
 	return r.owners[y][area.X : area.X+area.W]
 }
@@ -74,6 +79,7 @@ func (r *Recorder) Fill(area cell.Rect) {
 	for i, t := range r.Texts {
 		r.Texts[i].Covered = t.Covered || area.Contains(max(t.X, t.Clip.X), t.Y)
 	}
+
 	for y := area.Y; y < area.Y+area.H; y++ {
 		clear(r.cells(area.X, y, area.W, area))
 	}
@@ -88,5 +94,6 @@ func Join(texts []Text) string {
 		}
 		b.WriteString(t.Text)
 	}
+
 	return b.String()
 }

@@ -12,6 +12,7 @@ func TestRecorderFindsSharedCells(t *testing.T) {
 	g := cell.New(20, 4)
 	r := &Recorder{}
 	g.Observe(r)
+
 	put := func(x, y int, text string) { g.Put(x, y, text, cell.Style{}) }
 	put(0, 0, "──────")
 	put(1, 0, " title ") // on a border
@@ -25,6 +26,7 @@ func TestRecorderFindsSharedCells(t *testing.T) {
 	if want := [][2]string{{"a list", "footer"}, {"日本", "┃"}}; !slices.Equal(r.Overlaps, want) {
 		t.Errorf("overlaps: %q, want %q", r.Overlaps, want)
 	}
+
 	for _, text := range r.Texts {
 		if text.Clipped() != (text.Text == "footer") {
 			t.Errorf("%q: clipped is %v", text.Text, text.Clipped())

@@ -53,18 +53,22 @@ func paintShape(img *image.RGBA, area image.Rectangle, r rune, c color.RGBA) boo
 		paintBox(img, area, a, c)
 		return true
 	}
+
 	if d, ok := dashes[r]; ok {
 		paintDashes(img, area, d.upright, d.heavy, c)
 		return true
 	}
+
 	if b, ok := blocks[r]; ok {
 		fill(img, area, b[0]*CellW/8, b[1]*CellH/8, b[2]*CellW/8, b[3]*CellH/8, c)
 		return true
 	}
+
 	if outline, ok := outlines[r]; ok {
 		paintOutline(img, area, outline, c)
 		return true
 	}
+
 	return false
 }
 
@@ -79,6 +83,7 @@ func paintBox(img *image.RGBA, area image.Rectangle, a arms, c color.RGBA) {
 		if weight == 0 {
 			continue
 		}
+
 		lowX := midX
 		highX := midX + weight
 		lowY := midY
@@ -95,6 +100,7 @@ func paintBox(img *image.RGBA, area image.Rectangle, a arms, c color.RGBA) {
 		case 3:
 			highY = CellH
 		}
+
 		fill(img, area, lowX, lowY, highX, highY, c)
 	}
 }
@@ -104,12 +110,14 @@ func paintDashes(img *image.RGBA, area image.Rectangle, upright, heavy bool, c c
 	if heavy {
 		thick = 2
 	}
+
 	if upright {
 		for y := 1; y < CellH; y += 5 {
 			fill(img, area, midX, y, midX+thick, y+3, c)
 		}
 		return
 	}
+
 	for x := 0; x < CellW; x += 3 {
 		fill(img, area, x, midY, x+2, midY+thick, c)
 	}
@@ -132,6 +140,7 @@ func (p *path) polygon(points ...float32) {
 		}
 		p.LineTo(p.x+points[i], p.y+points[i+1])
 	}
+
 	p.ClosePath()
 }
 
@@ -148,6 +157,7 @@ func (p *path) arc(radius, from, to float64) {
 		sin, cos := math.Sincos(2 * math.Pi * turn)
 		points = append(points, float32(math.Abs(radius)*cos), float32(math.Abs(radius)*sin))
 	}
+
 	p.polygon(points...)
 }
 

@@ -54,11 +54,13 @@ type timer struct {
 // the driver: Now and After.
 func New(t testing.TB, w, h int, open func(d *Driver) Terminal) *Driver {
 	t.Helper()
+
 	d := &Driver{t: t, now: Begin}
 	d.model = open(d)
 	d.queue = append(d.queue, d.model.Init())
 	d.Settle()
 	d.Resize(w, h)
+
 	return d
 }
 
@@ -89,6 +91,7 @@ func (d *Driver) update(msg tea.Msg) {
 	if !d.unseen {
 		d.model.View() // as the program does after each message
 	}
+
 	d.queue = append(d.queue, cmd)
 }
 
@@ -98,10 +101,12 @@ const maxCommands = 10_000
 // Settle processes all pending commands, except for timers.
 func (d *Driver) Settle() {
 	d.t.Helper()
+
 	for n := 0; len(d.queue) > 0; n++ {
 		if n > maxCommands {
 			d.t.Fatalf("more than %d commands came of one message\n%s", maxCommands, d.Screen())
 		}
+
 		cmd := d.queue[0]
 		d.queue = d.queue[1:]
 		if cmd != nil {
@@ -116,10 +121,12 @@ func (d *Driver) receive(msg tea.Msg) {
 	if msg == nil {
 		return
 	}
+
 	if _, over := msg.(tea.QuitMsg); over {
 		d.Ended = true
 		return
 	}
+
 	v := reflect.ValueOf(msg)
 	raw, past := msg.(tea.RawMsg)
 	switch {
@@ -145,6 +152,7 @@ func executed(v reflect.Value) string {
 	for i := range words {
 		words[i] = args.Index(i).String()
 	}
+
 	return strings.Join(words, " ")
 }
 
@@ -217,11 +225,13 @@ func (d *Driver) Find(text string) (x, y int, ok bool) {
 // Wheel turns the mouse wheel over a cell by n steps down, or up if n is negative.
 func (d *Driver) Wheel(x, y, n int) {
 	d.t.Helper()
+
 	button := tea.MouseWheelDown
 	if n < 0 {
 		button = tea.MouseWheelUp
 		n = -n
 	}
+
 	for range n {
 		d.Send(tea.MouseWheelMsg{X: x, Y: y, Button: button})
 	}
@@ -254,10 +264,13 @@ func (d *Driver) Advance(by time.Duration) {
 // last one, because animations take most of the time of the tests.
 func (d *Driver) fireAll(until time.Time) {
 	d.t.Helper()
+
 	for n := 1; d.fire(until); n++ {
 		d.unseen = testing.Short() && n%10 != 0
 	}
+
 	d.unseen = false
+
 	if testing.Short() {
 		d.model.View()
 	}
@@ -266,19 +279,23 @@ func (d *Driver) fireAll(until time.Time) {
 // fire triggers the next timer that is due until a point in time. It returns false if there is none.
 func (d *Driver) fire(until time.Time) bool {
 	d.t.Helper()
+
 	next := -1
 	for i, t := range d.timers {
 		if !t.at.After(until) && (next < 0 || t.at.Before(d.timers[next].at)) {
 			next = i
 		}
 	}
+
 	if next < 0 {
 		return false
 	}
+
 	t := d.timers[next]
 	d.timers = append(d.timers[:next:next], d.timers[next+1:]...)
 	d.now = t.at
 	d.Send(t.make(t.at))
+
 	return true
 }
 
@@ -288,6 +305,7 @@ const MaxWait = 10 * time.Minute
 // Wait advances the clock, timer by timer, until a condition holds on the screen; what describes it in the error.
 func (d *Driver) Wait(what string, cond func(screen string) bool) {
 	d.t.Helper()
+
 	for end := d.now.Add(MaxWait); ; {
 		if cond(d.Screen()) {
 			return

@@ -16,6 +16,7 @@ func Chart(glyphs *theme.Glyphs, values []float64, height int) (lines []string, 
 			high = max(high, v)
 		}
 	}
+
 	bars := []rune(" " + glyphs.Bars())
 	steps := len(bars) - 1
 	for below := height - 1; below >= 0; below-- {
@@ -29,7 +30,9 @@ func Chart(glyphs *theme.Glyphs, values []float64, height int) (lines []string, 
 			}
 			line.WriteRune(bars[min(max(level-below*steps, 0), steps)])
 		}
+
 		lines = append(lines, line.String())
 	}
+
 	return lines, low, high
 }

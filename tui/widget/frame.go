@@ -18,6 +18,7 @@ type Tab struct {
 // Head draws the header of a pane, with its titles and a note on the right. It is bold if the pane has the focus.
 func Head(g *cell.Grid, t *theme.Theme, tabs []Tab, note i18n.Text, focused bool) {
 	w, _ := g.Size()
+
 	rule := t.Glyphs().H
 	line := t.Style(theme.Border)
 	active := t.Style(theme.Strong)
@@ -26,25 +27,31 @@ func Head(g *cell.Grid, t *theme.Theme, tabs []Tab, note i18n.Text, focused bool
 		line = t.Style(theme.BorderFocused)
 		active = t.Style(theme.TitleFocused)
 	}
+
 	g.Fill(cell.Rect{W: w, H: 1}, rule, line)
+
 	x := 1
 	first := firstTab(t, tabs, w)
 	if first > 0 {
 		x = g.Put(x, 0, t.Glyphs().Ellipsis, t.Style(theme.Title))
 	}
+
 	for i := first; i < len(tabs); i++ {
 		if i > 0 && x < w-1 {
 			g.Put(x, 0, t.Glyphs().V, t.Style(theme.Border))
 			x++
 		}
+
 		s := t.Style(theme.Title)
 		if tabs[i].Active {
 			s = active
 		}
+
 		tabs[i].From = x
 		x = g.Put(x, 0, " "+cell.Cut(t.Translate(tabs[i].Title), max(0, w-x-3), t.Glyphs().Ellipsis)+" ", s)
 		tabs[i].To = x
 	}
+
 	said := t.Translate(note)
 	if at := w - cell.Width(said) - 3; note != "" && at > x {
 		g.Put(at, 0, " "+said+" ", t.Style(theme.Muted))
@@ -61,6 +68,7 @@ func firstTab(t *theme.Theme, tabs []Tab, w int) int {
 			return min(i+1, active)
 		}
 	}
+
 	return 0
 }
 
@@ -78,9 +86,11 @@ func Box(g *cell.Grid, t *theme.Theme, title i18n.Text) *cell.Grid {
 	g.Put(w-1, 0, c.TR, s)
 	g.Put(0, h-1, c.BL, s)
 	g.Put(w-1, h-1, c.BR, s)
+
 	if title != "" {
 		g.Put(2, 0, " "+cell.Cut(t.Translate(title), w-6, c.Ellipsis)+" ", t.Style(theme.TitleFocused))
 	}
+
 	return g.Sub(g.Bounds().Inset(1))
 }
 

@@ -42,6 +42,7 @@ func (i *Input) Update(msg tea.Msg) bool {
 	case tea.KeyPressMsg:
 		return i.key(msg)
 	}
+
 	return false
 }
 
@@ -50,38 +51,49 @@ func (i *Input) key(msg tea.KeyPressMsg) bool {
 		i.Set("")
 		return true
 	}
+
 	if msg.Text == "" {
 		i.proposed = false
 	}
+
 	switch msg.String() {
 	case "left":
 		i.at -= len(i.before())
+
 	case "right":
 		i.at += len(i.after())
+
 	case "home", "ctrl+a":
 		i.at = 0
+
 	case "end":
 		i.at = len(i.Text)
+
 	case "backspace":
 		n := len(i.before())
 		i.Text = i.Text[:i.at-n] + i.Text[i.at:]
 		i.at -= n
+
 	case "delete":
 		i.Text = i.Text[:i.at] + i.Text[i.at+len(i.after()):]
+
 	case "ctrl+u":
 		i.Text = i.Text[i.at:]
 		i.at = 0
+
 	case "ctrl+w":
 		head := strings.TrimRightFunc(i.Text[:i.at], unicode.IsSpace)
 		cut := strings.LastIndexFunc(head, unicode.IsSpace) + 1
 		i.Text = i.Text[:cut] + i.Text[i.at:]
 		i.at = cut
+
 	default:
 		if msg.Text == "" {
 			return false
 		}
 		i.insert(msg.Text)
 	}
+
 	return true
 }
 
@@ -122,14 +134,17 @@ func (i *Input) Draw(g *cell.Grid, t *theme.Theme, hint i18n.Text) int {
 	if at >= i.left+w {
 		i.left = at - w + 1
 	}
+
 	if i.Text == "" {
 		g.Put(0, 0, cell.Cut(t.Translate(hint), w, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 		return 0
 	}
+
 	style := t.Style(theme.Text)
 	if i.proposed {
 		style = t.On(style, theme.Selection)
 	}
+
 	g.Put(-i.left, 0, i.Text, style)
 	return at - i.left
 }

@@ -37,12 +37,14 @@ func (l *List) Scroll(n int) {
 // Fit scrolls to the selection for a height, and returns the visible rows: [from, to).
 func (l *List) Fit(height int) (from, to int) {
 	l.height = height
+
 	if l.At < l.Top {
 		l.Top = l.At
 	}
 	if l.At >= l.Top+height {
 		l.Top = l.At - height + 1
 	}
+
 	l.Top = max(0, min(l.Top, l.Len-height))
 	return l.Top, min(l.Len, l.Top+height)
 }
@@ -66,6 +68,7 @@ func (l *List) Key(key string) bool {
 	default:
 		return false
 	}
+
 	return true
 }
 
@@ -75,6 +78,7 @@ func (l *List) Click(y int) bool {
 	if y < 0 || row >= l.Len {
 		return false
 	}
+
 	l.At = row
 	return true
 }
@@ -85,11 +89,13 @@ func (l *List) Bar(g *cell.Grid, t *theme.Theme) {
 	if l.Len <= h || h < 2 {
 		return
 	}
+
 	size := max(1, h*h/l.Len)
 	at := 0
 	if room := l.Len - h; room > 0 {
 		at = l.Top * (h - size) / room
 	}
+
 	for y := range h {
 		glyph := t.Glyphs().Track
 		role := theme.Border
@@ -108,5 +114,6 @@ func Row(g *cell.Grid, y int, t *theme.Theme, focused bool) {
 	if focused {
 		role = theme.Selection
 	}
+
 	g.Restyle(cell.Rect{X: 0, Y: y, W: w, H: 1}, func(s cell.Style) cell.Style { return t.On(s, role) })
 }

@@ -17,6 +17,7 @@ func TestListKeepsTheChoiceInSight(t *testing.T) {
 	var l List
 	l.Resize(100)
 	l.Fit(10)
+
 	for _, tt := range []struct {
 		key      string
 		at, from int
@@ -38,10 +39,12 @@ func TestListKeepsTheChoiceInSight(t *testing.T) {
 		if !l.Key(tt.key) {
 			t.Errorf("%s is no key of a list", tt.key)
 		}
+
 		if from, to := l.Fit(10); l.At != tt.at || from != tt.from || to != tt.from+10 {
 			t.Errorf("after %s: row %d, in sight %d to %d; want %d, from %d", tt.key, l.At, from, to, tt.at, tt.from)
 		}
 	}
+
 	for _, key := range []string{"x", "enter", "left", ""} {
 		if l.Key(key) {
 			t.Errorf("%q moved a list", key)
@@ -58,18 +61,22 @@ func TestListScrollsWithoutLosingTheChoice(t *testing.T) {
 	if from, _ := l.Fit(10); from != 3 || l.At != 5 {
 		t.Errorf("from %d, row %d", from, l.At)
 	}
+
 	l.Scroll(6)
 	if from, _ := l.Fit(10); from != 9 || l.At != 9 {
 		t.Errorf("from %d, row %d: the choice goes along at the edge", from, l.At)
 	}
+
 	l.Scroll(1000)
 	if from, to := l.Fit(10); from != 20 || to != 30 {
 		t.Errorf("beyond the end: %d to %d", from, to)
 	}
+
 	l.Scroll(-1000)
 	if from, _ := l.Fit(10); from != 0 || l.At != 9 {
 		t.Errorf("beyond the beginning: from %d, row %d", from, l.At)
 	}
+
 	if !l.Click(4) || l.At != 4 || l.Click(-1) || l.Click(30) {
 		t.Errorf("clicks: row %d", l.At)
 	}
@@ -82,6 +89,7 @@ func TestListNeverPointsOutside(t *testing.T) {
 			var l List
 			for _, n := range sizes {
 				l.Resize(n)
+
 				for _, key := range []string{"end", "pgdown", "up", "home", "pgup", "down"} {
 					l.Key(key)
 					l.Scroll(3)
@@ -131,10 +139,12 @@ func TestInput(t *testing.T) {
 			t.Errorf("%s: %q, want %q", tt.name, i.Text, tt.want)
 		}
 	}
+
 	var i Input
 	if i.Update(tuitest.Press("f5")) || !i.Update(tuitest.Press("x")) {
 		t.Error("a field says which keys it made use of")
 	}
+
 	i.Set("")
 	i.Update(tea.PasteMsg{Content: "two\n  lines\tof text\n"})
 	if i.Text != "two lines of text" {
@@ -162,6 +172,7 @@ func TestInputShowsTheCursor(t *testing.T) {
 			t.Errorf("after %v: cursor %d in %q, want %d in %q", tt.keys, at, g.Plain(), tt.at, tt.want)
 		}
 	}
+
 	i.Set("")
 	g := cell.New(6, 1)
 	if at := i.Draw(g, theme.Plain(), "a long hint"); at != 0 || g.Plain() != "a lon…" {
@@ -180,17 +191,20 @@ func TestFrames(t *testing.T) {
 			fmt.Fprintf(&b, "head of %d, focused %v:\n%s\n", w, focused, g.Plain())
 		}
 	}
+
 	for _, size := range [][2]int{{30, 5}, {10, 3}, {2, 2}, {0, 0}} {
 		g := cell.New(size[0], size[1])
 		in := Box(g, th, "Apply the difference?")
 		in.Put(0, 0, "inside", th.Style(theme.Text))
 		fmt.Fprintf(&b, "box of %dx%d:\n%s\n", size[0], size[1], g.Plain())
 	}
+
 	for _, size := range [][2]int{{60, 8}, {20, 8}, {6, 2}} {
 		g := cell.New(size[0], size[1])
 		Empty(g, th, "Nothing has run yet.", "F5 runs the application.")
 		fmt.Fprintf(&b, "empty %dx%d:\n%s\n", size[0], size[1], g.Plain())
 	}
+
 	golden.Equal(t, "frames.txt", []byte(b.String()))
 }
 
@@ -202,6 +216,7 @@ func TestScrollBar(t *testing.T) {
 		l.Bar(g, theme.ASCII())
 		return strings.ReplaceAll(g.Plain(), "\n", "")
 	}
+
 	for _, tt := range []struct {
 		n, top, height int
 		want           string
@@ -227,12 +242,15 @@ func TestRow(t *testing.T) {
 	if _, s := g.At(0, 0); s.Fg != th.Style(theme.Severe).Fg || s.Bg != th.Style(theme.Selection).Bg {
 		t.Errorf("the row looks %s", cell.Describe(s))
 	}
+
 	if _, s := g.At(4, 0); s.Bg != th.Style(theme.Selection).Bg {
 		t.Error("the row does not reach the edge")
 	}
+
 	if _, s := g.At(0, 1); s.Bg != nil {
 		t.Error("the next row is chosen as well")
 	}
+
 	Row(g, 0, th, false)
 	if _, s := g.At(0, 0); s.Bg != th.Style(theme.SelectionFaint).Bg {
 		t.Error("a row without focus looks like one with focus")

@@ -77,8 +77,10 @@ func (c *Client) Membership() (class.Membership, error) {
 func (c *Client) Note(r class.Result, at class.Position) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.results = append(c.results, r)
 	c.at = at
+
 	select {
 	case c.changed <- struct{}{}:
 	default:
@@ -98,6 +100,7 @@ func (c *Client) Start(ctx context.Context) (stop func()) {
 	done.Go(func() {
 		beat := time.NewTicker(class.Heartbeat)
 		defer beat.Stop()
+
 		for running.Err() == nil {
 			c.report(running)
 			select {
@@ -107,6 +110,7 @@ func (c *Client) Start(ctx context.Context) (stop func()) {
 			}
 		}
 	})
+
 	return func() {
 		cancel()
 		done.Wait()
@@ -119,21 +123,25 @@ func (c *Client) Start(ctx context.Context) (stop func()) {
 func (c *Client) report(ctx context.Context) {
 	c.sending.Lock()
 	defer c.sending.Unlock()
+
 	r, err := c.read()
 	if results, _ := c.unstored(); len(results) > 0 || r.Joined() {
 		r, err = c.update(func(*class.Record) {})
 	}
+
 	if sent := r.Membership; err == nil && sent.Joined() {
 		reply := c.exchange(ctx, sent.Code, r.Request(c.o.Exercises))
 		if reply == (class.Reply{}) && ctx.Err() != nil {
 			return
 		}
+
 		r, err = c.update(func(r *class.Record) {
 			if r.Code == sent.Code && r.Heard.Equal(sent.Heard) { // otherwise another terminal knows better
 				r.Hear(time.Now(), reply)
 			}
 		})
 	}
+
 	c.publish(r, err)
 }
 
@@ -144,27 +152,35 @@ func (c *Client) update(change func(*class.Record)) (class.Record, error) {
 		return class.Record{}, i18n.Errorf("save your progress: %w", err)
 	}
 	defer lock.Close()
+
 	r, err := c.read()
 	if err != nil {
 		return class.Record{}, err
 	}
+
 	r.Version = class.Format
 	r.Key = cmp.Or(r.Key, rand.Text())
 	r.Tick(time.Now())
+
 	for _, result := range c.o.Earlier {
 		r.Note(result)
 	}
+
 	results, at := c.unstored()
 	for _, result := range results {
 		r.Note(result)
 		r.Move(at)
 	}
+
 	change(&r)
+
 	if err := jsonfile.Write(c.o.File, r); err != nil {
 		return r, i18n.Errorf("save your progress: %w", err)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.o.Earlier = nil
 	c.results = c.results[len(results):]
 	return r, nil
@@ -174,6 +190,7 @@ func (c *Client) lock() (*filelock.File, error) {
 	if err := os.MkdirAll(filepath.Dir(c.o.File), 0o755); err != nil {
 		return nil, err
 	}
+
 	for begun := time.Now(); ; time.Sleep(10 * time.Millisecond) {
 		lock, err := filelock.Open(c.o.File + ".lock")
 		if !errors.Is(err, filelock.ErrLocked) || time.Since(begun) > lockTimeout {
@@ -186,18 +203,23 @@ func (c *Client) lock() (*filelock.File, error) {
 func (c *Client) exchange(ctx context.Context, code class.Code, q class.Request) (none class.Reply) {
 	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
+
 	conn, err := c.o.Dial(ctx, "tcp4", code.Address.String())
 	if err != nil {
 		return none
 	}
+
 	context.AfterFunc(ctx, func() { _ = conn.Close() }) // the reply is read, or late
+
 	if json.NewEncoder(conn).Encode(q) != nil {
 		return none
 	}
+
 	reply, err := class.ReadReply(conn)
 	if err != nil {
 		return none
 	}
+
 	return reply
 }
 
@@ -208,19 +230,24 @@ func (c *Client) Join(ctx context.Context, code class.Code, name string) error {
 	if err != nil {
 		return err
 	}
+
 	c.sending.Lock()
 	defer c.sending.Unlock()
+
 	next, err := c.update(func(*class.Record) {})
 	if err != nil {
 		return err
 	}
+
 	next.Membership = class.Membership{Key: next.Key, Name: name, Code: code, Heard: time.Now()}
 	next.Hear(time.Now(), c.exchange(ctx, code, next.Request(c.o.Exercises)))
+
 	if ctx.Err() != nil {
 		return ctx.Err()
 	} else if !next.Joined() {
 		return i18n.Errorf(next.Words())
 	}
+
 	next, err = c.update(func(r *class.Record) { r.Membership = next.Membership })
 	c.publish(next, err)
 	return err
@@ -230,17 +257,21 @@ func (c *Client) Join(ctx context.Context, code class.Code, name string) error {
 func (c *Client) Leave(ctx context.Context) (i18n.Text, error) {
 	c.sending.Lock()
 	defer c.sending.Unlock()
+
 	var old class.Membership
 	r, err := c.update(func(r *class.Record) {
 		old = r.Membership
 		r.Leave()
 	})
+
 	c.publish(r, err)
+
 	switch {
 	case err != nil || !old.Joined():
 		return r.Words(), err
 	case c.exchange(ctx, old.Code, old.Farewell()).Verdict != class.Accepted:
 		return "you have left; the trainer did not answer, and still has your row", nil
 	}
+
 	return "you have left the class; nothing is sent any more", nil
 }

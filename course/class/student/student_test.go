@@ -125,12 +125,14 @@ func (s *school) terminal(home string, earlier ...class.Result) (c *Client, stop
 func (s *school) shows(want ...string) {
 	s.Helper()
 	time.Sleep(2*class.Heartbeat + 700*time.Millisecond)
+
 	room, err := trainer.Read(filepath.Join(s.dir, "room"))
 	var got []string
 	for _, r := range room.Rows(time.Now(), class.ByName) {
 		got = append(got, fmt.Sprintf("%s %s %s%d solved=%d hints=%d",
 			r.Name, r.State, r.At.Exercise, r.At.Step, r.Solved, r.Hints))
 	}
+
 	if fmt.Sprint(got) != fmt.Sprint(want) || err != nil {
 		s.Fatalf("%q, %v", got, err)
 	}
@@ -146,10 +148,12 @@ func TestOnlyNameAndProgressAreSentAndOnlyByMembers(t *testing.T) {
 		ann, _ := s.terminal("ann", class.Result{Exercise: "a", Solved: true})
 		step(ann, "b", 2, 1)
 		s.must(ann.Join(s.Context(), s.code, "Ann"))
+
 		_, err := ann.Leave(s.Context())
 		s.must(err)
 		step(ann, "b", 3, 1)
 		s.shows()
+
 		const want = `{"version":1,"kind":"join",…,"name":"Ann","results":[{"exercise":"a","solved":true},` +
 			`{"exercise":"b","hints":1}],"at":{"exercise":"b","step":2,"steps":3}}` + "\n" +
 			`{"version":1,"kind":"leave",…}` + "\n"
@@ -168,21 +172,27 @@ func TestEverythingCatchesUp(t *testing.T) {
 		s.must(ann.Join(s.Context(), code, "Ann"))
 		s.close()
 		s.must(bob.Join(s.Context(), code, "Bob"))
+
 		if m, _ := bob.Membership(); !m.Silent {
 			s.Error(m.Words())
 		}
+
 		begun := time.Now()
 		step(ann, "a", 1, 2)
 		step(ann, "b", 2, 1)
 		quit()
+
 		if time.Since(begun) > lastTimeout {
 			s.Error("the student has waited for", time.Since(begun))
 		}
+
 		time.Sleep(class.AwayAfter)
 		s.open(trainer.Options{})
+
 		if s.code != code || s.server.Moved {
 			s.Error("the code has changed")
 		}
+
 		s.shows("Ann away 0 solved=0 hints=0", "Bob idle 0 solved=1 hints=0")
 		s.terminal("ann")
 		s.shows("Ann working b2 solved=0 hints=3", "Bob idle 0 solved=1 hints=0")
@@ -197,15 +207,18 @@ func TestTwoTerminalsAreOneStudent(t *testing.T) {
 		step(left, "a", 1, 1)
 		step(right, "b", 2, 2)
 		s.shows("Ann working b2 solved=0 hints=3")
+
 		room, _ := s.server.Room()
 		if got := room.Students[0].Seconds; got != 10 {
 			s.Error(got, "seconds")
 		}
+
 		s.must(s.server.Remove(room.Students[0].ID))
 		s.shows()
 		if m, _ := right.Membership(); m.Joined() || m.Reply.Verdict != class.Removed {
 			s.Error(m)
 		}
+
 		s.must(right.Join(s.Context(), s.code, "Anne"))
 		s.shows("Anne working b2 solved=0 hints=3")
 	})
@@ -217,20 +230,25 @@ func TestCodesChange(t *testing.T) {
 		s.must(ann.Join(s.Context(), s.code, "Ann"))
 		s.close()
 		s.open(trainer.Options{Port: 20000})
+
 		if !s.server.Moved {
 			s.Error("the trainer is not told")
 		}
+
 		s.must(ann.Join(s.Context(), s.code, "Ann"))
 		s.shows("Ann idle 0 solved=0 hints=0")
+
 		old := s.code
 		s.close()
 		s.open(trainer.Options{New: true})
 		s.shows()
 		s.must(ann.Join(s.Context(), s.code, "Ann"))
+
 		err := ann.Join(s.Context(), old, "Ann")
 		if m, _ := ann.Membership(); err == nil || m.Code != s.code {
 			s.Error(m, err)
 		}
+
 		if previous, err := trainer.Read(filepath.Join(s.dir, "room.previous")); len(previous.Students) != 1 {
 			s.Error(previous, err)
 		}
@@ -243,11 +261,13 @@ func TestSilentConnectionsAreLimitedAndEnd(t *testing.T) {
 		for range 100 {
 			last, _ = s.dial(s.Context(), "", "")
 		}
+
 		begun := time.Now()
 		_, _ = io.ReadAll(last)
 		if time.Since(begun) > 0 {
 			s.Error("one host may have 100 connections")
 		}
+
 		ann, _ := s.terminal("ann")
 		s.must(ann.Join(s.Context(), s.code, "Ann"))
 		s.shows("Ann idle 0 solved=0 hints=0")
@@ -260,9 +280,11 @@ func TestFilesOfOthersStay(t *testing.T) {
 		if _, err := trainer.Open(o); err == nil {
 			s.Error("the class is open twice")
 		}
+
 		const newer = `{"version":2}`
 		o.File = filepath.Join(s.dir, "newer")
 		s.must(os.WriteFile(o.File, []byte(newer), 0o600))
+
 		_, opened := trainer.Open(o)
 		c, _ := s.terminal("newer")
 		joined := c.Join(s.Context(), s.code, "Ann")

@@ -20,13 +20,15 @@ func Interfaces() (list []class.Interface) {
 		for _, a := range addresses {
 			if p, err := netip.ParsePrefix(a.String()); err == nil && p.Addr().Is4() && i.Flags&net.FlagRunning != 0 {
 				list = append(list, class.Interface{
-					Name: i.Name, Address: p.Addr(),
+					Name:    i.Name,
+					Address: p.Addr(),
 					Default: strings.Contains(string(routes), "\n"+i.Name+"\t00000000\t"),
 					Virtual: i.Flags&net.FlagPointToPoint != 0 || bridgesContainers(i.Name),
 				})
 			}
 		}
 	}
+
 	return list
 }
 

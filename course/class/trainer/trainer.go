@@ -69,25 +69,30 @@ func Open(o Options) (*Server, error) {
 	if len(o.Exercises) > class.MaxExercises {
 		return nil, i18n.Errorf("a class has at most %d exercises; split the course", class.MaxExercises)
 	}
+
 	if err := os.MkdirAll(filepath.Dir(o.File), 0o700); err != nil {
 		return nil, err
 	}
+
 	lock, err := filelock.Open(o.File + ".lock")
 	if errors.Is(err, filelock.ErrLocked) {
 		return nil, i18n.Errorf("this class is open in another terminal; roboconf class show prints its table")
 	} else if err != nil {
 		return nil, err
 	}
+
 	s := &Server{file: o.File, lock: lock, open: map[string]int{}}
 	l, err := s.begin(o)
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	s.stop = func() {
 		cancel()
 		_ = l.Close() // it has nothing to flush
 	}
+
 	s.running.Go(func() { s.accept(ctx, l) })
 	s.running.Go(func() { s.keepSaved(ctx) })
 	return s, nil
@@ -101,29 +106,35 @@ func (s *Server) begin(o Options) (l net.Listener, err error) {
 			return nil, err
 		}
 	}
+
 	last := room.Code.Address
 	if !last.IsValid() {
 		var random [4]byte
 		_, _ = rand.Read(random[:]) // it never fails
 		room.Code.Secret = binary.BigEndian.Uint32(random[:]) % (1 << class.SecretBits)
 	}
+
 	l, room.Code.Address, err = listen(o, last)
 	if err != nil {
 		return nil, err
 	}
+
 	s.Moved = last.IsValid() && last != room.Code.Address
 	room.Version = class.Format
 	room.Course = o.Course
 	room.Exercises = o.Exercises
+
 	if o.New {
 		err = os.Rename(o.File, o.File+".previous")
 	}
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		err = s.save(room)
 	}
+
 	if err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
+
 	return l, nil
 }
 
@@ -132,6 +143,7 @@ func listen(o Options, last netip.AddrPort) (l net.Listener, at netip.AddrPort, 
 	if err != nil {
 		return nil, at, err
 	}
+
 	first := uint16(class.FirstPort)
 	count := uint16(class.ShortPorts)
 	if o.Port != 0 {
@@ -141,18 +153,21 @@ func listen(o Options, last netip.AddrPort) (l net.Listener, at netip.AddrPort, 
 		first = last.Port()
 		count = 1
 	}
+
 	for i := range count {
 		at = netip.AddrPortFrom(address, first+i)
 		if l, err = o.Listen("tcp4", at.String()); err == nil {
 			return l, at, nil
 		}
 	}
+
 	if errors.Is(err, fs.ErrPermission) {
 		return nil, at, i18n.Errorf("you may not listen on %s; choose a port above 1023 with --port", at.String())
 	} else if errors.Is(err, syscall.EADDRINUSE) {
 		return nil, at, i18n.Errorf("another program listens on %s; stop it, or choose a port with --port, which "+
 			"changes the code", at.String())
 	}
+
 	return nil, at, err
 }
 
@@ -166,15 +181,18 @@ func (s *Server) save(room class.Room) error {
 		s.dirty = false
 		s.saveErr = nil
 	}
+
 	return s.saveErr
 }
 
 func (s *Server) flush() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if !s.dirty {
 		return nil
 	}
+
 	return s.save(s.room)
 }
 
@@ -196,6 +214,7 @@ func (s *Server) accept(ctx context.Context, l net.Listener) {
 			time.Sleep(20 * time.Millisecond) // descriptors may become free
 			continue
 		}
+
 		host, _, _ := net.SplitHostPort(conn.RemoteAddr().String()) // an address of TCP has a port
 		admitted := s.count(host, 1)
 		s.running.Go(func() {
@@ -212,11 +231,13 @@ func (s *Server) accept(ctx context.Context, l net.Listener) {
 func (s *Server) count(host string, change int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.total += change
 	s.open[host] += change
 	if s.open[host] == 0 {
 		delete(s.open, host)
 	}
+
 	return s.total <= maxConnections && s.open[host] <= maxOfOneHost
 }
 
@@ -224,11 +245,14 @@ func (s *Server) count(host string, change int) bool {
 func (s *Server) answer(ctx context.Context, conn net.Conn) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
+
 	q, err := class.ReadRequest(conn)
 	if err != nil {
 		return
 	}
+
 	if reply, err := s.receive(q); err == nil {
 		_ = json.NewEncoder(conn).Encode(reply)
 	}
@@ -238,11 +262,13 @@ func (s *Server) answer(ctx context.Context, conn net.Conn) {
 func (s *Server) receive(q class.Request) (class.Reply, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	room := s.room
 	reply := room.Receive(time.Now(), q)
 	if len(room.Students) != len(s.room.Students) {
 		return reply, s.save(room)
 	}
+
 	s.room = room
 	s.dirty = s.dirty || reply.Verdict == class.Accepted
 	return reply, nil

@@ -61,6 +61,7 @@ func embedded(b *testing.B) contender {
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	s := bus.Settings{Addresses: []string{strings.TrimSpace(line)}, User: brokerUser, Password: brokerPassword}
 	return contender{settings: s, agents: s}
 }
@@ -73,6 +74,7 @@ func rabbitmq(b *testing.B) contender {
 	agents := s
 	agents.User = ""
 	agents.Password = ""
+
 	return contender{settings: s, agents: agents, accounts: users{server.Accounts()}}
 }
 
@@ -100,21 +102,25 @@ func (h *host) machine(k target.Key, p target.Phase) target.Machine {
 func (h *host) Create(_ context.Context, s target.Spec) (target.Machine, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if !h.up[s.Key] {
 		if _, err := fmt.Fprintln(h.child.in, strconv.Quote(s.UserData)); err != nil {
 			return target.Machine{}, fmt.Errorf("tell the process of agents of a machine: %w", err)
 		}
 		h.up[s.Key] = true
 	}
+
 	return h.machine(s.Key, target.Running), nil
 }
 
 func (h *host) Observe(_ context.Context, s target.Spec) (target.Machine, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if !h.up[s.Key] {
 		return h.machine(s.Key, target.Absent), nil
 	}
+
 	return h.machine(s.Key, target.Running), nil
 }
 
@@ -125,10 +131,12 @@ func (h *host) Advance(context.Context, target.Spec, target.Machine) (bool, time
 func (h *host) List(context.Context, map[string]string, string) ([]target.Machine, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	var list []target.Machine
 	for k := range h.up {
 		list = append(list, h.machine(k, target.Running))
 	}
+
 	return list, nil
 }
 
@@ -136,14 +144,17 @@ func (h *host) List(context.Context, map[string]string, string) ([]target.Machin
 // pages continue to run, but all of them are notified.
 func application(b *testing.B, n int) string {
 	b.Helper()
+
 	dir := b.TempDir()
 	var roots strings.Builder
 	for _, name := range []string{"db1", "db2"} {
 		fmt.Fprintf(&roots, "instance of VM {\n\tname: %s;\n\n\tinstance of Db {\n\t\tname: db;\n\t}\n}\n\n", name)
 	}
+
 	for k := range n {
 		fmt.Fprintf(&roots, "instance of VM {\n\tname: vm%d;\n\n\tinstance of Page {\n\t\tname: page;\n\t}\n}\n\n", k)
 	}
+
 	for name, text := range map[string]string{
 		"descriptor/application.properties": "" +
 			"name = Crowd\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
@@ -159,6 +170,7 @@ func application(b *testing.B, n int) string {
 			b.Fatal(err)
 		}
 	}
+
 	return dir
 }
 
@@ -178,13 +190,16 @@ func BenchmarkThousandAgents(b *testing.B) {
 func crowd(b *testing.B, c contender) {
 	ctx, cancel := context.WithTimeout(b.Context(), 2*connectTimeout)
 	defer cancel()
+
 	h := &host{child: spawn(b, "agents"), up: map[target.Key]bool{}}
 	targets, err := target.NewRegistry(h)
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	source := application(b, importers)
 	heap := heapMiB()
+
 	m, err := managerd.Open(ctx, managerd.Config{
 		Dir:      b.TempDir(),
 		Bus:      amqp.Opener(amqp.Config{Settings: c.settings, VerifySender: c.accounts != nil}),
@@ -200,25 +215,30 @@ func crowd(b *testing.B, c contender) {
 			b.Error(err)
 		}
 	}()
+
 	t, err := m.Load(ctx, source, false)
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	const app = "crowd"
 	if err := m.Create(ctx, app, t.ID, ""); err != nil {
 		b.Fatal(err)
 	}
+
 	begun := time.Now()
 	do(b, m, app, manager.DeployAndStart{})
 	await(b, ctx, m, app, "every machine", func(s manager.Status) bool {
 		return strings.Count(s.Path, "/") > 1 || s.State == lifecycle.DeployedStarted
 	})
+
 	connected := time.Since(begun)
 	await(b, ctx, m, app, "everything", func(s manager.Status) bool { return s.State == lifecycle.DeployedStarted })
 	started := time.Since(begun)
 	held := heapMiB() - heap
 	resident := residentMiB(b, os.Getpid())
 	h.child.settle(b, ctx) // many agents are notified again when the second database starts
+
 	var longest time.Duration
 	states := []lifecycle.State{lifecycle.DeployedStopped, lifecycle.DeployedStarted}
 	told := 0
@@ -230,6 +250,7 @@ func crowd(b *testing.B, c contender) {
 		longest = max(longest, time.Since(begun))
 		told++
 	}
+
 	b.ReportMetric(float64(told*importers)/b.Elapsed().Seconds(), "recipes/s")
 	b.ReportMetric(longest.Seconds()*1000, "ms-slowest")
 	b.ReportMetric(connected.Seconds(), "s-connected")
@@ -249,6 +270,7 @@ func do(b *testing.B, m *managerd.Manager, app string, op manager.Op) {
 // await waits until a condition holds for every instance.
 func await(b *testing.B, ctx context.Context, m *managerd.Manager, app, what string, holds func(manager.Status) bool) {
 	b.Helper()
+
 	missing := 0
 	err := m.Wait(ctx, app, func(a managerd.App) bool {
 		missing = 0
@@ -274,11 +296,13 @@ func heapMiB() float64 {
 // residentMiB returns the maximal resident memory of a process, or 0 if the system does not report it.
 func residentMiB(b *testing.B, pid int) float64 {
 	b.Helper()
+
 	f, err := os.Open(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return 0
 	}
 	defer f.Close()
+
 	for lines := bufio.NewScanner(f); lines.Scan(); {
 		if rest, found := strings.CutPrefix(lines.Text(), "VmHWM:"); found {
 			kib, err := strconv.Atoi(strings.Fields(rest)[0])
@@ -288,5 +312,6 @@ func residentMiB(b *testing.B, pid int) float64 {
 			return float64(kib) / 1024
 		}
 	}
+
 	return 0
 }

@@ -47,26 +47,33 @@ type child struct {
 // spawn runs this program as another process, until the measurement ends.
 func spawn(b *testing.B, what string, arguments ...string) *child {
 	b.Helper()
+
 	c := &child{cmd: exec.Command(os.Args[0], arguments...), news: make(chan struct{}, 1)}
 	c.cmd.Env = append(os.Environ(), childEnv+"="+what, dirEnv+"="+b.TempDir())
 	c.cmd.Stderr = os.Stderr
+
 	in, err := c.cmd.StdinPipe()
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	out, err := c.cmd.StdoutPipe()
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	if err := c.cmd.Start(); err != nil {
 		b.Fatal(err)
 	}
+
 	c.in = in
 	c.out = bufio.NewReader(out)
+
 	var reading sync.WaitGroup
 	if what == "agents" {
 		reading.Go(c.count)
 	}
+
 	b.Cleanup(func() {
 		_ = in.Close()
 		reading.Wait()
@@ -74,6 +81,7 @@ func spawn(b *testing.B, what string, arguments ...string) *child {
 			b.Error(err)
 		}
 	})
+
 	return c
 }
 
@@ -83,10 +91,12 @@ func (c *child) count() {
 	for {
 		n, err := c.out.Read(buffer)
 		c.updates.Add(int64(n))
+
 		select {
 		case c.news <- struct{}{}:
 		default:
 		}
+
 		if err != nil {
 			return
 		}
@@ -108,8 +118,10 @@ func (c *child) reach(b *testing.B, ctx context.Context, n int64) {
 // settle waits until no recipe has begun for two seconds.
 func (c *child) settle(b *testing.B, ctx context.Context) {
 	b.Helper()
+
 	quiet := time.NewTimer(2 * time.Second)
 	defer quiet.Stop()
+
 	for {
 		select {
 		case <-c.news:
@@ -134,19 +146,24 @@ func serveBroker() {
 		if err != nil {
 			return err
 		}
+
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			return err
 		}
+
 		served := make(chan error, 1)
 		go func() { served <- s.Serve(l) }()
 		fmt.Println(l.Addr())
 		_, _ = io.Copy(io.Discard, os.Stdin)
+
 		if err := s.Close(); err != nil {
 			return err
 		}
+
 		return <-served
 	}()
+
 	exit(err)
 }
 
@@ -155,12 +172,14 @@ func serveBroker() {
 func hostAgents() {
 	ctx, stop := context.WithCancel(context.Background())
 	var work sync.WaitGroup
+
 	begins := make(chan struct{}, 100)
 	any := mock.New("any", mock.Options{Ran: func(c *plugin.Call) {
 		if c.Op == lifecycle.Update {
 			begins <- struct{}{}
 		}
 	}})
+
 	written := make(chan struct{})
 	go func() {
 		defer close(written)
@@ -168,6 +187,7 @@ func hostAgents() {
 			fmt.Print("u")
 		}
 	}()
+
 	lines := bufio.NewScanner(os.Stdin)
 	lines.Buffer(nil, 4*userdata.MaxBytes)
 	for n := 0; lines.Scan(); n++ {
@@ -175,10 +195,12 @@ func hostAgents() {
 		if err != nil {
 			exit(err)
 		}
+
 		d, err := userdata.Parse(text, nil)
 		if err != nil {
 			exit(err)
 		}
+
 		c := agentd.Config{
 			Domain:  d.Domain,
 			App:     d.App,
@@ -190,13 +212,16 @@ func hostAgents() {
 			NoSync:  true,
 			Environ: []string{},
 		}
+
 		c.Heartbeat, _ = time.ParseDuration(d.Agent["heartbeat"]) // without one, the default
+
 		work.Go(func() {
 			if err := agentd.Run(ctx, c); err != nil {
 				exit(fmt.Errorf("agent %s: %w", c.Scope, err))
 			}
 		})
 	}
+
 	stop()
 	work.Wait()
 	close(begins)

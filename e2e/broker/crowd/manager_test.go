@@ -33,13 +33,16 @@ func serveManager(source string) error {
 			Open: func(platform.Deployment) platform.Provider { return provider{h} },
 		}},
 	}
+
 	record, leave, err := server.Program{Options: o}.Serve(context.Background(), o)
 	if err != nil {
 		return err
 	}
+
 	socket, err := record.Socket()
 	fmt.Println(socket)
 	_, _ = io.Copy(io.Discard, os.Stdin)
+
 	return errors.Join(err, leave())
 }
 

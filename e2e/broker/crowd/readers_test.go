@@ -37,16 +37,20 @@ func request[V any](ctx context.Context, r *reader, method, path, body string, t
 	if err != nil {
 		return err
 	}
+
 	req.Header.Set("Authorization", "Bearer "+r.secret)
+
 	response, err := r.client.Do(req)
 	if err != nil {
 		return err
 	}
 	defer response.Body.Close()
+
 	if response.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(response.Body)
 		return fmt.Errorf("%s: %s", path, text)
 	}
+
 	for values := json.NewDecoder(response.Body); err == nil && values.More(); {
 		var v V
 		if err = values.Decode(&v); err == nil {
@@ -57,6 +61,7 @@ func request[V any](ctx context.Context, r *reader, method, path, body string, t
 			r.mu.Unlock()
 		}
 	}
+
 	return err
 }
 
@@ -64,6 +69,7 @@ func logIn(ctx context.Context, token api.Credential) (*reader, error) {
 	r := &reader{address: token.Address, secret: token.Secret, since: map[string]time.Time{}}
 	r.news = make(chan struct{}, 1)
 	r.client.Transport = &http.Transport{MaxIdleConnsPerHost: 6}
+
 	body := fmt.Sprintf(`{"secret": %q}`, token.Secret)
 	return r, request(ctx, r, http.MethodPost, "/v1/session", body, func(session api.Credential) error {
 		r.secret = session.Secret
@@ -89,6 +95,7 @@ func (r *reader) followEvents(ctx context.Context, _ int) error {
 			}
 		}
 	}
+
 	return request(ctx, r, http.MethodGet, "/v1/events?state=true&each=true", "", func(u update) error {
 		if u.State != nil {
 			for _, s := range u.State.Statuses {
@@ -97,9 +104,11 @@ func (r *reader) followEvents(ctx context.Context, _ int) error {
 		} else if u.Rev != r.revision+1 {
 			return fmt.Errorf("the event %d follows %d", u.Rev, r.revision)
 		}
+
 		if u.State == nil || r.revision == 0 {
 			r.revision = u.Rev
 		}
+
 		return nil
 	})
 }
@@ -125,12 +134,15 @@ func (r *reader) followConsole(ctx context.Context, number int) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	page := make(chan struct{}, 1)
 	picture := make(chan struct{}, 1)
+
 	work.Go(func() { cancel(r.reload(ctx, page, "/v1/console/page"+locale+tab.page, new(json.RawMessage))) })
 	work.Go(func() { cancel(r.reload(ctx, picture, "/v1/picture", &r.picture)) })
+
 	path := "/v1/console/updates" + locale
 	if tab.limit > 0 {
 		path += fmt.Sprint("journal=timeline&limit=", tab.limit)
 	}
+
 	cancel(request(ctx, r, http.MethodGet, path, "", func(u api.ConsoleUpdate) error {
 		if tab.page != "" && len(page) == 0 {
 			page <- struct{}{}
@@ -138,17 +150,21 @@ func (r *reader) followConsole(ctx context.Context, number int) error {
 		if tab.picture && u.Model && len(picture) == 0 {
 			picture <- struct{}{}
 		}
+
 		for _, row := range u.Rows {
 			r.show(row.Path, row.Since)
 		}
+
 		var numbers []uint64
 		for _, e := range u.Entries {
 			numbers = append(numbers, e.Seq)
 		}
+
 		r.timeline = append(r.timeline, numbers)
 		r.limit = tab.limit
 		return nil
 	}))
+
 	work.Wait()
 	return context.Cause(ctx)
 }
@@ -157,18 +173,22 @@ func (r *reader) followConsole(ctx context.Context, number int) error {
 func (r *reader) reload(ctx context.Context, outdated <-chan struct{}, path string, into *json.RawMessage) (err error) {
 	rate := time.NewTicker(250 * time.Millisecond)
 	defer rate.Stop()
+
 	for err == nil {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-outdated:
 		}
+
 		err = request(ctx, r, http.MethodGet, path, "", func(v json.RawMessage) error {
 			*into = v
 			return nil
 		})
+
 		<-rate.C
 	}
+
 	return err
 }
 
@@ -177,34 +197,43 @@ func (r *reader) reload(ctx context.Context, outdated <-chan struct{}, path stri
 func (r *reader) compare(v api.View, timeline []uint64) (beyondLimit int, _ error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	for _, s := range v.App.Statuses {
 		if since, known := r.since[s.Path]; !known || !since.Equal(s.Since) {
 			return 0, fmt.Errorf("%s has the state of %v, want %v", s.Path, since, s.Since)
 		}
 	}
+
 	if r.revision != 0 && r.revision < v.Revision {
 		return 0, fmt.Errorf("the last %d events are missing", v.Revision-r.revision)
 	}
+
 	if last := v.App.Statuses[len(v.App.Statuses)-1].Path; r.picture != nil &&
 		!strings.Contains(string(r.picture), last) {
 		return 0, fmt.Errorf("the picture lacks %s", last)
 	}
+
 	if r.limit == 0 {
 		return 0, nil
 	}
+
 	for _, got := range r.timeline {
 		if len(got) == r.limit {
 			older, _ := slices.BinarySearch(timeline, got[0])
 			beyondLimit += older
 			timeline = timeline[older:]
 		}
+
 		if len(got) > len(timeline) || !slices.Equal(got, timeline[:len(got)]) {
 			return 0, fmt.Errorf("the entries from %d on differ from the history", got[0])
 		}
+
 		timeline = timeline[len(got):]
 	}
+
 	if len(timeline) > 0 {
 		return 0, fmt.Errorf("the last %d entries are missing", len(timeline))
 	}
+
 	return beyondLimit, nil
 }

@@ -35,10 +35,13 @@ func measureTeam(b *testing.B, count int, follow func(*reader, context.Context, 
 	process, owner := spawnManager(b)
 	var work sync.WaitGroup
 	defer work.Wait()
+
 	ctx, cancel := context.WithTimeout(b.Context(), 2*connectTimeout)
 	defer cancel()
+
 	token, err := client.Get(ctx, owner, api.PostToken, api.TokenRequest{Name: "class", Role: api.Reader})
 	must(b, err)
+
 	readers := make([]*reader, count)
 	for i := range readers {
 		readers[i], err = logIn(ctx, token)
@@ -50,12 +53,14 @@ func measureTeam(b *testing.B, count int, follow func(*reader, context.Context, 
 			}
 		})
 	}
+
 	first, err := owner.View(ctx)
 	must(b, err)
 	begun := time.Now()
 	_, err = owner.Apply(ctx, api.ApplyRequest{Started: true}, func(i18n.Text) {})
 	must(b, err)
 	started := time.Since(begun)
+
 	for i := 0; b.Loop(); i++ {
 		must(b, owner.Operate(ctx, manager.Add{Instance: &model.Instance{Name: fmt.Sprint("x", i), Component: "VM"}}))
 		must(b, change(ctx, owner, manager.StopAll{}, func(s manager.Status) bool {
@@ -65,6 +70,7 @@ func measureTeam(b *testing.B, count int, follow func(*reader, context.Context, 
 			return s.State == lifecycle.DeployedStarted
 		}))
 	}
+
 	b.ReportMetric(started.Seconds(), "s-started")
 	b.ReportMetric(float64(verify(ctx, b, owner, readers)-first.Revision), "events")
 	b.ReportMetric(residentMiB(b, process.cmd.Process.Pid), "manager-MiB")
@@ -88,11 +94,13 @@ func spawnManager(b *testing.B) (process *child, _ *client.Client) {
 		used := process.cmd.ProcessState
 		b.ReportMetric((used.UserTime() + used.SystemTime()).Seconds(), "manager-cpu-s")
 	})
+
 	process = spawn(b, "manager", application(b, importers))
 	agents := spawn(b, "agents")
 	socket, err := process.out.ReadString('\n')
 	must(b, err)
 	copying.Go(func() { _, _ = io.Copy(agents.in, process.out) })
+
 	return process, &client.Client{Transport: client.Socket(strings.TrimSpace(socket))}
 }
 
@@ -101,6 +109,7 @@ func change(ctx context.Context, owner *client.Client, op manager.Op, holds func
 	if err := owner.Operate(ctx, op); err != nil {
 		return err
 	}
+
 	reached := errors.New("reached")
 	err := owner.Watch(ctx, func(v api.View) error {
 		if slices.ContainsFunc(v.App.Statuses, func(s manager.Status) bool { return !holds(s) }) {
@@ -111,6 +120,7 @@ func change(ctx context.Context, owner *client.Client, op manager.Op, holds func
 	if errors.Is(err, reached) {
 		return nil
 	}
+
 	return fmt.Errorf("wait for the result of %T: %w", op, err)
 }
 
@@ -120,14 +130,17 @@ func verify(ctx context.Context, b *testing.B, owner *client.Client, readers []*
 	must(b, err)
 	records, err := client.List(ctx, owner, api.GetHistory, api.HistoryQuery{})
 	must(b, err)
+
 	var timeline []uint64
 	for _, r := range records {
 		if _, listed := recorded.Entry(r); listed && r.App == v.App.Name {
 			timeline = append(timeline, r.Seq)
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
+
 	beyond := map[int]int{}
 	for i, r := range readers {
 		n, err := r.compare(v, timeline)
@@ -138,11 +151,13 @@ func verify(ctx context.Context, b *testing.B, owner *client.Client, readers []*
 			case <-r.news:
 			}
 		}
+
 		if limit := tabs[i%len(tabs)].limit; n > beyond[limit] {
 			beyond[limit] = n
 			b.ReportMetric(float64(n), fmt.Sprint("entries-beyond-", limit))
 		}
 	}
+
 	b.ReportMetric(float64(len(timeline)), "entries")
 	return v.Revision
 }
@@ -152,6 +167,7 @@ func reportDelays(b *testing.B, readers []*reader) {
 	for _, r := range readers {
 		all = append(all, r.delays...)
 	}
+
 	slices.Sort(all)
 	if len(all) > 0 {
 		b.ReportMetric(float64(all[len(all)/2].Milliseconds()), "ms-median")

@@ -16,10 +16,12 @@ import (
 // starts, whatever their parent is.
 func running(t *testing.T, dir string) []string {
 	t.Helper()
+
 	all, err := filepath.Glob("/proc/[0-9]*/environ")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var left []string
 	for _, file := range all {
 		env, err := os.ReadFile(file)
@@ -28,6 +30,7 @@ func running(t *testing.T, dir string) []string {
 			left = append(left, string(bytes.ReplaceAll(args, []byte{0}, []byte{' '})))
 		}
 	}
+
 	return left
 }
 

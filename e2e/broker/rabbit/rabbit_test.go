@@ -31,13 +31,16 @@ func within(t *testing.T) context.Context {
 
 func dial(t *testing.T, e rabbit.Endpoint) (*amqp.Connection, error) {
 	t.Helper()
+
 	conn, err := amqp.DialConfig("amqp://"+e.Address+"/", amqp.Config{
 		SASL:      []amqp.Authentication{&amqp.PlainAuth{Username: e.User, Password: e.Password}},
 		Heartbeat: 10 * time.Second, Dial: amqp.DefaultDial(5 * time.Second),
 	})
+
 	if err == nil {
 		t.Cleanup(func() { conn.Close() })
 	}
+
 	return conn, err
 }
 
@@ -101,21 +104,26 @@ func TestLifeOfAServer(t *testing.T) {
 
 func publishOne(t *testing.T, conn *amqp.Connection) {
 	t.Helper()
+
 	ch, err := conn.Channel()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := ch.QueueDeclare("kept", true, false, false, false, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := ch.Confirm(false); err != nil {
 		t.Fatal(err)
 	}
+
 	c, err := ch.PublishWithDeferredConfirmWithContext(t.Context(), "", "kept", false, false,
 		amqp.Publishing{DeliveryMode: amqp.Persistent, Body: []byte("still here")})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if ok, err := c.WaitContext(within(t)); !ok || err != nil {
 		t.Fatal(ok, err)
 	}
@@ -123,10 +131,12 @@ func publishOne(t *testing.T, conn *amqp.Connection) {
 
 func consumeOne(t *testing.T, conn *amqp.Connection) {
 	t.Helper()
+
 	ch, err := conn.Channel()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	d, ok, err := ch.Get("kept", true)
 	if err != nil || !ok || string(d.Body) != "still here" {
 		t.Errorf("after a restart the queue gives %q, %v, %v", d.Body, ok, err)
@@ -140,6 +150,7 @@ func private(t *testing.T, dir string) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if info.Mode().Perm()&0o077 != 0 {
 			t.Errorf("%s has the mode %v", name, info.Mode())
 		}
@@ -150,6 +161,7 @@ func private(t *testing.T, dir string) {
 func accounts(t *testing.T, s *rabbit.Server) {
 	a := s.Accounts()
 	ctx := within(t)
+
 	// The name and the password hold all characters that wrong quoting would let through.
 	joe := rabbit.Account{
 		Name:      `joe "x>>,` + "\n'é",
@@ -157,13 +169,17 @@ func accounts(t *testing.T, s *rabbit.Server) {
 		Configure: `q\.joe|x`,
 		Write:     `^q\.joe$`,
 	}
+
 	began := time.Now()
+
 	for range 2 { // the call is idempotent
 		if err := a.Ensure(ctx, joe); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	t.Logf("an account takes %v", (time.Since(began) / 2).Round(time.Millisecond))
+
 	e := s.Endpoint()
 	as := func(password string) (*amqp.Connection, error) {
 		return dial(t, rabbit.Endpoint{Address: e.Address, User: joe.Name, Password: password})
@@ -172,11 +188,13 @@ func accounts(t *testing.T, s *rabbit.Server) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for queue, want := range map[string]int{"q.joe": 0, "q.jim": amqp.AccessRefused, "q.joe.2": amqp.AccessRefused} {
 		ch, err := conn.Channel()
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		_, err = ch.QueueDeclare(queue, true, false, false, false, nil)
 		var refused *amqp.Error
 		errors.As(err, &refused)
@@ -184,19 +202,25 @@ func accounts(t *testing.T, s *rabbit.Server) {
 			t.Errorf("joe declares %s: %v", queue, err)
 		}
 	}
+
 	joe.Password = "another"
+
 	if err := a.Ensure(ctx, joe); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := as("another"); err != nil {
 		t.Errorf("the new password: %v", err)
 	}
+
 	closed := conn.NotifyClose(make(chan *amqp.Error, 1))
+
 	for range 2 {
 		if err := a.Remove(ctx, joe.Name); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	select {
 	case <-closed:
 	case <-ctx.Done():

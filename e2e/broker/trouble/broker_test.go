@@ -53,14 +53,17 @@ func serve(dir, address string) error {
 	if err != nil {
 		return err
 	}
+
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return err
 	}
+
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		os.Exit(0)
 	}()
+
 	fmt.Println("serves")
 	return b.Serve(l)
 }
@@ -71,28 +74,35 @@ func embedded(t *testing.T) *server {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	address := l.Addr().String()
 	dir := t.TempDir()
+
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	var process *exec.Cmd
 	s := &server{}
 	s.start = func() {
 		process = exec.Command(os.Args[0])
 		process.Env = append(os.Environ(), brokerEnv+"="+dir, addressEnv+"="+address)
 		process.Stderr = os.Stderr
+
 		out, err := process.StdoutPipe()
 		if err == nil {
 			_, err = process.StdinPipe() // it is closed when this process ends
 		}
+
 		if err = errors.Join(err, process.Start()); err != nil {
 			t.Fatal(err)
 		}
+
 		if _, err := io.ReadFull(out, make([]byte, len("serves"))); err != nil {
 			t.Fatal("the broker does not serve:", err)
 		}
 	}
+
 	s.kill = func() {
 		if process != nil {
 			_ = process.Process.Kill() // it may have ended already
@@ -100,7 +110,9 @@ func embedded(t *testing.T) *server {
 			process = nil
 		}
 	}
+
 	t.Cleanup(s.kill)
+
 	s.start()
 	s.settings = bus.Settings{Addresses: []string{address}, User: "u", Password: "p"}
 	return s

@@ -29,6 +29,7 @@ func TestABrokerDiesAmongAThousandExports(t *testing.T) {
 			}
 			return started > machines*shops/3
 		})
+
 		s.kill()
 		s.start()
 		w.reach(lifecycle.DeployedStarted, "/")

@@ -28,6 +28,7 @@ func unruly(seed uint64) func(bus.Settings) bus.Opener {
 				stop()
 				return nil, err
 			}
+
 			u.Bus = b
 			u.work.Go(func() { u.run(ctx) })
 			return u, nil
@@ -75,6 +76,7 @@ func (u *muddle) Delivered(d bus.Delivery) {
 	u.mu.Lock()
 	u.first = append(u.first, d)
 	u.mu.Unlock()
+
 	select {
 	case u.wake <- struct{}{}:
 	default:
@@ -86,18 +88,22 @@ func (u *muddle) run(ctx context.Context) {
 	const pause = 5 * time.Millisecond
 	gather := time.NewTimer(pause)
 	defer gather.Stop()
+
 	for {
 		select {
 		case <-u.wake:
 		case <-ctx.Done():
 			return
 		}
+
 		gather.Reset(pause)
+
 		select {
 		case <-gather.C:
 		case <-ctx.Done():
 			return
 		}
+
 		for d, some := u.next(); some && ctx.Err() == nil; d, some = u.next() {
 			u.telling.Lock()
 			u.Listener.Delivered(d)
@@ -110,10 +116,12 @@ func (u *muddle) run(ctx context.Context) {
 func (u *muddle) next() (d bus.Delivery, some bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
+
 	n := len(u.first) + len(u.again)
 	if n == 0 {
 		return d, false
 	}
+
 	k := u.luck.IntN(n)
 	if k >= len(u.first) {
 		k -= len(u.first)
@@ -121,15 +129,18 @@ func (u *muddle) next() (d bus.Delivery, some bool) {
 		u.again = append(u.again[:k], u.again[k+1:]...)
 		return d, true
 	}
+
 	from := u.first[k].Msg.From
 	for k = 0; u.first[k].Msg.From.Scope != from.Scope || u.first[k].Msg.From.Kind != from.Kind; {
 		k++ // the oldest message of that sender
 	}
+
 	d = u.first[k]
 	u.first = append(u.first[:k], u.first[k+1:]...)
 	for range 2 {
 		u.again = append(u.again, bus.Delivery{Msg: copied(d.Msg), Raw: d.Raw, Again: true, Ack: func() {}})
 	}
+
 	return d, true
 }
 
@@ -147,6 +158,7 @@ func TestEverythingComesThreeTimes(t *testing.T) {
 		w.do(manager.DeployAndStart{})
 		w.reach(lifecycle.DeployedStarted, "/")
 		w.agree(40)
+
 		asked := map[string]int{}
 		for _, state := range []lifecycle.State{lifecycle.DeployedStopped, lifecycle.DeployedStarted} {
 			for _, shop := range []string{"/vm0/shop0", "/vm1/shop1", "/vm2/shop2"} {
@@ -159,6 +171,7 @@ func TestEverythingComesThreeTimes(t *testing.T) {
 			}
 			w.agree(map[lifecycle.State]int{lifecycle.DeployedStopped: 37, lifecycle.DeployedStarted: 40}[state])
 		}
+
 		w.once(asked)
 	})
 }

@@ -56,6 +56,7 @@ type host struct {
 
 func newWorld(t *testing.T, s bus.Settings, way func(bus.Settings) bus.Opener, machines, shops int) *world {
 	t.Helper()
+
 	h := &host{
 		t:     t,
 		dir:   t.TempDir(),
@@ -64,12 +65,15 @@ func newWorld(t *testing.T, s bus.Settings, way func(bus.Settings) bus.Opener, m
 		runs:  map[string]int{},
 		knows: map[string]map[string]bool{},
 	}
+
 	w := &world{host: h}
 	h.agents, h.end = context.WithCancel(context.Background())
+
 	targets, err := target.NewRegistry(h)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w.Manager, err = managerd.Open(t.Context(), managerd.Config{
 		Domain: rabbittest.Domain(t), Dir: filepath.Join(w.dir, "manager"), Bus: way(s), Broker: s, Targets: targets,
 		CheckEvery: time.Second, Agent: func(string) map[string]string { return map[string]string{"heartbeat": "1s"} },
@@ -78,6 +82,7 @@ func newWorld(t *testing.T, s bus.Settings, way func(bus.Settings) bus.Opener, m
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(func() {
 		w.end()
 		w.work.Wait()
@@ -85,29 +90,35 @@ func newWorld(t *testing.T, s bus.Settings, way func(bus.Settings) bus.Opener, m
 			t.Error(err)
 		}
 	})
+
 	w.events = feedtest.Record(t, func(ctx context.Context, take func(feed.Event) error) error {
 		return w.Feed().Follow(ctx, w.Feed().First(), 0, take)
 	})
 	w.events.Expect("/") // machines may be lost while the broker is away
+
 	loaded, err := w.Load(t.Context(), application(t, machines, shops), false)
 	if err == nil {
 		err = w.Manager.Create(t.Context(), app, loaded.ID, "")
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return w
 }
 
 // application writes an application with two streets, and the given number of machines and shops on each machine.
 func application(t *testing.T, machines, shops int) string {
 	t.Helper()
+
 	dir := t.TempDir()
 	var roots strings.Builder
 	for k := range 2 {
 		fmt.Fprintf(&roots,
 			"instance of VM {\n\tname: street%d;\n\n\tinstance of Street {\n\t\tname: street;\n\t}\n}\n\n", k)
 	}
+
 	for k := range machines {
 		fmt.Fprintf(&roots, "instance of VM {\n\tname: vm%d;\n", k)
 		for n := range shops {
@@ -115,6 +126,7 @@ func application(t *testing.T, machines, shops int) string {
 		}
 		roots.WriteString("}\n\n")
 	}
+
 	for name, text := range map[string]string{
 		"descriptor/application.properties": "" +
 			"name = Shops\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
@@ -130,6 +142,7 @@ func application(t *testing.T, machines, shops int) string {
 			t.Fatal(err)
 		}
 	}
+
 	return dir
 }
 
@@ -152,23 +165,29 @@ func (h *host) List(context.Context, map[string]string, string) ([]target.Machin
 func (h *host) Observe(_ context.Context, s target.Spec) (target.Machine, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if h.up[s.Key] {
 		return h.machine(s.Key, target.Running), nil
 	}
+
 	return h.machine(s.Key, target.Absent), nil
 }
 
 func (h *host) Create(_ context.Context, s target.Spec) (target.Machine, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if h.up[s.Key] {
 		return h.machine(s.Key, target.Running), nil
 	}
+
 	d, err := userdata.Parse(s.UserData, nil)
 	if err != nil {
 		return target.Machine{}, err
 	}
+
 	h.up[s.Key] = true
+
 	h.work.Go(func() {
 		err := agentd.Run(h.agents, agentd.Config{
 			Domain:    d.Domain,
@@ -186,6 +205,7 @@ func (h *host) Create(_ context.Context, s target.Spec) (target.Machine, error) 
 			h.t.Error(err)
 		}
 	})
+
 	return h.machine(s.Key, target.Running), nil
 }
 
@@ -195,9 +215,12 @@ func (h *host) ran(c *plugin.Call) {
 	if c.Change != nil {
 		what += " about " + c.Change.Path + " " + c.Change.Status.String()
 	}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	h.runs[what]++
+
 	if c.View.Component == "Street" {
 		known := map[string]bool{}
 		for _, prefix := range c.View.Imports {
@@ -219,12 +242,15 @@ func (w *world) do(op manager.Op) {
 // waitRuns waits for a condition on machines and runs of recipes.
 func (w *world) waitRuns(what string, holds func() bool) {
 	w.t.Helper()
+
 	w.events.Until(w.t, 0, what, func() error {
 		w.mu.Lock()
 		defer w.mu.Unlock()
+
 		if !holds() {
 			return fmt.Errorf("%d machines, %d different recipes ran", len(w.up), len(w.runs))
 		}
+
 		return nil
 	})
 }
@@ -232,6 +258,7 @@ func (w *world) waitRuns(what string, holds func() bool) {
 // reach waits until every instance below a path is in a state.
 func (w *world) reach(state lifecycle.State, below string) {
 	w.t.Helper()
+
 	w.events.Until(w.t, 0, fmt.Sprintf("everything below %s to be %s", below, state), func() error {
 		a, _ := w.App(app)
 		for _, s := range a.Statuses {
@@ -246,6 +273,7 @@ func (w *world) reach(state lifecycle.State, below string) {
 // agree waits until both streets know exactly the expected number of shops.
 func (w *world) agree(shops int) {
 	w.t.Helper()
+
 	w.waitRuns(fmt.Sprintf("every street knows %d shops", shops), func() bool {
 		for _, known := range w.knows {
 			if len(known) != shops {
@@ -259,18 +287,22 @@ func (w *world) agree(shops int) {
 // once checks that every recipe ran once, except for those in but, which may run as often as it says.
 func (w *world) once(but map[string]int) {
 	w.t.Helper()
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	twice := 0
 	for what, n := range w.runs {
 		if n <= max(1, but[what]) {
 			continue
 		}
+
 		twice++
 		if twice <= 10 {
 			w.t.Errorf("%s ran %d times", what, n)
 		}
 	}
+
 	if twice > 0 {
 		w.t.Errorf("%d recipes ran too often", twice)
 	}

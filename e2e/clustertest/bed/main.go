@@ -42,6 +42,7 @@ func run(ctx context.Context, verb string) error {
 		}
 		return hold(ctx, clustertest.StartKubernetes, clustertest.KubernetesVariable, kubernetesHelp)
 	}
+
 	return errors.New("usage: bed swarm|kubernetes|build")
 }
 
@@ -57,14 +58,17 @@ const (
 
 func hold(ctx context.Context, start func(context.Context) (*clustertest.Bed, error), variable, more string) error {
 	began := time.Now()
+
 	b, err := start(ctx)
 	if err != nil {
 		return err
 	}
+
 	fmt.Printf("Ready after %s. Ctrl-C or kill %d removes the bed.\n",
 		time.Since(began).Round(time.Second), os.Getpid())
 	fmt.Printf("  BED=%s\n  export %s=$BED   # tests use this bed\n%s\n", b.Dir, variable, help+more)
 	<-ctx.Done()
+
 	return b.Close()
 }
 
@@ -74,12 +78,15 @@ func build(ctx context.Context) error {
 	if !errors.Is(err, e2e.ErrNotBuilt) {
 		return err
 	}
+
 	fmt.Println("building", program+"; this takes a quarter of an hour, once")
+
 	// The file gets its name last, so that it is complete if it exists.
 	cmd := exec.CommandContext(ctx, "sh", "-ec", `version=$(go list -m -f '{{.Version}}' k8s.io/kubernetes)
 		CGO_ENABLED=0 go build -trimpath -gcflags=all=-dwarf=false -o "$0.$$" \
 			-ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" .
 		mv "$0.$$" "$0"`, program)
+
 	cmd.Dir = "tools/kubernetes"
 	cmd.Stderr = os.Stderr
 	return cmd.Run()

@@ -20,16 +20,19 @@ func Benchmark(b *testing.B, c Cluster, bare func(b *testing.B, count int) (remo
 	const machines = 20
 	u := c.user(b, Machines(b, "Crowd", 1+machines, "")) // /vm1 stays, because a manager without machines ends
 	u.Run(b, "", "push", "--yes")
+
 	var with, without time.Duration
 	for b.Loop() {
 		for n := range machines {
 			u.Run(b, "", "do", "undeploy", "all", fmt.Sprint("/vm", n+2))
 		}
+
 		u.Await(b, "the end of the machines", func(st api.Status) bool {
 			return !slices.ContainsFunc(st.Instances, func(i api.Instance) bool {
 				return i.Path != "/vm1" && i.State != lifecycle.NotDeployed
 			})
 		})
+
 		began := time.Now()
 		remove := bare(b, machines)
 		took := time.Since(began)
@@ -38,13 +41,16 @@ func Benchmark(b *testing.B, c Cluster, bare func(b *testing.B, count int) (remo
 
 		began = time.Now()
 		u.Run(b, "", "do", "deploy", "all")
+
 		// Each status starts programs on the processors that the nodes need, and the result has the times anyway.
 		if err := target.Pause(b.Context(), 2*took); err != nil {
 			b.Fatal(err)
 		}
+
 		all := u.Await(b, "the agents", Started).Instances // the bed has the clock of this host
 		with += slices.MaxFunc(all, func(x, y api.Instance) int { return x.Since.Compare(y.Since) }).Since.Sub(began)
 	}
+
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(with.Seconds()/float64(b.N), "s/agents")
 	b.ReportMetric(without.Seconds()/float64(b.N), "s/bare")

@@ -117,6 +117,7 @@ func (s *story) checkAddress(t *testing.T, f ImageFacts) {
 	s.Edit(t, "graph/Front/recipe.properties", "8091:8090", "8091:8090, 8092:8092")
 	s.apply(t)
 	s.checkStarts(t, f.Hostname, "first", "second")
+
 	before := f.Addresses()
 	s.Edit(t, "instances/main.instances", frontInstance, "")
 	s.apply(t)
@@ -126,11 +127,13 @@ func (s *story) checkAddress(t *testing.T, f ImageFacts) {
 // checkStarts asks the front once for the log of the store, which must have one line for each version. It returns it.
 func (s *story) checkStarts(t *testing.T, hostname string, versions ...string) (log string) {
 	t.Helper()
+
 	rest := " 1000 /data " + hostname + " sealed-value\n"
 	want := regexp.MustCompile("^" + strings.Join(versions, rest) + rest + "$")
 	log, err := s.request(t.Context(), http.MethodGet, s.page+"log", "")
 	if err != nil || !want.MatchString(log) {
 		t.Fatalf("the log is %q, not %s: %v", log, want, err)
 	}
+
 	return log
 }

@@ -96,17 +96,21 @@ func Run(t *testing.T, c Cluster) {
 
 func (s *story) push(t *testing.T) {
 	s.Cordon(t, s.Victim)
+
 	type line struct {
 		Event    *feed.Event
 		Endpoint string
 	}
+
 	for _, l := range objects[line](s.Run(t, `"endpoint":"http`, "push", "--yes", "--format", "json")) {
 		s.page = cmp.Or(l.Endpoint, s.page)
 		if l.Event != nil && (s.revision == 0 || l.Event.Rev <= s.revision) {
 			s.revision = l.Event.Rev - 1
 		}
 	}
+
 	s.serves(t, "This line comes from the database", "/app1", "/app2")
+
 	if _, err := s.request(t.Context(), http.MethodPost, s.page+"?words="+entry, ""); err != nil {
 		t.Fatal(err)
 	}
@@ -124,10 +128,12 @@ func (s *story) inspect(t *testing.T) {
 	database := Instance(s.Await(t, "the status", Started), "/back").Address
 	s.Run(t, "reads guestbook at "+database+":3306", "logs", "/app1")
 	s.Run(t, database, "shell", "/back", "--", "cat", "/etc/hosts")
+
 	_, err := s.Try("shell", "/app1", "--", "sh", "-c", "exit 7")
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != 7 {
 		t.Errorf("the shell ends with %v, want the code 7", err)
 	}
+
 	s.Run(t, "", "drift")
 	s.Run(t, "there are none", "orphans")
 }
@@ -164,9 +170,11 @@ func (s *story) cut(t *testing.T) {
 	before := s.Await(t, "the status", Started)
 	s.Bed.Cut(t, s.Victim)
 	s.AwaitLoss(t, s.Victim)
+
 	if s.Replaces {
 		s.moved(t, before)
 	}
+
 	s.servesAgain(t, entry, "/app1", "/app2")
 }
 
@@ -208,16 +216,21 @@ func (s *story) kill(t *testing.T) {
 	writers := s.checkWriter(t)
 	stop := s.load(t)
 	defer stop()
+
 	s.KillManager(t, before)
 	s.serves(t, entry, "/app1", "/app2", "/app3")
+
 	if !s.RestartsManager {
 		s.Await(t, "the end of the manager", func(st api.Status) bool { return !st.Running })
 		s.Run(t, "", "push", "--yes")
 	}
+
 	sameMachines(t, before, s.Await(t, "the manager to hear all agents", Started))
+
 	if s.checkWriter(t) != writers {
 		t.Error("the writer was restarted")
 	}
+
 	s.Run(t, "there are none", "orphans")
 }
 

@@ -52,7 +52,9 @@ func NewUser(t testing.TB, bed *clustertest.Bed, dir string, env ...string) *Use
 // AddEnvironment runs env add. What is deployed there at the end of the test is destroyed.
 func (u *User) AddEnvironment(t testing.TB, flags ...string) {
 	t.Helper()
+
 	u.Run(t, Environment+".properties", append([]string{"env", "add", Environment}, flags...)...)
+
 	t.Cleanup(func() {
 		if t.Failed() {
 			for _, command := range []string{"status", "logs"} {
@@ -73,11 +75,13 @@ func (u *User) command(ctx context.Context, args ...string) *exec.Cmd {
 	default:
 		args = slices.Insert(slices.Clone(args), 1, "--at", Environment)
 	}
+
 	cmd := u.bed.Command(ctx, u.Program, args...)
 	cmd.Dir = u.Dir
 	cmd.Env = u.env
 	cmd.WaitDelay = wait.Limit
 	cmd.Stdin = strings.NewReader(u.Input)
+
 	return cmd
 }
 
@@ -128,11 +132,13 @@ const pollPause = 500 * time.Millisecond
 // Await returns the first status for which a condition holds.
 func (u *User) Await(t testing.TB, what string, holds func(api.Status) bool) api.Status {
 	t.Helper()
+
 	for deadline := time.Now().Add(commandLimit); ; {
 		said, _ := u.Try("status", "--format", "json") // it fails unless everything is started
 		if all := objects[api.Status](said); len(all) == 1 && holds(all[0]) {
 			return all[0]
 		}
+
 		if target.Pause(t.Context(), pollPause) != nil || time.Now().After(deadline) {
 			t.Fatalf("waiting for %s:\n%s", what, said)
 		}
@@ -171,6 +177,7 @@ func Machines(t testing.TB, name string, count int, lines string) string {
 	for n := range count {
 		instances += fmt.Sprintf("instance of VM {\n\tname: vm%d;\n%s}\n", n+1, lines)
 	}
+
 	return clitest.Folder(t, map[string]string{
 		"descriptor/application.properties": "name = " + name + "\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
 			"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n",

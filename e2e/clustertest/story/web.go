@@ -34,9 +34,11 @@ func (s *story) send(ctx context.Context, method, address, body, token string) (
 	if err != nil {
 		return nil, err
 	}
+
 	if token != "" {
 		q.Header.Set("Authorization", "Bearer "+token)
 	}
+
 	transport := &http.Transport{DialContext: s.Bed.DialContext, DisableKeepAlives: true}
 	answer, err := (&http.Client{Transport: transport, Timeout: wait.Limit}).Do(q)
 	if err != nil {
@@ -45,6 +47,7 @@ func (s *story) send(ctx context.Context, method, address, body, token string) (
 	if answer.StatusCode != http.StatusOK {
 		return nil, errors.Join(fmt.Errorf("%s %s: %s", method, address, answer.Status), answer.Body.Close())
 	}
+
 	return answer.Body, nil
 }
 
@@ -54,6 +57,7 @@ func (s *story) request(ctx context.Context, method, address, body string) (stri
 		return "", err
 	}
 	defer answer.Close()
+
 	text, err := io.ReadAll(answer)
 	return string(text), err
 }
@@ -72,7 +76,9 @@ func (s *story) read(ctx context.Context, texts ...string) error {
 // serves waits until each machine has served a page with a text. No request may fail.
 func (s *story) serves(t *testing.T, text string, machines ...string) {
 	t.Helper()
+
 	testenv.NoRetry(t)
+
 	for _, m := range machines {
 		wait.True(t, "a page of "+m, func() bool {
 			page, err := s.request(t.Context(), http.MethodGet, s.page, "")
@@ -95,6 +101,7 @@ func (s *story) servesAgain(t *testing.T, text string, machines ...string) {
 // load reads the page with several clients until stop is called. No request may fail.
 func (s *story) load(t *testing.T) (stop func()) {
 	testenv.NoRetry(t)
+
 	const clients, pause = 4, 20 * time.Millisecond
 	ctx, cancel := context.WithCancel(t.Context())
 	var all sync.WaitGroup
@@ -110,6 +117,7 @@ func (s *story) load(t *testing.T) (stop func()) {
 			}
 		})
 	}
+
 	return func() {
 		cancel()
 		all.Wait()
@@ -124,20 +132,25 @@ func (s *story) logIn(t *testing.T) (address, token string) {
 	open.Stdout = &lines
 	open.Stderr = &lines
 	open.Cancel = func() error { return open.Process.Signal(os.Interrupt) }
+
 	var running sync.WaitGroup
 	running.Go(func() { lines.End(errors.Join(errors.New("roboconf open has ended"), open.Run())) })
 	t.Cleanup(running.Wait)
+
 	lines.Containing(t, 0, "/#link=")
+
 	link := regexp.MustCompile(`(\S*)/#link=(\w*)`).FindStringSubmatch(strings.Join(lines.Since(0), "\n"))
 	if page, err := s.request(t.Context(), http.MethodGet, link[1], ""); err != nil ||
 		!strings.Contains(page, "<script") {
 		t.Fatalf("the page of the console is %q, %v", page, err)
 	}
+
 	var session api.Credential
 	said, err := s.request(t.Context(), http.MethodPost, link[1]+"/v1/session", `{"secret": "`+link[2]+`"}`)
 	if err := cmp.Or(err, json.Unmarshal([]byte(said), &session)); err != nil {
 		t.Fatal(err)
 	}
+
 	return link[1], session.Secret
 }
 

@@ -48,6 +48,7 @@ func (s *story) addWriter(t *testing.T) {
 // writers may alternate. It returns the number of writers so far.
 func (s *story) checkWriter(t *testing.T) int {
 	t.Helper()
+
 	testenv.NoRetry(t)
 	var text string
 	s.Await(t, "the writer to write", func(api.Status) bool {
@@ -55,10 +56,13 @@ func (s *story) checkWriter(t *testing.T) int {
 		text = said[:strings.LastIndexByte(said, '\n')+1]
 		return err == nil && text != s.written
 	})
+
 	if !strings.HasPrefix(text, s.written) {
 		t.Fatalf("data are lost: the volume had %.90q and has %.90q", s.written, text)
 	}
+
 	s.written = text
+
 	counts := map[string]int{}
 	last := ""
 	for line := range strings.Lines(text) {
@@ -66,12 +70,15 @@ func (s *story) checkWriter(t *testing.T) int {
 		if id != last && counts[id] > 0 {
 			t.Fatalf("two writers at once: %q follows a line of %s", line, last)
 		}
+
 		counts[id]++
 		if line != fmt.Sprintln(id, counts[id]) {
 			t.Fatalf("data are lost: %q is line %d of its writer", line, counts[id])
 		}
+
 		last = id
 	}
+
 	t.Logf("%d lines of %d writers, one after another", strings.Count(text, "\n"), len(counts))
 	return len(counts)
 }

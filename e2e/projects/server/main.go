@@ -24,10 +24,12 @@ func main() {
 		}
 		return
 	}
+
 	version, err := os.ReadFile("version")
 	if err != nil || string(version) == "broken\n" {
 		log.Fatal("this version cannot start")
 	}
+
 	note("start")
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGUSR1)
@@ -36,11 +38,13 @@ func main() {
 		note("stop")
 		os.Exit(0)
 	}()
+
 	for _, line := range []string{"first line", "second line"} { // as nginx does with its logs
 		if err := os.WriteFile("/dev/stdout", []byte(line+"\n"), 0); err != nil {
 			log.Fatal(err)
 		}
 	}
+
 	log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		dir, _ := os.Getwd()
 		notes, _ := os.ReadFile(starts)

@@ -103,9 +103,11 @@ func snapshotOf(over map[string]string) langquery.Snapshot {
 	for name, text := range shop {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	for name, text := range over {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	r := load.Dir(fsys, load.Options{}, nil)
 	return langquery.Snapshot{Result: r, Problems: check.All(r, fsys), FS: fsys}
 }
@@ -120,6 +122,7 @@ func languageOf(file string) langquery.Language {
 	case strings.HasSuffix(file, ".drl"):
 		return automation.Rules{}
 	}
+
 	return automation.Probes{}
 }
 
@@ -505,14 +508,17 @@ func TestComplete(t *testing.T) {
 					t.Errorf("%s is missing among %q", want, labels(got))
 				}
 			}
+
 			for _, not := range strings.FieldsFunc(c.not, func(r rune) bool { return r == ',' }) {
 				if slices.Contains(labels(got), not) {
 					t.Errorf("%s is there: %q", not, labels(got))
 				}
 			}
+
 			if c.become == "" || t.Failed() {
 				return
 			}
+
 			first, _, _ := strings.Cut(c.want, ",")
 			item := got.Items[slices.Index(labels(got), first)]
 			text, _ := g.Text(c.file)
@@ -536,11 +542,13 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 			if at == 0 || at == len(whole) || render.IsBlank(whole[at-1]) || render.IsBlank(whole[at]) {
 				offered += sound(t, file, whole, at)
 			}
+
 			if rest := render.Line(whole, at).End; rest > at {
 				offered += sound(t, file, whole[:at]+whole[rest:], at)
 			}
 		}
 	}
+
 	if offered < 500 {
 		t.Errorf("only %d items were tried", offered)
 	}
@@ -549,6 +557,7 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 // sound accepts each item at one place of a text; it gives their number.
 func sound(t *testing.T, file, text string, at int) int {
 	t.Helper()
+
 	g := snapshotOf(map[string]string{file: text})
 	before := severe(g, file, at)
 	items := languageOf(file).Complete(g, file, at).Items
@@ -560,6 +569,7 @@ func sound(t *testing.T, file, text string, at int) int {
 			}
 		}
 	}
+
 	return len(items)
 }
 
@@ -572,11 +582,14 @@ func severe(g langquery.Snapshot, file string, at int) map[diag.Code]int {
 		if p.Place.File != file || p.Level() != diag.Severe {
 			continue
 		}
+
 		if s := p.Place.Span; strings.HasSuffix(file, ".commands") && (s.Start < line.Start || s.Start > line.End) {
 			continue
 		}
+
 		out[p.Code]++
 	}
+
 	return out
 }
 
@@ -820,12 +833,15 @@ func TestHover(t *testing.T) {
 			if !ok || h.Span.Of(text) != c.on {
 				t.Fatalf("%v, over %q", ok, h.Span.Of(text))
 			}
+
 			for _, want := range strings.Split(c.want, "|") {
 				if !strings.Contains(h.Markdown, want) {
 					t.Errorf("%q is not in\n%s", want, h.Markdown)
 				}
 			}
+
 			g.Language = diag.French
+
 			if h, _ := languageOf(c.file).Hover(g, c.file, at); !strings.Contains(h.Markdown, c.french) {
 				t.Errorf("%q is not in\n%s", c.french, h.Markdown)
 			}
@@ -841,11 +857,14 @@ func outlineText(list []langquery.Symbol) string {
 		if s.Detail != "" {
 			one += ": " + s.Detail
 		}
+
 		if len(s.Children) > 0 {
 			one += " (" + outlineText(s.Children) + ")"
 		}
+
 		out = append(out, one)
 	}
+
 	return strings.Join(out, "; ")
 }
 
@@ -861,6 +880,7 @@ func TestCompleteParameters(t *testing.T) {
 			script:                  text[:at],
 			"commands/add.commands": "define x = $(UUID)\nwrite $(count) $(x) $(name) $(NANO_TIME) into /f\n",
 		})
+
 		items := automation.Commands{}.Complete(g, script, at).Items
 		if len(items) == 0 {
 			t.Errorf("%s: nothing", text)
@@ -905,22 +925,28 @@ func TestOutlineFoldsHintsLensesLinks(t *testing.T) {
 			lang := languageOf(c.file)
 			text, _ := g.Text(c.file)
 			lines := source.NewLines(text)
+
 			if got := outlineText(lang.Outline(g, c.file)); got != c.outline {
 				t.Errorf("outline: %s", got)
 			}
+
 			var folds, hints, lenses, links []string
 			for _, f := range lang.Folds(g, c.file) {
 				folds = append(folds, fmt.Sprintf("%d-%d", lines.Line(f.Span.Start), lines.Line(f.Span.End)))
 			}
+
 			for _, h := range lang.Hints(g, c.file, source.Span{End: len(text)}) {
 				hints = append(hints, h.Text)
 			}
+
 			for _, l := range lang.Lenses(g, c.file) {
 				lenses = append(lenses, l.Title)
 			}
+
 			for _, l := range lang.Links(g, c.file) {
 				links = append(links, l.Span.Of(text)+" > "+l.Target)
 			}
+
 			for _, x := range [][2]string{
 				{
 					strings.Join(folds, "; "), c.folds,
@@ -932,9 +958,11 @@ func TestOutlineFoldsHintsLensesLinks(t *testing.T) {
 					t.Errorf("got %q, want %q", x[0], x[1])
 				}
 			}
+
 			if laid := lang.Format(text); laid != text {
 				t.Errorf("it is laid out as\n%s", laid)
 			}
+
 			if len(lang.Colors(g, c.file)) < 4 {
 				t.Error("hardly any colour")
 			}

@@ -41,6 +41,7 @@ func (Commands) Colors(g langquery.Snapshot, file string) []langquery.Token {
 	if !ok {
 		return nil
 	}
+
 	declared := map[int]bool{}
 	for _, l := range p.Lines() {
 		if in := l.Instruction; in != nil {
@@ -48,6 +49,7 @@ func (Commands) Colors(g langquery.Snapshot, file string) []langquery.Token {
 			declared[in.Name.Span.Start] = in.Name.Span.Len() > 0 || declared[in.Name.Span.Start]
 		}
 	}
+
 	return render.Tokens(p.Tokens(), func(s source.Span) bool { return declared[s.Start] })
 }
 
@@ -57,15 +59,18 @@ func (Commands) Outline(g langquery.Snapshot, file string) (out []langquery.Symb
 	if !ok {
 		return nil
 	}
+
 	for _, l := range p.Lines() {
 		in := l.Instruction
 		if in == nil {
 			continue
 		}
+
 		s := langquery.Symbol{Name: string(in.Kind), Kind: langquery.KindKeyword, Whole: l.Text, Place: l.Text}
 		if words := in.Keywords(); len(words) > 0 {
 			s.Place = words[0]
 		}
+
 		switch {
 		case in.Kind == command.Define && in.Variable.Text != "":
 			s.Name = in.Variable.Text
@@ -79,8 +84,10 @@ func (Commands) Outline(g langquery.Snapshot, file string) (out []langquery.Symb
 		default:
 			s.Name = joined(in)
 		}
+
 		out = append(out, s)
 	}
+
 	return out
 }
 
@@ -102,6 +109,7 @@ func (Commands) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 	if !ok {
 		return nil
 	}
+
 	var comments []source.Span
 	var folds []langquery.Fold
 	for _, l := range p.Lines() {
@@ -112,6 +120,7 @@ func (Commands) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 			comments = append(comments, l.Comment)
 		}
 	}
+
 	folds = append(folds, render.CommentFolds(p.text, comments)...)
 	slices.SortFunc(folds, func(a, b langquery.Fold) int { return a.Span.Start - b.Span.Start })
 	return folds
@@ -123,16 +132,20 @@ func (Commands) Hints(g langquery.Snapshot, file string, in source.Span) (hints 
 	if !ok {
 		return nil
 	}
+
 	last := -1
 	for _, did := range command.Run(p.File, p.context()).Instructions {
 		if did.Line.Start > in.End || did.Line.End < in.Start || did.Line.Start == last { // once for a repetition
 			continue
 		}
+
 		last = did.Line.Start
+
 		if h, ok := p.hint(did); ok {
 			hints = append(hints, h)
 		}
 	}
+
 	return hints
 }
 
@@ -148,6 +161,7 @@ func (p *scriptPage) hint(did *command.Instruction) (langquery.Hint, bool) {
 	if !ok || l.Instruction == nil || did.Later || (len(l.Variables) == 0 && !did.Disabled) {
 		return langquery.Hint{}, false
 	}
+
 	at := l.Text.End
 	switch {
 	case did.Disabled:
@@ -158,6 +172,7 @@ func (p *scriptPage) hint(did *command.Instruction) (langquery.Hint, bool) {
 		}
 		return langquery.Hint{At: at, Text: "→ " + did.Given, Tooltip: locale.In(p.Language, worth), Left: true}, true
 	}
+
 	paths := []string{}
 	for _, part := range []struct{ written, resolved command.Part }{
 		{l.Instruction.Path, did.Path}, {l.Instruction.Under, did.Under}, {l.Instruction.Name, did.Name},
@@ -166,9 +181,11 @@ func (p *scriptPage) hint(did *command.Instruction) (langquery.Hint, bool) {
 			paths = append(paths, part.resolved.Text)
 		}
 	}
+
 	if len(paths) == 0 || strings.Contains(l.Text.Of(p.text), "_TIME") || strings.Contains(l.Text.Of(p.text), "UUID") {
 		return langquery.Hint{}, false
 	}
+
 	return langquery.Hint{
 		At:      at,
 		Text:    "→ " + strings.Join(paths, ", "),
@@ -198,21 +215,25 @@ func (Commands) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	if !ok {
 		return nil
 	}
+
 	rules, commands, jobs := p.runners(p.Command)
 	top := source.Span{Start: 0, End: render.Line(p.text, 0).End}
 	if len(rules)+len(commands)+len(jobs) == 0 {
 		return []langquery.Lens{{Span: top, Title: locale.In(g.Language, byNobody)}}
 	}
+
 	var titles []string
 	if len(rules) > 0 {
 		titles = append(titles, locale.Count(g.Language, len(rules), usedBy, usedByN))
 	}
+
 	if len(commands) > 0 {
 		titles = append(titles, locale.Count(g.Language, len(commands), alsoBy, alsoByN))
 	}
 	if len(jobs) > 0 {
 		titles = append(titles, locale.Count(g.Language, len(jobs), jobBy, jobByN))
 	}
+
 	return []langquery.Lens{
 		{Span: top, Title: strings.Join(titles, ", "), Command: "roboconf.showReferences", At: 0, Arg: p.Command},
 	}
@@ -224,6 +245,7 @@ func (Commands) Links(g langquery.Snapshot, file string) (links []langquery.Link
 	if !ok {
 		return nil
 	}
+
 	for _, l := range p.Lines() {
 		if in := l.Instruction; in != nil && in.Kind == command.Execute {
 			if s, known := p.command(in.Command.Text); known {
@@ -231,5 +253,6 @@ func (Commands) Links(g langquery.Snapshot, file string) (links []langquery.Link
 			}
 		}
 	}
+
 	return links
 }

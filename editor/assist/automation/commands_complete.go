@@ -30,16 +30,19 @@ func (Commands) Complete(g langquery.Snapshot, file string, at int) langquery.Co
 	if !ok {
 		return langquery.Completion{}
 	}
+
 	at = render.Clamp(p.text, at)
 	s, ok := p.spotAt(at)
 	if !ok {
 		return langquery.Completion{}
 	}
+
 	w := &scriptWriter{
 		spot:  s,
 		Items: render.At(p.text, source.Span{Start: at, End: at}, at),
 		graph: g.Result.App.Graph,
 	}
+
 	w.write()
 	w.Keep(w.sound())
 	return w.Completion()
@@ -63,10 +66,12 @@ func (w *scriptWriter) write() {
 		w.variables(open)
 		return
 	}
+
 	start, ok := w.instruction()
 	if !ok {
 		return
 	}
+
 	b := w.before[start:]
 	for _, part := range []struct {
 		words string
@@ -95,6 +100,7 @@ func (w *scriptWriter) write() {
 			return
 		}
 	}
+
 	w.verbs(start)
 }
 
@@ -106,10 +112,12 @@ func (w *scriptWriter) verbs(start int) {
 		if w.repeats && (i.verb == "define" || i.verb == "repeat") {
 			continue
 		}
+
 		if bare || i.text == "" {
 			w.Word(rank, langquery.KindKeyword, i.verb, "", i.does)
 			continue
 		}
+
 		w.Snippet(rank, langquery.KindKeyword, i.verb, i.does, i.text)
 	}
 }
@@ -123,15 +131,19 @@ func (w *scriptWriter) samples() (out []sample) {
 		out = append(out, sample{verb, text, locale.In(w.Language, instructions[kind])})
 	}
 	add(command.Define, "define", "define ${1:name} = ${2:value}")
+
 	if c := w.creatable(); c != "" {
 		add(command.Create, "create", "create "+c)
 	}
+
 	root := w.first(w.isRoot)
 	machine := w.first(w.isMachine)
 	any := w.first(nil)
+
 	if root != "" {
 		add(command.Replicate, "replicate", "replicate ${1:"+esc(root)+"} as ${2:"+w.beside(root)+"}")
 	}
+
 	if any != "" {
 		for _, b := range bulks {
 			out = append(out, sample{b.verb, b.verb + " ${1:" + esc(any) + "}", locale.In(w.Language, b.does)})
@@ -139,6 +151,7 @@ func (w *scriptWriter) samples() (out []sample) {
 		add(command.Change, "change status of", "change status of ${1:"+esc(any)+"} to ${2:deployed and started}")
 		add(command.Rename, "rename", "rename ${1:"+esc(any)+"} as ${2:"+w.beside(any)+"}")
 	}
+
 	if machine != "" {
 		target := "target-id"
 		if ids := w.context().Targets; len(ids) > 0 {
@@ -146,13 +159,16 @@ func (w *scriptWriter) samples() (out []sample) {
 		}
 		add(command.Associate, "associate", "associate ${1:"+esc(machine)+"} with ${2:"+esc(target)+"}")
 	}
+
 	if names := w.commandsBut(); len(names) > 0 {
 		add(command.Execute, "execute", "execute ${1:"+esc(names[0])+"}")
 	}
+
 	add(command.Email, "email", "email ${1:ops@example.org} with ${2:Subject: Done\\\\nIt is done.}")
 	add(command.Write, "write", "write ${1:text} into ${2:%TMP%/file}")
 	add(command.Append, "append", "append ${1:text} into ${2:%TMP%/file}")
 	add(command.Webhook, "webhook", "webhook with ${1:It is done.}")
+
 	return append(out, w.controlSamples()...)
 }
 
@@ -202,11 +218,13 @@ func (w *scriptWriter) creatable() string {
 // paths offers the instances that satisfy a condition, and replaces the text typed since an offset.
 func (w *scriptWriter) paths(at int, ok func(path string) bool) {
 	w.over(at)
+
 	for _, path := range w.state.Paths {
 		if ok == nil || ok(path) {
 			w.Word(1, langquery.KindInstance, path, w.state.Instances[path], "")
 		}
 	}
+
 	for _, v := range w.state.Variables {
 		path := "/" + v.Value
 		switch {
@@ -224,6 +242,7 @@ func (w *scriptWriter) then(rest string, at int, word string, follow func(path s
 	if path == "" {
 		return
 	}
+
 	w.over(at + len(path) + 1)
 	w.joint(word, follow(w.resolve(path)))
 }
@@ -245,11 +264,13 @@ func (w *scriptWriter) associate(rest string, at int) {
 		}
 		return
 	}
+
 	w.paths(at, w.isMachine)
 	target := "${1:target-id}"
 	if ids := w.context().Targets; len(ids) > 0 {
 		target = "${1:" + esc(ids[0]) + "}"
 	}
+
 	w.then(rest, at, "with", func(string) string { return target })
 }
 
@@ -261,6 +282,7 @@ func (w *scriptWriter) change(rest string, at int) {
 		}
 		return
 	}
+
 	w.paths(at, nil)
 	w.then(rest, at, "to", func(string) string { return "${1:deployed and started}" })
 }
@@ -277,6 +299,7 @@ func (w *scriptWriter) copyAs(rest string, at int, ok func(string) bool) {
 		}
 		return
 	}
+
 	w.paths(at, ok)
 	w.then(rest, at, "as", func(path string) string { return "${1:" + esc(w.beside(path)) + "}" })
 }
@@ -296,7 +319,9 @@ func (w *scriptWriter) execute(rest string, at int) {
 	if w.parameters(rest, at) {
 		return
 	}
+
 	w.over(at)
+
 	for _, name := range w.commandsBut() {
 		s, _ := w.command(name)
 		w.Word(0, langquery.KindCommand, name, s.file, w.summary(name))
@@ -320,12 +345,15 @@ func (w *scriptWriter) email(rest string, at int) {
 	if _, _, ok := divide(rest, "with", false); ok {
 		return
 	}
+
 	w.over(max(at, w.word(), strings.LastIndexByte(w.before, ',')+1))
+
 	for _, address := range w.addresses() {
 		if !strings.Contains(rest, address) {
 			w.Word(1, langquery.KindText, address, "", "")
 		}
 	}
+
 	if rest == "" || render.IsBlank(rest[len(rest)-1]) || !strings.Contains(rest[max(0, w.word()-at):], "@") {
 		w.joint("with", "${1:Subject: Done\\\\nIt is done.}")
 	}
@@ -347,6 +375,7 @@ func (w *scriptWriter) addresses() []string {
 			if l.Instruction == nil {
 				continue
 			}
+
 			for _, to := range l.Instruction.To {
 				if strings.Contains(to.Text, "@") && !strings.Contains(to.Text, "$(") {
 					all[to.Text] = true
@@ -354,6 +383,7 @@ func (w *scriptWriter) addresses() []string {
 			}
 		}
 	}
+
 	return render.Sorted(all)
 }
 
@@ -361,6 +391,7 @@ func (w *scriptWriter) addresses() []string {
 func (w *scriptWriter) bulk(rest string, at int) {
 	if component, ok := behind(rest, "instances of"); ok {
 		w.over(at + len(rest) - len(component))
+
 		for _, c := range w.graph.Components() {
 			rank := 1
 			if n := w.countOf(c.Name); n > 0 {
@@ -368,8 +399,10 @@ func (w *scriptWriter) bulk(rest string, at int) {
 			}
 			w.Word(rank, langquery.KindComponent, c.Name, w.graph.Installer(c), render.Prose(c.Doc))
 		}
+
 		return
 	}
+
 	w.paths(at, nil)
 	all := locale.In(w.Language, connectives["instances"])
 	switch components := w.graph.Components(); {

@@ -53,6 +53,7 @@ func (p *project) later() map[string][]string {
 		}
 		p.knownLater = rule.KnownLater(files, p.rules())
 	}
+
 	return p.knownLater
 }
 
@@ -76,6 +77,7 @@ func (w *scriptWriter) instruction() (start int, ok bool) {
 				w.joint("times", w.repeated())
 				return 0, false
 			}
+
 			start += len(b) - len(rest) + right
 			w.repeats = true
 		} else {
@@ -108,9 +110,11 @@ func (w *scriptWriter) controlSamples() (out []sample) {
 			},
 		)
 	}
+
 	if text := w.repeated(); text != "" {
 		out = append(out, sample{"repeat", "repeat ${1:2} times " + text, locale.In(w.Language, repeats)})
 	}
+
 	return out
 }
 
@@ -124,13 +128,16 @@ func (w *scriptWriter) wait(rest string, at int) {
 		}
 		return
 	}
+
 	at += len(rest) - len(until)
+
 	_, right, ok := divide(until, "is", true)
 	if !ok {
 		w.paths(at, nil)
 		w.then(until, at, "is", func(string) string { return "${1:deployed and started} for at most ${2:5m}" })
 		return
 	}
+
 	state := until[right:]
 	for rank, s := range states {
 		if tail, done := strings.CutPrefix(strings.ToLower(state), s.words+" "); done {
@@ -138,7 +145,9 @@ func (w *scriptWriter) wait(rest string, at int) {
 			w.joint("for at most", "${1:5m}")
 			return
 		}
+
 		w.over(at + right)
+
 		if w.after == "" {
 			w.Snippet(rank, langquery.KindValue, s.words,
 				locale.In(w.Language, s.means), s.words+" for at most ${1:5m}")
@@ -156,15 +165,19 @@ func (w *scriptWriter) parameters(rest string, at int) bool {
 		if name == "" || (!render.IsBlank(w.before[len(w.before)-1]) && w.word() == at) {
 			return false
 		}
+
 		if _, known := w.command(name); !known {
 			name = strings.TrimSpace(rest[:max(0, w.word()-at)])
 		}
 	}
+
 	s, known := w.command(name)
 	if !known {
 		return false
 	}
+
 	wanted := w.wanted(s)
+
 	if !with {
 		if len(wanted) > 0 {
 			w.over(w.word())
@@ -172,12 +185,15 @@ func (w *scriptWriter) parameters(rest string, at int) bool {
 		}
 		return true
 	}
+
 	w.over(max(at+right, w.word(), strings.LastIndexByte(w.before, ',')+1))
+
 	for _, v := range wanted {
 		if !strings.Contains(rest[right:], v+"=") {
 			w.Snippet(0, langquery.KindVariable, v, locale.In(w.Language, asParameter), v+"=${1:value}")
 		}
 	}
+
 	return true
 }
 
@@ -195,9 +211,11 @@ func (p *project) wanted(s script) (names []string) {
 				names = append(names, name)
 			}
 		}
+
 		if l.Instruction != nil && l.Instruction.Kind == command.Define {
 			defined[l.Instruction.Variable.Text] = true
 		}
 	}
+
 	return names
 }

@@ -49,15 +49,18 @@ func (Commands) Hover(g langquery.Snapshot, file string, at int) (langquery.Hove
 	if !ok {
 		return langquery.Hover{}, false
 	}
+
 	at = render.Clamp(p.text, at)
 	l, ok := p.LineAt(at)
 	if !ok || l.Instruction == nil || (l.Comment.Len() > 0 && at >= l.Comment.Start) {
 		return langquery.Hover{}, false
 	}
+
 	h := &scriptHover{scriptPage: p, line: l, at: at}
 	if span, ok := h.describeWord(); ok {
 		return h.Hover(span)
 	}
+
 	return langquery.Hover{}, false
 }
 
@@ -87,21 +90,26 @@ func (h *scriptHover) describeWord() (source.Span, bool) {
 			return v, true
 		}
 	}
+
 	for _, w := range h.line.Instruction.Keywords() {
 		if w.Contains(h.at) {
 			h.keyword(w)
 			return w, true
 		}
 	}
+
 	in := h.line.Instruction
+
 	type told struct {
 		command.Part
 		progress func(text string)
 	}
+
 	var conditions []told
 	for _, path := range in.Exists {
 		conditions = append(conditions, told{path, h.instance})
 	}
+
 	for _, part := range append(conditions, []told{
 		{in.Path, h.instance},
 		{in.Under, h.instance},
@@ -120,6 +128,7 @@ func (h *scriptHover) describeWord() (source.Span, bool) {
 			return part.Span, true
 		}
 	}
+
 	return source.Span{}, false
 }
 
@@ -130,12 +139,14 @@ func (h *scriptHover) keyword(w source.Span) {
 		h.Add(locale.In(h.Language, does))
 		return
 	}
+
 	for _, b := range bulks {
 		if b.verb == h.line.Instruction.Verb && strings.HasPrefix(word, strings.Fields(b.verb)[0]) {
 			h.Add(render.Named(h.Language, b.verb, b.does))
 			return
 		}
 	}
+
 	h.Add(locale.In(h.Language, connectives[word]))
 }
 
@@ -155,16 +166,19 @@ func (h *scriptHover) instance(text string) {
 			h.Add(locale.In(h.Language, hasNone))
 			return
 		}
+
 		if v.Later && strings.Contains(text, "$("+v.Name+")") {
 			h.worth(v, h.definition(v))
 			return
 		}
 	}
+
 	component, ok := s.Instances[path]
 	if !ok {
 		h.Add(locale.In(h.Language, noInstance, render.Code(path)))
 		return
 	}
+
 	h.Add(locale.In(h.Language, isInstance, render.Code(path), render.Code(component)))
 	graph := h.Result.App.Graph
 	if c := graph.Component(component); c != nil {
@@ -176,11 +190,13 @@ func (h *scriptHover) instance(text string) {
 		}
 		h.Add(render.Prose(c.Doc))
 	}
+
 	first, _ := slices.BinarySearch(s.Paths, path+"/")
 	end, _ := slices.BinarySearch(s.Paths, path+"0") // the character after the slash
 	if n := end - first; n > 0 {
 		h.Add(locale.Count(h.Language, n, below, belowN))
 	}
+
 	if model.Find(h.Result.App.Instances, path) == nil {
 		h.Add(locale.In(h.Language, madeAbove))
 	}
@@ -206,10 +222,12 @@ func componentText(p *project, name string) string {
 	if c == nil {
 		return locale.In(p.Language, nobodyNames, render.Code(name))
 	}
+
 	var s render.Sheet
 	s.Add(locale.In(p.Language, isComponent, render.Code(name), render.Code(graph.Installer(c))))
 	s.Add(render.Prose(c.Doc))
 	s.Add(locale.Count(p.Language, p.countOf(name), hasInstances, hasInstancesN))
+
 	return s.String()
 }
 
@@ -219,6 +237,7 @@ func (h *scriptHover) newName(text string) {
 	if path := h.resolve(in.Path.Text); in.Kind == command.Rename && strings.Contains(path, "/") {
 		parent = model.Parent(path)
 	}
+
 	h.Add(locale.In(h.Language, willBe, render.Code(parent+"/"+h.resolve(text))))
 }
 
@@ -230,6 +249,7 @@ func (h *scriptHover) target(text string) {
 			return
 		}
 	}
+
 	h.Add(locale.In(h.Language, otherTarget, render.Code(text)))
 }
 
@@ -242,6 +262,7 @@ func (h *scriptHover) status(text string) {
 			return
 		}
 	}
+
 	h.Add(locale.In(h.Language, reachedOnly))
 }
 
@@ -253,9 +274,11 @@ func (p *project) commandText(name string) string {
 	if !ok {
 		return locale.In(p.Language, noCommand, render.Code(name))
 	}
+
 	var sheet render.Sheet
 	sheet.Add(locale.In(p.Language, isCommand, render.Code(name)) + " (" + render.Code(s.file) + ")")
 	sheet.Add(p.summary(name))
+
 	rules, commands, jobs := p.runners(name)
 	if len(rules) > 0 {
 		sheet.Add(locale.In(p.Language, runByRules, render.List(p.Language, rules)))
@@ -266,6 +289,7 @@ func (p *project) commandText(name string) string {
 	if len(jobs) > 0 {
 		sheet.Add(locale.In(p.Language, runByJobs, render.List(p.Language, jobs)))
 	}
+
 	return sheet.String()
 }
 
@@ -278,6 +302,7 @@ func (p *project) summary(name string) string {
 	if !ok {
 		return ""
 	}
+
 	var lines []string
 	more := 0
 	for _, l := range s.Lines() {
@@ -289,12 +314,15 @@ func (p *project) summary(name string) string {
 			more++
 		}
 	}
+
 	if more > 0 {
 		lines = append(lines, fmt.Sprintf("… (+%d)", more))
 	}
+
 	if len(lines) == 0 {
 		return ""
 	}
+
 	return "```roboconf-commands\n" + strings.Join(lines, "\n") + "\n```"
 }
 
@@ -302,10 +330,12 @@ func (p *project) summary(name string) string {
 func (h *scriptHover) variable(name string) {
 	h.Add(locale.In(h.Language, isVariable, render.Code(name)))
 	after := command.Before(h.File, h.context(), h.line.Whole.End+1)
+
 	if h.line.Whole.End >= len(h.text) {
 		h.worth(lastGiven(command.Run(h.File, h.context()), h.line), h.line.Instruction.Value.Text)
 		return
 	}
+
 	for _, v := range after.Variables {
 		if v.Name == name {
 			h.worth(v, h.line.Instruction.Value.Text)
@@ -322,6 +352,7 @@ func lastGiven(r *command.Result, l command.Line) (v command.Variable) {
 			v.Later = in.Later
 		}
 	}
+
 	return v
 }
 
@@ -350,6 +381,7 @@ func (h *scriptHover) mention(text string) {
 			return
 		}
 	}
+
 	name := strings.TrimSuffix(strings.TrimPrefix(text, "$("), ")")
 	for _, v := range h.state().Variables {
 		if v.Name == name {
@@ -358,6 +390,7 @@ func (h *scriptHover) mention(text string) {
 			return
 		}
 	}
+
 	h.Add(locale.In(h.Language, unknownName, render.Code(name)))
 }
 
@@ -367,10 +400,12 @@ func (h *scriptHover) definition(v command.Variable) (written string) {
 		if l.Whole.End >= h.line.Whole.Start {
 			break
 		}
+
 		if l.Instruction != nil && l.Instruction.Kind == command.Define && l.Instruction.Variable.Text == v.Name {
 			written = l.Instruction.Value.Text
 		}
 	}
+
 	return written
 }
 

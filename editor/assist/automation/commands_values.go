@@ -16,9 +16,11 @@ func (w *scriptWriter) variables(open int) {
 	for span.End < len(w.text) && isNameByte(w.text[span.End]) {
 		span.End++
 	}
+
 	if span.End < len(w.text) && w.text[span.End] == ')' {
 		span.End++
 	}
+
 	w.Over(w.text, span, w.at)
 	w.variableItems()
 	_, defines := behind(w.before, "define")
@@ -42,6 +44,7 @@ func (w *scriptWriter) variableItems() {
 			detail = ""
 			doc = w.laterText(v.Name)
 		}
+
 		w.Word(0, langquery.KindVariable, "$("+v.Name+")", detail, doc)
 	}
 }
@@ -66,14 +69,17 @@ func (w *scriptWriter) define(rest string, at int) {
 		}
 		return
 	}
+
 	value := rest[equals+1:]
 	if _, right, ok := divide(value, "under", true); ok {
 		w.paths(at+equals+1+right, nil)
 		return
 	}
+
 	w.over(max(at+equals+1, w.word()))
 	w.variableItems()
 	w.generators(true, strings.TrimSpace(value) == "")
+
 	if path := w.first(nil); path != "" && strings.Contains(value, "_INDEX") &&
 		w.word() > at+equals+1+strings.LastIndex(value, "_INDEX") {
 		w.over(w.word())
@@ -93,10 +99,12 @@ func (w *scriptWriter) create(rest string, at int) {
 		}
 		return
 	}
+
 	c := w.graph.Component(w.resolve(name))
 	if c == nil {
 		return
 	}
+
 	w.place(c, rest[right:], at+right)
 }
 
@@ -106,11 +114,13 @@ func (w *scriptWriter) place(c *model.Component, rest string, at int) {
 		w.paths(at+right, func(path string) bool { return w.mayHold(path, c) })
 		return
 	}
+
 	w.over(at)
 	parent := w.parentOf(c)
 	if rest == "" || !strings.HasSuffix(rest, " ") {
 		w.names(at, w.free(parent, strings.ToLower(c.Name)))
 	}
+
 	if parent != "" && strings.ContainsAny(rest, " \t") {
 		w.over(w.word())
 		w.joint("under", "${1:"+esc(parent)+"}")
@@ -128,21 +138,25 @@ func (w *scriptWriter) home(c *model.Component) string {
 	if w.graph.IsRoot(c) {
 		return "${1:" + w.free("", strings.ToLower(c.Name)) + "}"
 	}
+
 	parent := w.parentOf(c)
 	if parent == "" {
 		return ""
 	}
+
 	return "${1:" + w.free(parent, strings.ToLower(c.Name)) + "} under ${2:" + esc(parent) + "}"
 }
 
 // components offers the components of which an instance can be created.
 func (w *scriptWriter) components(at int) {
 	w.over(at)
+
 	for _, c := range w.graph.Components() {
 		rank := 1
 		if w.graph.IsRoot(c) {
 			rank = 0
 		}
+
 		home := w.home(c)
 		switch {
 		case home == "":
@@ -171,10 +185,12 @@ func (w *scriptWriter) parentOf(c *model.Component) (parent string) {
 			}
 		}
 	}
+
 	for _, above := range w.graph.Ancestors(c) {
 		if path := w.firstOf[above.Name]; path != "" && (parent == "" || path < parent) {
 			parent = path
 		}
 	}
+
 	return parent
 }

@@ -14,6 +14,7 @@ import (
 // everything asks all there is to ask about a place, and holds the places of the answers.
 func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
 	t.Helper()
+
 	lang := languageOf(file)
 	text, _ := g.Text(file)
 	in := func(what string, s source.Span) {
@@ -21,15 +22,18 @@ func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
 			t.Fatalf("%s stands at %v of %d bytes", what, s, len(text))
 		}
 	}
+
 	for _, i := range lang.Complete(g, file, at).Items {
 		in("the item "+i.Label, i.Replace)
 	}
+
 	if h, ok := lang.Hover(g, file, at); ok {
 		in("a hover", h.Span)
 		if h.Markdown == "" {
 			t.Fatal("an empty hover")
 		}
 	}
+
 	var outline func(list []langquery.Symbol)
 	outline = func(list []langquery.Symbol) {
 		for _, s := range list {
@@ -41,10 +45,13 @@ func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
 			outline(s.Children)
 		}
 	}
+
 	outline(lang.Outline(g, file))
+
 	for _, f := range lang.Folds(g, file) {
 		in("a fold", f.Span)
 	}
+
 	end := 0
 	for _, c := range lang.Colors(g, file) {
 		in("a colour", c.Span)
@@ -53,13 +60,16 @@ func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
 		}
 		end = c.Span.End
 	}
+
 	for _, h := range lang.Hints(g, file, source.Span{End: len(text)}) {
 		in("a hint", source.Span{Start: h.At, End: h.At})
 	}
+
 	for _, l := range lang.Lenses(g, file) {
 		in("a lens", l.Span)
 		in("what a lens is about", source.Span{Start: l.At, End: l.At})
 	}
+
 	for _, l := range lang.Links(g, file) {
 		in("a link", l.Span)
 	}
@@ -72,6 +82,7 @@ func FuzzEverything(f *testing.F) {
 			f.Add(text, len(text)/2)
 		}
 	}
+
 	for _, text := range []string{
 		"create Server as \\\n x under /h 1 \\\n # c", "define a = $(", "email a@b,, with\nexecute \xff",
 		"stop all /$(a $(b)", "rule \"", "rule \"a\" when and then end",
@@ -81,17 +92,21 @@ func FuzzEverything(f *testing.F) {
 		f.Add(text, len(text))
 		f.Add(text, 3)
 	}
+
 	g := snapshotOf(nil)
 	f.Fuzz(func(t *testing.T, text string, at int) {
 		if len(text) > 2000 {
 			return
 		}
+
 		for _, file := range []string{script, drl, "probes/Server.measures"} {
 			fsys := fstest.MapFS{}
 			for name, content := range g.FS.(fstest.MapFS) {
 				fsys[name] = content
 			}
+
 			fsys[file] = &fstest.MapFile{Data: []byte(text)}
+
 			other := *g.Result
 			other.Files = map[string]*load.File{}
 			for name, content := range g.Result.Files {
@@ -99,6 +114,7 @@ func FuzzEverything(f *testing.F) {
 					other.Files[name] = content
 				}
 			}
+
 			everything(t, langquery.Snapshot{Result: &other, FS: fsys}, file, at)
 		}
 	})
@@ -107,16 +123,19 @@ func FuzzEverything(f *testing.F) {
 // large is an application of 1,000 components with long files of each language.
 func large() (langquery.Snapshot, map[string]string) {
 	files := gen.Application(1000, 1000)
+
 	files["commands/long.commands"] = strings.Repeat("define n = machine $(SMART_INDEX)\n"+
 		"replicate /machine 0 as $(n)\nstop all /$(n)\ndelete /$(n)\n", 249) + "define n = x\nstop all /machine 1/\n"
 	files["rules.autonomic/long.drl"] = "rule \"long\"\nsleep period is 8s\nwhen\n\tbusy\nthen\n" +
 		strings.Repeat("\tlong\n", 994) + "end\n"
 	files["probes/Software1.measures"] = strings.Repeat("# Is it busy?\n[EVENT rest busy]\nCheck http://localhost/x THAT load > 5\n\n",
 		250)
+
 	fsys := fstest.MapFS{}
 	for name, text := range files {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	return langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}, files
 }
 
@@ -131,16 +150,19 @@ func BenchmarkLarge(b *testing.B) {
 		if c.name == "rules" {
 			at -= len(c.before)
 		}
+
 		b.Run(c.name+"/complete", func(b *testing.B) {
 			for b.Loop() {
 				languageOf(c.file).Complete(g, c.file, at)
 			}
 		})
+
 		b.Run(c.name+"/hover", func(b *testing.B) {
 			for b.Loop() {
 				languageOf(c.file).Hover(g, c.file, at-2)
 			}
 		})
+
 		b.Run(c.name+"/hints", func(b *testing.B) {
 			for b.Loop() {
 				languageOf(c.file).Hints(g, c.file, source.Span{End: len(files[c.file])})

@@ -30,6 +30,7 @@ func openProbe(g langquery.Snapshot, file string) (*probePage, bool) {
 	if !ok || len(file) < len(measuresExt) {
 		return nil, false
 	}
+
 	p := &project{Snapshot: g}
 	return &probePage{p, text, p.measures(file, text), probe.Rows(text)}, true
 }
@@ -50,6 +51,7 @@ func (p *probePage) header(row int) int {
 			return -1
 		}
 	}
+
 	return -1
 }
 
@@ -62,12 +64,14 @@ func (Probes) Colors(g langquery.Snapshot, file string) []langquery.Token {
 	if !ok {
 		return nil
 	}
+
 	events := map[int]bool{}
 	for _, r := range p.rows {
 		if r.Kind == probe.Header && !r.Gauge() {
 			events[r.Name.Span.Start] = true
 		}
 	}
+
 	return render.Tokens(p.Tokens(), func(s source.Span) bool { return events[s.Start] })
 }
 
@@ -88,6 +92,7 @@ func (p *probePage) sections() (headers []probe.Row, wholes []source.Span) {
 			open = false
 		}
 	}
+
 	return headers, wholes
 }
 
@@ -97,12 +102,14 @@ func (Probes) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 	if !ok {
 		return nil
 	}
+
 	headers, wholes := p.sections()
 	for i, h := range headers {
 		kind := langquery.KindEvent
 		if h.Gauge() {
 			kind = langquery.KindVariable
 		}
+
 		out = append(out, langquery.Symbol{
 			Name:   h.Name.Text,
 			Detail: strings.ToLower(h.Handler.Text),
@@ -111,6 +118,7 @@ func (Probes) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 			Place:  h.Name.Span,
 		})
 	}
+
 	return out
 }
 
@@ -120,6 +128,7 @@ func (Probes) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 	if !ok {
 		return nil
 	}
+
 	var folds []langquery.Fold
 	_, wholes := p.sections()
 	for _, s := range wholes {
@@ -127,12 +136,14 @@ func (Probes) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 			folds = append(folds, langquery.Fold{Span: s, Kind: langquery.FoldBlock})
 		}
 	}
+
 	var comments []source.Span
 	for _, r := range p.rows {
 		if r.Kind == probe.Comment {
 			comments = append(comments, r.Text)
 		}
 	}
+
 	folds = append(folds, render.CommentFolds(p.text, comments)...)
 	slices.SortStableFunc(folds, func(a, b langquery.Fold) int { return a.Span.Start - b.Span.Start })
 	return folds
@@ -144,12 +155,14 @@ func (Probes) Hints(g langquery.Snapshot, file string, in source.Span) (hints []
 	if !ok || p.parameters == nil {
 		return nil
 	}
+
 	for _, m := range p.Mentions {
 		e, known := p.parameters.Find(m.Text)
 		if known && m.Span.End >= in.Start && m.Span.Start <= in.End && strings.HasSuffix(m.Span.Of(p.text), "}}") {
 			hints = append(hints, langquery.Hint{At: m.Span.End, Text: "= " + e.Value, Tooltip: p.beside, Left: true})
 		}
 	}
+
 	return hints
 }
 
@@ -167,15 +180,18 @@ func (Probes) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	if !ok {
 		return nil
 	}
+
 	headers, _ := p.sections()
 	if len(headers) == 0 {
 		return nil
 	}
+
 	n := p.countOf(p.component)
 	title := checkedOnN
 	if n == 1 {
 		title = checkedOn
 	}
+
 	lenses := []langquery.Lens{{Span: headers[0].Text, Title: locale.In(g.Language, title, n, p.component)}}
 	awaited := p.awaited()
 	for _, h := range headers {
@@ -193,8 +209,10 @@ func (Probes) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 			l.At = h.Name.Span.Start
 			l.Arg = h.Name.Text
 		}
+
 		lenses = append(lenses, l)
 	}
+
 	return lenses
 }
 
@@ -204,10 +222,12 @@ func (Probes) Links(g langquery.Snapshot, file string) (links []langquery.Link) 
 	if !ok || p.parameters == nil {
 		return nil
 	}
+
 	for _, m := range p.Mentions {
 		if _, known := p.parameters.Find(m.Text); known {
 			links = append(links, langquery.Link{Span: m.Span, Target: p.beside, Title: m.Text})
 		}
 	}
+
 	return links
 }

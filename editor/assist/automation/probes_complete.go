@@ -28,15 +28,18 @@ func (Probes) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 	if !ok {
 		return langquery.Completion{}
 	}
+
 	at = render.Clamp(p.text, at)
 	line := render.Line(p.text, at)
 	for line.Start < at && render.IsBlank(p.text[line.Start]) {
 		line.Start++
 	}
+
 	line.End = line.Start + len(strings.TrimRight(line.Of(p.text), " \t\v\f\r"))
 	w := &probeWriter{p, render.At(p.text, source.Span{Start: at, End: at}, at), at, p.rowAt(at), line}
 	w.write()
 	w.Keep(w.sound())
+
 	return w.Completion()
 }
 
@@ -48,6 +51,7 @@ func (w *probeWriter) sound() func(langquery.Item) bool {
 			values[e.Key] = e.Value
 		}
 	}
+
 	severe := func(text string) []diag.Code { return severeCodes(probe.Parse(w.Name, text, values).Problems) }
 	return sound(w.text, source.Span{End: len(w.text)}, severe, langquery.KindEvent, langquery.KindVariable)
 }
@@ -58,21 +62,27 @@ func (w *probeWriter) write() {
 	if strings.HasPrefix(typed, "#") {
 		return
 	}
+
 	if open := strings.LastIndex(typed, "{{"); open >= 0 && !strings.Contains(typed[open:], "}}") {
 		w.mention(w.line.Start + open)
 		return
 	}
+
 	if strings.HasPrefix(typed, "[") && !strings.Contains(typed, "]") && strings.Contains(typed, " ") {
 		w.header(typed)
 		return
 	}
+
 	w.Over(w.text, w.line, w.at)
+
 	if strings.HasPrefix(typed, "[") {
 		w.newSections(w.contentFollows())
 		return
 	}
+
 	w.below()
 	w.condition(typed)
+
 	// a new section cannot be between a header and its content
 	if follows := w.contentFollows(); !follows || w.above() < 0 {
 		w.Over(w.text, w.line, w.at)
@@ -87,7 +97,9 @@ func (w *probeWriter) condition(typed string) {
 	if header < 0 || len(words) < 2 || words[0] != "check" || slices.Contains(words[:len(words)-1], "that") {
 		return
 	}
+
 	word := render.Word(w.text, w.at, func(c byte) bool { return !render.IsBlank(c) })
+
 	name := strings.ToLower(w.rows[header].Handler.Text)
 	line := handlers[name].content
 	means := thatText
@@ -95,6 +107,7 @@ func (w *probeWriter) condition(typed string) {
 		line = gaugeContents[name]
 		means = gaugeText
 	}
+
 	if _, form, ok := strings.Cut(line, " THAT "); ok && word.Start > w.line.Start+len("check") {
 		w.Over(w.text, word, w.at)
 		w.Snippet(0, langquery.KindKeyword, "THAT", locale.In(w.Language, means), "THAT "+form)
@@ -107,14 +120,18 @@ func (w *probeWriter) mention(open int) {
 	for span.End < len(w.text) && isNameByte(w.text[span.End]) {
 		span.End++
 	}
+
 	if rest := strings.TrimLeft(w.text[span.End:], " "); strings.HasPrefix(rest, "}}") {
 		span.End = len(w.text) - len(rest) + len("}}")
 	}
+
 	w.Over(w.text, span, w.at)
 	w.Typed = strings.TrimPrefix(strings.TrimPrefix(w.Typed, "{{"), " ")
+
 	if w.parameters == nil {
 		return
 	}
+
 	for _, e := range w.parameters.Entries {
 		w.Add(0, langquery.Item{
 			Label:  "{{ " + e.Key + " }}",
@@ -129,6 +146,7 @@ func (w *probeWriter) mention(open int) {
 func (w *probeWriter) header(typed string) {
 	word := render.Word(w.text, w.at, func(c byte) bool { return !render.IsBlank(c) && c != ']' && c != '[' })
 	w.Over(w.text, word, w.at)
+
 	gauge := strings.HasPrefix(strings.ToLower(typed), "[value")
 	switch words := strings.Fields(w.text[w.line.Start:word.Start]); len(words) {
 	case 1:
@@ -172,10 +190,12 @@ func (w *probeWriter) events() {
 		if strings.HasPrefix(name, "@") || strings.ContainsAny(name, " \t") {
 			continue
 		}
+
 		rank := 0
 		if len(raised[name]) > 0 {
 			rank = 1
 		}
+
 		w.Word(rank, langquery.KindEvent, name, ruleName(rules[0]), w.eventText(name))
 	}
 }
@@ -189,9 +209,11 @@ func (w *probeWriter) likelyEvent() string {
 			names = append(names, name)
 		}
 	}
+
 	if len(names) == 0 {
 		return strings.ToLower(w.component) + "-event"
 	}
+
 	return slices.Min(names)
 }
 
@@ -216,6 +238,7 @@ func (w *probeWriter) newSections(bare bool) {
 		}
 		w.Snippet(rankOf(name)+2, langquery.KindSection, "[EVENT "+name+" …]", locale.In(w.Language, h.does), text)
 	}
+
 	w.newGauges(bare)
 }
 
@@ -230,19 +253,23 @@ func (w *probeWriter) below() {
 	if header < 0 {
 		return
 	}
+
 	name := strings.ToLower(w.rows[header].Handler.Text)
 	forms := contents(name)
 	if line := gaugeContents[name]; line != "" && w.rows[header].Gauge() {
 		forms = []content{{"Check", line}}
 	}
+
 	for _, f := range forms {
 		w.Snippet(0, langquery.KindKeyword, f.label, locale.In(w.Language, handlers[name].does), f.text)
 	}
+
 	if name == "docker" {
 		for _, meta := range metaNames {
 			w.Word(1, langquery.KindVariable, meta.name, "", locale.In(w.Language, meta.means))
 		}
 	}
+
 	if w.parameters != nil {
 		for _, e := range w.parameters.Entries {
 			w.Word(2, langquery.KindVariable, "{{ "+e.Key+" }}", e.Value, "")
@@ -279,6 +306,7 @@ func contents(handler string) []content {
 	case h.content != "":
 		return []content{{"Check", h.content}}
 	}
+
 	return nil
 }
 

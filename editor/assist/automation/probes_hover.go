@@ -34,19 +34,24 @@ func (Probes) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover,
 	if !ok {
 		return langquery.Hover{}, false
 	}
+
 	at = render.Clamp(p.text, at)
 	row := p.rowAt(at)
 	if row == len(p.rows) || !p.rows[row].Text.Contains(at) || p.rows[row].Kind == probe.Comment {
 		return langquery.Hover{}, false
 	}
+
 	var s render.Sheet
+
 	if span, ok := p.parameterAt(at); ok {
 		s.Add(p.parameterText(span))
 		return s.Hover(span)
 	}
+
 	if p.rows[row].Kind == probe.Header {
 		return p.headerHover(p.rows[row], at)
 	}
+
 	return p.contentHover(row, at)
 }
 
@@ -58,14 +63,17 @@ func (p *probePage) parameterAt(at int) (source.Span, bool) {
 		if n < 0 {
 			return source.Span{}, false
 		}
+
 		start := from + n
 		length := strings.Index(p.text[start:line.End], "}}")
 		if length < 0 {
 			return source.Span{}, false
 		}
+
 		if s := (source.Span{Start: start, End: start + length + len("}}")}); s.Contains(at) {
 			return s, true
 		}
+
 		from = start + length + len("}}")
 	}
 }
@@ -94,20 +102,24 @@ func (p *probePage) headerHover(r probe.Row, at int) (langquery.Hover, bool) {
 		s.Add(p.handlerText(r.Handler.Text))
 		return s.Hover(r.Handler.Span)
 	}
+
 	for i, a := range r.Attributes {
 		if a.Span.Contains(at) {
 			s.Add(locale.In(p.Language, probeAttributes[r.Attributes[i-i%2].Text]))
 			return s.Hover(a.Span)
 		}
 	}
+
 	if r.Gauge() {
 		s.Add(locale.In(p.Language, gaugeText))
 	} else {
 		s.Add(locale.In(p.Language, sectionText, render.Code(p.component)))
 	}
+
 	if r.Event.Span.Contains(at) {
 		return s.Hover(r.Event.Span)
 	}
+
 	return s.Hover(r.Text)
 }
 
@@ -117,11 +129,13 @@ func (p *probePage) handlerText(name string) string {
 	if !ok {
 		return locale.In(p.Language, unknownHandler)
 	}
+
 	text := locale.In(p.Language, isHandler, render.Code(strings.ToLower(name))) +
 		"\n\n" + locale.In(p.Language, h.does)
 	if h.ours {
 		text += " " + locale.In(p.Language, unknownToOthers)
 	}
+
 	return text
 }
 
@@ -130,6 +144,7 @@ func (p *probePage) contentHover(row, at int) (langquery.Hover, bool) {
 	if header < 0 {
 		return langquery.Hover{}, false
 	}
+
 	var s render.Sheet
 	word := render.Word(p.text, at, func(c byte) bool { return !render.IsBlank(c) })
 	for _, meta := range metaNames {
@@ -138,12 +153,14 @@ func (p *probePage) contentHover(row, at int) (langquery.Hover, bool) {
 			return s.Hover(word)
 		}
 	}
+
 	if p.rows[header].Gauge() {
 		s.Add(locale.In(p.Language, gaugeText))
 	} else if strings.EqualFold(word.Of(p.text), "that") {
 		s.Add(render.Named(p.Language, "THAT", thatText))
 		return s.Hover(word)
 	}
+
 	s.Add(p.handlerText(p.rows[header].Handler.Text))
 	return s.Hover(p.rows[row].Text)
 }

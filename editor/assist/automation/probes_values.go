@@ -38,12 +38,14 @@ func (p *probePage) rulesByQuantity() map[string][]string {
 		if r.Rule.Scale != nil {
 			add(r.Rule.Scale.Quantity.Text)
 		}
+
 		for _, e := range r.Rule.Events {
 			if c, ok := rule.ConditionOf(e.Text); ok {
 				add(c.Quantity)
 			}
 		}
 	}
+
 	delete(users, "")
 	return users
 }

@@ -64,6 +64,7 @@ func (p *project) named(dir, ext string) (files, names []string) {
 			names = append(names, base[:len(base)-len(ext)])
 		}
 	}
+
 	return files, names
 }
 
@@ -77,6 +78,7 @@ func (p *project) commands() []script {
 			}
 		}
 	}
+
 	return p.scripts
 }
 
@@ -93,6 +95,7 @@ func (p *project) command(name string) (script, bool) {
 func (p *project) rules() []*rule.File {
 	if !p.readRules {
 		p.readRules = true
+
 		files, _ := p.named(rulesDir, rulesExt)
 		_, commands := p.named(commandsDir, commandsExt)
 		for _, f := range files {
@@ -101,6 +104,7 @@ func (p *project) rules() []*rule.File {
 			}
 		}
 	}
+
 	return p.ruleFiles
 }
 
@@ -114,6 +118,7 @@ func (p *project) probes() []measures {
 			}
 		}
 	}
+
 	return p.probeFiles
 }
 
@@ -128,6 +133,7 @@ func (p *project) measures(file, text string) measures {
 			values[e.Key] = e.Value
 		}
 	}
+
 	m.File = probe.Parse(file, text, values)
 	return m
 }
@@ -143,10 +149,12 @@ func (p *project) context() command.Context {
 			Targets:   render.Sorted(p.targets()),
 			Scripts:   map[string]*command.File{},
 		}
+
 		for _, s := range p.commands() {
 			p.known.Scripts[s.name] = s.File
 		}
 	}
+
 	return *p.known
 }
 
@@ -169,10 +177,12 @@ func (p *project) definitions() (out []definition) {
 		if !graph.IsMachine(c) {
 			continue
 		}
+
 		for _, f := range p.Result.Resources[c.Name] {
 			if strings.Contains(f, "/") || !strings.EqualFold(path.Ext(f), ".properties") {
 				continue
 			}
+
 			file := path.Join(p.Result.Base, "graph", c.Name, f)
 			if text, ok := p.Text(file); ok {
 				if keys := properties.Parse(text); keys.Value("id") != "" {
@@ -183,6 +193,7 @@ func (p *project) definitions() (out []definition) {
 			}
 		}
 	}
+
 	slices.SortStableFunc(out, func(a, b definition) int { return strings.Compare(a.file, b.file) })
 	return out
 }
@@ -195,11 +206,13 @@ func (p *project) raised() map[string][]measures {
 			if s.Gauge {
 				continue
 			}
+
 			if list := out[s.Event.Text]; len(list) == 0 || list[len(list)-1].Name != m.Name {
 				out[s.Event.Text] = append(list, m)
 			}
 		}
 	}
+
 	return out
 }
 
@@ -214,6 +227,7 @@ func (p *project) awaited() map[string][]*rule.File {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -224,11 +238,13 @@ func (p *project) runners(name string) (rules, commands, jobs []string) {
 			rules = append(rules, ruleName(r))
 		}
 	}
+
 	for _, s := range p.commands() {
 		if s.name != name && slices.Contains(executed(s.File), name) {
 			commands = append(commands, s.name)
 		}
 	}
+
 	files, _ := p.named(job.Dir, job.Ext)
 	for _, f := range files {
 		text, _ := p.Text(f)
@@ -236,6 +252,7 @@ func (p *project) runners(name string) (rules, commands, jobs []string) {
 			jobs = append(jobs, cmp.Or(j.Name, bareName(f, job.Ext)))
 		}
 	}
+
 	return rules, commands, jobs
 }
 
@@ -264,11 +281,13 @@ func (p *project) leadsTo(from, to string) bool {
 		if todo[0] == to {
 			return true
 		}
+
 		if s, ok := p.command(todo[0]); ok && !seen[todo[0]] {
 			seen[todo[0]] = true
 			todo = append(todo, executed(s.File)...)
 		}
 	}
+
 	return false
 }
 

@@ -67,21 +67,26 @@ func (p *project) watchers(event string) []string {
 func (Rollout) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
 	text, ok := g.Text(file)
 	at = render.Clamp(text, at)
+
 	word := render.Word(text, at, func(c byte) bool { return !render.IsBlank(c) && c != ',' && c != '#' })
 	before := text[strings.LastIndexAny(text[:word.Start], "\r\n")+1 : word.Start]
 	if !ok || strings.Contains(before, "#") {
 		return langquery.Completion{}
 	}
+
 	items := render.At(text, word, at)
+
 	if strings.TrimSpace(before) != "" {
 		(&project{Snapshot: g}).continueLine(items, before)
 		return items.Completion()
 	}
+
 	for rank, f := range rolloutForms {
 		if f.start != "" {
 			items.Word(rank, langquery.KindKeyword, f.start, f.form, locale.In(g.Language, f.does))
 		}
 	}
+
 	return items.Completion()
 }
 
@@ -92,6 +97,7 @@ func (p *project) continueLine(items *render.Items, before string) {
 			items.Word(0, langquery.KindKeyword, keyword, "", "")
 		}
 	}
+
 	var examples []string
 	switch graph := p.Result.App.Graph; next.Role {
 	case rollout.TypeName:
@@ -100,17 +106,21 @@ func (p *project) continueLine(items *render.Items, before string) {
 				items.Word(1, langquery.KindComponent, c.Name, graph.Installer(c), render.Prose(c.Doc))
 			}
 		}
+
 		for _, f := range graph.Facets() {
 			items.Word(2, langquery.KindFacet, f.Name, "", render.Prose(f.Doc))
 		}
+
 	case rollout.EventName:
 		raised := p.raised()
 		for _, name := range slices.Sorted(maps.Keys(raised)) {
 			items.Word(1, langquery.KindEvent, name, raised[name][0].component, p.eventText(name))
 		}
+
 	case rollout.Time:
 		examples = []string{"30s", "2m", "10m"}
 	}
+
 	for rank, value := range examples {
 		if items.Typed == "" { // an example must not replace what the user types
 			items.Word(rank, langquery.KindValue, value, "", "")
@@ -126,6 +136,7 @@ func (Rollout) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover
 		if k < 0 {
 			continue
 		}
+
 		var s render.Sheet
 		w := l.Words[k]
 		switch age := rollout.Age(strings.ToLower(w.Text)); {
@@ -139,8 +150,10 @@ func (Rollout) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover
 		case l.Kind != 0:
 			s.Add(render.Named(g.Language, rolloutForms[l.Kind].form, rolloutForms[l.Kind].does))
 		}
+
 		return s.Hover(w.Span)
 	}
+
 	return langquery.Hover{}, false
 }
 
@@ -160,13 +173,16 @@ func (p *project) typeText(name string) string {
 	default:
 		return locale.In(p.Language, nobodyNames, render.Code(name))
 	}
+
 	var members []string
 	for _, m := range rollout.Members(graph, name) {
 		members = append(members, m.Name)
 	}
+
 	if members != nil && !slices.Equal(members, []string{name}) {
 		s.Add(locale.In(p.Language, standsFor, render.List(p.Language, members)))
 	}
+
 	s.Add(locale.Count(p.Language, rollout.CensusOf(p.Result.App).Of(name), hasInstances, hasInstancesN))
 	return s.String()
 }
@@ -183,6 +199,7 @@ func (Rollout) Outline(g langquery.Snapshot, file string) (symbols []langquery.S
 			})
 		}
 	}
+
 	return symbols
 }
 

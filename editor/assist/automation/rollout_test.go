@@ -44,6 +44,7 @@ func TestRolloutHover(t *testing.T) {
 		if h, _ := (automation.Rollout{}).Hover(g, file, at); !strings.Contains(h.Markdown, want) {
 			t.Errorf("%q: %s", text, h.Markdown)
 		}
+
 		for at := range len(text) + 2 {
 			everything(t, g, file, at)
 		}

@@ -30,6 +30,7 @@ func openRule(g langquery.Snapshot, file string) (*rulePage, bool) {
 	if !ok {
 		return nil, false
 	}
+
 	p := &project{Snapshot: g}
 	_, commands := p.named(commandsDir, commandsExt)
 	return &rulePage{p, text, rule.ParseAmong(file, text, commands)}, true
@@ -45,6 +46,7 @@ func (p *rulePage) part(at int) (rule.Part, bool) {
 			ok = true
 		}
 	}
+
 	return found, ok
 }
 
@@ -57,6 +59,7 @@ func (Rules) Colors(g langquery.Snapshot, file string) []langquery.Token {
 	if !ok {
 		return nil
 	}
+
 	return render.Tokens(p.Tokens(), func(s source.Span) bool {
 		name, ok := p.Find(rule.Name)
 		return ok && s.Start == name.Span.Start
@@ -69,13 +72,16 @@ func (Rules) Outline(g langquery.Snapshot, file string) []langquery.Symbol {
 	if !ok {
 		return nil
 	}
+
 	start, ok := p.Find(rule.KeywordRule)
 	if !ok {
 		start, ok = p.Find(rule.ScaleLine)
 	}
+
 	if !ok {
 		return nil
 	}
+
 	s := langquery.Symbol{Name: ruleName(p.File), Kind: langquery.KindRule, Whole: p.whole(start), Place: p.Header}
 	for _, x := range p.Parts() {
 		switch x.Kind {
@@ -102,6 +108,7 @@ func (Rules) Outline(g langquery.Snapshot, file string) []langquery.Symbol {
 			})
 		}
 	}
+
 	return []langquery.Symbol{s}
 }
 
@@ -120,6 +127,7 @@ func (Rules) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 	if !ok {
 		return nil
 	}
+
 	var folds []langquery.Fold
 	block := func(from, to rule.PartKind) {
 		a, begins := p.Find(from)
@@ -129,8 +137,10 @@ func (Rules) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 			folds = append(folds, langquery.Fold{Span: s, Kind: langquery.FoldBlock})
 		}
 	}
+
 	block(rule.KeywordRule, rule.KeywordEnd)
 	block(rule.KeywordThen, rule.KeywordEnd)
+
 	var comments []source.Span
 	for _, x := range p.Parts() {
 		if x.Kind == rule.Comment &&
@@ -138,6 +148,7 @@ func (Rules) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 			comments = append(comments, x.Span)
 		}
 	}
+
 	folds = append(folds, render.CommentFolds(p.text, comments)...)
 	slices.SortStableFunc(folds, func(a, b langquery.Fold) int { return a.Span.Start - b.Span.Start })
 	return folds
@@ -152,10 +163,12 @@ func (Rules) Hints(g langquery.Snapshot, file string, in source.Span) (hints []l
 	if !ok {
 		return nil
 	}
+
 	for _, x := range p.Parts() {
 		if x.Kind != rule.Attribute || x.Span.Start > in.End || x.Span.End < in.Start {
 			continue
 		}
+
 		seconds := 0
 		switch x.Key {
 		case "sleep period is":
@@ -163,10 +176,12 @@ func (Rules) Hints(g langquery.Snapshot, file string, in source.Span) (hints []l
 		case "time window is":
 			seconds = p.Rule.TimeWindow
 		}
+
 		if seconds > minute {
 			hints = append(hints, langquery.Hint{At: x.Span.End, Text: "= " + period(seconds), Left: true})
 		}
 	}
+
 	return hints
 }
 
@@ -182,6 +197,7 @@ func period(seconds int) string {
 			seconds %= unit.seconds
 		}
 	}
+
 	return strings.Join(out, " ")
 }
 
@@ -200,16 +216,20 @@ func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	if !ok {
 		return nil
 	}
+
 	start, ok := p.Find(rule.KeywordRule)
 	if !ok || len(p.Rule.Events)+len(p.Rule.Commands) == 0 {
 		return nil
 	}
+
 	lenses := []langquery.Lens{
 		{Span: start.Span, Title: locale.Count(g.Language, len(p.Rule.Commands), runsOne, runsMany)},
 	}
+
 	if len(p.Awaited) == 0 {
 		return lenses
 	}
+
 	raised := p.raised()
 	probes := 0
 	ours := 0
@@ -219,6 +239,7 @@ func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 			ours++
 		}
 	}
+
 	l := langquery.Lens{Span: start.Span, Title: locale.In(g.Language, raisedNever)}
 	switch {
 	case probes > 0:
@@ -229,6 +250,7 @@ func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	case ours == len(p.Awaited):
 		l.Title = locale.In(g.Language, byPlatform)
 	}
+
 	return append(lenses, l)
 }
 
@@ -238,10 +260,12 @@ func (Rules) Links(g langquery.Snapshot, file string) (links []langquery.Link) {
 	if !ok {
 		return nil
 	}
+
 	for _, c := range p.Rule.Commands {
 		if s, known := p.command(c.Text); known {
 			links = append(links, langquery.Link{Span: c.Span, Target: s.file, Title: s.name})
 		}
 	}
+
 	return links
 }

@@ -29,11 +29,13 @@ func (Rules) Complete(g langquery.Snapshot, file string, at int) langquery.Compl
 	if !ok {
 		return langquery.Completion{}
 	}
+
 	at = render.Clamp(p.text, at)
 	x, inside := p.part(at)
 	if inside && x.Kind == rule.Comment && at > x.Span.Start {
 		return langquery.Completion{}
 	}
+
 	word := render.Word(p.text, at, func(c byte) bool { return !render.IsBlank(c) && c != ';' })
 	w := &ruleWriter{p, render.At(p.text, word, at), at, word.Start, render.Line(p.text, at).Start}
 	switch section := w.section(); {
@@ -58,6 +60,7 @@ func (Rules) Complete(g langquery.Snapshot, file string, at int) langquery.Compl
 			w.scaleRule()
 		}
 	}
+
 	w.Keep(w.sound())
 	return w.Completion()
 }
@@ -69,11 +72,13 @@ func (w *ruleWriter) section() rule.PartKind {
 		if x.Span.End > w.word {
 			break
 		}
+
 		switch x.Kind {
 		case rule.Name, rule.KeywordWhen, rule.KeywordThen, rule.KeywordEnd:
 			section = x.Kind
 		}
 	}
+
 	return section
 }
 
@@ -83,6 +88,7 @@ func (w *ruleWriter) sound() func(langquery.Item) bool {
 	for _, s := range w.commands() {
 		commands[s.name] = true
 	}
+
 	severe := func(text string) (codes []diag.Code) {
 		f := rule.Parse(w.Name, text)
 		codes = severeCodes(f.Problems)
@@ -91,8 +97,10 @@ func (w *ruleWriter) sound() func(langquery.Item) bool {
 				codes = append(codes, diag.RuleUnknownCommand)
 			}
 		}
+
 		return codes
 	}
+
 	return sound(w.text, source.Span{End: len(w.text)}, severe, langquery.KindCommand, langquery.KindEvent)
 }
 
@@ -102,9 +110,11 @@ func (w *ruleWriter) start() {
 	if strings.Contains(name, "\"") {
 		return
 	}
+
 	text := "rule \"" + esc(name) + "\"\nwhen\n\t${1:" + esc(w.likelyEvent()) +
 		"}\nthen\n\t${2:" + esc(w.likelyCommand()) + "}\nend\n"
 	w.Snippet(0, langquery.KindRule, "rule", locale.In(w.Language, wholeRule), text)
+
 	w.Add(1, langquery.Item{
 		Label: "rule \"" + name + "\"",
 		Kind:  langquery.KindKeyword,
@@ -116,19 +126,23 @@ func (w *ruleWriter) start() {
 func (w *ruleWriter) likelyEvent() string {
 	raised := w.raised()
 	awaited := w.awaited()
+
 	var names []string
 	for name := range raised {
 		names = append(names, name)
 	}
+
 	slices.Sort(names)
 	for _, name := range names {
 		if len(awaited[name]) == 0 {
 			return name
 		}
 	}
+
 	if len(names) > 0 {
 		return names[0]
 	}
+
 	return rule.PlatformEvents[0]
 }
 
@@ -139,10 +153,12 @@ func (w *ruleWriter) likelyCommand() string {
 		if rules, commands, jobs := w.runners(s.name); len(rules)+len(commands)+len(jobs) == 0 {
 			return s.name
 		}
+
 		if i == 0 {
 			first = s.name
 		}
 	}
+
 	return first
 }
 
@@ -161,9 +177,11 @@ func (w *ruleWriter) name(x rule.Part) {
 	if inner.Len() > 0 && w.text[inner.End-1] == '"' {
 		inner.End--
 	}
+
 	if !inner.Contains(w.at) {
 		return // outside of the quotes
 	}
+
 	w.Over(w.text, inner, w.at)
 	w.Typed = "" // the name is offered whatever was typed
 	w.Word(0, langquery.KindRule, bareName(w.File.Name, rulesExt), "", "")
@@ -178,11 +196,13 @@ var beforeComponent = sync.OnceValue(func() *regexp.Regexp {
 // components.
 func (w *ruleWriter) manners() {
 	graph := w.Result.App.Graph
+
 	if limit := beforeComponent().FindStringIndex(w.text[w.line:w.at]); limit != nil {
 		w.Over(w.text, source.Span{Start: w.line + limit[1], End: w.Replace.End}, w.at)
 		w.components()
 		return
 	}
+
 	given := map[string]bool{}
 	for _, x := range w.Parts() {
 		if x.Kind == rule.Attribute && !x.Span.Contains(w.at) {
@@ -190,8 +210,10 @@ func (w *ruleWriter) manners() {
 			given[key] = true
 		}
 	}
+
 	start := w.lineStart()
 	w.Over(w.text, source.Span{Start: start, End: w.Replace.End}, w.at)
+
 	for rank, name := range rule.Attributes() {
 		text := attributes[name].snippet
 		if strings.HasSuffix(text, " ") {
@@ -201,10 +223,12 @@ func (w *ruleWriter) manners() {
 			}
 			text += "${2:" + esc(graph.Components()[0].Name) + "}"
 		}
+
 		if key, _, _ := strings.Cut(name, ":"); !given[key] {
 			w.Snippet(rank+1, langquery.KindProperty, name, locale.In(w.Language, attributes[name].does), text)
 		}
 	}
+
 	w.next(rule.KeywordWhen, "when",
 		"when\n\t${1:"+esc(w.likelyEvent())+"}\nthen\n\t${2:"+esc(w.likelyCommand())+"}\nend\n")
 }
@@ -217,9 +241,11 @@ func (w *ruleWriter) lineStart() int {
 			start = x.Span.End
 		}
 	}
+
 	for start < w.word && render.IsBlank(w.text[start]) {
 		start++
 	}
+
 	return min(start, w.word)
 }
 
@@ -229,10 +255,12 @@ func (w *ruleWriter) next(kind rule.PartKind, word, text string) {
 	if _, there := w.Find(kind); there {
 		return
 	}
+
 	if strings.TrimSpace(w.text[w.Replace.End:]) != "" {
 		w.Word(0, langquery.KindKeyword, word, "", locale.In(w.Language, keywords[word]))
 		return
 	}
+
 	w.Snippet(0, langquery.KindKeyword, word, locale.In(w.Language, keywords[word]), text)
 }
 
@@ -246,6 +274,7 @@ func (w *ruleWriter) waits() {
 			n++
 		}
 	}
+
 	behind := strings.TrimSpace(w.text[w.line:w.word]) // on this line
 	events := w.events(here)
 	switch {
@@ -264,10 +293,12 @@ func (w *ruleWriter) waits() {
 		}
 		w.conditions()
 	}
+
 	if n == 0 && !w.Rule.PerInstance && len(events) > 0 {
 		w.Snippet(2, langquery.KindKeyword, "for each instance", locale.In(w.Language, keywords["for each instance"]),
 			"for each instance ${1:"+esc(events[0].Label)+"}")
 	}
+
 	if when, _ := w.Find(rule.KeywordWhen); strings.TrimSpace(w.text[min(when.Span.End, w.word):w.word]) != "" {
 		w.next(rule.KeywordThen, "then", "then\n\t${1:"+esc(w.likelyCommand())+"}\nend\n")
 	}
@@ -285,6 +316,7 @@ func (w *ruleWriter) events(but map[string]bool) (items []langquery.Item) {
 	for name := range raised {
 		names = append(names, name)
 	}
+
 	slices.Sort(names)
 	for _, name := range names {
 		if !but[name] {
@@ -296,21 +328,30 @@ func (w *ruleWriter) events(but map[string]bool) (items []langquery.Item) {
 			})
 		}
 	}
+
 	for _, e := range rule.PlatformEvents {
 		name, argument, ok := strings.Cut(strings.TrimSuffix(e, ")"), "(")
+
 		if but[e] {
 			continue
 		}
+
 		item := langquery.Item{
-			Label: name, Kind: langquery.KindEvent, Detail: locale.In(w.Language, byPlatform),
-			Doc: locale.In(w.Language, platform[name]), Text: e,
+			Label:  name,
+			Kind:   langquery.KindEvent,
+			Detail: locale.In(w.Language, byPlatform),
+			Doc:    locale.In(w.Language, platform[name]),
+			Text:   e,
 		}
+
 		if ok {
 			item.Text = name + "(${1:" + argument + "})"
 			item.Snippet = true
 		}
+
 		items = append(items, item)
 	}
+
 	return items
 }
 
@@ -320,6 +361,7 @@ func (w *ruleWriter) runs() {
 	if n := strings.LastIndexByte(w.text[w.line:w.at], ';'); n >= 0 {
 		start = w.line + n + 1
 	}
+
 	here := map[string]bool{}
 	for _, x := range w.Parts() {
 		if x.Kind == rule.KeywordThen {
@@ -329,11 +371,14 @@ func (w *ruleWriter) runs() {
 			here[x.Span.Of(w.text)] = true
 		}
 	}
+
 	for start < w.at && render.IsBlank(w.text[start]) {
 		start++
 	}
+
 	w.parameters(strings.TrimSpace(w.text[min(start, w.word):w.word]))
 	w.Over(w.text, source.Span{Start: min(start, w.word), End: w.Replace.End}, w.at)
+
 	for _, s := range w.commands() {
 		rank := 1
 		if here[s.name] {
@@ -341,6 +386,7 @@ func (w *ruleWriter) runs() {
 		}
 		w.Word(rank, langquery.KindCommand, s.name, s.file, w.summary(s.name))
 	}
+
 	w.Word(1, langquery.KindCommand, rule.Repair, "", locale.In(w.Language, repair))
 	w.next(rule.KeywordEnd, "end", "end\n")
 }

@@ -43,10 +43,12 @@ func (Rules) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, 
 	if !ok {
 		return langquery.Hover{}, false
 	}
+
 	x, ok := p.part(render.Clamp(p.text, at))
 	if !ok {
 		return langquery.Hover{}, false
 	}
+
 	var s render.Sheet
 	text := x.Span.Of(p.text)
 	switch x.Kind {
@@ -67,6 +69,7 @@ func (Rules) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, 
 	case rule.ScaleLine:
 		s.Add(p.scaleText(x.Key))
 	}
+
 	return s.Hover(x.Span)
 }
 
@@ -81,6 +84,7 @@ func (p *rulePage) runText(at int) string {
 			return p.commandText(c.Text)
 		}
 	}
+
 	return locale.In(p.Language, withText)
 }
 
@@ -89,34 +93,42 @@ func (p *project) eventText(event string) string {
 	if c, ok := rule.ConditionOf(event); ok {
 		return p.conditionText(c)
 	}
+
 	name := rule.BareEvent(event)
 	var s render.Sheet
 	s.Add(locale.In(p.Language, isEvent, render.Code(event)))
+
 	if means, ok := platform[name]; ok {
 		s.Add(locale.In(p.Language, raisedByUs) + " " + locale.In(p.Language, means))
 	}
+
 	var components []string
 	for _, m := range p.raised()[name] {
 		components = append(components, m.component)
 	}
+
 	switch {
 	case len(components) > 0:
 		s.Add(locale.In(p.Language, raisedIn, render.List(p.Language, components)))
 	case !rule.Raised(event):
 		s.Add(locale.In(p.Language, neverRaised))
 	}
+
 	var rules []string
 	for _, r := range p.awaited()[name] {
 		rules = append(rules, ruleName(r))
 	}
+
 	if len(rules) > 0 {
 		s.Add(locale.In(p.Language, awaitedBy, render.List(p.Language, rules)))
 	} else {
 		s.Add(locale.In(p.Language, awaitedNever))
 	}
+
 	if files := p.watchers(name); len(files) > 0 {
 		s.Add(locale.In(p.Language, watchedIn, render.List(p.Language, files)))
 	}
+
 	return s.String()
 }
 
@@ -124,22 +136,27 @@ func (p *project) eventText(event string) string {
 func (p *project) ruleText(f *rule.File) string {
 	var s render.Sheet
 	s.Add(locale.In(p.Language, isRule, render.Code(ruleName(f))) + " (" + render.Code(path.Base(f.Name)) + ")")
+
 	joint := ", "
 	if f.Rule.Any {
 		joint = " | "
 	}
+
 	var events, commands []string
 	for _, e := range f.Rule.Events {
 		events = append(events, render.Code(e.Text))
 	}
+
 	for _, c := range f.Rule.Commands {
 		commands = append(commands, render.Code(c.Text))
 	}
+
 	if len(events) > 0 {
 		s.Add(locale.In(p.Language, waitsFor, strings.Join(events, joint)))
 	}
 	if len(commands) > 0 {
 		s.Add(locale.In(p.Language, runsThese, strings.Join(commands, ", ")))
 	}
+
 	return s.String()
 }

@@ -46,6 +46,7 @@ func (p *project) measured() map[string][]string {
 			}
 		}
 	}
+
 	return by
 }
 
@@ -63,9 +64,11 @@ func (p *rulePage) scaleText(key string) string {
 	if does, known := scaleLines[key]; known {
 		s.Add(render.Named(p.Language, key, does))
 	}
+
 	if name := p.Rule.Scale.Quantity.Text; key == rule.KeyScale && name != "" {
 		s.Add(p.quantityText(name))
 	}
+
 	return s.String()
 }
 
@@ -73,11 +76,13 @@ func (p *rulePage) scaleText(key string) string {
 func (p *project) conditionText(c rule.Condition) string {
 	var s render.Sheet
 	s.Add(render.Named(p.Language, string(c.Aggregation), aggregations[c.Aggregation]))
+
 	if c.Aggregation == rule.All {
 		s.Add(p.eventText(c.Event))
 	} else {
 		s.Add(p.quantityText(c.Quantity))
 	}
+
 	return s.String()
 }
 
@@ -87,6 +92,7 @@ func (w *ruleWriter) likelyReading() (quantity, component string, ok bool) {
 	if len(by) == 0 {
 		return "", "", false
 	}
+
 	quantity = slices.Min(slices.Collect(maps.Keys(by)))
 	return quantity, by[quantity][0], true
 }
@@ -122,14 +128,18 @@ func (w *ruleWriter) scales() {
 			w.scaleRule()
 			return
 		}
+
 		w.Snippet(0, langquery.KindProperty, rule.KeyMinimum, locale.In(w.Language, scaleLines[rule.KeyMinimum]),
 			"at least ${1:"+strconv.Itoa(min(s.Min+1, s.Max))+"} from ${2:08:00} to ${3:18:00} on ${4:Mon-Fri}")
+
 		if s.ShrinkAfter == 0 {
 			w.Snippet(1, langquery.KindProperty, rule.KeyShrink, locale.In(w.Language, scaleLines[rule.KeyShrink]),
 				"shrink after ${1:10m}")
 		}
+
 		return
 	}
+
 	words := nextWords[before[0]][len(before)]
 	switch last := before[len(before)-1]; {
 	case last == "scale":
@@ -141,6 +151,7 @@ func (w *ruleWriter) scales() {
 	case slices.Contains(before, "on") && !slices.Contains(before, "in"):
 		words = []string{"in UTC"}
 	}
+
 	for rank, word := range words {
 		w.Word(rank, langquery.KindKeyword, word, "", "")
 	}
@@ -170,6 +181,7 @@ func (w *ruleWriter) conditions() {
 			text = "all ${1:" + esc(event) + "}"
 			possible = !rule.IsPlatform(event)
 		}
+
 		if possible {
 			w.Snippet(3, langquery.KindKeyword, string(a), locale.In(w.Language, does), text)
 		}
@@ -185,9 +197,11 @@ func (w *ruleWriter) inCondition() bool {
 			break
 		}
 	}
+
 	if len(words) == 0 {
 		return false
 	}
+
 	switch a := rule.Aggregation(strings.ToLower(words[0])); {
 	case aggregations[a] == "" || (a == rule.All && len(words) > 1) || len(words) > 5:
 		return false
@@ -208,6 +222,7 @@ func (w *ruleWriter) inCondition() bool {
 			w.Word(rank, langquery.KindKeyword, operator, "", "")
 		}
 	}
+
 	return true
 }
 
@@ -219,6 +234,7 @@ func (w *ruleWriter) parameters(name string) {
 			list = append(list, esc(v)+"=${"+strconv.Itoa(len(list)+1)+":value}")
 		}
 	}
+
 	if len(list) > 0 {
 		w.Snippet(0, langquery.KindKeyword, "with", locale.In(w.Language, withText), "with "+strings.Join(list, ", "))
 	}

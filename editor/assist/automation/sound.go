@@ -21,10 +21,12 @@ func sound(
 		if good, ok := known[i.Kind]; ok && isName {
 			return good
 		}
+
 		with := i.Text
 		if i.Snippet {
 			with = render.Plain(with)
 		}
+
 		head := text[min(part.Start, i.Replace.Start):i.Replace.Start]
 		tail := text[i.Replace.End:max(i.Replace.End, part.End)]
 		after := severe(head + with + tail)
@@ -33,9 +35,11 @@ func sound(
 				after = slices.Delete(after, at, at+1)
 			}
 		}
+
 		if isName {
 			known[i.Kind] = len(after) == 0
 		}
+
 		return len(after) == 0
 	}
 }

@@ -30,18 +30,22 @@ func (p *scriptPage) spotAt(at int) (*spot, bool) {
 	if s.line.Comment.Len() > 0 && at > s.line.Comment.Start {
 		return nil, false
 	}
+
 	start := min(s.line.Whole.Start, at)
 	s.before, s.places = joinedText(p.text, start, at)
 	trimmed := strings.TrimLeft(s.before, " \t\r\v\f")
 	s.places = s.places[len(s.before)-len(trimmed):]
 	s.before = trimmed
+
 	end := s.line.Whole.End
 	if s.line.Comment.Len() > 0 {
 		end = s.line.Comment.Start
 	}
+
 	rest, _ := joinedText(p.text, at, max(at, end))
 	s.after = strings.TrimSpace(rest)
 	s.state = command.Before(p.File, p.context(), at)
+
 	return s, true
 }
 
@@ -55,6 +59,7 @@ func joinedText(text string, start, end int) (string, []int) {
 			for next < len(text) && text[next] != '\n' && render.IsBlank(text[next]) {
 				next++
 			}
+
 			if next < len(text) && text[next] == '\n' {
 				for next < end && render.IsBlank(text[next]) {
 					next++
@@ -63,10 +68,12 @@ func joinedText(text string, start, end int) (string, []int) {
 				continue
 			}
 		}
+
 		b = append(b, text[at])
 		places = append(places, at)
 		at++
 	}
+
 	return string(b), append(places, end)
 }
 
@@ -81,9 +88,11 @@ func (s *spot) from(offset int) source.Span {
 			}
 		}
 	}
+
 	for span.End < len(s.text) && !render.IsBlank(s.text[span.End]) && s.text[span.End] != '#' {
 		span.End++
 	}
+
 	return span
 }
 
@@ -109,6 +118,7 @@ func behind(text, words string) (rest string, ok bool) {
 		}
 		rest = rest[len(word)+1:]
 	}
+
 	return strings.TrimLeft(rest, " \t\r\v\f"), true
 }
 
@@ -120,6 +130,7 @@ func divide(text, word string, last bool) (left string, right int, ok bool) {
 		if n < 0 {
 			return left, right, ok
 		}
+
 		start := at + n
 		end := at + n + len(word)
 		if (start == 0 || render.IsBlank(text[start-1])) && end < len(text) && render.IsBlank(text[end]) {
@@ -129,10 +140,12 @@ func divide(text, word string, last bool) (left string, right int, ok bool) {
 			for right < len(text) && render.IsBlank(text[right]) {
 				right++
 			}
+
 			if !last {
 				return left, right, ok
 			}
 		}
+
 		at = end
 	}
 }
@@ -144,10 +157,12 @@ func (s *spot) path(text string) string {
 		if !render.IsBlank(text[at]) || at == 0 || render.IsBlank(text[at-1]) {
 			continue
 		}
+
 		if path := s.resolve(text[:at]); path != "" && s.knows(path) {
 			best = text[:at]
 		}
 	}
+
 	return best
 }
 

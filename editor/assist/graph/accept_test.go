@@ -25,6 +25,7 @@ func faults(text string) map[diag.Code]int {
 	for _, e := range tree.Errors() {
 		out[e.Code]++
 	}
+
 	for _, c := range tree.Chunks() {
 		for _, p := range decl.Of(c, decl.Options{}).Problems {
 			if p.Category() == diag.ParsingModel {
@@ -32,6 +33,7 @@ func faults(text string) map[diag.Code]int {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -49,6 +51,7 @@ func worse(before, after map[diag.Code]int) (out []diag.Code) {
 // applications are the texts of the samples with those of a generated application, by application.
 func applications(t testing.TB) map[string]map[string]string {
 	t.Helper()
+
 	out := map[string]map[string]string{"shop": shop, "generated": gen.Application(60, 80)}
 	for _, s := range samples.All() {
 		files := map[string]string{}
@@ -63,8 +66,10 @@ func applications(t testing.TB) map[string]map[string]string {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		out[s.Name] = files
 	}
+
 	return out
 }
 
@@ -75,19 +80,23 @@ func isOurs(name string) bool { return path.Ext(name) == ".graph" || path.Ext(na
 func TestAcceptedItemsAreSound(t *testing.T) {
 	r := seed.Rand(t)
 	asked := 0
+
 	places := 150
 	if testing.Short() {
 		places = 30
 	}
+
 	all := applications(t)
 	for _, app := range slices.Sorted(maps.Keys(all)) {
 		files := all[app]
 		g := snapshotOf(files)
 		for _, name := range slices.Sorted(maps.Keys(files)) {
 			text := files[name]
+
 			if !isOurs(name) {
 				continue
 			}
+
 			for range places {
 				at := r.IntN(len(text) + 1)
 				asked += sound(t, app, g, name, at)
@@ -96,6 +105,7 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 			}
 		}
 	}
+
 	if asked < 20*places {
 		t.Errorf("only %d items were looked at", asked)
 	}
@@ -107,6 +117,7 @@ func soundTyped(t *testing.T, app string, files map[string]string, name, text st
 	for other, content := range files {
 		changed[other] = content
 	}
+
 	changed[name] = text
 	return sound(t, app, snapshotOf(changed), name, at)
 }
@@ -114,6 +125,7 @@ func soundTyped(t *testing.T, app string, files map[string]string, name, text st
 // sound holds every item at a place against the text without it.
 func sound(t *testing.T, app string, g langquery.Snapshot, name string, at int) int {
 	t.Helper()
+
 	text, _ := g.Text(name)
 	before := faults(text)
 	got := language.Complete(g, name, at)
@@ -122,15 +134,19 @@ func sound(t *testing.T, app string, g langquery.Snapshot, name string, at int) 
 			i.Replace.End > len(text) || strings.Contains(i.Replace.Of(text), "\n") {
 			t.Fatalf("%s %s at %d: %q replaces %v", app, name, at, i.Label, i.Replace)
 		}
+
 		after := accept(text, i)
+
 		if allowed(i, text) {
 			continue
 		}
+
 		if bad := worse(before, faults(after)); len(bad) > 0 {
 			t.Fatalf("%s %s at %d: %q brings %q\nbefore: %s\nafter: %s",
 				app, name, at, i.Label, bad, lineOf(text, at), around(after, i.Replace.Start))
 		}
 	}
+
 	return len(got.Items)
 }
 

@@ -18,10 +18,12 @@ func large(b *testing.B) map[string]struct {
 	file     string
 } {
 	b.Helper()
+
 	type place = struct {
 		snapshot langquery.Snapshot
 		file     string
 	}
+
 	one := map[string]string{mainGraph: gen.Graph(13000)}
 	return map[string]place{
 		"100k-lines":     {snapshotOf(one), mainGraph},
@@ -42,6 +44,7 @@ func spots(text, behind string, n int) []int {
 		out = append(out, at)
 		at = min(len(text), at+len(text)/(2*n))
 	}
+
 	return out
 }
 
@@ -52,6 +55,7 @@ func measure(b *testing.B, offsets []int, do func(at int)) {
 		do(offsets[i%len(offsets)])
 		times = append(times, time.Since(start))
 	}
+
 	slices.Sort(times)
 	b.ReportMetric(float64(times[len(times)/2].Microseconds())/1000, "p50-ms")
 	b.ReportMetric(float64(times[len(times)*99/100].Microseconds())/1000, "p99-ms")

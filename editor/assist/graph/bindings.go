@@ -26,12 +26,14 @@ func (p *page) possibleConsumers(owner syntax.Node) (list []*model.Component) {
 	if provider == nil {
 		return nil
 	}
+
 	served := func(i model.Import) bool { return !i.External && bind.Publishes(p.types, provider, i.Prefix) }
 	for _, c := range p.types.Components() {
 		if slices.ContainsFunc(p.types.Imports(c), served) {
 			list = append(list, c)
 		}
 	}
+
 	return list
 }
 
@@ -41,6 +43,7 @@ func (w *writer) consumers(owner syntax.Node, value source.Span) {
 	if !ok {
 		return
 	}
+
 	taken := others(w.text, list, here)
 	for _, c := range w.possibleConsumers(owner) {
 		if !slices.Contains(taken, c.Name) {
@@ -69,7 +72,9 @@ func (w *writer) references(owner syntax.Node, rank int) {
 			}
 		}
 	}
+
 	add(rank, "", w.exportsOf(owner))
+
 	if c := w.types.Component(nameOf(owner)); c != nil && owner.Kind() != syntax.Facet {
 		for _, above := range w.types.Above(c) {
 			add(rank+1, model.AncestorPrefix+above.Name+"_", w.types.Exports(above))
@@ -83,8 +88,10 @@ func (l *hoverQuery) reference(owner syntax.Node, name string) string {
 	if k := model.Referred(nameOf(owner), exports, name); k >= 0 {
 		return l.variable(model.SplitName(exports[k].Name))
 	}
+
 	if targets := l.types.Targets(l.types.Component(nameOf(owner)), name); len(targets) > 0 {
 		return l.variable(targets[0].Component.Name, targets[0].Local)
 	}
+
 	return ""
 }

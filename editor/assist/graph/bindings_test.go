@@ -20,6 +20,7 @@ func withBinding(old, marked string) (g langquery.Snapshot, file string, at int)
 		instances: "instance of VM {\n\tname: vm;\n\tinstance of Server {\n\t\tname: server;\n" +
 			"\t\tinstance of Database {\n\t\t\tname: db;\n\t\t\tfor: Shop;\n\t\t}\n\t}\n}\n",
 	}
+
 	for name, text := range files {
 		if n := strings.Index(text, old); n >= 0 {
 			file = name
@@ -27,6 +28,7 @@ func withBinding(old, marked string) (g langquery.Snapshot, file string, at int)
 			files[name] = strings.Replace(text, old, strings.Replace(marked, "|", "", 1), 1)
 		}
 	}
+
 	return snapshotOf(files), file, at
 }
 

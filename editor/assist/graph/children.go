@@ -14,6 +14,7 @@ func (w *writer) children(owner syntax.Node, value source.Span) {
 	if !ok {
 		return
 	}
+
 	taken := others(w.text, list, here)
 	loop := w.loops(owner)
 	for _, c := range w.types.Components() {
@@ -21,6 +22,7 @@ func (w *writer) children(owner syntax.Node, value source.Span) {
 			w.offer(w.parentRank(c), c.Name, c, (*writer).componentItem)
 		}
 	}
+
 	for _, f := range w.types.Facets() {
 		if !loop.facets[f.Name] && !slices.Contains(taken, f.Name) && f.Name != nameOf(owner) {
 			rank := 1
@@ -61,20 +63,25 @@ type circle struct{ components, facets map[string]bool }
 func (w *writer) loops(owner syntax.Node) circle {
 	out := circle{map[string]bool{}, map[string]bool{}}
 	holders := w.holders(owner)
+
 	if owner.Kind() == syntax.Component {
 		out.components[nameOf(owner)] = true
 	}
+
 	for _, above := range w.holdersOf(holders) {
 		if heldByAll(w.types, holders, above) {
 			continue
 		}
+
 		for _, s := range w.types.Supers(above) {
 			out.components[s.Name] = true
 		}
+
 		for _, f := range w.types.FacetsOf(above) {
 			out.facets[f.Name] = true
 		}
 	}
+
 	return out
 }
 
@@ -84,10 +91,12 @@ func (w *writer) holders(owner syntax.Node) []*model.Component {
 	if owner.Kind() == syntax.Facet {
 		return w.types.Members(w.types.Facet(nameOf(owner)))
 	}
+
 	c := w.types.Component(nameOf(owner))
 	if c == nil {
 		return nil
 	}
+
 	return append(w.types.Subs(c), c)
 }
 
@@ -102,6 +111,7 @@ func (w *writer) holdersOf(list []*model.Component) []*model.Component {
 			todo = append(todo, w.types.Ancestors(todo[0])...)
 		}
 	}
+
 	return out
 }
 
@@ -114,20 +124,24 @@ func heldByAll(g *model.Graph, holders []*model.Component, child *model.Componen
 func (w *writer) facetsWithoutCircle(owner syntax.Node) func(*model.Facet) bool {
 	holders := w.holders(owner)
 	listed := w.listedBelow(holders)
+
 	above := map[*model.Component]bool{}
 	for _, c := range w.holdersOf(holders) {
 		above[c] = true
 	}
+
 	isAbove := func(c *model.Component) bool { return above[c] }
 	return func(f *model.Facet) bool {
 		if len(holders) > 0 &&
 			!slices.ContainsFunc(holders, func(c *model.Component) bool { return !w.types.HasFacet(c, f) }) {
 			return true
 		}
+
 		for _, role := range append([]*model.Facet{f}, w.types.SuperFacets(f)...) {
 			if listed[role.Name] {
 				return false
 			}
+
 			for _, child := range role.Children {
 				c := w.types.Component(child.Name)
 				if c != nil && (above[c] || slices.ContainsFunc(w.types.Subs(c), isAbove)) {
@@ -138,6 +152,7 @@ func (w *writer) facetsWithoutCircle(owner syntax.Node) func(*model.Facet) bool 
 				}
 			}
 		}
+
 		return true
 	}
 }
@@ -151,18 +166,23 @@ func (w *writer) listedBelow(list []*model.Component) map[string]bool {
 		if seen[c] {
 			continue
 		}
+
 		seen[c] = true
+
 		for _, s := range w.types.Supers(c) {
 			for _, r := range s.Children {
 				listed[r.Name] = true
 			}
 		}
+
 		for _, f := range w.types.FacetsOf(c) {
 			for _, r := range f.Children {
 				listed[r.Name] = true
 			}
 		}
+
 		todo = append(todo, w.types.Children(c)...)
 	}
+
 	return listed
 }

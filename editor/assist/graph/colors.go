@@ -24,8 +24,10 @@ func (Language) ColorsIn(g langquery.Snapshot, file string, in source.Span) []la
 	if !ok {
 		return nil
 	}
+
 	in.Start = p.clamp(in.Start)
 	in.End = p.clamp(in.End)
+
 	// The class of a word depends on the words before it on its line.
 	in.Start = lineAround(p.text, in.Start).Start
 	c := colorist{text: p.text, out: make([]langquery.Token, 0, in.Len()/8)}
@@ -34,6 +36,7 @@ func (Language) ColorsIn(g langquery.Snapshot, file string, in source.Span) []la
 			c.take(t)
 		}
 	}
+
 	return c.out
 }
 
@@ -63,9 +66,11 @@ func (c *colorist) take(t syntax.Token) {
 	case syntax.ClassName:
 		declared = true
 	}
+
 	if fresh && t.Class != syntax.ClassProperty {
 		c.named = ""
 	}
+
 	c.first = fresh
 	c.any = true
 	c.at = t.Span.End
@@ -86,6 +91,7 @@ func (c *colorist) put(t syntax.Token, declared bool) {
 			t.Span.Start += end
 		}
 	}
+
 	c.add(t.Span, t.Class, declared)
 }
 
@@ -102,6 +108,7 @@ func metaIn(value string) (start, end int) {
 		if open < 0 {
 			return 0, 0
 		}
+
 		open += at
 		shut := strings.IndexByte(value[open:], ')')
 		if shut < 0 {
@@ -110,6 +117,7 @@ func metaIn(value string) (start, end int) {
 		if slices.Contains(metaNames, value[open+2:open+shut]) {
 			return open, open + shut + 1
 		}
+
 		at = open + 2
 	}
 }

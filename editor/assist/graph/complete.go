@@ -19,10 +19,12 @@ func (Language) Complete(g langquery.Snapshot, file string, at int) langquery.Co
 	if !ok {
 		return langquery.Completion{}
 	}
+
 	s := p.spotAt(at)
 	if s.closing || s.inComment(p.text) {
 		return langquery.Completion{}
 	}
+
 	w := &writer{page: p, spot: s}
 	switch owner, inside := s.owner(); {
 	case inside && owner.Kind() == syntax.Instance:
@@ -34,6 +36,7 @@ func (Language) Complete(g langquery.Snapshot, file string, at int) langquery.Co
 	default:
 		w.atTop()
 	}
+
 	return w.completion()
 }
 
@@ -124,15 +127,18 @@ func (w *writer) completion() langquery.Completion {
 	for i, c := range best[:min(len(best), maxItems)] {
 		item := c.make(w, c)
 		item.Replace = w.replace
+
 		if w.lead != "" || w.tail != "" {
 			item.Text = w.lead + item.Text + w.tail
 		}
 		if item.Filter == "" && item.Label != c.label {
 			item.Filter = c.label
 		}
+
 		item.Sort = fmt.Sprintf("%04d", i)
 		out.Items = append(out.Items, item)
 	}
+
 	return out
 }
 
@@ -165,9 +171,11 @@ func (w *writer) wordAround() source.Span {
 	for s.Start > w.line.Start && nameByte(w.text[s.Start-1]) {
 		s.Start--
 	}
+
 	for s.End < w.line.End && nameByte(w.text[s.End]) {
 		s.End++
 	}
+
 	return s
 }
 

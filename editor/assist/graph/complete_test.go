@@ -43,9 +43,11 @@ func accept(text string, i langquery.Item) string {
 	if i.Snippet {
 		with = plainText(with)
 	}
+
 	line := text[strings.LastIndexByte(text[:i.Replace.Start], '\n')+1 : i.Replace.Start]
 	indent := line[:len(line)-len(strings.TrimLeft(line, " \t"))]
 	with = strings.ReplaceAll(with, "\n", "\n"+indent)
+
 	return source.Apply(text, []source.Edit{{Place: source.Place{Span: i.Replace}, With: with}})
 }
 
@@ -67,6 +69,7 @@ func plainText(s string) string {
 			b.WriteByte(s[i])
 		}
 	}
+
 	return b.String()
 }
 
@@ -199,11 +202,13 @@ func TestComplete(t *testing.T) {
 				}
 				last = max(last, n)
 			}
+
 			for not := range strings.SplitSeq(c.not, ",") {
 				if not != "" && slices.Contains(got, not) {
 					t.Errorf("%q must not be offered: %q", not, got)
 				}
 			}
+
 			if c.want == "" && len(got) > 0 {
 				t.Errorf("got %q, want nothing", got)
 			}
@@ -293,6 +298,7 @@ func TestAccepted(t *testing.T) {
 			}
 			continue
 		}
+
 		text, _ := g.Text(c.file)
 		want := strings.Replace(shop[c.file], c.line, c.want, 1)
 		if after := accept(text, i); c.want != "" && after != want {
@@ -312,12 +318,14 @@ func TestExternalInstallers(t *testing.T) {
 		"packages/salt/package.properties": "name = salt\nversion = 1.0.0\n",
 		"packages/salt/installers/salt":    "#!/bin/sh\n",
 	})
+
 	at := strings.Index(text, "make")
 	got := labels(language.Complete(g, mainGraph, at))
 	slices.Sort(got)
 	if !slices.Equal(got, []string{"file", "logger", "make", "puppet", "salt", "script", "target"}) {
 		t.Errorf("offered: %q", got)
 	}
+
 	if h, ok := language.Hover(g, mainGraph, at+1); !ok || !strings.Contains(h.Markdown, "`installers/make`") {
 		t.Errorf("hover: %+v", h)
 	}

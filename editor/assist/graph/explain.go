@@ -13,6 +13,7 @@ func (p *page) explain(name string, owner syntax.Kind) string {
 	if owner == syntax.Instance {
 		return p.explainInInstance(name)
 	}
+
 	facet := owner == syntax.Facet
 	switch {
 	case name == "children":
@@ -28,6 +29,7 @@ func (p *page) explain(name string, owner syntax.Kind) string {
 	case facet:
 		return ""
 	}
+
 	switch name {
 	case "installer":
 		return p.translate("The plug-in that runs the recipe of this component on its machine. `target` means that the " +
@@ -40,6 +42,7 @@ func (p *page) explain(name string, owner syntax.Kind) string {
 	case "extends":
 		return p.translate("The one component whose installer, exports, imports, facets and children this one takes over.")
 	}
+
 	return ""
 }
 
@@ -58,6 +61,7 @@ func (p *page) explainInInstance(name string) string {
 	case "instance-data":
 		return p.translate("What the platform remembers of this instance, as `key = value` pairs. A model rarely holds any.")
 	}
+
 	if syntax.IsData(name) {
 		docker, _ := targetkeys.Find("docker")
 		if k, known := targetkeys.Known(docker.Keys, name[len("data."):]); known {
@@ -66,6 +70,7 @@ func (p *page) explainInInstance(name string) string {
 		return p.translate("Private data of this instance, under the key behind the dot. No component imports it, " +
 			"and `count` does not copy it.")
 	}
+
 	return ""
 }
 
@@ -83,9 +88,11 @@ func (p *page) explainInstaller(name string) string {
 	case model.MachineInstaller:
 		return p.translate("The component is a machine: a target creates it, and an agent runs what is deployed on it.")
 	}
+
 	if file := p.Result.Installers[strings.ToLower(name)]; file != "" {
 		return p.translate("An external installer: the agent calls %s with the operation as its argument.", code(file))
 	}
+
 	return ""
 }
 
@@ -117,6 +124,7 @@ func (p *page) explainMeta(name string) string {
 	case "ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH":
 		return p.translate("Replaced by the path of the instance from its end, fit for a file name: `tomcat_a_vm_1`.")
 	}
+
 	return ""
 }
 
@@ -150,5 +158,6 @@ func (p *page) explainState(state string) string {
 	case "problem":
 		return p.translate("The agent of the machine does not answer any more.")
 	}
+
 	return ""
 }

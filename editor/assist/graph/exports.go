@@ -17,12 +17,14 @@ func (w *writer) exports(owner syntax.Node, value source.Span) {
 	if !ok && !strings.Contains(here.word.Of(w.text), "=") {
 		return
 	}
+
 	equals := strings.IndexByte(here.whole.Of(w.text), '=')
 	if equals >= 0 && w.at > here.whole.Start+equals {
 		w.tail = ""
 		w.metaVariables(owner, source.Span{Start: here.whole.Start + equals + 1, End: here.whole.End})
 		return
 	}
+
 	if equals >= 0 {
 		// The variable already has a value, so only its name is replaced.
 		name := (source.Span{Start: here.whole.Start, End: here.whole.Start + equals}).Trim(w.text)
@@ -31,6 +33,7 @@ func (w *writer) exports(owner syntax.Node, value source.Span) {
 		}
 		w.word(name)
 	}
+
 	w.exportNames(owner, w.exported(owner, list, here), equals >= 0)
 }
 
@@ -45,6 +48,7 @@ func (w *writer) exported(owner syntax.Node, list []piece, here piece) map[strin
 			}
 		}
 	}
+
 	for _, other := range others(w.text, list, here) {
 		name, _, _ := strings.Cut(other, "=")
 		if n := strings.IndexByte(name, ']'); n >= 0 && strings.HasPrefix(strings.ToLower(name), "random[") {
@@ -52,6 +56,7 @@ func (w *writer) exported(owner syntax.Node, list []piece, here piece) map[strin
 		}
 		out[syntax.Trim(name)] = true
 	}
+
 	return out
 }
 
@@ -63,12 +68,15 @@ func (w *writer) exportNames(owner syntax.Node, taken map[string]bool, valued bo
 		if taken[local] || taken[name+"."+local] {
 			return
 		}
+
 		if valued {
 			w.plainItem(rank, langquery.KindVariable, local, detail, doc)
 			return
 		}
+
 		w.snippet(rank, langquery.KindVariable, local, detail, doc, text)
 	}
+
 	drawn := unused(taken, "port")
 	asked := w.asked(name)
 	for _, local := range sortedKeys(asked) {
@@ -80,20 +88,25 @@ func (w *writer) exportNames(owner syntax.Node, taken map[string]bool, valued bo
 			w.translate("Imported by %s.", w.names(asked[local])), text)
 		taken[local] = true
 	}
+
 	for _, v := range w.inherited(owner) {
 		_, local := model.SplitName(v.Name)
 		if model.IsNetworkName(v.Name) || taken[local] {
 			continue
 		}
+
 		text := render.Escape(local) + " = " + stop(1, quoted(v.Value.Text))
 		if !v.Value.Set {
 			text = render.Escape(local) + " = ${1:8080}"
 		}
+
 		add(3, local, w.translate("inherited: %s", w.valueText(v)), w.translate("From %s.", code(v.Name)), text)
 		taken[local] = true
 	}
+
 	add(1, "ip", w.translate("set by the platform"), w.explainNetwork(), "ip")
 	add(2, "port", "", "", "port = ${1:8080}")
+
 	if !valued {
 		w.snippet(2, langquery.KindKeyword, "random[port]", w.translate("a random port"), w.explainRandom("port"),
 			"random[port] "+stop(1, drawn))
@@ -128,6 +141,7 @@ func (w *writer) inherited(owner syntax.Node) []model.Variable {
 		// A facet does not override by local name (MOD-71).
 		return nil
 	}
+
 	var out []model.Variable
 	c := w.types.Component(nameOf(owner))
 	for i, s := range w.types.Supers(c) {
@@ -135,9 +149,11 @@ func (w *writer) inherited(owner syntax.Node) []model.Variable {
 			out = append(out, under(w.types.Exports(s), s.Name)...)
 		}
 	}
+
 	for _, f := range w.types.FacetsOf(c) {
 		out = append(out, under(w.types.FacetExports(f), f.Name)...)
 	}
+
 	return slices.DeleteFunc(out, func(v model.Variable) bool { return !v.Value.Set && !v.Random })
 }
 
@@ -169,13 +185,17 @@ func (w *writer) metaVariables(owner syntax.Node, value source.Span) {
 				break
 			}
 		}
+
 		w.word(source.Span{Start: value.Start + start, End: end})
 		w.references(owner, len(metaNames))
+
 	case syntax.Trim(value.Of(w.text)) == "":
 		w.word(source.Span{Start: w.at, End: w.at})
+
 	default:
 		return
 	}
+
 	for i, name := range metaNames {
 		w.plainItem(i, langquery.KindValue, "$("+name+")", "", w.explainMeta(name))
 	}

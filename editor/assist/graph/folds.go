@@ -15,6 +15,7 @@ func (Language) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 	if !ok {
 		return nil
 	}
+
 	f := folder{text: p.text}
 	for start, c := range p.tree.Chunks() {
 		f.start = start
@@ -22,11 +23,13 @@ func (Language) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 			f.node(n)
 		}
 	}
+
 	f.endComments()
 	f.endImports()
 	slices.SortStableFunc(f.out, func(a, b langquery.Fold) int {
 		return cmp.Or(cmp.Compare(a.Span.Start, b.Span.Start), cmp.Compare(b.Span.End, a.Span.End))
 	})
+
 	return f.out
 }
 
@@ -47,21 +50,26 @@ func (f *folder) node(n syntax.Node) {
 	if kind != syntax.Import && kind != syntax.Blank && kind != syntax.Comment {
 		f.endImports()
 	}
+
 	line := n.Span().Shift(f.start).Trim(f.text)
 	switch {
 	case kind == syntax.Comment:
 		f.lines++
 		f.comments = join(f.comments, line, f.lines == 1)
+
 	case kind == syntax.Import:
 		f.files++
 		f.imports = join(f.imports, line, f.files == 1)
+
 	case n.Opens():
 		if n.Span().Len() > n.Head().Len()+1 {
 			f.add(line, langquery.FoldBlock)
 		}
+
 		for child := range n.Children() {
 			f.node(child)
 		}
+
 		f.endComments()
 	}
 }

@@ -18,19 +18,23 @@ func FuzzAsk(f *testing.F) {
 			f.Add(text, at)
 		}
 	}
+
 	for seed := range uint64(20) {
 		f.Add(gen.Mess(seed, 30), int(seed)*17)
 	}
+
 	for _, text := range []string{
 		"\uFEFF", "\uFEFFA {", "A {\r\n\tex\rports: a\r = 1;\r\n}",
 		"instance of A {\n\tcount: 99999999999;\n\tname: \"a", "{", "A{}", "\r",
 	} {
 		f.Add(text, 1)
 	}
+
 	f.Fuzz(func(t *testing.T, text string, at int) {
 		if manyCopies.MatchString(text) {
 			return // what a million copies cost is the loader's affair
 		}
+
 		for _, file := range []string{mainGraph, instances} {
 			g := snapshotOf(map[string]string{
 				mainGraph:            shop[software],
@@ -50,16 +54,21 @@ func whole(t *testing.T, g langquery.Snapshot, file, text string, at int) {
 			t.Fatalf("%s: %v is not in a text of %d", what, s, len(text))
 		}
 	}
+
 	for _, i := range language.Complete(g, file, at).Items {
 		within("item "+i.Label, i.Replace)
 	}
+
 	if h, ok := language.Hover(g, file, at); ok {
 		within("hover", h.Span)
 	}
+
 	symbolsWithin(within, language.Outline(g, file))
+
 	for _, f := range language.Folds(g, file) {
 		within("fold", f.Span)
 	}
+
 	end := 0
 	for _, c := range language.Colors(g, file) {
 		within("colour", c.Span)
@@ -68,14 +77,18 @@ func whole(t *testing.T, g langquery.Snapshot, file, text string, at int) {
 		}
 		end = c.Span.End
 	}
+
 	language.ColorsIn(g, file, source.Span{Start: at, End: at + 50})
+
 	for _, h := range language.Hints(g, file, source.Span{Start: at, End: at + 100}) {
 		within("hint", source.Span{Start: h.At, End: h.At})
 	}
+
 	for _, l := range language.Lenses(g, file) {
 		within("lens", l.Span)
 		within("lens", source.Span{Start: l.At, End: l.At})
 	}
+
 	for _, l := range language.Links(g, file) {
 		within("link", l.Span)
 	}

@@ -36,21 +36,25 @@ func open(g langquery.Snapshot, file string) (*page, bool) {
 	if g.Result == nil || g.Result.App == nil {
 		return nil, false
 	}
+
 	p := &page{
 		Snapshot:  g,
 		file:      file,
 		types:     g.Result.App.Graph,
 		instances: strings.EqualFold(path.Ext(file), ".instances"),
 	}
+
 	if f := g.Result.Files[file]; f != nil && f.Tree != nil {
 		p.text = f.Text
 		p.tree = f.Tree
 		return p, true
 	}
+
 	text, ok := g.Text(file)
 	if !ok {
 		return nil, false
 	}
+
 	p.text = text
 	p.tree = syntax.Parse(text)
 	return p, true
@@ -91,9 +95,11 @@ func (p *page) root() string {
 	if p.instances {
 		dir = path.Join(p.Result.Base, "instances")
 	}
+
 	if strings.HasPrefix(p.file, dir+"/") {
 		return dir
 	}
+
 	return path.Dir(p.file)
 }
 

@@ -82,14 +82,17 @@ instance of VM {
 // with gives the shop with one file replaced, its marker | taken out; at is where it stood.
 func with(t testing.TB, file, marked string) (g langquery.Snapshot, at int) {
 	t.Helper()
+
 	at = strings.IndexByte(marked, '|')
 	if at < 0 {
 		t.Fatalf("no marker in %q", marked)
 	}
+
 	files := map[string]string{}
 	for name, text := range shop {
 		files[name] = text
 	}
+
 	files[file] = marked[:at] + marked[at+1:]
 	return snapshotOf(files), at
 }
@@ -97,11 +100,13 @@ func with(t testing.TB, file, marked string) (g langquery.Snapshot, at int) {
 // spliced puts the marked line of a file of the shop in the place of the line that begins like it.
 func spliced(t testing.TB, file, line, marked string) (langquery.Snapshot, int) {
 	t.Helper()
+
 	text := shop[file]
 	at := strings.Index(text, line)
 	if at < 0 {
 		t.Fatalf("%s has no %q", file, line)
 	}
+
 	return with(t, file, text[:at]+marked+text[at+len(line):])
 }
 
@@ -110,9 +115,11 @@ func snapshotOf(files map[string]string) langquery.Snapshot {
 	for name, text := range files {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	if _, there := files["descriptor/application.properties"]; !there {
 		fsys["descriptor/application.properties"] = &fstest.MapFile{Data: []byte(descriptor)}
 	}
+
 	return langquery.Snapshot{
 		Result: load.Dir(fsys, load.Options{}, nil),
 		FS:     fsys,
@@ -129,5 +136,6 @@ func billing() langquery.Neighbour {
 		},
 		"graph/main.graph": {Data: []byte("Front {\n\tinstaller: target;\n\texports: ip, port = 80;\n}\n")},
 	}
+
 	return langquery.Neighbour{Dir: "/billing", Result: load.Dir(fsys, load.Options{}, nil)}
 }

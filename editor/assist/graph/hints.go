@@ -18,15 +18,19 @@ func (Language) Hints(g langquery.Snapshot, file string, in source.Span) []langq
 	if !ok {
 		return nil
 	}
+
 	in.Start = p.clamp(in.Start)
 	in.End = p.clamp(in.End)
+
 	h := hinter{page: p, in: in}
 	h.chunks(func(n syntax.Node) {
 		if n.Kind() == syntax.Component || n.Kind() == syntax.Facet {
 			h.owners = append(h.owners, nameOf(n))
 		}
 	})
+
 	h.countImporters()
+
 	h.chunks(func(n syntax.Node) {
 		switch n.Kind() {
 		case syntax.Component, syntax.Facet:
@@ -35,6 +39,7 @@ func (Language) Hints(g langquery.Snapshot, file string, in source.Span) []langq
 			h.instance([]syntax.Node{n})
 		}
 	})
+
 	slices.SortStableFunc(h.out, func(a, b langquery.Hint) int { return a.At - b.At })
 	return h.out
 }
@@ -55,8 +60,10 @@ func (h *hinter) chunks(do func(syntax.Node)) {
 		if c == nil {
 			return
 		}
+
 		h.start = start
 		do(c.Item())
+
 		at = start + len(c.Text())
 		if at >= len(h.text) {
 			return
@@ -70,9 +77,11 @@ func (h *hinter) countImporters() {
 	for _, name := range h.owners {
 		h.uses[name] = map[string]int{}
 	}
+
 	if len(h.owners) == 0 {
 		return
 	}
+
 	for _, c := range h.types.Components() {
 		for _, i := range c.Imports {
 			if of := h.uses[i.Prefix]; of != nil && !i.External && !(i.Name != "*" && importsAll(c, i.Prefix)) {
@@ -113,6 +122,7 @@ func (h *hinter) typ(n syntax.Node) {
 			h.hint(n.Head().End, "installer: "+effective, h.translate("inherited"))
 		}
 	}
+
 	for child := range n.Children() {
 		if child.Kind() == syntax.Property && nameOf(child) == "exports" && h.inside(child) {
 			h.exports(n, child, c)
@@ -133,12 +143,14 @@ func (h *hinter) exports(owner, n syntax.Node, c *model.Component) {
 				end++
 			}
 		}
+
 		at := value.Start + end
 		if owner.Kind() == syntax.Component && e.HasValue {
 			if old, from := h.inheritedValue(c, e.Name); from != "" && old != e.Value {
 				h.hint(at, h.translate("instead of %s", old), h.translate("from %s", from))
 			}
 		}
+
 		_, local := model.SplitName(model.FullName(name, e.Name))
 		if uses := h.uses[name][local] + h.uses[name]["*"]; uses > 0 {
 			h.hint(at, h.count(uses, "%d importer", "%d importers"), "")
@@ -156,11 +168,13 @@ func (h *hinter) inheritedValue(c *model.Component, name string) (value, from st
 			return v.Value.Text, supers[1].Name
 		}
 	}
+
 	for _, f := range h.types.FacetsOf(c) {
 		if v, ok := find(h.types.FacetExports(f), f.Name+"."+name); ok && fixed(v) {
 			return v.Value.Text, f.Name
 		}
 	}
+
 	return "", ""
 }
 
@@ -182,6 +196,7 @@ func (h *hinter) instance(blocks []syntax.Node) {
 		if !h.inside(child) {
 			continue
 		}
+
 		switch name := nameOf(child); {
 		case child.Kind() == syntax.Instance:
 			h.instance(append(slices.Clone(blocks), child))
@@ -202,10 +217,12 @@ func (h *hinter) override(n syntax.Node, exports []model.Variable, name string) 
 	if m.Full < 0 && len(m.Local) == 0 {
 		return
 	}
+
 	k := m.Full
 	if k < 0 {
 		k = m.Local[0]
 	}
+
 	v := exports[k]
 	text := valueOf(n)
 	if len(text) > 1 && text[0] == '"' && text[len(text)-1] == '"' {

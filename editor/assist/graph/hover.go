@@ -17,13 +17,16 @@ func (Language) Hover(g langquery.Snapshot, file string, at int) (langquery.Hove
 	if !ok {
 		return langquery.Hover{}, false
 	}
+
 	l := &hoverQuery{page: p, spot: p.spotAt(at)}
 	if !l.known || l.inComment(p.text) {
 		return langquery.Hover{}, false
 	}
+
 	text, span := l.word()
 	span.Start = p.clamp(span.Start)
 	span.End = p.clamp(span.End)
+
 	return langquery.Hover{Markdown: text, Span: span}, text != ""
 }
 
@@ -58,6 +61,7 @@ func (l *hoverQuery) word() (string, source.Span) {
 	case l.node.Opens() && l.on(name):
 		return l.typ(nameOf(l.node), kind == syntax.Facet), name
 	}
+
 	return "", source.Span{}
 }
 
@@ -66,6 +70,7 @@ func (l *hoverQuery) propertyName(span source.Span) (string, source.Span) {
 	if !inside {
 		return "", span
 	}
+
 	name := nameOf(l.node)
 	if owner.Kind() == syntax.Instance && l.namesConsumers(owner, name) {
 		return l.explainFor(), span
@@ -73,6 +78,7 @@ func (l *hoverQuery) propertyName(span source.Span) (string, source.Span) {
 	if owner.Kind() == syntax.Instance && !syntax.IsInstanceProperty(name) {
 		return l.override(owner, name), span
 	}
+
 	return l.explain(name, owner.Kind()), span
 }
 
@@ -83,13 +89,17 @@ func (l *hoverQuery) value() (string, source.Span) {
 	if !inside || !l.on(value) {
 		return "", value
 	}
+
 	if text, span := l.metaVariable(owner, value); text != "" {
 		return text, span
 	}
+
 	name := nameOf(l.node)
+
 	if owner.Kind() == syntax.Instance {
 		return l.instanceValue(owner, name, value)
 	}
+
 	switch name {
 	case "installer":
 		return l.explainInstaller(valueOf(l.node)), value
@@ -105,6 +115,7 @@ func (l *hoverQuery) value() (string, source.Span) {
 	case "imports":
 		return l.imported(value)
 	}
+
 	return "", value
 }
 
@@ -117,11 +128,13 @@ func (l *hoverQuery) metaVariable(owner syntax.Node, value source.Span) (string,
 	if start < 0 {
 		return "", value
 	}
+
 	start += value.Start
 	end := strings.IndexByte(l.text[start:value.End], ')')
 	if end < 0 || l.at > start+end+1 {
 		return "", value
 	}
+
 	span := source.Span{Start: start, End: start + end + 1}
 	name := l.text[start+2 : start+end]
 	return cmp.Or(l.explainMeta(name), l.reference(owner, name)), span
@@ -144,6 +157,7 @@ func (l *hoverQuery) instanceValue(owner syntax.Node, name string, value source.
 	case syntax.IsInstanceProperty(name):
 		return l.explainInInstance(name), value
 	}
+
 	return l.override(owner, name), value
 }
 
@@ -165,6 +179,7 @@ func (l *hoverQuery) export(owner syntax.Node, value source.Span) (string, sourc
 			return l.variable(nameOf(owner), syntax.Clean(e.Name)), span
 		}
 	}
+
 	return "", value
 }
 
@@ -174,10 +189,14 @@ func (l *hoverQuery) imported(value source.Span) (string, source.Span) {
 	for _, e := range found {
 		name := e.Span.Shift(value.Start)
 		prefix := source.Span{Start: name.Start, End: name.Start + len(e.Prefix)}
+
 		i := model.Import{
-			Prefix: syntax.Clean(e.Prefix), Name: syntax.Clean(e.Name),
-			External: e.External.Len() > 0, Optional: e.Optional.Len() > 0,
+			Prefix:   syntax.Clean(e.Prefix),
+			Name:     syntax.Clean(e.Name),
+			External: e.External.Len() > 0,
+			Optional: e.Optional.Len() > 0,
 		}
+
 		switch {
 		case l.on(e.Optional.Shift(value.Start)):
 			return l.translate("The instance starts without it, and is updated when it becomes available."),
@@ -192,6 +211,7 @@ func (l *hoverQuery) imported(value source.Span) (string, source.Span) {
 			return l.importEntry(i), name
 		}
 	}
+
 	return "", value
 }
 
@@ -203,6 +223,7 @@ func (l *hoverQuery) importedFile(location string) string {
 	if f := l.Result.Files[file]; f == nil {
 		s.Add(l.translate("There is no such file. A location is relative to %s.", code(l.root()+"/")))
 	}
+
 	s.Add(l.holds(file))
 	return s.String()
 }

@@ -77,22 +77,27 @@ var places = []struct{ title, file, line, marked string }{
 
 func hovers(t *testing.T, lang diag.Language) string {
 	t.Helper()
+
 	var b strings.Builder
 	for _, p := range places {
 		g, at := spliced(t, p.file, p.line, p.marked)
 		g.Language = lang
 		text, _ := g.Text(p.file)
+
 		h, ok := language.Hover(g, p.file, at)
 		fmt.Fprintf(&b, "=== %s\n", p.title)
 		if !ok {
 			b.WriteString("nothing\n\n")
 			continue
 		}
+
 		if h.Span.Start > at || h.Span.End < at {
 			t.Errorf("%s: %v is not around %d", p.title, h.Span, at)
 		}
+
 		fmt.Fprintf(&b, ">>> %s\n%s\n\n", h.Span.Of(text), h.Markdown)
 	}
+
 	return b.String()
 }
 

@@ -33,9 +33,11 @@ func branchOf(blocks []syntax.Node) branch {
 			last = fmt.Sprintf("%s%0*d", name, width, count)
 			b.copies = min(b.copies, 1<<30/count) * count
 		}
+
 		b.first += "/" + first
 		b.last += "/" + last
 	}
+
 	return b
 }
 
@@ -54,23 +56,29 @@ func (l *hoverQuery) instance(blocks []syntax.Node) string {
 	if len(blocks) == 0 {
 		return ""
 	}
+
 	b := branchOf(blocks)
 	component := nameOf(blocks[len(blocks)-1])
 	var s render.Sheet
 	s.Add(fmt.Sprintf("**%s** %s", l.translate("instance"), l.pathOf(b)))
+
 	c := l.types.Component(component)
 	if c == nil {
 		s.Add(l.translate("Nothing declares %s.", code(component)))
 		return s.String()
 	}
+
 	s.Fact(l.translate("Component"), l.componentLine(c))
+
 	i := model.Find(l.Result.App.Instances, b.first)
 	if i == nil || i.Component != component {
 		return s.String()
 	}
+
 	if machine := model.Scoped(l.types, l.Result.App.Instances, b.first); machine != b.first {
 		s.Fact(l.translate("Machine"), code(machine))
 	}
+
 	l.effective(&s, b.first, i)
 	l.waits(&s, b.first, c)
 	return s.String()
@@ -103,14 +111,17 @@ func (l *hoverQuery) effective(s *render.Sheet, path string, i *model.Instance) 
 		if prefix != i.Component && prefix != "" {
 			continue
 		}
+
 		if lines == 0 {
 			s.Add("**" + l.translate("Exports") + "**")
 		}
+
 		lines++
 		if lines > render.Max {
 			s.Item("…")
 			return
 		}
+
 		s.Item(l.equation(v) + l.instead(declared, v))
 	}
 }
@@ -124,6 +135,7 @@ func (l *hoverQuery) instead(declared []model.Variable, v model.Variable) string
 	case declared[at].Value != v.Value && fixed(declared[at]) && !strings.Contains(declared[at].Value.Text, "$("):
 		return ", " + l.translate("instead of %s", code(l.valueText(declared[at])))
 	}
+
 	return ""
 }
 
@@ -135,13 +147,17 @@ func (l *hoverQuery) waits(s *render.Sheet, path string, c *model.Component) {
 	if len(needs)+len(outside) == 0 && parent == "" {
 		return
 	}
+
 	s.Add("**" + l.translate("To start, it waits for") + "**")
+
 	if parent != "" {
 		s.Item(code(parent))
 	}
+
 	for _, n := range needs {
 		s.Item(l.need(c, n, path))
 	}
+
 	for _, i := range outside {
 		line := l.translate("%s, from another application", code(i.Full()))
 		if i.Optional {
@@ -157,14 +173,17 @@ func (l *hoverQuery) need(c *model.Component, n bind.Need, path string) string {
 		paths = slices.Delete(paths, at, at+1)
 		all--
 	}
+
 	paths = paths[:min(len(paths), render.Max)]
 	line := code(n.Prefix) + " ← " + l.pathList(paths, all)
 	if all == 0 {
 		line = code(n.Prefix) + ", " + l.translate("which no instance publishes")
 	}
+
 	if n.Optional {
 		line += " " + optional
 	}
+
 	return line
 }
 
@@ -172,9 +191,11 @@ func (l *hoverQuery) need(c *model.Component, n bind.Need, path string) string {
 func (l *hoverQuery) copies() string {
 	var s render.Sheet
 	s.Add(l.explainInInstance("count"))
+
 	if b := branchOf(l.around); b.copies > 1 {
 		s.Add(l.pathOf(b))
 	}
+
 	return s.String()
 }
 
@@ -183,29 +204,36 @@ func (l *hoverQuery) override(owner syntax.Node, name string) string {
 	component := nameOf(owner)
 	exports := l.types.Exports(l.types.Component(component))
 	var s render.Sheet
+
 	m := model.Overridden(exports, name)
 	changed := m.Local
 	if m.Full >= 0 {
 		changed = []int{m.Full}
 	}
+
 	if len(changed) == 0 {
 		s.Add(l.translate("%s exports no variable of this name: it becomes a variable of this instance only, "+
 			"which no component can import.", code(component)))
 		return s.String()
 	}
+
 	s.Add(fmt.Sprintf("**%s** %s", l.translate("override"), code(name)))
+
 	for _, k := range changed {
 		s.Item(l.equation(exports[k]) + " " + l.translate("in the graph"))
 	}
+
 	if len(changed) > 1 && !l.types.OneVariable(exports, changed) {
 		s.Add(l.translate("The name stands for all of them. Write the full name to change a single one."))
 	}
+
 	first := exports[changed[0]]
 	if model.IsNetworkName(first.Name) {
 		s.Add(l.explainNetwork())
 	} else if first.Random {
 		s.Add(l.explainRandom(first.Kind))
 	}
+
 	prefix, local := model.SplitName(first.Name)
 	s.Fact(l.translate("Imported by"), l.names(l.importers(prefix, local)))
 	return s.String()

@@ -32,6 +32,7 @@ func referenceIn(text string, word source.Span) reference {
 		r.flag = source.Span{Start: word.Start + bracket, End: word.End}
 		r.name = (source.Span{Start: word.Start, End: r.flag.Start}).Trim(text)
 	}
+
 	first, _, more := strings.Cut(r.name.Of(text), " ")
 	if more && strings.EqualFold(first, external) {
 		r.external = true
@@ -40,6 +41,7 @@ func referenceIn(text string, word source.Span) reference {
 			r.name.Start++
 		}
 	}
+
 	return r
 }
 
@@ -64,9 +66,11 @@ func (w *writer) imports(owner syntax.Node, value source.Span) {
 		ref.external = true
 		ref.name = source.Span{Start: w.at, End: w.at}
 	}
+
 	w.importWord(here, ref)
 	taken := takenImports(w.text, list, here)
 	w.externals(ref, taken)
+
 	if !ref.external {
 		w.importsOf(owner, taken, ref)
 	}
@@ -115,24 +119,35 @@ func (w *writer) importsOf(owner syntax.Node, taken map[string]bool, ref referen
 	prefix, _, dotted := strings.Cut(w.typed, ".")
 	self := w.types.Component(nameOf(owner))
 	s := importScan{
-		writer: w, dotted: dotted, prefix: prefix, taken: taken, flagged: ref.flag.Len() > 0,
-		demand: w.demand(), beside: map[string]bool{}, own: map[string]bool{nameOf(owner): true},
+		writer:  w,
+		dotted:  dotted,
+		prefix:  prefix,
+		taken:   taken,
+		flagged: ref.flag.Len() > 0,
+		demand:  w.demand(),
+		beside:  map[string]bool{},
+		own:     map[string]bool{nameOf(owner): true},
 	}
+
 	s.make = s.item
+
 	if self != nil {
 		s.puppet = strings.EqualFold(w.types.Installer(self), "puppet")
 		for _, published := range bind.Prefixes(w.types, self) {
 			s.own[published] = true
 		}
 	}
+
 	for full := range taken {
 		before, _ := model.SplitName(full)
 		s.beside[before] = true
 	}
+
 	// Types are sorted by name, so the last ones are left out if there are too many.
 	for c := range w.types.Installers() {
 		s.add(c.Name, func() []model.Variable { return under(w.types.Exports(c), c.Name) })
 	}
+
 	facets := slices.Clone(w.types.Facets())
 	slices.SortFunc(facets, func(a, b *model.Facet) int { return strings.Compare(a.Name, b.Name) })
 	for _, f := range facets {
@@ -168,21 +183,26 @@ func (s *importScan) add(name string, variables func() []model.Variable) {
 	if s.dotted && !strings.EqualFold(name, s.prefix) {
 		return
 	}
+
 	rank := s.rank(name)
 	if s.full(name, rank) {
 		s.more = true
 		return
 	}
+
 	list := variables()
 	if len(list) == 0 {
 		return
 	}
+
 	o := &offered{name, list, s.own[name], s.demand[name]}
 	all := rank
 	if s.puppet {
 		all++
 	}
+
 	s.variable(o, all, name+".*")
+
 	for i := range list {
 		s.variable(o, rank+1, list[i].Name)
 	}
@@ -199,6 +219,7 @@ func (s *importScan) rank(name string) int {
 	case s.demand[name] > 0:
 		return 2
 	}
+
 	return 4
 }
 
@@ -222,15 +243,18 @@ func (s *importScan) item(w *writer, c candidate) langquery.Item {
 		Text:  c.label,
 		Doc:   w.importDoc(o, strings.HasSuffix(c.label, ".*")),
 	}
+
 	if v, one := find(o.list, c.label); one {
 		item.Detail = w.valueText(v)
 	} else {
 		item.Detail = w.translate("import all the variables")
 	}
+
 	if o.own && !s.flagged {
 		item.Text += " " + optional
 		item.Detail = w.translate("exported by itself, so it must be optional")
 	}
+
 	return item
 }
 
@@ -238,6 +262,7 @@ func (s *importScan) item(w *writer, c candidate) langquery.Item {
 func (p *page) importDoc(o *offered, all bool) string {
 	var s render.Sheet
 	s.Add(render.Prose(p.doc(o.name)))
+
 	if all {
 		for i, v := range o.list {
 			if i == render.Max {
@@ -247,14 +272,17 @@ func (p *page) importDoc(o *offered, all bool) string {
 			s.Item(p.equation(v))
 		}
 	}
+
 	if f := p.types.Facet(o.name); f != nil {
 		s.Fact(p.translate("Exported by"), p.names(typeNames(p.types.Members(f))))
 	} else if subs := p.types.Subs(p.types.Component(o.name)); len(subs) > 0 {
 		s.Fact(p.translate("Exported by"), p.names(append([]string{o.name}, typeNames(subs)...)))
 	}
+
 	if o.uses > 0 {
 		s.Add(p.count(o.uses, "Imported by %d component.", "Imported by %d components."))
 	}
+
 	return s.String()
 }
 
@@ -267,10 +295,12 @@ func (w *writer) externals(ref reference, taken map[string]bool) {
 		w.snippet(8, langquery.KindKeyword, external, w.translate("external import"),
 			w.translate("Another application answers it."), external+" ${1:Application}.${2:variable}")
 	}
+
 	for _, n := range w.Beside {
 		if n.Result == nil || n.Result.App == nil || n.Result.App.Descriptor.ExportsPrefix == "" {
 			continue
 		}
+
 		d := n.Result.App.Descriptor
 		w.external(word, d.ExportsPrefix+".*", w.translate("all that %s exports", d.DisplayName), "", taken)
 		for _, e := range d.Exports {
@@ -284,15 +314,18 @@ func (w *writer) external(word, full, detail, doc string, taken map[string]bool)
 	if taken[full] || !model.IsImportRef(full) {
 		return
 	}
+
 	rank := 8
 	if word == "" {
 		rank = 0
 	}
+
 	label := word + full
 	if word != "" && w.typed != "" && resembles(full, w.typed) {
 		// Users type the name first, without the keyword.
 		label = full
 	}
+
 	w.offer(rank, label, nil, func(*writer, candidate) langquery.Item {
 		return langquery.Item{
 			Label:  word + full,

@@ -23,15 +23,19 @@ func (w *writer) inInstance(owner syntax.Node) {
 		}
 		return
 	}
+
 	first := strings.TrimLeft(w.text[w.line.Start:w.at], " \t")
 	if after, word := afterKeyword(first); word == "instance of" {
 		w.header(w.at-len(first)+after, &owner)
 		return
 	}
+
 	if !w.startsLine() {
 		return
 	}
+
 	w.instanceProperties(owner)
+
 	if w.rest(w.replace.End) == "" {
 		w.instanceBlocks(&owner)
 	}
@@ -43,9 +47,11 @@ func (w *writer) header(from int, parent *syntax.Node) {
 	if n := strings.IndexAny(w.text[from:end], "{#"); n >= 0 {
 		end = from + n
 	}
+
 	if w.at > end {
 		return
 	}
+
 	w.word(source.Span{Start: from, End: max(w.at, (source.Span{Start: from, End: end}).Trim(w.text).End)})
 	alone := w.rest(w.replace.End) == ""
 	for rank, c := range w.placeable(parent) {
@@ -66,8 +72,12 @@ func (w *writer) instanceBlocks(parent *syntax.Node) {
 		w.offer(20+rank, "instance of "+c.Name, c, func(w *writer, k candidate) langquery.Item {
 			c := k.of.(*model.Component)
 			return langquery.Item{
-				Label: k.label, Kind: langquery.KindInstance, Detail: w.types.Installer(c), Doc: w.summary(c.Name),
-				Text: "instance of " + w.blockOf(c, parent), Snippet: true,
+				Label:   k.label,
+				Kind:    langquery.KindInstance,
+				Detail:  w.types.Installer(c),
+				Doc:     w.summary(c.Name),
+				Text:    "instance of " + w.blockOf(c, parent),
+				Snippet: true,
 			}
 		})
 	}
@@ -85,10 +95,12 @@ func (w *writer) placeable(parent *syntax.Node) iter.Seq2[int, *model.Component]
 	if parent != nil {
 		list = w.types.Children(w.types.Component(nameOf(*parent)))
 	}
+
 	there := make(map[string]bool, len(w.types.Components()))
 	for i := range everyInstance(w.Result.App.Instances) {
 		there[i.Component] = true
 	}
+
 	waited := w.waitedFor(list, there)
 	return func(yield func(int, *model.Component) bool) {
 		for _, c := range list {
@@ -99,9 +111,11 @@ func (w *writer) placeable(parent *syntax.Node) iter.Seq2[int, *model.Component]
 			case !there[c.Name]:
 				rank = 1
 			}
+
 			if parent == nil && !w.types.IsMachine(c) {
 				rank = 3
 			}
+
 			if !yield(rank, c) {
 				return
 			}
@@ -119,26 +133,31 @@ func (w *writer) waitedFor(list []*model.Component, there map[string]bool) map[s
 			could[prefix] = true
 		}
 	}
+
 	for _, c := range w.types.Components() {
 		if !there[c.Name] {
 			continue
 		}
+
 		needs := c.Imports
 		if c.Extends.Name != "" {
 			needs = w.types.Imports(c)
 		}
+
 		for _, i := range needs {
 			if !i.External && !i.Optional && could[i.Prefix] {
 				waited[i.Prefix] = true
 			}
 		}
 	}
+
 	for _, prefix := range sortedKeys(waited) {
 		if slices.ContainsFunc(bind.Providers(w.types, prefix),
 			func(c *model.Component) bool { return there[c.Name] }) {
 			delete(waited, prefix)
 		}
 	}
+
 	return waited
 }
 
@@ -161,16 +180,20 @@ func (w *writer) siblings(parent *syntax.Node) map[string]bool {
 	if w.taken != nil {
 		return w.taken
 	}
+
 	w.taken = map[string]bool{}
+
 	if parent == nil {
 		for _, i := range w.Result.App.Instances {
 			w.taken[i.Name] = true
 		}
 		return w.taken
 	}
+
 	for n := range parent.Children() {
 		w.taken[nameProperty(n)] = true
 	}
+
 	return w.taken
 }
 
@@ -179,10 +202,12 @@ func nameProperty(n syntax.Node) string {
 	if n.Kind() != syntax.Instance {
 		return ""
 	}
+
 	p, there := property(n, "name")
 	if !there {
 		return ""
 	}
+
 	return of(p.Chunk(), p.Value())
 }
 
@@ -194,11 +219,13 @@ func (w *writer) instanceProperties(owner syntax.Node) {
 			w.snippet(rank, langquery.KindProperty, name, "", w.explainInInstance(name), w.filled(name, value))
 		}
 	}
+
 	own(0, "name", stop(1, w.freshName(nameOf(owner), w.above())))
 	w.taken = nil // an instance inside this block has other siblings
 	own(4, "count", "${1:2}")
 	own(5, "channels", "${1:label}")
 	w.snippet(6, langquery.KindProperty, "data.", "", w.explainInInstance("data."), w.dataText(there))
+
 	if c := w.types.Component(nameOf(owner)); c != nil && w.types.IsMachine(c) {
 		for _, k := range targetkeys.Machine {
 			if _, open := k.Prefix(); !open && !there["data."+model.DockerName(k.Name)] {
@@ -206,12 +233,14 @@ func (w *writer) instanceProperties(owner syntax.Node) {
 			}
 		}
 	}
+
 	if !there[model.ForProperty] && w.namesConsumers(owner, model.ForProperty) {
 		if list := w.possibleConsumers(owner); len(list) > 0 {
 			text := w.filled(model.ForProperty, stop(1, list[0].Name))
 			w.snippet(10, langquery.KindProperty, model.ForProperty, "", w.explainFor(), text)
 		}
 	}
+
 	own(40, "instance-state", "${1:not_deployed}")
 	own(41, "instance-data", "${1:key} = ${2:value}")
 	w.overrides(owner, there)
@@ -254,12 +283,15 @@ func (w *writer) overrides(owner syntax.Node, there map[string]bool) {
 		_, local := model.SplitName(v.Name)
 		same[local]++
 	}
+
 	told := map[string]bool{}
 	for _, v := range exports {
 		prefix, local := model.SplitName(v.Name)
+
 		if model.IsNetworkName(v.Name) || there[v.Name] {
 			continue
 		}
+
 		// The local name of an inherited variable comes first, because only that one reaches all importers.
 		inherited := same[local] > 1 && w.types.OneVariable(exports, model.Overridden(exports, local).Local)
 		if same[local] > 1 {
@@ -271,18 +303,23 @@ func (w *writer) overrides(owner syntax.Node, there map[string]bool) {
 			}
 			w.override(rank, v.Name, v, w.valueText(v))
 		}
+
 		if told[local] || there[local] || syntax.IsInstanceProperty(local) || (inherited && prefix != nameOf(owner)) {
 			continue
 		}
+
 		told[local] = true
+
 		if same[local] > 1 && !inherited {
 			w.override(9, local, v, w.count(same[local], "changes %d variable", "changes %d variables"))
 			continue
 		}
+
 		rank := 2
 		if !v.Value.Set && !v.Random {
 			rank = 1
 		}
+
 		w.override(rank, local, v, w.valueText(v))
 	}
 }
@@ -298,6 +335,7 @@ func (w *writer) override(rank int, name string, v model.Variable, detail string
 			Snippet: true,
 			Text:    w.filled(c.label, value),
 		}
+
 		item.Doc = w.overrideDoc(v)
 		return item
 	})
@@ -313,17 +351,20 @@ func overrideText(v model.Variable) string {
 	case v.Value.Text != syntax.Trim(v.Value.Text) || strings.ContainsAny(v.Value.Text, ";#"):
 		return `"` + v.Value.Text + `"`
 	}
+
 	return v.Value.Text
 }
 
 func (w *writer) overrideDoc(v model.Variable) string {
 	var s render.Sheet
 	s.Add(w.equation(v))
+
 	if v.Random {
 		s.Add(w.explainRandom(v.Kind))
 	} else if !v.Value.Set {
 		s.Add(w.translate("It has no value in the graph: each instance must give it one."))
 	}
+
 	prefix, local := model.SplitName(v.Name)
 	s.Fact(w.translate("Imported by"), w.names(w.importers(prefix, local)))
 	return s.String()
@@ -355,12 +396,14 @@ func (w *writer) channels(value source.Span) {
 	if !ok {
 		return
 	}
+
 	uses := map[string]int{}
 	for i := range everyInstance(w.Result.App.Instances) {
 		for _, label := range i.Channels {
 			uses[label]++
 		}
 	}
+
 	delete(uses, syntax.Clean(here.word.Of(w.text)))
 	taken := others(w.text, list, here)
 	for _, label := range sortedKeys(uses) {

@@ -15,6 +15,7 @@ func (Language) Outline(g langquery.Snapshot, file string) []langquery.Symbol {
 	if !ok {
 		return nil
 	}
+
 	var out []langquery.Symbol
 	for start, c := range p.tree.Chunks() {
 		switch n := c.Item(); n.Kind() {
@@ -32,6 +33,7 @@ func (Language) Outline(g langquery.Snapshot, file string) []langquery.Symbol {
 			out = append(out, p.instanceSymbol(start, n))
 		}
 	}
+
 	return out
 }
 
@@ -42,6 +44,7 @@ func Extent(start int, n syntax.Node) source.Span {
 	for s.End > s.Start && text[s.End-1] <= ' ' {
 		s.End--
 	}
+
 	return s.Shift(start)
 }
 
@@ -57,29 +60,39 @@ func named(name string) string {
 
 func (p *page) typeSymbol(start int, n syntax.Node) langquery.Symbol {
 	s := langquery.Symbol{
-		Name: named(nameOf(n)), Kind: langquery.KindComponent, Detail: p.translate("component"),
-		Whole: Extent(start, n), Place: n.Name().Shift(start),
+		Name:   named(nameOf(n)),
+		Kind:   langquery.KindComponent,
+		Detail: p.translate("component"),
+		Whole:  Extent(start, n),
+		Place:  n.Name().Shift(start),
 	}
+
 	if n.Kind() == syntax.Facet {
 		s.Detail = p.translate("facet")
 		s.Kind = langquery.KindFacet
 	}
+
 	for child := range n.Children() {
 		if child.Kind() == syntax.Property {
 			s.Children = append(s.Children, propertySymbol(start, child))
 		}
 	}
+
 	return s
 }
 
 func propertySymbol(start int, n syntax.Node) langquery.Symbol {
 	s := langquery.Symbol{
-		Name: nameOf(n), Detail: valueOf(n), Kind: langquery.KindProperty,
-		Whole: n.Head().Shift(start), Place: n.Name().Shift(start),
+		Name:   nameOf(n),
+		Detail: valueOf(n),
+		Kind:   langquery.KindProperty,
+		Whole:  n.Head().Shift(start),
+		Place:  n.Name().Shift(start),
 	}
 	if s.Name != "exports" {
 		return s
 	}
+
 	value := n.Value()
 	found, _ := syntax.ScanExports(value.Of(n.Chunk().Text()))
 	for _, e := range found {
@@ -88,9 +101,11 @@ func propertySymbol(start int, n syntax.Node) langquery.Symbol {
 		if e.HasValue {
 			whole.End = max(at.End, e.ValueSpan.End+start+value.Start)
 		}
+
 		if e.Random.Len() > 0 {
 			whole.Start = e.Random.Start + start + value.Start
 		}
+
 		s.Children = append(s.Children, langquery.Symbol{
 			Name:   syntax.Clean(e.Name),
 			Detail: syntax.Clean(e.Value),
@@ -99,21 +114,28 @@ func propertySymbol(start int, n syntax.Node) langquery.Symbol {
 			Place:  at,
 		})
 	}
+
 	return s
 }
 
 // instanceSymbol returns an instance with its children and the variables that it sets.
 func (p *page) instanceSymbol(start int, n syntax.Node) langquery.Symbol {
 	s := langquery.Symbol{
-		Name: named(nameProperty(n)), Detail: nameOf(n), Kind: langquery.KindInstance,
-		Whole: Extent(start, n), Place: n.Name().Shift(start),
+		Name:   named(nameProperty(n)),
+		Detail: nameOf(n),
+		Kind:   langquery.KindInstance,
+		Whole:  Extent(start, n),
+		Place:  n.Name().Shift(start),
 	}
+
 	if at, there := property(n, "name"); there && at.Value().Len() > 0 {
 		s.Place = at.Value().Shift(start)
 	}
+
 	if k := countOf(n); k > 1 {
 		s.Detail += " " + p.translate("× %d", k)
 	}
+
 	for child := range n.Children() {
 		switch name := nameOf(child); {
 		case child.Kind() == syntax.Instance:
@@ -128,6 +150,7 @@ func (p *page) instanceSymbol(start int, n syntax.Node) langquery.Symbol {
 			})
 		}
 	}
+
 	return s
 }
 
@@ -137,16 +160,19 @@ func (Language) Links(g langquery.Snapshot, file string) []langquery.Link {
 	if !ok {
 		return nil
 	}
+
 	there := make(map[string]bool, len(p.Result.All))
 	for _, name := range p.Result.All {
 		there[name] = true
 	}
+
 	var out []langquery.Link
 	for start, c := range p.tree.Chunks() {
 		n := c.Item()
 		if n.Kind() != syntax.Import || n.Name().Len() == 0 {
 			continue
 		}
+
 		target := p.target(nameOf(n))
 		if there[target] || p.Result.Files[target] != nil {
 			out = append(out, langquery.Link{
@@ -156,5 +182,6 @@ func (Language) Links(g langquery.Snapshot, file string) []langquery.Link {
 			})
 		}
 	}
+
 	return out
 }

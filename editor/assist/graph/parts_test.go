@@ -26,6 +26,7 @@ func TestOutline(t *testing.T) {
 		fmt.Fprintf(&b, "=== %s\n", file)
 		writeSymbols(&b, shop[file], "", language.Outline(g, file))
 	}
+
 	golden.Equal(t, "outline.txt", []byte(b.String()))
 }
 
@@ -43,6 +44,7 @@ func TestHints(t *testing.T) {
 		}
 		b.WriteString(text[at:])
 	}
+
 	golden.Equal(t, "hints.txt", []byte(b.String()))
 }
 
@@ -55,6 +57,7 @@ func TestHintsOfAPart(t *testing.T) {
 	for _, h := range language.Hints(g, software, source.Span{Start: at, End: at + len("BigSQL {")}) {
 		got = append(got, h.Text)
 	}
+
 	if fmt.Sprint(got) != "[installer: script]" {
 		t.Errorf("got %q", got)
 	}
@@ -69,6 +72,7 @@ func TestLenses(t *testing.T) {
 			fmt.Fprintf(&b, "%q: %s (%s %s)\n", l.Span.Of(shop[file]), l.Title, l.Command, l.Arg)
 		}
 	}
+
 	golden.Equal(t, "lenses.txt", []byte(b.String()))
 }
 
@@ -81,6 +85,7 @@ func TestLinks(t *testing.T) {
 	for _, l := range language.Links(g, mainGraph) {
 		got = append(got, l.Span.Of(text)+" → "+l.Target)
 	}
+
 	want := "[types/software.graph → graph/types/software.graph ./lonely.graph → graph/lonely.graph]"
 	if fmt.Sprint(got) != want {
 		t.Errorf("got %s, want %s", got, want)
@@ -108,6 +113,7 @@ instance of A {
 		name: b;
 	}
 `
+
 	files := map[string]string{mainGraph: text}
 	var got []string
 	for _, f := range language.Folds(snapshotOf(files), mainGraph) {
@@ -116,10 +122,12 @@ instance of A {
 		last := part[strings.LastIndexByte(part, '\n')+1:]
 		got = append(got, fmt.Sprintf("%d %s … %s", f.Kind, strings.TrimSpace(first), strings.TrimSpace(last)))
 	}
+
 	want := []string{
 		"1 # One … # run of comments", "2 import a.graph; … import b.graph;", "0 A { … }", "1 # in a block … # too",
 		"0 B { … }", "0 instance of A { … }", "0 instance of B { … }",
 	}
+
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
@@ -144,12 +152,15 @@ func colours(text string, list []langquery.Token) string {
 		if c.Class == syntax.ClassPunct {
 			continue
 		}
+
 		word := classes[c.Class] + ":" + c.Span.Of(text)
 		if c.Declaration {
 			word = "!" + word
 		}
+
 		out = append(out, word)
 	}
+
 	return strings.Join(out, " ")
 }
 
@@ -183,10 +194,12 @@ func TestColorsOfAPart(t *testing.T) {
 	for from := 0; from < len(shop[software]); from += 7 {
 		in := source.Span{Start: from, End: from + 40}
 		part := language.ColorsIn(g, software, in)
+
 		all := map[langquery.Token]bool{}
 		for _, c := range whole {
 			all[c] = true
 		}
+
 		for _, c := range part {
 			if !all[c] {
 				t.Fatalf("%v of %v is not among the whole", c, in)

@@ -31,15 +31,19 @@ func (p *page) spotAt(at int) spot {
 		s.at = max(at, s.line.Start)
 		s.line.End = max(s.line.End, s.at)
 	}
+
 	base, chunk := p.tree.ChunkAt(s.line.Start)
 	if chunk == nil {
 		return s
 	}
+
 	s.base = base
 	s.descend(p.text, chunk.Nodes())
+
 	if s.known && len(s.around) == 0 && base > 0 && (s.node.Kind() == syntax.Blank || s.node.Kind() == syntax.Comment) {
 		s.leftOpen(p.tree, base)
 	}
+
 	return s
 }
 
@@ -49,6 +53,7 @@ func lineAround(text string, at int) source.Span {
 	if n := strings.IndexByte(text[at:], '\n'); n >= 0 {
 		end = at + n
 	}
+
 	return source.Span{Start: start, End: end}
 }
 
@@ -66,13 +71,16 @@ func (s *spot) descend(text string, nodes iter.Seq[syntax.Node]) {
 		case s.line.Start >= span.End && !(span.End == len(text) && s.line.Start == span.End && unclosed(n)):
 			continue
 		}
+
 		if !n.Opens() {
 			return
 		}
+
 		if c := n.Close().Shift(s.base); c.Len() > 0 && c.Start >= s.line.Start && c.Start <= s.line.End {
 			s.closing = true
 			return
 		}
+
 		s.around = append(s.around, n)
 		s.descend(text, n.Children())
 		return
@@ -94,6 +102,7 @@ func (s *spot) leftOpen(tree *syntax.Tree, base int) {
 	if before == nil {
 		return
 	}
+
 	n := before.Item()
 	open := unclosed(before.Item())
 	for open {
@@ -130,6 +139,7 @@ func (s *spot) inComment(text string) bool {
 	case s.node.Kind() == syntax.Comment:
 		return true
 	}
+
 	c := s.abs(s.node.Comment())
 	return c.Len() > 0 && s.at > c.Start
 }
@@ -143,9 +153,11 @@ func (s *spot) value(text string) source.Span {
 	if c := s.abs(s.node.Comment()); c.Len() > 0 {
 		end = c.Start
 	}
+
 	if s.node.HasSemicolon() {
 		end = s.abs(s.node.Value()).End
 	}
+
 	return source.Span{Start: start, End: max(start, end)}
 }
 
@@ -165,6 +177,7 @@ func pieces(text string, value source.Span, quotes bool) []piece {
 		out = append(out, piece{whole, whole.Trim(text)})
 		start = end + 1
 	}
+
 	for i := value.Start; i < value.End; i++ {
 		switch {
 		case text[i] == '"' && quotes:
@@ -173,6 +186,7 @@ func pieces(text string, value source.Span, quotes bool) []piece {
 			cut(i)
 		}
 	}
+
 	cut(value.End)
 	return out
 }

@@ -40,17 +40,21 @@ func afterKeyword(line string) (after int, keyword string) {
 			if i > 0 {
 				n += blanks(line[n:])
 			}
+
 			if len(line) < n+len(part) || !strings.EqualFold(line[n:n+len(part)], part) ||
 				blanks(line[n+len(part):]) == 0 {
 				n = -1
 				break
 			}
+
 			n += len(part)
 		}
+
 		if n > 0 {
 			return n + blanks(line[n:]), k
 		}
 	}
+
 	return 0, ""
 }
 
@@ -62,6 +66,7 @@ func (w *writer) openings() {
 	if w.rest(w.replace.End) != "" {
 		return
 	}
+
 	if files := w.importable(source.Span{}); len(files) > 0 && !w.begun() {
 		what := w.translate("the types of another file")
 		if w.instances {
@@ -69,10 +74,12 @@ func (w *writer) openings() {
 		}
 		w.snippet(1, langquery.KindKeyword, "import", what, "", "import "+stop(1, files[0])+";")
 	}
+
 	if w.instances {
 		w.instanceBlocks(nil)
 		return
 	}
+
 	w.missingTypes(w.replace.Start, model.WantComponent)
 	w.newTypes()
 }
@@ -82,10 +89,12 @@ func (w *writer) newTypes() {
 	machine := "Machine"
 	component := "Component"
 	facet := "role"
+
 	if w.typed != "" && w.free(w.typed) {
 		machine = w.typed
 		component = w.typed
 	}
+
 	block := func(rank int, name, header, detail, doc string, lines ...string) {
 		w.offer(rank, name, nil, func(*writer, candidate) langquery.Item {
 			text := w.block(header, "\n$0", lines...)
@@ -99,11 +108,13 @@ func (w *writer) newTypes() {
 			}
 		})
 	}
+
 	script := w.translate("A component is one kind of software: its recipe installs it, starts it, stops it.")
 	block(3, component, stop(1, component), w.translate("new component"), script,
 		"installer: ${2:script};", "exports: ${3:ip, port = 8080};")
 	target := w.translate("A machine is a component whose installer is `target`. Everything else runs on one.")
 	block(4, machine, stop(1, machine), w.translate("new machine"), target, "installer: target;", "exports: ${2:ip};")
+
 	if !w.begun() && (w.typed == "" || strings.HasPrefix("facet", strings.ToLower(w.typed))) {
 		role := w.translate("A facet is a role: where it is listed as a child, every component that has it is allowed.")
 		w.offer(5, "facet", nil, func(*writer, candidate) langquery.Item {
@@ -143,12 +154,14 @@ func (w *writer) begun() bool {
 	if !w.known || !w.node.Opens() {
 		return false
 	}
+
 	for child := range w.node.Children() {
 		if child.Kind() != syntax.Blank {
 			at := w.abs(child.Span()).Start
 			return blanks(w.text[at:]) > blanks(w.text[w.line.Start:])
 		}
 	}
+
 	shut := w.abs(w.node.Close())
 	return shut.Len() > 0 && shut.Start-lineAround(w.text, shut.Start).Start >= blanks(w.text[w.line.Start:])
 }
@@ -158,12 +171,14 @@ func (w *writer) missingTypes(from int, want model.Want) {
 	if want == model.WantFacet {
 		w.word(source.Span{Start: from, End: max(from, w.wordAround().End)})
 	}
+
 	by := map[string][]string{}
 	for _, u := range w.types.Unknown() {
 		if (u.Wanted == want || u.Wanted == model.WantType) && model.IsTypeName(u.Ref.Name) {
 			by[u.Ref.Name] = append(by[u.Ref.Name], u.Owner)
 		}
 	}
+
 	for _, name := range sortedKeys(by) {
 		owners := slices.Compact(by[name])
 		w.offer(0, name, owners, makeMissing(want))
@@ -178,10 +193,13 @@ func makeMissing(want model.Want) func(*writer, candidate) langquery.Item {
 			Text:   c.label,
 			Detail: w.translate("used, but not declared"),
 		}
+
 		item.Doc = w.translate("Named by %s.", w.names(c.of.([]string)))
+
 		if want == model.WantFacet {
 			item.Kind = langquery.KindFacet
 		}
+
 		if w.rest(w.replace.End) == "" {
 			line := "installer: ${1:script};$0"
 			if want == model.WantFacet {
@@ -190,6 +208,7 @@ func makeMissing(want model.Want) func(*writer, candidate) langquery.Item {
 			item.Text = w.block(render.Escape(c.label), "\n", line)
 			item.Snippet = true
 		}
+
 		return item
 	}
 }
@@ -202,13 +221,17 @@ func (w *writer) locations(from int) {
 			end = from + n
 		}
 	}
+
 	if w.at > end {
 		return
 	}
+
 	w.word(source.Span{Start: from, End: max((source.Span{Start: from, End: end}).Trim(w.text).End, w.at)})
+
 	if w.rest(w.replace.End) == "" {
 		w.tail = ";"
 	}
+
 	for _, name := range w.importable(w.replace) {
 		rank := 1
 		if _, reached := slices.BinarySearch(w.Result.Reached, path.Join(w.root(), name)); !reached {
@@ -234,6 +257,7 @@ func (p *page) importable(but source.Span) []string {
 	if p.instances {
 		ext = ".instances"
 	}
+
 	here := map[string]bool{p.file: true}
 	for start, c := range p.tree.Chunks() {
 		n := c.Item()
@@ -242,6 +266,7 @@ func (p *page) importable(but source.Span) []string {
 			here[p.target(nameOf(n))] = true
 		}
 	}
+
 	var out []string
 	for _, name := range p.Result.All {
 		below, inside := strings.CutPrefix(name, root+"/")
@@ -249,11 +274,13 @@ func (p *page) importable(but source.Span) []string {
 			below = name
 			inside = true
 		}
+
 		if inside && strings.EqualFold(path.Ext(name), ext) && !here[name] &&
 			!strings.ContainsAny(below, ";#\r\n") && below == syntax.Trim(below) {
 			out = append(out, below)
 		}
 	}
+
 	slices.Sort(out)
 	return out
 }
@@ -264,20 +291,24 @@ func (p *page) holds(file string) string {
 	if f == nil || f.Tree == nil {
 		return ""
 	}
+
 	n := map[syntax.Kind]int{}
 	for _, c := range f.Tree.Chunks() {
 		n[c.Item().Kind()]++
 	}
+
 	var parts []string
 	add := func(k syntax.Kind, one, many i18n.Text) {
 		if n[k] > 0 {
 			parts = append(parts, p.count(n[k], one, many))
 		}
 	}
+
 	add(syntax.Component, "%d component", "%d components")
 	add(syntax.Facet, "%d facet", "%d facets")
 	add(syntax.Instance, "%d root instance", "%d root instances")
 	add(syntax.Import, "%d import", "%d imports")
+
 	return strings.Join(parts, ", ")
 }
 

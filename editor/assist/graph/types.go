@@ -23,10 +23,12 @@ func (w *writer) inType(owner syntax.Node) {
 		w.propertyNames(owner)
 		return
 	}
+
 	value := w.value(w.text)
 	if w.at < value.Start || w.at > value.End {
 		return
 	}
+
 	isFacet := owner.Kind() == syntax.Facet
 	switch name := nameOf(w.node); {
 	case name == "exports":
@@ -53,6 +55,7 @@ func (w *writer) startsLine() bool {
 	if rest := w.rest(s.End); syntax.Trim(w.text[w.line.Start:s.Start]) != "" || (rest != "" && rest[0] != ':') {
 		return false
 	}
+
 	w.word(s)
 	return true
 }
@@ -62,10 +65,12 @@ func (w *writer) propertyNames(owner syntax.Node) {
 	if !w.startsLine() {
 		return
 	}
+
 	names := componentProperties
 	if owner.Kind() == syntax.Facet {
 		names = facetProperties
 	}
+
 	for i, name := range names {
 		rank := w.usual(owner, name, i)
 		if n, there := property(owner, name); there && n != w.node {
@@ -74,6 +79,7 @@ func (w *writer) propertyNames(owner syntax.Node) {
 			}
 			rank += 50
 		}
+
 		doc := w.explain(name, owner.Kind())
 		w.snippet(rank, langquery.KindProperty, name, "", doc, w.filled(name, w.example(owner, name)))
 	}
@@ -102,8 +108,10 @@ func (w *writer) example(owner syntax.Node, name string) string {
 		"installer": "script", "extends": "Component", "facets": "role", "children": "Component",
 		"exports": "variable", "imports": "Component.variable",
 	}
+
 	inner := &writer{page: w.page, spot: w.spot}
 	inner.replace = source.Span{Start: w.at, End: w.at}
+
 	here := source.Span{Start: w.at, End: w.at}
 	switch {
 	case name == "installer":
@@ -116,9 +124,11 @@ func (w *writer) example(owner syntax.Node, name string) string {
 		inner.facetList(owner, here, true)
 		words[name] = "role"
 	}
+
 	if best := choose(inner.list); len(best) > 0 {
 		return stop(1, best[0].label)
 	}
+
 	return stop(1, words[name])
 }
 
@@ -138,6 +148,7 @@ func (w *writer) entry(value source.Span, quotes bool) (rest []piece, here piece
 	default:
 		return list, here, false
 	}
+
 	return list, here, true
 }
 
@@ -150,7 +161,9 @@ func (w *writer) alone(value source.Span) {
 	if word.Len() == 0 || strings.TrimSpace(word.Of(w.text)) == "" {
 		word = source.Span{Start: w.at, End: w.at}
 	}
+
 	w.word(word)
+
 	if w.known && w.node.Kind() == syntax.Property && !w.node.HasSemicolon() {
 		w.tail = ";"
 	}
@@ -166,18 +179,21 @@ func (w *writer) installers(owner syntax.Node, value source.Span) {
 	for _, c := range w.types.Components() {
 		uses[c.Installer.Name]++
 	}
+
 	names := slices.Clone(installers)
 	for _, name := range sortedKeys(w.Result.Installers) {
 		if !slices.Contains(names, name) && model.IsFlexID(name) && name != "readme" && name != "license" {
 			names = append(names, name)
 		}
 	}
+
 	for _, name := range sortedKeys(uses) {
 		if name != "" && name != valueOrNone(owner) && !slices.Contains(names, name) &&
 			model.IsFlexID(name) && name == syntax.Trim(name) {
 			names = append(names, name)
 		}
 	}
+
 	c := w.types.Component(nameOf(owner))
 	machine := c != nil && w.types.IsRoot(c) && len(w.types.Children(c)) > 0
 	for _, name := range names {
@@ -192,6 +208,7 @@ func (w *writer) installers(owner syntax.Node, value source.Span) {
 		case uses[name] > 0:
 			rank = 2
 		}
+
 		w.plainItem(rank, langquery.KindValue, name, w.usedBy(uses[name]), w.explainInstaller(name))
 	}
 }
@@ -214,19 +231,23 @@ func (w *writer) usedBy(n int) string {
 // superComponents offers the components that a component can extend without a cycle.
 func (w *writer) superComponents(owner syntax.Node, value source.Span) {
 	w.alone(value)
+
 	self := nameOf(owner)
 	bad := map[string]bool{self: true}
 	for _, c := range w.types.Subs(w.types.Component(self)) {
 		bad[c.Name] = true
 	}
+
 	for _, c := range w.types.Components() {
 		if bad[c.Name] {
 			continue
 		}
+
 		rank := 1
 		if len(w.types.Subs(c)) > 0 {
 			rank = 0
 		}
+
 		w.offer(rank, c.Name, c, (*writer).componentItem)
 	}
 }
@@ -237,18 +258,22 @@ func (w *writer) facetList(owner syntax.Node, value source.Span, super bool) {
 	if !ok {
 		return
 	}
+
 	taken := others(w.text, list, here)
 	self := w.types.Facet(nameOf(owner))
+
 	inherited := map[string]bool{}
 	for _, f := range w.inheritedFacets(owner) {
 		inherited[f] = true
 	}
+
 	mayHave := w.facetsWithoutCircle(owner)
 	for _, f := range w.types.Facets() {
 		circle := super && (f.Name == nameOf(owner) || slices.Contains(w.types.SuperFacets(f), self))
 		if circle || slices.Contains(taken, f.Name) || !mayHave(f) {
 			continue
 		}
+
 		rank := 1
 		switch {
 		case inherited[f.Name]:
@@ -256,6 +281,7 @@ func (w *writer) facetList(owner syntax.Node, value source.Span, super bool) {
 		case w.types.IsOrphan(f):
 			rank = 0
 		}
+
 		w.offer(rank, f.Name, f, (*writer).facetItem)
 	}
 }
@@ -297,16 +323,21 @@ func (w *writer) facetItem(c candidate) langquery.Item {
 func (p *page) summary(name string) string {
 	var s render.Sheet
 	s.Add(render.Prose(p.doc(name)))
+
 	if f := p.types.Facet(name); f != nil {
 		s.Fact(p.translate("Components"), p.names(typeNames(p.types.Members(f))))
 	}
+
 	var exports []string
 	for _, v := range p.variables(name) {
 		exports = append(exports, v.Name)
 	}
+
 	s.Fact(p.translate("Exports"), p.names(exports))
+
 	if c := p.types.Component(name); c != nil {
 		s.Fact(p.translate("Runs on"), p.names(typeNames(p.types.Ancestors(c))))
 	}
+
 	return s.String()
 }

@@ -23,6 +23,7 @@ func (p *page) importers(prefix, local string) []string {
 			out = append(out, c.Name)
 		}
 	}
+
 	slices.Sort(out)
 	return out
 }
@@ -38,6 +39,7 @@ func (p *page) demand() map[string]int {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -86,10 +88,12 @@ func (p *page) instancesOf(wanted func(*model.Instance) bool, limit int) (paths 
 					paths = append(paths, "/"+strings.Join(names, "/"))
 				}
 			}
+
 			walk(i.Children)
 			names = names[:len(names)-1]
 		}
 	}
+
 	walk(p.Result.App.Instances)
 	return paths, all
 }
@@ -101,6 +105,7 @@ func (p *page) serving(list []*model.Component, consumers ...*model.Component) f
 	for _, c := range list {
 		set[c.Name] = true
 	}
+
 	return func(i *model.Instance) bool {
 		return set[i.Component] &&
 			slices.ContainsFunc(consumers, func(c *model.Component) bool { return model.MayImport(p.types, c.Name, i) })
@@ -130,6 +135,7 @@ func under(exports []model.Variable, prefix string) []model.Variable {
 	if n == 0 || (bears(exports[0].Name, prefix) && bears(exports[n-1].Name, prefix)) {
 		return exports
 	}
+
 	start, _ := slices.BinarySearchFunc(exports, prefix+".", func(v model.Variable, want string) int {
 		return strings.Compare(v.Name, want)
 	})
@@ -137,6 +143,7 @@ func under(exports []model.Variable, prefix string) []model.Variable {
 	for end < n && bears(exports[end].Name, prefix) {
 		end++
 	}
+
 	return exports[start:end]
 }
 
@@ -153,9 +160,11 @@ func (p *page) doc(name string) string {
 		}
 		return c.Doc
 	}
+
 	if f := p.types.Facet(name); f != nil {
 		return f.Doc
 	}
+
 	return ""
 }
 
@@ -173,6 +182,7 @@ func (p *page) valueText(v model.Variable) string {
 	case v.Value.Set:
 		return v.Value.Text
 	}
+
 	return p.translate("no value yet")
 }
 

@@ -17,6 +17,7 @@ func (Script) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 	if !ok || p.component == nil {
 		return langquery.Completion{}
 	}
+
 	at = render.Clamp(p.text, at)
 	switch p.lang {
 	case recipe.Manifest:
@@ -26,6 +27,7 @@ func (Script) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 			return c
 		}
 	}
+
 	return p.variables(at)
 }
 
@@ -57,9 +59,11 @@ func (p *page) variables(at int) langquery.Completion {
 		if !strings.HasSuffix(before, m.before) || (m.before == "$" && strings.HasSuffix(before, `\$`)) {
 			continue
 		}
+
 		if m.after != "" && strings.HasPrefix(p.text[word.End:], m.after) {
 			m.after = ""
 		}
+
 		items := render.At(p.text, source.Span{Start: word.Start, End: word.End}, at)
 		for _, n := range p.environment() {
 			items.Add(n.rank, langquery.Item{
@@ -70,8 +74,10 @@ func (p *page) variables(at int) langquery.Completion {
 				Text:   n.name + m.after,
 			})
 		}
+
 		return items.Completion()
 	}
+
 	return langquery.Completion{}
 }
 
@@ -87,6 +93,7 @@ func (p *page) environment() (list []named) {
 	for _, local := range p.names.Own {
 		add(0, recipe.Mangle(local), p.component.Name)
 	}
+
 	for _, prefix := range p.prefixes() {
 		bare := recipe.Mangle(prefix)
 		add(1, bare+"_size", prefix)
@@ -95,20 +102,24 @@ func (p *page) environment() (list []named) {
 			add(1, bare+"_0_"+recipe.Mangle(local), prefix)
 		}
 	}
+
 	for _, above := range p.above() {
 		for _, local := range p.names.Ancestors[above] {
 			add(2, "ANCESTOR_"+recipe.Mangle(above)+"_"+recipe.Mangle(local), above)
 		}
 	}
+
 	update := 5
 	if p.action == "update" {
 		update = 1
 	}
+
 	for _, prefix := range p.prefixes() {
 		for _, local := range p.names.Imports[prefix] {
 			add(update, "ROBOCONF_IMPORT_CHANGED_"+recipe.Mangle(local), "update")
 		}
 	}
+
 	for _, name := range recipe.Constants() {
 		if rank := 3; strings.Contains(name, "_CHANGED_") || strings.Contains(name, "UPDATE") {
 			add(update, name, "update")
@@ -116,6 +127,7 @@ func (p *page) environment() (list []named) {
 			add(rank, name, "")
 		}
 	}
+
 	return list
 }
 
@@ -125,18 +137,23 @@ func (p *page) parameters(at int) langquery.Completion {
 	if !ok || !class.Inside.Contains(at) {
 		return langquery.Completion{}
 	}
+
 	word := render.Word(p.text, at, func(c byte) bool { return isName(c) || c == '$' })
 	items := render.At(p.text, word, at)
+
 	wanted := []string{stateParam}
 	if p.action == "update" || strings.HasSuffix(p.file, "/init.pp") {
 		wanted = append(wanted, diffParam)
 	}
+
 	for _, prefix := range p.prefixes() {
 		wanted = append(wanted, "$"+parameterOf(prefix))
 	}
+
 	for _, local := range p.names.Own {
 		wanted = append(wanted, "$"+parameterOf(local))
 	}
+
 	for rank, name := range wanted {
 		if !class.Has(name) || word.Of(p.text) == name {
 			items.Add(min(rank, 9), langquery.Item{
@@ -147,6 +164,7 @@ func (p *page) parameters(at int) langquery.Completion {
 			})
 		}
 	}
+
 	return items.Completion()
 }
 
@@ -180,18 +198,22 @@ func (p *page) inTag(at int) (langquery.Completion, bool) {
 	if open < 0 || strings.Contains(p.text[open:at], "}}") {
 		return langquery.Completion{}, false
 	}
+
 	start := open + len("{{")
 	for start < at && strings.IndexByte("{#^/&> ", p.text[start]) >= 0 {
 		start++
 	}
+
 	word := render.Word(p.text, at, func(c byte) bool { return isName(c) || c == '.' })
 	word.Start = max(word.Start, start)
 	items := render.At(p.text, source.Span{Start: word.Start, End: max(word.Start, word.End)}, at)
+
 	around := p.sectionsAt(open)
 	scope := ""
 	if len(around) > 0 {
 		scope = around[len(around)-1]
 	}
+
 	sigil := strings.TrimSpace(p.text[open+len("{{") : start])
 	switch {
 	case sigil == "/" && scope != "":
@@ -202,6 +224,7 @@ func (p *page) inTag(at int) (langquery.Completion, bool) {
 	default:
 		p.namesIn(items, scope, sigil)
 	}
+
 	return items.Completion(), true
 }
 
@@ -218,6 +241,7 @@ func (p *page) sectionsAt(at int) (open []string) {
 			}
 		}
 	}
+
 	return open
 }
 
@@ -227,13 +251,16 @@ func (p *page) namesIn(items *render.Items, scope, sigil string) {
 	if list == nil {
 		list = inside[""]
 	}
+
 	if sigil == "#" || sigil == "^" {
 		list = slices.DeleteFunc(slices.Clone(list), func(name string) bool { return !slices.Contains(sections, name) })
 	}
+
 	for _, name := range list {
 		first, _, _ := strings.Cut(name, ".")
 		items.Word(0, langquery.KindProperty, name, "", locale.In(p.Language, tags[first]))
 	}
+
 	if scope == "imports" && sigil != "#" && sigil != "^" {
 		for _, prefix := range p.prefixes() {
 			for _, local := range p.names.Imports[prefix] {

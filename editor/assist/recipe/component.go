@@ -33,6 +33,7 @@ func open(g langquery.Snapshot, file string) (*page, bool) {
 	if !ok {
 		return nil, false
 	}
+
 	p := &page{
 		Snapshot: g,
 		file:     file,
@@ -40,20 +41,24 @@ func open(g langquery.Snapshot, file string) (*page, bool) {
 		lang:     recipe.LanguageOf(path.Base(file), text),
 		graph:    g.Result.App.Graph,
 	}
+
 	if folder, _ := g.Result.SplitRecipePath(file); folder != "" {
 		p.component = p.servedBy(path.Base(folder))
 	}
+
 	if recipe.IsConfig(p.relative()) {
 		p.lang = recipe.Config
 	}
 	if p.component != nil {
 		p.names = check.RecipeNames(p.graph, p.component, p.aliases)
 	}
+
 	for _, action := range recipe.Actions {
 		if strings.HasPrefix(path.Base(file), action) {
 			p.action = action
 		}
 	}
+
 	return p, true
 }
 
@@ -63,6 +68,7 @@ func (p *page) servedBy(folder string) *model.Component {
 	if c := p.graph.Component(folder); c != nil {
 		return c
 	}
+
 	for _, c := range p.graph.Components() {
 		for _, super := range p.graph.Supers(c) {
 			if super.Name == folder {
@@ -70,11 +76,13 @@ func (p *page) servedBy(folder string) *model.Component {
 			}
 		}
 	}
+
 	if f := p.graph.Facet(folder); f != nil && p.Result.PackageOf(p.file) != nil {
 		if members := p.graph.Members(f); len(members) > 0 {
 			return members[0]
 		}
 	}
+
 	return nil
 }
 
@@ -84,10 +92,12 @@ func (p *page) aliases(prefix string) (list []string) {
 		if other.Result == nil || other.Result.App.Descriptor.ExportsPrefix != prefix {
 			continue
 		}
+
 		for _, x := range other.Result.App.Descriptor.Exports {
 			list = append(list, x.Alias)
 		}
 	}
+
 	slices.Sort(list)
 	return slices.Compact(list)
 }
@@ -115,6 +125,7 @@ func (p *page) answers(prefix string) (paths []string) {
 	if paths, known := p.answering[prefix]; known {
 		return paths
 	}
+
 	publishes := map[string]bool{}
 	for at, i := range model.Walk(p.Result.App.Instances) {
 		yes, known := publishes[i.Component]
@@ -122,13 +133,16 @@ func (p *page) answers(prefix string) (paths []string) {
 			yes = bind.Publishes(p.graph, c, prefix)
 			publishes[i.Component] = yes
 		}
+
 		if yes {
 			paths = append(paths, at)
 		}
 	}
+
 	if p.answering == nil {
 		p.answering = map[string][]string{}
 	}
+
 	p.answering[prefix] = paths
 	return paths
 }
@@ -138,12 +152,14 @@ func (p *page) instances() []string {
 	if p.component == nil || p.own != nil {
 		return p.own
 	}
+
 	p.own = []string{}
 	for at, i := range model.Walk(p.Result.App.Instances) {
 		if i.Component == p.component.Name {
 			p.own = append(p.own, at)
 		}
 	}
+
 	return p.own
 }
 
@@ -153,6 +169,7 @@ func (p *page) worth(at, prefix, local string) (string, bool) {
 	if i == nil {
 		return "", false
 	}
+
 	found := ""
 	for _, v := range model.ResolvedExports(p.graph, at, i, "", model.FinderOf(p.Result.App.Instances)) {
 		owner, name := model.SplitName(v.Name)
@@ -162,10 +179,12 @@ func (p *page) worth(at, prefix, local string) (string, bool) {
 		if owner == prefix || (prefix == "" && owner == i.Component) {
 			return v.Value.Text, true
 		}
+
 		if found == "" {
 			found = v.Value.Text
 		}
 	}
+
 	return found, found != ""
 }
 
@@ -195,6 +214,7 @@ func (p *page) sample(m recipe.Meaning) string {
 	case recipe.Constant:
 		return p.constant(m.Local)
 	}
+
 	return ""
 }
 
@@ -206,9 +226,11 @@ func (p *page) of(at, prefix, local string) string {
 	if value, ok := p.worth(at, prefix, local); ok {
 		return value
 	}
+
 	if model.IsNetworkName(local) {
 		return address
 	}
+
 	return ""
 }
 
@@ -222,6 +244,7 @@ func (p *page) constant(name string) string {
 	case "ROBOCONF_UPDATE_STATUS":
 		return "DEPLOYED_STARTED"
 	}
+
 	for _, at := range p.instances() {
 		segments := strings.Split(strings.TrimPrefix(at, "/"), "/")
 		switch name {
@@ -240,6 +263,7 @@ func (p *page) constant(name string) string {
 			return model.Scoped(p.graph, p.Result.App.Instances, at)
 		}
 	}
+
 	return ""
 }
 

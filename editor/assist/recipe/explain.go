@@ -60,6 +60,7 @@ func (p *page) describe(s *render.Sheet, m recipe.Meaning) {
 	if m.Index == recipe.Any {
 		instance = locale.In(lang, anyText)
 	}
+
 	switch m.Role {
 	case recipe.Own:
 		s.Add(locale.In(lang, ownText, m.Local, render.Code(p.component.Name)))
@@ -83,13 +84,16 @@ func (p *page) describe(s *render.Sheet, m recipe.Meaning) {
 			s.Add(render.Named(lang, name, tags[name]))
 		}
 	}
+
 	if !m.Known && (m.Role == recipe.Imported || m.Role == recipe.Ancestor) {
 		s.Add(locale.In(lang, notExported))
 		return
 	}
+
 	if m.Role == recipe.Size || m.Role == recipe.Path || m.Role == recipe.Imported {
 		s.Add(p.answered(m.Prefix))
 	}
+
 	if sample := p.sample(m); sample != "" {
 		s.Add(locale.In(lang, exampleText, render.Code(sample)))
 	}
@@ -116,18 +120,22 @@ func (Script) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover,
 	if !ok || p.component == nil {
 		return langquery.Hover{}, false
 	}
+
 	at = render.Clamp(p.text, at)
+
 	if p.lang == recipe.Manifest {
 		return p.parameterHover(at)
 	}
 	if p.lang == recipe.Config {
 		return p.configHover(at)
 	}
+
 	read := recipe.Read(p.lang, p.text)
 	for _, u := range read.Uses {
 		if !u.Span.Contains(at) {
 			continue
 		}
+
 		var s render.Sheet
 		p.describe(&s, p.names.Decode(u.Name))
 		for _, name := range read.Sets {
@@ -135,11 +143,14 @@ func (Script) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover,
 				s.Add(locale.In(g.Language, setHere))
 			}
 		}
+
 		return s.Hover(u.Span)
 	}
+
 	if p.lang == recipe.Template {
 		return p.tagHover(at)
 	}
+
 	return langquery.Hover{}, false
 }
 
@@ -171,16 +182,20 @@ func (p *page) tagHover(at int) (langquery.Hover, bool) {
 		if !t.Span.Contains(at) || t.Name == "" {
 			continue
 		}
+
 		var s render.Sheet
 		name, rest, _ := strings.Cut(t.Name, ".")
 		if does, ok := tags[name]; ok {
 			s.Add(render.Named(p.Language, name, does))
 		}
+
 		if (name == "vars" && rest != "") || tags[name] == "" {
 			s.Add(p.importedBy(strings.TrimPrefix(t.Name, "vars.")))
 		}
+
 		return s.Hover(t.Span)
 	}
+
 	return langquery.Hover{}, false
 }
 
@@ -194,9 +209,11 @@ func (p *page) importedBy(local string) string {
 			}
 		}
 	}
+
 	if len(prefixes) == 0 {
 		return ""
 	}
+
 	return render.List(p.Language, prefixes)
 }
 
@@ -218,17 +235,20 @@ func (p *page) parameterText(name string) string {
 	case diffParam:
 		return locale.In(p.Language, diffText)
 	}
+
 	bare := strings.TrimPrefix(name, "$")
 	for _, prefix := range p.prefixes() {
 		if parameterOf(prefix) == bare {
 			return locale.In(p.Language, hashText, render.Code(prefix)) + "\n\n" + p.answered(prefix)
 		}
 	}
+
 	for _, local := range p.names.Own {
 		if parameterOf(local) == bare {
 			return p.doc(recipe.Mangle(local))
 		}
 	}
+
 	return locale.In(p.Language, notByUs)
 }
 
@@ -240,6 +260,7 @@ func (p *page) parameterHover(at int) (langquery.Hover, bool) {
 	if !ok {
 		return langquery.Hover{}, false
 	}
+
 	word := render.Word(p.text, at, func(c byte) bool { return isName(c) || c == '$' })
 	for _, x := range class.Parameters {
 		if word.Of(p.text) == x.Name {
@@ -248,6 +269,7 @@ func (p *page) parameterHover(at int) (langquery.Hover, bool) {
 			return s.Hover(word)
 		}
 	}
+
 	return langquery.Hover{}, false
 }
 

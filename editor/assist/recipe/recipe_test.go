@@ -166,14 +166,17 @@ func TestComplete(t *testing.T) {
 				}
 				last = n
 			}
+
 			for _, not := range strings.FieldsFunc(c.not, func(r rune) bool { return r == ',' }) {
 				if slices.Contains(labels(got), not) {
 					t.Errorf("%s is there: %q", not, labels(got))
 				}
 			}
+
 			if c.become == "" || t.Failed() {
 				return
 			}
+
 			first, _, _ := strings.Cut(c.want, ",")
 			i := got.Items[slices.Index(labels(got), first)]
 			text, _ := g.Text(c.file)
@@ -225,12 +228,15 @@ func TestHover(t *testing.T) {
 			if !ok {
 				t.Fatal("nothing")
 			}
+
 			for _, want := range strings.Split(c.want, "|") {
 				if !strings.Contains(h.Markdown, want) {
 					t.Errorf("%q is not in\n%s", want, h.Markdown)
 				}
 			}
+
 			g.Language = diag.French
+
 			if h, _ := (recipe.Script{}).Hover(g, c.file, at); !strings.Contains(h.Markdown, c.french) {
 				t.Errorf("%q is not in\n%s", c.french, h.Markdown)
 			}
@@ -250,23 +256,29 @@ func TestOutlineColorsLinks(t *testing.T) {
 			syntax.ClassName:     "n",
 		}[c.Class]+"["+c.Span.Of(text)+"]")
 	}
+
 	want := `#[#!/bin/bash] #[# Starts.] n[begin] s["on $] v[port] s["] s["$] v[ROBOCONF_FILES_DIR] s[/page.html"]`
 	if got := strings.Join(colors, " "); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
+
 	for _, l := range (recipe.Script{}).Links(g, script) {
 		links = append(links, l.Span.Of(text)+" > "+l.Target)
 	}
+
 	if got := strings.Join(links, "; "); got !=
 		"./settings.sh > graph/Balancer/scripts/settings.sh; page.html > graph/Balancer/files/page.html" {
 		t.Errorf("got %s", got)
 	}
+
 	if o := (recipe.Script{}).Outline(g, script); len(o) != 1 || o[0].Name != "begin" {
 		t.Errorf("got %v", o)
 	}
+
 	if l := (recipe.Script{}).Lenses(g, script); len(l) != 1 || l[0].Title != "recipe of Balancer: 1 instance" {
 		t.Errorf("got %v", l)
 	}
+
 	if f := (recipe.Script{}).Folds(g, script); len(f) != 2 {
 		t.Errorf("got %v", f)
 	}
@@ -285,19 +297,24 @@ func TestSamplesAreExplained(t *testing.T) {
 					t.Errorf("%s: $port is %q", file, h.Markdown)
 				}
 			}
+
 			if !strings.HasSuffix(file, ".sh") {
 				continue
 			}
+
 			for _, c := range (recipe.Script{}).Colors(g, file) {
 				if c.Class != syntax.ClassVariable {
 					continue
 				}
+
 				if _, ok := (recipe.Script{}).Hover(g, file, c.Span.Start+1); !ok {
 					t.Errorf("%s: nothing at %d", file, c.Span.Start)
 				}
+
 				told++
 			}
 		}
+
 		if told == 0 {
 			t.Errorf("%s: no variable was found", s.Name)
 		}
@@ -309,12 +326,14 @@ func FuzzEverything(f *testing.F) {
 	for _, file := range []string{script, update, python, template, manifest} {
 		f.Add(shop[file], len(shop[file])/2)
 	}
+
 	for _, text := range []string{
 		"echo ${", "{{#a}}{{^b}}{{/a}}{{", "class x($a", "if true; then\n# x\n# y\n$port\nfi",
 		"\xff$Server_*_ip", ". ./x\nsource y", "os.environ['", "\"${ROBOCONF_FILES_DIR}\"/x",
 	} {
 		f.Add(text, len(text))
 	}
+
 	g := snapshotOf(nil)
 	f.Fuzz(func(t *testing.T, text string, at int) {
 		for _, file := range []string{script, python, template, manifest, "graph/Nobody/x.sh", "graph/Host/y"} {
@@ -330,6 +349,7 @@ func FuzzEverything(f *testing.F) {
 
 func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
 	t.Helper()
+
 	lang := recipe.Script{}
 	text, _ := g.Text(file)
 	in := func(what string, s source.Span) {
@@ -337,19 +357,24 @@ func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
 			t.Fatalf("%s of %s stands at %v of %d bytes", what, file, s, len(text))
 		}
 	}
+
 	for _, i := range lang.Complete(g, file, at).Items {
 		in("the item "+i.Label, i.Replace)
 	}
+
 	if h, ok := lang.Hover(g, file, at); ok {
 		in("a hover", h.Span)
 	}
+
 	for _, s := range lang.Outline(g, file) {
 		in("the symbol "+s.Name, s.Whole)
 		in("the place of "+s.Name, s.Place)
 	}
+
 	for _, x := range lang.Folds(g, file) {
 		in("a fold", x.Span)
 	}
+
 	end := 0
 	for _, x := range lang.Colors(g, file) {
 		in("a colour", x.Span)
@@ -358,9 +383,11 @@ func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
 		}
 		end = x.Span.End
 	}
+
 	for _, x := range lang.Lenses(g, file) {
 		in("a lens", x.Span)
 	}
+
 	for _, x := range lang.Links(g, file) {
 		in("a link", x.Span)
 	}
@@ -372,10 +399,12 @@ func BenchmarkLarge(b *testing.B) {
 	const file = "graph/Software3/scripts/start.sh"
 	files[file] = "#!/bin/bash\n" +
 		strings.Repeat("if true; then\n\techo \"$port\" \"$Software2_0_port\" # twice\nfi\n", 333)
+
 	fsys := fstest.MapFS{}
 	for name, text := range files {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	g := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
 	at := strings.LastIndex(files[file], "_0_port") + 2
 	b.Run("complete", func(b *testing.B) {
@@ -383,11 +412,13 @@ func BenchmarkLarge(b *testing.B) {
 			recipe.Script{}.Complete(g, file, at)
 		}
 	})
+
 	b.Run("hover", func(b *testing.B) {
 		for b.Loop() {
 			recipe.Script{}.Hover(g, file, at)
 		}
 	})
+
 	b.Run("colors", func(b *testing.B) {
 		for b.Loop() {
 			recipe.Script{}.Colors(g, file)

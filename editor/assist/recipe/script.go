@@ -52,17 +52,20 @@ func (Script) Colors(g langquery.Snapshot, file string) []langquery.Token {
 	if !ok {
 		return nil
 	}
+
 	painted := make([]langquery.Token, 0, 64)
 	add := func(s source.Span, class syntax.Class, declares bool) {
 		if s.Len() > 0 {
 			painted = append(painted, langquery.Token{Span: s, Class: class, Declaration: declares})
 		}
 	}
+
 	if p.lang == recipe.Shell {
 		if f := p.parsed(); f != nil {
 			p.paintShell(f, add)
 		}
 	}
+
 	if p.lang == recipe.Manifest {
 		if class, ok := recipe.ReadClass(p.text); ok {
 			add(class.NameSpan, syntax.ClassType, true)
@@ -71,15 +74,18 @@ func (Script) Colors(g langquery.Snapshot, file string) []langquery.Token {
 			}
 		}
 	}
+
 	for _, u := range p.uses() {
 		add(u.Span, syntax.ClassVariable, false)
 	}
+
 	if p.lang == recipe.Template || p.lang == recipe.Config {
 		found, _ := recipe.Tags(p.text)
 		for _, t := range found {
 			add(t.Span, syntax.ClassKeyword, false)
 		}
 	}
+
 	return flat(painted)
 }
 
@@ -104,6 +110,7 @@ func (p *page) paintShell(f *shell.File, add func(source.Span, syntax.Class, boo
 		case *shell.FuncDecl:
 			add(p.span(n.Name), syntax.ClassName, true)
 		}
+
 		return true
 	})
 }
@@ -114,16 +121,19 @@ func flat(painted []langquery.Token) []langquery.Token {
 		at, layer int
 		opens     bool
 	}
+
 	var edges []edge
 	for i, t := range painted {
 		edges = append(edges, edge{t.Span.Start, i, true}, edge{t.Span.End, i, false})
 	}
+
 	slices.SortFunc(edges, func(a, b edge) int {
 		if a.at != b.at {
 			return a.at - b.at
 		}
 		return a.layer - b.layer
 	})
+
 	var out []langquery.Token
 	var open []int // indexes of overlapping tokens, sorted
 	last := 0
@@ -136,6 +146,7 @@ func flat(painted []langquery.Token) []langquery.Token {
 				Declaration: top.Declaration,
 			})
 		}
+
 		last = e.at
 		at, known := slices.BinarySearch(open, e.layer)
 		if e.opens && !known {
@@ -144,6 +155,7 @@ func flat(painted []langquery.Token) []langquery.Token {
 			open = slices.Delete(open, at, at+1)
 		}
 	}
+
 	return out
 }
 
@@ -153,6 +165,7 @@ func (Script) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 	if !ok {
 		return nil
 	}
+
 	switch p.lang {
 	case recipe.Shell:
 		if f := p.parsed(); f != nil {
@@ -165,20 +178,24 @@ func (Script) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 						Place: p.span(fn.Name),
 					})
 				}
+
 				return true
 			})
 		}
+
 	case recipe.Manifest:
 		class, ok := recipe.ReadClass(p.text)
 		if !ok {
 			return nil
 		}
+
 		s := langquery.Symbol{
 			Name:  class.Name,
 			Kind:  langquery.KindComponent,
 			Place: class.NameSpan,
 			Whole: source.Span{Start: class.NameSpan.Start, End: max(class.NameSpan.End, class.Inside.End)},
 		}
+
 		for _, x := range class.Parameters {
 			s.Children = append(s.Children, langquery.Symbol{
 				Name:  x.Name,
@@ -187,7 +204,9 @@ func (Script) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 				Place: x.Span,
 			})
 		}
+
 		return []langquery.Symbol{s}
+
 	case recipe.Template, recipe.Config:
 		found, _ := recipe.Tags(p.text)
 		for _, t := range found {
@@ -201,6 +220,7 @@ func (Script) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 			}
 		}
 	}
+
 	return out
 }
 
@@ -210,10 +230,12 @@ func (Script) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 	if !ok || p.lang != recipe.Shell {
 		return nil
 	}
+
 	f := p.parsed()
 	if f == nil {
 		return nil
 	}
+
 	var folds []langquery.Fold
 	var comments []source.Span
 	shell.Walk(f, func(n shell.Node) bool {
@@ -227,11 +249,14 @@ func (Script) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 				comments = append(comments, s)
 			}
 		}
+
 		return true
 	})
+
 	slices.SortFunc(comments, func(a, b source.Span) int { return a.Start - b.Start })
 	folds = append(folds, render.CommentFolds(p.text, comments)...)
 	slices.SortStableFunc(folds, func(a, b langquery.Fold) int { return a.Span.Start - b.Span.Start })
+
 	return folds
 }
 
@@ -249,6 +274,7 @@ func (Script) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	if !ok || p.component == nil || (!recipe.IsScript(p.relative()) && p.lang != recipe.Manifest) {
 		return nil
 	}
+
 	n := len(p.instances())
 	return []langquery.Lens{
 		{Span: render.Line(p.text, 0), Title: locale.Count(g.Language, n, runsOn, runsOnN, p.component.Name)},
@@ -270,11 +296,13 @@ func (Script) Links(g langquery.Snapshot, file string) (links []langquery.Link) 
 	if !ok || p.component == nil || p.lang != recipe.Shell {
 		return nil
 	}
+
 	add := func(s source.Span, target string) {
 		if _, there := g.Text(target); there && s.Len() > 0 {
 			links = append(links, langquery.Link{Span: s, Target: target, Title: path.Base(target)})
 		}
 	}
+
 	folder := strings.TrimSuffix(p.file, "/"+p.relative())
 	for at := 0; at < len(p.text); {
 		line := render.Line(p.text, at)
@@ -290,6 +318,7 @@ func (Script) Links(g langquery.Snapshot, file string) (links []langquery.Link) 
 				}, path.Join(path.Dir(p.file), name))
 			}
 		}
+
 		if n := strings.Index(text, filesDir); n >= 0 {
 			rest := text[n+len(filesDir):]
 			slash := strings.IndexByte(rest, '/')
@@ -303,7 +332,9 @@ func (Script) Links(g langquery.Snapshot, file string) (links []langquery.Link) 
 				add(source.Span{Start: start, End: start + len(name)}, path.Join(folder, "files", name))
 			}
 		}
+
 		at = line.End + 1
 	}
+
 	return links
 }

@@ -27,6 +27,7 @@ func inCommand(g langquery.Snapshot, file string, at int) (*page, load.Command, 
 			}
 		}
 	}
+
 	return nil, load.Command{}, false
 }
 
@@ -51,6 +52,7 @@ func (s Settings) Hover(g langquery.Snapshot, file string, at int) (langquery.Ho
 			}
 		}
 	}
+
 	return s.Recipe.Hover(g, file, at)
 }
 
@@ -64,6 +66,7 @@ func (p *page) configNames(items *render.Items, around []string, sigil string) {
 		if opens != (sigil == "#" || sigil == "^") {
 			continue
 		}
+
 		var s render.Sheet
 		p.describe(&s, m)
 		items.Word(min(i, 90), langquery.KindVariable, name, m.Prefix, s.String())
@@ -80,5 +83,6 @@ func (p *page) configHover(at int) (langquery.Hover, bool) {
 			return s.Hover(t.Span)
 		}
 	}
+
 	return langquery.Hover{}, false
 }

@@ -45,13 +45,16 @@ func (i *Items) Add(rank int, item langquery.Item) {
 	if filter == "" {
 		filter = item.Label
 	}
+
 	score, ok := Resemble(filter, strings.TrimLeft(i.Typed, " \t"))
 	if !ok {
 		return
 	}
+
 	if item.Text == "" {
 		item.Text = item.Label
 	}
+
 	i.list = append(i.list, candidate{rank, score, item, i.Replace})
 }
 
@@ -71,13 +74,16 @@ func (i *Items) Keep(accept func(langquery.Item) bool) {
 	kept := i.list[:0]
 	for n, c := range i.list {
 		c.item.Replace = c.replace
+
 		if n >= 2*limit || len(kept) > limit {
 			break
 		}
+
 		if accept(c.item) {
 			kept = append(kept, c)
 		}
 	}
+
 	i.list = kept
 }
 
@@ -92,10 +98,12 @@ func (i *Items) sort() {
 		}
 		return strings.Compare(a.item.Label, b.item.Label)
 	})
+
 	type key struct {
 		label   string
 		replace source.Span
 	}
+
 	seen := make(map[key]bool, len(i.list))
 	i.list = slices.DeleteFunc(i.list, func(c candidate) bool {
 		k := key{c.item.Label, c.replace}
@@ -118,6 +126,7 @@ func (i *Items) Completion() langquery.Completion {
 		c.item.Sort = fmt.Sprintf("%04d", n)
 		out.Items = append(out.Items, c.item)
 	}
+
 	return out
 }
 
@@ -138,6 +147,7 @@ func Resemble(label, typed string) (int, bool) {
 	case containsFold(label, typed):
 		return Inside, true
 	}
+
 	return Spread, true
 }
 

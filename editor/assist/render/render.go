@@ -40,11 +40,14 @@ func List(lang diag.Language, names []string) string {
 			b.WriteString(" " + locale.In(lang, "and %d more", len(names)-i))
 			break
 		}
+
 		if i > 0 {
 			b.WriteString(", ")
 		}
+
 		b.WriteString(Code(name))
 	}
+
 	return b.String()
 }
 
@@ -122,6 +125,7 @@ func Plain(snippet string) string {
 			b.WriteByte(c)
 		}
 	}
+
 	return b.String()
 }
 
@@ -134,9 +138,11 @@ func Word(text string, at int, in func(byte) bool) source.Span {
 	for s.Start > 0 && in(text[s.Start-1]) {
 		s.Start--
 	}
+
 	for s.End < len(text) && in(text[s.End]) {
 		s.End++
 	}
+
 	return s
 }
 
@@ -161,6 +167,7 @@ func Tokens(tokens []syntax.Token, declared func(source.Span) bool) []langquery.
 			})
 		}
 	}
+
 	return out
 }
 
@@ -172,12 +179,15 @@ func CommentFolds(text string, spans []source.Span) (folds []langquery.Fold) {
 		for end < len(spans) && strings.Count(text[spans[end-1].End:spans[end].Start], "\n") == 1 {
 			end++
 		}
+
 		whole := source.Span{Start: spans[i].Start, End: spans[end-1].End}
 		if strings.Contains(whole.Of(text), "\n") {
 			folds = append(folds, langquery.Fold{Span: whole, Kind: langquery.FoldComment})
 		}
+
 		i = end
 	}
+
 	return folds
 }
 

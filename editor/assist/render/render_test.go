@@ -15,11 +15,13 @@ func TestItemsAreSortedByLikeness(t *testing.T) {
 	for n, label := range []string{"deploy and start all", "stop all", "status", "shut", "steal"} {
 		items.Word(n%2, langquery.KindKeyword, label, "", "")
 	}
+
 	items.Word(0, langquery.KindKeyword, "stop all", "", "again")
 	var got string
 	for _, i := range items.Completion().Items {
 		got += fmt.Sprintf("%s %s|", i.Sort, i.Label)
 	}
+
 	if want := "0000 status|0001 steal|0002 stop all|0003 deploy and start all|0004 shut|"; got != want {
 		t.Errorf("got %s", got)
 	}
@@ -30,6 +32,7 @@ func TestMoreItemsThanAreShown(t *testing.T) {
 	for n := range limit + 1 {
 		items.Word(0, langquery.KindText, fmt.Sprint(n), "", "")
 	}
+
 	if c := items.Completion(); len(c.Items) != limit || !c.Incomplete {
 		t.Errorf("%d items, incomplete: %v", len(c.Items), c.Incomplete)
 	}

@@ -57,12 +57,15 @@ func (Check) Complete(g langquery.Snapshot, file string, at int) langquery.Compl
 	if !ok {
 		return langquery.Completion{}
 	}
+
 	items := s.items()
+
 	if s.inKey {
 		s.keys(items, checkKeys)
 		s.codes(items)
 		return items.Completion()
 	}
+
 	k, known := find(checkKeys, s.entry.Key)
 	switch {
 	case !known:
@@ -76,6 +79,7 @@ func (Check) Complete(g langquery.Snapshot, file string, at int) langquery.Compl
 			items.Word(rank, langquery.KindValue, v, "", "")
 		}
 	}
+
 	return items.Completion()
 }
 
@@ -84,15 +88,18 @@ func (s spot) codes(items *render.Items) {
 	if s.there && !s.bare() && diag.Known(diag.Code(s.entry.Key)) {
 		return
 	}
+
 	found := s.found()
 	for c := range diag.Codes() {
 		if !c.Ours() || s.taken(string(c)) {
 			continue
 		}
+
 		rank := 2
 		if found[c] > 0 {
 			rank = 0
 		}
+
 		s.keyItem(items, rank, key{
 			name:     string(c),
 			value:    "${1:off}",
@@ -125,28 +132,35 @@ func (Check) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, 
 	if !ok {
 		return langquery.Hover{}, false
 	}
+
 	var out render.Sheet
+
 	if k, known := find(checkKeys, s.entry.Key); known {
 		s.about(&out, k, s.entry.Key)
 		return out.Hover(s.place())
 	}
+
 	for _, l := range levels {
 		if !s.inKey && l.name == s.entry.Value {
 			out.Add(render.Named(g.Language, l.name, l.means))
 			return out.Hover(s.place())
 		}
 	}
+
 	code := diag.Code(s.entry.Key)
 	if !diag.Known(code) {
 		return langquery.Hover{}, false
 	}
+
 	out.Add("**" + string(code) + "**")
 	out.Add(explanation(code, g.Language))
+
 	if code.Ours() {
 		out.Add(locale.In(g.Language, usualLevel, render.Code(diag.Lookup(code).Level.String())))
 	} else {
 		out.Add(locale.In(g.Language, fixedLevel))
 	}
+
 	out.Add(locale.Count(g.Language, s.found()[code], foundNow, foundNowN))
 	return out.Hover(s.place())
 }
@@ -160,6 +174,7 @@ func explanation(c diag.Code, lang diag.Language) string {
 	case ok:
 		return p.Why
 	}
+
 	return diag.Problem{Code: c}.Message(lang)
 }
 
@@ -169,16 +184,20 @@ func (Check) Hints(g langquery.Snapshot, file string, in source.Span) (hints []l
 	if !ok {
 		return nil
 	}
+
 	found := s.found()
 	for _, e := range s.Entries {
 		n := found[diag.Code(e.Key)]
 		if n == 0 || e.KeySpan.Start > in.End || e.ValueSpan.End < in.Start || !strings.HasPrefix(e.Key, "X_") {
 			continue
 		}
+
 		hints = append(hints, langquery.Hint{
 			At:   max(e.KeySpan.End, e.ValueSpan.End),
-			Text: locale.Count(g.Language, n, foundNow, foundNowN), Left: true,
+			Text: locale.Count(g.Language, n, foundNow, foundNowN),
+			Left: true,
 		})
 	}
+
 	return hints
 }

@@ -22,40 +22,57 @@ var _ langquery.Language = Descriptor{}
 // descriptorKeys are the keys of a template.
 var descriptorKeys = []key{
 	{
-		name: load.KeyName, legacy: "application-name", value: "${1:My application}", required: true,
-		does: "What the application is called. Accents are displayed; without them the name is the identifier.",
+		name:     load.KeyName,
+		legacy:   "application-name",
+		value:    "${1:My application}",
+		required: true,
+		does:     "What the application is called. Accents are displayed; without them the name is the identifier.",
 	},
 	{
-		name: load.KeyVersion, legacy: "application-version", value: "${1:1.0}", required: true,
-		does: "Its version: digits, a dot, digits, and perhaps more, such as `1.0`, `8.4-SNAPSHOT`.",
+		name:     load.KeyVersion,
+		legacy:   "application-version",
+		value:    "${1:1.0}",
+		required: true,
+		does:     "Its version: digits, a dot, digits, and perhaps more, such as `1.0`, `8.4-SNAPSHOT`.",
 	},
 	{
-		name: load.KeyGraphEntry, value: "${1:main.graph}", required: true,
-		does: "The graph file that is read first, relative to `graph/`. Other files are read only if it imports them.",
+		name:     load.KeyGraphEntry,
+		value:    "${1:main.graph}",
+		required: true,
+		does:     "The graph file that is read first, relative to `graph/`. Other files are read only if it imports them.",
 	},
 	{
-		name: load.KeyInstanceEntry, value: "${1:model.instances}",
-		does: "The instances file that is read first, relative to `instances/`. Without it the application starts empty.",
+		name:  load.KeyInstanceEntry,
+		value: "${1:model.instances}",
+		does:  "The instances file that is read first, relative to `instances/`. Without it the application starts empty.",
 	},
 	{
-		name: load.KeyDSL, legacy: "application-dsl-id", value: dslID, values: []string{dslID},
-		does: "The language in which graph and instances are written.",
+		name:   load.KeyDSL,
+		legacy: "application-dsl-id",
+		value:  dslID,
+		values: []string{dslID},
+		does:   "The language in which graph and instances are written.",
 	},
 	{
-		name: load.KeyDescription, legacy: "application-description", value: "${1:What it is for}",
-		does: "What the application is for, in a few words.",
+		name:   load.KeyDescription,
+		legacy: "application-description",
+		value:  "${1:What it is for}",
+		does:   "What the application is for, in a few words.",
 	},
 	{
-		name: load.KeyTags, value: "${1:web}",
-		does: "Search terms, separated by commas.",
+		name:  load.KeyTags,
+		value: "${1:web}",
+		does:  "Search terms, separated by commas.",
 	},
 	{
-		name: load.KeyExportsPrefix, value: "${1:App}",
-		does: "The prefix under which other applications import what this one exports.",
+		name:  load.KeyExportsPrefix,
+		value: "${1:App}",
+		does:  "The prefix under which other applications import what this one exports.",
 	},
 	{
-		name: load.KeyExports, value: "${1:Component.variable as alias}",
-		does: "What other applications may import: `Component.variable as alias`, separated by commas.",
+		name:  load.KeyExports,
+		value: "${1:Component.variable as alias}",
+		does:  "What other applications may import: `Component.variable as alias`, separated by commas.",
 	},
 }
 
@@ -67,11 +84,14 @@ func (Descriptor) Complete(g langquery.Snapshot, file string, at int) langquery.
 	if !ok {
 		return langquery.Completion{}
 	}
+
 	items := s.items()
+
 	if s.inKey {
 		s.keys(items, s.descriptorKeys())
 		return items.Completion()
 	}
+
 	k, _ := find(descriptorKeys, s.entry.Key)
 	switch k.name {
 	case load.KeyGraphEntry:
@@ -91,6 +111,7 @@ func (Descriptor) Complete(g langquery.Snapshot, file string, at int) langquery.
 	case load.KeyExports:
 		s.exports(items)
 	}
+
 	return items.Completion()
 }
 
@@ -113,6 +134,7 @@ func (s *sheet) descriptorKeys() []key {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -133,9 +155,11 @@ func (s *sheet) prefix() string {
 			b.WriteRune(c)
 		}
 	}
+
 	if b.Len() == 0 {
 		return "App"
 	}
+
 	return b.String()
 }
 
@@ -148,6 +172,7 @@ func (s *sheet) exported(taken map[string]bool) (list []string) {
 			if prefix != c.Name {
 				continue
 			}
+
 			alias := local
 			if taken[alias] {
 				alias = strings.ReplaceAll(v.Name, ".", "_")
@@ -157,6 +182,7 @@ func (s *sheet) exported(taken map[string]bool) (list []string) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -164,6 +190,7 @@ func (s *sheet) exported(taken map[string]bool) (list []string) {
 func (s spot) exports(items *render.Items) {
 	piece := s.piece()
 	items.Over(s.text, piece, s.at)
+
 	taken := map[string]bool{}
 	here := map[string]bool{}
 	for _, e := range s.Result.App.Descriptor.Exports {
@@ -172,6 +199,7 @@ func (s spot) exports(items *render.Items) {
 			here[e.Variable] = true
 		}
 	}
+
 	for _, export := range s.exported(taken) {
 		if variable, _, _ := strings.Cut(export, " as "); !here[variable] {
 			items.Word(0, langquery.KindVariable, export, "", "")
@@ -191,6 +219,7 @@ func (Descriptor) Hover(g langquery.Snapshot, file string, at int) (langquery.Ho
 	if !ok {
 		return langquery.Hover{}, false
 	}
+
 	var out render.Sheet
 	k, known := find(descriptorKeys, s.entry.Key)
 	switch {
@@ -199,6 +228,7 @@ func (Descriptor) Hover(g langquery.Snapshot, file string, at int) (langquery.Ho
 	case k.name == load.KeyExports && !s.inKey:
 		return s.exportHover()
 	}
+
 	s.about(&out, k, s.entry.Key)
 	return out.Hover(s.place())
 }
@@ -209,9 +239,11 @@ func (s spot) exportHover() (langquery.Hover, bool) {
 		if !e.Span.Contains(s.at) {
 			continue
 		}
+
 		var out render.Sheet
 		out.Add(locale.In(s.Language, exportText, render.Code(e.Variable),
 			render.Code(s.Value(load.KeyExportsPrefix)+"."+e.Alias)))
+
 		prefix, _ := model.SplitName(e.Variable)
 		graph := s.Result.App.Graph
 		if c := graph.Component(prefix); c != nil {
@@ -224,10 +256,13 @@ func (s spot) exportHover() (langquery.Hover, bool) {
 					out.Add(locale.In(s.Language, exportNone))
 				}
 			}
+
 			out.Add(render.Prose(c.Doc))
 		}
+
 		return out.Hover(e.Span)
 	}
+
 	return langquery.Hover{}, false
 }
 
@@ -237,14 +272,17 @@ func (Descriptor) Links(g langquery.Snapshot, file string) (links []langquery.Li
 	if !ok {
 		return nil
 	}
+
 	for key, dir := range map[string]string{load.KeyGraphEntry: "graph", load.KeyInstanceEntry: "instances"} {
 		if e, ok := s.Find(key); ok {
 			links = append(links, s.link(e, e.ValueSpan, path.Join(s.Result.Base, dir, e.Value))...)
 		}
 	}
+
 	if len(links) == 2 && links[0].Span.Start > links[1].Span.Start {
 		links[0], links[1] = links[1], links[0]
 	}
+
 	return links
 }
 
@@ -253,8 +291,10 @@ func (s *sheet) link(e properties.Entry, at source.Span, target string) []langqu
 	if at.Len() == 0 {
 		return nil
 	}
+
 	if _, there := s.Snapshot.Text(target); !there {
 		return nil
 	}
+
 	return []langquery.Link{{Span: at, Target: target, Title: e.Value}}
 }

@@ -48,12 +48,14 @@ func (s *sheet) environmentKeys() (list []key) {
 				names = append(names, path[1:])
 			}
 		}
+
 		for _, name := range names {
 			one := k
 			one.name += name
 			list = append(list, one)
 		}
 	}
+
 	return list
 }
 
@@ -63,6 +65,7 @@ func (Environment) Complete(g langquery.Snapshot, file string, at int) langquery
 	if !ok {
 		return langquery.Completion{}
 	}
+
 	items := s.items()
 	list := s.environmentKeys()
 	switch k, _ := find(list, s.entry.Key); {
@@ -77,6 +80,7 @@ func (Environment) Complete(g langquery.Snapshot, file string, at int) langquery
 			items.Word(rank, langquery.KindValue, v, "", "")
 		}
 	}
+
 	return items.Completion()
 }
 
@@ -85,12 +89,14 @@ func placesIn(files fs.FS) (names []string) {
 	if files == nil {
 		return nil
 	}
+
 	entries, _ := fs.ReadDir(files, targetsFolder) // without the folder there are none
 	for _, e := range entries {
 		if name, ok := strings.CutSuffix(e.Name(), propertiesExt); ok {
 			names = append(names, name)
 		}
 	}
+
 	return names
 }
 
@@ -100,10 +106,12 @@ func (Environment) Hover(g langquery.Snapshot, file string, at int) (langquery.H
 	if !ok {
 		return langquery.Hover{}, false
 	}
+
 	k, known := find(s.environmentKeys(), s.entry.Key)
 	if !known {
 		return langquery.Hover{}, false
 	}
+
 	var out render.Sheet
 	s.about(&out, k, s.entry.Key)
 	return out.Hover(s.place())
@@ -115,6 +123,7 @@ func (Environment) Links(g langquery.Snapshot, file string) []langquery.Link {
 	if !ok {
 		return nil
 	}
+
 	var links []langquery.Link
 	for _, e := range s.Entries {
 		to := path.Join(targetsFolder, e.Value+propertiesExt)
@@ -122,6 +131,7 @@ func (Environment) Links(g langquery.Snapshot, file string) []langquery.Link {
 			links = append(links, langquery.Link{Span: e.ValueSpan, Target: to})
 		}
 	}
+
 	return links
 }
 

@@ -30,6 +30,7 @@ func TestBindingsOfAnEnvironment(t *testing.T) {
 		"instances/main.instances": strings.Replace(shop["instances/main.instances"],
 			"name: s;", "name: s;\n\t\tfor: Files;", 1),
 	})
+
 	got := labels(settings.Environment{}.Complete(g, staging, len(text)))
 	if !slices.Contains(got, "bind./h/s") || slices.Contains(got, "bind./h/f") {
 		t.Errorf("%q", got)

@@ -47,21 +47,26 @@ func (Instructions) Complete(g langquery.Snapshot, file string, at int) langquer
 	if !ok {
 		return langquery.Completion{}
 	}
+
 	items := s.items()
+
 	if !s.inKey {
 		s.parameters(items)
 		return items.Completion()
 	}
+
 	if s.there && !s.bare() {
 		s.otherVerbs(items)
 		return items.Completion()
 	}
+
 	next := map[string]int{}
 	for _, i := range recipe.ReadInstructions(s.File) {
 		if i.KeySpan != s.entry.KeySpan {
 			next[i.Action] = max(next[i.Action], i.Position)
 		}
 	}
+
 	for rank, action := range recipe.Actions {
 		for _, v := range recipe.Verbs {
 			s.keyItem(items, rank, key{
@@ -71,6 +76,7 @@ func (Instructions) Complete(g langquery.Snapshot, file string, at int) langquer
 			})
 		}
 	}
+
 	return items.Completion()
 }
 
@@ -80,6 +86,7 @@ func (s spot) otherVerbs(items *render.Items) {
 	if len(parts) != 3 {
 		return
 	}
+
 	arrow := strings.Contains(s.entry.Value, "->")
 	for _, v := range []string{"move", "copy"} {
 		if arrow && s.entry.Key == strings.ToLower(s.entry.Key) {
@@ -104,30 +111,42 @@ func (s spot) parameters(items *render.Items) {
 	case arrow >= 0:
 		part.End = part.Start + len(strings.TrimRight(part.Of(s.text)[:arrow], " \t"))
 	}
+
 	part.End = max(part.End, part.Start)
 	items.Over(s.text, part, s.at)
+
 	name := s.entry.Key[strings.LastIndexByte(s.entry.Key, '.')+1:]
 	suffix := ""
 	if arrow < 0 && (strings.EqualFold(name, "move") || strings.EqualFold(name, "copy")) {
 		suffix = " -> ${1:target}"
 	}
+
 	if strings.EqualFold(name, "download") && !target {
 		items.Snippet(0, langquery.KindText, "https://", locale.In(s.Language, verbTexts["download"].does),
 			"https://${1:example.org/file.zip}")
 		return
 	}
+
 	if target {
 		return
 	}
+
 	for _, f := range s.siblings() {
 		items.Add(0, langquery.Item{
-			Label: f, Kind: langquery.KindFile, Detail: locale.In(s.Language, fileBeside),
-			Text: render.Escape(f) + suffix, Snippet: true,
+			Label:   f,
+			Kind:    langquery.KindFile,
+			Detail:  locale.In(s.Language, fileBeside),
+			Text:    render.Escape(f) + suffix,
+			Snippet: true,
 		})
 	}
+
 	items.Add(1, langquery.Item{
-		Label: "roboconf_tmp_file", Kind: langquery.KindFile,
-		Detail: locale.In(s.Language, fetched), Text: "roboconf_tmp_file" + suffix, Snippet: true,
+		Label:   "roboconf_tmp_file",
+		Kind:    langquery.KindFile,
+		Detail:  locale.In(s.Language, fetched),
+		Text:    "roboconf_tmp_file" + suffix,
+		Snippet: true,
 	})
 }
 
@@ -148,19 +167,24 @@ func (Instructions) Hover(g langquery.Snapshot, file string, at int) (langquery.
 	if !ok {
 		return langquery.Hover{}, false
 	}
+
 	for _, i := range recipe.ReadInstructions(s.File) {
 		if i.KeySpan != s.entry.KeySpan {
 			continue
 		}
+
 		var out render.Sheet
 		if v, known := verbTexts[i.Verb]; known {
 			out.Add(render.Named(g.Language, i.Verb, v.does))
 		}
+
 		if slices.Contains(recipe.Actions, i.Action) && i.Position > 0 {
 			out.Add(locale.In(g.Language, phaseText, i.Position, render.Code(i.Action)))
 		}
+
 		return out.Hover(s.place())
 	}
+
 	return langquery.Hover{}, false
 }
 
@@ -170,6 +194,7 @@ func (Instructions) Links(g langquery.Snapshot, file string) (links []langquery.
 	if !ok {
 		return nil
 	}
+
 	for _, e := range s.Entries {
 		from, _, _ := strings.Cut(e.Value, "->")
 		from = strings.TrimSpace(from)
@@ -177,5 +202,6 @@ func (Instructions) Links(g langquery.Snapshot, file string) (links []langquery.
 			links = append(links, langquery.Link{Span: e.Span(0, len(from)), Target: s.beside(from), Title: from})
 		}
 	}
+
 	return links
 }

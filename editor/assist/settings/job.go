@@ -81,13 +81,16 @@ func (Job) Complete(g langquery.Snapshot, file string, at int) langquery.Complet
 	if !ok {
 		return langquery.Completion{}
 	}
+
 	items := s.items()
+
 	if s.inKey {
 		list := slices.Clone(jobKeys)
 		list[slices.Index(job.Keys, job.KeyCommand)].value = firstOf(s.commands(), "${1:command}")
 		s.keys(items, list)
 		return items.Completion()
 	}
+
 	switch k, _ := find(jobKeys, s.entry.Key); k.name {
 	case job.KeyCommand:
 		for _, name := range s.commands() {
@@ -102,6 +105,7 @@ func (Job) Complete(g langquery.Snapshot, file string, at int) langquery.Complet
 			items.Word(rank, langquery.KindValue, v, "", "")
 		}
 	}
+
 	return items.Completion()
 }
 
@@ -126,11 +130,13 @@ func (Job) Links(g langquery.Snapshot, file string) []langquery.Link {
 	if !ok {
 		return nil
 	}
+
 	e, _ := s.Find(job.KeyCommand)
 	name := strings.TrimSuffix(e.Value, commandsExt)
 	i := slices.Index(s.commands(), name)
 	if i < 0 {
 		return nil
 	}
+
 	return s.link(e, e.ValueSpan, path.Join(s.Result.Base, "commands", s.files("commands", commandsExt)[i]))
 }

@@ -33,13 +33,16 @@ func (s *sheet) instancesOf(component string) (paths []string) {
 func (s *sheet) mentions() (measures string, found map[string][]probe.Word) {
 	measures = strings.TrimSuffix(s.file, propertiesExt)
 	found = map[string][]probe.Word{}
+
 	text, ok := s.Snapshot.Text(measures)
 	if !ok {
 		return measures, found
 	}
+
 	for _, m := range probe.Parse(measures, text, nil).Mentions {
 		found[m.Text] = append(found[m.Text], m)
 	}
+
 	return measures, found
 }
 
@@ -49,12 +52,15 @@ func (Parameters) Complete(g langquery.Snapshot, file string, at int) langquery.
 	if !ok || !s.inKey {
 		return langquery.Completion{}
 	}
+
 	items := s.items()
+
 	measures, mentions := s.mentions()
 	var names []string
 	for name := range mentions {
 		names = append(names, name)
 	}
+
 	slices.Sort(names)
 	var list []key
 	for _, name := range names {
@@ -64,6 +70,7 @@ func (Parameters) Complete(g langquery.Snapshot, file string, at int) langquery.
 			fallback: lineOf(s.Snapshot, measures, mentions[name][0]),
 		})
 	}
+
 	s.keys(items, list)
 	return items.Completion()
 }
@@ -86,19 +93,23 @@ func (Parameters) Hover(g langquery.Snapshot, file string, at int) (langquery.Ho
 	if !ok {
 		return langquery.Hover{}, false
 	}
+
 	var out render.Sheet
 	out.Add(locale.In(g.Language, isOne, render.Code(s.entry.Key), render.Code(s.entry.Value)))
+
 	measures, mentions := s.mentions()
 	if len(mentions[s.entry.Key]) == 0 {
 		out.Add(locale.In(g.Language, unused, render.Code(measures)))
 		return out.Hover(s.place())
 	}
+
 	var lines []string
 	for _, m := range mentions[s.entry.Key] {
 		if line := lineOf(g, measures, m); !slices.Contains(lines, line) {
 			lines = append(lines, line)
 		}
 	}
+
 	out.Add(locale.In(g.Language, usedIn, render.Code(measures)))
 	out.Add("```\n" + strings.Join(lines, "\n") + "\n```")
 	return out.Hover(s.place())
@@ -115,6 +126,7 @@ func (Parameters) Lenses(g langquery.Snapshot, file string) (lenses []langquery.
 	if !ok {
 		return nil
 	}
+
 	_, mentions := s.mentions()
 	for _, e := range s.Entries {
 		lenses = append(lenses, langquery.Lens{
@@ -122,6 +134,7 @@ func (Parameters) Lenses(g langquery.Snapshot, file string) (lenses []langquery.
 			Title: locale.Count(g.Language, len(mentions[e.Key]), timesOne, timesMany),
 		})
 	}
+
 	return lenses
 }
 
@@ -131,11 +144,13 @@ func (Parameters) Links(g langquery.Snapshot, file string) (links []langquery.Li
 	if !ok {
 		return nil
 	}
+
 	measures, mentions := s.mentions()
 	for _, e := range s.Entries {
 		if len(mentions[e.Key]) > 0 && e.KeySpan.Len() > 0 {
 			links = append(links, langquery.Link{Span: e.KeySpan, Target: measures, Title: e.Key})
 		}
 	}
+
 	return links
 }

@@ -16,6 +16,7 @@ func (Preferences) Complete(g langquery.Snapshot, file string, at int) langquery
 	if !ok {
 		return langquery.Completion{}
 	}
+
 	items := s.items()
 	list := keysFrom(targetkeys.Preferences)
 	if s.inKey {
@@ -23,6 +24,7 @@ func (Preferences) Complete(g langquery.Snapshot, file string, at int) langquery
 	} else if k, known := find(list, s.entry.Key); known {
 		s.values(items, k)
 	}
+
 	return items.Completion()
 }
 

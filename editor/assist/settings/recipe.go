@@ -25,12 +25,14 @@ func describedKeys() map[string]key {
 				"running, and shows its output in the logs.",
 		},
 		load.KeyReady: {
-			value: "${1:http /}", offered: []string{"tcp", "http /", "exec true", "none"},
+			value:   "${1:http /}",
+			offered: []string{"tcp", "http /", "exec true", "none"},
 			does: "When the service counts as started: `tcp`, `tcp PORT`, `http PATH`, `exec COMMAND` or `none`. By " +
 				"default `tcp` if the component exports `port`, else when the process has been alive for a moment.",
 		},
 		load.KeyReload: {
-			value: "${1:HUP}", offered: load.Signals,
+			value:   "${1:HUP}",
+			offered: load.Signals,
 			does: "A signal such as `HUP`, or a command, that applies changed imports and templates. Without it, the " +
 				"service is restarted.",
 		},
@@ -44,8 +46,9 @@ func describedKeys() map[string]key {
 			does:  "The account of the service. It is created if it is missing. By default, that of the agent.",
 		},
 		load.KeySourceFiles: {
-			value: "${1:git}", values: []string{load.GitFiles},
-			does: "With `git`, the source has the tracked files, and the untracked ones that are not ignored.",
+			value:  "${1:git}",
+			values: []string{load.GitFiles},
+			does:   "With `git`, the source has the tracked files, and the untracked ones that are not ignored.",
 		},
 		load.KeySync: {
 			value: "${1:static/}",
@@ -53,18 +56,21 @@ func describedKeys() map[string]key {
 				"Changes of them are copied without a restart.",
 		},
 		load.KeyDrain: {
-			value: "${1:90s}", fallback: "60s",
-			does: "How long a stop waits until the importers have dropped the instance. With `0` it does not wait.",
+			value:    "${1:90s}",
+			fallback: "60s",
+			does:     "How long a stop waits until the importers have dropped the instance. With `0` it does not wait.",
 		},
 		load.KeyRestart: {
-			value: "${1:" + usual + "}", fallback: usual,
-			values: []string{load.RestartNo, load.RestartOnFailure, usual},
+			value:    "${1:" + usual + "}",
+			fallback: usual,
+			values:   []string{load.RestartNo, load.RestartOnFailure, usual},
 			does: "Whether a start that failed is tried again: `no`, `on-failure` without end, " +
 				"`on-failure:N` N times. A request to stop ends the tries, a corrected recipe begins them anew. " +
 				"A service that ends is started again too, by default without limit.",
 		},
 		load.KeyRestartDelay: {
-			value: "${1:10s}", fallback: model.DefaultPolicy.Delay.String(),
+			value:    "${1:10s}",
+			fallback: model.DefaultPolicy.Delay.String(),
 			does: "The time before a failed start is tried again. It doubles with each try, up to 5 minutes. " +
 				"For a service, the default is 250ms.",
 		},
@@ -99,23 +105,32 @@ func recipeKeys(ofImage bool) []key {
 		value: "${1:export PAGER=cat}",
 		does:  "A line of a shell that runs before each command of `roboconf exec`, for instance to set variables.",
 	}
+
 	known[load.KeyExecClient] = key{
 		value: "${1:psql}",
 		does:  "What `roboconf exec` opens without a command, such as the client of a database. By default a shell.",
 	}
+
 	known[model.KeyStopSignal] = key{
-		value: "${1:INT}", fallback: "TERM", values: load.Signals, does: "The signal that asks the service to end.",
+		value:    "${1:INT}",
+		fallback: "TERM",
+		values:   load.Signals,
+		does:     "The signal that asks the service to end.",
 	}
+
 	known[model.KeyStopOrder] = key{
 		value:    model.StopMainFirst,
 		fallback: model.StopTogether,
 		values:   []string{model.StopTogether, model.StopMainFirst},
 		does:     "With `main-first`, only the main process gets the stop signal, so its children can finish.",
 	}
+
 	known[model.KeyReadyTimeout] = key{
-		value: "${1:20s}", fallback: "5s",
-		does: "How long one check of `ready` may take. Three failures in a row withdraw the instance.",
+		value:    "${1:20s}",
+		fallback: "5s",
+		does:     "How long one check of `ready` may take. Three failures in a row withdraw the instance.",
 	}
+
 	list := make([]key, 0, len(load.RecipeKeys))
 	for _, name := range load.RecipeKeysOf(ofImage) {
 		k, ok := known[name]
@@ -126,9 +141,11 @@ func recipeKeys(ofImage bool) []key {
 				arg:   operation,
 			}
 		}
+
 		k.name = name
 		list = append(list, k)
 	}
+
 	return append(list, imageKeys(ofImage)...)
 }
 
@@ -138,15 +155,19 @@ func (Recipe) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 	if !ok {
 		return langquery.Completion{}
 	}
+
 	items := s.items()
+
 	if s.inKey {
 		s.keys(items, recipeKeys(s.Value(image.KeyImage) != "" || s.Value(image.KeyBuild) != ""))
 		return items.Completion()
 	}
+
 	k, _ := find(recipeKeys(true), s.entry.Key)
 	for rank, v := range slices.Concat(k.values, k.offered) {
 		items.Word(rank, langquery.KindValue, v, "", "")
 	}
+
 	return items.Completion()
 }
 

@@ -69,6 +69,7 @@ func snapshotOf(over map[string]string) langquery.Snapshot {
 			fsys[name] = &fstest.MapFile{Data: []byte(text)}
 		}
 	}
+
 	r := load.Dir(fsys, load.Options{}, nil)
 	return langquery.Snapshot{Result: r, Problems: check.All(r, fsys), FS: fsys}
 }
@@ -94,6 +95,7 @@ func languageOf(file string) langquery.Language {
 	case prefs:
 		return settings.Preferences{}
 	}
+
 	return settings.Check{}
 }
 
@@ -295,17 +297,21 @@ func TestComplete(t *testing.T) {
 					t.Errorf("%s is missing among %q", want, labels(got))
 				}
 			}
+
 			for _, not := range strings.FieldsFunc(c.not, func(r rune) bool { return r == ',' }) {
 				if slices.Contains(labels(got), not) {
 					t.Errorf("%s is there: %q", not, labels(got))
 				}
 			}
+
 			if c.become == "" || t.Failed() {
 				return
 			}
+
 			if c.name == "PL-60 the next position" {
 				c.want = "deploy.2.copy"
 			}
+
 			first, _, _ := strings.Cut(c.want, ",")
 			i := got.Items[slices.Index(labels(got), first)]
 			text, _ := g.Text(c.file)
@@ -332,6 +338,7 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 					if n > 12 && file == checks {
 						break // a code is like the other
 					}
+
 					offered++
 					changed := accept(text, i)
 					for code, n := range severe(snapshotOf(map[string]string{file: changed}), file) {
@@ -343,6 +350,7 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 			}
 		}
 	}
+
 	if offered < 500 {
 		t.Errorf("only %d items were tried", offered)
 	}
@@ -452,12 +460,15 @@ func TestHover(t *testing.T) {
 			if !ok || h.Span.Of(text) != c.on {
 				t.Fatalf("%v, over %q", ok, h.Span.Of(text))
 			}
+
 			for _, want := range strings.Split(c.want, "|") {
 				if !strings.Contains(h.Markdown, want) {
 					t.Errorf("%q is not in\n%s", want, h.Markdown)
 				}
 			}
+
 			g.Language = diag.French
+
 			if h, _ := languageOf(c.file).Hover(g, c.file, at); !strings.Contains(h.Markdown, c.french) {
 				t.Errorf("%q is not in\n%s", c.french, h.Markdown)
 			}
@@ -482,16 +493,20 @@ func TestOutlineLensesLinks(t *testing.T) {
 	} {
 		lang := languageOf(c.file)
 		text, _ := g.Text(c.file)
+
 		var outline, lenses, links []string
 		for _, s := range lang.Outline(g, c.file) {
 			outline = append(outline, s.Name)
 		}
+
 		for _, l := range lang.Lenses(g, c.file) {
 			lenses = append(lenses, l.Title)
 		}
+
 		for _, l := range lang.Links(g, c.file) {
 			links = append(links, l.Span.Of(text)+" > "+l.Target)
 		}
+
 		for _, x := range [][2]string{{
 			strings.Join(outline, "; "), c.outline,
 		}, {strings.Join(lenses, "; "), c.lenses}, {strings.Join(links, "; "), c.links}} {
@@ -499,6 +514,7 @@ func TestOutlineLensesLinks(t *testing.T) {
 				t.Errorf("%s: got %q, want %q", c.file, x[0], x[1])
 			}
 		}
+
 		if lang.Format(text) != text || len(lang.Colors(g, c.file)) < 2 {
 			t.Errorf("%s: layout or colours", c.file)
 		}
@@ -510,12 +526,14 @@ func FuzzEverything(f *testing.F) {
 	for _, file := range []string{descriptor, target, parameters, instructions, recipes, night, checks} {
 		f.Add(shop[file], len(shop[file])/2)
 	}
+
 	for _, text := range []string{
 		"a\\\n = b \\\r\n  c", "exports = , Server.ip as\\\n x,,", "deploy.\\u0031.copy : a->b->",
 		"! x\n\n# y\n#z", "k", " \f=", "\uFEFFid = \\uZZ", "a = b\r",
 	} {
 		f.Add(text, len(text))
 	}
+
 	g := snapshotOf(nil)
 	f.Fuzz(func(t *testing.T, text string, at int) {
 		for _, file := range []string{descriptor, target, parameters, instructions, recipes, night, checks} {
@@ -531,6 +549,7 @@ func FuzzEverything(f *testing.F) {
 
 func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
 	t.Helper()
+
 	lang := languageOf(file)
 	text, _ := g.Text(file)
 	in := func(what string, s source.Span) {
@@ -538,29 +557,37 @@ func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
 			t.Fatalf("%s of %s stands at %v of %d bytes", what, file, s, len(text))
 		}
 	}
+
 	for _, i := range lang.Complete(g, file, at).Items {
 		in("the item "+i.Label, i.Replace)
 	}
+
 	if h, ok := lang.Hover(g, file, at); ok {
 		in("a hover", h.Span)
 	}
+
 	for _, s := range lang.Outline(g, file) {
 		in("the symbol "+s.Name, s.Whole)
 		in("the place of "+s.Name, s.Place)
 	}
+
 	for _, x := range lang.Folds(g, file) {
 		in("a fold", x.Span)
 	}
+
 	for _, x := range lang.Colors(g, file) {
 		in("a colour", x.Span)
 	}
+
 	for _, x := range lang.Hints(g, file, source.Span{End: len(text)}) {
 		in("a hint", source.Span{Start: x.At, End: x.At})
 	}
+
 	for _, x := range lang.Lenses(g, file) {
 		in("a lens", x.Span)
 		in("what a lens is about", source.Span{Start: x.At, End: x.At})
 	}
+
 	for _, x := range lang.Links(g, file) {
 		in("a link", x.Span)
 	}
@@ -572,10 +599,12 @@ func BenchmarkLarge(b *testing.B) {
 	files[descriptor] += "exports-prefix = P\nexports = Software1.ip as a0" +
 		strings.Repeat(", \\\n  Software1.port as b", 1000) + ", "
 	files[checks] = strings.Repeat("# A comment.\n", 1000) + "X_"
+
 	fsys := fstest.MapFS{}
 	for name, text := range files {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	g := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
 	for _, file := range []string{descriptor, checks} {
 		text := files[file]
@@ -584,6 +613,7 @@ func BenchmarkLarge(b *testing.B) {
 				languageOf(file).Complete(g, file, len(text))
 			}
 		})
+
 		b.Run(file+"/hover", func(b *testing.B) {
 			for b.Loop() {
 				languageOf(file).Hover(g, file, len(text)-4)

@@ -95,6 +95,7 @@ func looked(g langquery.Snapshot, file string, at int) (spot, bool) {
 	if !ok {
 		return spot{}, false
 	}
+
 	found, _ := s.spotAt(render.Clamp(s.text, at))
 	return found, found.there && found.place().Contains(found.at)
 }
@@ -108,22 +109,27 @@ func (s spot) place() source.Span {
 	case e.ValueSpan.Len() > 0 && e.ValueSpan.Contains(s.at):
 		return e.ValueSpan
 	}
+
 	return source.Span{Start: e.KeySpan.Start, End: max(e.KeySpan.End, e.ValueSpan.End)}
 }
 
 // spotAt returns the position in the line around an offset; false inside a comment, and between a key and its value.
 func (s *sheet) spotAt(at int) (spot, bool) {
 	found := spot{sheet: s, at: at, inKey: true, replace: source.Span{Start: at, End: at}}
+
 	line, ok := s.At(at)
 	if !ok || (at == len(s.text) && at > 0 && (s.text[at-1] == '\n' || s.text[at-1] == '\r')) ||
 		line.Kind == properties.Blank {
 		return found, true
 	}
+
 	if line.Kind == properties.Comment {
 		return found, false
 	}
+
 	found.entry = line.Entry
 	found.there = true
+
 	e := line.Entry
 	switch {
 	case at < e.KeySpan.Start:
@@ -138,6 +144,7 @@ func (s *sheet) spotAt(at int) (spot, bool) {
 			found.replace = e.ValueSpan
 		}
 	}
+
 	return found, true
 }
 
@@ -152,6 +159,7 @@ func (s spot) items() *render.Items { return render.At(s.text, s.replace, s.at) 
 // keyItem offers a key, with its value if the line has none.
 func (s spot) keyItem(items *render.Items, rank int, k key) {
 	detail := k.fallback
+
 	if s.bare() {
 		items.Add(rank, langquery.Item{
 			Label:   k.name,
@@ -163,6 +171,7 @@ func (s spot) keyItem(items *render.Items, rank int, k key) {
 		})
 		return
 	}
+
 	items.Word(rank, langquery.KindProperty, k.name, detail, k.text(s.Language))
 }
 
@@ -174,14 +183,17 @@ func (s spot) keys(items *render.Items, list []key) {
 	}) {
 		return
 	}
+
 	for n, k := range list {
 		if s.taken(k.name) || (k.legacy != "" && s.taken(k.legacy)) {
 			continue
 		}
+
 		rank := n + 1
 		if !k.required {
 			rank += len(list)
 		}
+
 		s.keyItem(items, min(rank, lowestRank), k)
 	}
 }
@@ -207,13 +219,16 @@ func (s spot) piece() source.Span {
 		if n := strings.LastIndexByte(s.text[p.Start:at], ','); n >= 0 {
 			p.Start += n + 1
 		}
+
 		if n := strings.IndexByte(s.text[at:p.End], ','); n >= 0 {
 			p.End = at + n
 		}
 	}
+
 	for p.Start < at && render.IsBlank(s.text[p.Start]) {
 		p.Start++
 	}
+
 	return p
 }
 
@@ -225,6 +240,7 @@ func (s *sheet) files(dir string, ext ...string) (names []string) {
 			names = append(names, rest)
 		}
 	}
+
 	slices.Sort(names)
 	return names
 }
@@ -250,6 +266,7 @@ func (kept) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol) 
 	if !ok {
 		return nil
 	}
+
 	for _, e := range s.Entries {
 		whole := source.Span{Start: e.KeySpan.Start, End: max(e.KeySpan.End, e.ValueSpan.End)}
 		out = append(out, langquery.Symbol{
@@ -260,6 +277,7 @@ func (kept) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol) 
 			Place:  e.KeySpan,
 		})
 	}
+
 	return out
 }
 
@@ -269,6 +287,7 @@ func (kept) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 	if !ok {
 		return nil
 	}
+
 	var folds []langquery.Fold
 	var comments []source.Span
 	for _, l := range s.Lines {
@@ -279,6 +298,7 @@ func (kept) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 			folds = append(folds, langquery.Fold{Span: l.Span.Trim(s.text), Kind: langquery.FoldBlock})
 		}
 	}
+
 	folds = append(folds, render.CommentFolds(s.text, comments)...)
 	slices.SortStableFunc(folds, func(a, b langquery.Fold) int { return a.Span.Start - b.Span.Start })
 	return folds
@@ -305,10 +325,13 @@ var (
 // about describes a key.
 func (s *sheet) about(out *render.Sheet, k key, written string) {
 	out.Add(locale.In(s.Language, isKey, render.Code(written)))
+
 	if k.legacy == written && k.legacy != "" {
 		out.Add(locale.In(s.Language, isLegacy, render.Code(k.name)))
 	}
+
 	out.Add(k.text(s.Language))
+
 	if k.required {
 		out.Add(locale.In(s.Language, isNeeded))
 	}
@@ -329,10 +352,12 @@ func hoverOver(g langquery.Snapshot, file string, at int, list []key) (langquery
 	if !ok {
 		return langquery.Hover{}, false
 	}
+
 	k, known := find(list, s.entry.Key)
 	if !known {
 		return langquery.Hover{}, false
 	}
+
 	var out render.Sheet
 	s.about(&out, k, s.entry.Key)
 	return out.Hover(s.place())
@@ -348,9 +373,11 @@ func (s spot) values(items *render.Items, k key) {
 		}
 		return
 	}
+
 	for rank, v := range k.values {
 		items.Word(rank, langquery.KindValue, v, "", "")
 	}
+
 	if k.fallback != "" {
 		items.Word(len(k.values), langquery.KindValue, k.fallback, "", "")
 	}

@@ -34,6 +34,7 @@ func keysFrom(described []targetkeys.Key) []key {
 		if k.Secret {
 			value = "\\${secret:" + value + "\\}"
 		}
+
 		list[i] = key{
 			name:     name,
 			legacy:   k.Legacy,
@@ -45,6 +46,7 @@ func keysFrom(described []targetkeys.Key) []key {
 			values:   k.Values,
 		}
 	}
+
 	return list
 }
 
@@ -58,6 +60,7 @@ func keysOf(handler string) []key {
 	if h.IsCloud() {
 		list = append(list, keysFrom(append(slices.Clip(targetkeys.Boot), targetkeys.VolumeSize))...)
 	}
+
 	return list
 }
 
@@ -67,25 +70,30 @@ func (s *sheet) targetKeys() []key {
 	if path.Dir(s.file) == targetsFolder { // its file has the name
 		list = slices.DeleteFunc(list, func(k key) bool { return k.name == "id" })
 	}
+
 	for i := range list {
 		if list[i].name == "id" {
 			list[i].value = "${1:" + render.Escape(s.likelyID()) + "}"
 		}
 	}
+
 	if s.handler() == "" {
 		return list
 	}
+
 	for _, k := range keysOf(s.handler()) {
 		if !strings.HasSuffix(k.name, ".") {
 			list = append(list, k)
 			continue
 		}
+
 		for _, v := range s.continuations(k.name) {
 			one := k
 			one.name += v
 			list = append(list, one)
 		}
 	}
+
 	return list
 }
 
@@ -115,12 +123,14 @@ func (s *sheet) continuations(start string) (ends []string) {
 	case start == "docker.option.run.":
 		return []string{"cap-add", "memory", "privileged", "tmpfs"}
 	}
+
 	for v := range strings.SplitSeq(list, ",") {
 		v = strings.TrimSpace(v)
 		if v != "" {
 			ends = append(ends, v)
 		}
 	}
+
 	return ends
 }
 
@@ -130,11 +140,14 @@ func (Target) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 	if !ok {
 		return langquery.Completion{}
 	}
+
 	items := s.items()
+
 	if s.inKey {
 		s.keys(items, s.targetKeys())
 		return items.Completion()
 	}
+
 	k, known := s.targetKey(s.entry.Key)
 	switch {
 	case k.name == "handler":
@@ -151,6 +164,7 @@ func (Target) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 	case known:
 		s.values(items, k)
 	}
+
 	return items.Completion()
 }
 
@@ -159,6 +173,7 @@ func (s *sheet) targetKey(name string) (key, bool) {
 	if k, ok := find(s.targetKeys(), name); ok {
 		return k, true
 	}
+
 	for _, h := range targetkeys.Handlers {
 		for _, k := range keysOf(h.Name) {
 			if k.name == name || (strings.HasSuffix(k.name, ".") && strings.HasPrefix(name, k.name)) {
@@ -166,6 +181,7 @@ func (s *sheet) targetKey(name string) (key, bool) {
 			}
 		}
 	}
+
 	return key{}, false
 }
 
@@ -184,19 +200,25 @@ func (Target) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover,
 	if !ok {
 		return langquery.Hover{}, false
 	}
+
 	var out render.Sheet
+
 	if s.entry.Key == "handler" && !s.inKey {
 		s.handlerText(&out)
 		return out.Hover(s.place())
 	}
+
 	k, known := s.targetKey(s.entry.Key)
 	if !known {
 		return langquery.Hover{}, false
 	}
+
 	s.about(&out, k, s.entry.Key)
+
 	if _, counts := find(s.targetKeys(), s.entry.Key); !counts && s.handler() != "" && !s.continues(k) {
 		out.Add(locale.In(g.Language, otherWay, render.Code(s.handler())))
 	}
+
 	return out.Hover(s.place())
 }
 
@@ -213,14 +235,17 @@ func (s *sheet) handlerText(out *render.Sheet) {
 		out.Add(locale.In(s.Language, noHandler, render.Code(s.Value("handler"))))
 		return
 	}
+
 	out.Add(locale.In(s.Language, isHandler, render.Code(s.handler())))
 	out.Add(locale.In(s.Language, h.Does))
+
 	var missing []string
 	for _, k := range s.targetKeys() {
 		if k.required && !s.has(k.name) && !s.has(k.legacy) {
 			missing = append(missing, k.name)
 		}
 	}
+
 	if len(missing) > 0 {
 		out.Add(locale.In(s.Language, needsOthers, render.List(s.Language, missing)))
 	}
@@ -232,13 +257,16 @@ func (Target) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	if !ok || len(s.Entries) == 0 {
 		return nil
 	}
+
 	component := path.Base(path.Dir(file))
 	n := len(s.instancesOf(component))
 	title := locale.Count(g.Language, n, makesOne, makesMany, component)
+
 	at := s.Entries[0].KeySpan
 	if e, ok := s.Find("id"); ok {
 		at = e.KeySpan
 	}
+
 	return []langquery.Lens{
 		{Span: at, Title: title, Command: "roboconf.showReferences", At: idPlace(s.File, at), Arg: s.Value("id")},
 	}

@@ -28,6 +28,7 @@ func TestLanguageAmongSeveral(t *testing.T) {
 		for name, text := range c.files {
 			fsys[name] = &fstest.MapFile{Data: []byte(text)}
 		}
+
 		p := detect.NewProject(fsys, slices.Sorted(maps.Keys(fsys)), detect.Choices{Manifest: c.from})
 		if _, err := detect.Describe(all.Languages(), p); err != nil || p.Manifest != c.want {
 			t.Errorf("%v: %s decides (error %v), want %s", p.Files, p.Manifest, err, c.want)

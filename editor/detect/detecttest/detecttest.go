@@ -25,6 +25,7 @@ func Run(t *testing.T, languages ...detect.Language) {
 	if len(files) == 0 {
 		t.Fatal("testdata has no project")
 	}
+
 	for _, file := range files {
 		name := strings.TrimSuffix(filepath.Base(file), ".txtar")
 		t.Run(name, func(t *testing.T) {
@@ -32,6 +33,7 @@ func Run(t *testing.T, languages ...detect.Language) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			dockerfile, rest := describe(languages, archive, func(text string) []byte { return []byte(text) })
 			golden.Equal(t, name+".golden", []byte(dockerfile+rest))
 			for form, save := range map[string]func(string) []byte{"CRLF and a mark": asWindows, "UTF-16": asUTF16} {
@@ -52,17 +54,21 @@ func Fuzz(f *testing.F, languages ...detect.Language) {
 		if err != nil {
 			f.Fatal(err)
 		}
+
 		archives = append(archives, archive)
+
 		if len(archive.Files) > 0 {
 			f.Add(uint(n), uint(0), archive.Files[0].Data)
 		}
 	}
+
 	f.Fuzz(func(t *testing.T, project, file uint, data []byte) {
 		archive := *archives[project%uint(len(archives))]
 		archive.Files = slices.Clone(archive.Files)
 		if len(archive.Files) > 0 {
 			archive.Files[file%uint(len(archive.Files))].Data = data
 		}
+
 		if dockerfile, rest := describe(languages, &archive,
 			func(text string) []byte { return []byte(text) }); dockerfile+rest == "" {
 			t.Error("there is neither a Dockerfile nor an error")
@@ -85,6 +91,7 @@ func describe(languages []detect.Language, archive *txtar.Archive, save func(str
 	for _, f := range archive.Files {
 		fsys[f.Name] = &fstest.MapFile{Data: save(string(f.Data))}
 	}
+
 	var choices detect.Choices
 	for line := range strings.SplitSeq(string(archive.Comment), "\n") {
 		switch key, value, _ := strings.Cut(line, ": "); key {
@@ -94,37 +101,46 @@ func describe(languages []detect.Language, archive *txtar.Archive, save func(str
 			choices.Start = value
 		}
 	}
+
 	p := detect.NewProject(fsys, slices.Sorted(maps.Keys(fsys)), choices)
 	d, err := detect.Describe(languages, p)
 	if err != nil {
 		return "", fmt.Sprintln("error:", err)
 	}
+
 	dockerfile, _ = d.Dockerfile() // Describe has checked it
 	rest = fmt.Sprintln("----\ninstalls:", d.Installs)
 	if d.Host != "" {
 		rest += fmt.Sprintln("host:", d.Host)
 	}
+
 	if d.Release != "" {
 		rest += fmt.Sprintln("release:", d.Release)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(d.Env)) {
 		rest += fmt.Sprintf("env: %s=%s\n", name, d.Env[name])
 	}
+
 	for _, n := range d.Needs {
 		rest += fmt.Sprintf("%s: %s needs %s %v\n", n.At, n.Driver, n.Service, d.Variables[n.Service])
 		if n.Local != nil && n.Local.At.File != "" {
 			rest += fmt.Sprintf("%s: on localhost\n", n.Local.At)
 		}
+
 		if n.Schema != "" {
 			text, err := n.SchemaDockerfile(p.Debian)
 			rest += fmt.Sprintln(text+"error:", err)
 		}
+
 		if n.Local != nil && n.Local.Legacy {
 			rest += "an old server\n"
 		}
 	}
+
 	for _, f := range p.Findings {
 		rest += fmt.Sprintf("%s: %s\n", f.At, f.Text)
 	}
+
 	return dockerfile, rest
 }

@@ -15,7 +15,10 @@ import (
 
 // Language recognises a module or a workspace.
 var Language = detect.Language{
-	Name: "Go", Manifests: []string{goMod, goWork}, Programs: []string{"go"}, Describe: Describe,
+	Name:      "Go",
+	Manifests: []string{goMod, goWork},
+	Programs:  []string{"go"},
+	Describe:  Describe,
 }
 
 // drivers has the services by the paths of their modules, without a major version.
@@ -35,12 +38,14 @@ var drivers = map[string]detect.Service{
 func Describe(p *detect.Project) *detect.Description {
 	w := readWorkspace(p)
 	v := chooseVersion(p, w)
+
 	programs := findPrograms(p, w)
 	if len(programs) == 0 {
 		p.Fail(detect.SourceLine{File: p.Manifest},
 			"no package is a program, with package main and func main; a library cannot be started")
 		return nil
 	}
+
 	web := cmp.Or(p.Start, p.Processes[detect.WebProcess])
 	outputs, runsGo := namedOutputs(p, programs, p.Commands()...)
 	d := &detect.Description{Summary: []string{"Go " + v.name()}, Installs: true}
@@ -52,18 +57,22 @@ func Describe(p *detect.Project) *detect.Description {
 		if (len(unnamed) > 0 && programs[0].serves != surely) || slices.Contains(unnamed, programs[0]) {
 			programs = unnamed
 		}
+
 		names := make([]string, len(programs))
 		for n, program := range programs {
 			names[n] = program.name
 		}
+
 		chosen := programs[slices.Index(names, p.ChooseApp(detect.SourceLine{File: p.Manifest}, names))]
 		main := output{chosen, cmp.Or(unknownProgram(p), "bin/"+chosen.name)}
 		if !slices.Contains(outputs, main) {
 			outputs = slices.Insert(outputs, 0, main)
 		}
+
 		d.Start = detect.Line("%s", path.Join(detect.AppDir, main.file))
 		d.Worker = chosen.serves == never
 	}
+
 	proposeServices(p, w, d)
 	d.Stages = stages(p, w, v, outputs, runsGo)
 	return d
@@ -76,11 +85,13 @@ func proposeServices(p *detect.Project, w workspace, d *detect.Description) {
 			d.NeedOneDatabase(detect.Need{Service: service, Driver: strings.Trim(m.Groups[0], `"`), At: m.At}, false)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(drivers)) {
 		if len(w.modules) == 0 && imports(p, name) { // go mod tidy will add it
 			w.requires = append(w.requires, requirement{path: name, at: detect.SourceLine{File: p.Manifest}})
 		}
 	}
+
 	embedded := slices.ContainsFunc(w.requires, func(r requirement) bool {
 		return r.direct && strings.Contains(r.path, "sqlite")
 	})
@@ -88,6 +99,7 @@ func proposeServices(p *detect.Project, w workspace, d *detect.Description) {
 		if service, known := drivers[r.path]; known && (r.direct || imports(p, r.path)) {
 			d.NeedOneDatabase(detect.Need{Service: service, Driver: r.path, At: r.at}, embedded)
 		}
+
 		if r.path == "github.com/lib/pq" { // unlike other drivers, it demands TLS by default
 			d.Variables = map[detect.Service]map[string]string{detect.PostgreSQL: {"PGSSLMODE": "disable"}}
 		}
@@ -114,6 +126,7 @@ func guessModule(p *detect.Project) string {
 			foreign = append(foreign, m.Groups[1])
 		}
 	}
+
 	own = slices.DeleteFunc(own, func(name string) bool { return slices.Contains(foreign, name) })
 	return append(own, "app")[0]
 }
@@ -135,6 +148,7 @@ func namedOutputs(p *detect.Project, programs []program, lines ...string) (outpu
 			lines = append(lines, p.Text(name))
 		}
 	}
+
 	for _, w := range programWords(strings.Join(lines, "\n")) {
 		runsGo = runsGo || w == "go"
 		at := slices.IndexFunc(programs, func(pr program) bool { return pr.name == path.Base(w) })
@@ -142,6 +156,7 @@ func namedOutputs(p *detect.Project, programs []program, lines ...string) (outpu
 			outputs = append(outputs, output{programs[at], file})
 		}
 	}
+
 	return outputs, runsGo
 }
 
@@ -161,9 +176,11 @@ func fileOf(p *detect.Project, word string) string {
 	if !strings.Contains(word, "/") {
 		file = "bin/" + word
 	}
+
 	if path.IsAbs(file) || strings.HasPrefix(file, "..") || file == "." || p.HasDir(file) {
 		return ""
 	}
+
 	return file
 }
 
@@ -174,9 +191,11 @@ func unknownProgram(p *detect.Project) string {
 		slices.Contains(strings.Fields("go sh bash cd echo set export"), words[0]) {
 		return ""
 	}
+
 	if file := fileOf(p, words[0]); p.Interpreter(file) == "" && !strings.HasSuffix(file, ".sh") {
 		return file
 	}
+
 	return ""
 }
 
@@ -189,18 +208,23 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 			"go.sum is missing, so the modules are not pinned to their content; run go mod tidy, and commit it")
 		flags = " -mod=mod"
 	}
+
 	var compile []string
 	var copies []detect.Step
+
 	if len(w.modules) == 0 {
 		compile = []string{detect.Line("go mod init %s", guessModule(p)), "go mod tidy"}
 	}
+
 	for _, o := range outputs {
 		compile = append(compile,
 			detect.Line("go build"+flags+" -o %s %s", o.file, strings.TrimSuffix("./"+o.dir, "/.")))
 		copies = append(copies, detect.CopyFrom("build", path.Join(detect.AppDir, o.file), o.file))
 	}
+
 	build := detect.Stage{
-		From: fmt.Sprintf("golang:%s-%s", v.name(), v.debian(p.Debian).Codename()), Name: "build",
+		From:     fmt.Sprintf("golang:%s-%s", v.name(), v.debian(p.Debian).Codename()),
+		Name:     "build",
 		Fallback: []string{"golang-go", "gcc", "git", "libc6-dev"},
 		Steps: []detect.Step{
 			detect.If(runsGo, detect.AsAppUser()), detect.If(!runsGo, detect.AsBuilder()),
@@ -211,7 +235,9 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 			detect.RunCached("/root/.cache/go-build", compile...),
 		},
 	}
+
 	bin := detect.Path(detect.AppDir + "/bin")
+
 	if runsGo {
 		p.Note(p.Find("Procfile", "go "),
 			"a command calls go, so the image keeps the compiler; for a small one, call %s",
@@ -220,6 +246,7 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 		build.Steps = append(build.Steps[:len(build.Steps)-1], detect.Run(compile...), bin)
 		return []detect.Stage{build}
 	}
+
 	return []detect.Stage{build, {From: v.debian(p.Debian).Image(), Fallback: []string{}, Steps: []detect.Step{
 		detect.Apt("ca-certificates", "tzdata"), detect.AsAppUser(),
 		detect.Comment("The program may read templates and other files of the project."),

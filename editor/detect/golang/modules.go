@@ -49,35 +49,44 @@ func readWorkspace(p *detect.Project) workspace {
 		}
 		return w
 	}
+
 	p.WarnUnlessUTF8(goWork, "go")
+
 	work, err := modfile.ParseWork(goWork, []byte(p.Text(goWork)), nil)
 	if err != nil {
 		failAt(p, goWork, err)
 		return w
 	}
+
 	w.add(p, goWork, "go.work.sum", work.Go, work.Toolchain, work.Replace)
+
 	for _, use := range work.Use {
 		if dir, found := moduleDir(p, goWork, use.Path, use.Syntax); found {
 			w.readModule(p, dir)
 		}
 	}
+
 	return w
 }
 
 func (w *workspace) readModule(p *detect.Project, dir string) {
 	name := path.Join(dir, goMod)
 	p.WarnUnlessUTF8(name, "go")
+
 	mod, err := modfile.Parse(name, []byte(p.Text(name)), nil)
 	if err != nil {
 		failAt(p, name, err)
 		return
 	}
+
 	if mod.Module == nil {
 		p.Fail(detect.SourceLine{File: name}, "it has no line module; add one, such as: module example.com/shop")
 		return
 	}
+
 	w.modules[dir] = mod.Module.Mod.Path
 	w.add(p, name, path.Join(dir, "go.sum"), mod.Go, mod.Toolchain, mod.Replace)
+
 	for _, r := range mod.Require {
 		prefix, _, _ := module.SplitPathVersion(r.Mod.Path)
 		w.requires = append(w.requires, requirement{prefix, !r.Indirect, placeOf(name, r.Syntax)})
@@ -92,16 +101,19 @@ func (w *workspace) add(p *detect.Project, name, sums string,
 	if p.Has(sums) {
 		w.manifests = append(w.manifests, sums)
 	}
+
 	if minimum != nil {
 		w.versions = append(w.versions, declared{minimum.Version, placeOf(name, minimum.Syntax)})
 	}
 	if toolchain != nil && toolchain.Name != "default" {
 		w.versions = append(w.versions, declared{toolchain.Name, placeOf(name, toolchain.Syntax)})
 	}
+
 	for _, r := range replaces {
 		if r.New.Version != "" || p.Has("vendor/modules.txt") {
 			continue
 		}
+
 		if dir, found := moduleDir(p, name, r.New.Path, r.Syntax); found {
 			w.manifests = append(w.manifests, path.Join(dir, goMod))
 		}
@@ -116,6 +128,7 @@ func moduleDir(p *detect.Project, file, named string, line *modfile.Line) (dir s
 		p.Warn(placeOf(file, line), "%s is no module among the project's files, so the build lacks it; "+
 			"move it into the project, or run go mod vendor", named)
 	}
+
 	return dir, found
 }
 
@@ -152,6 +165,7 @@ func (v version) debian(fallback debian.Release) debian.Release {
 	case v < firstOnTrixie:
 		return debian.Bookworm
 	}
+
 	return fallback
 }
 
@@ -167,12 +181,15 @@ func chooseVersion(p *detect.Project, w workspace) version {
 	if !slices.Contains([]string{"", "1", "latest", "stable", "system"}, text) {
 		all = append(all, declared{text, at})
 	}
+
 	if m := heroku.FindStringSubmatch(p.Text(goMod)); m != nil {
 		all = append(all, declared{m[1], p.Find(goMod, strings.TrimSpace(m[0]))})
 	}
+
 	if len(all) == 0 {
 		return usual
 	}
+
 	chosen := oldest
 	for _, d := range all {
 		var minor, patch int
@@ -181,11 +198,13 @@ func chooseVersion(p *detect.Project, w workspace) version {
 			minor, _ = strconv.Atoi(m[2]) // too large a number becomes the largest one
 			patch, _ = strconv.Atoi(m[3]) // it may be missing
 		}
+
 		chosen = max(chosen, version(minor))
 		if m == nil || m[1] != "1" || chosen > newest+2 || patch > highestPatch {
 			p.Fail(d.at, "Go %s does not exist; name a version such as %s",
 				strings.TrimPrefix(d.text, "go"), usual.name())
 		}
 	}
+
 	return chosen
 }

@@ -65,31 +65,38 @@ func findPrograms(p *detect.Project, w workspace) (programs []program) {
 	if len(s.modules) == 0 {
 		s.modules = map[string]string{".": guessModule(p)}
 	}
+
 	for _, name := range p.Files {
 		if strings.HasSuffix(name, ".go") && !skipped.MatchString(name) {
 			s.files[path.Dir(name)] = append(s.files[path.Dir(name)], name)
 		}
 	}
+
 	// A library may open the port, so only a project without a library for HTTP is known not to serve.
 	minimum := never
 	if slices.ContainsFunc(w.requires, func(r requirement) bool { return framework.MatchString(r.path) }) {
 		minimum = maybe
 	}
+
 	for _, dir := range slices.Sorted(maps.Keys(s.files)) {
 		imported := s.importPath(dir)
 		if imported == "" || !s.declaresMain(dir) || !s.load(dir).isMain {
 			continue
 		}
+
 		imported, _, _ = module.SplitPathVersion(imported)
 		found := program{path.Base(imported), dir, minimum}
 		if slices.ContainsFunc(programs, func(other program) bool { return other.name == found.name }) {
 			found.name = strings.ReplaceAll(dir, "/", "-")
 		}
+
 		if s.listens(dir, map[string]bool{}) {
 			found.serves = surely
 		}
+
 		programs = append(programs, found)
 	}
+
 	slices.SortStableFunc(programs, func(a, b program) int { return cmp.Compare(b.rank(), a.rank()) })
 	return programs
 }
@@ -104,6 +111,7 @@ func (pr program) rank() (rank int) {
 			rank++
 		}
 	}
+
 	return rank
 }
 
@@ -113,6 +121,7 @@ func (s source) importPath(dir string) string {
 		if name, isMain := s.modules[root]; isMain {
 			return path.Join(name, below)
 		}
+
 		if root == "." || s.project.Has(path.Join(root, goMod)) {
 			return ""
 		}
@@ -132,6 +141,7 @@ func (s source) declaresMain(dir string) bool {
 // header returns the package and the imports of a file; "" if a build for Linux leaves it out.
 func (s source) header(name string) (declared string, imports []string) {
 	text := s.project.Code(name)
+
 	// the compiler reports what is wrong
 	file, _ := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly)
 	for line := range strings.SplitSeq(text[:max(0, min(int(file.Package)-1, len(text)))], "\n") {
@@ -139,11 +149,13 @@ func (s source) header(name string) (declared string, imports []string) {
 			return "", nil
 		}
 	}
+
 	for _, spec := range file.Imports {
 		if imported, err := strconv.Unquote(spec.Path.Value); err == nil {
 			imports = append(imports, imported)
 		}
 	}
+
 	return file.Name.Name, imports
 }
 
@@ -159,6 +171,7 @@ func (s source) load(dir string) goPackage {
 	if known {
 		return found
 	}
+
 	for _, name := range s.files[dir] {
 		if declared, imports := s.header(name); declared != "" {
 			text := s.project.Code(name)
@@ -167,6 +180,7 @@ func (s source) load(dir string) goPackage {
 			found.imports = append(found.imports, imports...)
 		}
 	}
+
 	s.read[dir] = found
 	return found
 }
@@ -176,6 +190,7 @@ func (s source) listens(dir string, seen map[string]bool) bool {
 	if seen[dir] {
 		return false
 	}
+
 	seen[dir] = true
 	found := s.load(dir)
 	return found.listens || slices.ContainsFunc(found.imports, func(imported string) bool {

@@ -53,15 +53,18 @@ func readGradle(p *detect.Project) *gradle {
 			g.read(name)
 		}
 	}
+
 	if m := wrapperVersion.FindStringSubmatch(p.Text(wrapper + ".properties")); m != nil {
 		g.major, _ = strconv.Atoi(m[1]) // too large a number becomes the largest one
 	}
+
 	// Gradle 9 needs Java 17, and Gradle 6 does not run on it (Gradle's "Compatibility Matrix").
 	if g.major >= 9 {
 		g.declared = append(g.declared, declared{text: "17"})
 	} else if g.major > 0 && g.major < 7 {
 		g.declared = append(g.declared, declared{text: "8"})
 	}
+
 	return g
 }
 
@@ -81,10 +84,12 @@ func (g *gradle) read(file string) {
 			g.project.Find(file, found[0]),
 		})
 	}
+
 	for _, found := range dependencyLine.FindAllStringSubmatch(text, -1) {
 		m.dependencies = append(m.dependencies,
 			dependency{found[1] + strings.ReplaceAll(found[2], ".", "-"), g.project.Find(file, found[0])})
 	}
+
 	// The script of the root may apply Spring's plugin to all projects.
 	hasSpring := springPlugin.MatchString(text) || (m.framework.name == spring.name &&
 		springPlugin.MatchString(g.text(g.project.First("build.gradle", "build.gradle.kts"))))
@@ -101,6 +106,7 @@ func (g *gradle) read(file string) {
 	case strings.Contains(text, "Main-Class"):
 		m.form = archive
 	}
+
 	g.all = append(g.all, m)
 }
 
@@ -115,6 +121,7 @@ func (g *gradle) tasks(m *module) string {
 	case m != nil && m.form == archive && strings.Contains(g.text(m.file), "shadow"):
 		return "shadowJar"
 	}
+
 	return "assemble"
 }
 
@@ -131,10 +138,12 @@ func (g *gradle) stage(built *module, java int) detect.Stage {
 		s.Fallback = append(s.Fallback, "gradle")
 		line = "gradle"
 	}
+
 	line += " -g /var/cache/gradle --no-daemon "
 	if built != nil && built.dir != "." {
 		line += detect.Line("-p %s ", built.dir)
 	}
+
 	s.Steps = compile("/var/cache/gradle", line+g.tasks(built))
 	return s
 }

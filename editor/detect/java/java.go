@@ -14,7 +14,9 @@ import (
 
 // Language recognises the projects of Maven and Gradle. Maven wins if a project has both.
 var Language = detect.Language{
-	Name: "Java", Programs: []string{"java", "mvn", "mvnw", "gradle", "gradlew"}, Describe: describe,
+	Name:      "Java",
+	Programs:  []string{"java", "mvn", "mvnw", "gradle", "gradlew"},
+	Describe:  describe,
 	Manifests: []string{pomFile, "build.gradle", "build.gradle.kts", "settings.gradle", "settings.gradle.kts"},
 }
 
@@ -67,30 +69,38 @@ func describe(p *detect.Project) *detect.Description {
 	} else {
 		t = readGradle(p)
 	}
+
 	java := chooseVersion(p, t.versions())
 	m := chooseModule(p, t.modules())
 	d := &detect.Description{Summary: []string{fmt.Sprint("Java ", java), t.name()}, Installs: true}
 	if m.framework.name != "" {
 		d.Summary = append(d.Summary, m.framework.name)
 	}
+
 	proposeServices(p, d, m, t.modules())
+
 	run := detect.Stage{
-		From: fmt.Sprintf("eclipse-temurin:%d-jre", java), Fallback: []string{"openjdk-17-jre-headless"},
-		Steps: []detect.Step{detect.AsAppUser(), detect.CopyFrom("build", detect.AppDir, ".")},
+		From:     fmt.Sprintf("eclipse-temurin:%d-jre", java),
+		Fallback: []string{"openjdk-17-jre-headless"},
+		Steps:    []detect.Step{detect.AsAppUser(), detect.CopyFrom("build", detect.AppDir, ".")},
 	}
+
 	if (p.Start == "" && p.HasProcess()) || m.form == library { // the commands name the files of any module
 		d.Stages = []detect.Stage{t.stage(nil, java), run}
 		checkCommands(p, d, m)
 		return d
 	}
+
 	build := t.stage(&m, java)
 	var finish detect.Step
 	finish, d.Start = start(m, path.Join(m.dir, t.output()))
 	build.Steps, d.Worker = append(build.Steps, finish), !serves(p, m, t.modules())
+
 	if m.form == webArchive {
 		d.Stages = append(d.Stages, tomcatStage(p, m, java))
 		run.Steps = append(run.Steps, detect.CopyFrom("tomcat", "/opt/tomcat", "/opt/tomcat"))
 	}
+
 	d.Stages = append(d.Stages, build, run)
 	return d
 }
@@ -109,13 +119,16 @@ func start(m module, output string) (finish detect.Step, line string) {
 	if m.framework.port != "" {
 		java += "-D" + m.framework.port + "=$PORT "
 	}
+
 	// Of the archives of a module, the one with the dependencies is the largest.
 	largest := func(pattern, link string) detect.Step {
 		return detect.Run(detect.Line(`ln -sf "$(ls -S %s/`+pattern+` | head -n 1)" `+link, output))
 	}
+
 	if path.Base(output) == "build" && m.form != quarkusApp && m.form != script {
 		output += "/libs"
 	}
+
 	switch m.form {
 	case archive:
 		return largest("*.[jw]ar", "app.jar"), java + "-jar app.jar"
@@ -142,12 +155,14 @@ func tomcatStage(p *detect.Project, m module, java int) detect.Stage {
 		oldServlets.MatchString(p.Text(m.file)+p.Code(path.Join(m.dir, "src/main/webapp/WEB-INF/web.xml"))) {
 		version = "9.0.117"
 	}
+
 	s := mavenBase(java)
 	s.Name = "tomcat"
 	s.Steps = []detect.Step{detect.RunCached(mavenCache,
 		mvn+" dependency:3.8.1:copy -Dartifact=org.apache.tomcat:tomcat:"+version+":tar.gz -DoutputDirectory=/tmp",
 		"mkdir /opt/tomcat && cd /opt/tomcat && tar -xzf /tmp/tomcat-*.tar.gz --strip-components=1",
 		"rm -r webapps/* && ln -s "+detect.AppDir+"/app.war webapps/ROOT.war")}
+
 	return s
 }
 
@@ -157,6 +172,7 @@ func checkCommands(p *detect.Project, d *detect.Description, m module) {
 		d.Env = map[string]string{strings.ToUpper(strings.ReplaceAll(m.framework.port, ".",
 			"_")): fmt.Sprint(cmp.Or(p.Port, detect.DefaultPort))}
 	}
+
 	for word := range strings.FieldsSeq(strings.Join(p.Commands(), " ")) {
 		if slices.Contains([]string{"mvn", "mvnw", "gradle", "gradlew"}, path.Base(word)) {
 			p.Warn(p.Find("Procfile", word), "the image has only Java, and no %s; start the built jar with java -jar",
@@ -171,6 +187,7 @@ func chooseModule(p *detect.Project, all []module) module {
 	if len(programs) == 0 {
 		return module{dir: "."}
 	}
+
 	rank := func(m module) (rank int) {
 		for _, sign := range []bool{
 			strings.Contains(strings.Join(p.Commands(), " "), m.dir+"/"), serves(p, m, nil),
@@ -181,16 +198,21 @@ func chooseModule(p *detect.Project, all []module) module {
 				rank++
 			}
 		}
+
 		return rank
 	}
+
 	slices.SortStableFunc(programs, func(a, b module) int { return rank(b) - rank(a) })
+
 	if p.Start == "" && p.HasProcess() {
 		return programs[0]
 	}
+
 	names := make([]string, len(programs))
 	for n, m := range programs {
 		names[n] = m.dir
 	}
+
 	return programs[slices.Index(names, p.ChooseApp(detect.SourceLine{File: p.Manifest}, names))]
 }
 
@@ -220,6 +242,7 @@ func sources(p *detect.Project, dir string) (names []string) {
 			names = append(names, p.Files[at])
 		}
 	}
+
 	slices.SortStableFunc(names, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
 	return names[:min(len(names), maxSources)]
 }
@@ -236,15 +259,18 @@ func findMainClass(p *detect.Project, dir string) (first string) {
 		if !mainMethod.MatchString(p.Code(name)) {
 			continue
 		}
+
 		class := strings.NewReplacer(".java", "", ".kt", "Kt").Replace(path.Base(name))
 		if m := packageLine.FindStringSubmatch(p.Code(name)); m != nil {
 			class = m[1] + "." + class
 		}
+
 		if mainName.MatchString(class) {
 			return class
 		} else if first == "" {
 			first = class
 		}
 	}
+
 	return first
 }

@@ -83,36 +83,44 @@ func (m *maven) read(file string, in inherited) {
 	if m.seen[file] || !m.project.XML(file, &own) {
 		return
 	}
+
 	m.seen[file] = true
 	in.properties = maps.Clone(in.properties)
 	in.dependencies = slices.Clone(in.dependencies)
 	for _, property := range own.Properties.All {
 		in.properties[property.XMLName.Local] = strings.TrimSpace(property.Value)
 	}
+
 	in.plugins = slices.Concat(own.Plugins, in.plugins)
 	in.managed = slices.Concat(own.Managed, in.managed)
 	in.hasParent = in.hasParent || (file == pomFile && own.Parent != "")
 	in.springParent = in.springParent || own.Parent == "spring-boot-starter-parent"
+
 	for _, d := range own.Dependencies {
 		if d.Scope != "test" {
 			in.dependencies = append(in.dependencies,
 				dependency{d.Artifact, m.project.Find(file, "<artifactId>"+d.Artifact+"<")})
 		}
 	}
+
 	m.readVersion(file, in)
+
 	if own.Packaging != "pom" {
 		m.all = append(m.all, m.module(file, own, in))
 	}
+
 	for _, name := range own.Modules {
 		below := path.Join(path.Dir(file), strings.TrimSpace(name))
 		if path.Ext(below) != ".xml" {
 			below = path.Join(below, pomFile)
 		}
+
 		if !m.project.Has(below) {
 			m.project.Fail(m.project.Find(file, "<module>"+name),
 				"the module's file %s does not exist, or git ignores it",
 				below)
 		}
+
 		m.read(below, in)
 	}
 }
@@ -121,6 +129,7 @@ func (m *maven) readVersion(file string, in inherited) {
 	compiler := in.plugin("maven-compiler-plugin")
 	source := cmp.Or(compiler.Source, in.properties["maven.compiler.source"])
 	m.bare = m.bare || (file == pomFile && !in.hasParent && compiler.Version == "" && source == "")
+
 	text := in.expand(cmp.Or(compiler.Release, in.properties["maven.compiler.release"], source,
 		in.properties["java.version"]))
 	if text != "" && !strings.Contains(text, "${") {
@@ -138,6 +147,7 @@ func (in inherited) plugin(artifact string) (all plugin) {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -170,9 +180,11 @@ func (m *maven) module(file string, own pom, in inherited) module {
 			named = in.expand(element[1])
 		}
 	}
+
 	for _, d := range in.dependencies {
 		artifacts += d.artifact + " "
 	}
+
 	found.framework, found.mainClass = frameworkOf(artifacts), cmp.Or(named, findMainClass(m.project, found.dir))
 	hasMain := func(artifact, goal string) bool {
 		return in.packs(artifact, goal) && mainElement.MatchString(in.plugin(artifact).Text)
@@ -193,6 +205,7 @@ func (m *maven) module(file string, own pom, in inherited) module {
 	case found.mainClass != "":
 		found.form = classes
 	}
+
 	return found
 }
 
@@ -205,15 +218,19 @@ func (m *maven) stage(built *module, java int) detect.Stage {
 	if m.bare { // the Maven of the fallback would compile for Java 5
 		line += fmt.Sprintf(" -Dmaven.compiler.source=%d -Dmaven.compiler.target=%[1]d", java)
 	}
+
 	if built != nil && built.dir != "." {
 		line += detect.Line(" -pl %s -am", built.dir)
 	}
+
 	line += " package"
 	if built != nil && built.form == classes && len(built.dependencies) > 0 {
 		line += " dependency:3.8.1:copy-dependencies -DincludeScope=runtime"
 	}
+
 	s := mavenBase(java)
 	s.Name = "build"
 	s.Steps = compile(mavenCache, line)
+
 	return s
 }

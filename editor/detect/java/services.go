@@ -54,6 +54,7 @@ func frameworkOf(text string) framework {
 		strings.Contains(text, "springframework.boot"):
 		return spring
 	}
+
 	return framework{}
 }
 
@@ -89,6 +90,7 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, all []m
 			dependencies = append(dependencies, other.dependencies...)
 		}
 	}
+
 	var configured detect.Service
 	for _, name := range []string{"application.properties", "application.yml", "application.yaml"} {
 		name = path.Join(m.dir, "src/main/resources", name)
@@ -98,6 +100,7 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, all []m
 			keepH2(p, d, file[1], p.Find(name, file[0]))
 		}
 	}
+
 	embedded := slices.ContainsFunc(dependencies, func(d dependency) bool {
 		return embeddedDatabase.MatchString(d.artifact)
 	})
@@ -109,10 +112,12 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, all []m
 				d.NeedOneDatabase(detect.Need{Service: driver.service, Driver: dep.artifact, At: dep.at}, unused)
 			}
 		}
+
 		if strings.Contains(dep.artifact, "mariadb") {
 			mysql = "mariadb"
 		}
 	}
+
 	d.Variables = m.framework.variables(mysql)
 }
 
@@ -137,11 +142,13 @@ func (f framework) variables(mysql string) map[detect.Service]map[string]string 
 			maps.Copy(all[service], map[string]string{f.url: url, f.user: "{user}", f.password: "{password}"})
 		}
 	}
+
 	for service, names := range f.others {
 		all[service] = map[string]string{}
 		for _, name := range names {
 			all[service][name] = "{url}"
 		}
 	}
+
 	return all
 }

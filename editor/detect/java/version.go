@@ -31,27 +31,34 @@ func chooseVersion(p *detect.Project, all []declared) int {
 	if text, at := p.Declared([]string{".java-version"}, "java"); versionText.MatchString(text) {
 		all = append(all, declared{text, at})
 	}
+
 	for _, name := range []string{"system.properties", ".sdkmanrc"} {
 		if m := runtimeLine.FindStringSubmatch(p.Text(name)); m != nil {
 			all = append(all, declared{m[1], p.Find(name, m[0])})
 		}
 	}
+
 	if len(all) == 0 {
 		return usual
 	}
+
 	highest := 0
 	for _, d := range all {
 		var version int
 		if m := versionText.FindStringSubmatch(d.text); m != nil {
 			version, _ = strconv.Atoi(m[1]) // too large a number becomes the largest one
 		}
+
 		highest = max(highest, version)
+
 		if version == 0 || version > newest+2 {
 			p.Fail(d.at, "Java %s does not exist; name a version such as 21", d.text)
 		}
 	}
+
 	if at, _ := slices.BinarySearch(longTerm, highest); at < len(longTerm) {
 		return longTerm[at]
 	}
+
 	return highest
 }

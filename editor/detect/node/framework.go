@@ -58,7 +58,9 @@ var frameworks = []struct {
 	{[]string{"@angular/core"}, (*project).angular},
 	{[]string{"gatsby"}, func(*project, *manifest) framework {
 		return framework{
-			name: "Gatsby", build: "gatsby build", site: pages("public", ""),
+			name:      "Gatsby",
+			build:     "gatsby build",
+			site:      pages("public", ""),
 			variables: []string{"GATSBY_TELEMETRY_DISABLED", "1"},
 		}
 	}},
@@ -103,6 +105,7 @@ func (p *project) frameworkOf(m *manifest) framework {
 			return f.read(p, m)
 		}
 	}
+
 	return framework{}
 }
 
@@ -122,13 +125,16 @@ func (p *project) vite(m *manifest) framework {
 	if !p.Has(m.path(path.Join(root, "index.html"))) {
 		root = "" // the key belongs to something else
 	}
+
 	if !p.Has(m.path(path.Join(root, "index.html"))) {
 		return framework{} // a library, or the assets of a server
 	}
+
 	dir := path.Join(root, cmp.Or(p.buildFlag(m, "--outDir"), option(config, "outDir"), "dist"))
 	if absolute := group(absoluteOutDir, config); absolute != "" {
 		dir = absolute
 	}
+
 	site := singlePage(dir, cmp.Or(p.buildFlag(m, "--base"), option(config, "base")))
 	return framework{name: "Vite", build: "vite build", site: site}
 }
@@ -140,9 +146,11 @@ func (p *project) nest(m *manifest) framework {
 	if m.uses("@nestjs/cli")+p.root.uses("@nestjs/cli") == "" {
 		f.build = "" // tsc runs if the command needs its result
 	}
+
 	if m.Scripts["start:prod"] != "" {
 		f.script = "start:prod"
 	}
+
 	return f
 }
 
@@ -154,6 +162,7 @@ func (p *project) next(m *manifest) framework {
 	} else {
 		f.start = "next start"
 	}
+
 	return f
 }
 
@@ -171,6 +180,7 @@ func (p *project) nuxt(m *manifest) framework {
 		f.bundle = ""
 		f.site = pages(".output/public", "")
 	}
+
 	f.variables = []string{"NUXT_TELEMETRY_DISABLED", "1"}
 	return f
 }
@@ -183,9 +193,11 @@ func (p *project) astro(m *manifest) framework {
 		f.start = detect.Line("node %s", path.Join(dir, "server/entry.mjs"))
 		return f
 	}
+
 	if strings.Contains(config, "adapter:") {
 		p.Warn(p.Find(name, "adapter:"), "this adapter makes no server for Node; to get one: npx astro add node")
 	}
+
 	f.site = pages(dir, option(config, "base"))
 	return f
 }
@@ -198,6 +210,7 @@ func (p *project) svelteKit(m *manifest) framework {
 	if name == "" {
 		name, config = p.config(m, "vite.config")
 	}
+
 	switch at := p.Find(name, "@sveltejs/adapter-"); group(svelteAdapter, config) {
 	case "static":
 		f.site = pages(cmp.Or(option(config, "pages"), "build"), option(config, "base"))
@@ -210,6 +223,7 @@ func (p *project) svelteKit(m *manifest) framework {
 	default:
 		p.Warn(at, "this adapter makes no server for Node; use @sveltejs/adapter-node")
 	}
+
 	f.start = detect.Line("node %s", path.Join(cmp.Or(option(config, "out"), "build"), "index.js"))
 	return f
 }
@@ -223,6 +237,7 @@ func (p *project) remix(m *manifest) framework {
 		f.start = ""
 		f.site = singlePage("build/client", "")
 	}
+
 	return f
 }
 
@@ -234,6 +249,7 @@ func (p *project) reactRouter(m *manifest) framework {
 	} else {
 		f.start = detect.Line("react-router-serve %s", path.Join(dir, "server/index.js"))
 	}
+
 	return f
 }
 
@@ -241,10 +257,13 @@ func (p *project) tanStack(m *manifest) framework {
 	if m.uses("nitro", "nitropack", "vinxi", "@tanstack/nitro-v2-vite-plugin") != "" {
 		return nitro("TanStack Start", "vite build")
 	}
+
 	// Without Nitro the build only exports a handler. The folder of srvx starts at that file.
 	return framework{
-		name: "TanStack Start", build: "vite build",
-		start: "srvx --prod -s ../client dist/server/server.js", program: "srvx@0.11",
+		name:    "TanStack Start",
+		build:   "vite build",
+		start:   "srvx --prod -s ../client dist/server/server.js",
+		program: "srvx@0.11",
 	}
 }
 
@@ -257,22 +276,27 @@ func (p *project) angular(m *manifest) framework {
 			BaseHref, OutputMode string
 		}
 	}
+
 	var workspace struct {
 		Projects map[string]struct {
 			ProjectType        string
 			Architect, Targets struct{ Build target }
 		}
 	}
+
 	p.JSON(m.path("angular.json"), &workspace)
+
 	for _, name := range slices.Sorted(maps.Keys(workspace.Projects)) {
 		project := workspace.Projects[name]
 		build := project.Architect.Build
 		if build.Builder == "" {
 			build = project.Targets.Build
 		}
+
 		if project.ProjectType == "library" || build.Builder == "" {
 			continue
 		}
+
 		dir := path.Join("dist", name)
 		browser := "browser"
 		switch output := build.Options.OutputPath.(type) {
@@ -284,10 +308,13 @@ func (p *project) angular(m *manifest) framework {
 				browser = text
 			}
 		}
+
 		f := framework{
-			name: "Angular", build: detect.Line("ng build %s", name),
+			name:      "Angular",
+			build:     detect.Line("ng build %s", name),
 			variables: []string{"NG_CLI_ANALYTICS", "false"},
 		}
+
 		switch {
 		case !strings.HasSuffix(build.Builder, ":application"):
 			f.site = singlePage(dir, build.Options.BaseHref)
@@ -296,7 +323,9 @@ func (p *project) angular(m *manifest) framework {
 		default:
 			f.site = singlePage(path.Join(dir, browser), build.Options.BaseHref)
 		}
+
 		return f
 	}
+
 	return framework{}
 }

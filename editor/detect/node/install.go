@@ -41,8 +41,10 @@ func (p *project) planInstallation() (i installation) {
 			return !slices.ContainsFunc(patterns, func(r *regexp.Regexp) bool { return r.MatchString(c.String()) })
 		})
 	}
+
 	// Yarn 2 runs nothing if the source brings back a lock file that is out of date.
 	i.sourceFirst = p.manager.berry() && p.manager.lock != "" && !p.manager.frozen
+
 	// npm 6 has no command "pkg", which also reads only JSON.
 	removable := !i.sourceFirst && p.version.major >= 16 && p.root.file == "package.json"
 	for _, m := range p.packages() {
@@ -50,23 +52,28 @@ func (p *project) planInstallation() (i installation) {
 			if m.Scripts[name] == "" {
 				continue
 			}
+
 			all := p.commands(m, m.Scripts[name])
 			if m != p.root || !removable || (name == "preinstall" && !only(all, developerHook)) {
 				i.sourceFirst = true
 				i.hooked = true
 				continue
 			}
+
 			i.removed = append(i.removed, name)
+
 			if !only(all, developerHook) && name != "prepublish" {
 				i.later = append(i.later, p.runLine(name))
 				i.hooked = i.hooked || !only(all, developerHook, buildHook)
 			}
 		}
+
 		// A manager links only the programs that exist.
 		i.sourceFirst = p.hasLocalPath(m) || i.sourceFirst || (m != p.root && m.Bin != nil) ||
 			p.Has(m.path("binding.gyp")) ||
 			strings.Contains(p.Text(m.file), `"injected"`)
 	}
+
 	i.sourceFirst = i.sourceFirst || strings.Contains(p.Text(pnpmWorkspace), "injectWorkspacePackages: true") ||
 		strings.Contains(p.Text(".yarnrc"), "yarn-offline-mirror")
 	if p.hasCommittedPackages() { // a later copy would mix them with the installed ones
@@ -74,6 +81,7 @@ func (p *project) planInstallation() (i installation) {
 		p.Note(detect.SourceLine{File: p.root.file},
 			"git sees node_modules, so each change installs again; let git ignore that folder")
 	}
+
 	return i
 }
 
@@ -92,12 +100,15 @@ func (p *project) hasLocalPath(m *manifest) (ok bool) {
 		if found == nil {
 			continue
 		}
+
 		if target := m.path(found[1] + found[2]); target != "." && !p.Has(target) && !p.HasDir(target) {
 			p.Warn(p.at(m, name), "%s is not among the files of the project, so the build lacks %s; move it there",
 				target, name)
 		}
+
 		ok = true
 	}
+
 	return ok
 }
 
@@ -113,13 +124,16 @@ func (p *project) copyManifests() detect.Step {
 		files = append(files, ".yarnrc", ".yarnrc.yml")
 	case npm:
 	}
+
 	files = append(files, patchFile.FindAllString(p.Text(p.root.file)+p.Text(pnpmWorkspace), -1)...)
 	for _, m := range p.members {
 		files = append(files, m.file)
 	}
+
 	for n, name := range files {
 		files[n] = path.Clean(name)
 	}
+
 	return detect.Steps(
 		detect.CopyInPlace(slices.DeleteFunc(files, func(name string) bool { return !p.Has(name) })...),
 		detect.If(p.manager.tool == yarn && p.HasDir(".yarn"), detect.Copy(".yarn", ".yarn")))
@@ -129,12 +143,14 @@ func (p *project) copyManifests() detect.Step {
 func (p *project) install(i installation, s scope) detect.Step {
 	files := p.copyManifests()
 	remove := ""
+
 	if i.sourceFirst {
 		files = detect.Copy(".", ".")
 	}
 	if len(i.removed) > 0 {
 		remove = "npm pkg delete scripts." + strings.Join(i.removed, " scripts.")
 	}
+
 	return detect.Steps(files, p.runInstall(remove, s))
 }
 
@@ -218,11 +234,13 @@ func (p *project) needsDevDependencies(commands []command, built bool) bool {
 		m, _ := p.user(name)
 		return m != nil && !slices.ContainsFunc(p.running(), func(m *manifest) bool { return m.needs(name) != "" })
 	}
+
 	for _, c := range commands {
 		program := c.words[0]
 		if name, known := programPackages[program]; known && c.in.uses(name)+p.root.uses(name) != "" {
 			program = name
 		}
+
 		// An unknown program may come from any package. ts-node also needs the compiler, and the types.
 		if (!slices.Contains(systemPrograms, program) && c.in.needs(program)+p.root.needs(program) == "") ||
 			program == "ts-node" ||
@@ -231,14 +249,17 @@ func (p *project) needsDevDependencies(commands []command, built bool) bool {
 			return true
 		}
 	}
+
 	// Next.js loads its settings at each start, with the compiler if they are TypeScript.
 	name, text := p.config(p.app, "next.config")
 	if strings.HasSuffix(name, "ts") && onlyDev("typescript") {
 		return true
 	}
+
 	for _, c := range commands {
 		text += p.Code(p.fileOf(c))
 	}
+
 	return slices.ContainsFunc(topImport.FindAllStringSubmatch(text, -1),
 		func(found []string) bool { return onlyDev(found[1]) }) ||
 		(!built && slices.ContainsFunc(p.Search(topImport, ".js", ".mjs", ".cjs"), func(m detect.Match) bool {

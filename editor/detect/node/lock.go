@@ -21,6 +21,7 @@ func (p *project) lockAgrees(pm manager) bool {
 		p.Fail(detect.SourceLine{File: pm.lock, Line: at.Line + 1},
 			"a merge left a conflict; run %s install, and commit the result", pm.tool)
 	}
+
 	read := map[tool]func(string) locked{npm: p.npmLock, pnpm: p.pnpmLock, yarn: p.yarnLock}[pm.tool](pm.lock)
 	for _, m := range p.packages() {
 		want := m.all()
@@ -32,6 +33,7 @@ func (p *project) lockAgrees(pm manager) bool {
 				return false
 			}
 		}
+
 		// Only pnpm refuses a lock file that has more.
 		if pm.tool == pnpm && len(have) > len(want) && !strings.Contains(p.Text(m.file), "peerDependencies") {
 			p.Note(detect.SourceLine{File: pm.lock}, "it has packages that %s no longer names; run pnpm install, "+
@@ -39,6 +41,7 @@ func (p *project) lockAgrees(pm manager) bool {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -55,11 +58,13 @@ func (p *project) npmLock(name string) locked {
 		Packages     map[string]*manifest
 		Dependencies map[string]struct{ Version string }
 	}
+
 	p.JSON(name, &lock)
 	return func(m *manifest) map[string]string {
 		if entry := lock.Packages[strings.TrimPrefix(m.dir, ".")]; entry != nil {
 			return entry.all()
 		}
+
 		have := m.all()
 		maps.DeleteFunc(have, func(name, wanted string) bool {
 			entry, ok := lock.Dependencies[name]
@@ -67,6 +72,7 @@ func (p *project) npmLock(name string) locked {
 			got, badVersion := semver.NewVersion(entry.Version)
 			return !ok || (badRange == nil && badVersion == nil && !allowed.Check(got))
 		})
+
 		return have
 	}
 }
@@ -83,18 +89,22 @@ type pnpmImporter struct {
 func (p *project) pnpmLock(name string) locked {
 	documents := strings.Split(p.Text(name), "\n---\n")
 	head, _, _ := strings.Cut(documents[len(documents)-1], "\npackages:")
+
 	var lock struct {
 		Root      pnpmImporter            `yaml:",inline"`
 		Importers map[string]pnpmImporter `yaml:"importers"`
 	}
+
 	if yaml.Unmarshal([]byte(head), &lock) != nil {
 		p.Fail(detect.SourceLine{File: name}, "this is no lock file of pnpm; delete it, and run pnpm install")
 	}
+
 	return func(m *manifest) map[string]string {
 		importer, ok := lock.Importers[m.dir]
 		if !ok && m == p.root {
 			importer = lock.Root
 		}
+
 		have := map[string]string{}
 		maps.Copy(have, importer.Specifiers)
 		for _, entries := range []map[string]any{importer.Dev, importer.Dependencies, importer.Optional} {
@@ -104,6 +114,7 @@ func (p *project) pnpmLock(name string) locked {
 				}
 			}
 		}
+
 		return have
 	}
 }
@@ -119,6 +130,7 @@ func (p *project) yarnLock(name string) locked {
 			}
 		}
 	}
+
 	return func(m *manifest) map[string]string {
 		have := m.all()
 		maps.DeleteFunc(have, func(name, wanted string) bool {

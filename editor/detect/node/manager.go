@@ -56,15 +56,18 @@ func (p *project) chooseManager() manager {
 				`delete it, or name %s as "packageManager" in package.json`, t, other)
 		}
 	}
+
 	if t == "" {
 		t = p.managerWithoutLock()
 	}
+
 	m := manager{tool: t, lock: p.First(lockFiles[t]...)}
 	key := "packageManager"
 	if wanted == "" {
 		wanted = cmp.Or(p.root.Volta[string(t)], p.root.Engines[string(t)])
 		key = string(t)
 	}
+
 	usual := p.usualMajor(m)
 	m.major = usual
 	if wanted != "" {
@@ -75,9 +78,11 @@ func (p *project) chooseManager() manager {
 		}
 		m.major = majorsFrom(usual)[at]
 	}
+
 	if _, single := majorOf(wanted); !single {
 		wanted = strconv.FormatUint(m.major, 10)
 	}
+
 	_, inexact := semver.StrictNewVersion(wanted)
 	switch {
 	case t == npm && ((m.major == usual && inexact != nil) || m.major < 6):
@@ -89,6 +94,7 @@ func (p *project) chooseManager() manager {
 	default:
 		m.install = string(t) + "@" + wanted
 	}
+
 	m.frozen = m.lock != "" && p.lockAgrees(m)
 	return m
 }
@@ -98,9 +104,11 @@ func majorsFrom(first uint64) (majors []uint64) {
 	for n := range uint64(8) {
 		majors = append(majors, first+n)
 	}
+
 	for n := range first {
 		majors = append(majors, first-1-n)
 	}
+
 	return majors
 }
 
@@ -111,11 +119,13 @@ func (p *project) declaredManager() (tool, string) {
 		name = p.root.DevEngines.PackageManager.Name
 		wanted = p.root.DevEngines.PackageManager.Version
 	}
+
 	if name != "" && !slices.Contains(tools, tool(name)) {
 		p.Warn(p.at(p.root, "packageManager"), "%s is not supported, so Node builds and runs the project; "+
 			"if that fails, write a Dockerfile", name)
 		return "", ""
 	}
+
 	wanted, _, _ = strings.Cut(wanted, "+") // a hash follows
 	return tool(name), wanted
 }
@@ -125,12 +135,14 @@ func (p *project) managerWithoutLock() tool {
 		p.Note(detect.SourceLine{File: lock},
 			"Bun is not supported, so its versions are not used; commit a package-lock.json")
 	}
+
 	switch {
 	case p.root.Engines["pnpm"] != "" || p.Has(pnpmWorkspace) || p.root.file != "package.json":
 		return pnpm
 	case p.root.Engines["yarn"] != "" || p.Has(".yarnrc.yml"):
 		return yarn
 	}
+
 	return npm
 }
 
@@ -148,22 +160,28 @@ func (p *project) usualMajor(m manager) uint64 {
 	switch m.tool {
 	case npm:
 		return bundledNPM(p.version.major)
+
 	case pnpm:
 		major := uint64(9) // since 10, the scripts of dependencies run only if the project lists them
 		if pnpm10Keys.MatchString(p.Text(p.root.file) + p.Text(pnpmWorkspace)) {
 			major = 10
 		}
+
 		if strings.HasPrefix(p.Text(m.lock), "---\n") { // the lock file has two documents
 			major = 11
 		}
+
 		return cmp.Or(pnpmFormats[group(pnpmFormat, p.Text(m.lock))], major)
 	}
+
 	if major, known := majorOf(group(yarnPath, p.Text(".yarnrc.yml"))); known {
 		return major
 	}
+
 	if format := group(yarnFormat, p.Text(m.lock)); format != "" || (m.lock == "" && p.Has(".yarnrc.yml")) {
 		return cmp.Or(yarnFormats[format], 4)
 	}
+
 	return 1
 }
 
@@ -177,6 +195,7 @@ func bundledNPM(node uint64) uint64 {
 	case node >= 16:
 		return 8
 	}
+
 	return 6
 }
 
@@ -214,29 +233,36 @@ func (p *project) installLine(s scope) string {
 			words = append(words, word)
 		}
 	}
+
 	switch {
 	case m.tool == npm:
 		if m.frozen && s != rest {
 			words[1] = "ci"
 		}
+
 		add(s == production && m.major > 6, "--omit=dev")
 		add(s == production && m.major <= 6, "--production")
+
 		// npm 6, which wrote such a file, did not install peer dependencies.
 		add(m.major > 6 && npmFormat1.MatchString(p.Text(m.lock)), "--legacy-peer-deps")
 		add(true, "--no-audit --no-fund")
+
 	case m.tool == pnpm:
 		words[0] = "CI=true pnpm" // without a terminal, it cannot ask whether to replace node_modules
 		add(s == production, "--prod")
 		add(m.frozen, "--frozen-lockfile")
 		add(!m.frozen, "--no-frozen-lockfile")
+
 	case m.berry():
 		add(m.frozen, "--immutable")
+
 	default:
 		add(s == production, "--production")
 		add(m.frozen, "--frozen-lockfile")
 		// Its 30 s run out while it unpacks large packages on a busy machine (yarnpkg/yarn, issue 8242).
 		add(true, "--network-timeout 300000")
 	}
+
 	return strings.Join(words, " ")
 }
 
@@ -257,5 +283,6 @@ func (m manager) variables() []string {
 	case m.tool == pnpm && m.major >= 11: // it would install before it runs a script
 		return []string{"pnpm_config_verify_deps_before_run", "false"}
 	}
+
 	return nil
 }

@@ -78,6 +78,7 @@ func (p *project) manifestIn(dir string) *manifest {
 	if m, known := p.manifests[dir]; known {
 		return m
 	}
+
 	for _, name := range manifestNames {
 		m := &manifest{file: path.Join(dir, name), dir: dir}
 		switch {
@@ -90,9 +91,11 @@ func (p *project) manifestIn(dir string) *manifest {
 		default:
 			p.decodeYAML(m.file, p.Text(m.file), m)
 		}
+
 		p.manifests[dir] = m
 		return m
 	}
+
 	return nil
 }
 
@@ -122,6 +125,7 @@ func json5AsYAML(text string) string {
 		case ':':
 			return ": "
 		}
+
 		return " " + strings.Repeat("\n", strings.Count(token, "\n"))
 	})
 }
@@ -134,24 +138,29 @@ func (p *project) readWorkspace() (members []*manifest) {
 	} else if json.Unmarshal(p.root.Workspaces, &workspace.Packages) != nil {
 		_ = json.Unmarshal(p.root.Workspaces, &workspace) // any other value names no packages
 	}
+
 	if len(workspace.Packages) == 0 {
 		return nil
 	}
+
 	for _, file := range p.Files {
 		dir := path.Dir(file)
 		if dir == "." || !slices.Contains(manifestNames, path.Base(file)) || strings.Contains(file, "node_modules/") {
 			continue
 		}
+
 		member := false
 		for _, pattern := range workspace.Packages {
 			if pattern, excluded := strings.CutPrefix(pattern, "!"); matches(pattern, dir) {
 				member = !excluded
 			}
 		}
+
 		if member && p.manifestIn(dir).file == file {
 			members = append(members, p.manifestIn(dir))
 		}
 	}
+
 	return members
 }
 
@@ -180,8 +189,10 @@ func (p *project) withLibraries(m *manifest) (sorted []*manifest) {
 				visit(other)
 			}
 		}
+
 		sorted = append(sorted, m)
 	}
+
 	visit(m)
 	return sorted
 }

@@ -43,23 +43,28 @@ func describe(files *detect.Project) *detect.Description {
 	p.members = p.readWorkspace()
 	p.chooseApp()
 	p.framework = p.frameworkOf(p.app)
+
 	site := p.site()
 	if site != nil && p.isFinished(site) {
 		return site.Describe(p.Project)
 	}
+
 	p.version = p.chooseVersion()
 	p.manager = p.chooseManager()
 	p.WarnUnlessUTF8(p.root.file, string(p.manager.tool))
+
 	summary := []string{"Node " + p.version.tag, string(p.manager.tool)}
 	if p.framework.name != "" {
 		summary = append(summary, p.framework.name)
 	}
+
 	var d *detect.Description
 	if site != nil {
 		d = p.describeSite(site)
 	} else {
 		d = p.describeProgram()
 	}
+
 	d.Summary = append(summary, d.Summary...)
 	return d
 }
@@ -74,11 +79,13 @@ func (p *project) describeSite(site *static.Site) *detect.Description {
 	if site.Dir == ".." || strings.HasPrefix(site.Dir, "../") {
 		p.Fail(detect.SourceLine{File: p.app.file}, "the build writes to %s, which is outside of the project", site.Dir)
 	}
+
 	i := p.planInstallation()
 	lines := p.buildLines(nil)
 	if site.Dir == "." && !strings.Contains(p.Code("index.html"), "node_modules/") {
 		lines = append(lines, detect.Line("rm -rf %s", path.Join(detect.AppDir, "node_modules")))
 	}
+
 	stage := p.stage("build", true, p.install(i, everything), p.build(i, lines))
 	site.Build = &stage
 	return site.Describe(p.Project)
@@ -87,11 +94,13 @@ func (p *project) describeSite(site *static.Site) *detect.Description {
 func (p *project) describeProgram() *detect.Description {
 	d := &detect.Description{Port: usualPort, Start: p.startLine()}
 	p.addServices(d)
+
 	lines := p.Commands()
 	if len(p.Processes) == 0 {
 		start := p.commands(p.root, relative(cmp.Or(p.Start, d.Start)))
 		d.Release = p.releaseLine(start)
 		lines = []string{cmp.Or(p.Start, d.Start), d.Release}
+
 		d.Worker = p.Start == "" && len(start) > 0 && p.isWorker(start[len(start)-1])
 		if d.Worker {
 			p.Note(detect.SourceLine{File: p.app.file}, "nothing seems to listen, so the program runs as a worker; "+
@@ -100,14 +109,17 @@ func (p *project) describeProgram() *detect.Description {
 	} else {
 		d.Release = p.releaseLine(p.commands(p.root, strings.Join(lines, ";")))
 	}
+
 	if setup := p.setupLine(); setup != "" && d.Release == "" && len(d.Needs) == 0 {
 		d.Setup = setup
 		lines = append(lines, setup)
 	}
+
 	var commands []command
 	for _, line := range lines {
 		commands = append(commands, p.commands(p.root, relative(line))...)
 	}
+
 	p.checkCommands(lines, commands)
 	build := p.buildLines(commands)
 	if name := p.First("client/package.json", "frontend/package.json"); name != "" && len(build)+len(p.members) == 0 &&
@@ -116,10 +128,12 @@ func (p *project) describeProgram() *detect.Description {
 			"it is not built; if the program serves its pages, add to the scripts of package.json: "+
 				`"build": "cd %s && npm install && npm run build"`, path.Dir(name))
 	}
+
 	d.Stages = p.programStages(lines, commands, build, d.Env["NODE_ENV"] != "")
 	d.Installs = len(build) > 0 || len(p.members) > 0 || p.manager.tool != npm || p.planInstallation().hooked ||
 		len(p.root.Dependencies)+len(p.root.OptionalDependencies) > 0 ||
 		(p.hasDevDependencies() && p.needsDevDependencies(commands, false))
+
 	return d
 }
 
@@ -140,9 +154,11 @@ func (p *project) checkCommands(lines []string, commands []command) {
 			p.Fail(at, "%s is not supported; start the program with node, or write a Dockerfile", c.words[0])
 		}
 	}
+
 	if web := p.Processes[detect.WebProcess]; strings.HasPrefix(web, "yarn ") && !p.manager.berry() {
 		p.Note(p.Find("Procfile", web), "at a stop, Yarn 1 does not wait for open requests; name the program itself")
 	}
+
 	for _, line := range lines {
 		if p.plugAndPlay() && line != "" && !strings.Contains(line, "yarn ") {
 			p.Warn(detect.SourceLine{File: p.manager.lock},
@@ -166,6 +182,7 @@ func (p *project) buildLines(commands []command) (lines []string) {
 		}
 		lines = append(lines, line)
 	}
+
 	if m, schema := p.prismaSchema(); m != nil {
 		if _, config := p.config(m, "prisma.config"); prismaVariable.MatchString(config) {
 			// Prisma 7 wants the variable for each command, also for those that do not connect.
@@ -174,12 +191,14 @@ func (p *project) buildLines(commands []command) (lines []string) {
 		}
 		add(m, p.programLine("prisma generate"))
 	}
+
 	targets := p.withLibraries(p.app)
 	if p.buildScript(p.root) != "" && (p.entry == p.root || p.buildScript(p.app)+p.framework.build == "") {
 		targets = []*manifest{p.root}
 	} else if p.app == p.root {
 		targets = p.buildOrder(commands)
 	}
+
 	for _, m := range targets {
 		missing := slices.ContainsFunc(commands, func(c command) bool {
 			return p.fileOf(c) != "" && !p.Has(p.fileOf(c))
@@ -196,6 +215,7 @@ func (p *project) buildLines(commands []command) (lines []string) {
 			add(m, p.programLine("tsc"))
 		}
 	}
+
 	return lines
 }
 
@@ -210,10 +230,12 @@ func (p *project) buildOrder(commands []command) (sorted []*manifest) {
 			all = append(all, p.withLibraries(m)...)
 		}
 	}
+
 	for _, m := range append(all, p.withLibraries(p.root)...) {
 		if !slices.Contains(sorted, m) {
 			sorted = append(sorted, m)
 		}
 	}
+
 	return sorted
 }

@@ -30,6 +30,7 @@ func (c command) flag(names ...string) string {
 			return c.words[n+1]
 		}
 	}
+
 	return ""
 }
 
@@ -45,9 +46,11 @@ func wordsOf(text string) []string {
 	for len(words) > 0 && (assignment.MatchString(words[0]) || slices.Contains(wrappers, words[0])) {
 		words = words[1:]
 	}
+
 	if len(words) > 0 {
 		words[0] = path.Base(words[0])
 	}
+
 	return words
 }
 
@@ -58,6 +61,7 @@ func (p *project) commands(m *manifest, line string) (all []command) {
 		in   *manifest
 		name string
 	}
+
 	seen := map[script]bool{}
 	var visit func(*manifest, string)
 	visit = func(m *manifest, line string) {
@@ -75,6 +79,7 @@ func (p *project) commands(m *manifest, line string) (all []command) {
 			}
 		}
 	}
+
 	visit(m, line)
 	return all
 }
@@ -93,6 +98,7 @@ func (p *project) call(m *manifest, words []string) (in *manifest, script string
 	if len(words) < 2 || !slices.Contains(tools, tool(words[0])) {
 		return nil, "", false
 	}
+
 	plain = true
 	for n := 1; n < len(words) && m != nil; n++ {
 		switch flag, value, joined := strings.Cut(words[n], "="); {
@@ -109,9 +115,11 @@ func (p *project) call(m *manifest, words []string) (in *manifest, script string
 			plain = false
 		}
 	}
+
 	if m == nil || m.Scripts[script] == "" || script == "install" {
 		return nil, "", false
 	}
+
 	return m, script, plain
 }
 
@@ -144,12 +152,14 @@ func (p *project) inline(m *manifest, script string, depth int) string {
 	if depth == 0 || m.Scripts["post"+script] != "" || managerVariable.MatchString(line) {
 		return p.runLine(script)
 	}
+
 	if simpleChain.MatchString(line) {
 		line = p.inlineLast(m, strings.Split(line, "&&"), depth)
 	}
 	if m.Scripts["pre"+script] != "" {
 		line = p.runLine("pre"+script) + " && " + line
 	}
+
 	return line
 }
 
@@ -161,16 +171,19 @@ func (p *project) inlineLast(m *manifest, chain []string, depth int) string {
 			m = p.manifestIn(m.path(dir))
 		}
 	}
+
 	last := &chain[len(chain)-1]
 	if rest, found := strings.CutPrefix(*last, "cross-env "); found { // it is for Windows, and often a devDependency
 		*last = rest
 	}
+
 	if in, script, plain := p.call(m, strings.Fields(*last)); plain {
 		*last = p.inline(in, script, depth-1)
 		if in != m {
 			*last = detect.Line("cd %s && ", path.Join(detect.AppDir, in.dir)) + *last
 		}
 	}
+
 	return strings.Join(chain, " && ")
 }
 

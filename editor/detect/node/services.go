@@ -65,18 +65,23 @@ func (p *project) addServices(d *detect.Description) {
 			}
 		}
 	}
+
 	d.LegacyMongoDB = p.hasLegacyMongoDB()
 	p.chooseSettings(d)
+
 	m, schema := p.prismaSchema()
 	if m == nil {
 		return
 	}
+
 	_, config := p.config(m, "prisma.config")
 	provider := group(prismaProvider, p.Text(schema))
+
 	variables := map[string]string{}
 	for _, found := range prismaVariable.FindAllStringSubmatch(p.Text(schema)+config, -1) {
 		variables[found[1]] = "{url}"
 	}
+
 	if service, known := prismaProviders[provider]; known {
 		d.Need(service, "prisma", p.Find(schema, `"`+provider+`"`))
 		d.Variables = map[detect.Service]map[string]string{service: variables}
@@ -150,9 +155,11 @@ func (p *project) releaseLine(start []command) string {
 	if runs(start, migration) {
 		return ""
 	}
+
 	if m, schema := p.prismaSchema(); m != nil && p.HasDir(path.Join(path.Dir(schema), "migrations")) {
 		return inFolder(m, p.programLine("prisma migrate deploy"))
 	}
+
 	m := p.app
 	for _, script := range migrationScripts {
 		all := p.commands(m, m.Scripts[script])
@@ -161,6 +168,7 @@ func (p *project) releaseLine(start []command) string {
 			return inFolder(m, p.runLine(script))
 		}
 	}
+
 	knexfile, _ := p.config(m, "knexfile")
 	drizzle, drizzleConfig := p.config(m, "drizzle.config")
 	line := ""
@@ -180,5 +188,6 @@ func (p *project) releaseLine(start []command) string {
 	default:
 		return ""
 	}
+
 	return inFolder(m, p.programLine(line))
 }

@@ -26,6 +26,7 @@ func (p *project) stage(name string, installs bool, steps ...detect.Step) detect
 	} else {
 		s.From += "-slim"
 	}
+
 	var global, dirs []string
 	for _, name := range []string{p.manager.install, p.framework.program} {
 		if name != "" {
@@ -33,9 +34,11 @@ func (p *project) stage(name string, installs bool, steps ...detect.Step) detect
 			dirs = []string{prefix + "/bin"}
 		}
 	}
+
 	for _, m := range slices.Compact([]*manifest{p.app, p.root}) {
 		dirs = append(dirs, path.Join(detect.AppDir, m.dir, "node_modules/.bin"))
 	}
+
 	s.Steps = append([]detect.Step{
 		detect.Apt(run...),
 		detect.AsAppUser(),
@@ -46,6 +49,7 @@ func (p *project) stage(name string, installs bool, steps ...detect.Step) detect
 			detect.Line("npm install --global --prefix ~/.local"+strings.Repeat(" %s", len(global)), global...),
 			"rm -rf ~/.npm")),
 	}, steps...)
+
 	return s
 }
 
@@ -67,14 +71,17 @@ func (p *project) cleanLine(dependencies bool) string {
 			words = append(words, word)
 		}
 	}
+
 	add(p.app.uses("next") != "", "%s/.next/cache", p.app.dir)
 	add(p.Has(p.app.path("angular.json")), "%s/.angular", p.app.dir)
 	add(p.Has("turbo.json"), "%s/.turbo", ".")
 	add(p.Has("nx.json"), "%s/.nx", ".")
 	add(dependencies, "%s/node_modules", ".")
+
 	for _, m := range p.members {
 		add(dependencies, "%s/*/node_modules", path.Dir(m.dir))
 	}
+
 	return strings.Join(words, " ")
 }
 
@@ -146,6 +153,7 @@ func (p *project) createEnvFiles(commands []command) detect.Step {
 			lines = append(lines, detect.Line("mkdir -p %s && touch %s", path.Dir(name), name))
 		}
 	}
+
 	return detect.Run(slices.Compact(lines)...)
 }
 
@@ -157,6 +165,7 @@ func (p *project) separateBuild(i installation, build []string, env detect.Step)
 	if p.needsTools() {
 		last = p.stage("", false, copyApp("dependencies"), copyApp("build"), env)
 	}
+
 	return []detect.Stage{
 		p.stage("dependencies", true, p.install(i, production)),
 		{From: "dependencies", Name: "build", Steps: []detect.Step{

@@ -56,6 +56,7 @@ func (p *project) lastCommand(m *manifest) command {
 func (p *project) chooseApp() {
 	p.app = p.root
 	p.entry = p.root
+
 	last := p.lastCommand(p.root)
 	runner := len(last.words) > 0 && slices.Contains(taskRunners, last.words[0])
 	if p.App == "" && (len(p.Commands()) > 0 || (len(last.words) > 0 && !runner)) {
@@ -64,6 +65,7 @@ func (p *project) chooseApp() {
 		}
 		return
 	}
+
 	var apps, examples []string
 	for _, m := range p.members {
 		imported := slices.ContainsFunc(p.members, func(other *manifest) bool { return other.uses(m.Name) != "" })
@@ -77,6 +79,7 @@ func (p *project) chooseApp() {
 			apps = append(apps, m.dir)
 		}
 	}
+
 	// Nx has the frameworks of all applications among the dependencies of the root.
 	own := p.frameworkOf(p.root).name != "" && !p.Has("nx.json")
 	apps = append(apps, examples...)
@@ -116,21 +119,26 @@ func (p *project) site() *static.Site {
 			}
 		}
 	}
+
 	if root, _ := static.Root(p.Project); root != "" && p.buildScript(p.root) != "" {
 		return &static.Site{Dir: root}
 	}
+
 	dir := static.Folder(p.Project)
 	main := p.mainFile(p.app)
+
 	// The main file is a program unless the page loads it.
 	program := main != "" && !strings.Contains(p.Code(path.Join(dir, "index.html")), path.Base(main)) &&
 		(len(p.app.Dependencies) > 0 || listens.MatchString(p.Code(main)))
 	if dir == "" || (len(last.words) == 0 && program) {
 		return nil
 	}
+
 	if script := p.buildScript(p.entry); script != "" {
 		p.Note(p.at(p.entry, script), "after the build, the folder %s is served; "+
 			"for another one, add a file Staticfile with the line: root: FOLDER", dir)
 	}
+
 	return &static.Site{Dir: dir}
 }
 
@@ -151,6 +159,7 @@ func (p *project) startLine() string {
 	case script != "":
 		return inFolder(p.entry, p.direct(p.entry, "start"))
 	}
+
 	main := p.mainFile(p.app)
 	other := firstKey(p.entry.Scripts, otherStarts)
 	if line := p.unwatched(p.entry.Scripts[other]); line != "" {
@@ -160,14 +169,17 @@ func (p *project) startLine() string {
 	} else if main == "" {
 		return ""
 	}
+
 	program := "node"
 	if strings.HasSuffix(main, "ts") { // without these, Node 22.18 and later strip the types
 		program = cmp.Or(p.app.uses("tsx", "ts-node"), program)
 	}
+
 	name := strings.TrimPrefix(main, p.app.dir+"/")
 	if strings.HasPrefix(name, "-") {
 		name = "./" + name
 	}
+
 	return inFolder(p.app, p.programLine(detect.Line("%s %s", program, name)))
 }
 
@@ -180,6 +192,7 @@ func (p *project) unwatched(script string) string {
 		strings.Contains(settings, `"exec`) {
 		return ""
 	}
+
 	return inFolder(p.entry, p.programLine(detect.Line("node %s", file)))
 }
 
@@ -189,13 +202,16 @@ func (p *project) mainFile(m *manifest) string {
 		if name := p.First(main, main+".js", main+"/index.js"); name != "" {
 			return name
 		}
+
 		if (m.Scripts["build"] != "" || p.Has(m.path("tsconfig.json"))) && compiled.MatchString(main) {
 			return main
 		}
 	}
+
 	if p.Has(m.path("bin/www")) { // express-generator writes an app.js that does not listen
 		return m.path("bin/www")
 	}
+
 	for _, suffix := range []string{".js", ".mjs", ".cjs", ".ts"} {
 		for _, stem := range strings.Fields("server index app main src/server src/index src/app src/main") {
 			if p.Has(m.path(stem + suffix)) {
@@ -203,6 +219,7 @@ func (p *project) mainFile(m *manifest) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -213,12 +230,14 @@ func (p *project) fileOf(c command) string {
 	if len(c.words) < 2 || !slices.Contains(interpreters, c.words[0]) {
 		return ""
 	}
+
 	for _, word := range c.words[1:] {
 		name := c.in.path(word)
 		if found := p.First(name, name+".js", path.Join(name, "index.js")); found != "" || compiled.MatchString(name) {
 			return cmp.Or(found, name)
 		}
 	}
+
 	return ""
 }
 
@@ -230,6 +249,7 @@ func (p *project) isWorker(c command) bool {
 	if m, _ := p.user(servers...); m != nil || file == "" || p.framework.name != "" {
 		return false
 	}
+
 	sources := []string{".js", ".mjs", ".cjs", ".ts", ".mts"}
 	return !listens.MatchString(p.Code(file)) && len(p.Search(listens, sources...)) == 0
 }

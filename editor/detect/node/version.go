@@ -79,15 +79,18 @@ func (p *project) declaredVersion() (string, detect.SourceLine) {
 	if text, at := p.Declared([]string{".nvmrc", ".node-version", p.app.path(".nvmrc")}, "nodejs", "node"); text != "" {
 		return text, at
 	}
+
 	for _, m := range []*manifest{p.root, p.app} {
 		text := cmp.Or(m.Volta["node"], m.Engines["node"])
 		if m.DevEngines.Runtime.Name == "node" {
 			text = cmp.Or(text, m.DevEngines.Runtime.Version)
 		}
+
 		if strings.TrimSpace(text) != "" {
 			return text, p.at(m, "node")
 		}
 	}
+
 	return "*", detect.SourceLine{File: p.root.file}
 }
 
@@ -99,15 +102,18 @@ func (p *project) chooseVersion() version {
 		p.Fail(at, "%q is no version of Node; write one such as %d, or a range such as >=22", text, preferred[0])
 		return version{}
 	}
+
 	pin, age, pinned := p.oldPin()
 	for _, major := range append([]uint64{age}, preferred...) {
 		minor, exists := newestMinor(allowed, major, lastMinor[major])
 		if !exists {
 			continue
 		}
+
 		v := version{major: max(major, oldestMajor)}
 		v.tag = strconv.FormatUint(v.major, 10)
 		v.legacySSL = age <= 16 && major > 16
+
 		exact, err := semver.StrictNewVersion(strings.TrimLeft(wanted, "=v"))
 		switch {
 		case major < oldestMajor:
@@ -118,11 +124,14 @@ func (p *project) chooseVersion() version {
 		case minor < lastMinor[major]:
 			v.tag = fmt.Sprintf("%d.%d", major, minor)
 		}
+
 		if pin != "" && major == age {
 			p.Note(pinned, "Node %d is used, because %s is of that age; update it to get a newer Node", age, pin)
 		}
+
 		return v
 	}
+
 	p.Fail(at, "Node %s does not exist; write a version such as %d", text, preferred[0])
 	return version{}
 }
@@ -145,6 +154,7 @@ func (p *project) oldPin() (pin i18n.Text, node uint64, at detect.SourceLine) {
 		node = 20
 		at = detect.SourceLine{File: p.root.file}
 	}
+
 	for _, old := range oldPins {
 		for _, m := range []*manifest{p.app, p.root} {
 			if major, known := majorOf(m.all()[old.name]); known && major <= old.upTo && old.node < node {
@@ -154,6 +164,7 @@ func (p *project) oldPin() (pin i18n.Text, node uint64, at detect.SourceLine) {
 			}
 		}
 	}
+
 	return pin, node, at
 }
 
@@ -165,6 +176,7 @@ func majorOf(text string) (uint64, bool) {
 	if found == nil {
 		return 0, false
 	}
+
 	major, err := strconv.ParseUint(found[1], 10, 64)
 	return major, err == nil
 }
@@ -178,6 +190,7 @@ func newestMinor(allowed *semver.Constraints, major, last uint64) (uint64, bool)
 			}
 		}
 	}
+
 	return 0, false
 }
 
@@ -187,6 +200,7 @@ func allowsMajor(text string, major uint64) bool {
 	if err != nil {
 		return false
 	}
+
 	_, allows := newestMinor(allowed, major, 60)
 	return allows
 }

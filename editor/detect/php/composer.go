@@ -58,23 +58,28 @@ func (c composer) chooseVersion(p *detect.Project) string {
 			ranges = append(ranges, r)
 		}
 	}
+
 	if text := c.manifest.Require["php"]; text != "" {
 		r, _ := parseRange(text) // nil is refused
 		require(r, text, p.Find(manifestFile, `"php"`))
 	}
+
 	if text, at := p.Declared([]string{".php-version"}, "php"); text != "" && text != "latest" {
 		require(detect.MinorRange(text), text, at)
 	}
+
 	for _, locked := range c.lock.Packages {
 		if r, err := parseRange(locked.Require["php"]); err == nil &&
 			detect.ChooseVersion(versions, append(ranges, r)...) != "" {
 			ranges = append(ranges, r)
 		}
 	}
+
 	if r := detect.MinorRange(c.manifest.Config.Platform.PHP); r != nil &&
 		detect.ChooseVersion(versions, append(ranges, r)...) != "" {
 		ranges = append(ranges, r)
 	}
+
 	return detect.ChooseVersion(versions, ranges...)
 }
 
@@ -86,10 +91,12 @@ func (c composer) install(p *detect.Project, between detect.Step) detect.Step {
 	if !p.Has(manifestFile) {
 		return detect.Steps(between, detect.Copy(".", "."))
 	}
+
 	if !p.Has(lockFile) && len(c.packages()) > 0 {
 		p.Note(detect.SourceLine{File: manifestFile},
 			"%s is missing, so the packages are not pinned; run composer install, and commit it", lockFile)
 	}
+
 	const install = "composer install --no-dev --no-interaction"
 	return detect.Steps(
 		detect.If(!localRepository.MatchString(p.Text(manifestFile)),

@@ -66,6 +66,7 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 			d.NeedOneDatabase(detect.Need{Service: service, Driver: driver, At: at}, false)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(c.manifest.Require)) {
 		short, isExtension := strings.CutPrefix(strings.ToLower(name), "ext-")
 		propose(short, p.Find(manifestFile, `"`+name+`"`))
@@ -73,6 +74,7 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 			wanted[short] = p.Find(manifestFile, `"`+name+`"`)
 		}
 	}
+
 	for _, locked := range c.lock.Packages {
 		for name := range locked.Require {
 			if short, isExtension := strings.CutPrefix(strings.ToLower(name), "ext-"); isExtension &&
@@ -81,11 +83,13 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 			}
 		}
 	}
+
 	for _, m := range p.Search(calls, ".php") {
 		name := called[slices.IndexFunc(m.Groups[1:], func(group string) bool { return group != "" })]
 		wanted[name] = m.At
 		propose(name, m.At)
 	}
+
 	// A framework does not declare the driver of a service, because its settings choose one.
 	services := slices.Clone(p.Needs)
 	for _, n := range d.Needs {
@@ -93,16 +97,19 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 			services = append(services, n.Service)
 		}
 	}
+
 	usual := map[detect.Service]string{
 		detect.PostgreSQL: "pdo_pgsql",
 		detect.MariaDB:    "pdo_mysql",
 		detect.Redis:      "redis",
 	}
+
 	for service, name := range usual {
 		if slices.Contains(services, service) && (service != detect.Redis || !c.requires("predis/predis")) {
 			wanted[name] = detect.SourceLine{}
 		}
 	}
+
 	return wanted
 }
 
@@ -122,20 +129,25 @@ func installExtensions(p *detect.Project, wanted map[string]detect.SourceLine, v
 		case !slices.Contains(builtIn, name):
 			p.Warn(wanted[name], "the extension %s is not known; install it in the Dockerfile", name)
 		}
+
 		headers = append(headers, strings.Fields(e.headers)...)
+
 		if e.debian != "" {
 			debian = append(debian, "php-"+e.debian)
 		}
 	}
+
 	if withComposer {
 		headers = append(headers, "git", "unzip")
 		debian = append(debian, "composer", "git", "unzip")
 	}
+
 	if len(headers) > 0 {
 		lines = []string{
 			"apt-get update", "apt-get install -y --no-install-recommends " + strings.Join(sorted(headers), " "),
 		}
 	}
+
 	if slices.Contains(bundled, "gd") && version >= "7.4" {
 		lines = append(lines, "docker-php-ext-configure gd --with-freetype --with-jpeg")
 	}
@@ -145,16 +157,20 @@ func installExtensions(p *detect.Project, wanted map[string]detect.SourceLine, v
 	if len(pecl) > 0 {
 		lines = append(lines, "pecl install "+strings.Join(pecl, " "), "docker-php-ext-enable "+strings.Join(pecl, " "))
 	}
+
 	if withComposer {
 		lines = append(lines,
 			"curl -fsSL -o /usr/local/bin/composer https://getcomposer.org/download/latest-2.x/composer.phar",
 			"chmod +x /usr/local/bin/composer")
 	}
+
 	fallback := append(strings.Fields("libapache2-mod-php apache2 php-cli php-curl php-mbstring php-sqlite3 php-xml"),
 		sorted(debian)...)
+
 	if len(lines) == 0 {
 		return detect.Step{}, fallback
 	}
+
 	lines[0] = `[ -z "$PHP_VERSION" ] || { ` + lines[0]
 	return detect.Steps(detect.Comment("The fallback skips this step, because its packages have all this."),
 		detect.Run(append(lines, "rm -rf /var/lib/apt/lists/*; }")...)), fallback

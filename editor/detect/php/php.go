@@ -13,13 +13,18 @@ import (
 
 // Language recognises composer.json.
 var Language = detect.Language{
-	Name: "PHP", Manifests: []string{manifestFile}, Describe: describe,
-	Programs: []string{"php", "heroku-php-apache2", "heroku-php-nginx"},
+	Name:      "PHP",
+	Manifests: []string{manifestFile},
+	Describe:  describe,
+	Programs:  []string{"php", "heroku-php-apache2", "heroku-php-nginx"},
 }
 
 // Pages recognises an index.php without composer.json.
 var Pages = detect.Language{
-	Name: Language.Name, Programs: Language.Programs, Weak: true, Describe: describe,
+	Name:     Language.Name,
+	Programs: Language.Programs,
+	Weak:     true,
+	Describe: describe,
 	Manifests: []string{
 		"public/index.php", "web/index.php", "public_html/index.php", "htdocs/index.php",
 		"www/index.php", "index.php",
@@ -44,6 +49,7 @@ func describe(p *detect.Project) *detect.Description {
 	if p.Has(manifestFile) {
 		d.Summary = append(d.Summary, "Composer")
 	}
+
 	var f framework
 	switch {
 	case p.Has("artisan") && c.requires("laravel/framework"):
@@ -51,11 +57,13 @@ func describe(p *detect.Project) *detect.Description {
 	case p.Has("bin/console") && c.requires("symfony/framework-bundle"):
 		f = describeSymfony(p, c, d)
 	}
+
 	wanted := findExtensions(p, c, d)
 	root, serves := documentRoot(p)
 	if serves {
 		d.Start = apache
 	}
+
 	assets := p.Assets(true)
 	setup, fallback := installExtensions(p, wanted, version, p.Has(manifestFile))
 	onlyApache := serves && !slices.ContainsFunc(p.Commands(), func(line string) bool { return line != apache })
@@ -66,6 +74,7 @@ func describe(p *detect.Project) *detect.Description {
 		detect.AsAppUser(), detect.Env(f.env...), c.install(p, assets.Install),
 		detect.Run(append(f.build, assets.Build)...),
 	}}}
+
 	return d
 }
 
@@ -82,18 +91,22 @@ func documentRoot(p *detect.Project) (root string, serves bool) {
 			p.Note(at,
 				"Apache serves the folder, without the files that this line names; its settings are in the Dockerfile")
 		}
+
 		root = path.Clean(strings.Trim(m[3], `"'`))
 		if root != "." && !p.HasDir(root) {
 			p.Fail(at, "the folder %s does not exist, or git ignores it", root)
 		}
+
 		p.Processes[detect.WebProcess] = strings.Replace(line, m[0], apache, 1)
 		return root, true
 	}
+
 	for _, root := range roots {
 		if p.Has(path.Join(root, "index.php")) {
 			return root, true
 		}
 	}
+
 	return "", false
 }
 
@@ -106,14 +119,17 @@ func configureApache(p *detect.Project, root string) detect.Step {
 		`DocumentRoot "` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(path.Join(detect.AppDir, root)) + `"`,
 		"<Directory " + detect.AppDir + ">", "AllowOverride All", "CGIPassAuth On",
 	}
+
 	if root != "." && !p.Has(path.Join(root, ".htaccess")) {
 		lines = append(lines, "FallbackResource /index.php")
 	}
+
 	lines = append(lines, "</Directory>", `<FilesMatch \.php$>`, "SetHandler application/x-httpd-php", "</FilesMatch>",
 		`RedirectMatch 404 /\.(?!well-known/)`)
 	if root == "." {
 		lines = append(lines, `RedirectMatch 404 ^/(vendor/.*\.php|composer\.(json|lock)|Procfile)|\.(db|sqlite3?)$`)
 	}
+
 	return detect.Steps(detect.Run("a2enmod headers rewrite"), detect.WriteFile(apacheConfig, lines...))
 }
 
@@ -131,13 +147,16 @@ var (
 func describeLaravel(p *detect.Project, d *detect.Description) framework {
 	d.Summary = append(d.Summary, "Laravel")
 	d.Release = "php artisan migrate --force"
+
 	// The key must have 32 bytes, and a secret has 26.
 	d.Env = map[string]string{"APP_KEY": detect.Secret + "000000"}
 	d.Data = []string{"storage/app/"}
+
 	f := framework{
 		env:   []string{"APP_ENV", "production", "LOG_CHANNEL", "stderr"},
 		build: []string{"php artisan storage:link"},
 	}
+
 	for _, name := range []string{".env.example", "config/database.php"} {
 		if m := laravelDatabase.FindStringSubmatch(p.Code(name)); m != nil {
 			if service, known := schemes[m[1]+m[2]]; known {
@@ -149,19 +168,23 @@ func describeLaravel(p *detect.Project, d *detect.Description) framework {
 			break
 		}
 	}
+
 	redis := map[string]string{"REDIS_URL": "{url}"}
 	for _, m := range laravelRedis.FindAllStringSubmatch(p.Code(".env.example"), -1) {
 		d.Need(detect.Redis, "redis", p.Find(".env.example", m[0]))
 		redis[m[1]] = "redis"
 	}
+
 	parts := map[string]string{
 		"DB_HOST": "{host}", "DB_PORT": "{port}", "DB_DATABASE": "{database}", "DB_USERNAME": "{user}",
 		"DB_PASSWORD": "{password}",
 	}
+
 	d.Variables = map[detect.Service]map[string]string{
 		detect.PostgreSQL: parts, detect.MariaDB: maps.Clone(parts),
 		detect.Redis: redis,
 	}
+
 	d.Variables[detect.PostgreSQL]["DB_CONNECTION"] = "pgsql"
 	d.Variables[detect.MariaDB]["DB_CONNECTION"] = "mysql"
 	return f
@@ -170,9 +193,11 @@ func describeLaravel(p *detect.Project, d *detect.Description) framework {
 func describeSymfony(p *detect.Project, c composer, d *detect.Description) framework {
 	d.Summary = append(d.Summary, "Symfony")
 	d.Env = map[string]string{"APP_SECRET": detect.Secret}
+
 	if c.requires("doctrine/doctrine-migrations-bundle") {
 		d.Release = "php bin/console doctrine:migrations:migrate --no-interaction --allow-no-migration"
 	}
+
 	if m := symfonyDatabase.FindStringSubmatch(p.Code(".env")); m != nil {
 		if service, known := schemes[m[1]]; known {
 			d.Need(service, m[1], p.Find(".env", m[0]))
@@ -180,13 +205,16 @@ func describeSymfony(p *detect.Project, c composer, d *detect.Description) frame
 			d.Data = append(d.Data, m[2]+"/")
 		}
 	}
+
 	f := framework{env: []string{"APP_ENV", "prod"}}
 	d.KeepsDotenv = p.Has(".env")
 	if !d.KeepsDotenv { // its runtime refuses to start without that file
 		f.env = append(f.env, "APP_RUNTIME_OPTIONS", `{"disable_dotenv":true}`)
 	}
+
 	if p.Has("importmap.php") {
 		f.build = []string{"php bin/console asset-map:compile"}
 	}
+
 	return f
 }

@@ -27,6 +27,7 @@ func (p *project) findDjango() bool {
 	if len(found) == 0 {
 		return false
 	}
+
 	manage := p.choose(found)
 	dir := path.Dir(manage)
 	search := func(pattern *regexp.Regexp) []detect.Match {
@@ -36,8 +37,10 @@ func (p *project) findDjango() bool {
 				strings.HasPrefix(strings.TrimSpace(line), "#")
 		})
 	}
+
 	p.d.Summary = append(p.d.Summary, "Django")
 	p.d.Release = p.migrateDjango(manage, search(djangoModel))
+
 	servesStatic := p.uses("whitenoise", "django-heroku")
 	switch wsgi := search(wsgiSetting); {
 	case !servesStatic && len(search(debugOn)) > 0 && !p.uses("gunicorn"):
@@ -52,11 +55,14 @@ func (p *project) findDjango() bool {
 			p.d.Start = gunicorn(path.Base(path.Dir(files[0]))+".wsgi", dir)
 		}
 	}
+
 	if strings.HasPrefix(p.d.Start, "gunicorn") && !servesStatic {
 		p.noteDefault(manage,
 			"gunicorn serves no static files, such as the styles of the admin pages; add whitenoise for them")
 	}
+
 	p.allowHosts(search(hostsSetting))
+
 	if roots := search(staticRoot); len(roots) > 0 && len(search(staticApp)) > 0 {
 		call := manageInBuild(manage, search(demanded))
 		line := call + " collectstatic --noinput"
@@ -68,12 +74,15 @@ func (p *project) findDjango() bool {
 		}
 		p.prepare = append(p.prepare, line)
 	}
+
 	if media := search(mediaRoot); len(media) > 0 && media[0].Groups[1] != "static" { // a volume would hide its changes
 		p.d.Data = append(p.d.Data, path.Join(dir, media[0].Groups[1])+"/")
 	}
+
 	if len(search(sqliteEngine)) > 0 {
 		p.d.Data = append(p.d.Data, path.Join(dir, "db.sqlite3"))
 	}
+
 	return true
 }
 
@@ -97,6 +106,7 @@ func (p *project) allowHosts(settings []detect.Match) {
 		slices.ContainsFunc(settings, func(m detect.Match) bool { return loopback.MatchString(m.Groups[1]) }) {
 		return
 	}
+
 	at := settings[0].At
 	value := settings[0].Groups[1]
 	switch {
@@ -142,8 +152,10 @@ func manageInBuild(manage string, reads []detect.Match) string {
 		case strings.HasSuffix(name, "_URL"):
 			value = "redis://unused/"
 		}
+
 		variables = append(variables, name+"="+value)
 	}
+
 	slices.Sort(variables)
 	return strings.Join(append(slices.Compact(variables), detect.Line("python %s", manage)), " ")
 }

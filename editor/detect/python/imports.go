@@ -61,16 +61,19 @@ func (p *project) guessLibraries() {
 			}
 		}
 	}
+
 	for library, sign := range onDemand {
 		if p.uses("fastapi", "starlette") && !p.uses(library) && len(p.Search(sign, ".py")) > 0 {
 			p.added = append(p.added, library)
 		}
 	}
+
 	slices.Sort(p.added)
 	if len(p.added) > 0 {
 		p.Note(p.libraries[0].at, "no file lists the libraries, so the newest versions are installed of: %s; "+
 			"list them in requirements.txt", strings.Join(p.added, ", "))
 	}
+
 	if len(unknown) > 0 {
 		p.Warn(first, "nothing installs %s; list all libraries in requirements.txt", strings.Join(unknown, ", "))
 	}

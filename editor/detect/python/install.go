@@ -47,6 +47,7 @@ func (p *project) chooseInstaller(m manifest) {
 	if strings.HasPrefix(p.Manifest, "requirement") && (p.Chosen || file == "") {
 		file = p.Manifest
 	}
+
 	switch chosen := p.Chosen && p.Manifest == file; {
 	case chosen:
 		p.usePip(file)
@@ -76,6 +77,7 @@ func (p *project) usePip(file string) {
 	i.name = "pip"
 	i.files = r.files
 	i.needsSource = r.local
+
 	i.lines = []string{createVenv}
 	for _, name := range r.files {
 		var script []string
@@ -84,12 +86,14 @@ func (p *project) usePip(file string) {
 				script = append(script, fmt.Sprintf("%dd", at.Line))
 			}
 		}
+
 		if script != nil { // tr also converts UTF-16, which pip freeze writes in PowerShell
 			i.lines = append(i.lines,
 				detect.Line(`tr -cd '\t\n -~' <%s | sed %s >kept`, name, strings.Join(script, ";")),
 				detect.Line("mv kept %s", name))
 		}
 	}
+
 	i.lines = append(i.lines, detect.Line(pipInstall+" -r %s", file))
 }
 
@@ -98,14 +102,17 @@ func (p *project) useUV(m manifest) {
 	p.declareAll(m)
 	local := p.readLock("uv.lock")
 	i := &p.installer
+
 	tool := "uv"
 	if version, _ := p.Declared(nil, "uv"); fullVersion.MatchString(version) {
 		tool += "==" + version
 	}
+
 	i.name = "uv"
 	i.tool = installTool(tool)
 	i.files = []string{pyproject}
 	i.add = "uv pip install --no-cache"
+
 	sync := "uv sync --no-cache --no-dev --python python --no-python-downloads"
 	if p.Has("uv.lock") {
 		i.files = append(i.files, "uv.lock")
@@ -113,10 +120,12 @@ func (p *project) useUV(m manifest) {
 			sync += " --frozen"
 		}
 	}
+
 	uv := m.Tool.UV
 	frozen := strings.HasSuffix(sync, "--frozen")
 	i.needsSource = local ||
 		(!frozen && (len(m.Project.Dynamic) > 0 || (uv != nil && (uv.Workspace != nil || len(uv.Sources) > 0))))
+
 	i.lines = []string{sync + " --no-install-project"}
 	if m.BuildSystem != nil || (uv != nil && uv.Package) {
 		i.own = sync + " --inexact"
@@ -134,19 +143,23 @@ func (p *project) usePoetry(m manifest) {
 	i.tool = installTool("poetry")
 	i.files = []string{pyproject}
 	i.lines = []string{"python -m venv .venv"}
+
 	install := "poetry install --no-cache --only main --no-root"
 	if p.Has("poetry.lock") {
 		// Poetry refuses a lock file whose hash is not that of the manifest. Locking again keeps the versions that fit.
 		i.files = append(i.files, "poetry.lock")
 		install = fmt.Sprintf("{ %s || { poetry lock --no-cache && %[1]s; }; }", install)
 	}
+
 	i.lines = append(i.lines, install)
 	i.needsSource = local ||
 		slices.ContainsFunc(p.libraries, func(l library) bool { return strings.Contains(l.extras, `"path"`) })
+
 	poetry := m.Tool.Poetry
 	if poetry != nil && poetry.PackageMode != nil && !*poetry.PackageMode {
 		return
 	}
+
 	name := m.Project.Name
 	if poetry != nil {
 		name = cmp.Or(name, poetry.Name)
@@ -173,6 +186,7 @@ func (p *project) usePipenv() {
 	p.TOML(pipfile, &f)
 	p.WarnUnlessUTF8(pipfile, "Pipenv")
 	p.declareTable(pipfile, f.Packages)
+
 	var lock struct {
 		Default map[string]struct{ Version string }
 	}
@@ -186,23 +200,28 @@ func (p *project) usePipenv() {
 	i.git = slices.ContainsFunc(p.libraries, func(l library) bool { return strings.Contains(l.extras, `"git"`) })
 	i.lines = []string{"python -m venv .venv"}
 	locked := p.JSON("Pipfile.lock", &lock)
+
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(lock.Default)) {
 		names = append(names, normal(name))
 	}
+
 	if at := slices.IndexFunc(p.libraries, func(l library) bool { return !slices.Contains(names, l.name) }); at >= 0 &&
 		locked {
 		p.Warn(p.libraries[at].at, "Pipfile.lock lacks %s, so the build resolves all again; update that file",
 			p.libraries[at].name)
 		locked = false
 	}
+
 	if !locked {
 		i.lines = append(i.lines, "PIP_NO_CACHE_DIR=1 pipenv install --skip-lock")
 		return
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(lock.Default)) {
 		p.lock("Pipfile.lock", name, strings.TrimPrefix(lock.Default[name].Version, "=="))
 	}
+
 	i.files = append(i.files, "Pipfile.lock")
 	i.lines = append(i.lines, "PIP_NO_CACHE_DIR=1 pipenv sync")
 }
@@ -218,15 +237,18 @@ func (p *project) usePackage(m manifest) {
 	i := &p.installer
 	i.name = "pip"
 	i.lines = []string{createVenv}
+
 	if list := installRequires.FindStringSubmatch(p.Text("setup.py")); list != nil {
 		for _, item := range quotedText.FindAllStringSubmatch(list[1], -1) {
 			p.declare(item[1]+item[2], p.Find("setup.py", item[0]))
 		}
 	}
+
 	if list := m.Project.Dependencies; len(list) > 0 {
 		i.lines = append(i.lines, pipInstall+detect.Line(strings.Repeat(" %s", len(list)), list...))
 		i.git = strings.Contains(strings.Join(list, " "), "git+")
 	}
+
 	if m.BuildSystem != nil || p.Has("setup.py") || len(m.Project.Scripts) > 0 ||
 		slices.Contains(m.Project.Dynamic, "dependencies") {
 		i.own = pipInstall + " -e ."

@@ -37,12 +37,14 @@ func (p *project) systemPackages() (build, run []string) {
 			run = append(run, strings.Fields(n.run)...)
 		}
 	}
+
 	if l := p.library("psycopg"); l != nil && !strings.Contains(l.extras, "binary") && !p.uses("psycopg-binary") {
 		run = append(run, "libpq5")
 		if compiledExtra.MatchString(l.extras) {
 			build = append(build, "libpq-dev")
 		}
 	}
+
 	// Beside one old pin there are usually others, for which this version of Python has no wheels.
 	if preferred, old := p.versionOfPins(); old != nil && preferred <= p.version.minor {
 		build = append(build, "g++")
@@ -51,12 +53,14 @@ func (p *project) systemPackages() (build, run []string) {
 			run = append(run, "libpq5")
 		}
 	}
+
 	if len(build) > 0 {
 		build = append(build, "gcc", "libc6-dev")
 	}
 	if p.installer.git {
 		build = append(build, "git")
 	}
+
 	return build, run
 }
 
@@ -68,6 +72,7 @@ func (p *project) addMissing() {
 	if p.Start == "" && p.Processes[detect.WebProcess] == "" {
 		words = append(words, strings.Fields(p.d.Start)...)
 	}
+
 	for _, server := range []string{"gunicorn", "uvicorn", "hypercorn", "daphne"} {
 		if slices.Contains(words, server) && !p.uses(server) {
 			p.added = append(p.added, server)
@@ -75,22 +80,26 @@ func (p *project) addMissing() {
 				"%s is added, because it serves the program; list it to fix its version", server)
 		}
 	}
+
 	// Since Python 3.12 nothing brings pkg_resources, and setuptools 82 has dropped it. Old Flask finds its plug-ins
 	// with it.
 	older := func(name, release string) bool {
 		l := p.library(name)
 		return l != nil && before(l.pin, release)
 	}
+
 	plugins := older("flask", "2.1") && p.uses("flask-migrate")
 	if !p.uses("setuptools") && (older("gunicorn", "20.1") || plugins || len(p.Search(resourcesImport, ".py")) > 0) {
 		p.added = append(p.added, "setuptools<81")
 	}
+
 	// These releases of Flask allow later libraries than they can use (Flask issues 4455, 4494 and 5279).
 	if l := p.library("flask"); l != nil && !l.indirect && !p.uses("werkzeug") && before(l.pin, "2.3") {
 		limits := []string{"werkzeug<3"}
 		if before(l.pin, "2.0") {
 			limits = []string{"werkzeug<2", "jinja2<3", "itsdangerous<2", "markupsafe<2.1"}
 		}
+
 		limits = slices.DeleteFunc(limits, func(limit string) bool { return p.uses(limit[:strings.Index(limit, "<")]) })
 		p.added = append(p.added, limits...)
 		p.Note(l.at, "Flask %s fails with the newest versions of its libraries, so it gets %s",
@@ -144,7 +153,9 @@ func (p *project) proposeServices() {
 		if l == nil || p.d.Variables[driver.service] != nil {
 			continue
 		}
+
 		p.d.Need(driver.service, l.name, l.at)
+
 		// Before 2.1, SQLAlchemy takes psycopg2 for postgresql://, which other libraries understand too.
 		plain := strings.HasSuffix(driver.dialect, "psycopg2") &&
 			alchemy != nil && alchemy.name == "sqlalchemy" && before(alchemy.pin, "2.1")
@@ -155,14 +166,17 @@ func (p *project) proposeServices() {
 			p.d.Variables[driver.service] = map[string]string{"DATABASE_URL": "{url}"}
 		}
 	}
+
 	if l := p.library("pymongo"); l != nil {
 		p.d.LegacyMongoDB = before(l.pin, "3.7")
 	}
+
 	if l := p.direct("celery"); l != nil && (p.uses("redis") || strings.Contains(l.extras, "redis")) {
 		p.d.Need(detect.Redis, l.name, l.at)
 	} else if l != nil {
 		p.d.Need(detect.RabbitMQ, l.name, l.at)
 	}
+
 	if (p.uses("flask-sqlalchemy") && !p.HasDir("instance")) || len(p.Search(instancePath, ".py")) > 0 {
 		p.d.Data = append(p.d.Data, "instance/") // Flask's manual, "Instance Folders"
 	} else if p.uses("flask-sqlalchemy") {

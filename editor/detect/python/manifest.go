@@ -44,11 +44,13 @@ func (p *project) declare(specifier string, at detect.SourceLine) bool {
 	if m == nil {
 		return false
 	}
+
 	l := library{name: normal(m[1]), extras: m[2], at: at}
 	versions, _, _ := strings.Cut(specifier, ";")
 	if pin := pinned.FindStringSubmatch(versions); pin != nil {
 		l.pin = pin[1]
 	}
+
 	p.libraries = append(p.libraries, l)
 	return true
 }
@@ -123,11 +125,13 @@ func (p *project) readPyproject() (m manifest) {
 // declareAll adds the libraries of a pyproject.toml.
 func (p *project) declareAll(m manifest) {
 	p.WarnUnlessUTF8(pyproject, "an installer")
+
 	for _, specifier := range m.Project.Dependencies {
 		if at := p.Find(pyproject, specifier); !p.declare(specifier, at) {
 			p.Fail(at, "%q is no dependency; write NAME or NAME==VERSION", specifier)
 		}
 	}
+
 	if m.Tool.Poetry != nil {
 		p.declareTable(pyproject, m.Tool.Poetry.Dependencies)
 	}
@@ -158,22 +162,26 @@ type locked struct {
 func (p *project) readLock(file string) (local bool) {
 	var lock struct{ Package []locked }
 	p.TOML(file, &lock)
+
 	var missing *library
 	for n, l := range p.libraries {
 		if !slices.ContainsFunc(lock.Package, func(have locked) bool { return normal(have.Name) == l.name }) {
 			missing = cmp.Or(missing, &p.libraries[n])
 		}
 	}
+
 	if missing != nil && p.Has(file) {
 		p.Warn(missing.at, "%s lacks %s, so the build resolves it again; update that file", file, missing.name)
 		p.installer.stale = true
 	}
+
 	for _, l := range lock.Package {
 		p.lock(file, l.Name, l.Version)
 		p.installer.git = p.installer.git || l.Source.Git != "" || l.Source.Type == "git"
 		dir := cmp.Or(l.Source.Editable, l.Source.Directory, l.Source.Path)
 		local = local || (dir != "" && dir != ".") || l.Source.Type == "directory" || l.Source.Type == "file"
 	}
+
 	return local
 }
 
@@ -201,7 +209,9 @@ func (p *project) readRequirements(file string, r *requirements) {
 	if slices.Contains(r.files, file) {
 		return
 	}
+
 	r.files = append(r.files, file)
+
 	for n, line := range strings.Split(p.Text(file), "\n") {
 		at := detect.SourceLine{File: file, Line: n + 1}
 		line = strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(comment.ReplaceAllString(line, "")), `\`))
@@ -212,19 +222,26 @@ func (p *project) readRequirements(file string, r *requirements) {
 			if !p.Has(other) {
 				p.Fail(at, "%s does not exist, or git ignores it", other)
 			}
+
 			before := len(p.libraries)
 			p.readRequirements(other, r)
+
 			if strings.Contains(m[1], "-c") {
 				p.libraries = p.libraries[:before]
 			}
+
 		case strings.Contains(line, "file:///"):
 			p.Fail(at, "this names a file of another computer, as pip freeze does under conda; write NAME==VERSION")
+
 		case inFolder.MatchString(line):
 			r.local = true
+
 		case line == "" || line[0] == '-' || line[0] == ';' ||
 			(strings.Contains(line, "://") && !strings.Contains(line, " @ ")):
+
 		case !p.declare(line, at):
 			p.Fail(at, "%q is no requirement; write NAME or NAME==VERSION", line)
+
 		default:
 			if l := p.libraries[len(p.libraries)-1]; otherSystems.MatchString(l.name) && !strings.Contains(line, ";") {
 				p.Note(at, "%s is skipped, because it cannot be installed on Linux", l.name)

@@ -15,6 +15,7 @@ func (p *project) findProgram(m manifest) {
 	if p.findDjango() || p.findApplication() {
 		return
 	}
+
 	mains := p.mainFiles()
 	if p.uses("streamlit") && len(mains) > 0 {
 		p.d.Summary = append(p.d.Summary, "Streamlit")
@@ -22,7 +23,9 @@ func (p *project) findProgram(m manifest) {
 			p.choose(mains))
 		return
 	}
+
 	p.d.Worker = !p.uses(webLibraries...) && len(p.Search(listens, ".py")) == 0
+
 	switch scripts := p.scripts(m); {
 	case len(scripts) > 0 && p.installer.own != "":
 		p.d.Start = detect.Line("%s", p.choose(scripts))
@@ -55,6 +58,7 @@ func (p *project) scripts(m manifest) []string {
 	if m.Tool.Poetry != nil {
 		names = slices.AppendSeq(names, maps.Keys(m.Tool.Poetry.Scripts))
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -73,15 +77,18 @@ func (p *project) mainFiles() (files []string) {
 			}
 		}
 	}
+
 	all := slices.DeleteFunc(p.Glob("*.py"), func(name string) bool {
 		return slices.Contains([]string{"setup.py", "conftest.py", "noxfile.py", "__init__.py"}, name) ||
 			strings.HasPrefix(name, "test")
 	})
+
 	for _, name := range all {
 		if len(all) == 1 || mainGuard.MatchString(p.Text(name)) {
 			files = append(files, name)
 		}
 	}
+
 	return files
 }
 
@@ -123,12 +130,15 @@ func (p *project) findApplication() bool {
 	if len(created) == 0 {
 		return false
 	}
+
 	framework := frameworks[created[0].Groups[3]]
 	p.d.Summary = append(p.d.Summary, framework.name)
+
 	targets := p.targets(created)
 	if len(targets) == 0 {
 		return false
 	}
+
 	file, object, _ := strings.Cut(p.choose(targets), ":")
 	dir, module := p.moduleOf(file)
 	script := p.Text(file)
@@ -149,6 +159,7 @@ func (p *project) findApplication() bool {
 	} else {
 		p.d.Start = gunicorn(module+":"+object, dir)
 	}
+
 	p.findTables(file, object, created[0].At.File)
 	return true
 }
@@ -176,6 +187,7 @@ func (p *project) targets(created []detect.Match) (targets []string) {
 		at := slices.Index(usualNames, strings.TrimSuffix(path.Base(file), ".py"))
 		return strings.Count(file, "/")*100 + (at+50)%50
 	}
+
 	for _, m := range p.Search(fromFactory, ".py") {
 		name := strings.TrimSuffix(path.Base(m.At.File), ".py")
 		entry := slices.Contains(usualNames, name) || m.Groups[1] != "" ||
@@ -184,9 +196,11 @@ func (p *project) targets(created []detect.Match) (targets []string) {
 			targets = append(targets, m.At.File+":"+m.Groups[1]+m.Groups[2])
 		}
 	}
+
 	if len(targets) > 0 {
 		return []string{slices.MinFunc(targets, func(a, b string) int { return rank(a) - rank(b) })}
 	}
+
 	for _, m := range created {
 		if f := factory.FindStringSubmatch(p.Text(m.At.File)); m.Groups[1] != "" && f != nil {
 			targets = append(targets, m.At.File+":"+f[1]+"()")
@@ -194,6 +208,7 @@ func (p *project) targets(created []detect.Match) (targets []string) {
 			targets = append(targets, m.At.File+":"+m.Groups[2])
 		}
 	}
+
 	slices.SortStableFunc(targets, func(a, b string) int { return rank(a) - rank(b) })
 	return slices.Compact(targets)
 }
@@ -206,12 +221,15 @@ func (p *project) moduleOf(file string) (dir, module string) {
 		!p.Has(dir+"/__init__.py") && !p.Has(dir+"/"+path.Base(dir)+".py") {
 		dir = path.Dir(dir) // a package without __init__.py
 	}
+
 	for dir != "." && p.Has(dir+"/__init__.py") {
 		dir = path.Dir(dir)
 	}
+
 	if top, _, _ := strings.Cut(dir, "/"); dir != "." && strings.Contains(p.Text(file), "from "+top+".") {
 		dir = "."
 	}
+
 	module = strings.TrimSuffix(strings.TrimSuffix(strings.TrimPrefix(file, dir+"/"), ".py"), "/__init__")
 	return dir, strings.ReplaceAll(module, "/", ".")
 }

@@ -14,7 +14,9 @@ var programs = strings.Fields("python python3 gunicorn uvicorn hypercorn daphne 
 
 // Language is Python for projects with a manifest.
 var Language = detect.Language{
-	Name: "Python", Programs: programs, Describe: describe,
+	Name:      "Python",
+	Programs:  programs,
+	Describe:  describe,
 	Manifests: []string{"requirements.txt", pyproject, pipfile, "requirements/*.txt", "requirement*.txt", "setup.py"},
 }
 
@@ -53,18 +55,22 @@ func describe(files *detect.Project) *detect.Description {
 	m := p.readPyproject()
 	p.chooseInstaller(m)
 	p.chooseVersion(m)
+
 	p.d.Summary = []string{"Python " + p.version.String()}
 	if p.installer.name != "" {
 		p.d.Summary = append(p.d.Summary, p.installer.name)
 	}
+
 	p.findProgram(m)
 	p.addMissing()
 	p.proposeServices()
 	p.readSettings()
 	p.d.Installs = len(p.libraries)+len(p.added) > 0 || p.installer.own != "" || p.installer.needsSource
 	p.d.Stages = p.stages()
+
 	last := &p.d.Stages[len(p.d.Stages)-1]
 	last.Steps = append(last.Steps, p.writeTablesScript())
+
 	return p.d
 }
 
@@ -79,20 +85,24 @@ func (p *project) stages() []detect.Stage {
 		From:     "python:" + p.version.String() + "-slim",
 		Fallback: []string{"python3", "python3-venv", "python3-pip", "python-is-python3"},
 	}
+
 	build, run := p.systemPackages()
 	user := detect.Steps(detect.AsAppUser(), detect.Path(venv+"/bin", "/home/"+detect.AppUser+"/.local/bin"),
 		detect.Env("PYTHONUNBUFFERED", "1", "VIRTUAL_ENV", venv),
 		detect.If(p.installer.name == "uv", detect.Env("UV_NO_SYNC", "1")))
 	install, source := p.installSteps()
+
 	if len(build) == 0 {
 		hint := detect.If(p.d.Installs,
 			detect.Comment("If a library needs a compiler, write build-essential into an Aptfile."))
 		base.Steps = []detect.Step{compileLibrary, detect.Apt(run...), user, hint, install, source}
 		return []detect.Stage{base}
 	}
+
 	builder := base
 	builder.Name = "build"
 	builder.Fallback = append(slices.Clone(base.Fallback), "python3-dev")
+
 	builder.Steps = []detect.Step{compileLibrary, detect.Apt(build...), user, install}
 	const home = "/home/" + detect.AppUser
 	base.Steps = []detect.Step{compileLibrary, detect.Apt(run...), user, detect.CopyFrom("build", home, home)}
@@ -102,6 +112,7 @@ func (p *project) stages() []detect.Stage {
 	} else {
 		base.Steps = append(base.Steps, detect.CopyFrom("build", venv, venv), source)
 	}
+
 	return []detect.Stage{builder, base}
 }
 
@@ -115,10 +126,13 @@ func (p *project) installSteps() (install, source detect.Step) {
 		}
 		lines = append(lines, i.add+detect.Line(strings.Repeat(" %s", len(p.added)), p.added...))
 	}
+
 	finish := detect.Run(append([]string{i.own}, p.prepare...)...)
+
 	if i.needsSource {
 		return detect.Steps(detect.Run(i.tool), detect.Copy(".", "."), detect.Run(lines...)), finish
 	}
+
 	install = detect.Steps(detect.Run(i.tool), detect.CopyInPlace(i.files...))
 	return detect.Steps(install, detect.Run(lines...)), detect.Steps(detect.Copy(".", "."), finish)
 }

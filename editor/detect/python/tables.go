@@ -21,10 +21,12 @@ var (
 // makes it.
 func (p *project) findTables(file, object, creator string) {
 	app := file
+
 	// Flask finds these itself, and before 1.0 takes no name after a file
 	if object != "app" && object != "create_app()" {
 		app += ":" + object
 	}
+
 	switch code := p.Text(file) + p.Text(creator); {
 	case p.uses("flask-migrate") && p.Has("migrations/env.py"):
 		// only that registers it
@@ -82,6 +84,7 @@ func (p *project) migrateDjango(manage string, models []detect.Match) string {
 			!identifier.MatchString(name) || strings.Contains(p.Code(dir+"/apps.py"), "label") {
 			continue
 		}
+
 		installed := regexp.MustCompile(`_APPS\s*\+?=\s*[\[(][^\]]*\n[^#\n\]]*["'.]` + name + `(\.apps\.\w+)?["']`)
 		if len(p.Search(installed, ".py")) > 0 && !strings.Contains(p.Code(m.At.File), "abstract = True") {
 			apps = append(apps, name)
@@ -90,11 +93,13 @@ func (p *project) migrateDjango(manage string, models []detect.Match) string {
 				name, manage)
 		}
 	}
+
 	line := detect.Line("python %s migrate --noinput", manage)
 	if apps != nil {
 		line = detect.Line("test -e %s || python %s makemigrations ", first, manage) +
 			strings.Join(apps, " ") + " && " + line
 	}
+
 	return line
 }
 

@@ -33,13 +33,16 @@ func (p *project) chooseVersion(m manifest) {
 		text = cmp.Or(f.Requires.Full, f.Requires.Version)
 		at = p.Find(pipfile, "python_")
 	}
+
 	switch parts := declaredVersion.FindStringSubmatch(text); {
 	case text == "latest":
 		p.version = version{3, newest}
 		return
+
 	case parts != nil && (parts[1] != "3" || parts[2] != ""):
 		p.version.major, _ = strconv.Atoi(parts[1])
 		p.version.minor, _ = strconv.Atoi(parts[2])
+
 		if v := p.version; v.major == 2 || (v.major == 3 && v.minor < oldest) {
 			p.Fail(at, "Python %s is too old to be built; name 3.%d or later", v, oldest)
 		} else if v.major != 3 || v.minor > latestAccepted {
@@ -50,10 +53,13 @@ func (p *project) chooseVersion(m manifest) {
 			p.Note(old.at, "%s %s is older than Python %s, and may not work with it; if so, update it",
 				old.name, old.pin, v)
 		}
+
 		return
+
 	case parts == nil && text != "":
 		p.Note(at, "%q is no version of Python, and is ignored; write one such as 3.%d", text, usual)
 	}
+
 	p.chooseInRange(m)
 }
 
@@ -62,21 +68,26 @@ func (p *project) chooseInRange(m manifest) {
 	if m.Tool.Poetry != nil && allowed == "" {
 		allowed, _ = m.Tool.Poetry.Dependencies["python"].(string)
 	}
+
 	preferred, old := p.versionOfPins()
+
 	// Older versions come before newer ones, because they have more wheels.
 	var candidates []int
 	for minor := preferred; minor >= oldest; minor-- {
 		candidates = append(candidates, minor)
 	}
+
 	for minor := preferred + 1; minor <= latestAccepted; minor++ {
 		candidates = append(candidates, minor)
 	}
+
 	at := slices.IndexFunc(candidates, func(minor int) bool { return allows(allowed, minor) })
 	if at < 0 {
 		p.Fail(p.Find(pyproject, allowed), "no version of Python is %s; allow one from 3.%d to 3.%d",
 			allowed, oldest, newest)
 		return
 	}
+
 	p.version = (version{3, candidates[at]})
 	if old != nil && p.version.minor < usual {
 		p.Note(old.at,
@@ -99,6 +110,7 @@ func allows(allowed string, minor int) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -110,6 +122,7 @@ func holds(operator string, parts []string, release []int) bool {
 			bound = append(bound, n)
 		}
 	}
+
 	order := slices.Compare(release, append(slices.Clone(bound), 0, 0, 0)[:3])
 	same := func(n int) bool { return slices.Equal(release[:n], bound[:n]) }
 	switch operator {
@@ -130,6 +143,7 @@ func holds(operator string, parts []string, release []int) bool {
 	case "~":
 		return order >= 0 && same(min(len(bound), 2))
 	}
+
 	return same(len(bound))
 }
 
@@ -184,6 +198,7 @@ func (p *project) versionOfPins() (minor int, old *library) {
 		} else if l.name == "fastapi" && strings.Contains(l.extras, "all") {
 			releases = strings.Fields("0 0 0.75.2") // before, it demands PyYAML 5
 		}
+
 		at := slices.IndexFunc(releases, func(release string) bool { return before(l.pin, release) })
 		if l.name == "django" && before(l.pin, "1.11.17") { // the first release for Python 3.7 (its release notes)
 			return oldest, &p.libraries[n]
@@ -192,6 +207,7 @@ func (p *project) versionOfPins() (minor int, old *library) {
 			old = &p.libraries[n]
 		}
 	}
+
 	return minor, old
 }
 
@@ -206,5 +222,6 @@ func before(pin, release string) bool {
 		}
 		return append(list, 0, 0, 0)[:3]
 	}
+
 	return pin != "" && slices.Compare(numbers(pin), numbers(release)) < 0
 }

@@ -31,11 +31,13 @@ var (
 
 func readBundle(p *detect.Project) bundle {
 	p.WarnUnlessUTF8(gemfile, "Bundler")
+
 	b := bundle{map[string]detect.SourceLine{}, map[string]string{}}
 	var end string // the line that ends a group for development
 	for n, line := range strings.Split(p.Text(gemfile), "\n") {
 		line, _, _ = strings.Cut(line, "#")
 		line = strings.TrimRight(line, " \t")
+
 		m := gemLine.FindStringSubmatch(line)
 		switch {
 		case end != "":
@@ -48,12 +50,15 @@ func readBundle(p *detect.Project) bundle {
 			b.direct[m[1]] = detect.SourceLine{File: gemfile, Line: n + 1}
 		}
 	}
+
 	for _, m := range lockedGem.FindAllStringSubmatch(p.Text(lockfile), -1) {
 		b.locked[m[1]] = m[2]
 	}
+
 	if strings.Contains(p.Text(lockfile), "\n<<<<<<<") {
 		p.Fail(p.Find(lockfile, "<<<<<<<"), "it has a conflict of a merge; run bundle install, and commit it")
 	}
+
 	return b
 }
 
@@ -82,12 +87,14 @@ func chooseVersion(p *detect.Project) string {
 	if m := lockedRuby.FindStringSubmatch(p.Text(lockfile)); m != nil && (text == "" || text == "latest") {
 		text, at = m[1], p.Find(lockfile, "RUBY VERSION")
 	}
+
 	text = strings.TrimPrefix(text, "ruby-")
 	preferred := detect.MinorRange(text)
 	if text != "" && text != "latest" &&
 		(preferred == nil || text[0] > '9' || detect.ChooseVersion(versions, preferred) == "") {
 		p.Fail(at, "there is no image of Ruby %s; name a version such as %s", text, versions[0])
 	}
+
 	wanted := "*"
 	if m := rubyLine.FindStringSubmatch(p.Text(gemfile)); m != nil {
 		wanted = strings.Trim(strings.NewReplacer(`"`, "", "'", "").Replace(m[1]), " \t,")
@@ -95,6 +102,7 @@ func chooseVersion(p *detect.Project) string {
 	} else if rubyFile.MatchString(p.Text(gemfile)) && text != "" {
 		wanted = text
 	}
+
 	// For Bundler, ~> 3.2 allows 3.4 (guides.rubygems.org/patterns, "Pessimistic version constraint").
 	var tag string
 	if allowed, err := semver.NewConstraint(pessimistic.ReplaceAllString(wanted, "^$1$2")); err == nil {
@@ -105,9 +113,11 @@ func chooseVersion(p *detect.Project) string {
 			tag = detect.ChooseVersion(versions, allowed)
 		}
 	}
+
 	if tag == "" {
 		p.Fail(at, "there is no image of Ruby %s; name a version such as %s", wanted, versions[0])
 	}
+
 	return tag
 }
 
@@ -136,12 +146,14 @@ func (b bundle) packages(p *detect.Project) (build, run []string) {
 			run = append(run, strings.Fields(l.run)...)
 		}
 	}
+
 	if b.has("execjs") && !b.has("mini_racer") { // it looks for a runtime whenever it is loaded
 		run = append(run, "nodejs")
 	}
 	if isRails(p) {
 		run = append(run, "tzdata")
 	}
+
 	return build, run
 }
 
@@ -158,6 +170,7 @@ var (
 func variables(p *detect.Project) detect.Step {
 	var app struct{ Env map[string]any }                 // a value is a text or an object
 	_ = json.Unmarshal([]byte(p.Code("app.json")), &app) // a file of another form has no variables
+
 	var pairs []string
 	for _, m := range variable.FindAllStringSubmatch(p.Text(gemfile), -1) {
 		p.Note(p.Find(gemfile, "ENV"),
@@ -166,10 +179,12 @@ func variables(p *detect.Project) detect.Step {
 		if object, ok := value.(map[string]any); ok {
 			value = object["value"]
 		}
+
 		if text, ok := value.(string); ok && !slices.Contains(pairs, m[1]) {
 			pairs = append(pairs, m[1], text)
 		}
 	}
+
 	return detect.Env(pairs...)
 }
 
@@ -180,20 +195,24 @@ func install(p *detect.Project, between detect.Step) detect.Step {
 			"%s is missing, so the gems are not pinned; run bundle install, and commit it",
 			lockfile)
 	}
+
 	text := rubyFile.ReplaceAllString(p.Text(gemfile), "#")
 	dirs := []string{"vendor/cache"}
 	for _, m := range localGem.FindAllStringSubmatch(text, -1) {
 		dirs = append(dirs, path.Clean(m[1]))
 	}
+
 	if readsFiles.MatchString(text) || slices.Contains(dirs, ".") {
 		p.Note(detect.SourceLine{File: gemfile},
 			"it reads other files of the project, so each change of the source installs the gems again")
 		return detect.Steps(between, detect.Copy(".", "."), detect.Run("bundle install"))
 	}
+
 	var copies []detect.Step
 	for _, dir := range dirs {
 		copies = append(copies, detect.If(p.HasDir(dir), detect.Copy(dir, dir)))
 	}
+
 	return detect.Steps(
 		detect.CopyInPlace(p.Glob(gemfile, lockfile, ".ruby-version", ".tool-versions")...),
 		detect.Steps(copies...),

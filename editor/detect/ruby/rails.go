@@ -24,6 +24,7 @@ func enabled(p *detect.Project, option string) (at detect.SourceLine, found bool
 			}, true
 		}
 	}
+
 	return detect.SourceLine{}, false
 }
 
@@ -33,6 +34,7 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 	d.Summary = append(d.Summary, "Rails")
 	d.Start = "bundle exec rails server -b 0.0.0.0 -p $PORT"
 	d.Env = map[string]string{"SECRET_KEY_BASE": detect.Secret}
+
 	if major, _, _ := strings.Cut(b.locked["railties"], "."); p.HasDir("db") || p.Has(databases) {
 		// db:prepare came with Rails 6. It loads the schema and the seeds into a new database.
 		d.Release = "bundle exec rake db:prepare"
@@ -40,9 +42,11 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 			d.Release = "bundle exec rake db:migrate"
 		}
 	}
+
 	if p.Has("config/storage.yml") || strings.Contains(p.Code(databases), "storage/") {
 		d.Data = append(d.Data, "storage/")
 	}
+
 	checkSettings(p, b)
 	var precompile string
 	if _, isAPI := enabled(p, "api_only"); !isAPI &&
@@ -50,6 +54,7 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 		assets = p.Assets(false)
 		precompile = "SECRET_KEY_BASE=unused bundle exec rake assets:precompile"
 	}
+
 	return assets, detect.Run("mkdir -p log tmp/pids", precompile)
 }
 
@@ -61,12 +66,14 @@ func checkSettings(p *detect.Project, b bundle) {
 	} else if at, forces := enabled(p, "force_ssl"); forces {
 		p.Warn(at, "Rails redirects each request to HTTPS, which a lab does not serve; "+fix)
 	}
+
 	const key = "give the program RAILS_MASTER_KEY, in a lab by a line in .env"
 	if at, requires := enabled(p, "require_master_key"); requires {
 		p.Warn(at, "Rails does not start or compile its assets without its key; remove this line, and "+key)
 	} else if name := p.First("config/credentials/production.yml.enc", "config/credentials.yml.enc"); name != "" {
 		p.Note(detect.SourceLine{File: name}, "these credentials are empty without their key; if they are used, "+key)
 	}
+
 	for _, worker := range [][2]string{
 		{"sidekiq", "sidekiq"}, {"solid_queue", "rake solid_queue:start"}, {"good_job", "good_job start"},
 	} {

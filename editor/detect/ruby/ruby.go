@@ -11,8 +11,10 @@ import (
 
 // Language recognises a Gemfile.
 var Language = detect.Language{
-	Name: "Ruby", Manifests: []string{gemfile}, Describe: describe,
-	Programs: []string{"bundle", "ruby", "rails", "rake", "rackup", "puma"},
+	Name:      "Ruby",
+	Manifests: []string{gemfile},
+	Describe:  describe,
+	Programs:  []string{"bundle", "ruby", "rails", "rake", "rackup", "puma"},
 }
 
 const gemHome = "/home/" + detect.AppUser + "/gems"
@@ -20,6 +22,7 @@ const gemHome = "/home/" + detect.AppUser + "/gems"
 func describe(p *detect.Project) *detect.Description {
 	b := readBundle(p)
 	version := chooseVersion(p)
+
 	d := &detect.Description{Summary: []string{"Ruby " + version, "Bundler"}, Installs: true, Port: 3000}
 	env := []string{"RACK_ENV", "production", "APP_ENV", "production"}
 	var assets detect.Assets
@@ -30,7 +33,9 @@ func describe(p *detect.Project) *detect.Description {
 	} else if !p.HasProcess() {
 		findStart(p, b, d)
 	}
+
 	proposeServices(p, b, d)
+
 	build, run := b.packages(p)
 	fallback := []string{"ruby", "ruby-dev", "ruby-bundler"}
 	d.Stages = []detect.Stage{
@@ -51,6 +56,7 @@ func describe(p *detect.Project) *detect.Description {
 			detect.CopyFrom("build", detect.AppDir, "."),
 		}},
 	}
+
 	return d
 }
 
@@ -74,6 +80,7 @@ func findStart(p *detect.Project, b bundle, d *detect.Description) {
 	if all := p.Glob("*.rb"); program == "" && len(all) == 1 {
 		program = all[0]
 	}
+
 	sinatra := slices.DeleteFunc(p.Search(classicSinatra, ".rb"), func(m detect.Match) bool {
 		return strings.Contains(m.At.File, "/")
 	})
@@ -84,15 +91,19 @@ func findStart(p *detect.Project, b bundle, d *detect.Description) {
 		})
 		d.Summary = append(d.Summary, "Rack")
 		d.Start = "bundle exec " + servers[at].line
+
 		if servers[at].gem == "rack" && !b.has("webrick", "rackup") {
 			p.Warn(detect.SourceLine{File: gemfile}, "no gem serves config.ru; run: bundle add puma")
 		}
+
 	case len(sinatra) > 0: // in production it listens on all addresses, and reads PORT
 		d.Summary = append(d.Summary, "Sinatra")
 		d.Start = detect.Line("bundle exec ruby %s", sinatra[0].At.File)
+
 	case b.has("jekyll", "github-pages"):
 		d.Summary = append(d.Summary, "Jekyll")
 		d.Start = "bundle exec jekyll serve --no-watch --host 0.0.0.0 --port $PORT"
+
 	case program != "":
 		d.Start = detect.Line("bundle exec ruby %s", program)
 		d.Worker = !b.has("rack", "webrick", "sinatra", "puma") && len(p.Search(opensPort, ".rb")) == 0
@@ -130,6 +141,7 @@ func proposeServices(p *detect.Project, b bundle, d *detect.Description) {
 	for _, m := range adapter.FindAllStringSubmatch(p.Code(databases), -1) {
 		configured = strings.Replace(m[1], "postg", "pg", 1)
 	}
+
 	for _, driver := range drivers {
 		if b.names(driver.gem) {
 			unused := configured != "" && !strings.HasPrefix(driver.gem, configured)
@@ -140,11 +152,13 @@ func proposeServices(p *detect.Project, b bundle, d *detect.Description) {
 			}, unused)
 		}
 	}
+
 	// Active Record and Sequel take the scheme for the name of the gem.
 	mysql := "mysql2"
 	if b.names("trilogy") {
 		mysql = "trilogy"
 	}
+
 	d.Variables = map[detect.Service]map[string]string{detect.Memcached: {"MEMCACHE_SERVERS": "{host}:{port}"}}
 	for service, scheme := range map[detect.Service]string{detect.PostgreSQL: "postgresql", detect.MariaDB: mysql} {
 		url := scheme + "://{user}:{password}@{host}:{port}/{database}"

@@ -24,8 +24,11 @@ var (
 
 // Language recognises a Procfile, or a file with the usual name of a program. It comes before static pages.
 var Language = detect.Language{
-	Name: "script", Manifests: append([]string{"Procfile"}, programFiles...), Weak: true, Describe: describe,
-	Programs: []string{"node", "ruby", "perl"},
+	Name:      "script",
+	Manifests: append([]string{"Procfile"}, programFiles...),
+	Weak:      true,
+	Describe:  describe,
+	Programs:  []string{"node", "ruby", "perl"},
 }
 
 // JavaScript recognises the files that are programs only if there is no page. It comes after static pages.
@@ -63,21 +66,26 @@ func describe(p *detect.Project) *detect.Description {
 	if !slices.Contains(programFiles, file) && !slices.Contains(browserFiles, file) {
 		file = p.First(slices.Concat(programFiles, browserFiles)...)
 	}
+
 	d := &detect.Description{}
 	if !p.HasProcess() && file != "" {
 		d.Start, d.Worker = startOf(p, file), len(p.Search(opensPort)) == 0 && !opensPort.MatchString(p.Code(file))
 	}
+
 	words, scripts := calledBy(p, append(p.Commands(), d.Start))
 	at := slices.IndexFunc(interpreters, func(i interpreter) bool { return i.isAmong(words) })
 	if at < 0 && len(p.Glob("*.go")) > 0 {
 		return golang.Describe(p)
 	}
+
 	if at := slices.IndexFunc(p.Files, otherManifest.MatchString); at >= 0 {
 		p.Fail(detect.SourceLine{File: p.Files[at]},
 			"this language is not recognised; write a Dockerfile for it, and run roboconf init again")
 	}
+
 	s := detect.Stage{From: p.Debian.Image(), Fallback: []string{}}
 	d.Summary = []string{p.Debian.String()}
+
 	packages := slices.DeleteFunc(slices.Clone(tools), func(tool string) bool { return !slices.Contains(words, tool) })
 	for n, i := range interpreters {
 		if n == at {
@@ -88,16 +96,20 @@ func describe(p *detect.Project) *detect.Description {
 			packages = append(packages, strings.Fields(i.fallback)...)
 		}
 	}
+
 	if at < 0 && len(packages) > 0 {
 		packages = append(packages, "ca-certificates")
 	}
+
 	var mend []string
 	for _, name := range scripts {
 		mend = append(mend, detect.Line(`sed -i 's/\r$//' %s && chmod +x %s`, "./"+name, "./"+name))
 	}
+
 	s.Steps = []detect.Step{detect.Apt(packages...), detect.AsAppUser(), detect.Copy(".", "."), detect.Run(mend...)}
 	d.Stages = []detect.Stage{s}
 	checkImports(p)
+
 	return d
 }
 
@@ -127,6 +139,7 @@ func calledBy(p *detect.Project, lines []string) (words, scripts []string) {
 			if !p.Has(name) || slices.Contains(scripts, name) {
 				continue
 			}
+
 			if interpreter := p.Interpreter(name); path.Ext(name) == ".sh" || strings.HasSuffix(interpreter, "sh") {
 				scripts = append(scripts, name)
 				lines = append(lines, comment.ReplaceAllString(p.Code(name), ""))
@@ -136,6 +149,7 @@ func calledBy(p *detect.Project, lines []string) (words, scripts []string) {
 			}
 		}
 	}
+
 	return words, scripts
 }
 
@@ -152,11 +166,13 @@ func checkImports(p *detect.Project) {
 	if p.Has("Aptfile") || p.HasDir("node_modules") {
 		return
 	}
+
 	for _, m := range p.Search(nodeImport, ".js", ".mjs", ".cjs") {
 		if !slices.Contains(nodeModules, m.Groups[1]) && !strings.Contains(m.At.File, "/") {
 			p.Warn(m.At, "nothing installs %s; run npm install %[1]s, and then roboconf init again", m.Groups[1])
 		}
 	}
+
 	for _, m := range p.Search(gemImport, ".rb") {
 		p.Warn(m.At, "nothing installs %s; run bundle init and bundle add %[1]s, and then roboconf init again",
 			m.Groups[1])

@@ -51,6 +51,7 @@ func Folder(p *detect.Project) string {
 	case p.First(indexes...) != "" || p.Has(staticfile):
 		return path.Dir(p.First(indexes...))
 	}
+
 	return ""
 }
 
@@ -60,10 +61,12 @@ func Root(p *detect.Project) (string, detect.SourceLine) {
 	if root == "" {
 		return "", at
 	}
+
 	root = path.Join(".", root)
 	if root == ".." || strings.HasPrefix(root, "../") {
 		p.Fail(at, "the folder %s is outside of the project", root)
 	}
+
 	return root, at
 }
 
@@ -99,11 +102,13 @@ func (s Site) Describe(p *detect.Project) *detect.Description {
 		// No other form of a program has a server for the pages.
 		Installs: true,
 	}
+
 	pages := detect.Copy(s.Dir, ".")
 	if s.Build != nil {
 		d.Stages = []detect.Stage{*s.Build}
 		pages = detect.CopyFrom(s.Build.Name, path.Join(detect.AppDir, s.Dir), ".")
 	}
+
 	d.Stages = append(d.Stages, detect.Stage{From: "nginx:stable", Fallback: []string{"nginx"}, Steps: []detect.Step{
 		detect.AsAppUser(),
 		detect.WriteFile(configFile, s.config(p)...),
@@ -111,6 +116,7 @@ func (s Site) Describe(p *detect.Project) *detect.Description {
 		pages,
 		detect.StopSignal("SIGQUIT"), // nginx then finishes its requests
 	}})
+
 	return d
 }
 
@@ -129,21 +135,26 @@ func (s Site) config(p *detect.Project) []string {
 		"    listen @PORT@; root " + detect.AppDir + "; index index.html index.htm; error_page 404 /404.html;",
 		"    add_header Cache-Control no-cache; log_not_found off;",
 	}
+
 	if p.Has(usersFile) {
 		lines = append(lines, "    auth_basic Restricted; auth_basic_user_file "+home+"/users;")
 	}
+
 	if base := strings.TrimSuffix(s.Base, "/"); plainPath.MatchString(base) {
 		lines = append(lines, "    rewrite ^("+base+"|/)$ "+base+"/ redirect; rewrite ^"+base+"(/.*) $1;")
 	}
+
 	fallback, _ := setting(p, "index_fallback") // Railpack's name for pushstate
 	pushstate, _ := setting(p, "pushstate")
 	if value := cmp.Or(fallback, pushstate); value != "" {
 		s.SinglePage = value == "true" || value == "enabled"
 	}
+
 	unknown := "=404"
 	if s.SinglePage {
 		unknown = "/index.html"
 	}
+
 	return append(lines,
 		`    location ~ /(\.(?!well-known/)|Staticfile) { return 404; }`,
 		"    location / { try_files $uri $uri.html $uri/ "+unknown+"; }",

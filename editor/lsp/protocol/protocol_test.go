@@ -52,6 +52,7 @@ func TestPositionCountsWhatWasAgreedOn(t *testing.T) {
 			if got, want := tx.Position(at), (Position{c.line, column}); got != want {
 				t.Errorf("%q in %s: %v, want %v", c.marked, e, got, want)
 			}
+
 			if got := tx.Offset(Position{c.line, column}); got != at {
 				t.Errorf("%q in %s: %v is at %d, want %d", c.marked, e, Position{c.line, column}, got, at)
 			}
@@ -75,16 +76,20 @@ func TestPositionsOutsideAreBroughtIn(t *testing.T) {
 				t.Errorf("%s: %v is at %d, want %d", e, c.p, got, c.want)
 			}
 		}
+
 		if got := tx.Position(99); got != tx.Position(7) {
 			t.Errorf("%s: past the end is %v", e, got)
 		}
+
 		if got := tx.Position(3); got != (Position{0, 2}) {
 			t.Errorf("%s: inside a line end is %v", e, got)
 		}
 	}
+
 	if got := NewText("😀", UTF16).Offset(Position{0, 1}); got != 0 {
 		t.Errorf("inside a pair is %d", got)
 	}
+
 	if got := NewText("é", UTF8).Offset(Position{0, 1}); got != 0 {
 		t.Errorf("inside a character is %d", got)
 	}
@@ -94,6 +99,7 @@ func TestPositionsOutsideAreBroughtIn(t *testing.T) {
 func FuzzPositionsInvert(f *testing.F) {
 	f.Add("VM {\r\n\tinstaller: target;\n}\r# é€😀\n")
 	f.Add("\r\r\n\n\r")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, e := range []Encoding{UTF8, UTF16, UTF32} {
 			tx := NewText(text, e)
@@ -113,6 +119,7 @@ func FuzzPositionsInvert(f *testing.F) {
 func FuzzReplaceEqualsWhole(f *testing.F) {
 	f.Add("a\r\nb\rc\n", uint64(1))
 	f.Add("", uint64(2))
+
 	f.Fuzz(func(t *testing.T, text string, seed uint64) {
 		chance := rand.New(rand.NewPCG(seed, 0))
 		pieces := []string{"", "\n", "\r", "\r\n", "x", "é\n", "\n\n\n", "😀", "component {\r\n}\r\n"}
@@ -121,9 +128,11 @@ func FuzzReplaceEqualsWhole(f *testing.F) {
 		for range 20 {
 			start := chance.IntN(len(whole) + 1)
 			end := start + chance.IntN(min(len(whole)-start, 9)+1)
+
 			with := pieces[chance.IntN(len(pieces))]
 			tx = tx.Replace(source.Span{Start: start, End: end}, with)
 			whole = whole[:start] + with + whole[end:]
+
 			want := NewText(whole, UTF16)
 			if tx.String() != whole || !slices.Equal(tx.starts, want.starts) {
 				t.Fatalf("%q: lines at %v, want %v (replay with seed %d)", whole, tx.starts, want.starts, seed)

@@ -30,6 +30,7 @@ func Agree(offered []Encoding) Encoding {
 			choice = offered[i]
 		}
 	}
+
 	return choice
 }
 
@@ -55,19 +56,24 @@ func lineStarts(starts []int, text string, at int) []int {
 		if n >= 0 {
 			line = text[i : i+n]
 		}
+
 		for j := strings.IndexByte(line, '\r'); j >= 0; {
 			if n < 0 || j < n-1 { // the CR before a LF is part of the same line end
 				starts = append(starts, at+i+j+1)
 			}
+
 			next := strings.IndexByte(line[j+1:], '\r')
 			if next < 0 {
 				break
 			}
+
 			j += next + 1
 		}
+
 		if n < 0 {
 			return starts
 		}
+
 		i += n + 1
 		starts = append(starts, at+i)
 	}
@@ -87,13 +93,16 @@ func (t *Text) line(offset int) int {
 // span returns the span of a line without its end.
 func (t *Text) span(line int) source.Span {
 	s := source.Span{Start: t.starts[line], End: len(t.text)}
+
 	if line+1 == len(t.starts) {
 		return s
 	}
+
 	s.End = t.starts[line+1] - 1
 	if t.text[s.End] == '\n' && s.End > s.Start && t.text[s.End-1] == '\r' {
 		s.End--
 	}
+
 	return s
 }
 
@@ -116,6 +125,7 @@ func (t *Text) floor(offset int) int {
 			break
 		}
 	}
+
 	return offset
 }
 
@@ -127,10 +137,12 @@ func (t *Text) units(s string) uint32 {
 	case UTF32:
 		return uint32(utf8.RuneCountInString(s))
 	}
+
 	n := uint32(0)
 	for _, r := range s { // an invalid byte counts as one
 		n += width(r)
 	}
+
 	return n
 }
 
@@ -147,10 +159,13 @@ func (t *Text) Offset(p Position) int {
 	if int64(p.Line) >= int64(len(t.starts)) {
 		return len(t.text)
 	}
+
 	s := t.span(int(p.Line))
+
 	if t.encoding == UTF8 {
 		return t.floor(s.Start + int(min(int64(p.Character), int64(s.Len()))))
 	}
+
 	at := s.Start
 	count := uint32(0)
 	for at < s.End && count < p.Character {
@@ -159,12 +174,15 @@ func (t *Text) Offset(p Position) int {
 		if t.encoding == UTF16 {
 			units = width(r)
 		}
+
 		if count+units > p.Character {
 			break
 		}
+
 		at += size
 		count += units
 	}
+
 	return at
 }
 
@@ -187,16 +205,19 @@ func (t *Text) Replace(s source.Span, with string) *Text {
 	text := t.text[:s.Start] + with + t.text[s.End:]
 	shift := len(text) - len(t.text)
 	from := t.starts[first]
+
 	to := len(text)
 	if last < len(t.starts) {
 		to = t.starts[last] + shift
 	}
+
 	starts := make([]int, first+1, len(t.starts)+strings.Count(with, "\n")+1)
 	copy(starts, t.starts)
 	starts = lineStarts(starts, text[from:to], from)
 	for i := last + 1; i < len(t.starts); i++ {
 		starts = append(starts, t.starts[i]+shift)
 	}
+
 	return &Text{text: text, starts: starts, encoding: t.encoding}
 }
 
@@ -207,6 +228,7 @@ func (t *Text) Rows(s source.Span) []Range {
 	if first == last {
 		return []Range{t.Range(s)}
 	}
+
 	var rows []Range
 	for line := first; line <= last; line++ {
 		row := t.span(line)
@@ -216,6 +238,7 @@ func (t *Text) Rows(s source.Span) []Range {
 			rows = append(rows, t.Range(row))
 		}
 	}
+
 	return rows
 }
 

@@ -17,6 +17,7 @@ func FileURI(path string) URI {
 	if !strings.HasPrefix(path, "/") {
 		path = "/" + path // a drive
 	}
+
 	var b strings.Builder
 	b.WriteString("file://")
 	for _, c := range []byte(path) {
@@ -27,6 +28,7 @@ func FileURI(path string) URI {
 			fmt.Fprintf(&b, "%%%02X", c)
 		}
 	}
+
 	return URI(b.String())
 }
 
@@ -39,15 +41,18 @@ func (u URI) Path() (string, error) {
 	if parsed.Scheme != "file" {
 		return "", fmt.Errorf("read the URI %q: it names no file", u)
 	}
+
 	path := parsed.Path
 	if parsed.Host != "" && parsed.Host != "localhost" {
 		path = "//" + parsed.Host + path
 	}
+
 	if isDrive(path) {
 		path = strings.ToUpper(path[1:2]) + path[2:]
 	} else if !strings.HasPrefix(path, "/") {
 		return "", fmt.Errorf("read the URI %q: its path is not absolute", u)
 	}
+
 	return filepath.Clean(filepath.FromSlash(path)), nil
 }
 

@@ -34,6 +34,7 @@ func TestURIsOfClients(t *testing.T) {
 			t.Errorf("%s is %q %v, want %q", uri, got, err, want)
 		}
 	}
+
 	if got := FileURI(filepath.FromSlash("/x y/é/c++@home")); got != "file:///x%20y/%C3%A9/c%2B%2B%40home" {
 		t.Error(got)
 	}

@@ -36,16 +36,19 @@ func (r *Reader) Read() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	limit := r.Limit
 	if limit <= 0 {
 		limit = Longest
 	}
+
 	if length > int64(limit) {
 		if _, err := io.CopyN(io.Discard, r.from, length); err != nil {
 			return nil, ended(err)
 		}
 		return nil, &BadFrame{fmt.Sprintf("a message of %d bytes was skipped: at most %d are taken", length, limit)}
 	}
+
 	return r.content(int(length))
 }
 
@@ -56,6 +59,7 @@ func (r *Reader) content(length int) ([]byte, error) {
 	if _, err := io.CopyN(&b, r.from, int64(length)); err != nil {
 		return nil, ended(err)
 	}
+
 	return b.Bytes(), nil
 }
 
@@ -87,11 +91,14 @@ func (r *Reader) header() (int64, error) {
 		case line == "":
 			return length, nil
 		}
+
 		lines++
+
 		name, value, found := strings.Cut(line, ":")
 		if !found {
 			return 0, &BadFrame{fmt.Sprintf("%.40q was skipped: it is no line of a header", line)}
 		}
+
 		if strings.EqualFold(strings.TrimSpace(name), "Content-Length") {
 			length, err = strconv.ParseInt(strings.TrimSpace(value), 10, 64)
 			if err != nil || length < 0 {

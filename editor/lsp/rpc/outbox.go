@@ -30,11 +30,13 @@ func NewOutbox(w io.Writer) *Outbox {
 
 func (o *Outbox) run(w io.Writer) {
 	defer close(o.done)
+
 	for {
 		l, more := o.next()
 		if !more {
 			return
 		}
+
 		if _, err := w.Write(l.frame); err != nil {
 			o.fail(err)
 			return
@@ -45,15 +47,19 @@ func (o *Outbox) run(w io.Writer) {
 func (o *Outbox) next() (letter, bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	for len(o.queue) == 0 && !o.closed {
 		o.ready.Wait()
 	}
+
 	if len(o.queue) == 0 {
 		return letter{}, false
 	}
+
 	l := o.queue[0]
 	o.queue[0] = letter{}
 	o.queue = o.queue[1:]
+
 	return l, true
 }
 
@@ -70,9 +76,11 @@ func (o *Outbox) fail(err error) {
 func (o *Outbox) Send(key string, content []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	if o.closed {
 		return
 	}
+
 	if key != "" {
 		for i, l := range o.queue {
 			if l.key == key {
@@ -81,6 +89,7 @@ func (o *Outbox) Send(key string, content []byte) {
 			}
 		}
 	}
+
 	o.queue = append(o.queue, letter{key, Frame(content)})
 	o.ready.Signal()
 }
@@ -91,8 +100,11 @@ func (o *Outbox) Close() error {
 	o.closed = true
 	o.ready.Signal()
 	o.mu.Unlock()
+
 	<-o.done
+
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	return o.err
 }

@@ -90,6 +90,7 @@ func Decode(data []byte) (Message, *Error) {
 		}
 		return Message{}, Errorf(ParseError, "this is no JSON: %v", err)
 	}
+
 	m := Message{Method: w.Method, Params: w.Params, Result: w.Result, Err: w.Err}
 	id, ok := readID(w.ID)
 	m.ID = id
@@ -105,6 +106,7 @@ func Decode(data []byte) (Message, *Error) {
 	case m.Method == "" && m.Result == nil && m.Err == nil:
 		m.Result = json.RawMessage("null")
 	}
+
 	return m, nil
 }
 
@@ -113,6 +115,7 @@ func readID(raw json.RawMessage) (ID, bool) {
 	if len(raw) == 0 || string(raw) == "null" {
 		return "", true
 	}
+
 	switch c := raw[0]; {
 	case c == '"':
 		var s string
@@ -124,6 +127,7 @@ func readID(raw json.RawMessage) (ID, bool) {
 	case c == '-' || ('0' <= c && c <= '9'):
 		return ID(raw), true
 	}
+
 	return "", false
 }
 
@@ -135,15 +139,18 @@ func (m Message) Encode() ([]byte, error) {
 	} else if m.Method == "" {
 		w.ID = json.RawMessage("null") // the answer to a message without a readable id
 	}
+
 	if m.Method == "" && m.Err == nil && m.Result == nil {
 		w.Result = json.RawMessage("null")
 	}
+
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
 	if err := e.Encode(w); err != nil {
 		return nil, fmt.Errorf("encode %s: %w", m.Method, err)
 	}
+
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
@@ -155,5 +162,6 @@ func Value(v any) (json.RawMessage, error) {
 	if err := e.Encode(v); err != nil {
 		return nil, err
 	}
+
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }

@@ -19,9 +19,11 @@ func all(r *Reader) (got []string, err error) {
 			got = append(got, "!"+bad.Reason)
 			continue
 		}
+
 		if err != nil {
 			return got, err
 		}
+
 		got = append(got, string(content))
 	}
 }
@@ -122,6 +124,7 @@ func TestDecodeRefusesWhatIsNoMessage(t *testing.T) {
 		if diff := cmp.Diff(c.want, got); diff != "" {
 			t.Errorf("%s\n%s", c.text, diff)
 		}
+
 		if (err == nil && c.code != 0) || (err != nil && err.Code != c.code) {
 			t.Errorf("%s: %v, want the code %d", c.text, err, c.code)
 		}
@@ -169,12 +172,15 @@ func TestOutboxDropsWhatIsOutOfDate(t *testing.T) {
 		o.Send("a", []byte("2"))
 		o.Send("", []byte("3"))
 		o.Send("a", []byte("4"))
+
 		for range 3 {
 			s.let <- true
 		}
+
 		if err := o.Close(); err != nil {
 			t.Error(err)
 		}
+
 		got, _ := all(NewReader(&s.Buffer))
 		if diff := cmp.Diff([]string{"1", "3", "4"}, got); diff != "" {
 			t.Error(diff)
@@ -186,6 +192,7 @@ func TestOutboxEndsWithItsStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &slow{let: make(chan bool, 1)}
 		s.let <- false
+
 		o := NewOutbox(s)
 		o.Send("", []byte("1"))
 		synctest.Wait()
@@ -201,10 +208,12 @@ func FuzzReader(f *testing.F) {
 	f.Add([]byte("Content-Length: 2\r\n\r\n{}"))
 	f.Add([]byte("Content-Length: 99999999999\r\n\r\n{}"))
 	f.Add([]byte("\r\n\r\nContent-Length:\r\n"))
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if _, err := all(NewReader(bytes.NewReader(data))); err == nil {
 			t.Error("reading never ends")
 		}
+
 		got, err := NewReader(bytes.NewReader(Frame(data))).Read()
 		if err != nil || !bytes.Equal(got, data) {
 			t.Errorf("%q %v, want %q", got, err, data)
@@ -216,15 +225,18 @@ func FuzzReader(f *testing.F) {
 func FuzzMessage(f *testing.F) {
 	f.Add([]byte(`{"jsonrpc":"2.0","id":1,"method":"a","params":[1]}`))
 	f.Add([]byte(`{"jsonrpc":"2.0","id":"x","error":{"code":1,"message":"m","data":{}}}`))
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m, bad := Decode(data)
 		if bad != nil {
 			return
 		}
+
 		text, err := m.Encode()
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		again, bad := Decode(text)
 		if bad != nil || again.ID != m.ID || again.Method != m.Method || (again.Err == nil) != (m.Err == nil) {
 			t.Errorf("%s became %s: %v", data, text, bad)

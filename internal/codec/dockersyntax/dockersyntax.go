@@ -115,6 +115,7 @@ func instructions(result *parser.Result, skipped map[int]bool) []Instruction {
 		if skipped[node.StartLine] {
 			keyword = strings.TrimPrefix(keyword, skipMark)
 		}
+
 		if keyword == "" {
 			continue
 		}
@@ -127,9 +128,11 @@ func instructions(result *parser.Result, skipped map[int]bool) []Instruction {
 			Heredoc: len(node.Heredocs) > 0,
 			Escape:  result.EscapeToken,
 		}
+
 		i.Args, i.Text = arguments(node)
 		list = append(list, i)
 	}
+
 	return list
 }
 

@@ -19,6 +19,7 @@ func outline(list []dockersyntax.Instruction) string {
 		}
 		words = append(words, word)
 	}
+
 	return strings.Join(words, " ")
 }
 
@@ -59,6 +60,7 @@ func TestAFaultyInstructionHidesNoOther(t *testing.T) {
 		if got := outline(list); got != want {
 			t.Errorf("%.60q: got %s, want %s", text, got, want)
 		}
+
 		if faulty, ok := errors.AsType[*dockersyntax.Error](err); !ok || faulty.Line != 2 {
 			t.Errorf("%.60q: got %v, want an error at line 2", text, err)
 		}
@@ -117,6 +119,7 @@ func TestFrontend(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	f.Add("# escape=`\nFROM a AS b\nRUN --mount=x <<E `\n c\nE\nENV A=${B:-'c'}\nRUN $((1 <<4))\nCOPY [\"a\", 1]\n`\n\nFROM")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		list, _ := dockersyntax.Parse(text)
 		previous := 0

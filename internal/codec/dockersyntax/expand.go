@@ -24,6 +24,7 @@ func (i Instruction) Expand(word string, lookup Lookup) (value string, exact boo
 	if err != nil || len(value) > MaxValue {
 		return word, false
 	}
+
 	return value, len(unset) == 0
 }
 

@@ -27,23 +27,28 @@ func Decode(text string) (entries []Entry, err error) {
 		switch c := r.text[r.at]; {
 		case isBlank(c):
 			r.at++
+
 		case isEnd(c):
 			r.next()
+
 		case c == '#' || c == '!':
 			for r.at < len(r.text) && !isEnd(r.text[r.at]) {
 				r.at++
 			}
+
 		default:
 			e := Entry{Line: r.line}
 			e.Key = r.word(func(c byte) bool { return isBlank(c) || c == '=' || c == ':' })
 			r.separator()
 			e.Value = r.word(func(byte) bool { return false })
+
 			entries = append(entries, e)
 			if r.err != nil && err == nil {
 				err = fmt.Errorf("entry %d: %w", len(entries), r.err)
 			}
 		}
 	}
+
 	return entries, err
 }
 
@@ -86,16 +91,21 @@ func (r *reader) word(ends func(byte) bool) string {
 	var b strings.Builder
 	for r.at < len(r.text) {
 		start := r.at
+
 		for r.at < len(r.text) && r.text[r.at] != '\\' && !isEnd(r.text[r.at]) && !ends(r.text[r.at]) {
 			r.at++
 		}
+
 		b.WriteString(r.text[start:r.at])
+
 		if r.at == len(r.text) || r.text[r.at] != '\\' {
 			break
 		}
+
 		r.at++
 		r.escape(&b)
 	}
+
 	return b.String()
 }
 
@@ -106,20 +116,25 @@ func (r *reader) escape(b *strings.Builder) {
 	if r.at == len(r.text) {
 		return
 	}
+
 	c := r.text[r.at]
 	if isEnd(c) {
 		r.next()
 		r.blanks()
 		return
 	}
+
 	r.at++
+
 	if c == 'u' {
 		r.unicode(b)
 		return
 	}
+
 	if i := strings.IndexByte(letters, c); i >= 0 {
 		c = controls[i]
 	}
+
 	b.WriteByte(c)
 }
 
@@ -131,19 +146,23 @@ func (r *reader) unicode(b *strings.Builder) {
 	if !ok {
 		r.err = errDigits
 		b.WriteString(`\u`)
+
 		for n := 0; n < 4 && r.at < len(r.text) && r.text[r.at] > ' ' &&
 			r.text[r.at] != '\\' && r.text[r.at] < utf8.RuneSelf; n++ {
 			b.WriteByte(r.text[r.at])
 			r.at++
 		}
+
 		return
 	}
+
 	r.at += 4
 	if utf16.IsSurrogate(first) {
 		var second rune
 		if strings.HasPrefix(r.text[r.at:], `\u`) {
 			second, _ = r.digits(r.at + 2)
 		}
+
 		first = utf16.DecodeRune(first, second)
 		if first == utf8.RuneError {
 			r.err = errDigits
@@ -151,6 +170,7 @@ func (r *reader) unicode(b *strings.Builder) {
 			r.at += 6
 		}
 	}
+
 	b.WriteRune(first)
 }
 
@@ -185,5 +205,6 @@ func escape(s, special string) string {
 		}
 		b.WriteByte(c)
 	}
+
 	return b.String()
 }

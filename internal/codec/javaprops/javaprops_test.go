@@ -50,6 +50,7 @@ func TestDecode(t *testing.T) {
 		for _, e := range entries {
 			got = append(got, fmt.Sprintf("%d %s=%s", e.Line, e.Key, e.Value))
 		}
+
 		if !slices.Equal(got, c.want) || (err != nil) != (c.err != "") ||
 			(err != nil && !strings.HasPrefix(err.Error(), c.err)) {
 			t.Errorf("%s: %q, %v", c.name, got, err)
@@ -73,16 +74,19 @@ func TestEncode(t *testing.T) {
 // What is encoded is decoded without a change. Package settings compares Decode with the parser of the editor.
 func FuzzDecode(f *testing.F) {
 	f.Add("a\\\n b : c\r\n#x\n!\\\n\\u0041=\\\\ \n\\ d\\u00e9 = \\ \\ud83d\\ude00\\u12")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		entries, _ := Decode(text)
 		var b strings.Builder
 		for _, e := range entries {
 			b.WriteString(Encode(e.Key, e.Value, ":"))
 		}
+
 		back, err := Decode(b.String())
 		if err != nil || len(back) != len(entries) {
 			t.Fatalf("%v\n%+v\n%+v", err, entries, back)
 		}
+
 		for i, e := range entries {
 			if e.Key != back[i].Key || e.Value != back[i].Value {
 				t.Errorf("%+v became %+v", e, back[i])

@@ -102,15 +102,18 @@ func (c *Coder) field(name string, n Need) *value {
 	if i >= len(c.v.keys) || c.v.keys[i] != name { // fields are usually read in their order
 		i = slices.Index(c.v.keys, name)
 	}
+
 	if i >= 0 {
 		c.next = i + 1
 		if v := &c.v.items[i]; v.kind != isNull {
 			return v
 		}
 	}
+
 	if n == Required {
 		c.Fail(name, "is missing")
 	}
+
 	return nil
 }
 
@@ -133,15 +136,18 @@ func (c *Coder) within(v *value, name string, i int, each func()) {
 	each()
 	c.v = outer
 	c.next = next
+
 	if c.err == nil {
 		return
 	}
+
 	if i >= 0 {
 		name = item(name, i)
 	}
 	if c.at != "" {
 		name += "." + c.at
 	}
+
 	c.at = name
 }
 
@@ -159,6 +165,7 @@ func (c *Coder) Keys() []string {
 func (c *Coder) open(bracket byte) {
 	c.sep()
 	c.b = append(c.b, bracket)
+
 	c.depth++
 	if c.depth > c.rules.MaxDepth {
 		c.Refuse(fmt.Errorf("nested deeper than %d levels", c.rules.MaxDepth))
@@ -194,9 +201,11 @@ func (c *Coder) begin(name string, n Need, empty bool) bool {
 
 func (c *Coder) quote(s string) {
 	c.sep()
+
 	if c.rules.Lenient {
 		s = strings.ToValidUTF8(s, "\uFFFD")
 	}
+
 	c.b = append(c.b, '"')
 	plain := 0
 	ascii := true
@@ -206,12 +215,15 @@ func (c *Coder) quote(s string) {
 			ascii = ascii && b < utf8.RuneSelf
 			continue
 		}
+
 		c.b = append(c.b, s[plain:i]...)
 		plain = i + 1
 		c.escape(b)
 	}
+
 	c.b = append(c.b, s[plain:]...)
 	c.b = append(c.b, '"')
+
 	if !ascii && !utf8.ValidString(s) {
 		c.Refuse(fmt.Errorf("%q is not UTF-8", s))
 	}
@@ -267,12 +279,15 @@ func List[T any](c *Coder, name string, l *[]T, n Need, each func(*T)) {
 			}
 			c.close(']')
 		}
+
 		return
 	}
+
 	v := c.find(name, isArray, n)
 	if v == nil || len(v.items) == 0 {
 		return
 	}
+
 	*l = make([]T, len(v.items))
 	for i := 0; i < len(v.items) && c.err == nil; i++ {
 		if v := &v.items[i]; v.kind == isObject {
@@ -289,12 +304,14 @@ func Map[V any](c *Coder, name string, m *map[string]V, n Need, each func(key st
 	if !c.Reading && n == OmitEmpty && len(*m) == 0 {
 		return
 	}
+
 	c.Object(name, n, func() {
 		keys := slices.Sorted(maps.Keys(*m))
 		if c.Reading {
 			keys = c.Keys()
 			*m = make(map[string]V, len(keys))
 		}
+
 		for _, key := range keys {
 			v := (*m)[key]
 			each(key, &v)
@@ -462,7 +479,9 @@ func (c *Coder) Any(name string, v any) {
 			c.Refuse(err)
 		}
 	}
+
 	c.Raw(name, &text)
+
 	if c.Reading && text != nil {
 		if err = i18n.Unmarshal(text, v); err != nil {
 			c.Fail(name, "%w", err)
@@ -474,6 +493,7 @@ func (c *Coder) Any(name string, v any) {
 func Word[T fmt.Stringer](c *Coder, name string, v *T, parse func(string) (T, error), what string) {
 	text := (*v).String()
 	c.Text(name, &text)
+
 	if c.Reading {
 		var err error
 		*v, err = parse(text)

@@ -26,6 +26,7 @@ func (s *sample) read(r Rules, text string) error {
 	if err != nil {
 		return err
 	}
+
 	s.walk(&c)
 	return c.Err()
 }
@@ -37,13 +38,16 @@ func TestRoundTrip(t *testing.T) {
 	if c.Err() == nil {
 		t.Error("NUL and bytes that are not UTF-8 are written")
 	}
+
 	lenient := Rules{MaxDepth: 32, Lenient: true}
 	c = NewWriter(lenient)
 	one.walk(&c)
+
 	const want = `{"text":"a\u0000` + "\uFFFD" + `","sizes":{"a":2,"b":-1},"list":[{"text":""},{"text":"\""}]}`
 	if got := string(c.JSON()); got != want || c.Err() != nil {
 		t.Fatalf("%s, %v\nwant %s", got, c.Err(), want)
 	}
+
 	var two sample
 	one.text = "a\x00\uFFFD"
 	if two.read(lenient, want) != nil || !reflect.DeepEqual(one, two) {
@@ -63,6 +67,7 @@ func TestPositionOfErrors(t *testing.T) {
 			t.Errorf("%s: %v, want %s", text, err, want)
 		}
 	}
+
 	var s sample
 	if err := s.read(Rules{MaxDepth: 1, Lenient: true}, `{"at":"2026-01-01T00:00:00+01:00"}`); err != nil ||
 		s.at.IsZero() {

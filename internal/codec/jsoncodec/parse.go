@@ -55,10 +55,13 @@ func parse(r Rules, src string) (value, error) {
 	if err != nil {
 		return v, fmt.Errorf("at byte %d: %w", p.at, err)
 	}
+
 	p.blank()
+
 	if p.at < len(p.src) {
 		return v, fmt.Errorf("at byte %d: unexpected text after the value", p.at)
 	}
+
 	return v, nil
 }
 
@@ -87,9 +90,11 @@ var errEnd = errors.New("the text ends in the middle of a value")
 
 func (p *parser) value() (value, error) {
 	p.blank()
+
 	if p.at >= len(p.src) {
 		return value{}, errEnd
 	}
+
 	switch c := p.src[p.at]; {
 	case c == '{' || c == '[':
 		return p.nested(c)
@@ -99,6 +104,7 @@ func (p *parser) value() (value, error) {
 	case c == '-' || (c >= '0' && c <= '9'):
 		return p.number()
 	}
+
 	for _, word := range []string{"null", "true", "false"} {
 		if end := p.at + len(word); end <= len(p.src) && p.src[p.at:end] == word {
 			p.at = end
@@ -108,21 +114,25 @@ func (p *parser) value() (value, error) {
 			return value{kind: isBool, text: word}, nil
 		}
 	}
+
 	return value{}, fmt.Errorf("no value begins with %q", p.src[p.at])
 }
 
 func (p *parser) nested(open byte) (v value, err error) {
 	from := p.at
 	p.at++
+
 	p.depth++
 	if p.depth > p.rules.MaxDepth {
 		return value{}, fmt.Errorf("nested deeper than %d levels", p.rules.MaxDepth)
 	}
+
 	if open == '{' {
 		v, err = p.object()
 	} else {
 		v, err = p.array()
 	}
+
 	p.depth--
 	v.text = p.src[from:p.at]
 	return v, err
@@ -131,20 +141,25 @@ func (p *parser) nested(open byte) (v value, err error) {
 func (p *parser) array() (value, error) {
 	v := value{kind: isArray}
 	first := len(p.items)
+
 	if p.got(']') {
 		return v, nil
 	}
+
 	for {
 		item, err := p.value()
 		if err != nil {
 			return v, err
 		}
+
 		p.items = append(p.items, item)
+
 		if p.got(']') {
 			v.items = slices.Clone(p.items[first:])
 			p.items = p.items[:first]
 			return v, nil
 		}
+
 		if !p.got(',') {
 			return v, errors.New("a comma or ] is missing in an array")
 		}
@@ -155,31 +170,41 @@ func (p *parser) object() (value, error) {
 	v := value{kind: isObject}
 	first := len(p.items)
 	firstKey := len(p.keys)
+
 	if p.got('}') {
 		return v, nil
 	}
+
 	var seen map[string]bool
 	for {
 		p.blank()
+
 		if p.at >= len(p.src) || p.src[p.at] != '"' {
 			return v, errors.New("a key is missing in an object")
 		}
+
 		key, err := p.str()
 		if err != nil {
 			return v, err
 		}
+
 		if seen, err = unique(p.keys[firstKey:], seen, key); err != nil {
 			return v, err
 		}
+
 		if !p.got(':') {
 			return v, errors.New("a colon is missing after a key")
 		}
+
 		p.keys = append(p.keys, key)
+
 		item, err := p.value()
 		if err != nil {
 			return v, err
 		}
+
 		p.items = append(p.items, item)
+
 		if p.got('}') {
 			v.keys = slices.Clone(p.keys[firstKey:])
 			v.items = slices.Clone(p.items[first:])
@@ -187,6 +212,7 @@ func (p *parser) object() (value, error) {
 			p.items = p.items[:first]
 			return v, nil
 		}
+
 		if !p.got(',') {
 			return v, errors.New("a comma or } is missing in an object")
 		}
@@ -208,17 +234,21 @@ func unique(keys []string, seen map[string]bool, key string) (map[string]bool, e
 				seen[k] = true
 			}
 		}
+
 		twice = seen[key]
 		seen[key] = true
 	}
+
 	if twice {
 		return seen, fmt.Errorf("duplicate key %q", key)
 	}
+
 	return seen, nil
 }
 
 func (p *parser) number() (value, error) {
 	from := p.at
+
 	for p.at < len(p.src) {
 		switch c := p.src[p.at]; {
 		case c >= '0' && c <= '9', c == '-', c == '+', c == '.', c == 'e', c == 'E':
@@ -227,10 +257,12 @@ func (p *parser) number() (value, error) {
 		}
 		break
 	}
+
 	text := p.src[from:p.at]
 	if _, err := strconv.ParseFloat(text, 64); err != nil || !wellFormed(text) {
 		return value{}, fmt.Errorf("%q is not a number", text)
 	}
+
 	return value{kind: isNumber, text: text}, nil
 }
 
@@ -240,14 +272,17 @@ func wellFormed(s string) bool {
 	if s[0] == '-' {
 		s = s[1:]
 	}
+
 	if s == "" || s[0] < '0' || s[0] > '9' || (len(s) > 1 && s[0] == '0' && s[1] >= '0' && s[1] <= '9') {
 		return false
 	}
+
 	for i := 0; i < len(s); i++ {
 		if s[i] == '.' && (i+1 == len(s) || s[i+1] < '0' || s[i+1] > '9') {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -266,8 +301,10 @@ func (p *parser) str() (string, error) {
 		case c < ' ':
 			return "", errors.New("a string contains a control character")
 		}
+
 		p.at++
 	}
+
 	return "", errEnd
 }
 
@@ -278,6 +315,7 @@ func (p *parser) checked(s string) (string, error) {
 	if !p.rules.Lenient && strings.IndexByte(s, 0) >= 0 {
 		return "", errors.New("a string contains NUL")
 	}
+
 	return s, nil
 }
 
@@ -302,6 +340,7 @@ func (p *parser) escaped(from int) (string, error) {
 			b = utf8.AppendRune(b, r)
 		}
 	}
+
 	return "", errEnd
 }
 
@@ -309,6 +348,7 @@ func (p *parser) escape() (rune, error) {
 	if p.at >= len(p.src) {
 		return 0, errEnd
 	}
+
 	c := p.src[p.at]
 	p.at++
 	switch c {
@@ -327,6 +367,7 @@ func (p *parser) escape() (rune, error) {
 	case 'u':
 		return p.unicode()
 	}
+
 	return 0, fmt.Errorf("invalid escape \\%c", c)
 }
 
@@ -335,16 +376,20 @@ func (p *parser) unicode() (rune, error) {
 	if err != nil || !utf16.IsSurrogate(r) {
 		return r, err
 	}
+
 	if p.at+2 <= len(p.src) && p.src[p.at] == '\\' && p.src[p.at+1] == 'u' {
 		p.at += 2
+
 		low, err := p.hex()
 		if err != nil {
 			return 0, err
 		}
+
 		if pair := utf16.DecodeRune(r, low); pair != utf8.RuneError {
 			return pair, nil
 		}
 	}
+
 	return 0, errors.New("a string contains half a surrogate pair")
 }
 
@@ -352,10 +397,12 @@ func (p *parser) hex() (rune, error) {
 	if p.at+4 > len(p.src) {
 		return 0, errEnd
 	}
+
 	n, err := strconv.ParseUint(p.src[p.at:p.at+4], 16, 32)
 	if err != nil {
 		return 0, errors.New("\\u needs four hexadecimal digits")
 	}
+
 	p.at += 4
 	return rune(n), nil
 }

@@ -15,6 +15,7 @@ func TestStrictJSON(t *testing.T) {
 	for i := range many {
 		many[i] = fmt.Sprintf(`"k%d":%d`, i, i)
 	}
+
 	good := map[string]string{
 		`"a\"\\\/\b\f\n\r\té😀"`:             "a\"\\/\b\f\n\r\té😀",
 		`"\u00e9\ud83d\ude00"`:              "é😀",
@@ -31,11 +32,13 @@ func TestStrictJSON(t *testing.T) {
 		`[ 1 , [ ] ]`:                       "[ 1 , [ ] ]",
 		"{" + strings.Join(many, ",") + "}": "{" + strings.Join(many, ",") + "}",
 	}
+
 	for text, want := range good {
 		if v, err := parse(strict, text); err != nil || v.text != want {
 			t.Errorf("%s is read as %q, %v", text, v.text, err)
 		}
 	}
+
 	bad := []string{
 		``, ` `, `"`, `"\`, `"\x"`, `"\u12"`, `"\u12g4"`, `"\ud800x"`,
 		`"\ud800\u0041"`, `"\ud800\u00`, "\"\t\"", "\"\\n\x01\"",
@@ -45,6 +48,7 @@ func TestStrictJSON(t *testing.T) {
 		"{" + strings.Join(many, ",") + `,"k0":1}`, "{" + strings.Join(many, ",") + `,"k39":1}`,
 		`1e999`, "\"\xc3\x28\"",
 	}
+
 	for _, text := range bad {
 		if v, err := parse(strict, text); err == nil {
 			t.Errorf("%q is read as %+v", text, v)
@@ -54,6 +58,7 @@ func TestStrictJSON(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(`{"a":[1,-2.5e3,"\ud83d\ude00",null,true,{}]}`))
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		v, err := parse(strict, string(data))
 		if err == nil && !json.Valid(data) {

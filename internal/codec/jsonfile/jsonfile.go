@@ -20,14 +20,17 @@ func Read[T any](file string, newest int) (value T, err error) {
 	} else if err != nil {
 		return value, err
 	}
+
 	var head struct{ Version int }
 	if json.Unmarshal(text, &head) == nil && head.Version > newest {
 		return value, i18n.Errorf("%s has the format %d, of a newer version of roboconf; use that one",
 			file, head.Version)
 	}
+
 	if err := json.Unmarshal(text, &value); err != nil {
 		return value, i18n.Errorf("%s is damaged; restore it or delete it: %w", file, err)
 	}
+
 	return value, nil
 }
 
@@ -37,8 +40,10 @@ func Write[T any](file string, value T) error {
 	if err != nil {
 		return err
 	}
+
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
 	}
+
 	return atomicfile.Write(file, append(text, '\n'), 0o600)
 }

@@ -40,7 +40,9 @@ const needDuration = "a duration is needed here, like 300ms, 40s or 5m, from 1ms
 // Standard has the kinds of path, text, word, duration, and int.
 var Standard = Kinds{
 	"path": {
-		Expected: "an instance path is needed here, like /vm/tomcat", Start: "/", Blanks: true,
+		Expected: "an instance path is needed here, like /vm/tomcat",
+		Start:    "/",
+		Blanks:   true,
 		Read: func(v reflect.Value, text string) bool {
 			v.SetString(text)
 			return strings.HasPrefix(text, "/") && !strings.HasSuffix(text, "/") && !strings.Contains(text, "//")
@@ -48,12 +50,15 @@ var Standard = Kinds{
 		Write: reflect.Value.String,
 	},
 	"text": {
-		Expected: "a text is needed here", Blanks: true,
-		Read: readString, Write: reflect.Value.String,
+		Expected: "a text is needed here",
+		Blanks:   true,
+		Read:     readString,
+		Write:    reflect.Value.String,
 	},
 	"word": {
 		Expected: "a word is needed here",
-		Read:     readString, Write: reflect.Value.String,
+		Read:     readString,
+		Write:    reflect.Value.String,
 	},
 	"duration": Compound(placeholder("DURATION", Of(needDuration, func(text string) (time.Duration, bool) {
 		d, err := scalar.Duration(text)
@@ -110,9 +115,11 @@ func Several[T any](
 	placeholder string, expected i18n.Text, blanks bool, read func(to *T, text string) bool, write func(T) string,
 ) Kind {
 	return Kind{
-		Placeholder: placeholder, Expected: expected, Blanks: blanks,
-		Read:  func(v reflect.Value, text string) bool { return read(v.Addr().Interface().(*T), text) },
-		Write: func(v reflect.Value) string { return write(v.Interface().(T)) },
+		Placeholder: placeholder,
+		Expected:    expected,
+		Blanks:      blanks,
+		Read:        func(v reflect.Value, text string) bool { return read(v.Addr().Interface().(*T), text) },
+		Write:       func(v reflect.Value) string { return write(v.Interface().(T)) },
 	}
 }
 
@@ -121,9 +128,11 @@ func kindOf(f reflect.StructField) string {
 	if f.Type.Kind() != reflect.String {
 		return strings.ToLower(f.Type.Name())
 	}
+
 	switch f.Name {
 	case "Path", "Machine":
 		return "path"
 	}
+
 	return "text"
 }

@@ -33,6 +33,7 @@ func parse(f *Form, kinds Kinds, text string) phrase {
 		p.parts = append(p.parts, part{word: word, field: fixed})
 		p.words++
 	}
+
 	return p
 }
 
@@ -50,19 +51,24 @@ func argumentOf(f *Form, kinds Kinds, text string) part {
 		if !known {
 			panic(fmt.Sprintf("%q: %T has no field %s", f.Text, f.Value, name))
 		}
+
 		a.field = field.Index[0]
+
 		if kind == "" {
 			kind = kindOf(field)
 		}
 	}
+
 	known := false
 	a.kind, known = kinds[kind]
 	if !known {
 		panic(fmt.Sprintf("%q: there is no kind %q", f.Text, kind))
 	}
+
 	if a.kind.Placeholder != "" {
 		a.word = a.kind.Placeholder
 	}
+
 	return a
 }
 
@@ -92,6 +98,7 @@ func (s *span) trim() {
 	for s.from < s.to && blank(s.text[s.from]) {
 		s.from++
 	}
+
 	for s.to > s.from && blank(s.text[s.to-1]) {
 		s.to--
 	}
@@ -107,10 +114,12 @@ func (s *span) first() (word string, at int) {
 	if n < 0 {
 		n = s.to - s.from
 	}
+
 	word = s.text[s.from : s.from+n]
 	at = s.from
 	s.from += n
 	s.trim()
+
 	return word, at
 }
 
@@ -121,6 +130,7 @@ func (s *span) last() (word string, at int) {
 	at = s.from + n
 	s.to = at
 	s.trim()
+
 	return word, at
 }
 
@@ -130,6 +140,7 @@ func (p *phrase) read(text string) (any, *failure) {
 	value.Set(reflect.ValueOf(p.form.Value))
 	s := &span{text, 0, len(text)}
 	s.trim()
+
 	parts := p.parts
 	for len(parts) > 0 && parts[0].single() {
 		if invalid := parts[0].take(value, s, parts[0].fromStart(value, s)); invalid != nil {
@@ -137,21 +148,26 @@ func (p *phrase) read(text string) (any, *failure) {
 		}
 		parts = parts[1:]
 	}
+
 	if len(parts) > 0 && !strings.HasPrefix(s.rest(), parts[0].kind.Start) {
 		return nil, &failure{s.from, parts[0].kind.Expected, true}
 	}
+
 	for len(parts) > 0 && parts[len(parts)-1].single() {
 		if invalid := parts[len(parts)-1].take(value, s, fromEnd(parts, value, s)); invalid != nil {
 			return nil, invalid
 		}
 		parts = parts[:len(parts)-1]
 	}
+
 	if invalid := long(parts, value, s); invalid != nil {
 		return nil, invalid
 	}
+
 	if s.from != s.to {
 		return nil, &failure{at: s.from, message: "nothing more is expected here"}
 	}
+
 	return value.Interface(), nil
 }
 
@@ -171,6 +187,7 @@ func (a part) fromStart(value reflect.Value, s *span) func() (string, int) {
 			}
 		}
 	}
+
 	return next
 }
 
@@ -190,6 +207,7 @@ func fromEnd(parts []part, value reflect.Value, s *span) func() (string, int) {
 			}
 		}
 	}
+
 	return s.last
 }
 
@@ -198,22 +216,27 @@ func long(parts []part, value reflect.Value, s *span) *failure {
 	for len(parts) > 1 {
 		between := parts[len(parts)-2]
 		last := parts[len(parts)-1]
+
 		at := strings.LastIndex(s.rest(), " "+between.word+" ")
 		if at < 0 {
 			return &failure{at: s.from}
 		}
+
 		right := &span{s.text, s.from + at + len(between.word) + 2, s.to}
 		right.trim()
 		if invalid := last.take(value, right, right.all); invalid != nil {
 			return invalid
 		}
+
 		s.to = s.from + at
 		s.trim()
 		parts = parts[:len(parts)-2]
 	}
+
 	if len(parts) == 0 {
 		return nil
 	}
+
 	return parts[0].take(value, s, s.all)
 }
 
@@ -230,15 +253,18 @@ func (a part) single() bool { return a.field == fixed || !a.kind.Blanks }
 func (a part) take(value reflect.Value, s *span, next func() (string, int)) *failure {
 	empty := s.from == s.to
 	text, at := next()
+
 	if a.field == fixed {
 		if text != a.word {
 			return &failure{at: at}
 		}
 		return nil
 	}
+
 	if empty || !a.kind.Read(a.of(value), text) {
 		return &failure{at, a.kind.Expected, true}
 	}
+
 	return nil
 }
 
@@ -258,6 +284,7 @@ func (p *phrase) format() string {
 			words[i] = a.word
 		}
 	}
+
 	return strings.Join(words, " ")
 }
 
@@ -269,22 +296,27 @@ func (p *phrase) write(v reflect.Value) (args []any, ok bool) {
 	if v.Type() != reflect.TypeOf(p.form.Value) {
 		return nil, false
 	}
+
 	rest := reflect.New(v.Type()).Elem()
 	rest.Set(v)
 	for _, a := range p.parts {
 		if a.field == fixed {
 			continue
 		}
+
 		text := a.kind.Write(a.of(v))
 		if text == "" {
 			return nil, false
 		}
+
 		args = append(args, text)
+
 		if a.field == whole {
 			rest.SetZero()
 		} else {
 			rest.Field(a.field).SetZero()
 		}
 	}
+
 	return args, p.form.WriteOnly || reflect.DeepEqual(rest.Interface(), p.form.Value)
 }

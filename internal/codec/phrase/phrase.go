@@ -40,6 +40,7 @@ func New(kinds Kinds, forms ...Form) *Table {
 	t := &Table{forms: forms}
 	for i := range forms {
 		f := &forms[i]
+
 		text, optional, _ := strings.Cut(f.Text, "[")
 		short := parse(f, kinds, text)
 		f.syntax = short.syntax()
@@ -50,6 +51,7 @@ func New(kinds Kinds, forms ...Form) *Table {
 			t.phrases = append(t.phrases, long)
 		}
 	}
+
 	return t
 }
 
@@ -80,10 +82,12 @@ func (t *Table) Help() string {
 	for _, r := range rows {
 		width = max(width, len(r[0]))
 	}
+
 	var b strings.Builder
 	for _, r := range rows {
 		fmt.Fprintf(&b, "  %-*s  %s\n", width, r[0], r[1])
 	}
+
 	return b.String()
 }
 
@@ -95,6 +99,7 @@ func (t *Table) Verbs() []string {
 			verbs = append(verbs, p.parts[0].word)
 		}
 	}
+
 	slices.Sort(verbs)
 	return slices.Compact(verbs)
 }
@@ -115,6 +120,7 @@ func (m *Mistake) Words() i18n.Text { return m.Message }
 // does.
 func (t *Table) Read(text string) (any, error) {
 	verb, _, _ := strings.Cut(strings.TrimSpace(strings.ReplaceAll(text, "\t", " ")), " ")
+
 	var best *phrase
 	var value any
 	var problems []failure
@@ -124,6 +130,7 @@ func (t *Table) Read(text string) (any, error) {
 		if p.form.WriteOnly || p.parts[0].word != verb {
 			continue
 		}
+
 		near = append(near, fmt.Sprintf("%q", p.form.syntax))
 		v, failed := p.read(text)
 		switch {
@@ -134,9 +141,11 @@ func (t *Table) Read(text string) (any, error) {
 			value = v
 		}
 	}
+
 	if best != nil {
 		return value, nil
 	}
+
 	return nil, explain(verb, text, problems, slices.Compact(near), t.Verbs())
 }
 
@@ -146,17 +155,21 @@ func explain(verb, text string, problems []failure, near, verbs []string) *Mista
 		at := len(text) - len(strings.TrimLeft(text, " \t"))
 		return &Mistake{at, i18n.Textf("%q is unknown: write %s", verb, strings.Join(verbs, ", ")), false}
 	}
+
 	last := slices.MaxFunc(problems, func(a, b failure) int { return cmp.Compare(a.at, b.at) }).at
 	var arguments, all []i18n.Text
 	for _, w := range problems {
 		if w.at != last {
 			continue
 		}
+
 		all = append(all, w.message)
+
 		if w.argument {
 			arguments = append(arguments, w.message)
 		}
 	}
+
 	for _, messages := range [][]i18n.Text{arguments, all} {
 		slices.Sort(messages)
 		messages = slices.Compact(messages)
@@ -167,9 +180,11 @@ func explain(verb, text string, problems []failure, near, verbs []string) *Mista
 			break
 		}
 	}
+
 	if len(near) == 1 {
 		return &Mistake{last, i18n.Textf("[[advice]]write %s", near[0]), true}
 	}
+
 	return &Mistake{
 		last, i18n.Textf("[[advice]]write %s or %s", strings.Join(near[:len(near)-1], ", "), near[len(near)-1]), true,
 	}

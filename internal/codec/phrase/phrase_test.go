@@ -32,10 +32,12 @@ func TestReadsWhatItWrites(t *testing.T) {
 		if got, err := table().Read(text); err != nil || got != value {
 			t.Errorf("%q is read as %#v, %v", text, got, err)
 		}
+
 		if got, ok := table().Write(value); !ok || got != text {
 			t.Errorf("%#v is written as %q, %t", value, got, ok)
 		}
 	}
+
 	if got, ok := table().Write(note{Hidden: "x"}); ok {
 		t.Errorf("the text %q hides a field", got)
 	}
@@ -53,6 +55,7 @@ func TestMistakesHaveTheirPlace(t *testing.T) {
 		if !errors.As(err, &got) {
 			t.Fatalf("%q: %v", text, err)
 		}
+
 		got.Message, want.Message = i18n.Raw(got.Error()), i18n.Raw(want.Error())
 		if *got != want {
 			t.Errorf("%q: got %d %q", text, got.Offset, got.Message)

@@ -20,6 +20,7 @@ func Append(b []byte, record ...[]byte) []byte {
 	for _, part := range record {
 		b = append(b, part...)
 	}
+
 	binary.LittleEndian.PutUint32(b[from-head:], uint32(len(b)-from))
 	binary.LittleEndian.PutUint32(b[from-head+4:], crc32.Checksum(b[from:], castagnoli))
 	return b
@@ -31,14 +32,17 @@ func Next(b []byte) (record, rest []byte, ok bool) {
 	if len(b) < head {
 		return nil, b, false
 	}
+
 	n := binary.LittleEndian.Uint32(b)
 	if n == 0 || uint64(n) > uint64(len(b)-head) {
 		return nil, b, false
 	}
+
 	record = b[head : head+int(n)]
 	rest = b[head+int(n):]
 	if crc32.Checksum(record, castagnoli) != binary.LittleEndian.Uint32(b[4:]) {
 		return nil, b, false
 	}
+
 	return record, rest, true
 }

@@ -20,6 +20,7 @@ func FuzzNext(f *testing.F) {
 	f.Add(whole[:len(whole)-1])
 	f.Add(make([]byte, 100))
 	f.Add([]byte("\xff\xff\xff\xff\x00\x00\x00\x00x"))
+
 	f.Fuzz(func(t *testing.T, b []byte) {
 		record, rest, ok := Next(b)
 		if (!ok && (record != nil || !bytes.Equal(rest, b))) ||

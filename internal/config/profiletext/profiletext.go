@@ -61,10 +61,12 @@ func Parse(text string) (lines []Line, mistakes []Mistake) {
 				lines = append(lines, read)
 			}
 		}
+
 		if err != nil {
 			mistakes = append(mistakes, *err)
 		}
 	}
+
 	return lines, mistakes
 }
 
@@ -87,10 +89,12 @@ func (l *liner) read() (Line, *Mistake) {
 		return Line{}, l.mistake(len(l.text),
 			diag.Say(`a line is: what, operation, duration, as in "Tomcat start 20s..30s"`))
 	}
+
 	rule, err := l.rule(l.words[2:])
 	if err == nil {
 		err = l.checkWhat()
 	}
+
 	return Line{Subject: l.words[0].text, What: l.words[1].text, Rule: rule}, err
 }
 
@@ -111,6 +115,7 @@ func (l *liner) checkWhat() *Mistake {
 			"%s is not an operation: write initialize, deploy, start, update, stop, undeploy or *",
 			strconv.Quote(name.text)))
 	}
+
 	return nil
 }
 
@@ -123,6 +128,7 @@ func (l *liner) rule(words []word) (Rule, *Mistake) {
 	if err != nil {
 		return r, err
 	}
+
 	for len(words) > 0 {
 		rest, err := l.clause(words, &r)
 		if err != nil {
@@ -130,6 +136,7 @@ func (l *liner) rule(words []word) (Rule, *Mistake) {
 		}
 		words = rest
 	}
+
 	return r, nil
 }
 
@@ -142,11 +149,13 @@ func (l *liner) cutTimes(words []word) (times word, rest []word) {
 		if first.quoted || last.quoted {
 			continue
 		}
+
 		times = word{text: l.text[first.at : last.at+len(last.text)], at: first.at}
 		if _, _, err := l.span(times); err == nil {
 			return times, words[n:]
 		}
 	}
+
 	return words[0], words[1:]
 }
 
@@ -170,6 +179,7 @@ func (l *liner) clause(words []word, r *Rule) ([]word, *Mistake) {
 		r.Exit = n
 		return words[2:], err
 	}
+
 	return nil, l.mistake(w.at, diag.Say(
 		"after the duration, write fails 10%%, fails first 2, exit 3, or the message of the failure in quotes"))
 }
@@ -180,6 +190,7 @@ func (l *liner) span(w word) (low, high time.Duration, err *Mistake) {
 	if err != nil || !ranged {
 		return low, low, err
 	}
+
 	high, err = l.duration(to, w.at+len(from)+2)
 	if err != nil {
 		return 0, 0, err
@@ -187,6 +198,7 @@ func (l *liner) span(w word) (low, high time.Duration, err *Mistake) {
 	if high < low {
 		return 0, 0, l.mistake(w.at, diag.Say("the longer duration comes last"))
 	}
+
 	return low, high, nil
 }
 
@@ -207,6 +219,7 @@ func (l *liner) percent(w word) (float64, *Mistake) {
 		return 0, l.mistake(w.at,
 			diag.Say("%s is not a rate: write 0%% to 100%%, with a decimal point", strconv.Quote(w.text)))
 	}
+
 	return rate / 100, nil
 }
 
@@ -243,6 +256,7 @@ func (l *liner) split() *Mistake {
 			i += end
 		}
 	}
+
 	return nil
 }
 

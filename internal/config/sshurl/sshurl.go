@@ -16,14 +16,17 @@ func Parse(address string) (user, host, port string, err error) {
 		return "", "", "", i18n.Errorf("%q is no address of a host; write ssh://USER@HOST or ssh://USER@HOST:PORT",
 			address)
 	}
+
 	if _, secret := u.User.Password(); secret {
 		return "", "", "", i18n.Errorf("the address of a host must not have a password; use an SSH key")
 	}
+
 	user = u.User.Username()
 	host = u.Hostname()
 	bad := func(r rune) bool { return r <= ' ' || r == 0x7f || strings.ContainsRune(`'"\$&;|<>()@`, r) }
 	if strings.HasPrefix(host, "-") || strings.HasPrefix(user, "-") || strings.ContainsFunc(host+user, bad) {
 		return "", "", "", i18n.Errorf("%q is no address of a host", address)
 	}
+
 	return user, host, u.Port(), nil
 }

@@ -17,6 +17,7 @@ func ParseAllow(text string) ([]netip.Prefix, error) {
 	if items == nil {
 		items = []string{Anywhere}
 	}
+
 	var list []netip.Prefix
 	for _, item := range items {
 		network, err := netip.ParsePrefix(item)
@@ -24,12 +25,15 @@ func ParseAllow(text string) ([]netip.Prefix, error) {
 			network = netip.PrefixFrom(one, one.BitLen())
 			err = nil
 		}
+
 		if err != nil || !network.Addr().Is4() {
 			return nil, refusal(diag.Say("it must contain IPv4 addresses or networks such as 203.0.113.0/24, not %s",
 				strconv.Quote(item)))
 		}
+
 		list = append(list, network.Masked())
 	}
+
 	slices.SortFunc(list, netip.Prefix.Compare)
 	return slices.Compact(list), nil
 }

@@ -11,7 +11,8 @@ import (
 )
 
 var azure = Handler{
-	Name: "iaas-azure", Does: "Machines of Microsoft Azure, by its Resource Manager.",
+	Name:  "iaas-azure",
+	Does:  "Machines of Microsoft Azure, by its Resource Manager.",
 	rules: azureRules,
 	Keys: []Key{
 		{
@@ -51,30 +52,39 @@ var azure = Handler{
 			Does:    "The group that holds all that is made.",
 		},
 		{
-			Name: "azure.network", Example: "network",
+			Name:    "azure.network",
+			Example: "network",
 			Does: "The network: its name in the group, or its id. " +
 				"Without it, each environment gets its own in each location.",
 		},
 		{Name: "azure.subnet", Default: "default", Does: "The subnet."},
 		{
-			Name: "azure.security.group", Example: "group",
+			Name:    "azure.security.group",
+			Example: "group",
 			Does: "The security group: its name in the group, or its id. " +
 				"Without it, each machine gets its own with `connect = ssh`; " +
 				"otherwise nothing outside reaches the machines.",
 		},
 		{
-			Name: "azure.public.ip", Example: "true", Values: yesNo,
+			Name:    "azure.public.ip",
+			Example: "true",
+			Values:  yesNo,
 			Does: "Whether the machines get a public address. " +
 				"They always do without `azure.network`, and by default with `connect = ssh`.",
 		},
 		{Name: "azure.admin.user", Default: "roboconf", Does: "The account on the machines."},
 		{
-			Name: "azure.ssh.public.key", Type: Prose, Example: "ssh-ed25519 …",
-			Does: "The public key of that account. Without it, only a manager with `connect = ssh` can log in.",
+			Name:    "azure.ssh.public.key",
+			Type:    Prose,
+			Example: "ssh-ed25519 …",
+			Does:    "The public key of that account. Without it, only a manager with `connect = ssh` can log in.",
 		},
 		{
-			Name: "azure.os-disk-size", Type: Size, Example: "64", Model: true,
-			Does: "The size of the disk of the system, in GB. Without it, that of the image.",
+			Name:    "azure.os-disk-size",
+			Type:    Size,
+			Example: "64",
+			Model:   true,
+			Does:    "The size of the disk of the system, in GB. Without it, that of the image.",
 		},
 		{Name: "azure.use-block-storage", Type: Words, Example: "data", Model: true, Does: volumesText},
 		{
@@ -116,6 +126,7 @@ func azureRules(t *target) {
 		reason := diag.Say("it is required, unless %s says where the account comes from", credentials)
 		t.require([]string{"azure.tenant.id", "azure.client.id", "azure.client.secret"}, reason, credentials)
 	}
+
 	// A subnet made by a recent version of the API reaches nothing outside by itself (Azure, "Default outbound
 	// access"), so an agent would not reach its broker.
 	if on, err := scalar.Bool(t.text(public)); err == nil && !on && !t.has(network) {
@@ -123,23 +134,28 @@ func azureRules(t *target) {
 			network)
 		t.refuse(public, reason, network)
 	}
+
 	const user, image = "azure.admin.user", "azure.vm.template"
 	if name := t.text(user); slices.Contains(strings.Fields(azureReserved), strings.ToLower(name)) {
 		t.refuse(user, diag.Say("it must not be %s, which Azure reserves", strconv.Quote(name)))
 	}
+
 	if text := t.text(image); text != "" && !strings.HasPrefix(text, "/") && AzureImage(text) == nil {
 		t.refuse(image, diag.Say("it must be the id of an image, or publisher:offer:sku:version, not %s",
 			strconv.Quote(text)))
 	}
+
 	const system = "azure.os-disk-size"
 	if n, _ := strconv.Atoi(t.text(system)); n > 4095 { // Azure, "Managed disks overview"
 		t.refuse(system, diag.Say("it must be at most 4095, the limit of Azure for a system disk"))
 	}
+
 	for _, classic := range azureClassic {
 		if _, there := t.properties[classic[0]]; there {
 			t.refuse(classic[0], diag.Say("it was for the classic API, which Azure has withdrawn; use %s", classic[1]))
 		}
 	}
+
 	azureVolumeRules(t)
 }
 
@@ -159,10 +175,12 @@ func azureVolumeRules(t *target) {
 			t.refuse(key, diag.Say("it must be a number of GB from 1 to 32767, not %s", strconv.Quote(text)))
 		}
 	}
+
 	for _, key := range t.family("azure.delete-volume-on-termination.") {
 		_, err := parseBool(t.properties[key])
 		t.parsed(key, err)
 	}
+
 	const list, name = "azure.use-block-storage", "azure.volume-name."
 	volumes := Items(t.text(list))
 	for i, id := range volumes {

@@ -26,6 +26,7 @@ func BootMistakes(properties map[string]string) []Mistake {
 	t := target{keys: Boot, properties: properties}
 	_, err := ParseAllow(t.text("allow"))
 	t.parsed("allow", err)
+
 	needsCloudInit := t.has(keyExtra) || t.is(keyInstall, "download")
 	switch {
 	case t.is(keyConnect, "ssh") && t.has(keyGuestUser):
@@ -48,6 +49,7 @@ func BootMistakes(properties map[string]string) []Mistake {
 			keyExtra)
 		t.refuse(keyFormat, reason, keyExtra, keyInstall)
 	}
+
 	return t.mistakes
 }
 
@@ -68,6 +70,7 @@ func UserDataHeader(text string) string {
 	if _, rest, _ := strings.Cut(text, "\n"); strings.HasPrefix(text, template) && UserDataHeader(rest) != "" {
 		return template
 	}
+
 	for _, header := range []string{
 		"#cloud-config-archive", "#cloud-config-jsonp", "#cloud-config", "#cloud-boothook",
 		"#part-handler", "#include", "#!",
@@ -76,5 +79,6 @@ func UserDataHeader(text string) string {
 			return header
 		}
 	}
+
 	return ""
 }

@@ -25,10 +25,12 @@ func TestBootMistakes(t *testing.T) {
 			key, value, _ := strings.Cut(setting, "=")
 			properties[key] = value
 		}
+
 		got := ""
 		for _, m := range targetkeys.BootMistakes(properties) {
 			got += m.Key + " " + m.Text()
 		}
+
 		if !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("%s: %q, want %q", settings, got, want)
 		}

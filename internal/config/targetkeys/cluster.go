@@ -19,24 +19,33 @@ const WebPorts = "web"
 // Cluster are the keys that Kubernetes and Swarm share.
 var Cluster = []Key{
 	{
-		Name: "engine.image", Example: "debian:bookworm",
-		Does: "The image of the machines, with bash and coreutils. Without it, that of the model, or a small Debian.",
+		Name:    "engine.image",
+		Example: "debian:bookworm",
+		Does:    "The image of the machines, with bash and coreutils. Without it, that of the model, or a small Debian.",
 	},
 	{
-		Name: Registry, Example: "REGISTRY/team",
-		Does: "Where machines get built images: those of components from `push`, others from `roboconf image push`.",
+		Name:    Registry,
+		Example: "REGISTRY/team",
+		Does:    "Where machines get built images: those of components from `push`, others from `roboconf image push`.",
 	},
 	{
-		Name: ClusterPorts, Type: Words, Example: WebPorts,
-		Does: "The only ports of the model that can be published; `web` stands for the usual ones of web servers.",
+		Name:    ClusterPorts,
+		Type:    Words,
+		Example: WebPorts,
+		Does:    "The only ports of the model that can be published; `web` stands for the usual ones of web servers.",
 	},
 	{
-		Name: "engine.cpus", Type: Amount, Example: "0.5", Model: true,
-		Does: "The processors that are reserved for a machine, and that it may use at most.",
+		Name:    "engine.cpus",
+		Type:    Amount,
+		Example: "0.5",
+		Model:   true,
+		Does:    "The processors that are reserved for a machine, and that it may use at most.",
 	},
 	{
-		Name: "engine.memory", Example: "512m", Model: true,
-		Does: "The memory that is reserved for a machine, and that it may use at most: `512m` or `2Gi`.",
+		Name:    "engine.memory",
+		Example: "512m",
+		Model:   true,
+		Does:    "The memory that is reserved for a machine, and that it may use at most: `512m` or `2Gi`.",
 	},
 	{Name: "engine.label.<NAME>", Example: "shop", Does: "A label of everything that is created for a machine."},
 	VolumeSize,
@@ -51,6 +60,7 @@ func clusterRules(t *target) {
 		_, err := ParseMemory(t.text(key))
 		t.parsed(key, err)
 	}
+
 	for _, key := range t.family("engine.label.rbc.") {
 		t.refuse(key, diag.Say("labels that begin with rbc. are reserved"))
 	}
@@ -66,10 +76,12 @@ func ParseMemory(text string) (int64, error) {
 	if at := strings.IndexAny(number, "kmgt"); at > 0 && at == len(number)-1 {
 		number, unit = strings.TrimSpace(number[:at]), float64(int64(1024)<<(10*strings.IndexByte("kmgt", number[at])))
 	}
+
 	n, err := strconv.ParseFloat(number, 64)
 	n *= unit
 	if err == nil && n >= minMemory && n < 1<<60 {
 		return int64(n), nil
 	}
+
 	return 0, refusal(diag.Say("it must be a size from 32m, such as 512m or 2Gi, not %s", strconv.Quote(text)))
 }

@@ -11,7 +11,8 @@ import (
 )
 
 var docker = Handler{
-	Name: "docker", Does: "Machines are containers of a Docker engine.",
+	Name:  "docker",
+	Does:  "Machines are containers of a Docker engine.",
 	rules: dockerRules,
 	Keys: slices.Concat(Machine, []Key{
 		{
@@ -25,8 +26,11 @@ var docker = Handler{
 			Does:    "The image of the containers, by its id or its tag. Without it, a small Debian.",
 		},
 		{
-			Name: "docker.debian", Default: "12", Example: "13", Values: []string{"12", "13"},
-			Does: "The release of that small Debian, also in clusters. New applications name 13.",
+			Name:    "docker.debian",
+			Default: "12",
+			Example: "13",
+			Values:  []string{"12", "13"},
+			Does:    "The release of that small Debian, also in clusters. New applications name 13.",
 		},
 		{Name: "docker.packages", Type: Words, Example: "python3", Does: "The same as `machine.packages`."},
 		{Name: "docker.ports", Type: List, Example: "8080:80", Does: "The same as `machine.ports`."},
@@ -52,34 +56,46 @@ var docker = Handler{
 			Does:    "A variable of the agent's environment, which its recipes inherit.",
 		},
 		{
-			Name: "docker.mount.<FOLDER>", Type: Prose, Example: "uploads:/srv/uploads",
-			Does: "A volume that machines share, or a path of the host, and its folder.",
+			Name:    "docker.mount.<FOLDER>",
+			Type:    Prose,
+			Example: "uploads:/srv/uploads",
+			Does:    "A volume that machines share, or a path of the host, and its folder.",
 		},
 		{
-			Name: "docker.volume.<NAME>", Type: Prose, Example: "external",
-			Does: "Set by the plan for a component that is an image: the definition of a shared volume.",
+			Name:    "docker.volume.<NAME>",
+			Type:    Prose,
+			Example: "external",
+			Does:    "Set by the plan for a component that is an image: the definition of a shared volume.",
 		},
 		{
-			Name: "docker.volume-option.<NAME>", Type: Prose, Example: "tmpfs",
-			Does: "Set by the plan for a component that is an image: a driver option of a shared volume.",
+			Name:    "docker.volume-option.<NAME>",
+			Type:    Prose,
+			Example: "tmpfs",
+			Does:    "Set by the plan for a component that is an image: a driver option of a shared volume.",
 		},
 		{Name: "docker.hostname", Example: "db", Does: "The host name in the container."},
 		{
-			Name: "docker.aliases", Type: List, Example: "db",
-			Does: "More names by which other containers reach it, separated by commas.",
+			Name:    "docker.aliases",
+			Type:    List,
+			Example: "db",
+			Does:    "More names by which other containers reach it, separated by commas.",
 		},
 		{Name: "docker.label.<NAME>", Type: Prose, Example: "value", Does: "A label of the container."},
 		{
-			Name: "docker.image-id", Example: "sha256:0123",
-			Does: "Set by the plan for a component that is an image: its id.",
+			Name:    "docker.image-id",
+			Example: "sha256:0123",
+			Does:    "Set by the plan for a component that is an image: its id.",
 		},
 		{
-			Name: "docker.platform", Example: "linux/amd64",
-			Does: "Set by the plan for a component that is an image: its platform.",
+			Name:    "docker.platform",
+			Example: "linux/amd64",
+			Does:    "Set by the plan for a component that is an image: its platform.",
 		},
 		{
-			Name: "docker.reads", Type: Prose, Example: "/etc/shop.env",
-			Does: "Set by the plan for a component that is an image: the files that it got from outside of the project.",
+			Name:    "docker.reads",
+			Type:    Prose,
+			Example: "/etc/shop.env",
+			Does:    "Set by the plan for a component that is an image: the files that it got from outside of the project.",
 		},
 		{
 			Name:    "docker.agent",
@@ -105,17 +121,23 @@ var docker = Handler{
 // Machine are the keys with which a model describes a machine for every target.
 var Machine = []Key{
 	{
-		Name: "machine.packages", Type: Words, Example: "python3",
-		Does: "Debian packages that the machine needs besides those of its recipes, separated by commas.",
+		Name:    "machine.packages",
+		Type:    Words,
+		Example: "python3",
+		Does:    "Debian packages that the machine needs besides those of its recipes, separated by commas.",
 	},
 	{
-		Name: "machine.ports", Type: List, Example: "8080:80",
+		Name:    "machine.ports",
+		Type:    List,
+		Example: "8080:80",
 		Does: "Published ports, separated by commas: `HOST:MACHINE`, `0:MACHINE` for a free port, " +
 			"`FIRST-LAST:MACHINE` for the first free one of a range, " +
 			"`ADDRESS:HOST:MACHINE`. A cloud opens the port of the machine, unless the address is a loopback one.",
 	},
 	{
-		Name: "machine.volumes", Type: List, Example: "data:/var/lib/mysql",
+		Name:    "machine.volumes",
+		Type:    List,
+		Example: "data:/var/lib/mysql",
 		Does: "Folders that outlive the machine, separated by commas: `NAME:FOLDER`. " +
 			"The next machine at its path finds them again.",
 	},
@@ -124,8 +146,11 @@ var Machine = []Key{
 
 // VolumeSize is the key of Machine that the target of a cloud can have too.
 var VolumeSize = Key{
-	Name: "machine.volume-size.<NAME>", Type: Size, Default: "10", Example: "20",
-	Does: "The size of a new volume of `machine.volumes` in a cloud, in GB. The target of the cloud overrides the model.",
+	Name:    "machine.volume-size.<NAME>",
+	Type:    Size,
+	Default: "10",
+	Example: "20",
+	Does:    "The size of a new volume of `machine.volumes` in a cloud, in GB. The target of the cloud overrides the model.",
 }
 
 // NamedTwice returns the reason against a key of Machine whose other name is set too.
@@ -148,11 +173,14 @@ func dockerRules(t *target) {
 	if _, address, _ := strings.Cut(t.text(endpoint), "://"); t.has(endpoint) && address == "" {
 		t.doubt(endpoint, diag.Say("it must start with unix://, tcp:// or ssh://")) // DOCKER_HOST is tried next
 	}
+
 	machineRules(t)
+
 	for _, key := range t.family(run) {
 		_, err := ParseOption(key[len(run):], t.properties[key])
 		t.parsed(key, err)
 	}
+
 	for _, key := range t.family(env) {
 		if strings.ContainsAny(key, "=\x00 ") || strings.Contains(t.properties[key], "\x00") {
 			t.refuse(key, diag.Say("it is not a valid environment variable"))
@@ -166,12 +194,14 @@ func machineRules(t *target) {
 			t.parsed(key, CheckPackage(name))
 		}
 	}
+
 	for _, key := range []string{"machine.volumes", "docker.volumes"} {
 		for _, item := range Items(t.text(key)) {
 			_, _, err := ParseVolume(item)
 			t.parsed(key, err)
 		}
 	}
+
 	for _, name := range []string{"packages", "ports", "volumes"} {
 		if _, neutral := t.properties["machine."+name]; neutral && t.has("docker."+name) {
 			t.doubt("machine."+name, NamedTwice("docker."+name), "docker."+name)
@@ -232,11 +262,14 @@ func VolumesOf(p map[string]string) (list []Volume) {
 		if err != nil {
 			continue
 		}
+
 		gb, err := ParseVolumeSize(p["machine.volume-size."+name])
 		if err != nil {
 			gb = defaultVolumeSize
 		}
+
 		list = append(list, Volume{name, folder, gb})
 	}
+
 	return list
 }

@@ -10,7 +10,8 @@ import (
 )
 
 var ec2 = Handler{
-	Name: "iaas-ec2", Does: "Machines of Amazon EC2.",
+	Name:  "iaas-ec2",
+	Does:  "Machines of Amazon EC2.",
 	rules: ec2Rules,
 	Keys: []Key{
 		{Name: "ec2.region", Example: "eu-west-1", Does: "The region, if the address of the service does not name it."},
@@ -36,8 +37,9 @@ var ec2 = Handler{
 			Does:    "A profile of the provider's own configuration, in place of keys.",
 		},
 		{
-			Name: "ec2.endpoint", Example: "ec2.eu-west-1.amazonaws.com",
-			Does: "The address of the region's service. Without it, the one that the `aws` command uses.",
+			Name:    "ec2.endpoint",
+			Example: "ec2.eu-west-1.amazonaws.com",
+			Does:    "The address of the region's service. Without it, the one that the `aws` command uses.",
 		},
 		{Name: "ec2.ssh.key", Example: "my-key", Does: "The name of the key pair."},
 		{Name: "ec2.security.group", Example: "default", Does: "The name of the security group."},
@@ -82,8 +84,11 @@ var ec2 = Handler{
 			Does:    "Whether programs on the machines need a session token for the metadata service.",
 		},
 		{
-			Name: "ec2.system-disk-size", Type: Size, Example: "20", Model: true,
-			Does: "The size of the system disk, in GB. Without it, that of the image.",
+			Name:    "ec2.system-disk-size",
+			Type:    Size,
+			Example: "20",
+			Model:   true,
+			Does:    "The size of the system disk, in GB. Without it, that of the image.",
 		},
 		{Name: "ec2.use-block-storage", Type: Words, Example: "data", Model: true, Does: volumesText},
 		{
@@ -133,6 +138,7 @@ func EBSLimits(kind string) (minimum, maximum int) {
 	case "st1", "sc1":
 		return 125, 16384
 	}
+
 	return 1, 65536
 }
 
@@ -142,13 +148,16 @@ func ec2Rules(t *target) {
 		reason := diag.Say("it is required, because the address of the service does not name the region")
 		t.require([]string{"ec2.region"}, reason, endpoint)
 	}
+
 	if !t.has(endpoint) {
 		t.require([]string{"ec2.region"}, diag.Say("it is required, unless %s names the region", endpoint), endpoint)
 	}
+
 	if !t.has(profile) {
 		reason := diag.Say("it is required, unless %s names a profile", profile)
 		t.require([]string{"ec2.access.key", "ec2.secret.key"}, reason, profile)
 	}
+
 	const device, source, ends = "ec2.ebs-mount-point.", "ec2.ebs-snapshot-id.", "ec2.ebs-delete-on-termination."
 	volumes := Items(t.text(list))
 	for i, name := range volumes {
@@ -156,11 +165,13 @@ func ec2Rules(t *target) {
 			t.refuse(list, diag.Say("it must contain names of at most 32 letters, digits, - and _, not %s",
 				strconv.Quote(name)))
 		}
+
 		deleted, _ := scalar.Bool(t.text(ends + name)) // an invalid value has the wrong type
 		for _, other := range volumes[:i] {
 			if at := t.text(device + name); at == t.text(device+other) {
 				t.refuse(device+name, diag.Say("it is %s, which the volume %s has", at, other), list, device+other)
 			}
+
 			if from := t.text(source + name); from == t.text(source+other) &&
 				!deleted && !strings.HasPrefix(from, "snap-") {
 				t.refuse(source+name, diag.Say("it must differ from the one of the volume %s", other),

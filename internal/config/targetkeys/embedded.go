@@ -10,7 +10,9 @@ import (
 )
 
 var embedded = Handler{
-	Name: "embedded", Alias: "ssh", Does: "Machines are hosts that exist already, with SSH and Debian.",
+	Name:  "embedded",
+	Alias: "ssh",
+	Does:  "Machines are hosts that exist already, with SSH and Debian.",
 	rules: embeddedRules,
 	Keys: []Key{
 		{
@@ -21,24 +23,33 @@ var embedded = Handler{
 			Does:     "The hosts, separated by commas: `[ACCOUNT@]HOST[:PORT]`, with labels in brackets. Each serves one machine.",
 		},
 		{
-			Name: "embedded.labels", Example: "ssd", Type: List, Model: true,
-			Does: "Labels that the host of a machine must have, separated by commas.",
+			Name:    "embedded.labels",
+			Example: "ssd",
+			Type:    List,
+			Model:   true,
+			Does:    "Labels that the host of a machine must have, separated by commas.",
 		},
 		{
-			Name: "embedded.host", Example: "10.0.0.11", Model: true,
-			Does: "The host of a machine. The data of an instance can set it.",
+			Name:    "embedded.host",
+			Example: "10.0.0.11",
+			Model:   true,
+			Does:    "The host of a machine. The data of an instance can set it.",
 		},
 		{
-			Name: "embedded.host.<machine>", Example: "10.0.0.11",
-			Does: "The host of one machine, by its path: `embedded.host./db = HOST`. It serves no other machine.",
+			Name:    "embedded.host.<machine>",
+			Example: "10.0.0.11",
+			Does:    "The host of one machine, by its path: `embedded.host./db = HOST`. It serves no other machine.",
 		},
 		{
-			Name: "embedded.route.<host>", Example: "admin@10.0.0.11:22",
-			Does: "Where the SSH server of an alias is. `push` sets it for a manager on another host.",
+			Name:    "embedded.route.<host>",
+			Example: "admin@10.0.0.11:22",
+			Does:    "Where the SSH server of an alias is. `push` sets it for a manager on another host.",
 		},
 		{
-			Name: "embedded.sudo.password", Example: "sudo", Secret: true,
-			Does: "The password that `sudo` asks for on the hosts.",
+			Name:    "embedded.sudo.password",
+			Example: "sudo",
+			Secret:  true,
+			Does:    "The password that `sudo` asks for on the hosts.",
 		},
 		{
 			Name:    "embedded.address.<host>",
@@ -81,8 +92,9 @@ var embedded = Handler{
 			Does:    "How long the agent may take to end when its machine is destroyed.",
 		},
 		{
-			Name: "scp.user", Example: "ubuntu",
-			Does: "The account on the hosts. Without it, `ubuntu` and the account that `ssh` would use are tried.",
+			Name:    "scp.user",
+			Example: "ubuntu",
+			Does:    "The account on the hosts. Without it, `ubuntu` and the account that `ssh` would use are tried.",
 		},
 		{
 			Name:    "scp.keyfile",
@@ -128,9 +140,11 @@ func embeddedRules(t *target) {
 	if hosts != nil && !slices.ContainsFunc(hosts, func(h SSHHost) bool { return h.Serves(Items(t.text(labels))) }) {
 		t.doubt(labels, diag.Say("it fits no host of %s", list), list)
 	}
+
 	if on, err := scalar.Bool(t.text(install)); err == nil && !on {
 		t.refuse(install, diag.Say("it must be true: agents that are started by hand are not supported"))
 	}
+
 	for _, key := range t.family("embedded.host.") {
 		isNamed := func(h SSHHost) bool { return h.IsNamed(t.text(key)) }
 		switch {
@@ -140,17 +154,20 @@ func embeddedRules(t *target) {
 			t.doubt(key, diag.Say("it fits no host of %s", list), list)
 		}
 	}
+
 	for _, key := range t.family("embedded.route.") {
 		if value := t.text(key); value != "" {
 			_, err := ParseHost(value)
 			t.parsed(key, err)
 		}
 	}
+
 	for _, key := range t.family("embedded.address.") {
 		if value := t.text(key); value != "" && !addressOrName.MatchString(value) {
 			t.refuse(key, diag.Say("it must be an IP address or a host name"))
 		}
 	}
+
 	for _, key := range t.family("hostkey.") {
 		value := t.properties[key]
 		if whole := publicKey.MatchString(value); !whole &&

@@ -55,10 +55,12 @@ func ParseHosts(text string) ([]SSHHost, error) {
 		h := rest
 		after := ""
 		var labels []string
+
 		if end >= 0 {
 			h = strings.TrimSpace(rest[:address+end])
 			after = rest[address+end:]
 		}
+
 		if inner, found := strings.CutPrefix(after, "["); found && h != "" {
 			names, tail, closed := strings.Cut(inner, "]")
 			if !closed {
@@ -67,23 +69,31 @@ func ParseHosts(text string) ([]SSHHost, error) {
 			labels = Items(names)
 			after = strings.TrimSpace(tail)
 		}
+
 		if after != "" && after[0] != ',' {
 			return nil, refusal(diag.Say("it has %s where a comma is expected", strconv.Quote(after)))
 		}
+
 		rest = strings.TrimSpace(strings.TrimPrefix(after, ","))
+
 		if h == "" {
 			continue
 		}
+
 		one, err := ParseHost(h)
 		if err != nil {
 			return nil, err
 		}
+
 		one.Labels = labels
+
 		if slices.ContainsFunc(list, func(o SSHHost) bool { return o.Address() == one.Address() }) {
 			return nil, refusal(diag.Say("it names %s twice", one.ID()))
 		}
+
 		list = append(list, one)
 	}
+
 	return list, nil
 }
 
@@ -94,6 +104,7 @@ func ParseHost(text string) (SSHHost, error) {
 		h.User = user
 		h.Name = rest
 	}
+
 	name, port, found := strings.Cut(h.Name, ":")
 	found = found && !strings.Contains(port, ":")
 	if address := bracketed.FindString(h.Name); strings.HasPrefix(address, "[") {
@@ -103,6 +114,7 @@ func ParseHost(text string) (SSHHost, error) {
 			h.Name = name
 		}
 	}
+
 	if found {
 		n, err := strconv.Atoi(port)
 		if err != nil || n < 1 || n > 65535 {
@@ -112,12 +124,15 @@ func ParseHost(text string) (SSHHost, error) {
 		h.Port = strconv.Itoa(n)
 		h.HasPort = true
 	}
+
 	bad := func(r rune) bool { return r <= ' ' || r == 0x7f || strings.ContainsRune("@[]/\\'\"", r) }
 	if h.Name == "" || strings.HasPrefix(h.Name, "-") || strings.ContainsFunc(h.Name+h.User, bad) {
 		return h, refusal(diag.Say("it has %s, which is no host", strconv.Quote(text)))
 	}
+
 	if strings.HasPrefix(text, "@") {
 		return h, refusal(diag.Say("it has an empty account before @"))
 	}
+
 	return h, nil
 }

@@ -25,6 +25,7 @@ func TestHosts(t *testing.T) {
 			t.Errorf("%q: %+v, %v", text, got, err)
 		}
 	}
+
 	for text, want := range map[string]string{
 		"one one": "no host", "@one": "empty account", "one:port": "no number", "one:70000": "no number",
 		"one[a": "without ]", "one[a]two": "comma is expected",
@@ -42,25 +43,30 @@ func FuzzHosts(f *testing.F) {
 	for _, seed := range []string{"one", "me@one:22[a,b], two", "fe80::1", "[", "a@b@c", "x[,]"} {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		list, err := ParseHosts(text)
 		if err != nil {
 			return
 		}
+
 		var words []string
 		for _, h := range list {
 			word := h.Name
 			if h.HasPort {
 				word = h.Address()
 			}
+
 			if h.User != "" {
 				word = h.User + "@" + word
 			}
 			if h.Labels != nil {
 				word += "[" + strings.Join(h.Labels, ",") + "]"
 			}
+
 			words = append(words, word)
 		}
+
 		again, err := ParseHosts(strings.Join(words, ","))
 		if err != nil || !reflect.DeepEqual(again, list) {
 			t.Errorf("%q is %+v, then %+v, %v", text, list, again, err)

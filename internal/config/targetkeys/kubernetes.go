@@ -14,7 +14,9 @@ const Kubeconfig = "kubernetes.kubeconfig"
 const ServiceType = "kubernetes.service"
 
 var kubernetes = Handler{
-	Name: "kubernetes", Does: "Machines are pods of a Kubernetes cluster.", rules: kubernetesRules,
+	Name:  "kubernetes",
+	Does:  "Machines are pods of a Kubernetes cluster.",
+	rules: kubernetesRules,
 	Keys: slices.Concat([]Key{
 		{
 			Name:    "kubernetes.context",
@@ -22,8 +24,9 @@ var kubernetes = Handler{
 			Does:    "The context of the kubeconfig. Without it, the current one.",
 		},
 		{
-			Name: "kubernetes.server", Example: "https://cluster.example.org:6443",
-			Does: "The API server of the context. A context that leads to another one is refused.",
+			Name:    "kubernetes.server",
+			Example: "https://cluster.example.org:6443",
+			Does:    "The API server of the context. A context that leads to another one is refused.",
 		},
 		{
 			Name:    "kubernetes.namespace",
@@ -31,30 +34,40 @@ var kubernetes = Handler{
 			Does:    "A namespace that exists. Without it, that of the context.",
 		},
 		{
-			Name: Kubeconfig, Type: Path, Example: "~/.kube/production",
-			Does: "The kubeconfig, if it is not that of kubectl. It can run programs, so it needs `roboconf trust`.",
+			Name:    Kubeconfig,
+			Type:    Path,
+			Example: "~/.kube/production",
+			Does:    "The kubeconfig, if it is not that of kubectl. It can run programs, so it needs `roboconf trust`.",
 		},
 		{
-			Name: ServiceType, Default: "ClusterIP", Values: []string{"ClusterIP", "NodePort", "LoadBalancer"},
-			Does: "Where published ports are open: inside the cluster, on every node, or at a load balancer.",
+			Name:    ServiceType,
+			Default: "ClusterIP",
+			Values:  []string{"ClusterIP", "NodePort", "LoadBalancer"},
+			Does:    "Where published ports are open: inside the cluster, on every node, or at a load balancer.",
 		},
 		{
-			Name: "kubernetes.storage-class", Example: "standard",
-			Does: "The storage class of new volumes. Without it, the default of the cluster.",
+			Name:    "kubernetes.storage-class",
+			Example: "standard",
+			Does:    "The storage class of new volumes. Without it, the default of the cluster.",
 		},
 		{
-			Name: "kubernetes.pull-secret", Type: Words, Example: "registry",
-			Does: "The Secrets of the namespace with which nodes pull images, separated by commas.",
+			Name:    "kubernetes.pull-secret",
+			Type:    Words,
+			Example: "registry",
+			Does:    "The Secrets of the namespace with which nodes pull images, separated by commas.",
 		},
 		{Name: "engine.constraint", Example: "disk=ssd", Does: "The nodes on which machines can run."},
 	}, Cluster, []Key{
 		{
-			Name: "kubernetes.manager.image", Example: "debian:bookworm",
-			Does: "The manager's image. Without it, `engine.image` or a small Debian.",
+			Name:    "kubernetes.manager.image",
+			Example: "debian:bookworm",
+			Does:    "The manager's image. Without it, `engine.image` or a small Debian.",
 		},
 		{
-			Name: "kubernetes.manager.cpus", Type: Amount, Default: "0.25",
-			Does: "Reserved for the manager, which may use four times as many.",
+			Name:    "kubernetes.manager.cpus",
+			Type:    Amount,
+			Default: "0.25",
+			Does:    "Reserved for the manager, which may use four times as many.",
 		},
 		{Name: "kubernetes.manager.memory", Default: "512m", Does: "The memory of the manager's pod."},
 		{
@@ -85,24 +98,29 @@ func lazyForm(pattern string) func() *regexp.Regexp {
 func kubernetesRules(t *target) {
 	clusterRules(t)
 	t.webAddress("kubernetes.server")
+
 	if key := "kubernetes.namespace"; t.has(key) && !namespaceForm().MatchString(t.text(key)) {
 		t.parsed(key, notOfForm("[a-z0-9-]", "my-shop", t.text(key)))
 	}
+
 	objects := []string{"kubernetes.storage-class", "kubernetes.manager.storage-class", "kubernetes.pull-secret"}
 	for _, key := range objects {
 		if slices.ContainsFunc(Items(t.text(key)), func(name string) bool { return !objectForm().MatchString(name) }) {
 			t.parsed(key, notOfForm("[a-z0-9.-]", "my-name", t.text(key)))
 		}
 	}
+
 	for _, key := range t.family("engine.label.") {
 		if label := strings.TrimPrefix(key, "engine.label.") + "=" + t.text(key); !labelForm().MatchString(label) {
 			t.parsed(key, notOfForm("[A-Za-z0-9._-]", "team=my-shop", label))
 		}
 	}
+
 	// Commands and managers run in different folders.
 	if file := t.text(Kubeconfig); file != "" && !strings.ContainsAny(file[:1], `/~\`) && !strings.Contains(file, ":") {
 		t.parsed(Kubeconfig, notOfForm("/PATH, ~/PATH", "~/.kube/production", file))
 	}
+
 	_, err := ParseNodeSelector(t.text("engine.constraint"))
 	t.parsed("engine.constraint", err)
 	_, err = ParseMemory(t.text("kubernetes.manager.memory"))
@@ -121,5 +139,6 @@ func ParseNodeSelector(text string) (map[string]string, error) {
 		}
 		labels[name] = value
 	}
+
 	return labels, nil
 }

@@ -15,6 +15,7 @@ func TestKubernetesRules(t *testing.T) {
 		if found := kubernetes.Mistakes(map[string]string{c.key: c.good}); found != nil {
 			t.Errorf("%s = %s: %v", c.key, c.good, found)
 		}
+
 		if found := kubernetes.Mistakes(map[string]string{c.key: c.bad}); len(found) != 1 || found[0].Key != c.key {
 			t.Errorf("%s = %s: %v", c.key, c.bad, found)
 		}

@@ -10,7 +10,8 @@ import (
 )
 
 var openStack = Handler{
-	Name: "iaas-openstack", Does: "Machines of an OpenStack cloud.",
+	Name:  "iaas-openstack",
+	Does:  "Machines of an OpenStack cloud.",
 	rules: openStackRules,
 	Keys: []Key{
 		{Name: "openstack.cloud", Example: "cloud", Does: "A cloud of `clouds.yaml`, in place of an account."},
@@ -21,8 +22,9 @@ var openStack = Handler{
 		},
 		{Name: "openstack.tenant-name", Example: "project", Does: "The project."},
 		{
-			Name: "openstack.project-id", Example: "6f70656e737461636b20342065766572",
-			Does: "The project by its id, in place of its name.",
+			Name:    "openstack.project-id",
+			Example: "6f70656e737461636b20342065766572",
+			Does:    "The project by its id, in place of its name.",
 		},
 		{Name: "openstack.user", Example: "user", Does: userText},
 		{Name: "openstack.password", Example: "openstack", Secret: true, Does: passwordText},
@@ -54,14 +56,17 @@ var openStack = Handler{
 			Does:     "The size of the machines, by its name.",
 		},
 		{
-			Name: "openstack.security-group", Example: "default",
-			Does: "The security group. With `connect = ssh` and without it, the deployment creates its own.",
+			Name:    "openstack.security-group",
+			Example: "default",
+			Does:    "The security group. With `connect = ssh` and without it, the deployment creates its own.",
 		},
 		{Name: "openstack.key-pair", Example: "my-key", Does: "The key pair. With `connect = ssh` none is needed."},
 		{Name: "openstack.network-id", Example: "network", Does: "The network that the machines join."},
 		{
-			Name: "openstack.name-servers", Type: List, Example: "192.0.2.53",
-			Does: "The name servers of a network that the deployment creates, separated by commas.",
+			Name:    "openstack.name-servers",
+			Type:    List,
+			Example: "192.0.2.53",
+			Does:    "The name servers of a network that the deployment creates, separated by commas.",
 		},
 		{
 			Name:    "openstack.floating-ip-pool",
@@ -69,8 +74,10 @@ var openStack = Handler{
 			Does:    "The pool from which each machine gets a public address.",
 		},
 		{
-			Name: "openstack.floating-ip-allocate", Example: "true", Values: yesNo,
-			Does: "Whether addresses are allocated. By default they are with `connect = ssh` only.",
+			Name:    "openstack.floating-ip-allocate",
+			Example: "true",
+			Values:  yesNo,
+			Does:    "Whether addresses are allocated. By default they are with `connect = ssh` only.",
 		},
 		{
 			Name:    "openstack.server-group",
@@ -117,27 +124,33 @@ func openStackRules(t *target) {
 		if t.has("openstack.project-id") {
 			needed = slices.Delete(needed, 1, 2)
 		}
+
 		if t.has(credential) {
 			needed = []string{address, "openstack.credential-secret"}
 		}
+
 		t.require(needed, diag.Say("it is required without %s", cloud), cloud, credential)
 		t.webAddress(address, cloud)
 	}
+
 	ssh := strings.EqualFold(t.text("connect"), "ssh")
 	if !ssh {
 		reason := diag.Say("it is required without %s", "connect = ssh")
 		t.require([]string{"openstack.security-group", "openstack.key-pair"}, reason, "connect")
 	}
+
 	const resolvers = "openstack.name-servers"
 	for _, item := range Items(t.text(resolvers)) {
 		if a, err := netip.ParseAddr(item); err != nil || !a.Is4() {
 			t.refuse(resolvers, diag.Say("it must be an address such as %s", "192.0.2.53"))
 		}
 	}
+
 	const allocate, pool = "openstack.floating-ip-allocate", "openstack.floating-ip-pool"
 	if on, _ := scalar.Bool(t.text(allocate)); on && !ssh && !t.has(pool) {
 		t.refuse(allocate, diag.Say("it needs %s, the pool of the addresses", pool), pool)
 	}
+
 	const list, name, device = "openstack.use-block-storage", "openstack.volume-name.", "openstack.volume-mount-point."
 	volumes := Items(t.text(list))
 	for i, id := range volumes {
@@ -145,6 +158,7 @@ func openStackRules(t *target) {
 			if value := t.text(name + id); value == t.text(name+other) {
 				t.refuse(name+id, diag.Say("it is the name of two volumes: %s", value), list, name+other)
 			}
+
 			if value := t.text(device + id); value == t.text(device+other) {
 				t.refuse(device+id, diag.Say("it is the device of two volumes: %s", value), list, device+other)
 			}

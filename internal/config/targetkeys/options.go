@@ -100,10 +100,12 @@ func parseSize(text string) (any, error) {
 			shift = 10 * (i + 1)
 		}
 	}
+
 	n, err := strconv.ParseInt(digits, 10, 64)
 	if err != nil || n<<shift>>shift != n {
 		return nil, refusal(diag.Say("it must be an integer such as 512m, not %s", strconv.Quote(text)))
 	}
+
 	return n << shift, nil
 }
 
@@ -116,6 +118,7 @@ func parsePairs(text string) (any, error) {
 		}
 		pairs[name] = value
 	}
+
 	return pairs, nil
 }
 
@@ -133,6 +136,7 @@ func parseTmpfs(text string) (any, error) {
 			folders[last] = strings.TrimPrefix(folders[last]+","+item, ",")
 		}
 	}
+
 	return folders, nil
 }
 
@@ -145,6 +149,7 @@ func parseDevices(text string) (any, error) {
 		}
 		list = append(list, Device{part[0], cmp.Or(part[1], part[0]), cmp.Or(part[2], "rwm")})
 	}
+
 	return list, nil
 }
 
@@ -160,6 +165,7 @@ func parseUlimits(text string) (any, error) {
 		}
 		list = append(list, Ulimit{name, soft, hard})
 	}
+
 	return list, nil
 }
 
@@ -172,6 +178,7 @@ func parseAddresses(text string) (any, error) {
 		}
 		list = append(list, address)
 	}
+
 	return list, nil
 }
 
@@ -183,5 +190,6 @@ func parseRestartPolicy(text string) (any, error) {
 		return nil, refusal(diag.Say("it must be no, always, unless-stopped or on-failure[:TIMES], not %s",
 			strconv.Quote(text)))
 	}
+
 	return RestartPolicy{name, n}, nil
 }

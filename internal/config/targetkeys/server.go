@@ -10,9 +10,13 @@ const ServerDigest = "server.digest"
 
 // Server are the keys of such an environment. All others of them need OneServer.
 var Server = slices.Concat([]Key{{
-	Name: OneServer, Default: "false", Example: "true", Values: yesNo,
-	Does: "`true`: the target provides one server, which runs the manager, and all machines as containers.",
+	Name:    OneServer,
+	Default: "false",
+	Example: "true",
+	Values:  yesNo,
+	Does:    "`true`: the target provides one server, which runs the manager, and all machines as containers.",
 }, {
-	Name: ServerDigest, Example: "3f9a61c0",
-	Does: "It stands for the target of a server in a cloud. `push` sets it for the manager there.",
+	Name:    ServerDigest,
+	Example: "3f9a61c0",
+	Does:    "It stands for the target of a server in a cloud. `push` sets it for the manager there.",
 }}, serverProxy, serverBackup)

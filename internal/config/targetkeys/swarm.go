@@ -10,61 +10,77 @@ import (
 )
 
 var swarm = Handler{
-	Name: "swarm", Does: "Machines are services of a Docker Swarm.", rules: swarmRules,
+	Name:  "swarm",
+	Does:  "Machines are services of a Docker Swarm.",
+	rules: swarmRules,
 	Keys: slices.Concat([]Key{
 		{
-			Name: "swarm.endpoint", Example: "unix:///var/run/docker.sock",
-			Does: "The engine of a manager node, as the manager reaches it. Without it, that of the `docker` command.",
+			Name:    "swarm.endpoint",
+			Example: "unix:///var/run/docker.sock",
+			Does:    "The engine of a manager node, as the manager reaches it. Without it, that of the `docker` command.",
 		},
 		{Name: "swarm.id", Example: "ID", Does: "The id of the swarm. An engine of another swarm is refused."},
 		{
-			Name: "swarm.publish", Default: "none", Example: "host", Values: []string{"none", "host"},
-			Does: "`host`: the ports in `machine.ports` are open to every address, on the node that runs the machine.",
+			Name:    "swarm.publish",
+			Default: "none",
+			Example: "host",
+			Values:  []string{"none", "host"},
+			Does:    "`host`: the ports in `machine.ports` are open to every address, on the node that runs the machine.",
 		},
 		{
-			Name: "swarm.subnet", Example: "10.42.0.0/22",
-			Does: "The addresses of the overlay network. Without it, the swarm chooses them, usually 256.",
+			Name:    "swarm.subnet",
+			Example: "10.42.0.0/22",
+			Does:    "The addresses of the overlay network. Without it, the swarm chooses them, usually 256.",
 		},
 		{
-			Name: "swarm.node.<NAME>", Example: "ssh://USER@HOST",
-			Does: "The engine of a node, for shells and to remove volumes. Without it, SSH to the address of the node.",
+			Name:    "swarm.node.<NAME>",
+			Example: "ssh://USER@HOST",
+			Does:    "The engine of a node, for shells and to remove volumes. Without it, SSH to the address of the node.",
 		},
 		{Name: "swarm.registry", Example: "registry.example.org", Does: "The registry whose images need a login."},
 		{Name: "swarm.registry.user", Example: "user", Does: userText},
 		{Name: "swarm.registry.password", Example: "registry", Secret: true, Does: passwordText},
 		{Name: "swarm.volume.driver", Default: "local", Does: "The driver of new volumes."},
 		{
-			Name: "swarm.volume.option.<NAME>", Example: "VALUE",
-			Does: "An option of that driver. `<volume>` stands for the name of the volume.",
+			Name:    "swarm.volume.option.<NAME>",
+			Example: "VALUE",
+			Does:    "An option of that driver. `<volume>` stands for the name of the volume.",
 		},
 		{
-			Name: "engine.constraint", Type: List, Example: "node.labels.disk == ssd",
-			Does: "The nodes on which machines can run.",
+			Name:    "engine.constraint",
+			Type:    List,
+			Example: "node.labels.disk == ssd",
+			Does:    "The nodes on which machines can run.",
 		},
 	}, Cluster),
 }
 
 func swarmRules(t *target) {
 	clusterRules(t)
+
 	for _, key := range append(t.family("swarm.node."), "swarm.endpoint") {
 		if t.has(key) && !engineAddress.MatchString(t.text(key)) {
 			t.refuse(key, diag.Say("it must be an address such as %s", "ssh://USER@HOST"))
 		}
 	}
+
 	for _, item := range Items(t.text("engine.constraint")) {
 		_, err := ParseConstraint(item)
 		t.parsed("engine.constraint", err)
 	}
+
 	if key := "swarm.subnet"; t.has(key) {
 		if networks, err := ParseAllow(t.text(key)); err != nil || len(networks) != 1 ||
 			networks[0].String() != t.text(key) || networks[0].Bits() < 8 || networks[0].Bits() > 29 {
 			t.parsed(key, notOfForm("ADDRESS/BITS", "10.42.0.0/22", t.text(key)))
 		}
 	}
+
 	login := []string{"swarm.registry", "swarm.registry.user", "swarm.registry.password"}
 	if slices.ContainsFunc(login, t.has) {
 		t.require(login, diag.Say("it is needed to log in to the registry"))
 	}
+
 	if key := "swarm.volume.option.device"; t.has(key) && !strings.Contains(t.text(key), "<volume>") {
 		t.refuse(key, diag.Say("it must contain %s to keep volumes apart", strconv.Quote("<volume>")))
 	}

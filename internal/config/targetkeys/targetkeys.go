@@ -74,6 +74,7 @@ func (k Key) TypeName() string {
 	if slices.Equal(k.Values, yesNo) {
 		return "boolean"
 	}
+
 	switch k.Type {
 	case Text, Prose:
 		return "text"
@@ -82,6 +83,7 @@ func (k Key) TypeName() string {
 	case Count, Size:
 		return string(Integer)
 	}
+
 	return string(k.Type)
 }
 
@@ -160,15 +162,23 @@ var Elsewhere = []Key{
 // Boot are the keys of clouds: how a machine gets its user data and its agent (TG-165).
 var Boot = []Key{
 	{
-		Name: "connect", Default: "join", Example: "ssh", Values: []string{"ssh", "join"},
-		Does: "`ssh`: the manager connects to the machines. `join`: they connect to it, at `manager.address`.",
+		Name:    "connect",
+		Default: "join",
+		Example: "ssh",
+		Values:  []string{"ssh", "join"},
+		Does:    "`ssh`: the manager connects to the machines. `join`: they connect to it, at `manager.address`.",
 	},
 	{
-		Name: "allow", Type: Words, Default: Anywhere, Example: "203.0.113.0/24",
-		Does: "The addresses and networks that reach SSH and the published ports, separated by commas.",
+		Name:    "allow",
+		Type:    Words,
+		Default: Anywhere,
+		Example: "203.0.113.0/24",
+		Does:    "The addresses and networks that reach SSH and the published ports, separated by commas.",
 	},
 	{
-		Name: "userdata.format", Default: "cloud-config", Values: []string{"cloud-config", "properties", "multipart"},
+		Name:    "userdata.format",
+		Default: "cloud-config",
+		Values:  []string{"cloud-config", "properties", "multipart"},
 		Does: "Who reads the user data: cloud-init with `cloud-config`, and with `multipart`, " +
 			"which demands `userdata.extra`; an agent of the image with `properties`.",
 	},
@@ -204,8 +214,10 @@ var Environment = append([]Key{
 	{Name: "target.@<COMPONENT>", Example: "hosts", Does: "Another target for the machines of a component."},
 	{Name: "target./<MACHINE>", Example: "hosts", Does: "Another target for one machine."},
 	{
-		Name: "env.<NAME>", Type: Prose, Example: "VALUE",
-		Does: "A variable of your program, as `roboconf config set` writes it. `env.@Web.NAME` is for one component.",
+		Name:    "env.<NAME>",
+		Type:    Prose,
+		Example: "VALUE",
+		Does:    "A variable of your program, as `roboconf config set` writes it. `env.@Web.NAME` is for one component.",
 	},
 	{
 		Name:    "export./<INSTANCE>.<VARIABLE>",
@@ -213,7 +225,8 @@ var Environment = append([]Key{
 		Does:    "The value that an instance exports in this environment, whatever the model says: `export./back/mysql.port = 3307`.",
 	},
 	{
-		Name: "bind./<BINDING>", Example: "URL",
+		Name:    "bind./<BINDING>",
+		Example: "URL",
 		Does: "A service that exists elsewhere replaces a binding in this environment: " +
 			"`bind./postgresql/server/shop = postgresql://shop:${secret:db}@db.example.org/shop`.",
 	},
@@ -259,16 +272,24 @@ var Environment = append([]Key{
 		Does:    "`true`: `destroy` and `down` refuse to remove the environment unless its name is given as a confirmation.",
 	},
 	{
-		Name: "rollback", Default: "false", Example: "true", Values: yesNo,
-		Does: "`true`: if a release fails, the manager rolls back to the last good one. `env add` writes this line.",
+		Name:    "rollback",
+		Default: "false",
+		Example: "true",
+		Values:  yesNo,
+		Does:    "`true`: if a release fails, the manager rolls back to the last good one. `env add` writes this line.",
 	},
 	{
-		Name: "disposable", Type: List, Example: "COMPONENT",
-		Does: "Components whose data never matter, separated by commas. `--upgrade` may remove and replace them.",
+		Name:    "disposable",
+		Type:    List,
+		Example: "COMPONENT",
+		Does:    "Components whose data never matter, separated by commas. `--upgrade` may remove and replace them.",
 	},
 	{
-		Name: "mounts", Default: "live", Example: "copy", Values: []string{"copy", "live"},
-		Does: "On a container engine or a cluster: whether each release has a copy of the mounted files of the project.",
+		Name:    "mounts",
+		Default: "live",
+		Example: "copy",
+		Values:  []string{"copy", "live"},
+		Does:    "On a container engine or a cluster: whether each release has a copy of the mounted files of the project.",
 	},
 	{
 		Name:    "manager.programs",
@@ -278,21 +299,29 @@ var Environment = append([]Key{
 			"system or processor than this one.",
 	},
 	{
-		Name: "manager.listen", Type: HostPort, Example: "0.0.0.0:8181",
-		Does: "Where the manager serves its console and its API: `HOST:PORT`. Any address but loopback has TLS.",
+		Name:    "manager.listen",
+		Type:    HostPort,
+		Example: "0.0.0.0:8181",
+		Does:    "Where the manager serves its console and its API: `HOST:PORT`. Any address but loopback has TLS.",
 	},
 	{
-		Name: "manager.url", Example: "https://manager.example.org:8181",
-		Does: "The address that users type, if the manager has another name for them or is behind a proxy.",
+		Name:    "manager.url",
+		Example: "https://manager.example.org:8181",
+		Does:    "The address that users type, if the manager has another name for them or is behind a proxy.",
 	},
 	{
-		Name: "manager.tls.certificate", Type: Path, Example: "FILE",
-		Does: "A PEM certificate on the host of the manager. Without it, the manager makes its own.",
+		Name:    "manager.tls.certificate",
+		Type:    Path,
+		Example: "FILE",
+		Does:    "A PEM certificate on the host of the manager. Without it, the manager makes its own.",
 	},
 	{Name: "manager.tls.key", Type: Path, Example: "FILE", Does: "The PEM file with the key of that certificate."},
 	{
-		Name: "manager.historical", Default: "false", Example: "true", Values: yesNo,
-		Does: "`true`: the manager also serves the REST interface of the historical Roboconf.",
+		Name:    "manager.historical",
+		Default: "false",
+		Example: "true",
+		Values:  yesNo,
+		Does:    "`true`: the manager also serves the REST interface of the historical Roboconf.",
 	},
 }, Server...)
 
@@ -311,8 +340,10 @@ var Preferences = []Key{
 		Does:    "Its port. On 465, the connection is encrypted from the start.",
 	},
 	{
-		Name: "mail.smtp.localhost", Type: Host, Example: "manager.example.org",
-		Does: "The name with which the manager greets the server. Without it, its full host name or its address.",
+		Name:    "mail.smtp.localhost",
+		Type:    Host,
+		Example: "manager.example.org",
+		Does:    "The name with which the manager greets the server. Without it, its full host name or its address.",
 	},
 	{
 		Name:    "mail.smtp.starttls.enable",
@@ -344,28 +375,43 @@ var Preferences = []Key{
 		Does:    "`continue`: a command goes on after a message that cannot be sent.",
 	},
 	{
-		Name: "webhook.url", Type: URL, Example: "chat", Secret: true,
-		Does: "Where `webhook with TEXT` posts its message.",
+		Name:    "webhook.url",
+		Type:    URL,
+		Example: "chat",
+		Secret:  true,
+		Does:    "Where `webhook with TEXT` posts its message.",
 	},
 	{
-		Name: "webhook.url.<NAME>", Type: URL, Example: "chat", Secret: true,
-		Does: "Where `webhook NAME with TEXT` posts its message.",
+		Name:    "webhook.url.<NAME>",
+		Type:    URL,
+		Example: "chat",
+		Secret:  true,
+		Does:    "Where `webhook NAME with TEXT` posts its message.",
 	},
 	{
-		Name: "webhook.escape", Default: "true", Values: yesNo,
-		Does: "Whether ampersands and angle brackets are sent as HTML entities, as Slack demands.",
+		Name:    "webhook.escape",
+		Default: "true",
+		Values:  yesNo,
+		Does:    "Whether ampersands and angle brackets are sent as HTML entities, as Slack demands.",
 	},
 	{
-		Name: "webhook.on-failure", Default: "fail", Values: []string{"fail", "continue"},
-		Does: "`continue`: a command goes on after a message that cannot be posted.",
+		Name:    "webhook.on-failure",
+		Default: "fail",
+		Values:  []string{"fail", "continue"},
+		Does:    "`continue`: a command goes on after a message that cannot be posted.",
 	},
 	{
-		Name: "alarm.recipients", Type: Emails, Example: "ops@example.org",
-		Does: "Who gets every alarm by e-mail.",
+		Name:    "alarm.recipients",
+		Type:    Emails,
+		Example: "ops@example.org",
+		Does:    "Who gets every alarm by e-mail.",
 	},
 	{
-		Name: "alarm.webhook", Type: URL, Example: "chat", Secret: true,
-		Does: "Where every alarm is posted.",
+		Name:    "alarm.webhook",
+		Type:    URL,
+		Example: "chat",
+		Secret:  true,
+		Does:    "Where every alarm is posted.",
 	},
 	{
 		Name:    "autonomic.maximum.vm.number",
@@ -396,6 +442,7 @@ func Known(list []Key, name string) (Key, bool) {
 			return k, true
 		}
 	}
+
 	return Key{}, false
 }
 
@@ -416,7 +463,9 @@ var Handlers = []Handler{
 	docker,
 	embedded,
 	{
-		Name: "in-memory", Missing: true, Does: "Agents live in the manager's process: for trials.",
+		Name:    "in-memory",
+		Missing: true,
+		Does:    "Agents live in the manager's process: for trials.",
 		Keys: []Key{
 			{Name: "in-memory.delay", Type: Count, Default: "0", Does: "Milliseconds before the agent appears."},
 			{

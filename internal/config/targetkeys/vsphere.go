@@ -7,7 +7,8 @@ import (
 )
 
 var vSphere = Handler{
-	Name: "iaas-vmware", Does: "Machines of VMware vSphere, cloned from a template.",
+	Name:  "iaas-vmware",
+	Does:  "Machines of VMware vSphere, cloned from a template.",
 	rules: vSphereRules,
 	Keys: []Key{
 		{
@@ -37,11 +38,15 @@ var vSphere = Handler{
 			Does:     "What runs the machines: a cluster, a host, or a pool of one: `CLUSTER/Resources/POOL`.",
 		},
 		{
-			Name: "vmware.template", Example: "debian-12", Required: true, Model: true,
-			Does: "What is cloned: a template or a machine with cloud-init and the guest tools, whose network has DHCP.",
+			Name:     "vmware.template",
+			Example:  "debian-12",
+			Required: true,
+			Model:    true,
+			Does:     "What is cloned: a template or a machine with cloud-init and the guest tools, whose network has DHCP.",
 		},
 		{
-			Name: "vmware.vmuser", Example: "root",
+			Name:    "vmware.vmuser",
+			Example: "root",
 			Does: "The account inside the machines, for a template with the agent and without cloud-init: " +
 				"the guest tools copy the user data, in the format `properties`.",
 		},

@@ -20,20 +20,25 @@ func (s SMTP) greet(conn net.Conn) (*smtp.Client, error) {
 	host, _ := os.Hostname() // without it, the address is used
 	local, _, _ := net.SplitHostPort(conn.LocalAddr().String())
 	name := clientName(s.LocalName, host, local)
+
 	config := &tls.Config{ServerName: s.Host, InsecureSkipVerify: s.AnyCertificate}
 	if s.Encryption == TLS {
 		conn = tls.Client(conn, config)
 	}
+
 	c, err := hello(conn, name)
 	if err != nil || s.Encryption != StartTLS {
 		return c, err
 	}
+
 	if has, _ := c.Extension("STARTTLS"); !has {
 		return nil, errors.New("it doesn't support STARTTLS")
 	}
+
 	if conn, err = startTLS(conn, config); err != nil {
 		return nil, fmt.Errorf("STARTTLS: %w", err)
 	}
+
 	return hello(conn, name)
 }
 
@@ -50,6 +55,7 @@ func clientName(configured, host, address string) string {
 	if !strings.Contains(strings.Trim(host, "."), ".") || strings.HasPrefix(host, "localhost.") {
 		host = address
 	}
+
 	name := cmp.Or(configured, host)
 	switch ip, err := netip.ParseAddr(name); {
 	case err != nil:
@@ -68,12 +74,15 @@ func startTLS(conn net.Conn, config *tls.Config) (net.Conn, error) {
 	if err := text.PrintfLine("STARTTLS"); err != nil {
 		return nil, err
 	}
+
 	if code, reply, err := text.ReadResponse(0); err != nil {
 		return nil, err
 	} else if code != 220 {
 		return nil, &smtp.SMTPError{Code: code, Message: reply}
 	}
+
 	encrypted := tls.Client(conn, config)
+
 	// A new client waits for a banner, which servers do not repeat.
 	return readingFrom{encrypted, io.MultiReader(strings.NewReader("220 ready\r\n"), encrypted)}, encrypted.Handshake()
 }

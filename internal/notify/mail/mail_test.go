@@ -38,10 +38,13 @@ type mailbox struct {
 func (b *mailbox) NewSession(c *smtp.Conn) (smtp.Session, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	b.greetings = append(b.greetings, c.Hostname())
+
 	if !strings.Contains(c.Hostname(), ".") {
 		return nil, &smtp.SMTPError{Code: 504, Message: "need a full name"}
 	}
+
 	return &session{mailbox: b}, nil
 }
 
@@ -72,6 +75,7 @@ func (s *session) check(_, user, password string) error {
 	if user != "robo" || password != "secret" {
 		return smtp.ErrAuthFailed
 	}
+
 	s.allowed = true
 	s.user = user
 	return nil
@@ -102,11 +106,14 @@ func (s *session) Rcpt(to string, _ *smtp.RcptOptions) error {
 	if strings.HasPrefix(to, "nobody@") {
 		return &smtp.SMTPError{Code: 550, Message: "no such user " + to}
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if err := s.deferral(to); err != nil {
 		return err
 	}
+
 	s.recipients = append(s.recipients, to)
 	return nil
 }
@@ -114,9 +121,11 @@ func (s *session) Rcpt(to string, _ *smtp.RcptOptions) error {
 func (s *session) Data(r io.Reader) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if err := s.deferral("DATA"); err != nil {
 		return err
 	}
+
 	s.to = append(s.to, s.recipients...)
 	s.text, err = io.ReadAll(r)
 	return err
@@ -128,32 +137,40 @@ func (*session) Logout() error { return nil }
 // serve starts the server on a port of this host, with a certificate that nobody knows.
 func (b *mailbox) serve(t *testing.T, e Encryption) SMTP {
 	t.Helper()
+
 	certificates := httptest.NewTLSServer(nil)
 	certificates.Close()
 	config := &tls.Config{Certificates: certificates.TLS.Certificates}
 	server := smtp.NewServer(b)
 	server.AllowInsecureAuth = true
 	server.ErrorLog = log.New(io.Discard, "", 0)
+
 	if e == StartTLS {
 		server.TLSConfig = config
 	}
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	host, port, _ := net.SplitHostPort(l.Addr().String())
+
 	if e == TLS {
 		l = tls.NewListener(l, config)
 	}
+
 	served := make(chan struct{})
 	go func() {
 		defer close(served)
 		_ = server.Serve(l)
 	}()
+
 	t.Cleanup(func() {
 		_ = server.Close()
 		<-served
 	})
+
 	return SMTP{Host: host, Port: port, Encryption: e, AnyCertificate: true, Timeout: 10 * time.Second}
 }
 
@@ -181,14 +198,18 @@ func TestSMTP(t *testing.T) {
 				s.User = "robo"
 				s.Password = "secret"
 			}
+
 			if err := s.Send(t.Context(), message); err != nil {
 				t.Fatal(err)
 			}
+
 			b.mu.Lock()
 			defer b.mu.Unlock()
+
 			if want := []string{"ops@example.org", "lea@example.org"}; !slices.Equal(b.to, want) || b.user != s.User {
 				t.Errorf("%q got it, from the user %q", b.to, b.user)
 			}
+
 			compare(t, b.text)
 		})
 	}
@@ -197,10 +218,12 @@ func TestSMTP(t *testing.T) {
 // compare reads a message as a mail program does.
 func compare(t *testing.T, text []byte) {
 	t.Helper()
+
 	m, err := mail.ReadMessage(bytes.NewReader(text))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for key, want := range map[string]string{
 		"From":                      "<rbc@localhost>",
 		"To":                        "<ops@example.org>, =?utf-8?q?L=C3=A9a?= <lea@example.org>",
@@ -213,6 +236,7 @@ func compare(t *testing.T, text []byte) {
 			t.Errorf("%s: got %s, want %s", key, got, want)
 		}
 	}
+
 	body, _ := io.ReadAll(m.Body)
 	if want := "Une machine a =C3=A9t=C3=A9 ajout=C3=A9e.\r\n.\r\nFin"; strings.TrimSpace(string(body)) != want {
 		t.Errorf("got the text %q", body)
@@ -225,16 +249,20 @@ func TestSMTPErrors(t *testing.T) {
 	plain := open.serve(t, Plain)
 	encrypted := open.serve(t, StartTLS)
 	guarded := closed.serve(t, Plain)
+
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer silent.Close()
+
 	_, silentPort, _ := net.SplitHostPort(silent.Addr().String())
+
 	with := func(s SMTP, change func(*SMTP)) SMTP {
 		change(&s)
 		return s
 	}
+
 	for _, test := range []struct {
 		name   string
 		server SMTP
@@ -284,6 +312,7 @@ func TestSMTPErrors(t *testing.T) {
 			t.Errorf("%s: got %v, want %s", test.name, err, test.want)
 		}
 	}
+
 	if open.text != nil {
 		t.Errorf("the server accepted %q", open.text)
 	}
@@ -293,17 +322,21 @@ func TestSMTPErrors(t *testing.T) {
 func TestHeaderInjection(t *testing.T) {
 	m := message
 	m.Text = "Subject: a\rBcc: x@y.org\x00\nBcc: z@y.org"
+
 	written, err := m.write()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	read, err := mail.ReadMessage(bytes.NewReader(written.text))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if bcc, ok := read.Header["Bcc"]; ok || read.Header.Get("Subject") != "a Bcc: x@y.org" {
 		t.Errorf("bcc %q, subject %q", bcc, read.Header.Get("Subject"))
 	}
+
 	if body, _ := io.ReadAll(read.Body); !strings.HasPrefix(string(body), "Bcc: z@y.org") {
 		t.Errorf("the text became %q", body)
 	}
@@ -329,17 +362,21 @@ func TestFolder(t *testing.T) {
 	if err := by.Send(t.Context(), message); err != nil {
 		t.Fatal(err)
 	}
+
 	text, err := os.ReadFile(filepath.Join(dir, "output", "mail", "run-1.eml"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	compare(t, text)
 	if err := by.Send(t.Context(), Message{From: "a@b.org"}); err == nil {
 		t.Error("a message without recipient was written")
 	}
+
 	if err := os.Symlink(t.TempDir(), filepath.Join(dir, "link")); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := (Folder{Dir: dir, Name: "link"}).Send(t.Context(), message); err == nil {
 		t.Error("a link leads out of the folder")
 	}
@@ -352,14 +389,17 @@ func TestRefusals(t *testing.T) {
 	m := message
 	s.pause = time.Nanosecond
 	m.To = []string{"nobody@b.org", "grey@b.org", "a@b.org", "full@b.org"}
+
 	err := s.Send(t.Context(), m)
 	const want = ": the recipient nobody@b.org: SMTP error 550: no such user nobody@b.org; " +
 		"the recipient full@b.org: SMTP error 451: later (4 attempts); the other recipients got it"
 	if !errors.Is(err, ErrPartial) || !strings.HasSuffix(err.Error(), s.Port+want) {
 		t.Error(err)
 	}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if !slices.Equal(b.to, []string{"a@b.org", "grey@b.org"}) {
 		t.Errorf("%q got it", b.to)
 	}
@@ -377,12 +417,15 @@ func TestGreeting(t *testing.T) {
 			t.Errorf("%q: got %s", of, got)
 		}
 	}
+
 	b := &mailbox{}
 	s := b.serve(t, StartTLS)
 	s.LocalName = "manager.example.org"
 	err := s.Send(t.Context(), message)
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if err != nil || !slices.Equal(b.greetings, []string{s.LocalName, s.LocalName}) {
 		t.Errorf("%q, %v", b.greetings, err)
 	}

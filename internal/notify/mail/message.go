@@ -54,17 +54,21 @@ func (f Folder) Send(_ context.Context, m Message) error {
 	if err != nil {
 		return err
 	}
+
 	root, err := os.OpenRoot(f.Dir)
 	if err == nil {
 		defer root.Close()
 		err = root.MkdirAll(f.Name, 0o755)
 	}
+
 	if err == nil {
 		err = root.WriteFile(filepath.Join(f.Name, filepath.Base(m.ID)+".eml"), written.text, 0o600)
 	}
+
 	if err != nil {
 		return fmt.Errorf("write a message: %w", err)
 	}
+
 	return nil
 }
 
@@ -81,6 +85,7 @@ func (m Message) write() (envelope, error) {
 	if err != nil {
 		return envelope{}, fmt.Errorf("the sender: %w", err)
 	}
+
 	out := envelope{from: from.Address}
 	var people []*mail.Address
 	seen := map[string]bool{}
@@ -89,15 +94,18 @@ func (m Message) write() (envelope, error) {
 		if err != nil {
 			return envelope{}, err
 		}
+
 		if key := strings.ToLower(to.Address); !seen[key] {
 			seen[key] = true
 			people = append(people, to)
 			out.to = append(out.to, to.Address)
 		}
 	}
+
 	if len(people) == 0 {
 		return envelope{}, errors.New("the message has no recipient")
 	}
+
 	subject, text := m.parts()
 	var h letter.Header
 	h.SetDate(m.At)
@@ -107,12 +115,14 @@ func (m Message) write() (envelope, error) {
 	h.SetMessageID(m.ID + out.from[strings.LastIndexByte(out.from, '@'):])
 	h.SetContentType("text/plain", map[string]string{"charset": "utf-8"})
 	h.Set("Auto-Submitted", "auto-generated") // RFC 3834: programs do not answer
+
 	var b bytes.Buffer
 	w, err := letter.CreateSingleInlineWriter(&b, h)
 	if err == nil {
 		_, err = w.Write([]byte(text))
 		err = errors.Join(err, w.Close())
 	}
+
 	out.text = b.Bytes()
 	return out, err
 }
@@ -124,12 +134,14 @@ func (m Message) parts() (subject, text string) {
 	if !ok {
 		return DefaultSubject, m.Text
 	}
+
 	subject = strings.TrimSpace(strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
 			return ' '
 		}
 		return r
 	}, subject))
+
 	return cmp.Or(subject, DefaultSubject), rest
 }
 

@@ -60,18 +60,23 @@ func (s SMTP) Send(ctx context.Context, m Message) error {
 	if err != nil {
 		return err
 	}
+
 	address := net.JoinHostPort(s.Host, s.Port)
 	d := &delivery{envelope: written}
 	if err := s.deliver(ctx, address, d); err != nil {
 		d.refusals = append(d.refusals, err.Error())
 	}
+
 	if len(d.refusals) == 0 {
 		return nil
 	}
+
 	reasons := strings.Join(strings.Fields(strings.ReplaceAll(strings.Join(d.refusals, "; "), "\n", "; ")), " ")
+
 	if d.accepted > 0 {
 		return fmt.Errorf("send a message by %s: %s; %w", address, reasons, ErrPartial)
 	}
+
 	return fmt.Errorf("send a message by %s: %s", address, reasons)
 }
 
@@ -80,6 +85,7 @@ func (s SMTP) deliver(ctx context.Context, address string, d *delivery) error {
 	limit := cmp.Or(s.Timeout, 30*time.Second)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+
 	for attempt := 1; ; attempt++ {
 		err := s.attempt(ctx, address, d)
 		switch {
@@ -90,6 +96,7 @@ func (s SMTP) deliver(ctx context.Context, address string, d *delivery) error {
 		case attempt == maxAttempts:
 			return fmt.Errorf("%w (%d attempts)", err, attempt)
 		}
+
 		select {
 		case <-time.After(cmp.Or(s.pause, 2*time.Second) << (attempt - 1)):
 		case <-ctx.Done():
@@ -111,16 +118,19 @@ func (s SMTP) attempt(ctx context.Context, address string, d *delivery) error {
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // the client has time limits of minutes
+
 	c, err := s.greet(conn)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = c.Quit() }() // the result is known by then
+
 	if s.User != "" {
 		if err := s.authenticate(c); err != nil {
 			return err
 		}
 	}
+
 	return d.transfer(c)
 }
 
@@ -130,6 +140,7 @@ func (d *delivery) transfer(c *smtp.Client) error {
 	if err := c.Mail(d.from, &smtp.MailOptions{UTF8: wide}); err != nil {
 		return fmt.Errorf("the sender %s: %w", d.from, err)
 	}
+
 	var accepted []string
 	var deferred error
 	d.to = slices.DeleteFunc(d.to, func(to string) (refused bool) {
@@ -143,20 +154,25 @@ func (d *delivery) transfer(c *smtp.Client) error {
 		default:
 			deferred = errors.Join(deferred, fmt.Errorf("the recipient %s: %w", to, err))
 		}
+
 		return refused
 	})
+
 	if len(accepted) == 0 {
 		return deferred
 	}
+
 	w, err := c.Data()
 	if err == nil {
 		_, err = w.Write(d.text)
 		err = cmp.Or(err, w.Close())
 	}
+
 	if err == nil {
 		d.accepted += len(accepted)
 		d.to = slices.DeleteFunc(d.to, func(to string) bool { return slices.Contains(accepted, to) })
 	}
+
 	return errors.Join(err, deferred)
 }
 
@@ -171,8 +187,10 @@ func (s SMTP) authenticate(c *smtp.Client) error {
 	default:
 		return errors.New("it accepts no password on this connection")
 	}
+
 	if err := c.Auth(mechanism); err != nil {
 		return fmt.Errorf("log in as %s: %w", s.User, err)
 	}
+
 	return nil
 }

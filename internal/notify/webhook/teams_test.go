@@ -18,6 +18,7 @@ func TestOnlyWorkflowsGetACard(t *testing.T) {
 				}
 			}
 		}
+
 		body := Hook{URL: "https://" + host + "/key", Escape: true}.body(Message{Text: "a < b"})
 		if err := json.Unmarshal(body, &got); err != nil ||
 			got.Text != "a &lt; b" || (got.Attachments != nil) != card ||

@@ -46,12 +46,14 @@ type Message struct {
 func (h Hook) Send(ctx context.Context, m Message) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	end, _ := ctx.Deadline()
 	for attempt := 1; ; attempt++ {
 		pause, err := h.post(ctx, m, time.Second<<(attempt-1))
 		if err == nil {
 			return nil
 		}
+
 		if pause > 0 && attempt < maxAttempts && pause < time.Until(end) {
 			select {
 			case <-time.After(pause):
@@ -59,9 +61,11 @@ func (h Hook) Send(ctx context.Context, m Message) error {
 			case <-ctx.Done():
 			}
 		}
+
 		if attempt > 1 {
 			err = fmt.Errorf("%w (%d attempts)", err, attempt)
 		}
+
 		return err
 	}
 }
@@ -72,22 +76,28 @@ func (h Hook) post(ctx context.Context, m Message, backoff time.Duration) (time.
 	if err != nil || (r.URL.Scheme != "https" && r.URL.Scheme != "http") || r.URL.Hostname() == "" {
 		return 0, errors.New("it is not a URL such as https://chat.example.org/hooks/KEY")
 	}
+
 	r.Close = true // messages are rare
 	r.Header.Set("Content-Type", "application/json; charset=utf-8")
 	r.Header.Set("User-Agent", "roboconf")
 	r.Header.Set("Roboconf-Id", m.ID)
 	r.Header.Set("Roboconf-Application", url.PathEscape(m.App))
+
 	client := http.Client{
-		Transport: h.transport, Timeout: attemptTimeout,
+		Transport:     h.transport,
+		Timeout:       attemptTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
+
 	answer, err := client.Do(r)
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return 0, errors.New("the certificate of the server is not valid on this host")
 	} else if err != nil {
 		return backoff, withoutAddress(err)
 	}
+
 	_ = answer.Body.Close() // it is not shown, because error pages repeat the URL
+
 	code := answer.StatusCode
 	err = errors.New(strings.TrimSpace(fmt.Sprintf("the server answers %d %s", code, http.StatusText(code))))
 	switch {
@@ -98,6 +108,7 @@ func (h Hook) post(ctx context.Context, m Message, backoff time.Duration) (time.
 	case code/100 == 5, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout:
 		return max(backoff, retryAfter(answer.Header.Get("Retry-After"))), err
 	}
+
 	return 0, err
 }
 
@@ -107,10 +118,12 @@ func (h Hook) body(m Message) []byte {
 	if h.Escape {
 		text = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(text)
 	}
+
 	fields := object{"text": shortened(text)}
 	if h.isWorkflow() { // text stays for workflows that users have built on it
 		fields["type"], fields["attachments"] = "message", cards(shortened(m.Text))
 	}
+
 	body, _ := json.Marshal(fields) // any string can be encoded
 	return body
 }
@@ -137,14 +150,18 @@ func withoutAddress(err error) error {
 	if _, ok := errors.AsType[*net.DNSError](err); ok {
 		return errors.New("the name of the server cannot be resolved")
 	}
+
 	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() {
 		return errors.New("the server does not answer in time")
 	}
+
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		return errno
 	}
+
 	if errors.Is(err, http.ErrSchemeMismatch) {
 		return http.ErrSchemeMismatch
 	}
+
 	return errors.New("the connection ended without an HTTP answer")
 }

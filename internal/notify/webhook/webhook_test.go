@@ -26,9 +26,12 @@ func TestSend(t *testing.T) {
 		if d.Decode(&body) != nil || !strings.HasPrefix(r.Header.Get("Content-Type"), "application/json") {
 			w.WriteHeader(http.StatusBadRequest)
 		}
+
 		got <- r.Method + " " + r.Header.Get("Roboconf-Application") + " " + body.Text
 	}))
+
 	defer server.Close()
+
 	for _, c := range []struct {
 		escape     bool
 		text, want string
@@ -41,6 +44,7 @@ func TestSend(t *testing.T) {
 		if err := h.Send(t.Context(), Message{ID: "1", App: "my shop", Text: c.text}); err != nil {
 			t.Fatal(err)
 		}
+
 		if text := <-got; text != "POST my%20shop "+c.want {
 			t.Errorf("got %.80q", text)
 		}
@@ -52,6 +56,7 @@ func TestUnknownCertificate(t *testing.T) {
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.StartTLS()
 	defer server.Close()
+
 	err := Hook{URL: server.URL}.Send(t.Context(), Message{})
 	if fmt.Sprint(err) != "the certificate of the server is not valid on this host" {
 		t.Error(err)
@@ -77,6 +82,7 @@ func (s *script) RoundTrip(r *http.Request) (*http.Response, error) {
 	case "refused":
 		return nil, &net.OpError{Op: "dial " + r.Host, Err: syscall.ECONNREFUSED}
 	}
+
 	code, _ := strconv.Atoi(status)
 	return &http.Response{
 		StatusCode: code, Header: http.Header{"Retry-After": {delay}, "Location": {"/elsewhere"}},

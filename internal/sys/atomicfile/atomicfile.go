@@ -26,9 +26,11 @@ func Write(path string, data []byte, mode fs.FileMode) error {
 		return err
 	}
 	defer f.Discard()
+
 	if _, err := f.Write(data); err != nil {
 		return err
 	}
+
 	return f.Commit(path)
 }
 
@@ -39,9 +41,11 @@ func WriteFunc(path string, mode fs.FileMode, write func(io.Writer) error) error
 		return err
 	}
 	defer f.Discard()
+
 	if err := errors.Join(write(f), f.Chmod(mode)); err != nil {
 		return err
 	}
+
 	return f.Commit(path)
 }
 
@@ -58,6 +62,7 @@ func Create(dir string, mode fs.FileMode) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return &File{File: f}, nil
 }
 
@@ -67,12 +72,15 @@ func (f *File) Commit(path string) error {
 	if !f.NoSync {
 		err = f.Sync()
 	}
+
 	if err = errors.Join(err, f.Close()); err == nil {
 		err = os.Rename(f.Name(), path)
 	}
+
 	if err != nil || f.NoSync {
 		return err
 	}
+
 	return SyncFolder(filepath.Dir(path))
 }
 
@@ -88,6 +96,7 @@ func SyncFolder(dir string) error {
 	if runtime.GOOS == "windows" {
 		return nil
 	}
+
 	d, err := os.Open(dir)
 	if errors.Is(err, fs.ErrPermission) {
 		return nil
@@ -95,8 +104,10 @@ func SyncFolder(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	if err = d.Sync(); errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
 		err = nil
 	}
+
 	return errors.Join(err, d.Close())
 }

@@ -39,6 +39,7 @@ func TestReplaceDir(t *testing.T) {
 			for name, text := range c.before {
 				tree[name] = &fstest.MapFile{Data: []byte(text)}
 			}
+
 			if err := os.CopyFS(root, tree); err != nil {
 				t.Fatal(err)
 			}

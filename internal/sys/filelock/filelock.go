@@ -35,6 +35,7 @@ func Open(path string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	_ = f.Truncate(0) // only Holder needs the ID
 	_, _ = f.WriteAt(fmt.Appendln(nil, os.Getpid()), 0)
 	return &File{f}, nil

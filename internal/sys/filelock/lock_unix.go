@@ -36,9 +36,11 @@ func open(path string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := TryLock(f); err != nil {
 		_ = f.Close() // the first error counts
 		return nil, err
 	}
+
 	return f, nil
 }

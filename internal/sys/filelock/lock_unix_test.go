@@ -14,17 +14,21 @@ func TestRemovedFolderIsNotLocked(t *testing.T) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	f, err := os.Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
+
 	if err := TryLock(f); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := os.Remove(dir); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := TryLock(f); !errors.Is(err, ErrRemoved) {
 		t.Errorf("a removed folder: %v", err)
 	}
@@ -38,11 +42,13 @@ func TestCopyOfTheDescriptorKeepsNoLock(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		copied, err := syscall.Dup(int(f.Fd()))
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer syscall.Close(copied)
+
 		if err := f.Close(); err != nil {
 			t.Fatal(err)
 		}

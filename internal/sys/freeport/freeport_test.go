@@ -13,6 +13,7 @@ func TestListen(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer l.Close()
+
 		if port := l.Addr().(*net.TCPAddr).Port; port < 1024 || port >= 32768 {
 			t.Fatalf("port %d", port)
 		}

@@ -33,19 +33,23 @@ var ownSource = sync.OnceValue(func() (s Source) {
 	if !ok || path.Base(info.Path) != string(Workbench) {
 		return s
 	}
+
 	s.Dir = sourceDir
 	if _, file, _, _ := runtime.Caller(0); filepath.IsAbs(file) { // after go install: a checkout, or the module cache
 		s.Dir = filepath.Join(filepath.Dir(file), "..", "..", "..")
 	}
+
 	if info.Main.Version != "(devel)" {
 		s.Version = info.Main.Version
 	}
+
 	clean := slices.Contains(info.Settings, debug.BuildSetting{Key: "vcs.modified", Value: "false"})
 	for _, setting := range info.Settings {
 		if setting.Key == "vcs.revision" && clean {
 			s.Commit = setting.Value
 		}
 	}
+
 	return s
 })
 
@@ -65,32 +69,40 @@ func (f Finder) build(ctx context.Context, p Program, processor string) (string,
 	if err != nil || f.Source.Dir == "" || f.Store == "" || len(f.Own) == 0 {
 		return "", i18n.Errorf("the source code of roboconf is not on this host")
 	}
+
 	if _, known := machines[processor]; !known {
 		return "", i18n.Errorf("that processor is not supported")
 	}
+
 	self, err := os.Stat(f.Own[0])
 	if err != nil {
 		return "", err
 	}
+
 	file, _ := f.built(p, processor)
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return "", err
 	}
+
 	work, err := os.MkdirTemp(filepath.Dir(file), ".build-")
 	if err != nil {
 		return "", err
 	}
 	defer os.RemoveAll(work)
+
 	if f.Progress != nil {
 		f.Progress(i18n.Textf("building %s for linux/%s, once for this version; that can take minutes", p, processor))
 	}
+
 	out := filepath.Join(work, string(p))
 	if err := f.Source.compile(ctx, out, processor); err != nil {
 		return "", err
 	}
+
 	if err := os.Chtimes(out, self.ModTime(), self.ModTime()); err != nil {
 		return "", err
 	}
+
 	return file, os.Rename(out, file)
 }
 
@@ -101,6 +113,7 @@ func (s Source) compile(ctx context.Context, out, processor string) error {
 		"go", "build", "-trimpath", "-buildvcs=auto", "-ldflags", "-s -w -X main.version=" + s.Version, "-o", out,
 		"./cmd/" + filepath.Base(out),
 	}}
+
 	dir := s.Dir
 	if _, err := os.Stat(filepath.Join(s.Dir, ".git")); err == nil && s.Commit != "" {
 		dir = out + "-source"
@@ -110,6 +123,7 @@ func (s Source) compile(ctx context.Context, out, processor string) error {
 		steps = slices.Insert(steps, 0, []string{"git", "clone", "-q", "--shared", "--no-checkout", s.Dir, "."},
 			[]string{"git", "checkout", "-q", "--detach", s.Commit})
 	}
+
 	// In a hook of git, these variables name the repository of the user (githooks(5)).
 	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GIT_") })
 	env = append(env, "CGO_ENABLED=0", "GOWORK=off", "GOOS=linux", "GOARCH="+processor, "GOAMD64=v1", "GOARM=6")
@@ -121,5 +135,6 @@ func (s Source) compile(ctx context.Context, out, processor string) error {
 			return i18n.Errorf("%s %s: %w %s", step[0], step[1], err, string(bytes.TrimSpace(output)))
 		}
 	}
+
 	return nil
 }

@@ -54,6 +54,7 @@ func (f Finder) Find(ctx context.Context, processor string, programs ...Program)
 			}
 		}
 	}
+
 	file, err := f.build(ctx, programs[0], processor)
 	switch {
 	case err == nil:
@@ -61,6 +62,7 @@ func (f Finder) Find(ctx context.Context, processor string, programs ...Program)
 	case dynamic != nil && ctx.Err() == nil:
 		return dynamic[0], nil
 	}
+
 	return "", i18n.Errorf("%s for linux/%s is not installed, and cannot be built: %w; install a release, or copy "+
 		"that program to %s", programs[0], processor, err, f.UserFile(programs[0], processor))
 }
@@ -71,6 +73,7 @@ func (f Finder) Agent(ctx context.Context, processor string) ([]string, error) {
 	if len(f.Own) > 0 {
 		programs = append(programs, Workbench)
 	}
+
 	file, err := f.Find(ctx, processor, programs...)
 	if err != nil {
 		return nil, err
@@ -78,6 +81,7 @@ func (f Finder) Agent(ctx context.Context, processor string) ([]string, error) {
 	if len(f.Own) > 0 && slices.Contains(f.candidates(Workbench, processor), file) {
 		return append([]string{file}, f.Own[1:]...), nil
 	}
+
 	return []string{file}, nil
 }
 
@@ -108,9 +112,11 @@ func (f Finder) candidates(p Program, processor string) (files []string) {
 		if p == Workbench {
 			files = append(files, self)
 		}
+
 		if real, err := filepath.EvalSymlinks(self); err == nil { // on macOS, os.Executable may name a link
 			self = real
 		}
+
 		bin := filepath.Dir(self)
 		system := "linux-" + processor
 		files = append(files, filepath.Join(bin, string(p)), filepath.Join(bin, string(p)+"-"+system),
@@ -119,9 +125,11 @@ func (f Finder) candidates(p Program, processor string) (files []string) {
 			files = append(files, file)
 		}
 	}
+
 	if f.Store != "" {
 		files = append(files, f.UserFile(p, processor))
 	}
+
 	return files
 }
 
@@ -141,16 +149,20 @@ func Check(file, processor string) error {
 		return err
 	}
 	defer in.Close()
+
 	program, err := elf.NewFile(in)
 	if err != nil || (program.OSABI != elf.ELFOSABI_NONE && program.OSABI != elf.ELFOSABI_LINUX) {
 		return i18n.Errorf("%s is not a Linux program", file)
 	}
+
 	if wanted, known := machines[processor]; known && wanted != program.Machine {
 		return i18n.Errorf("%s is for another processor than %s", file, processor)
 	}
+
 	if slices.ContainsFunc(program.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }) {
 		return i18n.Errorf("%s: %w", file, ErrDynamic)
 	}
+
 	return nil
 }
 

@@ -26,6 +26,7 @@ func install(t *testing.T, files map[string]string) (f Finder, dir string) {
 			}
 		}
 	}
+
 	return New([]string{filepath.Join(dir, "bin/roboconf"), "__agent"}, filepath.Join(dir, "sites"), nil), dir
 }
 
@@ -62,6 +63,7 @@ func TestCheckSaysWhatIsWrong(t *testing.T) {
 		if err := Check(f.Own[0], "amd64"); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: %v", kind, err)
 		}
+
 		if err := Check(f.Own[0], "unknown"); kind == "arm64" && err != nil {
 			t.Errorf("an unknown processor is not tried: %v", err)
 		}

@@ -26,6 +26,7 @@ func Servers(settings ...string) (list []string) {
 			}
 		}
 	}
+
 	return slices.Compact(slices.Sorted(slices.Values(list)))
 }
 
@@ -36,6 +37,7 @@ const patience = 3 * time.Second
 func Any(ctx context.Context, servers []string) bool {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+
 	answers := make(chan bool, len(servers))
 	for _, server := range servers {
 		go func() {
@@ -43,10 +45,12 @@ func Any(ctx context.Context, servers []string) bool {
 			answers <- err == nil && conn.Close() == nil
 		}()
 	}
+
 	for range servers {
 		if <-answers {
 			return true
 		}
 	}
+
 	return false
 }

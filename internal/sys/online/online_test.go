@@ -19,6 +19,7 @@ func TestOneServerIsEnough(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	if Any(t.Context(), []string{"no port"}) || !Any(t.Context(), []string{"no port", l.Addr().String()}) {
 		t.Error("wrong answer")
 	}

@@ -33,11 +33,13 @@ func (m Mark) Machine() Mark { return m - m%services }
 // Of returns the mark of a process.
 func Of(pid int) Mark {
 	text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/limits") // an ended process has none
+
 	_, line, _ := strings.Cut(string(text), "Max file locks")
 	soft, _, _ := strings.Cut(strings.TrimSpace(line), " ")
 	n, err := strconv.ParseUint(soft, 10, 64)
 	if err != nil {
 		return 0 // "unlimited"
 	}
+
 	return Mark(n)
 }

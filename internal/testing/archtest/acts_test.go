@@ -111,10 +111,12 @@ func loadProgram(t *testing.T) *program {
 			p.packages[one.Name] = p.check(one)
 		}
 	}
+
 	for name, c := range p.packages {
 		if slices.Contains(forwarders, name) {
 			continue
 		}
+
 		for _, f := range c.files {
 			ast.Inspect(f, func(n ast.Node) bool {
 				switch n := n.(type) {
@@ -124,10 +126,12 @@ func loadProgram(t *testing.T) *program {
 				case *ast.ValueSpec:
 					p.uses[nameOf(c.info.Defs[n.Names[0]])] = c.usedIn(n)
 				}
+
 				return true
 			})
 		}
 	}
+
 	return p
 }
 
@@ -143,14 +147,17 @@ func (p *program) check(one pkg) (c checked) {
 		}
 		c.files = append(c.files, f)
 	}
+
 	c.info = &types.Info{Uses: map[*ast.Ident]types.Object{}, Defs: map[*ast.Ident]types.Object{}}
 	c.info.Types = map[ast.Expr]types.TypeAndValue{}
+
 	var err error
 	config := types.Config{Importer: p.exports}
 	c.Package, err = config.Check(module+"/"+one.Name, positions, c.files, c.info)
 	if err != nil {
 		p.t.Fatal(err)
 	}
+
 	return c
 }
 
@@ -167,6 +174,7 @@ func (c checked) usedIn(n ast.Node) (used []types.Object) {
 			}
 		}
 	}
+
 	return used
 }
 
@@ -195,6 +203,7 @@ func (p *program) routes(from []types.Object) []string {
 			from = append(from, p.uses[name]...)
 		}
 	}
+
 	return slices.Sorted(maps.Keys(found))
 }
 
@@ -207,6 +216,7 @@ func (p *program) acts() map[string][]string {
 		}
 		acts[name] = p.routes(from)
 	}
+
 	for _, c := range p.packages {
 		for _, f := range c.files {
 			file := strings.TrimSuffix(filepath.Base(positions.File(f.Pos()).Name()), ".go")
@@ -215,16 +225,19 @@ func (p *program) acts() map[string][]string {
 			}
 		}
 	}
+
 	live, err := p.exports.Import(module + "/tui/live")
 	if err != nil {
 		p.t.Fatal(err)
 	}
+
 	for _, name := range []string{"Lab", "Watched"} { // Lab includes Run
 		contract := live.Scope().Lookup(name).Type().Underlying().(*types.Interface)
 		for method := range contract.Methods() {
 			add("terminal: "+method.Name(), p.packages[labPackage].implementations(contract, method.Name()))
 		}
 	}
+
 	return acts
 }
 
@@ -237,6 +250,7 @@ func (c checked) implementations(contract *types.Interface, method string) (list
 			list = append(list, found)
 		}
 	}
+
 	return list
 }
 
@@ -248,6 +262,7 @@ func (c checked) eachCommand(decl ast.Decl, found func(name string, run ast.Node
 		if !ok || literal.Type == nil || types.ExprString(literal.Type) != "cobra.Command" {
 			continue
 		}
+
 		name := ""
 		run := ast.Node(decl)
 		for _, e := range literal.Elts {
@@ -262,6 +277,7 @@ func (c checked) eachCommand(decl ast.Decl, found func(name string, run ast.Node
 				run = field.Value
 			}
 		}
+
 		found(name, run)
 	}
 }
@@ -279,6 +295,7 @@ func (p *program) forwarded() (routes []string) {
 			}
 		}
 	}
+
 	return routes
 }
 
@@ -329,12 +346,14 @@ func (p *program) checkWiring() {
 		if !hasCommands(name) && name != labPackage {
 			continue
 		}
+
 		for _, f := range c.files {
 			file := name + "/" + filepath.Base(positions.File(f.Pos()).Name())
 			for _, o := range c.usedIn(f) {
 				if o.Pkg() == nil || o.Pkg().Path() != module+"/runtime/deployment" || inProcess[file] != "" {
 					continue
 				}
+
 				callee := strings.NewReplacer(o.Pkg().Path()+".", "", "(", "", ")", "", "*", "").Replace(nameOf(o))
 				called[callee] = true
 				if name == labPackage || !slices.Contains(wiring, callee) {
@@ -343,6 +362,7 @@ func (p *program) checkWiring() {
 			}
 		}
 	}
+
 	for _, callee := range wiring {
 		if !called[callee] {
 			p.t.Errorf("no command calls deployment.%s: remove it from wiring", callee)

@@ -152,6 +152,7 @@ func TestEveryPackageIsDeterministicOrAShell(t *testing.T) {
 
 func inspect(t *testing.T, p pkg, exports types.Importer) {
 	t.Helper()
+
 	fset := token.NewFileSet()
 	var files []*ast.File
 	for _, name := range p.GoFiles {
@@ -161,14 +162,17 @@ func inspect(t *testing.T, p pkg, exports types.Importer) {
 		}
 		files = append(files, f)
 	}
+
 	info := &types.Info{
 		Types: map[ast.Expr]types.TypeAndValue{},
 		Uses:  map[*ast.Ident]types.Object{},
 		Defs:  map[*ast.Ident]types.Object{},
 	}
+
 	if _, err := (&types.Config{Importer: exports}).Check(module+"/"+p.Name, fset, files, info); err != nil {
 		t.Fatalf("%s: %v", p.Name, err)
 	}
+
 	for _, f := range files {
 		said := orderLines(fset, f)
 		sorted := sortedAfter(f)
@@ -176,10 +180,12 @@ func inspect(t *testing.T, p pkg, exports types.Importer) {
 			if n == nil {
 				return true
 			}
+
 			at := fset.Position(n.Pos())
 			if reason := unsteady(n, info, said[at.Line] || sorted[n]); reason != "" {
 				t.Errorf("%s/%s:%d: %s", p.Name, filepath.Base(at.Filename), at.Line, reason)
 			}
+
 			return true
 		})
 	}
@@ -190,26 +196,32 @@ func unsteady(n ast.Node, info *types.Info, excused bool) string {
 	switch n := n.(type) {
 	case *ast.GoStmt:
 		return "a goroutine: the order of events would not be ours"
+
 	case *ast.SelectStmt:
 		return "a select chooses by chance"
+
 	case *ast.RangeStmt:
 		if _, isMap := info.TypeOf(n.X).Underlying().(*types.Map); isMap && !excused && !fillsMaps(n.Body, info) {
 			return `a range over a map: sort the keys first, or say in a comment why the order cannot show`
 		}
+
 	case *ast.SelectorExpr:
 		object, ok := info.Uses[n.Sel].(*types.Func)
 		if !ok || object.Pkg() == nil || object.Signature().Recv() != nil {
 			return ""
 		}
+
 		from := object.Pkg().Path()
 		name := object.Name()
 		if advice := forbidden[from+"."+name]; advice != "" {
 			return from + "." + name + ": " + advice
 		}
+
 		if from == "crypto/rand" || (strings.HasPrefix(from, "math/rand") && !slices.Contains(seeded, name)) {
 			return from + "." + name + " draws from a global source: use the one that is handed down"
 		}
 	}
+
 	return ""
 }
 
@@ -221,13 +233,16 @@ func sortedAfter(f *ast.File) map[ast.Node]bool {
 		if !ok {
 			return true
 		}
+
 		for i, s := range block.List {
 			if _, isRange := s.(*ast.RangeStmt); isRange {
 				found[s] = slices.ContainsFunc(block.List[i+1:], sorts)
 			}
 		}
+
 		return true
 	})
+
 	return found
 }
 
@@ -240,6 +255,7 @@ func sorts(s ast.Stmt) (found bool) {
 		}
 		return true
 	})
+
 	return found
 }
 
@@ -262,6 +278,7 @@ func fillsMaps(body ast.Stmt, info *types.Info) bool {
 	case *ast.AssignStmt:
 		return s.Tok == token.DEFINE || setsMaps(s, info)
 	}
+
 	return false
 }
 
@@ -272,17 +289,21 @@ func setsMaps(s *ast.AssignStmt, info *types.Info) bool {
 		if info.Types[value].Value != nil {
 			continue
 		}
+
 		entry, ok := to.(*ast.IndexExpr)
 		if !ok {
 			return false
 		}
+
 		if _, isMap := info.TypeOf(entry.X).Underlying().(*types.Map); !isMap {
 			return false
 		}
+
 		if call, ok := value.(*ast.CallExpr); ok && isBuiltin(call.Fun, info, "append") {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -291,6 +312,7 @@ func isBuiltin(e ast.Expr, info *types.Info, name string) bool {
 	if !ok {
 		return false
 	}
+
 	builtin, ok := info.Uses[ident].(*types.Builtin)
 	return ok && builtin.Name() == name
 }
@@ -307,20 +329,24 @@ func orderLines(fset *token.FileSet, f *ast.File) map[int]bool {
 			}
 		}
 	}
+
 	return lines
 }
 
 // exportsOf lets the type checker read the packages that the go command built.
 func exportsOf(t *testing.T, patterns ...string) types.Importer {
 	t.Helper()
+
 	all, err := goList(append([]string{"-export", "-deps"}, patterns...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	files := map[string]string{}
 	for _, p := range all {
 		files[p.ImportPath] = p.Export
 	}
+
 	return importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) {
 		return os.Open(files[path])
 	})

@@ -18,6 +18,7 @@ func TestFreshDiagnostics(t *testing.T) {
 		"Only `severe` findings make an application unfit for deployment. Words between ‹ › are filled in.\n" +
 		"`roboconf check DIR` tells the findings of an application, `roboconf explain CODE` one of these pages.\n" +
 		"Each example is run through the checker by a test; files that it leaves out belong to a small sound application.\n")
+
 	contents(&b)
 	last := diag.Category(255)
 	for code := range diag.Codes() {
@@ -27,6 +28,7 @@ func TestFreshDiagnostics(t *testing.T) {
 		}
 		b.WriteString("\n" + explained(code))
 	}
+
 	golden.Equal(t, "../../../../docs/diagnostics.md", []byte(b.String()))
 }
 

@@ -26,6 +26,7 @@ func TestNoRenameIsAnArgumentOfOr(t *testing.T) {
 						name, line(inner.Pos()))
 				}
 			}
+
 			return true
 		})
 	}

@@ -15,20 +15,24 @@ func TestEveryPackageSaysItsOneJob(t *testing.T) {
 	docs := map[string][]string{}
 	for name, f := range goFiles(t) {
 		dir := path.Dir(name)
+
 		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}
+
 		docs[dir] = append(docs[dir], "")
 		if f.Doc != nil {
 			docs[dir] = append(docs[dir], f.Doc.Text())
 		}
 	}
+
 	for dir, texts := range docs {
 		texts = slices.DeleteFunc(texts, func(s string) bool { return s == "" })
 		if len(texts) != 1 {
 			t.Errorf("%s has %d package comments, want one", dir, len(texts))
 			continue
 		}
+
 		job, _, _ := strings.Cut(texts[0], "\n\n")
 		job = strings.Join(strings.Fields(job), " ")
 		switch {
@@ -58,6 +62,7 @@ func TestExportedNamesHaveAComment(t *testing.T) {
 		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}
+
 		for _, d := range f.Decls {
 			fn, ok := d.(*ast.FuncDecl)
 			if ok && fn.Recv == nil && fn.Name.IsExported() && fn.Doc == nil {
@@ -85,6 +90,7 @@ func TestNothingIsLeftOpen(t *testing.T) {
 		if !slices.ContainsFunc(leftoverWords, func(word string) bool { return strings.Contains(string(text), word) }) {
 			continue // the pattern is much slower
 		}
+
 		for i, l := range strings.Split(string(text), "\n") {
 			if word := leftovers.FindString(l); word != "" {
 				t.Errorf("%s:%d: %q: do it, or say in an issue that it is left", name, i+1, word)
@@ -98,6 +104,7 @@ func TestNoTestSleeps(t *testing.T) {
 		if !strings.HasSuffix(name, "_test.go") || imports(f, "testing/synctest") {
 			continue
 		}
+
 		eachCall(f, func(on, method string, at token.Pos) {
 			if on == "time" && (method == "Sleep" || method == "After") {
 				t.Errorf("%s:%d: a test waits for an event, never for the clock", name, line(at))
@@ -122,6 +129,7 @@ func eachCall(f *ast.File, do func(on, method string, at token.Pos)) {
 				}
 			}
 		}
+
 		return true
 	})
 }

@@ -15,10 +15,12 @@ func TestImportsGoDown(t *testing.T) {
 			t.Errorf("%s has no rule: add one to mayReach, with the reason (ARCHITECTURE.md has the arrows)", p.Name)
 			continue
 		}
+
 		reach := rule.reach + " model/debian model/scalar internal/i18n"
 		if !slices.Contains(deterministic, p.Name) {
 			reach += " " + system
 		}
+
 		for _, other := range reached[p.Name] {
 			if !allowed(reach, other) {
 				t.Errorf("%s reaches %s (%s): %s", p.Name, other, chain(ours(t), p.Name, other), rule.reason)
@@ -44,6 +46,7 @@ func TestInternalIsBelowItsUsers(t *testing.T) {
 		if !within(name, "internal") || within(name, "internal/testing") {
 			continue
 		}
+
 		for _, other := range reached {
 			if !outside(other) && !allowed("internal/... model/...", other) {
 				t.Errorf("%s reaches %s: move it beside its users", name, other)
@@ -123,6 +126,7 @@ func closure(all []pkg) map[string][]string {
 			}
 		}
 	}
+
 	reached := map[string][]string{}
 	for _, p := range all {
 		seen := map[string]bool{p.Name: true}
@@ -135,6 +139,7 @@ func closure(all []pkg) map[string][]string {
 		}
 		slices.Sort(reached[p.Name])
 	}
+
 	return reached
 }
 
@@ -146,6 +151,7 @@ func chain(all []pkg, from, to string) string {
 		if i < 0 {
 			continue
 		}
+
 		for _, path := range all[i].Imports {
 			if _, seen := before[short(path)]; !seen {
 				before[short(path)] = todo[0]
@@ -153,10 +159,12 @@ func chain(all []pkg, from, to string) string {
 			}
 		}
 	}
+
 	way := to
 	for at := before[to]; at != ""; at = before[at] {
 		way = at + " -> " + way
 	}
+
 	return way
 }
 

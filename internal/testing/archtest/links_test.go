@@ -14,6 +14,7 @@ func TestTheTreeIsThatOfToday(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, p := range ours(t) {
 		top, rest, _ := strings.Cut(p.Name, "/")
 		if top == "runtime" {

@@ -39,18 +39,23 @@ func (m manual) add(file, text string) {
 		if strings.HasPrefix(strings.TrimSpace(line), "```") {
 			inBlock = !inBlock
 		}
+
 		if title := heading.FindStringSubmatch(line); title != nil && !inBlock {
 			if len(seen) > 0 {
 				current = &section{}
 			}
+
 			anchor := strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(title[1]), ""), " ", "-")
 			seen[anchor]++
 			if seen[anchor] > 1 {
 				anchor = fmt.Sprintf("%s-%d", anchor, seen[anchor]-1)
 			}
+
 			m[file+"#"+anchor] = current
 		}
+
 		current.text += line
+
 		if !inBlock {
 			current.links = append(current.links, linksOf(file, line)...)
 		}
@@ -65,6 +70,7 @@ func linksOf(file, line string) (links []string) {
 			links = append(links, path.Join(path.Dir(file), found[1]))
 		}
 	}
+
 	return links
 }
 
@@ -94,18 +100,22 @@ func readFile(t *testing.T, name string) string {
 // filesWith returns the files of the repository with some extensions, except for the data of tests.
 func filesWith(t *testing.T, extensions ...string) (files []string) {
 	t.Helper()
+
 	err := fs.WalkDir(os.DirFS(root), ".", func(name string, d fs.DirEntry, err error) error {
 		if err == nil && d.IsDir() && (skipped(d.Name()) || d.Name() == "node_modules") {
 			return fs.SkipDir
 		}
+
 		if slices.Contains(extensions, path.Ext(name)) {
 			files = append(files, name)
 		}
+
 		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return files
 }
 
@@ -140,6 +150,7 @@ func TestManualPathsInTextsResolve(t *testing.T) {
 			if !strings.Contains(line, "docs/") { // the pattern is slow on all lines of the tree
 				continue
 			}
+
 			for _, found := range manualPath.FindAllStringSubmatch(line, -1) {
 				if !m.resolves(found[1]) && !slices.Contains(ofOtherProjects, found[1]) {
 					t.Errorf("%s names %s, which does not exist", file, found[1])
@@ -157,6 +168,7 @@ func TestManualIndexListsEveryPage(t *testing.T) {
 		if !strings.HasPrefix(file, "docs/") || slices.Contains(listed, file) {
 			continue
 		}
+
 		own := path.Join(path.Dir(file), "README.md")
 		if !slices.Contains(listed, own) || !slices.Contains(linksOf(own, readFile(t, own)), file) {
 			t.Errorf("%s is neither in %s nor in the index of its folder", file, index)
@@ -200,11 +212,13 @@ func TestManualSections(t *testing.T) {
 			t.Errorf("%s resolves: %t", link, !want)
 		}
 	}
+
 	for text, want := range map[string]bool{"second": true, "first": false, "third": false, "far": false} {
 		if m.reaches([]string{"x/a.md"}, text, 2) != want {
 			t.Errorf("%q is within two links: %t", text, !want)
 		}
 	}
+
 	if links := m["x/a.md"].links; len(links) != 1 {
 		t.Errorf("code counts as a link: %q", links)
 	}

@@ -16,11 +16,13 @@ func TestOnlyPlatformsKnowTheKindsOfMachines(t *testing.T) {
 		literal, ok := e.(*ast.BasicLit)
 		return ok && slices.Contains(kinds, literal.Value)
 	}
+
 	for name, f := range goFiles(t) {
 		registry := name == "cmd/roboconf/platforms.go" || strings.HasSuffix(name, "/reachtest.go") // that of tests
 		if registry || strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "runtime/platform/") {
 			continue
 		}
+
 		ast.Inspect(f, func(n ast.Node) bool {
 			asks := false
 			switch n := n.(type) {
@@ -32,9 +34,11 @@ func TestOnlyPlatformsKnowTheKindsOfMachines(t *testing.T) {
 			case *ast.CaseClause:
 				asks = slices.ContainsFunc(n.List, isKind)
 			}
+
 			if asks {
 				t.Errorf("%s:%d asks for the kind of machines: ask its platform.Platform", name, line(n.Pos()))
 			}
+
 			return true
 		})
 	}
@@ -45,6 +49,7 @@ func TestDeploymentImportsNoPlatform(t *testing.T) {
 		docker/... runtime/target/local runtime/target/ssh runtime/target/cloud runtime/target/ec2
 		runtime/target/azure runtime/target/openstack runtime/target/vsphere runtime/platform/process
 		runtime/platform/container runtime/platform/ssh runtime/platform/cloud runtime/platform/join`
+
 	reached := closure(ours(t))
 	for _, from := range []string{"runtime/deployment", "runtime/platform", "server"} {
 		for _, other := range reached[from] {

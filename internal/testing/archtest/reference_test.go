@@ -38,6 +38,7 @@ func TestCitedRulesAreDefined(t *testing.T) {
 			}
 		}
 	}
+
 	cited := citedRules(t)
 	for _, number := range slices.SortedFunc(maps.Keys(cited), compareRules) {
 		if defined[number] == "" {
@@ -56,6 +57,7 @@ func compareRules(a, b string) int {
 // citedRules returns the first file:line that cites each rule.
 func citedRules(t *testing.T) map[string]string {
 	t.Helper()
+
 	cited := map[string]string{}
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || path == root {
@@ -67,26 +69,31 @@ func citedRules(t *testing.T) map[string]string {
 		if d.IsDir() || filepath.Ext(path) != ".go" {
 			return nil
 		}
+
 		text, err := os.ReadFile(path)
 		if err != nil {
 			return err
 		}
+
 		name, err := filepath.Rel(root, path)
 		for i, line := range strings.Split(string(text), "\n") {
 			if !strings.Contains(line, "-") { // the pattern is slow on all lines of the tree
 				continue
 			}
+
 			for _, number := range ruleNumber.FindAllString(line, -1) {
 				if cited[number] == "" {
 					cited[number] = place(filepath.ToSlash(name), i)
 				}
 			}
 		}
+
 		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return cited
 }
 
@@ -127,18 +134,21 @@ func TestReferenceExamples(t *testing.T) {
 			if _, anew := e.files[exampleFiles["graph"]]; anew {
 				clear(tried)
 			}
+
 			maps.Copy(tried, e.files)
 			found := findings(tried)
 			codes := make([]string, 0, len(found))
 			for _, f := range found {
 				codes = append(codes, string(f.Code))
 			}
+
 			slices.Sort(codes)
 			slices.Sort(e.finds)
 			if !slices.Equal(codes, e.finds) {
 				names := slices.Sorted(maps.Keys(e.files))
 				t.Errorf("%s: %v has the findings %v, want %v:\n%v", e.place, names, codes, e.finds, found)
 			}
+
 			if len(e.finds) == 0 {
 				application = tried
 			}
@@ -152,13 +162,16 @@ func findings(application map[string]string) []diag.Problem {
 	if _, listed := application[exampleFiles["instances"]]; listed {
 		descriptor += "instance-entry-point = model.instances\n"
 	}
+
 	folder := fstest.MapFS{
 		exampleFiles["properties"]: &fstest.MapFile{Data: []byte(descriptor)},
 		exampleFiles["graph"]:      &fstest.MapFile{Data: []byte("VM {\n\tinstaller: target;\n}\n")},
 	}
+
 	for name, text := range application {
 		folder[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	found := check.All(load.Dir(folder, load.Options{}, nil), folder)
 	return slices.DeleteFunc(found, func(f diag.Problem) bool { return slices.Contains(incomplete, f.Code) })
 }
@@ -171,10 +184,12 @@ type referencePage struct {
 
 func referencePages(t *testing.T) []referencePage {
 	t.Helper()
+
 	files, err := filepath.Glob(filepath.Join(reference, "*.md"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no pages in %s: %v", reference, err)
 	}
+
 	pages := make([]referencePage, 0, len(files))
 	for _, file := range files {
 		text, err := os.ReadFile(file)
@@ -183,6 +198,7 @@ func referencePages(t *testing.T) []referencePage {
 		}
 		pages = append(pages, referencePage{"docs/reference/" + filepath.Base(file), strings.Split(string(text), "\n")})
 	}
+
 	return pages
 }
 
@@ -208,6 +224,7 @@ func (p referencePage) examples() []example {
 		}
 		next = example{files: map[string]string{}}
 	}
+
 	file := "" // named above the next block
 	for i := 0; i < len(p.lines); i++ {
 		line := p.lines[i]
@@ -219,20 +236,26 @@ func (p referencePage) examples() []example {
 				flush()
 				file = ""
 			}
+
 			if codes := findsAbove.FindStringSubmatch(line); codes != nil {
 				next.finds = strings.Fields(codes[1])
 			}
+
 			continue
 		}
+
 		start := i + 1
 		for i = start; i < len(p.lines) && p.lines[i] != "```"; i++ {
 		}
+
 		if usual, checked := exampleFiles[language]; checked {
 			next.place = cmp.Or(next.place, place(p.name, start-1))
 			next.files[cmp.Or(file, usual)] = strings.Join(p.lines[start:i], "\n") + "\n"
 		}
+
 		file = ""
 	}
+
 	flush()
 	return found
 }

@@ -37,6 +37,7 @@ func TestNeedsStayInE2E(t *testing.T) {
 		case !inE2E(name) && tagged:
 			t.Errorf("%s: make e2e runs only the folder e2e", name)
 		}
+
 		for _, i := range f.Imports {
 			if imported, _ := strconv.Unquote(i.Path.Value); inE2E(short(imported)+"/") && !inE2E(name) {
 				t.Errorf("%s imports %s: move the test to the folder e2e", name, short(imported))
@@ -51,6 +52,7 @@ func TestNoTestBuilds(t *testing.T) {
 		if name == "e2e/cli/openapi_test.go" { // its source comes from a running manager, and needs no SDK
 			continue
 		}
+
 		ast.Inspect(f, func(n ast.Node) bool {
 			if call, ok := n.(*ast.CallExpr); ok {
 				i := slices.IndexFunc(call.Args, func(e ast.Expr) bool { return isText(e, "go") })
@@ -77,6 +79,7 @@ func TestSeedsAreFixed(t *testing.T) {
 				t.Errorf("%s:%d: rand.%s differs in each run: use internal/testing/seed", name, line(at), method)
 			}
 		})
+
 		ast.Inspect(f, func(n ast.Node) bool {
 			if method, ok := n.(*ast.SelectorExpr); ok && chance && strings.HasPrefix(method.Sel.Name, "Unix") {
 				if call, ok := method.X.(*ast.CallExpr); ok {
@@ -86,6 +89,7 @@ func TestSeedsAreFixed(t *testing.T) {
 					}
 				}
 			}
+
 			return true
 		})
 	}
@@ -98,10 +102,12 @@ func TestOneWayToWait(t *testing.T) {
 		"e2e/broker/crowd/readers_test.go", "e2e/saves/visitors_linux_test.go", "e2e/saves/download_linux_test.go",
 		"e2e/proxy/load_linux_test.go",
 	}
+
 	for name, f := range testFiles(t) {
 		if imports(f, "testing/synctest") || path.Dir(name) == "internal/testing/wait" || slices.Contains(paced, name) {
 			continue
 		}
+
 		eachCall(f, func(on, method string, at token.Pos) {
 			if on == "time" && (method == "NewTicker" || method == "Tick") {
 				t.Errorf("%s:%d: a test polls: use internal/testing/wait", name, line(at))

@@ -35,6 +35,7 @@ var packages = sync.OnceValues(func() ([]pkg, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var ours []pkg
 	for _, p := range out {
 		name, inside := strings.CutPrefix(p.ImportPath, module+"/")
@@ -42,6 +43,7 @@ var packages = sync.OnceValues(func() ([]pkg, error) {
 			ours = append(ours, pkg{name, p.Dir, p.Imports, p.GoFiles, p.Export})
 		}
 	}
+
 	return ours, nil
 })
 
@@ -54,6 +56,7 @@ func goList(args ...string) ([]listed, error) {
 	cmd := exec.Command("go", append([]string{"list", "-json=ImportPath,Dir,Export,Imports,GoFiles"}, args...)...)
 	cmd.Dir = root
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // as make build, whose cache this uses also under the race detector
+
 	out, err := cmd.Output()
 	if err != nil {
 		if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
@@ -61,6 +64,7 @@ func goList(args ...string) ([]listed, error) {
 		}
 		return nil, err
 	}
+
 	var all []listed
 	for d := json.NewDecoder(strings.NewReader(string(out))); ; {
 		var p listed
@@ -95,11 +99,14 @@ var parsed = sync.OnceValues(func() (map[string]*ast.File, error) {
 		if d.IsDir() || !strings.HasSuffix(path, ".go") {
 			return nil
 		}
+
 		f, err := parser.ParseFile(positions, path, nil, parser.ParseComments)
 		rel, _ := filepath.Rel(root, path) // both are below the working folder
 		files[filepath.ToSlash(rel)] = f
+
 		return err
 	})
+
 	return files, err
 })
 

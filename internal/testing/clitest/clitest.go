@@ -32,9 +32,11 @@ import (
 // Write writes a file, and creates its folder.
 func Write(t testing.TB, file, text string) {
 	t.Helper()
+
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -43,6 +45,7 @@ func Write(t testing.TB, file, text string) {
 // Folder returns a new folder with these files. A name that ends with a slash is a folder.
 func Folder(t testing.TB, files map[string]string) string {
 	t.Helper()
+
 	dir := t.TempDir()
 	for name, text := range files {
 		path := filepath.Join(dir, filepath.FromSlash(name))
@@ -52,6 +55,7 @@ func Folder(t testing.TB, files map[string]string) string {
 		}
 		Write(t, path, text)
 	}
+
 	return dir
 }
 
@@ -83,9 +87,11 @@ func Host(root string) deployment.Host {
 // the folder logs.
 func Sweep(t testing.TB, root, logs string) {
 	t.Helper()
+
 	testenv.KeepLogs(t, logs)
 	ctx, cancel := context.WithTimeout(context.Background(), wait.Limit) // that of the test has ended
 	defer cancel()
+
 	left, _ := Host(root).List() // what cannot be read was not made by the test
 	for _, f := range left {
 		if _, err := Host(root).Down(ctx, f.Reference(),

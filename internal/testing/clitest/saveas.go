@@ -29,6 +29,7 @@ var habits = map[string]func(text string) []byte{
 			}
 			b.WriteString(piece)
 		}
+
 		return []byte(strings.NewReplacer(": ", "\u00a0: ", ";", "\u202f;", "\t", "\u00a0\u00a0").Replace(b.String()))
 	},
 	"mac":     func(text string) []byte { return []byte(strings.ReplaceAll(text, "\n", "\r")) },
@@ -41,6 +42,7 @@ func saveAs(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 || habits[args[0]] == nil {
 		ts.Fatalf("usage: saveas PROGRAM FILE...")
 	}
+
 	for _, file := range args[1:] {
 		ts.Check(os.WriteFile(ts.MkAbs(file), habits[args[0]](ts.ReadFile(file)), 0o644))
 	}

@@ -40,6 +40,7 @@ func Scripts(t *testing.T, dir string, prepare func(*testscript.Env) error) test
 			e.Setenv("GOGC", "400") // it saves a quarter of each start of the program
 			e.Setenv("XDG_STATE_HOME", state)
 			e.Defer(func() { Sweep(own, filepath.Join(state, "roboconf", "sites"), e.WorkDir) })
+
 			return prepare(e)
 		},
 	}
@@ -65,6 +66,7 @@ func printed(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: printed PATTERN FILE")
 	}
+
 	awaitMatch(ts, args[0], func() (string, error) {
 		text, _ := os.ReadFile(ts.MkAbs(args[1])) // it may not exist yet
 		return string(text), nil
@@ -80,6 +82,7 @@ func eventually(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: eventually PATTERN PROGRAM ARGUMENTS")
 	}
+
 	// The output goes to files, so that the log of the script does not have that of every try.
 	quietly := append([]string{"-c", `"$@" >"$TMPDIR/last.out" 2>"$TMPDIR/last.err"`, "sh"}, args[1:]...)
 	last := filepath.Join(ts.Getenv("TMPDIR"), "last")
@@ -109,6 +112,7 @@ func awaitMatch(ts *testscript.TestScript, pattern string, read func() (string, 
 		case exited:
 			return wait.Stop(fmt.Errorf("all programs in the background have exited; the text is:\n%s", text))
 		}
+
 		return fmt.Errorf("the text is:\n%s", text)
 	})
 }
@@ -122,11 +126,14 @@ func capture(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: capture NAME PATTERN")
 	}
+
 	wanted, err := regexp.Compile(args[1])
 	ts.Check(err)
+
 	found := wanted.FindStringSubmatch(ts.ReadFile("stdout") + ts.ReadFile("stderr"))
 	if len(found) != 2 {
 		ts.Fatalf("nothing matches %s", args[1])
 	}
+
 	ts.Setenv(args[0], found[1])
 }

@@ -21,6 +21,7 @@ type Terminal struct {
 // Open opens a folder in a pseudo terminal. The settings are the defaults, unless env names other folders.
 func Open(t testing.TB, program, dir string, columns, lines int, env ...string) Terminal {
 	t.Helper()
+
 	term := Start(t, exec.Command(program, dir), columns, lines, env...)
 	opened := func(screen string) bool { // it returns to Promote if it was left there
 		return strings.Contains(screen, "main.graph") || strings.Contains(screen, "[3 Promote]")
@@ -28,23 +29,28 @@ func Open(t testing.TB, program, dir string, columns, lines int, env ...string) 
 	if err := term.Wait(Context(t), opened); err != nil {
 		t.Fatalf("waiting for the application: %v", err)
 	}
+
 	return term
 }
 
 // Start is Open for any command line. It does not wait for a screen.
 func Start(t testing.TB, cmd *exec.Cmd, columns, lines int, env ...string) Terminal {
 	t.Helper()
+
 	home := t.TempDir()
 	cmd.Env = slices.Concat(os.Environ(), []string{
 		"TERM=xterm-256color", "COLORTERM=truecolor", "HOME=" + home,
 		"XDG_STATE_HOME=" + home, "XDG_CONFIG_HOME=" + home,
 		"LANG=C.UTF-8", "LANGUAGE=", "LC_ALL=", "LC_MESSAGES=", "NO_COLOR=",
 	}, env)
+
 	started, err := terminal.Start(cmd, columns, lines)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(func() { _ = cmd.Process.Kill() }) // it has ended long ago, unless the test failed
+
 	return Terminal{started, t}
 }
 
@@ -105,10 +111,12 @@ var restored = []string{"\x1b[?1049l", "\x1b[?25h", "\x1b[?1002l", "\x1b[?2004l"
 func (term Terminal) IsRestored() {
 	t := term.t
 	t.Helper()
+
 	raw := term.Raw()
 	if last := strings.LastIndex(raw, " q"); last < 0 || !strings.HasSuffix(raw[:last], "\x1b[0") {
 		t.Errorf("the cursor keeps another look, last bytes %q", raw[max(0, len(raw)-200):])
 	}
+
 	for _, code := range restored {
 		on := strings.Replace(code, "l", "h", 1)
 		if code == "\x1b[?25h" {

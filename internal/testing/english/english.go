@@ -16,11 +16,13 @@ import (
 // rightly English, such as the output of another program or what the user typed.
 func Find(t testing.TB, shown string, foreign ...string) (phrases []string) {
 	t.Helper()
+
 	v := loadVocabulary(t)
 	shown = escapes.ReplaceAllString(shown, "")
 	for _, text := range foreign {
 		shown = regexp.MustCompile(`(^|\PL)`+regexp.QuoteMeta(text)+`($|\PL)`).ReplaceAllString(shown, "${1}_$2")
 	}
+
 	for _, cell := range borders.Split(shown, -1) {
 		cell = strings.TrimSpace(cell)
 		isPart := func(text string) bool { return strings.Contains(text, strings.Trim(cell, "…")) }
@@ -28,6 +30,7 @@ func Find(t testing.TB, shown string, foreign ...string) (phrases []string) {
 			phrases = append(phrases, cell)
 		}
 	}
+
 	return phrases
 }
 
@@ -61,6 +64,7 @@ func (v vocabulary) isEnglish(cell string) bool {
 	if v.labels[strings.TrimSuffix(cell, ":")] {
 		return true
 	}
+
 	before := ""
 	for _, written := range words(code.ReplaceAllString(cell, " _ ")) {
 		word := strings.ToLower(written)
@@ -73,8 +77,10 @@ func (v vocabulary) isEnglish(cell string) bool {
 		case v.english[word] && isNumber(before) && word == written && strings.HasSuffix(word, "s"):
 			return true
 		}
+
 		before = word
 	}
+
 	return false
 }
 
@@ -90,10 +96,12 @@ func words(text string) (found []string) {
 		if !strings.HasPrefix(field, word) {
 			found = append(found, "")
 		}
+
 		found = append(found, word)
 		if !strings.HasSuffix(field, word) {
 			found = append(found, "")
 		}
 	}
+
 	return found
 }

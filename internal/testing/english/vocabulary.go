@@ -34,6 +34,7 @@ var (
 
 func loadVocabulary(t testing.TB) vocabulary {
 	t.Helper()
+
 	loading.Do(func() {
 		files, _ := filepath.Glob(filepath.Join(testenv.Path(t, "present/locale/french"), "*.txt")) // a valid pattern
 		var catalogue strings.Builder
@@ -44,16 +45,20 @@ func loadVocabulary(t testing.TB) vocabulary {
 			}
 			catalogue.Write(text)
 		}
+
 		loaded = newVocabulary(catalogue.String())
 	})
+
 	if len(loaded.english) == 0 {
 		t.Fatal("present/locale/french could not be read")
 	}
+
 	return loaded
 }
 
 func newVocabulary(catalogue string) vocabulary {
 	v := vocabulary{english: set(""), french: set(""), labels: set(""), frenchPairs: map[[2]string]bool{}}
+
 	inEnglish := map[string]int{}
 	inFrench := map[string]int{}
 	original := ""
@@ -64,11 +69,14 @@ func newVocabulary(catalogue string) vocabulary {
 			original = line
 			continue
 		}
+
 		translations = append(translations, translation)
 		v.labels[original] = original != strings.ToLower(original) && !keywords[strings.ToLower(original)]
+
 		for _, word := range words(strings.ToLower(original)) {
 			inEnglish[word]++
 		}
+
 		before := ""
 		for _, word := range words(strings.ToLower(code.ReplaceAllString(translation, " _ "))) {
 			inFrench[word]++
@@ -76,18 +84,23 @@ func newVocabulary(catalogue string) vocabulary {
 			before = word
 		}
 	}
+
 	for _, translation := range translations {
 		delete(v.labels, translation)
 	}
+
 	for word, n := range inEnglish { // translations quote some English words, but rarely
 		v.english[word] = len(word) > 1 && !isNumber(word) && n > 8*inFrench[word]
 	}
+
 	for word := range set("a an as on or but me plus pose note change continue") {
 		v.english[word] = false
 	}
+
 	for word := range inFrench {
 		v.french[word] = !v.english[word]
 	}
+
 	return v
 }
 

@@ -23,12 +23,14 @@ func Application(components, instances int) map[string]string {
 			"graph-entry-point = main.graph\ninstance-entry-point = model.instances\n",
 		"instances/model.instances": Instances(components, instances),
 	}
+
 	var main strings.Builder
 	for first := 0; first < components; first += perMachine * perFile {
 		name := fmt.Sprintf("part%d.graph", first/(perMachine*perFile))
 		fmt.Fprintf(&main, "import %s;\n", name)
 		files["graph/"+name] = graph(first, min(first+perMachine*perFile, components))
 	}
+
 	files["graph/main.graph"] = main.String()
 	return files
 }
@@ -50,6 +52,7 @@ func graph(first, end int) string {
 			component(&b, i)
 		}
 	}
+
 	return b.String()
 }
 
@@ -68,13 +71,16 @@ func component(b *strings.Builder, i int) {
 	if place != perMachine-1 { // the last one inherits the facet
 		fmt.Fprintf(b, "\tfacets: OnMachine%d;  # where it runs\n", i/perMachine)
 	}
+
 	fmt.Fprintf(b, "\texports: ip, port = %d, path = /srv/%d;\n", 1024+i%60000, i)
+
 	if place > 1 {
 		fmt.Fprintf(b, "\timports: Software%d.port, Software%d.ip (optional);\n", i-1, i-1)
 	}
 	if place == perMachine-1 {
 		fmt.Fprintf(b, "\textends: Software%d;\n", i-2)
 	}
+
 	b.WriteString("}\n\n")
 }
 
@@ -85,13 +91,16 @@ func Instances(components, instances int) string {
 	for made, n := 0, 0; made < instances; n++ {
 		k := n % max(kinds, 1)
 		fmt.Fprintf(&b, "instance of Machine%d {\n\tname: machine %d;\n\tsize: large;\n", k, n)
+
 		made++
 		for i := k*perMachine + 1; i < min((k+1)*perMachine, components) && made < instances; i++ {
 			fmt.Fprintf(&b, "\n\tinstance of Software%d {\n\t\tname: software %d;\n\t\tport: %d;\n\t}\n",
 				i, i, 2000+i%60000)
 			made++
 		}
+
 		b.WriteString("}\n\n")
 	}
+
 	return b.String()
 }

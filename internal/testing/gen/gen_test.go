@@ -19,10 +19,12 @@ func TestApplicationHasWhatWasAskedFor(t *testing.T) {
 		if strings.HasPrefix(name, "descriptor/") {
 			continue
 		}
+
 		tree := syntax.Parse(text)
 		for _, err := range tree.Errors() {
 			t.Errorf("%s: %s", name, err.Code)
 		}
+
 		for _, c := range tree.Chunks() {
 			d := decl.Of(c, decl.Options{Strict: true})
 			for _, p := range d.Problems {
@@ -30,6 +32,7 @@ func TestApplicationHasWhatWasAskedFor(t *testing.T) {
 					t.Errorf("%s: %s in %q", name, p.Code, c.Text())
 				}
 			}
+
 			if d.Component != nil {
 				components++
 			}
@@ -38,6 +41,7 @@ func TestApplicationHasWhatWasAskedFor(t *testing.T) {
 			}
 		}
 	}
+
 	if components != 437 || instances != 111 {
 		t.Errorf("%d components, %d instances, want 437, 111", components, instances)
 	}

@@ -13,18 +13,22 @@ func Mess(seed uint64, lines int) string {
 	if r.IntN(30) == 0 {
 		b.WriteString("\uFEFF")
 	}
+
 	for range lines {
 		writeLine(&b, r)
 	}
+
 	text := b.String()
 	if r.IntN(3) == 0 {
 		text = strings.TrimRight(text, "\r\n")
 	}
+
 	return text
 }
 
 func writeLine(b *strings.Builder, r *rand.Rand) {
 	b.WriteString(pick(r, "", "", "\t", "\t\t", "  ", " \t"))
+
 	switch r.IntN(12) {
 	case 0:
 	case 1:
@@ -42,6 +46,7 @@ func writeLine(b *strings.Builder, r *rand.Rand) {
 	default:
 		b.WriteString(messyProperty(r))
 	}
+
 	b.WriteString(pick(r, "\n", "\n", "\n", "\n", "\n", "\n", "\r\n", "\r\r\n", "  \n"))
 }
 
@@ -55,10 +60,12 @@ func header(r *rand.Rand) string {
 
 func messyProperty(r *rand.Rand) string {
 	before := pick(r, "", "", "", "", "", "words ", "instance of ", "import ")
+
 	name := pick(r, "installer", "children", "exports", "exports",
 		"imports", "facets", "extends", "name", "name", "count",
 		"channels", "channel", "instance-data", "instance-state",
 		"data.k", "DATA.k", "port", "alias", "icon", "Exports", "é")
+
 	value := pick(r, "target", "script ", "A", "A, B", "A,B,,", ",A", "A, ;",
 		"A , B.c ", "", "  ", "ip, port = 8080", "a = \"x; y, z\", b = \"\"",
 		"a = \" p \", c=d=e", "random[port] p", "RANDOM[x]q = 1", "a = \"x\" y",
@@ -67,6 +74,7 @@ func messyProperty(r *rand.Rand) string {
 		"port", "*", "vm ", "10", "+3", "0", "1 ", "\"quoted # text\"", "\"a;b\" ",
 		"a = b, c = d , e", "deployed_started", "iaas", "a, , b", "a\rb",
 		"x = \"\", x", "external x", "n, ", "=5", "\"a\" # c \"d\"")
+
 	colon := pick(r, ":", ":", ": ", ": ", ": ", " : ", ":\t")
 	end := pick(r, ";", ";", ";", ";", ";", " ;", "", "; # why", ";x", " ; ; ", "; y: z;", "\r;")
 	return before + name + colon + value + end

@@ -16,6 +16,7 @@ func WithRecipes(files map[string]string) map[string]string {
 		if !strings.HasSuffix(name, ".graph") {
 			continue
 		}
+
 		for line := range strings.SplitSeq(text, "\n") {
 			c, header := strings.CutSuffix(line, " {")
 			switch {
@@ -30,5 +31,6 @@ func WithRecipes(files map[string]string) map[string]string {
 			}
 		}
 	}
+
 	return out
 }

@@ -41,11 +41,13 @@ func main() {
 	if len(os.Args) > 1 {
 		dir = os.Args[1]
 	}
+
 	packages, err := load(dir, offered)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "goapi:", err)
 		os.Exit(2)
 	}
+
 	for _, line := range exports(packages) {
 		fmt.Println(line)
 	}
@@ -57,8 +59,10 @@ func load(dir string, patterns []string) ([]*types.Package, error) {
 	for _, pattern := range patterns {
 		args = append(args, module+pattern)
 	}
+
 	cmd := exec.Command("go", args...)
 	cmd.Dir = dir
+
 	out, err := cmd.Output()
 	if err != nil {
 		if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
@@ -66,6 +70,7 @@ func load(dir string, patterns []string) ([]*types.Package, error) {
 		}
 		return nil, err
 	}
+
 	files := map[string]string{}
 	var matched []string
 	for d := json.NewDecoder(bytes.NewReader(out)); ; {
@@ -73,16 +78,20 @@ func load(dir string, patterns []string) ([]*types.Package, error) {
 			ImportPath, Export string
 			DepOnly            bool
 		}
+
 		if err := d.Decode(&p); err == io.EOF {
 			break
 		} else if err != nil {
 			return nil, err
 		}
+
 		files[p.ImportPath] = p.Export
+
 		if !p.DepOnly || p.ImportPath == aliasing {
 			matched = append(matched, p.ImportPath)
 		}
 	}
+
 	from := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) {
 		return os.Open(files[path])
 	})
@@ -95,6 +104,7 @@ func load(dir string, patterns []string) ([]*types.Package, error) {
 		}
 		packages = append(packages, p)
 	}
+
 	return packages, nil
 }
 
@@ -114,6 +124,7 @@ func exports(packages []*types.Package) []string {
 	for _, p := range packages {
 		l.whole[p] = p.Path() != aliasing
 	}
+
 	for _, p := range packages {
 		for _, name := range p.Scope().Names() {
 			if l.whole[p] && token.IsExported(name) {
@@ -121,17 +132,20 @@ func exports(packages []*types.Package) []string {
 			}
 		}
 	}
+
 	for len(l.next) > 0 {
 		t := l.next[0]
 		l.next = l.next[1:]
 		l.object(t)
 		l.valuesOf(t)
 	}
+
 	for _, p := range packages {
 		if !l.whole[p] {
 			l.aliases(p)
 		}
 	}
+
 	slices.Sort(l.lines)
 	return l.lines
 }
@@ -143,6 +157,7 @@ func (l *listing) aliases(p *types.Package) {
 		if !ok || !o.Exported() || !o.IsAlias() {
 			continue
 		}
+
 		if named, ok := types.Unalias(o.Type()).(*types.Named); ok &&
 			(l.used[named.Obj()] || l.whole[named.Obj().Pkg()]) {
 			l.typeName(o)
@@ -190,12 +205,15 @@ func (l *listing) valuesOf(t *types.TypeName) {
 func (l *listing) typeName(o *types.TypeName) {
 	p := o.Pkg()
 	name := o.Name()
+
 	if o.IsAlias() {
 		l.add(p, "type %s = %s", name, l.text(types.Unalias(o.Type())))
 		return
 	}
+
 	named := o.Type().(*types.Named)
 	name += l.parameters(named)
+
 	methods := types.NewMethodSet(types.NewPointer(named))
 	switch u := named.Underlying().(type) {
 	case *types.Struct:
@@ -211,6 +229,7 @@ func (l *listing) typeName(o *types.TypeName) {
 	default:
 		l.add(p, "type %s %s", name, l.text(u))
 	}
+
 	for m := range methods.Methods() {
 		if m.Obj().Exported() {
 			l.add(p, "method %s.%s%s", o.Name(), m.Obj().Name(), l.signature(m.Obj().(*types.Func)))
@@ -223,10 +242,12 @@ func methodNames(i *types.Interface) string {
 	if isClosed(i) {
 		return "unexported"
 	}
+
 	var names []string
 	for m := range i.Methods() {
 		names = append(names, m.Name())
 	}
+
 	return strings.Join(names, "; ")
 }
 
@@ -244,10 +265,12 @@ func (l *listing) parameters(t *types.Named) string {
 	if t.TypeParams().Len() == 0 {
 		return ""
 	}
+
 	var all []string
 	for p := range t.TypeParams().TypeParams() {
 		all = append(all, p.Obj().Name()+" "+l.text(p.Constraint()))
 	}
+
 	return "[" + strings.Join(all, ", ") + "]"
 }
 
@@ -260,6 +283,7 @@ func (l *listing) signature(f *types.Func) string {
 		}
 		return types.NewTuple(vars...)
 	}
+
 	s := f.Signature()
 	return strings.TrimPrefix(l.text(types.NewSignatureType(nil, nil,
 		nil, unnamed(s.Params()), unnamed(s.Results()), s.Variadic())), "func")
@@ -275,23 +299,28 @@ func (l *listing) mention(t types.Type) {
 	switch t := t.(type) {
 	case *types.Alias:
 		l.mention(types.Unalias(t))
+
 	case *types.Named:
 		l.use(t.Obj())
 		for a := range t.TypeArgs().Types() {
 			l.mention(a)
 		}
+
 	case interface{ Elem() types.Type }: // pointer, slice, array, channel, map
 		l.mention(t.Elem())
 		if m, ok := t.(*types.Map); ok {
 			l.mention(m.Key())
 		}
+
 	case *types.Signature:
 		l.mention(t.Params())
 		l.mention(t.Results())
+
 	case *types.Tuple:
 		for v := range t.Variables() {
 			l.mention(v.Type())
 		}
+
 	case *types.Struct:
 		for f := range t.Fields() {
 			l.mention(f.Type())

@@ -18,6 +18,7 @@ func missing(then, now []string) []string {
 			aliases = append(aliases, newAlias(found[1], found[2], found[3], found[4]))
 		}
 	}
+
 	resolved := func(line string) string {
 		// No other module can name an internal package, so it may move.
 		line = strings.ReplaceAll(line, "internal/phrase", "internal/codec/phrase")
@@ -26,10 +27,12 @@ func missing(then, now []string) []string {
 		}
 		return line
 	}
+
 	known := map[string]bool{}
 	for _, line := range now {
 		known[resolved(line)] = true
 	}
+
 	return slices.DeleteFunc(slices.Clone(then), func(line string) bool { return known[resolved(line)] })
 }
 
@@ -59,6 +62,7 @@ func TestOfferedPackagesAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, pattern := range offered {
 		if name := "`" + strings.TrimSuffix(pattern, "/...") + "`"; !strings.Contains(string(page), name) {
 			t.Errorf("docs/compatibility.md does not name %s", name)
@@ -71,11 +75,13 @@ func TestMissingNames(t *testing.T) {
 		"bus func Open(bus.Ears) error", "bus method Ears.Bind(string)", "bus type Ears struct", "bus type Gone struct",
 		"bus field Settings.User string", "bus type Handler interface { Create }",
 	}
+
 	now := []string{
 		"bus func Open(bus.Subscriptions) error", "bus method Subscriptions.Bind(string)",
 		"bus type Ears = bus.Subscriptions", "bus type Subscriptions struct",
 		"bus field Settings.User []string", "bus type Handler interface { Create; Destroy }", "bus type New struct",
 	}
+
 	want := []string{"bus type Gone struct", "bus field Settings.User string", "bus type Handler interface { Create }"}
 	if got := missing(then, now); !slices.Equal(got, want) {
 		t.Errorf("missing: %q, want %q", got, want)

@@ -31,6 +31,7 @@ func compare(path string, got []byte, update bool) error {
 		}
 		return os.WriteFile(path, got, 0o644)
 	}
+
 	want, err := os.ReadFile(path)
 	if err != nil {
 		return fmt.Errorf("read golden file: %w (run the test with -update to make it)", err)
@@ -38,6 +39,7 @@ func compare(path string, got []byte, update bool) error {
 	if bytes.Equal(want, got) {
 		return nil
 	}
+
 	return fmt.Errorf("%s differs from what the test produced (-update rewrites it)\n%s", path, difference(want, got))
 }
 
@@ -49,6 +51,7 @@ func difference(want, got []byte) string {
 	for line < len(w) && line < len(g) && bytes.Equal(w[line], g[line]) {
 		line++
 	}
+
 	return fmt.Sprintf("first difference in line %d (of %d, now %d):\n  want %q\n  got  %q",
 		line+1, len(w), len(g), lineOf(w, line), lineOf(g, line))
 }

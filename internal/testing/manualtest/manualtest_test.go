@@ -21,6 +21,7 @@ func TestCommandsThatNoTestTypesAreFound(t *testing.T) {
 			t.Errorf("%q has %+v, %v", text, page.Steps, err)
 		}
 	}
+
 	for _, text := range []string{"<!-- test: moon -->", "~~~console\n$ true"} {
 		if _, err := parse(text); err == nil {
 			t.Errorf("%q is accepted", text)
@@ -53,6 +54,7 @@ func TestTyping(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		r := &recorder{TB: t}
 		shell := Shell{Dir: t.TempDir(), Env: os.Environ()}
 		shell.Actual = map[string]string{"HOST": "here"}

@@ -62,6 +62,7 @@ func (s Step) exitCode() int {
 	if found == nil {
 		return 0
 	}
+
 	code, _ := strconv.Atoi(found[1]) // it is a digit
 	return code
 }
@@ -80,11 +81,13 @@ func Parse(name, text string) (Page, error) {
 				return page, fmt.Errorf("%s: no test has the bed %q: use one of %q", page.place(i), bed, beds)
 			}
 		}
+
 		if language, opens := strings.CutPrefix(line, "```"); opens {
 			n := slices.IndexFunc(lines[i+1:], func(l string) bool { return strings.TrimSpace(l) == "```" })
 			if n < 0 {
 				return page, fmt.Errorf("%s: the block has no end", page.place(i))
 			}
+
 			block := lines[i+1 : i+1+n]
 			if language == "console" {
 				page.addConsole(bed, i+1, block)
@@ -93,14 +96,17 @@ func Parse(name, text string) (Page, error) {
 			} else {
 				page.addUntyped(i+1, block)
 			}
+
 			i += n + 1
 		} else if strings.HasPrefix(lines[i], "    ") {
 			page.addUntyped(i, lines[i:i+1])
 		}
+
 		if line != "" {
 			above = line
 		}
 	}
+
 	return page, nil
 }
 
@@ -114,6 +120,7 @@ func (p *Page) addConsole(bed Bed, first int, block []string) {
 		}
 		p.Steps = append(p.Steps, Step{Place: p.place(first), Bed: bed})
 	}
+
 	for i, line := range block {
 		if strings.HasPrefix(line, "$ ") {
 			p.addCommand(bed, first+i, line)
@@ -141,26 +148,31 @@ func (p *Page) addCommand(bed Bed, index int, line string) {
 // Read returns the pages that match a pattern below docs, by name.
 func Read(t testing.TB, pattern string) []Page {
 	t.Helper()
+
 	files, err := filepath.Glob(testenv.Path(t, "docs", pattern))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no page matches %s: %v", pattern, err)
 	}
+
 	pages := make([]Page, len(files))
 	for i, file := range files {
 		text, err := os.ReadFile(file)
 		if err == nil {
 			pages[i], err = Parse(strings.TrimSuffix(filepath.Base(file), ".md"), string(text))
 		}
+
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	return pages
 }
 
 // Guides returns all guides that have steps for a bed, with only those steps. The guides named by first come first.
 func Guides(t testing.TB, bed Bed, first ...string) []Page {
 	t.Helper()
+
 	var pages []Page
 	for _, page := range Read(t, "guides/*.md") {
 		page.Steps = slices.DeleteFunc(page.Steps, func(s Step) bool { return s.Bed != bed })
@@ -168,9 +180,11 @@ func Guides(t testing.TB, bed Bed, first ...string) []Page {
 			pages = append(pages, page)
 		}
 	}
+
 	if len(pages) == 0 {
 		t.Fatalf("no guide has the bed %s", bed)
 	}
+
 	rank := func(p Page) int { return slices.Index(append(slices.Clip(first), p.Name), p.Name) }
 	slices.SortStableFunc(pages, func(a, b Page) int { return rank(a) - rank(b) })
 	return pages
@@ -179,6 +193,7 @@ func Guides(t testing.TB, bed Bed, first ...string) []Page {
 // TutorialFiles returns the files that the tutorial lets its reader save before the first command.
 func TutorialFiles(t testing.TB) map[string]string {
 	t.Helper()
+
 	files := map[string]string{}
 	for _, step := range Read(t, "start/tutorial.md")[0].Steps {
 		if step.File != "" {
@@ -187,5 +202,6 @@ func TutorialFiles(t testing.TB) map[string]string {
 			break
 		}
 	}
+
 	return files
 }

@@ -44,14 +44,17 @@ type session struct {
 // Type does the steps of a page, and reports whether all could be done. Missing output only fails the test.
 func (s *Shell) Type(t testing.TB, page Page) bool {
 	t.Helper()
+
 	x := &session{Shell: s, t: t}
 	defer x.interrupt()
+
 	for _, step := range page.Steps {
 		if err := x.do(step); err != nil {
 			t.Errorf("%s: %s: %v", step.Place, step.Command+step.File, err)
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -84,6 +87,7 @@ func (x *session) do(step Step) (err error) {
 	default:
 		return x.run(step)
 	}
+
 	return nil
 }
 
@@ -92,29 +96,37 @@ func appendTo(file, text string) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		err = os.MkdirAll(filepath.Dir(file), 0o755)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return os.WriteFile(file, append(before, text...), 0o644)
 }
 
 func (x *session) run(step Step) error {
 	begun := time.Now()
+
 	p, err := x.start(step, "")
 	if err != nil {
 		return err
 	}
+
 	<-p.ended
 	x.t.Logf("%s: %s: %s", step.Place, step.Command, time.Since(begun).Round(time.Millisecond))
+
 	if state := p.cmd.ProcessState; state.ExitCode() != step.exitCode() {
 		return fmt.Errorf("%s, want exit code %d:\n%s", state, step.exitCode(), p)
 	}
+
 	if x.After != nil {
 		x.After(step.Command, p.String())
 	}
+
 	if err := shows(p.String(), x.text(step)); err != nil {
 		x.t.Errorf("%s: %s: %v", step.Place, step.Command, err)
 	}
+
 	return nil
 }
 
@@ -136,8 +148,10 @@ func (x *session) start(step Step, prefix string) (*process, error) {
 	if x.Before != nil {
 		x.Before(step.Command)
 	}
+
 	ctx, cancel := context.WithTimeout(x.t.Context(), commandLimit)
 	x.t.Cleanup(cancel)
+
 	cmd := exec.CommandContext(ctx, "sh", "-c", x.exports+prefix+x.actual(step.Command))
 	ended := make(chan struct{})
 	p := &process{cmd: cmd, ended: ended}
@@ -146,6 +160,7 @@ func (x *session) start(step Step, prefix string) (*process, error) {
 	cmd.Stdout = p
 	cmd.Stderr = p
 	cmd.WaitDelay = wait.Limit
+
 	if _, question, asks := strings.Cut(step.Comment, "asks for "); asks {
 		answer, known := x.Answers[question]
 		if !known {
@@ -153,13 +168,16 @@ func (x *session) start(step Step, prefix string) (*process, error) {
 		}
 		cmd.Stdin = strings.NewReader(answer + "\n")
 	}
+
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
+
 	go func() {
 		defer close(ended)
 		p.output.End(errors.Join(errors.New("the command has ended"), cmd.Wait()))
 	}()
+
 	return p, nil
 }
 
@@ -175,9 +193,11 @@ func (x *session) interrupt() {
 	if x.running == nil {
 		return
 	}
+
 	if err := x.running.cmd.Process.Signal(os.Interrupt); err != nil {
 		x.t.Errorf("%s did not run until Ctrl-C: %v:\n%s", x.running.cmd, err, x.running)
 	}
+
 	<-x.running.ended
 	x.running = nil
 }
@@ -192,12 +212,15 @@ func shows(output, want string) error {
 		if line == "" || line == "…" {
 			continue
 		}
+
 		pattern := regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(line), "…", ".*"))
 		at := slices.IndexFunc(rest, func(printed string) bool { return pattern.MatchString(squeeze(printed)) })
 		if at < 0 {
 			return fmt.Errorf("the output lacks %q at its place:\n%s", line, output)
 		}
+
 		rest = rest[at+1:]
 	}
+
 	return nil
 }

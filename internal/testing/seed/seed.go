@@ -16,10 +16,12 @@ const Env = "ROBOCONF_SEED"
 // First returns the first seed of a test. If the test fails, it prints how to get the same seed again.
 func First(t testing.TB) uint64 {
 	t.Helper()
+
 	text := os.Getenv(Env)
 	if text == "" {
 		return 1
 	}
+
 	first, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
 		t.Fatalf("%s is %q, which is not a whole number", Env, text)
@@ -29,17 +31,20 @@ func First(t testing.TB) uint64 {
 			t.Logf("replay with %s=%d", Env, first)
 		}
 	})
+
 	return first
 }
 
 // List returns n seeds from the first one on, then those that once found a fault.
 func List(t testing.TB, n int, regressions ...uint64) []uint64 {
 	t.Helper()
+
 	first := First(t)
 	seeds := make([]uint64, n, n+len(regressions))
 	for i := range seeds {
 		seeds[i] = first + uint64(i)
 	}
+
 	return append(seeds, regressions...)
 }
 

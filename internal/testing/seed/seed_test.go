@@ -11,6 +11,7 @@ func TestSeedsAreFixedUnlessOneIsNamed(t *testing.T) {
 		if got := List(t, 3, 99); !slices.Equal(got, want) {
 			t.Errorf("with %q: %v, want %v", value, got, want)
 		}
+
 		a := Rand(t).Uint64()
 		b := Rand(t).Uint64()
 		if a != b {

@@ -26,14 +26,17 @@ func FileName(test string) string { return unsafeInName.ReplaceAllString(test, "
 // last lines of each. A test calls it before it removes the folder, with defer or in a cleanup.
 func KeepLogs(t testing.TB, dir string) {
 	t.Helper()
+
 	if !t.Failed() {
 		return
 	}
+
 	kept := Path(t, Failed, FileName(t.Name()), filepath.Base(dir))
 	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error { // it goes on after errors
 		if err != nil || !d.Type().IsRegular() || !slices.Contains(logExtensions, filepath.Ext(path)) {
 			return nil
 		}
+
 		to := filepath.Join(kept, strings.TrimPrefix(path, dir))
 		text, err := os.ReadFile(path)
 		if err == nil {
@@ -42,11 +45,13 @@ func KeepLogs(t testing.TB, dir string) {
 		if err == nil {
 			err = os.WriteFile(to, text, 0o600)
 		}
+
 		if err != nil {
 			t.Logf("keep a log: %v", err)
 		} else if len(text) > 0 && bytes.IndexByte(text, 0) < 0 { // the journal of a broker is no text
 			t.Logf("%s ends with:\n%s", to, lastLines(string(text), 5))
 		}
+
 		return nil
 	})
 }
@@ -58,6 +63,7 @@ func lastLines(text string, n int) string {
 	for i, line := range lines {
 		lines[i] = strings.ToValidUTF8(unprintable.ReplaceAllString(line[:min(len(line), 300)], " "), "?")
 	}
+
 	return strings.Join(lines, "\n")
 }
 

@@ -27,18 +27,23 @@ func TestOnlyFailedTestsKeepLogs(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	defer func(was string) { root = was }(root)
+
 	root = t.TempDir()
 	KeepLogs(t, dir)
 	if kept, _ := os.ReadDir(root); len(kept) > 0 {
 		t.Errorf("a test that passed keeps %v", kept)
 	}
+
 	f := &failing{TB: t}
 	KeepLogs(f, dir)
+
 	file := filepath.Join(root, Failed, t.Name(), "site", "vm", "agent.log")
 	if text, err := os.ReadFile(file); !strings.HasPrefix(string(text), "old\n") {
 		t.Errorf("kept %q, %v", text, err)
 	}
+
 	if want := file + " ends with:\n1\n2\n3\n4\nno  [2Jbroker"; f.printed != want {
 		t.Errorf("printed %q, want %q", f.printed, want)
 	}

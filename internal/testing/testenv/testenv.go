@@ -87,10 +87,12 @@ func findRoot() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("find go.mod: %w", err)
 	}
+
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
 			return dir, nil
 		}
 	}
+
 	return "", errors.New("no go.mod above the working folder")
 }

@@ -10,6 +10,7 @@ func TestUnknownNeedsAreRefused(t *testing.T) {
 	if err := CheckNeeds("docker, corpus,"); err != nil {
 		t.Error(err)
 	}
+
 	if err := CheckNeeds("docker,corpsu"); !strings.Contains(fmt.Sprint(err),
 		`the need "corpsu": use all, cgroups, chromium`) {
 		t.Errorf("got %v", err)

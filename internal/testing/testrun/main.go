@@ -25,38 +25,51 @@ func main() {
 	tags := flag.String("tags", "", "build tags")
 	retry := flag.Int("retry", 0, "if at most this many tests fail, run each once more, alone")
 	times := flag.Bool("times", false, "print the times of the packages and of the slowest tests")
+
 	measured := flag.Bool("measure", false, "run the arguments as a test program and print its CPU time, for -times")
 	flag.Parse()
 	if *measured {
 		os.Exit(measure(flag.Args()))
 	}
+
 	packages := flag.Args()
 	flags := []string(nil)
 	if i := slices.Index(packages, "--"); i >= 0 {
 		flags = packages[i+1:]
 		packages = packages[:i]
 	}
+
 	tool := goTool{race: *race, tags: *tags}
+
 	if self, err := os.Executable(); *times && err == nil {
 		flags = slices.Insert(flags, 0, "-exec='"+self+"' -measure")
 	}
+
 	r := runner{
-		out: os.Stdout, logs: testenv.Failed, retry: *retry, verbose: slices.Contains(flags, "-v"),
-		strict: os.Getenv(testenv.Env) != "", times: *times,
+		out:     os.Stdout,
+		logs:    testenv.Failed,
+		retry:   *retry,
+		verbose: slices.Contains(flags, "-v"),
+		strict:  os.Getenv(testenv.Env) != "",
+		times:   *times,
 		test: func(events io.Writer, packages []string, more ...string) error {
 			return tool.run(events, os.Stderr, "test",
 				slices.Concat([]string{"-json", "-vet=off"}, packages, flags, more)...)
 		},
 	}
+
 	err := testenv.CheckNeeds(os.Getenv(testenv.Env))
 	if err == nil {
 		err = tool.compile(packages)
 	}
+
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "testrun:", err)
 		os.Exit(1)
 	}
+
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt) // Ctrl-C ends go test; the summary names what it interrupted
+
 	if !r.run(packages) {
 		os.Exit(1)
 	}
@@ -78,9 +91,11 @@ func (g goTool) compile(packages []string) error {
 			return errors.New("each word of PACKAGES begins with ./, and those below ./e2e are for make e2e")
 		}
 	}
+
 	if err != nil {
 		return fmt.Errorf("compile the tests: %w", err)
 	}
+
 	return nil
 }
 
@@ -95,8 +110,10 @@ func (g goTool) run(out, messages io.Writer, verb string, args ...string) error 
 		}
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=0")
 	}
+
 	cmd.Args = append(cmd.Args, args...)
 	cmd.Stdout = out
 	cmd.Stderr = messages
+
 	return cmd.Run()
 }

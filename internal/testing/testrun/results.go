@@ -77,6 +77,7 @@ func (rs *results) add(e event) *result {
 		rs.byName[key] = r
 		rs.list = append(rs.list, r)
 	}
+
 	switch e.Action {
 	case printed:
 		if !strings.HasPrefix(e.Output, "=== ") {
@@ -94,6 +95,7 @@ func (rs *results) add(e event) *result {
 		r.seconds = max(0, e.Elapsed-r.queued.Seconds())
 		return r
 	}
+
 	return nil
 }
 
@@ -140,12 +142,14 @@ func (rs *results) broken() (list []*result) {
 		if p.test != "" || p.outcome != failed {
 			continue
 		}
+
 		finished := slices.Contains(strings.Split(string(p.output), "\n"), "FAIL") // the last line of testing.M.Run
 		blamed := slices.ContainsFunc(rs.tests(failed), func(r *result) bool { return r.pkg == p.pkg })
 		if _, raced := rs.race(p.pkg); !finished || !blamed || raced {
 			list = append(list, p)
 		}
 	}
+
 	return list
 }
 
@@ -163,5 +167,6 @@ func (rs *results) race(pkg string) (accesses []string, found bool) {
 			return accesses, true
 		}
 	}
+
 	return nil, false
 }

@@ -37,6 +37,7 @@ func (r *runner) run(packages []string) bool {
 	failures := rs.failures()
 	broken := rs.broken()
 	skips := rs.tests(skipped)
+
 	ok := err == nil
 	good := rs.countPassed()
 	if len(broken) == 0 && len(rs.tests("")) == 0 && len(failures) > 0 && len(failures) <= r.retry &&
@@ -46,13 +47,17 @@ func (r *runner) run(packages []string) bool {
 		good = good + len(failures) - len(still)
 		failures = still
 	}
+
 	if r.times {
 		rs.printTimes(r.out)
 	}
+
 	ok = r.printSkips(skips) && ok
+
 	for _, f := range failures {
 		fmt.Fprintf(r.out, "FAILED %s, see %s\n", f, r.folder(f))
 	}
+
 	for _, p := range broken {
 		if accesses, raced := rs.race(p.pkg); raced {
 			fmt.Fprintf(r.out, "FAILED %s by a data race, which fails all tests that run beside it: %s\n",
@@ -61,14 +66,17 @@ func (r *runner) run(packages []string) bool {
 		}
 		fmt.Fprintf(r.out, "FAILED %s as a whole, so some of its tests may not have run; see %s\n", p, r.folder(p))
 	}
+
 	if open := rs.tests(""); !ok && len(open) > 0 {
 		fmt.Fprintf(r.out, "FAILED because %s did not end, and did not clean up (docs/dev/tests.md)\n", names(open))
 	}
+
 	bad := len(failures) + len(broken)
 	if ok && good+bad+len(skips) == 0 {
 		fmt.Fprintln(r.out, "FAILED because no test ran")
 		ok = false
 	}
+
 	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", good, bad, len(skips))
 	return ok
 }
@@ -89,6 +97,7 @@ func (r *runner) once(packages []string, flags ...string) (*results, error) {
 		ended <- r.test(out, packages, flags...)
 		_ = out.Close()
 	}()
+
 	rs := &results{}
 	lines := bufio.NewReader(in)
 	for {
@@ -103,6 +112,7 @@ func (r *runner) once(packages []string, flags ...string) (*results, error) {
 		if e.Package != "" {
 			r.print(rs, rs.add(e))
 		}
+
 		if err != nil {
 			return rs, <-ended
 		}
@@ -132,21 +142,26 @@ func (r *runner) print(rs *results, done *result) {
 
 func (r *runner) printFailure(f *result, withOutput bool) {
 	fmt.Fprintf(r.out, "FAIL  %s %.1fs\n", f, f.seconds)
+
 	if !withOutput {
 		return
 	}
+
 	file, err := r.keep(f)
 	if err != nil {
 		fmt.Fprintln(r.out, "keep the output:", err)
 	}
+
 	if r.verbose {
 		return
 	}
+
 	lines := slices.Collect(strings.Lines(string(f.output)))
 	if cut := len(lines) - shownLines; cut > 0 && err == nil {
 		lines = slices.Replace(lines, shownLines/4, shownLines/4+cut,
 			fmt.Sprintf("    [%d more lines in %s]\n", cut, file))
 	}
+
 	fmt.Fprint(r.out, strings.Join(lines, ""))
 }
 
@@ -162,11 +177,13 @@ func (r *runner) keep(f *result) (file string, err error) {
 	if err := os.MkdirAll(r.folder(f), 0o755); err != nil {
 		return "", err
 	}
+
 	out, err := os.CreateTemp(r.folder(f), "output-*.txt") // a second failure does not replace the first
 	if err != nil {
 		return "", err
 	}
 	defer out.Close()
+
 	_, err = out.Write(f.output)
 	return out.Name(), err
 }
@@ -180,6 +197,7 @@ func (r *runner) again(failures []*result) (still []*result) {
 		for i, name := range levels {
 			levels[i] = "^" + regexp.QuoteMeta(name) + "$"
 		}
+
 		rs, err := r.once([]string{f.pkg}, "-count=1", "-run="+strings.Join(levels, "/"))
 		second := "did not pass"
 		if got := rs.byName[[2]string{f.pkg, f.test}]; err == nil && got != nil && got.outcome == passed {
@@ -187,8 +205,10 @@ func (r *runner) again(failures []*result) (still []*result) {
 		} else {
 			still = append(still, f)
 		}
+
 		fmt.Fprintf(&summary, "  %s: failed after %.1fs, then %s alone; see %s\n", f, f.seconds, second, r.folder(f))
 	}
+
 	fmt.Fprintf(r.out, "FLAKY\n%s", summary.String())
 	return still
 }
@@ -203,15 +223,19 @@ func (r *runner) printSkips(skips []*result) (allowed bool) {
 	for _, s := range skips {
 		byReason[s.skipReason()] = append(byReason[s.skipReason()], s)
 	}
+
 	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
 		tests := names(byReason[reason])
+
 		if r.strict && !missingNeed.MatchString(reason) {
 			allowed = false
 			fmt.Fprintf(r.out, "FAILED %s: skipped, which %s allows only for a missing need: %s\n",
 				tests, testenv.Env, reason)
 			continue
 		}
+
 		fmt.Fprintf(r.out, "skip  %s: %s\n", tests, reason)
 	}
+
 	return allowed
 }

@@ -35,16 +35,20 @@ func whole(tests ...[]event) []event {
 // play gives a runner the events of one call of go test after the other. It returns the -run flags of the calls.
 func play(t *testing.T, r runner, calls ...[]event) (ok bool, output string, selected []string) {
 	t.Helper()
+
 	var out strings.Builder
 	r.out = &out
+
 	if r.logs == "" {
 		r.logs = t.TempDir()
 	}
+
 	r.test = func(w io.Writer, _ []string, flags ...string) (err error) {
 		if len(calls) == 0 {
 			t.Errorf("one call too many: %q", flags)
 			return nil
 		}
+
 		for _, e := range calls[0] {
 			e.Package = "p"
 			if e.Action == failed {
@@ -52,14 +56,18 @@ func play(t *testing.T, r runner, calls ...[]event) (ok bool, output string, sel
 			}
 			_ = json.NewEncoder(w).Encode(e) // the runner reads everything
 		}
+
 		calls = calls[1:]
 		selected = append(selected, flags[min(1, len(flags)):]...)
 		return err
 	}
+
 	ok = r.run([]string{"p"})
+
 	if len(calls) > 0 {
 		t.Errorf("%d calls are missing", len(calls))
 	}
+
 	return ok, out.String(), selected
 }
 
@@ -183,10 +191,12 @@ func TestLongOutputIsCutAndKept(t *testing.T) {
 		!strings.Contains(output, "first\n") || !strings.Contains(output, "last\n") {
 		t.Errorf("it prints:\n%s", output)
 	}
+
 	files, _ := filepath.Glob(filepath.Join(logs, "TestB", "*"))
 	if len(files) != 1 {
 		t.Fatalf("kept: %q", files)
 	}
+
 	if kept, err := os.ReadFile(files[0]); !strings.Contains(string(kept), said) ||
 		!strings.Contains(output, files[0]) {
 		t.Errorf("%s has %d bytes, %v", files[0], len(kept), err)

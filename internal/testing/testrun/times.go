@@ -66,21 +66,25 @@ func measure(args []string) int {
 	cmd.Stderr = os.Stderr
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGQUIT, syscall.SIGTERM) // go test ends a hanging test with SIGQUIT
+
 	if err := cmd.Start(); err != nil {
 		fmt.Fprintln(os.Stderr, "testrun:", err)
 		return 1
 	}
+
 	go func() {
 		for s := range signals {
 			_ = cmd.Process.Signal(s) // it may have ended
 		}
 	}()
+
 	err := cmd.Wait()
 	fmt.Printf("testrun: %.1fs of CPU\n", (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds())
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && !exit.Exited() {
 		fmt.Fprintln(os.Stderr, err) // it names the signal
 		return 1
 	}
+
 	return cmd.ProcessState.ExitCode()
 }
 
@@ -113,10 +117,13 @@ func (rs *results) printTimes(out io.Writer) {
 			cpu += p.cpu()
 		}
 	}
+
 	if others > 0 {
 		fmt.Fprintf(out, "time  %6.0fs %6.0fs %7s  %.0f more\n", wall, cpu, "", others)
 	}
+
 	fmt.Fprintf(out, "time  %7s  slowest tests\n", "wall")
+
 	for _, t := range rs.slowest() {
 		fmt.Fprintf(out, "time  %6.0fs  %s\n", t.seconds, t)
 	}

@@ -11,6 +11,7 @@ func timesOf(events ...event) string {
 	for _, e := range events {
 		rs.add(e)
 	}
+
 	var out strings.Builder
 	rs.printTimes(&out)
 	return out.String()
@@ -30,6 +31,7 @@ func TestTimes(t *testing.T) {
 		event{Action: passed, Package: "quick", Elapsed: 2},
 		event{Action: skipped, Package: "e2e/without/tests"},
 	)
+
 	const want = `time     wall     CPU  budget  package
 time     600s      0s          model
 time      81s     41s     30s  e2e/new is OVER ITS BUDGET
@@ -40,6 +42,7 @@ time      12s  e2e/new TestScripts/up
 time       9s  e2e/new TestSerial
 time       0s  e2e/new TestScripts
 `
+
 	if got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
@@ -50,6 +53,7 @@ func TestOnlyTheSlowestTestsAreListed(t *testing.T) {
 	for n := range slowestShown + 1 {
 		events = append(events, event{Action: passed, Package: "p", Test: fmt.Sprint("Test", n), Elapsed: float64(n)})
 	}
+
 	if got := timesOf(events...); strings.Count(got, "p Test") != slowestShown || strings.Contains(got, "Test0") {
 		t.Errorf("it prints:\n%s", got)
 	}

@@ -78,9 +78,11 @@ func (l *Log[E]) Since(from Revision) []E {
 func (l *Log[E]) read(from Revision) (events []E, changed <-chan struct{}, ended error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.changed == nil {
 		l.changed = make(chan struct{})
 	}
+
 	return l.events[from:], l.changed, l.ended
 }
 
@@ -124,41 +126,51 @@ func (l *Log[E]) wait(
 	t testing.TB, from Revision, what string, matches func(E) bool, check func() error,
 ) (found E, at Revision) {
 	t.Helper()
+
 	limit := time.NewTimer(Limit)
 	defer limit.Stop()
+
 	var seen error
 	fail := func(reason error) {
 		t.Helper()
 		t.Fatalf("waiting for %s: %v%s", what, reason, report(seen, l.Since(from)))
 	}
+
 	at = from
 	for pause := interval; ; pause = min(pause+pause/8, slowest) {
 		events, changed, ended := l.read(at)
 		for _, e := range events {
 			at++
+
 			if matches(e) {
 				return e, at
 			}
+
 			if l.Unexpected != nil {
 				if err := l.Unexpected(e); err != nil {
 					fail(err)
 				}
 			}
 		}
+
 		var again <-chan time.Time
 		if check != nil {
 			if seen = check(); seen == nil {
 				return found, at
 			}
+
 			if stop, ok := errors.AsType[final](seen); ok {
 				seen = nil
 				fail(stop)
 			}
+
 			again = time.After(pause)
 		}
+
 		if ended != nil {
 			fail(ended)
 		}
+
 		select {
 		case <-changed:
 		case <-again:
@@ -174,11 +186,14 @@ func report[E any](seen error, events []E) string {
 	if seen != nil {
 		fmt.Fprintf(&text, "\nlast check: %v", seen)
 	}
+
 	if len(events) > 0 {
 		fmt.Fprintf(&text, "\nlast events, of %d:", len(events))
 	}
+
 	for _, e := range events[max(0, len(events)-shown):] {
 		fmt.Fprintf(&text, "\n  %.300s", fmt.Sprint(e))
 	}
+
 	return text.String()
 }

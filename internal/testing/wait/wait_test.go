@@ -28,6 +28,7 @@ func TestEventsAreFoundFromARevision(t *testing.T) {
 		var l Log[string]
 		l.Add("lost")
 		l.Add("started")
+
 		_, first := l.For(t, 0, "a state that is over", is("lost"))
 		time.AfterFunc(time.Second, func() { l.Add("lost") })
 		if _, second := l.For(t, first, "the same again", is("lost")); first != 1 || second != 3 || l.Revision() != 3 {
@@ -87,16 +88,20 @@ func TestHowAWaitEnds(t *testing.T) {
 					}
 					return nil
 				}}
+
 				l.Add("starting")
 				defer time.AfterFunc(time.Second, func() { l.Add("failed") }).Stop()
 				defer time.AfterFunc(2*time.Second, func() { l.End(errors.New("exit 1")) }).Stop()
+
 				f := &fatal{TB: t}
 				began := time.Now()
+
 				done := make(chan struct{})
 				go func() {
 					defer close(done)
 					c.wait(f, l)
 				}()
+
 				<-done
 				if took := time.Since(began); took != c.after || f.message != c.want {
 					t.Errorf("after %s: %q\nwant after %s: %q", took, f.message, c.after, c.want)

@@ -41,18 +41,21 @@ func (r received) String() string { return fmt.Sprintf("%s %s %+v", r.From.Scope
 // NewManager connects a manager of the application "app" until the test ends.
 func NewManager(t testing.TB, open bus.Opener) *Manager {
 	t.Helper()
+
 	b := &Manager{t: t, blobs: map[string][]byte{}, ids: message.NewIDs(t.Name(), 0)}
 	var err error
 	b.bus, err = open(bus.Identity{Domain: "default"}, b)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	b.bus.Bind(message.Manager("app"))
 	t.Cleanup(func() {
 		if err := b.bus.Close(context.Background()); err != nil {
 			t.Error(err)
 		}
 	})
+
 	return b
 }
 
@@ -89,9 +92,11 @@ func (b *Manager) supply(scope, digest string) {
 	b.mu.Lock()
 	data, have := b.blobs[digest]
 	b.mu.Unlock()
+
 	if !have {
 		b.Send(scope, &message.BlobChunk{SHA256: digest, Missing: true})
 	}
+
 	for at := 0; at < len(data); at += 1000 {
 		b.Send(scope, &message.BlobChunk{
 			SHA256: digest,
@@ -122,16 +127,25 @@ func (b *Manager) Reply(to *message.Envelope, body message.Body) {
 
 func (b *Manager) publish(to message.Target, corr string, body message.Body) string {
 	b.t.Helper()
+
 	b.mu.Lock()
 	b.seq++
 	e := &message.Envelope{
-		ID: b.ids.Next(), Type: body.Type(), Time: time.Now(), Domain: "default", Corr: corr, Body: body,
-		From: message.From{Kind: message.FromManager, Epoch: "test", Seq: b.seq},
+		ID:     b.ids.Next(),
+		Type:   body.Type(),
+		Time:   time.Now(),
+		Domain: "default",
+		Corr:   corr,
+		Body:   body,
+		From:   message.From{Kind: message.FromManager, Epoch: "test", Seq: b.seq},
 	}
+
 	b.mu.Unlock()
+
 	if err := b.bus.Publish(to, e); err != nil {
 		b.t.Error(err)
 	}
+
 	return e.ID
 }
 
@@ -185,8 +199,10 @@ func (b *Manager) Beat(scope string) {
 func (b *Manager) File(name, content string) message.File {
 	sum := sha256.Sum256([]byte(content))
 	digest := hex.EncodeToString(sum[:])
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	b.blobs[digest] = []byte(content)
 	return message.File{Name: name, SHA256: digest, Size: int64(len(content)), Mode: "0755"}
 }
@@ -202,6 +218,7 @@ func Model(scope string) *message.ModelSet {
 		},
 		{Name: "Page", Installer: model.Ref{Name: "script"}, Imports: []model.Import{{Prefix: "Db", Name: "*"}}},
 	}, nil)
+
 	return &message.ModelSet{Revision: 1, Gen: 1, Graph: g, Root: &model.Instance{
 		Name:      scope[1:],
 		Component: "VM",

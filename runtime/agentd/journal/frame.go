@@ -31,10 +31,12 @@ func nextFrame(b []byte) (kind byte, payload, rest []byte, err error) {
 	if len(b) == 0 {
 		return 0, nil, nil, nil
 	}
+
 	record, rest, ok := wal.Next(b)
 	if !ok {
 		return 0, nil, b, errTorn
 	}
+
 	return record[0], record[1:], rest, nil
 }
 

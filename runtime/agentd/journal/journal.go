@@ -113,21 +113,26 @@ func Open(dir, boot string, o Options) (*Journal, Recovered, error) {
 	if o.Compact <= 0 {
 		o.Compact = 1 << 20
 	}
+
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, Recovered{}, fmt.Errorf("create the folder of the journal: %w", err)
 	}
+
 	lock, err := filelock.Open(filepath.Join(dir, "lock"))
 	if errors.Is(err, filelock.ErrLocked) {
 		err = ErrLocked
 	}
+
 	if err != nil {
 		return nil, Recovered{}, fmt.Errorf("lock the journal in %s: %w", dir, err)
 	}
+
 	j := &Journal{dir: dir, o: o, lock: lock}
 	left, err := j.read(boot)
 	if err != nil {
 		return nil, Recovered{}, errors.Join(fmt.Errorf("read the journal in %s: %w", dir, err), lock.Close())
 	}
+
 	return j, left, nil
 }
 
@@ -135,10 +140,12 @@ func Open(dir, boot string, o Options) (*Journal, Recovered, error) {
 func (j *Journal) Begin(c agent.Config, a *agent.Agent, boot string, left Recovered) error {
 	j.about.Config = c
 	j.about.BootID = boot
+
 	j.outbox = outbox{}
 	for _, p := range left.Outbox {
 		j.outbox.add(p)
 	}
+
 	return j.renew(a.Image(), left.Inbox, j.outbox.last, nil)
 }
 
@@ -155,27 +162,35 @@ func (j *Journal) Record(steps []Step, early func()) error {
 			j.image = imagePosition{set: true, at: j.size + int64(len(j.buf)), published: j.outbox.last}
 			continue
 		}
+
 		for _, e := range s.Effects {
 			if p, ok := e.(fsm.Publish); ok && agent.Lasting(p.Msg.Body) {
 				j.outbox.add(Pending(p))
 			}
 		}
+
 		if agent.Volatile(s.Event, s.Saves) {
 			continue
 		}
+
 		if err := j.append(s); err != nil {
 			return err
 		}
+
 		sync = sync || s.Saves
 	}
+
 	if early == nil {
 		return j.write(sync)
 	}
+
 	j.buf = appendFrame(j.buf, kindDone, nil)
 	j.undone = false
+
 	if err := j.write(false); err != nil {
 		return err
 	}
+
 	early()
 	return j.sync(sync)
 }
@@ -185,10 +200,12 @@ func (j *Journal) append(s *Step) error {
 	b := binary.AppendVarint(nil, s.At.UnixNano())
 	b = binary.AppendUvarint(b, s.Counts.IDs)
 	b = binary.AppendUvarint(b, s.Counts.ToManager)
+
 	b, err := agent.AppendEvent(b, s.Event, s.Raw)
 	if err != nil {
 		return err
 	}
+
 	j.buf = appendFrame(j.buf, kindStep, b)
 	j.undone = true
 	return nil
@@ -199,14 +216,17 @@ func (j *Journal) write(sync bool) error {
 	if len(j.buf) == 0 {
 		return nil
 	}
+
 	if through, news := j.outbox.confirmed(); news {
 		j.buf = appendFrame(j.buf, kindConfirmed, binary.AppendUvarint(nil, through))
 	}
+
 	n, err := j.log.Write(j.buf)
 	j.size += int64(n)
 	if err != nil {
 		return fmt.Errorf("write the journal: %w", err)
 	}
+
 	return j.sync(sync)
 }
 
@@ -214,9 +234,11 @@ func (j *Journal) sync(wanted bool) error {
 	if !wanted || j.o.NoSync {
 		return nil
 	}
+
 	if err := j.log.Sync(); err != nil {
 		return fmt.Errorf("write the journal: %w", err)
 	}
+
 	return nil
 }
 
@@ -226,6 +248,7 @@ func (j *Journal) Done() error {
 	if !j.undone {
 		return nil
 	}
+
 	j.undone = false
 	j.buf = appendFrame(j.buf[:0], kindDone, nil)
 	return j.write(false)
@@ -249,12 +272,15 @@ func (j *Journal) Compact(image *agent.Journal) error {
 	if !j.image.set {
 		return errors.New("compact the journal: no TakeImage was recorded")
 	}
+
 	m := j.image
 	j.image = imagePosition{}
+
 	since := make([]byte, j.size-m.at)
 	if _, err := j.log.ReadAt(since, m.at); err != nil {
 		return fmt.Errorf("compact the journal: %w", err)
 	}
+
 	return j.renew(image, nil, m.published, since)
 }
 
@@ -264,38 +290,48 @@ func (j *Journal) renew(image *agent.Journal, inbox []*message.Envelope, publish
 	next := j.about
 	next.Generation++
 	next.Published = published
+
 	data, err := j.snapshot(next, image, inbox)
 	if err != nil {
 		return err
 	}
+
 	log, err := j.create(next.Generation, since)
 	if err != nil {
 		return err
 	}
+
 	if err := j.replace(data); err != nil {
 		return errors.Join(err, log.Close())
 	}
+
 	old := j.log
 	j.log = log
 	j.about = next
 	j.size = int64(headLen + len(since))
+
 	if old != nil {
 		err = old.Close()
 	}
+
 	return errors.Join(err, j.sweep())
 }
 
 func (j *Journal) snapshot(about header, image *agent.Journal, inbox []*message.Envelope) ([]byte, error) {
 	b := fileHeader(snapHead)
+
 	front, err := json.Marshal(about)
 	if err != nil {
 		return nil, fmt.Errorf("write the image of an agent: %w", err)
 	}
+
 	b = appendFrame(b, kindAbout, front)
+
 	memory, err := agent.EncodeJournal(image)
 	if err != nil {
 		return nil, err
 	}
+
 	b = appendFrame(b, kindImage, memory)
 	for _, m := range inbox {
 		form, err := agent.AppendEvent(nil, fsm.Delivered{Msg: m}, nil)
@@ -304,9 +340,11 @@ func (j *Journal) snapshot(about header, image *agent.Journal, inbox []*message.
 		}
 		b = appendFrame(b, kindInbox, form)
 	}
+
 	if b, err = j.outbox.append(b, about.Published); err != nil {
 		return nil, fmt.Errorf("write the outbox of an agent: %w", err)
 	}
+
 	return appendFrame(b, kindEnd, nil), nil
 }
 
@@ -319,12 +357,15 @@ func (j *Journal) create(generation uint64, since []byte) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create the log of the journal: %w", err)
 	}
+
 	if _, err = log.Write(append(fileHeader(logHead), since...)); err == nil && !j.o.NoSync {
 		err = log.Sync()
 	}
+
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("create the log of the journal: %w", err), log.Close())
 	}
+
 	return log, nil
 }
 
@@ -335,13 +376,17 @@ func (j *Journal) replace(data []byte) error {
 		return fmt.Errorf("write the image of an agent: %w", err)
 	}
 	defer f.Discard()
+
 	f.NoSync = j.o.NoSync
+
 	if _, err = f.Write(data); err == nil {
 		err = f.Commit(filepath.Join(j.dir, "snapshot"))
 	}
+
 	if err != nil {
 		return fmt.Errorf("write the image of an agent: %w", err)
 	}
+
 	return nil
 }
 
@@ -352,6 +397,7 @@ func (j *Journal) sweep() error {
 	if err != nil {
 		return fmt.Errorf("clean up the journal: %w", err)
 	}
+
 	keep := filepath.Base(j.logPath(j.about.Generation))
 	for _, e := range entries {
 		name := e.Name()
@@ -360,6 +406,7 @@ func (j *Journal) sweep() error {
 			err = errors.Join(err, os.Remove(filepath.Join(j.dir, name)))
 		}
 	}
+
 	return err
 }
 
@@ -376,6 +423,7 @@ func (j *Journal) Close() error {
 		errs = append(errs, j.log.Close())
 		j.log = nil
 	}
+
 	return errors.Join(append(errs, j.lock.Close())...)
 }
 
@@ -396,10 +444,12 @@ func (p Pending) append(b []byte, number uint64) ([]byte, error) {
 	if err != nil {
 		return b, err
 	}
+
 	payload := binary.AppendUvarint(nil, number)
 	payload = binary.AppendUvarint(payload, uint64(len(to)))
 	payload = append(payload, to...)
 	payload, err = agent.AppendEvent(payload, fsm.Delivered{Msg: p.Msg}, nil)
+
 	return appendFrame(b, kindOutbox, payload), err
 }
 
@@ -409,10 +459,12 @@ func readPending(payload []byte) (number uint64, p Pending, err error) {
 	if n <= 0 || m <= 0 || size > uint64(len(payload)-n-m) {
 		return 0, p, errTorn
 	}
+
 	rest := payload[n+m:]
 	if err := json.Unmarshal(rest[:size], &p.To); err != nil {
 		return 0, p, err
 	}
+
 	p.Msg, err = readMessage(slices.Clone(rest[size:]))
 	return number, p, err
 }
@@ -422,9 +474,11 @@ func readMessage(form []byte) (*message.Envelope, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	d, ok := ev.(fsm.Delivered)
 	if !ok {
 		return nil, fmt.Errorf("expected a message, found %T", ev)
 	}
+
 	return d.Msg, nil
 }

@@ -20,21 +20,26 @@ func TestCompact(t *testing.T) {
 	s := newStory(t, 11, Options{Compact: 3 << 10})
 	for k := range 300 {
 		s.move()
+
 		if s.j.Heavy(true) {
 			s.compact()
 		}
+
 		if s.j.Size() > 8<<10 {
 			t.Fatalf("after %d moves the log has %d bytes", k, s.j.Size())
 		}
 	}
+
 	entries, err := os.ReadDir(s.dir)
 	if err != nil || len(entries) != 3 {
 		t.Errorf("the folder holds %v, %v", entries, err)
 	}
+
 	_, left, err := Open(copied(t, s.dir), "boot", Options{NoSync: true})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	one, _ := agent.EncodeJournal(left.Memory)
 	two, _ := agent.EncodeJournal(s.a.Journal())
 	if string(one) != string(two) {
@@ -49,17 +54,21 @@ func TestWipe(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c := agent.Config{App: "app", Scope: "/vm", Epoch: "e"}
 	if err := j.Begin(c, agent.New(c, nil), "boot", left); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := j.Wipe(); err != nil {
 		t.Fatal(err)
 	}
+
 	j, left, err = Open(dir, "boot", Options{})
 	if err != nil || left.Memory != nil {
 		t.Errorf("it still knows %v, %v", left.Memory, err)
 	}
+
 	if err := j.Close(); err != nil {
 		t.Error(err)
 	}
@@ -67,13 +76,16 @@ func TestWipe(t *testing.T) {
 
 func FuzzReadLog(f *testing.F) {
 	var b []byte
+
 	ev, err := agent.AppendEvent([]byte{2, 0, 0}, fsm.Woken{Timer: "answer"}, nil)
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	b = appendFrame(b, kindStep, ev)
 	b = appendFrame(b, kindDone, nil)
 	f.Add(appendFrame(b, kindConfirmed, []byte{7}))
+
 	c := agent.Config{App: "app", Scope: "/vm", Epoch: "e"}
 	f.Fuzz(func(t *testing.T, frames []byte) {
 		s := &snapshot{about: header{Config: c}, memory: agent.New(c, nil).Journal()}
@@ -87,6 +99,7 @@ func FuzzReadLog(f *testing.F) {
 func FuzzReadSnapshot(f *testing.F) {
 	c := agent.Config{App: "app", Scope: "/vm", Epoch: "e"}
 	j := &Journal{}
+
 	p := Pending{To: message.Manager("app"), Msg: &message.Envelope{
 		ID:     "00000000-0000-8000-8000-000000000000",
 		Type:   "instance.removed",
@@ -94,15 +107,20 @@ func FuzzReadSnapshot(f *testing.F) {
 		Body:   &message.InstanceRemoved{Path: "/a"},
 		From:   message.From{Kind: message.FromManager, Epoch: "m", Seq: 1},
 	}}
+
 	j.outbox.add(p)
+
 	data, err := j.snapshot(header{Config: c, Published: 1}, agent.New(c, nil).Journal(), []*message.Envelope{p.Msg})
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	if s, err := readSnapshot(data); err != nil || len(s.inbox) != 1 || len(s.outbox) != 1 {
 		f.Fatalf("%+v, %v", s, err)
 	}
+
 	f.Add(data)
+
 	f.Fuzz(func(_ *testing.T, data []byte) {
 		if s, err := readSnapshot(data); err == nil {
 			_, _ = s.replay(nil, true)
@@ -116,12 +134,15 @@ func benchJournal(b *testing.B, o Options) (*Journal, *agent.Agent) {
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	c := agent.Config{App: "app", Scope: "/vm", Epoch: "e", BootID: "boot"}
 	a := agent.New(c, nil)
 	if err := j.Begin(c, a, "boot", left); err != nil {
 		b.Fatal(err)
 	}
+
 	b.Cleanup(func() { _ = j.Close() })
+
 	return j, a
 }
 
@@ -130,6 +151,7 @@ func BenchmarkRecord(b *testing.B) {
 	for name, o := range map[string]Options{"sync": {Compact: 1 << 40}, "no sync": {NoSync: true, Compact: 1 << 40}} {
 		b.Run(name, func(b *testing.B) {
 			j, a := benchJournal(b, o)
+
 			m := &message.Envelope{
 				ID: "00000000-0000-8000-8000-000000000000", Type: "import.add", Domain: "default",
 				From: message.From{Kind: message.FromManager, Epoch: "m", Seq: 1},
@@ -142,16 +164,19 @@ func BenchmarkRecord(b *testing.B) {
 					Vars:   []model.Variable{{Name: "Db.ip", Value: model.Text("1")}},
 				},
 			}
+
 			raw, err := message.Encode(m)
 			if err != nil {
 				b.Fatal(err)
 			}
+
 			steps := []Step{{Event: fsm.Delivered{Msg: m}, Raw: raw, Counts: a.Counts(), Saves: true}}
 			b.ReportAllocs()
 			for b.Loop() {
 				if err := j.Record(steps, nil); err != nil {
 					b.Fatal(err)
 				}
+
 				if err := j.Done(); err != nil {
 					b.Fatal(err)
 				}
@@ -173,6 +198,7 @@ func BenchmarkOpen(b *testing.B) {
 			Body:   body,
 			From:   message.From{Kind: message.FromManager, Epoch: "m", Seq: 1},
 		}
+
 		counts := a.Counts()
 		effects := a.Step(start, fsm.Delivered{Msg: m})
 		if err := j.Record([]Step{
@@ -181,20 +207,27 @@ func BenchmarkOpen(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+
 	send(world())
+
 	for k := range 1000 {
 		send(&message.InstanceRequest{Path: paths[k%len(paths)], Status: lifecycle.NotDeployed})
 	}
+
 	dir := j.dir
+
 	if err := j.Close(); err != nil {
 		b.Fatal(err)
 	}
+
 	b.ReportAllocs()
+
 	for b.Loop() {
 		j, left, err := Open(dir, "boot", Options{})
 		if err != nil || left.Steps+len(left.Inbox) != 1001 {
 			b.Fatal(err, left.Steps, len(left.Inbox))
 		}
+
 		if err := j.lock.Close(); err != nil {
 			b.Fatal(err)
 		}

@@ -32,21 +32,27 @@ func (o *outbox) add(p Pending) {
 func (o *outbox) confirm(m *message.Envelope) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	for k := range o.open {
 		if o.open[k].Msg.ID != m.ID {
 			continue
 		}
+
 		o.open[k].gone = true
+
 		if now, ok := m.Body.(*message.InstanceChanged); ok {
 			o.supersede(o.open[:k], now.Path)
 		}
+
 		break
 	}
+
 	first := 0
 	for first < len(o.open) && o.open[first].gone {
 		o.open[first] = numbered{}
 		first++
 	}
+
 	o.open = o.open[first:]
 	if len(o.open) == 0 {
 		o.open = nil
@@ -66,10 +72,12 @@ func (o *outbox) supersede(before []numbered, path string) {
 func (o *outbox) confirmed() (through uint64, news bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	through = o.last
 	if len(o.open) > 0 {
 		through = o.open[0].number - 1
 	}
+
 	news = through > o.written
 	o.written = through
 	return through, news
@@ -79,13 +87,16 @@ func (o *outbox) confirmed() (through uint64, news bool) {
 func (o *outbox) append(b []byte, upTo uint64) (_ []byte, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	for _, p := range o.open {
 		if p.gone || p.number > upTo {
 			continue
 		}
+
 		if b, err = p.append(b, p.number); err != nil {
 			return b, err
 		}
 	}
+
 	return b, nil
 }

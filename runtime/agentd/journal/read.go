@@ -25,19 +25,24 @@ func (j *Journal) read(boot string) (left Recovered, err error) {
 	if err != nil {
 		return left, err
 	}
+
 	s, err := readSnapshot(data)
 	if err != nil {
 		return left, fmt.Errorf("snapshot: %w", err)
 	}
+
 	j.about = s.about
+
 	log, err := os.ReadFile(j.logPath(s.about.Generation))
 	if err != nil {
 		return left, err
 	}
+
 	frames, err := checkHeader(log, logHead)
 	if err != nil {
 		return left, fmt.Errorf("log: %w", err)
 	}
+
 	return s.replay(frames, boot != "" && boot == s.about.BootID)
 }
 
@@ -54,6 +59,7 @@ func readSnapshot(data []byte) (*snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := &snapshot{}
 	for {
 		var kind byte
@@ -61,16 +67,20 @@ func readSnapshot(data []byte) (*snapshot, error) {
 		if kind, payload, rest, err = nextFrame(rest); err != nil {
 			return nil, err
 		}
+
 		if kind == 0 || kind == kindEnd {
 			break
 		}
+
 		if err := s.take(kind, payload); err != nil {
 			return nil, err
 		}
 	}
+
 	if s.memory == nil {
 		return nil, errTorn
 	}
+
 	return s, nil
 }
 
@@ -90,6 +100,7 @@ func (s *snapshot) take(kind byte, payload []byte) (err error) {
 		s.outbox = append(s.outbox, numbered{Pending: p, number: number})
 		return err
 	}
+
 	return fmt.Errorf("%w: unknown record type %q", ErrNewer, kind)
 }
 
@@ -108,15 +119,18 @@ func (s *snapshot) replay(frames []byte, trusted bool) (left Recovered, err erro
 	if err != nil {
 		return left, err
 	}
+
 	left.Torn = torn
 	left.Inbox = s.inbox
 	left.Config = s.about.Config
+
 	undone := len(steps)
 	if trusted {
 		for undone > done && redelivered(steps[undone-1].event) {
 			undone--
 		}
 	}
+
 	a := agent.Resume(s.about.Config, s.memory)
 	number := s.about.Published
 	for _, step := range steps[:undone] {
@@ -128,17 +142,21 @@ func (s *snapshot) replay(frames []byte, trusted bool) (left Recovered, err erro
 			}
 		}
 	}
+
 	for _, step := range steps[undone:] {
 		if d, ok := step.event.(fsm.Delivered); ok {
 			left.Inbox = append(left.Inbox, d.Msg)
 		}
 	}
+
 	left.Inbox = slices.DeleteFunc(left.Inbox, func(m *message.Envelope) bool { return a.Knows(m.ID) })
+
 	for _, p := range s.outbox {
 		if p.number > through {
 			left.Outbox = append(left.Outbox, p.Pending)
 		}
 	}
+
 	left.Memory = a.Journal()
 	left.Steps = undone
 	return left, nil
@@ -162,6 +180,7 @@ func readLog(frames []byte) (steps []stepped, done int, through uint64, torn int
 		if err != nil {
 			return steps, done, through, len(frames), nil
 		}
+
 		switch kind {
 		case 0:
 			return steps, done, through, 0, nil
@@ -179,6 +198,7 @@ func readLog(frames []byte) (steps []stepped, done int, through uint64, torn int
 		default:
 			return nil, 0, 0, 0, fmt.Errorf("%w: unknown record type %q", ErrNewer, kind)
 		}
+
 		frames = rest
 	}
 }
@@ -188,6 +208,7 @@ func readStep(payload []byte) (s stepped, err error) {
 	if n <= 0 {
 		return s, errTorn
 	}
+
 	payload = payload[n:]
 	for _, to := range []*uint64{&s.counts.IDs, &s.counts.ToManager} {
 		*to, n = binary.Uvarint(payload)
@@ -196,6 +217,7 @@ func readStep(payload []byte) (s stepped, err error) {
 		}
 		payload = payload[n:]
 	}
+
 	s.at = time.Unix(0, at).UTC()
 	s.event, err = agent.DecodeEvent(slices.Clone(payload))
 	return s, err

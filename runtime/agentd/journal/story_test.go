@@ -29,6 +29,7 @@ func world() *message.ModelSet {
 		},
 		{Name: "Page", Installer: model.Ref{Name: "script"}, Imports: []model.Import{{Prefix: "Db", Name: "*"}}},
 	}, nil)
+
 	root := &model.Instance{Name: "vm", Component: "VM"}
 	for k := range 3 {
 		root.Children = append(root.Children, &model.Instance{
@@ -37,6 +38,7 @@ func world() *message.ModelSet {
 			Children:  []*model.Instance{{Name: "page", Component: "Page"}},
 		})
 	}
+
 	return &message.ModelSet{Revision: 1, Gen: 1, Graph: g, Root: root}
 }
 
@@ -105,24 +107,30 @@ func newStory(t *testing.T, seed uint64, o Options) *story {
 			Heartbeat: time.Second,
 		},
 	}
+
 	o.NoSync = true
+
 	j, left, err := Open(s.dir, "boot", o)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.a = agent.New(s.cfg, left.Memory)
 	s.j = j
 	if err := j.Begin(s.cfg, s.a, "boot", left); err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(func() {
 		if err := j.Close(); err != nil {
 			t.Error(err)
 		}
 	})
+
 	s.remember()
 	s.take(fsm.Connected{})
 	s.take(s.message(world()))
+
 	return s
 }
 
@@ -148,33 +156,43 @@ func (s *story) take(events ...fsm.Event) {
 	for _, ev := range events {
 		s.now = s.now.Add(time.Second)
 		step := Step{At: s.now, Event: ev, Counts: s.a.Counts()}
+
 		if ev == (TakeImage{}) {
 			s.image = s.a.Image()
 			steps = append(steps, step)
 			continue
 		}
+
 		from := len(requests)
+
 		for _, e := range s.a.Step(s.now, ev) {
 			if _, save := e.(fsm.Save); save {
 				step.Saves = true
 				continue
 			}
+
 			if p, ok := e.(fsm.Publish); ok && agent.Lasting(p.Msg.Body) {
 				s.published = append(s.published, p.Msg.ID)
 			}
+
 			requests = append(requests, e)
 		}
+
 		step.Effects = slices.Clone(requests[from:])
 		steps = append(steps, step)
 		s.remember()
 	}
+
 	s.watched(func() error { return s.j.Record(steps, s.early(requests)) })
+
 	for _, ev := range events {
 		if d, ok := ev.(fsm.Delivered); ok {
 			s.facts.acked = append(s.facts.acked, d.Msg.ID)
 		}
 	}
+
 	s.watched(s.j.Done)
+
 	for _, e := range requests {
 		s.do(e)
 	}
@@ -183,23 +201,29 @@ func (s *story) take(events ...fsm.Event) {
 // watched calls a function and records its writes with the facts before them.
 func (s *story) watched(f func() error) {
 	s.t.Helper()
+
 	w := write{from: s.j.Size(), before: s.facts.clone(), file: s.j.logPath(s.j.about.Generation)}
+
 	if err := f(); err != nil {
 		s.t.Fatal(err)
 	}
+
 	w.to = s.j.Size()
 	if w.to == w.from || w.file != s.j.logPath(s.j.about.Generation) {
 		return
 	}
+
 	var err error
 	w.log, err = os.ReadFile(w.file)
 	if err != nil {
 		s.t.Fatal(err)
 	}
+
 	w.snapshot, err = os.ReadFile(filepath.Join(s.dir, "snapshot"))
 	if err != nil {
 		s.t.Fatal(err)
 	}
+
 	s.writes = append(s.writes, w)
 }
 
@@ -247,15 +271,18 @@ func (s *story) move() {
 	if s.j.Heavy(true) && s.chance.IntN(2) == 0 {
 		s.compact()
 	}
+
 	for len(s.pending) > 0 && s.chance.IntN(3) > 0 {
 		s.j.Confirmed(s.pending[0])
 		s.facts.pending = s.facts.pending[1:]
 		s.pending = s.pending[1:]
 	}
+
 	var batch []fsm.Event
 	for range 1 + s.chance.IntN(3) {
 		batch = append(batch, s.event())
 	}
+
 	s.take(batch...)
 }
 
@@ -272,6 +299,7 @@ func (s *story) event() fsm.Event {
 		e := agent.Ended{ID: s.running[0].ID, ExitCode: s.chance.IntN(5) / 4}
 		s.running = s.running[1:]
 		return e
+
 	case n < 8:
 		states := []lifecycle.State{
 			lifecycle.NotDeployed, lifecycle.DeployedStopped, lifecycle.DeployedStarted, lifecycle.DeployedStarted,
@@ -280,8 +308,10 @@ func (s *story) event() fsm.Event {
 			Path:   paths[s.chance.IntN(len(paths))],
 			Status: states[s.chance.IntN(4)],
 		})
+
 	case n < 10:
 		s.seq++
+
 		if s.chance.IntN(3) == 0 {
 			return s.message(&message.ImportRemove{
 				App:    "app",
@@ -292,11 +322,14 @@ func (s *story) event() fsm.Event {
 				Origin: message.FromAgent,
 			})
 		}
+
 		v := []model.Variable{{Name: "Db.ip", Value: model.Text(fmt.Sprint(s.seq))}}
 		return s.message(&message.ImportAdd{App: "app", Prefix: "Db", Path: "/db", Gen: 1, Seq: s.seq, Vars: v})
+
 	case n == 10:
 		return fsm.Woken{Timer: "heartbeat"}
 	}
+
 	ping := s.message(&message.Ping{Nonce: "n"})
 	s.pings[ping.Msg.ID] = true
 	return ping
@@ -314,6 +347,7 @@ func TestCutAnywhere(t *testing.T) {
 			for range 4 {
 				cuts = append(cuts, w.from+s.chance.Int64N(w.to-w.from))
 			}
+
 			for _, cut := range cuts {
 				s.revive(w, cut)
 				if t.Failed() {
@@ -328,24 +362,30 @@ func TestCutAnywhere(t *testing.T) {
 func (s *story) revive(w write, cut int64) {
 	t := s.t
 	t.Helper()
+
 	snap, err := readSnapshot(w.snapshot)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	left, err := snap.replay(w.log[headLen:cut], true)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	data, err := agent.EncodeJournal(left.Memory)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if !s.images[string(data)] {
 		t.Errorf("cut at %d: the agent never had this state:\n%s", cut, data)
 	}
+
 	s.resent(left, w, cut)
 	c := s.cfg
 	c.Epoch = "second"
+
 	a := agent.New(c, left.Memory)
 	var runs []agent.Run
 	step := func(ev fsm.Event) {
@@ -355,21 +395,26 @@ func (s *story) revive(w write, cut int64) {
 			}
 		}
 	}
+
 	for _, m := range left.Inbox {
 		step(fsm.Delivered{Msg: m})
 	}
+
 	for _, id := range w.before.acked {
 		if !a.Knows(id) && !s.pings[id] {
 			t.Errorf("cut at %d: the acknowledged message %s is lost", cut, id)
 		}
 	}
+
 	step(fsm.Connected{})
+
 	for k := 0; k < len(runs); k++ {
 		if r := runs[k]; r.For != nil && w.before.begun[reason(r)] > 0 {
 			t.Errorf("cut at %d: %s begins twice", cut, reason(r))
 		}
 		step(agent.Ended{ID: runs[k].ID})
 	}
+
 	if left := a.InState(lifecycle.Starting) + a.InState(lifecycle.Deploying) +
 		a.InState(lifecycle.Stopping); left > 0 {
 		t.Errorf("LC-5: cut at %d: %d instances rest in a transitive state", cut, left)
@@ -379,6 +424,7 @@ func (s *story) revive(w write, cut int64) {
 // resent checks the publications that are sent first: all unconfirmed ones, in order, with their old IDs.
 func (s *story) resent(left Recovered, w write, cut int64) {
 	s.t.Helper()
+
 	from := 0
 	for _, p := range left.Outbox {
 		at := slices.Index(s.published[from:], p.Msg.ID)
@@ -387,6 +433,7 @@ func (s *story) resent(left Recovered, w write, cut int64) {
 		}
 		from += at + 1
 	}
+
 	for _, id := range w.before.pending {
 		if !slices.ContainsFunc(left.Outbox, func(p Pending) bool { return p.Msg.ID == id }) {
 			s.t.Errorf("MS-72: cut at %d: %s was published, not confirmed, is not sent again", cut, id)
@@ -407,27 +454,34 @@ func TestHandedOver(t *testing.T) {
 			Saves:   true,
 			Effects: slices.Clone(s.a.Step(s.now, request)),
 		}
+
 		if err := s.j.Record([]Step{step}, nil); err != nil { // crash before Done
 			t.Fatal(err)
 		}
+
 		dir := copied(t, s.dir)
 		j, left, err := Open(dir, boot, Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		c := s.cfg
 		c.Epoch = "second"
 		c.BootID = boot
+
 		a := agent.New(c, left.Memory)
 		if err := j.Begin(c, a, boot, left); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := j.Close(); err != nil {
 			t.Fatal(err)
 		}
+
 		if handed := len(left.Inbox) == 1; handed != (boot == "boot") {
 			t.Fatalf("boot %q: %d messages are handed over", boot, len(left.Inbox))
 		}
+
 		if boot != "boot" {
 			if results := results(a.Step(s.now, fsm.Connected{})); len(results) != 1 ||
 				results[0].Outcome != message.Failed {
@@ -435,17 +489,21 @@ func TestHandedOver(t *testing.T) {
 			}
 			continue
 		}
+
 		// Another crash before the messages are handled.
 		j, again, err := Open(dir, boot, Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer j.Close()
+
 		if len(again.Inbox) != 1 || again.Inbox[0].ID != request.Msg.ID {
 			t.Errorf("after a second death %d messages are handed over", len(again.Inbox))
 		}
+
 		a = agent.New(c, again.Memory)
 		a.Step(s.now, fsm.Delivered{Msg: again.Inbox[0]})
+
 		effects := a.Step(s.now, fsm.Connected{})
 		if n := slices.IndexFunc(effects, func(e fsm.Effect) bool {
 			r, ok := e.(agent.Run)
@@ -465,6 +523,7 @@ func results(effects []fsm.Effect) (list []*message.RequestResult) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -484,7 +543,9 @@ func TestOutboxAfterADeath(t *testing.T) {
 	for _, m := range s.pending {
 		s.j.Confirmed(m)
 	}
+
 	s.pending = nil
+
 	for _, p := range []string{"/vm/s0", "/vm/s1"} {
 		s.take(s.message(&message.InstanceRequest{Path: p, Status: lifecycle.DeployedStopped}))
 		for len(s.running) > 0 {
@@ -493,17 +554,21 @@ func TestOutboxAfterADeath(t *testing.T) {
 			s.take(agent.Ended{ID: r.ID})
 		}
 	}
+
 	want := s.pending
 	if len(want) != 6 { // DEPLOYING, DEPLOYED_STOPPED, a result; twice
 		t.Fatalf("%d publications", len(want))
 	}
+
 	s.j.Confirmed(want[1]) // replaces want[0], which was never confirmed
 	s.j.Confirmed(want[3])
 	s.take(s.message(&message.InstancesSend{})) // the next write records the confirmation
+
 	_, left, err := Open(copied(t, s.dir), "boot", Options{NoSync: true})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var got []string
 	for _, p := range left.Outbox {
 		got = append(got, p.Msg.ID)
@@ -511,6 +576,7 @@ func TestOutboxAfterADeath(t *testing.T) {
 			t.Errorf("%s goes to %+v", p.Msg.Type, p.To)
 		}
 	}
+
 	at := slices.Index(got, want[2].ID)
 	if at < 0 || slices.Contains(got, want[0].ID) || slices.Contains(got, want[1].ID) ||
 		!slices.Equal(got[at:at+4], ids(want[2:6])) {
@@ -532,6 +598,7 @@ func TestOpenRefuses(t *testing.T) {
 	if _, _, err := Open(s.dir, "boot", Options{}); err == nil || !isLocked(err) {
 		t.Errorf("a second process: %v", err)
 	}
+
 	tests := []struct {
 		name string
 		harm func(data []byte) []byte
@@ -547,15 +614,18 @@ func TestOpenRefuses(t *testing.T) {
 		{"cut", func(d []byte) []byte { return d[:len(d)/2] }},
 		{"empty", func([]byte) []byte { return nil }},
 	}
+
 	for _, test := range tests {
 		dir := copied(t, s.dir)
 		data, err := os.ReadFile(filepath.Join(dir, "snapshot"))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(filepath.Join(dir, "snapshot"), test.harm(bytes.Clone(data)), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		if _, _, err := Open(dir, "boot", Options{}); err == nil {
 			t.Errorf("a snapshot that is %s is read", test.name)
 		}
@@ -570,23 +640,28 @@ func TestVersion1(t *testing.T) {
 	if err != nil || len(files) != 2 {
 		t.Fatal(files, err)
 	}
+
 	for _, name := range files {
 		data, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if data[headLen-1] != version {
 			t.Errorf("%s has version %d", name, data[headLen-1])
 		}
+
 		data[headLen-1] = 1
 		if err := os.WriteFile(name, data, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	j, left, err := Open(dir, "boot", Options{})
 	if err != nil || left.Memory == nil {
 		t.Fatalf("%+v, %v", left, err)
 	}
+
 	if err := j.Close(); err != nil {
 		t.Error(err)
 	}
@@ -598,9 +673,11 @@ func TestVersion4(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if left.Memory == nil || left.Config.Scope != "/vm" || left.Steps != 9 || len(left.Outbox) != 10 || left.Torn != 0 {
 		t.Errorf("it is read as %+v", left)
 	}
+
 	if err := j.Close(); err != nil {
 		t.Error(err)
 	}

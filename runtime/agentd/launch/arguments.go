@@ -25,6 +25,7 @@ func (p *Program) arguments() (a arguments, err error) {
 		if !dashed {
 			return a, fmt.Errorf("%q is not an option; --help lists all options", p.Args[k])
 		}
+
 		switch name {
 		case "help":
 			a.help = true
@@ -36,6 +37,7 @@ func (p *Program) arguments() (a arguments, err error) {
 			a.print = true
 			continue
 		}
+
 		name, value, joined := strings.Cut(name, "=")
 		s, ok := known(name)
 		switch {
@@ -50,8 +52,10 @@ func (p *Program) arguments() (a arguments, err error) {
 			k++
 			value = p.Args[k]
 		}
+
 		a.values[name] = value
 	}
+
 	return a, nil
 }
 
@@ -59,6 +63,7 @@ func (p *Program) arguments() (a arguments, err error) {
 func (p *Program) usage(w io.Writer) {
 	fmt.Fprint(w, "roboconf-agent deploys and runs the parts of an application on one machine.\n\n"+
 		"Each setting can be given as --NAME VALUE, ROBOCONF_AGENT_NAME,\nNAME = VALUE in a file or agent.NAME = VALUE in user data:\n\n")
+
 	for _, s := range settings() {
 		fmt.Fprintf(w, "  %-36s %s", s.name, s.help)
 		if s.value != "" {
@@ -66,6 +71,7 @@ func (p *Program) usage(w io.Writer) {
 		}
 		fmt.Fprintln(w)
 	}
+
 	fmt.Fprint(w,
 		"\n  --print-config   print the resulting settings, without secrets\n  --version        print the version\n\n"+
 			"SIGTERM finishes the current recipe, then ends the agent. SIGHUP reloads the settings.\n"+
@@ -80,9 +86,11 @@ func (r *resolved) print(w io.Writer) {
 			*secret = "••••"
 		}
 	}
+
 	if strings.Contains(shown.Broker.Cert, "PRIVATE KEY") {
 		shown.Broker.Cert = "••••"
 	}
+
 	shown.Agent = nil
 	var lines []string
 	for _, name := range slices.Sorted(maps.Keys(r.values)) {
@@ -90,9 +98,11 @@ func (r *resolved) print(w io.Writer) {
 			lines = append(lines, name+" = "+r.values[name])
 		}
 	}
+
 	if r.values["ip-address-of-the-agent"] == "" {
 		lines = append(lines, "ip-address-of-the-agent = "+r.config.Address)
 	}
+
 	slices.Sort(lines)
 	for line := range strings.Lines(userdata.Format(shown)) {
 		if strings.HasPrefix(line, userdata.Embedded) {
@@ -101,5 +111,6 @@ func (r *resolved) print(w io.Writer) {
 		}
 		lines = append(lines, strings.TrimSuffix(line, "\n"))
 	}
+
 	fmt.Fprintln(w, strings.Join(lines, "\n"))
 }

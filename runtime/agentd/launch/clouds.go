@@ -27,10 +27,12 @@ func either(first, second userDataSource) userDataSource {
 		if err == nil {
 			return t, nil
 		}
+
 		t, problem := second(ctx)
 		if problem != nil {
 			return t, fmt.Errorf("%w; %w", err, problem)
 		}
+
 		return t, nil
 	}
 }
@@ -55,14 +57,17 @@ func (s *source) configDrive(ctx context.Context) (machineData, error) {
 	if _, err := os.Stat(s.drive); err != nil {
 		return machineData{}, err
 	}
+
 	dir, err := os.MkdirTemp("", "roboconf-drive-")
 	if err != nil {
 		return machineData{}, err
 	}
 	defer os.Remove(dir)
+
 	if _, err := run(ctx, "mount", "-o", "ro", s.drive, dir); err != nil {
 		return machineData{}, err
 	}
+
 	t, err := s.file(filepath.Join(dir, "openstack", "latest", "user_data"))
 	_, _ = run(context.WithoutCancel(ctx), "umount", dir) // a disk that stays mounted does no harm
 	return machineData{text: plain(t.text)}, err
@@ -77,9 +82,11 @@ func (s *source) azureService(ctx context.Context) (machineData, error) {
 	if err == nil && text == "" {
 		err = errors.New("the metadata service has no user data")
 	}
+
 	if err != nil {
 		return machineData{}, err
 	}
+
 	// or it is detected later
 	address, _ := s.get(ctx, "/metadata/instance/network/interface/0/ipv4/ipAddress/0/privateIpAddress"+query, header)
 	return machineData{text: plain(text), address: strings.TrimSpace(address)}, nil
@@ -104,15 +111,18 @@ func (s *source) service(ctx context.Context) (machineData, error) {
 	}); err == nil {
 		header.Set("X-Aws-Ec2-Metadata-Token", strings.TrimSpace(token))
 	}
+
 	text, err := s.get(ctx, "/latest/user-data", header)
 	if err != nil {
 		return machineData{}, err
 	}
+
 	t := machineData{text: plain(text)}
 	names := []string{"public-ipv4", "local-ipv4"}
 	if _, joins, _ := userdata.ParseJoin(t.text); joins { // its manager names the public address if that is wanted
 		names = names[1:]
 	}
+
 	for _, name := range names {
 		if address, err := s.get(ctx, "/latest/meta-data/"+name, header); err == nil &&
 			strings.TrimSpace(address) != "" {
@@ -120,6 +130,7 @@ func (s *source) service(ctx context.Context) (machineData, error) {
 			break
 		}
 	}
+
 	return t, nil
 }
 
@@ -144,6 +155,7 @@ func (s *source) guest(context.Context) (machineData, error) {
 	if err != nil {
 		return machineData{}, err
 	}
+
 	t := machineData{text: plain(custom)}
 	t.address, err = element(filepath.Join(s.azure,
 		"SharedConfig.xml"), func(e xml.StartElement, _ *xml.Decoder) (string, bool) {
@@ -155,9 +167,11 @@ func (s *source) guest(context.Context) (machineData, error) {
 		}
 		return "", false
 	})
+
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil // the address is detected later
 	}
+
 	return t, err
 }
 
@@ -168,6 +182,7 @@ func element(path string, is func(xml.StartElement, *xml.Decoder) (string, bool)
 		return "", err
 	}
 	defer f.Close()
+
 	d := xml.NewDecoder(io.LimitReader(f, 1<<20))
 	for {
 		token, err := d.Token()
@@ -177,6 +192,7 @@ func element(path string, is func(xml.StartElement, *xml.Decoder) (string, bool)
 		if err != nil {
 			return "", fmt.Errorf("read %s: %w", path, err)
 		}
+
 		if e, ok := token.(xml.StartElement); ok {
 			if text, found := is(e, d); found {
 				return text, nil

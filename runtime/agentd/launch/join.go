@@ -25,14 +25,19 @@ func (s *source) join(ctx context.Context, j userdata.Join, dir string) (string,
 	if err != nil {
 		return "", err
 	}
+
 	trusted := x509.NewCertPool()
 	if !trusted.AppendCertsFromPEM([]byte(j.CA)) {
 		return "", errors.New("join the manager: the user data have no certificate authority")
 	}
+
 	client := &http.Client{Timeout: s.client.Timeout, Transport: &http.Transport{
-		Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: trusted},
+		Proxy:           http.ProxyFromEnvironment,
+		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: trusted},
 	}}
+
 	defer client.CloseIdleConnections()
+
 	form := url.Values{"token": {j.Token}, "secret": {secret}}.Encode()
 	for n := 1; ; n++ {
 		text, err := s.ask(ctx, client, j.URL+"/join", form)
@@ -42,6 +47,7 @@ func (s *source) join(ctx context.Context, j userdata.Join, dir string) (string,
 		if errors.Is(err, errRefused) || n >= s.tries || ctx.Err() != nil {
 			return "", fmt.Errorf("join the manager: %w", err)
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-time.After(s.pause):
@@ -60,31 +66,37 @@ const firstRejoin, longestRejoin = time.Second, time.Minute
 // a reboot while the manager is away.
 func (r *resolved) refreshAddress(ctx context.Context, from source, j userdata.Join) (string, error) {
 	from.tries = 1
+
 	answer, failure := from.join(ctx, j, r.values["data"])
 	stored, err := os.ReadFile(r.kept()) // only now, because a running agent stores a change of broker there
 	if err != nil || failure != nil {
 		r.unconfirmed = !errors.Is(failure, errRefused)
 		return string(stored), err
 	}
+
 	told, err := userdata.Keys(answer)
 	if err != nil {
 		return "", err
 	}
+
 	keys, err := userdata.Keys(string(stored))
 	if err != nil || keys[keyAddress] == told[keyAddress] {
 		return string(stored), err
 	}
+
 	var text strings.Builder
 	for line := range strings.Lines(string(stored)) {
 		if !strings.HasPrefix(line, keyAddress) {
 			text.WriteString(line)
 		}
 	}
+
 	for line := range strings.Lines(answer) {
 		if strings.HasPrefix(line, keyAddress) {
 			text.WriteString(line)
 		}
 	}
+
 	return text.String(), keepPrivate(r.kept(), text.String())
 }
 
@@ -97,12 +109,15 @@ func (s *source) ask(ctx context.Context, client *http.Client, address, form str
 	if err != nil {
 		return "", err
 	}
+
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+
 	answer, err := client.Do(r)
 	if err != nil {
 		return "", err
 	}
 	defer answer.Body.Close()
+
 	text, err := limited(answer.Body)
 	switch {
 	case answer.StatusCode == http.StatusForbidden:
@@ -110,6 +125,7 @@ func (s *source) ask(ctx context.Context, client *http.Client, address, form str
 	case err == nil && answer.StatusCode != http.StatusOK:
 		return "", fmt.Errorf("%s: %s", answer.Status, strings.TrimSpace(text))
 	}
+
 	return text, err
 }
 
@@ -120,8 +136,10 @@ func ownSecret(file string) (string, error) {
 		text = []byte(rand.Text())
 		err = keepPrivate(file, string(text))
 	}
+
 	if err != nil {
 		return "", fmt.Errorf("join the manager: %w", err)
 	}
+
 	return string(text), nil
 }

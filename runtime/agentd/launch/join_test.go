@@ -28,12 +28,15 @@ func startJoinPort(t *testing.T, public string) *joinPort {
 			http.Error(w, "no", int(status))
 			return
 		}
+
 		fmt.Fprint(w, userdata.Format(machine))
 		if address := m.public.Load(); address != "" {
 			fmt.Fprintf(w, "%s = %s\n", keyAddress, address)
 		}
 	}))
+
 	t.Cleanup(server.Close)
+
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
 	m.invitation = userdata.Join{URL: server.URL, CA: string(authority), Token: "token"}.Format()
 	return m
@@ -55,6 +58,7 @@ func TestAddressIsAskedForAtEachStart(t *testing.T) {
 	if err := c.mustResolve(args).move(map[string]string{userdata.KeyServer: "127.0.0.1:5671"}); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, step := range []struct {
 		status       int32
 		public, want string
@@ -68,6 +72,7 @@ func TestAddressIsAskedForAtEachStart(t *testing.T) {
 	} {
 		m.status.Store(step.status)
 		m.public.Store(step.public)
+
 		r := c.mustResolve(args)
 		if r.config.Address != step.want || r.unconfirmed != step.unconfirmed {
 			t.Errorf("%+v: the address is %s, unconfirmed: %t", step, r.config.Address, r.unconfirmed)
@@ -80,16 +85,19 @@ func TestAddressIsAskedForAtEachStart(t *testing.T) {
 
 func TestLateAddressRestartsTheAgent(t *testing.T) {
 	t.Parallel()
+
 	c := call(t)
 	m := startJoinPort(t, "203.0.113.1")
 	args := arguments{values: values{"parameters": c.write("told", m.invitation)}}
 	c.mustResolve(args)
 	m.status.Store(http.StatusServiceUnavailable)
+
 	running := c.mustResolve(args)
 	m.public.Store("203.0.113.2")
 	m.status.Store(0)
 	ctx, stop := context.WithTimeout(t.Context(), wait.Limit)
 	defer stop()
+
 	if !c.watch(ctx, stop, args, running) {
 		t.Error("the agent keeps its former address")
 	}
@@ -103,10 +111,12 @@ func TestManagerDecidesWhichAddressIsAnnounced(t *testing.T) {
 			"/latest/meta-data/local-ipv4":  "10.1.1.1",
 			"/latest/meta-data/public-ipv4": "203.0.113.7",
 		}
+
 		service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprint(w, answers[r.URL.Path])
 		}))
 		defer service.Close()
+
 		r := call(t).mustResolve(arguments{values: values{"parameters": "@iaas-ec2", "metadata": service.URL}})
 		if r.config.Address != want {
 			t.Errorf("the manager names %q, and the agent announces %s", public, r.config.Address)

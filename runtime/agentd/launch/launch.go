@@ -68,25 +68,31 @@ func (p *Program) Run(ctx context.Context) int {
 		session.Main(ctx, q)
 		return Fine
 	}
+
 	debug.SetGCPercent(25) // an agent needs 1 MiB; by default, it would grow to 4 MiB before garbage is collected
+
 	if address := os.Getenv(pid1.ProbeVariable); address != "" {
 		fmt.Fprintln(p.Out, pid1.Probe(address))
 		return Fine
 	}
+
 	if pid1.Wanted() {
 		return pid1.Run()
 	}
 	if slices.Contains(p.Args, patch.Flag) {
 		return p.relayPatches(ctx)
 	}
+
 	if at := slices.Index(p.Args, dbscan.Flag); at >= 0 {
 		return p.searchFolders(p.Args[at+1:])
 	}
+
 	args, err := p.arguments()
 	if err != nil {
 		fmt.Fprintln(p.Err, "roboconf-agent:", err)
 		return Usage
 	}
+
 	switch {
 	case args.help:
 		p.usage(p.Out)
@@ -95,6 +101,7 @@ func (p *Program) Run(ctx context.Context) int {
 		fmt.Fprintln(p.Out, p.Version)
 		return Fine
 	}
+
 	for {
 		again, err := p.once(ctx, args)
 		var invalid *settingsError
@@ -128,21 +135,25 @@ func (p *Program) once(ctx context.Context, args arguments) (again bool, err err
 	if err != nil {
 		return false, &settingsError{err}
 	}
+
 	if args.print {
 		s.print(p.Out)
 		return false, nil
 	}
+
 	c, end, err := p.agent(s)
 	if err != nil {
 		return false, err
 	}
 	defer end()
+
 	work, cancel := context.WithCancelCause(ctx)
 	stop := func() { cancel(agentd.ErrReload) }
 	changed := make(chan bool, 1)
 	go func() { changed <- p.watch(work, stop, args, s) }()
 	err = agentd.Run(work, c)
 	stop()
+
 	return <-changed && ctx.Err() == nil, err
 }
 
@@ -154,21 +165,25 @@ func (p *Program) watch(ctx context.Context, stop context.CancelFunc, args argum
 		if unconfirmed {
 			retry = time.After(pause)
 		}
+
 		select {
 		case <-ctx.Done():
 			return false
 		case <-p.Again:
 		case <-retry:
 		}
+
 		next, err := p.resolve(ctx, args)
 		if err != nil {
 			fmt.Fprintln(p.Err, "roboconf-agent: the settings are not changed:", err)
 			continue
 		}
+
 		if !next.same(now) {
 			stop()
 			return true
 		}
+
 		unconfirmed = next.unconfirmed
 	}
 }
@@ -209,39 +224,48 @@ func (p *Program) resolve(ctx context.Context, args arguments) (*resolved, error
 	if err != nil {
 		return nil, err
 	}
+
 	explicit := environment.over(args.values)
 	r := &resolved{values: defaults().over(explicit)}
 	text, err := r.read(explicit["config"])
 	if err != nil {
 		return nil, err
 	}
+
 	written, err := fromText(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", r.file, err)
 	}
+
 	r.values = defaults().over(written).over(explicit)
+
 	keys, err := r.userData(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	for key, value := range keys {
 		if name, ours := strings.CutPrefix(key, userdata.AgentSetting); ours {
 			if _, ok := known(name); !ok {
 				return nil, fmt.Errorf("user data: unknown setting %s", key)
 			}
+
 			if _, said := explicit[name]; !said || name == "ip-address-of-the-agent" {
 				r.values[name] = value
 			}
 		}
 	}
+
 	r.data, err = userdata.Of(r.values.join(keys), os.ReadFile)
 	if err != nil {
 		return nil, err
 	}
+
 	r.config, err = r.values.config()
 	if err != nil {
 		return nil, err
 	}
+
 	return r, r.identity()
 }
 
@@ -250,14 +274,17 @@ func (r *resolved) read(name string) (string, error) {
 	if name == "" {
 		r.file = usualConfig
 	}
+
 	text, err := os.ReadFile(r.file)
 	if errors.Is(err, fs.ErrNotExist) && name == "" {
 		r.file = ""
 		return "", nil
 	}
+
 	if err != nil {
 		return "", fmt.Errorf("read the settings: %w", err)
 	}
+
 	return string(text), nil
 }
 
@@ -275,11 +302,13 @@ func (r *resolved) userData(ctx context.Context) (map[string]string, error) {
 	} else if now, err = from.read(ctx); err == nil && now.text == "" {
 		return nil, nil
 	}
+
 	if err != nil {
 		before, bad := os.ReadFile(r.kept())
 		if bad != nil {
 			return nil, err
 		}
+
 		now.text = string(before)
 		r.source = movedFrom(now.text)
 		if strings.HasPrefix(now.text, movedMark) {
@@ -289,10 +318,13 @@ func (r *resolved) userData(ctx context.Context) (map[string]string, error) {
 	} else if now.text, err = r.keep(ctx, from, now.text); err != nil {
 		return nil, err
 	}
+
 	keys, err := userdata.Keys(now.text)
+
 	if now.address != "" && r.values["ip-address-of-the-agent"] == "" {
 		r.values["ip-address-of-the-agent"] = now.address
 	}
+
 	return keys, err
 }
 
@@ -300,25 +332,30 @@ func (r *resolved) userData(ctx context.Context) (map[string]string, error) {
 // changed its broker, since this user data was first read, the stored copy stays, except for the address.
 func (r *resolved) keep(ctx context.Context, from *source, text string) (string, error) {
 	r.source = movedFrom(text)
+
 	j, joins, err := userdata.ParseJoin(text)
 	if err != nil {
 		return "", err
 	}
+
 	if before, err := os.ReadFile(r.kept()); err == nil && strings.HasPrefix(string(before), r.source) {
 		if joins {
 			return r.refreshAddress(ctx, *from, j)
 		}
 		return string(before), nil
 	}
+
 	if joins {
 		if text, err = from.join(ctx, j, r.values["data"]); err != nil {
 			return "", err
 		}
 		text = r.source + text
 	}
+
 	if err := keepPrivate(r.kept(), text); err != nil {
 		return "", fmt.Errorf("save the user data: %w", err)
 	}
+
 	return text, nil
 }
 
@@ -335,9 +372,11 @@ func keepPrivate(path, text string) error {
 	if before, err := os.ReadFile(path); err == nil && string(before) == text {
 		return nil
 	}
+
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
+
 	return atomicfile.Write(path, []byte(text), 0o600)
 }
 
@@ -349,12 +388,15 @@ func (r *resolved) identity() error {
 	c.Scope = r.data.Scope
 	c.Setup.Packages = r.data.Packages
 	c.Setup.Folders = r.data.Folders
+
 	if len(r.data.Broker.Addresses) == 0 {
 		return errors.New("the broker is missing: use the setting --broker or user data")
 	}
+
 	if c.Address == "" {
 		c.Address = agentd.FindAddress(r.values["network-interface"], r.data.Broker.Addresses)
 	}
+
 	if r.file != "" {
 		own, err := filepath.Abs(r.file)
 		if err != nil {
@@ -362,6 +404,7 @@ func (r *resolved) identity() error {
 		}
 		c.Own = own
 	}
+
 	return nil
 }
 
@@ -372,40 +415,50 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 	c.Reset = r.reset
 	c.Sessions = true
 	level := &slog.LevelVar{}
+
 	word, err := agentd.Level(r.values["log-level"])
 	if err != nil {
 		return c, nil, err
 	}
+
 	level.Set(word)
+
 	out, err := openLog(filepath.Join(c.Dir, "agent.log"), p.Err)
 	if err != nil {
 		return c, nil, err
 	}
+
 	c.Level = level
 	c.Log = slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: level}))
 	c.Environ = slices.DeleteFunc(slices.Clone(p.Environ), func(s string) bool {
 		return strings.HasPrefix(s, agentd.Prefix)
 	})
 	takeImages(&c)
+
 	c.Secrets = secretenv.Secrets(p.Environ)
 	if s := r.data.Broker.Password; s != "" {
 		c.Secrets = append(c.Secrets, s)
 	}
+
 	c.Bus = amqp.Opener(amqp.Config{Settings: r.data.Broker, Log: c.Log})
 	c.Switch = r.other(c.Log)
+
 	c.Switched = func(_ string, s map[string]string) {
 		if err := r.move(s); err != nil {
 			c.Log.Error("save the settings of the other broker", "error", err)
 		}
 	}
+
 	c.Probes = true
 	c.SharedHost = slices.Contains(p.Environ, "ROBOCONF_SHARED_HOST=true")
+
 	for _, v := range p.Environ {
 		if id, found := strings.CutPrefix(v, "ROBOCONF_MACHINE="); found {
 			c.Machine = id
 			procmark.Set(procmark.Machine(id))
 		}
 	}
+
 	c.Plugins = plugin.NewRegistry(script.New(),
 		puppet.New(puppet.Options{}), file.New(file.Options{}), logger.New(c.Log))
 	c.Any = external.New()
@@ -415,6 +468,7 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 		c.Plugins = nil
 		c.Any = mock.New("any", mock.Options{File: r.values["simulation"], Log: c.Log})
 	}
+
 	return c, func() { _ = out.Close() }, nil
 }
 
@@ -433,6 +487,7 @@ func takeImages(c *agentd.Config) {
 		default:
 			return false
 		}
+
 		return true
 	})
 }
@@ -443,9 +498,11 @@ func (r *resolved) move(s map[string]string) error {
 	if err != nil {
 		return err
 	}
+
 	r.used.Store(&next)
 	d := r.data
 	d.Broker = next
+
 	return keepPrivate(r.kept(), r.source+userdata.Format(d))
 }
 
@@ -459,6 +516,7 @@ func (r *resolved) settings(s map[string]string) (bus.Settings, error) {
 		}
 		s = values(keys).over(s)
 	}
+
 	d, err := userdata.Of(s, nil)
 	return d.Broker, err
 }
@@ -469,10 +527,12 @@ func (r *resolved) other(log *slog.Logger) func(string, map[string]string) (bus.
 		if !strings.EqualFold(kind, userdata.RabbitMQ) {
 			return nil, fmt.Errorf("the messaging type %q is not supported", kind)
 		}
+
 		next, err := r.settings(s)
 		if err != nil || next.Equal(r.broker()) {
 			return nil, err
 		}
+
 		return amqp.Opener(amqp.Config{Settings: next, Log: log}), nil
 	}
 }

@@ -34,6 +34,7 @@ func call(t *testing.T, environ ...string) *caller {
 		Version: "1.2.3",
 		Environ: append(environ, "ROBOCONF_AGENT_DATA="+c.dir),
 	}
+
 	return c
 }
 
@@ -66,6 +67,7 @@ func TestWhatWins(t *testing.T) {
 	c := call(t, "ROBOCONF_AGENT_DRAIN=3s", "ROBOCONF_AGENT_APPLICATION_NAME=fromEnvironment")
 	c.write("conf", "drain = 1s\nrecipe-timeout = 2m\nheartbeat = 9s\ndomain = fromFile\n"+
 		"net.roboconf.messaging.rabbitmq.server.username = file")
+
 	user := c.write("told", userdata.Format(machine))
 	args, err := (&Program{
 		Args: []string{"--config", filepath.Join(c.dir, "conf"), "--parameters=" + user, "--on-reboot", "trust"},
@@ -73,19 +75,24 @@ func TestWhatWins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	r, err := c.resolve(t.Context(), args)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	x := r.config
 	if x.App != "shop" || x.Domain != "d" || x.Scope != "/vm" || r.data.Broker.User != "u" || x.Address != "127.0.0.1" {
 		t.Errorf("user data does not win: %+v, %+v", x, r.data)
 	}
+
 	if x.Drain != 3*time.Second || x.Timeout != 2*time.Minute || x.Heartbeat != 7*time.Second ||
 		x.Cascade != agent.DeepestFirst || x.OnReboot != agent.Trust {
 		t.Errorf("settings are %+v", x)
 	}
+
 	args.values["override-properties-with-user-data"] = "false"
+
 	if r, err = c.resolve(t.Context(), args); err != nil || r.config.App != "fromEnvironment" ||
 		r.config.Domain != "fromFile" || r.config.Scope != "/vm" {
 		t.Errorf("user data wins: %v, %+v", err, r)
@@ -115,6 +122,7 @@ func TestMistakes(t *testing.T) {
 		{"--messaging-type=http", "", "must be rabbitmq"},
 		{"--broker=", "", "the broker is missing"},
 	}
+
 	for _, test := range tests {
 		c := call(t, "ROBOCONF_AGENT_APPLICATION_NAME=a",
 			"ROBOCONF_AGENT_SCOPED_INSTANCE_PATH=/vm", "ROBOCONF_AGENT_MESSAGING_TYPE=rabbitmq",
@@ -122,6 +130,7 @@ func TestMistakes(t *testing.T) {
 		if test.environ != "" {
 			c.Environ = append(c.Environ, test.environ)
 		}
+
 		if code := c.with(test.arg); code != Usage || !strings.Contains(c.err.String(), test.words) ||
 			strings.Contains(c.err.String(), "s3cret") {
 			t.Errorf("%s %s: code %d, %s", test.arg, test.environ, code, c.err.String())
@@ -136,15 +145,18 @@ func TestPrint(t *testing.T) {
 	secret := machine
 	secret.Broker.CA = "CA"
 	secret.Broker.Key = "s3cret key"
+
 	user := c.write("told", userdata.Format(secret))
 	if code := c.with("--parameters", user, "--print-config"); code != Fine {
 		t.Fatal(c.err.String())
 	}
+
 	out := c.out.String()
 	if strings.Contains(out, "s3cret") ||
 		strings.Contains(out, base64.StdEncoding.EncodeToString([]byte("s3cret key"))) {
 		t.Errorf("secrets are printed:\n%s", out)
 	}
+
 	for _, line := range []string{
 		"heartbeat = 7s", "application.name = shop", "server.username = u", "ip-address-of-the-agent = 127.0.0.1",
 	} {
@@ -152,12 +164,15 @@ func TestPrint(t *testing.T) {
 			t.Errorf("%q is missing in\n%s", line, out)
 		}
 	}
+
 	if code := c.with("--version"); code != Fine || c.out.String() != "1.2.3\n" {
 		t.Error(code, c.out.String())
 	}
+
 	if code := c.with("--help"); code != Fine {
 		t.Error(code)
 	}
+
 	for _, s := range settings() {
 		if !strings.Contains(c.out.String(), s.name) || s.help == "" {
 			t.Errorf("--help does not tell %s", s.name)
@@ -173,6 +188,7 @@ func TestSources(t *testing.T) {
 		"/latest/user-data":            base64.StdEncoding.EncodeToString([]byte(text)),
 		"/latest/meta-data/local-ipv4": "10.1.1.1",
 	}
+
 	misses := 2
 	token := ""
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -190,7 +206,9 @@ func TestSources(t *testing.T) {
 			fmt.Fprint(w, answers[r.URL.Path])
 		}
 	}))
+
 	defer server.Close()
+
 	dir := t.TempDir()
 	for name, content := range map[string]string{
 		"told": text, "roboconf.properties": text,
@@ -202,6 +220,7 @@ func TestSources(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	for from, address := range map[string]string{
 		filepath.Join(dir, "told"):             "",
 		"file:" + filepath.Join(dir, "told"):   "",
@@ -220,16 +239,20 @@ func TestSources(t *testing.T) {
 			t.Errorf("%s: %v, %+v", from, err, got)
 		}
 	}
+
 	s := newSource(values{"parameters": server.URL + "/nothing"})
 	s.tries = 3
 	s.pause = time.Millisecond
+
 	if _, err := s.read(t.Context()); err == nil || !strings.Contains(err.Error(), "404") {
 		t.Error(err)
 	}
+
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	s.tries = 1000
 	s.pause = time.Hour
+
 	if _, err := s.read(ended); err == nil {
 		t.Error("it waits after the end")
 	}
@@ -249,7 +272,9 @@ func TestOtherSources(t *testing.T) {
 			fmt.Fprint(w, "10.3.3.3")
 		}
 	}))
+
 	defer server.Close()
+
 	dir := t.TempDir()
 	for name, content := range map[string]string{
 		"drive": text,
@@ -262,9 +287,11 @@ func TestOtherSources(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 	temporary := t.TempDir()
 	t.Setenv("TMPDIR", temporary)
+
 	source := func(from, drive string) *source {
 		s := newSource(values{"parameters": from, "metadata": server.URL})
 		s.azure = dir
@@ -272,15 +299,18 @@ func TestOtherSources(t *testing.T) {
 		s.tries = 1
 		return s
 	}
+
 	for from, address := range map[string]string{"@iaas-openstack": "", "@iaas-azure": "10.3.3.3", "@iaas-vmware": ""} {
 		if got, err := source(from, "drive").read(t.Context()); err != nil ||
 			got.text != text || got.address != address {
 			t.Errorf("%s: %v, %+v", from, err, got)
 		}
 	}
+
 	if left, _ := os.ReadDir(temporary); len(left) > 0 {
 		t.Errorf("the drive is still mounted: %v", left)
 	}
+
 	if _, err := source("@iaas-openstack", "no-drive").read(t.Context()); err == nil ||
 		!strings.Contains(err.Error(), "400") || !strings.Contains(err.Error(), "no-drive") {
 		t.Errorf("the error does not name both places: %v", err)
@@ -294,7 +324,9 @@ func TestEndedBeforeItWorks(t *testing.T) {
 		end()
 		http.Error(w, "not yet", http.StatusServiceUnavailable)
 	}))
+
 	defer server.Close()
+
 	c := call(t)
 	c.Args = []string{"--parameters", server.URL}
 	if code := c.Run(ctx); code != Fine || c.err.Len() > 0 || ctx.Err() == nil {
@@ -311,35 +343,44 @@ func TestKeptUserData(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if info, err := os.Stat(r.kept()); err != nil || info.Mode() != 0o600 {
 		t.Errorf("kept as %v, %v", info, err)
 	}
+
 	if err := os.Remove(user); err != nil {
 		t.Fatal(err)
 	}
+
 	if r, err = c.resolve(t.Context(), args); err != nil || r.config.App != "shop" {
 		t.Errorf("previous values are lost: %v", err)
 	}
+
 	c.write("told", userdata.Format(machine))
 	if r, err = c.resolve(t.Context(), args); err != nil {
 		t.Fatal(err)
 	}
+
 	next, err := r.settings(map[string]string{userdata.KeyServer: "10.9.9.9:5671"})
 	if err != nil || next.Addresses[0] != "10.9.9.9:5671" || next.Password != "s3cret" {
 		t.Errorf("%v, %+v", err, next)
 	}
+
 	to := map[string]string{userdata.KeyServer: "10.9.9.9:5671"}
 	if err := r.move(to); err != nil {
 		t.Fatal(err)
 	}
+
 	if again, err := r.other(nil)(userdata.RabbitMQ, to); again != nil || err != nil {
 		t.Errorf("MS-41: it would go where it is: %v", err)
 	}
+
 	for range 2 {
 		if r, err = c.resolve(t.Context(), args); err != nil || r.data.Broker.Addresses[0] != "10.9.9.9:5671" {
 			t.Errorf("the move is forgotten: %v, %+v", err, r.data.Broker)
 		}
 	}
+
 	whole, err := userdata.Keys(userdata.Format(userdata.Data{
 		App: "shop", Scope: "/vm", Broker: bus.Settings{Addresses: []string{"10.7.7.7:5672"}, User: "u", Password: "p"},
 	}))
@@ -347,6 +388,7 @@ func TestKeptUserData(t *testing.T) {
 	if next, bad := r.settings(whole); err != nil || bad != nil || next.VHost != "" || next.User != "u" {
 		t.Errorf("of the old broker stays: %+v, %v, %v", next, err, bad)
 	}
+
 	other := machine
 	other.Broker.Addresses = []string{"10.8.8.8:5672"}
 	c.write("told", userdata.Format(other))
@@ -363,20 +405,24 @@ func TestLogRotates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	line := bytes.Repeat([]byte("x"), 64<<10)
 	for range 100 {
 		if n, err := l.Write(line); n != len(line) || err != nil {
 			t.Fatal(n, err)
 		}
 	}
+
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, name := range []string{path, path + ".1"} {
 		if info, err := os.Stat(name); err != nil || info.Size() > logBytes+int64(len(line)) || info.Mode() != 0o600 {
 			t.Errorf("%s: %v, %v", name, info, err)
 		}
 	}
+
 	if also.Len() != 100*len(line) {
 		t.Errorf("%d bytes came to the other reader", also.Len())
 	}

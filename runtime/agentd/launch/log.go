@@ -34,10 +34,12 @@ func (l *logWriter) open() error {
 	if err != nil {
 		return fmt.Errorf("open the log: %w", err)
 	}
+
 	info, err := f.Stat()
 	if err != nil {
 		return errors.Join(fmt.Errorf("open the log: %w", err), f.Close())
 	}
+
 	l.size = info.Size()
 	l.f = f
 	return nil
@@ -47,14 +49,17 @@ func (l *logWriter) open() error {
 func (l *logWriter) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.size > logBytes {
 		if err := errors.Join(l.f.Close(), os.Rename(l.path, l.path+".1"), l.open()); err != nil {
 			l.size = 0 // continue with the open file, if any
 		}
 	}
+
 	n, err := l.f.Write(line)
 	l.size += int64(n)
 	_, other := l.also.Write(line)
+
 	return len(line), errors.Join(err, other)
 }
 

@@ -19,6 +19,7 @@ const agentStart = 5 * time.Second
 func (p *Program) relayPatches(ctx context.Context) int {
 	var agent net.Conn
 	var err error
+
 	limited, cancel := context.WithTimeout(ctx, agentStart)
 	defer cancel()
 	if !process.Until(limited, func() bool {
@@ -28,11 +29,14 @@ func (p *Program) relayPatches(ctx context.Context) int {
 		fmt.Fprintln(p.Err, "roboconf-agent:", err)
 		return Failed
 	}
+
 	defer context.AfterFunc(ctx, func() { _ = agent.Close() })()
+
 	go func() {
 		_, _ = io.Copy(agent, os.Stdin) // the client notices the end
 		_ = agent.Close()
 	}()
+
 	_, _ = io.Copy(p.Out, agent)
 	return Fine
 }

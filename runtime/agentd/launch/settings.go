@@ -87,8 +87,9 @@ func settings() []setting {
 			help:  "run the scripts of the target again when the agent restarts",
 		},
 		{
-			name: "max-recipe-bytes", value: strconv.FormatInt(message.MaxRequestSize, 10),
-			help: "maximum size of the files of one request, in bytes",
+			name:  "max-recipe-bytes",
+			value: strconv.FormatInt(message.MaxRequestSize, 10),
+			help:  "maximum size of the files of one request, in bytes",
 		},
 		{name: "recipe-timeout", value: "15m", help: "time limit of a recipe without its own"},
 		{name: "drain", value: "60s", help: "how long a recipe may continue after a shutdown request"},
@@ -133,6 +134,7 @@ func (v values) over(others values) values {
 	if all == nil {
 		all = values{}
 	}
+
 	maps.Copy(all, others)
 	return all
 }
@@ -157,13 +159,16 @@ func fromEnvironment(environ []string) (values, error) {
 		if !ours {
 			continue
 		}
+
 		key := strings.ToLower(strings.ReplaceAll(rest, "_", "-"))
 		if _, ok := known(key); !ok {
 			errs = append(errs, fmt.Errorf("unknown setting %s", name))
 			continue
 		}
+
 		v[key] = value
 	}
+
 	return v, errors.Join(errs...)
 }
 
@@ -173,6 +178,7 @@ func fromText(text string) (values, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var errs []error
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		if _, ok := known(key); !ok &&
@@ -180,6 +186,7 @@ func fromText(text string) (values, error) {
 			errs = append(errs, fmt.Errorf("unknown setting %s", key))
 		}
 	}
+
 	return keys, errors.Join(errs...)
 }
 
@@ -195,11 +202,13 @@ func (v values) identity() map[string]string {
 			keys[key] = value
 		}
 	}
+
 	for _, s := range settings() {
 		if value := v[s.name]; s.key != "" && value != "" {
 			keys[s.key] = value
 		}
 	}
+
 	return keys
 }
 
@@ -231,12 +240,14 @@ func (v values) config() (agentd.Config, error) {
 		DeleteAnywhere:   r.flag("probe-delete-anywhere"),
 		EndsWithMachine:  r.flag("ends-with-machine"),
 	}
+
 	if r.choice("cascade", "parent-only", "deepest-first") == "deepest-first" {
 		c.Cascade = agent.DeepestFirst
 	}
 	if r.choice("on-reboot", "restart", "trust") == "trust" {
 		c.OnReboot = agent.Trust
 	}
+
 	for pair := range strings.SplitSeq(v["run-as"], ",") {
 		installer, user, ok := strings.Cut(strings.TrimSpace(pair), "=")
 		switch {
@@ -250,16 +261,20 @@ func (v values) config() (agentd.Config, error) {
 			c.RunAs[strings.ToLower(installer)] = user
 		}
 	}
+
 	var err error
 	c.Setup.Volumes, err = mounts.Parse(v[userdata.VolumesSetting])
 	if err != nil {
 		r.reject(userdata.VolumesSetting, err.Error())
 	}
+
 	r.flag("simulate-plugins")
 	r.flag("override-properties-with-user-data")
+
 	if _, err := agentd.Level(v["log-level"]); err != nil {
 		r.errs = append(r.errs, fmt.Errorf("setting log-level: %w", err))
 	}
+
 	return c, errors.Join(r.errs...)
 }
 
@@ -278,10 +293,12 @@ func (r *reader) duration(name string) time.Duration {
 	if text == "" {
 		return 0
 	}
+
 	d, err := scalar.Seconds(text)
 	if err != nil || d <= 0 {
 		r.reject(name, "is not a duration such as 60s or 15m")
 	}
+
 	return d
 }
 
@@ -290,10 +307,12 @@ func (r *reader) number(name string) int64 {
 	if text == "" {
 		return 0
 	}
+
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n <= 0 {
 		r.reject(name, "is not a positive number")
 	}
+
 	return n
 }
 

@@ -77,18 +77,22 @@ func (s *source) read(ctx context.Context) (t machineData, err error) {
 		once = func(context.Context) (machineData, error) { return s.file(from) }
 		tries = 1
 	}
+
 	for n := 1; ; n++ {
 		if t, err = once(ctx); err == nil {
 			return t, nil
 		}
+
 		if ctx.Err() != nil {
 			// not the error that the connection reports for it
 			err = ctx.Err()
 			tries = 0
 		}
+
 		if n >= tries {
 			return t, fmt.Errorf("read user data from %s: %w", s.from, err)
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-time.After(s.pause):
@@ -105,11 +109,13 @@ func (s *source) file(name string) (machineData, error) {
 		}
 		name = filepath.FromSlash(u.Path)
 	}
+
 	f, err := os.Open(name)
 	if err != nil {
 		return machineData{}, err
 	}
 	defer f.Close()
+
 	text, err := limited(f)
 	return machineData{text: text}, err
 }
@@ -128,16 +134,20 @@ func request(ctx context.Context, client *http.Client, method, address string, h
 	if err != nil {
 		return "", err
 	}
+
 	for name := range header {
 		r.Header.Set(name, header.Get(name))
 	}
+
 	answer, err := client.Do(r)
 	if err != nil {
 		return "", err
 	}
 	defer answer.Body.Close()
+
 	if answer.StatusCode != http.StatusOK {
 		return "", fmt.Errorf("%s answers %s", address, answer.Status)
 	}
+
 	return limited(answer.Body)
 }

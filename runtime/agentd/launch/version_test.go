@@ -9,6 +9,7 @@ func TestVersion(t *testing.T) {
 	if got := Version("v1.2.3"); got != "v1.2.3" {
 		t.Errorf("the linker said v1.2.3, the program says %s", got)
 	}
+
 	for recordedVersion, want := range map[string]string{
 		"v0.0.0-20261222030359-8edc7376ad09": "v0.0.0-20261222030359-8edc7376ad09",
 		"(devel)":                            "unversioned",
@@ -18,6 +19,7 @@ func TestVersion(t *testing.T) {
 			t.Errorf("recorded %q, linked %q, want %q", recordedVersion, got, want)
 		}
 	}
+
 	if got := recorded(nil, false); got != "unversioned" {
 		t.Errorf("without a record: %q", got)
 	}

@@ -31,22 +31,27 @@ func loadSettings(file string) error {
 	if err != nil {
 		return err
 	}
+
 	variables, err := variablesIn(string(settings))
 	if err != nil {
 		return fmt.Errorf("read %s: %w", file, err)
 	}
+
 	variables["ROBOCONF_AGENT_PARAMETERS"] = "file://" + file
+
 	// In a swarm, the route to the manager leaves by a bridge whose addresses repeat on each node.
 	hosts, _ := os.ReadFile("/etc/hosts") // without an address, the agent takes that of the route
 	hostname, _ := os.Hostname()
 	if address := addressIn(string(hosts), hostname); address != "" {
 		variables["ROBOCONF_AGENT_IP_ADDRESS_OF_THE_AGENT"] = address
 	}
+
 	for name, value := range variables {
 		if err := os.Setenv(name, value); err != nil {
 			return fmt.Errorf("set the variable %q: %w", name, err)
 		}
 	}
+
 	return nil
 }
 
@@ -62,6 +67,7 @@ func variablesIn(settings string) (map[string]string, error) {
 			variables[name] = value
 		}
 	}
+
 	return variables, nil
 }
 
@@ -74,6 +80,7 @@ func addressIn(hosts, name string) string {
 			return f[0]
 		}
 	}
+
 	return ""
 }
 

@@ -16,6 +16,7 @@ func TestVariablesOfASettingsFile(t *testing.T) {
 	if want := map[string]string{"A": "b=\nc", "EMPTY": ""}; err != nil || !maps.Equal(got, want) {
 		t.Errorf("got %q, %v", got, err)
 	}
+
 	if _, err := variablesIn("#env ?\n"); err == nil {
 		t.Error("a damaged line is accepted")
 	}
@@ -34,11 +35,14 @@ func TestLockWaitsForTheFormerContainer(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(dir, "data"), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	var log strings.Builder
 	if locked, err := lock(dir, signals, &log); !locked || err != nil || log.Len() > 0 {
 		t.Fatalf("the first one: %t, %v, %s", locked, err, &log)
 	}
+
 	signals <- syscall.SIGTERM
+
 	if locked, err := lock(dir, signals, &log); locked || err != nil || !strings.Contains(log.String(), "volume data") {
 		t.Errorf("the second one: %t, %v, %s", locked, err, &log)
 	}
@@ -46,6 +50,7 @@ func TestLockWaitsForTheFormerContainer(t *testing.T) {
 
 func TestVolumeIsFilledOnce(t *testing.T) {
 	image := t.TempDir()
+
 	disk := t.TempDir()
 	v := Volume{Folder: image, Copy: filepath.Join(disk, "data")}
 	absent := Volume{Folder: filepath.Join(image, "absent"), Copy: filepath.Join(disk, "empty")}
@@ -58,12 +63,15 @@ func TestVolumeIsFilledOnce(t *testing.T) {
 	); err != nil {
 		t.Fatal(err)
 	}
+
 	if text, err := os.ReadFile(filepath.Join(v.Copy, "link")); string(text) != "first" {
 		t.Errorf("the copy has %q, %v", text, err)
 	}
+
 	if info, err := os.Stat(v.Copy); err != nil || info.Mode() != os.ModeDir|os.ModeSticky|0o777 {
 		t.Errorf("the folder is %v, %v", info, err)
 	}
+
 	if left, _ := os.ReadDir(disk); len(left) != 2 {
 		t.Errorf("the disk has %v", left)
 	}

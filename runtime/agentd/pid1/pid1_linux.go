@@ -28,6 +28,7 @@ func Run() int {
 	} else if !proceed {
 		return 0
 	}
+
 	// The agent would create the folders above its own for root alone.
 	_ = os.MkdirAll("/var/lib", 0o755)
 	log := openConsole()
@@ -40,10 +41,12 @@ func Run() int {
 				Files: []uintptr{0, log.Fd(), log.Fd()},
 			})
 		}
+
 		if err != nil {
 			fmt.Fprintln(log, "roboconf-agent: start the agent:", err)
 			return 1
 		}
+
 		code, stopping := await(agent, signals)
 		if stopping || code == 0 || code == replaced || !hasServices() || !pause(signals, restartPause) {
 			stopOthers(signals)
@@ -57,14 +60,17 @@ func prepare(signals <-chan os.Signal) (bool, error) {
 	if volumes := os.Getenv(FillVariable); volumes != "" {
 		return false, fillAll(volumes)
 	}
+
 	if folder := os.Getenv(LocksVariable); folder != "" {
 		if locked, err := lock(folder, signals, os.Stderr); !locked {
 			return false, err
 		}
 	}
+
 	if file := os.Getenv(SettingsVariable); file != "" {
 		return true, loadSettings(file)
 	}
+
 	return true, nil
 }
 
@@ -75,12 +81,15 @@ func openConsole() *os.File {
 	if err != nil {
 		return os.Stderr
 	}
+
 	syscall.CloseOnExec(log)
 	_ = syscall.Mkfifo(Console, 0o600) // Open fails without it
+
 	if pipe, err := syscall.Open(Console, syscall.O_RDWR|syscall.O_CLOEXEC, 0); err == nil {
 		_ = syscall.Dup3(pipe, 1, 0)
 		_ = syscall.Dup3(pipe, 2, 0)
 	}
+
 	return os.NewFile(uintptr(log), "log")
 }
 
@@ -91,6 +100,7 @@ func await(agent int, signals <-chan os.Signal) (code int, stopping bool) {
 			stopping = stopping || s != syscall.SIGHUP
 			_ = syscall.Kill(agent, s.(syscall.Signal)) // it may have ended
 		}
+
 		for {
 			var status syscall.WaitStatus
 			switch pid, _ := syscall.Wait4(-1, &status, syscall.WNOHANG, nil); {
@@ -101,9 +111,11 @@ func await(agent int, signals <-chan os.Signal) (code int, stopping bool) {
 			case pid > 0:
 				continue
 			}
+
 			break
 		}
 	}
+
 	return 1, true
 }
 
@@ -133,13 +145,16 @@ func stopOthers(signals <-chan os.Signal) {
 	if os.Getpid() != 1 { // the others would be those of the host
 		return
 	}
+
 	_ = syscall.Kill(-1, syscall.SIGTERM) // there may be none
+
 	for over := time.After(stopTime); ; {
 		if pid, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil); err != nil {
 			return
 		} else if pid > 0 {
 			continue
 		}
+
 		select {
 		case <-over:
 			return

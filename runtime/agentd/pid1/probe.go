@@ -21,6 +21,7 @@ func Probe(address string) string {
 	if err != nil {
 		return Unreachable
 	}
+
 	_ = c.Close() // nothing was sent
 	return "probe=connected"
 }

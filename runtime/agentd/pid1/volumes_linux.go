@@ -21,23 +21,28 @@ func lock(parent string, signals <-chan os.Signal, log io.Writer) (bool, error) 
 	if err != nil {
 		return false, err
 	}
+
 	for _, folder := range folders {
 		fd, err := syscall.Open(filepath.Join(parent, folder.Name()), syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
 		for tries := 0; err == nil; tries++ {
 			if err = syscall.Flock(fd, syscall.LOCK_EX|syscall.LOCK_NB); !errors.Is(err, syscall.EWOULDBLOCK) {
 				break
 			}
+
 			if err = nil; tries == 0 {
 				fmt.Fprintln(log, "roboconf: waiting for the container that still uses the volume", folder.Name())
 			}
+
 			if !pause(signals, lockPause) {
 				return false, nil
 			}
 		}
+
 		if err != nil {
 			return false, fmt.Errorf("lock the volume %s: %w", folder.Name(), err)
 		}
 	}
+
 	return true, nil
 }
 
@@ -47,11 +52,13 @@ func fillAll(list string) error {
 	if err := json.Unmarshal([]byte(list), &volumes); err != nil {
 		return fmt.Errorf("read %s: %w", FillVariable, err)
 	}
+
 	for _, v := range volumes {
 		if err := v.fill(); err != nil {
 			return fmt.Errorf("fill the volume of %s: %w", v.Folder, err)
 		}
 	}
+
 	return nil
 }
 
@@ -60,14 +67,17 @@ func (v Volume) fill() error {
 	if _, err := os.Lstat(v.Copy); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	source, err := filepath.EvalSymlinks(v.Folder)
 	if errors.Is(err, fs.ErrNotExist) {
 		return os.Mkdir(v.Copy, 0o755)
 	}
+
 	partial := v.Copy + ".partial"
 	if err := errors.Join(err, os.RemoveAll(partial)); err != nil {
 		return err
 	}
+
 	err = filepath.Walk(source, func(path string, info fs.FileInfo, err error) error {
 		if err != nil {
 			return err
@@ -77,6 +87,7 @@ func (v Volume) fill() error {
 	if err != nil {
 		return err
 	}
+
 	syscall.Sync()
 	return os.Rename(partial, v.Copy)
 }
@@ -98,9 +109,11 @@ func copyEntry(from, to string, info fs.FileInfo) (err error) {
 	default:
 		return nil
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return errors.Join(
 		os.Chown(to, int(owner.Uid), int(owner.Gid)), os.Chmod(to,
 			info.Mode()), os.Chtimes(to, time.Time{}, info.ModTime()),
@@ -113,10 +126,12 @@ func copyFile(from, to string) error {
 		return err
 	}
 	defer in.Close()
+
 	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
+
 	_, err = io.Copy(out, in)
 	return errors.Join(err, out.Close())
 }

@@ -36,6 +36,7 @@ func (call caller) awaitIdle() (map[string]string, error) {
 			name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
 			fields[name] = value
 		}
+
 		if fields["rdb_bgsave_in_progress"] != "1" && fields["aof_rewrite_in_progress"] != "1" {
 			return fields, err
 		}
@@ -63,14 +64,18 @@ func (c client) call(command ...string) (reply []string, err error) {
 	for _, word := range command {
 		request = fmt.Appendf(request, "$%d\r\n%s\r\n", len(word), word)
 	}
+
 	_ = c.conn.SetDeadline(time.Now().Add(time.Minute)) // every socket has deadlines
+
 	if _, err = c.conn.Write(request); err == nil {
 		reply, err = readReply(c.in, true)
 	}
+
 	if _, refused := errors.AsType[refusal](err); err != nil && !refused {
 		_ = c.conn.Close() // a late reply must not pass for the next one
 		return nil, i18n.Errorf("it does not answer, or only with TLS: %w", err)
 	}
+
 	return reply, err
 }
 
@@ -79,6 +84,7 @@ func readReply(in *bufio.Reader, mayBeArray bool) (texts []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	kind := line[0]
 	rest := strings.TrimSpace(string(line[1:]))
 	switch size, invalid := strconv.ParseUint(rest, 10, 20); {
@@ -100,5 +106,6 @@ func readReply(in *bufio.Reader, mayBeArray bool) (texts []string, err error) {
 		}
 		return texts, nil
 	}
+
 	return nil, errors.ErrUnsupported
 }

@@ -26,6 +26,7 @@ func readProcess(id string) process {
 			p[strings.TrimSuffix(words[0], ":")] = words[1]
 		}
 	}
+
 	return p
 }
 
@@ -38,6 +39,7 @@ func findServers() (list []server, _ error) {
 		if !execwire.NeedsFlush(p["Name"]) {
 			continue
 		}
+
 		title, _ := os.ReadFile(dir + "/cmdline") // empty if it has ended
 		s := server{name: p["Name"], title: string(title), checkRoom: p.checkRoom}
 		isChild := strings.Contains(s.title, "-rdb-") || strings.Contains(s.title, "-aof-")
@@ -45,6 +47,7 @@ func findServers() (list []server, _ error) {
 			(isChild && readProcess(p["PPid"])["Name"] == s.name) {
 			continue
 		}
+
 		p.asOwner(func() { // if this is refused, the server is asked
 			s.dir, _ = os.Readlink(dir + "/cwd")
 			open, _ := filepath.Glob(dir + "/fd/*")
@@ -53,8 +56,10 @@ func findServers() (list []server, _ error) {
 				return filepath.Ext(file) == ".aof"
 			})
 		})
+
 		list = append(list, s)
 	}
+
 	return list, err
 }
 
@@ -66,12 +71,15 @@ func (p process) asOwner(do func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
+
 		runtime.LockOSThread() // the thread ends with the goroutine
+
 		// they report no errors (setfsuid(2))
 		_ = syscall.Setfsgid(gid)
 		_ = syscall.Setfsuid(uid)
 		do()
 	}()
+
 	<-done
 }
 
@@ -79,9 +87,11 @@ func (p process) checkRoom(dir string, bytes uint64) (err error) {
 	if dir == "" {
 		return i18n.Errorf("its folder is not known")
 	}
+
 	if free, known := disk.Free(dir); known && free < bytes {
 		return i18n.Errorf("%s has %d MiB free, and a dump may need %d MiB", dir, free>>20, bytes>>20+1)
 	}
+
 	p.asOwner(func() {
 		f, failed := os.CreateTemp(dir, "temp-*.rdb")
 		if failed != nil {
@@ -90,5 +100,6 @@ func (p process) checkRoom(dir string, bytes uint64) (err error) {
 		}
 		err = errors.Join(f.Close(), os.Remove(f.Name()))
 	})
+
 	return err
 }

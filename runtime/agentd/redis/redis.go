@@ -39,6 +39,7 @@ type server struct {
 func Flush(ctx context.Context, commands func() ([]Command, error)) (r execwire.FlushReport, _ error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, saveTimeout, i18n.Errorf("it has not finished in 10 minutes"))
 	defer cancel()
+
 	all, err := findServers()
 	for _, s := range all {
 		result := execwire.Flushed{Program: s.name}
@@ -53,9 +54,11 @@ func Flush(ctx context.Context, commands func() ([]Command, error)) (r execwire.
 				result.Failure = i18n.FromError(cmp.Or(context.Cause(ctx), err))
 			}
 		}
+
 		result.Dir, result.Dedicated = s.dir, isDedicated(s.dir)
 		r.Servers = append(r.Servers, result)
 	}
+
 	return r, err
 }
 
@@ -97,6 +100,7 @@ func (s *server) flush(ctx context.Context, with settings) error {
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+
 	return s.saveWithLogin(newClient(conn).call, with)
 }
 
@@ -105,6 +109,7 @@ func (s *server) saveWithLogin(call caller, with settings) error {
 	if err := s.save(call, with); !isDenied(err) {
 		return err
 	}
+
 	for _, login := range with.logins {
 		if _, err := call(append([]string{"AUTH"}, login...)...); err != nil {
 			if _, refused := errors.AsType[refusal](err); !refused {
@@ -114,6 +119,7 @@ func (s *server) saveWithLogin(call caller, with settings) error {
 			return err
 		}
 	}
+
 	return errNoLogin
 }
 
@@ -123,9 +129,11 @@ func (s *server) save(call caller, with settings) error {
 	if err != nil {
 		return err
 	}
+
 	if dir, known := call.setting("dir"); known {
 		s.dir = dir
 	}
+
 	switch points, known := call.setting("save"); {
 	case state["aof_enabled"] == "1", state["loading"] == "1":
 		return nil
@@ -134,11 +142,13 @@ func (s *server) save(call caller, with settings) error {
 	case state["rdb_changes_since_last_save"] == "0":
 		return nil
 	}
+
 	// After a failed save, the server refuses all writes (stop-writes-on-bgsave-error in redis.conf).
 	size, _ := strconv.ParseUint(state["used_memory"], 10, 64)
 	if err := s.checkRoom(s.dir, size); err != nil {
 		return err
 	}
+
 	for range 3 { // it refuses if it has just begun a save of its own
 		_, err = call("BGSAVE")
 		switch state, unknown := call.awaitIdle(); {
@@ -150,5 +160,6 @@ func (s *server) save(call caller, with settings) error {
 			return nil
 		}
 	}
+
 	return err
 }

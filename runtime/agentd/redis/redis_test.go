@@ -16,6 +16,7 @@ func TestPasswordsAreFound(t *testing.T) {
 		"/data/more.conf": "port 7000\nrequirepass \"a \\x62\"\n", "/run/secrets/r": "secret\n",
 		"/users.acl": "user default off\nuser me on >mine +@all\n",
 	}
+
 	for want, c := range map[string]Command{
 		`p "$x`:   {Args: []string{"redis-server", "--requirepass", `p "$x`}},
 		"shell":   {Args: []string{"sh", "-c", `redis-server --requirepass "${P:?}"`}, Env: []string{"P=shell"}},
@@ -29,6 +30,7 @@ func TestPasswordsAreFound(t *testing.T) {
 		for _, login := range readSettings([]Command{c}, func(file string) string { return files[file] }).logins {
 			got = append(got, strings.Join(login, "|"))
 		}
+
 		if !slices.Contains(got, want) || slices.Contains(got, "wrong") {
 			t.Errorf("want %q among %q", want, got)
 		}
@@ -71,6 +73,7 @@ func (f *fake) call(command ...string) ([]string, error) {
 		f.busy = 3
 		f.saves++
 	}
+
 	return nil, nil
 }
 
@@ -94,6 +97,7 @@ func TestSuccessNeedsANewDump(t *testing.T) {
 				}
 				return nil
 			}}
+
 			err := s.saveWithLogin(c.call, settings{logins: [][]string{{"a"}, {"b"}}})
 			if (err == nil) != c.good || c.saves != c.want || c.busy > 0 {
 				t.Errorf("%s: %+v, %v", name, c.fake, err)
@@ -105,6 +109,7 @@ func TestSuccessNeedsANewDump(t *testing.T) {
 func FuzzParsers(f *testing.F) {
 	f.Add("*2\r\n$4\r\nsave\r\n$0\r\n\r\n")
 	f.Add(`sh -c 'redis-server ./a --requirepass "${A:-b}" --user a >b'`)
+
 	f.Fuzz(func(t *testing.T, text string) {
 		_, _ = readReply(bufio.NewReader(strings.NewReader(text)), true)
 		read := func(string) string { return text }

@@ -41,9 +41,11 @@ func readText(file string) string {
 		info.Size() > maxFileSize {
 		return ""
 	}
+
 	if text, _ := os.ReadFile(file); !slices.Contains(text, 0) {
 		return string(text)
 	}
+
 	return ""
 }
 
@@ -60,6 +62,7 @@ func readSettings(commands []Command, read func(file string) string) (found sett
 		}
 		s.scanWords(c.Args, 0)
 	}
+
 	return found
 }
 
@@ -108,10 +111,13 @@ func (s scanner) scanWords(words []string, depth int) {
 		case "save":
 			s.volatile = w == ""
 		}
+
 		if password, ok := strings.CutPrefix(w, ">"); ok && user != "" {
 			s.addLogin(user, password)
 		}
+
 		previous = w
+
 		if strings.ContainsAny(w, " \t\n") {
 			s.scanText(w, depth+1)
 		} else {
@@ -126,12 +132,14 @@ func (s scanner) scanText(text string, depth int) {
 		if depth > maxDepth || len(words) == 0 || words[0][0] == '#' {
 			continue
 		}
+
 		for n, w := range words {
 			if len(w) > 1 && w[0] == w[len(w)-1] && (w[0] == '"' || w[0] == '\'') {
 				unescaped, _ := strconv.Unquote(w)
 				words[n] = cmp.Or(unescaped, w[1:len(w)-1])
 			}
 		}
+
 		s.scanWords(words, depth)
 	}
 }
@@ -140,9 +148,11 @@ func (s scanner) scanFile(file string, depth int) {
 	if !path.IsAbs(file) {
 		file = path.Join(s.Dir, file)
 	}
+
 	if s.seen[file] {
 		return
 	}
+
 	s.seen[file] = true
 	text := strings.TrimRight(s.read(file), "\n")
 	s.scanText(text, depth)

@@ -17,6 +17,7 @@ func commandOf(in service.ExecContext, args []string) (file string, _ []string, 
 		if err != nil {
 			return "", nil, err
 		}
+
 		// $0 is as in a script of the recipe. Bash reads ~/.bashrc if SSH_CLIENT is set (bash(1), INVOCATION).
 		script := func(text string) []string {
 			words := []string{shell, "-c", text, filepath.Join(in.Recipe, "scripts", "exec")}
@@ -25,6 +26,7 @@ func commandOf(in service.ExecContext, args []string) (file string, _ []string, 
 			}
 			return words
 		}
+
 		switch {
 		case len(args) > 0:
 		case in.Client != "":
@@ -32,10 +34,12 @@ func commandOf(in service.ExecContext, args []string) (file string, _ []string, 
 		default:
 			args = []string{shell} // no login shell, because /etc/profile replaces PATH
 		}
+
 		if in.Setup != "" {
 			args = append(script("set -e\n"+in.Setup+"\nexec \"$@\""), args...)
 		}
 	}
+
 	file, err = program.LookPath(args[0], in.Dir, in.Env)
 	switch {
 	case err != nil && strings.Contains(args[0], " "):
@@ -43,6 +47,7 @@ func commandOf(in service.ExecContext, args []string) (file string, _ []string, 
 	case err != nil:
 		err = i18n.Errorf("the program %s is missing, or is not executable", args[0])
 	}
+
 	return file, args, err
 }
 

@@ -19,15 +19,18 @@ func (h *helper) connect(ctx context.Context, instance service.ExecContext, numb
 	if err != nil {
 		return err
 	}
+
 	conn, err := dial(ctx, instance.Address, cmp.Or(uint16(port), instance.Port))
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+
 	if err := h.Send(execwire.Ready, nil); err != nil {
 		return err
 	}
+
 	sent := make(chan struct{})
 	go func() {
 		defer close(sent)
@@ -35,9 +38,11 @@ func (h *helper) connect(ctx context.Context, instance service.ExecContext, numb
 			_ = conn.(*net.TCPConn).CloseWrite() // the server may be gone
 		}
 	}()
+
 	if _, err := io.Copy(h.Stream(execwire.Output), conn); err != nil {
 		return err
 	}
+
 	err = h.Send(execwire.OutputEnd, nil)
 	<-sent
 	return err
@@ -49,11 +54,13 @@ func dial(ctx context.Context, address string, port uint16) (net.Conn, error) {
 	if net.ParseIP(address).IsLoopback() { // machines that are processes share the others
 		hosts = []string{address, "127.0.0.1", "::1"}
 	}
+
 	dialer := net.Dialer{Timeout: 3 * time.Second}
 	for _, host := range hosts {
 		if conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(int(port)))); err == nil {
 			return conn, nil
 		}
 	}
+
 	return nil, i18n.Errorf("nothing listens on port %d of its machine", port)
 }

@@ -24,6 +24,7 @@ func (h *helper) flush(ctx context.Context, dir string, instances []string) erro
 	if err != nil {
 		return err
 	}
+
 	text, err := i18n.Marshal(report)
 	return errors.Join(err, h.Send(execwire.Ready, nil), h.Send(execwire.Output, text))
 }

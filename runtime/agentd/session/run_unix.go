@@ -39,44 +39,55 @@ func (h *helper) run(ctx context.Context, in service.ExecContext, size string, a
 	if err != nil {
 		return notFound, err
 	}
+
 	cmd := &exec.Cmd{Path: file, Args: args, Dir: in.Dir, Env: append([]string{}, in.Env...)}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: size != ""}
 	ours, theirs, err := openStreams(size)
 	defer closeAll(ours)
 	defer closeAll(theirs)
+
 	if err != nil {
 		return 0, err
 	}
+
 	cmd.Stdin = theirs[0]
 	cmd.Stdout = theirs[1]
 	cmd.Stderr = theirs[2]
+
 	if size != "" {
 		cmd.Env = append(cmd.Env, "TERM=xterm-256color")
 	}
+
 	if a := in.Account; a != nil && os.Getuid() == 0 {
 		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: a.UID, Gid: a.GID, Groups: a.Groups}
 		for _, f := range theirs {
 			_ = f.Chown(int(a.UID), -1) // only needed to open /dev/stdout
 		}
 	}
+
 	if err := cmd.Start(); err != nil {
 		return cannotRun, i18n.Errorf("run %s: %w", file, errors.Unwrap(err))
 	}
+
 	closeAll(theirs)
 	_ = h.Send(execwire.Ready, nil) // without a client, ctx ends
+
 	go func() {
 		if h.copyInput(ctx, ours[0]) == nil && size == "" {
 			_ = ours[0].Close()
 		}
 	}()
+
 	var copying sync.WaitGroup
 	defer copying.Wait()
+
 	for kind, from := range map[execwire.Kind]*os.File{execwire.Output: ours[1], execwire.ErrOutput: ours[2]} {
 		if from != nil {
 			copying.Go(func() { drain(h.Stream(kind), from) })
 			defer func() { _ = from.SetReadDeadline(time.Now()) }()
 		}
 	}
+
 	return h.await(ctx, cmd, ours[0]), nil
 }
 
@@ -87,6 +98,7 @@ func (h *helper) await(ctx context.Context, cmd *exec.Cmd, terminal *os.File) in
 		_ = cmd.Wait()
 		close(ended)
 	}() // its state has the result
+
 	send := func(s syscall.Signal) { _ = syscall.Kill(-cmd.Process.Pid, s) } // it may have ended
 	var late <-chan time.Time
 	for gone := ctx.Done(); ; {
@@ -117,9 +129,11 @@ func openStreams(size string) (ours, theirs [3]*os.File, err error) {
 		resize(master, size)
 		return [3]*os.File{master, master}, [3]*os.File{terminal, terminal, terminal}, err
 	}
+
 	for k := 0; k < len(ours) && err == nil; k++ {
 		ours[k], theirs[k], err = os.Pipe()
 	}
+
 	ours[0], theirs[0] = theirs[0], ours[0]
 	return ours, theirs, err
 }

@@ -38,18 +38,24 @@ type helper struct {
 func Serve(ctx context.Context, dir string, q execwire.Request, in io.Reader, out io.Writer) {
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
+
 	if q.Mode == execwire.Multiplex {
 		execwire.ServeMux(ctx, in, out, func(q execwire.Request, c io.ReadWriter) { Serve(ctx, dir, q, c, c) })
 		return
 	}
+
 	h := &helper{
-		Sender: execwire.Sender{To: out}, input: make(chan []byte, execwire.Window),
-		sizes: make(chan string, 1), interrupts: make(chan struct{}, 1),
+		Sender:     execwire.Sender{To: out},
+		input:      make(chan []byte, execwire.Window),
+		sizes:      make(chan string, 1),
+		interrupts: make(chan struct{}, 1),
 	}
+
 	go func() {
 		h.receive(in)
 		disconnect()
 	}()
+
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -57,10 +63,12 @@ func Serve(ctx context.Context, dir string, q execwire.Request, in io.Reader, ou
 		code, err := h.serve(ctx, dir, q)
 		_ = h.Send(execwire.Exit, append([]byte{byte(code)}, i18n.FromError(err).Pack()...))
 	}()
+
 	select {
 	case <-done:
 	case <-ctx.Done():
 	}
+
 	select {
 	case <-done:
 	case <-time.After(2 * hangUpTime): // nothing reads the output
@@ -71,6 +79,7 @@ func (h *helper) serve(ctx context.Context, dir string, q execwire.Request) (cod
 	if q.Mode == execwire.Flush {
 		return 0, h.flush(ctx, dir, q.Args)
 	}
+
 	instance, err := ask(dir, q.Path)
 	switch {
 	case err != nil:
@@ -85,6 +94,7 @@ func (h *helper) serve(ctx context.Context, dir string, q execwire.Request) (cod
 	case q.Mode == execwire.Pipes:
 		return h.run(ctx, instance, "", q.Args)
 	}
+
 	return 0, errors.ErrUnsupported
 }
 
@@ -123,13 +133,16 @@ func (h *helper) copyInput(ctx context.Context, to io.Writer) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
+
 		case part, more := <-h.input:
 			if !more {
 				return nil
 			}
+
 			if _, err := to.Write(part); err != nil {
 				return err
 			}
+
 			_ = h.Send(execwire.Consumed, nil) // receive notices a client that is gone
 		}
 	}

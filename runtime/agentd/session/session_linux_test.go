@@ -17,21 +17,26 @@ import (
 // open begins a session with an instance whose agent has a deep folder. The test waits for the end of its helper.
 func open(t *testing.T, in service.ExecContext, mode execwire.Mode, args ...string) (*execwire.Session, error) {
 	t.Helper()
+
 	dir := filepath.Join(t.TempDir(), strings.Repeat("deep", 30))
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	in.Dir = "/usr"
 	in.Env = []string{"PATH=/usr/bin:/bin", "KEY=\xff"}
+
 	stop, err := Listen(dir, func(context.Context, string) (service.ExecContext, error) { return in, nil })
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ended := make(chan struct{})
 	t.Cleanup(func() {
 		<-ended
 		stop()
 	})
+
 	return execwire.Open(t.Context(), func(_ context.Context, command []string, in io.Reader, out, _ io.Writer) error {
 		defer close(ended)
 		q, _ := execwire.ParseRequest(command[1:])
@@ -65,10 +70,12 @@ func TestCommands(t *testing.T) {
 	expect(t, must(open(t, plain, execwire.Pipes, "cat")), large, large, 0)
 	expect(t, must(open(t, plain, execwire.Pipes)), "echo $PWD $KEY; echo no >&2; exit 3", "/usr \xff\n", 3)
 	expect(t, must(open(t, plain, execwire.Terminal, execwire.Size(90, 30), "stty", "size")), "", "30 90\r\n", 0)
+
 	database := service.ExecContext{Setup: "export A=b", Client: "echo client $A"}
 	expect(t, must(open(t, database, execwire.Pipes)), "", "client b\n", 0)
 	expect(t, must(open(t, database, execwire.Pipes, "printenv", "A")), "", "b\n", 0)
 	expect(t, must(open(t, service.ExecContext{Setup: "false"}, execwire.Pipes, "pwd")), "", "", 1)
+
 	_, err := open(t, plain, execwire.Pipes, "ls -l")
 	if failure, ok := errors.AsType[*execwire.Failure](err); !ok || failure.Code != 127 {
 		t.Errorf("a missing program: %v", err)
@@ -80,6 +87,7 @@ func TestInterruptPassesUnreadInput(t *testing.T) {
 	for range execwire.Window {
 		_ = s.Send(execwire.Input, []byte(large[:32<<10]))
 	}
+
 	_ = s.Send(execwire.Interrupt, nil)
 	expect(t, s, "", "", 130)
 }
@@ -97,11 +105,13 @@ func TestDisconnectionIsNotTheEndOfTheInput(t *testing.T) {
 func TestConnectionIsClosedByHalves(t *testing.T) {
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
 	defer l.Close()
+
 	go func() {
 		conn := must(l.Accept())
 		defer conn.Close()
 		must(conn.Write(must(io.ReadAll(conn))))
 	}()
+
 	in := service.ExecContext{Port: uint16(l.Addr().(*net.TCPAddr).Port)}
 	expect(t, must(open(t, in, execwire.Connect, "0")), large, large, 0)
 }
@@ -114,7 +124,9 @@ func TestAStalledSessionDoesNotStopOthers(t *testing.T) {
 			Args: []string{program},
 		}))
 	}
+
 	defer start("yes").Close()
+
 	for range 3 {
 		expect(t, start("cat"), large, large, 0)
 	}

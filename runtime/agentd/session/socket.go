@@ -40,11 +40,14 @@ func Listen(agentDir string, lookup Lookup) (stop func(), err error) {
 	if err := errors.Join(err, os.RemoveAll(dir), os.Mkdir(dir, 0o700), os.Symlink(self, link)); err != nil {
 		return nil, err
 	}
+
 	listener, err := atSocket(dir, net.Listen)
 	if err != nil {
 		return nil, err
 	}
+
 	listener.(*net.UnixListener).SetUnlinkOnClose(false) // its path may have been a temporary one
+
 	ctx, cancel := context.WithCancel(context.Background())
 	var all sync.WaitGroup
 	all.Go(func() {
@@ -53,6 +56,7 @@ func Listen(agentDir string, lookup Lookup) (stop func(), err error) {
 			all.Go(func() { reply(ctx, accepted, lookup) })
 		}
 	})
+
 	return func() {
 		cancel()
 		// the next agent removes what is left
@@ -65,17 +69,21 @@ func Listen(agentDir string, lookup Lookup) (stop func(), err error) {
 func reply(ctx context.Context, conn net.Conn, lookup Lookup) {
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+
 	var path string
 	if json.NewDecoder(io.LimitReader(conn, 64<<10)).Decode(&path) != nil {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout/2)
 	defer cancel()
+
 	instance, err := lookup(ctx, path)
 	a := answer{Instance: instance, Problem: []byte(i18n.FromError(err).Pack())}
 	for _, v := range instance.Env {
 		a.Env = append(a.Env, []byte(v))
 	}
+
 	_ = json.NewEncoder(conn).Encode(a) // the helper may be gone
 }
 
@@ -88,15 +96,18 @@ func ask(dir, path string) (service.ExecContext, error) {
 		_ = conn.SetDeadline(time.Now().Add(answerTimeout)) // every socket has deadlines
 		err = errors.Join(json.NewEncoder(conn).Encode(path), json.NewDecoder(conn).Decode(&a))
 	}
+
 	if err != nil {
 		return a.Instance, i18n.Errorf("ask the agent of its machine: %w", err)
 	}
 	if len(a.Problem) > 0 {
 		return a.Instance, i18n.Errorf("%s", i18n.Unpack(string(a.Problem)))
 	}
+
 	for _, v := range a.Env {
 		a.Instance.Env = append(a.Instance.Env, string(v))
 	}
+
 	return a.Instance, nil
 }
 
@@ -108,10 +119,13 @@ func atSocket[T any](dir string, open func(network, address string) (T, error)) 
 			return opened, err
 		}
 		defer os.RemoveAll(short)
+
 		if err := os.Symlink(dir, filepath.Join(short, "to")); err != nil {
 			return opened, err
 		}
+
 		dir = filepath.Join(short, "to")
 	}
+
 	return open("unix", filepath.Join(dir, socketName))
 }

@@ -45,10 +45,13 @@ func (r Routes) With(ready []Server, now time.Time) Routes {
 	if len(ready) > 0 {
 		return Routes{Version: Format, Servers: ready}
 	}
+
 	r.Version = Format
+
 	if r.HoldUntil.IsZero() {
 		r.HoldUntil = now.Add(HoldTime)
 	}
+
 	return r
 }
 
@@ -57,6 +60,7 @@ func (r Routes) pick(now time.Time, tried []netip.AddrPort, draw func(int) int) 
 	if r.Version > Format || now.Before(r.HoldUntil) {
 		return chosen
 	}
+
 	sum := 0
 	for _, s := range r.Servers {
 		if s.Weight > 0 && !slices.Contains(tried, s.Address) {
@@ -66,6 +70,7 @@ func (r Routes) pick(now time.Time, tried []netip.AddrPort, draw func(int) int) 
 			}
 		}
 	}
+
 	return chosen
 }
 
@@ -79,11 +84,14 @@ func connect(routes func() Routes, dial func(netip.AddrPort) (net.Conn, error)) 
 			time.Sleep(retryPause)
 			continue
 		}
+
 		if c, err := dial(address); err == nil {
 			return c, nil
 		}
+
 		tried = append(tried, address)
 	}
+
 	return nil, os.ErrDeadlineExceeded
 }
 

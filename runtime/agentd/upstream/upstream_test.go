@@ -19,6 +19,7 @@ func TestSharesFollowWeights(t *testing.T) {
 	for n := range 10 {
 		got[r.pick(time.Time{}, nil, func(below int) int { return n % below })]++
 	}
+
 	if got[first.Address] != 9 || got[second.Address] != 1 {
 		t.Errorf("the shares are %v", got)
 	}
@@ -39,12 +40,14 @@ func TestConnectionWaitsForAServer(t *testing.T) {
 			if c.held > 0 {
 				r = r.With(nil, began.Add(-c.held)).With(nil, began)
 			}
+
 			_, err := connect(func() Routes { return r }, func(to netip.AddrPort) (_ net.Conn, err error) {
 				if to == first.Address {
 					err = net.ErrClosed
 				}
 				return nil, err
 			})
+
 			if took := time.Since(began); took != c.waits || (err != nil) != (took == HoldTime) {
 				t.Errorf("%s: %v after %v", name, err, took)
 			}

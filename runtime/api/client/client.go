@@ -29,12 +29,18 @@ type Client struct {
 func Stream[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q, take func(V) error) error {
 	given := api.CallerOf(ctx)
 	caller := api.Caller{
-		Name: cmp.Or(given.Name, c.Caller.Name), Confirmed: cmp.Or(given.Confirmed, c.Caller.Confirmed),
-		Folder: cmp.Or(given.Folder, c.Caller.Folder), Origin: given.Origin,
-		Interactive: given.Interactive || c.Caller.Interactive, Protected: given.Protected || c.Caller.Protected,
-		Timeout: cmp.Or(given.Timeout, c.Caller.Timeout), Texts: true,
+		Name:        cmp.Or(given.Name, c.Caller.Name),
+		Confirmed:   cmp.Or(given.Confirmed, c.Caller.Confirmed),
+		Folder:      cmp.Or(given.Folder, c.Caller.Folder),
+		Origin:      given.Origin,
+		Interactive: given.Interactive || c.Caller.Interactive,
+		Protected:   given.Protected || c.Caller.Protected,
+		Timeout:     cmp.Or(given.Timeout, c.Caller.Timeout),
+		Texts:       true,
 	}
+
 	request := Request{route.Endpoint, c.Application, &q}
+
 	decode := func(text json.RawMessage) error {
 		var value V
 		if part, raw := any(&value).(*api.Bytes); raw {
@@ -42,17 +48,21 @@ func Stream[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q
 		} else if err := i18n.Unmarshal(text, &value); err != nil {
 			return i18n.Errorf("read the response to %s: %w", route, err)
 		}
+
 		classify(&value)
 		return take(value)
 	}
+
 	err := c.Transport(api.WithCaller(ctx, caller), request, decode)
 	if c.Confirm == nil || !errors.Is(err, api.ErrConfirm) {
 		return err
 	}
+
 	answer, err := c.Confirm(ctx, err)
 	if err != nil {
 		return err
 	}
+
 	caller.Confirmed = cmp.Or(answer, " ") // an empty answer is a wrong one, not a missing one
 	return c.Transport(api.WithCaller(ctx, caller), request, decode)
 }
@@ -122,14 +132,17 @@ func (c *Client) Apply(ctx context.Context, q api.ApplyRequest, progress func(i1
 	var stuck error
 	err = Stream(ctx, c, api.PostApply, q, func(part api.ApplyPart) error {
 		revision = part.Revision
+
 		if part.Stuck {
 			stuck = api.ErrStuck
 		}
 		if part.Text != "" {
 			progress(part.Text)
 		}
+
 		return nil
 	})
+
 	return revision, cmp.Or(err, stuck)
 }
 
@@ -142,6 +155,7 @@ func (c *Client) Manage(ctx context.Context, q api.ManagerRequest, progress func
 		}
 		return nil
 	})
+
 	return started, err
 }
 
@@ -157,5 +171,6 @@ func (c *Client) Remove(
 		}
 		return nil
 	})
+
 	return r, err
 }

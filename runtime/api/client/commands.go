@@ -23,9 +23,13 @@ func (c *Client) PreviewCommand(ctx context.Context, name string, given map[stri
 	if err != nil {
 		return nil, err
 	}
+
 	app := v.App
 	return status.Preview(app.Automation.Scripts, name, command.Context{
-		Graph: app.Graph, Instances: command.Of(app.Instances), Given: given, Now: time.Now(),
+		Graph:     app.Graph,
+		Instances: command.Of(app.Instances),
+		Given:     given,
+		Now:       time.Now(),
 	})
 }
 
@@ -43,9 +47,11 @@ func (c *Client) RunCommand(ctx context.Context, op operation.RunCommand) (run C
 	if err != nil {
 		return run, err
 	}
+
 	if err := c.Operate(ctx, op); err != nil {
 		return run, err
 	}
+
 	failed := false
 	err = c.Events(ctx, api.EventQuery{Since: st.Revision, Each: true}, func(e feed.Event) error {
 		if name, origin := e.Run(); name == op.Command && origin == status.FromUser.String() {
@@ -58,18 +64,21 @@ func (c *Client) RunCommand(ctx context.Context, op operation.RunCommand) (run C
 	if !errors.Is(err, errEnough) {
 		return run, err
 	}
+
 	all, err := List(ctx, c, api.GetHistory, api.HistoryQuery{})
 	for r := range slices.Values(all) {
 		if r.Operation == run.ID && (r.Kind == instructionKind || r.Kind == commandKind) {
 			run.Lines = append(run.Lines, r.Text.String())
 		}
 	}
+
 	if err == nil && failed {
 		err = ErrCommandFailed
 	}
 	if err == nil {
 		run.Open, err = Get(ctx, c, api.GetResult, api.ResultQuery{Operation: run.ID, Now: true})
 	}
+
 	return run, err
 }
 
@@ -83,6 +92,7 @@ func (c *Client) PastCommands(ctx context.Context, app string, limit, page int) 
 	for ; page > 1 && len(all) > 0; page-- {
 		all = all[:startOfLast(all, limit)]
 	}
+
 	return all[startOfLast(all, limit):], err
 }
 
@@ -97,6 +107,7 @@ func startOfLast(records []api.Record, commands int) int {
 			}
 		}
 	}
+
 	return 0
 }
 

@@ -17,19 +17,25 @@ func (c *Client) SendFiles(ctx context.Context, fsys fs.FS) (digest string, err 
 	if err != nil {
 		return "", err
 	}
+
 	upload, err := Get(ctx, c, api.PostFiles, list)
 	if err != nil || len(upload.Missing) == 0 {
 		return upload.Digest, err
 	}
+
 	in, out := io.Pipe()
 	defer in.Close()
+
 	go func() { out.CloseWithError(writeContents(out, fsys, list, upload.Missing)) }()
+
 	if err := Post(ctx, c, api.PostContents, api.Contents{Body: api.Body{Content: in}}); err != nil {
 		return "", err
 	}
+
 	if upload, err = Get(ctx, c, api.PostFiles, list); err == nil && len(upload.Missing) > 0 {
 		err = i18n.Errorf("send the files: they changed meanwhile; try again")
 	}
+
 	return upload.Digest, err
 }
 
@@ -39,12 +45,14 @@ func writeContents(w io.Writer, fsys fs.FS, list api.FileList, digests []string)
 	for _, f := range list.Files {
 		paths[f.SHA256] = f.Path
 	}
+
 	archive := tar.NewWriter(w)
 	for _, digest := range digests {
 		if err := writeContent(archive, fsys, paths[digest], digest); err != nil {
 			return err
 		}
 	}
+
 	return archive.Close()
 }
 
@@ -54,6 +62,7 @@ func writeContent(archive *tar.Writer, fsys fs.FS, name, digest string) error {
 		return err
 	}
 	defer f.Close()
+
 	info, err := f.Stat()
 	if err == nil {
 		err = archive.WriteHeader(&tar.Header{Name: digest, Size: info.Size()})
@@ -61,5 +70,6 @@ func writeContent(archive *tar.Writer, fsys fs.FS, name, digest string) error {
 	if err == nil {
 		_, err = io.CopyN(archive, f, info.Size())
 	}
+
 	return err
 }

@@ -34,20 +34,25 @@ func classifyPlan(p *api.Plan) {
 	if p == nil || p.Lines != nil {
 		return
 	}
+
 	for _, text := range p.English {
 		l := planline.Line{Kind: kindOf(text), Topic: topicOf(text), Text: i18n.Raw(text)}
 		if l.Topic == planline.Expiry {
 			_, then, _ := strings.Cut(text, "; ")
 			l.RemovedBy = removers[then]
 		}
+
 		if l.IsStep() {
 			l.Path = strings.TrimSpace(firstPath.FindString(text))
 		}
+
 		p.Lines = append(p.Lines, l)
 	}
+
 	if p.Conflict == nil {
 		return
 	}
+
 	for k, fix := range p.Conflict.Cures {
 		if fix.Kind == "" && fix.Text.String() == "push --at-once" {
 			p.Conflict.Cures[k].Kind = api.CurePushAtOnce
@@ -79,6 +84,7 @@ func kindOf(line string) planline.Kind {
 	case strings.HasPrefix(line, "refused: "):
 		return planline.Refusal
 	}
+
 	return planline.Note
 }
 
@@ -91,5 +97,6 @@ func topicOf(line string) planline.Topic {
 	case strings.HasPrefix(line, "machines expire at "):
 		return planline.Expiry
 	}
+
 	return ""
 }

@@ -12,6 +12,7 @@ import (
 
 func partFrom(t *testing.T, response string) api.ApplyPart {
 	t.Helper()
+
 	c := &Client{
 		Transport: func(_ context.Context, _ Request, take Take) error { return take(json.RawMessage(response)) },
 	}
@@ -19,6 +20,7 @@ func partFrom(t *testing.T, response string) api.ApplyPart {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return part
 }
 
@@ -41,6 +43,7 @@ func TestLinesOfAnOlderManagerGetKinds(t *testing.T) {
 			t.Errorf("%s: %#v", text, got)
 		}
 	}
+
 	part := partFrom(t,
 		`{"text":"rollout 2 is at a gate: x","plan":{"conflict":{"cures":[{"text":"push --at-once"}]}}}`)
 	if part.Kind != api.PartGate || part.Plan.Conflict.Cures[0].Kind != api.CurePushAtOnce {

@@ -27,18 +27,23 @@ func Ping(ctx context.Context, socket string) error {
 func watch(ctx context.Context, limit time.Duration, ping func(context.Context)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	tick := time.NewTicker(pingEvery)
 	defer tick.Stop()
+
 	var answered chan struct{} // nil between two pings
 	for silent := time.Duration(0); silent < limit; {
 		select {
 		case <-ctx.Done():
 			return nil
+
 		case <-answered:
 			answered = nil
 			silent = 0
+
 		case <-tick.C:
 			silent += pingEvery
+
 			if answered == nil {
 				done := make(chan struct{})
 				answered = done
@@ -49,6 +54,7 @@ func watch(ctx context.Context, limit time.Duration, ping func(context.Context))
 			}
 		}
 	}
+
 	return api.ErrUnresponsive
 }
 
@@ -61,6 +67,7 @@ func ping(ctx context.Context, socket string) {
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+
 	if _, err := io.WriteString(conn, "OPTIONS * HTTP/1.1\r\nHost: roboconf\r\nConnection: close\r\n\r\n"); err == nil {
 		_, _ = conn.Read(make([]byte, 512)) // an error is a reaction too
 	}

@@ -11,17 +11,20 @@ func toQuery(object []byte) string {
 	if json.Unmarshal(object, &fields) != nil {
 		return ""
 	}
+
 	query := url.Values{}
 	for name, value := range fields {
 		var list []json.RawMessage
 		if json.Unmarshal(value, &list) != nil {
 			list = []json.RawMessage{value}
 		}
+
 		for _, v := range list {
 			text := string(v)
 			_ = json.Unmarshal(v, &text) // numbers and booleans stay as they are written
 			query.Add(name, text)
 		}
 	}
+
 	return query.Encode()
 }

@@ -31,15 +31,18 @@ func callReleased(ctx context.Context, socket string, r Request, take Take) erro
 		return i18n.Errorf("the program that manages the deployment is an older version of roboconf: %w",
 			api.ErrOldManager)
 	}
+
 	conn, err := dial(ctx, socket)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })()
+
 	if err := json.NewEncoder(conn).Encode(map[string]any{"do": do, "with": r.Parameters}); err != nil {
 		return i18n.Errorf("ask for %s: %w", do, err)
 	}
+
 	in := bufio.NewScanner(conn)
 	in.Buffer(make([]byte, 0, 64<<10), longestLine)
 	for in.Scan() {
@@ -52,12 +55,15 @@ func callReleased(ctx context.Context, socket string, r Request, take Take) erro
 		case l.End:
 			return nil
 		}
+
 		if err := take(l.Part); err != nil {
 			return err
 		}
 	}
+
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+
 	return i18n.Errorf("the program ended before its answer did")
 }

@@ -19,14 +19,17 @@ type Streams struct {
 func (c *Client) Shell(ctx context.Context, q api.ShellRequest, s Streams) (exit int, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	body, w := io.Pipe()
 	defer body.Close()
+
 	q.Content = body
 	input := shellInput{w}
 	go func() {
 		_, _ = io.Copy(input, s.In) // an input that fails has ended
 		_ = w.Close()
 	}()
+
 	go func() {
 		for {
 			select {
@@ -37,6 +40,7 @@ func (c *Client) Shell(ctx context.Context, q api.ShellRequest, s Streams) (exit
 			}
 		}
 	}()
+
 	err = Follow(ctx, c, api.PostShell, q, func(part api.ShellOutput) (err error) {
 		switch {
 		case part.Exit != nil:
@@ -47,14 +51,17 @@ func (c *Client) Shell(ctx context.Context, q api.ShellRequest, s Streams) (exit
 		default:
 			_, err = s.Out.Write(part.Stdout)
 		}
+
 		return err
 	})
+
 	switch err {
 	case errEnough:
 		return exit, nil
 	case nil:
 		return 0, api.ErrEnded
 	}
+
 	return 0, err
 }
 

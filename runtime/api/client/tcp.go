@@ -34,9 +34,11 @@ func ParseAddress(address string) (*url.URL, error) {
 		// The text is not repeated, because it may be a token or a link.
 		return nil, i18n.Errorf("the address of a manager is written https://HOST:PORT, with nothing before or after it")
 	}
+
 	if host := u.Hostname(); u.Scheme == "http" && host != "localhost" && !net.ParseIP(host).IsLoopback() {
 		return nil, i18n.Errorf("%s would get the token unencrypted: use https, because http is only for this host", u)
 	}
+
 	return u, nil
 }
 
@@ -51,10 +53,12 @@ func TCP(l Login) (_ Transport, disconnect func(), err error) {
 	if t.token == "" || strings.ContainsFunc(t.token, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return nil, nil, i18n.Errorf("that is no token: give only the word that roboconf token add has printed")
 	}
+
 	t.http.Proxy = http.ProxyFromEnvironment
 	t.http.ForceAttemptHTTP2 = true
 	t.http.TLSHandshakeTimeout = dialTimeout
 	t.http.DialContext = (&net.Dialer{Timeout: dialTimeout}).DialContext
+
 	if l.Fingerprint != "" && t.address.Scheme != "https" {
 		return nil, nil, i18n.Errorf("%s has no certificate: use https, or leave the fingerprint out", t.address)
 	} else if l.Fingerprint != "" {
@@ -63,6 +67,7 @@ func TCP(l Login) (_ Transport, disconnect func(), err error) {
 			return nil, nil, err
 		}
 	}
+
 	return t.send, t.http.CloseIdleConnections, nil
 }
 
@@ -75,6 +80,7 @@ func pinned(fingerprint string) (*tls.Config, error) {
 	if err != nil || len(want) != sha256.Size {
 		return nil, i18n.Errorf("a fingerprint is written sha256: and 64 hexadecimal digits")
 	}
+
 	return &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(c tls.ConnectionState) error {
 		if has := sha256.Sum256(c.PeerCertificates[0].Raw); has != [sha256.Size]byte(want) {
 			return i18n.Errorf("its certificate has the fingerprint sha256:%x, not sha256:%x, so the token was not sent; "+
@@ -101,6 +107,7 @@ func (t *tcpTransport) send(ctx context.Context, r Request, take Take) error {
 	case errors.Is(err, api.ErrOldManager):
 		return api.ErrOldManager.Errorf("%s does not know %q: its manager is an older version", t.address, r.String())
 	}
+
 	return err
 }
 
@@ -122,6 +129,7 @@ func (t *tcpTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	req.URL.Host = t.address.Host
 	req.Host = ""
 	req.Header.Set("Authorization", "Bearer "+t.token)
+
 	res, err := t.http.RoundTrip(req)
 	if err != nil {
 		return nil, t.failed(explain(err))
@@ -129,11 +137,13 @@ func (t *tcpTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if res.Header.Get(api.HeaderRequest) != "" {
 		return res, nil
 	}
+
 	_ = res.Body.Close() // it is not read
 	advice := i18n.Text("check the address")
 	if res.TLS == nil && res.StatusCode == http.StatusBadRequest { // as net/http answers on a port with TLS
 		advice = "try https"
 	}
+
 	return nil, t.failed(i18n.Textf("the answer, status %d, is not that of a manager; %s", res.StatusCode, advice))
 }
 
@@ -153,5 +163,6 @@ func explain(err error) i18n.Text {
 	case dial != nil && dial.Op == "dial":
 		return i18n.Textf("%s; check the address, or ask its administrator whether the manager runs", dial.Err)
 	}
+
 	return i18n.FromError(err)
 }

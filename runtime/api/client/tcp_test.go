@@ -35,6 +35,7 @@ func FuzzParseAddress(f *testing.F) {
 		}
 		f.Add(address)
 	}
+
 	f.Fuzz(func(t *testing.T, address string) {
 		u, err := ParseAddress(address)
 		if err == nil && u.Scheme != "https" && u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback() {
@@ -50,11 +51,13 @@ func pingWith(t *testing.T, l Login, caller api.Caller) error {
 		return err
 	}
 	defer disconnect()
+
 	return Post(t.Context(), &Client{Transport: transport, Caller: caller}, api.GetPing, api.None{})
 }
 
 func TestTheTokenOnlyReachesTheRightServer(t *testing.T) {
 	t.Parallel()
+
 	var tokens atomic.Int32
 	manager := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set(api.HeaderRequest, "1")
@@ -62,11 +65,14 @@ func TestTheTokenOnlyReachesTheRightServer(t *testing.T) {
 			tokens.Add(1)
 		}
 	}))
+
 	manager.Config.ErrorLog = log.New(io.Discard, "", 0)
 	manager.StartTLS()
 	defer manager.Close()
+
 	other := httptest.NewServer(http.RedirectHandler(manager.URL, http.StatusTemporaryRedirect))
 	defer other.Close()
+
 	fingerprint := fmt.Sprintf("sha256:%x", sha256.Sum256(manager.Certificate().Raw))
 	patient := api.Caller{Timeout: api.Never}
 	for want, l := range map[string]Login{
@@ -83,6 +89,7 @@ func TestTheTokenOnlyReachesTheRightServer(t *testing.T) {
 			t.Errorf("%+v: %v, want %q", l, err, want)
 		}
 	}
+
 	if err := pingWith(t, Login{manager.URL, "t", fingerprint}, patient); err != nil || tokens.Load() != 1 {
 		t.Errorf("the manager got the token %d times: %v", tokens.Load(), err)
 	}
@@ -90,8 +97,10 @@ func TestTheTokenOnlyReachesTheRightServer(t *testing.T) {
 
 func TestASilentPortIsGivenUp(t *testing.T) {
 	t.Parallel()
+
 	silent := httptest.NewUnstartedServer(nil)
 	defer silent.Close()
+
 	address := "http://" + silent.Listener.Addr().String()
 	err := pingWith(t, Login{Address: address, Token: "t"}, api.Caller{Timeout: pingEvery})
 	if !errors.Is(err, api.ErrUnresponsive) || !strings.Contains(err.Error(), address) {

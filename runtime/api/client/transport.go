@@ -46,6 +46,7 @@ func Socket(path string) Transport {
 		DisableKeepAlives: true,
 		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx, path) },
 	}
+
 	return func(ctx context.Context, r Request, take Take) error {
 		err := watched(ctx, func(ctx context.Context) { ping(ctx, path) },
 			func(ctx context.Context) error { return send(ctx, transport, r, take) })
@@ -63,13 +64,16 @@ func watched(ctx context.Context, ping func(context.Context), request func(conte
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	defer cancel(nil)
+
 	if limit := api.Timeout(ctx); limit != api.Never {
 		watching.Go(func() { cancel(watch(ctx, limit, ping)) })
 	}
+
 	err := request(ctx)
 	if errors.Is(err, context.Canceled) && errors.Is(context.Cause(ctx), api.ErrUnresponsive) {
 		return api.ErrUnresponsive
 	}
+
 	return err
 }
 
@@ -93,6 +97,7 @@ func Over(conn net.Conn) Transport {
 		}
 		return conn, nil
 	}
+
 	return func(ctx context.Context, r Request, take Take) error { return send(ctx, transport, r, take) }
 }
 
@@ -101,6 +106,7 @@ func send(ctx context.Context, transport http.RoundTripper, r Request, take Take
 	if err != nil {
 		return i18n.Errorf("call %s: %w", r.Path, err)
 	}
+
 	res, err := transport.RoundTrip(req)
 	switch {
 	case ctx.Err() != nil:
@@ -110,11 +116,14 @@ func send(ctx context.Context, transport http.RoundTripper, r Request, take Take
 	case err != nil:
 		return i18n.Errorf("call %s: %w before it answered: %w", r.Path, api.ErrEnded, err)
 	}
+
 	defer res.Body.Close()
+
 	if r.Media != "" && res.StatusCode == http.StatusOK {
 		err = parts(res.Body, take)
 		return cmp.Or(ctx.Err(), err)
 	}
+
 	err = values(res.Body, take)
 	e, coded := errors.AsType[*api.Error](err)
 	missing := res.StatusCode == http.StatusNotFound || res.StatusCode == http.StatusMethodNotAllowed
@@ -122,6 +131,7 @@ func send(ctx context.Context, transport http.RoundTripper, r Request, take Take
 		const text = "the program that manages the deployment does not know %q; it is another version of roboconf: %w"
 		return i18n.Errorf(text, r.String(), api.ErrOldManager)
 	}
+
 	return cmp.Or(ctx.Err(), err)
 }
 
@@ -131,11 +141,14 @@ func (r Request) http(ctx context.Context) (*http.Request, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	path := r.Path
 	body := io.Reader(nil)
+
 	if r.Application != "" {
 		path = api.ApplicationPrefix + url.PathEscape(r.Application) + "/" + strings.TrimPrefix(path, api.Prefix)
 	}
+
 	if s, streams := r.Parameters.(api.Streamer); streams {
 		path = path + "?" + toQuery(text)
 		body = *s.Stream()
@@ -144,11 +157,13 @@ func (r Request) http(ctx context.Context) (*http.Request, error) {
 	} else {
 		body = bytes.NewReader(text)
 	}
+
 	req, err := http.NewRequestWithContext(ctx, r.Method, "http://roboconf"+path, body)
 	if err == nil {
 		req.Header = api.CallerOf(ctx).Header()
 		req.Header.Set("User-Agent", fmt.Sprint("roboconf/", api.Version))
 	}
+
 	return req, err
 }
 
@@ -157,6 +172,7 @@ func values(body io.Reader, take Take) error {
 	in := bufio.NewScanner(body)
 	in.Buffer(make([]byte, 0, 64<<10), longestLine)
 	in.Split(func(data []byte, _ bool) (int, []byte, error) { return bufio.ScanLines(data, false) }) // whole lines only
+
 	for in.Scan() {
 		line := in.Bytes()
 		if bytes.HasPrefix(line, []byte(`{"error":`)) { // no value begins with this field
@@ -166,15 +182,18 @@ func values(body io.Reader, take Take) error {
 			}
 			return &e
 		}
+
 		if err := take(bytes.Clone(line)); err != nil {
 			return err
 		}
 	}
+
 	if err := in.Err(); errors.Is(err, bufio.ErrTooLong) {
 		return i18n.Errorf("read the response: %w", err)
 	} else if err != nil {
 		return i18n.Errorf("read the response: %w before it was complete: %w", api.ErrEnded, err)
 	}
+
 	return nil
 }
 
@@ -187,6 +206,7 @@ func parts(body io.Reader, take Take) error {
 				return err
 			}
 		}
+
 		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {

@@ -25,6 +25,7 @@ func TestWatch(t *testing.T) {
 				<-ctx.Done()
 			}
 		})
+
 		late := time.Since(suspended)
 		if !errors.Is(err, api.ErrUnresponsive) || late < time.Second || late > api.DefaultTimeout {
 			t.Errorf("%v after %s", err, late)
@@ -39,10 +40,12 @@ func TestProgramThatDoesNotReact(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	c := &Client{Transport: Socket(path)}
 	if _, err := c.Status(api.WithTimeout(t.Context(), pingEvery)); !errors.Is(err, api.ErrUnresponsive) {
 		t.Errorf("the call ends with %v", err)
 	}
+
 	if err := Ping(api.WithTimeout(t.Context(), pingEvery), path); !errors.Is(err, api.ErrUnresponsive) {
 		t.Errorf("the ping ends with %v", err)
 	}
@@ -56,26 +59,31 @@ func TestReleasedServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	go func() {
 		for {
 			conn, err := l.Accept()
 			if err != nil {
 				return
 			}
+
 			line, _ := bufio.NewReader(conn).ReadString('\n')
 			answer := `{"end":true,"error":"read the question: invalid character"}` + "\n"
 			if strings.Contains(line, `"do":"logs","with":{"path":"/vm"`) {
 				answer = `{"part":{"text":"hello"}}` + "\n" + `{"end":true}` + "\n"
 			}
+
 			_, _ = conn.Write([]byte(answer))
 			_ = conn.Close()
 		}
 	}()
+
 	c := &Client{Transport: Socket(path)}
 	got, err := List(t.Context(), c, api.GetLogs, api.LogQuery{Path: "/vm"})
 	if err != nil || len(got) != 1 || got[0] != (api.LogLine{Text: "hello"}) {
 		t.Errorf("logs: %v, %v", got, err)
 	}
+
 	if _, err := List(t.Context(), c, api.PostApply, api.ApplyRequest{}); !errors.Is(err, api.ErrOldManager) {
 		t.Errorf("apply: %v", err)
 	}
@@ -88,6 +96,7 @@ func TestResponseThatIsCutOff(t *testing.T) {
 		count++
 		return nil
 	})
+
 	if !errors.Is(err, api.ErrEnded) || count != 1 {
 		t.Errorf("%d values, %v", count, err)
 	}

@@ -25,6 +25,7 @@ func (c *Client) OpenTunnel(ctx context.Context) (*Tunnel, error) {
 	if err != nil {
 		return nil, i18n.Errorf("open a port for the browser: %w", err)
 	}
+
 	t := &Tunnel{Address: "http://" + l.Addr().String()}
 	ctx, end := context.WithCancelCause(ctx)
 	context.AfterFunc(ctx, func() { _ = l.Close() })
@@ -35,6 +36,7 @@ func (c *Client) OpenTunnel(ctx context.Context) (*Tunnel, error) {
 				end(err)
 				break
 			}
+
 			t.work.Go(func() {
 				err := c.carry(ctx, conn)
 				if err != nil && (!errors.As(err, new(*api.Error)) || errors.Is(err, api.ErrNoDeployment)) {
@@ -42,8 +44,10 @@ func (c *Client) OpenTunnel(ctx context.Context) (*Tunnel, error) {
 				}
 			})
 		}
+
 		t.ended = context.Cause(ctx)
 	})
+
 	return t, nil
 }
 
@@ -57,15 +61,18 @@ func (t *Tunnel) Wait() error {
 func (c *Client) carry(ctx context.Context, conn net.Conn) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	body, sent := io.Pipe()
 	context.AfterFunc(ctx, func() {
 		_ = conn.Close()
 		_ = sent.Close()
 	})
+
 	go func() {
 		_, _ = io.Copy(sent, conn)
 		cancel()
 	}()
+
 	err := Follow(ctx, c, api.PostTunnel, api.TunnelRequest{
 		Body: api.Body{Content: body},
 	}, func(p api.TunnelPart) error {
@@ -74,8 +81,10 @@ func (c *Client) carry(ctx context.Context, conn net.Conn) error {
 		}
 		return ctx.Err()
 	})
+
 	if ctx.Err() != nil {
 		return nil
 	}
+
 	return err
 }

@@ -43,9 +43,11 @@ func (c *Client) View(ctx context.Context) (view api.View, err error) {
 		view = v
 		return errEnough
 	})
+
 	if errors.Is(err, errEnough) {
 		err = nil
 	}
+
 	return view, err
 }
 
@@ -61,12 +63,14 @@ const (
 func (c *Client) AwaitAgents(ctx context.Context, progress func(i18n.Text)) error {
 	within, cancel := context.WithTimeout(ctx, agentTimeout)
 	defer cancel()
+
 	var hint *time.Timer
 	hinted := make(chan struct{})
 	err := c.Watch(within, func(v api.View) error {
 		if !slices.ContainsFunc(v.App.Statuses, func(st status.Status) bool { return st.Unknown }) {
 			return errEnough
 		}
+
 		if hint == nil {
 			text := i18n.Textf("waiting for the agents of %s; they connect within %s",
 				strings.Join(v.App.SilentMachines(), ", "), status.Returning)
@@ -75,13 +79,17 @@ func (c *Client) AwaitAgents(ctx context.Context, progress func(i18n.Text)) erro
 				progress(text)
 			})
 		}
+
 		return nil
 	})
+
 	if hint != nil && !hint.Stop() {
 		<-hinted
 	}
+
 	if errors.Is(err, errEnough) || within.Err() != nil {
 		return ctx.Err()
 	}
+
 	return err
 }

@@ -120,20 +120,25 @@ func (f *Feed) First() uint64 { return f.first }
 func (f *Feed) Publish(e Event) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if f.closed {
 		return
 	}
+
 	if e.Time.IsZero() {
 		e.Time = time.Now()
 	}
+
 	f.rev++
 	e.Rev = f.rev
+
 	if len(f.ring) < f.limit {
 		f.ring = append(f.ring, e)
 	} else {
 		f.ring[f.start] = e
 		f.start = (f.start + 1) % f.limit
 	}
+
 	for s := range f.subs {
 		s.take(e)
 	}
@@ -181,6 +186,7 @@ const pending = 1_000
 func (f *Feed) Subscribe(since uint64, merge time.Duration) *Subscription {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	s := &Subscription{feed: f, From: f.rev, merge: merge, of: map[subject]int{}}
 	oldest := f.rev - uint64(len(f.ring)) // the revision before the first stored one
 	missed := 0
@@ -192,16 +198,20 @@ func (f *Feed) Subscribe(since uint64, merge time.Duration) *Subscription {
 		s.From = since
 		missed = int(f.rev - since)
 	}
+
 	s.events = make(chan Event, missed+pending)
 	s.Events = s.events
 	f.subs[s] = struct{}{}
+
 	for r := f.rev - uint64(missed); r < f.rev; r++ {
 		s.take(f.ring[(f.start+int(r-oldest))%len(f.ring)])
 	}
+
 	if f.closed {
 		s.flush()
 		f.end(s, ErrClosed)
 	}
+
 	return s
 }
 
@@ -218,6 +228,7 @@ func (s *Subscription) Follow(ctx context.Context, take func(Event) error) error
 			s.Close()
 			return ErrMissed
 		}
+
 		last := s.From
 		err := s.pass(ctx, func(e Event) error {
 			last = e.Rev
@@ -226,21 +237,25 @@ func (s *Subscription) Follow(ctx context.Context, take func(Event) error) error
 		if !errors.Is(err, ErrSlow) {
 			return err
 		}
+
 		s = s.feed.Subscribe(last, s.merge)
 	}
 }
 
 func (s *Subscription) pass(ctx context.Context, take func(Event) error) error {
 	defer s.Close()
+
 	for {
 		select {
 		case e, open := <-s.Events:
 			if !open {
 				return s.Err()
 			}
+
 			if err := take(e); err != nil {
 				return err
 			}
+
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -254,13 +269,16 @@ func (s *Subscription) take(e Event) {
 		s.send(e)
 		return
 	}
+
 	key := subject{e.App, e.Path}
 	if at, known := s.of[key]; known {
 		e.From = s.waiting[at].From
 		s.waiting[at].Rev = 0 // it is part of the later one
 	}
+
 	s.of[key] = len(s.waiting)
 	s.waiting = append(s.waiting, e)
+
 	if s.timer == nil {
 		s.feed.timers.Add(1)
 		s.timer = time.AfterFunc(s.merge, s.late)
@@ -281,11 +299,13 @@ func (s *Subscription) flush() {
 		s.feed.timers.Done()
 		s.timer = nil
 	}
+
 	for _, e := range s.waiting {
 		if e.Rev != 0 {
 			s.send(e)
 		}
 	}
+
 	s.waiting = s.waiting[:0]
 	clear(s.of)
 }
@@ -294,6 +314,7 @@ func (s *Subscription) send(e Event) {
 	if _, on := s.feed.subs[s]; !on {
 		return
 	}
+
 	select {
 	case s.events <- e:
 	default:
@@ -329,10 +350,12 @@ func (f *Feed) end(s *Subscription, cause error) {
 func (f *Feed) Close() {
 	f.mu.Lock()
 	f.closed = true
+
 	for s := range f.subs {
 		s.flush()
 		f.end(s, ErrClosed)
 	}
 	f.mu.Unlock()
+
 	f.timers.Wait()
 }

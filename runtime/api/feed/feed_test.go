@@ -46,26 +46,33 @@ func TestBurstsOfAnInstanceAreOneEvent(t *testing.T) { // MG-73
 		if got := taken(s); got != nil {
 			t.Errorf("at once: %q", got)
 		}
+
 		time.Sleep(50 * time.Millisecond)
 		synctest.Wait()
+
 		want := []string{"2 CHANGED shop/b NOT_DEPLOYED->DEPLOYING", "3 CHANGED shop/a NOT_DEPLOYED->DEPLOYED_STOPPED"}
 		if got := taken(s); !slices.Equal(got, want) {
 			t.Errorf("after the burst: %q, want %q", got, want)
 		}
+
 		if got := taken(each); len(got) != 3 {
 			t.Errorf("without merging: %q", got)
 		}
+
 		f.Publish(change("/a", lifecycle.DeployedStopped, lifecycle.Starting))
 		f.Publish(Event{What: Deleted, App: "shop", Path: "/b"}) // it ends the burst, because events stay in order
+
 		want = []string{"4 CHANGED shop/a DEPLOYED_STOPPED->STARTING", "5 DELETED shop/b ->"}
 		if got := taken(s); len(got) != 2 || got[0] != want[0] {
 			t.Errorf("after a deletion: %q, want %q", got, want)
 		}
+
 		f.Publish(change("/a", lifecycle.Starting, lifecycle.DeployedStarted))
 		f.Close()
 		if got := taken(s); len(got) != 2 || got[1] != "closed" || !errors.Is(s.Err(), ErrClosed) {
 			t.Errorf("at the end: %q, %v", got, s.Err())
 		}
+
 		f.Publish(Event{Text: "late"})
 		if _, open := <-f.Subscribe(0, 0).Events; open {
 			t.Error("a closed feed tells")
@@ -76,9 +83,11 @@ func TestBurstsOfAnInstanceAreOneEvent(t *testing.T) { // MG-73
 func TestWhoComesBackGetsWhatWasMissed(t *testing.T) { // MG-73
 	f := New(100, 5)
 	defer f.Close()
+
 	for i := range 8 {
 		f.Publish(Event{What: Said, Text: i18n.Raw(fmt.Sprint(i))}) // 101 to 108; 104 to 108 are kept
 	}
+
 	for _, c := range []struct {
 		since, from uint64
 		missed      bool
@@ -91,6 +100,7 @@ func TestWhoComesBackGetsWhatWasMissed(t *testing.T) { // MG-73
 		if s.Missed != c.missed || s.From != c.from || len(got) != c.events {
 			t.Errorf("since %d: missed %v from %d %q, want %+v", c.since, s.Missed, s.From, got, c)
 		}
+
 		s.Close()
 		s.Close()
 		if s.Err() != nil {
@@ -102,7 +112,9 @@ func TestWhoComesBackGetsWhatWasMissed(t *testing.T) { // MG-73
 func TestASlowListenerIsDropped(t *testing.T) { // MG-70, MG-73
 	f := New(0, Ring)
 	defer f.Close()
+
 	slow := f.Subscribe(0, 0)
+
 	good := f.Subscribe(0, 0)
 	last := uint64(0)
 	for range 3 * pending {
@@ -112,13 +124,16 @@ func TestASlowListenerIsDropped(t *testing.T) { // MG-70, MG-73
 		}
 		last++
 	}
+
 	n := 0
 	for range slow.Events {
 		n++
 	}
+
 	if n != pending || !errors.Is(slow.Err(), ErrSlow) || good.Err() != nil {
 		t.Errorf("the slow one got %d: %v", n, slow.Err())
 	}
+
 	back := f.Subscribe(uint64(n), 0)
 	if got := len(taken(back)); got != 2*pending {
 		t.Errorf("back again it gets %d", got)
@@ -131,6 +146,7 @@ func TestFollow(t *testing.T) {
 	for range 3 * pending {
 		f.Publish(Event{What: Said})
 	}
+
 	n := 0
 	enough := errors.New("enough")
 	err := f.Follow(t.Context(), f.First(), 0, func(e Event) error {
@@ -138,6 +154,7 @@ func TestFollow(t *testing.T) {
 		if e.Rev != f.First()+uint64(n) {
 			t.Fatalf("event %d has the revision %d", n, e.Rev)
 		}
+
 		switch n {
 		case 1:
 			for range 2 * pending { // more than may wait, and as many as are kept
@@ -146,14 +163,18 @@ func TestFollow(t *testing.T) {
 		case 5 * pending:
 			return enough
 		}
+
 		return nil
 	})
+
 	if !errors.Is(err, enough) {
 		t.Errorf("after %d events: %v", n, err)
 	}
+
 	if err := f.Follow(t.Context(), f.First(), 0, nil); !errors.Is(err, ErrMissed) {
 		t.Errorf("too late: %v", err)
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := f.Follow(ctx, 0, 0, nil); !errors.Is(err, context.Canceled) {
@@ -165,10 +186,12 @@ func TestOrderOfManyWriters(t *testing.T) { // order per instance
 	first := seed.First(t)
 	f := New(0, Ring)
 	s := f.Subscribe(0, time.Millisecond)
+
 	states := []lifecycle.State{
 		lifecycle.NotDeployed, lifecycle.Deploying, lifecycle.DeployedStopped,
 		lifecycle.Starting, lifecycle.DeployedStarted,
 	}
+
 	var writers sync.WaitGroup
 	for w := range 8 {
 		writers.Go(func() {
@@ -181,10 +204,12 @@ func TestOrderOfManyWriters(t *testing.T) { // order per instance
 			}
 		})
 	}
+
 	go func() {
 		writers.Wait()
 		f.Close()
 	}()
+
 	at := map[string]lifecycle.State{}
 	rev := uint64(0)
 	for e := range s.Events {
@@ -199,16 +224,20 @@ func TestOrderOfManyWriters(t *testing.T) { // order per instance
 func BenchmarkPublish(b *testing.B) {
 	f := New(0, Ring)
 	defer f.Close()
+
 	s := f.Subscribe(0, Burst)
 	go func() {
 		for range s.Events {
 		}
 	}()
+
 	events := make([]Event, 1000)
 	for i := range events {
 		events[i] = change(fmt.Sprintf("/vm%d", i), lifecycle.Starting, lifecycle.DeployedStarted)
 	}
+
 	b.ReportAllocs()
+
 	for i := 0; b.Loop(); i++ {
 		f.Publish(events[i%len(events)])
 	}

@@ -11,9 +11,11 @@ func (e Event) Injected() i18n.Text {
 	if e.Fault != "" {
 		return e.Fault
 	}
+
 	if fault, found := strings.CutPrefix(e.Text.String(), "fault: "); found {
 		return i18n.Raw(fault)
 	}
+
 	return ""
 }
 
@@ -22,9 +24,11 @@ func (e *Event) Run() (command, origin string) {
 	if e.What != Executed || e.Command != "" {
 		return e.Command, e.Origin
 	}
+
 	command, origin, _ = strings.Cut(strings.TrimPrefix(e.Text.String(), "command "), ", run by ")
 	if end := strings.IndexAny(origin, " ,"); end >= 0 {
 		origin = origin[:end]
 	}
+
 	return command, origin
 }

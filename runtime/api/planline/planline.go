@@ -170,6 +170,7 @@ func Align(lines []Line, translate func(i18n.Text) string) []Line {
 			widest[c] = max(widest[c], width(column))
 		}
 	}
+
 	lines = slices.Clone(lines)
 	for n, l := range lines {
 		var parts []i18n.Text
@@ -179,13 +180,16 @@ func Align(lines []Line, translate func(i18n.Text) string) []Line {
 				parts = append(parts, i18n.Raw(strings.Repeat(" ", blanks)), column)
 				blanks = 0
 			}
+
 			if widest[c] > 0 {
 				blanks += widest[c] - width(column) + len(gap)
 			}
 		}
+
 		if parts != nil {
 			lines[n].Text = i18n.Join("", parts...)
 		}
 	}
+
 	return lines
 }

@@ -47,6 +47,7 @@ func (r Result) Words() i18n.Text {
 	if !r.Interrupted {
 		return i18n.Textf("effect unknown, because requests may need %s", strings.Join(r.Unknown, ", "))
 	}
+
 	cause := i18n.Textf("%s restarts", r.Component)
 	switch r.Reason {
 	case Stops:
@@ -54,9 +55,11 @@ func (r Result) Words() i18n.Text {
 	case Down:
 		cause = i18n.Textf("%s is down now", r.Component)
 	}
+
 	if r.SlowLink {
 		return i18n.Textf("if a link is slow: %s", r.interruption(cause))
 	}
+
 	return r.interruption(cause)
 }
 
@@ -65,6 +68,7 @@ func (r Result) interruption(cause i18n.Text) i18n.Text {
 	if r.Seconds >= 120 {
 		lasts = fmt.Sprintf("%.0f min", r.Seconds/60)
 	}
+
 	switch {
 	case r.Partial && r.Lasting:
 		return i18n.Textf("some requests fail afterwards, because %s", cause)
@@ -73,5 +77,6 @@ func (r Result) interruption(cause i18n.Text) i18n.Text {
 	case r.Lasting:
 		return i18n.Textf("unavailable afterwards, because %s", cause)
 	}
+
 	return i18n.Textf("unavailable for about %s, because %s", lasts, cause)
 }

@@ -23,6 +23,7 @@ var accessChecks = []check{
 // user creates an account for the duration of a test.
 func (b *bench) user(t *testing.T, configure, write, read string) Account {
 	t.Helper()
+
 	u := Account{Name: unique(t), Password: unique(t), Configure: configure, Write: write, Read: read}
 	if err := b.Users.Ensure(within(t), u); err != nil {
 		t.Fatal(err)
@@ -32,16 +33,19 @@ func (b *bench) user(t *testing.T, configure, write, read string) Account {
 			t.Error(err)
 		}
 	})
+
 	return u
 }
 
 func (b *bench) connectAs(t *testing.T, u Account) *amqp.Connection {
 	t.Helper()
+
 	conn, err := b.dialAs(u.Name, u.Password)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
+
 	return conn
 }
 
@@ -68,6 +72,7 @@ func wrongCredentials(t *testing.T, b *bench) {
 	} {
 		t.Run(c.mechanism+" "+c.response, func(t *testing.T) {
 			t.Parallel()
+
 			r := b.dialRaw(t)
 			r.start(c.mechanism, c.response)
 			for {
@@ -88,6 +93,7 @@ func wrongHost(t *testing.T, b *bench) {
 		SASL:  []amqp.Authentication{&amqp.PlainAuth{Username: b.User, Password: b.Password}},
 		Vhost: "no-such-host",
 	})
+
 	// The library reports a closed connection at this stage with its own error.
 	if code(err) != amqp.NotAllowed && !errors.Is(err, amqp.ErrVhost) {
 		t.Errorf("got %v", err)
@@ -213,16 +219,20 @@ func operationsOn(x, q, own, rich string) map[string]operation {
 // (amqp091-go, Channel.sendOpen).
 func publishSynchronously(ch *amqp.Channel, exchange string) error {
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
+
 	if err := ch.Confirm(false); err != nil {
 		return err
 	}
+
 	confirmation, err := ch.PublishWithDeferredConfirm(exchange, "k", false, false, amqp.Publishing{})
 	if err != nil || confirmation.Wait() {
 		return err
 	}
+
 	if !ch.IsClosed() {
 		return errors.New("the broker refuses the message")
 	}
+
 	return <-closed
 }
 
@@ -241,6 +251,7 @@ func twoAgents(t *testing.T, b *bench) {
 		return b.user(t, "^"+quoted(queue)+"$", "^("+quoted(queue)+"|"+quoted(app)+")$",
 			"^("+quoted(queue)+"|"+quoted(app)+")$"), queue
 	}
+
 	one, ownQueue := agent("vm-1")
 	two, otherQueue := agent("vm-10") // its name begins with that of the first
 	for _, a := range []struct {
@@ -251,12 +262,16 @@ func twoAgents(t *testing.T, b *bench) {
 		if _, err := ch.QueueDeclare(a.queue, true, false, false, false, nil); err != nil {
 			t.Fatal(err)
 		}
+
 		bind(t, ch, a.queue, "machine."+a.queue, app, nil)
+
 		if !send(t, ch, app, "machine."+a.queue, amqp.Publishing{Body: []byte("for " + a.queue)}) {
 			t.Error("refused")
 		}
+
 		expect(t, consume(t, ch, a.queue), false, "for "+a.queue)
 	}
+
 	conn := b.connectAs(t, one)
 	for what, do := range map[string]func(*amqp.Channel) error{
 		"read": func(ch *amqp.Channel) error {
@@ -290,12 +305,15 @@ func removedUser(t *testing.T, b *bench) {
 	u := b.user(t, ".*", ".*", ".*")
 	conn := b.connectAs(t, u)
 	closed := conn.NotifyClose(make(chan *amqp.Error, 1))
+
 	for range 2 {
 		if err := b.Users.Remove(within(t), u.Name); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	closes(t, "its connection", closed, amqp.ConnectionForced)
+
 	if _, err := b.dialAs(u.Name, u.Password); !errors.Is(err, amqp.ErrCredentials) {
 		t.Errorf("it comes back: %v", err)
 	}
@@ -310,14 +328,18 @@ func changedUser(t *testing.T, b *bench) {
 			t.Errorf("got %v, want %d", err, want)
 		}
 	}
+
 	refuse(amqp.AccessRefused)
 	old := u.Password
 	u.Configure = "^" + strings.ReplaceAll(u.Name, ".", `\.`) + "$"
 	u.Password = "new " + old
+
 	if err := b.Users.Ensure(within(t), u); err != nil {
 		t.Fatal(err)
 	}
+
 	refuse(0)
+
 	if _, err := b.dialAs(u.Name, old); !errors.Is(err, amqp.ErrCredentials) {
 		t.Errorf("the old password: %v", err)
 	}

@@ -69,14 +69,18 @@ type check struct {
 // Run runs every check as its own test. The checks of quorum queues exist only for a server that has them.
 func Run(t *testing.T, s Server) {
 	t.Helper()
+
 	b := &bench{Server: s}
+
 	all := [][]check{
 		exchangeChecks, queueChecks, limitChecks, letterChecks, publishChecks, consumeChecks,
 		orderChecks, connectionChecks, frameChecks, accessChecks, killChecks,
 	}
+
 	if s.Quorum {
 		all = append(all, quorumChecks)
 	}
+
 	t.Run("protocol", func(t *testing.T) {
 		for _, group := range all {
 			for _, c := range group {
@@ -86,11 +90,13 @@ func Run(t *testing.T, s Server) {
 				})
 			}
 		}
+
 		t.Run("tls", func(t *testing.T) {
 			t.Parallel()
 			runTLS(t, b)
 		})
 	})
+
 	for _, c := range lastChecks { // they affect all other clients
 		t.Run(c.name, func(t *testing.T) { c.run(t, b) })
 	}
@@ -126,11 +132,13 @@ func (b *bench) dialAs(user, password string) (*amqp.Connection, error) {
 // connect opens a connection for the duration of a test.
 func (b *bench) connect(t testing.TB) *amqp.Connection {
 	t.Helper()
+
 	conn, err := b.dialAs(b.User, b.Password)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
+
 	return conn
 }
 
@@ -162,25 +170,30 @@ func plainChannel(t testing.TB, conn *amqp.Connection) *amqp.Channel {
 // queue declares a durable queue for the duration of a test.
 func (b *bench) queue(t testing.TB, ch *amqp.Channel, args amqp.Table) string {
 	t.Helper()
+
 	name := unique(t)
 	b.forget(t, func(ch *amqp.Channel) error {
 		_, err := ch.QueueDelete(name, false, false, false)
 		return err
 	})
+
 	if _, err := ch.QueueDeclare(name, true, false, false, false, args); err != nil {
 		t.Fatalf("declare a queue with %v: %v", args, err)
 	}
+
 	return name
 }
 
 // exchange declares a durable exchange for the duration of a test.
 func (b *bench) exchange(t testing.TB, ch *amqp.Channel, kind string, args amqp.Table) string {
 	t.Helper()
+
 	name := unique(t)
 	b.forget(t, func(ch *amqp.Channel) error { return ch.ExchangeDelete(name, false, false) })
 	if err := ch.ExchangeDeclare(name, kind, true, false, false, false, args); err != nil {
 		t.Fatalf("declare a %s exchange with %v: %v", kind, args, err)
 	}
+
 	return name
 }
 
@@ -193,6 +206,7 @@ func (b *bench) forget(t testing.TB, remove func(*amqp.Channel) error) {
 			return
 		}
 		defer conn.Close()
+
 		ch, err := conn.Channel()
 		if err == nil {
 			err = remove(ch)
@@ -214,14 +228,17 @@ func bind(t testing.TB, ch *amqp.Channel, queue, key, exchange string, args amqp
 // send publishes a message and returns the confirmation of the broker.
 func send(t testing.TB, ch *amqp.Channel, exchange, key string, msg amqp.Publishing) (taken bool) {
 	t.Helper()
+
 	confirm, err := ch.PublishWithDeferredConfirmWithContext(within(t), exchange, key, false, false, msg)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	taken, err = confirm.WaitContext(within(t))
 	if err != nil {
 		t.Fatalf("no confirm came: %v", err)
 	}
+
 	return taken
 }
 
@@ -248,8 +265,10 @@ func consume(t testing.TB, ch *amqp.Channel, queue string) <-chan amqp.Delivery 
 // next returns the next delivery.
 func next(t testing.TB, deliveries <-chan amqp.Delivery) amqp.Delivery {
 	t.Helper()
+
 	late := time.NewTimer(replyTimeout)
 	defer late.Stop()
+
 	select {
 	case d, ok := <-deliveries:
 		if !ok {
@@ -259,12 +278,14 @@ func next(t testing.TB, deliveries <-chan amqp.Delivery) amqp.Delivery {
 	case <-late.C:
 		t.Fatal("no delivery came")
 	}
+
 	panic("unreachable")
 }
 
 // expect receives deliveries and compares their bodies, without acknowledging them.
 func expect(t testing.TB, deliveries <-chan amqp.Delivery, again bool, texts ...string) []amqp.Delivery {
 	t.Helper()
+
 	var got []amqp.Delivery
 	for _, want := range texts {
 		d := next(t, deliveries)
@@ -273,12 +294,14 @@ func expect(t testing.TB, deliveries <-chan amqp.Delivery, again bool, texts ...
 		}
 		got = append(got, d)
 	}
+
 	return got
 }
 
 // take returns the bodies of all waiting messages in a queue and acknowledges them.
 func take(t testing.TB, ch *amqp.Channel, queue string) []string {
 	t.Helper()
+
 	var texts []string
 	for {
 		d, ok, err := ch.Get(queue, true)
@@ -322,6 +345,7 @@ func refused(t testing.TB, what string, err error, want int) {
 // closes waits for the reason for which the broker closed a connection or channel.
 func closes(t testing.TB, what string, closed <-chan *amqp.Error, want int) {
 	t.Helper()
+
 	select {
 	case err, ok := <-closed:
 		if !ok || err == nil || err.Code != want {
@@ -335,11 +359,13 @@ func closes(t testing.TB, what string, closed <-chan *amqp.Error, want int) {
 // lives checks that a connection still works.
 func lives(t testing.TB, conn *amqp.Connection) {
 	t.Helper()
+
 	ch, err := conn.Channel()
 	if err != nil {
 		t.Errorf("the connection is gone: %v", err)
 		return
 	}
+
 	if err := ch.Close(); err != nil {
 		t.Error(err)
 	}

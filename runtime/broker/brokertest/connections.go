@@ -28,6 +28,7 @@ func serverProperties(t *testing.T, b *bench) {
 	if !ok {
 		t.Fatalf("the server's properties are %v", conn.Properties)
 	}
+
 	for _, name := range []string{
 		"publisher_confirms", "consumer_cancel_notify", "basic.nack",
 		"connection.blocked", "authentication_failure_close", "per_consumer_qos",
@@ -36,11 +37,13 @@ func serverProperties(t *testing.T, b *bench) {
 			t.Errorf("%s is %v", name, capabilities[name])
 		}
 	}
+
 	for _, name := range []string{"product", "version"} {
 		if text, ok := conn.Properties[name].(string); !ok || text == "" {
 			t.Errorf("%s is %v", name, conn.Properties[name])
 		}
 	}
+
 	if conn.Major != 0 || conn.Minor != 9 {
 		t.Errorf("it speaks %d.%d", conn.Major, conn.Minor)
 	}
@@ -60,12 +63,14 @@ func manyChannels(t *testing.T, b *bench) {
 				t.Error(err)
 				return
 			}
+
 			err = echo(within(t).Done(), ch, x, text("%d", i))
 			if err != nil {
 				t.Errorf("channel %d: %v", i, err)
 			}
 		})
 	}
+
 	work.Wait()
 }
 
@@ -75,16 +80,20 @@ func echo(late <-chan struct{}, ch *amqp.Channel, exchange, key string) error {
 	if err != nil {
 		return err
 	}
+
 	if err := ch.QueueBind(q.Name, key, exchange, false, nil); err != nil {
 		return err
 	}
+
 	deliveries, err := ch.Consume(q.Name, "", true, false, false, false, nil)
 	if err != nil {
 		return err
 	}
+
 	if err := ch.Publish(exchange, key, false, false, amqp.Publishing{Body: []byte(key)}); err != nil {
 		return err
 	}
+
 	select {
 	case d := <-deliveries:
 		if string(d.Body) != key {
@@ -107,6 +116,7 @@ func manyConnections(t *testing.T, b *bench) {
 				return
 			}
 			defer conn.Close()
+
 			ch, err := conn.Channel()
 			if err == nil {
 				err = echo(within(t).Done(), ch, x, text("%d", i))
@@ -116,6 +126,7 @@ func manyConnections(t *testing.T, b *bench) {
 			}
 		})
 	}
+
 	work.Wait()
 }
 
@@ -147,22 +158,27 @@ func channelErrors(t *testing.T, b *bench) {
 
 func channelMax(t *testing.T, b *bench) {
 	conn, err := amqp.DialConfig("amqp://"+b.Address+"/", amqp.Config{
-		SASL: []amqp.Authentication{&amqp.PlainAuth{Username: b.User, Password: b.Password}}, ChannelMax: 3,
+		SASL:       []amqp.Authentication{&amqp.PlainAuth{Username: b.User, Password: b.Password}},
+		ChannelMax: 3,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	var last *amqp.Channel
 	for range 3 {
 		last = plainChannel(t, conn)
 	}
+
 	if _, err := conn.Channel(); err == nil {
 		t.Error("a fourth channel where three were agreed")
 	}
+
 	if err := last.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	plainChannel(t, conn) // a new channel is possible again
 }
 
@@ -184,11 +200,14 @@ func heartbeatMissed(t *testing.T, b *bench) {
 	for _, slowly := range []bool{false, true} { // a slow negotiation must not disable the heartbeat check
 		t.Run(text("slowly=%v", slowly), func(t *testing.T) {
 			t.Parallel()
+
 			began := time.Now()
+
 			r := b.raw(t, tuning{heartbeat: 1, slowly: slowly})
 			if err := r.ends(); err != nil {
 				t.Fatal(err)
 			}
+
 			// Two intervals without data. Brokers check at different times.
 			if took := time.Since(began); took < time.Second || took > time.Minute {
 				t.Errorf("a silent client is dropped after %v", took)

@@ -26,34 +26,43 @@ type Embedded struct {
 // StartEmbedded runs the embedded broker with the user [Admin] until the test ends.
 func StartEmbedded(t testing.TB, cfg broker.Config) *Embedded {
 	t.Helper()
+
 	cfg.Users = []broker.User{Admin}
+
 	l, err := freeport.Listen("127.0.0.1") // the port must stay free during a restart
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	e := &Embedded{cfg: cfg, Address: l.Addr().String()}
 	e.serve(t, l)
 	t.Cleanup(func() { e.stop(t) })
+
 	return e
 }
 
 // Restart stops the broker and starts it again with the same address and folder.
 func (e *Embedded) Restart(t testing.TB) {
 	t.Helper()
+
 	e.stop(t)
+
 	l, err := net.Listen("tcp", e.Address)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	e.serve(t, l)
 }
 
 func (e *Embedded) serve(t testing.TB, l net.Listener) {
 	t.Helper()
+
 	b, err := broker.Open(e.cfg)
 	if err != nil {
 		t.Fatal(errors.Join(err, l.Close()))
 	}
+
 	served := make(chan error, 1)
 	e.broker = b
 	e.served = served
@@ -62,12 +71,15 @@ func (e *Embedded) serve(t testing.TB, l net.Listener) {
 
 func (e *Embedded) stop(t testing.TB) {
 	t.Helper()
+
 	if e.broker == nil { // a restart has failed
 		return
 	}
+
 	if err := errors.Join(e.broker.Close(), <-e.served); err != nil {
 		t.Error(err)
 	}
+
 	e.broker = nil
 }
 
@@ -82,16 +94,21 @@ func (e *Embedded) Remove(ctx context.Context, name string) error { return e.bro
 // Server returns the TLS settings of an embedded broker with these certificates.
 func (c Certificates) Server(t testing.TB) *tls.Config {
 	t.Helper()
+
 	cert, err := tls.X509KeyPair([]byte(c.Cert), []byte(c.Key))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	clients, err := poolOf([]byte(c.CA))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return &tls.Config{
-		Certificates: []tls.Certificate{cert}, ClientCAs: clients, ClientAuth: tls.VerifyClientCertIfGiven,
-		MinVersion: tls.VersionTLS12,
+		Certificates: []tls.Certificate{cert},
+		ClientCAs:    clients,
+		ClientAuth:   tls.VerifyClientCertIfGiven,
+		MinVersion:   tls.VersionTLS12,
 	}
 }

@@ -29,6 +29,7 @@ func TestEmbedded(t *testing.T) {
 // fill publishes to a queue without a consumer until the broker is out of memory; release deletes the messages.
 func fill(t testing.TB, address string) (release func()) {
 	t.Helper()
+
 	var tcp net.Conn // of the last connection: a blocked connection cannot be closed in order
 	dial := func() (*amqp.Connection, *amqp.Channel) {
 		conn, err := amqp.DialConfig("amqp://"+address+"/", amqp.Config{
@@ -42,18 +43,23 @@ func fill(t testing.TB, address string) (release func()) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		ch, err := conn.Channel()
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		return conn, ch
 	}
+
 	full, out := dial()
 	blocked := full.NotifyBlocked(make(chan amqp.Blocking, 8))
+
 	q, err := out.QueueDeclare("full", true, false, false, false, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	published := make(chan struct{})
 	go func() {
 		defer close(published)
@@ -63,13 +69,16 @@ func fill(t testing.TB, address string) (release func()) {
 			}
 		}
 	}()
+
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
+
 	select {
 	case <-blocked:
 	case <-ctx.Done():
 		t.Fatal("300 MiB do not block the broker")
 	}
+
 	var once sync.Once
 	return func() {
 		once.Do(func() {
@@ -77,6 +86,7 @@ func fill(t testing.TB, address string) (release func()) {
 			<-published
 			conn, ch := dial()
 			defer conn.Close()
+
 			if _, err := ch.QueueDelete(q.Name, false, false, false); err != nil {
 				t.Error(err)
 			}

@@ -35,6 +35,7 @@ func exchangeTypes(t *testing.T, b *bench) {
 				t.Errorf("%s: %s is refused", kind, key)
 			}
 		}
+
 		if got := take(t, ch, q); !slices.Equal(got, want) {
 			t.Errorf("%s gives %q, want %q", kind, got, want)
 		}
@@ -69,10 +70,12 @@ func topicWildcards(t *testing.T, b *bench) {
 		queues[pattern] = b.queue(t, ch, nil)
 		bind(t, ch, queues[pattern], pattern, x, nil)
 	}
+
 	for key, want := range topicTable {
 		if !send(t, ch, x, key, amqp.Publishing{Body: []byte(key)}) {
 			t.Fatalf("%q is refused", key)
 		}
+
 		for _, pattern := range topicPatterns {
 			if got := len(take(t, ch, queues[pattern])) == 1; got != slices.Contains(want, pattern) {
 				t.Errorf("the key %q matches the pattern %q: %v", key, pattern, got)
@@ -88,6 +91,7 @@ func headersMatch(t *testing.T, b *bench) {
 	anyOf := b.queue(t, ch, nil)
 	bind(t, ch, all, "", x, amqp.Table{"x-match": "all", "a": "1", "n": int32(2)})
 	bind(t, ch, anyOf, "", x, amqp.Table{"x-match": "any", "a": "1", "n": int32(2)})
+
 	for _, c := range []struct {
 		headers  amqp.Table
 		all, any int
@@ -114,6 +118,7 @@ func exchangePassive(t *testing.T, b *bench) {
 	if err := ch.ExchangeDeclarePassive(x, "topic", true, false, false, false, nil); err != nil {
 		t.Error(err)
 	}
+
 	refused(t, "a missing exchange",
 		ch.ExchangeDeclarePassive(unique(t), "topic", true, false, false, false, nil), amqp.NotFound)
 	lives(t, conn)
@@ -141,17 +146,20 @@ func exchangeInequivalent(t *testing.T, b *bench) {
 			t.Errorf("%s: %v, want %d", c.what, err, c.want)
 		}
 	}
+
 	lives(t, conn)
 }
 
 func exchangeDefault(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := channelOf(t, conn)
+
 	q := b.queue(t, ch, nil)
 	put(t, ch, q, "direct")
 	if got := take(t, ch, q); !slices.Equal(got, []string{"direct"}) {
 		t.Errorf("got %q", got)
 	}
+
 	refused(t, "a binding to the default exchange", ch.QueueBind(q, "key", "", false, nil), amqp.AccessRefused)
 	refused(t, "its declaration",
 		plainChannel(t, conn).ExchangeDeclare("", "direct", true, false, false, false, nil), amqp.AccessRefused)
@@ -172,12 +180,15 @@ func exchangeReserved(t *testing.T, b *bench) {
 		if err := ch.ExchangeDeclarePassive(name, kind, true, false, false, false, nil); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
+
 		if err := ch.ExchangeDeclare(name, kind, true, false, false, false, nil); err != nil {
 			t.Fatalf("%s declared as it is: %v", name, err)
 		}
 	}
+
 	refused(t, "an exchange named amq.mine",
 		ch.ExchangeDeclare("amq.mine", "direct", true, false, false, false, nil), amqp.AccessRefused)
+
 	_, err := plainChannel(t, conn).QueueDeclare("amq.mine", true, false, false, false, nil)
 	refused(t, "a queue named amq.mine", err, amqp.AccessRefused)
 	refused(t, "the end of amq.topic",
@@ -192,32 +203,40 @@ func exchangeDelete(t *testing.T, b *bench) {
 	q := b.queue(t, ch, nil)
 	bind(t, ch, q, "k", x, nil)
 	refused(t, "an exchange in use", plainChannel(t, conn).ExchangeDelete(x, true, false), amqp.PreconditionFailed)
+
 	if err := ch.QueueUnbind(q, "k", x, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	for range 2 { // the second call finds no binding
 		if err := ch.ExchangeDelete(x, true, false); err != nil {
 			t.Error(err)
 		}
 	}
+
 	refused(t, "after that", ch.ExchangeDeclarePassive(x, "direct", true, false, false, false, nil), amqp.NotFound)
 }
 
 func exchangeAutoDelete(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := channelOf(t, conn)
+
 	x := unique(t)
 	q := b.queue(t, ch, nil)
 	if err := ch.ExchangeDeclare(x, "fanout", true, true, false, false, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	bind(t, ch, q, "", x, nil)
+
 	if err := ch.ExchangeDeclarePassive(x, "fanout", true, true, false, false, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := ch.QueueUnbind(q, "", x, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	refused(t, "after the last binding",
 		ch.ExchangeDeclarePassive(x, "fanout", true, true, false, false, nil), amqp.NotFound)
 }
@@ -225,15 +244,19 @@ func exchangeAutoDelete(t *testing.T, b *bench) {
 func exchangeInternal(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := channelOf(t, conn)
+
 	x := unique(t)
 	b.forget(t, func(ch *amqp.Channel) error { return ch.ExchangeDelete(x, false, false) })
 	if err := ch.ExchangeDeclare(x, "fanout", true, false, true, false, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
+
 	if err := ch.PublishWithContext(within(t), x, "", false, false, amqp.Publishing{}); err != nil {
 		t.Fatal(err)
 	}
+
 	closes(t, "a channel that publishes to an internal exchange", closed, amqp.AccessRefused)
 	lives(t, conn)
 }
@@ -244,9 +267,11 @@ func exchangeAlternate(t *testing.T, b *bench) {
 	x := b.exchange(t, ch, "topic", amqp.Table{"alternate-exchange": other})
 	q := b.queue(t, ch, nil)
 	lost := b.queue(t, ch, nil)
+
 	bind(t, ch, q, "known", x, nil)
 	bind(t, ch, lost, "", other, nil)
 	returned := ch.NotifyReturn(make(chan amqp.Return, 4))
+
 	for _, key := range []string{"known", "unknown"} {
 		// The alternate exchange counts as a route for mandatory, so nothing is returned.
 		c, err := ch.PublishWithDeferredConfirmWithContext(within(t),
@@ -254,17 +279,21 @@ func exchangeAlternate(t *testing.T, b *bench) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if ok, err := c.WaitContext(within(t)); !ok || err != nil {
 			t.Errorf("%s: %v, %v", key, ok, err)
 		}
 	}
+
 	if got := take(t, ch, q); !slices.Equal(got, []string{"known"}) {
 		t.Errorf("the queue has %q", got)
 	}
+
 	d, ok, err := ch.Get(lost, true)
 	if err != nil || !ok || d.RoutingKey != "unknown" || d.Exchange != x {
 		t.Errorf("the alternate has %v, %q from %q, %v", ok, d.RoutingKey, d.Exchange, err)
 	}
+
 	if len(returned) != 0 {
 		t.Errorf("%d messages came back", len(returned))
 	}
@@ -286,19 +315,25 @@ func binding(t *testing.T, b *bench) {
 	for range 2 {
 		bind(t, ch, q, "k", x, nil)
 	}
+
 	send(t, ch, x, "k", amqp.Publishing{Body: []byte("one")})
+
 	if got := take(t, ch, q); !slices.Equal(got, []string{"one"}) {
 		t.Errorf("two equal bindings deliver %q", got)
 	}
+
 	for range 2 { // the second call finds no exchange
 		if err := ch.QueueUnbind(q, "k", x, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	send(t, ch, x, "k", amqp.Publishing{Body: []byte("two")})
+
 	if got := take(t, ch, q); len(got) != 0 {
 		t.Errorf("without a binding: %q", got)
 	}
+
 	refused(t, "an unknown exchange", plainChannel(t, conn).QueueBind(q, "k", unique(t), false, nil), amqp.NotFound)
 	refused(t, "an unknown queue", plainChannel(t, conn).QueueBind(unique(t), "k", x, false, nil), amqp.NotFound)
 	lives(t, conn)
@@ -311,7 +346,9 @@ func bindingOverlap(t *testing.T, b *bench) {
 	for _, key := range []string{"a.*", "*.b", "#", "a.b"} {
 		bind(t, ch, q, key, x, nil)
 	}
+
 	send(t, ch, x, "a.b", amqp.Publishing{Body: []byte("one")})
+
 	if got := take(t, ch, q); !slices.Equal(got, []string{"one"}) {
 		t.Errorf("four bindings that match deliver %q", got)
 	}

@@ -116,29 +116,36 @@ const (
 // closedWith reads until connection.close and checks its code. The connection must end after the answer.
 func (r *raw) closedWith(want uint16) {
 	r.t.Helper()
+
 	for {
 		f, err := r.readFrame()
 		if errors.Is(err, io.EOF) && want == silent {
 			return
 		}
+
 		if err != nil {
 			r.t.Errorf("no connection.close comes: %v", err)
 			return
 		}
+
 		if !f.isMethod(10, 50) {
 			continue
 		}
+
 		got := (&arguments{f.payload[4:]}).uint16()
 		if want != anyCode && want != silent && got != want {
 			r.t.Errorf("closed with %d, want %d", got, want)
 		} else if got < 500 {
 			r.t.Errorf("closed with %d, which ends only a channel", got)
 		}
+
 		// the broker may have closed the connection already
 		r.conn.Write(encodeFrame(frameMethod, 0, encodeMethod(10, 51)))
+
 		if err := r.ends(); err != nil {
 			r.t.Error(err)
 		}
+
 		return
 	}
 }
@@ -158,6 +165,7 @@ func frameBoundaries(t *testing.T, b *bench) {
 	q := unique(t)
 	r.call(1, 50, 10, uint16(0), q, uint8(8), noTable) // auto-delete
 	r.want(1, 50, 11)
+
 	var all []byte
 	for _, text := range []string{"one", "two"} {
 		all = append(all, encodeFrame(frameMethod, 1, encodeMethod(60, 40, uint16(0), "", q, uint8(0)))...)
@@ -167,12 +175,16 @@ func frameBoundaries(t *testing.T, b *bench) {
 			all = append(all, encodeFrame(frameBody, 1, []byte{text[i]})...)
 		}
 	}
+
 	r.write(all)
+
 	for i := range all {
 		r.write(all[i : i+1])
 	}
+
 	r.call(1, 60, 20, uint16(0), q, "", uint8(2), noTable) // basic.consume, no-ack
 	r.want(1, 60, 21)
+
 	for _, want := range []string{"one", "two", "one", "two"} {
 		r.want(1, 60, 60)
 		if got := r.content(1); string(got) != want {
@@ -184,6 +196,7 @@ func frameBoundaries(t *testing.T, b *bench) {
 func frameSize(t *testing.T, b *bench) {
 	r := b.raw(t, tuning{frame: 4096})
 	r.openChannel(1)
+
 	ch := b.channel(t)
 	q := b.queue(t, ch, nil)
 	body := bytes.Repeat([]byte("0123456789"), 2000)
@@ -191,18 +204,21 @@ func frameSize(t *testing.T, b *bench) {
 	r.call(1, 60, 20, uint16(0), q, "", uint8(2), noTable)
 	r.want(1, 60, 21)
 	r.want(1, 60, 60)
+
 	var got []byte
 	for len(got) < len(body) {
 		f := r.read()
 		if len(f.payload)+8 > 4096 {
 			t.Fatalf("a frame of %d bytes, where 4096 were agreed", len(f.payload)+8)
 		}
+
 		if f.kind == frameBody {
 			got = append(got, f.payload...)
 		} else if size := binary.BigEndian.Uint64(f.payload[4:]); size != uint64(len(body)) {
 			t.Fatalf("announced as %d bytes", size)
 		}
 	}
+
 	if !bytes.Equal(got, body) {
 		t.Error("the body is another")
 	}
@@ -215,6 +231,7 @@ func mixedContent(t *testing.T, b *bench) {
 	q := unique(t)
 	r.call(1, 50, 10, uint16(0), q, uint8(8), noTable)
 	r.want(1, 50, 11)
+
 	// Frames of other channels are allowed between the frames of a message.
 	r.call(1, 60, 40, uint16(0), "", q, uint8(0))
 	r.call(2, 60, 40, uint16(0), "", q, uint8(0))
@@ -226,14 +243,17 @@ func mixedContent(t *testing.T, b *bench) {
 	r.body(1, []byte("1"))
 	r.call(1, 60, 20, uint16(0), q, "", uint8(2), noTable)
 	r.want(1, 60, 21)
+
 	got := map[string]int{}
 	for range 2 {
 		r.want(1, 60, 60)
 		got[string(r.content(1))]++
 	}
+
 	if got["11"] != 1 || got["22"] != 1 {
 		t.Errorf("got %v", got)
 	}
+
 	// Frames of the same channel are not allowed.
 	r.call(1, 60, 40, uint16(0), "", q, uint8(0))
 	r.header(1, 2, nil)
@@ -244,6 +264,7 @@ func mixedContent(t *testing.T, b *bench) {
 func noWait(t *testing.T, b *bench) {
 	r := b.raw(t, tuning{})
 	r.openChannel(1)
+
 	q := unique(t)
 	x := unique(t)
 	r.call(1, 40, 10, uint16(0), x, "fanout", uint8(4|16), noTable) // exchange.declare, auto-delete
@@ -252,6 +273,7 @@ func noWait(t *testing.T, b *bench) {
 	r.call(1, 85, 10, uint8(1))                                     // confirm.select
 	r.call(1, 60, 20, uint16(0), q, "me", uint8(2|8), noTable)      // basic.consume, no-ack
 	r.publish(1, x, "", 0, []byte("m"))
+
 	var delivered, confirmed bool
 	for !delivered || !confirmed {
 		f := r.read()
@@ -264,6 +286,7 @@ func noWait(t *testing.T, b *bench) {
 			t.Fatalf("nobody asked for the %v", f)
 		}
 	}
+
 	r.call(1, 60, 30, "me", uint8(1)) // basic.cancel, which deletes the queue
 	r.call(1, 10, 99)
 	wait.True(t, "the queue is gone", func() bool { return b.gone(t, q) })

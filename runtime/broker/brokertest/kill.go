@@ -33,10 +33,12 @@ type cutter struct {
 
 func newCutter(t testing.TB, to string) *cutter {
 	t.Helper()
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c := &cutter{listener: l, to: to}
 	c.work.Go(c.serve)
 	t.Cleanup(func() {
@@ -44,6 +46,7 @@ func newCutter(t testing.TB, to string) *cutter {
 		c.cut()
 		c.work.Wait()
 	})
+
 	return c
 }
 
@@ -53,16 +56,20 @@ func (c *cutter) serve() {
 		if err != nil {
 			return
 		}
+
 		out, err := net.Dial("tcp", c.to)
 		if err != nil {
 			in.Close()
 			continue
 		}
+
 		client := in.(*net.TCPConn)
 		broker := out.(*net.TCPConn)
+
 		c.mu.Lock()
 		c.conns = append(c.conns, client, broker)
 		c.mu.Unlock()
+
 		c.forward(client, broker, broker)
 		c.forward(broker, client, answers{proxy: c, client: client})
 	}
@@ -98,10 +105,12 @@ func (c *cutter) mute() { c.muted.Store(true) }
 func (c *cutter) cut() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	for _, conn := range c.conns {
 		conn.SetLinger(0)
 		conn.Close()
 	}
+
 	c.conns = nil
 	c.muted.Store(false)
 }
@@ -118,8 +127,14 @@ type outcome struct {
 
 // want is what amqp091-go reports with RabbitMQ. The code that reconnects relies on it.
 var want = outcome{
-	connection: amqp.FrameError, channel: amqp.FrameError, deliveries: true, confirms: true,
-	unconfirmed: "not acknowledged", publish: "closed", ack: "closed", open: "closed",
+	connection:  amqp.FrameError,
+	channel:     amqp.FrameError,
+	deliveries:  true,
+	confirms:    true,
+	unconfirmed: "not acknowledged",
+	publish:     "closed",
+	ack:         "closed",
+	open:        "closed",
 }
 
 func killed(t *testing.T, b *bench) {
@@ -211,6 +226,7 @@ func publishUntilCut(t *testing.T, ch *amqp.Channel, queue string, proxy *cutter
 // drains reports whether a channel is closed.
 func drains[T any](t *testing.T, stream <-chan T) bool {
 	t.Helper()
+
 	late := within(t).Done()
 	for {
 		select {

@@ -22,25 +22,31 @@ func blocked(t *testing.T, b *bench) {
 	ch := channelOf(t, conn)
 	q := b.queue(t, ch, nil)
 	put(t, ch, q, "before")
+
 	release := b.Block(t)
 	defer release()
+
 	var sent []string
 	var confirms []*amqp.DeferredConfirmation
 	publish := func() {
 		t.Helper()
+
 		body := strconv.Itoa(len(sent))
 		c, err := ch.PublishWithDeferredConfirmWithContext(within(t),
 			"", q, false, false, amqp.Publishing{Body: []byte(body)})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		sent = append(sent, body)
 		confirms = append(confirms, c)
 	}
+
 	// RabbitMQ blocks a connection at the first message that arrives after the alarm has reached that connection. It
 	// accepts the messages before.
 	wait.True(t, "the broker says that it is blocked", func() bool {
 		publish()
+
 		select {
 		case got := <-told:
 			if !got.Active || got.Reason == "" {
@@ -51,17 +57,22 @@ func blocked(t *testing.T, b *bench) {
 			return false
 		}
 	})
+
 	publish()
+
 	// Consumers are not blocked, because their acknowledgements free memory.
 	reader := plainChannel(t, b.connect(t))
 	deliveries := consume(t, reader, q)
 	expect(t, deliveries, false, "before")
+
 	select {
 	case <-confirms[len(confirms)-1].Done():
 		t.Error("a blocked broker confirms")
 	default:
 	}
+
 	release()
+
 	select {
 	case got := <-told:
 		if got.Active {
@@ -70,11 +81,13 @@ func blocked(t *testing.T, b *bench) {
 	case <-within(t).Done():
 		t.Fatal("the broker does not say that it accepts messages again")
 	}
+
 	for _, c := range confirms {
 		if ok, err := c.WaitContext(within(t)); !ok || err != nil {
 			t.Errorf("afterwards: %v, %v", ok, err)
 		}
 	}
+
 	expect(t, deliveries, false, sent...)
 }
 
@@ -135,6 +148,7 @@ func restart(t *testing.T, b *bench) {
 // sendOfEachKind publishes messages that must survive a restart, and others that must not.
 func sendOfEachKind(t *testing.T, ch *amqp.Channel, x string) {
 	t.Helper()
+
 	for _, body := range []string{"held", "1", "passing", "2", "expires", "3"} {
 		msg := amqp.Publishing{
 			Body:         []byte(body),
@@ -142,12 +156,14 @@ func sendOfEachKind(t *testing.T, ch *amqp.Channel, x string) {
 			Headers:      amqp.Table{"n": int32(1)},
 			MessageId:    body,
 		}
+
 		switch body {
 		case "passing":
 			msg.DeliveryMode = amqp.Transient
 		case "expires":
 			msg.Expiration = "1"
 		}
+
 		send(t, ch, x, "k.1", msg)
 	}
 }
@@ -164,11 +180,13 @@ func keptArguments(dlx string) amqp.Table {
 // kept declares the same objects as the agents: an exchange that is bound to a queue with dead letters.
 func (b *bench) kept(t *testing.T, ch *amqp.Channel) (x, q, dlx, letters string) {
 	t.Helper()
+
 	dlx = b.exchange(t, ch, "topic", nil)
 	letters = b.queue(t, ch, nil)
 	bind(t, ch, letters, "#", dlx, nil)
 	x = b.exchange(t, ch, "topic", nil)
 	q = b.queue(t, ch, keptArguments(dlx))
 	bind(t, ch, q, "k.*", x, nil)
+
 	return x, q, dlx, letters
 }

@@ -38,12 +38,15 @@ func limitReject(t *testing.T, b *bench) {
 	if send(t, ch, "", q, amqp.Publishing{Body: []byte("4")}) {
 		t.Error("a full queue takes a fourth message")
 	}
+
 	if _, ok, err := ch.Get(q, true); !ok || err != nil {
 		t.Fatal(ok, err)
 	}
+
 	wait.True(t, "a queue with room takes a message", func() bool {
 		return send(t, ch, "", q, amqp.Publishing{Body: []byte("5")})
 	})
+
 	if got := take(t, ch, q); !slices.Equal(got, []string{"2", "3", "5"}) {
 		t.Errorf("it holds %q", got)
 	}
@@ -58,6 +61,7 @@ func limitBytes(t *testing.T, b *bench) {
 			taken++
 		}
 	}
+
 	// RabbitMQ compares the total size before it accepts a message, so the last one may exceed the limit.
 	if got := len(take(t, ch, q)); got != taken || got < 4 || got > 5 {
 		t.Errorf("of 10 messages of 1000 bytes a queue for 4000 takes %d, holds %d", taken, got)
@@ -78,6 +82,7 @@ func expiryQueue(t *testing.T, b *bench) {
 	q := b.queue(t, ch, amqp.Table{"x-message-ttl": int32(150)})
 	put(t, ch, q, "1", "2")
 	wait.True(t, "both messages are gone", func() bool { return ready(t, ch, q) == 0 })
+
 	if got := take(t, ch, q); len(got) != 0 {
 		t.Errorf("it gives %q", got)
 	}
@@ -90,11 +95,14 @@ func expiryMessage(t *testing.T, b *bench) {
 	send(t, ch, "", q, amqp.Publishing{Body: []byte("long"), Expiration: "3600000"})
 	put(t, ch, q, "for ever")
 	wait.True(t, "one message is gone", func() bool { return ready(t, ch, q) == 2 })
+
 	if got := take(t, ch, q); !slices.Equal(got, []string{"long", "for ever"}) {
 		t.Errorf("it gives %q", got)
 	}
+
 	// A message with a TTL of zero is delivered immediately or dropped.
 	send(t, ch, "", q, amqp.Publishing{Body: []byte("now"), Expiration: "0"})
+
 	if got := take(t, ch, q); len(got) != 0 {
 		t.Errorf("it keeps %q", got)
 	}
@@ -111,6 +119,7 @@ func expiryWrong(t *testing.T, b *bench) {
 		}
 		closes(t, "the expiration "+expiration, closed, amqp.PreconditionFailed)
 	}
+
 	lives(t, conn)
 }
 
@@ -120,6 +129,7 @@ func expiryUnused(t *testing.T, b *bench) {
 	consume(t, ch, used)
 	unused := b.queue(t, ch, amqp.Table{"x-expires": int32(300)})
 	put(t, ch, unused, "does not keep it")
+
 	returned := ch.NotifyReturn(make(chan amqp.Return, 1000))
 	wait.True(t, "the queue without a consumer goes", func() bool {
 		// A request for the queue counts as use; publishing to it does not.
@@ -127,11 +137,14 @@ func expiryUnused(t *testing.T, b *bench) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if _, err := c.WaitContext(within(t)); err != nil {
 			t.Fatal(err)
 		}
+
 		return len(returned) > 0
 	})
+
 	if b.gone(t, used) {
 		t.Error("a queue with a consumer is gone")
 	}
@@ -140,27 +153,33 @@ func expiryUnused(t *testing.T, b *bench) {
 // dead declares a queue whose dead letters go to another one.
 func dead(t *testing.T, b *bench, ch *amqp.Channel, args amqp.Table) (queue, exchange, letters string) {
 	t.Helper()
+
 	exchange = b.exchange(t, ch, "topic", nil)
 	letters = b.queue(t, ch, nil)
 	bind(t, ch, letters, "#", exchange, nil)
+
 	all := amqp.Table{"x-dead-letter-exchange": exchange}
 	for k, v := range args {
 		all[k] = v
 	}
+
 	return b.queue(t, ch, all), exchange, letters
 }
 
 // letter is an entry of the x-death header.
 func letter(t *testing.T, d amqp.Delivery, i int) amqp.Table {
 	t.Helper()
+
 	deaths, ok := d.Headers["x-death"].([]any)
 	if !ok || len(deaths) <= i {
 		t.Fatalf("x-death is %#v", d.Headers["x-death"])
 	}
+
 	entry, ok := deaths[i].(amqp.Table)
 	if !ok {
 		t.Fatalf("x-death has %#v", deaths[i])
 	}
+
 	return entry
 }
 
@@ -176,11 +195,14 @@ func letterRejected(t *testing.T, b *bench) {
 			DeliveryMode: amqp.Persistent,
 			Headers:      amqp.Table{"mine": "kept"},
 		}
+
 		send(t, ch, "", q, msg)
+
 		d, ok, err := ch.Get(q, false)
 		if err != nil || !ok {
 			t.Fatal(ok, err)
 		}
+
 		switch how {
 		case "nack":
 			err = d.Nack(false, false)
@@ -189,17 +211,21 @@ func letterRejected(t *testing.T, b *bench) {
 		default:
 			err = d.Nack(true, false)
 		}
+
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		got := next(t, deliveries)
 		if string(got.Body) != how || got.MessageId != "id-1" ||
 			got.ContentType != "application/json" || got.Headers["mine"] != "kept" || got.Redelivered {
 			t.Errorf("%s: the letter is %+v", how, got)
 		}
+
 		if got.Exchange != dlx || got.RoutingKey != q {
 			t.Errorf("%s: it came through %q with the key %q", how, got.Exchange, got.RoutingKey)
 		}
+
 		entry := letter(t, got, 0)
 		keys, _ := entry["routing-keys"].([]any)
 		_, timed := entry["time"].(time.Time)
@@ -207,6 +233,7 @@ func letterRejected(t *testing.T, b *bench) {
 			entry["count"] != int64(1) || !timed || len(keys) != 1 || keys[0] != q {
 			t.Errorf("%s: x-death is %#v", how, entry)
 		}
+
 		for k, want := range map[string]string{
 			"x-first-death-queue":    q,
 			"x-first-death-reason":   "rejected",
@@ -235,9 +262,11 @@ func letterReasons(t *testing.T, b *bench) {
 			t.Errorf("%s: %q with %#v", c.reason, d.Body, entry)
 		}
 	}
+
 	// The expiration is removed from a dead letter, because it would expire again.
 	q, _, letters := dead(t, b, ch, nil)
 	send(t, ch, "", q, amqp.Publishing{Body: []byte("short"), Expiration: "30"})
+
 	d := next(t, consume(t, ch, letters))
 	if entry := letter(t, d, 0); d.Expiration != "" ||
 		entry["original-expiration"] != "30" || entry["reason"] != "expired" {
@@ -248,27 +277,34 @@ func letterReasons(t *testing.T, b *bench) {
 func letterKey(t *testing.T, b *bench) {
 	ch := b.channel(t)
 	q, _, letters := dead(t, b, ch, amqp.Table{"x-dead-letter-routing-key": "grave"})
+
 	deliveries := consume(t, ch, letters)
 	put(t, ch, q, "m")
 	die := func(want int64) {
 		t.Helper()
+
 		d, ok, err := ch.Get(q, false)
 		if err != nil || !ok {
 			t.Fatal(ok, err)
 		}
+
 		if err := d.Nack(false, false); err != nil {
 			t.Fatal(err)
 		}
+
 		got := next(t, deliveries)
 		if got.RoutingKey != "grave" || letter(t, got, 0)["count"] != want || len(got.Headers["x-death"].([]any)) != 1 {
 			t.Errorf("the key is %q, x-death %#v", got.RoutingKey, got.Headers["x-death"])
 		}
+
 		if err := got.Ack(false); err != nil {
 			t.Fatal(err)
 		}
+
 		// A message that a user publishes again keeps its history.
 		send(t, ch, "", q, amqp.Publishing{Headers: got.Headers, Body: got.Body})
 	}
+
 	die(1)
 	die(2)
 }
@@ -278,16 +314,20 @@ func letterNowhere(t *testing.T, b *bench) {
 	ch := channelOf(t, conn)
 	q := b.queue(t, ch, amqp.Table{"x-dead-letter-exchange": unique(t)})
 	put(t, ch, q, "lost", "kept")
+
 	d, _, err := ch.Get(q, false)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if err := d.Nack(false, false); err != nil {
 		t.Fatal(err)
 	}
+
 	if got := take(t, ch, q); !slices.Equal(got, []string{"kept"}) {
 		t.Errorf("it holds %q", got)
 	}
+
 	lives(t, conn)
 }
 
@@ -295,16 +335,19 @@ func letterDeliveryLimit(t *testing.T, b *bench) {
 	ch := b.channel(t)
 	q, _, letters := dead(t, b, ch, amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": int32(5)})
 	put(t, ch, q, "poison")
+
 	deliveries := consume(t, ch, q)
 	for i := range 6 { // once, then five redeliveries
 		d := next(t, deliveries)
 		if d.Redelivered != (i > 0) {
 			t.Errorf("delivery %d is marked %v", i, d.Redelivered)
 		}
+
 		if err := d.Nack(false, true); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	d := next(t, consume(t, ch, letters))
 	if entry := letter(t, d, 0); entry["reason"] != "delivery_limit" {
 		t.Errorf("x-death is %#v", entry)

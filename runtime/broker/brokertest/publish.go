@@ -31,8 +31,10 @@ func confirms(t *testing.T, b *bench) {
 	const n = 2000
 	ch := b.channel(t)
 	q := b.queue(t, ch, nil)
+
 	// the library splits confirmations of several messages and delivers them in order
 	got := ch.NotifyPublish(make(chan amqp.Confirmation, n))
+
 	for i := range n {
 		if err := ch.PublishWithContext(within(t), "", q, false, false, amqp.Publishing{
 			Body:         []byte(text("%d", i)),
@@ -41,6 +43,7 @@ func confirms(t *testing.T, b *bench) {
 			t.Fatal(err)
 		}
 	}
+
 	deadline := within(t)
 	for i := range n {
 		select {
@@ -52,6 +55,7 @@ func confirms(t *testing.T, b *bench) {
 			t.Fatalf("only %d confirms came", i)
 		}
 	}
+
 	if have := ready(t, ch, q); have != n {
 		t.Errorf("%d are confirmed, %d are there", n, have)
 	}
@@ -112,6 +116,7 @@ func unroutable(t *testing.T, b *bench) {
 func properties(t *testing.T, b *bench) {
 	ch := b.channel(t)
 	q := b.queue(t, ch, nil)
+
 	want := amqp.Publishing{
 		ContentType:     "application/json",
 		ContentEncoding: "identity",
@@ -128,6 +133,7 @@ func properties(t *testing.T, b *bench) {
 		Body:            []byte("b"),
 		Headers:         amqp.Table{"h": "v"},
 	}
+
 	send(t, ch, "", q, want)
 	d := next(t, consume(t, ch, q))
 	got := amqp.Publishing{
@@ -146,21 +152,27 @@ func properties(t *testing.T, b *bench) {
 		Body:            d.Body,
 		Headers:         d.Headers,
 	}
+
 	if !got.Timestamp.Equal(want.Timestamp) {
 		t.Errorf("the time is %v", got.Timestamp)
 	}
+
 	got.Timestamp = want.Timestamp // the time zone may differ
+
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 	if d.DeliveryTag != 1 || d.Exchange != "" || d.RoutingKey != q || d.Redelivered {
 		t.Errorf("delivered as %+v", d)
 	}
+
 	// No properties at all.
 	send(t, ch, "", q, amqp.Publishing{Body: []byte("bare")})
+
 	if err := d.Ack(false); err != nil {
 		t.Fatal(err)
 	}
+
 	bare, ok, err := b.channel(t).Get(q, true)
 	if err == nil && ok && (bare.ContentType != "" || bare.Headers != nil || !bare.Timestamp.IsZero()) {
 		t.Errorf("a bare message has %+v", bare)
@@ -170,6 +182,7 @@ func properties(t *testing.T, b *bench) {
 func tables(t *testing.T, b *bench) {
 	ch := b.channel(t)
 	q := b.queue(t, ch, nil)
+
 	want := amqp.Table{
 		"bool":             true,
 		"no":               false,
@@ -191,6 +204,7 @@ func tables(t *testing.T, b *bench) {
 		"":                 "an empty name",
 		"a name with é, .": int32(1),
 	}
+
 	send(t, ch, "", q, amqp.Publishing{Headers: want})
 	got := next(t, consume(t, ch, q)).Headers
 	for k, v := range want {
@@ -198,10 +212,12 @@ func tables(t *testing.T, b *bench) {
 		if at, ok := have.(time.Time); ok {
 			have = at.UTC()
 		}
+
 		if !there || !reflect.DeepEqual(have, v) {
 			t.Errorf("%q arrives as %#v (%v), sent as %#v", k, have, there, v)
 		}
 	}
+
 	if len(got) != len(want) {
 		t.Errorf("%d fields arrive, %d were sent", len(got), len(want))
 	}
@@ -212,10 +228,12 @@ func emptyBody(t *testing.T, b *bench) {
 	q := b.queue(t, ch, nil)
 	send(t, ch, "", q, amqp.Publishing{MessageId: "1"})
 	put(t, ch, q, "after it")
+
 	deliveries := consume(t, ch, q)
 	if d := next(t, deliveries); len(d.Body) != 0 || d.MessageId != "1" {
 		t.Errorf("got %q, %q", d.Body, d.MessageId)
 	}
+
 	expect(t, deliveries, false, "after it")
 }
 
@@ -223,17 +241,21 @@ func largeBody(t *testing.T, b *bench) {
 	ch := b.channel(t)
 	q := b.queue(t, ch, nil)
 	var bodies [][]byte
+
 	// Sizes around the frame size, whose overhead is 8 bytes, and the largest message of the agent protocol.
 	for _, size := range []int{128<<10 - 9, 128<<10 - 8, 128<<10 - 7, 128 << 10, 2*(128<<10-8) + 1, 8 << 20} {
 		body := make([]byte, size)
 		for i := range body {
 			body[i] = byte(i * 7 / 3)
 		}
+
 		bodies = append(bodies, body)
+
 		if !send(t, ch, "", q, amqp.Publishing{Body: body, DeliveryMode: amqp.Persistent}) {
 			t.Fatalf("%d bytes are refused", size)
 		}
 	}
+
 	deliveries := consume(t, ch, q)
 	for _, want := range bodies {
 		if got := next(t, deliveries).Body; !bytes.Equal(got, want) {
@@ -245,6 +267,7 @@ func largeBody(t *testing.T, b *bench) {
 func hugeBody(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := channelOf(t, conn)
+
 	q := b.queue(t, ch, nil)
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
 	if err := ch.PublishWithContext(within(t), "", q, false, false, amqp.Publishing{
@@ -252,7 +275,9 @@ func hugeBody(t *testing.T, b *bench) {
 	}); err != nil && code(err) != amqp.ChannelError {
 		t.Fatal(err) // the channel may be closed during the call
 	}
+
 	closes(t, "a channel with 16 MiB and a byte", closed, amqp.PreconditionFailed)
+
 	if n := ready(t, plainChannel(t, conn), q); n != 0 {
 		t.Error("it is in the queue")
 	}
@@ -262,15 +287,19 @@ func unknownExchange(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := channelOf(t, conn)
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
+
 	confirm, err := ch.PublishWithDeferredConfirmWithContext(within(t),
 		unique(t), "k", false, false, amqp.Publishing{Body: []byte("x")})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	closes(t, "the channel", closed, amqp.NotFound)
+
 	if ok, err := confirm.WaitContext(within(t)); ok {
 		t.Errorf("it is confirmed: %v", err)
 	}
+
 	lives(t, conn)
 }
 
@@ -280,6 +309,7 @@ func immediate(t *testing.T, b *bench) {
 	if err := plainChannel(t, conn).PublishWithContext(within(t), "", "k", false, true, amqp.Publishing{}); err != nil {
 		t.Fatal(err)
 	}
+
 	closes(t, "the connection", closed, amqp.NotImplemented)
 }
 
@@ -290,11 +320,14 @@ func userID(t *testing.T, b *bench) {
 	if !send(t, ch, "", q, amqp.Publishing{UserId: b.User}) {
 		t.Error("one's own name is refused")
 	}
+
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
+
 	if err := ch.PublishWithContext(within(t), "", q, false,
 		false, amqp.Publishing{UserId: "somebody else"}); err != nil {
 		t.Fatal(err)
 	}
+
 	closes(t, "a channel that lies", closed, amqp.PreconditionFailed)
 	lives(t, conn)
 }
@@ -302,6 +335,7 @@ func userID(t *testing.T, b *bench) {
 func transactions(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	closed := conn.NotifyClose(make(chan *amqp.Error, 1))
+
 	ch := plainChannel(t, conn)
 	if err := ch.Tx(); err != nil {
 		// Agents do not need this feature, so a broker may reject it.
@@ -310,6 +344,7 @@ func transactions(t *testing.T, b *bench) {
 		t.Log("this broker refuses transactions")
 		return
 	}
+
 	t.Log("this broker has transactions")
 	q := b.queue(t, ch, nil)
 	for _, c := range []struct {
@@ -320,13 +355,16 @@ func transactions(t *testing.T, b *bench) {
 			false, amqp.Publishing{Body: []byte("m")}); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := c.end(); err != nil {
 			t.Fatal(err)
 		}
+
 		if got := take(t, b.channel(t), q); !slices.Equal(got, c.want) {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
+
 	refused(t, "confirms in a transaction", ch.Confirm(false), amqp.PreconditionFailed)
 }
 
@@ -339,13 +377,16 @@ func fanout(t *testing.T, b *bench) {
 		bind(t, ch, q, "", x, nil)
 		queues = append(queues, q)
 	}
+
 	confirmed := ch.NotifyPublish(make(chan amqp.Confirmation, 25))
 	send(t, ch, x, "", amqp.Publishing{Body: []byte("to all"), DeliveryMode: amqp.Persistent})
+
 	for _, q := range queues {
 		if got := take(t, ch, q); !slices.Equal(got, []string{"to all"}) {
 			t.Errorf("%s has %q", q, got)
 		}
 	}
+
 	if n := len(confirmed); n != 1 {
 		t.Errorf("%d confirms", n)
 	}

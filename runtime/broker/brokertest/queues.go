@@ -29,16 +29,20 @@ func queuePassive(t *testing.T, b *bench) {
 	ch := channelOf(t, conn)
 	q := b.queue(t, ch, nil)
 	put(t, ch, q, "1", "2", "3")
+
 	got, err := ch.QueueDeclarePassive(q, true, false, false, false, nil)
 	if err != nil || got.Name != q || got.Messages != 3 || got.Consumers != 0 {
 		t.Errorf("got %+v, %v", got, err)
 	}
+
 	deliveries := consume(t, ch, q)
 	expect(t, deliveries, false, "1", "2", "3")
+
 	got, err = ch.QueueDeclarePassive(q, true, false, false, false, nil)
 	if err != nil || got.Messages != 0 || got.Consumers != 1 {
 		t.Errorf("with a consumer that holds all: %+v, %v", got, err)
 	}
+
 	_, err = ch.QueueDeclarePassive(unique(t), true, false, false, false, nil)
 	refused(t, "a missing queue", err, amqp.NotFound)
 	lives(t, conn)
@@ -46,24 +50,30 @@ func queuePassive(t *testing.T, b *bench) {
 
 func queueInequivalent(t *testing.T, b *bench) {
 	conn := b.connect(t)
+
 	args := amqp.Table{
 		"x-max-length-bytes":       int64(64 << 20),
 		"x-overflow":               "reject-publish",
 		"x-single-active-consumer": true,
 		"x-dead-letter-exchange":   "d",
 	}
+
 	q := b.queue(t, channelOf(t, conn), args)
+
 	with := func(key string, value any) amqp.Table {
 		other := amqp.Table{}
 		for k, v := range args {
 			other[k] = v
 		}
+
 		other[key] = value
 		if value == nil {
 			delete(other, key)
 		}
+
 		return other
 	}
+
 	for _, c := range []struct {
 		what                string
 		durable, autoDelete bool
@@ -86,6 +96,7 @@ func queueInequivalent(t *testing.T, b *bench) {
 			t.Errorf("%s: %v, want %d", c.what, err, c.want)
 		}
 	}
+
 	lives(t, conn)
 }
 
@@ -96,20 +107,24 @@ func queueExclusive(t *testing.T, b *bench) {
 	if _, err := ch.QueueDeclare(q, false, false, true, false, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	put(t, ch, q, "mine")
 	other := b.connect(t)
 	_, err := plainChannel(t, other).QueueDeclarePassive(q, false, false, true, false, nil)
 	refused(t, "another connection asks", err, amqp.ResourceLocked)
 	_, err = plainChannel(t, other).Consume(q, "", true, false, false, false, nil)
 	refused(t, "another connection consumes", err, amqp.ResourceLocked)
+
 	_, err = plainChannel(t, other).QueueDelete(q, false, false, false)
 	refused(t, "another connection deletes", err, amqp.ResourceLocked)
 	if _, err := plainChannel(t, owner).QueueDeclarePassive(q, false, false, true, false, nil); err != nil {
 		t.Errorf("another channel of the owner: %v", err)
 	}
+
 	if err := owner.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	wait.True(t, "the queue goes with its connection", func() bool { return b.gone(t, q) })
 }
 
@@ -120,9 +135,11 @@ func queueAutoDelete(t *testing.T, b *bench) {
 	if _, err := ch.QueueDeclare(q, true, true, false, false, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	if b.gone(t, q) {
 		t.Error("it does not wait for a first consumer")
 	}
+
 	first := plainChannel(t, conn)
 	second := plainChannel(t, conn)
 	for i, ch := range []*amqp.Channel{first, second} {
@@ -130,15 +147,19 @@ func queueAutoDelete(t *testing.T, b *bench) {
 			t.Fatal(err)
 		}
 	}
+
 	if err := first.Cancel("c0", false); err != nil {
 		t.Fatal(err)
 	}
+
 	if b.gone(t, q) {
 		t.Error("it does not wait for the last consumer")
 	}
+
 	if err := second.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	wait.True(t, "the queue goes with its last consumer", func() bool { return b.gone(t, q) })
 }
 
@@ -184,11 +205,14 @@ func queueNames(t *testing.T, b *bench) {
 			_, err := ch.QueueDelete(name, false, false, false)
 			return err
 		})
+
 		q, err := ch.QueueDeclare(name, true, false, false, false, nil)
 		if err != nil || q.Name != name {
 			t.Fatalf("declared %q: %q, %v", name, q.Name, err)
 		}
+
 		put(t, ch, name, name)
+
 		if got := take(t, ch, name); !slices.Equal(got, []string{name}) {
 			t.Errorf("got %q", got)
 		}
@@ -202,20 +226,25 @@ func queueDelete(t *testing.T, b *bench) {
 	put(t, ch, q, "1", "2")
 	_, err := plainChannel(t, conn).QueueDelete(q, false, true, false)
 	refused(t, "delete if empty", err, amqp.PreconditionFailed)
+
 	consumer := plainChannel(t, conn)
 	if err := consumer.Qos(1, 0, false); err != nil {
 		t.Fatal(err)
 	}
+
 	expect(t, consume(t, consumer, q), false, "1")
 	_, err = plainChannel(t, conn).QueueDelete(q, true, false, false)
 	refused(t, "delete if unused", err, amqp.PreconditionFailed)
 	if err := consumer.Close(); err != nil { // its message is requeued
 		t.Fatal(err)
 	}
+
 	wait.True(t, "both messages are there again", func() bool { return ready(t, ch, q) == 2 })
+
 	if n, err := ch.QueueDelete(q, true, false, false); n != 2 || err != nil {
 		t.Errorf("deleted with %d messages, %v", n, err)
 	}
+
 	if n, err := ch.QueueDelete(q, false, false, false); n != 0 || err != nil {
 		t.Errorf("deleted twice: %d, %v", n, err)
 	}
@@ -225,17 +254,22 @@ func queuePurge(t *testing.T, b *bench) {
 	ch := b.channel(t)
 	q := b.queue(t, ch, nil)
 	put(t, ch, q, "1", "2", "3")
+
 	d, ok, err := ch.Get(q, false)
 	if err != nil || !ok {
 		t.Fatal(ok, err)
 	}
+
 	if n, err := ch.QueuePurge(q, false); n != 2 || err != nil {
 		t.Errorf("purged %d, %v; want 2: one is out", n, err)
 	}
+
 	if err := d.Nack(false, true); err != nil {
 		t.Fatal(err)
 	}
+
 	wait.True(t, "what was out is back", func() bool { return ready(t, ch, q) == 1 })
+
 	if got := take(t, ch, q); !slices.Equal(got, []string{"1"}) {
 		t.Errorf("left: %q", got)
 	}
@@ -265,6 +299,7 @@ func queueArguments(t *testing.T, b *bench) {
 		}
 		refused(t, text("a queue with %v", args), err, amqp.PreconditionFailed)
 	}
+
 	lives(t, conn)
 }
 
@@ -284,17 +319,21 @@ func get(t *testing.T, b *bench) {
 	if _, ok, err := ch.Get(q, false); ok || err != nil {
 		t.Errorf("an empty queue gives %v, %v", ok, err)
 	}
+
 	put(t, ch, q, "1", "2", "3")
+
 	for i, want := range []string{"1", "2", "3"} {
 		d, ok, err := ch.Get(q, false)
 		if err != nil || !ok || string(d.Body) != want || int(d.MessageCount) != 2-i ||
 			d.Redelivered || d.RoutingKey != q || d.Exchange != "" {
 			t.Errorf("got %q, %d left, %v, %v", d.Body, d.MessageCount, ok, err)
 		}
+
 		if err := d.Ack(false); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	_, _, err := ch.Get(unique(t), false)
 	refused(t, "a missing queue", err, amqp.NotFound)
 	lives(t, conn)

@@ -55,20 +55,24 @@ var capabilities = func() table {
 	} {
 		fields = append(append(append(fields, byte(len(name))), name...), 't', 1)
 	}
+
 	out := append(table{byte(len("capabilities"))}, "capabilities"...)
 	out = append(out, 'F')
 	out = binary.BigEndian.AppendUint32(out, uint32(len(fields)))
+
 	return append(out, fields...)
 }()
 
 // dialRaw opens a TCP connection without sending anything.
 func (b *bench) dialRaw(t testing.TB) *raw {
 	t.Helper()
+
 	conn, err := net.DialTimeout("tcp", b.Address, replyTimeout)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
+
 	conn.SetDeadline(time.Now().Add(replyTimeout))
 	return &raw{t: t, conn: conn, in: bufio.NewReader(conn)}
 }
@@ -76,20 +80,24 @@ func (b *bench) dialRaw(t testing.TB) *raw {
 // raw opens a connection up to the point where channels can be opened.
 func (b *bench) raw(t testing.TB, tune tuning) *raw {
 	t.Helper()
+
 	r := b.dialRaw(t)
 	r.start("PLAIN", "\x00"+b.User+"\x00"+b.Password)
 	m := r.want(0, 10, 30) // tune
 	channels := m.uint16()
 	frame := m.uint32()
 	m.uint16()
+
 	if tune.channels == 0 {
 		tune.channels = channels
 	}
 	if tune.frame == 0 {
 		tune.frame = frame
 	}
+
 	r.tune = tune
 	r.call(0, 10, 31, tune.channels, tune.frame, tune.heartbeat)
+
 	open := encodeFrame(frameMethod, 0, encodeMethod(10, 40, "/", "", uint8(0)))
 	if tune.slowly {
 		for len(open) > 1 {
@@ -97,6 +105,7 @@ func (b *bench) raw(t testing.TB, tune tuning) *raw {
 			open = open[1:]
 		}
 	}
+
 	r.write(open)
 	r.want(0, 10, 41)
 	return r
@@ -155,6 +164,7 @@ func encodeMethod(class, method uint16, args ...any) []byte {
 			panic(fmt.Sprintf("no method has an argument of type %T", arg))
 		}
 	}
+
 	return out
 }
 
@@ -177,9 +187,11 @@ func (r *raw) publish(channel uint16, exchange, key string, flags uint8, body []
 // header sends a content header for a body with the given size; properties may be nil.
 func (r *raw) header(channel uint16, size uint64, properties []byte) {
 	r.t.Helper()
+
 	if properties == nil {
 		properties = []byte{0, 0}
 	}
+
 	payload := binary.BigEndian.AppendUint16(nil, 60)
 	payload = binary.BigEndian.AppendUint16(payload, 0)
 	payload = binary.BigEndian.AppendUint64(payload, size)
@@ -218,24 +230,29 @@ func (r *raw) readFrame() (frame, error) {
 	if _, err := io.ReadFull(r.in, head); err != nil {
 		return frame{}, err
 	}
+
 	f := frame{
 		kind:    head[0],
 		channel: binary.BigEndian.Uint16(head[1:]),
 		payload: make([]byte, binary.BigEndian.Uint32(head[3:])),
 	}
+
 	if _, err := io.ReadFull(r.in, f.payload); err != nil {
 		return frame{}, err
 	}
+
 	end, err := r.in.ReadByte()
 	if err == nil && end != frameEnd {
 		err = fmt.Errorf("a frame of the broker ends with %#x", end)
 	}
+
 	return f, err
 }
 
 // read reads the next frame that is not a heartbeat.
 func (r *raw) read() frame {
 	r.t.Helper()
+
 	for {
 		f, err := r.readFrame()
 		if err != nil {
@@ -260,10 +277,12 @@ func (r *raw) want(channel, class, method uint16) *arguments {
 // content reads the header and the body after a method.
 func (r *raw) content(channel uint16) []byte {
 	r.t.Helper()
+
 	head := r.read()
 	if head.kind != frameHeader || head.channel != channel {
 		r.t.Fatalf("got the %v; want a header", head)
 	}
+
 	size := binary.BigEndian.Uint64(head.payload[4:])
 	var body []byte
 	for uint64(len(body)) < size {
@@ -273,6 +292,7 @@ func (r *raw) content(channel uint16) []byte {
 		}
 		body = append(body, f.payload...)
 	}
+
 	return body
 }
 

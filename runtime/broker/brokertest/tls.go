@@ -40,25 +40,30 @@ func runTLS(t *testing.T, b *bench) {
 // dial connects with the settings of a client, which change can modify.
 func (s *secured) dial(t *testing.T, auth amqp.Authentication, change func(*tls.Config)) (*amqp.Connection, error) {
 	t.Helper()
+
 	config, err := clientTLS(s.ca.pem, "localhost")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if change != nil {
 		change(config)
 	}
 	if auth == nil {
 		auth = &amqp.PlainAuth{Username: s.User, Password: s.Password}
 	}
+
 	conn, err := amqp.DialConfig("amqps://"+s.Address+"/", amqp.Config{
 		SASL:            []amqp.Authentication{auth},
 		TLSClientConfig: config,
 		Heartbeat:       10 * time.Second,
 		Dial:            amqp.DefaultDial(replyTimeout),
 	})
+
 	if err == nil {
 		t.Cleanup(func() { conn.Close() })
 	}
+
 	return conn, err
 }
 
@@ -68,10 +73,12 @@ func tlsRight(t *testing.T, s *secured) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		ch := plainChannel(t, conn)
 		if err := echo(within(t).Done(), ch, "amq.direct", unique(t)); err != nil {
 			t.Error(err)
 		}
+
 		if conn.ConnectionState().Version < tls.VersionTLS12 {
 			t.Errorf("agreed on %x", conn.ConnectionState().Version)
 		}
@@ -86,13 +93,16 @@ func tlsWrong(t *testing.T, s *secured) {
 		}
 		c.RootCAs = other
 	})
+
 	if unknown := (x509.UnknownAuthorityError{}); !errors.As(err, &unknown) {
 		t.Errorf("a wrong authority: %v", err)
 	}
+
 	_, err = s.dial(t, nil, func(c *tls.Config) { c.ServerName = "broker.example.com" })
 	if name := (x509.HostnameError{}); !errors.As(err, &name) {
 		t.Errorf("a wrong name: %v", err)
 	}
+
 	_, err = s.dial(t, nil, func(c *tls.Config) { c.Time = func() time.Time { return time.Now().Add(2 * time.Hour) } })
 	if expired := (x509.CertificateInvalidError{}); !errors.As(err, &expired) || expired.Reason != x509.Expired {
 		t.Errorf("an expired certificate: %v", err)
@@ -129,6 +139,7 @@ func tlsPassword(t *testing.T, s *secured) {
 // agent creates an account without a password, which can log in only with a certificate.
 func (s *secured) agent(t *testing.T) string {
 	t.Helper()
+
 	name := unique(t)
 	if err := s.Users.Ensure(within(t), Account{
 		Name:      name,
@@ -143,6 +154,7 @@ func (s *secured) agent(t *testing.T) string {
 			t.Error(err)
 		}
 	})
+
 	return name
 }
 
@@ -155,20 +167,25 @@ func tlsExternal(t *testing.T, s *secured) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ch := channelOf(t, conn)
 	q, err := ch.QueueDeclare("", false, true, true, false, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if !send(t, ch, "", q.Name, amqp.Publishing{UserId: name}) {
 		t.Error("it is not the user of the certificate's name")
 	}
+
 	_, err = plainChannel(t, conn).QueueDeclare(unique(t), false, true, true, false, nil)
 	refused(t, "what its user may not", err, amqp.AccessRefused)
+
 	// A certificate does not permit a login as another user.
 	if _, err := s.dial(t, &amqp.PlainAuth{Username: name, Password: ""}, show); !errors.Is(err, amqp.ErrCredentials) {
 		t.Errorf("an empty password: %v", err)
 	}
+
 	// A client with a certificate can also log in with a password.
 	if _, err := s.dial(t, nil, show); err != nil {
 		t.Errorf("by password: %v", err)
@@ -190,6 +207,7 @@ func tlsStrangers(t *testing.T, s *secured) {
 			t.Errorf("a certificate %s is let in", what)
 		}
 	}
+
 	if _, err := s.dial(t, &amqp.ExternalAuth{}, nil); err == nil {
 		t.Error("EXTERNAL without a certificate is let in")
 	}

@@ -99,6 +99,7 @@ func Open(dir string, opts Options, replay func(segment uint64, record []byte) e
 		stop:    make(chan struct{}),
 		done:    make(chan struct{}),
 	}
+
 	if l.opts.SegmentSize == 0 {
 		l.opts.SegmentSize = 8 << 20
 	}
@@ -108,21 +109,26 @@ func Open(dir string, opts Options, replay func(segment uint64, record []byte) e
 	if l.opts.Log == nil {
 		l.opts.Log = slog.New(slog.DiscardHandler)
 	}
+
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("make the folder of the journal: %w", err)
 	}
+
 	var err error
 	name := filepath.Join(dir, "lock")
 	l.lock, err = filelock.Open(name)
 	if errors.Is(err, filelock.ErrLocked) {
 		err = fmt.Errorf("%s is used by another broker; stop that one, or use another folder: %w", name, err)
 	}
+
 	if err != nil {
 		return nil, fmt.Errorf("lock the journal: %w", err)
 	}
+
 	if err := l.recover(replay); err != nil {
 		return nil, errors.Join(err, l.lock.Close())
 	}
+
 	go l.write()
 	return l, nil
 }
@@ -133,6 +139,7 @@ func (l *Log) recover(replay func(uint64, []byte) error) error {
 	if err != nil {
 		return err
 	}
+
 	for i, n := range numbers {
 		size, err := l.read(n, i == len(numbers)-1, replay)
 		if err != nil {
@@ -140,15 +147,18 @@ func (l *Log) recover(replay func(uint64, []byte) error) error {
 		}
 		l.segments = append(l.segments, Segment{n, size})
 	}
+
 	if len(numbers) == 0 {
 		l.segments = []Segment{{1, int64(len(magic))}}
 		l.size = int64(len(magic))
 		return l.own(create(l.dir, 1))
 	}
+
 	last := &l.segments[len(l.segments)-1]
 	opened, size, err := reopen(l.dir, *last)
 	l.size = size
 	last.Bytes = size
+
 	return l.own(opened, err)
 }
 
@@ -165,17 +175,21 @@ func (l *Log) own(opened *os.File, err error) error {
 func (l *Log) Append(record []byte, wait bool) Location {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if len(l.pending) == 0 {
 		l.push(false)
 	}
+
 	c := &l.pending[len(l.pending)-1]
 	before := len(c.data)
 	c.data = wal.Append(c.data, record)
+
 	added := len(c.data) - before
 	l.waiting += added
 	last := &l.segments[len(l.segments)-1]
 	last.Bytes += int64(added)
 	l.ring(wait)
+
 	return Location{last.Number, l.batch}
 }
 
@@ -191,7 +205,9 @@ func (l *Log) ring(wait bool) {
 	if (wait && !l.urgent) || l.waiting > 1<<20 {
 		to = l.wake
 	}
+
 	l.urgent = l.urgent || wait
+
 	select {
 	case to <- struct{}{}:
 	default:
@@ -210,13 +226,16 @@ func (l *Log) Full() bool {
 func (l *Log) Rotate(snapshot [][]byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	next := Segment{l.segments[len(l.segments)-1].Number + 1, int64(len(magic))}
 	l.segments = append(l.segments, next)
 	l.push(true)
+
 	c := &l.pending[len(l.pending)-1]
 	for _, record := range snapshot {
 		c.data = wal.Append(c.data, record)
 	}
+
 	l.segments[len(l.segments)-1].Bytes += int64(len(c.data))
 	l.waiting += len(c.data)
 	l.ring(true)
@@ -263,12 +282,15 @@ func (l *Log) Drop(number uint64) error {
 		l.segments = slices.Delete(l.segments, 0, 1)
 	}
 	l.mu.Unlock()
+
 	if !ok {
 		return nil
 	}
+
 	if err := os.Remove(path(l.dir, number)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("drop a segment of the journal: %w", err)
 	}
+
 	return nil
 }
 
@@ -278,9 +300,11 @@ func (l *Log) Close() error {
 		l.mu.Lock()
 		l.closing = true
 		l.mu.Unlock()
+
 		close(l.stop)
 		<-l.done
 		l.failed = errors.Join(l.failed, l.file.Close(), l.lock.Close())
 	})
+
 	return l.failed
 }

@@ -14,6 +14,7 @@ import (
 // open reads a journal into a list.
 func open(t testing.TB, dir string, opts Options) (*Log, []string) {
 	t.Helper()
+
 	var records []string
 	l, err := Open(dir, opts, func(_ uint64, r []byte) error {
 		records = append(records, string(r))
@@ -22,6 +23,7 @@ func open(t testing.TB, dir string, opts Options) (*Log, []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return l, records
 }
 
@@ -35,16 +37,20 @@ func closeLog(t testing.TB, l *Log) {
 // fill makes a journal with a number of records, and returns its only file.
 func fill(t testing.TB, dir string, n int) (file string, want []string) {
 	t.Helper()
+
 	l, _ := open(t, dir, Options{})
 	for i := range n {
 		want = append(want, fmt.Sprintf("record %d", i))
 		l.Append([]byte(want[i]), i%3 == 0)
 	}
+
 	closeLog(t, l)
+
 	files, err := filepath.Glob(filepath.Join(dir, "*.log"))
 	if err != nil || len(files) != 1 {
 		t.Fatal(files, err)
 	}
+
 	return files[0], want
 }
 
@@ -55,8 +61,10 @@ func TestRecordsComeBack(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("%d records, want %d", len(got), len(want))
 	}
+
 	l.Append([]byte("one more"), true)
 	closeLog(t, l)
+
 	l, got = open(t, dir, Options{})
 	closeLog(t, l)
 	if !slices.Equal(got, append(want, "one more")) {
@@ -72,6 +80,7 @@ func TestTornTailIsLeftOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for cut := range len(whole) + 1 {
 		for _, tail := range []string{"", "\x00\x00\x00\x00\x00\x00\x00\x00\x00", "\x05\x00\x00\x00garbage..."} {
 			dir := t.TempDir()
@@ -79,19 +88,23 @@ func TestTornTailIsLeftOut(t *testing.T) {
 				append(bytes.Clone(whole[:cut]), tail...), 0o600); err != nil {
 				t.Fatal(err)
 			}
+
 			if cut > 0 && cut < len(magic) && tail != "" {
 				continue // that is not a journal
 			}
 			if cut == 0 && tail != "" {
 				continue
 			}
+
 			l, got := open(t, dir, Options{})
 			if len(got) > len(want) || !slices.Equal(got, want[:len(got)]) ||
 				(cut == len(whole) && len(got) != len(want)) {
 				t.Fatalf("cut at %d: %q", cut, got)
 			}
+
 			l.Append([]byte("next"), true)
 			closeLog(t, l)
+
 			l, again := open(t, dir, Options{})
 			closeLog(t, l)
 			if !slices.Equal(again, append(got, "next")) {
@@ -111,20 +124,24 @@ func TestDamageInTheMiddleIsTold(t *testing.T) {
 	l.Rotate([][]byte{[]byte("snapshot")})
 	l.Append([]byte("third"), false)
 	closeLog(t, l)
+
 	file := path(dir, 1)
 	raw, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	raw[bytes.Index(raw, []byte("second"))]++
 	if err := os.WriteFile(file, raw, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	l, got := open(t, dir, Options{})
 	closeLog(t, l)
 	if !slices.Equal(got, []string{"first", "snapshot", "third"}) {
 		t.Errorf("%q", got)
 	}
+
 	if _, err := os.Stat(file + ".damaged"); err != nil {
 		t.Error(err)
 	}
@@ -135,6 +152,7 @@ func TestStrangersFileIsNotTouched(t *testing.T) {
 	if err := os.WriteFile(path(dir, 1), []byte("something else"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := Open(dir, Options{}, nil); err == nil {
 		t.Error("it is taken for a journal")
 	}
@@ -143,10 +161,12 @@ func TestStrangersFileIsNotTouched(t *testing.T) {
 func TestErrorOfTheReaderEndsOpen(t *testing.T) {
 	dir := t.TempDir()
 	fill(t, dir, 3)
+
 	no := errors.New("no")
 	if _, err := Open(dir, Options{}, func(uint64, []byte) error { return no }); !errors.Is(err, no) {
 		t.Error(err)
 	}
+
 	l, _ := open(t, dir, Options{}) // the lock is free again
 	closeLog(t, l)
 }
@@ -162,11 +182,13 @@ func TestSyncedMeansThatItCanBeRead(t *testing.T) {
 		for batch := uint64(0); batch < at.Batch; {
 			batch = <-synced
 		}
+
 		raw, err := os.ReadFile(path(dir, at.Segment))
 		if err != nil || !bytes.Contains(raw, record) || !l.Safe(at.Batch) {
 			t.Fatalf("record %d is not there: %v", i, err)
 		}
 	}
+
 	closeLog(t, l)
 }
 
@@ -204,26 +226,33 @@ func TestDiskThatFailsForAWhileLosesNothing(t *testing.T) {
 		Trouble: func(err error) { trouble <- err },
 		Synced:  func(batch uint64) { synced <- batch },
 	})
+
 	broken := &faulty{file: l.file}
 	broken.writes.Store(1)
 	broken.syncs.Store(1)
 	l.file = broken
+
 	want := []string{"one", "two"}
 	for _, r := range want {
 		l.Append([]byte(r), true)
 	}
+
 	if err := <-trouble; !errors.Is(err, errFull) {
 		t.Errorf("the trouble is %v", err)
 	}
+
 	if err := <-trouble; err != nil {
 		t.Errorf("it ends with %v", err)
 	}
+
 	for last := l.Batch() - 1; !l.Safe(last); {
 		<-synced
 	}
+
 	l.Rotate(nil)
 	l.Append([]byte("three"), true)
 	closeLog(t, l)
+
 	l, got := open(t, dir, Options{})
 	closeLog(t, l)
 	if !slices.Equal(got, append(want, "three")) {
@@ -241,21 +270,26 @@ func TestSegments(t *testing.T) {
 			l.Rotate([][]byte{fmt.Appendf(nil, "snapshot %d", i)})
 		}
 	}
+
 	segments := l.Segments()
 	if len(segments) < 5 {
 		t.Fatalf("%v", segments)
 	}
+
 	if err := l.Drop(segments[1].Number); err != nil || len(l.Segments()) != len(segments) {
 		t.Error("one in the middle was dropped")
 	}
+
 	for _, s := range segments {
 		if err := l.Drop(s.Number); err != nil {
 			t.Error(err)
 		}
 	}
+
 	if left := l.Segments(); len(left) != 1 || left[0].Number != segments[len(segments)-1].Number {
 		t.Errorf("%v are left", left)
 	}
+
 	closeLog(t, l)
 	l, got := open(t, dir, Options{})
 	closeLog(t, l)
@@ -272,30 +306,37 @@ func FuzzJournal(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	f.Add(raw)
 	f.Add([]byte(magic))
 	f.Add([]byte{})
+
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		dir := t.TempDir()
 		if err := os.WriteFile(path(dir, 7), raw, 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		var got []string
 		keep := func(_ uint64, r []byte) error {
 			got = append(got, string(r))
 			return nil
 		}
+
 		l, err := Open(dir, Options{}, keep)
 		if err != nil {
 			return
 		}
+
 		closeLog(t, l)
+
 		first := got
 		got = nil
 		l, err = Open(dir, Options{}, keep)
 		if err != nil || !slices.Equal(got, first) {
 			t.Fatalf("%v: %q, then %q", err, first, got)
 		}
+
 		closeLog(t, l)
 	})
 }
@@ -307,6 +348,7 @@ func BenchmarkAppend(b *testing.B) {
 			l, _ := open(b, b.TempDir(), Options{})
 			record := make([]byte, 1200)
 			b.SetBytes(int64(len(record)))
+
 			var last Location
 			for b.Loop() {
 				last = l.Append(record, wait)
@@ -314,12 +356,14 @@ func BenchmarkAppend(b *testing.B) {
 					<-flushed
 				}
 			}
+
 			for wait && !l.Safe(last.Batch) {
 				_, flushed := l.Pending()
 				if !l.Safe(last.Batch) {
 					<-flushed
 				}
 			}
+
 			closeLog(b, l)
 		})
 	}

@@ -26,6 +26,7 @@ func segmentsOf(dir string) ([]uint64, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the journal: %w", err)
 	}
+
 	var numbers []uint64
 	for _, e := range entries {
 		name, ok := strings.CutSuffix(e.Name(), ".log")
@@ -33,6 +34,7 @@ func segmentsOf(dir string) ([]uint64, error) {
 			numbers = append(numbers, n)
 		}
 	}
+
 	slices.Sort(numbers)
 	return numbers, nil
 }
@@ -44,29 +46,37 @@ func (l *Log) read(number uint64, last bool, replay func(uint64, []byte) error) 
 	if err != nil {
 		return 0, fmt.Errorf("read the journal: %w", err)
 	}
+
 	rest := []byte(nil)
+
 	ok := len(raw) >= len(magic)
 	if ok && string(raw[:len(magic)]) != magic {
 		return 0, fmt.Errorf("read the journal: %s is not a journal of this version; another program or a newer "+
 			"version wrote it: use another folder for the broker", name)
 	}
+
 	if ok {
 		rest = raw[len(magic):]
 	}
+
 	for {
 		var record []byte
 		record, rest, ok = wal.Next(rest)
 		if !ok {
 			break
 		}
+
 		if err := replay(number, record); err != nil {
 			return 0, fmt.Errorf("read the journal: %s, byte %d: %w", name, len(raw)-len(rest)-len(record), err)
 		}
 	}
+
 	whole := int64(len(raw) - len(rest))
+
 	if len(rest) > 0 || len(raw) < len(magic) {
 		return whole, l.damaged(name, raw, whole, last)
 	}
+
 	return whole, nil
 }
 
@@ -78,11 +88,14 @@ func (l *Log) damaged(name string, raw []byte, whole int64, last bool) error {
 			"file", name, "bytes", int64(len(raw))-whole)
 		return nil
 	}
+
 	l.opts.Log.Error("the journal is damaged; keeping the readable records and a copy of the file",
 		"file", name, "byte", whole)
+
 	if err := os.WriteFile(name+".damaged", raw, 0o600); err != nil {
 		return fmt.Errorf("keep a copy of a damaged segment: %w", err)
 	}
+
 	return nil
 }
 
@@ -92,15 +105,19 @@ func create(dir string, number uint64) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create a segment of the journal: %w", err)
 	}
+
 	if _, err = file.WriteString(magic); err == nil {
 		err = file.Sync()
 	}
+
 	if err == nil {
 		err = atomicfile.SyncFolder(dir)
 	}
+
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("create a segment of the journal: %w", err), file.Close())
 	}
+
 	return file, nil
 }
 
@@ -110,12 +127,15 @@ func reopen(dir string, s Segment) (*os.File, int64, error) {
 		file, err := create(dir, s.Number)
 		return file, int64(len(magic)), err
 	}
+
 	file, err := os.OpenFile(path(dir, s.Number), os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, 0, fmt.Errorf("open the journal: %w", err)
 	}
+
 	if err := file.Truncate(s.Bytes); err != nil {
 		return nil, 0, errors.Join(fmt.Errorf("open the journal: %w", err), file.Close())
 	}
+
 	return file, s.Bytes, nil
 }

@@ -25,14 +25,17 @@ func (l *Log) rest() bool {
 		return true
 	case <-l.soon:
 	}
+
 	timer := time.NewTimer(l.opts.Lazy)
 	defer timer.Stop()
+
 	select {
 	case <-l.stop:
 		return false
 	case <-l.wake:
 	case <-timer.C:
 	}
+
 	return true
 }
 
@@ -43,25 +46,33 @@ func (l *Log) flush() {
 	urgent := l.urgent
 	batch := l.batch
 	bytes := l.waiting
+
 	l.pending = nil
 	l.urgent = false
 	l.batch++
 	l.mu.Unlock()
+
 	if len(chunks) == 0 && !urgent {
 		return
 	}
+
 	safe := l.insist(chunks, urgent)
+
 	l.mu.Lock()
 	l.waiting -= bytes
+
 	if len(chunks) == 1 && l.spare == nil && cap(chunks[0].data) <= 4<<20 {
 		l.spare = chunks[0].data
 	}
+
 	close(l.flushed)
 	l.flushed = make(chan struct{})
+
 	if safe {
 		l.synced.Store(batch)
 	}
 	l.mu.Unlock()
+
 	if safe && l.opts.Synced != nil {
 		l.opts.Synced(batch)
 	}
@@ -75,19 +86,23 @@ func (l *Log) insist(chunks []chunk, urgent bool) bool {
 		if err == nil && (urgent || l.isClosing()) {
 			err = l.sync(w)
 		}
+
 		l.failed = err
+
 		if err == nil {
 			if told && l.opts.Trouble != nil {
 				l.opts.Trouble(nil)
 			}
 			return urgent
 		}
+
 		if !told {
 			l.opts.Log.Error("cannot write the journal; retrying every second", "dir", l.dir, "err", err)
 			if l.opts.Trouble != nil {
 				l.opts.Trouble(err)
 			}
 		}
+
 		if !l.pause() {
 			return false
 		}
@@ -104,6 +119,7 @@ func (l *Log) isClosing() bool {
 func (l *Log) pause() bool {
 	timer := time.NewTimer(time.Second)
 	defer timer.Stop()
+
 	select {
 	case <-l.stop:
 		return false
@@ -128,14 +144,17 @@ func (l *Log) put(w *writing) error {
 			}
 			w.left[0].fresh = false
 		}
+
 		if _, err := l.file.WriteAt(c.data, l.size); err != nil {
 			// An incomplete record would hide the records after it.
 			return errors.Join(fmt.Errorf("write the journal: %w", err), l.file.Truncate(l.size))
 		}
+
 		l.size += int64(len(c.data))
 		w.left = w.left[1:]
 		w.done = append(w.done, c)
 	}
+
 	return nil
 }
 
@@ -146,12 +165,15 @@ func (l *Log) sync(w *writing) error {
 	if err == nil {
 		return nil
 	}
+
 	for i := range w.done {
 		w.done[i].fresh = false
 	}
+
 	w.left = append(w.done, w.left...)
 	w.done = nil
 	l.size = w.base
+
 	return fmt.Errorf("sync the journal: %w", err)
 }
 
@@ -160,17 +182,21 @@ func (l *Log) next(w *writing, number uint64) error {
 	if err := l.sync(w); err != nil {
 		return err
 	}
+
 	file, err := create(l.dir, number)
 	if err != nil {
 		return err
 	}
+
 	old := l.file
 	l.file = file
 	l.size = int64(len(magic))
 	w.done = nil
 	w.base = l.size
+
 	if err := old.Close(); err != nil && !errors.Is(err, os.ErrClosed) {
 		l.opts.Log.Warn("cannot close a segment of the journal; its data is on disk", "err", err)
 	}
+
 	return nil
 }

@@ -25,15 +25,18 @@ func (q *Queue[M, C]) Next() (e *Entry[M], c C, ok bool) {
 	if q.Len() == 0 {
 		return nil, c, false
 	}
+
 	for i, c := range q.consumers {
 		if q.Settings.SingleActive && i > 0 {
 			break
 		}
+
 		if c.CanTake() {
 			q.rotate(i)
 			return q.Pop(), c, true
 		}
 	}
+
 	return nil, c, false
 }
 
@@ -42,9 +45,11 @@ func (q *Queue[M, C]) rotate(i int) {
 	if q.Settings.SingleActive {
 		return
 	}
+
 	c := q.consumers[i]
 	for ; i+1 < len(q.consumers) && q.consumers[i+1].Priority() == c.Priority(); i++ {
 		q.consumers[i] = q.consumers[i+1]
 	}
+
 	q.consumers[i] = c
 }

@@ -71,9 +71,11 @@ func (q *Queue[M, C]) Full() bool {
 func (q *Queue[M, C]) Push(now int64, msg M, size, expires int64) *Entry[M] {
 	e := &Entry[M]{Msg: msg, Pos: q.next, Size: size, Expires: expires}
 	q.next++
+
 	if ttl := q.Settings.TTL; ttl >= 0 && (expires == 0 || now+ttl < expires) {
 		e.Expires = now + ttl
 	}
+
 	q.ready.pushBack(e)
 	q.bytes += size
 	return e
@@ -97,10 +99,12 @@ func (q *Queue[M, C]) insert(e *Entry[M]) {
 // then not in the queue.
 func (q *Queue[M, C]) Requeue(e *Entry[M]) (ok bool) {
 	e.Delivered = true
+
 	e.Returns++
 	if limit := q.Settings.MaxReturns; limit >= 0 && e.Returns > limit {
 		return false
 	}
+
 	q.insert(e)
 	return true
 }
@@ -112,6 +116,7 @@ func (q *Queue[M, C]) Overflow() *Entry[M] {
 	if s.Reject || !over {
 		return nil
 	}
+
 	return q.Pop()
 }
 

@@ -33,13 +33,16 @@ func (r *ring[M]) popFront() *Entry[M] {
 	if r.n == 0 {
 		return nil
 	}
+
 	e := r.buf[r.head]
 	r.buf[r.head] = nil
 	r.head = (r.head + 1) & (len(r.buf) - 1)
+
 	r.n--
 	if len(r.buf) > 64*smallest && r.n < len(r.buf)/8 {
 		r.resize(len(r.buf) / 4)
 	}
+
 	return e
 }
 
@@ -50,6 +53,7 @@ func (r *ring[M]) insert(e *Entry[M]) {
 	if hi > 0 && e.Pos < r.front().Pos {
 		hi = 0
 	}
+
 	for lo < hi {
 		if mid := (lo + hi) / 2; r.at(mid).Pos < e.Pos {
 			lo = mid + 1
@@ -57,6 +61,7 @@ func (r *ring[M]) insert(e *Entry[M]) {
 			hi = mid
 		}
 	}
+
 	r.room()
 	r.n++
 	if lo > (r.n-1)/2 {
@@ -69,6 +74,7 @@ func (r *ring[M]) insert(e *Entry[M]) {
 			r.set(i, r.at(i+1))
 		}
 	}
+
 	r.set(lo, e)
 }
 
@@ -83,6 +89,7 @@ func (r *ring[M]) resize(size int) {
 	for i := range r.n {
 		next[i] = r.at(i)
 	}
+
 	r.buf = next
 	r.head = 0
 }

@@ -31,6 +31,7 @@ func (a Accounts) Ensure(ctx context.Context, u Account) error {
 	if u.Name == "" {
 		return errors.New("create a RabbitMQ user: the name is missing")
 	}
+
 	expr := fmt.Sprintf(`U = %s, P = %s, Me = <<"roboconf">>,
 ok = case catch rabbit_auth_backend_internal:change_password(U, P, Me) of
   ok -> ok;
@@ -39,9 +40,11 @@ end,
 ok = rabbit_auth_backend_internal:set_permissions(U, <<"/">>, %s, %s, %s, Me), %sdone.`,
 		binary(u.Name), binary(u.Password), binary(pattern(u.Configure)),
 		binary(pattern(u.Write)), binary(pattern(u.Read)), topics(u))
+
 	if err := a.s.eval(ctx, expr); err != nil {
 		return fmt.Errorf("create the RabbitMQ user %s: %w", u.Name, err)
 	}
+
 	return nil
 }
 
@@ -62,9 +65,11 @@ func (a Accounts) Remove(ctx context.Context, name string) error {
   {'EXIT', {{no_such_user, _}, _}} -> done;
   Other -> Other
 end.`, binary(name))
+
 	if err := a.s.eval(ctx, expr); err != nil {
 		return fmt.Errorf("delete the RabbitMQ user %s: %w", name, err)
 	}
+
 	return nil
 }
 
@@ -97,6 +102,7 @@ func binary(text string) string {
 		}
 		b.WriteString(strconv.Itoa(int(text[i])))
 	}
+
 	b.WriteString(">>")
 	return b.String()
 }
@@ -112,6 +118,7 @@ func (s *Server) eval(ctx context.Context, expr string) error {
 		return errors.New("the server is not running")
 	default:
 	}
+
 	var cmd *exec.Cmd
 	if program, err := findErlang("erl_call"); err == nil {
 		// Each caller needs a unique node name. The automatic names (-r) are equal within a second, and the server
@@ -126,12 +133,14 @@ func (s *Server) eval(ctx context.Context, expr string) error {
 		cmd = exec.CommandContext(ctx,
 			filepath.Join(filepath.Dir(s.opt.Program), "rabbitmqctl"), "-q", "-n", node, "eval")
 	}
+
 	cmd.Env = s.home.env()
 	cmd.Dir = s.home.dir
 	cmd.Stdin = strings.NewReader(expr + "\n")
 	var out, errs bytes.Buffer
 	cmd.Stdout = &out
 	cmd.Stderr = &errs
+
 	err := cmd.Run()
 	answer := strings.TrimSpace(out.String())
 	switch {
@@ -142,5 +151,6 @@ func (s *Server) eval(ctx context.Context, expr string) error {
 	case err != nil:
 		return fmt.Errorf("%w: %s %s", err, answer, strings.TrimSpace(errs.String()))
 	}
+
 	return fmt.Errorf("unexpected answer %s", answer)
 }

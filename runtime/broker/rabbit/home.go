@@ -51,6 +51,7 @@ func newHome(opt *Options) (*home, error) {
 	if opt.Dir == "" {
 		return nil, errors.New("start RabbitMQ: the folder for its data is missing")
 	}
+
 	if opt.Program == "" {
 		found, err := Find()
 		if err != nil {
@@ -58,30 +59,37 @@ func newHome(opt *Options) (*home, error) {
 		}
 		opt.Program = found
 	}
+
 	if opt.IP == "" {
 		opt.IP = "127.0.0.1"
 	}
 	if opt.MemoryLimit == 0 {
 		opt.MemoryLimit = 2 << 30
 	}
+
 	if net.ParseIP(opt.IP) == nil {
 		return nil, fmt.Errorf("start RabbitMQ: %q is not an IP address to listen on", opt.IP)
 	}
+
 	dir, err := filepath.Abs(opt.Dir)
 	if err != nil {
 		return nil, fmt.Errorf("start RabbitMQ: %w", err)
 	}
+
 	// Erlang splits its settings at spaces and its configuration at quotes.
 	if strings.ContainsAny(dir, " \t\n\"'\\#") {
 		return nil, fmt.Errorf("start RabbitMQ: the path of its folder must not contain spaces or quotes: %q", dir)
 	}
+
 	h := &home{dir: dir, ip: opt.IP}
 	if err := h.read(); err != nil {
 		return nil, fmt.Errorf("start RabbitMQ in %s: %w", dir, err)
 	}
+
 	if opt.Port != 0 {
 		h.state.Port = opt.Port
 	}
+
 	return h, nil
 }
 
@@ -97,11 +105,13 @@ func Find() (string, error) {
 			return installed[len(installed)-1], nil
 		}
 	}
+
 	path, err := exec.LookPath("rabbitmq-server")
 	if err != nil {
 		return "", errors.New("find RabbitMQ: rabbitmq-server is not installed: install it (Debian: " +
 			"rabbitmq-server), or use the embedded broker")
 	}
+
 	return path, nil
 }
 
@@ -110,15 +120,18 @@ func findErlang(name string) (string, error) {
 	if path, err := exec.LookPath(name); err == nil {
 		return path, nil
 	}
+
 	if erl, err := exec.LookPath("erl"); err == nil {
 		if real, err := filepath.EvalSymlinks(erl); err == nil {
 			erl = real
 		}
+
 		found, _ := filepath.Glob(filepath.Join(filepath.Dir(erl), "..", "erts-*", "bin", name))
 		if len(found) > 0 {
 			return found[len(found)-1], nil
 		}
 	}
+
 	return "", fmt.Errorf("find %s: the Erlang installation, which RabbitMQ needs, does not contain it", name)
 }
 
@@ -127,6 +140,7 @@ func (h *home) read() error {
 	if err := os.MkdirAll(h.dir, 0o700); err != nil {
 		return err
 	}
+
 	text, err := os.ReadFile(filepath.Join(h.dir, stateFile))
 	switch {
 	case err == nil:
@@ -137,6 +151,7 @@ func (h *home) read() error {
 	case !errors.Is(err, os.ErrNotExist):
 		return err
 	}
+
 	h.fresh = true
 	h.state = state{User: administrator, Password: rand.Text(), Cookie: rand.Text()}
 	return h.forgetPorts()
@@ -158,6 +173,7 @@ func (h *home) forgetPorts() error {
 		defer l.Close() // closed at the end, so that the ports differ
 		*p.port = l.Addr().(*net.TCPAddr).Port
 	}
+
 	return nil
 }
 
@@ -174,6 +190,7 @@ func (h *home) portsAreFree() error {
 		}
 		l.Close()
 	}
+
 	return nil
 }
 
@@ -189,10 +206,12 @@ func (h *home) write(opt *Options) error {
 			return err
 		}
 	}
+
 	text, err := json.MarshalIndent(h.state, "", "  ")
 	if err != nil {
 		return err
 	}
+
 	files := map[string]string{
 		stateFile:             string(text),
 		"rabbitmq.conf":       h.config(opt),
@@ -201,16 +220,19 @@ func (h *home) write(opt *Options) error {
 		"inetrc":              inetrc,
 		"home/.erlang.cookie": h.state.Cookie,
 	}
+
 	if opt.TLS != nil {
 		files["tls/ca.pem"] = opt.TLS.CA
 		files["tls/cert.pem"] = opt.TLS.Cert
 		files["tls/key.pem"] = opt.TLS.Key
 	}
+
 	for name, text := range files {
 		if err := atomicfile.Write(h.path(name), []byte(text), 0o600); err != nil {
 			return err
 		}
 	}
+
 	return h.linkPlugins(opt.Program)
 }
 
@@ -240,8 +262,10 @@ func (h *home) config(opt *Options) string {
 		line("auth_mechanisms.3", "EXTERNAL")
 		line("ssl_cert_login_from", "common_name")
 	}
+
 	line("auth_mechanisms.1", "PLAIN")
 	line("auth_mechanisms.2", "AMQPLAIN")
+
 	// With another default user, the user guest is never created.
 	line("default_user", h.state.User)
 	line("default_pass", h.state.Password)
@@ -260,6 +284,7 @@ func (h *home) config(opt *Options) string {
 	line("log.connection.level", "warning")
 	line("log.file.rotation.size", strconv.Itoa(8<<20))
 	line("log.file.rotation.count", "2")
+
 	return b.String()
 }
 
@@ -290,9 +315,11 @@ func (h *home) env() []string {
 		// The script then replaces itself with Erlang, so that there is only one process to watch.
 		"RUNNING_UNDER_SYSTEMD=true",
 	}
+
 	if scripts := h.path("program/sbin"); isDir(scripts) {
 		env = append(env, "RABBITMQ_SCRIPTS_DIR="+scripts, "RABBITMQ_PLUGINS_DIR="+h.path("program/plugins"))
 	}
+
 	return env
 }
 
@@ -309,14 +336,18 @@ func (h *home) failure(what string) error {
 		if err != nil || len(text) == 0 {
 			continue
 		}
+
 		lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 		if len(lines) > 12 {
 			lines = lines[len(lines)-12:]
 		}
+
 		fmt.Fprintf(&b, "\n%s:\n  %s", h.path(file), strings.Join(lines, "\n  "))
 	}
+
 	if b.Len() == 0 {
 		return fmt.Errorf("%s without any output", what)
 	}
+
 	return fmt.Errorf("%s; the end of its log:%s", what, strings.ReplaceAll(b.String(), h.state.Password, "…"))
 }

@@ -17,6 +17,7 @@ import (
 // sleeper is a process that the test may kill.
 func sleeper(t *testing.T) *child {
 	t.Helper()
+
 	c, err := startChild(exec.Command("sleep", "600"), true)
 	if err != nil {
 		t.Fatal(err)
@@ -25,6 +26,7 @@ func sleeper(t *testing.T) *child {
 		c.kill()
 		<-c.done
 	})
+
 	return c
 }
 
@@ -34,31 +36,38 @@ func TestCleaningEndsOursAlone(t *testing.T) {
 	h := &home{dir: t.TempDir()}
 	ours := sleeper(t)
 	stranger := sleeper(t)
+
 	started, err := startTime(ours.pid)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	text, err := json.Marshal([]process{{
 		"broker", ours.pid, started,
 	}, {"epmd", stranger.pid, "another time"}, {"gone", 1 << 30, "0"}})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if err := os.WriteFile(h.path(processFile), text, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
+
 	for range 2 { // the second call finds nothing to do
 		if err := clean(ctx, h, slog.New(slog.DiscardHandler)); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	select {
 	case <-ours.done:
 	case <-ctx.Done():
 		t.Error("what an earlier server left still runs")
 	}
+
 	select {
 	case <-stranger.done:
 		t.Error("a stranger was ended")
@@ -73,6 +82,7 @@ func TestConfiguration(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	text := h.config(&opt)
 	for _, want := range []string{
 		"default_user = administrator\n", "default_pass = " + h.state.Password + "\n", "listeners.tcp.1 = 127.0.0.1:",
@@ -82,14 +92,18 @@ func TestConfiguration(t *testing.T) {
 			t.Errorf("%q is not in\n%s", want, text)
 		}
 	}
+
 	if len(h.state.Password) < 20 || strings.Contains(strings.Join(h.env(), "\n"), h.state.Password) {
 		t.Error("the password is short, or in the environment")
 	}
+
 	opt.TLS = &TLS{Demand: true}
+
 	if text := h.config(&opt); !strings.Contains(text, "listeners.tcp = none\n") ||
 		!strings.Contains(text, "fail_if_no_peer_cert = true\n") || strings.Contains(text, "tlsv1.1") {
 		t.Errorf("with TLS:\n%s", text)
 	}
+
 	for _, line := range h.env() {
 		name, value, _ := strings.Cut(line, "=")
 		if strings.HasPrefix(name, "RABBITMQ_") && strings.HasPrefix(value, "/") &&
@@ -114,16 +128,20 @@ func TestPluginsOfAnotherShape(t *testing.T) {
 	if got := closure(dir); got != nil {
 		t.Errorf("an empty folder needs %q", got)
 	}
+
 	put := func(name, text string) {
 		t.Helper()
+
 		ebin := filepath.Join(dir, name+"-1.0", "ebin")
 		if err := os.MkdirAll(ebin, 0o700); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(filepath.Join(ebin, name+".app"), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	put("rabbit", "{application, rabbit, [{applications, [kernel, stdlib,\n ra]}]}.")
 	put("ra", "{application, ra, [{applications,[kernel,rabbit]}]}.")
 	put("rabbitmq_auth_mechanism_ssl", "{application, x, [{applications, [rabbit]}]}.")
@@ -131,6 +149,7 @@ func TestPluginsOfAnotherShape(t *testing.T) {
 	if got := strings.Join(closure(dir), " "); got != "rabbit-1.0 rabbitmq_auth_mechanism_ssl-1.0 ra-1.0" {
 		t.Errorf("needed: %s", got)
 	}
+
 	put("ra", "{application, ra, []}.")
 	if got := closure(dir); got != nil {
 		t.Errorf("where one does not say what it needs: %q", got)

@@ -24,29 +24,35 @@ func (h *home) linkPlugins(program string) error {
 	if err := os.RemoveAll(copied); err != nil {
 		return err
 	}
+
 	real, err := filepath.EvalSymlinks(program)
 	if err != nil {
 		return fmt.Errorf("find the program %s: %w", program, err)
 	}
+
 	installed := filepath.Dir(filepath.Dir(real))
 	needed := closure(filepath.Join(installed, "plugins"))
 	if needed == nil || !isDir(filepath.Join(installed, "escript")) {
 		return nil
 	}
+
 	for _, dir := range []string{"plugins", "sbin"} {
 		if err := os.MkdirAll(filepath.Join(copied, dir), 0o700); err != nil {
 			return err
 		}
 	}
+
 	links := []string{"escript", "sbin/rabbitmq-defaults"}
 	for _, dir := range needed {
 		links = append(links, filepath.Join("plugins", dir))
 	}
+
 	for _, name := range links {
 		if err := os.Symlink(filepath.Join(installed, name), filepath.Join(copied, name)); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -56,12 +62,14 @@ func closure(plugins string) []string {
 	if err != nil {
 		return nil
 	}
+
 	folder := map[string]string{} // by application
 	for _, e := range entries {
 		if name, _, versioned := strings.Cut(e.Name(), "-"); versioned && e.IsDir() {
 			folder[name] = e.Name()
 		}
 	}
+
 	var needed []string
 	seen := map[string]bool{}
 	for todo := append([]string(nil), wanted...); len(todo) > 0; todo = todo[1:] {
@@ -70,21 +78,26 @@ func closure(plugins string) []string {
 		if seen[name] || !here { // applications of Erlang itself are in another folder
 			continue
 		}
+
 		seen[name] = true
 		needed = append(needed, dir)
+
 		text, err := os.ReadFile(filepath.Join(plugins, dir, "ebin", name+".app"))
 		found := applications.FindSubmatch(text)
 		if err != nil || found == nil {
 			return nil
 		}
+
 		for word := range strings.SplitSeq(string(found[1]), ",") {
 			todo = append(todo, strings.TrimSpace(word))
 		}
 	}
+
 	for _, name := range wanted {
 		if !seen[name] {
 			return nil
 		}
 	}
+
 	return needed
 }

@@ -31,24 +31,29 @@ type child struct {
 func startChild(cmd *exec.Cmd, atOnce bool) (*child, error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	dieWithParent(cmd.SysProcAttr, atOnce)
+
 	c := &child{done: make(chan struct{})}
 	started := make(chan error)
 	go func() {
 		// The signal is sent when the thread that started the child ends, so this goroutine keeps its thread.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
+
 		if err := cmd.Start(); err != nil {
 			started <- err
 			return
 		}
+
 		c.pid = cmd.Process.Pid
 		started <- nil
 		c.err = cmd.Wait()
 		close(c.done)
 	}()
+
 	if err := <-started; err != nil {
 		return nil, err
 	}
+
 	return c, nil
 }
 
@@ -79,14 +84,17 @@ func (s *Server) remember() error {
 		if c == nil {
 			continue
 		}
+
 		if started, err := startTime(c.pid); err == nil { // otherwise it has ended, which is reported elsewhere
 			all = append(all, process{name, c.pid, started})
 		}
 	}
+
 	text, err := json.Marshal(all)
 	if err != nil {
 		return err
 	}
+
 	return atomicfile.Write(s.home.path(processFile), text, 0o600)
 }
 
@@ -100,19 +108,24 @@ func clean(ctx context.Context, h *home, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
+
 	var left []process
 	if err := json.Unmarshal(text, &left); err != nil {
 		log.Warn("cannot determine which processes an earlier RabbitMQ left running", "folder", h.dir, "problem", err)
 	}
+
 	for _, p := range left {
 		if !p.runs() {
 			continue
 		}
+
 		log.Info("stopping an earlier RabbitMQ that still runs", "process", p.Name, "pid", p.Pid)
+
 		if err := p.end(ctx); err != nil {
 			return err
 		}
 	}
+
 	return os.Remove(h.path(processFile))
 }
 
@@ -130,6 +143,7 @@ func (p process) end(ctx context.Context) error {
 		if err := syscall.Kill(-p.Pid, how.sig); errors.Is(err, syscall.EPERM) {
 			return fmt.Errorf("stop the earlier %s, process %d: it belongs to another user: %w", p.Name, p.Pid, err)
 		}
+
 		wait, cancel := context.WithTimeout(ctx, how.wait)
 		err := poll(wait, nil, func() (bool, error) { return !p.runs(), nil }, nil)
 		cancel()
@@ -137,6 +151,7 @@ func (p process) end(ctx context.Context) error {
 			return err
 		}
 	}
+
 	return fmt.Errorf("stop the earlier %s: process %d does not end", p.Name, p.Pid)
 }
 
@@ -150,5 +165,6 @@ func lockFolder(dir string) (io.Closer, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return f, nil
 }

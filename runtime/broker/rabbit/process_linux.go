@@ -23,6 +23,7 @@ func startTime(pid int) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	// The second field is a name in parentheses that may contain any character, so the fields are counted from its
 	// end.
 	fields := strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+1:]))
@@ -32,5 +33,6 @@ func startTime(pid int) (string, error) {
 	if fields[0] == "Z" || fields[0] == "X" {
 		return "", os.ErrProcessDone
 	}
+
 	return fields[19], nil
 }

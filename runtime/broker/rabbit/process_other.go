@@ -19,10 +19,12 @@ func startTime(pid int) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	text := strings.TrimSpace(string(out))
 	if strings.HasPrefix(text, "Z") {
 		return "", os.ErrProcessDone
 	}
+
 	_, started, _ := strings.Cut(text, " ")
 	return strings.TrimSpace(started), nil
 }

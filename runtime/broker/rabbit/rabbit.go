@@ -44,26 +44,32 @@ func Start(ctx context.Context, opt Options) (*Server, error) {
 	if opt.Progress == nil {
 		opt.Progress = func(string) {}
 	}
+
 	h, err := newHome(&opt)
 	if err != nil {
 		return nil, err
 	}
+
 	lock, err := lockFolder(h.dir)
 	if err != nil {
 		return nil, fmt.Errorf("start RabbitMQ in %s: %w", h.dir, err)
 	}
+
 	for try := 0; ; try++ {
 		s, err := startOnce(ctx, h, opt)
+
 		// Another program may take a free port before RabbitMQ does. On a first start, other ports can be used.
 		if errors.Is(err, ErrPort) && h.fresh && opt.Port == 0 && try < 3 {
 			if err = h.forgetPorts(); err == nil {
 				continue
 			}
 		}
+
 		if err != nil {
 			lock.Close()
 			return nil, fmt.Errorf("start RabbitMQ in %s: %w", h.dir, err)
 		}
+
 		s.lock = lock
 		go s.watch()
 		return s, nil
@@ -74,17 +80,21 @@ func startOnce(ctx context.Context, h *home, opt Options) (*Server, error) {
 	if err := clean(ctx, h, opt.Log); err != nil {
 		return nil, err
 	}
+
 	if err := h.write(&opt); err != nil {
 		return nil, err
 	}
+
 	if err := h.portsAreFree(); err != nil {
 		return nil, err
 	}
+
 	s := &Server{home: h, opt: opt, done: make(chan struct{})}
 	if err := s.launch(ctx); err != nil {
 		s.abandon()
 		return nil, err
 	}
+
 	opt.Log.Info("RabbitMQ is running", "address", s.Endpoint().Address, "folder", h.dir)
 	return s, nil
 }
@@ -92,27 +102,33 @@ func startOnce(ctx context.Context, h *home, opt Options) (*Server, error) {
 // launch starts both processes and waits until clients get an answer.
 func (s *Server) launch(ctx context.Context) error {
 	s.opt.Progress("starting the Erlang port mapper")
+
 	out, err := os.OpenFile(filepath.Join(s.home.dir, outFile), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
 	defer out.Close() // the child processes have their own handles
+
 	if err := s.startEpmd(ctx, out); err != nil {
 		return err
 	}
+
 	s.opt.Progress("starting RabbitMQ")
 	cmd := exec.Command(s.opt.Program)
 	cmd.Env = s.home.env()
 	cmd.Dir = s.home.dir
 	cmd.Stdout = out
 	cmd.Stderr = out
+
 	s.broker, err = startChild(cmd, false)
 	if err != nil {
 		return fmt.Errorf("run %s: %w", s.opt.Program, err)
 	}
+
 	if err := s.remember(); err != nil {
 		return err
 	}
+
 	s.opt.Progress("waiting until RabbitMQ accepts clients")
 	return s.answers(ctx)
 }
@@ -123,18 +139,22 @@ func (s *Server) startEpmd(ctx context.Context, out *os.File) error {
 	if err != nil {
 		return err
 	}
+
 	cmd := exec.Command(program, "-port", strconv.Itoa(s.home.state.EpmdPort), "-address", "127.0.0.1")
 	cmd.Env = s.home.env()
 	cmd.Dir = s.home.dir
 	cmd.Stdout = out
 	cmd.Stderr = out
+
 	s.epmd, err = startChild(cmd, true)
 	if err != nil {
 		return fmt.Errorf("run %s: %w", program, err)
 	}
+
 	if err := s.remember(); err != nil {
 		return err
 	}
+
 	// RabbitMQ would start its own port mapper if this one did not answer.
 	address := net.JoinHostPort("127.0.0.1", strconv.Itoa(s.home.state.EpmdPort))
 	return poll(ctx, s.epmd.done, func() (bool, error) {
@@ -159,19 +179,24 @@ func (s *Server) answers(ctx context.Context) error {
 func speaks(ctx context.Context, address string, secure *TLS) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
+
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return false
 	}
 	defer conn.Close()
+
 	if secure != nil {
 		return presents(ctx, conn, secure.Cert)
 	}
+
 	deadline, _ := ctx.Deadline()
 	conn.SetDeadline(deadline)
+
 	if _, err := conn.Write([]byte("AMQP\x00\x00\x09\x01")); err != nil {
 		return false
 	}
+
 	first := make([]byte, 1)
 	_, err = io.ReadFull(conn, first)
 	return err == nil && first[0] == 1 // a method frame: connection.start
@@ -193,19 +218,23 @@ func presents(ctx context.Context, conn net.Conn, certificate string) (same bool
 func poll(ctx context.Context, gone <-chan struct{}, ready func() (bool, error), failed func() error) error {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
+
 	for {
 		yes, err := ready()
 		if err != nil {
 			return err
 		}
+
 		select {
 		case <-gone:
 			return failed()
 		default:
 		}
+
 		if yes {
 			return nil
 		}
+
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("wait until it is running: %w", ctx.Err())
@@ -239,11 +268,14 @@ func (s *Server) Err() error {
 	default:
 		return nil
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.stopped {
 		return nil
 	}
+
 	return s.home.failure(fmt.Sprintf("RabbitMQ ended unexpectedly (%v)", s.broker.err))
 }
 
@@ -252,6 +284,7 @@ func (s *Server) Err() error {
 func (s *Server) Stop(ctx context.Context) error {
 	s.wanted()
 	s.broker.terminate()
+
 	var err error
 	select {
 	case <-s.broker.done:
@@ -259,6 +292,7 @@ func (s *Server) Stop(ctx context.Context) error {
 		err = fmt.Errorf("stop RabbitMQ in %s: it was killed: %w", s.home.dir, ctx.Err())
 		s.broker.kill()
 	}
+
 	<-s.done
 	return err
 }
@@ -298,8 +332,10 @@ func (s *Server) abandon() {
 			<-c.done
 		}
 	}
+
 	// no process runs; a remaining file would be recognised as outdated
 	os.Remove(filepath.Join(s.home.dir, processFile))
+
 	if s.lock != nil {
 		s.lock.Close()
 	}

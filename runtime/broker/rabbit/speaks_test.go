@@ -15,9 +15,11 @@ func TestSpeaksWithTLS(t *testing.T) {
 	plain := httptest.NewServer(nil)
 	secure := httptest.NewUnstartedServer(nil)
 	defer plain.Close()
+
 	secure.Config.ErrorLog = log.New(io.Discard, "", 0)
 	secure.StartTLS()
 	defer secure.Close()
+
 	with := func(der []byte) *TLS {
 		return &TLS{Cert: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))}
 	}
@@ -28,10 +30,12 @@ func TestSpeaksWithTLS(t *testing.T) {
 	if speaks(t.Context(), secure.Listener.Addr().String(), with([]byte("another one"))) {
 		t.Error("a server with another certificate counts")
 	}
+
 	for range 10 { // a busy host may need longer than one try
 		if speaks(t.Context(), secure.Listener.Addr().String(), own) {
 			return
 		}
 	}
+
 	t.Error("the server with the certificate does not count")
 }

@@ -130,20 +130,25 @@ func Append(dst []byte, rec any) []byte {
 		w.flag(r.AutoDelete)
 		w.flag(r.Internal)
 		w.str(r.Alternate)
+
 	case ExchangeGone:
 		w.kind(kindExchangeGone)
 		w.str(r.Name)
+
 	case Queue:
 		w.kind(kindQueue)
 		w.num(r.Number)
 		w.str(r.Name)
 		w.flag(r.AutoDelete)
 		w.tab(r.Arguments)
+
 	case QueueGone:
 		w.kind(kindQueueGone)
 		w.num(r.Number)
+
 	case Binding:
 		w.binding(r)
+
 	case User:
 		if r.Topic == "" {
 			w.kind(kindUser)
@@ -152,29 +157,37 @@ func Append(dst []byte, rec any) []byte {
 			w.str(r.Topic)
 			w.str(r.Keys)
 		}
+
 		w.str(r.Name)
 		w.bytes(r.Salt)
 		w.bytes(r.Hash)
 		w.str(r.Configure)
 		w.str(r.Write)
 		w.str(r.Read)
+
 	case UserGone:
 		w.kind(kindUserGone)
 		w.str(r.Name)
+
 	case *Message:
 		w.message(r)
+
 	case Removed:
 		return AppendRemoved(w, r)
+
 	case Delivered:
 		return AppendDelivered(w, r)
+
 	case Returned:
 		w.kind(kindReturned)
 		w.num(r.Queue)
 		w.num(r.Pos)
 		w.num(uint64(r.Returns))
+
 	default:
 		panic(fmt.Sprintf("no record has the type %T", rec))
 	}
+
 	return w
 }
 
@@ -202,6 +215,7 @@ func (w *writer) binding(r Binding) {
 	} else {
 		w.kind(kindBinding)
 	}
+
 	w.str(r.Source)
 	w.str(r.Destination)
 	w.str(r.Key)
@@ -215,6 +229,7 @@ func (w *writer) message(r *Message) {
 	w.str(r.Key)
 	w.bytes(r.Properties)
 	w.num(uint64(len(r.Refs)))
+
 	for _, f := range r.Refs {
 		w.num(f.Queue)
 		w.num(f.Pos)
@@ -222,6 +237,7 @@ func (w *writer) message(r *Message) {
 		w.num(uint64(f.Returns))
 		w.flag(f.Delivered)
 	}
+
 	w.bytes(r.Body)
 }
 
@@ -240,6 +256,7 @@ func (r *reader) num() uint64 {
 		r.err = errShort
 		return 0
 	}
+
 	r.buf = r.buf[size:]
 	return n
 }
@@ -251,6 +268,7 @@ func (r *reader) bytes() []byte {
 		r.err = errShort
 		return nil
 	}
+
 	b := r.buf[:n:n]
 	r.buf = r.buf[n:]
 	return b
@@ -262,13 +280,16 @@ func (r *reader) flag() bool { return r.num() != 0 }
 
 func (r *reader) tab() wire.Table {
 	raw := r.bytes()
+
 	if r.err != nil {
 		return nil
 	}
+
 	t, err := wire.DecodeTable(raw)
 	if err != nil {
 		r.err = err
 	}
+
 	return t
 }
 
@@ -277,6 +298,7 @@ func Decode(raw []byte) (any, error) {
 	if len(raw) == 0 {
 		return nil, errShort
 	}
+
 	r := &reader{buf: raw[1:]}
 	rec := r.record(raw[0])
 	switch {
@@ -287,6 +309,7 @@ func Decode(raw []byte) (any, error) {
 	case len(r.buf) > 0:
 		return nil, fmt.Errorf("%d bytes after a record", len(r.buf))
 	}
+
 	return rec, nil
 }
 
@@ -319,6 +342,7 @@ func (r *reader) record(kind byte) any {
 	case kindReturned:
 		return Returned{r.num(), r.num(), int(uint32(r.num()))}
 	}
+
 	return nil
 }
 
@@ -328,14 +352,17 @@ func (r *reader) user(topic, keys string) User {
 
 func (r *reader) message() *Message {
 	m := &Message{Exchange: r.str(), Key: r.str(), Properties: r.bytes()}
+
 	n := r.num()
 	if n > uint64(len(r.buf)) {
 		r.err = errShort
 		return nil
 	}
+
 	for range n {
 		m.Refs = append(m.Refs, Ref{r.num(), r.num(), int64(r.num()), int(uint32(r.num())), r.flag()})
 	}
+
 	m.Body = r.bytes()
 	return m
 }

@@ -33,15 +33,18 @@ func TestEveryRecordComesBack(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(got, rec) {
 			t.Errorf("%v\n got %+v\nwant %+v", err, got, rec)
 		}
+
 		for n := range len(raw) {
 			if got, err := Decode(raw[:n]); err == nil {
 				t.Errorf("%T: %d of %d bytes are enough: %v", rec, n, len(raw), got)
 			}
 		}
+
 		if _, err := Decode(append(raw, 0)); err == nil {
 			t.Errorf("%T: one byte too many", rec)
 		}
 	}
+
 	if _, err := Decode([]byte{99}); err == nil {
 		t.Error("an unknown kind is read")
 	}
@@ -53,11 +56,13 @@ func FuzzDecode(f *testing.F) {
 	for _, rec := range samples {
 		f.Add(Append(nil, rec))
 	}
+
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		rec, err := Decode(raw)
 		if err != nil {
 			return
 		}
+
 		first := Append(nil, rec)
 		again, err := Decode(first)
 		if err != nil || !bytes.Equal(Append(nil, again), first) {

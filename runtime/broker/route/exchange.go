@@ -74,6 +74,7 @@ func sorted(t wire.Table) wire.Table {
 		}
 		return 0
 	})
+
 	return t
 }
 
@@ -87,7 +88,9 @@ func (x *Exchange) add(b Binding) bool {
 	if x.bindings[id] != nil {
 		return false
 	}
+
 	x.bindings[id] = &b
+
 	switch x.Settings.Kind {
 	case Direct:
 		x.keys[b.Key] = append(x.keys[b.Key], &b)
@@ -99,6 +102,7 @@ func (x *Exchange) add(b Binding) bool {
 	default:
 		x.all = append(x.all, &b)
 	}
+
 	return true
 }
 
@@ -109,6 +113,7 @@ func (x *Exchange) remove(b Binding) bool {
 	if at == nil {
 		return false
 	}
+
 	delete(x.bindings, id)
 	same := func(other *Binding) bool { return other == at }
 	switch x.Settings.Kind {
@@ -122,6 +127,7 @@ func (x *Exchange) remove(b Binding) bool {
 	default:
 		x.all = slices.DeleteFunc(x.all, same)
 	}
+
 	return true
 }
 

@@ -20,10 +20,12 @@ func ValidHeaders(arguments wire.Table) *wire.Error {
 	if !there {
 		return nil
 	}
+
 	switch v {
 	case "all", "any", "all-with-x", "any-with-x":
 		return nil
 	}
+
 	return wire.Errorf(wire.PreconditionFailed, "invalid x-match field value %v; expected all or any", v)
 }
 
@@ -31,6 +33,7 @@ func newMatcher(arguments wire.Table) matcher {
 	var m matcher
 	mode, _ := arguments.Find("x-match")
 	m.any = mode == "any" || mode == "any-with-x"
+
 	withX := mode == "all-with-x" || mode == "any-with-x"
 	for _, f := range arguments {
 		if f.Name == "x-match" || (!withX && strings.HasPrefix(f.Name, "x-")) {
@@ -38,6 +41,7 @@ func newMatcher(arguments wire.Table) matcher {
 		}
 		m.want = append(m.want, f)
 	}
+
 	return m
 }
 
@@ -49,6 +53,7 @@ func (m matcher) matches(headers wire.Table) bool {
 			return m.any
 		}
 	}
+
 	return !m.any
 }
 
@@ -58,9 +63,11 @@ func equal(a, b any) bool {
 		m, ok := wire.Int(b)
 		return ok && n == m
 	}
+
 	if x, ok := a.([]byte); ok {
 		y, ok := b.([]byte)
 		return ok && bytes.Equal(x, y)
 	}
+
 	return reflect.DeepEqual(a, b)
 }

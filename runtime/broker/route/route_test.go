@@ -15,6 +15,7 @@ func matches(pattern, key []string) bool {
 	if len(pattern) == 0 {
 		return len(key) == 0
 	}
+
 	switch pattern[0] {
 	case "#":
 		for n := range len(key) + 1 {
@@ -26,6 +27,7 @@ func matches(pattern, key []string) bool {
 	case "*":
 		return len(key) > 0 && matches(pattern[1:], key[1:])
 	}
+
 	return len(key) > 0 && pattern[0] == key[0] && matches(pattern[1:], key[1:])
 }
 
@@ -50,6 +52,7 @@ func TestTopicsAreWhatTheSpecificationSays(t *testing.T) {
 		}
 		return strings.Join(list, ".")
 	}
+
 	r := New()
 	x := r.Declare("x", Settings{Kind: Topic})
 	bound := map[string]string{} // pattern by queue
@@ -64,6 +67,7 @@ func TestTopicsAreWhatTheSpecificationSays(t *testing.T) {
 			bound[queue] = some("a", "b", "*", "#", "")
 			r.Bind(Binding{Source: "x", Destination: queue, Key: bound[queue]})
 		}
+
 		key := some("a", "b", "c", "")
 		var want []string
 		for queue, pattern := range bound {
@@ -71,14 +75,17 @@ func TestTopicsAreWhatTheSpecificationSays(t *testing.T) {
 				want = append(want, queue)
 			}
 		}
+
 		slices.Sort(want)
 		if got := queues(r, x, key); !slices.Equal(got, want) {
 			t.Fatalf("%q goes to %v, want %v of %v", key, got, want, bound)
 		}
 	}
+
 	for queue, pattern := range bound {
 		r.Unbind(Binding{Source: "x", Destination: queue, Key: pattern})
 	}
+
 	if root := &x.topics.root; len(root.children) > 0 || root.star != nil || root.hash != nil {
 		t.Error("patterns stay when they are gone")
 	}
@@ -90,6 +97,7 @@ func TestTopicsOfManyHashesAreCheap(t *testing.T) {
 	r := New()
 	x := r.Declare("x", Settings{Kind: Topic})
 	r.Bind(Binding{Source: "x", Destination: "q", Key: strings.TrimSuffix(strings.Repeat("#.a.", 60), ".")})
+
 	key := strings.TrimSuffix(strings.Repeat("a.", 120), ".") + ".b"
 	if got := queues(r, x, key); len(got) > 0 {
 		t.Errorf("%q", got)
@@ -102,23 +110,28 @@ func TestExchangesOfOtherKinds(t *testing.T) {
 	fanout := r.Exchange("amq.fanout")
 	r.Bind(Binding{Source: "amq.direct", Destination: "a", Key: "k"})
 	r.Bind(Binding{Source: "amq.direct", Destination: "b", Key: "k"})
+
 	r.Bind(Binding{
 		Source:      "amq.direct",
 		Destination: "b",
 		Key:         "k",
 		Arguments:   wire.Table{{Name: "n", Value: int32(1)}},
 	})
+
 	r.Bind(Binding{Source: "amq.fanout", Destination: "a", Key: "whatever"})
 	r.Bind(Binding{Source: "amq.fanout", Destination: "amq.direct", ToExchange: true})
 	if got := queues(r, direct, "k"); !slices.Equal(got, []string{"a", "b"}) {
 		t.Errorf("direct: %q", got)
 	}
+
 	if got := queues(r, direct, "other"); len(got) > 0 {
 		t.Errorf("direct: %q", got)
 	}
+
 	if got := queues(r, fanout, "k"); !slices.Equal(got, []string{"a", "b"}) {
 		t.Errorf("fanout: %q", got)
 	}
+
 	if got := queues(r, r.Exchange(""), "name"); !slices.Equal(got, []string{"name"}) {
 		t.Errorf("default: %q", got)
 	}
@@ -132,14 +145,17 @@ func TestCirclesAndAlternates(t *testing.T) {
 	if got := queues(r, a, "k"); len(got) > 0 {
 		t.Errorf("%q", got)
 	}
+
 	r.Bind(Binding{Source: "b", Destination: "unrouted"})
 	if got := queues(r, a, "k"); !slices.Equal(got, []string{"unrouted"}) {
 		t.Errorf("%q", got)
 	}
+
 	r.Bind(Binding{Source: "a", Destination: "q", Key: "k"})
 	if got := queues(r, a, "k"); !slices.Equal(got, []string{"q"}) {
 		t.Errorf("%q", got)
 	}
+
 	r.Bind(Binding{Source: "b", Destination: "a", ToExchange: true})
 	r.Bind(Binding{Source: "a", Destination: "b", ToExchange: true, Key: "k"})
 	if got := queues(r, a, "k"); !slices.Equal(got, []string{"q", "unrouted"}) {
@@ -170,6 +186,7 @@ func TestHeaders(t *testing.T) {
 			t.Errorf("%v: %v", c.want, got)
 		}
 	}
+
 	if ValidHeaders(wire.Table{{Name: "x-match", Value: "some"}}) == nil {
 		t.Error("x-match is some")
 	}
@@ -180,13 +197,16 @@ func TestExchangesEndWithTheirBindings(t *testing.T) {
 	for _, name := range []string{"a", "b", "c"} {
 		r.Declare(name, Settings{Kind: Fanout, AutoDelete: true})
 	}
+
 	r.Bind(Binding{Source: "a", Destination: "b", ToExchange: true})
 	r.Bind(Binding{Source: "b", Destination: "c", ToExchange: true})
 	r.Bind(Binding{Source: "c", Destination: "q"})
+
 	var gone []string
 	for _, x := range r.Drop("q", false) {
 		gone = append(gone, x.Name)
 	}
+
 	if !slices.Equal(gone, []string{"c", "b", "a"}) {
 		t.Errorf("%q", gone)
 	}
@@ -203,7 +223,9 @@ func BenchmarkRoute(b *testing.B) {
 		r.Bind(Binding{Source: x.Name, Destination: queue, Key: fmt.Sprintf("machine.vm-%d", i)})
 		r.Bind(Binding{Source: x.Name, Destination: queue, Key: fmt.Sprintf("import.prefix-%d", i%20)})
 	}
+
 	r.Bind(Binding{Source: x.Name, Destination: "watcher", Key: "import.#"})
+
 	for _, key := range []string{"machine.vm-500", "import.prefix-3", "export.nobody"} {
 		b.Run(key, func(b *testing.B) {
 			b.ReportAllocs()

@@ -53,12 +53,14 @@ func (r *Router) Exchanges() []*Exchange {
 	for _, x := range r.exchanges {
 		list = append(list, x)
 	}
+
 	slices.SortFunc(list, func(a, b *Exchange) int {
 		if a.Name < b.Name {
 			return -1
 		}
 		return 1
 	})
+
 	return list
 }
 
@@ -67,6 +69,7 @@ func (r *Router) Declare(name string, s Settings) *Exchange {
 	if x := r.exchanges[name]; x != nil {
 		return x
 	}
+
 	x := newExchange(name, s)
 	r.exchanges[name] = x
 	return x
@@ -79,10 +82,13 @@ func (r *Router) Delete(name string) []*Exchange {
 	if x == nil {
 		return nil
 	}
+
 	delete(r.exchanges, name)
+
 	for _, b := range x.bindings {
 		r.forget(x, *b)
 	}
+
 	return append([]*Exchange{x}, r.Drop(name, true)...)
 }
 
@@ -93,12 +99,14 @@ func (r *Router) Drop(name string, exchange bool) []*Exchange {
 	for x := range r.into[dest{name, exchange}] {
 		sources = append(sources, x)
 	}
+
 	slices.SortFunc(sources, func(a, b *Exchange) int {
 		if a.Name < b.Name {
 			return -1
 		}
 		return 1
 	})
+
 	for _, x := range sources {
 		for _, b := range x.Bindings() {
 			if b.Destination == name && b.ToExchange == exchange {
@@ -107,6 +115,7 @@ func (r *Router) Drop(name string, exchange bool) []*Exchange {
 			}
 		}
 	}
+
 	return gone
 }
 
@@ -116,10 +125,12 @@ func (r *Router) Bind(b Binding) bool {
 	if x == nil || !x.add(b) {
 		return false
 	}
+
 	to := dest{b.Destination, b.ToExchange}
 	if r.into[to] == nil {
 		r.into[to] = map[*Exchange]int{}
 	}
+
 	r.into[to][x]++
 	return true
 }
@@ -130,10 +141,13 @@ func (r *Router) Unbind(b Binding) (was bool, gone []*Exchange) {
 	if x == nil || !x.remove(b) {
 		return false, nil
 	}
+
 	r.forget(x, b)
+
 	if x.Settings.AutoDelete && x.Unused() {
 		gone = r.Delete(x.Name)
 	}
+
 	return true, gone
 }
 
@@ -155,12 +169,15 @@ func (r *Router) forget(x *Exchange, b Binding) {
 func (r *Router) Route(x *Exchange, key string, headers func() wire.Table) []string {
 	r.found = r.found[:0]
 	r.mark++
+
 	if x.Name == "" {
 		return append(r.found, key)
 	}
+
 	if len(r.seen) > 4096 { // names of deleted queues
 		clear(r.seen)
 	}
+
 	r.follow(x, key, headers)
 	return r.found
 }
@@ -169,6 +186,7 @@ func (r *Router) follow(x *Exchange, key string, headers func() wire.Table) {
 	if x == nil || x.mark == r.mark {
 		return
 	}
+
 	x.mark = r.mark
 	reached := false
 	x.each(key, headers, func(b *Binding) {
@@ -180,6 +198,7 @@ func (r *Router) follow(x *Exchange, key string, headers func() wire.Table) {
 			r.found = append(r.found, b.Destination)
 		}
 	})
+
 	if alternate := x.Settings.Alternate; alternate != "" && !reached {
 		r.follow(r.exchanges[alternate], key, headers)
 	}
@@ -192,21 +211,26 @@ func (x *Exchange) each(key string, headers func() wire.Table, do func(*Binding)
 		for _, b := range x.keys[key] {
 			do(b)
 		}
+
 	case Topic:
 		x.topics.each(key, do)
+
 	case Headers:
 		if len(x.all) == 0 {
 			return
 		}
+
 		var have wire.Table
 		if headers != nil {
 			have = headers()
 		}
+
 		for _, b := range x.all {
 			if b.match.matches(have) {
 				do(b)
 			}
 		}
+
 	default:
 		for _, b := range x.all {
 			do(b)

@@ -35,12 +35,15 @@ func (t *trie) add(pattern string, b *Binding) {
 // find returns the node of a pattern and creates it if necessary. An empty pattern has no words, like an empty key.
 func (t *trie) find(pattern string) *node {
 	at := &t.root
+
 	if pattern == "" {
 		return at
 	}
+
 	for word := range strings.SplitSeq(pattern, ".") {
 		at = at.child(word)
 	}
+
 	return at
 }
 
@@ -57,9 +60,11 @@ func (n *node) child(word string) *node {
 	default:
 		to = n.children[word]
 	}
+
 	if to != nil {
 		return to
 	}
+
 	to = &node{word: word, parent: n}
 	switch word {
 	case "*":
@@ -73,6 +78,7 @@ func (n *node) child(word string) *node {
 		}
 		n.children[word] = to
 	}
+
 	return to
 }
 
@@ -89,6 +95,7 @@ func (t *trie) remove(pattern string, b *Binding) {
 		default:
 			delete(up.children, at.word)
 		}
+
 		at = up
 	}
 }
@@ -97,6 +104,7 @@ func (t *trie) remove(pattern string, b *Binding) {
 func (t *trie) each(key string, do func(*Binding)) {
 	t.begin()
 	t.enter(&t.root)
+
 	for rest, more := key, key != ""; more; {
 		var word string
 		word, rest, more = strings.Cut(rest, ".")
@@ -105,6 +113,7 @@ func (t *trie) each(key string, do func(*Binding)) {
 			t.forward(n, word)
 		}
 	}
+
 	for _, n := range t.next {
 		for _, b := range n.bound {
 			do(b)
@@ -122,9 +131,11 @@ func (t *trie) forward(n *node, word string) {
 	if n.loops {
 		t.enter(n)
 	}
+
 	if to := n.children[word]; to != nil {
 		t.enter(to)
 	}
+
 	if n.star != nil {
 		t.enter(n.star)
 	}

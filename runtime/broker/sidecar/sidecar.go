@@ -52,6 +52,7 @@ func Run(ctx context.Context, args []string, in io.Reader, out io.Writer, log *s
 	case len(args) == 3 && args[0] == reach:
 		return join(ctx, args[1], args[2], in, out)
 	}
+
 	return fmt.Errorf("run the broker: unknown arguments %q", args)
 }
 
@@ -63,20 +64,25 @@ func run(ctx context.Context, dir string, clients net.Listener, log *slog.Logger
 	if err != nil {
 		return errors.Join(err, clients.Close())
 	}
+
 	if err := os.Remove(socketOf(dir)); err != nil && !errors.Is(err, fs.ErrNotExist) { // left by a killed process
 		return errors.Join(fmt.Errorf("remove the old socket: %w", err), clients.Close(), b.Close())
 	}
+
 	listener, err := net.Listen("unix", socketOf(dir))
 	if err != nil {
 		return errors.Join(fmt.Errorf("listen for user management: %w", err), clients.Close(), b.Close())
 	}
+
 	var work sync.WaitGroup
 	work.Go(func() { handleRequests(ctx, &work, listener, b) })
+
 	stop := context.AfterFunc(ctx, func() { _ = b.Close() }) // the second call below returns the error
 	err = b.Serve(clients)
 	stop()
 	err = errors.Join(err, b.Close(), listener.Close())
 	work.Wait()
+
 	return err
 }
 
@@ -100,19 +106,24 @@ func handleRequests(ctx context.Context, work *sync.WaitGroup, listener net.List
 		if err != nil {
 			return // the listener is closed
 		}
+
 		work.Go(func() {
 			defer conn.Close()
+
 			ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 			defer cancel()
 			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+
 			var q request
 			if json.NewDecoder(conn).Decode(&q) != nil {
 				return // the client has disconnected
 			}
+
 			var r reply
 			if err := do(ctx, b, q); err != nil {
 				r.Error = err.Error()
 			}
+
 			_ = json.NewEncoder(conn).Encode(r) // a client that has disconnected tries again
 		})
 	}
@@ -133,10 +144,12 @@ func join(ctx context.Context, network, address string, in io.Reader, out io.Wri
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+
 	go func() { // ends with the input or with the program
 		_, _ = io.Copy(conn, in)
 		_ = conn.(interface{ CloseWrite() error }).CloseWrite() // both TCP and Unix connections have this method
 	}()
+
 	_, err = io.Copy(out, conn)
 	return err
 }
@@ -172,6 +185,7 @@ func (u Users) Remove(ctx context.Context, name string) error {
 func (u Users) ask(ctx context.Context, q request) error {
 	tick := time.NewTicker(retryDelay)
 	defer tick.Stop()
+
 	for {
 		r, err := u.once(ctx, q)
 		if err == nil && r.Error != "" {
@@ -180,6 +194,7 @@ func (u Users) ask(ctx context.Context, q request) error {
 		if err == nil {
 			return nil
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -190,14 +205,17 @@ func (u Users) ask(ctx context.Context, q request) error {
 
 func (u Users) once(ctx context.Context, q request) (reply, error) {
 	var r reply
+
 	conn, err := u.Start(ctx, userRelayArgs(u.Dir))
 	if err != nil {
 		return r, err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+
 	if err := json.NewEncoder(conn).Encode(q); err != nil {
 		return r, err
 	}
+
 	return r, json.NewDecoder(conn).Decode(&r)
 }

@@ -26,13 +26,16 @@ type runner struct {
 
 func start(t *testing.T, dir string) *runner {
 	t.Helper()
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, stop := context.WithCancel(t.Context())
 	p := &runner{dir: dir, clients: l, stop: stop, ended: make(chan error, 1)}
 	go func() { p.ended <- run(ctx, dir, l, slog.New(slog.DiscardHandler)) }()
+
 	return p
 }
 
@@ -57,14 +60,17 @@ func program(ctx context.Context, args []string) (net.Conn, error) {
 // login connects through the input and output of a program.
 func (p *runner) login(t *testing.T, user, password string) error {
 	t.Helper()
+
 	conn, err := amqp.DialConfig("amqp://"+user+":"+password+"@broker/", amqp.Config{
 		Dial: func(string, string) (net.Conn, error) {
 			return program(t.Context(), []string{reach, "tcp", p.clients.Addr().String()})
 		},
 	})
+
 	if err == nil {
 		err = conn.Close()
 	}
+
 	return err
 }
 
@@ -107,6 +113,7 @@ func TestUsersOfABrokerElsewhere(t *testing.T) {
 func TestABrokerThatNeverAnswers(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
+
 	away := errors.New("the container is gone")
 	users := Users{Dir: t.TempDir(), Start: func(context.Context, []string) (net.Conn, error) { return nil, away }}
 	if err := users.Remove(ctx, "ann"); !errors.Is(err, away) {
@@ -120,6 +127,7 @@ func TestWordsThatNobodyKnows(t *testing.T) {
 			t.Errorf("%q is done", args)
 		}
 	}
+
 	if err := Run(t.Context(), userRelayArgs(filepath.Join(t.TempDir(), "none")),
 		strings.NewReader(""), io.Discard, nil); err == nil {
 		t.Error("a socket that is not there is reached")

@@ -27,6 +27,7 @@ func (c *codec) take(n int) []byte {
 		c.fail("%d bytes expected, %d left", n, len(c.buf))
 		return nil
 	}
+
 	b := c.buf[:n]
 	c.buf = c.buf[n:]
 	return b
@@ -74,6 +75,7 @@ func (c *codec) shortstr(v *string) {
 		c.buf = append(append(c.buf, uint8(len(*v))), *v...)
 		return
 	}
+
 	var n uint8
 	c.octet(&n)
 	if b := c.take(int(n)); c.err == nil && string(b) != *v {
@@ -84,14 +86,17 @@ func (c *codec) shortstr(v *string) {
 func (c *codec) longstr(v *[]byte) {
 	n := uint32(len(*v))
 	c.long(&n)
+
 	if c.encode {
 		c.buf = append(c.buf, *v...)
 		return
 	}
+
 	if uint64(n) > uint64(len(c.buf)) {
 		c.fail("a string of %d bytes, %d left", n, len(c.buf))
 		return
 	}
+
 	*v = append([]byte(nil), c.take(int(n))...)
 }
 
@@ -105,7 +110,9 @@ func (c *codec) bits(flags ...*bool) {
 			}
 		}
 	}
+
 	c.octet(&b)
+
 	if !c.encode {
 		for i, f := range flags {
 			*f = b&(1<<i) != 0
@@ -124,6 +131,7 @@ func (c *codec) reservedStr() {
 		c.buf = append(c.buf, 0)
 		return
 	}
+
 	var n uint8
 	c.octet(&n)
 	c.take(int(n))

@@ -69,20 +69,25 @@ func Scan(properties []byte) (Digest, error) {
 	var flags uint16
 	c := codec{buf: properties}
 	c.short(&flags)
+
 	if flags&flagsUnknown != 0 {
 		c.fail("flags of properties %#x", flags)
 	}
+
 	for bit := uint16(flagContentType); bit >= flagClusterID && c.err == nil; bit >>= 1 {
 		if flags&bit != 0 {
 			c.scan(bit, &d)
 		}
 	}
+
 	if c.err == nil && len(c.buf) > 0 {
 		c.fail("%d bytes after the properties", len(c.buf))
 	}
+
 	if c.err != nil {
 		return Digest{}, c.err
 	}
+
 	return d, nil
 }
 
@@ -91,17 +96,22 @@ func (c *codec) scan(bit uint16, d *Digest) {
 	case flagHeaders:
 		d.HasHeaders = true
 		c.skipTable(0)
+
 	case flagDeliveryMode:
 		var mode uint8
 		c.octet(&mode)
 		d.Persistent = mode == 2
+
 	case flagPriority:
 		c.take(1)
+
 	case flagTimestamp:
 		c.take(8)
+
 	default:
 		var n uint8
 		c.octet(&n)
+
 		raw := c.take(int(n))
 		switch bit {
 		case flagExpiration:
@@ -119,6 +129,7 @@ func DecodeProperties(raw []byte) (Properties, error) {
 	if _, err := Scan(raw); err != nil {
 		return Properties{}, err
 	}
+
 	var p Properties
 	var flags uint16
 	c := codec{buf: raw}
@@ -128,9 +139,11 @@ func DecodeProperties(raw []byte) (Properties, error) {
 	p.hasMode = flags&flagDeliveryMode != 0
 	p.hasPrio = flags&flagPriority != 0
 	p.hasTimestamp = flags&flagTimestamp != 0
+
 	if flags&flagHeaders != 0 && p.Headers == nil {
 		p.Headers = Table{}
 	}
+
 	return p, nil
 }
 
@@ -176,6 +189,7 @@ func (p *Properties) flags() uint16 {
 			flags |= s.flag
 		}
 	}
+
 	if p.Headers != nil {
 		flags |= flagHeaders
 	}
@@ -188,6 +202,7 @@ func (p *Properties) flags() uint16 {
 	if p.Timestamp != 0 || p.hasTimestamp {
 		flags |= flagTimestamp
 	}
+
 	return flags
 }
 
@@ -202,8 +217,10 @@ func (p *Properties) fields(c *codec, flags uint16) {
 			c.shortstr(s.at)
 		}
 	}
+
 	text(0)
 	text(1)
+
 	if flags&flagHeaders != 0 {
 		c.table(&p.Headers)
 	}
@@ -213,12 +230,15 @@ func (p *Properties) fields(c *codec, flags uint16) {
 	if flags&flagPriority != 0 {
 		c.octet(&p.Priority)
 	}
+
 	for i := 2; i < 6; i++ {
 		text(i)
 	}
+
 	if flags&flagTimestamp != 0 {
 		c.longlong(&p.Timestamp)
 	}
+
 	for i := 6; i < 10; i++ {
 		text(i)
 	}

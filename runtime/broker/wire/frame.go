@@ -136,12 +136,14 @@ func (f *Reader) Next() (Frame, error) {
 	if err := f.fill(7); err != nil {
 		return Frame{}, err
 	}
+
 	head := f.buf[f.r:]
 	size := binary.BigEndian.Uint32(head[3:])
 	if uint64(size)+Overhead > uint64(f.Max) {
 		return Frame{}, Errorf(FrameError, "a frame of %d bytes is larger than the agreed %d",
 			uint64(size)+Overhead, f.Max)
 	}
+
 	whole := int(size) + Overhead
 	if err := f.fill(whole); err != nil {
 		if errors.Is(err, io.EOF) {
@@ -149,10 +151,12 @@ func (f *Reader) Next() (Frame, error) {
 		}
 		return Frame{}, err
 	}
+
 	raw := f.buf[f.r : f.r+whole]
 	if raw[whole-1] != frameEnd {
 		return Frame{}, Errorf(FrameError, "a frame ends with the byte %d, not %d", raw[whole-1], frameEnd)
 	}
+
 	f.r += whole
 	return Frame{Type: raw[0], Channel: binary.BigEndian.Uint16(raw[1:]), Payload: raw[7 : whole-1]}, nil
 }
@@ -162,7 +166,9 @@ func (f *Reader) fill(n int) error {
 	if f.w-f.r >= n {
 		return nil
 	}
+
 	f.resize(n)
+
 	for f.w-f.r < n {
 		got, err := f.src.Read(f.buf[f.w:])
 		f.w += got
@@ -174,6 +180,7 @@ func (f *Reader) fill(n int) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -188,6 +195,7 @@ func (f *Reader) resize(n int) {
 	case f.little > 64 && size > firstRead:
 		size = max(n, f.w-f.r, size/2)
 	}
+
 	if size == len(f.buf) {
 		if f.r > 0 && len(f.buf)-f.r < max(n, len(f.buf)/2) {
 			copy(f.buf, f.buf[f.r:f.w])
@@ -196,6 +204,7 @@ func (f *Reader) resize(n int) {
 		}
 		return
 	}
+
 	next := make([]byte, size)
 	f.w = copy(next, f.buf[f.r:f.w])
 	f.buf = next
@@ -237,11 +246,13 @@ func AppendMethod(dst []byte, channel uint16, m Method) ([]byte, error) {
 	at := len(dst)
 	dst = AppendFrameHead(dst, FrameMethod, channel, 0)
 	dst = binary.BigEndian.AppendUint32(dst, uint32(m.ID()))
+
 	c := codec{buf: dst, encode: true}
 	m.fields(&c)
 	if c.err != nil {
 		return dst[:at], c.err
 	}
+
 	binary.BigEndian.PutUint32(c.buf[at+3:], uint32(len(c.buf)-at-7))
 	return append(c.buf, frameEnd), nil
 }

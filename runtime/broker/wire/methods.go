@@ -39,6 +39,7 @@ func (d *Decoder) Method(payload []byte) (Method, error) {
 	if len(payload) < 4 {
 		return nil, Errorf(SyntaxError, "a method of %d bytes", len(payload))
 	}
+
 	id := ID(binary.BigEndian.Uint32(payload))
 	m := d.blank(id)
 	if m == nil {
@@ -46,15 +47,18 @@ func (d *Decoder) Method(payload []byte) (Method, error) {
 		err.Method = id
 		return nil, err
 	}
+
 	c := codec{buf: payload[4:]}
 	m.fields(&c)
 	if c.err == nil && len(c.buf) > 0 {
 		c.fail("%d bytes after the method", len(c.buf))
 	}
+
 	if c.err != nil {
 		c.err.Method = id
 		return nil, c.err
 	}
+
 	return m, nil
 }
 
@@ -67,9 +71,11 @@ func (d *Decoder) blank(id ID) Method {
 	case idBasicDeliver:
 		return &d.deliver
 	}
+
 	if make := blanks[id]; make != nil {
 		return make()
 	}
+
 	return nil
 }
 

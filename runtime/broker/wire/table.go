@@ -46,6 +46,7 @@ func (t Table) With(name string, value any) Table {
 			return out
 		}
 	}
+
 	return append(out, Field{name, value})
 }
 
@@ -69,6 +70,7 @@ func (t Table) Append(dst []byte) []byte {
 		dst = append(append(dst, uint8(len(name))), name...)
 		dst = appendValue(dst, f.Value)
 	}
+
 	binary.BigEndian.PutUint32(dst[at:], uint32(len(dst)-at-4))
 	return dst
 }
@@ -114,6 +116,7 @@ func appendValue(dst []byte, v any) []byte {
 	case []any:
 		return appendArray(dst, v)
 	}
+
 	panic(fmt.Sprintf("no field of a table has the type %T", v))
 }
 
@@ -123,6 +126,7 @@ func appendArray(dst []byte, values []any) []byte {
 	for _, v := range values {
 		dst = appendValue(dst, v)
 	}
+
 	binary.BigEndian.PutUint32(dst[at-4:], uint32(len(dst)-at))
 	return dst
 }
@@ -134,9 +138,11 @@ func DecodeTable(raw []byte) (Table, error) {
 	if c.err == nil && len(c.buf) > 0 {
 		c.fail("%d bytes after the table", len(c.buf))
 	}
+
 	if c.err != nil {
 		return nil, c.err
 	}
+
 	return t, nil
 }
 
@@ -144,15 +150,18 @@ func DecodeTable(raw []byte) (Table, error) {
 func (c *codec) inner(depth int) codec {
 	var n uint32
 	c.long(&n)
+
 	if depth > maxDepth {
 		c.fail("tables are more than %d deep", maxDepth)
 	}
 	if uint64(n) > uint64(len(c.buf)) {
 		c.fail("a table of %d bytes, %d left", n, len(c.buf))
 	}
+
 	if c.err != nil {
 		return codec{err: c.err}
 	}
+
 	return codec{buf: c.take(int(n))}
 }
 
@@ -165,10 +174,12 @@ func (c *codec) readTable(depth int) Table {
 		f.Value = in.readValue(depth)
 		t = append(t, f)
 	}
+
 	if in.err != nil {
 		c.err = in.err
 		return nil
 	}
+
 	return t
 }
 
@@ -178,22 +189,27 @@ func (c *codec) readArray(depth int) []any {
 	for in.err == nil && len(in.buf) > 0 {
 		values = append(values, in.readValue(depth))
 	}
+
 	if in.err != nil {
 		c.err = in.err
 		return nil
 	}
+
 	return values
 }
 
 func (c *codec) readValue(depth int) any {
 	var kind uint8
 	c.octet(&kind)
+
 	if c.err != nil {
 		return nil
 	}
+
 	if size := fixed(kind); size >= 0 {
 		return readFixed(kind, c.take(size))
 	}
+
 	switch kind {
 	case 'S':
 		return string(c.bytes())
@@ -204,6 +220,7 @@ func (c *codec) readValue(depth int) any {
 	case 'F':
 		return c.readTable(depth + 1)
 	}
+
 	c.fail("a field of the type %q", kind)
 	return nil
 }
@@ -216,6 +233,7 @@ func (c *codec) bytes() []byte {
 		c.fail("a string of %d bytes, %d left", n, len(c.buf))
 		return nil
 	}
+
 	return c.take(int(n))
 }
 
@@ -235,14 +253,17 @@ func fixed(kind uint8) int {
 	case 'l', 'd', 'T':
 		return 8
 	}
+
 	return -1
 }
 
 func readFixed(kind uint8, b []byte) any {
 	be := binary.BigEndian
+
 	if b == nil {
 		return nil
 	}
+
 	switch kind {
 	case 't':
 		return b[0] != 0
@@ -269,6 +290,7 @@ func readFixed(kind uint8, b []byte) any {
 	case 'T':
 		return Timestamp(be.Uint64(b))
 	}
+
 	return nil
 }
 
@@ -289,6 +311,7 @@ func (c *codec) skipValue(depth int) {
 		c.take(size)
 		return
 	}
+
 	switch kind {
 	case 'S', 'x':
 		c.bytes()
@@ -323,5 +346,6 @@ func Int(v any) (n int64, ok bool) {
 	case int64:
 		return v, true
 	}
+
 	return 0, false
 }

@@ -37,6 +37,7 @@ func TestTableOfAllTypes(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, everything) {
 		t.Errorf("%v\n got %v\nwant %v", err, got, everything)
 	}
+
 	c := codec{buf: everything.Append(nil)}
 	c.skipTable(0)
 	if c.err != nil || len(c.buf) > 0 {
@@ -62,6 +63,7 @@ func filled(make func() Method) Method {
 			f.SetUint(uint64(i) + 7)
 		}
 	}
+
 	return m
 }
 
@@ -72,14 +74,17 @@ func TestEveryMethodComesBack(t *testing.T) {
 		if err != nil || m.ID() != id {
 			t.Fatalf("%T: %v", m, err)
 		}
+
 		f, err := NewReader(bytes.NewReader(raw), 1<<16).Next()
 		if err != nil || f.Type != FrameMethod || f.Channel != 3 {
 			t.Fatalf("%T: %v %v", m, f, err)
 		}
+
 		got, err := new(Decoder).Method(f.Payload)
 		if err != nil || !reflect.DeepEqual(got, m) {
 			t.Errorf("%T: %v\n got %v\nwant %v", m, err, got, m)
 		}
+
 		for n := range len(f.Payload) {
 			if _, err := new(Decoder).Method(f.Payload[:n]); err == nil {
 				t.Errorf("%T: %d of %d bytes are enough", m, n, len(f.Payload))
@@ -112,6 +117,7 @@ func TestPropertiesComeBack(t *testing.T) {
 		AppID:           "g",
 		ClusterID:       "h",
 	}
+
 	for _, p := range []Properties{full, {}, {Headers: Table{}}, {Expiration: "1", UserID: "me"}} {
 		raw := p.Append(nil)
 		got, err := DecodeProperties(raw)
@@ -119,12 +125,14 @@ func TestPropertiesComeBack(t *testing.T) {
 			got.Expiration != p.Expiration || got.ClusterID != p.ClusterID {
 			t.Errorf("%v\n got %+v\nwant %+v", err, got, p)
 		}
+
 		d, err := Scan(raw)
 		if err != nil || string(d.Expiration) != p.Expiration || string(d.UserID) != p.UserID ||
 			d.Persistent != (p.DeliveryMode == 2) || d.HasHeaders != (p.Headers != nil) {
 			t.Errorf("%v: %+v of %+v", err, d, p)
 		}
 	}
+
 	if p := full.WithoutExpiration(); p.Expiration != "" || p.ClusterID != "h" {
 		t.Errorf("%+v", p)
 	}
@@ -136,6 +144,7 @@ func TestReaderTakesFramesInAnyPieces(t *testing.T) {
 	for i, n := range sizes {
 		stream = AppendFrame(stream, FrameBody, uint16(i), bytes.Repeat([]byte{byte(i)}, n))
 	}
+
 	for name, src := range map[string]io.Reader{
 		"whole":  bytes.NewReader(stream),
 		"bytes":  iotest.OneByteReader(bytes.NewReader(stream)),
@@ -149,6 +158,7 @@ func TestReaderTakesFramesInAnyPieces(t *testing.T) {
 				t.Fatalf("%s: frame %d: %v", name, i, err)
 			}
 		}
+
 		if _, err := r.Next(); err != io.EOF {
 			t.Errorf("%s: the end is %v", name, err)
 		}
@@ -162,12 +172,14 @@ func TestReaderGivesMemoryBack(t *testing.T) {
 	for range 2000 {
 		src.frames = append(src.frames, AppendFrame(nil, FrameHeartbeat, 0, nil))
 	}
+
 	r := NewReader(src, 128<<10)
 	for range src.frames {
 		if _, err := r.Next(); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if len(r.buf) > firstRead {
 		t.Errorf("it keeps %d bytes", len(r.buf))
 	}
@@ -182,6 +194,7 @@ func (s *oneByOne) Read(p []byte) (int, error) {
 	if len(s.frames[0]) == 0 {
 		s.frames = append([][]byte(nil), s.frames[1:]...)
 	}
+
 	return n, nil
 }
 
@@ -197,6 +210,7 @@ func TestReaderRefusesBadFrames(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+
 	if _, err := NewReader(bytes.NewReader(wrongEnd[:5]), 4096).Next(); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("half a frame: %v", err)
 	}
@@ -208,10 +222,12 @@ func TestTablesAreNotTooDeep(t *testing.T) {
 	for range 2 * maxDepth {
 		deep = Table{{"t", deep}}
 	}
+
 	raw := deep.Append(nil)
 	if _, err := DecodeTable(raw); err == nil {
 		t.Error("it is read")
 	}
+
 	c := codec{buf: raw}
 	c.skipTable(0)
 	if c.err == nil {
@@ -231,8 +247,10 @@ func FuzzFrames(f *testing.F) {
 		f.Add(raw)
 		stream = append(stream, raw...)
 	}
+
 	f.Add(stream)
 	f.Add(AppendHeader(nil, 1, 5, Properties{Headers: everything, Expiration: "1", UserID: "u"}.Append(nil)))
+
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		r := NewReader(bytes.NewReader(raw), 64<<10)
 		var d Decoder
@@ -241,6 +259,7 @@ func FuzzFrames(f *testing.F) {
 			if err != nil {
 				return
 			}
+
 			switch frame.Type {
 			case FrameMethod:
 				again(t, &d, frame.Payload)
@@ -256,14 +275,17 @@ func again(t *testing.T, d *Decoder, payload []byte) {
 	if err != nil {
 		return
 	}
+
 	raw, err := AppendMethod(nil, 0, m)
 	if err != nil {
 		t.Fatalf("%+v cannot be written: %v", m, err)
 	}
+
 	m2, err := new(Decoder).Method(raw[7 : len(raw)-1])
 	if err != nil {
 		t.Fatalf("%+v cannot be read again: %v", m, err)
 	}
+
 	raw2, err := AppendMethod(nil, 0, m2)
 	if err != nil || !bytes.Equal(raw, raw2) {
 		t.Fatalf("%+v became %+v", m, m2)
@@ -275,6 +297,7 @@ func properties(t *testing.T, payload []byte) {
 	if err != nil {
 		return
 	}
+
 	_, scanned := Scan(raw)
 	p, decoded := DecodeProperties(raw)
 	if (scanned == nil) != (decoded == nil) {
@@ -283,6 +306,7 @@ func properties(t *testing.T, payload []byte) {
 	if decoded != nil {
 		return
 	}
+
 	first := p.Append(nil)
 	q, err := DecodeProperties(first)
 	if err != nil || !bytes.Equal(q.Append(nil), first) {
@@ -299,22 +323,27 @@ func BenchmarkPublishIn(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	payload := raw[7 : len(raw)-1]
+
 	props := Properties{
 		ContentType:  "application/json",
 		DeliveryMode: 2,
 		MessageID:    "0197a1f0-6f3e-7c21-9a57-2f1d0c9be001",
 		Headers:      Table{{"a", "b"}},
 	}.Append(nil)
+
 	var d Decoder
 	for b.Loop() {
 		if _, err := d.Method(payload); err != nil {
 			b.Fatal(err)
 		}
+
 		if _, err := Scan(props); err != nil {
 			b.Fatal(err)
 		}
 	}
+
 	b.ReportAllocs()
 }
 
@@ -325,6 +354,7 @@ func BenchmarkDeliverOut(b *testing.B) {
 		Exchange:    "rbc.default.app.shop",
 		RoutingKey:  "import.MySQL",
 	}
+
 	var buf []byte
 	for b.Loop() {
 		var err error
@@ -332,5 +362,6 @@ func BenchmarkDeliverOut(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+
 	b.ReportAllocs()
 }

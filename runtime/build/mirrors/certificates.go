@@ -23,11 +23,13 @@ func (s *Settings) readCertificates() {
 	for _, name := range systemBundles {
 		s.trust(s.system(name))
 	}
+
 	for _, name := range []string{
 		"SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "NODE_EXTRA_CA_CERTS", "GIT_SSL_CAINFO",
 	} {
 		s.trust(s.env[name])
 	}
+
 	for _, dir := range filepath.SplitList(s.env["SSL_CERT_DIR"]) {
 		s.trust(dir)
 	}

@@ -16,13 +16,16 @@ func (s *Settings) readGo() {
 	if s.env["GOENV"] != "" {
 		file = s.text(s.env["GOENV"])
 	}
+
 	for line := range strings.Lines(file) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		values[name] = value
 	}
+
 	for _, name := range []string{"GOSUMDB", "GOPRIVATE", "GONOPROXY", "GONOSUMDB", "GOINSECURE"} {
 		s.set(name, cmp.Or(s.env[name], values[name]))
 	}
+
 	s.mirrors(strings.Fields(s.vars["GOSUMDB"])...)
 	var proxies string
 	for _, item := range goProxy.FindAllStringSubmatch(cmp.Or(s.env["GOPROXY"], values["GOPROXY"]), -1) {
@@ -34,5 +37,6 @@ func (s *Settings) readGo() {
 			proxies += address + item[2]
 		}
 	}
+
 	s.set("GOPROXY", strings.TrimRight(proxies, ",|"))
 }

@@ -64,10 +64,12 @@ func (v mavenServer) tokens() (list []string) {
 	if v.Configuration != nil {
 		_ = parseXML("<configuration>"+v.Configuration.XML+"</configuration>", &headers) // it was parsed with its file
 	}
+
 	for _, value := range headers.Values {
 		value = strings.TrimSpace(value)
 		list = append(list, value[strings.LastIndexByte(value, ' ')+1:])
 	}
+
 	return list
 }
 
@@ -97,26 +99,33 @@ func (s *Settings) readMaven(project string) {
 		_ = xml.EscapeText(&escaped, []byte(s.env[found[len("${env."):len(found)-1]])) // a Builder takes everything
 		return escaped.String()
 	})
+
 	if text != "" && parseXML(text, &m) != nil {
 		s.invalid(name, "XML")
 	}
+
 	var pom mavenProfile
 	_ = parseXML(s.text(filepath.Join(project, "pom.xml")), &pom) // Maven reports an invalid one
+
 	var ids []string
 	for _, r := range slices.Concat(pom.Repositories, pom.Plugins) {
 		ids = append(ids, strings.TrimSpace(r.ID))
 	}
+
 	served := func(list []repository) []repository {
 		return slices.DeleteFunc(list, func(r repository) bool {
 			ids = append(ids, strings.TrimSpace(r.ID))
 			return r.Blocked == "" && s.mirrors(strings.TrimSpace(r.URL)) == nil
 		})
 	}
+
 	m.Mirrors = served(m.Mirrors)
+
 	for n, p := range m.Profiles {
 		m.Profiles[n].Repositories = served(p.Repositories)
 		m.Profiles[n].Plugins = served(p.Plugins)
 	}
+
 	m.Servers = slices.DeleteFunc(m.Servers, func(v mavenServer) bool {
 		return !slices.Contains(ids, strings.TrimSpace(v.ID))
 	})
@@ -125,14 +134,17 @@ func (s *Settings) readMaven(project string) {
 	if len(m.Mirrors)+len(m.Proxies)+len(m.Servers)+len(m.Profiles) == 0 {
 		return
 	}
+
 	for _, v := range m.Servers {
 		for _, token := range v.tokens() {
 			s.credential(token)
 		}
+
 		if strings.Contains(s.credential(strings.TrimSpace(v.Password)), "{") { // "Password Encryption" of Maven
 			s.write("maven/.m2/settings-security.xml", s.text(s.home(".m2/settings-security.xml")))
 		}
 	}
+
 	written, _ := xml.Marshal(m) // its types all have a form
 	s.write("maven/.m2/settings.xml", string(written))
 	s.lines = append(s.lines, mavenLines)
@@ -149,23 +161,32 @@ func (s *Settings) mavenProxies(list []mavenProxy) []mavenProxy {
 		s.proxy(net.JoinHostPort(strings.TrimSpace(p.Host), cmp.Or(strings.TrimSpace(p.Port), "8080")))
 		s.credential(strings.TrimSpace(p.Password))
 	}
+
 	if len(list) > 0 {
 		return list
 	}
+
 	var except []string
 	for _, host := range strings.Fields(strings.ReplaceAll(s.Proxy["no_proxy"], ",", " ")) {
 		host = strings.TrimLeft(host, "*.")
 		except = append(except, cmp.Or(host, "*"), "*."+host)
 	}
+
 	for _, scheme := range []string{"https", "http"} {
 		if u, err := parseURL(s.Proxy[scheme+"_proxy"]); err == nil && u.Host != "" {
 			password, _ := u.User.Password()
 			list = append(list, mavenProxy{
-				ID: scheme, Protocol: scheme, Host: u.Hostname(), Port: cmp.Or(u.Port(), "80"),
-				Username: u.User.Username(), Password: password, Except: strings.Join(except, "|"),
+				ID:       scheme,
+				Protocol: scheme,
+				Host:     u.Hostname(),
+				Port:     cmp.Or(u.Port(), "80"),
+				Username: u.User.Username(),
+				Password: password,
+				Except:   strings.Join(except, "|"),
 			})
 		}
 	}
+
 	return list
 }
 
@@ -184,23 +205,28 @@ func (s *Settings) deriveFromMaven(m mavenSettings) {
 				script += fmt.Sprintf("System.setProperty('%s.proxyPassword', %s)\n", scheme, quote(p.Password))
 			}
 		}
+
 		if except := strings.Join(strings.Fields(p.Except), ""); except != "" {
 			options += " -Dhttp.nonProxyHosts=" + except
 		}
+
 		// Java prints this variable, so the password is in the script.
 		s.lines = append(s.lines, "export JAVA_TOOL_OPTIONS="+shellword.Join(options[1:])+`" ${JAVA_TOOL_OPTIONS-}"`)
 	}
+
 	if at := slices.IndexFunc(m.Mirrors, isOfCentral); at >= 0 {
 		mirror := m.Mirrors[at]
 		server := mavenServer{}
 		if at := slices.IndexFunc(m.Servers, func(v mavenServer) bool { return v.ID == mirror.ID }); at >= 0 {
 			server = m.Servers[at]
 		}
+
 		s.set("MVNW_REPOURL", strings.TrimSuffix(strings.TrimSpace(mirror.URL), "/")) // "Maven Wrapper"
 		s.set("MVNW_USERNAME", strings.TrimSpace(server.Username))
 		s.set("MVNW_PASSWORD", strings.TrimSpace(server.Password))
 		script += fmt.Sprintf(gradleMirror, quote(mirror.URL), quote(server.Username), quote(server.Password))
 	}
+
 	if script != "" {
 		s.lines = append(s.lines, fmt.Sprintf(gradleLines, s.write("init.gradle", script)))
 	}

@@ -61,13 +61,18 @@ type Settings struct {
 // Read returns the settings of a host for the project in a folder. A file that its tool would refuse is an error.
 func Read(ctx context.Context, h Host, project string) (*Settings, error) {
 	s := &Settings{
-		Proxy: map[string]string{}, root: h.Root,
-		env: map[string]string{}, vars: map[string]string{}, files: map[string]string{},
+		Proxy: map[string]string{},
+		root:  h.Root,
+		env:   map[string]string{},
+		vars:  map[string]string{},
+		files: map[string]string{},
 	}
+
 	for _, item := range h.Env {
 		name, value, _ := strings.Cut(item, "=")
 		s.env[name] = value
 	}
+
 	s.readProxy()
 	s.readCertificates()
 	s.readPip()
@@ -76,6 +81,7 @@ func Read(ctx context.Context, h Host, project string) (*Settings, error) {
 	s.readGo()
 	s.readMaven(project)
 	s.readNetrc()
+
 	if h.Apt != nil {
 		apt, err := h.Apt(ctx, aptDir)
 		if err != nil {
@@ -84,6 +90,7 @@ func Read(ctx context.Context, h Host, project string) (*Settings, error) {
 		s.apt = apt.ForBuild(bundleFile)
 		s.addresses(s.apt.Addresses()...)
 	}
+
 	s.Loopback = slices.Compact(slices.Sorted(slices.Values(s.Loopback)))
 	slices.SortFunc(s.Credentials, func(a, b string) int { return len(b) - len(a) }) // one may begin with another
 	return s, errors.Join(s.errs...)
@@ -97,12 +104,15 @@ func (s *Settings) readProxy() {
 		if value == "" {
 			continue
 		}
+
 		if name != "no_proxy" {
 			value = s.proxy(value)
 		}
+
 		s.Proxy[name] = value
 		s.Proxy[upper] = value
 	}
+
 	maps.Copy(s.vars, s.Proxy)
 }
 
@@ -156,13 +166,16 @@ func (s *Settings) text(name string) string {
 	if rest, ok := strings.CutPrefix(name, "~/"); ok {
 		name = s.home(rest)
 	}
+
 	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() {
 		return ""
 	}
+
 	data, err := os.ReadFile(name)
 	if err != nil && !errors.Is(err, fs.ErrPermission) {
 		s.errs = append(s.errs, err)
 	}
+
 	text, _ := textfile.Decode(data)
 	return strings.TrimPrefix(textfile.EndLines(text), "\ufeff")
 }
@@ -207,10 +220,12 @@ func parseURL(text string) (*url.URL, error) {
 	if err == nil || found == nil {
 		return u, err
 	}
+
 	info := found[2]
 	if plain, err := url.PathUnescape(info); err == nil {
 		info = plain
 	}
+
 	escaped := strings.NewReplacer("%3A", ":", "+", "%20").Replace(url.QueryEscape(info))
 	return url.Parse(found[1] + escaped + "@" + text[len(found[0]):])
 }
@@ -222,6 +237,7 @@ func (s *Settings) addresses(texts ...string) (servers []*url.URL) {
 		if err != nil || u.Host == "" {
 			continue
 		}
+
 		if password, _ := u.User.Password(); password != "" {
 			_, written, _ := strings.Cut(text[:strings.LastIndex(text, "@")], "://")
 			_, written, _ = strings.Cut(written, ":")
@@ -230,13 +246,16 @@ func (s *Settings) addresses(texts ...string) (servers []*url.URL) {
 		} else {
 			s.credential(u.User.Username()) // a token
 		}
+
 		ip, _ := netip.ParseAddr(u.Hostname())
 		if ip.IsLoopback() || ip.IsUnspecified() || strings.HasSuffix("."+u.Hostname(), ".localhost") {
 			s.Loopback = append(s.Loopback, u.Host)
 		}
+
 		servers = append(servers, u)
 		s.Servers = append(s.Servers, u.Scheme+"://"+u.Host)
 	}
+
 	return servers
 }
 
@@ -247,6 +266,7 @@ func (s *Settings) mirrors(texts ...string) (kept []string) {
 		if name, rest, _ := strings.Cut(text, "="); !strings.Contains(name, "/") {
 			address = rest
 		}
+
 		for _, u := range s.addresses(address) {
 			kept = append(kept, text)
 			s.hosts = append(s.hosts, u.Host, u.Hostname())
@@ -255,5 +275,6 @@ func (s *Settings) mirrors(texts ...string) (kept []string) {
 			}
 		}
 	}
+
 	return kept
 }

@@ -21,12 +21,15 @@ func read(t testing.TB, files texts, env ...string) (*Settings, error) {
 	for name, text := range files {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	if err := os.CopyFS(root, fsys); err != nil {
 		t.Fatal(err)
 	}
+
 	for n := range env {
 		env[n] = strings.ReplaceAll(env[n], "ROOT", root)
 	}
+
 	return Read(t.Context(), Host{Env: append(env, "HOME="+root), Root: root}, root)
 }
 
@@ -145,6 +148,7 @@ func TestWhatABuildGets(t *testing.T) {
 		if err != nil {
 			t.Fatal(name, err)
 		}
+
 		script := s.script("/in")
 		for _, part := range slices.Concat(c.has, c.lacks) {
 			if want := slices.Contains(c.has,
@@ -152,11 +156,13 @@ func TestWhatABuildGets(t *testing.T) {
 				t.Errorf("%s: want %q: %v\n%s", name, part, want, script)
 			}
 		}
+
 		for _, credential := range c.masked {
 			if !slices.Contains(s.Credentials, credential) {
 				t.Errorf("%s: %q is not among %q", name, credential, s.Credentials)
 			}
 		}
+
 		if !slices.Equal(s.Loopback, c.local) {
 			t.Errorf("%s: on loopback are %q", name, s.Loopback)
 		}
@@ -176,16 +182,19 @@ func TestABrokenFileIsNamedWithoutItsContent(t *testing.T) {
 func TestCertificatesTravelOnceAndWithoutKeys(t *testing.T) {
 	server := httptest.NewTLSServer(nil)
 	server.Close()
+
 	text := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
 	key := string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: []byte("key")}))
 	s, err := read(t, texts{"own.pem": key + text, "etc/ssl/cert.pem": text}, "NODE_EXTRA_CA_CERTS=ROOT/own.pem")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	files, err := s.Files("/in")
 	if got := string(files[pemFile]); err != nil || got != "\n"+text {
 		t.Errorf("the bundle is %q, %v", got, err)
 	}
+
 	if certs, err := pkcs12.DecodeTrustStore(files[storeFile], storePassword); len(certs) != 1 ||
 		!certs[0].Equal(server.Certificate()) {
 		t.Errorf("the trust store has %d certificates, %v", len(certs), err)
@@ -194,9 +203,11 @@ func TestCertificatesTravelOnceAndWithoutKeys(t *testing.T) {
 
 func FuzzSettings(f *testing.F) {
 	f.Add("[global]\nindex-url = https://a:b@c/\n d\nregistry='https://a@b/'\nca[]=\"\nmachine c login a password b macdef x\nGOPROXY=a.b|")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		parsePipConf(text, "global")
 		parseNetrc(text)
+
 		s := &Settings{vars: texts{}}
 		values := parseNpmrc(text)
 		s.deriveFromNpm(values)

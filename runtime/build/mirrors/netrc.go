@@ -21,6 +21,7 @@ func (s *Settings) readNetrc() {
 			fmt.Fprintf(&text, "machine %s login %s password %s\n", l.machine, l.name, s.credential(l.password))
 		}
 	}
+
 	if text.Len() > 0 {
 		s.set("NETRC", s.write("netrc", text.String()))
 	}
@@ -46,5 +47,6 @@ func parseNetrc(text string) (list []login) {
 			n++
 		}
 	}
+
 	return list
 }

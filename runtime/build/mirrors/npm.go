@@ -37,6 +37,7 @@ func (s *Settings) readNpm() {
 			own[key] = s.env[name]
 		}
 	}
+
 	values := map[string]string{}
 	global := cmp.Or(own["globalconfig"], s.globalNpmrc())
 	user := cmp.Or(own["userconfig"], s.home(".npmrc"))
@@ -45,6 +46,7 @@ func (s *Settings) readNpm() {
 			return s.env[strings.Trim(found, "${?}")]
 		})))
 	}
+
 	maps.Copy(values, own)
 	var text strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(values)) {
@@ -54,10 +56,13 @@ func (s *Settings) readNpm() {
 			fmt.Fprintf(&text, "%s=%s\n", key, quoted)
 		}
 	}
+
 	s.deriveFromNpm(values)
+
 	if s.vars["YARN_NPM_ALWAYS_AUTH"] != "" && values["always-auth"] == "" {
 		text.WriteString("always-auth=true\n") // otherwise Yarn 1 sends a token only for packages with a scope
 	}
+
 	if text.Len() > 0 {
 		// Otherwise the address of the mirror stays in node_modules/.package-lock.json and in logs.
 		text.WriteString("omit-lockfile-registry-resolved=true\nlogs-max=0\n")
@@ -94,6 +99,7 @@ func (s *Settings) npmValue(key, value string) string {
 	case key == "ca":
 		s.certs.add(value)
 	}
+
 	return ""
 }
 
@@ -107,17 +113,21 @@ func parseNpmrc(text string) map[string]string {
 		if key == "" || key[0] == '#' || key[0] == ';' {
 			continue
 		}
+
 		if len(value) > 1 && value[0] == '\'' && value[len(value)-1] == '\'' {
 			value = value[1 : len(value)-1]
 		} else if !strings.HasPrefix(value, `"`) || json.Unmarshal([]byte(value), &value) != nil {
 			value = strings.TrimSpace(value[:strings.IndexAny(value+";", ";#")])
 		}
+
 		if name, ok := strings.CutSuffix(key, "[]"); ok {
 			key = name
 			value = strings.TrimPrefix(values[name]+"\n"+value, "\n")
 		}
+
 		values[key] = value
 	}
+
 	return values
 }
 
@@ -134,10 +144,12 @@ func (s *Settings) deriveFromNpm(values map[string]string) {
 		}
 		return values[key]
 	}
+
 	pair, _ := base64.StdEncoding.DecodeString(auth("_auth")) // npm reports an invalid one
 	if password, _ := base64.StdEncoding.DecodeString(auth("_password")); len(password) > 0 {
 		pair = fmt.Appendf(nil, "%s:%s", auth("username"), password)
 	}
+
 	name, password, _ := strings.Cut(string(pair), ":")
 	s.credential(password)
 	for address, derived := range map[string]map[string]string{
@@ -152,23 +164,29 @@ func (s *Settings) deriveFromNpm(values map[string]string) {
 			if used != registry || registry == "" {
 				value = ""
 			}
+
 			value = cmp.Or(s.env[variable], value)
 			if !strings.HasSuffix(variable, "USERNAME") {
 				s.credential(value)
 			}
+
 			s.set(variable, value)
 		}
 	}
+
 	if u, err := parseURL(s.vars["YARN_NPM_REGISTRY_SERVER"]); err == nil && u.Scheme == "http" {
 		s.set("YARN_UNSAFE_HTTP_WHITELIST", u.Hostname())
 	}
+
 	if s.vars["YARN_NPM_AUTH_TOKEN"]+s.vars["YARN_NPM_AUTH_IDENT"] != "" {
 		s.set("YARN_NPM_ALWAYS_AUTH", "true")
 	}
+
 	if s.Proxy["no_proxy"] == "" || registry == "" { // Yarn knows no exceptions
 		s.set("YARN_HTTP_PROXY", cmp.Or(values["proxy"], s.Proxy["http_proxy"]))
 		s.set("YARN_HTTPS_PROXY", cmp.Or(values["https-proxy"], s.Proxy["https_proxy"]))
 	}
+
 	if keys, set := s.env["COREPACK_INTEGRITY_KEYS"]; set { // it is empty for a mirror without signatures
 		s.vars["COREPACK_INTEGRITY_KEYS"] = keys
 	}

@@ -22,30 +22,38 @@ func (s *Settings) readPip() {
 		files = append(files, s.home(".pip/pip.conf"), s.config("pip/pip.conf"),
 			s.home("Library/Application Support/pip/pip.conf"))
 	}
+
 	values := map[string]string{}
 	for _, section := range []string{"global", "install"} {
 		for _, file := range files {
 			maps.Copy(values, parsePipConf(s.text(file), section))
 		}
 	}
+
 	value := func(name string) string { return cmp.Or(s.env["PIP_"+name], values[name]) }
 	for _, name := range []string{"INDEX_URL", "EXTRA_INDEX_URL", "FIND_LINKS"} {
 		s.set("PIP_"+name, strings.Join(s.mirrors(strings.Fields(value(name))...), " "))
 	}
+
 	for _, name := range []string{"TRUSTED_HOST", "TIMEOUT", "DEFAULT_TIMEOUT", "RETRIES"} {
 		s.set("PIP_"+name, strings.Join(strings.Fields(value(name)), " "))
 	}
+
 	if s.vars["PIP_FIND_LINKS"] != "" {
 		s.set("PIP_NO_INDEX", value("NO_INDEX"))
 	}
+
 	if proxy := value("PROXY"); proxy != "" {
 		s.set("PIP_PROXY", s.proxy(proxy))
 	}
+
 	s.set("PIP_CLIENT_CERT", s.bring(value("CLIENT_CERT")))
 	s.trust(value("CERT"))
+
 	for _, name := range []string{"PIPENV_PYPI_MIRROR", "POETRY_PYPI_MIRROR_URL"} { // the latter is that of a plug-in
 		s.set(name, cmp.Or(strings.Join(s.mirrors(s.env[name]), ""), s.vars["PIP_INDEX_URL"]))
 	}
+
 	for name, value := range s.env {
 		if indexLogin.MatchString(name) {
 			s.set(name, value)
@@ -82,6 +90,7 @@ func parsePipConf(text, section string) map[string]string {
 			depth = indent
 		}
 	}
+
 	return values
 }
 
@@ -103,6 +112,7 @@ func (s *Settings) readUV() {
 	if own := s.env["UV_CONFIG_FILE"]; own != "" {
 		files = []string{own}
 	}
+
 	main := s.first("UV_DEFAULT_INDEX", "UV_INDEX_URL")
 	insecure := strings.Fields(s.env["UV_INSECURE_HOST"])
 	others := strings.Fields(s.env["UV_INDEX"] + " " + s.env["UV_EXTRA_INDEX_URL"])
@@ -112,6 +122,7 @@ func (s *Settings) readUV() {
 		if toml.Unmarshal([]byte(s.text(name)), &f) != nil {
 			s.invalid(name, "TOML")
 		}
+
 		for _, i := range f.Index {
 			if item := strings.TrimPrefix(i.Name+"="+i.URL, "="); i.Default {
 				main = cmp.Or(main, item)
@@ -119,13 +130,16 @@ func (s *Settings) readUV() {
 				others = append(others, item)
 			}
 		}
+
 		main = cmp.Or(main, f.IndexURL)
 		others = append(others, f.Extra...)
 		insecure = append(insecure, f.Insecure...)
+
 		if f.Pip != nil {
 			unlocked = cmp.Or(strings.Join(s.mirrors(f.Pip.IndexURL), ""), unlocked)
 		}
 	}
+
 	s.set("UV_DEFAULT_INDEX", strings.Join(s.mirrors(main), ""))
 	s.set("UV_INDEX", strings.Join(s.mirrors(others...), " "))
 	s.set("UV_INSECURE_HOST", strings.Join(slices.Concat(insecure, strings.Fields(s.vars["PIP_TRUSTED_HOST"])), " "))
@@ -133,6 +147,7 @@ func (s *Settings) readUV() {
 	s.set("UV_HTTP_TIMEOUT", s.env["UV_HTTP_TIMEOUT"])
 	s.set("UV_INDEX_STRATEGY", s.env["UV_INDEX_STRATEGY"])
 	s.set("SSL_CLIENT_CERT", s.bring(s.env["SSL_CLIENT_CERT"]))
+
 	if unlocked != "" { // with another index than that of its lock file, uv sync --locked fails
 		s.lines = append(s.lines, "[ -e uv.lock ] || "+export("UV_DEFAULT_INDEX", unlocked))
 	}

@@ -50,6 +50,7 @@ func (s *Settings) Files(dir string) (map[string][]byte, error) {
 			return nil, i18n.Errorf("%s of this host exceed the %d KiB that a builder takes", what, largestFile>>10)
 		}
 	}
+
 	return files, errors.Join(err, aptErr)
 }
 
@@ -59,10 +60,12 @@ func (s *Settings) aptArchive() ([]byte, error) {
 	if s.apt != nil {
 		plain, err = s.apt.Archive()
 	}
+
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
 	_, _ = w.Write(plain) // a Buffer takes everything
 	err = errors.Join(err, w.Close())
+
 	return packed.Bytes(), err
 }
 
@@ -78,19 +81,23 @@ func (s *Settings) script(dir string) string {
 		}
 		lines = append(lines, fmt.Sprintf("printf %%s %s >%s/%s", shellword.Join(s.files[name]), memory, name))
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(s.vars)) {
 		if variableName.MatchString(name) {
 			lines = append(lines, export(name, s.vars[name]))
 		}
 	}
+
 	lines = append(lines, s.lines...)
 	lines = append(lines, fmt.Sprintf(bundleLine, dir+"/"+pemFile))
 	if len(s.certs) > 0 {
 		lines = append(lines, fmt.Sprintf(certificateLines, dir+"/"+storeFile))
 	}
+
 	if s.apt != nil {
 		lines = append(lines, fmt.Sprintf(aptLines, dir+"/"+aptArchive, shellword.Join(s.apt.Release)))
 	}
+
 	return strings.Join(lines, "\n") + "\n"
 }
 

@@ -49,14 +49,17 @@ func ReloadsOf(args, env []string, scripts map[string]string) Reloads {
 	if found := runsScript.FindStringSubmatch(line); found != nil {
 		line += " " + scripts[found[1]]
 	}
+
 	if slices.Contains(env, "FLASK_DEBUG=1") {
 		line += " --debug"
 	}
+
 	for _, r := range reloaders {
 		if r.command.MatchString(line) {
 			return r.Reloads
 		}
 	}
+
 	return Nothing
 }
 
@@ -71,6 +74,7 @@ func (r Reloads) covers(name string) bool {
 	case Pages:
 		return !configuration.MatchString(name)
 	}
+
 	return r == Everything
 }
 

@@ -123,6 +123,7 @@ func (r *Route) Of(file string) Effect {
 	if output.MatchString(file) {
 		return Effect{}
 	}
+
 	built := r.byBuild(file)
 	e, ruled := r.byRules(file, built)
 	if !ruled {
@@ -130,16 +131,20 @@ func (r *Route) Of(file string) Effect {
 			_, ok := Inside(m.Dir, file)
 			return ok
 		})
+
 		e = r.byMounts(file, built)
 		if e.Restart && r.withholds(inMount) {
 			e.Restart = false
 			e.Withheld = true
 		}
+
 		e.Migrate = e.Migrate && !r.Setup.Deletes
 	}
+
 	if e.Rebuild || slices.Contains(r.Files, file) {
 		return Effect{Rebuild: true}
 	}
+
 	return e
 }
 
@@ -151,9 +156,11 @@ func (r *Route) SourceOf(place string) (file string, ok bool) {
 	default:
 		ok = code.MatchString(place) || path.Ext(place) == ".po"
 	}
+
 	if !ok || r.Flow == nil {
 		return "", false
 	}
+
 	name := r.Flow.Origin(place)
 	return filepath.Join(r.Context, name), name != ""
 }
@@ -189,21 +196,27 @@ func (r *Route) byMounts(file string, e Effect) Effect {
 	if r.mayBeWritten(file) {
 		return Effect{} // a program may have written it, and would write it again after a restart
 	}
+
 	for _, m := range r.Mounts {
 		name, ok := Inside(m.Dir, file)
 		if !ok || path.Base(name) == ".env" || ((e.Rebuild || e.Compiled != nil) && r.Reloads == Nothing) {
 			continue
 		}
+
 		place := dockerfile.ImageFile{Path: path.Join(m.Target, name)}
 		e = Effect{
 			Places:  slices.DeleteFunc(e.Places, func(p dockerfile.ImageFile) bool { return p.Path == place.Path }),
-			Mounted: !m.Copied, Migrate: migration.MatchString(place.Path),
-			Restart: !aboutProject.MatchString(name) && !r.Reloads.covers(name), Left: r.Reloads.later(name),
+			Mounted: !m.Copied,
+			Migrate: migration.MatchString(place.Path),
+			Restart: !aboutProject.MatchString(name) && !r.Reloads.covers(name),
+			Left:    r.Reloads.later(name),
 		}
+
 		if !e.Migrate && m.Use != Code && !aboutProject.MatchString(name) {
 			e.Migrate = true
 			e.MayBeOutput = m.Use == JobFolder
 		}
+
 		if !e.Migrate && IsMigration(path.Join(filepath.Base(m.Dir), name)) {
 			e.Migrate = true
 		}
@@ -211,6 +224,7 @@ func (r *Route) byMounts(file string, e Effect) Effect {
 			e.Places = append(e.Places, place)
 		}
 	}
+
 	return e
 }
 
@@ -219,21 +233,27 @@ func (r *Route) byBuild(file string) Effect {
 	if !ok || (r.Recipe != nil && r.Recipe.Lacks(name)) {
 		return Effect{}
 	}
+
 	fate := dockerfile.Fate{Read: true}
 	if r.Flow != nil {
 		fate = r.Flow.Of(name)
 	} else if r.Recipe != nil {
 		fate = dockerfile.Fate{Places: []dockerfile.ImageFile{{Path: name}}}
 	}
+
 	switch {
 	case aboutProject.MatchString(name):
 		return Effect{Places: fate.Places}
 	case fate.Read:
 		return Effect{Rebuild: true, Places: fate.Places}
 	}
+
 	return Effect{
-		Places: fate.Places, Compiled: fate.Compiled, Migrate: migration.MatchString(name),
-		Restart: len(fate.Places) > 0 && !r.Reloads.covers(name), Left: r.Reloads.later(name),
+		Places:   fate.Places,
+		Compiled: fate.Compiled,
+		Migrate:  migration.MatchString(name),
+		Restart:  len(fate.Places) > 0 && !r.Reloads.covers(name),
+		Left:     r.Reloads.later(name),
 	}
 }
 
@@ -244,10 +264,13 @@ func (r *Route) byRules(file string, built Effect) (e Effect, ok bool) {
 		if !found || (rule.Include != nil && !matches(rule.Include, name)) {
 			continue
 		}
+
 		ok = true
+
 		if rule.Ignore != nil && matches(rule.Ignore, name) {
 			continue
 		}
+
 		if rule.Target != "" {
 			place := dockerfile.ImageFile{Path: path.Join(rule.Target, name)}
 			if at := slices.IndexFunc(built.Places,
@@ -257,6 +280,7 @@ func (r *Route) byRules(file string, built Effect) (e Effect, ok bool) {
 			e.Places = append(e.Places, place)
 			e.Left = r.Reloads.later(place.Path)
 		}
+
 		switch rule.Action {
 		case image.WatchRebuild:
 			e.Rebuild = true
@@ -267,6 +291,7 @@ func (r *Route) byRules(file string, built Effect) (e Effect, ok bool) {
 			e.Exec = rule.Exec
 		}
 	}
+
 	return e, ok
 }
 

@@ -17,11 +17,13 @@ func words(e route.Effect) string {
 	for _, p := range e.Places {
 		list = append(list, p.Path)
 	}
+
 	for n, is := range []bool{e.Rebuild, e.Mounted, e.Restart, e.Withheld} {
 		if is {
 			list = append(list, []string{"rebuild", "mounted", "restart", "withheld"}[n])
 		}
 	}
+
 	return strings.Join(append(list, e.Exec...), " ")
 }
 
@@ -30,18 +32,22 @@ func TestEffects(t *testing.T) {
 		Context: "/p", Files: []string{"/p/.env"},
 		Flow: dockerfile.NewFlow("FROM x\nCOPY . /app\nRUN npm ci", dockerfile.Settings{}),
 	}
+
 	mounted := plain
 	mounted.Mounts = []route.Mount{{Dir: "/p", Target: "/app"}}
 	mounted.Shared = []string{"/p"}
+
 	reloading := mounted
 	distant := plain
 	ruled := plain
 	django := mounted
 	gunicorn := mounted
+
 	django.Reloads = route.Django
 	gunicorn.Reloads = route.Python
 	reloading.Reloads = route.JavaScript
 	distant.Mounts = []route.Mount{{Dir: "/p", Target: "/app", Copied: true}}
+
 	scripted := mounted
 	copied := plain
 	deleting := plain
@@ -49,6 +55,7 @@ func TestEffects(t *testing.T) {
 	copied.Setup.Name = "a.sh"
 	deleting.Setup = route.Setup{Name: "a.sh", Deletes: true}
 	ruled.Setup = copied.Setup
+
 	ignore, _ := patternmatcher.New([]string{"cache/"})
 	for _, text := range []string{
 		"sync /p/web:/srv", "rebuild /p/web/lib", "restart /p/a.ini", "ignore /p/docs", "sync+exec /p/c:/c",
@@ -59,6 +66,7 @@ func TestEffects(t *testing.T) {
 		}
 		ruled.Rules = append(ruled.Rules, route.Rule{Watch: w, Ignore: ignore, Exec: []string{"reload"}})
 	}
+
 	for n, c := range []struct {
 		route.Route
 		file, want string
@@ -127,10 +135,12 @@ func TestSourceOfAPlace(t *testing.T) {
 
 func TestSetup(t *testing.T) {
 	scripts := map[string]string{"start": "node a.js", "predev": "prisma migrate reset", "dev": "node a.js"}
+
 	files := map[string]string{
 		"a.js": "flushall()", "/start": "#!/bin/bash\n# flushall\ngrep 'drop table |flush privileges'",
 		"wipe.sh": "./manage.py flush",
 	}
+
 	for line, want := range map[string]route.Setup{
 		"docker-entrypoint.sh npm start":        {},
 		"sh -c cd app && npm ci && node a.js;":  {},

@@ -32,14 +32,17 @@ func SetupOf(args []string, scripts map[string]string, read func(word string) st
 			s = Setup{name, deletes}
 		}
 	}
+
 	line := strings.Join(args, " ")
 	shell := ""
 	if found := shellOption.FindStringSubmatch(line); found != nil {
 		shell = found[1]
 	}
+
 	if found := runsScript.FindStringSubmatch(line); found != nil {
 		shell = strings.Replace(shell, found[0], "", 1) + "\n" + scripts["pre"+found[1]] + "\n" + scripts[found[1]]
 	}
+
 	commands := sequence.Split(strings.TrimRight(shell, "; \n"), -1)
 	for _, command := range commands[:len(commands)-1] {
 		command = strings.TrimSpace(command)
@@ -47,11 +50,13 @@ func SetupOf(args []string, scripts map[string]string, read func(word string) st
 			add(plainWords(command), command)
 		}
 	}
+
 	for word := range strings.FieldsSeq(sequence.ReplaceAllString(line+" "+shell, " ")) {
 		if text := read(word); shellScript.MatchString(text) || (text != "" && strings.HasSuffix(word, ".sh")) {
 			add(word, comment.ReplaceAllString(text, ""))
 		}
 	}
+
 	return s
 }
 

@@ -50,23 +50,28 @@ func Open(ctx context.Context, root, source string, waiting func()) (*Snapshot, 
 		if err == nil {
 			s.lock, err = filelock.Open(s.file(lockFile))
 		}
+
 		if err == nil {
 			break
 		} else if !errors.Is(err, filelock.ErrLocked) && !errors.Is(err, filelock.ErrRemoved) {
 			return nil, err
 		}
+
 		if tries == 0 {
 			waiting()
 		}
+
 		select {
 		case <-time.After(lockPause):
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
 	}
+
 	if err := os.WriteFile(s.file(sourceFile), []byte(source), 0o600); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
+
 	s.index = load[entry](s.file(indexFile))
 	return s, nil
 }
@@ -125,11 +130,13 @@ func RemoveUnused(root string) error {
 		if _, gone := os.Stat(string(source)); unknown != nil || (gone == nil && time.Since(used.ModTime()) < keptFor) {
 			continue
 		}
+
 		if lock, inUse := filelock.Open(filepath.Join(dir, lockFile)); inUse == nil {
 			// The name is free at once, so that a build which begins now gets a new folder.
 			old := fmt.Sprintf("%s-%d", dir, time.Now().UnixNano())
 			err = errors.Join(err, os.Rename(dir, old), lock.Close(), os.RemoveAll(old))
 		}
 	}
+
 	return err
 }

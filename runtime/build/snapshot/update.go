@@ -62,6 +62,7 @@ func (s *Snapshot) Digest() string {
 		line = append(line, e.Sum...)
 		h.Write(line)
 	}
+
 	return fmt.Sprintf("%x", h.Sum(nil))
 }
 
@@ -70,8 +71,10 @@ func (s *Snapshot) Update(ctx context.Context, files []gitfiles.File) error {
 	if err := s.makeFolders(files); err != nil {
 		return err
 	}
+
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
+
 	index := make([]entry, len(files))
 	var next atomic.Int64
 	var work sync.WaitGroup
@@ -87,13 +90,16 @@ func (s *Snapshot) Update(ctx context.Context, files []gitfiles.File) error {
 			}
 		})
 	}
+
 	work.Wait()
+
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	if slices.Equal(s.index, index) {
 		return nil
 	}
+
 	s.index = index
 	return save(s.file(indexFile), index)
 }
@@ -107,12 +113,14 @@ func (s *Snapshot) makeFolders(files []gitfiles.File) error {
 			isFolder[dir] = true
 		}
 	}
+
 	var folders []string
 	for name, is := range isFolder {
 		if is && name != "." {
 			folders = append(folders, name)
 		}
 	}
+
 	slices.Sort(folders)
 	for _, name := range slices.Insert(folders, 0, ".") {
 		dir := filepath.Join(s.Dir(), name)
@@ -120,15 +128,18 @@ func (s *Snapshot) makeFolders(files []gitfiles.File) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			err = errors.Join(os.Mkdir(dir, 0o755), os.Chmod(dir, 0o755)) // whatever the umask is
 		}
+
 		for _, e := range entries {
 			if folder, wanted := isFolder[path.Join(name, e.Name())]; !wanted || folder != e.IsDir() {
 				err = errors.Join(err, os.RemoveAll(filepath.Join(dir, e.Name())))
 			}
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -138,6 +149,7 @@ func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
 	to := filepath.Join(s.Dir(), f.Name)
 	e = entry{Name: f.Name, Source: statOf(f.Info)}
 	e.Racy = time.Since(time.Unix(0, e.Source.Changed)) < racyTime
+
 	at, known := slices.BinarySearchFunc(s.index, f.Name, func(e entry, name string) int {
 		return strings.Compare(e.Name, name)
 	})
@@ -148,25 +160,30 @@ func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
 		if old.Source == e.Source && !old.Racy {
 			return old, nil
 		}
+
 		e.Sum, err = read(from, e.Source.Mode, io.Discard, buffer)
 		if err != nil || e.Sum == old.Sum {
 			e.Copied = old.Copied
 			return e, err
 		}
 	}
+
 	if absent == nil {
 		if err := os.Remove(to); err != nil {
 			return e, err
 		}
 	}
+
 	e.Sum, err = write(from, to, e.Source.Mode, buffer)
 	if err != nil {
 		return e, err
 	}
+
 	// The copy has the time of now, because BuildKit takes a file with its old size and time for unchanged.
 	if copied, err = os.Lstat(to); err == nil {
 		e.Copied = copied.ModTime().UnixNano()
 	}
+
 	return e, err
 }
 
@@ -174,6 +191,7 @@ func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
 func read(name string, mode fs.FileMode, to io.Writer, buffer []byte) (string, error) {
 	h := sha256.New()
 	to = io.MultiWriter(h, to)
+
 	if mode&fs.ModeSymlink != 0 {
 		target, err := os.Readlink(name)
 		if err == nil {
@@ -181,11 +199,13 @@ func read(name string, mode fs.FileMode, to io.Writer, buffer []byte) (string, e
 		}
 		return string(h.Sum(nil)), err
 	}
+
 	f, err := os.Open(name)
 	if err != nil {
 		return "", err
 	}
 	defer f.Close()
+
 	_, err = io.CopyBuffer(to, struct{ io.Reader }{f}, buffer) // WriteTo of a file would allocate its own buffer
 	return string(h.Sum(nil)), err
 }
@@ -200,10 +220,12 @@ func write(from, to string, mode fs.FileMode, buffer []byte) (string, error) {
 		}
 		return sum, os.Symlink(target.String(), to)
 	}
+
 	f, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return "", err
 	}
+
 	sum, err := read(from, mode, f, buffer)
 	return sum, errors.Join(err, f.Chmod(mode.Perm()), f.Close())
 }

@@ -42,9 +42,11 @@ func newAcker(ch acknowledger) *acker {
 func (a *acker) track(tag uint64) func() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	for a.base+uint64(len(a.out)) <= tag {
 		a.out = append(a.out, pending)
 	}
+
 	return func() { a.ack(tag) }
 }
 
@@ -54,6 +56,7 @@ func (a *acker) ack(tag uint64) {
 		a.out[tag-a.base] = done
 	}
 	a.mu.Unlock()
+
 	select {
 	case a.wake <- struct{}{}:
 	default:
@@ -76,10 +79,12 @@ func (a *acker) run(quit <-chan struct{}) {
 func (a *acker) flush() {
 	a.sending.Lock()
 	defer a.sending.Unlock()
+
 	upTo, alone := a.take()
 	if upTo > 0 {
 		_ = a.ch.Ack(upTo, true)
 	}
+
 	for _, tag := range alone {
 		_ = a.ch.Ack(tag, false)
 	}
@@ -90,6 +95,7 @@ func (a *acker) flush() {
 func (a *acker) take() (upTo uint64, alone []uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	n := 0
 	for n < len(a.out) && a.out[n] != pending {
 		if a.out[n] == done {
@@ -97,6 +103,7 @@ func (a *acker) take() (upTo uint64, alone []uint64) {
 		}
 		n++
 	}
+
 	a.out = a.out[n:]
 	a.base += uint64(n)
 	for i := range a.out {
@@ -105,5 +112,6 @@ func (a *acker) take() (upTo uint64, alone []uint64) {
 			alone = append(alone, a.base+uint64(i))
 		}
 	}
+
 	return upTo, alone
 }

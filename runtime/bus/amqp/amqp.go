@@ -61,14 +61,17 @@ func Open(cfg Config, id bus.Identity, l bus.Listener) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the bus of %s: %w", clientName(id), err)
 	}
+
 	if cfg.Pace.Longest == 0 && slices.Equal(cfg.Settings.Addresses, []string{bus.TunnelAddress}) {
 		cfg.Pace.Longest = tunnelPause
 	}
+
 	warning := ""
 	if cfg.Settings.TLS && cfg.Settings.Insecure {
 		warning = "the certificate of the broker is not verified (insecure): an attacker on the network can read and change messages"
 		d.cfg.Log.Warn(warning)
 	}
+
 	return reconnect.Open(reconnect.Config{
 		Addresses:   cfg.Settings.Addresses,
 		Codec:       message.Codec{MaxBytes: cfg.MaxBytes},
@@ -101,31 +104,39 @@ func newDialer(cfg Config, id bus.Identity) (*dialer, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
+
 	if len(cfg.Settings.Addresses) == 0 {
 		return nil, errors.New("the address of the broker is missing")
 	}
+
 	for _, address := range cfg.Settings.Addresses {
 		if _, _, err := net.SplitHostPort(address); err != nil {
 			return nil, fmt.Errorf("address of the broker: %w: write host:port", err)
 		}
 	}
+
 	if cfg.Prefetch <= 0 {
 		cfg.Prefetch = 32
 		if id.Manager() {
 			cfg.Prefetch = 256
 		}
 	}
+
 	cfg.Heartbeat = or(cfg.Heartbeat, 10*time.Second)
 	cfg.DialTimeout = or(cfg.DialTimeout, 5*time.Second)
+
 	if cfg.Connect == nil {
 		cfg.Connect = (&net.Dialer{}).DialContext
 	}
+
 	d := &dialer{cfg: cfg, id: id}
 	d.user.Store(&cfg.Settings.User)
+
 	var err error
 	if cfg.Settings.TLS {
 		d.tls, err = tlsConfig(cfg.Settings)
 	}
+
 	return d, err
 }
 

@@ -53,15 +53,19 @@ func (l *connection) open() error {
 	if err != nil {
 		return err
 	}
+
 	l.in, err = l.consuming.Channel()
 	if err != nil {
 		return err
 	}
+
 	l.acks = newAcker(l.in)
 	l.watch()
+
 	if err := l.out.Confirm(false); err != nil {
 		return err
 	}
+
 	return l.in.Qos(l.d.cfg.Prefetch, 0, false)
 }
 
@@ -72,6 +76,7 @@ func (l *connection) watch() {
 	returns := l.out.NotifyReturn(make(chan amqp.Return))
 	blocked := l.conn.NotifyBlocked(make(chan amqp.Blocking, 1))
 	closed := l.conn.NotifyClose(make(chan *amqp.Error, 1))
+
 	consumingClosed := l.consuming.NotifyClose(make(chan *amqp.Error, 1))
 	outClosed := l.out.NotifyClose(make(chan *amqp.Error, 1))
 	inClosed := l.in.NotifyClose(make(chan *amqp.Error, 1))
@@ -86,26 +91,33 @@ func (l *connection) watch() {
 					continue
 				}
 				l.handler.Confirmed(c.DeliveryTag, c.Ack)
+
 			case r, ok := <-returns:
 				if !ok {
 					returns = nil
 					continue
 				}
 				l.handler.Returned(r.MessageId)
+
 			case b, ok := <-blocked:
 				if !ok {
 					blocked = nil
 					continue
 				}
 				l.handler.Blocked(reasonOf(b))
+
 			case err, ok := <-outClosed:
 				outClosed = l.over(outClosed, "publish", err, ok)
+
 			case err, ok := <-inClosed:
 				inClosed = l.over(inClosed, consume, err, ok)
+
 			case err, ok := <-closed:
 				closed = l.over(closed, connected, err, ok)
+
 			case err, ok := <-consumingClosed:
 				consumingClosed = l.over(consumingClosed, connected, err, ok)
+
 			case _, ok := <-cancelled:
 				if !ok {
 					cancelled = nil
@@ -127,6 +139,7 @@ const (
 // longer read.
 func (l *connection) over(ch chan *amqp.Error, what string, err *amqp.Error, ok bool) chan *amqp.Error {
 	defer l.known.Do(func() { close(l.closed) })
+
 	switch {
 	case !ok:
 		l.handler.Lost(errors.New("the connection to the broker is closed"))
@@ -136,6 +149,7 @@ func (l *connection) over(ch chan *amqp.Error, what string, err *amqp.Error, ok 
 	case err != nil:
 		l.handler.Lost(l.d.classified(what, err))
 	}
+
 	return ch
 }
 
@@ -161,15 +175,18 @@ func reasonOf(b amqp.Blocking) string {
 // Serve implements reconnect.Conn. It also starts to send acknowledgements.
 func (l *connection) Serve() {
 	l.d.connected = true
+
 	l.running.Go(func() {
 		if l.first != nil {
 			l.deliver(l.first)
 			l.first = nil
 		}
+
 		for d := range l.deliveries {
 			l.deliver(&d)
 		}
 	})
+
 	l.running.Go(func() { l.acks.run(l.quit) })
 }
 
@@ -191,10 +208,12 @@ func (l *connection) Publish(p reconnect.Publication) error {
 	if p.Dead != nil {
 		return l.publishDeadLetter(p)
 	}
+
 	n, err := l.route(p.To)
 	if err != nil {
 		return err
 	}
+
 	m := p.Msg
 	msg := amqp.Publishing{
 		DeliveryMode:  amqp.Persistent,
@@ -206,20 +225,24 @@ func (l *connection) Publish(p reconnect.Publication) error {
 		AppId:         short(sender(m.From)),
 		Body:          p.Body,
 	}
+
 	if message.Transient(m.Body) {
 		msg.DeliveryMode = amqp.Transient
 	}
 	if p.Expires > 0 {
 		msg.Expiration = strconv.FormatInt(max(p.Expires.Milliseconds(), 1), 10)
 	}
+
 	msg.UserId = l.d.as()
 	key := n.key
 	if _, beat := m.Body.(*message.AgentHeartbeat); beat && p.To.Kind == message.ToManager {
 		key = message.BeatKey(p.To.App)
 	}
+
 	if _, err := l.out.PublishWithDeferredConfirm(n.exchange, key, p.To.Direct(), false, msg); err != nil {
 		return l.because("publish to "+n.exchange, err)
 	}
+
 	return nil
 }
 
@@ -245,12 +268,15 @@ func (l *connection) route(to message.Target) (names, error) {
 		}
 		l.routes[to] = n
 	}
+
 	if to.Kind == message.ToManager || to.External || l.apps[n.exchange] {
 		return n, nil
 	}
+
 	if err := declareApp(l.out, l.d.id.Domain, n.exchange); err != nil {
 		return n, l.because("declare exchange "+n.exchange, err)
 	}
+
 	l.apps[n.exchange] = true
 	return n, nil
 }
@@ -264,35 +290,42 @@ func (l *connection) Bind(to []message.Target) error {
 		if err != nil {
 			return err
 		}
+
 		if target.Kind == message.ToManager {
 			err = l.out.QueueBind(queue, message.BeatKey(target.App), n.exchange, true, nil)
 		}
 		if err == nil {
 			err = l.out.QueueBind(queue, n.key, n.exchange, i < len(to)-1, nil)
 		}
+
 		if err != nil {
 			return l.because(fmt.Sprintf("bind queue %s to %s %s", queue, n.exchange, n.key), err)
 		}
 	}
+
 	return nil
 }
 
 // Unbind implements reconnect.Conn.
 func (l *connection) Unbind(to message.Target) error {
 	queue := l.d.id.Own().Queue(l.d.id.Domain)
+
 	n, err := l.route(to)
 	if err != nil {
 		return err
 	}
+
 	if to.Kind == message.ToManager {
 		err = l.out.QueueUnbind(queue, message.BeatKey(to.App), n.exchange, nil)
 	}
 	if err == nil {
 		err = l.out.QueueUnbind(queue, n.key, n.exchange, nil)
 	}
+
 	if err != nil {
 		return l.because(fmt.Sprintf("unbind queue %s from %s %s", queue, n.exchange, n.key), err)
 	}
+
 	return nil
 }
 
@@ -321,31 +354,38 @@ func (l *connection) aside(what string, do func(*amqp.Channel) error) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", what, err)
 	}
+
 	err = do(ch)
 	if said := (*amqp.Error)(nil); errors.As(err, &said) && said.Code == amqp.NotFound {
 		return nil
 	}
+
 	if err != nil {
 		return l.d.classified(what, err)
 	}
+
 	return ch.Close()
 }
 
 // Close implements reconnect.Conn. It sends the acknowledgements first.
 func (l *connection) Close(ctx context.Context) {
 	l.end.Do(func() { close(l.quit) })
+
 	if l.acks != nil {
 		l.acks.flush()
 	}
+
 	until, ok := ctx.Deadline()
 	if !ok || ctx.Err() != nil {
 		until = time.Now().Add(time.Second)
 	}
+
 	for _, conn := range []*amqp.Connection{l.consuming, l.conn} {
 		if conn != nil {
 			conn.CloseDeadline(until) // errors are ignored because the TCP connection is closed below
 		}
 	}
+
 	l.Abort()
 	l.running.Wait()
 }

@@ -41,14 +41,19 @@ func (l *connection) publishDeadLetter(p reconnect.Publication) error {
 		AppId:        short(clientName(l.d.id)),
 		Body:         in.Body,
 		Headers: amqp.Table{
-			headerReason: p.Dead.Reason, headerDetail: p.Dead.Detail, headerExchange: in.Exchange, headerKey: in.Key,
-			headerQueue: l.d.id.Own().Queue(l.d.id.Domain),
+			headerReason:   p.Dead.Reason,
+			headerDetail:   p.Dead.Detail,
+			headerExchange: in.Exchange,
+			headerKey:      in.Key,
+			headerQueue:    l.d.id.Own().Queue(l.d.id.Domain),
 		},
 	}
+
 	exchange := message.DeadExchange(l.d.id.Domain)
 	if _, err := l.out.PublishWithDeferredConfirm(exchange, letterKey, false, false, msg); err != nil {
 		return l.because("publish a dead letter to "+exchange, err)
 	}
+
 	return nil
 }
 
@@ -99,6 +104,7 @@ func (d *DeadLetters) List(ctx context.Context, limit int) ([]Letter, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list dead letters: %w", err)
 	}
+
 	return list, nil
 }
 
@@ -111,12 +117,15 @@ func (d *DeadLetters) Show(ctx context.Context, name string) (Letter, error) {
 		}
 		return found == nil, nil
 	})
+
 	if err == nil && found == nil {
 		err = ErrNoLetter
 	}
+
 	if err != nil {
 		return Letter{}, fmt.Errorf("show dead letter %s: %w", name, err)
 	}
+
 	return *found, nil
 }
 
@@ -158,22 +167,27 @@ func (d *DeadLetters) each(ctx context.Context, names []string, do letterFunc) (
 		if len(names) > 0 && !l.namedAny(names) {
 			return true, nil
 		}
+
 		found++
+
 		if err := do(ctx, ch, m, l); err != nil {
 			if failure == nil {
 				failure = err
 			}
 			return !ch.IsClosed(), nil
 		}
+
 		treated++
 		return true, m.Ack(false)
 	})
+
 	switch {
 	case err != nil:
 		return treated, err
 	case failure == nil && found == 0 && len(names) > 0:
 		return 0, fmt.Errorf("%s: %w", strings.Join(names, ", "), ErrNoLetter)
 	}
+
 	return treated, failure
 }
 
@@ -182,10 +196,12 @@ func (d *DeadLetters) replay(ctx context.Context, ch *letterChannel, m *amqp.Del
 	if l.Exchange == "" {
 		return fmt.Errorf("letter %s: its origin is unknown", l.Ref)
 	}
+
 	// Agents can write dead letters too, so the origin in a letter must not lead out of the domain.
 	if !strings.HasPrefix(l.Exchange, message.Prefix(d.d.id.Domain)) {
 		return fmt.Errorf("letter %s: its origin %q is not in the domain %s", l.Ref, l.Exchange, d.d.id.Domain)
 	}
+
 	confirm, err := ch.PublishWithDeferredConfirm(l.Exchange, l.Key, true, false, amqp.Publishing{
 		DeliveryMode: amqp.Persistent,
 		ContentType:  "application/json",
@@ -198,6 +214,7 @@ func (d *DeadLetters) replay(ctx context.Context, ch *letterChannel, m *amqp.Del
 	if err != nil {
 		return fmt.Errorf("letter %s: %w", l.Ref, err)
 	}
+
 	taken, err := confirm.WaitContext(ctx)
 	switch {
 	case err != nil:
@@ -205,6 +222,7 @@ func (d *DeadLetters) replay(ctx context.Context, ch *letterChannel, m *amqp.Del
 	case !taken:
 		return fmt.Errorf("letter %s: the broker refused it", l.Ref)
 	}
+
 	select {
 	case <-ch.returns: // a return arrives before the confirmation
 		return fmt.Errorf("letter %s: no queue receives %s %s any more", l.Ref, l.Exchange, l.Key)
@@ -222,45 +240,56 @@ func (d *DeadLetters) walk(ctx context.Context, do func(*letterChannel, *amqp.De
 	}
 	defer raw.Close()
 	defer conn.Close()
+
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
 	defer stop()
+
 	ch, err := conn.Channel()
 	if err != nil {
 		return err
 	}
+
 	left, err := ch.QueueDeclarePassive(d.queue, true, false, false, false, nil)
 	if said := (*amqp.Error)(nil); errors.As(err, &said) && said.Code == amqp.NotFound {
 		return nil // no manager has connected yet
 	}
+
 	if err != nil {
 		return err
 	}
+
 	if ch, err = conn.Channel(); err != nil {
 		return err
 	}
+
 	if err := ch.Confirm(false); err != nil {
 		return err
 	}
+
 	at := &letterChannel{ch, ch.NotifyReturn(make(chan amqp.Return, 1))}
 	for range left.Messages {
 		m, ok, err := ch.Get(d.queue, false)
 		if err != nil || !ok {
 			return errors.Join(err, ctx.Err())
 		}
+
 		if more, err := do(at, &m, read(&m)); err != nil || !more {
 			return err
 		}
 	}
+
 	return nil
 }
 
 // read returns the letter in a message. It uses the headers of a client, or else those of the broker.
 func read(m *amqp.Delivery) Letter {
 	l := Letter{ID: m.MessageId, Type: m.Type, At: m.Timestamp, Size: len(m.Body), Body: m.Body}
+
 	text := func(t amqp.Table, key string) string {
 		s, _ := t[key].(string)
 		return s
 	}
+
 	l.Reason = text(m.Headers, headerReason)
 	if l.Reason != "" {
 		l.Detail = text(m.Headers, headerDetail)
@@ -273,14 +302,17 @@ func read(m *amqp.Delivery) Letter {
 		l.Queue = text(death, "queue")
 		l.Exchange = text(death, "exchange")
 		l.Key = m.RoutingKey
+
 		if at, ok := death["time"].(time.Time); ok {
 			l.At = at
 		}
 	}
+
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%q %q %q %q %q %d", l.ID, l.Reason, l.Queue, l.Exchange, l.Key, l.At.Unix())
 	sum.Write(m.Body)
 	l.Ref = hex.EncodeToString(sum.Sum(nil)[:6])
+
 	return l
 }
 

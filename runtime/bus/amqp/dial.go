@@ -40,13 +40,16 @@ func tlsConfig(s bus.Settings) (*tls.Config, error) {
 			return nil, errors.New("the certificate of the authority is not valid PEM")
 		}
 	}
+
 	if s.Cert == "" && s.Key == "" {
 		return c, nil
 	}
+
 	pair, err := tls.X509KeyPair([]byte(s.Cert), []byte(s.Key))
 	if err != nil {
 		return nil, fmt.Errorf("read the certificate and key of the client: %w", err)
 	}
+
 	c.Certificates = []tls.Certificate{pair}
 	return c, nil
 }
@@ -56,19 +59,23 @@ func tlsConfig(s bus.Settings) (*tls.Config, error) {
 func (d *dialer) connect(ctx context.Context, address string) (*amqp.Connection, net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, d.cfg.DialTimeout)
 	defer cancel()
+
 	raw, err := d.cfg.Connect(ctx, "tcp", address)
 	if err != nil {
 		return nil, nil, fmt.Errorf("connect to the broker: %w", err)
 	}
+
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
 	conn, err := d.login(ctx, raw, address)
 	if !stop() && err == nil {
 		err = ctx.Err()
 	}
+
 	if err != nil {
 		raw.Close()
 		return nil, nil, d.loginError(err, address)
 	}
+
 	d.refusals = 0
 	return conn, raw, nil
 }
@@ -80,10 +87,12 @@ func (d *dialer) connectAny(ctx context.Context) (conn *amqp.Connection, raw net
 		if failed == nil {
 			return conn, raw, nil
 		}
+
 		if err = errors.Join(err, failed); ctx.Err() != nil {
 			break
 		}
 	}
+
 	return nil, nil, err
 }
 
@@ -93,25 +102,35 @@ func (d *dialer) login(ctx context.Context, raw net.Conn, address string) (*amqp
 		if c.ServerName == "" {
 			c.ServerName, _, _ = net.SplitHostPort(address) // validated by newDialer
 		}
+
 		secure := tls.Client(raw, c)
 		if err := secure.HandshakeContext(ctx); err != nil {
 			return nil, err
 		}
+
 		raw = &alarmed{Conn: secure}
 	}
+
 	vhost := d.cfg.Settings.VHost
 	if vhost == "" {
 		vhost = "/"
 	}
+
 	conn, err := amqp.Open(raw, amqp.Config{
-		SASL: d.sasl(), Vhost: vhost, Heartbeat: d.cfg.Heartbeat, Locale: "en_US", FrameSize: 131072,
+		SASL:       d.sasl(),
+		Vhost:      vhost,
+		Heartbeat:  d.cfg.Heartbeat,
+		Locale:     "en_US",
+		FrameSize:  131072,
 		Properties: amqp.Table{"product": "roboconf", "platform": "Go", "connection_name": clientName(d.id)},
 	})
+
 	if a, ok := raw.(*alarmed); ok && err != nil {
 		if alarm := a.alarm.Load(); alarm != nil {
 			return nil, *alarm
 		}
 	}
+
 	return conn, err
 }
 
@@ -151,10 +170,12 @@ func (d *dialer) loginError(err error, address string) error {
 		cert  *tls.CertificateVerificationError
 		plain tls.RecordHeaderError
 	)
+
 	as := "user " + d.cfg.Settings.User
 	if d.cfg.Settings.User == "" {
 		as = "the client's certificate"
 	}
+
 	switch {
 	case errors.As(err, &cert):
 		return permanentError("verify the certificate of the broker at %s: %w: check the certificate authority, "+
@@ -176,6 +197,7 @@ func (d *dialer) loginError(err error, address string) error {
 		}
 		return permanentError("log in at the broker %s as %s: %w: check the name and the password", address, as, err)
 	}
+
 	return d.classified(fmt.Sprintf("log in at the broker %s as %s", address, as), err)
 }
 
@@ -192,19 +214,24 @@ func (d *dialer) classified(what string, err error) error {
 		switch said.Code {
 		case amqp.AccessRefused, amqp.NotAllowed:
 			return permanentError("%s: the broker does not allow it: %w", what, err)
+
 		case amqp.PreconditionFailed, amqp.ContentTooLarge:
 			if strings.Contains(said.Reason, "inequivalent") {
 				return permanentError("%s: it exists with settings that differ from those of this version: %w: "+
 					"remove it when it is empty, or use another domain", what, err)
 			}
+
 			if d.learn(said.Reason) {
 				break
 			}
+
 			return &reconnect.RejectedError{Err: fmt.Errorf("%s: the broker rejects it: %w", what, err)}
+
 		case amqp.ResourceLocked, amqp.NotImplemented:
 			return permanentError("%s: %w", what, err)
 		}
 	}
+
 	return fmt.Errorf("%s: %w", what, err)
 }
 
@@ -239,22 +266,26 @@ func (d *dialer) dial(ctx context.Context, address string, handler reconnect.Con
 		apps:    map[string]bool{},
 		routes:  map[route]names{},
 	}
+
 	var err error
 	l.conn, l.raw[0], err = d.connect(ctx, address)
 	if err != nil {
 		return nil, err
 	}
+
 	l.consuming, l.raw[1], err = d.connect(ctx, address)
 	if err == nil {
 		if err = l.open(); err != nil {
 			err = d.classified("open channels at the broker "+address, err)
 		}
 	}
+
 	if err != nil {
 		l.Abort()
 		l.Close(ctx)
 		return nil, err
 	}
+
 	return l, nil
 }
 

@@ -32,6 +32,7 @@ func TestOneSilentEndOfALoginIsNoRefusal(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var h *reconnect.PermanentError
 	if errors.As(d.loginError(amqp.ErrCredentials, "h:1"), &h) ||
 		!errors.As(d.loginError(amqp.ErrCredentials, "h:1"), &h) {

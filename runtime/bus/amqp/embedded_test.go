@@ -18,7 +18,9 @@ const memoryLimit = 32 << 20
 // full publishes to a queue without a consumer until the broker accepts nothing more; release deletes the messages.
 func full(t *testing.T, s bus.Settings) (release func()) {
 	t.Helper()
+
 	const queue = "full"
+
 	channel := func() *amqp091.Channel {
 		ch, err := amqptest.Dial(t, s).Channel()
 		if err != nil {
@@ -26,10 +28,12 @@ func full(t *testing.T, s bus.Settings) (release func()) {
 		}
 		return ch
 	}
+
 	ch := channel()
 	if _, err := ch.QueueDeclare(queue, false, false, false, false, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	var publishing sync.WaitGroup
 	publishing.Go(func() { // it waits when the broker stops reading
 		for range 2 * memoryLimit >> 20 {
@@ -38,6 +42,7 @@ func full(t *testing.T, s bus.Settings) (release func()) {
 			}
 		}
 	})
+
 	return sync.OnceFunc(func() {
 		if _, err := channel().QueueDelete(queue, false, false, false); err != nil {
 			t.Error(err)
@@ -49,6 +54,7 @@ func full(t *testing.T, s bus.Settings) (release func()) {
 // TestContractOnOurBroker runs the contract of the bus on the embedded broker.
 func TestContractOnOurBroker(t *testing.T) {
 	t.Parallel()
+
 	b := brokertest.StartEmbedded(t, broker.Config{Dir: t.TempDir(), MemoryLimit: memoryLimit})
 	settings := amqptest.Embedded(b).Settings
 	f := amqptest.Fixture(settings)

@@ -18,6 +18,7 @@ func (d *dialer) trusts() func(message.From, string) bool {
 	if !own && !d.cfg.VerifySender {
 		return nil
 	}
+
 	return func(from message.From, user string) bool {
 		switch {
 		case user == "":

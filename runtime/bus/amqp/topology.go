@@ -28,15 +28,18 @@ func (l *connection) Configure(ctx context.Context, bound []message.Target, pass
 	if err := l.declare(); err != nil {
 		return err
 	}
+
 	if err := l.Bind(append([]message.Target{l.d.id.Own()}, bound...)); err != nil {
 		return err
 	}
+
 	queue := l.d.id.Own().Queue(l.d.id.Domain)
 	var err error
 	l.deliveries, err = l.in.Consume(queue, "", false, false, false, false, nil)
 	if err != nil {
 		return l.d.classified("consume queue "+queue, err)
 	}
+
 	return l.alone(ctx, queue, passive)
 }
 
@@ -49,18 +52,22 @@ func (l *connection) declare() error {
 		{message.Manager("").Exchange(domain), amqp.ExchangeTopic},
 		{message.Importers("", "", true).Exchange(domain), amqp.ExchangeTopic},
 	}
+
 	for _, e := range exchanges {
 		if err := l.out.ExchangeDeclare(e.name, e.kind, true, false, false, false, nil); err != nil {
 			return l.because("declare exchange "+e.name, err)
 		}
 	}
+
 	if l.d.id.Manager() {
 		if err := l.declareDead(); err != nil {
 			return err
 		}
 	}
+
 	name := l.d.id.Own().Queue(domain)
 	args := l.queueArgs(deliveryLimit)
+
 	args["x-single-active-consumer"] = true
 	args["x-dead-letter-exchange"] = message.DeadExchange(domain)
 	args["x-max-length-bytes"] = int64(queueBytes)
@@ -68,12 +75,14 @@ func (l *connection) declare() error {
 	if !l.d.id.Manager() {
 		args["x-expires"] = agentExpires.Milliseconds()
 	}
+
 	return l.declareQueue(name, args)
 }
 
 // declareDead declares the queue of dead letters, which belongs to the manager.
 func (l *connection) declareDead() error {
 	domain := l.d.id.Domain
+
 	name := message.DeadQueue(domain)
 	args := l.queueArgs(deadDeliveries)
 	args["x-max-length"] = int64(deadLength)
@@ -81,12 +90,14 @@ func (l *connection) declareDead() error {
 	if err := l.declareQueue(name, args); err != nil {
 		return err
 	}
+
 	// expired heartbeats are not stored
 	for _, key := range []string{letterKey, "app.#", "machine.#", "import.#", "export.#"} {
 		if err := l.out.QueueBind(name, key, message.DeadExchange(domain), false, nil); err != nil {
 			return l.because("bind queue "+name, err)
 		}
 	}
+
 	return nil
 }
 
@@ -121,6 +132,7 @@ func (l *connection) alone(ctx context.Context, queue string, passive func(error
 	since := time.Now()
 	pause := time.NewTicker(200 * time.Millisecond)
 	defer pause.Stop()
+
 	for said := false; ; {
 		q, err := l.out.QueueDeclarePassive(queue, true, false, false, false, nil)
 		switch {
@@ -134,6 +146,7 @@ func (l *connection) alone(ctx context.Context, queue string, passive func(error
 				"one ends: stop one of them",
 				bus.ErrConflict, clientName(l.d.id), queue))
 		}
+
 		select {
 		case <-pause.C:
 		case d, ok := <-l.deliveries:

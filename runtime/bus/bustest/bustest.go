@@ -48,6 +48,7 @@ func Run(t *testing.T, f Fixture) {
 		name string
 		test func(*testing.T, *world)
 	}
+
 	checks := []check{
 		{"direct messages (19.1)", direct},
 		{"broadcasts reach those that bound (19.1)", broadcast},
@@ -78,12 +79,14 @@ func Run(t *testing.T, f Fixture) {
 		{"removed queues, exchanges (15.2)", removals},
 		{"what cannot be sent is refused at once (MS-50)", refused},
 	}
+
 	if f.Restart != nil {
 		checks = append(checks, check{"a restarted broker loses nothing (19.2)", restartInTheMiddle})
 	}
 	if f.Full != nil {
 		checks = append(checks, check{"a broker without memory hands out what it has (15.5)", short})
 	}
+
 	for _, c := range checks {
 		t.Run(c.name, func(t *testing.T) { c.test(t, &world{t: t, f: f, domain: domain()}) })
 	}
@@ -121,17 +124,21 @@ const limit = time.Minute
 
 func (w *world) open(app, scope string, o Options, set ...func(*Recorder)) *client {
 	w.t.Helper()
+
 	listener := NewRecorder(w.t)
 	for _, s := range set {
 		s(listener)
 	}
+
 	c := &client{Recorder: listener, w: w, id: bus.Identity{Domain: w.domain, App: app, Scope: scope}}
 	c.from = message.From{Kind: message.FromManager, Epoch: rand.Text()}
 	if scope != "" {
 		c.from = message.From{Kind: message.FromAgent, App: app, Scope: scope, Epoch: rand.Text()}
 	}
+
 	c.Bus = w.f.Open(w.t, c.id, listener, o)
 	w.t.Cleanup(func() { c.end() })
+
 	return c
 }
 

@@ -25,14 +25,17 @@ func redelivered(t *testing.T, w *world) {
 	a.Wait("the first deliveries", func(h *Heard) bool { return len(h.Delivered) == 2 })
 	w.f.Cut(t, a.id)
 	a.Wait("the second deliveries", func(h *Heard) bool { return len(h.Delivered) == 4 })
+
 	for i, d := range a.Heard().Delivered {
 		if text := d.Msg.Body.(*message.Ping).Text; d.Again != (i >= 2) || text != []string{"one", "two"}[i%2] {
 			t.Errorf("delivery %d is %q, again: %v", i, text, d.Again)
 		}
 	}
+
 	for _, d := range a.Heard().Delivered[:2] {
 		d.Ack() // it belongs to the old connection and must have no effect
 	}
+
 	m.sendText(a.id.Own(), "three")
 	a.Wait("the third message", func(h *Heard) bool { return len(h.Delivered) == 5 })
 }
@@ -43,6 +46,7 @@ func acknowledged(_ *testing.T, w *world) {
 	for i := range 100 {
 		m.sendText(a.id.Own(), fmt.Sprint(i))
 	}
+
 	a.Wait("all", func(h *Heard) bool { return len(h.Delivered) == 100 })
 	a.end() // Close sends the acknowledgements first
 	b := w.agent("shop", "/a")
@@ -62,11 +66,14 @@ func anyOrder(_ *testing.T, w *world) {
 			return true
 		}
 	})
+
 	const n = 20 // below the prefetch limit
 	for i := range n {
 		m.sendText(a.id.Own(), fmt.Sprint(i))
 	}
+
 	a.Wait("all", func(h *Heard) bool { return len(h.Delivered) == n })
+
 	mu.Lock()
 	for i := range n {
 		if i != 7 && i != 8 {
@@ -74,6 +81,7 @@ func anyOrder(_ *testing.T, w *world) {
 		}
 	}
 	mu.Unlock()
+
 	a.end()
 	b := w.agent("shop", "/a")
 	m.sendText(b.id.Own(), "end")
@@ -89,13 +97,16 @@ func brokerLater(_ *testing.T, w *world) {
 	a.sendText(message.Importers("shop", "P", false), "to all")
 	a.sendText(message.Manager("shop"), "to the manager")
 	wait.True(w.t, "an attempt that did not succeed", func() bool { return a.State().Reason != "" })
+
 	if s := a.State(); s.Status == bus.Ready || s.Outbox != 2 || s.Bytes == 0 {
 		w.t.Errorf("without a broker the state is %+v", s)
 	}
+
 	back()
 	a.hears("to all")
 	m.hears("to the manager")
 	a.Wait("the confirms", func(h *Heard) bool { return len(h.Confirmed) == 2 })
+
 	if s := a.State(); s.Status != bus.Ready || s.Outbox != 0 || s.Bytes != 0 || s.Reason != "" || s.Address == "" {
 		w.t.Errorf("with a broker the state is %+v", s)
 	}
@@ -107,11 +118,13 @@ func thousand(t *testing.T, w *world, trouble func(exporter *client, importers [
 	const n = 1000
 	to := message.Importers("shop", "P", false)
 	exporter := w.agent("shop", "/exporter")
+
 	importers := []*client{w.agent("shop", "/1"), w.agent("shop", "/2")}
 	for _, c := range importers {
 		c.Bind(to)
 		c.settle()
 	}
+
 	var want []string
 	for i := range n {
 		exporter.sendText(to, strconv.Itoa(i))
@@ -120,12 +133,14 @@ func thousand(t *testing.T, w *world, trouble func(exporter *client, importers [
 			trouble(exporter, importers)
 		}
 	}
+
 	for _, c := range importers {
 		c.Wait("the whole set", func(h *Heard) bool { return len(h.Delivered) > n && len(h.Texts()) > n })
 		if got := c.Heard().Texts()[1:]; !slices.Equal(got, want) {
 			t.Errorf("%v ends with %d of %d messages, or in another order", c.id, len(got), n)
 		}
 	}
+
 	exporter.Wait("all confirms", func(h *Heard) bool { return len(h.Confirmed) == n })
 }
 
@@ -146,6 +161,7 @@ func short(t *testing.T, w *world) {
 	var out atomic.Pointer[[]bus.Delivery] // nil: acknowledge immediately
 	out.Store(&[]bus.Delivery{})
 	m := w.manager()
+
 	a := w.agent("shop", "/a", func(e *Recorder) {
 		e.Keep = func(d bus.Delivery) bool {
 			kept := out.Load()
@@ -155,14 +171,17 @@ func short(t *testing.T, w *world) {
 			return kept != nil
 		}
 	})
+
 	const n = 100 // above the prefetch limit
 	for i := range n {
 		m.sendText(a.id.Own(), strconv.Itoa(i))
 	}
+
 	m.Wait("the confirms", func(h *Heard) bool { return len(h.Confirmed) == n })
 	a.Wait("some of them", func(h *Heard) bool { return len(h.Delivered) >= 32 })
 	release := w.f.Full(t)
 	defer release()
+
 	said := 0 // a client stops publishing when it is informed in time, so some messages must be in transit
 	told := func() bool { return len(a.Heard().Blocked) > 0 }
 	for ; !told(); said++ {
@@ -171,10 +190,12 @@ func short(t *testing.T, w *world) {
 			wait.True(t, "room in the outbox", func() bool { return told() || a.State().Outbox < 1000 })
 		}
 	}
+
 	kept := out.Swap(nil)
 	for _, d := range *kept {
 		d.Ack()
 	}
+
 	a.Wait("the rest", func(h *Heard) bool { return len(h.Delivered) == n })
 	release()
 	a.Wait("the confirms", func(h *Heard) bool { return len(h.Confirmed) == said && h.Blocked[len(h.Blocked)-1] == "" })
@@ -185,12 +206,14 @@ func managerDown(_ *testing.T, w *world) {
 	m.Bind(message.Manager("shop"))
 	m.settle()
 	m.end()
+
 	a := w.agent("shop", "/a")
 	var want []string
 	for i := range 100 {
 		a.sendText(message.Manager("shop"), strconv.Itoa(i))
 		want = append(want, strconv.Itoa(i))
 	}
+
 	a.Wait("the confirms", func(h *Heard) bool { return len(h.Confirmed) == 100 })
 	w.manager().hears(want...)
 }
@@ -204,7 +227,9 @@ func threeTimes(t *testing.T, w *world) {
 			t.Fatal(err)
 		}
 	}
+
 	a.Wait("all", func(h *Heard) bool { return len(h.Delivered) == 3 })
+
 	for _, d := range a.Heard().Delivered {
 		if d.Msg.ID != msg.ID {
 			t.Errorf("delivered %s, want %s", d.Msg.ID, msg.ID)
@@ -219,10 +244,12 @@ func returnedToManager(t *testing.T, w *world) {
 	m.sendText(message.Manager(""), "end")
 	m.hears("end")
 	m.Wait("the answers", func(h *Heard) bool { return len(h.Returned)+len(h.Confirmed) >= 3 })
+
 	h := m.Heard()
 	if !slices.Equal(h.Returned, []string{lost.ID}) || slices.Contains(h.Confirmed, lost.ID) {
 		t.Errorf("returned %v, confirmed %v, want %s returned", h.Returned, h.Confirmed, lost.ID)
 	}
+
 	wait.True(t, "an empty outbox", func() bool { return m.State().Outbox == 0 })
 }
 
@@ -231,14 +258,17 @@ func keptByAgent(t *testing.T, w *world) {
 	for i := range 5 {
 		a.sendText(message.Manager("shop"), strconv.Itoa(i))
 	}
+
 	a.Wait("a return", func(h *Heard) bool { return len(h.Returned) > 0 }) // later messages may be held already
 	a.sendText(message.Manager("shop"), "5")
 	a.sendText(a.id.Own(), "others go on")
 	a.hears("others go on")
 	a.Wait("the confirm", func(h *Heard) bool { return len(h.Confirmed) == 1 })
+
 	if n := a.State().Outbox; n != 6 {
 		t.Errorf("%d messages are kept, want 6", n)
 	}
+
 	m := w.open("", "", Options{})
 	m.Bind(message.Manager("shop"))
 	m.hears("0", "1", "2", "3", "4", "5")
@@ -251,9 +281,11 @@ func full(t *testing.T, w *world) {
 	for i := range 10 {
 		a.sendText(a.id.Own(), strconv.Itoa(i))
 	}
+
 	if err := a.Publish(a.id.Own(), a.msg(&message.Ping{Nonce: "n"})); !errors.Is(err, bus.ErrFull) {
 		t.Errorf("the eleventh message: %v", err)
 	}
+
 	back()
 	a.Wait("room", func(h *Heard) bool { return len(h.Confirmed) == 10 })
 	a.sendText(a.id.Own(), "room")
@@ -267,6 +299,7 @@ func coalesced(t *testing.T, w *world) {
 	a := w.agent("shop", "/a")
 	back := w.f.Away(w.t)
 	a.Wait("the loss", func(h *Heard) bool { return h.Lost > 0 })
+
 	const n = 50
 	for i := range n {
 		for _, path := range []string{"/a", "/a/b"} {
@@ -277,20 +310,25 @@ func coalesced(t *testing.T, w *world) {
 			})
 		}
 	}
+
 	if s := a.State(); s.Outbox != 2 {
 		t.Errorf("%d states wait, want the last of each instance", s.Outbox)
 	}
+
 	a.sendText(message.Manager("shop"), "end")
 	back()
 	m.hears("settled", "end")
+
 	var last []uint64
 	for _, d := range m.Heard().Delivered {
 		if changed, ok := d.Msg.Body.(*message.InstanceChanged); ok {
 			last = append(last, changed.StateSeq)
 		}
 	}
+
 	if !slices.Equal(last, []uint64{n, n}) {
 		t.Errorf("the states %v arrived, want the last one of both", last)
 	}
+
 	a.Wait("word of every message", func(h *Heard) bool { return len(h.Confirmed) == 2*n+1 })
 }

@@ -50,6 +50,7 @@ func (h *Heard) Texts() []string {
 			texts = append(texts, p.Text)
 		}
 	}
+
 	return texts
 }
 
@@ -57,25 +58,30 @@ func (h *Heard) Texts() []string {
 func (e *Recorder) Heard() *Heard {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	h := e.heard
 	h.Delivered = slices.Clone(h.Delivered)
 	h.Confirmed = slices.Clone(h.Confirmed)
 	h.Returned = slices.Clone(h.Returned)
 	h.Failed = slices.Clone(h.Failed)
 	h.Blocked = slices.Clone(h.Blocked)
+
 	return &h
 }
 
 // Wait waits until a condition holds. It checks the condition after each event; after the time limit the test fails.
 func (e *Recorder) Wait(what string, holds func(*Heard) bool) {
 	e.t.Helper()
+
 	e.events.Until(e.t, 0, what, func() error {
 		e.mu.Lock()
 		defer e.mu.Unlock()
+
 		h := &e.heard
 		if holds(h) {
 			return nil
 		}
+
 		return fmt.Errorf("connected %d times, lost %d times, %d delivered, %d confirmed, %d returned, failed %v",
 			h.Connected, h.Lost, len(h.Delivered), len(h.Confirmed), len(h.Returned), h.Failed)
 	})
@@ -92,9 +98,11 @@ func (e *Recorder) hear(what string, note func(*Heard)) {
 func (e *Recorder) enter() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	if e.inside {
 		e.t.Error("the listener is called concurrently")
 	}
+
 	e.inside = true
 }
 
@@ -114,9 +122,11 @@ func (e *Recorder) Lost(error) { e.hear("lost", func(h *Heard) { h.Lost++ }) }
 func (e *Recorder) Delivered(d bus.Delivery) {
 	e.enter()
 	defer e.leave()
+
 	if e.Keep == nil || !e.Keep(d) {
 		d.Ack() // first, because a test may close the client as soon as it has seen the message
 	}
+
 	e.hear("delivered", func(h *Heard) { h.Delivered = append(h.Delivered, d) })
 }
 

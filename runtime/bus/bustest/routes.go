@@ -14,23 +14,28 @@ func direct(t *testing.T, w *world) {
 	a := w.agent("shop", "/tc-vm 1")
 	b := w.agent("shop", "/tc-vm 2")
 	m.Bind(message.Manager("shop"))
+
 	for i := range 3 {
 		m.sendText(message.Agent("shop", "/tc-vm 1"), fmt.Sprint("a", i))
 		m.sendText(message.Agent("shop", "/tc-vm 2"), fmt.Sprint("b", i))
 	}
+
 	m.sendText(message.Manager(""), "echo")
 	a.hears("a0", "a1", "a2")
 	b.hears("b0", "b1", "b2")
 	m.hears("echo")
 	a.sendText(message.Manager("shop"), "thanks")
 	m.hears("echo", "thanks")
+
 	d := a.Heard().Delivered[0]
 	if again, err := message.Decode(d.Raw); err != nil || again.ID != d.Msg.ID || d.Again {
 		t.Errorf("raw bytes give %v, %v; delivered again: %v", again, err, d.Again)
 	}
+
 	if d.Msg.From.Kind != message.FromManager || d.Msg.Domain != w.domain {
 		t.Errorf("the envelope became %+v", d.Msg)
 	}
+
 	m.Wait("confirms", func(h *Heard) bool { return len(h.Confirmed) == 7 })
 }
 
@@ -45,9 +50,11 @@ func broadcast(_ *testing.T, w *world) {
 	two.Bind(to)
 	deaf.Bind(message.Exporters("shop", "MySQL", false)) // the other direction
 	stranger.Bind(message.Importers("other", "MySQL", false))
+
 	for _, c := range []*client{one, two, deaf, stranger} {
 		c.settle()
 	}
+
 	exporter.sendText(to, "here")
 	one.hears("settled", "here")
 	two.hears("settled", "here")
@@ -86,6 +93,7 @@ func isolated(_ *testing.T, w *world) {
 		c.Bind(to)
 		c.settle()
 	}
+
 	m := w.manager()
 	m.sendText(to, "all")
 	m.sendText(message.Agent("shop", "/a"), "one")
@@ -101,6 +109,7 @@ func names(_ *testing.T, w *world) {
 	}
 	prefixes := []string{"*", "#", "a.b", "a", "a.*", "a b", "export", long + "1", long + "2"}
 	m := w.manager()
+
 	var agents []*client
 	for _, app := range []string{"shop", "sh.op", "*"} {
 		for i, path := range paths {
@@ -113,19 +122,24 @@ func names(_ *testing.T, w *world) {
 			agents = append(agents, a)
 		}
 	}
+
 	for _, a := range agents {
 		a.settle()
 	}
+
 	for i, a := range agents {
 		m.sendText(a.id.Own(), fmt.Sprint("to ", i))
 	}
+
 	for _, prefix := range prefixes {
 		m.sendText(message.Importers("shop", prefix, false), "import "+prefix)
 		m.sendText(message.Exporters("", prefix, true), "export "+prefix)
 	}
+
 	for _, a := range agents {
 		m.sendText(a.id.Own(), "end")
 	}
+
 	for i, a := range agents {
 		prefix := prefixes[i%len(paths)%len(prefixes)]
 		if a.id.App != "shop" {
@@ -142,6 +156,7 @@ func fifo(t *testing.T, w *world) {
 	m := w.manager()
 	m.Bind(message.Manager("shop"))
 	m.settle()
+
 	senders := []*client{w.agent("shop", "/1"), w.agent("shop", "/2"), w.agent("shop", "/3")}
 	done := make(chan bool)
 	for i, s := range senders {
@@ -155,9 +170,11 @@ func fifo(t *testing.T, w *world) {
 			}
 		}()
 	}
+
 	for range senders {
 		<-done
 	}
+
 	m.Wait("all messages", func(h *Heard) bool { return len(h.Delivered) >= 1+len(senders)*each })
 	next := map[byte]string{}
 	for _, text := range m.Heard().Texts()[1:] {
@@ -166,6 +183,7 @@ func fifo(t *testing.T, w *world) {
 		}
 		next[text[0]] = text
 	}
+
 	for _, s := range senders {
 		s.Wait("confirms", func(h *Heard) bool { return len(h.Confirmed) == each })
 		if ids := s.Heard().Confirmed; !slices.IsSorted(ids) {
@@ -187,6 +205,7 @@ func bindThenPublish(_ *testing.T, w *world) {
 		a.sendText(to, fmt.Sprint(i))
 		want = append(want, fmt.Sprint(i))
 	}
+
 	a.hears(want...)
 }
 
@@ -215,9 +234,11 @@ func bindingsStay(_ *testing.T, w *world) {
 	kept := message.Importers("shop", "P", false)
 	gone := message.Importers("shop", "Q", false)
 	late := message.Importers("shop", "R", true)
+
 	a.Bind(kept)
 	a.Bind(gone)
 	a.settle()
+
 	back := w.f.Away(w.t)
 	a.Wait("the loss", func(h *Heard) bool { return h.Lost > 0 })
 	a.Unbind(gone)

@@ -47,9 +47,11 @@ func (b *Broker) Delete(q Queue) {
 	if w == nil {
 		return
 	}
+
 	for _, to := range w.bound {
 		b.bound[to] = without(b.bound[to], q)
 	}
+
 	*w = waiting{}
 }
 
@@ -59,9 +61,11 @@ func (b *Broker) Bind(q Queue, to message.Target) {
 	if w == nil || index(w.bound, to) >= 0 {
 		return
 	}
+
 	if b.bound == nil {
 		b.bound = map[message.Target][]Queue{}
 	}
+
 	w.bound = append(w.bound, to)
 	b.bound[to] = append(b.bound[to], q)
 }
@@ -72,10 +76,12 @@ func (b *Broker) Unbind(q Queue, to message.Target) {
 	if w == nil {
 		return
 	}
+
 	i := index(w.bound, to)
 	if i < 0 {
 		return
 	}
+
 	w.bound = append(w.bound[:i], w.bound[i+1:]...)
 	b.bound[to] = without(b.bound[to], q)
 }
@@ -105,6 +111,7 @@ func (b *Broker) Take(q Queue) (Delivery, bool) {
 	if w == nil || w.taken == len(w.messages) {
 		return Delivery{}, false
 	}
+
 	d := w.messages[w.taken]
 	w.taken++
 	return d, true
@@ -116,6 +123,7 @@ func (b *Broker) Ack(q Queue) {
 	if w == nil || w.head == w.taken {
 		return
 	}
+
 	w.messages[w.head] = Delivery{}
 	w.head++
 	w.compact()
@@ -127,9 +135,11 @@ func (b *Broker) Requeue(q Queue) {
 	if w == nil {
 		return
 	}
+
 	for i := w.head; i < w.taken; i++ {
 		w.messages[i].Again = true
 	}
+
 	w.taken = w.head
 }
 
@@ -140,11 +150,13 @@ func (b *Broker) Return(q Queue, list []*message.Envelope) {
 	if w == nil {
 		return
 	}
+
 	b.Requeue(q)
 	back := make([]Delivery, len(list), len(list)+len(w.messages)-w.head)
 	for i, m := range list {
 		back[i] = Delivery{Msg: m, Again: true}
 	}
+
 	w.messages = append(back, w.messages[w.head:]...)
 	w.head = 0
 	w.taken = 0
@@ -173,6 +185,7 @@ func (b *Broker) Waiting(q Queue) iter.Seq[*message.Envelope] {
 		if w == nil {
 			return
 		}
+
 		for _, d := range w.messages[w.taken:] {
 			if !yield(d.Msg) {
 				return
@@ -198,9 +211,11 @@ func (w *waiting) compact() {
 		w.taken = 0
 		return
 	}
+
 	if w.head < 64 || w.head*2 < len(w.messages) {
 		return
 	}
+
 	n := copy(w.messages, w.messages[w.head:])
 	clear(w.messages[n:])
 	w.messages = w.messages[:n]

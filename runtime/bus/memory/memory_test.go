@@ -41,12 +41,14 @@ func TestPublishReachesWhoIsBound(t *testing.T) {
 	if to := b.Publish(imports("MySQL"), letter("a")); !slices.Equal(to, []Queue{one}) {
 		t.Errorf("went to %v", to)
 	}
+
 	b.Bind(two, imports("MySQL"))
 	b.Bind(two, imports("MySQL"))
 	b.Publish(imports("MySQL"), letter("b"))
 	if to := b.Publish(imports("Tomcat"), letter("c")); len(to) != 0 {
 		t.Errorf("an unroutable message went to %v", to)
 	}
+
 	b.Unbind(one, imports("MySQL"))
 	b.Unbind(one, imports("Tomcat"))
 	b.Publish(imports("MySQL"), letter("d"))
@@ -59,31 +61,38 @@ func TestRedelivery(t *testing.T) {
 	var b Broker
 	q := b.Declare()
 	b.Bind(q, imports("x"))
+
 	for _, id := range []string{"a", "b", "c"} {
 		b.Publish(imports("x"), letter(id))
 	}
+
 	b.Take(q)
 	b.Ack(q)
 	b.Take(q)
 	b.Take(q)
 	b.Requeue(q)
+
 	var waiting []string
 	for m := range b.Waiting(q) {
 		waiting = append(waiting, m.ID)
 	}
+
 	want(t, "waiting", waiting, "b", "c")
 	if b.Ready(q) != 2 {
 		t.Errorf("%d are ready, want 2", b.Ready(q))
 	}
+
 	d, _ := b.Take(q)
 	if d.Msg.ID != "b" || !d.Again {
 		t.Errorf("got %s (again: %v), want b again", d.Msg.ID, d.Again)
 	}
+
 	b.Ack(q)
 	b.Return(q, []*message.Envelope{letter("a"), letter("b")})
 	if d, _ := b.Take(q); d.Msg.ID != "a" || !d.Again {
 		t.Errorf("got %s (again: %v), want a again", d.Msg.ID, d.Again)
 	}
+
 	b.Return(q, nil)
 	want(t, "after lost acknowledgements", drain(&b, q), "a", "b", "c")
 	b.Publish(imports("x"), letter("c"))
@@ -102,6 +111,7 @@ func TestDelete(t *testing.T) {
 	if to := b.Publish(imports("x"), letter("b")); len(to) != 0 {
 		t.Errorf("a deleted queue receives: %v", to)
 	}
+
 	b.Bind(q, imports("x"))
 	b.Unbind(q, imports("x"))
 	b.Repeat(q, letter("c"))
@@ -111,6 +121,7 @@ func TestDelete(t *testing.T) {
 	if b.Ready(q) != 0 || b.Bound(q) != nil {
 		t.Error("something is left of a deleted queue")
 	}
+
 	if _, ok := b.Take(0); ok {
 		t.Error("no queue gives a message")
 	}
@@ -122,11 +133,13 @@ func TestLongQueueGivesRoomBack(t *testing.T) {
 	q := b.Declare()
 	b.Bind(q, imports("x"))
 	b.Publish(imports("x"), letter("first"))
+
 	for range 10_000 {
 		b.Publish(imports("x"), letter("more"))
 		b.Take(q)
 		b.Ack(q)
 	}
+
 	if n := cap(b.queues[q-1].messages); n > 1024 {
 		t.Errorf("a queue with one message keeps room for %d", n)
 	}
@@ -136,6 +149,7 @@ func BenchmarkPublishTakeAck(bench *testing.B) {
 	var b Broker
 	q := b.Declare()
 	b.Bind(q, imports("x"))
+
 	msg := letter("a")
 	for bench.Loop() {
 		b.Publish(imports("x"), msg)

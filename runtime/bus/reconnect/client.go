@@ -45,9 +45,11 @@ func Open(cfg Config, id bus.Identity, l bus.Listener, dial Dial) (*Client, erro
 	if len(cfg.Addresses) == 0 {
 		return nil, errors.New("open a bus: the address of the broker is missing")
 	}
+
 	if id.Domain == "" {
 		id.Domain = "default"
 	}
+
 	cfg = cfg.withDefaults()
 	ctx, quit := context.WithCancel(context.Background())
 	c := &Client{
@@ -61,14 +63,17 @@ func Open(cfg Config, id bus.Identity, l bus.Listener, dial Dial) (*Client, erro
 		out:      newOutbox(cfg.Outbox, cfg.OutboxBytes),
 		odd:      map[string]bool{},
 	}
+
 	chance := cfg.Chance
 	if chance == nil {
 		chance = rand.Float64
 	}
+
 	c.machine = supervisor{pace: cfg.Backoff, addresses: slices.Clone(cfg.Addresses), chance: chance}
 	c.notifier.drained = c.wakePump
 	go c.notifier.run()
 	go c.supervise(ctx)
+
 	return c, nil
 }
 
@@ -78,14 +83,18 @@ func (c *Client) Publish(to message.Target, msg *message.Envelope) error {
 	if err != nil {
 		return err
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.closing {
 		return bus.ErrClosed
 	}
+
 	if err := c.out.publish(to, msg, body, c.machine.status != bus.Ready); err != nil {
 		return err
 	}
+
 	c.wakePumpLocked()
 	return nil
 }
@@ -126,14 +135,17 @@ type act struct {
 func (c *Client) act(ctx context.Context, do func(context.Context, Conn) error) error {
 	a := &act{ctx: ctx, do: do, done: make(chan error, 1)}
 	e := &entry{kind: removal, act: a}
+
 	c.mu.Lock()
 	if c.closing {
 		c.mu.Unlock()
 		return bus.ErrClosed
 	}
+
 	c.out.push(e)
 	c.wakePumpLocked()
 	c.mu.Unlock()
+
 	select {
 	case err := <-a.done:
 		return err
@@ -141,11 +153,14 @@ func (c *Client) act(ctx context.Context, do func(context.Context, Conn) error) 
 		return bus.ErrClosed
 	case <-ctx.Done():
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if e.state == waiting && (e.prev != nil || e.next != nil || c.out.head == e) {
 		c.out.remove(e)
 	}
+
 	return ctx.Err()
 }
 
@@ -153,13 +168,20 @@ func (c *Client) act(ctx context.Context, do func(context.Context, Conn) error) 
 func (c *Client) State() bus.State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	s := bus.State{
-		Status: c.machine.status, Reason: c.machine.reason, Address: c.machine.address,
-		Outbox: c.out.count, Bytes: c.out.bytes, Blocked: c.blocked,
+		Status:  c.machine.status,
+		Reason:  c.machine.reason,
+		Address: c.machine.address,
+		Outbox:  c.out.count,
+		Bytes:   c.out.bytes,
+		Blocked: c.blocked,
 	}
+
 	if s.Reason == "" {
 		s.Reason = c.cfg.Warning
 	}
+
 	return s
 }
 
@@ -181,6 +203,7 @@ func (c *Client) Close(ctx context.Context) error {
 		c.settle()
 	}
 	c.mu.Unlock()
+
 	var err error
 	select {
 	case <-c.flushed:
@@ -188,9 +211,11 @@ func (c *Client) Close(ctx context.Context) error {
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
+
 	c.quit()
 	<-c.ended
 	c.notifier.end(ctx)
+
 	return err
 }
 
@@ -199,6 +224,7 @@ func (c *Client) settle() {
 	if !c.closing || !c.out.idle() {
 		return
 	}
+
 	select {
 	case <-c.flushed:
 	default:
@@ -222,6 +248,7 @@ func (c *Client) wakePumpLocked() {
 // supervise executes the actions of the supervisor until the client is closed. It owns the sessions.
 func (c *Client) supervise(ctx context.Context) {
 	defer close(c.ended)
+
 	s := &executor{c: c}
 	what := begun
 	err := error(nil)
@@ -230,6 +257,7 @@ func (c *Client) supervise(ctx context.Context) {
 			what = ended
 			err = nil
 		}
+
 		actions := c.step(what, err)
 		if what, err = s.do(ctx, actions); what == ended {
 			s.do(ctx, c.step(ended, nil))
@@ -241,9 +269,12 @@ func (c *Client) supervise(ctx context.Context) {
 func (c *Client) step(what happening, err error) []action {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	actions := c.machine.step(time.Now(), what, err)
+
 	if err != nil {
 		c.cfg.Log.Debug("bus", "from", c.id.Own(), "status", c.machine.status.String(), "error", err)
 	}
+
 	return actions
 }

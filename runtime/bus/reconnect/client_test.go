@@ -89,26 +89,32 @@ func TestAnHourWithoutABrokerMS76(t *testing.T) {
 		c, err := Open(Config{Addresses: []string{"a"}}, bus.Identity{}, l,
 			func(_ context.Context, _ string, handler ConnHandler) (Conn, error) {
 				attempts++
+
 				if time.Since(start) < time.Hour {
 					return nil, errors.New("nobody answers")
 				}
+
 				w = newWire(handler)
 				return w, nil
 			})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if err := c.Publish(message.Manager(""), ping()); err != nil {
 			t.Fatal(err)
 		}
+
 		time.Sleep(time.Hour + time.Minute)
 		synctest.Wait()
 		if attempts < 100 || attempts > 160 {
 			t.Errorf("%d attempts in an hour", attempts)
 		}
+
 		if l.connected != 1 || w.count() != 1 {
 			t.Errorf("connected %d times, sent %d messages", l.connected, w.count())
 		}
+
 		w.listener.Confirmed(1, true)
 		if err := c.Close(t.Context()); err != nil || l.confirmed != 1 {
 			t.Errorf("close: %v, %d confirms", err, l.confirmed)
@@ -130,6 +136,7 @@ func TestBlockedBrokerMS76(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		synctest.Wait()
 		w.listener.Blocked("low on memory")
 		for range 3 {
@@ -137,18 +144,22 @@ func TestBlockedBrokerMS76(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		synctest.Wait()
 		if s := c.State(); s.Blocked != "low on memory" || s.Outbox != 3 || w.count() != 0 || l.reason != s.Blocked {
 			t.Errorf("blocked: %+v, %d sent", s, w.count())
 		}
+
 		w.listener.Blocked("")
 		synctest.Wait()
 		if s := c.State(); s.Blocked != "" || w.count() != 3 || l.blocked != 2 {
 			t.Errorf("after it: %+v, %d sent", s, w.count())
 		}
+
 		for tag := range uint64(3) {
 			w.listener.Confirmed(tag+1, true)
 		}
+
 		if err := c.Close(t.Context()); err != nil {
 			t.Error(err)
 		}
@@ -167,11 +178,13 @@ func TestRefusedMessagesAreKeptMS72(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, to := range []message.Target{message.Manager(""), message.Agent("a", "/b")} {
 			if err := c.Publish(to, ping()); err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		synctest.Wait()
 		w.listener.Confirmed(1, false)
 		w.listener.Confirmed(2, true)
@@ -179,10 +192,12 @@ func TestRefusedMessagesAreKeptMS72(t *testing.T) {
 		if n := c.State().Outbox; n != 1 || w.count() != 2 {
 			t.Errorf("%d wait, %d were sent", n, w.count())
 		}
+
 		time.Sleep(1100 * time.Millisecond)
 		if w.count() != 3 {
 			t.Errorf("%d were sent after the pause, want 3", w.count())
 		}
+
 		w.listener.Confirmed(3, true)
 		if err := c.Close(t.Context()); err != nil {
 			t.Error(err)
@@ -197,10 +212,12 @@ func FuzzIncoming(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	f.Add(good, "id", "ping", "x", "y")
 	f.Add(good[:len(good)/2], "", "", "", "")
 	f.Add([]byte("\xff"), "\xff", "\x00", "", "k")
 	f.Add([]byte(`{"v":1,"id":"0197a1f0-6f3e-7c21-9a57-2f1d0c9be001","type":"odd.type"}`), "", "", "", "")
+
 	connected := make(chan struct{}, 1)
 	var w *wire
 	l := &countingListener{}
@@ -213,17 +230,21 @@ func FuzzIncoming(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	<-connected
 	f.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 		_ = c.Close(ctx)
 	})
+
 	f.Fuzz(func(t *testing.T, body []byte, id, kind, exchange, key string) {
 		before := c.Counts()
+
 		l.mu.Lock()
 		delivered := l.delivered
 		l.mu.Unlock()
+
 		acks := make(chan bool, 2)
 		w.listener.Delivered(Incoming{
 			Body:     body,
@@ -233,6 +254,7 @@ func FuzzIncoming(f *testing.F) {
 			Key:      key,
 			Ack:      func() { acks <- true },
 		})
+
 		after := c.Counts()
 		_, err := message.Decode(body)
 		switch {

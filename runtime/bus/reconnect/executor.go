@@ -41,10 +41,12 @@ func (s *executor) do(ctx context.Context, actions []action) (happening, error) 
 			timer = t.C
 		}
 	}
+
 	var broken <-chan error
 	if s.session != nil {
 		broken = s.session.broken
 	}
+
 	select {
 	case <-ctx.Done():
 		return ended, nil
@@ -68,6 +70,7 @@ func (s *executor) dial(ctx context.Context, address string) (happening, error) 
 	case err != nil:
 		return broke, err
 	}
+
 	session.line = line
 	s.session = session
 	return opened, nil
@@ -78,27 +81,33 @@ func (s *executor) configure(ctx context.Context) (happening, error) {
 	session := s.session
 	within, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	watched := make(chan struct{})
 	stop := make(chan struct{})
 	var first error
 	go func() {
 		defer close(watched)
+
 		select {
 		case first = <-session.broken:
 		case <-ctx.Done():
 		case <-stop:
 			return
 		}
+
 		cancel()
 		session.line.Abort()
 	}()
+
 	err := session.line.Configure(within, s.c.wanted(), func(err error) {
 		for _, d := range s.c.step(passive, err) {
 			s.c.notifier.enqueue(event{kind: failedEvent, err: d.err})
 		}
 	})
+
 	close(stop)
 	<-watched
+
 	permanent := (*PermanentError)(nil)
 	switch {
 	case ctx.Err() != nil:
@@ -108,6 +117,7 @@ func (s *executor) configure(ctx context.Context) (happening, error) {
 	case first != nil:
 		return broke, first
 	}
+
 	return configured, nil
 }
 
@@ -115,19 +125,23 @@ func (s *executor) configure(ctx context.Context) (happening, error) {
 func (c *Client) wanted() []message.Target {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	list := make([]message.Target, 0, len(c.out.bound))
 	for to := range c.out.bound {
 		list = append(list, to)
 	}
+
 	return list
 }
 
 // serve reports that the connection is ready and starts both directions.
 func (s *executor) serve() {
 	s.c.notifier.enqueue(event{kind: connectedEvent})
+
 	s.c.mu.Lock()
 	s.c.session = s.session
 	s.c.mu.Unlock()
+
 	s.session.pumping = make(chan struct{})
 	go s.session.pump()
 	s.session.line.Serve()
@@ -138,21 +152,28 @@ func (s *executor) closeConnection(ctx context.Context) {
 	if s.session == nil {
 		return
 	}
+
 	close(s.session.over)
+
 	// When the client closes, its context has ended already, so this needs its own timeout.
 	bye, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
+
 	if ctx.Err() == nil {
 		s.session.line.Abort()
 	}
+
 	s.session.line.Close(bye)
+
 	if s.session.pumping != nil {
 		<-s.session.pumping
 	}
+
 	s.c.mu.Lock()
 	s.c.session = nil
 	s.c.blocked = ""
 	s.c.out.lost()
 	s.c.mu.Unlock()
+
 	s.session = nil
 }

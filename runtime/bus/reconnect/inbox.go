@@ -23,20 +23,26 @@ func (s *session) Delivered(in Incoming) {
 	case errors.Is(err, message.ErrUnknownType):
 		s.c.unknown(err)
 		in.Ack()
+
 	case err != nil:
 		s.sendToDeadLetters(in, err)
+
 	case msg.Domain != s.c.id.Domain:
 		s.c.count(&s.c.counts.Foreign)
 		in.Ack()
+
 	case msg.Expired(time.Now()):
 		s.c.count(&s.c.counts.Expired)
 		in.Ack()
+
 	case s.c.cfg.Trusts != nil && !s.c.cfg.Trusts(msg.From, in.User):
 		s.sendToDeadLetters(in, &message.Error{
-			Reason: errSender, Type: msg.Type,
+			Reason: errSender,
+			Type:   msg.Type,
 			Detail: fmt.Sprintf("its sender is %s %s %s, but the broker account %q published it",
 				msg.From.Kind, msg.From.App, msg.From.Scope, in.User),
 		})
+
 	default:
 		s.c.notifier.enqueue(event{
 			kind:     deliveredEvent,
@@ -55,11 +61,14 @@ func (c *Client) count(n *int) {
 func (c *Client) unknown(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.counts.Unknown++
+
 	var refused *message.Error
 	if !errors.As(err, &refused) || c.odd[refused.Type] || len(c.odd) >= maxOdd {
 		return
 	}
+
 	c.odd[refused.Type] = true
 	c.cfg.Log.Warn("messages of an unknown type are ignored", "type", refused.Type)
 }
@@ -72,11 +81,14 @@ func (s *session) sendToDeadLetters(in Incoming, err error) {
 		dead.Reason = fmt.Sprint(refused.Reason)
 		dead.Detail = refused.Detail
 	}
+
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
+
 	if s.isOver() {
 		return
 	}
+
 	s.c.counts.Dead++
 	s.c.cfg.Log.Warn("a message is sent to the dead letters", "id", in.ID, "reason", dead.Reason, "detail", dead.Detail)
 	s.c.out.push(&entry{kind: deadLetter, body: in.Body, dead: dead})

@@ -58,6 +58,7 @@ func (t *notifier) enqueue(e event) {
 	t.mu.Lock()
 	t.queue = append(t.queue, e)
 	t.mu.Unlock()
+
 	select {
 	case t.wake <- struct{}{}:
 	default:
@@ -81,17 +82,21 @@ func (t *notifier) discard() {
 // end delivers the remaining events, then ends. If the listener blocks for too long, it gets no more events.
 func (t *notifier) end(ctx context.Context) {
 	t.once.Do(func() { close(t.stop) })
+
 	select {
 	case <-t.over:
 	case <-ctx.Done():
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	t.dead = true
 }
 
 func (t *notifier) run() {
 	defer close(t.over)
+
 	var batch []event
 	for {
 		batch = t.take(batch)
@@ -99,19 +104,24 @@ func (t *notifier) run() {
 			t.one(&batch[i])
 			batch[i] = event{}
 		}
+
 		if t.eased() {
 			t.drained()
 		}
+
 		if len(batch) > 0 {
 			continue
 		}
+
 		select {
 		case <-t.wake:
+
 		case <-t.stop:
 			batch = t.take(batch)
 			if len(batch) == 0 {
 				return
 			}
+
 			for i := range batch {
 				t.one(&batch[i])
 			}
@@ -123,9 +133,11 @@ func (t *notifier) run() {
 func (t *notifier) eased() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if !t.full || len(t.queue) > crowd {
 		return false
 	}
+
 	t.full = false
 	return true
 }
@@ -134,9 +146,11 @@ func (t *notifier) eased() bool {
 func (t *notifier) take(old []event) []event {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	batch := t.queue
 	t.queue = old[:0]
 	t.busy = len(batch)
+
 	return batch
 }
 
@@ -145,9 +159,11 @@ func (t *notifier) one(e *event) {
 	t.busy--
 	skip := t.dead || (t.muted && e.kind == deliveredEvent)
 	t.mu.Unlock()
+
 	if skip {
 		return
 	}
+
 	switch e.kind {
 	case connectedEvent:
 		t.listener.Connected()

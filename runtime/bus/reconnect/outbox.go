@@ -83,15 +83,20 @@ const window = 1024
 
 func newOutbox(limit, bytes int) outbox {
 	return outbox{
-		limit: limit, byteLimit: bytes,
-		bound: map[message.Target]bool{}, counts: map[message.Target]int{}, turns: map[message.Target]*entry{},
-		states: map[stateKey]*entry{}, parked: map[message.Target]*pause{},
+		limit:     limit,
+		byteLimit: bytes,
+		bound:     map[message.Target]bool{},
+		counts:    map[message.Target]int{},
+		turns:     map[message.Target]*entry{},
+		states:    map[stateKey]*entry{},
+		parked:    map[message.Target]*pause{},
 	}
 }
 
 // publish appends a message. While offline, it replaces an older state of the same instance.
 func (o *outbox) publish(to message.Target, msg *message.Envelope, body []byte, offline bool) error {
 	key, isState := stateOf(to, msg)
+
 	old := o.states[key]
 	replaces := isState && offline && old != nil && old.state != flying
 	count := o.count
@@ -100,20 +105,25 @@ func (o *outbox) publish(to message.Target, msg *message.Envelope, body []byte, 
 		count--
 		bytes -= len(old.body)
 	}
+
 	if count >= o.limit || bytes+len(body) > o.byteLimit {
 		return bus.ErrFull
 	}
+
 	e := &entry{kind: publication, to: to, msg: msg, body: body}
 	if replaces {
 		o.replace(old, e)
 	}
+
 	o.count++
 	o.bytes += len(body)
 	o.push(e)
 	o.lastPublished = e.order
+
 	if isState {
 		o.states[key] = e
 	}
+
 	return nil
 }
 
@@ -122,9 +132,11 @@ func stateOf(to message.Target, msg *message.Envelope) (stateKey, bool) {
 	if msg == nil {
 		return stateKey{}, false
 	}
+
 	if changed, ok := msg.Body.(*message.InstanceChanged); ok {
 		return stateKey{to, changed.Path}, true
 	}
+
 	return stateKey{}, false
 }
 
@@ -158,6 +170,7 @@ func (o *outbox) turn(kind entryKind, to message.Target) {
 		o.remove(e)
 		return
 	}
+
 	e := &entry{kind: kind, to: to}
 	o.turns[to] = e
 	o.push(e)
@@ -167,12 +180,15 @@ func (o *outbox) push(e *entry) {
 	o.last++
 	e.order = o.last
 	e.prev = o.tail
+
 	if o.tail == nil {
 		o.head = e
 	} else {
 		o.tail.next = e
 	}
+
 	o.tail = e
+
 	if o.cursor == nil {
 		o.cursor = e
 	}
@@ -185,32 +201,39 @@ func (o *outbox) remove(e *entry) {
 	} else {
 		e.prev.next = e.next
 	}
+
 	if e.next == nil {
 		o.tail = e.prev
 	} else {
 		e.next.prev = e.prev
 	}
+
 	if o.cursor == e {
 		o.cursor = e.next
 	}
 	if e.state == flying && (e.kind == publication || e.kind == deadLetter) {
 		o.flying--
 	}
+
 	switch e.kind {
 	case publication:
 		o.count--
 		o.bytes -= len(e.body)
+
 		if key, ok := stateOf(e.to, e.msg); ok && o.states[key] == e {
 			delete(o.states, key)
 		}
+
 		if p := o.parked[e.to]; p != nil && p.probe == e {
 			p.probe = nil
 		}
+
 	case binding, unbinding:
 		if o.turns[e.to] == e {
 			delete(o.turns, e.to)
 		}
 	}
+
 	e.prev = nil
 	e.next = nil
 }
@@ -219,6 +242,7 @@ func (o *outbox) remove(e *entry) {
 func (o *outbox) next(now time.Time) *entry {
 	for e := o.cursor; e != nil; e = e.next {
 		o.cursor = e
+
 		switch {
 		case e.state == flying:
 		case e.kind == publication && o.holds(e, now):
@@ -229,6 +253,7 @@ func (o *outbox) next(now time.Time) *entry {
 			return e
 		}
 	}
+
 	o.cursor = nil
 	return nil
 }
@@ -238,13 +263,16 @@ func (o *outbox) holds(e *entry, now time.Time) bool {
 	if len(o.parked) == 0 {
 		return false
 	}
+
 	p := o.parked[e.to]
 	if p == nil {
 		return false
 	}
+
 	if p.probe == nil && !now.Before(p.until) {
 		p.probe = e
 	}
+
 	return p.probe != e
 }
 
@@ -252,13 +280,16 @@ func (o *outbox) holds(e *entry, now time.Time) bool {
 func (o *outbox) sent(e *entry) {
 	e.state = flying
 	e.returned = false
+
 	switch e.kind {
 	case publication, deadLetter:
 		o.flying++
+
 	case binding, unbinding:
 		if o.turns[e.to] == e {
 			delete(o.turns, e.to)
 		}
+
 		if e.kind == binding {
 			o.bound[e.to] = true
 		} else {
@@ -271,14 +302,17 @@ func (o *outbox) sent(e *entry) {
 func (o *outbox) again(e *entry, now time.Time, first, longest time.Duration) {
 	o.flying--
 	e.state = held
+
 	p := o.parked[e.to]
 	if p == nil {
 		p = &pause{}
 		o.parked[e.to] = p
 	}
+
 	if (p.probe != nil && p.probe != e) || now.Before(p.until) {
 		return // several returned messages cause only one pause
 	}
+
 	p.probe = nil
 	p.until = now.Add(min(first<<min(p.tries, 10), longest))
 	p.tries++
@@ -326,6 +360,7 @@ func (o *outbox) ripe(now time.Time) (next time.Time) {
 			o.rewindTo(to)
 		}
 	}
+
 	return next
 }
 
@@ -361,8 +396,10 @@ func (o *outbox) lost() {
 		case e.kind == unbinding && flew:
 			o.bound[e.to] = true
 		}
+
 		e.state = waiting
 		e.returned = false
+
 		if key, ok := stateOf(e.to, e.msg); ok {
 			if old := o.states[key]; old != nil && old.order < e.order {
 				o.replace(old, e)
@@ -370,6 +407,7 @@ func (o *outbox) lost() {
 			o.states[key] = e
 		}
 	}
+
 	o.flying = 0
 	o.cursor = o.head
 	clear(o.parked)
@@ -384,10 +422,12 @@ func (o *outbox) refused() *entry {
 			last = e
 		}
 	}
+
 	if last != nil && o.flying > 1 {
 		o.suspect = last.order
 		return nil
 	}
+
 	return last
 }
 

@@ -48,11 +48,14 @@ func (s *story) turn() {
 // send sends the next message or binding. Bindings are answered at once, as in the real event loop.
 func (s *story) send() bool {
 	s.o.ripe(s.now)
+
 	e := s.o.next(s.now)
 	if e == nil {
 		return false
 	}
+
 	s.o.sent(e)
+
 	switch e.kind {
 	case binding:
 		s.bound[e.to] = true
@@ -63,6 +66,7 @@ func (s *story) send() bool {
 	default:
 		s.flight = append(s.flight, e)
 	}
+
 	return true
 }
 
@@ -70,6 +74,7 @@ func (s *story) answer() bool {
 	if len(s.flight) == 0 {
 		return false
 	}
+
 	e := s.flight[0]
 	s.flight = s.flight[1:]
 	switch {
@@ -83,6 +88,7 @@ func (s *story) answer() bool {
 		s.o.arrived(e)
 		s.o.remove(e)
 	}
+
 	return true
 }
 
@@ -96,8 +102,10 @@ func (s *story) lose() {
 			s.got[e.to] = append(s.got[e.to], e.msg.ID)
 		}
 	}
+
 	s.flight = nil
 	s.o.lost()
+
 	for to := range s.o.bound {
 		s.bound[to] = true
 	}
@@ -120,6 +128,7 @@ func TestOutboxLosesNothingMS72(t *testing.T) {
 			nobody:  map[message.Target]bool{},
 			refuses: map[message.Target]bool{},
 		}
+
 		for i := range 400 {
 			s.now = s.now.Add(time.Duration(s.rand.IntN(2000)) * time.Millisecond)
 			target := message.Manager(fmt.Sprint(s.rand.IntN(3)))
@@ -142,6 +151,7 @@ func TestOutboxLosesNothingMS72(t *testing.T) {
 				}
 			}
 		}
+
 		s.end(t, n)
 	}
 }
@@ -150,23 +160,29 @@ func TestOutboxLosesNothingMS72(t *testing.T) {
 func (s *story) end(t *testing.T, n uint64) {
 	for s.answer() { // returned messages are returned
 	}
+
 	clear(s.nobody)
+
 	for tries := 0; s.o.head != nil && tries < 1000; tries++ {
 		s.now = s.now.Add(time.Second)
 		for s.send() || s.answer() {
 		}
 	}
+
 	if s.o.head != nil || s.o.count != 0 || s.o.bytes != 0 || s.o.flying != 0 {
 		t.Fatalf("story %d: %d messages, %d bytes, %d under way are left", n, s.o.count, s.o.bytes, s.o.flying)
 	}
+
 	for to, want := range s.want {
 		if !slices.Equal(s.got[to], want) {
 			t.Fatalf("story %d: %v got %v, want %v", n, to, s.got[to], want)
 		}
 	}
+
 	if len(s.bound) != len(s.wanted) {
 		t.Fatalf("story %d: bound %v, want %v", n, s.bound, s.wanted)
 	}
+
 	for to := range s.wanted {
 		if !s.bound[to] {
 			t.Fatalf("story %d: %v is not bound", n, to)
@@ -187,9 +203,11 @@ func TestStatesTakeThePlaceOfOlderOnesMS72(t *testing.T) {
 			}
 		}
 	}
+
 	if o.publish(to, state("/c", 1), []byte("x"), true) == nil {
 		t.Error("a third instance found room")
 	}
+
 	for _, want := range []string{"/a4", "/b4"} {
 		e := o.next(time.Time{})
 		if e.msg.ID != want || len(e.instead) != 4 {
@@ -197,15 +215,18 @@ func TestStatesTakeThePlaceOfOlderOnesMS72(t *testing.T) {
 		}
 		o.sent(e)
 	}
+
 	online := newOutbox(10, 1000)
 	for n := range uint64(3) {
 		if err := online.publish(to, state("/a", n), []byte("x"), false); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if online.count != 3 {
 		t.Errorf("online %d states wait, want all 3", online.count)
 	}
+
 	online.lost()
 	if online.count != 1 || online.head.msg.ID != "/a2" || len(online.head.instead) != 2 {
 		t.Errorf("after a loss %d states wait, want the last one", online.count)
@@ -215,6 +236,7 @@ func TestStatesTakeThePlaceOfOlderOnesMS72(t *testing.T) {
 func BenchmarkOutbox(b *testing.B) {
 	o := newOutbox(10_000, 64<<20)
 	msg := &message.Envelope{ID: "x", Body: &message.InstancesSend{}}
+
 	body := make([]byte, 500)
 	b.ReportAllocs()
 	for b.Loop() {

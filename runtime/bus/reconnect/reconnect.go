@@ -137,9 +137,11 @@ func (c Config) withDefaults() Config {
 	c.Backoff.Longest = or(c.Backoff.Longest, 30*time.Second)
 	c.Backoff.Steady = or(c.Backoff.Steady, time.Minute)
 	c.Backoff.Failing = or(c.Backoff.Failing, time.Minute)
+
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
+
 	return c
 }
 

@@ -41,8 +41,10 @@ func (s *session) wakePump() {
 // pump sends the entries of the outbox in order until the connection ends. Only the pump publishes on the connection.
 func (s *session) pump() {
 	defer close(s.pumping)
+
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
+
 	for {
 		e, pause := s.take()
 		if e != nil {
@@ -52,7 +54,9 @@ func (s *session) pump() {
 			}
 			continue
 		}
+
 		timer.Reset(pause)
+
 		select {
 		case <-s.over:
 			return
@@ -66,6 +70,7 @@ func (s *session) pump() {
 func (s *session) take() (*entry, time.Duration) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
+
 	now := time.Now()
 	pause := time.Hour
 	if len(s.c.out.parked) > 0 {
@@ -73,23 +78,29 @@ func (s *session) take() (*entry, time.Duration) {
 			pause = next.Sub(now)
 		}
 	}
+
 	if s.isOver() || s.c.blocked != "" || s.c.notifier.crowded() {
 		return nil, pause
 	}
+
 	for {
 		e := s.c.out.next(now)
 		if e == nil {
 			return nil, pause
 		}
+
 		if e.kind == publication && e.msg.Expired(now) {
 			s.c.taken(e)
 			continue
 		}
+
 		s.c.out.sent(e)
+
 		if e.kind == publication || e.kind == deadLetter {
 			s.flight = append(s.flight, e)
 			s.sent++
 		}
+
 		return e, 0
 	}
 }
@@ -123,6 +134,7 @@ func (s *session) send(e *entry) error {
 		}
 		return err
 	}
+
 	return s.binds(e)
 }
 
@@ -130,6 +142,7 @@ func (s *session) send(e *entry) error {
 func (s *session) binds(e *entry) error {
 	run := []*entry{e}
 	targets := []message.Target{e.to}
+
 	s.c.mu.Lock()
 	for next := e.next; next != nil && next.kind == binding && next.state == waiting; next = next.next {
 		s.c.out.sent(next)
@@ -137,10 +150,12 @@ func (s *session) binds(e *entry) error {
 		targets = append(targets, next.to)
 	}
 	s.c.mu.Unlock()
+
 	err := s.line.Bind(targets)
 	if err == nil {
 		s.done(run...)
 	}
+
 	return err
 }
 
@@ -158,12 +173,15 @@ func (s *session) removal(e *entry) error {
 		s.done(e)
 		return nil
 	}
+
 	ctx, cancel := context.WithCancel(e.act.ctx)
 	defer cancel()
+
 	err := e.act.do(ctx, s.line)
 	if err != nil && (s.gone.Load() || s.isOver()) {
 		return err
 	}
+
 	s.done(e)
 	e.act.done <- err
 	return nil
@@ -173,18 +191,22 @@ func (s *session) removal(e *entry) error {
 func (s *session) Confirmed(tag uint64, taken bool) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
+
 	if tag < s.base || tag >= s.base+uint64(len(s.flight)) || s.isOver() {
 		return
 	}
+
 	e := s.flight[tag-s.base]
 	if e == nil {
 		return
 	}
+
 	s.flight[tag-s.base] = nil
 	for len(s.flight) > 0 && s.flight[0] == nil {
 		s.flight = s.flight[1:]
 		s.base++
 	}
+
 	s.answered(e, taken)
 	s.wakePump()
 }
@@ -221,9 +243,11 @@ func (s *session) answered(e *entry, taken bool) {
 // taken removes a completed entry. It reports it and the older states that it replaced as confirmed. mu is held.
 func (c *Client) taken(e *entry) {
 	c.out.remove(e)
+
 	for _, older := range e.instead {
 		c.notifier.enqueue(event{kind: confirmedEvent, msg: older})
 	}
+
 	c.notifier.enqueue(event{kind: confirmedEvent, msg: e.msg})
 	c.settle()
 }
@@ -234,8 +258,10 @@ func (c *Client) refused(err error) error {
 	if reason := (*RejectedError)(nil); !errors.As(err, &reason) {
 		return err
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	e := c.out.refused()
 	switch {
 	case e == nil:
@@ -243,10 +269,12 @@ func (c *Client) refused(err error) error {
 	case e.kind == deadLetter: // the message would be delivered again
 		return &PermanentError{fmt.Errorf("%w: %w", errDeadRefused, err)}
 	}
+
 	err = fmt.Errorf("dropped a message of the type %s with %d bytes: %w", e.msg.Body.Type(), len(e.body), err)
 	c.cfg.Log.Error("the broker rejects a message", "id", e.msg.ID, "to", e.to, "error", err)
 	c.notifier.enqueue(event{kind: failedEvent, err: err})
 	c.taken(e)
+
 	return err
 }
 
@@ -255,6 +283,7 @@ func (c *Client) refused(err error) error {
 func (s *session) Returned(id string) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
+
 	for _, e := range s.flight {
 		if e != nil && e.kind == publication && !e.returned && e.msg.ID == id && e.to.Direct() {
 			e.returned = true
@@ -267,9 +296,11 @@ func (s *session) Returned(id string) {
 func (s *session) Blocked(reason string) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
+
 	if s.isOver() || s.c.blocked == reason {
 		return
 	}
+
 	s.c.blocked = reason
 	s.c.notifier.enqueue(event{kind: blockedEvent, reason: reason})
 	s.wakePump()

@@ -60,6 +60,7 @@ func (m *supervisor) step(now time.Time, what happening, err error) []action {
 	if m.status == bus.Closed {
 		return nil
 	}
+
 	switch what {
 	case begun, due:
 		return m.round()
@@ -78,11 +79,13 @@ func (m *supervisor) step(now time.Time, what happening, err error) []action {
 	case broke:
 		return m.broke(now, err)
 	}
+
 	had := m.status == bus.Configuring || m.status == bus.Ready || m.status == bus.Failing
 	m.status = bus.Closed
 	if had {
 		return []action{{do: hangUp}}
 	}
+
 	return nil
 }
 
@@ -110,19 +113,23 @@ func (m *supervisor) broke(now time.Time, err error) []action {
 	if was != bus.Connecting {
 		actions = append(actions, action{do: hangUp})
 	}
+
 	if was == bus.Ready {
 		actions = append(actions, action{do: reportLoss, err: err})
 		if now.Sub(m.since) >= m.pace.Steady {
 			m.delay = 0
 		}
 	}
+
 	if permanent := (*PermanentError)(nil); errors.As(err, &permanent) {
 		m.status = bus.Failing
 		return append(actions, action{do: reportFailure, err: err}, action{do: wait, after: m.jitter(m.pace.Failing)})
 	}
+
 	if was == bus.Connecting && len(m.left) > 0 {
 		return m.next()
 	}
+
 	m.status = bus.Backoff
 	m.delay = min(max(2*m.delay, m.pace.First), m.pace.Longest)
 	return append(actions, action{do: wait, after: m.jitter(m.delay)})

@@ -29,6 +29,7 @@ func TestSupervisorMS76(t *testing.T) {
 	b := action{do: dial, address: "b"}
 	pause := func(d time.Duration) action { return action{do: wait, after: d} }
 	conf := action{do: configure}
+
 	run := action{do: serve}
 	end := action{do: hangUp}
 	lost := func(err error) action { return action{do: reportLoss, err: err} }
@@ -140,6 +141,7 @@ func TestAddressesAreTriedInRandomOrderMS76(t *testing.T) {
 		m := newSupervisor([]string{"a", "b", "c"}, func() float64 { return chance })
 		first[m.step(time.Time{}, begun, nil)[0].address] = true
 	}
+
 	if len(first) < 2 {
 		t.Errorf("whatever chance says, %v comes first", first)
 	}

@@ -44,27 +44,33 @@ func (p *Project) read(ctx context.Context, live bool) *state {
 	if p.Model != p.Dir {
 		s.origin.Folder = filepath.Base(p.Model)
 	}
+
 	isBuilt := func(spec *image.Spec) bool { return spec.Values[image.KeyBuild] != "" }
 	images := load.Dir(os.DirFS(p.Model), load.Options{}, nil).Images
+
 	builds := slices.ContainsFunc(slices.Collect(maps.Values(images)), isBuilt)
 	s.builds = builds
 	if live && !builds {
 		return &s
 	}
+
 	head, committed := gitfiles.HeadOf(ctx, p.Dir)
 	if committed {
 		s.origin.Commit = head.Commit
 		s.origin.Subject = head.Subject
 		s.origin.Modified = len(head.Changed) > 0
 	}
+
 	var err error
 	if builds && !committed {
 		head.Changed, err = gitfiles.List(ctx, p.Dir)
 	}
+
 	if builds && err == nil && len(head.Changed) > 0 && len(head.Changed) <= gitfiles.MaxFiles {
 		s.snapshot = takeSnapshot(p.Dir, head.Changed)
 		s.origin.Snapshot = s.snapshot.id()
 	}
+
 	return &s
 }
 
@@ -84,6 +90,7 @@ func (p *Project) Wrap(next client.Transport) client.Transport {
 		case *api.DiffQuery:
 			take = completing(take, func(d *api.Diff) { p.completeDiff(ctx, d) })
 		}
+
 		return next(ctx, r, take)
 	}
 }
@@ -93,10 +100,12 @@ func (p *Project) withOrigin(ctx context.Context, q api.ApplyRequest) context.Co
 	if s == nil || q.Shown == "" {
 		s = p.read(ctx, q.Live)
 	}
+
 	o := s.origin
 	if o.Snapshot != "" && s.snapshot.store(p.Store) != nil {
 		o.Snapshot = "" // its diff says that the source was not recorded
 	}
+
 	caller := api.CallerOf(ctx)
 	caller.Origin = o.Encode()
 	return api.WithCaller(ctx, caller)
@@ -117,19 +126,23 @@ func (p *Project) completeDiff(ctx context.Context, d *api.Diff) {
 	if last := p.planned.Load(); d.To == 0 && last != nil {
 		d.New = last.origin
 	}
+
 	if len(d.Images) == 0 {
 		return
 	}
+
 	old, hasOld := p.tree(ctx, d.Old)
 	next, hasNext := p.tree(ctx, d.New)
 	d.Source = hasOld && hasNext
 	if !d.Source {
 		return
 	}
+
 	for _, f := range d.Files {
 		delete(old, f.Path)
 		delete(next, f.Path)
 	}
+
 	d.Files = append(changes.Compare(old, next), d.Files...)
 }
 
@@ -141,10 +154,13 @@ func (p *Project) NameSources(ctx context.Context, list []api.Release) {
 		if at < 0 || r.Returns != 0 || list[i-1].Number != r.Number-1 {
 			continue
 		}
+
 		old, hasOld := p.tree(ctx, list[i-1].Origin)
+
 		next, hasNext := p.tree(ctx, r.Origin)
 		both := maps.Clone(old)
 		maps.Copy(both, next)
+
 		var names []string
 		for name := range both {
 			inModel, below := strings.CutPrefix(name, r.Origin.Folder+"/")
@@ -155,6 +171,7 @@ func (p *Project) NameSources(ctx context.Context, list []api.Release) {
 				names = append(names, inModel)
 			}
 		}
+
 		slices.Sort(names)
 		if hasOld && hasNext && names != nil {
 			r.Changes = slices.Concat(names, r.Changes[:at], r.Changes[at+1:])
@@ -169,15 +186,18 @@ func (p *Project) SourceDiffers(ctx context.Context, release api.Origin) bool {
 	if p == nil {
 		return false
 	}
+
 	now := p.planned.Load()
 	if now == nil || !now.builds {
 		return false
 	}
+
 	old, hasOld := p.tree(ctx, release)
 	next, hasNext := p.tree(ctx, now.origin)
 	differs := func(name string) bool {
 		return old[name].ID != next[name].ID && !strings.HasPrefix(name, now.origin.Folder+"/")
 	}
 	names := slices.AppendSeq(slices.Collect(maps.Keys(old)), maps.Keys(next))
+
 	return hasOld && hasNext && slices.ContainsFunc(names, differs)
 }

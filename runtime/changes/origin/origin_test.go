@@ -26,6 +26,7 @@ func newUser(t *testing.T) *user {
 	u.write("roboconf/graph/main.graph", "Web {\n installer: script;\n}\n")
 	u.write("roboconf/graph/Web/recipe.properties", "build = .\n")
 	u.write("app.py", "one\n")
+
 	return u
 }
 
@@ -73,6 +74,7 @@ func (u *user) client() *client.Client {
 					Origin:  api.ParseOrigin(api.CallerOf(ctx).Origin),
 					Changes: []string{"lock"},
 				})
+
 			case *api.DiffQuery:
 				old := u.releases[q.From-1].Origin
 				next := u.releases[q.Release-1].Origin
@@ -83,8 +85,10 @@ func (u *user) client() *client.Client {
 					New:    next,
 					Images: []string{"Web"},
 				})
+
 				return take(text)
 			}
+
 			return nil
 		}),
 	}
@@ -95,22 +99,27 @@ func (u *user) push() api.Origin {
 	c := u.client()
 	_, err := client.Get(u.Context(), c, api.GetPlan, api.PlanQuery{})
 	u.must(err)
+
 	late := fmt.Sprint("late", len(u.releases))
 	u.write(late, "")
 	_, err = client.Get(u.Context(), c, api.PostApply, api.ApplyRequest{Approval: api.Approval{Shown: "1"}})
 	u.must(err)
 	u.must(os.Remove(filepath.Join(u.dir, late)))
+
 	return u.releases[len(u.releases)-1].Origin
 }
 
 func (u *user) wantDiff(from, to int, want string) {
 	u.Helper()
+
 	d, err := client.Get(u.Context(), u.client(), api.GetDiff, api.DiffQuery{From: from, Release: to})
 	got := fmt.Sprint(d.Source)
 	for _, f := range d.Files {
 		got += fmt.Sprintf(" %s %s%s", f.Path, f.Omitted, f.Hunks)
 	}
+
 	u.must(err)
+
 	if got != want {
 		u.Errorf("from %d to %d: %q", from, to, got)
 	}
@@ -126,6 +135,7 @@ func TestSourceWithoutGit(t *testing.T) {
 	if s, there := loadSnapshot(u.store, u.push().Snapshot); !there || s.Files["tls.key"].Content != nil {
 		t.Errorf("the snapshot is %+v", s)
 	}
+
 	u.wantDiff(1, 2, oneToTwo+" tls.key private")
 	u.project().NameSources(t.Context(), u.releases)
 	if fmt.Sprint(u.releases[1].Changes) != "[../app.py ../tls.key]" {
@@ -160,6 +170,7 @@ func TestNoFilterOfTheRepositoryRuns(t *testing.T) {
 	u.git("config", "filter.own.clean", "touch ran; cat")
 	u.git("config", "filter.own.required", "true")
 	u.write("app.py", "two\n")
+
 	o := u.push()
 	if _, absent := os.Stat(filepath.Join(u.dir, "..", "ran")); absent == nil || !o.Modified {
 		t.Errorf("%v, %+v", absent, o)
@@ -178,6 +189,7 @@ func TestNewerSnapshotIsNotRead(t *testing.T) {
 func TestSourceDiffersFromARelease(t *testing.T) {
 	u := newUser(t)
 	u.commit("first")
+
 	p := u.project()
 	release := p.read(t.Context(), true).origin
 	for _, file := range []string{"roboconf/notes.txt", "app.py"} {

@@ -58,6 +58,7 @@ func takeSnapshot(dir string, names []string) snapshot {
 		room -= len(e.Content)
 		s.Files[strings.TrimSuffix(name, "/")] = e
 	}
+
 	return s
 }
 
@@ -67,6 +68,7 @@ func readEntry(file string) entry {
 	if err != nil {
 		return entry{}
 	}
+
 	e := entry{ID: fmt.Sprint(info.Size(), info.ModTime().UnixNano()), Size: info.Size()}
 	var content []byte
 	switch {
@@ -80,12 +82,14 @@ func readEntry(file string) entry {
 	default:
 		return e
 	}
+
 	// it has the name that git gives it, so a commit of the same content is no change (git-hash-object(1))
 	if err == nil {
 		e.ID = fmt.Sprintf("%x", sha1.Sum(fmt.Appendf(nil, "blob %d\x00%s", len(content), content)))
 		e.Content = content
 		e.Size = int64(len(content))
 	}
+
 	return e
 }
 
@@ -102,10 +106,12 @@ func (s snapshot) store(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
+
 	err := atomicfile.WriteFunc(filepath.Join(dir, s.id()), 0o600, func(w io.Writer) error {
 		z, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
 		return errors.Join(json.NewEncoder(z).Encode(s), z.Close())
 	})
+
 	entries, _ := os.ReadDir(dir) // then the next call removes them
 	written := map[string]time.Time{}
 	for _, e := range entries {
@@ -113,10 +119,12 @@ func (s snapshot) store(dir string) error {
 			written[e.Name()] = info.ModTime()
 		}
 	}
+
 	names := slices.SortedFunc(maps.Keys(written), func(a, b string) int { return written[b].Compare(written[a]) })
 	for _, name := range names[min(len(names), maxSnapshots):] {
 		err = errors.Join(err, os.Remove(filepath.Join(dir, name)))
 	}
+
 	return err
 }
 
@@ -127,6 +135,7 @@ func loadSnapshot(dir, id string) (s snapshot, there bool) {
 	if err == nil {
 		err = json.NewDecoder(z).Decode(&s)
 	}
+
 	return s, err == nil && s.Format == snapshotFormat
 }
 
@@ -141,6 +150,7 @@ func (p *Project) tree(ctx context.Context, o api.Origin) (changes.Tree, bool) {
 	} else if o.Snapshot != "" {
 		s, there = loadSnapshot(p.Store, o.Snapshot)
 	}
+
 	files := changes.Tree{}
 	if there && o.Commit != "" {
 		objects, err := gitfiles.Objects(ctx, p.Dir, o.Commit)
@@ -150,6 +160,7 @@ func (p *Project) tree(ctx context.Context, o api.Origin) (changes.Tree, bool) {
 			files[name] = changes.File{ID: object.ID, Size: object.Size, Executable: object.Executable, Read: read}
 		}
 	}
+
 	for name, e := range s.Files {
 		f := changes.File{ID: e.ID, Size: e.Size, Executable: e.Executable}
 		if int64(len(e.Content)) == e.Size {
@@ -157,6 +168,7 @@ func (p *Project) tree(ctx context.Context, o api.Origin) (changes.Tree, bool) {
 		}
 		files[name] = f
 	}
+
 	maps.DeleteFunc(files, func(name string, f changes.File) bool { return f.ID == "" || isSetting(name) })
 	return files, there
 }

@@ -13,6 +13,7 @@ func TestKeyWithAnOrdinaryNameIsNotKept(t *testing.T) {
 		[]byte(`{"k": "-----BEGIN PRIVATE KEY-----"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	if e := takeSnapshot(dir, []string{name}).Files[name]; e.ID == "" || e.Content != nil {
 		t.Errorf("%+v", e)
 	}

@@ -87,13 +87,17 @@ func (t *tally) add(h *tar.Header, from io.Reader, to io.Writer) error {
 	if t.entries > maxEntries || h.Size > maxBytes-t.bytes {
 		return i18n.Errorf("a backup has at most %d files and %d GiB", maxEntries, maxBytes>>30)
 	}
+
 	t.bytes += h.Size
+
 	if h.Typeflag == tar.TypeDir {
 		return nil
 	}
+
 	sum := sha256.New()
 	_, err := io.CopyN(io.MultiWriter(sum, to), from, h.Size)
 	fmt.Fprintf(&t.sums, "%x  %s\n", sum.Sum(nil), h.Name)
+
 	return err
 }
 
@@ -109,17 +113,21 @@ func Write(w io.Writer, m Manifest, dir fs.FS) error {
 		}
 		return all.add(h, content, out)
 	}
+
 	addText := func(name string, text []byte) error {
 		return add(&tar.Header{Name: name, Size: int64(len(text)), Mode: 0o600}, bytes.NewReader(text))
 	}
 	m.Format = format
+
 	text, err := json.MarshalIndent(m, "", "  ")
 	if len(text) > maxManifest {
 		return i18n.Errorf("a backup has at most %d MiB of secrets", maxManifest>>20)
 	}
+
 	if err = cmp.Or(err, addText(manifestName, text)); err != nil {
 		return err
 	}
+
 	err = fs.WalkDir(dir, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return err
@@ -127,20 +135,24 @@ func Write(w io.Writer, m Manifest, dir fs.FS) error {
 		if d.IsDir() {
 			return add(&tar.Header{Name: name, Typeflag: tar.TypeDir, Mode: 0o700}, nil)
 		}
+
 		f, err := dir.Open(name)
 		if err != nil {
 			return err
 		}
 		defer f.Close()
+
 		info, err := f.Stat()
 		if err != nil {
 			return err
 		}
+
 		return add(&tar.Header{Name: name, Size: info.Size(), Mode: int64(info.Mode().Perm())}, f)
 	})
 	if err != nil {
 		return err
 	}
+
 	return cmp.Or(addText(sumsName, all.sums.Bytes()), out.Close(), zipped.Close())
 }
 
@@ -159,14 +171,17 @@ func Unpack(r io.Reader, dir string) (Manifest, error) {
 		return Manifest{}, err
 	}
 	defer root.Close()
+
 	return read(r, func(h *tar.Header, content func(io.Writer) error) error {
 		if h.Typeflag == tar.TypeDir {
 			return cmp.Or(content(io.Discard), root.MkdirAll(h.Name, 0o700))
 		}
+
 		f, err := root.OpenFile(h.Name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fs.FileMode(h.Mode)&0o755|0o600)
 		if err != nil {
 			return err
 		}
+
 		return cmp.Or(content(f), f.Sync(), f.Close())
 	})
 }
@@ -179,11 +194,13 @@ func read(r io.Reader, take func(h *tar.Header, content func(io.Writer) error) e
 	} else if err != nil {
 		return m, damaged(err)
 	}
+
 	in := tar.NewReader(zipped)
 	all := &tally{}
 	if m, err = readManifest(in, all); err != nil {
 		return m, err
 	}
+
 	for {
 		h, err := in.Next()
 		switch {
@@ -196,6 +213,7 @@ func read(r io.Reader, take func(h *tar.Header, content func(io.Writer) error) e
 		case h.Typeflag != tar.TypeReg && h.Typeflag != tar.TypeDir:
 			return m, i18n.Errorf("its entry %q is neither a file nor a folder", h.Name)
 		}
+
 		if err := take(h, func(to io.Writer) error { return all.add(h, in, to) }); err != nil {
 			return m, damaged(err)
 		}
@@ -207,19 +225,23 @@ func readManifest(in *tar.Reader, all *tally) (m Manifest, err error) {
 	if errors.Is(err, tar.ErrHeader) || (err == nil && (h.Name != manifestName || h.Size > maxManifest)) {
 		return m, ErrForeign
 	}
+
 	var text bytes.Buffer
 	if err == nil {
 		err = all.add(h, in, &text)
 	}
+
 	if err == nil {
 		err = json.Unmarshal(text.Bytes(), &m)
 	}
+
 	switch {
 	case m.Format > format:
 		return m, i18n.Errorf("it has the format %d, and this roboconf reads %d; use a newer one", m.Format, format)
 	case err == nil && (m.Format < 1 || !IsName(m.Application)):
 		return m, ErrForeign
 	}
+
 	return m, damaged(err)
 }
 
@@ -234,13 +256,17 @@ func readEnd(in *tar.Reader, zipped io.Reader, sums []byte) error {
 	if err != nil || !bytes.Equal(stored, sums) {
 		return cmp.Or(err, i18n.Errorf("its checksums are wrong"))
 	}
+
 	more := i18n.Errorf("something follows its checksums")
+
 	if _, err := in.Next(); err != io.EOF {
 		return cmp.Or(err, more)
 	}
+
 	if _, err := io.CopyN(io.Discard, zipped, 1); err != io.EOF {
 		return cmp.Or(err, more)
 	}
+
 	return nil
 }
 

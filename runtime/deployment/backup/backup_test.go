@@ -21,6 +21,7 @@ func TestEveryTruncationIsRefused(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	file := append(out.Bytes(), 0)
 	for n := range len(file) + 1 {
 		if _, err := Verify(bytes.NewReader(file[:n])); (err == nil) != (n == out.Len()) {
@@ -35,6 +36,7 @@ func zip(t testing.TB, plain []byte) io.Reader {
 	if _, err := w.Write(plain); errors.Join(err, w.Close()) != nil {
 		t.Fatal("compress:", err)
 	}
+
 	return &out
 }
 
@@ -42,14 +44,17 @@ func zip(t testing.TB, plain []byte) io.Reader {
 func crafted(t testing.TB, manifest string, entries ...tar.Header) []byte {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
+
 	err := w.WriteHeader(&tar.Header{Name: manifestName, Size: int64(len(manifest))})
 	_, failed := io.WriteString(w, manifest)
 	for _, h := range entries {
 		err = errors.Join(err, w.WriteHeader(&h))
 	}
+
 	if err = errors.Join(err, failed); err != nil {
 		t.Fatal(err)
 	}
+
 	return out.Bytes()
 }
 
@@ -74,6 +79,7 @@ func unpack(t *testing.T, plain []byte) error {
 	if all, _ := os.ReadDir(filepath.Dir(dir)); len(all) != 1 {
 		t.Errorf("beside the folder: %v", all)
 	}
+
 	return err
 }
 
@@ -91,10 +97,12 @@ func FuzzUnpack(f *testing.F) {
 	for _, plain := range wrongArchives(f) {
 		f.Add(plain)
 	}
+
 	f.Fuzz(func(t *testing.T, plain []byte) {
 		if unpack(t, plain) != nil {
 			return
 		}
+
 		if _, err := Verify(zip(t, plain)); err != nil {
 			t.Errorf("it is unpacked, but not valid: %v", err)
 		}

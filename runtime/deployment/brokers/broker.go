@@ -36,24 +36,29 @@ func (c Config) open(ctx context.Context, kind Choice, address string) (*broker,
 	if err != nil {
 		return nil, err
 	}
+
 	if kind.Own() {
 		spec := Spec{c.Deployment, address, c.Network.Here, bus.ManagerAccount(c.Domain), c.Progress, c.Log}
 		spec.Manager.Password = s.Manager
 		return c.start(ctx, kind, spec)
 	}
+
 	full := s.Brokers[kind]
 	if c.Choice.Redacted() == kind {
 		full = c.Choice
 	}
+
 	settings, err := c.Drivers.Resolve(full, c.Secret)
 	if err != nil {
 		return nil, err
 	}
+
 	if u, err := url.Parse(string(full)); err == nil && u.User != nil && s.Brokers[kind] != full {
 		if err := c.changeSecrets(func(s *secrets) { s.Brokers[kind] = full }); err != nil {
 			return nil, err
 		}
 	}
+
 	return &broker{kind: kind, settings: settings, agents: settings}, nil
 }
 
@@ -62,18 +67,22 @@ func (c Config) start(ctx context.Context, kind Choice, spec Spec) (*broker, err
 	if err != nil {
 		return nil, err
 	}
+
 	first, err := driver.Start(ctx, spec)
 	if err != nil {
 		return nil, err
 	}
+
 	b := &broker{kind: kind, settings: first.Settings, agents: first.Settings, driver: driver, spec: spec, run: first}
 	b.agents.User = ""
 	b.agents.Password = ""
 	b.accounts = b
 	b.spec.Address = b.address()
+
 	if first.Dial != nil {
 		b.dial = b.dialCurrent
 	}
+
 	return b, nil
 }
 
@@ -116,9 +125,12 @@ func (b *broker) close(ctx context.Context) error {
 	if b == nil {
 		return nil
 	}
+
 	b.unneeded.Store(true)
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	p := b.run
 	b.run = nil
 	switch {
@@ -127,6 +139,7 @@ func (b *broker) close(ctx context.Context) error {
 	case p.Leave != nil:
 		return p.Leave(ctx)
 	}
+
 	return p.Stop(ctx)
 }
 
@@ -134,9 +147,11 @@ func (b *broker) close(ctx context.Context) error {
 func (b *broker) stop(ctx context.Context, p *Process) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if p == nil || b.run != p {
 		return nil
 	}
+
 	b.run = nil
 	return p.Stop(ctx)
 }
@@ -145,6 +160,7 @@ func (b *broker) stop(ctx context.Context, p *Process) error {
 func (b *broker) restart(ctx context.Context) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	const tries = 5
 	for n := 1; b.run == nil; n++ {
 		p, err := b.driver.Start(ctx, b.spec)
@@ -153,5 +169,6 @@ func (b *broker) restart(ctx context.Context) error {
 		}
 		b.run = p
 	}
+
 	return nil
 }

@@ -44,10 +44,12 @@ func (c Choice) Complete() (Choice, error) {
 	if c.Own() {
 		return c, nil
 	}
+
 	s, err := c.settings()
 	if err != nil {
 		return "", err
 	}
+
 	return Choice(s.URL()), nil
 }
 
@@ -56,9 +58,11 @@ func (c Choice) Redacted() Choice {
 	if s, err := bus.ParseURL(string(c)); err == nil && !c.Own() {
 		return Choice(s.String())
 	}
+
 	if _, rest, found := strings.Cut(string(c), "@"); found {
 		return Choice("...@" + rest)
 	}
+
 	return c
 }
 
@@ -69,16 +73,19 @@ func (c Choice) settings() (bus.Settings, error) {
 		const known = "embedded, beside, rabbitmq, container, amqp://HOST, amqps://HOST"
 		return bus.Settings{}, i18n.Errorf("use the broker %q: it is none of %s", c.Redacted(), known)
 	}
+
 	s, err := bus.ParseURL(withFilesOfCaller(address))
 	if err != nil {
 		return bus.Settings{}, i18n.Errorf("use the broker %s: %w", c.Redacted(), err)
 	}
+
 	s.User = cmp.Or(s.User, os.Getenv("ROBOCONF_BROKER_USER"))
 	s.Password = cmp.Or(s.Password, os.Getenv("ROBOCONF_BROKER_PASSWORD"))
 	if s.Cert == "" && (s.User == "" || s.Password == "") {
 		const advice i18n.Text = "set ROBOCONF_BROKER_USER and ROBOCONF_BROKER_PASSWORD"
 		return bus.Settings{}, i18n.Errorf("use the broker %s: no credentials; %s", c.Redacted(), advice)
 	}
+
 	return s, nil
 }
 
@@ -117,5 +124,6 @@ func (c Choice) For(n Network) (Choice, error) {
 		return "", i18n.Errorf("use the broker %s: machines could not reach it: %s; "+
 			"beside serves them, or the address of one that they reach", c, n.Apart)
 	}
+
 	return c, nil
 }

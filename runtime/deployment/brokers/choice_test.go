@@ -9,6 +9,7 @@ import (
 
 func TestWhichBrokerServesTheMachines(t *testing.T) {
 	t.Parallel()
+
 	const far = "the engine is elsewhere"
 	for _, c := range []struct {
 		want       Choice
@@ -37,6 +38,7 @@ func TestWhichBrokerServesTheMachines(t *testing.T) {
 func TestAddresses(t *testing.T) { // MS-76
 	t.Setenv("ROBOCONF_BROKER_USER", "")
 	t.Setenv("ROBOCONF_BROKER_PASSWORD", "")
+
 	for _, c := range []struct{ address, want, user, wrong string }{
 		{"amqp://u:p@h", "h:5672", "u", ""},
 		{"amqps://u:p@h/v", "h:5671", "u", ""},

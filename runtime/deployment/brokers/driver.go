@@ -95,9 +95,11 @@ func (all Drivers) Remove(ctx context.Context, d Deployment, s State) error {
 			return err
 		}
 	}
+
 	if !s.Broker.Own() {
 		return nil // its credentials are removed with the folder
 	}
+
 	return all.remove(ctx, d, s.Broker)
 }
 
@@ -106,10 +108,12 @@ func (all Drivers) remove(ctx context.Context, d Deployment, c Choice) error {
 	if !c.Own() {
 		return d.changeSecrets(func(s *secrets) { delete(s.Brokers, c) })
 	}
+
 	driver, err := all.driver(c)
 	if err != nil {
 		return err
 	}
+
 	return driver.Remove(ctx, d)
 }
 
@@ -118,13 +122,16 @@ func (all Drivers) Letters(ctx context.Context, d Deployment, c Choice, q api.Le
 	if c.Own() {
 		return api.Letters{}, ErrNotRunning
 	}
+
 	s, err := d.readSecrets()
 	if err != nil {
 		return api.Letters{}, err
 	}
+
 	settings, err := s.Brokers[c].settings()
 	if err != nil {
 		return api.Letters{}, err
 	}
+
 	return all.DeadLetters(ctx, Connection{Settings: settings}, d.Domain, q)
 }

@@ -26,6 +26,7 @@ type secrets struct {
 // readSecrets returns the credentials of a deployment. The first call creates them.
 func (d Deployment) readSecrets() (secrets, error) {
 	s := secrets{Brokers: map[Choice]Choice{}}
+
 	text, err := os.ReadFile(filepath.Join(d.Dir, secretsFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		var b [24]byte
@@ -33,12 +34,15 @@ func (d Deployment) readSecrets() (secrets, error) {
 		s.Manager = hex.EncodeToString(b[:])
 		return s, d.writeSecrets(s)
 	}
+
 	if err == nil {
 		err = json.Unmarshal(text, &s)
 	}
+
 	if err != nil {
 		return s, i18n.Errorf("read the credentials of the deployment: %w; roboconf down removes it", err)
 	}
+
 	return s, nil
 }
 
@@ -48,6 +52,7 @@ func (d Deployment) writeSecrets(s secrets) error {
 	if err := atomicfile.Write(file, text, 0o600); err != nil {
 		return i18n.Errorf("write %s: %w", file, err)
 	}
+
 	return nil
 }
 
@@ -56,6 +61,7 @@ func (d Deployment) changeSecrets(change func(*secrets)) error {
 	if err != nil {
 		return err
 	}
+
 	change(&s)
 	return d.writeSecrets(s)
 }
@@ -66,13 +72,16 @@ func (all Drivers) Resolve(address Choice, find func(name string) (string, error
 	if err != nil {
 		return s, err
 	}
+
 	s.Password, _, err = secret.Resolve(s.Password, find)
 	if err != nil {
 		return s, err
 	}
+
 	passphrase, _, err := secret.Resolve(os.Getenv("ROBOCONF_BROKER_KEY_PASSWORD"), find)
 	if err != nil {
 		return s, err
 	}
+
 	return s, all.ConvertCertificate(&s, passphrase)
 }

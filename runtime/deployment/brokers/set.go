@@ -56,16 +56,20 @@ func (s *Set) open(ctx context.Context) (err error) {
 	if err := s.place(); err != nil {
 		return err
 	}
+
 	if s.state.Next != nil && !s.state.Next.Told {
 		if err := s.abandon(ctx); err != nil {
 			return err
 		}
 	}
+
 	s.broker, err = s.cfg.open(ctx, s.state.Broker, s.state.Address)
 	if err != nil {
 		return err
 	}
+
 	s.watch(s.broker)
+
 	if next := s.state.Next; next != nil {
 		s.next, err = s.cfg.open(ctx, next.Broker, next.Address)
 		if err != nil {
@@ -74,9 +78,11 @@ func (s *Set) open(ctx context.Context) (err error) {
 		}
 		s.watch(s.next)
 	}
+
 	if s.state.Address == s.broker.address() {
 		return nil
 	}
+
 	return s.change(func(st *State) { st.Address = s.broker.address() })
 }
 
@@ -91,6 +97,7 @@ func (s *Set) place() error {
 		return i18n.Errorf("start the broker %s: the machines that know it do not reach it: %s; "+
 			"use the engine that they were made with, or roboconf down first", s.state.Broker, apart)
 	}
+
 	s.cfg.Progress(i18n.Textf("the broker runs in a container beside the machines: %s", apart))
 	return s.change(func(st *State) { st.Broker = fit })
 }
@@ -99,11 +106,13 @@ func (s *Set) place() error {
 func (s *Set) change(change func(*State)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	next := s.state
 	change(&next)
 	if err := s.cfg.Save(next); err != nil {
 		return err
 	}
+
 	s.state = next
 	return nil
 }
@@ -123,6 +132,7 @@ func (s *Set) OpenManager(ctx context.Context, c managerd.Config, dial DialFunc)
 	c.Accounts = s.broker.accounts
 	c.Switchable = true
 	s.manager, err = managerd.Open(ctx, c)
+
 	return s.manager, err
 }
 
@@ -160,13 +170,16 @@ func (s *Set) Stop(ctx context.Context) error {
 	if b.driver == nil {
 		return i18n.Errorf("%s is somebody else's broker: it is stopped and started where it runs", st.Broker)
 	}
+
 	if st.Next != nil {
 		return i18n.Errorf("agents are still going from the broker %s to %s; try again when that is over",
 			st.Broker, st.Next.Broker)
 	}
+
 	if err := b.stop(ctx, b.current()); err != nil {
 		s.cfg.Log.Warn("stop the broker", "error", err) // it does not run, whatever the reason
 	}
+
 	return nil
 }
 
@@ -176,6 +189,7 @@ func (s *Set) Start(ctx context.Context) error {
 	if err := b.restart(ctx); err != nil {
 		return err
 	}
+
 	s.watch(b)
 	return nil
 }
@@ -206,16 +220,20 @@ func (s *Set) watch(b *broker) {
 	if p == nil || p.Ended == nil {
 		return
 	}
+
 	begun := time.Now()
 	s.watchers.Go(func() {
 		<-p.Ended
+
 		if !s.needs(b) || b.current() != p { // its end was requested
 			return
 		}
+
 		b.shortRuns++
 		if time.Since(begun) > stableAfter {
 			b.shortRuns = 0
 		}
+
 		if b.shortRuns < maxShortRuns && s.restart(b, p) == nil {
 			s.watch(b)
 		} else if s.needs(b) {
@@ -237,6 +255,7 @@ func (s *Set) needs(b *broker) bool {
 func (s *Set) restart(b *broker, ended *Process) error {
 	ctx, cancel := context.WithTimeout(context.Background(), restartTimeout)
 	defer cancel()
+
 	go func() {
 		select {
 		case <-s.quit:
@@ -244,13 +263,17 @@ func (s *Set) restart(b *broker, ended *Process) error {
 		case <-ctx.Done():
 		}
 	}()
+
 	s.cfg.Announce("the broker ended by itself; starting it again")
+
 	if err := b.stop(ctx, ended); err != nil {
 		s.cfg.Log.Warn("clear up after the broker", "error", err)
 	}
+
 	err := b.restart(ctx)
 	if err != nil {
 		s.cfg.Announce(i18n.Textf("the broker cannot be started again: %s", err))
 	}
+
 	return err
 }

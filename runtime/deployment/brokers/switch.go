@@ -37,9 +37,11 @@ func (s *Set) Resume(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if s.cfg.Choice == "" {
 		return nil
 	}
+
 	return s.Switch(ctx, s.cfg.Choice, s.cfg.Progress)
 }
 
@@ -49,21 +51,26 @@ func (s *Set) Switch(ctx context.Context, choice Choice, progress func(i18n.Text
 	if err := choice.Check(); err != nil {
 		return api.ErrBadRequest.Errorf("%w", err)
 	}
+
 	name, err := choice.Redacted().For(s.cfg.Network)
 	if err != nil {
 		return err
 	}
+
 	now, _ := s.current()
 	if now.Next != nil && now.Next.Broker != name {
 		return i18n.Errorf("use the broker %s: agents are still going from %s to %s; try again when that is over",
 			name, now.Broker, now.Next.Broker)
 	}
+
 	if now.Next != nil || now.Broker == name {
 		return nil
 	}
+
 	if err := s.forward(progress, func() error { return s.switchTo(ctx, name, choice) }); err != nil {
 		return i18n.Errorf("use the broker %s: %w; the deployment stays with %s", name, err, now.Broker)
 	}
+
 	return nil
 }
 
@@ -72,6 +79,7 @@ func (s *Set) switchTo(ctx context.Context, name, choice Choice) error {
 	if err := s.Await(ctx, answerTimeout); err != nil {
 		return err
 	}
+
 	busy := false
 	err := s.change(func(st *State) {
 		busy = st.Next != nil
@@ -85,16 +93,20 @@ func (s *Set) switchTo(ctx context.Context, name, choice Choice) error {
 	if busy {
 		return bus.ErrBusy
 	}
+
 	cfg := s.cfg
 	cfg.Choice = choice
 	cfg.Progress = cfg.Announce
+
 	next, err := cfg.open(ctx, name, "")
 	if err != nil {
 		return errors.Join(err, s.abandon(ctx))
 	}
+
 	s.mu.Lock()
 	s.next = next
 	s.mu.Unlock()
+
 	return s.moveAgents(ctx, next)
 }
 
@@ -102,13 +114,16 @@ func (s *Set) switchTo(ctx context.Context, name, choice Choice) error {
 func (s *Set) Await(ctx context.Context, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
+
 	for {
 		st := s.manager.Bus().State()
 		if st.Status == bus.Ready {
 			return nil
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -136,25 +151,33 @@ func (s *Set) moveAll(ctx context.Context, next *broker) error {
 	now, _ := s.current()
 	told := now.Next.Told
 	_, err := s.manager.Switch(ctx, managerd.Other{
-		Bus: s.opener(next), Broker: next.agents, Accounts: next.accounts, Within: answerTimeout, Patient: true,
+		Bus:      s.opener(next),
+		Broker:   next.agents,
+		Accounts: next.accounts,
+		Within:   answerTimeout,
+		Patient:  true,
 		Proved: func() error {
 			if told {
 				return nil
 			}
+
 			err := s.change(func(st *State) { st.Next = &Next{next.kind, next.address(), true} })
 			told = err == nil
 			if told {
 				s.watch(next)
 			}
+
 			return err
 		},
 	})
+
 	switch {
 	case err != nil && told: // the next process continues
 		return err
 	case err != nil:
 		return errors.Join(err, s.abandon(ctx))
 	}
+
 	return s.finish(context.WithoutCancel(ctx), next)
 }
 
@@ -165,9 +188,11 @@ func (s *Set) finish(ctx context.Context, next *broker) error {
 	s.broker = next
 	s.next = nil
 	s.mu.Unlock()
+
 	if err := errors.Join(old.close(ctx), s.cfg.Drivers.remove(ctx, s.cfg.Deployment, old.kind)); err != nil {
 		s.cfg.Log.Warn("end the old broker", "error", err)
 	}
+
 	s.cfg.Announce(i18n.Textf("all agents use the broker %s; %s is not needed any more", next.kind, old.kind))
 	return s.change(func(st *State) { *st = State{Broker: next.kind, Address: next.address()} })
 }
@@ -175,11 +200,13 @@ func (s *Set) finish(ctx context.Context, next *broker) error {
 // abandon removes the next broker, which no agent knows.
 func (s *Set) abandon(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
+
 	s.mu.Lock()
 	next := s.next
 	kind := s.state.Next.Broker
 	s.next = nil
 	s.mu.Unlock()
+
 	return errors.Join(next.close(ctx), s.cfg.Drivers.remove(ctx, s.cfg.Deployment, kind),
 		s.change(func(st *State) { st.Next = nil }))
 }
@@ -196,8 +223,10 @@ func (s *Set) forward(progress func(i18n.Text), do func() error) error {
 			}
 		}
 	}()
+
 	err := do()
 	sub.Close()
 	<-done
+
 	return err
 }

@@ -37,10 +37,12 @@ func (b *Brokers) Drivers() brokers.Drivers {
 func (b *Brokers) At(address string) *local.Broker {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if b.all == nil {
 		b.all = map[string]*local.Broker{}
 		b.running = map[brokers.Choice]*brokers.Process{}
 	}
+
 	if b.all[address] == nil {
 		created := local.New()
 		created.SetAway(true)
@@ -50,6 +52,7 @@ func (b *Brokers) At(address string) *local.Broker {
 		}})
 		b.all[address] = created
 	}
+
 	return b.all[address]
 }
 
@@ -76,9 +79,12 @@ func (b *Brokers) Cut(id bus.Identity, cut bool) {
 		b.cut.Delete(id)
 		return
 	}
+
 	b.cut.Store(id, true)
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	for _, broker := range b.all {
 		broker.CutOff(id)
 	}
@@ -97,6 +103,7 @@ func (d driver) Start(_ context.Context, s brokers.Spec) (*brokers.Process, erro
 			return nil, err
 		}
 	}
+
 	broker := d.At(d.address())
 	ended := make(chan struct{})
 	broker.SetAway(false)
@@ -104,17 +111,22 @@ func (d driver) Start(_ context.Context, s brokers.Spec) (*brokers.Process, erro
 		broker.SetAway(true)
 		close(ended)
 	})
+
 	p := &brokers.Process{
 		Settings: bus.Settings{Addresses: []string{d.address()}, User: s.Manager.Name, Password: s.Manager.Password},
-		Users:    anyUser{}, Ended: ended, Stop: func(context.Context) error {
+		Users:    anyUser{},
+		Ended:    ended,
+		Stop: func(context.Context) error {
 			stop()
 			return nil
 		},
 		// With its own Dial, the deployment opens no links for faults, which are sockets.
 		Dial: func(context.Context, string, string) (net.Conn, error) { return nil, errors.ErrUnsupported },
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	d.running[d.kind] = p
 	return p, nil
 }

@@ -44,10 +44,12 @@ func (o *Observer) Await(t testing.TB, what string, holds func(managerd.App) boo
 // Reach waits until instances are in a state. Without paths, it waits for all instances.
 func (o *Observer) Reach(t testing.TB, state lifecycle.State, paths ...string) {
 	t.Helper()
+
 	if len(paths) == 0 {
 		o.Await(t, "all instances to be "+state.String(), func(a managerd.App) bool { return a.All(state) })
 		return
 	}
+
 	o.Await(t, strings.Join(paths, ", ")+" to be "+state.String(), func(a managerd.App) bool {
 		return !slices.ContainsFunc(paths, func(p string) bool {
 			st, ok := a.Status(p)
@@ -59,26 +61,31 @@ func (o *Observer) Reach(t testing.TB, state lifecycle.State, paths ...string) {
 // Call waits for a blocking call, which must succeed.
 func (o *Observer) Call(t testing.TB, what string, call func(context.Context) error) {
 	t.Helper()
+
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	defer func() {
 		cancel()
 		<-done
 	}()
+
 	var result error
 	go func() {
 		defer close(done)
 		result = call(ctx)
 	}()
+
 	o.Until(t, 0, what, func() error {
 		select {
 		case <-done:
 		default:
 			return errors.New(o.states())
 		}
+
 		if result != nil {
 			return wait.Stop(fmt.Errorf("%w\n%s", result, o.states()))
 		}
+
 		return nil
 	})
 }
@@ -86,10 +93,12 @@ func (o *Observer) Call(t testing.TB, what string, call func(context.Context) er
 // Sync waits until all events that the manager has sent so far are recorded, and returns their revision.
 func (o *Observer) Sync(t testing.TB) wait.Revision {
 	t.Helper()
+
 	last := o.manager.Feed().Revision()
 	if last == o.from {
 		return 0
 	}
+
 	_, at := o.For(t, 0, "the last event", func(e feedtest.Event) bool { return e.Rev == last })
 	return at
 }
@@ -107,9 +116,11 @@ func States(list []manager.Status) string {
 		if st.Unreachable != nil {
 			text += ", unreachable"
 		}
+
 		if st.Failure != nil {
 			text += fmt.Sprintf(", %s failed: %s", st.Failure.Operation, st.Failure.Message)
 		}
 	}
+
 	return text
 }

@@ -21,11 +21,14 @@ func (s *Injector) stopBroker(ctx context.Context, f fault.Fault) error {
 	case away:
 		return i18n.Errorf("the broker is stopped already; broker start ends that")
 	}
+
 	s.set(ended, machineRef{}, f.Fault(), "broker start")
+
 	if err := s.o.StopBroker(ctx); err != nil {
 		s.clear(ended, machineRef{})
 		return err
 	}
+
 	return nil
 }
 
@@ -41,18 +44,22 @@ func (s *Injector) restoreBroker(ctx context.Context, f fault.Fault) error {
 		}
 		s.startLater(f.Away)
 	}
+
 	return nil
 }
 
 // startBroker starts the broker. If that fails, the fault stays active.
 func (s *Injector) startBroker(ctx context.Context) error {
 	s.cancelRestart()
+
 	if err := s.o.StartBroker(ctx); err != nil {
 		return i18n.Errorf("%w; broker start tries again", err)
 	}
+
 	s.clear(ended, machineRef{})
 	s.reunited()
 	s.o.OnEvent(feed.Event{What: feed.Said, Text: "the broker runs again"})
+
 	return nil
 }
 
@@ -64,11 +71,14 @@ func (s *Injector) startLater(away time.Duration) {
 		if target.Pause(ctx, away) != nil {
 			return
 		}
+
 		s.doing.Lock()
 		defer s.doing.Unlock()
+
 		if ctx.Err() != nil {
 			return
 		}
+
 		if err := s.startBroker(context.WithoutCancel(ctx)); err != nil {
 			s.o.OnEvent(feed.Event{What: feed.Said, Text: i18n.Textf("the broker does not come back: %s", err)})
 		}

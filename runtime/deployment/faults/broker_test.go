@@ -26,17 +26,21 @@ func (h *host) saboteur() *Injector {
 			if runs && h.refuses != nil {
 				return h.refuses
 			}
+
 			h.runs = runs
 			h.moves = append(h.moves, word+" "+time.Since(h.began).String())
 			return nil
 		}
 	}
+
 	h.began = time.Now()
 	h.runs = true
+
 	s, _ := Open(Options{
 		StopBroker: turn(false, "stop"), StartBroker: turn(true, "start"), OnEvent: func(feed.Event) {},
 		Machines: func() ([]Machine, error) { return nil, nil },
 	})
+
 	return s
 }
 
@@ -75,11 +79,13 @@ func TestTheBrokerGoesAndComes(t *testing.T) {
 					}
 					time.Sleep(time.Second)
 				}
+
 				time.Sleep(time.Minute)
 				synctest.Wait()
 				if got := strings.Join(h.moves, ", "); got != c.want {
 					t.Errorf("%s, want %s", got, c.want)
 				}
+
 				held := s.List(app)
 				if len(held) != 0 == h.runs {
 					t.Errorf("it runs: %v, and there holds %+v", h.runs, held)
@@ -87,9 +93,11 @@ func TestTheBrokerGoesAndComes(t *testing.T) {
 				if !h.runs && (held[0].Fault != "broker stop" || held[0].Ends != "broker start" || !s.BrokerStopped()) {
 					t.Errorf("there holds %+v", held)
 				}
+
 				if err := s.EndAll(t.Context()); err != nil || !h.runs || len(s.List(app)) != 0 {
 					t.Errorf("mended, it runs: %v, %v", h.runs, err)
 				}
+
 				s.Close()
 			})
 		})
@@ -105,18 +113,23 @@ func TestABrokerThatDoesNotComeBack(t *testing.T) {
 		!strings.Contains(err.Error(), "broker start tries again") {
 		t.Errorf("restart: %v", err)
 	}
+
 	for _, f := range []fault.Fault{fault.StopBroker{}, fault.RestartBroker{}} {
 		if err := s.Do(t.Context(), app, f); err == nil || !strings.Contains(err.Error(), "stopped already") {
 			t.Errorf("%s: %v", f.Fault(), err)
 		}
 	}
+
 	if len(s.List(app)) != 1 {
 		t.Errorf("there holds %+v", s.List(app))
 	}
+
 	h.refuses = nil
+
 	if err := s.Do(t.Context(), app, fault.StartBroker{}); err != nil || len(s.List(app)) != 0 || !h.runs {
 		t.Errorf("start: %v, there holds %+v", err, s.List(app))
 	}
+
 	if err := s.Do(t.Context(), app, fault.StartBroker{}); err == nil ||
 		!strings.Contains(err.Error(), "runs already") {
 		t.Errorf("a second start: %v", err)

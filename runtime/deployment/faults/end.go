@@ -24,6 +24,7 @@ func (s *Injector) heal(ctx context.Context, at machineRef) error {
 			return err
 		}
 	}
+
 	var err error
 	held := s.subjects()
 	for _, what := range endOrder {
@@ -35,6 +36,7 @@ func (s *Injector) heal(ctx context.Context, at machineRef) error {
 			}
 		}
 	}
+
 	return err
 }
 
@@ -45,33 +47,43 @@ func (s *Injector) endFault(ctx context.Context, a subject) error {
 		s.forgetMachine(a.machineRef)
 		return nil
 	}
+
 	switch a.what {
 	case ended:
 		return s.startBroker(ctx)
+
 	case slow:
 		return s.slowDown(ctx, a.machineRef, 1)
+
 	case paused, down:
 		m, err := s.machine(a.machineRef)
 		if err != nil {
 			return err
 		}
+
 		if a.what == paused {
 			return s.resume(ctx, m)
 		}
+
 		return s.again(ctx, m)
+
 	case cut:
 		if a.path == "" { // the broker was disconnected from everybody
 			s.reunited()
 			break
 		}
+
 		if _, err := s.plug(ctx, a.machineRef, target.Plug); err != nil {
 			return err
 		}
 	}
+
 	s.clear(a.what, a.machineRef)
+
 	s.mu.Lock()
 	delete(s.wrong, a.machineRef) // other faults of this link end with it
 	s.mu.Unlock()
+
 	s.apply()
 	return nil
 }
@@ -81,11 +93,14 @@ func (s *Injector) again(ctx context.Context, m Machine) error {
 	if err := over(ctx, m); err != nil {
 		return err
 	}
+
 	s.clear(down, m.at())
+
 	_, err := target.Converge(ctx, m.Handler, m.Spec, target.Up, target.Options{})
 	if invalid := (*target.Error)(nil); errors.As(err, &invalid) && invalid.Class == target.Conflict {
 		return nil // it is being undeployed meanwhile
 	}
+
 	return err
 }
 
@@ -93,19 +108,23 @@ func (s *Injector) again(ctx context.Context, m Machine) error {
 func (s *Injector) EndAll(ctx context.Context) error {
 	s.doing.Lock()
 	defer s.doing.Unlock()
+
 	for _, a := range s.subjects() {
 		if a.what == down {
 			s.clear(down, a.machineRef)
 		}
 	}
+
 	var apps []string
 	for _, a := range s.subjects() {
 		apps = append(apps, a.app)
 	}
+
 	var err error
 	for _, app := range slices.Compact(apps) { // sorted; the first one also ends what concerns the broker
 		err = errors.Join(err, s.heal(ctx, machineRef{app: app}))
 	}
+
 	return err
 }
 
@@ -137,6 +156,7 @@ func (s *Injector) Recover(ctx context.Context) error {
 		if bad != nil || seen.Phase != target.Running {
 			continue
 		}
+
 		if seen.Reason == target.Suspended {
 			err = errors.Join(err, inject(ctx, m, target.Resume))
 		}
@@ -144,6 +164,7 @@ func (s *Injector) Recover(ctx context.Context) error {
 			err = errors.Join(err, inject(ctx, m, target.Plug))
 		}
 	}
+
 	return err
 }
 
@@ -152,11 +173,15 @@ func (s *Injector) Close() {
 	s.doing.Lock()
 	s.cancelRestart()
 	s.doing.Unlock()
+
 	s.work.Wait()
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, k := range s.links {
 		_ = k.Close() // clients notice it
 	}
+
 	s.links = nil
 }

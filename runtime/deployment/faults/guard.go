@@ -21,11 +21,13 @@ func (g guarded) Observe(ctx context.Context, spec target.Spec) (target.Machine,
 	if g.s.destroyed(spec.Key) {
 		return target.Machine{Key: spec.Key, Phase: target.Absent}, nil
 	}
+
 	m, err := g.Handler.Observe(ctx, spec)
 	if err == nil && m.Phase == target.Stopped && g.s.holds(down, machineRef{spec.Key.App, spec.Key.Scope}) {
 		m.Phase = target.Failing
 		m.Reason = "it was ended on purpose"
 	}
+
 	return m, err
 }
 
@@ -40,9 +42,11 @@ func (g guarded) Advance(ctx context.Context, spec target.Spec, seen target.Mach
 
 func (g guarded) Destroy(ctx context.Context, spec target.Spec) error {
 	g.s.pauseSlowdown(machineRef{spec.Key.App, spec.Key.Scope}) // a suspended machine could not end
+
 	if err := g.Handler.Destroy(ctx, spec); err != nil {
 		return err
 	}
+
 	g.s.forget(spec.Key)
 	return nil
 }
@@ -64,12 +68,15 @@ func (s *Injector) destroyed(k target.Key) bool {
 // forgetMachine ends the faults of a machine that does not exist any more.
 func (s *Injector) forgetMachine(at machineRef) {
 	s.endSlowdown(at)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for about := range s.active {
 		if about.machineRef == at {
 			delete(s.active, about)
 		}
 	}
+
 	delete(s.wrong, at)
 }

@@ -97,13 +97,17 @@ const (
 func (s *Injector) Do(ctx context.Context, app string, f fault.Fault) error {
 	s.doing.Lock()
 	defer s.doing.Unlock()
+
 	if err := s.do(ctx, app, f); err != nil {
 		return i18n.Errorf("%s: %w", f.Fault(), err)
 	}
+
 	s.o.OnEvent(feed.OfFault(fault.Words(f)))
+
 	if err := s.restoreBroker(ctx, f); err != nil {
 		return i18n.Errorf("%s: %w", f.Fault(), err)
 	}
+
 	return nil
 }
 
@@ -114,8 +118,10 @@ func (s *Injector) do(ctx context.Context, app string, f fault.Fault) error {
 			return i18n.Errorf("it stands still; heal it first")
 		}
 		return s.endAgent(ctx, machineRef{app, f.Machine}, "halt", target.EndAgent)
+
 	case fault.Kill:
 		return s.endAgent(ctx, machineRef{app, f.Machine}, "kill", target.KillAgent)
+
 	case fault.Crash:
 		if m, found := s.hostOf(machineRef{app, f.Machine}); found {
 			return killService(ctx, m, f.Machine)
@@ -123,26 +129,36 @@ func (s *Injector) do(ctx context.Context, app string, f fault.Fault) error {
 		return s.withInner(machineRef{app, f.Machine}, func(m Machine) error {
 			return s.end(ctx, m.at(), "crash", target.PowerOff)
 		})
+
 	case fault.Destroy:
 		return s.withInner(machineRef{app, f.Machine}, func(m Machine) error { return s.destroy(ctx, m) })
+
 	case fault.Evict:
 		return s.withInner(machineRef{app, f.Machine}, func(m Machine) error { return evict(ctx, m) })
+
 	case fault.Wipe, fault.Split:
 		return i18n.Errorf("only a simulation can do that; in a cluster, evict gives a machine an empty disk")
+
 	case fault.Pause:
 		return s.withInner(machineRef{app, f.Machine}, func(m Machine) error { return s.pause(ctx, m) })
+
 	case fault.Heal:
 		return s.heal(ctx, machineRef{app, f.Machine})
+
 	case fault.Slow:
 		return s.slowDown(ctx, machineRef{app, f.Path}, f.Factor)
+
 	case fault.StopBroker, fault.StartBroker, fault.RestartBroker:
 		return s.stopBroker(ctx, f)
+
 	case fault.Fail:
 		return i18n.Errorf("recipes of real machines fail by themselves: the simulation alone can make them")
+
 	case fault.Duplicate:
 		return i18n.Errorf("a broker repeats only what was not confirmed: " +
 			"reset breaks a connection in the middle of that")
 	}
+
 	return s.changeLinks(ctx, app, f)
 }
 
@@ -160,9 +176,11 @@ func (s *Injector) machine(at machineRef) (Machine, error) {
 	if err != nil {
 		return Machine{}, err
 	}
+
 	if i := slices.IndexFunc(all, func(m Machine) bool { return m.at() == at }); i >= 0 {
 		return all[i], nil
 	}
+
 	return Machine{}, api.ErrNoInstance.With("path", at.path).Errorf("there is no machine at %s now", at.path)
 }
 
@@ -198,12 +216,14 @@ func (s *Injector) withInner(at machineRef, do func(Machine) error) error {
 	if _, err := s.machine(at); err != nil {
 		return err
 	}
+
 	all, err := s.machines()
 	for _, m := range slices.Backward(all) {
 		if err == nil && m.at().in(at) {
 			err = do(m)
 		}
 	}
+
 	return err
 }
 
@@ -223,14 +243,18 @@ func (s *Injector) end(ctx context.Context, at machineRef, verb string, what tar
 	if err != nil {
 		return err
 	}
+
 	before := s.set(down, at, verb+" "+at.path, "heal "+at.path)
+
 	if err := inject(ctx, m, what); err != nil {
 		s.restore(down, at, before)
 		return err
 	}
+
 	if what == target.PowerOff {
 		s.clear(paused, at)
 	}
+
 	return nil
 }
 
@@ -238,16 +262,20 @@ func (s *Injector) end(ctx context.Context, at machineRef, verb string, what tar
 // manager needs to notice the silent agent, and the manager checks only once.
 func (s *Injector) destroy(ctx context.Context, m Machine) error {
 	s.pauseSlowdown(m.at()) // a suspended machine could not end
+
 	s.mu.Lock()
 	s.gone[m.Key] = true
 	s.mu.Unlock()
+
 	_ = inject(ctx, m, target.PowerOff) // the agent sends no message; one that is off need not end
+
 	if _, err := target.Converge(ctx, m.Handler, m.Spec, target.Gone, target.Options{}); err != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		delete(s.gone, m.Key)
 		return err
 	}
+
 	s.forget(m.Key)
 	return nil
 }
@@ -264,11 +292,14 @@ func (s *Injector) endAgent(ctx context.Context, at machineRef, verb string, wha
 // broker again: from then on it gives all agents time to return.
 func (s *Injector) Silenced() (silent bool, back time.Time) {
 	all, _ := s.o.Machines()
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for about := range s.active {
 		silent = silent || (about.path != "" && (about.what == down || about.what == paused || about.what == cut))
 	}
+
 	return silent || slices.ContainsFunc(all, func(m Machine) bool { return s.gone[m.Key] }), s.back
 }
 
@@ -282,11 +313,13 @@ func (s *Injector) reunited() {
 func (s *Injector) pause(ctx context.Context, m Machine) error {
 	at := m.at()
 	s.pauseSlowdown(at) // it would resume the machine
+
 	before := s.set(paused, at, "pause "+at.path, "heal "+at.path)
 	err := inject(ctx, m, target.Suspend)
 	if err != nil {
 		s.restore(paused, at, before)
 	}
+
 	return err
 }
 
@@ -297,6 +330,7 @@ func over(ctx context.Context, m Machine) error {
 		if err != nil || seen.Phase != target.Running {
 			return err
 		}
+
 		if err := target.Pause(ctx, 20*time.Millisecond); err != nil {
 			return i18n.Errorf("its agent still finishes what it does: %w", err)
 		}
@@ -313,9 +347,11 @@ func (s *Injector) resume(ctx context.Context, m Machine) error {
 func (s *Injector) set(what string, at machineRef, line, ends string) (before api.Fault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	about := subject{what, at}
 	before = s.active[about]
 	s.active[about] = api.Fault{Fault: line, Since: time.Now().UTC(), Ends: ends}
+
 	return before
 }
 
@@ -346,14 +382,17 @@ func (s *Injector) holds(what string, at machineRef) bool {
 func (s *Injector) List(app string) []api.Fault {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	list := make([]api.Fault, 0, len(s.active))
 	for about, a := range s.active {
 		if about.app == app || about.machineRef == (machineRef{}) {
 			list = append(list, a)
 		}
 	}
+
 	slices.SortFunc(list, func(x, y api.Fault) int {
 		return cmp.Or(x.Since.Compare(y.Since), strings.Compare(x.Fault, y.Fault))
 	})
+
 	return list
 }

@@ -52,39 +52,47 @@ func TestFaultsOfWhatIsNotThere(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
+
 	refused := func(f fault.Fault, reason string) {
 		t.Helper()
 		if err := s.Do(t.Context(), app, f); err == nil || !strings.Contains(err.Error(), reason) {
 			t.Errorf("%s: %v", f.Fault(), err)
 		}
 	}
+
 	done := func(f fault.Fault) {
 		t.Helper()
 		if err := s.Do(t.Context(), app, f); err != nil {
 			t.Error(err)
 		}
 	}
+
 	refused(fault.Wipe{Machine: "/vm"}, "only a simulation")
 	refused(fault.Evict{Machine: "/vm"}, "no engine brings")
+
 	engine := &evicter{box: b}
 	vm.Handler = engine
 	done(fault.Evict{Machine: "/vm"})
 	if engine.evicted != vm.Key {
 		t.Errorf("it evicts %v", engine.evicted)
 	}
+
 	done(fault.Crash{Machine: "/vm"})
 	refused(fault.Kill{Machine: "/vm"}, "no agent runs at /vm now")
 	refused(fault.Stop{Machine: "/vm"}, "no agent runs at /vm now")
 	if silent, _ := s.Silenced(); !silent {
 		t.Error("a crashed machine is not silent")
 	}
+
 	vm.Ending = true
 	done(fault.Heal{})
 	if b.ups > 0 || len(s.List(app)) > 0 {
 		t.Errorf("what is undeployed is started again %d times; there holds %v", b.ups, s.List(app))
 	}
+
 	vm.Ending = false
 	done(fault.Destroy{Machine: "/vm"})
+
 	for _, f := range []fault.Fault{
 		fault.Heal{Machine: "/vm"},
 		fault.Destroy{Machine: "/vm"},
@@ -94,18 +102,24 @@ func TestFaultsOfWhatIsNotThere(t *testing.T) {
 	} {
 		refused(f, "there is no machine at /vm now")
 	}
+
 	if silent, _ := s.Silenced(); !silent {
 		t.Error("a machine that is gone is not silent")
 	}
+
 	b.phase = target.Running // as long as it ends
+
 	if seen, err := s.Guard(b).Observe(t.Context(), vm.Spec); err != nil || seen.Phase != target.Absent {
 		t.Errorf("its manager sees %+v, %v", seen, err)
 	}
+
 	done(fault.Heal{})
 	vm.Key.Gen = 2 // another one in its place
+
 	if silent, _ := s.Silenced(); silent {
 		t.Error("a new machine is silent")
 	}
+
 	done(fault.Pause{Machine: "/vm"})
 }
 

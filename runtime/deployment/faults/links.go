@@ -42,29 +42,36 @@ func Open(o Options) (*Injector, error) {
 		slow:   map[machineRef]*slowdown{},
 		gone:   map[target.Key]bool{},
 	}
+
 	text, err := os.ReadFile(o.File)
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
 	}
+
 	var known []*link
 	if err == nil {
 		err = json.Unmarshal(text, &known)
 	}
+
 	if err != nil {
 		return nil, i18n.Errorf("read the addresses that agents were told: %w; roboconf down removes them", err)
 	}
+
 	for _, k := range known {
 		if !o.Ours(k.Server) {
 			continue
 		}
+
 		l, err := net.Listen("tcp", k.Address)
 		if err != nil {
 			s.Close()
 			const advice i18n.Text = "try again when it is free, or end what has it"
 			return nil, i18n.Errorf("%s: %w; the agent of %s knows this address: %s", opening, err, k.Key.Scope, advice)
 		}
+
 		s.serve(k, l)
 	}
+
 	return s, nil
 }
 
@@ -82,12 +89,15 @@ func (s *Injector) Route(key target.Key, to bus.Settings) (bus.Settings, error) 
 	if !s.o.Ours(to.Addresses[0]) {
 		return to, nil
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	k, err := s.link(key, to.Addresses[0])
 	if err == nil {
 		err = s.save()
 	}
+
 	to.Addresses = []string{k.Address}
 	return to, err
 }
@@ -103,6 +113,7 @@ func (s *Injector) Connect(ctx context.Context, network, address string) (net.Co
 		}
 		address = k.Address
 	}
+
 	return (&net.Dialer{}).DialContext(ctx, network, address)
 }
 
@@ -112,15 +123,19 @@ func (s *Injector) link(key target.Key, server string) (*link, error) {
 	if i := slices.IndexFunc(s.links, func(k *link) bool { return k.Key == key && k.Server == server }); i >= 0 {
 		return s.links[i], nil
 	}
+
 	k := &link{Key: key, Server: server}
+
 	host, _, err := net.SplitHostPort(server)
 	if err != nil {
 		return k, i18n.Errorf("read the address of the broker: %w", err)
 	}
+
 	l, err := freeport.Listen(host) // the next process needs the same port
 	if err != nil {
 		return k, i18n.Errorf("%s: %w", opening, err)
 	}
+
 	s.serve(k, l)
 	return k, nil
 }
@@ -132,9 +147,11 @@ func (s *Injector) save() error {
 	if err == nil {
 		err = atomicfile.Write(s.o.File, text, 0o600)
 	}
+
 	if err != nil {
 		return i18n.Errorf("keep the addresses that agents are told: %w", err)
 	}
+
 	return nil
 }
 
@@ -182,6 +199,7 @@ func (s *Injector) changeLinks(ctx context.Context, app string, f fault.Fault) e
 	case fault.Reset:
 		return s.reset(placeOf(app, f.Machine))
 	}
+
 	return i18n.Errorf("%T is no fault that is known here", f)
 }
 
@@ -192,10 +210,12 @@ func (s *Injector) plug(ctx context.Context, at machineRef, what target.FaultKin
 	if err != nil {
 		return false, err
 	}
+
 	err = inject(ctx, m, what)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return false, nil
 	}
+
 	return err == nil, err
 }
 
@@ -207,11 +227,14 @@ func (s *Injector) linked(at machineRef) error {
 			return err
 		}
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if !slices.ContainsFunc(s.links, func(k *link) bool { return at == (machineRef{}) || k.at() == at }) {
 		return i18n.Errorf("the broker is reached at its own address: only the way to a broker of this host can be harmed")
 	}
+
 	return nil
 }
 
@@ -220,6 +243,7 @@ func (s *Injector) change(at machineRef, f fault.Fault, what string, wrong bool,
 	if err := s.linked(at); err != nil {
 		return err
 	}
+
 	if at != (machineRef{}) {
 		s.mu.Lock()
 		t := s.wrong[at]
@@ -227,10 +251,13 @@ func (s *Injector) change(at machineRef, f fault.Fault, what string, wrong bool,
 		s.wrong[at] = t
 		s.mu.Unlock()
 	}
+
 	s.clear(what, at)
+
 	if wrong {
 		s.set(what, at, f.Fault(), strings.TrimSpace("heal "+at.path))
 	}
+
 	s.apply()
 	return nil
 }
@@ -250,15 +277,19 @@ func (s *Injector) reset(at machineRef) error {
 	if err := s.linked(at); err != nil {
 		return err
 	}
+
 	if at == (machineRef{}) {
 		s.reunited()
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, k := range s.links {
 		if at == (machineRef{}) || k.at() == at {
 			k.Reset()
 		}
 	}
+
 	return nil
 }

@@ -14,11 +14,13 @@ import (
 // greeter is a server that says its address.
 func greeter(t *testing.T) string {
 	t.Helper()
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = l.Close() })
+
 	at := l.Addr().String()
 	go func() {
 		for {
@@ -30,6 +32,7 @@ func greeter(t *testing.T) string {
 			_ = c.Close()
 		}
 	}()
+
 	return at
 }
 

@@ -28,6 +28,7 @@ func (s *Injector) slowDown(ctx context.Context, at machineRef, factor float64) 
 	if err != nil {
 		return i18n.Errorf("%w: a recipe cannot be slowed down alone, its whole machine can", err)
 	}
+
 	processor, ok := m.Handler.(target.CPUThrottler)
 	if ok {
 		err := processor.Slow(ctx, m.Spec, factor)
@@ -36,33 +37,44 @@ func (s *Injector) slowDown(ctx context.Context, at machineRef, factor float64) 
 			return err
 		}
 	}
+
 	if _, suspends := m.Handler.(target.FaultInjector); !ok && !suspends && factor > 1 {
 		return i18n.Errorf("the target %s cannot slow down a machine: %w", m.Describe().Handler, errors.ErrUnsupported)
 	}
+
 	s.endSlowdown(at)
+
 	if factor <= 1 {
 		return nil
 	}
+
 	s.set(slow, at, fault.Slow{Path: at.path, Factor: factor}.Fault(), "slow "+at.path+" x1")
+
 	if ok {
 		return nil
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	c := &slowdown{machine: m, factor: factor}
 	s.slow[at] = c
+
 	if _, still := s.active[subject{paused, at}]; !still {
 		c.start()
 	}
+
 	return nil
 }
 
 func (c *slowdown) start() {
 	ctx, stop := context.WithCancel(context.Background()) // lasts as long as the fault
 	c.stop = stop
+
 	c.done = make(chan struct{})
 	go func() {
 		defer close(c.done)
+
 		rest := time.Duration(float64(turn) * (c.factor - 1))
 		for target.Pause(ctx, turn) == nil {
 			if inject(ctx, c.machine, target.Suspend) == nil { // otherwise it is gone, or has no processes
@@ -78,6 +90,7 @@ func (s *Injector) pauseSlowdown(at machineRef) {
 	s.mu.Lock()
 	c := s.slow[at]
 	s.mu.Unlock()
+
 	if c != nil && c.stop != nil {
 		c.stop()
 		<-c.done

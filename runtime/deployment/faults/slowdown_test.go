@@ -29,6 +29,7 @@ func TestAMachineIsSlowedDownWithoutItsEngine(t *testing.T) {
 		Handler: old{harmed: make(chan target.FaultKind, 100)},
 		Spec:    target.Spec{Key: target.Key{App: app, Scope: "/vm"}},
 	}
+
 	s, err := Open(Options{
 		File: filepath.Join(t.TempDir(), "links.json"), OnEvent: func(feed.Event) {},
 		Machines: func() ([]Machine, error) { return []Machine{vm}, nil },
@@ -37,14 +38,17 @@ func TestAMachineIsSlowedDownWithoutItsEngine(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
+
 	if err := s.Do(t.Context(), app, fault.Slow{Path: "/vm", Factor: 2}); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, want := range []target.FaultKind{target.Suspend, target.Resume, target.Suspend} {
 		if got := <-vm.Handler.(old).harmed; got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
+
 	if err := s.Do(t.Context(), app, fault.Slow{Path: "/vm", Factor: 1}); err != nil || len(s.List(app)) > 0 {
 		t.Errorf("at full speed: %v, %v", err, s.List(app))
 	}
@@ -65,6 +69,7 @@ func TestSlowdownOfAHostIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
+
 	if err := s.Do(t.Context(), app, fault.Slow{Path: "/vm", Factor: 2}); !errors.Is(err, errors.ErrUnsupported) ||
 		len(s.List(app)) > 0 {
 		t.Errorf("%v, %v", err, s.List(app))

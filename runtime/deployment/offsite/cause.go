@@ -42,6 +42,7 @@ func (e resticError) Words() i18n.Text {
 			return c.words
 		}
 	}
+
 	var kept []string
 	for _, line := range e.failed.Lines {
 		text := noise.ReplaceAllString(line, "")
@@ -49,12 +50,15 @@ func (e resticError) Words() i18n.Text {
 		if text != "" && (kept == nil || (fatal && !strings.Contains(text, kept[0]))) {
 			kept = append(kept, text)
 		}
+
 		if fatal { // advice follows
 			break
 		}
 	}
+
 	if kept == nil {
 		return i18n.Textf("restic has ended with the exit code %d", e.failed.Code)
 	}
+
 	return i18n.Raw(strings.Join(kept, "; "))
 }

@@ -58,14 +58,17 @@ var partDir = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
 
 func parseManifest(text []byte) (m Manifest, err error) {
 	err = json.Unmarshal(text, &m)
+
 	if m.Format > manifestFormat {
 		return m, i18n.Errorf("it has the format %d, and this roboconf reads %d; use a newer one",
 			m.Format, manifestFormat)
 	}
+
 	if err != nil || m.Format < 1 || m.Series == "" ||
 		slices.ContainsFunc(m.Parts, func(p target.BackupPart) bool { return !partDir.MatchString(p.Dir) }) {
 		return m, i18n.Errorf("it is no backup of the data of a server")
 	}
+
 	return m, nil
 }
 
@@ -74,22 +77,27 @@ func ReadManifest(ctx context.Context, from target.Stage) (Manifest, error) {
 	var text, size bytes.Buffer
 	unread := from.Run(ctx, target.StageScript{
 		Text: `if [[ -f $1 ]]; then head -c 16M "$1"; fi`,
-		Args: []string{target.StageDir + "/" + manifestFile}, Out: &text,
+		Args: []string{target.StageDir + "/" + manifestFile},
+		Out:  &text,
 	})
+
 	m, err := parseManifest(text.Bytes())
 	if err = cmp.Or(unread, err); err != nil {
 		return m, err
 	}
+
 	files := []string{target.StageDir + "/" + ManagerFile}
 	for _, p := range m.Parts {
 		if p.Kind != target.BackupWritten { // such files may have just gone
 			files = append(files, target.StageData+"/"+p.Dir)
 		}
 	}
+
 	var n int64
 	if err = from.Run(ctx, target.StageScript{Text: `du -scB1 "$@" | tail -n 1`, Args: files, Out: &size}); err == nil {
 		_, err = fmt.Sscan(strings.TrimSpace(size.String()), &n)
 	}
+
 	return m, cmp.Or(err, from.NeedRoom(ctx, n))
 }
 
@@ -97,7 +105,8 @@ func ReadManifest(ctx context.Context, from target.Stage) (Manifest, error) {
 func Import(ctx context.Context, to target.Stage, archive io.Reader) error {
 	return to.Run(ctx, target.StageScript{
 		Text: `mkdir -p "$1"; tar -xzp --numeric-owner --xattrs --xattrs-include='*' -C "$1"`,
-		Args: []string{target.StageDir}, In: archive,
+		Args: []string{target.StageDir},
+		In:   archive,
 	})
 }
 
@@ -105,7 +114,9 @@ func Import(ctx context.Context, to target.Stage, archive io.Reader) error {
 func WriteFile(ctx context.Context, to target.Stage, name string, write func(io.Writer) error) error {
 	return pipe(write, func(r io.Reader) error {
 		return to.Run(ctx, target.StageScript{
-			Text: `umask 077; mkdir -p "$1"; cat >"$1/$2"`, Args: []string{target.StageDir, name}, In: r,
+			Text: `umask 077; mkdir -p "$1"; cat >"$1/$2"`,
+			Args: []string{target.StageDir, name},
+			In:   r,
 		})
 	})
 }

@@ -31,11 +31,14 @@ func FuzzParsers(f *testing.F) {
 	for address := range places {
 		f.Add(address)
 	}
+
 	f.Add(`{"format":1,"series":"s","parts":[{"dir":"../x"}]}`)
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if p, _ := ParsePlace(text); strings.ContainsAny(p.User+p.Host+p.Port, " \n\"%") {
 			t.Errorf("%+v would change the configuration of ssh", p)
 		}
+
 		m, err := parseManifest([]byte(text))
 		for _, p := range m.Parts {
 			if err == nil && !filepath.IsLocal(p.Dir) {
@@ -87,6 +90,7 @@ func TestAnEmptyStartIsNotTheLatestUnnoticed(t *testing.T) {
 	st.Accept(nil, at(2))
 	list = append(list, api.DataBackup{ID: "full", Time: at(3), Series: st.Series})
 	st.Accept([]target.NamedVolume{{Path: "/db", Name: "data"}}, at(4))
+
 	list = append(list, api.DataBackup{ID: "empty", Time: at(5), Series: st.Series},
 		api.DataBackup{ID: "later", Time: at(800), Series: st.Series})
 	for n, want := range []string{"", "old", "full", "", "later"} {
@@ -102,10 +106,12 @@ func TestTheKeyIsNeverOverwritten(t *testing.T) {
 	if next, err := file.Change(t.Context(), func(*State) {}); err != nil || next.Key == "" || next.Key != first.Key {
 		t.Errorf("%q, then %q, %v", first.Key, next.Key, err)
 	}
+
 	for _, text := range []string{`{"format":2}`, `{"for`} {
 		if err := os.WriteFile(string(file), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		if _, err := file.Change(t.Context(), func(*State) {}); err == nil {
 			t.Errorf("%s is replaced", text)
 		}
@@ -119,6 +125,7 @@ func TestAnIncompleteBackupIsNoGoodOne(t *testing.T) {
 	if !st.Last.Equal(at(0)) {
 		t.Errorf("%+v", st)
 	}
+
 	for id, chosen := range map[string]bool{"": false, "a": true, "b": true} {
 		if _, err := Choose([]api.DataBackup{{ID: "a"}, {ID: "b", Incomplete: true}}, id); (err == nil) != chosen {
 			t.Errorf("%q: %v", id, err)

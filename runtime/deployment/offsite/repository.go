@@ -83,6 +83,7 @@ func (r Repository) Connect(ctx context.Context) error {
 			return err
 		}
 	}
+
 	err := r.restic(ctx, nil, "timeout 30 restic cat config --no-lock") // it would retry for 15 minutes
 	switch failed, ok := errors.AsType[*target.StageError](err); {
 	case !ok:
@@ -94,6 +95,7 @@ func (r Repository) Connect(ctx context.Context) error {
 	case failed.Code == exitTimeout:
 		return i18n.Errorf("%s does not answer: %w", r.Address, err)
 	}
+
 	return i18n.Errorf("the backups in %s cannot be read: %w", r.Address, err)
 }
 
@@ -104,11 +106,14 @@ func (r Repository) logIn(ctx context.Context) error {
 		return i18n.Errorf("the server does not know the key of the host %s: log in there once with ssh and run "+
 			"this again, or write backup.host-key into the environment", r.Host)
 	}
+
 	private, _ := ssh.MarshalPrivateKey(sshKey(r.Key), "") // it knows this type
 	err := r.Run(ctx, target.StageScript{
-		Text: sshSetup, Args: append([]string{r.User, r.Host, cmp.Or(r.Port, "22")}, r.HostKeys...),
-		In: bytes.NewReader(pem.EncodeToMemory(private)),
+		Text: sshSetup,
+		Args: append([]string{r.User, r.Host, cmp.Or(r.Port, "22")}, r.HostKeys...),
+		In:   bytes.NewReader(pem.EncodeToMemory(private)),
 	})
+
 	if failed, ok := errors.AsType[*target.StageError](err); ok && failed.Code == exitUnreachable {
 		return i18n.Errorf("the server cannot reach %s (%w); check its name and port, its SSH server and its firewall",
 			r.Address, err)
@@ -116,6 +121,7 @@ func (r Repository) logIn(ctx context.Context) error {
 		return i18n.Errorf("the server cannot log in to %s (%w); if it is denied, the key of the backups is wrong, or "+
 			"authorized_keys there lacks the line of roboconf backup key --ssh", r.Address, err)
 	}
+
 	return nil
 }
 
@@ -131,11 +137,13 @@ func (r Repository) restic(ctx context.Context, out io.Writer, script string, ar
 		env = append(env, "AWS_ACCESS_KEY_ID="+r.Credentials[0], "AWS_SECRET_ACCESS_KEY="+r.Credentials[1],
 			"AWS_DEFAULT_REGION="+r.values[targetkeys.BackupRegion])
 	}
+
 	env = append(env, "RESTIC_REPOSITORY="+location)
 	err := r.Run(ctx, target.StageScript{Text: script, Args: args, Env: env, Out: out})
 	if failed, ok := errors.AsType[*target.StageError](err); ok {
 		return resticError{failed}
 	}
+
 	return err
 }
 
@@ -156,19 +164,24 @@ func (r Repository) Save(ctx context.Context, create bool, host string, m Manife
 	if create {
 		first = "restic init"
 	}
+
 	script := first + `; cd "$1"; restic backup -q --force --host="$2" --tag="$3" --time="$4" .`
 	at := m.Time.UTC().Format(time.DateTime) // the zone of the stage
+
 	tags := m.tags()
 	if m.Unsaved != "" {
 		tags += "," + incompleteTag
 	}
+
 	if err := r.restic(ctx, nil, script, target.StageDir, host, tags, at); err != nil {
 		return i18n.Errorf("write to %s: %w", r.Address, err)
 	}
+
 	if err := r.restic(ctx, nil, "restic check -q --read-data-subset=5%"); err != nil {
 		return i18n.Errorf("the backups in %s may be damaged; repair them with restic, or name another folder: %w",
 			r.Address, err)
 	}
+
 	return nil
 }
 
@@ -186,6 +199,7 @@ func (r Repository) Prune(ctx context.Context, m Manifest) error {
 // List returns the backups, the oldest first. The fields are those of restic's manual, "Scripting".
 func (r Repository) List(ctx context.Context) ([]api.DataBackup, error) {
 	var out bytes.Buffer
+
 	var snapshots []struct {
 		ID, Hostname string
 		Time         time.Time
@@ -194,23 +208,30 @@ func (r Repository) List(ctx context.Context) ([]api.DataBackup, error) {
 			Bytes int64 `json:"total_bytes_processed"`
 		}
 	}
+
 	// restic only warns of a snapshot that it cannot read, so an older one would pass for the latest.
 	err := r.restic(ctx, &out, `restic snapshots --json --no-lock 2>/run/errors && [[ ! -s /run/errors ]] ||
 		{ cat /run/errors >&2; exit 1; }`)
 	if err = cmp.Or(err, json.Unmarshal(out.Bytes(), &snapshots)); err != nil {
 		err = i18n.Errorf("the backups in %s cannot be read: %w", r.Address, err)
 	}
+
 	list := []api.DataBackup{}
 	for _, s := range snapshots {
 		for _, tag := range s.Tags {
 			if series, ok := strings.CutPrefix(tag, seriesTag); ok {
 				list = append(list, api.DataBackup{
-					ID: s.ID[:min(8, len(s.ID))], Time: s.Time, Host: s.Hostname,
-					Bytes: s.Summary.Bytes, Series: series, Incomplete: slices.Contains(s.Tags, incompleteTag),
+					ID:         s.ID[:min(8, len(s.ID))],
+					Time:       s.Time,
+					Host:       s.Hostname,
+					Bytes:      s.Summary.Bytes,
+					Series:     series,
+					Incomplete: slices.Contains(s.Tags, incompleteTag),
 				})
 			}
 		}
 	}
+
 	slices.SortFunc(list, func(a, b api.DataBackup) int { return a.Time.Compare(b.Time) })
 	return list, err
 }
@@ -224,6 +245,7 @@ func (r Repository) Find(ctx context.Context, id string) (api.DataBackup, error)
 	} else if err != nil {
 		return b, cmp.Or(unread, err)
 	}
+
 	return b, nil
 }
 
@@ -236,12 +258,14 @@ func Choose(list []api.DataBackup, id string) (none api.DataBackup, _ error) {
 	if len(list) == 0 {
 		return none, ErrNone
 	}
+
 	if id != "" {
 		if at := slices.IndexFunc(list, func(b api.DataBackup) bool { return b.ID == id }); at >= 0 {
 			return list[at], nil
 		}
 		return none, i18n.Errorf("there is no backup %s; roboconf backup list shows them", id)
 	}
+
 	latest := list[len(list)-1]
 	first := list[slices.IndexFunc(list, func(b api.DataBackup) bool { return b.Series == latest.Series })]
 	for _, b := range slices.Backward(list) {
@@ -250,10 +274,12 @@ func Choose(list []api.DataBackup, id string) (none api.DataBackup, _ error) {
 				"that one, or the latest, %s", b.ID, latest.ID)
 		}
 	}
+
 	if latest.Incomplete {
 		return none, i18n.Errorf("the latest backup, %s, lacks data that were only in memory, so name the one that "+
 			"you want; roboconf backup list shows them", latest.ID)
 	}
+
 	return latest, nil
 }
 

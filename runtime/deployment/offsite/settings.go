@@ -47,6 +47,7 @@ func ParsePlace(address string) (Storage, error) {
 	if path.IsAbs(address) && path.Clean(address) != "/" && !strings.Contains(address, ":") {
 		return Storage{Kind: Folder, Address: address, Path: path.Clean(address)}, nil
 	}
+
 	if u, err := url.Parse(address); err == nil && u.Host != "" && !strings.ContainsAny(address, "?#") {
 		_, password := u.User.Password()
 		switch scheme := map[string]string{"s3": "https", "s3+http": "http"}[u.Scheme]; {
@@ -59,6 +60,7 @@ func ParsePlace(address string) (Storage, error) {
 			}, nil
 		}
 	}
+
 	return Storage{}, i18n.Errorf("the line backup of the environment must be sftp://USER@HOST/FOLDER, " +
 		"s3://HOST/BUCKET or an absolute folder, without a password")
 }
@@ -77,26 +79,31 @@ func Read(environment map[string]string) (s Settings, err error) {
 	for _, k := range targetkeys.Server {
 		s.values[k.Name] = cmp.Or(s.values[k.Name], k.Default)
 	}
+
 	s.Storage, err = ParsePlace(s.values[targetkeys.Backup])
 	if err != nil || s.Kind == Nowhere {
 		return Settings{}, err
 	}
+
 	s.Schedule, err = cron.Parse(s.values[targetkeys.BackupSchedule], "")
 	if err != nil {
 		return Settings{}, i18n.Errorf("%s: %w", targetkeys.BackupSchedule, err)
 	}
+
 	if key := s.values[targetkeys.BackupHostKey]; key != "" {
 		s.HostKey, err = ParseHostKey(key)
 		if err != nil {
 			return Settings{}, i18n.Errorf("%s: %w", targetkeys.BackupHostKey, err)
 		}
 	}
+
 	for _, key := range []string{targetkeys.BackupAccessKey, targetkeys.BackupSecretKey} {
 		names := secret.NamesIn(s.values[key])
 		if s.Kind == S3 && (len(names) != 1 || s.values[key] != "${secret:"+names[0]+"}") {
 			return Settings{}, i18n.Errorf("backups to S3 need the line %s = ${secret:NAME} in the environment", key)
 		}
 	}
+
 	return s, nil
 }
 

@@ -60,6 +60,7 @@ func (st State) For(p Storage, now time.Time) State {
 		st.Unsaved = ""
 		st.Omitted = nil
 	}
+
 	return st
 }
 
@@ -69,6 +70,7 @@ func (st *State) Stored(m Manifest, now time.Time) {
 	st.Failed = time.Time{}
 	st.Failure = ""
 	st.Unsaved = m.Unsaved
+
 	if m.Unsaved == "" {
 		st.Last = m.Time
 		st.Omitted = m.Omitted
@@ -89,12 +91,14 @@ func (st State) Due(s Settings, now time.Time) time.Time {
 	if since.After(now.Add(time.Minute)) { // the clock was put back
 		return now
 	}
+
 	next, again := s.Schedule.Next(since.In(now.Location()))
 	if retry := st.Failed.Add(retryPause); !st.Failed.IsZero() && (!again || retry.Before(next)) {
 		return retry
 	} else if !again {
 		return time.Time{}
 	}
+
 	return next
 }
 
@@ -108,9 +112,11 @@ func (st State) Alarms(s Settings, now time.Time) (list []i18n.Text) {
 	case now.Sub(due) > lateAfter:
 		list = append(list, i18n.Textf("the backup of %s is missing", due.Format("2006-01-02 15:04 MST")))
 	}
+
 	if st.Unsaved != "" {
 		list = append(list, i18n.Textf("the last backup is incomplete: %s", st.Unsaved))
 	}
+
 	return list
 }
 
@@ -136,6 +142,7 @@ func (st *State) Accept(empty []target.NamedVolume, now time.Time) {
 		st.Series = now.UTC().Format("20060102T150405")
 		st.Since = now
 	}
+
 	st.Volumes = Without(st.Volumes, empty)
 	st.Restoring = st.Restoring && len(empty) == 0
 	st.Restored = false
@@ -153,6 +160,7 @@ func (file Store) Read() (st State, err error) {
 		err = i18n.Errorf("%s, which has the key of the backups, is damaged or of a newer roboconf; "+
 			"use that one, or move the file away", string(file))
 	}
+
 	return st, err
 }
 
@@ -161,23 +169,30 @@ func (file Store) Change(ctx context.Context, change func(*State)) (st State, er
 	if err := os.MkdirAll(filepath.Dir(string(file)), 0o700); err != nil {
 		return st, err
 	}
+
 	lock, err := filelock.Open(string(file) + ".lock")
 	for errors.Is(err, filelock.ErrLocked) && target.Pause(ctx, 20*time.Millisecond) == nil {
 		lock, err = filelock.Open(string(file) + ".lock")
 	}
+
 	if err != nil {
 		return st, err
 	}
+
 	defer lock.Close()
+
 	if st, err = file.Read(); err != nil {
 		return st, err
 	}
+
 	st.Format = stateFormat
 	st.Key = cmp.Or(st.Key, rand.Text())
 	change(&st)
+
 	text, err := i18n.Marshal(st)
 	if err != nil {
 		return st, err
 	}
+
 	return st, atomicfile.Write(string(file), text, 0o600)
 }

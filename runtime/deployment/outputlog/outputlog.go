@@ -51,13 +51,18 @@ const (
 // Open opens the file for writing. most limits its size in bytes; 16 MiB when zero.
 func Open(file string, limit int64) (*Log, error) {
 	b := &Log{
-		file: file, maxBytes: cmp.Or(limit, defaultMost), pieces: make(chan Piece, waiting), done: make(chan struct{}),
+		file:      file,
+		maxBytes:  cmp.Or(limit, defaultMost),
+		pieces:    make(chan Piece, waiting),
+		done:      make(chan struct{}),
 		followers: map[chan api.LogLine]struct{}{},
 	}
+
 	f, err := b.append()
 	if err != nil {
 		return nil, err
 	}
+
 	b.last.Store(lastSeq(file))
 	go b.write(f)
 	return b, nil
@@ -75,10 +80,13 @@ func (b *Log) append() (*os.File, error) {
 func (b *Log) Add(p Piece) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if b.closed {
 		return
 	}
+
 	p.missing = b.lost
+
 	select {
 	case b.pieces <- p:
 		b.lost = 0
@@ -90,60 +98,74 @@ func (b *Log) Add(p Piece) {
 // Sync waits until all added pieces are in the file.
 func (b *Log) Sync() {
 	reached := make(chan struct{})
+
 	b.mu.Lock()
 	if b.closed {
 		b.mu.Unlock()
 		return
 	}
+
 	select {
 	case b.pieces <- Piece{reached: reached}:
 	default: // the disk is slow: nobody waits for it
 		close(reached)
 	}
 	b.mu.Unlock()
+
 	<-reached
 }
 
 // write stores pieces until Close.
 func (b *Log) write(f *os.File) {
 	defer close(b.done)
+
 	var size int64
 	if info, err := f.Stat(); err == nil {
 		size = info.Size()
 	}
+
 	ends := map[string]int64{} // of each stream of each run
 	for p := range b.pieces {
 		if p.reached != nil {
 			close(p.reached)
 			continue
 		}
+
 		key := p.Run + "\x00" + p.Path + "\x00" + p.Op + "\x00" + p.Stream
 		end := p.Offset + int64(len(p.Text))
 		again := p.Run == "" && p.Offset == 0 // an older agent, whose runs have no id, begins another run
 		if known, seen := ends[key]; seen && end <= known && !again {
 			continue // it arrived twice
 		}
+
 		if len(ends) >= knownRuns {
 			clear(ends)
 		}
+
 		ends[key] = end
+
 		if p.missing > 0 {
 			p.Text = fmt.Sprintf("(%d pieces of output were not kept: the disk was slow)\n%s", p.missing, p.Text)
 		}
+
 		for _, line := range split(p.LogLine) {
 			line.Seq = b.last.Add(1)
+
 			text, err := json.Marshal(line)
 			if err != nil {
 				continue // its time is out of range, so it is not from a recipe
 			}
+
 			n, _ := f.Write(append(text, '\n')) // a full disk must not stop a deployment
 			size += int64(n)
 			b.publish(line)
 		}
+
 		if size > b.maxBytes {
 			f, size = b.turn(f)
 		}
 	}
+
 	_ = f.Close() // it is already written, line by line
 }
 
@@ -156,6 +178,7 @@ func split(l api.LogLine) []api.LogLine {
 		lines[i].Text = text
 		lines[i].Cut = l.Cut && i == len(texts)-1
 	}
+
 	return lines
 }
 
@@ -163,16 +186,19 @@ func split(l api.LogLine) []api.LogLine {
 func (b *Log) turn(f *os.File) (*os.File, int64) {
 	_ = f.Close()
 	_ = os.Rename(b.file, b.file+".old") // if that fails, the file grows
+
 	next, err := b.append()
 	if err != nil {
 		return f, 0
 	}
+
 	return next, 0
 }
 
 func (b *Log) publish(l api.LogLine) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	for to := range b.followers {
 		select {
 		case to <- l:
@@ -186,12 +212,15 @@ func (b *Log) publish(l api.LogLine) {
 // Follow returns the lines from now on. The channel is closed with the log, or if its reader is too slow. stop ends it.
 func (b *Log) Follow() (lines <-chan api.LogLine, stop func()) {
 	to := make(chan api.LogLine, waiting)
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if b.closed {
 		close(to)
 		return to, func() {}
 	}
+
 	b.followers[to] = struct{}{}
 	return to, func() {
 		b.mu.Lock()
@@ -210,12 +239,16 @@ func (b *Log) Close() {
 		b.mu.Unlock()
 		return
 	}
+
 	b.closed = true
 	close(b.pieces)
 	b.mu.Unlock()
+
 	<-b.done
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	for to := range b.followers {
 		delete(b.followers, to)
 		close(to)
@@ -237,11 +270,14 @@ func Last(file, path, op string, n int) []api.LogLine {
 		if l.Path != path || !belongs || strings.TrimSpace(l.Text) == "" {
 			continue
 		}
+
 		if len(last) > 0 && last[0].Run != l.Run {
 			last = last[:0]
 		}
+
 		last = append(last, l)
 	}
+
 	return last[max(0, len(last)-n):]
 }
 
@@ -253,9 +289,11 @@ func tail(file string) iter.Seq[api.LogLine] {
 			return // nothing was printed
 		}
 		defer f.Close()
+
 		if info, err := f.Stat(); err == nil && info.Size() > recent {
 			_, _ = f.Seek(-recent, io.SeekEnd) // the first line may be incomplete
 		}
+
 		in := bufio.NewScanner(f)
 		in.Buffer(nil, recent)
 		for in.Scan() {

@@ -22,6 +22,7 @@ func Read(file, path string) ([]api.LogLine, error) {
 		all = append(all, l)
 		return nil
 	})
+
 	return all, err
 }
 
@@ -38,13 +39,17 @@ func (c *Cursor) advance(l api.LogLine, take func(api.LogLine) error) error {
 	if l.Seq <= c.After {
 		return nil
 	}
+
 	if c.After > 0 {
 		c.skipped += l.Seq - c.After - 1
 	}
+
 	c.After = l.Seq
+
 	if !l.About(c.Path) {
 		return nil
 	}
+
 	l.Skipped = c.skipped
 	c.skipped = 0
 	return take(l)
@@ -64,6 +69,7 @@ func (c *Cursor) Read(file string, take func(api.LogLine) error) error {
 		defer f.Close()
 		files = append([]*os.File{f}, files...)
 	}
+
 	seq := uint64(0)
 	for _, f := range files {
 		in := bufio.NewScanner(f)
@@ -73,16 +79,20 @@ func (c *Cursor) Read(file string, take func(api.LogLine) error) error {
 			if json.Unmarshal(in.Bytes(), &l) != nil {
 				continue // a crash cut this line
 			}
+
 			seq = cmp.Or(l.Seq, seq+1)
 			l.Seq = seq
+
 			if err := c.advance(l, take); err != nil {
 				return err
 			}
 		}
+
 		if err := in.Err(); err != nil {
 			return i18n.Errorf("read the log of recipes: %w", err)
 		}
 	}
+
 	return nil
 }
 
@@ -92,9 +102,11 @@ func lastSeq(file string) uint64 {
 	for l := range tail(file) {
 		c.After = l.Seq
 	}
+
 	if c.After == 0 { // the file was just begun, or an earlier version wrote it
 		_ = c.Read(file, func(api.LogLine) error { return nil }) // the lines that can be read count
 	}
+
 	return c.After
 }
 
@@ -108,14 +120,17 @@ func (b *Log) Stream(ctx context.Context, c Cursor, take func(api.LogLine) error
 		b.mu.Lock()
 		closed := b.closed
 		b.mu.Unlock()
+
 		if closed {
 			<-b.done
 			return c.Read(b.file, take)
 		}
+
 		if err := b.streamWhileFast(ctx, &c, take); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -124,9 +139,11 @@ func (b *Log) streamWhileFast(ctx context.Context, c *Cursor, take func(api.LogL
 	lines, stop := b.Follow()
 	defer stop()
 	defer context.AfterFunc(ctx, stop)()
+
 	if c.After < b.Newest() {
 		err = c.Read(b.file, take)
 	}
+
 	for err == nil {
 		l, open := <-lines
 		if !open {
@@ -134,5 +151,6 @@ func (b *Log) streamWhileFast(ctx context.Context, c *Cursor, take func(api.LogL
 		}
 		err = c.advance(l, take)
 	}
+
 	return err
 }

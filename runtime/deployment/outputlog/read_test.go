@@ -15,11 +15,13 @@ import (
 // reader got, and how many it was told to have missed.
 func pausedReader(t *testing.T, limit int64, count int) (got, skipped uint64) {
 	t.Helper()
+
 	b, err := Open(filepath.Join(t.TempDir(), "log"), limit)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer b.Close()
+
 	b.Add(piece("first", "/a", "line", 0))
 	complete := errors.New("complete")
 	err = b.Stream(t.Context(), Cursor{}, func(l api.LogLine) error {
@@ -30,18 +32,22 @@ func pausedReader(t *testing.T, limit int64, count int) (got, skipped uint64) {
 			}
 			b.Sync()
 		}
+
 		skipped += l.Skipped
 		if l.Seq != got+skipped {
 			t.Fatalf("line %d follows %d lines and %d skipped ones", l.Seq, got-1, skipped)
 		}
+
 		if l.Seq > uint64(count) {
 			return complete
 		}
+
 		return nil
 	})
 	if !errors.Is(err, complete) {
 		t.Fatal(err)
 	}
+
 	return got, skipped
 }
 
@@ -63,6 +69,7 @@ func TestNumbersContinueInTheNextProcess(t *testing.T) {
 	if err := os.WriteFile(file, []byte(unnumbered), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, text := range []string{"three", "four"} {
 		b, err := Open(file, 0)
 		if err != nil {
@@ -71,12 +78,14 @@ func TestNumbersContinueInTheNextProcess(t *testing.T) {
 		b.Add(piece(text, "/a", text, 0))
 		b.Close()
 	}
+
 	var got []api.LogLine
 	c := Cursor{After: 1}
 	err := c.Read(file, func(l api.LogLine) error {
 		got = append(got, l)
 		return nil
 	})
+
 	if err != nil || texts(got) != "/a:two /a:three /a:four " || c.After != 4 {
 		t.Errorf("%q up to %d, %v", texts(got), c.After, err)
 	}

@@ -53,10 +53,13 @@ func (s *Store) Choose(w Wanted, app api.App, source string) (Choice, error) {
 		p.Dir = s.path(now.Folder)
 		p.Foreign = true
 	}
+
 	if err != nil || !w.Back {
 		return p, err
 	}
+
 	target, there := kept.previousGood()
+
 	// A script that runs "push || back" must neither fail nor go back a second time.
 	undoneAlready := there && !w.Automatic() && kept.rolledBack() != nil
 	if w.Release != 0 {
@@ -68,9 +71,11 @@ func (s *Store) Choose(w Wanted, app api.App, source string) (Choice, error) {
 		(target.sameFiles(now) && !undoneAlready && (now.Result == api.ReleaseGood || now.runsIn(app))) {
 		return p, kept.noVersion()
 	}
+
 	p.Target = &target
 	p.Dir = s.path(target.Folder)
 	p.Foreign = target.Foreign || now.Foreign
+
 	return p, nil
 }
 
@@ -83,6 +88,7 @@ func (p *Choice) Compare(t *template.Template, app api.App) {
 	if !p.Same || !rollout.Open() || rollout.Release != now.Number {
 		return
 	}
+
 	// A stalled rollout gets a new plan, which also starts what it waits for.
 	p.Resumes = rollout.State != manager.RolloutStalled && !rollout.Settling() &&
 		(now.Restart || !p.Restart) && (now.AtOnce || !p.AtOnce)
@@ -103,6 +109,7 @@ func (p Choice) RolloutNote(r manager.RolloutStatus, empty bool) planline.Line {
 	case r.HasSteps() && (!p.Same || !empty):
 		return planline.Notef("this replaces rollout %d, which is %s", r.ID, r.State.Label())
 	}
+
 	return planline.Line{}
 }
 
@@ -110,16 +117,20 @@ func (p Choice) RolloutNote(r manager.RolloutStatus, empty bool) planline.Line {
 // them; it is the zero value for the folder of the application.
 func (p Choice) ForeignNote(uploader api.Caller) planline.Line {
 	now := p.Kept.Current()
+
 	if p.Deployed {
 		return planline.Notef("this plan has the files of release %d, which %s has sent", now.Number, now.By)
 	}
+
 	if restored, kept := p.Kept.find(now.Returns); kept && !now.fromOther(uploader) && restored.fromOther(uploader) {
 		now = restored
 	}
+
 	if !p.Same && ((now.Foreign && !p.Foreign) || now.fromOther(uploader)) {
 		return planline.Warningf("%s has sent release %d from another folder; "+
 			"this undoes its changes unless your files have them", now.By, now.Number)
 	}
+
 	return planline.Line{}
 }
 

@@ -17,10 +17,13 @@ func TestBackAfterARollbackNamesTheEarlierRelease(t *testing.T) {
 		r.Folder = folder
 		list = append(list, r)
 	}
+
 	list[2].Result = api.ReleaseFailed
+
 	if err := list.noVersion(); !errors.Is(err, api.ErrNoVersion) || !strings.HasSuffix(err.Error(), "--release 1") {
 		t.Errorf("got %v", err)
 	}
+
 	if err := list[1:].noVersion(); err != api.ErrNoVersion {
 		t.Errorf("without other good files: %v", err)
 	}

@@ -36,17 +36,21 @@ func LinkAll(from, to string) error {
 		if err != nil {
 			return err
 		}
+
 		copied := filepath.Join(to, strings.TrimPrefix(name, from))
+
 		if d.IsDir() {
 			return os.MkdirAll(copied, 0o700)
 		}
 		if os.Link(name, copied) == nil {
 			return nil
 		}
+
 		text, err := os.ReadFile(name)
 		if err == nil {
 			err = os.WriteFile(copied, text, 0o700) // recipes may be programs
 		}
+
 		return err
 	})
 }
@@ -65,18 +69,22 @@ func walkDigests(dir string, take func(name string, digest []byte), takePart fun
 			}
 			return cmp.Or(err, fs.SkipDir)
 		}
+
 		if err != nil || d.IsDir() || textfile.IsStray(d.Name()) {
 			return err
 		}
+
 		f, err := files.Open(name)
 		if err != nil {
 			return err
 		}
 		defer f.Close()
+
 		own := sha256.New()
 		if _, err := io.Copy(own, f); err != nil {
 			return i18n.Errorf("read %s: %w", filepath.Join(dir, name), err)
 		}
+
 		take(name, own.Sum(nil))
 		return nil
 	})
@@ -90,6 +98,7 @@ func FilesDigest(dir string) (string, error) {
 	if err := walkDigests(dir, add, addPart); err != nil {
 		return "", err
 	}
+
 	return string(sum.Sum(nil)), nil
 }
 
@@ -105,6 +114,7 @@ func changedFiles(old, next string) (names []string) {
 			}
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -129,12 +139,14 @@ func fileVersions(dir, other string) map[fileVersion]bool {
 			})
 		}
 	})
+
 	return all
 }
 
 // contentOf returns the digest of what a deployment gets from a template. Other files in its folder do not count.
 func contentOf(t *template.Template) string {
 	create := manager.Create{Template: t.App, Recipes: managerd.RecipesOf(t)}
+
 	// a plan fails if they cannot be encoded
 	text, _ := manager.EncodeEventAs(manager.Do{Op: create}, manager.DigestFormat)
 	p, _ := preferences.Read(t.Dir) // applying the plan reports errors
@@ -142,6 +154,7 @@ func contentOf(t *template.Template) string {
 	for _, target := range t.Targets {
 		text = fmt.Appendf(text, " %q %q", target.Component, target.Text)
 	}
+
 	return fmt.Sprintf("%x", sha256.Sum256(text))
 }
 
@@ -150,11 +163,13 @@ func keepLock(t *template.Template, dir string) error {
 	if t.Lock.Format == 0 {
 		return nil
 	}
+
 	file := filepath.Join(dir, template.LockFile)
 	text, err := json.Marshal(t.Lock)
 	if err = errors.Join(err, os.MkdirAll(filepath.Dir(file), 0o700)); err != nil {
 		return err
 	}
+
 	return writePrivate(file, text)
 }
 

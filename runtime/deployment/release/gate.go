@@ -33,10 +33,12 @@ func (t *Tracker[P]) Gate(ctx context.Context, measure func() api.Usage) api.Gat
 	case <-ctx.Done():
 		return api.Gate{}
 	}
+
 	app := t.app.Present()
 	if GateOf(app.Rollout) == (GateID{}) {
 		return api.Gate{}
 	}
+
 	return t.gate.Add(time.Now(), app, measure())
 }
 
@@ -55,6 +57,7 @@ func (c *GateCounter) Add(now time.Time, app api.App, usage api.Usage) api.Gate 
 	} else if gate != c.gate {
 		*c = GateCounter{gate, now, c.baseline(app, usage), api.Usage{}, nil}
 	}
+
 	for path, f := range usage {
 		last := c.last[path] // a measurement leaves out an instance without load or restarts
 		c.total[path] = c.total[path].Plus(growth(last, f))
@@ -64,6 +67,7 @@ func (c *GateCounter) Add(now time.Time, app api.App, usage api.Usage) api.Gate 
 		f.Traffic = cmp.Or(f.Traffic, last.Traffic)
 		c.last[path] = f
 	}
+
 	c.statuses = app.Statuses
 	return api.Gate{Since: c.since, Sides: c.sides(app.Statuses, usage)}
 }
@@ -77,11 +81,13 @@ func (c *GateCounter) baseline(app api.App, usage api.Usage) api.Usage {
 			from[s.Path] = api.Figures{Traffic: &api.Traffic{}}
 		}
 	}
+
 	for _, s := range c.statuses {
 		if s.Age == rollout.New && app.Rollout.ID == c.gate.rollout {
 			from[s.Path] = c.last[s.Path]
 		}
 	}
+
 	return from
 }
 
@@ -93,6 +99,7 @@ func growth(last, now api.Figures) api.Figures {
 	if is != nil && is.Requests >= was.Requests {
 		more.Traffic = &api.Traffic{Requests: is.Requests - was.Requests, Errors: max(is.Errors-was.Errors, 0)}
 	}
+
 	return more
 }
 
@@ -108,11 +115,13 @@ func (c *GateCounter) sides(statuses []manager.Status, usage api.Usage) []api.Ga
 			of[s.Component] = append(of[s.Component], s.Path)
 		}
 	}
+
 	var visited, others []api.GateSide
 	for _, name := range components {
 		old := c.side(name, paths[rollout.Old][name], usage)
 		next := c.side(name, paths[rollout.New][name], usage)
 		next.New = true
+
 		pair := slices.DeleteFunc([]api.GateSide{old, next}, func(s api.GateSide) bool { return s.Instances == 0 })
 		if both := old.Figures.Plus(next.Figures); both.Traffic != nil {
 			visited = append(visited, pair...)
@@ -120,6 +129,7 @@ func (c *GateCounter) sides(statuses []manager.Status, usage api.Usage) []api.Ga
 			others = append(others, pair...)
 		}
 	}
+
 	return append(visited, others...)
 }
 
@@ -131,5 +141,6 @@ func (c *GateCounter) side(component string, paths []string, usage api.Usage) ap
 	if n > 0 {
 		s.Figures.Load = &api.Load{MilliCPU: sum.MilliCPU / n, Memory: sum.Memory / n}
 	}
+
 	return s
 }

@@ -20,10 +20,12 @@ func TestGateCountsSinceItsStage(t *testing.T) {
 		s := manager.Status{Path: path, Component: "Web", Age: age, State: lifecycle.DeployedStarted}
 		app.Statuses = append(app.Statuses, s)
 	}
+
 	of := func(requests, errors int64, restarts int) api.Figures {
 		load := &api.Load{MilliCPU: 30, Memory: 40 << 20}
 		return api.Figures{Load: load, Traffic: &api.Traffic{Requests: requests, Errors: errors}, Restarts: restarts}
 	}
+
 	var c GateCounter
 	measure := func(old, next api.Figures, worse bool, want string) {
 		t.Helper()
@@ -33,9 +35,11 @@ func TestGateCountsSinceItsStage(t *testing.T) {
 			t.Error(got)
 		}
 	}
+
 	measure(of(500, 7, 2), of(4, 4, 0), true, "2 old Web 0 0 0 3% 40M; 1 new Web 4 4 (100.0%) 0 3% 40M")
 	measure(of(545, 7, 2), of(10, 5, 1), true, "2 old Web 90 0 0 3% 40M; 1 new Web 10 5 (50.0%) 1 3% 40M")
 	measure(api.Figures{}, api.Figures{}, true, "2 old Web 90 0 0 - -; 1 new Web 10 5 (50.0%) 1 - -")
+
 	// The balancer has started again.
 	measure(of(5, 0, 2), of(2, 1, 1), true, "2 old Web 100 0 0 3% 40M; 1 new Web 12 6 (50.0%) 1 3% 40M")
 	app.Rollout.Begun++
@@ -48,6 +52,7 @@ func TestGateCountsTheFirstRestart(t *testing.T) {
 	app.Rollout = manager.RolloutStatus{ID: 2, State: manager.RolloutRunning, Stage: "Web at 10%"}
 	var c GateCounter
 	c.Add(time.Time{}, app, nil)
+
 	g := c.Add(time.Time{}, app, api.Usage{"/a": {Restarts: 2}})
 	if len(g.Sides) != 1 || g.Sides[0].Figures.Restarts != 2 {
 		t.Errorf("%+v", g)

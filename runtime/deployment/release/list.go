@@ -102,9 +102,11 @@ func (list List) noRelease(number int) error {
 	for _, r := range list {
 		kept = append(kept, strconv.Itoa(r.Number))
 	}
+
 	if len(kept) == 0 {
 		return api.ErrNoRelease.Errorf("there is no release %d; these are kept: none", number)
 	}
+
 	return api.ErrNoRelease.Errorf("there is no release %d; these are kept: %s", number, strings.Join(kept, ", "))
 }
 
@@ -128,13 +130,16 @@ func (list List) runBy(st manager.Status) int {
 	case !outdated(st) && !now.unproven(st) && st.Age != rollout.Old:
 		return now.Number
 	}
+
 	if number, was := now.Older[st.Path]; was {
 		return number
 	}
+
 	last := list[:max(0, len(list)-1)].Current()
 	if st.Age == rollout.Old && st.Since.After(now.Applied) && last.Result == api.ReleaseReplaced {
 		return 0 // a rule may have added it with the release before that one
 	}
+
 	return last.Number
 }
 

@@ -23,8 +23,10 @@ func (s *Store) unnumbered() (list List) {
 		if err != nil {
 			continue
 		}
+
 		r := Release{Folder: folder}
 		r.Number = len(list) + 1
+
 		r.Applied = info.ModTime()
 		r.Result = api.ReleaseGood
 		for _, a := range actions {
@@ -33,22 +35,27 @@ func (s *Store) unnumbered() (list List) {
 				r.Plan = digest
 			}
 		}
+
 		if t, err := s.config.Read(dir); err == nil { // a plan that returns to it reports the error
 			r.Content = contentOf(t)
 			r.Version = t.Version
 		}
+
 		if len(list) > 0 {
 			changes := changedFiles(s.path(list[0].Folder), dir)
 			r.Changes = changes[:min(len(changes), maxChanges)]
 			r.Changed = len(changes)
 		}
+
 		started, _ := os.ReadFile(s.path("started")) // there may be none
 		if digest, _ := FilesDigest(dir); folder == "applied" && digest != string(started) {
 			unproven, _ := os.ReadFile(s.path("unproven"))
 			r.Result = api.ReleasePending
 			r.Unproven = strings.FieldsFunc(string(unproven), func(c rune) bool { return c == '\n' })
 		}
+
 		list = append(list, r)
 	}
+
 	return list
 }

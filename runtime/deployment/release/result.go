@@ -49,15 +49,18 @@ func crashAfterRollout(app api.App) i18n.Text {
 			!f.Time.After(app.Rollout.Began) || f.Time.Sub(app.Rollout.Ended) >= probation {
 			continue
 		}
+
 		if st.Crashes >= crashes {
 			return i18n.Textf("%s crashed %d times: %s", st.Path, st.Crashes, f.Reason())
 		}
+
 		machine, _ := app.Status(model.Parent(st.Path))
 		if app.Graph != nil && app.Graph.Policy(st.Component).Image &&
 			f.Next.IsZero() && machine.Since.After(app.Rollout.Began) {
 			return i18n.Textf("%s crashed: %s", st.Path, f.Reason())
 		}
 	}
+
 	return ""
 }
 
@@ -87,6 +90,7 @@ func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason i1
 	case stuck && r.Result == api.ReleasePending:
 		return api.ReleaseFailed, failureIn(app)
 	}
+
 	return r.Result, r.Reason
 }
 

@@ -32,6 +32,7 @@ func TestNewImageThatStaysDownFailsItsRelease(t *testing.T) {
 			Time:      began.Add(c.crashed),
 			Next:      c.next,
 		}
+
 		app := api.App{Graph: graph, Rollout: manager.RolloutStatus{Began: began, Ended: began.Add(2 * s)}}
 		app.Statuses = []manager.Status{
 			{Path: "/web", Since: began.Add(c.created)}, {Path: "/web/web", Component: "Web", Crashes: 1, Failure: f},

@@ -83,16 +83,19 @@ func (s *Store) readIndex() (List, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return s.unnumbered(), nil
 	}
+
 	var stored index
 	if err == nil {
 		err = i18n.Unmarshal(text, &stored)
 	}
+
 	if stored.Format > indexFormat {
 		return nil, i18n.Errorf("read %s: it was written by a newer roboconf; use that one", file)
 	}
 	if err != nil {
 		return nil, i18n.Errorf("read %s: %w; if you delete it, only the former releases are lost", file, err)
 	}
+
 	return stored.Releases, nil
 }
 
@@ -101,10 +104,12 @@ func (s *Store) writeIndex(list List) error {
 	if err != nil {
 		return err
 	}
+
 	var indented bytes.Buffer
 	if err := json.Indent(&indented, append(text, '\n'), "", "  "); err != nil {
 		return err
 	}
+
 	return writePrivate(s.path(indexFile), indented.Bytes())
 }
 
@@ -113,8 +118,10 @@ func (s *Store) save(list List) error {
 	if err := s.writeIndex(list); err != nil {
 		return i18n.Errorf("record the releases of %s: %w", s.config.App, err)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.list = list
 	s.read = true
 	return nil
@@ -124,10 +131,12 @@ func (s *Store) save(list List) error {
 func (s *Store) List(app api.App) (list List, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if !s.read {
 		s.list, err = s.readIndex()
 		s.read = err == nil
 	}
+
 	return s.list.begun(app), err
 }
 
@@ -142,6 +151,7 @@ func (s *Store) Describe(app api.App) ([]api.Release, error) {
 		}
 		list = append(list, r.Release)
 	}
+
 	return list, err
 }
 
@@ -152,6 +162,7 @@ func (s *Store) AddTo(st *api.Status, app api.App) {
 	st.Rollout = app.Rollout
 	st.Barrier = app.Barrier
 	st.Rollback = kept.rolledBack()
+
 	for n, now := range app.Statuses {
 		st.Instances[n].Release = kept.RunBy(now).Name()
 	}
@@ -179,18 +190,21 @@ func (s *Store) Add(c Change) (Release, error) {
 		if err != nil {
 			return next, i18n.Errorf("keep the files of %s: %w", s.config.App, err)
 		}
+
 		list = append(list.withCurrent(func(r *Release) {
 			if r.Result == api.ReleasePending {
 				r.Result = api.ReleaseReplaced
 			}
 		}), next).pruned()
 	}
+
 	list = list.withCurrent(func(r *Release) {
 		r.reopen(c.OrBack)
 		r.Plan = c.Digest
 		r.Restart = c.Restart
 		r.AtOnce = c.AtOnce
 	})
+
 	return list.Current(), s.save(list)
 }
 
@@ -204,31 +218,38 @@ func (s *Store) next(c Change) (Release, error) {
 	r.Version = c.Template.Version
 	r.Foreign = c.Foreign
 	r.From = c.From
+
 	r.Revisions = manager.Revisions{}
 	r.Warnings = c.Warnings
 	for _, own := range plan.RevisionsOf(c.Template.App.Instances) {
 		maps.Copy(r.Revisions, own)
 	}
+
 	if c.Before.Name != "" {
 		r.First = c.Before.Rollout.ID + 1
 	}
+
 	restarted := map[string]bool{}
 	for _, step := range c.Steps {
 		restarted[step.Path] = restarted[step.Path] || step.Kind == plan.Restart
 	}
+
 	for _, step := range c.Steps {
 		if step.Kind != plan.Files || restarted[step.Path] {
 			continue
 		}
+
 		if st, _ := c.Before.Status(step.Path); st.Version.IsZero() {
 			r.Unproven = append(r.Unproven, step.Path)
 		}
 	}
+
 	for _, st := range c.Before.Statuses {
 		if number := c.Kept.runBy(st); number != 0 && number != last.Number {
 			r.Older[st.Path] = number
 		}
 	}
+
 	r.Origin = c.Origin
 	if c.Target != nil {
 		r.Folder = c.Target.Folder
@@ -241,11 +262,13 @@ func (s *Store) next(c Change) (Release, error) {
 	} else if err := keepLock(c.Template, s.path(r.Folder)); err != nil {
 		return r, err
 	}
+
 	if last.Number > 0 {
 		changes := changedFiles(s.path(last.Folder), s.path(r.Folder))
 		r.Changes = changes[:min(len(changes), maxChanges)]
 		r.Changed = len(changes)
 	}
+
 	return r, nil
 }
 

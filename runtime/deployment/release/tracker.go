@@ -76,7 +76,11 @@ type Tracker[P any] struct {
 // NewTracker returns the tracker of a store. It acts by itself only in Watch.
 func NewTracker[P any](s *Store, app Application[P], hooks Hooks) *Tracker[P] {
 	return &Tracker[P]{
-		Store: s, app: app, hooks: hooks, locked: make(chan struct{}, 1), measuring: make(chan struct{}, 1),
+		Store:     s,
+		app:       app,
+		hooks:     hooks,
+		locked:    make(chan struct{}, 1),
+		measuring: make(chan struct{}, 1),
 	}
 }
 
@@ -100,11 +104,15 @@ func (t *Tracker[P]) Start(ctx context.Context, begin func(context.Context) (int
 	if err := t.Lock(ctx); err != nil {
 		return 0, err
 	}
+
 	defer t.Unlock()
+
 	t.awaitConfirmation(ctx)
+
 	if _, err := t.review(false); err != nil {
 		return 0, err
 	}
+
 	return begin(ctx)
 }
 
@@ -123,12 +131,14 @@ func (t *Tracker[P]) awaitConfirmation(ctx context.Context) {
 func (t *Tracker[P]) Await(ctx context.Context, number int, progress func(api.ApplyPart)) error {
 	ctx, cancel := t.hooks.UntilEnd(ctx)
 	defer cancel()
+
 	for {
 		app := t.app.Present()
 		kept, err := t.List(app)
 		if err != nil {
 			return err
 		}
+
 		now := kept.Current().Number
 		number = cmp.Or(number, now)
 		switch {
@@ -139,11 +149,13 @@ func (t *Tracker[P]) Await(ctx context.Context, number int, progress func(api.Ap
 		case app.Rollout.ID == 0 || app.Rollout.Release != number: // a first deployment of an earlier release
 			return nil
 		}
+
 		err = t.app.Follow(ctx, app.Rollout.ID, progress)
 		if err == nil {
 			t.Review()
 			err = t.checkContainers(number)
 		}
+
 		if !errors.Is(err, ErrRolloutReplaced) { // otherwise the next rollout may bring the same release
 			return err
 		}
@@ -172,24 +184,30 @@ func (t *Tracker[P]) review(stuck bool) (now Release, err error) {
 	app := t.app.Present()
 	list, err := t.List(app)
 	now = list.Current()
+
 	result, reason := now.resultIn(app, stuck)
 	if err != nil || result == now.Result {
 		return now, err
 	}
+
 	list = list.withCurrent(func(r *Release) {
 		r.Relapsed = r.Result == api.ReleaseGood
 		r.Result = result
 		r.Reason = reason
 	})
+
 	if result == api.ReleaseFailed || (result == api.ReleaseAborted && reason.String() != now.Reason.String()) {
 		t.hooks.Failed(list.Current())
 	}
+
 	if err := t.save(list); err != nil {
 		return now, err
 	}
+
 	if err := t.removeUnlisted(list); err != nil {
 		t.hooks.Log.Warn("remove the files of former releases", "error", err)
 	}
+
 	return list.Current(), nil
 }
 
@@ -211,19 +229,24 @@ func (t *Tracker[P]) Rollback(ctx context.Context, from int, stuck bool) (*Rollb
 	if err := t.Lock(ctx); err != nil {
 		return nil, err
 	}
+
 	defer t.Unlock()
+
 	list, err := t.List(t.app.Present())
 	if err == nil && list.Current().Number == from {
 		err = t.conclude(ctx, stuck)
 	}
+
 	way := t.rollback.Load()
 	if way != nil && way.From == from && (way.To != 0 || way.Rollout == t.app.Present().Rollout.ID) {
 		return way, err
 	}
+
 	if now := list.Current(); now.Undoes == from && from != 0 {
 		left, _ := list.find(from)
 		return &Rollback[P]{From: from, To: now.Number, Cause: left.Outcome(), Stuck: t.app.Status()}, err
 	}
+
 	return nil, err
 }
 
@@ -240,6 +263,7 @@ func (t *Tracker[P]) conclude(ctx context.Context, stuck bool) error {
 	if err != nil || !t.isDue(now, app) {
 		return err
 	}
+
 	w := Wanted{Back: true, Restart: true, AtOnce: now.AtOnce, undoes: now.Number}
 	way := t.app.Return(api.WithCaller(ctx, api.Caller{Name: now.By}), w)
 	way.From, way.Rollout, way.Cause = now.Number, app.Rollout.ID, now.Outcome()
@@ -249,13 +273,17 @@ func (t *Tracker[P]) conclude(ctx context.Context, stuck bool) error {
 	if way.Err != nil {
 		way.To = 0
 	}
+
 	if ctx.Err() != nil { // the next process begins it
 		return ctx.Err()
 	}
+
 	t.rollback.Store(&way)
+
 	if way.Err != nil {
 		t.hooks.Announce(i18n.Textf("release %d stays, because the way back cannot begin: %v", now.Number, way.Err))
 	}
+
 	return nil
 }
 
@@ -267,13 +295,16 @@ func (t *Tracker[P]) Watch(ctx context.Context) {
 	if t.watched.Swap(true) {
 		return
 	}
+
 	for {
 		stuck, err := t.awaitNews(ctx)
 		if err != nil || t.Lock(ctx) != nil {
 			return
 		}
+
 		err = t.conclude(ctx, stuck(t.app.Present()))
 		t.Unlock()
+
 		if err != nil && ctx.Err() == nil {
 			t.hooks.Log.Warn("record the result of a release", "error", err)
 			select {
@@ -297,11 +328,13 @@ func (t *Tracker[P]) awaitNews(ctx context.Context) (stuck func(api.App) bool, e
 		news = result != now.Result || t.isDue(now, app)
 		starting = now.Result == api.ReleasePending && !app.Rollout.Open()
 	}
+
 	for err == nil && !news {
 		err = t.app.Wait(ctx, func(app api.App) bool {
 			scan(app)
 			return news || starting
 		})
+
 		if err == nil && !news {
 			err = t.app.Await(ctx, func(app api.App) bool {
 				scan(app)
@@ -309,8 +342,10 @@ func (t *Tracker[P]) awaitNews(ctx context.Context) (stuck func(api.App) bool, e
 			})
 		}
 	}
+
 	if errors.Is(err, api.ErrStuck) {
 		return func(app api.App) bool { return app.Version == last.Version }, nil
 	}
+
 	return func(api.App) bool { return false }, err
 }

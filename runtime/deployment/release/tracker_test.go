@@ -59,7 +59,9 @@ func (a *fakeApp) Present() api.App {
 func (a *fakeApp) set(change func(*api.App)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	change(&a.app)
+
 	select {
 	case a.changed <- struct{}{}:
 	default:
@@ -74,6 +76,7 @@ func (a *fakeApp) Wait(ctx context.Context, holds func(api.App) bool) error {
 			return ctx.Err()
 		}
 	}
+
 	return nil
 }
 
@@ -86,9 +89,11 @@ func (*fakeApp) Status() api.Status                                     { return
 
 func (a *fakeApp) Return(_ context.Context, w Wanted) Rollback[int] {
 	a.returns++
+
 	if a.refusal != nil {
 		return Rollback[int]{Err: a.refusal}
 	}
+
 	r := a.begin(w)
 	return Rollback[int]{To: r.Number, Plan: &r.Returns}
 }
@@ -107,6 +112,7 @@ func (a *fakeApp) add(w Wanted) Release {
 	files := &template.Template{Dir: choice.Dir, App: &model.Application{}}
 	r, err := a.tracker.Add(Change{Choice: choice, Template: files, Before: a.Present()})
 	a.must(err)
+
 	return r
 }
 
@@ -163,6 +169,7 @@ func TestReleaseWithoutItsRolloutIsAbsent(t *testing.T) {
 	if r := a.begin(Wanted{}); r.Number != 2 {
 		t.Errorf("the next release is %d", r.Number)
 	}
+
 	a.want(api.ReleaseGood, api.ReleasePending)
 }
 
@@ -172,13 +179,16 @@ func TestLastGoodReleaseKeepsItsFiles(t *testing.T) {
 	for range Kept + 2 {
 		a.begin(Wanted{})
 	}
+
 	a.fail()
 	a.tracker.Review()
+
 	list := a.list()
 	entries, _ := os.ReadDir(a.tracker.config.Dir)
 	if len(list) != Kept+1 || list[0].Result != api.ReleaseGood || len(entries) != len(list)+1 {
 		t.Errorf("the releases are %+v, with the files %v", list, entries)
 	}
+
 	_, err := template.Read(a.tracker.Dir(list[0]))
 	a.must(err)
 }
@@ -192,6 +202,7 @@ func TestFailedReleaseIsRolledBackWithoutAClient(t *testing.T) {
 		a.fail()
 		synctest.Wait()
 		a.want(api.ReleaseGood, api.ReleaseFailed, api.ReleasePending)
+
 		r, err := a.tracker.Rollback(t.Context(), 2, false)
 		if err != nil || r.To != 3 || *r.Plan != 1 || a.returns != 1 || !slices.Equal(a.failed, []int{2}) {
 			t.Errorf("%+v, %v; %d rollbacks, failed: %v", r, err, a.returns, a.failed)
@@ -205,6 +216,7 @@ func TestEachProcessTriesARollbackOnce(t *testing.T) {
 	a.begin(Wanted{OrBack: true})
 	a.fail()
 	a.refusal = api.ErrBlocked
+
 	for process := 1; process <= 2; process++ {
 		for range 2 {
 			if r, err := a.tracker.Rollback(t.Context(), 2, true); err != nil || r.Err == nil || a.returns != process {
@@ -213,6 +225,7 @@ func TestEachProcessTriesARollbackOnce(t *testing.T) {
 		}
 		a.open(a.tracker.config)
 	}
+
 	a.must(a.tracker.DisableRollback())
 	if r, err := a.tracker.Rollback(t.Context(), 2, true); r != nil || err != nil {
 		t.Errorf("after a restore: %+v, %v", r, err)
@@ -225,6 +238,7 @@ func TestReasonIsStoredInEnglishAndAsAValue(t *testing.T) {
 	a.fail()
 	a.tracker.Review()
 	a.open(a.tracker.config)
+
 	text, _ := os.ReadFile(a.tracker.path(indexFile))
 	if a.list().Current().Reason.Pack() != reason.Pack() ||
 		!strings.Contains(string(text), `"reason": "`+reason.String()) {
@@ -238,11 +252,13 @@ func TestReleasesStartOneAtATime(t *testing.T) {
 		a.must(a.tracker.Lock(t.Context()))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
+
 		begin := func(context.Context) (int, error) { return a.begin(Wanted{}).Number, nil }
 		if _, err := a.tracker.Start(ctx, begin); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("under the lock: %v", err)
 		}
 		a.tracker.Unlock()
+
 		if number, err := a.tracker.Start(t.Context(), begin); number != 1 {
 			t.Errorf("release %d: %v", number, err)
 		}

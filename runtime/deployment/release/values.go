@@ -24,9 +24,11 @@ func ChangedValues(old, next *template.Template) []api.ValueChange {
 			found.compare(path, exportsOf(old, path, was), exportsOf(next, path, i))
 		}
 	}
+
 	for _, component := range slices.Sorted(maps.Keys(used)) {
 		found.compare(component, variablesOf(old, component), variablesOf(next, component))
 	}
+
 	return found.list
 }
 
@@ -43,11 +45,13 @@ func exportsOf(t *template.Template, path string, i *model.Instance) map[string]
 			all[v.Name] = value{v.Value.Text, v.RandomSecret()}
 		}
 	}
+
 	maps.DeleteFunc(all, func(name string, v value) bool {
 		prefix, local := model.SplitName(name)
 		own, ok := all[i.Component+"."+local]
 		return prefix != i.Component && ok && own == v
 	})
+
 	return all
 }
 
@@ -60,9 +64,11 @@ func variablesOf(t *template.Template, component string) map[string]value {
 			}
 		}
 	}
+
 	for name, text := range t.App.Graph.Policy(component).Variables.Values() {
 		all[strings.TrimPrefix(strings.TrimPrefix(name, model.EnvInterpolated), model.EnvEncoded)] = value{text: text}
 	}
+
 	return all
 }
 
@@ -87,16 +93,19 @@ func (f *valueChanges) compare(owner string, old, next map[string]value) {
 		case was.text == is.text:
 			continue
 		}
+
 		c.Secret = was.isSecret(name) || is.isSecret(name)
 		if c.Secret {
 			c.Old = ""
 			c.New = ""
 		}
+
 		key := [4]string{name, string(c.Change), c.Old, c.New}
 		if _, known := f.index[key]; !known {
 			f.index[key] = len(f.list)
 			f.list = append(f.list, c)
 		}
+
 		f.list[f.index[key]].Of = append(f.list[f.index[key]].Of, owner)
 	}
 }
@@ -127,14 +136,17 @@ func (list List) Pair(q api.DiffQuery) (from, to Release, err error) {
 			return from, to, list.noRelease(number)
 		}
 	}
+
 	to, _ = list.find(q.Release)
 	if q.Release == 0 && q.Digest == "" {
 		to = list.Current()
 	}
+
 	for _, r := range list {
 		if r.Number == q.From || (q.From == 0 && (q.Digest != "" || r.Number < to.Number)) {
 			from = r
 		}
 	}
+
 	return from, to, nil
 }

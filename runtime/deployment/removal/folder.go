@@ -19,12 +19,15 @@ func Folder(dir string) error {
 	if err := os.RemoveAll(gone); err != nil {
 		return i18n.Errorf("remove what an earlier down left: %w", err)
 	}
+
 	if err := os.Rename(dir, gone); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return i18n.Errorf("remove the state of the deployment: %w", err)
 	}
+
 	if err := os.RemoveAll(gone); err != nil {
 		return i18n.Errorf("remove the state of the deployment: %w", err)
 	}
+
 	return nil
 }
 
@@ -34,10 +37,12 @@ func Leftovers(root string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, dir := range left {
 		if err := os.RemoveAll(dir); err != nil {
 			return i18n.Errorf("remove what an earlier down left: %w", err)
 		}
 	}
+
 	return nil
 }

@@ -34,6 +34,7 @@ func (r Remains) removable(
 	if err != nil && !errors.As(err, &silent) {
 		return nil, err
 	}
+
 	stored, unread := r.OnHosts(here)
 	served := map[string]string{} // by host that cannot be asked: the path of its machine
 	for _, m := range stored {
@@ -46,17 +47,21 @@ func (r Remains) removable(
 				all = append(all, m)
 			}
 		}
+
 		if keeper, ok := here.(platform.HostKeeper); ok && silent[m.ID] != nil && slices.Contains(lost, m.ID) {
 			if err := keeper.Hosts().GiveUp(ctx, m.Spec()); err != nil { // the next deployment ends it
 				return all, err
 			}
 		}
+
 		served[m.ID] = m.Key.Scope
 	}
+
 	notes, err := judgeSilentHosts(silent, served, unread == nil, lost)
 	for _, note := range notes {
 		progress(note)
 	}
+
 	return all, err
 }
 
@@ -83,8 +88,10 @@ func judgeSilentHosts(
 				"the host %s could not be asked, and has no machine of this deployment: %v", host, silent[host]))
 		}
 	}
+
 	if blocking != nil {
 		err = &HostsAwayError{blocking, reasons}
 	}
+
 	return notes, err
 }

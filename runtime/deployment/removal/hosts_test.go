@@ -12,6 +12,7 @@ import (
 
 func TestSilentHostsAtDown(t *testing.T) {
 	t.Parallel()
+
 	silent := target.Unanswered{"a": errors.New("no route"), "b:22": errors.New("refused")}
 	for name, tt := range map[string]struct {
 		served      map[string]string

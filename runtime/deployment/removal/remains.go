@@ -42,20 +42,26 @@ func (r Remains) Remove(ctx context.Context, progress func(i18n.Text), lost ...s
 	if r.Superseded != nil {
 		return r.Superseded
 	}
+
 	if err := r.EndMachines(ctx, "", progress, lost...); err != nil {
 		return err
 	}
+
 	here := r.Open(progress)
 	defer here.Close()
+
 	if err := r.RemoveBrokers(ctx); err != nil {
 		return err
 	}
+
 	if err := here.Remove(ctx); err != nil {
 		return err
 	}
+
 	if err := r.RemoveSocket(); err != nil {
 		return err
 	}
+
 	return Folder(r.Dir)
 }
 
@@ -63,24 +69,29 @@ func (r Remains) Remove(ctx context.Context, progress func(i18n.Text), lost ...s
 func (r Remains) EndMachines(ctx context.Context, application string, progress func(i18n.Text), lost ...string) error {
 	here := r.Open(progress)
 	defer here.Close()
+
 	if sweeper, ok := here.(platform.Sweeper); ok && application == "" {
 		if err := sweeper.RemoveDamaged(ctx, progress); err != nil {
 			return err
 		}
 	}
+
 	left, failed := r.removable(ctx, here, lost, progress) // those that can be reached end in any case
 	left = slices.DeleteFunc(left, func(m platform.Machine) bool {
 		return application != "" &&
 			m.Key.App != application
 	})
+
 	if len(left) > 0 {
 		progress(i18n.Textf("ending what is left of machines: %d", len(left)))
 	}
+
 	var mu sync.Mutex
 	var work sync.WaitGroup
 	slots := make(chan struct{}, workers)
 	for _, m := range left {
 		slots <- struct{}{}
+
 		work.Go(func() {
 			defer func() { <-slots }()
 			_, err := target.Converge(ctx, here.Handler(), m.Spec(), target.Gone, target.Options{})
@@ -89,6 +100,7 @@ func (r Remains) EndMachines(ctx context.Context, application string, progress f
 			failed = errors.Join(failed, err)
 		})
 	}
+
 	work.Wait()
 	return failed
 }
@@ -102,16 +114,21 @@ func (r Remains) AwaitPending(ctx context.Context, st api.Status, timeout time.D
 			making = append(making, i.Path)
 		}
 	}
+
 	if len(making) == 0 {
 		return
 	}
+
 	provider := r.Open(nil)
 	defer provider.Close()
+
 	progress("looking for machines that were being made")
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
+
 	for {
 		made, err := r.Labelled(ctx, provider)
 		missing := func(path string) bool {
@@ -121,6 +138,7 @@ func (r Remains) AwaitPending(ctx context.Context, st api.Status, timeout time.D
 		if err == nil && !slices.ContainsFunc(making, missing) {
 			return
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():

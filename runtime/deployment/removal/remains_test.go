@@ -62,6 +62,7 @@ func (p *fakePlatform) remains(t *testing.T) Remains {
 			t.Fatal(err)
 		}
 	}
+
 	return Remains{
 		Dir: t.TempDir(), Open: func(func(i18n.Text)) platform.Provider { return p },
 		Labelled: func(ctx context.Context, _ platform.Provider) ([]platform.Machine, error) {
@@ -85,6 +86,7 @@ func TestFolderStaysUntilTheRestIsGone(t *testing.T) {
 			if _, gone := os.Stat(r.Dir); err == nil || gone != nil || !slices.Equal(p.removed, order[:n]) {
 				t.Errorf("%s fails: %v after %v; the folder: %v", step, err, p.removed, gone)
 			}
+
 			p.fails = ""
 			err = r.Remove(t.Context(), quiet)
 			if _, gone := os.Stat(r.Dir); err != nil || gone == nil || p.machines(t.Context()) != nil {
@@ -101,6 +103,7 @@ func TestMachinesOfOthersStay(t *testing.T) {
 		if err := r.EndMachines(t.Context(), "shop", quiet); err != nil {
 			t.Fatal(err)
 		}
+
 		r.Superseded = target.ErrSuperseded
 		err := r.Remove(t.Context(), quiet)
 		if left := p.machines(t.Context()); !errors.Is(err, r.Superseded) ||
@@ -134,6 +137,7 @@ func TestSecretsGoWithTheLastData(t *testing.T) {
 			Clouds:        func(context.Context) ([]CloudVolume, error) { return []CloudVolume{disk}, c.unknown },
 			RemoveSecrets: func(string) error { return p.step("secrets") },
 		}.Saying(func(i18n.Text) { said++ }).Leave(t.Context(), !c.keep)
+
 		if said != len(strings.Fields(strings.TrimSuffix(c.removed, "secrets"))) {
 			t.Errorf("%s: %d volumes are named", name, said)
 		}

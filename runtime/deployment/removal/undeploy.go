@@ -82,6 +82,7 @@ func (u Undeployment) Run(ctx context.Context) (done bool) {
 	if err != nil {
 		u.Progress.Report(i18n.Textf("not everything could be undone: %v; it is ended by force", err))
 	}
+
 	return err == nil
 }
 
@@ -93,14 +94,18 @@ func (u Undeployment) statuses() []manager.Status {
 // EndMachines ends the machines of the application, then deletes it.
 func (u Undeployment) EndMachines(ctx context.Context) error {
 	u.Progress.Report("ending machines")
+
 	if err := u.Manager.Shutdown(ctx, u.App); err != nil {
 		return err
 	}
+
 	u.Manager.Abandon(u.App) // the rest of such a machine is found by its label
+
 	if err := u.awaitProgress(ctx,
 		func(st manager.Status) bool { return st.State != lifecycle.NotDeployed }); err != nil {
 		return err
 	}
+
 	return u.Manager.Delete(ctx, u.App)
 }
 
@@ -109,9 +114,11 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 	if u.Connect == nil {
 		return nil
 	}
+
 	if err := u.Connect(ctx); err != nil {
 		return err
 	}
+
 	app, _ := u.Manager.App(u.App)
 	speaks := map[string]bool{}
 	silent := []string(nil)
@@ -121,27 +128,35 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 			silent = append(silent, st.Path)
 		}
 	}
+
 	if len(silent) > 0 {
 		u.Progress.Report(i18n.Textf("nothing is undeployed on machines whose agents are silent: %s",
 			strings.Join(silent, ", ")))
 	}
+
 	var tops []string
 	for _, st := range app.Statuses {
 		if !st.Machine && speaks[st.Path[:strings.LastIndexByte(st.Path, '/')]] && st.State != lifecycle.NotDeployed {
 			tops = append(tops, st.Path)
 		}
 	}
+
 	if len(tops) == 0 {
 		return nil
 	}
+
 	for _, id := range u.State.takeOperations() { // this kills recipes, so that a hanging start does not delay the end
 		_, _ = u.Manager.Do(ctx, u.App, manager.Cancel{ID: id}) // most have ended, which is an error
 	}
+
 	u.Progress.Report(i18n.Plural(len(tops), "undeploying %d instance", "undeploying %d instances"))
+
 	if _, err := u.Manager.Do(ctx, u.App, manager.UndeployAll{Software: true}); err != nil {
 		return err
 	}
+
 	err := u.awaitProgress(ctx, func(st manager.Status) bool { return undeployPending(app, tops, st) })
+
 	for _, st := range u.statuses() {
 		switch f := newFailure(app, st); {
 		case leaves(st):
@@ -150,6 +165,7 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 			u.Progress(unclean(i18n.Textf("%s: %s", st.Path, f)))
 		}
 	}
+
 	return err
 }
 
@@ -189,12 +205,14 @@ func (u Undeployment) graceOf(all []manager.Status, usual time.Duration) time.Du
 	if u.Environment != "" && slices.ContainsFunc(all, runs) {
 		return max(usual, environmentGrace)
 	}
+
 	serves := func(st manager.Status) bool {
 		return !st.Machine && st.State == lifecycle.DeployedStarted && st.Unreachable == nil
 	}
 	if u.HasProxy && slices.ContainsFunc(all, serves) {
 		return max(usual, proxyGrace)
 	}
+
 	return usual
 }
 
@@ -206,28 +224,36 @@ func (u Undeployment) awaitProgress(ctx context.Context, pending func(manager.St
 	grace.Store(int64(usual))
 	within, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	force := time.AfterFunc(usual, cancel)
 	defer force.Stop()
+
 	hint := time.AfterFunc(hintAfter, func() {
 		u.Progress.Report(i18n.Textf("waiting for %s; without progress for %s it is ended by force",
 			u.describePending(pending), time.Duration(grace.Load())))
 	})
+
 	defer hint.Stop()
+
 	lines, stop := u.Output()
 	defer stop()
+
 	go func() { // until stop
 		for range lines {
 			force.Reset(time.Duration(grace.Load()))
 		}
 	}()
+
 	err := u.Manager.Wait(within, u.App, func(a api.App) bool {
 		grace.Store(int64(u.graceOf(a.Statuses, usual)))
 		force.Reset(time.Duration(grace.Load()))
 		return !slices.ContainsFunc(a.Statuses, pending)
 	})
+
 	if within.Err() != nil {
 		return i18n.Errorf("no end of %s", u.describePending(pending))
 	}
+
 	return err
 }
 
@@ -241,9 +267,11 @@ func (u Undeployment) describePending(pending func(manager.Status) bool) i18n.Te
 			words = append(words, i18n.Textf("%s (%s)", st.Path, st.State))
 		}
 	}
+
 	const limit = 5
 	if more := len(words) - limit; more > 0 {
 		words = append(words[:limit], i18n.Textf("%d more", more))
 	}
+
 	return i18n.Join(", ", words...)
 }

@@ -88,6 +88,7 @@ func (m *fakeManager) Do(_ context.Context, _ string, op manager.Op) (string, er
 			m.server = lifecycle.Stopping
 		}
 	}
+
 	return "", nil
 }
 
@@ -131,6 +132,7 @@ func TestOrderOfAnUndeployment(t *testing.T) {
 					unclean = true
 				}
 			}
+
 			u.State.AddOperation("7")
 			done := u.Run(t.Context())
 			if strings.Join(m.calls, ", ") != c.calls ||

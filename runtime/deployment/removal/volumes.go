@@ -33,6 +33,7 @@ func (v CloudVolume) Remove(ctx context.Context) error {
 		if failed, ok := errors.AsType[*target.Error](err); !ok || !failed.Retry || time.Now().After(deadline) {
 			return err
 		}
+
 		if target.Pause(ctx, 2*time.Second) != nil {
 			return err
 		}
@@ -76,6 +77,7 @@ func (s Volumes) Leave(ctx context.Context, remove bool) (api.KeptVolumes, error
 	var kept api.KeptVolumes
 	var err error
 	kept.Volumes, err = s.leaveEngineVolumes(ctx, remove)
+
 	inClouds, unknown := s.Clouds(ctx)
 	switch {
 	case unknown == nil:
@@ -84,6 +86,7 @@ func (s Volumes) Leave(ctx context.Context, remove bool) (api.KeptVolumes, error
 	default: // the account may lack that right
 		kept.VolumesUnknown = i18n.FromError(unknown)
 	}
+
 	for _, v := range inClouds {
 		if remove && v.Deployment == s.Domain && v.Stays == "" {
 			failed := s.report(v.Name, v.Remove(ctx))
@@ -91,19 +94,23 @@ func (s Volumes) Leave(ctx context.Context, remove bool) (api.KeptVolumes, error
 				continue
 			}
 		}
+
 		kept.Volumes++
+
 		if v.Host != "" {
 			kept.HostVolumes = append(kept.HostVolumes, v.Volume)
 		} else {
 			kept.CloudVolumes = append(kept.CloudVolumes, v.Volume)
 		}
 	}
+
 	if remove && err == nil && kept.Volumes == 0 && !s.HostsStay {
 		err = s.RemoveSecrets(s.App)
 	}
 	if remove && s.RemoveCertificates != nil {
 		err = errors.Join(err, s.RemoveCertificates(ctx))
 	}
+
 	return kept, err
 }
 
@@ -114,13 +121,17 @@ func (s Volumes) leaveEngineVolumes(ctx context.Context, remove bool) (kept int,
 		return 0, nil
 	}
 	defer release()
+
 	all, err := store.Volumes(ctx, s.Domain)
 	all = slices.DeleteFunc(all, func(v api.Volume) bool { return v.App != s.App }) // others share its deployment
+
 	if !remove {
 		return len(all), err
 	}
+
 	for _, v := range all {
 		err = errors.Join(err, s.report(v.Name, store.RemoveVolume(ctx, v.Name)))
 	}
+
 	return 0, err
 }

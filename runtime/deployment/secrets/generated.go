@@ -48,12 +48,14 @@ func (g *Generated) List(app string) ([]api.GeneratedSecret, error) {
 	if errors.Is(err, secret.ErrNone) {
 		return []api.GeneratedSecret{}, nil
 	}
+
 	var form generatedForm
 	if err != nil || json.Unmarshal([]byte(text), &form) != nil || form.Format != generatedFormat {
 		return nil, i18n.Errorf("read the generated secrets of %s: %s is damaged or of a newer roboconf, or its key %s is "+
 			"not there; restore both, or remove the first to get new passwords",
 			app, filepath.Join(g.store.Dir, g.file(app)), g.store.Key)
 	}
+
 	return form.Secrets, nil
 }
 
@@ -61,18 +63,22 @@ func (g *Generated) List(app string) ([]api.GeneratedSecret, error) {
 func (g *Generated) Value(app string, ref model.SecretRef) (string, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	all, err := g.List(app)
 	if err != nil {
 		return "", err
 	}
+
 	at, found := find(all, ref.Path, ref.Name)
 	if found {
 		return all[at].Value, nil
 	}
+
 	all = slices.Insert(all, at, api.GeneratedSecret{Path: ref.Path, Name: ref.Name, Value: rand.Text()})
 	if err := g.write(app, all); err != nil {
 		return "", err
 	}
+
 	return all[at].Value, nil
 }
 
@@ -83,10 +89,12 @@ func (g *Generated) Import(
 ) (skipped []api.GeneratedSecret, undo func() error, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	own, err := g.List(app)
 	if err != nil || len(secrets) == 0 {
 		return nil, func() error { return nil }, err
 	}
+
 	all := slices.Clone(own)
 	for _, s := range secrets {
 		if at, found := find(all, s.Path, s.Name); !found {
@@ -95,6 +103,7 @@ func (g *Generated) Import(
 			skipped = append(skipped, s)
 		}
 	}
+
 	return skipped, func() error { return g.replace(app, own) }, g.write(app, all)
 }
 
@@ -102,10 +111,12 @@ func (g *Generated) Import(
 func (g *Generated) Overwrite(app string, secrets []api.GeneratedSecret) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	all, err := g.List(app)
 	if err != nil || len(secrets) == 0 {
 		return err
 	}
+
 	for _, s := range secrets {
 		if at, found := find(all, s.Path, s.Name); found {
 			all[at] = s
@@ -113,6 +124,7 @@ func (g *Generated) Overwrite(app string, secrets []api.GeneratedSecret) error {
 			all = slices.Insert(all, at, s)
 		}
 	}
+
 	return g.write(app, all)
 }
 
@@ -122,12 +134,15 @@ func (g *Generated) Remove(app string) error { return g.replace(app, nil) }
 func (g *Generated) replace(app string, all []api.GeneratedSecret) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if len(all) > 0 {
 		return g.write(app, all)
 	}
+
 	if err := g.store.Remove(g.file(app)); !errors.Is(err, secret.ErrNone) {
 		return err
 	}
+
 	return nil
 }
 

@@ -40,6 +40,7 @@ func Uses(places []model.SecretUse, granted ...string) (uses []trust.Use) {
 		if slices.Contains(granted, u.Ref.Name) {
 			continue
 		}
+
 		k := key{u.Path, u.Ref.Name}
 		if at, seen := chosen[k]; !seen {
 			chosen[k], uses = len(uses), append(uses, useOf(u))
@@ -47,6 +48,7 @@ func Uses(places []model.SecretUse, granted ...string) (uses []trust.Use) {
 			uses[at] = useOf(u)
 		}
 	}
+
 	return uses
 }
 
@@ -56,11 +58,13 @@ func Needed(p platform.Provider, t *template.Template, inValues []model.SecretUs
 	for _, u := range inValues {
 		names[u.Ref.Name] = true
 	}
+
 	for _, env := range t.Lock.Variables {
 		for _, r := range secret.References(string(env)) {
 			names[r.Name] = true // the key of a sealed value
 		}
 	}
+
 	for m := range platform.Machines(t.App) {
 		for _, value := range m.Properties {
 			for _, r := range secret.References(value) {
@@ -69,7 +73,9 @@ func Needed(p platform.Provider, t *template.Template, inValues []model.SecretUs
 				}
 			}
 		}
+
 		m.Properties = template.InheritedTarget(t.App.Graph, t.Targets, m.Component).Properties()
+
 		for _, value := range p.Properties(m, nil) {
 			for _, r := range secret.References(value) {
 				if r.Stored() {
@@ -78,6 +84,7 @@ func Needed(p platform.Provider, t *template.Template, inValues []model.SecretUs
 			}
 		}
 	}
+
 	return slices.Sorted(maps.Keys(names))
 }
 
@@ -105,10 +112,12 @@ func (r Resolver) Value(places []model.SecretUse) (string, error) {
 		value, _, err := secret.Resolve(ref.String(), r.lookup)
 		return value, err
 	}
+
 	uses := make([]trust.Use, len(places))
 	for n, u := range places {
 		uses[n] = useOf(u)
 	}
+
 	switch missing, err := r.trust.Missing(r.source, uses); {
 	case err != nil:
 		return "", err
@@ -117,6 +126,7 @@ func (r Resolver) Value(places []model.SecretUse) (string, error) {
 	case r.lookup == nil:
 		return "", i18n.Errorf("there is no store of secrets")
 	}
+
 	return r.lookup(places[0].Ref.Name)
 }
 
@@ -133,12 +143,14 @@ func (r Resolver) Check(names []string) error {
 		if r.lookup == nil {
 			return i18n.Errorf("its machines need secrets, and there is no store of them")
 		}
+
 		if _, err := r.lookup(name); errors.Is(err, secret.ErrNone) {
 			missing = append(missing, name)
 		} else if err != nil {
 			return err
 		}
 	}
+
 	if len(missing) > 0 {
 		command := "\n  roboconf secret set "
 		if r.Environment != "" {
@@ -148,6 +160,7 @@ func (r Resolver) Check(names []string) error {
 			"its machines need secrets that are not kept here; give them first:%s",
 			command+strings.Join(missing, command))
 	}
+
 	return nil
 }
 
@@ -156,15 +169,18 @@ func (r Resolver) Export(places []model.SecretUse, settings []string) (map[strin
 	if r.lookup == nil {
 		return nil, nil
 	}
+
 	names := map[string]bool{}
 	for _, u := range places {
 		if missing, err := r.trust.Missing(r.source, []trust.Use{useOf(u)}); err == nil && len(missing) == 0 {
 			names[u.Ref.Name] = true
 		}
 	}
+
 	for _, name := range secret.NamesIn(settings...) {
 		names[name] = true
 	}
+
 	values := map[string][]byte{}
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		switch value, err := r.lookup(name); {
@@ -174,5 +190,6 @@ func (r Resolver) Export(places []model.SecretUse, settings []string) (map[strin
 			return nil, err
 		}
 	}
+
 	return values, nil
 }

@@ -18,9 +18,11 @@ func RevisionsByPath(
 ) map[string]manager.Revisions {
 	g := app.Graph
 	byPath := map[string]manager.Revisions{}
+
 	if len(all) == 0 {
 		return byPath
 	}
+
 	changed := slices.DeleteFunc(Stored(app), func(u model.SecretUse) bool { return all[u.Ref.Name] == 0 })
 	for path, i := range model.Walk(app.Instances) {
 		var names []string
@@ -36,10 +38,12 @@ func RevisionsByPath(
 			names = ofMachine(manager.Machine{Path: path, Component: i.Component, Properties: i.Data})
 			names = append(names, ofImages(g, i)...)
 		}
+
 		if own := all.Only(names); len(own) > 0 {
 			byPath[path] = own
 		}
 	}
+
 	return byPath
 }
 
@@ -72,5 +76,6 @@ func WithoutGranted(properties map[string]string, granted []string) map[string]s
 		refs := secret.HostReferences(value)
 		return strings.HasPrefix(key, platform.VariablePrefix) && len(refs) > 0 && !slices.ContainsFunc(refs, other)
 	})
+
 	return properties
 }

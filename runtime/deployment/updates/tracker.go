@@ -26,13 +26,16 @@ type stamped struct {
 func (t *Tracker) use() (release func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	t.streams++
 	if t.streams == 1 {
 		t.last = map[string]stamped{}
 	}
+
 	return func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
+
 		t.streams--
 		if t.streams == 0 {
 			t.last = nil
@@ -44,12 +47,14 @@ func (t *Tracker) use() (release func()) {
 func (t *Tracker) stamp(v api.View) stamped {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	last := t.last[v.App.Name]
 	now := v.App.Statuses
 	before := last.App.Statuses
 	if shared(now, before) {
 		return stamped{v, last.stamps}
 	}
+
 	t.clock++
 	next := stamped{v, make([]uint64, len(now))}
 	for i := range now {
@@ -58,6 +63,7 @@ func (t *Tracker) stamp(v api.View) stamped {
 			next.stamps[i] = last.stamps[i]
 		}
 	}
+
 	t.last[v.App.Name] = next
 	return next
 }

@@ -39,10 +39,12 @@ func (s Source) SendFirst(q api.EventQuery, send func(api.Update) error) error {
 		if s.HistoryErr != nil {
 			u.Text = i18n.FromError(s.HistoryErr)
 		}
+
 		if err := send(u); err != nil {
 			return err
 		}
 	}
+
 	return send(api.Update{Event: header(api.StateUpdate, s.First.Revision), State: new(s.First.Since(api.View{}))})
 }
 
@@ -51,9 +53,11 @@ func (s Source) Send(ctx context.Context, q api.EventQuery, send func(api.Update
 	if err := s.SendFirst(q, send); err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	s.Tracker = cmp.Or(s.Tracker, &Tracker{})
 	defer s.Tracker.use()()
+
 	out := &stream{Source: s, view: s.Tracker.stamp(s.First), revision: s.First.Revision}
 	var failed error // of send, which ends the stream
 	out.send = func(u api.Update) error {
@@ -63,19 +67,24 @@ func (s Source) Send(ctx context.Context, q api.EventQuery, send func(api.Update
 		if failed != nil {
 			cancel()
 		}
+
 		return failed
 	}
+
 	events := api.EventQuery{Since: s.First.Revision, Each: q.Each}
 	out.work.Go(func() { _ = s.Events(ctx, events, out.sendEvent) }) // they end with the manager, like the views
+
 	if q.Output {
 		out.work.Go(func() { out.followOutput(ctx) })
 	}
 	if q.Machines {
 		out.work.Go(func() { out.followMachines(ctx) })
 	}
+
 	err := s.Views(ctx, out.sendView)
 	cancel()
 	out.work.Wait()
+
 	return cmp.Or(failed, err)
 }
 
@@ -102,11 +111,14 @@ const maxWaiting = 2
 // sendView sends the changes up to a view as soon as its events are sent.
 func (s *stream) sendView(view api.View) error {
 	v := s.Tracker.stamp(view)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if v.Revision == 0 {
 		v.Revision = s.revision
 	}
+
 	s.waiting = append(s.waiting[:min(len(s.waiting), maxWaiting-1)], v)
 	return s.flush()
 }
@@ -117,9 +129,11 @@ func (s *stream) flush() error {
 	for due < len(s.waiting) && s.waiting[due].Revision <= s.revision {
 		due++
 	}
+
 	if due == 0 {
 		return nil
 	}
+
 	last := s.view
 	s.view = s.waiting[due-1]
 	s.waiting = slices.Delete(s.waiting, 0, due)
@@ -128,16 +142,20 @@ func (s *stream) flush() error {
 		reflect.DeepEqual(s.view.App.Automation, last.App.Automation) {
 		return nil
 	}
+
 	return s.send(api.Update{Event: header(api.StateUpdate, s.view.Revision), State: new(s.view.since(last))})
 }
 
 func (s *stream) sendEvent(e feed.Event) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.revision = e.Rev
+
 	if err := s.send(api.Update{Event: e}); err != nil {
 		return err
 	}
+
 	return s.flush()
 }
 
@@ -145,9 +163,11 @@ func (s *stream) sendEvent(e feed.Event) error {
 func (s *stream) sendOther(what feed.What, u api.Update) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	u.What = what
 	u.Rev = s.revision
 	u.Time = time.Now()
+
 	return s.send(u)
 }
 
@@ -172,6 +192,7 @@ const (
 func (s *stream) followMachines(ctx context.Context) {
 	tick := time.NewTicker(listEvery)
 	defer tick.Stop()
+
 	var facts map[string]api.MachineFacts
 	followed := map[machine]context.CancelFunc{}
 	read := time.Time{}
@@ -180,6 +201,7 @@ func (s *stream) followMachines(ctx context.Context) {
 		s.mu.Lock()
 		app := s.view.App
 		s.mu.Unlock()
+
 		followed = s.followAgents(ctx, followed, app.Statuses)
 		changing := app.Version != version || inProgress(facts)
 		if since := time.Since(read); since >= factsAtRest || (changing && since >= factsEvery) {
@@ -190,6 +212,7 @@ func (s *stream) followMachines(ctx context.Context) {
 				_ = s.sendOther(api.MachinesUpdate, api.Update{Machines: facts})
 			}
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -231,6 +254,7 @@ func (s *stream) followAgents(
 		if !st.Machine || st.Gen == 0 || st.State == lifecycle.NotDeployed {
 			continue
 		}
+
 		key := machine{st.Path, st.Gen}
 		now[key] = before[key]
 		if now[key] == nil {
@@ -238,10 +262,13 @@ func (s *stream) followAgents(
 			now[key] = cancel
 			s.work.Go(func() { s.AgentLog(own, st, take) })
 		}
+
 		delete(before, key)
 	}
+
 	for _, cancel := range before {
 		cancel()
 	}
+
 	return now
 }

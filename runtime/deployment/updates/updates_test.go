@@ -15,6 +15,7 @@ func TestStampsHideNoChange(t *testing.T) {
 	chance := seed.Rand(t)
 	tracker := Tracker{}
 	release := tracker.use()
+
 	views := make([]api.View, 12)
 	for i := range views {
 		views[i].App.Name = []string{"shop", "blog"}[chance.IntN(2)]
@@ -25,6 +26,7 @@ func TestStampsHideNoChange(t *testing.T) {
 			})
 		}
 	}
+
 	var readers [3]stamped
 	for range 500 {
 		last, now := &readers[chance.IntN(len(readers))], tracker.stamp(views[chance.IntN(len(views))])
@@ -35,6 +37,7 @@ func TestStampsHideNoChange(t *testing.T) {
 		}
 		*last = now
 	}
+
 	release()
 	if tracker.last != nil {
 		t.Error("snapshots are kept without a stream")
@@ -47,7 +50,9 @@ func TestLateEventsKeepFewViewsWaiting(t *testing.T) {
 		client = client.After(u)
 		return nil
 	}}
+
 	defer s.Tracker.use()()
+
 	const last = 100
 	for i := 1; i <= last; i++ {
 		v := api.View{Revision: uint64(i), App: api.App{Statuses: []manager.Status{{Gen: i}}}}
@@ -55,11 +60,13 @@ func TestLateEventsKeepFewViewsWaiting(t *testing.T) {
 			t.Fatalf("%d views wait: %v", len(s.waiting), err)
 		}
 	}
+
 	for i := uint64(1); i <= last; i++ {
 		if err := s.sendEvent(feed.Event{Rev: i}); err != nil || client.Revision == 0 || client.Revision > i {
 			t.Fatalf("after the event %d, the client has the state %d: %v", i, client.Revision, err)
 		}
 	}
+
 	if got := client.App.Statuses[0].Gen; got != last {
 		t.Errorf("the client ends with the state %d", got)
 	}

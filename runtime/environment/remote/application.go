@@ -81,9 +81,11 @@ func Open(e environment.Environment, o Options) (r *Application, err error) {
 	if r.name == "" {
 		return nil, i18n.Errorf("%s has no descriptor with the name of the application", o.Dir)
 	}
+
 	if r.Progress == nil {
 		r.Progress = func(i18n.Text) {}
 	}
+
 	if o.Pod != nil {
 		r.conn = &Connection{o.Pod}
 	} else if r.conn, err = Connect(e.Manager, o.Quiet); err != nil {
@@ -92,9 +94,11 @@ func Open(e environment.Environment, o Options) (r *Application, err error) {
 		r.ssh = r.conn.Runner.(*sshRunner)
 		r.ssh.uncompressed = e.OneServer()
 	}
+
 	if o.StandIn != nil {
 		r.standIn, r.dismiss = o.StandIn()
 	}
+
 	return r, nil
 }
 
@@ -111,12 +115,15 @@ func (r *Application) Close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	defer r.conn.Close()
+
 	if r.standIn != nil {
 		_ = r.dismiss() // it has no manager
 	}
+
 	if err := r.tunnel.close(); !r.broken {
 		return err
 	}
+
 	return nil
 }
 
@@ -127,13 +134,16 @@ func (r *Application) install(ctx context.Context) error {
 	if slices.Contains(r.state.Programs, r.program) {
 		return nil
 	}
+
 	if r.Glance {
 		return api.ErrOldManager.Errorf("its manager is an older version")
 	}
+
 	programs, err := r.programs(ctx, r.state.System)
 	if err != nil {
 		return err
 	}
+
 	r.Progress(i18n.Textf("copying roboconf to %s", r.conn.String()))
 	return r.conn.Install(ctx, own, programs)
 }
@@ -143,10 +153,12 @@ func (r *Application) admit(ctx context.Context) error {
 	if len(r.needAccess()) == 0 || r.admitted {
 		return nil
 	}
+
 	key, err := r.conn.Key(ctx, r.folder())
 	if err != nil {
 		return err
 	}
+
 	all := ""
 	for access, targets := range r.needAccess() {
 		for _, properties := range targets {
@@ -157,6 +169,7 @@ func (r *Application) admit(ctx context.Context) error {
 			all += known
 		}
 	}
+
 	r.admitted = true
 	return r.conn.SetKnownHosts(ctx, r.folder(), all)
 }
@@ -167,23 +180,28 @@ func (r *Application) uninstall(ctx context.Context, volumes bool) error {
 	if r.Pod != nil {
 		return r.removePod(ctx, volumes)
 	}
+
 	st, err := r.conn.Inspect(ctx, r.folder())
 	if err != nil || st.Program == "" {
 		return err
 	}
+
 	for access, targets := range r.needAccess() {
 		if st.Hosts == "" {
 			break
 		}
+
 		key, err := r.conn.Key(ctx, r.folder())
 		if err == nil {
 			err = access.Dismiss(ctx, targets, strings.Split(st.Hosts, ","), key)
 		}
+
 		if err != nil {
 			r.Progress(i18n.Textf("the key of the manager is deleted; its line stays in authorized_keys on "+
 				"hosts that could not be asked: %s", err))
 		}
 	}
+
 	r.admitted = false
 	return r.conn.Uninstall(ctx, r.folder(), r.sudoPassword())
 }
@@ -209,34 +227,42 @@ func (r *Application) folder() string { return path.Join(r.env.Name, url.PathEsc
 func (r *Application) programs(ctx context.Context, system string) (files map[string]string, err error) {
 	const workbench, agent = string(linuxbin.Workbench), string(linuxbin.Agent)
 	files = map[string]string{}
+
 	if dir := inHome(r.env.Programs); dir != "" {
 		for _, name := range []string{workbench, agent} {
 			if file := filepath.Join(dir, name); isRegular(file) {
 				files[name] = file
 			}
 		}
+
 		if files[workbench] == "" {
 			return nil, i18n.Errorf("find the program for %s: %s has no roboconf", r.env.Manager, dir)
 		}
+
 		return files, nil
 	}
+
 	processor := linuxbin.Processor(strings.TrimPrefix(system, "Linux "))
 	if processor == "" {
 		return nil, i18n.Errorf("%s has the system %s, and this program is for %s: unpack the release for that "+
 			"system, and set manager.programs to its folder", r.env.Manager, system, runtime.GOOS+"/"+runtime.GOARCH)
 	}
+
 	files[workbench], err = r.Programs.Find(ctx, processor, linuxbin.Workbench)
 	if err != nil {
 		return nil, err
 	}
+
 	if file, err := r.Programs.Find(ctx, processor, linuxbin.Agent); err == nil { // its plans report a missing one
 		files[agent] = file
 	}
+
 	for _, other := range []string{"amd64", "arm64"} {
 		if file, err := r.Programs.Installed().Find(ctx, other, linuxbin.Agent); err == nil && other != processor {
 			files[agent+"-linux-"+other] = file
 		}
 	}
+
 	return files, nil
 }
 

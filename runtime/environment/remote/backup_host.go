@@ -18,6 +18,7 @@ func BackupHostKeys(ctx context.Context, p offsite.Settings, login environment.L
 	if p.HostKey != "" {
 		return []string{p.HostKey}
 	}
+
 	port := cmp.Or(p.Port, "22")
 	files := strings.Split(login.KnownHosts, ",")
 	config, _ := exec.CommandContext(ctx, "ssh", "-G", "-p", port, p.Host).Output() // then none is known
@@ -26,15 +27,18 @@ func BackupHostKeys(ctx context.Context, p offsite.Settings, login environment.L
 			files = append(files, strings.Fields(value)...)
 		}
 	}
+
 	name := p.Host
 	if port != "22" {
 		name = "[" + name + "]:" + port
 	}
+
 	home, _ := os.UserHomeDir() // the same
 	for _, file := range files {
 		if rest, inHome := strings.CutPrefix(strings.TrimSpace(file), "~/"); inHome {
 			file = filepath.Join(home, rest)
 		}
+
 		found, _ := exec.CommandContext(ctx, "ssh-keygen", "-F", name, "-f", strings.TrimSpace(file)).Output()
 		for line := range strings.Lines(string(found)) {
 			if key, err := offsite.ParseHostKey(line); err == nil && !strings.HasPrefix(line, "@") {
@@ -42,6 +46,7 @@ func BackupHostKeys(ctx context.Context, p offsite.Settings, login environment.L
 			}
 		}
 	}
+
 	return keys
 }
 

@@ -24,6 +24,7 @@ func (c *Connection) script(ctx context.Context, arguments []string, in io.Reade
 	if !marked.begun { // the script did not run, and its output may have the reason
 		_, _ = complaints.Write(marked.before)
 	}
+
 	return err
 }
 
@@ -39,9 +40,11 @@ func (w *afterMark) Write(p []byte) (int, error) {
 	if !w.begun {
 		w.before, rest, w.begun = bytes.Cut(append(w.before, p...), []byte(outputMark))
 	}
+
 	if len(rest) == 0 {
 		return len(p), nil
 	}
+
 	_, err := w.to.Write(rest)
 	return len(p), err
 }
@@ -71,6 +74,7 @@ func (c *Connection) Dial(program string, arguments ...string) (conn net.Conn, w
 		}
 		return nil
 	})
+
 	go func() { _ = wait() }()
 	return near, wait, nil
 }

@@ -15,12 +15,16 @@ func TestOutputAfterCloseIsNoError(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "ssh"), []byte(ssh), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	t.Setenv("PATH", dir)
+
 	conn, wait, err := (&Connection{new(sshRunner)}).Dial("program")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_ = conn.Close() // a pipe never fails to
+
 	if err := wait(); err != nil {
 		t.Error(err)
 	}

@@ -34,9 +34,11 @@ func (r *Application) sendFiles(ctx context.Context, c *client.Client) error {
 	if e.Manager != r.env.Manager || NameOf(r.Dir) != r.name {
 		return i18n.Errorf("the files name another manager or application now; close %s, then open it again", e.Name)
 	}
+
 	r.admitted = r.admitted && maps.Equal(e.Target, r.env.Target)
 	r.env = e
 	_, err = sendCopy(ctx, c, r.copyTo)
+
 	return err
 }
 
@@ -56,9 +58,11 @@ func sendCopy(ctx context.Context, c *client.Client, copyTo func(context.Context
 		return "", err
 	}
 	defer os.RemoveAll(copied)
+
 	if err := copyTo(ctx, copied); err != nil {
 		return "", err
 	}
+
 	return c.SendFiles(ctx, os.DirFS(copied))
 }
 
@@ -75,6 +79,7 @@ func (allow Consent) check(dir string) error {
 	case allow == nil:
 		return &trust.Needed{Folder: dir, Uses: uses}
 	}
+
 	return allow(uses)
 }
 
@@ -83,16 +88,20 @@ func copyModel(ctx context.Context, dir, lock string, allow Consent, e environme
 	if err := allow.check(dir); err != nil {
 		return err
 	}
+
 	if err := template.CopyModel(ctx, dir, to, settingsFiles(e)...); err != nil {
 		return i18n.Errorf("copy %s: %w", dir, err)
 	}
+
 	text, err := os.ReadFile(lock)
 	if err == nil {
 		err = writeFile(to, template.LockFile, text)
 	}
+
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return i18n.Errorf("copy the result of the build: %w", err)
 	}
+
 	return copyRollout(dir, e.Name, to)
 }
 
@@ -101,6 +110,7 @@ func (r *Application) copyTo(ctx context.Context, dir string) error {
 	if err := copyModel(ctx, r.Dir, r.Lock, r.Allow, r.env, dir); err != nil {
 		return err
 	}
+
 	keys := path.Join(r.state.Root, "keys", r.folder())
 	there := path.Join(r.source(), ".roboconf")
 	return r.env.Hand(dir, func(name string, properties map[string]string) error {
@@ -108,6 +118,7 @@ func (r *Application) copyTo(ctx context.Context, dir string) error {
 		if access == nil {
 			return nil
 		}
+
 		return access.Relocate(properties, keys, func(property string, content []byte) (string, error) {
 			file := name + "." + property
 			return path.Join(there, file), writeFile(dir, ".roboconf/"+file, content)

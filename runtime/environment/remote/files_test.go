@@ -16,6 +16,7 @@ func TestHostsBesideCloud(t *testing.T) {
 	all := map[string]string{}
 	target.Put(all, "", map[string]string{"handler": ec2.Name})
 	target.Put(all, "/back", map[string]string{"handler": sshtarget.Name, "embedded.ip": "10.0.0.1"})
+
 	r := &Application{env: environment.Environment{Target: all}}
 	r.Platforms = platform.Registry{ssh.Platform()}
 	if list := r.needAccess()[ssh.Platform().Access]; len(list) != 1 || list[0]["embedded.ip"] != "10.0.0.1" {

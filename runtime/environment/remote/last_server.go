@@ -54,6 +54,7 @@ func (f LastServer) Check(e environment.Environment) error {
 	if e.Server != nil {
 		return nil
 	}
+
 	last, err := f.read()
 	switch {
 	case err != nil || last.App == "":
@@ -61,6 +62,7 @@ func (f LastServer) Check(e environment.Environment) error {
 	case e.OneServer():
 		return f.elsewhere(last, e.Name)
 	}
+
 	return f.unlessGone(LineRemoved(e.Name, last.Host))
 }
 
@@ -84,19 +86,23 @@ func (f LastServer) unlessGone(err error) error {
 func (r *Application) locate(ctx context.Context, last location) (location, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	l := location{Version: locationVersion, App: r.name, Host: r.conn.String(), Identity: r.state.Identity}
 	if port := r.env.Manager.Port(); port != "" {
 		l.Host = net.JoinHostPort(l.Host, port)
 	}
+
 	if r.Machine == nil {
 		return l, nil
 	} else if l.is(last) {
 		l.Machine = last.Machine
 		return l, nil
 	}
+
 	machine, left, err := r.Machine.Left(ctx)
 	l.Machine = machine
 	l.volume = machine == "" && slices.ContainsFunc(left, func(part target.Leftover) bool { return part.Kept })
+
 	return l, err
 }
 

@@ -17,6 +17,7 @@ func Serves(ctx context.Context, e environment.Environment, app string) bool {
 		return false
 	}
 	defer conn.Close()
+
 	st, err := conn.Inspect(ctx, (&Application{env: e, name: app}).folder())
 	return err == nil && st.OneServer
 }
@@ -32,5 +33,6 @@ func (r *Application) lineAdded() i18n.Text {
 		lease.App != r.name || lease.Origin.Environment != r.env.Name {
 		return ""
 	}
+
 	return environment.LineAdded(r.env.Name)
 }

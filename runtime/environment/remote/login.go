@@ -46,6 +46,7 @@ func OpenManager(l client.Login, n Named) (m *Manager, err error) {
 			return nil, i18n.Errorf("%s has no descriptor with the name of the application", n.Dir)
 		}
 	}
+
 	m = &Manager{named: n, address: l.Address}
 	m.transport, m.disconnect, err = client.TCP(l)
 	return m, err
@@ -74,9 +75,11 @@ func (m *Manager) Verify(ctx context.Context) (g api.Grant, environment string, 
 	if named := m.named.Environment; err == nil && named != "" && named != st.Environment {
 		err = i18n.Errorf("%s is the manager of %s, not of %s", m.address, cmp.Or(st.Environment, "a lab"), named)
 	}
+
 	if err == nil {
 		g, err = client.Get(ctx, m.direct(""), api.GetSession, api.None{})
 	}
+
 	return g, st.Environment, m.explain(err)
 }
 
@@ -84,9 +87,11 @@ func (m *Manager) Verify(ctx context.Context) (g api.Grant, environment string, 
 func (m *Manager) Find(ctx context.Context) (n Named, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if m.found != nil {
 		return *m.found, nil
 	}
+
 	// also a stream must begin in time
 	ctx = api.WithTimeout(ctx, max(0, api.CallerOf(ctx).Timeout))
 	n = m.named
@@ -97,6 +102,7 @@ func (m *Manager) Find(ctx context.Context) (n Named, err error) {
 	if err == nil {
 		m.found = &n
 	}
+
 	return n, err
 }
 
@@ -106,10 +112,12 @@ func (m *Manager) onlyApplication(ctx context.Context) (string, error) {
 	for _, a := range list {
 		names = append(names, a.Name)
 	}
+
 	if len(names) != 1 {
 		return "", cmp.Or(err, i18n.Errorf("%s manages %s: choose one with --site",
 			m.address, strings.Join(names, ", ")))
 	}
+
 	return names[0], nil
 }
 
@@ -118,10 +126,12 @@ func (m *Manager) send(ctx context.Context, request client.Request, take client.
 	if err != nil {
 		return err
 	}
+
 	if n.Environment != m.named.Environment && !api.Reader.Includes(request.Role) {
 		return i18n.Errorf("%s is the manager of %s: to act there, add --at %s",
 			m.address, n.Environment, shellword.Join(n.Environment))
 	}
+
 	request.Application = n.Name
 	return m.explain(m.answer(ctx, request, take))
 }
@@ -141,18 +151,21 @@ func (m *Manager) answer(ctx context.Context, request client.Request, take clien
 		q.Files = m.files
 		m.mu.Unlock()
 	}
+
 	if err != nil {
 		return err
 	}
 	if request.Path == api.GetExit.Path {
 		return m.exit(ctx, c, take)
 	}
+
 	err = m.transport(ctx, request, take)
 	logs, _ := request.Parameters.(*api.LogQuery)
 	cut := errors.Is(err, api.ErrRefused) && strings.HasSuffix(err.Error(), context.Canceled.Error())
 	if cut || (err == nil && logs != nil && logs.Follow) { // the next request says why it has ended
 		err = cmp.Or(ping(ctx, c), err)
 	}
+
 	return err
 }
 
@@ -168,6 +181,7 @@ func (m *Manager) exit(ctx context.Context, c *client.Client, take client.Take) 
 	} else if errors.Is(err, client.ErrConnection) {
 		return err
 	}
+
 	return i18n.Errorf("ask %s: %w: %w",
 		m.address, client.ErrConnection, cmp.Or(err, i18n.Errorf("it was interrupted")))
 }
@@ -177,16 +191,20 @@ func (m *Manager) join(ctx context.Context, c *client.Client, q api.ManagerReque
 	if q.Attached {
 		return i18n.Errorf("the manager runs at %s, so it cannot be attached to this process", m.address)
 	}
+
 	if err := ping(ctx, c); !errors.Is(err, api.ErrNoApplication) || q.Known || q.Keep {
 		return err
 	}
+
 	files, err := m.sendFiles(ctx, m.direct(""))
 	if err == nil {
 		err = client.Post(ctx, m.direct(""), api.PostApplication, api.JoinRequest{Files: files})
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return take([]byte(`{"started":true}`)) // so a push that is refused removes it again
 }
 
@@ -195,12 +213,15 @@ func (m *Manager) sendFiles(ctx context.Context, c *client.Client) (string, erro
 	if m.named.Dir == "" {
 		return "", i18n.Errorf("a plan needs the files of the application: name its folder")
 	}
+
 	digest, err := sendCopy(ctx, c, m.copyTo)
 	if errors.Is(err, api.ErrForbidden) {
 		err = i18n.Errorf("send your files for a plan: %w", err)
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	m.files = cmp.Or(digest, m.files)
 	return digest, err
 }
@@ -211,15 +232,18 @@ func (m *Manager) copyTo(ctx context.Context, to string) error {
 	if err == nil {
 		err = copyModel(ctx, m.named.Dir, m.named.Lock, m.Allow, e, to)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	for _, name := range e.Files() {
 		text, err := os.ReadFile(filepath.Join(m.named.Dir, name))
 		if err = cmp.Or(err, writeFile(to, name, text)); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -232,5 +256,6 @@ func (m *Manager) explain(err error) error {
 		return api.ErrNoDeployment.Errorf("ask %s: %v; roboconf push --to %s %s adds it",
 			m.address, err, shellword.Join(m.named.Environment), shellword.File(m.named.Dir))
 	}
+
 	return err
 }

@@ -30,9 +30,11 @@ const loginFormat = 1
 func (env Logins) store(n Named) (store secret.Store, name string, err error) {
 	store, err = secret.Own(env)
 	store.Dir = filepath.Join(filepath.Dir(store.Dir), "logins")
+
 	if n.Dir != "" {
 		n.Dir = trust.Folder(n.Dir)
 	}
+
 	return store, fmt.Sprintf("%x", sha256.Sum256([]byte(n.Dir+"\x00"+n.Environment))), err
 }
 
@@ -40,8 +42,11 @@ func (env Logins) store(n Named) (store secret.Store, name string, err error) {
 // an environment has none, because that names a lab of this host.
 func (env Logins) Find(n Named) (client.Login, error) {
 	l := client.Login{
-		Address: env(api.ManagerVariable), Token: env(api.TokenVariable), Fingerprint: env(api.FingerprintVariable),
+		Address:     env(api.ManagerVariable),
+		Token:       env(api.TokenVariable),
+		Fingerprint: env(api.FingerprintVariable),
 	}
+
 	switch {
 	case n.Environment == "" && (n.Dir != "" || l.Address == ""):
 		return client.Login{}, nil
@@ -50,10 +55,12 @@ func (env Logins) Find(n Named) (client.Login, error) {
 	case l.Address != "":
 		return l, nil
 	}
+
 	store, name, err := env.store(n)
 	if err != nil { // a user without a home has no logins
 		return client.Login{}, nil
 	}
+
 	text, err := store.Value(name)
 	var stored storedLogin
 	switch {
@@ -66,6 +73,7 @@ func (env Logins) Find(n Named) (client.Login, error) {
 		return client.Login{}, i18n.Errorf("read the login for %s: it has the format %d of a newer roboconf; "+
 			"use that, or run roboconf login again", n.Environment, stored.Format)
 	}
+
 	return stored.Login, nil
 }
 
@@ -75,6 +83,7 @@ func (env Logins) Set(n Named, l client.Login) error {
 	if err != nil {
 		return err
 	}
+
 	text, _ := json.Marshal(storedLogin{loginFormat, l}) // it has only texts and a number
 	return store.Set(name, string(text))
 }

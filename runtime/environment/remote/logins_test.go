@@ -19,13 +19,16 @@ func newLogins(t *testing.T) (_ Logins, variables map[string]string) {
 func TestALoginBelongsToAFolderAndAnEnvironment(t *testing.T) {
 	logins, variables := newLogins(t)
 	own := Named{Dir: t.TempDir(), Environment: "staging"}
+
 	login := client.Login{
 		Address: "https://example.org",
 		Token:   "t",
 	}
+
 	if err := logins.Set(own, login); err != nil {
 		t.Fatal(err)
 	}
+
 	for n, want := range map[Named]client.Login{
 		own: login, {Dir: own.Dir + "/.", Environment: "staging"}: login,
 		{Dir: own.Dir}: {}, {Dir: own.Dir, Environment: "production"}: {},
@@ -35,11 +38,14 @@ func TestALoginBelongsToAFolderAndAnEnvironment(t *testing.T) {
 			t.Errorf("%+v has the login %+v: %v", n, got, err)
 		}
 	}
+
 	secrets, _ := secret.Own(logins)
 	if names, err := secrets.Names(); err != nil || names != nil {
 		t.Errorf("files can name the secrets %q: %v", names, err)
 	}
+
 	variables[api.ManagerVariable] = "https://example.com"
+
 	if got, err := logins.Find(own); err == nil {
 		t.Errorf("an address without a token gives %+v", got)
 	}
@@ -57,6 +63,7 @@ func TestStoredLogins(t *testing.T) {
 		if err := cmp.Or(err, store.Set(name, text)); err != nil {
 			t.Fatal(err)
 		}
+
 		if got := fmt.Sprint(logins.Find(n)); !strings.Contains(got, want) {
 			t.Errorf("%s: %s, want %q", text, got, want)
 		}

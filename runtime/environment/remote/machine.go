@@ -38,10 +38,12 @@ type RunningMachine struct {
 func (r *Application) withExpiry(take client.Take) client.Take {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	end := r.expires
 	if end.IsZero() {
 		return take
 	}
+
 	return changing(take, func(st *api.Status) error {
 		st.Expires = end
 		return nil
@@ -64,6 +66,7 @@ func (m MachineReview) addTo(p *api.Plan) {
 	for _, reason := range m.Blockers {
 		lines = append(lines, planline.Refusalf(reason))
 	}
+
 	for _, l := range m.Lines {
 		lines = append(lines, l)
 		if l.IsStep() {
@@ -71,6 +74,7 @@ func (m MachineReview) addTo(p *api.Plan) {
 			p.Empty = false
 		}
 	}
+
 	p.SetLines(append(lines, p.Lines...))
 	p.Blockers = append(p.Blockers, m.Blockers...)
 	p.Expenses = cmp.Or(m.Expenses, p.Expenses)
@@ -82,9 +86,11 @@ func (r *Application) removeUnusedMachine(ctx context.Context, volume bool) erro
 	if volume {
 		action = "remove the server and its data"
 	}
+
 	if err := api.CallerOf(ctx).Confirm(r.env.Name, action); err != nil {
 		return err
 	}
+
 	return r.Machine.Remove(ctx, volume, r.Progress)
 }
 
@@ -93,14 +99,17 @@ func (r *Application) removeUnusedMachine(ctx context.Context, volume bool) erro
 func (r *Application) removeSilentMachine(ctx context.Context, volume, lost bool, take client.Take) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if !lost && r.off == nil && !r.state.Deployed {
 		return cmp.Or(r.removeUnusedMachine(ctx, volume), r.notDeployed())
 	}
+
 	caller := api.CallerOf(ctx)
 	caller.Interactive = true
 	if err := r.removeUnusedMachine(api.WithCaller(ctx, caller), volume); err != nil {
 		return err
 	}
+
 	removed := api.Removal{Application: api.Application{Name: r.name, Source: r.Dir}, Environment: r.env.Name}
 	return pass(api.RemovalPart{Removed: &removed}, take)
 }
@@ -112,16 +121,20 @@ func (r *Application) removeMachine(ctx context.Context, volume, confirmed bool)
 	if err != nil {
 		return err
 	}
+
 	if has["deployments"] != "" || r.unapplied {
 		r.Progress(i18n.Textf("the server %s stays, and costs money; once nothing runs there, %s removes it",
 			r.conn.String(), r.CommandLine("destroy")))
 		return nil
 	}
+
 	_ = r.tunnel.close() // it has answered
 	r.tunnel = nil
 	r.stage = unseen
+
 	if !confirmed {
 		return r.removeUnusedMachine(ctx, volume)
 	}
+
 	return r.Machine.Remove(ctx, volume, r.Progress)
 }

@@ -29,6 +29,7 @@ func (r *Application) guardMoves(next client.Transport) client.Transport {
 	if r.Last == "" {
 		return next
 	}
+
 	name := r.env.Name
 	return func(ctx context.Context, request client.Request, take client.Take) error {
 		last, err := r.Last.read()
@@ -43,28 +44,34 @@ func (g moveGuard) transport(ctx context.Context, request client.Request, take c
 	switch q := request.Parameters.(type) {
 	case *api.PlanQuery:
 		take = changingPlan(take, func(p *api.Plan) error { return g.judge(ctx, p) })
+
 	case *api.RehearsalQuery:
 		q.Digest = strings.TrimSuffix(q.Digest, g.suffix())
+
 	case *api.ManagerRequest:
 		if q.Approval != (api.Approval{}) {
 			if err := g.approve(ctx, planQueryOf(*q), &q.Approval, q.Keep); err != nil {
 				return err
 			}
 		}
+
 	case *api.ApplyRequest:
 		if err := g.approve(ctx, q.PlanQuery, &q.Approval, false); err != nil {
 			return err
 		}
 		take = g.rememberingRelease(ctx, take)
+
 	case *api.DataRestoreRequest, *api.RestoreRequest:
 		err := g.next(ctx, request, take)
 		if err == nil {
 			g.remember(ctx, g.last)
 		}
 		return err
+
 	case *api.RemovalRequest:
 		return g.remove(ctx, len(q.Lost) > 0, func() error { return g.next(ctx, request, take) })
 	}
+
 	return g.next(ctx, request, take)
 }
 
@@ -73,9 +80,11 @@ func (g moveGuard) moved(ctx context.Context) (now location, moved bool, err err
 	if g.last.App == "" || g.Restores {
 		return now, false, nil
 	}
+
 	if _, err := g.detectStage(ctx); err != nil {
 		return now, false, err
 	}
+
 	now, err = g.locate(ctx, g.last)
 	return now, !now.is(g.last), err
 }
@@ -91,9 +100,11 @@ func (g moveGuard) judge(ctx context.Context, p *api.Plan) error {
 		g.remember(ctx, g.last)
 		return nil
 	}
+
 	if _, moved, err := g.moved(ctx); err != nil || !moved {
 		return err
 	}
+
 	loss := i18n.Textf("%s was last deployed on %s as %s; this plan starts it without those data, and stops nothing "+
 		"there. To keep them, undo the change of the server or account, or bring a backup with roboconf backup restore",
 		g.environment, g.last.Host, g.last.App)
@@ -102,6 +113,7 @@ func (g moveGuard) judge(ctx context.Context, p *api.Plan) error {
 			"the former one runs on. To keep them, undo the change of name in the descriptor",
 			g.environment, g.last.Host, g.last.App)
 	}
+
 	warning := planline.Warningf(loss)
 	p.Confirm = g.environment
 	p.LosesData = true
@@ -109,6 +121,7 @@ func (g moveGuard) judge(ctx context.Context, p *api.Plan) error {
 	p.Steps = append(p.Steps, api.Step{Do: "start", Path: "/", Loss: loss})
 	p.Notes = append(p.Notes, warning.Text)
 	p.SetLines(append([]planline.Line{warning}, p.Lines...))
+
 	return nil
 }
 
@@ -123,14 +136,17 @@ func (g moveGuard) approve(ctx context.Context, q api.PlanQuery, a *api.Approval
 	case !moved:
 		return nil
 	}
+
 	p, err := client.Get(ctx, &client.Client{Transport: g.transport}, api.GetPlan, q)
 	if err == nil && p.New && !onlyPrepares {
 		err = checkLoss(p, *a, api.CallerOf(ctx).Confirmed)
 	}
+
 	if err == nil {
 		a.Digest = strings.TrimSuffix(a.Digest, g.suffix())
 		a.Shown = strings.TrimSuffix(a.Shown, g.suffix())
 	}
+
 	return err
 }
 
@@ -139,6 +155,7 @@ func checkLoss(p api.Plan, a api.Approval, answer string) error {
 	if err := cmp.Or(p.Is(a.Digest), p.Is(a.Shown), p.Blocked()); err != nil {
 		return err
 	}
+
 	refusal := api.ErrConfirm
 	switch {
 	case a.Upgrade:
@@ -148,6 +165,7 @@ func checkLoss(p api.Plan, a api.Approval, answer string) error {
 	case answer != "":
 		return api.CheckName(answer, p.Confirm)
 	}
+
 	return refusal.With("environment", p.Confirm).With("digest", p.Digest).
 		WithText("losses", i18n.Join("\n", p.Losses()...)).
 		Errorf("the plan can lose data, so it is no mere upgrade: if that is right, give only its digest %s", p.Digest)
@@ -169,16 +187,20 @@ func (g moveGuard) remove(ctx context.Context, lost bool, send func() error) err
 	g.mu.Lock()
 	undoes := g.unapplied // a push only takes back its empty deployment
 	g.mu.Unlock()
+
 	if undoes || g.last.App == "" {
 		return send()
 	}
+
 	if _, err := g.detectStage(ctx); err != nil && !lost {
 		return err
 	}
+
 	now, err := g.locate(ctx, g.last)
 	if err != nil {
 		return err
 	}
+
 	err = send()
 	switch absent := errors.Is(err, api.ErrNoDeployment); {
 	case absent && !now.is(g.last):
@@ -186,5 +208,6 @@ func (g moveGuard) remove(ctx context.Context, lost bool, send func() error) err
 	case absent, err == nil && (now.is(g.last) || (now.App == g.last.App && now.Host == g.last.Host)):
 		return cmp.Or(g.Last.forget(), err)
 	}
+
 	return err
 }

@@ -43,6 +43,7 @@ func (s *fakeServer) send(_ context.Context, request client.Request, take client
 			return api.ErrNoDeployment
 		}
 	}
+
 	return nil
 }
 
@@ -59,6 +60,7 @@ func newClone(t *testing.T, id string) clone {
 	c.Last = LastServerOf(t.TempDir(), ".", "prod")
 	c.Progress = func(i18n.Text) {}
 	c.push(c.first, api.Approval{}, nil)
+
 	return c
 }
 
@@ -106,6 +108,7 @@ func TestAnotherServerNeedsConsent(t *testing.T) {
 		c.push(other, api.Approval{Upgrade: true}, api.ErrLosesData)
 		c.push(other, api.Approval{Digest: "d1"}, api.ErrOtherPlan)
 		c.destroy(other, api.ErrRefused)
+
 		p := c.plan(other)
 		c.expect(checkLoss(p, api.Approval{}, "prod"), nil)
 		c.expect(checkLoss(p, api.Approval{}, "yes"), api.ErrWrongName)
@@ -170,6 +173,7 @@ func TestRemovedLineIsRefused(t *testing.T) {
 	if err := c.Last.Check(c.env); err == nil || !strings.Contains(err.Error(), "newer") {
 		t.Error(err)
 	}
+
 	c.expect(c.Last.forget(), nil)
 	c.expect(c.Last.Check(c.env), nil)
 }

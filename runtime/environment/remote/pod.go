@@ -31,16 +31,19 @@ func (r *Application) withoutPod(ctx context.Context, request client.Request, ta
 	exists := r.Pod == nil || r.tunnel != nil
 	lent := r.lent
 	r.mu.Unlock()
+
 	if !exists {
 		if exists, err = r.Pod.Exists(ctx); err != nil {
 			return true, err
 		}
 	}
+
 	_, removes := request.Parameters.(*api.RemovalRequest)
 	if removes && !exists {
 		r.Progress(i18n.Textf("%s does not exist; a deployment in another namespace or cluster is not found",
 			r.Pod.String()))
 	}
+
 	if removes && exists && r.Pod != nil {
 		// Only a gateway can ask for the confirmation of a protected environment, so the files stay.
 		if unused, err := r.Pod.Unused(ctx); err != nil {
@@ -49,12 +52,14 @@ func (r *Application) withoutPod(ctx context.Context, request client.Request, ta
 			return true, cmp.Or(r.Pod.Remove(ctx, true, r.Progress), r.notDeployed())
 		}
 	}
+
 	if exists {
 		return false, nil
 	}
 	if request.Traits&api.AnyHost != 0 {
 		return true, r.standIn.Transport(ctx, request, take)
 	}
+
 	switch q, manages := request.Parameters.(*api.ManagerRequest); {
 	case lent:
 		return false, nil
@@ -63,6 +68,7 @@ func (r *Application) withoutPod(ctx context.Context, request client.Request, ta
 	case !q.Keep && q.Approval == (api.Approval{}):
 		return true, api.ErrRestart.With(api.ArgInstalls, "true")
 	}
+
 	return false, nil
 }
 
@@ -71,15 +77,18 @@ func (r *Application) openPod(ctx context.Context, installs, updates bool) error
 	if r.Pod == nil {
 		return nil
 	}
+
 	if installs && !updates {
 		exists, err := r.Pod.Exists(ctx)
 		installs = !exists && err == nil // Await reports an error
 	}
+
 	if installs {
 		if err := r.Pod.Install(ctx, r.Progress); err != nil {
 			return err
 		}
 	}
+
 	return r.Pod.Await(ctx, r.Progress)
 }
 
@@ -91,11 +100,14 @@ func (r *Application) removePod(ctx context.Context, all bool) error {
 	if err != nil || has["deployments"] != "" {
 		return err
 	}
+
 	if err := r.conn.Uninstall(ctx, r.folder(), nil); err != nil {
 		return err
 	}
+
 	_ = r.tunnel.close() // it has answered
 	r.tunnel = nil
 	keep := has["generated"] != "" || has["typed"] != "" || (has["secrets"] != "" && !all)
+
 	return r.Pod.Remove(ctx, keep, r.Progress)
 }

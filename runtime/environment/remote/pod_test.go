@@ -51,6 +51,7 @@ func TestWhichRequestsChangeThePod(t *testing.T) {
 		orphans  = requestOf(api.GetOrphans, api.None{})
 		destroy  = requestOf(api.PostRemoval, api.RemovalRequest{Volumes: true})
 	)
+
 	for name, c := range map[string]struct {
 		pod     pendingPod
 		lent    bool
@@ -76,6 +77,7 @@ func TestWhichRequestsChangeThePod(t *testing.T) {
 			c.pod.calls = append(c.pod.calls, "stand-in")
 			return nil
 		}}
+
 		r := &Application{Options: Options{Pod: &c.pod, Progress: func(i18n.Text) {}}, standIn: standIn, lent: c.lent}
 		err := r.send(t.Context(), c.request, nil)
 		if calls := strings.Join(c.pod.calls, "; "); calls != c.calls || !errors.Is(err, c.err) {

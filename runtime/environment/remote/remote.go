@@ -48,19 +48,24 @@ func (c *Connection) call(
 	var out, complaints bytes.Buffer
 	if err := c.script(ctx, append([]string{command}, arguments...), in, &out, &complaints); err != nil {
 		ended, _ := errors.AsType[*exec.ExitError](err)
+
 		if text := strings.TrimSpace(complaints.String()); text != "" {
 			err = errors.New(text[strings.LastIndexByte(text, '\n')+1:])
 		}
+
 		if c, ok := c.Runner.(*sshRunner); ok && c.quiet && ended != nil && ended.ExitCode() == sshFailed {
 			err = i18n.Errorf("%w (try ssh in a terminal, where it can ask about a new host key)", err)
 		}
+
 		return nil, i18n.Errorf("%s on %s: %w", command, c, cmp.Or(ctx.Err(), err))
 	}
+
 	said := map[string]string{}
 	for line := range strings.Lines(out.String()) {
 		name, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "=")
 		said[name] = value
 	}
+
 	return said, nil
 }
 
@@ -85,10 +90,17 @@ type State struct {
 func (c *Connection) Inspect(ctx context.Context, application string) (State, error) {
 	said, err := c.call(ctx, nil, "inspect", application)
 	return State{
-		System: said["system"], Root: said["root"], Hosts: said["hosts"], Unit: said["unit"] != "",
-		Program: said["program"], Programs: strings.Fields(said["programs"]),
-		Address: said["address"], Deployed: said["deployed"] != "", Boots: said["boots"] != "",
-		OneServer: said["server"] != "", Identity: said["identity"],
+		System:    said["system"],
+		Root:      said["root"],
+		Hosts:     said["hosts"],
+		Unit:      said["unit"] != "",
+		Program:   said["program"],
+		Programs:  strings.Fields(said["programs"]),
+		Address:   said["address"],
+		Deployed:  said["deployed"] != "",
+		Boots:     said["boots"] != "",
+		OneServer: said["server"] != "",
+		Identity:  said["identity"],
 	}, err
 }
 
@@ -131,6 +143,7 @@ func (c *Connection) Uninstall(ctx context.Context, application string, password
 // send runs a command that reads an archive.
 func (c *Connection) send(ctx context.Context, write func(*tar.Writer) error, command, argument string) error {
 	in, out := io.Pipe()
+
 	buffer := bufio.NewWriterSize(out, 64<<10) // gzip writes 240 bytes at a time
 	to := io.Writer(buffer)
 	finish := buffer.Flush
@@ -141,6 +154,7 @@ func (c *Connection) send(ctx context.Context, write func(*tar.Writer) error, co
 		finish = small.Close
 		arguments = append(arguments, "-z")
 	}
+
 	go func() {
 		w := tar.NewWriter(to)
 		err := write(w)
@@ -150,9 +164,12 @@ func (c *Connection) send(ctx context.Context, write func(*tar.Writer) error, co
 		if err == nil {
 			err = cmp.Or(w.Close(), finish(), buffer.Flush())
 		}
+
 		out.CloseWithError(err)
 	}()
+
 	defer in.Close()
+
 	_, err := c.call(ctx, in, command, arguments...)
 	return err
 }
@@ -164,23 +181,28 @@ func add(w *tar.Writer, name, file string) error {
 		return err
 	}
 	defer f.Close()
+
 	info, err := f.Stat()
 	if err != nil {
 		return err
 	}
+
 	head, err := tar.FileInfoHeader(info, "")
 	if err != nil {
 		return err
 	}
+
 	head.Name = name
 	head.Mode = 0o755
 	head.Uname = ""
 	head.Gname = ""
 	head.Uid = 0
 	head.Gid = 0
+
 	if err := w.WriteHeader(head); err != nil {
 		return err
 	}
+
 	_, err = io.Copy(w, f)
 	return err
 }

@@ -18,6 +18,7 @@ func TestOutputAfterMark(t *testing.T) {
 				t.Fatal(n, err)
 			}
 		}
+
 		if got.String() != own {
 			t.Errorf("cut at %d: %q", cut, got.String())
 		}

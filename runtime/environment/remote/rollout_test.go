@@ -13,6 +13,7 @@ import (
 func TestOnlyItsOwnRolloutFileGoesToTheManager(t *testing.T) {
 	r := &Application{env: environment.Environment{Name: "prod"}}
 	to := t.TempDir()
+
 	r.Dir = t.TempDir()
 	err := os.CopyFS(r.Dir, fstest.MapFS{
 		".rbcignore":                             {Data: []byte(".roboconf\n")},
@@ -20,12 +21,15 @@ func TestOnlyItsOwnRolloutFileGoesToTheManager(t *testing.T) {
 		config.RolloutPath("prod"):               {Data: []byte("at least 2 Web\n")},
 		config.RolloutPath("test"):               {},
 	})
+
 	if err == nil {
 		err = r.copyTo(t.Context(), to)
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c, err := environment.ReadChanges(to, "prod")
 	files := config.Rollouts(os.DirFS(to), "")
 	if err != nil || c.Rollout.Text != "at least 2 Web\n" || slices.Contains(files, config.RolloutPath("test")) {

@@ -36,9 +36,11 @@ const (
 func (r *Application) detectStage(ctx context.Context) (_ stage, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if !r.env.OneServer() || r.stage == prepared {
 		return prepared, nil
 	}
+
 	if r.Machine != nil && r.stage <= uncreated {
 		found, err := r.Machine.Find(ctx)
 		r.off = nil
@@ -46,18 +48,23 @@ func (r *Application) detectStage(ctx context.Context) (_ stage, err error) {
 			r.off = err
 			err = nil
 		}
+
 		if err != nil || found.Host == (environment.Host{}) {
 			return uncreated, err
 		}
+
 		r.expires = found.Expires
 		r.ssh.reconnect(found.Host)
 	}
+
 	r.state, err = r.conn.Inspect(ctx, r.folder())
 	if err != nil {
 		return unseen, err
 	}
+
 	r.survey = nil
 	r.inspected = true
+
 	if !r.state.Deployed || (r.Machine != nil && !r.state.Unit) {
 		said, err := r.conn.call(ctx, r.sudoPassword(), "survey")
 		if err != nil {
@@ -65,12 +72,14 @@ func (r *Application) detectStage(ctx context.Context) (_ stage, err error) {
 		}
 		r.survey = new(surveyOf(said))
 	}
+
 	r.stage = prepared
 	if r.survey != nil && r.survey.engine != engineAnswers {
 		r.stage = withoutEngine
 	} else if r.state.Deployed {
 		r.survey = nil
 	}
+
 	return r.stage, nil
 }
 
@@ -80,6 +89,7 @@ func (r *Application) sudoPassword() io.Reader {
 	if r.Glance || !isStored(value) {
 		return nil
 	}
+
 	password, _, _ := secret.Resolve(value, platform.OwnSecret) // without it, the plan says how to store it
 	return strings.NewReader(password + "\n")
 }
@@ -101,15 +111,18 @@ func (r *Application) beforeServer(
 	} else if err != nil {
 		return true, err
 	}
+
 	switch q := request.Parameters.(type) {
 	case *api.PreflightQuery:
 		if stage != prepared {
 			return true, r.preflight(ctx, take)
 		}
+
 	case *api.PlanQuery, *api.RehearsalQuery:
 		if stage != prepared {
 			return true, r.planWithoutServer(ctx, request, take)
 		}
+
 	case *api.ManagerRequest:
 		if q.Approval != (api.Approval{}) {
 			if stage != prepared {
@@ -122,21 +135,25 @@ func (r *Application) beforeServer(
 		} else if stage != prepared && !q.Known {
 			return true, api.ErrRestart.With(api.ArgInstalls, "true")
 		}
+
 	case *api.None:
 		if stage != prepared && request.Traits&api.AnyHost != 0 { // without an engine, there are no volumes or orphans
 			return true, nil
 		}
+
 	case *api.ApplyRequest:
 		if stage == prepared {
 			err = r.PrepareServer(ctx) // the firewall or the end of a machine may have changed
 			return err != nil, err
 		}
 	}
+
 	if stage == uncreated {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		return true, cmp.Or(r.off, r.notDeployed())
 	}
+
 	return false, nil
 }
 
@@ -155,12 +172,15 @@ func (r *Application) planWithoutServer(ctx context.Context, request client.Requ
 	if request.Path != api.GetPlan.Path {
 		return r.standIn.Transport(ctx, request, take)
 	}
+
 	r.mu.Lock()
 	off := r.off != nil
 	r.mu.Unlock()
+
 	if off {
 		return r.planLater("the plan of the application follows when the server runs", take)
 	}
+
 	// only the server knows volumes
 	err := r.standIn.Transport(ctx, request, changingPlan(take, func(p *api.Plan) error {
 		p.SetLines(slices.DeleteFunc(p.Lines, func(l planline.Line) bool { return l.Topic == planline.Volume }))
@@ -169,6 +189,7 @@ func (r *Application) planWithoutServer(ctx context.Context, request client.Requ
 	if api.Arg(err, api.ArgUnbuilt) == "" {
 		return err
 	}
+
 	return r.planLater("the plan of the application follows when its images are built", take)
 }
 
@@ -192,6 +213,7 @@ func (r *Application) preflight(ctx context.Context, take client.Take) error {
 	if err != nil {
 		return err
 	}
+
 	need := api.Requirement{Name: "server", Found: "a push can use it", Problem: i18n.Join("; ", review.Blockers...)}
 	return pass(api.Preflight{Where: "containers on one server", Needs: []api.Requirement{need}}, take)
 }
@@ -201,6 +223,7 @@ func (r *Application) review(ctx context.Context) (all MachineReview, err error)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	defer func() { all.Blockers = append(all.Blockers, r.backupBlockers(ctx)...) }()
+
 	if r.Machine != nil {
 		if all, err = r.Machine.Review(ctx); err != nil || r.stage <= uncreated {
 			if r.off == nil {
@@ -209,9 +232,11 @@ func (r *Application) review(ctx context.Context) (all MachineReview, err error)
 			return all, err
 		}
 	}
+
 	if reason := r.lineAdded(); reason != "" {
 		all.Blockers = append(all.Blockers, reason)
 	}
+
 	boots := r.state.Boots || r.Pod != nil
 	if s := r.survey; s != nil {
 		own := s.review(r.conn.String(), target.ServerSettings(r.env.Target)[targetkeys.Domain] != "")
@@ -219,10 +244,12 @@ func (r *Application) review(ctx context.Context) (all MachineReview, err error)
 		all.Blockers = append(all.Blockers, own.Blockers...)
 		boots = boots || (s.root && s.systemd)
 	}
+
 	if !boots {
 		all.Lines = append(all.Lines, planline.Warningf("the manager will not start with %s, so backups, repairs and "+
 			"alarms end at a reboot; it needs systemd and sudo, or cron", r.conn.String()))
 	}
+
 	return all, nil
 }
 
@@ -261,29 +288,35 @@ func (r *Application) PrepareServer(ctx context.Context) error {
 		r.expires = created.Expires
 		r.mu.Unlock()
 	}
+
 	stage, err := r.detectStage(ctx)
 	if stage == withoutEngine && err == nil {
 		if err = r.installEngine(ctx); err == nil {
 			stage, err = r.detectStage(ctx)
 		}
 	}
+
 	if err == nil && stage != prepared {
 		err = i18n.Errorf("Docker does not answer on %s; see sudo journalctl -u docker there", r.conn.String())
 	}
+
 	return err
 }
 
 func (r *Application) installEngine(ctx context.Context) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if err := (api.Plan{Blockers: r.survey.review(r.conn.String(), false).Blockers}).Blocked(); err != nil {
 		return err
 	}
+
 	r.Progress(i18n.Textf("setting up Docker on %s", r.conn.String()))
 	_, err := r.conn.call(ctx, r.sudoPassword(), "docker")
 	err = errors.Join(err, r.tunnel.close())
 	r.tunnel = nil
 	r.ssh.reconnect(r.ssh.host) // an account gets a new group with its next login
+
 	return err
 }
 
@@ -306,10 +339,13 @@ func (r *Application) Engine(ctx context.Context) (string, error) {
 	if stage, err := r.detectStage(ctx); err != nil || stage != prepared {
 		return "", err
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if err := r.open(ctx, true); err != nil { // the tunnel keeps the connection open
 		return "", err
 	}
+
 	return r.ssh.forwardEngine(ctx)
 }

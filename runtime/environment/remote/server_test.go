@@ -38,6 +38,7 @@ func TestReviewOfAServer(t *testing.T) {
 			"apt":     "yes",
 			"systemd": "yes",
 		}
+
 		maps.Copy(facts, change)
 		var p api.Plan
 		surveyOf(facts).review("one", true).addTo(&p)
@@ -79,17 +80,20 @@ func TestMachineChangesOnlyWithConsent(t *testing.T) {
 	r.standIn = &client.Client{Transport: func(context.Context, client.Request, client.Take) error {
 		return api.ErrRefused.With(api.ArgUnbuilt, "Web")
 	}}
+
 	c := r.Client()
 	p, err := client.Get(ctx, c, api.GetPlan, api.PlanQuery{})
 	if err != nil || p.Doable != 2 || p.English[0] != "+ a server" {
 		t.Fatal(p, err)
 	}
+
 	expect := func(err, want error, changes ...string) {
 		t.Helper()
 		if !errors.Is(err, want) || !slices.Equal(m.changes, changes) {
 			t.Fatalf("%v after %q, want %v after %q", err, m.changes, want, changes)
 		}
 	}
+
 	_, err = c.Status(ctx)
 	expect(err, api.ErrNoDeployment)
 	_, err = c.Manage(ctx, api.ManagerRequest{Keep: true}, silent)

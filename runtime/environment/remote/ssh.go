@@ -32,14 +32,17 @@ type sshRunner struct {
 // Connect returns a connection over SSH, which is made by the first command. Close must be called.
 func Connect(h environment.Host, quiet bool) (*Connection, error) {
 	c := &sshRunner{host: h, quiet: quiet}
+
 	if runtime.GOOS == "windows" { // its ssh cannot share connections
 		return &Connection{c}, nil
 	}
+
 	var err error
 	c.dir, err = os.MkdirTemp("", "rbc-")
 	if err != nil { // the path of a socket is short, see unix(7)
 		return nil, i18n.Errorf("connect to %s: %w", h, err)
 	}
+
 	return &Connection{c}, nil
 }
 
@@ -50,23 +53,28 @@ func (c *sshRunner) Run(ctx context.Context, command []string, in io.Reader, out
 	if _, tunnel := in.(net.Conn); tunnel { // all its complaints are shown, so a banner must not be among them
 		options = append(options, "-o", "LogLevel=ERROR")
 	}
+
 	cmd := c.ssh(ctx, options...)
 	cmd.Args = append(cmd.Args, shellword.Remote(command...))
 	cmd.Stdout = out
 	cmd.Stderr = complaints
+
 	if in != nil {
 		pipe, err := cmd.StdinPipe() // Run would wait for the end of any other input
 		if err != nil {
 			return err
 		}
+
 		go func() {
 			_, _ = io.Copy(pipe, in) // the command notices an input that ends early
 			_ = pipe.Close()
 		}()
 	}
+
 	if err := cmd.Run(); !errors.Is(err, exec.ErrWaitDelay) {
 		return err
 	}
+
 	return nil
 }
 
@@ -85,22 +93,28 @@ func (c *sshRunner) ssh(ctx context.Context, options ...string) *exec.Cmd {
 	if !c.uncompressed {
 		args = append(args, "-o", "Compression=yes")
 	}
+
 	args = append(args, loginOptions(c.host.Login)...)
 	if c.quiet {
 		args = append(args, "-o", "BatchMode=yes")
 	}
+
 	if c.dir != "" { // a killed client leaves a connection that ends by itself
 		args = append(args, "-o", "ControlMaster=auto", "-o",
 			"ControlPersist=30", "-o", "ControlPath="+filepath.Join(c.dir, "s"))
 	}
+
 	if c.host.Port() != "" {
 		args = append(args, "-p", c.host.Port())
 	}
+
 	cmd := exec.CommandContext(ctx, "ssh", append(append(args, options...), "--", c.host.String())...)
 	cmd.WaitDelay = time.Second // before version 8.5, the process that keeps the connection keeps the output open too
+
 	if c.quiet {
 		noprompt.Set(cmd)
 	}
+
 	return cmd
 }
 

@@ -26,12 +26,15 @@ func loginOptions(l environment.Login) (args []string) {
 		}
 		options = []string{files}
 	}
+
 	for _, option := range options {
 		args = append(args, "-o", option)
 	}
+
 	if l.KeyFile != "" {
 		args = append(args, "-i", inHome(l.KeyFile))
 	}
+
 	return args
 }
 

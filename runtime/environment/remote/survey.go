@@ -46,11 +46,13 @@ func surveyOf(said map[string]string) survey {
 		lease:         said["lease"],
 		triedPassword: said["password"] != "",
 	}
+
 	for port := range strings.FieldsSeq(said["ports"]) {
 		if n, err := strconv.ParseUint(port, 16, 16); err == nil {
 			s.ports = append(s.ports, strconv.FormatUint(n, 10))
 		}
 	}
+
 	return s
 }
 
@@ -67,6 +69,7 @@ func (s survey) review(host string, https bool) (r MachineReview) {
 	if s.memory > 0 && s.memory < minMemory {
 		r.Lines = append(r.Lines, planline.Warningf("with less than 1 GiB of memory, programs may be killed"))
 	}
+
 	refuse := func(format i18n.Text, args ...any) { r.Blockers = append(r.Blockers, i18n.Textf(format, args...)) }
 	switch {
 	case s.engine == engineAnswers:
@@ -87,11 +90,13 @@ func (s survey) review(host string, https bool) (r MachineReview) {
 	default:
 		r.Lines = append(r.Lines, installation())
 	}
+
 	for _, port := range []string{"80", "443"} { // with an engine, our proxy may have them
 		if s.engine == engineAbsent && slices.Contains(s.ports, port) && (https || port == "80") {
 			refuse("another program has the port %s of the server; sudo ss -ltnp names it there", port)
 		}
 	}
+
 	return r
 }
 

@@ -40,57 +40,71 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 	if done, err := r.withoutPod(ctx, request, take); done {
 		return err
 	}
+
 	if _, plans := request.Parameters.(*api.PlanQuery); plans {
 		take = r.withReview(ctx, take)
 	}
+
 	if done, err := r.beforeServer(ctx, request, take); done {
 		return err
 	}
+
 	if request.Path == api.GetStatus.Path {
 		take = r.withExpiry(take)
 	}
+
 	t, err := r.prepare(ctx, request)
 	if err == nil {
 		err = t.Transport(ctx, request, take)
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	absent := errors.Is(err, api.ErrNoDeployment)
 	if absent {
 		err = r.notDeployed()
 	}
+
 	if errors.Is(err, api.ErrUntrusted) && api.Arg(err, "environment") != "" {
 		err = i18n.Errorf("%w; to allow that, run %s", err, r.CommandLine("trust add"))
 	}
+
 	if e, ok := errors.AsType[*api.Error](err); ok && e == api.ErrEnded && t != nil { // not a line of the gateway
 		r.broken = true
 		return i18n.Errorf("ask %s: %w: %v", r.conn, client.ErrConnection, cmp.Or(t.close(), io.EOF))
 	}
+
 	switch q := request.Parameters.(type) {
 	case *api.RemovalRequest:
 		if reason := r.lineAdded(); absent && reason != "" {
 			err = api.ErrRefused.Errorf("%s", reason)
 		}
+
 		if (err == nil || absent) && r.Machine != nil {
 			return cmp.Or(r.removeMachine(ctx, q.Volumes, !absent), err)
 		} else if (err == nil || absent) && !r.unapplied {
 			return cmp.Or(r.uninstall(ctx, q.Volumes), err)
 		}
+
 	case *api.RestoreRequest:
 		if err == nil {
 			return r.conn.Link(ctx, r.program, r.sudoPassword())
 		}
+
 	case *api.ApplyRequest:
 		if err == nil {
 			r.survey = nil
 			r.unapplied = false
 		}
+
 	case *api.ManagerRequest:
 		r.unapplied = r.survey != nil && !q.Keep
 		if err == nil && q.Approval != (api.Approval{}) {
 			return r.conn.Link(ctx, r.program, r.sudoPassword())
 		}
 	}
+
 	return err
 }
 
@@ -104,17 +118,21 @@ func (r *Application) notDeployed() error {
 func (r *Application) prepare(ctx context.Context, request client.Request) (*tunnel, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	plan, plans := request.Parameters.(*api.PlanQuery)
 	manager, manages := request.Parameters.(*api.ManagerRequest)
+
 	if q, removes := request.Parameters.(*api.RemovalRequest); removes {
 		q.Images = r.env.OneServer() && !r.unapplied
 	}
+
 	lent := r.lent && r.tunnel == nil
 	if r.tunnel == nil {
 		if err := r.openPod(ctx, lent || (manages && !manager.Known), manages && !manager.Keep); err != nil {
 			return nil, err
 		}
 	}
+
 	err := r.open(ctx, lent || plans || (manages && !manager.Known))
 	switch _, applies := request.Parameters.(*api.ApplyRequest); {
 	case err != nil:
@@ -134,6 +152,7 @@ func (r *Application) prepare(ctx context.Context, request client.Request) (*tun
 			err = r.conn.Link(ctx, r.program, r.sudoPassword())
 		}
 	}
+
 	return r.tunnel, err
 }
 
@@ -142,19 +161,24 @@ func (r *Application) open(ctx context.Context, installs bool) (err error) {
 	if r.tunnel != nil {
 		return nil
 	}
+
 	if !r.inspected {
 		r.state, err = r.conn.Inspect(ctx, r.folder())
 		if err != nil {
 			return err
 		}
 	}
+
 	r.inspected = false
+
 	if r.state.Program == "" && !installs {
 		return api.ErrNoDeployment
 	}
+
 	if err := r.install(ctx); err != nil {
 		return err
 	}
+
 	if (r.env.OneServer() && installs) || r.Machine != nil { // a machine may have another address after each start
 		if address := r.ssh.address(ctx); address != r.state.Address {
 			if _, err := r.conn.call(ctx, nil, "address", address); err != nil {
@@ -162,10 +186,12 @@ func (r *Application) open(ctx context.Context, installs bool) (err error) {
 			}
 		}
 	}
+
 	conn, wait, err := r.conn.Dial(r.program, r.Serve, r.source()+"@"+r.env.Name)
 	if err == nil {
 		r.tunnel = &tunnel{&client.Client{Transport: client.Over(conn)}, conn, wait}
 	}
+
 	return err
 }
 
@@ -182,23 +208,29 @@ func (r *Application) Lend(ctx context.Context, admit bool) (takeBack func(conte
 	if err != nil {
 		return nil, err
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.lent = r.Pod != nil && r.tunnel == nil
 	if !r.lent && stage != uncreated { // a request may do without the pod
 		if err := r.open(ctx, true); err != nil {
 			return nil, err
 		}
+
 		if err = r.sendFiles(ctx, r.tunnel.Client); err == nil && admit {
 			err = r.admit(ctx)
 		}
 	}
+
 	return func(ctx context.Context) error {
 		r.mu.Lock()
 		defer r.mu.Unlock()
+
 		if r.tunnel == nil || !r.absent(ctx) {
 			return nil
 		}
+
 		return r.uninstall(ctx, false)
 	}, err
 }

@@ -20,13 +20,16 @@ func (a Application) explain(q target.Question, err error) string {
 	for _, c := range q.Choices {
 		values = append(values, c.Value)
 	}
+
 	refused := ok && (e.Class == target.NotFound || e.Class == target.Invalid)
 	if !refused || q.Value == "" || values == nil || slices.Contains(values, q.Value) {
 		return err.Error()
 	}
+
 	if similar := near.Names(q.Value, values); len(similar) > 0 {
 		return a.translate("%s; the nearest choices: %s", e.Err.Error(), strings.Join(similar, ", "))
 	}
+
 	var first []string
 	for _, c := range q.Choices[:min(len(values), maxChoices)] {
 		if c.Detail != "" {
@@ -34,5 +37,6 @@ func (a Application) explain(q target.Question, err error) string {
 		}
 		first = append(first, c.Value)
 	}
+
 	return a.translate("%s; the first choices: %s", e.Err.Error(), strings.Join(first, ", "))
 }

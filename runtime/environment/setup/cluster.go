@@ -23,6 +23,7 @@ func (a Application) clusterImages(k Kind) (some, built bool) {
 	if !k.isCluster() {
 		return false, false
 	}
+
 	loaded := load.Dir(a.files(), load.Options{}, nil)
 	for _, i := range model.Walk(loaded.App.Instances) {
 		if spec := loaded.Images[i.Component]; spec != nil {
@@ -30,6 +31,7 @@ func (a Application) clusterImages(k Kind) (some, built bool) {
 			built = built || spec.Values[image.KeyBuild] != ""
 		}
 	}
+
 	return some, built
 }
 
@@ -67,6 +69,7 @@ func (a Application) writeCluster(t *text, d Draft) {
 		t.section("The nodes get the built images from here. Your docker login applies to the push.")
 		t.set(targetkeys.Registry, registry)
 	}
+
 	if some, _ := a.clusterImages(d.Kind); some {
 		t.section("Only these ports of the model can be published, so that of a database is not. Add others by number.")
 		t.set(targetkeys.ClusterPorts, targetkeys.WebPorts)

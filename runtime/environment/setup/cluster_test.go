@@ -35,6 +35,7 @@ func TestAClusterForImages(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	kind, _ := setup.FindKind("kubernetes")
 	with := func(registry string) setup.Draft {
 		return u.Propose(t.Context(), setup.Draft{Kind: kind}, target.Answers{setup.TopicRegistry: registry})
@@ -45,9 +46,11 @@ func TestAClusterForImages(t *testing.T) {
 			t.Errorf("%s is accepted", wrong)
 		}
 	}
+
 	if _, err := u.Write(with("example.org:5000/team")); err != nil {
 		t.Fatal(err)
 	}
+
 	e, err := environment.Read(u.Dir, "staging")
 	if err != nil || !e.CopiesMounts() || e.Target["engine.registry"] != "example.org:5000/team" ||
 		e.Target["engine.ports"] != "web" {

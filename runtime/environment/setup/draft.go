@@ -46,11 +46,13 @@ func (f Field) Shown() (value, detail string) {
 	if f.Topic == target.TopicPassword && f.Value != "" {
 		return "********", ""
 	}
+
 	for _, c := range f.Choices {
 		if c.Value == f.Value {
 			return f.Value, c.Detail
 		}
 	}
+
 	return f.Value, ""
 }
 
@@ -92,12 +94,14 @@ type offer struct {
 func (a Application) Propose(ctx context.Context, last Draft, answers target.Answers) Draft {
 	d := Draft{Kind: last.Kind, Reviewed: last.Reviewed, offer: last.offer, demand: a.demandOn(last.Kind)}
 	d.OffersProtection = last.OffersProtection
+
 	own := target.Answers{}
 	theirs := target.Answers{}
 	for topic, value := range answers {
 		if topic != target.TopicPassword {
 			value = strings.TrimSpace(value)
 		}
+
 		switch {
 		case value == "":
 		case topic == TopicManager && !strings.Contains(value, "://") && !strings.EqualFold(value, config.LocalManager):
@@ -110,13 +114,17 @@ func (a Application) Propose(ctx context.Context, last Draft, answers target.Ans
 			theirs[topic] = value
 		}
 	}
+
 	if d.Kind.placesManager() {
 		theirs[target.TopicManager] = own[TopicManager]
 	}
+
 	d.layout = layoutOf(d.Kind, d.demand, own, theirs[target.TopicHosts])
+
 	if o := d.offer; o == nil || o.err != nil || !maps.Equal(o.answers, theirs) || o.oneServer != d.oneServer() {
 		d.offer = a.ask(ctx, d, theirs)
 	}
+
 	name := target.Question{Topic: TopicName, Value: freeName("staging", environment.List(a.Dir))}
 	mine := slices.Concat(a.layoutQuestions(d.layout), a.ownQuestions(d, own), protectionQuestions(d, own))
 	for _, q := range slices.Concat([]target.Question{name}, d.offer.Questions, mine) {
@@ -124,6 +132,7 @@ func (a Application) Propose(ctx context.Context, last Draft, answers target.Ans
 		q.Value = cmp.Or(own[q.Topic], q.Value)
 		d.Fields = append(d.Fields, Field{q, a.translate(about.Label), a.translate(about.Hint)})
 	}
+
 	var warnings []string
 	warnings, d.Err = a.check(d, own)
 	if d.Err == nil {
@@ -131,6 +140,7 @@ func (a Application) Propose(ctx context.Context, last Draft, answers target.Ans
 			a.summary(d), a.describeLayout(d), a.describeCluster(d), a.describeProtection(d), warnings,
 		)
 	}
+
 	return d
 }
 
@@ -139,15 +149,19 @@ func (a Application) ask(ctx context.Context, d Draft, answers target.Answers) *
 	k := d.Kind
 	handler, release := a.open(k.Handler)
 	defer release()
+
 	o := &offer{answers: answers, oneServer: d.oneServer()}
+
 	if handler == nil {
 		o.err = a.errorf("this roboconf cannot propose a target for %s", k.Name)
 		return o
 	}
+
 	o.Proposal, o.err = handler.Propose(ctx, d.demand.sized(a.withDebian(answers), o.oneServer))
 	if o.err != nil || slices.ContainsFunc(o.Questions, isMissing) {
 		return o
 	}
+
 	o.err = a.checkReferences(o)
 	if o.err == nil && k.isCloud() {
 		o.quote = a.quoteProposal(ctx, handler, k, o.Settings, o.oneServer)
@@ -156,6 +170,7 @@ func (a Application) ask(ctx context.Context, d Draft, answers target.Answers) *
 			o.other = a.quoteOther(ctx, handler, d, o)
 		}
 	}
+
 	return o
 }
 
@@ -163,12 +178,14 @@ func (a Application) ask(ctx context.Context, d Draft, answers target.Answers) *
 func (a Application) withDebian(answers target.Answers) target.Answers {
 	all := target.Answers{}
 	maps.Copy(all, answers)
+
 	g := load.Dir(os.DirFS(a.Dir), load.Options{}, nil).App.Graph
 	for _, c := range g.Components() {
 		if len(debian.Newest.Lacks(strings.Fields(g.Policy(c.Name).Packages))) > 0 {
 			all[target.TopicDebian] = debian.Bookworm.Number()
 		}
 	}
+
 	return all
 }
 
@@ -183,6 +200,7 @@ func (a Application) checkReferences(o *offer) error {
 			return a.errorf("%q cannot be the value of %s, because it would be read as a reference", s.Value, s.Key)
 		}
 	}
+
 	return nil
 }
 
@@ -193,23 +211,29 @@ func (a Application) ownQuestions(d Draft, own target.Answers) []target.Question
 	if d.Reviewed {
 		manager.Value = cmp.Or(d.firstHost(), manager.Value)
 	}
+
 	expires := target.Question{Topic: TopicExpires, Value: Never}
 	for _, value := range []string{"1h", "8h", "1d", "7d", Never} {
 		expires.Choices = append(expires.Choices, target.Choice{Value: value})
 	}
+
 	if k.isCloud() && own[TopicDomain] == "" && own[TopicBackup] == "" && !isYes(own[TopicProtected]) {
 		expires.Value = "8h"
 	}
+
 	questions := append(a.clusterQuestions(k, own), expires)
 	if !k.hostsManager() && !d.oneServer() {
 		questions = append(questions, manager)
 	}
+
 	if k.isCloud() {
 		questions = append(questions, target.Question{Topic: TopicBudget, Optional: true})
 	}
+
 	if !k.hasFirewall() {
 		return questions
 	}
+
 	anywhere := []target.Choice{{Value: targetkeys.Anywhere, Detail: a.translate("every address")}}
 	allow := target.Question{Topic: TopicAllow, Value: targetkeys.Anywhere, Choices: anywhere}
 	return slices.Insert(questions, 0, allow)
@@ -220,6 +244,7 @@ func (a Application) check(d Draft, own target.Answers) (warnings []string, err 
 	if err := cmp.Or(a.CheckName(d.Value(TopicName)), a.checkOffer(d), a.checkLayout(d, own)); err != nil {
 		return nil, err
 	}
+
 	for _, t := range Topics() {
 		answer := cmp.Or(own[t.Name], d.offer.answers[t.Name])
 		isUsed := func(s target.Setting) bool { return strings.Contains(s.Value, answer) }
@@ -227,9 +252,11 @@ func (a Application) check(d Draft, own target.Answers) (warnings []string, err 
 			return nil, a.mistake(t.Name, "an environment on %s does not need it", d.Kind.Name)
 		}
 	}
+
 	if err := cmp.Or(a.checkRegistry(d), a.checkProtection(d)); err != nil {
 		return nil, err
 	}
+
 	return a.checkFiles(d)
 }
 
@@ -249,6 +276,7 @@ func (a Application) checkOffer(d Draft) error {
 		m.Missing = true
 		return m
 	}
+
 	return nil
 }
 
@@ -257,6 +285,7 @@ func (a Application) summary(d Draft) (lines []string) {
 	if d.Kind.isCloud() {
 		lines = a.describeQuote(d.offer.quote)
 	}
+
 	lines = append(lines, a.describeOther(d)...)
 	if end := d.Value(TopicExpires); isNever(end) {
 		lines = append(lines, a.translate("It has no end: it runs until you destroy it."))
@@ -266,6 +295,7 @@ func (a Application) summary(d Draft) (lines []string) {
 		lines = append(lines,
 			a.translate("It is destroyed %s after the first push, with the data on its machines.", end))
 	}
+
 	switch networks, _ := targetkeys.ParseAllow(d.Value(TopicAllow)); { // check has parsed them
 	case !d.Kind.hasFirewall():
 	case networks[0].Bits() == 0:
@@ -278,6 +308,7 @@ func (a Application) summary(d Draft) (lines []string) {
 		lines = append(lines, a.translate("SSH and the published ports are open to %s only; the manager must be there.",
 			d.Value(TopicAllow)))
 	}
+
 	return lines
 }
 

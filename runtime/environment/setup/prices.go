@@ -46,10 +46,12 @@ func (a Application) quoteProposal(
 			keys[s.Key] = s.Value
 		}
 	}
+
 	keys, err := a.Resolve("", keys)
 	if err != nil {
 		return quote{handler: k.Handler, err: err}
 	}
+
 	maps.Copy(keys, secrets)
 	return a.quote(ctx, handler, k.Handler, keys, oneServer)
 }
@@ -60,38 +62,46 @@ func (a Application) quote(
 ) quote {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
+
 	q := quote{handler: name, oneServer: oneServer}
 	reader := partsReader{handler, map[string][]target.Part{}}
+
 	var machines []map[string]string
 	if oneServer {
 		machines = append(machines, target.ServerMachine(handler, targets))
 	} else {
 		machines, q.modelErr = a.Machines(targets)
 	}
+
 	for _, m := range machines {
 		if strings.EqualFold(m["handler"], name) {
 			q.machines = append(q.machines, reader.partsOf(ctx, m))
 		}
 	}
+
 	fetcher, ok := handler.(target.PriceFetcher)
 	q.fetches = ok
 	if !ok {
 		return q
 	}
+
 	q.prices.Of = map[target.Part]float64{}
 	for _, keys := range target.Each(targets) {
 		if !strings.EqualFold(keys["handler"], name) {
 			continue
 		}
+
 		parts := q.unpriced(usualParts(handler, keys))
 		if parts == nil {
 			continue
 		}
+
 		found, err := fetcher.FetchPrices(ctx, keys, parts)
 		maps.Copy(q.prices.Of, found.Of)
 		q.prices.Currency = cmp.Or(q.prices.Currency, found.Currency)
 		q.err = cmp.Or(q.err, err)
 	}
+
 	return q
 }
 
@@ -101,10 +111,12 @@ func usualParts(handler target.Proposer, keys map[string]string) []target.Part {
 	if !ok {
 		return nil
 	}
+
 	if attacher, ok := handler.(target.VolumeAttacher); ok {
 		keys = maps.Clone(keys)
 		attacher.AddVolume(keys, "data", 10)
 	}
+
 	return priced.Parts(keys)
 }
 
@@ -117,6 +129,7 @@ func (q quote) unpriced(usual []target.Part) (parts []target.Part) {
 			parts = append(parts, p)
 		}
 	}
+
 	return parts
 }
 
@@ -131,14 +144,17 @@ func (r partsReader) partsOf(ctx context.Context, machine map[string]string) []t
 	if parts, known := r.known[id]; known {
 		return parts
 	}
+
 	if priced, ok := r.handler.(target.Priced); ok {
 		r.known[id] = priced.Parts(machine)
 	}
+
 	if reader, ok := r.handler.(target.PartsReader); ok {
 		if parts, err := reader.ReadParts(ctx, machine); err == nil { // otherwise their sizes stay unknown
 			r.known[id] = parts
 		}
 	}
+
 	return r.known[id]
 }
 
@@ -148,10 +164,12 @@ func (a Application) billOf(q quote) (price.Bill, error) {
 	if err == nil {
 		table, err = table.With(q.prices, a.Now())
 	}
+
 	var bill price.Bill
 	for _, parts := range q.machines {
 		bill.Add(table, parts)
 	}
+
 	return bill, err
 }
 
@@ -167,6 +185,7 @@ func (a Application) describeQuote(q quote) []string {
 	case unknown && q.modelErr == nil && len(q.machines) > 0:
 		lines = append(lines, a.translate("You can write prices into %s.", config.Path(price.Folder, q.handler)))
 	}
+
 	return lines
 }
 
@@ -175,6 +194,7 @@ func (a Application) describeBill(q quote, b price.Bill) string {
 	if q.oneServer {
 		machines = a.translate("One server")
 	}
+
 	hour := fmt.Sprintf("%.3f %s", b.During(time.Hour), b.Currency)
 	month := fmt.Sprintf("%.2f %s", b.Month, b.Currency)
 	switch {
@@ -187,6 +207,7 @@ func (a Application) describeBill(q quote, b price.Bill) string {
 	case b.Unknown > 0:
 		return a.translate("%s: more than %s an hour, %s a month; some prices are unknown.", machines, hour, month)
 	}
+
 	return a.translate("%s: %s an hour, %s a month (prices of %s).", machines, hour, month, b.Date)
 }
 
@@ -205,12 +226,15 @@ func (a Application) storePrices(q quote) (file string, err error) {
 	if len(q.prices.Of) == 0 {
 		return "", nil
 	}
+
 	t := &text{lang: a.Language}
 	t.comment("Prices for an hour of a machine or an address, and for a GB of a volume in a month.")
 	t.comment("roboconf env prices NAME fetches them again. It keeps the prices that you add or change.")
+
 	if err := price.Store(a.Dir, q.handler, q.prices, a.Now(), t.String()); err != nil {
 		return "", a.pricesUnused(q, err)
 	}
+
 	return config.Path(price.Folder, q.handler), nil
 }
 
@@ -221,17 +245,21 @@ func (a Application) FetchPrices(ctx context.Context, name string) (c Changes, e
 	if err != nil {
 		return c, err
 	}
+
 	targets, err := a.Resolve(name, ProviderOf(e))
 	if err != nil {
 		return c, err
 	}
+
 	clouds := cloudsOf(targets)
 	if clouds == nil {
 		return c, a.errorf("%s has no machines in a cloud, so it has no prices", name)
 	}
+
 	for _, cloud := range clouds {
 		err = errors.Join(err, a.refresh(ctx, cloud, targets, e.OneServer(), &c))
 	}
+
 	return c, err
 }
 
@@ -251,24 +279,31 @@ func (a Application) refresh(
 ) error {
 	handler, release := a.open(name)
 	defer release()
+
 	q := a.quote(ctx, handler, name, targets, oneServer)
 	if !q.fetches {
 		return a.errorf("%s publishes no prices: write them into %s", name, config.Path(price.Folder, name))
 	}
+
 	file, err := a.storePrices(q)
 	if err != nil {
 		return err
 	}
+
 	if file != "" {
 		c.Files = append(c.Files, file)
 	}
+
 	table, err := price.Read(a.files(), name)
 	if slices.ContainsFunc(slices.Collect(maps.Keys(q.prices.Of)), table.IsUsers) {
 		c.Notes = append(c.Notes, a.translate("The prices that you wrote are kept."))
 	}
+
 	c.Notes = append(c.Notes, a.describeQuote(q)[0])
+
 	if q.err != nil {
 		return a.errorf("Not all prices could be fetched: %s", q.err)
 	}
+
 	return err
 }

@@ -23,9 +23,11 @@ func (a Application) Files(name string) []string {
 	for _, t := range slices.Compact(slices.Sorted(maps.Values(e.Targets))) {
 		files = append(files, config.Path(config.Targets, t))
 	}
+
 	if _, err := os.Lstat(a.path(config.RolloutPath(name))); err == nil {
 		files = append(files, config.RolloutPath(name))
 	}
+
 	return files
 }
 
@@ -35,10 +37,12 @@ func (a Application) Remove(ctx context.Context, name string) (c Changes, err er
 	if _, err := environment.Open(a.Dir, name); !slices.Contains(environment.List(a.Dir), name) {
 		return c, err
 	}
+
 	c.Notes, err = a.checkUnused(ctx, name)
 	if err != nil {
 		return c, err
 	}
+
 	users := map[string][]string{} // by file
 	for _, other := range environment.List(a.Dir) {
 		for _, file := range a.Files(other) {
@@ -47,21 +51,27 @@ func (a Application) Remove(ctx context.Context, name string) (c Changes, err er
 			}
 		}
 	}
+
 	for _, file := range a.Files(name) {
 		if others := users[file]; others != nil {
 			c.Notes = append(c.Notes, a.translate("%s is kept for %s.", file, strings.Join(others, ", ")))
 			continue
 		}
+
 		text, _ := os.ReadFile(a.path(file)) // it only adds a note
+
 		if err := os.Remove(a.path(file)); err != nil {
 			return c, err
 		}
+
 		c.Files = append(c.Files, file)
+
 		for _, m := range secretReference.FindAllStringSubmatch(string(text), -1) {
 			c.Notes = append(c.Notes, a.translate("The secret %s is kept; to delete it: %s", m[1],
 				shellword.Join("roboconf", "secret", "remove", m[1])))
 		}
 	}
+
 	return c, nil
 }
 
@@ -82,11 +92,13 @@ func (a Application) checkUnused(ctx context.Context, name string) (notes []stri
 	case deployed:
 		return nil, &Mistake{Err: ErrDeployed, text: a.translate("%s is deployed: destroy it first", name)}
 	}
+
 	e, _ := environment.Open(a.Dir, name) // Deployed has opened it
 	targets := ProviderOf(e)
 	if h, _ := targetkeys.Find(target.For(targets, "", "")["handler"]); cloudsOf(targets) == nil && !h.IsCluster() {
 		return nil, nil
 	}
+
 	switch left, err := a.Leftovers(ctx, name); {
 	case len(left) > 0:
 		var ids []string
@@ -98,5 +110,6 @@ func (a Application) checkUnused(ctx context.Context, name string) (notes []stri
 	case err != nil: // a target whose account is gone must be removable
 		return []string{a.translate("It is not known whether something is left there: %s", err)}, nil
 	}
+
 	return nil, nil
 }

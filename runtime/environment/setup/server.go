@@ -34,14 +34,17 @@ func (a Application) demandOn(k Kind) (n demand) {
 	if !k.offersServer() {
 		return n
 	}
+
 	machines, _ := a.Machines(map[string]string{"handler": k.Handler})
 	n.machines = len(machines)
+
 	app := load.Dir(a.files(), load.Options{}, nil).App
 	for _, i := range model.Walk(app.Instances) {
 		if app.Graph.Policy(i.Component).Image {
 			n.images++
 		}
 	}
+
 	return n
 }
 
@@ -69,6 +72,7 @@ func layoutOf(k Kind, n demand, own target.Answers, hostList string) string {
 	case own[TopicManager] == "" && (n.images > 0 || (len(hosts) == 1 && n.machines > 1)):
 		return OneServer
 	}
+
 	return MachineEach
 }
 
@@ -78,12 +82,14 @@ func (a Application) layoutQuestions(layout string) []target.Question {
 		{Value: OneServer, Detail: a.translate("all machines are containers on one server")},
 		{Value: MachineEach, Detail: a.translate("each machine has a server of its own")},
 	}}
+
 	switch layout {
 	case "":
 		return nil
 	case OneServer:
 		return []target.Question{q, {Topic: TopicDomain, Optional: true}, {Topic: TopicBackup, Optional: true}}
 	}
+
 	return []target.Question{q}
 }
 
@@ -117,10 +123,12 @@ func plainDomains(text string) string {
 		if domainName.MatchString(plain) {
 			name = plain
 		}
+
 		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
+
 	return strings.Join(names, ", ")
 }
 
@@ -145,6 +153,7 @@ func (a Application) checkLayout(d Draft, own target.Answers) error {
 	default:
 		return a.mistake(TopicLayout, "write one-server or machine-each, not %q", own[TopicLayout])
 	}
+
 	return nil
 }
 
@@ -160,16 +169,19 @@ func (a Application) checkServer(d Draft, own target.Answers) error {
 	case !d.Kind.offersServer() && strings.Contains(strings.TrimPrefix(d.Value(target.TopicEndpoint), "unix:"), "://"):
 		return a.mistake(target.TopicEndpoint, "for one server on another host, use --on ssh --hosts USER@HOST")
 	}
+
 	for _, name := range targetkeys.Items(own[TopicDomain]) {
 		if _, err := netip.ParseAddr(name); err == nil {
 			return a.mistake(TopicDomain, "%s is an address; without a domain, the server answers there with HTTP",
 				name)
 		}
+
 		if !domainName.MatchString(name) {
 			return a.mistake(TopicDomain, "write a name such as shop.example.org, in ASCII and without a port, "+
 				"a path or *, not %q", name)
 		}
 	}
+
 	return a.checkBackup(own[TopicBackup])
 }
 
@@ -178,10 +190,12 @@ func (a Application) checkBackup(place string) error {
 	if place == "" || a.IsBackupPlace(place) {
 		return nil
 	}
+
 	login, folder, isRemote := strings.Cut(place, ":")
 	if same := "sftp://" + login + "/" + strings.TrimPrefix(folder, "~/"); isRemote && a.IsBackupPlace(same) {
 		return a.mistake(TopicBackup, "that is the syntax of scp; write %s", same)
 	}
+
 	return a.mistake(TopicBackup, "write sftp://USER@HOST/DIR, s3://HOST/BUCKET or /DIR, without a password")
 }
 
@@ -197,13 +211,16 @@ func (d Draft) firstHost() string {
 	if len(hosts) == 0 {
 		return ""
 	}
+
 	address := hosts[0].Address()
 	if !hosts[0].HasPort { // the configuration of ssh may have another one
 		address = strings.TrimSuffix(address, ":"+hosts[0].Port)
 	}
+
 	if user := cmp.Or(hosts[0].User, d.offer.answers[target.TopicUser]); user != "" {
 		address = user + "@" + address
 	}
+
 	return "ssh://" + address
 }
 
@@ -227,6 +244,7 @@ func (a Application) quoteOther(ctx context.Context, handler target.Proposer, d 
 			return quote{}
 		}
 	}
+
 	return a.quoteProposal(ctx, handler, d.Kind, p.Settings, !o.oneServer)
 }
 
@@ -240,6 +258,7 @@ func (a Application) describeOther(d Draft) (lines []string) {
 			lines = append(lines, a.translate("With machine-each: %s.", month))
 		}
 	}
+
 	return lines
 }
 
@@ -254,17 +273,21 @@ func (a Application) describeLayout(d Draft) (lines []string) {
 		}
 		return lines
 	}
+
 	if d.demand.images > 0 {
 		lines = append(lines, a.translate("The model has images, which need one-server: a push will be refused."))
 	}
+
 	if hosts := d.hosts(); len(hosts) > 0 && d.demand.machines > len(hosts) {
 		lines = append(lines,
 			a.translate("The model has %d machines, and each needs a host of its own.", d.demand.machines))
 	}
+
 	if host := d.firstHost(); host != "" && d.manager() == "" {
 		lines = append(lines, a.translate("Only this folder can push, and rules and backups need this host; "+
 			"manager = %s avoids that.", host))
 	}
+
 	return lines
 }
 
@@ -297,13 +320,16 @@ func (a Application) ServerOf(e environment.Environment) *Server {
 	if !e.OneServer() {
 		return nil
 	}
+
 	s := &Server{}
 	if !e.Manager.InCloud() {
 		s.Host = e.Manager.String()
 	}
+
 	if names := targetkeys.Items(target.ServerSettings(e.Target)[targetkeys.Domain]); len(names) > 0 {
 		s.Address = "https://" + names[0]
 	}
+
 	for _, name := range cloudsOf(e.Server) {
 		handler, release := a.open(name)
 		table, err := price.Read(a.files(), name)
@@ -314,6 +340,7 @@ func (a Application) ServerOf(e environment.Environment) *Server {
 		}
 		release()
 	}
+
 	return s
 }
 
@@ -329,12 +356,15 @@ func ProviderOf(e environment.Environment) map[string]string {
 func (t *text) writeServer(d Draft) {
 	t.section("The target provides one server. It runs the manager, and all machines as containers.")
 	t.set(targetkeys.OneServer, "true")
+
 	if domain := d.Value(TopicDomain); domain != "" {
 		t.comment("The names of the application, with HTTPS. They must lead to the server.")
 		t.set(targetkeys.Domain, domain)
 	}
+
 	t.comment("A new version gets visitors only when this page answers without a server error.")
 	t.set(targetkeys.WebCheck, "/")
+
 	if backup := d.Value(TopicBackup); backup != "" {
 		t.comment("Where the backups go.")
 		t.set(targetkeys.Backup, backup)

@@ -18,24 +18,30 @@ func TestOneServerInACloud(t *testing.T) {
 	u.Machines = func(p map[string]string) ([]map[string]string, error) {
 		return slices.Repeat([]map[string]string{p}, 10), nil
 	}
+
 	answers := target.Answers{"domain": "https://Shop.example.org/ www.example.org."}
 	contains(t, strings.Join(u.propose(nil).Summary, "\n"), "219.00 USD", "With one-server: 66.20 USD")
 	d := u.Propose(t.Context(), u.propose(nil), answers)
 	contains(t, strings.Join(d.Summary, "\n"), "One server: ", "66.20 USD", "With machine-each: 219.00 USD", "no end")
 	u.add(answers)
 	contains(t, u.files()[environmentFile], "domain = shop.example.org, www.example.org\n")
+
 	e, err := environment.Read(u.Dir, "staging")
 	if err != nil || !e.Manager.InCloud() || e.Server["ec2.instance.type"] != "t3.large" {
 		t.Fatalf("%v, %v", e, err)
 	}
+
 	contains(t, u.ServerOf(e).Words().String(), "one server, https://shop.example.org, more than 58.90 USD a month")
 	if c, err := u.FetchPrices(t.Context(), "staging"); err != nil || !strings.Contains(c.Notes[0], "66.20") {
 		t.Errorf("%v, %v", c, err)
 	}
+
 	u.cloud.Left = []setup.Leftover{{ID: "vol-1"}}
+
 	if _, err := u.Remove(t.Context(), "staging"); !errors.Is(err, setup.ErrLeftovers) {
 		t.Errorf("removed before its volume: %v", err)
 	}
+
 	setup.Answer(answers, setup.TopicLayout, setup.MachineEach)
 	if d := u.Propose(t.Context(), d, answers); d.Err != nil || d.Value("size") != "t3.small" {
 		t.Errorf("after another layout: %v, %v", d.Fields, d.Err)
@@ -81,12 +87,14 @@ func TestLayoutAndManagerOfHosts(t *testing.T) {
 	} {
 		u := newUser(t)
 		u.Open = func(string) target.Proposer { return hostList{} }
+
 		kind, _ := setup.FindKind("ssh")
 		d := u.Propose(t.Context(), setup.Draft{Kind: kind, Reviewed: c.reviewed}, c.answers)
 		got := d.Value("layout") + " " + d.Value("manager")
 		if m, ok := errors.AsType[*setup.Mistake](d.Err); ok {
 			got = cmp.Or(string(m.Topic), m.Error())
 		}
+
 		if got != c.want {
 			t.Errorf("%v: %q, %v", c.answers, got, d.Err)
 		}

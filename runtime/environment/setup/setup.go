@@ -112,10 +112,12 @@ func (a Application) CheckName(name string) error {
 		return a.mistake(TopicName, "%q cannot be the name of an environment: "+
 			"use up to 32 letters, digits, - or _, a letter or a digit first", name)
 	}
+
 	known := environment.List(a.Dir)
 	if at := indexFold(known, name); at >= 0 {
 		return a.mistake(TopicName, "the environment %s exists already: choose another name", known[at])
 	}
+
 	return nil
 }
 

@@ -65,6 +65,7 @@ func (u user) files() map[string]string {
 		}
 		return nil
 	})
+
 	return all
 }
 
@@ -88,10 +89,12 @@ func TestDefaultsMakeAnEnvironment(t *testing.T) {
 	}; !slices.Equal(d.Summary, want) || len(u.files()) > 0 {
 		t.Fatalf("%q, %v, files %v", d.Summary, d.Err, u.files())
 	}
+
 	c := u.add(nil)
 	if !slices.Equal(c.Files, []string{targetFile, environmentFile, priceFile}) || len(u.files()) != 3 {
 		t.Errorf("%v, files %v", c, u.files())
 	}
+
 	e, err := environment.Read(u.Dir, "staging")
 	if want := map[string]string{
 		"handler": "iaas-ec2", "ec2.region": "eu-west-1", "ec2.instance.type": "t3.small", "ec2.ami": "ami-0123abcd",
@@ -99,6 +102,7 @@ func TestDefaultsMakeAnEnvironment(t *testing.T) {
 	}; err != nil || !maps.Equal(e.Target, want) {
 		t.Errorf("%v, %v", e.Target, err)
 	}
+
 	contains(t, u.files()[targetFile], "# debian-12\nec2.ami")
 	contains(t, u.files()[priceFile], "date = 2026-12-01\ncurrency = USD\n", "eu-west-1.volume.st1 = 0.05\n")
 }
@@ -107,11 +111,13 @@ func TestOptionsReachTheFiles(t *testing.T) {
 	u := newUser(t)
 	u.Language = diag.French
 	u.add(target.Answers{"allow": "192.0.2.7", "expires": "never", "manager": "ops@manager.test", "budget": "50"})
+
 	e, err := environment.Read(u.Dir, "staging")
 	if got := e.Target; err != nil || got["allow"] != "192.0.2.7" || got["budget"] != "50" ||
 		got["expires"]+got["expired"] != "" || e.Manager.String() != "ops@manager.test" {
 		t.Errorf("%v, %v", e, err)
 	}
+
 	contains(t, u.files()[environmentFile], "# Pour déployer")
 }
 
@@ -130,10 +136,12 @@ func TestMistakesNameTheirField(t *testing.T) {
 		for _, value := range values {
 			u := newUser(t)
 			u.put(".roboconf/environments/prod.properties", "")
+
 			d := u.propose(target.Answers{topic: value})
 			if m, ok := errors.AsType[*setup.Mistake](d.Err); !ok || m.Topic != topic || d.Summary != nil {
 				t.Errorf("%s = %q: %#v", topic, value, d.Err)
 			}
+
 			if _, err := u.Write(d); err == nil || len(u.files()) != 1 {
 				t.Errorf("%s = %q is written: %v", topic, value, u.files())
 			}
@@ -147,6 +155,7 @@ func TestProviderIsAskedOnlyForItsOwnAnswers(t *testing.T) {
 	if u.cloud.Proposals != 1 || d.Value("name") != "demo" {
 		t.Errorf("%d proposals, %v", u.cloud.Proposals, d.Fields)
 	}
+
 	d = u.Propose(t.Context(), d, target.Answers{"size": "t3.large"})
 	contains(t, d.Summary[0], "0.180 USD an hour")
 }
@@ -155,19 +164,23 @@ func TestPasswordBecomesASecret(t *testing.T) {
 	u := newUser(t)
 	u.cloud.Password = true
 	u.cloud.Secrets["staging-ec2"] = "older"
+
 	if m, _ := errors.AsType[*setup.Mistake](u.propose(nil).Err); m == nil || !m.Missing || m.Topic != "password" {
 		t.Fatalf("without a password: %#v", m)
 	}
+
 	const password = " hunter2 ${exec:x}"
 	f, _ := u.propose(target.Answers{"password": password}).Field("password")
 	if shown, _ := f.Shown(); strings.Contains(shown, "hunter2") {
 		t.Errorf("it is shown: %s", shown)
 	}
+
 	u.add(target.Answers{"password": password})
 	want := map[string]string{"staging-ec2": "older", "staging-ec2-2": password}
 	if !maps.Equal(u.cloud.Secrets, want) {
 		t.Errorf("secrets: %v", u.cloud.Secrets)
 	}
+
 	contains(t, u.files()[targetFile], "ec2.secret.key = ${secret:staging-ec2-2}\n")
 }
 
@@ -177,17 +190,21 @@ func TestNothingIsReplacedOrHalfWritten(t *testing.T) {
 	u.put(targetFile, "handler = docker\n")
 	d := u.propose(target.Answers{"password": "hunter2"})
 	u.put(environmentFile+"/in the way", "")
+
 	before := u.files()
 	_, err := u.Write(d)
 	if !errors.Is(err, fs.ErrExist) || !maps.Equal(u.files(), before) || len(u.cloud.Secrets) > 0 {
 		t.Fatalf("%v: %v, %v", err, u.files(), u.cloud.Secrets)
 	}
+
 	if err := os.RemoveAll(filepath.Join(u.Dir, environmentFile)); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := u.Write(d); err != nil || u.files()[targetFile] != "handler = docker\n" {
 		t.Fatalf("%v: %v", err, u.files())
 	}
+
 	contains(t, u.files()[environmentFile], "target = staging-2\n")
 	if _, err := u.Write(d); err == nil {
 		t.Error("it is written twice")
@@ -212,6 +229,7 @@ func TestPricesThatCannotBeReadStopNothing(t *testing.T) {
 	} {
 		u := newUser(t)
 		prepare(u)
+
 		own := u.files()[priceFile]
 		contains(t, strings.Join(u.propose(nil).Summary, "\n"), want)
 		u.add(nil)
@@ -227,10 +245,12 @@ func TestFetchPricesAfterAChangedSize(t *testing.T) {
 	u.put(targetFile, strings.Replace(u.files()[targetFile], "t3.small", "t3.large", 1))
 	u.put(priceFile, strings.Replace(u.files()[priceFile], "gp3 = 0.73", "gp3 = 0", 1))
 	u.cloud.Now = u.cloud.Now.AddDate(0, 0, 7)
+
 	c, err := u.FetchPrices(t.Context(), "staging")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	contains(t, strings.Join(c.Notes, "\n"), "The prices that you wrote are kept", "0.160 USD an hour")
 	contains(t, u.files()[priceFile], "t3.small = 0.02\n",
 		"# fetched 2026-12-08: 0.08\neu-west-1.machine.t3.large = 0.08\n")
@@ -240,6 +260,7 @@ func TestRemove(t *testing.T) {
 	u := newUser(t)
 	u.add(nil)
 	u.put(".roboconf/environments/demo.properties", "target = staging\n")
+
 	for want, state := range map[error]setuptest.Cloud{
 		setup.ErrDeployed: {Deployed: true}, setup.ErrLeftovers: {Left: []setup.Leftover{{ID: "vol-1"}}},
 	} {
@@ -248,16 +269,20 @@ func TestRemove(t *testing.T) {
 			t.Fatalf("%v, want %v: %v", err, want, u.files())
 		}
 	}
+
 	*u.cloud = setuptest.Cloud{}
+
 	c, err := u.Remove(t.Context(), "staging")
 	if err != nil || !slices.Equal(c.Files, []string{environmentFile}) {
 		t.Fatalf("%v, %v", c, err)
 	}
+
 	contains(t, c.Notes[0], targetFile+" is kept for demo")
 	u.put(".roboconf/environments/demo.rollout", "")
 	if _, err := u.Remove(t.Context(), "demo"); err != nil || len(u.files()) != 1 || u.files()[priceFile] == "" {
 		t.Errorf("%v: %v", err, u.files())
 	}
+
 	if _, err := u.Remove(t.Context(), "../prices/iaas-ec2"); err == nil || len(u.files()) != 1 {
 		t.Errorf("%v: %v", err, u.files())
 	}

@@ -31,30 +31,37 @@ type Changes struct {
 // Write writes the files of a draft, and stores its secrets. It replaces nothing, and leaves nothing after an error.
 func (a Application) Write(d Draft) (c Changes, err error) {
 	name := d.Value(TopicName)
+
 	if d.Err != nil {
 		return c, d.Err
 	}
+
 	if err := a.CheckName(name); err != nil {
 		return c, err
 	}
+
 	var undo []func() error
 	defer func() {
 		for i := len(undo) - 1; i >= 0 && err != nil; i-- {
 			err = errors.Join(err, undo[i]())
 		}
 	}()
+
 	secrets := map[string]string{} // their names, by key
 	for _, s := range d.offer.Settings {
 		if !s.Secret {
 			continue
 		}
+
 		secret, err := a.storeSecret(name+"-"+d.Kind.Name, s.Value)
 		if err != nil {
 			return Changes{}, err
 		}
+
 		secrets[s.Key], undo = secret, append(undo, func() error { return a.Secrets.Remove(secret) })
 		c.Notes = append(c.Notes, a.translate("The value of %s is stored as the secret %s.", s.Key, secret))
 	}
+
 	targetName := freeName(name, config.Names(a.files(), config.Targets))
 	for _, f := range []struct{ name, text string }{ // an environment is never without its target
 		{config.Path(config.Targets, targetName), a.targetText(d, secrets)},
@@ -66,11 +73,13 @@ func (a Application) Write(d Draft) (c Changes, err error) {
 		c.Files = append(c.Files, f.name)
 		undo = append(undo, func() error { return os.Remove(a.path(f.name)) })
 	}
+
 	if file, err := a.storePrices(d.offer.quote); err != nil {
 		c.Notes = append(c.Notes, err.Error())
 	} else if file != "" {
 		c.Files = append(c.Files, file)
 	}
+
 	return c, nil
 }
 
@@ -80,6 +89,7 @@ func (a Application) storeSecret(usual, value string) (name string, err error) {
 	if err != nil {
 		return "", err
 	}
+
 	name = freeName(usual, taken)
 	return name, a.Secrets.Set(name, value)
 }
@@ -89,23 +99,29 @@ func create(file, text string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
 		return err
 	}
+
 	draft, err := atomicfile.Create(filepath.Dir(file), 0o666)
 	if err != nil {
 		return err
 	}
 	defer draft.Discard()
+
 	if _, err := draft.WriteString(text); err != nil {
 		return err
 	}
+
 	if err := draft.Sync(); err != nil {
 		return err
 	}
+
 	if os.Link(draft.Name(), file) == nil { // unlike a rename, this keeps an existing file
 		return nil
 	}
+
 	if _, err := os.Lstat(file); err == nil {
 		return fs.ErrExist
 	}
+
 	return draft.Commit(file) // some file systems have no links
 }
 
@@ -138,6 +154,7 @@ func (a Application) targetText(d Draft, secrets map[string]string) string {
 	t := &text{lang: a.Language}
 	t.comment("Where the machines of %s come from. The editor completes the other keys.", d.Value(TopicName))
 	t.set("handler", d.Kind.Handler)
+
 	for _, s := range d.offer.Settings {
 		if s.Comment != "" {
 			t.remark(s.Comment)
@@ -147,15 +164,19 @@ func (a Application) targetText(d Draft, secrets map[string]string) string {
 		}
 		t.set(s.Key, s.Value)
 	}
+
 	a.writeCluster(t, d)
+
 	if d.Kind.isCloud() {
 		t.section("The manager connects to the machines, so they need not reach this host.")
 		t.set(target.ConnectKey, target.ConnectSSH)
 	}
+
 	if d.Kind.hasFirewall() {
 		t.comment("The addresses and networks that reach SSH and the published ports, separated by commas.")
 		t.set(target.AllowKey, d.Value(TopicAllow))
 	}
+
 	return t.String()
 }
 
@@ -167,29 +188,35 @@ func (a Application) environmentText(d Draft, targetName string) string {
 	t.set(config.KeyTarget, targetName)
 	t.comment("If a release fails, the manager rolls back to the last good one.")
 	t.set(config.KeyRollback, "true")
+
 	if d.oneServer() {
 		t.writeServer(d)
 	} else if d.Kind.Handler == "docker" || d.Kind.isCluster() {
 		t.comment("Each release has a copy of the mounted files of the project, and data stay apart from the lab.")
 		t.set(config.KeyMounts, config.MountsCopy)
 	}
+
 	if end := d.Value(TopicExpires); !isNever(end) {
 		t.section("The machines are removed after this time, from the first push on. Delete both lines to keep them.")
 		t.set(target.Expires, end)
 		t.set(target.Expired, "remove")
 	}
+
 	if manager := d.manager(); manager != "" {
 		t.section("The host of the manager. Rules act while yours is off.")
 		t.set(config.KeyManager, manager)
 	}
+
 	if address := d.offer.ManagerAddress; address != "" && !d.oneServer() {
 		t.section("The machines reach the manager here. Each deployment on its host needs a port of its own.")
 		t.set(target.ManagerAddress, address)
 	}
+
 	if budget := d.Value(TopicBudget); budget != "" {
 		t.section("The most that the machines may cost in a month. A plan above it is refused.")
 		t.set(target.Budget, budget)
 	}
+
 	t.writeProtection(d)
 	return t.String()
 }
@@ -201,23 +228,28 @@ func (a Application) checkFiles(d Draft) (warnings []string, err error) {
 			return nil, a.mistake(TopicAllow, "write IPv4 addresses or networks such as 203.0.113.0/24, not %q", allow)
 		}
 	}
+
 	name := d.Value(TopicName)
 	secrets := map[string]string{}
 	for _, s := range d.offer.Settings {
 		secrets[s.Key] = name
 	}
+
 	files := fstest.MapFS{
 		config.Path(config.Targets, name):      {Data: []byte(a.targetText(d, secrets))},
 		config.Path(config.Environments, name): {Data: []byte(a.environmentText(d, name))},
 	}
+
 	e, err := config.ReadEnvironment(files, name)
 	if err != nil {
 		return nil, err
 	}
+
 	t, err := config.ReadTarget(files, name, func() []*model.Instance { return nil })
 	if err != nil {
 		return nil, err
 	}
+
 	for _, v := range []*properties.Values{e.Values, t} {
 		for _, p := range v.Problems {
 			if p.Level() == diag.Severe {
@@ -227,6 +259,7 @@ func (a Application) checkFiles(d Draft) (warnings []string, err error) {
 			warnings = append(warnings, p.Message(a.Language))
 		}
 	}
+
 	return warnings, nil
 }
 
@@ -236,8 +269,10 @@ func (d Draft) topicOf(e properties.Entry) target.Topic {
 	if at < 0 {
 		at = slices.IndexFunc(d.Fields, func(f Field) bool { return f.Topic != TopicName && f.Value == e.Value })
 	}
+
 	if at < 0 {
 		return ""
 	}
+
 	return d.Fields[at].Topic
 }

@@ -54,13 +54,16 @@ func (x *Engine) Alarmed(e Alarm) {
 	if !x.Has.Brakes {
 		return
 	}
+
 	x.Host.Mark(Shown)
+
 	if !e.unsent {
 		for k := range x.outboxes {
 			x.outboxes[k].add(e.Text.String())
 		}
 		x.notify()
 	}
+
 	if !e.eventless {
 		x.raiseWith(e.instance, rule.Alarm, e.Text, "")
 	}
@@ -70,7 +73,12 @@ func (x *Engine) Alarmed(e Alarm) {
 func (x *Engine) raiseWith(path, event string, info i18n.Text, value string) {
 	if slices.Contains(x.files().platform, event) {
 		x.occur(reaction.Occurrence{
-			Event: event, Instance: path, Machine: x.machineOf(path), Info: info.String(), Value: value, At: x.Now,
+			Event:    event,
+			Instance: path,
+			Machine:  x.machineOf(path),
+			Info:     info.String(),
+			Value:    value,
+			At:       x.Now,
 		})
 	}
 }
@@ -98,13 +106,16 @@ func (x *Engine) notify() {
 	for k := range x.outboxes {
 		o := &x.outboxes[k]
 		o.sending = o.sending && !x.resuming
+
 		at, some := o.due()
 		if some {
 			x.Host.Mark(Timed)
 		}
+
 		if !some || at.After(x.Now) {
 			continue
 		}
+
 		if o.id == "" {
 			o.id = x.Host.NextID()
 			o.message = o.waiting
@@ -112,10 +123,12 @@ func (x *Engine) notify() {
 				more := fmt.Sprintf("%d more alarms are in roboconf rules --history", o.dropped)
 				o.message = append(slices.Clip(o.message), more)
 			}
+
 			o.waiting = nil
 			o.dropped = 0
 			o.attempts = 0
 		}
+
 		o.sending = true
 		x.Host.Mark(Stored)
 		x.Host.Emit(Notify{ID: o.id, App: x.App, Channel: Channels[k], Alarms: o.message})
@@ -139,22 +152,27 @@ func (x *Engine) notified(ev OutsideDone) {
 		if !o.sending || o.id != ev.ID {
 			continue
 		}
+
 		if x.Now.Sub(o.last) > 2*longestPause {
 			o.pause = 0
 		}
+
 		known := o.failure != ""
 		o.failure = shortened(ev.Error)
 		o.sending = false
 		o.last = x.Now
 		o.pause = min(max(2*o.pause, firstPause), longestPause)
+
 		o.attempts++
 		if ev.Error == "" || ev.Partial || o.attempts >= maxDeliveries {
 			o.id = ""
 			o.message = nil
 		}
+
 		if o.failure != "" && !known {
 			x.Host.Emit(Alarm{App: x.App, Text: o.alarm(), unsent: true, eventless: true})
 		}
+
 		x.Host.Mark(Shown | Timed)
 	}
 }
@@ -177,16 +195,19 @@ func (x *State) lastingAlarms(probes []status.ProbeStatus) (list []i18n.Text) {
 			list = append(list, probeAlarm(p))
 		}
 	}
+
 	for _, key := range sortedKeys(x.results) {
 		if text := x.results[key].alarm; text != "" {
 			list = append(list, text)
 		}
 	}
+
 	for k := range x.outboxes {
 		if o := &x.outboxes[k]; o.failure != "" && !slices.Contains(i18n.Strings(list), o.alarm().String()) {
 			list = append(list, o.alarm())
 		}
 	}
+
 	return list
 }
 
@@ -205,5 +226,6 @@ func shortened(text i18n.Text) i18n.Text {
 	if text.String() != line {
 		return i18n.Raw(line)
 	}
+
 	return text
 }

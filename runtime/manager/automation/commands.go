@@ -100,14 +100,17 @@ func (x *Engine) RunCommand(id string, op operation.RunCommand) error {
 			key:     operation.TestAlarm,
 			urgent:  true,
 		}
+
 		x.runs = append(x.runs, test)
 		x.proceed()
 		return nil
 	}
+
 	if files := x.files(); files.commands[op.Command] == nil {
 		has := listOrNone(files.names)
 		return i18n.Errorf("run %s: %s has no such command; it has %s", op.Command, x.App, has)
 	}
+
 	x.runs = append(x.runs, run{id: id, command: op.Command, origin: status.FromUser, by: op.By, given: op.Given})
 	x.proceed()
 	return nil
@@ -120,6 +123,7 @@ func (x *Engine) carry(r *run) (done bool, err error) {
 			return true, err
 		}
 	}
+
 	for r.next < len(r.orders) {
 		o := r.orders[r.next]
 		var err error
@@ -129,18 +133,22 @@ func (x *Engine) carry(r *run) (done bool, err error) {
 				return false, nil
 			}
 		}
+
 		r.next++
 		r.asked = ""
 		r.carried = nil
 		r.until = time.Time{}
+
 		out := status.Outcome{Line: o.line, Text: o.text, Skipped: o.skipped, Error: i18n.FromError(err)}
 		if err != nil || o.kind != CheckFile {
 			r.lines = append(r.lines, out)
 		}
+
 		if err != nil {
 			return true, i18n.Errorf(lineFailed, o.line, err)
 		}
 	}
+
 	return true, nil
 }
 
@@ -155,30 +163,37 @@ func (x *Engine) lacks(paths []string) bool {
 // begin checks a command and computes its variables in the application as it is now (AU-41).
 func (x *Engine) begin(r *run) error {
 	r.begun = x.Now
+
 	if r.job != "" {
 		if x.ran == nil {
 			x.ran = map[string]time.Time{}
 		}
 		x.ran[r.job] = x.Now
 	}
+
 	if r.command == rule.Scaling && r.orders != nil {
 		return nil
 	}
+
 	if r.command == rule.Repair {
 		r.orders = x.beginRepair(r)
 		return nil
 	}
+
 	c := x.Host.Context(r.given)
 	c.UUID = x.Host.NextID()
+
 	orders, checks, err := x.files().orders(r.command, c)
 	r.size += len(orders)
 	if r.size > command.MaxInstructions {
 		return i18n.Errorf("the run has more than %d instructions", command.MaxInstructions)
 	}
+
 	r.orders = orders
 	if x.Has.Guards {
 		r.orders = append(checks, orders...)
 	}
+
 	return err
 }
 
@@ -188,20 +203,25 @@ func (p *scripts) orders(name string, c command.Context) (list, checks []order, 
 	if name == operation.TestAlarm {
 		return []order{{kind: operation.TestAlarm, line: 1, text: "send a test to the receivers of alarms"}}, nil, nil
 	}
+
 	c.Commands = p.names
 	c.Scripts = p.commands
+
 	result, err := status.Evaluate(name, c)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	f := p.commands[name]
 	for _, in := range result.Instructions {
 		list = append(list, orderOf(f, in))
 	}
+
 	for _, w := range result.Doubtful {
 		check := orderOf(f, w.By)
 		checks = append(checks, order{kind: CheckFile, line: check.line, text: check.text, file: w.File})
 	}
+
 	return list, checks, nil
 }
 
@@ -224,15 +244,19 @@ func orderOf(f *command.File, in *command.Instruction) order {
 		given:     in.Parameters(),
 		lasts:     in.For,
 	}
+
 	if in.Kind == command.Email || in.Kind == command.Webhook {
 		o.content = in.Message.Text
 	}
+
 	for _, to := range in.To {
 		o.to = append(o.to, to.Text)
 	}
+
 	for _, path := range in.Exists {
 		o.exists = append(o.exists, path.Text)
 	}
+
 	return o
 }
 
@@ -244,8 +268,17 @@ func (r *run) end(app string, now time.Time, err error) CommandEnded {
 	if r.depth > 0 {
 		origin = status.FromCommand
 	}
+
 	return CommandEnded{
-		ID: r.id, App: app, Command: r.command, Origin: origin, By: r.by, Started: r.begun, Took: now.Sub(r.begun),
-		Lines: r.lines, Error: i18n.FromError(err), Cancelled: errors.Is(err, errCancelled),
+		ID:        r.id,
+		App:       app,
+		Command:   r.command,
+		Origin:    origin,
+		By:        r.by,
+		Started:   r.begun,
+		Took:      now.Sub(r.begun),
+		Lines:     r.lines,
+		Error:     i18n.FromError(err),
+		Cancelled: errors.Is(err, errCancelled),
 	}
 }

@@ -36,10 +36,12 @@ func (p *scripts) addCondition(event string) time.Duration {
 	if known := p.condition(event); known != nil {
 		return known.every
 	}
+
 	parsed, ok := rule.ConditionOf(event)
 	if !ok {
 		return 0
 	}
+
 	c := condition{Condition: parsed, text: event}
 	for component, checks := range p.checks { // the order does not matter
 		for _, check := range checks {
@@ -48,6 +50,7 @@ func (p *scripts) addCondition(event string) time.Duration {
 			}
 		}
 	}
+
 	p.conditions = append(p.conditions, c)
 	return c.every
 }
@@ -69,6 +72,7 @@ func (p *scripts) lastingCheck(component, event string) *measure.Check {
 			return c
 		}
 	}
+
 	return nil
 }
 
@@ -84,6 +88,7 @@ func (n *Started) holding(check *measure.Check, files *scripts, event string, no
 	if check == nil {
 		return 0
 	}
+
 	reported := false
 	for k := range n.Readings.samples {
 		if s := &n.Readings.samples[k]; s.Event == check.Event && n.current(s, now) {
@@ -93,6 +98,7 @@ func (n *Started) holding(check *measure.Check, files *scripts, event string, no
 			}
 		}
 	}
+
 	at, raised := n.Readings.raised[event]
 	switch {
 	case reported:
@@ -102,6 +108,7 @@ func (n *Started) holding(check *measure.Check, files *scripts, event string, no
 	case raised && (check.OnChange || (!at.Before(n.Since) && now.Sub(at) <= max(time.Minute, 3*check.Every))):
 		return 1
 	}
+
 	return 0
 }
 
@@ -118,20 +125,29 @@ func (x *Engine) Probed(machine string, e *message.ProbeEvent) {
 				raised[event] = at
 			}
 		}
+
 		if _, known := n.Readings.raised[e.Event]; !known {
 			x.Host.Mark(Shown) // what holds its rules may change
 		}
+
 		n.Readings.raised = raised
 		x.Host.Mark(Stored)
 		x.rules.Recover(files.rules, world{x})
+
 		if len(n.Readings.samples) == 0 {
 			var s sample
 			s.Event = strings.TrimSuffix(e.Event, measure.Cleared)
 			x.checkConditions(n.Component, s)
 		}
 	}
+
 	x.occur(reaction.Occurrence{
-		Event: e.Event, Instance: e.Path, Machine: machine, Info: e.Info, Value: e.Value, At: x.Now,
+		Event:    e.Event,
+		Instance: e.Path,
+		Machine:  machine,
+		Info:     e.Info,
+		Value:    e.Value,
+		At:       x.Now,
 	})
 }
 
@@ -152,9 +168,11 @@ func (x *Engine) endEvent(event, instance string, by sample) {
 	if len(files.waiting[event]) == 0 {
 		return
 	}
+
 	if by.Failure == "" && !(world{x}).Holding(event) {
 		x.rules.Relieved(files.waiting[event])
 	}
+
 	x.rules.Ended(files.waiting[event], instance, world{x})
 	x.rules.Recover(files.rules, world{x})
 	x.endCauses(event, instance)
@@ -168,6 +186,7 @@ func (x *Engine) checkConditions(component string, s sample) {
 		if !c.uses(component, s.Event, s.Quantity) {
 			continue
 		}
+
 		o, holds := x.evaluate(&c, x.Now)
 		last, held := x.held[c.text]
 		period := cmp.Or(s.Every, c.every, measure.DefaultEvery)
@@ -201,13 +220,16 @@ func (x *Engine) evaluate(c *condition, now time.Time) (o reaction.Occurrence, h
 		if g.count == 0 || (g.missing > 0 && c.Below()) || !c.Holds(value) {
 			return o, false
 		}
+
 		o.Value = strconv.FormatFloat(math.Round(value*1e6)/1e6, 'f', -1, 64)
 		o.Info = fmt.Sprintf("%s %s of %s is %s", c.Aggregation, c.Quantity, c.Component, o.Value)
+
 		counts = func(n Started) bool {
 			v, at := n.value(c.Quantity, now)
 			return n.Component == c.Component && !at.IsZero() && (c.Aggregation == rule.Mean || v == value)
 		}
 	}
+
 	var since time.Time
 	for i, n := range x.Tree.Started("") {
 		if (o.Instance == "" || n.Since.Before(since)) && x.Tree.Is(i, Serving) && counts(n) {
@@ -215,6 +237,7 @@ func (x *Engine) evaluate(c *condition, now time.Time) (o reaction.Occurrence, h
 			since = n.Since
 		}
 	}
+
 	o.Machine = x.machineOf(o.Instance)
 	return o, o.Instance != ""
 }
@@ -249,10 +272,12 @@ func (x world) Holding(event string) bool {
 		_, holds := x.evaluate(c, x.Now)
 		return holds
 	}
+
 	for _, n := range x.Tree.Started("") {
 		if n.holding(x.files().lastingCheck(n.Component, event), x.files(), event, x.Now) > 0 {
 			return true
 		}
 	}
+
 	return false
 }

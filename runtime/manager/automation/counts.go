@@ -27,6 +27,7 @@ func (x *Engine) withinLimits(key string, op operation.Op) error {
 	if r == nil || r.Effect == reaction.Repaired || (!r.Most.Set() && !r.Least.Set()) {
 		return nil
 	}
+
 	maximum := r.Most.Component.Text
 	minimum := r.Least.Component.Text
 	added := 0
@@ -45,12 +46,14 @@ func (x *Engine) withinLimits(key string, op operation.Op) error {
 	case operation.Remove:
 		ended = x.countAt(minimum, op.Path)
 	}
+
 	switch {
 	case added > 0 && x.Tree.Count(maximum, x.Tree.Roots()...)+added > r.Most.Count:
 		return i18n.Errorf("the rule %s allows at most %d %s", name, r.Most.Count, maximum)
 	case ended > 0 && x.Tree.Count(minimum, x.Tree.Roots()...)-ended < r.Least.Count:
 		return i18n.Errorf("the rule %s keeps at least %d %s", name, r.Least.Count, minimum)
 	}
+
 	return nil
 }
 
@@ -68,6 +71,7 @@ func endedBy(op operation.Op) string {
 			return op.Path
 		}
 	}
+
 	return ""
 }
 
@@ -84,9 +88,11 @@ func (x *Engine) keepsServing(key string, op operation.Op) error {
 	if !x.Has.Brakes || r == nil || path == "" || r.Effect == reaction.Repaired || r.Scale != nil {
 		return nil
 	}
+
 	if reason := x.protects(r, path); reason != "" {
 		return i18n.Errorf(reason)
 	}
+
 	return nil
 }
 
@@ -98,6 +104,7 @@ func (x *Engine) protects(r *reaction.Rule, path string) (reason i18n.Text) {
 		if (!limited && r.Effect != reaction.Shrinks) || !x.healthy(i, x.Now) {
 			continue
 		}
+
 		switch healthy, broken := x.healthBeside(path, component, x.Now); {
 		case limited && healthy < r.Least.Count:
 			const text = "the rule %s keeps at least %d %s: without %s, %d would serve"
@@ -106,6 +113,7 @@ func (x *Engine) protects(r *reaction.Rule, path string) (reason i18n.Text) {
 			reason = i18n.Textf("%s is the last %s that serves", x.Tree.At(i).Path, component)
 		}
 	}
+
 	return reason
 }
 
@@ -120,6 +128,7 @@ func (x *Engine) healthBeside(path, component string, now time.Time) (healthy, b
 			broken++
 		}
 	}
+
 	return healthy, broken
 }
 

@@ -80,13 +80,16 @@ func (e RuleRan) Words() i18n.Text {
 	case e.Scaling != "":
 		return i18n.Textf("[[scaling]]rule %s runs its commands because of %s", e.Rule, e.Scaling)
 	}
+
 	cause := i18n.Raw(e.Event)
 	if e.Instance != "" {
 		cause = i18n.Textf("[[event]]%s of %s", cause, e.Instance)
 	}
+
 	if e.Observed {
 		return i18n.Textf("rule %s would run its commands because of %s; accept it to let it do so", e.Rule, cause)
 	}
+
 	return i18n.Textf("rule %s runs its commands because of %s", e.Rule, cause)
 }
 
@@ -101,10 +104,12 @@ func (e CommandEnded) Words() i18n.Text {
 		if l.Error != "" && e.Error == i18n.Textf(lineFailed, l.Line, l.Error) { // it was not shortened
 			return i18n.Textf("command %s, run by %s, failed: line %d: %s", e.Command, by, l.Line, l.Error)
 		}
+
 		if l.Skipped {
 			skipped++
 		}
 	}
+
 	switch {
 	case e.Skipped:
 		return i18n.Textf("command %s, run by %s, skipped: %s", e.Command, by, e.Error)
@@ -116,13 +121,18 @@ func (e CommandEnded) Words() i18n.Text {
 		return i18n.Textf("command %s, run by %s, done; %d of %d instructions were skipped",
 			e.Command, by, skipped, len(e.Lines))
 	}
+
 	return i18n.Textf("command %s, run by %s, done", e.Command, by)
 }
 
 // Run returns its entry for the history.
 func (e CommandEnded) Run() status.CommandRun {
 	return status.CommandRun{
-		Command: e.Command, Origin: e.Origin, By: e.By, Took: e.Took, Failed: e.Error != "" && !e.Skipped,
+		Command: e.Command,
+		Origin:  e.Origin,
+		By:      e.By,
+		Took:    e.Took,
+		Failed:  e.Error != "" && !e.Skipped,
 		Skipped: e.Skipped || slices.ContainsFunc(e.Lines, func(l status.Outcome) bool { return l.Skipped }),
 	}
 }

@@ -114,9 +114,11 @@ func (x *Engine) ExpirePush() { x.rules.Push.Expire(x.Now, world{x}) }
 // Wake continues what waited for a time.
 func (x *Engine) Wake() {
 	x.notify()
+
 	if len(x.scripts) == 0 && len(x.runs) == 0 {
 		return
 	}
+
 	x.Host.Mark(Stored | Timed)
 	x.repeatEvents()
 	x.runJobs()
@@ -128,6 +130,7 @@ func (x *Engine) NextWake() (next time.Time) {
 	if len(x.scripts) == 0 && len(x.runs) == 0 {
 		return x.nextNotice()
 	}
+
 	files := x.files()
 	times := []time.Time{
 		x.rules.Wake(files.rules, x.Now, world{x}), x.jobs.Wake(x.scheduled(), x.Now), x.nextPlatformCheck(),
@@ -135,11 +138,13 @@ func (x *Engine) NextWake() (next time.Time) {
 	for i := range x.runs {
 		times = append(times, x.runs[i].innermost().until)
 	}
+
 	for _, at := range append(times, x.nextNotice()) {
 		if !at.IsZero() && (next.IsZero() || at.Before(next)) {
 			next = at
 		}
 	}
+
 	return next
 }
 

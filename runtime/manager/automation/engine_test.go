@@ -34,6 +34,7 @@ func TestOnlyAcceptedRulesRun(t *testing.T) {
 		f.Raise(operation.Raise{Event: event, Path: "/a"})
 		return len(f.DropCommands(f.App, f.Now))
 	}
+
 	f.equal(queued("busy"), 0)
 	f.must(f.SetRule(operation.SetRule{Do: operation.Accept}))
 	f.equal(queued("busy"), 1)
@@ -83,6 +84,7 @@ func TestJobIsQueuedOnce(t *testing.T) {
 	for range 3 {
 		f.wake()
 	}
+
 	f.equal(len(f.View().Runs), 1)
 	f.Cancel(f.View().Runs[0].ID)
 	f.equal(len(endStep[CommandEnded](f)), 3)
@@ -94,6 +96,7 @@ func TestAlarmsAreBoundedAndRepeatedWithTheirID(t *testing.T) {
 	for i := range 2 * maxAlarms {
 		f.Alarmed(Alarm{Text: i18n.Raw(fmt.Sprint(i))})
 	}
+
 	sent := endStep[Notify](f)
 	f.equal(len(sent), len(Channels))
 	f.restart(15)
@@ -129,6 +132,7 @@ func TestRepairFailsWithItsSoftware(t *testing.T) {
 	f := newFake(t, withRule("@machine-dead", "@repair")...)
 	f.must(f.SetRule(operation.SetRule{Do: operation.Accept}))
 	f.kill(1)
+
 	done := status.Result{Command: "@repair", At: f.Now, Ending: status.CommandDone}
 	n := &f.fleet[1]
 	f.equal(f.withRepairState(done).Ending, status.RepairPending)

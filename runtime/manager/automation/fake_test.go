@@ -112,10 +112,12 @@ func newFake(t *testing.T, files ...string) *fake {
 			State: lifecycle.DeployedStarted, Goal: lifecycle.DeployedStarted, Since: now.Add(-time.Hour),
 		})
 	}
+
 	f.Engine = &Engine{
 		State: new(New(scriptsOf(files...))), Tree: f.fleet, Host: f, Rollout: f, App: "app", Now: now, Online: true,
 		Graph: model.NewGraph(nil, nil), Has: Features{Guards: true, Brakes: true, Barriers: true},
 	}
+
 	return f
 }
 
@@ -150,6 +152,7 @@ func (f *fake) wake() {
 func (f *fake) restart(format int) {
 	out := &codec.Coder{Format: format}
 	f.Code(out)
+
 	in := &codec.Coder{Format: format, Reading: true, Data: out.Data}
 	f.State = &State{}
 	f.Code(in)
@@ -166,10 +169,12 @@ func endStep[T any](f *fake) (list []T) {
 		case CommandEnded:
 			f.CommandEnded(e)
 		}
+
 		if e, ok := f.effects[i].(T); ok {
 			list = append(list, e)
 		}
 	}
+
 	f.effects = nil
 	return list
 }

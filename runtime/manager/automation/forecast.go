@@ -18,18 +18,22 @@ func variables(r *reaction.Rule, k int, o reaction.Occurrence) map[string]string
 		"EVENT_NAME": o.Event, "EVENT_INSTANCE": o.Instance, "EVENT_SCOPE": o.Machine, "EVENT_INFO": o.Info,
 		"EVENT_VALUE": o.Value,
 	}
+
 	if len(r.ParametersOf(k)) == 0 {
 		return given
 	}
+
 	var pairs []string
 	for _, name := range sortedKeys(given) {
 		pairs = append(pairs, "$("+name+")", given[name])
 	}
+
 	all := map[string]string{}
 	replacer := strings.NewReplacer(pairs...)
 	for name, value := range r.ParametersOf(k) { // the order does not matter
 		all[name] = replacer.Replace(value)
 	}
+
 	maps.Copy(all, given)
 	return all
 }
@@ -50,6 +54,7 @@ func (x world) forecast(r *reaction.Rule, o reaction.Occurrence) (f forecast) {
 		c.Given = variables(r, k, o)
 		f.add(x.Engine, name.Text, c, 0)
 	}
+
 	return f
 }
 
@@ -59,6 +64,7 @@ func (f *forecast) add(x *Engine, name string, c command.Context, depth int) {
 	if err != nil || depth > maxDepth || f.size > command.MaxInstructions {
 		f.unknown = true
 	}
+
 	for _, o := range orders {
 		skipped := o.skipped || x.lacks(o.exists)
 		switch {
@@ -97,6 +103,7 @@ func (x world) Vain(r *reaction.Rule, o reaction.Occurrence) bool {
 		f := x.forecast(r, o)
 		return !f.unknown && f.skipped && len(f.ops) == 0
 	}
+
 	c := x.Host.Context(nil)
 	for _, name := range r.Commands {
 		orders, _, err := x.files().orders(name.Text, c)
@@ -104,6 +111,7 @@ func (x world) Vain(r *reaction.Rule, o reaction.Occurrence) bool {
 			return false
 		}
 	}
+
 	return r.Effect == reaction.Shrinks
 }
 
@@ -112,12 +120,15 @@ func (x world) Loaded(r *reaction.Rule, o reaction.Occurrence) string {
 	if path == "" {
 		return ""
 	}
+
 	nowhere := o
 	nowhere.Instance = ""
 	nowhere.Machine = ""
+
 	if !slices.Equal(x.forecast(r, o).ended(), x.forecast(r, nowhere).ended()) { // the event names what goes
 		return ""
 	}
+
 	return path
 }
 

@@ -23,14 +23,17 @@ func (x *Engine) SetJob(op operation.SetJob) error {
 		found = found || meant
 		names = append(names, j.Name)
 	}
+
 	if !found {
 		has := listOrNone(names)
 		return i18n.Errorf("%s job %s: %s has no such job; it has %s", op.Verb(), op.Name, x.App, has)
 	}
+
 	x.suspended = suspended
 	x.Host.Mark(Timed)
 	x.jobs.Forget(x.scheduled())
 	x.Host.Mark(Shown)
+
 	return nil
 }
 
@@ -39,10 +42,12 @@ func (x *State) scheduled() []job.Job {
 	if len(x.suspended) == 0 {
 		return x.files().jobs
 	}
+
 	jobs := slices.Clone(x.files().jobs)
 	for k, j := range jobs {
 		jobs[k].Enabled = j.Enabled && !slices.Contains(x.suspended, j.ID)
 	}
+
 	return jobs
 }
 
@@ -51,6 +56,7 @@ func (x *State) forgetRemoved() {
 	x.suspended = slices.DeleteFunc(slices.Clone(x.suspended), func(id string) bool {
 		return !slices.ContainsFunc(x.files().jobs, func(j job.Job) bool { return j.ID == id })
 	})
+
 	for _, event := range sortedKeys(x.held) {
 		if x.files().condition(event) == nil {
 			delete(x.held, event)
@@ -78,9 +84,11 @@ func (x *Engine) runJobs() {
 			Error:   "its previous run has not ended",
 		})
 	}
+
 	for _, j := range run {
 		x.runs = append(x.runs, newRun(x.Host.NextID(), j))
 	}
+
 	if len(run)+len(skipped) > 0 {
 		x.Host.Mark(Shown)
 	}

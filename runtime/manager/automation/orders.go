@@ -33,6 +33,7 @@ func (x *Engine) obey(r *run, o order) (done bool, err error) {
 	case command.Define:
 		return true, nil
 	}
+
 	for _, op := range x.operationsOf(o) {
 		created := newPath(op)
 		if strings.Count(created, "/") == 1 && r.origin == status.FromRule {
@@ -40,12 +41,15 @@ func (x *Engine) obey(r *run, o order) (done bool, err error) {
 				return true, err
 			}
 		}
+
 		if err := cmp.Or(x.withinLimits(r.key, op), x.keepsServing(r.key, op), x.keepsInvariants(r, op)); err != nil {
 			return true, err
 		}
+
 		if errs := x.Host.Operate(r.id, op); len(errs) > 0 {
 			return true, errors.Join(errs...)
 		}
+
 		switch {
 		case created == "":
 		case r.origin == status.FromRule:
@@ -55,9 +59,11 @@ func (x *Engine) obey(r *run, o order) (done bool, err error) {
 			x.Host.Label(created, ByCommand)
 			x.rules.Commanded = x.Now
 		}
+
 		x.Host.Emit(Requested{ID: r.id, App: x.App, Op: op})
 		r.touch(cmp.Or(created, o.path))
 	}
+
 	return true, nil
 }
 
@@ -66,10 +72,13 @@ func (x *Engine) waitFor(r *run, o order) (done bool, err error) {
 	if r.until.IsZero() {
 		r.until = x.Now.Add(o.lasts)
 	}
+
 	over := !x.Now.Before(r.until)
+
 	if o.path == "" {
 		return over, nil
 	}
+
 	i, there := x.Tree.Find(o.path)
 	state, _ := lifecycle.ParseState(o.status) // command.Run has checked it
 	switch {
@@ -87,6 +96,7 @@ func (x *Engine) waitFor(r *run, o order) (done bool, err error) {
 	case x.Has.Brakes:
 		err = x.obstacle(i, state, r.begun)
 	}
+
 	return err != nil, err
 }
 
@@ -124,9 +134,11 @@ func (x *Engine) roomForMachine(r *run) error {
 	if r.below && x.Limits.Lenient {
 		return nil
 	}
+
 	if count := x.Host.MachinesOfRules(); count >= x.Limits.Machines {
 		return i18n.Errorf("rules have created %d machines, and may have %d", count, x.Limits.Machines)
 	}
+
 	r.below = true
 	return nil
 }
@@ -136,26 +148,33 @@ func (x *Engine) operationsOf(o order) (ops []operation.Op) {
 	switch o.kind {
 	case command.Associate:
 		return []operation.Op{operation.Associate{Element: o.path, Target: o.target}}
+
 	case command.Change:
 		state, _ := lifecycle.ParseState(o.status) // command.Run has checked it
 		return []operation.Op{operation.Request{Path: o.path, State: state}}
+
 	case command.Create:
 		return []operation.Op{
 			operation.Add{Parent: o.under, Instance: &model.Instance{Name: o.name, Component: o.component}},
 		}
+
 	case command.Replicate:
 		return []operation.Op{operation.Replicate{Path: o.path, Name: o.name}}
+
 	case command.Rename:
 		return []operation.Op{operation.Rename{Path: o.path, Name: o.name}}
+
 	case command.Bulk:
 		paths := []string{o.path}
 		if o.path == "" {
 			paths = x.allOf(o.component)
 		}
+
 		for _, path := range paths {
 			ops = append(ops, bulk(o.verb, path))
 		}
 	}
+
 	return ops
 }
 
@@ -170,6 +189,7 @@ func bulk(verb, path string) operation.Op {
 	case "undeploy all":
 		return operation.UndeployAll{Path: path}
 	}
+
 	return operation.Remove{Path: path, Deferred: true} // it never fails because something is deployed (AU-46)
 }
 
@@ -181,13 +201,16 @@ func (x *Engine) outside(r *run, o order) (done bool, err error) {
 		}
 		return true, err
 	}
+
 	again := r.asked != ""
 	if again && !x.resuming {
 		return false, nil
 	}
+
 	if !again {
 		r.asked = x.Host.NextID()
 	}
+
 	x.Host.Emit(Outside{
 		ID:    r.asked,
 		App:   x.App,
@@ -197,12 +220,14 @@ func (x *Engine) outside(r *run, o order) (done bool, err error) {
 		File:  o.file,
 		Again: again,
 	})
+
 	return false, nil
 }
 
 // OutsideDone takes the result of an Outside.
 func (x *Engine) OutsideDone(ev OutsideDone) {
 	x.notified(ev)
+
 	for i := range x.runs {
 		if r := x.runs[i].innermost(); r.asked == ev.ID && r.carried == nil {
 			r.carried = &ev.Error
@@ -218,27 +243,41 @@ func (x *Engine) executeInner(r *run, o order) (done bool, err error) {
 		if r.depth >= maxDepth {
 			return true, i18n.Errorf("commands execute each other more than %d deep", maxDepth)
 		}
+
 		r.inner = []run{{
-			id: r.id, command: o.command, origin: r.origin, by: r.command, depth: r.depth + 1, given: o.given,
-			below: r.below, size: r.size,
+			id:      r.id,
+			command: o.command,
+			origin:  r.origin,
+			by:      r.command,
+			depth:   r.depth + 1,
+			given:   o.given,
+			below:   r.below,
+			size:    r.size,
 		}}
 	}
+
 	inner := r.inner[0]
 	inner.key = r.key
+
 	done, err = x.carry(&inner)
 	if !done {
 		r.inner = []run{inner}
 		return false, nil
 	}
+
 	r.inner = nil
 	r.below = inner.below
 	r.size = inner.size
+
 	for _, path := range inner.touched {
 		r.touch(path)
 	}
+
 	x.ended(&inner, err)
+
 	if err != nil {
 		err = i18n.Errorf("%s: %w", o.command, err)
 	}
+
 	return true, err
 }

@@ -23,26 +23,32 @@ func (x *Engine) observe(e Change) {
 	if e.From == e.To && !e.Failed && !e.Created {
 		return
 	}
+
 	if x.Dead(e.Path) != e.Died {
 		x.dead = slices.DeleteFunc(slices.Clone(x.dead), func(p string) bool { return p == e.Path })
 		if i, ok := x.Tree.Find(e.Path); e.Died && ok && x.Tree.At(i).Machine {
 			x.dead = append(x.dead, e.Path)
 		}
 	}
+
 	if e.Created && x.Has.Brakes { // the time of low load begins anew
 		x.rules.Needed = x.Now
 	}
+
 	x.rules.Recount(world{x})
 	x.rules.Recover(x.files().rules, world{x})
+
 	if e.To == lifecycle.DeployedStarted && e.From != e.To {
 		x.rules.Well(x.files().rules, e.Path, x.Now)
 		if e.From == lifecycle.Problem {
 			x.raise(e.Path, rule.Recovered)
 		}
 	}
+
 	if i, ok := x.Tree.Find(e.Path); ok && len(x.files().platform) > 0 {
 		x.raiseAll(i)
 	}
+
 	x.Host.Mark(Timed)
 	x.proceed()
 }
@@ -82,14 +88,17 @@ func (x *Engine) troubles(i int32) (events []string) {
 			events = append(events, rule.StartFailed)
 		}
 	}
+
 	for _, event := range x.files().platform {
 		if d, ok := rule.Waited(event); ok && n.State == lifecycle.Unresolved && x.Now.Sub(n.Since) >= d {
 			events = append(events, event)
 		}
+
 		if d, ok := rule.DeadFor(event); ok && x.deadFor(i, d) {
 			events = append(events, event)
 		}
 	}
+
 	return events
 }
 
@@ -106,6 +115,7 @@ func (x *Engine) deadSince(i int32) (since time.Time) {
 	default:
 		return n.Since
 	}
+
 	return since
 }
 
@@ -124,6 +134,7 @@ func (x *Engine) forProblem(rules []reaction.Rule, path string) (reacting []reac
 	if x.deadFor(i, rule.DeadAfter) {
 		return rules, true
 	}
+
 	return slices.DeleteFunc(slices.Clone(rules), func(r reaction.Rule) bool {
 		return r.Effect == reaction.Repaired
 	}), false
@@ -134,17 +145,20 @@ func (x *Engine) NextDeath() (next time.Time) {
 	if !x.Has.Guards {
 		return next
 	}
+
 	for _, d := range x.files().delays {
 		for i, state := range x.Tree.Machines() {
 			if state != lifecycle.Problem && (state != lifecycle.NotDeployed || len(x.dead) == 0) {
 				continue
 			}
+
 			since := x.deadSince(i)
 			if at := since.Add(d); !since.IsZero() && at.After(x.looked) && (next.IsZero() || at.Before(next)) {
 				next = at
 			}
 		}
 	}
+
 	return next
 }
 
@@ -153,7 +167,9 @@ func (x *Engine) repeatEvents() {
 	if at := x.nextPlatformCheck(); at.IsZero() || x.Now.Before(at) {
 		return
 	}
+
 	x.looked = x.Now
+
 	for _, i := range x.subtree("") {
 		if x.Tree.At(i).Path != "" {
 			x.raiseAll(i)
@@ -166,10 +182,12 @@ func (x *Engine) nextPlatformCheck() (next time.Time) {
 	if len(x.files().platform) == 0 || (len(x.dead) == 0 && !x.Tree.Troubled()) {
 		return next
 	}
+
 	next = x.looked.Add(platformCheckInterval)
 	if death := x.NextDeath(); !death.IsZero() && death.Before(next) {
 		return death
 	}
+
 	return next
 }
 
@@ -195,6 +213,7 @@ func (x world) Silent() (silent, all int) {
 			all++
 		}
 	}
+
 	return silent, all
 }
 

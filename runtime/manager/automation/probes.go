@@ -30,9 +30,11 @@ func Probes(scripts []model.Script, component string) *probe.File {
 			}
 		}
 	}
+
 	if !there {
 		return nil
 	}
+
 	return probe.Parse(component, text, parameters)
 }
 
@@ -45,11 +47,13 @@ func probeEvents(scripts []model.Script) (longest map[string]time.Duration, onCh
 		if !c.Gauge {
 			longest[c.Event] = max(longest[c.Event], c.Every)
 		}
+
 		if c.OnChange {
 			onChange[c.Event] = true
 			onChange[c.Event+measure.Cleared] = true
 		}
 	}
+
 	return longest, onChange
 }
 
@@ -63,6 +67,7 @@ func probeQuantities(scripts []model.Script) (measuring map[string][]string, sca
 		}
 		scarce[c.Event] = strings.HasPrefix(c.Operator, "<")
 	}
+
 	return measuring, scarce
 }
 
@@ -74,6 +79,7 @@ func allChecks(scripts []model.Script) iter.Seq2[string, measure.Check] {
 			if !ok || path.Dir(s.Name) != "probes" {
 				continue
 			}
+
 			for _, c := range Probes(scripts, component).Checks() {
 				if !yield(component, c) {
 					return
@@ -108,10 +114,12 @@ func ValueReaders(scripts []model.Script) map[string]string {
 		if path.Ext(s.Name) != ".drl" {
 			continue
 		}
+
 		f := rule.Parse(s.Name, s.Text)
 		for _, r := range f.Readings {
 			readers[valueSource(measuring, r.Component.Text, r.Quantity.Text)] = f.Rule.Name.Text
 		}
 	}
+
 	return readers
 }

@@ -17,13 +17,16 @@ func (x *Engine) proceed() {
 	if x.proceeding || len(x.runs) == 0 { // if an instruction led here, the outer call continues
 		return
 	}
+
 	x.Host.Mark(Shown | Timed)
 	x.proceeding = true
+
 	for i := 0; i < len(x.runs); i++ {
 		if x.advanceRun(i) {
 			i = -1 // the others may have waited for its end
 		}
 	}
+
 	x.proceeding = false
 }
 
@@ -34,21 +37,32 @@ func (x *Engine) advanceRun(i int) (left bool) {
 		if !x.mayBegin(i) {
 			return false
 		}
+
 		if reason := x.obsolete(&r); reason != "" {
 			x.Host.Emit(CommandEnded{
-				ID: r.id, App: x.App, Command: r.command, Origin: r.origin, By: r.by, Started: x.Now, Error: reason,
+				ID:      r.id,
+				App:     x.App,
+				Command: r.command,
+				Origin:  r.origin,
+				By:      r.by,
+				Started: x.Now,
+				Error:   reason,
 				Skipped: true,
 			})
+
 			x.discard(r.id)
 			return true
 		}
+
 		x.Host.Emit(CommandBegan{ID: r.id, App: x.App, Command: r.command, Origin: r.origin, By: r.by})
 	}
+
 	done, err := x.carry(&r)
 	if !done {
 		x.runs[i] = r
 		return false
 	}
+
 	x.runs = slices.Delete(slices.Clone(x.runs), i, i+1)
 	if i < len(x.runs) && x.runs[i].id == r.id { // the next command of this run of a rule
 		next := &x.runs[i]
@@ -56,16 +70,20 @@ func (x *Engine) advanceRun(i int) (left bool) {
 		next.follows = true
 		next.committed = r.committed || len(r.touched) > 0
 	}
+
 	if r.key != "" {
 		x.rules.Touched(r.key, r.touched)
 		if len(r.touched) > 0 {
 			x.Host.Mark(Operated)
 		}
 	}
+
 	x.ended(&r, err)
+
 	if err != nil && r.origin == status.FromRule { // the other commands of this run of the rule are skipped (AU-26)
 		x.discardRest(r.id)
 	}
+
 	return true
 }
 
@@ -78,12 +96,14 @@ func (x *Engine) mayBegin(i int) bool {
 	if i > 0 && (!r.urgent || !x.Has.Guards) {
 		return false
 	}
+
 	for j := range runs {
 		other := &runs[j]
 		if (j < i && other.key == r.key) || (!other.begun.IsZero() && other.command == r.command) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -102,6 +122,7 @@ func (x *Engine) obsolete(r *run) i18n.Text {
 	default:
 		return x.obsoleteForRule(r)
 	}
+
 	return ""
 }
 
@@ -111,19 +132,23 @@ func (x *Engine) obsoleteForRule(r *run) i18n.Text {
 	if of == nil || !slices.ContainsFunc(of.Commands, func(c rule.Word) bool { return c.Text == r.command }) {
 		return "its rule was rewritten or removed"
 	}
+
 	if reason := x.rules.Forbids(of, instance, x.Now, world{x}); reason != "" {
 		return reason
 	}
+
 	for _, cause := range r.causes {
 		// A rule with on-sleep: defer asks for events that have ended, but what is well again needs no repair.
 		repairs := of.Effect == reaction.Repaired || (of.Urgent && rule.IsPlatform(cause.Event))
 		if (of.OnSleep != rule.Defer || repairs) && !x.lasts(of, cause) {
 			return i18n.Textf("its event %s has ended", cause.Event)
 		}
+
 		if reason := x.rules.Brake(of, cause, r.replace, x.Now, world{x}); reason != "" {
 			return reason
 		}
 	}
+
 	return ""
 }
 
@@ -153,6 +178,7 @@ func (x *Engine) lasts(of *reaction.Rule, o reaction.Occurrence) bool {
 	case !x.started(o.Instance) || x.Tree.At(i).Since.After(o.At): // the probe measured an earlier start
 		return false
 	}
+
 	return x.files().onChange[o.Event] || of.Recent(o, x.Now)
 }
 
@@ -162,12 +188,14 @@ func (x *Engine) causesOf(f reaction.Firing) (causes []reaction.Occurrence) {
 	if f.Rule.Scale != nil { // its runs never wait
 		return nil
 	}
+
 	for _, o := range slices.Backward(f.Cause) {
 		known := slices.ContainsFunc(causes, func(c reaction.Occurrence) bool { return c.Event == o.Event })
 		if len(causes) == 0 || (!f.Rule.Any && !known && x.lasts(f.Rule, o)) {
 			causes = append(causes, o)
 		}
 	}
+
 	return causes
 }
 
@@ -189,6 +217,7 @@ func (x *Engine) renewCauses(o reaction.Occurrence) {
 			default:
 				continue
 			}
+
 			r.causes = slices.Clone(r.causes)
 			r.causes[k] = cause
 			x.Host.Mark(Stored)
@@ -232,12 +261,16 @@ func (x *State) discard(id string) {
 			kept = append(kept, r)
 			continue
 		}
+
 		if r.origin == status.FromRule && r.begun.IsZero() && ((first && !r.follows) || r.command == rule.Repair) {
 			uncounted = &r
 		}
+
 		first = false
 	}
+
 	x.runs = kept
+
 	if uncounted != nil {
 		x.rules.Revoke(uncounted.key, uncounted.fired)
 	}
@@ -260,10 +293,12 @@ func (x *Engine) Cancel(id string) (found bool) {
 			x.ended(&r, errCancelled)
 		}
 	}
+
 	if found {
 		x.discardRest(id)
 		x.Host.Mark(Shown)
 		x.proceed()
 	}
+
 	return found
 }

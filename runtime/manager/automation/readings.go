@@ -45,6 +45,7 @@ func probeChecks(checks map[string][]measure.Check) (list []probeCheck) {
 			list = append(list, p)
 		}
 	}
+
 	return list
 }
 
@@ -59,6 +60,7 @@ func (p *scripts) checkOf(component string, s *sample) int {
 			found = k
 		}
 	}
+
 	return found
 }
 
@@ -83,28 +85,35 @@ func (x *Engine) track(s *sample) {
 	if !there { // a rule has removed it in this step
 		return
 	}
+
 	k := x.files().checkOf(x.Tree.At(i).Component, s)
 	if k < 0 {
 		return
 	}
+
 	c := &x.files().probes[k]
 	t := x.trends[c.key]
 	if v, ok := s.number(); ok {
 		t.add(v, x.Now)
 	}
+
 	if s.keepsFailing() {
 		p := c.status()
 		p.FailedAt = s.Path
 		p.Failure = oneLine(s.Failure)
+
 		if x.Now.After(t.alarmed) {
 			x.Host.Emit(Alarm{App: x.App, Text: probeAlarm(p), instance: s.Path})
 		}
+
 		t.alarmed = s.expires().Add(probeRecovery)
 		x.raiseWith(s.Path, rule.ProbeFailed, probeAlarm(p), p.Name())
 	}
+
 	if x.trends == nil {
 		x.trends = map[string]trend{}
 	}
+
 	x.trends[c.key] = t
 }
 
@@ -121,13 +130,16 @@ func (t *trend) add(v float64, now time.Time) {
 // points returns a copy of the points within HistorySpan.
 func (t *trend) points(now time.Time) []status.Point {
 	past := t.past
+
 	from := now.Add(-status.HistorySpan)
 	if !t.open.At.After(from) {
 		return nil
 	}
+
 	for len(past) > 0 && !past[0].At.After(from) {
 		past = past[1:]
 	}
+
 	return slices.Concat(past, []status.Point{t.open})
 }
 
@@ -140,9 +152,11 @@ func (x *Engine) probeStatuses(now time.Time) (list []status.ProbeStatus) {
 		p.History = t.points(now)
 		list = append(list, p)
 	}
+
 	if len(x.trends) == 0 {
 		return list
 	}
+
 	failing := make([]time.Time, len(list))
 	for _, n := range x.Tree.Started("") {
 		for j := range n.Readings.samples {
@@ -150,20 +164,24 @@ func (x *Engine) probeStatuses(now time.Time) (list []status.ProbeStatus) {
 			if !n.current(s, now) {
 				continue
 			}
+
 			if k := files.checkOf(n.Component, s); k >= 0 {
 				countSample(&list[k], s, &failing[k])
 			}
 		}
 	}
+
 	return list
 }
 
 // countSample counts a sample. failing is since when the check fails at FailedAt.
 func countSample(p *status.ProbeStatus, s *sample, failing *time.Time) {
 	p.Instances++
+
 	if s.at.After(p.At) {
 		p.At = s.at
 	}
+
 	if s.Failure != "" {
 		p.Alarm = p.Alarm || s.keepsFailing()
 		p.Failing++
@@ -174,9 +192,11 @@ func countSample(p *status.ProbeStatus, s *sample, failing *time.Time) {
 		}
 		return
 	}
+
 	if s.Holds {
 		p.Holding++
 	}
+
 	switch v, ok := s.number(); {
 	case ok && p.Numbers == nil:
 		p.Numbers = &status.Numbers{Count: 1, Mean: v, Min: v, Max: v}

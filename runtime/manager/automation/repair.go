@@ -28,15 +28,24 @@ func (x *Engine) beginRepair(r *run) (orders []order) {
 	path := r.given["EVENT_INSTANCE"]
 	add := func(verb, path string) {
 		orders = append(orders, order{
-			kind: command.Bulk, line: len(orders) + 1, text: verb + " " + path, verb: verb, path: path,
+			kind: command.Bulk,
+			line: len(orders) + 1,
+			text: verb + " " + path,
+			verb: verb,
+			path: path,
 		})
 	}
+
 	stop := func(path string) {
 		orders = append(orders, order{
-			kind: command.Change, line: len(orders) + 1, text: "change status of " + path + " to deployed stopped",
-			path: path, status: lifecycle.DeployedStopped.String(),
+			kind:   command.Change,
+			line:   len(orders) + 1,
+			text:   "change status of " + path + " to deployed stopped",
+			path:   path,
+			status: lifecycle.DeployedStopped.String(),
 		})
 	}
+
 	var below []int32
 	top, there := x.Tree.Find(path)
 	there = there && x.Has.Brakes
@@ -44,6 +53,7 @@ func (x *Engine) beginRepair(r *run) (orders []order) {
 		x.repair = repair{path, x.Now}
 		below = x.Tree.Below(top)[1:]
 	}
+
 	switch {
 	case r.replace:
 		add("undeploy all", path)
@@ -54,11 +64,14 @@ func (x *Engine) beginRepair(r *run) (orders []order) {
 	default:
 		stop(path)
 	}
+
 	if r.committed || !slices.ContainsFunc(below, func(i int32) bool { return !x.Tree.At(i).shouldRun() }) {
 		add("deploy and start all", path)
 		return orders
 	}
+
 	add(bringUp, path)
+
 	for _, i := range below {
 		if n := x.Tree.At(i); n.shouldRun() {
 			add(bringUp, n.Path)
@@ -66,6 +79,7 @@ func (x *Engine) beginRepair(r *run) (orders []order) {
 			stop(n.Path)
 		}
 	}
+
 	return orders
 }
 
@@ -80,6 +94,7 @@ func (x *Engine) repaired() bool {
 			done = false
 		}
 	}
+
 	return done
 }
 
@@ -90,15 +105,18 @@ func (x *Engine) withRepairState(r status.Result) status.Result {
 	if r.Command != rule.Repair || r.Ending != status.CommandDone || !r.At.Equal(x.repair.begun) {
 		return r
 	}
+
 	if !x.repaired() {
 		r.Ending = status.RepairPending
 	}
+
 	for _, i := range x.subtree(x.repair.path) {
 		n := x.Tree.At(i)
 		f := n.Failure
 		if f == nil || f.Time.Before(r.At) {
 			continue
 		}
+
 		ofTarget := f.Operation == lifecycle.TerminateMachine || f.Operation == lifecycle.CreateMachine
 		if ofTarget || (n.gaveUpSince(r.At) && f.Time.Sub(r.At) < reaction.RepairTime) {
 			r.ReasonText = i18n.FromError(n.failureError())
@@ -107,6 +125,7 @@ func (x *Engine) withRepairState(r status.Result) status.Result {
 			break
 		}
 	}
+
 	return r
 }
 
@@ -116,6 +135,7 @@ func (x world) OtherRepair(path string, queued bool) (other string, begun time.T
 		other = last.path
 		begun = last.begun
 	}
+
 	for k := range x.runs {
 		r := &x.runs[k]
 		if of := r.given["EVENT_INSTANCE"]; queued && r.command == rule.Repair &&
@@ -124,6 +144,7 @@ func (x world) OtherRepair(path string, queued bool) (other string, begun time.T
 			begun = r.fired
 		}
 	}
+
 	return other, begun
 }
 
@@ -139,10 +160,12 @@ func (x *Engine) sick(i int32, now time.Time) bool {
 		case c.Aggregation == rule.All:
 			return x.holding(i, c.Event, now) > 0
 		}
+
 		n := x.Tree.At(i).probed()
 		value, at := n.value(c.Quantity, now)
 		return n.Component == c.Component && !at.IsZero() && c.Holds(value)
 	}
+
 	rules := x.files().rules
 	for k := range rules {
 		r := &rules[k]
@@ -151,6 +174,7 @@ func (x *Engine) sick(i int32, now time.Time) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -161,11 +185,14 @@ func (x world) Sick(component string) (sick, all int) {
 		if !n.shouldRun() || !x.Tree.Is(i, Reachable) {
 			continue
 		}
+
 		all++
+
 		if n.Failure != nil || n.State == lifecycle.Unresolved || x.sick(i, x.Now) {
 			sick++
 		}
 	}
+
 	return sick, all
 }
 

@@ -38,6 +38,7 @@ func (e CommandEnded) result(now time.Time) status.Result {
 		r.Ending = status.CommandCancelled
 		r.ReasonText = ""
 	}
+
 	r.Reason = r.ReasonText.String()
 	return r
 }
@@ -47,18 +48,23 @@ func (x *Engine) CommandEnded(e CommandEnded) {
 	if !x.Has.Brakes || e.Origin == status.FromCommand {
 		return
 	}
+
 	x.Host.Mark(Shown)
+
 	result := e.result(x.Now)
 	key := resultKey(e.Origin, e.By)
 	if result.Ending == status.CommandDone {
 		x.succeeded(key, e.Command)
 	}
+
 	e.Error = result.ReasonText
+
 	// A rule that reports failures would otherwise run again for its own.
 	eventless := e.Origin == status.FromRule && x.files().reportsFailures(e.By)
 	if x.files().hasCaller(key) {
 		kept := x.results[key]
 		kept.last = result
+
 		if result.Ending == status.CommandFailed {
 			if kept.failed != e.Command || x.Now.Sub(kept.alarmed) >= remindAfter {
 				kept.alarmed = x.Now
@@ -67,11 +73,14 @@ func (x *Engine) CommandEnded(e CommandEnded) {
 			kept.alarm = e.Words()
 			kept.failed = e.Command
 		}
+
 		if x.results == nil {
 			x.results = map[string]results{}
 		}
+
 		x.results[key] = kept
 	}
+
 	if result.Ending == status.CommandFailed && !eventless {
 		x.raiseWith("", rule.CommandFailed, e.Words(), e.Command)
 	}
@@ -84,6 +93,7 @@ func (x *Engine) succeeded(caller, name string) {
 			x.results[key] = results{last: kept.last}
 		}
 	}
+
 	if name == operation.TestAlarm {
 		x.channelsWork()
 	}
@@ -104,6 +114,7 @@ func (p *scripts) calls(key, name string) bool {
 		return r != nil && (name == "" || r.Scale != nil ||
 			slices.ContainsFunc(r.Commands, func(c rule.Word) bool { return c.Text == name }))
 	}
+
 	return slices.ContainsFunc(p.jobs, func(j job.Job) bool {
 		return resultKey(status.FromSchedule, j.Name) == key && (name == "" || j.Command == name)
 	})
@@ -136,11 +147,13 @@ func (x *Engine) obstacle(i int32, state lifecycle.State, since time.Time) (err 
 			return n.failureError()
 		}
 	}
+
 	if err != nil {
 		if pending := x.Tree.Requested(); slices.ContainsFunc(chain, func(path string) bool { return pending[path] }) {
 			return nil
 		}
 	}
+
 	return err
 }
 

@@ -14,41 +14,51 @@ func (x *Engine) SetRule(op operation.SetRule) error {
 	for _, r := range x.files().rules {
 		all = append(all, r.Name.Text)
 	}
+
 	names := []string{op.Name}
 	if op.Name == "" {
 		names = all
 	}
+
 	for _, name := range names {
 		if x.files().rule(name) == nil {
 			has := listOrNone(all)
 			return i18n.Errorf("%s rule %s: %s has no such rule; it has %s", op.Do, name, x.App, has)
 		}
 	}
+
 	switch rules := &x.rules; op.Do {
 	case operation.Freeze, operation.Thaw:
 		rules.Frozen = op.Do == operation.Freeze
+
 	case operation.Hold:
 		rules.Push.Begin(x.Now)
+
 	case operation.Release:
 		rules.Push.End(x.Now)
 		x.Host.Mark(Timed)
+
 	case operation.Accept:
 		for _, name := range names {
 			rules.Accept(name)
 		}
+
 	case operation.Observe:
 		for _, name := range names {
 			delete(rules.Accepted, name)
 		}
+
 	case operation.Continue:
 		asked := false
 		for _, name := range names {
 			asked = rules.Answer(name) || asked
 		}
+
 		if !asked {
 			return i18n.Errorf("continue rule %s: it asks nothing", op.Name)
 		}
 	}
+
 	x.Host.Mark(Shown)
 	return nil
 }
@@ -57,15 +67,19 @@ func (x *Engine) SetRule(op operation.SetRule) error {
 func (x *Engine) occur(o reaction.Occurrence) {
 	x.Rollout.Occurred(o)
 	x.renewCauses(o)
+
 	rules := x.files().waiting[o.Event]
 	if o.Event == rule.Problem && !o.ByHand && x.Has.Guards {
 		rules, o.Dead = x.forProblem(rules, o.Instance)
 	}
+
 	if len(rules) == 0 {
 		return
 	}
+
 	x.Host.Mark(Stored | Timed)
 	x.launch(x.rules.Occur(rules, o, world{x}))
+
 	for i := range rules {
 		// An event that begins moves the time at which the rule can run, which users see.
 		if r := &rules[i]; r.Effect != reaction.Other && x.rules.Records[reaction.Key(r, o.Instance)].InRow == 1 {
@@ -77,7 +91,12 @@ func (x *Engine) occur(o reaction.Occurrence) {
 // Raise takes an event from a user. Its instance exists.
 func (x *Engine) Raise(op operation.Raise) {
 	x.occur(reaction.Occurrence{
-		Event: op.Event, Instance: op.Path, Machine: x.machineOf(op.Path), Value: op.Value, At: x.Now, ByHand: true,
+		Event:    op.Event,
+		Instance: op.Path,
+		Machine:  x.machineOf(op.Path),
+		Value:    op.Value,
+		At:       x.Now,
+		ByHand:   true,
 	})
 }
 
@@ -86,11 +105,13 @@ func (x *Engine) launch(fired []reaction.Firing) {
 	if len(fired) > 0 {
 		x.Host.Mark(Shown)
 	}
+
 	for _, f := range fired {
 		if f.Alarm != "" {
 			x.Host.Emit(Alarm{App: x.App, Text: f.Alarm})
 			continue
 		}
+
 		last := f.Cause[len(f.Cause)-1]
 		key := reaction.Key(f.Rule, last.Instance)
 		if f.Rule.Effect == reaction.Repaired && !f.Observed && x.Has.Guards &&
@@ -98,6 +119,7 @@ func (x *Engine) launch(fired []reaction.Firing) {
 			x.rules.Revoke(key, x.Now) // another rule was first
 			continue
 		}
+
 		id := x.Host.NextID()
 		x.Host.Emit(RuleRan{
 			ID:       id,
@@ -108,9 +130,11 @@ func (x *Engine) launch(fired []reaction.Firing) {
 			Observed: f.Observed,
 			Scaling:  f.Resize.Reason,
 		})
+
 		if f.Observed {
 			continue
 		}
+
 		causes := x.causesOf(f)
 		for k, c := range f.Rule.Commands {
 			x.runs = append(x.runs, run{
@@ -128,5 +152,6 @@ func (x *Engine) launch(fired []reaction.Firing) {
 			})
 		}
 	}
+
 	x.proceed()
 }

@@ -47,12 +47,15 @@ func (x *Engine) Reported(root int32, b *message.ProbeReport, said time.Time) {
 	if !ok {
 		return
 	}
+
 	n := x.Tree.At(i)
 	if n.Host != x.Tree.At(root).Host || n.State != lifecycle.DeployedStarted {
 		return
 	}
+
 	s := sample{ProbeReport: *b, at: x.Now, said: said}
 	s.parse()
+
 	all := x.samplesOf(i, x.Now)
 	var before sample
 	if k := slices.IndexFunc(all, func(old sample) bool { return old.Check == b.Check }); k >= 0 {
@@ -62,12 +65,14 @@ func (x *Engine) Reported(root int32, b *message.ProbeReport, said time.Time) {
 		}
 		all = slices.Delete(all, k, k+1)
 	}
+
 	if s.Failure != "" {
 		s.failing = before.failing
 		if s.failing.IsZero() {
 			s.failing = x.Now
 		}
 	}
+
 	all = append(all, s)
 	slices.SortFunc(all, func(x, y sample) int { return x.Check - y.Check })
 	n.Readings.samples = all
@@ -107,6 +112,7 @@ func (n Started) value(quantity string, now time.Time) (value float64, at time.T
 			}
 		}
 	}
+
 	return value, at
 }
 
@@ -132,14 +138,17 @@ func (g *aggregate) add(v float64, at time.Time) {
 		g.missing++
 		return
 	}
+
 	g.count++
 	if g.count == 1 {
 		g.min = v
 		g.max = v
 	}
+
 	if g.count == 1 || at.Before(g.oldest) {
 		g.oldest = at
 	}
+
 	n := float64(g.count)
 	g.mean += (v/n - g.mean/n)
 	g.min = min(g.min, v)

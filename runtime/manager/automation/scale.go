@@ -28,6 +28,7 @@ func (x *Engine) Reconsider(quantity string) {
 	if len(x.scripts) == 0 {
 		return
 	}
+
 	rules := x.files().rules
 	for i := range rules {
 		r := &rules[i]
@@ -49,23 +50,32 @@ func (x *Engine) scaleOrders(z reaction.Resize) (list []order) {
 			path: path,
 		})
 	}
+
 	stem := strings.TrimRight(z.Original, "0123456789")
 	for index, copies := 2, 0; copies < z.Copies; index++ {
 		path := stem + strconv.Itoa(index)
 		if _, taken := x.Tree.Find(path); taken {
 			continue
 		}
+
 		copies++
+
 		list = append(list, order{
-			kind: command.Replicate, line: len(list) + 1, text: "replicate " + z.Original + " as " + path[1:],
-			path: z.Original, name: path[1:],
+			kind: command.Replicate,
+			line: len(list) + 1,
+			text: "replicate " + z.Original + " as " + path[1:],
+			path: z.Original,
+			name: path[1:],
 		})
+
 		bulk("deploy and start all", path)
 	}
+
 	if z.Remove != "" {
 		bulk("undeploy all", z.Remove)
 		bulk("delete", z.Remove)
 	}
+
 	return list
 }
 
@@ -100,20 +110,24 @@ func (x world) progress(nodes []int32) (worst reaction.Progress) {
 
 func (x world) health(i int32) reaction.Progress {
 	n := x.Tree.At(i)
+
 	if x.Tree.Is(i, Serving) {
 		return reaction.Progress{Since: n.Since}
 	}
+
 	p := reaction.Progress{
 		Health: reaction.Stopped,
 		Since:  n.Since,
 		Reason: i18n.Textf("[[state]]%s is %s", n.Path, n.State),
 	}
+
 	if n.Failure != nil {
 		p.Reason = i18n.Textf("%s: %s", n.Path, n.Failure)
 		if output := n.Failure.Output(); output != "" {
 			p.Reason = shortened(i18n.Textf("%s; %s", p.Reason, output))
 		}
 	}
+
 	switch {
 	case n.Dying:
 		p.Health = reaction.Leaving
@@ -141,6 +155,7 @@ func (x world) health(i int32) reaction.Progress {
 	case n.Failure != nil && n.State != lifecycle.DeployedStarted:
 		p.Health = reaction.Failed
 	}
+
 	return p
 }
 
@@ -150,56 +165,70 @@ func (x *Engine) stack(i int32, component string) (nodes []int32) {
 	if n.Component == component {
 		return x.Tree.Below(i)
 	}
+
 	for _, child := range n.Children {
 		nodes = append(nodes, x.stack(child, component)...)
 	}
+
 	if nodes != nil {
 		nodes = append(nodes, i)
 	}
+
 	return nodes
 }
 
 func (x world) Pool(r *reaction.Rule) (p reaction.Pool) {
 	component := r.Scale.Component.Text
+
 	quantity := r.Scale.Quantity.Text
 	source := valueSource(x.files().measuring, component, quantity)
 	var values aggregate
 	own := false // the members measure the quantity themselves
 	for _, root := range x.Tree.Roots() {
 		n := x.Tree.At(root)
+
 		stack := x.stack(root, component)
 		if stack == nil {
 			continue
 		}
+
 		m := reaction.Member{Progress: x.progress(stack), Path: n.Path, Added: x.Tree.Is(root, Added)}
 		for _, i := range x.Tree.Below(root) {
 			d := x.Tree.At(i)
 			if d.Component == component {
 				m.Size++
 			}
+
 			if x.sick(i, x.Now) && x.Tree.Is(i, Serving) {
 				m.Sick++
 			}
+
 			own = own || d.Component == source
+
 			if d.Component == source && m.Health == reaction.Serving {
 				v, at := d.probed().value(quantity, x.Now)
 				values.add(v, at)
 				m.Value += v
 			}
 		}
+
 		p.Members = append(p.Members, m)
+
 		if p.Original == "" && m.Health != reaction.Leaving {
 			p.Original = m.Path
 			p.Size = m.Size
 		}
 	}
+
 	if !own {
 		values = x.aggregate(source, quantity, x.Now)
 	}
+
 	p.Mean = values.mean
 	p.Measured = values.count
 	p.Missing = values.missing
 	p.At = values.oldest
+
 	return p
 }
 
@@ -218,10 +247,17 @@ func (x world) scaleStatus(r *reaction.Rule, s *status.RuleStatus) {
 	s.Events = []string{}
 	s.HoldText = z.Hold.Reason
 	s.Until = z.Hold.Until
+
 	s.Scale = &status.ScaleStatus{
-		Component: r.Scale.Component.Text, Quantity: r.Scale.Quantity.Text, Target: r.Scale.Target,
-		Min: r.Scale.Least(x.Now), Max: r.Scale.Max, Serving: pool.Serving(), Wanted: z.Wanted,
+		Component: r.Scale.Component.Text,
+		Quantity:  r.Scale.Quantity.Text,
+		Target:    r.Scale.Target,
+		Min:       r.Scale.Least(x.Now),
+		Max:       r.Scale.Max,
+		Serving:   pool.Serving(),
+		Wanted:    z.Wanted,
 	}
+
 	if pool.Measured > 0 {
 		s.Scale.Value = &pool.Mean
 	}

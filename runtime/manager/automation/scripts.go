@@ -58,26 +58,32 @@ func parseScripts(list []model.Script) *scripts {
 			p.names = append(p.names, name)
 		}
 	}
+
 	p.checks = map[string][]measure.Check{}
 	for component, c := range allChecks(list) {
 		p.checks[component] = append(p.checks[component], c)
 	}
+
 	every, onChange := probeEvents(list)
 	p.onChange = onChange
 	p.measuring, p.scarce = probeQuantities(list)
+
 	for _, s := range list {
 		if !strings.HasSuffix(s.Name, ".drl") {
 			continue
 		}
+
 		if f := rule.ParseAmong(s.Name, s.Text, p.names); f.Loadable() { // RUL-11
 			p.rules = append(p.rules, p.compile(f.Rule, every))
 		}
 	}
+
 	p.jobs = job.Of(list)
 	p.lines = rollout.Of(list)
 	p.invariants = standingInvariants(list)
 	slices.Sort(p.names)
 	p.probes = probeChecks(p.checks)
+
 	slices.SortFunc(p.rules, func(a, b reaction.Rule) int { return strings.Compare(a.Name.Text, b.Name.Text) })
 	for _, r := range p.rules {
 		for i, e := range r.Events {
@@ -87,11 +93,13 @@ func parseScripts(list []model.Script) *scripts {
 			if strings.HasPrefix(e.Text, "@") && !slices.Contains(p.platform, e.Text) {
 				p.platform = append(p.platform, e.Text)
 			}
+
 			if d, ok := deadDelay(&r, e.Text); ok && !slices.Contains(p.delays, d) {
 				p.delays = append(p.delays, d)
 			}
 		}
 	}
+
 	return p
 }
 
@@ -108,13 +116,16 @@ func (p *scripts) compile(r rule.Rule, every map[string]time.Duration) reaction.
 	if r.Scale != nil {
 		return compileScale(r)
 	}
+
 	out := reaction.Rule{Rule: r, Scarce: p.scarce[r.Events[0].Text]}
 	if c, ok := rule.ConditionOf(r.Events[0].Text); ok {
 		out.Scarce = p.scarce[c.Event] || c.Below()
 	}
+
 	for _, e := range r.Events {
 		out.Period = max(out.Period, every[e.Text], p.addCondition(e.Text))
 	}
+
 	var all command.Effect
 	for _, c := range r.Commands {
 		if c.Text == rule.Repair {
@@ -122,21 +133,26 @@ func (p *scripts) compile(r rule.Rule, every map[string]time.Duration) reaction.
 			out.Urgent = true
 			return out
 		}
+
 		e := command.EffectOf(p.commands[c.Text], p.commands)
 		all = command.Effect{
 			Adds:     all.Adds || e.Adds,
 			Removes:  all.Removes || e.Removes,
 			Machines: all.Machines || e.Machines,
 		}
+
 		out.Urgent = out.Urgent || e.Adds || e.Removes || command.Starts(p.commands[c.Text], p.commands)
 	}
+
 	out.Machines = all.Machines
+
 	switch {
 	case all.Adds && !all.Removes:
 		out.Effect = reaction.Grows
 	case all.Removes && !all.Adds:
 		out.Effect = reaction.Shrinks
 	}
+
 	return out
 }
 
@@ -166,6 +182,7 @@ func (x *Engine) ChangeScripts(list []model.Script) error {
 				id, s.Name)
 		}
 	}
+
 	x.setScripts(list)
 	return nil
 }
@@ -177,6 +194,7 @@ func (x *Engine) setScripts(list []model.Script) {
 	x.scripts = slices.Clone(list)
 	x.parsed = nil
 	x.Host.Mark(Timed)
+
 	for _, old := range before.rules {
 		name := old.Name.Text
 		if now := x.files().rule(name); now != nil && x.rules.Accepted[name] && !now.Same(&old) {
@@ -187,12 +205,15 @@ func (x *Engine) setScripts(list []model.Script) {
 			x.Host.Emit(Alarm{App: x.App, Text: i18n.Textf(text, name, "roboconf do accept rules "+name)})
 		}
 	}
+
 	x.forgetRemoved()
 	x.forgetResults()
+
 	x.rules.Forget(func(name, instance string) bool {
 		_, there := x.Tree.Find(instance)
 		return (instance == "" || there) && x.files().rule(name) != nil
 	})
+
 	x.Host.Mark(Shown)
 }
 

@@ -51,6 +51,7 @@ func (x *State) Clone() State {
 	c.held = maps.Clone(x.held)
 	c.results = maps.Clone(x.results)
 	c.trends = maps.Clone(x.trends)
+
 	return c
 }
 

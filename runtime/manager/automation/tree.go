@@ -99,13 +99,16 @@ func (x *Engine) subtree(path string) []int32 {
 	if i, there := x.Tree.Find(path); there {
 		return x.Tree.Below(i)
 	}
+
 	if path != "" {
 		return nil
 	}
+
 	all := slices.Clone(x.Tree.Roots())
 	for k := 0; k < len(all); k++ {
 		all = append(all, x.Tree.At(all[k]).Children...)
 	}
+
 	return all
 }
 

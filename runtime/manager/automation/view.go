@@ -16,10 +16,12 @@ func (x *Engine) View() status.Automation {
 	view.Probes = x.probeStatuses(x.Now)
 	view.AlarmTexts = append(x.rules.Alarms(world{x}), x.lastingAlarms(view.Probes)...)
 	view.Alarms, view.Unrepaired = i18n.Strings(view.AlarmTexts), x.rules.SickAlarms(world{x})
+
 	rules := x.files().rules
 	for i := range rules {
 		view.Rules = append(view.Rules, x.ruleStatus(&rules[i], x.Now, world{x}))
 	}
+
 	for _, j := range x.scheduled() {
 		s := status.JobStatus{Name: j.Name, Command: j.Command, Times: j.Schedule.String(), Last: x.ran[j.ID]}
 		s.Suspended = slices.Contains(x.suspended, j.ID)
@@ -27,6 +29,7 @@ func (x *Engine) View() status.Automation {
 		s.Result = x.results[resultKey(status.FromSchedule, j.Name)].last
 		view.Jobs = append(view.Jobs, s)
 	}
+
 	for _, r := range x.runs {
 		c := status.CommandStatus{ID: r.id, Command: r.command, Origin: r.origin.String(), By: r.by, Started: r.begun}
 		if r.next < len(r.orders) {
@@ -34,6 +37,7 @@ func (x *Engine) View() status.Automation {
 		}
 		view.Runs = append(view.Runs, c)
 	}
+
 	return view
 }
 
@@ -43,40 +47,49 @@ func (x *Engine) ruleStatus(r *reaction.Rule, now time.Time, w world) status.Rul
 	for _, e := range r.Events {
 		s.Events = append(s.Events, e.Text)
 	}
+
 	for _, c := range r.Commands {
 		s.Commands = append(s.Commands, c.Text)
 	}
+
 	instance := ""
 	for key, rec := range x.rules.Records { // the latest counts, so the order does not matter
 		name, of := reaction.Split(key)
 		if name != s.Name {
 			continue
 		}
+
 		if rec.Asks != "" {
 			if s.AskTexts == nil {
 				s.AskTexts = map[string]i18n.Text{}
 			}
 			s.AskTexts[of] = rec.Asks
 		}
+
 		if rec.Last.After(s.Last) {
 			s.Last = rec.Last
 			s.Observed = !s.Accepted && !slices.ContainsFunc(rec.Recent, rec.Last.Equal)
 		}
+
 		if rec.Latest.After(s.Event) || (rec.Latest.Equal(s.Event) && of < instance) {
 			s.Event = rec.Latest
 			instance = of
 		}
 	}
+
 	if hold := x.rules.Holds(r, instance, now, w); !s.Event.IsZero() ||
 		hold.Until.IsZero() || hold.Until.Equal(x.rules.Push.Until) {
 		s.HoldText = hold.Reason
 		s.Until = hold.Until
 	}
+
 	if r.Scale != nil {
 		w.scaleStatus(r, &s)
 	}
+
 	if stopped := x.rules.Growth[s.Name].Stopped; stopped != "" {
 		s.AskTexts = map[string]i18n.Text{"": stopped}
 	}
+
 	return s.Completed()
 }

@@ -40,12 +40,14 @@ func (c *Coder) Uint(n *uint64) {
 		c.Data = binary.AppendUvarint(c.Data, *n)
 		return
 	}
+
 	v, size := binary.Uvarint(c.Data)
 	if size <= 0 {
 		*n = 0
 		c.Fail(errCut)
 		return
 	}
+
 	*n = v
 	c.Data = c.Data[size:]
 }
@@ -54,9 +56,11 @@ func (c *Coder) Uint(n *uint64) {
 func Number[T ~int | ~int32 | ~int64](c *Coder, n *T) {
 	v := uint64(int64(*n)<<1) ^ uint64(int64(*n)>>63)
 	c.Uint(&v)
+
 	if !c.Reading {
 		return
 	}
+
 	back := int64(v>>1) ^ -int64(v&1)
 	*n = T(back)
 	if int64(*n) != back {
@@ -73,6 +77,7 @@ func Small[T ~uint8](c *Coder, v *T, members int) {
 		c.Fail(fmt.Errorf("%d is none of %d values", n, members))
 		n = 0
 	}
+
 	if c.Reading {
 		*v = T(n)
 	}
@@ -86,10 +91,13 @@ func (c *Coder) Flags(list ...*bool) {
 			bits |= 1 << i
 		}
 	}
+
 	c.Uint(&bits)
+
 	if !c.Reading {
 		return
 	}
+
 	for i, f := range list {
 		*f = bits&(1<<i) != 0
 	}
@@ -103,16 +111,19 @@ func (c *Coder) Size(n int) int {
 		c.Fail(errCut)
 		return 0
 	}
+
 	return int(v)
 }
 
 // Bytes codes bytes; decoded ones are a copy.
 func (c *Coder) Bytes(b *[]byte) {
 	n := c.Size(len(*b))
+
 	if !c.Reading {
 		c.Data = append(c.Data, *b...)
 		return
 	}
+
 	*b = nil
 	if n > 0 {
 		*b = slices.Clone(c.Data[:n])
@@ -123,10 +134,12 @@ func (c *Coder) Bytes(b *[]byte) {
 // Text codes a string.
 func (c *Coder) Text(s *string) {
 	n := c.Size(len(*s))
+
 	if !c.Reading {
 		c.Data = append(c.Data, *s...)
 		return
 	}
+
 	*s = string(c.Data[:n])
 	c.Data = c.Data[n:]
 }
@@ -139,8 +152,10 @@ func (c *Coder) Sentence(t *i18n.Text) {
 		write = i18n.Text.String
 		read = i18n.Raw
 	}
+
 	stored := write(*t)
 	c.Text(&stored)
+
 	if c.Reading {
 		*t = read(stored)
 	}
@@ -152,6 +167,7 @@ func (c *Coder) Word(s *string) {
 		c.Text(s)
 		return
 	}
+
 	n := c.Size(0)
 	known, ok := c.words[string(c.Data[:n])]
 	if !ok {
@@ -161,6 +177,7 @@ func (c *Coder) Word(s *string) {
 		known = string(c.Data[:n])
 		c.words[known] = known
 	}
+
 	*s = known
 	c.Data = c.Data[n:]
 }
@@ -172,11 +189,14 @@ func (c *Coder) Time(t *time.Time) {
 		seconds = t.Unix()
 		nanos = int64(t.Nanosecond()) + 1
 	}
+
 	Number(c, &seconds)
 	Number(c, &nanos)
+
 	if !c.Reading {
 		return
 	}
+
 	*t = (time.Time{})
 	if nanos > 0 && nanos <= int64(time.Second) {
 		*t = time.Unix(seconds, nanos-1).UTC()
@@ -192,6 +212,7 @@ func List[T any](c *Coder, l *[]T, each func(*T)) {
 			*l = make([]T, 0, min(n, 1<<16))
 		}
 	}
+
 	for i := 0; i < n && c.Err == nil; i++ {
 		if c.Reading {
 			var zero T
@@ -223,6 +244,7 @@ func Table[V any](c *Coder, m *map[string]V, each func(*V)) {
 			*m = make(map[string]V, min(n, 1<<16))
 		}
 	}
+
 	for i := 0; i < n && c.Err == nil; i++ {
 		var key string
 		var value V
@@ -230,8 +252,10 @@ func Table[V any](c *Coder, m *map[string]V, each func(*V)) {
 			key = keys[i]
 			value = (*m)[key]
 		}
+
 		c.Text(&key)
 		each(&value)
+
 		if c.Reading {
 			(*m)[key] = value
 		}
@@ -245,12 +269,14 @@ func (c *Coder) Set(m *map[string]struct{}) { Table(c, m, func(*struct{}) {}) }
 func Optional[T any](c *Coder, p **T, each func(*T)) {
 	there := *p != nil
 	c.Flags(&there)
+
 	if c.Reading {
 		*p = nil
 		if there && c.Err == nil {
 			*p = new(T)
 		}
 	}
+
 	if *p != nil {
 		each(*p)
 	}

@@ -19,6 +19,7 @@ func (s *State) alarm(r *Rule, rec *Record, instance string, h Hold) i18n.Text {
 		s.Outage = true
 		return outageText(h)
 	}
+
 	return ""
 }
 
@@ -41,11 +42,13 @@ func (s *State) Alarms(w World) (list []i18n.Text) {
 			list = append(list, questionText(name, instance, rec.Asks))
 		}
 	}
+
 	if s.Outage {
 		if h := holdOutage(w); h.outage {
 			list = append(list, outageText(h))
 		}
 	}
+
 	list = slices.AppendSeq(list, maps.Values(s.SickAlarms(w)))
 	slices.SortFunc(list, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
 	return list

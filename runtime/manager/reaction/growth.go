@@ -85,6 +85,7 @@ func (s *State) Added(r *Rule, path string, count int, run time.Time) {
 	if r.Effect != Grows && r.Effect != Scales {
 		return
 	}
+
 	g := s.Growth[r.Name.Text]
 	if !slices.ContainsFunc(g.Pending, func(a Addition) bool { return a.At.Equal(run) }) {
 		g.Runs++
@@ -94,9 +95,11 @@ func (s *State) Added(r *Rule, path string, count int, run time.Time) {
 			g.Count = count - 1
 		}
 	}
+
 	if g.Runs == 1 { // a run may create a machine first, then the software that counts
 		g.Count = min(g.Count, count-1)
 	}
+
 	g.Pending = append(slices.Clip(g.Pending), Addition{path, run})
 	g.Grown = count
 	s.putGrowth(r.Name.Text, g)
@@ -120,6 +123,7 @@ func (g *Growth) follow(now time.Time, w World) {
 			g.fail(a, p)
 		}
 	}
+
 	g.Pending = pending
 	g.Young = nil
 	for _, a := range young { // a service may crash soon after each start
@@ -139,8 +143,10 @@ func (g *Growth) fail(a Addition, p Progress) {
 	if a.At.Equal(g.Failed) {
 		return
 	}
+
 	g.Failed = a.At
 	g.Series = Series{}
+
 	g.Failures++
 	if g.Failures >= fewAdditions && g.Stopped == "" {
 		g.Stopped = i18n.Textf("%d additions in a row did not start; %s", g.Failures, p.Reason)
@@ -153,12 +159,16 @@ func (g *Growth) measured(value float64, at time.Time, words i18n.Text) {
 		if at.Before(g.Started.Add(takesLoad)) && value >= clearDrop*g.Before {
 			return
 		}
+
 		g.Started = (time.Time{})
+
 		if g.Before > 0 {
 			g.Change *= value / g.Before
 		}
 	}
+
 	g.Before = value
+
 	switch runs := g.Runs - g.pendingRuns(); {
 	case g.Stopped != "", runs < fewAdditions, runs < manyAdditions && 2*g.Grown < 3*g.Count:
 	case g.Change < relief || value < relief*g.First:
@@ -194,15 +204,19 @@ func (s *State) judgeGrowth(r *Rule, o Occurrence, w World) i18n.Text {
 	if r.Effect != Grows || !w.Brakes() {
 		return ""
 	}
+
 	g := s.Growth[r.Name.Text]
 	stopped := g.Stopped != ""
+
 	if !w.Running(Key(r, o.Instance)) {
 		g.follow(o.At, w)
 	}
 	if o.At.Sub(g.Latest) > r.gap() || o.ByHand || rule.IsPlatform(o.Event) {
 		g.Series = Series{}
 	}
+
 	g.Latest = o.At
+
 	words := i18n.Textf("%s is still raised", o.Event)
 	value, err := strconv.ParseFloat(o.Value, 64)
 	if err == nil {
@@ -211,13 +225,17 @@ func (s *State) judgeGrowth(r *Rule, o Occurrence, w World) i18n.Text {
 	if r.Scarce && value > 0 {
 		value = 1 / value
 	}
+
 	if r.Any || o.Event == r.Events[0].Text { // the values of different events cannot be compared
 		g.measured(value, o.At, words)
 	}
+
 	s.putGrowth(r.Name.Text, g)
+
 	if stopped || g.Stopped == "" {
 		return ""
 	}
+
 	return stoppedText(r.Name.Text, g.Stopped)
 }
 
@@ -238,28 +256,35 @@ func (s *State) holdGrowth(r *Rule, rec Record, now time.Time, w World) Hold {
 	if h := g.hold(); h.Reason != "" || r.Paced() {
 		return h
 	}
+
 	if h := until(rec.Since.Add(minEventDuration), now, "its event must last %s", minEventDuration); h.Reason != "" {
 		return h
 	}
+
 	young := newSoftware
 	if r.Machines {
 		young = newMachine
 	}
+
 	if !rec.Last.IsZero() && (len(g.Pending) > 0 || g.Failures > 0 || !w.Settled(rec.Touched)) {
 		if h := until(rec.Last.Add(young), now, notStarted); h.Reason != "" {
 			return h
 		}
 	}
+
 	if h := until(g.Started.Add(takesLoad), now, "what it added must take load first"); h.Reason != "" {
 		return h
 	}
+
 	maximum := perMinute
 	if len(rec.Touched) > 0 {
 		maximum = max(maximum, w.Alike(rec.Touched[0])/2) // half of them were added: they may double
 	}
+
 	if last := since(rec.Recent, now.Add(-time.Minute)); len(last) >= maximum {
 		return until(last[len(last)-maximum].Add(time.Minute), now, "it adds at most %d instances in a minute", maximum)
 	}
+
 	return Hold{}
 }
 
@@ -270,10 +295,12 @@ func (s *State) growthAlarms() (list []i18n.Text) {
 			list = append(list, stoppedText(name, g.Stopped))
 		}
 	}
+
 	for _, c := range s.Scaling { // the order does not matter
 		if c.Alarm != "" {
 			list = append(list, c.Alarm)
 		}
 	}
+
 	return list
 }

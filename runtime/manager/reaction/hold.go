@@ -45,14 +45,17 @@ func (s *State) Holds(r *Rule, instance string, now time.Time, w World) Hold {
 	if s.Frozen {
 		return Hold{Reason: frozen}
 	}
+
 	key := Key(r, instance)
 	rec := s.Records[key]
 	if rec.InRow == 0 && rec.Trigger.Event == "" { // an instance that is well again waits for no reports
 		rec.Event = ""
 	}
+
 	if h := s.hold(r, key, rec, now, w); !h.question { // it is not asked before the event occurs
 		return h
 	}
+
 	return Hold{}
 }
 
@@ -70,6 +73,7 @@ func (s *State) Forbids(r *Rule, instance string, now time.Time, w World) i18n.T
 	case r.Effect == Repaired:
 		return holdOutage(w).Reason
 	}
+
 	return ""
 }
 
@@ -79,10 +83,12 @@ func (s *State) hold(r *Rule, key string, rec Record, now time.Time, w World) Ho
 		if h := s.holdForPlan(r, instance, now, w); h.push {
 			return h
 		}
+
 		if h := holdEvent(r, rec.cause(), now, w); h.void {
 			return h
 		}
 	}
+
 	sleep := rec.Last.Add(time.Duration(r.SleepPeriod) * time.Second)
 	switch {
 	case rec.Asks != "":
@@ -111,6 +117,7 @@ func (s *State) hold(r *Rule, key string, rec Record, now time.Time, w World) Ho
 	case r.Effect == Shrinks:
 		return s.holdShrinking(r, rec, now, w)
 	}
+
 	return Hold{}
 }
 
@@ -137,11 +144,14 @@ func (s *State) holdShrinking(r *Rule, rec Record, now time.Time, w World) Hold 
 	if s.Needed.After(from) {
 		from = s.Needed
 	}
+
 	if h := until(from.Add(low), now, "the need must be low for %s", low); h.Reason != "" {
 		return h
 	}
+
 	if !w.Settled(rec.Touched) {
 		return Hold{Reason: "what it removed is not gone yet"}
 	}
+
 	return s.holdRemoval(r, rec.cause(), now, w)
 }

@@ -65,6 +65,7 @@ func (p *Pool) removable() []Member {
 	slices.SortStableFunc(list, func(a, b Member) int {
 		return cmp.Or(cmp.Compare(b.Health, a.Health), cmp.Compare(b.Sick, a.Sick), cmp.Compare(a.Value, b.Value))
 	})
+
 	return list
 }
 
@@ -80,6 +81,7 @@ func (m Member) givenUp() time.Time {
 	case Crashing, Lost:
 		return m.Since
 	}
+
 	return time.Time{}
 }
 

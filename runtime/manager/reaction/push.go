@@ -35,6 +35,7 @@ func (p *Push) hold(now time.Time, w World) Hold {
 			push:   true,
 		}
 	}
+
 	return Hold{}
 }
 

@@ -56,9 +56,11 @@ func (r *Rule) Paced() bool {
 // Same reports whether two versions of a rule do the same after the same events, however often.
 func (r *Rule) Same(other *Rule) bool {
 	same := func(a, b rule.Word) bool { return a.Text == b.Text }
+
 	if r.Scale != nil && other.Scale != nil {
 		return same(r.Scale.Component, other.Scale.Component) && same(r.Scale.Quantity, other.Scale.Quantity)
 	}
+
 	return slices.EqualFunc(r.Events, other.Events, same) && slices.EqualFunc(r.Commands, other.Commands, same) &&
 		slices.EqualFunc(r.Parameters, other.Parameters, maps.Equal) &&
 		r.Any == other.Any && r.PerInstance == other.PerInstance &&
@@ -188,10 +190,13 @@ func (s *State) Accept(name string) {
 	if s.Accepted[name] {
 		return
 	}
+
 	if s.Accepted == nil {
 		s.Accepted = map[string]bool{}
 	}
+
 	s.Accepted[name] = true
+
 	for key, rec := range s.Records { // the order does not matter
 		if of, _ := Split(key); of != name {
 			continue
@@ -204,40 +209,52 @@ func (s *State) Accept(name string) {
 // Occur takes an event and returns the rules that run now or raise an alarm, in the order of their names (AU-21).
 func (s *State) Occur(rules []Rule, o Occurrence, w World) (fired []Firing) {
 	s.Push.Expire(o.At, w)
+
 	for i := range rules {
 		r := &rules[i]
 		if !r.waitsFor(o.Event) {
 			continue
 		}
+
 		if r.Effect == Grows {
 			s.Needed = o.At
 		}
+
 		if r.tooEarly(o, w) {
 			continue
 		}
+
 		key := Key(r, o.Instance)
 		rec := s.Records[key].seen(o, r.gap())
+
 		if text := s.judgeGrowth(r, o, w); text != "" {
 			fired = append(fired, Firing{Rule: r, Cause: []Occurrence{o}, Alarm: text})
 		}
+
 		hold := s.hold(r, key, rec, o.At, w)
 		if hold.push || hold.void { // the event begins when that is over
 			rec.InRow = 0
 		}
+
 		if text := cmp.Or(s.sickAlarm(r, hold), s.alarm(r, &rec, o.Instance, hold)); text != "" {
 			fired = append(fired, Firing{Rule: r, Cause: []Occurrence{o}, Alarm: text})
 		}
+
 		if (hold.Reason != "" && r.OnSleep != rule.Defer) || hold.void || s.Frozen {
 			rec.Unused = nil // AU-22: an event during a pause is over when the pause ends
 			s.put(key, rec)
 			continue
 		}
+
 		rec.Unused = r.keep(rec.Unused, o)
+
 		if hold.Reason == "" && r.wants(rec, o.At, w) {
 			fired = append(fired, s.fire(r, &rec, o.At))
 		}
+
 		s.put(key, rec)
 	}
+
 	return fired
 }
 
@@ -254,10 +271,13 @@ func (s *State) fire(r *Rule, rec *Record, now time.Time) Firing {
 	rec.Last = now
 	rec.Unused = nil
 	rec.Touched = nil
+
 	if f.Observed {
 		return f
 	}
+
 	rec.Recent = append(since(rec.Recent, now.Add(-time.Hour)), now)
+
 	if r.Effect == Repaired {
 		f.Replace = rec.replaces()
 		if f.Replace {
@@ -265,6 +285,7 @@ func (s *State) fire(r *Rule, rec *Record, now time.Time) Firing {
 		}
 		rec.Repairs++
 	}
+
 	return f
 }
 
@@ -275,12 +296,15 @@ func (s *State) Revoke(key string, fired time.Time) {
 	if !ok || i < 0 {
 		return
 	}
+
 	rec.Recent = slices.Delete(slices.Clone(rec.Recent), i, i+1)
 	rec.Replaced = slices.DeleteFunc(slices.Clone(rec.Replaced), fired.Equal)
 	rec.Repairs = max(rec.Repairs-1, 0)
+
 	if rec.Last.Equal(fired) {
 		rec.Last = rec.lastRun()
 	}
+
 	s.put(key, rec)
 }
 
@@ -298,13 +322,16 @@ func (rec Record) seen(o Occurrence, gap time.Duration) Record {
 		rec.Since = o.At
 		rec.InRow = 0
 	}
+
 	if o.At.Sub(rec.Latest) > max(gap, time.Hour) { // the last repair has helped
 		rec.Repairs = 0
 	}
+
 	rec.Latest, rec.Event, rec.Trigger = o.At, o.Event, o
 	if _, dead := rule.DeadFor(o.Event); dead || o.Dead {
 		rec.Event = rule.MachineDead
 	}
+
 	rec.InRow++
 	return rec
 }
@@ -331,6 +358,7 @@ func (r *Rule) keep(unused []Occurrence, o Occurrence) []Occurrence {
 		}
 		list = append(list, old)
 	}
+
 	slices.Reverse(list)
 	return list
 }
@@ -352,10 +380,13 @@ func (r *Rule) met(unused []Occurrence, now time.Time) bool {
 			total++
 		}
 	}
+
 	needed := max(r.Occurrences, 1)
+
 	if r.Any {
 		return total >= needed
 	}
+
 	return !slices.ContainsFunc(r.Events, func(e rule.Word) bool { return counts[e.Text] < needed })
 }
 
@@ -367,9 +398,11 @@ func (s *State) Due(rules []Rule, now time.Time, w World) (fired []Firing) {
 		if r.Scale != nil {
 			fired = append(fired, s.scale(r, now, w)...)
 		}
+
 		if r.OnSleep != rule.Defer || s.Frozen {
 			continue
 		}
+
 		for _, key := range s.keysOf(r) {
 			if rec := s.Records[key]; r.wants(rec, now, w) && s.hold(r, key, rec, now, w).Reason == "" {
 				fired = append(fired, s.fire(r, &rec, now))
@@ -377,6 +410,7 @@ func (s *State) Due(rules []Rule, now time.Time, w World) (fired []Firing) {
 			}
 		}
 	}
+
 	return fired
 }
 
@@ -387,14 +421,17 @@ func (s *State) Wake(rules []Rule, now time.Time, w World) (next time.Time) {
 		if at := s.Scaling[r.Name.Text].Next; r.Scale != nil && !at.IsZero() && (next.IsZero() || at.Before(next)) {
 			next = at
 		}
+
 		if r.OnSleep != rule.Defer || s.Frozen {
 			continue
 		}
+
 		for _, key := range s.keysOf(r) {
 			rec := s.Records[key]
 			if !r.wants(rec, now, w) {
 				continue
 			}
+
 			h := s.hold(r, key, rec, now, w)
 			if h.Reason == "" { // something ended that no time ends
 				h.Until = now
@@ -404,6 +441,7 @@ func (s *State) Wake(rules []Rule, now time.Time, w World) (next time.Time) {
 			}
 		}
 	}
+
 	return next
 }
 
@@ -412,11 +450,13 @@ func (s *State) keysOf(r *Rule) (keys []string) {
 	if !r.PerInstance && r.Effect != Repaired {
 		return []string{r.Name.Text}
 	}
+
 	for key := range s.Records {
 		if name, _ := Split(key); name == r.Name.Text {
 			keys = append(keys, key)
 		}
 	}
+
 	slices.Sort(keys)
 	return keys
 }
@@ -435,6 +475,7 @@ func (s *State) Answer(name string) (asked bool) {
 	if asked {
 		delete(s.Growth, name)
 	}
+
 	for key, rec := range s.Records { // the order does not matter
 		if of, _ := Split(key); of == name && rec.Asks != "" {
 			rec.Asks = ""
@@ -445,6 +486,7 @@ func (s *State) Answer(name string) (asked bool) {
 			asked = true
 		}
 	}
+
 	return asked
 }
 

@@ -57,17 +57,21 @@ func run(s *State, rules []Rule, w World, events string) string {
 	note := func(now time.Time, fired []Firing) {
 		for _, f := range fired {
 			text := fmt.Sprint(int(now.Sub(start).Seconds()))
+
 			if f.Alarm != "" {
 				at = append(at, text+" alarm")
 				continue
 			}
+
 			if f.Replace {
 				text += " replace"
 			}
+
 			at = append(at, text)
 			s.Touched(Key(f.Rule, f.Cause[len(f.Cause)-1].Instance), []string{"/new"})
 		}
 	}
+
 	due := func(until time.Time) {
 		for range 100 {
 			wake := s.Wake(rules, start, w)
@@ -77,17 +81,20 @@ func run(s *State, rules []Rule, w World, events string) string {
 			note(wake, s.Due(rules, wake, w))
 		}
 	}
+
 	for _, e := range strings.Fields(events) {
 		var second int
 		var name string
 		if _, err := fmt.Sscanf(e, "%d:%s", &second, &name); err != nil {
 			panic(err)
 		}
+
 		name, instance, _ := strings.Cut(name, "/")
 		now := start.Add(time.Duration(second) * time.Second)
 		due(now)
 		note(now, s.Occur(rules, Occurrence{Event: name, Instance: "/" + instance, At: now}, w))
 	}
+
 	due(start.Add(24 * time.Hour))
 	return strings.Join(at, " ")
 }
@@ -195,9 +202,11 @@ func TestQuestion(t *testing.T) {
 		len(s.Alarms(idleWorld{})) != 1 {
 		t.Fatalf("it runs at %q, and asks %q", got, s.Alarms(idleWorld{}))
 	}
+
 	if s.Answer("other") || !s.Answer("r") || len(s.Alarms(idleWorld{})) > 0 {
 		t.Error("the answer does not count")
 	}
+
 	if got := run(s, rules, idleWorld{all: 4}, every("on", 20, 20_020, 20_100)); !strings.HasPrefix(got, "20020") {
 		t.Errorf("after the answer it runs at %q", got)
 	}
@@ -211,20 +220,24 @@ func TestObservedAndFrozen(t *testing.T) {
 	if len(fired) != 1 || !fired[0].Observed {
 		t.Errorf("a new rule: %+v", fired)
 	}
+
 	s.Accept("r")
 	if got := run(s, rules, idleWorld{}, "1:on 2:on"); got != "1" {
 		t.Errorf("accepted during the pause of an observed run, it runs at %q", got)
 	}
+
 	delete(s.Accepted, "r")
 	s.Accept("r")
 	if got := run(s, rules, idleWorld{}, "3:on 11:on"); got != "11" {
 		t.Errorf("accepted during the pause of a real run, it runs at %q", got)
 	}
+
 	s.Frozen = true
 	now := start.Add(time.Minute)
 	if fired := s.Occur(rules, Occurrence{Event: "on", At: now}, idleWorld{}); len(fired) != 0 {
 		t.Errorf("a frozen rule: %+v", fired)
 	}
+
 	if h := s.Holds(&rules[0], "", now, idleWorld{}); h.Reason == "" {
 		t.Error("nothing says that it is frozen")
 	}
@@ -237,6 +250,7 @@ func TestNothingToRemove(t *testing.T) {
 	if got := run(s, rules, idleWorld{vain: true}, "0:on 10:on"); got != "" {
 		t.Errorf("without anything to remove it runs at %q", got)
 	}
+
 	if got := run(s, rules, idleWorld{}, "20:on 30:on"); got != "20" {
 		t.Errorf("afterwards it runs at %q", got)
 	}
@@ -247,6 +261,7 @@ func TestForget(t *testing.T) {
 	rules := parse(t, "rule \"r\"\nwhen\nfor each instance on\nthen\nc\nend\n", Other)
 	s := &State{Accepted: map[string]bool{"r": true, "old": true}}
 	run(s, rules, idleWorld{}, "0:on/a 1:on/b")
+
 	copied := s.Clone()
 	s.Forget(func(name, instance string) bool { return name == "r" && instance != "/b" })
 	if len(s.Records) != 1 || len(s.Accepted) != 1 || len(copied.Records) != 2 || len(copied.Accepted) != 2 {
@@ -275,9 +290,11 @@ func TestPush(t *testing.T) {
 		s := &State{Accepted: map[string]bool{"r": true}}
 		s.Push.Begin(start)
 		got := run(s, rules, tt.world, every("on", 10, 0, 100))
+
 		if !tt.hangs {
 			s.Push.End(start.Add(100 * time.Second))
 		}
+
 		got += " " + run(s, rules, tt.world, every("on", 10, 110, 2000))
 		if strings.Fields(got)[0] != tt.want {
 			t.Errorf("%s: it runs at %q, want %s first", tt.name, got, tt.want)

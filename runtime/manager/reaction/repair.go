@@ -26,32 +26,39 @@ func holdRepair(instance string, rec Record, now time.Time, w World) Hold {
 	if w.EngineRestarts(instance) {
 		return Hold{Reason: engineRestarts}
 	}
+
 	if h := holdOutage(w); h.outage {
 		return h
 	}
+
 	if rec.Event != "" && !rule.IsPlatform(rec.Event) {
 		checks := 1
 		if w.Brakes() { // each of them reports the event
 			checks = max(w.Checks(instance, rec.Event), 1)
 		}
+
 		if rec.InRow <= (failures-1)*checks {
 			return Hold{Reason: i18n.Textf("the event must be reported %d times in a row", failures)}
 		}
 	}
+
 	if h := holdCommonCause(instance, rec.replaces(), w); h.Reason != "" {
 		return h
 	}
+
 	if rec.Repairs > 0 {
 		pause := Pause(rec.Repairs)
 		if h := until(rec.Last.Add(pause), now, "it waits %s after repair %d", pause, rec.Repairs); h.Reason != "" {
 			return h
 		}
 	}
+
 	hour := now.Add(-time.Hour)
 	if len(since(rec.Recent, hour)) >= restarts+replacements ||
 		(rec.replaces() && len(since(rec.Replaced, hour)) >= replacements) {
 		return Hold{Reason: "the repairs of the last hour did not help; answer to let it continue", question: true}
 	}
+
 	return holdTurn(instance, true, now, w)
 }
 
@@ -71,6 +78,7 @@ func holdNew(o Occurrence, now time.Time, w World) Hold {
 	if later := machine.Add(newMachine); later.After(end) {
 		end = later
 	}
+
 	return until(end, now, "%s was started a short time ago", o.Instance)
 }
 
@@ -120,11 +128,14 @@ func (s *State) SickAlarms(w World) (alarms map[string]i18n.Text) {
 		if h.sick == "" {
 			continue
 		}
+
 		if alarms == nil {
 			alarms = map[string]i18n.Text{}
 		}
+
 		alarms[component] = sickText(h)
 	}
+
 	return alarms
 }
 
@@ -135,7 +146,9 @@ func (s *State) Recover(rules []Rule, w World) {
 		if holdSick(component, w).sick != "" {
 			continue
 		}
+
 		s.Sick = slices.DeleteFunc(slices.Clone(s.Sick), func(c string) bool { return c == component })
+
 		for i := range rules {
 			for _, key := range s.keysOf(&rules[i]) {
 				if _, instance := Split(key); rules[i].Effect == Repaired && w.Component(instance) == component {
@@ -153,6 +166,7 @@ func (s *State) Well(rules []Rule, instance string, now time.Time) {
 		if r.Effect != Repaired {
 			continue
 		}
+
 		key := Key(r, instance)
 		if rec, ok := s.Records[key]; ok && rec.Repairs > 0 && now.Sub(rec.Latest) > r.gap() {
 			rec.Repairs = 0

@@ -107,6 +107,7 @@ func (s *State) resize(r *Rule, c *scaler, w World) Resize {
 	default:
 		return z
 	}
+
 	h := s.holdForPlan(&as, "", c.now, w)
 	if h.Reason == "" && c.with(Silent) > 0 && (z.Remove != "" || !c.current()) {
 		h = holdOutage(w)
@@ -114,9 +115,11 @@ func (s *State) resize(r *Rule, c *scaler, w World) Resize {
 	if h.Reason == "" && z.Remove != "" {
 		h.Reason = w.Keeps(z.Remove)
 	}
+
 	if h.Reason != "" {
 		return Resize{Wanted: z.Wanted, Hold: h}
 	}
+
 	return z
 }
 
@@ -126,22 +129,26 @@ func (s *State) scale(r *Rule, now time.Time, w World) (fired []Firing) {
 	if next := s.Scaling[name].Next; next.IsZero() || now.Before(next) {
 		return nil
 	}
+
 	s.Push.Expire(now, w)
 	c := s.scaler(r, now, w)
 	z := s.resize(r, c, w)
 	if stopped := c.growth.Stopped; stopped != "" && s.Growth[name].Stopped == "" {
 		fired = append(fired, Firing{Rule: r, Alarm: stoppedText(name, stopped)})
 	}
+
 	if !z.full || c.High.IsZero() || !s.Accepted[name] {
 		c.Alarm = ""
 	} else if c.Alarm == "" && min(now.Sub(c.High), now.Sub(c.joined())) >= fullAlarm {
 		c.Alarm = i18n.Textf("rule %s cannot keep %s at %s: %s", name, c.Quantity.Text, number(c.Target), z.Hold.Reason)
 		fired = append(fired, Firing{Rule: r, Alarm: c.Alarm})
 	}
+
 	change := z.Copies
 	if z.Remove != "" {
 		change = -1
 	}
+
 	if change != 0 && (s.Accepted[name] || change != c.Observed) {
 		rec := s.Records[name]
 		rec.Unused = []Occurrence{{Event: z.Reason.String(), At: now}}
@@ -150,10 +157,12 @@ func (s *State) scale(r *Rule, now time.Time, w World) (fired []Firing) {
 		fired = append(fired, f)
 		s.put(name, rec)
 	}
+
 	c.Observed = change
 	c.Next = c.next(z)
 	s.putGrowth(name, c.growth)
 	s.putScaling(name, c.Scaling)
+
 	return fired
 }
 
@@ -163,14 +172,17 @@ func (c *scaler) next(z Resize) (next time.Time) {
 	for _, m := range c.Members {
 		times = append(times, m.givenUp())
 	}
+
 	for _, a := range c.growth.Pending {
 		times = append(times, a.At.Add(startLimit))
 	}
+
 	for _, at := range times {
 		if at.After(c.now) && (next.IsZero() || at.Before(next)) {
 			next = at
 		}
 	}
+
 	return next
 }
 
@@ -195,9 +207,11 @@ func (c *scaler) record() {
 		c.Needs = nil
 		c.High = time.Time{}
 	}
+
 	if !c.current() {
 		return
 	}
+
 	if c.Mean <= tolerance*c.Target {
 		c.High = time.Time{}
 		c.growth.Started = time.Time{}
@@ -209,6 +223,7 @@ func (c *scaler) record() {
 		c.Quantity.Text, number(c.Mean))); c.High.IsZero() {
 		c.High = c.At
 	}
+
 	// An instance without a value may be busy, so it counts as one at the target.
 	unknown := max(c.Target-c.Mean, 0) * float64(c.Missing) / float64(c.Measured+c.Missing)
 	need := Need{c.now, c.instances(c.Mean + unknown)}
@@ -217,10 +232,12 @@ func (c *scaler) record() {
 		need = Need{needs[n-1].At, max(need.Instances, needs[n-1].Instances)}
 		needs = needs[:n-1]
 	}
+
 	needs = append(slices.Clip(needs), need)
 	for len(needs) > 1 && c.covers(needs[1].At) {
 		needs = needs[1:]
 	}
+
 	c.Needs = needs
 }
 
@@ -230,18 +247,22 @@ func (c *scaler) decide() Resize {
 	if c.Serving() == 0 && (c.with(Silent, Lost) == 0 || c.with(Stopped, Unresolved) > 0) {
 		return Resize{Wanted: c.Least(c.now), Hold: Hold{Reason: i18n.Textf("no %s serves", c.Component.Text)}}
 	}
+
 	z := c.grow()
 	if z.Copies > 0 {
 		return z
 	}
+
 	for _, m := range c.removable() {
 		if m.broken(c.now) {
 			return Resize{Wanted: z.Wanted, Remove: m.Path, Reason: i18n.Textf("a broken machine (%s)", m.Reason)}
 		}
 	}
+
 	if z.Hold.Reason != "" && c.Serving() <= c.Max {
 		return z
 	}
+
 	return c.shrink()
 }
 
@@ -252,7 +273,9 @@ func (c *scaler) grow() Resize {
 		return m.Health == Serving || (m.Health == Starting && !m.broken(c.now)) ||
 			slices.ContainsFunc(c.growth.Pending, func(a Addition) bool { return a.Path == m.Path })
 	})
+
 	minimum := c.Least(c.now)
+
 	missing := minimum - c.count(func(m Member) bool { return m.Health != Leaving && !m.broken(c.now) })
 	z := Resize{Wanted: max(minimum, coming), Reason: i18n.Textf("its minimum of %d %s", minimum, c.Component.Text)}
 	need := c.instances(c.Mean)
@@ -264,7 +287,9 @@ func (c *scaler) grow() Resize {
 			z.Reason = c.load()
 		}
 	}
+
 	z.Wanted = min(z.Wanted, c.Max)
+
 	room := (c.Max - c.count(func(Member) bool { return true })) / c.Size
 	failing := slices.IndexFunc(c.Members, func(m Member) bool {
 		return m.Added && (m.Health == Retrying || m.Health == Crashing)
@@ -286,6 +311,7 @@ func (c *scaler) grow() Resize {
 		z.Original = c.Original
 		z.Copies = min((missing+c.Size-1)/c.Size, room)
 	}
+
 	return z
 }
 
@@ -306,11 +332,13 @@ func (c *scaler) shrink() Resize {
 	if c.current() {
 		z.Wanted = max(minimum, min(z.Wanted, whole(c.instances(c.Mean))))
 	}
+
 	list := slices.DeleteFunc(c.removable(), func(m Member) bool { return m.Health == Stopped || m.Health == Silent })
 	left := serving
 	if len(list) > 0 && list[0].Health == Serving {
 		left -= list[0].Size
 	}
+
 	switch pause := c.last.Add(c.window() / shrinkSteps); {
 	case c.Measured == 0 && serving <= c.Max:
 		z.Hold.Reason = i18n.Textf("there is no value of %s", c.Quantity.Text)
@@ -330,6 +358,7 @@ func (c *scaler) shrink() Resize {
 	default:
 		z.Remove, z.Reason = list[0].Path, c.load()
 	}
+
 	return z
 }
 
@@ -341,6 +370,7 @@ func (c *scaler) enough(instances int) bool {
 		sum += n.Instances
 		peak = max(peak, n.Instances)
 	}
+
 	return len(c.Needs) > 0 && c.covers(c.Needs[0].At) &&
 		whole(sum/float64(len(c.Needs))) <= instances && peak <= tolerance*float64(instances)
 }

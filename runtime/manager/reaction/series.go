@@ -37,6 +37,7 @@ func (s *State) Ended(rules []Rule, instance string, w World) {
 		if instance == "" {
 			keys = s.keysOf(r)
 		}
+
 		for _, key := range keys {
 			_, of := Split(key)
 			holds := func(e rule.Word) bool {
@@ -45,6 +46,7 @@ func (s *State) Ended(rules []Rule, instance string, w World) {
 				}
 				return r.Effect != Shrinks && w.Holding(e.Text)
 			}
+
 			if (len(r.Events) > 1 && !r.Any) || !slices.ContainsFunc(r.Events, holds) {
 				s.endSeries(r, key)
 			}
@@ -57,11 +59,14 @@ func (s *State) endSeries(r *Rule, key string) {
 	if !ok {
 		return
 	}
+
 	rec.InRow = 0
 	rec.Trigger = Occurrence{}
+
 	if !r.Paced() && r.Effect != Other { // a deferred event would seem to have lasted
 		rec.Unused = nil
 	}
+
 	s.put(key, rec)
 }
 
@@ -89,6 +94,7 @@ func holdEvent(r *Rule, o Occurrence, now time.Time, w World) (h Hold) {
 			h.Reason = i18n.Textf("%s does not report %s", path, o.Event)
 		}
 	}
+
 	h.void = h.Reason != ""
 	return h
 }
@@ -98,10 +104,12 @@ func (s *State) holdRemoval(r *Rule, o Occurrence, now time.Time, w World) Hold 
 	if !w.Brakes() || o.Event == "" {
 		return Hold{}
 	}
+
 	const text = "a job or a command added instances less than %s ago"
 	if h := until(s.Commanded.Add(r.low()), now, text, r.low()); h.Reason != "" && o.measured() {
 		return h
 	}
+
 	return Hold{Reason: w.Protects(r, o)}
 }
 
@@ -126,5 +134,6 @@ func (s *State) Brake(r *Rule, cause Occurrence, replaces bool, now time.Time, w
 			h = holdTurn(cause.Instance, false, now, w)
 		}
 	}
+
 	return h.Reason
 }

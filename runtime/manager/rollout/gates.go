@@ -39,6 +39,7 @@ func (r *Run) beginWatch(o *openStep, op operation.Watch) {
 	r.status.Stage = op.Stage
 	r.status.StageText = op.StageWords()
 	o.passed = 0
+
 	if op.For > 0 {
 		r.status.Until = r.Now.Add(op.For)
 		r.SetGateTimer(op.For)
@@ -56,16 +57,19 @@ func (r *Run) progressOfWatch(o *openStep, op operation.Watch) progress {
 	if op.For == 0 {
 		return progress{state: waiting, cause: atGate(op, status.CausePromotion, "waits for promote")}
 	}
+
 	list := r.selected(newOf(op))
 	for _, i := range list {
 		if n := r.At(i); n.Failure != nil && !n.started() && n.Reachable {
 			return failureOf(n)
 		}
 	}
+
 	if r.Now.Before(r.status.Until) {
 		text := i18n.Textf("is watched for %s", spec.Duration(op.For))
 		return progress{state: waiting, cause: atGate(op, status.CauseWait, text)}
 	}
+
 	if !o.confirming {
 		for _, i := range list {
 			if r.At(i).started() && !r.HostOf(i).Ready {
@@ -75,14 +79,17 @@ func (r *Run) progressOfWatch(o *openStep, op operation.Watch) progress {
 		o.failure.text = r.askForChecks(o, op, list)
 		o.confirming = true
 	}
+
 	if open := r.Unanswered(o.checks); open != nil {
 		text := i18n.Textf("waits for the checks of %s", open[0])
 		return progress{state: waiting, cause: atGate(op, status.CauseWait, text), timeout: silentTimeout}
 	}
+
 	if o.failure.text != "" || o.passed < len(o.checks) {
 		text := i18n.Textf("the gate has no data: %s", cmp.Or(o.failure.text, "a machine has ended"))
 		return progress{state: undecided, cause: atGate(op, status.CauseNoData, text)}
 	}
+
 	return progress{}
 }
 
@@ -91,6 +98,7 @@ func (r *Run) askForChecks(o *openStep, op operation.Watch, watched []int32) (mi
 	if !slices.ContainsFunc(watched, func(i int32) bool { return r.At(i).started() }) {
 		return i18n.Textf("no new %s is started", op.Type)
 	}
+
 	for _, event := range op.Events {
 		checks := r.QueryProbes(event, op.For, func(i int32) bool { return !r.selects(oldOf(op), i) })
 		if len(checks) == 0 {
@@ -98,6 +106,7 @@ func (r *Run) askForChecks(o *openStep, op operation.Watch, watched []int32) (mi
 		}
 		o.checks = append(slices.Clip(o.checks), checks...)
 	}
+
 	return missing
 }
 
@@ -107,6 +116,7 @@ func (r *Run) QueryAnswered(query *message.ProbeQuery, b *message.RequestResult)
 	if o == nil || !o.hasCheck(b.Request) {
 		return
 	}
+
 	switch b.Outcome {
 	case message.Done:
 		o.passed++
@@ -138,17 +148,20 @@ func (r *Run) failsGate(o *openStep) bool {
 	if _, ok := r.opOf(o).(operation.Watch); ok {
 		return true
 	}
+
 	for _, path := range o.instances() {
 		n, i, _ := r.lookup(path)
 		if n.Failure == nil || n.started() || n.Failure.Kind == lifecycle.Interrupted {
 			continue
 		}
+
 		for _, step := range r.steps[r.next:] {
 			if op, ok := step.Op.(operation.Watch); ok && op.For > 0 && r.selects(newOf(op), i) {
 				return true
 			}
 		}
 	}
+
 	return false
 }
 
@@ -168,14 +181,17 @@ func (r *Run) Promote() error {
 	if !r.Open() {
 		return i18n.Errorf("promote the rollout of %s: no rollout is in progress", r.App)
 	}
+
 	if o, _ := r.gate(); o == nil {
 		return i18n.Errorf("promote the rollout of %s: it is at no gate; %s", r.App, r.status.Headline())
 	}
+
 	r.open = r.open[:len(r.open)-1]
 	r.status.Done++
 	r.status.Failed = false
 	r.status.Back = false
 	r.leaveGate()
 	r.set(status.RolloutRunning, reason{})
+
 	return nil
 }

@@ -23,14 +23,17 @@ func (g *guard) holds(op operation.Op) progress {
 		g.others = wait{}
 		return held
 	}
+
 	top, leaves := g.Find(g.leavesService(op))
 	if !leaves || !g.hasBarrier() {
 		g.others = wait{}
 		return progress{}
 	}
+
 	if held := g.awaitOthers(top); held.state == waiting {
 		return held
 	}
+
 	g.others = wait{}
 	return g.awaitJobs(top)
 }
@@ -57,26 +60,33 @@ func (g *guard) awaitInvariants(op operation.Op) progress {
 	case operation.SetGraph, operation.Remove:
 		g.census = nil
 	}
+
 	if g.order == nil || format == "" {
 		return progress{}
 	}
+
 	if g.census == nil {
 		if machine, found := g.Unheard(); found {
 			return g.waitsFor(machine, "%s starts")
 		}
+
 		if g.UndoesDrain() {
 			return waits("what the last rollout has drained is published again", model.DefaultDrain)
 		}
+
 		g.census = newCensus(g.Run, g.order.Invariants)
 	}
+
 	err := cmp.Or(g.census.keepsDefaults(op), g.census.needsSilent(op), g.census.try(op))
 	if err == nil {
 		return progress{}
 	}
+
 	now := waits(i18n.Textf(format, subject, err), 0)
 	if !g.Busy() {
 		now.timeout = silentTimeout
 	}
+
 	return now
 }
 
@@ -93,6 +103,7 @@ func (r *Run) leavesService(op operation.Op) string {
 			return r.At(list[at]).Path
 		}
 	}
+
 	return ""
 }
 
@@ -105,20 +116,25 @@ func (r *Run) awaitOthers(top int32) progress {
 	if r.Awaits(isWeight) { // at a machine that has come back
 		return importsAreApplied
 	}
+
 	others, restarting := r.peers(r.At(top).Path)
 	if restarting != "" {
 		return waits(i18n.Textf("%s restarts with changed imports", restarting), 0)
 	}
+
 	awaited := ""
 	if others != nil {
 		r.others.checks, awaited = r.AwaitImporters(others, []int32{top}, r.others.checks)
 	}
+
 	if r.others.until.IsZero() {
 		r.others.until = r.Now.Add(model.DefaultDrain)
 	}
+
 	if awaited == "" || (r.Online && !r.Now.Before(r.others.until) && !r.Restarts(r.others.checks)) {
 		return progress{} // after the timeout, the drain names the importer
 	}
+
 	return importsAreApplied
 }
 
@@ -128,10 +144,12 @@ func (r *Run) peers(path string) (others []int32, restarting string) {
 	if exporter := r.RestartingExporter(below); exporter != "" {
 		return nil, exporter
 	}
+
 	var components []string
 	for _, i := range below {
 		components = append(components, r.At(i).Component)
 	}
+
 	for i := range r.Slots() {
 		switch n := r.At(i); {
 		case !n.started() || !n.Reachable || !slices.Contains(components, n.Component):
@@ -141,6 +159,7 @@ func (r *Run) peers(path string) (others []int32, restarting string) {
 			others = append(others, i)
 		}
 	}
+
 	return others, ""
 }
 
@@ -160,6 +179,7 @@ func (r *Run) awaitJobs(top int32) progress {
 			exported = append(exported, bind.Prefixes(g, c)...)
 		}
 	}
+
 	var importers []string
 	for _, c := range g.Components() {
 		imports := func(n bind.Need) bool { return slices.Contains(exported, n.Prefix) }
@@ -167,14 +187,17 @@ func (r *Run) awaitJobs(top int32) progress {
 			importers = append(importers, c.Name)
 		}
 	}
+
 	if importers == nil {
 		return progress{}
 	}
+
 	for _, i := range r.Subtree("", false) {
 		if slices.Contains(importers, r.At(i).Component) && r.runsJob(i) {
 			return r.waitsFor(i, "%s starts")
 		}
 	}
+
 	return progress{}
 }
 

@@ -50,9 +50,14 @@ type classCount struct {
 
 func newCensus(r *Run, lines []spec.Line) *Census {
 	c := &Census{
-		r: r, lines: lines, nodes: make([]counted, r.Slots()), counts: make([][2]spec.Count, len(lines)),
-		classes: map[class]*classCount{}, excess: make([]int, len(lines)),
+		r:       r,
+		lines:   lines,
+		nodes:   make([]counted, r.Slots()),
+		counts:  make([][2]spec.Count, len(lines)),
+		classes: map[class]*classCount{},
+		excess:  make([]int, len(lines)),
 	}
+
 	r.Count(func(i int32, age spec.Age, serves, runs bool) {
 		var count spec.Count
 		if serves {
@@ -62,6 +67,7 @@ func newCensus(r *Run, lines []spec.Line) *Census {
 		}
 		c.set(i, age, count)
 	})
+
 	c.worse()
 	return c
 }
@@ -71,11 +77,13 @@ func (c *Census) add(s counted, sign int) {
 	if s.Count == (spec.Count{}) {
 		return
 	}
+
 	of := c.classes[s.class]
 	if of == nil {
 		of = &classCount{}
 		c.classes[s.class] = of
 		c.known = append(c.known, s.class)
+
 		for k, l := range c.lines {
 			for side, subject := range []spec.Subject{l.Subject, l.Other} {
 				if (subject.Age == spec.AnyAge || subject.Age == s.age) &&
@@ -85,7 +93,9 @@ func (c *Census) add(s counted, sign int) {
 			}
 		}
 	}
+
 	of.serving += sign * s.Serving
+
 	for _, count := range of.subjects {
 		count.Serving += sign * s.Serving
 		count.Running += sign * s.Running
@@ -96,6 +106,7 @@ func (c *Census) set(i int32, age spec.Age, count spec.Count) {
 	if missing := int(c.r.Slots()) - len(c.nodes); missing > 0 {
 		c.nodes = append(c.nodes, make([]counted, missing)...)
 	}
+
 	c.add(c.nodes[i], -1)
 	c.nodes[i] = counted{class{c.r.At(i).Component, age}, count}
 	c.add(c.nodes[i], 1)
@@ -114,8 +125,10 @@ func (c *Census) worse() (err error) {
 		default:
 			err = i18n.Errorf("it would break %s", l.Cite())
 		}
+
 		c.excess[k] = n
 	}
+
 	return err
 }
 
@@ -126,27 +139,32 @@ func (c *Census) stop(list []int32) {
 		if int(i) >= len(c.nodes) {
 			continue
 		}
+
 		was := c.nodes[i]
 		c.set(i, was.age, spec.Count{})
 		if was.Serving > 0 && c.classes[was.class].serving == 0 {
 			lost = append(lost, bind.Prefixes(c.definition(was.class))...)
 		}
 	}
+
 	lost = slices.DeleteFunc(lost, func(prefix string) bool {
 		return slices.ContainsFunc(c.known, func(k class) bool {
 			return c.classes[k].serving > 0 && slices.Contains(bind.Prefixes(c.definition(k)), prefix)
 		})
 	})
+
 	needsLost := func(n bind.Need) bool { return !n.Optional && slices.Contains(lost, n.Prefix) }
 	for _, k := range c.known {
 		if len(lost) == 0 || c.classes[k].serving == 0 {
 			continue
 		}
+
 		g, component := c.definition(k)
 		if p := g.Policy(k.component); p.Job || p.OutlivesImports() || g.IsMachine(component) ||
 			!slices.ContainsFunc(bind.Needs(g, component), needsLost) {
 			continue
 		}
+
 		for i := range c.nodes {
 			if c.nodes[i].class == k && c.nodes[i].Serving > 0 {
 				c.stop(c.r.Subtree(c.r.At(int32(i)).Path, false))
@@ -173,15 +191,20 @@ func (c *Census) start(list []int32, upgrade bool) error {
 		if upgrade && age == spec.Old {
 			age = spec.New
 		}
+
 		if int(i) >= len(c.nodes) || c.nodes[i].Serving == 0 {
 			fresh = append(fresh, i)
 		}
+
 		c.set(i, age, serving)
 	}
+
 	err := c.worse()
+
 	for _, i := range fresh {
 		c.set(i, c.nodes[i].age, starting)
 	}
+
 	_ = c.worse() // it is the base for the next operation
 	return err
 }
@@ -194,27 +217,36 @@ func (c *Census) try(op operation.Op) error {
 		if i, ok := r.Find(op.Path); ok && !r.KeepsExports(i) {
 			c.stop(r.turnOf(op))
 		}
+
 		if err := c.worse(); err != nil {
 			return err
 		}
+
 		return c.start(r.turnOf(op), true)
+
 	case operation.Reload:
 		return c.start(r.turnOf(op), true)
+
 	case operation.StartAlone:
 		if i, ok := r.Find(op.Path); ok {
 			return c.start([]int32{i}, op.Upgrade)
 		}
+
 	case operation.DeployAndStart:
 		return c.start(r.Subtree(op.Path, false), false)
+
 	case operation.Request:
 		if op.State == lifecycle.DeployedStarted {
 			return c.try(operation.StartAlone{Path: op.Path})
 		}
 		c.stop(r.Subtree(op.Path, op.State == lifecycle.DeployedStopped))
+
 	case operation.StopAll:
 		c.stop(r.Subtree(op.Path, true))
+
 	case operation.UndeployAll:
 		c.stop(r.Subtree(op.Path, op.Software))
+
 	case operation.Weigh:
 		for _, i := range r.selected(op.Subject) {
 			if op.Weight == 0 && !op.Reset && int(i) < len(c.nodes) && c.nodes[i].Serving > 0 {
@@ -222,6 +254,7 @@ func (c *Census) try(op operation.Op) error {
 			}
 		}
 	}
+
 	return c.worse()
 }
 
@@ -235,6 +268,7 @@ func (c *Census) needsSilent(op operation.Op) error {
 	} else if request, ok := op.(operation.Request); ok && request.State == lifecycle.DeployedStopped {
 		list = r.Subtree(request.Path, true)
 	}
+
 	for _, i := range list {
 		for k, l := range c.lines {
 			if n := r.At(i); l.Kind == spec.AtLeast && c.excess[k] > 0 && n.started() &&
@@ -243,6 +277,7 @@ func (c *Census) needsSilent(op operation.Op) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -255,21 +290,25 @@ func (c *Census) keepsDefaults(op operation.Op) error {
 	} else if request, ok := op.(operation.Request); ok && request.State == lifecycle.NotDeployed {
 		list = c.r.Subtree(request.Path, true)
 	}
+
 	taken := map[string]int{}
 	for _, i := range list {
 		if int(i) < len(c.nodes) {
 			taken[c.nodes[i].component] += c.nodes[i].Serving
 		}
 	}
+
 	for _, l := range c.lines {
 		component := l.Subject.Type
 		if !l.Default() || taken[component] == 0 {
 			continue
 		}
+
 		if err := c.leavesEnough(l, list); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -290,11 +329,14 @@ func (c *Census) leavesEnough(l spec.Line, without []int32) error {
 			missing = n.Path
 		}
 	}
+
 	if left == 0 {
 		coming = cmp.Or(coming, missing)
 	}
+
 	if left < l.Amount.N && coming != "" {
 		return i18n.Errorf("%s has to serve first", coming)
 	}
+
 	return nil
 }

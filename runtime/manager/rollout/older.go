@@ -20,13 +20,16 @@ func (r *Run) askByDryRuns(o *openStep, top int32) progress {
 	if _, reloads := r.opOf(o).(operation.Reload); reloads || r.hasBarrier() {
 		return progress{}
 	}
+
 	if o.checks == nil {
 		o.checks = r.DryRuns.AskExporters(top)
 	}
+
 	if open := r.Unanswered(o.checks); open != nil {
 		i, _ := r.Find(open[0])
 		return r.waitsFor(cmp.Or(i, top), "%s publishes its exports")
 	}
+
 	o.checks = r.DryRuns.AskImporters([]int32{top})
 	return progress{}
 }

@@ -42,16 +42,20 @@ func (r *Run) beginOrder(order *operation.Order, present Previous, last *State) 
 		r.endOrder()
 		return
 	}
+
 	r.unpin(r.Subtree("", false))
 	r.order = order
+
 	r.previous = present
 	if last.order != nil && !last.order.Back && !order.Back && last.status.NoReturn == "" {
 		r.previous = last.previous // the present model has not passed its gates
 	}
+
 	if last.order != nil && !order.Back { // the last good release is still the one before its job
 		r.status.NoReturn = last.status.NoReturn
 		r.status.NoReturnText = last.status.NoReturnText
 	}
+
 	for _, path := range order.Old {
 		if i, ok := r.Find(path); ok {
 			r.SetPinned(i, true)
@@ -81,9 +85,11 @@ func (r *Run) turnOf(op operation.Op) []int32 {
 	if !ok {
 		return nil
 	}
+
 	if _, restarts := op.(operation.Restart); restarts {
 		return slices.DeleteFunc(r.Subtree(n.Path, false), func(d int32) bool { return r.At(d).Host != n.Host })
 	}
+
 	return []int32{i}
 }
 
@@ -92,12 +98,15 @@ func (s *State) Age(component string, pinned bool) spec.Age {
 	if s.order == nil {
 		return spec.AnyAge
 	}
+
 	if _, changes := slices.BinarySearch(s.order.Changing, component); !changes {
 		return spec.AnyAge
 	}
+
 	if pinned {
 		return spec.Old
 	}
+
 	return spec.New
 }
 
@@ -106,9 +115,11 @@ func (s *State) KeepPreviousValues(path string, decl *model.Instance) {
 	if s.order == nil || s.previous.Decls[path] != nil {
 		return
 	}
+
 	if s.previous.Decls == nil {
 		s.previous.Decls = map[string]*model.Instance{}
 	}
+
 	s.previous.Decls[path] = decl
 }
 
@@ -117,6 +128,7 @@ func (r *Run) LastPinned() map[string]string {
 	if r.order == nil || r.order.Back {
 		return nil
 	}
+
 	last := map[string]string{}
 	for _, step := range r.steps[r.next:] {
 		for _, i := range r.turnOf(step.Op) {
@@ -125,6 +137,7 @@ func (r *Run) LastPinned() map[string]string {
 			}
 		}
 	}
+
 	return last
 }
 
@@ -140,9 +153,11 @@ func (r *Run) Join(top int32) {
 			follows[leader] = append(follows[leader], n.Path)
 		}
 	}
+
 	if len(follows) == 0 {
 		return
 	}
+
 	steps := slices.Clone(r.steps[:r.next])
 	numbers := make([][]int, len(r.steps)) // the new ones of each step and its copies
 	for k, step := range r.steps {
@@ -150,10 +165,12 @@ func (r *Run) Join(top int32) {
 			numbers[k] = []int{k + 1}
 			continue
 		}
+
 		step.After = nil
 		for _, n := range r.steps[k].After {
 			step.After = append(step.After, numbers[n-1]...)
 		}
+
 		steps = append(steps, step)
 		numbers[k] = []int{len(steps)}
 		for _, op := range copiesOf(step.Op, follows) {
@@ -164,6 +181,7 @@ func (r *Run) Join(top int32) {
 			}
 		}
 	}
+
 	r.steps = steps
 	r.status.Steps = len(steps)
 }
@@ -195,5 +213,6 @@ func copiesOf(op operation.Op, follows map[string][]string) (ops []operation.Op)
 			ops = append(ops, operation.Request{Path: path, State: op.State})
 		}
 	}
+
 	return ops
 }

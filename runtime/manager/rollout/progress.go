@@ -108,6 +108,7 @@ func (r *Run) waitsFor(i int32, format i18n.Text) progress {
 	case n.State == lifecycle.Undeploying:
 		format = "%s is undeploying"
 	}
+
 	return progress{state: waiting, cause: because(status.CauseWait, format), subject: n.Path}
 }
 
@@ -121,10 +122,12 @@ func (r *Run) progressOf(o *openStep) progress {
 	case operation.SetRecipes:
 		return r.progressOfFetch(o)
 	}
+
 	top, there := r.Find(o.path)
 	if !there {
 		return progress{}
 	}
+
 	switch op := r.opOf(o).(type) {
 	case operation.Remove:
 		return r.waitsFor(top, "%s is being removed")
@@ -134,18 +137,22 @@ func (r *Run) progressOf(o *openStep) progress {
 		}
 		return r.progressOfUndeployment(o, top)
 	}
+
 	if !o.confirming {
 		_, restarts := r.opOf(o).(operation.Restart)
 		if now := r.progressOfStart(o, restarts); now.state != done {
 			o.checks = nil
 			return now
 		}
+
 		if now := r.askByDryRuns(o, top); now.state != done {
 			return now
 		}
+
 		o.confirming = true
 		r.MarkDirty()
 	}
+
 	return r.progressOfImporters(o, top)
 }
 
@@ -156,9 +163,11 @@ func (r *Run) progressOfFetch(o *openStep) progress {
 			return r.waitsFor(i, "%s gets its new files")
 		}
 	}
+
 	if o.failure.text != "" {
 		return fails("", o.failure.text)
 	}
+
 	return progress{}
 }
 
@@ -168,12 +177,15 @@ func (r *Run) progressOfImporters(o *openStep, top int32) progress {
 	if _, reloads := r.opOf(o).(operation.Reload); !reloads {
 		o.checks, awaited = r.AwaitImporters(r.Subtree(o.path, false), []int32{top}, o.checks)
 	}
+
 	if i, own := r.Find(awaited); own && model.Within(awaited, o.path) {
 		return r.waitsFor(i, "%s publishes its exports")
 	}
+
 	if awaited != "" {
 		return r.waitsForImporter(o, i18n.Textf("%s takes %s back", awaited, o.path))
 	}
+
 	for _, path := range o.importers { // those that stopped for lack of it start again
 		if n, i, _ := r.lookup(path); n.Reachable && (n.State.Transitive() || r.aboutToStart(i)) {
 			now := r.waitsFor(i, "%s starts again")
@@ -183,6 +195,7 @@ func (r *Run) progressOfImporters(o *openStep, top int32) progress {
 			return now
 		}
 	}
+
 	return r.resultOfUpdates(o)
 }
 
@@ -192,6 +205,7 @@ func (r *Run) resultOfUpdates(o *openStep) progress {
 	if problem == "" || o.forced {
 		return progress{}
 	}
+
 	o.forced = true
 	return fails("", problem)
 }
@@ -242,29 +256,35 @@ func (r *Run) progressOfStart(o *openStep, restarts bool) (first progress) {
 		if !ok {
 			continue
 		}
+
 		serves := k < len(o.serving)
 		now := r.progressOfInstance(i, serves)
 		if now.state == done && serves && restarts {
 			now = resultOfStop(r.At(i))
 		}
+
 		if now.failed() && first.state == done {
 			return now
 		}
+
 		if now.outlasts(first) {
 			first = now
 		}
 	}
+
 	if first.state == waiting || o.failure.text == "" {
 		return first
 	}
 	if r.outdatedWhileStarted(o) {
 		return o.failure.at(o.path)
 	}
+
 	for _, path := range o.instances() {
 		if i, ok := r.Find(path); ok && !r.MeantToRun(i) { // such as files that did not arrive
 			return o.failure.at(path)
 		}
 	}
+
 	return first
 }
 
@@ -297,10 +317,12 @@ func (r *Run) progressOfInstance(i int32, serves bool) progress {
 	case !n.State.Waits() || (!serves && (!r.hasBarrier() || !r.aboutToStart(i))):
 		return progress{}
 	}
+
 	now := r.waitsToStart(i)
 	if now.timeout == 0 && !r.Busy() {
 		now.timeout = idleTimeout
 	}
+
 	return now
 }
 
@@ -311,9 +333,11 @@ func (r *Run) waitsToStart(i int32) progress {
 	if n.State != lifecycle.Unresolved {
 		return r.waitsFor(i, "%s waits for its parent")
 	}
+
 	if prefix := r.MissingExport(i); prefix != "" && r.Online && !host.Silent && !host.Draining {
 		return waits(i18n.Textf("%s waits for %s", n.Path, prefix), 0)
 	}
+
 	return r.waitsFor(i, "%s waits for its imports")
 }
 
@@ -325,6 +349,7 @@ func (r *Run) progressOfEnd() progress {
 	if !r.hasBarrier() {
 		return r.progressOfAll()
 	}
+
 	result := r.Settle()
 	i, _ := r.Find(result.Path)
 	switch {
@@ -337,5 +362,6 @@ func (r *Run) progressOfEnd() progress {
 	case r.orBack && result.State != barrier.Settled && r.At(i).Failure != nil:
 		return failureOf(Instance{Path: result.Path, Failure: r.At(i).Failure})
 	}
+
 	return progress{}
 }

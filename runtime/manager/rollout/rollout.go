@@ -29,6 +29,7 @@ func (r *Run) Replace(op operation.Rollout, corr string, present Previous) {
 			s.Upgrades++
 		}
 	}
+
 	last := *r.State
 	*r.State = State{status: s, corr: corr, steps: op.Steps, targets: op.Targets, orBack: op.OrBack}
 	r.beginOrder(op.Order, present, &last)
@@ -59,32 +60,39 @@ func (r *Run) set(state status.RolloutState, reason reason) {
 	if !changed && r.hasReason(reason) {
 		return
 	}
+
 	s.Reason = reason.text.String()
 	s.State = state
 	s.ReasonText = reason.text
 	s.Cause = reason.cause
 	r.Touch()
+
 	if !changed {
 		return
 	}
+
 	if !r.holdRules() {
 		r.ReleaseRules()
 	}
 	if !r.Running() {
 		r.stallAt(time.Time{})
 	}
+
 	if !r.Open() {
 		s.Ended = r.Now
 		r.leaveGate()
+
 		if r.order != nil && (state == status.RolloutDone || !s.Back) {
 			r.endOrder()
 		}
+
 		r.steps = nil
 		r.targets = nil
 		r.open = nil
 		r.next = 0
 		r.accepted = 0
 	}
+
 	r.StateChanged(*s)
 }
 
@@ -96,6 +104,7 @@ func (r *Run) fail(reason reason) {
 	if r.status.Failed {
 		return // the first failure tells most
 	}
+
 	r.status.Failed = true
 	r.status.Back = r.rollsBack()
 	r.set(status.RolloutPaused, reason)
@@ -111,9 +120,11 @@ func (r *Run) Pause() error {
 	if !r.Open() {
 		return i18n.Errorf("pause the rollout of %s: no rollout is in progress", r.App)
 	}
+
 	if r.Active() {
 		r.set(status.RolloutPaused, onRequest)
 	}
+
 	return nil
 }
 
@@ -122,11 +133,13 @@ func (r *Run) Continue() error {
 	if !r.Open() {
 		return i18n.Errorf("continue the rollout of %s: no rollout is in progress", r.App)
 	}
+
 	r.status.Failed = false
 	r.status.Refused = false
 	r.status.Back = false
 	r.refusals = nil
 	r.set(status.RolloutRunning, reason{})
+
 	for k := range r.open {
 		if o := &r.open[k]; o.failed {
 			o.failed = false
@@ -138,6 +151,7 @@ func (r *Run) Continue() error {
 			r.startStopped(o)
 		}
 	}
+
 	return nil
 }
 
@@ -153,6 +167,7 @@ func (r *Run) Abort() error {
 			"abort the rollout of %s: it is past its point of no return: %s; let it finish, or push a corrected release",
 			r.App, r.status.NoReturnText)
 	}
+
 	r.status.Back = true
 	r.drop(onRequest)
 	return nil
@@ -172,9 +187,11 @@ func (r *Run) drop(reason reason) {
 // Discard ends the rollout of a restored backup, without a rollback. It reports whether one was open.
 func (r *Run) Discard() bool {
 	r.status.Back = false
+
 	if !r.Open() {
 		return false
 	}
+
 	r.set(status.RolloutAborted, because(status.CauseOverridden, "the manager was restored from a backup"))
 	return true
 }
@@ -186,11 +203,13 @@ func (r *Run) HoldStop(path string, problem i18n.Text, revoke func()) bool {
 	if at < 0 || r.open[at].forced {
 		return false
 	}
+
 	revoke()
 	r.open[at].failed = true
 	r.open[at].forced = true
 	text := i18n.Textf("%s; %s still runs, and is stopped anyway if the rollout is continued", problem, path)
 	r.fail(because(status.CauseFailure, text))
+
 	return true
 }
 
@@ -205,13 +224,16 @@ func (r *Run) Advance() {
 		}
 		now = r.closeSteps()
 	}
+
 	if !r.Active() {
 		return
 	}
+
 	finished := len(r.open) == 0 && r.next == len(r.steps)
 	if finished && (r.refusals == nil || r.orBack) {
 		now = r.progressOfEnd()
 	}
+
 	switch {
 	case now.failed():
 		r.fail(now.reason())
@@ -232,12 +254,14 @@ func (r *Run) await(now progress) {
 	if r.status.State == status.RolloutStalled && same && now.timeout > 0 {
 		return
 	}
+
 	switch {
 	case now.timeout == 0:
 		r.stallAt(time.Time{})
 	case !same || r.until.IsZero():
 		r.stallAt(r.Now.Add(now.timeout))
 	}
+
 	r.set(status.RolloutRunning, reason)
 }
 
@@ -246,11 +270,13 @@ func (r *Run) stallAt(at time.Time) {
 	if r.until.Equal(at) {
 		return
 	}
+
 	r.until = at
 	after := time.Duration(-1)
 	if !at.IsZero() {
 		after = at.Sub(r.Now)
 	}
+
 	r.SetStallTimer(after)
 }
 
@@ -268,6 +294,7 @@ func (r *Run) Restore() {
 	if r.status.Until.After(r.Now) {
 		r.SetGateTimer(r.status.Until.Sub(r.Now))
 	}
+
 	if r.Active() {
 		r.until = time.Time{}
 		r.set(status.RolloutRunning, reason{})

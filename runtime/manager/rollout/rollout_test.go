@@ -33,6 +33,7 @@ func TestStepWaitsForItsImporters(t *testing.T) {
 	if !f.held {
 		t.Error("the rules are not held")
 	}
+
 	f.importer = ""
 	f.expect(status.RolloutRunning, status.CauseWait, "/a", "/b")
 	f.end(1, nil)
@@ -45,10 +46,12 @@ func TestFailurePausesUntilContinued(t *testing.T) {
 	f := newFleet(t, "/a", "/b")
 	f.begin(operation.Rollout{OrBack: true}, restartA, restartB)
 	f.end(0, &lifecycle.Failure{Operation: "stop", Message: "exit code 1"})
+
 	s := f.expect(status.RolloutPaused, status.CauseFailure, "/a")
 	if !s.FailedIn(lifecycle.Stop) || s.Cause.Path != "/a" || !s.Back || s.Reason != "/a: stop: exit code 1" {
 		t.Errorf("%+v", s)
 	}
+
 	f.must(f.run.Continue())
 	f.expect(status.RolloutRunning, status.CauseWait, "/a", "/a")
 }
@@ -60,6 +63,7 @@ func TestInterruptedStepIsRepeatedThreeTimes(t *testing.T) {
 		f.end(0, &lifecycle.Failure{Operation: "start", Kind: lifecycle.Interrupted})
 		f.run.Advance()
 	}
+
 	f.expect(status.RolloutPaused, status.CauseFailure, "/a", "/a", "/a", "/a")
 }
 
@@ -75,19 +79,23 @@ func TestRefusedStartFailsAtTheEnd(t *testing.T) {
 func TestInvariantHoldsStepsAndRules(t *testing.T) {
 	f := newFleet(t, "/a", "/b")
 	f.nodes[1].State = lifecycle.DeployedStopped
+
 	one := spec.Line{
 		File:    "main.rollout",
 		Kind:    spec.AtLeast,
 		Subject: spec.Subject{Type: "Web"},
 		Amount:  spec.Amount{N: 1},
 	}
+
 	f.begin(ordered(one), restartA)
 	if f.timeout != silentTimeout {
 		t.Errorf("it stalls after %s", f.timeout)
 	}
+
 	if f.run.CensusForRule(nil, "").Try(operation.Remove{Path: "/a"}) == nil {
 		t.Error("a rule may remove the last instance")
 	}
+
 	f.run.Stall()
 	f.expect(status.RolloutStalled, status.CauseWait)
 	f.end(1, nil)
@@ -102,11 +110,13 @@ func TestGateWithoutDataPauses(t *testing.T) {
 		For:    time.Minute,
 		Events: []string{"slow"},
 	}, restartB)
+
 	f.end(0, nil)
 	f.expect(status.RolloutRunning, status.CauseWait, "/a")
 	if !f.run.Watches("slow", "/a") || f.run.Watches("slow", "/b") || f.run.Watches("busy", "/a") {
 		t.Error("the gate must watch its events at new instances only")
 	}
+
 	f.run.Now = f.run.Now.Add(time.Minute)
 	f.expect(status.RolloutPaused, status.CauseNoData, "/a")
 	f.must(f.run.Promote())
@@ -122,6 +132,7 @@ func TestWeightsOutlastAnAbort(t *testing.T) {
 	if w := f.run.Weight(f.graph, "Web", false, nil); w == nil || *w != 5 || !f.nodes[1].Pinned {
 		t.Error("the abort has ended the order")
 	}
+
 	f.begin(operation.Rollout{})
 	if f.run.Weight(f.graph, "Web", false, nil) != nil || f.nodes[1].Pinned {
 		t.Error("the next rollout has kept the order")
@@ -134,6 +145,7 @@ func TestNoAbortPastThePointOfNoReturn(t *testing.T) {
 	if f.run.Abort() == nil {
 		t.Error("it is aborted")
 	}
+
 	f.expect(status.RolloutRunning, status.CausePromotion)
 	f.must(f.run.Pause())
 	f.expect(status.RolloutPaused, status.CauseRequest)
@@ -142,11 +154,13 @@ func TestNoAbortPastThePointOfNoReturn(t *testing.T) {
 func TestAddedInstanceJoins(t *testing.T) {
 	f := newFleet(t, "/a", "/b")
 	f.begin(ordered(), restartA, restartB)
+
 	clone := f.run.Clone()
 	f.run.Join(f.add("/c"))
 	if s := f.expect(status.RolloutRunning, status.CauseWait, "/a"); !slices.Equal(s.Waiting, []string{"/b", "/c"}) {
 		t.Errorf("waiting: %q", s.Waiting)
 	}
+
 	if len(clone.Status().Waiting) != 1 {
 		t.Error("the clone has changed")
 	}
@@ -178,6 +192,7 @@ func TestStoreKeepsDecisions(t *testing.T) {
 		if f.run.Running() {
 			t.Errorf("format %d: the same reason has ended the stall", format)
 		}
+
 		f.pending[0] = false
 		f.nodes[0].State = lifecycle.DeployedStopped
 		f.expect(status.RolloutRunning, status.CauseWait, "/a", "/a")

@@ -28,6 +28,7 @@ func (r *Run) HoldsRule(shrinks bool, repairs string) i18n.Text {
 	case r.inBatch(repairs):
 		return "the rollout is changing this instance"
 	}
+
 	return ""
 }
 
@@ -37,6 +38,7 @@ func (r *Run) inBatch(path string) bool {
 	if n, _, _ := r.lookup(path); !n.Reachable {
 		return false
 	}
+
 	related := func(other string) bool {
 		return other != "" && (model.Within(path, other) || model.Within(other, path))
 	}
@@ -54,14 +56,17 @@ func (r *Run) CensusForRule(standing []spec.Line, repairs string) *Census {
 	if r.order != nil {
 		standing = slices.Concat(standing, r.order.Invariants)
 	}
+
 	if len(standing) == 0 {
 		return &Census{}
 	}
+
 	c := newCensus(r, standing)
 	if repairs != "" {
 		c.stop(r.Subtree(repairs, false))
 		_ = c.worse() // it is the base for the operation
 	}
+
 	return c
 }
 
@@ -71,6 +76,7 @@ func (c *Census) Try(op operation.Op) error {
 	if len(c.lines) == 0 {
 		return nil
 	}
+
 	var added []string
 	switch op := op.(type) {
 	case operation.Add:
@@ -82,6 +88,7 @@ func (c *Census) Try(op operation.Op) error {
 	case operation.Remove:
 		return c.try(operation.UndeployAll{Path: op.Path})
 	}
+
 	pinned := c.r.LastPinned()
 	for _, component := range added {
 		age := c.r.Age(component, false)
@@ -90,5 +97,6 @@ func (c *Census) Try(op operation.Op) error {
 		}
 		c.add(counted{class{component, age}, serving}, 1)
 	}
+
 	return c.try(op)
 }

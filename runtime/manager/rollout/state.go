@@ -81,6 +81,7 @@ func (s *State) Status() status.RolloutStatus {
 			out.Waiting = append(out.Waiting, path)
 		}
 	}
+
 	for k, step := range s.steps {
 		if gate, ok := step.Op.(operation.Watch); ok {
 			out.Stages = append(out.Stages, gate.Stage)
@@ -90,6 +91,7 @@ func (s *State) Status() status.RolloutStatus {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -117,9 +119,11 @@ func (s *State) Recipes() (recipes []operation.Recipe) {
 			recipes = append(recipes, op.Recipes...)
 		}
 	}
+
 	for _, c := range slices.Sorted(maps.Keys(s.previous.Recipes)) {
 		recipes = append(recipes, operation.Recipe{Component: c, Files: s.previous.Recipes[c]})
 	}
+
 	return recipes
 }
 
@@ -135,6 +139,7 @@ func upgraded(op operation.Op) string {
 			return op.Path
 		}
 	}
+
 	return ""
 }
 
@@ -149,9 +154,11 @@ func CheckSteps(steps []operation.RolloutStep) error {
 		default:
 			return i18n.Errorf("step %d: %s cannot be part of a rollout", k+1, operation.Name(step.Op))
 		}
+
 		if slices.ContainsFunc(step.After, func(n int) bool { return n < 1 || n > k }) {
 			return i18n.Errorf("step %d: it can only wait for earlier steps", k+1)
 		}
 	}
+
 	return nil
 }

@@ -59,6 +59,7 @@ func (s *State) NoteResult(corr string, b *message.RequestResult) {
 	if corr != s.corr || (b.Outcome != message.Failed && b.Outcome != message.Rejected) {
 		return
 	}
+
 	for k := range s.open {
 		if o := &s.open[k]; o.failure.text == "" && o.path != "" && model.Within(b.Path, o.path) {
 			o.failure = requestFailure{b.Words(), b.Interrupted}
@@ -71,6 +72,7 @@ func (s *State) FetchAnswered(b *message.RequestResult, path string) {
 	if b.Outcome != message.Failed && b.Outcome != message.Rejected {
 		return
 	}
+
 	for k := range s.open {
 		if o := &s.open[k]; o.hasCheck(b.Request) {
 			o.failure.text = i18n.Textf("%s did not get its new files: %s", path, b.Words())
@@ -86,11 +88,14 @@ func (r *Run) beginSteps() progress {
 			r.fail(crash.reason())
 			break
 		}
+
 		if held := g.holds(r.steps[r.next].Op); held.state == waiting {
 			return held
 		}
+
 		r.beginStep()
 	}
+
 	return progress{}
 }
 
@@ -100,12 +105,15 @@ func (r *Run) beginStep() {
 	r.next++
 	r.status.Begun = r.next
 	r.Touch()
+
 	if r.status.NoReturn == "" {
 		r.status.NoReturn = step.NoReturn
 		r.status.NoReturnText = cmp.Or(step.NoReturnText, i18n.Raw(step.NoReturn))
 	}
+
 	o := openStep{number: r.next}
 	r.executeStep(&o)
+
 	_, weighs := step.Op.(operation.Weigh)
 	_, watches := step.Op.(operation.Watch)
 	if o.path != "" || o.failed || weighs || watches || o.checks != nil {
@@ -121,16 +129,20 @@ func (r *Run) executeStep(o *openStep) {
 	if step.Op == nil {
 		return
 	}
+
 	r.recordInstances(o, step)
+
 	if _, there := r.Find(o.path); o.path != "" && !there { // a rule or a user removed it
 		return
 	}
+
 	op, starts := step.Op.(operation.StartAlone)
 	skipped := starts && r.hasBarrier() && r.lostItsMachine(op.Path)
 	r.unpin(r.turnOf(step.Op))
 	if skipped {
 		return
 	}
+
 	err := r.operateStep(o, step.Op)
 	if err == nil {
 		r.StepAccepted(step.Op)
@@ -140,11 +152,14 @@ func (r *Run) executeStep(o *openStep) {
 		r.holdRules()
 		return
 	}
+
 	text := i18n.Textf("step %d: %s", o.number, err)
+
 	if _, starts := step.Op.(operation.DeployAndStart); starts && !step.Gate { // others start although one cannot
 		r.refusals = append(slices.Clip(r.refusals), text)
 		return
 	}
+
 	o.failed = true
 	r.status.Refused = !r.status.Failed || r.status.Refused
 	r.fail(because(status.CauseRefusal, text))
@@ -162,6 +177,7 @@ func (r *Run) operateStep(o *openStep, op operation.Op) error {
 		o.checks = checks
 		return errors.Join(errs...)
 	}
+
 	return errors.Join(r.Operate(op)...)
 }
 
@@ -192,16 +208,20 @@ func (r *Run) recordInstances(o *openStep, step operation.RolloutStep) {
 	default:
 		o.path = upgraded(op)
 	}
+
 	n, top, there := r.lookup(o.path)
 	if !there {
 		return
 	}
+
 	if n.Failure != nil {
 		o.earlier = n.Failure.Time
 	}
+
 	if o.serving != nil || o.repaired != nil { // it is repeated
 		return
 	}
+
 	switch step.Op.(type) {
 	case operation.DeployAndStart:
 		o.serving = r.pathsFrom(o.path)
@@ -250,10 +270,12 @@ func (r *Run) closeSteps() (first progress) {
 		if o.failed || (quick && first.state == waiting && !model.Within(o.path, *r.Sender)) {
 			continue
 		}
+
 		now := r.progressOf(o)
 		if now.state == interrupted {
 			now = r.retry(o, now)
 		}
+
 		switch now.state {
 		case failed, interrupted:
 			o.failed = true
@@ -262,25 +284,31 @@ func (r *Run) closeSteps() (first progress) {
 			} else if r.rejectVersion(now.reason()); !r.Open() {
 				return progress{}
 			}
+
 		case undecided:
 			o.failed = true
 			r.status.Until = time.Time{}
 			r.set(status.RolloutPaused, now.reason())
+
 		case done:
 			r.leaveGate()
 			r.status.Done++
+
 			if upgraded(r.opOf(o)) != "" {
 				r.status.Upgraded++
 			}
+
 			r.Touch()
 			r.open = slices.Delete(r.open, k, k+1)
 			k--
+
 		case waiting:
 			if now.outlasts(first) {
 				first = now
 			}
 		}
 	}
+
 	return first
 }
 
@@ -293,14 +321,18 @@ func (r *Run) retry(o *openStep, failure progress) progress {
 		top, _ := r.Find(o.path)
 		return r.waitsFor(top, "%s was interrupted") // the open requests may fail because of that
 	}
+
 	if o.tries >= maxTries || r.runsJobOnce(o) {
 		return failure
 	}
+
 	o.tries++
 	o.failure = requestFailure{}
+
 	if _, undeploys := r.opOf(o).(operation.Request); undeploys || r.outdatedWhileStarted(o) {
 		r.executeStep(o)
 	}
+
 	r.startStopped(o)
 	return waits(i18n.Textf("%s is tried again", o.path), 0)
 }
@@ -326,6 +358,7 @@ func (r *Run) crashSinceUpgrade() progress {
 	if r.next == 0 || upgraded(next.Op) == "" || slices.Equal(next.After, r.steps[r.next-1].After) {
 		return progress{}
 	}
+
 	for _, step := range r.steps[r.accepted:r.next] {
 		n, _, _ := r.lookup(upgraded(step.Op))
 		if f := n.Failure; f != nil && (f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready) &&
@@ -334,5 +367,6 @@ func (r *Run) crashSinceUpgrade() progress {
 			return failureOf(n)
 		}
 	}
+
 	return progress{}
 }

@@ -25,11 +25,13 @@ func (s *State) Code(c *codec.Coder, with Coders) {
 	if st.ID == 0 {
 		return
 	}
+
 	for _, n := range []*int{
 		&st.Release, &st.Begun, &st.Done, &st.Steps, &st.Upgraded, &st.Upgrades, &s.next, &s.accepted,
 	} {
 		codec.Number(c, n)
 	}
+
 	c.Text((*string)(&st.State))
 	c.Sentence(&st.ReasonText)
 	c.Text(&s.corr)
@@ -41,26 +43,31 @@ func (s *State) Code(c *codec.Coder, with Coders) {
 	with.Steps(&s.steps)
 	codec.Table(c, &s.targets, c.Text)
 	codec.List(c, &s.open, func(o *openStep) { o.code(c, with) })
+
 	if c.Format >= 13 {
 		with.Checks(&s.others.checks)
 		c.Time(&s.others.until)
 	}
+
 	if c.Format >= 7 {
 		c.Sentence(&st.StageText)
 		c.Sentence(&st.NoReturnText)
 		c.Time(&st.Until)
 		codec.List(c, &s.weights, with.Weigh)
 		codec.Optional(c, &s.order, with.Order)
+
 		if s.order != nil {
 			with.Previous(&s.previous)
 		}
 	}
+
 	if c.Format >= 15 {
 		c.Word((*string)(&st.Cause.Kind))
 		c.Text(&st.Cause.Path)
 		c.Word(&st.Cause.Operation)
 		c.Sentence(&st.Cause.Detail)
 	}
+
 	if c.Reading {
 		*st = st.Completed()
 	}
@@ -71,6 +78,7 @@ func (s *State) codeRefusals(c *codec.Coder) {
 		codec.List(c, &s.refusals, c.Sentence)
 		return
 	}
+
 	all := i18n.Join("\n", s.refusals...)
 	c.Sentence(&all)
 	if c.Reading && all != "" {
@@ -89,9 +97,11 @@ func (o *openStep) code(c *codec.Coder, with Coders) {
 	with.Checks(&o.checks)
 	c.Time(&o.earlier)
 	c.Flags(&o.confirming, &o.failed, &o.forced)
+
 	if c.Format >= 7 {
 		codec.Number(c, &o.passed)
 	}
+
 	if c.Format >= 15 {
 		c.Flags(&o.failure.interrupted)
 	} else if c.Reading {
@@ -107,6 +117,7 @@ func (s *State) Validate(usesPrevious bool) error {
 	if s.previous.Graph == nil && (s.order != nil || usesPrevious) {
 		return errors.New("its rollout lacks the former graph")
 	}
+
 	last := 0
 	for _, o := range s.open {
 		if o.number <= last || o.number > s.next {
@@ -114,5 +125,6 @@ func (s *State) Validate(usesPrevious bool) error {
 		}
 		last = o.number
 	}
+
 	return CheckSteps(s.steps)
 }

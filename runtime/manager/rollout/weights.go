@@ -40,9 +40,11 @@ func (s *State) Weight(g *model.Graph, component string, pinned bool, present *i
 			return &w.Weight
 		}
 	}
+
 	if pinned { // it keeps that of an earlier rollout
 		return present
 	}
+
 	return nil
 }
 
@@ -54,10 +56,13 @@ func (r *Run) weigh(op operation.Weigh) error {
 			return i18n.Errorf("set the weight of %s: its agent is of an earlier release", r.At(i).Path)
 		}
 	}
+
 	r.weights = append(slices.Clip(r.weights), op)
+
 	for _, i := range list {
 		r.SendWeight(i)
 	}
+
 	return nil
 }
 
@@ -77,6 +82,7 @@ func (r *Run) progressOfWeigh(o *openStep, op operation.Weigh) progress {
 	if !o.confirming && r.Awaits(isWeight) {
 		return waits(i18n.Textf(getsWeight[op.Subject.Age], op.Subject.Type), model.DefaultDrain)
 	}
+
 	exporters := r.selected(op.Subject)
 	var components []string
 	var tops []int32 // one for each component, because the others have the same importers
@@ -86,14 +92,18 @@ func (r *Run) progressOfWeigh(o *openStep, op operation.Weigh) progress {
 			tops = append(tops, i)
 		}
 	}
+
 	if !o.confirming && !r.hasBarrier() {
 		o.checks = r.DryRuns.AskImporters(tops)
 	}
+
 	checks, awaited := r.AwaitImporters(exporters, tops, o.checks)
 	o.confirming = true
 	o.checks = checks
+
 	if awaited != "" {
 		return r.waitsForImporter(o, i18n.Textf("%s applies the weights of %s", awaited, op.Subject.Type))
 	}
+
 	return r.resultOfUpdates(o)
 }

@@ -42,9 +42,11 @@ func newFleet(t *testing.T, paths ...string) *fleet {
 		Agents:   f,
 		Observer: f,
 	}}
+
 	for _, path := range paths {
 		f.add(path)
 	}
+
 	return f
 }
 
@@ -57,6 +59,7 @@ func (f *fleet) add(path string) int32 {
 		State:     lifecycle.DeployedStarted,
 		Reachable: true,
 	})
+
 	return i
 }
 
@@ -69,6 +72,7 @@ func (f *fleet) begin(op operation.Rollout, steps ...operation.Op) {
 		}
 		op.Steps = append(op.Steps, operation.RolloutStep{Op: step, After: after})
 	}
+
 	f.run.Replace(op, "id", Previous{Graph: f.graph})
 	f.run.Start()
 	f.run.Advance()
@@ -78,6 +82,7 @@ func (f *fleet) begin(op operation.Rollout, steps ...operation.Op) {
 func (f *fleet) end(i int32, failure *lifecycle.Failure) {
 	f.pending[i] = false
 	f.nodes[i].Failure = failure
+
 	f.nodes[i].State = lifecycle.DeployedStarted
 	if failure != nil && !failedAt(failure, lifecycle.Stop) {
 		f.nodes[i].State = lifecycle.DeployedStopped
@@ -87,15 +92,19 @@ func (f *fleet) end(i int32, failure *lifecycle.Failure) {
 // expect advances the rollout, and checks its invariants, its status and all requests so far.
 func (f *fleet) expect(state status.RolloutState, cause status.CauseKind, requests ...string) status.RolloutStatus {
 	f.t.Helper()
+
 	f.run.Advance()
+
 	s := f.run.Status()
 	if s.State != state || s.Cause.Kind != cause || !slices.Equal(f.requests, requests) {
 		f.t.Fatalf("%s (%s) after %q, want %s (%s) after %q",
 			s.Headline(), s.Cause.Kind, f.requests, state, cause, requests)
 	}
+
 	if !reflect.DeepEqual(s, s.Completed()) {
 		f.t.Fatalf("strings and texts differ: %+v", s)
 	}
+
 	f.must(f.run.Validate(false))
 	return s
 }
@@ -131,9 +140,11 @@ func (f *fleet) Operate(op operation.Op) []error {
 	if f.refusal != nil {
 		return []error{f.refusal}
 	}
+
 	if i, found := f.Find(upgraded(op)); found {
 		f.StartAgain(i)
 	}
+
 	return nil
 }
 

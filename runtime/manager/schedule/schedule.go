@@ -33,6 +33,7 @@ type Record struct {
 // not ended (SCH-4). It must be called at the time that Wake returned; earlier calls do no harm.
 func (s *State) Due(jobs []job.Job, now time.Time, busy func(id string) bool) (run, skipped []job.Job) {
 	s.Forget(jobs)
+
 	for _, j := range jobs {
 		switch {
 		case !j.Enabled:
@@ -51,6 +52,7 @@ func (s *State) Due(jobs []job.Job, now time.Time, busy func(id string) bool) (r
 			}
 		}
 	}
+
 	return run, skipped
 }
 
@@ -61,18 +63,23 @@ func (s *State) Wake(jobs []job.Job, now time.Time) (next time.Time) {
 		if !j.Enabled {
 			continue
 		}
+
 		enabled++
+
 		if !s.knows(j, now) {
 			return now
 		}
+
 		at, ok := j.Schedule.Next(s.Records[j.ID].Until.In(now.Location()))
 		if ok && (next.IsZero() || at.Before(next)) {
 			next = at
 		}
 	}
+
 	if len(s.Records) > enabled {
 		return now
 	}
+
 	return next
 }
 

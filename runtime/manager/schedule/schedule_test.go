@@ -30,11 +30,14 @@ func (w *world) at(clock string) {
 			w.now = end
 			return
 		}
+
 		if next.After(w.now) {
 			w.now = next.In(w.zone)
 		}
+
 		w.due()
 	}
+
 	w.t.Fatalf("the jobs never rest: %s", w.log[:10])
 }
 
@@ -43,6 +46,7 @@ func (w *world) due() {
 	for _, j := range run {
 		w.log = append(w.log, w.now.Format("2 15:04 ")+j.ID)
 	}
+
 	for _, j := range skipped {
 		w.log = append(w.log, w.now.Format("2 15:04 ")+j.ID+" skipped")
 	}
@@ -59,12 +63,14 @@ func (w *world) down(clock string) {
 
 func (w *world) time(clock string) time.Time {
 	w.t.Helper()
+
 	day, hour, _ := strings.Cut(clock, " ")
 	at, err := time.ParseInLocation("2006-1-2 15:04:05",
 		fmt.Sprintf("%d-%d-%s %s", w.now.Year(), w.now.Month(), day, hour), w.zone)
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
 	return at
 }
 
@@ -173,12 +179,14 @@ func TestDue(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			w := &world{
 				t:    t,
 				zone: paris,
 				now:  time.Date(2027, 3, 5, 0, 0, 0, 0, paris),
 				jobs: []job.Job{daily(t, "a", "0 0 20 * * ?")},
 			}
+
 			test.do(w)
 			if got := strings.Join(w.log, ", "); got != test.want {
 				t.Errorf("got %s", got)
@@ -193,11 +201,13 @@ func TestNever(t *testing.T) {
 	over := daily(t, "over", "0 0 0 1 1 ? 2020")
 	suspended := daily(t, "suspended", "0 0 20 * * ?")
 	suspended.Enabled = false
+
 	jobs := []job.Job{over, suspended}
 	s.Due(jobs, now, nil)
 	if at := s.Wake(jobs, now); !at.IsZero() {
 		t.Errorf("wakes at %s", at)
 	}
+
 	for _, j := range jobs {
 		if at, ok := Next(j, now); ok {
 			t.Errorf("%s runs at %s", j.ID, at)
@@ -210,6 +220,7 @@ func TestCloneSharesNothing(t *testing.T) {
 	jobs := []job.Job{daily(t, "a", "0 0 20 * * ?")}
 	var s State
 	s.Due(jobs, now, nil)
+
 	c := s.Clone()
 	c.Forget(nil)
 	if len(s.Records) != 1 {

@@ -81,17 +81,23 @@ func (p Preferences) Mail(files mail.Folder, resolve func(string) (string, error
 	case p.value("mail.smtp.host") == "":
 		return by, i18n.Errorf("no server for e-mail is known: write mail.smtp.host into %s", File)
 	}
+
 	server := mail.SMTP{
-		Host: p.value("mail.smtp.host"), Port: p.value("mail.smtp.port"), LocalName: p.value("mail.smtp.localhost"),
+		Host:      p.value("mail.smtp.host"),
+		Port:      p.value("mail.smtp.port"),
+		LocalName: p.value("mail.smtp.localhost"),
 	}
+
 	switch {
 	case server.Port == "465":
 		server.Encryption = mail.TLS
 	case !p.flag("mail.smtp.starttls.enable"):
 		server.Encryption = mail.Plain
 	}
+
 	trusted := p.list("mail.smtp.ssl.trust")
 	server.AnyCertificate = slices.Contains(trusted, server.Host) || slices.Contains(trusted, "*")
+
 	if p.flag("mail.smtp.auth") && p.value("mail.user") != "" {
 		var err error
 		server.User = p.value("mail.user")
@@ -100,6 +106,7 @@ func (p Preferences) Mail(files mail.Folder, resolve func(string) (string, error
 			return by, i18n.Errorf("%s: mail.password: %w", File, err)
 		}
 	}
+
 	by.Transport = server
 	return by, nil
 }
@@ -107,12 +114,15 @@ func (p Preferences) Mail(files mail.Folder, resolve func(string) (string, error
 // Webhook returns the webhook whose URL is the value of a key. resolve is as for Mail.
 func (p Preferences) Webhook(key string, resolve func(string) (string, error)) (h webhook.Hook, err error) {
 	h = webhook.Hook{Escape: p.flag("webhook.escape"), Optional: p.value("webhook.on-failure") == "continue"}
+
 	if err := p.values.ErrOf("webhook.escape", "webhook.on-failure"); err != nil {
 		return h, err
 	}
+
 	if p.values.Valid(key) == "" { // the finding about an invalid value could show it
 		return h, i18n.Errorf("%s has no valid URL for this key", File)
 	}
+
 	h.URL, err = resolve(p.value(key))
 	return h, err
 }
@@ -128,9 +138,11 @@ func (p Preferences) Limits() (limits manager.SetLimits, set bool, err error) {
 	if err := p.values.ErrOf(limit, strict); err != nil || p.value(limit) == "" {
 		return limits, false, err
 	}
+
 	n, _ := strconv.Atoi(p.value(limit)) // the reader has checked it
 	if n < 0 {
 		return limits, true, nil
 	}
+
 	return manager.SetLimits{Limited: true, Machines: n, Lenient: !p.flag(strict)}, true, nil
 }

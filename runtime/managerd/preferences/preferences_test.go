@@ -15,15 +15,18 @@ import (
 // with returns the preferences of a folder whose file has a text.
 func with(t *testing.T, text string) Preferences {
 	t.Helper()
+
 	dir := t.TempDir()
 	if err := errors.Join(os.Mkdir(filepath.Join(dir, ".roboconf"), 0o755),
 		os.WriteFile(path(dir), []byte(text), 0o600)); err != nil {
 		t.Fatal(err)
 	}
+
 	p, err := Read(dir)
 	if err != nil || !In(dir) {
 		t.Fatal(err)
 	}
+
 	return p
 }
 
@@ -93,11 +96,13 @@ func TestMail(t *testing.T) {
 			}
 			return "the value of " + text, nil
 		})
+
 		if (test.problem != "" && (err == nil || !strings.Contains(err.Error(), test.problem))) ||
 			(test.problem == "" && (err != nil || by.Transport != test.want)) {
 			t.Errorf("%s: got %+v, %v", test.name, by.Transport, err)
 		}
 	}
+
 	by, err := with(t, "mail.transport = files\nemail.default.recipients = a@b.org, , c@d.org,a@b.org").
 		Mail(mail.Folder{}, nil)
 	if err != nil || by.From != "rbc@localhost" || !slices.Equal(by.To, []string{"a@b.org", "c@d.org"}) {
@@ -126,9 +131,11 @@ func TestLimits(t *testing.T) {
 			t.Errorf("%s: got %+v, %t, %v", text, got, set, err)
 		}
 	}
+
 	if _, set, err := with(t, "").Limits(); set || err != nil {
 		t.Errorf("without the key: %t, %v", set, err)
 	}
+
 	if _, set, err := with(t, "autonomic.maximum.vm.number = many").Limits(); set || err == nil {
 		t.Error("many is a number")
 	}

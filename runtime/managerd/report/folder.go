@@ -112,15 +112,18 @@ func templates(dir, below string) (list []template, err error) {
 	if errors.Is(err, fs.ErrNotExist) && below != "" {
 		return nil, nil
 	}
+
 	for _, e := range entries {
 		if textfile.IsStray(e.Name()) {
 			continue
 		}
+
 		if info, err := os.Stat(filepath.Join(dir, below, e.Name())); err == nil &&
 			info.Mode().IsRegular() && strings.HasSuffix(e.Name(), suffix) {
 			list = append(list, template{path.Join(below, e.Name()), info})
 		}
 	}
+
 	return list, err
 }
 
@@ -128,18 +131,22 @@ func templates(dir, below string) (list []template, err error) {
 func (f *Folder) one(errs []error, app App, t template) []error {
 	d := document{app.Name, t.name}
 	now := state{version: app.Version, modified: t.info.ModTime(), size: t.info.Size()}
+
 	before := f.done[d]
 	now.told = before.told
 	if before == now {
 		return errs
 	}
+
 	warnings, err := f.write(app, t.name)
 	for _, w := range warnings {
 		err = errors.Join(err, errors.New(w))
 	}
+
 	if err != nil {
 		err = i18n.Errorf("report %s for %s: %w", t.name, app.Name, err)
 	}
+
 	return f.addError(errs, d, now, err)
 }
 
@@ -153,6 +160,7 @@ func (f *Folder) addError(errs []error, d document, now state, err error) []erro
 			errs = append(errs, err)
 		}
 	}
+
 	f.done[d] = now
 	return errs
 }
@@ -162,16 +170,19 @@ func (f *Folder) write(app App, name string) (warnings []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	out, warnings, err := Fill(string(text), app)
 	if err != nil {
 		return warnings, err
 	}
+
 	to := path.Join(app.Name, strings.TrimSuffix(path.Base(name), suffix))
 	if own := Directives(string(text))["output"]; own != "" {
 		if to, err = f.place(strings.ReplaceAll(own, "${app}", app.Name)); err != nil {
 			return warnings, err
 		}
 	}
+
 	return warnings, f.replace(filepath.FromSlash(to), []byte(out))
 }
 
@@ -182,14 +193,17 @@ func (f *Folder) place(name string) (string, error) {
 		if err == nil {
 			name, err = filepath.Rel(base, name)
 		}
+
 		if err != nil {
 			return "", err
 		}
 	}
+
 	name = filepath.Clean(name)
 	if !filepath.IsLocal(name) || name == "." {
 		return "", i18n.Errorf("its output %s is not below %s", name, f.Output)
 	}
+
 	return name, nil
 }
 
@@ -198,21 +212,26 @@ func (f *Folder) replace(name string, data []byte) error {
 	if err := os.MkdirAll(f.Output, 0o755); err != nil {
 		return err
 	}
+
 	root, err := os.OpenRoot(f.Output) // prevents symbolic links from leaving the folder
 	if err != nil {
 		return err
 	}
 	defer root.Close()
+
 	if old, err := root.ReadFile(name); err == nil && bytes.Equal(old, data) {
 		return nil
 	}
+
 	if err := root.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
+
 	draft := filepath.Join(filepath.Dir(name), "."+filepath.Base(name)+".new")
 	if err := root.WriteFile(draft, data, 0o644); err != nil {
 		return err
 	}
+
 	return root.Rename(draft, name)
 }
 
@@ -221,11 +240,14 @@ func (f *Folder) drop(errs []error, app string) []error {
 	if err := os.RemoveAll(filepath.Join(f.Output, app)); err != nil {
 		return f.addError(errs, document{app: app}, state{}, err)
 	}
+
 	delete(f.apps, app)
+
 	for d := range f.done {
 		if d.app == app {
 			delete(f.done, d)
 		}
 	}
+
 	return errs
 }

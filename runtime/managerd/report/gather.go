@@ -32,6 +32,7 @@ func gather(app App) mustache.Tree {
 		byPath: map[string]mustache.Tree{},
 		byType: mustache.Tree{},
 	}
+
 	var last time.Time
 	for i := range app.Statuses {
 		s := &app.Statuses[i]
@@ -40,6 +41,7 @@ func gather(app App) mustache.Tree {
 			last = s.Since
 		}
 	}
+
 	all := []mustache.Tree{}
 	for _, root := range app.Instances {
 		top := g.instance("", "", nil, root)
@@ -50,17 +52,21 @@ func gather(app App) mustache.Tree {
 		}
 		all = append(all, level...)
 	}
+
 	for _, i := range all {
 		g.link(i)
 	}
+
 	components := []mustache.Tree{}
 	for _, c := range app.Graph.Components() {
 		components = append(components, mustache.Tree{"name": c.Name, "installer": app.Graph.Installer(c)})
 	}
+
 	modified := ""
 	if !last.IsZero() {
 		modified = last.UTC().Format(time.RFC3339)
 	}
+
 	return mustache.Tree{
 		"name":            app.Name,
 		"description":     app.Description,
@@ -88,6 +94,7 @@ func (g *gatherer) instance(above, address string, parent mustache.Tree, i *mode
 	if s.Machine {
 		address = s.Address
 	}
+
 	c := g.app.Graph.Component(i.Component)
 	exports := model.ResolvedExports(g.app.Graph, path, i, address, model.FinderOf(g.app.Instances))
 	t := mustache.Tree{
@@ -102,12 +109,15 @@ func (g *gatherer) instance(above, address string, parent mustache.Tree, i *mode
 		"exports":        variables(exports),
 		"data":           pairs(i.Data),
 	}
+
 	if parent != nil {
 		t["parent"] = parent
 	} else {
 		t["parent"] = "" // otherwise the parent of the enclosing instance would be found
 	}
+
 	g.byPath[path] = t
+
 	children := []mustache.Tree{}
 	below := []mustache.Tree{}
 	for _, child := range i.Children {
@@ -116,6 +126,7 @@ func (g *gatherer) instance(above, address string, parent mustache.Tree, i *mode
 		deeper, _ := made[belowKey].([]mustache.Tree)
 		below = append(append(below, made), deeper...) // depth first
 	}
+
 	t["children"] = children
 	t[belowKey] = below
 	return t
@@ -133,6 +144,7 @@ func (g *gatherer) link(t mustache.Tree) {
 			imports = append(imports, i)
 		}
 	}
+
 	t["imports"] = imports
 	types, _ := t["types"].([]any)
 	for _, name := range types {
@@ -148,18 +160,21 @@ func (g *gatherer) types(c *model.Component) []any {
 	for _, super := range g.app.Graph.Supers(c) {
 		names = append(names, super.Name)
 	}
+
 	for _, f := range g.app.Graph.FacetsOf(c) {
 		for _, super := range g.app.Graph.SuperFacets(f) {
 			names = append(names, super.Name)
 		}
 		names = append(names, f.Name)
 	}
+
 	list := []any{}
 	for k, name := range names {
 		if !slices.Contains(names[:k], name) {
 			list = append(list, name)
 		}
 	}
+
 	return list
 }
 
@@ -176,8 +191,10 @@ func pairs(data map[string]string) []mustache.Tree {
 	for name, value := range data {
 		list = append(list, mustache.Tree{"name": name, "value": value})
 	}
+
 	slices.SortFunc(list, func(x, y mustache.Tree) int {
 		return strings.Compare(mustache.Show(x["name"]), mustache.Show(y["name"]))
 	})
+
 	return list
 }

@@ -38,6 +38,7 @@ func Fill(template string, app App) (text string, warnings []string, err error) 
 	default:
 		return "", nil, i18n.Errorf(i18n.Textf("roboconf-escape must be html or none, not %s", escape))
 	}
+
 	text, err = l.Render(template, f.root, nil)
 	return text, f.warnings, err
 }
@@ -51,16 +52,19 @@ func each(s mustache.Section) error {
 	switch list := s.Find(s.Argument).(type) {
 	case []mustache.Tree:
 		return repeat(s, list)
+
 	case []any:
 		for _, item := range list {
 			if err := s.With(item); err != nil {
 				return err
 			}
 		}
+
 		if len(list) > 0 {
 			return nil
 		}
 	}
+
 	return s.Otherwise()
 }
 
@@ -69,12 +73,15 @@ func repeat(s mustache.Section, list []mustache.Tree) error {
 	if len(list) == 0 {
 		return s.Otherwise()
 	}
+
 	for i, item := range list {
 		placed := make(mustache.Tree, len(item)+5)
 		for key, value := range item {
 			placed[key] = value
 		}
+
 		placed["@index"] = i
+
 		placed["@first"] = i == 0
 		placed["@last"] = i == len(list)-1
 		placed["@odd"] = i%2 == 1
@@ -83,6 +90,7 @@ func repeat(s mustache.Section, list []mustache.Tree) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -123,17 +131,20 @@ func (f *filler) all(s mustache.Section) error {
 	if !inside {
 		among, _ = f.root["instances"].([]mustache.Tree)
 	}
+
 	alternatives, problems := parseSelector(selector)
 	for _, text := range problems {
 		f.warnings = append(f.warnings,
 			"the selector "+selector+" has an empty element in "+text+", which matches nothing")
 	}
+
 	var found []mustache.Tree
 	for _, i := range among {
 		if (installer == "" || strings.EqualFold(installer, mustache.Show(i["installer"]))) && alternatives.match(i) {
 			found = append(found, i)
 		}
 	}
+
 	return repeat(s, found)
 }
 
@@ -149,6 +160,7 @@ func arguments(text string) (selector, installer string) {
 		value, text = unquote(text)
 		selector += value
 	}
+
 	return selector, installer
 }
 

@@ -22,6 +22,7 @@ func shop() App {
 		}
 		return list
 	}
+
 	g := model.NewGraph([]*model.Component{
 		{
 			Name:      "VM",
@@ -38,6 +39,7 @@ func shop() App {
 		{Name: "TomcatServer", Extends: model.Ref{Name: "Server"}, Facets: ref("web"), Children: ref("Page")},
 		{Name: "Page", Installer: model.Ref{Name: "file"}},
 	}, []*model.Facet{{Name: "web"}})
+
 	on := func(name, component string, children ...*model.Instance) *model.Instance {
 		return &model.Instance{Name: name, Component: component, Children: children}
 	}
@@ -45,7 +47,9 @@ func shop() App {
 		on("db", "VM", on("mysql", "MySQL")), on("vm1", "VM", on("tomcat", "TomcatServer", on("page", "Page"))),
 		on("vm2", "VM", on("tomcat", "TomcatServer")),
 	}}
+
 	app.Instances[0].Data = map[string]string{"size": "large", "color": "red"}
+
 	for path, i := range model.Walk(app.Instances) {
 		s := manager.Status{
 			Path:      path,
@@ -53,12 +57,15 @@ func shop() App {
 			State:     lifecycle.DeployedStarted,
 			Since:     time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
 		}
+
 		s.Machine = i.Component == "VM"
 		if s.Machine {
 			s.Address = "10.0.0." + path[len(path)-1:]
 		}
+
 		if path == "/vm1/tomcat" {
 			s.State = lifecycle.Starting
+
 			s.Imports = []manager.Import{
 				message.Import{
 					Prefix: "MySQL",
@@ -69,8 +76,10 @@ func shop() App {
 				message.Import{Prefix: "Mail", App: "other", Path: "/db/mysql"},
 			}
 		}
+
 		app.Statuses = append(app.Statuses, s)
 	}
+
 	return app
 }
 
@@ -150,6 +159,7 @@ func TestWhatIsWrongIsTold(t *testing.T) { // MG-84
 	if err != nil || got != "mysql" || len(warnings) != 1 || !strings.Contains(warnings[0], `"VM//Page"`) {
 		t.Errorf("%q, %v, %v", got, warnings, err)
 	}
+
 	for _, text := range []string{"{{#all VM}}", "{{#if x}}{{/unless}}", "{{! roboconf-escape: xml }}"} {
 		if _, _, err := Fill(text, shop()); err == nil {
 			t.Errorf("%s is filled", text)

@@ -20,6 +20,7 @@ func parseSelector(text string) (s selector, problems []string) {
 	if strings.TrimSpace(text) == "" {
 		text = "*"
 	}
+
 	for _, part := range strings.Split(text, "|") {
 		part = strings.TrimSpace(part)
 		names, rooted := strings.CutPrefix(part, "/")
@@ -29,12 +30,15 @@ func parseSelector(text string) (s selector, problems []string) {
 			a.types[k] = strings.TrimSpace(a.types[k])
 			empty = empty || a.types[k] == ""
 		}
+
 		if empty {
 			problems = append(problems, `"`+part+`"`)
 			continue
 		}
+
 		s = append(s, a)
 	}
+
 	return s, problems
 }
 
@@ -69,6 +73,7 @@ func isOf(i mustache.Tree, pattern string) bool {
 			return true
 		}
 	}
+
 	return false
 }
 

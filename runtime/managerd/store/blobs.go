@@ -42,15 +42,18 @@ func (s *Store) PutBlob(content io.Reader) (digest string, size int64, err error
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", 0, i18n.Errorf("store a file: %w", err)
 	}
+
 	temp, err := atomicfile.Create(dir, 0o600)
 	if err != nil {
 		return "", 0, i18n.Errorf("store a file: %w", err)
 	}
 	defer temp.Discard()
+
 	h := sha256.New()
 	if size, err = io.Copy(io.MultiWriter(temp, h), content); err != nil {
 		return "", 0, i18n.Errorf("store a file: %w", err)
 	}
+
 	digest = hex.EncodeToString(h.Sum(nil))
 	path, err := s.blobPath(digest)
 	if err != nil {
@@ -59,12 +62,15 @@ func (s *Store) PutBlob(content io.Reader) (digest string, size int64, err error
 	if s.HasBlob(digest) {
 		return digest, size, nil
 	}
+
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return "", 0, i18n.Errorf("store a file: %w", err)
 	}
+
 	if err := temp.Commit(path); err != nil {
 		return "", 0, i18n.Errorf("store a file: %w", err)
 	}
+
 	return digest, size, nil
 }
 
@@ -75,6 +81,7 @@ func (s *Store) Blob(digest string, offset int64, n int) (piece []byte, total in
 	if err != nil {
 		return nil, 0, err
 	}
+
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, 0, i18n.Errorf("read the file %s: %w", digest, ErrNoBlob)
@@ -83,14 +90,17 @@ func (s *Store) Blob(digest string, offset int64, n int) (piece []byte, total in
 		return nil, 0, i18n.Errorf("read the file %s: %w", digest, err)
 	}
 	defer f.Close()
+
 	info, err := f.Stat()
 	if err != nil {
 		return nil, 0, i18n.Errorf("read the file %s: %w", digest, err)
 	}
+
 	piece = make([]byte, max(0, min(int64(n), info.Size()-offset)))
 	if _, err := f.ReadAt(piece, offset); err != nil && !errors.Is(err, io.EOF) {
 		return nil, 0, i18n.Errorf("read the file %s: %w", digest, err)
 	}
+
 	return piece, info.Size(), nil
 }
 
@@ -102,18 +112,22 @@ func (s *Store) Sweep(wanted map[string]bool) (removed int, err error) {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
+
 		// files at the top are still being written
 		if err != nil || d.IsDir() || wanted[d.Name()] || filepath.Dir(path) == root {
 			return err
 		}
+
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
+
 		removed++
 		return nil
 	})
 	if err != nil {
 		return removed, i18n.Errorf("delete unused files of recipes: %w", err)
 	}
+
 	return removed, nil
 }

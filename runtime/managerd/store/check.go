@@ -52,11 +52,13 @@ func checkFile(file string) error {
 		}
 		return nil // bbolt creates it, or returns the error
 	}
+
 	f, err := os.Open(file)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
+
 	// bbolt locks a database that is opened for reading, but does not read all pages. It does not unlock such a
 	// database before it closes the file (DB.close in db.go).
 	var locked filelock.File
@@ -64,14 +66,17 @@ func checkFile(file string) error {
 		locked.File, err = os.OpenFile(name, flag, mode)
 		return locked.File, err
 	}
+
 	db, err := bbolt.Open(file, 0o600, &bbolt.Options{ReadOnly: true, Timeout: lockWait, OpenFile: keep})
 	if errors.Is(err, berrors.ErrTimeout) {
 		return err
 	}
+
 	if err == nil {
 		defer db.Close()
 		defer locked.Close()
 	}
+
 	return cmp.Or(check(f), err)
 }
 
@@ -93,29 +98,35 @@ func check(file io.ReaderAt) error {
 	if meta == nil {
 		return damaged("it does not begin like a store")
 	}
+
 	c := &checker{
 		file:     file,
 		pageSize: uint64(order.Uint32(meta[8:])),
 		end:      order.Uint64(meta[40:]),
 		seen:     map[uint64]bool{},
 	}
+
 	// bbolt maps as much memory as the file is long, and later uses free pages up to the end that the store names.
 	if _, err := file.ReadAt(make([]byte, 1), int64(c.end*c.pageSize)-1); err != nil {
 		return damaged("it is shorter than its %d pages: %w", c.end, err)
 	}
+
 	if free := order.Uint64(meta[32:]); free != noFreelist { // only before the first change of a new store, see Open
 		if p, err := c.page(free, freePage); err != nil || order.Uint16(p[10:]) != 0 {
 			return damaged("its list of free pages is not that of a new store")
 		}
 	}
+
 	if err := c.walk(order.Uint64(meta[16:]), span{}, nil); err != nil {
 		return err
 	}
+
 	for _, name := range [][]byte{metaBucket, eventBucket, historyBucket} {
 		if len(c.buckets) > 0 && !slices.Contains(c.buckets, string(name)) {
 			return damaged("the part %q is missing", name)
 		}
 	}
+
 	return nil
 }
 
@@ -127,9 +138,11 @@ func newestMeta(file io.ReaderAt) (newest []byte) {
 		if _, err := file.ReadAt(b, at); err != nil {
 			break
 		}
+
 		m := b[pageHead:]
 		sum := fnv.New64a()
 		_, _ = sum.Write(m[:metaSize-8]) // a hash never fails
+
 		good := order.Uint32(m) == metaMagic && order.Uint32(m[4:]) == metaVersion &&
 			order.Uint64(m[metaSize-8:]) == sum.Sum64()
 		if good && (at == 0 || at == int64(order.Uint32(m[8:]))) &&
@@ -137,33 +150,40 @@ func newestMeta(file io.ReaderAt) (newest []byte) {
 			newest = m
 		}
 	}
+
 	return newest
 }
 
 // page reads a page with its overflow pages. Each page may be used once.
 func (c *checker) page(id uint64, kinds uint16) ([]byte, error) {
 	head := make([]byte, pageHead)
+
 	if id < 2 || id >= c.end {
 		return nil, damaged("it refers to page %d, but has only the pages 2 to %d", id, c.end-1)
 	}
+
 	if _, err := c.file.ReadAt(head, int64(id*c.pageSize)); err != nil {
 		return nil, damaged("page %d is missing: %w", id, err)
 	}
+
 	flags := order.Uint16(head[8:])
 	more := uint64(order.Uint32(head[12:]))
 	if order.Uint64(head) != id || flags&kinds == 0 || flags&(flags-1) != 0 || id+more >= c.end {
 		return nil, damaged("page %d has another type or number", id)
 	}
+
 	for n := id; n <= id+more; n++ {
 		if c.seen[n] {
 			return nil, damaged("page %d is used twice", n)
 		}
 		c.seen[n] = true
 	}
+
 	p := make([]byte, (more+1)*c.pageSize)
 	if _, err := c.file.ReadAt(p, int64(id*c.pageSize)); err != nil {
 		return nil, damaged("page %d is incomplete: %w", id, err)
 	}
+
 	return p, nil
 }
 
@@ -179,6 +199,7 @@ func (c *checker) walk(id uint64, keys span, bucket []byte) error {
 	if order.Uint16(p[8:]) == leafPage {
 		return c.leaf(id, p, keys, bucket)
 	}
+
 	list, err := elements(id, p, keys)
 	if err != nil {
 		return err
@@ -186,15 +207,18 @@ func (c *checker) walk(id uint64, keys span, bucket []byte) error {
 	if len(list) == 0 {
 		return damaged("page %d has no entries", id)
 	}
+
 	for i, e := range list {
 		below := span{e.key, keys.before}
 		if i+1 < len(list) {
 			below.before = list[i+1].key
 		}
+
 		if err := c.walk(order.Uint64(e.head[8:]), below, bucket); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -203,6 +227,7 @@ func (c *checker) leaf(id uint64, p []byte, keys span, bucket []byte) error {
 	if err != nil {
 		return err
 	}
+
 	for _, e := range list {
 		holds := order.Uint32(e.head) != 0 // it is a bucket
 		switch {
@@ -211,7 +236,9 @@ func (c *checker) leaf(id uint64, p []byte, keys span, bucket []byte) error {
 		case !holds:
 			continue
 		}
+
 		c.buckets = append(c.buckets, string(e.key))
+
 		if first := order.Uint64(e.value); first != 0 {
 			err = c.walk(first, span{}, e.key)
 		} else if inline := e.value[bucketHead:]; len(inline) < pageHead || order.Uint16(inline[8:]) != leafPage {
@@ -219,10 +246,12 @@ func (c *checker) leaf(id uint64, p []byte, keys span, bucket []byte) error {
 		} else {
 			err = c.leaf(id, inline, span{}, e.key)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -240,6 +269,7 @@ func elements(id uint64, p []byte, keys span) ([]element, error) {
 		if at+elementSize > len(p) {
 			return nil, damaged("page %d is shorter than its list of entries", id)
 		}
+
 		head := p[at : at+elementSize]
 		from := uint64(order.Uint32(head))
 		size := uint64(order.Uint32(head[4:]))
@@ -249,16 +279,20 @@ func elements(id uint64, p []byte, keys span) ([]element, error) {
 			size = uint64(order.Uint32(head[8:]))
 			more = uint64(order.Uint32(head[12:]))
 		}
+
 		from += uint64(at)
 		if size == 0 || from+size+more > uint64(len(p)) {
 			return nil, damaged("an entry of page %d exceeds the page", id)
 		}
+
 		key := p[from : from+size]
 		if (i > 0 && bytes.Compare(list[i-1].key, key) >= 0) || bytes.Compare(key, keys.from) < 0 ||
 			(keys.before != nil && bytes.Compare(key, keys.before) >= 0) {
 			return nil, damaged("the entries of page %d are not in order", id)
 		}
+
 		list[i] = element{head, key, p[from+size : from+size+more]}
 	}
+
 	return list, nil
 }

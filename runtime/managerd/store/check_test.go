@@ -18,13 +18,16 @@ import (
 // kept returns the file of a store with a snapshot, steps and enough history for several levels of pages.
 func kept(t *testing.T) []byte {
 	t.Helper()
+
 	dir := t.TempDir()
 	s := opened(t, dir)
+
 	m := manager.New(manager.Config{Epoch: "m"})
 	m.Step(noon, manager.Do{App: "one", Op: manager.Create{Template: fsmtest.Lamp()}})
 	if err := s.Compact(m.Journal(), 0); err != nil {
 		t.Fatal(err)
 	}
+
 	for range 3 {
 		steps := events(20)
 		for i := range steps {
@@ -33,17 +36,21 @@ func kept(t *testing.T) []byte {
 				Text: i18n.Raw(string(bytes.Repeat([]byte("started "), 20))),
 			}}
 		}
+
 		if err := s.Append(steps); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	data, err := os.ReadFile(filepath.Join(dir, fileName))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return data
 }
 
@@ -51,22 +58,27 @@ func kept(t *testing.T) []byte {
 // SIGBUS in bbolt would end the test program.
 func use(t *testing.T, data []byte) (*Loaded, []Record, error) {
 	t.Helper()
+
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, fileName), data, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := os.MkdirAll(filepath.Join(dir, "applications", "one"), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	s, err := Open(dir, Options{})
 	if err != nil {
 		return nil, nil, err
 	}
 	defer s.Close()
+
 	l, err := s.Load()
 	if err != nil {
 		return nil, nil, err
 	}
+
 	list, err := s.History(Query{Limit: 1000})
 	if err != nil {
 		t.Error(err)
@@ -77,6 +89,7 @@ func use(t *testing.T, data []byte) (*Loaded, []Record, error) {
 	if err != nil {
 		t.Error(err)
 	}
+
 	return l, list, nil
 }
 
@@ -87,6 +100,7 @@ func TestCutAnywhere(t *testing.T) {
 	if err != nil || len(whole.Steps) != 60 || len(history) != 60 {
 		t.Fatalf("%v, %d records", err, len(history))
 	}
+
 	for size := 0; size < len(data); size += 1024 {
 		for _, size := range []int{size, size + 1, size + 1023} {
 			l, list, err := use(t, data[:size])
@@ -108,15 +122,19 @@ func TestCutFreePages(t *testing.T) {
 	if err := s.Append(events(steps)); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := s.Compact(manager.New(manager.Config{Epoch: "m"}).Journal(), steps); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := os.Truncate(filepath.Join(dir, fileName), 5*4096); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := Open(dir, Options{}); !errors.Is(err, ErrDamaged) {
 		t.Errorf("got %v, want that it is damaged", err)
 	}
@@ -133,8 +151,10 @@ func TestChangedAnywhere(t *testing.T) {
 		if n%2 == 0 { // in the headers of pages
 			at = at&^4095 + chance.IntN(96)
 		}
+
 		changed := bytes.Clone(data)
 		changed[at] ^= 1 << chance.IntN(8)
+
 		_, _, err := use(t, changed)
 		if err != nil {
 			told++
@@ -143,6 +163,7 @@ func TestChangedAnywhere(t *testing.T) {
 			t.Errorf("seed %d, byte %d: %v", first, at, err)
 		}
 	}
+
 	if told == 0 {
 		t.Errorf("seed %d: nothing was noticed", first)
 	}

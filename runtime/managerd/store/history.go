@@ -50,6 +50,7 @@ func (q Query) takes(r Record) bool {
 		!q.To.IsZero() && !r.At.Before(q.To):
 		return false
 	}
+
 	return true
 }
 
@@ -63,30 +64,37 @@ func (s *Store) addHistory(tx *bbolt.Tx, steps []Step, count int) (int, error) {
 			if err != nil {
 				return count, err
 			}
+
 			seq, err := bucket.NextSequence()
 			if err != nil {
 				return count, err
 			}
+
 			if err := bucket.Put(number(seq), data); err != nil {
 				return count, err
 			}
+
 			count++
 		}
 	}
+
 	slack := s.o.History / 20 // delete many at once instead of one with each record
 	if count <= s.o.History+slack {
 		return count, nil
 	}
+
 	var old [][]byte
 	cursor := bucket.Cursor()
 	for key, _ := cursor.First(); key != nil && count-len(old) > s.o.History; key, _ = cursor.Next() {
 		old = append(old, append([]byte(nil), key...))
 	}
+
 	for _, key := range old {
 		if err := bucket.Delete(key); err != nil {
 			return count, err
 		}
 	}
+
 	return count - len(old), nil
 }
 
@@ -94,6 +102,7 @@ func (s *Store) addHistory(tx *bbolt.Tx, steps []Step, count int) (int, error) {
 func (s *Store) Note(records ...Record) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	count := s.records
 	err := s.db.Update(func(tx *bbolt.Tx) error {
 		var err error
@@ -103,6 +112,7 @@ func (s *Store) Note(records ...Record) error {
 	if err != nil {
 		return i18n.Errorf("write the history: %w", err)
 	}
+
 	s.records = count
 	return nil
 }
@@ -112,6 +122,7 @@ func (s *Store) History(q Query) ([]Record, error) {
 	if q.Limit <= 0 {
 		q.Limit = 100
 	}
+
 	var list []Record
 	err := s.db.View(func(tx *bbolt.Tx) error {
 		cursor := tx.Bucket(historyBucket).Cursor()
@@ -123,23 +134,29 @@ func (s *Store) History(q Query) ([]Record, error) {
 				key, value = cursor.Last()
 			}
 		}
+
 		for ; key != nil && len(list) < q.Limit; key, value = cursor.Prev() {
 			if binary.BigEndian.Uint64(key) <= q.After {
 				break
 			}
+
 			var r Record
 			if i18n.Unmarshal(value, &r) != nil {
 				continue
 			}
+
 			r.Seq = binary.BigEndian.Uint64(key)
+
 			if q.takes(r) {
 				list = append(list, r)
 			}
 		}
+
 		return nil
 	})
 	if err != nil {
 		return nil, i18n.Errorf("read the history: %w", err)
 	}
+
 	return list, nil
 }

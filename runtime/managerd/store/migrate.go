@@ -32,6 +32,7 @@ func (s *Store) migrate(steps []migration) error {
 		}
 		return nil
 	})
+
 	switch {
 	case err != nil:
 		return err
@@ -46,17 +47,20 @@ func (s *Store) migrate(steps []migration) error {
 		}
 		s.o.Log.Info("converting the store", "from", found, "to", latest)
 	}
+
 	return s.db.Update(func(tx *bbolt.Tx) error {
 		for _, name := range [][]byte{metaBucket, eventBucket, historyBucket} {
 			if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 				return err
 			}
 		}
+
 		for format := max(found, 1); found > 0 && format < latest; format++ {
 			if err := steps[format-1](tx); err != nil {
 				return i18n.Errorf("convert it from format %d to %d: %w", format, format+1, err)
 			}
 		}
+
 		return tx.Bucket(metaBucket).Put(formatKey, number(latest))
 	})
 }
@@ -69,6 +73,7 @@ func (s *Store) backup(reason string) error {
 		_ = os.Remove(filepath.Join(s.dir, name)) // an incomplete copy could be mistaken for a complete one
 		return i18n.Errorf("create a backup of the store: %w", err)
 	}
+
 	s.o.Log.Info("created a backup of the store", "file", name)
 	return nil
 }

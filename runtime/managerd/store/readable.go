@@ -35,17 +35,21 @@ func Readable(m *manager.Manager, app string) []File {
 	if !ok {
 		return nil
 	}
+
 	dir := "applications/" + app
+
 	descriptor := properties([][2]string{
 		{"application-name", app},
 		{"application-description", about.Description},
 		{"template-name", about.Template.Name},
 		{"template-version", about.Template.Version},
 	})
+
 	var bound [][2]string
 	for _, prefix := range slices.Sorted(maps.Keys(about.Bindings)) {
 		bound = append(bound, [2]string{prefix, strings.Join(about.Bindings[prefix], ", ")})
 	}
+
 	return []File{
 		{dir + "/descriptor/application.properties", descriptor},
 		{dir + "/descriptor/application-bindings.properties", properties(bound)},
@@ -63,12 +67,15 @@ func ReadableTargets(m *manager.Manager, public func(manager.Target) map[string]
 			associations[a.Target] = append(associations[a.Target], [2]string{key(name, version, a.Element), ""})
 		}
 	}
+
 	for _, app := range m.Apps() {
 		add(app, "", m.Associations(app))
 	}
+
 	for _, id := range m.Templates() {
 		add(id.Name, id.Version, m.TemplateAssociations(id))
 	}
+
 	var files []File
 	for _, t := range m.Targets() {
 		var hints, usage [][2]string
@@ -81,13 +88,16 @@ func ReadableTargets(m *manager.Manager, public func(manager.Target) map[string]
 			}
 			hints = append(hints, [2]string{key(name, version, ""), ""})
 		}
+
 		for _, u := range m.Users(t.ID) {
 			usage = append(usage, [2]string{key(u.App, "", u.Path), t.ID})
 		}
+
 		creator := ""
 		if t.Creator.Name != "" {
 			creator = t.Creator.String() + "\n"
 		}
+
 		dir := "targets/" + t.ID + "/"
 		files = append(
 			files,
@@ -98,6 +108,7 @@ func ReadableTargets(m *manager.Manager, public func(manager.Target) map[string]
 			File{dir + "created.from", []byte(creator)},
 		)
 	}
+
 	return files
 }
 
@@ -118,10 +129,12 @@ func definition(t manager.Target, shown map[string]string) []byte {
 	if t.Text != "" && maps.Equal(t.Properties, shown) {
 		return []byte(t.Text)
 	}
+
 	var pairs [][2]string
 	for _, k := range slices.Sorted(maps.Keys(shown)) {
 		pairs = append(pairs, [2]string{k, shown[k]})
 	}
+
 	return properties(pairs)
 }
 
@@ -140,12 +153,14 @@ func instances(m *manager.Manager, app string) []byte {
 	for _, s := range m.Statuses(app) {
 		states[s.Path] = s
 	}
+
 	var b bytes.Buffer
 	b.WriteString("# Written by the manager for users. Changes have no effect: the data is in " + fileName + ".\n")
 	for _, root := range m.Instances(app) {
 		b.WriteByte('\n')
 		block(&b, app, root, "", 0, states)
 	}
+
 	return b.Bytes()
 }
 
@@ -159,28 +174,36 @@ func block(b *bytes.Buffer, app string, i *model.Instance, above string, depth i
 		}
 		fmt.Fprintf(b, "%s\t%s: %s;\n", tabs, name, value)
 	}
+
 	fmt.Fprintf(b, "%sinstance of %s {\n", tabs, i.Component)
 	line("name", i.Name)
+
 	if len(i.Channels) > 0 {
 		line("channels", strings.Join(i.Channels, ", "))
 	}
+
 	for _, o := range i.Overrides {
 		line(o.Name, quoted(o.Value))
 	}
+
 	for _, k := range slices.Sorted(maps.Keys(i.Data)) {
 		line("data."+k, i.Data[k])
 	}
+
 	s := states[at]
 	if s.State != lifecycle.NotDeployed {
 		line("instance-state", s.State.String())
 	}
+
 	if data := runtimeData(app, depth, s); data != "" {
 		line("instance-data", data)
 	}
+
 	for _, c := range i.Children {
 		b.WriteByte('\n')
 		block(b, app, c, at, depth+1, states)
 	}
+
 	fmt.Fprintf(b, "%s}\n", tabs)
 }
 
@@ -205,20 +228,26 @@ func runtimeData(app string, depth int, s manager.Status) string {
 			pairs = append(pairs, key+" = "+value)
 		}
 	}
+
 	if depth == 0 {
 		add("application.name", app)
 	}
 	if s.Dying {
 		add("delete.when.not.deployed", "true")
 	}
+
 	add("ip.address", s.Address)
+
 	if s.Failure != nil {
 		add("last.problem", s.Failure.Message)
 	}
+
 	add("machine.id", s.MachineID)
+
 	if !s.Running.IsZero() {
 		add("running.from", strconv.FormatInt(s.Running.UnixMilli(), 10))
 	}
+
 	return strings.Join(pairs, ", ")
 }
 
@@ -238,18 +267,22 @@ func (s *Store) export(f File) error {
 	if err != nil {
 		return err
 	}
+
 	if len(f.Data) == 0 {
 		if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 		return nil
 	}
+
 	if old, err := os.ReadFile(name); err == nil && bytes.Equal(old, f.Data) {
 		return nil
 	}
+
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return err
 	}
+
 	return atomicfile.Write(name, f.Data, 0o600)
 }
 
@@ -268,8 +301,10 @@ func (s *Store) Unexport(name string) error {
 	if err == nil {
 		err = os.RemoveAll(dir)
 	}
+
 	if err != nil {
 		return i18n.Errorf("remove the export %s: %w", name, err)
 	}
+
 	return nil
 }

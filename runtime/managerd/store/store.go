@@ -102,29 +102,37 @@ func open(dir string, o Options, steps []migration) (*Store, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
+
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, i18n.Errorf("open the store: %w", err)
 	}
+
 	s := &Store{dir: dir, o: o}
+
 	file := filepath.Join(dir, fileName)
 	db, err := openFile(file)
 	if errors.Is(err, berrors.ErrTimeout) {
 		return nil, i18n.Errorf("open the store %s: %w: %s; stop it first, or use another folder",
 			dir, ErrLocked, s.holder())
 	}
+
 	if err != nil {
 		return nil, i18n.Errorf("open the store %s: %w", file, err)
 	}
+
 	s.db = db
+
 	if err := s.prepare(steps); err != nil {
 		_ = db.Close() // the first error is more useful
 		return nil, i18n.Errorf("open the store %s: %w", file, err)
 	}
+
 	holder := fmt.Sprintf("%d\n%s\n", os.Getpid(), time.Now().UTC().Format(time.RFC3339))
 	if err := atomicfile.Write(filepath.Join(dir, holderName), []byte(holder), 0o600); err != nil {
 		_ = db.Close()
 		return nil, i18n.Errorf("open the store: %w", err)
 	}
+
 	return s, nil
 }
 
@@ -133,6 +141,7 @@ func openFile(file string) (*bbolt.DB, error) {
 	if err := checkFile(file); err != nil {
 		return nil, err
 	}
+
 	return bbolt.Open(file, 0o600, &bbolt.Options{
 		Timeout:        lockWait,
 		NoFreelistSync: true,
@@ -147,6 +156,7 @@ func (s *Store) holder() string {
 	if _, number := strconv.Atoi(pid); err != nil || number != nil {
 		return "an unknown process"
 	}
+
 	return "process " + pid + ", since " + since
 }
 
@@ -155,16 +165,19 @@ func (s *Store) prepare(steps []migration) error {
 	if err := s.migrate(steps); err != nil {
 		return err
 	}
+
 	return s.db.View(func(tx *bbolt.Tx) error {
 		events := tx.Bucket(eventBucket)
 		s.last = events.Sequence()
 		if key, _ := events.Cursor().Last(); key != nil && binary.BigEndian.Uint64(key) != s.last {
 			return damaged("its last event is missing")
 		}
+
 		err := events.ForEach(func(_, value []byte) error {
 			s.pending += int64(len(value))
 			return nil
 		})
+
 		s.records = tx.Bucket(historyBucket).Stats().KeyN
 		return err
 	})
@@ -196,8 +209,10 @@ func (s *Store) Size() (size int64, err error) {
 		if err == nil && info.Size() < size {
 			err = damaged("its file is cut")
 		}
+
 		return err
 	})
+
 	return size, err
 }
 
@@ -206,6 +221,7 @@ func (s *Store) Append(steps []Step) error {
 	if len(steps) == 0 {
 		return nil
 	}
+
 	values := make([][]byte, len(steps))
 	size := int64(0)
 	for i, step := range steps {
@@ -216,8 +232,10 @@ func (s *Store) Append(steps []Step) error {
 		values[i] = frame(step.At, data)
 		size += int64(len(values[i]))
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	records := s.records
 	err := s.db.Update(func(tx *bbolt.Tx) error {
 		bucket := tx.Bucket(eventBucket)
@@ -227,9 +245,11 @@ func (s *Store) Append(steps []Step) error {
 				return err
 			}
 		}
+
 		if err := bucket.SetSequence(s.last + uint64(len(steps))); err != nil {
 			return err
 		}
+
 		var err error
 		records, err = s.addHistory(tx, steps, records)
 		return err
@@ -237,9 +257,11 @@ func (s *Store) Append(steps []Step) error {
 	if err != nil {
 		return i18n.Errorf("append to the store: %w", err)
 	}
+
 	s.last += uint64(len(steps))
 	s.pending += size
 	s.records = records
+
 	return nil
 }
 
@@ -252,6 +274,7 @@ func frame(at time.Time, data []byte) []byte {
 	binary.BigEndian.PutUint32(b[12:], uint32(at.Nanosecond()))
 	b = append(b, data...)
 	binary.BigEndian.PutUint32(b, crc32.ChecksumIEEE(b[4:]))
+
 	return b
 }
 
@@ -259,6 +282,7 @@ func unframe(b []byte) (Step, error) {
 	if len(b) < 16 || crc32.ChecksumIEEE(b[4:]) != binary.BigEndian.Uint32(b) {
 		return Step{}, i18n.Errorf("its checksum is wrong")
 	}
+
 	at := time.Unix(int64(binary.BigEndian.Uint64(b[4:])), int64(binary.BigEndian.Uint32(b[12:]))).UTC()
 	ev, err := manager.DecodeEvent(b[16:])
 	return Step{At: at, Event: ev}, err
@@ -273,6 +297,7 @@ func (s *Store) Load() (l *Loaded, err error) {
 			l = nil
 		}
 	}()
+
 	l = &Loaded{}
 	lost := false
 	next := uint64(0)
@@ -284,13 +309,16 @@ func (s *Store) Load() (l *Loaded, err error) {
 				return err
 			}
 		}
+
 		return tx.Bucket(eventBucket).ForEach(func(key, value []byte) error {
 			step, err := unframe(value)
 			n := binary.BigEndian.Uint64(key)
 			if next != 0 && next != n {
 				err = i18n.Errorf("event %d is missing before it", next)
 			}
+
 			next = n + 1
+
 			switch {
 			case lost: // after a gap, later events may have another effect
 			case err != nil:
@@ -299,18 +327,22 @@ func (s *Store) Load() (l *Loaded, err error) {
 			default:
 				l.Steps = append(l.Steps, step)
 			}
+
 			return nil
 		})
 	})
 	if err != nil {
 		return nil, i18n.Errorf("load the store %s: %w", s.dir, err)
 	}
+
 	l.Damaged = append(l.Damaged, l.Journal.Damaged()...)
+
 	if lost {
 		if err := s.backup("damaged"); err != nil {
 			return nil, err
 		}
 	}
+
 	return l, nil
 }
 
@@ -344,8 +376,10 @@ func (s *Store) Compact(j *manager.Journal, mark uint64) error {
 	if err != nil {
 		return i18n.Errorf("compact the store: %w", err)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	var left int64
 	err = s.db.Update(func(tx *bbolt.Tx) error {
 		if err := tx.Bucket(metaBucket).Put(journalKey, data); err != nil {
@@ -357,6 +391,7 @@ func (s *Store) Compact(j *manager.Journal, mark uint64) error {
 	if err != nil {
 		return i18n.Errorf("compact the store: %w", err)
 	}
+
 	s.pending = left
 	return nil
 }
@@ -366,19 +401,23 @@ func (s *Store) Compact(j *manager.Journal, mark uint64) error {
 func keepAfter(tx *bbolt.Tx, mark uint64) (int64, error) {
 	old := tx.Bucket(eventBucket)
 	last := old.Sequence()
+
 	type entry struct{ key, value []byte }
 	var rest []entry
 	cursor := old.Cursor()
 	for key, value := cursor.Seek(number(mark + 1)); key != nil; key, value = cursor.Next() {
 		rest = append(rest, entry{append([]byte(nil), key...), append([]byte(nil), value...)})
 	}
+
 	if err := tx.DeleteBucket(eventBucket); err != nil {
 		return 0, err
 	}
+
 	fresh, err := tx.CreateBucket(eventBucket)
 	if err != nil {
 		return 0, err
 	}
+
 	var left int64
 	for _, e := range rest {
 		left += int64(len(e.value))
@@ -386,5 +425,6 @@ func keepAfter(tx *bbolt.Tx, mark uint64) (int64, error) {
 			return 0, err
 		}
 	}
+
 	return left, fresh.SetSequence(last)
 }

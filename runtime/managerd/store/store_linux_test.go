@@ -11,12 +11,14 @@ import (
 func TestOpenWhileProcessesStart(t *testing.T) {
 	var children sync.WaitGroup
 	t.Cleanup(children.Wait)
+
 	for range 2 {
 		children.Go(func() {
 			for t.Context().Err() == nil && exec.Command("true").Run() == nil {
 			}
 		})
 	}
+
 	synctest.Test(t, func(t *testing.T) { // in virtual time, waiting for the lock does not help
 		dir := t.TempDir()
 		for range 50 {

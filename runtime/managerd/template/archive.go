@@ -37,11 +37,13 @@ func unpack(archive *zip.Reader, dir string, entries int, bytes int64) error {
 	if len(archive.File) > entries {
 		return i18n.Errorf("the archive has %d entries, more than %d", len(archive.File), entries)
 	}
+
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return i18n.Errorf("open %s: %w", dir, err)
 	}
 	defer root.Close()
+
 	seen := map[string]bool{}
 	for _, f := range archive.File {
 		name := strings.TrimSuffix(f.Name, "/")
@@ -56,19 +58,24 @@ func unpack(archive *zip.Reader, dir string, entries int, bytes int64) error {
 		case seen[strings.ToLower(name)] && !f.Mode().IsDir():
 			return i18n.Errorf("the archive has two entries %s, or names that differ only in letter case", f.Name)
 		}
+
 		seen[strings.ToLower(name)] = true
+
 		if f.Mode().IsDir() {
 			if err := mkdirAll(root, name); err != nil {
 				return err
 			}
 			continue
 		}
+
 		n, err := extract(root, f, name, bytes)
 		if err != nil {
 			return err
 		}
+
 		bytes -= n
 	}
+
 	return nil
 }
 
@@ -86,20 +93,24 @@ func extract(root *os.Root, f *zip.File, name string, left int64) (n int64, err 
 			return 0, err
 		}
 	}
+
 	in, err := f.Open()
 	if err != nil {
 		return 0, i18n.Errorf("unpack %s: %w", f.Name, err)
 	}
 	defer in.Close()
+
 	mode := fs.FileMode(0o644)
 	if f.Mode()&0o111 != 0 {
 		mode = 0o755
 	}
+
 	out, err := root.OpenFile(filepath.FromSlash(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return 0, i18n.Errorf("unpack %s: %w", f.Name, err)
 	}
 	defer func() { err = errors.Join(err, out.Close()) }()
+
 	n, err = io.Copy(out, io.LimitReader(in, left+1))
 	switch {
 	case err != nil:
@@ -107,5 +118,6 @@ func extract(root *os.Root, f *zip.File, name string, left int64) (n int64, err 
 	case n > left:
 		return n, i18n.Errorf("the archive holds more than %d MiB unpacked", MaxUnpacked>>20)
 	}
+
 	return n, nil
 }

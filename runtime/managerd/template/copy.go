@@ -33,9 +33,11 @@ func copyApplication(ctx context.Context, source string, loaded *load.Result, to
 	if err == nil {
 		err = sources.Store(ctx, source, loaded, to, previous)
 	}
+
 	if err != nil || loaded.Base == "" {
 		return err
 	}
+
 	text, _, err := textfile.ReadFile(filepath.Join(source, projectFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -43,6 +45,7 @@ func copyApplication(ctx context.Context, source string, loaded *load.Result, to
 	if err != nil {
 		return err
 	}
+
 	return atomicfile.Write(filepath.Join(to, projectFile), []byte(text), 0o644)
 }
 
@@ -62,9 +65,11 @@ func Copy(ctx context.Context, from, to string) error {
 func CopyModel(ctx context.Context, from, to string, more ...string) error {
 	fsys := os.DirFS(from)
 	folders := load.Folders(fsys)
+
 	loaded := load.Dir(fsys, load.Options{}, nil)
 	more = append(slices.Clone(more), path.Join(loaded.Base, packages.LockFile),
 		path.Join(loaded.Base, ".gitattributes"), path.Join(loaded.Base, packages.Dir, ".gitattributes"))
+
 	plain := loaded.PlainSources()
 	stored := loaded.Stored()
 	err := copyOnly(ctx, from, to, "", func(name string, folder bool) bool {
@@ -73,11 +78,13 @@ func CopyModel(ctx context.Context, from, to string, more ...string) error {
 				return true
 			}
 		}
+
 		within := func(other string) bool {
 			above := strings.HasPrefix(other, name+"/")
 			below := strings.HasPrefix(name, other+"/")
 			return name == other || above || (below && !hidden(other, name))
 		}
+
 		inner, inModel := strings.CutPrefix(name, loaded.Base+"/")
 		ofProject := (inModel || loaded.Base == "") && !stored(inner, folder)
 		return name == recipe.IgnoreFile || name == projectFile ||
@@ -86,6 +93,7 @@ func CopyModel(ctx context.Context, from, to string, more ...string) error {
 	if err != nil {
 		return err
 	}
+
 	return sources.Store(ctx, from, loaded, filepath.Join(to, loaded.Base), "")
 }
 
@@ -110,28 +118,33 @@ func copyOnly(ctx context.Context, from, to, previous string, wanted func(name s
 	if err != nil {
 		return err
 	}
+
 	root, err := os.OpenRoot(to)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
+
 	entries := 0
 	left := int64(MaxUnpacked)
 	return rules.Walk(source, func(name string, d fs.DirEntry, err error) error {
 		if err = errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}
+
 		switch skipped := !wanted(name, d.IsDir()); {
 		case skipped && d.IsDir():
 			return fs.SkipDir
 		case skipped:
 			return nil
 		}
+
 		entries++
 		if entries > MaxEntries {
 			return i18n.Errorf("it has more than %d files; leave out what the application does not need (.rbcignore)",
 				MaxEntries)
 		}
+
 		switch {
 		case d.Type()&fs.ModeSymlink != 0:
 			return i18n.Errorf("%s is a symbolic link: copy the file instead", name)
@@ -140,10 +153,12 @@ func copyOnly(ctx context.Context, from, to, previous string, wanted func(name s
 		case !d.Type().IsRegular():
 			return i18n.Errorf("%s is not a regular file: remove it", name)
 		}
+
 		n, shared := shareFile(source, name, previous, to, left)
 		if !shared {
 			n, err = copyFile(source, name, root, left)
 		}
+
 		left -= n
 		return err
 	})
@@ -154,10 +169,12 @@ func shareFile(source fs.FS, name, previous, to string, left int64) (n int64, sh
 	if previous == "" {
 		return 0, false
 	}
+
 	old, err := digest(os.DirFS(previous), name, name)
 	if info, _ := fs.Stat(source, name); err != nil || info == nil || info.Size() != old.Size || old.Size > left {
 		return 0, false
 	}
+
 	now, err := digest(source, name, name)
 	equal := err == nil && now.SHA256 == old.SHA256 && now.Mode == old.Mode
 	return old.Size, equal && os.Link(filepath.Join(previous, name), filepath.Join(to, name)) == nil
@@ -172,6 +189,7 @@ func copyFile(source fs.FS, name string, root *os.Root, left int64) (n int64, er
 		return 0, err
 	}
 	defer in.Close()
+
 	info, err := in.Stat()
 	if err != nil {
 		return 0, err
@@ -179,15 +197,18 @@ func copyFile(source fs.FS, name string, root *os.Root, left int64) (n int64, er
 	if info.Size() > left {
 		return 0, errHuge
 	}
+
 	mode := fs.FileMode(0o644)
 	if info.Mode().Perm()&0o111 != 0 {
 		mode = 0o755
 	}
+
 	out, err := root.OpenFile(filepath.FromSlash(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, out.Close()) }()
+
 	n, err = io.Copy(out, io.LimitReader(in, left+1))
 	if err == nil && n > left { // it has grown
 		err = errHuge
@@ -195,5 +216,6 @@ func copyFile(source fs.FS, name string, root *os.Root, left int64) (n int64, er
 	if err == nil {
 		err = out.Sync() // the journal of the manager refers to the template after a power failure
 	}
+
 	return n, err
 }

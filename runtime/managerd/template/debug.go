@@ -27,9 +27,11 @@ func DebugSettings(env, command []string) (found []string) {
 			found = append(found, item)
 		}
 	}
+
 	if debugCommand.MatchString(strings.Join(command, " ")) {
 		found = append(found, FlaskDebugFlag)
 	}
+
 	return found
 }
 
@@ -44,5 +46,6 @@ func DebugSource(project fs.FS) []string {
 			}
 		}
 	}
+
 	return nil
 }

@@ -68,16 +68,19 @@ func (t *Template) UsedImages() (components []string) {
 			components = append(components, i.Component)
 		}
 	}
+
 	for _, s := range t.App.Scripts {
 		if len(t.Images) == 0 || path.Ext(s.Name) != ".commands" {
 			continue
 		}
+
 		for _, in := range command.AsWritten(command.Parse(s.Name, "", s.Text), nil) {
 			if in.Kind == command.Create && t.Images[in.Component.Text] != nil {
 				components = append(components, in.Component.Text)
 			}
 		}
 	}
+
 	return slices.Compact(slices.Sorted(slices.Values(components)))
 }
 
@@ -99,6 +102,7 @@ func (t *Template) WithImages(l Lock) *Template {
 	with.Targets = slices.Clone(t.Targets)
 	with.Notes = slices.Concat(t.Notes, l.Notes)
 	with.Lock = l
+
 	g := app.Graph
 	inTarget := map[string]bool{}
 	for _, c := range g.Components() {
@@ -107,11 +111,13 @@ func (t *Template) WithImages(l Lock) *Template {
 			inTarget[c.Name] = true
 		}
 	}
+
 	app.Instances = slices.Clone(app.Instances)
 	for k, root := range app.Instances {
 		if inTarget[root.Component] {
 			continue
 		}
+
 		machine := *root
 		for _, i := range model.Walk(root.Children) {
 			if t.Images[i.Component] != nil {
@@ -121,6 +127,7 @@ func (t *Template) WithImages(l Lock) *Template {
 			}
 		}
 	}
+
 	return &with
 }
 
@@ -152,14 +159,18 @@ func (t *Template) editTarget(written []Target, component string, edit func(map[
 		target.Component = component
 		t.Targets = append(t.Targets, target)
 	}
+
 	own := target.Properties()
+
 	delete(own, "id")
 	own["handler"] = DockerHandler
+
 	all := edit(own)
 	var text strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		text.WriteString(javaprops.Encode(key, all[key], ""))
 	}
+
 	t.Targets[at].Text = text.String()
 }
 
@@ -178,5 +189,6 @@ func merged(machine, inherited, ofImage map[string]string) map[string]string {
 		}
 		all[key] = value
 	}
+
 	return all
 }

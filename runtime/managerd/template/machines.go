@@ -15,11 +15,13 @@ func (t *Template) WithMachines(changes map[string]map[string]string) *Template 
 	with.App = &app
 	with.Targets = slices.Clone(t.Targets)
 	app.Instances = slices.Clone(app.Instances)
+
 	changed := func(own, change map[string]string) map[string]string {
 		all := merged(own, nil, nil)
 		maps.Copy(all, change)
 		return all
 	}
+
 	for _, c := range app.Graph.Components() {
 		if change := changes[c.Name]; change != nil {
 			with.editTarget(t.Targets, c.Name, func(own map[string]string) map[string]string {
@@ -27,6 +29,7 @@ func (t *Template) WithMachines(changes map[string]map[string]string) *Template 
 			})
 		}
 	}
+
 	for k, root := range app.Instances {
 		if change := changes["/"+root.Name]; change != nil {
 			machine := *root
@@ -34,6 +37,7 @@ func (t *Template) WithMachines(changes map[string]map[string]string) *Template 
 			app.Instances[k] = &machine
 		}
 	}
+
 	return &with
 }
 

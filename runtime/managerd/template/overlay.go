@@ -38,6 +38,7 @@ func (f folders) overlay(o *load.Overlay) ([]source, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, dir := range o.Folders {
 		files, err := f.files(dir)
 		if err != nil {
@@ -45,6 +46,7 @@ func (f folders) overlay(o *load.Overlay) ([]source, error) {
 		}
 		list = append(list, files...)
 	}
+
 	slices.SortStableFunc(list, func(x, y source) int { return strings.Compare(x.Name, y.Name) })
 	return slices.CompactFunc(list, func(x, y source) bool { return x.Name == y.Name }), nil
 }
@@ -61,10 +63,12 @@ func (f folders) aboveLayers(o *load.Overlay) (list []source, err error) {
 		if list, err = f.files(o.Source); err != nil {
 			return nil, err
 		}
+
 		for i := range list {
 			list[i].Name = path.Join(load.SourceFiles, list[i].Name)
 		}
 	}
+
 	texts := make([]string, len(o.Settings))
 	for i, name := range o.Settings {
 		texts[i], _, err = textfile.Read(f.fsys, name)
@@ -72,12 +76,15 @@ func (f folders) aboveLayers(o *load.Overlay) (list []source, err error) {
 			return nil, err
 		}
 	}
+
 	if len(texts) > 0 {
 		list = append(list, madeFile(load.RecipeFile, []byte(load.MergeSettings(texts))))
 	}
+
 	if o.Installer == "" {
 		return list, nil
 	}
+
 	installer, err := digest(f.fsys, o.Installer, model.InstallerFile(path.Base(o.Installer)))
 	installer.Mode = "0755"
 	return append(list, installer), err
@@ -91,11 +98,13 @@ func partsOf(dir string, loaded *load.Result) (map[string][]source, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		all[name] = make([]source, len(parts))
 		for i, p := range parts {
 			file := message.File{Name: load.SourceFiles + "/" + p.Name, SHA256: p.SHA256, Size: p.Size, Mode: p.Mode}
 			all[name][i] = source{File: file, at: p.StoredAt(), write: p.Write, git: true}
 		}
 	}
+
 	return all, nil
 }

@@ -35,16 +35,19 @@ func packagedApplication(source string) fstest.MapFS {
 	} {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	return fsys
 }
 
 // contents returns the texts of the recipes by "COMPONENT FILE".
 func contents(t *testing.T, fsys fstest.MapFS, loaded *load.Result) map[string]string {
 	t.Helper()
+
 	list, err := Recipes(fsys, loaded)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	got := map[string]string{}
 	for _, r := range list {
 		for i, f := range r.Files {
@@ -56,6 +59,7 @@ func contents(t *testing.T, fsys fstest.MapFS, loaded *load.Result) map[string]s
 			got[r.Component+" "+f.Name] = string(text)
 		}
 	}
+
 	return got
 }
 
@@ -77,17 +81,21 @@ func TestOverlays(t *testing.T) { // MOD-55, MOD-58
 			t.Errorf("%s is %q, want %q", name, got[name], want)
 		}
 	}
+
 	if text := got["Shop recipe.properties"]; !strings.Contains(text, "timeout.stop = 1s") ||
 		strings.Contains(text, "9s") {
 		t.Errorf("the merged settings are %q", text)
 	}
+
 	g := loaded.App.Graph
 	if p := g.Policy("Shop"); p.Run != "serve now" || p.Packages != "curl python3" || p.Job {
 		t.Errorf("Shop has %+v", p)
 	}
+
 	if p := g.Policy("Task"); p.Run != "" || !p.Job || p.User != "app" {
 		t.Errorf("Task has %+v", p)
 	}
+
 	if p := g.Policy("Play"); p.Packages != "make" {
 		t.Errorf("Play has %+v", p)
 	}
@@ -106,13 +114,16 @@ func TestCopyModelTakesPackagesAndSources(t *testing.T) {
 	fsys := packagedApplication("src")
 	from := t.TempDir()
 	to := t.TempDir()
+
 	fsys["notes/private.txt"] = &fstest.MapFile{}
 	if err := os.CopyFS(from, fsys); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := CopyModel(t.Context(), from, to); err != nil {
 		t.Fatal(err)
 	}
+
 	for name := range fsys {
 		if _, err := os.Stat(to + "/" + name); (err == nil) == (name == "notes/private.txt") {
 			t.Errorf("%s: %v", name, err)

@@ -36,6 +36,7 @@ func (r *Recipe) Open(fsys fs.FS, i int) (io.ReadCloser, error) {
 	if r.Sources[i] != "" {
 		return fsys.Open(r.Sources[i])
 	}
+
 	in, out := io.Pipe()
 	go func() { out.CloseWithError(r.made[r.Files[i].Name](out)) }() // it ends when in is closed
 	return in, nil
@@ -82,6 +83,7 @@ func recipesWith(fsys fs.FS, loaded *load.Result, parts map[string][]source) ([]
 	if err != nil {
 		return nil, err
 	}
+
 	var list []Recipe
 	g := loaded.App.Graph
 	folders := folders{fsys, rules, map[string][]source{}, parts}
@@ -92,13 +94,16 @@ func recipesWith(fsys fs.FS, loaded *load.Result, parts map[string][]source) ([]
 		} else if dir := folderOf(fsys, g, c); dir != "" && !g.IsMachine(c) {
 			files, err = folders.files(dir)
 		}
+
 		if err != nil {
 			return nil, i18n.Errorf("read the recipe of %s: %w", c.Name, err)
 		}
+
 		probes, err := probesOf(fsys, c.Name)
 		if err != nil {
 			return nil, i18n.Errorf("read the probes of %s: %w", c.Name, err)
 		}
+
 		files = append(files, probes...)
 		if len(files) > 0 {
 			slices.SortFunc(files, func(x, y source) int { return strings.Compare(x.Name, y.Name) })
@@ -108,6 +113,7 @@ func recipesWith(fsys fs.FS, loaded *load.Result, parts map[string][]source) ([]
 			list = append(list, recipeOf(c.Name, files))
 		}
 	}
+
 	slices.SortFunc(list, func(x, y Recipe) int { return strings.Compare(x.Component, y.Component) })
 	return list, nil
 }
@@ -121,6 +127,7 @@ func recipeOf(component string, files []source) Recipe {
 			r.made[f.Name] = f.write
 		}
 	}
+
 	return r
 }
 
@@ -133,22 +140,28 @@ func probesOf(fsys fs.FS, component string) (list []source, err error) {
 		if errors.Is(err, fs.ErrNotExist) {
 			break
 		}
+
 		if err == nil {
 			texts[i], _, err = textfile.Read(fsys, file.at)
 		}
+
 		if err != nil {
 			return nil, err
 		}
+
 		list = append(list, file)
 	}
+
 	if len(list) == 0 {
 		return nil, nil
 	}
+
 	parameters, _ := load.ParseProperties(texts[1]) // entries before an error are still valid
 	values := map[string]string{}
 	for _, e := range parameters.Entries {
 		values[e.Key] = e.Value
 	}
+
 	checks, err := json.Marshal(measure.ForAgents(probe.Parse(component, texts[0], values).Checks()))
 	return append(list, madeFile(component+message.ParsedProbes, checks)), err
 }
@@ -169,15 +182,18 @@ func digestAll(fsys fs.FS, dir string, rules recipe.Ignore) ([]source, error) {
 		case d.IsDir():
 			return nil
 		}
+
 		info, err := d.Info()
 		if err == nil {
 			names, size = append(names, name), size+info.Size()
 		}
+
 		return err
 	})
 	if err = cmp.Or(err, checkSize(len(names), size)); err != nil { // before any file is read
 		return nil, err
 	}
+
 	var list []source
 	for _, name := range names {
 		file, err := digest(fsys, name, strings.TrimPrefix(name, dir+"/"))
@@ -186,6 +202,7 @@ func digestAll(fsys fs.FS, dir string, rules recipe.Ignore) ([]source, error) {
 		}
 		list = append(list, file)
 	}
+
 	return list, nil
 }
 
@@ -195,6 +212,7 @@ func digest(fsys fs.FS, name, as string) (source, error) {
 	if err != nil {
 		return source{}, err
 	}
+
 	switch {
 	case info.Mode()&fs.ModeSymlink != 0:
 		return source{}, i18n.Errorf("%s is a symbolic link: recipes must not contain links; copy the file instead",
@@ -205,20 +223,24 @@ func digest(fsys fs.FS, name, as string) (source, error) {
 		return source{}, i18n.Errorf("%q cannot be sent: names have at most %d bytes, "+
 			"without control characters or backslashes; rename it", name, recipe.MaxNameLength)
 	}
+
 	f, err := fsys.Open(name)
 	if err != nil {
 		return source{}, err
 	}
 	defer f.Close()
+
 	h := sha256.New()
 	size, err := io.Copy(h, f)
 	if err != nil {
 		return source{}, i18n.Errorf("read %s: %w", name, err)
 	}
+
 	mode := "0644"
 	if info.Mode().Perm()&0o111 != 0 {
 		mode = "0755"
 	}
+
 	return source{
 		File: message.File{Name: as, SHA256: hex.EncodeToString(h.Sum(nil)), Size: size, Mode: mode},
 		at:   name,
@@ -231,10 +253,12 @@ func withinLimits(files []source) error {
 		if !f.git { // it has limits of its own
 			size += f.Size
 		}
+
 		if i > 0 && files[i-1].Name == f.Name {
 			return i18n.Errorf("both the recipe and the probes have a file %s; rename the one of the recipe", f.Name)
 		}
 	}
+
 	return checkSize(len(files), size)
 }
 
@@ -248,5 +272,6 @@ func checkSize(files int, size int64) error {
 			"or leave them out (.rbcignore)",
 			size>>20, recipe.MaxBytes>>20)
 	}
+
 	return nil
 }

@@ -33,6 +33,7 @@ func link(to string) creator { return func(path string) error { return os.Symlin
 // deploy creates a small application with more files. It returns its findings, and what a manager makes of it.
 func deploy(t *testing.T, more map[string]creator) ([]diag.Code, *Template, error) {
 	t.Helper()
+
 	dir := t.TempDir()
 	stored := t.TempDir()
 	for _, files := range []map[string]creator{{
@@ -48,14 +49,17 @@ func deploy(t *testing.T, more map[string]creator) ([]diag.Code, *Template, erro
 			}
 		}
 	}
+
 	_, found := check.Dir(os.DirFS(dir), load.Options{})
 	var codes []diag.Code
 	for _, p := range found {
 		codes = append(codes, p.Code)
 	}
+
 	if err := Copy(t.Context(), dir, stored); err != nil {
 		return codes, nil, err
 	}
+
 	read, err := Read(stored)
 	return codes, read, err
 }
@@ -65,6 +69,7 @@ func TestFilesOfEditorsChangeNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	lock := link("user@host.42")
 	got, littered, err := deploy(t, map[string]creator{
 		"graph/Web/scripts/.#start":                lock,
@@ -85,6 +90,7 @@ func TestFilesOfEditorsChangeNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if !slices.Equal(got, want) || !reflect.DeepEqual(littered.Recipes, clean.Recipes) {
 		t.Errorf("findings %v, recipes %v; want %v, %v", got, littered.Recipes, want, clean.Recipes)
 	}
@@ -151,10 +157,12 @@ func TestHugeRecipeIsRefusedUnread(t *testing.T) {
 	if err := errors.Join(text("")(file), os.Truncate(file, 3<<30)); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := digestAll(unreadable{os.DirFS(dir)}, ".", recipe.Ignore{}); err == nil ||
 		errors.Is(err, fs.ErrPermission) {
 		t.Errorf("reading it: %v", err)
 	}
+
 	stored := t.TempDir()
 	err := Copy(t.Context(), dir, stored)
 	if copied, _ := os.ReadDir(stored); !errors.Is(err, errHuge) || len(copied) > 0 {

@@ -82,6 +82,7 @@ func (r *Refused) Words() i18n.Text {
 			}
 		}
 	}
+
 	command := shellword.Join("roboconf", "check", r.Dir)
 	switch n {
 	case 0: // a reusable recipe, for example
@@ -89,6 +90,7 @@ func (r *Refused) Words() i18n.Text {
 	case 1:
 		return i18n.Textf("load %s: 1 severe problem: %s; see %s", r.Dir, first, command)
 	}
+
 	return i18n.Textf("load %s: %d severe problems, the first: %s; see %s", r.Dir, n, first, command)
 }
 
@@ -112,10 +114,12 @@ func Open(dir string) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, i18n.Errorf("make the folder of templates: %w", err)
 	}
+
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, i18n.Errorf("read the folder of templates: %w", err)
 	}
+
 	s := &Store{dir: dir, all: map[ID]*Template{}}
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
@@ -131,6 +135,7 @@ func Open(dir string) (*Store, error) {
 			}
 		}
 	}
+
 	return s, nil
 }
 
@@ -157,6 +162,7 @@ func read(dir string, refuses func(diag.Problem) bool) (*Template, error) {
 	if slices.ContainsFunc(problems, refuses) || !result.HasGraph || result.Recipe {
 		return nil, &Refused{Dir: dir, Problems: problems}
 	}
+
 	return readFrom(dir, fsys, result, problems)
 }
 
@@ -166,13 +172,16 @@ func readFrom(dir string, fsys fs.FS, result *load.Result, problems []diag.Probl
 	if !model.IsAppName(d.Name) || strings.ContainsAny(d.Version, "/\\\x00") || strings.HasPrefix(d.Name, ".") {
 		return nil, i18n.Errorf("load %s: %q cannot be a template's name with version %q", dir, d.Name, d.Version)
 	}
+
 	var err error
 	t.Targets, err = Targets(fsys, t.App.Graph)
 	if err != nil {
 		return nil, i18n.Errorf("load %s: %w", dir, err)
 	}
+
 	t.GitSources = result.GitSources()
 	t.Sources = sourcesOf(result)
+
 	parts, err := partsOf(dir, result)
 	if err == nil {
 		fsys, err = load.Model(fsys)
@@ -180,9 +189,11 @@ func readFrom(dir string, fsys fs.FS, result *load.Result, problems []diag.Probl
 	if err == nil {
 		t.Recipes, err = recipesWith(fsys, result, parts)
 	}
+
 	if err != nil {
 		return nil, i18n.Errorf("load %s: %w", dir, err)
 	}
+
 	return t, nil
 }
 
@@ -190,16 +201,19 @@ func readFrom(dir string, fsys fs.FS, result *load.Result, problems []diag.Probl
 func (s *Store) All() []*Template {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	list := make([]*Template, 0, len(s.all))
 	for _, t := range s.all {
 		list = append(list, t)
 	}
+
 	slices.SortFunc(list, func(x, y *Template) int {
 		if c := strings.Compare(x.Name, y.Name); c != 0 {
 			return c
 		}
 		return strings.Compare(x.Version, y.Version)
 	})
+
 	return list
 }
 
@@ -233,30 +247,37 @@ type Loading struct {
 func (s *Store) Load(ctx context.Context, source string, o Loading) (*Template, error) {
 	s.installing.Lock()
 	defer s.installing.Unlock()
+
 	source, err := filepath.Abs(source)
 	if err != nil {
 		return nil, i18n.Errorf("find %s: %w", source, err)
 	}
+
 	result, problems := check.Dir(os.DirFS(source), load.Options{})
 	if check.Blocked(problems) || !result.HasGraph || result.Recipe {
 		return nil, &Refused{Dir: source, Problems: problems}
 	}
+
 	id := ID{result.App.Descriptor.Name, result.App.Descriptor.Version}
 	if err := s.check(source, id, result.App, o.Replace); err != nil {
 		return nil, err
 	}
+
 	copied, err := os.MkdirTemp(s.dir, unfinished)
 	if err != nil {
 		return nil, i18n.Errorf("load %s: %w", source, err)
 	}
 	defer os.RemoveAll(copied)
+
 	if err := copyApplication(ctx, source, result, copied, filepath.Join(s.dir, id.String())); err != nil {
 		return nil, i18n.Errorf("load %s: %w", source, err)
 	}
+
 	t, err := Read(copied) // the original may have changed since the check
 	if err != nil {
 		return nil, i18n.Errorf("load %s: %w", source, err)
 	}
+
 	return s.put(t, copied, o)
 }
 
@@ -264,14 +285,17 @@ func (s *Store) Load(ctx context.Context, source string, o Loading) (*Template, 
 func (s *Store) check(source string, id ID, app *model.Application, replace bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if _, known := s.all[id]; known && !replace {
 		return i18n.Errorf("load %s: %s: %w; give it another version, or delete that one", source, id, ErrKnown)
 	}
+
 	if rel, err := filepath.Rel(s.dir, source); err == nil && rel != ".." &&
 		!strings.HasPrefix(rel, ".."+string(filepath.Separator)) {
 		return i18n.Errorf("load %s: it is in the manager's own folder; load the application from its source folder",
 			source)
 	}
+
 	prefix := app.Descriptor.ExportsPrefix
 	for other, t := range s.all {
 		if prefix != "" && t.Damaged == nil && other.Name != id.Name && t.App.Descriptor.ExportsPrefix == prefix {
@@ -279,6 +303,7 @@ func (s *Store) check(source string, id ID, app *model.Application, replace bool
 				source, other, prefix)
 		}
 	}
+
 	return nil
 }
 
@@ -310,17 +335,21 @@ func (s *Store) LoadArchive(ctx context.Context, file string, o Loading) (*Templ
 		return nil, i18n.Errorf("open the archive %s: %w", file, err)
 	}
 	defer archive.Close()
+
 	dir, err := os.MkdirTemp("", "roboconf-template-")
 	if err != nil {
 		return nil, i18n.Errorf("unpack %s: %w", file, err)
 	}
 	defer os.RemoveAll(dir)
+
 	if err := Unpack(&archive.Reader, dir); err != nil {
 		return nil, i18n.Errorf("unpack %s: %w", file, err)
 	}
+
 	if err := sources.Confined(topOf(dir)); err != nil {
 		return nil, i18n.Errorf("load %s: %w", file, err)
 	}
+
 	return s.Load(ctx, topOf(dir), o)
 }
 
@@ -340,19 +369,24 @@ func topOf(dir string) string {
 func (s *Store) Delete(id ID) error {
 	s.installing.Lock()
 	defer s.installing.Unlock()
+
 	s.mu.Lock()
 	t := s.all[id]
 	delete(s.all, id)
 	s.mu.Unlock()
+
 	if t == nil {
 		return nil
 	}
+
 	gone := filepath.Join(s.dir, unfinished+"gone")
 	if err := os.Rename(t.Dir, gone); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return i18n.Errorf("delete the template %s: %w", id, err)
 	}
+
 	if err := os.RemoveAll(gone); err != nil {
 		return i18n.Errorf("delete the template %s: %w", id, err)
 	}
+
 	return nil
 }

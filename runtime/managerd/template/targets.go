@@ -47,6 +47,7 @@ func DockerTarget(targets []Target, component string) (found Target) {
 			found = t
 		}
 	}
+
 	return found
 }
 
@@ -56,33 +57,39 @@ func Targets(fsys fs.FS, g *model.Graph) ([]Target, error) {
 	if err != nil {
 		return nil, i18n.Errorf("open the folder of the model: %w", err)
 	}
+
 	var list []Target
 	files := map[string]string{} // by id
 	for _, c := range g.Components() {
 		if !g.IsMachine(c) {
 			continue
 		}
+
 		dir := path.Join("graph", c.Name)
 		names, err := fs.Glob(fsys, dir+"/*.properties")
 		if err != nil {
 			return nil, i18n.Errorf("look for targets in %s: %w", dir, err)
 		}
+
 		names = slices.DeleteFunc(names, func(name string) bool { return textfile.IsStray(path.Base(name)) })
 		for _, name := range names {
 			t, err := readTarget(fsys, name)
 			if err != nil {
 				return nil, err
 			}
+
 			if other, taken := files[t.ID]; taken {
 				return nil,
 					i18n.Errorf("read %s: %s has the same id %q; give each target its own id", name, other, t.ID)
 			}
+
 			files[t.ID] = name
 			t.Component = c.Name
 			t.Default = len(names) == 1 || path.Base(name) == "target.properties"
 			list = append(list, t)
 		}
 	}
+
 	slices.SortFunc(list, func(x, y Target) int { return strings.Compare(x.File, y.File) })
 	return list, nil
 }
@@ -96,6 +103,7 @@ func InheritedTarget(g *model.Graph, targets []Target, component string) Target 
 			}
 		}
 	}
+
 	return Target{}
 }
 
@@ -104,14 +112,18 @@ func readTarget(fsys fs.FS, name string) (Target, error) {
 	if err != nil {
 		return Target{}, i18n.Errorf("read %s: %w", name, err)
 	}
+
 	t, err := ParseTarget(name, text)
 	if err != nil {
 		return Target{}, err
 	}
+
 	t.File = name
+
 	if dir := strings.TrimSuffix(name, ".properties"); isFolder(fsys, dir) {
 		t.Scripts = dir
 	}
+
 	return t, nil
 }
 
@@ -129,6 +141,7 @@ func ParseTarget(what, text string) (Target, error) {
 		return Target{}, i18n.Errorf("read %s: the target %s has no handler; add a line such as \"handler = local\"",
 			what, id.Value)
 	}
+
 	return Target{ID: id.Value, Text: withoutKey(file, "id")}, nil
 }
 
@@ -146,6 +159,7 @@ func withoutKey(file *properties.File, key string) string {
 			b.WriteString(text[line.Span.Start:line.Span.End])
 		}
 	}
+
 	return b.String()
 }
 

@@ -47,6 +47,7 @@ func (t *Template) IsProgram(component string) bool {
 	if s == nil {
 		return t.Sources[component] != Source{}
 	}
+
 	name := func(s *image.Spec) string { return strings.TrimSuffix(s.Values[image.KeyImage], ":latest") }
 	builds := func(other *image.Spec) bool { return other.Values[image.KeyBuild] != "" && name(other) == name(s) }
 	return image.LabFiles(s.Values[image.KeyEnvFiles]) != nil ||
@@ -65,10 +66,12 @@ type Setting struct {
 func (t *Template) SettingsOf(component string, all config.Variables) map[string]Setting {
 	g := t.App.Graph
 	settings := map[string]Setting{}
+
 	owners := []string{""}
 	for _, super := range slices.Backward(g.Supers(g.Component(component))) {
 		owners = append(owners, super.Name)
 	}
+
 	for _, owner := range owners {
 		for v, value := range all {
 			if v.Component == owner {
@@ -76,6 +79,7 @@ func (t *Template) SettingsOf(component string, all config.Variables) map[string
 			}
 		}
 	}
+
 	return settings
 }
 
@@ -84,6 +88,7 @@ func (t *Template) WithVariables(all config.Variables) *Template {
 	if len(all) == 0 {
 		return t
 	}
+
 	with := t.withEnv(func(component string) map[string]string {
 		values := map[string]string{}
 		spec := t.Images[component]
@@ -95,14 +100,17 @@ func (t *Template) WithVariables(all config.Variables) *Template {
 				values[model.EnvInterpolated+name] = s.Value
 			}
 		}
+
 		return values
 	})
+
 	var unused []string
 	for v := range all { // any order: they are sorted below
 		if v.Component == "" && t.UsersOf(v) == nil {
 			unused = append(unused, v.Name)
 		}
 	}
+
 	slices.Sort(unused)
 	with.UnusedVariables = unused
 	return with
@@ -124,6 +132,7 @@ func (t *Template) withEnvFiles(l Lock) *Template {
 	if len(l.Variables) == 0 {
 		return t
 	}
+
 	return t.withEnv(func(component string) map[string]string {
 		if t.Sources[component].EnvFiles == "" { // the lock may be older than the recipe
 			return nil
@@ -145,10 +154,12 @@ func (t *Template) withEnv(of func(component string) map[string]string) *Templat
 			policies[c.Name] = p
 		}
 	}
+
 	with := *t
 	app := *t.App
 	with.App = &app
 	app.Graph = g.WithPolicies(policies)
+
 	return &with
 }
 

@@ -49,6 +49,7 @@ func (b *batch) apply(f patch.File, n node) (err error) {
 	case f.Kind == patch.Link:
 		n = node{mode: fs.ModeSymlink, target: f.Target}
 	}
+
 	if f.Owner != "" {
 		o, known := b.owners[f.Owner]
 		if !known {
@@ -56,9 +57,11 @@ func (b *batch) apply(f patch.File, n node) (err error) {
 				return err
 			}
 		}
+
 		n.owner = &o
 		b.owners[f.Owner] = o
 	}
+
 	return b.put(f.Path, n)
 }
 
@@ -78,12 +81,14 @@ func (b *batch) report(name string, err error) {
 func (b *batch) End() (patch.Result, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	for _, dir := range slices.Sorted(maps.Keys(b.emptied)) {
 		// A folder that cannot be removed harms nothing.
 		for _, info := b.locate(dir); info != nil && info.IsDir() && b.remove(dir) == nil; {
 			dir = path.Dir(dir)
 		}
 	}
+
 	return b.result, b.err
 }
 
@@ -96,9 +101,11 @@ func (b *batch) remove(name string) error {
 	case old == nil || (old.IsDir() && b.needs(name)):
 		return errEqual
 	}
+
 	if err := b.check(name); err != nil {
 		return err
 	}
+
 	b.emptied[path.Dir(name)] = true
 	return b.delete(name)
 }
@@ -106,11 +113,13 @@ func (b *batch) remove(name string) error {
 // needs reports whether a folder has to stay. Python would import one with only its cache as a package (PEP 420).
 func (b *batch) needs(dir string) bool {
 	source, _ := b.o.Source(dir)
+
 	f, err := os.Open(dir)
 	if err != nil {
 		return true
 	}
 	defer f.Close()
+
 	names, _ := f.Readdirnames(2) // io.EOF for none
 	return len(names) > 1 || (len(names) == 1 && names[0] != pythonCache) || dir == source ||
 		slices.Contains(b.o.Keep, dir) || (path.Dir(dir) == "/" && b.ledger.entries[dir].Origin != added)
@@ -122,6 +131,7 @@ func (b *batch) delete(name string) error {
 	if err != nil {
 		return err
 	}
+
 	if old.IsDir() {
 		_ = os.RemoveAll(path.Join(name, pythonCache)) // the removal of the folder reports these errors
 		below, _ := os.ReadDir(name)
@@ -131,13 +141,17 @@ func (b *batch) delete(name string) error {
 			}
 		}
 	}
+
 	if err := b.record(name, old, Stamp{}); err != nil {
 		return err
 	}
+
 	removeCompiled(name)
+
 	if err := os.Remove(name); err != nil || b.ledger.entries[name].Origin != added {
 		return err
 	}
+
 	return b.ledger.set(Entry{Path: name, Origin: forgotten})
 }
 
@@ -147,7 +161,9 @@ func (b *batch) put(name string, n node) error {
 	if b.mounted(name) {
 		return errMounted
 	}
+
 	n.inherit(old)
+
 	if old == nil {
 		if _, above := b.locate(path.Dir(name)); above == nil || !above.IsDir() {
 			if err := b.put(path.Dir(name), node{mode: fs.ModeDir | 0o755, owner: n.owner}); err != nil {
@@ -156,6 +172,7 @@ func (b *batch) put(name string, n node) error {
 		}
 		return b.replace(name, nil, n)
 	}
+
 	return withNode(name, func(has node) error {
 		if n.mode.IsRegular() && has.mode.IsRegular() && b.written(name, old) {
 			n.mode = has.mode
@@ -164,17 +181,21 @@ func (b *batch) put(name string, n node) error {
 			}
 			return b.adopt(name, old)
 		}
+
 		if n.equals(has) {
 			return errEqual
 		}
+
 		err := b.check(name)
 		if err == nil && (old.IsDir() || n.mode.IsDir()) { // rename(2) does not swap these
 			err = b.delete(name)
 			old = nil
 		}
+
 		if err != nil {
 			return err
 		}
+
 		return b.replace(name, old, n)
 	})
 }
@@ -192,19 +213,24 @@ func (b *batch) adopt(name string, info fs.FileInfo) error {
 func (b *batch) replace(name string, old fs.FileInfo, n node) error {
 	next := path.Join(path.Dir(name), unfinished)
 	defer os.Remove(next)
+
 	err := n.write(next)
+
 	// Python keeps a compiled module for a source with the same second and size (PEP 552), and nginx its ETag.
 	if now := lstat(next); err == nil && now != nil && old != nil && n.mode.IsRegular() {
 		if last := old.ModTime().Unix(); now.ModTime().Unix() <= last {
 			err = os.Chtimes(next, time.Time{}, time.Unix(last+1, 0))
 		}
 	}
+
 	if err == nil {
 		err = b.record(name, old, stampOf(lstat(next)))
 	}
+
 	if err != nil {
 		return err
 	}
+
 	removeCompiled(name)
 	return os.Rename(next, name)
 }
@@ -214,6 +240,7 @@ func removeCompiled(name string) {
 	if path.Ext(name) != ".py" {
 		return
 	}
+
 	cache := path.Join(path.Dir(name), pythonCache)
 	all, _ := os.ReadDir(cache) // it may be missing
 	for _, e := range all {

@@ -43,16 +43,20 @@ func (b *batch) follow(name string, links *int) string {
 	if name == "/" {
 		return name
 	}
+
 	dir := b.follow(path.Dir(name), links)
 	name = path.Join(dir, path.Base(name))
 	target, err := os.Readlink(name)
 	if err != nil || *links >= maxLinks || b.ledger.entries[name].Origin != same {
 		return name
 	}
+
 	*links++
+
 	if !path.IsAbs(target) {
 		target = dir + "/" + target
 	}
+
 	return b.follow(path.Clean(target), links)
 }
 
@@ -95,6 +99,7 @@ func (b *batch) check(top string) error {
 		case !info.IsDir() && b.written(name, info):
 			return errWritten
 		}
+
 		return nil
 	})
 }
@@ -105,13 +110,16 @@ func (b *batch) written(name string, info fs.FileInfo) bool {
 	if inherited || lstat(name+"-wal") != nil { // SQLite writes there first (sqlite.org/wal.html)
 		return true
 	}
+
 	if e, ok := b.ledger.entries[name]; ok {
 		return !e.Has(stampOf(info))
 	}
+
 	source, since := b.o.Source(name)
 	if source == "" {
 		since = b.firstAgentStart
 	}
+
 	// An image may have times of the future, and entry points change owners. A whole second was set, not taken.
 	modified := info.ModTime()
 	changed := changeTime(info)

@@ -67,6 +67,7 @@ func ParseLedger(text []byte) map[string]Entry {
 			e.storeIn(entries)
 		}
 	}
+
 	return entries
 }
 
@@ -96,24 +97,30 @@ func (l *ledger) open(file string) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+
 	return err
 }
 
 func (l *ledger) set(e Entry) error {
 	const spareLines = 32
+
 	f, err := os.OpenFile(l.file, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return err
 	}
+
 	_, err = f.Write(e.appendTo(nil))
 	if err = cmp.Or(err, f.Close()); err != nil {
 		return err
 	}
+
 	e.storeIn(l.entries)
+
 	l.lines++
 	if l.lines > 2*len(l.entries)+spareLines {
 		return l.rewrite()
 	}
+
 	return nil
 }
 
@@ -122,9 +129,11 @@ func (l *ledger) rewrite() error {
 	for _, e := range l.entries {
 		text = e.appendTo(text)
 	}
+
 	if err := os.WriteFile(l.file+".new", text, 0o600); err != nil {
 		return err
 	}
+
 	l.lines = len(l.entries)
 	return os.Rename(l.file+".new", l.file)
 }

@@ -37,6 +37,7 @@ func withNode(name string, do func(node) error) error {
 	if err != nil {
 		return err
 	}
+
 	n := node{mode: info.Mode(), owner: new(ownerOf(info)), size: info.Size()}
 	if n.mode.IsRegular() {
 		f, err := os.Open(name)
@@ -51,6 +52,7 @@ func withNode(name string, do func(node) error) error {
 			return err
 		}
 	}
+
 	return do(n)
 }
 
@@ -77,12 +79,14 @@ func (n node) write(name string) error {
 	default:
 		err = os.Symlink(n.target, name)
 	}
+
 	if err == nil && n.owner != nil {
 		err = os.Lchown(name, n.owner.uid, n.owner.gid)
 	}
 	if err == nil && n.mode.Type() != fs.ModeSymlink {
 		err = os.Chmod(name, n.mode) // after the owner, whose change clears the set-user-ID bit (chown(2))
 	}
+
 	return err
 }
 
@@ -91,6 +95,7 @@ func (n node) writeContent(name string) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = io.CopyN(f, n.content, n.size)
 	return cmp.Or(err, f.Close())
 }
@@ -103,6 +108,7 @@ func (n *node) equals(old node) bool {
 	case n.mode != old.mode || n.size != old.size:
 		return false
 	}
+
 	size := min(n.size, 32<<10)
 	ours := make([]byte, size)
 	theirs := make([]byte, size)
@@ -115,5 +121,6 @@ func (n *node) equals(old node) bool {
 			return false
 		}
 	}
+
 	return true
 }

@@ -51,10 +51,12 @@ func Open(o Options) (*Tree, error) {
 	if err := cmp.Or(os.MkdirAll(path.Join(o.Dir, "originals"), 0o700), create(first)); err != nil {
 		return nil, err
 	}
+
 	info, err := os.Stat(first)
 	if err != nil {
 		return nil, err
 	}
+
 	t := &Tree{o: o, firstAgentStart: info.ModTime()}
 	return t, t.ledger.open(path.Join(o.Dir, LedgerFile))
 }
@@ -82,6 +84,7 @@ func (t *Tree) begin() *batch {
 	if b.err != nil {
 		b.mounts = []string{"/"}
 	}
+
 	if t.o.Inherited != "" {
 		lists, _ := filepath.Glob(t.o.Inherited + "*") // the pattern is valid
 		for _, list := range lists {
@@ -91,6 +94,7 @@ func (t *Tree) begin() *batch {
 			}
 		}
 	}
+
 	return b
 }
 
@@ -98,11 +102,13 @@ func (t *Tree) begin() *batch {
 func (t *Tree) Copied() (names []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	for name, e := range t.ledger.entries {
 		if info, err := os.Lstat(name); err == nil && e.Has(stampOf(info)) {
 			names = append(names, name)
 		}
 	}
+
 	slices.Sort(names)
 	return names
 }
@@ -111,6 +117,7 @@ func (t *Tree) Copied() (names []string) {
 func (t *Tree) Reset(folder string) (changed bool, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	entries := t.ledger.entries
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(entries)), func(name string) bool {
 		return !within(name, folder)
@@ -118,20 +125,24 @@ func (t *Tree) Reset(folder string) (changed bool, err error) {
 	if len(names) == 0 {
 		return false, nil
 	}
+
 	b := t.begin()
 	for _, name := range slices.Backward(names) {
 		if entries[name].Origin == added {
 			b.report(name, b.remove(name))
 		}
 	}
+
 	for _, name := range names {
 		if entries[name].Origin == saved {
 			b.report(name, withNode(t.original(name), func(n node) error { return b.put(name, n) }))
 		}
 	}
+
 	if b.err == nil {
 		b.err = t.dropOriginals(names, folder != "/")
 	}
+
 	return len(b.result.Changed) > 0, b.err
 }
 
@@ -144,18 +155,22 @@ func (t *Tree) dropOriginals(names []string, forget bool) error {
 			t.ledger.entries[name] = Entry{Path: name, Stamps: e.Stamps}
 		}
 	}
+
 	err := t.ledger.rewrite()
 	if err != nil {
 		return err
 	}
+
 	for _, name := range names {
 		err = cmp.Or(err, os.RemoveAll(t.original(name)))
 	}
+
 	for _, e := range t.ledger.entries {
 		if e.Origin != same && e.Origin != adopted {
 			return err
 		}
 	}
+
 	return cmp.Or(err, os.RemoveAll(path.Join(t.o.Dir, patch.Marker)))
 }
 
@@ -165,15 +180,18 @@ func (t *Tree) record(name string, old fs.FileInfo, next Stamp) error {
 	if e.Origin != same {
 		return t.ledger.set(e)
 	}
+
 	err := create(path.Join(t.o.Dir, patch.Marker))
 	e.Origin = added
 	if old != nil {
 		e.Origin = saved
 		err = errors.Join(err, withNode(name, func(n node) error { return n.write(t.original(name)) }))
 	}
+
 	if err = errors.Join(err, t.recordFolder(path.Dir(name))); err != nil {
 		return err
 	}
+
 	return t.ledger.set(e)
 }
 

@@ -41,6 +41,7 @@ func newContainer(t *testing.T, image project) *container {
 	began := path.Join(c.state, "began")
 	c.must(errors.Join(create(began), os.Chtimes(began, time.Time{}, time.Now().Add(-time.Minute))))
 	c.restart()
+
 	return c
 }
 
@@ -50,6 +51,7 @@ func (c *container) restart() {
 		Mounts: func() ([]string, error) { return []string{c.app + "/volume"}, nil },
 		Source: func(string) (string, time.Time) { return "", time.Time{} },
 	})
+
 	c.must(err)
 	c.server = &patch.Server{Files: files}
 	c.conn = c.connect()
@@ -68,6 +70,7 @@ func (c *container) write(files project, age time.Duration) {
 	for name, text := range files {
 		name = path.Join(c.app, name)
 		c.must(os.MkdirAll(path.Dir(name), 0o755))
+
 		if target, ok := strings.CutPrefix(text, ">"); ok {
 			c.must(os.Symlink(target, name))
 		} else {
@@ -87,9 +90,11 @@ func (c *container) apply(files project, removed ...string) patch.Result {
 		}
 		list = append(list, f)
 	}
+
 	for _, name := range removed {
 		list = append(list, patch.File{Path: path.Join(c.app, name), Kind: patch.Removed})
 	}
+
 	r, err := c.conn.Apply(c.Context(), list)
 	c.must(err)
 	return r
@@ -113,8 +118,10 @@ func (c *container) expect(want project) {
 		} else if below, _ := os.ReadDir(file); len(below) == 0 && file != c.app {
 			got[name] = "an empty folder"
 		}
+
 		return err
 	}))
+
 	if !maps.Equal(got, want) {
 		c.Fatalf("the container has\n%.20q, not\n%.20q", got, want)
 	}
@@ -130,6 +137,7 @@ func randomProject(r *rand.Rand, contents []string) project {
 		maps.DeleteFunc(p, func(other, _ string) bool { return within(other, name) || within(name, other) })
 		p[name] = contents[r.IntN(len(contents))]
 	}
+
 	return p
 }
 
@@ -147,10 +155,12 @@ func TestRandomBranches(t *testing.T) {
 				_, stays := next[name]
 				return stays
 			})
+
 			c.apply(next, removed...)
 			if again := c.apply(next, removed...); again.Changed != nil {
 				t.Fatalf("the same files change %q", again.Changed)
 			}
+
 			c.expect(next)
 			last = next
 			if r.IntN(6) == 0 {
@@ -173,11 +183,13 @@ func TestSavesLeaveNothingBehind(t *testing.T) {
 		c.write(project{fmt.Sprint(k+1, "/__pycache__/other.cpython-313.pyc"): ""}, 0)
 		seconds[lstat(c.app+"/app.py").ModTime().Unix()] = true
 	}
+
 	originals, _ := os.ReadDir(c.state + "/originals")
 	if size := lstat(path.Join(c.state, LedgerFile)).Size(); len(originals) != 1 ||
 		size > 12<<10 || len(seconds) != 100 {
 		t.Errorf("%d originals, a ledger of %d bytes, %d different times", len(originals), size, len(seconds))
 	}
+
 	c.reset()
 	c.expect(project{"app.py": "---"})
 }
@@ -187,20 +199,25 @@ func TestDataStay(t *testing.T) {
 	c := newContainer(t, want)
 	c.must(os.WriteFile(c.state+"/inherited-1", []byte(c.app+"/old"), 0o600))
 	c.apply(project{"new": "0"})
+
 	data := project{"db": "data", "new": "data", "uploads/a": "data", "logged-wal": "data"}
 	c.write(data, 0)
 	maps.Copy(want, data)
+
 	names := strings.Fields("volume/x linked media/x db new uploads logged old")
 	saves := project{}
 	for _, name := range names {
 		saves[name] = "1"
 	}
+
 	if r := c.apply(saves); len(r.Mounted) != 3 || len(r.Written) != 5 {
 		t.Errorf("%+v", r)
 	}
+
 	if c.apply(nil, names...).Changed != nil || c.reset() || slices.Contains(c.server.Files.Copied(), c.app+"/new") {
 		t.Error("data count as patches")
 	}
+
 	c.expect(want)
 }
 
@@ -214,17 +231,20 @@ func TestBadFilesChangeNothing(t *testing.T) {
 			t.Errorf("%+v: %v", f, err)
 		}
 	}
+
 	cut := c.server.Files.Begin()
 	cut.Add(patch.File{Path: a}, strings.NewReader("ol"), 3)
 	if _, err := cut.End(); err == nil {
 		t.Error("a part of a file was accepted")
 	}
+
 	c.expect(project{"a": "old"})
 }
 
 func TestResetEndsOtherStreams(t *testing.T) {
 	c := newContainer(t, nil)
 	c.apply(project{"a": "1"})
+
 	watcher := c.conn
 	c.conn = c.connect()
 	c.reset()
@@ -236,11 +256,13 @@ func TestResetEndsOtherStreams(t *testing.T) {
 func FuzzParsers(f *testing.F) {
 	f.Add(`{"path":"/b","sta`)
 	f.Add("overlay / overlay rw 0 0")
+
 	f.Fuzz(func(t *testing.T, before string) {
 		e := ParseLedger([]byte(before + "\n" + `{"path":"/a","origin":2,"stamps":[{"size":1,"time":2},{}]}`))["/a"]
 		if e.Origin != saved || !e.Has(Stamp{Size: 1, Time: 2}) {
 			t.Errorf("%+v", e)
 		}
+
 		points := parseMounts(before + "\n" + `/dev/a /my\040data ext4 rw 0 0`)
 		if !slices.Contains(points, "/my data") || slices.Contains(points, "/") {
 			t.Errorf("%q", points)

@@ -11,7 +11,10 @@ import (
 func Have(app api.App) plan.Have {
 	return plan.Have{
 		Descriptor: model.Descriptor{
-			Name: app.Name, Description: app.Description, ExportsPrefix: app.ExportsPrefix, Exports: app.Exports,
+			Name:          app.Name,
+			Description:   app.Description,
+			ExportsPrefix: app.ExportsPrefix,
+			Exports:       app.Exports,
 		},
 		Template:  app.Template,
 		Graph:     app.Graph,

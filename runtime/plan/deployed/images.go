@@ -17,10 +17,12 @@ func withImagesOf(deployed []*model.Instance, text *model.Application) *model.Ap
 		if old.Data[model.DockerImageID] == "" {
 			continue
 		}
+
 		at := slices.IndexFunc(with.Instances, func(i *model.Instance) bool { return i.Name == old.Name })
 		if at < 0 {
 			continue
 		}
+
 		machine := *with.Instances[at]
 		own := model.WithDockerNames(machine.Data)
 		machine.Data = maps.Clone(old.Data)
@@ -29,7 +31,9 @@ func withImagesOf(deployed []*model.Instance, text *model.Application) *model.Ap
 				machine.Data[key] = value
 			}
 		}
+
 		with.Instances[at] = &machine
 	}
+
 	return &with
 }

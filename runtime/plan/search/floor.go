@@ -16,10 +16,12 @@ func (x *space) below(from, to state, g int) (floors []int) {
 		if !slices.ContainsFunc(f.Members, func(m int) bool { return x.group[m] == g }) {
 			continue
 		}
+
 		if x.count(to, f.Members).Serving < min(f.Serving, x.count(from, f.Members).Serving) {
 			floors = append(floors, k)
 		}
 	}
+
 	return floors
 }
 

@@ -25,9 +25,11 @@ type batchFunc func(from state, g, n int) (path, bool)
 // down stops old units.
 func (r *run) down(from state, g, n int) (path, bool) {
 	s := r.copy(from)
+
 	group := &r.Groups[g]
 	move := Move{Group: g, Span: Span{group.Size - s.old[g], group.Size - s.old[g] + n}, Down: true}
 	s.old[g] -= n
+
 	var own []Action
 	for _, m := range group.Before {
 		if s.up[m] {
@@ -35,14 +37,17 @@ func (r *run) down(from state, g, n int) (path, bool) {
 			s.up[m] = s.old[g] > 0
 		}
 	}
+
 	var byLine, ok bool
 	if s.old[g] == 0 || group.Change == Reload {
 		move.Stops, byLine = r.lower(from, s)
 	}
+
 	move.Below = r.below(from, s, g)
 	if r.keepsFloors && move.Below != nil {
 		return path{}, false
 	}
+
 	move.Stops, ok = r.dependentsFirst(from, append(own, move.Stops...))
 	return path{s, []Move{move}, byLine}, ok && r.allows(from, s, move)
 }
@@ -51,6 +56,7 @@ func (r *run) down(from state, g, n int) (path, bool) {
 func (r *run) up(from state, g, n int) (path, bool) {
 	s := r.copy(from)
 	group := &r.Groups[g]
+
 	move := Move{Group: g, Span: Span{s.new[g], s.new[g] + n}, Up: true}
 	s.new[g] += n
 	for _, m := range group.After {
@@ -61,6 +67,7 @@ func (r *run) up(from state, g, n int) (path, bool) {
 			move.Starts = append(move.Starts, Action{m, move.Span})
 		}
 	}
+
 	move.Starts = append(move.Starts, r.raise(s, group.After)...)
 	return path{state: s, moves: []Move{move}}, r.allows(from, s, move)
 }
@@ -71,13 +78,16 @@ func (r *run) replace(from state, g, n int) (path, bool) {
 	if !ok {
 		return first, false
 	}
+
 	second, ok := r.up(first.state, g, n)
 	if !ok || (n > 1 && r.overlaps(from, second.state, g)) {
 		return first.then(second), ok
 	}
+
 	first.moves[0].Up = true
 	first.moves[0].Starts = second.moves[0].Starts
 	first.state = second.state
+
 	return first, true
 }
 
@@ -92,14 +102,17 @@ func (r *run) reload(from state, g, n int) (path, bool) {
 	s.old[g], s.new[g] = s.old[g]-n, s.new[g]+n
 	s.up[before] = s.old[g] > 0
 	s.up[after] = true
+
 	stops, byLine := r.lower(from, s)
 	stops, ok := r.dependentsFirst(from, stops)
 	if !ok || !from.up[before] || (r.goal.up[after] && !r.mayRun(s, after)) || !r.allows(from, s, move) {
 		return path{}, false
 	}
+
 	s.up[after] = r.resolved(s, after)
 	move.Stops = stops
 	move.Starts = r.raise(s, nil)
+
 	return path{s, []Move{move}, byLine}, r.allows(from, s, move) && (n == 1 || !r.overlaps(from, s, g))
 }
 
@@ -110,6 +123,7 @@ func (r *run) overlaps(from, to state, g int) bool {
 	for _, m := range r.Groups[g].Before {
 		both.up[m] = from.up[m]
 	}
+
 	return slices.ContainsFunc(r.invariants, func(l invariant) bool {
 		return l.Kind == rollout.NeverWith && r.excess(both, l) > 0
 	})
@@ -121,10 +135,12 @@ func (r *run) allows(from, to state, move Move) bool {
 	if l == nil {
 		return true
 	}
+
 	if o := r.obstacles[l.index]; o.Move == nil || move.len() < o.Move.len() {
 		forbidden := move
 		r.obstacles[l.index] = Obstacle{Move: &forbidden, Count: r.count(to, l.subject)}
 	}
+
 	return false
 }
 
@@ -142,12 +158,15 @@ func (r *run) repeat(change batchFunc, from state, g, left, batch int) path {
 			if n == 0 {
 				break
 			}
+
 			next, _ = change(all.state, g, n)
 			batch = n
 		}
+
 		all = all.then(next)
 		left -= n
 	}
+
 	return all
 }
 
@@ -161,10 +180,12 @@ func (x *space) untilStage(s state, g int) int {
 				each++
 			}
 		}
+
 		if missing := x.Stages[k].Count - x.count(s, members).Running; missing > 0 && each > 0 {
 			n = min(n, (missing+each-1)/each)
 		}
 	}
+
 	return n
 }
 
@@ -174,10 +195,12 @@ func (x *space) dependentsFirst(from state, stops []Action) (sorted []Action, ok
 	if len(stops) < 2 {
 		return stops, true
 	}
+
 	s := from.clone()
 	for _, a := range stops {
 		s.up[a.Member] = s.up[a.Member] && a.To < x.span(from, a.Member).To
 	}
+
 	for len(stops) > 0 {
 		at := slices.IndexFunc(stops, func(a Action) bool { return x.mayRun(s, a.Member) || !x.mayRun(from, a.Member) })
 		if at < 0 {
@@ -187,6 +210,7 @@ func (x *space) dependentsFirst(from state, stops []Action) (sorted []Action, ok
 		sorted = append(sorted, stops[at])
 		stops = slices.Delete(stops, at, at+1)
 	}
+
 	slices.Reverse(sorted)
 	return sorted, true
 }
@@ -197,24 +221,29 @@ func (x *space) asWhole(move Move) Move {
 	own := func(m int) bool { return x.group[m] == move.Group }
 	stops := len(move.Stops)
 	starts := 0
+
 	if move.Down {
 		stops -= len(group.Before)
 	}
 	if move.Up {
 		starts = len(group.After)
 	}
+
 	if move.Whole || stops < 0 || starts > len(move.Starts) {
 		return move
 	}
+
 	for _, a := range slices.Concat(move.Stops[stops:], move.Starts[:starts]) {
 		if !own(a.Member) || a.Span != move.Span || slices.ContainsFunc(slices.Concat(x.guards[a.Member]...), own) {
 			return move
 		}
 	}
+
 	move.OwnStops = move.Stops[stops:]
 	move.OwnStarts = move.Starts[:starts]
 	move.Stops = move.Stops[:stops]
 	move.Starts = move.Starts[starts:]
 	move.Whole = true
+
 	return move
 }

@@ -38,12 +38,14 @@ func (r *run) search() Outcome {
 			at = at.then(next)
 		}
 	}
+
 	switch {
 	case r.visit(at):
 		return Found
 	case r.work <= 0:
 		return GaveUp
 	}
+
 	return None
 }
 
@@ -53,12 +55,15 @@ func (r *run) visit(p path) bool {
 	if r.seen[key] {
 		return false
 	}
+
 	r.seen[key] = true
 	r.moves = append(r.moves, p.moves...)
 	r.last = p.state
+
 	if r.reached(p.state) {
 		return true
 	}
+
 	for next := range r.successors(p.state) {
 		if r.work <= 0 {
 			break
@@ -67,6 +72,7 @@ func (r *run) visit(p path) bool {
 			return true
 		}
 	}
+
 	r.moves = r.moves[:len(r.moves)-len(p.moves)]
 	return false
 }
@@ -94,12 +100,14 @@ func (r *run) successors(s state) iter.Seq[path] {
 		r.harmless(r.advance), r.harmless(r.recreate), r.harmless(r.remove), r.advanceFully, r.stopAll,
 		r.advance, r.remove, r.rollOne, r.startOne, r.stopOne,
 	}
+
 	if r.Floors != nil {
 		tactics = slices.Insert(tactics, 0, r.harmless(r.advanceAboveFloors))
 	}
 	if r.AtOnce {
 		tactics = slices.Insert(tactics, 0, r.harmless(r.add), r.stopAll)
 	}
+
 	return func(yield func(path) bool) {
 		unchanged := func(g int) bool { return !r.changed(s, g) }
 		for _, try := range tactics {
@@ -107,6 +115,7 @@ func (r *run) successors(s state) iter.Seq[path] {
 				if r.changed(s, g) || slices.ContainsFunc(r.Groups[g].Follows, unchanged) {
 					continue
 				}
+
 				next := try(s, g)
 				useful := len(next.moves) > 0 && !(r.rolling[g] && r.leavesWaiting(next, g))
 				if r.work <= 0 || (useful && !yield(next)) {
@@ -124,11 +133,13 @@ func (r *run) harmless(try tactic) tactic {
 		if len(p.moves) == 0 || p.byLine {
 			return path{}
 		}
+
 		for m, up := range p.up {
 			if !up && r.span(p.state, m).len() > 0 && (s.up[m] || r.group[m] == g) {
 				return path{}
 			}
 		}
+
 		return p
 	}
 }
@@ -203,10 +214,12 @@ func (r *run) recreate(s state, g int) path {
 	if len(p.moves) == 0 || p.old[g] > 0 {
 		return path{}
 	}
+
 	p = p.then(r.advance(p.state, g))
 	if !r.changed(p.state, g) {
 		return path{}
 	}
+
 	return p
 }
 

@@ -28,16 +28,19 @@ func Solve(p *Problem) Result {
 	for k := range lines {
 		lines[k] = k
 	}
+
 	r := v.newRun(lines, nil)
 	if l := r.worse(r.start(), v.goal); l != nil {
 		o := Obstacle{Line: l.index, AtEnd: true, Count: r.count(v.goal, l.subject)}
 		return Result{Outcome: None, Conflict: []Obstacle{o}}
 	}
+
 	for _, g := range p.Groups {
 		if g.Change != Keep {
 			r.work += statesPerUnit * g.Size * r.size
 		}
 	}
+
 	budget := r.work
 	outcome := r.search()
 	if outcome == GaveUp {
@@ -48,20 +51,27 @@ func Solve(p *Problem) Result {
 		r.work = budget + largeBudget
 		outcome = r.search()
 	}
+
 	switch outcome {
 	case None:
 		return v.conflict(r)
 	case GaveUp:
 		return Result{Outcome: GaveUp}
 	}
+
 	return v.withFewerStops(r).result()
 }
 
 func (v *solver) newRun(lines []int, ignored []bool) *run {
 	r := &run{
-		space: newSpace(v.Problem, lines), goal: v.goal, work: smallBudget, rolling: make([]bool, len(v.Groups)),
-		seen: map[string]bool{}, obstacles: map[int]Obstacle{},
+		space:     newSpace(v.Problem, lines),
+		goal:      v.goal,
+		work:      smallBudget,
+		rolling:   make([]bool, len(v.Groups)),
+		seen:      map[string]bool{},
+		obstacles: map[int]Obstacle{},
 	}
+
 	copy(r.ignored, ignored)
 	return r
 }
@@ -85,11 +95,13 @@ func (r *run) result() (result Result) {
 	for _, move := range r.moves {
 		result.Moves = append(result.Moves, r.asWhole(move))
 	}
+
 	for m, up := range r.last.up {
 		if !up && r.span(r.last, m).len() > 0 {
 			result.Unresolved = append(result.Unresolved, m)
 		}
 	}
+
 	return result
 }
 
@@ -102,13 +114,16 @@ func (v *solver) withFewerStops(best *run) *run {
 		if v.AtOnce || v.work <= 0 || group.Change == Remove || !slices.ContainsFunc(best.moves, stays) {
 			continue
 		}
+
 		r := v.newRun(best.lines(), nil)
 		copy(r.rolling, best.rolling)
 		r.rolling[g] = true
+
 		if v.try(r) == Found {
 			best = r
 		}
 	}
+
 	return best
 }
 
@@ -117,6 +132,7 @@ func (v *solver) withFewerStops(best *run) *run {
 func (v *solver) unsolvablePart(whole *space) *run {
 	const widest = 4
 	v.work = largeBudget
+
 	start := whole.start()
 	holding := slices.DeleteFunc(whole.lines(), func(k int) bool {
 		return whole.excess(start, whole.invariants[k]) > 0
@@ -126,11 +142,13 @@ func (v *solver) unsolvablePart(whole *space) *run {
 			if group.Change == Keep || v.work <= 0 {
 				continue
 			}
+
 			if r := v.newRun(holding, whole.beyond(g, distance)); v.try(r) == None {
 				return r
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -149,6 +167,7 @@ func (x *space) beyond(g, distance int) []bool {
 			}
 		}
 	}
+
 	return far
 }
 
@@ -161,12 +180,15 @@ func (v *solver) conflict(failed *run) Result {
 		if v.work <= 0 || v.try(r) != None {
 			return false
 		}
+
 		failed = r
 		return true
 	}
+
 	for _, drop := range slices.Backward(all) {
 		fails(slices.DeleteFunc(failed.lines(), func(k int) bool { return k == drop }))
 	}
+
 	for size := 1; size < len(failed.invariants); size++ {
 		for lines := range subsets(all, size) {
 			if v.work <= 0 || fails(lines) {
@@ -174,12 +196,14 @@ func (v *solver) conflict(failed *run) Result {
 			}
 		}
 	}
+
 	result := Result{Outcome: None}
 	for _, k := range failed.lines() {
 		o := failed.obstacles[k]
 		o.Line = k
 		result.Conflict = append(result.Conflict, o)
 	}
+
 	return result
 }
 
@@ -190,6 +214,7 @@ func subsets(list []int, size int) iter.Seq[[]int] {
 			yield(nil)
 			return
 		}
+
 		for k := size - 1; k < len(list); k++ {
 			for rest := range subsets(list[:k], size-1) {
 				if !yield(append(rest, list[k])) {

@@ -22,6 +22,7 @@ func (s state) key() string {
 	for g := range s.old {
 		key = binary.AppendUvarint(binary.AppendUvarint(key, uint64(s.old[g])), uint64(s.new[g]))
 	}
+
 	key, _ = binary.Append(key, binary.BigEndian, s.up) // its elements have a fixed size
 	return string(key)
 }
@@ -49,9 +50,14 @@ type space struct {
 func newSpace(p *Problem, lines []int) *space {
 	n := len(p.Members)
 	x := &space{
-		Problem: p, group: make([]int, n), after: make([]bool, n), guards: make([][][]int, n),
-		ignored: make([]bool, len(p.Groups)), size: stateCost + n,
+		Problem: p,
+		group:   make([]int, n),
+		after:   make([]bool, n),
+		guards:  make([][][]int, n),
+		ignored: make([]bool, len(p.Groups)),
+		size:    stateCost + n,
 	}
+
 	counted := map[rollout.Subject][]int{}
 	for g, group := range p.Groups {
 		for k, m := range slices.Concat(group.Before, group.After) {
@@ -63,19 +69,23 @@ func newSpace(p *Problem, lines []int) *space {
 			}
 		}
 	}
+
 	for _, k := range lines {
 		l := invariant{&p.Lines[k], k, counted[p.Lines[k].Subject], counted[p.Lines[k].Other]}
 		x.invariants = append(x.invariants, l)
 		x.size += len(l.subject) + len(l.other)
+
 		for _, m := range l.subject {
 			if l.Kind == rollout.NeverWithout {
 				x.guards[m] = append(x.guards[m], l.other)
 			}
 		}
 	}
+
 	for _, s := range p.Stages {
 		x.stages = append(x.stages, counted[s.Subject])
 	}
+
 	return x
 }
 
@@ -94,9 +104,11 @@ func (x *space) start() state {
 			s.new[g] = group.Size
 		}
 	}
+
 	for m, member := range x.Members {
 		s.up[m] = x.ignored[x.group[m]] || (!x.after[m] && !member.Waiting)
 	}
+
 	x.raise(s, nil)
 	return s
 }
@@ -117,6 +129,7 @@ func end(p *Problem) state {
 			s.new[g] = group.Size
 		}
 	}
+
 	x.raise(s, nil)
 	return s
 }
@@ -137,14 +150,17 @@ func (x *space) count(s state, members []int) (c rollout.Count) {
 		if !s.up[m] {
 			continue
 		}
+
 		n := x.span(s, m).len()
 		if !x.Members[m].Idle {
 			c.Serving += n
 		}
+
 		if !x.ignored[x.group[m]] {
 			c.Running += n
 		}
 	}
+
 	return c
 }
 
@@ -187,10 +203,12 @@ func (x *space) hosted(s state, m int) bool {
 				n += x.span(s, p).len()
 			}
 		}
+
 		if n == 0 || (g != x.group[m] && n < x.Groups[g].Size) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -202,19 +220,23 @@ func (x *space) raise(s state, preferred []int) (starts []Action) {
 		if s.up[m] || x.span(s, m).len() == 0 || !x.mayRun(s, m) {
 			return false
 		}
+
 		starts = append(starts, Action{m, x.span(s, m)})
 		s.up[m] = true
 		return true
 	}
+
 	for more := true; more; {
 		more = slices.ContainsFunc(preferred, try)
 		if more {
 			continue
 		}
+
 		for m := range s.up {
 			more = try(m) || more
 		}
 	}
+
 	return starts
 }
 
@@ -227,10 +249,12 @@ func (x *space) lower(from, s state) (stops []Action, byLine bool) {
 			if !up || x.Members[m].Job || x.Members[m].Idle {
 				continue
 			}
+
 			lost := !x.resolved(s, m) && x.resolved(from, m)
 			if x.Members[m].Outlives {
 				lost = !x.hosted(s, m) && x.hosted(from, m)
 			}
+
 			if lost || (!x.served(s, x.guards[m]) && x.served(from, x.guards[m])) {
 				s.up[m] = false
 				more = true
@@ -239,5 +263,6 @@ func (x *space) lower(from, s state) (stops []Action, byLine bool) {
 			}
 		}
 	}
+
 	return stops, byLine
 }

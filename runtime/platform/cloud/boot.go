@@ -38,11 +38,13 @@ func firstBoot(source string, properties map[string]string, keys machineKeys, en
 			return "", err
 		}
 	}
+
 	// cloud-init runs scripts in the order of their names. A script of the user that hangs must not delay the timer.
 	var scripts []cloud.Script
 	if !end.IsZero() {
 		scripts = append(scripts, script("00-roboconf-timer", timerScript, timerArgument(end)))
 	}
+
 	access := script("zz-roboconf-access", accessScript, "open", login, keyOptions+keys.manager, keys.hostPrivate)
 	return cloud.Multipart(extra, append(scripts, access)...), nil
 }

@@ -22,6 +22,7 @@ func (c *provider) Check(ctx context.Context, q platform.Check) (i18n.Text, []ap
 	if other := c.other(q.Properties); other != nil {
 		return other.Check(ctx, q)
 	}
+
 	var quotas []api.Requirement
 	place := i18n.FromKey(strings.TrimSpace(c.machines.Network(q.Properties).Name))
 	need := q.Probe(place, func(properties map[string]string) error {
@@ -29,13 +30,16 @@ func (c *provider) Check(ctx context.Context, q platform.Check) (i18n.Text, []ap
 		if err != nil && target.ClassOf(err) != target.Quota { // a plan without new machines can use a full cloud
 			return err
 		}
+
 		if q.Named {
 			quotas = c.checkQuotas(ctx, properties)
 			processor, _ := c.machines.Processor(ctx, properties) // Probe has reported that
 			return c.CheckAgent(ctx, processor)
 		}
+
 		return nil
 	})
+
 	return place, append([]api.Requirement{need}, quotas...)
 }
 
@@ -45,6 +49,7 @@ func (c *provider) checkQuotas(ctx context.Context, properties map[string]string
 	if err != nil {
 		return []api.Requirement{{Name: "quota", Found: i18n.Textf("the quotas are unknown: %s", err)}}
 	}
+
 	for _, u := range usages {
 		text := i18n.Textf("%s: %d of %d are used, a machine needs %d", i18n.FromKey(u.Name), u.Used, u.Limit, u.Each)
 		switch {
@@ -56,6 +61,7 @@ func (c *provider) checkQuotas(ctx context.Context, properties map[string]string
 			needs = append(needs, api.Requirement{Name: "quota", Found: text})
 		}
 	}
+
 	return needs
 }
 
@@ -70,6 +76,7 @@ func (c *provider) reachability(app *model.Application) reach.Answer {
 			Joins:   c.joins(p),
 		})
 	}
+
 	return reach.Check(machines, linksOf(app), c.Target[target.ManagerAddress])
 }
 
@@ -79,14 +86,17 @@ func linksOf(app *model.Application) (links []reach.Link) {
 	for m := range platform.Machines(app) {
 		on[m.Path] = m.Path
 	}
+
 	for path := range model.Walk(app.Instances) {
 		on[path] = cmp.Or(on[path], on[path[:strings.LastIndexByte(path, '/')]])
 	}
+
 	for _, l := range bind.Links(app) {
 		if !l.Optional {
 			links = append(links, reach.Link{From: on[l.From], To: on[l.To]})
 		}
 	}
+
 	return links
 }
 
@@ -96,13 +106,16 @@ func foreignAddress(ctx context.Context, address string) []i18n.Text {
 	if err != nil {
 		return nil
 	}
+
 	const lookupTimeout = 3 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
+
 	named, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
 		return []i18n.Text{i18n.Textf("warning: this host does not know the name %s of manager.address", host)}
 	}
+
 	own, _ := net.InterfaceAddrs() // without them, it warns
 	for _, a := range own {
 		at, err := netip.ParsePrefix(a.String())
@@ -111,6 +124,7 @@ func foreignAddress(ctx context.Context, address string) []i18n.Text {
 			return nil
 		}
 	}
+
 	return []i18n.Text{i18n.Textf("warning: %s is no address of this host, so a router must forward the port %s; "+
 		"with connect = ssh in the target, nothing has to reach this host", host, port)}
 }

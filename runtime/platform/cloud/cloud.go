@@ -34,10 +34,18 @@ type Handlers map[string]func() target.Handler
 // Platform returns the platform for these clouds.
 func Platform(clouds Handlers) platform.Platform {
 	return platform.Platform{
-		Kind: Kind, Handlers: slices.Sorted(maps.Keys(clouds)), Noun: "clouds",
-		Includes: []string{sshtarget.Name, docker.Name}, Remote: true, Regional: true, Recipes: platform.Run, Format: 3,
-		BootTimeout: 10 * time.Minute, CreateTimeout: target.DefaultLimits().Unknown,
-		Open: func(d platform.Deployment) platform.Provider { return open(d, clouds) }, Connect: connect,
+		Kind:          Kind,
+		Handlers:      slices.Sorted(maps.Keys(clouds)),
+		Noun:          "clouds",
+		Includes:      []string{sshtarget.Name, docker.Name},
+		Remote:        true,
+		Regional:      true,
+		Recipes:       platform.Run,
+		Format:        3,
+		BootTimeout:   10 * time.Minute,
+		CreateTimeout: target.DefaultLimits().Unknown,
+		Open:          func(d platform.Deployment) platform.Provider { return open(d, clouds) },
+		Connect:       connect,
 	}
 }
 
@@ -74,6 +82,7 @@ func open(d platform.Deployment, clouds Handlers) *provider {
 		end:   d.EndOf,
 		seen:  map[target.Key]sighting{},
 	}
+
 	for _, p := range target.Each(d.Target) {
 		switch name := platform.HandlerOf(p); {
 		case all[name] != nil:
@@ -88,6 +97,7 @@ func open(d platform.Deployment, clouds Handlers) *provider {
 			all[name] = c.containers.Handler()
 		}
 	}
+
 	return c
 }
 
@@ -119,9 +129,11 @@ func (c *provider) Prepare(ctx context.Context) (n platform.Network, err error) 
 				name, strings.Join(slices.Sorted(maps.Keys(c.clouds)), ", "))
 		}
 	}
+
 	if c.containers != nil {
 		_, err = c.containers.Prepare(ctx)
 	}
+
 	return platform.Loopback(), err
 }
 
@@ -150,17 +162,21 @@ func (c *provider) complete(p map[string]string, m manager.Machine, agent []stri
 	if c.other(p) == c.containers {
 		return c.containers.Properties(m, agent)
 	}
+
 	about, _ := targetkeys.Find(p["handler"])
 	for key, value := range m.Properties {
 		if k, _ := targetkeys.Known(about.Keys, key); k.Model && len(secret.References(value)) == 0 {
 			p[key] = value
 		}
 	}
+
 	if c.other(p) == c.hosts {
 		platform.AddDescription(p, m.Properties)
 		return c.hosts.Complete(p)
 	}
+
 	c.addModel(p, m)
+
 	if target.OverSSH(p) && agent != nil {
 		for key, value := range c.hosts.Complete(map[string]string{}) {
 			if isAgentKey(key) {
@@ -168,6 +184,7 @@ func (c *provider) complete(p map[string]string, m manager.Machine, agent []stri
 			}
 		}
 	}
+
 	return p
 }
 

@@ -10,8 +10,10 @@ import (
 // Each machine is described by the place that has it. None is taken for a process of this host.
 func TestFactsOfMixedMachines(t *testing.T) {
 	t.Parallel()
+
 	c := open(platform.Deployment{Target: map[string]string{"handler": "sky", "/db handler": "embedded"}}, nil)
 	defer c.Close()
+
 	facts := c.Facts(t.Context(), "shop", []manager.Status{
 		{Path: "/web", MachineID: "i-1"}, {Path: "/db", MachineID: "db.example"}, {Path: "/new"},
 	})

@@ -35,15 +35,18 @@ func connect(ctx context.Context, p platform.Provider, m platform.Manager) (_ pl
 			return nil, err
 		}
 	}
+
 	m.Machines = func() map[target.Key]manager.Machine {
 		all := c.manager.Machines()
 		maps.DeleteFunc(all, func(_ target.Key, m manager.Machine) bool { return c.provider.joins(c.targetOf(m)) })
 		return all
 	}
+
 	c.tunnels, err = ssh.Connect(ctx, p, m)
 	if err != nil && c.port != nil {
 		c.port.Close()
 	}
+
 	return c, err
 }
 
@@ -82,10 +85,12 @@ func (c *connection) Invite(key target.Key) (string, error) {
 	case !c.provider.Boots(p):
 		return c.manager.Settings(context.Background(), key)
 	}
+
 	keys, err := c.provider.machines.keys.of(key)
 	if err != nil {
 		return "", err
 	}
+
 	return firstBoot(c.manager.Source(key.App), p, keys, c.provider.machines.end(p))
 }
 
@@ -95,6 +100,7 @@ func (c *connection) settings(ctx context.Context, s target.Spec) (string, error
 	if err != nil {
 		return "", err
 	}
+
 	settings, err := c.manager.Settings(ctx, s.Key)
 	return settings + more, err
 }
@@ -104,20 +110,25 @@ func (c *provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 	if !c.Boots(s.Properties) {
 		return c.hosts.Tunnel(ctx, s, dial)
 	}
+
 	if key, err := c.machines.keys.host(s.Key, s.ID); err == nil && key == "" { // the cloud need not be asked
 		return sshtarget.ErrNoMachine
 	}
+
 	host, err := c.hostOf(ctx, s)
 	if err == nil {
 		err = c.machines.settle(ctx, s, host)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	for { // the lease follows the first connection at once
 		if err := c.hosts.Tunnel(ctx, host, dial); !errors.Is(err, sshtarget.ErrNoMachine) {
 			return err
 		}
+
 		if err := target.Pause(ctx, target.DefaultLimits().First); err != nil {
 			return err
 		}

@@ -36,24 +36,30 @@ func (c *provider) Estimate(
 		if err != nil {
 			return platform.Estimate{}, err
 		}
+
 		var one price.Bill
 		one.Add(prices, partsOf(p))
 		if dearest.Lines == nil || one.Month > dearest.Month {
 			dearest = one
 		}
+
 		e.Bill.Add(prices, partsOf(p))
+
 		if !exists(m.Path) {
 			more[target.ElementOf(c.Target, m.Path, m.Component)]++
 			out.Created[m.Path] = one
 		}
 	}
+
 	err := c.admit(ctx, e, app.Descriptor.Name, more)
 	if err == nil && automation.RulesAddMachines(app.Scripts) {
 		e.Elastic, err = elastic(source, dearest)
 	}
+
 	if err != nil {
 		return platform.Estimate{}, err
 	}
+
 	return out, budget(e, c.Target[target.Budget], len(out.Created))
 }
 
@@ -67,6 +73,7 @@ func (c *provider) Bill(ctx context.Context, source string, machines []map[strin
 		}
 		b.Add(prices, partsOf(p))
 	}
+
 	return b, nil
 }
 
@@ -89,6 +96,7 @@ func (c *provider) partsReader(ctx context.Context) func(properties map[string]s
 		if parts, known := read[kind]; known {
 			return parts
 		}
+
 		read[kind] = c.machines.Parts(p)
 		resolved, err := c.Secrets.Resolve(p)
 		if reader, reads := target.As[target.PartsReader](c.machines, p); reads && err == nil {
@@ -96,6 +104,7 @@ func (c *provider) partsReader(ctx context.Context) func(properties map[string]s
 				read[kind] = parts
 			}
 		}
+
 		return read[kind]
 	}
 }
@@ -106,32 +115,39 @@ func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machi
 	if len(machines) == 0 {
 		return nil
 	}
+
 	if _, err := c.checkRivals(ctx, app); errors.Is(err, errLeased) {
 		e.Refused = append(e.Refused, i18n.FromError(err))
 	} else if err != nil {
 		return err
 	}
+
 	var all quotas
 	for element, properties := range target.Each(c.Target) {
 		if machines[element] == 0 {
 			continue
 		}
+
 		properties, err := c.Secrets.Resolve(properties)
 		if err != nil {
 			return err
 		}
+
 		processor, _ := c.machines.Processor(ctx, properties)                                  // Inspect reports a size that does not exist
 		if err := c.CheckAgent(ctx, processor); err != nil && c.other(properties) != c.hosts { // hosts are asked
 			if text := i18n.FromError(err); !slices.Contains(e.Refused, text) {
 				e.Refused = append(e.Refused, text)
 			}
 		}
+
 		usages, err := c.machines.Usages(ctx, properties)
 		if err != nil {
 			e.Unread = append(e.Unread, i18n.Textf("warning: the quotas are unknown: %s", err))
 		}
+
 		all.add(element, usages, machines[element])
 	}
+
 	all.report(e)
 	return nil
 }
@@ -152,6 +168,7 @@ func (all *quotas) add(element string, usages []target.Usage, machines int) {
 		if u.Account == "" {
 			q.element = element
 		}
+
 		same := func(o quota) bool { return o.Account == q.Account && o.Name == q.Name && o.element == q.element }
 		if i := slices.IndexFunc(*all, same); i < 0 {
 			*all = append(*all, q)
@@ -168,6 +185,7 @@ func (all quotas) report(e *api.Expenses) {
 		if q.Limit < 0 {
 			continue
 		}
+
 		text := i18n.Textf("%s: %d of %d are used, %d more are needed", i18n.FromKey(q.Name), q.Used, q.Limit, q.needed)
 		if lacks := q.Used + q.needed - q.Limit; lacks > 0 && q.needed > 0 {
 			text = i18n.Textf("%s, %d too many", text, lacks)
@@ -175,6 +193,7 @@ func (all quotas) report(e *api.Expenses) {
 		} else if float64(q.Used+q.needed) <= nearly*float64(q.Limit) {
 			e.Ample = append(e.Ample, text)
 		}
+
 		e.Limits = append(e.Limits, text)
 	}
 }
@@ -185,6 +204,7 @@ func elastic(source string, dearest price.Bill) (i18n.Text, error) {
 	if err != nil {
 		return "", err
 	}
+
 	limits, _, err := p.Limits()
 	switch {
 	case err != nil:
@@ -200,6 +220,7 @@ func elastic(source string, dearest price.Bill) (i18n.Text, error) {
 	case dearest.Unknown > 0:
 		return i18n.Textf("rules may add up to %d machines, whose costs are unknown", limits.Machines), nil
 	}
+
 	return i18n.Textf("rules may add up to %d machines, for at most %.2f %s more a month",
 		limits.Machines, dearest.Month*float64(limits.Machines), dearest.Currency), nil
 }
@@ -210,21 +231,25 @@ func budget(e *api.Expenses, text string, machines int) error {
 	if text == "" {
 		return nil
 	}
+
 	maximum, err := scalar.Number(text)
 	if err != nil || maximum < 0 {
 		return i18n.Errorf("the environment has %s = %q; write a number, in the currency of its prices",
 			target.Budget, text)
 	}
+
 	share := i18n.Textf("%.2f of a budget of %.2f %s a month",
 		e.Bill.Month, maximum, cmp.Or(i18n.Raw(e.Bill.Currency), "(no prices)"))
 	if e.Bill.Unknown > 0 {
 		share = i18n.Textf("more than %s", share)
 	}
+
 	switch {
 	case e.Bill.Month > maximum && machines > 0:
 		e.Refused = append(e.Refused, i18n.Textf("the machines cost %s", share))
 	case e.Bill.Month > nearly*maximum, e.Bill.Unknown > 0:
 		e.Warning = i18n.Textf("the machines cost %s", share)
 	}
+
 	return nil
 }

@@ -60,6 +60,7 @@ func sample(t *testing.T, name string) *model.Application {
 
 func TestBudget(t *testing.T) {
 	t.Parallel()
+
 	dir := t.TempDir()
 	app := sample(t, "hello")
 	file := filepath.Join(dir, ".roboconf", "prices", "sky.properties")
@@ -78,11 +79,13 @@ func TestBudget(t *testing.T) {
 		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, text, 0o600)); err != nil {
 			t.Fatal(err)
 		}
+
 		e, err := withQuotas().Estimate(t.Context(),
 			dir, &template.Template{App: app}, func(string) bool { return tt.exists })
 		if err != nil {
 			t.Fatalf("%+v: %v", tt, err)
 		}
+
 		fits := func(got, want string) bool { return (got != "") == (want != "") && strings.Contains(got, want) }
 		if !fits(strings.Join(i18n.Strings(e.Expenses.Refused), ""), tt.refused) ||
 			!fits(e.Expenses.Warning.String(), tt.warning) {
@@ -94,6 +97,7 @@ func TestBudget(t *testing.T) {
 // Two targets of one account share its quota.
 func TestQuotaOfSeveralTargets(t *testing.T) {
 	t.Parallel()
+
 	for name, refused := range map[string]int{"": 0, "one": 1} {
 		var e api.Expenses
 		c := withQuotas(target.Usage{Account: name, Name: "machines", Limit: 10, Each: 1})
@@ -107,6 +111,7 @@ func TestQuotaOfSeveralTargets(t *testing.T) {
 // A plan says what rules may add, and what that costs at most.
 func TestElasticCosts(t *testing.T) {
 	t.Parallel()
+
 	dir := t.TempDir()
 	one := price.Bill{Month: 14.6, Currency: "EUR", Lines: []price.Line{{}}}
 	for _, tt := range []struct {
@@ -123,6 +128,7 @@ func TestElasticCosts(t *testing.T) {
 			os.WriteFile(file, []byte(tt.limit), 0o600)); err != nil {
 			t.Fatal(err)
 		}
+
 		if got, err := elastic(dir, tt.bill); err != nil || !strings.Contains(got.String(), tt.want) {
 			t.Errorf("%q: %q, %v", tt.limit, got, err)
 		}

@@ -23,10 +23,12 @@ func (c *provider) hostOf(ctx context.Context, s target.Spec) (host target.Spec,
 	if !target.OverSSH(s.Properties) {
 		return s, i18n.Errorf("connect to %s: %w", s.Key.Scope, errJoins)
 	}
+
 	s.Properties, err = c.Secrets.Resolve(s.Properties)
 	if err != nil {
 		return s, err
 	}
+
 	return c.machines.locate(ctx, s)
 }
 
@@ -34,13 +36,16 @@ func (c *provider) Shell(ctx context.Context, m platform.Machine, t platform.Ter
 	if other := c.other(m.Properties); other != nil {
 		return other.Shell(ctx, m, t, command)
 	}
+
 	host, err := c.hostOf(ctx, m.Spec())
 	if errors.Is(err, errJoins) {
 		err = i18n.Errorf("%w; connect with the key that the cloud gave it: ssh USER@%s", err, m.Address)
 	}
+
 	if err != nil {
 		return 0, err
 	}
+
 	m.ID = host.ID
 	m.Properties = host.Properties
 	return c.hosts.Shell(ctx, m, t, command)

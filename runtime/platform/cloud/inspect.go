@@ -31,21 +31,26 @@ func (c *provider) Inspect(ctx context.Context, q platform.Inspection) (notes, b
 	if other, ok := c.other(q.Properties).(platform.Inspector); ok {
 		return other.Inspect(ctx, q)
 	}
+
 	if !c.Boots(q.Properties) {
 		return nil, nil
 	}
+
 	i := &inspection{provider: c, Inspection: q, properties: map[string]map[string]string{}}
 	for m := range platform.ModelMachines(q.Template) {
 		if target.ElementOf(c.Target, m.Path, m.Component) == q.Element {
 			i.paths, i.properties[m.Path] = append(i.paths, m.Path), c.Properties(m, nil)
 		}
 	}
+
 	if err := i.checkUserData(); err != nil {
 		i.blockers = append(i.blockers, i18n.FromError(err))
 	}
+
 	if i.probe(ctx) {
 		i.review(ctx)
 	}
+
 	i.describeManager(ctx)
 	return i.notes, i.blockers
 }
@@ -58,13 +63,16 @@ func (i *inspection) checkUserData() error {
 	if err != nil || plain || limit == 0 {
 		return err
 	}
+
 	text := b.Sample(i.Target[target.ManagerAddress])
 	if target.OverSSH(p) {
 		text, err = sampleBoot(i.Source, p)
 	}
+
 	if err == nil {
 		_, err = cloud.UserData(text, limit)
 	}
+
 	return err
 }
 
@@ -78,11 +86,14 @@ func (i *inspection) probe(ctx context.Context) bool {
 		if asked[fmt.Sprint(kind)] {
 			continue
 		}
+
 		asked[fmt.Sprint(kind)] = true
+
 		p, err := i.Secrets.Resolve(kind)
 		if err != nil { // the user is asked for secrets after the plan
 			return false
 		}
+
 		switch err := i.machines.Probe(ctx, p); {
 		case err == nil, target.ClassOf(err) == target.Quota: // Estimate compares the quotas with all new machines
 		case target.MayRetry(err):
@@ -93,6 +104,7 @@ func (i *inspection) probe(ctx context.Context) bool {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -103,10 +115,12 @@ func (i *inspection) review(ctx context.Context) {
 	if err != nil || !reviews || len(i.paths) == 0 {
 		return
 	}
+
 	var ports []string
 	for _, path := range i.paths {
 		ports = append(ports, targetkeys.Items(i.properties[path][target.PortsKey])...)
 	}
+
 	p[target.PortsKey] = strings.Join(ports, ", ")
 	key := target.Key{Domain: i.Domain, App: i.Template.App.Descriptor.Name, Scope: i.paths[0]}
 	r, err := reviewer.Review(ctx, target.Spec{Key: key, Origin: i.Origin, Properties: p})
@@ -114,6 +128,7 @@ func (i *inspection) review(ctx context.Context) {
 		i.notes = append(i.notes, i18n.Textf("warning: network and firewall could not be checked: %s", err))
 		return
 	}
+
 	if r.OwnFirewall {
 		i.notes = append(i.notes, i.openPorts())
 		if allow := p[target.AllowKey]; allow != "" && allow != targetkeys.Anywhere {
@@ -121,13 +136,16 @@ func (i *inspection) review(ctx context.Context) {
 		}
 		i.checkOutsiders(r.PublicMembers)
 	}
+
 	if created := append(r.Created, i18n.RawAll(r.Creates)...); len(created) > 0 {
 		i.notes = append(i.notes,
 			i18n.Textf("also created, and removed with the machines: %s", i18n.Join(", ", created...)))
 	}
+
 	for _, text := range append(r.Cautions, i18n.RawAll(r.Warnings)...) {
 		i.notes = append(i.notes, i18n.Textf("warning: %s", text))
 	}
+
 	i.blockers = slices.Concat(i.blockers, r.Refusals, i18n.RawAll(r.Blockers))
 }
 
@@ -140,21 +158,26 @@ func (i *inspection) openPorts() i18n.Text {
 		if len(f.Ports) == 0 {
 			continue
 		}
+
 		ports := strings.Trim(fmt.Sprint(f.Ports), "[]")
 		if machines[ports] == nil {
 			order = append(order, ports)
 		}
+
 		machines[ports] = append(machines[ports], path)
 	}
+
 	open := []i18n.Text{"SSH"}
 	for _, ports := range order {
 		open = append(open, i18n.Textf("port %s of %s", ports, some(machines[ports])))
 	}
+
 	f, _ := cloud.FirewallOf(i.Inspection.Properties)
 	to := i18n.Raw(strings.ReplaceAll(strings.Trim(fmt.Sprint(f.Allow), "[]"), " ", ", "))
 	if slices.ContainsFunc(f.Allow, func(p netip.Prefix) bool { return p.Bits() == 0 }) {
 		to = "the whole internet"
 	}
+
 	return i18n.Textf("open to %s: %s", to, i18n.Join("; ", open...))
 }
 
@@ -174,12 +197,14 @@ func (i *inspection) checkOutsiders(publicMembers bool) {
 	for m := range platform.Machines(i.Template.App) {
 		others[m.Path] = i.provider.Properties(m, nil)
 	}
+
 	place := func(p map[string]string) string { return i.machines.Network(p).Name }
 	for _, l := range linksOf(i.Template.App) {
 		to := i.properties[l.To]
 		if to == nil || l.From == l.To || to[target.PortsKey] != "" {
 			continue
 		}
+
 		if (to[target.AddressKey] == target.AddressPublic && !publicMembers) || place(others[l.From]) != place(to) {
 			i.blockers = append(i.blockers, i18n.Textf("%s imports from %s, but does not come from a private address "+
 				"of its network, so the firewall keeps it out: publish the port with %s, or name a security group of your own",
@@ -201,10 +226,12 @@ func (i *inspection) describeManager(ctx context.Context) {
 		}
 		return
 	}
+
 	if !i.EndOf(p).IsZero() {
 		after := cmp.Or(i18n.FromKey(i.machines.Mux[platform.HandlerOf(p)].Describe().AfterPowerOff), "power off")
 		i.notes = append(i.notes, i18n.Textf("if the manager is off at the end, machines %s", after))
 	}
+
 	if address == "" { // a manager on a host of its own has one
 		i.notes = append(i.notes, "while this host sleeps, no rule acts; manager = ssh://HOST avoids that")
 	}

@@ -60,6 +60,7 @@ func (s *sky) provider(more map[string]string) *provider {
 		Domain: "d",
 		Target: map[string]string{"handler": "sky", target.ConnectKey: target.ConnectSSH},
 	}
+
 	d.End = func(map[string]string) time.Time { return time.Now().Add(time.Hour) }
 	maps.Copy(d.Target, more)
 	return open(d, Handlers{"sky": func() target.Handler { return s }})
@@ -76,17 +77,21 @@ func (s *sky) inspect(t *testing.T, more map[string]string) (notes, blockers str
 
 func TestThePlanSaysWhatIsOpen(t *testing.T) {
 	s := &sky{}
+
 	const want = `open to the whole internet: SSH; port 80 of /front
 also created, and removed with the machines: a network
 if the manager is off at the end, machines terminate
 while this host sleeps, no rule acts; manager = ssh://HOST avoids that`
+
 	if notes, blockers := s.inspect(t, nil); notes != want || blockers != "" || s.probes != 1 {
 		t.Errorf("after %d probes:\n%s\n%s", s.probes, notes, blockers)
 	}
+
 	notes, _ := s.inspect(t, map[string]string{target.AllowKey: "203.0.113.9/24, 192.0.2.7"})
 	if !strings.HasPrefix(notes, "open to 192.0.2.7/32, 203.0.113.0/24: SSH;") {
 		t.Error(notes)
 	}
+
 	if _, blockers := s.inspect(t, map[string]string{
 		target.AddressKey: "public",
 	}); !strings.Contains(blockers, "keeps it out") {
@@ -100,11 +105,15 @@ func TestThePlanProbesTheTarget(t *testing.T) {
 	if _, blockers := s.inspect(t, nil); blockers != "probe: there is no such image" {
 		t.Errorf("a wrong image: %q", blockers)
 	}
+
 	s.probe = &target.Error{Class: target.Throttled, Err: errors.New("too many requests")}
+
 	if notes, blockers := s.inspect(t, nil); blockers != "" || !strings.Contains(notes, "could not be checked") {
 		t.Errorf("a throttled probe: %q, %q", notes, blockers)
 	}
+
 	s.quotas = &target.Error{Class: target.Credentials, Err: errors.New("not allowed")}
+
 	lamp := &template.Template{App: sample(t, "lamp")}
 	e, err := s.provider(nil).Estimate(t.Context(), t.TempDir(), lamp, func(string) bool { return false })
 	if err != nil || e.Expenses.Refused != nil || !strings.Contains(fmt.Sprint(e.Expenses.Unread), "not allowed") {
@@ -129,11 +138,13 @@ func TestRemoveWaitsForWhatIsStillUsed(t *testing.T) {
 			{Key: own, Kind: "volume", Kept: true},
 			{Key: target.Key{Domain: "other"}, Kind: "group"},
 		}
+
 		s := &sky{usedUntil: time.Now().Add(15 * time.Minute)}
 		s.left = append([]target.Leftover{{Key: own, Kind: "network", ID: "n-1"}, {Key: own, Kind: "group"}}, stay...)
 		if err := s.provider(nil).Remove(t.Context()); err == nil || !strings.Contains(err.Error(), "network n-1") {
 			t.Errorf("after ten minutes: %v", err)
 		}
+
 		if err := s.provider(nil).Remove(t.Context()); err != nil || !slices.Equal(s.left, stay) {
 			t.Errorf("%+v is left: %v", s.left, err)
 		}

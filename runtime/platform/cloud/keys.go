@@ -37,21 +37,26 @@ func (k *keyStore) file() string { return filepath.Join(k.dir, "key") }
 func (k *keyStore) private() (ed25519.PrivateKey, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	text, err := os.ReadFile(k.file())
 	if errors.Is(err, fs.ErrNotExist) {
 		return k.create()
 	}
+
 	var parsed any
 	if err == nil {
 		parsed, err = ssh.ParseRawPrivateKey(text)
 	}
+
 	key, ok := parsed.(*ed25519.PrivateKey)
 	if err == nil && !ok {
 		err = i18n.Errorf("it is no ED25519 key")
 	}
+
 	if err != nil {
 		return nil, i18n.Errorf("read the SSH key of the deployment, %s: %w", k.file(), err)
 	}
+
 	return *key, nil
 }
 
@@ -64,9 +69,11 @@ func (k *keyStore) create() (ed25519.PrivateKey, error) {
 	if err == nil {
 		err = k.write(k.file(), pem.EncodeToMemory(block))
 	}
+
 	if err != nil {
 		return nil, i18n.Errorf("create the SSH key of the deployment: %w", err)
 	}
+
 	return key, nil
 }
 
@@ -99,17 +106,20 @@ func deriveKeys(manager ed25519.PrivateKey, machine target.Key) (machineKeys, er
 	if err != nil {
 		return machineKeys{}, err
 	}
+
 	scalar[0] &= 0x7f // below the order of the curve
 	host, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), scalar)
 	if err != nil {
 		return machineKeys{}, err
 	}
+
 	der, errDER := x509.MarshalECPrivateKey(host) // the format of OpenSSH has random bytes; sshd reads PEM too
 	own, errOwn := ssh.NewPublicKey(manager.Public())
 	public, errPublic := ssh.NewPublicKey(host.Public())
 	if err := errors.Join(errDER, errOwn, errPublic); err != nil {
 		return machineKeys{}, err
 	}
+
 	private := pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der})
 	return machineKeys{manager: keyLine(own), hostPublic: keyLine(public), hostPrivate: string(private)}, nil
 }
@@ -139,8 +149,10 @@ func (k *keyStore) keepHost(machine target.Key, id, printed string) error {
 	if err == nil {
 		err = k.write(k.hostFile(machine, id), ssh.MarshalAuthorizedKey(key))
 	}
+
 	if err != nil {
 		return i18n.Errorf("keep the host key: %w", err)
 	}
+
 	return nil
 }

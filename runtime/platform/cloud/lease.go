@@ -29,6 +29,7 @@ func rivals(all []target.Machine, own target.Key, o target.Origin) []target.Mach
 			others[m.Key.Domain] = append(others[m.Key.Domain], m)
 		}
 	}
+
 	var first []target.Machine
 	for domain, list := range others {
 		before := func(began time.Time, other string) bool {
@@ -37,10 +38,12 @@ func rivals(all []target.Machine, own target.Key, o target.Origin) []target.Mach
 		if mine && !before(o.Began, own.Domain) {
 			continue
 		}
+
 		if first == nil || before(first[0].Origin.Began, first[0].Key.Domain) {
 			first = list
 		}
 	}
+
 	return first
 }
 
@@ -54,23 +57,29 @@ func (c *provider) checkRivals(ctx context.Context, app string) (ok bool, err er
 	if err != nil {
 		return false, err
 	}
+
 	o := c.Origin
 	if o.Began.IsZero() { // it would begin now
 		o.Began = time.Now()
 	}
+
 	ok = slices.ContainsFunc(all, func(m target.Machine) bool { return m.Key.Domain == c.Domain && m.Key.App == app })
+
 	other := rivals(all, target.Key{Domain: c.Domain, App: app}, o)
 	if other == nil {
 		return ok, nil
 	}
+
 	if other[0].Key.OfServer() {
 		return ok, i18n.Errorf("%w: it runs on the server %s; restore one-server = true, or add another environment",
 			errLeased, other[0].ID)
 	}
+
 	var paths []string
 	for _, m := range other {
 		paths = append(paths, m.Key.Scope)
 	}
+
 	slices.Sort(paths)
 	name := other[0].Key.Domain
 	return ok, i18n.Errorf("%w: %s on the host %s, with %s; push from there, or to an environment with another name. "+
@@ -86,16 +95,20 @@ func (c *provider) inClouds(ctx context.Context) ([]target.Machine, error) {
 		if !c.Boots(p) { // a host serves one manager at a time
 			continue
 		}
+
 		p, err := c.Secrets.Resolve(p)
 		if err != nil {
 			return nil, err
 		}
+
 		list, err := c.machines.List(ctx, p, "")
 		if err != nil {
 			return nil, err
 		}
+
 		all = append(all, list...)
 	}
+
 	return all, nil
 }
 
@@ -120,9 +133,11 @@ func (c *provider) Leased() target.Handler {
 func (l *leased) renew(ctx context.Context, app string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if time.Now().Before(l.until[app]) {
 		return nil
 	}
+
 	has, err := l.check(ctx, app)
 	if has && err == nil {
 		l.until[app] = time.Now().Add(leaseTime)
@@ -130,6 +145,7 @@ func (l *leased) renew(ctx context.Context, app string) error {
 	if errors.Is(err, errLeased) {
 		err = &target.Error{Op: i18n.Key("create the machine"), Class: target.Conflict, Err: err}
 	}
+
 	return err
 }
 
@@ -138,13 +154,16 @@ func (l *leased) Create(ctx context.Context, s target.Spec) (target.Machine, err
 	if err := l.renew(ctx, s.Key.App); err != nil {
 		return target.Machine{Key: s.Key}, err
 	}
+
 	m, err := l.Handler.Create(ctx, s)
 	if err != nil {
 		return m, err
 	}
+
 	if err := l.renew(ctx, s.Key.App); errors.Is(err, errLeased) {
 		s.ID = m.ID
 		return target.Machine{Key: s.Key}, errors.Join(err, l.Destroy(ctx, s))
 	}
+
 	return m, nil
 }

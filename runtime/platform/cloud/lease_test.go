@@ -22,10 +22,12 @@ func labelledAs(domain, environment string, began time.Time) target.Machine {
 // Of two deployments of an environment, the same one may create machines, whichever asks.
 func TestRivals(t *testing.T) {
 	t.Parallel()
+
 	early := labelledAs("early", "staging", morning)
 	late := labelledAs("late", "staging", morning.Add(time.Hour))
 	elsewhere := labelledAs("other", "production", morning)
 	unmarked := labelledAs("old", "", time.Time{})
+
 	ends := early
 	ends.Phase = target.Deleting
 	for _, tt := range []struct {
@@ -57,7 +59,9 @@ func TestRivals(t *testing.T) {
 // Of two managers that look at the same moment, the one that is second gives its machine back.
 func TestSecondCreationIsGivenBack(t *testing.T) {
 	t.Parallel()
+
 	infra := fake.New(fake.Script{})
+
 	other := labelledAs("early", "staging", morning)
 	own := labelledAs("late", "staging", morning.Add(time.Hour))
 	looks := 0
@@ -68,15 +72,19 @@ func TestSecondCreationIsGivenBack(t *testing.T) {
 		if looks > 1 {
 			all = append(all, other)
 		}
+
 		if rivals(all, own.Key, own.Origin) != nil {
 			return true, errLeased
 		}
+
 		return len(all) > 0, err
 	}
+
 	s := target.Spec{Key: own.Key, Origin: own.Origin, Properties: map[string]string{"fake.image": "any"}}
 	if _, err := l.Create(t.Context(), s); !errors.Is(err, errLeased) || target.MayRetry(err) {
 		t.Errorf("created: %v", err)
 	}
+
 	if left := infra.Left(); len(left) > 0 {
 		t.Errorf("left: %q", left)
 	}

@@ -55,6 +55,7 @@ func (h *machines) last(key target.Key) sighting {
 func (h *machines) note(key target.Key, change func(*sighting)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	s := h.seen[key]
 	change(&s)
 	if s == (sighting{}) {
@@ -73,6 +74,7 @@ func (h *machines) Create(ctx context.Context, s target.Spec) (target.Machine, e
 		}
 		s.PublicKey, s.EndsItself = keys.manager, !h.end(s.Properties).IsZero()
 	}
+
 	return h.Mux.Create(ctx, s)
 }
 
@@ -89,6 +91,7 @@ func (h *machines) inCloud(ctx context.Context, s target.Spec) (target.Machine, 
 			}
 		})
 	}
+
 	return m, err
 }
 
@@ -97,19 +100,23 @@ func (h *machines) Observe(ctx context.Context, s target.Spec) (target.Machine, 
 	if !target.OverSSH(s.Properties) || h.settings == nil {
 		return h.Mux.Observe(ctx, s)
 	}
+
 	m, err := h.inCloud(ctx, s)
 	if err != nil || m.Phase != target.Running {
 		return m, err
 	}
+
 	host, err := h.host(s, m)
 	if errors.Is(err, errNotConnected) {
 		m.Waiting = h.last(s.Key).waiting
 		m.Phase = target.Creating
 		return m, nil
 	}
+
 	if err != nil {
 		return m, err
 	}
+
 	switch on, err := h.hosts.Observe(ctx, host); {
 	case err != nil: // its tunnel reports the reason
 		m.Waiting = waitingForSSH(s.Properties, m.Address, err)
@@ -121,6 +128,7 @@ func (h *machines) Observe(ctx context.Context, s target.Spec) (target.Machine, 
 		m.Phase = target.Creating
 		m.Waiting = "copying the agent"
 	}
+
 	return m, nil
 }
 
@@ -129,6 +137,7 @@ func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machi
 	if !target.OverSSH(s.Properties) || h.settings == nil {
 		return h.Mux.Advance(ctx, s, seen)
 	}
+
 	m, end := h.last(s.Key).Machine, h.end(s.Properties)
 	s.EndsItself = !end.IsZero()
 	if s.EndsItself && m.Phase == target.Stopped && !time.Now().Before(end) {
@@ -139,9 +148,11 @@ func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machi
 			Err:   errEnded,
 		}
 	}
+
 	if done, again, err := h.Mux.Advance(ctx, s, m); !done || err != nil || m.Phase != target.Running {
 		return false, again, err
 	}
+
 	host, err := h.host(s, m)
 	if errors.Is(err, errNotConnected) {
 		err = h.connect(ctx, s, m)
@@ -150,17 +161,21 @@ func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machi
 			h.note(s.Key, func(seen *sighting) { seen.waiting = waitingForSSH(s.Properties, m.Address, err) })
 			return false, connectPause, nil
 		}
+
 		if err == nil {
 			host, err = h.host(s, m)
 		}
 	}
+
 	if err != nil {
 		return false, 0, err
 	}
+
 	done, again, err := h.startAgent(ctx, s, host)
 	if target.MayRetry(err) && time.Since(h.last(s.Key).stopped) < sshDelay { // it boots
 		return false, connectPause, nil
 	}
+
 	return done, again, err
 }
 
@@ -187,13 +202,16 @@ func (h *machines) startAgent(ctx context.Context, s, host target.Spec) (done bo
 		if err = h.settle(ctx, s, host); err == nil {
 			host.UserData, err = h.settings(ctx, s)
 		}
+
 		if err == nil {
 			on, err = h.hosts.Create(ctx, host)
 		}
 	}
+
 	if err != nil || on.Phase == target.Running {
 		return err == nil, 0, err
 	}
+
 	return h.hosts.Advance(ctx, host, on)
 }
 
@@ -203,13 +221,16 @@ func (h *machines) connect(ctx context.Context, s target.Spec, m target.Machine)
 	if err != nil {
 		return err
 	}
+
 	if m.Address == "" {
 		return &target.Error{Op: i18n.Key("connect to the machine"), Class: target.Unavailable, Err: errNoAddress}
 	}
+
 	printed, err := h.hosts.Run(ctx, h.hostSpec(s, m, keys.hostPublic).Properties, accessScript, "show")
 	if err != nil {
 		return err
 	}
+
 	return h.keys.keepHost(s.Key, m.ID, printed)
 }
 
@@ -229,8 +250,10 @@ func (h *machines) Relabel(ctx context.Context, s target.Spec) error {
 	if !target.OverSSH(s.Properties) {
 		return h.Mux.Relabel(ctx, s)
 	}
+
 	s.EndsItself = !h.end(s.Properties).IsZero()
 	inCloud := h.Mux.Relabel(ctx, s) // first, because the firewall may keep this host out
+
 	host, err := h.locate(ctx, s)
 	if err == nil {
 		err = h.settle(ctx, s, host)
@@ -238,6 +261,7 @@ func (h *machines) Relabel(ctx context.Context, s target.Spec) error {
 	if errors.Is(err, errNotConnected) || errors.Is(err, errNotRunning) { // the next connection does it
 		err = nil
 	}
+
 	return errors.Join(inCloud, err)
 }
 
@@ -256,6 +280,7 @@ func (h *machines) locate(ctx context.Context, s target.Spec) (target.Spec, erro
 	if m.Phase != target.Running || m.Address == "" {
 		return s, i18n.Errorf("%w: it is %s", errNotRunning, m.Phase)
 	}
+
 	return h.host(s, m)
 }
 
@@ -272,8 +297,10 @@ func (h *machines) host(s target.Spec, m target.Machine) (target.Spec, error) {
 func (h *machines) hostSpec(s target.Spec, m target.Machine, hostKey string) target.Spec {
 	p := maps.Clone(s.Properties)
 	maps.DeleteFunc(p, func(key, _ string) bool { return !isAgentKey(key) })
+
 	// whatever ~/.ssh/config says
 	p["handler"] = "embedded"
+
 	p["embedded.ip"] = login + "@" + m.Address + ":22"
 	p["scp.keyfile"] = h.keys.file()
 	p["hostkey."+m.Address] = hostKey
@@ -281,5 +308,6 @@ func (h *machines) hostSpec(s target.Spec, m target.Machine, hostKey string) tar
 	if s.Properties[target.AddressKey] == target.AddressPublic {
 		p["embedded.address."+m.Address] = m.Address
 	}
+
 	return target.Spec{Key: s.Key, Origin: s.Origin, Component: s.Component, ID: m.Address, Properties: p}
 }

@@ -36,18 +36,23 @@ func (g *guest) login(p map[string]string, do func()) error {
 	if g.infra.Now().Before(g.reachable) {
 		return &target.Error{Class: target.Unavailable, Err: errors.New("no answer")}
 	}
+
 	if !g.replaced && g.infra.Now().After(g.reachable.Add(20*time.Second)) {
 		g.first = g.booted()
 	}
+
 	_, address, _ := strings.Cut(strings.TrimSuffix(p["embedded.ip"], ":22"), "@")
 	if key := p["hostkey."+address]; key == "" || (key != g.first && key != g.own) {
 		return &target.Error{Class: target.Credentials, Err: errors.New("it has another key")}
 	}
+
 	do()
+
 	g.left--
 	if g.left == -1 {
 		return errKilled
 	}
+
 	return nil
 }
 
@@ -57,12 +62,15 @@ func (g *guest) Run(_ context.Context, p map[string]string, _ string, arguments 
 			printed = g.own + " root@guest\n"
 			return
 		}
+
 		if arguments[1] == g.first {
 			g.first = ""
 			g.replaced = true
 		}
+
 		g.timer = arguments[3]
 	})
+
 	return printed, err
 }
 
@@ -95,14 +103,17 @@ type promotion struct {
 
 func newPromotion(t *testing.T) *promotion {
 	infra := fake.New(fake.Script{Boot: 10 * time.Second, Parts: 1})
+
 	own, err := ssh.NewPublicKey(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)).Public())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p := &promotion{dir: t.TempDir(), spec: target.Spec{
 		Key:        target.Key{Domain: "d", App: "shop", Scope: "/vm", Gen: 1},
 		Properties: map[string]string{"handler": fake.Name, "fake.image": "any", target.ConnectKey: target.ConnectSSH},
 	}}
+
 	p.guest = &guest{
 		infra:     infra,
 		reachable: infra.Now().Add(30 * time.Second),
@@ -110,10 +121,12 @@ func newPromotion(t *testing.T) *promotion {
 		agent:     target.Absent,
 		left:      -1,
 	}
+
 	p.booted = func() string {
 		keys, _ := (&keyStore{dir: p.dir}).of(p.spec.Key) // without a key, no login succeeds
 		return keys.hostPublic
 	}
+
 	return p
 }
 
@@ -134,6 +147,7 @@ func (p *promotion) up(t *testing.T) (activities []string, err error) {
 			activities = append(activities, a.String())
 		}
 	}
+
 	m, err := target.Converge(t.Context(), p.manager(), p.spec, target.Up, o)
 	p.spec.ID = m.ID
 	return activities, err
@@ -142,14 +156,17 @@ func (p *promotion) up(t *testing.T) (activities []string, err error) {
 func TestAMachineBecomesAHost(t *testing.T) {
 	p := newPromotion(t)
 	p.end = time.Unix(4e9, 0)
+
 	activities, err := p.up(t)
 	want := fmt.Sprintf("[waiting for SSH at %s waiting for cloud-init]", p.infra.Machines()[0].Address)
 	if err != nil || fmt.Sprint(activities) != want {
 		t.Errorf("it was %q: %v", activities, err)
 	}
+
 	if p.agent != target.Running || fmt.Sprint(p.settings) != "[settings]" || p.timer != "4000000120" {
 		t.Errorf("the agent is %s with %q, the timer %s", p.agent, p.settings, p.timer)
 	}
+
 	for end, timer := range map[time.Time]string{time.Unix(5e9, 0): "5000000120", {}: "0"} {
 		p.end = end
 		if err := p.manager().Relabel(t.Context(), p.spec); err != nil || p.timer != timer {
@@ -166,12 +183,15 @@ func TestAKillAfterEachCommandOnTheMachine(t *testing.T) {
 		_, _ = p.up(t) // it fails, unless only an observation was lost
 		killed := p.left < 0
 		p.left = -1
+
 		if _, err := p.up(t); err != nil || p.agent != target.Running || fmt.Sprint(p.settings) != "[settings]" {
 			t.Errorf("after %d commands the agent is %s with %q: %v", n, p.agent, p.settings, err)
 		}
+
 		if len(p.infra.Machines()) != 1 {
 			t.Errorf("after %d commands there are %v", n, p.infra.Machines())
 		}
+
 		if !killed {
 			return
 		}
@@ -184,10 +204,12 @@ func TestTheFirstHostKeyIsNotTrustedAgain(t *testing.T) {
 	if _, err := p.up(t); err != nil {
 		t.Fatal(err)
 	}
+
 	// another host answers at its address
 	p.own = ""
 	p.replaced = false
 	p.agent = target.Absent
+
 	p.settings = nil
 	if _, err := p.up(t); target.ClassOf(err) != target.Credentials || p.settings != nil {
 		t.Errorf("it got %q: %v", p.settings, err)
@@ -198,6 +220,7 @@ func TestAFirewallThatKeepsTheManagerOutIsNamed(t *testing.T) {
 	p := newPromotion(t)
 	p.reachable = p.reachable.Add(time.Hour)
 	p.spec.Properties[target.AllowKey] = "203.0.113.7"
+
 	if _, err := p.up(t); err == nil || !strings.Contains(err.Error(), "which is only open to 203.0.113.7") {
 		t.Errorf("the error is %v", err)
 	}
@@ -209,13 +232,17 @@ func TestAMachineThatPoweredOffAtItsEnd(t *testing.T) {
 	if _, err := p.up(t); err != nil {
 		t.Fatal(err)
 	}
+
 	p.infra.Kill(p.spec.Key, target.Stopped, "it powered off")
 	p.end = time.Now().Add(-time.Hour)
 	p.agent = target.Stopped
+
 	if _, err := p.up(t); !errors.Is(err, errEnded) || p.infra.Machines()[0].Phase != target.Stopped {
 		t.Errorf("it is %s: %v", p.infra.Machines()[0].Phase, err)
 	}
+
 	p.end = time.Now().Add(time.Hour)
+
 	if _, err := p.up(t); err != nil || p.agent != target.Running {
 		t.Errorf("its agent is %s: %v", p.agent, err)
 	}
@@ -229,15 +256,19 @@ func TestUserDataAreTheSameForEachRequest(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if _, err := ssh.ParsePrivateKey([]byte(keys.hostPrivate)); err != nil {
 			t.Error(err)
 		}
+
 		data, err := firstBoot("", nil, keys, time.Unix(4e9, 0))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		return data
 	}
+
 	if first := text(1); text(1) != first || text(2) == first {
 		t.Error("user data must depend on the machine, and on nothing else")
 	}

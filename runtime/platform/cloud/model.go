@@ -22,6 +22,7 @@ func (c *provider) SharedProperties(own map[string]string) map[string]string {
 	if c.containers != nil {
 		shared = platform.ModelKeys(own)
 	}
+
 	platform.ShareDescription(shared, own)
 	return shared
 }
@@ -29,10 +30,12 @@ func (c *provider) SharedProperties(own map[string]string) map[string]string {
 // addModel adds to the target of a cloud what the model says of a machine.
 func (c *provider) addModel(p map[string]string, m manager.Machine) {
 	platform.AddDescription(p, m.Properties)
+
 	attacher, attaches := target.As[target.VolumeAttacher](c.machines, p)
 	if !attaches {
 		return
 	}
+
 	added := map[string]bool{} // a volume may have several folders
 	for _, v := range targetkeys.VolumesOf(p) {
 		if !added[v.Name] {
@@ -47,11 +50,13 @@ func (c *provider) AgentSettings(ctx context.Context, s target.Spec) (string, er
 	if len(targetkeys.VolumesOf(s.Properties)) == 0 || !c.Boots(s.Properties) {
 		return "", nil
 	}
+
 	var err error
 	s.Properties, err = c.Secrets.Resolve(s.Properties)
 	if err != nil {
 		return "", err
 	}
+
 	return c.agentSettings(ctx, s)
 }
 
@@ -63,19 +68,26 @@ func (c *provider) agentSettings(ctx context.Context, s target.Spec) (string, er
 	if !attaches || len(wanted) == 0 {
 		return "", nil
 	}
+
 	var volumes []mounts.Volume
 	for _, v := range wanted {
 		devices, err := attacher.Devices(ctx, s, v.Name)
 		if err != nil {
 			return "", err
 		}
+
 		if len(devices) == 0 {
 			return "", &target.Error{
-				Op: "find the volume " + v.Name, Scope: s.Key.Scope,
-				Class: target.Unavailable, Retry: true, Err: i18n.Errorf("it is not attached yet"),
+				Op:    "find the volume " + v.Name,
+				Scope: s.Key.Scope,
+				Class: target.Unavailable,
+				Retry: true,
+				Err:   i18n.Errorf("it is not attached yet"),
 			}
 		}
+
 		volumes = append(volumes, mounts.Volume{Name: v.Name, Folder: v.Folder, Devices: devices})
 	}
+
 	return javaprops.Encode(userdata.AgentSetting+userdata.VolumesSetting, mounts.Format(volumes), ":"), nil
 }

@@ -20,6 +20,7 @@ func (c *provider) Facts(ctx context.Context, app string, machines []manager.Sta
 			facts[st.Path] = api.MachineFacts{Kind: i18n.Textf("machine %s", st.MachineID)}
 		}
 	}
+
 	return facts
 }
 

@@ -14,7 +14,9 @@ func (c *provider) Remove(ctx context.Context) (err error) {
 		if !c.Boots(p) {
 			continue
 		}
+
 		failed := c.RemoveLeftovers(ctx, c.machines, p)
+
 		// the rights of 7c6d33f
 		if failed != nil && !target.OverSSH(p) && target.ClassOf(failed) == target.Credentials {
 			c.ReportProgress(i18n.Textf("%s; roboconf orphans shows what is left", failed))
@@ -22,8 +24,10 @@ func (c *provider) Remove(ctx context.Context) (err error) {
 			err = errors.Join(err, failed)
 		}
 	}
+
 	if c.containers != nil {
 		err = errors.Join(err, c.containers.Remove(ctx))
 	}
+
 	return err
 }

@@ -27,13 +27,16 @@ func (a Access) KeyFile() string { return a.keys().file() }
 func (a Access) Boot(s *target.Spec, source string, others []string, end time.Time) (hostKey string, err error) {
 	unique := s.Key
 	unique.Gen = int(s.Origin.Began.Unix()) // the user data of an earlier machine must not have this host key
+
 	keys, err := a.keys().of(unique)
 	if err != nil {
 		return "", err
 	}
+
 	s.PublicKey = keys.manager
 	keys.manager = strings.Join(append([]string{keys.manager}, others...), "\n")
 	s.UserData, err = firstBoot(source, s.Properties, keys, end)
+
 	return keys.hostPublic, err
 }
 
@@ -79,25 +82,32 @@ func ExpensesOfOne(
 ) (*api.Expenses, error) {
 	e := &api.Expenses{}
 	parts := h.Parts(properties)
+
 	prices, err := pricesFor(e.Bill, source, platform.HandlerOf(properties))
 	if err != nil {
 		return nil, err
 	}
+
 	if reader, reads := target.As[target.PartsReader](h, properties); reads {
 		if sized, err := reader.ReadParts(ctx, properties); err == nil { // otherwise their sizes stay unknown
 			parts = sized
 		}
 	}
+
 	e.Bill.Add(prices, parts)
+
 	if !isNew {
 		return e, budget(e, limit, 0)
 	}
+
 	usages, err := h.Usages(ctx, properties)
 	if err != nil {
 		e.Unread = append(e.Unread, i18n.Textf("warning: the quotas are unknown: %s", err))
 	}
+
 	var all quotas
 	all.add("", usages, 1)
 	all.report(e)
+
 	return e, budget(e, limit, 1)
 }

@@ -38,9 +38,11 @@ func openAgents(dir string, programs map[string][]byte) (agentStore, error) {
 			err = atomicfile.Write(file, program, 0o600)
 		}
 	}
+
 	if err != nil {
 		return s, i18n.Errorf("store the agents: %w", err)
 	}
+
 	return s, nil
 }
 
@@ -69,19 +71,23 @@ func (s agentStore) prune(machines []target.Key) error {
 	for _, key := range machines {
 		exists[key.Token()] = true
 	}
+
 	for _, digest := range s.digests {
 		needed[digest] = true
 	}
+
 	for _, file := range files {
 		if digest, token, _ := strings.Cut(file.Name(), "."); exists[token] {
 			needed[digest] = true
 		}
 	}
+
 	for _, file := range files {
 		if digest, _, _ := strings.Cut(file.Name(), "."); !needed[digest] {
 			err = errors.Join(err, os.Remove(filepath.Join(s.dir, file.Name())))
 		}
 	}
+
 	return err
 }
 
@@ -95,19 +101,24 @@ type connection struct {
 
 func connect(_ context.Context, from platform.Provider, m platform.Manager) (platform.Connection, error) {
 	p := from.(*provider) // Platform pairs them
+
 	programs, err := join.Agents(m)
 	if err != nil {
 		return nil, err
 	}
+
 	p.agents, err = openAgents(filepath.Join(m.Dir, "agents"), programs())
 	if err != nil {
 		return nil, err
 	}
+
 	m.Target = map[string]string{target.ManagerAddress: p.managerAddress()}
+
 	port, err := join.ConnectContainers(p, m, os.DirFS(p.agents.dir))
 	if err != nil {
 		return nil, err
 	}
+
 	closed := make(chan struct{})
 	var pruning sync.WaitGroup
 	pruning.Go(func() {
@@ -119,6 +130,7 @@ func connect(_ context.Context, from platform.Provider, m platform.Manager) (pla
 		case <-closed:
 		}
 	})
+
 	return connection{port, p.agents, sync.OnceFunc(func() {
 		close(closed)
 		pruning.Wait()

@@ -87,6 +87,7 @@ func (p *provider) Remove(ctx context.Context) (err error) {
 		}
 		err = errors.Join(err, failed)
 	}
+
 	return err
 }
 
@@ -115,28 +116,34 @@ func (p *provider) Properties(m manager.Machine, _ []string) map[string]string {
 	all := target.For(p.Target, m.Path, m.Component)
 	plain := maps.Clone(m.Properties) // a reference would run or read something on this host
 	maps.DeleteFunc(plain, func(_, value string) bool { return len(secret.References(value)) > 0 })
+
 	about, _ := targetkeys.Find(all["handler"])
 	for key, value := range plain {
 		if k, _ := targetkeys.Known(about.Keys, key); k.Model {
 			all[key] = value
 		}
 	}
+
 	for name, value := range platform.Variables(m.Properties, p.Recipes) {
 		all[cluster.VariablePrefix+name] = value
 	}
+
 	platform.AddDescription(all, m.Properties)
 	limitPorts(all)
 	addNames(all, plain, m.Path)
+
 	if runsImage(plain) {
 		addProgram(all, plain)
 	} else {
 		addImage(all, plain)
 	}
+
 	setAll(all, map[string]string{
 		cluster.MemoryKey:     cmp.Or(all[cluster.MemoryKey], plain[modelMemory]),
 		cluster.AgentsKey:     p.agents.String(),
 		target.ManagerAddress: p.managerAddress(),
 	})
+
 	return all
 }
 
@@ -148,10 +155,12 @@ func addImage(all, described map[string]string) {
 		packages := slices.Concat(hostimage.Minimal, targetkeys.Items(all[target.PackagesKey]))
 		all[target.PackagesKey] = strings.Join(packages, ", ")
 	}
+
 	named := described[modelImage]
 	if stock := debian.Numbered(described[debian.Key]).Image(); stock != cluster.StockImage {
 		named = cmp.Or(named, stock)
 	}
+
 	setAll(all, map[string]string{cluster.ImageKey: cmp.Or(all[cluster.ImageKey], pushed, named)})
 }
 
@@ -165,12 +174,14 @@ func (p *provider) Uses(properties map[string]string, where func(key string) str
 	if len(p.Target) == 0 { // containers report the same uses for a folder
 		return nil
 	}
+
 	for name, value := range platform.Variables(properties, p.Recipes) {
 		key := platform.VariablePrefix + name
 		for _, r := range secret.HostReferences(value) {
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: key + " = " + value, Where: where(key)})
 		}
 	}
+
 	return list
 }
 

@@ -37,10 +37,12 @@ func (e *spy) Review(_ context.Context, machines []target.Spec) (cluster.Review,
 
 func (e *spy) Facts(ctx context.Context, _ target.Spec) (cluster.Facts, error) {
 	e.asked++
+
 	if e.node == "" {
 		<-ctx.Done()
 		return cluster.Facts{}, ctx.Err()
 	}
+
 	at := cluster.Endpoint{Host: e.node, Port: 8080, Machine: 80, Protocol: "tcp"}
 	return cluster.Facts{Kind: "task", Node: e.node, Endpoints: []cluster.Endpoint{at}}, nil
 }
@@ -68,6 +70,7 @@ func TestConsoleIsTheLogSoFar(t *testing.T) {
 
 func TestWhatAModelMaySet(t *testing.T) {
 	t.Setenv(cluster.ServiceVariable, "10.0.0.1:28568")
+
 	for _, c := range []struct {
 		target, model properties
 		key, want     string
@@ -97,18 +100,21 @@ func TestReviewHasTheNewMachines(t *testing.T) {
 		{Name: "db", Component: "VM", Data: properties{"machine.volumes": "data:/srv"}},
 		{Name: "web", Component: "VM", Children: []*model.Instance{{Name: "inner", Component: "VM"}}},
 	}}
+
 	const text = "handler = docker\ndocker.option.run.privileged = true\ndocker.option.env.A = ${file:/no/such/file}"
 	p, e := open(properties{})
 	notes, blockers := p.Review(t.Context(), platform.Review{
 		App: "shop", Template: &template.Template{App: app, Targets: []template.Target{{Component: "VM", Text: text}}},
 		Status: func(path string) manager.Status { return map[string]manager.Status{"/old": {MachineID: "1"}}[path] },
 	})
+
 	if len(e.reviewed) != 2 || e.reviewed[0].Key.String() != "d/shop/db#1" {
 		t.Errorf("the engine got %v", e.reviewed)
 	}
 	if len(blockers) != 2 || !strings.HasPrefix(blockers[0].String(), "/web/inner is a machine inside") {
 		t.Errorf("the blockers are %q", blockers)
 	}
+
 	for _, want := range []string{"moves them: /web;", "after each move: /db", "not use docker.option.run.privileged"} {
 		if !strings.Contains(strings.Join(planline.Strings(notes), "\n"), want) {
 			t.Errorf("no note has %q: %q", want, notes)
@@ -148,12 +154,15 @@ func TestAnAgentStaysWhileAMachineNamesIt(t *testing.T) {
 	if err := errors.Join(err, failed, old.hold(key), next.prune([]target.Key{key})); err != nil {
 		t.Fatal(err)
 	}
+
 	if got, err := os.ReadFile(filepath.Join(dir, old.digests["x86_64"])); string(got) != "old" {
 		t.Errorf("the earlier agent is %q, %v", got, err)
 	}
+
 	if err := next.prune(nil); err != nil {
 		t.Fatal(err)
 	}
+
 	if left, _ := os.ReadDir(dir); len(left) != 1 || "x86_64="+left[0].Name() != next.String() {
 		t.Errorf("without the machine, there are %v", left)
 	}
@@ -177,6 +186,7 @@ func TestEndpointsOfAMachineWhoseAgentWasFasterThanTheEngine(t *testing.T) {
 		p, e := open(properties{})
 		e.node = "one"
 		p.engine = lagging{e, time.Now().Add(time.Second)}
+
 		st := manager.Status{Path: "/web", MachineID: "1", Address: "10.0.0.2", Since: time.Now()}
 		if _, got, _ := p.Locate("shop", st, true); len(got) != 1 {
 			t.Errorf("the endpoints are %q", got)

@@ -25,6 +25,7 @@ func Images(environment map[string]string, t *template.Template) map[string]dock
 			all[name] = image
 		}
 	}
+
 	return all
 }
 
@@ -34,10 +35,12 @@ func pushedImage(own, described map[string]string) (name string, image docker.Im
 	if own[registryKey] == "" || own[cluster.ImageKey] != "" || runsImage(described) {
 		return "", image
 	}
+
 	image = docker.ImageOf(platform.ModelKeys(described))
 	if image.On == nil {
 		return "", image
 	}
+
 	return inRegistry(own, image.Tag), image
 }
 
@@ -50,12 +53,14 @@ func inRegistry(own map[string]string, tag string) string {
 func Processors(ctx context.Context, p platform.Platform, environment map[string]string) (all []string) {
 	where := p.Open(platform.Deployment{Target: environment})
 	defer where.Close()
+
 	engine, ok := where.Handler().(interface {
 		Processors(context.Context, map[string]string) ([]string, error)
 	})
 	if !ok {
 		return nil
 	}
+
 	for _, properties := range target.Each(environment) {
 		own, err := engine.Processors(ctx, properties)
 		if err != nil || len(own) == 0 { // the plan reports errors
@@ -63,5 +68,6 @@ func Processors(ctx context.Context, p platform.Platform, environment map[string
 		}
 		all = append(all, own...)
 	}
+
 	return slices.Compact(slices.Sorted(slices.Values(all)))
 }

@@ -36,16 +36,20 @@ func (p *provider) factsOf(ctx context.Context, app string, st manager.Status) (
 	if err != nil || st.MachineID == "" {
 		return facts
 	}
+
 	seen, err := p.engine.Facts(ctx, s)
 	if err != nil {
 		return facts
 	}
+
 	facts = api.MachineFacts{Kind: seen.Kind, Image: seen.Image, Memory: seen.Memory}
 	facts.Node = seen.Node
 	facts.Access = seen.Access
+
 	for _, e := range seen.Endpoints {
 		facts.Endpoints = append(facts.Endpoints, api.EndpointAt(e.Host, e.Port, e.Machine, e.Protocol))
 	}
+
 	return facts
 }
 
@@ -71,18 +75,23 @@ type location struct {
 func (p *provider) Locate(app string, st manager.Status, hasPorts bool) (string, []string, i18n.Text) {
 	c := &p.locations
 	key := target.Key{App: app, Scope: st.Path}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	last := c.known[key]
 	if last.address != st.Address {
 		last = location{address: st.Address}
 	}
+
 	settled := !hasPorts && last.node != "" && st.Unreachable == nil && last.read.After(st.Since)
 	if st.Address == "" || settled || time.Since(last.read) < locationAge || time.Since(c.away) < locationAge {
 		return last.node, slices.Clone(last.endpoints), last.access
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), factsTimeout)
 	defer cancel()
+
 	if facts := p.placedFacts(ctx, app, st, hasPorts); facts.Kind != "" {
 		last.node = facts.Node
 		last.endpoints = facts.Endpoints
@@ -90,10 +99,13 @@ func (p *provider) Locate(app string, st manager.Status, hasPorts bool) (string,
 	} else if ctx.Err() != nil {
 		c.away = time.Now()
 	}
+
 	last.read = time.Now()
+
 	if c.known == nil {
 		c.known = map[target.Key]location{}
 	}
+
 	c.known[key] = last
 	return last.node, slices.Clone(last.endpoints), last.access
 }
@@ -116,11 +128,13 @@ func (p *provider) placedFacts(ctx context.Context, app string, st manager.Statu
 func (p *provider) Console(ctx context.Context, s target.Spec) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, factsTimeout) // the log has no end
 	defer cancel()
+
 	var text strings.Builder
 	err := p.engine.FollowLog(ctx, s, time.Time{}, func(_ time.Time, line string) { text.WriteString(line + "\n") })
 	if ctx.Err() != nil {
 		err = nil
 	}
+
 	return text.String(), err
 }
 

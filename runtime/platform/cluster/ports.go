@@ -39,6 +39,7 @@ func allowedPorts(own map[string]string) (names []string, err error) {
 			err = i18n.Errorf("engine.ports of the target has %q; write web, or a port such as 1883 or 53/udp", item)
 		}
 	}
+
 	return names, err
 }
 
@@ -48,6 +49,7 @@ func limitPorts(all map[string]string) (closed []string) {
 	if all[targetkeys.ClusterPorts] == "" {
 		return nil
 	}
+
 	allowed, _ := allowedPorts(all) // the plan refuses an error
 	var open []string
 	for _, item := range targetkeys.Items(all[target.PortsKey]) {
@@ -58,6 +60,7 @@ func limitPorts(all map[string]string) (closed []string) {
 			closed = append(closed, portName(p))
 		}
 	}
+
 	all[target.PortsKey] = strings.Join(open, ", ")
 	return closed
 }
@@ -79,5 +82,6 @@ func closedPorts(path string, own, described map[string]string) (names []string)
 	for _, port := range limitPorts(all) {
 		names = append(names, path+":"+port)
 	}
+
 	return names
 }

@@ -51,6 +51,7 @@ func BuiltImages(environment map[string]string, t *template.Template) map[string
 			all[inRegistry(own, described[model.DockerImage])] = described[model.DockerImage]
 		}
 	}
+
 	return all
 }
 
@@ -60,6 +61,7 @@ func addNames(all, described map[string]string, machine string) {
 	if _, ok := described[modelPeers]; ok || runsImage(described) {
 		names = append(names, path.Base(machine))
 	}
+
 	names = slices.DeleteFunc(names, func(name string) bool { return !cluster.IsHostName(name) })
 	if len(names) > 0 {
 		all[cluster.NamesKey] = strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", ")
@@ -73,12 +75,14 @@ func addProgram(all, described map[string]string) {
 		all[cluster.ProgramImageKey] = inRegistry(all, described[model.DockerImage])
 		all[cluster.ProgramBuiltKey] = "true"
 	}
+
 	volumes := targetkeys.Items(all[target.VolumesKey])
 	for _, v := range image.Mounts(described) {
 		if v.Kind == image.Named {
 			volumes = append(volumes, v.Source+":"+v.Target)
 		}
 	}
+
 	setAll(all, map[string]string{
 		target.VolumesKey:          strings.Join(volumes, ", "),
 		cluster.CPUsKey:            cmp.Or(all[cluster.CPUsKey], cpusOf(described)),
@@ -86,6 +90,7 @@ func addProgram(all, described map[string]string) {
 		cluster.ProgramHostnameKey: described[model.DockerHostname],
 		cluster.ProgramPlatformKey: described[model.DockerPlatform],
 	})
+
 	for key, value := range described {
 		if name, ok := strings.CutPrefix(key, model.DockerLabelPrefix); ok {
 			all[cluster.ProgramLabelPrefix+name] = value
@@ -125,23 +130,27 @@ func (p *provider) refusals(t *template.Template) (blockers []i18n.Text) {
 			users[v.Source] = append(users[v.Source], m.Path)
 		}
 	}
+
 	for m := range platform.Machines(t.App) {
 		described, where := platform.Described(t.App.Graph, m, t.Targets)
 		if !runsImage(described) {
 			continue
 		}
+
 		own := target.For(p.Target, m.Path, m.Component)
 		for _, r := range slices.Concat(volumeRefusals(described, users),
 			settingRefusals(path.Base(m.Path), own, described)) {
 			if r.key == image.KeyBuild && lineOf(t, m.Path, r.key) == "" { // a pulled image with copies of its mounts
 				r.key = image.KeyVolumes
 			}
+
 			place := cmp.Or(lineOf(t, m.Path, r.key), where(model.DockerImageID), m.Path)
 			if text := i18n.Textf("%s: the key %s %s", place, r.key, r.reason); !slices.Contains(blockers, text) {
 				blockers = append(blockers, text)
 			}
 		}
 	}
+
 	return append(blockers, p.portRefusals()...)
 }
 
@@ -182,8 +191,10 @@ func volumeRefusals(described map[string]string, users map[string][]string) (lis
 		default:
 			continue
 		}
+
 		list = append(list, refusal{image.KeyVolumes, reason})
 	}
+
 	return list
 }
 
@@ -193,11 +204,13 @@ func settingRefusals(machine string, own, described map[string]string) (list []r
 		list = append(list, refusal{image.KeyBuild, "needs a registry from which the nodes get the image; set " +
 			registryKey + " = REGISTRY/team in the target of the environment"})
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(described)) {
 		used := key == modelMemory || key == modelCPUs || key == modelNanoCPUs
 		if name, ok := strings.CutPrefix(key, modelOptions); ok && !used {
 			list = append(list, refusal{image.KeyOption + name, "has no effect in a cluster; remove it"})
 		}
+
 		name, ok := strings.CutPrefix(key, model.DockerLabelPrefix)
 		if ok && len(secret.References(described[key])) > 0 {
 			list = append(list, refusal{
@@ -205,6 +218,7 @@ func settingRefusals(machine string, own, described map[string]string) (list []r
 			})
 		}
 	}
+
 	for _, name := range []struct{ key, property string }{
 		{image.KeyHostname, model.DockerHostname}, {image.KeyAliases, model.DockerAliases},
 	} {
@@ -216,5 +230,6 @@ func settingRefusals(machine string, own, described map[string]string) (list []r
 			}
 		}
 	}
+
 	return list
 }

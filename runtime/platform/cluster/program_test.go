@@ -63,11 +63,13 @@ func reviewReplacement(t *testing.T, a, b properties) (blockers []i18n.Text, e *
 			"build": 1, "volumes": 2, "option.privileged": 3, "label.key": 4,
 		}}},
 	}
+
 	p, e := open(properties{})
 	_, blockers = p.Review(t.Context(), platform.Review{
 		App: "shop", Template: files, Replaced: []string{"/a"},
 		Status: func(path string) manager.Status { return manager.Status{MachineID: "former" + path, Gen: 1} },
 	})
+
 	return blockers, e
 }
 
@@ -86,6 +88,7 @@ func TestRefusalsNameTheKey(t *testing.T) {
 		}
 		return all
 	}
+
 	for want, machines := range map[string][2]properties{
 		"recipe:1: the key build needs a registry":            {{model.DockerImage: builtImage}},
 		"recipe:2: the key volumes mounts /src, which":        {mount("/src:/app")},

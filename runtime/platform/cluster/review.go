@@ -20,43 +20,58 @@ import (
 func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planline.Line, blockers []i18n.Text) {
 	var specs []target.Spec
 	var installing, pushed, volatile, unused, closed []string
+
 	blockers = p.refusals(q.Template)
 	if blockers != nil { // the engine would report what follows from them
 		return nil, blockers
 	}
+
 	for m := range platform.ModelMachines(q.Template) {
 		st := q.Status(m.Path)
 		if st.MachineID != "" && !slices.Contains(q.Replaced, m.Path) {
 			continue
 		}
+
 		if strings.Count(m.Path, "/") > 1 {
 			blockers = append(blockers,
 				i18n.Textf("%s is a machine inside another one, which a cluster cannot run", m.Path))
 			continue
 		}
+
 		described := p.SharedProperties(platform.ModelProperties(q.Template.App.Graph, q.Template.Targets, m.Component))
 		maps.Copy(described, m.Properties)
 		m.Properties = described
+
 		if len(q.Template.Images) > 0 {
 			described[modelPeers] = ""
 		}
+
 		properties := p.Properties(m, nil)
+
 		// The user may not have allowed the references in variables yet.
 		maps.DeleteFunc(properties, func(key, _ string) bool { return strings.HasPrefix(key, cluster.VariablePrefix) })
 		properties, err := p.Secrets.Resolve(properties)
 		if err != nil { // the user is asked for secrets after the plan
 			return []planline.Line{planline.Notef("warning: the cluster is not checked: %s", err)}, blockers
 		}
+
 		key := target.Key{Domain: p.Domain, App: q.App, Scope: m.Path, Gen: st.Gen + 1}
 		specs = append(specs, target.Spec{
-			Key: key, ID: st.MachineID, Origin: p.Origin, Component: m.Component, Properties: properties,
+			Key:        key,
+			ID:         st.MachineID,
+			Origin:     p.Origin,
+			Component:  m.Component,
+			Properties: properties,
 		})
+
 		if name, _ := pushedImage(target.For(p.Target, m.Path, m.Component), described); name != "" {
 			pushed = append(pushed, name)
 		} else if properties[target.PackagesKey]+platform.ModelKeys(described)[model.DockerPackages] != "" {
 			installing = append(installing, m.Path)
 		}
+
 		closed = append(closed, closedPorts(m.Path, properties, described)...)
+
 		if len(targetkeys.VolumesOf(properties)) == 0 {
 			volatile = append(volatile, m.Path)
 		}
@@ -64,13 +79,17 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 			unused = append(unused, unusedOptions(described)...)
 		}
 	}
+
 	if len(specs) == 0 {
 		return nil, blockers
 	}
+
 	if err := p.CheckAgent(ctx, ""); err != nil {
 		blockers = append(blockers, i18n.FromError(err))
 	}
+
 	lines, refused := p.askEngine(ctx, specs)
+
 	notes := slices.Concat(
 		warn("not published, because engine.ports of the target lacks them: %s", closed),
 		warn("no volume, so all files are lost when the cluster moves them: %s; machine.volumes keeps folders",
@@ -79,6 +98,7 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 		warn("the registry must have %s; roboconf image push sends it", leftToUser(q, pushed)),
 		warn("a cluster does not use %s", slices.Compact(slices.Sorted(slices.Values(unused)))),
 	)
+
 	return append(lines, planline.Notes(notes)...), append(blockers, refused...)
 }
 
@@ -99,6 +119,7 @@ func (p *provider) askEngine(ctx context.Context, specs []target.Spec) (lines []
 	if r.Installs != "" {
 		lines = append(lines, planline.Additionf("%s", r.Installs))
 	}
+
 	return append(lines, planline.Notes(r.Notes)...), r.Blockers
 }
 

@@ -14,9 +14,11 @@ func (p *Provider) findAgent(ctx context.Context, e *docker.Engine) (agent []str
 	if p.deployment.Programs.Own == nil {
 		return nil, "", nil
 	}
+
 	if processor, err = e.Processor(ctx); err == nil {
 		agent, err = p.deployment.Programs.Agent(ctx, processor)
 	}
+
 	return agent, processor, err
 }
 
@@ -25,10 +27,12 @@ func (p *Provider) probe(ctx context.Context, e *docker.Engine, agent []string) 
 	if p.deployment.Reached || agent == nil || linuxbin.Check(agent[0], p.processor) != nil {
 		return ""
 	}
+
 	apart, err := e.TryAgent(ctx, p.deployment.Domain, agent)
 	if err != nil && p.deployment.Progress != nil {
 		p.deployment.Progress(i18n.Textf("warning: %s", err))
 	}
+
 	return apart
 }
 
@@ -39,11 +43,13 @@ func (p *Provider) agentFor(own []string, runsImage bool) []string {
 	if own == nil || (!small && linuxbin.Check(own[0], p.processor) == nil) {
 		return own
 	}
+
 	agent, err := p.deployment.Programs.Installed().Agent(context.Background(), p.processor)
 	if err != nil { // the plan has refused that
 		return own
 	} else if len(agent) == 1 {
 		agent = append(agent, "--drain=2s")
 	}
+
 	return agent
 }

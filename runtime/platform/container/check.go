@@ -22,6 +22,7 @@ func (p *Provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []ap
 			needs = append(needs, api.Requirement{Name: "agent", Problem: i18n.FromError(err)})
 		}
 	}
+
 	return cmp.Or(i18n.Raw(from.Known), "containers of this host"), needs
 }
 
@@ -44,5 +45,6 @@ func CheckEngine(e Engine, err error) api.Requirement {
 	default:
 		n.Found = i18n.Textf("%s answers, API %s", e.Host(), e.Version())
 	}
+
 	return n
 }

@@ -63,6 +63,7 @@ func withEngine(ctx context.Context, from docker.Discovery, do func(*docker.Engi
 		return err
 	}
 	defer e.Close()
+
 	return do(e)
 }
 
@@ -95,13 +96,18 @@ func Open(d platform.Deployment) *Provider {
 	if target.OnOneServer(d.Target) {
 		machines.WithLastingMachines()
 	}
+
 	if d.SourceOf != nil {
 		machines.WithOwner(func(app string) docker.Owner {
 			return docker.Owner{
-				ID: d.User.ID, User: d.User.Name, Source: d.SourceOf(app), Environment: d.Origin.Environment,
+				ID:          d.User.ID,
+				User:        d.User.Name,
+				Source:      d.SourceOf(app),
+				Environment: d.Origin.Environment,
 			}
 		})
 	}
+
 	return &Provider{deployment: d, engines: from, machines: machines}
 }
 
@@ -112,22 +118,27 @@ func (p *Provider) Prepare(ctx context.Context) (n platform.Network, err error) 
 		return n, i18n.Errorf("make the network of the machines: %w", err)
 	}
 	defer e.Close()
+
 	shared, err := e.Network(ctx, p.deployment.Domain)
 	if err != nil {
 		return n, err
 	}
+
 	p.network = shared.Name
 	p.gateway = shared.Gateway
 	agent, processor, _ := p.findAgent(ctx, e) // the plan reports that; machines that exist need none
 	n.Apart, err = e.Apart(ctx, shared)
 	p.processor = processor
+
 	p.apart = n.Apart != ""
 	if !p.apart && err == nil {
 		n.Apart = p.probe(ctx, e, agent)
 	}
+
 	if n.Apart == "" && err == nil {
 		n.Here = shared.Gateway
 	}
+
 	return n, err
 }
 
@@ -138,12 +149,15 @@ func (p *Provider) Review(ctx context.Context, q platform.Review) (notes []planl
 		if _, _, err := p.findAgent(ctx, e); err != nil {
 			blockers = append(blockers, i18n.FromError(err))
 		}
+
 		if len(q.Template.Images) > 0 && len(q.Template.App.Instances) > 1 && e.LacksNames(ctx, p.deployment.Domain) {
 			notes = append(notes, planline.Warningf("the names of machines do not resolve, because Podman has no DNS: "+
 				"install aardvark-dns (for CNI, the plug-in dnsname), then run roboconf down and up"))
 		}
+
 		return nil
 	})
+
 	return notes, blockers
 }
 
@@ -154,15 +168,19 @@ func (p *Provider) Remove(ctx context.Context) error {
 		return i18n.Errorf("remove the network of the machines: %w", err)
 	}
 	defer e.Close()
+
 	if err := p.removeSites(ctx); err != nil {
 		return err
 	}
+
 	p.machines.RemoveKept(ctx, e)
+
 	err = e.RemoveNetwork(ctx, p.deployment.Domain)
 	if errors.Is(err, docker.ErrNetworkStays) && p.deployment.Progress != nil {
 		p.deployment.Progress(i18n.FromError(err))
 		return nil
 	}
+
 	return err
 }
 
@@ -184,11 +202,13 @@ func (p *Provider) Properties(m manager.Machine, agent []string) map[string]stri
 	for name, value := range platform.Variables(m.Properties, p.deployment.Recipes) {
 		all[platform.VariablePrefix+name] = value
 	}
+
 	all["handler"] = docker.Name
 	all["docker.network"] = p.network
 	all["docker.recipes"] = p.deployment.Recipes
 	agent = p.agentFor(agent, all[model.DockerImageID] != "")
 	all["docker.agent"], all["docker.agent.args"] = platform.SplitAgent(agent)
+
 	return all
 }
 
@@ -223,12 +243,21 @@ func (p *Provider) Volumes(ctx context.Context, domain string) (list []api.Volum
 		list = make([]api.Volume, len(all))
 		for i, v := range all {
 			list[i] = api.Volume{
-				Name: v.Name, Deployment: v.Deployment, App: v.App, Path: v.Path, Folder: v.Folder,
-				Owner: v.Owner.ID, User: v.Owner.User, Source: v.Owner.Source, Environment: v.Owner.Environment,
+				Name:        v.Name,
+				Deployment:  v.Deployment,
+				App:         v.App,
+				Path:        v.Path,
+				Folder:      v.Folder,
+				Owner:       v.Owner.ID,
+				User:        v.Owner.User,
+				Source:      v.Owner.Source,
+				Environment: v.Owner.Environment,
 			}
 		}
+
 		return err
 	})
+
 	return list, err
 }
 
@@ -246,6 +275,7 @@ func (p *Provider) FollowLog(ctx context.Context, app string, st manager.Status,
 			last = l.Time
 			take(api.AgentLine{Time: l.Time, Path: st.Path, Text: l.Text})
 		})
+
 		if target.Pause(ctx, time.Second) != nil {
 			return
 		}
@@ -258,15 +288,18 @@ func (p *Provider) Facts(ctx context.Context, app string, machines []manager.Sta
 		if st.State != lifecycle.DeployedStarted || st.MachineID == "" {
 			return api.MachineFacts{}
 		}
+
 		seen, err := p.machines.Inspect(ctx, target.Spec{Key: p.deployment.Key(app, st), ID: st.MachineID})
 		if err != nil {
 			return api.MachineFacts{} // it ends, or the engine does not answer: the manager reports that
 		}
+
 		m := api.MachineFacts{Kind: i18n.Textf("container %.12s", st.MachineID), Image: seen.Image, Memory: seen.Memory}
 		m.Built = seen.Built
 		for _, inner := range slices.Sorted(maps.Keys(seen.Ports)) {
 			m.Ports = append(m.Ports, api.Port{Inner: inner, Outer: seen.Ports[inner]})
 		}
+
 		return m
 	})
 }

@@ -36,6 +36,7 @@ func imagesFor(app *model.Application, targets []template.Target, concerns func(
 			}
 		}
 	}
+
 	slices.SortFunc(list, func(x, y docker.Image) int { return strings.Compare(x.Tag, y.Tag) })
 	return slices.CompactFunc(list, func(x, y docker.Image) bool { return x.Tag == y.Tag })
 }
@@ -55,6 +56,7 @@ func checkProperties(t *template.Template) (err error) {
 			}
 		}
 	}
+
 	return err
 }
 
@@ -72,25 +74,30 @@ func (p *Provider) MissingFor(
 		return nil, err
 	}
 	defer e.Close()
+
 	if err := checkProperties(t); err != nil {
 		return nil, err
 	}
+
 	var list []i18n.Text
 	for _, i := range imagesFor(t.App, t.Targets, concerns) {
 		existing, err := e.Existing(ctx, i)
 		if err != nil {
 			return nil, err
 		}
+
 		step := i18n.Textf("make image %s", i.Tag)
 		if target.OnOneServer(p.deployment.Target) {
 			step = i18n.Textf("bring image %s to the server", i.Tag)
 		} else if i.On == nil {
 			step = i18n.Textf("pull image %s", i.Tag)
 		}
+
 		if existing == "" {
 			list = append(list, i18n.Join("  ", step, "not there; it stays for the next time"))
 		}
 	}
+
 	return list, nil
 }
 
@@ -102,22 +109,27 @@ func (p *Provider) Uses(properties map[string]string, where func(key string) str
 		if p.deployment.Recipes != platform.Run && strings.HasPrefix(key, platform.VariablePrefix) {
 			continue
 		}
+
 		line := key + " = " + value
 		for _, r := range secret.HostReferences(value) {
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: where(key)})
 		}
+
 		if key == model.DockerReads {
 			what := i18n.Textf("use more of this host than the project: %s", strings.ReplaceAll(value, "\n", ", "))
 			list = append(list, trust.Use{What: what, Line: line, Where: where(key)})
 		}
+
 		if what := volumeUse(properties, key); what != "" {
 			list = append(list, trust.Use{What: what, Line: line, Where: where(key)})
 		}
+
 		if _, mounts := mounted[key]; mounts || docker.OpensHost(key, value) {
 			what := i18n.Textf("open this host to the machine: %s", value)
 			list = append(list, trust.Use{What: what, Line: line, Where: where(key)})
 		}
 	}
+
 	return list
 }
 
@@ -148,9 +160,11 @@ func ImageUses(properties map[string]string, where func(key string) string) []tr
 	if on == "" {
 		return nil
 	}
+
 	const key = "docker.image"
 	return []trust.Use{{
-		What: i18n.Textf("install packages with this host's network, by programs of the image %s", on),
-		Line: key + " = " + properties[key], Where: where(key),
+		What:  i18n.Textf("install packages with this host's network, by programs of the image %s", on),
+		Line:  key + " = " + properties[key],
+		Where: where(key),
 	}}
 }

@@ -12,6 +12,7 @@ import (
 // An image that a model names is no reason for a question; to run its programs with this host's network is one.
 func TestImageUses(t *testing.T) {
 	t.Parallel()
+
 	for _, tt := range []struct{ image, packages, uses string }{
 		{"nginx:1.25", "", ""},
 		{"", "jq", ""},
@@ -34,6 +35,7 @@ func TestImageUses(t *testing.T) {
 // judged.
 func TestWrongPropertiesAreReportedFirst(t *testing.T) {
 	t.Parallel()
+
 	all := samples.All()
 	hello := all[slices.IndexFunc(all, func(s samples.Sample) bool { return s.Name == "hello" })]
 	check := func(text string) error {
@@ -42,9 +44,11 @@ func TestWrongPropertiesAreReportedFirst(t *testing.T) {
 			Targets: []template.Target{{Component: "VM", File: "target.properties", Text: "handler = docker\n" + text}},
 		})
 	}
+
 	if err := check("docker.ports = ${env:PORT}:80\ndocker.option.run.tmpfs = /run\n"); err != nil {
 		t.Error(err)
 	}
+
 	const want = "target.properties: docker.option.run.colour is not an option of a container"
 	if err := check("docker.option.run.colour = blue\n"); err == nil || err.Error() != want {
 		t.Error(err)

@@ -17,8 +17,11 @@ func (p *Provider) Applications(ctx context.Context) ([]platform.LabelledApplica
 		found, err := e.DeployedBy(ctx, p.deployment.User.ID)
 		for _, d := range found {
 			list = append(list, platform.LabelledApplication{
-				Domain: d.Domain, Name: d.App, Source: d.Owner.Source, Environment: d.Owner.Environment,
-				Engine: e.Host(),
+				Domain:      d.Domain,
+				Name:        d.App,
+				Source:      d.Owner.Source,
+				Environment: d.Owner.Environment,
+				Engine:      e.Host(),
 			})
 		}
 

@@ -22,14 +22,18 @@ func (p *Provider) PlanPorts(ctx context.Context, q platform.PortQuery) (plan pl
 			}
 		}
 	}
+
 	if len(requests) == 0 {
 		return plan, nil
 	}
+
 	choices, err := p.machines.ChoosePorts(ctx, p.deployment.Domain, q.App, func(host hostport.Host) []hostport.Choice {
 		plan.Held = heldPorts(host.Holders)
+
 		for i, h := range host.Holders {
 			host.Holders[i].Leaves = h.Path != "" && !q.Stays(h.Path)
 		}
+
 		host.Pinned = q.Pinned
 
 		return host.Choose(requests, func(h hostport.Holder) bool { return q.Free || (q.Promoted && h.Sibling) })
@@ -37,6 +41,7 @@ func (p *Provider) PlanPorts(ctx context.Context, q platform.PortQuery) (plan pl
 	if err != nil {
 		return plan, err
 	}
+
 	for i, c := range choices {
 		choices[i].Movable = q.Free
 		if c.Port == 0 {
@@ -45,6 +50,7 @@ func (p *Provider) PlanPorts(ctx context.Context, q platform.PortQuery) (plan pl
 			plan.Notes = append(plan.Notes, note)
 		}
 	}
+
 	plan.Keep = func() error { return portStore(p.deployment).Keep(p.deployment.Domain, q.App, choices) }
 	return plan, nil
 }

@@ -24,12 +24,15 @@ func (p *Provider) OfferImage(ctx context.Context, q api.ImageOffer) (need api.I
 		if there || err != nil {
 			return err
 		}
+
 		need.Processor, err = e.Processor(ctx)
 		if err == nil && len(q.Layers) > 0 {
 			need.Shared, err = e.SharedLayers(ctx, q.Layers)
 		}
+
 		return err
 	})
+
 	return need, err
 }
 
@@ -39,6 +42,7 @@ func (p *Provider) ReceiveImage(ctx context.Context, q api.ImageContent, kept []
 	if err != nil {
 		return api.ErrBadRequest.Errorf("%w", err)
 	}
+
 	err = withEngine(ctx, p.engines, func(e *docker.Engine) error {
 		// they may have the shared layers
 		defer e.PruneReceived(ctx, p.deployment.Domain, kept, time.Now().Add(-pushTime))
@@ -47,6 +51,7 @@ func (p *Provider) ReceiveImage(ctx context.Context, q api.ImageContent, kept []
 	if errors.Is(err, docker.ErrNoSpace) {
 		return api.ErrRefused.With(api.ArgFull, "true").Errorf("%w", err)
 	}
+
 	return err
 }
 

@@ -17,8 +17,11 @@ var _ ingress.Provider = (*Provider)(nil)
 func (p *Provider) Site(app string) ingress.Site {
 	d := p.deployment
 	return caddy.Site{
-		Machines: p.machines, Deployment: d.Domain, App: app, Owner: app + " (" + d.Origin.Environment + ")",
-		Progress: d.Progress,
+		Machines:   p.machines,
+		Deployment: d.Domain,
+		App:        app,
+		Owner:      app + " (" + d.Origin.Environment + ")",
+		Progress:   d.Progress,
 		Program: func(ctx context.Context) (file string, err error) {
 			err = withEngine(ctx, p.engines, func(e *docker.Engine) error {
 				processor, err := e.Processor(ctx)
@@ -27,6 +30,7 @@ func (p *Provider) Site(app string) ingress.Site {
 				}
 				return err
 			})
+
 			return file, err
 		},
 	}

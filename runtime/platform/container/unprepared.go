@@ -19,6 +19,7 @@ func Unprepared(server string) platform.Platform {
 		provider := Open(d)
 		return unprepared{provider, provider, d, server}
 	}
+
 	return p
 }
 

@@ -36,21 +36,25 @@ func Backends(app api.App) (list []Backend) {
 		if !st.Machine || app.Requested[st.Path][model.DockerTrial] != "" {
 			continue
 		}
+
 		port := WebPort(app.Requested[st.Path])
 		if port == 0 && st.Surge { // it lacks the data of its original
 			if original := model.Find(app.Instances, st.CopyOf); original != nil {
 				port = WebPort(original.Data)
 			}
 		}
+
 		if address, err := netip.ParseAddr(st.Address); err == nil && port != 0 {
 			list = append(list, backendAt(app, st.Path, netip.AddrPortFrom(address, port)))
 		}
 	}
+
 	return list
 }
 
 func backendAt(app api.App, machine string, address netip.AddrPort) Backend {
 	b := Backend{Server: upstream.Server{Address: address}, Machine: machine}
+
 	all := only(app.Statuses, func(st manager.Status) bool { return model.Within(st.Path, machine) && !st.Job })
 	serving := only(all, func(st manager.Status) bool {
 		return exported(app, st.Path, "port", 0) == int(address.Port())
@@ -58,18 +62,23 @@ func backendAt(app api.App, machine string, address netip.AddrPort) Backend {
 	if len(serving) == 0 {
 		serving = only(all, func(st manager.Status) bool { return !st.Machine })
 	}
+
 	b.Dependencies = dependenciesOf(app, serving)
+
 	for _, st := range serving {
 		b.Instances = append(b.Instances, st.Path)
+
 		stops := func(above manager.Status) bool {
 			return model.Within(st.Path, above.Path) && (above.State == lifecycle.Undeploying || above.Restarting ||
 				(above.Requested != nil && *above.Requested != lifecycle.DeployedStarted))
 		}
+
 		if st.State == lifecycle.DeployedStarted && !slices.ContainsFunc(all, stops) {
 			b.Weight = *cmp.Or(st.Weight, new(exported(app, st.Path, rollout.WeightVariable, 1)))
 			b.Ready = b.Weight > 0
 		}
 	}
+
 	return b
 }
 
@@ -79,11 +88,13 @@ func exported(app api.App, path, name string, otherwise int) int {
 	if i == nil || app.Graph.Component(i.Component) == nil {
 		return otherwise
 	}
+
 	for _, v := range model.EffectiveExports(app.Graph, path, i, "") {
 		_, local := model.SplitName(v.Name)
 		if n, err := strconv.Atoi(v.Value.Text); local == name && err == nil {
 			return n
 		}
 	}
+
 	return otherwise
 }

@@ -89,14 +89,19 @@ var (
 // Read parses the result of target.ServerSettings.
 func Read(keys map[string]string) (s Settings, err error) {
 	s = Settings{
-		Web: keys[targetkeys.Web], Email: keys[targetkeys.TLSEmail], Roots: keys[targetkeys.TLSRoots],
+		Web:         keys[targetkeys.Web],
+		Email:       keys[targetkeys.TLSEmail],
+		Roots:       keys[targetkeys.TLSRoots],
 		Directory:   cmp.Or(keys[targetkeys.TLSACME], targetkeys.Default(targetkeys.Server, targetkeys.TLSACME)),
-		Certificate: keys[targetkeys.TLSCertificate], Key: keys[targetkeys.TLSKey],
+		Certificate: keys[targetkeys.TLSCertificate],
+		Key:         keys[targetkeys.TLSKey],
 	}
+
 	s.CheckPath = keys[targetkeys.WebCheck]
 	if s.CheckPath != "" && !pagePath.MatchString(s.CheckPath) {
 		return s, i18n.Errorf("web.check: %q is not a path such as / or /health", s.CheckPath)
 	}
+
 	for _, item := range targetkeys.Items(keys[targetkeys.Domain]) {
 		name := strings.TrimSuffix(strings.ToLower(item), ".")
 		if !domainName.MatchString(name) {
@@ -106,6 +111,7 @@ func Read(keys map[string]string) (s Settings, err error) {
 			s.Names = append(s.Names, name)
 		}
 	}
+
 	for _, item := range targetkeys.Items(keys[targetkeys.Publish]) {
 		p, err := model.ParsePublishedPort(item)
 		if err != nil || strings.Contains(item, ":") {
@@ -116,16 +122,20 @@ func Read(keys map[string]string) (s Settings, err error) {
 		}
 		s.Publish = append(s.Publish, Port{p.Machine, p.Protocol})
 	}
+
 	for _, item := range targetkeys.Items(keys[targetkeys.TrustedProxies]) {
 		network, _ := netip.ParsePrefix(item) // it is checked below
 		if address, err := netip.ParseAddr(item); err == nil {
 			network = netip.PrefixFrom(address, address.BitLen())
 		}
+
 		if !network.IsValid() {
 			return s, i18n.Errorf("trusted-proxies: %q is no address or network such as 203.0.113.0/24", item)
 		}
+
 		s.Trusted = append(s.Trusted, network)
 	}
+
 	return s, s.checkTLS()
 }
 
@@ -135,6 +145,7 @@ func (s Settings) checkTLS() error {
 			return i18n.Errorf("%s is a file of the server, so its path must begin with /", file)
 		}
 	}
+
 	switch {
 	case (s.Certificate == "") != (s.Key == ""), s.Certificate != "" && s.Names == nil:
 		return i18n.Errorf("your own certificate needs all of domain, tls.certificate and tls.key")
@@ -143,6 +154,7 @@ func (s Settings) checkTLS() error {
 	case !plainWord.MatchString(s.Email):
 		return i18n.Errorf("tls.email: %q is no plain address such as ops@example.org", s.Email)
 	}
+
 	return nil
 }
 

@@ -23,6 +23,7 @@ import (
 // templateOf returns a machine for each NAME PORTS [IMPORT]. The component App is the user's program.
 func templateOf(t *testing.T, services string) *template.Template {
 	t.Helper()
+
 	files := map[string]string{"descriptor/application.properties": "name = a\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
 		"graph-entry-point = a.graph\ninstance-entry-point = a.instances"}
 	lock := template.Lock{Components: map[string]template.Locked{}}
@@ -31,12 +32,14 @@ func templateOf(t *testing.T, services string) *template.Template {
 		name := words[0]
 		imports := ""
 		recipe := "image = other"
+
 		if len(words) > 2 {
 			imports = "imports: " + words[2] + ".*;"
 		}
 		if name == "App" {
 			recipe = "build = .\nenv.ALLOWED_HOSTS = 127.0.0.1 localhost\nenv.DB_PASSWORD = x\nenv.TOKEN = ${TOKEN}"
 		}
+
 		files["graph/"+name+"/recipe.properties"] = recipe
 		files["graph/a.graph"] += fmt.Sprintf("%sVM {\ninstaller: target;\nchildren: %[1]s;\n}\n"+
 			"%[1]s {\ninstaller: script;\nexports: ip;\n%s\n}\n", name, imports)
@@ -44,18 +47,22 @@ func templateOf(t *testing.T, services string) *template.Template {
 			name, strings.ToLower(name))
 		lock.Components[name] = template.Locked{Properties: map[string]string{model.DockerPorts: words[1]}}
 	}
+
 	dir := t.TempDir()
 	tree := fstest.MapFS{}
 	for name, text := range files {
 		tree[name] = &fstest.MapFile{Data: []byte(text)}
 	}
+
 	if err := os.CopyFS(dir, tree); err != nil {
 		t.Fatal(err)
 	}
+
 	read, err := template.Read(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return read.WithImages(lock)
 }
 
@@ -89,15 +96,19 @@ func TestOnlyNamedPortsArePublic(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p := map[string]string{
 		model.DockerPorts:                     applied.PortsOf("AppVM") + ", ${env:AT}:25, 0.0.0.0:7000:7",
 		"docker.option.run.publish-all-ports": "true",
 	}
+
 	s.Confine(p, netip.MustParseAddr("192.0.2.1"))
+
 	want := map[string]string{
 		model.DockerPorts: "8443-8542:443, 5432-5531:5432, 0.0.0.0:1883:1883, 1883-1982:1883/udp, 0:25, 7000-7099:7",
 		"docker.option.env.ROBOCONF_TRUSTED_PROXIES": "192.0.2.1",
 	}
+
 	if !maps.Equal(p, want) {
 		t.Errorf("got %q", p)
 	}
@@ -108,6 +119,7 @@ func TestSettingsOfDevelopment(t *testing.T) {
 	if got := with.App.Graph.Policy("App").Variables.Values()["ALLOWED_HOSTS"]; got != "127.0.0.1 localhost a.test" {
 		t.Errorf("the hosts are %q", got)
 	}
+
 	if got := DevelopmentNotes(with, "prod"); len(got) != 1 || !strings.Contains(got[0].String(), "DB_PASSWORD") {
 		t.Errorf("the warnings are %v", got)
 	}
@@ -120,6 +132,7 @@ func TestWhereANameLeads(t *testing.T) {
 		}
 		return list
 	}
+
 	for _, c := range []struct {
 		found, own    string
 		said, certain bool
@@ -165,6 +178,7 @@ func TestMachinesLeaveTheRoutesBeforeTheirStop(t *testing.T) {
 				{Path: "/b/it", State: lifecycle.Starting, Weight: new(5)},
 			},
 		}
+
 		r := &Router{}
 		site := &recordingSite{}
 		backends := func() []Backend { return Backends(app) }
@@ -174,6 +188,7 @@ func TestMachinesLeaveTheRoutesBeforeTheirStop(t *testing.T) {
 		_ = r.Withdraw(t.Context(), site, backends, "/a/it")
 		app.Statuses[0].State = lifecycle.Undeploying
 		_ = r.Withdraw(t.Context(), site, backends, "/b/it")
+
 		const want = "[{192.0.2.1:80 1}]; [{192.0.2.2:80 5}]; drain 192.0.2.1:80 30s; []; drain 192.0.2.2:80 10s"
 		if got := strings.Join(site.calls, "; "); got != want {
 			t.Errorf("got %s", got)
@@ -191,6 +206,7 @@ func FuzzRead(f *testing.F) {
 		}
 		f.Add(key, value)
 	}
+
 	f.Fuzz(func(t *testing.T, key, value string) {
 		s, err := Read(map[string]string{key: value})
 		if words := strings.Join(s.Names, "") + s.Email + s.Directory; err == nil &&

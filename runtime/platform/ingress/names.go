@@ -34,10 +34,12 @@ func ServerName() string {
 	if name := ReachedAt(); name != "" {
 		return name
 	}
+
 	own := interfaceAddresses()
 	if at := slices.IndexFunc(own, netip.Addr.IsGlobalUnicast); at >= 0 {
 		return own[at].String()
 	}
+
 	return "localhost"
 }
 
@@ -54,10 +56,12 @@ func interfaceAddresses() (list []netip.Addr) {
 func lookup(ctx context.Context, name string) ([]netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
+
 	list, err := net.DefaultResolver.LookupNetIP(ctx, "ip", name)
 	for k := range list {
 		list[k] = list[k].Unmap()
 	}
+
 	return list, err
 }
 
@@ -67,6 +71,7 @@ func CheckName(ctx context.Context, name string) (problem i18n.Text, certain boo
 	if failed, ok := errors.AsType[*net.DNSError](err); err != nil && (!ok || !failed.IsNotFound) {
 		return i18n.Textf("the server cannot look up %s: %s", name, err), false
 	}
+
 	server := ServerName()
 	reached, _ := lookup(ctx, server) // it may be an alias of the user's ssh
 	return compareAddresses(name, server, found, append(reached, interfaceAddresses()...))
@@ -76,10 +81,12 @@ func CheckName(ctx context.Context, name string) (problem i18n.Text, certain boo
 // one of its own, the server may have any public one by NAT.
 func compareAddresses(name, server string, found, own []netip.Addr) (problem i18n.Text, certain bool) {
 	others := slices.DeleteFunc(slices.Clone(found), func(a netip.Addr) bool { return slices.Contains(own, a) })
+
 	mayBeNAT := func(a netip.Addr) bool {
 		return isPublic(a) &&
 			!slices.ContainsFunc(own, func(o netip.Addr) bool { return isPublic(o) && o.Is4() == a.Is4() })
 	}
+
 	switch {
 	case len(found) == 0:
 		return i18n.Textf("%s has no address: add a DNS record that leads to the server, %s", name, server), true
@@ -89,6 +96,7 @@ func compareAddresses(name, server string, found, own []netip.Addr) (problem i18
 		return i18n.Textf("%s has the address %s, which must forward ports 80 and 443 to the server",
 			name, others[0].String()), false
 	}
+
 	return i18n.Textf("%s leads to %s, not to the server, %s: change its DNS record, or name a proxy in front of the "+
 		"server in trusted-proxies", name, others[0].String(), server), true
 }

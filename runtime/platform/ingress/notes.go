@@ -43,6 +43,7 @@ func (s Settings) PortNotes(t *template.Template, server string) (lines []planli
 	} else if paths != nil {
 		add("public: ports 80 and 443, where %s leads to port %d of %s", s.URL(server), web[paths[0]], api.Few(paths))
 	}
+
 	unused := slices.Clone(s.Publish)
 	for _, m := range machinesOf(t) {
 		for _, p := range m.ports {
@@ -54,9 +55,11 @@ func (s Settings) PortNotes(t *template.Template, server string) (lines []planli
 			unused = only(unused, func(other Port) bool { return other != outer(p) })
 		}
 	}
+
 	for _, p := range unused {
 		lines = append(lines, planline.Warningf("publish names port %s, which the model does not publish", p.String()))
 	}
+
 	return lines
 }
 
@@ -72,6 +75,7 @@ func DevelopmentNotes(t *template.Template, environment string) (lines []planlin
 		spec := t.Images[component]
 		configured := t.App.Graph.Policy(component).Variables.Values()
 		lines = append(lines, debugNotes(component, environment, t.Lock.Components[component].Debug, configured)...)
+
 		variables := spec.Family(image.KeyEnv)
 		for _, name := range slices.Sorted(maps.Keys(variables)) {
 			value := variables[name]
@@ -83,6 +87,7 @@ func DevelopmentNotes(t *template.Template, environment string) (lines []planlin
 					spec.Lines[image.KeyEnv+name], name, environment))
 			}
 		}
+
 		for _, item := range image.Items(spec.Values[image.KeyVolumes]) {
 			v, _ := image.ParseVolume(item) // the build reports errors
 			if v.Kind == image.Bind && !path.IsAbs(v.Source) && spec.Values[image.KeyBuild] != "" {
@@ -91,6 +96,7 @@ func DevelopmentNotes(t *template.Template, environment string) (lines []planlin
 			}
 		}
 	}
+
 	return lines
 }
 
@@ -101,28 +107,34 @@ func debugNotes(component, environment string, built []string, configured map[st
 		_, replaced := configured[name]
 		return !replaced
 	})
+
 	for _, name := range slices.Sorted(maps.Keys(configured)) {
 		env = append(env, name+"="+configured[name])
 	}
+
 	if found := template.DebugSettings(env, nil); found != nil {
 		lines = append(lines, planline.Warningf("%s runs with %s, as for development: visitors may see its code and "+
 			"secrets, or get a debugger; change that for %s with roboconf config set",
 			component, strings.Join(found, ", "), environment))
 	}
+
 	if slices.Contains(built, template.DjangoDebugLine) {
 		lines = append(lines, planline.Warningf("%s has DEBUG = True in settings.py, so its error pages show visitors "+
 			"its code and settings", component))
 	}
+
 	if slices.Contains(built, template.FlaskDebugFlag) {
 		lines = append(lines, planline.Warningf("%s runs flask --debug, which gives visitors a debugger; "+
 			"remove that flag from its command", component))
 	}
+
 	return lines
 }
 
 // HoldNotes warns of a plan during which no machine takes the visitors.
 func HoldNotes(before api.App, p plan.Plan, atOnce bool) []planline.Line {
 	backends := only(Backends(before), func(b Backend) bool { return b.Ready })
+
 	stays := func(b Backend) bool {
 		return !slices.ContainsFunc(p.Steps, func(s plan.Step) bool {
 			return (s.Kind == plan.Stop || s.Kind == plan.Undeploy || s.Kind == plan.Restart) && b.Needs(s.Path)
@@ -132,6 +144,7 @@ func HoldNotes(before api.App, p plan.Plan, atOnce bool) []planline.Line {
 		p.CopyServes(backends[0].Machine) {
 		return dependencyNotes(backends, p)
 	}
+
 	return []planline.Line{
 		planline.Warningf("no second machine serves while %s is stopped: requests wait in the proxy, "+
 			"and fail after %d seconds", backends[0].Machine,

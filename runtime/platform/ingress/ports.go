@@ -39,6 +39,7 @@ func parsePorts(text string) (list []model.PublishedPort) {
 			list = append(list, p)
 		}
 	}
+
 	return list
 }
 
@@ -54,6 +55,7 @@ func formatPorts(list []model.PublishedPort) string {
 			items = append(items, item)
 		}
 	}
+
 	return strings.Join(items, ", ")
 }
 
@@ -67,12 +69,15 @@ func (s Settings) isPublic(p model.PublishedPort) bool { return slices.Contains(
 func private(p model.PublishedPort) model.PublishedPort {
 	const firstUnprivileged, shift, others = 1024, 8000, 99
 	p.Address = (netip.Addr{})
+
 	if p.Host == 0 {
 		return p
 	}
+
 	if p.Host < firstUnprivileged {
 		p.Host += shift
 	}
+
 	p.HostLast = max(p.HostLast, uint16(min(int(p.Host)+others, math.MaxUint16)))
 	return p
 }
@@ -88,10 +93,12 @@ func (s Settings) propertiesFor(ports []model.PublishedPort, web uint16) map[str
 			list = append(list, private(p))
 		}
 	}
+
 	properties := map[string]string{model.DockerPorts: formatPorts(list)}
 	if web != 0 {
 		properties[webKey] = strconv.Itoa(int(web))
 	}
+
 	return properties
 }
 
@@ -102,6 +109,7 @@ func (s Settings) Apply(t *template.Template) (*template.Template, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	changes := map[string]map[string]string{}
 	differs := func(m machine) bool { return m.Component == web.Component && !m.resembles(web.machine) }
 	for _, c := range t.App.Graph.Components() {
@@ -112,6 +120,7 @@ func (s Settings) Apply(t *template.Template) (*template.Template, error) {
 			changes[c.Name] = s.propertiesFor(ports, 0)
 		}
 	}
+
 	for _, m := range machines {
 		_, own := model.WithDockerNames(m.Data)[model.DockerPorts]
 		if m.resembles(web.machine) && (own || WebPort(changes[m.Component]) == 0) {
@@ -120,12 +129,14 @@ func (s Settings) Apply(t *template.Template) (*template.Template, error) {
 			changes["/"+m.Name] = s.propertiesFor(m.ports, 0)
 		}
 	}
+
 	for component, page := range s.pageChecks(t, machines, web) {
 		if changes[component] == nil {
 			changes[component] = map[string]string{}
 		}
 		changes[component][pageKey] = page.String()
 	}
+
 	return t.WithMachines(changes), nil
 }
 
@@ -141,15 +152,18 @@ func (s Settings) Confine(properties map[string]string, gateway netip.Addr) {
 			ports[k] = private(p)
 		}
 	}
+
 	properties[model.DockerPorts] = formatPorts(ports)
 	maps.DeleteFunc(properties, func(key, _ string) bool { // the handler itself replaces the mode of the network
 		option, ok := strings.CutPrefix(key, "docker.option.run.")
 		return ok && targetkeys.OptionName(option) == "publishallports"
 	})
+
 	set := func(name, value string) {
 		properties[platform.VariablePrefix+name] = cmp.Or(properties[platform.VariablePrefix+name], value)
 	}
 	set("ROBOCONF_TRUSTED_PROXIES", gateway.String())
+
 	if !open { // gunicorn and uvicorn read it; without https as its scheme, Django refuses the Origin of each form
 		set("FORWARDED_ALLOW_IPS", "*")
 	}
@@ -168,21 +182,25 @@ func (s Settings) AllowNames(t *template.Template, server string) *template.Temp
 	if names == nil {
 		names = []string{server}
 	}
+
 	for component, spec := range t.Images {
 		for name, value := range spec.Family(image.KeyEnv) {
 			if !hostsVariable.MatchString(name) || !labHosts.MatchString(value) {
 				continue
 			}
+
 			separator := ","
 			if strings.Contains(value, " ") && !strings.Contains(value, ",") {
 				separator = " "
 			}
+
 			variables[config.Variable{
 				Component: component,
 				Name:      name,
 			}] = value + separator + strings.Join(names, separator)
 		}
 	}
+
 	with := *t.WithVariables(variables)
 	with.UnusedVariables = t.UnusedVariables
 	return &with

@@ -47,6 +47,7 @@ func (r *Router) Forget() {
 func (r *Router) Update(ctx context.Context, site Site, backends func() []Backend) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	maps.DeleteFunc(r.withdrawn, func(_ string, until time.Time) bool { return time.Now().After(until) })
 	var ready []upstream.Server
 	for _, b := range backends() {
@@ -54,14 +55,18 @@ func (r *Router) Update(ctx context.Context, site Site, backends func() []Backen
 			ready = append(ready, b.Server)
 		}
 	}
+
 	if r.known && slices.Equal(ready, r.routed) {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, routeTimeout)
 	defer cancel()
+
 	err := site.Route(ctx, ready)
 	r.routed = ready
 	r.known = err == nil
+
 	return err
 }
 
@@ -72,18 +77,23 @@ func (r *Router) Withdraw(ctx context.Context, site Site, backends func() []Back
 	if at < 0 {
 		return r.awaitDependency(ctx, site, backends, path)
 	}
+
 	leaving := all[at]
 	limit := lastDrainTime
 	if slices.ContainsFunc(all, func(b Backend) bool { return b.Ready && b.Machine != leaving.Machine }) {
 		limit = drainTime
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, limit+routeTimeout)
 	defer cancel()
+
 	r.exclude(leaving.Machine, limit+routeTimeout)
 	defer r.exclude(leaving.Machine, stopTime)
+
 	if err := r.Update(ctx, site, backends); err != nil {
 		return err
 	}
+
 	return site.Drain(ctx, leaving.Address, limit)
 }
 
@@ -137,8 +147,10 @@ func (r *Router) awaits(d Dependency) bool {
 func (r *Router) exclude(machine string, during time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.withdrawn == nil {
 		r.withdrawn = map[string]time.Time{}
 	}
+
 	r.withdrawn[machine] = time.Now().Add(during)
 }

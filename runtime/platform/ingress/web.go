@@ -36,12 +36,15 @@ func machinesOf(t *template.Template) (list []machine) {
 		if !own {
 			ports = t.PortsOf(root.Component)
 		}
+
 		m := machine{Instance: root, ports: parsePorts(ports)}
 		for _, i := range model.Walk(root.Children) {
 			m.software = append(m.software, i.Component)
 		}
+
 		list = append(list, m)
 	}
+
 	return list
 }
 
@@ -55,6 +58,7 @@ func (m machine) imports(g *model.Graph, other machine) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -78,6 +82,7 @@ func candidatesOf(machines []machine) (list []candidate) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -100,6 +105,7 @@ func (s Settings) chooseWeb(t *template.Template, machines []machine) (candidate
 				s.Web)
 		}
 	}
+
 	switch {
 	case len(list) == 0 && s.Names != nil:
 		return candidate{}, i18n.Errorf("no machine publishes a web port for %s; write web = MACHINE:PORT into the "+
@@ -109,10 +115,12 @@ func (s Settings) chooseWeb(t *template.Template, machines []machine) (candidate
 	case len(list) == 1 && sure:
 		return list[0], nil
 	}
+
 	var lines []string
 	for _, c := range list {
 		lines = append(lines, fmt.Sprintf("web = %s:%d", c.Name, c.port.Machine))
 	}
+
 	return candidate{}, i18n.Errorf("it is not clear what gets the visitors; write one of these lines into the "+
 		"environment: %s", strings.Join(append(lines, "web = "+noWeb), ", "))
 }
@@ -126,12 +134,14 @@ func named(value string, machines []machine) []candidate {
 	} else if both && (err != nil || port == 0) {
 		return nil
 	}
+
 	machines = only(machines, func(m machine) bool {
 		return m.Name == name || m.Component == name || slices.Contains(m.software, name)
 	})
 	for k := 0; both && k < len(machines); k++ {
 		machines[k].ports = []model.PublishedPort{{Machine: uint16(port), Protocol: "tcp"}}
 	}
+
 	return candidatesOf(machines)
 }
 
@@ -141,6 +151,7 @@ func (s Settings) likely(t *template.Template, machines []machine) (list []candi
 	g := t.App.Graph
 	programs := only(machines, func(m machine) bool { return slices.ContainsFunc(m.software, t.IsProgram) })
 	isFront := func(c candidate) bool { return c.port.Host == HTTPPort }
+
 	isOwn := func(c candidate) bool {
 		return slices.ContainsFunc(programs, func(p machine) bool { return c.resembles(p) || c.imports(g, p) })
 	}
@@ -148,6 +159,7 @@ func (s Settings) likely(t *template.Template, machines []machine) (list []candi
 		hasVisitors := len(program.HeldPortsFor([]uint16{c.port.Machine})) > 0
 		return hasVisitors && (c.isUsual() || (isOwn(c) && !s.isPublic(c.port)))
 	})
+
 	isOutermost := func(c candidate) bool {
 		return !slices.ContainsFunc(list, func(other candidate) bool { return other.imports(g, c.machine) })
 	}
@@ -156,5 +168,6 @@ func (s Settings) likely(t *template.Template, machines []machine) (list []candi
 			list = some
 		}
 	}
+
 	return list, len(programs) == 0 || slices.ContainsFunc(list, isFront) || slices.ContainsFunc(list, isOwn)
 }

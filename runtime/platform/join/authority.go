@@ -44,23 +44,28 @@ func openAuthority(dir string) (*authority, error) {
 			err = atomicfile.Write(file, text, 0o600)
 		}
 	}
+
 	if err != nil {
 		return nil, i18n.Errorf("open the certificate authority: %w", err)
 	}
+
 	first, rest := pem.Decode(text)
 	second, _ := pem.Decode(rest)
 	if first == nil || second == nil {
 		return nil, i18n.Errorf("open the certificate authority: %s is damaged; its machines would not trust another one",
 			file)
 	}
+
 	cert, err := x509.ParseCertificate(first.Bytes)
 	if err != nil {
 		return nil, i18n.Errorf("open the certificate authority: %w", err)
 	}
+
 	key, err := x509.ParseECPrivateKey(second.Bytes)
 	if err != nil {
 		return nil, i18n.Errorf("open the certificate authority: %w", err)
 	}
+
 	return &authority{cert, key, string(pem.EncodeToMemory(first))}, nil
 }
 
@@ -69,18 +74,22 @@ func newAuthority() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	about := certificate("Roboconf manager", lasting)
 	about.IsCA = true
 	about.BasicConstraintsValid = true
 	about.KeyUsage = x509.KeyUsageCertSign
+
 	cert, err := x509.CreateCertificate(rand.Reader, about, about, key.Public(), key)
 	if err != nil {
 		return nil, err
 	}
+
 	private, err := x509.MarshalECPrivateKey(key)
 	if err != nil {
 		return nil, err
 	}
+
 	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}),
 		pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: private})...), nil
 }
@@ -88,9 +97,11 @@ func newAuthority() ([]byte, error) {
 func certificate(name string, lasts time.Duration) *x509.Certificate {
 	number, _ := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127)) // never fails
 	return &x509.Certificate{
-		SerialNumber: number, Subject: pkix.Name{CommonName: name},
+		SerialNumber: number,
+		Subject:      pkix.Name{CommonName: name},
 		// clocks of new machines may be wrong
-		NotBefore: time.Now().Add(-24 * time.Hour), NotAfter: time.Now().Add(lasts),
+		NotBefore: time.Now().Add(-24 * time.Hour),
+		NotAfter:  time.Now().Add(lasts),
 	}
 }
 
@@ -100,15 +111,18 @@ func (a *authority) server(host string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
+
 	about := certificate(host, lasting)
 	about.KeyUsage = x509.KeyUsageDigitalSignature
 	about.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+
 	about.DNSNames = []string{"*" + machines}
 	if ip := net.ParseIP(host); ip != nil {
 		about.IPAddresses = []net.IP{ip}
 	} else {
 		about.DNSNames = append(about.DNSNames, host)
 	}
+
 	cert, err := x509.CreateCertificate(rand.Reader, about, a.cert, key.Public(), a.key)
 	return tls.Certificate{Certificate: [][]byte{cert}, PrivateKey: key}, err
 }

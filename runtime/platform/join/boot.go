@@ -46,10 +46,12 @@ func (b Boot) Sample(address string) string {
 		_, _ = rand.Read(data) // it never fails
 		return base64.StdEncoding.EncodeToString(data)
 	}
+
 	agents := map[string]string{}
 	for name := range processors {
 		agents[name] = random(64)
 	}
+
 	return b.userData(userdata.Join{URL: "https://" + address, CA: random(800), Token: random(200)}, agents)
 }
 
@@ -61,9 +63,11 @@ func (b Boot) userData(j userdata.Join, agents map[string]string) string {
 	for _, name := range slices.Sorted(maps.Keys(agents)) {
 		digests = append(digests, processors[name]+"="+agents[name])
 	}
+
 	if b.InImage {
 		digests = []string{"image"}
 	}
+
 	lines := []string{"#!/bin/sh"}
 	for _, v := range []struct{ name, value string }{
 		{"url", j.URL},
@@ -75,6 +79,7 @@ func (b Boot) userData(j userdata.Join, agents map[string]string) string {
 	} {
 		lines = append(lines, v.name+"="+shellword.Join(v.value))
 	}
+
 	script := strings.Join(append(lines, cloud.AptWaits, boot), "\n")
 	return cloud.Multipart(b.Extra, cloud.Script{Name: "zz-roboconf-agent", Text: script})
 }

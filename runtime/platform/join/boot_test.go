@@ -12,6 +12,7 @@ func TestSampleIsNoShorter(t *testing.T) {
 	s := open(t, t.TempDir())
 	real := s.UserData(s.Invite(web), Boot{})
 	sample := Boot{}.Sample(s.Address)
+
 	packed := func(text string) int {
 		var b bytes.Buffer
 		w := gzip.NewWriter(&b)
@@ -19,6 +20,7 @@ func TestSampleIsNoShorter(t *testing.T) {
 		_ = w.Close()
 		return b.Len()
 	}
+
 	if len(sample) < len(real) || packed(sample) < packed(real) {
 		t.Errorf("the sample has %d bytes, %d compressed; a machine gets %d, %d",
 			len(sample), packed(sample), len(real), packed(real))

@@ -56,6 +56,7 @@ func ConnectContainers(p platform.Provider, m platform.Manager, plain fs.FS) (pl
 		return nil, i18n.Errorf("the environment %s needs %s = HOST:PORT, by which its machines reach this manager",
 			m.Origin.Environment, target.ManagerAddress)
 	}
+
 	with := Config{Plain: plain, Agents: func() map[string][]byte { return nil }}
 	if plain == nil {
 		with.Agents, err = Agents(m)
@@ -63,6 +64,7 @@ func ConnectContainers(p platform.Provider, m platform.Manager, plain fs.FS) (pl
 			return nil, err
 		}
 	}
+
 	c := &connection{manager: m, provider: p}
 	with.Dir = filepath.Join(m.Dir, "join")
 	with.Listen = ":" + port
@@ -72,10 +74,12 @@ func ConnectContainers(p platform.Provider, m platform.Manager, plain fs.FS) (pl
 	with.Dial = c.dial
 	with.Awaits = c.awaits
 	with.Report = c.report
+
 	c.server, err = Start(with)
 	if err != nil {
 		return nil, err
 	}
+
 	return c, nil
 }
 
@@ -96,6 +100,7 @@ func agents(d platform.Deployment) map[string][]byte {
 			all[processor] = text
 		}
 	}
+
 	return all
 }
 
@@ -108,14 +113,17 @@ func (c *connection) Route(key target.Key, to bus.Settings) (bus.Settings, error
 // Invite implements platform.Inviter.
 func (c *connection) Invite(key target.Key) (string, error) {
 	j := c.server.Invite(key)
+
 	p := c.provider.Properties(c.manager.Machines()[key], c.manager.Agent)
 	if booter, ok := c.provider.(Booter); !ok || !booter.Boots(p) {
 		return j.Format(), nil
 	}
+
 	b, plain, err := BootOf(c.manager.Source(key.App), p)
 	if err != nil || plain {
 		return j.Format(), err
 	}
+
 	return c.server.UserData(j, b), nil
 }
 
@@ -126,11 +134,13 @@ func (c *connection) find(token string) (target.Key, manager.Machine, error) {
 	default:
 		return target.Key{}, manager.Machine{}, errStarting
 	}
+
 	for key, m := range c.manager.Machines() {
 		if key.Token() == token {
 			return key, m, nil
 		}
 	}
+
 	return target.Key{}, manager.Machine{}, errNoMachine
 }
 
@@ -165,26 +175,36 @@ func (c *connection) settings(ctx context.Context, token string) (string, error)
 	if err != nil {
 		return "", err
 	}
+
 	settings, err := c.manager.Settings(ctx, key)
 	h := c.provider.Handler()
+
 	p := c.provider.Properties(m, c.manager.Agent)
 	if configurer, ok := c.provider.(Configurer); ok && err == nil {
 		var more string
 		more, err = configurer.AgentSettings(ctx, target.Spec{
-			Key: key, Origin: c.manager.Origin, ID: m.MachineID, Component: m.Component, Properties: p,
+			Key:        key,
+			Origin:     c.manager.Origin,
+			ID:         m.MachineID,
+			Component:  m.Component,
+			Properties: p,
 		})
 		settings += more
 	}
+
 	if err != nil || !target.NetworkOf(h, p).Public {
 		return settings, err
 	}
+
 	if p, err = c.manager.Secrets.Resolve(p); err != nil {
 		return "", err
 	}
+
 	seen, err := h.Observe(ctx, target.Spec{Key: key, ID: m.MachineID, Component: m.Component, Properties: p})
 	if err != nil {
 		return "", err
 	}
+
 	at := platform.PublicAddress(seen)
 	switch {
 	case at == "" && p[target.AddressKey] != target.AddressPublic: // a host that only has a name
@@ -192,6 +212,7 @@ func (c *connection) settings(ctx context.Context, token string) (string, error)
 	case at == "":
 		return "", i18n.Errorf("it has no public address yet")
 	}
+
 	return settings + "agent.ip-address-of-the-agent = " + at + "\n", nil
 }
 
@@ -203,6 +224,7 @@ func BootOf(source string, p map[string]string) (b Boot, plain bool, err error) 
 	extra := p[target.UserDataExtra]
 	b.InImage = install == "image"
 	plain = targetkeys.AgentReadsUserData(p)
+
 	switch conflicts := targetkeys.BootMistakes(p); {
 	case !slices.Contains([]string{"", "cloud-config", "properties", "multipart"}, format):
 		err = i18n.Errorf("%s must be cloud-config, properties or multipart, not %q", target.UserDataFormat, format)
@@ -213,5 +235,6 @@ func BootOf(source string, p map[string]string) (b Boot, plain bool, err error) 
 	case extra != "":
 		b.Extra, err = platform.ReadExtra(source, extra)
 	}
+
 	return b, plain, err
 }

@@ -12,6 +12,7 @@ import (
 
 func TestAgentsOfOtherProcessors(t *testing.T) {
 	t.Parallel()
+
 	dir := t.TempDir()
 	d := platform.Deployment{
 		Programs: linuxbin.Finder{Own: []string{filepath.Join(dir, "roboconf")}, Store: t.TempDir()},
@@ -20,6 +21,7 @@ func TestAgentsOfOtherProcessors(t *testing.T) {
 	if all := agents(d); len(all) != 1 {
 		t.Errorf("one agent serves %d processors", len(all))
 	}
+
 	other := elftest.Write(t, d.Programs.UserFile(linuxbin.Agent, "amd64"), "amd64")
 	if all := agents(d); !bytes.Equal(all["amd64"], other) || !bytes.Equal(all["arm64"], own) {
 		t.Errorf("machines get %q", all)

@@ -29,10 +29,12 @@ var web = target.Key{Domain: "d", App: "shop", Scope: "/web", Gen: 1}
 // open starts a server whose broker answers every connection with the machine, then what it gets.
 func open(t *testing.T, dir string, change ...func(*Config)) *Server {
 	t.Helper()
+
 	free, err := freeport.Listen("127.0.0.1")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	at := free.Addr().String()
 	_ = free.Close()
 	c := Config{
@@ -53,14 +55,17 @@ func open(t *testing.T, dir string, change ...func(*Config)) *Server {
 			return here, nil
 		},
 	}
+
 	for _, f := range change {
 		f(&c)
 	}
+
 	s, err := Start(c)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.Close)
+
 	return s
 }
 
@@ -76,17 +81,21 @@ func trusting(t *testing.T, ca, name string) *tls.Config {
 // ask joins with a token and a secret.
 func ask(t *testing.T, j userdata.Join, token, secret string) (int, string) {
 	t.Helper()
+
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: trusting(t, j.CA, "")}}
 	defer client.CloseIdleConnections()
+
 	answer, err := client.PostForm(j.URL+"/join", url.Values{"token": {token}, "secret": {secret}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer answer.Body.Close()
+
 	text, err := io.ReadAll(answer.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return answer.StatusCode, strings.TrimSpace(string(text))
 }
 
@@ -112,13 +121,16 @@ func TestJoin(t *testing.T) {
 			t.Errorf("%q, %q: %d %s", c.token, c.secret, code, text)
 		}
 	}
+
 	s.Close()
+
 	again := open(t, dir)
 	old := j
 	j = again.Invite(web)
 	if code, text := ask(t, j, old.Token, "mine"); code != 200 || text != want || j.CA != old.CA {
 		t.Errorf("after a restart: %d %s", code, text)
 	}
+
 	if code, _ := ask(t, j, old.Token, "other"); code != 403 {
 		t.Errorf("after a restart, another machine gets %d", code)
 	}
@@ -133,6 +145,7 @@ func TestJoinAgain(t *testing.T) {
 		if err := admit(s, token, secret, now); err != nil {
 			t.Errorf("machine %d: %v", n, err)
 		}
+
 		if err := admit(s, token, "another", now); !errors.Is(err, errTaken) {
 			t.Errorf("after machine %d: %v", n, err)
 		}
@@ -158,12 +171,15 @@ func TestTokenHoldsWhileTheManagerWaits(t *testing.T) {
 			return known(machine)
 		}
 	})
+
 	now := time.Now()
 	issued := func(machine string, hours time.Duration) string { return s.token(machine, now.Add(-hours*time.Hour)) }
 	if err := admit(s, issued(web.Token(), 3), "mine", now); !errors.Is(err, errStarting) {
 		t.Errorf("before the manager knows its machines: %v", err)
 	}
+
 	starting = false
+
 	for _, c := range []struct {
 		what, token string
 		want        error
@@ -186,6 +202,7 @@ func TestRefusalsAreReported(t *testing.T) {
 		c.Report = func(machine string, problem error) { reports <- fmt.Sprint(machine, " ", problem) }
 		c.Settings = func(context.Context, string) (string, error) { return "", <-failures }
 	})
+
 	j := s.Invite(web)
 	for _, c := range []struct {
 		secret   string
@@ -208,6 +225,7 @@ func TestRefusalsAreReported(t *testing.T) {
 // A machine whose first request takes long asks again meanwhile. It is no other one.
 func TestImpatientMachine(t *testing.T) {
 	s := open(t, t.TempDir())
+
 	now := time.Now()
 	token := s.token(web.Token(), now)
 	results := make(chan error)
@@ -217,6 +235,7 @@ func TestImpatientMachine(t *testing.T) {
 			results <- admit(s, token, "mine", now)
 		}()
 	}
+
 	for range requests {
 		if err := <-results; err != nil {
 			t.Error(err)
@@ -233,9 +252,11 @@ func TestBroker(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
+
 	if _, err := io.WriteString(c, "AMQP hello"); err != nil {
 		t.Fatal(err)
 	}
+
 	want := web.Token() + "\nAMQP hello"
 	got := make([]byte, len(want))
 	if _, err := io.ReadFull(c, got); err != nil || string(got) != want {
@@ -246,10 +267,12 @@ func TestBroker(t *testing.T) {
 // Clients that say nothing, or never end their request, keep no machine away.
 func TestSilentClients(t *testing.T) {
 	t.Parallel()
+
 	s := open(t, t.TempDir(), func(c *Config) {
 		c.Patience = time.Second
 		c.Unknown = 4
 	})
+
 	j := s.Invite(web)
 	for n := range 2 * s.Unknown {
 		c, err := net.Dial("tcp", s.Address)
@@ -257,17 +280,21 @@ func TestSilentClients(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer c.Close()
+
 		if n%2 == 0 {
 			continue
 		}
+
 		go func() { // it ends with the connection
 			_, _ = io.WriteString(tls.Client(c, trusting(t, j.CA, "127.0.0.1")),
 				"POST /join HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: 100\r\n\r\nt")
 		}()
 	}
+
 	if code, text := ask(t, j, j.Token, "mine"); code != http.StatusOK {
 		t.Errorf("%d %s", code, text)
 	}
+
 	wait.Until(t, "the end of the silent connections", func() error {
 		if n := len(s.unknown); n > 1 { // the server waits for the next one
 			return fmt.Errorf("%d connections stay", n)
@@ -279,19 +306,23 @@ func TestSilentClients(t *testing.T) {
 // A machine with a slow network gets its agent nevertheless.
 func TestSlowDownload(t *testing.T) {
 	t.Parallel()
+
 	program := bytes.Repeat([]byte("agent"), 4<<20)
 	s := open(t, t.TempDir(), func(c *Config) {
 		c.Patience = time.Second
 		c.Agents = agentOf(string(program))
 	})
+
 	j := s.Invite(web)
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: trusting(t, j.CA, "")}}
 	defer client.CloseIdleConnections()
+
 	answer, err := client.Get(j.URL + "/agents/" + digest(program))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer answer.Body.Close()
+
 	var got bytes.Buffer
 	began := time.Now()
 	wait.True(t, "a slow download that outlasts the time limit of requests", func() bool {
@@ -300,6 +331,7 @@ func TestSlowDownload(t *testing.T) {
 		}
 		return time.Since(began) >= 3*s.Patience
 	})
+
 	if _, err := io.Copy(&got, answer.Body); err != nil || !bytes.Equal(got.Bytes(), program) {
 		t.Errorf("%d of %d bytes, %v", got.Len(), len(program), err)
 	}

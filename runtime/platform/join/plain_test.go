@@ -10,6 +10,7 @@ import (
 
 func TestOnlyAgentsAreServedWithoutTLS(t *testing.T) {
 	agents := fstest.MapFS{"ab12": {Data: []byte("the agent")}, "ab12.token": {Data: []byte("no agent")}}
+
 	cluster := open(t, t.TempDir(), func(c *Config) { c.Plain = agents })
 	cloud := open(t, t.TempDir())
 	token := "token=" + cluster.Invite(web).Token
@@ -32,10 +33,13 @@ func TestOnlyAgentsAreServedWithoutTLS(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		_, _ = io.WriteString(conn, c.request+" HTTP/1.0\r\n\r\n") // a refusal may reset the connection
+
 		if got, _ := io.ReadAll(conn); string(got) != c.want {
 			t.Errorf("%.40s: got %q, want %q", c.request, got, c.want)
 		}
+
 		_ = conn.Close()
 	}
 }

@@ -80,29 +80,37 @@ func Start(c Config) (*Server, error) {
 	if err != nil {
 		return nil, i18n.Errorf("serve machines of clouds at %q: %w", c.Address, err)
 	}
+
 	if err := os.MkdirAll(filepath.Join(c.Dir, joined), 0o700); err != nil {
 		return nil, i18n.Errorf("serve machines of clouds: %w", err)
 	}
+
 	c.Patience = cmp.Or(c.Patience, 10*time.Second)
+
 	c.Unknown = cmp.Or(c.Unknown, 256)
 	s := &Server{Config: c, unknown: make(chan struct{}, c.Unknown)}
 	s.authority, err = openAuthority(c.Dir)
 	if err != nil {
 		return nil, err
 	}
+
 	own, err := s.authority.server(host)
 	if err != nil {
 		return nil, i18n.Errorf("serve machines of clouds: %w", err)
 	}
+
 	s.offer()
 	s.secure = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own}}
+
 	s.listener, err = net.Listen("tcp", c.Listen)
 	if err != nil {
 		return nil, i18n.Errorf("serve machines of clouds: %w; another program may use the port, or choose "+
 			"another one in the environment", err)
 	}
+
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.requests = queue{conns: make(chan net.Conn), done: s.ctx.Done(), at: s.listener.Addr()}
+
 	s.web = &http.Server{
 		Handler:        s.routes(),
 		ReadTimeout:    c.Patience,
@@ -110,6 +118,7 @@ func Start(c Config) (*Server, error) {
 		MaxHeaderBytes: maxBytes,
 		ErrorLog:       slog.NewLogLogger(c.Log.Handler(), slog.LevelDebug),
 	}
+
 	s.work.Go(func() { _ = s.web.Serve(&s.requests) }) // it ends with the queue
 	s.work.Go(s.accept)
 	return s, nil
@@ -146,10 +155,13 @@ func (s *Server) accept() {
 		case <-s.ctx.Done():
 			return
 		}
+
 		c, err := s.listener.Accept()
+
 		if s.ctx.Err() != nil {
 			return
 		}
+
 		if err != nil {
 			<-s.unknown
 			s.Log.Warn("take the connection of a machine", "error", err)
@@ -158,42 +170,53 @@ func (s *Server) accept() {
 			}
 			continue
 		}
+
 		s.work.Go(func() { s.serve(c) })
 	}
 }
 
 func (s *Server) serve(conn net.Conn) {
 	defer context.AfterFunc(s.ctx, func() { _ = conn.Close() })()
+
 	_ = conn.SetDeadline(time.Now().Add(s.Patience)) // a broken connection is noticed next
+
 	raw := peeked{conn, bufio.NewReader(conn), sync.OnceFunc(func() { <-s.unknown })}
 	if word, _ := raw.first.Peek(4); s.Plain != nil && string(word) == "GET " {
 		s.servePlain(raw)
 		return
 	}
+
 	c := tls.Server(raw, s.secure)
 	first := bufio.NewReader(c)
 	whole := peeked{c, first, raw.known}
+
 	word, err := first.Peek(4)
 	if err != nil {
 		_ = whole.Close() // a scanner, or somebody who does not trust the authority
 		return
 	}
+
 	_ = c.SetDeadline(time.Time{})
+
 	if string(word) != "AMQP" { // AMQP 0-9-1, 4.2.2: the protocol header
 		s.requests.add(whole)
 		return
 	}
+
 	defer whole.Close()
+
 	machine, ok := strings.CutSuffix(c.ConnectionState().ServerName, machines)
 	if !ok {
 		return
 	}
+
 	broker, err := s.Dial(s.ctx, machine)
 	if err != nil {
 		s.Log.Debug("connect a machine to the broker", "error", err) // the agent tries again
 		return
 	}
 	defer broker.Close()
+
 	whole.known()
 	proxy.Join(s.ctx, whole, broker)
 }
@@ -204,20 +227,25 @@ const downloadTimeout = time.Minute
 // servePlain answers one request for an agent. It is apart from the other routes, which must never lack TLS.
 func (s *Server) servePlain(c peeked) {
 	defer c.Close()
+
 	r, err := http.ReadRequest(bufio.NewReader(io.LimitReader(c, maxBytes)))
 	if err != nil {
 		return
 	}
+
 	name := strings.TrimPrefix(r.URL.Path, "/agents/")
 	var program fs.File
 	if _, err = hex.DecodeString(name); err == nil {
 		program, err = s.Plain.Open(name)
 	}
+
 	if err != nil {
 		_, _ = io.WriteString(c, "HTTP/1.0 404 Not Found\r\n\r\n")
 		return
 	}
+
 	defer program.Close()
+
 	_ = c.SetDeadline(time.Now().Add(downloadTimeout))
 	_, _ = io.WriteString(c, "HTTP/1.0 200 OK\r\n\r\n")
 	_, _ = io.Copy(c.Conn, program) // the machine checks the digest, and tries again
@@ -279,9 +307,11 @@ func (s *Server) routes() http.Handler {
 			http.NotFound(w, r)
 			return
 		}
+
 		w.Header().Set("Content-Type", "application/octet-stream")
 		_, _ = w.Write(program.([]byte)) // the machine tries again
 	})
+
 	mux.HandleFunc("POST /join", s.join)
 	return mux
 }
@@ -289,30 +319,36 @@ func (s *Server) routes() http.Handler {
 // join answers a token with the settings of its machine.
 func (s *Server) join(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, maxBytes)
+
 	i, err := s.read(r.PostFormValue("token"))
 	if err != nil { // a stranger, who could fill the log
 		s.Log.Debug("a machine may not join", "from", r.RemoteAddr, "error", err)
 		http.Error(w, err.Error(), http.StatusForbidden)
 		return
 	}
+
 	var text string
 	if err = s.admit(i, r.PostFormValue("secret"), time.Now()); err == nil {
 		text, err = s.Settings(r.Context(), i.machine)
 	}
+
 	if err == nil {
 		s.Report(i.machine, nil)
 		_, _ = io.WriteString(w, text) // the machine asks again
 		return
 	}
+
 	code := http.StatusServiceUnavailable
 	level := slog.LevelInfo
 	if errors.Is(err, errExpired) || errors.Is(err, errTaken) {
 		code = http.StatusForbidden
 		level = slog.LevelWarn
 	}
+
 	if !errors.Is(err, errExpired) { // such a token is not that of the present machine
 		s.Report(i.machine, i18n.Errorf("its agent cannot join: %w", err))
 	}
+
 	s.Log.Log(r.Context(), level, "a machine may not join", "from", r.RemoteAddr, "error", err)
 	http.Error(w, err.Error(), code)
 }

@@ -67,8 +67,10 @@ func (s *Server) admit(i invitation, secret string, now time.Time) error {
 	sum := sha256.Sum256([]byte(secret))
 	mark := hex.EncodeToString(sum[:])
 	file := filepath.Join(s.Dir, joined, i.name)
+
 	s.admitting.Lock()
 	defer s.admitting.Unlock()
+
 	was, err := os.ReadFile(file)
 	switch {
 	case err == nil && subtle.ConstantTimeCompare(was, []byte(mark)) == 1:
@@ -82,9 +84,11 @@ func (s *Server) admit(i invitation, secret string, now time.Time) error {
 			return err
 		}
 	}
+
 	if err := atomicfile.Write(file, []byte(mark), 0o600); err != nil {
 		return i18n.Errorf("store who joined: %w", err)
 	}
+
 	return nil
 }
 
@@ -95,15 +99,18 @@ func (s *Server) checkLate(i invitation) error {
 	if err != nil {
 		return err
 	}
+
 	for _, file := range used {
 		other, err := parseInvitation(file.Name())
 		if err == nil && other.machine == i.machine && other.until.After(i.until) {
 			return errExpired
 		}
 	}
+
 	awaited, err := s.Awaits(i.machine)
 	if err == nil && !awaited {
 		return errExpired
 	}
+
 	return err
 }

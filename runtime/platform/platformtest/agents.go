@@ -42,9 +42,11 @@ func (m *Machines) Hold(op lifecycle.Operation, path string) (release func()) {
 func (m *Machines) Starts() (n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	for _, a := range m.agents {
 		n += a.starts
 	}
+
 	return n
 }
 
@@ -60,6 +62,7 @@ func (m *Machines) Unplug(path string) (plug func()) {
 			}
 		}
 	}
+
 	m.t.Fatalf("there is no machine at %s", path)
 	return nil
 }
@@ -75,6 +78,7 @@ func (m *Machines) Folder(k target.Key) string { return filepath.Join(m.dir, k.N
 func (m *Machines) start(machine target.Machine, recipes string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	a := m.agents[machine.Key]
 	if a == nil {
 		data, err := userdata.Parse(m.UserData(machine.Key), nil)
@@ -84,41 +88,57 @@ func (m *Machines) start(machine target.Machine, recipes string) error {
 		a = &agent{data: data}
 		m.agents[machine.Key] = a
 	}
+
 	if a.cancel != nil {
 		return nil
 	}
+
 	c := m.config(a, recipes)
 	c.Dir = m.Folder(machine.Key)
 	c.Address = machine.Address
+
 	if m.options.Program != nil {
 		c.Any = programs{c.Any, m, machine.Key}
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	previous := a.done
 	a.cancel = cancel
 	a.done = done
 	a.starts++
+
 	_, unplugged := m.unplugged.Load(machine.Key)
 	m.options.Cut(identity(machine.Key), unplugged)
+
 	go func() {
 		defer close(done)
+
 		if previous != nil {
 			<-previous // after its goodbye, that agent still has the folder
 		}
+
 		if err := agentd.Run(ctx, c); err != nil && ctx.Err() == nil {
 			m.t.Errorf("the agent of %s: %v", c.Scope, err)
 		}
 	}()
+
 	return nil
 }
 
 func (m *Machines) config(a *agent, recipes string) agentd.Config {
 	beat, _ := time.ParseDuration(a.data.Agent["heartbeat"]) // zero is the default
 	c := agentd.Config{
-		Domain: a.data.Domain, App: a.data.App, Scope: a.data.Scope, BootID: "boot", Heartbeat: beat, NoSync: true,
-		Bus: m.options.Bus(a.data.Broker), Drain: time.Millisecond, Environ: []string{"PATH=" + os.Getenv("PATH")},
-		Services: &m.Services,
+		Domain:    a.data.Domain,
+		App:       a.data.App,
+		Scope:     a.data.Scope,
+		BootID:    "boot",
+		Heartbeat: beat,
+		NoSync:    true,
+		Bus:       m.options.Bus(a.data.Broker),
+		Drain:     time.Millisecond,
+		Environ:   []string{"PATH=" + os.Getenv("PATH")},
+		Services:  &m.Services,
 		Switch: func(_ string, keys map[string]string) (bus.Opener, error) {
 			next, err := userdata.Of(keys, nil)
 			if err != nil || next.Broker.Equal(a.data.Broker) {
@@ -128,6 +148,7 @@ func (m *Machines) config(a *agent, recipes string) agentd.Config {
 		},
 		Switched: func(_ string, keys map[string]string) { a.data, _ = userdata.Of(keys, nil) }, // Switch read them
 	}
+
 	if recipes == platform.Run && m.options.Scripts {
 		c.Probes = m.Probes
 		c.Plugins = plugin.NewRegistry(scripts{script.New(), m}, logger.New(nil))
@@ -137,6 +158,7 @@ func (m *Machines) config(a *agent, recipes string) agentd.Config {
 		o.File = a.data.Agent["simulation"]
 		c.Any = mock.New("any", o)
 	}
+
 	return c
 }
 
@@ -150,6 +172,7 @@ func (m *Machines) stop(k target.Key, silent bool) {
 		a.cancel = nil
 	}
 	m.mu.Unlock()
+
 	if was.cancel != nil {
 		m.options.Cut(identity(k), silent)
 		// the agent notices the cut first: otherwise chance decides how long it tries to send its last messages
@@ -169,14 +192,17 @@ type scripts struct {
 
 func (s scripts) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	began := time.Now()
+
 	if released, held := s.machines.held.Load(c.Op.String() + c.View.Path); held {
 		select {
 		case <-released.(chan struct{}):
 		case <-ctx.Done():
 		}
 	}
+
 	if target.Pause(ctx, recipeTime) != nil {
 		return plugin.Result{Error: plugin.Over(ctx, began)}
 	}
+
 	return s.Plugin.Run(ctx, c)
 }

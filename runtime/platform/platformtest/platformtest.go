@@ -68,20 +68,28 @@ func New(t testing.TB, o Options) *Machines {
 	if o.Cut == nil {
 		o.Cut = func(bus.Identity, bool) {}
 	}
+
 	m := &Machines{Infra: fake.New(o.Script), t: t, options: o, dir: t.TempDir(), agents: map[target.Key]*agent{}}
 	t.Cleanup(func() {
 		for key := range m.agents {
 			m.stop(key, true)
 		}
 	})
+
 	return m
 }
 
 // Platform returns the line for a registry. An environment chooses it with the handler fake.Name.
 func (m *Machines) Platform() platform.Platform {
 	return platform.Platform{
-		Kind: Kind, Handlers: []string{fake.Name}, Noun: "tests", Local: true, Recipes: platform.Run,
-		HostsStay: m.options.Scripts, SharesHost: m.options.Scripts, Containers: m.options.Program != nil,
+		Kind:       Kind,
+		Handlers:   []string{fake.Name},
+		Noun:       "tests",
+		Local:      true,
+		Recipes:    platform.Run,
+		HostsStay:  m.options.Scripts,
+		SharesHost: m.options.Scripts,
+		Containers: m.options.Program != nil,
 		Open: func(d platform.Deployment) platform.Provider {
 			infra := m.Handler()
 			return provider{handler{infra, infra.(target.Relabeler), m, d.Recipes}}
@@ -111,10 +119,13 @@ func (h handler) Destroy(ctx context.Context, s target.Spec) error {
 	if err := h.Handler.Destroy(ctx, s); err != nil {
 		return err
 	}
+
 	h.machines.stop(s.Key, true)
 	h.machines.Services.End(s.Key.Scope)
+
 	h.machines.mu.Lock()
 	defer h.machines.mu.Unlock()
+
 	delete(h.machines.agents, s.Key)
 	h.machines.properties.Delete(s.Key)
 	return os.RemoveAll(h.machines.Folder(s.Key))
@@ -132,6 +143,7 @@ func (h handler) Harm(_ context.Context, s target.Spec, what target.FaultKind) e
 	default:
 		h.machines.options.Cut(identity(s.Key), what == target.Suspend || what == target.Unplug)
 	}
+
 	return nil
 }
 

@@ -60,18 +60,22 @@ func TestDeploymentOnANewPlatform(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		plan, err := s.Plan(ctx)
 		if err == nil {
 			err = errors.Join(s.Apply(ctx, plan), s.Started(ctx))
 		}
+
 		if started, all := s.Status().Started(); err != nil || started != all || s.Machines != platformtest.Kind {
 			t.Errorf("%d of %d instances started on %s: %v", started, all, s.Machines, err)
 		}
+
 		var out strings.Builder
 		_, err = deployment.Shell(ctx, s.Current(), "/back/mysql", platform.Terminal{Out: &out}, "true")
 		if err != nil || out.String() != "/back [true]\n" {
 			t.Errorf("the shell printed %q: %v", out.String(), err)
 		}
+
 		if err := s.Down(ctx, time.Minute, func(api.Report) {}); err != nil || len(machines.Left()) > 0 {
 			t.Errorf("%q are left: %v", machines.Left(), err)
 		}

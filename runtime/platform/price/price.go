@@ -39,22 +39,27 @@ func Read(files fs.FS, handler string) (Table, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return Table{}, nil
 	}
+
 	if err == nil {
 		err = properties.Err(v.Problems)
 	}
+
 	if err != nil {
 		return Table{}, i18n.Errorf("read prices: %w", err)
 	}
+
 	t := Table{Date: v.Map[config.KeyDate], Currency: v.Map[config.KeyCurrency], prices: map[string]float64{}}
 	for key, value := range v.Map {
 		if price, err := scalar.Number(value); err == nil { // the other values are the date and the currency
 			t.prices[key] = price
 		}
 	}
+
 	t.fetched = map[string]string{}
 	for key, f := range fetchedIn(v.File) {
 		t.fetched[key] = f.date
 	}
+
 	return t, nil
 }
 
@@ -76,9 +81,11 @@ func (t Table) month(p target.Part) (cost float64, date string) {
 	if p.Kind == target.PartVolume {
 		amount = p.GB
 	}
+
 	if !known || amount == 0 {
 		return 0, ""
 	}
+
 	return t.prices[key] * float64(amount), cmp.Or(t.fetched[key], t.Date)
 }
 
@@ -108,8 +115,10 @@ func (b *Bill) Add(t Table, parts []target.Part) {
 		b.Currency = t.Currency
 		b.Date = cmp.Or(b.Date, t.Date)
 	}
+
 	for _, p := range parts {
 		what := Describe(p)
+
 		cost, date := t.month(p)
 		known := date != ""
 		first := !slices.ContainsFunc(b.Lines, func(l Line) bool { return !l.Unknown })
@@ -118,6 +127,7 @@ func (b *Bill) Add(t Table, parts []target.Part) {
 		} else if first || date < b.Date {
 			b.Date = date
 		}
+
 		b.Month += cost
 		at := slices.IndexFunc(b.Lines, func(l Line) bool {
 			return l.What.String() == what.String() && l.Unknown != known
@@ -126,6 +136,7 @@ func (b *Bill) Add(t Table, parts []target.Part) {
 			at = len(b.Lines)
 			b.Lines = append(b.Lines, Line{What: what, Unknown: !known})
 		}
+
 		b.Lines[at].Count++
 		b.Lines[at].Month += cost
 	}
@@ -137,10 +148,13 @@ func Describe(p target.Part) i18n.Text {
 	if p.Kind == target.PartAddress {
 		kind = "address"
 	}
+
 	what := i18n.Join(" ", kind, i18n.Raw(p.Name))
+
 	if p.GB > 0 {
 		return i18n.Textf("%s, %d GB", what, p.GB)
 	}
+
 	return what
 }
 
@@ -164,6 +178,7 @@ func (b Bill) Until(left time.Duration) i18n.Text {
 	case left > 0:
 		return i18n.Textf("costs %v %v an hour, %v a month, %v until its end", hour, b.Currency, month, rest)
 	}
+
 	return i18n.Textf("costs %v %v an hour, %v a month", hour, b.Currency, month)
 }
 
@@ -185,12 +200,14 @@ func (b Bill) Details() (lines []i18n.Text) {
 			priced = append(priced, text)
 		}
 	}
+
 	if priced != nil {
 		lines = append(lines, i18n.Textf("prices of %s: %s", b.Date, i18n.Join("; ", priced...)))
 	}
 	if unknown != nil {
 		lines = append(lines, i18n.Textf("without a price: %s", i18n.Join("; ", unknown...)))
 	}
+
 	return lines
 }
 

@@ -39,10 +39,12 @@ func TestBill(t *testing.T) {
 		if c.text == "" {
 			fsys = nil
 		}
+
 		table, err := Read(fsys, "iaas-ec2")
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var b Bill
 		b.Add(table, small)
 		b.Add(table, small)

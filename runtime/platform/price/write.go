@@ -41,15 +41,19 @@ func fetchedIn(f *properties.File) map[string]fetched {
 		if l.Kind != properties.Property {
 			continue
 		}
+
 		delete(all, l.Entry.Key) // the last line of a key counts
+
 		if i == 0 {
 			continue
 		}
+
 		above := f.Lines[i-1].Span
 		if m := fetchedComment.FindStringSubmatch(above.Of(f.Text())); m != nil && m[2] == l.Entry.Value {
 			all[l.Entry.Key] = fetched{m[1], source.Span{Start: above.Start, End: l.Span.End}}
 		}
 	}
+
 	return all
 }
 
@@ -68,14 +72,17 @@ func (t Table) With(p target.Prices, now time.Time) (Table, error) {
 	if len(t.prices) > 0 && !strings.EqualFold(t.Currency, p.Currency) {
 		return t, OtherCurrency{t.Currency, p.Currency}
 	}
+
 	today := now.Format(time.DateOnly)
 	next := Table{Date: t.Date, Currency: t.Currency, prices: map[string]float64{}, fetched: map[string]string{}}
 	if len(t.prices) == len(t.fetched) { // otherwise the date is that of the user's prices
 		next.Date = today
 	}
+
 	if len(t.prices) == 0 {
 		next.Currency = p.Currency
 	}
+
 	maps.Copy(next.prices, t.prices)
 	maps.Copy(next.fetched, t.fetched)
 	for part, price := range p.Of {
@@ -85,6 +92,7 @@ func (t Table) With(p target.Prices, now time.Time) (Table, error) {
 			next.fetched[key] = today
 		}
 	}
+
 	return next, nil
 }
 
@@ -99,14 +107,17 @@ func (t Table) IsUsers(p target.Part) bool {
 func Store(dir, handler string, p target.Prices, now time.Time, header string) error {
 	fsys := os.DirFS(dir)
 	name := config.Path(Folder, handler)
+
 	old, err := Read(fsys, handler)
 	if err != nil || len(p.Of) == 0 {
 		return err
 	}
+
 	next, err := old.With(p, now)
 	if err != nil {
 		return err
 	}
+
 	file := filepath.Join(dir, filepath.FromSlash(name))
 	mode := fs.FileMode(0o666)
 	text, form, err := textfile.Read(fsys, name)
@@ -116,9 +127,11 @@ func Store(dir, handler string, p target.Prices, now time.Time, header string) e
 	} else if err == nil {
 		file, mode, err = behind(file)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	data, _ := form.Encode(next.into(text, old))
 	return atomicfile.Write(file, data, mode)
 }
@@ -129,6 +142,7 @@ func behind(link string) (file string, mode fs.FileMode, err error) {
 	if err != nil {
 		return "", 0, err
 	}
+
 	file, err = filepath.EvalSymlinks(link)
 	return file, info.Mode().Perm(), err
 }
@@ -141,13 +155,16 @@ func (t Table) into(text string, old Table) string {
 	if t.Currency != old.Currency {
 		text = properties.Set(text, config.KeyCurrency, t.Currency)
 	}
+
 	end := "\n"
 	if strings.Contains(text, "\r\n") {
 		end = "\r\n"
 	}
+
 	if !strings.HasSuffix(text, "\n") {
 		text += end
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(t.fetched)) {
 		price := strconv.FormatFloat(t.prices[key], 'f', -1, 64)
 		lines := fmt.Sprintf("# fetched %s: %s\n%s = %[2]s\n", t.fetched[key], price, key)
@@ -157,5 +174,6 @@ func (t Table) into(text string, old Table) string {
 		}
 		text = text[:at.Start] + strings.ReplaceAll(lines, "\n", end) + text[at.End:]
 	}
+
 	return text
 }

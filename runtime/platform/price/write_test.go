@@ -20,6 +20,7 @@ func TestStoreKeepsWhatTheUserWrote(t *testing.T) {
 		stale   = "# fetched 2026-01-01: 0.5\n" + key + "0.5\n"
 		another = "# fetched 2026-01-01: 0.5\nus-east-1.machine.t3.small = 0.5\n"
 	)
+
 	crlf := strings.NewReplacer("\n", "\r\n").Replace
 	for name, c := range map[string]struct{ before, after, date string }{
 		"no file":          {"", "# head\n" + today + "\n" + fresh, "2026-12-01"},
@@ -39,18 +40,22 @@ func TestStoreKeepsWhatTheUserWrote(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			prices := target.Prices{Currency: "USD", Of: map[target.Part]float64{small[0]: 0.02}}
 			err := Store(dir, "iaas-ec2", prices, time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC), "# head\n")
 			_, other := errors.AsType[OtherCurrency](err)
 			if other != (name == "another currency") || (err != nil && !other) {
 				t.Fatal(err)
 			}
+
 			if c.after == "" {
 				c.after = c.before
 			}
+
 			if got, _ := os.ReadFile(filepath.Join(dir, Folder, "iaas-ec2.properties")); string(got) != c.after {
 				t.Errorf("got\n%s\nwant\n%s", got, c.after)
 			}
+
 			table, err := Read(os.DirFS(dir), "iaas-ec2")
 			var b Bill
 			b.Add(table, small[:1])

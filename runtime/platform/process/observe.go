@@ -34,9 +34,11 @@ func (p provider) FollowLog(ctx context.Context, app string, st manager.Status, 
 		for _, text := range log.read() {
 			lines = append(lines, api.AgentLine{Path: st.Path, Text: text})
 		}
+
 		if len(lines) > 0 {
 			take(lines...)
 		}
+
 		if target.Pause(ctx, readEvery) != nil {
 			return
 		}
@@ -56,23 +58,28 @@ func (e *tail) read() []string {
 	if err != nil || info.Size() == e.at {
 		return nil // it has not begun, is gone, or is silent
 	}
+
 	f, err := os.Open(e.file)
 	if err != nil {
 		return nil
 	}
 	defer f.Close()
+
 	if e.at < 0 {
 		e.at = max(0, info.Size()-oldLog)
 	}
+
 	if info.Size() < e.at {
 		// it began anew
 		e.at = 0
 		e.rest = nil
 	}
+
 	text, _ := io.ReadAll(io.NewSectionReader(f, e.at, info.Size()-e.at)) // the rest is read the next time
 	e.at += int64(len(text))
 	lines := strings.Split(string(e.rest)+string(text), "\n")
 	e.rest = []byte(lines[len(lines)-1])
+
 	return lines[:len(lines)-1]
 }
 
@@ -87,6 +94,7 @@ func (p provider) Facts(_ context.Context, app string, machines []manager.Status
 			facts[st.Path] = api.MachineFacts{Kind: i18n.Textf("process %d", run.Pid), Memory: used[run.Pid]}
 		}
 	}
+
 	return facts
 }
 
@@ -99,10 +107,12 @@ func memory() map[int]int64 {
 		if _, err := strconv.Atoi(p.Name()); err != nil {
 			continue
 		}
+
 		text, err := os.ReadFile("/proc/" + p.Name() + "/stat")
 		if err != nil {
 			continue // it ended meanwhile
 		}
+
 		_, after, _ := strings.Cut(string(text), ") ")
 		const session, resident = 3, 21 // fields after the name of the program
 		if fields := strings.Fields(after); len(fields) > resident {
@@ -113,5 +123,6 @@ func memory() map[int]int64 {
 			}
 		}
 	}
+
 	return used
 }

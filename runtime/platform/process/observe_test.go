@@ -14,11 +14,13 @@ import (
 
 func TestFolderOfAMachineIsObserved(t *testing.T) {
 	t.Parallel()
+
 	p := open(platform.Deployment{Domain: "d", Dir: t.TempDir()})
 	st := manager.Status{Path: "/vm", Gen: 1}
 	if Platform().Recognize(p.Deployment) {
 		t.Error("an empty folder has processes")
 	}
+
 	dir := p.dir(p.Key("shop", st))
 	if err := errors.Join(
 		os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, runFile), []byte(`{"Pid": 4711}`), 0o600),
@@ -26,10 +28,12 @@ func TestFolderOfAMachineIsObserved(t *testing.T) {
 	); err != nil {
 		t.Fatal(err)
 	}
+
 	facts := p.Facts(t.Context(), "shop", []manager.Status{st})
 	if facts["/vm"].Kind.String() != "process 4711" || !Platform().Recognize(p.Deployment) {
 		t.Errorf("%+v", facts)
 	}
+
 	var got []api.AgentLine
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel() // the old lines are read in any case

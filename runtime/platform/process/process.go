@@ -20,8 +20,13 @@ const Kind platform.Kind = "processes"
 // Platform returns the platform. Its agents reach the broker directly.
 func Platform() platform.Platform {
 	return platform.Platform{
-		Kind: Kind, Handlers: []string{local.Name}, Noun: "processes", Local: true, SharesHost: true, HostsStay: true,
-		Open: func(d platform.Deployment) platform.Provider { return open(d) },
+		Kind:       Kind,
+		Handlers:   []string{local.Name},
+		Noun:       "processes",
+		Local:      true,
+		SharesHost: true,
+		HostsStay:  true,
+		Open:       func(d platform.Deployment) platform.Provider { return open(d) },
 		Recognize: func(d platform.Deployment) bool {
 			found, _ := fs.Glob(os.DirFS(d.MachinesDir()), "*/"+runFile) // the pattern is valid
 			return len(found) > 0
@@ -57,12 +62,15 @@ func (p provider) Targets() []map[string]string {
 func (p provider) Properties(m manager.Machine, agent []string) map[string]string {
 	all := map[string]string{"handler": local.Name, "dir": p.MachinesDir(), "recipes": p.Recipes, "grace": "3"}
 	all["agent"], all["agent.args"] = platform.SplitAgent(agent)
+
 	if p.Recipes != platform.Run { // a variable such as LD_PRELOAD would be the only part of the model that runs here
 		return all
 	}
+
 	for name, value := range platform.Variables(m.Properties, p.Recipes) {
 		all[platform.ShortVariablePrefix+name] = value
 	}
+
 	return all
 }
 

@@ -28,23 +28,29 @@ func (p provider) Shell(ctx context.Context, m platform.Machine, t platform.Term
 		cmd = exec.CommandContext(ctx, filepath.Join(p.dir(m.Key), "data", execwire.Link), command[1:]...)
 		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // it ends its program first
 	}
+
 	cmd.Dir = p.dir(m.Key)
 	cmd.Env = append(os.Environ(), "ROBOCONF_MACHINE_ADDRESS="+m.Address)
+
 	run := runWithPipes
 	if t.Size != nil {
 		run = runInTerminal
 	}
+
 	err := run(cmd, t)
 	if ended, ok := errors.AsType[*exec.ExitError](err); ok {
 		return ended.ExitCode(), nil
 	}
+
 	if execwire.IsHelper(command) && errors.Is(err, os.ErrNotExist) { // as on other platforms; the client explains it
 		_, err = io.WriteString(t.Err, err.Error())
 		return 127, err
 	}
+
 	if err != nil {
 		err = i18n.Errorf("open a shell on %s: %w", m.Key.Scope, err)
 	}
+
 	return 0, err
 }
 
@@ -52,6 +58,7 @@ func (p provider) Shell(ctx context.Context, m platform.Machine, t platform.Term
 func runWithPipes(cmd *exec.Cmd, t platform.Terminal) error {
 	var copying sync.WaitGroup
 	defer copying.Wait()
+
 	for stream, to := range map[*io.Writer]io.Writer{&cmd.Stdout: t.Out, &cmd.Stderr: t.Err} {
 		r, w, err := os.Pipe()
 		if err != nil {
@@ -61,23 +68,28 @@ func runWithPipes(cmd *exec.Cmd, t platform.Terminal) error {
 			_ = w.Close()
 			_ = r.SetReadDeadline(time.Now())
 		}() // drain may have closed it
+
 		*stream = w
 		copying.Go(func() { drain(to, r) })
 	}
+
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return err
 	}
+
 	go func() {
 		_, _ = io.Copy(in, t.In) // the program need not read all
 		_ = in.Close()
 	}()
+
 	return cmd.Run()
 }
 
 // drain copies a pipe until its deadline, then the rest that it holds.
 func drain(to io.Writer, pipe *os.File) {
 	defer pipe.Close()
+
 	if _, err := io.Copy(to, pipe); errors.Is(err, os.ErrDeadlineExceeded) {
 		const largestPipe = 1 << 20
 		_ = pipe.SetReadDeadline(time.Now().Add(drainTimeout))
@@ -93,20 +105,26 @@ func runInTerminal(cmd *exec.Cmd, t platform.Terminal) error {
 		width, height := t.Size()
 		return &pty.Winsize{Cols: uint16(width), Rows: uint16(height)}
 	}
+
 	cmd.Env = append([]string{"TERM=xterm-256color"}, cmd.Env...) // unless this process has one
+
 	tty, err := pty.StartWithSize(cmd, size())
 	if err != nil {
 		return err
 	}
 	defer tty.Close()
+
 	copied := make(chan struct{})
 	ended := make(chan error, 1)
 	go func() { _, _ = io.Copy(tty, t.In) }()
+
 	go func() {
 		_, _ = io.Copy(t.Out, tty)
 		close(copied)
 	}() // its end is an error on Linux
+
 	go func() { ended <- cmd.Wait() }()
+
 	for {
 		select {
 		case <-t.Resized:

@@ -42,6 +42,7 @@ func Check(machines []Machine, links []Link, manager string) Answer {
 	for _, m := range machines {
 		networks[m.Path] = m.Network
 	}
+
 	a.broker(machines, manager)
 	said := map[i18n.Text]bool{}
 	report := func(to *[]i18n.Text, text i18n.Text) {
@@ -50,6 +51,7 @@ func Check(machines []Machine, links []Link, manager string) Answer {
 			*to = append(*to, text)
 		}
 	}
+
 	for _, l := range links {
 		from, importer := networks[l.From]
 		to, exporter := networks[l.To]
@@ -69,6 +71,7 @@ func Check(machines []Machine, links []Link, manager string) Answer {
 				i18n.FromKey(from.Name), i18n.FromKey(to.Name)))
 		}
 	}
+
 	return a
 }
 
@@ -77,6 +80,7 @@ func (a *Answer) broker(machines []Machine, manager string) {
 	if manager == "" {
 		return
 	}
+
 	var names []string
 	for _, m := range machines {
 		if m.Joins && !slices.Contains(names, m.Network.Name) {
@@ -89,6 +93,7 @@ func (a *Answer) broker(machines []Machine, manager string) {
 			}
 		}
 	}
+
 	if len(names) > 0 && a.Blockers == nil {
 		a.Ways = append(a.Ways, i18n.Textf("%s: machines must reach their manager at %s",
 			strings.Join(names, ", "), manager))

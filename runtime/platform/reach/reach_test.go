@@ -61,11 +61,13 @@ func TestManager(t *testing.T) {
 			t.Errorf("%s: %+v", manager, a)
 		}
 	}
+
 	for _, manager := range []string{"192.168.1.5:28568", "127.0.0.1:28568", "[fe80::1]:28568"} {
 		if a := Check(machines, nil, manager); len(a.Blockers) != 1 || a.Ways != nil {
 			t.Errorf("%s: %+v", manager, a)
 		}
 	}
+
 	if a := Check([]Machine{{
 		"/c", laptop, true,
 	}, {"/a", ireland, false}}, nil, "192.168.1.5:28568"); a.Blockers != nil {

@@ -27,14 +27,17 @@ func (access) Dismiss(ctx context.Context, targets []map[string]string, admitted
 	for _, properties := range targets {
 		admitted = slices.DeleteFunc(admitted, func(host string) bool { return sshtarget.Has(properties, host) })
 	}
+
 	hosts := sshtarget.New()
 	defer hosts.Close()
+
 	for n, properties := range targets {
 		if n == 0 {
 			properties["embedded.ip"] = strings.Join(append(admitted, properties["embedded.ip"]), ", ")
 		}
 		err = errors.Join(err, hosts.Dismiss(ctx, properties, key))
 	}
+
 	return err
 }
 
@@ -46,14 +49,17 @@ func (access) Relocate(properties map[string]string, keys string, bring func(str
 		if !namesAgent(key) || file == "" {
 			continue
 		}
+
 		content, err := sshtarget.ReadAgent(file)
 		if err == nil {
 			properties[key], err = bring(key, content)
 		}
+
 		if err != nil {
 			return i18n.Errorf("copy the agent for %s: %w", key, err)
 		}
 	}
+
 	return nil
 }
 

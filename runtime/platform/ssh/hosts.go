@@ -60,6 +60,7 @@ func (p *Provider) FreeVolumes(ctx context.Context, app string) (list []platform
 		if slices.ContainsFunc(list, func(has platform.HostVolume) bool { return has.Name == name }) {
 			return // two targets may share a host
 		}
+
 		list = append(list, platform.HostVolume{
 			Volume: api.Volume{
 				Name:       name,
@@ -76,22 +77,27 @@ func (p *Provider) FreeVolumes(ctx context.Context, app string) (list []platform
 				if err := own.machines.RemoveVolume(ctx, pool, v); err != nil {
 					return i18n.Errorf("remove the volume %s: %w", name, err)
 				}
+
 				return nil
 			},
 		})
 	}
+
 	for _, pool := range p.pools() {
 		if pool, err = p.deployment.Secrets.Resolve(pool); err != nil {
 			return list, err
 		}
+
 		free, err := p.machines.FreeVolumes(ctx, pool, app)
 		if err != nil {
 			return list, err
 		}
+
 		for _, v := range free {
 			add(pool, v)
 		}
 	}
+
 	known, err := p.machines.KnownVolumes(app)
 	for _, v := range known {
 		if !p.lists(v.Host) {
@@ -99,6 +105,7 @@ func (p *Provider) FreeVolumes(ctx context.Context, app string) (list []platform
 			add(nil, v)
 		}
 	}
+
 	return list, err
 }
 
@@ -115,6 +122,7 @@ func (p *Provider) reclaim(ctx context.Context) {
 				Component: m.Component,
 				MachineID: m.Host,
 			}, nil)
+
 			if p.resolve(properties, resolved) {
 				_ = p.machines.Reclaim(ctx, properties, m) // most such hosts never answer
 			}

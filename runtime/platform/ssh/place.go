@@ -12,38 +12,52 @@ import (
 // Place implements platform.Placer.
 func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Places {
 	places := platform.Places{Hosts: map[string]string{}}
+
 	wanted := sshtarget.Placement{
-		Domain: p.deployment.Domain, App: q.App, Leaving: q.Leaving, Machines: map[string]map[string]string{},
+		Domain:   p.deployment.Domain,
+		App:      q.App,
+		Leaving:  q.Leaving,
+		Machines: map[string]map[string]string{},
 	}
+
 	resolved := map[string]string{} // by the text with references, because each may run a command
 	for _, m := range q.Machines {
 		properties := p.Properties(m, nil)
+
 		if m.MachineID == "" {
 			if p.resolve(properties, resolved) {
 				wanted.Machines[m.Path] = properties
 			}
 			continue
 		}
+
 		places.Hosts[m.Path] = m.MachineID
+
 		if named := sshtarget.NamedHost(properties, m.Path); named != "" && named != m.MachineID {
 			places.Notes = append(places.Notes, i18n.Textf(
 				"warning: %s stays on %s; it moves to %s when it is undeployed and pushed again",
 				m.Path, m.MachineID, named))
 		}
 	}
+
 	places.Notes = append(places.Notes, p.warnWithoutSudo(ctx, q, resolved)...)
 	choices, shortages := p.machines.Place(ctx, wanted)
 	lists := map[bool][]string{} // by whether the hosts have answered
 	for _, m := range q.Machines {
 		if choice, ok := choices[m.Path]; ok {
 			places.Hosts[m.Path] = choice.Host
+
 			if choice.Loss != "" {
 				places.Moves = append(places.Moves, platform.Move{
-					Path: m.Path, Host: choice.Host, Loss: choice.Loss, Foreign: choice.Foreign,
+					Path:    m.Path,
+					Host:    choice.Host,
+					Loss:    choice.Loss,
+					Foreign: choice.Foreign,
 				})
 			} else if choice.HasData {
 				places.Notes = append(places.Notes, i18n.Textf("%s returns to its data on %s", m.Path, choice.Host))
 			}
+
 			lists[choice.Certain] = append(lists[choice.Certain], m.Path+" = "+choice.Host)
 			notes, blockers := judgeSystem(choice, m.Path, q.Packages[m.Path], func(packages []string) []string {
 				return p.machines.Offered(ctx, wanted.Machines[m.Path], choice.Host, packages)
@@ -52,16 +66,20 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 			places.Blockers = append(places.Blockers, blockers...)
 		}
 	}
+
 	places.Blockers = append(places.Blockers, shortages...)
+
 	if shortages != nil {
 		return places
 	}
+
 	if lists[true] != nil {
 		places.Notes = append(places.Notes, i18n.Textf("hosts: %s", strings.Join(lists[true], ", ")))
 	}
 	if lists[false] != nil {
 		places.Notes = append(places.Notes, i18n.Textf("hosts, if they are free: %s", strings.Join(lists[false], ", ")))
 	}
+
 	return places
 }
 
@@ -78,5 +96,6 @@ func (p *Provider) resolve(properties, known map[string]string) bool {
 		}
 		properties[key] = known[text]
 	}
+
 	return true
 }

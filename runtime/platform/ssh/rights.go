@@ -24,6 +24,7 @@ func (p *Provider) warnWithoutSudo(ctx context.Context, q platform.Placement, re
 			work.Go(func() { misses[i] = p.machines.MissesSudo(ctx, properties, m.MachineID, hasPassword) })
 		}
 	}
+
 	work.Wait()
 	var paths []string
 	for i, m := range q.Machines {
@@ -31,9 +32,11 @@ func (p *Provider) warnWithoutSudo(ctx context.Context, q platform.Placement, re
 			paths = append(paths, m.Path)
 		}
 	}
+
 	if paths == nil {
 		return nil
 	}
+
 	return []i18n.Text{i18n.Textf("warning: these machines were created without sudo, and stay without it: %s; "+
 		"to use sudo, remove all machines with %s, then push again", strings.Join(paths, ", "),
 		shellword.Join("roboconf", "destroy", q.App, "--at", p.deployment.Origin.Environment))}

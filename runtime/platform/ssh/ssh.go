@@ -27,10 +27,16 @@ const labelsKey, hostKey = "embedded.labels", "embedded.host"
 // Platform returns the platform. Its agents reach the broker through tunnels.
 func Platform() platform.Platform {
 	return platform.Platform{
-		Access: access{},
-		Kind:   Kind, Handlers: []string{sshtarget.Name}, Noun: "hosts",
-		Remote: true, HostsStay: true, EmbeddedBroker: true, Recipes: platform.Run,
-		Open: func(d platform.Deployment) platform.Provider { return Open(d) }, Connect: Connect,
+		Access:         access{},
+		Kind:           Kind,
+		Handlers:       []string{sshtarget.Name},
+		Noun:           "hosts",
+		Remote:         true,
+		HostsStay:      true,
+		EmbeddedBroker: true,
+		Recipes:        platform.Run,
+		Open:           func(d platform.Deployment) platform.Provider { return Open(d) },
+		Connect:        Connect,
 	}
 }
 
@@ -59,12 +65,14 @@ func Open(d platform.Deployment) *Provider {
 		Domain:   d.Domain,
 		Origin:   d.Origin,
 	}
+
 	if d.Dir != "" && d.User.HostsDir != "" {
 		o.Ledger = filepath.Join(d.User.HostsDir, d.Domain+".json")
 	}
 	if d.Programs.Own != nil {
 		o.FindAgent = d.Programs.Agent
 	}
+
 	return &Provider{d, sshtarget.NewWith(o)}
 }
 
@@ -98,11 +106,13 @@ func (p *Provider) Properties(m manager.Machine, _ []string) map[string]string {
 			own = other
 		}
 	}
+
 	for _, key := range []string{labelsKey, hostKey} {
 		if value := m.Properties[key]; value != "" && len(secret.References(value)) == 0 { // a model runs nothing here
 			own[key] = value
 		}
 	}
+
 	platform.AddDescription(own, m.Properties)
 	return p.Complete(own)
 }
@@ -114,6 +124,7 @@ func (p *Provider) Complete(own map[string]string) map[string]string {
 	if p.deployment.Recipes == platform.Simulated {
 		own["embedded.recipes"] = "pretend"
 	}
+
 	return own
 }
 
@@ -142,9 +153,11 @@ func (p *Provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 	if err != nil {
 		return err
 	}
+
 	if err = p.machines.Tunnel(ctx, s, dial); p.lists(s.ID) {
 		return p.machines.AdviseGiveUp(s.ID, err)
 	}
+
 	return err
 }
 
@@ -155,10 +168,12 @@ func (p *Provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []ap
 		if !c.Named {
 			return p.machines.Probe(ctx, properties)
 		}
+
 		problems, err := p.machines.Inspect(ctx, properties)
 		for _, problem := range problems {
 			err = errors.Join(err, problem)
 		}
+
 		return err
 	})}
 }
@@ -169,11 +184,13 @@ func (p *Provider) Inspect(ctx context.Context, q platform.Inspection) (notes, b
 	if !p.resolve(properties, map[string]string{}) { // the user is asked for secrets after the plan
 		return nil, nil
 	}
+
 	asksPassword := q.Properties[sshtarget.PasswordKey] != "" && properties[sshtarget.PasswordKey] == ""
 	problems, err := p.machines.Inspect(ctx, properties)
 	if err != nil {
 		blockers = append(blockers, i18n.FromError(err))
 	}
+
 	for _, problem := range problems {
 		switch {
 		case asksPassword && (errors.Is(problem, sshtarget.ErrNoSudo) || errors.Is(problem, sshtarget.ErrHidden)):
@@ -186,6 +203,7 @@ func (p *Provider) Inspect(ctx context.Context, q platform.Inspection) (notes, b
 			notes = append(notes, i18n.Textf("warning: %s", problem))
 		}
 	}
+
 	return notes, blockers
 }
 

@@ -11,6 +11,7 @@ import (
 func TestLabelsOfAModelHaveNoReferences(t *testing.T) {
 	p := Platform().Open(platform.Deployment{Target: map[string]string{"handler": "embedded"}})
 	defer p.Close()
+
 	for labels, want := range map[string]string{"ssd": "ssd", "${exec:touch ran}": ""} {
 		m := manager.Machine{Path: "/vm", Properties: map[string]string{labelsKey: labels}}
 		if got := p.Properties(m, nil)[labelsKey]; got != want {

@@ -15,26 +15,32 @@ func judgeSystem(
 	on sshtarget.Choice, machine string, packages []string, offered func([]string) []string,
 ) (notes, blockers []i18n.Text) {
 	release, known := on.System.Release()
+
 	if len(packages) == 0 || on.System == (debian.System{}) {
 		return nil, nil
 	}
+
 	if !known {
 		notes = append(notes, i18n.Textf("warning: %s has %s; packages and recipes for Debian 12 and 13 may fail there",
 			on.Host, on.System.String()))
 	}
+
 	lacking := release.Lacks(packages)
 	if !known {
 		lacking = append(lacking, debian.Newest.Lacks(packages)...)
 	}
+
 	if len(lacking) > 0 {
 		has := offered(lacking)
 		lacking = slices.DeleteFunc(lacking, func(name string) bool { return slices.Contains(has, name) })
 	}
+
 	if len(lacking) > 0 {
 		blockers = append(blockers,
 			i18n.Textf("%s needs %s, which apt does not know on %s (%s); run roboconf packages "+
 				"upgrade, or name a package without a version, or add a source there and run apt-get update",
 				machine, strings.Join(lacking, ", "), on.Host, on.System.String()))
 	}
+
 	return notes, blockers
 }

@@ -43,6 +43,7 @@ func Connect(ctx context.Context, p platform.Provider, m platform.Manager) (plat
 	if !ok {
 		return nil, i18n.Errorf("connect the agents: their machines have no SSH connection")
 	}
+
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	c := &tunnels{manager: m, provider: p, tunneler: tunneler, stop: stop}
 	c.work.Go(func() {
@@ -52,11 +53,13 @@ func Connect(ctx context.Context, p platform.Provider, m platform.Manager) (plat
 		case <-ctx.Done():
 		}
 	})
+
 	if keeper, ok := p.(platform.HostKeeper); ok {
 		if hosts, ok := keeper.Hosts().(*Provider); ok {
 			c.work.Go(func() { hosts.reclaim(ctx) })
 		}
 	}
+
 	return c, nil
 }
 
@@ -83,6 +86,7 @@ func (c *tunnels) follow(ctx context.Context) {
 				delete(open, key)
 			}
 		}
+
 		for key := range wanted {
 			if open[key] == nil {
 				own, end := context.WithCancel(ctx)
@@ -90,6 +94,7 @@ func (c *tunnels) follow(ctx context.Context) {
 				c.work.Go(func() { c.keep(own, key) })
 			}
 		}
+
 		if target.Pause(ctx, compareEvery) != nil {
 			return
 		}
@@ -99,26 +104,32 @@ func (c *tunnels) follow(ctx context.Context) {
 // keep keeps one agent connected. A host may be away for hours.
 func (c *tunnels) keep(ctx context.Context, key target.Key) {
 	defer c.manager.Report(key, nil)
+
 	dial := func(ctx context.Context) (net.Conn, error) {
 		c.manager.Report(key, nil) // its agent has come through
 		return c.manager.Dial(ctx, key)
 	}
+
 	for pause := compareEvery; ; pause = min(2*pause, longestPause) {
 		begun := time.Now()
 		m := c.manager.Machines()[key] // its host may have left the pool
 		spec := target.Spec{Key: key, ID: m.MachineID, Properties: c.provider.Properties(m, c.manager.Agent)}
 		err := c.tunneler.Tunnel(ctx, spec, dial)
+
 		if ctx.Err() != nil {
 			return
 		}
+
 		creating := errors.Is(err, sshtarget.ErrNoMachine)
 		if creating || time.Since(begun) > longestPause {
 			pause = compareEvery
 		}
+
 		if !creating {
 			c.manager.Log.Warn("the connection to a machine was lost", "instance", key.Scope, "error", err)
 			c.manager.Report(key, reasonOf(err))
 		}
+
 		if target.Pause(ctx, pause) != nil {
 			return
 		}

@@ -38,12 +38,14 @@ func (o *Output) Add(line string) {
 	if strings.TrimSpace(line) == "" {
 		return
 	}
+
 	if len(o.lines) == maxLines {
 		o.lines = slices.Delete(o.lines, 0, 1)
 	}
 	if len(line) > maxLine {
 		line = strings.ToValidUTF8(line[:maxLine], "") + "…"
 	}
+
 	o.lines = append(o.lines, line)
 }
 
@@ -53,7 +55,9 @@ func (o *Output) AddFrom(stderr bool, line string, at time.Time) {
 	if strings.TrimSpace(line) == "" {
 		return
 	}
+
 	o.Add(line)
+
 	switch n := len(o.lines); {
 	case stderr:
 		o.lastErr = at
@@ -67,20 +71,24 @@ func (o *Output) Last() string {
 	if len(o.lines) == 0 {
 		return ""
 	}
+
 	last := len(o.lines) - 1
 	if last >= 2 && strings.TrimSpace(o.lines[last]) == "^" { // as libpq prints it: the message, the statement, a mark
 		last -= 2
 	}
+
 	if strings.HasPrefix(o.lines[last], "Node.js v") {
 		if frame := slices.IndexFunc(o.lines, isFrame); frame > 0 {
 			last = frame - 1
 		}
+
 		for i, line := range o.lines {
 			if kind, _, _ := strings.Cut(line, " "); strings.HasSuffix(strings.TrimSuffix(kind, ":"), "Error") {
 				last = i
 			}
 		}
 	}
+
 	return strings.ReplaceAll(strings.TrimSpace(colours().ReplaceAllString(o.lines[last], "")), "\x00", "\ufffd")
 }
 
@@ -107,10 +115,12 @@ func (o *Output) Cause(in Folders) lifecycle.Cause {
 			c.Output = strings.ReplaceAll(c.Output, dir+"/", "")
 		}
 	}
+
 	for _, line := range slices.Backward(o.lines) {
 		if c.File != "" && !isFrame(line) {
 			break
 		}
+
 		if file, n := in.place(colours().ReplaceAllString(line, "")); file != "" {
 			c.File = file
 			c.Line = n
@@ -119,6 +129,7 @@ func (o *Output) Cause(in Folders) lifecycle.Cause {
 			}
 		}
 	}
+
 	return c
 }
 
@@ -137,6 +148,7 @@ func (in Folders) place(line string) (file string, n int) {
 			if pattern.SubexpIndex("line") == 1 {
 				name, digits = digits, name
 			}
+
 			n, _ = strconv.Atoi(digits) // too large a number is no line
 			file, n = in.source(name, n)
 			if file != "" {
@@ -144,6 +156,7 @@ func (in Folders) place(line string) (file string, n int) {
 			}
 		}
 	}
+
 	return "", 0
 }
 
@@ -152,22 +165,27 @@ func (in Folders) source(path string, line int) (string, int) {
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(in.Work, path)
 	}
+
 	text, ok := read(path)
 	if !ok {
 		return "", 0
 	}
+
 	if name, ok := below(in.Recipe, path); ok && !strings.HasPrefix(filepath.Base(name), ".generated-") {
 		return name, line
 	}
+
 	if name, ok := below(in.Config, path); ok {
 		if template, ok := read(filepath.Join(in.Recipe, "templates", name)); ok {
 			return "templates/" + name, sameLine(template, text, line)
 		}
 	}
+
 	name := "files/" + filepath.Base(path)
 	if original, ok := read(filepath.Join(in.Recipe, name)); ok && bytes.Equal(original, text) {
 		return name, line
 	}
+
 	return "", 0
 }
 
@@ -194,6 +212,7 @@ func sameLine(template, rendered []byte, line int) (found int) {
 	if line < 1 || line > len(lines) {
 		return 0
 	}
+
 	want := bytes.TrimSpace(lines[line-1])
 	longest := 0
 	for i, text := range bytes.Split(template, []byte("\n")) {
@@ -202,10 +221,12 @@ func sameLine(template, rendered []byte, line int) (found int) {
 		for n < len(text) && n < len(want) && text[n] == want[n] {
 			n++
 		}
+
 		if n > longest || (n == longest && n > 0 && i+1-line < line-found) {
 			found = i + 1
 			longest = n
 		}
 	}
+
 	return found
 }

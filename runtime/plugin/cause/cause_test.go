@@ -19,6 +19,7 @@ func TestCause(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	for output, want := range map[string]string{
 		"./x.sh: line 7: no\n\n":  "{./x.sh: line 7: no scripts/x.sh 7}",
 		"./x.sh: 2: no\nfailed\n": "{failed scripts/x.sh 2}",
@@ -37,6 +38,7 @@ func TestCause(t *testing.T) {
 		for line := range strings.SplitSeq(strings.ReplaceAll(output, "@", dir), "\n") {
 			o.Add(line)
 		}
+
 		if got := fmt.Sprint(o.Cause(Folders{dir + "/r", dir + "/c", dir + "/r/scripts"})); got != want {
 			t.Errorf("%q gives %s, want %s", output, got, want)
 		}
@@ -53,6 +55,7 @@ func TestErrorIsLastOfItsMoment(t *testing.T) {
 	if o.Last() != "not found" {
 		t.Errorf("at the same moment: %q", o.lines)
 	}
+
 	o.AddFrom(false, "later", at.Add(time.Second))
 	if o.Last() != "later" {
 		t.Errorf("a second later: %q", o.lines)

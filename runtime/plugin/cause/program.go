@@ -79,6 +79,7 @@ func (f *Finder) Add(line string) {
 	if line == "" {
 		return
 	}
+
 	f.last = line
 	indented := line[0] == ' ' || line[0] == '\t'
 	switch text := exceptionIn(line); {
@@ -112,9 +113,11 @@ func exceptionIn(line string) string {
 	if m := known().ruby.FindStringSubmatch(line); m != nil {
 		return m[2] + ": " + m[1]
 	}
+
 	if m := known().exception.FindStringSubmatch(line); m != nil {
 		return strings.Join(m[1:], "")
 	}
+
 	return ""
 }
 
@@ -122,6 +125,7 @@ func (f *Finder) found(exception string) {
 	f.exception = strings.TrimSuffix(exception, ":")
 	f.sinceException = 0
 	f.expects = false
+
 	if strings.HasPrefix(exception, "pydantic") && strings.Contains(exception, " validation error") {
 		f.continues = 2 // the first field, and what is wrong with it
 	}
@@ -138,6 +142,7 @@ func (f *Finder) Finding() Finding {
 	case f.last != "": // log.Fatal has no mark
 		return Finding{LastLine, plain(goTime.ReplaceAllString(cmp.Or(f.ordinary, f.last), ""))}
 	}
+
 	return Finding{}
 }
 
@@ -149,9 +154,11 @@ func plain(text string) string {
 			letters[n] = unicode.ReplacementChar
 		}
 	}
+
 	if len(letters) > maxFinding {
 		return string(letters[:maxFinding]) + "…"
 	}
+
 	return string(letters)
 }
 

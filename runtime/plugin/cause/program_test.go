@@ -177,6 +177,7 @@ func TestPortInUse(t *testing.T) {
 
 func FuzzFinding(f *testing.F) {
 	f.Add(traceback + "pydantic.ValidationError: 1 validation error for Settings\nkey\n  Field required\x1b[0m")
+
 	f.Fuzz(func(t *testing.T, output string) {
 		got := findingOf(output)
 		got.MissingVariable()

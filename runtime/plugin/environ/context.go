@@ -37,6 +37,7 @@ func Context(c *plugin.Call) Tree {
 		"exports":     variables(v.Exports),
 		"importLists": importLists(v.Imports),
 	}
+
 	ancestors := make([]Tree, len(v.Ancestors))
 	for i, a := range v.Ancestors {
 		ancestors[i] = Tree{
@@ -46,6 +47,7 @@ func Context(c *plugin.Call) Tree {
 			"exports":   variables(a.Exports),
 		}
 	}
+
 	t["ancestors"] = ancestors
 	if ch := c.Change; c.Op == lifecycle.Update && ch != nil {
 		t["update"] = Tree{
@@ -55,6 +57,7 @@ func Context(c *plugin.Call) Tree {
 			"vars":         byLocalName(ch.Vars),
 		}
 	}
+
 	return t
 }
 
@@ -68,6 +71,7 @@ func Config(c *plugin.Call, env Environ) Tree {
 			t[name] = value
 		}
 	}
+
 	for _, p := range c.View.Imports {
 		list := make([]Tree, len(p.From))
 		for i, imp := range p.From {
@@ -78,11 +82,13 @@ func Config(c *plugin.Call, env Environ) Tree {
 			maps.Copy(list[i], byLocalName(imp.Vars))
 			setFullNames(list[i], imp.Vars)
 		}
+
 		t[p.Prefix] = list
 		if len(list) > 0 {
 			setFullNames(t, p.From[0].Vars)
 		}
 	}
+
 	setFullNames(t, c.View.Exports)
 	return t
 }
@@ -123,6 +129,7 @@ func importLists(all []agent.Imports) []Tree {
 		if len(p.From) == 0 {
 			continue
 		}
+
 		imports := make([]Tree, len(p.From))
 		for i, imp := range p.From {
 			imports[i] = Tree{
@@ -135,8 +142,10 @@ func importLists(all []agent.Imports) []Tree {
 				"vars":         byLocalName(imp.Vars),
 			}
 		}
+
 		lists = append(lists, Tree{"prefix": p.Prefix, "imports": imports})
 	}
+
 	return lists
 }
 
@@ -159,15 +168,18 @@ func JSON(c *plugin.Call) ([]byte, error) {
 	t["domain"] = c.Who.Domain
 	t["request"] = c.Who.Request
 	t["data"] = c.View.Data
+
 	prefixes := make([]string, len(c.View.Imports))
 	for i, p := range c.View.Imports {
 		prefixes[i] = p.Prefix
 	}
+
 	t["prefixes"] = prefixes // all declared ones, also without an import
 	text, err := json.MarshalIndent(t, "", "  ")
 	if err != nil {
 		return nil, fmt.Errorf("encode the data of the recipe as JSON: %w", err)
 	}
+
 	return append(text, '\n'), nil
 }
 
@@ -178,6 +190,7 @@ func Write(c *plugin.Call) (path string, remove func(), err error) {
 	if err != nil {
 		return "", nil, err
 	}
+
 	var f *os.File
 	if c.Context == "" {
 		f, err = os.CreateTemp("", "roboconf-*.json") // created with mode 0600
@@ -185,14 +198,18 @@ func Write(c *plugin.Call) (path string, remove func(), err error) {
 		_ = os.Remove(c.Context) // left by a crash; a link at this path must not be followed
 		f, err = os.OpenFile(c.Context, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	}
+
 	if err != nil {
 		return "", nil, fmt.Errorf("create the file for ROBOCONF_CONTEXT_FILE: %w", err)
 	}
+
 	remove = func() { _ = os.Remove(f.Name()) } // a remaining file is replaced by the next call
+
 	_, err = f.Write(text)
 	if err = errors.Join(err, f.Close()); err != nil {
 		remove()
 		return "", nil, fmt.Errorf("write %s: %w", f.Name(), err)
 	}
+
 	return f.Name(), remove, nil
 }

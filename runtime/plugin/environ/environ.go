@@ -82,24 +82,30 @@ func Of(c *plugin.Call, context string) (Environ, error) {
 			b.put(variable{name: key, value: value, from: key})
 		}
 	}
+
 	b.exports(&c.View)
 	b.ancestors(c.View.Ancestors)
 	b.identity(&c.View)
 	b.imports(c.View.Imports)
 	b.line++
+
 	configured := Configured(c.View.Policy.Variables)
 	for _, name := range slices.Sorted(maps.Keys(configured)) {
 		b.setPlain(name, configured[name])
 	}
+
 	b.line++
 	b.setPlain(filesDir, filepath.Join(c.Dir, "files"))
+
 	if c.DataDir != "" {
 		b.setPlain(dataDir, c.DataDir)
 		b.setPlain(configDir, c.ConfigDir)
 	}
+
 	if c.Op == lifecycle.Update && c.Change != nil {
 		b.change(c.Change)
 	}
+
 	b.caller(c, context)
 	return b.environ()
 }
@@ -115,6 +121,7 @@ func Configured(env model.Env) map[string]string {
 			delete(plain, model.EnvEncoded+name)
 		}
 	}
+
 	maps.Copy(decoded, plain)
 	return decoded
 }
@@ -165,10 +172,12 @@ func (b *builder) set(name, value, from string) {
 // exports sets group 1: the exports by local name, then by full name (PL-36).
 func (b *builder) exports(v *agent.View) {
 	b.line++
+
 	for _, e := range Locals(v.Component, v.Exports) {
 		_, local := model.SplitName(e.Name)
 		b.set(local, e.Value.Text, e.Name)
 	}
+
 	for _, e := range v.Exports {
 		if prefix, local := model.SplitName(e.Name); prefix != "" && e.Value.Set {
 			b.set(prefix+"_"+local, e.Value.Text, e.Name)
@@ -182,6 +191,7 @@ func (b *builder) exports(v *agent.View) {
 // needed.
 func Locals(component string, exports []model.Variable) (list []model.Variable) {
 	at := make(map[string]int, len(exports))
+
 	rank := func(name string) int {
 		switch prefix, _ := model.SplitName(name); prefix {
 		case component:
@@ -191,10 +201,12 @@ func Locals(component string, exports []model.Variable) (list []model.Variable) 
 		}
 		return 1
 	}
+
 	for _, e := range exports {
 		if !e.Value.Set {
 			continue
 		}
+
 		_, local := model.SplitName(e.Name)
 		i, taken := at[local]
 		switch {
@@ -205,6 +217,7 @@ func Locals(component string, exports []model.Variable) (list []model.Variable) 
 			list[i] = e
 		}
 	}
+
 	return list
 }
 
@@ -216,7 +229,9 @@ func (b *builder) ancestors(list []agent.Ancestor) {
 		if seen[a.Component] {
 			continue
 		}
+
 		seen[a.Component] = true
+
 		for _, e := range Locals(a.Component, a.Exports) {
 			_, local := model.SplitName(e.Name)
 			b.set(ancestorStart+a.Component+"_"+local, e.Value.Text, e.Name+" of "+a.Path)
@@ -237,8 +252,10 @@ func (b *builder) identity(v *agent.View) {
 // imports sets group 4 (PL-39, PL-40).
 func (b *builder) imports(list []agent.Imports) {
 	b.line++
+
 	for _, p := range list {
 		b.set(p.Prefix+sizeEnd, strconv.Itoa(len(p.From)), "the number of imports of "+p.Prefix)
+
 		for i, imp := range p.From {
 			start := p.Prefix + "_" + strconv.Itoa(i)
 			b.set(start+nameEnd, imp.Path, "the path of "+imp.Path)
@@ -270,6 +287,7 @@ func (b *builder) change(c *agent.Change) {
 	b.setPlain(updateStatus, c.Status.String())
 	b.setPlain(changedPath, c.Path)
 	b.setPlain(changedComponent, c.Prefix)
+
 	for _, v := range imported(c.Vars) {
 		b.set(changedStart+v.local, v.Value.Text, v.Name+" of "+c.Path)
 	}
@@ -278,6 +296,7 @@ func (b *builder) change(c *agent.Change) {
 // caller sets group 7, without unknown values.
 func (b *builder) caller(c *plugin.Call, context string) {
 	b.line++
+
 	for _, v := range [...][2]string{
 		{applicationName, c.Who.App},
 		{scopedPath, c.Who.Scope},
@@ -307,12 +326,15 @@ func (b *builder) environ() (Environ, error) {
 			return e, fmt.Errorf("set %s for the recipe: %s has %d bytes, the limit of a variable is %d; "+
 				"export something shorter, such as the address of a file", v.name, v.from, n, MaxVariable)
 		}
+
 		e.Vars = append(e.Vars, v.name+"="+v.value)
 	}
+
 	if total > MaxTotal {
 		return e, fmt.Errorf("set the environment of the recipe: it has %d bytes in %d variables, the limit is %d; "+
 			"import or export less", total, len(b.list), MaxTotal)
 	}
+
 	return e, nil
 }
 
@@ -333,8 +355,10 @@ func Mangle(name string) string {
 		case !strange:
 			m.WriteByte('_')
 		}
+
 		strange = !word
 	}
+
 	return m.String()
 }
 

@@ -26,6 +26,7 @@ func vars(list ...string) (out []model.Variable) {
 		}
 		out = append(out, v)
 	}
+
 	return out
 }
 
@@ -36,6 +37,7 @@ func apache() *plugin.Call {
 		Path:   "/tc-vm-2/tomcat",
 		Vars:   vars("Tomcat.ip=192.168.4.4", "Tomcat.portAJP=8009", "Tomcat.none"),
 	}
+
 	return &plugin.Call{
 		Op: lifecycle.Update, Dir: "/data/instances/script/lb-vm+apache", Environ: []string{"PATH=/bin", "LANG=C"},
 		View: agent.View{
@@ -87,13 +89,16 @@ func TestExample(t *testing.T) {
 		"ROBOCONF_DOMAIN=d", "ROBOCONF_ACTION=update", "ROBOCONF_REQUEST_ID=r1",
 		"ROBOCONF_CONTEXT_FILE=/run/context.json",
 	}
+
 	e := of(t, apache())
 	if !slices.Equal(e.Vars, want) || len(e.Warnings) > 0 {
 		t.Errorf("got  %q\nwant %q\nwarnings %q", e.Vars, want, e.Warnings)
 	}
+
 	start := apache()
 	start.Op = lifecycle.Start
 	start.Change = nil
+
 	for _, v := range of(t, start).Vars {
 		if strings.Contains(v, "CHANGED") || strings.Contains(v, "UPDATE_STATUS") {
 			t.Errorf("a start gets %s", v)
@@ -111,6 +116,7 @@ func TestLocalNames(t *testing.T) {
 			Exports:   vars("port=4", "Facet.port=3", "My.port=2", "Sub.port=1", "Sub.none", "free=x", "My.only=y"),
 		},
 	}
+
 	e := of(t, c)
 	for name, want := range map[string]string{
 		"port":       "1",
@@ -125,6 +131,7 @@ func TestLocalNames(t *testing.T) {
 			t.Errorf("%s is %q, want %q", name, got, want)
 		}
 	}
+
 	if _, found := e.Lookup("none"); found {
 		t.Error("a variable without a value is set")
 	}
@@ -139,6 +146,7 @@ func TestPrecedence(t *testing.T) {
 		{Path: "/a/b", Component: "Box", Exports: vars("Box.ip=near")},
 		{Path: "/a", Component: "Box", Exports: vars("Box.ip=far", "Box.more=far")},
 	}
+
 	e := of(t, c)
 	for name, want := range map[string]string{
 		"PATH":                   "/mine",
@@ -150,9 +158,11 @@ func TestPrecedence(t *testing.T) {
 			t.Errorf("%s is %q, want %q", name, got, want)
 		}
 	}
+
 	if v, found := e.Lookup("ANCESTOR_Box_more"); found {
 		t.Errorf("the value of the farther parent is set: %q", v)
 	}
+
 	seen := map[string]bool{}
 	for _, v := range e.Vars {
 		name, _, _ := strings.Cut(v, "=")
@@ -183,12 +193,14 @@ func TestMangling(t *testing.T) {
 			t.Errorf("%q becomes %q (for the editor %q), want %q", name, got, recipe.Mangle(name), want)
 		}
 	}
+
 	c := &plugin.Call{Op: lifecycle.Start, View: agent.View{
 		Component: "C", Exports: vars("C.a-b=1", "C.a_b=2", "C.x=y=3"),
 		Imports: []agent.Imports{
 			{Prefix: "my-comp", From: []agent.Import{{Path: "/m", Vars: vars("my-comp.the ip=4")}}},
 		},
 	}}
+
 	c.View.Exports[2] = model.Variable{Name: "C.x=y", Value: model.Text("3")}
 	e := of(t, c)
 	for name, want := range map[string]string{
@@ -205,6 +217,7 @@ func TestMangling(t *testing.T) {
 			t.Errorf("%s is %q, want %q", name, got, want)
 		}
 	}
+
 	if len(e.Warnings) == 0 || !strings.Contains(e.Warnings[0], "C.a-b and C.a_b both have the name a_b") {
 		t.Errorf("warned %q", e.Warnings)
 	}
@@ -260,23 +273,27 @@ func TestEditorKnowsEveryName(t *testing.T) {
 		}
 		return list
 	}
+
 	full := func(prefix string, locals []string) (list []model.Variable) {
 		for _, l := range locals {
 			list = append(list, model.Variable{Name: prefix + "." + l, Value: model.Text("v")})
 		}
 		return list
 	}
+
 	for range 200 {
 		names := recipe.Names{
 			Own:       pick(),
 			Imports:   map[string][]string{},
 			Ancestors: map[string][]string{"VM": pick(), "my-box": pick()},
 		}
+
 		c := &plugin.Call{
 			Op:   lifecycle.Update,
 			View: agent.View{Component: "Own", Exports: full("Own", names.Own)},
 			Who:  plugin.Who{Domain: "d", App: "a", Scope: "/s", Request: "r", Trace: "t"},
 		}
+
 		for _, a := range []string{"my-box", "VM"} {
 			c.View.Ancestors = append(c.View.Ancestors, agent.Ancestor{
 				Path:      "/" + a,
@@ -284,6 +301,7 @@ func TestEditorKnowsEveryName(t *testing.T) {
 				Exports:   full(a, names.Ancestors[a]),
 			})
 		}
+
 		for _, p := range []string{"Tomcat", "my-db"} {
 			names.Imports[p] = pick()
 			imports := agent.Imports{Prefix: p}
@@ -294,15 +312,18 @@ func TestEditorKnowsEveryName(t *testing.T) {
 					Vars:   full(p, names.Imports[p]),
 				})
 			}
+
 			c.View.Imports = append(c.View.Imports, imports)
 			c.Change = &agent.Change{Prefix: p, Import: agent.Import{Path: "/x", Vars: full(p, names.Imports[p])}}
 		}
+
 		e := of(t, c)
 		for _, v := range e.Vars {
 			name, _, _ := strings.Cut(v, "=")
 			if strings.HasPrefix(name, "Own_") || Mangle(name) != name {
 				continue // PL-36, PL-38: the full name and the original name
 			}
+
 			if m := names.Decode(name); m.Role == recipe.Foreign || !m.Known {
 				t.Errorf("the editor does not know %s: %+v", name, m)
 			}
@@ -319,15 +340,19 @@ func TestContextFile(t *testing.T) {
 	if err := os.Symlink(dir+"/elsewhere", c.Context); err != nil {
 		t.Fatal(err)
 	}
+
 	path, remove, err := Write(c)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	info, err := os.Lstat(path)
 	if err != nil || info.Mode() != 0o600 || path != c.Context {
 		t.Errorf("%s: %v, %v", path, info, err)
 	}
+
 	text, _ := os.ReadFile(path)
+
 	var got struct {
 		Action      string
 		Instance    struct{ Path, Application string }
@@ -342,14 +367,17 @@ func TestContextFile(t *testing.T) {
 		}
 		Update struct{ Status string }
 	}
+
 	if err := json.Unmarshal(text, &got); err != nil {
 		t.Fatal(err)
 	}
+
 	if got.Action != "update" || got.Instance.Application != "lamp" ||
 		len(got.Prefixes) != 2 || len(got.ImportLists) != 1 ||
 		got.ImportLists[0].Imports[1].Vars["ip"] != "192.168.4.4" || got.Update.Status != "DEPLOYED_STARTED" {
 		t.Errorf("%s", text)
 	}
+
 	remove()
 	if left, _ := os.ReadDir(dir); len(left) != 0 {
 		t.Errorf("left %v", left)
@@ -361,6 +389,7 @@ func FuzzOf(f *testing.F) {
 	f.Add("C.port", "80", "my-db", "my-db.ip", "1.2.3.4")
 	f.Add("=", "\x00", "", ".", "")
 	f.Add("C.9\xff", "$(rm -rf /)", "P=", "P=.x", "\n")
+
 	f.Fuzz(func(t *testing.T, export, value, prefix, imported, other string) {
 		e, err := Of(&plugin.Call{Op: lifecycle.Start, View: agent.View{
 			Component: "C", Exports: []model.Variable{{Name: export, Value: model.Text(value)}},
@@ -376,6 +405,7 @@ func FuzzOf(f *testing.F) {
 		if err != nil {
 			return
 		}
+
 		seen := map[string]bool{}
 		for _, v := range e.Vars {
 			name, _, _ := strings.Cut(v, "=")
@@ -396,7 +426,9 @@ func BenchmarkOf(b *testing.B) {
 			Vars: vars("Cache.ip=10.0.0.1", "Cache.port=11211", "Cache.weight=5"),
 		})
 	}
+
 	b.ReportAllocs()
+
 	for b.Loop() {
 		if _, err := Of(c, "/x"); err != nil {
 			b.Fatal(err)

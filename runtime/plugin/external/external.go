@@ -45,13 +45,17 @@ func (Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 		c.Warning("the instance has no files, so no installer runs for " + c.Op.String())
 		return plugin.Result{}
 	}
+
 	if err != nil {
 		return plugin.Fail(i18n.Textf("open the recipe: %s", err))
 	}
+
 	defer root.Close()
+
 	if err := find(c); err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	return script.Execute(ctx, c, root, model.InstallerFile(c.View.Installer), ".", c.Op.String())
 }
 
@@ -68,5 +72,6 @@ func find(c *plugin.Call) error {
 	case !info.Mode().IsRegular():
 		return i18n.Errorf("%s of %s is not a regular file", file, c.View.Component)
 	}
+
 	return nil
 }

@@ -35,6 +35,7 @@ func TestInstallerGetsOperationDirectoryAndEnvironment(t *testing.T) {
 		c.View.Exports = []model.Variable{
 			{Name: "X.password", Value: model.Text("hunter22")}, {Name: "X.port", Value: model.Text("80")},
 		}
+
 		r := external.New().Run(t.Context(), &c.Call)
 		if want := "1 " + op.String() + " " + c.Dir + " 80 ********\n1"; r.Failed() || c.Text() != want {
 			t.Errorf("%s: %+v, printed %q; want %q", op, r, c.Text(), want)
@@ -55,8 +56,10 @@ func TestFailuresAreThoseOfScripts(t *testing.T) {
 			t.Errorf("%q: %+v; want %q", installer, r, want)
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
+
 	r := external.New().Run(ctx, &call(t, lifecycle.Start, "#!/bin/sh\nsleep 600\n").Call)
 	if !strings.HasPrefix(r.Error, "timeout after") {
 		t.Errorf("an installer that hangs: %+v", r)
@@ -67,17 +70,22 @@ func TestFailuresAreThoseOfScripts(t *testing.T) {
 func TestMissingInstallerIsRefused(t *testing.T) {
 	c := call(t, lifecycle.Start, "#!/bin/sh\n")
 	c.View.Installer = "chef"
+
 	const want = "the installer chef of X is not built in, and the recipe has no file installers/chef"
 	if err := external.New().Initialize(t.Context(), &c.Call); err == nil || !strings.HasPrefix(err.Error(), want) {
 		t.Errorf("initialize: %v", err)
 	}
+
 	if r := external.New().Run(t.Context(), &c.Call); !strings.HasPrefix(r.Error, want) {
 		t.Errorf("start: %+v", r)
 	}
+
 	if err := os.RemoveAll(c.Dir); err != nil {
 		t.Fatal(err)
 	}
+
 	c.Op = lifecycle.Undeploy
+
 	if r := external.New().Run(t.Context(), &c.Call); r.Failed() || c.Warnings() == "" {
 		t.Errorf("PL-23: %+v, warnings %q", r, c.Warnings())
 	}

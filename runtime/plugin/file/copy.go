@@ -20,14 +20,17 @@ func copyFile(from, to string) error {
 	if !info.Mode().IsRegular() {
 		return i18n.Errorf("%s is not a regular file", from)
 	}
+
 	if old, err := os.Stat(to); err == nil && old.IsDir() {
 		return i18n.Errorf("the target %s is a folder; add a file name", to)
 	}
+
 	source, err := os.Open(from)
 	if err != nil {
 		return err
 	}
 	defer source.Close()
+
 	return atomicfile.WriteFunc(to, info.Mode().Perm(), func(w io.Writer) error {
 		_, err := io.Copy(w, source)
 		return err
@@ -40,15 +43,19 @@ func copyTree(from, to string) error {
 		if err != nil {
 			return err
 		}
+
 		rel, err := filepath.Rel(from, path)
 		if err != nil {
 			return err
 		}
+
 		target := filepath.Join(to, rel)
+
 		info, err := d.Info()
 		if err != nil {
 			return err
 		}
+
 		switch {
 		case d.IsDir():
 			return os.Mkdir(target, info.Mode().Perm()|0o700)
@@ -56,6 +63,7 @@ func copyTree(from, to string) error {
 			where, err := os.Readlink(path)
 			return errors.Join(err, os.Symlink(where, target))
 		}
+
 		return copyFile(path, target)
 	})
 }

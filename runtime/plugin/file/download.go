@@ -33,19 +33,23 @@ func (h *executor) fetch(ctx context.Context, address, path string) error {
 	if err != nil {
 		return i18n.Errorf("read the address: %w", err)
 	}
+
 	digest, err := digestOf(u.Fragment)
 	if err != nil {
 		return err
 	}
+
 	u.Fragment = ""
 	total := cmp.Or(h.download.Total, 10*time.Minute)
 	ctx, cancel := context.WithTimeoutCause(ctx, total, i18n.Errorf("timeout after %v", total))
 	defer cancel()
+
 	from, err := h.open(ctx, u)
 	if err != nil {
 		return err
 	}
 	defer from.Close()
+
 	limit := cmp.Or(h.download.Bytes, 4<<30)
 	sum := sha256.New()
 	return atomicfile.WriteFunc(path, 0o644, func(w io.Writer) error {
@@ -61,6 +65,7 @@ func (h *executor) fetch(ctx context.Context, address, path string) error {
 			return i18n.Errorf("the SHA-256 digest is %s, not the one in the recipe; "+
 				"the file on the server has changed, or the address is wrong", got)
 		}
+
 		return nil
 	})
 }
@@ -71,9 +76,11 @@ func digestOf(fragment string) (string, error) {
 	if !named {
 		return "", nil
 	}
+
 	if b, err := hex.DecodeString(text); err != nil || len(b) != sha256.Size {
 		return "", i18n.Errorf("#%s is not a SHA-256 digest of 64 hexadecimal digits", fragment)
 	}
+
 	return strings.ToLower(text), nil
 }
 
@@ -89,10 +96,12 @@ func (h *executor) open(ctx context.Context, u *url.URL) (io.ReadCloser, error) 
 	default:
 		return nil, i18n.Errorf("%q is not an http, https or file address", u.Redacted())
 	}
+
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
 		return nil, err
 	}
+
 	connect := cmp.Or(h.download.Connect, time.Minute)
 	transport := &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
@@ -100,6 +109,7 @@ func (h *executor) open(ctx context.Context, u *url.URL) (io.ReadCloser, error) 
 		TLSHandshakeTimeout: connect,
 		DisableKeepAlives:   true,
 	}
+
 	answer, err := (&http.Client{Transport: transport, CheckRedirect: redirect}).Do(request)
 	if err != nil {
 		if ctx.Err() != nil {
@@ -107,9 +117,11 @@ func (h *executor) open(ctx context.Context, u *url.URL) (io.ReadCloser, error) 
 		}
 		return nil, i18n.Errorf("get %s: %w", u.Redacted(), err)
 	}
+
 	if answer.StatusCode != http.StatusOK {
 		return nil, errors.Join(i18n.Errorf("%s answers %s", u.Redacted(), answer.Status), answer.Body.Close())
 	}
+
 	return answer.Body, nil
 }
 
@@ -121,5 +133,6 @@ func redirect(next *http.Request, before []*http.Request) error {
 	if before[0].URL.Scheme == "https" && next.URL.Scheme != "https" {
 		return i18n.Errorf("redirection to %s, which is not encrypted", next.URL.Redacted())
 	}
+
 	return nil
 }

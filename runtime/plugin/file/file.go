@@ -49,24 +49,29 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	if !found {
 		c.Warning("the recipe has no " + instructions)
 		return plugin.Result{}
 	}
+
 	list, err := read(entries, c.Op.String())
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	env, err := environ.Of(c, "")
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	began := time.Now()
 	hand := executor{dir: c.Dir, env: env, download: p.o.Download}
 	for _, i := range list {
 		if ctx.Err() != nil {
 			return plugin.Fail(plugin.WhyOver(ctx, began))
 		}
+
 		text, err := hand.do(ctx, i)
 		if ctx.Err() != nil && err != nil {
 			return plugin.Fail(plugin.WhyOver(ctx, began))
@@ -74,8 +79,10 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 		if err != nil {
 			return plugin.Fail(i18n.Textf("%s, line %d: %s: %v", instructions, i.line, i.key, err))
 		}
+
 		c.Print(text)
 	}
+
 	return plugin.Result{}
 }
 
@@ -92,10 +99,12 @@ func (h *executor) do(ctx context.Context, i instruction) (text string, err erro
 	if err != nil {
 		return "", err
 	}
+
 	to, err := h.expand(i.to)
 	if err != nil {
 		return "", err
 	}
+
 	switch i.verb {
 	case "download":
 		if to == "" {
@@ -107,6 +116,7 @@ func (h *executor) do(ctx context.Context, i instruction) (text string, err erro
 	case "copy":
 		return "copy " + from + " -> " + to, copyFile(h.path(from), h.path(to))
 	}
+
 	return "delete " + from, h.remove(h.path(from))
 }
 
@@ -120,14 +130,17 @@ func (h *executor) expand(text string) (string, error) {
 		if !found {
 			return b.String(), nil
 		}
+
 		name, after, closed := strings.Cut(rest, "}")
 		if !closed {
 			return "", i18n.Errorf("${%s: the closing } is missing", rest)
 		}
+
 		value, told := h.env.Lookup(name)
 		if !told {
 			return "", i18n.Errorf("${%s}: the variable is not defined", name)
 		}
+
 		b.WriteString(value)
 		text = after
 	}
@@ -150,9 +163,11 @@ func (h *executor) path(name string) string {
 			return filepath.Join(h.dir, "."+downloaded)
 		}
 	}
+
 	if filepath.IsAbs(clean) {
 		return clean
 	}
+
 	return filepath.Join(h.dir, clean)
 }
 
@@ -162,9 +177,11 @@ func (h *executor) remove(path string) error {
 	if rel, err := filepath.Rel(path, h.dir); err == nil && filepath.IsLocal(rel) {
 		return i18n.Errorf("%s is not deleted: the directory of the instance is in it", path)
 	}
+
 	if err := os.RemoveAll(path); err != nil {
 		return i18n.Errorf("delete: %w", err)
 	}
+
 	return nil
 }
 
@@ -173,10 +190,12 @@ func move(from, to string) error {
 	if info, err := os.Stat(to); err == nil && info.IsDir() {
 		return i18n.Errorf("the target %s is a folder; add a file name", to)
 	}
+
 	err := os.Rename(from, to)
 	if err == nil || !isOtherDisk(err) {
 		return err
 	}
+
 	return copyAndDelete(from, to)
 }
 

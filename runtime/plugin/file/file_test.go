@@ -30,12 +30,14 @@ func TestContract(t *testing.T) {
 
 func run(t *testing.T, op lifecycle.Operation, text string) (*plugintest.Record, string) {
 	t.Helper()
+
 	c := plugintest.NewCall(t, op, map[string]string{
 		"a":          "text of a",
 		"dir/x":      "x",
 		"dir/deep/y": "y",
 		instructions: text,
 	})
+
 	c.View.Exports = []model.Variable{{Name: "X.where", Value: model.Text("dir")}}
 	return c, New(Options{}).Run(t.Context(), &c.Call).Error
 }
@@ -60,6 +62,7 @@ start.1.delete = a
 	if err != "" {
 		t.Fatal(err)
 	}
+
 	for name, want := range map[string]string{
 		"a":          "text of a",
 		"b":          "none",
@@ -71,6 +74,7 @@ start.1.delete = a
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
+
 	if c.Text() != "copy a -> b\ndelete dir/deep\nmove b -> dir/c\ndelete never/was" {
 		t.Errorf("%q", c.Text())
 	}
@@ -104,12 +108,14 @@ func TestFailures(t *testing.T) {
 		if !strings.Contains(err, want) || content(t, c, "a") == "none" {
 			t.Errorf("%q: %q; a is %q", text, err, content(t, c, "a"))
 		}
+
 		mistakes := 0
 		for _, i := range recipe.ReadInstructions(properties.Parse(text)) {
 			if i.Flaw != recipe.Sound {
 				mistakes++
 			}
 		}
+
 		if (mistakes > 0) != (!strings.Contains(want, "stat ")) {
 			t.Errorf("%q: the editor finds %d", text, mistakes)
 		}
@@ -147,33 +153,42 @@ func TestMoveToAnotherDisk(t *testing.T) {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(path, []byte(text), 0o640); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if err := os.Symlink("x", filepath.Join(from, "link")); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := copyAndDelete(from, to); err != nil {
 		t.Fatal(err)
 	}
+
 	for name, want := range map[string]string{"x": "1", "deep/y": "2", "link": "1"} {
 		if text, err := os.ReadFile(filepath.Join(to, name)); err != nil || string(text) != want {
 			t.Errorf("%s: %q %v", name, text, err)
 		}
 	}
+
 	if info, err := os.Stat(filepath.Join(to, "x")); err != nil || info.Mode() != 0o640 {
 		t.Errorf("%v %v", info, err)
 	}
+
 	if _, err := os.Stat(from); err == nil {
 		t.Error("it is still there")
 	}
+
 	// With a second disk on this machine, the way of the program itself.
 	if other, err := os.MkdirTemp("/dev/shm", "roboconf-test-"); err == nil {
 		t.Cleanup(func() { _ = os.RemoveAll(other) })
+
 		if err := move(to, filepath.Join(other, "back")); err != nil {
 			t.Error(err)
 		}
+
 		if text, err := os.ReadFile(filepath.Join(other, "back", "deep", "y")); err != nil || string(text) != "2" {
 			t.Errorf("%q %v", text, err)
 		}
@@ -183,6 +198,7 @@ func TestMoveToAnotherDisk(t *testing.T) {
 // server has a normal page, a missing one, one that never ends and one that redirects forever.
 func server(t *testing.T) string {
 	t.Helper()
+
 	mux := http.NewServeMux()
 	mux.HandleFunc("/page", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("the page")) })
 	mux.HandleFunc("/slow", func(w http.ResponseWriter, r *http.Request) {
@@ -190,11 +206,13 @@ func server(t *testing.T) string {
 		w.(http.Flusher).Flush()
 		<-r.Context().Done()
 	})
+
 	mux.HandleFunc("/round", func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "/round", http.StatusFound)
 	})
 	s := httptest.NewServer(mux)
 	t.Cleanup(s.Close)
+
 	return s.URL
 }
 
@@ -207,15 +225,18 @@ func TestDownload(t *testing.T) {
 		os.TempDir() + "/roboconf_tmp_file -> two\n" +
 		"deploy.4.move = roboconf_tmp_file -> three\ndeploy.5.download = " +
 		url + "/page#sha256=" + digest + " -> ${where}/four\n"
+
 	c, err := run(t, lifecycle.Deploy, text)
 	if err != "" {
 		t.Fatal(err)
 	}
+
 	for _, name := range []string{"one", "two", "three", "dir/four"} {
 		if got := content(t, c, name); got != "the page" {
 			t.Errorf("%s: %q", name, got)
 		}
 	}
+
 	c, err = run(t, lifecycle.Deploy,
 		"deploy.1.copy = a -> "+filepath.ToSlash("b c")+"\ndeploy.2.download = file://"+c.Dir+"/one -> d")
 	if err != "" || content(t, c, "d") != "the page" {
@@ -243,10 +264,12 @@ func TestBadDownloads(t *testing.T) {
 		if !strings.Contains(r.Error, want) {
 			t.Errorf("%s: %q", address, r.Error)
 		}
+
 		if list, _ := os.ReadDir(c.Dir); len(list) != 1 {
 			t.Errorf("%s: left %v", address, list)
 		}
 	}
+
 	c := plugintest.NewCall(t, lifecycle.Deploy, map[string]string{
 		instructions: "deploy.1.download = " + url + "/page -> out",
 	})
@@ -254,8 +277,10 @@ func TestBadDownloads(t *testing.T) {
 		&c.Call); !strings.Contains(r.Error, "more than 3 bytes") {
 		t.Errorf("%+v", r)
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
+
 	c = plugintest.NewCall(t, lifecycle.Deploy, map[string]string{
 		instructions: "deploy.1.download = " + url + "/slow -> out",
 	})
@@ -272,16 +297,19 @@ func FuzzRead(f *testing.F) {
 	} {
 		f.Add(s)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if strings.Contains(strings.ToLower(text), "download") ||
 			strings.Contains(text, `\`) || !utf8.ValidString(text) {
 			return
 		}
+
 		_, err := read(settings.Parse(text), "deploy")
 		flawed := false
 		for _, i := range recipe.ReadInstructions(properties.Parse(text)) {
 			flawed = flawed || i.Flaw != recipe.Sound
 		}
+
 		if flawed != (err != nil) {
 			t.Errorf("%q: the agent says %v, the editor %v", text, err, flawed)
 		}

@@ -31,10 +31,12 @@ func read(entries []settings.Entry, action string) (list []instruction, err erro
 		reject := func(format i18n.Text, args ...any) error {
 			return i18n.Errorf("%s, line %d: %s: %v", instructions, e.Line, e.Key, i18n.Textf(format, args...))
 		}
+
 		words := strings.Split(strings.ToLower(e.Key), ".")
 		if len(words) != 3 {
 			return nil, reject("a key consists of an operation, a position and a verb, such as deploy.1.copy")
 		}
+
 		position, bad := strconv.Atoi(words[1])
 		switch {
 		case !slices.Contains(actions, words[0]):
@@ -42,19 +44,24 @@ func read(entries []settings.Entry, action string) (list []instruction, err erro
 		case bad != nil || position < 1:
 			return nil, reject("the position %q is not a positive number", words[1])
 		}
+
 		i := instruction{position: position, verb: words[2], key: e.Key, line: e.Line}
 		if reason := i.parameter(e.Value); reason != "" {
 			return nil, reject("%s", reason)
 		}
+
 		slot := words[0] + " " + strconv.Itoa(position)
 		if other := taken[slot]; other > 0 {
 			return nil, reject("line %d has the same position", other)
 		}
+
 		taken[slot] = e.Line
+
 		if words[0] == action {
 			list = append(list, i)
 		}
 	}
+
 	slices.SortFunc(list, func(a, b instruction) int { return cmp.Compare(a.position, b.position) })
 	return list, nil
 }
@@ -82,6 +89,7 @@ func (i *instruction) parameter(value string) string {
 	default:
 		return fmt.Sprintf("%q is not a verb; use download, move, copy or delete", i.verb)
 	}
+
 	i.from = from
 	i.to = to
 	return ""

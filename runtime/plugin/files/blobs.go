@@ -52,17 +52,22 @@ func OpenBlobs(dir string, limit int64) (*Blobs, error) {
 	if limit <= 0 {
 		limit = Limit
 	}
+
 	b := &Blobs{dir: dir, minimum: limit, limit: limit, now: time.Now}
+
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create the blob store: %w", err)
 	}
+
 	all, err := b.list()
 	if err != nil {
 		return nil, err
 	}
+
 	for _, f := range all {
 		b.size += f.size
 	}
+
 	return b, nil
 }
 
@@ -87,6 +92,7 @@ func (b *Blobs) Missing(list []message.File) (digests []string) {
 		again := seen[f.SHA256]
 		seen[f.SHA256] = again || f.Data == nil
 		total += f.Size
+
 		switch {
 		case f.Data != nil || f.Size == 0 || again:
 		case b.Has(f.SHA256):
@@ -95,11 +101,13 @@ func (b *Blobs) Missing(list []message.File) (digests []string) {
 			digests = append(digests, f.SHA256)
 		}
 	}
+
 	if message.Large(list) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.limit = max(b.limit, b.minimum+total)
 	}
+
 	return digests
 }
 
@@ -109,6 +117,7 @@ func (b *Blobs) Missing(list []message.File) (digests []string) {
 func (b *Blobs) Put(c *message.BlobChunk) (whole bool, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	size := int64(len(c.Data))
 	switch {
 	case !isDigest(c.SHA256):
@@ -120,16 +129,20 @@ func (b *Blobs) Put(c *message.BlobChunk) (whole bool, err error) {
 	case size == 0 && c.Total > 0:
 		return false, refuse("an empty piece")
 	}
+
 	if b.Has(c.SHA256) {
 		return true, nil
 	}
+
 	if err := b.append(c); err != nil {
 		return false, fmt.Errorf("store a piece of %s: %w", c.SHA256, err)
 	}
+
 	whole, err = b.finish(c)
 	if whole {
 		return true, b.shrink(c.SHA256)
 	}
+
 	return false, errors.Join(err, b.shrink(filepath.Base(b.part(c.SHA256))))
 }
 
@@ -140,10 +153,12 @@ func (b *Blobs) append(c *message.BlobChunk) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
+
 	have, err := f.Seek(0, io.SeekEnd)
 	if err != nil {
 		return err
 	}
+
 	if have > c.Total { // the earlier bytes do not belong to this content
 		if err := f.Truncate(0); err != nil {
 			return err
@@ -151,12 +166,14 @@ func (b *Blobs) append(c *message.BlobChunk) (err error) {
 		b.size -= have
 		have = 0
 	}
+
 	if c.Offset > have {
 		return fmt.Errorf("%w: it begins at %d, but only the first %d bytes are stored", ErrGap, c.Offset, have)
 	}
 	if c.Offset+int64(len(c.Data)) <= have {
 		return nil
 	}
+
 	n, err := f.WriteAt(c.Data[have-c.Offset:], have)
 	b.size += int64(n)
 	return err
@@ -169,25 +186,32 @@ func (b *Blobs) finish(c *message.BlobChunk) (whole bool, err error) {
 		return false, fmt.Errorf("read %s: %w", c.SHA256, err)
 	}
 	defer f.Close()
+
 	sum := sha256.New()
+
 	info, err := f.Stat()
 	if err != nil || info.Size() < c.Total {
 		return false, err
 	}
+
 	if _, err := io.Copy(sum, f); err != nil {
 		return false, fmt.Errorf("read %s: %w", c.SHA256, err)
 	}
+
 	if hex.EncodeToString(sum.Sum(nil)) != c.SHA256 {
 		b.size -= info.Size()
 		return false, errors.Join(fmt.Errorf("%s: %w", c.SHA256, ErrDigest), os.Remove(b.part(c.SHA256)))
 	}
+
 	// otherwise a crash could leave a file with the final name, but without its content
 	if err := f.Sync(); err != nil {
 		return false, fmt.Errorf("store %s: %w", c.SHA256, err)
 	}
+
 	if err := os.Rename(b.part(c.SHA256), b.whole(c.SHA256)); err != nil {
 		return false, fmt.Errorf("store %s: %w", c.SHA256, err)
 	}
+
 	_ = os.Chtimes(b.whole(c.SHA256), time.Time{}, b.now()) // errors only affect the order of deletion
 	return true, nil
 }
@@ -216,6 +240,7 @@ func (b *Blobs) Open(digest string) (io.ReadCloser, error) {
 	if !isDigest(digest) {
 		return nil, fmt.Errorf("%.80q: %w", digest, ErrMissing)
 	}
+
 	f, err := os.Open(b.whole(digest))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w", digest, ErrMissing)
@@ -223,6 +248,7 @@ func (b *Blobs) Open(digest string) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", digest, err)
 	}
+
 	_ = os.Chtimes(b.whole(digest), time.Time{}, b.now()) // errors only affect the order of deletion
 	return f, nil
 }
@@ -232,8 +258,10 @@ func (b *Blobs) Forget(digest string) error {
 	if !isDigest(digest) {
 		return nil
 	}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	return b.remove(stored{name: digest})
 }
 
@@ -249,11 +277,13 @@ func (b *Blobs) list() (all []stored, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the blob store: %w", err)
 	}
+
 	for _, e := range entries {
 		if info, err := e.Info(); err == nil && info.Mode().IsRegular() {
 			all = append(all, stored{e.Name(), info.Size(), info.ModTime()})
 		}
 	}
+
 	return all, nil
 }
 
@@ -262,23 +292,28 @@ func (b *Blobs) shrink(keep string) error {
 	if b.size <= b.limit {
 		return nil
 	}
+
 	all, err := b.list()
 	if err != nil {
 		return err
 	}
+
 	slices.SortFunc(all, func(x, y stored) int { return cmp.Or(x.used.Compare(y.used), cmp.Compare(x.name, y.name)) })
 	b.size = 0
 	for _, f := range all {
 		b.size += f.size
 	}
+
 	for _, f := range all {
 		if b.size <= b.limit {
 			return nil
 		}
+
 		if f.name != keep {
 			err = errors.Join(err, b.remove(f))
 		}
 	}
+
 	return err
 }
 
@@ -288,12 +323,15 @@ func (b *Blobs) remove(f stored) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+
 	if err == nil {
 		err = os.Remove(path)
 	}
+
 	if err != nil {
 		return fmt.Errorf("delete %s: %w", f.name, err)
 	}
+
 	b.size -= info.Size()
 	return nil
 }

@@ -25,6 +25,7 @@ func pieces(data []byte, size int) (list []*message.BlobChunk) {
 			Data:   data[at:end],
 		})
 	}
+
 	return list
 }
 
@@ -47,6 +48,7 @@ func TestPiecesComeInAnyWay(t *testing.T) {
 		for i := range data {
 			data[i] = byte(chance.Uint32())
 		}
+
 		all := pieces(data, 30+chance.IntN(700))
 		for i := 0; ; {
 			whole, err := b.Put(all[i])
@@ -54,6 +56,7 @@ func TestPiecesComeInAnyWay(t *testing.T) {
 				i = 0 // the agent requests the file again
 				continue
 			}
+
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -63,6 +66,7 @@ func TestPiecesComeInAnyWay(t *testing.T) {
 			if whole {
 				break
 			}
+
 			switch chance.IntN(4) {
 			case 0: // twice
 			case 1:
@@ -77,14 +81,17 @@ func TestPiecesComeInAnyWay(t *testing.T) {
 				i++
 			}
 		}
+
 		r, err := b.Open(digest(string(data)))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		got, err := io.ReadAll(r)
 		if err != nil || r.Close() != nil || !bytes.Equal(got, data) {
 			t.Fatal("the content differs", err)
 		}
+
 		if b.size != int64(len(data)) {
 			t.Errorf("counts %d bytes of %d", b.size, len(data))
 		}
@@ -103,14 +110,17 @@ func TestWrongContentIsForgotten(t *testing.T) {
 			t.Fatal(i, err)
 		}
 	}
+
 	if b.Has(right[0].SHA256) || b.size != 0 {
 		t.Error("something stays of it")
 	}
+
 	for _, c := range right {
 		if _, err := b.Put(c); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if !b.Has(right[0].SHA256) {
 		t.Error("it did not come again")
 	}
@@ -133,12 +143,15 @@ func TestBadPiecesAreRefused(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
+
 	if b.Has("../blobs") {
 		t.Error("Has takes a path")
 	}
+
 	if _, err := b.Open("../blobs"); !errors.Is(err, ErrMissing) {
 		t.Error(err)
 	}
+
 	if list, _ := os.ReadDir(b.dir); len(list) != 0 {
 		t.Errorf("left %v", list)
 	}
@@ -152,6 +165,7 @@ func TestStoreIsBounded(t *testing.T) {
 		at = at.Add(time.Second)
 		return at
 	}
+
 	var digests []string
 	for i := range 5 {
 		if i == 4 { // the first is used again
@@ -161,28 +175,34 @@ func TestStoreIsBounded(t *testing.T) {
 			}
 			_ = r.Close()
 		}
+
 		d, err := b.Add([]byte(strings.Repeat(string(rune('a'+i)), 250)))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		digests = append(digests, d)
 	}
+
 	for i, want := range []bool{true, false, true, true, true} {
 		if b.Has(digests[i]) != want {
 			t.Errorf("content %d: %v", i, !want)
 		}
 	}
+
 	for i := range 20 {
 		data := []byte(strings.Repeat(string(rune('A'+i)), 300))
 		if _, err := b.Put(&message.BlobChunk{SHA256: digest(string(data)), Total: 300, Data: data[:200]}); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	all, err := b.list()
 	sum := int64(0)
 	for _, f := range all {
 		sum += f.size
 	}
+
 	if err != nil || sum > 1000 || sum != b.size {
 		t.Errorf("%d bytes on disk, counts %d (%v)", sum, b.size, err)
 	}
@@ -194,15 +214,18 @@ func TestMissing(t *testing.T) {
 	if _, err := b.Add([]byte("here")); err != nil {
 		t.Fatal(err)
 	}
+
 	far := message.File{Name: "x", SHA256: digest("far"), Size: 3}
 	twice := far
 	twice.Name = "y"
+
 	got := b.Missing([]message.File{
 		{SHA256: digest("here"), Size: 4}, far, file("inline", "0644", "i"), twice, {SHA256: digest("")},
 	})
 	if len(got) != 1 || got[0] != digest("far") {
 		t.Errorf("%q", got)
 	}
+
 	for range 2 {
 		if err := b.Forget(digest("here")); err != nil || b.Has(digest("here")) {
 			t.Error("it was not forgotten", err)
@@ -222,11 +245,13 @@ func TestManyAtOnce(t *testing.T) {
 					t.Error(err)
 				}
 			}
+
 			if !b.Has(digest(string(data))) {
 				t.Error("not whole")
 			}
 		})
 	}
+
 	all.Wait()
 }
 
@@ -235,12 +260,14 @@ func FuzzPut(f *testing.F) {
 	f.Add(digest("x"), int64(0), int64(1), []byte("x"))
 	f.Add("../x", int64(-1), int64(1<<62), []byte{})
 	f.Add(digest(""), int64(0), int64(0), []byte{})
+
 	f.Fuzz(func(t *testing.T, sha string, offset, total int64, data []byte) {
 		b := store(t, 1<<20)
 		whole, err := b.Put(&message.BlobChunk{SHA256: sha, Offset: offset, Total: total, Data: data})
 		if whole && (err != nil || digest(string(data)) != sha) {
 			t.Errorf("accepted %q as %s (%v)", data, sha, err)
 		}
+
 		above, _ := os.ReadDir(filepath.Dir(b.dir))
 		if len(above) != 1 {
 			t.Errorf("wrote outside: %v", above)

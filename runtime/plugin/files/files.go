@@ -41,32 +41,40 @@ func Check(list []message.File, limit int64) error {
 	if limit <= 0 {
 		limit = MaxBytes
 	}
+
 	if len(list) > MaxFiles {
 		return refuse("%d files, more than %d", len(list), MaxFiles)
 	}
+
 	total := int64(0)
 	seen := make(map[string]bool, len(list)) // true: a file; false: a folder
 	for _, f := range list {
 		if err := CheckName(f.Name); err != nil {
 			return err
 		}
+
 		if err := checkMode(f); err != nil {
 			return err
 		}
+
 		if f.Size < 0 || f.Size > limit-total {
 			return refuse("%s: all files together have more than %d bytes", f.Name, limit)
 		}
+
 		total += f.Size
+
 		if f.Data != nil && int64(len(f.Data)) != f.Size {
 			return refuse("%s should have %d bytes, but has %d", f.Name, f.Size, len(f.Data))
 		}
 		if !isDigest(f.SHA256) {
 			return refuse("%s has no valid SHA-256 digest", f.Name)
 		}
+
 		if err := place(seen, f.Name); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -89,6 +97,7 @@ func place(seen map[string]bool, name string) error {
 		}
 		return refuse("%s is a file and a folder", name)
 	}
+
 	seen[name] = true
 	for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
 		if seen[dir] {
@@ -96,6 +105,7 @@ func place(seen map[string]bool, name string) error {
 		}
 		seen[dir] = false
 	}
+
 	return nil
 }
 
@@ -127,6 +137,7 @@ func CheckName(name string) error {
 	default:
 		return nil
 	}
+
 	return refuse("name %.80q: %s", name, reason)
 }
 
@@ -151,9 +162,11 @@ func Write(dir string, list []message.File, limit int64, open Opener) error {
 	if err := Check(list, limit); err != nil {
 		return err
 	}
+
 	if err := Remove(dir); err != nil { // the directory may be a link created by a recipe
 		return err
 	}
+
 	return Add(dir, list, limit, open)
 }
 
@@ -172,19 +185,23 @@ func add(dir string, list []message.File, limit int64, open Opener, replace bool
 	if err := Check(list, limit); err != nil {
 		return err
 	}
+
 	// The parent folders can be traversed but not listed, because a recipe may run as another user that owns only its
 	// own directory (PL-73).
 	if err := os.MkdirAll(filepath.Dir(dir), 0o711); err != nil {
 		return fmt.Errorf("create the directory of the instance: %w", err)
 	}
+
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("create the directory of the instance: %w", err)
 	}
+
 	root, err := openOwn(dir)
 	if err != nil {
 		return fmt.Errorf("open the directory of the instance: %w", err)
 	}
 	defer root.Close()
+
 	return writeAll(root, dir, list, open, replace)
 }
 
@@ -194,38 +211,48 @@ func writeAll(root *os.Root, dir string, list []message.File, open Opener, repla
 	if err != nil {
 		return err
 	}
+
 	all := slices.Clone(plain)
+
 	previous := readWritten(dir)
 	now := written{modes: map[string]string{}, packs: map[string]bool{}}
 	if !replace {
 		now.modes = maps.Clone(previous.modes)
 	}
+
 	for digest, files := range packed { // updateIndex sorts them
 		all = append(all, files...)
 		now.packs[digest] = true
 	}
+
 	if err := os.RemoveAll(writtenFile(dir)); err != nil {
 		return fmt.Errorf("replace the files of the recipe: %w", err)
 	}
+
 	if err := updateIndex(root, dir, all, replace); err != nil {
 		return fmt.Errorf("replace the files of the recipe: %w", err)
 	}
+
 	put := func(f message.File) (err error) {
 		if f.Mode == message.ModeLink {
 			err = writeLink(root, f, open)
 		} else if !replace || previous.otherMode(f) || !unchanged(root, f) { // a program may watch its files
 			err = write(root, f, open)
 		}
+
 		if err != nil {
 			return fmt.Errorf("write %s of the recipe: %w", f.Name, err)
 		}
+
 		return nil
 	}
+
 	for _, f := range plain {
 		if err := put(f); err != nil {
 			return err
 		}
 	}
+
 	for _, f := range list {
 		if f.Mode == message.ModePack && (!replace || !previous.intact(dir, f.SHA256, packed[f.SHA256])) {
 			if err := readPack(f, open, true, put); err != nil {
@@ -233,11 +260,13 @@ func writeAll(root *os.Root, dir string, list []message.File, open Opener, repla
 			}
 		}
 	}
+
 	for _, f := range all {
 		if strings.HasPrefix(f.Name, publicFolder) {
 			now.modes[f.Name] = f.Mode
 		}
 	}
+
 	return now.save(dir)
 }
 
@@ -248,6 +277,7 @@ func openOwn(dir string) (*os.Root, error) {
 		return nil, err
 	}
 	defer above.Close()
+
 	name := filepath.Base(dir)
 	info, err := above.Lstat(name)
 	if err != nil {
@@ -256,6 +286,7 @@ func openOwn(dir string) (*os.Root, error) {
 	if !info.IsDir() {
 		return nil, fmt.Errorf("%s is not a directory, but %v", dir, info.Mode().Type())
 	}
+
 	return above.OpenRoot(name)
 }
 
@@ -272,18 +303,22 @@ func write(root *os.Root, f message.File, open Opener) error {
 	if err := root.MkdirAll(path.Dir(f.Name), folder); err != nil {
 		return err
 	}
+
 	from, err := content(f, open)
 	if err != nil {
 		return err
 	}
 	defer from.Close()
+
 	if err := root.RemoveAll(unfinished); err != nil { // left by a crash
 		return err
 	}
+
 	to, err := root.OpenFile(unfinished, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}
+
 	sum := sha256.New()
 	n, err := io.Copy(io.MultiWriter(to, sum), io.LimitReader(from, f.Size+1))
 	switch {
@@ -293,14 +328,17 @@ func write(root *os.Root, f message.File, open Opener) error {
 	case hex.EncodeToString(sum.Sum(nil)) != f.SHA256:
 		err = ErrDigest
 	}
+
 	err = errors.Join(err, to.Chmod(mode), to.Close()) // the umask may have removed bits
 	if err == nil {
 		postdate(root, f.Name)
 		err = root.Rename(unfinished, f.Name)
 	}
+
 	if err != nil {
 		_ = root.Remove(unfinished) // the next call removes it otherwise
 	}
+
 	return err
 }
 
@@ -325,5 +363,6 @@ func content(f message.File, open Opener) (io.ReadCloser, error) {
 	if open == nil {
 		return nil, errors.New("its content is missing")
 	}
+
 	return open(f.SHA256)
 }

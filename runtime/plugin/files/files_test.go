@@ -31,6 +31,7 @@ func TestBadNamesAreRefused(t *testing.T) {
 	if err := Write(dir, []message.File{file("scripts/old.sh", "0755", "old")}, 0, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, name := range []string{
 		"", ".", "..", "../x", "../../etc/x", "a/../../x", "a/../x",
 		"/etc/passwd", "//x", "a//b", "a/", "./a", "a/.", "a/..",
@@ -43,9 +44,11 @@ func TestBadNamesAreRefused(t *testing.T) {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
+
 	if _, err := os.Stat(filepath.Join(dir, "scripts/old.sh")); err != nil {
 		t.Error("a refused request emptied the directory:", err)
 	}
+
 	for _, name := range []string{
 		"a", "..a", "a..b", "...", "scripts/start.sh", "é/à b", "ab:c", strings.Repeat("x/", 255) + "x",
 	} {
@@ -63,6 +66,7 @@ func TestBadFilesAreRefused(t *testing.T) {
 		do(&f)
 		return f
 	}
+
 	for what, list := range map[string][]message.File{
 		"mode":    {change(func(f *message.File) { f.Mode = "4755" })},
 		"no mode": {change(func(f *message.File) { f.Mode = "" })},
@@ -97,6 +101,7 @@ func TestBadFilesAreRefused(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
+
 	if err := Check([]message.File{ok, file("b/a", "0755", "y"), file("b/c", "0755", "y")}, 100); err != nil {
 		t.Error(err)
 	}
@@ -105,39 +110,49 @@ func TestBadFilesAreRefused(t *testing.T) {
 // PL-20, PL-21, PL-73: the directory contains exactly the files of the request, with the specified modes.
 func TestWrite(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "instances", "script", "vm+a")
+
 	blobs, err := OpenBlobs(t.TempDir(), 0)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	large, err := blobs.Add([]byte("by digest"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	list := []message.File{
 		file("scripts/start.sh", "0755", "#!/bin/sh\n"), file("scripts/lib/x", "0644", "x"),
 		file("files/deep/page.html", "0644", "p"), file("files/run", "0755", "r"),
 		{Name: "by.digest", Mode: "0644", SHA256: large, Size: 9},
 		{Name: "empty", Mode: "0644", SHA256: digest("")},
 	}
+
 	if err := Write(dir, []message.File{file("older/file", "0644", "x")}, 0, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := Write(dir, list, 0, blobs.Open); err != nil {
 		t.Fatal(err)
 	}
+
 	got := tree(t, dir)
+
 	want := []string{
 		". drwx------", "by.digest -rw-------", "empty -rw-------", "files drwxr-xr-x",
 		"files/deep drwxr-xr-x", "files/deep/page.html -rw-r--r--",
 		"files/run -rwxr-xr-x", "scripts drwx------", "scripts/lib drwx------",
 		"scripts/lib/x -rw-------", "scripts/start.sh -rwx------",
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
+
 	if text, _ := os.ReadFile(filepath.Join(dir, "by.digest")); string(text) != "by digest" {
 		t.Errorf("%q", text)
 	}
+
 	// Probe files are added later.
 	if err := Add(dir, []message.File{
 		file("empty", "0644", "full"),
@@ -145,12 +160,15 @@ func TestWrite(t *testing.T) {
 	}, 0, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	if text, _ := os.ReadFile(filepath.Join(dir, "empty")); string(text) != "full" || len(tree(t, dir)) != len(want)+1 {
 		t.Errorf("%q, %q", text, tree(t, dir))
 	}
+
 	if err := Remove(dir); err != nil || Remove(dir) != nil {
 		t.Error(err)
 	}
+
 	if _, err := os.Stat(dir); err == nil {
 		t.Error("it is still there")
 	}
@@ -158,18 +176,22 @@ func TestWrite(t *testing.T) {
 
 func tree(t *testing.T, dir string) (list []string) {
 	t.Helper()
+
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
+
 		info, err := d.Info()
 		rel, _ := filepath.Rel(dir, path) // both are absolute
 		list = append(list, filepath.ToSlash(rel)+" "+info.Mode().String())
+
 		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return list
 }
 
@@ -180,6 +202,7 @@ func TestLinksAreNotFollowed(t *testing.T) {
 	if err := os.WriteFile(precious, []byte("keep"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	base := t.TempDir()
 	for what, prepare := range map[string]func(dir string) error{
 		"the directory": func(dir string) error { return os.Symlink(outside, dir) },
@@ -199,13 +222,17 @@ func TestLinksAreNotFollowed(t *testing.T) {
 			if err := prepare(dir); err != nil {
 				t.Fatal(err)
 			}
+
 			if name == "Add" && what == "the directory" {
 				continue // needs an earlier Write
 			}
+
 			err := write(dir, []message.File{file("scripts/precious", "0644", "changed")}, 0, nil)
+
 			if text, _ := os.ReadFile(precious); string(text) != "keep" {
 				t.Fatalf("%s, %s: wrote through a link (%v)", what, name, err)
 			}
+
 			if name == "Write" && err != nil {
 				t.Errorf("%s: %v", what, err)
 			}
@@ -229,13 +256,16 @@ func TestContentIsVerified(t *testing.T) {
 			!strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "write a of the recipe") {
 			t.Errorf("%q: %v", data, err)
 		}
+
 		if list := tree(t, dir); len(list) != 1 {
 			t.Errorf("%q: left %q", data, list)
 		}
 	}
+
 	if err := Write(dir, []message.File{f}, 0, nil); err == nil {
 		t.Error("a file without content was written")
 	}
+
 	bad := file("a", "0644", "inline")
 	bad.SHA256 = digest("other")
 	if err := Write(dir, []message.File{bad}, 0, nil); !errors.Is(err, ErrDigest) {
@@ -256,12 +286,14 @@ func TestDirectoriesAreInjective(t *testing.T) {
 		if other := seen[d]; other != "" {
 			t.Errorf("%q and %q share %s", p, other, d)
 		}
+
 		seen[d] = p
 		name, inside := strings.CutPrefix(d, "/data/instances/script/")
 		if !inside || strings.ContainsAny(name, "/ \n\"'.") || len(name) > 200 || name == "" {
 			t.Errorf("%q: %s", p, d)
 		}
 	}
+
 	if got := Dir("/data", "Script", "/VM 1/my-server"); got != "/data/instances/script/VM%201+my-server" {
 		t.Error(got)
 	}
@@ -272,10 +304,12 @@ func FuzzCheckName(f *testing.F) {
 	for _, s := range []string{"a", "../a", "a/../b", "/a", `a\b`, "a//b", "c:a", "é", "a\x00"} {
 		f.Add(s)
 	}
+
 	f.Fuzz(func(t *testing.T, name string) {
 		if CheckName(name) != nil {
 			return
 		}
+
 		if !filepath.IsLocal(name) || len(name) > MaxName || filepath.Clean(name) != name {
 			t.Errorf("accepted %q", name)
 		}

@@ -25,14 +25,17 @@ func updateIndex(root *os.Root, dir string, list []message.File, replace bool) e
 	if err != nil {
 		return err
 	}
+
 	names := make([]string, len(list))
 	for i, f := range list {
 		names[i] = f.Name
 	}
+
 	slices.Sort(names)
 	if !replace {
 		names = slices.Compact(slices.Sorted(slices.Values(append(names, previous...))))
 	}
+
 	for _, name := range previous {
 		if _, stays := slices.BinarySearch(names, name); !stays {
 			for name != "." && root.Remove(name) == nil { // then its folders, as far as they are empty
@@ -40,9 +43,11 @@ func updateIndex(root *os.Root, dir string, list []message.File, replace bool) e
 			}
 		}
 	}
+
 	if err := os.WriteFile(index(dir)+".new", []byte(strings.Join(names, "\n")), 0o600); err != nil {
 		return err
 	}
+
 	return os.Rename(index(dir)+".new", index(dir))
 }
 
@@ -53,10 +58,12 @@ func readIndex(root *os.Root, dir string) (names []string, err error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' }), err
 	}
+
 	for _, pattern := range []string{"scripts/*.sh", "roboconf-templates/*.template", "recipe.properties"} {
 		found, _ := fs.Glob(root.FS(), pattern) // the pattern is valid
 		names = append(names, found...)
 	}
+
 	return names, nil
 }
 
@@ -67,11 +74,13 @@ func unchanged(root *os.Root, f message.File) bool {
 	if err != nil || !info.Mode().IsRegular() || info.Size() != f.Size || info.Mode()&mode != mode {
 		return false
 	}
+
 	file, err := root.Open(f.Name)
 	if err != nil {
 		return false
 	}
 	defer file.Close()
+
 	sum := sha256.New()
 	_, err = io.Copy(sum, file)
 	return err == nil && hex.EncodeToString(sum.Sum(nil)) == f.SHA256
@@ -84,6 +93,7 @@ func postdate(root *os.Root, name string) {
 	if err != nil {
 		return
 	}
+
 	now, err := root.Lstat(unfinished)
 	if err == nil && now.ModTime().Unix() <= old.ModTime().Unix() {
 		_ = root.Chtimes(unfinished, time.Time{}, time.Unix(old.ModTime().Unix()+1, 0)) // only caches are concerned

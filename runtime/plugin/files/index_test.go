@@ -19,22 +19,27 @@ func TestReplaceKeepsWhatRecipesWrote(t *testing.T) {
 		}
 		return list
 	}
+
 	for _, indexed := range []bool{true, false} { // agents of earlier releases wrote no index
 		dir := filepath.Join(t.TempDir(), "app")
 		if err := Write(dir, version("1", "files/a", "scripts/start.sh"), 0, nil); err != nil {
 			t.Fatal(err)
 		}
+
 		if !indexed {
 			_ = os.Remove(index(dir))
 		}
+
 		_ = os.WriteFile(filepath.Join(dir, "files/own"), nil, 0o600)
 		before, _ := os.Stat(filepath.Join(dir, "files/a"))
+
 		err := Replace(dir, version("2", "files/a", "templates/b"), 0, nil)
 		names, _ := fs.Glob(os.DirFS(dir), "*/*")
 		text, _ := os.ReadFile(filepath.Join(dir, "files/a"))
 		if got := fmt.Sprint(err, names, string(text)); got != "<nil> [files/a files/own templates/b]2" {
 			t.Fatal(got)
 		}
+
 		if after, _ := os.Stat(filepath.Join(dir, "files/a")); after.ModTime().Unix() <= before.ModTime().Unix() {
 			t.Error("the new file has the second of the old one")
 		}

@@ -17,6 +17,7 @@ import (
 // and no pipe blocks the agent.
 func TestWhatRecipesLeaveLeadsNowhere(t *testing.T) {
 	list := []message.File{file("scripts/start.sh", "0755", "new"), file("files/a/b", "0644", "new")}
+
 	plant := map[string]func(dir, outside string) error{
 		"the directory is a link": func(dir, outside string) error { return os.Symlink(outside, dir) },
 		"the directory is a file": func(dir, _ string) error { return os.WriteFile(dir, nil, 0o600) },
@@ -51,6 +52,7 @@ func TestWhatRecipesLeaveLeadsNowhere(t *testing.T) {
 				os.Link(filepath.Join(outside, "start.sh"), filepath.Join(dir, "scripts/start.sh")))
 		},
 	}
+
 	for what, prepare := range plant {
 		for how, write := range map[string]func(string, []message.File, int64, Opener) error{
 			"Write": Write,
@@ -59,25 +61,32 @@ func TestWhatRecipesLeaveLeadsNowhere(t *testing.T) {
 			t.Run(what+", "+how, func(t *testing.T) {
 				base := t.TempDir()
 				dir := filepath.Join(base, "instance")
+
 				outside := filepath.Join(base, "outside")
 				if err := errors.Join(os.Mkdir(outside, 0o700),
 					os.WriteFile(filepath.Join(outside, "start.sh"), []byte("precious"), 0o600)); err != nil {
 					t.Fatal(err)
 				}
+
 				if err := prepare(dir, outside); err != nil {
 					t.Fatal(err)
 				}
+
 				err := write(dir, list, 0, nil)
 				if how == "Write" && err != nil {
 					t.Errorf("a directory that is emptied first cannot be in the way: %v", err)
 				}
+
 				untouched(t, outside)
+
 				if err == nil {
 					whole(t, dir)
 				}
+
 				if err := Remove(dir); err != nil {
 					t.Error(err)
 				}
+
 				untouched(t, outside)
 			})
 		}
@@ -87,6 +96,7 @@ func TestWhatRecipesLeaveLeadsNowhere(t *testing.T) {
 // untouched checks that a folder has exactly its previous content.
 func untouched(t *testing.T, outside string) {
 	t.Helper()
+
 	entries, err := os.ReadDir(outside)
 	text, _ := os.ReadFile(filepath.Join(outside, "start.sh"))
 	info, statErr := os.Stat(filepath.Join(outside, "start.sh"))
@@ -98,12 +108,14 @@ func untouched(t *testing.T, outside string) {
 // whole checks that the directory contains the new files as regular files.
 func whole(t *testing.T, dir string) {
 	t.Helper()
+
 	for _, name := range []string{"", "scripts", "files", "files/a", "scripts/start.sh", "files/a/b"} {
 		info, err := os.Lstat(filepath.Join(dir, name))
 		if err != nil || info.Mode()&(fs.ModeSymlink|fs.ModeNamedPipe) != 0 {
 			t.Errorf("%q is %v, %v", name, info, err)
 		}
 	}
+
 	if text, err := os.ReadFile(filepath.Join(dir, "scripts/start.sh")); string(text) != "new" {
 		t.Errorf("the file holds %q, %v", text, err)
 	}

@@ -35,6 +35,7 @@ func members(list []message.File, open Opener) (plain []message.File, packed map
 			plain = append(plain, f)
 			continue
 		}
+
 		err := readPack(f, open, false, func(member message.File) error {
 			packed[f.SHA256] = append(packed[f.SHA256], member)
 			if len(seen) > 2*maxMembers {
@@ -46,12 +47,14 @@ func members(list []message.File, open Opener) (plain []message.File, packed map
 			return nil, nil, fmt.Errorf("read the pack with %s: %w", f.Name, err)
 		}
 	}
+
 	plain = slices.DeleteFunc(plain, func(f message.File) bool { return seen[f.Name] })
 	for _, f := range plain {
 		if err := place(seen, f.Name); err != nil {
 			return nil, nil, err
 		}
 	}
+
 	return plain, packed, nil
 }
 
@@ -63,12 +66,14 @@ func readPack(pack message.File, open Opener, contents bool, visit func(message.
 		return err
 	}
 	defer from.Close()
+
 	// package tar skips contents by seeking
 	sum := sha256.New()
 	in := io.Reader(from)
 	if contents {
 		in = bufio.NewReaderSize(io.TeeReader(from, sum), 64<<10)
 	}
+
 	for archive := tar.NewReader(in); ; {
 		header, err := archive.Next()
 		if errors.Is(err, io.EOF) {
@@ -76,6 +81,7 @@ func readPack(pack message.File, open Opener, contents bool, visit func(message.
 		} else if err != nil {
 			return err
 		}
+
 		f, err := memberOf(header)
 		if err == nil && contents {
 			if f.Data == nil {
@@ -85,16 +91,20 @@ func readPack(pack message.File, open Opener, contents bool, visit func(message.
 			own := sha256.Sum256(f.Data)
 			f.SHA256 = hex.EncodeToString(own[:])
 		}
+
 		if err == nil {
 			err = visit(f)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	if contents && hex.EncodeToString(sum.Sum(nil)) != pack.SHA256 {
 		return ErrDigest
 	}
+
 	return nil
 }
 
@@ -107,9 +117,11 @@ func memberOf(h *tar.Header) (message.File, error) {
 	} else if h.Typeflag != tar.TypeReg || h.Size < 0 || h.Size > maxMemberSize {
 		return f, refuse("%.80q is neither a link nor a file of at most %d bytes", h.Name, maxMemberSize)
 	}
+
 	if !strings.HasPrefix(f.Name, publicFolder) {
 		return f, refuse("%.80q is not in %s", f.Name, publicFolder)
 	}
+
 	return f, errors.Join(CheckName(f.Name), checkMode(f))
 }
 
@@ -120,22 +132,28 @@ func writeLink(root *os.Root, f message.File, open Opener) error {
 		return err
 	}
 	defer from.Close()
+
 	text, err := io.ReadAll(io.LimitReader(from, maxLinkSize))
 	if sum := sha256.Sum256(text); err != nil || hex.EncodeToString(sum[:]) != f.SHA256 {
 		return cmp.Or(err, ErrDigest)
 	}
+
 	target := string(text)
 	if path.IsAbs(target) || !strings.HasPrefix(path.Join(path.Dir(f.Name), target)+"/", publicFolder) {
 		return refuse("the link leads to %.80q, outside of %s", target, publicFolder)
 	}
+
 	if now, err := root.Readlink(f.Name); err == nil && now == target {
 		return nil
 	}
+
 	if err := cmp.Or(root.MkdirAll(path.Dir(f.Name), 0o755), root.RemoveAll(unfinished)); err != nil {
 		return err
 	}
+
 	if err := root.Symlink(target, unfinished); err != nil {
 		return err
 	}
+
 	return root.Rename(unfinished, f.Name)
 }

@@ -17,6 +17,7 @@ import (
 // pack returns a pack of some files.
 func pack(t *testing.T, list ...message.File) message.File {
 	t.Helper()
+
 	var data bytes.Buffer
 	archive := tar.NewWriter(&data)
 	for _, f := range list {
@@ -27,14 +28,17 @@ func pack(t *testing.T, list ...message.File) message.File {
 			header = tar.Header{Name: f.Name, Typeflag: tar.TypeSymlink, Linkname: string(f.Data)}
 			content = nil
 		}
+
 		err := archive.WriteHeader(&header)
 		if _, more := archive.Write(content); err != nil || more != nil {
 			t.Fatal(err, more)
 		}
 	}
+
 	if err := archive.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	return file("files/pack", message.ModePack, data.String())
 }
 
@@ -52,6 +56,7 @@ func shown(dir string) string {
 			lines = append(lines, fmt.Sprintf("%s %o %s", e.Name(), info.Mode().Perm(), text))
 		}
 	}
+
 	return strings.Join(lines, ", ")
 }
 
@@ -76,6 +81,7 @@ func TestLinksModesAndPacks(t *testing.T) {
 			if packed {
 				version.files = []message.File{pack(t, version.files...)}
 			}
+
 			if err := Replace(dir, version.files, 0, nil); err != nil || shown(dir) != version.want {
 				t.Errorf("packed %t, version %d: %s, %v; want %s", packed, n, shown(dir), err, version.want)
 			}

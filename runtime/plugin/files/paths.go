@@ -43,6 +43,7 @@ func Encode(name string) string {
 			fmt.Fprintf(&b, "%%%02X", c)
 		}
 	}
+
 	return shorten(b.String())
 }
 

@@ -37,17 +37,20 @@ func (s Surge) open(do func(copied, original *os.Root, source map[string]bool) e
 		defer root.Close()
 		roots[k] = root
 	}
+
 	source := map[string]bool{}
 	for name := range readWritten(s.Original).modes { // any order: it is a set
 		for name = strings.TrimPrefix(name, publicFolder); name != "."; name = path.Dir(name) {
 			source[name] = true
 		}
 	}
+
 	for _, file := range s.Patched {
 		if name, below := strings.CutPrefix(file, s.Original+"/"+publicFolder); below {
 			source[name] = true
 		}
 	}
+
 	return do(roots[0], roots[1], source)
 }
 
@@ -57,12 +60,14 @@ func (s Surge) Share() error {
 	if _, err := os.Lstat(s.record()); err == nil {
 		return nil
 	}
+
 	return s.open(func(copied, original *os.Root, source map[string]bool) error {
 		var deployed []byte
 		listErr := walkData(copied, ".", func(name string, _ fs.FileInfo) (bool, error) {
 			deployed = append(append(deployed, name...), 0)
 			return true, nil
 		})
+
 		err := walkData(original, ".", func(name string, _ fs.FileInfo) (bool, error) {
 			if has, err := copied.Lstat(name); err == nil || source[name] {
 				return err == nil && has.IsDir(), nil
@@ -72,6 +77,7 @@ func (s Surge) Share() error {
 		if err = errors.Join(listErr, err); err != nil {
 			return err
 		}
+
 		return os.WriteFile(s.record(), deployed, 0o600)
 	})
 }
@@ -82,14 +88,17 @@ func (s Surge) HandOver(uid, gid int) error {
 	if err != nil {
 		return ignoreMissing(err)
 	}
+
 	text, err := os.ReadFile(s.record())
 	if err != nil {
 		return err
 	}
+
 	deployed := map[string]bool{}
 	for name := range strings.SplitSeq(string(text), "\x00") {
 		deployed[name] = true
 	}
+
 	return s.open(func(copied, original *os.Root, source map[string]bool) error {
 		h := handover{from: copied, to: original, source: source, began: began.ModTime(), uid: uid, gid: gid}
 		return walkData(copied, ".", func(name string, info fs.FileInfo) (bool, error) {
@@ -116,9 +125,11 @@ func (h handover) copy(name string, info fs.FileInfo) error {
 	if err == nil {
 		err = h.makeFolder(path.Dir(name))
 	}
+
 	if err != nil || unchanged(h.to, message.File{Name: name, Size: info.Size(), SHA256: digest}) {
 		return errors.Join(err, h.to.RemoveAll(unfinished))
 	}
+
 	switch has, err := h.to.Lstat(name); {
 	case err != nil:
 	case h.source[name] || !has.Mode().IsRegular() || has.ModTime().After(h.began):
@@ -128,6 +139,7 @@ func (h handover) copy(name string, info fs.FileInfo) error {
 			return err
 		}
 	}
+
 	return h.to.Rename(unfinished, name)
 }
 
@@ -138,11 +150,14 @@ func (h handover) stage(name string, info fs.FileInfo) (digest string, err error
 		return "", err
 	}
 	defer in.Close()
+
 	_ = h.to.Remove(unfinished) // only a crash leaves one
+
 	out, err := h.to.OpenFile(unfinished, os.O_WRONLY|os.O_CREATE|os.O_EXCL, info.Mode().Perm())
 	if err != nil {
 		return "", err
 	}
+
 	sum := sha256.New()
 	_, err = io.Copy(io.MultiWriter(out, sum), in)
 	return hex.EncodeToString(sum.Sum(nil)), errors.Join(err, out.Sync(), out.Close(), h.own(unfinished))
@@ -169,6 +184,7 @@ func walkData(root *os.Root, folder string, visit func(name string, info fs.File
 	if err != nil {
 		return ignoreMissing(err) // the program has removed it meanwhile
 	}
+
 	entries, err := dir.Readdir(-1)
 	err = errors.Join(err, dir.Close())
 	for _, info := range entries {
@@ -179,6 +195,7 @@ func walkData(root *os.Root, folder string, visit func(name string, info fs.File
 			}
 		}
 	}
+
 	return err
 }
 

@@ -24,10 +24,12 @@ func writtenFile(dir string) string { return dir + ".written" }
 
 func readWritten(dir string) written {
 	w := written{modes: map[string]string{}, packs: map[string]bool{}}
+
 	info, err := os.Stat(writtenFile(dir))
 	if err != nil {
 		return w
 	}
+
 	text, _ := os.ReadFile(writtenFile(dir))
 	w.time = info.ModTime()
 	for line := range strings.Lines(string(text)) {
@@ -37,6 +39,7 @@ func readWritten(dir string) written {
 			w.modes[name] = mode
 		}
 	}
+
 	return w
 }
 
@@ -45,16 +48,20 @@ func (w written) save(dir string) error {
 	if len(w.modes) == 0 {
 		return nil
 	}
+
 	var text []byte
 	for digest := range w.packs { // the order does not matter
 		text = fmt.Appendf(text, "%s %s\n", message.ModePack, digest)
 	}
+
 	for name, mode := range w.modes {
 		text = fmt.Appendf(text, "%s %s\n", mode, name)
 	}
+
 	if err := os.WriteFile(writtenFile(dir)+".new", text, 0o600); err != nil {
 		return err
 	}
+
 	return os.Rename(writtenFile(dir)+".new", writtenFile(dir))
 }
 
@@ -69,12 +76,14 @@ func (w written) intact(dir, pack string, members []message.File) bool {
 	if !w.packs[pack] {
 		return false
 	}
+
 	for _, f := range members {
 		info, err := os.Lstat(filepath.Join(dir, f.Name))
 		if err != nil || info.Size() != f.Size || info.ModTime().After(w.time) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -84,11 +93,13 @@ func GivePrivate(dir string, uid, gid int) error {
 	if len(modes) == 0 {
 		return nil
 	}
+
 	root, err := openOwn(dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
+
 	for name, mode := range modes { // the order does not matter
 		if p, ok := message.Permissions(mode); ok && p>>6&0o5 != p&0o5 {
 			if err := root.Lchown(name, uid, gid); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -96,6 +107,7 @@ func GivePrivate(dir string, uid, gid int) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -107,9 +119,11 @@ func SourceOf(data, name string) (folder string, written time.Time) {
 	if !below || len(parts) < 3 || !strings.HasPrefix(parts[2], publicFolder) {
 		return "", written
 	}
+
 	dir := filepath.Join(data, "instances", parts[0], parts[1])
 	if info, err := os.Stat(writtenFile(dir)); err == nil {
 		written = info.ModTime()
 	}
+
 	return filepath.Join(dir, publicFolder), written
 }

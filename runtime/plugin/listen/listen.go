@@ -59,10 +59,12 @@ func Variables(address string, names []string, lookup func(string) (string, bool
 	if address == "" || published == "" {
 		return nil
 	}
+
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		if port, ok := lookup(name); ok && !slices.Contains(strings.Split(published, ","), port) {
 			list = append(list, Prefix+name+"="+address)
 		}
 	}
+
 	return list
 }

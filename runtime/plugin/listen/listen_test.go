@@ -29,6 +29,7 @@ func TestVariables(t *testing.T) {
 			value, ok := env[name]
 			return value, ok
 		}
+
 		if got := strings.Join(Variables("::1", names, lookup), " "); got != want {
 			t.Errorf("%q gives %q", published, got)
 		}

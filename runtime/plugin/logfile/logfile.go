@@ -42,6 +42,7 @@ func (d Folder) Create(instance string, op lifecycle.Operation, now time.Time) (
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create the log folder of %s: %w", instance, err)
 	}
+
 	for n := range 1000 {
 		// If two calls begin in the same millisecond, the later one gets the next free time.
 		stamp := now.Add(time.Duration(n) * time.Millisecond).UTC().Format("20060102T150405.000")
@@ -53,8 +54,10 @@ func (d Folder) Create(instance string, op lifecycle.Operation, now time.Time) (
 		if err != nil {
 			return nil, fmt.Errorf("create the log of %s %s: %w", op, instance, err)
 		}
+
 		return &File{f: f, w: bufio.NewWriterSize(f, 4<<10), done: func() error { return d.rotate(dir) }}, nil
 	}
+
 	return nil, fmt.Errorf("create the log of %s %s: %w", op, instance, os.ErrExist)
 }
 
@@ -65,15 +68,19 @@ func (l *File) Path() string { return l.f.Name() }
 func (l *File) Line(line plugin.Line) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.err != nil {
 		return
 	}
+
 	if line.Stream == "err" {
 		_, l.err = l.w.WriteString("-- ERROR -- ")
 	}
+
 	if _, err := l.w.WriteString(line.Text); l.err == nil {
 		l.err = err
 	}
+
 	if err := l.w.WriteByte('\n'); l.err == nil {
 		l.err = err
 	}
@@ -84,14 +91,17 @@ func (l *File) Line(line plugin.Line) {
 func (l *File) Close(r plugin.Result) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	end := "success"
 	if r.Failed() {
 		end = r.Error
 	}
+
 	_, err := fmt.Fprintf(l.w, "-- %s --\n", end)
 	if err := errors.Join(l.err, err, l.w.Flush(), l.f.Close(), l.done()); err != nil {
 		return fmt.Errorf("write %s: %w", l.f.Name(), err)
 	}
+
 	return nil
 }
 
@@ -101,6 +111,7 @@ func (d Folder) rotate(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	count := d.Count
 	limit := d.Bytes
 	if count <= 0 {
@@ -109,6 +120,7 @@ func (d Folder) rotate(dir string) error {
 	if limit <= 0 {
 		limit = 16 << 20
 	}
+
 	kept := 0
 	size := int64(0)
 	for i, e := range slices.Backward(entries) {
@@ -116,12 +128,14 @@ func (d Folder) rotate(dir string) error {
 		if bad != nil || !strings.HasSuffix(e.Name(), ".log") {
 			continue
 		}
+
 		kept++
 		size += info.Size()
 		if (kept > count || size > limit) && i < len(entries)-1 {
 			err = errors.Join(err, os.Remove(filepath.Join(dir, e.Name())))
 		}
 	}
+
 	return err
 }
 

@@ -21,19 +21,23 @@ func TestLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	f.Line(plugin.Line{Stream: "out", Text: "hello"})
 	f.Line(plugin.Line{Stream: "err", Text: "oops"})
 	if err := f.Close(plugin.Result{ExitCode: 1, Error: "exit code 1"}); err != nil {
 		t.Fatal(err)
 	}
+
 	want := filepath.Join(d.Path, "VM%201+tomcat", "20260304T120000.005-start.log")
 	text, err := os.ReadFile(want)
 	if err != nil || f.Path() != want || string(text) != "hello\n-- ERROR -- oops\n-- exit code 1 --\n" {
 		t.Errorf("%s: %q, %v", f.Path(), text, err)
 	}
+
 	if info, _ := os.Stat(want); info.Mode() != 0o600 {
 		t.Error(info.Mode())
 	}
+
 	if err := d.Remove("/VM 1/tomcat"); err != nil || d.Remove("/VM 1/tomcat") != nil {
 		t.Error(err)
 	}
@@ -51,10 +55,12 @@ func TestRotation(t *testing.T) {
 		"one too large": {Folder{Bytes: 1000}, 5000, 1},
 	} {
 		c.d.Path = t.TempDir()
+
 		other, err := c.d.Create("/other", lifecycle.Stop, noon)
 		if err != nil || other.Close(plugin.Result{}) != nil {
 			t.Fatal(err)
 		}
+
 		last := ""
 		for i := range 6 {
 			// two files for each time
@@ -62,19 +68,24 @@ func TestRotation(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			f.Line(plugin.Line{Stream: "out", Text: strings.Repeat("x", c.size)})
 			if err := f.Close(plugin.Result{}); err != nil {
 				t.Fatal(err)
 			}
+
 			last = f.Path()
 		}
+
 		list, err := os.ReadDir(filepath.Join(c.d.Path, "vm"))
 		if err != nil || len(list) != c.kept {
 			t.Errorf("%s: %v %v", what, list, err)
 		}
+
 		if _, err := os.Stat(last); err != nil {
 			t.Errorf("%s: the newest is gone", what)
 		}
+
 		if _, err := os.Stat(other.Path()); err != nil {
 			t.Errorf("%s: another instance's is gone", what)
 		}
@@ -88,9 +99,11 @@ func TestFullDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if err := f.f.Close(); err != nil { // further writes fail
 		t.Fatal(err)
 	}
+
 	var all sync.WaitGroup
 	for range 4 {
 		all.Go(func() {
@@ -99,6 +112,7 @@ func TestFullDisk(t *testing.T) {
 			}
 		})
 	}
+
 	all.Wait()
 	if err := f.Close(plugin.Result{}); err == nil || !strings.Contains(err.Error(), "write "+f.Path()) {
 		t.Error(err)

@@ -53,6 +53,7 @@ func (s Script) rule(path, component, op string) Rule {
 			}
 		}
 	}
+
 	return Rule{}
 }
 
@@ -68,9 +69,11 @@ func (s Script) MarshalJSON() ([]byte, error) {
 	for key, rule := range s {
 		list = append(list, line{key, rule})
 	}
+
 	slices.SortFunc(list, func(x, y line) int {
 		return cmp.Or(strings.Compare(x.Subject, y.Subject), strings.Compare(x.Operation, y.Operation))
 	})
+
 	return json.Marshal(list)
 }
 
@@ -78,10 +81,12 @@ func (s Script) MarshalJSON() ([]byte, error) {
 func (s *Script) UnmarshalJSON(data []byte) error {
 	var list []line
 	err := json.Unmarshal(data, &list)
+
 	*s = make(Script, len(list))
 	for _, l := range list {
 		(*s)[l.Key] = l.Rule
 	}
+
 	return err
 }
 
@@ -149,24 +154,31 @@ func (p *Plugin) pretend(ctx context.Context, c *plugin.Call, op lifecycle.Opera
 	if p.o.Ran != nil {
 		p.o.Ran(c)
 	}
+
 	rule := p.script().rule(c.View.Path, c.View.Component, op.String())
 	run, chance := p.next(c.View.Path, op)
 	p.o.Log.Info("simulated recipe", "instance", c.View.Path,
 		"installer", p.installer, "operation", op.String(), "run", run)
+
 	for _, text := range rule.Output {
 		c.Print(text)
 	}
+
 	lasts := rule.Min
 	if rule.Max > rule.Min {
 		lasts += time.Duration(chance.Int64N(int64(rule.Max-rule.Min) + 1))
 	}
+
 	fails := run <= rule.First || chance.Float64() < rule.Rate
+
 	if reason := wait(ctx, lasts); reason != "" {
 		return plugin.Fail(reason)
 	}
+
 	if !fails {
 		return plugin.Result{}
 	}
+
 	r := plugin.Result{ExitCode: rule.ExitCode, Error: rule.Error}
 	if r.ExitCode == 0 {
 		r.ExitCode = 1
@@ -174,6 +186,7 @@ func (p *Plugin) pretend(ctx context.Context, c *plugin.Call, op lifecycle.Opera
 	if r.Error == "" {
 		r = r.Because(i18n.Textf("exit code %d", r.ExitCode))
 	}
+
 	return r
 }
 
@@ -181,6 +194,7 @@ func (p *Plugin) script() Script {
 	if p.o.File == "" {
 		return p.o.Script
 	}
+
 	var s Script
 	data, err := os.ReadFile(p.o.File)
 	if err == nil {
@@ -189,16 +203,19 @@ func (p *Plugin) script() Script {
 	if err != nil {
 		p.o.Log.Warn("simulated recipes take no time", "error", err)
 	}
+
 	return s
 }
 
 // next counts a run and returns its random source.
 func (p *Plugin) next(path string, op lifecycle.Operation) (run int, chance *rand.Rand) {
 	key := op.String() + path
+
 	p.mu.Lock()
 	p.runs[key]++
 	run = p.runs[key]
 	p.mu.Unlock()
+
 	h := fnv.New64a()
 	fmt.Fprint(h, key, " ", run)
 	return run, rand.New(rand.NewPCG(p.o.Seed, h.Sum64()))
@@ -207,6 +224,7 @@ func (p *Plugin) next(path string, op lifecycle.Operation) (run int, chance *ran
 // wait waits for a duration. It returns why it was interrupted, or "".
 func wait(ctx context.Context, d time.Duration) i18n.Text {
 	began := time.Now()
+
 	if d > 0 {
 		t := time.NewTimer(d)
 		defer t.Stop()
@@ -216,5 +234,6 @@ func wait(ctx context.Context, d time.Duration) i18n.Text {
 		case <-ctx.Done():
 		}
 	}
+
 	return plugin.WhyOver(ctx, began)
 }

@@ -34,20 +34,25 @@ func TestScriptInAFile(t *testing.T) {
 	if r := p.Run(t.Context(), call("/vm/t", lifecycle.Start)); r.Failed() {
 		t.Errorf("without the file: %+v", r)
 	}
+
 	for _, code := range []int{3, 4} {
 		data, err := json.Marshal(Script{
 			{"*", "*"}:          {},
 			{"Tomcat", "start"}: {Min: time.Millisecond, Rate: 1, ExitCode: code, Error: "no room"},
 		})
+
 		if err == nil {
 			err = os.WriteFile(file, data, 0o600)
 		}
+
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if r := p.Run(t.Context(), call("/vm/t", lifecycle.Start)); r.ExitCode != code || r.Error != "no room" {
 			t.Errorf("%+v, want exit code %d", r, code)
 		}
+
 		if r := p.Run(t.Context(), call("/vm/t", lifecycle.Stop)); r.Failed() {
 			t.Errorf("another operation: %+v", r)
 		}
@@ -61,6 +66,7 @@ func TestLogsOnly(t *testing.T) {
 	if r := p.Run(t.Context(), call("/vm/t", lifecycle.Start)); r.Failed() || p.Installer() != "script" {
 		t.Errorf("%+v", r)
 	}
+
 	if !strings.Contains(b.String(), "instance=/vm/t") || !strings.Contains(b.String(), "operation=start") {
 		t.Error(b.String())
 	}
@@ -75,6 +81,7 @@ func TestScript(t *testing.T) {
 			{"Tomcat", "*"}:          {Min: 2 * time.Second},
 			{"/vm/special", "start"}: {First: 2, Error: "no port", Output: []string{"one", "two"}},
 		}})
+
 		for _, c := range []struct {
 			path, component string
 			op              lifecycle.Operation
@@ -98,10 +105,12 @@ func TestScript(t *testing.T) {
 			k.View.Component = c.component
 			var lines []string
 			k.Output = func(l plugin.Line) { lines = append(lines, l.Text) }
+
 			began := time.Now()
 			if r := p.Run(t.Context(), k); r != c.want || time.Since(began) != c.took {
 				t.Errorf("%s %s %s: %+v after %v", c.path, c.component, c.op, r, time.Since(began))
 			}
+
 			if c.path == "/vm/special" && fmt.Sprint(lines) != "[one two]" {
 				t.Errorf("%q", lines)
 			}
@@ -115,9 +124,11 @@ func TestEnds(t *testing.T) {
 		p := New("script", Options{Script: Script{{"*", "*"}: {Min: time.Hour}}})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
+
 		if r := p.Run(ctx, call("/a", lifecycle.Start)); r.Error != "timeout after 1m0s" {
 			t.Errorf("%+v", r)
 		}
+
 		ctx, cancel = context.WithCancel(t.Context())
 		time.AfterFunc(time.Second, cancel)
 		if r := p.Run(ctx, call("/a", lifecycle.Start)); r.Error != "cancelled" {
@@ -131,10 +142,12 @@ func TestSeed(t *testing.T) {
 	outcomes := func(seed uint64, noise int) string {
 		var all sync.WaitGroup
 		results := make([]string, 50)
+
 		p := New("script", Options{Seed: seed, Script: Script{{"*", "*"}: {Rate: 0.5}}})
 		for i := range noise {
 			all.Go(func() { p.Run(t.Context(), call(fmt.Sprint("/noise", i), lifecycle.Start)) })
 		}
+
 		for i := range results {
 			all.Go(func() {
 				for range 4 {
@@ -142,16 +155,20 @@ func TestSeed(t *testing.T) {
 				}
 			})
 		}
+
 		all.Wait()
 		return strings.Join(results, " ")
 	}
+
 	first := outcomes(1, 0)
 	if again := outcomes(1, 100); again != first {
 		t.Errorf("%s\n%s", first, again)
 	}
+
 	if other := outcomes(2, 0); other == first {
 		t.Error("another seed gives the same")
 	}
+
 	if !strings.Contains(first, "1") || !strings.Contains(first, "0") {
 		t.Error(first)
 	}

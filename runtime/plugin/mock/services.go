@@ -56,13 +56,17 @@ func (s *Services) Report(change agent.ServiceChanged) (ran bool) {
 			p.report()
 		}
 	})
+
 	return ran
 }
 
 // Kill kills a running service. It reports whether the service ran.
 func (s *Services) Kill(path string) bool {
 	return s.Report(agent.ServiceChanged{
-		Path: path, State: agent.ServiceExited, ExitCode: 137, Error: i18n.Textf("killed by %s", "SIGKILL"),
+		Path:     path,
+		State:    agent.ServiceExited,
+		ExitCode: 137,
+		Error:    i18n.Textf("killed by %s", "SIGKILL"),
 	})
 }
 
@@ -70,6 +74,7 @@ func (s *Services) Kill(path string) bool {
 func (s *Services) End(path string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for at, p := range s.all {
 		if at == path || strings.HasPrefix(at, path+"/") {
 			p.state = agent.ServiceChanged{}
@@ -81,12 +86,14 @@ func (s *Services) End(path string) {
 func (s *Services) with(path string, do func(*service)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.all == nil {
 		s.all = map[string]*service{}
 	}
 	if s.all[path] == nil {
 		s.all[path] = &service{}
 	}
+
 	do(s.all[path])
 }
 
@@ -112,6 +119,7 @@ func (s supervisor) Run(ctx context.Context, p plugin.Plugin, c *plugin.Call) pl
 	if serves {
 		s.with(path, func(p *service) { p.post = nil })
 	}
+
 	r := p.Run(ctx, c)
 	switch ends := c.Op == lifecycle.Stop || c.Op == lifecycle.Undeploy; {
 	case ends && (serves || !r.Failed()):
@@ -127,6 +135,7 @@ func (s supervisor) Run(ctx context.Context, p plugin.Plugin, c *plugin.Call) pl
 	case c.Op == lifecycle.Update:
 		s.with(path, func(p *service) { p.view = c.View })
 	}
+
 	return r
 }
 
@@ -141,6 +150,7 @@ func begin(v agent.View) agent.ServiceChanged {
 			Error:    i18n.Raw(v.Policy.Run),
 		}
 	}
+
 	return agent.ServiceChanged{Path: v.Path, State: agent.ServiceReady}
 }
 
@@ -162,6 +172,7 @@ func (s supervisor) Adopt(c *plugin.Call) {
 		case p.state.State == 0:
 			p.state = agent.ServiceChanged{Path: c.View.Path, State: agent.ServiceExited, Error: "its process is gone"}
 		}
+
 		p.post = s.post
 		p.owed = true
 		p.report()

@@ -27,15 +27,18 @@ func await(ctx context.Context, names []string, patience time.Duration) (string,
 		if waited >= otherNames {
 			candidates = names
 		}
+
 		for _, name := range candidates {
 			if device, err := filepath.EvalSymlinks(name); err == nil {
 				return device, nil
 			}
 		}
+
 		if waited >= max(patience, otherNames) {
 			return "", i18n.Errorf("the machine has no device %s; see in its cloud that the volume is attached, "+
 				"then push again", strings.Join(names, " or "))
 		}
+
 		select {
 		case <-ctx.Done():
 			return "", context.Cause(ctx)
@@ -54,20 +57,24 @@ func isBlank(exitCode int, output string) (bool, error) {
 	if exitCode == nothingFound && output == "" {
 		return true, nil
 	}
+
 	if exitCode != 0 {
 		return false, i18n.Errorf("what it holds is not known: blkid ends with exit code %d: %s", exitCode, output)
 	}
+
 	found := map[string]string{}
 	for line := range strings.Lines(output) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		found[key] = value
 	}
+
 	switch {
 	case found["USAGE"] == "filesystem":
 		return false, nil
 	case found["PTTYPE"] != "":
 		return false, i18n.Errorf("it holds a partition table, not a file system")
 	}
+
 	return false, i18n.Errorf("it holds %s, not a file system", cmp.Or(found["TYPE"], "something unknown"))
 }
 
@@ -88,16 +95,20 @@ func confirmBlank(device io.ReaderAt, size int64) error {
 			return i18n.Errorf("it cannot be read: %w", err)
 		}
 	}
+
 	if size < backupSuperblock+int64(len(block)) {
 		return nil
 	}
+
 	if _, err := device.ReadAt(block, backupSuperblock); err != nil {
 		return i18n.Errorf("it cannot be read: %w", err)
 	}
+
 	field := binary.LittleEndian.Uint16
 	if field(block[magicOffset:]) == ext4Magic && field(block[groupOffset:]) == 1 {
 		return i18n.Errorf("it holds a damaged file system; repair that with e2fsck, or remove the volume")
 	}
+
 	return nil
 }
 
@@ -108,9 +119,11 @@ func confirmBlankFile(device string) error {
 		return err
 	}
 	defer f.Close()
+
 	size, err := f.Seek(0, io.SeekEnd)
 	if err != nil {
 		return err
 	}
+
 	return confirmBlank(f, size)
 }

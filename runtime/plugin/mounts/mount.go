@@ -26,10 +26,12 @@ func Mount(ctx context.Context, volumes []Volume, patience time.Duration, progre
 		if err == nil {
 			err = mount(ctx, v, volumes, patience, progress)
 		}
+
 		if err != nil {
 			return i18n.Errorf("mount the volume %s at %s: %w", v.Name, v.Folder, err)
 		}
 	}
+
 	return nil
 }
 
@@ -47,18 +49,22 @@ func mount(ctx context.Context, v Volume, all []Volume, patience time.Duration, 
 	if _, err := os.Stat(v.Devices[0]); err != nil {
 		progress("waiting for the device of the volume " + v.Name)
 	}
+
 	device, err := await(ctx, v.Devices, patience)
 	if err != nil {
 		return err
 	}
+
 	table, err := os.ReadFile("/proc/self/mounts")
 	if err != nil {
 		return err
 	}
+
 	at := foldersOf(string(table), device, resolve)
 	if slices.Contains(at, resolve(v.Folder)) {
 		return nil
 	}
+
 	for _, folder := range at {
 		own := func(other Volume) bool { return other.Name == v.Name && resolve(other.Folder) == folder }
 		if folder == resolve(stagingDir) {
@@ -66,16 +72,20 @@ func mount(ctx context.Context, v Volume, all []Volume, patience time.Duration, 
 		} else if !slices.ContainsFunc(all, own) {
 			err = i18n.Errorf("%s is in use at %s", device, folder)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	if err := format(ctx, device, progress); err != nil {
 		return err
 	}
+
 	if err := fill(ctx, device, v.Folder); err != nil {
 		return err
 	}
+
 	progress(fmt.Sprintf("mounting the volume %s (%s) at %s", v.Name, device, v.Folder))
 	return run(ctx, "mount", device, v.Folder)
 }
@@ -97,6 +107,7 @@ func foldersOf(table, device string, resolve func(string) string) (folders []str
 			folders = append(folders, unescape(fields[1]))
 		}
 	}
+
 	return folders
 }
 
@@ -109,17 +120,21 @@ func format(ctx context.Context, device string, progress func(string)) error {
 	} else if err != nil {
 		return err
 	}
+
 	blank, err := isBlank(exitCode, string(output))
 	if blank {
 		err = confirmBlankFile(device)
 	}
+
 	if err != nil {
 		return i18n.Errorf("%s is left as it is, because %w", device, err)
 	}
 	if !blank {
 		return nil
 	}
+
 	progress("formatting " + device + ", which is blank")
+
 	// It is not cancelled, because half a file system would look like a damaged one.
 	return run(context.WithoutCancel(ctx), "mkfs.ext4", "-q", "-b", "4096", "-m", "0", device)
 }
@@ -129,10 +144,13 @@ func fill(ctx context.Context, device, folder string) (err error) {
 	if err := errors.Join(os.MkdirAll(folder, 0o755), os.MkdirAll(stagingDir, 0o700)); err != nil {
 		return err
 	}
+
 	if err := run(ctx, "mount", device, stagingDir); err != nil {
 		return err
 	}
+
 	defer func() { err = errors.Join(err, run(context.WithoutCancel(ctx), "umount", stagingDir)) }()
+
 	return copyIfEmpty(ctx, folder, stagingDir)
 }
 
@@ -147,20 +165,24 @@ func copyIfEmpty(ctx context.Context, folder, root string) error {
 			return err
 		}
 	}
+
 	mark := filepath.Join(root, incomplete)
 	if _, err := os.Lstat(mark); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	} else if err != nil && !isEmptyDir(root) {
 		return nil
 	}
+
 	if err := os.WriteFile(mark, nil, 0o600); err != nil {
 		return err
 	}
+
 	for _, step := range [][]string{{"sync", "-f", root}, {"cp", "-afx", folder + "/.", root}, {"sync", "-f", root}} {
 		if err := run(ctx, step[0], step[1:]...); err != nil {
 			return err
 		}
 	}
+
 	return os.Remove(mark)
 }
 

@@ -17,10 +17,12 @@ func TestParse(t *testing.T) {
 		{"data", "/srv/my data", []string{"/dev/disk/by-path/pci-0000:00:1f.0", "/dev/xvdf"}},
 		{"logs", "/srv/my data/logs", []string{"/dev/xvdg"}},
 	}
+
 	got, err := Parse(Format([]Volume{volumes[1], volumes[0]}))
 	if err != nil || !reflect.DeepEqual(got, volumes) {
 		t.Errorf("got %v, %v; want %v", got, err, volumes)
 	}
+
 	for _, text := range []string{"data:/srv", "data:srv:/dev/a", "data:/:/dev/a", ":/srv:/dev/a", "data:/srv:-f"} {
 		if _, err := Parse(text); err == nil {
 			t.Errorf("%s is accepted", text)
@@ -57,6 +59,7 @@ func TestADeviceThatCannotBeReadIsNotBlank(t *testing.T) {
 	if err := confirmBlank(noise, noise.Size()); err != nil {
 		t.Errorf("a new encrypted volume: %v", err)
 	}
+
 	for _, size := range []int64{0, 2 * noise.Size()} {
 		if confirmBlank(bytes.NewReader(make([]byte, size/2)), size) == nil {
 			t.Errorf("half of %d bytes can be read, and it counts as blank", size)
@@ -78,6 +81,7 @@ func TestADeviceMayAppearLate(t *testing.T) {
 				t.Errorf("got %q, %v after %v; want %q after %v", got, err, took, want, after)
 			}
 		}
+
 		expect("", time.Minute)
 		time.AfterFunc(40*time.Second, func() { write(t, other, "") })
 		expect(other, 40*time.Second)

@@ -32,6 +32,7 @@ func Parse(text string) (volumes []Volume, err error) {
 		if item == "" {
 			continue
 		}
+
 		name, rest, _ := strings.Cut(item, ":")
 		folder, devices, _ := strings.Cut(rest, ":")
 		v := Volume{name, folder, strings.Fields(devices)}
@@ -39,8 +40,10 @@ func Parse(text string) (volumes []Volume, err error) {
 			slices.ContainsFunc(v.Devices, relative) {
 			return nil, i18n.Errorf("has %q, which is not NAME:FOLDER:DEVICE", item)
 		}
+
 		volumes = append(volumes, v)
 	}
+
 	slices.SortStableFunc(volumes, func(a, b Volume) int { return strings.Compare(a.Folder, b.Folder) })
 	return volumes, nil
 }

@@ -50,12 +50,15 @@ func (p *parser) turns(sign byte, name string) bool {
 func (r *renderer) around(name string) any {
 	whole := r.chain
 	defer func() { r.chain = whole }()
+
 	for rest, up := strings.CutPrefix(name, "../"); up; rest, up = strings.CutPrefix(name, "../") {
 		name = rest
 		r.chain = r.chain[:max(1, len(r.chain)-1)]
 	}
+
 	if name == "this" || name == "" {
 		name = "."
 	}
+
 	return r.find(name)
 }

@@ -38,14 +38,17 @@ func (l Language) Render(text string, data Tree, partial Partial) (string, error
 	if partial == nil {
 		partial = func(string) (string, error) { return "", ErrNoPartial }
 	}
+
 	nodes, err := l.parse(text)
 	if err != nil {
 		return "", err
 	}
+
 	r := renderer{Language: l, partial: partial, parsed: map[string][]node{}, chain: []any{data}}
 	if err := r.all(nodes); err != nil {
 		return "", err
 	}
+
 	return r.out.String(), nil
 }
 
@@ -89,14 +92,17 @@ func (r *renderer) all(nodes []node) error {
 		if err := r.one(&nodes[i]); err != nil {
 			return err
 		}
+
 		r.steps++
 		if r.steps > maxSteps {
 			return errorAt(nodes[i].line, "more than %d steps", int(maxSteps))
 		}
+
 		if r.out.Len() > maxOutput {
 			return errorAt(nodes[i].line, "the result is larger than %d bytes", maxOutput)
 		}
 	}
+
 	return nil
 }
 
@@ -124,6 +130,7 @@ func (r *renderer) one(n *node) error {
 			return errorAt(n.line, "%s: %w", n.name, err)
 		}
 	}
+
 	return nil
 }
 
@@ -132,6 +139,7 @@ func (r *renderer) section(n *node) error {
 	if empty(value) {
 		return r.all(n.otherwise)
 	}
+
 	switch list := value.(type) {
 	case []Tree:
 		for _, item := range list {
@@ -148,6 +156,7 @@ func (r *renderer) section(n *node) error {
 		}
 		return nil
 	}
+
 	return r.with(value, n.inside)
 }
 
@@ -164,6 +173,7 @@ func (r *renderer) include(n *node) error {
 		return errorAt(n.line, "the partial %s includes itself more than %d times", n.name, maxDepth)
 	}
 	defer func() { r.depth-- }()
+
 	key := n.text + "\x00" + n.name
 	nodes, known := r.parsed[key]
 	if !known {
@@ -171,14 +181,18 @@ func (r *renderer) include(n *node) error {
 		if err == nil {
 			nodes, err = r.parse(indent(text, n.text))
 		}
+
 		if err != nil {
 			return errorAt(n.line, "partial %s: %w", n.name, err)
 		}
+
 		r.parsed[key] = nodes
 	}
+
 	if err := r.all(nodes); err != nil {
 		return errorAt(n.line, "partial %s: %w", n.name, err)
 	}
+
 	return nil
 }
 
@@ -187,11 +201,13 @@ func indent(text, blanks string) string {
 	if blanks == "" {
 		return text
 	}
+
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		b.WriteString(blanks)
 		b.WriteString(line)
 	}
+
 	return b.String()
 }
 
@@ -204,19 +220,23 @@ func (r *renderer) find(name string) any {
 	if r.Blocks != nil && (name == "this" || strings.HasPrefix(name, "../")) {
 		return r.around(name)
 	}
+
 	first, rest, dotted := strings.Cut(name, ".")
 	for i := len(r.chain) - 1; i >= 0; i-- {
 		t, ok := r.chain[i].(Tree)
 		if !ok {
 			continue
 		}
+
 		if v, ok := t[name]; ok {
 			return v
 		}
+
 		if v, ok := t[first]; ok && dotted {
 			return within(v, rest)
 		}
 	}
+
 	return nil
 }
 
@@ -225,13 +245,16 @@ func within(value any, name string) any {
 	if !ok {
 		return nil
 	}
+
 	if v, ok := t[name]; ok {
 		return v
 	}
+
 	first, rest, dotted := strings.Cut(name, ".")
 	if v, ok := t[first]; ok && dotted {
 		return within(v, rest)
 	}
+
 	return nil
 }
 
@@ -250,6 +273,7 @@ func empty(value any) bool {
 	case []any:
 		return len(v) == 0
 	}
+
 	return false
 }
 
@@ -263,5 +287,6 @@ func show(value any) string {
 	case bool:
 		return strconv.FormatBool(v)
 	}
+
 	return ""
 }

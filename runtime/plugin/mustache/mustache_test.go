@@ -31,6 +31,7 @@ func TestRender(t *testing.T) {
 		"none":  []Tree{},
 		"vars":  Tree{"db.url": "u"},
 	}
+
 	parts := map[string]string{"p": "[{{name}}]", "lines": "1\n2{{x}}\n", "node": "{{v}}{{#sub}}({{>node}}){{/sub}}"}
 	for _, c := range []struct{ name, text, want string }{
 		{"plain", "no tags {}", "no tags {}"},
@@ -75,13 +76,16 @@ func TestRender(t *testing.T) {
 			}
 		})
 	}
+
 	tree := Tree{
 		"v":   "1",
 		"sub": []Tree{{"v": "2", "sub": []Tree{{"v": "3", "sub": []Tree{}}}}, {"v": "4", "sub": []Tree{}}},
 	}
+
 	if got, err := Render("{{>node}}", tree, lookup(parts)); err != nil || got != "1(2(3))(4)" {
 		t.Errorf("a tree of partials gives %q, %v", got, err)
 	}
+
 	if got, _ := Render("{{v}}", Tree{"v": "{{name}}", "name": "no"}, nil); got != "{{name}}" {
 		t.Errorf("a value was taken for a template: %q", got)
 	}
@@ -94,13 +98,16 @@ func TestLanguage(t *testing.T) {
 			if s.Argument == "" {
 				return s.Otherwise()
 			}
+
 			if err := s.With(s.Find(s.Argument)); err != nil {
 				return err
 			}
+
 			s.Write("+")
 			return s.Inside()
 		},
 	}}
+
 	data := Tree{"name": "n", "a": Tree{"name": "inner"}, "yes": true}
 	for text, want := range map[string]string{
 		"{{#twice a}}{{name}}{{../name}}{{/twice}}":                   "INNERN+NN",
@@ -113,6 +120,7 @@ func TestLanguage(t *testing.T) {
 			t.Errorf("%q gives %q, %v; want %q", text, got, err, want)
 		}
 	}
+
 	if got, err := Render("{{else}}{{this}}{{../name}}{{!-- {{name}}",
 		Tree{"else": "e", "name": "n"}, nil); err != nil || got != "e" {
 		t.Errorf("a recipe gets %q, %v", got, err)
@@ -127,6 +135,7 @@ func TestErrors(t *testing.T) {
 		"twice": "{{>twice}}{{>twice}}",
 		"grow":  "{{#l}}{{>grow}}{{/l}}" + strings.Repeat("x", 1000),
 	}
+
 	for text, want := range map[string]string{
 		"a\n{{x":                             "line 2: the tag {{ is not closed by }}",
 		"{{{x}}":                             "line 1: the tag {{ is not closed by }}}",
@@ -146,17 +155,21 @@ func TestErrors(t *testing.T) {
 			t.Errorf("%.60q gives %.60q, %v; want %s", text, got, err, want)
 		}
 	}
+
 	l := make([]Tree, 50)
 	for i := range l {
 		l[i] = Tree{}
 	}
+
 	if _, err := Render("{{>grow}}", Tree{"l": l}, lookup(parts)); err == nil {
 		t.Error("a template grows without end")
 	}
+
 	if _, err := Render(strings.Repeat("{{#l}}", 8)+"{{a}}"+strings.Repeat("{{/l}}", 8),
 		Tree{"l": l}, nil); err == nil || !strings.Contains(err.Error(), "steps") {
 		t.Error("sections multiply without end:", err)
 	}
+
 	if _, err := Render("{{>x}}", nil, nil); !errors.Is(err, ErrNoPartial) {
 		t.Error(err)
 	}
@@ -170,6 +183,7 @@ func FuzzRender(f *testing.F) {
 	} {
 		f.Add(s)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := Render(text, Tree{"x": "1", "l": []Tree{{"v": "2"}}}, lookup(map[string]string{"p": "q{{x}}"}))
 		if !strings.Contains(text, "{{") && (err != nil || got != text) {
@@ -183,6 +197,7 @@ func BenchmarkRender(b *testing.B) {
 	for i := range list {
 		list[i] = Tree{"instancePath": "/vm/tomcat", "vars": Tree{"ip": "10.0.0.1", "port": "8080"}}
 	}
+
 	data := Tree{"importLists": []Tree{{"prefix": "Tomcat", "imports": list}}}
 	text := "#!/bin/sh\n{{#importLists}}\n# {{prefix}}\n{{#imports}}\n" +
 		"server {{vars.ip}}:{{vars.port}} # {{instancePath}}\n{{/imports}}\n{{/importLists}}\n"

@@ -26,14 +26,17 @@ func (l Language) parse(text string) ([]node, error) {
 			p.literal(text[p.at:])
 			break
 		}
+
 		start := p.at + n
 		if err := p.tag(start); err != nil {
 			return nil, errorAt(p.lineAt(start), "%w", err)
 		}
 	}
+
 	if top := p.stack[len(p.stack)-1]; len(p.stack) > 1 {
 		return nil, errorAt(top.line, "the section %s is not closed", top.name)
 	}
+
 	return p.stack[0].inside, nil
 }
 
@@ -61,10 +64,12 @@ func (p *parser) add(n node) {
 func (p *parser) tag(start int) error {
 	inner := start + len(p.open)
 	shut := p.shut
+
 	sign := byte(0)
 	if inner < len(p.text) {
 		sign = p.text[inner]
 	}
+
 	switch sign {
 	case '{':
 		shut = "}" + shut
@@ -75,16 +80,20 @@ func (p *parser) tag(start int) error {
 			shut = "--" + shut
 		}
 	}
+
 	n := 0
+
 	if strings.IndexByte("#^/!>=&{", sign) >= 0 && sign != 0 {
 		inner++
 	} else {
 		sign = 0
 	}
+
 	n = strings.Index(p.text[inner:], shut)
 	if n < 0 {
 		return i18n.Errorf("the tag %s is not closed by %s", p.open, shut)
 	}
+
 	name := strings.TrimSpace(p.text[inner : inner+n])
 	end := inner + n + len(shut)
 	before := start
@@ -92,14 +101,18 @@ func (p *parser) tag(start int) error {
 	turns := p.turns(sign, name)
 	alone := (turns || (strings.IndexByte("#^/!>=", sign) >= 0 && sign != 0)) && p.alone(&before, &after)
 	p.literal(p.text[p.at:before])
+
 	blanks := ""
 	if alone {
 		blanks = p.text[before:start]
 	}
+
 	p.at = after
+
 	if name == "" && sign != '!' {
 		return i18n.Errorf("a tag has no name")
 	}
+
 	if turns {
 		top := &p.stack[len(p.stack)-1]
 		// swapped at the end of the section
@@ -108,6 +121,7 @@ func (p *parser) tag(start int) error {
 		top.turned = true
 		return nil
 	}
+
 	return p.do(sign, name, blanks, p.lineAt(start))
 }
 
@@ -118,18 +132,23 @@ func (p *parser) alone(before, after *int) bool {
 	for b > 0 && (p.text[b-1] == ' ' || p.text[b-1] == '\t') {
 		b--
 	}
+
 	if (b > 0 && p.text[b-1] != '\n') || b < p.at {
 		return false
 	}
+
 	for a < len(p.text) && (p.text[a] == ' ' || p.text[a] == '\t') {
 		a++
 	}
+
 	if strings.HasPrefix(p.text[a:], "\r\n") {
 		a++
 	}
+
 	if a < len(p.text) && p.text[a] != '\n' {
 		return false
 	}
+
 	*before = b
 	*after = min(a+1, len(p.text))
 	return true
@@ -138,33 +157,42 @@ func (p *parser) alone(before, after *int) bool {
 func (p *parser) do(sign byte, name, blanks string, line int) error {
 	switch sign {
 	case '!':
+
 	case '#', '^':
 		k := section
 		if sign == '^' {
 			k = inverted
 		}
+
 		argument := ""
 		if word, rest, _ := strings.Cut(name, " "); k == section && p.blocks[word] != nil {
 			k = block
 			name = word
 			argument = strings.TrimSpace(rest)
 		}
+
 		if len(p.stack) > maxDepth {
 			return i18n.Errorf("more than %d nested sections", maxDepth)
 		}
+
 		p.stack = append(p.stack, node{kind: k, name: name, argument: argument, line: line})
+
 	case '/':
 		top := p.stack[len(p.stack)-1]
 		if len(p.stack) == 1 || top.name != name {
 			return p.unexpected(name)
 		}
+
 		if top.turned {
 			top.inside, top.otherwise = top.otherwise, top.inside
 		}
+
 		p.stack = p.stack[:len(p.stack)-1]
 		p.add(top)
+
 	case '>':
 		p.add(node{kind: include, name: name, text: blanks, line: line})
+
 	case '=':
 		words := strings.Fields(name)
 		if len(words) != 2 || strings.Contains(name, "=") {
@@ -172,9 +200,11 @@ func (p *parser) do(sign byte, name, blanks string, line int) error {
 		}
 		p.open = words[0]
 		p.shut = words[1]
+
 	default:
 		p.add(node{kind: variable, name: name, line: line, bare: sign != 0})
 	}
+
 	return nil
 }
 

@@ -35,6 +35,7 @@ func (s System) Install(ctx context.Context, c *plugin.Call) plugin.Result {
 	if len(wanted) == 0 {
 		return plugin.Result{}
 	}
+
 	missing, err := s.missing(wanted)
 	names := strings.Join(missing, " ")
 	switch {
@@ -55,9 +56,11 @@ func (s System) Install(ctx context.Context, c *plugin.Call) plugin.Result {
 	default:
 		err = s.install(ctx, c, missing)
 	}
+
 	if err != nil {
 		return plugin.Fail(i18n.Textf("install the packages %s: %v", names, err))
 	}
+
 	return plugin.Result{}
 }
 
@@ -77,25 +80,31 @@ func (s System) InstallForMachine(ctx context.Context, c *plugin.Call, wanted []
 	default:
 		err = s.install(ctx, c, missing)
 	}
+
 	if err != nil {
 		return i18n.Errorf("install the packages of the machine, %s: %w", names, err)
 	}
+
 	return nil
 }
 
 // install runs apt-get.
 func (s System) install(ctx context.Context, c *plugin.Call, names []string) (err error) {
 	c.Print("installing " + strings.Join(names, " "))
+
 	cmd := process.Of(c)
 	cmd.Path, err = exec.LookPath("sh")
 	if err != nil {
 		return err
 	}
+
 	cmd.Args = append([]string{"-c", installScript, "packages", s.Root}, names...)
 	cmd.RunAs = ""
+
 	if r := process.Run(ctx, cmd); r.Failed() {
 		return i18n.Errorf("apt-get: %s", r.Reason())
 	}
+
 	return nil
 }
 
@@ -106,6 +115,7 @@ func (s System) missing(wanted []string) ([]string, error) {
 		return wanted, err
 	}
 	defer f.Close()
+
 	return lacks(f, wanted)
 }
 
@@ -115,6 +125,7 @@ func lacks(status io.Reader, wanted []string) ([]string, error) {
 	name := ""
 	installed := false
 	found := func(name string) { missing = slices.DeleteFunc(missing, func(p string) bool { return p == name }) }
+
 	lines := bufio.NewScanner(status)
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() && len(missing) > 0 {
@@ -132,5 +143,6 @@ func lacks(status io.Reader, wanted []string) ([]string, error) {
 			}
 		}
 	}
+
 	return missing, lines.Err()
 }

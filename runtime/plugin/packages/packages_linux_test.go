@@ -34,6 +34,7 @@ func TestInstall(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range []struct {
 		system         System
 		packages, want string
@@ -48,16 +49,19 @@ func TestInstall(t *testing.T) {
 		call := &plugin.Call{Dir: root, Environ: []string{"PATH=" + root + "/usr/sbin:/usr/bin:/bin"}}
 		call.View.Policy.Packages = c.packages
 		call.Output = func(l plugin.Line) { last = l.Text }
+
 		r := c.system.Install(t.Context(), call)
 		if got := last + r.Error; !strings.HasSuffix(got, c.want) || (c.want == "" && got != "") {
 			t.Errorf("%+v gives %q", c, got)
 		}
 	}
+
 	testInstallForMachine(t, root)
 	links, _ := fs.Glob(os.DirFS(root+"/etc/rc2.d"), "*")
 	if got := strings.Join(links, " "); got != "K01cancelled K01d S01old" {
 		t.Errorf("init scripts: %s", got)
 	}
+
 	enabled, _ := os.ReadDir(root + "/" + units)
 	programs, _ := os.ReadDir(root + "/usr/sbin")
 	if len(enabled) != 1 || enabled[0].Name() != "old.service" || len(programs) != 1 {
@@ -81,9 +85,11 @@ func testInstallForMachine(t *testing.T, root string) {
 		call := &plugin.Call{Dir: root, Environ: []string{"PATH=" + root + "/usr/sbin:/usr/bin:/bin"}}
 		call.Output = func(l plugin.Line) { got = l.Text }
 		call.Warn = func(text string) { got = "warning: " + text }
+
 		if err := c.system.InstallForMachine(t.Context(), call, strings.Fields(c.packages)); err != nil {
 			got = err.Error()
 		}
+
 		if got != c.want {
 			t.Errorf("%+v gives %q", c, got)
 		}

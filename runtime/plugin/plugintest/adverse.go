@@ -233,6 +233,7 @@ func bounded(t *testing.T, c *Record) {
 	for _, l := range c.Lines("") {
 		size += len(l) + 1
 	}
+
 	if size > 1<<20+100 {
 		t.Errorf("%d bytes were forwarded", size)
 	}
@@ -250,27 +251,34 @@ func (r *Recipe) run(t *testing.T, p plugin.Plugin) {
 	if r.Limit > 0 {
 		t.Parallel() // they wait most of the time
 	}
+
 	c := NewCall(t, lifecycle.Start, map[string]string{"scripts/start.sh": r.Script})
 	c.Who.Request = fmt.Sprintf("adverse-%d-%d", os.Getpid(), time.Now().UnixNano())
 	c.Context = filepath.Join(filepath.Dir(c.Dir), "context.json")
+
 	for name, value := range r.Values {
 		c.View.Exports = append(c.View.Exports, model.Variable{Name: name, Value: model.Text(value)})
 	}
+
 	c.View.Imports = []agent.Imports{{Prefix: "DB"}}
 	limit := r.Limit
 	if limit == 0 {
 		limit = time.Minute
 	}
+
 	if err := p.Initialize(t.Context(), &c.Call); err != nil {
 		t.Fatal(err)
 	}
+
 	before := resident()
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
+
 	got := p.Run(ctx, &c.Call)
 	took := time.Since(began)
 	t.Logf("ended after %v: %+v", took.Round(10*time.Millisecond), got)
+
 	if got.ExitCode != r.Code || !strings.Contains(got.Error, r.Error) || (r.Error == "") != (got.Error == "") {
 		t.Errorf("ended with %+v; want code %d, %q", got, r.Code, r.Error)
 	}
@@ -283,6 +291,7 @@ func (r *Recipe) run(t *testing.T, p plugin.Plugin) {
 	if took > time.Minute {
 		t.Errorf("took %v", took)
 	}
+
 	switch grown := resident() - before; {
 	case r.Limit > 0: // other tests run at the same time
 	case grown > maxGrowth:
@@ -290,10 +299,13 @@ func (r *Recipe) run(t *testing.T, p plugin.Plugin) {
 	case grown > 1<<20:
 		t.Logf("the memory grew by %d MiB", grown>>20)
 	}
+
 	if _, err := os.Lstat(c.Context); err == nil {
 		t.Error("the file of ROBOCONF_CONTEXT_FILE stays")
 	}
+
 	r.alone(t, c)
+
 	if r.Check != nil {
 		r.Check(t, c)
 	}
@@ -307,6 +319,7 @@ func (r *Recipe) alone(t *testing.T, c *Record) {
 		}
 		return
 	}
+
 	seen := false // a process that executes another program has no environment for a moment
 	wait.True(t, "its daemon was seen, then ended", func() bool {
 		left := running(c.Who.Request)
@@ -327,11 +340,13 @@ func running(request string) (pids []int) {
 		if err != nil {
 			continue
 		}
+
 		env, err := os.ReadFile(filepath.Join("/proc", e.Name(), "environ")) // empty for a process that has ended
 		if err == nil && bytes.Contains(env, mark) {
 			pids = append(pids, pid)
 		}
 	}
+
 	return pids
 }
 

@@ -37,22 +37,29 @@ type Record struct {
 // environment contains only PATH, and the grace period is short.
 func NewCall(t testing.TB, op lifecycle.Operation, files map[string]string) *Record {
 	t.Helper()
+
 	dir := filepath.Join(t.TempDir(), "instance")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	for name, text := range files {
 		path := filepath.Join(dir, filepath.FromSlash(name))
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	r := &Record{}
 	r.Call = plugin.Call{
-		Op: op, Dir: dir, Environ: []string{"PATH=/usr/local/bin:/usr/bin:/bin"}, Grace: 300 * time.Millisecond,
+		Op:      op,
+		Dir:     dir,
+		Environ: []string{"PATH=/usr/local/bin:/usr/bin:/bin"},
+		Grace:   300 * time.Millisecond,
 		View: agent.View{
 			Path:      "/vm/x",
 			Name:      "x",
@@ -72,6 +79,7 @@ func NewCall(t testing.TB, op lifecycle.Operation, files map[string]string) *Rec
 			r.warnings = append(r.warnings, text)
 		},
 	}
+
 	return r
 }
 
@@ -79,11 +87,13 @@ func NewCall(t testing.TB, op lifecycle.Operation, files map[string]string) *Rec
 func (r *Record) Lines(stream string) (list []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	for _, l := range r.lines {
 		if stream == "" || stream == l.Stream {
 			list = append(list, l.Text)
 		}
 	}
+
 	return list
 }
 
@@ -104,6 +114,7 @@ func Run(t *testing.T, p plugin.Plugin, files map[string]string) {
 			t.Errorf("PL-4: %q", name)
 		}
 	})
+
 	t.Run("every operation succeeds, twice", func(t *testing.T) {
 		for _, op := range Operations {
 			c := call(t, op, files)
@@ -111,32 +122,39 @@ func Run(t *testing.T, p plugin.Plugin, files map[string]string) {
 				if err := p.Initialize(t.Context(), &c.Call); err != nil {
 					t.Fatalf("initialize: %v", err)
 				}
+
 				if r := p.Run(t.Context(), &c.Call); r.Failed() {
 					t.Errorf("%s: %+v\n%s", op, r, c.Text())
 				}
 			}
 		}
 	})
+
 	t.Run("a call without functions is a call", func(t *testing.T) {
 		c := call(t, lifecycle.Start, files)
 		c.Output = nil
 		c.Warn = nil
 		c.Log = nil
+
 		if err := p.Initialize(t.Context(), &c.Call); err != nil {
 			t.Fatal(err)
 		}
+
 		if r := p.Run(t.Context(), &c.Call); r.Failed() {
 			t.Errorf("%+v", r)
 		}
 	})
+
 	t.Run("a call that is cancelled already returns", func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
+
 		c := call(t, lifecycle.Start, files)
 		if r := p.Run(ctx, &c.Call); r.Failed() && r.Error != "cancelled" {
 			t.Errorf("LC-132: %+v", r)
 		}
 	})
+
 	t.Run("instances do not disturb each other", func(t *testing.T) {
 		var all sync.WaitGroup
 		for range 4 {
@@ -145,13 +163,16 @@ func Run(t *testing.T, p plugin.Plugin, files map[string]string) {
 				if err := p.Initialize(t.Context(), &c.Call); err != nil {
 					t.Error(err)
 				}
+
 				if r := p.Run(t.Context(), &c.Call); r.Failed() {
 					t.Errorf("%+v", r)
 				}
 			})
 		}
+
 		all.Wait()
 	})
+
 	t.Run("nothing is kept outside the directory", func(t *testing.T) { leavesNothing(t, p, files) })
 }
 
@@ -165,6 +186,7 @@ func call(t testing.TB, op lifecycle.Operation, files map[string]string) *Record
 			Status: lifecycle.DeployedStarted,
 		}
 	}
+
 	return c
 }
 
@@ -173,25 +195,32 @@ func call(t testing.TB, op lifecycle.Operation, files map[string]string) *Record
 func leavesNothing(t *testing.T, p plugin.Plugin, files map[string]string) {
 	temp := t.TempDir()
 	t.Setenv("TMPDIR", temp)
+
 	before, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	goroutines := runtime.NumGoroutine()
+
 	for _, op := range Operations {
 		c := call(t, op, files)
 		if err := p.Initialize(t.Context(), &c.Call); err != nil {
 			t.Fatal(err)
 		}
+
 		if r := p.Run(t.Context(), &c.Call); r.Failed() {
 			t.Errorf("%s: %+v", op, r)
 		}
 	}
+
 	if left, err := os.ReadDir(temp); err != nil || len(left) > 0 {
 		t.Errorf("temporary files stay: %v %v", left, err)
 	}
+
 	if after, err := os.Getwd(); err != nil || after != before {
 		t.Errorf("the working folder is %s, was %s", after, before)
 	}
+
 	wait.True(t, "its goroutines end", func() bool { return runtime.NumGoroutine() <= goroutines })
 }

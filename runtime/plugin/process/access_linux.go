@@ -18,9 +18,12 @@ func AsOwner(pid int, read func()) {
 		read()
 		return
 	}
+
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
+
 	dumpable, _, _ := syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_GET_DUMPABLE, 0, 0)
+
 	// they report no errors (setfsuid(2))
 	_ = syscall.Setfsgid(int(owner.Gid))
 	_ = syscall.Setfsuid(int(owner.Uid))
@@ -30,6 +33,7 @@ func AsOwner(pid int, read func()) {
 		// a change of ids resets it
 		_, _, _ = syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_SET_DUMPABLE, dumpable, 0)
 	}()
+
 	read()
 }
 

@@ -48,9 +48,11 @@ func newCapture(c *Command, out, errs *os.File) *capture {
 	if c.Log != nil {
 		k.kept.half = maxLog / 2
 	}
+
 	for i := range k.pipes {
 		k.readers.Go(func() { k.read(i) })
 	}
+
 	k.forwarder.Go(k.forward)
 	return k
 }
@@ -67,6 +69,7 @@ func (k *capture) read(stream int) {
 				k.nudge()
 			}
 		}
+
 		if err != nil {
 			k.held[stream] = errors.Is(err, os.ErrDeadlineExceeded)
 			return
@@ -88,13 +91,17 @@ func (k *capture) close(drain time.Duration) (held bool) {
 	for _, p := range k.pipes {
 		_ = p.SetReadDeadline(until) // pipes have deadlines
 	}
+
 	k.readers.Wait()
+
 	for _, p := range k.pipes {
 		_ = p.Close() // they are only read
 	}
+
 	k.mu.Lock()
 	k.done = true
 	k.mu.Unlock()
+
 	k.nudge()
 	k.forwarder.Wait()
 	return k.held[0] || k.held[1]
@@ -110,9 +117,11 @@ func (k *capture) forward() {
 			k.kept.head = nil
 			k.kept.held = 0
 			k.mu.Unlock()
+
 			for _, s := range segments {
 				k.lines.add(s.stream, s.data)
 			}
+
 			if done {
 				k.lines.skip(k.kept.lost)
 				for _, s := range k.kept.tail {
@@ -121,6 +130,7 @@ func (k *capture) forward() {
 				k.lines.close()
 				return
 			}
+
 			if len(segments) == 0 {
 				break
 			}
@@ -160,9 +170,11 @@ func (s *store) add(stream int, data []byte) (news bool) {
 		data = data[n:]
 		news = true
 	}
+
 	if len(data) == 0 {
 		return news
 	}
+
 	var spare []byte
 	for len(s.tail) > 0 && s.size+len(data) > s.half {
 		s.size -= s.tail[0].cost()
@@ -171,9 +183,11 @@ func (s *store) add(stream int, data []byte) (news bool) {
 		s.tail[0] = segment{}
 		s.tail = s.tail[1:] // append moves the rest to a new array now and then
 	}
+
 	more := 0
 	s.tail, more = push(s.tail, stream, data, spare)
 	s.size += more
+
 	return news
 }
 
@@ -185,9 +199,11 @@ func push(list []segment, stream int, data, spare []byte) ([]segment, int) {
 		list[n].data = append(list[n].data, data...)
 		return list, 0
 	}
+
 	if cap(spare) < len(data) || cap(spare) > 2*len(data) {
 		spare = make([]byte, 0, max(len(data), minRoom))
 	}
+
 	s := segment{stream, append(spare[:0], data...)}
 	return append(list, s), s.cost()
 }
@@ -211,6 +227,7 @@ func newLines(c *Command) *lines {
 			l.output(line)
 		}
 	}
+
 	return l
 }
 
@@ -218,6 +235,7 @@ func (l *lines) add(stream int, data []byte) {
 	for len(data) > 0 {
 		piece, rest, whole := cutLine(data)
 		data = rest
+
 		if !l.drop[stream] {
 			// A secret that begins before the limit of the line may end after it, so this number of additional bytes
 			// is kept until it is masked.
@@ -229,6 +247,7 @@ func (l *lines) add(stream int, data []byte) {
 			}
 			l.part[stream] = append(l.part[stream], piece...)
 		}
+
 		if whole {
 			if !l.drop[stream] {
 				l.end(stream, false)
@@ -252,9 +271,11 @@ func cutLine(data []byte) (piece, rest []byte, whole bool) {
 func (l *lines) end(stream int, cut bool) {
 	text := strings.TrimSuffix(string(l.part[stream]), "\r")
 	l.part[stream] = l.part[stream][:0]
+
 	if l.secrets != nil {
 		text = l.secrets.Replace(text)
 	}
+
 	text = strings.ToValidUTF8(text, "\uFFFD")
 	if len(text) > maxLine {
 		n := maxLine
@@ -264,6 +285,7 @@ func (l *lines) end(stream int, cut bool) {
 		text = text[:n]
 		cut = true
 	}
+
 	l.forward(plugin.Line{Stream: streams[stream], Text: text, Cut: cut})
 }
 
@@ -311,15 +333,18 @@ func (l *lines) skip(lost int64) {
 	if lost == 0 {
 		return
 	}
+
 	for i := range l.part {
 		if len(l.part[i]) > 0 {
 			l.end(i, true)
 		}
 		l.drop[i] = true
 	}
+
 	if l.log != nil {
 		l.log(gap(lost))
 	}
+
 	l.limit.lost += lost
 }
 
@@ -358,14 +383,17 @@ func (l *limiter) add(line plugin.Line) {
 		l.output(line)
 		return
 	}
+
 	l.tail = append(l.tail, line)
 	l.size += n
+
 	first := 0
 	for ; l.size > maxForward/2; first++ {
 		gone := len(l.tail[first].Text)
 		l.size -= gone + lineCost
 		l.lost += int64(gone) + 1
 	}
+
 	l.tail = l.tail[first:] // append moves the rest to a new array now and then, so removed lines are freed
 }
 
@@ -373,9 +401,11 @@ func (l *limiter) close() {
 	if l.lost > 0 {
 		l.output(gap(l.lost))
 	}
+
 	for _, line := range l.tail {
 		l.output(line)
 	}
+
 	l.tail = nil
 }
 
@@ -388,9 +418,11 @@ func masker(secrets []string) (*strings.Replacer, int) {
 		pairs = append(pairs, s, mask)
 		longest = max(longest, len(s))
 	}
+
 	if len(pairs) == 0 {
 		return nil, 0
 	}
+
 	return strings.NewReplacer(pairs...), longest
 }
 
@@ -399,9 +431,11 @@ func Mask(text string, secrets []string) string {
 	if text == "" || len(secrets) == 0 {
 		return text
 	}
+
 	if replacer, _ := masker(secrets); replacer != nil {
 		return replacer.Replace(text)
 	}
+
 	return text
 }
 

@@ -31,15 +31,18 @@ func TestBinaryAndLongLines(t *testing.T) {
 	) {
 		c.Output = func(l plugin.Line) { got = append(got, l) }
 	})
+
 	if len(got) != 3 {
 		t.Fatalf("%d lines", len(got))
 	}
+
 	if got[0].Text != "x\uFFFDy\x00z" || got[0].Cut {
 		t.Errorf("%q", got[0].Text)
 	}
 	if got[1].Text != strings.Repeat("a", maxLine) || !got[1].Cut {
 		t.Errorf("%d bytes, cut %v", len(got[1].Text), got[1].Cut)
 	}
+
 	if n := len(got[2].Text); n != maxLine-1 || !utf8.ValidString(got[2].Text) || !got[2].Cut {
 		t.Errorf("%d bytes, cut %v: %q", n, got[2].Cut, got[2].Text[n-4:])
 	}
@@ -56,6 +59,7 @@ func TestSecretsAreMasked(t *testing.T) {
 		c.Secrets = secrets
 		c.Output = func(l plugin.Line) { all.WriteString(l.Text + "\n") }
 	})
+
 	got := strings.Split(all.String(), "\n")
 	want := []string{"a " + mask + " b " + mask + " c", mask, mask, mask, strings.Repeat("x", maxLine-3) + mask[:3], ""}
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
@@ -79,6 +83,7 @@ func TestMuchOutput(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			before := resident(t)
 			var forwarded, logged, left int64
+
 			var first, last string
 			peak := int64(0)
 			r, _ := run(t, t.Context(), c.text, func(c *Command) {
@@ -86,26 +91,33 @@ func TestMuchOutput(t *testing.T) {
 					if first == "" {
 						first = l.Text
 					}
+
 					last = l.Text
 					left += l.Left
+
 					if l.Left == 0 {
 						forwarded += int64(len(l.Text)) + 1
 					}
 				}
+
 				c.Log = func(l plugin.Line) { logged += int64(len(l.Text)) + 1 }
 			})
+
 			peak = resident(t) - before
+
 			if r.Failed() || first != c.first || last != c.last {
 				t.Errorf("%+v, from %q to %q", r, first, last)
 			}
 			if forwarded > maxForward || logged > maxLog+100 {
 				t.Errorf("forwarded %d, logged %d", forwarded, logged)
 			}
+
 			// The rest of the line in which the gap ends may be missing.
 			if lost := 200_000_000 + int64(len("begin\n\nend\n")) - left - forwarded; name == "lines" &&
 				(forwarded < maxForward/2 || lost < 0 || lost > maxLine) {
 				t.Errorf("forwarded %d, left out %d, not reported %d", forwarded, left, lost)
 			}
+
 			t.Logf("memory grew by %d KiB; forwarded %d, logged %d, left out %d", peak>>10, forwarded, logged, left)
 			if peak > 128<<20 { // the race detector needs several times more
 				t.Errorf("memory grew by %d MiB", peak>>20)
@@ -120,10 +132,12 @@ func resident(t testing.TB) int64 {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	pages, err := strconv.ParseInt(strings.Fields(string(text))[1], 10, 64)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return pages * int64(os.Getpagesize())
 }
 
@@ -142,6 +156,7 @@ func TestSlowReaderDoesNotBlockTheProgram(t *testing.T) {
 			}
 		}
 	})
+
 	if r.Failed() {
 		t.Error(r)
 	}
@@ -159,6 +174,7 @@ func TestStoreIsBounded(t *testing.T) {
 			s.add(chance.IntN(2), chunk[:n])
 			total += int64(n)
 		}
+
 		cost := 0
 		kept := int64(0)
 		for _, list := range [][]segment{s.head, s.tail} {
@@ -167,6 +183,7 @@ func TestStoreIsBounded(t *testing.T) {
 				kept += int64(len(one.data))
 			}
 		}
+
 		if cost > 2*maxLog || kept+s.lost != total {
 			t.Errorf("writes of %d: costs %d; kept %d, lost %d of %d", largest, cost, kept, s.lost, total)
 		}
@@ -178,12 +195,14 @@ func FuzzLines(f *testing.F) {
 	f.Add([]byte("one\ntwo\r\nthree"), []byte("err\n"), "secret", uint8(3))
 	f.Add([]byte("\xff\xfe\n\n\x00"), []byte("a secret b\nse"), "secret", uint8(1))
 	f.Add([]byte(strings.Repeat("x", maxLine+9)+"\n"), []byte{}, "", uint8(200))
+
 	f.Fuzz(func(t *testing.T, out, errs []byte, secret string, piece uint8) {
 		var got [2][]string
 		c := Command{Output: func(l plugin.Line) {
 			if len(l.Text) > maxLine || !utf8.ValidString(l.Text) || strings.Contains(l.Text, "\n") {
 				t.Errorf("bad line: %q", l.Text)
 			}
+
 			if l.Left == 0 {
 				i := 0
 				if l.Stream == "err" {
@@ -192,9 +211,11 @@ func FuzzLines(f *testing.F) {
 				got[i] = append(got[i], l.Text)
 			}
 		}}
+
 		if len(secret) > 8 && !strings.ContainsAny(secret, "\r\n*") && utf8.ValidString(secret) {
 			c.Secrets = []string{secret}
 		}
+
 		l := newLines(&c)
 		for i, data := range [][]byte{out, errs} {
 			for rest := data; len(rest) > 0; {
@@ -203,7 +224,9 @@ func FuzzLines(f *testing.F) {
 				rest = rest[n:]
 			}
 		}
+
 		l.close()
+
 		for i, data := range [][]byte{out, errs} {
 			want := strings.Count(string(data), "\n")
 			if len(data) > 0 && data[len(data)-1] != '\n' {
@@ -212,6 +235,7 @@ func FuzzLines(f *testing.F) {
 			if len(got[i]) != want {
 				t.Errorf("%d lines, want %d", len(got[i]), want)
 			}
+
 			if c.Secrets != nil && strings.Contains(strings.Join(got[i], "\n"), secret) {
 				t.Error("the secret shows")
 			}

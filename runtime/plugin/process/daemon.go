@@ -41,6 +41,7 @@ func Watch(id ID) *Daemon {
 		cancel()
 		<-returned
 	}
+
 	go func() {
 		defer close(returned)
 		d.result = id.wait(ctx)
@@ -48,6 +49,7 @@ func Watch(id ID) *Daemon {
 			close(d.done)
 		}
 	}()
+
 	return d
 }
 
@@ -78,25 +80,32 @@ func (d *Daemon) Stop(ctx context.Context, grace time.Duration) (killed bool, er
 func (d *Daemon) StopWith(ctx context.Context, signal string, grace time.Duration) (killed bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, grace)
 	defer cancel()
+
 	if !d.terminate(signal) && !d.Alive() {
 		return false, nil
 	}
+
 	select {
 	case <-d.done:
 	case <-ctx.Done():
 	}
+
 	if Until(ctx, func() bool { return len(d.Members()) == 0 }) {
 		return false, nil
 	}
+
 	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
+
 	if !Until(ctx, func() bool { return !d.Kill() }) { // repeated, because a process may have forked just before
 		return true, errStays
 	}
+
 	select {
 	case <-d.done:
 	case <-ctx.Done():
 	}
+
 	return true, nil
 }
 
@@ -110,6 +119,7 @@ func Until(ctx context.Context, holds func() bool) bool {
 			return false
 		}
 	}
+
 	return true
 }
 

@@ -36,21 +36,26 @@ func (id ID) wait(ctx context.Context) plugin.Result {
 	if errno != 0 {
 		return id.poll(ctx)
 	}
+
 	_ = syscall.SetNonblock(int(fd), true) // otherwise Read fails below
 	f := os.NewFile(fd, "pidfd")
 	defer f.Close()
 	defer context.AfterFunc(ctx, func() { _ = f.Close() })()
+
 	if id.replaced() {
 		return unknownStatus
 	}
+
 	raw, err := f.SyscallConn()
 	if err != nil || raw.Read(func(uintptr) bool { return !id.Alive() }) != nil {
 		return id.poll(ctx)
 	}
+
 	result := id.reap()
 	if result == unknownStatus {
 		_ = raw.Control(func(fd uintptr) { result = reapedResult(fd) }) // it fails after a release
 	}
+
 	return result
 }
 
@@ -63,10 +68,12 @@ func reapedResult(pidfd uintptr) plugin.Result {
 		_      [52]byte
 		status int32
 	}{mask: infoExit}
+
 	_, _, errno := syscall.Syscall(syscall.SYS_IOCTL, pidfd, getInfo, uintptr(unsafe.Pointer(&info)))
 	if errno != 0 || info.mask&infoExit == 0 {
 		return unknownStatus
 	}
+
 	return statusResult(syscall.WaitStatus(info.status))
 }
 
@@ -75,12 +82,14 @@ func (id ID) Members() (pids []int) {
 	if id.replaced() {
 		return nil
 	}
+
 	for m := range table() {
 		older := len(m.started) < len(id.Started) || (len(m.started) == len(id.Started) && m.started < id.Started)
 		if m.session == id.PID || (!older && id.Mark != 0 && procmark.Of(m.pid) == id.Mark) {
 			pids = append(pids, m.pid)
 		}
 	}
+
 	return pids
 }
 
@@ -95,6 +104,7 @@ func (id ID) Main(signal string) (pid int, workers []int) {
 				workers = append(workers, m.pid)
 			}
 		}
+
 		if len(workers) != 1 || !isShell(pid) || traps(pid, signal) {
 			return pid, workers
 		}

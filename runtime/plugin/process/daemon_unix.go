@@ -41,37 +41,51 @@ func Spawn(c Command, output *os.File, machine procmark.Mark, record func(ID) er
 	if line := shebang(c.Path); strings.HasSuffix(line, "\r") {
 		return nil, i18n.Errorf(i18n.Textf("interpreter not found: %s", crlf(c.Path, line)))
 	}
+
 	catchIgnored()
+
 	closed, open, err := os.Pipe()
 	if err != nil {
 		return nil, i18n.Errorf("create a pipe: %w", err)
 	}
 	defer closed.Close()
 	defer open.Close()
+
 	shell, args := Shell(gate)
 	cmd := &exec.Cmd{
-		Path: shell, Args: slices.Concat([]string{shell}, args, []string{"run", c.Path}, c.Args), Dir: c.Dir,
-		Env: append([]string{}, c.Env...), Stdout: output, Stderr: output, ExtraFiles: []*os.File{closed},
+		Path:       shell,
+		Args:       slices.Concat([]string{shell}, args, []string{"run", c.Path}, c.Args),
+		Dir:        c.Dir,
+		Env:        append([]string{}, c.Env...),
+		Stdout:     output,
+		Stderr:     output,
+		ExtraFiles: []*os.File{closed},
 	}
+
 	if err := isolate(cmd, c.RunAs); err != nil {
 		return nil, err
 	}
+
 	allowPort(cmd.SysProcAttr, c.Port)
+
 	if err := cmd.Start(); err != nil {
 		c.Path = shell
 		return nil, i18n.Errorf(c.explain(err))
 	}
+
 	pid := cmd.Process.Pid
 	id := ID{PID: pid, Boot: boot.ID(), Mark: machine.Service(pid)}
 	id.Started, _ = startTime(pid)
 	if err = record(id); err == nil {
 		_, err = fmt.Fprintln(open, id.Mark)
 	}
+
 	if err != nil {
 		_ = open.Close()
 		_ = cmd.Wait() // it ends at the gate
 		return nil, err
 	}
+
 	_ = cmd.Process.Release() // ID.wait reaps it
 	return Watch(id), nil
 }
@@ -97,6 +111,7 @@ func (id ID) poll(ctx context.Context) plugin.Result {
 			return unknownStatus
 		}
 	}
+
 	return id.reap()
 }
 
@@ -105,10 +120,12 @@ func (id ID) reap() plugin.Result {
 	if id.replaced() {
 		return unknownStatus
 	}
+
 	var status syscall.WaitStatus
 	if pid, _ := syscall.Wait4(id.PID, &status, syscall.WNOHANG, nil); pid == id.PID {
 		return statusResult(status)
 	}
+
 	return zombieResult(id.PID)
 }
 
@@ -117,9 +134,11 @@ func statusResult(status syscall.WaitStatus) plugin.Result {
 		return plugin.Result{ExitCode: 128 + int(status.Signal())}.Because(i18n.Textf("killed by %s",
 			signalName(status.Signal())))
 	}
+
 	if status.ExitStatus() == 0 {
 		return Success
 	}
+
 	return plugin.Result{ExitCode: status.ExitStatus()}.Because(i18n.Textf("exit %d", status.ExitStatus()))
 }
 
@@ -137,16 +156,19 @@ func (id ID) signalAll(signals ...syscall.Signal) bool {
 	if len(members) == 0 {
 		return false
 	}
+
 	others := slices.DeleteFunc(members, func(pid int) bool {
 		group, _ := syscall.Getpgid(pid) // an error means that it has ended
 		return group == id.PID
 	})
+
 	for _, s := range signals { // once for each process, because many take a second SIGTERM as "end at once"
 		_ = syscall.Kill(-id.PID, s)
 		for _, pid := range others {
 			_ = syscall.Kill(pid, s)
 		}
 	}
+
 	return true
 }
 

@@ -25,10 +25,12 @@ func (d Direct) command(ctx context.Context) *exec.Cmd {
 	cmd.Args = d.Args
 	cmd.Dir = d.Dir
 	cmd.Env = append([]string{}, d.Env...)
+
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: d.Terminal}
 	if os.Getuid() == 0 {
 		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: d.UID, Gid: d.GID, Groups: d.Groups}
 	}
+
 	return cmd
 }
 
@@ -39,22 +41,27 @@ func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error
 	cmd := d.command(context.Background())
 	cmd.Stdout = d.Output
 	cmd.Stderr = d.Output
+
 	if d.Input != nil {
 		cmd.Stdin = d.Input
 	}
+
 	marking.Lock()
 	for m := range table() {
 		if m.pid != os.Getpid() && procmark.Of(m.pid) == mark {
 			_ = syscall.Kill(m.pid, syscall.SIGKILL) // it may have ended
 		}
 	}
+
 	procmark.Set(mark)
 	err := cmd.Start()
 	procmark.Set(mark.Machine())
 	marking.Unlock()
+
 	if err != nil {
 		return nil, d.explain(err)
 	}
+
 	id := ID{PID: cmd.Process.Pid, Boot: boot.ID(), Mark: mark}
 	id.Started, _ = startTime(id.PID)
 	if err := record(id); err != nil {
@@ -62,6 +69,7 @@ func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error
 		_ = cmd.Wait() // it was killed
 		return nil, err
 	}
+
 	_ = cmd.Process.Release() // ID.wait reaps it
 	return Watch(id), nil
 }
@@ -69,9 +77,11 @@ func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error
 // explain returns why the program did not start.
 func (d Direct) explain(err error) error {
 	line := shebang(d.Path)
+
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		err = failed.Err
 	}
+
 	switch {
 	case strings.HasSuffix(line, "\r"):
 		return i18n.Errorf(i18n.Textf("interpreter not found: %s", crlf(d.Path, line)))
@@ -80,6 +90,7 @@ func (d Direct) explain(err error) error {
 	case errors.Is(err, syscall.ENOEXEC):
 		return i18n.Errorf("run %s: it is for another processor, or a script without #! in its first line", d.Path)
 	}
+
 	return i18n.Errorf("run %s: %w", d.Path, err)
 }
 
@@ -87,19 +98,23 @@ func (d Direct) explain(err error) error {
 func (d Direct) Check(ctx context.Context, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	var output lastOutput
 	cmd := d.command(ctx)
 	cmd.Stdout = &output
 	cmd.Stderr = &output
 	cmd.WaitDelay = time.Second
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+
 	marking.Lock()
 	err := cmd.Start()
 	marking.Unlock()
 	if err != nil {
 		return d.explain(err)
 	}
+
 	_ = cmd.Wait() // its state has the result, also if a child keeps the output open
+
 	switch last := strings.TrimSpace(string(output)); {
 	case cmd.ProcessState.Success():
 		return nil

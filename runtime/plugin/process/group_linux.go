@@ -43,7 +43,9 @@ func table() iter.Seq[member] {
 				if seen[pid] {
 					continue
 				}
+
 				seen[pid] = true
+
 				if m, ok := lookup(pid); !ok || !m.runs() {
 					again = true
 				} else if !yield(m) {
@@ -61,12 +63,14 @@ func listed() (pids []int) {
 		return nil
 	}
 	defer dir.Close()
+
 	names, _ := dir.Readdirnames(-1) // after an error, it has those before
 	for _, name := range names {
 		if pid, err := strconv.Atoi(name); err == nil {
 			pids = append(pids, pid)
 		}
 	}
+
 	return pids
 }
 
@@ -89,26 +93,38 @@ func lookup(pid int) (member, bool) {
 		return member{}, false
 	}
 	defer syscall.Close(fd)
+
 	var buffer [1024]byte
 	n, _ := syscall.Read(fd, buffer[:]) // it fails if the process has just ended
 	text := string(buffer[:max(n, 0)])
 	begin := strings.IndexByte(text, '(')
+
 	end := strings.LastIndexByte(text, ')')
 	fields := strings.Fields(text[end+1:])
 	if len(fields) < 20 {
 		return member{}, false
 	}
+
 	number := func(field int) (n int) {
 		if field-3 < len(fields) {
 			n, _ = strconv.Atoi(fields[field-3]) // the kernel writes valid numbers
 		}
 		return n
 	}
+
 	return member{
-		pid: pid, name: text[begin+1 : end], state: fields[0][0], parent: number(4), group: number(5),
-		session: number(6), threads: number(20), started: fields[19],
-		blocked: number(32), caught: number(34), status: number(52),
-		ticks: number(14) + number(15) + number(16) + number(17),
+		pid:     pid,
+		name:    text[begin+1 : end],
+		state:   fields[0][0],
+		parent:  number(4),
+		group:   number(5),
+		session: number(6),
+		threads: number(20),
+		started: fields[19],
+		blocked: number(32),
+		caught:  number(34),
+		status:  number(52),
+		ticks:   number(14) + number(15) + number(16) + number(17),
 	}, true
 }
 
@@ -129,11 +145,13 @@ func remember(c *Command, pid int) func() {
 	if c.Group == "" {
 		return func() {}
 	}
+
 	m, _ := lookup(pid) // if it has already ended, Reap finds nothing either
 	text := fmt.Sprintf("%d %s %s\n", pid, m.started, boot.ID())
 	if err := os.WriteFile(c.Group, []byte(text), 0o600); err != nil {
 		c.warn("cannot save the process group, so its processes may remain after a crash of the agent: " + err.Error())
 	}
+
 	return func() { _ = os.Remove(c.Group) } // if this fails, Reap finds no such process
 }
 
@@ -149,15 +167,18 @@ func Reap(file string, grace time.Duration) (found bool, err error) {
 	if err != nil {
 		return false, i18n.Errorf("read the process group: %w", err)
 	}
+
 	words := strings.Fields(string(text))
 	if len(words) == 3 && words[2] == boot.ID() {
 		if pid, err := strconv.Atoi(words[0]); err == nil && pid > 1 {
 			found = reap(pid, words[1], orElse(grace, Grace))
 		}
 	}
+
 	if err := os.Remove(file); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return found, i18n.Errorf("delete the process group in %s: %w", filepath.Dir(file), err)
 	}
+
 	return found, nil
 }
 
@@ -165,14 +186,18 @@ func reap(pid int, started string, grace time.Duration) bool {
 	if m, ok := lookup(pid); ok && m.started != started {
 		return false // another process has this number now
 	}
+
 	if !alive(pid) {
 		return false
 	}
+
 	terminate(pid)
+
 	if !gone(pid, grace) {
 		kill(pid)
 		gone(pid, 5*time.Second)
 	}
+
 	return true
 }
 
@@ -185,5 +210,6 @@ func gone(group int, timeout time.Duration) bool {
 		}
 		time.Sleep(pause)
 	}
+
 	return true
 }

@@ -13,8 +13,10 @@ func TestTableHasTheSuccessorOfAnEndedProcess(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = cmd.Wait() }) // the context kills it
+
 		return cmd
 	}
+
 	first := sleeper()
 	var second *exec.Cmd
 	for m := range table() {
@@ -23,9 +25,11 @@ func TestTableHasTheSuccessorOfAnEndedProcess(t *testing.T) {
 			_ = first.Process.Kill()
 			_ = first.Wait()
 		}
+
 		if m.pid == second.Process.Pid {
 			return
 		}
 	}
+
 	t.Error("the table lacks the process that began after the listing")
 }

@@ -30,6 +30,7 @@ func credential(runAs string) (*syscall.Credential, error) {
 	if runAs == "" {
 		return nil, nil
 	}
+
 	u, err := user.Lookup(runAs)
 	if err != nil {
 		return nil, i18n.Errorf("find the user %s: %w", runAs, err)
@@ -37,22 +38,26 @@ func credential(runAs string) (*syscall.Credential, error) {
 	if u.Uid == strconv.Itoa(os.Getuid()) {
 		return nil, nil
 	}
+
 	if os.Getuid() != 0 {
 		return nil,
 			i18n.Errorf("run as %s: only root can change the user; start the agent as root or as %s", runAs, runAs)
 	}
+
 	uid, errUID := strconv.ParseUint(u.Uid, 10, 32)
 	gid, errGID := strconv.ParseUint(u.Gid, 10, 32)
 	groups, errGroups := u.GroupIds()
 	if err := errors.Join(errUID, errGID, errGroups); err != nil {
 		return nil, i18n.Errorf("read the ids of %s: %w", runAs, err)
 	}
+
 	cred := &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
 	for _, g := range groups {
 		if id, err := strconv.ParseUint(g, 10, 32); err == nil {
 			cred.Groups = append(cred.Groups, uint32(id))
 		}
 	}
+
 	return cred, nil
 }
 
@@ -63,9 +68,11 @@ func Own(path, runAs string) error {
 	if cred == nil || err != nil {
 		return err
 	}
+
 	if err := chownAll(path, int(cred.Uid), int(cred.Gid)); err != nil {
 		return i18n.Errorf("change the owner of %s to %s: %w", path, runAs, err)
 	}
+
 	return nil
 }
 
@@ -74,11 +81,13 @@ func chownAll(path string, uid, gid int) error {
 	if info, err := os.Lstat(path); err != nil || !info.IsDir() {
 		return os.Lchown(path, uid, gid)
 	}
+
 	root, err := os.OpenRoot(path)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
+
 	return chownBelow(root, ".", uid, gid)
 }
 
@@ -88,21 +97,25 @@ func chownBelow(root *os.Root, name string, uid, gid int) error {
 	if err != nil {
 		return err
 	}
+
 	entries, err := dir.ReadDir(-1)
 	err = errors.Join(err, dir.Chown(uid, gid), dir.Close())
 	for _, e := range entries {
 		if err != nil {
 			break
 		}
+
 		if e.IsDir() {
 			err = chownBelow(root, filepath.Join(name, e.Name()), uid, gid)
 		} else {
 			err = root.Lchown(filepath.Join(name, e.Name()), uid, gid)
 		}
+
 		if errors.Is(err, fs.ErrNotExist) {
 			err = nil
 		}
 	}
+
 	return err
 }
 

@@ -16,6 +16,7 @@ func allowPort(attr *syscall.SysProcAttr, port uint16) {
 	if attr.Credential == nil || port == 0 || uint64(port) >= firstUnprivilegedPort() {
 		return
 	}
+
 	status, _ := os.ReadFile("/proc/self/status") // without it, the program reports that it cannot listen
 	_, rest, _ := strings.Cut(string(status), "CapPrm:")
 	mask, _, _ := strings.Cut(rest, "\n")

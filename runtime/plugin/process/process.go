@@ -65,13 +65,16 @@ func Of(c *plugin.Call) Command {
 // If the program could not start or its time is over, the exit code is 0 and the error is not empty.
 func Run(ctx context.Context, c Command) plugin.Result {
 	begun := time.Now()
+
 	if ctx.Err() != nil {
 		return plugin.Fail(plugin.WhyOver(ctx, begun))
 	}
+
 	r, err := start(ctx, c)
 	if err != nil {
 		return plugin.Fail(c.explain(err))
 	}
+
 	var ended bool
 	select {
 	case err = <-r.waited:
@@ -79,11 +82,14 @@ func Run(ctx context.Context, c Command) plugin.Result {
 		ended = true
 		err = r.end(c.grace())
 	}
+
 	if r.capture.close(c.drain()) && !ended {
 		c.warn("a background process still uses the output of the recipe: its further output is lost and may end it; " +
 			"redirect its output to a file")
 	}
+
 	r.forget()
+
 	if ended {
 		text := plugin.WhyOver(ctx, begun)
 		if errors.Is(err, errStays) {
@@ -91,6 +97,7 @@ func Run(ctx context.Context, c Command) plugin.Result {
 		}
 		return plugin.Fail(text)
 	}
+
 	return c.result(err)
 }
 
@@ -125,32 +132,40 @@ func start(ctx context.Context, c Command) (*running, error) {
 		Dir:  c.Dir,
 		Env:  append([]string{}, c.Env...),
 	}
+
 	if err := isolate(cmd, c.RunAs); err != nil {
 		return nil, err
 	}
+
 	out, outEnd, err := os.Pipe()
 	if err != nil {
 		return nil, i18n.Errorf("create a pipe: %w", err)
 	}
+
 	errs, errsEnd, err := os.Pipe()
 	if err != nil {
 		return nil, errors.Join(i18n.Errorf("create a pipe: %w", err), out.Close(), outEnd.Close())
 	}
+
 	cmd.Stdout = outEnd
 	cmd.Stderr = errsEnd
 	cmd, err = launch(ctx, cmd)
+
 	// the program has its own copies
 	_ = outEnd.Close()
 	_ = errsEnd.Close()
+
 	if err != nil {
 		// nothing was written
 		_ = out.Close()
 		_ = errs.Close()
 		return nil, err
 	}
+
 	r := &running{cmd: cmd, waited: make(chan error, 1), forget: remember(&c, cmd.Process.Pid)}
 	r.capture = newCapture(&c, out, errs)
 	go func() { r.waited <- cmd.Wait() }()
+
 	return r, nil
 }
 
@@ -163,6 +178,7 @@ func launch(ctx context.Context, cmd *exec.Cmd) (*exec.Cmd, error) {
 		if err == nil || !isBusy(err) || pause > time.Second {
 			return &again, err
 		}
+
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
@@ -184,6 +200,7 @@ func (r *running) end(grace time.Duration) error {
 	waited := false
 	timeout := time.NewTimer(grace)
 	defer timeout.Stop()
+
 	for pause := time.Millisecond; !waited || alive(group); pause = min(2*pause, 100*time.Millisecond) {
 		look := time.NewTimer(pause)
 		select {
@@ -195,8 +212,10 @@ func (r *running) end(grace time.Duration) error {
 			look.Stop()
 			return r.kill(group, waited, err)
 		}
+
 		look.Stop()
 	}
+
 	return err
 }
 
@@ -204,6 +223,7 @@ func (r *running) end(grace time.Duration) error {
 func (r *running) kill(group int, waited bool, err error) error {
 	timeout := time.NewTimer(5 * time.Second)
 	defer timeout.Stop()
+
 	for pause := time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
 		kill(group) // repeated, because a process may have forked just before
 		look := time.NewTimer(pause)
@@ -216,7 +236,9 @@ func (r *running) kill(group int, waited bool, err error) error {
 			look.Stop()
 			return errStays
 		}
+
 		look.Stop()
+
 		if waited && !alive(group) {
 			return err
 		}

@@ -30,6 +30,7 @@ func run(
 	t testing.TB, ctx context.Context, text string, change func(*Command),
 ) (r plugin.Result, lines map[string][]string) {
 	t.Helper()
+
 	lines = map[string][]string{}
 	c := Command{
 		Path:   script(t, text),
@@ -39,9 +40,11 @@ func run(
 		Drain:  100 * time.Millisecond,
 		Output: func(l plugin.Line) { lines[l.Stream] = append(lines[l.Stream], l.Text) },
 	}
+
 	if change != nil {
 		change(&c)
 	}
+
 	return Run(ctx, c), lines
 }
 
@@ -95,6 +98,7 @@ func TestNothingIsInherited(t *testing.T) {
 	if r.Failed() || strings.Join(lines["out"], ",") != "unset" {
 		t.Errorf("%+v, %q", r, lines)
 	}
+
 	r, lines = run(t, t.Context(), "#!/bin/sh\necho ${SECRET_OF_THE_AGENT-unset}\n", func(c *Command) { c.Env = nil })
 	if r.Failed() || strings.Join(lines["out"], ",") != "unset" {
 		t.Errorf("without environment: %+v, %q", r, lines)
@@ -113,23 +117,29 @@ func TestTimeoutEndsTheGroup(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+
 			file := filepath.Join(t.TempDir(), "group")
 			group := 0
 			began := time.Now()
+
 			ctx := watch(t, within(t, time.Second), file, &group)
 			r, _ := run(t, ctx, text, func(c *Command) { c.Group = file })
 			if !strings.HasPrefix(r.Error, "timeout after ") || r.ExitCode != 0 {
 				t.Errorf("got %+v", r)
 			}
+
 			if took := time.Since(began); took > time.Minute {
 				t.Errorf("took %v", took)
 			}
+
 			if group == 0 {
 				t.Fatal("no group was noted")
 			}
+
 			if left := members(group); len(left) > 0 {
 				t.Errorf("left running: %+v", left)
 			}
+
 			if _, err := os.Stat(file); err == nil {
 				t.Error("the file of the group stays")
 			}
@@ -140,6 +150,7 @@ func TestTimeoutEndsTheGroup(t *testing.T) {
 // watch reads the process group of a running program at the end of the context.
 func watch(t testing.TB, ctx context.Context, file string, group *int) context.Context {
 	t.Helper()
+
 	inner, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	seen := make(chan struct{})
 	go func() {
@@ -148,7 +159,9 @@ func watch(t testing.TB, ctx context.Context, file string, group *int) context.C
 		*group = groupIn(file)
 		cancel(ctx.Err())
 	}()
+
 	t.Cleanup(func() { <-seen })
+
 	return late{inner, ctx}
 }
 
@@ -172,6 +185,7 @@ func groupIn(file string) int {
 	if len(words) != 3 {
 		return 0
 	}
+
 	n, _ := strconv.Atoi(words[0])
 	return n
 }
@@ -187,12 +201,15 @@ func TestCancel(t *testing.T) {
 			t.Errorf("got %q, want %q", r.Error, want)
 		}
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
+
 	mark := filepath.Join(t.TempDir(), "ran")
 	if r, _ := run(t, ctx, "#!/bin/sh\ntouch "+mark+"\n", nil); r.Error != "cancelled" {
 		t.Errorf("before the start: %+v", r)
 	}
+
 	if _, err := os.Stat(mark); err == nil {
 		t.Error("a program ran for a call that was cancelled before")
 	}
@@ -203,27 +220,33 @@ func TestDaemonKeepsThePipes(t *testing.T) {
 	pidFile := filepath.Join(t.TempDir(), "pid")
 	var warned []string
 	began := time.Now()
+
 	r, lines := run(t, t.Context(), "#!/bin/sh\nsleep 600 &\necho $! >"+pidFile+"\necho started\n", func(c *Command) {
 		c.Warn = func(s string) { warned = append(warned, s) }
 	})
 	if r.Failed() || strings.Join(lines["out"], ",") != "started" {
 		t.Errorf("%+v %q", r, lines)
 	}
+
 	if took := time.Since(began); took > time.Minute {
 		t.Errorf("took %v", took)
 	}
+
 	if len(warned) != 1 || !strings.Contains(warned[0], "still uses the output") {
 		t.Errorf("warned %q", warned)
 	}
+
 	text, _ := os.ReadFile(pidFile)
 	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	m, ok := lookup(pid)
 	if !ok || m.state == 'Z' {
 		t.Fatal("the daemon was killed")
 	}
+
 	kill(m.session)
 	wait.True(t, "the daemon ends", func() bool { return !alive(m.session) })
 }
@@ -242,11 +265,13 @@ func TestReap(t *testing.T) {
 			})
 		ended <- r
 	}()
+
 	group := <-up
 	noted, err := os.ReadFile(file)
 	if err != nil || group == 0 {
 		t.Fatal(err, group)
 	}
+
 	words := strings.Fields(string(noted))
 	other := filepath.Join(t.TempDir(), "other")
 	for what, text := range map[string]string{
@@ -258,22 +283,28 @@ func TestReap(t *testing.T) {
 		if err := os.WriteFile(other, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		if found, err := Reap(other, time.Millisecond); found || err != nil {
 			t.Errorf("%s: found %v, %v", what, found, err)
 		}
+
 		if !alive(group) {
 			t.Fatalf("%s: killed all the same", what)
 		}
 	}
+
 	if found, err := Reap(file, 50*time.Millisecond); !found || err != nil {
 		t.Errorf("found %v, %v", found, err)
 	}
+
 	if left := members(group); len(left) > 0 {
 		t.Errorf("left running: %+v", left)
 	}
+
 	if r := <-ended; r.Error != "killed by SIGKILL" {
 		t.Errorf("%+v", r)
 	}
+
 	if found, err := Reap(file, 0); found || err != nil {
 		t.Errorf("a second time: %v, %v", found, err)
 	}
@@ -287,6 +318,7 @@ func TestOwn(t *testing.T) {
 	if uid == 0 {
 		uid = 65534
 	}
+
 	data := filepath.Join(dir, "data")
 	outside := filepath.Join(dir, "outside")
 	inner := filepath.Join(data, "\xff", "file")
@@ -295,6 +327,7 @@ func TestOwn(t *testing.T) {
 		os.Symlink(outside, filepath.Join(data, "link")), chownAll(data, uid, gid)); err != nil {
 		t.Fatal(err)
 	}
+
 	for path, want := range map[string]int{data: uid, inner: uid, outside: os.Getuid()} {
 		if info, err := os.Stat(path); err != nil || int(info.Sys().(*syscall.Stat_t).Uid) != want {
 			t.Errorf("%q does not belong to %d: %v", path, want, err)

@@ -16,14 +16,17 @@ func OpenTerminal() (master, terminal *os.File, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	master = os.NewFile(uintptr(fd), "/dev/ptmx")
 	name, err := unlockTerminal(master)
 	if err == nil {
 		fd, err = syscall.Open(name, flags, 0)
 	}
+
 	if err != nil {
 		return nil, nil, errors.Join(err, master.Close())
 	}
+
 	return master, os.NewFile(uintptr(fd), name), nil
 }
 
@@ -37,6 +40,7 @@ func ioctl(f *os.File, request uintptr, argument unsafe.Pointer) error {
 	if err != nil {
 		return err
 	}
+
 	var errno syscall.Errno
 	err = raw.Control(func(fd uintptr) {
 		_, _, errno = syscall.Syscall(syscall.SYS_IOCTL, fd, request, uintptr(argument))
@@ -44,5 +48,6 @@ func ioctl(f *os.File, request uintptr, argument unsafe.Pointer) error {
 	if errno != 0 {
 		return errno
 	}
+
 	return err
 }

@@ -22,6 +22,7 @@ func (id ID) Usage() (u Usage, known bool) {
 			known = true
 		}
 	}
+
 	u.PID = id.PID
 	u.Memory = (private + maxShared) * int64(os.Getpagesize())
 	return u, known

@@ -21,19 +21,24 @@ func (c *Command) result(err error) plugin.Result {
 	if err == nil {
 		return plugin.Result{}
 	}
+
 	var exit *exec.ExitError
 	if !errors.As(err, &exit) {
 		return plugin.Fail(i18n.Textf("wait for %s: %v", c.Path, err))
 	}
+
 	if name, number, killed := bySignal(exit.ProcessState); killed {
 		return plugin.Result{ExitCode: 128 + number}.Because(i18n.Textf("killed by %s", name))
 	}
+
 	code := exit.ExitCode()
 	text := i18n.Textf("exit code %d", code)
+
 	// With CRLF, "#!/usr/bin/env bash" starts env, which then searches a program whose name ends with CR.
 	if line := shebang(c.Path); (code == 126 || code == 127) && strings.HasSuffix(line, "\r") {
 		text = i18n.Textf("%s: %s", text, crlf(c.Path, line))
 	}
+
 	return plugin.Result{ExitCode: code}.Because(text)
 }
 
@@ -63,6 +68,7 @@ func (c *Command) explain(err error) i18n.Text {
 	case isTooBig(err):
 		return i18n.Textf("start %s: arguments and environment exceed the limit of the system", name)
 	}
+
 	return i18n.Textf("start %s: %v", name, err)
 }
 
@@ -78,11 +84,13 @@ func shebang(path string) string {
 		return ""
 	}
 	defer f.Close()
+
 	start, _ := io.ReadAll(io.LimitReader(f, 512)) // an error only means less explanation
 	line, found := bytes.CutPrefix(start, []byte("#!"))
 	if !found {
 		return ""
 	}
+
 	line, _, _ = bytes.Cut(line, []byte("\n"))
 	return string(line)
 }
@@ -97,6 +105,7 @@ func interpreter(line string) string {
 	if filepath.Base(words[0]) == "env" && len(words) > 1 {
 		return words[len(words)-1]
 	}
+
 	return words[0]
 }
 
@@ -113,6 +122,7 @@ func bySize(secrets []string) []string {
 		if s != "" {
 			list = append(list, s)
 		}
+
 		for line := range strings.Lines(s) {
 			line = strings.TrimRight(line, "\r\n")
 			if line != s && len(line) >= 4 {
@@ -120,6 +130,7 @@ func bySize(secrets []string) []string {
 			}
 		}
 	}
+
 	slices.SortFunc(list, func(a, b string) int { return cmp.Or(cmp.Compare(len(b), len(a)), cmp.Compare(a, b)) })
 	return slices.Compact(list)
 }

@@ -22,6 +22,7 @@ type Account struct {
 func LookUp(root fs.FS, name string) (Account, error) {
 	user, group, _ := strings.Cut(name, ":")
 	user = cmp.Or(user, "0")
+
 	a := Account{Home: "/"}
 	login := ""
 	if entry := find(table(root, "etc/passwd", 6), user); entry != nil {
@@ -34,25 +35,30 @@ func LookUp(root fs.FS, name string) (Account, error) {
 	} else {
 		return a, i18n.Errorf("the image has no user %s", user)
 	}
+
 	groups := table(root, "etc/group", 4)
 	if group != "" {
 		id := group
 		if entry := find(groups, group); entry != nil {
 			id = entry[2]
 		}
+
 		gid, ok := number(id)
 		if !ok {
 			return a, i18n.Errorf("the image has no group %s", group)
 		}
+
 		a.GID = gid
 		groups = nil
 	}
+
 	a.Groups = []uint32{a.GID}
 	for _, entry := range groups {
 		if gid, ok := number(entry[2]); ok && login != "" && slices.Contains(strings.Split(entry[3], ","), login) {
 			a.Groups = append(a.Groups, gid)
 		}
 	}
+
 	return a, nil
 }
 

@@ -59,22 +59,27 @@ func (p Program) Environ(machine []string, home string, instance func(name strin
 			vars[name] = value
 		}
 	}
+
 	vars["HOME"] = home // the engine has set that of root
 	if p.TTY {
 		vars["TERM"] = "xterm"
 	}
+
 	for _, v := range p.Env {
 		name, value, _ := strings.Cut(v, "=")
 		vars[name] = p.fill(name, value, instance)
 	}
+
 	for _, name := range p.Unset {
 		delete(vars, name)
 	}
+
 	maps.Copy(vars, p.Configured)
 	var list []string
 	for _, name := range slices.Sorted(maps.Keys(vars)) {
 		list = append(list, name+"="+vars[name])
 	}
+
 	return list
 }
 
@@ -90,16 +95,19 @@ func (p *Program) Configure(variables map[string]string, secretPrefix string) {
 			p.Configured[name] = variables[name]
 		}
 	}
+
 	secrets := strings.NewReplacer(pairs...)
 	commands := [][]string{p.Args}
 	if p.Health != nil {
 		commands = append(commands, p.Health.Args)
 	}
+
 	for _, words := range commands {
 		for k := range words {
 			words[k] = secrets.Replace(words[k])
 		}
 	}
+
 	for k, f := range p.Files {
 		p.Files[k].Content = []byte(secrets.Replace(string(f.Content)))
 	}
@@ -114,6 +122,7 @@ func EnvOf(machine []string) []string {
 	if len(programs) != 1 {
 		return nil
 	}
+
 	_, value, _ := strings.Cut(programs[0], "=")
 	p, _ := Decode(value) // the agent reports a damaged one
 	return slices.DeleteFunc(p.Env, func(variable string) bool {
@@ -131,17 +140,20 @@ func LookPath(name, dir string, env []string) (string, error) {
 			folders = filepath.SplitList(path)
 		}
 	}
+
 	problem := "the image has no such program"
 	for _, folder := range folders {
 		file := filepath.Join(folder, name)
 		if !filepath.IsAbs(file) {
 			file = filepath.Join(dir, file)
 		}
+
 		if info, err := os.Stat(file); err == nil && !info.IsDir() && info.Mode()&0o111 != 0 {
 			return file, nil
 		} else if err == nil {
 			problem = file + " is not an executable file"
 		}
 	}
+
 	return "", i18n.Errorf("run %s: %s", name, problem)
 }

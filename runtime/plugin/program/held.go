@@ -23,6 +23,7 @@ type HeldPorts map[uint16]uint16
 // HeldPortsFor chooses among the published ports of a program.
 func HeldPortsFor(published []uint16) HeldPorts {
 	const limit = 16 // a long range is no web server
+
 	// That is above the default of ip_local_port_range (Linux, Documentation/networking/ip-sysctl.rst).
 	held := HeldPorts{}
 	own := uint16(61000)
@@ -30,11 +31,13 @@ func HeldPortsFor(published []uint16) HeldPorts {
 		if slices.Contains(DebugPorts, port) || slices.Contains(storePorts, port) || len(held) == limit {
 			continue
 		}
+
 		own++
 		if !slices.Contains(published, own) {
 			held[port] = own
 		}
 	}
+
 	return held
 }
 
@@ -47,6 +50,7 @@ func ParseHeldPorts(text string) HeldPorts {
 			held[port] = own
 		}
 	}
+
 	return held
 }
 

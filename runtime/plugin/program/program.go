@@ -92,10 +92,12 @@ func Encode(p Program) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	if size := base64.StdEncoding.EncodedLen(len(text)); size > MaxEncoded {
 		return "", i18n.Errorf("its variables and files take %d KiB, and the limit is %d; mount large files instead",
 			size>>10, MaxEncoded>>10)
 	}
+
 	return base64.StdEncoding.EncodeToString(text), nil
 }
 
@@ -105,8 +107,10 @@ func Decode(value string) (p Program, err error) {
 	if err == nil {
 		err = json.Unmarshal(text, &p)
 	}
+
 	if err != nil {
 		return Program{}, i18n.Errorf("read the description of the program: %w", err)
 	}
+
 	return p, nil
 }

@@ -30,22 +30,28 @@ func Code(class string, c *plugin.Call) (code string, warnings []string, err err
 	if !known {
 		state = "undef"
 	}
+
 	p.add("runningState", "runningState", state)
+
 	for _, v := range locals(c.View.Component, c.View.Exports) {
 		_, local := model.SplitName(v.Name)
 		p.add(strings.ToLower(environ.Mangle(local)), v.Name, quoteOrUndef(v.Value))
 	}
+
 	for _, i := range c.View.Imports {
 		p.add(strings.ToLower(environ.Mangle(i.Prefix)), "the imports of "+i.Prefix, hash(i.From))
 	}
+
 	if c.Op == lifecycle.Update && c.Change != nil {
 		p.add("importDiff", "importDiff", diff(c.Change))
 	}
+
 	code = "class{" + Quote(class) + ": " + strings.Join(p.list, ", ") + "}"
 	if strings.IndexByte(code, 0) >= 0 {
 		return "", nil, i18n.Errorf("apply the class %s: an exported or imported value contains a zero byte, "+
 			"which is not allowed in a command line", class)
 	}
+
 	return code, p.warnings, nil
 }
 
@@ -60,12 +66,14 @@ func locals(component string, exports []model.Variable) []model.Variable {
 		}
 		list[i] = v
 	}
+
 	list = environ.Locals(component, list)
 	for i := range list {
 		if unset[list[i].Name] {
 			list[i].Value = model.Value{}
 		}
 	}
+
 	return list
 }
 
@@ -90,6 +98,7 @@ func hash(imports []agent.Import) string {
 	if len(imports) == 0 {
 		return "undef"
 	}
+
 	var b strings.Builder
 	b.WriteString("{ ")
 	for i, imp := range imports {
@@ -98,6 +107,7 @@ func hash(imports []agent.Import) string {
 		}
 		b.WriteString(entry(imp))
 	}
+
 	b.WriteString(" }")
 	return b.String()
 }
@@ -115,9 +125,11 @@ func entry(imp agent.Import) string {
 		seen[name] = true
 		vars = append(vars, key(name)+" => "+quoteOrUndef(v.Value))
 	}
+
 	if len(vars) == 0 {
 		return Quote(imp.Path) + " => { }"
 	}
+
 	return Quote(imp.Path) + " => { " + strings.Join(vars, ", ") + " }"
 }
 
@@ -167,6 +179,7 @@ func diff(c *agent.Change) string {
 	if c.Status != lifecycle.DeployedStarted {
 		added, removed = removed, added
 	}
+
 	return "{ added => " + added + ", removed => " + removed + ", 'component' => " + Quote(c.Prefix) + " }"
 }
 

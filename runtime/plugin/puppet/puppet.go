@@ -51,14 +51,17 @@ func (p Plugin) program() (string, error) {
 		if name == "" {
 			continue
 		}
+
 		path, err := exec.LookPath(name)
 		if err == nil {
 			return filepath.Abs(path)
 		}
+
 		if name == p.o.Program {
 			return "", i18n.Errorf("puppet not found: %w", err)
 		}
 	}
+
 	return "", i18n.Errorf("puppet not found: it is neither in PATH nor %s; install it on this machine (Debian: "+
 		"puppet-agent)", usual)
 }
@@ -75,29 +78,36 @@ func (p Plugin) Initialize(ctx context.Context, c *plugin.Call) error {
 	if _, _, err := module(c.Dir); err != nil {
 		return err
 	}
+
 	if err := process.Own(c.Dir, c.RunAs); err != nil {
 		return err
 	}
+
 	wanted, _, err := settings.Read(filepath.Join(c.Dir, "modules.properties"))
 	if err != nil {
 		return err
 	}
+
 	for _, m := range wanted {
 		if installed(c.Dir, m.Key, m.Value) {
 			continue
 		}
+
 		args := []string{"module", "install"}
 		if m.Value != "" {
 			args = append(args, "--version", m.Value)
 		}
+
 		if strings.HasPrefix(m.Key, "-") {
 			return i18n.Errorf("install the Puppet module of modules.properties, line %d: %q is not a module name",
 				m.Line, m.Key)
 		}
+
 		if r := p.run(ctx, c, append(args, m.Key, "--target-dir", c.Dir)); r.Failed() {
 			return i18n.Errorf("install the Puppet module %s %s: %s", m.Key, m.Value, r.Reason())
 		}
 	}
+
 	return nil
 }
 
@@ -107,14 +117,17 @@ func installed(dir, name, version string) bool {
 	if short == "" || short == "." || short == ".." {
 		return false
 	}
+
 	text, err := os.ReadFile(filepath.Join(dir, short, "metadata.json"))
 	if err != nil {
 		return false
 	}
+
 	var about struct{ Name, Version string }
 	if json.Unmarshal(text, &about) != nil {
 		return false
 	}
+
 	same := strings.ReplaceAll(about.Name, "/", "-") == strings.ReplaceAll(name, "/", "-")
 	return same && (version == "" || about.Version == version)
 }
@@ -125,15 +138,18 @@ func module(dir string) (name string, all []string, err error) {
 	if err != nil {
 		return "", nil, i18n.Errorf("find the Puppet module: %w", err)
 	}
+
 	for _, e := range entries {
 		if n := e.Name(); e.IsDir() && len(n) >= len(modulePrefix) &&
 			strings.EqualFold(n[:len(modulePrefix)], modulePrefix) {
 			all = append(all, n)
 		}
 	}
+
 	if len(all) == 0 {
 		return "", nil, i18n.Errorf("the recipe has no Puppet module: none of its folders begins with %s", modulePrefix)
 	}
+
 	return all[0], all, nil
 }
 
@@ -143,29 +159,36 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 		c.Warning("the instance has no files, so no manifest is applied for " + c.Op.String())
 		return plugin.Result{}
 	}
+
 	name, all, err := module(c.Dir)
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	if len(all) > 1 {
 		c.Warning(fmt.Sprintf("several modules have the prefix: %s; only %s is applied", strings.Join(all, ", "), name))
 	}
+
 	class, found := manifest(c.Dir, name, c.Op)
 	if !found {
 		c.Warning(fmt.Sprintf("the module %s has no manifest for %s: neither %s.pp nor init.pp", name, c.Op, c.Op))
 		return plugin.Result{}
 	}
+
 	code, warnings, err := Code(class, c)
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	for _, w := range warnings {
 		c.Warning(w)
 	}
+
 	path := c.Dir
 	if more := value(c.Environ, "MODULEPATH"); more != "" {
 		path = more + string(os.PathListSeparator) + c.Dir
 	}
+
 	return p.judge(c, p.run(ctx, c, []string{
 		"apply", "--verbose", "--detailed-exitcodes", "--modulepath", path, "--execute", code,
 	}))
@@ -186,9 +209,11 @@ func (p Plugin) run(ctx context.Context, c *plugin.Call, args []string) plugin.R
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	cmd := process.Of(c)
 	cmd.Path = path
 	cmd.Args = args
+
 	return process.Run(ctx, cmd)
 }
 
@@ -208,6 +233,7 @@ func (p Plugin) judge(c *plugin.Call, r plugin.Result) plugin.Result {
 	case 1:
 		r = r.Because("exit code 1: the manifest could not be applied")
 	}
+
 	return r
 }
 

@@ -17,13 +17,16 @@ import (
 // "code".
 func pretend(t testing.TB) (program string, runs func() [][]string) {
 	t.Helper()
+
 	dir := t.TempDir()
 	program = filepath.Join(dir, "puppet")
+
 	text := "#!/bin/sh\nn=$(ls " + dir + " | grep -c '^run')\n{ pwd; printf '%s\\0' \"$@\"; } >" +
 		dir + "/run$n\necho applied\nexit $(cat " + dir + "/code 2>/dev/null || echo 0)\n"
 	if err := os.WriteFile(program, []byte(text), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	return program, func() (all [][]string) {
 		files, _ := filepath.Glob(filepath.Join(dir, "run*"))
 		for _, f := range files {
@@ -34,6 +37,7 @@ func pretend(t testing.TB) (program string, runs func() [][]string) {
 			where, args, _ := strings.Cut(string(text), "\n")
 			all = append(all, append([]string{where}, strings.Split(strings.TrimSuffix(args, "\x00"), "\x00")...))
 		}
+
 		return all
 	}
 }
@@ -61,6 +65,7 @@ func vars(list ...string) (out []model.Variable) {
 		}
 		out = append(out, v)
 	}
+
 	return out
 }
 
@@ -70,6 +75,7 @@ func TestCommand(t *testing.T) {
 	c := plugintest.NewCall(t, lifecycle.Start, tomcat)
 	c.Environ = append(c.Environ, "MODULEPATH=/etc/modules")
 	c.View.Exports = vars("X.Port=80", "X.none", "X.empty=")
+
 	c.View.Imports = []agent.Imports{
 		{Prefix: "Cache"}, {
 			Prefix: "MySQL",
@@ -78,14 +84,17 @@ func TestCommand(t *testing.T) {
 			},
 		},
 	}
+
 	if r := New(Options{Program: program}).Run(t.Context(), &c.Call); r.Failed() || c.Text() != "applied" {
 		t.Fatalf("%+v %s", r, c.Text())
 	}
+
 	want := []string{
 		c.Dir, "apply", "--verbose", "--detailed-exitcodes", "--modulepath", "/etc/modules:" + c.Dir, "--execute",
 		"class{'roboconf_tomcat::start': runningState => running, port => '80', none => undef, empty => undef, cache => undef, " +
 			"mysql => { '/vm/db' => { ip => '1.2.3.4', port => '3306', x => undef }, '/vm/db2' => { } }}",
 	}
+
 	if got := runs(); len(got) != 1 || !slices.Equal(got[0], want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
@@ -125,6 +134,7 @@ func TestManifests(t *testing.T) {
 				!strings.Contains(call.Warnings(), c.warns) {
 				t.Errorf("%+v, warned %q", r, call.Warnings())
 			}
+
 			got := runs()
 			if (c.class == "") != (len(got) == 0) ||
 				(len(got) > 0 && !strings.HasPrefix(got[0][7], "class{"+c.class+": ")) {
@@ -132,6 +142,7 @@ func TestManifests(t *testing.T) {
 			}
 		})
 	}
+
 	program, runs := pretend(t)
 	c := plugintest.NewCall(t, lifecycle.Stop, nil)
 	c.Dir = filepath.Join(c.Dir, "none")
@@ -154,17 +165,21 @@ func TestParameters(t *testing.T) {
 			t.Errorf("%s: %s", op, got)
 		}
 	}
+
 	c := plugintest.NewCall(t, lifecycle.Update, nil)
 	c.Change = &agent.Change{
 		Prefix: "DB",
 		Import: agent.Import{Path: "/db", Vars: vars("DB.ip=1")},
 		Status: lifecycle.DeployedStarted,
 	}
+
 	if got, _, _ := Code("m", &c.Call); got != "class{'m': runningState => undef, importDiff => { added => { '/db' "+
 		"=> { ip => '1' } }, removed => undef, 'component' => 'DB' }}" {
 		t.Error(got)
 	}
+
 	c.Change.Status = lifecycle.DeployedStopped
+
 	if got, _, _ := Code("m", &c.Call); got != "class{'m': runningState => undef, importDiff => { added => undef, "+
 		"removed => { '/db' => { ip => '1' } }, 'component' => 'DB' }}" {
 		t.Error(got)
@@ -181,17 +196,21 @@ func TestNames(t *testing.T) {
 			From:   []agent.Import{{Path: "/d", Vars: vars("my-db.class=a", "my-db._x=b", "my-db.a b=c")}},
 		},
 	}
+
 	got, warnings, err := Code("m", &c.Call)
 	want := "class{'m': runningState => running, port => '1', my_name => '3', _9 => '4', db => '5', " +
 		"my_db => { '/d' => { 'class' => 'a', '_x' => 'b', a_b => 'c' } }}"
 	if err != nil || got != want {
 		t.Errorf("got  %s\nwant %s\n%v", got, want, err)
 	}
+
 	if len(warnings) != 2 || !strings.Contains(warnings[0], "X.runningState") ||
 		!strings.Contains(warnings[1], "X.db and the imports of DB") {
 		t.Errorf("%q", warnings)
 	}
+
 	c.View.Exports = vars("X.a=\x00")
+
 	if _, _, err := Code("m", &c.Call); err == nil || !strings.Contains(err.Error(), "zero byte") {
 		t.Error(err)
 	}
@@ -200,9 +219,11 @@ func TestNames(t *testing.T) {
 // unquote parses a text in single quotes like Puppet.
 func unquote(t testing.TB, code string) (text, rest string) {
 	t.Helper()
+
 	if code == "" || code[0] != '\'' {
 		t.Fatalf("no quote: %q", code)
 	}
+
 	var b strings.Builder
 	for i := 1; i < len(code); i++ {
 		switch {
@@ -213,6 +234,7 @@ func unquote(t testing.TB, code string) (text, rest string) {
 		}
 		b.WriteByte(code[i])
 	}
+
 	t.Fatalf("no end: %q", code)
 	return "", ""
 }
@@ -222,16 +244,20 @@ func FuzzQuote(f *testing.F) {
 	for _, s := range []string{"", "a", "'", `\`, `\'`, `a\\'b`, "$x ${y}", "\n", "', evil => '", `\', evil => '`} {
 		f.Add(s)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if got, rest := unquote(t, Quote(text)+", next"); got != text || rest != ", next" {
 			t.Errorf("%q becomes %q, then %q", text, got, rest)
 		}
+
 		c := plugintest.NewCall(t, lifecycle.Start, nil)
 		c.View.Exports = []model.Variable{{Name: "X.v", Value: model.Text(text)}}
+
 		code, _, err := Code("m", &c.Call)
 		if err != nil || text == "" {
 			return
 		}
+
 		got, rest := unquote(t, strings.TrimPrefix(code, "class{'m': runningState => running, v => "))
 		if got != text || rest != "}" {
 			t.Errorf("%q gives %s", text, code)
@@ -255,6 +281,7 @@ func TestExitCodes(t *testing.T) {
 	} {
 		program, _ := pretend(t)
 		codeOf(t, program, c.code)
+
 		call := plugintest.NewCall(t, lifecycle.Start, tomcat)
 		r := New(Options{Program: program, Strict: c.strict}).Run(t.Context(), &call.Call)
 		if !strings.Contains(r.Error, c.fails) || r.Failed() != (c.fails != "") ||
@@ -268,6 +295,7 @@ func TestExitCodes(t *testing.T) {
 // deployment fail.
 func TestModules(t *testing.T) {
 	program, runs := pretend(t)
+
 	files := map[string]string{
 		"roboconf_x/manifests/init.pp": "",
 		"modules.properties": "puppetlabs-stdlib = 4.1.0\n# no version\nauthor-other =\nauthor-here=1.0\n" +
@@ -276,28 +304,35 @@ func TestModules(t *testing.T) {
 		"old/metadata.json":  `{"name":"author-old","version":"1.0"}`,
 		"any/metadata.json":  `{"name":"author-any","version":"7"}`,
 	}
+
 	c := plugintest.NewCall(t, lifecycle.Deploy, files)
 	if err := New(Options{Program: program}).Initialize(t.Context(), &c.Call); err != nil {
 		t.Fatal(err)
 	}
+
 	got := runs()
+
 	want := [][]string{
 		{c.Dir, "module", "install", "--version", "4.1.0", "puppetlabs-stdlib", "--target-dir", c.Dir},
 		{c.Dir, "module", "install", "author-other", "--target-dir", c.Dir},
 		{c.Dir, "module", "install", "--version", "2.0", "author-old", "--target-dir", c.Dir},
 	}
+
 	if !slices.EqualFunc(got, want, slices.Equal) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
+
 	codeOf(t, program, "1")
 	if err := New(Options{Program: program}).Initialize(t.Context(), &c.Call); err == nil ||
 		!strings.Contains(err.Error(), "install the Puppet module puppetlabs-stdlib 4.1.0: exit code 1") {
 		t.Error(err)
 	}
+
 	c = plugintest.NewCall(t, lifecycle.Deploy, map[string]string{
 		"roboconf_x/manifests/init.pp": "",
 		"modules.properties":           "--force = 1\n",
 	})
+
 	if err := New(Options{Program: program}).Initialize(t.Context(), &c.Call); err == nil ||
 		!strings.Contains(err.Error(), "is not a module name") {
 		t.Error(err)
@@ -310,6 +345,7 @@ func TestPreflight(t *testing.T) {
 		!strings.Contains(err.Error(), "puppet not found") {
 		t.Error(err)
 	}
+
 	program, _ := pretend(t)
 	if err := New(Options{Program: program}).Preflight(t.Context()); err != nil {
 		t.Error(err)

@@ -36,6 +36,7 @@ type Gate struct {
 func (g *Gate) Hold() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	g.holders++
 	if g.holders == 1 {
 		g.opened = make(chan struct{})
@@ -46,6 +47,7 @@ func (g *Gate) Hold() {
 func (g *Gate) Release() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	g.holders--
 	if g.holders == 0 {
 		close(g.opened)
@@ -56,11 +58,13 @@ func (g *Gate) Release() {
 func (g *Gate) Answered(within time.Duration) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	for _, at := range g.asked {
 		if time.Since(at) < within {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -68,19 +72,24 @@ func (g *Gate) Answered(within time.Duration) bool {
 func (g *Gate) enter(ctx context.Context, v *visitor) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	for g.holders > 0 && ctx.Err() == nil {
 		opened := g.opened
 		delete(g.asked, v)
 		g.mu.Unlock()
+
 		select {
 		case <-opened:
 		case <-ctx.Done():
 		}
+
 		g.mu.Lock()
 	}
+
 	if g.asked == nil {
 		g.asked = map[*visitor]time.Time{}
 	}
+
 	g.asked[v] = time.Now()
 }
 
@@ -95,6 +104,7 @@ func (g *Gate) await(ctx context.Context) {
 	g.mu.Lock()
 	opened := g.opened
 	g.mu.Unlock()
+
 	if opened != nil {
 		select {
 		case <-opened:
@@ -133,34 +143,43 @@ func (v *visitor) serve(ctx context.Context, answered func()) {
 		v.end(ctx.Err())
 		_ = v.client.Close()
 	})()
+
 	var (
 		server  *net.TCPConn
 		answers sync.WaitGroup
 	)
+
 	connect := func() (err error) {
 		if server, err = v.dial(ctx); err != nil {
 			v.end(err)
 			return err
 		}
+
 		own := server
 		context.AfterFunc(ctx, func() { _ = own.Close() }) // the context ends with the visitor
 		answers.Go(func() { v.answer(ctx, own, answered) })
+
 		return nil
 	}
+
 	defer answers.Wait()
+
 	if connect() != nil {
 		return
 	}
+
 	for buffer := make([]byte, bufferSize); ; {
 		n, err := v.client.Read(buffer)
 		if requestLine.Match(buffer[:n]) && v.admit(ctx) && connect() != nil {
 			return
 		}
+
 		if n > 0 {
 			if _, err := server.Write(buffer[:n]); err != nil {
 				return // as in pass
 			}
 		}
+
 		if err != nil {
 			passEnd(server, err)
 			return
@@ -174,12 +193,16 @@ func (v *visitor) admit(ctx context.Context) (lost bool) {
 	v.waiting = true
 	v.inHTTP = true
 	v.mu.Unlock()
+
 	v.gate.enter(ctx, v)
+
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
 	lost = v.lost != nil && !v.over
 	v.waiting = false
 	v.lost = nil
+
 	return lost
 }
 
@@ -194,19 +217,24 @@ func (v *visitor) answer(ctx context.Context, server *net.TCPConn, answered func
 			_, err = v.client.Write(buffer[:n])
 		}
 	}
+
 	v.mu.Lock()
 	v.lost = server
+
 	if v.inHTTP {
 		v.mu.Unlock()
 		v.gate.await(ctx)
 		v.mu.Lock()
 	}
+
 	replaced := v.waiting || v.lost != server
 	v.over = v.over || !replaced
 	v.mu.Unlock()
+
 	if replaced || err != io.EOF {
 		_ = server.Close() // nobody reads it
 	}
+
 	if !replaced {
 		passEnd(v.client, err)
 		answered()

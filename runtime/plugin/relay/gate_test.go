@@ -52,6 +52,7 @@ func TestHeldRequestReachesOnlyTheNextProcess(t *testing.T) {
 	for _, requestFirst := range []bool{true, false} {
 		g := newGated(t, &Gate{})
 		go g.serve(t.Context(), func() {})
+
 		old := g.accept()
 		must(io.WriteString(g.outside, post))
 		g.receive(old, post)
@@ -59,6 +60,7 @@ func TestHeldRequestReachesOnlyTheNextProcess(t *testing.T) {
 		if g.gate.Answered(time.Hour) {
 			t.Error("the open request does not count")
 		}
+
 		must(io.WriteString(g.outside, "body"))
 		g.receive(old, "body")
 		must(io.WriteString(old, "old"))
@@ -66,6 +68,7 @@ func TestHeldRequestReachesOnlyTheNextProcess(t *testing.T) {
 		if !g.gate.Answered(time.Hour) {
 			t.Error("the answered request counts")
 		}
+
 		for _, sends := range []bool{requestFirst, !requestFirst} {
 			if sends {
 				must(io.WriteString(g.outside, post))
@@ -75,11 +78,13 @@ func TestHeldRequestReachesOnlyTheNextProcess(t *testing.T) {
 				g.await("the end of the process", func() bool { return g.lost != nil })
 			}
 		}
+
 		g.gate.Release()
 		next := g.accept()
 		g.receive(next, post)
 		must(io.WriteString(next, "new"))
 		must(0, next.Close())
+
 		got := must(io.ReadAll(g.outside))
 		twice := must(io.ReadAll(old))
 		if string(got) != "new" || len(twice) > 0 {
@@ -91,6 +96,7 @@ func TestHeldRequestReachesOnlyTheNextProcess(t *testing.T) {
 func TestEndDuringAHoldReachesASilentClient(t *testing.T) {
 	g := newGated(t, &Gate{})
 	go g.serve(t.Context(), func() {})
+
 	server := g.accept()
 	must(io.WriteString(g.outside, post))
 	g.receive(server, post)

@@ -50,10 +50,12 @@ func (r *Relay) Listen(addresses []netip.AddrPort, target netip.AddrPort) error 
 		if called.Is4() == target.Addr().Is4() {
 			from = netip.AddrPortFrom(called, 0)
 		}
+
 		server, err := dial(ctx, from, target.String())
 		if errors.Is(err, syscall.ECONNREFUSED) {
 			r.Pause() // balancers try another server after a refusal, but not after a reset
 		}
+
 		return server, err
 	}).serve)
 }
@@ -73,21 +75,26 @@ func (r *Relay) Forward(port uint16, to string) error {
 func (r *Relay) listen(addresses []netip.AddrPort, handle handler) (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	r.handle = handle
+
 	if r.listeners == nil {
 		r.listeners = map[netip.AddrPort]*net.TCPListener{}
 		r.links = map[*link]bool{}
 	}
+
 	for at, l := range r.listeners {
 		if !slices.Contains(addresses, at) {
 			_ = l.Close() // nothing is lost but the connections that wait
 			delete(r.listeners, at)
 		}
 	}
+
 	for _, at := range addresses {
 		if r.listeners[at] != nil {
 			continue
 		}
+
 		if l, failed := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(at)); failed == nil {
 			r.listeners[at] = l
 			r.accepting.Go(func() { r.accept(l) })
@@ -95,6 +102,7 @@ func (r *Relay) listen(addresses []netip.AddrPort, handle handler) (err error) {
 			err = failed
 		}
 	}
+
 	return err
 }
 
@@ -102,9 +110,11 @@ func (r *Relay) listen(addresses []netip.AddrPort, handle handler) (err error) {
 func (r *Relay) Pause() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	for _, l := range r.listeners {
 		_ = l.Close() // as in Listen
 	}
+
 	clear(r.listeners)
 }
 
@@ -113,12 +123,14 @@ func (r *Relay) Pause() {
 func (r *Relay) Close(ctx context.Context) {
 	r.Pause()
 	r.accepting.Wait()
+
 	r.mu.Lock()
 	var links []*link
 	for l := range r.links {
 		links = append(links, l)
 	}
 	r.mu.Unlock()
+
 	for _, l := range links {
 		select {
 		case <-l.answered:
@@ -126,6 +138,7 @@ func (r *Relay) Close(ctx context.Context) {
 		}
 		l.cancel()
 	}
+
 	r.copying.Wait()
 }
 
@@ -138,12 +151,15 @@ func (r *Relay) accept(listener *net.TCPListener) {
 			time.Sleep(acceptPause)
 			continue
 		}
+
 		ctx, cancel := context.WithCancel(context.Background())
 		l := &link{cancel, make(chan struct{})}
+
 		r.mu.Lock()
 		handle := r.handle
 		r.links[l] = true
 		r.mu.Unlock()
+
 		r.copying.Go(func() {
 			handle(ctx, client, l.answered)
 			cancel()
@@ -157,6 +173,7 @@ func (r *Relay) accept(listener *net.TCPListener) {
 // serve copies both directions of a connection until both have ended.
 func (connect connector) serve(ctx context.Context, client *net.TCPConn, answered chan struct{}) {
 	defer client.Close()
+
 	server, err := connect(ctx, calledBy(client))
 	if err != nil {
 		reset(client)
@@ -164,6 +181,7 @@ func (connect connector) serve(ctx context.Context, client *net.TCPConn, answere
 		return
 	}
 	defer server.Close()
+
 	defer context.AfterFunc(ctx, func() {
 		select {
 		case <-answered:
@@ -173,6 +191,7 @@ func (connect connector) serve(ctx context.Context, client *net.TCPConn, answere
 		}
 		_ = server.Close()
 	})()
+
 	var request sync.WaitGroup
 	request.Go(func() { pass(server, client) })
 	pass(client, server)
@@ -190,10 +209,12 @@ func dial(ctx context.Context, from netip.AddrPort, to string) (*net.TCPConn, er
 	if from.IsValid() {
 		d.LocalAddr = net.TCPAddrFromAddrPort(from)
 	}
+
 	c, err := d.DialContext(ctx, "tcp", to)
 	if err != nil {
 		return nil, err
 	}
+
 	return c.(*net.TCPConn), nil
 }
 
@@ -207,6 +228,7 @@ func pass(to, from *net.TCPConn) {
 				return // the other direction still has to read what that side sent before
 			}
 		}
+
 		if err != nil {
 			passEnd(to, err)
 			return

@@ -40,6 +40,7 @@ func newBed(t *testing.T) *bed {
 		_ = b.target.Close()
 		b.Close(t.Context())
 	})
+
 	return b
 }
 
@@ -59,6 +60,7 @@ func (b *bed) connect() (client, server *net.TCPConn) {
 		_ = client.Close()
 		_ = server.Close()
 	})
+
 	return client, server
 }
 
@@ -68,6 +70,7 @@ func TestStreamsAndHalfClose(t *testing.T) {
 		must(ends[0].Write([]byte("x")))
 		must(io.ReadFull(ends[1], make([]byte, 1)))
 	}
+
 	for _, ends := range [][2]*net.TCPConn{{client, server}, {server, client}} {
 		must(ends[0].Write([]byte("last")))
 		if err := ends[0].CloseWrite(); err != nil || string(must(io.ReadAll(ends[1]))) != "last" {
@@ -84,14 +87,17 @@ func TestCloseLetsClientsReadTheRest(t *testing.T) {
 		_, _ = server.Write(page)
 		_ = server.Close()
 	}()
+
 	closed := make(chan struct{})
 	go func() {
 		b.Close(context.Background())
 		close(closed)
 	}()
+
 	if got, err := io.ReadAll(client); err != nil || !bytes.Equal(got, page) {
 		t.Errorf("%d of %d bytes: %v", len(got), len(page), err)
 	}
+
 	<-closed // although the client keeps its side open
 }
 
@@ -141,14 +147,17 @@ func TestForwardOutlivesItsServer(t *testing.T) {
 		b.target.Close()); err != nil {
 		t.Fatal(err)
 	}
+
 	first, err := b.dial()
 	if err == nil {
 		_, err = io.ReadAll(first)
 		_ = first.Close()
 	}
+
 	if !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("without the server, a client gets %v", err)
 	}
+
 	b.target = must(net.Listen("tcp", to)).(*net.TCPListener)
 	b.connect()
 }

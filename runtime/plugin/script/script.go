@@ -51,6 +51,7 @@ func (Plugin) Initialize(_ context.Context, c *plugin.Call) error {
 		return i18n.Errorf("open the recipe of %s: %w", c.View.Path, err)
 	}
 	defer root.Close()
+
 	err = fs.WalkDir(root.FS(), scripts, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {
 			return err
@@ -60,6 +61,7 @@ func (Plugin) Initialize(_ context.Context, c *plugin.Call) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return i18n.Errorf("make the scripts of %s executable: %w", c.View.Path, err)
 	}
+
 	return process.Own(c.Dir, c.RunAs)
 }
 
@@ -69,10 +71,12 @@ func executable(root *os.Root, name string) error {
 	if err != nil {
 		return err
 	}
+
 	mode := info.Mode().Perm()
 	if want := mode | mode&0o444>>2 | 0o100; want != mode {
 		return root.Chmod(name, want)
 	}
+
 	return nil
 }
 
@@ -87,32 +91,39 @@ func (Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 		return plugin.ResultOf(i18n.Errorf("open the recipe: %w", err))
 	}
 	defer root.Close()
+
 	action := c.Op.String()
 	file, rivals, err := choose(root.FS(), action)
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	if len(rivals) > 1 {
 		c.Warning(fmt.Sprintf("several scripts exist for %s: %s; only %s runs",
 			action, strings.Join(rivals, ", "), file))
 	}
+
 	if file == "" {
 		c.Warning("no script or template for " + action)
 		return plugin.Result{}
 	}
+
 	if path.Dir(file) != templates {
 		return Execute(ctx, c, root, file, scripts)
 	}
+
 	made, err := generate(c, root, file)
 	if err != nil {
 		r := plugin.Fail(i18n.Textf("template %s: %w", file, err))
 		r.Cause.Line = mustache.Line(err)
 		return r
 	}
+
 	r := Execute(ctx, c, root, made, scripts)
 	if !r.Failed() {
 		_ = root.Remove(made) // a remaining file is replaced by the next call
 	}
+
 	return r
 }
 
@@ -131,6 +142,7 @@ func choose(recipe fs.FS, action string) (file string, rivals []string, err erro
 	if slices.Contains(named, action+".sh") {
 		return path.Join(scripts, action+".sh"), nil, nil
 	}
+
 	var group, others []string
 	for _, n := range named {
 		rest, starts := strings.CutPrefix(n, action)
@@ -141,18 +153,22 @@ func choose(recipe fs.FS, action string) (file string, rivals []string, err erro
 			others = append(others, path.Join(scripts, n))
 		}
 	}
+
 	if len(group) == 0 {
 		group = others
 	}
+
 	if len(group) > 0 {
 		return group[0], group, nil
 	}
+
 	named, err = names(recipe, templates)
 	for _, n := range [...]string{action + ".template", "default.template"} {
 		if slices.Contains(named, n) {
 			return path.Join(templates, n), nil, nil
 		}
 	}
+
 	return "", nil, err
 }
 
@@ -162,11 +178,13 @@ func names(recipe fs.FS, folder string) (list []string, err error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, i18n.Errorf("find a script: %w", err)
 	}
+
 	for _, e := range entries { // ReadDir sorts
 		if e.Type().IsRegular() {
 			list = append(list, e.Name())
 		}
 	}
+
 	return list, nil
 }
 
@@ -177,31 +195,38 @@ func generate(c *plugin.Call, root *os.Root, template string) (file string, err 
 	if err != nil {
 		return "", err
 	}
+
 	folder, err := root.OpenRoot(templates)
 	if err != nil {
 		return "", err
 	}
 	defer folder.Close()
+
 	partial := func(name string) (string, error) { return Partial(folder, name) }
 	made, err := mustache.Render(string(text), environ.Context(c), partial)
 	if err != nil {
 		return "", err
 	}
+
 	if err := root.MkdirAll(scripts, 0o700); err != nil {
 		return "", err
 	}
+
 	file = path.Join(scripts, ".generated-"+c.Op.String())
 	if err := root.RemoveAll(file); err != nil { // a failed script is kept until here
 		return "", err
 	}
+
 	f, err := root.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o700)
 	if err != nil {
 		return "", err
 	}
+
 	_, err = f.WriteString(made)
 	if err := errors.Join(err, f.Close()); err != nil {
 		return "", err
 	}
+
 	return file, process.Own(filepath.Join(c.Dir, scripts), c.RunAs)
 }
 
@@ -214,17 +239,21 @@ func Partial(folder *os.Root, name string) (string, error) {
 		if err == nil && !info.Mode().IsRegular() {
 			return "", i18n.Errorf("it is not a regular file")
 		}
+
 		var text []byte
 		if err == nil {
 			text, err = folder.ReadFile(name + ending)
 		}
+
 		if err == nil {
 			return string(text), nil
 		}
+
 		if first == nil || !errors.Is(err, fs.ErrNotExist) {
 			first = err
 		}
 	}
+
 	return "", first
 }
 
@@ -233,25 +262,31 @@ func Execute(ctx context.Context, c *plugin.Call, root *os.Root, file, dir strin
 	if err := executable(root, file); err != nil {
 		return plugin.ResultOf(i18n.Errorf("make %s executable: %w", file, err))
 	}
+
 	told, remove, err := environ.Write(c)
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
 	defer remove()
+
 	if err := process.Own(told, c.RunAs); err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	env, err := environ.Of(c, told)
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	for _, w := range env.Warnings {
 		c.Warning(w)
 	}
+
 	cmd := process.Of(c)
 	cmd.Path = filepath.Join(c.Dir, filepath.FromSlash(file))
 	cmd.Args = args
 	cmd.Dir = filepath.Join(c.Dir, dir)
 	cmd.Env = env.Vars
+
 	return process.Run(ctx, cmd)
 }

@@ -68,16 +68,20 @@ func TestChoose(t *testing.T) {
 			for _, f := range c.files {
 				files[f] = "#!/bin/sh\necho ran " + f + "\n"
 			}
+
 			call := plugintest.NewCall(t, lifecycle.Start, files)
 			r := New().Run(t.Context(), &call.Call)
+
 			want := ""
 			if c.want != "" {
 				want = "ran " + c.want
 			}
+
 			if r.Failed() || call.Text() != want || !strings.Contains(call.Warnings(), c.warns) ||
 				(c.warns == "") != (call.Warnings() == "") {
 				t.Errorf("%+v, printed %q, warned %q", r, call.Text(), call.Warnings())
 			}
+
 			if told := recipe.Choose(c.files, "start").File; told != c.want {
 				t.Errorf("the editor says %q", told)
 			}
@@ -101,21 +105,26 @@ func TestBits(t *testing.T) {
 		"scripts/deep/b": "",
 		"files/c":        "",
 	})
+
 	outside := filepath.Join(t.TempDir(), "outside")
 	if err := os.WriteFile(outside, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := os.Symlink(outside, filepath.Join(c.Dir, "scripts", "link")); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := New().Initialize(t.Context(), &c.Call); err != nil {
 		t.Fatal(err)
 	}
+
 	for name, want := range map[string]os.FileMode{"scripts/a": 0o700, "scripts/deep/b": 0o700, "files/c": 0o600} {
 		if info, err := os.Stat(filepath.Join(c.Dir, name)); err != nil || info.Mode() != want {
 			t.Errorf("%s: %v %v", name, info.Mode(), err)
 		}
 	}
+
 	if info, _ := os.Stat(outside); info.Mode() != 0o600 {
 		t.Error("the bit was set through a link")
 	}
@@ -136,11 +145,13 @@ grep -c '"instancePath": "/db"' "$ROBOCONF_CONTEXT_FILE"
 echo "${HOME-no home}"
 `,
 	})
+
 	db := agent.Import{Prefix: "DB", Path: "/db", Vars: []model.Variable{{Name: "DB.ip", Value: model.Text("1.2.3.4")}}}
 	c.View.Exports = []model.Variable{{Name: "X.port", Value: model.Text("80")}}
 	c.View.Ancestors[0].Exports = []model.Variable{{Name: "VM.ip", Value: model.Text("5.6.7.8")}}
 	c.View.Imports = []agent.Imports{{Prefix: "DB", From: []agent.Import{db}}}
 	c.Change = &agent.Change{Prefix: "DB", Import: db, Status: lifecycle.DeployedStarted}
+
 	r := New().Run(t.Context(), &c.Call)
 	want := c.Dir + "/scripts\ncontent\n80 5.6.7.8 1 /db 1.2.3.4 1.2.3.4 DEPLOYED_STARTED update\n600\n2\nno home"
 	if r.Failed() || c.Text() != want {
@@ -158,6 +169,7 @@ func TestTemplates(t *testing.T) {
 		"roboconf-templates/lib.template":   "echo \"from a partial: $ROBOCONF_INSTANCE_NAME {{unknown}}\"\n",
 		"scripts/helper":                    "echo helped\nexit $code\n",
 	}
+
 	for code, kept := range map[string]bool{"0": false, "4": true} {
 		c := plugintest.NewCall(t, lifecycle.Start, files)
 		c.View.Exports = []model.Variable{{Name: "X.code", Value: model.Text(code)}}
@@ -172,10 +184,12 @@ func TestTemplates(t *testing.T) {
 				From:   []agent.Import{{Path: "/a", Vars: []model.Variable{{Name: "A.p", Value: model.Text("1")}}}},
 			},
 		}
+
 		r := New().Run(t.Context(), &c.Call)
 		if r.Failed() != kept || c.Text() != "A.p=1\nZ.q=a&<b>\nfrom a partial: x \nhelped" {
 			t.Errorf("%+v\n%s", r, c.Text())
 		}
+
 		if _, err := os.Stat(filepath.Join(c.Dir, "scripts/.generated-start")); (err == nil) != kept {
 			t.Errorf("code %s: kept %v", code, err == nil)
 		}
@@ -188,6 +202,7 @@ func TestBadTemplates(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(outside, "secret"), []byte("secret"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	for text, want := range map[string]string{
 		"{{#a}}":                      "template roboconf-templates/start.template: line 1: the section a is not closed",
 		"{{>none}}":                   "partial none",
@@ -201,14 +216,17 @@ func TestBadTemplates(t *testing.T) {
 			"files/x":                           "secret",
 			"roboconf-templates/folder/x":       "",
 		})
+
 		if err := os.WriteFile(filepath.Join(c.Dir, "roboconf-templates/start.template"),
 			[]byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := os.Symlink(filepath.Join(outside, "secret"),
 			filepath.Join(c.Dir, "roboconf-templates/link")); err != nil {
 			t.Fatal(err)
 		}
+
 		if r := New().Run(t.Context(), &c.Call); !strings.Contains(r.Error, want) || c.Text() != "" {
 			t.Errorf("%s: %+v %s", text, r, c.Text())
 		}
@@ -223,9 +241,11 @@ func TestCancelWhileItRuns(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	c.Output = func(plugin.Line) { cancel() }
 	began := time.Now()
+
 	if r := New().Run(ctx, &c.Call); r.Error != "cancelled" {
 		t.Errorf("%+v", r)
 	}
+
 	if took := time.Since(began); took > time.Minute {
 		t.Errorf("took %v", took)
 	}
@@ -241,7 +261,9 @@ func TestRunAs(t *testing.T) {
 	if os.Getuid() != 0 {
 		c.RunAs = "root" // the test itself may run as nobody
 	}
+
 	err := New().Initialize(t.Context(), &c.Call)
+
 	if os.Getuid() != 0 {
 		if r := New().Run(t.Context(), &c.Call); err == nil ||
 			!strings.Contains(r.Error, "only root can change the user") {
@@ -249,13 +271,17 @@ func TestRunAs(t *testing.T) {
 		}
 		return
 	}
+
 	if err != nil || os.Chmod(filepath.Dir(filepath.Dir(c.Dir)), 0o711) != nil { // the test's own folder
 		t.Fatal(err)
 	}
+
 	if r := New().Run(t.Context(), &c.Call); r.Failed() || c.Text() != "nobody\nreads\nwrites" {
 		t.Errorf("%+v\n%s", r, c.Text())
 	}
+
 	c.RunAs = "no-such-user"
+
 	if r := New().Run(t.Context(), &c.Call); !strings.Contains(r.Error, "no-such-user") {
 		t.Errorf("%+v", r)
 	}
@@ -272,6 +298,7 @@ func BenchmarkNothing(b *testing.B) {
 			},
 		},
 	}
+
 	for b.Loop() {
 		if r := New().Run(b.Context(), &c.Call); r.Failed() {
 			b.Fatal(r)

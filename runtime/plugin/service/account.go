@@ -24,15 +24,19 @@ func (s *Supervisor) prepare(ctx context.Context, c *plugin.Call) plugin.Result 
 			return at(plugin.ResultOf(i18n.Errorf("user %s: %w", name, err)), c, "user")
 		}
 	}
+
 	if err := s.makeFolders(c); err != nil {
 		return plugin.ResultOf(i18n.Errorf("create the folders of the instance: %w", err))
 	}
+
 	if p := c.View.Policy; !p.Service() && !p.Image && p.User == "" {
 		return plugin.Result{}
 	}
+
 	if err := s.share(c); err != nil {
 		return at(plugin.ResultOf(err), c, "user")
 	}
+
 	return plugin.Result{}
 }
 
@@ -51,21 +55,26 @@ func (s *Supervisor) makeAccount(ctx context.Context, c *plugin.Call, name strin
 	case os.Getuid() != 0:
 		return i18n.Errorf("the account is missing, and only root can create it; start the agent as root")
 	}
+
 	cmd := process.Of(c)
 	cmd.Path, err = exec.LookPath("useradd")
 	if err != nil {
 		return i18n.Errorf("the account is missing, and so is useradd; install the package passwd")
 	}
+
 	group := []string{"--user-group"}
 	if _, err := user.LookupGroup(name); err == nil {
 		group = []string{"--gid", name}
 	}
+
 	cmd.RunAs = ""
 	cmd.Args = append(group, "--system", "--no-create-home", "--home-dir", "/nonexistent",
 		"--shell", "/usr/sbin/nologin", "--", name)
+
 	if r := process.Run(ctx, cmd); r.Failed() {
 		return i18n.Errorf("useradd: %s", r.Reason())
 	}
+
 	return nil
 }
 
@@ -75,6 +84,7 @@ func (s *Supervisor) makeFolders(c *plugin.Call) error {
 	if c.DataDir == "" {
 		return nil
 	}
+
 	uid, _, err := process.Owner(account(c))
 	for _, dir := range [...]string{c.DataDir, c.ConfigDir} {
 		if err == nil {
@@ -84,6 +94,7 @@ func (s *Supervisor) makeFolders(c *plugin.Call) error {
 			err = process.Own(dir, account(c))
 		}
 	}
+
 	return err
 }
 
@@ -94,6 +105,7 @@ func (s *Supervisor) share(c *plugin.Call) error {
 	if err := os.MkdirAll(folder, 0o711); err != nil {
 		return err
 	}
+
 	for _, dir := range [...]string{c.Dir, filepath.Dir(c.DataDir), filepath.Dir(c.ConfigDir), folder} {
 		for ; len(dir) >= len(s.o.Dir); dir = filepath.Dir(dir) {
 			if info, err := os.Stat(dir); err == nil && info.Mode()&0o011 != 0o011 && os.Getuid() == 0 {
@@ -101,17 +113,21 @@ func (s *Supervisor) share(c *plugin.Call) error {
 			}
 		}
 	}
+
 	uid, gid, err := process.Owner(account(c))
 	if err != nil || uid < 0 || c.Op == lifecycle.Update {
 		return err
 	}
+
 	if err := files.GivePrivate(c.Dir, uid, gid); err != nil {
 		return err
 	}
+
 	if err := reachable(c.Dir, account(c), uid); err != nil ||
 		(c.View.Policy.Run != model.RunScript && !c.View.Policy.Job) {
 		return err
 	}
+
 	return filepath.WalkDir(filepath.Join(c.Dir, "scripts"), func(path string, d fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil // a job needs no script
@@ -119,6 +135,7 @@ func (s *Supervisor) share(c *plugin.Call) error {
 		if err != nil || (!d.IsDir() && !d.Type().IsRegular()) {
 			return err
 		}
+
 		return errors.Join(os.Chown(path, -1, gid), os.Chmod(path, 0o750))
 	})
 }
@@ -132,5 +149,6 @@ func reachable(path, name string, uid int) error {
 				"use containers, or run: chmod go+x %[2]s", name, path)
 		}
 	}
+
 	return err
 }

@@ -27,12 +27,14 @@ func clientOf(args, env []string, inPath func(name string) bool) string {
 	if len(args) < 2 || path.Base(args[0]) != "docker-entrypoint.sh" {
 		return ""
 	}
+
 	implied := strings.HasPrefix(args[1], "-") || path.Ext(args[1]) == ".conf"
 	for _, c := range clients {
 		if path.Base(args[1]) == c.server || (implied && inPath(c.server)) {
 			return c.line(env)
 		}
 	}
+
 	return ""
 }
 
@@ -51,6 +53,7 @@ func mysqlClient(env []string) string {
 		user = "root"
 		password = value("ROOT_PASSWORD")
 	}
+
 	return "MYSQL_PWD=" + password + ` "$(command -v mariadb || echo mysql)" --user=` + user + " " + value("DATABASE")
 }
 
@@ -61,6 +64,7 @@ func mongoClient(env []string) string {
 	if user != "" {
 		line += "--username=" + user + " --password=" + password + " --authenticationDatabase=admin "
 	}
+
 	return line + "$MONGO_INITDB_DATABASE"
 }
 
@@ -76,5 +80,6 @@ func expansion(env []string, name string) string {
 	case has(name + "_FILE="):
 		return `"$(cat "$` + name + `_FILE")"`
 	}
+
 	return ""
 }

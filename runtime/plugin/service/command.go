@@ -32,15 +32,18 @@ type command struct {
 // recipeEnv returns the variables of templates, checks and reloads. Those of an image win over those of its instance.
 func (want command) recipeEnv() []string {
 	all := slices.Clip(want.Env)
+
 	if want.image == nil {
 		return all
 	}
+
 	for _, v := range want.image.instance {
 		name, _, _ := strings.Cut(v, "=")
 		if _, taken := (environ.Environ{Vars: want.Env}).Lookup(name); !taken {
 			all = append(all, v)
 		}
 	}
+
 	return all
 }
 
@@ -58,26 +61,36 @@ func account(c *plugin.Call) string { return cmp.Or(c.View.Policy.User, c.RunAs)
 // command returns the command of the service of an instance, without a digest.
 func (s *Supervisor) command(of *plugin.Call) (command, error) {
 	c := &plugin.Call{
-		Op: lifecycle.Start, View: of.View, Dir: of.Dir, DataDir: of.DataDir, ConfigDir: of.ConfigDir,
-		Who:     plugin.Who{Domain: of.Who.Domain, App: of.Who.App, Scope: of.Who.Scope},
-		Environ: inherited(of), Secrets: of.Secrets, RunAs: of.RunAs,
-		Context: filepath.Join(s.folder(of.View.Path), contextFile),
+		Op:        lifecycle.Start,
+		View:      of.View,
+		Dir:       of.Dir,
+		DataDir:   of.DataDir,
+		ConfigDir: of.ConfigDir,
+		Who:       plugin.Who{Domain: of.Who.Domain, App: of.Who.App, Scope: of.Who.Scope},
+		Environ:   inherited(of),
+		Secrets:   of.Secrets,
+		RunAs:     of.RunAs,
+		Context:   filepath.Join(s.folder(of.View.Path), contextFile),
 	}
+
 	c.Environ = s.withListen(c)
 	want := command{call: c, Command: process.Command{Dir: c.Dir, RunAs: account(c), Port: exportedPort(&c.View)}}
 	if info, err := os.Stat(filepath.Join(c.Dir, "files")); err == nil && info.IsDir() {
 		want.Dir = filepath.Join(c.Dir, "files")
 	}
+
 	want.Path, want.Args = process.Shell(c.View.Policy.Run)
 	if c.View.Policy.Run == model.RunScript {
 		want.Path = filepath.Join(c.Dir, filepath.FromSlash(model.RunScript))
 		want.Args = nil
 	}
+
 	env, err := environ.Of(c, c.Context)
 	want.Env = env.Vars
 	if err == nil && c.View.Policy.Image {
 		err = s.imageOf(&want, env)
 	}
+
 	return want, err
 }
 
@@ -88,6 +101,7 @@ func inherited(c *plugin.Call) []string {
 		name, value, _ := strings.Cut(v, "=")
 		vars[name] = value
 	}
+
 	if u, err := user.Lookup(account(c)); err == nil && account(c) != "" && u.Uid != fmt.Sprint(os.Getuid()) {
 		vars["USER"] = u.Username
 		vars["LOGNAME"] = u.Username
@@ -96,10 +110,12 @@ func inherited(c *plugin.Call) []string {
 			vars["HOME"] = c.DataDir
 		}
 	}
+
 	list := make([]string, 0, len(vars))
 	for name, value := range vars {
 		list = append(list, name+"="+value)
 	}
+
 	slices.Sort(list)
 	return list
 }
@@ -111,30 +127,37 @@ func (s *Supervisor) configure(c *plugin.Call) (command, plugin.Result) {
 	if !serves && !strings.EqualFold(c.View.Installer, script.Name) {
 		return command{}, plugin.Result{}
 	}
+
 	if _, err := os.Stat(filepath.Join(c.Dir, templates)); !serves && err != nil {
 		return command{}, plugin.Result{}
 	}
+
 	want, err := s.command(c)
 	sum := sha256.New()
 	r := plugin.ResultOf(err)
 	if err == nil {
 		r = render(want, sum)
 	}
+
 	if !serves {
 		if r.Failed() {
 			c.Print("warning: " + r.Error)
 		}
 		return want, plugin.Result{}
 	}
+
 	if r.Failed() {
 		return want, r
 	}
+
 	own := *want.call
-	own.Environ = nil                                             // that of the agent differs for each of its processes
+	own.Environ = nil // that of the agent differs for each of its processes
+
 	env, _ := environ.Of(&own, "")                                // it is a part of the valid one
 	if want.image != nil && c.View.Policy.Run == model.RunImage { // it gets only the variables that it names
 		env.Vars = want.image.Environ(nil, "", env.Lookup)
 	}
+
 	fmt.Fprintf(sum, "%q", env.Vars)
 	want.digest = hex.EncodeToString(sum.Sum(nil))
 	return want, plugin.ResultOf(want.writeContext())
@@ -144,13 +167,16 @@ func (s *Supervisor) configure(c *plugin.Call) (command, plugin.Result) {
 func (want command) writeContext() error {
 	next := *want.call
 	next.Context += ".new"
+
 	path, _, err := environ.Write(&next)
 	if err == nil {
 		err = process.Own(path, want.RunAs)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return os.Rename(path, want.call.Context)
 }
 
@@ -159,9 +185,11 @@ func (want command) locate(r plugin.Result) plugin.Result {
 	if r.Cause.File == "" && want.call.View.Policy.Run == model.RunScript {
 		r.Cause.File = model.RunScript
 	}
+
 	if want.image != nil && want.call.View.Policy.Run == model.RunImage {
 		return r
 	}
+
 	return at(r, want.call, "run")
 }
 

@@ -28,12 +28,14 @@ func (s *Supervisor) Drain(ctx context.Context, c *plugin.Call) {
 	if port == 0 {
 		return
 	}
+
 	machine, _ := netip.ParseAddr(s.o.Address) // only a loopback address matters
 	known := map[string]bool{}
 	began := time.Now()
 	used := false
 	overflows := s.overflows.Load()
 	defer func() { s.overflows.Store(listenOverflows()) }()
+
 	for active := began; ; {
 		all, ok := sockets(int(port), false)
 		open := 0
@@ -48,21 +50,25 @@ func (s *Supervisor) Drain(ctx context.Context, c *plugin.Call) {
 			case k.state == established || k.state == synReceived || k.state == closeWait:
 				open++
 			}
+
 			if !known[k.remote] {
 				known[k.remote] = true
 				active = time.Now()
 				used = true
 			}
 		}
+
 		quiet := time.Since(active)
 		calm := quiet >= quietTime || (ok && !used && quiet >= unusedTime)
 		if open == 0 && ((ok && !listens) || quiet >= overflowTime || (calm && listenOverflows() == overflows)) {
 			return
 		}
+
 		if time.Since(began) >= drainTime {
 			c.Print(fmt.Sprintf("port %d is still in use after %v; open connections: %d", port, drainTime, open))
 			return
 		}
+
 		select {
 		case <-time.After(drainPause):
 		case <-ctx.Done():

@@ -34,25 +34,36 @@ func (s *Supervisor) ExecContext(c *plugin.Call) (ExecContext, error) {
 	if err != nil {
 		return ExecContext{}, err
 	}
+
 	in := ExecContext{
-		Dir: want.Dir, Args: want.Args, Env: want.Env, Recipe: c.Dir, Address: s.o.Address, Port: exportedPort(&c.View),
-		Setup: settings.Value(c.Dir, "exec.setup"), Client: settings.Value(c.Dir, "exec.client"),
+		Dir:     want.Dir,
+		Args:    want.Args,
+		Env:     want.Env,
+		Recipe:  c.Dir,
+		Address: s.o.Address,
+		Port:    exportedPort(&c.View),
+		Setup:   settings.Value(c.Dir, "exec.setup"),
+		Client:  settings.Value(c.Dir, "exec.client"),
 	}
+
 	for _, e := range environ.Locals(c.View.Component, c.View.Exports) {
 		if _, local := model.SplitName(e.Name); local == "url" {
 			in.URL = e.Value.Text
 		}
 	}
+
 	if want.image != nil {
 		err = want.image.complete(&in)
 		return in, err
 	}
+
 	uid, gid, err := process.Owner(want.RunAs)
 	if uid >= 0 {
 		// an account of a directory service gets only its own group
 		known, _ := program.LookUp(os.DirFS("/"), want.RunAs)
 		in.Account = &program.Account{UID: uint32(uid), GID: uint32(gid), Groups: known.Groups}
 	}
+
 	return in, err
 }
 
@@ -60,11 +71,14 @@ func (s *Supervisor) ExecContext(c *plugin.Call) (ExecContext, error) {
 func (i *image) complete(in *ExecContext) error {
 	in.Account = &program.Account{UID: i.direct.UID, GID: i.direct.GID, Groups: i.direct.Groups}
 	in.Args = i.Args
+
 	inPath := func(name string) bool {
 		_, err := program.LookPath(name, in.Dir, in.Env)
 		return err == nil
 	}
+
 	in.Client = cmp.Or(in.Client, clientOf(i.Args, in.Env, inPath))
+
 	switch {
 	case in.Port != 0:
 	case i.Web != nil:
@@ -72,9 +86,11 @@ func (i *image) complete(in *ExecContext) error {
 	case len(i.Ports) > 0:
 		in.Port = i.Ports[0]
 	}
+
 	i.Files = slices.DeleteFunc(i.Files, func(f program.File) bool {
 		_, err := os.Stat(f.Path)
 		return err == nil
 	})
+
 	return errors.Join(os.MkdirAll(in.Dir, 0o755), i.writeFiles())
 }

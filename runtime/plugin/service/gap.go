@@ -31,9 +31,12 @@ func (g *gap) closed(age time.Duration, output int64, problem i18n.Text) (agent.
 	if output < g.output { // the file was shortened
 		g.output = 0
 	}
+
 	err := advised{problem: problem, output: g.output}
+
 	if g.inLab && age-g.began < reloadTime {
 		return 0, err
 	}
+
 	return agent.ServiceUnready, err
 }

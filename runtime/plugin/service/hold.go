@@ -50,29 +50,37 @@ func (s *Supervisor) Hold(ctx context.Context) (release func(), err error) {
 			v.gate.release()
 		}
 	})
+
 	var ports []string
 	for _, v := range s.services() {
 		want, _ := v.current()
+
 		if v.exited() {
 			continue
 		}
+
 		text, err := os.ReadFile(filepath.Join(want.call.ConfigDir, holdPorts))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
+
 		if err == nil {
 			err = v.gate.hold(filepath.Join(want.call.ConfigDir, holdSocket), want.RunAs)
 		}
+
 		if err != nil {
 			release()
 			return release, i18n.Errorf("hold the requests of %s: %w", v.path, err)
 		}
+
 		held = append(held, v)
 		ports = append(ports, strings.Fields(string(text))...)
 	}
+
 	if len(ports) > 0 {
 		awaitAnswers(ctx, held, ports)
 	}
+
 	process.Until(ctx, func() bool { return s.visitors.Answered(requestTime) })
 	return release, nil
 }
@@ -80,16 +88,20 @@ func (s *Supervisor) Hold(ctx context.Context) (release func(), err error) {
 func (g *gate) hold(path, account string) (err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if g.holders == 0 {
 		_ = os.Remove(path) // an agent that was killed leaves it
+
 		g.socket, err = net.Listen("unix", path)
 		if err != nil {
 			return err
 		}
+
 		if err := process.Own(path, account); err != nil {
 			return errors.Join(err, g.socket.Close())
 		}
 	}
+
 	g.holders++
 	return nil
 }
@@ -97,6 +109,7 @@ func (g *gate) hold(path, account string) (err error) {
 func (g *gate) release() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	g.holders--
 	if g.holders == 0 {
 		_ = g.socket.Close() // it is closed also after an error
@@ -108,10 +121,12 @@ func (g *gate) release() {
 func awaitAnswers(ctx context.Context, balancers []*service, ports []string) {
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
+
 	var threads []int
 	for _, v := range balancers {
 		threads = append(threads, threadsOf(v.daemon.Members())...)
 	}
+
 	process.Until(ctx, func() bool {
 		threads = slices.DeleteFunc(threads, func(id int) bool { return !process.Busy(id) })
 		return len(threads) == 0 && !slices.ContainsFunc(connections(), func(c connection) bool {
@@ -128,6 +143,7 @@ func threadsOf(pids []int) (threads []int) {
 			threads = append(threads, id)
 		}
 	}
+
 	return threads
 }
 
@@ -150,6 +166,7 @@ func connections() []connection {
 	if err == nil {
 		return list
 	}
+
 	all, _ := sockets(0, false)
 	for _, s := range all {
 		if _, digits, _ := strings.Cut(s.remote, ":"); s.state == established || s.state == synSent {
@@ -157,5 +174,6 @@ func connections() []connection {
 			list = append(list, connection{remotePort: uint16(port)})
 		}
 	}
+
 	return list
 }

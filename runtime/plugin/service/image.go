@@ -40,18 +40,23 @@ func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 	if !ok {
 		return errNoImage
 	}
+
 	p, err := program.Decode(encoded)
 	if err != nil {
 		return err
 	}
+
 	p.Configure(environ.Configured(c.View.Policy.Variables), model.EnvInterpolated)
+
 	if err := cmp.Or(s.forward(p.Localhost), s.publish()); err != nil {
 		return err
 	}
+
 	account, err := program.LookUp(os.DirFS("/"), p.User)
 	if err != nil {
 		return err
 	}
+
 	added, _ := os.Getgroups() // by the option group-add
 	machine := s.o.Environ
 	if run := c.View.Policy.Run; run != model.RunImage && run != "" {
@@ -60,12 +65,17 @@ func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 		isHome := func(v string) bool { return strings.HasPrefix(v, "HOME=") }
 		p.Env = append(slices.DeleteFunc(slices.Clone(instance.Vars), isHome), p.Env...)
 	}
+
 	want.Dir, want.Env = cmp.Or(p.Dir, "/"), p.Environ(machine, account.Home, instance.Lookup)
 	c.Secrets = slices.Concat(c.Secrets, p.Secrets)
 	want.image = &image{p, instance.Vars, process.Direct{
-		Env: want.Env, Dir: want.Dir, UID: account.UID, GID: account.GID,
+		Env:    want.Env,
+		Dir:    want.Dir,
+		UID:    account.UID,
+		GID:    account.GID,
 		Groups: append(account.Groups, addedGroups(added)...),
 	}}
+
 	return nil
 }
 
@@ -73,12 +83,14 @@ func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 func (s *Supervisor) forward(ports map[uint16]string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for port, to := range ports {
 		s.local[port] = cmp.Or(s.local[port], &relay.Relay{})
 		if err := s.local[port].Forward(port, to); err != nil {
 			return i18n.Errorf("relay localhost:%d to %s: %w", port, to, err)
 		}
 	}
+
 	return nil
 }
 
@@ -97,9 +109,11 @@ func (i *image) command(args []string) (d process.Direct, err error) {
 	if len(args) == 0 {
 		return d, i18n.Errorf("the image has no command; write one into the recipe, with the key command")
 	}
+
 	d = i.direct
 	d.Args = args
 	d.Path, err = program.LookPath(args[0], d.Dir, d.Env)
+
 	return d, err
 }
 
@@ -109,15 +123,18 @@ func (v *service) spawnImage(record func(process.ID) error) (*process.Daemon, er
 	if err := errors.Join(os.MkdirAll(i.direct.Dir, 0o755), i.writeFiles()); err != nil {
 		return nil, err
 	}
+
 	d, err := i.command(i.Args)
 	if err != nil {
 		return nil, err
 	}
+
 	closeStreams, err := v.connect(&d, i.Program)
 	if err != nil {
 		return nil, i18n.Errorf("connect the output of the program: %w", err)
 	}
 	defer closeStreams()
+
 	const marks = 1_000_000
 	return d.Spawn(v.o.Mark.Service(1+int(crc32.ChecksumIEEE([]byte(v.path))%marks)), record)
 }
@@ -132,21 +149,25 @@ func (i *image) writeFiles() error {
 		if err == nil {
 			err = errors.Join(os.Chown(f.Path, int(owner.UID), int(owner.GID)), os.Chmod(f.Path, fs.FileMode(f.Mode)))
 		}
+
 		if err != nil {
 			return i18n.Errorf("write %s: %w", f.Path, err)
 		}
 	}
+
 	return nil
 }
 
 // runJob runs the program of an image to its end.
 func (s *Supervisor) runJob(ctx context.Context, c *plugin.Call, want command) plugin.Result {
 	began := time.Now()
+
 	v, r := s.launch(ctx, want)
 	if r.Failed() {
 		return r
 	}
 	defer v.release()
+
 	select {
 	case <-v.daemon.Done():
 		r = v.result()
@@ -156,9 +177,11 @@ func (s *Supervisor) runJob(ctx context.Context, c *plugin.Call, want command) p
 	case <-ctx.Done():
 		r = plugin.Fail(plugin.WhyOver(ctx, began))
 	}
+
 	if _, err := v.stop(context.WithoutCancel(ctx), v.record.stopping()); errors.Join(err, v.removeRecord()) != nil {
 		c.Print("not all processes of the job could be ended")
 	}
+
 	return r
 }
 
@@ -172,8 +195,10 @@ func (s *Supervisor) awaitPeers(ctx context.Context, c *plugin.Call) {
 	if _, err := os.Stat(done); err == nil || len(s.o.Peers) == 0 {
 		return
 	}
+
 	limited, cancel := context.WithTimeout(ctx, peersTime)
 	defer cancel()
+
 	missing := slices.Clone(s.o.Peers)
 	process.Until(limited, func() bool {
 		for len(missing) > 0 && resolves(limited, missing[0]) {
@@ -181,12 +206,15 @@ func (s *Supervisor) awaitPeers(ctx context.Context, c *plugin.Call) {
 		}
 		return len(missing) == 0
 	})
+
 	if ctx.Err() != nil {
 		return
 	}
+
 	if len(missing) > 0 {
 		c.Print("starting although the name " + missing[0] + " does not resolve")
 	}
+
 	_ = os.WriteFile(done, nil, 0o600) // otherwise the next start waits too
 }
 

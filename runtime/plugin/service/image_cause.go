@@ -62,12 +62,15 @@ func (v *service) explainEnd(r plugin.Result) plugin.Result {
 	default:
 		r = r.Because(i18n.Textf("ended with %s (exit %d)", f.Text, r.ExitCode))
 	}
+
 	if r.Cause.File == "" {
 		r.Cause.Output = f.Text
 	}
+
 	if fix := want.fixFor(f); fix != "" {
 		r = r.Because(i18n.Textf("%s; %s", r.Reason(), fix))
 	}
+
 	return r
 }
 
@@ -86,6 +89,7 @@ func (v *service) explainEarlyEnd(r plugin.Result, background bool) (_ plugin.Re
 	default:
 		r = r.Because(i18n.Textf("%s; %s", r.Reason(), noServer))
 	}
+
 	return r, true
 }
 
@@ -129,12 +133,15 @@ func (want command) fixFor(f cause.Finding) i18n.Text {
 		return "no database runs on its own machine; " +
 			"add one with roboconf init --needs, and read its address from the variables; .env may still name localhost"
 	}
+
 	name := f.MissingVariable()
 	if value, _ := (environ.Environ{Vars: want.Env}).Lookup(name); name == "" || value != "" {
 		return ""
 	}
+
 	if settings.Line(want.call.Dir, "env-files") == 0 {
 		return i18n.Textf("set %s with roboconf config set --component %s", name, want.call.View.Component)
 	}
+
 	return i18n.Textf("set %s in the file .env for the lab, or with roboconf config set", name)
 }

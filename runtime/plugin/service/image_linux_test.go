@@ -24,17 +24,21 @@ func TestTemplatesAndChecksOfAnImage(t *testing.T) {
 	m.must(err)
 	m.o.Programs = map[string]string{program.Variable("App"): encoded}
 	m.run(lifecycle.Deploy)
+
 	want, r := m.configure(&m.call)
 	if r.Failed() {
 		t.Fatal(r)
 	}
+
 	file := filepath.Join(m.call.ConfigDir, "conf")
 	if text, err := os.ReadFile(file); string(text) != "App own" {
 		t.Errorf("got %q, %v", text, err)
 	}
+
 	if !ownedBy(file, uid) || !ownedBy(m.call.ConfigDir, uid) {
 		t.Error("the user of the image cannot read its configuration")
 	}
+
 	m.must(want.exec(t.Context(), `test "$ROBOCONF_COMPONENT_NAME $SERVER" = "App own"`))
 	if _, ok := (environ.Environ{Vars: want.Env}).Lookup("ROBOCONF_COMPONENT_NAME"); ok {
 		t.Error("the program gets a variable that it has not named")
@@ -47,6 +51,7 @@ func TestAWebProgramMustAnswerThePageOfItsEnvironment(t *testing.T) {
 			m := newMachine(t, model.Policy{Image: true, Run: model.RunImage}, nil)
 			listener, err := freeport.Listen("127.0.0.1")
 			m.must(err)
+
 			port := listener.Addr().(*net.TCPAddr).Port
 			m.must(listener.Close())
 
@@ -56,6 +61,7 @@ func TestAWebProgramMustAnswerThePageOfItsEnvironment(t *testing.T) {
 				User: strconv.Itoa(os.Getuid()),
 				Web:  &program.Web{Port: uint16(port), Path: ownPath, Host: "localhost"},
 			})
+
 			m.must(err)
 			m.o.Programs = map[string]string{program.Variable("App"): encoded}
 			m.o.Environ = []string{

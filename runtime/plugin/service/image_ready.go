@@ -64,15 +64,18 @@ func (r *readiness) dueCheck(o observation) (due, counts bool) {
 	if h == nil {
 		return false, false
 	}
+
 	interval := h.Interval
 	starting := !r.wasReady && o.age <= h.StartPeriod
 	if starting {
 		interval = min(interval, h.StartInterval)
 	}
+
 	if o.age-r.counted >= interval {
 		r.counted = o.age
 		return true, !starting
 	}
+
 	return !r.wasReady && o.reachable && !r.healthy && o.age-r.checked >= min(o.age/5, 2*time.Second), false
 }
 
@@ -80,6 +83,7 @@ func (r *readiness) dueCheck(o observation) (due, counts bool) {
 func (r *readiness) checkEnded(age time.Duration, err error, counts bool) {
 	r.checked = age
 	r.last = err
+
 	switch {
 	case err == nil && !r.healthy:
 		r.healthy = true
@@ -123,6 +127,7 @@ func (r *readiness) state(o observation) (agent.ServiceState, error) {
 	case len(p.Ports) == 0 && !r.wasReady && (o.age < moment || (o.idle < idleTime && o.age < longestBusy)):
 		return 0, nil
 	}
+
 	r.wasReady = true
 	r.gap.open(o.output)
 	return agent.ServiceReady, nil
@@ -142,17 +147,21 @@ func (r *readiness) portError(o observation) error {
 	for _, port := range r.program.Ports {
 		ports = append(ports, strconv.Itoa(int(port)))
 	}
+
 	list := strings.Join(ports, " or ")
+
 	if o.elsewhere != nil {
 		return i18n.Errorf("it listens on %s, but is expected at 0.0.0.0, port %s",
 			strings.Join(o.elsewhere, ", "), list)
 	}
+
 	if r.wasReady {
 		return i18n.Errorf("it no longer listens on port %s", list)
 	}
 	if r.servesVisitors { // it must listen, so turning the check off would be bad advice
 		return i18n.Errorf("nothing listens on port %s", list)
 	}
+
 	return i18n.Errorf("nothing listens on port %s; if that is right, write ready = none into its recipe", list)
 }
 
@@ -163,6 +172,7 @@ func (v *service) checkImage(ctx context.Context) {
 	r.timeout = limit(want.call.Dir, lifecycle.Start, startTimeout)
 	_, r.servesVisitors = pageOf(v.o.Environ)
 	page := newPageCheck(v.o.Environ, r.timeout, rec.Ready)
+
 	printed := int64(0)
 	printedAt := time.Now()
 	busyAt := time.Now()
@@ -173,22 +183,27 @@ func (v *service) checkImage(ctx context.Context) {
 			printed = size
 			printedAt = now
 		}
+
 		if !r.wasReady && len(r.program.Ports) == 0 && slices.ContainsFunc(v.daemon.Members(), process.Busy) {
 			busyAt = now
 		}
+
 		o := observation{age: now.Sub(rec.Began), silence: now.Sub(printedAt), idle: now.Sub(busyAt), output: printed}
 		o.reachable, o.elsewhere = openPorts(r.program.Ports, v.o.Held)
 		if want.web() != nil {
 			o.reachable = v.web.current().err == nil
 		}
+
 		if due, counts := r.dueCheck(o); due {
 			err := want.image.checkHealth(ctx)
 			r.checkEnded(time.Since(rec.Began), err, counts)
 		}
+
 		state, err := r.state(o)
 		if state == agent.ServiceReady && !page.passed {
 			state, err = v.checkPage(ctx, page)
 		}
+
 		switch {
 		case ctx.Err() != nil || !v.daemon.Alive():
 			return
@@ -203,10 +218,12 @@ func (v *service) checkImage(ctx context.Context) {
 			hinted = true
 			v.tail.note("not ready yet: " + err.Error())
 		}
+
 		pause := min(max(o.age/20, 5*time.Millisecond), 250*time.Millisecond)
 		if r.wasReady {
 			pause = time.Second
 		}
+
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():

@@ -26,17 +26,20 @@ func firstState(p program.Program, b behaviour) string {
 		if !o.reachable {
 			o.elsewhere = b.elsewhere
 		}
+
 		if due, counts := r.dueCheck(o); due && age >= b.healthy {
 			r.checkEnded(age, nil, counts)
 		} else if due {
 			r.checkEnded(age, errors.New("exit 1"), counts)
 		}
+
 		if state, err := r.state(o); state == agent.ServiceReady {
 			return fmt.Sprint("ready after ", age)
 		} else if state == agent.ServiceUnready {
 			return fmt.Sprint("after ", age, ": ", err)
 		}
 	}
+
 	return "starting"
 }
 
@@ -126,9 +129,11 @@ func TestShortGapIsNoFailureInALab(t *testing.T) {
 		r := readiness{program: program.Program{Ports: []uint16{80}}, wasReady: true, gap: gap{inLab: inLab}}
 		for _, age := range []time.Duration{time.Minute, time.Hour} {
 			_, _ = r.state(observation{age: age - time.Second, reachable: true, output: 7})
+
 			if got, _ := r.state(observation{age: age, output: 8}); got != atFirst {
 				t.Errorf("lab %v: the state is %d at first", inLab, got)
 			}
+
 			got, err := r.state(observation{age: age + reloadTime, output: 9})
 			a, _ := errors.AsType[advised](err)
 			if got != agent.ServiceUnready || a.output != 7 || a.Error() != "it no longer listens on port 80" {

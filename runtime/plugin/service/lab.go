@@ -66,6 +66,7 @@ func (want command) checksOnce() bool {
 // because the program logs each request.
 func (v *service) startingInLab(ctx context.Context, k *checker) bool {
 	want, rec := v.current()
+
 	maximum := limit(want.call.Dir, lifecycle.Start, 0)
 	deadline := rec.Began.Add(cmp.Or(maximum, startTimeout))
 	hinted := false
@@ -74,10 +75,12 @@ func (v *service) startingInLab(ctx context.Context, k *checker) bool {
 		err := k.accepts(ctx)
 		listens := err == nil
 		age := time.Since(rec.Began)
+
 		// a script would take processor time from the start
 		if listens || age > min(hintAfter, deadline.Sub(rec.Began)) {
 			err = k.check(ctx)
 		}
+
 		switch {
 		case ctx.Err() != nil || !v.daemon.Alive():
 			return false
@@ -95,10 +98,12 @@ func (v *service) startingInLab(ctx context.Context, k *checker) bool {
 			hinted = true
 			v.tail.note("not ready yet: " + err.Error())
 		}
+
 		pause := min(max(age/50, 2*time.Millisecond), 250*time.Millisecond)
 		if listens {
 			pause = retryPause(time.Since(failing))
 		}
+
 		switch left := time.Until(deadline); {
 		case left > 0:
 			pause = min(pause, left)
@@ -107,6 +112,7 @@ func (v *service) startingInLab(ctx context.Context, k *checker) bool {
 		default:
 			v.restate(v.unready(err))
 		}
+
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
@@ -128,6 +134,7 @@ func (v *service) patienceWithErrors(ctx context.Context, k *checker) time.Durat
 	case want.previous != nil: // after a save
 		return 0
 	}
+
 	return errorTime
 }
 

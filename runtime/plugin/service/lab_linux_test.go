@@ -20,24 +20,30 @@ func TestHoldLastsUntilTheLastRelease(t *testing.T) {
 	m := newMachine(t, model.Policy{Run: "sleep 999", Ready: atOnce}, nil)
 	m.run(lifecycle.Start)
 	socket := filepath.Join(m.call.ConfigDir, holdSocket)
+
 	hold := func() func() {
 		release, err := m.Hold(t.Context())
 		m.must(err)
 		return release
 	}
+
 	hold()
 	if _, err := os.Stat(socket); err == nil {
 		t.Fatal("a service that is no balancer is held")
 	}
+
 	m.must(os.WriteFile(filepath.Join(m.call.ConfigDir, holdPorts), []byte("1\n"), 0o600))
 	m.must(os.WriteFile(socket, nil, 0o600))
+
 	first := hold()
 	second := hold()
 	first()
 	first()
+
 	request, err := net.Dial("unix", socket)
 	m.must(err)
 	defer request.Close()
+
 	second()
 	if _, err := request.Read(make([]byte, 1)); err == nil {
 		t.Error("the agent has sent data")
@@ -50,6 +56,7 @@ func TestConnectionsAreSeenUntilTheAnswer(t *testing.T) {
 	request, err := net.Dial("tcp", l.Addr().String())
 	m.must(err)
 	defer request.Close()
+
 	seen := func() bool {
 		port := exportedPort(&m.call.View)
 		return slices.ContainsFunc(connections(), func(c connection) bool { return c.remotePort == port })
@@ -57,6 +64,7 @@ func TestConnectionsAreSeenUntilTheAnswer(t *testing.T) {
 	if !seen() {
 		t.Fatal("the connection is not seen")
 	}
+
 	m.must(l.Close())
 	wait.True(t, "the connection is gone", func() bool { return !seen() })
 }
@@ -88,12 +96,15 @@ func TestOnlyAnUnansweredRequestIsGivenUp(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	m.must(err)
 	defer l.Close()
+
 	client, err := net.Dial("tcp", l.Addr().String())
 	m.must(err)
 	defer client.Close()
+
 	server, err := l.Accept()
 	m.must(err)
 	defer server.Close()
+
 	at := []netip.AddrPort{netip.MustParseAddrPort(l.Addr().String())}
 	_, unsupported := diagnoseConnections()
 	givesUpAfter := func(from, to net.Conn) bool {
@@ -103,9 +114,11 @@ func TestOnlyAnUnansweredRequestIsGivenUp(t *testing.T) {
 		m.must(err)
 		return awaitRequests(t.Context(), at, true, time.Millisecond)
 	}
+
 	if got := givesUpAfter(client, server); got != (unsupported == nil) {
 		t.Errorf("the request is given up: %t; sock_diag gives %v", got, unsupported)
 	}
+
 	if givesUpAfter(server, client) || givesUpAfter(client, server) {
 		t.Error("a WebSocket counts as a request")
 	}
@@ -135,15 +148,18 @@ func TestOnlyALabShowsErrors(t *testing.T) {
 				Ready: model.Ready{Kind: model.ReadyHTTP, Arg: "/"},
 			},
 				map[string]string{"recipe.properties": "source = src\ntimeout.start = 10ms\n"})
+
 			m.must(m.listen().Close())
 			m.call.View.Exports[0].Name = agent.BackendPrefix + ".port"
 			m.call.Environ = append(m.call.Environ, program.LabVariable+"="+lab)
 			m.run(lifecycle.Start)
+
 			v := m.find(instance)
 			wait.True(t, "it listens", v.acceptsRequests)
 			if got := v.unready(os.ErrInvalid).Listens; got != (lab == "true") {
 				t.Errorf("it gets requests while it fails: %t", got)
 			}
+
 			if err := (&checker{v: v}).recheck(t.Context()); (err == nil) != (lab == "true") {
 				t.Errorf("a later check of the missing page gives %v", err)
 			}

@@ -17,9 +17,11 @@ func (s *Supervisor) withListen(c *plugin.Call) []string {
 	if published, _ := (environ.Environ{Vars: c.Environ}).Lookup(listen.PublishedVariable); published == "" {
 		return c.Environ
 	}
+
 	address := listen.Address(s.o.Address, func(ip netip.Addr) bool { return addresses(s.o.Address)[0] == ip })
 	env, _ := environ.Of(c, "") // the operation reports it
 	others := slices.DeleteFunc(slices.Clone(c.Environ), isListenVariable)
+
 	return append(others, listen.Variables(address, listenNames(os.DirFS(c.Dir)), env.Lookup)...)
 }
 
@@ -36,8 +38,10 @@ func listenNames(recipe fs.FS) (names []string) {
 			text, _ := fs.ReadFile(recipe, file)
 			names = append(names, listen.Names(text)...)
 		}
+
 		return nil
 	})
+
 	return names
 }
 

@@ -14,15 +14,18 @@ import (
 func (s *Supervisor) publish() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for port, own := range s.o.Held {
 		if s.published[own] == nil {
 			s.published[own] = &relay.Relay{}
 		}
+
 		at := netip.AddrPortFrom(netip.IPv4Unspecified(), own)
 		if err := s.published[own].ListenBehind(&s.visitors, at, port); err != nil {
 			return i18n.Errorf("relay the published port to %d: %w", port, err)
 		}
 	}
+
 	return nil
 }
 

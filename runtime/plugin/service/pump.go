@@ -36,6 +36,7 @@ func (v *service) closeOutput(last bool) {
 		<-p.done
 		_ = p.to.Close()
 	}
+
 	if v.tail != nil {
 		v.tail.close(last)
 	}

@@ -16,6 +16,7 @@ func (v *service) connect(d *process.Direct, p program.Program) (closeStreams fu
 		_ = d.Output.Close()
 		_ = d.Input.Close()
 	} // either may be nil
+
 	if p.TTY {
 		var master *os.File
 		master, d.Output, err = process.OpenTerminal()
@@ -30,13 +31,16 @@ func (v *service) connect(d *process.Direct, p program.Program) (closeStreams fu
 			d.Input, err = openPipe(filepath.Join(v.folder, "input.pipe"))
 		}
 	}
+
 	if err == nil { // only its owner can open it again (runc, fixStdioPermissions)
 		err = d.Output.Chown(int(d.UID), int(d.GID))
 	}
+
 	if err != nil {
 		closeStreams()
 		return nil, err
 	}
+
 	v.readPipes()
 	return closeStreams, nil
 }
@@ -47,10 +51,12 @@ func openPipe(name string) (*os.File, error) {
 	if err := errors.Join(os.RemoveAll(name), syscall.Mkfifo(name, 0o600)); err != nil {
 		return nil, err
 	}
+
 	fd, err := syscall.Open(name, syscall.O_RDWR|syscall.O_CLOEXEC, 0) // os.OpenFile would make it non-blocking
 	if err != nil {
 		return nil, err
 	}
+
 	return os.NewFile(uintptr(fd), name), nil
 }
 
@@ -85,23 +91,28 @@ func (p *pump) copy(fd uintptr) (ended bool) {
 			_, _ = p.to.Write(p.buffer[:n]) // a full disk must not block the program
 		}
 		p.mu.Unlock()
+
 		if n <= 0 && err != syscall.EINTR {
 			return err != syscall.EAGAIN
 		}
 	}
+
 	return true
 }
 
 // flush copies what the pipe holds now.
 func (p *pump) flush() {
 	const reads = 8 // a pipe holds 64 KiB (pipe(7))
+
 	raw, err := p.from.SyscallConn()
 	if err != nil {
 		return
 	}
+
 	_ = raw.Control(func(fd uintptr) { // it fails after a close
 		p.mu.Lock()
 		defer p.mu.Unlock()
+
 		for range reads {
 			n, _ := syscall.Read(int(fd), p.buffer)
 			if n <= 0 {

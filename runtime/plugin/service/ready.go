@@ -37,6 +37,7 @@ type checker struct {
 // check returns why the service is not ready.
 func (k *checker) check(ctx context.Context) error {
 	want, rec := k.v.current()
+
 	ready := want.call.View.Policy.Ready
 	port, err := want.port()
 	web := want.web()
@@ -57,14 +58,17 @@ func (k *checker) check(ctx context.Context) error {
 		}
 		return ctx.Err()
 	}
+
 	if web != nil && port == web.Port {
 		k.own = route.target
 	} else {
 		err = k.listens(ctx, port, rec.Foreign)
 	}
+
 	if err != nil || ready.Kind != model.ReadyHTTP {
 		return err
 	}
+
 	path := "/" + strings.TrimPrefix(want.expand(ready.Arg), "/")
 	status, err := want.measure(ctx, "rest", "http://"+k.own.String()+path, "status")
 	switch code := int(status.Float()); {
@@ -75,6 +79,7 @@ func (k *checker) check(ctx context.Context) error {
 	case code >= 400:
 		return i18n.Errorf("GET %s: status %d", path, code)
 	}
+
 	return nil
 }
 
@@ -84,9 +89,11 @@ func (k *checker) listens(ctx context.Context, port uint16, foreign []string) er
 	if k.socket.open() {
 		return nil
 	}
+
 	if k.addresses == nil {
 		k.addresses = addresses(k.v.o.Address)
 	}
+
 	var reason i18n.Text
 	for _, address := range k.addresses {
 		at := netip.AddrPortFrom(address, port)
@@ -101,6 +108,7 @@ func (k *checker) listens(ctx context.Context, port uint16, foreign []string) er
 			reason = "another process listens on it"
 		}
 	}
+
 	return i18n.Errorf("port %d: %s", port, reason)
 }
 
@@ -110,14 +118,17 @@ func (k *checker) owns(at netip.AddrPort, foreign []string) bool {
 	if len(inodes) == 0 {
 		return true // the system does not tell
 	}
+
 	found, hidden := holder([]int{k.v.daemon.PID}, inodes)
 	if found.path == "" {
 		found, hidden = holder(k.v.daemon.Members(), inodes)
 	}
+
 	if found.path != "" {
 		k.socket = found
 		return true
 	}
+
 	return hidden && slices.ContainsFunc(inodes, func(inode string) bool { return !slices.Contains(foreign, inode) })
 }
 
@@ -126,6 +137,7 @@ func (want command) foreign(ctx context.Context, machine string) (inodes []strin
 	if want.previous != nil {
 		return want.previous.Foreign
 	}
+
 	if want.web() != nil { // it may listen on any port
 		all, _ := sockets(0, true)
 		for _, s := range all {
@@ -133,15 +145,18 @@ func (want command) foreign(ctx context.Context, machine string) (inodes []strin
 		}
 		return inodes
 	}
+
 	port, _ := want.port() // the check reports a wrong one
 	if port == 0 || want.call.View.Policy.Ready.Kind == model.ReadyNone {
 		return nil
 	}
+
 	for _, address := range addresses(machine) {
 		if at := netip.AddrPortFrom(address, port); connect(ctx, at) == nil {
 			inodes = append(inodes, listeners(at)...)
 		}
 	}
+
 	return inodes
 }
 
@@ -153,6 +168,7 @@ func addresses(machine string) []netip.Addr {
 	if slices.Contains(loopback, own) {
 		return loopback
 	}
+
 	var local []netip.Addr
 	all, _ := net.InterfaceAddrs() // the loopback addresses remain
 	for _, a := range all {
@@ -160,9 +176,11 @@ func addresses(machine string) []netip.Addr {
 			local = append(local, p.Addr())
 		}
 	}
+
 	if own.IsLoopback() || slices.Contains(local, own) {
 		local = []netip.Addr{own}
 	}
+
 	return append(local, loopback...)
 }
 
@@ -175,6 +193,7 @@ func exportedPort(v *agent.View) uint16 {
 			}
 		}
 	}
+
 	return 0
 }
 
@@ -185,6 +204,7 @@ func (want command) port() (uint16, error) {
 	if web := want.web(); web != nil && port == 0 {
 		port = web.Port
 	}
+
 	switch {
 	case ready.Kind == model.ReadyTCP && ready.Arg != "":
 		text := want.expand(ready.Arg)
@@ -196,6 +216,7 @@ func (want command) port() (uint16, error) {
 	case port == 0 && (ready.Kind == model.ReadyTCP || ready.Kind == model.ReadyHTTP):
 		return 0, i18n.Errorf("ready = %s needs the export port, with a number from 1 to 65535", ready.Kind)
 	}
+
 	return port, nil
 }
 
@@ -207,9 +228,11 @@ func (want command) exec(ctx context.Context, line string) error {
 			err = i18n.Errorf("%w: %s", err, m.Info[strings.LastIndexByte(m.Info, '\n')+1:])
 		}
 	}
+
 	if err != nil {
 		return i18n.Errorf("%s: %w", line, err)
 	}
+
 	return nil
 }
 
@@ -231,8 +254,12 @@ func (want command) measure(ctx context.Context, kind, source, name string) (pro
 	v := &want.call.View
 	maximum, _ := model.ParseDuration(settings.Value(want.call.Dir, model.KeyReadyTimeout)) // check reports a wrong one
 	return measureOnce(ctx, kind, source, name, cmp.Or(maximum, checkTimeout), handler.Instance{
-		Path: v.Path, Component: v.Component, Dir: want.Dir, Environ: want.recipeEnv(), RunAs: want.RunAs,
-		Direct: true,
+		Path:      v.Path,
+		Component: v.Component,
+		Dir:       want.Dir,
+		Environ:   want.recipeEnv(),
+		RunAs:     want.RunAs,
+		Direct:    true,
 	})
 }
 
@@ -241,14 +268,18 @@ func measureOnce(
 ) (probe.Measurement, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+
 	c := measure.Check{Handler: kind, Measure: measure.Measure{Source: source, Timeout: limit}}
 	c.Name = name
+
 	all, err := handler.New(probe.Check{Check: c}, on)(ctx)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		err = i18n.Errorf("no answer within %v", limit)
 	}
+
 	if err != nil {
 		return probe.Measurement{}, err
 	}
+
 	return all[0], nil
 }

@@ -61,9 +61,11 @@ func (r record) write(folder string) error {
 	if err == nil {
 		err = os.Rename(name+".new", name)
 	}
+
 	if err != nil {
 		return i18n.Errorf("record the service: %w", err)
 	}
+
 	return nil
 }
 
@@ -88,6 +90,7 @@ func (s *Supervisor) recorded(below string) (paths []string) {
 			paths = append(paths, r.Path)
 		}
 	}
+
 	slices.Sort(paths)
 	slices.Reverse(paths)
 	return paths
@@ -101,14 +104,18 @@ func (s *Supervisor) load(path string, want command) *service {
 	if !ok {
 		return nil
 	}
+
 	if v.record.Boot != s.o.Boot && !v.record.Process.Alive() {
 		_ = v.removeRecord() // the next call tries again
 		return nil
 	}
+
 	v.daemon = process.Watch(v.record.Process)
+
 	if v.record.StopSignal != "" {
 		v.readPipes()
 	}
+
 	v.follow()
 	return v
 }
@@ -127,33 +134,47 @@ func (s *Supervisor) spawn(ctx context.Context, want command, reported agent.Ser
 // launch starts the process of a service or of a job, and sends its output.
 func (s *Supervisor) launch(ctx context.Context, want command) (*service, plugin.Result) {
 	c := want.call
+
 	if ctx.Err() != nil {
 		return nil, plugin.Fail(plugin.WhyOver(ctx, time.Now()))
 	}
+
 	v := newService(s, c.View.Path, want)
 	v.record = record{
-		Format: 1, Path: v.path, Boot: s.o.Boot, Digest: want.digest, Grace: limit(c.Dir, lifecycle.Stop, stopTimeout),
-		Began: time.Now(), Foreign: want.foreign(ctx, s.o.Address), Recipe: c.Dir, Listen: want.listenVariables(),
+		Format:  1,
+		Path:    v.path,
+		Boot:    s.o.Boot,
+		Digest:  want.digest,
+		Grace:   limit(c.Dir, lifecycle.Stop, stopTimeout),
+		Began:   time.Now(),
+		Foreign: want.foreign(ctx, s.o.Address),
+		Recipe:  c.Dir,
+		Listen:  want.listenVariables(),
 	}
+
 	output, err := createOutput(v.folder, want.RunAs)
 	if err != nil {
 		return nil, plugin.ResultOf(i18n.Errorf("create the file for the output of the service: %w", err))
 	}
 	defer output.Close()
+
 	store := func(id process.ID) error {
 		v.record.Process = id
 		return v.record.write(v.folder)
 	}
+
 	if want.image != nil {
 		v.record.StopSignal = cmp.Or(want.image.StopSignal, "SIGTERM")
 		v.daemon, err = v.spawnImage(store)
 	} else {
 		v.daemon, err = process.Spawn(want.Command, output, s.o.Mark, store)
 	}
+
 	if err != nil {
 		v.closeOutput(false)
 		return nil, want.locate(plugin.ResultOf(err))
 	}
+
 	v.follow()
 	return v, plugin.Result{}
 }

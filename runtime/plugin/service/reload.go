@@ -31,12 +31,15 @@ func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plug
 	if isSignal {
 		v.awaitHandler(ctx, how)
 	}
+
 	main, workers := v.daemon.Main(how)
 	printed := v.tail.size()
+
 	if before, _ := v.current(); before.balancerMetrics() != nil {
 		v.meter.BeginReload(before.balancerMetrics())
 		defer v.meter.EndReload()
 	}
+
 	if isSignal {
 		if err := process.Signal(main, how); err != nil {
 			return plugin.ResultOf(i18n.Errorf("reload with %s: %w", how, err))
@@ -47,11 +50,13 @@ func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plug
 		cmd.Dir = want.Dir
 		cmd.RunAs = want.RunAs
 		cmd.Env = append(want.recipeEnv(), "MAINPID="+strconv.Itoa(main)) // the name that systemd uses
+
 		if r := process.Run(ctx, cmd); r.Failed() {
 			r = r.Because(i18n.Textf("reload: %s", r.Reason()))
 			return r
 		}
 	}
+
 	if !v.awaitWorkers(ctx, want, main, workers) && v.daemon.Alive() {
 		if found := v.tail.since(printed, isRefusal).Cause(want.folders()); found.Output != "" {
 			return plugin.Result{
@@ -59,6 +64,7 @@ func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plug
 			}.Because("the service refused the new configuration and keeps the old one")
 		}
 	}
+
 	return v.readyAgain(ctx, c, how)
 }
 
@@ -85,12 +91,15 @@ func (v *service) awaitWorkers(ctx context.Context, want command, main int, old 
 	how, replaced := want.call.View.Policy.Reload, sync.OnceFunc(func() { v.meter.Replaced(want.backends()) })
 	ctx, cancel := context.WithTimeout(ctx, workersTime)
 	defer cancel()
+
 	began := time.Now()
 	patience := replaceTime
 	busy := began
+
 	if len(old) == 0 {
 		patience = handleTime
 	}
+
 	var left []int
 	process.Until(ctx, func() bool {
 		_, now := v.daemon.Main(how)
@@ -100,14 +109,18 @@ func (v *service) awaitWorkers(ctx context.Context, want command, main int, old 
 			replaced()
 			return !slices.ContainsFunc(left, func(pid int) bool { return !slices.Contains(v.lingering, pid) })
 		}
+
 		if process.Busy(main) {
 			busy = time.Now()
 		}
+
 		return v.exited() || time.Since(busy) > patience || (len(old) == 0 && time.Since(began) > replaceTime)
 	})
+
 	if replacing {
 		v.lingering = left
 	}
+
 	return replacing
 }
 
@@ -116,6 +129,7 @@ func (v *service) awaitWorkers(ctx context.Context, want command, main int, old 
 func (v *service) awaitCheck(ctx context.Context, c *plugin.Call) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, limit(c.Dir, lifecycle.Start, startTimeout))
 	defer cancel()
+
 	k := &checker{v: v}
 	began := time.Now()
 	silent := began // when it last did not listen
@@ -126,21 +140,25 @@ func (v *service) awaitCheck(ctx context.Context, c *plugin.Call) (err error) {
 		return err == nil || v.exited() ||
 			(c.Change != nil && (time.Since(silent) > answerTime || time.Since(began) > listenTime))
 	})
+
 	return err
 }
 
 // readyAgain returns the result of a reload. After a changed import, the usual checks decide whether it is unready.
 func (v *service) readyAgain(ctx context.Context, c *plugin.Call, how string) plugin.Result {
 	err := v.awaitCheck(ctx, c)
+
 	if !v.daemon.Alive() {
 		<-v.daemon.Done()
 		r := v.result()
 		r = r.Because(i18n.Textf("the service ended after reload = %s: %s", how, r.Reason()))
 		return r
 	}
+
 	if err != nil && c.Change == nil {
 		return plugin.Fail(i18n.Textf("not ready after the reload: %s",
 			process.MaskText(i18n.FromError(err), c.Secrets)))
 	}
+
 	return plugin.Result{}
 }

@@ -46,16 +46,20 @@ func isGateway(routes string, a netip.Addr) bool {
 // on one. Later requests do not count, because without a balancer they may never end.
 func awaitRequests(ctx context.Context, at []netip.AddrPort, balanced bool, limit time.Duration) (gaveUp bool) {
 	all, _ := diagnoseConnections() // nothing else tells what is answered
+
 	routes := sync.OnceValue(func() string {
 		table, _ := os.ReadFile("/proc/net/route") // without it, no gateway is known
 		return string(table)
 	})
+
 	open := slices.DeleteFunc(all, func(c connection) bool {
 		return !slices.ContainsFunc(at, func(a netip.AddrPort) bool { return a.Port() == c.localPort }) ||
 			!c.unanswered(balanced && c.remote != at[0].Addr() && !isGateway(routes(), c.remote), limit)
 	})
+
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+
 	var waitedAt time.Time
 	ended := len(open) == 0 || process.Until(ctx, func() bool {
 		waits := false
@@ -73,7 +77,9 @@ func awaitRequests(ctx context.Context, at []netip.AddrPort, balanced bool, limi
 				waitedAt = time.Now()
 			}
 		}
+
 		return !waits
 	})
+
 	return gaveUp || !ended
 }

@@ -47,9 +47,11 @@ func (s *Supervisor) Restart(ctx context.Context, c *plugin.Call) (restarted boo
 	old := s.find(path)
 	if old != nil {
 		old.hold()
+
 		if old.reported == agent.ServiceExited {
 			return false, stopped
 		}
+
 		s.forget(path)
 		var err error
 		stopped, err = old.stopQuickly(ctx)
@@ -58,16 +60,19 @@ func (s *Supervisor) Restart(ctx context.Context, c *plugin.Call) (restarted boo
 		want.previous = new(old.record)
 		old.release()
 	}
+
 	if old == nil || old.reported == agent.ServiceFinished {
 		s.o.Post(agent.ServiceChanged{Path: path, State: agent.ServicePatched})
 		want, r = s.configure(c)
 	}
+
 	if !r.Failed() {
 		_, r = s.spawn(ctx, want, agent.ServicePatched)
 	}
 	if r.Failed() {
 		s.watch(gone(s, path, r))
 	}
+
 	s.Resume(path)
 	return true, stopped
 }
@@ -77,14 +82,17 @@ func (v *service) stopQuickly(ctx context.Context) (stopped Stopped, err error) 
 	if v.daemon == nil {
 		return stopped, nil
 	}
+
 	want, _ := v.current()
 	how := v.record.stopping()
 	at := v.entrances()
 	balanced := want.backend("port") != ""
 	own := limit(v.record.Recipe, lifecycle.Stop, 0)
 	stopped.GaveUp = len(at) > 0 && awaitRequests(ctx, at, balanced, cmp.Or(own, slowRequestTime))
+
 	ctx, kill := context.WithCancel(ctx)
 	defer kill()
+
 	if len(at) > 0 && own == 0 { // a worker may be finishing a task, and no request waits for it
 		how.grace = quickStop + slowRequestTime
 		busy, cancel := context.WithTimeout(ctx, busyStop)
@@ -95,6 +103,7 @@ func (v *service) stopQuickly(ctx context.Context) (stopped Stopped, err error) 
 			kill()
 		}).Stop()
 	}
+
 	stopped.Killed, err = v.stop(ctx, how)
 	return stopped, err
 }
@@ -110,11 +119,13 @@ func (v *service) entrances() (list []netip.AddrPort) {
 	case want.image != nil:
 		ports = append(ports, want.image.Ports...)
 	}
+
 	for _, port := range ports {
 		if port != 0 && !slices.Contains(program.DebugPorts, port) {
 			list = append(list, netip.AddrPortFrom(addresses(v.o.Address)[0], port))
 		}
 	}
+
 	return list
 }
 
@@ -130,6 +141,7 @@ func (v *service) awaitPort(ctx context.Context, at []netip.AddrPort, over <-cha
 		if slices.ContainsFunc(at, accepts) {
 			return true
 		}
+
 		select {
 		case <-time.After(min(max(time.Since(began)/20, 5*time.Millisecond), 20*time.Millisecond)):
 			continue
@@ -137,8 +149,10 @@ func (v *service) awaitPort(ctx context.Context, at []netip.AddrPort, over <-cha
 		case <-v.daemon.Done():
 		case <-ctx.Done():
 		}
+
 		break
 	}
+
 	return false
 }
 
@@ -150,15 +164,18 @@ func (v *service) awaitServing(ctx context.Context, at []netip.AddrPort) patch.S
 		serves := v.awaitPort(limited, at, v.settled)
 		timedOut := limited.Err() != nil
 		cancel()
+
 		if serves {
 			return patch.Serving
 		} else if !timedOut || ctx.Err() != nil {
 			return patch.Idle
 		}
+
 		if _, idle := seen.update(0, v.daemon.Members()); idle >= idleWait || time.Since(began) >= longestWait {
 			break
 		}
 	}
+
 	return patch.Running
 }
 
@@ -168,12 +185,15 @@ func (v *service) deferChecks(ctx context.Context) {
 	if want.previous == nil || want.call.View.Policy.Ready.Kind == model.ReadyNone {
 		return
 	}
+
 	at := v.entrances()
 	if web := want.previous.Web; web.IsValid() {
 		at = []netip.AddrPort{dialAddress(web, false)}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, uncheckedTime)
 	defer cancel()
+
 	if v.awaitPort(ctx, at, nil) && slices.ContainsFunc(v.entrances(), accepts) { // otherwise they need the relay
 		select {
 		case <-time.After(visitorsFirst):
@@ -189,6 +209,7 @@ func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch
 	if v == nil {
 		return o
 	}
+
 	var at []netip.AddrPort
 	if !v.exited() {
 		at = v.entrances()
@@ -196,9 +217,11 @@ func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch
 			o.State = v.awaitServing(ctx, at)
 		}
 	}
+
 	if o.State != patch.Idle {
 		return o
 	}
+
 	var state agent.ServiceChanged
 	known := func() bool {
 		v.mu.Lock()
@@ -209,7 +232,9 @@ func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch
 	if !process.Until(ctx, func() bool { return known() || s.find(path) != v }) || !known() {
 		return o // it was stopped or replaced
 	}
+
 	o.Cause = state.Error
+
 	switch state.State {
 	case agent.ServiceReady:
 		o.State = patch.Running
@@ -223,6 +248,7 @@ func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch
 	default:
 		o.State = patch.Ended
 	}
+
 	return o
 }
 
@@ -241,25 +267,31 @@ func (s *Supervisor) RunBeside(ctx context.Context, c *plugin.Call, command patc
 	if err != nil {
 		return err
 	}
+
 	d := &want.image.direct
 	if command.User != "" {
 		a, err := program.LookUp(os.DirFS("/"), command.User)
 		if err != nil {
 			return err
 		}
+
 		d.UID = a.UID
 		d.GID = a.GID
 		d.Groups = a.Groups
 		d.Env = append(d.Env, "HOME="+a.Home)
 	}
+
 	d.Dir = cmp.Or(command.Dir, d.Dir)
 	d.Env = append(d.Env, command.Env...)
+
 	run, err := want.image.command(command.Args)
 	if err == nil {
 		err = run.Check(ctx, limit)
 	}
+
 	if err != nil {
 		return i18n.Errorf(process.MaskText(i18n.FromError(err), want.call.Secrets))
 	}
+
 	return nil
 }

@@ -44,8 +44,13 @@ type service struct {
 
 func newService(s *Supervisor, path string, want command) *service {
 	return &service{
-		o: &s.o, path: path, folder: s.folder(path), want: want, held: true, endChecks: func() {},
-		settled: make(chan struct{}),
+		o:         &s.o,
+		path:      path,
+		folder:    s.folder(path),
+		want:      want,
+		held:      true,
+		endChecks: func() {},
+		settled:   make(chan struct{}),
 	}
 }
 
@@ -80,9 +85,11 @@ func (v *service) set(state agent.ServiceChanged) {
 func (v *service) restate(state agent.ServiceChanged) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
 	if v.state.State == state.State && v.state.Error != state.Error {
 		v.reported = 0
 	}
+
 	v.change(state)
 }
 
@@ -91,8 +98,10 @@ func (v *service) change(state agent.ServiceChanged) {
 	if v.state.State == 0 {
 		close(v.settled)
 	}
+
 	v.state = state
 	v.report()
+
 	if state.State == agent.ServiceReady && !v.record.Ready {
 		v.record.Ready = true
 		_ = v.record.write(v.folder) // otherwise a later agent process treats it as starting
@@ -138,8 +147,10 @@ func (v *service) awaitReady(ctx context.Context) plugin.Result {
 	case <-ctx.Done():
 		return plugin.Fail(plugin.WhyOver(ctx, began))
 	}
+
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
 	return plugin.Result{ExitCode: v.state.ExitCode, Cause: v.state.Cause}.Because(v.state.Error)
 }
 
@@ -148,14 +159,17 @@ func (v *service) begin() {
 	if v.daemon == nil || v.moved {
 		return
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	var all sync.WaitGroup
 	v.endChecks = func() {
 		cancel()
 		all.Wait()
 	}
+
 	all.Go(func() {
 		v.deferChecks(ctx)
+
 		running, ended := context.WithCancel(ctx)
 		var checks sync.WaitGroup
 		want, _ := v.current()
@@ -165,12 +179,15 @@ func (v *service) begin() {
 		if !want.checksWeb() {
 			checks.Go(func() { v.check(running) })
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-v.daemon.Done():
 		}
+
 		ended()
 		checks.Wait()
+
 		if ctx.Err() == nil {
 			v.ended(ctx)
 		}
@@ -180,14 +197,17 @@ func (v *service) begin() {
 // check checks the service until the context ends: often until it is ready, then at longer intervals.
 func (v *service) check(ctx context.Context) {
 	k := &checker{v: v}
+
 	want, rec := v.current()
 	if want.image != nil && want.call.View.Policy.Ready.Kind == model.ReadyDefault {
 		v.checkImage(ctx)
 		return
 	}
+
 	if !rec.Ready && !v.starting(ctx, k) {
 		return
 	}
+
 	for failed, pause := 0, !rec.Ready; ; pause = true {
 		if pause {
 			select {
@@ -196,6 +216,7 @@ func (v *service) check(ctx context.Context) {
 				return
 			}
 		}
+
 		switch err := k.recheck(ctx); {
 		case ctx.Err() != nil || !v.daemon.Alive():
 			return
@@ -218,9 +239,11 @@ func (v *service) starting(ctx context.Context, k *checker) bool {
 	if want.checksOnce() {
 		return v.startingInLab(ctx, k)
 	}
+
 	maximum := limit(want.call.Dir, lifecycle.Start, startTimeout)
 	limited, cancel := context.WithDeadline(ctx, rec.Began.Add(maximum))
 	defer cancel()
+
 	var err error
 	hinted := false
 	process.Until(limited, func() bool {
@@ -230,6 +253,7 @@ func (v *service) starting(ctx context.Context, k *checker) bool {
 		}
 		return err == nil
 	})
+
 	switch {
 	case ctx.Err() != nil || !v.daemon.Alive():
 		return false
@@ -238,14 +262,17 @@ func (v *service) starting(ctx context.Context, k *checker) bool {
 	default:
 		v.set(v.ready())
 	}
+
 	return true
 }
 
 // notYet makes a new process unready, unless it has got its first state meanwhile.
 func (v *service) notYet(err error) {
 	state := v.unready(err)
+
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
 	if v.state.State == 0 {
 		v.change(state)
 	}
@@ -266,16 +293,21 @@ func (v *service) unready(err error) agent.ServiceChanged {
 	} else {
 		output = v.tail.recent().Last()
 	}
+
 	r := plugin.Result{Cause: lifecycle.Cause{Output: output}}.Because(reason)
 	return agent.ServiceChanged{
-		Path: v.path, State: agent.ServiceUnready, Error: process.MaskText(reason, want.call.Secrets),
-		Cause: want.locate(at(r, want.call, "ready")).Cause, Listens: want.showsErrors() && v.acceptsRequests(),
+		Path:    v.path,
+		State:   agent.ServiceUnready,
+		Error:   process.MaskText(reason, want.call.Secrets),
+		Cause:   want.locate(at(r, want.call, "ready")).Cause,
+		Listens: want.showsErrors() && v.acceptsRequests(),
 	}
 }
 
 // ended ends what the first process has left, then reports its end.
 func (v *service) ended(ctx context.Context) {
 	v.web.relay.Pause()
+
 	r := v.result()
 	final := false
 	want, rec := v.current()
@@ -286,15 +318,20 @@ func (v *service) ended(ctx context.Context) {
 	} else if v.succeeded() && want.web() != nil && !rec.Ready && !v.web.listened.Load() {
 		r, final = v.explainEarlyEnd(r, background)
 	}
+
 	v.noteWantedPort()
+
 	if _, err := v.daemon.Stop(ctx, rec.Grace); err != nil {
 		r = r.Because(i18n.Textf("%s; %s", r.Reason(), err))
 	}
+
 	v.closeOutput(true)
+
 	if v.succeeded() && want.image.isTool() {
 		v.set(agent.ServiceChanged{Path: v.path, State: agent.ServiceFinished})
 		return
 	}
+
 	end := exit(v.path, r)
 	end.Final = final
 	v.set(end)
@@ -311,16 +348,19 @@ func (v *service) result() plugin.Result {
 	want, _ := v.current()
 	r, _ := v.daemon.Ended()
 	v.flush()
+
 	output := v.tail.recent()
 	if r.ExitCode > 128 { // after a signal, a place in the output is that of an earlier problem
 		r.Cause.Output = output.Last()
 	} else {
 		r.Cause = output.Cause(want.folders())
 	}
+
 	const lastSignal = 128 + 64 // as a shell reports it; PHP and npm end with higher codes
 	if want.image != nil && r.ExitCode > 0 && (r.ExitCode <= 128 || r.ExitCode > lastSignal) {
 		r = v.explainEnd(r)
 	}
+
 	return want.locate(r)
 }
 

@@ -36,20 +36,25 @@ func TestMain(m *testing.M) {
 		})
 		panic(http.ListenAndServe(":"+os.Getenv("port"), nil))
 	}
+
 	if len(os.Args) == 2 && os.Args[1] == "proxy" {
 		page := func(w http.ResponseWriter, r *http.Request) { http.ServeFile(w, r, "page") }
 		panic(http.ListenAndServe("127.0.0.1:"+os.Getenv("port"), http.HandlerFunc(page)))
 	}
+
 	if len(os.Args) < 2 || os.Args[1] != "serve" {
 		os.Exit(m.Run())
 	}
+
 	l, err := net.Listen("tcp", "127.0.0.1:"+os.Getenv("port"))
 	if err != nil {
 		panic(err)
 	}
+
 	if _, err := os.ReadFile("close"); err == nil { // a named pipe
 		_ = l.Close()
 	}
+
 	for {
 		_ = syscall.Pause()
 	}
@@ -68,6 +73,7 @@ type machine struct {
 
 func newMachine(t *testing.T, p model.Policy, recipe map[string]string) *machine {
 	t.Parallel()
+
 	dir := t.TempDir()
 	m := &machine{t: t, call: plugin.Call{
 		Dir: files.Dir(dir, "script", instance), DataDir: files.DataDir(dir, instance),
@@ -75,15 +81,20 @@ func newMachine(t *testing.T, p model.Policy, recipe map[string]string) *machine
 		Environ: []string{"PATH=/usr/bin:/bin", "SERVER=" + os.Args[0]},
 		View:    agent.View{Path: instance, Component: "App", Installer: "script", Policy: p},
 	}}
+
 	m.write("recipe.properties", "\nrun = as in the policy\n")
+
 	for name, text := range recipe {
 		m.write(name, text)
 	}
+
 	m.Supervisor = New(Options{
 		Dir: dir, Address: "127.0.0.1", Mark: procmark.Machine(dir), Every: time.Millisecond, SharedHost: true,
 		Post: func(e fsm.Event) { m.events.Add(e) }, Online: func() bool { return true },
 	})
+
 	t.Cleanup(func() { m.must(m.Close(true)) })
+
 	return m
 }
 
@@ -117,13 +128,16 @@ func (m *machine) run(op lifecycle.Operation) {
 // next returns the next change, which must have a state.
 func (m *machine) next(want agent.ServiceState) (c agent.ServiceChanged) {
 	m.t.Helper()
+
 	_, m.seen = m.events.For(m.t, m.seen, "a change", func(e fsm.Event) (ok bool) {
 		c, ok = e.(agent.ServiceChanged)
 		return ok
 	})
+
 	if c.State != want {
 		m.t.Fatalf("got %+v, want the state %d", c, want)
 	}
+
 	return c
 }
 
@@ -145,6 +159,7 @@ func (m *machine) listen() net.Listener {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	m.must(err)
 	m.t.Cleanup(func() { _ = l.Close() })
+
 	port := strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
 	m.call.View.Exports = []model.Variable{{Name: "App.port", Value: model.Text(port)}}
 	return l
@@ -167,9 +182,11 @@ func TestStopReachesEverything(t *testing.T) {
 		"scripts/run.sh": "#!/bin/sh\ntrap '' TERM\n(setsid env -i sleep 999 &)\n" +
 			"echo up s3cret\nwhile sleep 9; do :; done\n",
 	})
+
 	m.run(lifecycle.Start)
 	m.next(agent.ServiceReady)
 	m.printed("up ********\n")
+
 	id := m.id()
 	wait.Until(t, "the shell, its child, and the daemon in another session", func() error {
 		if all := id.Members(); len(all) != 3 {
@@ -177,10 +194,12 @@ func TestStopReachesEverything(t *testing.T) {
 		}
 		return nil
 	})
+
 	m.run(lifecycle.Stop)
 	if left := id.Members(); len(left) > 0 || m.id().PID != 0 {
 		t.Errorf("processes %v and the record %+v are left", left, m.id())
 	}
+
 	m.run(lifecycle.Stop)
 }
 
@@ -192,6 +211,7 @@ func TestStopFollowsTheRecipe(t *testing.T) {
 			"trap 'end TERM' TERM; trap 'end HUP' HUP; trap 'end INT' INT\necho trapped\nwait $child; sleep 99\n"
 		first = "stop-order = main-first\n"
 	)
+
 	for keys, want := range map[string]string{
 		"stop-signal = hup": "HUP, task", first: "TERM, task 0", first + "stop-signal = SIGINT": "INT, task 0",
 	} {
@@ -204,6 +224,7 @@ func TestStopFollowsTheRecipe(t *testing.T) {
 			if got := m.find(instance).record.stopping().grace; got != time.Minute {
 				t.Errorf("a stop may take %v", got)
 			}
+
 			m.run(lifecycle.Stop)
 			m.printed(want)
 		})
@@ -221,6 +242,7 @@ func TestExitTellsItsCause(t *testing.T) {
 			recipe := map[string]string{"files/app.sh": "#!/bin/bash\n\nnothing\n"}
 			m := newMachine(t, model.Policy{Run: run, Ready: model.Ready{Kind: model.ReadyExec, Arg: "false"}}, recipe)
 			m.run(lifecycle.Start)
+
 			c := m.next(agent.ServiceExited)
 			if got := fmt.Sprint(c.Error, " ", c.Cause); !strings.HasPrefix(got, want) || len(m.id().Members()) > 0 {
 				t.Errorf("got %s with the processes %v, want %s", got, m.id().Members(), want)
@@ -232,6 +254,7 @@ func TestExitTellsItsCause(t *testing.T) {
 func TestReadyFollowsTheSocket(t *testing.T) {
 	m := newMachine(t, model.Policy{Run: "$SERVER serve"}, nil)
 	m.must(m.listen().Close())
+
 	pipe := filepath.Join(m.call.Dir, "close")
 	m.must(syscall.Mkfifo(pipe, 0o600))
 	m.run(lifecycle.Start)
@@ -277,6 +300,7 @@ func TestAdoptionAndKill(t *testing.T) {
 	m := newMachine(t, model.Policy{Run: "sleep 999", Ready: atOnce}, nil)
 	m.run(lifecycle.Start)
 	m.next(agent.ServiceReady)
+
 	first := m.id()
 	m.must(m.Close(false))
 	m.Adopt(&m.call)
@@ -284,17 +308,20 @@ func TestAdoptionAndKill(t *testing.T) {
 	if m.id() != first || !first.Alive() {
 		t.Fatalf("adopted %+v, want %+v", m.id(), first)
 	}
+
 	m.must(m.Close(false))
 	m.run(lifecycle.Start) // as after a crash of the agent during a start
 	m.next(agent.ServiceReady)
 	if first.Alive() {
 		t.Error("two processes run")
 	}
+
 	kill := target.KillServiceCommand(m.o.Dir, instance)
 	m.must(exec.Command(kill[0], kill[1:]...).Run())
 	if c := m.next(agent.ServiceExited); c.ExitCode != 137 || exec.Command(kill[0], kill[1:]...).Run() == nil {
 		t.Errorf("got %+v, or it was killed twice", c)
 	}
+
 	m.run(lifecycle.Stop)
 	m.Adopt(&m.call)
 	m.next(agent.ServiceExited)
@@ -309,6 +336,7 @@ func TestAServiceFollowsTheAddressOfItsHost(t *testing.T) {
 	m.o.Address = "127.0.0.2"
 	m.run(lifecycle.Start)
 	m.next(agent.ServiceReady)
+
 	first := m.id()
 	m.must(m.Close(false))
 	m.Adopt(&m.call)
@@ -320,6 +348,7 @@ func TestAServiceFollowsTheAddressOfItsHost(t *testing.T) {
 	m.run(lifecycle.Stop)
 	m.run(lifecycle.Start)
 	m.next(agent.ServiceReady)
+
 	_, err := os.Stat(filepath.Join(m.call.DataDir, "stopped"))
 	r, _ := readRecord(m.folder(instance))
 	if err != nil || first.Alive() || strings.Join(r.Listen, " ") != "ROBOCONF_LISTEN_admin=127.0.0.3" {
@@ -344,19 +373,23 @@ func TestUpdateRestartsOnlyForChanges(t *testing.T) {
 	m.imports("x")
 	m.run(lifecycle.Start)
 	m.printed("1 x: x\n")
+
 	first := m.id()
 	m.run(lifecycle.Update)
 	if m.id() != first {
 		t.Error("restarted without a change")
 	}
+
 	m.imports("x", "y")
 	m.run(lifecycle.Update)
 	m.printed("2 x: x, y\n")
 	m.write("templates/a/conf", "\n{{#Worker}}")
+
 	want := lifecycle.Cause{File: "templates/a/conf", Line: 2}
 	if r := m.try(lifecycle.Update); r.Cause != want || !m.id().Alive() {
 		t.Errorf("a wrong template gives %+v", r)
 	}
+
 	m.call.View.Policy = model.Policy{}
 	m.run(lifecycle.Start) // without run, the folder may be for something else
 }
@@ -381,12 +414,14 @@ sleep 999 & new=$!
 : >up
 while :; do wait; done
 `
+
 	ready := model.Ready{Kind: model.ReadyExec, Arg: "test -e up"}
 	m := newMachine(t, model.Policy{Run: "./server; exit", Reload: "SIGHUP", Ready: ready},
 		map[string]string{"files/server": server})
 	m.run(lifecycle.Start)
 	m.next(agent.ServiceReady)
 	m.run(lifecycle.Update)
+
 	_, err := os.Stat(filepath.Join(m.call.Dir, "files/replaced"))
 	m.must(err)
 }
@@ -400,15 +435,18 @@ sleep 0.5
 trap ': >reloaded' USR1
 while :; do wait; done
 `
+
 	ready := model.Ready{Kind: model.ReadyExec, Arg: "test -e up"}
 	m := newMachine(t, model.Policy{
 		Run:    "./server",
 		Reload: "SIGUSR1",
 		Ready:  ready,
 	}, map[string]string{"files/server": server})
+
 	m.run(lifecycle.Start)
 	m.next(agent.ServiceReady)
 	m.run(lifecycle.Update)
+
 	wait.Until(t, "the reload", func() error {
 		_, err := os.Stat(filepath.Join(m.call.Dir, "files/reloaded"))
 		return err
@@ -432,6 +470,7 @@ func TestChangedImportDoesNotWaitForReadiness(t *testing.T) {
 			if c := m.next(agent.ServiceUnready); c.Error.String() != "GET /: status 404" {
 				t.Errorf("got %+v", c)
 			}
+
 			m.write("files/page", "up again")
 			m.next(agent.ServiceReady)
 		})
@@ -445,16 +484,19 @@ sleep 999 &
 : >up
 while :; do wait; done
 `
+
 	ready := model.Ready{Kind: model.ReadyExec, Arg: "test -e up"}
 	m := newMachine(t, model.Policy{Run: "./server", Reload: "SIGHUP", Ready: ready},
 		map[string]string{"files/server": server, "templates/conf": "first\nright\n"})
 	m.run(lifecycle.Start)
 	m.next(agent.ServiceReady)
 	m.write("templates/conf", "first\nwrong\n")
+
 	want := lifecycle.Cause{Output: "[emerg] unknown directive in conf:2", File: "templates/conf", Line: 2}
 	if r := m.try(lifecycle.Update); !r.Failed() || r.Cause != want {
 		t.Errorf("got %+v, want a failure with %+v", r, want)
 	}
+
 	m.write("templates/conf", "first\nright again\n")
 	m.run(lifecycle.Update) // the earlier line does not count
 }
@@ -464,6 +506,7 @@ func TestFloodIsLimited(t *testing.T) {
 	m := newMachine(t, model.Policy{Run: flood, Ready: atOnce}, nil)
 	m.run(lifecycle.Start)
 	m.printed("bytes left out")
+
 	file := filepath.Join(m.folder(instance), outputFile)
 	wait.Until(t, "the end of the flood in a small file", func() error {
 		text, err := os.ReadFile(file)
@@ -472,6 +515,7 @@ func TestFloodIsLimited(t *testing.T) {
 		}
 		return err
 	})
+
 	m.run(lifecycle.Stop)
 	sent := 0
 	for _, e := range m.events.Since(0) {
@@ -481,6 +525,7 @@ func TestFloodIsLimited(t *testing.T) {
 			t.Fatal("a part of a secret was sent")
 		}
 	}
+
 	if sent > maxFile {
 		t.Errorf("%d bytes were sent", sent)
 	}
@@ -493,10 +538,12 @@ func TestDrainWaitsForConnections(t *testing.T) {
 	m.must(err)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*quietTime)
 	defer cancel()
+
 	m.Drain(ctx, &m.call)
 	if ctx.Err() == nil {
 		t.Error("it did not wait for an open connection")
 	}
+
 	server, err := l.Accept()
 	m.must(err)
 	m.must(server.Close())
@@ -513,6 +560,7 @@ func TestDrainWaitsForRepeatedConnections(t *testing.T) {
 	m.must(err)
 	m.must(raw.Control(func(fd uintptr) { m.must(syscall.Listen(int(fd), 0)) })) // a queue for one connection
 	before := listenOverflows()
+
 	var connected wait.Log[error]
 	connect := func() {
 		c, err := net.Dial("tcp", l.Addr().String())
@@ -521,14 +569,17 @@ func TestDrainWaitsForRepeatedConnections(t *testing.T) {
 			_ = c.Close() // nothing was written
 		}
 	}
+
 	connect()
 	go connect()
 	wait.True(t, "an overflow", func() bool { return listenOverflows() > before })
+
 	go func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
 			_ = c.Close()
 		}
 	}()
+
 	m.Drain(t.Context(), &m.call)
 	if got := connected.Since(0); len(got) != 2 || got[1] != nil {
 		t.Errorf("the drain has ended after these connections: %v", got)

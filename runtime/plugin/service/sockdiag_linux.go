@@ -34,7 +34,9 @@ func diagnoseConnections() ([]connection, error) {
 func diagnoseListeners() ([]socket, error) {
 	return diagnose(1<<tcpListen, func(data []byte) socket {
 		return socket{
-			local: addressAt(data, 8), port: binary.BigEndian.Uint16(data[4:]), state: listening,
+			local: addressAt(data, 8),
+			port:  binary.BigEndian.Uint16(data[4:]),
+			state: listening,
 			inode: strconv.FormatUint(uint64(binary.NativeEndian.Uint32(data[68:])), 10),
 		}
 	})
@@ -47,19 +49,23 @@ func diagnose[T any](states uint32, parse func(message []byte) T) (list []T, err
 		return nil, err
 	}
 	defer syscall.Close(fd)
+
 	for _, family := range []uint8{syscall.AF_INET, syscall.AF_INET6} {
 		r := diagRequest{family: family, protocol: syscall.IPPROTO_TCP, extensions: 1 << (diagInfo - 1), states: states}
 		r.Len = uint32(binary.Size(r))
 		r.Type = diagByFamily
 		r.Flags = syscall.NLM_F_REQUEST | syscall.NLM_F_DUMP
+
 		data, _ := binary.Append(nil, binary.NativeEndian, r) // it has a fixed size
 		if _, err := syscall.Write(fd, data); err != nil {
 			return nil, err
 		}
+
 		if list, err = readSockets(fd, list, parse); err != nil {
 			return nil, err
 		}
 	}
+
 	return list, nil
 }
 
@@ -71,10 +77,12 @@ func readSockets[T any](fd int, list []T, parse func([]byte) T) ([]T, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		messages, err := syscall.ParseNetlinkMessage(buffer[:n])
 		if err != nil {
 			return nil, err
 		}
+
 		for _, m := range messages {
 			switch {
 			case m.Header.Type == syscall.NLMSG_DONE && string(m.Data) == "\x00\x00\x00\x00": // the error number
@@ -98,11 +106,15 @@ func addressAt(data []byte, offset int) netip.Addr {
 // parseConnection reads a struct inet_diag_msg with its attributes.
 func parseConnection(data []byte) connection {
 	state := data[1]
+
 	c := connection{
-		localPort: binary.BigEndian.Uint16(data[4:]), remotePort: binary.BigEndian.Uint16(data[6:]),
-		remote: addressAt(data, 24), id: binary.NativeEndian.Uint64(data[44:]), // idiag_cookie
-		queued: binary.NativeEndian.Uint32(data[60:]), // idiag_wqueue
+		localPort:  binary.BigEndian.Uint16(data[4:]),
+		remotePort: binary.BigEndian.Uint16(data[6:]),
+		remote:     addressAt(data, 24),
+		id:         binary.NativeEndian.Uint64(data[44:]), // idiag_cookie
+		queued:     binary.NativeEndian.Uint32(data[60:]), // idiag_wqueue
 	}
+
 	// The offsets in struct tcp_info (linux/tcp.h, since 4.6).
 	const lastDataSent, lastDataRecv, dataSegsIn, dataSegsOut = 44, 52, 152, 156
 	for at := diagMessageSize; state == tcpEstablished && at+syscall.SizeofRtAttr+dataSegsOut+4 <= len(data); {
@@ -115,7 +127,9 @@ func parseConnection(data []byte) connection {
 			c.received = field(dataSegsIn)
 			c.sinceReceived = time.Duration(field(lastDataRecv)) * time.Millisecond
 		}
+
 		at += max(int(binary.NativeEndian.Uint16(data[at:]))+3, syscall.SizeofRtAttr) &^ 3
 	}
+
 	return c
 }

@@ -53,6 +53,7 @@ func socketsInProc(port int, onlyListening bool) (list []socket, ok bool) {
 		if err != nil {
 			continue
 		}
+
 		ok = true
 		lines := bufio.NewScanner(f)
 		for lines.Scan(); lines.Scan(); { // after the titles
@@ -60,6 +61,7 @@ func socketsInProc(port int, onlyListening bool) (list []socket, ok bool) {
 			if len(w) < 10 || (onlyListening && w[3] != listening) {
 				break
 			}
+
 			local, digits, _ := strings.Cut(w[1], ":")
 			if n, _ := strconv.ParseUint(digits, 16, 16); port == 0 || int(n) == port {
 				list = append(list, socket{
@@ -71,20 +73,24 @@ func socketsInProc(port int, onlyListening bool) (list []socket, ok bool) {
 				})
 			}
 		}
+
 		_ = f.Close() // it was only read
 	}
+
 	return list, ok
 }
 
 // listenOverflows returns how many connections have found a listen queue of this system full; 0 if that is not known.
 func listenOverflows() int64 {
 	text, _ := os.ReadFile("/proc/net/netstat") // a line of names, then one of values, for TcpExt first
+
 	names, values, _ := strings.Cut(string(text), "\n")
 	at := slices.Index(strings.Fields(names), "ListenOverflows")
 	counts := strings.Fields(values)
 	if at < 0 || at >= len(counts) {
 		return 0
 	}
+
 	n, _ := strconv.ParseInt(counts[at], 10, 64) // the kernel writes a number
 	return n
 }
@@ -95,6 +101,7 @@ func parseAddress(text string) netip.Addr {
 	for word := range slices.Chunk(data[:len(data)/4*4], 4) {
 		binary.NativeEndian.PutUint32(word, binary.BigEndian.Uint32(word))
 	}
+
 	address, _ := netip.AddrFromSlice(data)
 	return address.Unmap()
 }
@@ -119,6 +126,7 @@ func openPorts(ports []uint16, held program.HeldPorts) (reachable bool, elsewher
 	if len(ports) == 0 {
 		return false, nil
 	}
+
 	all, _ := sockets(0, true)
 	for _, s := range all {
 		if slices.Contains(ports, s.port) && !s.local.IsLoopback() {
@@ -127,6 +135,7 @@ func openPorts(ports []uint16, held program.HeldPorts) (reachable bool, elsewher
 			elsewhere = append(elsewhere, netip.AddrPortFrom(s.local, s.port).String())
 		}
 	}
+
 	slices.Sort(elsewhere)
 	return false, slices.Compact(elsewhere)
 }
@@ -145,6 +154,7 @@ func listenersOf(pids []int, foreign []string) (list []netip.AddrPort) {
 		if s.local == engineDNS || slices.Contains(foreign, s.inode) {
 			continue
 		}
+
 		inodes := []string{s.inode}
 		held := false
 		hidden := false
@@ -154,18 +164,22 @@ func listenersOf(pids []int, foreign []string) (list []netip.AddrPort) {
 				held = found.path != ""
 				hidden = hidden || unread
 			})
+
 			if held {
 				break
 			}
 		}
+
 		if !held && hidden {
 			found, _ := holder([]int{os.Getpid()}, inodes)
 			held = found.path == ""
 		}
+
 		if held {
 			list = append(list, netip.AddrPortFrom(s.local, s.port))
 		}
 	}
+
 	return list
 }
 
@@ -193,5 +207,6 @@ func holder(pids []int, inodes []string) (found descriptor, hidden bool) {
 			}
 		}
 	}
+
 	return descriptor{}, hidden
 }

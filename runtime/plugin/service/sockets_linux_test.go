@@ -13,6 +13,7 @@ func TestBothListsOfListenersAgree(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer l.Close()
+
 		port := l.Addr().(*net.TCPAddr).Port
 		got, _ := sockets(port, true)
 		want, _ := socketsInProc(port, true)

@@ -30,10 +30,12 @@ func (r record) stopping() stopping {
 			grace:     limit(r.Recipe, lifecycle.Stop, stopTimeout),
 		}
 	}
+
 	if r.StopSignal != "" { // an image stops as in an engine
 		how.signal = r.StopSignal
 		how.mainFirst = true
 	}
+
 	return how
 }
 
@@ -42,13 +44,17 @@ func (v *service) stop(ctx context.Context, how stopping) (killed bool, err erro
 	if v.daemon == nil {
 		return false, nil
 	}
+
 	defer v.closeOutput(true)
 	defer v.closeWeb(ctx, how.grace)
+
 	if !how.mainFirst {
 		return v.daemon.StopWith(ctx, how.signal, how.grace)
 	}
+
 	within, cancel := context.WithTimeout(ctx, how.grace)
 	defer cancel()
+
 	if v.daemon.Alive() && v.signalMain(how.signal) == nil {
 		v.wake(within)
 		select {
@@ -56,6 +62,7 @@ func (v *service) stop(ctx context.Context, how stopping) (killed bool, err erro
 		case <-within.Done():
 		}
 	}
+
 	return v.daemon.Stop(within, how.grace)
 }
 
@@ -64,6 +71,7 @@ func (v *service) stop(ctx context.Context, how stopping) (killed bool, err erro
 func (v *service) wake(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
+
 	_, rec := v.current()
 	for open := rec.Web.IsValid(); open; open = accepts(dialAddress(rec.Web, false)) {
 		select {
@@ -81,10 +89,12 @@ func (v *service) signalMain(signal string) error {
 	if v.record.StopSignal != "" {
 		return process.SendStop(v.daemon.PID, signal)
 	}
+
 	trapped := signal
 	if signal == "SIGINT" { // a shell catches it while it waits, also without a trap
 		trapped = "SIGTERM"
 	}
+
 	main, _ := v.daemon.Main(trapped)
 	return process.Signal(main, signal)
 }

@@ -79,15 +79,18 @@ type Supervisor struct {
 // New returns a supervisor that watches no service yet.
 func New(o Options) *Supervisor {
 	o.Every = cmp.Or(o.Every, 2*time.Second)
+
 	s := &Supervisor{
 		o:       o,
 		watched: map[string]*service{},
 		webs:    map[string]webMemory{},
 		local:   map[uint16]*relay.Relay{},
 	}
+
 	s.published = map[uint16]*relay.Relay{}
 	s.visitors.Expected = s.mayListen
 	s.overflows.Store(listenOverflows())
+
 	return s
 }
 
@@ -105,26 +108,32 @@ func (s *Supervisor) find(path string) *service {
 // Run implements plugin.Supervisor.
 func (s *Supervisor) Run(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
 	c.Environ = s.withListen(c)
+
 	if v := s.find(c.View.Path); v != nil {
 		v.hold()
 	}
+
 	if c.Op == lifecycle.Stop || c.Op == lifecycle.Undeploy {
 		return s.stop(ctx, p, c)
 	}
+
 	if c.Op == lifecycle.Deploy {
 		if r := (packages.System{Shared: s.o.SharedHost}).Install(ctx, c); r.Failed() {
 			return at(r, c, "packages")
 		}
 	}
+
 	if r := s.prepare(ctx, c); r.Failed() {
 		return r
 	}
+
 	switch c.Op {
 	case lifecycle.Start:
 		return s.start(ctx, p, c)
 	case lifecycle.Update:
 		return s.update(ctx, p, c)
 	}
+
 	return recipe(ctx, p, c)
 }
 
@@ -139,10 +148,12 @@ func recipe(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result 
 		strings.EqualFold(c.View.Installer, script.Name) && !hasScript(c) {
 		return plugin.Result{}
 	}
+
 	r := p.Run(ctx, c)
 	if c.View.Policy.User != "" && (c.Op == lifecycle.Deploy || c.Op == lifecycle.Start) && !r.Failed() {
 		return plugin.ResultOf(process.Own(c.DataDir, c.View.Policy.User)) // the script ran as the agent
 	}
+
 	return r
 }
 
@@ -150,19 +161,24 @@ func (s *Supervisor) start(ctx context.Context, p plugin.Plugin, c *plugin.Call)
 	if err := s.end(ctx, c.View.Path, c); err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	want, r := s.configure(c)
 	if !r.Failed() {
 		r = recipe(ctx, p, c)
 	}
+
 	if r.Failed() || (!c.View.Policy.Service() && want.image == nil) {
 		return r
 	}
+
 	if want.image != nil {
 		s.awaitPeers(ctx, c)
 	}
+
 	if c.View.Policy.Job {
 		return s.runJob(ctx, c, want)
 	}
+
 	_, r = s.spawn(ctx, want, 0)
 	return r
 }
@@ -172,13 +188,16 @@ func (s *Supervisor) update(ctx context.Context, p plugin.Plugin, c *plugin.Call
 	if v != nil && v.tail != nil { // before a rendered file has the secret of a new import
 		v.tail.mask(c.Secrets)
 	}
+
 	want, r := s.configure(c)
 	if !r.Failed() {
 		r = recipe(ctx, p, c)
 	}
+
 	if r.Failed() || v == nil || v.exited() { // the next start has the new values
 		return r
 	}
+
 	switch {
 	case hasScript(c):
 	case c.View.Policy.Reload != "":
@@ -193,26 +212,31 @@ func (s *Supervisor) update(ctx context.Context, p plugin.Plugin, c *plugin.Call
 	default:
 		return r
 	}
+
 	return plugin.ResultOf(v.applied(want))
 }
 
 // restart replaces the process of a service within an update.
 func (s *Supervisor) restart(ctx context.Context, c *plugin.Call, old *service, want command) plugin.Result {
 	c.Print("restarting, because the environment or a rendered file has changed")
+
 	if err := s.end(ctx, c.View.Path, c); err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	v, r := s.spawn(context.WithoutCancel(ctx), want, old.reported)
 	if r.Failed() {
 		s.watch(gone(s, c.View.Path, r))
 		return r
 	}
+
 	if c.Change != nil && !c.Drained { // a drained one gets requests again when this returns
 		if err := v.awaitCheck(ctx, c); err != nil && ctx.Err() == nil && !v.exited() {
 			v.notYet(err)
 			return plugin.Result{}
 		}
 	}
+
 	return v.awaitReady(ctx)
 }
 
@@ -221,6 +245,7 @@ func (s *Supervisor) stop(ctx context.Context, p plugin.Plugin, c *plugin.Call) 
 	if c.Op == lifecycle.Undeploy {
 		err = s.endBelow(ctx, c.View.Path, c)
 	}
+
 	_ = s.makeFolders(c) // for an instance that an agent of an earlier release deployed; it can end without them
 	r := recipe(ctx, p, c)
 	if c.Op == lifecycle.Stop && (c.View.Policy.Service() || !r.Failed()) {
@@ -230,9 +255,11 @@ func (s *Supervisor) stop(ctx context.Context, p plugin.Plugin, c *plugin.Call) 
 		r = plugin.Result{}
 		err = s.endBelow(ctx, c.View.Path, c)
 	}
+
 	if err != nil {
 		return plugin.ResultOf(err)
 	}
+
 	return r
 }
 
@@ -250,6 +277,7 @@ func (s *Supervisor) end(ctx context.Context, path string, c *plugin.Call) error
 	if path == "" {
 		return nil
 	}
+
 	v := s.forget(path)
 	if v == nil {
 		v = s.load(path, command{call: c})
@@ -257,7 +285,9 @@ func (s *Supervisor) end(ctx context.Context, path string, c *plugin.Call) error
 			return nil
 		}
 	}
+
 	defer v.release()
+
 	patient, kill := context.WithCancel(context.WithoutCancel(ctx))
 	defer kill()
 	defer context.AfterFunc(ctx, func() {
@@ -265,14 +295,17 @@ func (s *Supervisor) end(ctx context.Context, path string, c *plugin.Call) error
 			kill()
 		}
 	})()
+
 	how := v.record.stopping()
 	killed, err := v.stop(patient, how)
 	if err != nil {
 		return i18n.Errorf("stop the service of %s: %w", path, err)
 	}
+
 	if killed && patient.Err() == nil {
 		c.Print(fmt.Sprintf("killed %s, which had not ended %v after %s (timeout.stop)", path, how.grace, how.signal))
 	}
+
 	return v.removeRecord()
 }
 
@@ -290,6 +323,7 @@ func (s *Supervisor) forget(path string) *service {
 	v := s.watched[path]
 	delete(s.watched, path)
 	s.mu.Unlock()
+
 	if v != nil {
 		v.hold()
 		v.endChecks()
@@ -299,6 +333,7 @@ func (s *Supervisor) forget(path string) *service {
 			s.webs[path] = v.web.memory
 		}
 	}
+
 	return v
 }
 
@@ -322,6 +357,7 @@ func (s *Supervisor) Adopt(c *plugin.Call) {
 	if v := s.forget(path); v != nil {
 		v.release()
 	}
+
 	want, _ := s.command(c) // the start has reported what is wrong; without an environment, an exec check fails
 	v := s.load(path, want)
 	if v == nil {
@@ -329,6 +365,7 @@ func (s *Supervisor) Adopt(c *plugin.Call) {
 	} else if v.moved = !slices.Equal(v.record.Listen, want.listenVariables()); v.moved {
 		v.set(exit(path, plugin.Fail("it has to listen on another address")))
 	}
+
 	s.watch(v)
 	v.resume()
 }
@@ -338,17 +375,22 @@ func (s *Supervisor) Close(end bool) (err error) {
 	if end {
 		err = s.endBelow(context.Background(), "", &plugin.Call{})
 	}
+
 	for path := range s.watched {
 		s.forget(path).release()
 	}
+
 	last, cancel := context.WithTimeout(context.Background(), requestTime)
 	for _, r := range s.published {
 		r.Close(last)
 	}
+
 	cancel()
+
 	for _, r := range s.local {
 		r.Close(last)
 	}
+
 	return err
 }
 
@@ -363,10 +405,12 @@ func at(r plugin.Result, c *plugin.Call, key string) plugin.Result {
 	if r.Cause.File != "" {
 		return r
 	}
+
 	if line := settings.Line(c.Dir, key); line > 0 {
 		r.Cause.File = settings.File
 		r.Cause.Line = line
 	}
+
 	return r
 }
 
@@ -379,6 +423,10 @@ func limit(dir string, op lifecycle.Operation, otherwise time.Duration) time.Dur
 // exit returns the event for a service that has ended.
 func exit(path string, r plugin.Result) agent.ServiceChanged {
 	return agent.ServiceChanged{
-		Path: path, State: agent.ServiceExited, ExitCode: r.ExitCode, Error: r.Reason(), Cause: r.Cause,
+		Path:     path,
+		State:    agent.ServiceExited,
+		ExitCode: r.ExitCode,
+		Error:    r.Reason(),
+		Cause:    r.Cause,
 	}
 }

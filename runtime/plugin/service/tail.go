@@ -41,13 +41,16 @@ func createOutput(folder, owner string) (*os.File, error) {
 	if err := errors.Join(os.RemoveAll(name), os.RemoveAll(filepath.Join(folder, offsetFile))); err != nil {
 		return nil, err
 	}
+
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := process.Own(name, owner); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
+
 	return f, nil
 }
 
@@ -77,28 +80,35 @@ type tail struct {
 func follow(folder string, secrets []string, online func() bool, send func(string, bool)) *tail {
 	t := &tail{folder: folder, secrets: secrets, online: online, send: send, credit: burst, credited: time.Now()}
 	t.lines = process.NewLines(secrets, t.line)
+
 	if text, err := os.ReadFile(filepath.Join(folder, offsetFile)); err == nil {
 		_, _ = fmt.Sscan(string(text), &t.at) // otherwise from the beginning
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	t.saved = t.at
 	t.pause = busyPause
 	t.file, _ = os.OpenFile(filepath.Join(folder, outputFile), os.O_RDWR, 0) // without it, there is no output
 	t.timer = time.AfterFunc(t.pause, t.tick)
+
 	return t
 }
 
 func (t *tail) tick() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if t.file == nil {
 		return
 	}
+
 	t.pause = min(2*t.pause, idlePause)
 	if t.read(false) {
 		t.pause = busyPause
 	}
+
 	t.timer.Reset(t.pause)
 }
 
@@ -106,13 +116,17 @@ func (t *tail) tick() {
 func (t *tail) close(last bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	t.timer.Stop()
+
 	if t.file == nil {
 		return
 	}
+
 	if last {
 		t.read(true)
 	}
+
 	_ = t.file.Close() // it was only read and shortened
 	t.file = nil
 }
@@ -139,6 +153,7 @@ func (t *tail) read(last bool) bool {
 	if err != nil {
 		return false
 	}
+
 	size := info.Size()
 	now := time.Now()
 	if t.rewritten(size) {
@@ -146,9 +161,11 @@ func (t *tail) read(last bool) bool {
 		t.at = 0
 		t.seen = t.seen[:0]
 	}
+
 	t.credit = min(t.credit+int64(now.Sub(t.credited).Seconds()*rate), burst)
 	t.credited = now
 	news := size > t.at
+
 	switch {
 	case last:
 		t.forward(size, false)
@@ -163,9 +180,11 @@ func (t *tail) read(last bool) bool {
 		}
 		t.forward(size, false)
 	}
+
 	t.flush()
 	t.shorten(size)
 	t.save()
+
 	return news
 }
 
@@ -174,6 +193,7 @@ func (t *tail) rewritten(size int64) bool {
 	if size < t.at {
 		return true
 	}
+
 	var now [32]byte
 	n, _ := t.file.ReadAt(now[:len(t.seen)], t.at-int64(len(t.seen))) // less differs too
 	return !bytes.Equal(now[:n], t.seen)
@@ -192,16 +212,19 @@ func (t *tail) forward(to int64, all bool) {
 	if t.at >= to && !all {
 		return
 	}
+
 	if t.lost > 0 {
 		t.lines.Skip(t.lost)
 		t.lost = 0
 	}
+
 	buffer := make([]byte, 1<<10)
 	for t.at < to && (all || t.credit > 0) {
 		n, _ := t.file.ReadAt(buffer[:min(int64(len(buffer)), to-t.at)], t.at)
 		if n == 0 {
 			return // it was emptied meanwhile
 		}
+
 		t.at += int64(n)
 		t.credit -= int64(n)
 		t.seen = append(t.seen[:0], buffer[max(n-32, 0):n]...)
@@ -213,10 +236,12 @@ func (t *tail) line(l plugin.Line) {
 	if l.Left > 0 {
 		t.flush()
 	}
+
 	t.credit -= lineCost
 	t.truncated = t.truncated || l.Cut || l.Left > 0
 	t.text.WriteString(strings.ReplaceAll(l.Text, "\x00", "\ufffd"))
 	t.text.WriteByte('\n')
+
 	if t.text.Len() >= maxEvent {
 		t.flush()
 	}
@@ -236,16 +261,20 @@ func (t *tail) shorten(size int64) {
 	if size <= maxFile {
 		return
 	}
+
 	cut := (size - keepFile) / block * block
 	if collapse(t.file, cut) != nil {
 		if info, err := t.file.Stat(); err == nil {
 			size = info.Size()
 		}
+
 		cut = size
+
 		if t.file.Truncate(0) != nil {
 			return
 		}
 	}
+
 	t.skipTo(cut)
 	t.at -= cut
 	t.seen = t.seen[:0]
@@ -257,6 +286,7 @@ func (t *tail) save() {
 	if at == t.saved {
 		return
 	}
+
 	if f, err := os.OpenFile(filepath.Join(t.folder, offsetFile), os.O_WRONLY|os.O_CREATE, 0o600); err == nil {
 		_, _ = fmt.Fprintf(f, "%20d", at) // otherwise some lines are sent again
 		_ = f.Close()
@@ -293,21 +323,26 @@ func (t *tail) scan(size, limit int64, take func(line string)) {
 		return
 	}
 	defer f.Close()
+
 	t.mu.Lock()
 	secrets := t.secrets
 	t.mu.Unlock()
+
 	lines := process.NewLines(secrets, func(l plugin.Line) {
 		if l.Left == 0 {
 			take(l.Text)
 		}
 	})
+
 	end := t.size()
 	from := max(end-limit, min(size, end))
 	data := make([]byte, end-from)
 	n, _ := f.ReadAt(data, from) // less if it was shortened meanwhile
+
 	if from > size {
 		lines.Skip(from)
 	}
+
 	lines.Add(data[:n])
 	lines.Flush()
 }

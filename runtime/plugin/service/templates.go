@@ -38,12 +38,15 @@ func render(want command, sum io.Writer) plugin.Result {
 	if r.Failed() {
 		return r
 	}
+
 	for _, f := range list {
 		fmt.Fprintf(sum, "%q %d %s", f.name, len(f.text), f.text)
 	}
+
 	if err := store(want, list); err != nil {
 		return plugin.ResultOf(i18n.Errorf("write the rendered templates: %w", err))
 	}
+
 	return r
 }
 
@@ -56,20 +59,24 @@ func renderAll(want command) (list []rendered, r plugin.Result) {
 		return nil, plugin.ResultOf(err)
 	}
 	defer root.Close()
+
 	data := environ.Config(want.call, environ.Environ{Vars: want.recipeEnv()})
 	partial := func(name string) (string, error) { return script.Partial(root, name) }
 	err = fs.WalkDir(root.FS(), ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {
 			return err
 		}
+
 		f, err := renderOne(root, name, data, partial)
 		if err != nil {
 			r.Cause = lifecycle.Cause{File: path.Join(templates, name), Line: mustache.Line(err)}
 			return i18n.Errorf("template %s: %w", r.Cause.File, err)
 		}
+
 		list = append(list, f)
 		return nil
 	})
+
 	return list, r.Because(i18n.FromError(err))
 }
 
@@ -79,11 +86,13 @@ func renderOne(root *os.Root, name string, data mustache.Tree, partial mustache.
 	if err != nil {
 		return rendered{}, err
 	}
+
 	f := rendered{name: name, mode: 0o600 | info.Mode()&0o100}
 	f.text, err = root.ReadFile(name)
 	if err != nil || (!utf8.Valid(f.text) && bytes.IndexByte(f.text, 0) >= 0) {
 		return f, err
 	}
+
 	text, err := mustache.Render(string(f.text), data, partial)
 	f.text = []byte(text)
 	return f, err
@@ -97,18 +106,22 @@ func store(want command, list []rendered) error {
 	if err == nil && uid >= 0 && len(list) > 0 && !ownedBy(dir, uid) {
 		err = os.Lchown(dir, uid, gid) // makeFolders does not know the user of an image
 	}
+
 	if err != nil {
 		return err
 	}
+
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
+
 	var names []string
 	for _, f := range list {
 		names = append(names, f.name)
 	}
+
 	index := dir + ".files"           // files.Remove deletes it with the folder
 	previous, _ := os.ReadFile(index) // missing at first
 	for name := range strings.SplitSeq(string(previous), "\n") {
@@ -116,34 +129,43 @@ func store(want command, list []rendered) error {
 			_ = root.Remove(name) // the service may have removed it
 		}
 	}
+
 	if now := strings.Join(names, "\n"); now != string(previous) {
 		err = os.WriteFile(index, []byte(now), 0o600)
 	}
+
 	for _, f := range list {
 		err = errors.Join(err, f.write(root, uid, gid))
 	}
+
 	return err
 }
 
 func (f rendered) write(root *os.Root, uid, gid int) error {
 	const draft = ".unfinished"
+
 	if info, err := root.Lstat(f.name); err == nil && info.Mode() == f.mode {
 		if old, err := root.ReadFile(f.name); err == nil && bytes.Equal(old, f.text) {
 			return nil // the service may watch its files
 		}
 	}
+
 	if err := errors.Join(root.MkdirAll(path.Dir(f.name), 0o755), root.RemoveAll(draft)); err != nil {
 		return err
 	}
+
 	file, err := root.OpenFile(draft, os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.mode)
 	if err != nil {
 		return err
 	}
+
 	if _, err = file.Write(f.text); err == nil && uid >= 0 {
 		err = file.Chown(uid, gid)
 	}
+
 	if err := errors.Join(err, file.Close()); err != nil {
 		return err
 	}
+
 	return root.Rename(draft, f.name)
 }

@@ -17,10 +17,12 @@ func (s *Supervisor) Usage() map[string]process.Usage {
 		if v.exited() {
 			continue
 		}
+
 		if usage, known := v.daemon.Usage(); known {
 			all[v.path] = usage
 		}
 	}
+
 	return all
 }
 
@@ -33,6 +35,7 @@ func (s *Supervisor) Backends() (list []message.BackendCount) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -45,6 +48,7 @@ func (want command) backends() (paths []string) {
 			}
 		}
 	}
+
 	return paths
 }
 
@@ -54,9 +58,11 @@ func (want command) balancerMetrics() traffic.Dial {
 	if port == "" || want.backends() == nil {
 		return nil
 	}
+
 	host := "127.0.0.1"
 	if a, err := netip.ParseAddr(want.expand("$ROBOCONF_LISTEN_metrics_port")); err == nil && !a.IsUnspecified() {
 		host = a.String()
 	}
+
 	return func() (net.Conn, error) { return net.DialTimeout("tcp", net.JoinHostPort(host, port), traffic.Timeout) }
 }

@@ -69,9 +69,13 @@ func (want command) checksWeb() bool {
 // names, unless the recipe has a path of its own.
 func (v *service) newWebSearch(want command, rec record) *webSearch {
 	s := &webSearch{
-		web: *want.web(), decides: want.checksWeb(), timeout: limit(want.call.Dir, lifecycle.Start, 0),
-		notBefore: v.web.memory.notBefore, known: cmp.Or(rec.Web, v.web.memory.known), serves: rec.Ready,
-		gap: gap{inLab: want.inLab()},
+		web:       *want.web(),
+		decides:   want.checksWeb(),
+		timeout:   limit(want.call.Dir, lifecycle.Start, 0),
+		notBefore: v.web.memory.notBefore,
+		known:     cmp.Or(rec.Web, v.web.memory.known),
+		serves:    rec.Ready,
+		gap:       gap{inLab: want.inLab()},
 	}
 
 	if page, hasPage := pageOf(v.o.Environ); hasPage && s.web.Path == "/" {
@@ -88,8 +92,10 @@ func (v *service) watchWeb(ctx context.Context) {
 	s := v.newWebSearch(want, rec)
 	page := newPageCheck(v.o.Environ, limit(want.call.Dir, lifecycle.Start, startTimeout), rec.Ready)
 	defer func() { v.web.memory.known = s.known }()
+
 	var requests sync.WaitGroup
 	defer requests.Wait()
+
 	answers := make(chan func())
 	hinted := rec.Ready
 	seen := activity{printedAt: time.Now(), busyAt: time.Now()}
@@ -101,7 +107,9 @@ func (v *service) watchWeb(ctx context.Context) {
 			s.updateEndpoints(o.age, listenersOf(members, rec.Foreign))
 			v.web.listened.CompareAndSwap(false, len(s.endpoints) > 0)
 		}
+
 		s.choose(o)
+
 		for _, e := range s.due(o.age) {
 			requests.Go(func() {
 				a := v.ask(ctx, e.at, s.web)
@@ -111,10 +119,12 @@ func (v *service) watchWeb(ctx context.Context) {
 				}
 			})
 		}
+
 		state, err := v.connectWeb(s, o)
 		if s.decides && state == agent.ServiceReady && !page.passed {
 			state, err = v.checkPage(ctx, page)
 		}
+
 		switch {
 		case ctx.Err() != nil || !v.daemon.Alive():
 			return
@@ -127,12 +137,14 @@ func (v *service) watchWeb(ctx context.Context) {
 			hinted = true
 			v.tail.note("not ready yet: " + problemOf(err).String())
 		}
+
 		pause := min(max(o.age/50, 5*time.Millisecond), 250*time.Millisecond)
 		if state != 0 {
 			pause = time.Second
 		} else if s.chosen != nil && s.chosen.asking { // the answer ends the pause
 			pause = 250 * time.Millisecond
 		}
+
 		select {
 		case take := <-answers:
 			take()
@@ -154,12 +166,14 @@ func (v *service) ask(ctx context.Context, at netip.AddrPort, web program.Web) a
 			a.kind = hostRefused
 		}
 	}
+
 	return a
 }
 
 // connectWeb relays the web port to the chosen endpoint if that is needed, and returns the state of the program.
 func (v *service) connectWeb(s *webSearch, o observation) (agent.ServiceState, error) {
 	w := &v.web
+
 	e := s.chosen
 	if e == nil {
 		w.relay.Pause()
@@ -167,6 +181,7 @@ func (v *service) connectWeb(s *webSearch, o observation) (agent.ServiceState, e
 		w.route.Store(&route{err: err})
 		return state, err
 	}
+
 	next := route{target: dialAddress(e.at, e.answer.onlyV6)}
 	open := s.relayed()
 	if err := w.relay.Listen(open, next.target); err != nil {
@@ -175,13 +190,16 @@ func (v *service) connectWeb(s *webSearch, o observation) (agent.ServiceState, e
 		w.route.Store(&next)
 		return agent.ServiceUnready, next.err
 	}
+
 	if len(open) > 0 {
 		next.note = fmt.Sprintf("listens on %s; port %d is relayed to it", e.at, s.web.Port)
 		w.taken.Store(e.at.Port() != s.web.Port)
 	}
+
 	if before := w.route.Swap(&next); before == nil || *before != next {
 		v.recordWeb(e.at, next.note)
 	}
+
 	return s.state(o)
 }
 
@@ -194,6 +212,7 @@ func (v *service) recordWeb(at netip.AddrPort, note string) {
 		_ = v.record.write(v.folder) // otherwise a later agent process searches again
 	}
 	v.mu.Unlock()
+
 	if changed && note != "" {
 		v.tail.note(note)
 	}
@@ -207,6 +226,7 @@ func (s *webSearch) relayed() (list []netip.AddrPort) {
 	if samePort && e.at.Addr().IsUnspecified() && !e.answer.onlyV6 {
 		return nil
 	}
+
 	all, _ := net.InterfaceAddrs() // the next call tries again
 	for _, a := range all {
 		p, err := netip.ParsePrefix(a.String())
@@ -216,6 +236,7 @@ func (s *webSearch) relayed() (list []netip.AddrPort) {
 			list = append(list, at)
 		}
 	}
+
 	return list
 }
 
@@ -252,19 +273,24 @@ func (a *activity) update(printed int64, pids []int) (silence, idle time.Duratio
 		a.printed = printed
 		a.printedAt = now
 	}
+
 	if slices.ContainsFunc(pids, process.Busy) {
 		a.busyAt = now
 	}
+
 	if passed := now.Sub(a.measuredAt); passed >= period {
 		var work time.Duration
 		for _, pid := range pids {
 			work += process.Work(pid)
 		}
+
 		if (work - a.work).Abs() > passed/20 {
 			a.busyAt = now
 		}
+
 		a.work = work
 		a.measuredAt = now
 	}
+
 	return now.Sub(a.printedAt), now.Sub(a.busyAt)
 }

@@ -73,18 +73,23 @@ func ask(ctx context.Context, socket netip.AddrPort, web program.Web, headers ..
 		c, err = d.DialContext(ctx, "tcp", dialAddress(socket, true).String())
 		onlyV6 = err == nil
 	}
+
 	if err != nil {
 		return answer{kind: refused}
 	}
+
 	defer c.Close()
 	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
+
 	_ = c.SetDeadline(time.Now().Add(pageTime)) // errors of the connection show when it is read
 	headers = append([]string{
 		"Host: " + web.Host, "User-Agent: roboconf", "Accept: */*", "Connection: close",
 	}, headers...)
 	_, _ = fmt.Fprintf(c, "GET %s HTTP/1.1\r\n%s\r\n\r\n", web.Path, strings.Join(headers, "\r\n"))
+
 	a := readAnswer(c, func() { _ = c.SetDeadline(time.Now().Add(bodyTime)) })
 	a.onlyV6 = onlyV6
+
 	return a
 }
 
@@ -100,14 +105,18 @@ func readAnswer(from io.Reader, hurry func()) answer {
 	case first[0] != 'H':
 		return answer{kind: notHTTP}
 	}
+
 	got, err := http.ReadResponse(in, nil)
 	for err == nil && got.StatusCode < http.StatusOK && got.StatusCode != http.StatusSwitchingProtocols { // early hints
 		got, err = http.ReadResponse(in, nil)
 	}
+
 	if err != nil {
 		return answer{kind: notHTTP}
 	}
+
 	hurry()
+
 	body, _ := io.ReadAll(got.Body) // servers log a client that leaves early; a part is enough here
 	a := answer{kind: inHTTP, status: got.StatusCode}
 	format := got.Header.Get("Content-Type")
@@ -119,5 +128,6 @@ func readAnswer(from io.Reader, hurry func()) answer {
 		strings.HasPrefix(string(body), "# HELP "):
 		a.kind = metrics
 	}
+
 	return a
 }

@@ -76,6 +76,7 @@ func (s *webSearch) updateEndpoints(age time.Duration, sockets []netip.AddrPort)
 	if !slices.Contains(s.endpoints, s.chosen) {
 		s.chosen = nil
 	}
+
 	for _, at := range sockets {
 		if !slices.ContainsFunc(s.endpoints, func(e *endpoint) bool { return e.at == at }) {
 			s.endpoints = append(s.endpoints, &endpoint{at: at, opened: age})
@@ -95,6 +96,7 @@ func (s *webSearch) due(age time.Duration) (list []*endpoint) {
 			list = append(list, e)
 		}
 	}
+
 	return list
 }
 
@@ -108,6 +110,7 @@ func (e *endpoint) answered(age time.Duration, a answer) {
 	if e.answer.kind == notAsked {
 		e.first = age
 	}
+
 	e.asking = false
 	e.output = e.answer.output
 	e.answer = a
@@ -133,6 +136,7 @@ func (s *webSearch) patience(e *endpoint) (d time.Duration, ok bool) {
 	case slices.Contains(usualPorts, e.at.Port()):
 		return usualPortTime, true
 	}
+
 	return unusualPortTime, true
 }
 
@@ -145,6 +149,7 @@ func (s *webSearch) best() *endpoint {
 	if len(possible) == 0 {
 		return nil
 	}
+
 	rank := func(e *endpoint) []int {
 		wait, _ := s.patience(e)
 		return []int{
@@ -152,6 +157,7 @@ func (s *webSearch) best() *endpoint {
 			oneIf(e.answer.status >= http.StatusBadRequest), int(e.at.Port()), oneIf(e.at.Addr().Is6()),
 		}
 	}
+
 	return slices.MinFunc(possible, func(a, b *endpoint) int { return slices.Compare(rank(a), rank(b)) })
 }
 
@@ -168,6 +174,7 @@ func (s *webSearch) choose(o observation) {
 	if s.chosen != nil || e == nil {
 		return
 	}
+
 	wait, _ := s.patience(e)
 	stable := o.age - s.endpoints[len(s.endpoints)-1].opened
 	settled := o.age >= s.notBefore && stable >= wait && (o.idle >= wait || stable >= wait+busyTime)
@@ -182,9 +189,11 @@ func (s *webSearch) choose(o observation) {
 func (s *webSearch) state(o observation) (agent.ServiceState, error) {
 	var overdue bool
 	var err error
+
 	if s.chosen != nil {
 		s.gap.open(o.output)
 	}
+
 	e := s.chosen
 	best := s.best()
 	switch {
@@ -201,9 +210,11 @@ func (s *webSearch) state(o observation) (agent.ServiceState, error) {
 	case !s.serves && s.decides:
 		overdue, err = s.answerError(e)
 	}
+
 	if s.timeout > 0 && (s.chosen == nil || s.chosen.answer.kind != hostRefused) {
 		overdue = o.age >= s.timeout
 	}
+
 	switch {
 	case err == nil:
 		s.serves = true
@@ -211,6 +222,7 @@ func (s *webSearch) state(o observation) (agent.ServiceState, error) {
 	case overdue:
 		return agent.ServiceUnready, err
 	}
+
 	return 0, err
 }
 
@@ -219,6 +231,7 @@ func (s *webSearch) list() string {
 	for _, e := range s.endpoints {
 		all = append(all, e.at.String())
 	}
+
 	slices.Sort(all)
 	return strings.Join(all, ", ")
 }
@@ -230,6 +243,7 @@ func (s *webSearch) portError() error {
 		a.problem = i18n.Textf("it listens on %s, but serves no page there", s.list())
 		a.fix = i18n.Textf("let it listen on port %d, or write its port into web and ports in its recipe", s.web.Port)
 	}
+
 	return a
 }
 
@@ -261,19 +275,24 @@ func (s *webSearch) answerError(e *endpoint) (overdue bool, err error) {
 		a.output = ownCause
 		return true, a
 	}
+
 	if status < http.StatusInternalServerError {
 		return false, nil
 	}
+
 	a.problem = i18n.Textf("it answers %s with %d", request, status)
 	a.guess = false
 	a.otherCheck = true
+
 	a.fix = i18n.Textf("to check another path, write web = %d/PATH into its recipe", s.web.Port)
 	if s.pathOfEnvironment {
 		a.fix = pageAdvice
 	}
+
 	if isUnavailable(status) {
 		return lasted >= unavailableTime, a
 	}
+
 	return lasted >= errorTime, a
 }
 

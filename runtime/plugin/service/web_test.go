@@ -26,6 +26,7 @@ var page = answer{kind: inHTTP, status: 200}
 func search(s webSearch, b behaviour, servers ...server) (first string, requests map[string]int) {
 	s.web = program.Web{Port: 8000, Path: "/", Host: "localhost:8000"}
 	s.decides = true
+
 	requests = map[string]int{}
 	for age := time.Duration(0); age < time.Minute || (first == "" && age < time.Hour); age += 100 * time.Millisecond {
 		answers := map[netip.AddrPort]answer{}
@@ -36,11 +37,13 @@ func search(s webSearch, b behaviour, servers ...server) (first string, requests
 				open = append(open, at)
 			}
 		}
+
 		s.updateEndpoints(age, open)
 		for _, e := range s.due(age) {
 			requests[e.at.String()]++
 			e.answered(age, answers[e.at])
 		}
+
 		o := observation{age: age, silence: max(0, age-b.silent), idle: max(0, age-b.idle)}
 		s.choose(o)
 		if state, err := s.state(o); state == agent.ServiceReady {
@@ -49,6 +52,7 @@ func search(s webSearch, b behaviour, servers ...server) (first string, requests
 			first = cmp.Or(first, fmt.Sprint(age, ": ", err))
 		}
 	}
+
 	return first, requests
 }
 
@@ -166,6 +170,7 @@ func TestFewRequests(t *testing.T) {
 	if fmt.Sprint(got) != "map[127.0.0.1:5000:1]" {
 		t.Errorf("a ready program with a debugger gets %v", got)
 	}
+
 	_, got = search(webSearch{}, behaviour{}, server{at: "0.0.0.0:8000", answer: answer{kind: inHTTP, status: 500}})
 	if n := got["0.0.0.0:8000"]; n < 5 || n > 15 {
 		t.Errorf("a failing program gets %d requests in a minute", n)

@@ -35,6 +35,7 @@ func Read(path string) (entries []Entry, found bool, err error) {
 		return nil, false, i18n.Errorf("read settings: %w", err)
 	}
 	defer f.Close()
+
 	data, err := io.ReadAll(io.LimitReader(f, maxFile+1))
 	if err != nil {
 		return nil, false, i18n.Errorf("read settings: %w", err)
@@ -42,6 +43,7 @@ func Read(path string) (entries []Entry, found bool, err error) {
 	if len(data) > maxFile {
 		return nil, false, i18n.Errorf("read settings: %s has more than %d bytes", path, maxFile)
 	}
+
 	text, _ := textfile.Decode(data)
 	return Parse(text), true, nil
 }
@@ -90,15 +92,18 @@ func Timeout(dir string, op lifecycle.Operation) (limit time.Duration, set bool,
 	if err != nil {
 		return 0, false, err
 	}
+
 	for _, e := range entries {
 		if !strings.EqualFold(e.Key, "timeout."+op.String()) {
 			continue
 		}
+
 		limit, set = model.ParseDuration(e.Value)
 		if !set {
 			return 0, false, i18n.Errorf("read %s in recipe.properties, line %d: %q is not a duration up to 24h, "+
 				"such as 90s or 15m", e.Key, e.Line, e.Value)
 		}
 	}
+
 	return limit, set, nil // the last entry wins, as in every properties file
 }

@@ -23,12 +23,14 @@ var texts = []string{
 // Agent and editor read the same values.
 func agree(t *testing.T, text string) {
 	t.Helper()
+
 	got := Parse(text)
 	want := properties.Parse(text).Entries
 	if len(got) != len(want) {
 		t.Errorf("%q: %d entries %+v, want %d", text, len(got), got, len(want))
 		return
 	}
+
 	for i := range got {
 		if got[i].Key != want[i].Key || got[i].Value != want[i].Value {
 			t.Errorf("%q: %q = %q, want %q = %q", text, got[i].Key, got[i].Value, want[i].Key, want[i].Value)
@@ -47,6 +49,7 @@ func FuzzParse(f *testing.F) {
 	for _, text := range texts {
 		f.Add(text)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if utf8.ValidString(text) { // the editor replaces other bytes, to keep its positions
 			agree(t, text)
@@ -61,6 +64,7 @@ func TestTimeout(t *testing.T) {
 	if d, set, err := Timeout(dir, lifecycle.Start); d != 0 || set || err != nil {
 		t.Errorf("without file: %v %v %v", d, set, err)
 	}
+
 	for text, want := range map[string]time.Duration{
 		"timeout.start = 90":                 90 * time.Second,
 		"Timeout.START: 2m30s":               150 * time.Second,
@@ -76,10 +80,12 @@ func TestTimeout(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "recipe.properties"), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		d, set, err := Timeout(dir, lifecycle.Start)
 		if bad := want < 0; bad != (err != nil) || (!bad && (d != want || set != (want > 0))) {
 			t.Errorf("%q: %v %v %v", text, d, set, err)
 		}
+
 		if err != nil && !strings.Contains(err.Error(), "recipe.properties, line 1") {
 			t.Error(err)
 		}

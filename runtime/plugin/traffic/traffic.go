@@ -54,14 +54,17 @@ type Meter struct {
 func (m *Meter) Read(dial Dial, backends []string) (list []message.BackendCount) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if m.leaving == nil { // otherwise either worker may answer
 		c := connect(dial)
 		m.present = c.read().after(m.present)
 		c.close()
 	}
+
 	if m.present == nil {
 		return nil
 	}
+
 	total := m.total()
 	uses := keysOf(backends)
 	for _, path := range backends {
@@ -69,6 +72,7 @@ func (m *Meter) Read(dial Dial, backends []string) (list []message.BackendCount)
 			list = append(list, message.BackendCount{Path: path, Requests: n.requests, Errors: n.errors})
 		}
 	}
+
 	return list
 }
 
@@ -78,6 +82,7 @@ func (m *Meter) total() counts {
 	for key, n := range m.present {
 		total.add(key, n)
 	}
+
 	return total
 }
 
@@ -100,9 +105,11 @@ func (m *Meter) readLeaving() {
 func (m *Meter) Replaced(backends []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if m.leaving == nil {
 		return
 	}
+
 	m.readLeaving()
 	m.leaving.close()
 	stay := keysOf(backends)
@@ -141,28 +148,34 @@ func (c *connection) read() counts {
 	if c.socket == nil {
 		return nil
 	}
+
 	text, err := get(c.socket)
 	if err != nil {
 		c.close()
 		return nil
 	}
+
 	return parse(string(text))
 }
 
 func get(socket net.Conn) ([]byte, error) {
 	const maxBytes = 16 << 20
 	_ = socket.SetDeadline(time.Now().Add(Timeout)) // the write reports a closed socket
+
 	if _, err := io.WriteString(socket, "GET /metrics?scope=server HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
 		return nil, err
 	}
+
 	answer, err := http.ReadResponse(bufio.NewReader(io.LimitReader(socket, maxBytes)), nil)
 	if err != nil {
 		return nil, err
 	}
 	defer answer.Body.Close()
+
 	if answer.StatusCode != http.StatusOK {
 		return nil, errors.New(answer.Status)
 	}
+
 	return io.ReadAll(answer.Body)
 }
 
@@ -175,6 +188,7 @@ func parse(metrics string) counts {
 	unanswered := map[string]int64{}
 	for line := range strings.Lines(metrics) {
 		metric, rest, _ := strings.Cut(line, "{")
+
 		labels, value, _ := strings.Cut(rest, "} ")
 		_, server, _ := strings.Cut(labels, `server="`)
 		name, _, numbered := strings.Cut(server, ":")
@@ -182,6 +196,7 @@ func parse(metrics string) counts {
 		if err != nil || !numbered {
 			continue
 		}
+
 		responses := metric == "haproxy_server_http_responses_total"
 		switch {
 		case metric == "haproxy_server_sessions_total":
@@ -194,10 +209,12 @@ func parse(metrics string) counts {
 			all.add(keyOf(name), count{requests: int64(n)})
 		}
 	}
+
 	for key, n := range unanswered {
 		n = max(0, min(n, sessions[key]-all[key].requests))
 		all.add(key, count{n, n})
 	}
+
 	return all
 }
 

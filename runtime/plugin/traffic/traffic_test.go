@@ -30,6 +30,7 @@ func worker(good ...int) Dial {
 				}
 			}
 		}()
+
 		return near, nil
 	}
 }
@@ -43,6 +44,7 @@ func TestCountsSurviveReloads(t *testing.T) {
 				t.Errorf("%s: %s, want %s", when, got, want)
 			}
 		}
+
 		m.BeginReload(worker(8, 18))
 		has("during a reload", worker(0), "[{/web 1/web 10 2}]")
 		m.Replaced(backends)
@@ -72,6 +74,7 @@ haproxy_server_response_errors_total{proxy="_any",server="web:0"} 2
 
 func FuzzParse(f *testing.F) {
 	f.Add(fmt.Sprintf(metrics, 7))
+
 	f.Fuzz(func(t *testing.T, text string) {
 		for key, n := range parse(text) {
 			if n.errors < 0 || n.errors > n.requests {

@@ -41,12 +41,14 @@ func (k *kernel) words(name string) []string {
 func (k *kernel) number(name, key string) float64 {
 	text, err := fs.ReadFile(k.root, name)
 	k.fail(err)
+
 	words := strings.Fields(string(text))
 	at := slices.Index(words, key) + 1
 	n := numberAt(words, at)
 	if math.IsNaN(n) || (key != "" && at == 0) {
 		k.fail(fmt.Errorf("/%s has no number %s", name, key))
 	}
+
 	return n
 }
 
@@ -72,17 +74,20 @@ func (k *kernel) cgroup(controller string) string {
 		mount = cgroupMount
 		controller = ""
 	}
+
 	switch {
 	case k.has(mount+"/cgroup.type") || (k.has(mount+"/tasks") && !k.has(mount+"/release_agent")):
 		return mount
 	case !k.has(".dockerenv") && !k.has("run/.containerenv"):
 		return ""
 	}
+
 	for _, line := range k.words("proc/1/cgroup") { // ID:CONTROLLERS:PATH (cgroups(7))
 		parts := strings.SplitN(line, ":", 3)
 		if len(parts) < 3 || !slices.Contains(strings.Split(parts[1], ","), controller) {
 			continue
 		}
+
 		if dir := path.Join(mount, strings.TrimSuffix(parts[2], "/init.scope")); k.has(dir + "/cgroup.procs") {
 			if dir == mount {
 				return "" // a virtual machine that was made from the image of a container
@@ -90,6 +95,7 @@ func (k *kernel) cgroup(controller string) string {
 			return dir
 		}
 	}
+
 	k.fail(errors.New("this is a container, but its control group is not in /" + mount))
 	return ""
 }
@@ -112,6 +118,7 @@ func (k *kernel) groupMemory(dir string, total float64) float64 {
 	if limit > 0 {
 		total = min(total, limit)
 	}
+
 	return percent(used, total)
 }
 
@@ -130,9 +137,11 @@ func (k *kernel) groupProcessors(all float64) float64 {
 	if !k.unified() {
 		quota = append(k.words(dir+"/cpu.cfs_quota_us"), k.words(dir+"/cpu.cfs_period_us")...)
 	}
+
 	if share := numberAt(quota, 0) / numberAt(quota, 1); share > 0 {
 		return min(all, share)
 	}
+
 	return all
 }
 
@@ -148,7 +157,9 @@ func (k *kernel) groupWaits(dir string) map[string]float64 {
 				}
 			}
 		}
+
 		return nil
 	}))
+
 	return waits
 }

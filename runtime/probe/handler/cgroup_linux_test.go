@@ -23,6 +23,7 @@ func TestSystemInContainers(t *testing.T) {
 		root            = "@cgroup.controllers=;@cgroup.procs=;"
 		ofHost, limited = "8.0 8.0 NaN 50.0 15.0 15.0 ", "71.0 71.0 NaN 20.0 NaN 1.1 "
 	)
+
 	for _, c := range []struct{ name, files, want string }{
 		{"version 1", v1, limited},
 		{"version 2", v2, limited},
@@ -45,6 +46,7 @@ func TestSystemInContainers(t *testing.T) {
 					name, text, _ := strings.Cut(file, "=")
 					files[name] = &fstest.MapFile{Data: []byte(text)}
 				}
+
 				if n, err := m.measure(time.Unix(10*i, 0), resource); err != nil {
 					got += "! "
 				} else {
@@ -52,6 +54,7 @@ func TestSystemInContainers(t *testing.T) {
 				}
 			}
 		}
+
 		if got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}

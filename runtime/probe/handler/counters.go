@@ -29,25 +29,32 @@ func (c *counters) add(now time.Time, values map[string]float64) (growth map[str
 	from := c.at
 	c.last = maps.Clone(values)
 	c.at = now
+
 	if from.IsZero() {
 		return nil, 0
 	}
+
 	if n := len(c.periods); n == 0 || from.Sub(c.periods[n-1].from) >= c.window/maxPeriods {
 		c.periods = append(c.periods, period{from, map[string]float64{}})
 	}
+
 	for len(c.periods) > 1 && covers(now.Sub(c.periods[1].from), c.window) {
 		c.periods = slices.Delete(c.periods, 0, 1)
 	}
+
 	growth = map[string]float64{}
 	for series, n := range values {
 		if n >= before[series] {
 			n -= before[series]
 		}
+
 		c.periods[len(c.periods)-1].growth[series] += n
+
 		for _, p := range c.periods {
 			growth[series] += p.growth[series]
 		}
 	}
+
 	for _, p := range c.periods { // a series that is missing for a moment does not begin at 0 again
 		for series := range p.growth {
 			if _, there := values[series]; !there {
@@ -55,6 +62,7 @@ func (c *counters) add(now time.Time, values map[string]float64) (growth map[str
 			}
 		}
 	}
+
 	return growth, now.Sub(c.periods[0].from)
 }
 

@@ -27,6 +27,7 @@ func TestCounters(t *testing.T) {
 		if strings.Contains(c.quantity, ">") {
 			kind = "EVENT"
 		}
+
 		s := check(t, Instance{}, "[%s prometheus e] Check http://h THAT %s", kind, c.quantity)
 		wanted, _, _ := measure.ParseMetric(s.Check.Name)
 		m := metric{Metric: wanted, check: &s.Check, counters: counters{window: wanted.Window}}
@@ -41,6 +42,7 @@ func TestCounters(t *testing.T) {
 				got = append(got, value.Value())
 			}
 		}
+
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s of %s: got %v, want %s", c.quantity, c.pages, got, c.want)
 		}
@@ -62,6 +64,7 @@ func FuzzAnswers(f *testing.F) {
 	f.Add("200           9\n[[1,[2]]]", "1")
 	f.Add(`[{"a.b": {"c": null}}]`, "[0].a.b.c")
 	f.Add("# TYPE n counter\nn{a=\"\\n\"} 1\n", `sum(rate(n{a!~"b"}[1m]))`)
+
 	f.Fuzz(func(_ *testing.T, text, name string) {
 		_, _ = find(text, name)
 		rows, _ := livestatusRows(text)

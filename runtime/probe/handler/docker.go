@@ -23,12 +23,14 @@ func docker(c *probe.Check, on *Instance) Func {
 	if name == "" {
 		name = "ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH"
 	}
+
 	name = strings.NewReplacer(model.MetaVariables(on.Path, on.Component)...).Replace(name)
 	return func(ctx context.Context) ([]probe.Measurement, error) {
 		network, address, err := engine(on.Environ)
 		if err != nil {
 			return nil, err
 		}
+
 		web := &http.Client{
 			Transport: &http.Transport{
 				DisableKeepAlives: true,
@@ -37,10 +39,12 @@ func docker(c *probe.Check, on *Instance) Func {
 				},
 			},
 		}
+
 		a, err := get(ctx, web, "http://engine/containers/"+url.PathEscape(name)+"/json")
 		if err != nil {
 			return nil, fmt.Errorf("ask the container engine: %w", err)
 		}
+
 		var got struct {
 			Message string // of an error
 			State   struct {
@@ -48,6 +52,7 @@ func docker(c *probe.Check, on *Instance) Func {
 				Health struct{ Status string }
 			}
 		}
+
 		err = json.Unmarshal([]byte(a.body), &got)
 		switch {
 		case a.status == http.StatusNotFound:
@@ -57,13 +62,16 @@ func docker(c *probe.Check, on *Instance) Func {
 		case err != nil:
 			return nil, fmt.Errorf("read the answer of the container engine: %w", err)
 		}
+
 		status := got.State.Status
 		if status == "" {
 			return nil, errors.New("the answer of the container engine has no status")
 		}
+
 		if status == "running" && got.State.Health.Status == "unhealthy" {
 			status = "unhealthy"
 		}
+
 		return one(yes(status == "running"), "the container "+name+" is "+status)
 	}
 }
@@ -79,14 +87,17 @@ func engine(environ []string) (network, address string, err error) {
 			}
 			return network, address, nil
 		}
+
 		if dir, ok := strings.CutPrefix(v, "XDG_RUNTIME_DIR="); ok && dir != "" {
 			sockets = append(sockets, dir+"/podman/podman.sock")
 		}
 	}
+
 	for _, s := range sockets {
 		if _, err := os.Stat(s); err == nil {
 			return "unix", s, nil
 		}
 	}
+
 	return "", "", errors.New("this machine has no container engine; if it has one, set DOCKER_HOST for the agent")
 }

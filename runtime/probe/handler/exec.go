@@ -24,11 +24,13 @@ func execute(c *probe.Check, on *Instance) Func {
 	for i := 0; i < len(meta); i += 2 {
 		environ = append(environ, meta[i]+"="+meta[i+1])
 	}
+
 	return func(ctx context.Context) ([]probe.Measurement, error) {
 		shell, err := exec.LookPath("sh")
 		if err != nil {
 			return nil, err
 		}
+
 		var out, complaint strings.Builder
 		r := process.Run(ctx, process.Command{
 			Path:  shell,
@@ -49,13 +51,16 @@ func execute(c *probe.Check, on *Instance) Func {
 		if r.ExitCode == 0 && r.Error != "" {
 			return nil, errors.New(r.Error)
 		}
+
 		text := strings.TrimSpace(out.String())
+
 		if c.Name == "output" {
 			if r.ExitCode != 0 && (text == "" || !c.ComparesText()) {
 				return nil, errors.New(strings.TrimSuffix(r.Error+": "+strings.TrimSpace(complaint.String()), ": "))
 			}
 			return one(probe.Text("", text), text)
 		}
+
 		return one(probe.Number("", float64(r.ExitCode)), text)
 	}
 }

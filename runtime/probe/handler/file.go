@@ -18,6 +18,7 @@ func file(c *probe.Check, on *Instance) Func {
 	if rest, ok := strings.CutPrefix(name, "%TMP%"); ok {
 		name = os.TempDir() + rest
 	}
+
 	name = on.path(name)
 	return func(context.Context) ([]probe.Measurement, error) {
 		_, err := os.Stat(name)
@@ -27,12 +28,15 @@ func file(c *probe.Check, on *Instance) Func {
 		if err != nil {
 			return nil, err
 		}
+
 		if !c.Delete {
 			return one(yes(true), name+" exists")
 		}
+
 		if err := on.remove(name); err != nil {
 			return nil, err
 		}
+
 		return one(yes(true), name+" existed and was deleted")
 	}
 }
@@ -44,21 +48,26 @@ func (on *Instance) remove(name string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, dir := range append([]string{on.Dir}, on.Deletable...) {
 		dir, err := filepath.EvalSymlinks(dir)
 		if err != nil {
 			continue // it does not exist, so the file is not in it
 		}
+
 		inner, err := filepath.Rel(dir, filepath.Join(parent, filepath.Base(name)))
 		if err != nil || inner == "." || !filepath.IsLocal(inner) {
 			continue
 		}
+
 		root, err := os.OpenRoot(dir)
 		if err != nil {
 			return err
 		}
+
 		return errors.Join(root.RemoveAll(inner), root.Close())
 	}
+
 	return fmt.Errorf("%s is not deleted: it is neither in the directory of the instance nor in a temporary folder; "+
 		"the setting probe-delete-anywhere of the agent allows it", name)
 }

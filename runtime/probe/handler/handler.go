@@ -51,6 +51,7 @@ func New(c probe.Check, on Instance) Func {
 	if create == nil {
 		return failing(fmt.Errorf("agents have no handler %s", c.Handler))
 	}
+
 	return create(&c, &on)
 }
 

@@ -28,10 +28,12 @@ type section struct {
 // check returns the function and the watch of the only section of a text.
 func check(t testing.TB, on Instance, text string, args ...any) *section {
 	t.Helper()
+
 	f := model.Parse("App.measures", fmt.Sprintf(text, args...), nil)
 	if len(f.Checks()) != 1 {
 		t.Fatalf("%s: %+v", text, f.Problems)
 	}
+
 	c := probe.New(f.Checks()[0], 0)
 	return &section{t, New(c, on), probe.Watch{Check: c}}
 }
@@ -39,8 +41,10 @@ func check(t testing.TB, on Instance, text string, args ...any) *section {
 // run makes the check and says what follows: an event with its value, "no event", "nothing" or an error.
 func (s *section) run() string {
 	s.t.Helper()
+
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 	defer cancel()
+
 	m, ok, err := s.Check.Select(s.Func(ctx))
 	if err != nil {
 		return "error: " + err.Error()
@@ -48,9 +52,11 @@ func (s *section) run() string {
 	if !ok {
 		return "nothing"
 	}
+
 	if e, raised := s.Step(time.Now(), m); raised {
 		return e.Name + " " + e.Value
 	}
+
 	return "no event"
 }
 
@@ -65,13 +71,16 @@ func (s *section) wants(want string) {
 // late holds that a check ends soon after its time limit.
 func (s *section) late() {
 	s.t.Helper()
+
 	ctx, cancel := context.WithTimeout(s.t.Context(), 50*time.Millisecond)
 	defer cancel()
+
 	begun := time.Now()
 	all, err := s.Func(ctx)
 	if err == nil || ctx.Err() == nil {
 		s.t.Errorf("%s: %+v, %v", s.Check.Handler, all, err)
 	}
+
 	if took := time.Since(begun); took > 10*time.Second {
 		s.t.Errorf("%s ends %v after its time limit", s.Check.Handler, took)
 	}
@@ -105,6 +114,7 @@ func TestFile(t *testing.T) { // PRB-20, AU-7
 	check(t, on, "[EVENT file e]\nNotify if not exists flag").wants("no event")
 	check(t, on, "[EVENT file e]\nNotify if not exists none").wants("e 0")
 	check(t, on, "[EVENT file e]\nflag/below").wants("error: not a directory")
+
 	gone := check(t, on, "[EVENT file e]\nDelete if exists old")
 	gone.wants("e 1")
 	gone.wants("no event")
@@ -117,20 +127,24 @@ func TestFileDeletesNothingElse(t *testing.T) { // AU-7
 		Dir:       filepath.Join(dir, "instance"),
 		Deletable: []string{filepath.Join(dir, "temporary"), filepath.Join(dir, "missing")},
 	}
+
 	write(t, filepath.Join(dir, "precious", "data"), "")
 	write(t, filepath.Join(dir, "temporary", "flag"), "")
 	write(t, filepath.Join(on.Dir, "own"), "")
 	if err := os.Symlink(filepath.Join(dir, "precious"), filepath.Join(on.Dir, "link")); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, name := range []string{"precious", "instance", "instance/../precious/data", "instance/link/data"} {
 		check(t, on, "[EVENT file e]\nDelete if exists %s/%s", dir, name).wants("error: probe-delete-anywhere")
 	}
+
 	check(t, on, "[EVENT file e]\nDelete if exists link").wants("e 1")
 	check(t, on, "[EVENT file e]\nDelete if exists %s/temporary/flag", dir).wants("e 1")
 	if _, err := os.Stat(filepath.Join(dir, "precious", "data")); err != nil {
 		t.Fatal(err)
 	}
+
 	on.Deletable = []string{"/"}
 	check(t, on, "[EVENT file e]\nDelete if exists %s/precious", dir).wants("e 1")
 }
@@ -154,6 +168,7 @@ func TestRest(t *testing.T) { // PRB-21, AU-6
 			silent(w, r)
 		}
 	})
+
 	for _, c := range []struct{ path, condition, want string }{
 		{"json", "load > 5", "e 7"},
 		{"json", "load > 7", "no event"},
@@ -186,6 +201,7 @@ func TestRest(t *testing.T) { // PRB-21, AU-6
 	} {
 		check(t, Instance{}, "[EVENT rest e]\nCheck %s/%s THAT %s", url, c.path, c.condition).wants(c.want)
 	}
+
 	check(t, Instance{}, "[EVENT rest e]\nCheck %s/silent THAT load > 1", url).late()
 	check(t, Instance{}, "[EVENT rest e]\nCheck %s/silent THAT status = 0", url).late()
 }
@@ -198,6 +214,7 @@ func TestRestVerifiesCertificates(t *testing.T) { // AU-6
 	s.Config.ErrorLog = log.New(io.Discard, "", 0)
 	s.StartTLS()
 	defer s.Close()
+
 	check(t, Instance{}, "[EVENT rest e]\nCheck %s THAT load > 5", s.URL).wants("error: certificate")
 	check(t, Instance{}, "[EVENT rest e]\nCheck %s insecure THAT load > 5", s.URL).wants("e 7")
 	check(t, Instance{}, "[EVENT prometheus e]\nCheck %s insecure THAT load: > 5", s.URL).wants("e 7")

@@ -19,6 +19,7 @@ func logfile(c *probe.Check, on *Instance) Func {
 	if err != nil {
 		return failing(err)
 	}
+
 	f := &follower{name: on.path(c.Source), pattern: pattern, within: c.Within}
 	var begun time.Time
 	return func(ctx context.Context) ([]probe.Measurement, error) {
@@ -27,10 +28,12 @@ func logfile(c *probe.Check, on *Instance) Func {
 		if first {
 			begun = now
 		}
+
 		count, err := f.read(ctx, now)
 		if partial := first || !covers(now.Sub(begun), c.Within); err != nil || (partial && !c.AcceptsTooLow()) {
 			return nil, err
 		}
+
 		return one(probe.Number("", float64(count)), f.last)
 	}
 }
@@ -58,6 +61,7 @@ type hits struct {
 func (f *follower) read(ctx context.Context, now time.Time) (count int, err error) {
 	first := !f.looked
 	f.looked = true
+
 	file, err := os.Open(f.name)
 	if err != nil {
 		f.before = nil
@@ -65,31 +69,39 @@ func (f *follower) read(ctx context.Context, now time.Time) (count int, err erro
 		return 0, err
 	}
 	defer file.Close()
+
 	info, err := file.Stat()
 	if err != nil {
 		return 0, err
 	}
+
 	switch {
 	case first:
 		f.offset = info.Size()
 	case f.before == nil || !os.SameFile(f.before, info) || info.Size() < f.offset:
 		f.offset = 0
 	}
+
 	f.before = info
+
 	if _, err = file.Seek(f.offset, io.SeekStart); err == nil {
 		count, err = f.count(ctx, bufio.NewReaderSize(file, 64<<10))
 	}
+
 	if f.within == 0 || err != nil {
 		return count, err
 	}
+
 	f.hits = append(f.hits, hits{now, count})
 	for covers(now.Sub(f.hits[0].at), f.within) { // its lines were written before the window
 		f.hits = f.hits[1:]
 	}
+
 	count = 0
 	for _, h := range f.hits {
 		count += h.count
 	}
+
 	return count, nil
 }
 
@@ -103,11 +115,14 @@ func (f *follower) count(ctx context.Context, r *bufio.Reader) (count int, err e
 			}
 			return count, err
 		}
+
 		f.offset += int64(len(line))
+
 		if f.pattern.Match(line) {
 			f.last = string(line)
 			count++
 		}
 	}
+
 	return count, ctx.Err()
 }

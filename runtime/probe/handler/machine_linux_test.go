@@ -14,6 +14,7 @@ import (
 // refusing returns an address of this machine that refuses connections: its socket does not listen.
 func refusing(t testing.TB) string {
 	t.Helper()
+
 	s, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -22,10 +23,12 @@ func refusing(t testing.TB) string {
 	if err := syscall.Bind(s, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}); err != nil {
 		t.Fatal(err)
 	}
+
 	at, err := syscall.Getsockname(s)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return fmt.Sprintf("127.0.0.1:%d", at.(*syscall.SockaddrInet4).Port)
 }
 
@@ -36,6 +39,7 @@ func TestExec(t *testing.T) {
 		Dir:       t.TempDir(),
 		Environ:   []string{"PATH=" + os.Getenv("PATH")},
 	}
+
 	for content, want := range map[string]string{
 		"exit 3 THAT exit != 0":                             "e 3",
 		"true THAT exit != 0":                               "no event",
@@ -49,11 +53,13 @@ func TestExec(t *testing.T) {
 	} {
 		check(t, on, "[EVENT exec e]\nCheck %s", content).wants(want)
 	}
+
 	length := fmt.Sprint("3600.", os.Getpid())
 	check(t, on, "[EVENT exec e]\nCheck sleep %s; true THAT exit = 0", length).late()
 	if left, err := running("sleep " + length); err != nil || len(left) > 0 {
 		t.Errorf("the program still runs: %+v, %v", left, err)
 	}
+
 	on.Dir += "/gone"
 	check(t, on, "[EVENT exec e]\nCheck true THAT exit = 0").wants("error: does not exist")
 }
@@ -63,24 +69,30 @@ func TestLog(t *testing.T) {
 	name := filepath.Join(on.Dir, "app.log")
 	add := func(text string) {
 		t.Helper()
+
 		f, err := os.OpenFile(name, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if _, err := f.WriteString(text); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := f.Close(); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	missing := check(t, on, "[EVENT log e]\nCheck app.log THAT ERROR")
 	missing.wants("error: no such file")
 	add("ERROR old\n")
 	missing.wants("e 1") // the file is new, so all of it is
+
 	quiet := check(t, on, "[EVENT log e]\nCheck app.log THAT GET < 5")
 	quiet.wants("nothing")
 	quiet.wants("e 0")
+
 	some := check(t, on, "[EVENT log e]\nCheck app.log THAT ERROR")
 	many := check(t, on, "[EVENT log e]\nCheck app.log THAT \"E.*R\" >= 3 within 1h")
 	some.wants("no event")
@@ -95,19 +107,23 @@ func TestLog(t *testing.T) {
 	if err := os.Rename(name, name+".1"); err != nil {
 		t.Fatal(err)
 	}
+
 	add("ERROR 4\n")
 	some.wants("e 1")
 }
 
 func TestProcess(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "busyprogram")
+
 	shell, err := exec.LookPath("sh")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if err := os.Symlink(shell, name); err != nil {
 		t.Fatal(err)
 	}
+
 	on := Instance{}
 	dead := check(t, on, "[EVENT process e]\nCheck busyprogram THAT dead")
 	alive := check(t, on, "[EVENT process e]\nCheck %s THAT alive", name)
@@ -115,6 +131,7 @@ func TestProcess(t *testing.T) {
 	alive.wants("no event")
 	check(t, on, "[EVENT process e]\nCheck busyprogram THAT cpu < 20").wants("error: no process of busyprogram")
 	check(t, on, "[EVENT process e]\nCheck busyprogram THAT memory < 20").wants("error: no process of busyprogram")
+
 	cmd := exec.Command(name, "-c", "while :; do :; done", "one", "two")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -123,10 +140,12 @@ func TestProcess(t *testing.T) {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	}()
+
 	dead.wants("no event")
 	alive.wants("e 1")
 	check(t, on, "[EVENT process e]\nCheck done one two THAT count = 1").wants("e 1")
 	check(t, on, "[EVENT process e]\nCheck busyprogram THAT memory > 100000").wants("no event")
+
 	cpu := check(t, on, "[EVENT process e]\nCheck busyprogram THAT cpu > 1")
 	cpu.wants("nothing")
 	wait.True(t, "a busy program to use processor time", func() bool { return cpu.run() != "no event" })
@@ -140,6 +159,7 @@ func TestSystem(t *testing.T) {
 	} {
 		check(t, Instance{}, "[EVENT system e]\nCheck %s", content).wants(want)
 	}
+
 	for _, content := range []string{
 		"load THAT value >= 0", "cpu THAT value >= 0", "memory THAT value > 0", "disk / THAT value > 0",
 	} {
@@ -149,6 +169,7 @@ func TestSystem(t *testing.T) {
 			got = s.run()
 			return got != "nothing"
 		})
+
 		if got[:2] != "e " {
 			t.Errorf("%s: %s", content, got)
 		}
@@ -162,9 +183,11 @@ func TestParseProcess(t *testing.T) {
 	if !ok {
 		t.Fatal("not found by its name")
 	}
+
 	if p.id != "7 4242" || p.time != 2 || p.memory != 256*float64(os.Getpagesize())/(1<<20) {
 		t.Errorf("%+v", p)
 	}
+
 	if _, ok := parseProcess("7", "7 (x) Z 1", nil, "x"); ok {
 		t.Error("a process that has ended is found")
 	}

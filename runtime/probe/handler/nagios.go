@@ -22,24 +22,29 @@ func nagios(c *probe.Check, _ *Instance) Func {
 		if err != nil {
 			return nil, err
 		}
+
 		rows, err := livestatusRows(text)
 		if err != nil {
 			return nil, err
 		}
+
 		names := columns
 		if header && len(rows) > 0 {
 			names = rows[0]
 			rows = rows[1:]
 		}
+
 		if c.Name != measure.Answers {
 			return column(c.Name, names, rows)
 		}
+
 		var table strings.Builder
 		for _, row := range slices.Insert(rows, 0, names) {
 			if len(row) > 0 {
 				table.WriteString(strings.Join(row, ";") + "\n")
 			}
 		}
+
 		return one(yes(true), table.String())
 	}
 }
@@ -52,18 +57,22 @@ func column(name string, names []string, rows [][]string) (all []probe.Measureme
 	} else if n, err := strconv.Atoi(strings.TrimPrefix(name, "stats_")); err == nil { // as servers call them
 		at = len(names) + n - 1
 	}
+
 	if (at < 0 && len(names)+len(rows) > 0) ||
 		slices.ContainsFunc(rows, func(row []string) bool { return at >= len(row) }) {
 		return nil, fmt.Errorf("the answer has no column %s", name)
 	}
+
 	if len(rows) == 0 {
 		return []probe.Measurement{probe.NoRows()}, nil
 	}
+
 	for _, row := range rows {
 		m := probe.Text("", row[at])
 		m.Info = strings.Join(row, ";")
 		all = append(all, m)
 	}
+
 	return all, nil
 }
 
@@ -82,9 +91,11 @@ func livestatusRequest(query string) (request string, columns []string, header b
 			header = header && name != "Stats"
 		}
 	}
+
 	if len(columns) > 0 {
 		request += "Columns: " + strings.Join(columns, " ") + "\n"
 	}
+
 	return request + "OutputFormat: json\nResponseHeader: fixed16\n", columns, header
 }
 
@@ -96,20 +107,24 @@ func livestatusRows(text string) (rows [][]string, err error) {
 	if !statusLine.MatchString(text) {
 		return nil, fmt.Errorf("the answer has no status line of Livestatus: %s", text)
 	}
+
 	status := text[:3]
 	body := strings.TrimSpace(text[16:])
 	if status != "200" {
 		return nil, fmt.Errorf("the server answers %s: %s", status, body)
 	}
+
 	var table [][]any
 	d := json.NewDecoder(strings.NewReader(body))
 	d.UseNumber()
 	if err := d.Decode(&table); err != nil {
 		return nil, fmt.Errorf("read the rows of the answer: %w", err)
 	}
+
 	for _, row := range table {
 		rows = append(rows, cells(row, ","))
 	}
+
 	return rows, nil
 }
 
@@ -125,6 +140,7 @@ func cells(values []any, separator string) []string {
 			texts[i] = fmt.Sprint(v)
 		}
 	}
+
 	return texts
 }
 
@@ -136,11 +152,14 @@ func query(ctx context.Context, address, text string) (string, error) {
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // ends reading and writing
+
 	if _, err = conn.Write([]byte(text + "\n")); err == nil {
 		err = conn.(*net.TCPConn).CloseWrite()
 	}
+
 	if err != nil {
 		return "", steady(err)
 	}
+
 	return limited(conn)
 }

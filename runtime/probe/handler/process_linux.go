@@ -24,7 +24,9 @@ func processes(c *probe.Check, _ *Instance) Func {
 		if err != nil {
 			return nil, err
 		}
+
 		info := fmt.Sprintf("%d processes of %s", len(all), c.Source)
+
 		memory := 0.0
 		now := map[string]float64{}
 		used := 0.0
@@ -33,10 +35,12 @@ func processes(c *probe.Check, _ *Instance) Func {
 			now[p.id] = p.time
 			used += p.time - before[p.id]
 		}
+
 		first := looked.IsZero()
 		since := time.Since(looked)
 		before = now
 		looked = time.Now()
+
 		switch c.Name {
 		case "alive":
 			return one(yes(len(all) > 0), info)
@@ -45,6 +49,7 @@ func processes(c *probe.Check, _ *Instance) Func {
 		case "count":
 			return one(probe.Number("", float64(len(all))), info)
 		}
+
 		switch {
 		case len(all) == 0:
 			return nil, fmt.Errorf("no process of %s runs", c.Source)
@@ -53,6 +58,7 @@ func processes(c *probe.Check, _ *Instance) Func {
 		case first:
 			return nil, nil
 		}
+
 		return one(rounded(100*used/since.Seconds()), info)
 	}
 }
@@ -74,20 +80,24 @@ func running(program string) (list []processInfo, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, e := range entries {
 		if pid, err := strconv.Atoi(e.Name()); err != nil || pid == os.Getpid() {
 			continue
 		}
+
 		dir := "/proc/" + e.Name()
 		stat, errStat := os.ReadFile(dir + "/stat")
 		line, errLine := os.ReadFile(dir + "/cmdline")
 		if errStat != nil || errLine != nil {
 			continue // it has ended
 		}
+
 		if p, ok := parseProcess(e.Name(), string(stat), line, program); ok {
 			list = append(list, p)
 		}
 	}
+
 	return list, nil
 }
 
@@ -100,10 +110,12 @@ func parseProcess(pid, stat string, line []byte, program string) (p processInfo,
 	if open < 0 || end < open {
 		return p, false
 	}
+
 	fields := strings.Fields(stat[end+1:])
 	if len(fields) < 22 || fields[0] == "Z" || fields[0] == "X" {
 		return p, false
 	}
+
 	first, _, _ := bytes.Cut(line, []byte{0})
 	command := strings.TrimSpace(string(bytes.ReplaceAll(line, []byte{0}, []byte{' '})))
 	switch {
@@ -114,10 +126,12 @@ func parseProcess(pid, stat string, line []byte, program string) (p processInfo,
 	default:
 		ok = stat[open+1:end] == program || filepath.Base(string(first)) == program
 	}
+
 	number := func(field int) float64 {
 		n, _ := strconv.ParseFloat(fields[field-3], 64) // the kernel writes valid numbers
 		return n
 	}
+
 	return processInfo{
 		id:     pid + " " + fields[22-3],
 		time:   (number(14) + number(15)) / ticks,

@@ -22,10 +22,12 @@ import (
 // prometheus requests a page of metrics in the text format, and measures one of them (PRB-26).
 func prometheus(c *probe.Check, _ *Instance) Func {
 	web := client(c.Insecure)
+
 	wanted, _, ok := measure.ParseMetric(c.Name)
 	if !ok {
 		return failing(fmt.Errorf("%s is not the name of a metric", c.Name))
 	}
+
 	m := &metric{Metric: wanted, check: c, counters: counters{window: wanted.Window}}
 	return func(ctx context.Context) ([]probe.Measurement, error) {
 		page, err := request(ctx, web, c.Source, "text/plain;version=0.0.4, text/plain;q=0.9, */*;q=0.1")
@@ -33,9 +35,11 @@ func prometheus(c *probe.Check, _ *Instance) Func {
 			return nil, err
 		}
 		defer page.Body.Close()
+
 		if page.StatusCode != http.StatusOK {
 			return nil, fmt.Errorf("the server answers %d", page.StatusCode)
 		}
+
 		return m.measure(time.Now(), page.Body)
 	}
 }
@@ -52,11 +56,13 @@ func (m *metric) measure(now time.Time, page io.Reader) (all []probe.Measurement
 	if err != nil {
 		return nil, err
 	}
+
 	known := (declared && len(series) == 0) || slices.ContainsFunc(series, m.hasLabels)
 	series = slices.DeleteFunc(series, func(s sample) bool { return !m.Matches(s.labels) })
 	if len(series) == 0 && (m.Function == "" || !known) {
 		return nil, fmt.Errorf("the page has no metric %s", m.check.Name)
 	}
+
 	selected := len(series)
 	series = slices.DeleteFunc(series, func(s sample) bool { return math.IsNaN(s.value) })
 	switch {
@@ -68,9 +74,11 @@ func (m *metric) measure(now time.Time, page io.Reader) (all []probe.Measurement
 	case m.Function != "":
 		series = m.growth(now, series)
 	}
+
 	if m.Aggregate != "" && len(series) > 0 {
 		series = []sample{{value: aggregate(m.Aggregate, series)}}
 	}
+
 	for _, s := range series {
 		n := probe.Number("", s.value)
 		if m.Function != "" {
@@ -79,6 +87,7 @@ func (m *metric) measure(now time.Time, page io.Reader) (all []probe.Measurement
 		n.Info = s.line
 		all = append(all, n)
 	}
+
 	return all, nil
 }
 
@@ -93,6 +102,7 @@ func (m *metric) growth(now time.Time, series []sample) (grown []sample) {
 	for _, s := range series {
 		values[fmt.Sprintf("%q", s.labels)] = s.value
 	}
+
 	growth, took := m.counters.add(now, values)
 	factor := 1.0
 	switch {
@@ -105,12 +115,15 @@ func (m *metric) growth(now time.Time, series []sample) (grown []sample) {
 	case m.Window > 0 && !covers(m.Window, took):
 		factor = m.Window.Seconds() / took.Seconds()
 	}
+
 	if len(growth) == 0 {
 		return []sample{{}} // nothing was counted yet
 	}
+
 	for _, labels := range slices.Sorted(maps.Keys(growth)) {
 		grown = append(grown, sample{value: growth[labels] * factor})
 	}
+
 	return grown
 }
 
@@ -123,6 +136,7 @@ func aggregate(name string, series []sample) float64 {
 		minimum = min(minimum, s.value)
 		maximum = max(maximum, s.value)
 	}
+
 	return map[string]float64{"sum": sum, "avg": sum / float64(len(series)), "min": minimum, "max": maximum}[name]
 }
 
@@ -143,10 +157,13 @@ func readSamples(page io.Reader, name string) (all []sample, declared bool, err 
 			}
 			continued = true
 		}
+
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil, false, steady(err)
 		}
+
 		declared = declared || bytes.HasPrefix(line, declaration)
+
 		if !continued && isSampleOf(line, name) {
 			s, err := parseSample(string(bytes.TrimSpace(line)))
 			if err != nil {
@@ -155,6 +172,7 @@ func readSamples(page io.Reader, name string) (all []sample, declared bool, err 
 			all = append(all, s)
 		}
 	}
+
 	return all, declared, nil
 }
 
@@ -175,12 +193,15 @@ type sample struct {
 
 func parseSample(line string) (s sample, err error) {
 	problem := fmt.Errorf("not a line of metrics: %s", line)
+
 	end := strings.IndexAny(line, " \t{")
 	if end <= 0 {
 		return s, problem
 	}
+
 	s.name = line[:end]
 	s.line = line
+
 	rest := strings.TrimLeft(line[end:], " \t")
 	if inner, ok := strings.CutPrefix(rest, "{"); ok {
 		s.labels, rest, ok = parseLabels(inner)
@@ -188,14 +209,17 @@ func parseSample(line string) (s sample, err error) {
 			return s, problem
 		}
 	}
+
 	words := strings.Fields(rest)
 	if len(words) == 0 {
 		return s, problem
 	}
+
 	s.value, err = strconv.ParseFloat(words[0], 64)
 	if err != nil { // NaN, +Inf and -Inf are valid
 		return s, problem
 	}
+
 	return s, nil
 }
 
@@ -208,11 +232,13 @@ func parseLabels(text string) (labels map[string]string, rest string, ok bool) {
 		if ok {
 			return labels, rest, true
 		}
+
 		name, value, found := strings.Cut(text, "=")
 		value, quoted := strings.CutPrefix(strings.TrimLeft(value, " \t"), `"`)
 		if !found || !quoted {
 			return nil, "", false
 		}
+
 		var b strings.Builder
 		i := 0
 		for ; i < len(value) && value[i] != '"'; i++ {
@@ -225,9 +251,11 @@ func parseLabels(text string) (labels map[string]string, rest string, ok bool) {
 			}
 			b.WriteByte(value[i])
 		}
+
 		if i == len(value) {
 			return nil, "", false
 		}
+
 		labels[strings.TrimSpace(name)] = b.String()
 		text = value[i+1:]
 	}

@@ -14,11 +14,13 @@ import (
 // listen serves connections on this machine until the test ends.
 func listen(t testing.TB, network, address string, f func(net.Conn)) string {
 	t.Helper()
+
 	l, err := net.Listen(network, address)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = l.Close() })
+
 	go func() {
 		for {
 			conn, err := l.Accept()
@@ -28,6 +30,7 @@ func listen(t testing.TB, network, address string, f func(net.Conn)) string {
 			go f(conn)
 		}
 	}()
+
 	return l.Addr().String()
 }
 
@@ -40,6 +43,7 @@ func mute(c net.Conn) {
 func TestNagios(t *testing.T) { // PRB-22, AU-5
 	server := listen(t, "tcp", "127.0.0.1:0", func(c net.Conn) {
 		defer c.Close()
+
 		text, _ := io.ReadAll(c) // the client closes its side
 		has := func(line string) bool { return strings.Contains(string(text), line) }
 		status := 200
@@ -59,11 +63,14 @@ func TestNagios(t *testing.T) { // PRB-22, AU-5
 		case has("Columns:"):
 			body = `[["db",1],["web",2]]`
 		}
+
 		if has("ResponseHeader: fixed16\n") && !has("GET other") {
 			fmt.Fprintf(c, "%d %11d\n", status, len(body)+1)
 		}
+
 		fmt.Fprintln(c, body)
 	})
+
 	ask := func(lines string) *section {
 		return check(t, Instance{}, "[EVENT nagios e]\nNagios configuration at %s\n%s", server, lines)
 	}
@@ -81,10 +88,12 @@ func TestNagios(t *testing.T) { // PRB-22, AU-5
 	ask("GET hosts\nColumns: state\nFilter: state > 2\nNotify if state != 0").wants("no event")
 	ask("GET hosts\nColumns: name\nFilter: state > 2\nNotify if state != 0").wants("error: no column state")
 	ask("GET hosts\nNotify if none > 1").wants("error: no column none")
+
 	all, err := ask("GET hosts\nColumns: name state").Func(t.Context())
 	if err != nil || all[0].Info != "name;state\ndb;1\nweb;2\n" {
 		t.Errorf("%+v, %v", all, err)
 	}
+
 	check(t, Instance{}, "[EVENT nagios e]\nNagios configuration at %s\nGET hosts", refusing(t)).wants("error: refused")
 	check(t, Instance{}, "[EVENT nagios e]\nNagios configuration at %s\nGET hosts",
 		listen(t, "tcp", "127.0.0.1:0", mute)).late()
@@ -94,10 +103,12 @@ func TestDocker(t *testing.T) { // PRB-23, AU-8
 	socket := filepath.Join(t.TempDir(), "engine.sock")
 	listen(t, "unix", socket, func(c net.Conn) {
 		defer c.Close()
+
 		r, err := http.ReadRequest(bufio.NewReader(c))
 		if err != nil {
 			return
 		}
+
 		status := http.StatusNotFound
 		body := `{"message": "No such container"}`
 		switch r.URL.Path {
@@ -119,14 +130,18 @@ func TestDocker(t *testing.T) { // PRB-23, AU-8
 		case "/containers/slow/json":
 			mute(c)
 		}
+
 		fmt.Fprintf(c, "HTTP/1.1 %d x\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s", status, len(body), body)
 	})
+
 	on := Instance{Path: "/vm/server", Component: "Server", Environ: []string{"DOCKER_HOST=unix://" + socket}}
 	check(t, on, "[EVENT docker e]").wants("no event")
 	check(t, on, "[EVENT docker e]\napp-ROBOCONF_INSTANCE_NAME").wants("no event")
+
 	for _, name := range []string{"old", "paused", "restarting", "sick"} {
 		check(t, on, "[EVENT docker e]\n%s", name).wants("e 0")
 	}
+
 	check(t, on, "[EVENT docker e]\nnone").wants("e 0")
 	check(t, on, "[EVENT docker e]\nbroken").wants("error: 500: disk full")
 	check(t, on, "[EVENT docker e]\nslow").late()
@@ -155,14 +170,17 @@ func TestPrometheus(t *testing.T) {
 		case "/none":
 			w.WriteHeader(http.StatusNotFound)
 		}
+
 		if !strings.HasPrefix(r.Header.Get("Accept"), "text/plain") {
 			fmt.Fprint(w, "{}")
 			return
 		}
+
 		fmt.Fprintf(w, "load_info{text=%q} 1\nload_broken{\n", strings.Repeat("load 99 ", maxLine))
 		fmt.Fprint(w, "# HELP load Of the server.\n# TYPE load gauge\nload 7.5\nload_total 900\n"+
 			"requests{code=\"200\", path=\"/a\\\"}b\"} 10 1395066363000\n requests { code = \"500\" , } 3\nodd NaN\nhuge +Inf\n")
 	})
+
 	for condition, want := range map[string]string{
 		"load > 7":                               "e 7.5",
 		"load > 8":                               "no event",
@@ -183,6 +201,7 @@ func TestPrometheus(t *testing.T) {
 	} {
 		check(t, Instance{}, "[EVENT prometheus e]\nCheck %s/metrics THAT %s", url, condition).wants(want)
 	}
+
 	check(t, Instance{}, "[EVENT prometheus e]\nCheck %s/none THAT load > 1", url).wants("error: 404")
 	check(t, Instance{}, "[EVENT prometheus e]\nCheck %s/silent THAT load > 1", url).late()
 }
@@ -194,6 +213,7 @@ func TestSectionsShareNothing(t *testing.T) {
 	a := check(t, Instance{}, "[EVENT rest a]\nCheck %s THAT load > 0",
 		first)
 	b := check(t, Instance{}, "[EVENT rest b]\nCheck %s THAT load > 0", second)
+
 	a.wants("a 1")
 	b.wants("b 2")
 	a.wants("a 1")

@@ -25,6 +25,7 @@ func system(c *probe.Check, _ *Instance) Func {
 		if err != nil || math.IsNaN(n) {
 			return nil, err
 		}
+
 		text := strconv.FormatFloat(n, 'f', 2, 64)
 		return one(probe.Text("", text), c.Source+": "+text)
 	}
@@ -54,10 +55,12 @@ func (m *machine) measure(now time.Time, source string) (n float64, err error) {
 	default:
 		return 0, fmt.Errorf("%s is not cpu, load, memory or disk", what)
 	}
+
 	if k.err != nil {
 		m.times = counters{}
 		m.averaged = false
 	}
+
 	return n, k.err
 }
 
@@ -68,15 +71,18 @@ func (m *machine) cpu(k *kernel, now time.Time) float64 {
 		growth, took := m.times.add(now, map[string]float64{"used": k.groupTime(dir)})
 		return percent(growth["used"], took.Seconds()*k.groupProcessors(m.processors))
 	}
+
 	words := k.words("proc/stat")
 	used := k.number("proc/stat", "cpu")
 	for _, at := range []int{2, 3, 6, 7, 8} {
 		used += numberAt(words, at)
 	}
+
 	growth, _ := m.times.add(now, map[string]float64{
 		"used": used,
 		"all":  used + numberAt(words, 4) + numberAt(words, 5),
 	})
+
 	return percent(growth["used"], growth["all"])
 }
 
@@ -88,19 +94,23 @@ func (m *machine) load(k *kernel, now time.Time) float64 {
 	if dir == "" {
 		return k.number("proc/loadavg", "")
 	}
+
 	times := k.groupWaits(dir)
 	times["used"] = k.groupTime(dir)
 	growth, took := m.times.add(now, times)
 	if took == 0 {
 		return math.NaN()
 	}
+
 	load := 0.0
 	for _, seconds := range growth {
 		load += seconds / took.Seconds()
 	}
+
 	if m.averaged {
 		load += (m.average - load) * math.Exp(-took.Minutes())
 	}
+
 	m.average = load
 	m.averaged = true
 	return load
@@ -124,10 +134,12 @@ func disk(path string) (float64, error) {
 	if err := syscall.Statfs(path, &s); err != nil {
 		return 0, fmt.Errorf("look at the disk of %s: %w", path, err)
 	}
+
 	used := float64(s.Blocks - s.Bfree)
 	usable := float64(s.Bavail)
 	if used+usable == 0 {
 		return 0, fmt.Errorf("the file system of %s has no size", path)
 	}
+
 	return 100 * used / (used + usable), nil
 }

@@ -15,19 +15,23 @@ func tcp(c *probe.Check, _ *Instance) Func {
 	if c.Name == "latency_ms" {
 		dialer.Timeout = 0
 	}
+
 	return func(ctx context.Context) ([]probe.Measurement, error) {
 		begun := time.Now()
 		conn, err := dialer.DialContext(ctx, "tcp", c.Source)
 		took := time.Since(begun)
+
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
+
 		info := "connected to " + c.Source
 		if err != nil {
 			info = steady(err).Error()
 		} else {
 			_ = conn.Close() // nothing was sent
 		}
+
 		switch {
 		case c.Name == "refuses":
 			return one(yes(err != nil), info)
@@ -36,6 +40,7 @@ func tcp(c *probe.Check, _ *Instance) Func {
 		case err != nil:
 			return nil, steady(err)
 		}
+
 		return one(probe.Number("", float64(took.Milliseconds())), info)
 	}
 }

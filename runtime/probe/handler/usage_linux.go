@@ -19,5 +19,6 @@ func MachineUsage() (used time.Duration, memory int64, known bool) {
 		}
 		bytes = 1024 * (k.number("proc/meminfo", "MemTotal:") - k.number("proc/meminfo", "MemAvailable:"))
 	}
+
 	return time.Duration(seconds * float64(time.Second)), int64(bytes), k.err == nil && seconds >= 0 && bytes >= 0
 }

@@ -12,6 +12,7 @@ import (
 func find(text, name string) (string, error) {
 	d := json.NewDecoder(strings.NewReader(text))
 	d.UseNumber()
+
 	var v any
 	if err := d.Decode(&v); err == nil {
 		switch v.(type) {
@@ -19,6 +20,7 @@ func find(text, name string) (string, error) {
 			return inJSON(v, name)
 		}
 	}
+
 	for line := range strings.Lines(text) {
 		rest, named := strings.CutPrefix(strings.TrimLeft(line, " \t\""), strings.TrimPrefix(name, "."))
 		rest = strings.TrimLeft(rest, " \t\"")
@@ -26,6 +28,7 @@ func find(text, name string) (string, error) {
 			return strings.TrimSpace(rest[1:]), nil
 		}
 	}
+
 	return "", fmt.Errorf("the answer has no %s", name)
 }
 
@@ -34,6 +37,7 @@ func follow(v any, path string) (any, bool) {
 	if path == "" {
 		return v, true
 	}
+
 	switch v := v.(type) {
 	case []any:
 		number, rest, _ := strings.Cut(strings.TrimPrefix(path, "."), "]")
@@ -50,6 +54,7 @@ func follow(v any, path string) (any, bool) {
 			}
 		}
 	}
+
 	return nil, false
 }
 
@@ -59,6 +64,7 @@ func inJSON(v any, path string) (string, error) {
 	if !ok {
 		return "", fmt.Errorf("the answer has no %s", path)
 	}
+
 	switch v := v.(type) {
 	case string:
 		return v, nil
@@ -67,6 +73,7 @@ func inJSON(v any, path string) (string, error) {
 	case nil:
 		return "", nil
 	}
+
 	text, err := json.Marshal(v)
 	return string(text), err
 }

@@ -27,11 +27,13 @@ type answer struct {
 // get requests an address and reads the whole answer.
 func get(ctx context.Context, c *http.Client, url string) (a answer, err error) {
 	begun := time.Now()
+
 	got, err := request(ctx, c, url, "application/json, text/plain;q=0.9, */*;q=0.1")
 	if err != nil {
 		return a, err
 	}
 	defer got.Body.Close()
+
 	body, err := limited(got.Body)
 	return answer{got.StatusCode, body, time.Since(begun)}, err
 }
@@ -42,6 +44,7 @@ func request(ctx context.Context, c *http.Client, url, accept string) (*http.Res
 	if err != nil {
 		return nil, err
 	}
+
 	r.Header.Set("Accept", accept)
 	got, err := c.Do(r)
 	return got, steady(err)
@@ -71,14 +74,17 @@ func rest(c *probe.Check, on *Instance) Func {
 	if on.Direct {
 		web.Transport = &http.Transport{DisableKeepAlives: true}
 	}
+
 	if on.Direct || expectsRedirection(c) {
 		web.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	}
+
 	return func(ctx context.Context) ([]probe.Measurement, error) {
 		a, err := get(ctx, web, c.Source)
 		if errors.Is(err, errTooLong) && c.Numeric() {
 			err = nil // the server has answered, and its text is not needed
 		}
+
 		failed := a.status >= http.StatusBadRequest
 		switch {
 		case err != nil && c.Name == "status" && ctx.Err() == nil:
@@ -94,13 +100,16 @@ func rest(c *probe.Check, on *Instance) Func {
 		case c.Name == "body":
 			return one(probe.Text("", a.body), a.body)
 		}
+
 		value, err := find(a.body, c.Name)
 		if err != nil && failed {
 			err = fmt.Errorf("%w; its status is %d", err, a.status)
 		}
+
 		if err != nil {
 			return nil, err
 		}
+
 		return one(probe.Text("", value), a.body)
 	}
 }

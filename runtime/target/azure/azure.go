@@ -74,5 +74,6 @@ func (h *Handler) Check(properties map[string]string) []target.Finding {
 			all = append(all, f)
 		}
 	}
+
 	return all
 }

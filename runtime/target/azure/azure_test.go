@@ -49,9 +49,11 @@ func properties(more ...string) map[string]string {
 		keyImage:  "debian:debian-12:12:latest",
 		keyTenant: "tenant", keyClient: "client", keySecret: "a secret of the account",
 	}
+
 	for i := 0; i < len(more); i += 2 {
 		p[more[i]] = more[i+1]
 	}
+
 	return p
 }
 
@@ -86,10 +88,12 @@ func fixture(connect string) targettest.Fixture {
 			w.Deallocate(t, azuretest.ID("rbc-lamp", typeMachine, nameOf(s.Key)))
 		},
 	}
+
 	if connect == target.ConnectSSH {
 		f.Left = func(*testing.T) []string { return w.IDs("") }
 		f.Open = func(_ *testing.T, m target.Machine) []string { return w.Open(m.ID) }
 	}
+
 	return f
 }
 
@@ -100,11 +104,13 @@ func userData(t *testing.T, w *azuretest.Cloud, m target.Machine) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if r, err := gzip.NewReader(bytes.NewReader(data)); err == nil {
 		if data, err = io.ReadAll(r); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	return string(data)
 }
 
@@ -120,6 +126,7 @@ func dying(t *testing.T, w *azuretest.Cloud, n int, do func(h *Handler) error) b
 	go func() {
 		ended := false
 		defer func() { died <- !ended }()
+
 		changes := 0
 		h := handler(t, transport(func(r *http.Request) (*http.Response, error) {
 			if r.Method != http.MethodGet && r.URL.Host != azuretest.LoginHost {
@@ -130,11 +137,14 @@ func dying(t *testing.T, w *azuretest.Cloud, n int, do func(h *Handler) error) b
 			}
 			return w.Do(r)
 		}))
+
 		if err := do(h); err != nil {
 			t.Errorf("before change %d: %v", n, err)
 		}
+
 		ended = true
 	}()
+
 	return <-died
 }
 
@@ -178,5 +188,6 @@ func failures(w *azuretest.Cloud) map[target.Class]func(*testing.T) (map[string]
 			})
 		}
 	}
+
 	return all
 }

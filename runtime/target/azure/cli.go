@@ -22,13 +22,16 @@ type subscription struct {
 func runCLI(ctx context.Context, result any, arguments ...string) error {
 	cmd := exec.CommandContext(ctx, "az", append(arguments, "--output", "json")...)
 	cmd.WaitDelay = time.Second // az leaves a process behind for its telemetry
+
 	out, err := cmd.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && len(exit.Stderr) > 0 {
 		return errors.New(strings.TrimSpace(string(exit.Stderr)))
 	}
+
 	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
 		return err
 	}
+
 	return json.Unmarshal(out, result)
 }
 
@@ -48,9 +51,11 @@ func subscriptions(ctx context.Context) (list []subscription, err error) {
 	case len(list) == 0:
 		return nil, errLogin
 	}
+
 	if i := slices.IndexFunc(list, func(s subscription) bool { return s.IsDefault }); i > 0 {
 		list[0], list[i] = list[i], list[0]
 	}
+
 	return list, nil
 }
 

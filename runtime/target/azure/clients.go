@@ -35,6 +35,7 @@ func (h *Handler) connect(s settings) (c clients, err error) {
 	if err != nil {
 		return c, err
 	}
+
 	// Converge repeats failed calls, so that its limits count. Registering a provider takes minutes, which a call must
 	// not wait for.
 	o := &arm.ClientOptions{ClientOptions: h.options(), DisableRPRegistration: true}
@@ -48,6 +49,7 @@ func (h *Handler) connect(s settings) (c clients, err error) {
 	if err == nil {
 		c.generic, err = arm.NewClient(Name, "v1.0.0", from, o)
 	}
+
 	return c, err
 }
 
@@ -65,6 +67,7 @@ func (c clients) get(ctx context.Context, id, version string, resource any) erro
 	if err != nil {
 		return err
 	}
+
 	return runtime.UnmarshalAsJSON(answer, resource)
 }
 
@@ -74,10 +77,12 @@ func fetch(ctx context.Context, by runtime.Pipeline, link string) (*http.Respons
 	if err != nil {
 		return nil, err
 	}
+
 	answer, err := by.Do(request)
 	if err == nil && answer.StatusCode != http.StatusOK {
 		return nil, runtime.NewResponseError(answer)
 	}
+
 	return answer, err
 }
 
@@ -111,9 +116,11 @@ func (h *Handler) options() policy.ClientOptions {
 func (h *Handler) account(l login) (azcore.TokenCredential, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if known := h.accounts[l]; known != nil {
 		return known, nil
 	}
+
 	var from azcore.TokenCredential
 	var err error
 	switch l.from {
@@ -130,12 +137,15 @@ func (h *Handler) account(l login) (azcore.TokenCredential, error) {
 		from, err = azidentity.NewClientSecretCredential(l.tenant, l.client, l.secret,
 			&azidentity.ClientSecretCredentialOptions{ClientOptions: h.options(), DisableInstanceDiscovery: true})
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	if l.from != "" {
 		from = &provided{from: from}
 	}
+
 	h.accounts[l] = from
 	return from, nil
 }
@@ -152,16 +162,20 @@ type provided struct {
 // GetToken implements azcore.TokenCredential.
 func (p *provided) GetToken(ctx context.Context, o policy.TokenRequestOptions) (azcore.AccessToken, error) {
 	const margin = 5 * time.Minute // az renews a token from then on
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if o.Claims == "" && time.Until(p.token.ExpiresOn) > margin {
 		return p.token, nil
 	}
+
 	var err error
 	p.token, err = p.from.GetToken(ctx, o)
 	if err != nil && ctx.Err() == nil {
 		err = i18n.Errorf("%w: %w", errLogin, err)
 	}
+
 	return p.token, err
 }
 
@@ -171,9 +185,11 @@ func found[T any](one T, err error) (*T, error) {
 	if err == nil {
 		return &one, nil
 	}
+
 	if isAbsent(err) {
 		err = nil
 	}
+
 	return nil, err
 }
 
@@ -184,10 +200,12 @@ func isAbsent(err error) bool {
 	if !errors.As(err, &e) || e.StatusCode != http.StatusNotFound {
 		return false
 	}
+
 	switch e.ErrorCode {
 	case "ResourceNotFound", "ResourceGroupNotFound", "NotFound":
 		return true
 	}
+
 	return false
 }
 

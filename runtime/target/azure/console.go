@@ -25,21 +25,26 @@ func (h *Handler) Console(ctx context.Context, spec target.Spec) (string, error)
 	if err != nil {
 		return "", failure(op, spec, err)
 	}
+
 	link, err := at.consoleLink(ctx)
 	if link == "" {
 		return "", failure(op, spec, err)
 	}
+
 	answer, err := fetch(ctx, h.anonymous(), link)
 	var log []byte
 	if err == nil {
 		log, err = runtime.Payload(answer)
 	}
+
 	if e, ok := errors.AsType[*azcore.ResponseError](err); ok && e.StatusCode == http.StatusNotFound {
 		return "", nil // the machine has printed nothing yet
 	}
+
 	if e, ok := errors.AsType[*url.Error](err); ok {
 		err = e.Err // the link is a credential
 	}
+
 	log = bytes.TrimRight(log, "\x00") // a page blob is filled with zeros
 	return string(log[max(0, len(log)-consoleBytes):]), failure(op, spec, err)
 }
@@ -50,12 +55,15 @@ func (at site) consoleLink(ctx context.Context) (string, error) {
 	if vm == nil || vm.Properties == nil {
 		return "", err
 	}
+
 	if d := vm.Properties.DiagnosticsProfile; d == nil || d.BootDiagnostics == nil ||
 		d.BootDiagnostics.Enabled == nil || !*d.BootDiagnostics.Enabled {
 		return "", nil
 	}
+
 	o := &armcompute.VirtualMachinesClientRetrieveBootDiagnosticsDataOptions{}
 	o.SasURIExpirationTimeInMinutes = to.Ptr[int32](5)
 	links, err := at.compute.NewVirtualMachinesClient().RetrieveBootDiagnosticsData(ctx, at.group, at.name, o)
+
 	return text(links.SerialConsoleLogBlobURI), err
 }

@@ -25,6 +25,7 @@ func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) (
 	if err != nil || at.systemGB > 0 || usualGB(at.image) > 0 {
 		return h.Parts(properties), failure(op, spec, err)
 	}
+
 	image, err := at.readImage(patient(ctx))
 	return at.bill(image.gb), failure(op, spec, unlessForbidden(err))
 }
@@ -37,16 +38,19 @@ func (s settings) bill(imageGB int) []target.Part {
 		}
 		return target.Part{Kind: target.PartVolume, Name: kind, Place: s.location, GB: gb}
 	}
+
 	list := []target.Part{
 		{Kind: target.PartMachine, Name: s.size, Place: s.location}, disk(defaultKind, cmp.Or(s.systemGB, imageGB)),
 	}
 	for _, v := range s.volumes {
 		list = append(list, disk(v.kind, int(v.gb)))
 	}
+
 	if s.public {
 		kind := string(armnetwork.PublicIPAddressSKUNameStandard)
 		list = append(list, target.Part{Kind: target.PartAddress, Name: kind, Place: s.location})
 	}
+
 	return list
 }
 
@@ -67,11 +71,13 @@ func tierOf(kind string, gb int) (tier, bool) {
 		"STANDARD": {"S", "Standard HDD", 32}, "STANDARDSSD": {"E", "Standard SSD", 4},
 		"PREMIUM": {"P", "Premium SSD", 4},
 	}[family]
+
 	for i, number := range []int{1, 2, 3, 4, 6, 10, 15, 20, 30, 40, 50, 60, 70, 80} {
 		if holds := 4 << i; known && gb > 0 && holds >= max(gb, series.minimum) {
 			meter := series.letter + strconv.Itoa(number) + " " + redundancy + " Disk"
 			return tier{holds, series.product + " Managed Disks", meter}, true
 		}
 	}
+
 	return tier{}, false
 }

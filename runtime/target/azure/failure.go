@@ -44,9 +44,11 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
+
 	if known := (*target.Error)(nil); errors.As(err, &known) {
 		return err
 	}
+
 	e := &target.Error{Op: i18n.Key(op), Action: op, Target: Name, Scope: s.Key.Scope, Err: err}
 	var answer *azcore.ResponseError
 	var login *azidentity.AuthenticationFailedError
@@ -55,47 +57,61 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	case errors.Is(err, errNested):
 		e.Class = target.Invalid
 		e.Fix = "use another target for it"
+
 	case errors.Is(err, errOthers):
 		e.Class = target.Invalid
 		e.Fix = "choose another " + keyVolumeName
+
 	case errors.Is(err, errForeign):
 		e.Class = target.Conflict
 		e.Fix = "remove it yourself if it is not needed"
+
 	case errors.Is(err, errTaken), errors.Is(err, errUsed):
 		e.Class = target.Conflict
 		e.Retry = true
+
 	case errors.Is(err, errSize):
 		e.Class = target.NotFound
 		e.Fix = "choose another " + keySize + " or " + keyLocation
+
 	case errors.Is(err, errElsewhere), errors.Is(err, errUnfit):
 		e.Class = target.Invalid
 		e.Fix = "correct the target's properties"
+
 	case errors.Is(err, errUnregistered):
 		e.Class = target.Invalid
 		e.Fix = register
+
 	case errors.Is(err, errImage), errors.Is(err, errSubnet), errors.Is(err, errSubscription),
 		errors.Is(err, errLocation):
 		e.Class = target.NotFound
+
 	case errors.Is(err, errQuota):
 		e.Class = target.Quota
 		e.Fix = moreQuota
+
 	case errors.Is(err, errNoCLI):
 		e.Class = target.Credentials
 		e.Fix = "install the Azure CLI first, then run az login"
+
 	case errors.Is(err, errLogin):
 		e.Class = target.Credentials
 		e.Fix = "run az login, or give the account with " + keySecret
+
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		e.Class = target.Timeout
 		e.Retry = true
+
 	case errors.As(err, &login):
 		refused(e, login)
+
 	case errors.As(err, &answer):
 		answered(e, answer)
 		if errors.As(err, new(lateError)) {
 			e.Class = target.Conflict
 			e.Retry = true
 		}
+
 	case errors.As(err, &network):
 		e.Class = target.Unavailable
 		e.Retry = true
@@ -103,6 +119,7 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 			e.Class = target.Timeout
 		}
 	}
+
 	return e
 }
 
@@ -118,14 +135,17 @@ func refused(e *target.Error, login *azidentity.AuthenticationFailedError) {
 		e.Retry = true
 		return
 	}
+
 	if r.StatusCode == http.StatusTooManyRequests || r.StatusCode >= http.StatusInternalServerError {
 		e.Class = target.Unavailable
 		e.Retry = true
 		e.Wait = waitOf(r)
 		return
 	}
+
 	e.Class = target.Credentials
 	e.Fix = "check " + keyTenant + ", " + keyClient + " and " + keySecret
+
 	var body struct {
 		Description string `json:"error_description"`
 	}
@@ -152,11 +172,14 @@ func answered(e *target.Error, answer *azcore.ResponseError) {
 	if answer.ErrorCode == "" {
 		e.Err = errors.New(message)
 	}
+
 	e.Code = answer.ErrorCode
+
 	if r := answer.RawResponse; r != nil {
 		e.Request = r.Header.Get("x-ms-request-id")
 		e.Wait = waitOf(r)
 	}
+
 	status := answer.StatusCode
 	switch {
 	case quotaCode.MatchString(e.Code),
@@ -209,6 +232,7 @@ func messageOf(answer *azcore.ResponseError) string {
 			return body.Error.Message
 		}
 	}
+
 	return "Azure answered " + strconv.Itoa(answer.StatusCode) + " " + http.StatusText(answer.StatusCode)
 }
 

@@ -30,11 +30,13 @@ func TestRefusals(t *testing.T) {
 			if !strings.HasSuffix(r.URL.Path, "/token") {
 				return nil, nil
 			}
+
 			a := azuretest.Refusal(r, status, "", "")
 			a.Body = io.NopCloser(strings.NewReader(text))
 			return a, nil
 		}
 	}
+
 	service := func(status int, code, message string, headers ...string) func(*http.Request) (*http.Response, error) {
 		return func(r *http.Request) (*http.Response, error) {
 			if r.URL.Host == azuretest.LoginHost {
@@ -43,6 +45,7 @@ func TestRefusals(t *testing.T) {
 			return azuretest.Refusal(r, status, code, message, headers...), nil
 		}
 	}
+
 	for _, c := range []struct {
 		name   string
 		answer func(*http.Request) (*http.Response, error)
@@ -129,15 +132,18 @@ func TestRefusals(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			w := azuretest.New()
 			w.Intercept(c.answer)
+
 			m, err := handler(t, w).Observe(t.Context(), spec(properties()))
 			var e *target.Error
 			if !errors.As(err, &e) || m.Phase != target.Unknown {
 				t.Fatalf("%s, %v", m.Phase, err)
 			}
+
 			if e.Class != c.class || target.MayRetry(err) != c.retry ||
 				e.Wait != c.wait || !strings.Contains(e.Reason(), c.reason) {
 				t.Errorf("%s, retry %t, wait %s: %s", e.Class, target.MayRetry(err), e.Wait, e.Reason())
 			}
+
 			if strings.Contains(fmt.Sprintf("%v %+v", err, e), "a secret of the account") {
 				t.Errorf("the error has the secret: %v", err)
 			}
@@ -160,6 +166,7 @@ func TestNoAnswer(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	at := l.Addr().String()
 	newHandler := func() *Handler {
 		h := New(func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -169,15 +176,20 @@ func TestNoAnswer(t *testing.T) {
 			}
 			return new(net.Dialer).DialContext(ctx, network, address)
 		})
+
 		h.cloud = services(at, at)
 		return h
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
+
 	if m, err := newHandler().Observe(ctx, spec(properties())); m.Phase != target.Unknown || !target.MayRetry(err) {
 		t.Errorf("without an answer: %s, %v", m.Phase, err)
 	}
+
 	_ = l.Close()
+
 	if m, err := newHandler().Observe(t.Context(), spec(properties())); m.Phase != target.Unknown ||
 		target.ClassOf(err) != target.Unavailable {
 		t.Errorf("without a server: %s, %s, %v", m.Phase, target.ClassOf(err), err)

@@ -43,11 +43,14 @@ func rulesFor(f cloud.Firewall) []*armnetwork.SecurityRule {
 			sources = append(sources, to.Ptr(p.String()))
 		}
 	}
+
 	rules := []*armnetwork.SecurityRule{}
+
 	protocols := []armnetwork.SecurityRuleProtocol{
 		armnetwork.SecurityRuleProtocolTCP,
 		armnetwork.SecurityRuleProtocolUDP,
 	}
+
 	for i, protocol := range protocols {
 		var ports []*string
 		for _, p := range f.Open() {
@@ -55,19 +58,26 @@ func rulesFor(f cloud.Firewall) []*armnetwork.SecurityRule {
 				ports = append(ports, to.Ptr(strconv.Itoa(int(p.Number))))
 			}
 		}
+
 		if ports == nil {
 			continue
 		}
+
 		rules = append(rules, &armnetwork.SecurityRule{
 			Name: to.Ptr("rbc-" + strings.ToLower(string(protocol))),
 			Properties: &armnetwork.SecurityRulePropertiesFormat{
-				Priority: to.Ptr(int32(1000 + i)), Direction: to.Ptr(armnetwork.SecurityRuleDirectionInbound),
-				Access: to.Ptr(armnetwork.SecurityRuleAccessAllow), Protocol: &protocol,
-				SourceAddressPrefixes: sources, SourcePortRange: to.Ptr("*"),
-				DestinationAddressPrefix: to.Ptr("*"), DestinationPortRanges: ports,
+				Priority:                 to.Ptr(int32(1000 + i)),
+				Direction:                to.Ptr(armnetwork.SecurityRuleDirectionInbound),
+				Access:                   to.Ptr(armnetwork.SecurityRuleAccessAllow),
+				Protocol:                 &protocol,
+				SourceAddressPrefixes:    sources,
+				SourcePortRange:          to.Ptr("*"),
+				DestinationAddressPrefix: to.Ptr("*"),
+				DestinationPortRanges:    ports,
 			},
 		})
 	}
+
 	return rules
 }
 
@@ -102,6 +112,7 @@ func describeRules(rules []*armnetwork.SecurityRule) string {
 			strings.Join(values(p.DestinationPortRange, p.DestinationPortRanges), ","),
 			strings.Join(values(p.SourceAddressPrefix, p.SourceAddressPrefixes), ","))))
 	}
+
 	slices.Sort(lines)
 	return strings.Join(lines, "; ")
 }
@@ -112,10 +123,13 @@ func (at site) putFirewall(ctx context.Context, old *armnetwork.SecurityGroup) e
 	if old != nil {
 		tags = withTags(old.Tags, at.spec.Labels())
 	}
+
 	group := armnetwork.SecurityGroup{
-		Location: &at.location, Tags: tags,
+		Location:   &at.location,
+		Tags:       tags,
 		Properties: &armnetwork.SecurityGroupPropertiesFormat{SecurityRules: rulesFor(at.firewall)},
 	}
+
 	return begun(at.network.NewSecurityGroupsClient().BeginCreateOrUpdate(ctx, at.group, at.name, group, nil))
 }
 
@@ -145,6 +159,7 @@ func (at site) markEnding(ctx context.Context, group *armnetwork.SecurityGroup) 
 	if group == nil || group.Tags[tagEnding] != nil {
 		return nil
 	}
+
 	tags := armnetwork.TagsObject{Tags: withTags(group.Tags, map[string]string{tagEnding: "true"})}
 	_, err := at.network.NewSecurityGroupsClient().UpdateTags(ctx, at.group, at.name, tags, nil)
 	return err

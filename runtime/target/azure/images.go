@@ -35,6 +35,7 @@ func (at site) readImage(ctx context.Context) (imageFacts, error) {
 	case !strings.Contains(strings.ToLower(id), "/providers/microsoft.compute/images/"):
 		return facts, nil
 	}
+
 	var image struct { // the type of the SDK lacks sizeInGb, which the marketplace sends for some images
 		Location   *string
 		Properties struct {
@@ -44,35 +45,42 @@ func (at site) readImage(ctx context.Context) (imageFacts, error) {
 			StorageProfile                 struct{ OSDisk struct{ DiskSizeGB int } }
 		}
 	}
+
 	if err := at.get(ctx, id, computeVersion, &image); err != nil {
 		return facts, err
 	}
+
 	if at.image.ID != nil && !at.isHere(image.Location) {
 		return facts, at.elsewhere("the image", image.Location)
 	}
+
 	p := image.Properties
 	facts.processor = processorOf(p.Architecture)
 	facts.generation = p.HyperVGeneration
 	facts.plan = p.Plan != nil
 	facts.gb = max(p.OSDiskImage.SizeInGB, p.StorageProfile.OSDisk.DiskSizeGB, usualGB(at.image))
+
 	return facts, nil
 }
 
 // findVersion returns the version of an image of the marketplace.
 func (at site) findVersion(ctx context.Context) (*armcompute.VirtualMachineImageResource, error) {
 	type version = *armcompute.VirtualMachineImageResource
+
 	i := at.image
 	images := at.compute.NewVirtualMachineImagesClient()
 	answer, err := images.List(ctx, regionName(at.location), *i.Publisher, *i.Offer, *i.SKU, nil)
 	if err != nil && !isAbsent(err) {
 		return nil, err
 	}
+
 	list := slices.DeleteFunc(answer.VirtualMachineImageResourceArray, func(v version) bool {
 		return !is(i.Version, "latest") && !is(v.Name, *i.Version)
 	})
 	if len(list) == 0 {
 		return nil, i18n.Errorf("%w in %s: %s", errImage, at.location, nameOfImage(i))
 	}
+
 	numbers := func(v version) (parts []int) {
 		for part := range strings.SplitSeq(text(v.Name), ".") {
 			n, _ := strconv.Atoi(part) // a version is three numbers (ImageReference.Version of armcompute)
@@ -80,6 +88,7 @@ func (at site) findVersion(ctx context.Context) (*armcompute.VirtualMachineImage
 		}
 		return parts
 	}
+
 	return slices.MaxFunc(list, func(a, b version) int { return slices.Compare(numbers(a), numbers(b)) }), nil
 }
 

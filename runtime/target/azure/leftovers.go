@@ -34,15 +34,18 @@ func (h *Handler) Leftovers(
 ) ([]target.Leftover, error) {
 	const op = "list what machines left"
 	ctx = patient(ctx)
+
 	spec := target.Spec{Properties: properties}
 	at, err := h.site(op, spec)
 	if err != nil {
 		return nil, failure(op, spec, err)
 	}
+
 	groups, err := at.groups(ctx)
 	if err != nil {
 		return nil, failure(op, spec, err)
 	}
+
 	var list, empty []target.Leftover
 	for _, group := range groups {
 		if isEnding(group) {
@@ -51,20 +54,24 @@ func (h *Handler) Leftovers(
 			}
 			continue
 		}
+
 		in, err := at.in(*group.Name).inventory(ctx)
 		if err != nil {
 			return nil, failure(op, spec, err)
 		}
+
 		whole, ends := in.asLeftover(group, domain)
 		for _, l := range in.left {
 			if (domain == "" || l.Key.Domain == domain) && !(ends && endsWith(l, whole.Key)) {
 				list = append(list, l)
 			}
 		}
+
 		if ends {
 			empty = append(empty, whole)
 		}
 	}
+
 	return append(list, empty...), nil
 }
 
@@ -95,9 +102,11 @@ func (in inventory) asLeftover(group *armresources.ResourceGroup, domain string)
 			whole.Origin = l.Origin
 		}
 	}
+
 	stays := func(l target.Leftover) bool {
 		return l.Kept || (domain != "" && l.Key.Domain != domain && !endsWith(l, whole.Key))
 	}
+
 	return whole, ours && !in.busy && (domain == "" || whole.Key.Domain == domain) &&
 		!slices.ContainsFunc(in.left, stays)
 }
@@ -107,21 +116,29 @@ func (at site) inventory(ctx context.Context) (in inventory, err error) {
 	if err != nil {
 		return in, err
 	}
+
 	disks, err := at.disks(ctx)
 	if err != nil {
 		return in, err
 	}
+
 	for _, d := range disks {
 		k, ours := keyOf(d.Tags)
 		switch v := volumeOf(d); {
 		case ours && text(d.ManagedBy) == "" && !machines[k].exists():
 			in.left = append(in.left, target.Leftover{
-				Key: k, Origin: target.OriginOf(v.Labels), Kind: kindVolume, ID: v.ID, Created: v.Created, Kept: v.Kept,
+				Key:     k,
+				Origin:  target.OriginOf(v.Labels),
+				Kind:    kindVolume,
+				ID:      v.ID,
+				Created: v.Created,
+				Kept:    v.Kept,
 			})
 		case d.Properties == nil || !is(d.Properties.ProvisioningState, deleting):
 			in.busy = true
 		}
 	}
+
 	running := map[string]bool{} // by domain
 	for _, k := range keysOf(machines) {
 		switch p := machines[k]; {
@@ -138,9 +155,11 @@ func (at site) inventory(ctx context.Context) (in inventory, err error) {
 				target.Leftover{Key: k, Origin: p.origin(), Kind: kindFirewall, ID: text(p.firewall.ID)})
 		}
 	}
+
 	if err := at.addNetworks(ctx, &in, running); err != nil || in.busy {
 		return in, err
 	}
+
 	in.busy, err = at.holdsOtherKinds(ctx)
 	return in, err
 }
@@ -159,6 +178,7 @@ func (at site) addNetworks(ctx context.Context, in *inventory, running map[strin
 		origin := target.OriginOf(labels(n.Tags))
 		in.left = append(in.left, target.Leftover{Key: k, Origin: origin, Kind: kindNetwork, ID: text(n.ID)})
 	}
+
 	return err
 }
 
@@ -183,10 +203,12 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 	if err != nil {
 		return failure(op, spec, err)
 	}
+
 	id, err := arm.ParseResourceID(l.ID)
 	if err != nil {
 		return failure(op, spec, err)
 	}
+
 	switch kind := id.ResourceType.String(); {
 	case is(&kind, typeDisk):
 		err = at.removeDisk(ctx, id.Name)
@@ -197,9 +219,11 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 	case is(&kind, arm.ResourceGroupResourceType.String()):
 		err = at.removeGroup(ctx)
 	}
+
 	if isAbsent(err) {
 		err = nil
 	}
+
 	return failure(op, spec, err)
 }
 
@@ -210,6 +234,7 @@ func (at site) removeDisk(ctx context.Context, name string) error {
 	if k, ours := keyOf(one.Tags); err != nil || !ours || k != at.spec.Key {
 		return err
 	}
+
 	return begun(disks.BeginDelete(ctx, at.group, name, nil))
 }
 
@@ -220,6 +245,7 @@ func (at site) removeFirewall(ctx context.Context, name string) error {
 	if k, ours := keyOf(one.Tags); err != nil || !ours || k != at.spec.Key {
 		return err
 	}
+
 	return begun(groups.BeginDelete(ctx, at.group, name, nil))
 }
 
@@ -230,6 +256,7 @@ func (at site) removeNetwork(ctx context.Context, name string) error {
 	if k, ours := sharedKey(one.Tags); err != nil || !ours || k != at.spec.Key {
 		return err
 	}
+
 	return begun(networks.BeginDelete(ctx, at.group, name, nil))
 }
 
@@ -242,22 +269,27 @@ func (at site) removeGroup(ctx context.Context) error {
 	if err != nil || !ours || isEnding(&group.ResourceGroup) {
 		return err
 	}
+
 	in, err := at.inventory(ctx)
 	if err != nil {
 		return err
 	}
+
 	whole, _ := in.asLeftover(&group.ResourceGroup, at.spec.Key.Domain)
 	if whole.Key != at.spec.Key && maker != at.spec.Key {
 		return nil
 	}
+
 	if in.busy || slices.ContainsFunc(in.left, func(l target.Leftover) bool { return !endsWith(l, at.spec.Key) }) {
 		return errUsed
 	}
+
 	if maker != at.spec.Key { // it must stay a leftover of this deployment when the network is gone
 		taken := armresources.ResourceGroup{Location: group.Location, Tags: withTags(group.Tags, labels(at.shared()))}
 		if _, err := groups.CreateOrUpdate(ctx, at.group, taken, nil); err != nil {
 			return err
 		}
 	}
+
 	return begun(groups.BeginDelete(ctx, at.group, nil))
 }

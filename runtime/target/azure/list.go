@@ -17,15 +17,18 @@ import (
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	const op = "list the machines"
 	ctx = patient(ctx)
+
 	spec := target.Spec{Properties: properties}
 	at, err := h.site(op, spec)
 	if err != nil {
 		return nil, failure(op, spec, err)
 	}
+
 	groups, err := at.groups(ctx)
 	if err != nil {
 		return nil, failure(op, spec, err)
 	}
+
 	var all []target.Machine
 	for _, group := range groups {
 		found, err := at.in(*group.Name).machines(ctx, domain)
@@ -34,6 +37,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 		}
 		all = append(all, found...)
 	}
+
 	return all, nil
 }
 
@@ -58,6 +62,7 @@ func (at site) groups(ctx context.Context) ([]*armresources.ResourceGroup, error
 		}
 		return []*armresources.ResourceGroup{&one.ResourceGroup}, nil
 	}
+
 	list, err := at.allGroups(ctx)
 	return slices.DeleteFunc(list, func(g *armresources.ResourceGroup) bool {
 		return g.Name == nil || g.Tags[target.LabelDomain] == nil
@@ -75,11 +80,13 @@ func (at site) machines(ctx context.Context, domain string) ([]target.Machine, e
 	if err != nil {
 		return nil, err
 	}
+
 	var list []target.Machine
 	for _, k := range keysOf(all) {
 		if k == (target.Key{}) || (domain != "" && k.Domain != domain) {
 			continue
 		}
+
 		p := all[k]
 		if p.vm != nil { // a list does not say whether a machine runs
 			p.vm, err = at.of(k).vm(ctx)
@@ -87,11 +94,13 @@ func (at site) machines(ctx context.Context, domain string) ([]target.Machine, e
 				return nil, err
 			}
 		}
+
 		if m := at.of(k).machine(*p); m.Phase != target.Absent {
 			m.Origin = p.origin()
 			list = append(list, m)
 		}
 	}
+
 	return list, nil
 }
 
@@ -114,37 +123,46 @@ func (at site) parts(ctx context.Context) (map[target.Key]*parts, error) {
 		if all[k] == nil {
 			all[k] = &parts{}
 		}
+
 		return all[k]
 	}
+
 	vms, err := collect(ctx, at.compute.NewVirtualMachinesClient().NewListPager(at.group, nil),
 		func(p armcompute.VirtualMachinesClientListResponse) []*armcompute.VirtualMachine { return p.Value })
 	if err != nil {
 		return nil, err
 	}
+
 	for _, vm := range vms {
 		of(vm.Tags).vm = vm
 	}
+
 	cards, err := collect(ctx, at.network.NewInterfacesClient().NewListPager(at.group, nil),
 		func(p armnetwork.InterfacesClientListResponse) []*armnetwork.Interface { return p.Value })
 	if err != nil {
 		return nil, err
 	}
+
 	for _, card := range cards {
 		of(card.Tags).card = card
 	}
+
 	addresses, err := collect(ctx, at.network.NewPublicIPAddressesClient().NewListPager(at.group, nil),
 		func(p armnetwork.PublicIPAddressesClientListResponse) []*armnetwork.PublicIPAddress { return p.Value })
 	if err != nil {
 		return nil, err
 	}
+
 	for _, address := range addresses {
 		of(address.Tags).address = address
 	}
+
 	groups, err := collect(ctx, at.network.NewSecurityGroupsClient().NewListPager(at.group, nil),
 		func(p armnetwork.SecurityGroupsClientListResponse) []*armnetwork.SecurityGroup { return p.Value })
 	for _, group := range groups {
 		of(group.Tags).firewall = group
 	}
+
 	return all, err
 }
 
@@ -161,5 +179,6 @@ func collect[P, T any](ctx context.Context, pages *runtime.Pager[P], items func(
 		}
 		all = append(all, items(page)...)
 	}
+
 	return all, nil
 }

@@ -30,17 +30,24 @@ func (h *Handler) site(op i18n.Text, spec target.Spec) (site, error) {
 	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil {
 		return site{}, err
 	}
+
 	c, err := h.connect(s)
 	if err != nil { // nothing was sent, so a setting is wrong
 		return site{}, &target.Error{
-			Op: i18n.Key(op), Target: Name, Scope: spec.Key.Scope, Class: target.Invalid,
-			Err: err, Fix: "correct the target's properties",
+			Op:     i18n.Key(op),
+			Target: Name,
+			Scope:  spec.Key.Scope,
+			Class:  target.Invalid,
+			Err:    err,
+			Fix:    "correct the target's properties",
 		}
 	}
+
 	at := site{settings: s, clients: c, spec: spec, group: s.groupOf(spec.Key), name: nameOf(spec.Key)}
 	if id, problem := arm.ParseResourceID(spec.ID); problem == nil {
 		at.group = id.ResourceGroupName
 	}
+
 	return at, nil
 }
 
@@ -91,6 +98,7 @@ func (p parts) tags() (all []map[string]*string) {
 	if p.firewall != nil {
 		all = append(all, p.firewall.Tags)
 	}
+
 	return all
 }
 
@@ -123,24 +131,30 @@ func (at site) readResources(ctx context.Context) (p parts, err error) {
 	if err != nil {
 		return p, err
 	}
+
 	card, err := found(at.network.NewInterfacesClient().Get(ctx, at.group, at.name, nil))
 	if err != nil {
 		return p, err
 	}
+
 	if card != nil {
 		p.card = &card.Interface
 	}
+
 	address, err := found(at.network.NewPublicIPAddressesClient().Get(ctx, at.group, at.name, nil))
 	if address != nil {
 		p.address = &address.PublicIPAddress
 	}
+
 	if err != nil {
 		return p, err
 	}
+
 	group, err := found(at.network.NewSecurityGroupsClient().Get(ctx, at.group, at.name, nil))
 	if group != nil {
 		p.firewall = &group.SecurityGroup
 	}
+
 	return p, err
 }
 
@@ -162,31 +176,39 @@ func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine,
 
 func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: spec.Key}
+
 	at, err := h.site("create the machine", spec)
 	if err != nil {
 		return none, err
 	}
+
 	if strings.Count(spec.Key.Scope, "/") > 1 {
 		return none, errNested
 	}
+
 	if _, err := at.customData(); err != nil {
 		return none, err
 	}
+
 	p, err := at.readResources(ctx)
 	if err != nil {
 		return none, err
 	}
+
 	if !p.exists() {
 		if err = at.makeGroup(ctx); err == nil && at.public {
 			err = at.makeAddress(ctx)
 		} else if err == nil {
 			_, err = at.next(ctx) // the card, in the network of the user
 		}
+
 		if err != nil {
 			return none, notYet(err)
 		}
+
 		return target.Machine{Key: spec.Key, ID: at.id(typeMachine, at.name), Phase: target.Creating}, nil
 	}
+
 	return at.machine(p), nil
 }
 
@@ -196,10 +218,12 @@ func (at site) makeGroup(ctx context.Context) error {
 	if group, err := found(groups.Get(ctx, at.group, nil)); err != nil || group != nil {
 		return err
 	}
+
 	_, err := groups.CreateOrUpdate(ctx, at.group, armresources.ResourceGroup{
 		Location: &at.location,
 		Tags:     at.shared(),
 	}, nil)
+
 	return err
 }
 
@@ -218,25 +242,31 @@ func (at site) shared() map[string]*string {
 func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	const op = "look at the machine"
 	unknown := target.Machine{Key: spec.Key}
+
 	at, err := h.site(op, spec)
 	if err != nil {
 		return unknown, failure(op, spec, err)
 	}
+
 	p, err := at.readResources(ctx)
 	if err != nil {
 		return unknown, failure(op, spec, err)
 	}
+
 	return at.machine(p), nil
 }
 
 // machine converts the resources of a machine. The id is that of the virtual machine, also before it exists.
 func (at site) machine(p parts) target.Machine {
 	m := target.Machine{Key: at.spec.Key, Phase: target.Absent}
+
 	if !p.exists() {
 		return m
 	}
+
 	m.ID = at.id(typeMachine, at.name)
 	m.Phase = target.Creating
+
 	if p.card != nil && p.card.Properties != nil {
 		for _, c := range p.card.Properties.IPConfigurations {
 			if c.Properties != nil && c.Properties.PrivateIPAddress != nil {
@@ -244,6 +274,7 @@ func (at site) machine(p parts) target.Machine {
 			}
 		}
 	}
+
 	if p.address != nil && p.address.Properties != nil && p.address.Properties.IPAddress != nil {
 		m.Address = *p.address.Properties.IPAddress
 	}
@@ -253,6 +284,7 @@ func (at site) machine(p parts) target.Machine {
 	if p.vm != nil {
 		m.Phase, m.Reason = phaseOf(p.vm)
 	}
+
 	return m
 }
 
@@ -263,6 +295,7 @@ func phaseOf(vm *armcompute.VirtualMachine) (target.Phase, string) {
 	if p == nil {
 		return target.Unknown, ""
 	}
+
 	power := ""
 	reason := ""
 	inside := false
@@ -271,9 +304,11 @@ func phaseOf(vm *armcompute.VirtualMachine) (target.Phase, string) {
 			if s == nil || s.Code == nil {
 				continue
 			}
+
 			if state, ok := strings.CutPrefix(*s.Code, "PowerState/"); ok {
 				power = state
 			}
+
 			if code, ok := strings.CutPrefix(*s.Code, "ProvisioningState/failed/"); ok {
 				reason = code
 				inside = strings.HasPrefix(code, "OSProvisioning")
@@ -283,6 +318,7 @@ func phaseOf(vm *armcompute.VirtualMachine) (target.Phase, string) {
 			}
 		}
 	}
+
 	switch {
 	case is(p.ProvisioningState, deleting):
 		return target.Deleting, ""
@@ -291,6 +327,7 @@ func phaseOf(vm *armcompute.VirtualMachine) (target.Phase, string) {
 	case is(p.ProvisioningState, failed) && (power == "" || inside):
 		return target.Failing, reason // it never ran, or its system did not finish its first start
 	}
+
 	switch power {
 	case "running":
 		return target.Running, ""
@@ -299,6 +336,7 @@ func phaseOf(vm *armcompute.VirtualMachine) (target.Phase, string) {
 	case "stopping", "stopped", "deallocating", "deallocated":
 		return target.Stopped, reason
 	}
+
 	return target.Unknown, ""
 }
 
@@ -313,19 +351,23 @@ func (h *Handler) Advance(
 	ctx context.Context, spec target.Spec, seen target.Machine,
 ) (done bool, again time.Duration, err error) {
 	const op = "start the machine"
+
 	if seen.Phase == target.Running {
 		return true, 0, nil
 	}
+
 	at, err := h.site(op, spec)
 	if err != nil {
 		return false, 0, failure(op, spec, err)
 	}
+
 	if seen.Phase == target.Stopped {
 		again = bootTime
 		err = begun(at.compute.NewVirtualMachinesClient().BeginStart(ctx, at.group, at.name, nil))
 	} else {
 		again, err = at.next(ctx)
 	}
+
 	return false, again, failure(op, spec, notYet(err))
 }
 
@@ -371,10 +413,12 @@ func (at site) next(ctx context.Context) (again time.Duration, err error) {
 	case p.cardState() != succeeded:
 		return partTime, nil
 	}
+
 	disks, ready, err := at.dataDisks(ctx)
 	if !ready {
 		return partTime, err
 	}
+
 	return bootTime, at.makeMachine(ctx, disks)
 }
 
@@ -387,10 +431,12 @@ func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	if err != nil {
 		return failure(op, spec, err)
 	}
+
 	p, err := at.readResources(ctx)
 	if err == nil && p != (parts{}) && at.machine(p).Phase != target.Deleting {
 		err = at.remove(ctx, p)
 	}
+
 	return failure(op, spec, err)
 }
 
@@ -400,21 +446,26 @@ func (at site) remove(ctx context.Context, p parts) error {
 			return i18n.Errorf("%w: %s", errForeign, at.name)
 		}
 	}
+
 	if err := at.markEnding(ctx, p.firewall); err != nil {
 		return err
 	}
+
 	if p.vm != nil {
 		return begun(at.compute.NewVirtualMachinesClient().BeginDelete(ctx, at.group, at.name, nil))
 	}
+
 	if err := at.removeVolumes(ctx); err != nil {
 		return err
 	}
+
 	if p.card != nil {
 		return begun(at.network.NewInterfacesClient().BeginDelete(ctx, at.group, at.name, nil))
 	}
 	if p.address != nil {
 		return begun(at.network.NewPublicIPAddressesClient().BeginDelete(ctx, at.group, at.name, nil))
 	}
+
 	return begun(at.network.NewSecurityGroupsClient().BeginDelete(ctx, at.group, at.name, nil))
 }
 
@@ -425,17 +476,21 @@ func (h *Handler) Relabel(ctx context.Context, spec target.Spec) error {
 	if err != nil {
 		return failure(op, spec, err)
 	}
+
 	ctx = patient(ctx)
 	p, err := at.readResources(ctx)
 	if err == nil && at.hasStaleRules(p) && at.spec.Identifies(at.spec.ID, labels(p.firewall.Tags)) {
 		err = at.putFirewall(ctx, p.firewall)
 	}
+
 	if err != nil || p.vm == nil {
 		return failure(op, spec, err)
 	}
+
 	if tags := withTags(p.vm.Tags, spec.Labels()); !maps.Equal(labels(tags), labels(p.vm.Tags)) {
 		change := armcompute.VirtualMachineUpdate{Tags: tags}
 		err = begun(at.compute.NewVirtualMachinesClient().BeginUpdate(ctx, at.group, at.name, change, nil))
 	}
+
 	return failure(op, spec, err)
 }

@@ -49,7 +49,9 @@ func TestRequests(t *testing.T) {
 	if m := converge(t, w, s, target.Up); !strings.HasPrefix(m.Address, "192.0.2.") {
 		t.Errorf("the address is %q", m.Address)
 	}
+
 	converge(t, w, s, target.Gone)
+
 	name := nameOf(s.Key)
 	disk := name[:strings.LastIndex(name, "-")+1]
 	var got []string
@@ -60,6 +62,7 @@ func TestRequests(t *testing.T) {
 		}
 		got = append(got, strings.Replace(call, "/subscriptions/"+azuretest.Subscription+"/", "", 1))
 	}
+
 	if diff := cmp.Diff([]string{
 		"PUT resourcegroups/rbc-lamp",
 		"PUT resourceGroups/rbc-lamp/providers/Microsoft.Network/publicIPAddresses/NAME",
@@ -93,23 +96,28 @@ func TestDeadManager(t *testing.T) {
 				for _, goal := range c.before {
 					converge(t, w, s, goal)
 				}
+
 				died := dying(t, w, n, func(h *Handler) error {
 					_, err := target.Converge(t.Context(), h, s, c.during, w.Options())
 					return err
 				})
+
 				m := converge(t, w, s, c.after)
 				if all := w.IDs(typeMachine); c.after == target.Up &&
 					(m.Phase != target.Running || len(all) != 1 || len(w.IDs(typeDisk)) != 2) {
 					t.Errorf("before change %d: %s, %d machines, %v", n, m.Phase, len(all), left(w))
 				}
+
 				converge(t, w, s, target.Gone)
 				if list := left(w); len(list) != 0 {
 					t.Errorf("before change %d: left are %v", n, list)
 				}
+
 				down(t, w, s)
 				if w.IDs("") != nil {
 					t.Errorf("before change %d: down leaves %v", n, w.IDs(""))
 				}
+
 				if !died {
 					if n != c.changes {
 						t.Errorf("there were %d changes instead of %d", n, c.changes)
@@ -135,6 +143,7 @@ func TestTwoManagers(t *testing.T) {
 				}
 			})
 		}
+
 		both.Wait()
 		if n := len(w.IDs(typeMachine)); n != 1 {
 			t.Errorf("there are %d machines", n)
@@ -193,9 +202,11 @@ func TestDetachedDisk(t *testing.T) {
 	s := spec(properties(keyVolumes, "data"))
 	id := converge(t, w, s, target.Up).ID
 	vm := azuretest.Sent[armcompute.VirtualMachine](t, w, id)
+
 	if list, err := handler(t, w).Compare(t.Context(), s); err != nil || len(list) != 0 {
 		t.Errorf("nobody changed the machine: %+v, %v", list, err)
 	}
+
 	vm.Properties.StorageProfile.DataDisks = nil
 	w.Put(t, id, vm)
 	if list, err := handler(t, w).Compare(t.Context(), s); err != nil || len(list) != 1 || list[0].Has != "detached" {
@@ -207,31 +218,39 @@ func TestDetachedDisk(t *testing.T) {
 func TestGroupOfTheUser(t *testing.T) {
 	w := azuretest.New()
 	shops(t, w, nil)
+
 	h := handler(t, w)
 	p := properties(keyGroup, "shops", keyNetwork, "shop", keySubnet, "web", keySecurityGroup, "open")
 	if err := h.Probe(t.Context(), p); err != nil {
 		t.Error(err)
 	}
+
 	p[keySubnet] = "db"
 	if err := h.Probe(t.Context(), p); target.ClassOf(err) != target.NotFound {
 		t.Errorf("without the subnet: %v", err)
 	}
+
 	p[keySubnet] = "web"
 	s := spec(p)
 	if m := converge(t, w, s, target.Up); !strings.HasPrefix(m.Address, "10.80.") {
 		t.Errorf("without a public address, the address is %q", m.Address)
 	}
+
 	if list, err := h.Compare(t.Context(), s); err != nil || len(list) != 0 {
 		t.Errorf("nobody changed the machine: %+v, %v", list, err)
 	}
+
 	s.Properties = properties(keyGroup, "shops", keyNetwork, "shop", keySize, "Standard_B4ms")
+
 	want := []target.Difference{
 		{What: "size", Want: "Standard_B4ms", Has: "Standard_B2s"},
 		{What: "security group", Has: azuretest.ID("shops", typeSecurityGroup, "open")},
 	}
+
 	if list, err := h.Compare(t.Context(), s); err != nil || cmp.Diff(want, list) != "" {
 		t.Errorf("%+v, %v", list, err)
 	}
+
 	converge(t, w, s, target.Gone)
 	if list, err := h.Leftovers(t.Context(), p, ""); err != nil || len(list) != 0 || len(w.IDs("")) != 3 {
 		t.Errorf("%+v, %v; there are %v", list, err, w.IDs(""))
@@ -282,9 +301,11 @@ func TestPhases(t *testing.T) {
 		if c.power != "" {
 			view.Statuses = append(view.Statuses, &armcompute.InstanceViewStatus{Code: to.Ptr("PowerState/" + c.power)})
 		}
+
 		if c.status != "" {
 			view.Statuses = append(view.Statuses, &armcompute.InstanceViewStatus{Code: &c.status, Message: &c.message})
 		}
+
 		phase, reason := phaseOf(&armcompute.VirtualMachine{
 			Properties: &armcompute.VirtualMachineProperties{ProvisioningState: &c.state, InstanceView: view},
 		})
@@ -305,6 +326,7 @@ func TestLateGroup(t *testing.T) {
 		late[r.URL.Path] = true
 		return azuretest.Refusal(r, http.StatusNotFound, "ResourceGroupNotFound", "The group could not be found."), nil
 	})
+
 	converge(t, w, spec(properties(keyVolumes, "data")), target.Up)
 }
 
@@ -324,6 +346,7 @@ func TestOneNameInTwoEnvironments(t *testing.T) {
 			converge(t, w, s, target.Gone)
 		}
 	}
+
 	w.Wait(time.Minute)
 	if list := left(w); len(list) != 2 {
 		t.Errorf("left are %v", list)
@@ -338,6 +361,7 @@ func TestResourcesWithoutTagsStay(t *testing.T) {
 	if _, err := handler(t, w).Create(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
+
 	w.Put(t, azuretest.ID("rbc-lamp", typeDisk, "mine"), here)
 	converge(t, w, s, target.Up)
 	converge(t, w, s, target.Gone)
@@ -345,6 +369,7 @@ func TestResourcesWithoutTagsStay(t *testing.T) {
 	if err := handler(t, w).Destroy(t.Context(), s); !errors.Is(err, errForeign) {
 		t.Errorf("destroy: %v", err)
 	}
+
 	w.Wait(time.Minute)
 	if list := left(w); len(list) != 2 {
 		t.Errorf("left are %v", list)

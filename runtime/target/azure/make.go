@@ -36,8 +36,9 @@ func (at site) refer(kind, nameOrID string) *string {
 // makeAddress makes the public address. One of the kind Standard lets nothing in without a security group.
 func (at site) makeAddress(ctx context.Context) error {
 	return begun(at.network.NewPublicIPAddressesClient().BeginCreateOrUpdate(ctx, at.group, at.name, armnetwork.PublicIPAddress{
-		Location: &at.location, Tags: at.tags(),
-		SKU: &armnetwork.PublicIPAddressSKU{Name: to.Ptr(armnetwork.PublicIPAddressSKUNameStandard)},
+		Location: &at.location,
+		Tags:     at.tags(),
+		SKU:      &armnetwork.PublicIPAddressSKU{Name: to.Ptr(armnetwork.PublicIPAddressSKUNameStandard)},
 		Properties: &armnetwork.PublicIPAddressPropertiesFormat{
 			PublicIPAllocationMethod: to.Ptr(armnetwork.IPAllocationMethodStatic),
 		},
@@ -50,6 +51,7 @@ func (at site) makeCard(ctx context.Context, subnet string) error {
 		PrivateIPAllocationMethod: to.Ptr(armnetwork.IPAllocationMethodDynamic),
 		Subnet:                    &armnetwork.Subnet{ID: &subnet},
 	}
+
 	if at.public {
 		ip.PublicIPAddress = &armnetwork.PublicIPAddress{
 			ID: to.Ptr(at.id(typeAddress, at.name)),
@@ -58,15 +60,19 @@ func (at site) makeCard(ctx context.Context, subnet string) error {
 			},
 		}
 	}
+
 	card := armnetwork.Interface{
-		Location: &at.location, Tags: at.tags(),
+		Location: &at.location,
+		Tags:     at.tags(),
 		Properties: &armnetwork.InterfacePropertiesFormat{
 			IPConfigurations: []*armnetwork.InterfaceIPConfiguration{{Name: to.Ptr("main"), Properties: ip}},
 		},
 	}
+
 	if id := at.securityGroupID(); id != nil {
 		card.Properties.NetworkSecurityGroup = &armnetwork.SecurityGroup{ID: id}
 	}
+
 	return begun(at.network.NewInterfacesClient().BeginCreateOrUpdate(ctx, at.group, at.name, card, nil))
 }
 
@@ -78,10 +84,14 @@ func (at site) customData() (*string, error) {
 	data, err := cloud.UserData(at.spec.UserData, maxData)
 	if err != nil {
 		return nil, &target.Error{
-			Op: i18n.Key("create the machine"), Target: Name, Scope: at.spec.Key.Scope,
-			Class: target.Invalid, Err: err,
+			Op:     i18n.Key("create the machine"),
+			Target: Name,
+			Scope:  at.spec.Key.Scope,
+			Class:  target.Invalid,
+			Err:    err,
 		}
 	}
+
 	return to.Ptr(base64.StdEncoding.EncodeToString(data)), nil
 }
 
@@ -91,10 +101,12 @@ func (at site) makeMachine(ctx context.Context, disks []*armcompute.DataDisk) er
 	if err != nil {
 		return err
 	}
+
 	var forAgent *string // the metadata service has user data, but no custom data
 	if cloud.ForAgent(at.spec.UserData) {
 		forAgent = data
 	}
+
 	ends := to.Ptr(armcompute.DiskDeleteOptionTypesDelete)
 	vm := armcompute.VirtualMachine{
 		Location: &at.location,
@@ -103,20 +115,26 @@ func (at site) makeMachine(ctx context.Context, disks []*armcompute.DataDisk) er
 			UserData:        forAgent,
 			HardwareProfile: &armcompute.HardwareProfile{VMSize: to.Ptr(armcompute.VirtualMachineSizeTypes(at.size))},
 			StorageProfile: &armcompute.StorageProfile{
-				ImageReference: at.image, DataDisks: disks,
+				ImageReference: at.image,
+				DataDisks:      disks,
 				OSDisk: &armcompute.OSDisk{
-					Name: &at.name, CreateOption: to.Ptr(armcompute.DiskCreateOptionTypesFromImage), DeleteOption: ends,
+					Name:         &at.name,
+					CreateOption: to.Ptr(armcompute.DiskCreateOptionTypesFromImage),
+					DeleteOption: ends,
 					ManagedDisk: &armcompute.ManagedDiskParameters{
 						StorageAccountType: to.Ptr(armcompute.StorageAccountTypesStandardSSDLRS),
 					},
 				},
 			},
 			OSProfile: &armcompute.OSProfile{
-				ComputerName: &at.name, AdminUsername: &at.user, CustomData: data,
+				ComputerName:  &at.name,
+				AdminUsername: &at.user,
+				CustomData:    data,
 				LinuxConfiguration: &armcompute.LinuxConfiguration{
 					DisablePasswordAuthentication: to.Ptr(true),
 					SSH: &armcompute.SSHConfiguration{PublicKeys: []*armcompute.SSHPublicKey{{
-						Path: to.Ptr("/home/" + at.user + "/.ssh/authorized_keys"), KeyData: to.Ptr(at.publicKey()),
+						Path:    to.Ptr("/home/" + at.user + "/.ssh/authorized_keys"),
+						KeyData: to.Ptr(at.publicKey()),
 					}}},
 				},
 			},
@@ -129,11 +147,14 @@ func (at site) makeMachine(ctx context.Context, disks []*armcompute.DataDisk) er
 			}}},
 		},
 	}
+
 	console := &armcompute.BootDiagnostics{Enabled: to.Ptr(true)} // without a storage account, Azure uses its own
 	vm.Properties.DiagnosticsProfile = &armcompute.DiagnosticsProfile{BootDiagnostics: console}
+
 	if at.systemGB > 0 {
 		vm.Properties.StorageProfile.OSDisk.DiskSizeGB = to.Ptr(int32(at.systemGB))
 	}
+
 	return begun(at.compute.NewVirtualMachinesClient().BeginCreateOrUpdate(ctx, at.group, at.name, vm, nil))
 }
 
@@ -143,11 +164,13 @@ func (at site) publicKey() string {
 	if key := cmp.Or(at.sshKey, strings.TrimSpace(at.spec.PublicKey)); key != "" {
 		return key
 	}
+
 	const kind = "ssh-ed25519"
 	point := make([]byte, 32)
 	_, _ = rand.Read(point) // it never fails
 	wire := binary.BigEndian.AppendUint32(nil, uint32(len(kind)))
 	wire = binary.BigEndian.AppendUint32(append(wire, kind...), uint32(len(point)))
+
 	return kind + " " + base64.StdEncoding.EncodeToString(append(wire, point...)) + " nobody"
 }
 

@@ -40,6 +40,7 @@ func (at site) subnetID(ctx context.Context) (string, error) {
 	if at.vnet != "" {
 		return text(at.refer(typeNetwork, at.vnet)) + "/subnets/" + at.subnet, nil
 	}
+
 	network, err := at.ownNetwork(ctx)
 	switch {
 	case err != nil:
@@ -51,6 +52,7 @@ func (at site) subnetID(ctx context.Context) (string, error) {
 	case len(network.Properties.Subnets) == 0:
 		return "", i18n.Errorf("%w in the network %s", errSubnet, text(network.Name))
 	}
+
 	subnets := network.Properties.Subnets // another target of the deployment may have named it
 	i := slices.IndexFunc(subnets, func(s *armnetwork.Subnet) bool { return is(s.Name, at.subnet) })
 	return text(subnets[max(i, 0)].ID), nil
@@ -63,11 +65,13 @@ func (at site) ownNetwork(ctx context.Context) (*armnetwork.VirtualNetwork, erro
 	if err != nil {
 		return nil, err
 	}
+
 	if old != nil && at.isHere(old.Location) && is(old.Properties.ProvisioningState, succeeded) {
 		if inside, err := at.runsIn(ctx, old); err != nil || inside {
 			return old, err
 		}
 	}
+
 	return at.networkNamed(ctx, at.networkName())
 }
 
@@ -86,6 +90,7 @@ func (at site) runsIn(ctx context.Context, network *armnetwork.VirtualNetwork) (
 	if tags[target.LabelDomain] == at.spec.Key.Domain && target.OriginOf(tags).Began.Unix() == began.Unix() {
 		return true, nil
 	}
+
 	machines, err := at.parts(ctx)
 	inside := strings.ToLower(text(network.ID)) + "/subnets/"
 	for k, p := range machines {
@@ -93,6 +98,7 @@ func (at site) runsIn(ctx context.Context, network *armnetwork.VirtualNetwork) (
 			return true, nil
 		}
 	}
+
 	return false, err
 }
 
@@ -105,6 +111,7 @@ func (p parts) subnetID() string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -112,12 +119,14 @@ func (p parts) subnetID() string {
 func (at site) makeNetwork(ctx context.Context) error {
 	subnet := &armnetwork.SubnetPropertiesFormat{AddressPrefix: to.Ptr(ownAddresses)}
 	network := armnetwork.VirtualNetwork{
-		Location: &at.location, Tags: at.shared(),
+		Location: &at.location,
+		Tags:     at.shared(),
 		Properties: &armnetwork.VirtualNetworkPropertiesFormat{
 			AddressSpace: &armnetwork.AddressSpace{AddressPrefixes: []*string{to.Ptr(ownAddresses)}},
 			Subnets:      []*armnetwork.Subnet{{Name: &at.subnet, Properties: subnet}},
 		},
 	}
+
 	networks := at.network.NewVirtualNetworksClient()
 	return begun(networks.BeginCreateOrUpdate(ctx, at.group, at.networkName(), network, nil))
 }

@@ -35,9 +35,11 @@ func machineOf(environment, scope string, properties map[string]string) target.S
 // down does what the command does: it destroys machines, then removes leftovers until only kept ones are listed.
 func down(t *testing.T, w *azuretest.Cloud, machines ...target.Spec) {
 	t.Helper()
+
 	for _, s := range machines {
 		converge(t, w, s, target.Gone)
 	}
+
 	h := handler(t, w)
 	s := machines[0]
 	for range 30 {
@@ -45,17 +47,21 @@ func down(t *testing.T, w *azuretest.Cloud, machines ...target.Spec) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		list = slices.DeleteFunc(list, func(l target.Leftover) bool { return l.Kept })
 		if len(list) == 0 {
 			return
 		}
+
 		for _, l := range list {
 			if err := h.Remove(t.Context(), s.Properties, l); err != nil && !target.MayRetry(err) {
 				t.Fatal(err)
 			}
 		}
+
 		w.Wait(time.Second)
 	}
+
 	t.Fatalf("leftovers are listed for ever; there are %v", w.IDs(""))
 }
 
@@ -79,6 +85,7 @@ func shops(t *testing.T, w *azuretest.Cloud, subnet object, rules ...object) {
 
 func TestNetworkForEachEnvironmentAndLocation(t *testing.T) {
 	w := azuretest.New()
+
 	web := machineOf("production", "/web", properties())
 	db := machineOf("production", "/db", properties(keySubnet, "data"))
 	far := machineOf("production", "/far", properties(keyLocation, "North Europe"))
@@ -86,14 +93,17 @@ func TestNetworkForEachEnvironmentAndLocation(t *testing.T) {
 	for _, s := range []*target.Spec{&web, &db, &far, &staging} {
 		s.ID = converge(t, w, *s, target.Up).ID
 	}
+
 	if !w.Reaches(web.ID, db.ID, 3306) || w.Reaches(staging.ID, db.ID, 3306) || len(w.IDs(typeNetwork)) != 3 {
 		t.Errorf("the networks are %v", w.IDs(typeNetwork))
 	}
+
 	down(t, w, web, db, far)
 	if m, err := handler(t, w).Observe(t.Context(), staging); m.Phase != target.Running ||
 		len(w.IDs(typeNetwork)) != 1 {
 		t.Errorf("staging is %s, %v; there are %v", m.Phase, err, w.IDs(""))
 	}
+
 	down(t, w, staging)
 	if w.IDs("") != nil {
 		t.Errorf("the last environment leaves %v", w.IDs(""))
@@ -103,20 +113,24 @@ func TestNetworkForEachEnvironmentAndLocation(t *testing.T) {
 // oldMachine makes a machine as versions with one network for all environments did.
 func oldMachine(t *testing.T, w *azuretest.Cloud, s target.Spec) string {
 	t.Helper()
+
 	at, err := handler(t, w).site("", s)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if w.IDs(typeNetwork) == nil {
 		network := networkWith("default", nil)
 		network["tags"] = at.shared()
 		w.Put(t, azuretest.ID(at.group, azuretest.Group, ""), object{"location": "westeurope", "tags": at.shared()})
 		w.Put(t, at.id(typeNetwork, "rbc-network"), network)
 	}
+
 	w.Put(t, at.id(typeAddress, at.name), object{"location": "westeurope", "tags": at.tags()})
 	if err := at.makeCard(t.Context(), at.id(typeNetwork, "rbc-network")+"/subnets/default"); err != nil {
 		t.Fatal(err)
 	}
+
 	return converge(t, w, s, target.Up).ID
 }
 
@@ -133,11 +147,13 @@ func TestNetworkOfEarlierVersions(t *testing.T) {
 		}
 		running[environment] = []target.Spec{old, added}
 	}
+
 	test := machineOf("test", "/web", properties())
 	far := machineOf("production", "/far", properties(keyLocation, "northeurope"))
 	if w.Reaches(converge(t, w, test, target.Up).ID, running["production"][0].ID, 3306) {
 		t.Error("a new environment reaches production")
 	}
+
 	converge(t, w, far, target.Up)
 	down(t, w, test)
 	down(t, w, append(running["staging"], machineOf("staging", "/none", properties()))...)
@@ -157,13 +173,16 @@ func TestOldNetworkOutlivesItsEnvironment(t *testing.T) {
 	oldMachine(t, w, last)
 	down(t, w, first)
 	down(t, w, last)
+
 	list, err := handler(t, w).Leftovers(t.Context(), properties(), "")
 	if err != nil || len(list) != 1 || list[0].Kind != "resource group" {
 		t.Fatalf("%+v, %v", list, err)
 	}
+
 	if err := handler(t, w).Remove(t.Context(), properties(), list[0]); err != nil {
 		t.Error(err)
 	}
+
 	w.Wait(time.Minute)
 	if w.IDs("") != nil {
 		t.Errorf("left are %v", w.IDs(""))
@@ -182,13 +201,16 @@ func TestGroupWithResourcesOfOthersStays(t *testing.T) {
 		own := azuretest.ID("rbc-lamp", kind, "mine")
 		w.Put(t, own, here)
 		down(t, w, s)
+
 		group := target.Leftover{
 			Key: target.Key{Domain: "d", App: "lamp"},
 			ID:  azuretest.ID("rbc-lamp", azuretest.Group, ""),
 		}
+
 		for _, l := range []target.Leftover{group, {Key: group.Key, ID: own}, {Key: s.Key, ID: own}} {
 			_ = handler(t, w).Remove(t.Context(), s.Properties, l) // it may refuse
 		}
+
 		w.Wait(time.Minute)
 		if !slices.Equal(w.IDs(""), []string{group.ID, own}) {
 			t.Errorf("%s: there are %v", kind, w.IDs(""))
@@ -200,19 +222,24 @@ func TestDeletedMachineLeavesItsSecurityGroup(t *testing.T) {
 	w := azuretest.New()
 	s := spec(overSSH())
 	w.Delete(t, converge(t, w, s, target.Up).ID)
+
 	for range 3 { // the machine, its card, its address
 		w.Wait(time.Minute)
 	}
+
 	if m, err := handler(t, w).Observe(t.Context(), s); m.Phase != target.Absent {
 		t.Errorf("the machine is %s, %v", m.Phase, err)
 	}
+
 	list, err := handler(t, w).Leftovers(t.Context(), s.Properties, "d")
 	if err != nil || len(list) != 2 || list[0].Kind != "security group" || list[1].Kind != "resource group" {
 		t.Fatalf("%+v, %v", list, err)
 	}
+
 	if err := handler(t, w).Remove(t.Context(), s.Properties, list[0]); err != nil {
 		t.Error(err)
 	}
+
 	w.Wait(time.Minute)
 	if len(left(w)) > 0 {
 		t.Errorf("left are %v", left(w))
@@ -222,6 +249,7 @@ func TestDeletedMachineLeavesItsSecurityGroup(t *testing.T) {
 func TestChangedRules(t *testing.T) {
 	w := azuretest.New()
 	s := spec(overSSH(target.AllowKey, "198.51.100.0/24, 198.51.100.7", target.PortsKey, "8080:80"))
+
 	h := handler(t, w)
 	id := converge(t, w, s, target.Up).ID
 	want := []string{"22 from 198.51.100.0/24", "80 from 198.51.100.0/24"}
@@ -229,12 +257,14 @@ func TestChangedRules(t *testing.T) {
 	if err := h.Relabel(t.Context(), s); err != nil || len(w.Changes()) != changes || !slices.Equal(w.Open(id), want) {
 		t.Errorf("without a change: %v, %v; open is %v", err, w.Changes()[changes:], w.Open(id))
 	}
+
 	group := azuretest.Sent[armnetwork.SecurityGroup](t, w, w.IDs(typeSecurityGroup)[0])
 	group.Properties.SecurityRules[0].Properties.DestinationPortRange = to.Ptr("3306")
 	w.Put(t, w.IDs(typeSecurityGroup)[0], group)
 	if list, err := h.Compare(t.Context(), s); err != nil || len(list) != 1 || !strings.Contains(list[0].Has, "3306") {
 		t.Errorf("%+v, %v", list, err)
 	}
+
 	if err := h.Relabel(t.Context(), s); err != nil || !slices.Equal(w.Open(id), want) {
 		t.Errorf("%v; open is %v", err, w.Open(id))
 	}
@@ -243,12 +273,14 @@ func TestChangedRules(t *testing.T) {
 func TestSecurityGroupOfTheUserIsNotEdited(t *testing.T) {
 	w := azuretest.New()
 	shops(t, w, nil, rule(100, "Allow Inbound Tcp 22 *"))
+
 	s := spec(overSSH(keyGroup, "shops", keySecurityGroup, "open", target.PortsKey, "80:80"))
 	id := converge(t, w, s, target.Up).ID
 	if err := handler(t, w).Relabel(t.Context(), s); err != nil ||
 		!slices.Equal(w.Open(id), []string{"22 from 0.0.0.0/0"}) {
 		t.Errorf("%v; open is %v", err, w.Open(id))
 	}
+
 	down(t, w, s)
 	if len(w.IDs("")) != 3 || strings.Contains(strings.Join(w.Changes(), " "), typeSecurityGroup) {
 		t.Errorf("there are %v, after %v", w.IDs(""), w.Changes())

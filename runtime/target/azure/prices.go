@@ -32,10 +32,12 @@ func (h *Handler) FetchPrices(ctx context.Context, _ map[string]string, parts []
 		if _, known := prices.Of[p]; known || filter == "" {
 			continue
 		}
+
 		meters, err := h.meters(patient(ctx), filter)
 		if err != nil {
 			return prices, failure("fetch the prices", target.Spec{}, err)
 		}
+
 		for _, m := range meters {
 			if m.CurrencyCode == prices.Currency && m.UnitOfMeasure == unit && m.RetailPrice > 0 &&
 				!otherOffer.MatchString(m.ProductName+" "+m.SkuName) {
@@ -43,6 +45,7 @@ func (h *Handler) FetchPrices(ctx context.Context, _ map[string]string, parts []
 			}
 		}
 	}
+
 	return prices, nil
 }
 
@@ -54,6 +57,7 @@ func priceQuery(p target.Part) (filter, unit string, divisor float64) {
 		more = append(more, equal("armRegionName", regionName(p.Place)), equal("priceType", "Consumption"))
 		return strings.Join(more, " and ")
 	}
+
 	switch t, tiered := tierOf(p.Name, p.GB); {
 	case p.Kind == target.PartMachine:
 		return where(equal("serviceName", "Virtual Machines"), equal("armSkuName", p.Name)), "1 Hour", 1
@@ -63,6 +67,7 @@ func priceQuery(p target.Part) (filter, unit string, divisor float64) {
 	case tiered:
 		return where(equal("productName", t.product), equal("meterName", t.meter)), "1/Month", float64(p.GB)
 	}
+
 	return "", "", 0
 }
 
@@ -75,15 +80,20 @@ func (h *Handler) meters(ctx context.Context, filter string) (list []meter, err 
 			Items        []meter
 			NextPageLink string
 		}
+
 		answer, err := fetch(ctx, h.anonymous(), next)
 		if err == nil {
 			err = runtime.UnmarshalAsJSON(answer, &page)
 		}
+
 		list = append(list, page.Items...)
+
 		if err != nil || page.NextPageLink == "" {
 			return list, err
 		}
+
 		next = page.NextPageLink
 	}
+
 	return nil, i18n.Errorf("the price list has more than %d pages for one part", maxPages)
 }

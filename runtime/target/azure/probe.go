@@ -15,17 +15,20 @@ import (
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	const op = "probe Azure"
 	ctx = patient(ctx)
+
 	spec := target.Spec{Properties: properties}
 	at, err := h.site(op, spec)
 	if err == nil {
 		_, err = at.groups(ctx)
 	}
+
 	// The quotas are last, because callers go on after an exhausted one.
 	for _, check := range []func(context.Context) error{at.probeServices, at.probeNetwork, at.probeMachine} {
 		if err == nil {
 			err = unlessForbidden(check(ctx))
 		}
 	}
+
 	return failure(op, spec, err)
 }
 
@@ -40,6 +43,7 @@ func (at site) probeServices(ctx context.Context) error {
 			return i18n.Errorf("%w %s", errUnregistered, namespace)
 		}
 	}
+
 	return nil
 }
 
@@ -60,17 +64,21 @@ func (at site) probeMachine(ctx context.Context) error {
 	if unlessForbidden(err) != nil {
 		return err
 	}
+
 	image, err := at.readImage(ctx)
 	if unlessForbidden(err) != nil {
 		return err
 	}
+
 	if err := at.checkFit(s, image); err != nil {
 		return err
 	}
+
 	quotas, err := at.quotas(ctx)
 	if err != nil {
 		return err
 	}
+
 	return checkRoom(quotas, s)
 }
 
@@ -92,6 +100,7 @@ func (s settings) checkFit(z size, i imageFacts) error {
 	case z.disks > 0 && len(s.volumes) > z.disks:
 		return unfit("%s takes %d volumes, not %d", s.size, z.disks, len(s.volumes))
 	}
+
 	for _, v := range s.volumes {
 		switch {
 		case strings.EqualFold(v.kind, string(armcompute.DiskStorageAccountTypesUltraSSDLRS)):
@@ -100,5 +109,6 @@ func (s settings) checkFit(z size, i imageFacts) error {
 			return unfit("%s takes no premium storage, and the volume %s is of the type %s", s.size, v.key, v.kind)
 		}
 	}
+
 	return nil
 }

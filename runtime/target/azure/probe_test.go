@@ -39,12 +39,14 @@ func TestProbeSeesRefusals(t *testing.T) {
 			"hyperVGeneration": "V2", "storageProfile": object{"osDisk": object{"diskSizeGB": 50}},
 		}})
 		w.Cores = 0
+
 		h := handler(t, w)
 		p := properties(more...)
 		if err := h.Probe(t.Context(), p); target.ClassOf(err) != target.Invalid ||
 			!strings.Contains(err.Error(), reason) {
 			t.Errorf("%s: %v", reason, err)
 		}
+
 		if _, err := target.Converge(t.Context(), h, spec(p), target.Up, w.Options()); err == nil {
 			t.Errorf("%s: the fake accepts the machine", reason)
 		}
@@ -54,6 +56,7 @@ func TestProbeSeesRefusals(t *testing.T) {
 func TestNewSubscription(t *testing.T) {
 	w := azuretest.New()
 	w.Unregistered = "Microsoft.Network"
+
 	const want = "not registered for Microsoft.Network; run az provider register"
 	if err := handler(t, w).Probe(t.Context(), properties()); !strings.Contains(fmt.Sprint(err), want) {
 		t.Error(err)
@@ -63,6 +66,7 @@ func TestNewSubscription(t *testing.T) {
 func TestQuestionsOfAPlanAreRepeated(t *testing.T) {
 	w := azuretest.New()
 	shops(t, w, nil)
+
 	throttle := false
 	w.Intercept(func(r *http.Request) (*http.Response, error) {
 		throttle = !throttle && r.URL.Host != azuretest.LoginHost
@@ -71,6 +75,7 @@ func TestQuestionsOfAPlanAreRepeated(t *testing.T) {
 		}
 		return azuretest.Refusal(r, http.StatusTooManyRequests, "TooManyRequests", "Wait.", "Retry-After-Ms", "1"), nil
 	})
+
 	h := handler(t, w)
 	ctx := t.Context()
 	p := properties(keyGroup, "shops", keySecurityGroup, "open", keyVolumes, "data", keyImage,
@@ -96,28 +101,33 @@ func TestPrices(t *testing.T) {
 	if system := h.Parts(p)[1]; system.GB != 0 {
 		t.Errorf("without a request, the disk of the system is %+v", system)
 	}
+
 	parts, err := h.ReadParts(t.Context(), p)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	prices, err := h.FetchPrices(t.Context(), p, parts)
 	var got []string
 	for _, part := range parts {
 		price, known := prices.Of[part]
 		got = append(got, fmt.Sprintf("%s %d %.3f %t", part.Name, part.GB, price*float64(max(part.GB, 1)), known))
 	}
+
 	if diff := cmp.Diff([]string{
 		"Standard_B2s 0 0.048 true", "StandardSSD_LRS 64 4.800 true", "StandardSSD_LRS 16 1.200 true",
 		"Premium_LRS 64 11.200 true", "PremiumV2_LRS 4 0.000 false", "Standard 0 0.005 true",
 	}, got); diff != "" || err != nil || prices.Currency != "USD" {
 		t.Error(diff, err, prices.Currency)
 	}
+
 	w.Intercept(func(r *http.Request) (*http.Response, error) {
 		if strings.Contains(r.URL.RawQuery, "armSkuName") {
 			return nil, nil
 		}
 		return azuretest.Refusal(r, http.StatusBadGateway, "", ""), nil
 	})
+
 	if prices, err := h.FetchPrices(t.Context(), p, parts); err == nil || len(prices.Of) != 1 {
 		t.Errorf("after a failure: %+v, %v", prices, err)
 	}

@@ -49,19 +49,23 @@ func (p *proposer) set(key, value, comment string) {
 
 func (p *proposer) askSubscription(ctx context.Context) error {
 	q := p.ask(target.TopicSubscription)
+
 	list, err := subscriptions(ctx)
 	if err != nil {
 		return err
 	}
+
 	for _, s := range list {
 		q.Choices = append(q.Choices, target.Choice{Value: s.ID, Detail: s.Name})
 	}
+
 	i := slices.IndexFunc(list, func(s subscription) bool {
 		return q.Value == "" || strings.EqualFold(s.ID, q.Value) || strings.EqualFold(s.Name, q.Value)
 	})
 	if i < 0 {
 		return i18n.Errorf("%w: %s", errSubscription, q.Value)
 	}
+
 	s := list[i]
 	q.Value = s.ID
 	p.subscription = s.ID
@@ -71,19 +75,23 @@ func (p *proposer) askSubscription(ctx context.Context) error {
 	p.set(keyTenant, s.TenantID, "")
 	p.set(keySubscription, s.ID, s.Name)
 	p.clients, err = p.handler.connect(p.settings)
+
 	return err
 }
 
 func (p *proposer) askLocation(ctx context.Context) error {
 	q := p.ask(target.TopicRegion)
+
 	type location struct {
 		Name, DisplayName string
 		Metadata          struct{ RegionType, RegionCategory string }
 	}
+
 	var answer struct{ Value []location }
 	if err := p.get(ctx, "/subscriptions/"+p.subscription+"/locations", locationsVersion, &answer); err != nil {
 		return err
 	}
+
 	slices.SortFunc(answer.Value, func(a, b location) int { // Recommended before Other
 		return cmp.Or(cmp.Compare(b.Metadata.RegionCategory, a.Metadata.RegionCategory), cmp.Compare(a.Name, b.Name))
 	})
@@ -92,16 +100,19 @@ func (p *proposer) askLocation(ctx context.Context) error {
 			q.Choices = append(q.Choices, target.Choice{Value: l.Name, Detail: l.DisplayName})
 		}
 	}
+
 	if q.Value == "" {
 		q.Value = configuredLocation(ctx)
 	}
 	if q.Value == "" {
 		q.Value = p.usualLocation(ctx)
 	}
+
 	q.Value = regionName(q.Value)
 	if !slices.ContainsFunc(q.Choices, func(c target.Choice) bool { return c.Value == q.Value }) {
 		return i18n.Errorf("%w: %s", errLocation, q.Value)
 	}
+
 	p.location = q.Value
 	p.set(keyLocation, p.location, "")
 	return nil
@@ -119,31 +130,39 @@ func (p *proposer) usualLocation(ctx context.Context) string {
 			usual = location
 		}
 	}
+
 	return usual
 }
 
 func (p *proposer) askSize(ctx context.Context) error {
 	q := p.ask(target.TopicSize)
+
 	sizes, err := p.sizes(ctx)
 	if err != nil {
 		return err
 	}
+
 	quotas, _ := p.quotas(ctx) // without them, no size is preferred for its quota
 	for _, s := range offeredSizes(sizes, quotas) {
 		detail := fmt.Sprintf("%d vCPU, %g GiB", s.cores, s.gib)
 		if s.processor == "arm64" {
 			detail += ", arm64"
 		}
+
 		q.Choices = append(q.Choices, target.Choice{Value: s.name, Detail: detail})
+
 		if s.gib*1024 >= float64(p.answers.Memory()) {
 			q.Value = cmp.Or(q.Value, s.name)
 		}
 	}
+
 	p.size = cmp.Or(q.Value, "any")
+
 	p.chosen, err = p.sizeAmong(sizes)
 	if err != nil {
 		return err
 	}
+
 	q.Value = p.chosen.name
 	p.set(keySize, q.Value, "")
 	return nil
@@ -166,10 +185,12 @@ func offeredSizes(sizes []size, quotas []quota) []size {
 			}
 		}
 	}
+
 	slices.SortFunc(list, func(a, b size) int {
 		return cmp.Or(cmp.Compare(rank[a.name], rank[b.name]), cmp.Compare(a.gib, b.gib),
 			cmp.Compare(a.cores, b.cores), cmp.Compare(a.name, b.name))
 	})
+
 	return list
 }
 
@@ -178,29 +199,35 @@ func offeredSizes(sizes []size, quotas []quota) []size {
 func (p *proposer) askImage(ctx context.Context) error {
 	q := p.ask(target.TopicImage)
 	release := p.answers.Debian()
+
 	sku := "-gen2"
 	if p.chosen.processor == "arm64" {
 		sku = "-arm64"
 	} else if p.chosen.generations == "V1" {
 		sku = ""
 	}
+
 	name := cmp.Or(q.Value, fmt.Sprintf("Debian:debian-%s:%[1]s%s:latest", release.Number(), sku))
 	p.image = imageOf(name)
 	if p.image == nil {
 		return i18n.Errorf("%w: %q is neither an id nor publisher:offer:sku:version", errImage, name)
 	}
+
 	facts, err := p.readImage(ctx)
 	if err != nil {
 		return err
 	}
+
 	if q.Value == "" {
 		p.image.Version = &facts.version
 		q.Value = nameOfImage(p.image)
 		q.Choices = []target.Choice{{Value: q.Value, Detail: release.String()}}
 	}
+
 	if err := p.checkFit(p.chosen, facts); err != nil {
 		return err
 	}
+
 	p.set(keyImage, q.Value, "")
 	return nil
 }

@@ -34,19 +34,23 @@ func logIn(t *testing.T) string {
 
 func propose(t *testing.T, h *Handler, answers target.Answers) map[string]string {
 	t.Helper()
+
 	proposal, err := h.Propose(t.Context(), answers)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p := map[string]string{}
 	for _, s := range proposal.Settings {
 		p[s.Key] = s.Value
 	}
+
 	return p
 }
 
 func TestPropose(t *testing.T) {
 	dir := logIn(t)
+
 	w := azuretest.New()
 	h := handler(t, w)
 	if diff := cmp.Diff(map[string]string{
@@ -55,19 +59,23 @@ func TestPropose(t *testing.T) {
 	}, propose(t, h, nil)); diff != "" {
 		t.Error(diff)
 	}
+
 	for size, sku := range map[string]string{"standard_b2pls_v2": ":13-arm64:", "Standard_A2_v2": ":13:"} {
 		p := propose(t, h, target.Answers{target.TopicSize: size, target.TopicSubscription: "development"})
 		if err := h.Probe(t.Context(), p); err != nil || !strings.Contains(p[keyImage], sku) {
 			t.Errorf("%s: %v, %v", size, p, err)
 		}
 	}
+
 	if calls, err := os.ReadFile(filepath.Join(dir, "calls")); strings.Count(string(calls), "get-access-token") != 1 {
 		t.Errorf("az was run for:\n%s%v", calls, err)
 	}
+
 	w.Put(t, azuretest.ID("shops", azuretest.Group, ""), object{"location": "northeurope"})
 	if p := propose(t, h, nil); p[keyLocation] != "northeurope" {
 		t.Errorf("with a group: %v", p)
 	}
+
 	t.Setenv("AZURE_DEFAULTS_LOCATION", "East US")
 	if p := propose(t, h, nil); p[keyLocation] != "eastus" || w.Changes() != nil {
 		t.Errorf("with a default of az: %v, after %v", p, w.Changes())
@@ -76,6 +84,7 @@ func TestPropose(t *testing.T) {
 
 func TestProposeWithWrongAnswers(t *testing.T) {
 	logIn(t)
+
 	for _, c := range []struct {
 		topic          target.Topic
 		answer, reason string
@@ -100,6 +109,7 @@ func TestProposeWithoutLogin(t *testing.T) {
 	if err := exec.CommandContext(t.Context(), filepath.Join(dir, "az"), "logout").Run(); err != nil {
 		t.Fatal(err)
 	}
+
 	for path, advice := range map[string]string{dir: "; run az login", t.TempDir(): "; install the Azure CLI first"} {
 		t.Setenv("PATH", path)
 		_, err := handler(t, azuretest.New()).Propose(t.Context(), nil)
@@ -194,20 +204,24 @@ func TestDocumentedTarget(t *testing.T) {
 	logIn(t)
 	_, text, _ := strings.Cut(string(readPage(t)), "```properties\n")
 	text, _, _ = strings.Cut(text, "```")
+
 	values := strings.NewReplacer("TENANT", azuretest.Tenant, "SUBSCRIPTION", azuretest.Subscription, "VERSION",
 		"0.20260101.10")
 	entries, err := javaprops.Decode(values.Replace(text))
 	w := azuretest.New()
+
 	p := map[string]string{}
 	for _, e := range entries {
 		p[e.Key] = e.Value
 	}
+
 	want := propose(t, handler(t, w), nil)
 	want["handler"] = Name
 	want[target.ConnectKey] = target.ConnectSSH
 	if diff := cmp.Diff(want, p); diff != "" || err != nil {
 		t.Fatal(diff, err)
 	}
+
 	shops(t, w, nil)
 	w.OnlyGroup = "shops"
 	p[keyGroup] = "shops"

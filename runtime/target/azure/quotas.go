@@ -16,19 +16,23 @@ import (
 func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]target.Usage, error) {
 	const op = "read the quotas"
 	ctx = patient(ctx)
+
 	spec := target.Spec{Properties: properties}
 	at, err := h.site(op, spec)
 	if err != nil {
 		return nil, failure(op, spec, err)
 	}
+
 	s, err := at.readSize(ctx)
 	if err != nil {
 		return nil, failure(op, spec, err)
 	}
+
 	quotas, err := at.quotas(ctx)
 	if err != nil {
 		return nil, failure(op, spec, err)
 	}
+
 	return usagesOf(quotas, s), nil
 }
 
@@ -47,6 +51,7 @@ func (at site) quotas(ctx context.Context) (list []quota, err error) {
 		u := target.Usage{Account: account, Name: text(name), Limit: int(limit), Used: int(used)}
 		list = append(list, quota{strings.ToLower(text(key)), u})
 	}
+
 	compute, err := collect(ctx, at.compute.NewUsageClient().NewListPager(regionName(at.location), nil),
 		func(p armcompute.UsageClientListResponse) []*armcompute.Usage { return p.Value })
 	for _, u := range compute {
@@ -54,9 +59,11 @@ func (at site) quotas(ctx context.Context) (list []quota, err error) {
 			add(u.Name.Value, u.Name.LocalizedValue, *u.Limit, int64(*u.CurrentValue))
 		}
 	}
+
 	if err != nil || !at.public {
 		return list, err
 	}
+
 	network, err := collect(ctx, at.network.NewUsagesClient().NewListPager(regionName(at.location), nil),
 		func(p armnetwork.UsagesClientListResponse) []*armnetwork.Usage { return p.Value })
 	for _, u := range network {
@@ -64,6 +71,7 @@ func (at site) quotas(ctx context.Context) (list []quota, err error) {
 			add(u.Name.Value, u.Name.LocalizedValue, *u.Limit, *u.CurrentValue)
 		}
 	}
+
 	return list, err
 }
 
@@ -76,10 +84,12 @@ func usagesOf(quotas []quota, s size) (list []target.Usage) {
 		case q.key == "virtualmachines", strings.HasSuffix(q.key, addressQuota):
 			q.Each = 1
 		}
+
 		if q.Each > 0 {
 			list = append(list, q.Usage)
 		}
 	}
+
 	return list
 }
 

@@ -30,20 +30,25 @@ func (at site) readGiven(ctx context.Context) (g given, err error) {
 		if err != nil {
 			return g, err
 		}
+
 		if group := g.subnet.NetworkSecurityGroup; group != nil {
 			ids = append(ids, text(group.ID))
 		}
 	}
+
 	for _, id := range slices.CompactFunc(ids, strings.EqualFold) {
 		group := &armnetwork.SecurityGroup{}
 		if err := at.get(ctx, id, networkVersion, group); err != nil {
 			return g, err
 		}
+
 		if !at.isHere(group.Location) {
 			return g, at.elsewhere(i18n.Textf("the security group %s", text(group.Name)), group.Location)
 		}
+
 		g.groups = append(g.groups, group)
 	}
+
 	return g, nil
 }
 
@@ -52,9 +57,11 @@ func (at site) givenSubnet(ctx context.Context) (*armnetwork.SubnetPropertiesFor
 	if err := at.get(ctx, text(at.refer(typeNetwork, at.vnet)), networkVersion, &network); err != nil {
 		return nil, err
 	}
+
 	if !at.isHere(network.Location) {
 		return nil, at.elsewhere(i18n.Textf("the network %s", text(network.Name)), network.Location)
 	}
+
 	if network.Properties != nil {
 		for _, s := range network.Properties.Subnets {
 			if is(s.Name, at.subnet) && s.Properties != nil {
@@ -62,6 +69,7 @@ func (at site) givenSubnet(ctx context.Context) (*armnetwork.SubnetPropertiesFor
 			}
 		}
 	}
+
 	return nil, i18n.Errorf("%w in the network %s: %s", errSubnet, text(network.Name), at.subnet)
 }
 
@@ -77,16 +85,19 @@ func (h *Handler) Review(ctx context.Context, spec target.Spec) (target.Review, 
 	if err != nil {
 		return target.Review{}, failure(op, spec, err)
 	}
+
 	r := target.Review{OwnFirewall: at.ownsFirewall()}
 	if at.settings.group == "" {
 		r.Created = append(r.Created, "a resource group")
 	}
+
 	if at.vnet == "" {
 		r.Created = append(r.Created, "a network")
 	}
 	if r.OwnFirewall {
 		r.Created = append(r.Created, "security groups")
 	}
+
 	g, err := at.readGiven(patient(ctx))
 	err = failure(op, spec, err)
 	switch class := target.ClassOf(err); {
@@ -99,6 +110,7 @@ func (h *Handler) Review(ctx context.Context, spec target.Spec) (target.Review, 
 		r.Refusals = []i18n.Text{i18n.FromError(err)}
 		err = nil
 	}
+
 	return r, err
 }
 
@@ -111,26 +123,31 @@ func (g given) addresses() netip.Prefix {
 			}
 		}
 	}
+
 	return netip.MustParsePrefix(ownAddresses)
 }
 
 // reviewRoutes adds what keeps connections from machines whatever the rules of their groups are.
 func (at site) reviewRoutes(r *target.Review, g given) {
 	warn := func(format i18n.Text, a ...any) { r.Cautions = append(r.Cautions, i18n.Textf(format, a...)) }
+
 	// A subnet without that field is older than private subnets (Azure, "Default outbound access").
 	if s := g.subnet; !at.public && s != nil && s.NatGateway == nil && s.RouteTable == nil &&
 		s.DefaultOutboundAccess != nil && !*s.DefaultOutboundAccess {
 		warn("the subnet %s has no way out, so machines cannot install packages; give it a NAT gateway, "+
 			"or set %s = true", at.subnet, keyPublic)
 	}
+
 	if !at.public && len(at.firewall.Open()) > 0 {
 		warn("machines have no public address, so only the network %s and those connected to it reach port %s; "+
 			"otherwise set %s = true", at.vnet, joinPorts(at.firewall.Open()), keyPublic)
 	}
+
 	if at.public && !at.ownsFirewall() && g.groups == nil && len(at.firewall.Open()) > 0 {
 		warn("port %s is closed from outside, because machines have no security group; set %s = %s, or %s",
 			joinPorts(at.firewall.Open()), target.ConnectKey, target.ConnectSSH, keySecurityGroup)
 	}
+
 	for _, p := range at.firewall.Ports {
 		if p.Protocol == "sctp" && at.ownsFirewall() {
 			warn("port %s stays closed, because security groups of Azure have no rules for SCTP", p)
@@ -156,6 +173,7 @@ func (at site) reviewGroup(r *target.Review, group *armnetwork.SecurityGroup, su
 			r.Cautions = append(r.Cautions, missingRule(group, v, text, members, []string{subnet.String()}))
 		}
 	}
+
 	for _, port := range []int{80, 443} {
 		out := flow{outbound: true, subnet: subnet, peer: anywhere, protocol: "tcp", first: port, last: port}
 		if v := judge(group, out); v.passes == extentNone {
@@ -163,10 +181,12 @@ func (at site) reviewGroup(r *target.Review, group *armnetwork.SecurityGroup, su
 			r.Cautions = append(r.Cautions, missingRule(group, v, text, out, []string{"Internet"}))
 		}
 	}
+
 	for _, port := range at.firewall.Open() {
 		in := flow{subnet: subnet, inside: !at.public, protocol: port.Protocol}
 		in.first = int(port.Number)
 		in.last = int(port.Number)
+
 		var lacking []string
 		var worst verdict
 		best := extentNone
@@ -178,9 +198,11 @@ func (at site) reviewGroup(r *target.Review, group *armnetwork.SecurityGroup, su
 				worst = v
 			}
 		}
+
 		if lacking == nil || port.Protocol == "sctp" {
 			continue
 		}
+
 		text := i18n.Textf("does not open port %s to %s", port, strings.Join(lacking, ", "))
 		text = missingRule(group, worst, text, in, lacking)
 		if best == extentNone && at.firewall.SSH && port == cloud.SSHPort {
@@ -195,27 +217,33 @@ func (at site) reviewGroup(r *target.Review, group *armnetwork.SecurityGroup, su
 // the priority of that rule as taken, so that the next command gets another one.
 func missingRule(group *armnetwork.SecurityGroup, v verdict, does i18n.Text, f flow, peers []string) i18n.Text {
 	priority := v.freePriority(group)
+
 	if group.Properties == nil {
 		group.Properties = &armnetwork.SecurityGroupPropertiesFormat{}
 	}
+
 	group.Properties.SecurityRules = append(group.Properties.SecurityRules,
 		&armnetwork.SecurityRule{Properties: &armnetwork.SecurityRulePropertiesFormat{Priority: &priority}})
 	in := ""
 	if id, err := arm.ParseResourceID(text(group.ID)); err == nil {
 		in = id.ResourceGroupName
 	}
+
 	direction := "Inbound"
 	side := "source"
 	protocol := "*"
 	ports := "*"
+
 	if f.outbound {
 		direction = "Outbound"
 		side = "destination"
 	}
+
 	if f.protocol != "" {
 		protocol = strings.ToUpper(f.protocol[:1]) + f.protocol[1:]
 		ports = fmt.Sprint(f.first)
 	}
+
 	// Names of groups have no quotes (Azure, "Naming rules and restrictions for Azure resources").
 	return i18n.Textf("the security group %[1]s %[2]s; add the rule: az network nsg rule create -g '%[3]s' "+
 		"--nsg-name %[1]s -n roboconf-%[4]d --priority %[4]d --direction %[5]s --protocol '%[6]s' "+

@@ -17,16 +17,19 @@ func rule(priority int, text string) object {
 		"priority": priority, "access": f[0], "direction": f[1], "protocol": f[2], "destinationPortRange": f[3],
 		"sourceAddressPrefix": f[4], "destinationAddressPrefix": "*",
 	}
+
 	if f[1] == "Outbound" {
 		p["sourceAddressPrefix"] = "*"
 		p["destinationAddressPrefix"] = f[4]
 	}
+
 	return object{"properties": p}
 }
 
 func TestReview(t *testing.T) {
 	ssh := rule(100, "Allow Inbound Tcp 22 *")
 	web := rule(110, "Allow Inbound * 80-90 Internet")
+
 	group := []string{keySecurityGroup, "open"}
 	network := []string{keyNetwork, "shop", keySubnet, "web"}
 	private := slices.Concat(network, []string{keyPublic, "false"})
@@ -114,6 +117,7 @@ func TestReview(t *testing.T) {
 	} {
 		w := azuretest.New()
 		shops(t, w, c.subnet, c.rules...)
+
 		usual := []string{target.ConnectKey, "ssh", keyGroup, "shops", target.PortsKey, "80:80"}
 		r, err := handler(t, w).Review(t.Context(), spec(properties(append(usual, c.more...)...)))
 		if err != nil || !slices.EqualFunc(i18n.Strings(r.Cautions), c.warnings, strings.Contains) ||

@@ -44,6 +44,7 @@ func judge(group *armnetwork.SecurityGroup, f flow) (v verdict) {
 	slices.SortFunc(rules, func(a, b *armnetwork.SecurityRule) int {
 		return cmp.Compare(*a.Properties.Priority, *b.Properties.Priority)
 	})
+
 	rest := f.outbound || f.inside // whether what is left passes
 	for _, r := range rules {
 		matched := f.match(r.Properties)
@@ -53,16 +54,19 @@ func judge(group *armnetwork.SecurityGroup, f flow) (v verdict) {
 		} else if matched != extentNone {
 			v.denial = cmp.Or(v.denial, r)
 		}
+
 		if matched == extentAll {
 			rest = allows
 			break
 		}
 	}
+
 	if rest && v.denial == nil {
 		v.passes = extentAll
 	} else if rest {
 		v.passes = extentSome
 	}
+
 	return v
 }
 
@@ -72,6 +76,7 @@ func (f flow) match(r *armnetwork.SecurityRulePropertiesFormat) extent {
 	if f.outbound {
 		local, remote = remote, local
 	}
+
 	protocol := extentNone
 	switch {
 	case is(r.Direction, "Outbound") != f.outbound:
@@ -80,6 +85,7 @@ func (f flow) match(r *armnetwork.SecurityRulePropertiesFormat) extent {
 	case f.protocol == "" && (is(r.Protocol, "tcp") || is(r.Protocol, "udp")):
 		protocol = extentSome
 	}
+
 	return min(protocol, matchAddresses(local, f.subnet, true), matchAddresses(remote, f.peer, f.inside),
 		matchPorts(values(r.DestinationPortRange, r.DestinationPortRanges), f.first, f.last))
 }
@@ -91,6 +97,7 @@ func matchAddresses(list []string, network netip.Prefix, inside bool) (maximum e
 		if err != nil {
 			p, _ = netip.ParsePrefix(item + "/32") // a tag overlaps nothing
 		}
+
 		switch {
 		case item == "*", is(&item, "VirtualNetwork") && inside,
 			is(&item, "Internet") && !inside, cloud.Contains(p, network):
@@ -99,6 +106,7 @@ func matchAddresses(list []string, network netip.Prefix, inside bool) (maximum e
 			maximum = extentSome
 		}
 	}
+
 	return maximum
 }
 
@@ -114,6 +122,7 @@ func matchPorts(list []string, first, last int) (maximum extent) {
 			maximum = extentSome
 		}
 	}
+
 	return maximum
 }
 
@@ -124,9 +133,11 @@ func (v verdict) freePriority(group *armnetwork.SecurityGroup) int32 {
 	if v.denial != nil {
 		priority = *v.denial.Properties.Priority - 1
 	}
+
 	taken := func(r *armnetwork.SecurityRule) bool { return *r.Properties.Priority == priority }
 	for priority > lowest && slices.ContainsFunc(rulesOf(group), taken) {
 		priority--
 	}
+
 	return max(priority, lowest)
 }

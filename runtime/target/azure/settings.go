@@ -93,6 +93,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		sshKey:        r.Text(keySSH),
 		public:        r.Bool(keyPublic),
 	}
+
 	if s.group == defaultGroup {
 		s.group = ""
 	}
@@ -102,16 +103,19 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	if r.Text(keySystemSize) != "" {
 		s.systemGB = r.Int(keySystemSize, 1)
 	}
+
 	var err error
 	s.firewall, err = cloud.FirewallOf(properties)
 	if invalid, ok := errors.AsType[*cloud.PropertyError](err); ok {
 		r.Wrong(invalid.Key, invalid.Err.Error())
 	}
+
 	// A network made for the deployment has no other way out, and the manager is outside unless the user says
 	// otherwise.
 	s.public = s.public || s.vnet == "" || (s.firewall.SSH && r.Text(keyPublic) == "")
 	s.image = imageOf(r.Text(keyImage))
 	s.volumes = volumesOf(r)
+
 	return s, r
 }
 
@@ -120,9 +124,11 @@ func imageOf(text string) *armcompute.ImageReference {
 	if strings.HasPrefix(text, "/") {
 		return &armcompute.ImageReference{ID: &text}
 	}
+
 	if p := targetkeys.AzureImage(text); p != nil {
 		return &armcompute.ImageReference{Publisher: &p[0], Offer: &p[1], SKU: &p[2], Version: &p[3]}
 	}
+
 	return nil
 }
 
@@ -143,6 +149,7 @@ func volumesOf(r *target.Reader) (list []volume) {
 			deleted: deleted,
 		})
 	}
+
 	return list
 }
 

@@ -46,6 +46,7 @@ func TestCheck(t *testing.T) {
 				severe = append(severe, f.Key+" "+f.Text)
 			}
 		}
+
 		if text := strings.Join(severe, "\n"); len(severe) > 1 ||
 			(text == "") != (c.want == "") || !strings.Contains(text, c.want) {
 			t.Errorf("%q: %s", c.more, text)
@@ -58,19 +59,23 @@ func TestExpenses(t *testing.T) {
 	w.Cores = 4
 	h := handler(t, w)
 	p := properties(keyVolumes, "data", "azure.volume-size.data", "50", "azure.volume-type.data", "Premium_LRS")
+
 	want := []target.Part{
 		{Kind: target.PartMachine, Name: "Standard_B2s", Place: "westeurope"},
 		{Kind: target.PartVolume, Name: "StandardSSD_LRS", Place: "westeurope", GB: 32},
 		{Kind: target.PartVolume, Name: "Premium_LRS", Place: "westeurope", GB: 64},
 		{Kind: target.PartAddress, Name: "Standard", Place: "westeurope"},
 	}
+
 	if diff := cmp.Diff(want, h.Parts(p)); diff != "" {
 		t.Error(diff)
 	}
+
 	if processor, err := h.Processor(t.Context(), properties(keySize, "Standard_B2pls_v2")); err != nil ||
 		processor != "arm64" {
 		t.Errorf("the processor is %q, %v", processor, err)
 	}
+
 	usages, err := h.Usages(t.Context(), p)
 	const account = "00000000-0000-0000-0000-000000000001 westeurope"
 	if diff := cmp.Diff([]target.Usage{
@@ -81,6 +86,7 @@ func TestExpenses(t *testing.T) {
 	}, usages); err != nil || diff != "" {
 		t.Error(err, diff)
 	}
+
 	for i := range 2 {
 		s := spec(p)
 		s.Key.Scope = fmt.Sprint("/vm", i)
@@ -88,6 +94,7 @@ func TestExpenses(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	for _, c := range []struct {
 		more   []string
 		class  target.Class
@@ -106,6 +113,7 @@ func TestExpenses(t *testing.T) {
 			t.Errorf("%q: %s, %v", c.more, target.ClassOf(err), err)
 		}
 	}
+
 	empty := handler(t, azuretest.New())
 	for _, c := range []struct {
 		more   []string
@@ -123,14 +131,17 @@ func TestExpenses(t *testing.T) {
 			t.Errorf("%q: %s, %v", c.more, target.ClassOf(err), err)
 		}
 	}
+
 	limited := azuretest.New()
 	limited.OnlyGroup = "shops"
 	if err := handler(t, limited).Probe(t.Context(), properties(keyGroup, "shops")); err != nil {
 		t.Errorf("with rights on a group: %v", err)
 	}
+
 	if list, err := handler(t, limited).Usages(t.Context(), properties(keyGroup, "shops")); err == nil {
 		t.Errorf("quotas that cannot be read are %+v", list)
 	}
+
 	if err := handler(t, limited).Probe(t.Context(), properties()); target.ClassOf(err) != target.Credentials {
 		t.Errorf("without rights: %v", err)
 	}

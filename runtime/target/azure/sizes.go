@@ -32,17 +32,23 @@ func sizeOf(sku *armcompute.ResourceSKU) size {
 			has[strings.ToLower(text(c.Name))] = text(c.Value)
 		}
 	}
+
 	s := size{
-		name: text(sku.Name), family: text(sku.Family), processor: processorOf(has["cpuarchitecturetype"]),
-		generations: has["hypervgenerations"], noPremium: strings.EqualFold(has["premiumio"], "false"),
+		name:         text(sku.Name),
+		family:       text(sku.Family),
+		processor:    processorOf(has["cpuarchitecturetype"]),
+		generations:  has["hypervgenerations"],
+		noPremium:    strings.EqualFold(has["premiumio"], "false"),
 		confidential: has["confidentialcomputingtype"] != "",
 		restricted: slices.ContainsFunc(sku.Restrictions, func(r *armcompute.ResourceSKURestrictions) bool {
 			return r != nil && is(r.Type, string(armcompute.ResourceSKURestrictionsTypeLocation))
 		}),
 	}
+
 	s.cores, _ = strconv.Atoi(has["vcpus"])
 	s.disks, _ = strconv.Atoi(has["maxdatadiskcount"])
 	s.gib, _ = strconv.ParseFloat(has["memorygb"], 64)
+
 	return s
 }
 
@@ -61,6 +67,7 @@ func (at site) sizes(ctx context.Context) (list []size, err error) {
 			list = append(list, sizeOf(sku))
 		}
 	}
+
 	return list, err
 }
 
@@ -81,6 +88,7 @@ func (at site) sizeAmong(list []size) (size, error) {
 	case list[i].restricted:
 		return size{}, i18n.Errorf("%w in %s for this subscription: %s", errSize, at.location, at.size)
 	}
+
 	return list[i], nil
 }
 
@@ -92,6 +100,7 @@ func (h *Handler) Processor(ctx context.Context, properties map[string]string) (
 	if err != nil {
 		return "", failure(op, spec, err)
 	}
+
 	s, err := at.readSize(patient(ctx))
 	return s.processor, failure(op, spec, unlessForbidden(err))
 }

@@ -30,6 +30,7 @@ func (at site) volumeName(v volume) string {
 	if first < 0 || at.volumes[first].key == v.key {
 		return name
 	}
+
 	suffix := "-" + target.Key{Scope: v.key}.Token()[:8]
 	return name[:min(len(name), diskNameLimit-len(suffix))] + suffix
 }
@@ -43,6 +44,7 @@ func (at site) plainVolumeName(v volume) string {
 		}
 		name = nameOf(k) + "-" + v.key
 	}
+
 	name = cloud.VolumeName(name, k)
 	return name[:min(len(name), diskNameLimit)]
 }
@@ -51,9 +53,11 @@ func (at site) plainVolumeName(v volume) string {
 // suffix if another environment or instance has it.
 func (at site) volumeNames(v volume) []string {
 	name := at.volumeName(v)
+
 	if v.name == "" {
 		return []string{name}
 	}
+
 	owner := target.Key{Domain: at.spec.Origin.Environment, App: at.spec.Key.App, Scope: at.spec.Key.Scope}
 	suffix := "-" + owner.Token()[:8]
 	return []string{name, name[:min(len(name), diskNameLimit-len(suffix))] + suffix}
@@ -62,9 +66,11 @@ func (at site) volumeNames(v volume) []string {
 func volumeOf(d *armcompute.Disk) target.Volume {
 	v := target.Volume{ID: text(d.ID), Name: text(d.Name), Labels: labels(d.Tags)}
 	v.Kept = v.Labels[tagKept] == "true" || v.Unlabelled()
+
 	if d.Properties != nil && d.Properties.TimeCreated != nil {
 		v.Created = *d.Properties.TimeCreated
 	}
+
 	return v
 }
 
@@ -82,30 +88,36 @@ func (at site) findDisk(ctx context.Context, v volume) (name string, disk *armco
 		if err != nil {
 			return "", nil, err
 		}
+
 		if one == nil {
 			name = possible
 		} else {
 			named = append(named, &one.Disk)
 		}
 	}
+
 	if named == nil && v.name == "" && !v.deleted { // a derived name is another one in each deployment
 		if named, err = at.disks(ctx); err != nil {
 			return "", nil, err
 		}
+
 		named = slices.DeleteFunc(named, func(d *armcompute.Disk) bool {
 			k, ours := keyOf(d.Tags)
 			return !ours || !is(d.Name, at.of(k).volumeName(v))
 		})
 	}
+
 	disk = at.chooseDisk(named)
 	if disk != nil && !at.isHere(disk.Location) {
 		return "", nil, at.elsewhere(i18n.Textf("the volume %s", text(disk.Name)), disk.Location)
 	} else if disk != nil {
 		return text(disk.Name), disk, nil
 	}
+
 	if name == "" {
 		return "", nil, i18n.Errorf("%w: %s", errOthers, at.volumeName(v))
 	}
+
 	return name, nil, nil
 }
 
@@ -117,12 +129,14 @@ func (at site) chooseDisk(named []*armcompute.Disk) *armcompute.Disk {
 		volumes[i] = volumeOf(d)
 		volumes[i].Kept = true
 	}
+
 	chosen := at.spec.ChooseVolume(volumes, true)
 	for _, d := range named {
 		if chosen != nil && text(d.ID) == chosen.ID {
 			return d
 		}
 	}
+
 	return nil
 }
 
@@ -141,15 +155,20 @@ func (at site) dataDisks(ctx context.Context) (list []*armcompute.DataDisk, read
 		case disk.Properties == nil || !is(disk.Properties.ProvisioningState, succeeded):
 			return nil, false, nil
 		}
+
 		after := armcompute.DiskDeleteOptionTypesDetach
 		if v.deleted && !volumeOf(disk).Kept { // never a disk of the user, or one that was made to be kept
 			after = armcompute.DiskDeleteOptionTypesDelete
 		}
+
 		list = append(list, &armcompute.DataDisk{
-			Lun: to.Ptr(int32(i)), CreateOption: to.Ptr(armcompute.DiskCreateOptionTypesAttach), DeleteOption: &after,
-			ManagedDisk: &armcompute.ManagedDiskParameters{ID: to.Ptr(at.id(typeDisk, name))},
+			Lun:          to.Ptr(int32(i)),
+			CreateOption: to.Ptr(armcompute.DiskCreateOptionTypesAttach),
+			DeleteOption: &after,
+			ManagedDisk:  &armcompute.ManagedDiskParameters{ID: to.Ptr(at.id(typeDisk, name))},
 		})
 	}
+
 	return list, true, nil
 }
 
@@ -157,8 +176,9 @@ func (at site) makeDisk(ctx context.Context, name string, v volume) error {
 	tags := at.tags()
 	tags[tagKept] = to.Ptr(fmt.Sprint(!v.deleted))
 	return begun(at.compute.NewDisksClient().BeginCreateOrUpdate(ctx, at.group, name, armcompute.Disk{
-		Location: &at.location, Tags: tags,
-		SKU: &armcompute.DiskSKU{Name: to.Ptr(armcompute.DiskStorageAccountTypes(v.kind))},
+		Location: &at.location,
+		Tags:     tags,
+		SKU:      &armcompute.DiskSKU{Name: to.Ptr(armcompute.DiskStorageAccountTypes(v.kind))},
 		Properties: &armcompute.DiskProperties{
 			CreationData: &armcompute.CreationData{CreateOption: to.Ptr(armcompute.DiskCreateOptionEmpty)},
 			DiskSizeGB:   &v.gb,
@@ -171,12 +191,14 @@ func (at site) removeVolumes(ctx context.Context) error {
 	if len(at.volumes) == 0 {
 		return nil
 	}
+
 	all, err := at.disks(ctx)
 	for _, d := range all {
 		if k, ours := keyOf(d.Tags); err == nil && ours && k == at.spec.Key && !volumeOf(d).Kept {
 			err = begun(at.compute.NewDisksClient().BeginDelete(ctx, at.group, text(d.Name), nil))
 		}
 	}
+
 	return err
 }
 
@@ -184,25 +206,31 @@ func (at site) removeVolumes(ctx context.Context) error {
 func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.VolumePlan, err error) {
 	const op = "look for the volumes"
 	ctx = patient(ctx)
+
 	at, err := h.site(op, spec)
 	if err != nil || len(at.volumes) == 0 {
 		return plan, failure(op, spec, err)
 	}
+
 	for _, v := range at.volumes {
 		name, disk, err := at.findDisk(ctx, v)
 		if err != nil {
 			return plan, failure(op, spec, err)
 		}
+
 		wanted := target.WantedVolume{Name: name}
 		if disk != nil {
 			wanted.Existing = to.Ptr(volumeOf(disk))
 		}
+
 		plan.Wanted = append(plan.Wanted, wanted)
 	}
+
 	all, err := at.disks(ctx)
 	for _, d := range all {
 		plan.Stored = append(plan.Stored, volumeOf(d))
 	}
+
 	return plan, failure(op, spec, err)
 }
 
@@ -213,9 +241,11 @@ func (h *Handler) AddVolume(properties map[string]string, name string, gb int) {
 	if names := r.List(keyVolumes); !slices.Contains(names, name) {
 		more[keyVolumes] = strings.Join(append(names, name), ", ")
 	}
+
 	if strings.TrimSpace(r.Family(keyVolumeSize)[name]) == "" && gb > 0 {
 		more[strings.Replace(keyVolumeSize, "<volume>", name, 1)] = strconv.Itoa(gb)
 	}
+
 	maps.Copy(properties, more)
 }
 
@@ -227,16 +257,19 @@ func (h *Handler) Devices(ctx context.Context, spec target.Spec, name string) ([
 	if err != nil {
 		return nil, failure(op, spec, err)
 	}
+
 	i := slices.IndexFunc(at.volumes, func(v volume) bool { return v.key == name })
 	vm, err := at.vm(ctx)
 	if i < 0 || vm == nil || vm.Properties == nil {
 		return nil, failure(op, spec, err)
 	}
+
 	diskName, _, err := at.findDisk(ctx, at.volumes[i])
 	disk := attached(vm.Properties.StorageProfile, at.id(typeDisk, diskName))
 	if err != nil || disk == nil || disk.Lun == nil {
 		return nil, failure(op, spec, err)
 	}
+
 	lun := strconv.Itoa(int(*disk.Lun))
 	return []string{"/dev/disk/azure/scsi1/lun" + lun, "/dev/disk/azure/data/by-lun/" + lun}, nil
 }
@@ -250,5 +283,6 @@ func attached(storage *armcompute.StorageProfile, id string) *armcompute.DataDis
 			}
 		}
 	}
+
 	return nil
 }

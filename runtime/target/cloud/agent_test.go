@@ -14,6 +14,7 @@ func TestAgentUnitIsThatOfHosts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	unit := regexp.MustCompile(`(?s)\[Unit\]\n.*?\[Install\]\n.*?\n`).FindString(string(script))
 	unit = regexp.MustCompile(`Environment=ROBOCONF_MACHINE=.*\n`).ReplaceAllString(unit, "")
 	unit = regexp.MustCompile(`ExecStart=.*`).ReplaceAllString(unit, "ExecStart=agent")

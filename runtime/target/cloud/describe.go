@@ -14,16 +14,24 @@ func Describe(handler string, userData int) target.Description {
 		Help:       about.Does.String(),
 		Properties: []target.Property{target.Waits()},
 	}
+
 	for _, k := range about.Keys {
 		p := target.Property{
-			Key: k.Name, Type: k.TypeName(), Default: k.Default, Help: k.Does.String(),
-			Required: k.Required, Secret: k.Secret,
+			Key:      k.Name,
+			Type:     k.TypeName(),
+			Default:  k.Default,
+			Help:     k.Does.String(),
+			Required: k.Required,
+			Secret:   k.Secret,
 		}
+
 		if k.Legacy != "" {
 			p.Aliases = []string{k.Legacy}
 		}
+
 		d.Properties = append(d.Properties, p)
 	}
+
 	return d
 }
 

@@ -50,13 +50,16 @@ func FirewallOf(properties map[string]string) (Firewall, error) {
 	if err != nil {
 		return f, &PropertyError{target.AllowKey, err}
 	}
+
 	ports, err := model.OpenPorts(properties[target.PortsKey])
 	if err != nil {
 		return f, &PropertyError{target.PortsKey, err}
 	}
+
 	for _, p := range ports {
 		f.Ports = append(f.Ports, Port{p.Machine, p.Protocol})
 	}
+
 	return f, nil
 }
 

@@ -27,13 +27,16 @@ func Multipart(extra string, scripts ...Script) string {
 	if extra != "" {
 		parts = append(parts, mimePart("text/plain", "", extra))
 	}
+
 	for _, s := range scripts {
 		name := fmt.Sprintf("Content-Disposition: attachment; filename=%q\n", s.Name)
 		parts = append(parts, mimePart("text/x-shellscript", name, s.Text))
 	}
+
 	sum := sha256.Sum256([]byte(strings.Join(parts, ""))) // no part contains its own digest
 	boundary := fmt.Sprintf("roboconf-%x", sum[:8])
 	head := "Content-Type: multipart/mixed; boundary=" + boundary + "\nMIME-Version: 1.0\n"
+
 	return strings.Join(slices.Insert(parts, 0, head), "\n--"+boundary+"\n") + "\n--" + boundary + "--\n"
 }
 

@@ -18,10 +18,12 @@ type part struct{ kind, name, text string }
 
 func split(t *testing.T, userData string) (parts []part) {
 	t.Helper()
+
 	m, err := mail.ReadMessage(strings.NewReader(userData))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_, with, _ := mime.ParseMediaType(m.Header.Get("Content-Type"))
 	for r := multipart.NewReader(m.Body, with["boundary"]); ; {
 		p, err := r.NextPart()
@@ -30,10 +32,12 @@ func split(t *testing.T, userData string) (parts []part) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
+
 		body, _ := io.ReadAll(p)
 		if p.Header.Get("Content-Transfer-Encoding") == "base64" {
 			body, _ = base64.StdEncoding.DecodeString(string(body))
 		}
+
 		kind, _, _ := mime.ParseMediaType(p.Header.Get("Content-Type"))
 		parts = append(parts, part{kind, p.FileName(), string(body)})
 	}
@@ -50,10 +54,12 @@ func TestMultipartKeepsEveryText(t *testing.T) {
 		if extra != "" {
 			want = slices.Insert(want, 0, part{"text/plain", "", extra})
 		}
+
 		text := cloud.Multipart(extra, first, last)
 		if got := split(t, text); !slices.Equal(got, want) {
 			t.Errorf("with %q the parts are %q", extra, got)
 		}
+
 		if again := cloud.Multipart(extra, first, last); again != text {
 			t.Errorf("with %q the text differs between calls", extra)
 		}

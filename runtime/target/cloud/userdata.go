@@ -14,14 +14,17 @@ func UserData(text string, limit int) ([]byte, error) {
 	if len(text) <= limit {
 		return []byte(text), nil
 	}
+
 	var b bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&b, gzip.BestCompression) // the level is valid
 	_, _ = w.Write([]byte(text))                          // a buffer takes everything
 	_ = w.Close()
+
 	if b.Len() > limit {
 		return nil, i18n.Errorf("the user data have %d bytes, %d compressed; the limit of this cloud is %d",
 			len(text), b.Len(), limit)
 	}
+
 	return b.Bytes(), nil
 }
 

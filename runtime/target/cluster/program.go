@@ -78,6 +78,7 @@ func (w *Workload) runProgram(p map[string]string, host, port string) {
 	if p[ProgramImageKey] == "" {
 		return
 	}
+
 	system, processor, _ := strings.Cut(strings.ToLower(p[ProgramPlatformKey]), "/")
 	processor, _, _ = strings.Cut(processor, "/")
 	w.Program = &Program{
@@ -91,6 +92,7 @@ func (w *Workload) runProgram(p map[string]string, host, port string) {
 			"bash", "--norc", "-c", installScript(), "roboconf", host, port, p[AgentsKey], "", download, agentFile,
 		}},
 	}
+
 	w.Image = p[ProgramImageKey]
 	w.Command = []string{agentFile}
 }

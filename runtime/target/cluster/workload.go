@@ -72,10 +72,14 @@ func WorkloadOf(s target.Spec) (w Workload, err error) {
 	w = Workload{
 		Image:    cmp.Or(p[ImageKey], StockImage),
 		Command:  []string{"bash", "--norc", "-c", boot, "roboconf", host, port, p[AgentsKey], SettingsFile},
-		Settings: settings(s), Volumes: targetkeys.VolumesOf(p), Labels: family(p, LabelPrefix),
-		Names: targetkeys.Items(p[NamesKey]),
+		Settings: settings(s),
+		Volumes:  targetkeys.VolumesOf(p),
+		Labels:   family(p, LabelPrefix),
+		Names:    targetkeys.Items(p[NamesKey]),
 	}
+
 	w.runProgram(p, host, port)
+
 	for _, item := range targetkeys.Items(p[target.PortsKey]) {
 		published, err := model.ParsePublishedPort(item)
 		if err != nil {
@@ -83,16 +87,19 @@ func WorkloadOf(s target.Spec) (w Workload, err error) {
 		}
 		w.Ports = append(w.Ports, published)
 	}
+
 	if text := p[MemoryKey]; text != "" {
 		w.Memory, err = targetkeys.ParseMemory(text)
 		if err != nil {
 			return w, invalid(s, MemoryKey, err)
 		}
 	}
+
 	cpus, err := strconv.ParseFloat(cmp.Or(p[CPUsKey], "0"), 64)
 	if err != nil || math.IsNaN(cpus) || cpus < 0 || cpus > 1e6 {
 		return w, invalid(s, CPUsKey, i18n.Errorf("it must be a number such as 0.5, not %q", p[CPUsKey]))
 	}
+
 	w.MilliCPU = int64(math.Round(cpus * 1000))
 	return w, nil
 }
@@ -114,11 +121,13 @@ func settings(s target.Spec) string {
 	for name, value := range variables {
 		variables[name] = words.Replace(value)
 	}
+
 	secretenv.Mark(variables, s.Secrets)
 	lines := []string{strings.TrimSuffix(s.UserData, "\n"), "agent.ends-with-machine = true"}
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		lines = append(lines, pid1.VariableLine(name, variables[name]))
 	}
+
 	return strings.Join(lines, "\n") + "\n"
 }
 

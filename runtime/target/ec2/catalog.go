@@ -27,21 +27,25 @@ func (c *session) sizes(ctx context.Context, in *ec2.DescribeInstanceTypesInput)
 		if err != nil {
 			return nil, err
 		}
+
 		for _, t := range page.InstanceTypes {
 			s := size{name: string(t.InstanceType), processor: "amd64"}
 			if t.ProcessorInfo != nil &&
 				slices.Contains(t.ProcessorInfo.SupportedArchitectures, types.ArchitectureTypeArm64) {
 				s.processor = "arm64"
 			}
+
 			if t.VCpuInfo != nil {
 				s.cores = int(aws.ToInt32(t.VCpuInfo.DefaultVCpus))
 			}
 			if t.MemoryInfo != nil {
 				s.mib = int(aws.ToInt64(t.MemoryInfo.SizeInMiB))
 			}
+
 			all = append(all, s)
 		}
 	}
+
 	return all, nil
 }
 
@@ -52,6 +56,7 @@ func (c *session) describeSize(ctx context.Context) (size, error) {
 	if len(found) == 0 {
 		return size{}, cmp.Or(err, i18n.Errorf("%w size %s in %s", errMissing, c.size, c.region))
 	}
+
 	return found[0], nil
 }
 
@@ -93,5 +98,6 @@ func (c *session) snapshotSize(ctx context.Context, id string) (int, error) {
 	if err != nil || len(out.Snapshots) == 0 {
 		return 0, cmp.Or(err, i18n.Errorf("%w snapshot %s", errMissing, id))
 	}
+
 	return int(aws.ToInt32(out.Snapshots[0].VolumeSize)), nil
 }

@@ -18,32 +18,40 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 	if err != nil {
 		return nil, err
 	}
+
 	i, _, err := c.awaitInstance(ctx)
 	if err == nil && i == nil {
 		err = errGone
 	}
+
 	if err != nil {
 		return nil, c.failure(err)
 	}
+
 	var all []target.Difference
 	differs := func(what, want, has string) {
 		if want != "" && want != has {
 			all = append(all, target.Difference{What: what, Want: want, Has: has})
 		}
 	}
+
 	differs("size", c.size, string(i.InstanceType))
 	differs("image", c.image, aws.ToString(i.ImageId))
 	differs("public address", c.elastic, aws.ToString(i.PublicIpAddress))
+
 	if i.MetadataOptions != nil {
 		differs("tokens of the metadata service", c.tokens, string(i.MetadataOptions.HttpTokens))
 	}
+
 	var names, ids []string
 	for _, g := range i.SecurityGroups {
 		names = append(names, aws.ToString(g.GroupName))
 		ids = append(ids, aws.ToString(g.GroupId))
 	}
+
 	differs("security group", list(c.groups), list(names))
 	differs("security group", list(c.groupIDs), list(ids))
+
 	has := labels(i.Tags)
 	want := s.Key.Labels()
 	for _, key := range []string{
@@ -51,6 +59,7 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 	} {
 		differs("label "+key, want[key], has[key])
 	}
+
 	for _, v := range c.volumes {
 		device := ""
 		for _, m := range i.BlockDeviceMappings {
@@ -60,6 +69,7 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 		}
 		differs("volume "+v.name, v.device, device)
 	}
+
 	return all, nil
 }
 
@@ -75,34 +85,42 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 	if err != nil {
 		return err
 	}
+
 	i, _, err := c.awaitInstance(ctx)
 	if err == nil && i == nil {
 		err = errGone
 	}
+
 	if err != nil {
 		return c.failure(err)
 	}
+
 	var groups []string
 	if c.overSSH {
 		groups, err = c.updateFirewall(ctx, *i)
 	}
+
 	if err == nil && (c.overSSH || s.EndsItself) && !isSpot(*i) { // a spot machine always terminates
 		err = c.setShutdown(ctx, i.InstanceId)
 	}
 	if err == nil && groups != nil {
 		err = c.label(ctx, groups, c.deployment(), *i)
 	}
+
 	if err != nil {
 		return c.failure(err)
 	}
+
 	ids := []string{*i.InstanceId}
 	disks, err := c.own(ctx)
 	for _, d := range disks {
 		ids = append(ids, aws.ToString(d.VolumeId))
 	}
+
 	if err == nil {
 		err = c.label(ctx, ids, s, *i)
 	}
+
 	return c.failure(err)
 }
 
@@ -112,6 +130,7 @@ func (c *session) label(ctx context.Context, ids []string, s target.Spec, i type
 	if labels(i.Tags)[target.LabelExpires] != "" && s.Origin.Expires.IsZero() && !s.Origin.Began.IsZero() {
 		all[target.LabelExpires] = ""
 	}
+
 	_, err := c.api.CreateTags(ctx, &ec2.CreateTagsInput{Resources: ids, Tags: tagged("", all).Tags})
 	return err
 }
@@ -122,8 +141,11 @@ func (c *session) setShutdown(ctx context.Context, id *string) error {
 	if c.spec.EndsItself {
 		behavior = types.ShutdownBehaviorTerminate
 	}
+
 	_, err := c.api.ModifyInstanceAttribute(ctx, &ec2.ModifyInstanceAttributeInput{
-		InstanceId: id, InstanceInitiatedShutdownBehavior: &types.AttributeValue{Value: aws.String(string(behavior))},
+		InstanceId:                        id,
+		InstanceInitiatedShutdownBehavior: &types.AttributeValue{Value: aws.String(string(behavior))},
 	})
+
 	return err
 }

@@ -17,19 +17,23 @@ func (h *Handler) Console(ctx context.Context, s target.Spec) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	i, _, err := c.findInstance(ctx)
 	if err != nil || i == nil {
 		return "", c.failure(err)
 	}
+
 	in := &ec2.GetConsoleOutputInput{InstanceId: i.InstanceId, Latest: aws.Bool(true)}
 	out, err := c.api.GetConsoleOutput(ctx, in)
 	if codeOf(err) == "UnsupportedOperation" {
 		in.Latest = nil
 		out, err = c.api.GetConsoleOutput(ctx, in)
 	}
+
 	if err != nil {
 		return "", c.failure(err)
 	}
+
 	text, err := base64.StdEncoding.DecodeString(aws.ToString(out.Output))
 	return string(text), c.failure(err)
 }

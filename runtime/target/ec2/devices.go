@@ -24,19 +24,24 @@ func (h *Handler) AddVolume(properties map[string]string, modelName string, gb i
 	if slices.ContainsFunc(s.volumes, func(v volume) bool { return v.name == name }) {
 		return
 	}
+
 	added := map[string]string{keyVolumes: strings.Join(append(r.List(keyVolumes), name), ", ")}
+
 	defaults := map[string]string{
 		keyVolume: ownName + plainName(modelName), keyVolumeType: string(types.VolumeTypeGp3),
 		keyDevice: freeDevice(s.volumes),
 	}
+
 	if !isSnapshot(strings.TrimSpace(r.Family(keyVolume)[name])) {
 		defaults[keyVolumeSize] = strconv.Itoa(gb)
 	}
+
 	for key, value := range defaults {
 		if strings.TrimSpace(r.Family(key)[name]) == "" {
 			added[keyFor(key, name)] = value
 		}
 	}
+
 	maps.Copy(properties, added)
 }
 
@@ -64,6 +69,7 @@ func freeDevice(taken []volume) string {
 	for letter < 'z' && slices.ContainsFunc(taken, has) {
 		letter++
 	}
+
 	return "/dev/sd" + string(letter)
 }
 
@@ -74,11 +80,13 @@ func (h *Handler) Devices(ctx context.Context, s target.Spec, name string) ([]st
 	if err != nil {
 		return nil, err
 	}
+
 	i, _, err := c.findInstance(ctx)
 	at := slices.IndexFunc(c.volumes, func(v volume) bool { return v.name == nameInKeys(name) })
 	if err != nil || i == nil || at < 0 {
 		return nil, c.failure(err)
 	}
+
 	device := c.volumes[at].device
 	for _, m := range i.BlockDeviceMappings {
 		if aws.ToString(m.DeviceName) == device && m.Ebs != nil && m.Ebs.Status == types.AttachmentStatusAttached {
@@ -89,5 +97,6 @@ func (h *Handler) Devices(ctx context.Context, s target.Spec, name string) ([]st
 			}), nil
 		}
 	}
+
 	return nil, nil
 }

@@ -149,15 +149,18 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		overSSH:        target.OverSSH(properties),
 		announcePublic: target.AnnouncesPublic(properties),
 	}
+
 	if name := r.Text(keyGroup); name != "" && s.groupIDs == nil {
 		s.groups = []string{name}
 	}
+
 	if r.Text(keySystemDisk) != "" {
 		s.systemDisk = r.Int(keySystemDisk, 1)
 	}
 	if s.region == "" {
 		s.region = targetkeys.EC2Region(s.endpoint)
 	}
+
 	s.volumes = readVolumes(r)
 	return s, r
 }
@@ -181,17 +184,20 @@ func readVolumes(r *target.Reader) []volume {
 	kinds := r.Family(keyVolumeType)
 	devices := r.Family(keyDevice)
 	ends := r.Family(keyEnds)
+
 	given := func(values map[string]string, key, name string) string {
 		if value := strings.TrimSpace(values[name]); value != "" {
 			return value
 		}
 		return r.Text(key) // the default
 	}
+
 	for name, text := range ends {
 		if _, err := scalar.Bool(text); err != nil && strings.TrimSpace(text) != "" {
 			r.Wrong(keyFor(keyEnds, name), "must be true or false")
 		}
 	}
+
 	for _, name := range r.List(keyVolumes) {
 		v := volume{
 			name:   name,
@@ -199,20 +205,24 @@ func readVolumes(r *target.Reader) []volume {
 			kind:   given(kinds, keyVolumeType, name),
 			device: given(devices, keyDevice, name),
 		}
+
 		var err error
 		v.size, err = strconv.Atoi(given(sizes, keyVolumeSize, name))
 		if err != nil || v.size <= 0 {
 			r.Wrong(keyFor(keyVolumeSize, name), "must be a number of GB")
 		}
+
 		if minimum, _ := targetkeys.EBSLimits(v.kind); strings.TrimSpace(sizes[name]) == "" {
 			v.size = max(v.size, minimum)
 			if isSnapshot(v.source) {
 				v.size = 0
 			}
 		}
+
 		v.ends, _ = scalar.Bool(given(ends, keyEnds, name)) // an invalid value is reported above
 		all = append(all, v)
 	}
+
 	return all
 }
 

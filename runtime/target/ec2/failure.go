@@ -139,6 +139,7 @@ func kindOf(api smithy.APIError, status int) kind {
 	case status >= 500 || api.ErrorFault() == smithy.FaultServer:
 		return kind{target.Unavailable, true, ""}
 	}
+
 	return kind{class: target.Invalid}
 }
 
@@ -147,21 +148,26 @@ func (c *session) failure(err error) error {
 	if err == nil {
 		return nil
 	}
+
 	if known := (*target.Error)(nil); errors.As(err, &known) {
 		return err
 	}
+
 	if codeOf(err) == "VPCIdNotSpecified" {
 		err = errNoDefaultNetwork
 	}
+
 	e := &target.Error{Op: i18n.Key(c.op), Action: c.op, Target: Name, Scope: c.spec.Key.Scope, Err: err}
 	var api smithy.APIError
 	var answer *awshttp.ResponseError
 	var network net.Error
+
 	status := 0
 	if errors.As(err, &answer) {
 		status = answer.HTTPStatusCode()
 		e.Request = answer.ServiceRequestID()
 	}
+
 	switch {
 	case errors.As(err, &api):
 		k := kindOf(api, status)
@@ -170,43 +176,56 @@ func (c *session) failure(err error) error {
 		e.Retry = k.retry
 		e.Fix = k.advice
 		said, _, _ := strings.Cut(api.ErrorMessage(), " Encoded authorization failure message:")
+
 		if op := (*smithy.OperationError)(nil); e.Code == unauthorized && errors.As(err, &op) {
 			e.Fix = i18n.Textf("the account needs more rights for ec2:%s, see docs/targets/ec2.md", op.OperationName)
 		}
+
 		e.Err = short{i18n.Textf("%s (%s)", said, e.Code), err}
+
 	case errors.Is(err, errNested):
 		e.Class = target.Invalid
 		e.Fix = "use another target for it"
+
 	case errors.Is(err, errInvalid):
 		e.Class = target.Invalid
+
 	case errors.Is(err, errMissing), errors.Is(err, errGone):
 		e.Class = target.NotFound
+
 	case errors.Is(err, errNoDefaultNetwork):
 		e.Fix = i18n.Textf(subnetAdvice, c.region)
 		e.Class = target.NotFound
+
 	case errors.Is(err, errZone):
 		e.Class = target.Conflict
 		e.Fix = "set " + keyZone + " to the zone of the volume, and create the machine again"
+
 	case errors.Is(err, errBusy), errors.Is(err, errDeleting):
 		e.Class = target.Conflict
 		e.Retry = true
+
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled),
 		errors.As(err, &network) && network.Timeout():
 		e.Class = target.Timeout
 		e.Retry = true
 		e.Err = short{"the service did not answer in time", err}
+
 	case errors.Is(err, errAccount), strings.Contains(err.Error(), "get credentials"): // the SDK has no type for it
 		e.Class = target.Credentials
+
 	default:
 		e.Class = target.Unavailable
 		e.Retry = true
 	}
+
 	if e.Class == target.Credentials && c.profile != "" {
 		c.forget()
 		e.Fix = cmp.Or(e.Fix, i18n.Textf("check %s; %s", keyProfile, loginAdvice(c.profile)))
 	} else if e.Class == target.Credentials {
 		e.Fix = cmp.Or(e.Fix, keysAdvice)
 	}
+
 	return e
 }
 

@@ -51,6 +51,7 @@ func (c *session) ownGroups() ([]ownGroup, error) {
 	const prefix = "roboconf-" // a name must not begin with sg-
 	f, err := c.firewall()
 	shared := c.deployment().Key
+
 	instance := shared
 	instance.Scope = c.spec.Key.Scope
 	return []ownGroup{
@@ -78,6 +79,7 @@ func (c *session) makeFirewall(ctx context.Context, vpc string) ([]string, error
 			})
 		}
 	}
+
 	return ids, err
 }
 
@@ -87,6 +89,7 @@ func (c *session) makeGroup(ctx context.Context, vpc string, own ownGroup) (stri
 	if err != nil {
 		return "", err
 	}
+
 	if len(found) == 0 {
 		out, err := c.api.CreateSecurityGroup(ctx, c.groupRequest(vpc, own))
 		if err != nil {
@@ -94,16 +97,20 @@ func (c *session) makeGroup(ctx context.Context, vpc string, own ownGroup) (stri
 		}
 		return *out.GroupId, c.setRules(ctx, types.SecurityGroup{GroupId: out.GroupId}, own)
 	}
+
 	if !c.isOwn(found[0]) {
 		return "", i18n.Errorf("%w: the security group %s lacks the labels of this deployment; delete it",
 			errInvalid, own.name)
 	}
+
 	return *found[0].GroupId, c.setRules(ctx, found[0], own)
 }
 
 func (c *session) groupRequest(vpc string, own ownGroup) *ec2.CreateSecurityGroupInput {
 	return &ec2.CreateSecurityGroupInput{
-		GroupName: &own.name, Description: &own.description, VpcId: &vpc,
+		GroupName:         &own.name,
+		Description:       &own.description,
+		VpcId:             &vpc,
 		TagSpecifications: []types.TagSpecification{tagged(types.ResourceTypeSecurityGroup, c.deployment().Labels())},
 	}
 }
@@ -119,14 +126,18 @@ func (c *session) setRules(ctx context.Context, g types.SecurityGroup, own ownGr
 	want := own.rules(*g.GroupId)
 	if stale := without(has, want); len(stale) > 0 {
 		_, err = c.api.RevokeSecurityGroupIngress(ctx, &ec2.RevokeSecurityGroupIngressInput{
-			GroupId: g.GroupId, IpPermissions: permissionsOf(stale),
+			GroupId:       g.GroupId,
+			IpPermissions: permissionsOf(stale),
 		})
 	}
+
 	if missing := without(want, has); len(missing) > 0 && err == nil {
 		_, err = c.api.AuthorizeSecurityGroupIngress(ctx, &ec2.AuthorizeSecurityGroupIngressInput{
-			GroupId: g.GroupId, IpPermissions: permissionsOf(missing),
+			GroupId:       g.GroupId,
+			IpPermissions: permissionsOf(missing),
 		})
 	}
+
 	return err
 }
 
@@ -134,6 +145,7 @@ func (c *session) setRules(ctx context.Context, g types.SecurityGroup, own ownGr
 // returns their ids.
 func (c *session) updateFirewall(ctx context.Context, i types.Instance) ([]string, error) {
 	wanted, err := c.ownGroups()
+
 	has := func(own ownGroup) bool {
 		return slices.ContainsFunc(i.SecurityGroups, func(g types.GroupIdentifier) bool {
 			return aws.ToString(g.GroupName) == own.name
@@ -142,6 +154,7 @@ func (c *session) updateFirewall(ctx context.Context, i types.Instance) ([]strin
 	if err != nil || !slices.ContainsFunc(wanted, has) {
 		return nil, err
 	}
+
 	return c.makeFirewall(ctx, aws.ToString(i.VpcId))
 }
 
@@ -159,6 +172,7 @@ func (c *session) unusedGroups(
 			all = append(all, target.Leftover{Key: key, Origin: target.OriginOf(own), Kind: kindGroup, ID: *g.GroupId})
 		}
 	}
+
 	return all, err
 }
 
@@ -167,10 +181,12 @@ func (c *session) removeGroup(ctx context.Context, id string) error {
 	if err != nil || len(found) == 0 || !c.isOwn(found[0]) {
 		return err
 	}
+
 	_, err = c.api.DeleteSecurityGroup(ctx, &ec2.DeleteSecurityGroupInput{GroupId: &id})
 	if codeOf(err) == groupNotFound {
 		return nil
 	}
+
 	return err
 }
 
@@ -185,6 +201,7 @@ func (c *session) securityGroups(ctx context.Context, filters ...types.Filter) (
 		}
 		all = append(all, page.SecurityGroups...)
 	}
+
 	return slices.DeleteFunc(all, func(g types.SecurityGroup) bool {
 		return !fits(filters, g.Tags, map[string]string{
 			"group-id": aws.ToString(g.GroupId), "group-name": aws.ToString(g.GroupName),

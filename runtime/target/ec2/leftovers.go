@@ -18,18 +18,22 @@ func (h *Handler) Leftovers(
 	if err != nil {
 		return nil, err
 	}
+
 	disks, err := c.disks(ctx, of(domain), with("status", string(types.VolumeStateAvailable)))
 	if err != nil {
 		return nil, c.failure(err)
 	}
+
 	machines, err := h.List(ctx, properties, domain)
 	if err != nil {
 		return nil, err
 	}
+
 	used := map[target.Key]bool{}
 	for _, m := range machines {
 		used[m.Key] = true
 	}
+
 	var all []target.Leftover
 	for _, d := range disks {
 		own := labels(d.Tags)
@@ -44,6 +48,7 @@ func (h *Handler) Leftovers(
 			})
 		}
 	}
+
 	groups, err := c.unusedGroups(ctx, domain, machines)
 	return append(all, groups...), c.failure(err)
 }
@@ -55,12 +60,15 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 	if err != nil {
 		return err
 	}
+
 	if l.Kind == kindGroup {
 		return c.failure(c.removeGroup(ctx, l.ID))
 	}
+
 	found, err := c.disks(ctx, with("volume-id", l.ID), with("tag:"+target.LabelToken, l.Key.Token()))
 	if err == nil && len(found) > 0 {
 		err = c.remove(ctx, l.ID)
 	}
+
 	return c.failure(err)
 }

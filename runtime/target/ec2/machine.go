@@ -44,21 +44,26 @@ func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 	if err == nil && strings.Count(s.Key.Scope, "/") > 1 {
 		err = errNested
 	}
+
 	if err != nil {
 		return none, c.failure(err)
 	}
+
 	found, ended, err := c.findInstance(ctx)
 	if err != nil {
 		return none, c.failure(err)
 	}
+
 	if found == nil {
 		if found, err = c.launch(ctx, ended); err != nil {
 			return none, c.failure(err)
 		}
 	}
+
 	if phaseOf(*found) == target.Deleting {
 		return none, c.failure(errDeleting)
 	}
+
 	return c.machine(*found), nil
 }
 
@@ -68,18 +73,22 @@ func (c *session) findInstance(ctx context.Context) (found *types.Instance, ende
 	if err == nil && len(all) == 0 && c.spec.ID != "" { // somebody may have removed its labels
 		all, err = c.instances(ctx, with("instance-id", c.spec.ID))
 	}
+
 	for _, i := range all {
 		if k, labelled := target.KeyOf(labels(i.Tags)); labelled && k != c.spec.Key {
 			continue
 		}
+
 		if phaseOf(i) == target.Absent {
 			ended = append(ended, i)
 			continue
 		}
+
 		if found == nil || phaseOf(*found) == target.Deleting {
 			found = &i
 		}
 	}
+
 	return found, ended, err
 }
 
@@ -93,6 +102,7 @@ func (c *session) awaitInstance(ctx context.Context) (found *types.Instance, end
 		if err != nil || found != nil || known || n == repeats {
 			return found, ended, err
 		}
+
 		if err := target.Pause(ctx, c.h.settle/repeats); err != nil {
 			return nil, nil, err
 		}
@@ -107,20 +117,25 @@ func (c *session) launch(ctx context.Context, ended []types.Instance) (*types.In
 	if err != nil {
 		return nil, err
 	}
+
 	series := c.spec.Key.Token()
 	if began := c.spec.Origin.Began; !began.IsZero() {
 		series += fmt.Sprintf("-%d", began.Unix())
 	}
+
 	for n := range 100 {
 		token := fmt.Sprintf("%s-%d", series, n)
 		if slices.ContainsFunc(ended, func(i types.Instance) bool { return aws.ToString(i.ClientToken) == token }) {
 			continue
 		}
+
 		in.ClientToken = aws.String(token)
+
 		if found, err := c.launchWith(ctx, in); err != nil || found != nil {
 			return found, err
 		}
 	}
+
 	return nil, i18n.Errorf("too many instances of this machine ended")
 }
 
@@ -131,12 +146,14 @@ func (c *session) launchWith(ctx context.Context, in *ec2.RunInstancesInput) (*t
 		out, err = c.run(ctx, in)
 		return err
 	}
+
 	var err error
 	if c.ownsFirewall() {
 		err = c.whileSettling(ctx, run)
 	} else {
 		err = run()
 	}
+
 	switch {
 	case codeOf(err) == tokenMismatch:
 		return c.awaitEarlier(ctx)
@@ -145,6 +162,7 @@ func (c *session) launchWith(ctx context.Context, in *ec2.RunInstancesInput) (*t
 	case err != nil || len(out.Instances) != 1 || phaseOf(out.Instances[0]) == target.Absent:
 		return nil, err
 	}
+
 	return &out.Instances[0], nil
 }
 
@@ -169,6 +187,7 @@ func (c *session) run(ctx context.Context, in *ec2.RunInstancesInput) (*ec2.RunI
 			return out, err
 		}
 	}
+
 	return c.api.RunInstances(ctx, in)
 }
 
@@ -180,28 +199,34 @@ func (c *session) machine(i types.Instance) target.Machine {
 		Phase:   phaseOf(i),
 		Address: cmp.Or(aws.ToString(i.PublicIpAddress), aws.ToString(i.PrivateIpAddress)),
 	}
+
 	if i.StateReason != nil && m.Phase != target.Running {
 		m.Reason = aws.ToString(i.StateReason.Message)
 	}
+
 	return m
 }
 
 // Observe implements target.Handler.
 func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: s.Key, ID: s.ID}
+
 	c, err := h.open(ctx, "look at the machine", s)
 	if err != nil {
 		return none, err
 	}
+
 	scan := c.findInstance
 	if s.ID != "" { // a manager takes an absent machine for lost
 		scan = c.awaitInstance
 	}
+
 	found, ended, err := scan(ctx)
 	left := ""
 	if err == nil && found == nil && len(ended) > 0 {
 		left, err = c.remains(ctx)
 	}
+
 	switch {
 	case err != nil:
 		return none, c.failure(err)
@@ -212,12 +237,15 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 		none.Reason = "its instance is gone, its volume " + left + " is not"
 		return none, nil
 	}
+
 	none.Phase = target.Absent
+
 	for _, i := range ended {
 		if *i.InstanceId == s.ID { // otherwise it was an earlier one, and the next may be invisible yet
 			none.Reason = cmp.Or(c.machine(i).Reason, "it was terminated")
 		}
 	}
+
 	return none, nil
 }
 
@@ -229,6 +257,7 @@ func (h *Handler) Advance(
 	if err != nil {
 		return false, 0, err
 	}
+
 	i, _, err := c.findInstance(ctx)
 	switch {
 	case err != nil:
@@ -240,6 +269,7 @@ func (h *Handler) Advance(
 		done, err = c.finish(ctx, *i)
 		done = done && seen.Address == c.machine(*i).Address
 	}
+
 	return done && err == nil, pollInterval, c.failure(err)
 }
 
@@ -248,11 +278,13 @@ func (c *session) finish(ctx context.Context, i types.Instance) (bool, error) {
 	if c.elastic != "" && aws.ToString(i.PublicIpAddress) != c.elastic {
 		return false, c.associate(ctx, *i.InstanceId)
 	}
+
 	for _, v := range c.volumes {
 		if done, err := c.mount(ctx, i, v); !done || err != nil {
 			return false, err
 		}
 	}
+
 	return true, nil
 }
 
@@ -262,9 +294,13 @@ func (c *session) associate(ctx context.Context, id string) error {
 	if err != nil || len(out.Addresses) == 0 || aws.ToString(out.Addresses[0].InstanceId) == id {
 		return err
 	}
+
 	_, err = c.api.AssociateAddress(ctx, &ec2.AssociateAddressInput{
-		AllocationId: out.Addresses[0].AllocationId, InstanceId: aws.String(id), AllowReassociation: aws.Bool(false),
+		AllocationId:       out.Addresses[0].AllocationId,
+		InstanceId:         aws.String(id),
+		AllowReassociation: aws.Bool(false),
 	})
+
 	return err
 }
 
@@ -274,6 +310,7 @@ func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 	if err != nil {
 		return err
 	}
+
 	found, _, err := c.awaitInstance(ctx) // a process may have died right after its request
 	if err == nil {
 		err = c.release(ctx) // first, because the instance is the reason to come back after a failure
@@ -281,6 +318,7 @@ func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 	if err == nil && found != nil && phaseOf(*found) != target.Deleting {
 		_, err = c.api.TerminateInstances(ctx, &ec2.TerminateInstancesInput{InstanceIds: []string{*found.InstanceId}})
 	}
+
 	return c.failure(err)
 }
 
@@ -290,10 +328,12 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	if err != nil {
 		return nil, err
 	}
+
 	found, err := c.instances(ctx, of(domain))
 	if err != nil {
 		return nil, c.failure(err)
 	}
+
 	var all []target.Machine
 	for _, i := range found {
 		own := labels(i.Tags)
@@ -305,5 +345,6 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 			all = append(all, m)
 		}
 	}
+
 	return all, nil
 }

@@ -36,6 +36,7 @@ func exitOf(s types.Subnet, tables []types.RouteTable) exit {
 			}
 		}
 	}
+
 	best := noExit
 	for _, r := range routes {
 		switch gateway := aws.ToString(r.GatewayId); {
@@ -48,6 +49,7 @@ func exitOf(s types.Subnet, tables []types.RouteTable) exit {
 			best = max(best, indirectExit)
 		}
 	}
+
 	return best
 }
 
@@ -62,6 +64,7 @@ func (c *session) routeTables(ctx context.Context, filters ...types.Filter) ([]t
 		}
 		all = append(all, page.RouteTables...)
 	}
+
 	return all, nil
 }
 
@@ -79,16 +82,19 @@ func (c *session) findSubnet(ctx context.Context) (types.Subnet, error) {
 		in = &ec2.DescribeSubnetsInput{SubnetIds: []string{c.subnet}}
 		missing = i18n.Errorf("%w subnet %s", errMissing, c.subnet)
 	}
+
 	out, err := c.api.DescribeSubnets(ctx, in)
 	if err != nil {
 		return types.Subnet{}, err
 	}
+
 	at := slices.IndexFunc(out.Subnets, func(s types.Subnet) bool {
 		return aws.ToString(s.SubnetId) == c.subnet || (c.subnet == "" && aws.ToBool(s.DefaultForAz))
 	})
 	if at < 0 {
 		return types.Subnet{}, missing
 	}
+
 	return out.Subnets[at], nil
 }
 
@@ -116,6 +122,7 @@ func (c *session) givenGroups(ctx context.Context, s types.Subnet) ([]types.Secu
 	} else if c.groups != nil {
 		filter = with("group-name", c.groups...)
 	}
+
 	found, err := c.securityGroups(ctx, with("vpc-id", aws.ToString(s.VpcId)), filter)
 	for _, name := range filter.Values {
 		is := func(g types.SecurityGroup) bool { return *g.GroupId == name || aws.ToString(g.GroupName) == name }
@@ -123,6 +130,7 @@ func (c *session) givenGroups(ctx context.Context, s types.Subnet) ([]types.Secu
 			err = i18n.Errorf("%w security group %s in the network of the subnet %s", errMissing, name, *s.SubnetId)
 		}
 	}
+
 	return found, err
 }
 
@@ -134,10 +142,12 @@ func (c *session) connect(ctx context.Context, in *ec2.RunInstancesInput) error 
 		in.SecurityGroupIds = c.groupIDs
 		return nil
 	}
+
 	s, err := c.findSubnet(ctx)
 	if err != nil {
 		return err
 	}
+
 	public, err := c.asksForAddress(ctx, s)
 	ids := c.groupIDs
 	switch {
@@ -152,14 +162,20 @@ func (c *session) connect(ctx context.Context, in *ec2.RunInstancesInput) error 
 	case c.ownsFirewall():
 		ids, err = c.makeFirewall(ctx, *s.VpcId)
 	}
+
 	if !public {
 		in.SubnetId = optional(c.subnet)
 		in.SecurityGroupIds = ids
 		return err
 	}
+
 	in.NetworkInterfaces = []types.InstanceNetworkInterfaceSpecification{{
-		DeviceIndex: aws.Int32(0), SubnetId: optional(c.subnet), Groups: ids, AssociatePublicIpAddress: aws.Bool(true),
-		DeleteOnTermination: aws.Bool(true),
+		DeviceIndex:              aws.Int32(0),
+		SubnetId:                 optional(c.subnet),
+		Groups:                   ids,
+		AssociatePublicIpAddress: aws.Bool(true),
+		DeleteOnTermination:      aws.Bool(true),
 	}}
+
 	return err
 }

@@ -25,14 +25,17 @@ func (s settings) parts(image disk, public bool) []target.Part {
 		{Kind: target.PartMachine, Name: s.size, Place: s.region},
 		{Kind: target.PartVolume, Name: image.kind, Place: s.region, GB: cmp.Or(s.systemDisk, image.gb)},
 	}
+
 	for _, v := range s.volumes {
 		all = append(all, target.Part{Kind: target.PartVolume, Name: v.kind, Place: s.region, GB: v.size})
 	}
+
 	if s.elastic != "" {
 		all = append(all, target.Part{Kind: target.PartAddress, Name: "elastic", Place: s.region})
 	} else if public {
 		all = append(all, target.Part{Kind: target.PartAddress, Name: "public", Place: s.region})
 	}
+
 	return slices.DeleteFunc(all, func(p target.Part) bool { return p.Kind == target.PartVolume && p.Name == "" })
 }
 
@@ -42,19 +45,23 @@ func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) (
 	if err != nil {
 		return nil, err
 	}
+
 	image, err := c.describeImage(ctx)
 	for n, v := range c.volumes {
 		if err == nil {
 			c.volumes[n], err = c.measured(ctx, v)
 		}
 	}
+
 	public := true
 	if err == nil && c.subnet != "" {
 		public, err = c.getsAddress(ctx)
 	}
+
 	if err != nil {
 		return nil, c.failure(err)
 	}
+
 	return c.parts(systemDiskOf(image), public), nil
 }
 
@@ -69,6 +76,7 @@ func (c *session) measured(ctx context.Context, v volume) (_ volume, err error) 
 			v.kind = string(found[0].VolumeType)
 		}
 	}
+
 	return v, err
 }
 

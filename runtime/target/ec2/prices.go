@@ -39,9 +39,11 @@ func queryFor(p target.Part) priceQuery {
 		q.ServiceCode = "AmazonVPC"
 		q.usage = "PublicIPv4:InUseAddress"
 	}
+
 	for pair := range slices.Chunk(fields, 2) {
 		q.Filters = append(q.Filters, priceFilter{"TERM_MATCH", pair[0], pair[1]})
 	}
+
 	return q
 }
 
@@ -58,10 +60,12 @@ func (q priceQuery) pricesIn(entry, currency string) ([]float64, error) {
 			}
 		}
 	}
+
 	err := json.Unmarshal([]byte(entry), &e)
 	if err != nil || !strings.HasSuffix(e.Product.Attributes.UsageType, q.usage) {
 		return nil, err
 	}
+
 	var all []float64
 	for _, term := range e.Terms.OnDemand {
 		for _, d := range term.PriceDimensions {
@@ -71,6 +75,7 @@ func (q priceQuery) pricesIn(entry, currency string) ([]float64, error) {
 			}
 		}
 	}
+
 	return all, nil
 }
 
@@ -82,6 +87,7 @@ func (h *Handler) FetchPrices(
 	if err != nil {
 		return target.Prices{}, err
 	}
+
 	// The service is in a few regions only, and has the prices of all.
 	s := service{"Pricing", "api.pricing", "pricing", "AWSPriceListService", "us-east-1"}
 	prices := target.Prices{Currency: "USD", Of: map[target.Part]float64{}}
@@ -89,11 +95,13 @@ func (h *Handler) FetchPrices(
 		s.region = "cn-northwest-1"
 		prices.Currency = "CNY"
 	}
+
 	var unknown error
 	for _, p := range parts {
 		if _, known := prices.Of[p]; known {
 			continue
 		}
+
 		found, err := c.pricesOf(ctx, s, queryFor(p), prices.Currency)
 		switch {
 		case err != nil:
@@ -105,6 +113,7 @@ func (h *Handler) FetchPrices(
 				i18n.Errorf("%w single price of the %s %s in %s", errMissing, p.Kind, p.Name, p.Place))
 		}
 	}
+
 	return prices, c.failure(unknown)
 }
 
@@ -116,9 +125,11 @@ func (c *session) pricesOf(ctx context.Context, s service, q priceQuery, currenc
 			PriceList []string
 			NextToken string
 		}
+
 		if err := c.ask(ctx, s, "GetProducts", q, &out); err != nil {
 			return nil, err
 		}
+
 		for _, entry := range out.PriceList {
 			prices, err := q.pricesIn(entry, currency)
 			if err != nil {
@@ -126,10 +137,12 @@ func (c *session) pricesOf(ctx context.Context, s service, q priceQuery, currenc
 			}
 			all = append(all, prices...)
 		}
+
 		if out.NextToken == "" || out.NextToken == q.NextToken {
 			slices.Sort(all)
 			return slices.Compact(all), nil
 		}
+
 		q.NextToken = out.NextToken
 	}
 }

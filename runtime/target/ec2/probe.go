@@ -28,6 +28,7 @@ func (c *session) probe(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	size, err := c.describeSize(ctx)
 	if err == nil {
 		err = c.checkProcessor(image, size.processor)
@@ -35,18 +36,22 @@ func (c *session) probe(ctx context.Context) error {
 	if err == nil && c.pair != "" {
 		_, err = c.api.DescribeKeyPairs(ctx, &ec2.DescribeKeyPairsInput{KeyNames: []string{c.pair}})
 	}
+
 	for _, v := range c.volumes {
 		if err == nil && !strings.HasPrefix(v.source, "vol-") {
 			err = c.checkNewVolume(ctx, v)
 		}
 	}
+
 	if err != nil {
 		return err
 	}
+
 	in, err := c.request(ctx, true)
 	if err == nil {
 		_, err = c.api.RunInstances(ctx, in)
 	}
+
 	return dryRunError(err)
 }
 
@@ -91,6 +96,7 @@ func (h *Handler) Processor(ctx context.Context, properties map[string]string) (
 	if err != nil {
 		return "", err
 	}
+
 	size, err := c.describeSize(ctx)
 	return size.processor, c.failure(err)
 }

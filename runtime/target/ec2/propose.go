@@ -43,11 +43,13 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.P
 		p.endpoint = withScheme(p.ask(target.TopicEndpoint, given))
 		p.set(keyEndpoint, given, "")
 	}
+
 	for _, step := range []func(context.Context) error{p.askProfile, p.askRegion, p.askSize, p.askImage, p.askSubnet} {
 		if err := step(ctx); err != nil || p.last().Value == "" {
 			return p.Proposal, p.failure(err)
 		}
 	}
+
 	return p.Proposal, nil
 }
 
@@ -85,9 +87,11 @@ func profiles() (names []string) {
 			names = append(names, match[1]+match[2])
 		}
 	}
+
 	read(cmp.Or(os.Getenv("AWS_CONFIG_FILE"), config.DefaultSharedConfigFilename()), configSection)
 	read(cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), config.DefaultSharedCredentialsFilename()), keysSection)
 	slices.Sort(names)
+
 	return slices.Compact(names)
 }
 
@@ -100,23 +104,29 @@ func (p *proposer) askProfile(ctx context.Context) error {
 			fallback = names[0]
 		}
 	}
+
 	p.profile = p.ask(target.TopicProfile, cmp.Or(os.Getenv("AWS_PROFILE"), fallback), choicesOf(names)...)
 	if p.profile == "" {
 		return nil
 	}
+
 	p.set(keyProfile, p.profile, "")
 	p.forget() // the user may have logged in since the last proposal
+
 	err := p.login(ctx)
 	if err == nil {
 		_, err = p.account.Credentials.Retrieve(ctx)
 	}
+
 	if err == nil {
 		return nil
 	}
+
 	reason := short{i18n.Textf("there is no valid login for the profile %s", p.profile), err}
 	if slices.Contains(names, p.profile) {
 		reason.text = i18n.Textf("%s: %s", reason.text, err)
 	}
+
 	return &target.Error{
 		Op:     i18n.Key(p.op),
 		Target: Name,
@@ -137,6 +147,7 @@ func (p *proposer) askRegion(ctx context.Context) error {
 			names = append(names, aws.ToString(r.RegionName))
 		}
 	}
+
 	slices.Sort(names)
 	p.region = p.ask(target.TopicRegion, home, choicesOf(names)...)
 	switch {
@@ -147,6 +158,7 @@ func (p *proposer) askRegion(ctx context.Context) error {
 	case names != nil && !slices.Contains(names, p.region):
 		return i18n.Errorf("%w region %s in this account; it has %s", errMissing, p.region, strings.Join(names, ", "))
 	}
+
 	p.set(keyRegion, p.region, "")
 	p.forget()
 	return p.login(ctx)
@@ -157,15 +169,19 @@ func (p *proposer) askSize(ctx context.Context) error {
 	for _, family := range usualFamilies {
 		patterns = append(patterns, family+".*")
 	}
+
 	filters := []types.Filter{with("instance-type", patterns...)}
 	usual, err := p.sizes(ctx, &ec2.DescribeInstanceTypesInput{Filters: filters})
+
 	rank := func(s size) int {
 		family, _, _ := strings.Cut(s.name, ".")
 		return slices.Index(usualFamilies, family)
 	}
+
 	slices.SortFunc(usual, func(a, b size) int {
 		return cmp.Or(rank(a)-rank(b), a.mib-b.mib, strings.Compare(a.name, b.name))
 	})
+
 	var choices []target.Choice
 	fallback := ""
 	for _, s := range usual {
@@ -174,13 +190,16 @@ func (p *proposer) askSize(ctx context.Context) error {
 		}
 		choices = append(choices, target.Choice{Value: s.name, Detail: s.detail()})
 	}
+
 	p.size = p.ask(target.TopicSize, fallback, choices...)
 	if err != nil || p.size == "" {
 		return err
 	}
+
 	chosen, err := p.describeSize(ctx)
 	p.processor = chosen.processor
 	p.set(keySize, p.size, "")
+
 	return err
 }
 
@@ -197,20 +216,24 @@ func (p *proposer) debianImages(ctx context.Context) ([]target.Choice, error) {
 	const listed = 5
 	prefix := debianPrefix + p.answers.Debian().Number() + "-" + p.processor + "-"
 	out, err := p.api.DescribeImages(ctx, &ec2.DescribeImagesInput{
-		Owners: []string{debianOwner}, Filters: []types.Filter{with("name", prefix+"*"), with("state", "available")},
+		Owners:  []string{debianOwner},
+		Filters: []types.Filter{with("name", prefix+"*"), with("state", "available")},
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	slices.SortFunc(out.Images, func(a, b types.Image) int {
 		return strings.Compare(aws.ToString(b.CreationDate), aws.ToString(a.CreationDate))
 	})
+
 	var all []target.Choice
 	for _, i := range out.Images { // anybody can publish an image with such a name
 		if name := aws.ToString(i.Name); aws.ToString(i.OwnerId) == debianOwner && strings.HasPrefix(name, prefix) {
 			all = append(all, target.Choice{Value: aws.ToString(i.ImageId), Detail: name})
 		}
 	}
+
 	return all[:min(listed, len(all))], nil
 }
 
@@ -227,10 +250,12 @@ func (p *proposer) askImage(ctx context.Context) error {
 	if err != nil || p.image == "" {
 		return err
 	}
+
 	image, err := p.describeImage(ctx)
 	if err != nil {
 		return err
 	}
+
 	p.set(keyImage, p.image, aws.ToString(image.Name))
 	return p.checkProcessor(image, p.processor)
 }
@@ -242,11 +267,13 @@ func (p *proposer) askSubnet(ctx context.Context) error {
 			return err
 		}
 	}
+
 	choices, err := p.publicSubnets(ctx)
 	p.subnet = p.ask(target.TopicPublicNetwork, first(choices), choices...)
 	if err != nil || p.subnet == "" {
 		return cmp.Or(err, errNoDefaultNetwork)
 	}
+
 	p.set(keySubnet, p.subnet, "")
 	_, err = p.findSubnet(ctx)
 	return err
@@ -258,10 +285,12 @@ func (p *proposer) publicSubnets(ctx context.Context) ([]target.Choice, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	out, err := p.api.DescribeSubnets(ctx, &ec2.DescribeSubnetsInput{})
 	if err != nil {
 		return nil, err
 	}
+
 	var all []target.Choice
 	for _, s := range out.Subnets {
 		if exitOf(s, tables) == internetExit {
@@ -270,6 +299,7 @@ func (p *proposer) publicSubnets(ctx context.Context) ([]target.Choice, error) {
 			all = append(all, target.Choice{Value: *s.SubnetId, Detail: strings.Join(facts, ", ")})
 		}
 	}
+
 	slices.SortFunc(all, func(a, b target.Choice) int { return strings.Compare(a.Detail, b.Detail) })
 	return all, nil
 }

@@ -30,9 +30,11 @@ var standardQuotas = quotas{"L-1216C47A", "L-34B43A08"}
 func quotaOf(size string, spot bool) string {
 	end := strings.IndexFunc(size+".", func(r rune) bool { return r < 'a' || r > 'z' })
 	q := cmp.Or(familyQuotas[size[:end]], standardQuotas)
+
 	if spot {
 		return q.spot
 	}
+
 	return q.onDemand
 }
 
@@ -43,18 +45,22 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 	if err != nil {
 		return nil, err
 	}
+
 	size, err := c.describeSize(ctx)
 	if err != nil {
 		return nil, c.failure(err)
 	}
+
 	running, err := c.instances(ctx, with("instance-state-name", "pending", "running"))
 	if err != nil {
 		return nil, c.failure(err)
 	}
+
 	names := map[string]string{
 		"true": i18n.Key("virtual processors, spot or on demand"),
 		"only": i18n.Key("virtual processors of spot machines"),
 	}
+
 	u := target.Usage{Name: cmp.Or(names[c.spot], i18n.Key("virtual processors")), Each: size.cores}
 	var accounts []string
 	for _, spot := range map[string][]bool{"false": {false}, "true": {false, true}, "only": {true}}[c.spot] {
@@ -62,14 +68,17 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 		if code == "" {
 			continue
 		}
+
 		limit, account, err := c.quota(ctx, code)
 		if err != nil {
 			return nil, c.failure(err)
 		}
+
 		u.Limit += limit
 		u.Used += used(running, code)
 		accounts = append(accounts, account)
 	}
+
 	u.Account = strings.Join(accounts, " ")
 	return []target.Usage{u}, nil
 }
@@ -95,14 +104,17 @@ func (c *session) quota(ctx context.Context, code string) (maximum int, name str
 			QuotaArn    string
 		}
 	}
+
 	s := service{"Service Quotas", "servicequotas", "servicequotas", "ServiceQuotasV20190624", c.region}
 	err = c.ask(ctx, s, "GetServiceQuota", map[string]string{"ServiceCode": "ec2", "QuotaCode": code}, &out)
 	if err != nil {
 		return 0, "", err
 	}
+
 	if reason := out.Quota.ErrorReason; out.Quota.Value == nil {
 		return 0, "", i18n.Errorf("the quota %s has no value: %s",
 			code, cmp.Or(reason.ErrorMessage, reason.ErrorCode, "?"))
 	}
+
 	return int(*out.Quota.Value), out.Quota.QuotaArn, nil
 }

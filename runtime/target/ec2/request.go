@@ -23,6 +23,7 @@ func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesIn
 	if err != nil {
 		return nil, i18n.Errorf("%w: %w", errInvalid, err)
 	}
+
 	own := c.spec.Labels()
 	own["Name"] = c.spec.Key.Name(nameLimit)
 	in := &ec2.RunInstancesInput{
@@ -38,17 +39,20 @@ func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesIn
 			tagged(types.ResourceTypeVolume, c.volumeLabels("", true)),
 		},
 	}
+
 	if dryRun {
 		in.DryRun = &dryRun
 	}
 	if c.spec.EndsItself {
 		in.InstanceInitiatedShutdownBehavior = types.ShutdownBehaviorTerminate
 	}
+
 	if strings.HasPrefix(c.role, "arn:") {
 		in.IamInstanceProfile = &types.IamInstanceProfileSpecification{Arn: &c.role}
 	} else if c.role != "" {
 		in.IamInstanceProfile = &types.IamInstanceProfileSpecification{Name: &c.role}
 	}
+
 	if name, version, _ := strings.Cut(c.template, ":"); name != "" {
 		in.LaunchTemplate = &types.LaunchTemplateSpecification{LaunchTemplateName: &name, Version: optional(version)}
 		if strings.HasPrefix(name, "lt-") {
@@ -56,6 +60,7 @@ func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesIn
 			in.LaunchTemplate.LaunchTemplateId = &name
 		}
 	}
+
 	zone, err := c.place(ctx)
 	if err == nil && zone != "" {
 		in.Placement = &types.Placement{AvailabilityZone: &zone}
@@ -66,6 +71,7 @@ func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesIn
 	if err == nil {
 		err = c.connect(ctx, in)
 	}
+
 	return in, err
 }
 
@@ -75,6 +81,7 @@ func (c *session) resizedDisk(ctx context.Context) ([]types.BlockDeviceMapping, 
 	if minimum := systemDiskOf(image).gb; c.systemDisk < minimum {
 		err = i18n.Errorf("%w: %s is %d, but the image has %d GB", errInvalid, keySystemDisk, c.systemDisk, minimum)
 	}
+
 	gb := int32(min(c.systemDisk, math.MaxInt32))
 	ebs := &types.EbsBlockDevice{VolumeSize: &gb, DeleteOnTermination: aws.Bool(true)}
 	return []types.BlockDeviceMapping{{DeviceName: image.RootDeviceName, Ebs: ebs}}, err
@@ -86,6 +93,7 @@ func (c *session) place(ctx context.Context) (string, error) {
 	if c.zone != "" || c.subnet != "" {
 		return c.zone, nil
 	}
+
 	for _, v := range c.volumes {
 		if found, err := c.find(ctx, v); err != nil || found != nil {
 			if err != nil {
@@ -94,6 +102,7 @@ func (c *session) place(ctx context.Context) (string, error) {
 			return aws.ToString(found.AvailabilityZone), nil
 		}
 	}
+
 	return "", nil
 }
 

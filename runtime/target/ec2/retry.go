@@ -44,6 +44,7 @@ func (h *Handler) repeat(ctx context.Context, temporary func(error) bool, do fun
 		if attempt == attempts || !temporary(err) {
 			return err
 		}
+
 		if err := target.Pause(ctx, h.backOff(attempt)); err != nil {
 			return err
 		}
@@ -56,9 +57,11 @@ func (c *session) whileSettling(ctx context.Context, do func() error) error {
 		groupNotFound, "InvalidSecurityGroupID.NotFound", "InvalidGroup.Duplicate",
 		"InvalidPermission.Duplicate", "InvalidPermission.NotFound",
 	}
+
 	err := c.h.repeat(ctx, func(err error) bool { return slices.Contains(races, codeOf(err)) }, do)
 	if slices.Contains(races, codeOf(err)) {
 		return short{i18n.Textf("%s: a new security group is not ready (%s)", errBusy, codeOf(err)), errBusy}
 	}
+
 	return err
 }

@@ -35,12 +35,14 @@ func (h *Handler) Review(ctx context.Context, s target.Spec) (target.Review, err
 	if err != nil || (c.template != "" && !c.overSSH && c.subnet == "") {
 		return target.Review{}, err
 	}
+
 	r := &review{settings: c.settings}
 	err = c.review(ctx, r)
 	if failed := (*target.Error)(nil); errors.As(c.failure(err), &failed) && failed.Class == target.NotFound {
 		r.block("%s", failed.Reason())
 		return r.Review, nil
 	}
+
 	return r.Review, c.failure(err)
 }
 
@@ -49,13 +51,16 @@ func (c *session) review(ctx context.Context, r *review) (err error) {
 	if err != nil {
 		return err
 	}
+
 	if c.ownsFirewall() {
 		r.checkOwnGroups()
 	}
+
 	r.place, err = c.findSubnet(ctx)
 	if err != nil {
 		return err
 	}
+
 	if !c.ownsFirewall() && (c.template == "" || len(c.groups)+len(c.groupIDs) > 0) {
 		groups, err := c.givenGroups(ctx, r.place)
 		if err != nil {
@@ -63,6 +68,7 @@ func (c *session) review(ctx context.Context, r *review) (err error) {
 		}
 		r.checkGivenGroups(groups)
 	}
+
 	way, err := c.exit(ctx, r.place)
 	switch {
 	case codeOf(err) == unauthorized:
@@ -72,17 +78,20 @@ func (c *session) review(ctx context.Context, r *review) (err error) {
 	default:
 		r.checkExit(way)
 	}
+
 	return nil
 }
 
 func (r *review) checkOwnGroups() {
 	r.Created = []i18n.Text{"security groups"}
 	r.OwnFirewall = true
+
 	for _, p := range r.firewall.Ports {
 		if p.Protocol == "sctp" {
 			r.warn("%s opens all ports of SCTP, because security groups cannot tell them apart", p)
 		}
 	}
+
 	if r.announcePublic {
 		r.warn("with address = public, machines reach only each other's published ports, if allow includes them")
 	}
@@ -95,7 +104,9 @@ func (r *review) checkGivenGroups(groups []types.SecurityGroup) {
 		has = append(has, rulesOf(g.IpPermissions)...)
 		leaves = leaves || len(g.IpPermissionsEgress) > 0
 	}
+
 	id := *groups[0].GroupId
+
 	name := aws.ToString(groups[0].GroupName)
 	covered := func(want cloud.Rule) bool {
 		return slices.ContainsFunc(has, func(r cloud.Rule) bool { return r.Covers(want) })
@@ -108,15 +119,18 @@ func (r *review) checkGivenGroups(groups []types.SecurityGroup) {
 		r.warn("members of the security group %s do not reach each other on all ports; add the rule: %s",
 			name, ruleCommand(cloud.Rule{Protocol: cloud.AllProtocols, Source: id}, r.region, id))
 	}
+
 	if !leaves {
 		r.warn("the security group %s lets nothing out, so machines cannot install packages", name)
 	}
+
 	for _, port := range r.firewall.Open() {
 		// A rule for a group of other machines counts, because a load balancer or the manager may be among them.
 		open := slices.ContainsFunc(has, func(h cloud.Rule) bool {
 			own := slices.ContainsFunc(groups, func(g types.SecurityGroup) bool { return *g.GroupId == h.Source })
 			return !own && h.Opens(supported(port.From("")))
 		})
+
 		for _, from := range r.firewall.Allow {
 			want := supported(port.From(from.String()))
 			switch {
@@ -146,6 +160,7 @@ func (r *review) checkExit(way exit) {
 	case way == internetExit && !hasPublic:
 		r.warn("the subnet %s gives no public addresses, so machines do not reach the internet; let it assign them", id)
 	}
+
 	switch {
 	case way == internetExit || way == noExit:
 	case r.announcePublic || r.elastic != "":

@@ -38,28 +38,37 @@ func rulesOf(permissions []types.IpPermission) []cloud.Rule {
 	for _, p := range permissions {
 		add := func(source *string) {
 			r := cloud.Rule{
-				Protocol: aws.ToString(p.IpProtocol), Source: aws.ToString(source),
-				First: aws.ToInt32(p.FromPort), Last: aws.ToInt32(p.ToPort),
+				Protocol: aws.ToString(p.IpProtocol),
+				Source:   aws.ToString(source),
+				First:    aws.ToInt32(p.FromPort),
+				Last:     aws.ToInt32(p.ToPort),
 			}
+
 			if !hasPorts(r) {
 				r.First = 0
 				r.Last = 0
 			}
+
 			all = append(all, r)
 		}
+
 		for _, from := range p.IpRanges {
 			add(from.CidrIp)
 		}
+
 		for _, from := range p.Ipv6Ranges {
 			add(from.CidrIpv6)
 		}
+
 		for _, from := range p.UserIdGroupPairs {
 			add(from.GroupId)
 		}
+
 		for _, from := range p.PrefixListIds {
 			add(from.PrefixListId)
 		}
 	}
+
 	return all
 }
 
@@ -75,6 +84,7 @@ func permissionsOf(rules []cloud.Rule) []types.IpPermission {
 			p.FromPort = &r.First
 			p.ToPort = &r.Last
 		}
+
 		switch {
 		case strings.HasPrefix(r.Source, "sg-"):
 			p.UserIdGroupPairs = []types.UserIdGroupPair{{GroupId: &r.Source}}
@@ -85,8 +95,10 @@ func permissionsOf(rules []cloud.Rule) []types.IpPermission {
 		default:
 			p.IpRanges = []types.IpRange{{CidrIp: &r.Source}}
 		}
+
 		all = append(all, p)
 	}
+
 	return all
 }
 
@@ -107,8 +119,10 @@ func ruleCommand(r cloud.Rule, region, group string) string {
 		return strings.TrimSuffix(text, "--protocol ") +
 			fmt.Sprintf("--ip-permissions 'IpProtocol=%s,IpRanges=[{CidrIp=%s}]'", r.Protocol, r.Source)
 	}
+
 	if strings.HasPrefix(r.Source, "sg-") {
 		return text + " --source-group " + r.Source
 	}
+
 	return text + " --cidr " + r.Source
 }

@@ -36,16 +36,21 @@ func (c *session) addressOf(ctx context.Context, s service) string {
 	if c.inChina() {
 		domain += ".cn"
 	}
+
 	public := "https://" + s.host + "." + s.region + domain
+
 	if at, err := url.Parse(c.endpoint); c.endpoint != "" && err == nil {
 		if isAmazon(at) {
 			return public
 		}
+
 		if rest, found := strings.CutPrefix(at.Host, "ec2."); found {
 			at.Host = s.host + "." + rest
 		}
+
 		return at.Scheme + "://" + at.Host
 	}
+
 	type endpoints interface {
 		GetServiceBaseEndpoint(ctx context.Context, id string) (string, bool, error)
 	}
@@ -56,6 +61,7 @@ func (c *session) addressOf(ctx context.Context, s service) string {
 			}
 		}
 	}
+
 	return cmp.Or(aws.ToString(c.account.BaseEndpoint), public)
 }
 
@@ -78,30 +84,38 @@ func (c *session) askOnce(ctx context.Context, s service, operation string, body
 	if err != nil {
 		return err
 	}
+
 	r.Header.Set("Content-Type", "application/x-amz-json-1.1")
 	r.Header.Set("X-Amz-Target", s.prefix+"."+operation)
+
 	keys, err := c.account.Credentials.Retrieve(ctx)
 	if err != nil {
 		return i18n.Errorf("%w: %w", errAccount, err)
 	}
+
 	sum := sha256.Sum256(body)
 	err = v4.NewSigner().SignHTTP(ctx, keys, r, hex.EncodeToString(sum[:]), s.signing, s.region, time.Now())
 	if err != nil {
 		return err
 	}
+
 	answer, err := c.account.HTTPClient.Do(r)
 	if err != nil {
 		return err
 	}
 	defer answer.Body.Close()
+
 	decoder := json.NewDecoder(io.LimitReader(answer.Body, 8<<20))
+
 	if answer.StatusCode == http.StatusOK {
 		return decoder.Decode(out)
 	}
+
 	var refusal struct {
 		Kind    string `json:"__type"`
 		Message string
 	}
+
 	_ = decoder.Decode(&refusal) // without a body, the status says enough
 	code := refusal.Kind[strings.Index(refusal.Kind, "#")+1:]
 	return &smithy.GenericAPIError{Code: cmp.Or(code, answer.Status), Message: refusal.Message}

@@ -47,6 +47,7 @@ func (h *Handler) openWith(ctx context.Context, op i18n.Text, s target.Spec, ret
 	if err := r.Err(i18n.Key(op), s.Key.Scope); err != nil {
 		return c, err
 	}
+
 	return c, c.failure(c.login(ctx))
 }
 
@@ -60,14 +61,17 @@ func (c *session) login(ctx context.Context) (err error) {
 			return i18n.Errorf("%w: %w", errAccount, err)
 		}
 	}
+
 	if c.profile == "" {
 		c.account.Credentials = credentials.NewStaticCredentialsProvider(c.access, c.secret, "")
 	}
+
 	c.api = ec2.NewFromConfig(c.account, func(o *ec2.Options) {
 		o.Retryer = c.retryer
 		o.RetryMaxAttempts = 0
 		o.BaseEndpoint = cmp.Or(optional(c.endpoint), o.BaseEndpoint)
 	})
+
 	return nil
 }
 
@@ -75,13 +79,16 @@ func (c *session) login(ctx context.Context) (err error) {
 func (h *Handler) account(ctx context.Context, profile, region string) (aws.Config, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if known, found := h.accounts[profile+" "+region]; found {
 		return known, nil
 	}
+
 	loaded, err := h.load(ctx, profile, region)
 	if err == nil {
 		h.accounts[profile+" "+region] = loaded
 	}
+
 	return loaded, err
 }
 
@@ -94,18 +101,22 @@ func (h *Handler) load(ctx context.Context, profile, region string) (aws.Config,
 			t.ResponseHeaderTimeout = own.ResponseHeaderTimeout
 		}
 	})
+
 	options := []func(*config.LoadOptions) error{
 		config.WithRegion(region),
 		config.WithHTTPClient(base),
 		config.WithRetryer(noRetries),
 	}
+
 	if profile != "default" && profile != "" { // that is the whole chain: environment, files, the role of this host
 		options = append(options, config.WithSharedConfigProfile(profile))
 	}
+
 	account, err := config.LoadDefaultConfig(ctx, options...)
 	if shared, ok := account.HTTPClient.(*awshttp.BuildableClient); ok {
 		account.HTTPClient = client{&http.Client{Transport: shared.GetTransport()}}
 	}
+
 	return account, err
 }
 
@@ -148,19 +159,23 @@ func of(domain string) types.Filter {
 // instances returns the instances that fit all filters.
 func (c *session) instances(ctx context.Context, filters ...types.Filter) ([]types.Instance, error) {
 	var all []types.Instance
+
 	pages := ec2.NewDescribeInstancesPaginator(c.api, &ec2.DescribeInstancesInput{
 		Filters:    filters,
 		MaxResults: aws.Int32(1000),
 	})
+
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
 			return nil, err
 		}
+
 		for _, r := range page.Reservations {
 			all = append(all, r.Instances...)
 		}
 	}
+
 	return slices.DeleteFunc(all, func(i types.Instance) bool {
 		facts := map[string]string{"instance-id": aws.ToString(i.InstanceId)}
 		if i.State != nil {
@@ -173,10 +188,12 @@ func (c *session) instances(ctx context.Context, filters ...types.Filter) ([]typ
 // disks returns the volumes that fit all filters.
 func (c *session) disks(ctx context.Context, filters ...types.Filter) ([]types.Volume, error) {
 	var all []types.Volume
+
 	pages := ec2.NewDescribeVolumesPaginator(c.api, &ec2.DescribeVolumesInput{
 		Filters:    filters,
 		MaxResults: aws.Int32(500),
 	})
+
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
@@ -184,6 +201,7 @@ func (c *session) disks(ctx context.Context, filters ...types.Filter) ([]types.V
 		}
 		all = append(all, page.Volumes...)
 	}
+
 	return slices.DeleteFunc(all, func(d types.Volume) bool {
 		return !fits(filters, d.Tags, map[string]string{
 			"volume-id": aws.ToString(d.VolumeId),
@@ -198,6 +216,7 @@ func fits(filters []types.Filter, tags []types.Tag, facts map[string]string) boo
 	for key, value := range labels(tags) {
 		facts["tag:"+key] = value
 	}
+
 	return !slices.ContainsFunc(filters, func(f types.Filter) bool {
 		if *f.Name == "tag-key" {
 			return !slices.ContainsFunc(f.Values, func(key string) bool { return facts["tag:"+key] != "" })

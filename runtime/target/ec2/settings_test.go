@@ -10,6 +10,7 @@ import (
 
 func TestCheck(t *testing.T) {
 	t.Parallel()
+
 	valid := map[string]string{
 		"ec2.endpoint":             "ec2.eu-west-1.amazonaws.com",
 		"ec2.profile":              "default",
@@ -20,10 +21,12 @@ func TestCheck(t *testing.T) {
 		"ec2.ebs-snapshot-id.logs": "logs",
 		"ec2.elastic.ip":           "198.51.100.1",
 	}
+
 	h := New(nil)
 	if found := h.Check(valid); len(found) > 0 {
 		t.Errorf("valid properties: %+v", found)
 	}
+
 	want := []target.Part{
 		{Kind: target.PartMachine, Name: "t3.small", Place: "eu-west-1"},
 		{Kind: target.PartVolume, Name: "gp3", Place: "eu-west-1"},
@@ -31,9 +34,11 @@ func TestCheck(t *testing.T) {
 		{Kind: target.PartVolume, Name: "standard", Place: "eu-west-1", GB: 2},
 		{Kind: target.PartAddress, Name: "elastic", Place: "eu-west-1"},
 	}
+
 	if got := h.Parts(valid); !slices.Equal(got, want) {
 		t.Errorf("%+v", got)
 	}
+
 	for _, c := range []struct{ key, value, problem, words string }{
 		{"ec2.endpoint", "http://127.0.0.1:1", "ec2.region", "does not name the region"},
 		{"ec2.endpoint", "", "ec2.region", "unless ec2.endpoint"},
@@ -46,6 +51,7 @@ func TestCheck(t *testing.T) {
 		{"ec2.spot", "maybe", "ec2.spot", "one of"},
 	} {
 		before := valid[c.key]
+
 		valid[c.key] = c.value
 		found := h.Check(valid)
 		if !slices.ContainsFunc(found, func(f target.Finding) bool {
@@ -53,12 +59,14 @@ func TestCheck(t *testing.T) {
 		}) {
 			t.Errorf("%s = %q: %+v", c.key, c.value, found)
 		}
+
 		valid[c.key] = before
 	}
 }
 
 func TestQuotaOfASize(t *testing.T) {
 	t.Parallel()
+
 	for size, want := range map[string]string{
 		"t3.small": standardQuotas.onDemand, "m7i-flex.large": standardQuotas.onDemand, "g5.xlarge": "L-DB2E81BA",
 		"p4d.24xlarge": "L-417A185B", "u-6tb1.metal": "L-43DA4232",

@@ -66,21 +66,25 @@ func (c *session) find(ctx context.Context, v volume) (*types.Volume, error) {
 	if strings.HasPrefix(v.source, "vol-") {
 		return c.findByID(ctx, v.source)
 	}
+
 	filters := []types.Filter{with("tag:Name", c.nameOf(v))}
 	if v.ends {
 		filters = []types.Filter{with("tag:"+target.LabelToken, c.spec.Key.Token()), with("tag:"+labelVolume, v.name)}
 	}
+
 	found, err := c.usable(ctx, filters...)
 	var named []target.Volume
 	for _, d := range found {
 		named = append(named, volumeOf(d))
 	}
+
 	chosen := c.spec.ChooseVolume(named, !v.ends)
 	for _, d := range found {
 		if chosen != nil && *d.VolumeId == chosen.ID {
 			return &d, nil
 		}
 	}
+
 	return nil, err
 }
 
@@ -90,6 +94,7 @@ func (c *session) findByID(ctx context.Context, id string) (*types.Volume, error
 	if err != nil || len(found) == 0 {
 		return nil, cmp.Or(err, i18n.Errorf("%w volume %s", errMissing, id))
 	}
+
 	v := volumeOf(found[0])
 	anyInstance := c.spec
 	anyInstance.Key.Scope = v.Labels[target.LabelScope]
@@ -97,6 +102,7 @@ func (c *session) findByID(ctx context.Context, id string) (*types.Volume, error
 		return nil, i18n.Errorf("%w: the volume %s belongs to %s in %s", errInvalid, id, v.Labels[target.LabelApp],
 			cmp.Or(v.Labels[target.LabelEnvironment], v.Labels[target.LabelDomain]))
 	}
+
 	return &found[0], nil
 }
 
@@ -106,32 +112,39 @@ func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.Volum
 	if err != nil || len(c.volumes) == 0 {
 		return plan, err
 	}
+
 	var names []string
 	for _, v := range c.volumes {
 		found, err := c.find(ctx, v)
 		if err == nil && found == nil {
 			err = c.checkNewVolume(ctx, v)
 		}
+
 		if err != nil {
 			return plan, c.failure(err)
 		}
+
 		wanted := target.WantedVolume{Name: c.nameOf(v)}
 		if found != nil {
 			existing := volumeOf(*found)
 			wanted.Existing = &existing
 		}
+
 		plan.Wanted = append(plan.Wanted, wanted)
 		names = append(names, wanted.Name)
 	}
+
 	for _, filter := range []types.Filter{with("tag:"+target.LabelApp, s.Key.App), with("tag:Name", names...)} {
 		found, err := c.usable(ctx, filter)
 		if err != nil {
 			return plan, c.failure(err)
 		}
+
 		for _, d := range found {
 			plan.Stored = append(plan.Stored, volumeOf(d))
 		}
 	}
+
 	return plan, nil
 }
 
@@ -146,6 +159,7 @@ func (c *session) mount(ctx context.Context, i types.Instance, v volume) (bool, 
 		}
 		return c.setEnd(ctx, *i.InstanceId, *m.Ebs, v)
 	}
+
 	found, err := c.find(ctx, v)
 	if err != nil {
 		return false, err
@@ -153,6 +167,7 @@ func (c *session) mount(ctx context.Context, i types.Instance, v volume) (bool, 
 	if found == nil {
 		return false, c.make(ctx, i, v)
 	}
+
 	id := aws.ToString(found.VolumeId)
 	zone := aws.ToString(i.Placement.AvailabilityZone)
 	switch {
@@ -169,6 +184,7 @@ func (c *session) mount(ctx context.Context, i types.Instance, v volume) (bool, 
 		err = i18n.Errorf("%w: the volume %s is attached to %s",
 			errBusy, id, aws.ToString(found.Attachments[0].InstanceId))
 	}
+
 	return false, err
 }
 
@@ -180,6 +196,7 @@ func (c *session) setEnd(
 	if aws.ToBool(attached.DeleteOnTermination) == v.ends {
 		return true, nil
 	}
+
 	if id := aws.ToString(attached.VolumeId); v.ends && id != v.source {
 		found, err := c.disks(ctx, with("volume-id", id))
 		if err != nil || len(found) == 0 {
@@ -189,6 +206,7 @@ func (c *session) setEnd(
 			return true, nil
 		}
 	}
+
 	return false, c.endWith(ctx, instance, v.device, v.ends)
 }
 
@@ -200,6 +218,7 @@ func (c *session) checkNewVolume(ctx context.Context, v volume) (err error) {
 			return err
 		}
 	}
+
 	minimum, maximum := targetkeys.EBSLimits(v.kind)
 	gb := cmp.Or(v.size, snapshot)
 	key := keyFor(keyVolumeSize, v.name)
@@ -210,6 +229,7 @@ func (c *session) checkNewVolume(ctx context.Context, v volume) (err error) {
 		return i18n.Errorf("%w: %s must be from %d to %d for the type %s, not %d",
 			errInvalid, key, minimum, maximum, v.kind, gb)
 	}
+
 	return nil
 }
 
@@ -223,6 +243,7 @@ func (c *session) make(ctx context.Context, i types.Instance, v volume) error {
 		ClientToken:       aws.String(*i.InstanceId + "-" + v.name),
 		TagSpecifications: []types.TagSpecification{tagged(types.ResourceTypeVolume, own)},
 	}
+
 	if v.size > 0 {
 		in.Size = aws.Int32(int32(v.size))
 	}
@@ -232,6 +253,7 @@ func (c *session) make(ctx context.Context, i types.Instance, v volume) error {
 	if v.kind == "io1" || v.kind == "io2" {
 		in.Iops = aws.Int32(100) // required for these kinds; more cost more
 	}
+
 	_, err := c.api.CreateVolume(ctx, in)
 	return err
 }
@@ -239,10 +261,13 @@ func (c *session) make(ctx context.Context, i types.Instance, v volume) error {
 // endWith says whether the service deletes an attached volume with its instance.
 func (c *session) endWith(ctx context.Context, instance, device string, ends bool) error {
 	_, err := c.api.ModifyInstanceAttribute(ctx, &ec2.ModifyInstanceAttributeInput{
-		InstanceId: &instance, BlockDeviceMappings: []types.InstanceBlockDeviceMappingSpecification{{
-			DeviceName: &device, Ebs: &types.EbsInstanceBlockDeviceSpecification{DeleteOnTermination: &ends},
+		InstanceId: &instance,
+		BlockDeviceMappings: []types.InstanceBlockDeviceMappingSpecification{{
+			DeviceName: &device,
+			Ebs:        &types.EbsInstanceBlockDeviceSpecification{DeleteOnTermination: &ends},
 		}},
 	})
+
 	return err
 }
 
@@ -267,6 +292,7 @@ func (c *session) release(ctx context.Context) error {
 			err = c.endWith(ctx, aws.ToString(d.Attachments[0].InstanceId), aws.ToString(d.Attachments[0].Device), true)
 		}
 	}
+
 	return err
 }
 
@@ -284,11 +310,13 @@ func (c *session) remains(ctx context.Context) (string, error) {
 	if !slices.ContainsFunc(c.volumes, func(v volume) bool { return v.ends }) {
 		return "", nil
 	}
+
 	all, err := c.own(ctx)
 	for _, d := range all {
 		if d.State == types.VolumeStateAvailable || d.State == types.VolumeStateCreating {
 			return aws.ToString(d.VolumeId), err
 		}
 	}
+
 	return "", err
 }

@@ -120,9 +120,13 @@ func New(s Script) *Infra {
 	if s.Tick == 0 {
 		s.Tick = 100 * time.Millisecond
 	}
+
 	return &Infra{
-		script: s, own: time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC), machines: map[target.Key]*machine{},
-		made: map[target.Key]int{}, counts: make([]int, len(s.Failures)),
+		script:   s,
+		own:      time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC),
+		machines: map[target.Key]*machine{},
+		made:     map[target.Key]int{},
+		counts:   make([]int, len(s.Failures)),
 	}
 }
 
@@ -172,6 +176,7 @@ func (i *Infra) Blind(is bool) {
 func (i *Infra) Fail(f Failure) (undo func()) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	at := len(i.script.Failures)
 	i.script.Failures = append(slices.Clip(i.script.Failures), f)
 	i.counts = append(i.counts, 0)
@@ -186,11 +191,13 @@ func (i *Infra) Fail(f Failure) (undo func()) {
 func (i *Infra) Kill(k target.Key, into target.Phase, reason string) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	i.settle()
 	m := i.machines[k]
 	if m != nil {
 		i.die(m, into, reason)
 	}
+
 	return m != nil
 }
 
@@ -198,11 +205,13 @@ func (i *Infra) Kill(k target.Key, into target.Phase, reason string) bool {
 func (i *Infra) Machines() []target.Machine {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	i.settle()
 	var all []target.Machine
 	for _, m := range i.sorted() {
 		all = append(all, m.seen())
 	}
+
 	return all
 }
 
@@ -210,9 +219,11 @@ func (i *Infra) Machines() []target.Machine {
 func (i *Infra) UserData(k target.Key) string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	if m := i.machines[k]; m != nil {
 		return m.userData
 	}
+
 	return ""
 }
 
@@ -220,16 +231,19 @@ func (i *Infra) UserData(k target.Key) string {
 func (i *Infra) Left() []string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+
 	i.settle()
 	var all []string
 	for _, m := range i.sorted() {
 		if m.phase != target.Absent {
 			all = append(all, "machine "+m.id)
 		}
+
 		for n := range m.parts {
 			all = append(all, fmt.Sprintf("part %d of %s", n, m.id))
 		}
 	}
+
 	return all
 }
 
@@ -263,6 +277,7 @@ func (i *Infra) settle() {
 				m.ran = m.boots
 			}
 		}
+
 		for _, d := range i.script.Deaths {
 			if m.phase == target.Running && !m.died &&
 				(d.Scope == "" || d.Scope == m.key.Scope) && !now.Before(m.ran.Add(d.After)) {
@@ -270,6 +285,7 @@ func (i *Infra) settle() {
 				i.die(m, d.Phase, d.Reason)
 			}
 		}
+
 		if m.phase == target.Deleting && !now.Before(m.ends) {
 			m.phase = target.Absent
 		}

@@ -33,6 +33,7 @@ func fixture(i *fake.Infra) targettest.Fixture {
 			return nil, i.Fail(fake.Failure{Op: "create", Class: c})
 		}
 	}
+
 	properties := func(key, value string) func(*testing.T) (map[string]string, func()) {
 		return func(*testing.T) (map[string]string, func()) { return with(key, value), func() {} }
 	}
@@ -57,9 +58,11 @@ func fixture(i *fake.Infra) targettest.Fixture {
 					died = r == fake.Died{}
 				}
 			}()
+
 			if err := targettest.Do(t.Context(), i.Mortal(n), op, s); err != nil {
 				t.Errorf("%s: %v", op, err)
 			}
+
 			return false
 		},
 		Stop: func(t *testing.T, s target.Spec) {
@@ -83,6 +86,7 @@ func TestContract(t *testing.T) {
 			script.Password = "mine"
 			script.Images = []string{"debian"}
 			script.Quota = 100
+
 			targettest.Run(t, func(t *testing.T) targettest.Fixture {
 				script.Seed = seed.First(t)
 				return fixture(fake.New(script))
@@ -106,6 +110,7 @@ func TestThrottled(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if calls := i.Calls(); !slices.ContainsFunc(calls, func(c fake.Call) bool { return c.Answer == "throttled" }) {
 		t.Errorf("nothing was throttled: %v", calls)
 	}
@@ -116,10 +121,12 @@ func TestWaitsHaveLimits(t *testing.T) {
 	i := fake.New(fake.Script{Boot: time.Hour})
 	s := spec("/vm")
 	s.Properties["wait.creating"] = "30"
+
 	_, err := target.Converge(t.Context(), i.Handler(), s, target.Up, i.Options())
 	if target.ClassOf(err) != target.Timeout {
 		t.Errorf("want a timeout, got %v", err)
 	}
+
 	if waited := i.Now().Sub(i.Calls()[0].At); waited < 30*time.Second || waited > time.Minute {
 		t.Errorf("it took %s, the limit is 30s", waited)
 	}
@@ -140,14 +147,18 @@ func TestMachinesDieByThemselves(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if err := i.Pass(t.Context(), 2*time.Minute); err != nil {
 			t.Fatal(err)
 		}
+
 		if seen, err := i.Handler().Observe(t.Context(), spec("/vm")); err != nil || seen.Phase != phase {
 			t.Errorf("after its death the machine is %s, %v; want %s", seen.Phase, err, phase)
 		}
+
 		s := spec("/vm")
 		s.ID = m.ID
+
 		_, err = target.Converge(t.Context(), i.Handler(), s, target.Up, i.Options())
 		if (err == nil) != (want == nil) {
 			t.Errorf("from %s: %v, want %v", phase, err, want)
@@ -163,15 +174,19 @@ func TestLostAnswers(t *testing.T) {
 			Parts:    2,
 			Failures: []fake.Failure{{Op: op, Class: target.Unavailable, Times: 3, Late: true}},
 		})
+
 		if _, err := target.Converge(t.Context(), i.Handler(), spec("/vm"), target.Up, i.Options()); err != nil {
 			t.Errorf("%s: %v", op, err)
 		}
+
 		if n := len(i.Machines()); n != 1 {
 			t.Errorf("%s: %d machines", op, n)
 		}
+
 		if _, err := target.Converge(t.Context(), i.Handler(), spec("/vm"), target.Gone, i.Options()); err != nil {
 			t.Errorf("%s: %v", op, err)
 		}
+
 		if left := i.Left(); left != nil {
 			t.Errorf("%s: left %v", op, left)
 		}
@@ -187,6 +202,7 @@ func TestRandomStories(t *testing.T) {
 		for run := range traces {
 			traces[run] = story(t, first+n)
 		}
+
 		if traces[0] != traces[1] {
 			t.Fatalf("seed %d: two runs differ:\n%s\n---\n%s", first+n, traces[0], traces[1])
 		}
@@ -198,6 +214,7 @@ func TestRandomStories(t *testing.T) {
 
 func story(t *testing.T, seed uint64) string {
 	t.Helper()
+
 	chance := rand.New(rand.NewPCG(seed, 1))
 	upTo := func(d time.Duration) time.Duration { return time.Duration(chance.Int64N(int64(d) + 1)) }
 	script := fake.Script{
@@ -208,6 +225,7 @@ func story(t *testing.T, seed uint64) string {
 		Jitter:   chance.Float64(),
 		Parts:    chance.IntN(4),
 	}
+
 	for range chance.IntN(6) {
 		classes := []target.Class{target.Throttled, target.Unavailable, target.Timeout}
 		script.Failures = append(script.Failures, fake.Failure{
@@ -215,6 +233,7 @@ func story(t *testing.T, seed uint64) string {
 			Skip: chance.IntN(5), Times: 1 + chance.IntN(3), Late: chance.IntN(2) == 0,
 		})
 	}
+
 	i := fake.New(script)
 	goal := target.Up
 	for range 4 {
@@ -227,25 +246,30 @@ func story(t *testing.T, seed uint64) string {
 				cancel()
 			}
 		}
+
 		_, _ = target.Converge(ctx, i.Handler(), spec("/vm"), goal, o) // the result does not matter
 		cancel()
 		if chance.IntN(3) == 0 {
 			goal = target.Gone
 		}
 	}
+
 	if goal == target.Up {
 		m, err := target.Converge(t.Context(), i.Handler(), spec("/vm"), target.Up, i.Options())
 		if err != nil || m.Phase != target.Running || len(i.Machines()) != 1 {
 			t.Errorf("seed %d: %+v, %v; machines: %v", seed, m, err, i.Machines())
 		}
 	}
+
 	if _, err := target.Converge(t.Context(), i.Handler(), spec("/vm"), target.Gone, i.Options()); err != nil {
 		t.Errorf("seed %d: destroy: %v", seed, err)
 	}
+
 	// machines that are being deleted may be missing in lists
 	if err := i.Pass(t.Context(), time.Minute); err != nil || i.Left() != nil {
 		t.Errorf("seed %d: %v, left %v", seed, err, i.Left())
 	}
+
 	return fmt.Sprint(i.Calls())
 }
 

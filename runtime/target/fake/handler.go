@@ -29,7 +29,9 @@ const (
 
 func (h *handler) Describe() target.Description {
 	return target.Description{
-		Handler: h.script.Handler, Help: "machines that only a test sees", Nested: h.script.Nested,
+		Handler: h.script.Handler,
+		Help:    "machines that only a test sees",
+		Nested:  h.script.Nested,
 		Properties: []target.Property{
 			{Key: keyImage, Type: target.TypeText, Required: true, Help: "what a machine is made from"},
 			{Key: keySize, Type: target.TypeInt, Default: "1", Help: "how many machines one counts for in the quota"},
@@ -72,6 +74,7 @@ func (h *handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 	if err != nil {
 		return target.Machine{Key: s.Key}, err
 	}
+
 	return got, nil
 }
 
@@ -79,9 +82,11 @@ func (h *handler) create(s target.Spec) (*machine, error) {
 	if err := h.admit(s.Properties); err != nil {
 		return nil, err
 	}
+
 	if !h.script.Nested && strings.Count(s.Key.Scope, "/") > 1 {
 		return nil, failed(target.Invalid, i18n.Errorf("only root instances can be machines here"))
 	}
+
 	m := h.machines[s.Key]
 	if m != nil && (m.phase == target.Deleting || m.phase == target.Absent) {
 		return nil, &target.Error{
@@ -90,18 +95,22 @@ func (h *handler) create(s target.Spec) (*machine, error) {
 			Err:   i18n.Errorf("the machine is being destroyed"),
 		}
 	}
+
 	if m != nil {
 		return m, nil
 	}
+
 	want, _ := h.read(s.Properties)
 	if h.script.Quota > 0 && len(h.machines)+want.size > h.script.Quota {
 		return nil, failed(target.Quota, i18n.Errorf("%d of %d machines are used, %d more are needed", len(h.machines),
 			h.script.Quota, want.size))
 	}
+
 	h.made[s.Key]++
 	id := fnv.New64a()
 	_, _ = fmt.Fprintf(id, "%d %s %d", h.script.Seed, s.Key, h.made[s.Key]) // a hash never fails
 	now := h.now()
+
 	m = &machine{
 		key:      s.Key,
 		origin:   s.Origin,
@@ -110,6 +119,7 @@ func (h *handler) create(s target.Spec) (*machine, error) {
 		phase:    target.Creating,
 		chance:   rand.New(rand.NewPCG(h.script.Seed, id.Sum64())),
 	}
+
 	m.visible, m.boots = now.Add(h.longer(m, h.script.Lag)), now.Add(h.longer(m, h.script.Boot))
 	h.machines[s.Key] = m
 	return m, nil
@@ -127,6 +137,7 @@ func (h *handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 	if err != nil {
 		return target.Machine{Key: s.Key, ID: s.ID}, err // unknown, whatever was read before (TG-112)
 	}
+
 	return got, nil
 }
 
@@ -159,8 +170,10 @@ func (h *handler) Advance(
 		case m.phase == target.Running:
 			done = true
 		}
+
 		return m.phase.String(), nil
 	})
+
 	return done && err == nil, again, err
 }
 
@@ -179,6 +192,7 @@ func (h *handler) Destroy(ctx context.Context, s target.Spec) error {
 				m.ends = h.now().Add(h.longer(m, h.script.Shutdown))
 				m.phase = target.Deleting
 			}
+
 			h.settle()
 			return m.phase.String(), nil
 		})
@@ -198,11 +212,13 @@ func (h *handler) List(ctx context.Context, _ map[string]string, domain string) 
 				all = append(all, seen)
 			}
 		}
+
 		return fmt.Sprint(len(all)), nil
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	return all, nil
 }
 
@@ -213,6 +229,7 @@ func (h *handler) Relabel(ctx context.Context, s target.Spec) error {
 		if m == nil {
 			return "", failed(target.NotFound, i18n.Errorf("no such machine"))
 		}
+
 		m.origin = s.Origin
 		return m.phase.String(), nil
 	})
@@ -224,12 +241,14 @@ func (h *handler) admit(properties map[string]string) error {
 	if err := r.Err("read the properties", ""); err != nil {
 		return failed(target.Invalid, err)
 	}
+
 	if h.script.User != "" && (want.user != h.script.User || want.password != h.script.Password) {
 		return failed(target.Credentials, i18n.Errorf("the account %q has no access", want.user))
 	}
 	if h.script.Images != nil && !slices.Contains(h.script.Images, want.image) {
 		return failed(target.NotFound, i18n.Errorf("there is no image %q", want.image))
 	}
+
 	return nil
 }
 
@@ -247,29 +266,36 @@ func (h *handler) step() {
 func (h *handler) call(ctx context.Context, op string, k target.Key, work func() (string, error)) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	h.own = h.own.Add(h.script.Tick)
 	h.settle()
 	h.step() // dies before the request is sent
 	answer := ""
+
 	err := ctx.Err()
 	if err != nil {
 		err = failed(target.Timeout, err)
 	}
+
 	late := error(nil)
 	if err == nil {
 		err, late = h.scripted(op, k)
 	}
+
 	if err == nil {
 		answer, err = work()
 		h.step() // dies before the answer arrives
 	}
+
 	if err == nil {
 		err = late
 	}
+
 	if err == nil {
 		h.calls = append(h.calls, Call{h.now(), op, k, answer})
 		return nil
 	}
+
 	h.calls = append(h.calls, Call{h.now(), op, k, target.ClassOf(err).String()})
 	return h.withDetails(op, k, err)
 }
@@ -280,6 +306,7 @@ func (h *handler) withDetails(op string, k target.Key, err error) error {
 	if !errors.As(err, &e) {
 		return err
 	}
+
 	full := *e
 	full.Op = op + " the machine"
 	full.Target = h.script.Handler
@@ -287,6 +314,7 @@ func (h *handler) withDetails(op string, k target.Key, err error) error {
 	full.Code = "Fake" + strings.ReplaceAll(e.Class.String(), " ", "")
 	full.Request = fmt.Sprintf("req-%d", len(h.calls))
 	full.Retry = target.MayRetry(e)
+
 	return &full
 }
 
@@ -295,37 +323,46 @@ func (h *handler) scripted(op string, k target.Key) (now, late error) {
 	if h.blind {
 		return failed(target.Unavailable, i18n.Errorf("the network is gone")), nil
 	}
+
 	if second := h.now().Truncate(time.Second); h.script.Rate > 0 {
 		if second != h.second {
 			h.second = second
 			h.inSecond = 0
 		}
+
 		h.inSecond++
 		if h.inSecond > h.script.Rate {
 			return &target.Error{
-				Class: target.Throttled, Err: i18n.Errorf("too many calls"),
-				Wait: second.Add(time.Second).Sub(h.now()),
+				Class: target.Throttled,
+				Err:   i18n.Errorf("too many calls"),
+				Wait:  second.Add(time.Second).Sub(h.now()),
 			}, nil
 		}
 	}
+
 	for n, f := range h.script.Failures {
 		if (f.Op != "" && f.Op != op) || (f.Scope != "" && f.Scope != k.Scope) {
 			continue
 		}
+
 		h.counts[n]++
 		if at := h.counts[n]; at <= f.Skip || (f.Times > 0 && at > f.Skip+f.Times) {
 			continue
 		}
+
 		err := &target.Error{
 			Class: f.Class,
 			Retry: f.Retry,
 			Wait:  f.Wait,
 			Err:   i18n.Errorf("scripted failure: %s", f.Class),
 		}
+
 		if f.Late {
 			return nil, err
 		}
+
 		return err, nil
 	}
+
 	return nil, nil
 }

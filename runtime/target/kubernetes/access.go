@@ -24,28 +24,35 @@ func (h *Handler) Facts(ctx context.Context, s target.Spec) (f cluster.Facts, er
 		if err != nil {
 			return err
 		}
+
 		pod = cmp.Or(pod, podOf(set))
 		own := containerOf(pod.Spec)
 		f = cluster.Facts{Kind: i18n.Textf("pod %s", pod.Name), Image: shortName(own.Image)}
 		f.Memory = own.Resources.Limits["memory"].Milli() / 1000
+
 		f.Node = pod.Spec.NodeName
 		if f.Node != "" {
 			f.Kind = i18n.Textf("%s on %s", f.Kind, f.Node)
 		}
+
 		if waiting.Text != "" {
 			f.Kind = i18n.Join(", ", f.Kind, waiting.Text)
 		}
+
 		service, err := keptService(ctx, c, s.Key)
 		if service == nil && err == nil {
 			service = &kubeapi.Service{}
 			_, err = c.Get(ctx, set.Name, service)
 		}
+
 		if err == nil && (service.OwnedBy(set) || (isKept(service) && belongs(service, s))) {
 			f.Endpoints = endpoints(service, pod.Status.HostIP)
 			f.Access = accessAdvice(service, pod.Status.HostIP, c.Namespace)
 		}
+
 		return err
 	})
+
 	return f, err
 }
 
@@ -60,18 +67,24 @@ func podOf(set *kubeapi.StatefulSet) *kubeapi.Pod {
 func endpoints(s *kubeapi.Service, node string) (all []cluster.Endpoint) {
 	for _, p := range s.Spec.Ports {
 		e := cluster.Endpoint{
-			Host: s.Spec.ClusterIP, Port: p.Port, Machine: int(p.TargetPort), Protocol: strings.ToLower(p.Protocol),
+			Host:     s.Spec.ClusterIP,
+			Port:     p.Port,
+			Machine:  int(p.TargetPort),
+			Protocol: strings.ToLower(p.Protocol),
 		}
+
 		if in := s.Status.LoadBalancer.Ingress; len(in) > 0 {
 			e.Host = cmp.Or(in[0].Hostname, in[0].IP)
 		} else if p.NodePort != 0 {
 			e.Host = node
 			e.Port = p.NodePort
 		}
+
 		if e.Host != "" {
 			all = append(all, e)
 		}
 	}
+
 	return all
 }
 
@@ -93,6 +106,7 @@ func accessAdvice(s *kubeapi.Service, node, namespace string) i18n.Text {
 	default:
 		return ""
 	}
+
 	return i18n.Textf("%s; to reach it from anywhere, run kubectl -n %s port-forward service/%s :%d",
 		reason, namespace, s.Name, s.Spec.Ports[tcp].Port)
 }
@@ -107,6 +121,7 @@ func (h *Handler) Shell(ctx context.Context, s target.Spec, t cluster.Terminal, 
 		exit, err = c.Exec(ctx, pod.Name, containerName, command, t)
 		return err
 	})
+
 	return exit, err
 }
 

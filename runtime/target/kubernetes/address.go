@@ -41,10 +41,12 @@ func serviceToKeep(ctx context.Context, c *kubeapi.Client, s target.Spec, name s
 	if s.SurgeOf != "" || readOptions(target.Read(description(), s.Properties)).serviceType == clusterIP {
 		return nil, nil
 	}
+
 	service := &kubeapi.Service{}
 	if found, err := c.Get(ctx, name, service); !found || !passesTo(service, s.Key) || !hasChosenAddress(service) {
 		return nil, err
 	}
+
 	return service, nil
 }
 
@@ -54,6 +56,7 @@ func keepAddress(ctx context.Context, c *kubeapi.Client, s target.Spec) error {
 	if service == nil || (isKept(service) && len(service.OwnerReferences) == 0) {
 		return err
 	}
+
 	labels := map[string]*string{labelPath: new(pathToken(s.Key))}
 	return c.Patch(ctx, service, kubeapi.Change{Labels: labels, Disown: true})
 }
@@ -63,10 +66,12 @@ func keptService(ctx context.Context, c *kubeapi.Client, k target.Key) (*kubeapi
 	if k.Gen <= 1 {
 		return nil, nil
 	}
+
 	all, err := kubeapi.List[kubeapi.Service](ctx, c, kubeapi.Selector{Labels: labelPath + "=" + pathToken(k)})
 	if at := slices.IndexFunc(all, func(s kubeapi.Service) bool { return passesTo(&s, k) }); at >= 0 {
 		return &all[at], err
 	}
+
 	return nil, err
 }
 
@@ -91,9 +96,11 @@ func (b *blueprint) takeAddress(ctx context.Context, c *kubeapi.Client) error {
 	if err := b.findKept(ctx, c); err != nil || b.kept == nil || belongs(b.kept, b.spec) {
 		return err
 	}
+
 	if service := b.service(); service != nil {
 		return c.Apply(ctx, service)
 	}
+
 	return c.Delete(ctx, b.kept)
 }
 
@@ -107,10 +114,12 @@ func (h *Handler) ReleaseAddresses(
 		kept, err = kubeapi.List[kubeapi.Service](ctx, c, marked)
 		return err
 	})
+
 	for _, s := range kept {
 		if k, ours := keyIn(domain, &s); err == nil && ours && !wanted(k) {
 			err = h.Remove(ctx, properties, target.Leftover{Key: k, Kind: "service", ID: s.Name})
 		}
 	}
+
 	return err
 }

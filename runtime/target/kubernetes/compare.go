@@ -28,18 +28,22 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 		if err == nil {
 			err = b.findKept(ctx, c)
 		}
+
 		if err != nil {
 			return err
 		}
+
 		d = compareSets(b.statefulSet(), set)
 		if k, labelled := target.KeyOf(set.Annotations); !labelled || k != s.Key {
 			d.add("labels", s.Key.String(), "")
 		}
+
 		for _, o := range b.parts() {
 			stored, err := c.Stored(ctx, o)
 			if err != nil {
 				return err
 			}
+
 			what := strings.ToLower(strings.TrimPrefix(o.Resource().Kind, "PersistentVolume"))
 			switch service, ok := stored.(*kubeapi.Service); {
 			case stored == nil:
@@ -50,8 +54,10 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 				d.add("ports", describePorts(b.service()), describePorts(service))
 			}
 		}
+
 		return nil
 	})
+
 	return d, err
 }
 
@@ -61,9 +67,11 @@ func (b *blueprint) parts() []kubeapi.Object {
 	for _, k := range b.nameKeys() {
 		all = append(all, b.nameService(k))
 	}
+
 	for _, claim := range b.claims() {
 		all = append(all, claim)
 	}
+
 	return all
 }
 
@@ -71,9 +79,11 @@ func compareSets(want, has *kubeapi.StatefulSet) (d differences) {
 	if has.Spec.Replicas > 1 {
 		d.add("replicas", "1", fmt.Sprint(has.Spec.Replicas))
 	}
+
 	wanted := want.Spec.Template.Spec
 	actual := has.Spec.Template.Spec
 	w := containerOf(wanted)
+
 	h := containerOf(actual)
 	d.add("image", shortName(w.Image), shortName(h.Image))
 	for _, name := range []string{"cpu", "memory"} {
@@ -85,11 +95,14 @@ func compareSets(want, has *kubeapi.StatefulSet) (d differences) {
 			}
 		}
 	}
+
 	d.add("nodes", describeLabels(wanted.NodeSelector), describeLabels(actual.NodeSelector))
 	d.add("mounts", describeMounts(wanted), describeMounts(actual))
+
 	for _, name := range slices.Sorted(maps.Keys(want.Labels)) {
 		d.add("label "+name, want.Labels[name], has.Labels[name])
 	}
+
 	return d
 }
 
@@ -120,6 +133,7 @@ func describeMounts(p kubeapi.PodSpec) string {
 			}
 		}
 	}
+
 	return describeLabels(claims)
 }
 
@@ -129,6 +143,7 @@ func describePorts(s *kubeapi.Service) string {
 		port := fmt.Sprintf("%d:%d/%s", p.Port, p.TargetPort, strings.ToLower(p.Protocol))
 		all = append(all, strings.TrimSuffix(port, "/tcp"))
 	}
+
 	slices.Sort(all)
 	return s.Spec.Type + " " + strings.Join(all, " ")
 }
@@ -140,19 +155,24 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 		if err == nil {
 			err = b.findKept(ctx, c)
 		}
+
 		if err != nil {
 			return err
 		}
+
 		change := kubeapi.Change{
 			Labels:      map[string]*string{},
 			Annotations: map[string]*string{target.LabelExpires: nil},
 		}
+
 		for name, value := range b.meta().Labels {
 			change.Labels[name] = &value
 		}
+
 		for name, value := range s.Labels() {
 			change.Annotations[name] = &value
 		}
+
 		for _, o := range b.dependents() {
 			found, err := c.Get(ctx, o.Metadata().Name, o)
 			if found && (o.Metadata().OwnedBy(set) || (isKept(o) && belongs(o, s))) {
@@ -160,10 +180,12 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 					err = b.publish(ctx, c, o)
 				}
 			}
+
 			if err != nil {
 				return err
 			}
 		}
+
 		return c.Patch(ctx, set, change)
 	})
 }
@@ -174,6 +196,7 @@ func (b *blueprint) publish(ctx context.Context, c *kubeapi.Client, stored kubea
 	if !ok || has.Spec.Type == b.serviceType {
 		return nil
 	}
+
 	want := b.service()
 	want.OwnerReferences = has.OwnerReferences
 	return c.Apply(ctx, want)

@@ -45,12 +45,15 @@ func (h *Handler) Processors(ctx context.Context, properties map[string]string) 
 		if err != nil {
 			return err
 		}
+
 		r := review{}
 		r.nodes, err = visible[kubeapi.Node](ctx, c)
 		for _, n := range r.eligible(b.nodes) {
 			all = append(all, n.Labels[labelProcessor])
 		}
+
 		return err
 	})
+
 	return all, err
 }

@@ -80,23 +80,29 @@ func (*Handler) Place(properties map[string]string) i18n.Text {
 	if l.namespace != "" {
 		place = i18n.Textf("%s, namespace %s", place, l.namespace)
 	}
+
 	return i18n.Textf("Kubernetes (%s)", place)
 }
 
 func (h *Handler) client(properties map[string]string) (*kubeapi.Client, error) {
 	l := locationOf(properties)
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if c := h.clients[l]; c != nil {
 		return c, nil
 	}
+
 	c, err := h.Network.Connect(properties)
 	if err != nil {
 		return nil, err
 	}
+
 	if h.clients == nil {
 		h.clients = map[location]*kubeapi.Client{}
 	}
+
 	h.clients[l] = c
 	return c, nil
 }
@@ -108,11 +114,13 @@ func (h *Handler) renew(l location, old *kubeapi.Client) (*kubeapi.Client, error
 		kubeapi.KubeconfigKey: l.kubeconfig, kubeapi.ContextKey: old.Context,
 		kubeapi.ServerKey: old.Server, kubeapi.NamespaceKey: old.Namespace,
 	})
+
 	if err == nil {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		h.clients[l] = c
 	}
+
 	return c, err
 }
 
@@ -132,22 +140,27 @@ func (h *Handler) call(op i18n.Text, s target.Spec, run func(*kubeapi.Client) er
 	if err == nil {
 		err = run(c)
 	}
+
 	if kubeapi.ReasonOf(err) == kubeapi.Unauthorized {
 		if c, err = h.renew(locationOf(s.Properties), c); err == nil {
 			err = run(c)
 		}
 	}
+
 	if err == nil {
 		return nil
 	}
+
 	named := target.Error{Err: err}
 	if e, ok := errors.AsType[*target.Error](err); ok {
 		named = *e
 	}
+
 	named.Op = i18n.Key(op)
 	named.Action = op
 	named.Target = Name
 	named.Scope = s.Key.Scope
+
 	return &named
 }
 
@@ -158,9 +171,11 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 		if _, err := design(s); err != nil {
 			return err
 		}
+
 		if err := checkNamespace(ctx, c); err != nil {
 			return err
 		}
+
 		return checkRights(ctx, c)
 	})
 }
@@ -185,13 +200,17 @@ func checkRights(ctx context.Context, c *kubeapi.Client) error {
 	if len(denied) == 0 {
 		return err
 	}
+
 	who := i18n.Text("the manager")
 	if c.Context != "" {
 		who = i18n.Textf("the user of the context %s", c.Context)
 	}
+
 	return &target.Error{
-		Class: target.Credentials, Code: string(kubeapi.NoRight), Fix: kubeapi.RoleAdvice,
-		Err: i18n.Errorf("in the namespace %s, %s may not %s", c.Namespace, who, few(denied)),
+		Class: target.Credentials,
+		Code:  string(kubeapi.NoRight),
+		Fix:   kubeapi.RoleAdvice,
+		Err:   i18n.Errorf("in the namespace %s, %s may not %s", c.Namespace, who, few(denied)),
 	}
 }
 

@@ -27,6 +27,7 @@ func kindOf[T interface{ Resource() kubeapi.Resource }, P interface {
 		}
 		return all, err
 	}
+
 	return leftoverKind{name, func() kubeapi.Object { return P(new(T)) }, list}
 }
 
@@ -45,12 +46,14 @@ func (w workloads) holder(l target.Leftover) kubeapi.Object {
 	if users := (workloads{sets: w.sets}).users(l.ID); l.Kind == kindVolume && len(users) > 0 {
 		return users[0]
 	}
+
 	for i := range w.sets {
 		named := w.sets[i].Spec.Template.Meta.Labels[nameLabel(l.Key)] != ""
 		if l.Kind != kindVolume && (named || belongs(&w.sets[i], target.Spec{Key: l.Key})) {
 			return &w.sets[i]
 		}
 	}
+
 	return nil
 }
 
@@ -66,6 +69,7 @@ func (h *Handler) Leftovers(
 			if err != nil {
 				return err
 			}
+
 			for _, o := range objects {
 				if k, ours := keyIn(domain, o); ours {
 					found = append(found, target.Leftover{
@@ -79,6 +83,7 @@ func (h *Handler) Leftovers(
 				}
 			}
 		}
+
 		// They are read last and without a selector, so that new ones and those without labels count too.
 		sets, err := kubeapi.List[kubeapi.StatefulSet](ctx, c, kubeapi.Selector{})
 		if err == nil {
@@ -86,8 +91,10 @@ func (h *Handler) Leftovers(
 				return workloads{sets: sets}.holder(l) != nil
 			})
 		}
+
 		return err
 	})
+
 	return all, err
 }
 
@@ -103,21 +110,26 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 				Err:   i18n.Errorf("machines of Kubernetes leave no %s", i18n.FromKey(l.Kind)),
 			}
 		}
+
 		o := kinds[at].blank()
 		_, err := c.Get(ctx, l.ID, o)
 		if k, ours := keyIn("", o); err != nil || !ours || k != l.Key {
 			return err
 		}
+
 		w, err := listWorkloads(ctx, c, kubeapi.Selector{})
 		if err != nil {
 			return err
 		}
+
 		if users := w.users(l.ID); l.Kind == kindVolume && len(users) > 0 {
 			return inUse(l.ID, users[0])
 		}
+
 		if set := w.holder(l); set != nil {
 			return busy("the %s needs it", title(set))
 		}
+
 		return c.Delete(ctx, o)
 	})
 }

@@ -34,6 +34,7 @@ func (h *Handler) existing(
 		if set == nil {
 			return &target.Error{Class: target.NotFound, Err: i18n.Errorf("the StatefulSet %s is gone", nameOf(s.Key))}
 		}
+
 		return run(c, set)
 	})
 }
@@ -50,6 +51,7 @@ func (h *Handler) running(
 		if waiting.Text != "" {
 			return i18n.Errorf(i18n.Textf("it does not run, but is %s", waiting.Text))
 		}
+
 		return run(c, pod)
 	})
 }
@@ -66,23 +68,28 @@ func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 		if err != nil {
 			return err
 		}
+
 		if len(b.Volumes) > 0 {
 			if _, other := h.writers.LoadOrStore(b.dataKey().Token(), true); other {
 				return busy("another machine with the same volumes is being created")
 			}
 			defer h.writers.Delete(b.dataKey().Token())
 		}
+
 		if err := b.claim(ctx, c); err != nil {
 			return err
 		}
+
 		set := b.statefulSet()
 		if err := b.ensure(ctx, c, set); err != nil {
 			return err
 		}
+
 		m.ID = set.Name
 		m.Phase = target.Creating
 		return b.complete(ctx, c, set)
 	})
+
 	return m, err
 }
 
@@ -99,6 +106,7 @@ func (b *blueprint) ensure(ctx context.Context, c *kubeapi.Client, o kubeapi.Obj
 	case o.Metadata().Deleted():
 		return busy("the %s is being deleted", title(o))
 	}
+
 	return nil
 }
 
@@ -107,6 +115,7 @@ func (b *blueprint) complete(ctx context.Context, c *kubeapi.Client, set *kubeap
 	if err := b.takeAddress(ctx, c); err != nil {
 		return err
 	}
+
 	for _, o := range slices.DeleteFunc(b.dependents(), isKept) {
 		stored, err := c.Stored(ctx, o)
 		_, secret := o.(*kubeapi.Secret)
@@ -123,20 +132,25 @@ func (b *blueprint) complete(ctx context.Context, c *kubeapi.Client, set *kubeap
 			return i18n.Errorf(i18n.Textf("the %s with the settings of the agent is gone; replace the machine",
 				title(o)))
 		}
+
 		o.Metadata().OwnerReferences = []kubeapi.Owner{kubeapi.AsOwner(set)}
+
 		if err := c.Apply(ctx, o); err != nil {
 			return err
 		}
 	}
+
 	for _, k := range b.nameKeys() {
 		err := b.ensure(ctx, c, b.nameService(k))
 		if kubeapi.ReasonOf(err) == kubeapi.AlreadyExists { // another machine with that name was faster
 			err = b.ensure(ctx, c, b.nameService(k))
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -148,18 +162,22 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 		if err != nil {
 			return err
 		}
+
 		if set == nil {
 			m, err = remains(ctx, c, s)
 			return err
 		}
+
 		pod, waiting, err := c.PodOf(ctx, set)
 		if err == nil {
 			m = machineOf(s.Key, set, pod)
 			m.Waiting = waiting.Text
 			m.Hindered = waiting.Hindered
 		}
+
 		return err
 	})
+
 	return m, err
 }
 
@@ -178,6 +196,7 @@ func remains(ctx context.Context, c *kubeapi.Client, s target.Spec) (target.Mach
 	default:
 		m.Phase = target.Absent
 	}
+
 	return m, nil
 }
 
@@ -192,6 +211,7 @@ func machineOf(k target.Key, set *kubeapi.StatefulSet, pod *kubeapi.Pod) target.
 		m.Phase = target.Running
 		m.Address = pod.Status.PodIP
 	}
+
 	return m
 }
 
@@ -203,19 +223,24 @@ func (h *Handler) Advance(ctx context.Context, s target.Spec, seen target.Machin
 			return false, startingPoll, nil
 		}
 	}
+
 	err := h.existing(ctx, "start the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
 		b, err := design(s)
 		if err == nil {
 			err = b.complete(ctx, c, set)
 		}
+
 		if err != nil || set.Spec.Replicas == 1 {
 			return err
 		}
+
 		if err := b.checkWriters(ctx, c); err != nil {
 			return err
 		}
+
 		return c.Patch(ctx, set, kubeapi.Change{Replicas: new(1)})
 	})
+
 	return err == nil && seen.Phase == target.Running, startingPoll, err
 }
 
@@ -226,20 +251,24 @@ func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 		if err := keepAddress(ctx, c, s); err != nil {
 			return err
 		}
+
 		named := kubeapi.Meta{Name: nameOf(s.Key)}
 		pod := &kubeapi.Pod{Meta: kubeapi.Meta{Name: kubeapi.PodName(named.Name)}}
 		for _, o := range []kubeapi.Object{
 			&kubeapi.StatefulSet{Meta: named}, &kubeapi.Service{Meta: named}, &kubeapi.Secret{Meta: named}, pod,
 		} {
 			found, err := c.Get(ctx, o.Metadata().Name, o)
+
 			// An owned pod is left to the garbage collector, because a late controller would make another one.
 			if found && belongs(o, s) && !isKept(o) && (o != pod || len(pod.OwnerReferences) == 0) {
 				err = c.Delete(ctx, o)
 			}
+
 			if err != nil {
 				return err
 			}
 		}
+
 		return nil
 	})
 }
@@ -262,11 +291,14 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 			if at := slices.IndexFunc(w.pods, func(p kubeapi.Pod) bool { return p.Name == name }); at >= 0 {
 				pod = &w.pods[at]
 			}
+
 			if k, ours := keyIn(domain, &set); ours && set.Name == nameOf(k) {
 				all = append(all, machineOf(k, &set, pod))
 			}
 		}
+
 		return err
 	})
+
 	return all, err
 }

@@ -62,6 +62,7 @@ func belongs(o kubeapi.Object, s target.Spec) bool {
 	case *kubeapi.PersistentVolumeClaim:
 		return s.Owns(o.Annotations)
 	}
+
 	m := o.Metadata()
 	return cmp.Or(m.Annotations[target.LabelToken], m.Labels[target.LabelToken]) == s.Key.Token()
 }
@@ -70,8 +71,9 @@ func title(o kubeapi.Object) string { return o.Resource().Kind + " " + o.Metadat
 
 func taken(o kubeapi.Object) error {
 	return &target.Error{
-		Class: target.Conflict, Fix: "remove it, or use another namespace",
-		Err: i18n.Errorf("the %s exists, but was not made for this machine", title(o)),
+		Class: target.Conflict,
+		Fix:   "remove it, or use another namespace",
+		Err:   i18n.Errorf("the %s exists, but was not made for this machine", title(o)),
 	}
 }
 
@@ -88,10 +90,13 @@ func readOptions(r *target.Reader) options {
 			r.Wrong(target.VolumeSizePrefix+name, err.Error())
 		}
 	}
+
 	nodes, _ := targetkeys.ParseNodeSelector(r.Text(ConstraintKey)) // cloud.Read has reported it
 	return options{
-		serviceType: r.OneOf(ServiceKey, clusterIP, nodePort, loadBalancer), storageClass: r.Text(StorageClassKey),
-		pullSecrets: r.List(PullSecretKey), nodes: nodes,
+		serviceType:  r.OneOf(ServiceKey, clusterIP, nodePort, loadBalancer),
+		storageClass: r.Text(StorageClassKey),
+		pullSecrets:  r.List(PullSecretKey),
+		nodes:        nodes,
 	}
 }
 
@@ -119,12 +124,15 @@ func design(s target.Spec) (*blueprint, error) {
 	if strings.Count(s.Key.Scope, "/") > 1 {
 		return nil, &target.Error{Class: target.Invalid, Err: i18n.Errorf("a pod cannot run inside another machine")}
 	}
+
 	r := cloud.Read(description(), s.Properties)
+
 	// Agents look for their peers by absolute names, and the names of Services are relative to the namespace.
 	s.Properties = maps.Clone(s.Properties)
 	delete(s.Properties, cluster.VariablePrefix+program.PeersVariable)
 	w, err := cluster.WorkloadOf(s)
 	b := &blueprint{readOptions(r), w, s, nil}
+
 	return b, cmp.Or(r.Err("", ""), err)
 }
 
@@ -152,15 +160,21 @@ func (b *blueprint) statefulSet() *kubeapi.StatefulSet {
 			{LabelSelector: kubeapi.LabelSelector{MatchLabels: writer}, TopologyKey: labelHost},
 		}
 	}
+
 	for _, k := range b.nameKeys() {
 		t.Meta.Labels[nameLabel(k)] = "true"
 	}
+
 	if b.Program != nil {
 		b.adaptToProgram(&t)
 	}
+
 	return &kubeapi.StatefulSet{Meta: b.meta(), Spec: kubeapi.StatefulSetSpec{
-		Replicas: 1, ServiceName: nameOf(b.spec.Key), Selector: kubeapi.LabelSelector{MatchLabels: b.selector()},
-		Template: t, UpdateStrategy: kubeapi.Typed{Type: "OnDelete"},
+		Replicas:       1,
+		ServiceName:    nameOf(b.spec.Key),
+		Selector:       kubeapi.LabelSelector{MatchLabels: b.selector()},
+		Template:       t,
+		UpdateStrategy: kubeapi.Typed{Type: "OnDelete"},
 	}}
 }
 
@@ -169,25 +183,33 @@ func (b *blueprint) pod() kubeapi.PodSpec {
 	if b.MilliCPU > 0 {
 		amounts["cpu"] = kubeapi.Milli(b.MilliCPU)
 	}
+
 	if b.Memory > 0 {
 		amounts["memory"] = kubeapi.Bytes(b.Memory)
 	}
+
 	c := kubeapi.Container{
-		Name: containerName, Image: SystemImage(b.Image), Command: b.Command,
+		Name:         containerName,
+		Image:        SystemImage(b.Image),
+		Command:      b.Command,
 		Resources:    kubeapi.Resources{Requests: amounts, Limits: amounts},
 		VolumeMounts: []kubeapi.Mount{{Name: "settings", MountPath: path.Dir(cluster.SettingsFile), ReadOnly: true}},
 	}
+
 	p := kubeapi.PodSpec{
-		AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
+		AutomountServiceAccountToken:  new(false),
+		EnableServiceLinks:            new(false),
 		TerminationGracePeriodSeconds: int(cluster.Grace / time.Second),
 		SecurityContext:               kubeapi.SecurityContext{RunAsUser: new(0), RunAsGroup: new(0)},
 		Volumes: []kubeapi.Volume{
 			{Name: "settings", Secret: kubeapi.SecretSource{SecretName: nameOf(b.spec.Key), DefaultMode: 0o400}},
 		},
 	}
+
 	for i, claim := range b.claims() {
 		name := "volume-" + strconv.Itoa(i+1)
 		p.Volumes = append(p.Volumes, kubeapi.Volume{Name: name, Claim: kubeapi.ClaimSource{ClaimName: claim.Name}})
+
 		// Databases refuse a folder with the lost+found of a new file system.
 		c.VolumeMounts = append(c.VolumeMounts, kubeapi.Mount{
 			Name:      name,
@@ -195,6 +217,7 @@ func (b *blueprint) pod() kubeapi.PodSpec {
 			SubPath:   "data",
 		})
 	}
+
 	b.place(&p)
 	p.Containers = []kubeapi.Container{c}
 	return p
@@ -209,10 +232,13 @@ func (b *blueprint) service() *kubeapi.Service {
 	var ports []kubeapi.ServicePort
 	for _, p := range b.Ports {
 		port := kubeapi.ServicePort{
-			Protocol: strings.ToUpper(p.Protocol), Port: int(cmp.Or(p.Host, p.Machine)),
+			Protocol:   strings.ToUpper(p.Protocol),
+			Port:       int(cmp.Or(p.Host, p.Machine)),
 			TargetPort: kubeapi.PortNumber(p.Machine),
 		}
+
 		port.Name = p.Protocol + "-" + strconv.Itoa(port.Port)
+
 		if b.serviceType == nodePort && p.Host >= firstNodePort && p.Host <= lastNodePort {
 			port.NodePort = port.Port
 		}
@@ -220,14 +246,17 @@ func (b *blueprint) service() *kubeapi.Service {
 			ports = append(ports, port)
 		}
 	}
+
 	if ports == nil {
 		return nil
 	}
+
 	spec := kubeapi.ServiceSpec{Type: b.serviceType, Selector: b.selector(), Ports: ports}
 	meta := b.metaFor(b.serviceName(), b.spec)
 	if b.kept != nil {
 		meta.Labels[labelPath] = pathToken(b.spec.Key)
 	}
+
 	return &kubeapi.Service{Meta: meta, Spec: spec}
 }
 
@@ -250,9 +279,11 @@ func (b *blueprint) dependents() []kubeapi.Object {
 func (b *blueprint) dataKey() target.Key {
 	k := b.spec.Key
 	k.Gen = 0
+
 	if b.spec.Origin.Environment != "" {
 		k.Domain = "@" + b.spec.Origin.Environment
 	}
+
 	return k
 }
 
@@ -261,13 +292,18 @@ func (b *blueprint) claims() (all []*kubeapi.PersistentVolumeClaim) {
 	s := b.spec
 	s.Key.Gen = 0
 	s.Origin.Expires = time.Time{}
+
 	for _, v := range b.Volumes {
 		k := b.dataKey()
 		k.Scope += "/" + v.Name
 		all = append(all, &kubeapi.PersistentVolumeClaim{Meta: b.metaFor(nameOf(k), s), Spec: kubeapi.ClaimSpec{
-			AccessModes: []string{"ReadWriteOnce"}, StorageClassName: b.storageClass,
-			Resources: kubeapi.Resources{Requests: kubeapi.Quantities{"storage": kubeapi.Bytes(int64(v.GB) << 30)}},
+			AccessModes:      []string{"ReadWriteOnce"},
+			StorageClassName: b.storageClass,
+			Resources: kubeapi.Resources{
+				Requests: kubeapi.Quantities{"storage": kubeapi.Bytes(int64(v.GB) << 30)},
+			},
 		}})
 	}
+
 	return all
 }

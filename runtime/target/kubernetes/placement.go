@@ -45,13 +45,16 @@ func readStorage(ctx context.Context, c *kubeapi.Client) (s *storage, err error)
 	if err == nil {
 		s.volumes, err = visible[kubeapi.PersistentVolume](ctx, c)
 	}
+
 	provisions := func(class kubeapi.StorageClass) bool { return class.Provisioner != noProvisioner }
 	if err == nil && slices.ContainsFunc(s.classes, provisions) {
 		s.drivers, err = visible[kubeapi.CSIDriver](ctx, c)
 	}
+
 	slices.SortStableFunc(s.volumes, func(a, b kubeapi.PersistentVolume) int {
 		return cmp.Compare(a.Spec.Capacity["storage"].Milli(), b.Spec.Capacity["storage"].Milli())
 	})
+
 	return s, err
 }
 
@@ -62,20 +65,24 @@ func (r *review) checkVolumes(ctx context.Context) (err error) {
 		if !ok || it.err != nil {
 			continue
 		}
+
 		if s == nil {
 			if s, err = readStorage(ctx, r.client); err != nil {
 				return err
 			}
 		}
+
 		if it.stored != nil && it.machine != nil {
 			r.checkKept(it, claim)
 		}
+
 		if claim.Spec.VolumeName == "" {
 			r.checkSupply(it.who, claim, s)
 		} else {
 			r.checkBound(it, claim, s)
 		}
 	}
+
 	return nil
 }
 
@@ -87,10 +94,12 @@ func (r *review) checkKept(it *item, claim *kubeapi.PersistentVolumeClaim) {
 			break
 		}
 	}
+
 	want := it.object.(*kubeapi.PersistentVolumeClaim).Spec
 	if size := claim.Spec.Resources.Requests["storage"]; size.Milli() < want.Resources.Requests["storage"].Milli() {
 		r.warn(it.who, "the kept volume %s stays at %s", claim.Name, size)
 	}
+
 	if class := claim.Spec.StorageClassName; cmp.Or(want.StorageClassName, class) != class {
 		r.warn(it.who, "the kept volume %s stays in the storage class %q", claim.Name, class)
 	}
@@ -100,6 +109,7 @@ func (r *review) checkKept(it *item, claim *kubeapi.PersistentVolumeClaim) {
 func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s *storage) {
 	name := claim.Spec.StorageClassName
 	size := claim.Spec.Resources.Requests["storage"]
+
 	class := slices.IndexFunc(s.classes, func(c kubeapi.StorageClass) bool { return c.Name == name })
 	problem := i18n.Textf("the storage class %s does not exist", name)
 	switch {
@@ -123,10 +133,12 @@ func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s
 	case class >= 0:
 		problem = i18n.Textf("the storage class %s creates no volumes", name)
 	}
+
 	free := slices.IndexFunc(s.volumes, func(v kubeapi.PersistentVolume) bool {
 		return v.Status.Phase == "Available" && v.Spec.StorageClassName == name &&
 			v.Spec.Capacity["storage"].Milli() >= size.Milli()
 	})
+
 	switch {
 	case s.volumes == nil:
 		r.warn(who, "%s, so an administrator must provide a volume of %s; or set %s", problem, size, StorageClassKey)
@@ -157,6 +169,7 @@ func hostOf(v kubeapi.PersistentVolume) string {
 			}
 		}
 	}
+
 	return ""
 }
 
@@ -202,10 +215,12 @@ func (r *review) checkPods(ctx context.Context) error {
 		if pod, ok := it.object.(*kubeapi.Pod); ok && it.stored == nil {
 			r.checkNodes(it.who, pod)
 		}
+
 		if it.machine != nil {
 			secrets = append(secrets, it.machine.pullSecrets...)
 		}
 	}
+
 	slices.Sort(secrets)
 	for _, name := range slices.Compact(secrets) {
 		if found, err := r.client.Get(ctx, name, &kubeapi.Secret{}); err != nil {
@@ -215,6 +230,7 @@ func (r *review) checkPods(ctx context.Context) error {
 				r.client.Namespace, name, PullSecretKey)
 		}
 	}
+
 	return nil
 }
 
@@ -224,6 +240,7 @@ func (r *review) checkNodes(who string, pod *kubeapi.Pod) {
 	if r.nodes != nil && len(nodes) == 0 {
 		r.warn(who, "no node takes the pod: all are cordoned, or lack the labels of %s", ConstraintKey)
 	}
+
 	for _, c := range pod.Spec.Containers {
 		for _, name := range []string{"cpu", "memory"} {
 			need := c.Resources.Requests[name]
@@ -233,6 +250,7 @@ func (r *review) checkNodes(who string, pod *kubeapi.Pod) {
 			}
 		}
 	}
+
 	for _, c := range slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers) {
 		r.checkImage(shortName(c.Image), nodes)
 	}
@@ -246,12 +264,14 @@ func (r *review) checkImage(image string, nodes []kubeapi.Node) {
 			return
 		}
 	}
+
 	var lacking []string
 	for _, n := range nodes {
 		if !hasImage(n, image) {
 			lacking = append(lacking, n.Name)
 		}
 	}
+
 	if r.nodes == nil {
 		r.notes.add("",
 			i18n.Textf("not checked, for lack of rights on the cluster: whether nodes have room, and the image %s",
@@ -265,9 +285,11 @@ func (r *review) checkImage(image string, nodes []kubeapi.Node) {
 // hasImage compares with the full names that a node reports, by default for its 50 largest images.
 func hasImage(n kubeapi.Node, image string) bool {
 	_, digest, pinned := strings.Cut(image, "@")
+
 	if !strings.Contains(image[strings.LastIndex(image, "/")+1:], ":") {
 		image += ":latest"
 	}
+
 	for _, stored := range n.Status.Images {
 		for _, name := range stored.Names {
 			if shortName(name) == shortName(image) || (pinned && strings.HasSuffix(name, "@"+digest)) {
@@ -275,5 +297,6 @@ func hasImage(n kubeapi.Node, image string) bool {
 			}
 		}
 	}
+
 	return false
 }

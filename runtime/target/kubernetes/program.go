@@ -23,30 +23,42 @@ const fillFolder = "/.roboconf-volumes"
 func (b *blueprint) adaptToProgram(t *kubeapi.PodTemplate) {
 	pod := &t.Spec
 	p := b.Program
+
 	machine := &pod.Containers[0]
 	machine.Image = fullName(machine.Image) // Docker has pulled or built it
 	for _, v := range cluster.Environ() {
 		name, value, _ := strings.Cut(v, "=")
 		machine.Env = append(machine.Env, kubeapi.Variable{Name: name, Value: value})
 	}
+
 	agent := kubeapi.Mount{Name: "agent", MountPath: cluster.AgentFolder}
 	pod.Volumes = append(pod.Volumes, kubeapi.Volume{Name: agent.Name, EmptyDir: &struct{}{}})
+
 	// A pod needs the maximum of its init containers and its others, not their sum, but a quota wants amounts of each.
 	pod.InitContainers = []kubeapi.Container{{
-		Name: "agent", Image: SystemImage(p.Installer.Image), Command: p.Installer.Command,
-		Resources: machine.Resources, VolumeMounts: []kubeapi.Mount{agent},
+		Name:         "agent",
+		Image:        SystemImage(p.Installer.Image),
+		Command:      p.Installer.Command,
+		Resources:    machine.Resources,
+		VolumeMounts: []kubeapi.Mount{agent},
 	}}
+
 	agent.ReadOnly = true
+
 	if len(b.Volumes) > 0 {
 		pod.InitContainers = append(pod.InitContainers, filler(*machine, agent))
 	}
+
 	machine.VolumeMounts = append(machine.VolumeMounts, agent)
+
 	// The controller replaces the field hostname by the name of the pod (initIdentity in pkg/controller/statefulset).
 	pod.HostnameOverride = p.Hostname
+
 	if p.Architecture != "" {
 		pod.NodeSelector = map[string]string{labelProcessor: p.Architecture}
 		maps.Copy(pod.NodeSelector, b.nodes)
 	}
+
 	own := t.Meta.Annotations // the values of labels are too restricted for those of containers
 	t.Meta.Annotations = map[string]string{}
 	maps.Copy(t.Meta.Annotations, p.Labels)
@@ -69,6 +81,7 @@ func filler(machine kubeapi.Container, agent kubeapi.Mount) kubeapi.Container {
 			volumes = append(volumes, pid1.Volume{Folder: m.MountPath, Copy: path.Join(root, m.SubPath)})
 		}
 	}
+
 	list, _ := json.Marshal(volumes) // it has only strings
 	return kubeapi.Container{
 		Name:                     "volumes",
@@ -138,6 +151,7 @@ func (r *review) checkProgram(it *item) {
 	if !ok || it.machine == nil {
 		return
 	}
+
 	const rule i18n.Text = "a name in Kubernetes has only letters, digits and dashes, and begins with a letter"
 	p := it.machine.Program
 	for _, name := range it.machine.Names {
@@ -147,6 +161,7 @@ func (r *review) checkProgram(it *item) {
 			r.warn(it.who, "the name %s does not resolve, because %s", name, rule)
 		}
 	}
+
 	unknown := it.err != nil && strings.Contains(it.err.Error(), "hostnameOverride")
 	switch {
 	case p == nil:

@@ -13,12 +13,14 @@ import (
 
 func imageMachine(t *testing.T, app, scope string, more map[string]string) *blueprint {
 	t.Helper()
+
 	properties := map[string]string{cluster.ProgramImageKey: "web:1"}
 	maps.Copy(properties, more)
 	b, err := design(target.Spec{Key: target.Key{Domain: "d", App: app, Scope: scope, Gen: 1}, Properties: properties})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return b
 }
 
@@ -27,6 +29,7 @@ func TestPodOfAnImage(t *testing.T) {
 		target.VolumesKey: "data:/srv/$(HOME)", cluster.MemoryKey: "64m", cluster.ProgramPlatformKey: "linux/arm64",
 		cluster.ProgramLabelPrefix + "rule": "Host(`a`)", cluster.VariablePrefix + "ROBOCONF_PEERS": "db",
 	})
+
 	const web = "docker.io/library/web:1"
 	template := b.statefulSet().Spec.Template
 	pod := template.Spec
@@ -35,16 +38,19 @@ func TestPodOfAnImage(t *testing.T) {
 		pod.NodeSelector["kubernetes.io/arch"] != "arm64" || template.Meta.Annotations["rule"] == "" {
 		t.Fatalf("the pod is %+v", template)
 	}
+
 	install := pod.InitContainers[0]
 	fill := pod.InitContainers[1]
 	if install.Image != "docker.io/library/"+cluster.StockImage || install.VolumeMounts[0].ReadOnly ||
 		install.Resources.Limits["memory"] == "" {
 		t.Errorf("the installer is %+v", install)
 	}
+
 	const volumes = `[{"folder":"/srv/$$(HOME)","copy":"/.roboconf-volumes/volume-1/data"}]`
 	if fill.Image != web || fill.Env[1].Value != volumes || fill.VolumeMounts[1].SubPath != "" {
 		t.Errorf("the volumes are filled by %+v", fill)
 	}
+
 	if strings.Contains(b.Settings, pid1.VariableLine("ROBOCONF_PEERS", "db")) {
 		t.Error("the agent waits for a name that cannot resolve")
 	}
@@ -55,10 +61,12 @@ func TestNamesAreSharedWithinOneApplication(t *testing.T) {
 	first := imageMachine(t, "shop", "/web1", names)
 	second := imageMachine(t, "shop", "/web2", names)
 	other := imageMachine(t, "blog", "/web1", names)
+
 	keys := first.nameKeys()
 	if len(keys) != 1 {
 		t.Fatalf("the names are %v", keys)
 	}
+
 	service := first.nameService(keys[0])
 	set := second.statefulSet()
 	if service.Name != "web" || service.Spec.ClusterIP != "None" || len(nameLabel(keys[0])) > 63 {
@@ -67,6 +75,7 @@ func TestNamesAreSharedWithinOneApplication(t *testing.T) {
 	if !belongs(service, second.owner(service)) || belongs(service, other.owner(service)) {
 		t.Error("the Service must belong to all machines of its application, and to no other one")
 	}
+
 	k, _ := keyIn("d", service)
 	left := target.Leftover{Key: k, Kind: "service", ID: service.Name}
 	if (workloads{sets: []kubeapi.StatefulSet{*set}}).holder(left) == nil ||
@@ -81,11 +90,13 @@ func TestReviewNamesTheKeysOfAnImage(t *testing.T) {
 		cluster.ProgramAliasesKey:  "db.local",
 		cluster.ProgramHostnameKey: "rabbit",
 	})
+
 	for _, c := range []struct{ answered, want string }{{"rabbit", "key aliases"}, {"", "key aliases,key hostname"}} {
 		r := &review{}
 		pod := podOf(b.statefulSet())
 		pod.Spec.HostnameOverride = c.answered
 		r.checkProgram(&item{who: "/my_db", machine: b, object: pod})
+
 		blockers := r.blockers.lines()
 		want := strings.Split(c.want, ",")
 		if len(blockers) != len(want) || !strings.Contains(blockers[len(want)-1].String(), want[len(want)-1]) ||
@@ -102,6 +113,7 @@ func TestInitContainerExplainsAWaitingPod(t *testing.T) {
 			State: kubeapi.ContainerState{Waiting: waiting, Terminated: ended},
 		}
 	}
+
 	pod := kubeapi.Pod{Spec: kubeapi.PodSpec{NodeName: "one"}}
 	pod.Status.InitContainerStatuses = []kubeapi.ContainerStatus{
 		state(nil, &kubeapi.Cause{Reason: "Completed"}), state(&kubeapi.Cause{Reason: "ErrImagePull"}, nil),

@@ -20,30 +20,37 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 		p.Questions = append(p.Questions, q)
 		return q.Value
 	}
+
 	contexts, current, err := kubeapi.Contexts()
 	if err != nil {
 		return p, err
 	}
+
 	if len(contexts) == 1 {
 		current = contexts[0].Value
 	}
+
 	chosen := map[string]string{
 		kubeapi.ContextKey:   ask(target.TopicContext, current, contexts...),
 		kubeapi.NamespaceKey: answers[target.TopicNamespace],
 	}
+
 	c, err := h.client(chosen)
 	if err != nil {
 		return p, err
 	}
+
 	err = h.call("check the cluster", target.Spec{Properties: chosen}, func(c *kubeapi.Client) error {
 		return checkNamespace(ctx, c)
 	})
 	if err == nil || kubeapi.ReasonOf(err) == kubeapi.NoNamespace {
 		ask(target.TopicNamespace, c.Namespace)
 	}
+
 	if err != nil {
 		return p, err
 	}
+
 	image := ask(target.TopicImage, "", target.Choice{Value: debian.Newest.Image()})
 	service, err := serviceFor(ask(target.TopicPublish, "none", target.Choice{Value: "none", Detail: clusterIP},
 		target.Choice{Value: nodePort}, target.Choice{Value: loadBalancer}))
@@ -53,9 +60,11 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 		{Key: kubeapi.NamespaceKey, Value: c.Namespace},
 		{Key: ServiceKey, Value: service},
 	}
+
 	if image != "" {
 		p.Settings = append(p.Settings, target.Setting{Key: cluster.ImageKey, Value: image})
 	}
+
 	return p, err
 }
 
@@ -69,5 +78,6 @@ func serviceFor(answer string) (string, error) {
 	case "loadbalancer":
 		return loadBalancer, nil
 	}
+
 	return "", i18n.Errorf("write none, NodePort or LoadBalancer, not %q", answer)
 }

@@ -18,6 +18,7 @@ func TestFullNames(t *testing.T) {
 			t.Errorf("%s becomes %s", short, fullName(short))
 		}
 	}
+
 	b := imageMachine(t, "shop", "/web", nil)
 	older := b.statefulSet()
 	older.Spec.Template.Spec.Containers[0].Image = "web:1"
@@ -67,6 +68,7 @@ func TestAClassWithoutItsDriver(t *testing.T) {
 			classes: []kubeapi.StorageClass{{Meta: kubeapi.Meta{Name: "gp2"}, Provisioner: c.provisioner}},
 			volumes: []kubeapi.PersistentVolume{}, drivers: c.drivers,
 		})
+
 		if len(r.blockers.all) != c.blockers || len(r.notes.all) != c.notes {
 			t.Errorf("%v: %q, %q", c, r.blockers.lines(), r.notes.lines())
 		}

@@ -24,6 +24,7 @@ func (r *review) checkQuotas(ctx context.Context) error {
 				addUsage(needs, it.object)
 			}
 		}
+
 		for _, name := range slices.Sorted(maps.Keys(q.Spec.Hard)) {
 			if left := max(0, q.Spec.Hard[name].Milli()-q.Status.Used[name].Milli()); needs[name] > left {
 				exceeded = true
@@ -33,11 +34,13 @@ func (r *review) checkQuotas(ctx context.Context) error {
 			}
 		}
 	}
+
 	for _, it := range r.items { // a refused pod lacks the defaults of a LimitRange, so the sum may miss it
 		if !exceeded && kubeapi.ReasonOf(it.err) == kubeapi.OverQuota {
 			r.block(it.who, "%s", reason(it.err))
 		}
 	}
+
 	return err
 }
 
@@ -63,16 +66,19 @@ func addUsage(sum map[string]int64, o kubeapi.Object) {
 	switch o := o.(type) {
 	case *kubeapi.StatefulSet:
 		sum["count/controllerrevisions.apps"] += one
+
 	case *kubeapi.Pod:
 		for _, c := range o.Spec.Containers {
 			for name, q := range c.Resources.Requests {
 				sum[name] += q.Milli()
 				sum["requests."+name] += q.Milli()
 			}
+
 			for name, q := range c.Resources.Limits {
 				sum["limits."+name] += q.Milli()
 			}
 		}
+
 	case *kubeapi.Service:
 		if o.Spec.Type == loadBalancer {
 			sum["services.loadbalancers"] += one
@@ -80,6 +86,7 @@ func addUsage(sum map[string]int64, o kubeapi.Object) {
 		if o.Spec.Type == loadBalancer || o.Spec.Type == nodePort {
 			sum["services.nodeports"] += one * int64(len(o.Spec.Ports))
 		}
+
 	case *kubeapi.PersistentVolumeClaim:
 		size := o.Spec.Resources.Requests["storage"].Milli()
 		class := o.Spec.StorageClassName + ".storageclass.storage.k8s.io/"
@@ -95,6 +102,7 @@ func covers(q kubeapi.QuotaSpec, o kubeapi.Object) bool {
 	for _, name := range q.Scopes {
 		scopes = append(scopes, kubeapi.Scope{ScopeName: name, Operator: "Exists"})
 	}
+
 	pod, ok := o.(*kubeapi.Pod)
 	return !slices.ContainsFunc(scopes, func(s kubeapi.Scope) bool { return !ok || !inScope(s, pod) })
 }
@@ -111,6 +119,7 @@ func inScope(s kubeapi.Scope, pod *kubeapi.Pod) bool {
 	case "PriorityClass":
 		return satisfies(pod.Spec.PriorityClassName, pod.Spec.PriorityClassName != "", s.Operator, s.Values)
 	}
+
 	return s.ScopeName == "NotTerminating"
 }
 

@@ -37,16 +37,20 @@ func (h *Handler) ReviewWith(
 				elsewhere = append(elsewhere, s)
 			}
 		}
+
 		var r *review
 		err = h.call("check the cluster", target.Spec{Properties: here[0].Properties}, func(c *kubeapi.Client) error {
 			r = &review{client: c}
 			return r.run(ctx, here, manager)
 		})
+
 		rest = elsewhere
+
 		if err == nil {
 			all.Notes, all.Blockers = append(all.Notes, r.notes.lines()...), append(all.Blockers, r.blockers.lines()...)
 		}
 	}
+
 	return all, err
 }
 
@@ -83,11 +87,14 @@ func (f *findings) lines() (all []i18n.Text) {
 		if slices.Equal(f.about[one], []string{theManager}) {
 			line = i18n.Textf("the manager: %s", one.text)
 		}
+
 		if one.warning {
 			line = i18n.Textf("warning: %s", line)
 		}
+
 		all = append(all, line)
 	}
+
 	return all
 }
 
@@ -132,10 +139,12 @@ func (r *review) run(ctx context.Context, machines []target.Spec, manager []kube
 	if err = checkNamespace(ctx, r.client); err == nil {
 		err = checkRights(ctx, r.client)
 	}
+
 	if refusal(err) {
 		r.block("", "%s", reason(err))
 		return nil
 	}
+
 	for _, s := range machines {
 		if b, err := design(s); err != nil {
 			r.block(s.Key.Scope, "%s", reason(err))
@@ -145,12 +154,15 @@ func (r *review) run(ctx context.Context, machines []target.Spec, manager []kube
 			r.include(s.Key.Scope, b, append([]kubeapi.Object{b.statefulSet()}, b.parts()...))
 		}
 	}
+
 	r.include(theManager, nil, manager)
+
 	for _, step := range []func(context.Context) error{r.read, r.dryRun, r.checkQuotas, r.checkVolumes, r.checkPods} {
 		if err == nil {
 			err = step(ctx)
 		}
 	}
+
 	return err
 }
 
@@ -188,6 +200,7 @@ func (r *review) dryRun(ctx context.Context) error {
 	slots := make(chan struct{}, dryRunsAtOnce)
 	for _, it := range r.items {
 		slots <- struct{}{}
+
 		work.Go(func() {
 			it.stored, it.err = r.client.Stored(ctx, it.object)
 			if it.stored == nil && it.err == nil {
@@ -196,9 +209,12 @@ func (r *review) dryRun(ctx context.Context) error {
 			<-slots
 		})
 	}
+
 	work.Wait()
+
 	for _, it := range r.items {
 		r.checkProgram(it)
+
 		switch cause := kubeapi.ReasonOf(it.err); {
 		case it.stored != nil && it.machine != nil && !belongs(it.stored, it.machine.owner(it.stored)):
 			r.block(it.who, "%s", reason(taken(it.stored)))
@@ -212,9 +228,11 @@ func (r *review) dryRun(ctx context.Context) error {
 			return it.err
 		}
 	}
+
 	r.listObjects()
 	r.checkPorts()
 	r.items = slices.DeleteFunc(r.items, (*item).replaces) // they take the quota and the volumes of the former machines
+
 	return nil
 }
 
@@ -226,6 +244,7 @@ func (r *review) listObjects() {
 			kinds.add(it.object.Metadata().Name, i18n.Raw(it.object.Resource().Kind))
 		}
 	}
+
 	for _, kind := range kinds.all {
 		r.notes.add("", i18n.Textf("creates in the namespace %s: %s %s",
 			r.client.Namespace, kind.text, few(kinds.about[kind])))
@@ -240,6 +259,7 @@ func (r *review) checkPorts() {
 		if !ok || it.machine == nil || service.Name != it.machine.serviceName() { // the others are for names
 			continue
 		}
+
 		s := it.machine.service()
 		switch s.Spec.Type {
 		case clusterIP:
@@ -252,6 +272,7 @@ func (r *review) checkPorts() {
 		default:
 			r.warn(it.who, "%s is open to all who reach the load balancer, which may cost money", describePorts(s))
 		}
+
 		for _, p := range s.Spec.Ports {
 			fixed[p.NodePort] = cmp.Or(fixed[p.NodePort], it.who)
 			if p.NodePort != 0 && fixed[p.NodePort] != it.who {

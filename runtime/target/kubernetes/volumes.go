@@ -20,9 +20,11 @@ func listWorkloads(ctx context.Context, c *kubeapi.Client, s kubeapi.Selector) (
 	if err == nil {
 		w.pods, err = kubeapi.List[kubeapi.Pod](ctx, c, s)
 	}
+
 	if err != nil {
 		return workloads{}, err
 	}
+
 	return w, nil
 }
 
@@ -34,11 +36,13 @@ func (w workloads) users(claim string) (all []kubeapi.Object) {
 			all = append(all, &w.sets[i])
 		}
 	}
+
 	for i, pod := range w.pods {
 		if !pod.Ended() && slices.ContainsFunc(pod.Spec.Volumes, mounts) {
 			all = append(all, &w.pods[i])
 		}
 	}
+
 	return all
 }
 
@@ -54,6 +58,7 @@ func (b *blueprint) checkWriters(ctx context.Context, c *kubeapi.Client) error {
 	if len(b.Volumes) == 0 {
 		return nil
 	}
+
 	w, err := listWorkloads(ctx, c, kubeapi.Selector{})
 	for _, claim := range b.claims() {
 		for _, user := range w.users(claim.Name) {
@@ -62,6 +67,7 @@ func (b *blueprint) checkWriters(ctx context.Context, c *kubeapi.Client) error {
 			}
 		}
 	}
+
 	return err
 }
 
@@ -82,10 +88,12 @@ func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.Volum
 		if err != nil || len(b.Volumes) == 0 {
 			return err
 		}
+
 		stored, err := kubeapi.List[kubeapi.PersistentVolumeClaim](ctx, c, kubeapi.Selector{})
 		if err != nil {
 			return err
 		}
+
 		for _, v := range stored {
 			if _, labelled := target.KeyOf(v.Annotations); labelled && !v.Deleted() {
 				plan.Stored = append(plan.Stored,
@@ -98,6 +106,7 @@ func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.Volum
 					})
 			}
 		}
+
 		for _, claim := range b.claims() {
 			w := target.WantedVolume{Name: claim.Name}
 			for i, v := range plan.Stored {
@@ -107,7 +116,9 @@ func (h *Handler) Volumes(ctx context.Context, s target.Spec) (plan target.Volum
 			}
 			plan.Wanted = append(plan.Wanted, w)
 		}
+
 		return nil
 	})
+
 	return plan, err
 }

@@ -22,10 +22,12 @@ func BenchmarkMachines(b *testing.B) {
 					s.Properties[keyAgent] = "sleep"
 					s.Properties[keyArgs] = "1000"
 					s.Properties[keySettle] = "0"
+
 					if _, err := target.Converge(b.Context(), l, s, target.Up, target.Options{}); err != nil {
 						b.Error(err)
 					}
 				})
+
 				each(n, func(i int) {
 					s := l.spec(fmt.Sprintf("/vm%d", i), "")
 					if _, err := target.Converge(b.Context(), l, s, target.Gone, target.Options{}); err != nil {
@@ -33,6 +35,7 @@ func BenchmarkMachines(b *testing.B) {
 					}
 				})
 			}
+
 			b.ReportMetric(float64(b.Elapsed().Milliseconds())/float64(b.N*n), "ms/machine")
 		})
 	}
@@ -49,6 +52,7 @@ func BenchmarkPlainProcesses(b *testing.B) {
 						b.Error(err)
 					}
 				})
+
 				each(n, func(i int) {
 					if err := all[i].Process.Kill(); err != nil {
 						b.Error(err)
@@ -56,6 +60,7 @@ func BenchmarkPlainProcesses(b *testing.B) {
 					_ = all[i].Wait() // it returns an error because the process was killed
 				})
 			}
+
 			b.ReportMetric(float64(b.Elapsed().Milliseconds())/float64(b.N*n), "ms/machine")
 		})
 	}
@@ -72,9 +77,11 @@ func each(n int, do func(int)) {
 			}
 		})
 	}
+
 	for i := range n {
 		next <- i
 	}
+
 	close(next)
 	all.Wait()
 }
@@ -84,6 +91,7 @@ func BenchmarkObserve(b *testing.B) {
 	s := l.spec("/vm", "serve")
 	l.up(s)
 	b.ReportAllocs()
+
 	for b.Loop() {
 		if _, err := l.Observe(b.Context(), s); err != nil {
 			b.Fatal(err)

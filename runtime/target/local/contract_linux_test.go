@@ -23,6 +23,7 @@ func TestContract(t *testing.T) {
 				return p, func() {}
 			}
 		}
+
 		return targettest.Fixture{
 			New:        func(*testing.T) target.Handler { return fast() },
 			Options:    target.Options{Limits: fastLimits()},
@@ -37,10 +38,12 @@ func TestContract(t *testing.T) {
 			Blind: func(t *testing.T) (map[string]string, func()) {
 				away := l.root + ".away"
 				rename(t, l.root, away)
+
 				// a link to itself, so that the folder cannot be opened
 				if err := os.Symlink(filepath.Base(l.root), l.root); err != nil {
 					t.Fatal(err)
 				}
+
 				return nil, func() {
 					if err := os.Remove(l.root); err != nil {
 						t.Fatal(err)

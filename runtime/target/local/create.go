@@ -41,20 +41,27 @@ func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 
 func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: s.Key}
+
 	with, r := h.read(s.Properties)
 	if err := r.Err("create the machine", s.Key.Scope); err != nil {
 		return none, err
 	}
+
 	if s.Key.App == "" || !strings.HasPrefix(s.Key.Scope, "/") {
 		return none, &target.Error{
-			Op: i18n.Key("create the machine"), Target: Name, Scope: s.Key.Scope,
-			Class: target.Invalid, Err: i18n.Errorf("%s is not a valid key of a machine", s.Key),
+			Op:     i18n.Key("create the machine"),
+			Target: Name,
+			Scope:  s.Key.Scope,
+			Class:  target.Invalid,
+			Err:    i18n.Errorf("%s is not a valid key of a machine", s.Key),
 		}
 	}
+
 	agent, err := program(with.agent)
 	if err != nil {
 		return none, err
 	}
+
 	with.agent = agent
 	f := with.folder(s.Key)
 	if !f.exists() {
@@ -62,21 +69,30 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 			return none, err
 		}
 	}
+
 	unlock, err := lock(ctx, string(f))
 	if err != nil {
 		return none, err
 	}
 	defer unlock()
+
 	rec, err := f.mine(s.Key)
 	if err != nil {
 		return none, err
 	}
+
 	if f.destroying() {
 		return none, &target.Error{
-			Op: i18n.Key("create the machine"), Target: Name, Scope: s.Key.Scope, Class: target.Conflict, Retry: true,
-			Err: i18n.Errorf("it is being destroyed"), Fix: "wait until it is gone",
+			Op:     i18n.Key("create the machine"),
+			Target: Name,
+			Scope:  s.Key.Scope,
+			Class:  target.Conflict,
+			Retry:  true,
+			Err:    i18n.Errorf("it is being destroyed"),
+			Fix:    "wait until it is gone",
 		}
 	}
+
 	if last, err := f.run(); err != nil {
 		return none, err
 	} else if last.Starts == nil {
@@ -84,6 +100,7 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 			return none, err
 		}
 	}
+
 	return h.readState(f, rec)
 }
 
@@ -93,36 +110,48 @@ func (f folder) mine(k target.Key) (record, error) {
 	rec, err := f.record()
 	if err == nil && rec.Key != k {
 		err = &target.Error{
-			Op: i18n.Key("inspect the machine"), Target: Name, Scope: k.Scope, Class: target.Conflict,
-			Err: i18n.Errorf("%s belongs to %s", f, rec.Key), Fix: "use another folder with the property dir",
+			Op:     i18n.Key("inspect the machine"),
+			Target: Name,
+			Scope:  k.Scope,
+			Class:  target.Conflict,
+			Err:    i18n.Errorf("%s belongs to %s", f, rec.Key),
+			Fix:    "use another folder with the property dir",
 		}
 	}
+
 	return rec, err
 }
 
 // write creates the folder of a machine atomically. Another process may have created it meanwhile.
 func (h *Handler) write(ctx context.Context, with settings, s target.Spec, f folder) error {
 	h.step("make the root")
+
 	if err := os.MkdirAll(with.root, 0o700); err != nil {
 		return err
 	}
+
 	unlock, err := lock(ctx, with.root)
 	if err != nil {
 		return err
 	}
 	defer unlock()
+
 	if f.exists() {
 		return nil
 	}
+
 	draft := folder(filepath.Join(with.root, newFolder))
 	if err := removeAll(string(draft)); err != nil { // left by a process that died
 		return err
 	}
+
 	h.step("make the draft")
+
 	if err := h.fill(draft, with, s, f); err != nil {
 		_ = removeAll(string(draft)) // the first error counts; the next creation removes the rest
 		return err
 	}
+
 	h.step("rename the draft")
 	return os.Rename(string(draft), string(f))
 }
@@ -133,15 +162,20 @@ func (h *Handler) fill(draft folder, with settings, s target.Spec, f folder) err
 			return err
 		}
 	}
+
 	h.step("write the user data")
+
 	if err := os.WriteFile(draft.path("user-data"), []byte(s.UserData), 0o600); err != nil {
 		return err
 	}
+
 	h.step("take an address")
+
 	address, err := h.address(with, s.Key, f)
 	if err != nil {
 		return err
 	}
+
 	var id [6]byte
 	_, _ = rand.Read(id[:]) // never fails
 	rec := record{
@@ -157,11 +191,14 @@ func (h *Handler) fill(draft folder, with settings, s target.Spec, f folder) err
 		Restarts: with.restarts,
 		Settle:   with.settle,
 	}
+
 	rec.hideSecrets(s)
+
 	text, err := rec.text()
 	if err != nil {
 		return err
 	}
+
 	h.step("write the labels")
 	return os.WriteFile(draft.path("machine.json"), text, 0o600)
 }
@@ -181,11 +218,13 @@ func (h *Handler) address(with settings, k target.Key, f folder) (string, error)
 	if !loopbacks() {
 		return "127.0.0.1", nil
 	}
+
 	dir := filepath.Join(with.root, addresses)
 	owner := filepath.Base(string(f))
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
 	}
+
 	start := fnv.New32a()
 	_, _ = start.Write([]byte(with.root + "\x00" + k.String())) // a hash never fails
 	for n := range uint32(1 << 16) {
@@ -195,15 +234,22 @@ func (h *Handler) address(with settings, k target.Key, f folder) (string, error)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return "", err
 		}
+
 		other := string(text)
 		if err == nil && other != owner && folder(filepath.Join(with.root, other)).exists() && other != "" {
 			continue
 		}
+
 		return ip, atomicfile.Write(path, []byte(owner), 0o600)
 	}
+
 	return "", &target.Error{
-		Op: i18n.Key("create the machine"), Target: Name, Scope: k.Scope, Class: target.Quota,
-		Err: i18n.Errorf("no address of the loopback is free"), Fix: "use another folder with the property dir",
+		Op:     i18n.Key("create the machine"),
+		Target: Name,
+		Scope:  k.Scope,
+		Class:  target.Quota,
+		Err:    i18n.Errorf("no address of the loopback is free"),
+		Fix:    "use another folder with the property dir",
 	}
 }
 

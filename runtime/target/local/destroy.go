@@ -27,23 +27,29 @@ func (h *Handler) destroy(ctx context.Context, s target.Spec) error {
 	switch {
 	case err == nil:
 		defer unlock()
+
 		rec, err := f.mine(s.Key)
 		if err != nil {
 			return err
 		}
+
 		if err := h.end(ctx, f, rec); err != nil {
 			return err
 		}
+
 		if err := h.release(ctx, with.root, f); err != nil {
 			return err
 		}
+
 	case !errors.Is(err, errGone) || f.exists(): // or another machine took its place
 		return err
+
 	default:
 		if err := h.sweep(ctx, with.root, f); err != nil {
 			return err
 		}
 	}
+
 	h.step("remove the folder")
 	return removeAll(garbage(f))
 }
@@ -55,18 +61,22 @@ func (h *Handler) DestroyDamaged(ctx context.Context, progress func(i18n.Text)) 
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+
 	for _, e := range entries {
 		f := folder(filepath.Join(h.root, e.Name()))
 		if !e.IsDir() || strings.HasPrefix(e.Name(), ".") || !f.damaged() {
 			continue
 		}
+
 		progress(i18n.Textf("%s is damaged; ending the processes of its machine", f.path("machine.json")))
 		failed := h.end(ctx, f, record{ID: e.Name() + anySuffix, Grace: graceWithoutRecord})
 		if failed == nil {
 			failed = removeAll(string(f))
 		}
+
 		err = errors.Join(err, failure(i18n.Textf("destroy the machine in %s", string(f)), target.Spec{}, failed))
 	}
+
 	return err
 }
 
@@ -120,22 +130,28 @@ func (h *Handler) sweep(ctx context.Context, root string, f folder) error {
 		return err
 	}
 	defer unlock()
+
 	if f.exists() {
 		return errGone // it was created meanwhile; the caller must try again
 	}
+
 	h.step("remove the draft")
+
 	if err := removeAll(filepath.Join(root, newFolder)); err != nil {
 		return err
 	}
+
 	taken, err := os.ReadDir(filepath.Join(root, addresses))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	for _, ip := range taken {
 		if err := releaseAddress(root, ip.Name(), f); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -148,9 +164,11 @@ func releaseAddress(root, ip string, f folder) error {
 		err = os.Remove(path)
 		_ = os.Remove(filepath.Dir(path)) // succeeds only when it is empty
 	}
+
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+
 	return err
 }
 
@@ -161,30 +179,38 @@ func garbage(f folder) string {
 // end ends all processes of a machine. The caller must hold its lock.
 func (h *Handler) end(ctx context.Context, f folder, rec record) error {
 	h.step("write that it is being destroyed")
+
 	if err := os.WriteFile(f.path("destroying"), nil, 0o600); err != nil && !full(err) {
 		return err
 	}
+
 	last, err := f.run()
 	if err != nil {
 		return err
 	}
+
 	agent, _, err := h.agent(f, rec, last)
 	if err != nil {
 		return err
 	}
+
 	known, err := h.members(rec, last, agent, nil)
 	if err != nil {
 		return err
 	}
+
 	if agent.pid != 0 {
 		h.step("ask the agent to end")
+
 		if err := errors.Join(send(agent, sigEnd), send(agent, sigContinue)); err != nil {
 			return err
 		}
+
 		if err := h.drain(ctx, agent, rec.Grace); err != nil {
 			return err
 		}
 	}
+
 	return h.kill(ctx, f, rec, last, agent, known)
 }
 
@@ -201,6 +227,7 @@ func (h *Handler) members(rec record, last run, agent process, known []process) 
 func (h *Handler) drain(ctx context.Context, agent process, grace time.Duration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, grace, errGrace)
 	defer cancel()
+
 	for wait := time.Millisecond; alive(agent); wait = min(2*wait, 25*time.Millisecond) {
 		if err := target.Pause(ctx, wait); err != nil {
 			if errors.Is(context.Cause(ctx), errGrace) {
@@ -209,6 +236,7 @@ func (h *Handler) drain(ctx context.Context, agent process, grace time.Duration)
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -230,16 +258,20 @@ func (h *Handler) kill(ctx context.Context, f folder, rec record, last run, agen
 		if err != nil {
 			return err
 		}
+
 		if len(left) == 0 {
 			f.recordExit(agent)
 			return nil
 		}
+
 		h.step("kill the processes")
+
 		for _, p := range left {
 			if err := send(p, os.Kill); err != nil {
 				return err
 			}
 		}
+
 		for _, p := range left {
 			for alive(p) {
 				if err := target.Pause(ctx, killPoll); err != nil {
@@ -247,6 +279,7 @@ func (h *Handler) kill(ctx context.Context, f folder, rec record, last run, agen
 				}
 			}
 		}
+
 		known = append(known, left...)
 	}
 }
@@ -257,19 +290,25 @@ func (h *Handler) release(ctx context.Context, root string, f folder) error {
 	if err != nil {
 		return err
 	}
+
 	unlock, err := lock(ctx, root)
 	if err != nil {
 		return err
 	}
 	defer unlock()
+
 	h.step("remove what is left of an earlier one")
+
 	if err := removeAll(garbage(f)); err != nil {
 		return err
 	}
+
 	h.step("give the address back") // before its record is removed; no process of the machine listens there any more
+
 	if err := releaseAddress(root, rec.Address, f); err != nil {
 		return err
 	}
+
 	h.step("rename the folder")
 	return os.Rename(string(f), garbage(f))
 }
@@ -280,11 +319,13 @@ func removeAll(path string) error {
 	if err == nil || !errors.Is(err, fs.ErrPermission) {
 		return err
 	}
+
 	_ = filepath.WalkDir(path, func(p string, d fs.DirEntry, err error) error {
 		if d != nil && d.IsDir() {
 			_ = os.Chmod(p, 0o700) // if that fails, the removal below returns the error
 		}
 		return nil
 	})
+
 	return os.RemoveAll(path)
 }

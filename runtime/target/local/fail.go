@@ -33,13 +33,16 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
+
 	if done := (*target.Error)(nil); errors.As(err, &done) {
 		return err
 	}
+
 	e := &target.Error{Op: i18n.Key(op), Target: Name, Scope: s.Key.Scope, Err: err}
 	if code := syscall.Errno(0); errors.As(err, &code) {
 		e.Code = code.Error()
 	}
+
 	is := func(codes ...error) bool {
 		for _, c := range codes {
 			if errors.Is(err, c) {
@@ -48,6 +51,7 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 		}
 		return false
 	}
+
 	switch {
 	case is(errUnsupported):
 		e.Class = target.Invalid
@@ -81,5 +85,6 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 		e.Class = target.Unavailable
 		e.Retry = true
 	}
+
 	return e
 }

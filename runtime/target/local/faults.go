@@ -27,9 +27,13 @@ func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind
 	case target.Resume:
 		return h.Resume(ctx, s)
 	}
+
 	return &target.Error{
-		Op: what.String(), Target: Name, Scope: s.Key.Scope, Class: target.Invalid,
-		Err: i18n.Errorf("processes of this host share its network: %w", errors.ErrUnsupported),
+		Op:     what.String(),
+		Target: Name,
+		Scope:  s.Key.Scope,
+		Class:  target.Invalid,
+		Err:    i18n.Errorf("processes of this host share its network: %w", errors.ErrUnsupported),
 	}
 }
 
@@ -61,6 +65,7 @@ func (h *Handler) KillService(ctx context.Context, s target.Spec, path string) e
 	if _, failed := errors.AsType[*exec.ExitError](err); failed {
 		return target.ErrNoService
 	}
+
 	return err
 }
 
@@ -86,22 +91,27 @@ func (h *Handler) fault(ctx context.Context, op i18n.Text, s target.Spec, sig os
 		return failure(op, s, err)
 	}
 	defer unlock()
+
 	rec, err := f.mine(s.Key)
 	if err != nil {
 		return failure(op, s, err)
 	}
+
 	last, err := f.run()
 	if err != nil {
 		return failure(op, s, err)
 	}
+
 	agent, _, err := h.agent(f, rec, last)
 	if err != nil {
 		return failure(op, s, err)
 	}
+
 	members, err := h.members(rec, last, agent, nil)
 	if err != nil {
 		return failure(op, s, err)
 	}
+
 	if sig == os.Kill && !agentOnly {
 		last.Cuts++
 		if err := save(f.path("run.json"), last); err != nil {
@@ -109,14 +119,17 @@ func (h *Handler) fault(ctx context.Context, op i18n.Text, s target.Spec, sig os
 		}
 		return failure(op, s, h.kill(ctx, f, rec, last, agent, members))
 	}
+
 	if agentOnly {
 		members = slices.DeleteFunc(members, func(p process) bool { return !p.is(agent) })
 	}
+
 	for _, p := range members {
 		if err := send(p, sig); err != nil {
 			return failure(op, s, err)
 		}
 	}
+
 	for _, p := range members {
 		for !tookEffect(p, sig) {
 			if err := target.Pause(ctx, killPoll); err != nil {
@@ -124,5 +137,6 @@ func (h *Handler) fault(ctx context.Context, op i18n.Text, s target.Spec, sig os
 			}
 		}
 	}
+
 	return nil
 }

@@ -101,10 +101,12 @@ func (f folder) record() (record, error) {
 		}
 		return r, err
 	}
+
 	key, ours := target.KeyOf(r.Labels)
 	if !ours || r.Format != format || r.ID == "" || len(r.Agent) == 0 {
 		return r, i18n.Errorf("%s is not a valid machine record of this version", f.path("machine.json"))
 	}
+
 	r.Key = key
 	return r, nil
 }
@@ -122,6 +124,7 @@ func (f folder) run() (run, error) {
 		r = run{Starts: []time.Time{{}}}
 		err = nil
 	}
+
 	return r, err
 }
 
@@ -130,9 +133,11 @@ func load(path string, into any) error {
 	if err != nil {
 		return err
 	}
+
 	if err := json.Unmarshal(text, into); err != nil {
 		return i18n.Errorf("read %s: %w", path, err)
 	}
+
 	return nil
 }
 
@@ -158,21 +163,26 @@ func lock(ctx context.Context, path string) (unlock func(), err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for wait := time.Millisecond; ; wait = min(2*wait, 20*time.Millisecond) {
 		if err = tryLock(f); !errors.Is(err, filelock.ErrLocked) {
 			break
 		}
+
 		if err = target.Pause(ctx, wait); err != nil {
 			break
 		}
 	}
+
 	if errors.Is(err, filelock.ErrRemoved) {
 		err = errGone
 	}
+
 	if err != nil {
 		_ = f.Close() // the first error counts
 		return nil, err
 	}
+
 	return func() { _ = f.Close() }, nil // closing releases the lock
 }
 
@@ -190,6 +200,7 @@ func writable(path string) error {
 		case !info.IsDir():
 			return &fs.PathError{Op: i18n.Key("use as a folder"), Path: path, Err: errNotFolder}
 		}
+
 		return mayWrite(path)
 	}
 }

@@ -158,18 +158,22 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		settle:   r.Seconds(keySettle),
 		env:      r.Family(keyEnv),
 	}
+
 	if ip, err := netip.ParseAddr(s.address); s.address != auto && (err != nil || !ip.IsLoopback()) {
 		r.Wrong(keyAddress, fmt.Sprintf("must be auto or a loopback address such as 127.0.0.1, not %q", s.address))
 	}
+
 	for name := range s.env {
 		if strings.ContainsAny(name, "=\x00 ") || name == Marker || strings.Contains(s.env[name], "\x00") {
 			r.Wrong(strings.TrimSuffix(keyEnv, "<NAME>")+name, "is not a valid environment variable")
 		}
 	}
+
 	root, err := filepath.Abs(cmp.Or(r.Text(keyDir), h.root, userRoot()))
 	if err != nil {
 		r.Wrong(keyDir, err.Error())
 	}
+
 	s.root = root
 	return s, r
 }
@@ -184,6 +188,7 @@ func userRoot() string {
 		}
 		state = filepath.Join(home, ".local", "state")
 	}
+
 	return filepath.Join(state, "roboconf", "machines")
 }
 
@@ -201,9 +206,11 @@ func (h *Handler) Probe(_ context.Context, properties map[string]string) error {
 	if err := r.Err("probe the local target", ""); err != nil {
 		return err
 	}
+
 	if _, err := program(s.agent); err != nil {
 		return failure("probe the local target", target.Spec{}, err)
 	}
+
 	return failure("probe the local target", target.Spec{}, writable(s.root))
 }
 
@@ -215,32 +222,40 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	if err != nil && !os.IsNotExist(err) {
 		return nil, failure(i18n.Textf("list the machines of %s", s.root), target.Spec{}, err)
 	}
+
 	var all []target.Machine
 	for _, e := range entries {
 		if err := ctx.Err(); err != nil {
 			return nil, i18n.Errorf("list the machines of %s: %w", s.root, err)
 		}
+
 		if !e.IsDir() || strings.HasPrefix(e.Name(), ".") {
 			continue
 		}
+
 		f := folder(filepath.Join(s.root, e.Name()))
 		rec, err := f.record()
 		switch {
 		case os.IsNotExist(err) && !f.exists(): // destroyed meanwhile
+
 		case os.IsNotExist(err): // another folder of the user
+
 		case err != nil:
 			return nil, failure(i18n.Textf("list the machines of %s", s.root), target.Spec{}, err)
+
 		case domain == "" || rec.Key.Domain == domain:
 			m, err := h.readState(f, rec)
 			if err != nil {
 				return nil, failure(i18n.Textf("list the machines of %s", s.root), target.Spec{Key: rec.Key}, err)
 			}
+
 			if m.Phase != target.Absent {
 				m.Origin = target.OriginOf(rec.Labels)
 				all = append(all, m)
 			}
 		}
 	}
+
 	return all, nil
 }
 

@@ -27,18 +27,23 @@ func TestAgentSurvivesTheManager(t *testing.T) {
 	if (errand{Op: "create", N: -1, Spec: s}).run(t) {
 		t.Fatal("the manager died")
 	}
+
 	m := l.up(s)
+
 	if got := l.read(s.Key, "data/starts"); got != "." {
 		t.Errorf("the agent was started %d times", len(got))
 	}
+
 	other := New(Options{Root: l.root}) // started in another folder, without the property
 	delete(s.Properties, keyDir)
 	if seen, err := other.Observe(t.Context(), s); err != nil || seen != m {
 		t.Errorf("from elsewhere the machine is %+v, %v; want %+v", seen, err, m)
 	}
+
 	if err := other.Destroy(t.Context(), s); err != nil {
 		t.Error(err)
 	}
+
 	if rest := left(t, l.root); rest != nil {
 		t.Errorf("left: %v", rest)
 	}
@@ -74,6 +79,7 @@ func TestStrangersAreLeftAlone(t *testing.T) {
 	if err := l.Kill(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
+
 	stranger := exec.Command("sleep", "1000")
 	if err := stranger.Start(); err != nil {
 		t.Fatal(err)
@@ -82,10 +88,12 @@ func TestStrangersAreLeftAlone(t *testing.T) {
 		_ = stranger.Process.Kill() // the handler may have killed it, then the test below fails
 		_ = stranger.Wait()
 	})
+
 	p, there := inspect(stranger.Process.Pid)
 	if !there {
 		t.Fatal("the stranger is not there")
 	}
+
 	f := l.folder(s.Key)
 	for name, forged := range map[string]run{
 		"the number, another start": {
@@ -110,17 +118,21 @@ func TestStrangersAreLeftAlone(t *testing.T) {
 		if err := save(f.path("run.json"), forged); err != nil {
 			t.Fatal(err)
 		}
+
 		if m, err := l.Observe(t.Context(), s); err != nil || m.Phase != target.Stopped {
 			t.Errorf("%s: %+v, %v", name, m, err)
 		}
+
 		if err := errors.Join(l.KillAgent(t.Context(), s),
 			l.Kill(t.Context(), s), l.Suspend(t.Context(), s)); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+
 	if err := l.Destroy(t.Context(), s); err != nil {
 		t.Error(err)
 	}
+
 	if now, there := inspect(p.pid); !there || !now.is(p) || now.dead() || now.state == stopped {
 		t.Errorf("the stranger is %+v", now)
 	}
@@ -133,6 +145,7 @@ func TestDaemonsEndWithTheirMachine(t *testing.T) {
 			l := newLab(t)
 			s := l.spec("/vm", "daemons")
 			l.up(s)
+
 			var daemons []process
 			for n := range 3 {
 				pid := number(l.read(s.Key, fmt.Sprintf("data/daemon%d", n)))
@@ -142,6 +155,7 @@ func TestDaemonsEndWithTheirMachine(t *testing.T) {
 				}
 				daemons = append(daemons, p)
 			}
+
 			if crash {
 				// The process without the marker can only be found by the session of the agent. If the agent is dead,
 				// it could belong to any program.
@@ -152,14 +166,17 @@ func TestDaemonsEndWithTheirMachine(t *testing.T) {
 				pid := number(l.read(s.Key, "data/daemon1"))
 				t.Cleanup(func() { _ = syscall.Kill(pid, syscall.SIGKILL) })
 			}
+
 			if err := l.Destroy(t.Context(), s); err != nil {
 				t.Fatal(err)
 			}
+
 			for n, p := range daemons {
 				if alive(p) {
 					t.Errorf("daemon %d of %d lives", n, len(daemons))
 				}
 			}
+
 			if rest := left(t, l.root); rest != nil {
 				t.Errorf("left: %v", rest)
 			}
@@ -176,13 +193,16 @@ func TestCutRecordOfTheProcess(t *testing.T) {
 		if err := os.Truncate(l.folder(s.Key).path("run.json"), size); err != nil {
 			t.Fatal(err)
 		}
+
 		if m, err := l.Observe(t.Context(), s); err != nil || m.Phase != target.Running {
 			t.Errorf("cut to %d bytes: %+v, %v", size, m, err)
 		}
 	}
+
 	if err := l.Destroy(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
+
 	if rest := left(t, l.root); rest != nil {
 		t.Errorf("left: %v", rest)
 	}
@@ -194,32 +214,40 @@ func TestStubbornAgent(t *testing.T) {
 	s := l.spec("/vm", "stubborn")
 	s.Properties[keyGrace] = "0.3"
 	l.up(s)
+
 	began := time.Now()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+
 	stopped := fast()
 	stopped.step = func(what string) {
 		if what == "ask the agent to end" {
 			cancel() // the context ends during the call, as when the manager is stopped
 		}
 	}
+
 	err := stopped.Destroy(ctx, s)
 	if target.ClassOf(err) != target.Timeout {
 		t.Errorf("want a timeout, got %v", err)
 	}
+
 	if m, err := l.Observe(t.Context(), s); err != nil || m.Phase != target.Deleting {
 		t.Errorf("half destroyed, it is %+v, %v", m, err)
 	}
+
 	if _, err := l.Create(t.Context(), s); target.ClassOf(err) != target.Conflict || !target.MayRetry(err) {
 		t.Errorf("create what is being destroyed: %v", err)
 	}
+
 	wait.True(t, "the agent to be asked to end", func() bool { return l.has(s.Key, "data/asked") })
 	if err := l.Destroy(t.Context(), s); err != nil {
 		t.Error(err)
 	}
+
 	if took := time.Since(began); took < 300*time.Millisecond { // load cannot make it shorter
 		t.Errorf("it was killed after %s", took)
 	}
+
 	if rest := left(t, l.root); rest != nil {
 		t.Errorf("left: %v", rest)
 	}
@@ -233,22 +261,27 @@ func TestCrashingAgent(t *testing.T) {
 	s.Properties[keyRestarts] = "2"
 	s.Properties[keySettle] = "0.05"
 	now := time.Now()
+
 	// so an agent that is slow to crash never counts as settled
 	l.now = func() time.Time { return now }
 	l.gap = 0
+
 	_, err := target.Converge(t.Context(), l, s, target.Up, target.Options{Limits: fastLimits()})
 	for _, words := range []string{"ended 3 times", "exit status 3", "no broker answers  [31mat all [0m", "agent.log"} {
 		if err == nil || !strings.Contains(err.Error(), words) {
 			t.Errorf("the error does not say %q: %v", words, err)
 		}
 	}
+
 	if err != nil && strings.Contains(err.Error(), "\x1b") {
 		t.Errorf("the error holds what the agent does to a terminal: %q", err)
 	}
+
 	m, err := l.Observe(t.Context(), s)
 	if err != nil || m.Phase != target.Failing {
 		t.Errorf("it is %+v, %v", m, err)
 	}
+
 	// After ten minutes it may be started again.
 	later := New(Options{Now: func() time.Time { return time.Now().Add(window) }})
 	if m, err := later.Observe(t.Context(), s); err != nil || m.Phase != target.Stopped {
@@ -266,9 +299,11 @@ func TestRestartsBackOff(t *testing.T) {
 		}
 		starts = append(starts, now)
 	}
+
 	if got := due(slices.Repeat([]time.Time{now}, 1000), now, firstGap); got != lastGap {
 		t.Errorf("after many starts: %s, want %s", got, lastGap)
 	}
+
 	if got := due([]time.Time{now.Add(time.Hour)}, now, firstGap); got != 0 {
 		t.Errorf("after the clock was set back: %s", got)
 	}
@@ -283,18 +318,22 @@ func TestCrashKeepsData(t *testing.T) {
 		if err := fault(t.Context(), s); err != nil {
 			t.Fatal(err)
 		}
+
 		m, err := l.Observe(t.Context(), s)
 		if err != nil || m.Phase != target.Stopped {
 			t.Errorf("fault %d: %+v, %v", n, m, err)
 		}
+
 		wait.True(t, "the moment when how it ended is told", func() bool { // its threads end one after another
 			m, err := l.Observe(t.Context(), s)
 			return err == nil && strings.Contains(m.Reason, "signal: killed")
 		})
+
 		again := l.up(s)
 		if again.ID != first.ID || again.Address != first.Address {
 			t.Errorf("fault %d: another machine: %+v, %+v", n, first, again)
 		}
+
 		wait.True(t, "the moment when the agent is started again", func() bool {
 			return l.read(s.Key, "data/starts") == strings.Repeat(".", n+2)
 		})
@@ -305,6 +344,7 @@ func TestSuspend(t *testing.T) {
 	l := newLab(t)
 	s := l.spec("/vm", "daemons")
 	l.up(s)
+
 	pid := number(l.read(s.Key, "data/daemon0"))
 	inState := func(want bool) func() bool {
 		return func() bool {
@@ -312,31 +352,40 @@ func TestSuspend(t *testing.T) {
 			return there && (p.state == stopped) == want
 		}
 	}
+
 	for range 2 {
 		if err := l.Suspend(t.Context(), s); err != nil {
 			t.Fatal(err)
 		}
+
 		wait.True(t, "the moment when the recipe stops", inState(true))
 		if m, err := l.Observe(t.Context(), s); err != nil || m.Phase != target.Running || m.Reason != "suspended" {
 			t.Errorf("suspended, it is %+v, %v", m, err)
 		}
+
 		if m := l.up(s); m.Reason != "suspended" {
 			t.Errorf("a convergence let it go on: %+v", m)
 		}
+
 		if err := l.Resume(t.Context(), s); err != nil {
 			t.Fatal(err)
 		}
+
 		wait.True(t, "the moment when the recipe goes on", inState(false))
 	}
+
 	if err := l.Suspend(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := l.Destroy(t.Context(), s); err != nil {
 		t.Error(err)
 	}
+
 	if err := l.Suspend(t.Context(), s); target.ClassOf(err) != target.NotFound {
 		t.Errorf("suspend what is gone: %v", err)
 	}
+
 	if rest := left(t, l.root); rest != nil {
 		t.Errorf("left: %v", rest)
 	}
@@ -351,30 +400,37 @@ func TestAddresses(t *testing.T) {
 		s := l.spec(fmt.Sprintf("/vm%d", n), "serve")
 		s.Properties[keyAgent] = "sleep"
 		s.Properties[keyArgs] = "1000"
+
 		m, err := l.Create(t.Context(), s)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if other := given[m.Address]; other != "" || !strings.HasPrefix(m.Address, "127.") {
 			t.Errorf("%s has the address %s, which is %q's too", s, m.Address, other)
 		}
+
 		given[m.Address] = m.Key.Scope
 	}
+
 	for ip := range given {
 		owner, err := os.ReadFile(filepath.Join(l.root, addresses, ip))
 		if err != nil || !folder(filepath.Join(l.root, string(owner))).exists() {
 			t.Errorf("%s is %q's: %v", ip, owner, err)
 		}
 	}
+
 	fixed := l.spec("/fixed", "serve")
 	fixed.Properties[keyAddress] = "127.0.0.1"
 	if m := l.up(fixed); m.Address != "127.0.0.1" {
 		t.Errorf("the address that was asked for is 127.0.0.1, it has %s", m.Address)
 	}
+
 	if got := l.read(fixed.Key, "data/env"); !strings.Contains(got,
 		"ROBOCONF_AGENT_IP_ADDRESS_OF_THE_AGENT=127.0.0.1") {
 		t.Errorf("the agent was not told its address: %s", got)
 	}
+
 	fixed.Properties[keyAddress] = "8.8.8.8"
 	if found := l.Check(fixed.Properties); len(found) != 1 || found[0].Key != keyAddress || !found[0].Severe {
 		t.Errorf("somebody else's address: %v", found)
@@ -393,21 +449,26 @@ func TestAddressesThatAreTaken(t *testing.T) {
 		}
 		return ip
 	}
+
 	first := take()
 	if again := take(); again != first {
 		t.Errorf("the same owner got %s, then %s", first, again)
 	}
+
 	path := filepath.Join(l.root, addresses, first)
 	if err := os.WriteFile(path, []byte("other"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	if ip := take(); ip != first {
 		t.Errorf("the address of nobody is not taken: %s, %s", first, ip)
 	}
+
 	if err := errors.Join(os.WriteFile(path, []byte("other"), 0o600),
 		os.Mkdir(filepath.Join(l.root, "other"), 0o700)); err != nil {
 		t.Fatal(err)
 	}
+
 	if ip := take(); ip == first {
 		t.Errorf("two have the address %s", ip)
 	}
@@ -420,6 +481,7 @@ func TestSecretsStayInside(t *testing.T) {
 	l := newLab(t)
 	s := l.spec("/vm", "serve")
 	s.Properties["env.MODE"] = "training"
+
 	m := l.up(s)
 	env := l.read(s.Key, "data/env")
 	for _, want := range []string{
@@ -429,22 +491,27 @@ func TestSecretsStayInside(t *testing.T) {
 			t.Errorf("the agent's environment lacks %s:\n%s", want, env)
 		}
 	}
+
 	if strings.Contains(env, "AWS_") {
 		t.Errorf("the agent has the manager's secrets:\n%s", env)
 	}
+
 	err := filepath.WalkDir(string(l.folder(s.Key)), func(path string, d fs.DirEntry, err error) error {
 		info, infoErr := d.Info()
 		if err := errors.Join(err, infoErr); err != nil {
 			return err
 		}
+
 		if info.Mode().Perm()&0o077 != 0 {
 			t.Errorf("%s: mode %s", path, info.Mode())
 		}
+
 		return nil
 	})
 	if err != nil {
 		t.Error(err)
 	}
+
 	s.Properties[keyRecipes] = "run"
 	s.Key.Scope = "/real"
 	l.up(s)
@@ -457,10 +524,12 @@ func TestSecretsStayInside(t *testing.T) {
 // created.
 func TestErrorsSayWhatToDo(t *testing.T) {
 	l := newLab(t)
+
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, []byte("#!/bin/sh\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range []struct {
 		key, value string
 		class      target.Class
@@ -477,20 +546,24 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 	} {
 		s := l.spec("/vm", "serve")
 		s.Properties[c.key] = c.value
+
 		_, err := target.Converge(t.Context(), l, s, target.Up, target.Options{})
 		if target.ClassOf(err) != c.class {
 			t.Errorf("%s=%s: class %s, want %s: %v", c.key, c.value, target.ClassOf(err), c.class, err)
 			continue
 		}
+
 		for _, w := range append(c.words, "/vm") {
 			if !strings.Contains(err.Error(), w) {
 				t.Errorf("%s=%s: the error does not say %q: %v", c.key, c.value, w, err)
 			}
 		}
 	}
+
 	if rest := left(t, l.root); rest != nil {
 		t.Errorf("left: %v", rest)
 	}
+
 	for code, class := range map[syscall.Errno]target.Class{
 		syscall.ENOSPC:       target.Quota,
 		syscall.EDQUOT:       target.Quota,
@@ -520,21 +593,26 @@ func TestHostStartedAgain(t *testing.T) {
 	if err := l.Kill(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
+
 	f := l.folder(s.Key)
 	last, err := f.run()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	last.Boot = "another"
 	last.Pid = os.Getpid()
 	last.Start = "1"
+
 	if err := save(f.path("run.json"), last); err != nil {
 		t.Fatal(err)
 	}
+
 	seen, err := l.Observe(t.Context(), s)
 	if err != nil || seen.Phase != target.Stopped || !strings.Contains(seen.Reason, "rebooted") {
 		t.Errorf("after a boot it is %+v, %v", seen, err)
 	}
+
 	if again := l.up(s); again.ID != m.ID {
 		t.Errorf("it came back as another machine: %+v", again)
 	}
@@ -549,17 +627,21 @@ func TestFoldersOfOthers(t *testing.T) {
 		os.MkdirAll(string(f), 0o700)); err != nil {
 		t.Fatal(err)
 	}
+
 	if all := l.machines(); len(all) != 0 {
 		t.Errorf("folders without a record are listed: %v", all)
 	}
+
 	if m, err := l.Observe(t.Context(), s); err == nil || m.Phase != target.Unknown {
 		t.Errorf("a folder without record is %+v, %v", m, err)
 	}
+
 	other := l.spec("/other", "serve")
 	text, err := json.Marshal(record{Format: format, Labels: other.Key.Labels(), ID: "x", Agent: []string{"sleep"}})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for name, content := range map[string]string{
 		"of another machine": string(text),
 		"half written":       `{"format":1,"lab`,
@@ -568,14 +650,17 @@ func TestFoldersOfOthers(t *testing.T) {
 		if err := os.WriteFile(f.path("machine.json"), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		if m, err := l.Observe(t.Context(), s); err == nil || m.Phase != target.Unknown {
 			t.Errorf("%s: %+v, %v", name, m, err)
 		}
+
 		_, createErr := l.Create(t.Context(), s)
 		if createErr == nil || l.Destroy(t.Context(), s) == nil || !f.exists() {
 			t.Errorf("%s: it was taken, or destroyed: %v", name, createErr)
 		}
 	}
+
 	if err := os.RemoveAll(string(f)); err != nil {
 		t.Fatal(err)
 	}
@@ -587,11 +672,13 @@ func TestFoldersWithoutRights(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(dir, "a", "b"), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	mustWrite(filepath.Join(dir, "a", "b", "file"), nil)
 	if err := errors.Join(os.Chmod(filepath.Join(dir, "a", "b"), 0),
 		os.Chmod(filepath.Join(dir, "a"), 0o500)); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := removeAll(dir); err != nil {
 		t.Error(err)
 	}
@@ -603,24 +690,30 @@ func TestLogIsPutAside(t *testing.T) {
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := os.Truncate(path, maxLog+1); err != nil {
 		t.Fatal(err)
 	}
+
 	for range 2 {
 		f, err := openLog(path)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if _, err := f.WriteString("words\n"); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := f.Close(); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if text, err := os.ReadFile(path); err != nil || string(text) != "words\nwords\n" {
 		t.Errorf("the log is %d bytes, %v", len(text), err)
 	}
+
 	if info, err := os.Stat(path + ".1"); err != nil || info.Size() != maxLog+1 {
 		t.Errorf("what was put aside: %v, %v", info, err)
 	}

@@ -31,39 +31,48 @@ func TestMain(m *testing.M) {
 			playManager(os.Args[2])
 		}
 	}
+
 	os.Exit(m.Run())
 }
 
 // playAgent behaves as an agent of the given kind, then ends.
 func playAgent(kind string) {
 	data := os.Getenv("ROBOCONF_AGENT_DATA")
+
 	if kind == "crash" {
 		fmt.Println("reading the configuration")
 		fmt.Println("no broker answers \x1b[31mat all\x1b[0m")
 		os.Exit(3)
 	}
+
 	end := make(chan os.Signal, 1)
 	signal.Notify(end, syscall.SIGTERM)
+
 	parameters, err := url.Parse(os.Getenv("ROBOCONF_AGENT_PARAMETERS"))
 	if err != nil {
 		panic(err)
 	}
+
 	told, err := os.ReadFile(parameters.Path)
 	if err != nil {
 		panic(err)
 	}
+
 	if kind == "daemons" {
 		daemons(data)
 	}
+
 	starts, _ := os.ReadFile(filepath.Join(data, "starts"))
 	mustWrite(filepath.Join(data, "starts"), append(starts, '.'))
 	mustWrite(filepath.Join(data, "env"), []byte(strings.Join(os.Environ(), "\n")))
 	mustWrite(filepath.Join(data, "seen"), told)
 	<-end
+
 	if kind == "stubborn" {
 		mustWrite(filepath.Join(data, "asked"), nil)
 		select {}
 	}
+
 	os.Exit(0)
 }
 
@@ -80,9 +89,11 @@ func daemons(data string) {
 		case 1:
 			cmd.Env = []string{"PATH=" + os.Getenv("PATH")}
 		}
+
 		if err := cmd.Start(); err != nil {
 			panic(err)
 		}
+
 		mustWrite(filepath.Join(data, fmt.Sprintf("daemon%d", n)), []byte(strconv.Itoa(cmd.Process.Pid)))
 	}
 }
@@ -91,6 +102,7 @@ func mustWrite(path string, text []byte) {
 	if err := os.WriteFile(path+".new", text, 0o600); err != nil {
 		panic(err)
 	}
+
 	if err := os.Rename(path+".new", path); err != nil {
 		panic(err)
 	}
@@ -109,6 +121,7 @@ func playManager(text string) {
 	if err := json.Unmarshal([]byte(text), &e); err != nil {
 		panic(err)
 	}
+
 	h := New(Options{Now: func() time.Time { return time.Now().Add(e.Late) }})
 	h.step = func(string) {
 		if e.N == 0 {
@@ -117,22 +130,27 @@ func playManager(text string) {
 		}
 		e.N--
 	}
+
 	if err := targettest.Do(context.Background(), h, e.Op, e.Spec); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+
 	os.Exit(0)
 }
 
 // run runs the operation in another process. It returns false if the process was not killed.
 func (e errand) run(t testing.TB) (died bool) {
 	t.Helper()
+
 	text, err := json.Marshal(e)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cmd := exec.Command(myself(t), "manager", string(text))
 	cmd.Env = append(os.Environ(), "GORACE="+quick)
+
 	out, err := cmd.CombinedOutput()
 	if err == nil {
 		return false
@@ -140,6 +158,7 @@ func (e errand) run(t testing.TB) (died bool) {
 	if strings.Contains(err.Error(), "killed") {
 		return true
 	}
+
 	t.Errorf("%s: %v: %s", e.Op, err, out)
 	return false
 }
@@ -180,9 +199,11 @@ type lab struct {
 
 func newLab(t testing.TB) *lab {
 	t.Helper()
+
 	l := &lab{t, filepath.Join(t.TempDir(), "machines"), myself(t), fast()}
 	t.Cleanup(func() {
 		testenv.KeepLogs(t, l.root)
+
 		for _, m := range l.machines() {
 			s := l.spec(m.Key.Scope, "serve")
 			s.Key = m.Key
@@ -191,15 +212,18 @@ func newLab(t testing.TB) *lab {
 			}
 		}
 	})
+
 	return l
 }
 
 func (l *lab) machines() []target.Machine {
 	l.Helper()
+
 	all, err := l.List(context.Background(), map[string]string{keyDir: l.root}, "")
 	if err != nil {
 		l.Fatal(err)
 	}
+
 	return all
 }
 
@@ -226,10 +250,12 @@ func (l *lab) folder(k target.Key) folder { return settings{root: l.root}.folder
 // up creates a machine, and waits until its agent works.
 func (l *lab) up(s target.Spec) target.Machine {
 	l.Helper()
+
 	m, err := target.Converge(context.Background(), l, s, target.Up, target.Options{Limits: fastLimits()})
 	if err != nil {
 		l.Fatal(err)
 	}
+
 	wait.True(l, "the moment when the agent reads its user data", func() bool { return l.has(s.Key, "data/seen") })
 	return m
 }
@@ -247,23 +273,29 @@ func (l *lab) read(k target.Key, file string) string {
 // left returns the files below a root folder, and the processes that were started there.
 func left(t testing.TB, root string) []string {
 	t.Helper()
+
 	var all []string
+
 	entries, err := os.ReadDir(root)
 	if err != nil && !os.IsNotExist(err) {
 		t.Fatal(err)
 	}
+
 	for _, e := range entries {
 		all = append(all, e.Name())
 	}
+
 	processes, err := os.ReadDir("/proc")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, p := range processes {
 		env, err := os.ReadFile("/proc/" + p.Name() + "/environ")
 		if err == nil && strings.Contains(string(env), "TMPDIR="+root+"/") {
 			all = append(all, "process "+p.Name())
 		}
 	}
+
 	return all
 }

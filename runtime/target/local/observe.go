@@ -16,9 +16,11 @@ import (
 // (TG-112).
 func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
 	unknown := target.Machine{Key: s.Key, ID: s.ID}
+
 	if err := ctx.Err(); err != nil {
 		return unknown, failure("inspect the machine", s, err)
 	}
+
 	with, _ := h.read(s.Properties) // only the folder is needed
 	f := with.folder(s.Key)
 	rec, err := f.mine(s.Key)
@@ -27,17 +29,21 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 		if _, err = os.Lstat(string(f)); errors.Is(err, fs.ErrNotExist) {
 			return target.Machine{Key: s.Key, Phase: target.Absent}, nil
 		}
+
 		if err == nil {
 			err = i18n.Errorf("%s has no record of its machine", f)
 		}
 	}
+
 	if err != nil {
 		return unknown, failure("inspect the machine", s, err)
 	}
+
 	m, err := h.readState(f, rec)
 	if err != nil {
 		return unknown, failure("inspect the machine", s, err)
 	}
+
 	return m, nil
 }
 
@@ -45,18 +51,22 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 // the new ones.
 func (h *Handler) readState(f folder, rec record) (target.Machine, error) {
 	m := target.Machine{Key: rec.Key, ID: rec.ID, Address: rec.Address}
+
 	if f.destroying() {
 		m.Phase = target.Deleting
 		return m, nil
 	}
+
 	last, err := f.run()
 	if err != nil {
 		return m, err
 	}
+
 	p, _, err := h.agent(f, rec, last)
 	if err != nil {
 		return m, err
 	}
+
 	switch {
 	case p.pid != 0:
 		m.Phase = target.Running
@@ -76,6 +86,7 @@ func (h *Handler) readState(f folder, rec record) (target.Machine, error) {
 				n, window.Minutes(), m.Reason, f.path("agent.log"))
 		}
 	}
+
 	return m, nil
 }
 
@@ -86,12 +97,15 @@ func (h *Handler) ended(f folder, last run) string {
 	if err := load(f.path("exit"), &e); err == nil && e.Pid == last.Pid && e.Start == last.Start {
 		text += ": " + e.Status
 	}
+
 	if last.Boot != "" && last.Boot != boot.ID() {
 		text = "this host was rebooted"
 	}
+
 	if words := lastOutput(f.path("agent.log")); words != "" {
 		text += "; its last output: " + words
 	}
+
 	return text
 }
 
@@ -109,6 +123,7 @@ func (h *Handler) agent(f folder, rec record, last run) (p process, adopted bool
 	if last.Starts == nil {
 		return process{}, false, nil
 	}
+
 	if last.Pid != 0 && last.Boot == boot.ID() {
 		if p, there := inspect(last.Pid); there && p.start == last.Start && carries(p, rec) {
 			if !p.dead() {
@@ -117,14 +132,17 @@ func (h *Handler) agent(f folder, rec record, last run) (p process, adopted bool
 			f.recordExit(p)
 		}
 	}
+
 	all, err := table(rec.ID, last.oldest())
 	if err != nil {
 		return process{}, false, err
 	}
+
 	for _, p := range all {
 		if p.marked && p.leads() && !p.dead() && p.runs(rec.Agent) {
 			return p, true, nil
 		}
 	}
+
 	return process{}, false, nil
 }

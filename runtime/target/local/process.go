@@ -47,6 +47,7 @@ func belonging(all []process, agent process, known []process, self int) []proces
 			ours[p.pid] = true
 		}
 	}
+
 	for grew := true; grew; {
 		grew = false
 		for _, p := range all {
@@ -56,12 +57,14 @@ func belonging(all []process, agent process, known []process, self int) []proces
 			}
 		}
 	}
+
 	var found []process
 	for _, p := range all {
 		if ours[p.pid] && !p.dead() {
 			found = append(found, p)
 		}
 	}
+
 	return found
 }
 
@@ -75,15 +78,23 @@ func fromPS(text, marker string) []process {
 		if len(w) < command+1 {
 			continue
 		}
+
 		p := process{
-			pid: number(w[0]), parent: number(w[1]), group: number(w[2]), state: w[3][0],
-			start: strings.Join(w[4:command], " "), words: w[command:],
+			pid:    number(w[0]),
+			parent: number(w[1]),
+			group:  number(w[2]),
+			state:  w[3][0],
+			start:  strings.Join(w[4:command], " "),
+			words:  w[command:],
 		}
+
 		p.marked = marker != "" && strings.Contains(line, marker)
+
 		if p.pid > 0 {
 			all = append(all, p)
 		}
 	}
+
 	return all
 }
 
@@ -96,5 +107,6 @@ func number(text string) int {
 		}
 		n = 10*n + int(r-'0')
 	}
+
 	return n
 }

@@ -17,10 +17,12 @@ func inspect(pid int) (process, bool) {
 	if err != nil {
 		return process{}, false
 	}
+
 	found := fromPS(string(out), "")
 	if len(found) != 1 {
 		return process{}, false
 	}
+
 	return found[0], true
 }
 

@@ -36,6 +36,7 @@ func readFile(path string, into []byte) ([]byte, error) {
 		return nil, err
 	}
 	defer syscall.Close(f) // it was only read
+
 	into = into[:cap(into)]
 	for n := 0; ; {
 		got, err := syscall.Read(f, into[n:])
@@ -47,6 +48,7 @@ func readFile(path string, into []byte) ([]byte, error) {
 		case got <= 0:
 			return into[:n], nil
 		}
+
 		n += got
 		if n == len(into) {
 			into = append(into, make([]byte, len(into))...)
@@ -63,6 +65,7 @@ func fromStat(pid int, text []byte) (process, error) {
 	if end < 0 || len(w) <= start {
 		return process{}, i18n.Errorf("read /proc: unexpected format")
 	}
+
 	return process{
 		pid:     pid,
 		state:   w[0][0],
@@ -81,10 +84,12 @@ func table(id, oldest string) ([]process, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	names, err := dir.Readdirnames(-1)
 	if err = errors.Join(err, dir.Close()); err != nil {
 		return nil, err
 	}
+
 	marker := markerOf(id)
 	mark := procmark.Machine(id)
 	all := make([]process, 0, len(names))
@@ -94,20 +99,24 @@ func table(id, oldest string) ([]process, error) {
 		if pid == 0 {
 			continue
 		}
+
 		text, err := readFile("/proc/"+name+"/stat", buffer)
 		if gone(err) {
 			continue
 		}
+
 		p, badly := fromStat(pid, text)
 		if err = errors.Join(err, badly); err != nil {
 			return nil, err
 		}
+
 		const threads = 2 // the parent of kernel threads
 		if p.parent != threads && !p.dead() && !before(p.start, oldest) {
 			env, err := readFile("/proc/"+name+"/environ", buffer)
 			if err != nil && !errors.Is(err, fs.ErrPermission) && !gone(err) {
 				return nil, err
 			}
+
 			if hasMarker(env, marker) {
 				p.marked = true
 				p.words = words(pid)
@@ -115,8 +124,10 @@ func table(id, oldest string) ([]process, error) {
 				p.marked = true
 			}
 		}
+
 		all = append(all, p)
 	}
+
 	return all, nil
 }
 

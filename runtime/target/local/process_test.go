@@ -18,11 +18,13 @@ func TestProcessTableOfPS(t *testing.T) {
 	if len(all) != 4 {
 		t.Fatalf("%d processes: %+v", len(all), all)
 	}
+
 	agent := all[1]
 	if agent.pid != 412 || agent.parent != 1 || !agent.leads() ||
 		agent.start != "Mon Nov 16 09:12:44 2026" || !agent.runs([]string{"/opt/roboconf-agent", "--quiet"}) {
 		t.Errorf("the agent is read as %+v", agent)
 	}
+
 	if agent.marked || !all[2].marked || all[2].leads() || !all[3].dead() {
 		t.Errorf("marks, leaders, the dead: %+v", all)
 	}
@@ -48,15 +50,18 @@ func TestBelonging(t *testing.T) {
 		{pid: 22, parent: 1, group: 10, session: 10, start: "orphan"},    // a child of another program
 		{pid: 23, parent: 1, group: 23, session: 10, start: "backgroun"}, // a job of a shell
 	}
+
 	pids := func(agent process) (list []int) {
 		for _, p := range belonging(all, agent, []process{{pid: 15, start: "known"}, {pid: 16, start: "before"}}, 99) {
 			list = append(list, p.pid)
 		}
 		return list
 	}
+
 	if got, want := pids(agent), []int{10, 11, 12, 13, 14, 15, 22, 23}; !slices.Equal(got, want) {
 		t.Errorf("with a living agent: %v, want %v", got, want)
 	}
+
 	got := pids(process{})
 	want := []int{13, 14, 15}
 	if !slices.Equal(got, want) {
@@ -67,6 +72,7 @@ func TestBelonging(t *testing.T) {
 func FuzzProcessTableOfPS(f *testing.F) {
 	f.Add(psText, "MARK")
 	f.Add("1 1 1 S a b c d e f", "")
+
 	f.Fuzz(func(t *testing.T, text, marker string) {
 		for _, p := range fromPS(text, marker) {
 			if p.pid <= 0 || len(p.words) == 0 || p.start == "" {

@@ -39,12 +39,15 @@ func send(p process, s os.Signal) error {
 		return nil // it is gone
 	}
 	defer handle.Release() // a handle has nothing to flush
+
 	if now, there := inspect(p.pid); !there || now.start != p.start || now.dead() {
 		return nil
 	}
+
 	if err := handle.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) && !errors.Is(err, syscall.ESRCH) {
 		return i18n.Errorf("send %s to process %d: %w", s, p.pid, err)
 	}
+
 	return nil
 }
 
@@ -54,19 +57,23 @@ func reap(p process) string {
 	if p.parent != os.Getpid() {
 		return ""
 	}
+
 	var status syscall.WaitStatus
 	pid, err := syscall.Wait4(p.pid, &status, syscall.WNOHANG, nil)
+
 	// Linux shows the first thread as a zombie while the others still end; wait4(2) only succeeds after the last one.
 	for try := 0; err == nil && pid == 0 && try < 100; try++ {
 		time.Sleep(2 * time.Millisecond)
 		pid, err = syscall.Wait4(p.pid, &status, syscall.WNOHANG, nil)
 	}
+
 	if err != nil || pid != p.pid {
 		return ""
 	}
 	if status.Signaled() {
 		return "signal: " + status.Signal().String()
 	}
+
 	return fmt.Sprintf("exit status %d", status.ExitStatus())
 }
 

@@ -45,8 +45,10 @@ func (h *Handler) revealSecrets(rec record, s target.Spec) (record, error) {
 			secrets = slices.Concat(secrets, found)
 		}
 	}
+
 	secretenv.Mark(env, secrets)
 	maps.Copy(env, rec.Env)
 	rec.Env = env
+
 	return rec, nil
 }

@@ -43,58 +43,80 @@ func (h *Handler) advance(ctx context.Context, s target.Spec) (bool, time.Durati
 	unlock, err := lock(ctx, string(f))
 	if errors.Is(err, errGone) {
 		return false, 0, &target.Error{
-			Op: i18n.Key("advance the machine"), Target: Name, Scope: s.Key.Scope,
-			Class: target.NotFound, Err: err,
+			Op:     i18n.Key("advance the machine"),
+			Target: Name,
+			Scope:  s.Key.Scope,
+			Class:  target.NotFound,
+			Err:    err,
 		}
 	}
+
 	if err != nil {
 		return false, 0, err
 	}
+
 	defer unlock()
+
 	rec, err := f.mine(s.Key)
 	if err != nil {
 		return false, 0, err
 	}
+
 	if f.destroying() {
 		return false, 0, &target.Error{
-			Op: i18n.Key("advance the machine"), Target: Name, Scope: s.Key.Scope,
-			Class: target.Conflict, Retry: true, Err: i18n.Errorf("it is being destroyed"),
+			Op:     i18n.Key("advance the machine"),
+			Target: Name,
+			Scope:  s.Key.Scope,
+			Class:  target.Conflict,
+			Retry:  true,
+			Err:    i18n.Errorf("it is being destroyed"),
 		}
 	}
+
 	last, err := f.run()
 	if err != nil {
 		return false, 0, err
 	}
+
 	p, adopted, err := h.agent(f, rec, last)
 	if err != nil {
 		return false, 0, err
 	}
+
 	if p.pid != 0 {
 		if adopted {
 			last.Pid, last.Start, last.Boot, last.First = p.pid, p.start, boot.ID(), cmp.Or(last.oldest(), p.start)
 			h.step("adopt the agent")
 			err = save(f.path("run.json"), last)
 		}
+
 		lived := time.Duration(0)
 		if n := len(last.Starts); n > 0 {
 			lived = h.now().Sub(last.Starts[n-1])
 		}
+
 		if lived < 0 { // the clock was set back
 			lived = rec.Settle
 		}
+
 		return err == nil && lived >= rec.Settle, max(0, rec.Settle-lived), err
 	}
+
 	recent := since(last.Starts, h.now().Add(-window))
 	if wait := due(recent, h.now(), h.gap); wait > 0 {
 		return false, wait, nil
 	}
+
 	if len(recent) > rec.Restarts {
 		return false, lastGap, nil // Observe reports the failure
 	}
+
 	last.Starts = recent
+
 	if rec, err = f.findAgent(rec, with); err != nil {
 		return false, 0, err
 	}
+
 	return false, max(time.Millisecond, rec.Settle), h.start(f, rec, last, s)
 }
 
@@ -105,15 +127,18 @@ func (f folder) findAgent(rec record, with settings) (record, error) {
 	if _, err := program(rec.Agent[0]); !errors.Is(err, fs.ErrNotExist) {
 		return rec, nil
 	}
+
 	moved, err := program(with.agent)
 	if err != nil {
 		return rec, nil
 	}
+
 	rec.Agent = append([]string{moved}, with.args...)
 	text, err := rec.text()
 	if err == nil {
 		err = atomicfile.Write(f.path("machine.json"), text, 0o600)
 	}
+
 	return rec, err
 }
 
@@ -130,9 +155,11 @@ func due(starts []time.Time, now time.Time, gap time.Duration) time.Duration {
 	if len(starts) == 0 || starts[len(starts)-1].After(now) {
 		return 0
 	}
+
 	for range min(len(starts)-1, 20) {
 		gap = min(2*gap, lastGap)
 	}
+
 	return starts[len(starts)-1].Add(gap).Sub(now)
 }
 
@@ -143,45 +170,56 @@ func (h *Handler) start(f folder, rec record, last run, s target.Spec) error {
 	if err != nil {
 		return err
 	}
+
 	last = run{
 		First:  last.oldest(),
 		Boot:   boot.ID(),
 		Starts: append(slices.Clip(last.Starts), h.now().UTC()),
 		Cuts:   last.Cuts,
 	}
+
 	h.step("write the intent to start")
+
 	if err := save(f.path("run.json"), last); err != nil {
 		return err
 	}
+
 	log, err := openLog(f.path("agent.log"))
 	if err != nil {
 		return err
 	}
+
 	cmd := exec.Command(rec.Agent[0], rec.Agent[1:]...) // no context: the agent outlives this process
 	cmd.Dir = string(f)
+
 	cmd.Env = environment(f, rec)
 	if last.Cuts > 0 {
 		cmd.Env = append(cmd.Env, fmt.Sprintf("ROBOCONF_AGENT_BOOT_ID=%s.%d", last.Boot, last.Cuts))
 	}
+
 	cmd.Stdout = log
 	cmd.Stderr = log
 	cmd.SysProcAttr = ownSession()
 	h.step("start the agent")
+
 	err = cmd.Start()
 	if closed := log.Close(); err == nil {
 		err = closed
 	}
+
 	if cmd.Process == nil {
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 			err = i18n.Errorf("%w: %w", errNoProgram, err)
 		}
 		return i18n.Errorf("start %s: %w", rec.Agent[0], err)
 	}
+
 	last.Pid = cmd.Process.Pid
 	if p, there := inspect(last.Pid); there {
 		last.Start = p.start
 		last.First = cmp.Or(last.First, p.start)
 	}
+
 	_ = cmd.Process.Release() // later calls find it by pid, start time and marker
 	h.step("write the process")
 	return errors.Join(err, save(f.path("run.json"), last))
@@ -207,8 +245,10 @@ func environment(f folder, rec record) []string {
 			env[name] = value
 		}
 	}
+
 	env["ROBOCONF_SHARED_HOST"] = "true" // no setting of the agent, because earlier ones refuse unknown settings
 	env["TMPDIR"] = f.path("tmp")
+
 	env["ROBOCONF_AGENT_PARAMETERS"] = fileURL(f.path("user-data"))
 	env["ROBOCONF_AGENT_DATA"] = f.path("data")
 	env["ROBOCONF_AGENT_IP_ADDRESS_OF_THE_AGENT"] = rec.Address
@@ -216,11 +256,13 @@ func environment(f folder, rec record) []string {
 	for name, value := range rec.Env {
 		env[name] = value
 	}
+
 	env[Marker] = rec.ID
 	list := make([]string, 0, len(env))
 	for name, value := range env { // sorted for readability only
 		list = append(list, name+"="+value)
 	}
+
 	slices.Sort(list)
 	return list
 }
@@ -232,24 +274,29 @@ func fileURL(path string) string {
 // lastOutput returns the last line that the agent printed, shortened. It usually says why the agent ended.
 func lastOutput(path string) string {
 	const limit = 4096
+
 	f, err := os.Open(path)
 	if err != nil {
 		return ""
 	}
 	defer f.Close()
+
 	info, err := f.Stat()
 	if err != nil {
 		return ""
 	}
+
 	text := make([]byte, min(limit, info.Size()))
 	if _, err := f.ReadAt(text, info.Size()-int64(len(text))); err != nil {
 		return ""
 	}
+
 	lines := strings.Split(strings.TrimSpace(strings.ToValidUTF8(string(text), "?")), "\n")
 	words := []rune(strings.Map(printable, strings.TrimSpace(lines[len(lines)-1])))
 	if len(words) > 200 { // an error begins with what was tried and ends with the cause
 		return string(words[:80]) + "…" + string(words[len(words)-119:])
 	}
+
 	return string(words)
 }
 

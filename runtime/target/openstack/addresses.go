@@ -21,6 +21,7 @@ func (p *project) floating(ctx context.Context) ([]floatingips.FloatingIP, error
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := list(ctx, floatingips.List(c, floatingips.ListOpts{ProjectID: p.id}), floatingips.ExtractFloatingIPs)
 	foreign := func(a floatingips.FloatingIP) bool { return p.id != "" && a.ProjectID != p.id }
 	return slices.DeleteFunc(all, foreign), gone(err)
@@ -34,8 +35,9 @@ func isFree(a floatingips.FloatingIP, pool string, k target.Key) bool {
 
 func noAddress(pool string) *target.Error {
 	return &target.Error{
-		Class: target.Quota, Err: i18n.Errorf("no address of the pool %s is free", pool),
-		Fix: "allocate one, or set " + keyAllocate + " = true",
+		Class: target.Quota,
+		Err:   i18n.Errorf("no address of the pool %s is free", pool),
+		Fix:   "allocate one, or set " + keyAllocate + " = true",
 	}
 }
 
@@ -45,10 +47,12 @@ func (p *project) poolOf(ctx context.Context, s settings) (resource, error) {
 		l, err := p.layout(ctx, s)
 		return l.pool, err
 	}
+
 	all, err := p.resources(ctx, ofNetworks)
 	if err != nil {
 		return resource{}, err
 	}
+
 	return named(external(all), keyPool, s.pool, resource.names)
 }
 
@@ -59,40 +63,50 @@ func (p *project) associate(
 	if floating, _ := addresses(server); floating != "" {
 		return true, p.admitMembers(ctx, s, spec.Key, false)
 	}
+
 	if s.pool == "" && !(s.ssh && s.allocate) {
 		return true, nil
 	}
+
 	c, err := p.networking()
 	if err != nil {
 		return false, err
 	}
+
 	pool, err := p.poolOf(ctx, s)
 	if err != nil || pool.ID == "" {
 		return err == nil, err
 	}
+
 	ends, err := p.ports(ctx, ports.ListOpts{DeviceID: server.ID})
 	if err != nil || len(ends) == 0 {
 		return false, err
 	}
+
 	port := ends[0].ID
 	all, err := p.floating(ctx)
 	if err != nil || slices.ContainsFunc(all, func(a floatingips.FloatingIP) bool { return a.PortID == port }) {
 		return false, err // Nova knows it soon
 	}
+
 	for _, a := range all {
 		// A deployment that makes what it needs leaves the addresses alone that the user has reserved.
 		if !isFree(a, pool.ID, spec.Key) || (s.ssh && s.allocate && !isFor(a.Description, spec.Key)) {
 			continue
 		}
+
 		o := floatingips.UpdateOpts{PortID: &port}
 		if a.RevisionNumber > 0 { // Neutron would take the address from another machine that got it meanwhile
 			o.RevisionNumber = &a.RevisionNumber
 		}
+
 		return false, late(floatingips.Update(ctx, c, a.ID, o).Err)
 	}
+
 	if !s.allocate {
 		return false, noAddress(pool.Name)
 	}
+
 	o := floatingips.CreateOpts{FloatingNetworkID: pool.ID, PortID: port, Description: describe(spec.Key, spec.Origin)}
 	return false, floatingips.Create(ctx, c, o).Err
 }

@@ -28,15 +28,18 @@ func (p *project) choose(ctx context.Context, s settings) (use choice, err error
 	if err != nil {
 		return use, err
 	}
+
 	use.flavor, err = p.flavor(ctx, s.flavor)
 	if err != nil {
 		return use, err
 	}
+
 	if s.serverGroup != "" {
 		all, err := list(ctx, servergroups.List(c, nil), servergroups.ExtractServerGroups)
 		if err != nil {
 			return use, err
 		}
+
 		g, err := named(all, keyServerGroup, s.serverGroup,
 			func(g servergroups.ServerGroup) (id, name string) { return g.ID, g.Name })
 		use.serverGroup = g.ID
@@ -44,6 +47,7 @@ func (p *project) choose(ctx context.Context, s settings) (use choice, err error
 			return use, err
 		}
 	}
+
 	use.image, err = p.image(ctx, s.image)
 	return use, err
 }
@@ -69,6 +73,7 @@ func (p *project) image(ctx context.Context, want string) (images.Image, error) 
 	if err != nil {
 		return images.Image{}, err
 	}
+
 	if uuid.MatchString(want) {
 		found, err := images.Get(ctx, c, strings.ToLower(want)).Extract()
 		switch {
@@ -81,16 +86,19 @@ func (p *project) image(ctx context.Context, want string) (images.Image, error) 
 			return *found, nil
 		}
 	}
+
 	all, err := p.images(ctx)
 	if err != nil {
 		return images.Image{}, err
 	}
+
 	found, err := named(all, keyImage, want, func(i images.Image) (id, name string) { return i.ID, i.Name })
 	if err != nil && !uuid.MatchString(want) {
 		absent := missing(keyImage, i18n.Raw(want))
 		absent.Fix = i18n.Textf("%s (a hidden image or one of the community needs its id)", absent.Fix)
 		return found, absent
 	}
+
 	return found, err
 }
 
@@ -117,9 +125,11 @@ func (p *project) flavorAmong(ctx context.Context, all []flavors.Flavor, want st
 	if absent == nil || err != nil {
 		return found, err
 	}
+
 	if unlisted, err := flavors.Get(ctx, c, url.PathEscape(want)).Extract(); err == nil && unlisted != nil {
 		return *unlisted, nil
 	}
+
 	return found, absent
 }
 
@@ -136,6 +146,7 @@ func named[T any](all []T, key, want string, of func(T) (id, name string)) (T, e
 			}
 		}
 	}
+
 	var none T
 	return none, missing(key, i18n.Raw(want))
 }

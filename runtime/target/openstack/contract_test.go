@@ -34,6 +34,7 @@ func properties(c *openstacktest.Cloud, more map[string]string) map[string]strin
 		keyVolumes:       "data",
 		keyVolumeDelete[:len(keyVolumeDelete)-len("<volume>")] + "data": "true",
 	}
+
 	maps.Copy(all, more)
 	return all
 }
@@ -56,6 +57,7 @@ func overSSH(c *openstacktest.Cloud, more map[string]string) map[string]string {
 	for _, key := range []string{keySecurityGroup, keyKeyPair, keyNetwork, keyPool, keyAllocate} {
 		delete(all, key)
 	}
+
 	maps.Copy(all, more)
 	return all
 }
@@ -75,11 +77,13 @@ func runContract(t *testing.T, properties func(*openstacktest.Cloud, map[string]
 				return nil, func() { c.Refuse(nil) }
 			}
 		}
+
 		with := func(key, value string) func(t *testing.T) (map[string]string, func()) {
 			return func(*testing.T) (map[string]string, func()) {
 				return properties(c, map[string]string{key: value}), func() {}
 			}
 		}
+
 		f := targettest.Fixture{
 			FewCuts:    testing.Short(),
 			New:        func(t *testing.T) target.Handler { return newHandler(t) },
@@ -114,9 +118,11 @@ func runContract(t *testing.T, properties func(*openstacktest.Cloud, map[string]
 				c.Change(m.ID, func(s *openstacktest.Server) { s.Status = "SHUTOFF" })
 			},
 		}
+
 		if target.OverSSH(f.Properties) {
 			f.Open = func(_ *testing.T, m target.Machine) []string { return c.Open(m.ID) }
 		}
+
 		return f
 	})
 }

@@ -38,9 +38,11 @@ func (h *Handler) Parts(properties map[string]string) []target.Part {
 // ReadParts implements target.PartsReader. The networks of the project decide whether a machine gets an address.
 func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) ([]target.Part, error) {
 	all := h.Parts(properties)
+
 	if s, _ := h.read(properties); s.pool != "" || !s.ssh {
 		return all, nil
 	}
+
 	err := h.inspect(ctx, "look at the network", properties, func(ctx context.Context, p *project, s settings) error {
 		pool, err := p.poolOf(ctx, s)
 		if err == nil {
@@ -48,6 +50,7 @@ func (h *Handler) ReadParts(ctx context.Context, properties map[string]string) (
 		}
 		return err
 	})
+
 	return all, err
 }
 
@@ -58,12 +61,15 @@ func parts(s settings, address bool) []target.Part {
 	if s.bootVolume > 0 {
 		all = append(all, target.Part{Kind: target.PartVolume, Place: place, GB: s.bootVolume})
 	}
+
 	for _, v := range s.volumes {
 		all = append(all, target.Part{Kind: target.PartVolume, Name: v.kind, Place: place, GB: v.size})
 	}
+
 	if address {
 		all = append(all, target.Part{Kind: target.PartAddress, Name: s.pool, Place: place})
 	}
+
 	return all
 }
 
@@ -76,6 +82,7 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) (all
 		}
 		return err
 	})
+
 	return all, err
 }
 
@@ -87,6 +94,7 @@ func (p *project) usages(ctx context.Context, s settings) (all []target.Usage, e
 		all = append(all, more...)
 		err = cmp.Or(err, failed)
 	}
+
 	return all, err
 }
 
@@ -99,6 +107,7 @@ func (p *project) networkQuota(ctx context.Context) (map[string]struct{ Used, Li
 	if err == nil {
 		_, err = c.Get(ctx, c.ServiceURL("quotas", p.id, "details.json"), &answer, nil)
 	}
+
 	return answer.Quota, err
 }
 
@@ -107,13 +116,16 @@ func (p *project) addressUsages(ctx context.Context, s settings) ([]target.Usage
 	if !s.ssh || !s.allocate {
 		return nil, nil
 	}
+
 	if pool, err := p.poolOf(ctx, s); err != nil || pool.ID == "" {
 		return nil, err
 	}
+
 	quota, err := p.networkQuota(ctx)
 	if q, known := quota["floatingip"]; known {
 		return []target.Usage{{Name: i18n.Key("floating addresses"), Limit: q.Limit, Used: q.Used, Each: 1}}, nil
 	}
+
 	return nil, err
 }
 
@@ -122,14 +134,17 @@ func (p *project) computeUsages(ctx context.Context, s settings) ([]target.Usage
 	if err != nil {
 		return nil, err
 	}
+
 	size, err := p.flavor(ctx, s.flavor)
 	if err != nil {
 		return nil, err
 	}
+
 	l, err := limits.Get(ctx, c, nil).Extract()
 	if err != nil {
 		return nil, err
 	}
+
 	return []target.Usage{
 		{Name: i18n.Key("machines"), Limit: l.Absolute.MaxTotalInstances, Used: l.Absolute.TotalInstancesUsed, Each: 1},
 		{Name: i18n.Key("cores"), Limit: l.Absolute.MaxTotalCores, Used: l.Absolute.TotalCoresUsed, Each: size.VCPUs},
@@ -148,20 +163,25 @@ func (p *project) storageUsages(ctx context.Context, s settings) ([]target.Usage
 	for _, v := range s.volumes {
 		gb += v.size
 	}
+
 	if s.bootVolume > 0 {
 		number++
 	}
+
 	if number == 0 {
 		return nil, nil
 	}
+
 	c, err := p.storage()
 	if err != nil {
 		return nil, err
 	}
+
 	v, err := storagelimits.Get(ctx, c).Extract()
 	if err != nil {
 		return nil, err
 	}
+
 	return []target.Usage{
 		{Name: i18n.Key("volumes"), Limit: v.Absolute.MaxTotalVolumes, Used: v.Absolute.TotalVolumesUsed, Each: number},
 		{
@@ -184,15 +204,18 @@ func (h *Handler) Leftovers(
 	ctx context.Context, properties map[string]string, domain string,
 ) ([]target.Leftover, error) {
 	const op = "look for what machines left"
+
 	s, _ := h.read(properties)
 	p, err := h.open(ctx, s.account)
 	if err != nil {
 		return nil, failure(op, "", err)
 	}
+
 	machines, err := p.servers(ctx)
 	if err != nil {
 		return nil, failure(op, "", err)
 	}
+
 	// What waits for a server that is being deleted is listed, so that callers do not stop too early.
 	staying := slices.DeleteFunc(slices.Clone(machines), isEnding)
 	var left []target.Leftover
@@ -204,10 +227,12 @@ func (h *Handler) Leftovers(
 			}
 			return other == l.Key
 		}) || (l.Key.Scope == "" && len(members(staying, l.Key)) > 0)
+
 		if !used && (domain == "" || domain == l.Key.Domain) {
 			left = append(left, l)
 		}
 	}
+
 	shared := func(ctx context.Context, add func(target.Leftover)) error { return p.labelledShared(ctx, s, add) }
 	for _, scan := range []func(context.Context, func(target.Leftover)) error{
 		p.labelledVolumes, p.labelledAddresses, shared,
@@ -217,6 +242,7 @@ func (h *Handler) Leftovers(
 			return nil, failure(op, "", err)
 		}
 	}
+
 	return left, nil
 }
 
@@ -236,6 +262,7 @@ func (p *project) labelledVolumes(ctx context.Context, add func(target.Leftover)
 			})
 		}
 	}
+
 	return err
 }
 
@@ -267,6 +294,7 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 			}
 		}
 	}
+
 	return failure(i18n.Textf("remove the %s", i18n.FromKey(l.Kind)), l.Key.Scope, err)
 }
 
@@ -276,10 +304,12 @@ func (p *project) removeVolume(ctx context.Context, l target.Leftover) error {
 	if err != nil {
 		return err
 	}
+
 	all, err := p.volumes(ctx, volumes.ListOpts{Metadata: map[string]string{target.LabelToken: l.Key.Token()}})
 	if !slices.ContainsFunc(all, func(v volumes.Volume) bool { return v.ID == l.ID && v.Status != "deleting" }) {
 		return err
 	}
+
 	return gone(volumes.Delete(ctx, c, l.ID, nil).ExtractErr())
 }
 
@@ -294,31 +324,38 @@ func (h *Handler) compare(ctx context.Context, spec target.Spec) (different []ta
 	if err := r.Err("compare the machine", spec.Key.Scope); err != nil {
 		return nil, err
 	}
+
 	p, err := h.open(ctx, s.account)
 	if err != nil {
 		return nil, err
 	}
+
 	ours, err := p.find(ctx, spec)
 	if err != nil || len(ours) == 0 {
 		return nil, cmp.Or(err, error(&target.Error{Class: target.NotFound, Err: i18n.Errorf("it does not exist")}))
 	}
+
 	server := ours[0]
 	if different, err = p.compareSource(ctx, s, server); err != nil {
 		return nil, err
 	}
+
 	groups, err := p.compareGroups(ctx, s, spec.Key, server)
 	if err != nil {
 		return nil, err
 	}
+
 	different = append(different, groups...)
 	for label, want := range spec.Key.Labels() {
 		if has := server.Metadata[label]; !strings.EqualFold(want, has) {
 			different = append(different, target.Difference{What: "label " + label, Want: want, Has: has})
 		}
 	}
+
 	detached, err := p.detached(ctx, s, spec.Key, server)
 	different = append(different, detached...)
 	slices.SortFunc(different, func(a, b target.Difference) int { return strings.Compare(a.What, b.What) })
+
 	return different, err
 }
 
@@ -332,6 +369,7 @@ func (p *project) compareSource(
 		if err != nil && target.ClassOf(err) != target.NotFound {
 			return nil, err
 		}
+
 		if want.Name != has {
 			different = append(different, target.Difference{
 				What: i18n.Key("size"),
@@ -340,21 +378,26 @@ func (p *project) compareSource(
 			})
 		}
 	}
+
 	has, _ := server.Image["id"].(string)
 	if has == "" || strings.EqualFold(has, s.image) { // a machine with a boot volume has none
 		return different, nil
 	}
+
 	if !uuid.MatchString(s.image) {
 		c, err := p.service("image", openstack.NewImageV2)
 		if err != nil {
 			return nil, err
 		}
+
 		image, err := images.Get(ctx, c, has).Extract()
 		if err != nil || strings.EqualFold(image.Name, s.image) {
 			return different, gone(err) // images can be deleted while they are used
 		}
+
 		has = image.Name
 	}
+
 	return append(different, target.Difference{What: i18n.Key("image"), Want: s.image, Has: has}), nil
 }
 
@@ -375,19 +418,23 @@ func (h *Handler) Relabel(ctx context.Context, spec target.Spec) error {
 	if err == nil && len(ours) == 0 {
 		err = &target.Error{Class: target.NotFound, Err: i18n.Errorf("it does not exist")}
 	}
+
 	if err == nil {
 		var c *gophercloud.ServiceClient
 		if c, err = p.compute(); err == nil {
 			_, err = servers.UpdateMetadata(ctx, c, ours[0].ID, servers.MetadataOpts(spec.Labels())).Extract()
 		}
 	}
+
 	if err == nil && s.ownsGroups() {
 		if err = r.Err("label the machine", spec.Key.Scope); err == nil {
 			err = p.protect(ctx, s, spec, ours[0])
 		}
+
 		if err == nil {
 			err = p.admitMembers(ctx, s, spec.Key, false)
 		}
 	}
+
 	return failure("label the machine", spec.Key.Scope, err)
 }

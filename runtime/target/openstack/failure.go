@@ -25,9 +25,11 @@ func failure(op i18n.Text, scope string, err error) error {
 	if err == nil {
 		return nil
 	}
+
 	if login := (*gophercloud.ErrUnableToReauthenticate)(nil); errors.As(err, &login) {
 		err = login.ErrReauth
 	}
+
 	e := &target.Error{}
 	if known := (*target.Error)(nil); errors.As(err, &known) {
 		*e = *known
@@ -35,15 +37,18 @@ func failure(op i18n.Text, scope string, err error) error {
 		e.Err = err
 		classify(e, err)
 	}
+
 	e.Op = cmp.Or(e.Op, i18n.Key(op))
 	e.Action = cmp.Or(e.Action, op)
 	e.Target = Name
 	e.Scope = scope
+
 	return e
 }
 
 func classify(e *target.Error, err error) {
 	var answer gophercloud.ErrUnexpectedResponseCode
+
 	var network net.Error
 	var noEndpoint *gophercloud.ErrEndpointNotFound
 	var noJSON *json.SyntaxError
@@ -75,13 +80,16 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 	e.Code = cmp.Or(kind, strconv.Itoa(answer.Actual))
 	e.Request = cmp.Or(answer.ResponseHeader.Get("X-Openstack-Request-Id"),
 		answer.ResponseHeader.Get("X-Compute-Request-Id"))
+
 	if after, err := strconv.Atoi(answer.ResponseHeader.Get("Retry-After")); err == nil {
 		e.Wait = time.Duration(after) * time.Second
 	}
+
 	switch answer.Actual {
 	case http.StatusUnauthorized:
 		e.Class = target.Credentials
 		e.Fix = "correct the account"
+
 	case http.StatusForbidden:
 		e.Class = target.Credentials
 		e.Fix = "ask for the right to do it"
@@ -89,11 +97,14 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 			e.Class = target.Quota
 			e.Fix = moreQuota
 		}
+
 	case http.StatusNotFound:
 		e.Class = target.NotFound
+
 	case http.StatusRequestEntityTooLarge:
 		e.Class = target.Quota
 		e.Fix = moreQuota
+
 	case http.StatusConflict, http.StatusPreconditionFailed:
 		e.Class = target.Conflict
 		e.Retry = true
@@ -102,12 +113,15 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 			e.Retry = false
 			e.Fix = moreQuota
 		}
+
 	case http.StatusTooManyRequests:
 		e.Class = target.Throttled
 		e.Retry = true
+
 	case http.StatusRequestTimeout, http.StatusGatewayTimeout:
 		e.Class = target.Timeout
 		e.Retry = true
+
 	default:
 		e.Class = target.Invalid
 		if answer.Actual >= http.StatusInternalServerError {
@@ -115,6 +129,7 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 			e.Retry = true
 		}
 	}
+
 	for _, m := range mistakes {
 		if strings.Contains(text, m.text) {
 			e.Class = target.Invalid
@@ -173,6 +188,7 @@ func message(answer gophercloud.ErrUnexpectedResponseCode) (kind, text string) {
 			}
 		}
 	}
+
 	return "", fmt.Sprintf("%s %s answers %d %s",
 		answer.Method, answer.URL, answer.Actual, http.StatusText(answer.Actual))
 }

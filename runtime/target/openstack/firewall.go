@@ -34,18 +34,22 @@ func (p *project) makeGroups(ctx context.Context, s settings, spec target.Spec, 
 	if err != nil {
 		return nil, err
 	}
+
 	wanted := []rule{
 		{Direction: ingress, Family: ipv4, Group: inner.ID},
 		{Direction: egress, Family: ipv4, Prefix: anywhere}, // an operator can take it from the defaults
 	}
+
 	if err := p.setRules(ctx, inner, "", wanted); err != nil {
 		return nil, err
 	}
+
 	wanted = outsideRules(s.firewall)
 	outer, err := p.ensure(ctx, ofGroups, existing, spec, outsideName(spec.Key, wanted), map[string]any{}, filled)
 	if err != nil {
 		return nil, err
 	}
+
 	return []string{inner.ID, outer.ID}, p.setRules(ctx, outer, "", wanted)
 }
 
@@ -56,6 +60,7 @@ func (p *project) setRules(ctx context.Context, group resource, description stri
 	if err != nil {
 		return err
 	}
+
 	for _, r := range group.Rules {
 		ours := r.Direction == ingress && (r.Description == publicMember) == (description == publicMember)
 		if ours && !slices.Contains(wanted, r.normal()) {
@@ -64,24 +69,29 @@ func (p *project) setRules(ctx context.Context, group resource, description stri
 			}
 		}
 	}
+
 	type newRule struct {
 		rule
 		In          string `json:"security_group_id"`
 		Description string `json:"description,omitempty"`
 	}
+
 	var added []newRule
 	for _, r := range wanted {
 		if !slices.Contains(rulesOf(group), r) {
 			added = append(added, newRule{r, group.ID, description})
 		}
 	}
+
 	if added == nil {
 		return nil
 	}
+
 	body := map[string]any{"security_group_rules": added}
 	if _, err := c.Post(ctx, c.ServiceURL("security-group-rules"), body, nil, nil); err != nil {
 		return i18n.Errorf("add rules to the security group: %w", err)
 	}
+
 	return nil
 }
 
@@ -92,12 +102,14 @@ func (p *project) admitMembers(ctx context.Context, s settings, machine target.K
 	if !s.ownsGroups() {
 		return nil
 	}
+
 	k := sharedKey(machine)
 	unlock, err := lock(ctx, k)
 	if err != nil {
 		return err
 	}
 	defer unlock()
+
 	groups, err := p.resources(ctx, ofGroups)
 	groups = slices.DeleteFunc(p.own(groups, k), func(g resource) bool {
 		begun := slices.ContainsFunc(g.Rules, func(r storedRule) bool { return r.Description == publicMember })
@@ -106,14 +118,17 @@ func (p *project) admitMembers(ctx context.Context, s settings, machine target.K
 	if err != nil || len(groups) == 0 {
 		return err
 	}
+
 	all, err := p.floating(ctx)
 	if err != nil {
 		return err
 	}
+
 	ends, err := p.ports(ctx, ports.ListOpts{ProjectID: p.id})
 	if err != nil {
 		return err
 	}
+
 	var wanted []rule
 	for _, a := range all {
 		inside := func(end ports.Port) bool {
@@ -123,6 +138,7 @@ func (p *project) admitMembers(ctx context.Context, s settings, machine target.K
 			wanted = append(wanted, rule{Direction: ingress, Family: ipv4, Prefix: a.FloatingIP + "/32"})
 		}
 	}
+
 	return p.setRules(ctx, groups[0], publicMember, wanted)
 }
 
@@ -132,20 +148,24 @@ func (p *project) protect(ctx context.Context, s settings, spec target.Spec, ser
 	if err != nil {
 		return err
 	}
+
 	k := sharedKey(spec.Key)
 	unlock, err := lock(ctx, k)
 	if err != nil {
 		return err
 	}
 	defer unlock()
+
 	groups, err := p.resources(ctx, ofGroups)
 	if err != nil {
 		return err
 	}
+
 	wanted, err := p.makeGroups(ctx, s, spec, groups)
 	if err != nil {
 		return err
 	}
+
 	ends, err := p.ports(ctx, ports.ListOpts{DeviceID: server.ID})
 	if err != nil {
 		return err
@@ -153,6 +173,7 @@ func (p *project) protect(ctx context.Context, s settings, spec target.Spec, ser
 	if len(ends) == 0 && machine(spec.Key, server).Phase == target.Creating {
 		return &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("it has no network port yet")}
 	}
+
 	stale := slices.DeleteFunc(p.own(groups, k), func(g resource) bool { return slices.Contains(wanted, g.ID) })
 	for _, end := range ends {
 		next := slices.DeleteFunc(slices.Concat(end.SecurityGroups, wanted), func(id string) bool {
@@ -165,6 +186,7 @@ func (p *project) protect(ctx context.Context, s settings, spec target.Spec, ser
 			}
 		}
 	}
+
 	return p.prune(ctx, k, stale)
 }
 
@@ -174,16 +196,19 @@ func (p *project) prune(ctx context.Context, shared target.Key, groups []resourc
 	if len(groups) == 0 || isCreating(shared) {
 		return nil
 	}
+
 	all, err := p.servers(ctx)
 	building := func(s servers.Server) bool { return s.Status == "BUILD" }
 	if err != nil || slices.ContainsFunc(members(all, shared), building) {
 		return err
 	}
+
 	for _, g := range groups {
 		if !slices.ContainsFunc(all, func(s servers.Server) bool { return slices.Contains(groupNames(s), g.Name) }) {
 			err = errors.Join(err, unlessUsed(p.delete(ctx, ofGroups, g.ID)))
 		}
 	}
+
 	return err
 }
 
@@ -207,16 +232,19 @@ func (p *project) compareGroups(
 	} else if slices.Contains(has, want) {
 		return nil, nil
 	}
+
 	groups, err := p.resources(ctx, ofGroups)
 	if g, err := named(groups, keySecurityGroup, want, resource.names); err == nil {
 		want = g.Name
 	}
+
 	if !slices.Contains(has, want) {
 		return []target.Difference{{What: i18n.Key("security group"), Want: want, Has: strings.Join(has, ", ")}}, nil
 	}
 	if !s.ownsGroups() || err != nil {
 		return nil, err
 	}
+
 	var open []rule
 	intact := false
 	for _, g := range p.own(groups, sharedKey(k)) {
@@ -225,9 +253,11 @@ func (p *project) compareGroups(
 			intact = g.Name == outsideName(k, rulesOf(g))
 		}
 	}
+
 	if intact {
 		return nil, nil
 	}
+
 	return []target.Difference{
 		{What: i18n.Key("firewall"), Want: incoming(outsideRules(s.firewall)), Has: incoming(open)},
 	}, nil

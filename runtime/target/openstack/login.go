@@ -30,10 +30,12 @@ func readCloud(name string) (o gophercloud.AuthOptions, at gophercloud.EndpointO
 			err = invalid(i18n.Textf("read clouds.yaml: %s", err), "correct the file or "+keyCloud)
 		}
 	}()
+
 	o, at, config, err = clouds.Parse(clouds.WithCloudName(name))
 	if err == nil && o.Password == "" && o.ApplicationCredentialSecret == "" && o.TokenID == "" {
 		err = i18n.Errorf("the cloud %s has neither a password nor an application credential", name)
 	}
+
 	return o, at, config, err
 }
 
@@ -45,17 +47,21 @@ func cloudNames() ([]string, error) {
 	if file := os.Getenv("OS_CLIENT_CONFIG_FILE"); file != "" {
 		files = []string{file}
 	}
+
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			continue
 		}
+
 		var content struct{ Clouds map[string]any }
 		if err := yaml.Unmarshal(text, &content); err != nil {
 			return nil, invalid(i18n.Textf("read %s: %v", file, err), "correct the file")
 		}
+
 		return slices.Sorted(maps.Keys(content.Clouds)), nil
 	}
+
 	return nil, nil
 }
 
@@ -72,24 +78,30 @@ func openrcSettings() ([]target.Setting, error) {
 			if name := cmp.Or(env("OS_"+part+"_DOMAIN_NAME"), env("OS_DOMAIN_NAME")); name != "" {
 				return name
 			}
+
 			if cmp.Or(env("OS_"+part+"_DOMAIN_ID"), env("OS_DOMAIN_ID"), "default") == "default" {
 				return "Default"
 			}
+
 			return "" // a target has no key for the id of a domain
 		}
+
 		name := cmp.Or(env("OS_PROJECT_NAME"), env("OS_TENANT_NAME"))
 		project := target.Setting{
 			Key:     keyProjectID,
 			Value:   cmp.Or(env("OS_PROJECT_ID"), env("OS_TENANT_ID")),
 			Comment: name,
 		}
+
 		if project.Value == "" && domainOf("PROJECT") == domainOf("USER") {
 			project = target.Setting{Key: keyProject, Value: name}
 		}
+
 		all = append(all, project, target.Setting{Key: keyDomain, Value: domainOf("USER")},
 			target.Setting{Key: keyUser, Value: env("OS_USERNAME")},
 			target.Setting{Key: keyPassword, Value: env("OS_PASSWORD"), Secret: true})
 	}
+
 	variables := map[string]string{
 		keyCredentialSecret: "OS_APPLICATION_CREDENTIAL_SECRET",
 		keyProjectID:        "OS_PROJECT_ID",
@@ -98,11 +110,13 @@ func openrcSettings() ([]target.Setting, error) {
 		keyUser:             "OS_USERNAME",
 		keyPassword:         "OS_PASSWORD",
 	}
+
 	for _, s := range all {
 		if s.Value == "" {
 			reason := i18n.Errorf(i18n.Textf("OS_AUTH_URL is set, but %s is not", variables[s.Key]))
 			return nil, &target.Error{Class: target.Credentials, Err: reason, Fix: logIn}
 		}
 	}
+
 	return all, nil
 }

@@ -23,11 +23,13 @@ func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine
 
 func (h *Handler) observe(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	absent := target.Machine{Key: spec.Key, Phase: target.Absent}
+
 	s, _ := h.read(spec.Properties) // only the account is needed
 	p, err := h.open(ctx, s.account)
 	if err != nil {
 		return absent, err
 	}
+
 	if spec.ID != "" {
 		known, err := p.server(ctx, spec.ID)
 		if err != nil {
@@ -37,12 +39,15 @@ func (h *Handler) observe(ctx context.Context, spec target.Spec) (target.Machine
 			return machine(spec.Key, *known), nil
 		}
 	}
+
 	ours, err := p.find(ctx, spec)
+
 	// A server that is being deleted and has no known id is one that was created at the same time as another. It must
 	// not prevent a new one.
 	if err != nil || len(ours) == 0 || isEnding(ours[0]) {
 		return absent, err
 	}
+
 	return machine(spec.Key, ours[0]), nil
 }
 
@@ -62,19 +67,23 @@ func (h *Handler) advance(ctx context.Context, spec target.Spec, seen target.Mac
 	if err := r.Err("start the machine", spec.Key.Scope); err != nil {
 		return false, err
 	}
+
 	p, err := h.open(ctx, s.account)
 	if err != nil {
 		return false, err
 	}
+
 	ours, err := p.find(ctx, spec)
 	if err != nil || len(ours) == 0 {
 		return false, err
 	}
+
 	for _, other := range ours[1:] {
 		if !isEnding(other) {
 			return false, p.remove(ctx, other)
 		}
 	}
+
 	server := ours[0]
 	switch machine(spec.Key, server).Phase {
 	case target.Stopped:
@@ -83,6 +92,7 @@ func (h *Handler) advance(ctx context.Context, spec target.Spec, seen target.Mac
 	default:
 		return false, nil
 	}
+
 	for _, step := range []func(context.Context, settings, target.Spec, servers.Server) (bool, error){
 		p.associate, p.makeContainers, p.attach,
 	} {
@@ -90,6 +100,7 @@ func (h *Handler) advance(ctx context.Context, spec target.Spec, seen target.Mac
 			return false, err
 		}
 	}
+
 	return seen.Address == address(server), nil
 }
 
@@ -99,6 +110,7 @@ func (p *project) start(ctx context.Context, s servers.Server) error {
 	if err != nil || s.TaskState != "" {
 		return err
 	}
+
 	switch s.Status {
 	case "SHUTOFF":
 		return servers.Start(ctx, c, s.ID).ExtractErr()
@@ -109,6 +121,7 @@ func (p *project) start(ctx context.Context, s servers.Server) error {
 	case "SHELVED", "SHELVED_OFFLOADED":
 		return servers.Unshelve(ctx, c, s.ID, servers.UnshelveOpts{}).ExtractErr()
 	}
+
 	return nil // somebody repairs or restores it
 }
 
@@ -123,40 +136,49 @@ func (h *Handler) destroy(ctx context.Context, spec target.Spec) error {
 	if err != nil {
 		return err
 	}
+
 	ours, err := p.find(ctx, spec)
 	if err != nil {
 		return err
 	}
+
 	// The rule goes first, because anybody may get the address next.
 	if err = p.admitMembers(ctx, s, spec.Key, true); err == nil && (s.pool != "" || s.ssh) {
 		err = p.release(ctx, spec.Key, "")
 	}
+
 	if err == nil && len(s.volumes) > 0 {
 		err = p.deleteVolumes(ctx, spec.Key)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	for _, server := range ours {
 		if !isEnding(server) {
 			err = errors.Join(err, p.remove(ctx, server))
 		}
 	}
+
 	return err
 }
 
 // List implements target.Handler.
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	const op = "list the machines"
+
 	s, _ := h.read(properties)
 	p, err := h.open(ctx, s.account)
 	if err != nil {
 		return nil, failure(op, "", err)
 	}
+
 	all, err := p.servers(ctx)
 	if err != nil {
 		return nil, failure(op, "", err)
 	}
+
 	var machines []target.Machine
 	for _, server := range all {
 		if k, ours := target.KeyOf(server.Metadata); ours && (domain == "" || k.Domain == domain) {
@@ -165,6 +187,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 			machines = append(machines, m)
 		}
 	}
+
 	return machines, nil
 }
 
@@ -175,15 +198,19 @@ func (h *Handler) Console(ctx context.Context, spec target.Spec) (text string, e
 		if err != nil {
 			return err
 		}
+
 		ours, err := p.find(ctx, spec)
 		if err != nil || len(ours) == 0 {
 			return err
 		}
+
 		text, err = servers.ShowConsoleOutput(ctx, c, ours[0].ID, servers.ShowConsoleOutputOpts{Length: 200}).Extract()
 		if gophercloud.ResponseCodeIs(err, http.StatusConflict) { // it has no host yet
 			return nil
 		}
+
 		return gone(err)
 	})
+
 	return text, err
 }

@@ -33,12 +33,14 @@ func (p *project) layout(ctx context.Context, s settings) (l layout, err error) 
 	if err != nil {
 		return l, err
 	}
+
 	if s.pool != "" {
 		l.pool, err = named(external(l.networks), keyPool, s.pool, resource.names)
 		if err != nil {
 			return l, err
 		}
 	}
+
 	floats := s.ssh && (s.pool != "" || s.allocate)
 	if floats {
 		// A cloud with provider networks alone has no routers (Neutron, install guide, "Networking Option 1").
@@ -46,11 +48,13 @@ func (p *project) layout(ctx context.Context, s settings) (l layout, err error) 
 		if gone(err) != nil {
 			return l, err
 		}
+
 		floats = err == nil
 		if !floats && s.pool != "" {
 			return l, invalid("the cloud has no routers and no floating addresses", "remove "+keyPool)
 		}
 	}
+
 	switch {
 	case s.network != "":
 		at := slices.IndexFunc(l.networks, func(n resource) bool { return strings.EqualFold(n.ID, s.network) })
@@ -70,6 +74,7 @@ func (p *project) layout(ctx context.Context, s settings) (l layout, err error) 
 			return l, err
 		}
 	}
+
 	if floats && s.pool == "" && !l.network.External {
 		gateways, _, err := p.gateways(ctx, l)
 		if at := slices.IndexFunc(l.networks,
@@ -78,6 +83,7 @@ func (p *project) layout(ctx context.Context, s settings) (l layout, err error) 
 		}
 		return l, err
 	}
+
 	return l, nil
 }
 
@@ -106,6 +112,7 @@ func (p *project) joinable(networks []resource) (free []resource, ofDeployments 
 			free = append(free, n)
 		}
 	}
+
 	return free, ofDeployments
 }
 
@@ -122,6 +129,7 @@ func (p *project) onlyNetwork(networks []resource, needed bool) (resource, error
 		return resource{}, invalid("the project has no network that machines can join",
 			"create one or ask the operator of the cloud for one, then "+nameNetwork)
 	}
+
 	return resource{}, nil
 }
 
@@ -157,6 +165,7 @@ func (p *project) gateways(ctx context.Context, l layout) (ids []string, hidden 
 			ids = append(ids, l.routers[at].Gateway.Network)
 		}
 	}
+
 	return ids, hidden, err
 }
 
@@ -167,19 +176,23 @@ func (p *project) makeNetwork(ctx context.Context, s settings, spec target.Spec,
 	if err != nil {
 		return "", err
 	}
+
 	if err := p.checkPool(spec.Key, l); err != nil {
 		return "", err
 	}
+
 	name := sharedKey(spec.Key).Name(48)
 	network, err := p.ensure(ctx, ofNetworks, l.networks, spec, name, map[string]any{},
 		func(n resource) bool { return len(n.Subnets) > 0 })
 	if err != nil {
 		return "", err
 	}
+
 	ends, err := p.ports(ctx, ports.ListOpts{NetworkID: network.ID})
 	if err != nil {
 		return "", err
 	}
+
 	connected := func(r resource) bool {
 		return slices.ContainsFunc(ends, func(end ports.Port) bool { return end.DeviceID == r.ID })
 	}
@@ -188,6 +201,7 @@ func (p *project) makeNetwork(ctx context.Context, s settings, spec target.Spec,
 	if err != nil || connected(router) {
 		return network.ID, err
 	}
+
 	if len(network.Subnets) == 0 {
 		id, err := p.makeSubnet(ctx, s, network, router)
 		if err != nil {
@@ -195,6 +209,7 @@ func (p *project) makeNetwork(ctx context.Context, s settings, spec target.Spec,
 		}
 		network.Subnets = []string{id}
 	}
+
 	return network.ID, routers.AddInterface(ctx, c, router.ID, routers.AddInterfaceOpts{
 		SubnetID: network.Subnets[0],
 	}).Err
@@ -216,17 +231,24 @@ func (p *project) makeSubnet(ctx context.Context, s settings, network, router re
 	if err != nil {
 		return "", err
 	}
+
 	resolvers, err := p.nameServers(ctx, s, router.Gateway.Network)
 	if err != nil {
 		return "", err
 	}
+
 	made, err := subnets.Create(ctx, c, subnets.CreateOpts{
-		NetworkID: network.ID, Name: network.Name, Description: network.Description, IPVersion: gophercloud.IPv4,
-		CIDR: addressRange(router.Gateway.Addresses, resolvers), DNSNameservers: resolvers,
+		NetworkID:      network.ID,
+		Name:           network.Name,
+		Description:    network.Description,
+		IPVersion:      gophercloud.IPv4,
+		CIDR:           addressRange(router.Gateway.Addresses, resolvers),
+		DNSNameservers: resolvers,
 	}).Extract()
 	if err != nil {
 		return "", err
 	}
+
 	return made.ID, nil
 }
 
@@ -242,6 +264,7 @@ func addressRange(gateway []ports.IP, nameServers []string) string {
 			return text
 		}
 	}
+
 	return candidates[0]
 }
 
@@ -262,6 +285,7 @@ func (p *project) nameServers(ctx context.Context, s settings, pool string) ([]s
 	if len(s.nameServers) > 0 {
 		return s.nameServers, nil
 	}
+
 	all, err := p.subnets(ctx)
 	slices.SortFunc(all, func(a, b subnets.Subnet) int {
 		return cmp.Or(order(a.NetworkID != pool, b.NetworkID != pool), strings.Compare(a.ID, b.ID))
@@ -276,6 +300,7 @@ func (p *project) nameServers(ctx context.Context, s settings, pool string) ([]s
 			return reached, err
 		}
 	}
+
 	return publicNameServers, err
 }
 
@@ -285,6 +310,7 @@ func (p *project) subnets(ctx context.Context) ([]subnets.Subnet, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := list(ctx, subnets.List(c, nil), subnets.ExtractSubnets)
 	return slices.DeleteFunc(all, func(s subnets.Subnet) bool { return s.IPVersion != 4 }), err
 }
@@ -295,26 +321,31 @@ func (p *project) disconnect(ctx context.Context, router target.Leftover) error 
 	if err != nil {
 		return err
 	}
+
 	networks, err := p.resources(ctx, ofNetworks)
 	for _, n := range p.own(networks, router.Key) {
 		ends, err := p.ports(ctx, ports.ListOpts{NetworkID: n.ID})
 		if err != nil {
 			return err
 		}
+
 		if at := slices.IndexFunc(ends, isServer); at >= 0 {
 			reason := i18n.Errorf("the server %s is still in its network", ends[at].DeviceID)
 			return &target.Error{Class: target.Conflict, Retry: true, Err: reason}
 		}
+
 		for _, end := range ends {
 			if end.DeviceID == router.ID && isInterface(end) {
 				removed := routers.RemoveInterface(ctx, c, router.ID, routers.RemoveInterfaceOpts{PortID: end.ID})
 				err = errors.Join(err, gone(removed.Err))
 			}
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return err
 }
 

@@ -18,10 +18,12 @@ func sshSpec(c *openstacktest.Cloud, scope string, more ...string) target.Spec {
 	s := specOf(c, nil)
 	s.Key.Scope = scope
 	s.Origin.Environment = "staging"
+
 	s.Properties = overSSH(c, map[string]string{keyVolumes: ""})
 	for pair := range slices.Chunk(more, 2) {
 		s.Properties[pair[0]] = pair[1]
 	}
+
 	return s
 }
 
@@ -44,12 +46,15 @@ func wantEqual(t *testing.T, what string, got any, want string) {
 // end destroys some machines, removes what they shared in one pass, and expects an empty project.
 func end(t *testing.T, c *openstacktest.Cloud, h *Handler, specs ...target.Spec) {
 	t.Helper()
+
 	for _, s := range specs {
 		down(t, h, s)
 	}
+
 	if err := targettest.Do(t.Context(), h, targettest.OpClean, specs[0]); err != nil {
 		t.Error(err)
 	}
+
 	wantLeft(t, c)
 }
 
@@ -74,6 +79,7 @@ func TestConcurrentMachinesShareOneNetwork(t *testing.T) {
 			}
 		})
 	}
+
 	creations.Wait()
 	shared := strings.NewReplacer("address ", "", " server", "").Replace(kinds(c))
 	wantEqual(t, "shared", shared, "group group group network router")
@@ -87,6 +93,7 @@ func TestNothingIsDoubledByAKill(t *testing.T) {
 		h := newHandler(t)
 		s := sshSpec(c, "/vm")
 		died = dies(t, n, targettest.OpCreate, s)
+
 		m, s := up(t, h, s)
 		wantEqual(t, fmt.Sprint("cut ", n), kinds(c), "address group group network router server")
 		wantEqual(t, fmt.Sprint("cut ", n), c.Open(m.ID), "[22 from 0.0.0.0/0]")
@@ -97,6 +104,7 @@ func TestNothingIsDoubledByAKill(t *testing.T) {
 // A request of a killed process can arrive after another process has made the same.
 func TestLateTwinsAreDeleted(t *testing.T) {
 	c := openstacktest.Start(t)
+
 	h := newHandler(t)
 	one, first := up(t, h, sshSpec(c, "/one"))
 	s, _ := h.read(first.Properties)
@@ -104,6 +112,7 @@ func TestLateTwinsAreDeleted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	l, _ := p.layout(t.Context(), s)
 	for collection, fields := range map[string]map[string]any{
 		ofNetworks: {}, ofGroups: {}, ofRouters: {"external_gateway_info": map[string]string{"network_id": l.pool.ID}},
@@ -112,6 +121,7 @@ func TestLateTwinsAreDeleted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	two, second := up(t, h, sshSpec(c, "/two"))
 	wantEqual(t, "after the next machine", kinds(c), "address address group group network router server server")
 	wantEqual(t, "its network", c.NetworkOf(two.ID).ID, c.NetworkOf(one.ID).ID)
@@ -160,6 +170,7 @@ func TestSharedResourcesStayWhileTheyAreUsed(t *testing.T) {
 func TestSharedResourcesAreListedWhileTheLastServerIsDeleted(t *testing.T) {
 	c := openstacktest.Start(t)
 	h := newHandler(t)
+
 	m, s := up(t, h, sshSpec(c, "/vm"))
 	wantEqual(t, "while it runs", fmt.Sprint(h.Leftovers(t.Context(), s.Properties, "d")), "[] <nil>")
 	for _, step := range []struct{ status, task string }{{"ACTIVE", "deleting"}, {"DELETED", ""}} {
@@ -167,6 +178,7 @@ func TestSharedResourcesAreListedWhileTheLastServerIsDeleted(t *testing.T) {
 			s.Status = step.status
 			s.Task = step.task
 		})
+
 		left, err := h.Leftovers(t.Context(), s.Properties, "d")
 		if err != nil || len(left) != 4 || !target.MayRetry(h.Remove(t.Context(), s.Properties, left[0])) {
 			t.Errorf("left with %+v: %+v, %v", step, left, err)
@@ -193,9 +205,11 @@ func TestOwnSubnet(t *testing.T) {
 		h := newHandler(t)
 		one.pool.External = true
 		one.pool.Default = true
+
 		if one.pool.Range != "" {
 			c.AddNetwork("campus", one.pool)
 		}
+
 		c.AddNetwork("other", one.other)
 		m, s := up(t, h, sshSpec(c, "/vm", keyNameServers, one.given))
 		n := c.NetworkOf(m.ID)
@@ -209,19 +223,23 @@ func TestCloudWithOnlyAProviderNetwork(t *testing.T) {
 		c := openstacktest.Start(t)
 		h := newHandler(t)
 		c.RemoveNetworks(routing)
+
 		s := sshSpec(c, "/vm")
 		wantError(t, h.Probe(t.Context(), s.Properties), target.Invalid, "no network that machines can join")
+
 		id := c.AddNetwork("provider", openstacktest.Net{Shared: true, External: !routing, Range: "10.0.0.0/16"})
 		wantEqual(t, "proposed", proposed(t, c, nil)[keyNetwork], id)
 		wantEqual(t, "review", review(t, h, s),
 			"{[security groups] true true [machines get no public address, "+
 				"so the manager must reach 10.0.0.0/16 in the network provider] [] [] [] []}")
 		wantEqual(t, "parts", fmt.Sprint(h.ReadParts(t.Context(), s.Properties)), "[{machine small  0}] <nil>")
+
 		m, s := up(t, h, s)
 		wantEqual(t, "created", kinds(c), "group group server")
 		if !strings.HasPrefix(m.Address, "10.0.") {
 			t.Errorf("its address is %q", m.Address)
 		}
+
 		end(t, c, h, s)
 	}
 }
@@ -230,11 +248,13 @@ func TestGivenNetworkGetsAddressesOfItsRouter(t *testing.T) {
 	c := openstacktest.Start(t)
 	h := newHandler(t)
 	reserved := c.AddAddress()
+
 	m, s := up(t, h, sshSpec(c, "/vm", keyNetwork, openstacktest.Network, keySecurityGroup, "default"))
 	relabel(t, h, s)
 	if m.Address == reserved || !strings.HasPrefix(m.Address, "203.0.113.") || len(c.Open(m.ID)) > 0 {
 		t.Errorf("it is at %s and opens %q; %s is the user's", m.Address, c.Open(m.ID), reserved)
 	}
+
 	down(t, h, s)
 	wantLeft(t, c, "address "+reserved)
 }
@@ -244,6 +264,7 @@ func TestSeveralExternalNetworks(t *testing.T) {
 	h := newHandler(t)
 	c.AddNetwork("campus", openstacktest.Net{External: true, Range: "198.51.100.0/24"})
 	wantError(t, h.Probe(t.Context(), sshSpec(c, "/vm").Properties), target.Invalid, "name one in "+keyPool)
+
 	_, s := up(t, h, sshSpec(c, "/vm", keyPool, "campus"))
 	_, err := h.Create(t.Context(), sshSpec(c, "/other", keyPool, openstacktest.Pool))
 	wantError(t, err, target.Invalid, "does not lead to public")
@@ -257,6 +278,7 @@ func TestJoiningMachinesIgnoreNetworksOfDeployments(t *testing.T) {
 	_, staging := up(t, h, sshSpec(c, "/vm"))
 	old := specOf(c, map[string]string{keyNetwork: "", keyVolumes: ""})
 	old.Key.Domain = "old"
+
 	m, old := up(t, h, old)
 	wantEqual(t, "its network", c.NetworkOf(m.ID).ID, openstacktest.Network)
 	end(t, c, h, staging, old)
@@ -266,6 +288,7 @@ func TestJoiningMachinesNeedNoNewRights(t *testing.T) {
 	c := openstacktest.Start(t)
 	h := newHandler(t)
 	ctx := t.Context()
+
 	c.Refuse(func(r *http.Request) *openstacktest.Refusal {
 		for _, path := range []string{"/routers", "/networks", "/subnets", "/security-group", "/quotas", "keypairs"} {
 			if strings.Contains(r.URL.Path, path) {
@@ -276,17 +299,21 @@ func TestJoiningMachinesNeedNoNewRights(t *testing.T) {
 				}
 			}
 		}
+
 		return nil
 	})
+
 	_, s := up(t, h, specOf(c, map[string]string{keyNetwork: "", keyPool: "", keyAllocate: ""}))
 	relabel(t, h, s)
 	wantEqual(t, "drift", fmt.Sprint(h.Compare(ctx, s)), "[] <nil>")
 	if _, err := h.Usages(ctx, s.Properties); err != nil {
 		t.Error(err)
 	}
+
 	if err := h.Probe(ctx, s.Properties); err != nil {
 		t.Error(err)
 	}
+
 	end(t, c, h, s)
 }
 
@@ -295,6 +322,7 @@ func TestMembersAreAdmittedByTheirPublicAddresses(t *testing.T) {
 	h := newHandler(t)
 	db, first := up(t, h, sshSpec(c, "/db", target.AddressKey, target.AddressPublic, target.AllowKey, "192.0.2.1"))
 	_, second := up(t, h, sshSpec(c, "/web"))
+
 	relabel(t, h, first)
 	wantEqual(t, "open", c.Open(db.ID), "[22 from 192.0.2.1/32 all from 203.0.113.1/32 all from 203.0.113.2/32]")
 	down(t, h, second)
@@ -307,12 +335,14 @@ func TestChangedFirewallIsADriftAndIsRepaired(t *testing.T) {
 	h := newHandler(t)
 	m, s := up(t, h, sshSpec(c, "/vm", target.AllowKey, "192.0.2.1"))
 	wantEqual(t, "at first", fmt.Sprint(h.Compare(t.Context(), s)), "[] <nil>")
+
 	users := c.Permit("monitoring", openstacktest.Rule{Protocol: "tcp", First: 9100, Last: 9100})
 	var outer string
 	c.Change(m.ID, func(s *openstacktest.Server) {
 		outer = s.Groups[1]
 		s.Groups = append(s.Groups, users)
 	})
+
 	c.Permit(outer, openstacktest.Rule{Protocol: "tcp", First: 3306, Last: 3306})
 	wantEqual(t, "changed", fmt.Sprint(h.Compare(t.Context(), s)),
 		"[{firewall 22/tcp from 192.0.2.1/32 22/tcp from 192.0.2.1/32, 3306/tcp from 0.0.0.0/0}] <nil>")

@@ -136,12 +136,15 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		ssh:           target.OverSSH(properties),
 		public:        target.AnnouncesPublic(properties),
 	}
+
 	s.allocate = s.allocate || (s.ssh && r.Text(keyAllocate) == "")
+
 	var err error
 	s.firewall, err = cloud.FirewallOf(properties)
 	if invalid, ok := errors.AsType[*cloud.PropertyError](err); ok && s.ssh {
 		r.Wrong(invalid.Key, invalid.Err.Error())
 	}
+
 	return s, r
 }
 
@@ -152,6 +155,7 @@ func readVolumes(r *target.Reader) []volume {
 	names := r.Family(keyVolumeName)
 	sizes := r.Family(keyVolumeSize)
 	kinds := r.Family(keyVolumeType)
+
 	devices := r.Family(keyVolumeDevice)
 	deleted := r.Family(keyVolumeDelete)
 	always := r.Bool(keyVolumeDelete) // the default
@@ -162,22 +166,29 @@ func readVolumes(r *target.Reader) []volume {
 		}
 		reject := func(key, text string) { r.Wrong(keyOf(key, id), text) }
 		v := volume{
-			id: id, name: given(names, keyVolumeName), kind: given(kinds, keyVolumeType),
-			device: given(devices, keyVolumeDevice), deleted: always,
+			id:      id,
+			name:    given(names, keyVolumeName),
+			kind:    given(kinds, keyVolumeType),
+			device:  given(devices, keyVolumeDevice),
+			deleted: always,
 		}
+
 		size, err := strconv.Atoi(given(sizes, keyVolumeSize))
 		v.size = size
 		if err != nil || size < 1 {
 			reject(keyVolumeSize, fmt.Sprintf("must be an integer of at least 1, not %q", given(sizes, keyVolumeSize)))
 		}
+
 		if text := strings.TrimSpace(deleted[id]); text != "" {
 			v.deleted, err = scalar.Bool(text)
 			if err != nil {
 				reject(keyVolumeDelete, fmt.Sprintf("must be true or false, not %q", text))
 			}
 		}
+
 		all = append(all, v)
 	}
+
 	return all
 }
 
@@ -199,10 +210,12 @@ func (h *Handler) inspect(
 	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return err
 	}
+
 	ctx = patient(ctx)
 	p, err := h.open(ctx, s.account)
 	if err == nil {
 		err = scan(ctx, p, s)
 	}
+
 	return failure(op, "", err)
 }

@@ -29,10 +29,12 @@ func specOf(c *openstacktest.Cloud, more map[string]string) target.Spec {
 // up brings a machine up and returns it with its id in the specification.
 func up(t *testing.T, h *Handler, spec target.Spec) (target.Machine, target.Spec) {
 	t.Helper()
+
 	m, err := target.Converge(t.Context(), h, spec, target.Up, fast)
 	if err != nil || m.Phase != target.Running {
 		t.Fatalf("the machine is %+v, %v", m, err)
 	}
+
 	spec.ID = m.ID
 	return m, spec
 }
@@ -102,11 +104,14 @@ func TestAVolumeThatStays(t *testing.T) {
 		"openstack.delete-volume-on-termination.data": "false",
 		"openstack.volume-name.data":                  "%APP%-data",
 	})
+
 	_, one := up(t, h, spec)
 	two := spec
 	two.Key.Gen = 2
+
 	o := fast
 	o.Limits.Unknown = 1
+
 	_, err := target.Converge(t.Context(), h, two, target.Up, o)
 	wantError(t, err, target.Conflict, "another server uses the volume lamp-data")
 	down(t, h, one)
@@ -115,25 +120,31 @@ func TestAVolumeThatStays(t *testing.T) {
 	if left, err := h.Leftovers(t.Context(), spec.Properties, "d"); err != nil || len(left) > 0 {
 		t.Errorf("the volume is used, but left: %+v, %v", left, err)
 	}
+
 	down(t, h, two)
 	wantLeft(t, c, "volume lamp-data")
+
 	left, err := h.Leftovers(t.Context(), spec.Properties, "d")
 	if err != nil || len(left) != 1 || !left[0].Kept || left[0].Key != spec.Key || left[0].Created.IsZero() {
 		t.Fatalf("left: %+v, %v", left, err)
 	}
+
 	if other, err := h.Leftovers(t.Context(), spec.Properties, "other"); err != nil || len(other) > 0 {
 		t.Errorf("left in another domain: %+v, %v", other, err)
 	}
+
 	remove := func() {
 		if err := h.Remove(t.Context(), spec.Properties, left[0]); err != nil {
 			t.Error(err)
 		}
 	}
+
 	remove()
 	remove()
 	if ending, err := h.Leftovers(t.Context(), spec.Properties, "d"); err != nil || len(ending) != 1 {
 		t.Errorf("while the volume is deleted: %+v, %v", ending, err)
 	}
+
 	wantLeft(t, c)
 	remove()
 }
@@ -221,6 +232,7 @@ func TestAccounts(t *testing.T) {
 	h := newHandler(t)
 	writeClouds(t, c, "paris")
 	none := map[string]string{keyURL: "", keyProject: "", keyUser: "", keyPassword: ""}
+
 	with := func(more map[string]string) map[string]string { return properties(c, more) }
 	for name, p := range map[string]map[string]string{
 		"clouds.yaml": with(map[string]string{
@@ -244,11 +256,13 @@ func TestAccounts(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+
 	wantError(t, h.Probe(t.Context(), with(none)), target.Invalid, keyURL+" is required")
 	wantError(t, h.Probe(t.Context(), with(map[string]string{keyCloud: "rome"})), target.Invalid, "rome")
 	wantError(t, h.Probe(t.Context(), with(map[string]string{keyPassword: "x"})),
 		target.Credentials, "requires authentication")
 	wantError(t, h.Probe(t.Context(), with(map[string]string{keyRegion: "Mars"})), target.NotFound, keyRegion)
+
 	for _, key := range []string{
 		keyImage, keyFlavor, keyKeyPair, keyNetwork, keyPool, keySecurityGroup, keyServerGroup,
 	} {
@@ -256,6 +270,7 @@ func TestAccounts(t *testing.T) {
 			t.Errorf("%s: %v", key, err)
 		}
 	}
+
 	c.SetQuota(0)
 	wantError(t, h.Probe(t.Context(), with(nil)), target.Quota, "0 of 0 cores are used, a machine needs 2")
 }
@@ -265,6 +280,7 @@ func TestExpiredTokensAreReplaced(t *testing.T) {
 	c := openstacktest.Start(t)
 	h := newHandler(t)
 	c.ExpireTokens(1)
+
 	var logins atomic.Int32
 	c.Refuse(func(r *http.Request) *openstacktest.Refusal {
 		if strings.HasSuffix(r.URL.Path, "/auth/tokens") {
@@ -272,8 +288,10 @@ func TestExpiredTokensAreReplaced(t *testing.T) {
 		}
 		return nil
 	})
+
 	_, withVolumes := up(t, h, specOf(c, nil))
 	down(t, h, withVolumes)
+
 	_, withNetwork := up(t, h, sshSpec(c, "/vm"))
 	wantEqual(t, "created", kinds(c), "address group group network router server")
 	end(t, c, h, withNetwork)
@@ -301,10 +319,12 @@ func TestExpenses(t *testing.T) {
 		keyContainers:                "backups",
 		"openstack.volume-type.data": "ssd",
 	})
+
 	parts := fmt.Sprint(h.Parts(spec.Properties))
 	if want := "[{machine small  0} {volume   20} {volume ssd  5} {address public  0}]"; parts != want {
 		t.Errorf("it consists of %s, want %s", parts, want)
 	}
+
 	m, spec := up(t, h, spec)
 	usages, err := h.Usages(t.Context(), spec.Properties)
 	for i := range usages {
@@ -313,23 +333,28 @@ func TestExpenses(t *testing.T) {
 		}
 		usages[i].Account = ""
 	}
+
 	if want := "[{ machines 50 1 1} { cores 100 2 2} { MB of memory -1 4096 4096} { volumes 50 1 2} { GB of volumes " +
 		"1000 5 25}]"; fmt.Sprint(usages) != want {
 		t.Errorf("used: %v, %v; want %s", usages, err, want)
 	}
+
 	if different, err := h.Compare(t.Context(), spec); err != nil || len(different) > 0 {
 		t.Errorf("different: %v, %v", different, err)
 	}
+
 	open := c.Permit("open")
 	c.Change(m.ID, func(s *openstacktest.Server) {
 		s.Flavor = "large"
 		s.Groups = []string{open}
 		delete(s.Metadata, target.LabelGen)
 	})
+
 	different, err := h.Compare(t.Context(), spec)
 	if want := "[{label rbc.gen 1 } {security group default open} {size small large}]"; fmt.Sprint(different) != want {
 		t.Errorf("different: %v, %v; want %s", different, err, want)
 	}
+
 	down(t, h, spec)
 	wantLeft(t, c)
 }
@@ -338,16 +363,19 @@ func TestExpenses(t *testing.T) {
 func TestDetachedVolume(t *testing.T) {
 	c := openstacktest.Start(t)
 	h := newHandler(t)
+
 	m, spec := up(t, h, specOf(c, nil))
 	c.Detach(m.ID)
 	if different, err := h.Compare(t.Context(), spec); err != nil || len(different) != 1 ||
 		!strings.HasPrefix(different[0].What, "volume ") || different[0].Want == "" {
 		t.Errorf("different: %v, %v", different, err)
 	}
+
 	up(t, h, spec)
 	if different, err := h.Compare(t.Context(), spec); err != nil || len(different) > 0 {
 		t.Errorf("after the repair: %v, %v", different, err)
 	}
+
 	down(t, h, spec)
 	wantLeft(t, c)
 }
@@ -369,6 +397,7 @@ func TestCheck(t *testing.T) {
 				problems = append(problems, f.Key)
 			}
 		}
+
 		slices.Sort(problems)
 		want := strings.Fields(one.problem)
 		slices.Sort(want)
@@ -376,12 +405,15 @@ func TestCheck(t *testing.T) {
 			t.Errorf("%s = %s: %v is wrong, want %v", one.key, one.value, problems, want)
 		}
 	}
+
 	long := specOf(c, nil)
+
 	random := make([]byte, 60_000)
 	chance := seed.Rand(t)
 	for i := range random {
 		random[i] = byte(chance.Uint32())
 	}
+
 	long.UserData = hex.EncodeToString(random)
 	var e *target.Error
 	if _, err := h.Create(t.Context(), long); !errors.As(err, &e) || e.Class != target.Invalid {
@@ -393,15 +425,18 @@ func TestCheck(t *testing.T) {
 func TestLateResources(t *testing.T) {
 	c := openstacktest.Start(t)
 	c.AddAddress()
+
 	late := map[string]bool{}
 	c.Refuse(func(r *http.Request) *openstacktest.Refusal {
 		changes := r.Method == http.MethodPut || strings.HasSuffix(r.URL.Path, "/os-volume_attachments")
 		if !changes || late[r.URL.Path] {
 			return nil
 		}
+
 		late[r.URL.Path] = true
 		return &openstacktest.Refusal{Status: http.StatusNotFound, Kind: "itemNotFound", Text: "It could not be found."}
 	})
+
 	up(t, newHandler(t), specOf(c, nil))
 	if len(late) != 2 {
 		t.Errorf("late were %v", late)

@@ -15,11 +15,13 @@ import (
 // between returns the text of docs/targets/openstack.md between two marks.
 func between(t *testing.T, begin, end string) string {
 	t.Helper()
+
 	page, err := os.ReadFile("../../../docs/targets/openstack.md")
 	_, text, found := strings.Cut(string(page), begin)
 	if err != nil || !found {
 		t.Fatalf("the page has no %q: %v", begin, err)
 	}
+
 	text, _, _ = strings.Cut(text, end)
 	return text
 }
@@ -38,14 +40,17 @@ func rightsAfter(t *testing.T, header string) (rights []string) {
 // live does everything that plans, a manager and "down" ask for a machine. meanwhile is called while it runs.
 func live(t *testing.T, c *openstacktest.Cloud, s target.Spec, meanwhile func(target.Spec)) {
 	t.Helper()
+
 	h := newHandler(t)
 	ctx := t.Context()
 	wantEqual(t, "findings", h.Check(s.Properties), "[]")
+
 	var errs [7]error
 	errs[0] = h.Probe(ctx, s.Properties)
 	_, errs[1] = h.Review(ctx, s)
 	_, errs[2] = h.Usages(ctx, s.Properties)
 	_, errs[3] = h.ReadParts(ctx, s.Properties)
+
 	_, errs[4] = h.Volumes(ctx, s)
 	_, s = up(t, h, s)
 	_, errs[5] = h.Console(ctx, s)
@@ -53,16 +58,19 @@ func live(t *testing.T, c *openstacktest.Cloud, s target.Spec, meanwhile func(ta
 	if err := errors.Join(errs[:]...); err != nil {
 		t.Fatal(err)
 	}
+
 	meanwhile(s)
 	s.ID = ""
 	_, s = up(t, h, s)
 	s.Properties[target.AllowKey] = "192.0.2.7"
 	relabel(t, h, s)
 	down(t, h, s)
+
 	left, err := h.Leftovers(ctx, s.Properties, s.Key.Domain)
 	for _, l := range left {
 		err = errors.Join(err, h.Remove(ctx, s.Properties, l))
 	}
+
 	if err != nil {
 		t.Error(err)
 	}

@@ -23,11 +23,13 @@ func review(t *testing.T, h *Handler, s target.Spec) target.Review {
 // wantLines checks that there are as many lines as texts, and that each has its text.
 func wantLines(t *testing.T, lines []string, texts ...string) {
 	t.Helper()
+
 	for i, text := range texts {
 		if len(lines) != len(texts) || !strings.Contains(lines[i], text) {
 			t.Errorf("%q lack %q as line %d of %d", lines, text, i+1, len(texts))
 		}
 	}
+
 	if texts == nil && lines != nil {
 		t.Errorf("unexpected: %q", lines)
 	}
@@ -133,18 +135,21 @@ func TestUsualMistakes(t *testing.T) {
 			_, err := h.Create(t.Context(), s)
 			errs = append(errs, err)
 		}
+
 		for _, err := range errs {
 			if err == nil || target.MayRetry(err) || !strings.Contains(err.Error(), one.advice) {
 				t.Errorf("%v: %v", one.changed, err)
 			}
 		}
 	}
+
 	c.Refuse(func(r *http.Request) *openstacktest.Refusal { // only Nova sees the networks
 		if strings.HasSuffix(r.URL.Path, "/networks") {
 			return &openstacktest.Refusal{Status: http.StatusForbidden}
 		}
 		return nil
 	})
+
 	_, err := h.Create(t.Context(), specOf(c, map[string]string{keyNetwork: "", keyPool: "", keyAllocate: ""}))
 	wantError(t, err, target.Invalid,
 		"Multiple possible networks found, use a Network ID to be more specific.; "+nameNetwork)
@@ -161,12 +166,14 @@ func TestIDsAreNoDrift(t *testing.T) {
 		if err := h.Probe(t.Context(), s.Properties); err != nil {
 			t.Error(err)
 		}
+
 		m, s := up(t, h, s)
 		wantEqual(t, "drift", fmt.Sprint(h.Compare(t.Context(), s)), "[] <nil>")
 		c.Change(m.ID, func(s *openstacktest.Server) {
 			s.Flavor = "large"
 			s.Image = openstacktest.ImageID
 		})
+
 		name := map[string]string{openstacktest.FlavorID: "small", openstacktest.UnlistedFlavor: "reserved"}[flavor]
 		wantEqual(t, "changed", fmt.Sprint(h.Compare(t.Context(), s)),
 			fmt.Sprintf("[{image %s %s} {size %s large}] <nil>", image, openstacktest.ImageID, name))
@@ -179,6 +186,7 @@ func TestQuotaIsOnlyAdvice(t *testing.T) {
 	h := newHandler(t)
 	ctx := t.Context()
 	s := sshSpec(c, "/vm")
+
 	throttled := map[string]bool{}
 	c.Refuse(func(r *http.Request) *openstacktest.Refusal {
 		switch path := r.URL.Path; {
@@ -192,11 +200,14 @@ func TestQuotaIsOnlyAdvice(t *testing.T) {
 			throttled[path] = true
 			return &openstacktest.Refusal{Status: http.StatusTooManyRequests}
 		}
+
 		return nil
 	})
+
 	if err := h.Probe(ctx, s.Properties); err != nil || len(throttled) != 2 {
 		t.Errorf("with %v throttled: %v", throttled, err)
 	}
+
 	all, err := h.Usages(ctx, s.Properties)
 	wantError(t, err, target.Credentials, "Policy")
 	if len(all) != 1 || all[0].Name != "floating addresses" {
@@ -210,12 +221,14 @@ func TestConsole(t *testing.T) {
 	ctx := t.Context()
 	s := specOf(c, nil)
 	wantEqual(t, "without a machine", fmt.Sprint(h.Console(ctx, s)), "<nil>")
+
 	m, s := up(t, h, s)
 	c.Change(m.ID, func(s *openstacktest.Server) { s.Console = "first\n" + strings.Repeat("more\n", 300) + "last" })
 	if text, err := h.Console(ctx, s); err != nil ||
 		!strings.HasPrefix(text, "more") || !strings.HasSuffix(text, "last") {
 		t.Errorf("it printed %q, %v", text, err)
 	}
+
 	c.Change(m.ID, func(s *openstacktest.Server) { s.Status = "BUILD" })
 	wantEqual(t, "while it is built", fmt.Sprint(h.Console(ctx, s)), "<nil>")
 }
@@ -224,20 +237,24 @@ func TestVolumesOfAModel(t *testing.T) {
 	c := openstacktest.Start(t)
 	h := newHandler(t)
 	ctx := t.Context()
+
 	s := specOf(c, map[string]string{"openstack.volume-size.logs": "7"})
 	for range 2 {
 		h.AddVolume(s.Properties, "logs", 1)
 		h.AddVolume(s.Properties, "db", 10)
 	}
+
 	wantEqual(t, "findings", h.Check(s.Properties), "[]")
 	wantEqual(t, "parts", h.Parts(s.Properties)[1:4], "[{volume   5} {volume   7} {volume   10}]")
 	wantEqual(t, "before", fmt.Sprint(h.Devices(ctx, s, "db")), "[] <nil>")
+
 	_, s = up(t, h, s)
 	plan, _ := h.Volumes(ctx, s)
 	paths, err := h.Devices(ctx, s, "db")
 	if err != nil || len(paths) == 0 || paths[0] != "/dev/disk/by-id/virtio-"+plan.Wanted[2].Existing.ID[:20] {
 		t.Errorf("the volume is at %q, %v", paths, err)
 	}
+
 	down(t, h, s)
 	wantLeft(t, c, "volume roboconf-lamp-vm-db", "volume roboconf-lamp-vm-logs")
 }

@@ -24,11 +24,13 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 		if err == nil {
 			err = p.checkSizes(s, use)
 		}
+
 		for _, step := range []func(context.Context, settings) error{p.probeAccess, p.probeStorage, p.probeQuota} {
 			if err == nil {
 				err = step(ctx, s)
 			}
 		}
+
 		return err
 	})
 }
@@ -60,6 +62,7 @@ func (p *project) checkSizes(s settings, use choice) error {
 		return invalid(i18n.Textf("the image %s needs a disk of %d GB, the flavor %s has %d",
 			i.Name, need, f.Name, f.Disk), useBootVolume)
 	}
+
 	return nil
 }
 
@@ -70,23 +73,28 @@ func (p *project) probeAccess(ctx context.Context, s settings) error {
 	if err != nil {
 		return err
 	}
+
 	if s.keyPair != "" {
 		if err := keypairs.Get(ctx, c, s.keyPair, nil).Err; err != nil && !forbidden(err) {
 			return i18n.Errorf("find the key pair: %w", err)
 		}
 	}
+
 	if _, err := p.layout(ctx, s); err != nil && (s.ssh || s.pool != "" || !forbidden(err)) {
 		return err
 	}
+
 	if s.ownsGroups() {
 		return nil
 	}
+
 	all, err := p.resources(ctx, ofGroups)
 	if err == nil {
 		_, err = named(all, keySecurityGroup, s.securityGroup, resource.names)
 	} else if forbidden(err) {
 		return nil
 	}
+
 	return err
 }
 
@@ -100,27 +108,33 @@ func (p *project) probeStorage(ctx context.Context, s settings) error {
 			return err
 		}
 	}
+
 	if len(s.volumes) == 0 && s.bootVolume == 0 {
 		return nil
 	}
+
 	c, err := p.storage()
 	if err != nil {
 		return err
 	}
+
 	var kinds []volumetypes.VolumeType
 	if slices.ContainsFunc(s.volumes, func(v volume) bool { return v.kind != "" }) {
 		kinds, _ = list(ctx, volumetypes.List(c, nil), volumetypes.ExtractVolumeTypes) // without them, Cinder decides
 	}
+
 	for _, v := range s.volumes {
 		if !device.MatchString(v.device) {
 			return invalid(i18n.Textf("%s is no device such as /dev/vdb", v.device),
 				i18n.Textf("correct the property %s", keyOf(keyVolumeDevice, v.id)))
 		}
+
 		is := func(t volumetypes.VolumeType) bool { return t.ID == v.kind || strings.EqualFold(t.Name, v.kind) }
 		if v.kind != "" && len(kinds) > 0 && !slices.ContainsFunc(kinds, is) {
 			return missing(keyOf(keyVolumeType, v.id), i18n.Textf("volume type %s", v.kind))
 		}
 	}
+
 	return nil
 }
 
@@ -134,8 +148,10 @@ func (p *project) probeQuota(ctx context.Context, s settings) error {
 				u.Used, u.Limit, i18n.FromKey(u.Name), u.Each))
 		}
 	}
+
 	if lacks != nil {
 		return &target.Error{Class: target.Quota, Err: i18n.Errorf(i18n.Join("; ", lacks...)), Fix: moreQuota}
 	}
+
 	return ctx.Err()
 }

@@ -31,21 +31,25 @@ func readAccount(r *target.Reader) account {
 	if a.cloud != "" {
 		return a
 	}
+
 	a.AuthOptions = gophercloud.AuthOptions{
 		IdentityEndpoint:            r.Text(keyURL),
 		ApplicationCredentialID:     r.Text(keyCredential),
 		ApplicationCredentialSecret: r.Text(keyCredentialSecret),
 	}
+
 	if a.ApplicationCredentialID == "" {
 		a.TenantName = r.Text(keyProject)
 		a.Username = r.Text(keyUser)
 		a.Password = r.Text(keyPassword)
 		a.DomainName = r.Text(keyDomain)
+
 		if id := r.Text(keyProjectID); id != "" {
 			a.TenantName = ""
 			a.Scope = &gophercloud.AuthScope{ProjectID: id}
 		}
 	}
+
 	return a
 }
 
@@ -72,22 +76,28 @@ func (h *Handler) open(ctx context.Context, a account) (*project, error) {
 			return nil, err
 		}
 	}
+
 	if a.region != "" {
 		endpoint.Region = a.region
 	}
+
 	id := identify(options, endpoint, config)
+
 	h.mu.Lock()
 	p := h.projects[id]
 	h.mu.Unlock()
+
 	if p != nil {
 		return p, nil
 	}
+
 	p, err := h.login(ctx, options, endpoint, config)
 	if err == nil {
 		h.mu.Lock()
 		h.projects[id] = p
 		h.mu.Unlock()
 	}
+
 	return p, err
 }
 
@@ -98,6 +108,7 @@ func identify(options gophercloud.AuthOptions, endpoint gophercloud.EndpointOpts
 		scope = *options.Scope
 		options.Scope = nil
 	}
+
 	anyCertificate := config != nil && config.InsecureSkipVerify
 	return fmt.Sprintf("%x",
 		sha256.Sum256(fmt.Appendf(nil, "%#v %#v %#v %t", options, endpoint, scope, anyCertificate)))
@@ -113,36 +124,47 @@ func (h *Handler) login(
 			Err:   i18n.Errorf("the address of the identity service: %w", err),
 		}
 	}
+
 	provider.HTTPClient = *h.client
 	if transport, ok := h.client.Transport.(*http.Transport); ok && config != nil {
 		transport = transport.Clone()
 		transport.TLSClientConfig = config
 		provider.HTTPClient.Transport = transport
 	}
+
 	provider.RetryFunc = repeatThrottled
 	options.AllowReauth = options.TokenID == "" // a token cannot get another one
+
 	// A token that ends during a long operation of a service makes that fail, so it is replaced before.
 	provider.ReauthBeforeTokenExpiration = time.Minute
+
 	if err := openstack.AuthenticateV3(ctx, provider, &options, gophercloud.EndpointOpts{}); err != nil {
 		return nil, err
 	}
+
 	p := &project{provider: provider, endpoint: endpoint, services: map[string]*gophercloud.ServiceClient{}}
+
 	result, _ := provider.GetAuthResult().(interface {
 		ExtractProject() (*tokens.Project, error)
 		ExtractRoles() ([]tokens.Role, error)
 		ExtractServiceCatalog() (*tokens.ServiceCatalog, error)
 	})
+
 	if in, err := result.ExtractProject(); err == nil && in != nil {
 		p.id = in.ID
 	}
+
 	roles, _ := result.ExtractRoles() // without them, it is no administrator
 	p.admin = slices.ContainsFunc(roles, func(r tokens.Role) bool { return r.Name == "admin" })
+
 	if list, err := result.ExtractServiceCatalog(); err == nil {
 		p.regions = regionsOf(list)
 	}
+
 	if p.endpoint.Region == "" && len(p.regions) > 0 { // the network and the volumes must be in the same one
 		p.endpoint.Region = p.regions[0]
 	}
+
 	return p, nil
 }
 
@@ -155,6 +177,7 @@ func regionsOf(list *tokens.ServiceCatalog) (regions []string) {
 			}
 		}
 	}
+
 	return regions
 }
 
@@ -172,6 +195,7 @@ func repeatThrottled(ctx context.Context, _, _ string, _ *gophercloud.RequestOpt
 	if ctx.Value(patience{}) == nil || e.Class != target.Throttled || failures > limit || e.Wait > longest {
 		return err
 	}
+
 	return target.Pause(ctx, max(e.Wait, 100*time.Millisecond<<failures))
 }
 
@@ -185,13 +209,16 @@ type newService func(*gophercloud.ProviderClient, gophercloud.EndpointOpts) (*go
 func (p *project) service(name string, create newService) (*gophercloud.ServiceClient, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if c := p.services[name]; c != nil {
 		return c, nil
 	}
+
 	c, err := create(p.provider, p.endpoint)
 	if err != nil {
 		return nil, i18n.Errorf("find the %s service: %w", name, err)
 	}
+
 	p.services[name] = c
 	return c, nil
 }

@@ -24,12 +24,14 @@ const usualBootVolume = 20 // GB, for a flavor without a disk that holds the ima
 func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.Proposal, error) {
 	p := proposer{handler: h, answers: answers}
 	ctx = patient(ctx)
+
 	var err error
 	for _, step := range []func(context.Context) error{p.account, p.region, p.machine, p.network} {
 		if err = step(ctx); err != nil || slices.ContainsFunc(p.Questions, unanswered) {
 			break
 		}
 	}
+
 	return p.Proposal, failure(opProject, "", err)
 }
 
@@ -60,6 +62,7 @@ func (p *proposer) open(ctx context.Context) (err error) {
 	for _, s := range p.Settings {
 		written[s.Key] = s.Value
 	}
+
 	s, _ := p.handler.read(written) // only the account is needed
 	p.project, err = p.handler.open(ctx, s.account)
 	return err
@@ -76,6 +79,7 @@ func (p *proposer) account(ctx context.Context) error {
 		}
 		return p.open(ctx)
 	}
+
 	names, err := cloudNames()
 	if err != nil {
 		return err
@@ -83,10 +87,12 @@ func (p *proposer) account(ctx context.Context) error {
 	if len(names) == 0 {
 		return &target.Error{Class: target.Credentials, Err: i18n.Errorf("there is no login"), Fix: logIn}
 	}
+
 	var choices []target.Choice
 	for _, one := range names {
 		choices = append(choices, target.Choice{Value: one})
 	}
+
 	p.set(keyCloud, p.ask(target.TopicProfile, cmp.Or(name, names[0]), choices), "")
 	return p.open(ctx)
 }
@@ -96,21 +102,27 @@ func (p *proposer) region(ctx context.Context) error {
 	for _, name := range p.project.regions {
 		choices = append(choices, target.Choice{Value: name})
 	}
+
 	usual := cmp.Or(os.Getenv("OS_REGION_NAME"), p.project.endpoint.Region)
 	if usual == "" && p.answers[target.TopicRegion] == "" {
 		return nil // the catalog has no regions
 	}
+
 	region := p.ask(target.TopicRegion, usual, choices)
 	if !slices.Contains(p.project.regions, region) {
 		return &target.Error{
-			Class: target.NotFound, Err: i18n.Errorf("the cloud has no servers in the region %s", region),
-			Fix: i18n.Textf("choose one of %s", strings.Join(p.project.regions, ", ")),
+			Class: target.NotFound,
+			Err:   i18n.Errorf("the cloud has no servers in the region %s", region),
+			Fix:   i18n.Textf("choose one of %s", strings.Join(p.project.regions, ", ")),
 		}
 	}
+
 	p.set(keyRegion, region, "")
+
 	if region == p.project.endpoint.Region {
 		return nil
 	}
+
 	return p.open(ctx)
 }
 
@@ -120,10 +132,12 @@ func (p *proposer) machine(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	all, err := p.project.images(ctx)
 	if err != nil {
 		return err
 	}
+
 	usualImage := func(f flavors.Flavor) images.Image {
 		return debianFor(all, p.answers.Debian(), processorOfFlavor(f), p.project.id)
 	}
@@ -133,6 +147,7 @@ func (p *proposer) machine(ctx context.Context) error {
 			cmp.Compare(a.RAM, b.RAM), cmp.Compare(a.VCPUs, b.VCPUs),
 			order(!holds(a, usualImage(a)), !holds(b, usualImage(b))), cmp.Compare(a.Disk, b.Disk))
 	})
+
 	usual := ""
 	choices := []target.Choice(nil)
 	for _, f := range sizes {
@@ -142,14 +157,17 @@ func (p *proposer) machine(ctx context.Context) error {
 			usual = f.Name
 		}
 	}
+
 	name := p.ask(target.TopicSize, usual, choices)
 	if name == "" {
 		return nil
 	}
+
 	size, err := p.project.flavorAmong(ctx, sizes, name)
 	if err != nil {
 		return err
 	}
+
 	p.set(keyFlavor, size.Name, "")
 	return p.image(ctx, size, all, usualImage(size))
 }
@@ -160,24 +178,29 @@ func (p *proposer) image(ctx context.Context, size flavors.Flavor, all []images.
 	slices.SortStableFunc(all, func(a, b images.Image) int {
 		return cmp.Or(order(a.ID != usual.ID, b.ID != usual.ID), order(!isAnyDebian(a), !isAnyDebian(b)))
 	})
+
 	var choices []target.Choice
 	for _, i := range all {
 		choices = append(choices, target.Choice{Value: i.ID, Detail: i.Name})
 	}
+
 	name := p.ask(target.TopicImage, usual.ID, choices)
 	if name == "" {
 		return nil
 	}
+
 	image, err := p.project.image(ctx, name)
 	if err != nil {
 		return err
 	}
+
 	p.set(keyImage, image.ID, image.Name)
 	s := settings{}
 	if !holds(size, image) {
 		s.bootVolume = max(usualBootVolume, minDisk(image))
 		p.set(keyBootVolume, strconv.Itoa(s.bootVolume), "the flavor has no disk for the image")
 	}
+
 	return p.project.checkSizes(s, choice{flavor: size, image: image})
 }
 
@@ -190,39 +213,46 @@ func (p *proposer) network(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	pools := external(all)
 	if _, err := p.project.resources(ctx, ofRouters); gone(err) != nil {
 		return err
 	} else if err != nil {
 		pools = nil
 	}
+
 	slices.SortStableFunc(pools, func(a, b resource) int { return order(!a.Default, !b.Default) })
 	offered := pools
 	if len(pools) == 0 {
 		offered, _ = p.project.joinable(all)
 		slices.SortStableFunc(offered, func(a, b resource) int { return order(!a.Shared, !b.Shared) })
 	}
+
 	if len(offered) == 0 {
 		_, err := p.project.onlyNetwork(all, true)
 		return err
 	}
+
 	var choices []target.Choice
 	for _, n := range offered {
 		choices = append(choices, target.Choice{Value: uniqueName(all, n)})
 	}
+
 	answer := p.ask(target.TopicPublicNetwork, choices[0].Value, choices)
 	chosen, err := named(offered, keyPool, answer, resource.names)
 	switch {
 	case err != nil:
 		return &target.Error{
-			Class: target.NotFound, Err: i18n.Errorf("machines cannot get addresses from a network %s", answer),
-			Fix: i18n.Textf("choose one of %s", listed(offered)),
+			Class: target.NotFound,
+			Err:   i18n.Errorf("machines cannot get addresses from a network %s", answer),
+			Fix:   i18n.Textf("choose one of %s", listed(offered)),
 		}
 	case len(pools) == 0:
 		p.set(keyNetwork, chosen.ID, chosen.Name)
 	default:
 		p.set(keyPool, uniqueName(all, chosen), "")
 	}
+
 	return nil
 }
 
@@ -263,11 +293,13 @@ func debianFor(all []images.Image, r debian.Release, processor, project string) 
 			found = append(found, i)
 		}
 	}
+
 	if len(found) == 0 && r != debian.Bookworm {
 		return debianFor(all, debian.Bookworm, processor, project)
 	} else if len(found) == 0 {
 		return images.Image{}
 	}
+
 	extra := func(i images.Image) int { return len(plainWords.ReplaceAllString(i.Name, "")) }
 	return slices.MinFunc(found, func(a, b images.Image) int {
 		return cmp.Or(order(!public(a), !public(b)), cmp.Compare(extra(a), extra(b)), b.CreatedAt.Compare(a.CreatedAt))
@@ -289,6 +321,7 @@ func processorOf(i images.Image) string {
 	case named == "" || named == "amd64":
 		return "x86_64"
 	}
+
 	return named
 }
 

@@ -34,25 +34,31 @@ func targetOf(p target.Proposal) map[string]string {
 // proposed returns the target for a user with a clouds.yaml.
 func proposed(t *testing.T, c *openstacktest.Cloud, answers target.Answers) map[string]string {
 	t.Helper()
+
 	noLogin(t)
 	writeClouds(t, c, "paris")
+
 	h := newHandler(t)
 	p, err := h.Propose(t.Context(), answers)
 	if err == nil {
 		err = h.Probe(t.Context(), targetOf(p))
 	}
+
 	if err != nil || slices.ContainsFunc(p.Questions, unanswered) {
 		t.Fatalf("%+v: %v", p, err)
 	}
+
 	return targetOf(p)
 }
 
 func TestProposeFromCloudsYAML(t *testing.T) {
 	c := openstacktest.Start(t)
+
 	usual := map[string]string{
 		target.ConnectKey: target.ConnectSSH, keyCloud: "paris", keyRegion: openstacktest.Region,
 		keyFlavor: openstacktest.Flavor, keyImage: openstacktest.ImageID, keyPool: openstacktest.Pool,
 	}
+
 	for _, one := range []struct {
 		answers target.Answers
 		changed map[string]string
@@ -75,6 +81,7 @@ func TestProposeFromCloudsYAML(t *testing.T) {
 		maps.Copy(want, one.changed)
 		wantEqual(t, fmt.Sprint(one.answers), proposed(t, c, one.answers), fmt.Sprint(want))
 	}
+
 	c.AddNetwork("campus", openstacktest.Net{External: true, Default: true, Range: "198.51.100.0/24"})
 	wantEqual(t, "the default of the cloud", proposed(t, c, nil)[keyPool], "campus")
 	wantLeft(t, c)
@@ -83,6 +90,7 @@ func TestProposeFromCloudsYAML(t *testing.T) {
 func TestWrongAnswerIsTheLastQuestion(t *testing.T) {
 	noLogin(t)
 	writeClouds(t, openstacktest.Start(t), "paris")
+
 	for _, topic := range []target.Topic{
 		target.TopicProfile, target.TopicRegion, target.TopicSize, target.TopicImage, target.TopicPublicNetwork,
 	} {
@@ -119,6 +127,7 @@ func TestProposeFromOpenRC(t *testing.T) {
 		for variable, value := range variables {
 			t.Setenv(variable, value)
 		}
+
 		p, err := newHandler(t).Propose(t.Context(), nil)
 		noLogin(t) // the manager has none of them
 		if err == nil {
@@ -127,6 +136,7 @@ func TestProposeFromOpenRC(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
+
 		for _, s := range p.Settings {
 			if s.Secret != (s.Value == openstacktest.Password) {
 				t.Errorf("%s: %+v", name, s)
@@ -138,6 +148,7 @@ func TestProposeFromOpenRC(t *testing.T) {
 func TestProposeWithoutALogin(t *testing.T) {
 	noLogin(t)
 	h := newHandler(t)
+
 	_, err := h.Propose(t.Context(), nil)
 	wantError(t, err, target.Credentials, "source openrc.sh")
 	for content, want := range map[string]string{
@@ -151,6 +162,7 @@ func TestProposeWithoutALogin(t *testing.T) {
 		_, err = h.Propose(t.Context(), nil)
 		wantError(t, err, target.Invalid, want)
 	}
+
 	t.Setenv("OS_AUTH_URL", openstacktest.Start(t).URL)
 	t.Setenv("OS_PROJECT_NAME", "demo")
 	_, err = h.Propose(t.Context(), nil)

@@ -59,37 +59,46 @@ func (r *reviewer) review(ctx context.Context) (err error) {
 	s := r.settings
 	r.OwnFirewall = s.ownsGroups()
 	r.PublicMembers = true
+
 	r.layout, err = p.layout(ctx, s)
 	if err != nil {
 		return r.blocks(err)
 	}
+
 	if r.layout.own {
 		err = r.ownNetwork(ctx)
 	} else if r.layout.network.ID != "" {
 		err = r.givenNetwork(ctx)
 	}
+
 	if err == nil && r.layout.pool.ID != "" && !s.allocate {
 		err = r.freeAddresses(ctx)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	groups, err := p.resources(ctx, ofGroups)
 	if err != nil {
 		return err
 	}
+
 	if secured := r.layout.network.PortSecurity; secured != nil && !*secured {
 		r.unprotected()
 		return nil
 	}
+
 	if s.ownsGroups() {
 		r.Created = append(r.Created, "security groups")
 		return r.room(ctx, groups)
 	}
+
 	group, err := named(groups, keySecurityGroup, s.securityGroup, resource.names)
 	if err != nil {
 		return r.blocks(err)
 	}
+
 	r.givenGroup(group)
 	return r.room(ctx, groups)
 }
@@ -99,9 +108,11 @@ func (r *reviewer) ownNetwork(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	r.Created = append(r.Created,
 		i18n.Textf("a network (DNS %s)", strings.Join(resolvers, " ")),
 		i18n.Textf("a router to %s", r.layout.pool.Name))
+
 	return r.blocks(r.project.checkPool(r.key, r.layout))
 }
 
@@ -109,30 +120,37 @@ func (r *reviewer) ownNetwork(ctx context.Context) error {
 func (r *reviewer) givenNetwork(ctx context.Context) error {
 	p := r.project
 	l := r.layout
+
 	all, err := p.subnets(ctx)
 	if err != nil {
 		return err
 	}
+
 	for _, subnet := range all {
 		if prefix, err := netip.ParsePrefix(subnet.CIDR); err == nil && subnet.NetworkID == l.network.ID {
 			r.ranges = append(r.ranges, prefix)
 		}
 	}
+
 	if len(l.network.Subnets) == 0 {
 		r.block("the network %s has no subnet; create one, or name another network in %s", l.network.Name, keyNetwork)
 		return nil
 	}
+
 	if r.settings.ssh && l.pool.ID == "" && len(r.ranges) > 0 && r.ranges[0].Addr().IsPrivate() {
 		r.warn("machines get no public address, so the manager must reach %s in the network %s",
 			r.ranges[0], l.network.Name)
 	}
+
 	if l.network.External || l.network.Shared || !p.owns(l.network) {
 		return nil // the project does not see how it is connected
 	}
+
 	l.routers, err = p.resources(ctx, ofRouters)
 	if err != nil {
 		return gone(err)
 	}
+
 	gateways, hidden, err := p.gateways(ctx, l)
 	switch connect := "openstack router add subnet ROUTER " + shellword.Join(l.network.Subnets[0]); {
 	case err != nil || hidden:
@@ -143,6 +161,7 @@ func (r *reviewer) givenNetwork(ctx context.Context) error {
 		r.warn("no router leads out of the network %s, so machines may reach neither packages nor a manager outside: %s",
 			l.network.Name, connect)
 	}
+
 	return err
 }
 
@@ -152,6 +171,7 @@ func (r *reviewer) freeAddresses(ctx context.Context) error {
 	if err == nil && !slices.ContainsFunc(all, free) { // a machine that ends may free one
 		r.warn("%s", noAddress(r.layout.pool.Name).Reason())
 	}
+
 	return err
 }
 
@@ -174,10 +194,12 @@ func (r *reviewer) givenGroup(g resource) {
 	add := func(options string, args ...any) string {
 		return "openstack security group rule create " + fmt.Sprintf(options, args...) + " " + shellword.Join(g.ID)
 	}
+
 	admitsMembers := func(one rule) bool {
 		inside := one.Group == g.ID || one.Prefix == anywhere || slices.ContainsFunc(r.ranges, one.common().Admits)
 		return inside && one.First == 0 && one.common().Opens(cloud.SSHPort.From(""))
 	}
+
 	if !slices.ContainsFunc(rules, admitsMembers) {
 		r.warn("members of the security group %s do not reach each other on all ports; add the rule: %s",
 			g.Name, add("--protocol any --remote-group %s", shellword.Join(g.ID)))
@@ -185,9 +207,11 @@ func (r *reviewer) givenGroup(g resource) {
 		r.warn("machines announce floating addresses, which the security group %s must let in; "+
 			"a rule that names a group does not match them", g.Name)
 	}
+
 	if !slices.ContainsFunc(rules, func(one rule) bool { return one.Direction == egress && one.Family == ipv4 }) {
 		r.warn("the security group %s lets nothing out; add the rule: %s", g.Name, add("--egress --protocol any"))
 	}
+
 	for _, port := range f.Open() {
 		open := slices.DeleteFunc(slices.Clone(rules), func(one rule) bool {
 			return !one.common().Opens(port.From(""))
@@ -196,7 +220,9 @@ func (r *reviewer) givenGroup(g resource) {
 			if slices.ContainsFunc(open, func(one rule) bool { return one.common().Admits(from) }) {
 				continue
 			}
+
 			command := add("--protocol %s --dst-port %d --remote-ip %s", port.Protocol, port.Number, from)
+
 			// The manager may be at another address, or in another group.
 			if f.SSH && port == cloud.SSHPort &&
 				!slices.ContainsFunc(open, func(one rule) bool { return one.Group != g.ID }) {
@@ -213,13 +239,16 @@ func (r *reviewer) givenGroup(g resource) {
 func (r *reviewer) room(ctx context.Context, groups []resource) error {
 	p := r.project
 	k := sharedKey(r.key)
+
 	if len(r.Created) == 0 {
 		return nil
 	}
+
 	quota, err := p.networkQuota(ctx)
 	if err != nil {
 		return ctx.Err()
 	}
+
 	for _, need := range []struct {
 		collection string
 		plural     i18n.Text
@@ -238,5 +267,6 @@ func (r *reviewer) room(ctx context.Context, groups []resource) error {
 				q.Used, q.Limit, need.plural, lacking, moreQuota)
 		}
 	}
+
 	return nil
 }

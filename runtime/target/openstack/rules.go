@@ -44,13 +44,16 @@ func (r rule) normal() rule {
 	if name, known := protocolNames[r.Protocol]; known {
 		r.Protocol = name
 	}
+
 	if r.First <= 1 && r.Last == 65535 {
 		r.First = 0
 		r.Last = 0
 	}
+
 	if r.Prefix == "" && r.Group == "" && r.AddressGroup == "" && r.Family == ipv4 {
 		r.Prefix = anywhere
 	}
+
 	return r
 }
 
@@ -60,6 +63,7 @@ func (r rule) String() string {
 	if r.First > 0 {
 		ports = strings.TrimSuffix(fmt.Sprintf("%d-%d", r.First, r.Last), fmt.Sprintf("-%d", r.First))
 	}
+
 	source := cmp.Or(r.Prefix, r.Group, r.AddressGroup, "::/0")
 	return fmt.Sprintf("%s/%s from %s", ports, cmp.Or(r.Protocol, "any"), source)
 }
@@ -69,9 +73,12 @@ func (r rule) common() cloud.Rule {
 	if r.Direction != ingress || r.Family != ipv4 {
 		return cloud.Rule{}
 	}
+
 	return cloud.Rule{
-		Protocol: cmp.Or(r.Protocol, cloud.AllProtocols), Source: r.Prefix,
-		First: int32(r.First), Last: int32(cmp.Or(r.Last, 65535)),
+		Protocol: cmp.Or(r.Protocol, cloud.AllProtocols),
+		Source:   r.Prefix,
+		First:    int32(r.First),
+		Last:     int32(cmp.Or(r.Last, 65535)),
 	}
 }
 
@@ -95,6 +102,7 @@ func outsideRules(f cloud.Firewall) (all []rule) {
 			Prefix:    r.Source,
 		})
 	}
+
 	return all
 }
 
@@ -106,6 +114,7 @@ func incoming(rules []rule) string {
 			texts = append(texts, r.String())
 		}
 	}
+
 	slices.Sort(texts)
 	return strings.Join(texts, ", ")
 }

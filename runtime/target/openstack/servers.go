@@ -39,12 +39,14 @@ func machine(k target.Key, s servers.Server) target.Machine {
 	if isEnding(s) {
 		m.Phase = target.Deleting
 	}
+
 	switch m.Phase {
 	case target.Stopped:
 		m.Reason = "its state is " + s.Status
 	case target.Failing:
 		m.Reason = s.Fault.Message
 	}
+
 	return m
 }
 
@@ -67,6 +69,7 @@ func addresses(s servers.Server) (floating, fixed string) {
 			}
 		}
 	}
+
 	return floating, fixed
 }
 
@@ -77,18 +80,22 @@ func (p *project) servers(ctx context.Context) ([]servers.Server, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := list(ctx, servers.List(c, nil), servers.ExtractServers)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, s := range all {
 		if s.Status == "UNKNOWN" && s.Name == "" {
 			return nil, &target.Error{
-				Class: target.Unavailable, Retry: true,
-				Err: i18n.Errorf("the cloud does not know the state of the server %s", s.ID),
+				Class: target.Unavailable,
+				Retry: true,
+				Err:   i18n.Errorf("the cloud does not know the state of the server %s", s.ID),
 			}
 		}
 	}
+
 	return all, nil
 }
 
@@ -99,22 +106,26 @@ func (p *project) find(ctx context.Context, spec target.Spec) ([]servers.Server,
 	if err != nil {
 		return nil, err
 	}
+
 	ours := slices.DeleteFunc(all, func(s servers.Server) bool { return !spec.Identifies(s.ID, s.Metadata) })
 	if spec.ID != "" && !slices.ContainsFunc(ours, func(s servers.Server) bool { return s.ID == spec.ID }) {
 		s, err := p.server(ctx, spec.ID) // lists have no soft-deleted servers
 		if err != nil {
 			return nil, err
 		}
+
 		if s != nil && spec.Identifies(s.ID, s.Metadata) {
 			ours = append(ours, *s)
 		}
 	}
+
 	slices.SortFunc(ours, func(a, b servers.Server) int {
 		return cmp.Or(
 			order(isEnding(a), isEnding(b)),
 			order(a.ID != spec.ID, b.ID != spec.ID), a.Created.Compare(b.Created), strings.Compare(a.ID, b.ID),
 		)
 	})
+
 	return ours, nil
 }
 
@@ -135,10 +146,12 @@ func (p *project) server(ctx context.Context, id string) (*servers.Server, error
 	if err != nil {
 		return nil, err
 	}
+
 	s, err := servers.Get(ctx, c, id).Extract()
 	if gophercloud.ResponseCodeIs(err, http.StatusNotFound) {
 		return nil, nil
 	}
+
 	return s, err
 }
 
@@ -159,24 +172,31 @@ func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine,
 
 func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: spec.Key}
+
 	s, r := h.read(spec.Properties)
 	if err := r.Err("create the machine", spec.Key.Scope); err != nil {
 		return none, err
 	}
+
 	if strings.Count(spec.Key.Scope, "/") > 1 {
 		return none, &target.Error{
 			Class: target.Invalid,
-			Err:   i18n.Errorf("a server cannot hold a machine inside another one"), Fix: "use another target for it",
+			Err:   i18n.Errorf("a server cannot hold a machine inside another one"),
+			Fix:   "use another target for it",
 		}
 	}
+
 	if _, busy := creating.LoadOrStore(spec.Key, true); busy {
 		return none, errBusy
 	}
+
 	defer creating.Delete(spec.Key)
+
 	p, err := h.open(ctx, s.account)
 	if err != nil {
 		return none, err
 	}
+
 	ours, err := p.find(ctx, spec)
 	if err != nil {
 		return none, err
@@ -184,20 +204,24 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 	if len(ours) > 0 && !isEnding(ours[0]) {
 		return machine(spec.Key, ours[0]), nil
 	}
+
 	id, err := p.create(ctx, s, spec)
 	if err != nil {
 		return none, err
 	}
+
 	// The request of a process that died can arrive late. Its server is the one to keep, because that process may have
 	// stored its id.
 	if ours, err = p.find(ctx, spec); err != nil {
 		return none, err
 	}
+
 	for _, other := range ours {
 		if other.ID != id && !isEnding(other) {
 			return none, errors.Join(errBusy, p.remove(ctx, servers.Server{ID: id}))
 		}
 	}
+
 	return target.Machine{Key: spec.Key, ID: id, Phase: target.Creating}, nil
 }
 
@@ -207,32 +231,48 @@ func (p *project) create(ctx context.Context, s settings, spec target.Spec) (str
 	if err != nil {
 		return "", err
 	}
+
 	use, err := p.choose(ctx, s)
 	if err != nil {
 		return "", err
 	}
+
 	data, err := cloud.UserData(spec.UserData, maxUserData)
 	if err != nil {
 		return "", &target.Error{Class: target.Invalid, Err: err}
 	}
+
 	network, groups, err := p.connect(ctx, s, spec)
 	if err != nil {
 		return "", err
 	}
+
 	o := servers.CreateOpts{
-		Name: spec.Key.Name(63), ImageRef: use.image.ID, FlavorRef: use.flavor.ID, SecurityGroups: groups,
-		Metadata: spec.Labels(), UserData: []byte(base64.StdEncoding.EncodeToString(data)), Networks: "auto",
+		Name:           spec.Key.Name(63),
+		ImageRef:       use.image.ID,
+		FlavorRef:      use.flavor.ID,
+		SecurityGroups: groups,
+		Metadata:       spec.Labels(),
+		UserData:       []byte(base64.StdEncoding.EncodeToString(data)),
+		Networks:       "auto",
 	}
+
 	if network != "" {
 		o.Networks = []servers.Network{{UUID: network}}
 	}
+
 	if s.bootVolume > 0 {
 		o.ImageRef = ""
+
 		o.BlockDevice = []servers.BlockDevice{{
-			SourceType: servers.SourceImage, UUID: use.image.ID, DestinationType: servers.DestinationVolume,
-			VolumeSize: s.bootVolume, DeleteOnTermination: true,
+			SourceType:          servers.SourceImage,
+			UUID:                use.image.ID,
+			DestinationType:     servers.DestinationVolume,
+			VolumeSize:          s.bootVolume,
+			DeleteOnTermination: true,
 		}}
 	}
+
 	made, err := servers.Create(ctx, c, keypairs.CreateOptsExt{
 		CreateOptsBuilder: o,
 		KeyName:           s.keyPair,
@@ -240,6 +280,7 @@ func (p *project) create(ctx context.Context, s settings, spec target.Spec) (str
 	if err != nil {
 		return "", err
 	}
+
 	return made.ID, nil
 }
 
@@ -249,31 +290,38 @@ func (p *project) connect(
 	ctx context.Context, s settings, spec target.Spec,
 ) (network string, groups []string, err error) {
 	groups = []string{s.securityGroup}
+
 	if !s.ssh && s.network != "" {
 		return s.network, groups, nil
 	}
+
 	unlock, err := lock(ctx, sharedKey(spec.Key))
 	if err != nil {
 		return "", nil, err
 	}
 	defer unlock()
+
 	l, err := p.layout(ctx, s) // Nova would also choose the network of another deployment
 	if err != nil && (s.ssh || !forbidden(err)) {
 		return "", nil, err
 	}
+
 	network = l.network.ID
 	if l.own {
 		if network, err = p.makeNetwork(ctx, s, spec, l); err != nil {
 			return "", nil, err
 		}
 	}
+
 	if !s.ownsGroups() {
 		return network, groups, nil
 	}
+
 	existing, err := p.resources(ctx, ofGroups)
 	if err == nil {
 		groups, err = p.makeGroups(ctx, s, spec, existing)
 	}
+
 	return network, groups, err
 }
 
@@ -283,13 +331,16 @@ func (p *project) remove(ctx context.Context, s servers.Server) error {
 	if err != nil {
 		return err
 	}
+
 	if s.Status == "SOFT_DELETED" {
 		err = servers.ForceDelete(ctx, c, s.ID).ExtractErr()
 	} else {
 		err = servers.Delete(ctx, c, s.ID).ExtractErr()
 	}
+
 	if gophercloud.ResponseCodeIs(err, http.StatusNotFound) {
 		return nil
 	}
+
 	return err
 }

@@ -65,22 +65,27 @@ func (p *project) resources(ctx context.Context, collection string) (all []resou
 	if err != nil {
 		return nil, err
 	}
+
 	address := c.ServiceURL(collection)
 	if collection != ofNetworks && p.id != "" {
 		address += "?project_id=" + p.id
 	}
+
 	field := strings.ReplaceAll(collection, "-", "_")
 	for address != "" {
 		var page map[string][]struct {
 			resource
 			gophercloud.Link
 		}
+
 		if _, err := c.Get(ctx, address, &page, nil); err != nil {
 			return nil, err
 		}
+
 		for _, entry := range page[field] {
 			all = append(all, entry.resource)
 		}
+
 		address = ""
 		for _, link := range page[field+"_links"] {
 			if link.Rel == "next" && len(page[field]) > 0 {
@@ -88,9 +93,11 @@ func (p *project) resources(ctx context.Context, collection string) (all []resou
 			}
 		}
 	}
+
 	slices.SortFunc(all, func(a, b resource) int {
 		return cmp.Or(a.Created.Compare(b.Created.Time), strings.Compare(a.ID, b.ID))
 	})
+
 	return slices.DeleteFunc(all, func(r resource) bool { return collection != ofNetworks && !p.owns(r) }), nil
 }
 
@@ -112,6 +119,7 @@ func (p *project) ensure(
 	if err != nil {
 		return resource{}, err
 	}
+
 	k := sharedKey(spec.Key)
 	found := slices.DeleteFunc(p.own(existing, k), func(r resource) bool {
 		return collection == ofGroups && r.Name != name // a deployment has one of the others, whatever it is called
@@ -119,19 +127,23 @@ func (p *project) ensure(
 	if len(found) == 0 {
 		field := strings.ReplaceAll(strings.TrimSuffix(collection, "s"), "-", "_")
 		fields["name"], fields["description"] = name, describe(k, spec.Origin)
+
 		var made map[string]resource
 		_, err := c.Post(ctx, c.ServiceURL(collection), map[string]any{field: fields}, &made, nil)
 		if err != nil {
 			err = i18n.Errorf("create the %s: %w", sharedKinds[collection], err)
 		}
+
 		return made[field], err
 	}
+
 	slices.SortStableFunc(found, func(a, b resource) int { return order(!used(a), !used(b)) })
 	for _, twin := range found[1:] {
 		if !used(twin) {
 			err = errors.Join(err, unlessUsed(p.delete(ctx, collection, twin.ID)))
 		}
 	}
+
 	return found[0], err
 }
 
@@ -158,6 +170,7 @@ func (p *project) ports(ctx context.Context, with ports.ListOpts) ([]ports.Port,
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := list(ctx, ports.List(c, with), ports.ExtractPorts)
 	return slices.DeleteFunc(all, func(end ports.Port) bool { // the filters are not relied on
 		return (with.DeviceID != "" && end.DeviceID != with.DeviceID) ||
@@ -211,6 +224,7 @@ func (p *project) labelledShared(ctx context.Context, s settings, add func(targe
 		if gone(err) != nil && (s.ssh || !forbidden(err)) {
 			return err
 		}
+
 		for _, r := range all {
 			if k, o, ours := labelled(r.Description); ours && k.Scope == "" && p.owns(r) {
 				add(target.Leftover{
@@ -223,6 +237,7 @@ func (p *project) labelledShared(ctx context.Context, s settings, add func(targe
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -233,11 +248,14 @@ func (p *project) removeShared(ctx context.Context, collection string, l target.
 		return err
 	}
 	defer unlock()
+
 	all, err := p.resources(ctx, collection)
 	if err != nil || !slices.ContainsFunc(p.own(all, l.Key), func(r resource) bool { return r.ID == l.ID }) {
 		return err
 	}
+
 	busy := isCreating(l.Key)
+
 	machines, err := p.servers(ctx)
 	if err != nil {
 		return err
@@ -245,10 +263,12 @@ func (p *project) removeShared(ctx context.Context, collection string, l target.
 	if busy || len(members(machines, l.Key)) > 0 { // Neutron does not know of a server that has no port yet
 		return &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("a machine still uses it")}
 	}
+
 	if collection == ofRouters {
 		if err := p.disconnect(ctx, l); err != nil {
 			return err
 		}
 	}
+
 	return p.delete(ctx, collection, l.ID) // the subnet ends with its network
 }

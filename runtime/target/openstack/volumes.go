@@ -40,22 +40,26 @@ func (p *project) attachOne(
 	if err != nil {
 		return false, err
 	}
+
 	k := spec.Key
 	name := cloud.VolumeName(v.name, k)
 	all, err := p.volumes(ctx, volumes.ListOpts{Name: name})
 	if err != nil {
 		return false, err
 	}
+
 	chosen := spec.ChooseVolume(describeVolumes(all), !v.deleted)
 	at := slices.IndexFunc(all, func(o volumes.Volume) bool { return attachedTo(o, server) })
 	if at < 0 && chosen != nil {
 		at = slices.IndexFunc(all, func(o volumes.Volume) bool { return o.ID == chosen.ID })
 	}
+
 	if at < 0 {
 		labels := spec.Labels()
 		if v.deleted {
 			labels[labelDelete] = "true"
 		}
+
 		return false, volumes.Create(ctx, c, volumes.CreateOpts{
 			Name:       name,
 			Size:       v.size,
@@ -63,7 +67,9 @@ func (p *project) attachOne(
 			Metadata:   labels,
 		}, nil).Err
 	}
+
 	first := all[at]
+
 	// The answer to a creation was lost, and it was repeated. The second volume was never attached.
 	for _, other := range all {
 		twin := other.Metadata[target.LabelToken] == k.Token() && first.Metadata[target.LabelToken] == k.Token()
@@ -71,6 +77,7 @@ func (p *project) attachOne(
 			return false, gone(volumes.Delete(ctx, c, other.ID, nil).ExtractErr())
 		}
 	}
+
 	return p.use(ctx, v, first, server)
 }
 
@@ -81,6 +88,7 @@ func (p *project) volumes(ctx context.Context, with volumes.ListOpts) ([]volumes
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := list(ctx, volumes.List(c, with), volumes.ExtractVolumes)
 	return slices.DeleteFunc(all, func(v volumes.Volume) bool {
 		for key, value := range with.Metadata {
@@ -97,10 +105,15 @@ func describeVolumes(all []volumes.Volume) (list []target.Volume) {
 	for _, v := range all {
 		if v.Status != "deleting" {
 			list = append(list, target.Volume{
-				ID: v.ID, Name: v.Name, Created: v.CreatedAt, Kept: v.Metadata[labelDelete] == "", Labels: v.Metadata,
+				ID:      v.ID,
+				Name:    v.Name,
+				Created: v.CreatedAt,
+				Kept:    v.Metadata[labelDelete] == "",
+				Labels:  v.Metadata,
 			})
 		}
 	}
+
 	return list
 }
 
@@ -111,11 +124,13 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil || len(s.volumes) == 0 {
 		return plan, err
 	}
+
 	ctx = patient(ctx)
 	p, err := h.open(ctx, s.account)
 	if err != nil {
 		return plan, failure(op, spec.Key.Scope, err)
 	}
+
 	all, err := p.volumes(ctx, volumes.ListOpts{})
 	plan.Stored = describeVolumes(all)
 	for _, v := range s.volumes {
@@ -126,25 +141,31 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 			Existing: spec.ChooseVolume(named, !v.deleted),
 		})
 	}
+
 	return plan, failure(op, spec.Key.Scope, err)
 }
 
 // AddVolume implements target.VolumeAttacher.
 func (h *Handler) AddVolume(to map[string]string, name string, gb int) {
 	s, r := h.read(to)
+
 	add := func(family, value string) {
 		if key := keyOf(family, name); strings.TrimSpace(to[key]) == "" {
 			to[key] = value
 		}
 	}
+
 	if gb > 0 {
 		add(keyVolumeSize, strconv.Itoa(gb))
 	}
+
 	if slices.Contains(r.List(keyVolumes), name) {
 		return // its data are found by the name that it has
 	}
+
 	to[keyVolumes] = strings.Join(append(r.List(keyVolumes), name), ", ")
 	add(keyVolumeName, r.Text(keyVolumeName)+"-"+name)
+
 	for letter := 'b'; letter <= 'z'; letter++ {
 		device := "/dev/vd" + string(letter)
 		if !slices.ContainsFunc(s.volumes, func(v volume) bool { return v.device == device }) {
@@ -165,10 +186,12 @@ func (h *Handler) Devices(ctx context.Context, spec target.Spec, name string) (p
 		if at < 0 {
 			return invalid(i18n.Textf("the machine has no volume %s", name), "add it to "+keyVolumes)
 		}
+
 		ours, err := p.find(ctx, spec)
 		if err != nil || len(ours) == 0 {
 			return err
 		}
+
 		all, err := p.volumes(ctx, volumes.ListOpts{Name: cloud.VolumeName(s.volumes[at].name, spec.Key)})
 		for _, v := range all {
 			if short := v.ID[:min(20, len(v.ID))]; v.Status == "in-use" && attachedTo(v, ours[0]) {
@@ -176,8 +199,10 @@ func (h *Handler) Devices(ctx context.Context, spec target.Spec, name string) (p
 				paths = []string{"/dev/disk/by-id/virtio-" + short, scsi + v.ID, scsi + short}
 			}
 		}
+
 		return err
 	})
+
 	return paths, err
 }
 
@@ -190,25 +215,34 @@ func (p *project) use(
 		if attachedTo(found, server) {
 			return true, nil
 		}
+
 		return false, &target.Error{
-			Class: target.Conflict, Retry: true,
-			Err: i18n.Errorf("another server uses the volume %s", found.Name), Fix: "detach it there",
+			Class: target.Conflict,
+			Retry: true,
+			Err:   i18n.Errorf("another server uses the volume %s", found.Name),
+			Fix:   "detach it there",
 		}
+
 	case "available":
 		c, err := p.compute()
 		if err != nil {
 			return false, err
 		}
+
 		// what is missing is looked for again
 		return false, gone(volumeattach.Create(ctx, c, server.ID, volumeattach.CreateOpts{
-			VolumeID: found.ID, Device: v.device, DeleteOnTermination: v.deleted,
+			VolumeID:            found.ID,
+			Device:              v.device,
+			DeleteOnTermination: v.deleted,
 		}).Err)
+
 	case "error":
 		return false, &target.Error{
 			Err: i18n.Errorf("the volume %s could not be created", found.Name),
 			Fix: "delete it",
 		}
 	}
+
 	return false, nil // a change is under way
 }
 
@@ -221,6 +255,7 @@ func (p *project) detached(
 		if err != nil {
 			return nil, err
 		}
+
 		if !slices.ContainsFunc(all, func(found volumes.Volume) bool { return attachedTo(found, server) }) {
 			different = append(different, target.Difference{
 				What: "volume " + cloud.VolumeName(v.name, k),
@@ -228,6 +263,7 @@ func (p *project) detached(
 			})
 		}
 	}
+
 	return different, nil
 }
 
@@ -242,6 +278,7 @@ func (p *project) deleteVolumes(ctx context.Context, k target.Key) error {
 	if err != nil {
 		return err
 	}
+
 	with := map[string]string{target.LabelToken: k.Token(), labelDelete: "true"}
 	all, err := p.volumes(ctx, volumes.ListOpts{Metadata: with})
 	for _, v := range all {
@@ -251,11 +288,13 @@ func (p *project) deleteVolumes(ctx context.Context, k target.Key) error {
 			err = errors.Join(err, gone(volumes.Delete(ctx, c, v.ID, nil).ExtractErr()))
 		default: // it can be deleted when that has ended
 			err = errors.Join(err, &target.Error{
-				Class: target.Conflict, Retry: true,
-				Err: i18n.Errorf("the volume %s is %s", v.Name, v.Status),
+				Class: target.Conflict,
+				Retry: true,
+				Err:   i18n.Errorf("the volume %s is %s", v.Name, v.Status),
 			})
 		}
 	}
+
 	return err
 }
 
@@ -268,9 +307,11 @@ func (p *project) makeContainers(
 		if err == nil {
 			err = containers.Create(ctx, c, name, nil).Err
 		}
+
 		if err != nil {
 			return false, err
 		}
 	}
+
 	return true, nil
 }

@@ -53,26 +53,32 @@ func (h *Handler) onEach(ctx context.Context, properties map[string]string, op i
 	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return "", err
 	}
+
 	type result struct {
 		line string
 		err  error
 	}
+
 	for i, got := range each(s.hosts, func(to host) result {
 		c, err := h.connect(ctx, s, to)
 		if err != nil {
 			return result{err: err}
 		}
+
 		_, err = c.run(ctx, shellword.Remote("sh", "-c", script, "sh", argument), nil)
 		if err != nil || script == dismiss {
 			return result{err: err}
 		}
+
 		key, err := c.hostKey(ctx)
 		if err != nil {
 			return result{err: err}
 		}
+
 		if certificate, ok := key.(*ssh.Certificate); ok {
 			key = certificate.Key
 		}
+
 		return result{line: knownhosts.Line([]string{knownhosts.Normalize(to.Address())}, key)}
 	}) {
 		if got.err != nil {
@@ -81,5 +87,6 @@ func (h *Handler) onEach(ctx context.Context, properties map[string]string, op i
 		}
 		known += got.line + "\n"
 	}
+
 	return known, failure(op, target.Spec{}, err)
 }

@@ -40,6 +40,7 @@ func (h *Handler) KillService(ctx context.Context, spec target.Spec, path string
 	if err == nil && st.failed {
 		return target.ErrNoService
 	}
+
 	return err
 }
 
@@ -60,6 +61,7 @@ func (h *Handler) onHost(ctx context.Context, op i18n.Text, spec target.Spec, do
 	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil {
 		return err
 	}
+
 	on, st, err := h.locate(ctx, s, spec)
 	switch {
 	case err != nil:
@@ -68,6 +70,7 @@ func (h *Handler) onHost(ctx context.Context, op i18n.Text, spec target.Spec, do
 	default:
 		err = do(s, on)
 	}
+
 	return failure(op, spec, err)
 }
 
@@ -77,13 +80,16 @@ func (h *Handler) launch(ctx context.Context, s settings, on host, st state, key
 	if err != nil {
 		return err
 	}
+
 	if !slices.Contains(st.has, agent.digest) {
 		if _, err = h.ask(ctx, s, on, agent.reader(), "store", agent.digest); err != nil {
 			return err
 		}
 	}
+
 	pretend := strconv.FormatBool(s.pretend)
 	args := shellword.Join(agent.args...)
 	_, err = h.ask(ctx, s, on, nil, command, key.Token(), agent.digest, pretend, args, s.announced(on), s.published)
+
 	return err
 }

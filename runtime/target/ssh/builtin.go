@@ -22,15 +22,18 @@ func (l login) builtin(ctx context.Context) (*connection, error) {
 		return nil, err
 	}
 	defer done()
+
 	verify, algorithms, err := l.verifier()
 	if err != nil {
 		return nil, err
 	}
+
 	var own ssh.PublicKey
 	client, err := l.handshake(ctx, algorithms, func(key ssh.PublicKey) error {
 		own = key
 		return verify(key)
 	}, ssh.PublicKeys(signers...))
+
 	switch {
 	case err == nil:
 	case lacksAlgorithm(err):
@@ -44,10 +47,12 @@ func (l login) builtin(ctx context.Context) (*connection, error) {
 	default:
 		return nil, err
 	}
+
 	c := newConnection(client, l.account)
 	c.listen = func(_ context.Context, address string) (net.Listener, error) { return listenOn(client, address) }
 	c.hostKey = func(context.Context) (ssh.PublicKey, error) { return own, nil }
 	go c.watch()
+
 	return c, nil
 }
 
@@ -60,9 +65,12 @@ func (l login) handshake(
 		return nil, err
 	}
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })() // the handshake has no context
+
 	reached := false
 	conn, channels, requests, err := ssh.NewClientConn(raw, l.server.Address(), &ssh.ClientConfig{
-		User: l.account, Auth: methods, HostKeyAlgorithms: algorithms,
+		User:              l.account,
+		Auth:              methods,
+		HostKeyAlgorithms: algorithms,
 		HostKeyCallback: func(_ string, _ net.Addr, key ssh.PublicKey) error {
 			reached = true
 			return verify(key)
@@ -71,9 +79,11 @@ func (l login) handshake(
 	if err == nil {
 		return ssh.NewClient(conn, channels, requests), nil
 	}
+
 	if complaints := closed(); l.proxied() && !reached && !lacksAlgorithm(err) {
 		err = cmp.Or(proxyFailure(complaints), i18n.Errorf("%w: %w", errUnreachable, err))
 	}
+
 	return nil, cmp.Or(ctx.Err(), err)
 }
 
@@ -81,6 +91,7 @@ func (l login) handshake(
 // after the login, which the SSH agent signs.
 func (l login) signers() (signers []ssh.Signer, done func(), err error) {
 	done = func() {}
+
 	for _, file := range l.keyFiles() {
 		key, err := readKey(file)
 		switch {
@@ -90,13 +101,16 @@ func (l login) signers() (signers []ssh.Signer, done func(), err error) {
 			return nil, nil, i18n.Errorf("read the key %s: %w", file, err)
 		}
 	}
+
 	if l.identity != "" || l.agent == "" {
 		return signers, done, nil
 	}
+
 	conn, err := dialAgent(l.agent)
 	if err != nil {
 		return signers, done, nil // the advice for a refused login names it
 	}
+
 	inAgent, _ := agent.NewClient(conn).Signers() // as above
 	return append(inAgent, signers...), func() { _ = conn.Close() }, nil
 }
@@ -105,17 +119,20 @@ func (l login) signers() (signers []ssh.Signer, done func(), err error) {
 func (c *connection) watch() {
 	tick := time.NewTicker(keepAliveInterval)
 	defer tick.Stop()
+
 	for {
 		select {
 		case <-c.lost:
 			return
 		case <-tick.C:
 		}
+
 		answer := make(chan error, 1)
 		go func() { // an unknown request is answered too (RFC 4254, 4)
 			_, _, err := c.client.SendRequest("keepalive@openssh.com", true, nil)
 			answer <- err
 		}()
+
 		select {
 		case err := <-answer:
 			if err != nil {

@@ -23,6 +23,7 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil {
 		return err
 	}
+
 	on, st, err := h.locate(ctx, s, spec)
 	switch {
 	case err != nil:
@@ -32,28 +33,35 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 	case !st.leased || st.Key != spec.Key:
 		return ErrNoMachine
 	}
+
 	if st.agent == "running" && st.given != s.announced(on) { // a manager does not look at a machine that it hears
 		if err := h.replaceAgent(ctx, s, on, spec.Key); err != nil {
 			return failure(op, spec, err)
 		}
 	}
+
 	if _, err = h.ask(ctx, s, on, nil, "carry", spec.Key.Token()); err != nil {
 		return failure(op, spec, err)
 	}
+
 	if st.agent != "" { // it may be of an earlier release, or of a manager on another host
 		_ = h.recordVolumes(ctx, s, on, st, spec.Key) // a full disk must not cut the agent off
 	}
+
 	c, err := h.connect(ctx, s, on)
 	if err != nil {
 		return failure(op, spec, err)
 	}
+
 	l, err := c.listen(ctx, net.JoinHostPort("127.0.0.1", BrokerPort))
 	if err != nil {
 		return failure(op, spec, i18n.Errorf("forward the port %s of %s: %w; its SSH server must allow that "+
 			"(AllowTcpForwarding), and no other program may use the port", BrokerPort, on.ID(), err))
 	}
+
 	ended := make(chan struct{})
 	defer close(ended)
+
 	go func() {
 		select {
 		case <-ctx.Done():
@@ -62,6 +70,7 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 		}
 		_ = l.Close()
 	}()
+
 	return failure(op, spec, forwardAgents(ctx, l, dial))
 }
 
@@ -70,18 +79,22 @@ func forwardAgents(ctx context.Context, l net.Listener, dial func(context.Contex
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer l.Close()
+
 	for {
 		agent, err := l.Accept()
 		if err != nil {
 			return errors.Join(errLost, ctx.Err())
 		}
+
 		work.Go(func() {
 			defer agent.Close()
+
 			broker, err := dial(ctx)
 			if err != nil {
 				return // the agent tries again
 			}
 			defer broker.Close()
+
 			proxy.Join(ctx, agent, broker)
 		})
 	}
@@ -95,9 +108,11 @@ func (c *connection) forbidsForwarding(ctx context.Context) bool {
 		if err == nil {
 			_ = l.Close() // the connection may be lost
 		}
+
 		if err == nil || (found{err: err}).silent() {
 			return false
 		}
 	}
+
 	return true
 }

@@ -30,6 +30,7 @@ func startChild(folder, agent string, out io.Writer, program ...string) (*child,
 		return nil, err
 	}
 	defer watched.Close()
+
 	c := &child{alive: alive, done: make(chan struct{})}
 	cmd := exec.Command("/bin/sh", append([]string{"-c", watchdog, folder}, program...)...)
 	cmd.Env = append(os.Environ(), "SSH_AUTH_SOCK="+agent)
@@ -38,19 +39,23 @@ func startChild(folder, agent string, out io.Writer, program ...string) (*child,
 	cmd.Stderr = &c.complaints
 	cmd.ExtraFiles = []*os.File{watched}
 	cmd.WaitDelay = time.Second
+
 	c.input, err = cmd.StdinPipe()
 	if err == nil {
 		err = cmd.Start()
 	}
+
 	if err != nil {
 		_ = alive.Close()
 		return nil, err
 	}
+
 	go func() {
 		_ = cmd.Wait() // its complaints say more than its exit code
 		_ = alive.Close()
 		close(c.done)
 	}()
+
 	return c, nil
 }
 

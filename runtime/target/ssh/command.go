@@ -57,15 +57,18 @@ func (c *connection) runScript(
 	if err := c.checkPassword(ctx, s.password); err != nil {
 		return "", err
 	}
+
 	line, prefix := s.call(script, command, arguments...)
 	inputs := []io.Reader{strings.NewReader(prefix)}
 	if in != nil {
 		inputs = append(inputs, in)
 	}
+
 	text, err := c.run(ctx, line, io.MultiReader(inputs...))
 	if err != nil {
 		c.password.doubt()
 	}
+
 	return text, err
 }
 
@@ -96,12 +99,16 @@ func (c *connection) checkPassword(ctx context.Context, password string) error {
 	if password == "" {
 		return nil
 	}
+
 	p := &c.password
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.password == password && (p.refusal == nil || time.Since(p.at) < passwordPause) {
 		return p.refusal
 	}
+
 	check := shellword.Remote("sh", "-c", staysAccount+" ||\nexec sudo -k -S -p '' true")
 	_, err := c.run(ctx, check, strings.NewReader(password+"\n"))
 	if failed, ok := errors.AsType[*commandError](err); ok && errors.As(err, new(*ssh.ExitError)) {
@@ -109,8 +116,10 @@ func (c *connection) checkPassword(ctx context.Context, password string) error {
 	} else if err != nil {
 		return err
 	}
+
 	p.password = password
 	p.refusal = err
 	p.at = time.Now()
+
 	return err
 }

@@ -72,13 +72,19 @@ type connection struct {
 
 func newConnection(client *ssh.Client, account string) *connection {
 	c := &connection{
-		client: client, account: account, stop: func() {}, lost: make(chan struct{}),
-		slots: make(chan struct{}, maxSessions), reporter: reporter{turn: make(chan struct{}, 1)},
+		client:   client,
+		account:  account,
+		stop:     func() {},
+		lost:     make(chan struct{}),
+		slots:    make(chan struct{}, maxSessions),
+		reporter: reporter{turn: make(chan struct{}, 1)},
 	}
+
 	go func() {
 		_ = client.Wait() // how it was lost does not matter
 		close(c.lost)
 	}()
+
 	return c
 }
 
@@ -92,34 +98,43 @@ func (c *connection) close() {
 // connect returns the connection to a host. It opens a new one if there is none, or if the last one is lost.
 func (p *pool) connect(ctx context.Context, s settings, to host) (*connection, error) {
 	key := fmt.Sprintf("%q", []string{cmp.Or(to.User, s.user), to.Address(), s.identity, s.pin(to), s.routes[to.ID()]})
+
 	p.mu.Lock()
 	c := p.conns[key]
 	account := p.accounts[key]
 	p.mu.Unlock()
+
 	if c != nil {
 		return c, nil
 	}
+
 	c, err := p.dial(ctx, s, to, account)
 	if err != nil {
 		return nil, err
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if other := p.conns[key]; other != nil { // another call was faster
 		c.close()
 		return other, nil
 	}
+
 	p.conns[key] = c
 	p.accounts[key] = c.account
 	go func() {
 		<-c.lost
 		defer c.close()
+
 		p.mu.Lock()
 		defer p.mu.Unlock()
+
 		if p.conns[key] == c {
 			delete(p.conns, key)
 		}
 	}()
+
 	return c, nil
 }
 
@@ -136,8 +151,10 @@ func (c *connection) session(ctx context.Context) (*ssh.Session, error) {
 		case time.Since(begun) > sessionTimeout:
 			return nil, errNoSession
 		}
+
 		c.scarce.Store(true)
 		c.endReporter(ctx)
+
 		if err := target.Pause(ctx, sessionPause); err != nil {
 			return nil, err
 		}
@@ -152,27 +169,33 @@ func (c *connection) run(ctx context.Context, command string, in io.Reader) (str
 	case <-ctx.Done():
 		return "", ctx.Err()
 	}
+
 	session, err := c.session(ctx)
 	if err != nil {
 		return "", err
 	}
 	defer session.Close()
 	defer context.AfterFunc(ctx, func() { _ = session.Close() })()
+
 	var out, complaints bytes.Buffer
 	session.Stdin = in
 	session.Stdout = &out
 	session.Stderr = &complaints
 	err = session.Run(command)
+
 	if ctx.Err() != nil {
 		return "", ctx.Err()
 	}
+
 	if missing := (*ssh.ExitMissingError)(nil); errors.As(err, &missing) {
 		c.close()
 		return "", i18n.Errorf("%w: %w", errLost, err)
 	}
+
 	if err != nil {
 		return "", &commandError{err, lastLine(complaints.String())}
 	}
+
 	return out.String(), nil
 }
 

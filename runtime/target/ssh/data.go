@@ -22,6 +22,7 @@ func findData(of Owner, w hostChoice, answers map[string]found, known []Volume) 
 	if len(w.folders) == 0 {
 		return d
 	}
+
 	var reported []Volume
 	var silent []string
 	for _, id := range slices.Sorted(maps.Keys(answers)) {
@@ -30,9 +31,11 @@ func findData(of Owner, w hostChoice, answers map[string]found, known []Volume) 
 			silent = append(silent, id)
 		}
 	}
+
 	if _, ok := latest(of, known); !ok && silent != nil {
 		d.doubt = i18n.Textf("it may have data on a host that does not answer: %s", strings.Join(silent, ", "))
 	}
+
 	last, ok := latest(of, slices.Concat(reported, known)) // a host may have got another name
 	f := answers[last.Host]
 	switch _, still := latest(of, f.state.volumes); {
@@ -46,6 +49,7 @@ func findData(of Owner, w hostChoice, answers map[string]found, known []Volume) 
 	default:
 		d.home = last.Host
 	}
+
 	return d
 }
 
@@ -77,6 +81,7 @@ func (w hostChoice) loss(id string, st state) i18n.Text {
 	case reason != "" && id != w.data.home:
 		return i18n.Textf("%s; it starts empty on %s", reason, id)
 	}
+
 	return reason
 }
 
@@ -91,20 +96,25 @@ func (s settings) usableHosts(
 	for i, f := range answers {
 		byID[s.hosts[i].ID()] = f
 	}
+
 	w := s.hostsFor(key.Scope)
 	w.data = findData(of, w, byID, l.Volumes)
 	if to := l.moveOf(key.App, key.Scope); to != "" && w.data.home == "" { // a move ends when the data are back
 		w.data = dataLocation{home: to}
 	}
+
 	if w.data.missing != "" {
 		return nil, i18n.Errorf("%w: %s", errNoData, w.data.missing)
 	}
+
 	list := slices.DeleteFunc(s.candidates(answers, key, planned), func(on host) bool {
 		id := on.ID()
 		st := byID[on.ID()].state
+
 		if w.data.home != "" {
 			return id != w.data.home
 		}
+
 		_, other := w.otherData(id, st)
 		return other || slices.ContainsFunc(st.volumes, func(v Volume) bool {
 			return v.App == of.App && v.Environment == of.Environment && v.Scope != of.Scope && planned[v.Scope] == id
@@ -113,5 +123,6 @@ func (s settings) usableHosts(
 	if len(list) == 0 && w.data.home != "" {
 		return nil, i18n.Errorf("%w: its volumes need the host %s", errNoHost, w.data.home)
 	}
+
 	return list, nil
 }

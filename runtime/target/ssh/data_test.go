@@ -23,9 +23,11 @@ func poolWith(silent string, volumes ...Volume) map[string]found {
 	for _, v := range volumes {
 		answers[v.Host] = found{state: state{volumes: []Volume{v}}}
 	}
+
 	if silent != "" {
 		answers[silent] = found{err: errLost}
 	}
+
 	return answers
 }
 
@@ -40,6 +42,7 @@ func usable(s settings, answers map[string]found, scope string, planned map[stri
 	for _, on := range hosts {
 		ids += " " + on.ID()
 	}
+
 	return strings.TrimSpace(ids)
 }
 
@@ -72,11 +75,14 @@ func TestMachinesFollowTheirData(t *testing.T) {
 			!strings.Contains(c.Loss.String(), tt.loss) {
 			t.Errorf("%s: %+v %q", name, c, shortages)
 		}
+
 		l := ledger{Volumes: tt.known}
 		if got := usable(s, tt.answers, "/db", nil, l); got != tt.repair {
 			t.Errorf("%s: a repair may take %q", name, got)
 		}
+
 		l.Moves = []move{{"shop", "/db", c.Host}}
+
 		if got := usable(s, tt.answers, "/db", nil, l); got != c.Host {
 			t.Errorf("%s: the move may take %q", name, got)
 		}
@@ -124,6 +130,7 @@ func TestRefusalsNameTheWayToTakeOver(t *testing.T) {
 		answers := poolWith("")
 		f.state.volumes = []Volume{volumeOn("one", database, 1)}
 		f.state.Origin.Began = time.Unix(1, 0)
+
 		p := Placement{Domain: "here", App: "shop", Machines: map[string]map[string]string{"/db": {}}}
 		p.origin.Environment = "staging"
 		for _, f.state.lost = range []bool{false, true} {
@@ -143,6 +150,7 @@ func TestFilesOfOthersAreNotDeleted(t *testing.T) {
 			t.Errorf("beside %s: %q", folder, reason)
 		}
 	}
+
 	v, _ = parseVolume("found {}")
 	if (state{}).protects(v) == "" {
 		t.Error("files from before the volume may be deleted")
@@ -154,6 +162,7 @@ func TestALaterLedgerIsRefused(t *testing.T) {
 	if err := os.WriteFile(h.Ledger, []byte(`{"version": 2}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, refusals := h.Place(t.Context(), Placement{}); refusals == nil || h.AllowMoves("shop", nil) == nil {
 		t.Error("it is used")
 	}
@@ -162,6 +171,7 @@ func TestALaterLedgerIsRefused(t *testing.T) {
 func FuzzParseVolume(f *testing.F) {
 	f.Add(`made {"version":1,"app":"shop","folder":"/srv"}`)
 	f.Add(`found {"version":2}`)
+
 	f.Fuzz(func(t *testing.T, text string) {
 		v, err := parseVolume(text)
 		if err == nil && (v.Version > ledgerVersion || v.found == strings.HasPrefix(text, "made ")) {

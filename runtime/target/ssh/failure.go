@@ -17,9 +17,11 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
+
 	if known := (*target.Error)(nil); errors.As(err, &known) {
 		return err
 	}
+
 	e := &target.Error{Op: i18n.Key(op), Target: Name, Scope: s.Key.Scope, Err: err}
 	text := err.Error()
 	var network net.Error
@@ -65,5 +67,6 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 		e.Class = target.Unavailable
 		e.Retry = true
 	}
+
 	return e
 }

@@ -24,11 +24,13 @@ func listenOn(client *ssh.Client, address string) (net.Listener, error) {
 func (f drainingListener) Close() error {
 	closed := make(chan struct{})
 	defer close(closed)
+
 	go func() {
 		for {
 			if conn, err := f.Accept(); err == nil {
 				_ = conn.Close() // its agent tries again
 			}
+
 			select {
 			case <-closed:
 				return
@@ -36,5 +38,6 @@ func (f drainingListener) Close() error {
 			}
 		}
 	}()
+
 	return f.Listener.Close()
 }

@@ -34,13 +34,16 @@ func (p *pool) pinnedKey(ctx context.Context, l login) (ssh.PublicKey, error) {
 	if whole, _, _, _, err := ssh.ParseAuthorizedKey([]byte(want)); err == nil || want == "" {
 		return whole, nil
 	}
+
 	if key, known := p.hostKeys.Load(want); known {
 		return key.(ssh.PublicKey), nil
 	}
+
 	key, err := l.findKey(ctx, want)
 	if err == nil {
 		p.hostKeys.Store(want, key)
 	}
+
 	return key, err
 }
 
@@ -60,6 +63,7 @@ func (l login) findKey(ctx context.Context, fingerprint string) (ssh.PublicKey, 
 			key = shown
 			return errHostKey // nothing more is needed
 		})
+
 		switch {
 		case lacksAlgorithm(err):
 		case !errors.Is(err, errHostKey) || key == nil:
@@ -70,6 +74,7 @@ func (l login) findKey(ctx context.Context, fingerprint string) (ssh.PublicKey, 
 			first = cmp.Or(first, ssh.FingerprintSHA256(key))
 		}
 	}
+
 	return nil, wrongKey(cmp.Or(first, "of an unknown type"), fingerprint)
 }
 
@@ -120,6 +125,7 @@ func (l login) verifier() (verify func(ssh.PublicKey) error, algorithms []string
 			return nil
 		}, algorithmsOf(l.pinned), nil
 	}
+
 	files := slices.Concat(l.known, []string{home(knownHostsFile), "/etc/ssh/ssh_known_hosts"})
 	known, err := knownhosts.New(slices.DeleteFunc(files, func(file string) bool {
 		_, err := os.Stat(file)
@@ -128,15 +134,18 @@ func (l login) verifier() (verify func(ssh.PublicKey) error, algorithms []string
 	if err != nil {
 		return nil, nil, i18n.Errorf("read the known hosts: %w", err)
 	}
+
 	var invalid *knownhosts.KeyError
 	if errors.As(known(l.knownAddress(), &net.TCPAddr{}, noKey{}), &invalid) {
 		for _, k := range invalid.Want { // the host could present a key of another type
 			algorithms = append(algorithms, algorithmsOf(k.Key)...)
 		}
 	}
+
 	if algorithms == nil {
 		algorithms = slices.Concat(keyTypes...)
 	}
+
 	return func(key ssh.PublicKey) error {
 		err := known(l.knownAddress(), &net.TCPAddr{}, key)
 		switch {
@@ -147,6 +156,7 @@ func (l login) verifier() (verify func(ssh.PublicKey) error, algorithms []string
 		case len(invalid.Want) > 0:
 			return l.changedKey(invalid.Want[0].Filename)
 		}
+
 		return l.unknownKey(ssh.FingerprintSHA256(key))
 	}, algorithms, nil
 }

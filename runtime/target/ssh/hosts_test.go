@@ -23,6 +23,7 @@ func TestOnlyProgramsAreAgents(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		if _, err := ReadAgent(file); (err == nil) != good {
 			t.Errorf("%q: %v", text, err)
 		}
@@ -35,6 +36,7 @@ func TestMissingAgent(t *testing.T) {
 	if ownProcessor == other {
 		other = "amd64"
 	}
+
 	name := map[string]string{"arm64": "aarch64", "amd64": "x86_64"}[other]
 	file := filepath.Join(t.TempDir(), "agents", "roboconf-agent-linux-"+other)
 	h := NewWith(Options{FindAgent: linuxbin.Finder{Store: filepath.Dir(file)}.Agent})
@@ -42,6 +44,7 @@ func TestMissingAgent(t *testing.T) {
 	if !errors.Is(err, errNoProgram) || !strings.Contains(err.Error(), file) {
 		t.Errorf("without the file: %v", err)
 	}
+
 	elftest.Write(t, file, other)
 	if p, err := h.program(t.Context(), settings{}, name); err != nil || len(p.text) == 0 {
 		t.Errorf("with the file: %v", err)

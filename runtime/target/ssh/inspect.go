@@ -96,15 +96,18 @@ func (h *Handler) Inspect(ctx context.Context, properties map[string]string) ([]
 	if err := r.Err(inspecting, ""); err != nil {
 		return nil, err
 	}
+
 	type answer struct {
 		found
 		skew time.Duration
 	}
+
 	answers := each(s.hosts, func(to host) answer {
 		asked := time.Now()
 		f := h.runReadOnly(ctx, s, to, "probe", BrokerPort)
 		return answer{f, skew(f.state.clock, asked, time.Now())}
 	})
+
 	first := map[string]string{} // by identity
 	var free []host
 	for i, a := range answers {
@@ -113,10 +116,12 @@ func (h *Handler) Inspect(ctx context.Context, properties map[string]string) ([]
 		} else {
 			answers[i].state.sameAs = first[id]
 		}
+
 		if a.err == nil && !a.state.leased {
 			free = append(free, s.hosts[i])
 		}
 	}
+
 	forbidden := map[string]bool{}
 	for i, is := range each(free, func(to host) bool {
 		c, err := h.connect(ctx, s, to)
@@ -124,6 +129,7 @@ func (h *Handler) Inspect(ctx context.Context, properties map[string]string) ([]
 	}) {
 		forbidden[free[i].ID()] = is
 	}
+
 	var list []Problem
 	agents := map[string]error{} // by processor: reading one takes time
 	for i, a := range answers {
@@ -135,6 +141,7 @@ func (h *Handler) Inspect(ctx context.Context, properties map[string]string) ([]
 		a.state.noForwarding = forbidden[s.hosts[i].ID()]
 		list = append(list, s.problems(s.hosts[i], a.found, a.skew, agents[processor])...)
 	}
+
 	return list, ctx.Err()
 }
 
@@ -156,13 +163,17 @@ func (s settings) problems(on host, f found, skew time.Duration, noAgent error) 
 			list = append(list, Problem{host, severity, i18n.Errorf(format, args...)})
 		}
 	}
+
 	switch st := f.state; {
 	case f.silent():
 		return []Problem{{host, Silent, f.err}}
+
 	case f.err != nil:
 		return []Problem{{host, Denied, failure("log in", target.Spec{}, f.err)}}
+
 	case st.sameAs != "":
 		return []Problem{{host, Unfit, i18n.Errorf("it is the same host as %s", st.sameAs)}}
+
 	case !st.leased: // no new machine gets one of the others
 		add(noAgent != nil, Unfit, "%w", noAgent)
 		add(st.lacks != "", Unfit, "it lacks %s", st.lacks)
@@ -176,10 +187,12 @@ func (s settings) problems(on host, f found, skew time.Duration, noAgent error) 
 			st.free < littleDisk, Warning, "only %d MB of its disk are free", st.free)
 		add(st.portUsed, Warning, "another program uses the port %s, on which the agent reaches the broker", BrokerPort)
 		add(st.unprivileged && !s.pretend, Warning, "%w", ErrNoSudo)
+
 		address, _ := netip.ParseAddr(cmp.Or(s.announced(on), st.address)) // a name is not judged
 		add(address.IsLoopback() && len(s.hosts) > 1, Warning, "it announces the address %s, which other hosts cannot "+
 			"reach; set embedded.address.%s", address, strings.ReplaceAll(host, ":", `\:`))
 	}
+
 	add(skew > maxClockSkew, Warning, "its clock differs by %s from that of the manager", skew.Round(time.Minute))
 	return list
 }

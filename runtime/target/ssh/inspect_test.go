@@ -29,6 +29,7 @@ func TestProblemsOfAHost(t *testing.T) {
 		for _, p := range (settings{}).problems(on, found{st, err}, skew(st.clock, now, now.Add(time.Second)), nil) {
 			got += fmt.Sprintln(p.Severity, p)
 		}
+
 		if !strings.HasPrefix(got, want) || strings.Count(got, "\n") != min(len(want), 1) {
 			t.Errorf("%q: %q, want %q", said, got, want)
 		}

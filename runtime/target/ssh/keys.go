@@ -19,13 +19,16 @@ func (l login) keyFiles() (files []string) {
 	if l.identity != "" {
 		return []string{l.identity}
 	}
+
 	names := slices.Concat(l.options["identityfile"], inMovedHome(defaultKeys...))
 	if l.options == nil {
 		names = defaultKeys
 	}
+
 	for _, name := range names {
 		files = append(files, home(name))
 	}
+
 	return files
 }
 
@@ -46,6 +49,7 @@ func withCertificate(file string, key ssh.Signer) []ssh.Signer {
 			return []ssh.Signer{signer, key}
 		}
 	}
+
 	return []ssh.Signer{key}
 }
 
@@ -61,6 +65,7 @@ func (p *pool) agentSockets() []string {
 	if len(alive) > 0 {
 		return alive
 	}
+
 	return append(known, "")[:1]
 }
 
@@ -77,11 +82,13 @@ func agentKeys(socket string) ([]*agent.Key, error) {
 	if socket == "" {
 		return nil, nil
 	}
+
 	conn, err := dialAgent(socket)
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
+
 	return agent.NewClient(conn).List()
 }
 

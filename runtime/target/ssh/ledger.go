@@ -44,9 +44,11 @@ func (o Options) readLedger() (l ledger, err error) {
 	if o.Ledger == "" {
 		return l, nil
 	}
+
 	if l, err = jsonfile.Read[ledger](o.Ledger, ledgerVersion); err != nil {
 		return ledger{}, i18n.Errorf("find out which hosts have data: %w", err)
 	}
+
 	return l, nil
 }
 
@@ -57,19 +59,24 @@ var ledgerLock sync.Mutex
 func (o Options) changeLedger(change func(*ledger)) error {
 	ledgerLock.Lock()
 	defer ledgerLock.Unlock()
+
 	before, _ := o.readLedger() // a copy that the change does not touch
 	l, err := o.readLedger()
 	change(&l)
 	if err != nil || o.Ledger == "" || reflect.DeepEqual(before, l) {
 		return err
 	}
+
 	l.Version = ledgerVersion
+
 	if len(l.Volumes)+len(l.Moves)+len(l.Lost) > 0 {
 		return jsonfile.Write(o.Ledger, l)
 	}
+
 	if err := os.Remove(o.Ledger); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	_ = os.Remove(filepath.Dir(o.Ledger)) // other deployments may have a file there
 	return nil
 }

@@ -21,11 +21,13 @@ func publishedPorts(declared string) string {
 	if declared == AllPorts {
 		return ""
 	}
+
 	ports, _ := model.OpenPorts(declared) // the plan reports wrong ones
 	var numbers []string
 	for _, p := range ports {
 		numbers = append(numbers, strconv.Itoa(int(p.Machine)))
 	}
+
 	return cmp.Or(strings.Join(numbers, ","), "none")
 }
 
@@ -36,10 +38,13 @@ func (h *Handler) Addresses(ctx context.Context, properties map[string]string, i
 	if err != nil || r.Err("", "") != nil { // Inspect reports it
 		return "", ""
 	}
+
 	_, st, _ := h.locate(ctx, s, target.Spec{ID: id}) // it may be silent
+
 	// An agent keeps its default, also if the host is reached in another way now.
 	if st.agent == "running" && st.given == "" {
 		return s.announced(on), st.address
 	}
+
 	return cmp.Or(s.announced(on), st.address), st.address
 }

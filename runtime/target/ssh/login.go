@@ -32,6 +32,7 @@ type login struct {
 func (p *pool) dial(ctx context.Context, s settings, to host, account string) (*connection, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
+
 	l := login{settings: s, route: s.route(ctx, to), to: to}
 	c, err := p.tryLogins(ctx, l, l.accounts(to, cmp.Or(to.User, s.user, account)))
 	switch {
@@ -42,6 +43,7 @@ func (p *pool) dial(ctx context.Context, s settings, to host, account string) (*
 		err = i18n.Errorf("%w; a manager on another host does not use your jump hosts: it needs its own way to %s, "+
 			"for example a ProxyJump in its ~/.ssh/config", err, l.asked.Name)
 	}
+
 	return c, err
 }
 
@@ -51,23 +53,28 @@ func (p *pool) tryLogins(ctx context.Context, l login, accounts []string) (c *co
 	if err != nil {
 		return nil, err
 	}
+
 	agents := p.agentSockets()
 	l.account = accounts[0]
 	l.agent = agents[0]
+
 	l.pinned, err = p.pinnedKey(ctx, l)
 	if err != nil {
 		return nil, i18n.Errorf("connect to %s: %w", l.to.ID(), err)
 	}
+
 	for _, l.account = range accounts {
 		for _, l.agent = range agents {
 			if c, err = connect(l, ctx); err == nil {
 				return c, nil
 			}
+
 			if !errors.Is(err, errDenied) {
 				return nil, i18n.Errorf("connect to %s: %w", l.to.ID(), err)
 			}
 		}
 	}
+
 	l.agent = agents[0]
 	tried := i18n.Join(" or ", i18n.RawAll(accounts)...)
 	return nil, i18n.Errorf("log in to %s as %s: %w; %s", l.to.ID(), tried, err, l.advice(err))
@@ -82,14 +89,17 @@ func (l login) client() (func(login, context.Context) (*connection, error), erro
 		if err != nil {
 			return nil, i18n.Errorf("read the key of the account: %w", err)
 		}
+
 		open := info.Mode().Perm()&0o077 != 0 // ssh ignores such a key
 		if _, err := readKey(l.identity); err == nil && (open || l.anyHost || l.pin(l.to) != "") {
 			builtin = true
 		}
 	}
+
 	if builtin {
 		return login.builtin, nil
 	}
+
 	return login.openSSH, nil
 }
 
@@ -99,6 +109,7 @@ func (l login) advice(refusal error) i18n.Text {
 		return "the SSH agent has more keys than the host tries: set " + keyIdentity +
 			", or IdentityFile and IdentitiesOnly in ~/.ssh/config"
 	}
+
 	inAgent, silent := agentKeys(l.agent)
 	usable := len(inAgent) > 0
 	for _, file := range l.keyFiles() {
@@ -108,12 +119,14 @@ func (l login) advice(refusal error) i18n.Text {
 		}
 		usable = usable || !errors.Is(err, os.ErrNotExist)
 	}
+
 	switch {
 	case silent != nil && l.identity == "":
 		return "the SSH agent has ended: run a command of this environment in a terminal whose agent has the key"
 	case !usable:
 		return "this account has no SSH key: add one with ssh-add, create one with ssh-keygen, or set " + keyIdentity
 	}
+
 	return "add the public key of this account to ~/.ssh/authorized_keys there, or set " +
 		keyUser + " and " + keyIdentity
 }
@@ -135,8 +148,10 @@ func proxyFailure(complaints string) error {
 			return i18n.Errorf("%w from its jump host: %s", errUnreachable, reason)
 		}
 	}
+
 	if len(lines) == 0 {
 		return nil
 	}
+
 	return i18n.Errorf("%w: its proxy says: %s", errUnreachable, lines[len(lines)-1])
 }

@@ -51,12 +51,15 @@ func (h *Handler) GiveUp(ctx context.Context, spec target.Spec) error {
 	if _, already := h.findLost(spec.ID, lease{spec.Key, h.Origin}); already || err != nil {
 		return err
 	}
+
 	if f := h.runReadOnly(ctx, s, on, "status"); f.err == nil {
 		return ErrAnswers
 	}
+
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+
 	return h.changeLedger(func(l *ledger) {
 		now := time.Now()
 		l.Lost = append(l.Lost, LostMachine{spec.ID, spec.Key, spec.Component, h.Origin.Began, now})
@@ -74,24 +77,30 @@ func (h *Handler) Reclaim(ctx context.Context, properties map[string]string, m L
 	if !Has(properties, m.Host) && time.Since(m.Since) > forgetAfter {
 		return h.forgetLost(m)
 	}
+
 	s, _ := h.read(properties) // as for GiveUp
 	on, err := s.hostWithID(m.Host)
 	if err == nil {
 		err = h.runReadOnly(ctx, s, on, "status").err
 	}
+
 	if err != nil {
 		return err
 	}
+
 	h.reclaiming.Lock() // a second end could hit the next machine there, which may have the same token
 	defer h.reclaiming.Unlock()
+
 	st, err := h.ask(ctx, s, on, nil, "status")
 	if err == nil && st.leased && m.is(m.Host, st.lease) {
 		s.foreign = !m.Began.Equal(h.Origin.Began)
 		err = h.end(ctx, s, on, m.Key)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return h.forgetLost(m)
 }
 
@@ -109,11 +118,13 @@ func (h *Handler) allReclaimed(ctx context.Context, s settings, properties map[s
 	if !slices.ContainsFunc(answers, func(f found) bool { return f.state.lost }) {
 		return answers
 	}
+
 	for i, f := range answers {
 		if m, ok := h.findLost(s.hosts[i].ID(), f.state.lease); ok {
 			_ = h.Reclaim(ctx, properties, m) // otherwise its host stays taken
 		}
 	}
+
 	return h.all(ctx, s)
 }
 

@@ -31,21 +31,26 @@ func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine,
 
 func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: spec.Key}
+
 	s, r := h.read(spec.Properties)
 	if err := r.Err("create the machine", spec.Key.Scope); err != nil {
 		return none, err
 	}
+
 	if strings.Count(spec.Key.Scope, "/") > 1 {
 		return none, errNested
 	}
+
 	answers := h.allReclaimed(ctx, s, spec.Properties)
 	to, st, err := s.find(answers, spec.Key)
 	if err == nil && st.agent == "" { // a lease is renewed
 		to, st, err = h.take(ctx, s, answers, spec)
 	}
+
 	if err != nil {
 		return none, err
 	}
+
 	return s.machine(spec.Key, to, st), nil
 }
 
@@ -68,9 +73,11 @@ func (s settings) find(answers []found, key target.Key) (host, state, error) {
 			answered = true
 		}
 	}
+
 	if !answered {
 		err = errors.Join(err, silent)
 	}
+
 	return host{}, state{}, err
 }
 
@@ -81,14 +88,17 @@ func (h *Handler) take(ctx context.Context, s settings, answers []found, spec ta
 	if err != nil {
 		return host{}, state{}, err
 	}
+
 	l, err := h.readLedger()
 	if err != nil {
 		return host{}, state{}, err
 	}
+
 	usable, err := s.usableHosts(answers, spec.Key, h.owner(spec.Key), h.plannedHosts(), l)
 	if err != nil {
 		return host{}, state{}, err
 	}
+
 	for _, to := range usable {
 		st, err := h.ask(ctx, s, to, strings.NewReader(spec.UserData), "take",
 			spec.Key.Token(), string(key), digestOf([]byte(spec.UserData)))
@@ -98,6 +108,7 @@ func (h *Handler) take(ctx context.Context, s settings, answers []found, spec ta
 		if st.other {
 			continue
 		}
+
 		for i, f := range h.all(ctx, s) {
 			elsewhere := s.hosts[i].Address() != to.Address() && f.state.identity != st.identity
 			if elsewhere && f.state.leased && f.state.Key == spec.Key {
@@ -105,8 +116,10 @@ func (h *Handler) take(ctx context.Context, s settings, answers []found, spec ta
 				return to, st, errors.Join(errBusy, err)
 			}
 		}
+
 		return to, st, nil
 	}
+
 	return host{}, state{}, s.noHost(answers, spec.Key.Scope)
 }
 
@@ -116,19 +129,23 @@ func (s settings) noHost(answers []found, scope string) error {
 		return i18n.Errorf("%w: its host %s serves a machine already, does not answer, or is not listed",
 			errNoHost, name)
 	}
+
 	var silent []string
 	for i, f := range answers {
 		if f.silent() && s.hosts[i].Serves(s.labels) {
 			silent = append(silent, s.hosts[i].ID())
 		}
 	}
+
 	var what, but i18n.Text
 	if len(s.labels) > 0 {
 		what = i18n.Textf(" with the labels %s", strings.Join(s.labels, ", "))
 	}
+
 	if len(silent) > 0 {
 		but = i18n.Textf("; no answer from %s", strings.Join(silent, ", "))
 	}
+
 	return i18n.Errorf("%w: %d hosts%s serve machines already, or lack a label%s",
 		errNoHost, len(s.hosts)-len(silent), what, but)
 }
@@ -138,6 +155,7 @@ func (s settings) machine(k target.Key, on host, st state) target.Machine {
 	if !st.leased || st.Key != k {
 		return target.Machine{Key: k, Phase: target.Absent}
 	}
+
 	m := target.Machine{Key: k, ID: on.ID(), Address: cmp.Or(s.announced(on), st.address), Phase: target.Creating}
 	switch {
 	case st.agent == "running" && st.given != s.announced(on):
@@ -149,20 +167,24 @@ func (s settings) machine(k target.Key, on host, st state) target.Machine {
 		m.Phase = target.Stopped
 		m.Reason = st.reason
 	}
+
 	return m
 }
 
 // Observe implements target.Handler.
 func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	unknown := target.Machine{Key: spec.Key}
+
 	s, r := h.read(spec.Properties)
 	if err := r.Err("look at the machine", spec.Key.Scope); err != nil {
 		return unknown, err
 	}
+
 	on, st, err := h.locate(ctx, s, spec)
 	if err != nil {
 		return unknown, failure("look at the machine", spec, err)
 	}
+
 	return s.machine(spec.Key, on, st), nil
 }
 
@@ -171,13 +193,16 @@ func (h *Handler) locate(ctx context.Context, s settings, spec target.Spec) (hos
 	if spec.ID == "" {
 		return s.find(h.all(ctx, s), spec.Key)
 	}
+
 	on, err := s.hostWithID(spec.ID)
 	if err != nil { // no machine of this handler has such an id
 		return s.find(h.all(ctx, s), spec.Key)
 	}
+
 	if _, lost := h.findLost(spec.ID, lease{spec.Key, h.Origin}); lost && !h.Origin.Began.IsZero() {
 		return on, state{}, nil
 	}
+
 	st, err := h.ask(ctx, s, on, nil, "status")
 	return on, st, err
 }
@@ -206,6 +231,7 @@ func (h *Handler) advance(ctx context.Context, spec target.Spec) (done bool, aga
 	if err := r.Err("start the machine", spec.Key.Scope); err != nil {
 		return false, 0, err
 	}
+
 	on, st, err := h.locate(ctx, s, spec)
 	switch {
 	case err != nil || !st.leased:
@@ -220,6 +246,7 @@ func (h *Handler) advance(ctx context.Context, spec target.Spec) (done bool, aga
 	case st.given != s.announced(on):
 		return false, startTime, h.replaceAgent(ctx, s, on, spec.Key)
 	}
+
 	return true, 0, nil
 }
 
@@ -232,15 +259,18 @@ func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	if err := r.Err("destroy the machine", spec.Key.Scope); err != nil {
 		return err
 	}
+
 	if m, lost := h.findLost(spec.ID, lease{spec.Key, h.Origin}); lost {
 		_ = h.Reclaim(ctx, spec.Properties, m) // its host need not answer
 		return nil
 	}
+
 	on, st, err := h.locate(ctx, s, spec)
 	if err == nil && st.leased && st.Key == spec.Key {
 		s.foreign = spec.Key.Domain != h.Domain
 		err = h.end(ctx, s, on, spec.Key)
 	}
+
 	return h.AdviseGiveUp(spec.ID, failure("destroy the machine", spec, err))
 }
 
@@ -256,6 +286,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	if err := r.Err("list the machines", ""); err != nil {
 		return nil, err
 	}
+
 	var list []target.Machine
 	silent := target.Unanswered{}
 	for i, f := range h.all(ctx, s) {
@@ -267,11 +298,14 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 			list = append(list, m)
 		}
 	}
+
 	if err := ctx.Err(); err != nil {
 		return nil, failure("list the machines", target.Spec{}, err)
 	}
+
 	if len(silent) > 0 {
 		return list, failure("list the machines", target.Spec{}, silent)
 	}
+
 	return list, nil
 }

@@ -17,14 +17,17 @@ func (h *Handler) Offered(ctx context.Context, properties map[string]string, id 
 		if on.ID() != id {
 			continue
 		}
+
 		c, err := h.connect(ctx, s, on)
 		if err != nil {
 			break
 		}
+
 		command := shellword.Remote(append([]string{"sh", "-c", listOffered, "sh"}, packages...)...)
 		if text, err := c.run(ctx, command, nil); err == nil {
 			return strings.Fields(text)
 		}
 	}
+
 	return packages
 }

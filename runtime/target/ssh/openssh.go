@@ -40,19 +40,23 @@ func (l login) openSSH(ctx context.Context) (c *connection, err error) {
 	if !plainFolder.MatchString(parent) {
 		parent = "/tmp"
 	}
+
 	m.folder, err = os.MkdirTemp(parent, "rbc-")
 	if err != nil {
 		return nil, err
 	}
+
 	log := &sshLog{entered: make(chan struct{})}
 	args, err := l.masterArguments(m)
 	if err == nil {
 		m.child, err = startChild(m.folder, l.agent, log, args...)
 	}
+
 	if err != nil {
 		_ = os.RemoveAll(m.folder)
 		return nil, i18n.Errorf("start ssh: %w", err)
 	}
+
 	select {
 	case <-log.entered:
 	case <-m.done:
@@ -61,19 +65,23 @@ func (l login) openSSH(ctx context.Context) (c *connection, err error) {
 		m.stop()
 		return nil, ctx.Err()
 	}
+
 	client, err := m.attach(ctx)
 	if err != nil {
 		m.stop()
 		return nil, i18n.Errorf("%w: %w", errLost, err)
 	}
+
 	c = newConnection(client, l.account)
 	c.stop = func() { m.stop() }
 	c.listen = m.listen
+
 	c.hostKey = func(ctx context.Context) (ssh.PublicKey, error) {
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
 		return l.findKey(ctx, log.fingerprint)
 	}
+
 	return c, nil
 }
 
@@ -84,22 +92,27 @@ func (l login) masterArguments(m *master) ([]string, error) {
 		"UpdateHostKeys=no", "LogLevel=DEBUG1", "FingerprintHash=sha256", "ServerAliveCountMax=1",
 		fmt.Sprint("ServerAliveInterval=", keepAliveInterval.Seconds()),
 	}
+
 	if l.option("forkafterauthentication") == "yes" { // versions before 8.7 refuse the option
 		options = append(options, "ForkAfterAuthentication=no")
 	}
+
 	keys := inMovedHome(defaultKeys...)
 	if l.identity != "" {
 		keys = []string{l.identity}
 		options = append(options, "IdentitiesOnly=yes")
 	}
+
 	for _, file := range keys {
 		options = append(options, "IdentityFile="+configWords(strings.ReplaceAll(file, "%", "%%")))
 	}
+
 	trust, err := l.trustOptions(m.folder)
 	args := []string{"ssh", "-N", "-T", "-a", "-x", "-S", m.socket(), "-E", "/dev/stdout"}
 	for _, option := range append(options, trust...) {
 		args = append(args, "-o", option)
 	}
+
 	return append(args, l.destination(l.account)...), err
 }
 
@@ -110,6 +123,7 @@ func (l login) trustOptions(folder string) (options []string, err error) {
 		return []string{
 			"StrictHostKeyChecking=no", "UserKnownHostsFile=/dev/null", "GlobalKnownHostsFile=/dev/null",
 		}, nil
+
 	case l.pinned != nil:
 		file := filepath.Join(folder, "known_hosts")
 		options = []string{
@@ -117,17 +131,22 @@ func (l login) trustOptions(folder string) (options []string, err error) {
 			"HostKeyAlias=pinned", "CheckHostIP=no", "VerifyHostKeyDNS=no", "NoHostAuthenticationForLocalhost=no",
 			"HostKeyAlgorithms=" + strings.Join(algorithmsOf(l.pinned), ","),
 		}
+
 		if l.option("knownhostscommand") != "" {
 			options = append(options, "KnownHostsCommand=none")
 		}
+
 		return options, os.WriteFile(file, append([]byte("pinned "), ssh.MarshalAuthorizedKey(l.pinned)...), 0o600)
+
 	case l.given:
 		options = []string{"HostKeyAlias=" + knownhosts.Normalize(l.knownAddress())}
 	}
+
 	if more := slices.Concat(l.known, inMovedHome(knownHostsFile)); len(more) > 0 { // ssh never writes to global files
 		files := append(more, strings.Fields(l.option("globalknownhostsfile"))...)
 		options = append(options, "GlobalKnownHostsFile="+configWords(files...))
 	}
+
 	return options, nil
 }
 
@@ -147,11 +166,13 @@ func (m *master) attach(ctx context.Context) (*ssh.Client, error) {
 		return nil, err
 	}
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
+
 	conn, channels, requests, err := ssh.NewControlClientConn(raw)
 	if err != nil {
 		_ = raw.Close()
 		return nil, err
 	}
+
 	return ssh.NewClient(conn, channels, requests), nil
 }
 
@@ -164,17 +185,21 @@ func (m *master) listen(ctx context.Context, address string) (net.Listener, erro
 		m.stop() // its folder is gone
 		return nil, errors.Join(errLost, err)
 	}
+
 	control := func(ctx context.Context, command string) error {
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
+
 		args := []string{"-F", "/dev/null", "-S", m.socket(), "-O", command, "-R", address + ":" + socket, "host"}
 		said, err := exec.CommandContext(ctx, "ssh", args...).CombinedOutput()
 		if err == nil || strings.Contains(string(said), "forwarding request failed") {
 			return err
 		}
+
 		m.stop() // it is not known what the host forwards
 		return i18n.Errorf("%w: %s", errLost, cmp.Or(lastLine(string(said)), err.Error()))
 	}
+
 	if err := control(context.WithoutCancel(ctx), "forward"); err != nil {
 		_ = l.Close()
 		if !errors.Is(err, errLost) {
@@ -182,6 +207,7 @@ func (m *master) listen(ctx context.Context, address string) (net.Listener, erro
 		}
 		return nil, err
 	}
+
 	return forward{l, sync.OnceValue(func() error {
 		return errors.Join(l.Close(), control(context.WithoutCancel(ctx), "cancel"))
 	})}, nil

@@ -32,6 +32,7 @@ func (l *sshLog) Write(p []byte) (int, error) {
 		if !whole {
 			return len(p), nil
 		}
+
 		l.rest = rest
 		line = strings.TrimSpace(line)
 		switch key := shownKey.FindStringSubmatch(line); {
@@ -44,6 +45,7 @@ func (l *sshLog) Write(p []byte) (int, error) {
 			l.errors = append(l.errors, line)
 		}
 	}
+
 	l.rest = ""
 	return len(p), nil
 }
@@ -63,6 +65,7 @@ func (l login) explain(log *sshLog, complaints string) error {
 	case l.proxied() && log.fingerprint == "" && proxyFailure(complaints) != nil:
 		return proxyFailure(complaints)
 	}
+
 	reason := cmp.Or(lastLine(text), lastLine(complaints), "ssh has ended")
 	return i18n.Errorf("%w: %s", errUnreachable, strings.TrimPrefix(reason, "ssh: "))
 }
@@ -74,11 +77,14 @@ func (l login) untrusted(fingerprint, log string) error {
 	if l.pinned != nil {
 		return wrongKey(fingerprint, ssh.FingerprintSHA256(l.pinned))
 	}
+
 	if reason := invalidKey.FindString(log); reason != "" {
 		return i18n.Errorf("%w: %s", errHostKey, reason)
 	}
+
 	if file := offendingKey.FindStringSubmatch(log); file != nil {
 		return l.changedKey(file[1])
 	}
+
 	return l.unknownKey(fingerprint)
 }

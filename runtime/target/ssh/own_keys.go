@@ -17,12 +17,14 @@ func OwnKeys() map[string]string {
 			all[strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key)))] = name
 		}
 	}
+
 	inAgent, _ := agentKeys(os.Getenv("SSH_AUTH_SOCK")) // an agent that has ended has none
 	for _, k := range inAgent {
 		if key, err := ssh.ParsePublicKey(k.Blob); err == nil {
 			add(key, cmp.Or(k.Comment, ssh.FingerprintSHA256(key)))
 		}
 	}
+
 	for _, file := range defaultKeys {
 		text, _ := os.ReadFile(home(file) + ".pub") // it is needed if the private key has a passphrase
 		if private, err := readKey(home(file)); err == nil {
@@ -31,5 +33,6 @@ func OwnKeys() map[string]string {
 			add(key, file)
 		}
 	}
+
 	return all
 }

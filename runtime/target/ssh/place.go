@@ -34,11 +34,13 @@ func (s settings) fits(on host, scope string) bool {
 	if name := s.namedHost(scope); name != "" {
 		return on.ID() == name
 	}
+
 	for other := range s.hostsOf {
 		if s.namedHost(other) == on.ID() {
 			return false
 		}
 	}
+
 	return on.Serves(s.labels)
 }
 
@@ -69,8 +71,10 @@ func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Ch
 	if err != nil {
 		return nil, []i18n.Text{i18n.FromError(err)}
 	}
+
 	p.origin = h.Origin
 	p.known = l.Volumes
+
 	var requests []hostChoice
 	answers := map[string]found{}
 	for _, scope := range slices.Sorted(maps.Keys(p.Machines)) {
@@ -78,6 +82,7 @@ func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Ch
 		if r.Err("", "") != nil { // Inspect reports it
 			continue
 		}
+
 		if slices.ContainsFunc(s.hosts, func(on host) bool {
 			_, asked := answers[on.ID()]
 			return !asked
@@ -86,13 +91,16 @@ func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Ch
 				answers[s.hosts[i].ID()] = f
 			}
 		}
+
 		requests = append(requests, s.hostsFor(scope))
 	}
+
 	choices, shortages = p.choose(requests, answers)
 	for scope, c := range choices {
 		c.System = debian.ParseSystem(answers[c.Host].state.osRelease)
 		choices[scope] = c
 	}
+
 	return choices, shortages
 }
 
@@ -112,6 +120,7 @@ func (s settings) hostsFor(scope string) hostChoice {
 		folders: s.folders,
 		need:    "all hosts of " + keyHosts + " are named for other machines",
 	}
+
 	hosts := slices.Clone(s.hosts) // those with labels stay free for the machines that need them
 	slices.SortStableFunc(hosts, func(a, b host) int { return len(a.Labels) - len(b.Labels) })
 	for _, on := range hosts {
@@ -119,11 +128,13 @@ func (s settings) hostsFor(scope string) hostChoice {
 			w.hosts = append(w.hosts, on.ID())
 		}
 	}
+
 	if name := s.namedHost(scope); name != "" {
 		w.need = i18n.Textf("%s does not have its host %s", keyHosts, name)
 	} else if len(s.labels) > 0 {
 		w.need = i18n.Textf("no host that it may use has the labels %s", strings.Join(s.labels, ", "))
 	}
+
 	return w
 }
 
@@ -152,6 +163,7 @@ func (p Placement) availability(f found, scope string) availability {
 	case f.state.expired, ours && slices.Contains(p.Leaving, f.state.Scope):
 		return hostFreedLater
 	}
+
 	return hostTaken
 }
 
@@ -167,11 +179,13 @@ func (p Placement) best(w hostChoice, answers map[string]found, promised map[str
 		} else if len(f.state.volumes) > 0 || f.err != nil {
 			rank++
 		}
+
 		if rank < lowest && promised[id] == "" && (w.data.missing == "" || !f.silent()) {
 			best = id
 			lowest = rank
 		}
 	}
+
 	return best
 }
 
@@ -186,10 +200,12 @@ func (p Placement) choose(
 			w.hosts = []string{w.data.home}
 		}
 	}
+
 	slices.SortStableFunc(requests, func(a, b hostChoice) int {
 		return cmp.Or(len(a.hosts)-len(b.hosts), strings.Compare(b.data.home, a.data.home))
 	})
 	choices = map[string]Choice{}
+
 	promised := map[string]string{}
 	var without, wanted []string
 	for _, w := range requests {
@@ -208,21 +224,27 @@ func (p Placement) choose(
 		default:
 			f := answers[best]
 			choices[w.scope] = Choice{
-				Host: best, Certain: f.err == nil, HasData: best == home, Loss: w.loss(best, f.state),
+				Host:    best,
+				Certain: f.err == nil,
+				HasData: best == home,
+				Loss:    w.loss(best, f.state),
 				Foreign: w.meetsOthers(Owner{p.App, p.origin.Environment, w.scope}, f.state),
 			}
 			promised[best] = w.scope
 		}
 	}
+
 	var holders []i18n.Text
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(wanted))) {
 		holders = append(holders, i18n.Textf("%s %s", id, p.holder(answers[id], promised[id])))
 	}
+
 	if without != nil {
 		shortages = append(shortages, i18n.Textf("no free host for %s; %s; add a host to %s, or remove what uses one; "+
 			"with one-server = true, a new environment runs all machines on one host",
 			strings.Join(without, ", "), i18n.Join("; ", holders...), keyHosts))
 	}
+
 	return choices, append(shortages, p.otherDeployments(answers, shortages != nil)...)
 }
 
@@ -246,10 +268,12 @@ func (p Placement) otherDeployments(answers map[string]found, short bool) (lines
 				"or end it with %s, which keeps the volumes", id, st.Scope,
 				shellword.Join("roboconf", "clean", "--at", at))
 		}
+
 		if line != "" && !slices.Contains(lines, line) {
 			lines = append(lines, line)
 		}
 	}
+
 	return lines
 }
 
@@ -264,13 +288,16 @@ func (p Placement) holder(f found, promised string) i18n.Text {
 	case l.Domain == p.Domain && l.App == p.App:
 		return i18n.Textf("serves %s", l.Scope)
 	}
+
 	text := i18n.Textf("serves %s of another deployment of %s", l.Scope, l.App)
 	if l.Origin.Environment != "" {
 		text = i18n.Textf("%s, in %s", text, l.Origin.Environment)
 	}
+
 	if l.Origin.Manager != "" {
 		text = i18n.Textf("%s, managed on %s", text, l.Origin.Manager)
 	}
+
 	return text
 }
 
@@ -295,5 +322,6 @@ func (s settings) candidates(answers []found, key target.Key, planned map[string
 			free = append(free, on)
 		}
 	}
+
 	return slices.Concat(own, chosen, free, others, leased)
 }

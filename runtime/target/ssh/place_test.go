@@ -48,12 +48,14 @@ func TestChoiceOfHosts(t *testing.T) {
 			s, _ := New().read(map[string]string{keyHosts: "one[ssd], two, three", key: value})
 			requests = append(requests, s.hostsFor(scope))
 		}
+
 		p := Placement{Domain: "here", App: "shop", Leaving: []string{"/old"}}
 		choices, shortages := p.choose(requests, tt.answers)
 		hosts := map[string]string{}
 		for scope, c := range choices {
 			hosts[scope] = fmt.Sprintf("{%s %t}", c.Host, c.Certain)
 		}
+
 		if got := fmt.Sprint(hosts, shortages); got != tt.want {
 			t.Errorf("%s:\n got %s\nwant %s", tt.machines, got, tt.want)
 		}
@@ -69,6 +71,7 @@ func TestCandidatesFollowThePlan(t *testing.T) {
 		for _, on := range s.candidates(make([]found, 4), target.Key{Scope: scope}, planned) {
 			got = append(got, on.ID())
 		}
+
 		if strings.Join(got, " ") != want {
 			t.Errorf("%s tries %q, want %s", scope, got, want)
 		}

@@ -22,20 +22,25 @@ func (h *Handler) Propose(_ context.Context, answers target.Answers) (target.Pro
 	p := target.Proposal{Questions: []target.Question{
 		{Topic: target.TopicHosts, Value: list, Choices: aliases(home(userConfig), 0)},
 	}}
+
 	hosts, err := targetkeys.ParseHosts(list)
 	if err != nil {
 		return p, i18n.Errorf("the list of hosts %w", err)
 	}
+
 	p.Questions = append(p.Questions, target.Question{Topic: target.TopicUser, Value: user, Optional: true})
+
 	if _, err := targetkeys.ParseHost(user + "@host"); err != nil && user != "" {
 		return p, i18n.Errorf("%q is not the name of an account", user)
 	}
+
 	if len(hosts) > 0 {
 		p.Settings = append(p.Settings, target.Setting{Key: keyHosts, Value: list})
 	}
 	if user != "" {
 		p.Settings = append(p.Settings, target.Setting{Key: keyUser, Value: user})
 	}
+
 	return p, nil
 }
 
@@ -52,12 +57,15 @@ func aliases(file string, depth int) (list []target.Choice) {
 	if err != nil || depth > maxIncludes {
 		return nil
 	}
+
 	var block []string // the names of the last Host
+
 	add := func(c target.Choice) {
 		if !slices.ContainsFunc(list, func(o target.Choice) bool { return o.Value == c.Value }) {
 			list = append(list, c)
 		}
 	}
+
 	for line := range strings.Lines(string(text)) {
 		switch keyword, words := configLine(line); keyword {
 		case "host":
@@ -83,6 +91,7 @@ func aliases(file string, depth int) (list []target.Choice) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -93,6 +102,7 @@ func configLine(line string) (keyword string, words []string) {
 	if len(words) < 2 {
 		return "", nil
 	}
+
 	return strings.ToLower(words[0]), words[1:]
 }
 
@@ -105,5 +115,6 @@ func included(patterns []string) (files []string) {
 		found, _ := filepath.Glob(home(pattern)) // a wrong pattern names none
 		files = append(files, found...)
 	}
+
 	return files
 }

@@ -59,14 +59,17 @@ func (h *Handler) ask(
 	ctx context.Context, s settings, to host, in io.Reader, command string, arguments ...string,
 ) (state, error) {
 	h.step(command)
+
 	c, err := h.connect(ctx, s, to)
 	if err != nil {
 		return state{}, err
 	}
+
 	if command == "status" {
 		if err := c.checkPassword(ctx, s.password); err != nil {
 			return state{}, i18n.Errorf("%s on %s: %w", command, to.ID(), err)
 		}
+
 		if text, _ := c.report(ctx, s); text != "" { // otherwise a new session says why
 			if st, err := parseStateOf(to, text); !errors.Is(err, ErrHidden) {
 				return st, err
@@ -74,14 +77,18 @@ func (h *Handler) ask(
 			c.endReporter(ctx) // the account may have got sudo since
 		}
 	}
+
 	term := fmt.Sprintf("term=%d\n", h.Term)
 	if s.foreign {
 		term = "term=\n"
 	}
+
 	text, err := c.runScript(ctx, s, in, term+script, command, arguments...)
+
 	if command == "take" || command == "end" { // the lease decides which account runs the script
 		c.endReporter(ctx)
 	}
+
 	var st state
 	if err == nil {
 		st, err = parseStateOf(to, text)
@@ -89,9 +96,11 @@ func (h *Handler) ask(
 	if st.superseded && command != "claim" {
 		err = target.ErrSuperseded
 	}
+
 	if err != nil {
 		return state{}, i18n.Errorf("%s on %s: %w", command, to.ID(), err)
 	}
+
 	return st, nil
 }
 
@@ -114,54 +123,72 @@ func parseState(text string) (st state, err error) {
 	if _, own, marked := strings.Cut(text, outputMark); marked {
 		text = own
 	}
+
 	for line := range strings.Lines(text) {
 		name, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "=")
 		switch name {
 		case "processor":
 			st.processor = value
+
 		case "address":
 			st.address = value
+
 		case "given":
 			st.given = value
+
 		case "identity":
 			st.identity = value
+
 		case "expired":
 			st.expired = true
+
 		case "hidden":
 			return st, ErrHidden
+
 		case "lacks":
 			st.lacks = value
+
 		case "lease":
 			st.leased = true
 			if err := json.Unmarshal([]byte(value), &st.lease); err != nil {
 				return st, i18n.Errorf("read the lease: %w", err)
 			}
+
 		case "volume":
 			v, err := parseVolume(value)
 			if err != nil {
 				return st, err
 			}
 			st.volumes = append(st.volumes, v)
+
 		case "agent":
 			st.agent = value
+
 		case "reason":
 			st.reason = value
+
 		case "has":
 			st.has = append(st.has, value)
+
 		case "term":
 			if _, err := fmt.Sscan(value, &st.term); err != nil {
 				return st, i18n.Errorf("read the term: %w", err)
 			}
+
 		case "superseded":
 			st.superseded = true
+
 		case "other":
 			st.other = true
+
 		case "failed":
 			st.failed = true
+
 		default:
 			st.facts.read(name, value)
 		}
 	}
+
 	return st, nil
 }
 
@@ -190,29 +217,36 @@ type scan struct {
 // that wait for the same hosts share them: otherwise n machines would ask n hosts n times.
 func (h *Handler) all(ctx context.Context, s settings) []found {
 	key := fmt.Sprint(s.hosts, s.user, s.identity, digestOf([]byte(s.password)))
+
 	h.mu.Lock()
 	next := h.scans[key]
 	if next == nil { // none that has not begun
 		next = &scan{done: make(chan struct{})}
 		h.scans[key] = next
+
 		turn := h.turns[key]
 		if turn == nil {
 			turn = new(sync.Mutex)
 			h.turns[key] = turn
 		}
+
 		go func() {
 			turn.Lock()
 			defer turn.Unlock()
+
 			h.mu.Lock()
 			delete(h.scans, key) // later callers need later answers
 			h.mu.Unlock()
+
 			next.answers = each(s.hosts, func(to host) found {
 				return h.runReadOnly(context.WithoutCancel(ctx), s, to, "status")
 			})
 			close(next.done)
 		}()
 	}
+
 	h.mu.Unlock()
+
 	select {
 	case <-next.done:
 		return next.answers
@@ -234,19 +268,23 @@ func (h *Handler) runReadOnly(ctx context.Context, s settings, to host, command 
 		limit = silentTimeout
 	}
 	h.mu.Unlock()
+
 	answer := make(chan found, 1)
 	go func() {
 		st, err := h.ask(ctx, s, to, nil, command, arguments...)
 		_, st.lost = h.findLost(to.ID(), st.lease)
 		answer <- found{st, err}
 	}()
+
 	select {
 	case f = <-answer:
 	case <-time.After(limit):
 		f.err = i18n.Errorf("ask %s: no answer within %s: %w", to.ID(), limit, context.DeadlineExceeded)
 	}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	h.silent[to.Address()] = f.silent()
 	return f
 }
@@ -263,6 +301,7 @@ func each[T any](hosts []host, do func(host) T) []T {
 			results[i] = do(to)
 		})
 	}
+
 	work.Wait()
 	return results
 }
@@ -278,6 +317,7 @@ func (h *Handler) program(ctx context.Context, s settings, processor string) (pr
 	if path == "" && name == ownProcessor {
 		path = s.agent
 	}
+
 	if path == "" && name != "" && h.FindAgent != nil {
 		command, err := h.FindAgent(ctx, name)
 		if err != nil {
@@ -286,13 +326,16 @@ func (h *Handler) program(ctx context.Context, s settings, processor string) (pr
 		path = command[0]
 		args = command[1:]
 	}
+
 	if path == "" {
 		return program{}, i18n.Errorf("%w, %s; set embedded.agent.%s", errNoProgram, processor, name)
 	}
+
 	text, err := ReadAgent(path)
 	if err != nil {
 		return program{}, err
 	}
+
 	return program{text, digestOf(text), args}, nil
 }
 
@@ -312,6 +355,7 @@ func ReadAgent(path string) ([]byte, error) {
 	if !bytes.HasPrefix(text, []byte("\x7fELF")) && !bytes.HasPrefix(text, []byte("#!")) {
 		return nil, i18n.Errorf("read the agent: %s is no program for Linux", path)
 	}
+
 	return text, nil
 }
 

@@ -27,41 +27,52 @@ func (c *connection) report(ctx context.Context, s settings) (text string, err e
 	case <-ctx.Done():
 		return "", ctx.Err()
 	}
+
 	question := "status; echo\n"
 	begun := r.session != nil
+
 	if r.session == nil {
 		if c.scarce.Load() {
 			return "", nil
 		}
+
 		line, prefix := s.call(`exec sh -s "$@"`, "status")
 		if err := r.open(c.client, line); err != nil {
 			return "", err
 		}
+
 		question = prefix + script + "echo\n" // the script ends with a status
 	}
+
 	defer func() {
 		if err != nil {
 			_ = r.session.Close()
 			r.session = nil
 		}
 	}()
+
 	session := r.session
 	defer context.AfterFunc(ctx, func() { _ = session.Close() })()
+
 	if _, err = io.WriteString(r.in, question); err != nil {
 		return "", err
 	}
+
 	for {
 		line, err := r.out.ReadString('\n')
 		if err != nil {
 			return "", err
 		}
+
 		if !begun { // start-up files of the account may print anything, also an empty line
 			begun = strings.HasSuffix(line, outputMark)
 			continue
 		}
+
 		if line == "\n" {
 			return text, nil
 		}
+
 		text += line
 	}
 }
@@ -75,6 +86,7 @@ func (c *connection) endReporter(ctx context.Context) {
 	case <-ctx.Done():
 		return
 	}
+
 	if r.session != nil {
 		_ = r.session.Close() // it may be lost
 		r.session = nil
@@ -88,6 +100,7 @@ func (r *reporter) open(client *ssh.Client, command string) error {
 	if err != nil {
 		return err
 	}
+
 	in, err := session.StdinPipe()
 	var out io.Reader
 	if err == nil {
@@ -96,12 +109,15 @@ func (r *reporter) open(client *ssh.Client, command string) error {
 	if err == nil {
 		err = session.Start(command)
 	}
+
 	if err != nil {
 		_ = session.Close()
 		return err
 	}
+
 	r.session = session
 	r.in = in
 	r.out = bufio.NewReader(out)
+
 	return nil
 }

@@ -27,12 +27,15 @@ func (h *Handler) MissesSudo(ctx context.Context, properties map[string]string, 
 	if at < 0 || s.pretend || r.Err("", "") != nil {
 		return false
 	}
+
 	h.mu.Lock()
 	silent := h.silent[s.hosts[at].Address()]
 	h.mu.Unlock()
+
 	if silent {
 		return false
 	}
+
 	answer := make(chan string, 1)
 	go func() { // it is not cancelled after the timeout, because others share the connection
 		text := ""
@@ -42,6 +45,7 @@ func (h *Handler) MissesSudo(ctx context.Context, properties map[string]string, 
 		}
 		answer <- text
 	}()
+
 	select {
 	case text := <-answer:
 		return strings.Contains(text, missedMark)

@@ -54,6 +54,7 @@ func (r route) accounts(to host, named string) []string {
 	case r.redirects(to):
 		return []string{r.server.User, defaultAccount}
 	}
+
 	return []string{defaultAccount, r.server.User}
 }
 
@@ -64,26 +65,32 @@ func (s settings) route(ctx context.Context, to host) route {
 		r.asked = given
 		r.given = true
 	}
+
 	r.asked.User = cmp.Or(to.User, s.user, r.asked.User)
 	r.server = r.asked
+
 	// ssh puts both into the shell commands of its configuration, and a target may be that of others.
 	if !runsSSH || strings.ContainsAny(r.asked.Name+r.asked.User, "`$;&|<>(){}\\'\" \t\r\n") {
 		return r
 	}
+
 	var out, complaints bytes.Buffer
 	cmd := exec.CommandContext(ctx, "ssh", append([]string{"-G", "-T"}, r.destination(r.asked.User)...)...)
 	cmd.Stdout = &out
 	cmd.Stderr = &complaints
 	cmd.WaitDelay = time.Second
+
 	if cmd.Run() != nil {
 		r.refusal, _, _ = strings.Cut(strings.TrimSpace(complaints.String()), "\n")
 		return r
 	}
+
 	r.options = map[string][]string{}
 	for line := range strings.Lines(out.String()) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
 		r.options[name] = append(r.options[name], value)
 	}
+
 	r.server.User = cmp.Or(r.option("user"), r.server.User)
 	r.server.Name, r.server.Port = cmp.Or(r.option("hostname"), r.server.Name), cmp.Or(r.option("port"), r.server.Port)
 	return r
@@ -95,9 +102,11 @@ func (r route) destination(account string) []string {
 	if account != "" {
 		args = append(args, "-l", account)
 	}
+
 	if r.asked.HasPort {
 		args = append(args, "-p", r.asked.Port)
 	}
+
 	return append(args, "--", r.asked.Name)
 }
 
@@ -106,11 +115,13 @@ func inMovedHome(files ...string) (found []string) {
 	if me, err := user.Current(); err == nil && me.HomeDir == os.Getenv("HOME") {
 		return nil
 	}
+
 	for _, file := range files {
 		if _, err := os.Stat(home(file)); err == nil {
 			found = append(found, home(file))
 		}
 	}
+
 	return found
 }
 
@@ -129,15 +140,18 @@ func (r route) proxyCommand(account string) []string {
 			"%%", "%", "%h", r.server.Name, "%p", r.server.Port, "%r", account, "%n", r.asked.Name)
 		return []string{"/bin/sh", "-c", "exec " + tokens.Replace(command)}
 	}
+
 	args := slices.Concat([]string{"ssh", "-o", "BatchMode=yes", "-W", r.server.Address()}, configArguments())
 	last := r.option("proxyjump")
 	if at := strings.LastIndexByte(last, ','); at >= 0 {
 		args = append(args, "-J", last[:at])
 		last = last[at+1:]
 	}
+
 	if name, bracketed := strings.CutPrefix(last, "["); bracketed && strings.Count(name, ":") < 2 {
 		last = strings.Replace(name, "]", "", 1) // ssh -G prints IPv4 addresses so too
 	}
+
 	return append(args, "--", "ssh://"+strings.TrimPrefix(last, "ssh://"))
 }
 
@@ -150,19 +164,23 @@ func (r route) open(ctx context.Context, account, agent string) (conn net.Conn, 
 			return ""
 		}, err
 	}
+
 	near, far := net.Pipe()
 	proxy, err := startChild("", agent, far, r.proxyCommand(account)...)
 	if err != nil {
 		return nil, nil, i18n.Errorf("start the proxy: %w", err)
 	}
+
 	go func() {
 		_, _ = io.Copy(proxy.input, far)
 		proxy.stop()
 	}()
+
 	go func() {
 		<-proxy.done
 		_ = far.Close()
 	}()
+
 	return near, func() string {
 		_ = near.Close()
 		return proxy.stop()
@@ -177,16 +195,19 @@ func Routes(ctx context.Context, properties map[string]string) map[string]string
 	me, _ := user.Current()
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
+
 	for i, r := range each(s.hosts, func(to host) route { return s.route(ctx, to) }) {
 		to := s.hosts[i]
 		account := ""
 		if cmp.Or(to.User, s.user) == "" && r.server.User != "" {
 			account = r.server.User + "@"
 		}
+
 		ownAccount := me != nil && me.Username == r.server.User // it would differ for each user of the environment
 		if !r.given && (r.redirects(to) || (account != "" && !ownAccount)) {
 			routes[strings.TrimSuffix(keyRoute, "<host>")+to.ID()] = account + r.server.Address()
 		}
 	}
+
 	return routes
 }

@@ -17,10 +17,12 @@ func (h *Handler) Run(
 	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return "", err
 	}
+
 	c, err := h.connect(ctx, s, s.hosts[0])
 	if err != nil {
 		return "", failure(op, target.Spec{}, err)
 	}
+
 	text, err := c.runScript(ctx, s, nil, "shift 2\nprintf '"+outputMark+"'\n"+script, "run", arguments...)
 	_, text, _ = strings.Cut(text, outputMark)
 	return text, failure(op, target.Spec{}, err)

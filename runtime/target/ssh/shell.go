@@ -31,34 +31,42 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t Terminal, comma
 	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil {
 		return 0, err
 	}
+
 	on, _, err := h.locate(ctx, s, spec)
 	if err != nil {
 		return 0, failure(op, spec, err)
 	}
+
 	c, err := h.connect(ctx, s, on)
 	if err != nil {
 		return 0, failure(op, spec, err)
 	}
+
 	line, prefix, err := c.shellCommand(ctx, s, command)
 	if err != nil {
 		return 0, failure(op, spec, err)
 	}
+
 	session, err := c.session(ctx)
 	if err != nil {
 		return 0, failure(op, spec, err)
 	}
 	defer session.Close()
 	defer context.AfterFunc(ctx, func() { _ = session.Close() })()
+
 	session.Stdout = t.Out
 	session.Stderr = t.Err
+
 	input, err := session.StdinPipe()
 	if err != nil {
 		return 0, failure(op, spec, err)
 	}
+
 	go func() { // ends with the input or the session, because a read from a terminal cannot be cancelled
 		_, _ = io.Copy(input, io.MultiReader(strings.NewReader(prefix), t.In))
 		_ = input.Close()
 	}()
+
 	if t.Size != nil {
 		width, height := t.Size()
 		if err := session.RequestPty("xterm-256color", height, width, ssh.TerminalModes{}); err != nil {
@@ -68,10 +76,12 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t Terminal, comma
 		defer close(ended)
 		go resize(session, t, ended)
 	}
+
 	err = session.Run(line)
 	if code := (*ssh.ExitError)(nil); errors.As(err, &code) {
 		return code.ExitStatus(), nil
 	}
+
 	return 0, failure(op, spec, err)
 }
 
@@ -89,6 +99,7 @@ func (c *connection) shellCommand(ctx context.Context, s settings, command []str
 	default:
 		return shellword.Remote(command...), "", nil
 	}
+
 	return line, prefix, c.checkPassword(ctx, s.password)
 }
 

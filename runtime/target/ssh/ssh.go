@@ -95,8 +95,12 @@ func New() *Handler { return NewWith(Options{}) }
 // NewWith returns a handler for a deployment.
 func NewWith(o Options) *Handler {
 	return &Handler{step: func(string) {}, pool: &pool{
-		Options: o, conns: map[string]*connection{}, accounts: map[string]string{}, scans: map[string]*scan{},
-		turns: map[string]*sync.Mutex{}, silent: map[string]bool{},
+		Options:  o,
+		conns:    map[string]*connection{},
+		accounts: map[string]string{},
+		scans:    map[string]*scan{},
+		turns:    map[string]*sync.Mutex{},
+		silent:   map[string]bool{},
 	}}
 }
 
@@ -112,15 +116,21 @@ func (h *Handler) Describe() target.Description {
 	d := target.Description{Handler: Name, Help: about.Does.String(), Properties: []target.Property{target.Waits()}}
 	for _, k := range about.Keys {
 		d.Properties = append(d.Properties, target.Property{
-			Key: k.Name, Type: k.TypeName(), Default: k.Default, Help: k.Does.String(), Required: k.Required,
-			Secret: k.Secret,
+			Key:      k.Name,
+			Type:     k.TypeName(),
+			Default:  k.Default,
+			Help:     k.Does.String(),
+			Required: k.Required,
+			Secret:   k.Secret,
 		})
 	}
+
 	d.Properties = append(d.Properties, target.Property{
 		Key:  keyPorts,
 		Type: "list",
 		Help: "The ports that the model publishes.",
 	})
+
 	return d
 }
 
@@ -174,23 +184,30 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		password:  r.Text(PasswordKey),
 		published: publishedPorts(r.Text(keyPorts)),
 	}
+
 	if strings.ContainsAny(s.password, "\r\n") {
 		r.Wrong(PasswordKey, "must be one line")
 	}
+
 	delete(s.agents, "args") // it looks like a processor
+
 	for key, text := range targetkeys.Refusals(Name, properties) {
 		r.Wrong(key, text)
 	}
+
 	s.hosts, _ = targetkeys.ParseHosts(r.Text(keyHosts)) // its error is among the refusals
 	_ = r.Bool(keyInstall)                               // only true is valid
+
 	for _, file := range r.List(keyKnownHosts) {
 		s.known = append(s.known, home(file))
 	}
+
 	for _, v := range targetkeys.VolumesOf(properties) {
 		if !s.pretend {
 			s.folders = append(s.folders, v.Folder)
 		}
 	}
+
 	_ = r.Text(keyConfigDir) // of the historical agent; ours has its settings beside it
 	return s, r
 }

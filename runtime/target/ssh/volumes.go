@@ -40,9 +40,11 @@ func parseVolume(text string) (v Volume, err error) {
 	if err := json.Unmarshal([]byte(record), &v); err != nil {
 		return v, i18n.Errorf("read the record of a volume: %w", err)
 	}
+
 	if v.Version > ledgerVersion {
 		return v, i18n.Errorf("a later release has recorded the volume %s; upgrade roboconf", v.Folder)
 	}
+
 	v.found = origin != "made"
 	return v, nil
 }
@@ -78,6 +80,7 @@ func (o Options) volumesOf(s settings, host string, key target.Key, since time.T
 			Since:   since.UTC(),
 		})
 	}
+
 	return list
 }
 
@@ -86,16 +89,19 @@ func (h *Handler) recordVolumes(ctx context.Context, s settings, on host, st sta
 	if len(s.folders) == 0 {
 		return nil
 	}
+
 	l, err := h.readLedger()
 	if err != nil {
 		return err
 	}
+
 	owner := h.owner(key)
 	last, _ := latest(owner, slices.Concat(st.volumes, l.Volumes))
 	since := last.Since
 	if last.Host != on.ID() || l.moveOf(key.App, key.Scope) != "" {
 		since = slices.MaxFunc([]time.Time{time.Now(), since.Add(time.Second)}, time.Time.Compare)
 	}
+
 	volumes := h.volumesOf(s, on.ID(), key, since)
 	for _, v := range volumes {
 		same := func(has Volume) bool { return has.is(v) && has.Domain == v.Domain && has.Since.Equal(since) }
@@ -103,10 +109,12 @@ func (h *Handler) recordVolumes(ctx context.Context, s settings, on host, st sta
 		if err == nil && !slices.ContainsFunc(st.volumes, same) {
 			_, err = h.ask(ctx, s, on, nil, "keep", key.Token(), digestOf([]byte(v.Folder)), v.Folder, string(record))
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return h.changeLedger(func(l *ledger) {
 		l.Volumes = append(slices.DeleteFunc(l.Volumes, func(v Volume) bool { return v.Owner == owner }), volumes...)
 		l.Moves = slices.DeleteFunc(l.Moves, func(m move) bool { return m.App == key.App && m.Scope == key.Scope })
@@ -137,6 +145,7 @@ func (h *Handler) FreeVolumes(ctx context.Context, properties map[string]string,
 	if err := errors.Join(err, r.Err("list the volumes", "")); err != nil {
 		return nil, err
 	}
+
 	var list []Volume
 	silent := target.Unanswered{}
 	for i, f := range h.all(ctx, s) {
@@ -144,12 +153,14 @@ func (h *Handler) FreeVolumes(ctx context.Context, properties map[string]string,
 		if f.err != nil {
 			silent[id] = f.err
 		}
+
 		for _, v := range known {
 			if f.err != nil && v.Host == id {
 				v.Stays = "its host does not answer"
 				list = append(list, v)
 			}
 		}
+
 		for _, v := range f.state.volumes {
 			if v.App == app && v.Environment == h.Origin.Environment && !f.state.uses(v) {
 				v.Stays = f.state.protects(v)
@@ -157,9 +168,11 @@ func (h *Handler) FreeVolumes(ctx context.Context, properties map[string]string,
 			}
 		}
 	}
+
 	if list == nil && len(silent) == len(s.hosts) {
 		return nil, failure("list the volumes", target.Spec{}, silent)
 	}
+
 	return list, nil
 }
 
@@ -172,9 +185,11 @@ func (st state) protects(v Volume) i18n.Text {
 			return i18n.Textf("it shares files with %s of %s in %s", other.Scope, other.App, other.Environment)
 		}
 	}
+
 	if v.found {
 		return "the folder had files before it was recorded as a volume; delete them on the host"
 	}
+
 	return ""
 }
 
@@ -185,11 +200,13 @@ func (h *Handler) RemoveVolume(ctx context.Context, properties map[string]string
 	if v.Stays != "" {
 		return i18n.Errorf(v.Stays)
 	}
+
 	s, _ := h.read(properties) // FreeVolumes has checked them
 	on, err := s.hostWithID(v.Host)
 	if err != nil {
 		return err
 	}
+
 	st, err := h.ask(ctx, s, on, nil, "status")
 	if err != nil {
 		return err
@@ -197,15 +214,19 @@ func (h *Handler) RemoveVolume(ctx context.Context, properties map[string]string
 	if st.uses(v) || !slices.ContainsFunc(st.volumes, v.is) {
 		return errVolumeUsed
 	}
+
 	token := ""
 	s.foreign = true
+
 	if st.leased {
 		token = st.Token()
 	}
+
 	if st, err = h.ask(ctx, s, on, nil, "drop", token, digestOf([]byte(v.Folder)), v.Folder); err != nil {
 		return err
 	} else if st.other {
 		return errVolumeUsed
 	}
+
 	return h.changeLedger(func(l *ledger) { l.Volumes = slices.DeleteFunc(l.Volumes, v.is) })
 }

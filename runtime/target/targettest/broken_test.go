@@ -38,6 +38,7 @@ var creations atomic.Int64
 
 func (b *broken) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	given := s
+
 	switch b.bug {
 	case "makes a second machine":
 		s.Key.Gen += 100 * int(creations.Add(1)-1)
@@ -46,8 +47,10 @@ func (b *broken) Create(ctx context.Context, s target.Spec) (target.Machine, err
 	case "has a memory":
 		b.mine.Store(s.Key, true)
 	}
+
 	m, err := b.Handler.Create(ctx, s)
 	m.Key = given.Key
+
 	var e *target.Error
 	if errors.As(err, &e) {
 		switch b.bug {
@@ -57,6 +60,7 @@ func (b *broken) Create(ctx context.Context, s target.Spec) (target.Machine, err
 			e.Err = fmt.Errorf("%w: %s", e.Err, given.UserData)
 		}
 	}
+
 	return m, err
 }
 
@@ -78,6 +82,7 @@ func (b *broken) Advance(ctx context.Context, s target.Spec, seen target.Machine
 			Err:   errors.New("it stopped"),
 		}
 	}
+
 	return b.Handler.Advance(ctx, s, seen)
 }
 
@@ -100,6 +105,7 @@ func (b *broken) Destroy(ctx context.Context, s target.Spec) error {
 			}
 		}
 	}
+
 	return b.Handler.Destroy(ctx, s)
 }
 
@@ -114,6 +120,7 @@ func (b *broken) List(ctx context.Context, properties map[string]string, domain 
 		}
 		return all, err
 	}
+
 	return b.Handler.List(ctx, properties, domain)
 }
 
@@ -132,6 +139,7 @@ func (b *broken) Probe(ctx context.Context, properties map[string]string) error 
 		})
 		return err
 	}
+
 	return b.Handler.Probe(ctx, properties)
 }
 
@@ -167,10 +175,12 @@ func TestContractFindsBugs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, bug := range slices.Sorted(maps.Keys(bugs)) {
 		t.Run(bug, func(t *testing.T) {
 			cmd := exec.Command(self, "-test.run=^TestFixture$", "-test.timeout=60s")
 			cmd.Env = append(os.Environ(), bugVariable+"="+bug, "GORACE=atexit_sleep_ms=0")
+
 			out, err := cmd.CombinedOutput()
 			found := slices.ContainsFunc(strings.Split(string(out), "\n"), func(l string) bool {
 				return strings.Contains(l, "--- FAIL: TestFixture/") && strings.Contains(l, bugs[bug])

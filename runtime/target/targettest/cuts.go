@@ -18,10 +18,13 @@ func restarts(b *bench) {
 	if err != nil || m.Phase != target.Running {
 		b.Fatalf("with a new handler for each call, the machine is %s: %v", m.Phase, err)
 	}
+
 	b.list(1)
+
 	if m, err = target.Converge(b.ctx(), forgetful, s, target.Gone, b.Options); err != nil || m.Phase != target.Absent {
 		b.Fatalf("with a new handler for each call, the machine is %s at the end: %v", m.Phase, err)
 	}
+
 	b.nothingLeft()
 }
 
@@ -40,6 +43,7 @@ func cuts(b *bench) {
 				if b.FewCuts {
 					n += n / 4 * 2
 				}
+
 				if n >= tooManySteps {
 					t.Fatalf("%s has more than %d steps", c.op, tooManySteps)
 				}
@@ -54,19 +58,23 @@ func cuts(b *bench) {
 // cut reports whether the process died before the operation ended.
 func (b *bench) cut(n int, op Op, goal target.Goal) bool {
 	b.Helper()
+
 	s := b.spec(fmt.Sprintf("/vm%d", n), 1)
 	switch op {
 	case OpAdvance:
 		if _, err := b.New(b.T).Create(b.ctx(), s); err != nil {
 			b.Fatalf("cut %d: create: %v", n, err)
 		}
+
 		if b.Stop != nil {
 			b.up(s)
 			b.Stop(b.T, s)
 		}
+
 	case OpDestroy:
 		b.up(s)
 	}
+
 	died := b.Dying(b.T, n, op, s)
 	m, err := b.New(b.T).Observe(b.ctx(), s)
 	if err != nil {
@@ -75,14 +83,18 @@ func (b *bench) cut(n int, op Op, goal target.Goal) bool {
 	if m.Phase != target.Absent && m.Phase != target.Unknown && m.Phase != target.Deleting {
 		b.list(1) // a visible machine must also be found by its labels, unless it may be gone before the list is made
 	}
+
 	if goal == target.Up {
 		b.up(s)
 		b.list(1)
 	}
+
 	b.down(s)
 	b.nothingLeft()
+
 	if b.Failed() {
 		b.Fatalf("cut %d of %s", n, op)
 	}
+
 	return died
 }

@@ -19,11 +19,13 @@ func describes(b *bench) {
 	if d.Handler == "" || d.Handler != strings.ToLower(d.Handler) {
 		b.Errorf("a handler is called by a word in lower case, not %q", d.Handler)
 	}
+
 	seen := map[string]bool{}
 	for _, p := range d.Properties {
 		if p.Type == "" || p.Help == "" {
 			b.Errorf("the property %s lacks its type or its help", p.Key)
 		}
+
 		for _, key := range append([]string{p.Key}, p.Aliases...) {
 			if seen[key] {
 				b.Errorf("the property %s is described twice", key)
@@ -31,6 +33,7 @@ func describes(b *bench) {
 			seen[key] = true
 		}
 	}
+
 	for key := range b.Properties {
 		common := key == target.ConnectKey || key == target.AllowKey || strings.HasPrefix(key, "machine.")
 		if !common && !slices.ContainsFunc(d.Properties, func(p target.Property) bool { return covers(p, key) }) {
@@ -52,26 +55,32 @@ var reading = []string{"Text", "Bool", "Int", "Seconds", "List", "OneOf", "Famil
 // undescribed ones. An index expression on properties would bypass it.
 func readsNothingElse(b *bench) {
 	d := b.New(b.T).Describe()
+
 	files, err := filepath.Glob(filepath.Join(b.Sources, "*.go"))
 	if err != nil || len(files) == 0 {
 		b.Fatalf("no sources in %q: %v", b.Sources, err)
 	}
+
 	set := token.NewFileSet()
 	parsed := []*ast.File{}
 	for _, file := range files {
 		if strings.HasSuffix(file, "_test.go") {
 			continue
 		}
+
 		text, err := os.ReadFile(file)
 		if err != nil {
 			b.Fatal(err)
 		}
+
 		f, err := parser.ParseFile(set, file, text, 0)
 		if err != nil {
 			b.Fatal(err)
 		}
+
 		parsed = append(parsed, f)
 	}
+
 	constants := texts(parsed)
 	read := 0
 	for _, f := range parsed {
@@ -81,23 +90,29 @@ func readsNothingElse(b *bench) {
 				if strings.EqualFold(last(n.X), "properties") {
 					b.Errorf("%s: a property is read without target.Reader", set.Position(n.Pos()))
 				}
+
 			case *ast.CallExpr:
 				sel, ok := n.Fun.(*ast.SelectorExpr)
 				if !ok || last(sel.X) == "i18n" || len(n.Args) == 0 || !slices.Contains(reading, sel.Sel.Name) {
 					return true
 				}
+
 				key, known := value(n.Args[0], constants)
 				if !known {
 					return true // another method of that name
 				}
+
 				read++
+
 				if !slices.ContainsFunc(d.Properties, func(p target.Property) bool { return p.Key == key }) {
 					b.Errorf("%s: the property %s is read, not described", set.Position(n.Pos()), key)
 				}
 			}
+
 			return true
 		})
 	}
+
 	if read == 0 && len(d.Properties) > 0 {
 		b.Errorf("properties are described, yet none is read in %s", b.Sources)
 	}
@@ -128,9 +143,11 @@ func texts(files []*ast.File) map[string]string {
 					}
 				}
 			}
+
 			return true
 		})
 	}
+
 	return all
 }
 
@@ -143,6 +160,7 @@ func value(e ast.Expr, constants map[string]string) (string, bool) {
 		text, known := constants[e.Name]
 		return text, known
 	}
+
 	return "", false
 }
 
@@ -154,6 +172,7 @@ func refuses(b *bench) {
 			b.Errorf("the properties of the fixture: %+v", f)
 		}
 	}
+
 	for _, p := range d.Properties {
 		bad := maps.Clone(b.Properties)
 		key := strings.NewReplacer("<phase>", "creating", "<NAME>", "NAME", "<volume>", "data").Replace(p.Key)
@@ -168,17 +187,20 @@ func refuses(b *bench) {
 		default:
 			continue
 		}
+
 		if !slices.ContainsFunc(h.Check(bad), func(f target.Finding) bool {
 			return f.Key == key &&
 				f.Severe && f.Text != ""
 		}) {
 			b.Errorf("Check does not say that %s = %q is wrong: %+v", key, bad[key], h.Check(bad))
 		}
+
 		s := b.spec("/vm", 1)
 		s.Properties = bad
 		_, err := target.Converge(b.ctx(), h, s, target.Up, b.Options)
 		b.wantClass(err, target.Invalid, s.Key.Scope)
 	}
+
 	b.nothingLeft()
 }
 

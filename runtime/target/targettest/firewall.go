@@ -13,14 +13,17 @@ import (
 // unusedShared returns what the machines of the tests shared, and what none of them uses any more.
 func (b *bench) unusedShared() []target.Leftover {
 	b.Helper()
+
 	cleaner, ok := b.New(b.T).(target.Cleaner)
 	if !ok || (!b.Shares && !target.OverSSH(b.Properties)) {
 		return nil
 	}
+
 	all, err := cleaner.Leftovers(b.ctx(), b.Properties, "")
 	if err != nil {
 		b.Fatalf("list the leftovers: %v", err)
 	}
+
 	return slices.DeleteFunc(all, func(l target.Leftover) bool {
 		return l.Key.Scope != "" || !strings.HasPrefix(l.Key.Domain, b.domain())
 	})
@@ -61,12 +64,15 @@ func firewalls(b *bench) {
 	db := b.publishing("/db", "", "192.0.2.0/24")
 	first := b.up(web)
 	second := b.up(db)
+
 	b.wantOpen(first, "22 from 192.0.2.0/24", "53/udp from 192.0.2.0/24", "80 from 192.0.2.0/24")
 	b.wantOpen(second, "22 from 192.0.2.0/24")
 	b.down(db)
+
 	if unused := b.unusedShared(); slices.ContainsFunc(unused, func(l target.Leftover) bool { return l.Kept }) {
 		b.Errorf("what machines share is kept: %+v", unused)
 	}
+
 	b.removeShared()
 	b.wantOpen(first, "22 from 192.0.2.0/24", "53/udp from 192.0.2.0/24", "80 from 192.0.2.0/24")
 	b.down(web)
@@ -92,22 +98,27 @@ func firewallCuts(b *bench) {
 		before := len(b.Left(b.T))
 		changed := b.publishing("/web", "443:443", "198.51.100.7")
 		changed.ID = m.ID
+
 		died := b.Dying(b.T, n, OpRelabel, changed)
 		b.until("the change", func() error { return Do(b.ctx(), b.New(b.T), OpRelabel, changed) })
 		b.wantOpen(m, "22 from 198.51.100.7/32", "443 from 198.51.100.7/32")
+
 		if left := b.Left(b.T); len(left) > before {
 			b.Errorf("there were %d resources, now there are %q", before, left)
 		}
+
 		b.down(changed)
 		b.nothingLeft()
 		return died
 	})
+
 	b.eachCut(OpClean, func(b *bench, n int) bool {
 		s := b.publishing("/web", "80:80", "192.0.2.0/24")
 		b.up(s)
 		b.down(s)
 		died := b.Dying(b.T, n, OpClean, s)
 		b.nothingLeft()
+
 		return died
 	})
 }

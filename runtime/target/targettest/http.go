@@ -39,11 +39,13 @@ func (m *mortal) RoundTrip(r *http.Request) (*http.Response, error) {
 	if m.left.Add(-1) < 0 {
 		return nil, errDied
 	}
+
 	answer, err := m.RoundTripper.RoundTrip(r)
 	if m.left.Add(-1) < 0 && err == nil {
 		_ = answer.Body.Close()
 		return nil, errDied
 	}
+
 	return answer, err
 }
 
@@ -53,13 +55,16 @@ func DoUntilRequest(
 	t *testing.T, h target.Handler, client *http.Client, isStep func(*http.Request) bool, n int, op Op, s target.Spec,
 ) (died bool) {
 	t.Helper()
+
 	m := &mortal{RoundTripper: client.Transport, isStep: isStep}
 	m.left.Store(int32(n))
 	client.Transport = m
+
 	err := Do(t.Context(), h, op, s)
 	died = m.left.Load() < 0
 	if !died && err != nil {
 		t.Errorf("%s: %v", op, err)
 	}
+
 	return died
 }

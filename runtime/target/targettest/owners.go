@@ -15,6 +15,7 @@ func (b *bench) in(environment string, properties map[string]string) target.Spec
 	if b.AtOnce > 0 { // volumes belong to the environment
 		environment = s.Key.Domain
 	}
+
 	s.Origin.Environment = environment
 	s.Properties = properties
 	return s
@@ -32,17 +33,21 @@ func sparesMachines(b *bench) {
 	staging := b.in("staging", b.Properties)
 	production.ID = b.up(production).ID
 	b.dropFilters()
+
 	staging.ID = b.up(staging).ID
 	listed, err := b.New(b.T).List(b.ctx(), b.Properties, staging.Key.Domain)
 	if err != nil || len(listed) != 1 || listed[0].Key != staging.Key || staging.ID == production.ID {
 		b.Fatalf("staging has the machines %+v, %v; production has %s", listed, err, production.ID)
 	}
+
 	b.down(staging)
 	staging.ID = production.ID
 	_ = b.New(b.T).Destroy(b.ctx(), staging) // it may refuse
+
 	if m, err := b.New(b.T).Observe(b.ctx(), production); err != nil || m.Phase != target.Running {
 		b.Errorf("the machine of production is %+v, %v", m, err)
 	}
+
 	b.down(production)
 	b.nothingLeft()
 }
@@ -50,14 +55,17 @@ func sparesMachines(b *bench) {
 // keptVolumes returns the leftovers of a deployment that are kept. It waits until there are as many as expected.
 func (b *bench) keptVolumes(of target.Spec, want int) (kept []target.Leftover) {
 	b.Helper()
+
 	b.until(fmt.Sprintf("%d kept volumes of %s", want, of.Key.Domain), func() (err error) {
 		kept, err = b.New(b.T).(target.Cleaner).Leftovers(b.ctx(), of.Properties, of.Key.Domain)
 		kept = slices.DeleteFunc(kept, func(l target.Leftover) bool { return !l.Kept })
 		if err == nil && len(kept) != want {
 			err = fmt.Errorf("there are %+v", kept)
 		}
+
 		return err
 	})
+
 	return kept
 }
 
@@ -75,20 +83,24 @@ func sparesVolumes(b *bench) {
 	b.down(production)
 	kept := b.keptVolumes(production, 1)[0]
 	b.dropFilters()
+
 	for gen, properties := range []map[string]string{b.Properties, b.KeptVolume} {
 		staging := b.in("staging", properties)
 		staging.Key.Gen += gen
 		b.up(staging)
 		b.down(staging)
 	}
+
 	staging := b.in("staging", b.KeptVolume)
 	own := b.keptVolumes(staging, 1)[0]
 	b.remove(target.Leftover{Key: own.Key, Kind: kept.Kind, ID: kept.ID})
 	b.remove(own)
 	b.keptVolumes(staging, 0)
+
 	if still := b.keptVolumes(production, 1)[0]; still.ID != kept.ID || own.ID == kept.ID {
 		b.Errorf("production had the volume %s and has %s; staging had %s", kept.ID, still.ID, own.ID)
 	}
+
 	b.remove(kept)
 	b.nothingLeft()
 }
@@ -97,17 +109,21 @@ func sparesVolumes(b *bench) {
 // that it knows must include the given one.
 func (b *bench) volumeFor(s target.Spec, known string) string {
 	b.Helper()
+
 	plan, err := b.New(b.T).(target.VolumeKeeper).Volumes(b.ctx(), s)
 	if err != nil || len(plan.Wanted) != 1 {
 		b.Fatalf("the volumes of %s are %+v, %v", s, plan, err)
 	}
+
 	isKnown := func(v target.Volume) bool { return strings.EqualFold(v.ID, known) && v.Kept && !v.Created.IsZero() }
 	if known != "" && !slices.ContainsFunc(plan.Stored, isKnown) {
 		b.Errorf("%s is not among %+v", known, plan.Stored)
 	}
+
 	if plan.Wanted[0].Existing == nil {
 		return ""
 	}
+
 	return plan.Wanted[0].Existing.ID
 }
 

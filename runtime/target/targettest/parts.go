@@ -15,24 +15,30 @@ import (
 func comesUp(b *bench) {
 	s := b.spec("/vm", 1)
 	told := 0
+
 	kept := ""
 	o := b.Options
 	o.Created = func(m target.Machine) error {
 		kept = m.ID
 		return nil
 	}
+
 	o.Tell = func(target.Progress) { told++ }
+
 	m, err := target.Converge(b.ctx(), b.New(b.T), s, target.Up, o)
 	if err != nil || m.Phase != target.Running {
 		b.Fatalf("the machine is %s: %v", m.Phase, err)
 	}
+
 	if kept != m.ID || told < 3 {
 		b.Errorf("the id that was told is %q, the machine's is %q; %d steps were told", kept, m.ID, told)
 	}
+
 	again := b.up(s)
 	if again.ID != m.ID || again.Address != m.Address {
 		b.Errorf("the same machine is %+v, then %+v", m, again)
 	}
+
 	b.down(s)
 	b.nothingLeft()
 }
@@ -44,20 +50,25 @@ func createdTwice(b *bench) {
 	if err != nil {
 		b.Fatalf("create: %v", err)
 	}
+
 	second, err := b.New(b.T).Create(ctx, s)
 	if err != nil {
 		b.Fatalf("create again: %v", err)
 	}
+
 	m := b.up(s)
+
 	third, err := b.New(b.T).Create(ctx, s)
 	if err != nil {
 		b.Fatalf("create what runs: %v", err)
 	}
+
 	for _, other := range []target.Machine{second, m, third} {
 		if first.ID == "" || other.ID != first.ID {
 			b.Errorf("one key gave the machines %q, %q", first.ID, other.ID)
 		}
 	}
+
 	b.list(1)
 	b.down(s)
 	b.nothingLeft()
@@ -67,6 +78,7 @@ func createdAtOnce(b *bench) {
 	const callers = 8
 	s := b.spec("/vm", 1)
 	ctx := b.ctx()
+
 	handlers := []target.Handler{b.New(b.T), b.New(b.T)}
 	ids := make([]string, callers)
 	errs := make([]error, callers)
@@ -78,6 +90,7 @@ func createdAtOnce(b *bench) {
 			ids[i] = m.ID
 		})
 	}
+
 	all.Wait()
 	m := b.up(s)
 	for i := range callers {
@@ -86,6 +99,7 @@ func createdAtOnce(b *bench) {
 			b.Errorf("caller %d got %q, %v; the machine is %s", i, ids[i], errs[i], m.ID)
 		}
 	}
+
 	b.list(1)
 	b.down(s)
 	b.nothingLeft()
@@ -97,17 +111,21 @@ func destroyedTwice(b *bench) {
 	if err := b.New(b.T).Destroy(ctx, s); err != nil {
 		b.Errorf("destroy what never was: %v", err)
 	}
+
 	s.ID = b.up(s).ID
 	b.down(s)
+
 	for range 2 {
 		if err := b.New(b.T).Destroy(ctx, s); err != nil {
 			b.Errorf("destroy what is gone: %v", err)
 		}
 	}
+
 	m, err := b.New(b.T).Observe(ctx, s)
 	if err != nil || m.Phase != target.Absent || m.Key != s.Key {
 		b.Errorf("what is gone is %+v, %v", m, err)
 	}
+
 	b.nothingLeft()
 }
 
@@ -122,18 +140,22 @@ func destroyedWhileCreated(b *bench) {
 				b.Errorf("create while it is destroyed: %v", err)
 			}
 		})
+
 		both.Go(func() {
 			if err := b.New(b.T).Destroy(ctx, s); err != nil && !target.MayRetry(err) {
 				b.Errorf("destroy while it is created: %v", err)
 			}
 		})
+
 		both.Wait()
 		b.down(s)
 	}
+
 	s := b.spec("/vm", 1)
 	if _, err := b.New(b.T).Create(ctx, s); err != nil {
 		b.Fatal(err)
 	}
+
 	b.down(s) // it had no time to run
 	b.nothingLeft()
 }
@@ -146,11 +168,14 @@ func generations(b *bench) {
 	if first.ID == second.ID {
 		b.Errorf("two generations are one machine, %s", first.ID)
 	}
+
 	b.list(2)
 	b.down(one)
+
 	if m := b.list(1)[0]; m.Key != two.Key || m.ID != second.ID {
 		b.Errorf("the second generation is %+v after the first was destroyed", m)
 	}
+
 	b.up(two)
 	b.down(two)
 	b.nothingLeft()
@@ -159,6 +184,7 @@ func generations(b *bench) {
 func nested(b *bench) {
 	outer := b.spec("/vm", 1)
 	inner := b.spec("/vm/docker", 1)
+
 	h := b.New(b.T)
 	if !h.Describe().Nested {
 		_, err := h.Create(b.ctx(), inner)
@@ -166,11 +192,13 @@ func nested(b *bench) {
 		b.nothingLeft()
 		return
 	}
+
 	a := b.up(outer)
 	c := b.up(inner)
 	if a.ID == c.ID {
 		b.Errorf("a machine on a machine is the same machine, %s", a.ID)
 	}
+
 	b.down(inner)
 	b.up(outer)
 	b.down(outer)
@@ -179,6 +207,7 @@ func nested(b *bench) {
 
 func lists(b *bench) {
 	scopes := []string{"/vm", "/vm2", "/Vm with blanks, \"quotes\" 'n accents é", "/" + strings.Repeat("long", 40)}
+
 	began := time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC)
 	origin := target.Origin{Manager: "laptop", Environment: "staging", Began: began, Expires: began.Add(8 * time.Hour)}
 	want := map[target.Key]string{}
@@ -189,15 +218,19 @@ func lists(b *bench) {
 		want[s.Key] = b.up(s).ID
 		specs = append(specs, s)
 	}
+
 	other := b.spec("/vm", 3)
 	other.Key.Domain += "-elsewhere"
 	otherID := b.up(other).ID
+
 	for _, m := range b.list(len(scopes)) {
 		if want[m.Key] != m.ID || m.Phase != target.Running || m.Origin != origin {
 			b.Errorf("listed: %+v; want one of %v", m, want)
 		}
 	}
+
 	everything, err := b.New(b.T).List(b.ctx(), b.Properties, "")
+
 	// other tests may use the same infrastructure
 	everything = slices.DeleteFunc(everything, func(m target.Machine) bool {
 		return m.Key.Domain != specs[0].Key.Domain && m.Key.Domain != other.Key.Domain
@@ -205,13 +238,16 @@ func lists(b *bench) {
 	if err != nil || len(everything) != len(scopes)+1 {
 		b.Errorf("all domains together have %d machines, %v", len(everything), err)
 	}
+
 	elsewhere, err := b.New(b.T).List(b.ctx(), b.Properties, other.Key.Domain)
 	if err != nil || len(elsewhere) != 1 || elsewhere[0].ID != otherID || elsewhere[0].Key != other.Key {
 		b.Errorf("the other domain has %+v, %v", elsewhere, err)
 	}
+
 	for _, s := range append(specs, other) {
 		b.down(s)
 	}
+
 	b.nothingLeft()
 }
 
@@ -223,14 +259,18 @@ func relabels(b *bench) {
 		Environment: "staging",
 		Expires:     time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC),
 	}
+
 	b.up(s)
 	s.Origin.Expires = s.Origin.Expires.Add(time.Hour)
+
 	if err := relabeler.Relabel(b.ctx(), s); err != nil {
 		b.Fatal(err)
 	}
+
 	if m := b.list(1)[0]; m.Origin != s.Origin || m.Key != s.Key {
 		b.Errorf("the labels are those of %+v", m)
 	}
+
 	b.down(s)
 	b.nothingLeft()
 }
@@ -239,10 +279,12 @@ func userData(b *bench) {
 	s := b.spec("/vm", 1)
 	s.UserData += "quotes = ' \" ` $(rm -rf /tmp/x) ${HOME} \\: \\\\\r\ntab\there = é ☃ \U0001F600\n# " +
 		strings.Repeat("0123456789abcdef", 512) + "\nno end of line"
+
 	m := b.up(s)
 	if got := b.UserData(b.T, m); got != s.UserData {
 		b.Errorf("the agent reads %q, it was told %q", got, s.UserData)
 	}
+
 	b.down(s)
 	b.nothingLeft()
 }
@@ -250,26 +292,34 @@ func userData(b *bench) {
 func blind(b *bench) {
 	s := b.spec("/vm", 1)
 	s.ID = b.up(s).ID
+
 	properties, see := b.Fixture.Blind(b.T)
 	if properties == nil {
 		properties = b.Properties
 	}
+
 	cut := s
 	cut.Properties = properties
+
 	h := b.New(b.T)
 	if m, err := h.Observe(b.ctx(), cut); err == nil || m.Phase != target.Unknown {
 		b.Errorf("the infrastructure is unreachable, but the machine is %s, %v", m.Phase, err)
 	}
+
 	if all, err := h.List(b.ctx(), properties, b.domain()); err == nil {
 		b.Errorf("the infrastructure is unreachable, but the list is %+v", all)
 	}
+
 	if err := h.Destroy(b.ctx(), cut); err == nil {
 		b.Error("the infrastructure is unreachable, but the machine is destroyed")
 	}
+
 	see()
+
 	if m := b.up(s); m.ID != s.ID {
 		b.Errorf("after it could be seen again, the machine is another one: %s, %s", s.ID, m.ID)
 	}
+
 	b.down(s)
 	b.nothingLeft()
 }
@@ -279,16 +329,19 @@ func cancelled(b *bench) {
 	s.ID = b.up(s).ID
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
+
 	h := b.New(b.T)
 	if m, err := h.Observe(ctx, s); (err == nil && m.Phase != target.Running) ||
 		(err != nil && m.Phase != target.Unknown) {
 		b.Errorf("a cancelled Observe returns %s, %v", m.Phase, err)
 	}
+
 	for _, goal := range []target.Goal{target.Up, target.Gone} {
 		if _, err := target.Converge(ctx, h, s, goal, b.Options); err == nil {
 			b.Errorf("a cancelled convergence to %s returns no error", goal)
 		}
 	}
+
 	b.up(s)
 	b.down(s)
 	b.nothingLeft()
@@ -303,6 +356,7 @@ func classes(b *bench) {
 		if provoke == nil {
 			continue
 		}
+
 		b.Run(class.String(), func(t *testing.T) {
 			in := &bench{T: t, Fixture: b.Fixture}
 			s := in.spec("/vm", 1)
@@ -310,6 +364,7 @@ func classes(b *bench) {
 			if properties != nil {
 				s.Properties = properties
 			}
+
 			_, err := in.New(t).Create(in.ctx(), s)
 			in.wantClass(err, class, s.Key.Scope)
 			undo()
@@ -324,13 +379,16 @@ func stops(b *bench) {
 	s := b.spec("/vm", 1)
 	s.ID = b.up(s).ID
 	b.Stop(b.T, s)
+
 	m, err := b.New(b.T).Observe(b.ctx(), s)
 	if err != nil || m.Phase != target.Stopped || m.ID != s.ID {
 		b.Errorf("the stopped machine is %+v, %v", m, err)
 	}
+
 	if m := b.up(s); m.ID != s.ID {
 		b.Errorf("the machine came back as another one: %s, %s", s.ID, m.ID)
 	}
+
 	b.down(s)
 	b.nothingLeft()
 }
@@ -341,9 +399,11 @@ func cleans(b *bench) {
 			b.Fatal(err)
 		}
 	}
+
 	for _, m := range b.list(5) {
 		// Only the result of the list is known, as after the loss of the manager's data.
 		b.down(target.Spec{Key: m.Key, ID: m.ID, Properties: b.Properties})
 	}
+
 	b.nothingLeft()
 }

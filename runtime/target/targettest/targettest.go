@@ -91,6 +91,7 @@ func Do(ctx context.Context, h target.Handler, op Op, s target.Spec) error {
 	default:
 		err = fmt.Errorf("unknown operation %q", op)
 	}
+
 	return err
 }
 
@@ -101,10 +102,12 @@ func clean(ctx context.Context, cleaner target.Cleaner, s target.Spec) error {
 		if err != nil || l.Kept {
 			continue
 		}
+
 		if err = cleaner.Remove(ctx, s.Properties, l); target.ClassOf(err) == target.Conflict && target.MayRetry(err) {
 			err = nil
 		}
 	}
+
 	return err
 }
 
@@ -112,14 +115,17 @@ func clean(ctx context.Context, cleaner target.Cleaner, s target.Spec) error {
 func Run(t *testing.T, fresh func(t *testing.T) Fixture) {
 	f := fresh(t)
 	_, canRelabel := f.New(t).(target.Relabeler)
+
 	only := func(possible bool, test func(*bench)) func(*bench) {
 		if !possible {
 			return nil
 		}
 		return test
 	}
+
 	var parts sync.WaitGroup
 	defer parts.Wait()
+
 	slots := make(chan struct{}, f.AtOnce)
 	for _, part := range []struct {
 		name string
@@ -156,6 +162,7 @@ func Run(t *testing.T, fresh func(t *testing.T) Fixture) {
 			t.Logf("does not apply: %s", part.name)
 			continue
 		}
+
 		run := func() { t.Run(part.name, func(t *testing.T) { part.test(&bench{T: t, Fixture: fresh(t)}) }) }
 		if f.AtOnce == 0 {
 			run()
@@ -201,6 +208,7 @@ func (b *bench) spec(scope string, gen int) target.Spec {
 // up creates and starts a machine with a new handler.
 func (b *bench) up(s target.Spec) target.Machine {
 	b.Helper()
+
 	m, err := target.Converge(b.ctx(), b.New(b.T), s, target.Up, b.Options)
 	if err != nil {
 		b.Fatalf("create the machine %s: %v", s, err)
@@ -208,12 +216,14 @@ func (b *bench) up(s target.Spec) target.Machine {
 	if m.Phase != target.Running || m.ID == "" || m.Key != s.Key {
 		b.Fatalf("the machine %s came up as %+v", s, m)
 	}
+
 	return m
 }
 
 // down destroys a machine with a new handler.
 func (b *bench) down(s target.Spec) {
 	b.Helper()
+
 	m, err := target.Converge(b.ctx(), b.New(b.T), s, target.Gone, b.Options)
 	if err != nil {
 		b.Fatalf("destroy the machine %s: %v", s, err)
@@ -226,6 +236,7 @@ func (b *bench) down(s target.Spec) {
 // list returns the machines. It waits until there are as many as expected, because lists may be updated late.
 func (b *bench) list(want int) []target.Machine {
 	b.Helper()
+
 	h := b.New(b.T)
 	ctx := b.ctx()
 	var all []target.Machine
@@ -233,27 +244,33 @@ func (b *bench) list(want int) []target.Machine {
 		if all, err = h.List(ctx, b.Properties, b.domain()); err != nil {
 			b.Fatalf("list: %v", err)
 		}
+
 		if len(all) != want {
 			return fmt.Errorf("there are %+v", all)
 		}
+
 		return nil
 	})
+
 	return all
 }
 
 // until waits until check returns nil. If the fixture has a clock of its own, each check takes a second of it.
 func (b *bench) until(what string, check func() error) {
 	b.Helper()
+
 	if b.Options.Pause == nil {
 		wait.Until(b, what, check)
 		return
 	}
+
 	const seconds = 200
 	err := check()
 	for n := 0; err != nil; n, err = n+1, check() {
 		if n == seconds {
 			b.Fatalf("waiting for %s: %v", what, err)
 		}
+
 		if err := b.Options.Pause(b.Context(), time.Second); err != nil {
 			b.Fatal(err)
 		}
@@ -262,7 +279,9 @@ func (b *bench) until(what string, check func() error) {
 
 func (b *bench) nothingLeft() {
 	b.Helper()
+
 	b.list(0)
+
 	b.until("deleted resources to disappear", func() error {
 		b.removeShared()
 		if left := b.Left(b.T); len(left) > 0 {
@@ -275,11 +294,13 @@ func (b *bench) nothingLeft() {
 // wantClass checks an error against the requirements of TG-114.
 func (b *bench) wantClass(err error, want target.Class, scope string) {
 	b.Helper()
+
 	var e *target.Error
 	if !errors.As(err, &e) {
 		b.Errorf("want an error of class %s, got %T: %v", want, err, err)
 		return
 	}
+
 	if e.Class != want || e.Op == "" || e.Err == nil || e.Scope != scope {
 		b.Errorf("want class %s, an operation, %s, a reason; got %+v", want, scope, e)
 	}

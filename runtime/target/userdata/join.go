@@ -32,14 +32,17 @@ func ParseJoin(text string) (j Join, ok bool, err error) {
 	if !strings.Contains(text, keyJoinURL) {
 		return j, false, nil
 	}
+
 	keys, err := Keys(text)
 	if err != nil {
 		return j, false, err
 	}
+
 	ca, err := base64.StdEncoding.DecodeString(keys[embedded+keyJoinCA])
 	if err != nil {
 		return j, true, i18n.Errorf("read user data: %s: %w", keyJoinCA, err)
 	}
+
 	j = Join{URL: keys[keyJoinURL], CA: string(ca), Token: keys[keyJoinToken]}
 	return j, j.URL != "", nil
 }

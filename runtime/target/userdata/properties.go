@@ -15,10 +15,12 @@ func properties(text string) (map[string]string, error) {
 	if !utf8.ValidString(text) {
 		return nil, i18n.Errorf("the text is not UTF-8")
 	}
+
 	entries, err := javaprops.Decode(text)
 	if err != nil {
 		return nil, err
 	}
+
 	keys := make(map[string]string, len(entries))
 	for n, e := range entries {
 		if e.Key == "" {
@@ -26,6 +28,7 @@ func properties(text string) (map[string]string, error) {
 		}
 		keys[e.Key] = e.Value
 	}
+
 	return keys, nil
 }
 

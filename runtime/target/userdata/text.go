@@ -60,41 +60,50 @@ func Format(d Data) string {
 			b.WriteString(property(key, value))
 		}
 	}
+
 	file := func(key, name, content string) {
 		if content != "" {
 			put(key, name)
 			put(embedded+key, base64.StdEncoding.EncodeToString([]byte(content)))
 		}
 	}
+
 	put(keyApp, d.App)
 	put(keyScope, d.Scope)
 	put(keyDomain, d.Domain)
 	put(keyType, RabbitMQ)
+
 	s := d.Broker
 	put(keyServer, strings.Join(s.Addresses, ","))
 	put(keyHost, s.VHost)
 	put(keyUser, s.User)
 	put(keyPassword, s.Password)
+
 	if s.TLS {
 		put(keyTLS, "true")
 	}
+
 	file(keyTrust, "ca.pem", s.CA)
 	file(keyOwn, "agent.pem", s.Cert)
 	file(keyPrivate, "agent.key", s.Key)
 	put(keyName, s.ServerName)
+
 	if s.Insecure {
 		put(keyInsecure, "true")
 	}
 	if s.Quorum {
 		put(keyQueues, "quorum")
 	}
+
 	put(keyPackages, strings.Join(d.Packages, ","))
 	put(keyFolders, strings.Join(d.Folders, ","))
+
 	for _, key := range slices.Sorted(maps.Keys(d.Agent)) {
 		if key != "" {
 			b.WriteString(property(agentPrefix+key, d.Agent[key]))
 		}
 	}
+
 	return b.String()
 }
 
@@ -124,6 +133,7 @@ func Of(keys map[string]string, open func(name string) ([]byte, error)) (Data, e
 	if err := errors.Join(p.errs...); err != nil {
 		return Data{}, i18n.Errorf("read user data: %w", err)
 	}
+
 	return d, nil
 }
 
@@ -150,7 +160,9 @@ type parsed struct {
 
 func (p *parsed) data() Data {
 	d := Data{
-		Domain: p.keys[keyDomain], App: p.keys[keyApp], Scope: p.keys[keyScope],
+		Domain: p.keys[keyDomain],
+		App:    p.keys[keyApp],
+		Scope:  p.keys[keyScope],
 		Broker: bus.Settings{
 			VHost:      p.keys[keyHost],
 			User:       p.keys[keyUser],
@@ -161,27 +173,33 @@ func (p *parsed) data() Data {
 			Quorum:     p.choice(keyQueues, "classic", "quorum") == "quorum",
 		},
 	}
+
 	if d.Domain == "" {
 		d.Domain = "default"
 	}
+
 	switch {
 	case p.keys[keyType] == "":
 		p.reject(keyType, "is missing")
 	case !strings.EqualFold(p.keys[keyType], RabbitMQ):
 		p.reject(keyType, "must be rabbitmq")
 	}
+
 	if d.App == "" {
 		p.reject(keyApp, "is missing")
 	}
+
 	if d.Scope == "" {
 		p.reject(keyScope, "is missing")
 	} else if d.Scope[0] != '/' || strings.HasSuffix(d.Scope, "/") || strings.Contains(d.Scope, "//") {
 		p.reject(keyScope, "is not the path of an instance, such as /vm")
 	}
+
 	d.Broker.Addresses = p.list(keyServer)
 	d.Packages = p.list(keyPackages)
 	d.Folders = p.list(keyFolders)
 	p.stores(&d.Broker)
+
 	for _, key := range slices.Sorted(maps.Keys(p.keys)) {
 		if name, ours := strings.CutPrefix(key, agentPrefix); ours && name != "" {
 			if d.Agent == nil {
@@ -190,6 +208,7 @@ func (p *parsed) data() Data {
 			d.Agent[name] = p.keys[key]
 		}
 	}
+
 	return d
 }
 
@@ -211,6 +230,7 @@ func (p *parsed) stores(s *bus.Settings) {
 			p.reject(key, "is not PEM: convert the store, for instance with openssl")
 		}
 	}
+
 	s.CA, s.Cert, s.Key = p.file(keyTrust), p.file(keyOwn), p.file(keyPrivate)
 	if s.Key == "" && strings.Contains(s.Cert, "PRIVATE KEY-----") {
 		s.Key = s.Cert // both in one file
@@ -251,11 +271,13 @@ func (p *parsed) file(key string) string {
 	default:
 		content, err = p.open(p.keys[key])
 	}
+
 	if err == nil && !utf8.Valid(content) {
 		err = i18n.Errorf("it is not a PEM file")
 	}
 	if err != nil {
 		p.reject(key, "cannot be read: "+err.Error())
 	}
+
 	return string(content)
 }

@@ -51,6 +51,7 @@ func TestReference(t *testing.T) {
 		"net.roboconf.messaging.rabbitmq.ssl.trust.store.path = /etc/ca.pem\n" +
 		"net.roboconf.messaging.rabbitmq.ssl.key.store.path=/etc/me.pem\n" +
 		"unknown.key = kept out\n"
+
 	files := map[string]string{"/etc/ca.pem": "CA", "/etc/me.pem": "CERT -----BEGIN PRIVATE KEY-----"}
 	d, err := Parse(text, func(name string) ([]byte, error) { return []byte(files[name]), nil })
 	want := Data{Domain: "default2", App: "shop", Scope: "/tc vm", Broker: bus.Settings{
@@ -61,6 +62,7 @@ func TestReference(t *testing.T) {
 		Cert:      files["/etc/me.pem"],
 		Key:       files["/etc/me.pem"],
 	}}
+
 	if err != nil || !reflect.DeepEqual(d, want) {
 		t.Errorf("%v\n%+v\n%+v", err, d, want)
 	}
@@ -82,12 +84,14 @@ func TestRefused(t *testing.T) {
 		"a = \xff":                          "not UTF-8",
 		strings.Repeat("a", MaxBytes) + "b": "the limit is",
 	}
+
 	for text, reason := range tests {
 		_, err := Parse(text, nil)
 		if err == nil || !strings.Contains(err.Error(), reason) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%.60q: %v, want %q", text, err, reason)
 		}
 	}
+
 	_, err := Parse(keyTrust+" = x", func(string) ([]byte, error) { return nil, errors.New("no such file") })
 	if err == nil || !strings.Contains(err.Error(), "no such file") {
 		t.Error(err)
@@ -97,6 +101,7 @@ func TestRefused(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add(Format(full()))
 	f.Add("a\\\n b : c\n#x\n!\\\n\\u0041=\\\\")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		keys, err := properties(text)
 		if err == nil {
@@ -104,14 +109,17 @@ func FuzzParse(f *testing.F) {
 			for k, v := range keys {
 				b.WriteString(property(k, v))
 			}
+
 			if back, err := properties(b.String()); b.Len() <= MaxBytes && (err != nil || !maps.Equal(keys, back)) {
 				t.Fatalf("%v\n%q\n%q\n%q", err, keys, back, b.String())
 			}
 		}
+
 		d, err := Parse(text, nil)
 		if err != nil {
 			return
 		}
+
 		if back, err := Parse(Format(d), nil); err != nil || !reflect.DeepEqual(d, back) {
 			t.Fatalf("%v\n%+v\n%+v", err, d, back)
 		}
@@ -122,6 +130,7 @@ func BenchmarkParse(b *testing.B) {
 	text := Format(full())
 	b.SetBytes(int64(len(text)))
 	b.ReportAllocs()
+
 	for b.Loop() {
 		if _, err := Parse(text, nil); err != nil {
 			b.Fatal(err)

@@ -39,15 +39,18 @@ func (h *Handler) with(ctx context.Context, s settings, f func(*client) error) e
 		h.sessions[s.account] = mine
 	}
 	h.mu.Unlock()
+
 	c, err := mine.open(ctx, s.account, h.dial, nil)
 	if err == nil {
 		err = f(c)
 	}
+
 	if isFault(err, "NotAuthenticated") {
 		if c, err = mine.open(ctx, s.account, h.dial, c); err == nil {
 			err = f(c)
 		}
 	}
+
 	return err
 }
 
@@ -55,13 +58,16 @@ func (h *Handler) with(ctx context.Context, s settings, f func(*client) error) e
 func (s *session) open(ctx context.Context, a account, dial cloud.Dial, expired *client) (*client, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.client != nil && s.client != expired {
 		return s.client, nil
 	}
+
 	c, err := login(ctx, a, dial)
 	if err == nil {
 		s.client = c
 	}
+
 	return c, err
 }
 
@@ -71,16 +77,19 @@ func login(ctx context.Context, a account, dial cloud.Dial) (*client, error) {
 	transport := c.http.Transport.(*http.Transport)
 	transport.TLSClientConfig = &tls.Config{InsecureSkipVerify: a.anyCertificate}
 	transport.ForceAttemptHTTP2 = false // as in the vendor's SDK
+
 	var err error
 	c.content, err = c.call(ctx, ref{"ServiceInstance", "ServiceInstance"}, "RetrieveServiceContent")
 	if err == nil {
 		_, err = c.call(ctx, c.manager("sessionManager"), "Login",
 			text("userName", a.user), text("password", a.password), text("locale", "en_US"))
 	}
+
 	if err != nil {
 		c.http.CloseIdleConnections()
 		return nil, err
 	}
+
 	return c, nil
 }
 
@@ -100,8 +109,10 @@ func (c *client) checkVCenter() error {
 func (h *Handler) Close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
+
 	for a, s := range h.sessions {
 		if c := s.client; c != nil {
 			_, _ = c.call(ctx, c.manager("sessionManager"), "Logout") // else it expires
@@ -125,9 +136,11 @@ func (c *client) get(ctx context.Context, on ref, paths ...string) (object, erro
 	if err == nil && len(all) == 0 {
 		err = i18n.Errorf("%s has no properties", on.id)
 	}
+
 	if err != nil {
 		return object{ref: on}, err
 	}
+
 	return all[0], nil
 }
 
@@ -150,6 +163,7 @@ func (c *client) retrieve(ctx context.Context, kind string, paths []string, from
 	for _, p := range paths {
 		properties.children = append(properties.children, text("pathSet", p))
 	}
+
 	collector := c.manager("propertyCollector")
 	page, err := c.call(ctx, collector, "RetrievePropertiesEx",
 		el("specSet", append([]node{properties}, from...)...), el("options"))
@@ -158,21 +172,26 @@ func (c *client) retrieve(ctx context.Context, kind string, paths []string, from
 		if err != nil {
 			return nil, err
 		}
+
 		for _, found := range page.all("objects") {
 			o := object{found.get("obj").asRef(), map[string]node{}}
 			for _, p := range found.all("propSet") {
 				o.values[p.get("name").text] = p.get("val")
 			}
+
 			// these could not be read, unlike those that the object does not have
 			for _, p := range found.all("missingSet") {
 				return nil, localized(p.get("fault"))
 			}
+
 			all = append(all, o)
 		}
+
 		token := page.get("token")
 		if token.text == "" {
 			return all, nil
 		}
+
 		page, err = c.call(ctx, collector, "ContinueRetrievePropertiesEx", text("token", token.text))
 	}
 }
@@ -200,12 +219,14 @@ func (c *client) wait(ctx context.Context, task ref) (node, error) {
 		if err != nil {
 			return node{}, err
 		}
+
 		switch info := o.values["info"]; info.get("state").text {
 		case "success":
 			return info.get("result"), nil
 		case "error":
 			return node{}, localized(info.get("error"))
 		}
+
 		if err := target.Pause(ctx, pause); err != nil {
 			return node{}, err
 		}

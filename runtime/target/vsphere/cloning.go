@@ -14,37 +14,45 @@ func (c *client) cloning(ctx context.Context, s settings, k target.Key) (*object
 	if err != nil || template == (ref{}) {
 		return nil, err
 	}
+
 	o, err := c.get(ctx, template, "recentTask")
 	if err != nil {
 		return nil, err
 	}
+
 	var recent []node
 	for _, t := range o.values["recentTask"].children {
 		recent = append(recent, el("objectSet", t.asRef().as("obj")))
 	}
+
 	if recent == nil {
 		return nil, nil
 	}
+
 	tasks, err := c.retrieve(ctx, "Task", []string{"info"}, recent...)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, t := range tasks {
 		info := t.values["info"]
 		if state := info.get("state").text; state != "running" && state != "queued" {
 			continue
 		}
+
 		events, err := c.request(ctx, c.manager("eventManager"), "QueryEvents",
 			el("filter", number("eventChainId", info.get("eventChainId").asInt()),
 				text("eventTypeId", "VmBeingClonedEvent")))
 		if err != nil {
 			return nil, err
 		}
+
 		for _, e := range events.all("returnval") {
 			if e.get("destName").text == k.Name(nameLimit) {
 				return &t, nil
 			}
 		}
 	}
+
 	return nil, nil
 }

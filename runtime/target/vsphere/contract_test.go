@@ -38,11 +38,14 @@ func contract(t *testing.T, v *vcenter) {
 		t.Fatal(err)
 	}
 	defer silent.Close()
+
 	closed, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	closed.Close()
+
 	targettest.Run(t, func(*testing.T) targettest.Fixture {
 		return targettest.Fixture{
 			FewCuts:    testing.Short(),
@@ -56,11 +59,13 @@ func contract(t *testing.T, v *vcenter) {
 				h := v.handler(t)
 				v.refused.Store(false)
 				v.changes.Store(int64(n))
+
 				err := targettest.Do(context.Background(), h, op, s)
 				v.changes.Store(-1)
 				if died := v.refused.Load(); died || err == nil {
 					return died
 				}
+
 				t.Fatalf("%s: %v", op, err)
 				return false
 			},
@@ -89,6 +94,7 @@ func contract(t *testing.T, v *vcenter) {
 						Fault:       &types.InsufficientMemoryResourcesFault{},
 						Message:     "no memory is left",
 					})
+
 					return nil, v.Service.ClearFaultRules
 				},
 			},

@@ -17,8 +17,10 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
+
 	e := &target.Error{Op: i18n.Key(op), Target: Name, Scope: s.Key.Scope, Err: err}
 	var missing notFound
+
 	var answered *fault
 	var status statusError
 	var untrusted *tls.CertificateVerificationError
@@ -57,6 +59,7 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 		e.Class = target.Unavailable
 		e.Retry = true
 	}
+
 	return e
 }
 
@@ -86,12 +89,14 @@ func classOf(f *fault) (class target.Class, retry bool, advice i18n.Text) {
 	case "NoCompatibleHost", "NoDiskSpace", "NotEnoughLicenses", "LicenseExpired", "NumVirtualCpusExceedsLimit":
 		return target.Quota, false, adviceFull
 	}
+
 	switch { // InsufficientMemoryResourcesFault, InvalidHostState and the like
 	case strings.HasPrefix(f.kind, "Insufficient"):
 		return target.Quota, false, adviceFull
 	case strings.HasPrefix(f.kind, "Invalid") && strings.HasSuffix(f.kind, "State"):
 		return target.Conflict, true, ""
 	}
+
 	return target.Other, false, ""
 }
 

@@ -20,6 +20,7 @@ func (c *client) copyUserData(
 	if err != nil {
 		return 0, err
 	}
+
 	started, err := c.call(ctx, o.values["fileManager"].asRef(), "InitiateFileTransferToGuest", vm.as("vm"),
 		el("auth", text("interactiveSession", "false"), text("username", s.guestUser),
 			text("password", s.guestPassword)).of("NamePasswordAuthentication"),
@@ -32,22 +33,28 @@ func (c *client) copyUserData(
 	if err != nil {
 		return 0, err
 	}
+
 	to := started.text
+
 	// a server that does not know its name says * (API reference, the return value)
 	if u, err := url.Parse(c.url); err == nil {
 		to = strings.Replace(to, "://*", "://"+u.Hostname(), 1)
 	}
+
 	r, err := http.NewRequestWithContext(ctx, http.MethodPut, to, strings.NewReader(userData))
 	if err != nil {
 		return 0, err
 	}
+
 	answer, err := c.http.Do(r)
 	if err != nil {
 		return 0, err
 	}
 	defer answer.Body.Close()
+
 	if answer.StatusCode >= http.StatusMultipleChoices {
 		return 0, statusError{answer.StatusCode, r.URL.Host}
 	}
+
 	return 0, nil
 }

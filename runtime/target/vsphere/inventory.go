@@ -19,12 +19,14 @@ func (c *client) pathsBelow(ctx context.Context, folder ref) (map[ref]string, er
 	for _, o := range all {
 		byRef[o.ref] = o
 	}
+
 	paths := map[ref]string{}
 	for _, o := range all {
 		for at, known := o, true; known && at.ref != folder; at, known = byRef[at.values["parent"].asRef()] {
 			paths[o.ref] = path.Join(at.text("name"), paths[o.ref]) // a slash in a name is %2f, as in paths
 		}
 	}
+
 	return paths, err
 }
 
@@ -36,6 +38,7 @@ func (c *client) choices(ctx context.Context, folder ref, kinds ...string) (list
 			list = append(list, target.Choice{Value: name})
 		}
 	}
+
 	slices.SortFunc(list, func(a, b target.Choice) int { return strings.Compare(a.Value, b.Value) })
 	return list, err
 }
@@ -61,14 +64,17 @@ type original struct {
 // come first, and among them those of a release of Debian, then those of Debian 12.
 func (c *client) originals(ctx context.Context, datacenter string, r debian.Release) (list []original, err error) {
 	const propTemplate, propGuest, propSystem = "config.template", "config.guestId", "config.guestFullName"
+
 	folder, err := c.folder(ctx, datacenter, "vm")
 	if err != nil {
 		return nil, err
 	}
+
 	paths, err := c.pathsBelow(ctx, folder)
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := c.machines(ctx, folder,
 		append(labelPaths(), propTemplate, propGuest, propSystem, propCPUs, propMemory, propState)...)
 	for _, o := range all {
@@ -76,16 +82,23 @@ func (c *client) originals(ctx context.Context, datacenter string, r debian.Rele
 		if _, ours := keyOf(o); paths[o.ref] == "" || (!template && (ours || o.text(propState) != poweredOff)) {
 			continue
 		}
+
 		wanted := isDebian(r, o.text(propGuest), paths[o.ref])
 		list = append(list, original{
-			path: paths[o.ref], system: o.text(propSystem), template: template,
-			wanted: wanted, debian: wanted || isDebian(debian.Bookworm, o.text(propGuest), paths[o.ref]),
-			cpus: o.values[propCPUs].asInt(), memory: o.values[propMemory].asInt(),
+			path:     paths[o.ref],
+			system:   o.text(propSystem),
+			template: template,
+			wanted:   wanted,
+			debian:   wanted || isDebian(debian.Bookworm, o.text(propGuest), paths[o.ref]),
+			cpus:     o.values[propCPUs].asInt(),
+			memory:   o.values[propMemory].asInt(),
 		})
 	}
+
 	slices.SortFunc(list, func(a, b original) int {
 		return cmp.Or(cmp.Compare(a.rank(), b.rank()), strings.Compare(a.path, b.path))
 	})
+
 	return list, err
 }
 

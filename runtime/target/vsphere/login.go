@@ -24,19 +24,23 @@ func readGovc(endpoint string) (g govc, err error) {
 		(err != nil || (own.Host != "" && own.Host != other.Host)) {
 		return g, nil
 	}
+
 	if err != nil {
 		return g, i18n.Errorf("GOVC_URL: %w", err)
 	}
+
 	password, _ := own.User.Password()
 	g.user = cmp.Or(valueOrFile("GOVC_USERNAME"), own.User.Username())
 	g.password = cmp.Or(valueOrFile("GOVC_PASSWORD"), password)
 	own.User = nil
 	g.url = own.String()
+
 	insecure := os.Getenv("GOVC_INSECURE")
 	g.anyCertificate = insecure == "1" || strings.EqualFold(insecure, "true")
 	g.datacenter = os.Getenv("GOVC_DATACENTER")
 	g.cluster = os.Getenv("GOVC_CLUSTER")
 	g.datastore = os.Getenv("GOVC_DATASTORE")
+
 	return g, nil
 }
 
@@ -56,13 +60,16 @@ func parseEndpoint(text string) (url.URL, error) {
 	if text == "" {
 		return url.URL{}, nil
 	}
+
 	if !strings.Contains(text, "://") {
 		text = "https://" + text
 	}
+
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http") {
 		return url.URL{}, errEndpoint
 	}
+
 	u.Path = cmp.Or(strings.TrimRight(u.Path, "/"), "/sdk")
 	return *u, nil
 }
@@ -74,9 +81,11 @@ func accountOf(answers target.Answers) (govc, error) {
 	if err == nil && given.User != nil {
 		err = i18n.Errorf("the address of vCenter must not contain an account; give user and password by themselves")
 	}
+
 	if err != nil {
 		return govc{}, err
 	}
+
 	g, err := readGovc(endpoint)
 	if user := strings.TrimSpace(answers[target.TopicUser]); user != "" && user != g.user {
 		if g.user != "" { // the password is that of another user
@@ -84,6 +93,7 @@ func accountOf(answers target.Answers) (govc, error) {
 		}
 		g.user = user
 	}
+
 	g.url = cmp.Or(given.String(), g.url)
 	g.password = cmp.Or(answers[target.TopicPassword], g.password)
 	return g, err

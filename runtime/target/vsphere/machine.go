@@ -47,6 +47,7 @@ func machine(k target.Key, o object) target.Machine {
 		m.Reason = "vSphere calls it " + c
 		return m
 	}
+
 	switch {
 	case o.text(propID) == "": // there is no configuration while it is cloned
 		m.Phase = target.Creating
@@ -59,6 +60,7 @@ func machine(k target.Key, o object) target.Machine {
 	default: // also before it runs for the first time
 		m.Phase = target.Stopped
 	}
+
 	return m
 }
 
@@ -81,6 +83,7 @@ func (c *client) locate(ctx context.Context, s settings, k target.Key) (*object,
 		if err != nil || (o == nil && again) || (o != nil && o.text(propState) == poweredOn) {
 			return o, err
 		}
+
 		task, err := c.cloning(ctx, s, k)
 		if err != nil || task != nil || o != nil {
 			return cmp.Or(task, o), err
@@ -95,10 +98,12 @@ func (c *client) byID(ctx context.Context, k target.Key, others ...string) (*obj
 	if err != nil || found.name == "" {
 		return nil, err
 	}
+
 	o, err := c.get(ctx, found.asRef(), append(others, observed...)...)
 	if id := o.text(propID); isFault(err, "ManagedObjectNotFound") || (err == nil && id != "" && id != instanceID(k)) {
 		return nil, nil
 	}
+
 	return &o, err
 }
 
@@ -109,9 +114,11 @@ func (c *client) settled(ctx context.Context, s settings, k target.Key, cancel b
 		if err != nil || o == nil || o.ref.kind != "Task" {
 			return o, err
 		}
+
 		if cancel && o.values["info"].get("cancelable").text == "true" {
 			_, _ = c.call(ctx, o.ref, "CancelTask") // it may have ended
 		}
+
 		_, err = c.wait(ctx, o.ref)
 		if failed := (*fault)(nil); err != nil && !errors.As(err, &failed) { // if the task failed, there is no machine
 			return nil, err
@@ -124,28 +131,34 @@ func (c *client) settled(ctx context.Context, s settings, k target.Key, cancel b
 func (h *Handler) Create(ctx context.Context, m target.Spec) (target.Machine, error) {
 	const op = "create the machine"
 	none := target.Machine{Key: m.Key}
+
 	s, err := h.spec(op, m)
 	if err != nil {
 		return none, err
 	}
+
 	config, err := configuration(s, m)
 	if err != nil {
 		return none, failure(op, m, err)
 	}
+
 	var o *object
 	err = h.with(ctx, s, func(c *client) error {
 		if o, err = c.settled(ctx, s, m.Key, false); err != nil || o != nil {
 			return err
 		}
+
 		cloneErr := c.clone(ctx, s, m.Key, config)
 		if o, err = c.settled(ctx, s, m.Key, false); o == nil && cloneErr != nil { // another call may have created it
 			return cloneErr
 		}
+
 		return err
 	})
 	if err != nil || o == nil { // another call may have destroyed it
 		return none, failure(op, m, err)
 	}
+
 	return machine(m.Key, *o), nil
 }
 
@@ -159,15 +172,18 @@ func configuration(s settings, m target.Spec) (node, error) {
 		}
 		maps.Copy(extra, info)
 	}
+
 	config := el("config", text("instanceUuid", instanceID(m.Key)), text("annotation", "Roboconf: "+m.Key.String()),
 		// that of the template may not divide the number
 		number("numCPUs", s.cpus), number("numCoresPerSocket", s.cpus),
 		number("memoryMB", s.memory))
+
 	for key, value := range extra {
 		if value != "" { // a domain can be empty, an option cannot
 			config.children = append(config.children, option("extraConfig", key, value))
 		}
 	}
+
 	// Cloud-init would read the vApp of the template instead of our options.
 	config.children = append(config.children, yes("vAppConfigRemoved"))
 	return config, nil
@@ -182,14 +198,17 @@ func (c *client) clone(ctx context.Context, s settings, k target.Key, config nod
 	if err != nil {
 		return err
 	}
+
 	disks := ""
 	if s.linked {
 		disks = "createNewChildDiskBacking"
 	}
+
 	// Without a host, vSphere chooses one of the cluster (API reference, VirtualMachineRelocateSpec.host).
 	_, err = c.run(ctx, p.template, "CloneVM_Task", p.folder.as("folder"), text("name", k.Name(nameLimit)), el("spec",
 		el("location", p.datastore.as("datastore"), text("diskMoveType", disks), p.pool.as("pool")),
 		text("template", "false"), config, text("powerOn", "false"), p.snapshot.as("snapshot")))
+
 	return err
 }
 
@@ -197,15 +216,18 @@ func (c *client) clone(ctx context.Context, s settings, k target.Key, config nod
 func (h *Handler) Observe(ctx context.Context, m target.Spec) (target.Machine, error) {
 	const op = "look at the machine"
 	none := target.Machine{Key: m.Key}
+
 	s, err := h.spec(op, m)
 	if err != nil {
 		return none, err
 	}
+
 	var o *object
 	err = h.with(ctx, s, func(c *client) error {
 		o, err = c.locate(ctx, s, m.Key)
 		return err
 	})
+
 	switch {
 	case err != nil:
 		return none, failure(op, m, err)
@@ -213,6 +235,7 @@ func (h *Handler) Observe(ctx context.Context, m target.Spec) (target.Machine, e
 		none.Phase = target.Absent
 		return none, nil
 	}
+
 	return machine(m.Key, *o), nil
 }
 
@@ -227,6 +250,7 @@ func (h *Handler) Advance(
 	if err != nil || (seen.Phase != target.Stopped && !copies) {
 		return seen.Phase == target.Running && (seen.Address != "" || !target.OverSSH(m.Properties)), 0, err
 	}
+
 	err = h.with(ctx, s, func(c *client) error {
 		o, err := c.byID(ctx, m.Key)
 		switch {
@@ -237,8 +261,10 @@ func (h *Handler) Advance(
 		default:
 			err = c.start(ctx, s, o.ref)
 		}
+
 		return err
 	})
+
 	return done, again, failure(op, m, err)
 }
 
@@ -252,17 +278,21 @@ func (c *client) start(ctx context.Context, s settings, vm ref) error {
 	if datacenter == (ref{}) {
 		return notFound{keyDatacenter, s.datacenter}
 	}
+
 	result, err := c.run(ctx, datacenter, "PowerOnMultiVM_Task", vm.as("vm"),
 		option("option", "OverrideAutomationLevel", "fullyAutomated"))
 	if err != nil {
 		return err
 	}
+
 	for _, refused := range result.all("notAttempted") {
 		return localized(refused.get("fault"))
 	}
+
 	if task := result.get("attempted", "task"); task.name != "" { // without the scheduler of a cluster
 		_, err = c.wait(ctx, task.asRef())
 	}
+
 	return err
 }
 
@@ -273,14 +303,17 @@ func (h *Handler) Destroy(ctx context.Context, m target.Spec) error {
 	if err != nil {
 		return err
 	}
+
 	return failure(op, m, h.with(ctx, s, func(c *client) error {
 		o, err := c.settled(ctx, s, m.Key, true)
 		if err == nil && o != nil {
 			err = c.destroy(ctx, m.Key, *o)
 		}
+
 		if isFault(err, "ManagedObjectNotFound") {
 			return nil
 		}
+
 		return err
 	}))
 }
@@ -294,14 +327,17 @@ func (c *client) destroy(ctx context.Context, k target.Key, o object) error {
 	if err != nil {
 		return err
 	}
+
 	if other, ours := keyOf(labelled); ours && other != k {
 		return i18n.Errorf("%w: %s", errOtherLabels, other)
 	}
+
 	if o.text(propState) != poweredOff {
 		if _, err := c.run(ctx, o.ref, "PowerOffVM_Task"); err != nil {
 			return err
 		}
 	}
+
 	_, err = c.run(ctx, o.ref, "Destroy_Task")
 	return err
 }
@@ -313,6 +349,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return nil, err
 	}
+
 	var found []object
 	err := h.with(ctx, s, func(c *client) error {
 		folder, err := c.folder(ctx, s.datacenter, "vm")
@@ -324,6 +361,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	if err != nil {
 		return nil, failure(op, target.Spec{}, err)
 	}
+
 	var all []target.Machine
 	for _, o := range found {
 		// A copy that an administrator made of a machine has its labels, too.
@@ -333,6 +371,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 			all = append(all, m)
 		}
 	}
+
 	return all, nil
 }
 

@@ -30,6 +30,7 @@ func (c *client) place(ctx context.Context, s settings) (p placement, err error)
 	if err := c.checkVCenter(); err != nil {
 		return p, err
 	}
+
 	var cluster ref
 	for _, w := range []struct {
 		key, path, kinds string
@@ -43,6 +44,7 @@ func (c *client) place(ctx context.Context, s settings) (p placement, err error)
 		if w.path == "" {
 			continue
 		}
+
 		*w.ref, err = c.find(ctx, w.path)
 		if err != nil {
 			return p, err
@@ -51,6 +53,7 @@ func (c *client) place(ctx context.Context, s settings) (p placement, err error)
 			return p, notFound{w.key, w.path}
 		}
 	}
+
 	p.pool = cluster
 	if cluster.kind != "ResourcePool" {
 		o, err := c.get(ctx, cluster, "resourcePool")
@@ -59,6 +62,7 @@ func (c *client) place(ctx context.Context, s settings) (p placement, err error)
 		}
 		p.pool = o.values["resourcePool"].asRef()
 	}
+
 	return p, c.source(ctx, s, &p)
 }
 
@@ -71,14 +75,17 @@ func (c *client) source(ctx context.Context, s settings, p *placement) (err erro
 	if p.template == (ref{}) {
 		return notFound{keyTemplate, s.template}
 	}
+
 	if !s.linked {
 		return nil
 	}
+
 	o, err := c.get(ctx, p.template, "snapshot.currentSnapshot")
 	p.snapshot = o.values["snapshot.currentSnapshot"].asRef()
 	if err == nil && p.snapshot.id == "" {
 		err = notFound{keyLinked, "snapshot of " + s.template}
 	}
+
 	return err
 }
 
@@ -89,15 +96,18 @@ func (c *client) template(ctx context.Context, s settings) (ref, error) {
 	if err != nil || found.kind == "VirtualMachine" {
 		return found, err
 	}
+
 	folder, err := c.find(ctx, root)
 	if err != nil || folder == (ref{}) {
 		return ref{}, err
 	}
+
 	all, err := c.machines(ctx, folder, "name")
 	for _, o := range all {
 		if o.text("name") == s.template {
 			return o.ref, nil
 		}
 	}
+
 	return ref{}, err
 }

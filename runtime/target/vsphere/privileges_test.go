@@ -44,6 +44,7 @@ func (v *vcenter) privilegesOf(t *testing.T, m *simulator.Method) []string {
 	if !known {
 		t.Errorf("the privileges of %s are not known", m.Name)
 	}
+
 	var config types.VirtualMachineConfigSpec
 	switch body := m.Body.(type) {
 	case *types.ReconfigVM_Task:
@@ -53,6 +54,7 @@ func (v *vcenter) privilegesOf(t *testing.T, m *simulator.Method) []string {
 		text += " VirtualMachine.Provisioning."
 		text += map[bool]string{true: "DeployTemplate", false: "Clone"}[v.Original().Config.Template]
 	}
+
 	for field, value := range reflect.ValueOf(config).Fields() {
 		if !value.IsZero() && ofField[field.Name] == "" {
 			t.Errorf("the privilege for %s is not known", field.Name)
@@ -60,6 +62,7 @@ func (v *vcenter) privilegesOf(t *testing.T, m *simulator.Method) []string {
 			text += " " + ofField[field.Name]
 		}
 	}
+
 	return strings.Fields(text)
 }
 
@@ -69,6 +72,7 @@ func listed(t *testing.T) (all, usual []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	rows := regexp.MustCompile("(?m)^\\| `([A-Z][A-Za-z.]+)` \\|.*")
 	for _, row := range rows.FindAllStringSubmatch(string(text), -1) {
 		all = append(all, row[1])
@@ -76,6 +80,7 @@ func listed(t *testing.T) (all, usual []string) {
 			usual = append(usual, row[1])
 		}
 	}
+
 	return slices.Sorted(slices.Values(all)), slices.Sorted(slices.Values(usual))
 }
 

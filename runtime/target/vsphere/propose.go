@@ -29,17 +29,20 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.P
 		{Topic: target.TopicUser, Value: login.user},
 		{Topic: target.TopicPassword, Value: login.password},
 	}}
+
 	if err != nil {
 		return target.Proposal{Questions: p.Questions[:1]}, err
 	}
 	if login.url == "" || login.user == "" || login.password == "" {
 		return p, nil
 	}
+
 	p.Settings = []target.Setting{
 		{Key: keyURL, Value: login.url},
 		{Key: keyUser, Value: login.user},
 		{Key: keyPassword, Value: login.password, Secret: true},
 	}
+
 	if login.anyCertificate {
 		p.Settings = append(p.Settings, target.Setting{
 			Key:     keyIgnoreCert,
@@ -47,14 +50,17 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (target.P
 			Comment: "from GOVC_INSECURE",
 		})
 	}
+
 	var rest proposer
 	err = h.with(ctx, settings{account: login.account}, func(c *client) error {
 		rest = proposer{client: c, answers: answers, login: login}
 		return rest.run(ctx)
 	})
+
 	if _, answered := errors.AsType[*fault](err); err != nil && !answered && rest.Questions == nil {
 		p.Questions = p.Questions[:1] // the address is at fault, not the account
 	}
+
 	p.Questions = append(p.Questions, rest.Questions...)
 	p.Settings = append(p.Settings, rest.Settings...)
 	return p, forProposal(failure(op, target.Spec{}, err))
@@ -72,6 +78,7 @@ func forProposal(err error) error {
 	case e.Class == target.Invalid && errors.As(err, new(statusError)):
 		e.Fix = "check the address"
 	}
+
 	return err
 }
 
@@ -90,10 +97,13 @@ func (p *proposer) ask(topic target.Topic, key, usual string, choices []target.C
 	if value == "" && len(choices) == 1 {
 		value = choices[0].Value
 	}
+
 	p.Questions = append(p.Questions, target.Question{Topic: topic, Value: value, Choices: choices})
+
 	if value != "" {
 		p.Settings = append(p.Settings, target.Setting{Key: key, Value: value})
 	}
+
 	return value
 }
 
@@ -101,26 +111,32 @@ func (p *proposer) run(ctx context.Context) error {
 	if err := p.checkVCenter(); err != nil {
 		return err
 	}
+
 	choices, err := p.choices(ctx, p.manager("rootFolder"), "Datacenter")
 	if err != nil {
 		return err
 	}
+
 	datacenter := p.ask(target.TopicDatacenter, keyDatacenter, pathOf(p.login.datacenter, "", choices), choices)
 	if datacenter == "" {
 		return noChoice(choices, "data center")
 	}
+
 	if err := p.askCluster(ctx, datacenter); err != nil {
 		return err
 	}
+
 	if err := p.askTemplate(ctx, datacenter); err != nil {
 		return err
 	}
+
 	if datacenter == pathOf(p.login.datacenter, "", choices) || len(choices) == 1 {
 		if name := pathOf(p.login.datastore, path.Join(datacenter, "datastore"), nil); name != "" {
 			store := target.Setting{Key: keyDatastore, Value: name, Comment: "from GOVC_DATASTORE"}
 			p.Settings = append(p.Settings, store)
 		}
 	}
+
 	return nil
 }
 
@@ -139,6 +155,7 @@ func pathOf(variable, folder string, choices []target.Choice) string {
 	if len(found) == 1 {
 		return found[0].Value
 	}
+
 	return name
 }
 
@@ -147,23 +164,28 @@ func (p *proposer) askCluster(ctx context.Context, datacenter string) error {
 	if err != nil {
 		return err
 	}
+
 	choices, err := p.choices(ctx, folder, "ClusterComputeResource", "ComputeResource")
 	if err != nil {
 		return err
 	}
+
 	root := path.Join(datacenter, "host")
 	usual := pathOf(p.login.cluster, root, choices)
 	if !slices.Contains(choices, target.Choice{Value: usual}) { // it is in another data center
 		usual = ""
 	}
+
 	cluster := p.ask(target.TopicCluster, keyCluster, usual, choices)
 	if cluster == "" {
 		return noChoice(choices, "cluster")
 	}
+
 	found, err := p.find(ctx, path.Join(root, cluster))
 	if err == nil && !slices.Contains(strings.Fields(poolKinds), found.kind) {
 		return notFound{keyCluster, path.Join(root, cluster)}
 	}
+
 	return err
 }
 
@@ -172,14 +194,17 @@ func (p *proposer) askTemplate(ctx context.Context, datacenter string) error {
 	if err != nil {
 		return err
 	}
+
 	var choices []target.Choice
 	for _, o := range all {
 		choices = append(choices, o.choice())
 	}
+
 	usual := ""
 	if len(all) > 0 && all[0].template && (all[0].debian || len(all) == 1 || !all[1].template) {
 		usual = all[0].path
 	}
+
 	if usual == "" && p.answers[target.TopicImage] == "" { // a machine that is switched off may hold anything
 		p.Questions = append(p.Questions, target.Question{Topic: target.TopicImage, Choices: choices})
 		if len(all) == 0 {
@@ -187,18 +212,23 @@ func (p *proposer) askTemplate(ctx context.Context, datacenter string) error {
 		}
 		return nil
 	}
+
 	var chosen placement
 	s := settings{datacenter: datacenter, template: p.ask(target.TopicImage, keyTemplate, usual, choices)}
 	if err := p.source(ctx, s, &chosen); err != nil {
 		return err
 	}
+
 	o, err := p.get(ctx, chosen.template, propMemory)
 	memory := o.values[propMemory].asInt()
 	minimum := p.answers.Memory()
 	if err == nil && memory < minimum {
 		p.Settings = append(p.Settings, target.Setting{
-			Key: keyMemory, Value: strconv.Itoa(minimum), Comment: fmt.Sprintf("the template has %d MB", memory),
+			Key:     keyMemory,
+			Value:   strconv.Itoa(minimum),
+			Comment: fmt.Sprintf("the template has %d MB", memory),
 		})
 	}
+
 	return err
 }

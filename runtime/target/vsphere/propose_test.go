@@ -22,6 +22,7 @@ func setGovc(t *testing.T, pairs ...string) {
 	for _, name := range []string{"URL", "USERNAME", "PASSWORD", "INSECURE", "DATACENTER", "CLUSTER", "DATASTORE"} {
 		t.Setenv("GOVC_"+name, "")
 	}
+
 	for i := 0; i < len(pairs); i += 2 {
 		t.Setenv("GOVC_"+pairs[i], pairs[i+1])
 	}
@@ -50,6 +51,7 @@ func questions(p target.Proposal, from int) string {
 		}
 		all = append(all, fmt.Sprintf("%s=%s[%s]", q.Topic, q.Value, strings.Join(choices, "|")))
 	}
+
 	return strings.Join(all, " ")
 }
 
@@ -63,29 +65,35 @@ func must[T any](value T, err error) T {
 func TestProposalFromTheLoginAlone(t *testing.T) {
 	v := start(t, true)
 	v.Original().Config.Template = true
+
 	file := filepath.Join(t.TempDir(), "password")
 	if err := os.WriteFile(file, []byte(vspheretest.Password+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	host := strings.TrimPrefix(v.URL, "https://")
 	for _, variables := range [][]string{
 		{"URL", "roboconf:right@" + host}, {"URL", v.URL + "/", "USERNAME", "roboconf", "PASSWORD", file},
 	} {
 		setGovc(t, append(variables, "INSECURE", "true", "DATASTORE", "/DC0/datastore/LocalDS_0")...)
+
 		h := v.handler(t)
 		p, err := h.Propose(t.Context(), nil)
 		want := v.with(keyURL, v.URL+"/sdk", keyMemory, "2048", keyDatastore, "LocalDS_0")
 		if got := propertiesOf(p); err != nil || fmt.Sprint(got) != fmt.Sprint(want) {
 			t.Fatalf("%q: %v, %v", variables, got, err)
 		}
+
 		for _, s := range p.Settings {
 			if s.Secret != (s.Key == keyPassword) {
 				t.Errorf("%s is secret: %t", s.Key, s.Secret)
 			}
 		}
+
 		if detail := p.Questions[5].Choices[0].Detail; detail != "Debian GNU/Linux 12 (64-bit), 1 vCPU, 32 MiB" {
 			t.Errorf("the template is described as %q", detail)
 		}
+
 		if err := h.Probe(t.Context(), propertiesOf(p)); err != nil {
 			t.Error(err)
 		}
@@ -141,23 +149,28 @@ func (v *vcenter) addInventory(t *testing.T) {
 	must(must(sdk.NewRootFolder(v.admin).CreateFolder(ctx, "Europe")).CreateDatacenter(ctx, "Paris"))
 	labs := must(must(finder.Folder(ctx, "/DC0/host")).CreateFolder(ctx, "labs"))
 	must(labs.CreateCluster(ctx, "Test", types.ClusterConfigSpecEx{}))
+
 	linux := must(must(finder.Folder(ctx, "/DC0/vm")).CreateFolder(ctx, "Linux"))
 	v.Original().Config.GuestId = "otherGuest"
 	for _, name := range []string{"alma-9", "debian-12"} {
 		copied := types.VirtualMachineCloneSpec{Template: true, Config: &types.VirtualMachineConfigSpec{MemoryMB: 4096}}
 		v.wait(t, must(sdk.NewVirtualMachine(v.admin, v.Original().Self).Clone(ctx, linux, name, copied)).Reference())
 	}
+
 	must(v.handler(t).Create(ctx, spec(v.properties)))
 }
 
 func TestChoicesComeFromTheInventory(t *testing.T) {
 	v := start(t, true)
 	v.setLogin(t)
+
 	const machine = vspheretest.Template
 	if p, err := v.handler(t).Propose(t.Context(), nil); err != nil || questions(p, 5) != "image=["+machine+"]" {
 		t.Errorf("a machine is no default: %s, %v", questions(p, 5), err)
 	}
+
 	v.addInventory(t)
+
 	const centers, clusters = "[DC0|Europe/Paris]", "[DC0_C0|labs/Test]"
 	const images = "[Linux/debian-12|Linux/alma-9|" + machine + "]"
 	const first = "datacenter=DC0" + centers + " cluster="
@@ -198,6 +211,7 @@ func TestASingleHostIsRefused(t *testing.T) {
 	v := start(t, true)
 	v.Map().Get(vim25.ServiceInstance).(*simulator.ServiceInstance).Content.About.ApiType = "HostAgent"
 	v.setLogin(t)
+
 	_, proposed := v.handler(t).Propose(t.Context(), nil)
 	for _, err := range []error{proposed, v.handler(t).Probe(t.Context(), v.properties)} {
 		if !strings.Contains(fmt.Sprint(err), "give the address of its vCenter") {

@@ -27,33 +27,43 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return nil, err
 	}
+
 	var all []target.Usage
 	err := h.with(ctx, s, func(c *client) error {
 		p, err := c.place(ctx, s)
 		if err != nil {
 			return err
 		}
+
 		pool, err := c.get(ctx, p.pool, "runtime.memory")
 		if err != nil {
 			return err
 		}
+
 		template, err := c.get(ctx, p.template, propMemory, "datastore", "summary.storage.committed")
 		if err != nil {
 			return err
 		}
+
 		disks := p.datastore
 		if disks == (ref{}) {
 			disks = template.values["datastore"].get("ManagedObjectReference").asRef()
 		}
+
 		each := s.memory
 		if each == 0 {
 			each = template.values[propMemory].asInt()
 		}
+
 		memory := pool.values["runtime.memory"]
 		all = []target.Usage{{
-			Account: s.url + " " + p.pool.id, Name: i18n.Key("memory in MB"),
-			Limit: memory.get("maxUsage").asInt() >> 20, Used: memory.get("overallUsage").asInt() >> 20, Each: each,
+			Account: s.url + " " + p.pool.id,
+			Name:    i18n.Key("memory in MB"),
+			Limit:   memory.get("maxUsage").asInt() >> 20,
+			Used:    memory.get("overallUsage").asInt() >> 20,
+			Each:    each,
 		}}
+
 		store, err := c.get(ctx, disks, "summary.capacity", "summary.freeSpace")
 		size := store.values["summary.capacity"].asInt()
 		free := store.values["summary.freeSpace"].asInt()
@@ -63,12 +73,15 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 			Limit:   size >> 30,
 			Used:    (size - free) >> 30,
 		}
+
 		if !s.linked { // a linked clone begins empty
 			space.Each = template.values["summary.storage.committed"].asInt() >> 30
 		}
+
 		all = append(all, space)
 		return err
 	})
+
 	return all, failure(op, target.Spec{}, err)
 }
 
@@ -79,28 +92,34 @@ func (h *Handler) Compare(ctx context.Context, m target.Spec) ([]target.Differen
 	if err != nil {
 		return nil, err
 	}
+
 	var all []target.Difference
 	compare := func(what, want, has string) {
 		if want != has {
 			all = append(all, target.Difference{What: what, Want: want, Has: has})
 		}
 	}
+
 	err = h.with(ctx, s, func(c *client) error {
 		o, err := c.byID(ctx, m.Key, append(labelPaths(), propCPUs, propMemory)...)
 		if err != nil || o == nil {
 			return err
 		}
+
 		if s.cpus > 0 {
 			compare("processors", strconv.Itoa(s.cpus), o.text(propCPUs))
 		}
 		if s.memory > 0 {
 			compare("memory in MB", strconv.Itoa(s.memory), o.text(propMemory))
 		}
+
 		if _, ours := keyOf(*o); !ours {
 			compare("labels", m.Key.String(), "")
 		}
+
 		return nil
 	})
+
 	return all, failure(op, m, err)
 }
 
@@ -117,11 +136,13 @@ func (h *Handler) Relabel(ctx context.Context, m target.Spec) error {
 	if err != nil {
 		return err
 	}
+
 	return failure(op, m, h.with(ctx, s, func(c *client) error {
 		o, err := c.byID(ctx, m.Key, labelPaths()...)
 		if err != nil || o == nil {
 			return err
 		}
+
 		config := el("spec")
 		want := m.Labels()
 		for key, has := range labelsOf(*o) {
@@ -129,9 +150,11 @@ func (h *Handler) Relabel(ctx context.Context, m target.Spec) error {
 				config.children = append(config.children, option("extraConfig", key, want[key]))
 			}
 		}
+
 		if config.children == nil {
 			return nil
 		}
+
 		_, err = c.run(ctx, o.ref, "ReconfigVM_Task", config)
 		return err
 	}))

@@ -25,14 +25,17 @@ func (h *Handler) Review(ctx context.Context, m target.Spec) (review target.Revi
 	if err != nil {
 		return review, err
 	}
+
 	firewall, err := cloud.FirewallOf(m.Properties)
 	if err != nil {
 		return review, failure(op, m, err)
 	}
+
 	open := i18n.Text("no firewall is made in vSphere: the machines are in the networks of their template, with its open ports")
 	if !slices.ContainsFunc(firewall.Allow, func(from netip.Prefix) bool { return from.Bits() == 0 }) {
 		open = i18n.Textf("%s; %s has no effect", open, target.AllowKey)
 	}
+
 	review.Cautions = []i18n.Text{open}
 	var template object
 	err = h.with(ctx, s, func(c *client) error {
@@ -42,14 +45,17 @@ func (h *Handler) Review(ctx context.Context, m target.Spec) (review target.Revi
 		}
 		return err
 	})
+
 	if template.text(propCards) == "0" {
 		review.Refusals = []i18n.Text{
 			i18n.Textf("the template %s has no network card; add one in a network with DHCP", s.template),
 		}
 	}
+
 	if template.text(propTools) == "guestToolsNotInstalled" { // also if it has not run since its import
 		review.Cautions = append(review.Cautions, i18n.Textf("vSphere has seen no guest tools in the template "+
 			"%s; without open-vm-tools, machines get no user data and report no address", s.template))
 	}
+
 	return review, failure(op, m, err)
 }

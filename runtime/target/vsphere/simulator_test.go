@@ -49,21 +49,25 @@ type vcenter struct {
 // start starts the simulator, with HTTPS and a certificate of its own if it is secure.
 func start(t *testing.T, secure bool) *vcenter {
 	t.Helper()
+
 	v := new(vcenter)
 	v.changes.Store(-1)
 	v.VCenter = vspheretest.Start(t, vspheretest.Options{
 		Secure: secure, Refuse: v.handle, Wrap: func(next http.Handler) http.Handler { return v.sameAsSDK(t, next) },
 	})
+
 	v.properties = map[string]string{
 		keyURL: v.URL, keyIgnoreCert: strconv.FormatBool(secure),
 		keyUser: vspheretest.User, keyPassword: vspheretest.Password,
 		keyDatacenter: vspheretest.Datacenter, keyCluster: vspheretest.Cluster, keyTemplate: vspheretest.Template,
 	}
+
 	var err error
 	v.admin, err = vim25.NewClient(t.Context(), v.Service)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return v
 }
 
@@ -81,13 +85,16 @@ func (v *vcenter) dial(t *testing.T) cloud.Dial {
 			t.Errorf("a request would leave this host, to %s", address)
 			return nil, errors.New("refused by the test")
 		}
+
 		if v.blind.Load() {
 			return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
 		}
+
 		c, err := new(net.Dialer).DialContext(ctx, network, address)
 		if err == nil && v.hurried.Load() {
 			err = c.SetDeadline(time.Now().Add(50 * time.Millisecond))
 		}
+
 		return c, err
 	}
 }
@@ -97,14 +104,17 @@ func (v *vcenter) handle(m *simulator.Method) types.BaseMethodFault {
 	if clone, ok := m.Body.(*types.CloneVM_Task); ok {
 		v.cloned.Store(clone)
 	}
+
 	left := v.changes.Load()
 	if left == 0 {
 		v.refused.Store(true)
 		return &types.SystemError{Reason: "the process ended"}
 	}
+
 	if left > 0 && strings.HasSuffix(m.Name, "_Task") {
 		v.changes.Add(-1)
 	}
+
 	return nil
 }
 
@@ -160,6 +170,7 @@ func (v *vcenter) stop(t *testing.T, s target.Spec) {
 // label changes the labels of a machine, as an administrator can.
 func (v *vcenter) label(t *testing.T, id string, labels map[string]string) {
 	t.Helper()
+
 	config := types.VirtualMachineConfigSpec{ExtraConfig: sdk.OptionValueListFromMap(labels)}
 	task, err := methods.ReconfigVM_Task(t.Context(), v.admin, &types.ReconfigVM_Task{
 		This: v.find(t, id),
@@ -168,16 +179,19 @@ func (v *vcenter) label(t *testing.T, id string, labels map[string]string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	v.wait(t, task.Returnval)
 }
 
 // userData does what cloud-init does, and returns the file for the agent.
 func (v *vcenter) userData(t *testing.T, m target.Machine) string {
 	t.Helper()
+
 	text, err := vspheretest.UserData(v.machine(t, m.ID).Config)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	config, found := strings.CutPrefix(string(text), "#cloud-config\n")
 	var parsed struct {
 		Files []file `json:"write_files"`
@@ -185,6 +199,7 @@ func (v *vcenter) userData(t *testing.T, m target.Machine) string {
 	if err := json.Unmarshal([]byte(config), &parsed); err != nil || !found || parsed.Files[0].Path != userDataPath {
 		t.Fatalf("%v in %s", err, text)
 	}
+
 	return string(parsed.Files[0].Content)
 }
 
@@ -198,30 +213,36 @@ func (v *vcenter) sameAsSDK(t *testing.T, next http.Handler) http.Handler {
 		}
 		return n
 	}
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		sent, err := io.ReadAll(r.Body)
 		if err != nil {
 			return // the client went away
 		}
+
 		r.Body = io.NopCloser(bytes.NewReader(sent))
+
 		if method, err := simulator.UnmarshalBody(types.TypeFunc(), sent); err != nil {
 			t.Error(err)
 		} else {
 			if watch := v.watch.Load(); watch != nil {
 				(*watch)(method)
 			}
+
 			var again bytes.Buffer
 			if err := xml.NewEncoder(&again).EncodeElement(method.Body, xml.StartElement{
 				Name: xml.Name{Local: method.Name},
 			}); err != nil {
 				t.Error(err)
 			}
+
 			got := body(sent).get("Body", method.Name)
 			want := body(again.Bytes())
 			if !reflect.DeepEqual(got, want) {
 				t.Errorf("the request is\n%+v, that of the SDK\n%+v", got, want)
 			}
 		}
+
 		next.ServeHTTP(w, r)
 	})
 }

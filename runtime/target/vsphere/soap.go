@@ -64,24 +64,30 @@ func (n node) write(b *bytes.Buffer) {
 	if n.name == "" {
 		return
 	}
+
 	b.WriteString("<" + n.name)
+
 	if n.ref != "" {
 		b.WriteString(` type="` + n.ref + `"`)
 	}
 	if n.xsi != "" {
 		b.WriteString(` xsi:type="` + n.xsi + `"`)
 	}
+
 	b.WriteString(">")
 	_ = xml.EscapeText(b, []byte(n.text)) // a buffer takes everything
+
 	for _, c := range n.children {
 		c.write(b)
 	}
+
 	b.WriteString("</" + n.name + ">")
 }
 
 // UnmarshalXML implements xml.Unmarshaler.
 func (n *node) UnmarshalXML(d *xml.Decoder, start xml.StartElement) error {
 	n.name = start.Name.Local
+
 	for _, a := range start.Attr {
 		switch {
 		case a.Name.Local == "type" && a.Name.Space == "":
@@ -90,11 +96,13 @@ func (n *node) UnmarshalXML(d *xml.Decoder, start xml.StartElement) error {
 			n.xsi = a.Value[strings.Index(a.Value, ":")+1:] // some have a prefix
 		}
 	}
+
 	for {
 		token, err := d.Token()
 		if err != nil {
 			return err
 		}
+
 		switch t := token.(type) {
 		case xml.CharData:
 			n.text += string(t)
@@ -122,6 +130,7 @@ func (n node) get(path ...string) node {
 		}
 		n = next
 	}
+
 	return n
 }
 
@@ -179,28 +188,35 @@ func (c *client) request(ctx context.Context, on ref, method string, arguments .
 	b.WriteString(xml.Header +
 		`<Envelope xmlns="http://schemas.xmlsoap.org/soap/envelope/" xmlns:xsd="http://www.w3.org/2001/XMLSchema" ` +
 		`xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"><Body>`)
+
 	var request bytes.Buffer
 	el(method, append([]node{on.as("_this")}, arguments...)...).write(&request)
 	b.WriteString(strings.Replace(request.String(), "<"+method, "<"+method+` xmlns="urn:vim25"`, 1) +
 		"</Body></Envelope>")
+
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.url, &b)
 	if err != nil {
 		return node{}, err
 	}
+
 	r.Header.Set("Content-Type", `text/xml; charset="utf-8"`)
 	r.Header.Set("SOAPAction", "urn:vim25/"+apiVersion)
+
 	answer, err := c.http.Do(r)
 	if err != nil {
 		return node{}, err
 	}
 	defer answer.Body.Close()
+
 	if answer.StatusCode != http.StatusOK && answer.StatusCode != http.StatusInternalServerError { // which has a fault
 		return node{}, statusError{answer.StatusCode, c.url}
 	}
+
 	var envelope node
 	if err := xml.NewDecoder(io.LimitReader(answer.Body, 1<<28)).Decode(&envelope); err != nil {
 		return node{}, i18n.Errorf("read the answer of %s: %w", c.url, err)
 	}
+
 	body := envelope.get("Body")
 	if f := body.get("Fault"); f.name != "" {
 		found := &fault{text: f.get("faultstring").text}
@@ -210,6 +226,7 @@ func (c *client) request(ctx context.Context, on ref, method string, arguments .
 		}
 		return node{}, found
 	}
+
 	return body.get(method + "Response"), nil
 }
 

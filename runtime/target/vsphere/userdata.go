@@ -37,6 +37,7 @@ func cloudConfig(userData string) string {
 	if targetkeys.UserDataHeader(userData) != "" || strings.HasPrefix(userData, "Content-Type: multipart/") {
 		return userData
 	}
+
 	unit := cloud.AgentUnit("roboconf-agent --parameters file:" + userDataPath)
 	config := struct {
 		Files    []file     `json:"write_files"`
@@ -49,6 +50,7 @@ func cloudConfig(userData string) string {
 			{"systemctl", "enable", "--now", "roboconf-agent"},
 		},
 	}
+
 	text, _ := json.Marshal(config) // it has strings only
 	return "#cloud-config\n" + string(text) + "\n"
 }
@@ -60,10 +62,12 @@ func guestInfo(s target.Spec) (map[string]string, error) {
 	if err != nil {
 		return nil, i18n.Errorf("%w: %w", errUserData, err)
 	}
+
 	encoding := "base64"
 	if bytes.HasPrefix(userData, []byte{0x1f, 0x8b}) { // the data source does not look whether they are compressed
 		encoding = "gzip+base64"
 	}
+
 	metadata, _ := json.Marshal(map[string]any{
 		"instance-id": instanceID(s.Key), "local-hostname": s.Key.Name(63), "redact": []string{"userdata"},
 	})
@@ -71,8 +75,10 @@ func guestInfo(s target.Spec) (map[string]string, error) {
 		"guestinfo.userdata": base64.StdEncoding.EncodeToString(userData), "guestinfo.userdata.encoding": encoding,
 		"guestinfo.metadata": base64.StdEncoding.EncodeToString(metadata), "guestinfo.metadata.encoding": "base64",
 	}
+
 	if cloud.ForAgent(s.UserData) {
 		values[forAgent] = base64.StdEncoding.EncodeToString([]byte(s.UserData))
 	}
+
 	return values, nil
 }

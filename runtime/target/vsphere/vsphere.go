@@ -90,16 +90,20 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		guestUser:     r.Text(keyGuestUser),
 		guestPassword: r.Text(keyGuestPass),
 	}
+
 	// The folders of a data center have these names (API reference, SearchIndex.FindByInventoryPath).
 	s.cluster = path.Join(s.datacenter, "host", r.Text(keyCluster))
 	s.folder = path.Join(s.datacenter, "vm", r.Text(keyFolder))
+
 	if name := r.Text(keyDatastore); name != "" {
 		s.datastore = path.Join(s.datacenter, "datastore", name)
 	}
+
 	if u, err := url.Parse(s.url); err == nil && u.Host != "" {
 		u.Path = cmp.Or(strings.TrimRight(u.Path, "/"), "/sdk")
 		s.url = u.String()
 	}
+
 	return s, r
 }
 
@@ -117,6 +121,7 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return err
 	}
+
 	return failure(op, target.Spec{}, h.with(ctx, s, func(c *client) error {
 		_, err := c.place(ctx, s)
 		return err
@@ -131,8 +136,10 @@ func (h *Handler) spec(op i18n.Text, m target.Spec) (settings, error) {
 	if err := r.Err(i18n.Key(op), m.Key.Scope); err != nil {
 		return s, err
 	}
+
 	if strings.Contains(strings.Trim(m.Key.Scope, "/"), "/") {
 		return s, failure(op, m, errNested)
 	}
+
 	return s, nil
 }

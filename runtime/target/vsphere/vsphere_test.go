@@ -38,15 +38,18 @@ func spec(properties map[string]string) target.Spec {
 // up creates and starts a machine, which the end of the test destroys.
 func up(t *testing.T, h *Handler, s target.Spec) target.Machine {
 	t.Helper()
+
 	t.Cleanup(func() {
 		if err := h.Destroy(context.WithoutCancel(t.Context()), s); err != nil {
 			t.Error(err)
 		}
 	})
+
 	m, err := target.Converge(t.Context(), h, s, target.Up, quick())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return m
 }
 
@@ -76,37 +79,45 @@ func keysApply(t *testing.T, v *vcenter) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	folder, err := root.CreateFolder(t.Context(), "apps")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	template, err := finder.VirtualMachine(t.Context(), "/DC0/vm/"+v.properties[keyTemplate])
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p := v.with(keyFolder, "apps", keyDatastore, "LocalDS_0", keyCPUs, "3",
 		keyMemory, "512", keyLinked, "true", keyCluster, "DC0_C0/Resources")
 	h := v.handler(t)
+
 	s := spec(p)
 	s.UserData = strings.Repeat("long = yes\n", 10_000) // it has to be compressed
 	if _, err := h.Create(t.Context(), s); target.ClassOf(err) != target.NotFound ||
 		!strings.Contains(err.Error(), "snapshot of") {
 		t.Errorf("a linked clone without a snapshot: %v", err)
 	}
+
 	snapshot, err := template.CreateSnapshot(t.Context(), "base", "", false, false)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	v.wait(t, snapshot.Reference())
 	made := up(t, h, s)
 	if got := v.userData(t, made); got != s.UserData {
 		t.Errorf("the user data have %d bytes instead of %d", len(got), len(s.UserData))
 	}
+
 	m := v.machine(t, made.ID)
 	if hardware := m.Config.Hardware; *m.Parent != folder.Reference() ||
 		hardware.NumCPU != 3 || hardware.MemoryMB != 512 {
 		t.Errorf("%v, %+v", m.Parent, hardware)
 	}
+
 	clone := v.cloned.Load().Spec
 	if clone.Location.DiskMoveType != "createNewChildDiskBacking" ||
 		clone.Snapshot == nil || clone.Location.Datastore == nil {
@@ -118,11 +129,13 @@ func sessionEnds(t *testing.T, v *vcenter) {
 	h := v.handler(t)
 	s := spec(v.properties)
 	id := up(t, h, s).ID
+
 	for _, open := range h.sessions {
 		if _, err := open.client.call(t.Context(), open.client.manager("sessionManager"), "Logout"); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if m, err := h.Observe(t.Context(), s); err != nil || m.Phase != target.Running || m.ID != id {
 		t.Errorf("%+v, %v", m, err)
 	}
@@ -136,10 +149,12 @@ func otherLabels(t *testing.T, v *vcenter) {
 	other.Key.Domain = "production"
 	v.label(t, m.ID, other.Labels())
 	defer v.label(t, m.ID, s.Labels())
+
 	err := h.Destroy(t.Context(), s)
 	if target.ClassOf(err) != target.Conflict || !strings.Contains(err.Error(), other.Key.String()) {
 		t.Errorf("the error is %v", err)
 	}
+
 	if state := v.machine(t, m.ID).Runtime.PowerState; state != poweredOn {
 		t.Errorf("the machine is %s", state)
 	}
@@ -159,18 +174,22 @@ func awaitsAddress(t *testing.T, v *vcenter) {
 	if m := up(t, h, s); m.Address != "192.0.2.10" || m.Waiting != "" {
 		t.Errorf("with DHCP: %+v", m)
 	}
+
 	v.stop(t, s)
 	if m, err := h.Observe(t.Context(), s); err != nil || m.Address != "" {
 		t.Errorf("switched off: %+v, %v", m, err)
 	}
+
 	v.NoDHCP.Store(true)
 	defer v.NoDHCP.Store(false)
+
 	joining := spec(v.properties)
 	joining.Key.Gen++
 	up(t, h, joining) // its agent reports its address
 	s.Key = joining.Key
 	o := quick()
 	o.Limits.Finish = 100 * time.Millisecond
+
 	m, err := target.Converge(t.Context(), h, s, target.Up, o)
 	if m.Address != "" || m.Waiting.String() != awaitingAddress ||
 		err == nil || !strings.Contains(err.Error(), "DHCP") {
@@ -186,21 +205,26 @@ func relabels(t *testing.T, v *vcenter) {
 	for steps, end := range []time.Time{s.Origin.Expires.Add(time.Hour), {}} {
 		s.Origin.Expires = end
 		v.changes.Store(int64(steps))
+
 		err := v.handler(t).Relabel(t.Context(), s)
 		v.changes.Store(-1)
 		if err == nil {
 			t.Errorf("it has more than %d steps, and did not die", steps)
 		}
+
 		h := v.handler(t)
 		if err := h.Relabel(t.Context(), s); err != nil {
 			t.Fatal(err)
 		}
+
 		if all, err := h.List(t.Context(), v.properties, ""); err != nil || len(all) != 1 || all[0].Origin != s.Origin {
 			t.Errorf("the end is %v: %+v, %v", end, all, err)
 		}
 	}
+
 	v.changes.Store(1)
 	defer v.changes.Store(-1)
+
 	if err := v.handler(t).Relabel(t.Context(), s); err != nil || v.changes.Load() != 1 {
 		t.Errorf("labels that are right were written again: %v", err)
 	}
@@ -214,13 +238,16 @@ func reviews(t *testing.T, v *vcenter) {
 		}
 		return strings.Join(i18n.Strings(r.Cautions), "\n"), strings.Join(i18n.Strings(r.Refusals), "\n")
 	}
+
 	usual, blockers := review(target.ConnectKey, target.ConnectSSH, target.AllowKey, "0.0.0.0/0")
 	if !strings.HasPrefix(usual, "no firewall is made") || strings.Contains(usual, "allow") || blockers != "" {
 		t.Errorf("%q, %q", usual, blockers)
 	}
+
 	if warnings, _ := review(target.AllowKey, "10.0.0.0/8"); warnings != usual+"; allow has no effect" {
 		t.Error(warnings)
 	}
+
 	template := v.Original()
 	tools := template.Guest.ToolsVersionStatus2
 	cards := template.Summary.Config.NumEthernetCards
@@ -228,8 +255,10 @@ func reviews(t *testing.T, v *vcenter) {
 		template.Guest.ToolsVersionStatus2 = tools
 		template.Summary.Config.NumEthernetCards = cards
 	}()
+
 	template.Guest.ToolsVersionStatus2 = "guestToolsNotInstalled"
 	template.Summary.Config.NumEthernetCards = 0
+
 	warnings, blockers := review()
 	if !strings.Contains(warnings, "open-vm-tools") || !strings.Contains(blockers, "card") {
 		t.Errorf("%q, %q", warnings, blockers)
@@ -244,10 +273,12 @@ func copies(t *testing.T, v *vcenter) {
 	clone.This, clone.Name, clone.Spec.Config = v.find(t, m.ID), "copy", &types.VirtualMachineConfigSpec{
 		ExtraConfig: sdk.OptionValueListFromMap(s.Key.Labels()),
 	}
+
 	task, err := methods.CloneVM_Task(t.Context(), v.admin, &clone)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	v.wait(t, task.Returnval)
 	if all, err := h.List(t.Context(), v.properties, ""); err != nil || len(all) != 1 || all[0].ID != m.ID {
 		t.Errorf("%+v, %v", all, err)
@@ -265,11 +296,13 @@ func (g *guestFiles) InitiateFileTransferToGuest(
 	_ *simulator.Context, r *types.InitiateFileTransferToGuest,
 ) soap.HasFault {
 	body := new(methods.InitiateFileTransferToGuestBody)
+
 	g.asked = append(g.asked, r)
 	if len(g.asked) == 1 {
 		body.Fault_ = simulator.Fault("the tools do not run", new(types.GuestOperationsUnavailable))
 		return body
 	}
+
 	body.Res = &types.InitiateFileTransferToGuestResponse{Returnval: g.url}
 	return body
 }
@@ -280,25 +313,30 @@ func (v *vcenter) addGuestFiles(t *testing.T, written *[]byte) *guestFiles {
 		*written, _ = io.ReadAll(r.Body)
 	}))
 	t.Cleanup(host.Close)
+
 	var manager mo.GuestOperationsManager
 	if err := property.DefaultCollector(v.admin).RetrieveOne(t.Context(),
 		*v.admin.ServiceContent.GuestOperationsManager, nil, &manager); err != nil {
 		t.Fatal(err)
 	}
+
 	files := &guestFiles{url: host.URL}
 	files.Self = *manager.FileManager
 	v.Map().Put(files)
+
 	return files
 }
 
 func guestTools(t *testing.T, v *vcenter) {
 	var written []byte
 	files := v.addGuestFiles(t, &written)
+
 	s := spec(v.with(keyGuestUser, "root", keyGuestPass, "toor"))
 	up(t, v.handler(t), s)
 	if string(written) != s.UserData || len(files.asked) != 2 {
 		t.Errorf("after %d requests, the user data are %q", len(files.asked), written)
 	}
+
 	if last := files.asked[len(files.asked)-1]; last.GuestFilePath != guestPath ||
 		last.Auth.(*types.NamePasswordAuthentication).Password != "toor" {
 		t.Errorf("the request is %+v", last)
@@ -340,18 +378,22 @@ func reasons(t *testing.T, v *vcenter) {
 				FaultType: simulator.FaultTypeCustom, Fault: c.fault, Message: "the server says so",
 			})
 		}
+
 		h := v.handler(t)
 		s := spec(c.properties)
 		_, err := h.Create(t.Context(), s)
 		if err == nil {
 			_, _, err = h.Advance(t.Context(), s, target.Machine{Phase: target.Stopped})
 		}
+
 		var e *target.Error
 		if !errors.As(err, &e) || e.Class != c.class || !strings.Contains(err.Error(), c.text) {
 			t.Errorf("want %s, %q; got %+v: %v", c.class, c.text, e, err)
 		}
+
 		v.Service.ClearFaultRules()
 		s.Properties = v.properties
+
 		if err := h.Destroy(t.Context(), s); err != nil {
 			t.Error(err)
 		}
@@ -365,10 +407,13 @@ func resources(t *testing.T, v *vcenter) {
 	if err != nil || len(all) != 2 || all[0].Each != 256 || all[0].Limit <= 0 || all[1].Limit <= 0 {
 		t.Errorf("%+v, %v", all, err)
 	}
+
 	m := up(t, h, s)
+
 	if changes, err := h.Compare(t.Context(), s); err != nil || changes != nil {
 		t.Errorf("%+v, %v", changes, err)
 	}
+
 	task, err := methods.ReconfigVM_Task(t.Context(), v.admin, &types.ReconfigVM_Task{
 		This: v.find(t, m.ID),
 		Spec: types.VirtualMachineConfigSpec{
@@ -378,6 +423,7 @@ func resources(t *testing.T, v *vcenter) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	v.wait(t, task.Returnval)
 	changes, err := h.Compare(t.Context(), s)
 	if err != nil || len(changes) != 2 ||
@@ -393,17 +439,21 @@ func page(t *testing.T, v *vcenter) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_, example, _ := strings.Cut(string(text), "handler = "+Name+"\n")
 	example, _, _ = strings.Cut(example, "```")
+
 	p := map[string]string{keyIgnoreCert: "true"} // for the certificate of the simulator
 	for line := range strings.Lines(example) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), " = ")
 		p[key] = cmp.Or(v.properties[key], value)
 	}
+
 	h := v.handler(t)
 	if problems := h.Check(p); problems != nil {
 		t.Errorf("%+v", problems)
 	}
+
 	up(t, h, spec(p))
 }
 

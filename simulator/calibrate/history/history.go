@@ -17,10 +17,12 @@ func Events(ctx context.Context, f *client.Client) ([]calibrate.Event, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	st, err := f.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	return eventsOf(history, st.Instances), nil
 }
 
@@ -29,6 +31,7 @@ func eventsOf(history []api.Record, instances []api.Instance) []calibrate.Event 
 	for _, i := range instances {
 		known[i.Path] = i
 	}
+
 	var events []calibrate.Event
 	for _, r := range history {
 		i, there := known[r.Instance]
@@ -39,6 +42,7 @@ func eventsOf(history []api.Record, instances []api.Instance) []calibrate.Event 
 			Machine:   i.Machine,
 			Operation: r.Operation,
 		}
+
 		var err error
 		switch r.Kind {
 		case "created":
@@ -53,9 +57,11 @@ func eventsOf(history []api.Record, instances []api.Instance) []calibrate.Event 
 		default:
 			continue
 		}
+
 		if there && err == nil {
 			events = append(events, e)
 		}
 	}
+
 	return events
 }

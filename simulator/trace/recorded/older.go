@@ -11,9 +11,11 @@ func olderWords(r api.Record) i18n.Text {
 	if r.Action.Verb != "" {
 		return ""
 	}
+
 	op, err := operation.Read(r.Text.String())
 	if err != nil {
 		return ""
 	}
+
 	return i18n.Merge(r.Text.String(), operation.Text(op))
 }

@@ -30,6 +30,7 @@ func entry(r api.Record, did status.Action) (trace.Entry, bool) {
 	default:
 		return trace.Entry{Kind: trace.Operation, Words: r.Text}, r.Kind == "rule" || r.Kind == "command"
 	}
+
 	e := trace.Entry{Kind: trace.State, Path: r.Instance, From: r.From, To: r.To, Words: r.Text}
 	switch did.Verb {
 	case status.VerbAdd:
@@ -37,6 +38,7 @@ func entry(r api.Record, did status.Action) (trace.Entry, bool) {
 	case status.VerbRemove:
 		e.To = ""
 	}
+
 	e.Problem = r.To == lifecycle.Problem.String() || r.Failed
 	return e, e.From != e.To || r.Failed || r.Kind == "restart"
 }
@@ -61,5 +63,6 @@ func liveWords(a status.Action) i18n.Text {
 	case status.VerbRename:
 		return operation.Text(operation.Rename{Path: a.Path, Name: a.Name})
 	}
+
 	return ""
 }

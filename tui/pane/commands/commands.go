@@ -45,23 +45,29 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		if n := len(p.ran); n > 0 && p.ran[n-1] == msg {
 			return nil
 		}
+
 		last := p.list.At+1 >= len(p.ran)
 		p.ran = append(p.ran, msg)
 		p.ran = p.ran[max(0, len(p.ran)-maxCommands):]
 		p.list.Resize(len(p.ran))
+
 		if last {
 			p.list.Select(len(p.ran) - 1)
 		}
+
 	case tea.KeyPressMsg:
 		if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
 			return intents
 		}
 		p.list.Key(msg.String())
+
 	case tea.MouseWheelMsg:
 		p.list.Scroll(pane.Wheel(msg))
+
 	case tea.MouseClickMsg:
 		p.list.Click(msg.Y)
 	}
+
 	return nil
 }
 
@@ -71,6 +77,7 @@ func (p *Pane) Actions() []pane.Action {
 	if len(p.ran) == 0 {
 		none = "there are no commands yet"
 	}
+
 	return []pane.Action{
 		{ID: "commands.copy", Key: "enter", Title: "Copy the command", Off: none, Do: func() []pane.Intent {
 			return []pane.Intent{pane.Copy{Text: p.ran[p.list.At].Line}}
@@ -91,21 +98,25 @@ func (p *Pane) script() string {
 	for _, r := range p.ran {
 		fmt.Fprintf(&b, "# %s\n%s\n", r.Title, r.Line)
 	}
+
 	return b.String()
 }
 
 // Draw draws a line for each command: the action, then the command.
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	t := f.Theme
+
 	if len(p.ran) == 0 {
 		widget.Empty(g, t, "Everything you do appears here as a command line.", "Press F5 to run the application.")
 		return
 	}
+
 	w, h := g.Size()
 	column := 0
 	for _, r := range p.ran {
 		column = max(column, cell.Width(t.Translate(r.Title)))
 	}
+
 	column = min(column, w/3)
 	from, to := p.list.Fit(h)
 	for i := from; i < to; i++ {
@@ -116,5 +127,6 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 			widget.Row(g, y, t, f.Focused)
 		}
 	}
+
 	p.list.Bar(g, t)
 }

@@ -26,6 +26,7 @@ func (p *Pane) Actions() []pane.Action {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -37,6 +38,7 @@ func (p *Pane) fileActions() []pane.Action {
 	none := when(t == nil, noFile)
 	single := when(len(p.tabs) < 2, "only one file is open")
 	asked := when(p.pending() == nil, "the file did not change on disk")
+
 	clean := none
 	if t != nil && !p.dirty(t.file) {
 		clean = "everything is saved"
@@ -44,14 +46,17 @@ func (p *Pane) fileActions() []pane.Action {
 			clean = "this file is saved; ^K s saves the others"
 		}
 	}
+
 	choose := asked
 	if p.choose {
 		choose = "the question is already open"
 	}
+
 	gone := asked
 	if c := p.pending(); c != nil && c.Removed {
 		gone = "the file was deleted: there is nothing to merge"
 	}
+
 	acts := []pane.Action{
 		{
 			ID:    "editor.save",
@@ -80,6 +85,7 @@ func (p *Pane) fileActions() []pane.Action {
 		{ID: "editor.merge", Title: "Changed on disk: merge with conflict markers", Off: gone, Do: p.mergeMarked},
 		{ID: "editor.compare", Title: "Changed on disk: compare both versions", Off: gone, Do: p.compare},
 	}
+
 	if p.pending() != nil {
 		acts = append(acts, pane.Action{
 			ID:    "editor.choose",
@@ -92,6 +98,7 @@ func (p *Pane) fileActions() []pane.Action {
 			},
 		})
 	}
+
 	return acts
 }
 
@@ -114,15 +121,18 @@ func (p *Pane) writing() i18n.Text {
 func (p *Pane) textActions() []pane.Action {
 	off := p.writing()
 	none := when(p.tab() == nil, noFile)
+
 	fix := off
 	if fix == "" && p.fixTitles() == nil {
 		fix = "there is no quick fix for this line"
 	}
+
 	edit := func(id, key string, title i18n.Text, do func(*text.Buffer) bool) pane.Action {
 		return pane.Action{ID: "editor." + id, Key: key, Title: title, Off: off, Do: func() []pane.Intent {
 			return p.change(func(b *text.Buffer) { do(b) })
 		}}
 	}
+
 	return []pane.Action{
 		edit("undo", "ctrl+z", "Undo", (*text.Buffer).Undo),
 		edit("redo", "ctrl+y", "Redo", (*text.Buffer).Redo),
@@ -151,6 +161,7 @@ func (p *Pane) searchActions() []pane.Action {
 	if idle == "" && p.find.query().Text == "" {
 		idle = "nothing to search for yet: press ^F"
 	}
+
 	return []pane.Action{
 		{
 			ID:    "editor.find",
@@ -189,6 +200,7 @@ func (p *Pane) copy() []pane.Intent {
 	if t == nil {
 		return nil
 	}
+
 	p.clip = t.buf.Copy()
 	return []pane.Intent{pane.Copy{Text: p.clip.String()}}
 }
@@ -207,9 +219,11 @@ func (p *Pane) askLine() []pane.Intent {
 	if t == nil {
 		return nil
 	}
+
 	lines := t.buf.Text().Lines()
 	return []pane.Intent{pane.Ask{
-		Title: "Go to line", Hint: i18n.Textf("line of %s, 1 to %d, or line:column", path.Base(t.file), lines),
+		Title: "Go to line",
+		Hint:  i18n.Textf("line of %s, 1 to %d, or line:column", path.Base(t.file), lines),
 		Then: func(answer string) []pane.Intent {
 			at, ok := parsePosition(answer)
 			if !ok {
@@ -228,9 +242,11 @@ func parsePosition(s string) (source.Position, bool) {
 	if err != nil || l < 1 {
 		return source.Position{}, false
 	}
+
 	c, err := strconv.Atoi(column)
 	if err != nil {
 		c = 1
 	}
+
 	return source.Position{Line: l, Column: c}, true
 }

@@ -41,6 +41,7 @@ func (a *acts) holds(b *text.Buffer, revision, act int) bool {
 			on = n == act
 		}
 	}
+
 	return on
 }
 
@@ -48,11 +49,13 @@ func (a *acts) holds(b *text.Buffer, revision, act int) bool {
 func (a *acts) crossed(b *text.Buffer) []pane.Intent {
 	from := a.at
 	to := b.Revision()
+
 	fresh := to > a.last // created by an edit, not reached by undo or redo
 	a.stand(b)
 	if from == to || fresh || a.made == nil {
 		return nil
 	}
+
 	var intents []pane.Intent
 	seen := map[int]bool{}
 	for _, r := range slices.Sorted(maps.Keys(a.made)) {
@@ -62,6 +65,7 @@ func (a *acts) crossed(b *text.Buffer) []pane.Intent {
 		}
 		seen[act] = true
 	}
+
 	return intents
 }
 
@@ -81,6 +85,7 @@ func (p *Pane) Turn(s Turn) (now string, then []pane.Intent, done bool) {
 		t = &tab{file: s.File, buf: text.NewBuffer(s.Now)}
 		p.closed[s.File] = t
 	}
+
 	b := t.buf
 	a := &t.acts
 	if a.holds(b, b.Revision(), s.Act) != s.On && !t.step(s) {
@@ -88,14 +93,17 @@ func (p *Pane) Turn(s Turn) (now string, then []pane.Intent, done bool) {
 		if !ok {
 			return b.String(), nil, false
 		}
+
 		act := s.Act
 		if !s.On {
 			act = -act
 		}
+
 		if b.Become(merged) {
 			a.note(b, act)
 		}
 	}
+
 	a.stand(b)
 	return b.String(), p.edited(t)[1:], true
 }
@@ -108,12 +116,14 @@ func (t *tab) step(s Turn) bool {
 	if s.On {
 		step, back = back, step
 	}
+
 	if !step() {
 		return false
 	}
 	if t.buf.String() == s.To && t.acts.holds(t.buf, t.buf.Revision(), s.Act) == s.On {
 		return true
 	}
+
 	back()
 	return false
 }

@@ -25,11 +25,13 @@ func document(n int) string {
 func BenchmarkDraw(b *testing.B) {
 	d := drive(b, 200, 60)
 	d.open(graph, document(10_000))
+
 	g := cell.New(200, 60)
 	var at pane.Point
 	fr := pane.Frame{Theme: theme.Dark(), Focused: true, Cursor: &at}
 	d.send(pane.Show{File: graph, Span: source.Span{Start: 100_000, End: 100_000}})
 	b.ReportAllocs()
+
 	for b.Loop() {
 		d.p.Draw(g, fr)
 	}
@@ -43,6 +45,7 @@ func benchmarkKey(b *testing.B, lines int) {
 	g := cell.New(200, 60)
 	var at pane.Point
 	fr := pane.Frame{Theme: theme.Dark(), Focused: true, Cursor: &at}
+
 	keys := []tea.KeyPressMsg{press("x"), press("backspace")}
 	b.ReportAllocs()
 	for n := 0; b.Loop(); n++ {
@@ -59,6 +62,7 @@ func BenchmarkKeyToFrameScript(b *testing.B) {
 	d := drive(b, 200, 60)
 	d.open("start.sh",
 		strings.Repeat("export PORT=${PORT:-8080} # usual\nif [ \"$1\" = \"$HOST\" ]; then\n\techo 'no'\nfi\n", 2500))
+
 	g := cell.New(200, 60)
 	fr := pane.Frame{Theme: theme.Dark(), Focused: true}
 	keys := []tea.KeyPressMsg{press("x"), press("backspace")}
@@ -76,6 +80,7 @@ func BenchmarkKeyToFrameWrapped(b *testing.B) {
 	d.send(pane.Show{File: "notes.txt", Span: source.Span{Start: 2_000_000, End: 2_000_000}})
 	g := cell.New(60, 60)
 	fr := pane.Frame{Theme: theme.Dark(), Focused: true}
+
 	keys := []tea.KeyPressMsg{press("x"), press("down"), press("backspace"), press("up")}
 	b.ReportAllocs()
 	for n := 0; b.Loop(); n++ {

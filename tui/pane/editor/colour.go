@@ -48,12 +48,14 @@ func languageOf(file, text string) language {
 	case ".properties", ".ini", ".conf", ".cfg":
 		return properties
 	}
+
 	if strings.HasPrefix(text, "#!") && strings.Contains(strings.SplitN(text, "\n", 2)[0], "sh") {
 		return shell
 	}
 	if assist.Of(file) != nil {
 		return others
 	}
+
 	return plain
 }
 
@@ -62,10 +64,12 @@ func (p *Pane) tree(t *tab) *syntax.Tree {
 	if t.language() != graphs {
 		return nil
 	}
+
 	version := t.buf.Version() + 1
 	if t.highlights.version == version {
 		return t.highlights.tree
 	}
+
 	s := t.buf.String()
 	switch {
 	case p.snapTree(t.file, s) != nil:
@@ -75,6 +79,7 @@ func (p *Pane) tree(t *tab) *syntax.Tree {
 	default:
 		t.highlights.tree = syntax.Parse(s)
 	}
+
 	t.highlights.version = version
 	return t.highlights.tree
 }
@@ -84,9 +89,11 @@ func (p *Pane) snapTree(file, text string) *syntax.Tree {
 	if p.snap == nil || p.snap.Result == nil {
 		return nil
 	}
+
 	if f := p.snap.Result.Files[file]; f != nil && f.Tree != nil && f.Text == text {
 		return f.Tree
 	}
+
 	return nil
 }
 
@@ -129,6 +136,7 @@ func (p *Pane) colour(t *tab, window source.Span) []tint {
 	case properties:
 		return t.lines(window, &sheet{})
 	}
+
 	t.highlights.tints = tints
 	return tints
 }
@@ -140,10 +148,12 @@ func (p *Pane) tokens(t *tab) []langquery.Token {
 	if t.highlights.version == version || p.snap == nil || p.snap.Result == nil {
 		return t.highlights.tokens
 	}
+
 	snapshot := p.snap.QuerySnapshot(p.options.Language)
 	if text, ok := snapshot.Text(t.file); ok && text == t.buf.String() {
 		t.highlights.tokens = assist.Of(t.file).Colors(snapshot, t.file)
 		t.highlights.version = version
 	}
+
 	return t.highlights.tokens
 }

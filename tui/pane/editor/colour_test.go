@@ -20,10 +20,12 @@ var words = map[theme.Role]string{
 func tintsOf(t *testing.T, file, text string) string {
 	d := drive(t, 80, 24)
 	d.open(file, text)
+
 	var b strings.Builder
 	for _, tn := range d.p.colour(d.p.tab(), source.Span{End: len(text)}) {
 		fmt.Fprintf(&b, "%-8s %q\n", words[tn.role], tn.span.Of(text))
 	}
+
 	return b.String()
 }
 
@@ -42,6 +44,7 @@ EOF
 fi
 echo $((1 << 2)) <<< no
 `)))
+
 	golden.Equal(t, "properties.txt", []byte(tintsOf(t, "app.properties", `# comment
 ! comment too
 name = Lamp
@@ -70,6 +73,7 @@ func TestLanguageOf(t *testing.T) {
 			t.Errorf("%s: %d, want %d", file, got, want)
 		}
 	}
+
 	if languageOf("start", "#!/usr/bin/env bash\n") != shell || languageOf("run", "#!/usr/bin/python3\n") != plain {
 		t.Error("the first line is not looked at")
 	}
@@ -81,6 +85,7 @@ func FuzzColours(f *testing.F) {
 	f.Add("'open\n${open\n\\")
 	f.Add("a = b\n:\n[x")
 	f.Add("cat <<-'A' <<B\n\tA\n$x\nB\n\"a\n$b\" c")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, s := range []scheme{&script{}, &sheet{}} {
 			last := 0
@@ -111,6 +116,7 @@ func BenchmarkKeyInALineOfAMegabyte(b *testing.B) {
 			d.p.Update(pane.Manner{Wrap: wrap})
 			d.open("data.txt", strings.Repeat("0123456789", 100_000))
 			d.keys("end")
+
 			for n := 0; b.Loop(); n++ {
 				d.p.Update(press([]string{"x", "backspace"}[n%2]))
 				d.draw()

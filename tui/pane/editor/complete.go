@@ -75,6 +75,7 @@ func (p *Pane) suggest() []pane.Intent {
 		p.complete.close()
 		return []pane.Intent{pane.ShowStatus{Text: "there are no completions here"}}
 	}
+
 	return nil
 }
 
@@ -99,27 +100,33 @@ func (c *completer) erased(before completer) {
 // offer builds the list for the cursor if the snapshot has the current text.
 func (p *Pane) offer() {
 	t := p.tab()
+
 	c := &p.complete
 	if !c.wanted {
 		return
 	}
+
 	if t == nil || t.readOnly != "" || !t.buf.Cursor().Empty() || p.find.open || p.choose {
 		c.close()
 		return
 	}
+
 	language := assist.Of(t.file)
 	if language == nil || p.snap == nil || p.snap.Result == nil || p.snap.Result.App == nil {
 		c.close()
 		return
 	}
+
 	snapshot := p.snap.QuerySnapshot(p.options.Language)
 	s := t.buf.String()
 	if text, ok := snapshot.Text(t.file); !ok || text != s {
 		return // wait for the snapshot of this text
 	}
+
 	now := p.moment()
 	before, _ := utf8.DecodeLastRuneInString(s[:now.head])
 	*c = completer{asked: c.asked, bare: c.bare, made: now}
+
 	items := language.Complete(snapshot, t.file, now.head).Items
 	c.shown = fitting(items, s, now.head, c.asked || c.bare)
 	named := unicode.IsLetter(before) || unicode.IsDigit(before) || before == '_'
@@ -134,10 +141,12 @@ func (p *Pane) completeKey(key string) (intents []pane.Intent, done bool) {
 	case "esc":
 		c.close()
 		return []pane.Intent{pane.Taken{}}, true
+
 	case "enter", "kpenter":
 		if !c.chosen {
 			return nil, false
 		}
+
 		it := c.shown[c.list.At]
 		whole := p.typedWhole(it)
 		intents = p.accept(it)
@@ -148,14 +157,18 @@ func (p *Pane) completeKey(key string) (intents []pane.Intent, done bool) {
 			}
 			intents = append(intents, more...)
 		}
+
 		return intents, true
+
 	case "tab":
 		return p.accept(c.shown[c.list.At]), true
+
 	case "up", "down", "pgup", "pgdown":
 		c.list.Key(key)
 		c.chosen = true
 		return nil, true
 	}
+
 	return nil, false
 }
 
@@ -186,6 +199,7 @@ func (p *Pane) completeMouse(m tea.Mouse, click, wheel bool) (intents []pane.Int
 	case click || wheel:
 		c.close()
 	}
+
 	return nil, false
 }
 
@@ -199,10 +213,12 @@ func (p *Pane) accept(it langquery.Item) []pane.Intent {
 		if it.Snippet {
 			s = parseSnippet(it.Text)
 		}
+
 		line := t.buf.Text().Line(t.buf.Text().LineOf(it.Replace.Start))
 		s = s.indented(syntax.LineEnd(t.buf.String()), indentation(line))
 		start := it.Replace.Start
 		place := source.Span{Start: it.Replace.Start, End: max(it.Replace.End, at)}
+
 		edits := everywhere(t.buf, place, s.text)
 		many := p.several()
 		for _, e := range it.Also {
@@ -211,10 +227,13 @@ func (p *Pane) accept(it langquery.Item) []pane.Intent {
 				start += len(e.With) - e.Place.Span.Len()
 			}
 		}
+
 		inside := p.stops.places != nil && len(s.stops) == 0 && len(it.Also) == 0
+
 		if !t.buf.Apply(edits) || many {
 			return // with several cursors, each stays after its text
 		}
+
 		if inside {
 			// a plain word inside a placeholder: the snippet around it stays active
 			t.buf.SetCursors(text.At(start + len(s.text)))
@@ -222,6 +241,7 @@ func (p *Pane) accept(it langquery.Item) []pane.Intent {
 			p.stops = s.at(start)
 			p.stops.show(t.buf)
 		}
+
 		p.complete.wanted = strings.HasSuffix(s.text, "/") || strings.HasSuffix(s.text, ".")
 		p.offerAtStop(t)
 	})

@@ -15,6 +15,7 @@ func (p *Pane) cursorActions() []pane.Action {
 			return p.cursors(func(b *text.Buffer) i18n.Text { return when(!do(b), reason) })
 		}}
 	}
+
 	acts := []pane.Action{
 		{
 			ID:    "editor.next-same",
@@ -37,6 +38,7 @@ func (p *Pane) cursorActions() []pane.Action {
 		below("cursor-above", "Add a cursor above", "there is no line above", (*text.Buffer).AddAbove),
 		below("cursor-below", "Add a cursor below", "there is no line below", (*text.Buffer).AddBelow),
 	}
+
 	if p.several() && p.pending() == nil {
 		acts = append(acts, pane.Action{
 			ID:    "editor.one-cursor",
@@ -50,6 +52,7 @@ func (p *Pane) cursorActions() []pane.Action {
 			},
 		})
 	}
+
 	return acts
 }
 
@@ -63,6 +66,7 @@ func (p *Pane) cursors(do func(*text.Buffer) i18n.Text) []pane.Intent {
 	if progress != "" {
 		intents = append(intents, pane.ShowStatus{Text: progress})
 	}
+
 	return intents
 }
 
@@ -79,5 +83,6 @@ func everywhere(b *text.Buffer, replaced source.Span, with string) []source.Edit
 			edits = append(edits, source.Edit{Place: source.Place{Span: span}, With: with})
 		}
 	}
+
 	return edits
 }

@@ -15,6 +15,7 @@ func TestSeveralCursors(t *testing.T) {
 	if s := d.p.State(); !strings.Contains(s.String(), "3 cursors") {
 		t.Errorf("state %q", s)
 	}
+
 	d.typed("1")
 	d.want("1 two\ntwo 1\n1\n")
 	d.keys("esc")
@@ -22,6 +23,7 @@ func TestSeveralCursors(t *testing.T) {
 	if d.p.several() {
 		t.Error("Esc leaves several cursors")
 	}
+
 	d.typed("x")
 	d.want("1x two\ntwo 1\n1\n")
 	d.keys("ctrl+z", "ctrl+z")
@@ -40,6 +42,7 @@ func TestSeveralCursors(t *testing.T) {
 // do runs an action by ID.
 func (d *driver) do(id string) {
 	d.t.Helper()
+
 	for _, a := range d.p.Actions() {
 		if a.ID == id && a.Off == "" {
 			d.take(a.Do())
@@ -47,6 +50,7 @@ func (d *driver) do(id string) {
 			return
 		}
 	}
+
 	d.t.Fatalf("%s cannot be done", id)
 }
 
@@ -64,18 +68,22 @@ func TestEarlierTexts(t *testing.T) {
 	d.typed("# kept ")
 	d.now = d.now.Add(3 * time.Minute)
 	d.send(pane.Past{})
+
 	list := last[pane.Preview](d)
 	var got []string
 	for _, s := range list.Sights {
 		got = append(got, s.Title.String()+"|"+s.Detail.String())
 	}
+
 	if want := `12:00:00,  3 min ago|typed "# lost"  (undone)` + "\n" +
 		`at the beginning  |when opened`; strings.Join(got, "\n") != want {
 		t.Fatalf("got\n%s", strings.Join(got, "\n"))
 	}
+
 	if rows := list.Sights[0].Rows(); len(rows) < 2 || rows[0].Text != "# kept VM {" || rows[1].Text != "# lost VM {" {
 		t.Errorf("rows %+v", rows)
 	}
+
 	d.take(list.Sights[0].Take())
 	d.want("# lost VM {\n}\n")
 	d.keys("ctrl+z")

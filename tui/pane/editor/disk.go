@@ -25,6 +25,7 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 		}
 		return nil
 	}
+
 	mine := t.buf.String()
 	name := path.Base(c.File)
 	t.versions.arrive(c)
@@ -34,6 +35,7 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 		problem := i18n.Textf("%s was deleted on disk. Its text is still open here; to write it again, edit it and press ^S.",
 			name)
 		return []pane.Intent{pane.ShowStatus{Text: problem, Problem: true}}
+
 	case c.Removed:
 		t.theirs = &c
 		return []pane.Intent{
@@ -42,10 +44,12 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 				Problem: true,
 			},
 		}
+
 	case mine == c.Text:
 		t.theirs = nil
 		t.versions.take(t.buf)
 		return nil
+
 	case !c.Dirty && mine == c.Base:
 		t.theirs = nil
 		t.buf.Become(c.Text)
@@ -55,6 +59,7 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 		}
 		return []pane.Intent{pane.ShowStatus{Text: i18n.Textf("%s changed on disk and was reloaded.", name)}}
 	}
+
 	merged := text.Merge(c.Base, mine, c.Text)
 	if merged.Conflicts > 0 {
 		t.theirs = &c
@@ -67,6 +72,7 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 			},
 		}
 	}
+
 	return p.settle(t, c, merged.Text, i18n.Textf("%s changed on disk; both changes were merged. ^Z undoes it.", name))
 }
 
@@ -77,6 +83,7 @@ func (p *Pane) settle(t *tab, c workspace.Change, now string, progress i18n.Text
 	t.buf.Become(now)
 	t.versions.take(t.buf)
 	t.reveal = true
+
 	return []pane.Intent{
 		pane.Edited{File: t.file, Text: t.buf.String()},
 		pane.Rebased{File: t.file, Base: c.Text, Gone: c.Removed},
@@ -94,9 +101,11 @@ func (p *Pane) pending() *workspace.Change {
 
 func (p *Pane) keepMine() []pane.Intent {
 	t := p.tab()
+
 	if p.pending() == nil {
 		return nil
 	}
+
 	t.versions.prefer(t.buf)
 	return p.settle(t, *t.theirs, t.buf.String(), "Your version is kept; ^S overwrites the file on disk.")
 }
@@ -109,6 +118,7 @@ func (p *Pane) takeTheirs() []pane.Intent {
 	case t.theirs.Removed:
 		return p.drop()
 	}
+
 	return p.settle(t, *t.theirs, t.theirs.Text, "Loaded the version on disk; ^Z restores yours.")
 }
 
@@ -123,9 +133,11 @@ func (p *Pane) drop() []pane.Intent {
 
 func (p *Pane) mergeMarked() []pane.Intent {
 	t := p.tab()
+
 	if c := p.pending(); c == nil || c.Removed {
 		return nil
 	}
+
 	merged := text.Merge(t.theirs.Base, t.buf.String(), t.theirs.Text)
 	return p.settle(t, *t.theirs, merged.Text, "Merged with the conflict markers <<<<<<< and >>>>>>>; ^Z undoes it.")
 }
@@ -133,15 +145,20 @@ func (p *Pane) mergeMarked() []pane.Intent {
 // compare previews the result of each answer to the question.
 func (p *Pane) compare() []pane.Intent {
 	t := p.tab()
+
 	c := p.pending()
 	if c == nil || c.Removed {
 		return nil
 	}
+
 	p.choose = false
 	mine := t.buf.String()
+
 	sight := func(title, detail i18n.Text, from, to string, take func() []pane.Intent) pane.Sight {
 		return pane.Sight{
-			Title: title, Detail: detail, Rows: func() []text.Row { return text.Compare(from, to, 3) },
+			Title:  title,
+			Detail: detail,
+			Rows:   func() []text.Row { return text.Compare(from, to, 3) },
 			Take: func() []pane.Intent {
 				if p.pending() != c {
 					return []pane.Intent{
@@ -152,6 +169,7 @@ func (p *Pane) compare() []pane.Intent {
 			},
 		}
 	}
+
 	return []pane.Intent{pane.Preview{
 		Title: i18n.Textf("Changed on disk: %s", path.Base(t.file)),
 		Hint:  "You and another program changed the same lines.",

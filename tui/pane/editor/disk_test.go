@@ -25,6 +25,7 @@ func TestChangedOnDisk(t *testing.T) {
 	if d.text() != "zero\none\ntwo\nthree\n" || d.p.State().String() != "Ln 4 Col 1" {
 		t.Errorf("%q, %s: the new text, the cursor in the same line", d.text(), d.p.State())
 	}
+
 	d.heard("changed on disk")
 	d.keys("ctrl+z")
 	if d.text() != "one\ntwo\nthree\n" {
@@ -43,6 +44,7 @@ func TestChangedOnDiskWhileTyping(t *testing.T) {
 	if r := last[pane.Rebased](d); r.Base != theirs || r.Gone {
 		t.Errorf("rebased %+v", r)
 	}
+
 	d.keys("ctrl+z")
 	d.want("my one\ntwo\nthree\n")
 }
@@ -60,8 +62,10 @@ func TestConflictOnDisk(t *testing.T) {
 		if r := last[pane.Rebased](d); r.Base != base {
 			t.Errorf("saving would overwrite: %+v", r)
 		}
+
 		return d
 	}
+
 	t.Run("screen", func(t *testing.T) {
 		d := begin(t)
 		golden.Equal(t, "conflict.txt", []byte(d.screen()))
@@ -72,6 +76,7 @@ func TestConflictOnDisk(t *testing.T) {
 		d.keys("x", "esc")
 		d.want("my kone\ntwo\n")
 	})
+
 	t.Run("keep", func(t *testing.T) {
 		d := begin(t)
 		d.keys("esc", "k")
@@ -79,9 +84,11 @@ func TestConflictOnDisk(t *testing.T) {
 		if r := last[pane.Rebased](d); r.Base != theirs {
 			t.Errorf("rebased %+v", r)
 		}
+
 		d.typed("!")
 		d.want("my k!one\ntwo\n")
 	})
+
 	t.Run("take", func(t *testing.T) {
 		d := begin(t)
 		d.keys("esc", "t")
@@ -89,14 +96,17 @@ func TestConflictOnDisk(t *testing.T) {
 		d.keys("ctrl+z")
 		d.want("my kone\ntwo\n")
 	})
+
 	t.Run("merge", func(t *testing.T) {
 		d := begin(t)
 		d.keys("esc", "m")
 		d.want("<<<<<<< mine\nmy kone\n=======\nONE\n>>>>>>> on disk\ntwo\n")
 	})
+
 	t.Run("compare", func(t *testing.T) {
 		d := begin(t)
 		d.keys("esc", "c")
+
 		look := last[pane.Preview](d)
 		var seen strings.Builder
 		for _, s := range look.Sights {
@@ -105,11 +115,13 @@ func TestConflictOnDisk(t *testing.T) {
 				fmt.Fprintf(&seen, "%c%s\n", r.Sign, r.Text)
 			}
 		}
+
 		want := "Merge with conflict markers\n+<<<<<<< mine\n my kone\n+=======\n+ONE\n+>>>>>>> on disk\n two\n" +
 			"Use the version on disk\n-my kone\n+ONE\n two\nKeep my version\n-one\n+my kone\n two\n"
 		if seen.String() != want {
 			t.Errorf("seen:\n%s", &seen)
 		}
+
 		d.send(disk(workspace.Change{File: graph, Text: "new\ntwo\n", Base: base, Dirty: true}))
 		d.take(look.Sights[1].Take()) // the file changed after the preview
 		d.want("my kone\ntwo\n")
@@ -118,6 +130,7 @@ func TestConflictOnDisk(t *testing.T) {
 		d.take(last[pane.Preview](d).Sights[1].Take())
 		d.want("new\ntwo\n")
 	})
+
 	t.Run("removed", func(t *testing.T) {
 		d := begin(t)
 		d.send(disk(workspace.Change{File: graph, Base: base, Removed: true, Dirty: true}))
@@ -129,6 +142,7 @@ func TestConflictOnDisk(t *testing.T) {
 			t.Errorf("rebased %+v", r)
 		}
 	})
+
 	t.Run("removed, and that is right", func(t *testing.T) {
 		d := begin(t)
 		d.send(disk(workspace.Change{File: graph, Base: base, Removed: true, Dirty: true}))
@@ -137,6 +151,7 @@ func TestConflictOnDisk(t *testing.T) {
 			t.Errorf("reverted %+v, shown %q", r, d.p.File())
 		}
 	})
+
 	t.Run("the other side comes back", func(t *testing.T) {
 		d := begin(t)
 		d.send(disk(workspace.Change{File: graph, Text: base, Base: base, Dirty: true}))
@@ -207,10 +222,12 @@ func (r *together) others(text string) {
 
 func (r *together) rescan() {
 	r.Helper()
+
 	s, changes, err := r.ws.Rescan()
 	if err != nil {
 		r.Fatal(err)
 	}
+
 	r.send(pane.Snapshot{Now: s})
 	r.send(pane.Disk{Changes: changes})
 }
@@ -227,20 +244,25 @@ func (r *together) holds(want string) {
 // beside opens a file in the pane, with a workspace on a temporary folder.
 func beside(t *testing.T, base string) *together {
 	t.Helper()
+
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("../../../samples/hello")); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := os.WriteFile(filepath.Join(dir, "graph", "main.graph"), []byte(base), 0o644); err != nil {
 		t.Fatal(err)
 	}
+
 	ws, err := workspace.Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	r := &together{T: t, p: New(Options{}), ws: ws}
 	r.send(pane.Snapshot{Now: ws.Snapshot()})
 	r.send(pane.Show{File: graph, Text: base})
+
 	return r
 }
 
@@ -307,15 +329,19 @@ func TestUndoneMergeIsNotSavedSilently(t *testing.T) {
 			for _, key := range c.mine {
 				r.send(press(string(key)))
 			}
+
 			r.others(c.theirs)
 			r.rescan()
+
 			for _, key := range c.keys {
 				r.send(press(key))
 			}
+
 			r.send(press("ctrl+s"))
 			if refused := errors.Is(r.fail, workspace.ErrChanged); refused != c.refused {
 				t.Fatalf("refused: %v (%v), want %v; the text is %q", refused, r.fail, c.refused, r.p.tab().buf)
 			}
+
 			if asked := r.p.pending() != nil; asked != c.refused {
 				t.Errorf("the question about the disk is asked: %v, want %v", asked, c.refused)
 			}
@@ -336,16 +362,20 @@ func TestEarlierTextIsNotSavedSilently(t *testing.T) {
 		list := i.(pane.Preview)
 		r.do(list.Sights[0].Take())
 	}
+
 	if got := r.p.tab().buf.String(); got != "x"+base {
 		t.Fatalf("the text is %q", got)
 	}
+
 	r.send(press("ctrl+s"))
 	if !errors.Is(r.fail, workspace.ErrChanged) {
 		t.Errorf("saved silently: %v", r.fail)
 	}
+
 	if _, err := r.ws.Save(graph, true); err != nil { // the user chose to overwrite
 		t.Fatal(err)
 	}
+
 	r.send(pane.Saved{File: graph, Text: "x" + base})
 	r.send(press("z"))
 	r.send(press("ctrl+s"))

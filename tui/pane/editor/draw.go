@@ -47,33 +47,41 @@ func (p *Pane) Draw(g *cell.Grid, fr pane.Frame) {
 		p.drawEmpty(f)
 		return
 	}
+
 	if !fr.Focused {
 		p.complete.close() // completions are only useful while the user types here
 	}
+
 	was := p.shape.text
+
 	p.shape = shape{strip: len(p.tabs) > 1, tabs: p.shape.tabs[:0], lines: p.shape.lines[:0]}
 	top := 0
 	if p.shape.strip {
 		p.drawTabs(f)
 		top = 1
 	}
+
 	bottom := p.drawFoot(f, top)
 	gutter := len(fmt.Sprint(max(f.t.buf.Text().Lines(), 10))) + 2
 	p.shape.rows = max(0, bottom-top)
 	p.shape.gutter = cell.Rect{X: 0, Y: top, W: gutter, H: p.shape.rows}
+
 	p.shape.text = cell.Rect{X: gutter, Y: top, W: max(0, w-gutter), H: p.shape.rows}
 	if p.shape.text != was && p.inSight(f.t, was.H) { // keep the cursor visible when the pane gets smaller
 		f.t.reveal = true
 	}
+
 	if f.t.reveal {
 		f.t.reveal = false
 		p.reveal(f.t)
 	}
+
 	f.t.top = max(0, min(f.t.top, f.t.buf.Text().Lines()-1))
 	p.layRows(f.t)
 	p.drawText(f)
 	p.drawGutter(f)
 	p.drawCompletion(f)
+
 	if h > 0 && fr.Focused && fr.Cursor != nil && !p.find.open && !p.choose {
 		p.putCursor(f)
 	}
@@ -102,6 +110,7 @@ func (p *Pane) drawTabs(f *frame) {
 	if first > 0 {
 		x = f.g.Put(0, 0, more, f.style(theme.Muted))
 	}
+
 	for i := first; i < len(p.tabs); i++ {
 		name := p.tabName(f, i)
 		last := i == len(p.tabs)-1
@@ -109,15 +118,19 @@ func (p *Pane) drawTabs(f *frame) {
 		if cut { // the mark also stands for the tabs that follow
 			name = cell.Cut(name+more, w-x, more)
 		}
+
 		style := f.style(theme.Muted)
 		if i == p.at {
 			style = f.Theme.On(f.style(theme.Strong), theme.CursorLine)
 		}
+
 		to := f.g.Put(x, 0, name, style)
 		p.shape.tabs = append(p.shape.tabs, stretch{x, to, i})
+
 		if cut {
 			break
 		}
+
 		x = f.g.Put(to, 0, f.Theme.Glyphs().V, f.style(theme.Border))
 	}
 }
@@ -128,9 +141,11 @@ func (p *Pane) tabName(f *frame, i int) string {
 	if folder := p.folderOf(i); folder != "" {
 		name += " (" + folder + ")"
 	}
+
 	if p.dirty(t.file) {
 		return " " + name + " " + f.Theme.Glyphs().Dirty + " "
 	}
+
 	return " " + name + " "
 }
 
@@ -144,6 +159,7 @@ func (p *Pane) folderOf(tab int) string {
 		if i == tab || path.Base(other.file) != path.Base(p.tabs[tab].file) {
 			continue
 		}
+
 		theirs := folders(other.file)
 		for n := 1; n <= len(own); n++ {
 			if folder := own[len(own)-n]; n > len(theirs) || theirs[len(theirs)-n] != folder {
@@ -152,6 +168,7 @@ func (p *Pane) folderOf(tab int) string {
 			}
 		}
 	}
+
 	return best
 }
 
@@ -166,6 +183,7 @@ func (p *Pane) firstTab(f *frame, width int) int {
 			break
 		}
 	}
+
 	return min(first+1, p.at)
 }
 
@@ -176,13 +194,16 @@ func (p *Pane) reveal(t *tab) {
 		head = t.seek.End
 		t.seek = source.Span{}
 	}
+
 	s := t.buf.Text()
 	line := s.LineOf(head)
 	rows := p.shape.rows
+
 	if p.wrap {
 		p.revealWrapped(t, line, columnAt(s.Line(line), head-s.LineStart(line)))
 		return
 	}
+
 	switch {
 	case line < t.top-rows || line >= t.top+2*rows:
 		t.top = line - rows/2
@@ -191,8 +212,10 @@ func (p *Pane) reveal(t *tab) {
 	case line >= t.top+rows:
 		t.top = line - rows + 1
 	}
+
 	const margin = 4
 	before := s.Slice(source.Span{Start: s.LineStart(line), End: head})
+
 	column := columnAt(before, len(before))
 	width := p.shape.text.W
 	if column < t.left {
@@ -212,6 +235,7 @@ func (p *Pane) putCursor(f *frame) {
 	if p.vim != nil {
 		head = p.vim.On(f.t.buf.Text(), f.t.buf.Cursor())
 	}
+
 	x, y, ok := p.cellOf(f.t, head)
 	*f.Cursor = pane.Point{
 		X:    x,
@@ -231,20 +255,25 @@ func (p *Pane) drawGutter(f *frame) {
 		if !row.first {
 			continue
 		}
+
 		style := f.style(theme.Gutter)
 		if row.line == now {
 			style = f.style(theme.Strong)
 		}
+
 		g.Put(1, y, fmt.Sprintf("%*d", r.W-2, row.line+1), style)
 	}
+
 	for y, row := range p.shape.lines {
 		if !row.first {
 			continue
 		}
+
 		worst := diag.Hint + 1
 		for _, d := range p.inLine(f.t, row.line) {
 			worst = min(worst, d.Level())
 		}
+
 		if worst <= diag.Hint {
 			g.Put(0, y, levelSign(f.Theme.Glyphs(), worst), f.style(levelRole(worst)))
 		}
@@ -259,23 +288,29 @@ func (p *Pane) drawFoot(f *frame, top int) int {
 		bottom--
 		p.find.draw(p, f, bottom)
 	}
+
 	if c := p.pending(); c != nil && bottom-1 > top {
 		bottom = f.bars(top, bottom, theme.Warning, p.question())
 	}
+
 	if f.t.readOnly != "" && bottom-1 > top {
 		bottom = f.bars(top, bottom, theme.Muted, f.t.readOnly)
 	}
+
 	d, ok := p.current()
 	if !ok || p.pending() != nil || p.complete.open() {
 		return bottom // the problems of a line are not shown while a name in it is incomplete
 	}
+
 	lines := atMost(cell.Wrap(d.Message(p.options.Language), max(10, w-3)), 3, f.Theme.Glyphs().Ellipsis)
 	if titles := p.fixTitles(); len(titles) > 0 {
 		lines = append(lines, f.Theme.Translate("F7: %s", titles[0]))
 	}
+
 	if bottom-len(lines) < top+3 {
 		lines = lines[:max(0, min(len(lines), bottom-top-3))]
 	}
+
 	bottom -= len(lines)
 	role := levelRole(d.Level())
 	for i, line := range lines {
@@ -284,6 +319,7 @@ func (p *Pane) drawFoot(f *frame, top int) int {
 			f.g.Put(0, bottom, levelSign(f.Theme.Glyphs(), d.Level()), f.Theme.On(f.style(role), theme.CursorLine))
 		}
 	}
+
 	return bottom
 }
 
@@ -292,6 +328,7 @@ func atMost(lines []string, n int, more string) []string {
 	if len(lines) <= n {
 		return lines
 	}
+
 	lines = lines[:n]
 	lines[n-1] += more
 	return lines
@@ -307,6 +344,7 @@ func (p *Pane) question() i18n.Text {
 	case p.choose:
 		return "Changed on disk: [k]eep mine  [t]ake theirs  [m]erge  [c]ompare  Esc: later"
 	}
+
 	return "Changed on disk; your text is kept here.  Esc: choose"
 }
 
@@ -318,10 +356,12 @@ func (f *frame) bars(top, bottom int, r theme.Role, text i18n.Text) int {
 	if cell.Width(s) > w-1 {
 		lines = atMost(cell.Wrap(s, max(10, w-2)), min(3, bottom-1-top), f.Theme.Glyphs().Ellipsis)
 	}
+
 	bottom -= len(lines)
 	for i, line := range lines {
 		f.bar(bottom+i, r, " "+line)
 	}
+
 	return bottom
 }
 
@@ -339,17 +379,20 @@ func (f *finder) draw(p *Pane, fr *frame, y int) {
 	style := fr.Theme.On(fr.style(theme.Text), theme.CursorLine)
 	key := fr.Theme.On(fr.style(theme.StatusKey), theme.CursorLine)
 	fr.bar(y, theme.Text, "")
+
 	width := max(8, (w-34)/2)
 	x := f.drawField(fr, f.what, !f.second, fr.g.Put(0, y, fr.Theme.Translate(" Find "), key), y, width)
 	if f.replacing {
 		x = fr.g.Put(x, y, fr.Theme.Translate(" with "), key)
 		x = f.drawField(fr, f.with, f.second, x, y, width)
 	}
+
 	x = fr.g.Put(x+1, y, fr.Theme.Translate(f.count(p.tab())), style)
 	letters := "^L aA"
 	if f.cases {
 		letters = "^L Aa!"
 	}
+
 	hint := fr.Theme.Translate("  %s  Enter next  F3  Esc", letters)
 	if f.replacing {
 		hint = fr.Theme.Translate("  %s  Tab field  ^R all  Esc", letters)
@@ -366,8 +409,10 @@ func (f *finder) drawField(fr *frame, field *text.Buffer, focused bool, x, y, wi
 	style := fr.Theme.On(fr.style(theme.Text), theme.SelectionFaint)
 	area := fr.g.Sub(cell.Rect{X: x, Y: y, W: width, H: 1})
 	area.Fill(area.Bounds(), " ", style)
+
 	left := max(0, cell.Width(s[:c.Head])-width+1)
 	area.Put(-left, 0, s, style)
+
 	if focused && !c.Empty() {
 		from := cell.Width(s[:c.Span().Start]) - left
 		to := cell.Width(s[:c.Span().End]) - left
@@ -375,8 +420,10 @@ func (f *finder) drawField(fr *frame, field *text.Buffer, focused bool, x, y, wi
 			return fr.Theme.On(o, theme.Selection)
 		})
 	}
+
 	if focused && fr.Focused && fr.Cursor != nil {
 		*fr.Cursor = pane.Point{X: x + cell.Width(s[:c.Head]) - left, Y: y, Show: true}
 	}
+
 	return x + width
 }

@@ -52,13 +52,16 @@ func (d *driver) snapshot() {
 		Dirty:   map[string]bool{},
 		Result:  &load.Result{Files: map[string]*load.File{}},
 	}
+
 	for name, text := range d.texts {
 		if text != d.saved[name] {
 			s.Dirty[name] = true
 		}
+
 		if languageOf(name, text) != graphs {
 			continue
 		}
+
 		tree := syntax.Parse(text)
 		s.Result.Files[name] = &load.File{Name: name, Text: text, Lines: tree.Lines(), Tree: tree}
 		for _, e := range tree.Errors() {
@@ -67,6 +70,7 @@ func (d *driver) snapshot() {
 			})
 		}
 	}
+
 	d.p.Update(pane.Snapshot{Now: s})
 }
 
@@ -80,6 +84,7 @@ func (d *driver) send(msgs ...tea.Msg) {
 
 func (d *driver) take(intents []pane.Intent) {
 	d.all = append(d.all, intents...)
+
 	for _, i := range intents {
 		switch i := i.(type) {
 		case pane.Edited:
@@ -173,6 +178,7 @@ func press(name string) tea.KeyPressMsg {
 	for _, m := range parts[:len(parts)-1] {
 		k.Mod |= modifiers[m]
 	}
+
 	last := parts[len(parts)-1]
 	if code, ok := named[last]; ok {
 		k.Code = code
@@ -182,5 +188,6 @@ func press(name string) tea.KeyPressMsg {
 			k.Text = last
 		}
 	}
+
 	return k
 }

@@ -19,9 +19,11 @@ const graph = "graph/main.graph"
 
 func (d *driver) want(text string) {
 	d.t.Helper()
+
 	if got := d.text(); got != text {
 		d.t.Fatalf("text %q\nwant %q", got, text)
 	}
+
 	if d.texts[d.p.File()] != text {
 		d.t.Fatalf("the root was told %q", d.texts[d.p.File()])
 	}
@@ -54,11 +56,13 @@ func (d *driver) heard(want string) {
 // last returns the last intent of a type.
 func last[I pane.Intent](d *driver) I {
 	d.t.Helper()
+
 	for _, i := range slices.Backward(d.all) {
 		if i, ok := i.(I); ok {
 			return i
 		}
 	}
+
 	var none I
 	d.t.Fatalf("no %T among %v", none, d.all)
 	return none
@@ -90,11 +94,13 @@ func TestClipboard(t *testing.T) {
 	if c := last[pane.Copy](d); c.Text != "one" {
 		t.Errorf("copied %q", c.Text)
 	}
+
 	d.keys("end", "ctrl+v", "ctrl+c")
 	d.want(" twoone\n")
 	if c := last[pane.Copy](d); c.Text != " twoone\n" {
 		t.Errorf("copied the line %q", c.Text)
 	}
+
 	d.send(tea.PasteMsg{Content: "a\rb"})
 	d.want(" twoonea\nb\n")
 }
@@ -108,6 +114,7 @@ func TestSaving(t *testing.T) {
 	if s := d.p.State(); !strings.Contains(s.String(), "unsaved") {
 		t.Errorf("state %q", s)
 	}
+
 	d.keys("ctrl+s")
 	if s := last[pane.Save](d); s.File != graph || d.saved[graph] != "xone\n" {
 		t.Errorf("saved %v", d.saved)
@@ -135,6 +142,7 @@ func TestFind(t *testing.T) {
 	if s := d.screen(); strings.Contains(s, "Find") {
 		t.Errorf("the bar stays:\n%s", s)
 	}
+
 	d.typed("!")
 	if !strings.Contains(d.text(), "!") {
 		t.Error("keys do not go to the text again")
@@ -160,12 +168,14 @@ func TestGoToLine(t *testing.T) {
 	d := drive(t, 60, 8)
 	d.open(graph, strings.Repeat("line\n", 500))
 	d.keys("ctrl+g")
+
 	ask := last[pane.Ask](d)
 	d.take(ask.Then("250:3"))
 	d.draw()
 	if s := d.p.State(); s.String() != "Ln 250 Col 3" {
 		t.Errorf("state %q", s)
 	}
+
 	d.sees("250 li█e")
 	d.take(ask.Then("many"))
 	d.heard("is not a line")
@@ -178,12 +188,14 @@ func TestScrolling(t *testing.T) {
 	if s := d.p.State(); s.String() != "Ln 17 Col 1" {
 		t.Errorf("state %q", s)
 	}
+
 	d.keys("pgup", "pgup")
 	d.sees("1 █ine")
 	d.send(tea.MouseWheelMsg{Button: tea.MouseWheelDown})
 	if s := d.screen(); strings.Contains(s, " 3 line") || !strings.Contains(s, " 4 line") || strings.Contains(s, "█") {
 		t.Errorf("three lines down, the cursor out of sight:\n%s", s)
 	}
+
 	d.typed("x")
 	d.sees("1 x█ine")
 	d.keys("ctrl+end", "up", "end")
@@ -198,9 +210,11 @@ func TestTabsAndWideCharacters(t *testing.T) {
 	golden.Equal(t, "wide.txt", []byte(d.screen()))
 	d.keys("end")
 	d.sees("a   b   日本    x█")
+
 	for range 3 {
 		d.keys("left")
 	}
+
 	if _, at := d.draw(); at.X != 4+10 {
 		t.Errorf("the cursor stands at %v", at)
 	}
@@ -213,10 +227,12 @@ func TestMouse(t *testing.T) {
 		d.now = d.now.Add(time.Second)
 		d.send(tea.MouseClickMsg{X: x, Y: y, Button: tea.MouseLeft, Mod: mod})
 	}
+
 	again := func(x, y int) {
 		d.now = d.now.Add(50 * time.Millisecond)
 		d.send(tea.MouseReleaseMsg{X: x, Y: y}, tea.MouseClickMsg{X: x, Y: y, Button: tea.MouseLeft})
 	}
+
 	click(4+5, 0, 0)
 	again(4+5, 0)
 	d.selects("two")
@@ -250,6 +266,7 @@ func TestFilesInTabs(t *testing.T) {
 	if d.p.Title().String() != "b.graph" {
 		t.Errorf("title %q", d.p.Title())
 	}
+
 	d.keys("ctrl+pgup")
 	d.send(press("ctrl+pgup"))
 	d.send(tea.KeyPressMsg{Code: tea.KeyPgUp, Mod: tea.ModCtrl})
@@ -257,12 +274,14 @@ func TestFilesInTabs(t *testing.T) {
 	if d.p.File() != "a.graph" {
 		t.Errorf("shown: %s", d.p.File())
 	}
+
 	d.send(tea.MouseClickMsg{X: 14, Y: 0, Button: tea.MouseLeft})
 	d.keys("ctrl+w")
 	d.heard("has unsaved changes")
 	if d.p.File() != "a.graph" {
 		t.Errorf("shown: %s", d.p.File())
 	}
+
 	d.send(pane.Show{File: "b.graph", Text: d.texts["b.graph"]})
 	d.keys("ctrl+z")
 	d.want("B {\n}\n") // the history is kept when a file is closed
@@ -278,6 +297,7 @@ func TestReadOnly(t *testing.T) {
 	if d.text() != "" {
 		t.Errorf("changed to %q", d.text())
 	}
+
 	d.sees("This file is not text")
 }
 
@@ -289,6 +309,7 @@ func TestShowGoesToAPlace(t *testing.T) {
 	if s := d.p.State(); s.String() != "Ln 101 Col 2" || d.text() != text {
 		t.Errorf("state %q", s)
 	}
+
 	d.sees("101 l█ne")
 	if place := d.p.Place(); place.File != graph || place.Span.Start != 501 {
 		t.Errorf("place %v", place)
@@ -302,11 +323,13 @@ func TestSelectionFollowsTheCursor(t *testing.T) {
 	if s := last[pane.Select](d); s.Type != "VM" {
 		t.Errorf("selected %+v", s)
 	}
+
 	n := len(d.all)
 	d.keys("down")
 	if len(d.all) != n {
 		t.Errorf("said again: %v", d.all[n:])
 	}
+
 	d.keys("ctrl+end", "up", "up")
 	if s := last[pane.Select](d); s.Type != "Apache" {
 		t.Errorf("selected %+v", s)
@@ -318,6 +341,7 @@ func TestQuickFix(t *testing.T) {
 	d.open(graph, "VM {\n\tinstaller: target\n}\n")
 	d.keys("f7")
 	d.heard("no quick fix")
+
 	place := source.Place{File: graph, Span: source.Span{Start: 5, End: 23}}
 	d.p.snap.Problems = []diag.Problem{{
 		Code: diag.PPropertyEndsWithSemiColon, Place: place,
@@ -330,6 +354,7 @@ func TestQuickFix(t *testing.T) {
 			},
 		},
 	}}
+
 	d.p.tab().flaws = flaws{}
 	d.keys("down")
 	d.sees("F7: add a semicolon")
@@ -348,6 +373,7 @@ func TestReplaceOfAFileThatIsNotOpen(t *testing.T) {
 	if d.p.File() != graph || d.texts["other.graph"] != "P {\n}\n" {
 		t.Errorf("shown %s, other %q", d.p.File(), d.texts["other.graph"])
 	}
+
 	d.send(pane.Show{File: "other.graph", Text: d.texts["other.graph"]})
 	d.keys("ctrl+z")
 	d.want("O {\n}\n")
@@ -361,6 +387,7 @@ func TestActionsAreData(t *testing.T) {
 		}
 		a.Do() // an open palette may contain actions that have become impossible
 	}
+
 	setups := []func(d *driver){
 		func(d *driver) { d.open(graph, lamp) },
 		func(d *driver) {
@@ -374,9 +401,11 @@ func TestActionsAreData(t *testing.T) {
 			d.send(disk(workspace.Change{File: graph, Text: "y" + lamp, Base: lamp, Dirty: true}))
 		},
 	}
+
 	for _, setup := range setups {
 		d := drive(t, 60, 8)
 		setup(d)
+
 		ids := map[string]bool{}
 		keys := map[string]bool{}
 		for i, a := range d.p.Actions() {
@@ -386,8 +415,10 @@ func TestActionsAreData(t *testing.T) {
 			if strings.Contains(a.Key, "alt") || a.Key == "f10" || a.Key == "f11" {
 				t.Errorf("%s has a key that not every terminal sends: %s", a.ID, a.Key)
 			}
+
 			ids[a.ID] = true
 			keys[a.Key] = true
+
 			other := drive(t, 60, 8)
 			setup(other)
 			if a := other.p.Actions()[i]; a.Off == "" {
@@ -420,12 +451,15 @@ func FuzzKeys(f *testing.F) {
 		"ctrl+a", "ctrl+/", "ctrl+w", "shift+down", "shift+end",
 		"shift+tab", "ctrl+shift+left", "ctrl+left", "ctrl+l", "{", "}", "k", "t", "m", ";", "é",
 	}
+
 	f.Add([]byte("hello"), "VM {\n}\n")
 	f.Add([]byte{20, 31, 32, 0, 1, 2, 21, 3, 0, 21}, lamp)
+
 	f.Fuzz(func(t *testing.T, keys []byte, start string) {
 		if len(keys) > 200 || len(start) > 5000 {
 			return
 		}
+
 		d := drive(t, 40, 10)
 		d.open(graph, start)
 		for _, k := range keys {
@@ -443,6 +477,7 @@ func FuzzKeys(f *testing.F) {
 			default:
 				d.send(tea.PasteMsg{Content: start[:min(len(start), int(k))]})
 			}
+
 			if t := d.p.tab(); t != nil && d.texts[t.file] != t.buf.String() && d.texts[t.file] != "" {
 				d.t.Fatalf("the root was told %q, the text is %q", d.texts[t.file], t.buf.String())
 			}

@@ -56,6 +56,7 @@ func New(o Options) *Pane {
 	if o.Now == nil {
 		o.Now = func() time.Time { return time.Time{} }
 	}
+
 	p := &Pane{options: o, closed: map[string]*tab{}}
 	p.behave(o.Manner)
 	return p
@@ -104,24 +105,29 @@ func (p *Pane) State() i18n.Text {
 	if t == nil {
 		return ""
 	}
+
 	c := t.buf.Cursor()
 	at := t.buf.Text().Position(c.Head)
 	s := i18n.Textf("Ln %d Col %d", at.Line, at.Column)
 	if n := c.Span().Len(); n > 0 {
 		s = i18n.Textf("Ln %d Col %d (%d selected)", at.Line, at.Column, n)
 	}
+
 	if n := len(t.buf.Cursors()); n > 1 {
 		s = i18n.Join("  ", s, i18n.Textf("%d cursors", n))
 	}
+
 	switch {
 	case t.readOnly != "":
 		s = i18n.Join("  ", s, "read-only")
 	case p.dirty(t.file):
 		s = i18n.Join("  ", s, "unsaved")
 	}
+
 	if p.vim != nil {
 		s = i18n.Join("  ", i18n.Join(" ", i18n.Raw(p.vim.Mode().String()), i18n.Raw(p.vim.Pending())), s)
 	}
+
 	return s
 }
 
@@ -158,6 +164,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	intents := p.update(msg)
 	p.watched(before, finding)
 	p.expire()
+
 	return intents
 }
 
@@ -182,19 +189,26 @@ func (p *Pane) notice(msg tea.Msg) []pane.Intent {
 		if t := p.tab(); t != nil {
 			return p.selected(t)
 		}
+
 	case pane.Show:
 		return p.show(msg)
+
 	case pane.Replace:
 		return p.replace(msg)
+
 	case pane.Manner:
 		p.behave(msg)
+
 	case pane.Past:
 		return p.past()
+
 	case pane.Saved:
 		p.saved(msg)
+
 	case pane.Moved:
 		p.moved(msg.Moves)
 		p.gone(msg.Gone)
+
 	case pane.Disk:
 		var intents []pane.Intent
 		for _, c := range msg.Changes {
@@ -202,6 +216,7 @@ func (p *Pane) notice(msg tea.Msg) []pane.Intent {
 		}
 		return intents
 	}
+
 	return nil
 }
 
@@ -214,7 +229,9 @@ func (p *Pane) behave(m pane.Manner) {
 			t.reveal = true
 		}
 	}
+
 	p.wrap = m.Wrap
+
 	if m.Vim != (p.vim != nil) {
 		p.vim = nil
 		if m.Vim {
@@ -233,17 +250,21 @@ func (p *Pane) show(msg pane.Show) []pane.Intent {
 		if t == nil || t.readOnly != readOnly {
 			t = &tab{file: msg.File, buf: text.NewBuffer(msg.Text), readOnly: readOnly}
 		}
+
 		t.buf.Become(msg.Text)
 		p.tabs = append(p.tabs, t)
 		i = len(p.tabs) - 1
 	}
+
 	p.at = i
 	p.choose = false
+
 	t := p.tabs[i]
 	if msg.Span != (source.Span{}) {
 		t.buf.SetCursors(text.At(msg.Span.Start))
 		t.reveal = true
 	}
+
 	return p.selected(t)
 }
 
@@ -252,11 +273,13 @@ func (p *Pane) moved(moves []source.Move) {
 	for _, t := range p.tabs {
 		t.file = renamed(t.file, moves)
 	}
+
 	closed := make(map[string]*tab, len(p.closed))
 	for _, t := range p.closed { // file names are unique, so the order does not matter
 		t.file = renamed(t.file, moves)
 		closed[t.file] = t
 	}
+
 	p.closed = closed
 }
 
@@ -271,6 +294,7 @@ func (p *Pane) gone(files []string) {
 			}
 		}
 	}
+
 	p.at = max(0, min(p.at, len(p.tabs)-1))
 }
 
@@ -312,12 +336,15 @@ func (p *Pane) replace(msg pane.Replace) []pane.Intent {
 		t = &tab{file: msg.File, buf: text.NewBuffer(old)}
 		p.tabs = append(p.tabs, t)
 	}
+
 	if !t.buf.Become(msg.Text) {
 		return nil
 	}
+
 	if msg.Act != 0 {
 		t.acts.note(t.buf, msg.Act)
 	}
+
 	return p.edited(t)
 }
 
@@ -326,10 +353,12 @@ func (p *Pane) known(file string) (string, bool) {
 	if p.snap == nil || p.snap.Result == nil {
 		return "", false
 	}
+
 	f := p.snap.Result.Files[file]
 	if f == nil {
 		return "", false
 	}
+
 	return f.Text, true
 }
 
@@ -339,14 +368,17 @@ func (p *Pane) act(do func(*tab)) []pane.Intent {
 	if t == nil {
 		return nil
 	}
+
 	version := t.buf.Version()
 	t.buf.Tick(p.options.Now())
 	do(t)
 	p.stops.follow(t.buf)
 	t.reveal = true
+
 	if t.buf.Version() != version {
 		return p.edited(t) // the selection is determined when the snapshot of the new text arrives
 	}
+
 	return p.selected(t)
 }
 
@@ -381,10 +413,12 @@ func (p *Pane) close() []pane.Intent {
 	if t == nil {
 		return nil
 	}
+
 	p.closed[t.file] = t
 	p.tabs = append(p.tabs[:p.at:p.at], p.tabs[p.at+1:]...)
 	p.at = max(0, min(p.at, len(p.tabs)-1))
 	p.choose = false
+
 	if p.dirty(t.file) {
 		return []pane.Intent{
 			pane.ShowStatus{
@@ -392,5 +426,6 @@ func (p *Pane) close() []pane.Intent {
 			},
 		}
 	}
+
 	return nil
 }

@@ -46,6 +46,7 @@ func TestTypingShowsTheProblemInTheSameFrame(t *testing.T) {
 	if s := d.screen(); !strings.Contains(s, "E 3") {
 		t.Errorf("no sign in the gutter:\n%s", s)
 	}
+
 	d.typed(";")
 	if s := d.screen(); strings.Contains(s, "E 3") || d.text() != lamp {
 		t.Errorf("the sign stays:\n%s", s)

@@ -44,20 +44,24 @@ func (f *finder) start(p *Pane, replacing bool) []pane.Intent {
 	if t == nil {
 		return nil
 	}
+
 	if f.what == nil {
 		f.what = text.NewBuffer("")
 		f.with = text.NewBuffer("")
 	}
+
 	selected := t.buf.Text().Slice(t.buf.Cursor().Span())
 	if selected != "" && !strings.Contains(selected, "\n") {
 		f.what = text.NewBuffer(selected)
 	}
+
 	f.what.SelectAll()
 	f.open = true
 	f.replacing = replacing
 	f.second = false
 	f.brief = false
 	f.from = t.buf.Cursor().Span().Start
+
 	return nil
 }
 
@@ -74,36 +78,47 @@ func (f *finder) key(p *Pane, key, typed string) (intents []pane.Intent, done bo
 	case "esc":
 		f.open = false
 		return []pane.Intent{pane.Taken{}}, true
+
 	case "enter":
 		if f.second {
 			return f.replaceOne(p), true
 		}
+
 		f.open = !f.brief
+
 		if f.brief && p.tab().buf.Cursor().Span().Start != f.from {
 			return nil, true // the match was selected while the query was typed
 		}
+
 		return f.next(p), true
+
 	case "shift+enter", "shift+f3":
 		return f.previous(p), true
+
 	case "f3":
 		return f.next(p), true
+
 	case "tab", "shift+tab":
 		if !f.replacing && key == "shift+tab" {
 			return f.previous(p), true
 		}
 		f.second = f.replacing && !f.second
+
 	case "ctrl+l":
 		f.cases = !f.cases
 		return f.selectFirstMatch(p), true
+
 	case "ctrl+r":
 		if f.replacing {
 			return f.replaceAll(p), true
 		}
 		f.replacing = true
 		f.second = true
+
 	default:
 		return f.edit(p, key, typed)
 	}
+
 	return nil, true
 }
 
@@ -111,6 +126,7 @@ func (f *finder) key(p *Pane, key, typed string) (intents []pane.Intent, done bo
 func (f *finder) edit(p *Pane, key, typed string) ([]pane.Intent, bool) {
 	field := f.field()
 	version := field.Version()
+
 	m, moves := motions[strings.TrimPrefix(key, "shift+")]
 	do, edits := edits[key]
 	switch {
@@ -129,9 +145,11 @@ func (f *finder) edit(p *Pane, key, typed string) ([]pane.Intent, bool) {
 	default:
 		return nil, false
 	}
+
 	if field.Version() != version && !f.second {
 		return f.selectFirstMatch(p), true
 	}
+
 	return nil, true
 }
 
@@ -139,9 +157,11 @@ func (f *finder) edit(p *Pane, key, typed string) ([]pane.Intent, bool) {
 func (f *finder) paste(p *Pane, s string) []pane.Intent {
 	line, _, _ := strings.Cut(strings.ReplaceAll(s, "\r", "\n"), "\n")
 	f.field().Insert(line)
+
 	if f.second {
 		return nil
 	}
+
 	return f.selectFirstMatch(p)
 }
 
@@ -165,13 +185,16 @@ func (f *finder) goTo(p *Pane, search func(text.Query, string, source.Span) (sou
 	if t == nil {
 		return nil
 	}
+
 	found, ok := search(f.query(), t.buf.String(), p.standing(t))
 	if !ok {
 		return nil
 	}
+
 	if p.vim != nil && !f.open {
 		return p.act(func(t *tab) { t.buf.SetCursors(text.At(found.Start)) })
 	}
+
 	return p.act(func(t *tab) { t.buf.Select(found) })
 }
 
@@ -209,18 +232,22 @@ func (f *finder) count(t *tab) i18n.Text {
 	case len(all) == 0:
 		return "no matches"
 	}
+
 	now := "?"
 	total := fmt.Sprint(len(all))
 	if len(all) == matchLimit {
 		total += "+"
 	}
+
 	for i, m := range all {
 		if m == t.buf.Cursor().Span() {
 			now = fmt.Sprint(i + 1)
 		}
 	}
+
 	if now == "?" {
 		return i18n.Textf("%s found", total)
 	}
+
 	return i18n.Textf("%s of %s", now, total)
 }

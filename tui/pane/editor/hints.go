@@ -16,16 +16,19 @@ func (p *Pane) hints(t *tab, window source.Span) map[int][]string {
 	if !p.hinting || p.snap == nil || p.snap.Result.App == nil {
 		return nil
 	}
+
 	language := assist.Of(t.file)
 	snapshot := p.snap.QuerySnapshot(p.options.Language)
 	if text, ok := snapshot.Text(t.file); language == nil || !ok || text != t.buf.String() {
 		return nil
 	}
+
 	byLine := map[int][]string{}
 	for _, h := range language.Hints(snapshot, t.file, window) {
 		line := t.buf.Text().LineOf(h.At)
 		byLine[line] = append(byLine[line], strings.TrimSpace(about(t, line, h.At)+" "+strings.Trim(h.Text, " :")))
 	}
+
 	return byLine
 }
 
@@ -37,6 +40,7 @@ func about(t *tab, line, at int) string {
 	if !ok {
 		return ""
 	}
+
 	entry := value[strings.LastIndexByte(value, ',')+1:]
 	name, _, _ := strings.Cut(entry, "=")
 	return strings.TrimSpace(name)
@@ -47,6 +51,7 @@ func (p *Pane) drawHints(f *frame, y int, r row, hints []string) {
 	if len(hints) == 0 {
 		return
 	}
+
 	s := f.t.buf.Text().Line(r.line)
 	x := columnAt(s, len(s)) - r.from + 2
 	area := f.g.Sub(p.shape.text)

@@ -45,25 +45,31 @@ func keyOf(msg tea.KeyPressMsg) string {
 
 func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
 	key := keyOf(msg)
+
 	if p.choose {
 		return p.answer(key)
 	}
+
 	if p.find.open {
 		if intents, done := p.find.key(p, key, msg.Text); done {
 			return intents
 		}
 	}
+
 	if intents, done := p.modal(key, typedText(msg)); done {
 		return intents
 	}
+
 	if p.complete.open() {
 		if intents, done := p.completeKey(key); done {
 			return intents
 		}
 	}
+
 	if intents, done := p.stopKey(key, msg.Text); done {
 		return intents
 	}
+
 	return p.plainKey(key, msg)
 }
 
@@ -73,24 +79,30 @@ func (p *Pane) stopKey(key, typed string) (intents []pane.Intent, done bool) {
 	if p.stops.places == nil {
 		return nil, false
 	}
+
 	b := p.tab().buf
 	switch {
 	case key == "tab", p.stops.past(b, typed) > 0:
 		p.complete.close()
 		return p.nextStop(), true
+
 	case key == "esc":
 		p.stops = stops{}
 		return []pane.Intent{pane.Taken{}}, true
+
 	case (key == "enter" || key == "kpenter") && p.stops.splits(b):
 		p.complete.close()
+
 		ends := p.stops.endsLine(b)
 		intents = p.nextStop()
 		if ends {
 			p.complete.close()
 			intents = append(intents, p.change(func(b *text.Buffer) { b.Newline() })...)
 		}
+
 		return intents, true
 	}
+
 	return nil, false
 }
 
@@ -98,22 +110,27 @@ func (p *Pane) stopKey(key, typed string) (intents []pane.Intent, done bool) {
 func (p *Pane) plainKey(key string, msg tea.KeyPressMsg) []pane.Intent {
 	before := p.complete
 	p.complete.close()
+
 	if intents, ok := pane.Press(p.Actions(), key); ok {
 		return intents
 	}
+
 	if edit, ok := edits[key]; ok {
 		if key == "backspace" || key == "ctrl+h" {
 			p.complete.erased(before)
 		}
 		return p.change(func(b *text.Buffer) { edit(b) })
 	}
+
 	if intents, ok := p.move(key); ok {
 		return intents
 	}
+
 	if typed := typedText(msg); typed != "" {
 		p.complete.typed(before, typed)
 		return p.change(func(b *text.Buffer) { b.Type(typed) })
 	}
+
 	return nil
 }
 
@@ -136,6 +153,7 @@ func (p *Pane) move(key string) ([]pane.Intent, bool) {
 		extend = true
 		plain = "ctrl+" + key[i:]
 	}
+
 	if m, ok := motions[plain]; ok {
 		return p.act(func(t *tab) {
 			switch {
@@ -148,6 +166,7 @@ func (p *Pane) move(key string) ([]pane.Intent, bool) {
 			}
 		}), true
 	}
+
 	page := max(1, p.shape.rows-2)
 	switch plain {
 	case "pgup":
@@ -159,6 +178,7 @@ func (p *Pane) move(key string) ([]pane.Intent, bool) {
 	case "ctrl+down":
 		return p.scroll(1), true
 	}
+
 	return nil, false
 }
 
@@ -175,10 +195,12 @@ func (p *Pane) page(n int, extend bool) []pane.Intent {
 			t.top = end.line
 			t.skip = end.k
 		}
+
 		if p.wrap {
 			p.moveRows(t, n, extend)
 			return
 		}
+
 		t.buf.MoveLines(n, extend)
 	})
 }
@@ -199,6 +221,7 @@ func (p *Pane) answer(key string) []pane.Intent {
 		p.choose = false
 		return nil
 	}
+
 	switch strings.TrimPrefix(key, "shift+") {
 	case "k":
 		return p.keepMine()
@@ -212,5 +235,6 @@ func (p *Pane) answer(key string) []pane.Intent {
 		p.choose = false
 		return []pane.Intent{pane.Taken{}}
 	}
+
 	return nil
 }

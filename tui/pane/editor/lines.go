@@ -31,6 +31,7 @@ func spread(line string, from, column int, yield func(offset int, grapheme strin
 		if g == "\t" {
 			width = text.TabWidth - column%text.TabWidth
 		}
+
 		at := column
 		column += width
 		return yield(from+offset, g, at, width)
@@ -52,6 +53,7 @@ func columnAt(line string, offset int) int {
 	if offset <= len(line) && simple(line[:offset]) {
 		return offset
 	}
+
 	column := 0
 	spread(line, 0, 0, func(at int, _ string, from, width int) bool {
 		if at >= offset {
@@ -60,6 +62,7 @@ func columnAt(line string, offset int) int {
 		column = from + width
 		return true
 	})
+
 	return column
 }
 
@@ -68,6 +71,7 @@ func offsetAt(line string, column int) int {
 	if column <= 0 {
 		return 0
 	}
+
 	found := len(line)
 	from := skip(line, column)
 	spread(line, from, from, func(at int, _ string, from, width int) bool {
@@ -77,6 +81,7 @@ func offsetAt(line string, column int) int {
 		}
 		return true
 	})
+
 	return found
 }
 
@@ -94,13 +99,16 @@ func simple(s string) bool {
 func (p *Pane) drawText(f *frame) {
 	s := f.t.buf.Text()
 	r := p.shape.text
+
 	rows := p.shape.lines
 	if len(rows) == 0 {
 		return
 	}
+
 	window := source.Span{Start: s.LineStart(rows[0].line), End: s.FullLine(rows[len(rows)-1].line).End}
 	painter := &painter{f: f, area: f.g.Sub(r), tints: p.colour(f.t, window), now: s.LineOf(f.t.buf.Cursor().Head)}
 	painter.gather(p, window)
+
 	hints := p.hints(f.t, window)
 	at := window.Start
 	full := ""
@@ -109,7 +117,9 @@ func (p *Pane) drawText(f *frame) {
 			at += len(full)
 			full = s.Slice(source.Span{Start: at, End: s.FullLine(row.line).End})
 		}
+
 		painter.row(y, row, at, trimEnd(full))
+
 		if row.last {
 			p.drawHints(f, y, row, hints[row.line])
 		}
@@ -128,6 +138,7 @@ func (p *Pane) markCut(f *frame, y int, r row, line string) {
 	if r.from > 0 && strings.TrimSpace(line[:offsetAt(line, r.from)]) != "" {
 		mark(area.X - 1)
 	}
+
 	if strings.TrimSpace(line[offsetAt(line, r.to):]) != "" {
 		mark(area.X + area.W - 1)
 	}
@@ -166,12 +177,14 @@ type painter struct {
 func (pt *painter) gather(p *Pane, window source.Span) {
 	t := pt.f.t
 	touches := func(s source.Span) bool { return s.Start <= window.End && s.End >= window.Start }
+
 	if p.find.open {
 		q := p.find.query()
 		for _, m := range q.All(t.buf.Text().Slice(window), 0) {
 			pt.stains = append(pt.stains, stain{span: m.Shift(window.Start), flags: inMatch})
 		}
 	}
+
 	for i, c := range t.buf.Cursors() {
 		switch {
 		case !touches(c.Span()):
@@ -181,6 +194,7 @@ func (pt *painter) gather(p *Pane, window source.Span) {
 			pt.stains = append(pt.stains, stain{span: source.Span{Start: c.Head, End: c.Head + 1}, flags: inCursor})
 		}
 	}
+
 	size := t.buf.Text().Len()
 	for _, d := range p.problems(t) {
 		if s := covered(d, size); touches(s) {
@@ -197,7 +211,9 @@ func (pt *painter) row(y int, r row, at int, line string) {
 		pt.area.Fill(cell.Rect{X: 0, Y: y, W: width, H: 1}, " ",
 			pt.f.Theme.On(pt.f.style(theme.Text), theme.CursorLine))
 	}
+
 	pt.left = r.from
+
 	first := r.start
 	column := r.from
 	end := r.end
@@ -206,8 +222,10 @@ func (pt *painter) row(y int, r row, at int, line string) {
 		end = offsetAt(line, r.to)
 		column = first
 	}
+
 	end = min(end, len(line))
 	inks := pt.mix(at+first, end-first+1, end == len(line))
+
 	// offset and column where the current run starts
 	start := first
 	from := column
@@ -216,6 +234,7 @@ func (pt *painter) row(y int, r row, at int, line string) {
 			pt.put(y, from, line[start:end], inks[start-first], now)
 		}
 	}
+
 	spread(line[:end], first, column, func(offset int, g string, at, width int) bool {
 		if offset > start && (inks[offset-first] != inks[start-first] || g == "\t" || line[start] == '\t') {
 			flush(offset)
@@ -225,7 +244,9 @@ func (pt *painter) row(y int, r row, at int, line string) {
 		column = at + width
 		return true
 	})
+
 	flush(end)
+
 	// the line ending
 	if last := inks[end-first]; end == len(line) && (last.flags&(inSelection|inCursor) != 0 || last.level != 0) {
 		pt.put(y, column, " ", last, now)
@@ -256,12 +277,14 @@ func (pt *painter) style(k ink, now bool) cell.Style {
 	case now && f.Focused:
 		style = f.Theme.On(style, theme.CursorLine)
 	}
+
 	if k.flags&inCursor != 0 && f.Focused {
 		style = theme.Caret(style)
 	}
 	if k.level != 0 {
 		style = f.Theme.Underlined(style, levelRole(diag.Level(k.level-1)))
 	}
+
 	return style
 }
 
@@ -270,19 +293,24 @@ func (pt *painter) mix(at, n int, end bool) []ink {
 	if cap(pt.inks) < n {
 		pt.inks = make([]ink, n+n/2)
 	}
+
 	inks := pt.inks[:n]
 	clear(inks)
+
 	for len(pt.tints) > 0 && pt.tints[0].span.End <= at {
 		pt.tints = pt.tints[1:]
 	}
+
 	for _, t := range pt.tints {
 		if t.span.Start >= at+n {
 			break
 		}
+
 		for i := max(0, t.span.Start-at); i < min(n, t.span.End-at); i++ {
 			inks[i].role = t.role
 		}
 	}
+
 	for _, s := range pt.stains {
 		for i := max(0, s.span.Start-at); i < min(n, s.span.End-at); i++ {
 			inks[i].flags |= s.flags
@@ -292,5 +320,6 @@ func (pt *painter) mix(at, n int, end bool) []ink {
 			}
 		}
 	}
+
 	return inks
 }

@@ -20,6 +20,7 @@ func (p *Pane) modal(key, typed string) (intents []pane.Intent, done bool) {
 	if p.vim == nil || t == nil {
 		return nil, false
 	}
+
 	if key == "esc" {
 		if p.vim.Mode() == vim.Normal && p.vim.Pending() == "" {
 			return nil, false
@@ -28,23 +29,29 @@ func (p *Pane) modal(key, typed string) (intents []pane.Intent, done bool) {
 		p.stops = stops{}
 		return append(p.act(func(t *tab) { p.vim.Escape(t.buf) }), pane.Taken{}), true
 	}
+
 	if p.vim.Mode() == vim.Insert {
 		return nil, false
 	}
+
 	if letter, ok := extending[key]; ok && p.vim.Mode() != vim.Normal {
 		typed = letter
 	}
+
 	if letter, ok := asLetters[key]; ok && p.vim.Pending() == "" {
 		typed = letter
 	}
+
 	if typed == "" {
 		return nil, key == "tab" && p.vim.Mode() == vim.Normal // Tab must not be typed in normal mode
 	}
+
 	request := vim.Nothing
 	p.vim.Locked = t.readOnly != ""
 	p.vim.Clip = p.clip
 	intents = p.act(func(t *tab) { request = p.vim.Type(t.buf, typed) })
 	p.clip = p.vim.Clip
+
 	return append(intents, p.wished(request)...), true
 }
 
@@ -78,6 +85,7 @@ func (p *Pane) wished(w vim.Request) []pane.Intent {
 	case vim.Refused:
 		return []pane.Intent{pane.ShowStatus{Text: p.tab().readOnly, Problem: true}}
 	}
+
 	return nil
 }
 
@@ -90,10 +98,12 @@ func (p *Pane) command(line string) []pane.Intent {
 		problem := i18n.Textf("unknown command %s: use w, q, wq, x, wa, qa, a line number or e FILE", line)
 		return []pane.Intent{pane.ShowStatus{Text: problem, Problem: true}}
 	}
+
 	l.All = l.All || (l.Leave && !l.Drop && len(p.tabs) == 1)
 	switch {
 	case l.File != "":
 		return []pane.Intent{pane.Open{File: l.File}}
+
 	case l.Swap.Old != "":
 		told := pane.ShowStatus{}
 		intents := p.change(func(b *text.Buffer) { told.Text = i18n.Textf("%d replaced; ^Z undoes it.", l.Swap.Do(b)) })
@@ -101,6 +111,7 @@ func (p *Pane) command(line string) []pane.Intent {
 			return intents // the text is read-only
 		}
 		return append(intents, told)
+
 	case l.Row != 0:
 		s := t.buf.Text()
 		row := min(l.Row, s.Lines()) - 1
@@ -108,22 +119,29 @@ func (p *Pane) command(line string) []pane.Intent {
 			row = s.Lines() - 1
 		}
 		return p.act(func(t *tab) { t.buf.SetCursors(text.At(s.LineStart(row) + len(s.Indent(row)))) })
+
 	case l.Drop:
 		return p.drop()
+
 	case l.Save && l.Leave && l.All:
 		return []pane.Intent{pane.Act{ID: "app.save-quit"}}
+
 	case l.Leave && l.All:
 		return []pane.Intent{pane.Act{ID: "app.quit"}}
+
 	case l.All:
 		return []pane.Intent{pane.Save{}}
 	}
+
 	var intents []pane.Intent
 	if l.Save {
 		intents = append(intents, pane.Save{File: t.file})
 	}
+
 	if l.Leave {
 		intents = append(intents, p.close()...)
 	}
+
 	return intents
 }
 
@@ -133,11 +151,13 @@ func (p *Pane) watched(before moment, finding bool) {
 	if p.vim == nil || t == nil || p.find.open {
 		return
 	}
+
 	undone := before.tab == t && before.version != t.buf.Version() && p.vim.Mode() == vim.Normal
 	if finding || undone {
 		p.vim.Calm(t.buf)
 		return
 	}
+
 	p.vim.Follow(t.buf)
 }
 

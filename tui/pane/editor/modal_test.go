@@ -25,10 +25,12 @@ func TestVimKeys(t *testing.T) {
 	if d.p.State().String() != "NORMAL  Ln 1 Col 5  unsaved" {
 		t.Errorf("state %q", d.p.State())
 	}
+
 	d.typed("2")
 	if !strings.HasPrefix(d.p.State().String(), "NORMAL 2  ") {
 		t.Errorf("state %q", d.p.State())
 	}
+
 	d.keys("esc")
 	d.typed("u")
 	d.want("one two\nthree\n")
@@ -40,10 +42,12 @@ func TestVimKeys(t *testing.T) {
 	if _, at := d.draw(); !at.Bar || at.X != 4+14 {
 		t.Errorf("the cursor of typing is %+v", at)
 	}
+
 	d.keys("esc", "down", "right", "right", "right", "right", "right", "right")
 	if d.p.State().String() != "NORMAL  Ln 2 Col 5  unsaved" {
 		t.Errorf("behind the last character: %q", d.p.State())
 	}
+
 	d.keys("tab")
 	d.typed("v")
 	d.keys("left", "left")
@@ -64,6 +68,7 @@ func TestVimSearch(t *testing.T) {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
+
 	d.typed("/b")
 	d.keys("enter")
 	at("Ln 1 Col 3")
@@ -87,17 +92,20 @@ func TestVimWithOtherActions(t *testing.T) {
 	if !strings.HasPrefix(d.p.State().String(), "VISUAL") {
 		t.Errorf("state %q", d.p.State())
 	}
+
 	d.typed("cname")
 	d.keys("esc")
 	d.want("name port name\nname\n")
 	d.keys("esc")
 	d.typed("u")
 	d.want("ip port ip\nip\n")
+
 	d.send(tea.MouseClickMsg{
 		X:      4 + 3,
 		Y:      0,
 		Button: tea.MouseLeft,
 	}, tea.MouseMotionMsg{X: 4 + 7, Y: 0, Button: tea.MouseLeft}, tea.MouseReleaseMsg{})
+
 	d.typed("d")
 	d.want("ip  ip\nip\n")
 }
@@ -113,20 +121,24 @@ func TestVimCommandLine(t *testing.T) {
 		d.take(last[pane.Ask](d).Then(line))
 		d.draw()
 	}
+
 	ask("w")
 	if s := last[pane.Save](d); s.File != "other.txt" {
 		t.Errorf("saved %+v", s)
 	}
+
 	d.typed("ix")
 	d.keys("esc")
 	ask("q")
 	if d.p.File() != "notes.txt" {
 		t.Errorf("shown %s", d.p.File())
 	}
+
 	ask("3")
 	if d.p.State().String() != "NORMAL  Ln 3 Col 2" {
 		t.Errorf("state %q", d.p.State())
 	}
+
 	ask("%s/b/x/")
 	d.heard("1 replaced")
 	d.want("a\nx\n\tc")
@@ -138,6 +150,7 @@ func TestVimCommandLine(t *testing.T) {
 	if o := last[pane.Open](d); o.File != "graph/main.graph" {
 		t.Errorf("opened %+v", o)
 	}
+
 	ask("wq")
 	if a := last[pane.Act](d); a.ID != "app.save-quit" {
 		t.Errorf("the last text is left by %+v", a)
@@ -165,12 +178,15 @@ a b c d e f g h i j k l n o p r s t u v w x y z A B C D E F G I J N O P S T U V 
 // and that undo restores the original text.
 func hammer(t *testing.T, deeds []byte) {
 	const was = "A {\n\texports: ip = \"x y\", port; # a long line that is wrapped, 日本 é\n}\n\nB (a, b) {\r\n}\nlast"
+
 	if len(deeds) == 0 {
 		return
 	}
+
 	d := drive(t, 30, 9)
 	d.open("notes.txt", was)
 	d.send(pane.Manner{Wrap: deeds[0]&1 != 0, Vim: deeds[0]&2 != 0})
+
 	for _, b := range deeds[1:] {
 		switch n := int(b); {
 		case n < len(hit):
@@ -188,20 +204,25 @@ func hammer(t *testing.T, deeds []byte) {
 		default:
 			d.send(pane.Manner{Wrap: n&1 != 0, Vim: n&2 != 0})
 		}
+
 		if len(d.text()) > 1<<16 {
 			break // stop before the text doubles too often
 		}
+
 		for _, c := range d.p.tab().buf.Cursors() {
 			if s := c.Span(); s.Start < 0 || s.End > len(d.text()) {
 				t.Fatalf("a cursor at %v of %d bytes", s, len(d.text()))
 			}
 		}
 	}
+
 	if d.texts["notes.txt"] != d.text() {
 		t.Errorf("the root was told %q, the text is %q", d.texts["notes.txt"], d.text())
 	}
+
 	for d.p.tab().buf.Undo() {
 	}
+
 	if d.text() != was {
 		t.Errorf("undone: %q", d.text())
 	}
@@ -226,6 +247,7 @@ func TestHammer(t *testing.T) {
 			}
 			deeds = append(deeds, b)
 		}
+
 		hammer(t, deeds)
 	}
 }

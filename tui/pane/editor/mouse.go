@@ -31,6 +31,7 @@ func (p *Pane) mouse(msg tea.MouseMsg) []pane.Intent {
 			return intents
 		}
 	}
+
 	switch msg.(type) {
 	case tea.MouseWheelMsg:
 		return p.wheel(m)
@@ -43,6 +44,7 @@ func (p *Pane) mouse(msg tea.MouseMsg) []pane.Intent {
 	case tea.MouseClickMsg:
 		return p.press(m)
 	}
+
 	return nil
 }
 
@@ -51,6 +53,7 @@ func (p *Pane) wheel(m tea.Mouse) []pane.Intent {
 	if t == nil {
 		return nil
 	}
+
 	const lines, cells = 3, 4
 	switch sideways := m.Mod.Contains(tea.ModShift); {
 	// wrapped lines need no horizontal scrolling
@@ -64,6 +67,7 @@ func (p *Pane) wheel(m tea.Mouse) []pane.Intent {
 	case m.Button == tea.MouseWheelDown:
 		return p.scroll(lines)
 	}
+
 	return nil
 }
 
@@ -78,31 +82,38 @@ func (p *Pane) press(m tea.Mouse) []pane.Intent {
 			return p.selected(p.tabs[s.tab])
 		}
 	}
+
 	if p.tab() == nil || m.Button != tea.MouseLeft ||
 		(!p.shape.text.Contains(m.X, m.Y) && !p.shape.gutter.Contains(m.X, m.Y)) {
 		return nil
 	}
+
 	now := p.options.Now()
 	if m.X == p.click.x && m.Y == p.click.y && p.click.times < 3 && now.Sub(p.click.when) <= doubleClick {
 		p.click.times++
 	} else {
 		p.click.times = 1
 	}
+
 	if p.shape.gutter.Contains(m.X, m.Y) {
 		p.click.times = 3
 	}
+
 	p.click.x = m.X
 	p.click.y = m.Y
 	p.click.when = now
 	p.click.down = true
+
 	return p.act(func(t *tab) {
 		at := p.offset(t, m.X, m.Y)
+
 		if m.Mod.Contains(tea.ModShift) {
 			c := text.Cursor{Anchor: t.buf.Cursor().Anchor, Head: at}
 			p.click.first = source.Span{Start: c.Anchor, End: c.Anchor}
 			t.buf.SetCursors(c)
 			return
 		}
+
 		p.click.first = p.unit(t, at)
 		t.buf.Select(p.click.first)
 	})
@@ -129,6 +140,7 @@ func (p *Pane) drag(m tea.Mouse) []pane.Intent {
 			t.buf.SetCursors(text.Cursor{Anchor: first.End, Head: to.Start})
 			return
 		}
+
 		t.buf.SetCursors(text.Cursor{Anchor: first.Start, Head: max(first.End, to.End)})
 	})
 }
@@ -138,8 +150,10 @@ func (p *Pane) drag(m tea.Mouse) []pane.Intent {
 func (p *Pane) offset(t *tab, x, y int) int {
 	s := t.buf.Text()
 	rows := p.shape.lines
+
 	x -= p.shape.text.X
 	y -= p.shape.text.Y
+
 	top := spot{t.top, t.skip}
 	at := p.walk(t, top, y)
 	switch {
@@ -150,5 +164,6 @@ func (p *Pane) offset(t *tab, x, y int) int {
 	case p.wrap:
 		return p.inRow(t, at, x)
 	}
+
 	return s.LineStart(at.line) + offsetAt(s.Line(at.line), x+t.left)
 }

@@ -30,8 +30,10 @@ func (p *Pane) Return(o Opened) []pane.Intent {
 	if t == nil || t.file != o.File {
 		return nil
 	}
+
 	t.buf.SetCursors(text.Cursor{Anchor: o.Anchor, Head: o.Head})
 	t.top = max(0, min(o.Top, t.buf.Text().Lines()-1))
 	t.reveal = true
+
 	return p.selected(t)
 }

@@ -17,6 +17,7 @@ func (p *Pane) past() []pane.Intent {
 	if t == nil {
 		return []pane.Intent{pane.ShowStatus{Text: noFile}}
 	}
+
 	name := path.Base(t.file)
 	now := t.buf.Text().String()
 	list := pane.Preview{Title: i18n.Textf("Earlier versions of %s", name), Hint: "You can undo this choice."}
@@ -24,8 +25,10 @@ func (p *Pane) past() []pane.Intent {
 		if r.ID == t.buf.Revision() {
 			continue
 		}
+
 		list.Sights = append(list.Sights, pane.Sight{
-			Title: p.since(r), Detail: done(r, t.buf.Descends(t.buf.Revision(), r.ID)),
+			Title:  p.since(r),
+			Detail: done(r, t.buf.Descends(t.buf.Revision(), r.ID)),
 			Rows: func() []text.Row {
 				then, _ := t.buf.Past(r.ID)
 				return text.Compare(now, then.String(), 3)
@@ -33,9 +36,11 @@ func (p *Pane) past() []pane.Intent {
 			Take: func() []pane.Intent { return p.bringBack(t, r) },
 		})
 	}
+
 	if list.Sights == nil {
 		return []pane.Intent{pane.ShowStatus{Text: i18n.Textf("%s has not changed since it was opened", name)}}
 	}
+
 	return []pane.Intent{list}
 }
 
@@ -44,6 +49,7 @@ func (p *Pane) bringBack(t *tab, r text.Revision) []pane.Intent {
 	if t.readOnly != "" || p.tab() != t {
 		return nil
 	}
+
 	then, _ := t.buf.Past(r.ID)
 	intents := p.change(func(b *text.Buffer) {
 		holds := t.versions.of(b, r.ID)
@@ -51,6 +57,7 @@ func (p *Pane) bringBack(t *tab, r text.Revision) []pane.Intent {
 			t.versions.held[b.Revision()] = holds // it includes the same version on disk as then
 		}
 	})
+
 	return append(intents, pane.ShowStatus{Text: "Restored the earlier version; ^Z undoes it."})
 }
 
@@ -63,22 +70,27 @@ func done(r text.Revision, led bool) i18n.Text {
 			what = i18n.Textf("deleted %s", firstWords(e.Old))
 		}
 	}
+
 	if !led {
 		what = i18n.Join("  ", what, "(undone)")
 	}
+
 	return what
 }
 
 // firstWords returns the first words of a text.
 func firstWords(s string) i18n.Text {
 	const limit = 48
+
 	s = strings.Join(strings.Fields(s), " ")
 	if s == "" {
 		return "blanks"
 	}
+
 	if r := []rune(s); len(r) > limit {
 		s = string(r[:limit])
 	}
+
 	return i18n.Textf("%q", s)
 }
 
@@ -93,5 +105,6 @@ func (p *Pane) since(r text.Revision) i18n.Text {
 	case ago < time.Hour:
 		return i18n.Textf("%s, %2d min ago", r.When.Format("15:04:05"), int(ago.Minutes()))
 	}
+
 	return i18n.Textf("%s, %2d h ago  ", r.When.Format("15:04:05"), int(ago.Hours()))
 }

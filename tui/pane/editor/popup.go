@@ -47,6 +47,7 @@ func widthOf(items []langquery.Item) int {
 		}
 		w = max(w, n)
 	}
+
 	return min(w, maxRow)
 }
 
@@ -56,18 +57,22 @@ func (p *Pane) drawCompletion(f *frame) {
 	c := &p.complete
 	c.box = cell.Rect{}
 	c.doc = cell.Rect{}
+
 	w, h := f.g.Size()
 	area := cell.Rect{X: p.shape.text.X, Y: p.shape.text.Y, W: w - p.shape.text.X, H: h - p.shape.text.Y}
 	if !c.open() || area.W < 16 || area.H < 3 {
 		return
 	}
+
 	_, y, ok := p.cellOf(f.t, f.t.buf.Cursor().Head)
 	if !ok || y >= area.Y+area.H {
 		return
 	}
+
 	x, _, _ := p.cellOf(f.t, c.shown[c.list.At].Replace.Start)
 	x = max(area.X, x)
 	below := area.Y + area.H - y - 1
+
 	above := y - area.Y
 	width := min(c.width, area.W)
 	rows := min(len(c.shown), listRows)
@@ -76,6 +81,7 @@ func (p *Pane) drawCompletion(f *frame) {
 		c.box.H = min(rows, above)
 		c.box.Y = y - c.box.H
 	}
+
 	p.drawItems(f)
 	p.drawDoc(f, area, y)
 }
@@ -86,6 +92,7 @@ func (p *Pane) drawItems(f *frame) {
 	box := c.box
 	base := f.Theme.On(f.style(theme.Text), theme.CursorLine)
 	g.Fill(g.Bounds(), " ", base)
+
 	from, to := c.list.Fit(box.H)
 	for i := from; i < to; i++ {
 		on := theme.CursorLine
@@ -98,8 +105,10 @@ func (p *Pane) drawItems(f *frame) {
 			// visible without colours as well
 			g.Put(0, i-from, f.Theme.Glyphs().Closed, f.Theme.On(f.style(theme.Text), on))
 		}
+
 		drawItem(f, g, c.shown[i], i-from, on)
 	}
+
 	c.list.Bar(g, f.Theme)
 }
 
@@ -108,6 +117,7 @@ func drawItem(f *frame, g *cell.Grid, it langquery.Item, y int, on theme.Role) {
 	if !known {
 		role = theme.Text
 	}
+
 	w, _ := g.Size()
 	end := f.Theme.Glyphs().Ellipsis
 	x := g.Put(1, y, cell.Cut(it.Label, w-3, end), f.Theme.On(f.style(role), on))
@@ -125,15 +135,18 @@ func (p *Pane) drawDoc(f *frame, area cell.Rect, line int) {
 	if doc == "" {
 		return
 	}
+
 	box := c.box
 	above := c.box.Y < line
 	right := area.X + area.W - box.X - box.W
 	left := box.X - area.X
+
 	r := cell.Rect{X: box.X + box.W, Y: box.Y, W: min(maxDoc, right)}
 	rows := area.Y + area.H - r.Y
 	if above {
 		rows = line - r.Y
 	}
+
 	switch {
 	case right >= minDoc:
 	case left >= minDoc:
@@ -148,16 +161,19 @@ func (p *Pane) drawDoc(f *frame, area cell.Rect, line int) {
 			rows = box.Y - area.Y
 		}
 	}
+
 	lines := cell.Wrap(doc, max(1, r.W-2))
 	r.H = max(0, min(len(lines), docRows, rows))
 	if above && r.Y > box.Y {
 		r.Y = box.Y - r.H
 	}
+
 	c.doc = r
 	g := f.g.Sub(r)
 	style := f.Theme.On(f.style(theme.Muted), theme.SelectionFaint)
 	style.Underline = f.style(theme.Muted).Underline
 	g.Fill(g.Bounds(), " ", style)
+
 	for i, l := range lines[:r.H] {
 		g.Put(1, i, l, style)
 		switch r.X { // a border towards the list, for themes without colours

@@ -24,6 +24,7 @@ func (p *Pane) problems(t *tab) []diag.Problem {
 	if p.snap == nil {
 		return nil
 	}
+
 	if t.flaws.snap != p.snap {
 		t.flaws = flaws{snap: p.snap}
 		for _, d := range p.snap.Problems {
@@ -32,10 +33,12 @@ func (p *Pane) problems(t *tab) []diag.Problem {
 				t.flaws.list = append(t.flaws.list, d)
 			}
 		}
+
 		slices.SortStableFunc(t.flaws.list, func(a, b diag.Problem) int {
 			return a.Place.Span.Start - b.Place.Span.Start
 		})
 	}
+
 	return t.flaws.list
 }
 
@@ -49,6 +52,7 @@ func (p *Pane) inLine(t *tab, line int) []diag.Problem {
 	if line == s.Lines()-1 {
 		return all[from(s.LineStart(line)):]
 	}
+
 	full := s.FullLine(line)
 	return all[from(full.Start):from(full.End)]
 }
@@ -59,6 +63,7 @@ func (p *Pane) current() (diag.Problem, bool) {
 	if t == nil {
 		return diag.Problem{}, false
 	}
+
 	at := t.buf.Cursor().Head
 	best := diag.Problem{}
 	rank := -1
@@ -67,11 +72,13 @@ func (p *Pane) current() (diag.Problem, bool) {
 		if d.Place.Span.Contains(at) {
 			r += 10
 		}
+
 		if r > rank {
 			best = d
 			rank = r
 		}
 	}
+
 	return best, rank >= 0
 }
 
@@ -110,6 +117,7 @@ func (p *Pane) selected(t *tab) []pane.Intent {
 	if sel == (pane.Select{}) || id == p.told {
 		return nil
 	}
+
 	p.told = id
 	return []pane.Intent{sel}
 }
@@ -120,11 +128,13 @@ func (p *Pane) declaration(t *tab) pane.Select {
 	if tree == nil || t.buf.Text().Len() == 0 {
 		return pane.Select{}
 	}
+
 	at := t.buf.Cursor().Head
 	base, chunk := tree.ChunkAt(at)
 	if chunk == nil {
 		return pane.Select{}
 	}
+
 	item := chunk.Item()
 	switch item.Kind() {
 	case syntax.Component, syntax.Facet:
@@ -132,6 +142,7 @@ func (p *Pane) declaration(t *tab) pane.Select {
 	case syntax.Instance:
 		return pane.Select{Instance: p.path(t.file, base+innermost(item, at-base).Head().Start)}
 	}
+
 	return pane.Select{}
 }
 
@@ -150,11 +161,13 @@ func (p *Pane) path(file string, header int) string {
 	if p.snap == nil || p.snap.Result == nil || p.snap.Result.App == nil {
 		return ""
 	}
+
 	for path, i := range model.Walk(p.snap.Result.App.Instances) {
 		if i.File == file && i.Base+i.Header.Start == header {
 			return path
 		}
 	}
+
 	return ""
 }
 
@@ -166,5 +179,6 @@ func covered(d diag.Problem, size int) source.Span {
 	if s.Start == s.End {
 		s.End++
 	}
+
 	return s
 }

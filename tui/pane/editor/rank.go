@@ -17,32 +17,39 @@ func fitting(items []langquery.Item, text string, at int, bare bool) []langquery
 		langquery.Item
 		rank int
 	}
+
 	var found []ranked
 	for _, it := range items {
 		if it.Replace.Start > at || it.Replace.Start < 0 {
 			continue
 		}
+
 		word := text[it.Replace.Start:at]
 		rank := fit(cmp.Or(it.Filter, it.Label), word)
 		if rank == 0 && it.Kind == langquery.KindComponent && it.Label == word+" {…}" {
 			rank = 1 // a template for a new component comes after an existing component
 		}
+
 		named := word != "" || (at > 0 && strings.IndexByte(".$/", text[at-1]) >= 0)
 		if rank < 0 || (!named && !bare) || (it.Text == word && it.Replace.End <= at) {
 			continue
 		}
+
 		found = append(found, ranked{it, rank})
 	}
+
 	slices.SortStableFunc(found, func(a, b ranked) int {
 		if a.rank != b.rank {
 			return a.rank - b.rank
 		}
 		return strings.Compare(cmp.Or(a.Sort, a.Label), cmp.Or(b.Sort, b.Label))
 	})
+
 	out := make([]langquery.Item, len(found))
 	for i, f := range found {
 		out[i] = f.Item
 	}
+
 	return out
 }
 
@@ -65,6 +72,7 @@ func fit(name, word string) int {
 	case begun(name, strings.ToLower(word)):
 		return 2
 	}
+
 	return -1
 }
 
@@ -79,6 +87,7 @@ func begun(name, letters string) bool {
 		}
 		before = r
 	}
+
 	return false
 }
 
@@ -90,6 +99,7 @@ func inOrder(name, letters string) bool {
 		}
 		name = after(name[i:])
 	}
+
 	return true
 }
 

@@ -19,9 +19,11 @@ func (t *tab) lines(window source.Span, s scheme) []tint {
 		t.highlights.all = painted(t.highlights.all[:0], t.buf.String(), s)
 		t.highlights.version = version
 	}
+
 	all := t.highlights.all
 	first, _ := slices.BinarySearchFunc(all, window.Start, func(a tint, at int) int { return a.span.End - at })
 	last, _ := slices.BinarySearchFunc(all, window.End, func(a tint, at int) int { return a.span.Start - at })
+
 	return all[first:max(first, last)]
 }
 
@@ -63,10 +65,12 @@ func (s *sheet) line(tints []tint, l string, at int) []tint {
 	case body[0] == '[':
 		return mark(tints, at, start, len(l), theme.SynType)
 	}
+
 	i := strings.IndexAny(body, "=: \t")
 	if i < 0 {
 		return mark(tints, at, start, len(l), theme.SynProperty)
 	}
+
 	tints = mark(tints, at, start, start+i, theme.SynProperty)
 	value := strings.TrimLeft(body[i:], " \t")
 	if value != "" && (value[0] == '=' || value[0] == ':') {
@@ -74,6 +78,7 @@ func (s *sheet) line(tints []tint, l string, at int) []tint {
 		tints = mark(tints, at, sign, sign+1, theme.SynPunct)
 		value = value[1:]
 	}
+
 	return expanded(tints, l, at, len(l)-len(value), len(l), theme.SynValue)
 }
 
@@ -84,17 +89,21 @@ func expanded(tints []tint, l string, at, from, to int, role theme.Role) []tint 
 			j++
 			continue
 		}
+
 		if l[j] != '$' {
 			continue
 		}
+
 		end := min(expansion(l, j), to)
 		if end == j+1 {
 			continue
 		}
+
 		tints = mark(mark(tints, at, from, j, role), at, j, end, theme.SynVariable)
 		from = end
 		j = end - 1
 	}
+
 	return mark(tints, at, from, to, role)
 }
 
@@ -150,10 +159,12 @@ func (s *script) line(tints []tint, l string, at int) []tint {
 	if len(s.here) > 0 {
 		return s.documentLine(tints, l, at)
 	}
+
 	i := 0
 	if s.quote != 0 {
 		tints, i = s.text(tints, l, at, 0, 0)
 	}
+
 	for i < len(l) {
 		c := l[i]
 		end := i + 1
@@ -177,8 +188,10 @@ func (s *script) line(tints []tint, l string, at int) []tint {
 			end = wordEnd(l, i)
 			tints = shellWord(tints, l, at, i, end)
 		}
+
 		i = end
 	}
+
 	return tints
 }
 
@@ -196,9 +209,11 @@ func (s *script) text(tints []tint, l string, at, from, letters int) ([]tint, in
 			break
 		}
 	}
+
 	if quote == '\'' {
 		return mark(tints, at, from, end, theme.SynString), end
 	}
+
 	return expanded(tints, l, at, from, end, theme.SynString), end
 }
 
@@ -208,27 +223,33 @@ func (s *script) announced(l string, i int) int {
 	if strings.HasPrefix(l[i:], "<<<") {
 		return i + 3
 	}
+
 	d := heredoc{}
 	j := i + 2
 	d.tabs = j < len(l) && l[j] == '-'
 	if d.tabs {
 		j++
 	}
+
 	for j < len(l) && l[j] == ' ' {
 		j++
 	}
+
 	for j < len(l) && strings.IndexByte(`'"\`, l[j]) >= 0 {
 		d.raw = true
 		j++
 	}
+
 	end := wordEnd(l, j)
 	d.end = l[j:end]
 	if d.end == "" || d.end[0] <= '9' || strings.Contains(l[:i], "((") {
 		return i + 2
 	}
+
 	if end < len(l) && strings.IndexByte(`'"`, l[end]) >= 0 {
 		end++
 	}
+
 	s.here = append(s.here, d)
 	return end
 }
@@ -239,6 +260,7 @@ func (s *script) documentLine(tints []tint, l string, at int) []tint {
 	if d.tabs {
 		last = strings.TrimLeft(l, "\t")
 	}
+
 	switch {
 	case last == d.end:
 		s.here = s.here[1:]
@@ -246,6 +268,7 @@ func (s *script) documentLine(tints []tint, l string, at int) []tint {
 	case d.raw:
 		return mark(tints, at, 0, len(l), theme.SynString)
 	}
+
 	return expanded(tints, l, at, 0, len(l), theme.SynString)
 }
 
@@ -272,6 +295,7 @@ func expansion(l string, i int) int {
 	case strings.IndexByte("?!#@*$-0123456789", rest[0]) >= 0:
 		return i + 2
 	}
+
 	return wordEnd(l, i+1)
 }
 

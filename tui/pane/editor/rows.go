@@ -24,9 +24,11 @@ func (p *Pane) layRows(t *tab) {
 	s := t.buf.Text()
 	r := p.shape.text
 	p.shape.lines = p.shape.lines[:0]
+
 	if t.skip > 0 { // the line may have become shorter, or the pane wider
 		t.skip = min(t.skip, len(p.folds(t, t.top))-1)
 	}
+
 	for n := t.top; n < s.Lines() && len(p.shape.lines) < r.H; n++ {
 		if !p.wrap {
 			p.shape.lines = append(p.shape.lines, row{
@@ -39,6 +41,7 @@ func (p *Pane) layRows(t *tab) {
 			})
 			continue
 		}
+
 		folds := p.folds(t, n)
 		for k, f := range folds {
 			shown := row{
@@ -50,10 +53,12 @@ func (p *Pane) layRows(t *tab) {
 				start: f.offset,
 				end:   math.MaxInt,
 			}
+
 			if !shown.last {
 				shown.to = folds[k+1].column
 				shown.end = folds[k+1].offset
 			}
+
 			if (n > t.top || k >= t.skip) && len(p.shape.lines) < r.H {
 				p.shape.lines = append(p.shape.lines, shown)
 			}
@@ -74,21 +79,25 @@ func (p *Pane) folds(t *tab, line int) []fold {
 	if c := &p.folded; c.tab != t || c.version != t.buf.Version() || c.width != width {
 		*c = folded{t, t.buf.Version(), width, map[int][]fold{}}
 	}
+
 	folds, known := p.folded.lines[line]
 	if !known {
 		folds = wrapped(t.buf.Text().Line(line), width)
 		p.folded.lines[line] = folds
 	}
+
 	return folds
 }
 
 // wrapped returns the starts of the rows of a line for a width. Rows end after a blank if possible.
 func wrapped(line string, width int) []fold {
 	folds := []fold{{}}
+
 	width = max(width, text.TabWidth*2)
 	if len(line)+(text.TabWidth-1)*strings.Count(line, "\t") <= width {
 		return folds
 	}
+
 	// blank is the position after the last blank in this row
 	start := fold{}
 	blank := fold{}
@@ -100,17 +109,21 @@ func wrapped(line string, width int) []fold {
 			}
 			folds = append(folds, start)
 		}
+
 		if g == " " || g == "\t" {
 			blank = fold{column + w, offset + len(g)}
 		}
+
 		return true
 	}
+
 	if simple(line) { // fast path, because a line of data may be as long as the file
 		for i := range len(line) {
 			step(i, line[i:i+1], i, 1)
 		}
 		return folds
 	}
+
 	spread(line, 0, 0, step)
 	return folds
 }
@@ -134,6 +147,7 @@ func (p *Pane) cellOf(t *tab, offset int) (x, y int, ok bool) {
 			return p.shape.text.X + column - r.from, p.shape.text.Y + i, true
 		}
 	}
+
 	return 0, 0, false
 }
 
@@ -154,6 +168,7 @@ func (p *Pane) walk(t *tab, at spot, n int) spot {
 	if !p.wrap {
 		return spot{max(0, min(at.line+n, t.buf.Text().Lines()-1)), 0}
 	}
+
 	for ; n < 0; n++ {
 		if at.k > 0 {
 			at.k--
@@ -162,6 +177,7 @@ func (p *Pane) walk(t *tab, at spot, n int) spot {
 			at.k = len(p.folds(t, at.line)) - 1
 		}
 	}
+
 	for ; n > 0; n-- {
 		if at.k < len(p.folds(t, at.line))-1 {
 			at.k++
@@ -169,6 +185,7 @@ func (p *Pane) walk(t *tab, at spot, n int) spot {
 			at = spot{at.line + 1, 0}
 		}
 	}
+
 	return at
 }
 
@@ -187,6 +204,7 @@ func (p *Pane) revealWrapped(t *tab, line, column int) {
 			top = first
 		}
 	}
+
 	t.top = top.line
 	t.skip = top.k
 	t.left = 0
@@ -202,15 +220,18 @@ type aim struct {
 // its start, and down from the last row to its end.
 func (p *Pane) moveRows(t *tab, n int, extend bool) {
 	s := t.buf.Text()
+
 	cursors := t.buf.Cursors()
 	from := make([]spot, len(cursors))
 	columns := make([]int, len(cursors))
 	for i, c := range cursors {
 		from[i], columns[i] = p.spotOf(t, c.Head)
 	}
+
 	if p.aim.of == p.moment() && len(p.aim.columns) == len(cursors) {
 		columns = p.aim.columns
 	}
+
 	for i, c := range cursors {
 		to := p.walk(t, from[i], n)
 		head := p.inRow(t, to, columns[i])
@@ -220,11 +241,13 @@ func (p *Pane) moveRows(t *tab, n int, extend bool) {
 		case to == from[i]:
 			head = s.Len()
 		}
+
 		cursors[i] = text.At(head)
 		if extend {
 			cursors[i] = text.Cursor{Anchor: c.Anchor, Head: head}
 		}
 	}
+
 	t.buf.SetCursors(cursors...)
 	p.aim = aim{p.moment(), columns}
 }
@@ -236,16 +259,19 @@ func (p *Pane) spotOf(t *tab, offset int) (at spot, column int) {
 	column = columnAt(s.Line(line), offset-s.LineStart(line))
 	folds := p.folds(t, line)
 	k := rowOf(folds, column)
+
 	return spot{line, k}, column - folds[k].column
 }
 
 // inRow returns the offset nearest to a column of a row.
 func (p *Pane) inRow(t *tab, at spot, column int) int {
 	s := t.buf.Text()
+
 	folds := p.folds(t, at.line)
 	column = max(0, column) + folds[at.k].column
 	if at.k < len(folds)-1 {
 		column = min(column, folds[at.k+1].column-1)
 	}
+
 	return s.LineStart(at.line) + offsetAt(s.Line(at.line), column)
 }

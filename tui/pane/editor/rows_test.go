@@ -30,6 +30,7 @@ func TestWrapped(t *testing.T) {
 		for _, f := range wrapped(c.line, c.width) {
 			columns = append(columns, f.column)
 		}
+
 		if got := fmt.Sprint(columns); got != c.want {
 			t.Errorf("%q in %d columns: %s, want %s", c.line, c.width, got, c.want)
 		}
@@ -40,16 +41,19 @@ func TestWrapped(t *testing.T) {
 func FuzzWrapped(f *testing.F) {
 	f.Add("one two three four five", 10)
 	f.Add("\ta\t\tb 日本 "+strings.Repeat("x", 40), 8)
+
 	f.Fuzz(func(t *testing.T, line string, width int) {
 		if width < 8 || width > 99 || len(line) > 999 || strings.ContainsAny(line, "\n\r") {
 			return
 		}
+
 		folds := wrapped(line, width)
 		for i, from := range folds {
 			to := fold{columnAt(line, len(line)), len(line)}
 			if i+1 < len(folds) {
 				to = folds[i+1]
 			}
+
 			part := line[from.offset:to.offset]
 			blanks := len(part) - len(strings.TrimRight(part, " "))
 			if to.column-from.column-blanks > width || (i > 0 && from.column <= folds[i-1].column) ||
@@ -70,20 +74,24 @@ func TestWrappedLines(t *testing.T) {
 		!strings.Contains(s, "    five six seven") || !strings.Contains(s, "    eight nine ten") {
 		t.Fatalf("not wrapped:\n%q", s)
 	}
+
 	d.keys("right", "right", "down", "down")
 	d.typed("X")
 	if got := d.text(); !strings.Contains(got, "fiXve") {
 		t.Fatalf("typed in another place: %q", got)
 	}
+
 	d.keys("backspace", "down", "down")
 	d.typed("Y")
 	d.want("short\n" + long + "\nlaYst\n")
 	d.keys("backspace", "up", "end")
+
 	_, at := d.draw()
 	x, y, ok := d.p.cellOf(d.p.tab(), d.p.tab().buf.Cursor().Head)
 	if !ok || (at != pane.Point{X: x, Y: y, Show: true}) {
 		t.Errorf("the cursor is shown at %+v\n%s", at, d.screen())
 	}
+
 	if got := d.p.offset(d.p.tab(), x, y); got != d.p.tab().buf.Cursor().Head {
 		t.Errorf("the mouse finds %d there", got)
 	}
@@ -105,12 +113,15 @@ func TestWrappedLinesWithSeveralCursors(t *testing.T) {
 		t.Errorf("a page leads to row %d of line %d, the cursor to %+v\n%s",
 			tab.skip, tab.top, tab.buf.Cursor(), d.screen())
 	}
+
 	d.keys("ctrl+home")
+
 	d.send(tea.MouseClickMsg{
 		X:      4 + 4,
 		Y:      0,
 		Button: tea.MouseLeft,
 	}, tea.MouseMotionMsg{X: 4 + 4, Y: 1, Button: tea.MouseLeft})
+
 	if got := d.p.tab().buf.Copy().String(); got != "two three four five" {
 		t.Errorf("selected %q", got)
 	}
@@ -125,11 +136,13 @@ func TestLongerThanThePane(t *testing.T) {
 	d.sees("end█")
 	d.keys("home")
 	d.sees("█123456789")
+
 	g := cell.New(24, 6)
 	for range 500 {
 		d.p.scroll(1)
 		d.p.Draw(g, pane.Frame{Theme: theme.Plain()})
 	}
+
 	if !strings.Contains(g.Plain(), "next") && d.p.tab().top != 2 {
 		t.Errorf("scrolled to line %d\n%s", d.p.tab().top, g.Plain())
 	}

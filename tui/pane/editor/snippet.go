@@ -40,11 +40,14 @@ func parseSnippet(s string) snippet {
 			i++
 		}
 	}
+
 	out.text = b.String()
+
 	if out.stops != nil && !slices.ContainsFunc(out.stops, func(s stop) bool { return s.number == 0 }) {
 		// the final position of the cursor
 		out.stops = append(out.stops, stop{0, source.Span{Start: b.Len(), End: b.Len()}})
 	}
+
 	slices.SortStableFunc(out.stops, func(a, b stop) int { return a.order() - b.order() })
 	return out
 }
@@ -62,26 +65,31 @@ func placeholder(s string, i int) (number int, word string, end int, ok bool) {
 	if s[i] != '$' || i+1 >= len(s) {
 		return 0, "", 0, false
 	}
+
 	braces := s[i+1] == '{'
 	at := i + 1
 	if braces {
 		at++
 	}
+
 	from := at
 	for at < len(s) && '0' <= s[at] && s[at] <= '9' && at-from < 4 {
 		number = number*10 + int(s[at]-'0')
 		at++
 	}
+
 	switch {
 	case at == from:
 		return 0, "", 0, false
 	case !braces:
 		return number, "", at, true
 	}
+
 	close := strings.IndexByte(s[at:], '}')
 	if close < 0 {
 		return 0, "", 0, false
 	}
+
 	word = strings.TrimPrefix(s[at:at+close], ":")
 	return number, word, at + close + 1, true
 }
@@ -93,6 +101,7 @@ func (s snippet) indented(lineEnd, by string) snippet {
 	if end == "\n" || !strings.Contains(s.text, "\n") {
 		return s
 	}
+
 	shift := func(at int) int { return at + (len(end)-1)*strings.Count(s.text[:at], "\n") }
 	out := snippet{text: strings.ReplaceAll(s.text, "\n", end)}
 	for _, st := range s.stops {
@@ -100,6 +109,7 @@ func (s snippet) indented(lineEnd, by string) snippet {
 			st.number, source.Span{Start: shift(st.span.Start), End: shift(st.span.End)},
 		})
 	}
+
 	return out
 }
 
@@ -116,10 +126,12 @@ func (s snippet) at(offset int) stops {
 	for _, st := range s.stops {
 		out.places = append(out.places, st.span.Shift(offset))
 	}
+
 	if out.places == nil {
 		end := offset + len(s.text)
 		out.places = []source.Span{{Start: end, End: end}}
 	}
+
 	return out
 }
 
@@ -128,6 +140,7 @@ func (s *stops) show(b *text.Buffer) {
 	place := s.places[s.at]
 	b.Select(place)
 	s.size = b.Text().Len()
+
 	if s.at == len(s.places)-1 {
 		*s = stops{}
 	}
@@ -138,14 +151,17 @@ func (s *stops) follow(b *text.Buffer) {
 	if s.places == nil {
 		return
 	}
+
 	grown := b.Text().Len() - s.size
 	s.size += grown
+
 	now := s.places[s.at]
 	for i, p := range s.places {
 		if i != s.at && p.Start >= now.End {
 			s.places[i] = p.Shift(grown)
 		}
 	}
+
 	now.End += grown
 	s.places[s.at] = now
 	if c := b.Cursor().Span(); now.End < now.Start || c.Start < now.Start || c.End > now.End {
@@ -158,6 +174,7 @@ func (s *stops) next(b *text.Buffer) bool {
 	if s.places == nil {
 		return false
 	}
+
 	s.at++
 	s.show(b)
 	return true
@@ -170,12 +187,14 @@ func (s *stops) past(b *text.Buffer, typed string) int {
 	if s.places == nil || s.at+1 >= len(s.places) || !b.Cursor().Empty() {
 		return 0
 	}
+
 	from := s.places[s.at].End
 	to := s.places[s.at+1].Start
 	if b.Cursor().Head != from || to < from || typed == "" ||
 		b.Text().Slice(source.Span{Start: from, End: to}) != typed {
 		return 0
 	}
+
 	return to - from
 }
 
@@ -186,6 +205,7 @@ func (s *stops) splits(b *text.Buffer) bool {
 	if cursor == place && place.Len() > 0 {
 		return true
 	}
+
 	rest, _, _ := strings.Cut(s.between(b), "\n")
 	return cursor.Len() == 0 && cursor.End == place.End && strings.TrimSpace(rest) != ""
 }

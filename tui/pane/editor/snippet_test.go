@@ -20,12 +20,14 @@ func TestEnterLeavesAPlaceholderAlone(t *testing.T) {
 		d := drive(t, 80, 24)
 		d.open("notes.txt", "")
 		d.take(d.p.accept(langquery.Item{Text: c.snippet, Snippet: true}))
+
 		for i, part := range strings.Split(c.typed, "|") {
 			if i > 0 {
 				d.keys("enter")
 			}
 			d.typed(part)
 		}
+
 		if d.text() != c.want {
 			t.Errorf("%q with %q: got %q, want %q", c.snippet, c.typed, d.text(), c.want)
 		}

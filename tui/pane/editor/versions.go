@@ -29,6 +29,7 @@ func (v *versions) arrive(c workspace.Change) {
 	if v.all == nil {
 		*v = versions{all: []version{{text: c.Base}}, held: map[int]int{0: 0}}
 	}
+
 	v.all = append(v.all, version{c.Text, c.Removed})
 	if len(v.all) > maxVersions {
 		v.all = v.all[1:]
@@ -81,21 +82,27 @@ func (v *versions) missing(file string) *workspace.Change {
 func (p *Pane) edited(t *tab) []pane.Intent {
 	now := t.buf.String()
 	intents := append([]pane.Intent{pane.Edited{File: t.file, Text: now}}, t.acts.crossed(t.buf)...)
+
 	v := &t.versions
 	if v.all == nil {
 		return intents
 	}
+
 	was := v.at
+
 	if r := t.buf.Revision(); r != v.rev {
 		v.rev = r
 		v.at = v.of(t.buf, r)
 	}
+
 	if newest := v.all[v.last()]; v.at != v.last() && !newest.gone && now == newest.text {
 		v.take(t.buf)
 	}
+
 	if v.at == was {
 		return intents
 	}
+
 	t.theirs = v.missing(t.file)
 	return append(intents, pane.Rebased{File: t.file, Base: v.all[v.at].text, Gone: v.all[v.at].gone})
 }
@@ -107,6 +114,7 @@ func (p *Pane) saved(s pane.Saved) {
 	if t == nil || t.versions.all == nil {
 		return
 	}
+
 	v := &t.versions
 	v.all[v.last()] = version{text: s.Text}
 	if v.at != v.last() {

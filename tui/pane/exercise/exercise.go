@@ -100,6 +100,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case tea.MouseWheelMsg:
 		p.top = max(0, min(p.top+pane.Wheel(msg), p.rows-p.room))
 	}
+
 	return nil
 }
 
@@ -123,26 +124,32 @@ func (p *Pane) evaluate() []pane.Intent {
 	if p.o.Exercise == nil {
 		return nil
 	}
+
 	if reached := p.o.Exercise.Reach(p.now); len(reached) > len(p.now.Reached) {
 		p.now.Reached = reached
 		p.o.Reach(reached)
 	}
+
 	p.advance()
 	all := true
 	for i := range p.holds {
 		p.holds[i] = p.o.Exercise.Checks[i].Holds(p.now)
 		all = all && p.holds[i]
 	}
+
 	if !all || p.fresh {
 		return nil
 	}
+
 	p.solved = true
 	p.fresh = true
 	p.seek = p.hints + 1
 	p.o.Success()
+
 	if p.o.Number == p.o.Of {
 		return []pane.Intent{pane.ShowStatus{Text: "Solved! This was the last exercise."}}
 	}
+
 	return []pane.Intent{pane.ShowStatus{Text: "Solved! For the next exercise, press ^K j, then n."}}
 }
 
@@ -162,6 +169,7 @@ func (p *Pane) scroll(key string) {
 	case "end", "G":
 		p.top = p.rows
 	}
+
 	p.top = max(0, min(p.top, p.rows-p.room))
 }
 
@@ -170,10 +178,12 @@ func (p *Pane) Actions() []pane.Action {
 	if p.o.Exercise == nil {
 		return p.o.More()
 	}
+
 	var all i18n.Text
 	if p.hints == course.Hints {
 		all = "all hints are shown"
 	}
+
 	return append([]pane.Action{
 		{ID: "exercise.begin", Key: "enter", Title: "Go to the text", Main: true, Do: func() []pane.Intent {
 			return []pane.Intent{pane.Focus{Pane: "editor"}}
@@ -189,19 +199,23 @@ func (p *Pane) Actions() []pane.Action {
 // Draw draws the text and the checks below it.
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	w, h := g.Size()
+
 	if p.o.Exercise == nil {
 		widget.Empty(g, f.Theme, "No exercise is open.", "Press a to see all exercises.")
 		return
 	}
+
 	page := p.pageRows(w, h, f.Theme)
 	todo, whole := p.todo(w, (h-len(page))/2-1-min(len(page), 3))
 	above := h - len(todo) - 1
+
 	// the user leaves to do the step
 	p.reveal = p.reveal || (p.focused && !f.Focused)
 	p.focused = f.Focused
 	text := p.drawPage(g.Sub(cell.Rect{W: w, H: above}), page, f.Theme)
 	p.drawText(g.Sub(cell.Rect{W: w, H: text}), f.Theme, !whole)
 	widget.Head(g.Sub(cell.Rect{Y: above, W: w, H: 1}), f.Theme, []widget.Tab{{Title: "To do"}}, p.done(), false)
+
 	for i, r := range todo {
 		r.draw(g, h-len(todo)+i, f.Theme)
 	}
@@ -226,12 +240,15 @@ func (p *Pane) drawText(g *cell.Grid, t *theme.Theme, withGoals bool) {
 	if len(parts) > 1 {
 		task = parts[1] - 1
 	}
+
 	if withGoals {
 		rows = append(rows, row{}, row{runs: []run{{t.Translate("To do"), theme.Strong}}})
 		rows = append(rows, slices.Concat(p.goals(w-1)...)...)
 	}
+
 	p.rows = len(rows)
 	p.room = h
+
 	from, to := p.markSteps(rows[:task], t)
 	switch hintShown := len(parts) > 1 && p.top+h > parts[1]; {
 	case p.seek > 0:
@@ -239,12 +256,15 @@ func (p *Pane) drawText(g *cell.Grid, t *theme.Theme, withGoals bool) {
 	case p.reveal && to > 0 && !hintShown && p.seen.NoEngine == "": // a hint that the user reads stays
 		p.top = min(max(p.top, to-h), from)
 	}
+
 	p.seek = 0
 	p.reveal = false
+
 	p.top = max(0, min(p.top, p.rows-p.room))
 	for i, r := range rows[p.top:min(p.top+h, len(rows))] {
 		r.draw(g, i, t)
 	}
+
 	bar := widget.List{Top: p.top, Len: len(rows)}
 	bar.Bar(g, t)
 }

@@ -29,17 +29,22 @@ func (p *Pane) observe(o Observed) []pane.Intent {
 	if !p.real() && o.Weak == p.now.Weak {
 		return nil
 	}
+
 	p.now.Weak = o.Weak
+
 	if !p.real() {
 		return p.evaluate()
 	}
+
 	p.reveal = p.reveal || (o.View == nil) != (p.seen.View == nil) // the page takes rows of the text
 	p.seen = o
+
 	p.now.Run = nil
 	if o.Real != nil && !o.View.Silent {
 		p.follow(o.View)
 		p.now.Run.Real = o.Real
 	}
+
 	return p.evaluate()
 }
 
@@ -48,9 +53,11 @@ func (p *Pane) engineRows(width int, t *theme.Theme) (rows []row) {
 	if p.seen.NoEngine == "" {
 		return nil
 	}
+
 	const lead = "This exercise needs Docker or Podman. Press n to skip it."
 	rows = append(wrap([]run{{t.Translate(lead), theme.Warning}}, 0, width), row{})
 	reason := strings.Join(strings.Fields(t.Translate(p.seen.NoEngine)), " ")
+
 	return append(append(rows, wrap([]run{{reason, theme.Text}}, 0, width)...), row{})
 }
 
@@ -70,10 +77,12 @@ func (p *Pane) pageActions() []pane.Action {
 	if !p.real() {
 		return nil
 	}
+
 	var off i18n.Text
 	if p.seen.View == nil {
 		off = pane.NothingRuns
 	}
+
 	return []pane.Action{{ID: "exercise.page", Key: "p", Title: "Read the page", Off: off, Do: func() []pane.Intent {
 		text, _ := p.page()
 		return []pane.Intent{pane.Read{Title: "Web page", Text: text}}
@@ -86,6 +95,7 @@ func (p *Pane) pageRows(w, h int, t *theme.Theme) (rows []row) {
 	if p.seen.View == nil {
 		return nil
 	}
+
 	maximum := min(max(3, h/7), h/3)
 	text, role := p.page()
 	for line := range strings.Lines(t.Translate(text)) {
@@ -94,19 +104,23 @@ func (p *Pane) pageRows(w, h int, t *theme.Theme) (rows []row) {
 			rows = append(rows, wrap([]run{{line, role}}, 0, w-2)...)
 		}
 	}
+
 	return append(rows, make([]row, maximum)...)[:min(max(len(rows), maximum), maximum+1)]
 }
 
 // drawPage draws rows at the bottom, and returns the height above them.
 func (p *Pane) drawPage(g *cell.Grid, rows []row, t *theme.Theme) int {
 	w, h := g.Size()
+
 	if len(rows) == 0 {
 		return h
 	}
+
 	top := h - len(rows) - 1
 	widget.Head(g.Sub(cell.Rect{Y: top, W: w, H: 1}), t, []widget.Tab{{Title: "Web page"}}, "", false)
 	for i, r := range rows {
 		r.draw(g, top+1+i, t)
 	}
+
 	return top
 }

@@ -31,24 +31,30 @@ func (p *Pane) markSteps(task []row, t *theme.Theme) (from, to int) {
 	steps := p.o.Exercise.Steps
 	done := 0
 	last := len(task)
+
 	if len(steps) == 0 {
 		return 0, 0
 	}
+
 	if p.steps > 0 {
 		done = steps[p.steps-1].Item
 	}
+
 	if p.fresh {
 		done = last
 	} else if p.steps < len(steps) {
 		last = steps[p.steps].Item
 	}
+
 	from = -1
 	to = len(task)
+
 	item := 0
 	for y, r := range task {
 		if !r.item {
 			continue
 		}
+
 		item++
 		switch {
 		case item <= done: // the plain mode has no glyphs
@@ -58,12 +64,15 @@ func (p *Pane) markSteps(task []row, t *theme.Theme) (from, to int) {
 		default:
 			to = min(to, y)
 		}
+
 		if item == done+1 {
 			from = y
 		}
 	}
+
 	if from < 0 {
 		from = max(0, len(task)-p.room)
 	}
+
 	return from, to
 }

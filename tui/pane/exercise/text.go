@@ -33,20 +33,25 @@ func (r row) draw(g *cell.Grid, y int, t *theme.Theme) {
 // first rows of each.
 func (p *Pane) text(width int, t *theme.Theme) (rows []row, parts []int) {
 	words := p.o.Exercise.In(p.o.Language)
+
 	add := func(title i18n.Text, role theme.Role, markdown string) {
 		parts = append(parts, len(rows))
 		rows = append(rows, wrap([]run{{t.Translate(title), role}}, 0, width)...)
 		rows = append(rows, row{})
 		rows = append(append(rows, layout(markdown, width)...), row{})
 	}
+
 	rows = p.engineRows(width, t)
 	add(i18n.Raw(words.Title), theme.Strong, words.Body)
+
 	for i := range p.hints {
 		add(i18n.Textf("Hint %d", i+1), theme.Hint, words.Hints[i])
 	}
+
 	if p.fresh {
 		add("Solved", theme.Good, words.After)
 	}
+
 	return rows[:len(rows)-1], parts
 }
 
@@ -59,10 +64,12 @@ func (p *Pane) goals(width int) (all [][]row) {
 			mark = run{"● ", theme.Good}
 			text.role = theme.Muted
 		}
+
 		lines := wrap([]run{text}, 2, width-3)
 		lines[0] = row{runs: append([]run{mark}, lines[0].runs...)}
 		all = append(all, lines)
 	}
+
 	return all
 }
 
@@ -82,6 +89,7 @@ func (p *Pane) todo(width, limit int) (rows []row, whole bool) {
 			}
 		}
 	}
+
 	return slices.Concat(goals...), whole
 }
 
@@ -97,14 +105,17 @@ func layout(markdown string, width int) (rows []row) {
 				text = item
 				indent = 2
 			}
+
 			lines := wrap(spans(text), indent, width-indent)
 			if indent > 0 {
 				lines[0] = row{runs: append([]run{{"• ", theme.Muted}}, lines[0].runs...), item: true}
 			}
+
 			rows = append(rows, lines...)
 			paragraph = nil
 		}
 	}
+
 	for _, line := range strings.Split(markdown, "\n") {
 		switch {
 		case strings.HasPrefix(line, "```"):
@@ -124,6 +135,7 @@ func layout(markdown string, width int) (rows []row) {
 			paragraph = append(paragraph, strings.TrimSpace(line))
 		}
 	}
+
 	flush()
 	return rows
 }
@@ -135,10 +147,12 @@ func spans(text string) (runs []run) {
 			runs = append(runs, run{part, theme.SynValue})
 			continue
 		}
+
 		for j, stressed := range strings.Split(part, "*") {
 			runs = append(runs, run{stressed, []theme.Role{theme.Text, theme.Strong}[j%2]})
 		}
 	}
+
 	return runs
 }
 
@@ -150,6 +164,7 @@ func wrap(runs []run, indent, width int) (rows []row) {
 		text.WriteString(r.text)
 		roles = append(roles, slices.Repeat([]theme.Role{r.role}, len(r.text)-strings.Count(r.text, " "))...)
 	}
+
 	for _, line := range cell.Wrap(strings.TrimSpace(text.String()), max(width, 1)) {
 		next := row{indent: indent}
 		for i := range len(line) {
@@ -158,12 +173,16 @@ func wrap(runs []run, indent, width int) (rows []row) {
 				next.runs = append(next.runs, run{role: roles[0]})
 				last++
 			}
+
 			next.runs[last].text += line[i : i+1]
+
 			if line[i] != ' ' {
 				roles = roles[1:]
 			}
 		}
+
 		rows = append(rows, next)
 	}
+
 	return rows
 }

@@ -54,16 +54,23 @@ func (p *Pane) chooseKind() []pane.Intent {
 			Do:    func() []pane.Intent { return []pane.Intent{ask} },
 		}
 	}
+
 	c := pane.Choose{Title: "New file", Options: []pane.Action{option("f", "Any file, by its path", pane.Ask{
-		Title: "New file", Hint: "its path in the application", Text: p.chosenFolder(), Start: true,
-		Then: func(name string) []pane.Intent { return []pane.Intent{Create{CleanName(name)}} },
+		Title: "New file",
+		Hint:  "its path in the application",
+		Text:  p.chosenFolder(),
+		Start: true,
+		Then:  func(name string) []pane.Intent { return []pane.Intent{Create{CleanName(name)}} },
 	})}}
+
 	for _, k := range kinds {
 		if p.snap != nil && p.snap.Result != nil && !strings.HasPrefix(k.folder, ".") {
 			k.folder = path.Join(p.snap.Result.Base, k.folder) + "/"
 		}
+
 		c.Options = append(c.Options, option(k.key, k.title, pane.Ask{
-			Title: i18n.Textf("New file %s*%s", k.folder, k.ext), Hint: k.hint,
+			Title: i18n.Textf("New file %s*%s", k.folder, k.ext),
+			Hint:  k.hint,
 			Then: func(name string) []pane.Intent {
 				name = strings.TrimSuffix(strings.TrimPrefix(CleanName(name), k.folder), k.ext)
 				if k.ext == scriptExt {
@@ -73,6 +80,7 @@ func (p *Pane) chooseKind() []pane.Intent {
 			},
 		}))
 	}
+
 	return []pane.Intent{c}
 }
 
@@ -91,28 +99,35 @@ func (p *Pane) newScript(folder, name string) pane.Intent {
 	case rest != "" && rest != recipe.Scripts:
 		return create(recipe.Scripts + "/" + rest)
 	}
+
 	c := pane.Choose{Title: i18n.Textf("Which script of %s?", component)}
 	for i, action := range recipe.Actions {
 		c.Options = append(c.Options, pane.Action{
-			ID: "script." + action, Key: strconv.Itoa(i + 1), Title: i18n.Raw(action + scriptExt),
-			Do: func() []pane.Intent { return []pane.Intent{create(recipe.Scripts + "/" + action)} },
+			ID:    "script." + action,
+			Key:   strconv.Itoa(i + 1),
+			Title: i18n.Raw(action + scriptExt),
+			Do:    func() []pane.Intent { return []pane.Intent{create(recipe.Scripts + "/" + action)} },
 		})
 	}
+
 	return c
 }
 
 // component returns the name of a component as the graph writes it; the typed name if there is none.
 func (p *Pane) component(typed string) (name string, known bool) {
 	name = typed
+
 	if p.snap == nil || p.snap.Result == nil {
 		return name, false
 	}
+
 	for _, c := range p.snap.Result.App.Graph.Components() {
 		if c.Name == typed || (!known && strings.EqualFold(c.Name, typed)) {
 			name = c.Name
 			known = true
 		}
 	}
+
 	return name, known
 }
 
@@ -130,7 +145,9 @@ func (p *Pane) askRename() []pane.Intent {
 	from := p.Chosen()
 	folder, name := path.Split(from)
 	return []pane.Intent{pane.Ask{
-		Title: i18n.Textf("Rename %s", from), Hint: "a name, or a path with / to move it", Text: name,
+		Title: i18n.Textf("Rename %s", from),
+		Hint:  "a name, or a path with / to move it",
+		Text:  name,
 		Then: func(answer string) []pane.Intent {
 			to := CleanName(answer)
 			switch {
@@ -139,9 +156,11 @@ func (p *Pane) askRename() []pane.Intent {
 			case !strings.Contains(answer, "/"):
 				to = folder + to
 			}
+
 			if to == from {
 				return nil
 			}
+
 			return []pane.Intent{Rename{From: from, To: to}}
 		},
 	}}

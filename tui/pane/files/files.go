@@ -55,34 +55,44 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		if p.snap == nil {
 			p.foldRecipes(msg.Now)
 		}
+
 		old := p.snap
 		p.foldPackages(msg.Now)
+
 		p.snap = msg.Now
 		p.counts = counts(msg.Now.Problems)
 		if old == nil || !slices.Equal(old.All, p.snap.All) || !slices.Equal(old.Settings, p.snap.Settings) {
 			p.refresh()
 		}
+
 	case pane.Show:
 		p.reveal(msg.File)
+
 	case pane.Reveal:
 		delete(p.folded, msg.Path)
 		p.reveal(msg.Path)
+
 	case tea.KeyPressMsg:
 		if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
 			return intents
 		}
+
 		if msg.String() == "delete" {
 			intents, _ := pane.Press(p.Actions(), "d")
 			return intents
 		}
+
 		p.list.Key(msg.String())
+
 	case tea.MouseWheelMsg:
 		p.list.Scroll(pane.Wheel(msg))
+
 	case tea.MouseClickMsg:
 		if p.list.Click(msg.Y) {
 			return p.enter()
 		}
 	}
+
 	return nil
 }
 
@@ -95,6 +105,7 @@ func counts(found []diag.Problem) map[string]count {
 		for ; i < len(found) && found[i].Place.File == file; i++ {
 			n[found[i].Level()]++
 		}
+
 		for at := file; at != "" && at != "."; at = path.Dir(at) {
 			c := all[at]
 			for level := range c {
@@ -103,6 +114,7 @@ func counts(found []diag.Problem) map[string]count {
 			all[at] = c
 		}
 	}
+
 	return all
 }
 
@@ -111,9 +123,11 @@ func (p *Pane) foldRecipes(snap *workspace.Snapshot) {
 	if snap.Result == nil {
 		return
 	}
+
 	for name := range snap.Result.Resources {
 		p.folded[path.Join(snap.Result.Base, "graph", name)] = true
 	}
+
 	for name := range snap.Result.Files {
 		p.unfoldAbove(name)
 	}
@@ -124,10 +138,12 @@ func (p *Pane) foldPackages(snap *workspace.Snapshot) {
 	if snap.Result == nil {
 		return
 	}
+
 	var had []load.Package
 	if p.snap != nil && p.snap.Result != nil {
 		had = p.snap.Result.Packages
 	}
+
 	for _, now := range snap.Result.Packages {
 		if !slices.ContainsFunc(had, func(old load.Package) bool { return old.Dir == now.Dir }) {
 			p.folded[now.Dir] = true
@@ -145,6 +161,7 @@ func (p *Pane) refresh() {
 	if p.snap != nil {
 		p.rows = unfold(p.rows, p.snap.Files(), "", 0, p.folded)
 	}
+
 	p.list.Resize(len(p.rows))
 	p.choose(chosen)
 }
@@ -159,17 +176,21 @@ func unfold(rows []row, all []string, dir string, depth int, folded map[string]b
 			i++
 			continue
 		}
+
 		sub := dir + name
 		end := i
 		for end < len(all) && strings.HasPrefix(all[end], sub+"/") {
 			end++
 		}
+
 		rows = append(rows, row{path: sub, depth: depth, dir: true})
 		if !folded[sub] {
 			rows = unfold(rows, all[i:end], sub+"/", depth+1, folded)
 		}
+
 		i = end
 	}
+
 	return rows
 }
 
@@ -213,6 +234,7 @@ func (p *Pane) Actions() []pane.Action {
 	} else if !p.rows[p.list.At].dir {
 		folder = "a file cannot be expanded"
 	}
+
 	return []pane.Action{
 		{ID: "files.open", Key: "enter", Title: "Open", Off: none, Do: p.enter},
 		{
@@ -236,10 +258,12 @@ func (p *Pane) enter() []pane.Intent {
 	if p.list.At >= len(p.rows) {
 		return nil
 	}
+
 	r := p.rows[p.list.At]
 	if r.dir {
 		return p.fold(!p.folded[r.path])
 	}
+
 	return []pane.Intent{pane.Open{File: r.path}}
 }
 
@@ -250,11 +274,13 @@ func (p *Pane) fold(closed bool) []pane.Intent {
 		p.choose(path.Dir(r.path))
 		return nil
 	}
+
 	if closed {
 		p.folded[r.path] = true
 	} else {
 		delete(p.folded, r.path)
 	}
+
 	p.refresh()
 	return nil
 }
@@ -265,6 +291,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		widget.Empty(g, f.Theme, "This folder is empty.", "Press n to create a file.")
 		return
 	}
+
 	_, h := g.Size()
 	from, to := p.list.Fit(h)
 	for i := from; i < to; i++ {
@@ -273,6 +300,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 			widget.Row(g, i-from, f.Theme, f.Focused)
 		}
 	}
+
 	p.list.Bar(g, f.Theme)
 }
 
@@ -280,6 +308,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, t *theme.Theme) {
 	w, _ := g.Size()
 	marks, role := p.marks(r, t)
 	room := w - 1 - cell.Width(marks) - 1
+
 	style := t.Style(theme.Text)
 	sign := " "
 	if r.dir {
@@ -289,6 +318,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, t *theme.Theme) {
 			sign = t.Glyphs().Closed
 		}
 	}
+
 	x := g.Put(2*r.depth, y, sign+" ", t.Style(theme.Muted))
 	g.Put(x, y, cell.Cut(path.Base(r.path), room-x, t.Glyphs().Ellipsis), style)
 	g.Put(w-1-cell.Width(marks), y, marks, t.Style(role))
@@ -300,6 +330,7 @@ func (p *Pane) marks(r row, t *theme.Theme) (string, theme.Role) {
 	if r.dir && !p.folded[r.path] {
 		return "", theme.Muted
 	}
+
 	text := ""
 	role := theme.Muted
 	for level, n := range p.counts[r.path] {
@@ -308,9 +339,11 @@ func (p *Pane) marks(r row, t *theme.Theme) (string, theme.Role) {
 			break
 		}
 	}
+
 	if p.snap.Dirty[r.path] {
 		text = strings.TrimLeft(t.Glyphs().Dirty+" "+text, " ")
 	}
+
 	return strings.TrimRight(text, " "), role
 }
 

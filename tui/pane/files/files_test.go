@@ -67,6 +67,7 @@ func TestScreens(t *testing.T) {
 	show("empty", New(), 30, 6)
 	show("at first", with(shop()), 30, 12)
 	show("narrow", with(shop()), 14, 12)
+
 	p := with(shop())
 	keys(p, "end")
 	show("scrolled", p, 30, 5)
@@ -109,11 +110,13 @@ func TestKeys(t *testing.T) {
 				opened = o.File
 			}
 		}
+
 		if p.Chosen() != tt.chosen || opened != tt.opened {
 			t.Errorf("%s: chosen %q, opened %q; want %q, %q\n%s",
 				tt.name, p.Chosen(), opened, tt.chosen, tt.opened, screen(p, 40, 14))
 		}
 	}
+
 	if got := keys(New(), "enter", "left", "right", "down"); len(got) != 3 {
 		t.Errorf("an empty tree answers %v: each key tells why not", got)
 	}
@@ -127,15 +130,18 @@ func TestSnapshotsKeepTheChoice(t *testing.T) {
 	if p.Chosen() != "instances/main.instances" {
 		t.Errorf("chosen %q", p.Chosen())
 	}
+
 	p.Update(pane.Show{File: "graph/Tomcat/scripts/stop.sh"})
 	p.Update(pane.Snapshot{Now: shop()})
 	if p.Chosen() != "graph/Tomcat/scripts/stop.sh" {
 		t.Errorf("chosen %q: what was unfolded is folded again", p.Chosen())
 	}
+
 	p.Update(pane.Snapshot{Now: &workspace.Snapshot{All: []string{"a"}}})
 	if p.Chosen() != "a" {
 		t.Errorf("chosen %q", p.Chosen())
 	}
+
 	p.Update(pane.Snapshot{Now: &workspace.Snapshot{}})
 	if p.Chosen() != "" {
 		t.Errorf("chosen %q of nothing", p.Chosen())
@@ -145,17 +151,21 @@ func TestSnapshotsKeepTheChoice(t *testing.T) {
 func TestMouse(t *testing.T) {
 	p := with(shop())
 	screen(p, 30, 6)
+
 	got := p.Update(tea.MouseClickMsg{X: 3, Y: 0, Button: tea.MouseLeft})
 	if len(got) != 1 || got[0] != (pane.Open{File: "README.md"}) {
 		t.Errorf("a click on a file: %v", got)
 	}
+
 	p.Update(tea.MouseClickMsg{X: 1, Y: 1, Button: tea.MouseLeft})
 	if s := screen(p, 30, 12); strings.Contains(s, "application.properties") {
 		t.Errorf("a click does not fold\n%s", s)
 	}
+
 	if got := p.Update(tea.MouseClickMsg{X: 3, Y: 5000, Button: tea.MouseLeft}); got != nil {
 		t.Errorf("a click on nothing: %v", got)
 	}
+
 	screen(p, 30, 4)
 	p.Update(tea.MouseWheelMsg{Button: tea.MouseWheelDown})
 	if s := screen(p, 30, 4); strings.Contains(s, "README") {
@@ -171,6 +181,7 @@ func TestActionsSayWhyNot(t *testing.T) {
 			}
 		}
 	}
+
 	for _, a := range New().Actions() {
 		if (a.Off == "") != (a.ID == "files.new") {
 			t.Errorf("in an empty tree, %s is off: %q", a.ID, a.Off)

@@ -25,6 +25,7 @@ func (p *Pane) rebuild() {
 	case p.app != nil:
 		p.written()
 	}
+
 	p.lay(p.width)
 }
 
@@ -52,6 +53,7 @@ func (p *Pane) running(s manager.Status) {
 	p.facts = append(p.facts, fact{label: "state", value: explain.Word(s), role: style.Role, state: true})
 	p.broken(p.view.MachineOf(p.path))
 	p.rollout(s)
+
 	reason := p.view.Present().Why(p.path)
 	var reasons []explain.Reason
 	for _, r := range reason.Reasons {
@@ -61,6 +63,7 @@ func (p *Pane) running(s manager.Status) {
 			reasons = append(reasons, r)
 		}
 	}
+
 	reason.Reasons = reasons
 	var name i18n.Text = "why"
 	for _, line := range reason.Outline() {
@@ -71,9 +74,11 @@ func (p *Pane) running(s manager.Status) {
 		p.facts = append(p.facts, fact{label: name, value: line.Words, role: role, long: true, failed: line.Failed})
 		name = ""
 	}
+
 	if !s.State.Waits() { // then it has no process, and its imports matter
 		p.usage(s)
 	}
+
 	p.imports(s)
 	p.exports(present.ExportsTitle(s), p.view.Exports(p.path))
 	p.machine(s)
@@ -87,9 +92,11 @@ func (p *Pane) rollout(s manager.Status) {
 	case rollout.New:
 		p.fact("rollout", "new version", role)
 	}
+
 	if s.Weight != nil {
 		p.fact("weight", i18n.Raw(strconv.Itoa(*s.Weight)), theme.Text)
 	}
+
 	if machine, _ := p.view.Status(p.view.MachineOf(s.Path)); machine.Surge {
 		p.fact("surge", "temporary copy", theme.Link)
 	}
@@ -113,7 +120,9 @@ func (p *Pane) machine(s manager.Status) {
 	if !there {
 		return
 	}
+
 	p.head("Machine")
+
 	if path != s.Path {
 		p.facts = append(p.facts, fact{
 			label: "runs on",
@@ -123,12 +132,15 @@ func (p *Pane) machine(s manager.Status) {
 			jump:  path,
 		})
 	}
+
 	if at.Address != "" {
 		p.fact("address", i18n.Raw(at.Address), theme.Text)
 	}
+
 	if version := s.Version.Short(); version != "" && p.view.Real {
 		p.fact("version", i18n.Raw(version), theme.Text)
 	}
+
 	m := p.view.Machines[path]
 	for _, f := range [][2]i18n.Text{
 		{
@@ -139,9 +151,11 @@ func (p *Pane) machine(s manager.Status) {
 			p.fact(f[0], f[1], theme.Text)
 		}
 	}
+
 	for _, endpoint := range m.Endpoints {
 		p.fact("published", i18n.Raw(endpoint), theme.Link)
 	}
+
 	for _, address := range p.view.Served(s.Path) {
 		p.fact("serves", i18n.Raw(address), theme.Link)
 	}
@@ -161,10 +175,12 @@ func (p *Pane) imports(s manager.Status) {
 	if c == nil {
 		return
 	}
+
 	needs := g.Imports(c)
 	if len(needs) > 0 {
 		p.head("[[heading]]Imports")
 	}
+
 	for _, i := range s.Imports {
 		text := i18n.Textf("%s  %s", i18n.Textf("from %s", i.Path), values(i.Vars))
 		p.facts = append(p.facts, fact{
@@ -175,6 +191,7 @@ func (p *Pane) imports(s manager.Status) {
 			jump:  i.Path,
 		})
 	}
+
 	for _, n := range present.MissingImports(needs, s) {
 		text := present.MissingImport(n)
 		role := theme.StateUnresolved
@@ -199,7 +216,9 @@ func (p *Pane) exports(title i18n.Text, list []model.Variable) {
 	if len(list) == 0 {
 		return
 	}
+
 	p.head(title)
+
 	for _, v := range list {
 		text := i18n.Raw(v.Value.Text)
 		role := theme.SynValue
@@ -217,16 +236,20 @@ func (p *Pane) written() {
 	if i == nil {
 		return
 	}
+
 	text := pane.NothingRuns
 	if p.view != nil {
 		text = "not applied yet; press F5 to apply your changes"
 	}
+
 	p.title(i.Component)
 	p.facts = append(p.facts, fact{label: "state", value: text, role: theme.Muted})
+
 	c := p.app.Graph.Component(i.Component)
 	if c == nil {
 		return
 	}
+
 	p.needs(c)
 	p.exports("[[heading]]Exports", model.ResolvedExports(p.app.Graph, p.path, i, "", model.FinderOf(p.app.Instances)))
 }
@@ -238,14 +261,17 @@ func (p *Pane) needs(c *model.Component) {
 		if told[n.Prefix] {
 			continue
 		}
+
 		if len(told) == 0 {
 			p.head("[[heading]]Imports")
 		}
+
 		told[n.Prefix] = true
 		var text i18n.Text = "required"
 		if n.Optional {
 			text = "optional"
 		}
+
 		p.facts = append(p.facts, fact{label: i18n.Raw(n.Prefix), value: text, role: theme.Text})
 	}
 }

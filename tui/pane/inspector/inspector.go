@@ -69,27 +69,33 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.app = msg.Now.Result.App
 		p.snap = msg.Now
 		p.rebuild()
+
 	case pane.Running:
 		if p.view != msg.View {
 			p.view = msg.View
 			p.rebuild()
 		}
+
 	case pane.Selected:
 		if msg.Instance != "" && msg.Instance != p.path {
 			p.path = msg.Instance
 			p.list = widget.List{}
 			p.rebuild()
 		}
+
 	case tea.KeyPressMsg:
 		if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
 			return intents
 		}
 		p.list.Key(msg.String())
+
 	case tea.MouseWheelMsg:
 		p.list.Scroll(pane.Wheel(msg))
+
 	case tea.MouseClickMsg:
 		p.list.Click(msg.Y)
 	}
+
 	return nil
 }
 
@@ -99,18 +105,23 @@ func (p *Pane) Actions() []pane.Action {
 	if p.list.At < len(p.rows) {
 		r = p.rows[p.list.At]
 	}
+
 	var jump, copied i18n.Text
 	if r.jump == "" {
 		jump = "this line refers to no other instance"
 	}
+
 	if r.copy == "" {
 		copied = "this line has no value"
 	}
+
 	enter := pane.Action{ID: "inspector.go", Key: "enter", Title: "Go to the instance in this line", Off: jump}
 	enter.Do = func() []pane.Intent { return []pane.Intent{pane.Select{Instance: r.jump}} }
+
 	if r.jump == "" {
 		enter = pane.Target{Path: cmp.Or(r.failed, p.path), View: p.view}.OrCause(enter)
 	}
+
 	return append([]pane.Action{
 		enter,
 		{
@@ -134,6 +145,7 @@ func (p *Pane) target() pane.Target {
 	case !there:
 		t.Off = "it is not applied yet; press F5 to apply your changes"
 	}
+
 	return t
 }
 
@@ -144,10 +156,12 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		p.theme = f.Theme
 		p.lay(w)
 	}
+
 	if len(p.rows) == 0 {
 		widget.Empty(g, f.Theme, "No instance is selected.", "Select one in the tree or in the picture.")
 		return
 	}
+
 	from, to := p.list.Fit(h)
 	for i := from; i < to; i++ {
 		p.drawRow(g, i-from, p.rows[i], f.Theme)
@@ -155,6 +169,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 			widget.Row(g, i-from, f.Theme, true)
 		}
 	}
+
 	p.list.Bar(g, f.Theme)
 }
 
@@ -164,20 +179,24 @@ func (p *Pane) lay(width int) {
 	p.width = width
 	p.column = 0
 	p.rows = p.rows[:0]
+
 	facts := make([]row, len(p.facts))
 	for i, f := range p.facts {
 		facts[i] = p.said(f)
 	}
+
 	for _, f := range facts {
 		if !f.heading {
 			p.column = max(p.column, min(cell.Width(f.name), widest)+3)
 		}
 	}
+
 	for _, f := range facts {
 		if !f.long {
 			p.rows = append(p.rows, f)
 			continue
 		}
+
 		for i, part := range cell.Wrap(f.text, max(width-1-p.column, 12)) {
 			r := f
 			r.text = part
@@ -187,6 +206,7 @@ func (p *Pane) lay(width int) {
 			p.rows = append(p.rows, r)
 		}
 	}
+
 	p.list.Resize(len(p.rows))
 }
 
@@ -196,9 +216,11 @@ func (p *Pane) said(f fact) row {
 	if f.long {
 		r.text = strings.TrimPrefix(sanitize.Plain(strings.TrimSpace(r.text)), p.path+" ")
 	}
+
 	if f.copy == "" && f.long {
 		r.copy = r.text
 	}
+
 	return r
 }
 
@@ -206,6 +228,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, t *theme.Theme) {
 	w, _ := g.Size()
 	w--
 	more := t.Glyphs().Ellipsis
+
 	if r.heading {
 		style := theme.Title
 		if r.text != "" { // the selected instance itself
@@ -215,11 +238,13 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, t *theme.Theme) {
 		g.Put(x, y, cell.Cut(r.text, w-x, more), t.Style(r.role))
 		return
 	}
+
 	text := r.text
 	if r.state {
 		s, _ := p.view.Status(p.path)
 		text = pane.InstanceStyle(t, s).Glyph + " " + text
 	}
+
 	g.Put(1, y, cell.Cut(r.name, p.column-3, more), t.Style(theme.Muted))
 	g.Put(p.column, y, cell.Cut(text, w-p.column, more), t.Style(r.role))
 }

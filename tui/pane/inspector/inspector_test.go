@@ -40,6 +40,7 @@ func run(snap *workspace.Snapshot) *live.View {
 			Ports:  []live.Port{{Inner: 80, Outer: "127.0.0.1:32768"}},
 		}},
 	}
+
 	for path, i := range model.Walk(snap.Result.App.Instances) {
 		s := manager.Status{
 			Path:      path,
@@ -47,6 +48,7 @@ func run(snap *workspace.Snapshot) *live.View {
 			Machine:   i.Component == "VM",
 			State:     lifecycle.DeployedStarted,
 		}
+
 		switch path {
 		case "/front":
 			s.Address = "10.0.0.1"
@@ -64,8 +66,10 @@ func run(snap *workspace.Snapshot) *live.View {
 		case "/app1/tomcat/guestbook":
 			s.State = lifecycle.Unresolved
 		}
+
 		v.Statuses = append(v.Statuses, s)
 	}
+
 	return v
 }
 
@@ -73,9 +77,11 @@ func with(t testing.TB, path string, running bool) *Pane {
 	snap := lamp(t)
 	p := New()
 	p.Update(pane.Snapshot{Now: snap})
+
 	if running {
 		p.Update(pane.Running{View: run(snap)})
 	}
+
 	p.Update(pane.Selected{Instance: path})
 	return p
 }
@@ -87,11 +93,14 @@ func TestScreens(t *testing.T) {
 		p.Draw(g, pane.Frame{Theme: theme, Focused: true})
 		fmt.Fprintf(&b, "== %s, %dx%d\n%s\n", name, w, h, g.Plain())
 	}
+
 	show("nothing is selected", New(), 60, 4, theme.Plain())
 	show("only in the text", with(t, "/app1/tomcat/guestbook", false), 60, 12, theme.Plain())
+
 	for _, path := range []string{"/front", "/front/haproxy", "/back/mysql", "/app1/tomcat/guestbook"} {
 		show(path, with(t, path, true), 60, 18, theme.Plain())
 	}
+
 	show("narrow", with(t, "/front/haproxy", true), 28, 12, theme.ASCII())
 	golden.Equal(t, "screens.txt", []byte(b.String()))
 }
@@ -108,16 +117,19 @@ func TestLinesLeadOn(t *testing.T) {
 		}
 		t.Fatalf("no line is called %q", name)
 	}
+
 	p.lay(60)
 	at("GuestBook")
 	if got := tuitest.PressAll(p.Update, "enter"); len(got) != 1 ||
 		got[0] != (pane.Select{Instance: "/app1/tomcat/guestbook"}) {
 		t.Errorf("enter: %v", got)
 	}
+
 	at("HAProxy.port")
 	if got := tuitest.PressAll(p.Update, "c"); len(got) != 1 || got[0] != (pane.Copy{Text: "80"}) {
 		t.Errorf("c: %v", got)
 	}
+
 	if got := tuitest.PressAll(p.Update, "enter"); len(got) != 1 ||
 		!strings.Contains(got[0].(pane.ShowStatus).Text.String(), "no other instance") {
 		t.Errorf("enter on a value: %v", got)

@@ -14,10 +14,13 @@ func (p *Pane) usage(s manager.Status) {
 	if !p.view.Real {
 		return
 	}
+
 	if build, role := pane.BuildOf(p.snap, p.view, s.Path, s.Component); build != "" {
 		p.fact("[[label]]build", build, role)
 	}
+
 	p.figures(map[string]bool{s.Path: true})
+
 	if service := p.folding.OfRun(p.view).At(s.Path); service != nil && len(service.Copies) > 1 {
 		members := map[string]bool{}
 		for _, c := range service.Copies {
@@ -26,6 +29,7 @@ func (p *Pane) usage(s manager.Status) {
 				members[part] = true
 			}
 		}
+
 		p.head("[[heading]]All copies")
 		p.figures(members)
 	}
@@ -42,14 +46,17 @@ func (p *Pane) figures(of map[string]bool) {
 			restarts += s.Crashes
 		}
 	}
+
 	if cells := present.Figures(sum); sum.Load != nil {
 		p.fact("[[label]]load", i18n.Textf("CPU %s, memory %s", cells.CPU, cells.Memory), theme.Text)
 	} else if supervised {
 		p.fact("[[label]]load", api.NotKnown, theme.Muted)
 	}
+
 	if t := sum.Traffic; t != nil {
 		p.fact("[[label]]requests", i18n.Textf("%d, of which %d failed", t.Requests, t.Errors), theme.Text)
 	}
+
 	if supervised {
 		p.fact("[[label]]restarts", i18n.Textf("%d", restarts), theme.Text)
 	}

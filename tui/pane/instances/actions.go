@@ -16,6 +16,7 @@ func (p *Pane) Actions() []pane.Action {
 	if len(p.rows) == 0 {
 		text = "there are no instances"
 	}
+
 	own := []pane.Action{
 		{
 			ID:    "instances.open",
@@ -49,12 +50,14 @@ func (p *Pane) Actions() []pane.Action {
 			Do:    func() []pane.Intent { return p.fold(true) },
 		},
 	}
+
 	target := pane.Target{Path: r.path, View: p.view, Off: reason}
 	if r.head {
 		target.Service = r.group.Service
 		own[2].Off = pane.First(own[2].Off, "unfold the service, and select an instance")
 		own[1].Do = func() []pane.Intent { return p.ask(*r.group.members[0]) }
 	}
+
 	own = append(own, p.groupingAction())
 	own[0] = target.OrCause(own[0])
 	return slices.Insert(own, 1, target.Actions("instances")...)
@@ -66,9 +69,11 @@ func (p *Pane) groupingAction() pane.Action {
 		p.ShowMachines(!p.byMachine)
 		return nil
 	}
+
 	if p.view == nil {
 		a.Off = pane.NothingRuns
 	}
+
 	return a
 }
 
@@ -77,6 +82,7 @@ func (p *Pane) target() (row, i18n.Text) {
 	if p.list.At >= len(p.rows) {
 		return row{}, "there are no instances"
 	}
+
 	r := p.rows[p.list.At]
 	switch {
 	case p.view == nil:
@@ -84,6 +90,7 @@ func (p *Pane) target() (row, i18n.Text) {
 	case r.missing && (!r.head || r.software()[0].missing):
 		return r, "it is not applied yet; press F5 to apply your changes"
 	}
+
 	return r, ""
 }
 
@@ -95,9 +102,11 @@ func (p *Pane) noText(r row, none i18n.Text) i18n.Text {
 	if p.app == nil {
 		return "no application is open"
 	}
+
 	if in := model.Find(p.app.Instances, r.path); in == nil || in.File == "" {
 		return "no file declares it"
 	}
+
 	return ""
 }
 
@@ -123,28 +132,34 @@ func (p *Pane) ask(r row) []pane.Intent {
 func (p *Pane) Free(path string) string {
 	parent := path[:strings.LastIndexByte(path, '/')+1]
 	name := last(path)
+
 	taken := map[string]bool{}
 	for _, r := range p.all {
 		taken[r.path] = true
 	}
+
 	return pane.Fresh(name, func(name string) bool { return taken[parent+name] })
 }
 
 // fold collapses or expands an instance. For a collapsed instance or one without children, it selects the parent.
 func (p *Pane) fold(closed bool) []pane.Intent {
 	r := p.rows[p.list.At]
+
 	if p.byService() {
 		return p.foldService(r, closed)
 	}
+
 	if closed && (!r.children || p.folded[r.path]) {
 		p.choose(model.Parent(r.path))
 		return p.shareSelection()
 	}
+
 	if closed {
 		p.folded[r.path] = true
 	} else {
 		delete(p.folded, r.path)
 	}
+
 	p.refresh()
 	return nil
 }

@@ -16,17 +16,21 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		widget.Empty(g, f.Theme, "There is no software yet.", "^K C adds a component")
 		return
 	}
+
 	if len(p.rows) == 0 {
 		widget.Empty(g, f.Theme, "There are no instances.",
 			"Declare one in a file in instances/: instance of NAME { name: one; }")
 		return
 	}
+
 	g = p.drawFailure(p.drawRollout(g, f.Theme), f.Theme)
 	p.header = 0
+
 	if p.byService() {
 		p.drawTable(g, f)
 		return
 	}
+
 	_, h := g.Size()
 	from, to := p.list.Fit(h)
 	column := p.column(from, to, f.Theme)
@@ -36,6 +40,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 			widget.Row(g, i-from, f.Theme, f.Focused)
 		}
 	}
+
 	p.list.Bar(g, f.Theme)
 }
 
@@ -44,6 +49,7 @@ func (p *Pane) drawRollout(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	if p.view == nil || !p.view.Rollout.HasSteps() || p.view.InOrderedRollout() { // that has a bar of its own
 		return g
 	}
+
 	_, h := g.Size()
 	text, role := pane.RolloutLine(t, p.view)
 	return drawBelow(g, text, min(2, h/2), t, role)
@@ -58,13 +64,16 @@ func (p *Pane) drawFailure(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	if free <= 0 || p.view == nil {
 		return g
 	}
+
 	at := slices.IndexFunc(p.rows, func(r row) bool { return pane.RecipeFailed(r.status) })
 	if at < 0 {
 		return g
 	}
+
 	if pane.RecipeFailed(p.rows[p.list.At].status) {
 		at = p.list.At
 	}
+
 	r := p.rows[at]
 	return drawBelow(g, r.path+t.Colon()+pane.Reason(t, p.present, r.status), min(free, 4), t, theme.StateProblem)
 }
@@ -77,10 +86,12 @@ func drawBelow(g *cell.Grid, text string, n int, t *theme.Theme, role theme.Role
 	if n > 0 && len(lines) > n {
 		lines[n-1] = cell.Cut(strings.Join(lines[n-1:], " "), width, t.Glyphs().Ellipsis)
 	}
+
 	lines = lines[:min(len(lines), n)]
 	for i, line := range lines {
 		g.Put(1, h-len(lines)+i, line, t.Style(role))
 	}
+
 	return g.Sub(cell.Rect{W: w, H: h - len(lines)})
 }
 
@@ -94,6 +105,7 @@ func (p *Pane) column(from, to int, t *theme.Theme) int {
 		}
 		longest = max(longest, end)
 	}
+
 	return longest + 2
 }
 
@@ -108,6 +120,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, column int, t *theme.Theme) {
 	w, _ := g.Size()
 	w-- // column of the scroll bar
 	style := pane.InstanceStyle(t, r.status)
+
 	fold := " "
 	if r.children {
 		fold = t.Glyphs().Open
@@ -115,32 +128,40 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, column int, t *theme.Theme) {
 			fold = t.Glyphs().Closed
 		}
 	}
+
 	x := g.Put(2*r.depth, y, fold, t.Style(theme.Muted))
 	x = g.Put(x, y, style.Glyph+" ", t.Style(style.Role))
+
 	name := theme.Text
 	if r.machine {
 		name = theme.Strong
 	}
+
 	word := style.Word
 	if r.missing {
 		word = t.Translate(p.missingWord())
 	}
+
 	x = g.Put(x, y, cell.Cut(r.name, w-x, t.Glyphs().Ellipsis), t.Style(name))
 	if tag, role := pane.RolloutTag(t, r.status); tag != "" && x+1 < w {
 		x = g.Put(x+1, y, cell.Cut(tag, w-x-1, t.Glyphs().Ellipsis), t.Style(role))
 	}
+
 	at := max(column, x+1)
 	if at+cell.Width(word) > w {
 		at = max(x+1, w-cell.Width(word))
 	}
+
 	if at+4 > w || at+cell.Width(word) > w {
 		return // in a narrow pane, only the glyph shows the state
 	}
+
 	if p.view != nil {
 		x = g.Put(at, y, word, t.Style(style.Role))
 	} else {
 		x = g.Put(at, y, cell.Cut(r.component, w-at, t.Glyphs().Ellipsis), t.Style(theme.SynType))
 	}
+
 	x = max(x+2, column+wordRoom)
 	if w-x >= reasonRoom && p.view != nil && !r.missing {
 		g.Put(x, y, cell.Cut(pane.Reason(t, p.present, r.status), w-x, t.Glyphs().Ellipsis), t.Style(theme.Muted))

@@ -88,6 +88,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 			return p.shareSelection()
 		}
 	}
+
 	return nil
 }
 
@@ -95,9 +96,11 @@ func (p *Pane) key(key string) []pane.Intent {
 	if intents, ok := pane.Press(p.Actions(), key); ok {
 		return intents
 	}
+
 	if at := p.list.At; p.list.Key(key) && at != p.list.At {
 		return p.shareSelection()
 	}
+
 	return nil
 }
 
@@ -116,27 +119,37 @@ func (p *Pane) shareSelection() []pane.Intent {
 func (p *Pane) rebuild() []pane.Intent {
 	was := slices.ContainsFunc(p.all, func(r row) bool { return r.path == p.sel })
 	before, _ := p.target()
+
 	p.all = p.all[:0]
 	known := map[string]bool{}
 	if p.view != nil {
 		p.present = p.view.Present()
+
 		for _, s := range p.view.Statuses {
 			known[s.Path] = true
+
 			p.all = append(p.all, row{
-				path: s.Path, name: last(s.Path), component: s.Component, depth: strings.Count(s.Path, "/") - 1,
-				machine: s.Machine, status: s,
+				path:      s.Path,
+				name:      last(s.Path),
+				component: s.Component,
+				depth:     strings.Count(s.Path, "/") - 1,
+				machine:   s.Machine,
+				status:    s,
 			})
 		}
 	}
+
 	if p.app != nil {
 		var renamed map[string]string
 		for path, in := range model.Walk(p.app.Instances) {
 			if !known[path] && renamed == nil && p.view != nil { // rarely needed
 				renamed = plan.RenamedCopies(p.app.Instances, p.view.Statuses)
 			}
+
 			if known[path] || renamed[path] != "" {
 				continue
 			}
+
 			r := row{
 				path:      path,
 				name:      in.Name,
@@ -144,19 +157,25 @@ func (p *Pane) rebuild() []pane.Intent {
 				depth:     strings.Count(path, "/") - 1,
 				missing:   p.view != nil,
 			}
+
 			if c := p.app.Graph.Component(in.Component); c != nil {
 				r.machine = p.app.Graph.IsMachine(c)
 			}
+
 			p.all = append(p.all, r)
 		}
 	}
+
 	for i := range p.all {
 		p.all[i].children = i+1 < len(p.all) && strings.HasPrefix(p.all[i+1].path, p.all[i].path+"/")
 	}
+
 	p.refresh()
+
 	if was && !slices.ContainsFunc(p.all, func(r row) bool { return r.path == p.sel }) {
 		return p.shareSelection()
 	}
+
 	return p.followService(before)
 }
 
@@ -172,11 +191,13 @@ func (p *Pane) followService(before row) []pane.Intent {
 func (p *Pane) refresh() {
 	chosen, _ := p.target()
 	p.rows = p.rows[:0]
+
 	if p.byService() {
 		p.listServices()
 	} else {
 		p.listMachines()
 	}
+
 	p.list.Resize(len(p.rows))
 	kept := p.chooseRow(chosen)
 	if now, _ := p.target(); !kept || (now.path != p.sel && !(now.head && now.group.has(p.sel))) {
@@ -191,10 +212,12 @@ func (p *Pane) listMachines() {
 		if hidden != "" && strings.HasPrefix(r.path, hidden+"/") {
 			continue
 		}
+
 		hidden = ""
 		if p.folded[r.path] {
 			hidden = r.path
 		}
+
 		p.rows = append(p.rows, r)
 	}
 }
@@ -212,8 +235,10 @@ func (p *Pane) reveal(path string) {
 	if r, _ := p.target(); path == p.sel && (r.path == path || (r.head && r.group.has(path))) {
 		return
 	}
+
 	p.sel = path
 	p.follows = false
+
 	hidden := false
 	if g := p.groupOf(path); g != nil && !p.unfolded[g.Name] {
 		if len(g.members) == 2 && g.members[1].path == path { // the service is this instance
@@ -223,13 +248,16 @@ func (p *Pane) reveal(path string) {
 		p.unfolded[g.Name] = true
 		hidden = true
 	}
+
 	for at := strings.LastIndexByte(path, '/'); at > 0; at = strings.LastIndexByte(path[:at], '/') {
 		hidden = hidden || p.folded[path[:at]]
 		delete(p.folded, path[:at])
 	}
+
 	if hidden {
 		p.refresh()
 	}
+
 	p.choose(path)
 }
 

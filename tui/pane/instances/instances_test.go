@@ -53,6 +53,7 @@ func run() *live.View {
 		}
 		v.Statuses = append(v.Statuses, status)
 	}
+
 	return v
 }
 
@@ -78,6 +79,7 @@ func TestCopyUnderItsFormerName(t *testing.T) {
 	for k := range v.Statuses {
 		v.Statuses[k].Path = strings.Replace(v.Statuses[k].Path, "/back", "/back1", 1)
 	}
+
 	if p := with(t, v); len(p.all) != len(v.Statuses) {
 		t.Error(screen(p, 60, 14))
 	}
@@ -91,9 +93,11 @@ func TestScreens(t *testing.T) {
 		show("design", with(t, nil), w, 11)
 		show("run", with(t, run()), w, 11)
 	}
+
 	v := run()
 	v.Statuses = v.Statuses[:6]
 	show("the text has more than the run", with(t, v), 60, 12)
+
 	p := with(t, run())
 	keys(p, "left", "down", "left")
 	show("folded", p, 60, 8)
@@ -119,6 +123,7 @@ func asked(intents []pane.Intent) string {
 			all = append(all, i.Text.String())
 		}
 	}
+
 	return strings.Join(all, ", ")
 }
 
@@ -145,19 +150,23 @@ func TestKeysAskTheRun(t *testing.T) {
 			t.Errorf("%s on %s: %q, want %q", tt.key, tt.path, got, tt.want)
 		}
 	}
+
 	still := with(t, nil)
 	for _, key := range []string{"s", "t", "d", "u", "w"} {
 		if got := asked(keys(still, key)); !strings.Contains(got, "no run is open; press F5") {
 			t.Errorf("%s without a run: %q", key, got)
 		}
 	}
+
 	v := run()
 	v.Statuses = v.Statuses[:6]
+
 	p := with(t, v)
 	p.Update(pane.Selected{Instance: "/back/mysql"})
 	if got := asked(keys(p, "s")); !strings.Contains(got, "not applied yet") {
 		t.Errorf("an instance that is only in the text: %q", got)
 	}
+
 	for _, key := range []string{"s", "a", "enter", "x", "delete", "left", "right"} {
 		if got := asked(keys(New(), key)); !strings.Contains(got, "there are no instances") {
 			t.Errorf("%s without instances: %q", key, got)
@@ -168,6 +177,7 @@ func TestKeysAskTheRun(t *testing.T) {
 func TestEnterShowsTheText(t *testing.T) {
 	p := with(t, nil)
 	p.Update(pane.Selected{Instance: "/back/mysql"})
+
 	got := keys(p, "enter")
 	if len(got) != 2 || got[0] != (pane.Select{Instance: "/back/mysql"}) ||
 		got[1].(pane.Open).File != "instances/main.instances" || got[1].(pane.Open).Span.Start == 0 {
@@ -180,11 +190,13 @@ func TestCopyProposesAName(t *testing.T) {
 	for path, want := range map[string]string{"/app1": "app3", "/front": "front-2", "/app1/tomcat": "tomcat-2"} {
 		p := with(t, run())
 		p.Update(pane.Selected{Instance: path})
+
 		got := keys(p, "a")
 		if len(got) != 1 || got[0].(pane.Ask).Text != want {
 			t.Errorf("%s: %v, want %s", path, got, want)
 			continue
 		}
+
 		if copied := got[0].(pane.Ask).Then(" other ")[0]; copied != (pane.Copies{Path: path, Name: "other"}) {
 			t.Errorf("%s: %v", path, copied)
 		}
@@ -196,14 +208,17 @@ func TestMovingSelects(t *testing.T) {
 	if got := keys(p, "home", "down"); len(got) != 2 || got[1] != (pane.Select{Instance: "/app1/tomcat"}) {
 		t.Errorf("down: %v", got)
 	}
+
 	if got := keys(p, "home", "up"); len(got) != 1 {
 		t.Errorf("at the top, up selects nothing new: %v", got)
 	}
+
 	screen(p, 60, 11)
 	if got := p.Update(tea.MouseClickMsg{Y: 4, Button: tea.MouseLeft}); len(got) != 1 ||
 		got[0] != (pane.Select{Instance: "/app2/tomcat"}) {
 		t.Errorf("a click: %v", got)
 	}
+
 	screen(p, 60, 4)
 	p.Update(tea.MouseWheelMsg{Button: tea.MouseWheelDown})
 	if s := screen(p, 60, 4); strings.Contains(s, "app1") {
@@ -215,16 +230,19 @@ func TestMovingSelects(t *testing.T) {
 func TestChoiceStays(t *testing.T) {
 	p := with(t, run())
 	p.Update(pane.Selected{Instance: "/back/mysql"})
+
 	v := run()
 	v.Statuses = v.Statuses[3:]
 	p.Update(pane.Running{View: v})
 	if got, _ := p.Chosen(); got != "/back/mysql" {
 		t.Errorf("chosen %s", got)
 	}
+
 	p.Update(pane.Running{})
 	if got, _ := p.Chosen(); got != "/back/mysql" {
 		t.Errorf("chosen %s after the run", got)
 	}
+
 	keys(p, "left", "left") // up to /back, which gets collapsed
 	p.Update(pane.Selected{Instance: "/back/mysql"})
 	if got, _ := p.Chosen(); got != "/back/mysql" {
@@ -256,6 +274,7 @@ func BenchmarkThousandInstances(b *testing.B) {
 			State:     lifecycle.DeployedStarted,
 		})
 	}
+
 	p := with(b, v)
 	g := cell.New(60, 40)
 	for b.Loop() {

@@ -34,6 +34,7 @@ func (p *Pane) ShowMachines(on bool) {
 func (p *Pane) regroup() (others []*row) {
 	running := p.running.OfRun(p.view)
 	byName := map[string]*group{}
+
 	machines := map[string]*row{}
 	grouped := map[*row]bool{}
 	lastMachine := map[*group]*row{}
@@ -45,38 +46,46 @@ func (p *Pane) regroup() (others []*row) {
 			machines[r.path] = r
 			continue
 		}
+
 		s := running.At(r.path)
 		if s == nil {
 			s = p.written.Of(p.app).At(r.path)
 		}
+
 		if s == nil {
 			continue
 		}
+
 		g := byName[s.Name]
 		if g == nil {
 			g = &group{Service: s}
 			byName[s.Name] = g
 			p.groups = append(p.groups, g)
 		}
+
 		if m := machines[r.path]; m != nil && lastMachine[g] != m {
 			g.members = append(g.members, m)
 			grouped[m] = true
 			lastMachine[g] = m
 		}
+
 		g.members = append(g.members, r)
 		grouped[r] = true
 	}
+
 	for k := range p.all {
 		if !grouped[&p.all[k]] {
 			others = append(others, &p.all[k])
 		}
 	}
+
 	return others
 }
 
 // listServices makes a row of each service, of the members of those that are unfolded, and of what is in no service.
 func (p *Pane) listServices() {
 	others := p.regroup()
+
 	for _, g := range p.groups {
 		head := *slices.MaxFunc(g.members, func(a, b *row) int { return urgency(a) - urgency(b) })
 		head.name = g.Name
@@ -86,9 +95,11 @@ func (p *Pane) listServices() {
 		head.children = true
 		head.machine = false
 		p.rows = append(p.rows, head)
+
 		if !p.unfolded[g.Name] {
 			continue
 		}
+
 		for _, m := range g.members {
 			r := *m
 			r.group = g
@@ -97,6 +108,7 @@ func (p *Pane) listServices() {
 			p.rows = append(p.rows, r)
 		}
 	}
+
 	for _, m := range others {
 		r := *m
 		r.name = strings.TrimPrefix(r.path, "/")
@@ -141,11 +153,13 @@ func (g *group) copies() (working, all int) {
 			working++
 			all++
 		}
+
 		if !m.machine && works && !pane.Works(m.status) {
 			works = false
 			working--
 		}
 	}
+
 	return working, all
 }
 
@@ -176,9 +190,11 @@ func (p *Pane) chooseRow(was row) bool {
 		return r.head == was.head && (r.head || r.path == was.path) &&
 			(r.group == nil || was.group == nil || r.group.Name == was.group.Name)
 	})
+
 	if k >= 0 {
 		p.list.Select(k)
 	}
+
 	return k >= 0
 }
 
@@ -187,9 +203,11 @@ func (p *Pane) foldService(r row, closed bool) []pane.Intent {
 	if r.group == nil || (!closed && !r.head) {
 		return nil
 	}
+
 	p.unfolded[r.group.Name] = !closed
 	p.chooseRow(row{group: r.group, head: true})
 	p.refresh()
+
 	return p.shareSelection()
 }
 

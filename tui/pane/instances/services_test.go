@@ -21,14 +21,17 @@ func measured() *live.View {
 		s.Failure = nil
 		s.Service = strings.Count(s.Path, "/") == 2
 	}
+
 	web := api.Figures{
 		Load:    &api.Load{MilliCPU: 120, Memory: 600 << 20},
 		Traffic: &api.Traffic{Requests: 900, Errors: 2},
 	}
+
 	v.Real = true
 	v.Log = &live.Log{}
 	v.Usage = api.Usage{"/app1/tomcat": web, "/app2/tomcat": web, "/back/mysql": {Load: &api.Load{Memory: 9 << 20}}}
 	v.Log.Add(live.Line{Path: "/app2/tomcat", Text: "SEVERE: no"})
+
 	return v
 }
 
@@ -43,10 +46,12 @@ func TestTable(t *testing.T) {
 	var b strings.Builder
 	show := func(name string, p *Pane, w, h int) { fmt.Fprintf(&b, "== %s, %dx%d\n%s", name, w, h, screen(p, w, h)) }
 	show("a simulation", table(t, run()), 60, 4)
+
 	p := table(t, measured())
 	for _, w := range []int{80, 38, 20} {
 		show("a lab", p, w, 4)
 	}
+
 	v := measured()
 	v.Builds = map[string]live.BuildState{"MySQL": live.BuildFailed}
 	delete(v.Usage, "/app1/tomcat")
@@ -66,6 +71,7 @@ func TestKeysOfAServiceReachAllCopies(t *testing.T) {
 			t.Errorf("%s: %s", key, got)
 		}
 	}
+
 	p.Update(pane.Selected{Instance: "/app2/tomcat"})
 	p.Update(pane.Running{View: measured()})
 	if got := asked(keys(p, "S")); got != "operation.Restart{Path:/app2/tomcat}" {
@@ -78,6 +84,7 @@ func TestRestartsLeaveRoomForRequests(t *testing.T) {
 	for k := range v.Statuses {
 		v.Statuses[k].Crashes = 1
 	}
+
 	if text := screen(table(t, v), 38, 4); !strings.Contains(text, "RST") || !strings.Contains(text, "REQ") {
 		t.Error(text)
 	}
@@ -87,6 +94,7 @@ func TestNoKeyIsAdvisedDuringTheFirstBuild(t *testing.T) {
 	v := measured()
 	v.Statuses = nil
 	v.Building = true
+
 	if text := screen(table(t, v), 60, 5); strings.Contains(text, "F5") || !strings.Contains(text, "for the build") {
 		t.Error(text)
 	}

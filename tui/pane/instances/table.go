@@ -63,7 +63,9 @@ func (p *Pane) drawTable(g *cell.Grid, f pane.Frame) {
 	if p.view.Real && h > 2 {
 		p.header = 1
 	}
+
 	body := g.Sub(cell.Rect{Y: p.header, W: w, H: h - p.header})
+
 	from, to := p.list.Fit(h - p.header)
 	rows := make([]tableRow, to-from)
 	stateAt := 0
@@ -71,25 +73,30 @@ func (p *Pane) drawTable(g *cell.Grid, f pane.Frame) {
 		rows[k] = p.tableRow(&p.rows[from+k], f.Theme)
 		stateAt = max(stateAt, min(widthOf(rows[k].name)+1, w*2/3))
 	}
+
 	var widths [figureColumns]int
 	if p.header > 0 {
 		room := w - stateAt
 		if w >= roomForWords {
 			room -= 1 + stateRoom
 		}
+
 		widths = fitColumns(rows, room, f.Theme)
 		var header tableRow
 		for c, heading := range headings {
 			header.figures[c] = span{f.Theme.Translate(heading), theme.Muted}
 		}
+
 		header.draw(g, 0, stateAt, widths, f.Theme)
 	}
+
 	for y, r := range rows {
 		r.draw(body, y, stateAt, widths, f.Theme)
 		if from+y == p.list.At {
 			widget.Row(body, y, f.Theme, f.Focused)
 		}
 	}
+
 	p.list.Bar(body, f.Theme)
 }
 
@@ -106,6 +113,7 @@ func fitColumns(rows []tableRow, room int, t *theme.Theme) (widths [figureColumn
 			}
 		}
 	}
+
 	for _, first := range []bool{true, false} {
 		for _, c := range []int{requestColumn, cpuColumn, memoryColumn, errorColumn, restartColumn, buildColumn} {
 			if warns[c] == first && needed[c] <= room {
@@ -114,6 +122,7 @@ func fitColumns(rows []tableRow, room int, t *theme.Theme) (widths [figureColumn
 			}
 		}
 	}
+
 	return widths
 }
 
@@ -126,6 +135,7 @@ func (r tableRow) draw(g *cell.Grid, y, stateAt int, widths [figureColumns]int, 
 			end -= widths[c]
 		}
 	}
+
 	put := func(x, end int, spans []span) {
 		for _, s := range spans {
 			if room := end - x; room > figureRoom || cell.Width(s.text) <= room {
@@ -133,7 +143,9 @@ func (r tableRow) draw(g *cell.Grid, y, stateAt int, widths [figureColumns]int, 
 			}
 		}
 	}
+
 	put(0, stateAt-1, r.name)
+
 	if r.urgent || (len(r.state) > 0 && stateAt+cell.Width(r.state[0].text) <= end) {
 		put(stateAt, end, r.state)
 	}
@@ -143,17 +155,21 @@ func (p *Pane) tableRow(r *row, t *theme.Theme) (out tableRow) {
 	style := pane.InstanceStyle(t, r.status)
 	out.name = p.nameOf(r, style, t)
 	out.urgent = style.Role != theme.StateStarted || r.status.Job
+
 	out.state = []span{{style.Word, style.Role}}
 	if r.missing {
 		out.state[0].text = t.Translate(p.missingWord())
 	} else if reason := pane.Reason(t, p.present, r.status); reason != "" {
 		out.state = append(out.state, span{"  " + reason, theme.Muted})
 	}
+
 	if !p.view.Real {
 		return out
 	}
+
 	software := r.software()
 	out.figures = p.figuresOf(software)
+
 	build, role := pane.BuildOf(p.snap, p.view, software[0].path, software[0].component)
 	switch {
 	case p.view.Builds[software[0].component] == live.NoBuild:
@@ -164,6 +180,7 @@ func (p *Pane) tableRow(r *row, t *theme.Theme) (out tableRow) {
 	default:
 		out.state = append([]span{{t.Translate(build) + "  ", role}}, out.state...)
 	}
+
 	return out
 }
 
@@ -172,33 +189,42 @@ func (p *Pane) nameOf(r *row, style pane.StateStyle, t *theme.Theme) []span {
 	fold := strings.Repeat(" ", r.depth+1)
 	role := theme.Text
 	tag, tagRole := pane.RolloutTag(t, r.status)
+
 	if r.machine {
 		role = theme.Muted
 	}
+
 	if r.head {
 		fold = t.Glyphs().Closed
 		role = theme.Strong
+
 		if p.unfolded[r.group.Name] {
 			fold = t.Glyphs().Open
 		}
+
 		if working, all := r.group.copies(); all > 1 {
 			tag = fmt.Sprintf("%d/%d", working, all)
 			tagRole = theme.Muted
 		}
 	}
+
 	const longestName = 20
 	name := cell.Cut(r.name, longestName, t.Glyphs().Ellipsis)
 	spans := []span{{fold, theme.Muted}, {style.Glyph + " ", style.Role}, {name, role}}
 	unread := 0
+
 	if tag != "" {
 		spans = append(spans, span{" " + tag, tagRole})
 	}
+
 	for _, m := range r.software() {
 		unread += p.view.Log.Unread(m.path)
 	}
+
 	if unread > 0 {
 		spans = append(spans, span{" !" + present.ShortCount(int64(unread)), theme.Severe})
 	}
+
 	return spans
 }
 
@@ -216,25 +242,30 @@ func (p *Pane) figuresOf(instances []*row) (cells [figureColumns]span) {
 		supervised = supervised || s.Service
 		partial = partial || (f.Load == nil && s.Service && !s.Job && (pane.Works(*s) || s.Unreachable != nil))
 	}
+
 	if partial {
 		sum.Load = nil
 	}
+
 	count := func(text string) span {
 		if text == "0" {
 			return span{text, theme.Muted}
 		}
 		return span{text, theme.Warning}
 	}
+
 	texts := present.Figures(sum)
 	cells[cpuColumn] = span{texts.CPU, theme.Text}
 	cells[memoryColumn] = span{texts.Memory, theme.Text}
 	if supervised {
 		cells[restartColumn] = count(strconv.Itoa(restarts))
 	}
+
 	if sum.Traffic != nil {
 		cells[requestColumn] = span{texts.Requests, theme.Text}
 		cells[errorColumn] = count(texts.Errors)
 	}
+
 	return cells
 }
 

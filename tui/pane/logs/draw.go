@@ -30,6 +30,7 @@ func (p *Pane) Actions() []pane.Action {
 			{ID: "logs.drop-filter", Key: "esc", Title: "Clear the filter", Do: p.drop},
 		}
 	}
+
 	var none, line, one i18n.Text
 	switch {
 	case p.view == nil:
@@ -37,21 +38,26 @@ func (p *Pane) Actions() []pane.Action {
 	case p.log == nil:
 		none = "simulations have no logs; use the lab"
 	}
+
 	l, some := p.chosen()
 	if !some {
 		line = pane.First(none, "there is no output")
 	}
+
 	if p.selected == "" {
 		one = pane.First(none, "no instance is selected")
 	}
+
 	var only i18n.Text = "Only the selected instance"
 	if p.only {
 		only = "All instances"
 	}
+
 	full := pane.Action{ID: "logs.full", Key: "v", Title: "Show the full line", Off: line, Do: func() []pane.Intent {
 		title := i18n.Textf("%s %s %s", l.Path, l.Source, l.Time.Format("15:04:05.000"))
 		return []pane.Intent{pane.Read{Title: title, Text: i18n.Raw(l.Text)}}
 	}}
+
 	enter := pane.Action{ID: "logs.read", Key: "enter", Title: "Open the line", Off: line, Do: full.Do}
 	if cause := p.cause(l); cause != nil {
 		enter.Title = pane.CauseTitle
@@ -61,6 +67,7 @@ func (p *Pane) Actions() []pane.Action {
 			enter.Title = i18n.Textf("Open %s:%d", path.Base(at.File), at.Line)
 		}
 	}
+
 	actions := []pane.Action{
 		enter,
 		{
@@ -113,11 +120,13 @@ func (p *Pane) Actions() []pane.Action {
 		},
 		full,
 	}
+
 	actions[1].Brief = "[[key]]filter"
 	actions = slices.Insert(actions, 2, p.readingActions(line)...)
 	if p.filter.Text != "" || p.only {
 		actions = append(actions, pane.Action{ID: "logs.drop-filter", Key: "esc", Title: "Show everything", Do: p.drop})
 	}
+
 	return actions
 }
 
@@ -129,16 +138,20 @@ func (p *Pane) readingActions(off i18n.Text) []pane.Action {
 			return nil
 		}
 	}
+
 	jump := func(step int) func() []pane.Intent { return func() []pane.Intent { return p.nextError(step) } }
 	edit := pane.EditAction("logs", off)
 	if p.Source().File != "" {
 		edit.Brief = "[[key]]editor"
 	}
+
 	browse := pane.Action{ID: "logs.browse", Key: "b", Title: "Open in the browser", Brief: "[[key]]browser"}
 	browse.Do = func() []pane.Intent { return []pane.Intent{pane.Browse{}} }
+
 	if p.view.Address() == "" {
 		browse.Off = pane.NoAddress
 	}
+
 	return []pane.Action{
 		edit,
 		{ID: "logs.next-error", Key: "n", Title: "Next error", Brief: "[[key]]error", Off: off, Do: jump(1)},
@@ -173,6 +186,7 @@ func (p *Pane) Source() pane.Open {
 	case pane.OpenSource:
 		return pane.Open(at)
 	}
+
 	return pane.Open{}
 }
 
@@ -182,19 +196,24 @@ func (p *Pane) cause(l live.Line) pane.Intent {
 	if p.line() < 0 {
 		return nil
 	}
+
 	s, _ := p.view.StatusOrOriginal(l.Path)
 	if at, named := p.project.Named(p.snap, s.Component, l.Text); named {
 		return pane.OpenSource(at)
 	}
+
 	if at, named := pane.RecipeOf(p.snap, s.Component).Named(l.Text); named {
 		return at
 	}
+
 	if at, _ := p.project.Innermost(p.snap, p.view, p.line()); at.File != "" {
 		return pane.OpenSource(at)
 	}
+
 	if pane.RecipeFailed(s) && (l.Bad || strings.TrimSpace(l.Text) == s.Failure.Cause.Output) {
 		return pane.ShowCause{Path: l.Path}
 	}
+
 	return nil
 }
 
@@ -217,11 +236,14 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		if f.Cursor != nil {
 			*f.Cursor = pane.Point{X: x + at, Y: h - 1, Show: true}
 		}
+
 		if p.filter.Problem != "" {
 			g.Put(x+at+3, h-1, f.Theme.Translate(p.filter.Problem), f.Theme.Style(theme.Muted))
 		}
+
 		body = g.Sub(cell.Rect{W: w, H: h - 1})
 	}
+
 	switch {
 	case p.view == nil:
 		widget.Empty(body, f.Theme, "No run is open.",

@@ -28,6 +28,7 @@ func (p *Pane) inScope() func(path string) bool {
 	} else if p.only && p.selected != "" {
 		paths = []string{p.selected}
 	}
+
 	return func(path string) bool {
 		return paths == nil || slices.ContainsFunc(paths, func(top string) bool { return model.Within(path, top) })
 	}
@@ -44,10 +45,12 @@ func (p *Pane) MarkRead() (first int, found bool) {
 	if p.log == nil {
 		return 0, false
 	}
+
 	first = p.log.MarkRead(func(n int) bool {
 		_, listed := slices.BinarySearch(p.rows, n)
 		return listed
 	})
+
 	return first, first < p.log.End()
 }
 
@@ -57,6 +60,7 @@ func (p *Pane) seek() {
 	if !p.seeking {
 		return
 	}
+
 	if n, found := p.MarkRead(); found {
 		p.seeking = false
 		p.showError(n)
@@ -68,12 +72,14 @@ func (p *Pane) followError(from int) {
 	if p.follow || p.read == from || p.placed < 0 || p.line() != p.placed {
 		return
 	}
+
 	first := p.placed
 	last := p.placed
 	for n := range p.log.ErrorAt(p.placed) {
 		first = min(first, n)
 		last = n
 	}
+
 	if last >= from {
 		p.showError(first)
 	}
@@ -88,6 +94,7 @@ func (p *Pane) showError(n int) {
 	p.follow = false
 	p.below = 0
 	p.placed = p.line()
+
 	if f, named := traceback.Find(p.log.At(frame).Text); named && f.InnermostLast() { // its message follows
 		for last := range p.log.ErrorAt(n) {
 			p.below, _ = slices.BinarySearch(p.rows, last)
@@ -102,11 +109,13 @@ func (p *Pane) nextError(step int) []pane.Intent {
 		from, _ = slices.BinarySearch(p.rows, first)
 		break
 	}
+
 	for k := range p.rows {
 		if n := p.rows[(from+step*(k+1)+len(p.rows))%len(p.rows)]; p.log.At(n).Role == traceback.Begins {
 			p.showError(n)
 			return nil
 		}
 	}
+
 	return []pane.Intent{pane.ShowStatus{Text: "these lines have no error"}}
 }

@@ -65,12 +65,15 @@ func (p *Pane) Title() i18n.Text {
 	} else if p.only && p.selected != "" {
 		title = i18n.Textf("Logs of %s", p.selected)
 	}
+
 	if p.filter.Text != "" {
 		title = i18n.Textf("%s /%s", title, p.filter.Text)
 	}
+
 	if n := p.log.UnreadOf(p.inScope()); n > 0 {
 		title = i18n.Textf("%s !%s", title, present.ShortCount(int64(n)))
 	}
+
 	return title
 }
 
@@ -90,18 +93,22 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Snapshot:
 		p.snap = msg.Now
+
 	case pane.Project:
 		p.project = msg
+
 	case pane.Running:
 		read := p.read
 		p.take(msg.View)
 		p.seek()
 		p.followError(read)
+
 	case pane.Selected:
 		p.selected = msg.Instance
 		if p.only {
 			p.again()
 		}
+
 	case pane.ReadLog:
 		p.selected = msg.Path
 		p.whole = msg.Service
@@ -112,19 +119,24 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.again()
 		p.seeking = p.log.UnreadOf(p.inScope()) > 0
 		p.seek()
+
 	case tea.KeyPressMsg:
 		return p.key(msg)
+
 	case tea.PasteMsg:
 		p.typed(msg)
+
 	case tea.MouseWheelMsg:
 		p.list.Scroll(pane.Wheel(msg))
 		p.follow = p.atEnd()
+
 	case tea.MouseClickMsg:
 		if msg.Y >= 0 && msg.Y < len(p.drawn) {
 			p.list.Select(p.drawn[msg.Y])
 			p.follow = p.atEnd()
 		}
 	}
+
 	return nil
 }
 
@@ -134,9 +146,11 @@ func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
 	if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
 		return intents
 	}
+
 	if !p.typed(msg) && p.list.Key(msg.String()) {
 		p.follow = p.atEnd()
 	}
+
 	return nil
 }
 
@@ -145,6 +159,7 @@ func (p *Pane) typed(msg tea.Msg) bool {
 	if !p.typing || !p.input.Update(msg) {
 		return false
 	}
+
 	p.filter = present.ParseLogFilter(p.input.Text)
 	p.again()
 	return true
@@ -157,6 +172,7 @@ func (p *Pane) take(v *live.View) {
 	if v != nil {
 		log = v.Log
 	}
+
 	if log != p.log {
 		p.log = log
 		p.read = 0
@@ -167,14 +183,17 @@ func (p *Pane) take(v *live.View) {
 		p.placed = -1
 		clear(p.labels)
 	}
+
 	if log == nil {
 		p.list.Resize(0)
 		return
 	}
+
 	forgotten, _ := slices.BinarySearch(p.rows, log.First())
 	p.rows = p.rows[forgotten:]
 	p.list.Move(-forgotten)
 	p.list.Top = max(p.list.Top-forgotten, 0)
+
 	scope := p.inScope()
 	labelled := len(p.labels)
 	for p.read = max(p.read, log.First()); p.read < v.Printed; p.read++ {
@@ -186,10 +205,13 @@ func (p *Pane) take(v *live.View) {
 			p.longest = max(p.longest, len(l.Path)+1+len(l.Source))
 		}
 	}
+
 	if len(p.labels) > labelled {
 		p.relabel()
 	}
+
 	p.list.Resize(len(p.rows))
+
 	if p.follow {
 		p.list.Select(len(p.rows) - 1)
 	}
@@ -201,10 +223,12 @@ func (p *Pane) again() {
 	if !p.typing {
 		at = p.line()
 	}
+
 	p.rows = nil
 	p.read = 0
 	clear(p.labels)
 	p.take(p.view)
+
 	if !p.follow {
 		row, _ := slices.BinarySearch(p.rows, at)
 		p.list.Select(row)

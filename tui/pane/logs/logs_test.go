@@ -32,6 +32,7 @@ func printed() *live.Log {
 		line.Time = at.Add(time.Duration(i) * time.Second)
 		l.Add(line)
 	}
+
 	return l
 }
 
@@ -74,13 +75,16 @@ func TestScreens(t *testing.T) {
 		fmt.Fprintf(&b, "== %s, %dx%d: %s [%s]\n%s", name, w, h, p.Title(), p.Note(), screen(p, w, h, theme))
 	}
 	show("nothing runs", New(), 80, 5, theme.Plain())
+
 	simulated := New()
 	simulated.Update(pane.Running{View: &live.View{}})
 	show("a simulation", simulated, 80, 5, theme.Plain())
 	show("a lab that is new", with(&live.Log{}), 80, 5, theme.Plain())
+
 	for _, w := range []int{120, 80, 50} {
 		show("lines", with(printed()), w, 6, theme.Plain())
 	}
+
 	show("without more than ASCII", with(printed()), 80, 4, theme.ASCII())
 	show("filtering", filtered(with(printed()), "port|pool"), 80, 6, theme.Plain())
 	show("half an expression", filtered(with(printed()), "(port"), 80, 4, theme.Plain())
@@ -111,15 +115,18 @@ func TestOnlyTheSelected(t *testing.T) {
 	if got := texts(p); got != "connected InnoDB: Can't ready" {
 		t.Errorf("/back: %q", got)
 	}
+
 	p.Update(pane.Selected{Instance: "/app1"})
 	if got := texts(p); got != "unpacking" {
 		t.Errorf("/app1: %q", got)
 	}
+
 	keys(p, "o")
 	p.Update(pane.Selected{Instance: "/back/mysql"})
 	if len(p.rows) != 5 {
 		t.Errorf("all: %q", texts(p))
 	}
+
 	keys(p, "o", "esc")
 	if len(p.rows) != 5 || p.only {
 		t.Errorf("after esc: %q", texts(p))
@@ -136,29 +143,35 @@ func TestFollow(t *testing.T) {
 		}
 		p.Update(view(l))
 	}
+
 	more(10)
 	if p.list.At != 14 {
 		t.Errorf("following, the choice is at %d", p.list.At)
 	}
+
 	keys(p, "g", "down", "down", "down")
 	more(10)
 	if got, _ := p.chosen(); got.Text != "unpacking guestbook.war" {
 		t.Errorf("the choice moved to %q", got.Text)
 	}
+
 	filtered(p, "!noise|port")
 	keys(p, "enter")
 	if got, _ := p.chosen(); got.Text != "unpacking guestbook.war" {
 		t.Errorf("a filter moved the choice to %q", got.Text)
 	}
+
 	keys(p, "esc")
 	more(live.Max)
 	if got, _ := p.chosen(); p.list.At != 0 || got.Text != "noise" || len(p.rows) != live.Max {
 		t.Errorf("after everything was forgotten: line %d of %d, %q", p.list.At, len(p.rows), got.Text)
 	}
+
 	keys(p, "f")
 	if !p.atEnd() {
 		t.Error("f does not follow")
 	}
+
 	p.Update(pane.Running{})
 	if _, some := p.chosen(); some || len(p.rows) > 0 {
 		t.Error("lines of a run that is over are shown")
@@ -170,9 +183,11 @@ func TestKeys(t *testing.T) {
 	if got := keys(p, "enter"); len(got) != 1 || !strings.Contains(got[0].(pane.Read).Text.String(), "port 3306") {
 		t.Errorf("enter: %v", got)
 	}
+
 	if got := keys(p, "s"); len(got) != 1 || got[0] != (pane.Select{Instance: "/back/mysql"}) {
 		t.Errorf("s: %v", got)
 	}
+
 	if got := keys(p, "c"); len(got) != 1 || got[0] != (pane.Copy{Text: "ready for connections, port 3306"}) {
 		t.Errorf("c: %v", got)
 	}

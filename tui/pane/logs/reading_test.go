@@ -20,11 +20,13 @@ func raised(t *testing.T) *Pane {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	snap := ws.Snapshot()
 	l := &live.Log{}
 	p := New()
 	snap.Result.Images = map[string]*image.Spec{"Tomcat": {Values: map[string]string{image.KeyBuild: "."}}}
 	l.Add(live.Line{Path: "/back/mysql", Text: "ERROR: no table"})
+
 	for _, text := range []string{
 		"Traceback (most recent call last):", `  File "/srv/app.py", line 5, in a`,
 		`  File "/srv/app.py", line 17, in b`,
@@ -33,12 +35,14 @@ func raised(t *testing.T) *Pane {
 		l.Add(live.Line{Path: "/app2/tomcat", Text: text})
 		l.Add(live.Line{Path: "/app1/tomcat", Text: "GET / 200", Bad: true})
 	}
+
 	v := view(l)
 	v.View.App = snap.Result.App
 	v.View.Statuses = []manager.Status{{Path: "/app2/tomcat", Component: "Tomcat"}}
 	p.Update(pane.Snapshot{Now: snap})
 	p.Update(pane.Project{Files: traceback.NewIndex([]string{"app.py"}), Model: workspace.ModelFolder})
 	p.Update(v)
+
 	return p
 }
 
@@ -47,18 +51,22 @@ func TestLogsOfAServiceBeginAtItsError(t *testing.T) {
 	if title := p.Title().String(); title != "Logs !2" {
 		t.Error(title)
 	}
+
 	p.log.Add(live.Line{Path: "/app2/tomcat", Text: "[ERROR] Worker failed to boot"})
 	if n, _ := p.log.LastFrame("/app2/tomcat"); !strings.Contains(p.log.At(n).Text, "in c") {
 		t.Errorf("a later error hides the traceback: %q", p.log.At(n).Text)
 	}
+
 	p.Update(pane.ReadLog{Path: "/app1/tomcat", Service: true})
 	s := screen(p, 80, 5, theme.Plain())
 	if !strings.HasPrefix(s, "app2   app.py:17, in b") || !strings.Contains(s, "KeyError") {
 		t.Error(s)
 	}
+
 	if p.log.Unread("/app2/tomcat") != 1 || p.log.Unread("/back/mysql") != 1 {
 		t.Error("other errors than the listed ones are read")
 	}
+
 	for _, c := range []struct {
 		keys string
 		line int
@@ -109,6 +117,7 @@ func TestErrorThatIsStillArriving(t *testing.T) {
 		v.Printed = p.log.End()
 		p.Update(pane.Running{View: &v})
 	}
+
 	if l, _ := p.chosen(); !strings.Contains(l.Text, "line 8") {
 		t.Errorf("%q is selected", l.Text)
 	}
@@ -117,6 +126,7 @@ func TestErrorThatIsStillArriving(t *testing.T) {
 func TestErrorOfAnAbortedCanaryOpensItsLine(t *testing.T) {
 	p := raised(t)
 	p.log.Add(live.Line{Path: "/app2-surge/tomcat", Text: `  File "/srv/app.py", line 8, in a`})
+
 	v := *p.view
 	v.Printed = p.log.End()
 	p.Update(pane.Running{View: &v})

@@ -34,6 +34,7 @@ func (p *Pane) shorten(l live.Line) shown {
 	if !named {
 		return shown{text: l.Text}
 	}
+
 	status, _ := p.view.StatusOrOriginal(l.Path)
 	own := p.project.FileOf(p.snap, status.Component, f)
 	place := f.Short(own)
@@ -41,6 +42,7 @@ func (p *Pane) shorten(l live.Line) shown {
 	if own != "" {
 		s.link = [2]int{f.Start, f.Start + len(place)}
 	}
+
 	return s
 }
 
@@ -49,14 +51,17 @@ func (p *Pane) shownOf(l live.Line, c columns) shown {
 	if l.Cut {
 		l.Text = strings.TrimSuffix(l.Text, live.CutMark.String()) + locale.In(c.language, live.CutMark)
 	}
+
 	l.Text = locale.LogLine(c.language, l.Text)
 	s := p.shorten(l)
 	if s.text != l.Text && len(p.filter.Matches(s.text)) < len(p.filter.Matches(l.Text)) {
 		s = shown{text: l.Text}
 	}
+
 	if source := l.Source + ": "; !c.full && l.Source != "run" && l.Source != "start" && l.Source != "" {
 		s = shown{source + s.text, [2]int{s.link[0] + len(source), s.link[1] + len(source)}}
 	}
+
 	return s
 }
 
@@ -72,6 +77,7 @@ func (p *Pane) columnsFor(w int) (c columns) {
 	if w >= roomForTime {
 		c.label = len("15:04:05 ")
 	}
+
 	c.text = c.label
 	c.full = w >= roomForPaths
 	if c.full {
@@ -81,6 +87,7 @@ func (p *Pane) columnsFor(w int) (c columns) {
 			c.text = max(c.text, c.label+min(cell.Width(label), longestLabel)+1)
 		}
 	}
+
 	c.width = max(w-1-c.text, 2)
 	return c
 }
@@ -91,6 +98,7 @@ func (p *Pane) relabel() {
 	for at := range p.labels {
 		uses[path.Base(at)]++
 	}
+
 	all := p.folding.OfRun(p.view)
 	for at := range p.labels {
 		root, _, _ := strings.Cut(strings.TrimPrefix(at, "/"), "/")
@@ -113,6 +121,7 @@ func (p *Pane) ToggleWrap() {
 // parts returns the bytes of a text for each row that it takes. A row ends after a blank in its second half.
 func (p *Pane) parts(text string, width int) (rows [][2]int) {
 	start := 0
+
 	blank := 0
 	x := 0
 	startX := 0
@@ -132,13 +141,16 @@ func (p *Pane) parts(text string, width int) (rows [][2]int) {
 			start = blank
 			startX = blankX
 		}
+
 		x += w
 		if grapheme == " " {
 			blank = at + 1
 			blankX = x
 		}
+
 		return true
 	})
+
 	return append(rows, [2]int{start, len(text)})
 }
 
@@ -158,11 +170,13 @@ func (p *Pane) drawRows(g *cell.Grid, f pane.Frame) {
 	c := p.columnsFor(w)
 	last := len(p.rows) - 1
 	c.language = f.Theme.Language()
+
 	top := max(p.list.Top, p.topFor(min(max(p.list.At, p.below), last), h, c))
 	top = min(top, p.list.At, p.topFor(last, h, c))
 	p.below = 0
 	p.drawn = p.drawn[:0]
 	p.hidden = false
+
 	whole := 0
 	for row := top; row <= last && len(p.drawn) < h; row++ {
 		y := len(p.drawn)
@@ -172,10 +186,12 @@ func (p *Pane) drawRows(g *cell.Grid, f pane.Frame) {
 				widget.Row(g, y+k, f.Theme, f.Focused)
 			}
 		}
+
 		if len(p.drawn) <= h {
 			whole++
 		}
 	}
+
 	p.list.Fit(max(whole, 1)) // for the keys that turn pages
 	p.list.Top = top
 	(&widget.List{Top: top, Len: p.list.Len - whole + h}).Bar(g, f.Theme)
@@ -185,6 +201,7 @@ func (p *Pane) drawRows(g *cell.Grid, f pane.Frame) {
 func (p *Pane) drawLine(g *cell.Grid, y int, l live.Line, c columns, t *theme.Theme) int {
 	more := t.Glyphs().Ellipsis
 	label := p.labels[l.Path]
+
 	if c.label > 0 {
 		g.Put(0, y, l.Time.Format("15:04:05"), t.Style(theme.Muted))
 	}
@@ -194,6 +211,7 @@ func (p *Pane) drawLine(g *cell.Grid, y int, l live.Line, c columns, t *theme.Th
 	if c.text > c.label {
 		g.Put(c.label, y, cell.CutStart(label, c.text-c.label-1, more), t.Style(theme.SynName))
 	}
+
 	s := p.shownOf(l, c)
 	parts := p.parts(s.text, c.width)
 	matches := p.filter.Matches(s.text)
@@ -202,6 +220,7 @@ func (p *Pane) drawLine(g *cell.Grid, y int, l live.Line, c columns, t *theme.Th
 		text := s.text[part[0]:part[1]]
 		p.hidden = p.hidden || k > 0 || cell.Width(text) > c.width
 		g.Put(c.text, y+k, cell.Cut(text, c.width, more), t.Style(roleOf(l)))
+
 		mark := func(from, to int, role theme.Role) {
 			from = max(from, part[0])
 			to = min(to, part[1])
@@ -211,11 +230,14 @@ func (p *Pane) drawLine(g *cell.Grid, y int, l live.Line, c columns, t *theme.Th
 				g.Restyle(area, func(cell.Style) cell.Style { return t.Style(role) })
 			}
 		}
+
 		mark(s.link[0], s.link[1], theme.Link)
+
 		for _, m := range matches {
 			mark(m[0], m[1], theme.Match)
 		}
 	}
+
 	return len(parts)
 }
 
@@ -228,5 +250,6 @@ func roleOf(l live.Line) theme.Role {
 	case l.Source == live.AgentSource:
 		return theme.Muted
 	}
+
 	return theme.Text
 }

@@ -63,6 +63,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case tea.MouseClickMsg:
 		return p.click(msg.Y)
 	}
+
 	return nil
 }
 
@@ -72,12 +73,14 @@ func (p *Pane) click(y int) []pane.Intent {
 	if below := y - (at - p.list.Top); below > 0 {
 		y -= min(below, p.lines)
 	}
+
 	if p.list.Click(y) {
 		p.stepped = true
 		if p.list.At == at {
 			return p.open()
 		}
 	}
+
 	return nil
 }
 
@@ -86,9 +89,11 @@ func (p *Pane) take(snap *workspace.Snapshot) {
 	chosen, had := p.Chosen()
 	p.snap = snap
 	p.list.Resize(len(snap.Problems))
+
 	if !had {
 		return
 	}
+
 	for i, other := range snap.Problems {
 		if other.Code == chosen.Code && other.Place.File == chosen.Place.File &&
 			other.Range.Start.Line == chosen.Range.Start.Line {
@@ -96,6 +101,7 @@ func (p *Pane) take(snap *workspace.Snapshot) {
 			return
 		}
 	}
+
 	p.stepped = false // it was fixed: select the most severe one
 }
 
@@ -113,17 +119,21 @@ func (p *Pane) Step(n int) (diag.Problem, bool) {
 	if p.snap == nil || p.list.Len == 0 {
 		return diag.Problem{}, false
 	}
+
 	order := make([]int, p.list.Len)
 	for i := range order {
 		order[i] = i
 	}
+
 	slices.SortStableFunc(order, func(a, b int) int {
 		return cmp.Compare(p.snap.Problems[a].Level(), p.snap.Problems[b].Level())
 	})
+
 	at := slices.Index(order, p.list.At) + n
 	if !p.stepped {
 		at = 0
 	}
+
 	p.list.Select(order[(at+len(order))%len(order)])
 	p.stepped = true
 	return p.Chosen()
@@ -136,14 +146,17 @@ func (p *Pane) Actions() []pane.Action {
 	if !some {
 		none = "there is no problem"
 	}
+
 	place := none
 	fix := none
+
 	if some && chosen.Place.IsZero() {
 		place = "this problem has no location in a file"
 	}
 	if some && len(p.fixes.Titles(p.snap, chosen, p.language)) == 0 {
 		fix = "there is no quick fix for this problem"
 	}
+
 	return []pane.Action{
 		{ID: "problems.open", Key: "enter", Title: "Go to it", Off: place, Main: true, Do: p.open},
 		{ID: "problems.fix", Key: "f7", Title: "Quick fix", Off: fix, Do: func() []pane.Intent {
@@ -162,6 +175,7 @@ func (p *Pane) open() []pane.Intent {
 	if !ok || chosen.Place.IsZero() {
 		return nil
 	}
+
 	at, _ := chosen.Spot()
 	return []pane.Intent{pane.Open{File: at.File, Span: at.Span}}
 }
@@ -176,12 +190,14 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		widget.Empty(g, f.Theme, "No problems found.", next)
 		return
 	}
+
 	w, h := g.Size()
 	help := p.help(w, f.Theme)
 	p.lines = min(len(help)-1, max(h/2, h-p.list.Len))
 	if p.lines < len(help)-1 {
 		help[p.lines].text += f.Theme.Glyphs().Ellipsis
 	}
+
 	from, to := p.list.Fit(h - p.lines)
 	y := 0
 	for i := from; i < to; i++ {
@@ -190,7 +206,9 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		if i == p.list.At && p.lines > 0 {
 			text = help[0].text
 		}
+
 		drawRow(g, y, pr, text, f.Theme)
+
 		if i == p.list.At {
 			widget.Row(g, y, f.Theme, f.Focused)
 			for _, line := range help[1 : 1+p.lines] {
@@ -198,8 +216,10 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 				g.Put(line.x, y, cell.Cut(line.text, w-line.x-1, f.Theme.Glyphs().Ellipsis), f.Theme.Style(line.role))
 			}
 		}
+
 		y++
 	}
+
 	p.list.Bar(g, f.Theme)
 }
 
@@ -217,25 +237,31 @@ func (p *Pane) help(w int, t *theme.Theme) []line {
 	if !ok {
 		return []line{{}}
 	}
+
 	x, room := split(t, w, chosen)
 	message := strings.Join(cell.Words(p.sentence(chosen)), " ")
 	lines := []line{{x, cell.Wrap(message, max(room, 10))[0], theme.Text}}
+
 	if x > w/4 {
 		x = 3
 		room = w - 5
 	}
+
 	if rest := strings.TrimSpace(strings.TrimPrefix(message, lines[0].text)); rest != "" {
 		for _, part := range cell.Wrap(rest, max(room, 10)) {
 			lines = append(lines, line{x, part, theme.Text})
 		}
 	}
+
 	for _, title := range p.fixes.Titles(p.snap, chosen, p.language) {
 		lines = append(lines, line{x, t.Translate("F7: %s", title), theme.Link})
 	}
+
 	for _, r := range chosen.Related {
 		see := i18n.Textf("see %s:%d %s", r.Place.File, r.Range.Start.Line, r.Message.In(p.language))
 		lines = append(lines, line{x, t.Translate(see), theme.Muted})
 	}
+
 	return lines
 }
 
@@ -251,6 +277,7 @@ func split(t *theme.Theme, w int, pr diag.Problem) (x, room int) {
 	if code := len(pr.Code); room > code+40 {
 		room -= code + 2
 	}
+
 	return x, room
 }
 
@@ -259,10 +286,12 @@ func drawRow(g *cell.Grid, y int, pr diag.Problem, text string, t *theme.Theme) 
 	role, sign := Mark(t, pr.Level())
 	g.Put(1, y, sign, t.Style(role))
 	g.Put(3, y, t.Translate(where(pr)), t.Style(theme.Muted))
+
 	x, room := split(t, w, pr)
 	if code := string(pr.Code); room < w-x-2 {
 		g.Put(w-len(code)-2, y, code, t.Style(theme.Muted))
 	}
+
 	g.Put(x, y, cell.Cut(text, room, t.Glyphs().Ellipsis), t.Style(theme.Text))
 }
 
@@ -281,10 +310,12 @@ func where(p diag.Problem) i18n.Text {
 	if p.Place.IsZero() {
 		return "the application"
 	}
+
 	name := p.Place.File
 	if at := strings.LastIndexByte(name, '/'); at >= 0 {
 		name = name[at+1:]
 	}
+
 	_, at := p.Spot()
 	return i18n.Raw(fmt.Sprintf("%s:%d:%d", name, at.Start.Line, at.Start.Column))
 }

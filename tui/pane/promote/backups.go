@@ -26,15 +26,19 @@ func (p *Pane) drawBackups(g *cell.Grid, t *theme.Theme, y int) int {
 	if b == nil {
 		return y
 	}
+
 	if b.KeyPending {
 		y = paragraph(g, t, 1, y, "Only the server has the key of its backups. Press K to get it.", theme.Warning)
 	}
+
 	for _, alarm := range b.Alarms {
 		y = paragraph(g, t, sign(g, t, 1, y, false), y, alarm, theme.Severe)
 	}
+
 	for _, line := range present.Backup(b, p.backups.Time) {
 		y = paragraph(g, t, 1, y, line, theme.Text)
 	}
+
 	return y
 }
 

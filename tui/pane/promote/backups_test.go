@@ -18,6 +18,7 @@ func TestBackupsOfTheOpenEnvironment(t *testing.T) {
 	g := cell.New(80, 20)
 	last := time.Unix(1, 0)
 	b := &api.BackupStatus{Place: "/vault", Last: last, KeyPending: true, Alarms: []i18n.Text{i18n.Raw("too late")}}
+
 	p.Update(Opened{Destination: live.Destination{Environment: "prod"}})
 	p.Update(Backups{b, last.Add(30 * time.Hour)})
 	p.Draw(g, pane.Frame{Theme: theme.Plain()})
@@ -26,9 +27,11 @@ func TestBackupsOfTheOpenEnvironment(t *testing.T) {
 			t.Errorf("want %q:\n%s", want, g.Plain())
 		}
 	}
+
 	if got, _ := pane.Press(p.Actions(), "K"); len(got) != 1 || got[0] != (ShowBackupKey{}) {
 		t.Errorf("K: %v", got)
 	}
+
 	p.Update(Closed{})
 	if p.backupKeyAction().Off == "" {
 		t.Error("a closed environment offers its key")

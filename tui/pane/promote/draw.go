@@ -49,7 +49,9 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		widget.Empty(g, t, "No destination is available.", "Press F5 to run a simulation.")
 		return
 	}
+
 	p.drawn = true
+
 	if w >= 90 {
 		left := min(w*2/5, 64)
 		p.drawPlaces(g.Sub(cell.Rect{W: left, H: h}), f, false)
@@ -57,6 +59,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		p.drawSteps(g.Sub(cell.Rect{X: left + 1, W: w - left - 1, H: h}), t)
 		return
 	}
+
 	upper := min(p.drawPlaces(g.Sub(cell.Rect{W: w, H: h}), f, true), max(h-4, h/2))
 	g.Fill(cell.Rect{Y: upper, W: w, H: h - upper}, " ", t.Style(theme.Text))
 	p.drawSteps(g.Sub(cell.Rect{Y: upper, W: w, H: h - upper}), t)
@@ -67,29 +70,37 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	t := f.Theme
 	w, _ := g.Size()
+
 	var title i18n.Text = "Destinations"
 	if p.looking {
 		title = "Looking for destinations..."
 	}
+
 	g.Put(1, 0, t.Translate(title), t.Style(theme.Strong))
+
 	for i, at := range p.all {
 		y := firstPlace + i
 		x := sign(g, t, 1, y, at.Ready())
+
 		if at.Unchecked() || (at.Unknown != "" && at.Ready()) ||
 			(p.silent() && placeOf(at) == placeOf(p.open.Destination)) {
 			g.Put(1, y, "?", t.Style(theme.Warning))
 		}
+
 		end := w - 1
 		if text, role := p.mark(at); text != "" {
 			mark := t.Translate(text)
 			end -= cell.Width(mark) + 1
 			g.Put(end+1, y, mark, t.Style(role))
 		}
+
 		g.Put(x, y, cell.Cut(t.Translate(at.Title), end-x, t.Glyphs().Ellipsis), t.Style(theme.Text))
+
 		if i == p.list.At {
 			widget.Row(g, y, t, f.Focused)
 		}
 	}
+
 	y := firstPlace + len(p.all)
 	if p.setup {
 		g.Put(1, y, cell.Cut("+ "+t.Translate(addTitle), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
@@ -98,17 +109,21 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 		}
 		y++
 	}
+
 	if p.found.Err != nil {
 		y = paragraph(g, t, 1, y, p.listError(), theme.Warning)
 	}
+
 	at, _ := p.place()
 	if at.Unknown != "" {
 		y = paragraph(g, t, 1, y, i18n.Textf("It is not known whether it is deployed: %s", at.Unknown), theme.Warning)
 	}
+
 	y = drawNeeds(g, t, y, "Requirements", at.Needs, brief)
 	if retried := p.busy != "" || (p.looking && !p.atOpen()); at.Off != "" && !p.explains(at) && !retried {
 		y = paragraph(g, t, 3, y, at.Off, theme.Severe)
 	}
+
 	if at.Deployed != "" {
 		y = paragraph(g, t, 1, y, i18n.Textf("Already deployed: %s", at.Deployed), theme.Text)
 	}
@@ -118,6 +133,7 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	if p.unsaved {
 		y = paragraph(g, t, 1, y, "Unsaved text is not in the plan.", theme.Warning)
 	}
+
 	return drawNeeds(g, t, y, "Targets of the project", p.found.Targets, brief)
 }
 
@@ -126,12 +142,14 @@ func (p *Pane) mark(at live.Destination) (i18n.Text, theme.Role) {
 	if p.open != nil && p.view != nil && placeOf(at) == placeOf(p.open.Destination) {
 		at.Rollout = p.view.Rollout
 	}
+
 	switch {
 	case at.Rollout.HasSteps():
 		return present.RolloutLabel(at.Rollout), theme.Warning
 	case p.isDeployed(at):
 		return "deployed", theme.Good
 	}
+
 	return "", theme.Text
 }
 
@@ -148,10 +166,12 @@ func (p *Pane) drawOpen(g *cell.Grid, t *theme.Theme, y int, brief bool) int {
 	if p.silent() {
 		y = paragraph(g, t, 1, y, "Its manager does not answer, so the states are not known.", theme.Warning)
 	}
+
 	if p.view != nil && p.view.Rollout.HasSteps() && !p.view.InOrderedRollout() { // that has a bar of its own
 		text, role := pane.RolloutLine(t, p.view)
 		y = paragraph(g, t, 1, y, i18n.Raw(text), role)
 	}
+
 	y = p.drawBackups(g, t, y)
 	maximum := 5
 	if _, h := g.Size(); brief { // the steps are below them
@@ -160,6 +180,7 @@ func (p *Pane) drawOpen(g *cell.Grid, t *theme.Theme, y int, brief bool) int {
 			maximum = min(maximum, 2)
 		}
 	}
+
 	return p.drawReleases(g, t, p.drawDrifts(g, t, y), maximum)
 }
 
@@ -190,24 +211,30 @@ func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title i18n.Text, needs []api
 	if brief {
 		needs = slices.DeleteFunc(slices.Clone(needs), api.Requirement.Fine)
 	}
+
 	if len(needs) == 0 {
 		return y
 	}
+
 	if !brief {
 		y++
 	}
+
 	g.Put(1, y, t.Translate(title), t.Style(theme.Strong))
 	y++
 	for _, n := range needs {
 		x := sign(g, t, 1, y, n.Fine())
+
 		if !n.Fine() && !n.Failed() {
 			g.Put(1, y, "?", t.Style(theme.Warning))
 		}
+
 		y = paragraph(g, t, x, y, i18n.Textf("%s: %s", n.Name, cmp.Or(n.Problem, n.Found)), theme.Text)
 		if n.Failed() {
 			y = paragraph(g, t, x, y, n.Fix, theme.Link)
 		}
 	}
+
 	return y
 }
 
@@ -227,17 +254,21 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 		p.drawAdd(g, t)
 		return
 	}
+
 	g = p.drawOutlook(g, t)
 	w, h := g.Size()
 	steps := p.steps()
 	lines := p.wrapped(t, w-2)
 	table := p.timeline(t, w-2)
+
 	p.room = max(h-2, 0)
 	p.rows = len(lines) + len(table)
+
 	x := g.Put(1, 0, t.Translate(p.heading()), t.Style(theme.Strong)) + 2
 	if p.executing() && p.view != nil {
 		p.drawBar(g, t, x)
 	}
+
 	if len(steps) == 0 {
 		at, _ := p.place()
 		var text i18n.Text = "Nothing to do: the deployment is up to date."
@@ -261,9 +292,11 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 		case p.unsaved:
 			text = "Nothing to do for the saved files."
 		}
+
 		paragraph(g, t, 1, 1, text, theme.Muted)
 		return
 	}
+
 	p.drawList(g, t, lines, table)
 	p.drawFoot(g, t, p.planKeys()...)
 }
@@ -286,6 +319,7 @@ func (p *Pane) planKeys() (foot []i18n.Text) {
 			foot = append(foot, "f: faults")
 		}
 	}
+
 	return foot
 }
 
@@ -338,6 +372,7 @@ func (p *Pane) wrapped(t *theme.Theme, w int) (rows []stepRow) {
 	if p.executing() {
 		w -= 2 // see drawStep
 	}
+
 	lines := p.lines()
 	for i, said := range p.said.of(t, lines) {
 		line := lines[i]
@@ -345,30 +380,36 @@ func (p *Pane) wrapped(t *theme.Theme, w int) (rows []stepRow) {
 			rows = append(rows, stepRow{said, line})
 			continue
 		}
+
 		for _, part := range wrapLine(said, line.IsStep(), w) {
 			rows = append(rows, stepRow{part, line})
 			line = planline.Line{}
 		}
 	}
+
 	return rows
 }
 
 // wrapLine wraps a line of a plan. The last column of a step continues below itself; that of another line is indented.
 func wrapLine(line string, isStep bool, w int) (rows []string) {
 	const indent = "  "
+
 	what, reason := columns(line)
 	if reason == "" {
 		return cell.Wrap(what, w)
 	}
+
 	margin := strings.TrimSuffix(line, reason)
 	if !isStep {
 		rows = cell.Wrap(what, w)
 		margin = indent
 	}
+
 	for _, part := range cell.Wrap(reason, max(w-cell.Width(margin), 10)) {
 		rows = append(rows, margin+part)
 		margin = strings.Repeat(" ", cell.Width(margin))
 	}
+
 	return rows
 }
 
@@ -436,6 +477,7 @@ func (p *Pane) result() (heading i18n.Text, ongoing bool) {
 	case slices.ContainsFunc(p.view.Statuses, explain.Failing):
 		return "Failed: not everything is started", false
 	}
+
 	return "In progress", true
 }
 
@@ -446,14 +488,17 @@ func (p *Pane) progress() (started, all int) {
 	if p.view == nil {
 		return 0, 0
 	}
+
 	if r := p.view.Rollout; r.HasSteps() {
 		return r.Progress()
 	}
+
 	for _, s := range p.view.Statuses {
 		if pane.Works(s) {
 			started++
 		}
 	}
+
 	return started, len(p.view.Statuses)
 }
 
@@ -465,6 +510,7 @@ func (p *Pane) drawBar(g *cell.Grid, t *theme.Theme, x int) {
 	if room < 5 || all == 0 {
 		return
 	}
+
 	done := room * started / all
 	g.Fill(cell.Rect{X: x, W: room, H: 1}, t.Glyphs().H, t.Style(theme.Border))
 	g.Fill(cell.Rect{X: x, W: done, H: 1}, t.Glyphs().HeavyH, t.Style(theme.Good))
@@ -483,11 +529,13 @@ func (p *Pane) drawStep(g *cell.Grid, t *theme.Theme, y int, row stepRow) {
 		}
 		x += 2
 	}
+
 	what, reason := columns(row.text)
 	if p.hasPhases() { // they have no column of reasons
 		what = row.text
 		reason = ""
 	}
+
 	x = g.Put(x, y, cell.Cut(what, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text)) + 2
 	if w-x > 8 {
 		g.Put(x, y, cell.Cut(reason, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Muted))

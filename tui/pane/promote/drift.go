@@ -38,12 +38,14 @@ func (p *Pane) drawDrifts(g *cell.Grid, t *theme.Theme, y int) int {
 	if len(p.drifted.List) == 0 {
 		return y
 	}
+
 	g.Put(1, y, t.Translate("Changed by others"), t.Style(theme.Strong))
 	y++
 	for _, d := range p.drifted.List {
 		x := sign(g, t, 1, y, false)
 		y = paragraph(g, t, x, y, describe(d), theme.Text)
 	}
+
 	return paragraph(g, t, 3, y, "Press d to choose what to do.", theme.Link)
 }
 
@@ -53,16 +55,19 @@ func (p *Pane) driftAction() pane.Action {
 	if len(p.drifted.List) == 0 || !p.atOpen() {
 		off = "nobody changed a machine"
 	}
+
 	return pane.Action{ID: "promote.drift", Key: "d", Title: "Changes by others", Off: off, Do: func() []pane.Intent {
 		if len(p.drifted.List) == 1 {
 			return p.resolve(p.drifted.List[0])
 		}
+
 		c := pane.Choose{Title: "Which change?"}
 		for i, d := range p.drifted.List {
 			key := ""
 			if i < 9 {
 				key = fmt.Sprint(i + 1)
 			}
+
 			c.Options = append(c.Options, pane.Action{
 				ID:    fmt.Sprintf("drift.%d", i),
 				Key:   key,
@@ -70,6 +75,7 @@ func (p *Pane) driftAction() pane.Action {
 				Do:    func() []pane.Intent { return p.resolve(d) },
 			})
 		}
+
 		return []pane.Intent{c}
 	}}
 }
@@ -84,12 +90,15 @@ func (p *Pane) resolve(d live.Drift) []pane.Intent {
 		case live.Repair:
 			a.Key = "r"
 			a.Title = "Repair the machine"
+
 		case live.Accept:
 			a.Key = "a"
 			a.Title = "Accept it: do not show it any more"
+
 		case live.Replace:
 			a.Key = "n"
 			a.Title = "Replace the machine by a new one"
+
 			a.Do = func() []pane.Intent {
 				return []pane.Intent{pane.Confirm{
 					Title: i18n.Textf("Replace the machine %s?", d.Path),
@@ -99,13 +108,16 @@ func (p *Pane) resolve(d live.Drift) []pane.Intent {
 				}}
 			}
 		}
+
 		c.Options = append(c.Options, a)
 	}
+
 	c.Options = append(c.Options, pane.Action{
 		ID:    "drift.ignore",
 		Key:   "i",
 		Title: "Ignore it for now",
 		Do:    func() []pane.Intent { return nil },
 	})
+
 	return []pane.Intent{c}
 }

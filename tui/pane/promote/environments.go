@@ -57,22 +57,27 @@ func (p *Pane) added(name string) {
 func (p *Pane) environmentActions() []pane.Action {
 	at, _ := p.place()
 	var other, deployed i18n.Text
+
 	off := p.busy
 	if !p.setup {
 		off = NoSetup
 	}
+
 	if at.Environment == "" {
 		other = "it is not an environment"
 	}
 	if p.atOpen() || at.Deployed != "" {
 		deployed = "destroy its deployment first"
 	}
+
 	other = cmp.Or(off, other)
 	kept := cmp.Or(off, deployed)
 	deployed = cmp.Or(other, deployed)
+
 	if at.Lab == "" {
 		kept = other
 	}
+
 	name := at.Environment
 	none := !slices.ContainsFunc(p.all, func(d live.Destination) bool { return d.Environment != "" })
 	return []pane.Action{

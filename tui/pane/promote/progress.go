@@ -19,14 +19,18 @@ func (p *Pane) outlook() (address string, lines []planline.Line) {
 	if !p.atOpen() || p.view == nil || p.silent() {
 		return "", nil
 	}
+
 	waiting := p.view.Waiting()
+
 	if started, all := p.progress(); started == all || p.phased || !p.executing() {
 		address = p.view.Address()
 	}
+
 	troubles := slices.Concat(present.Troubles(waiting)...)
 	if costs := present.Costs(waiting); len(troubles) > 0 && costs != "" {
 		troubles = append(troubles, planline.Notef(costs))
 	}
+
 	return address, append(planline.Notes(present.Activities(waiting, p.view.Time)), troubles...)
 }
 
@@ -34,11 +38,13 @@ func (p *Pane) outlook() (address string, lines []planline.Line) {
 func (p *Pane) drawOutlook(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	const kept = 3
 	w, h := g.Size()
+
 	y := 0
 	address, lines := p.outlook()
 	if address != "" {
 		y = paragraph(g, t, 1, y, i18n.Textf("Address: %s", address), theme.Link)
 	}
+
 	for _, line := range lines {
 		if line.Kind == planline.Output {
 			g.Put(1, y, cell.Cut(t.TranslatePlain(line.Text), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
@@ -47,9 +53,11 @@ func (p *Pane) drawOutlook(g *cell.Grid, t *theme.Theme) *cell.Grid {
 			y = paragraph(g, t, 1, y, line.Text, theme.Text)
 		}
 	}
+
 	y = max(0, min(y, h-kept))
 	below := cell.Rect{Y: y, W: w, H: h - y}
 	g.Fill(below, " ", t.Style(theme.Text))
+
 	return g.Sub(below)
 }
 
@@ -60,11 +68,13 @@ func (p *Pane) statusOf(step planline.Line) (manager.Status, bool) {
 	if !there || p.open.Environment == "" || step.Kind != planline.Addition {
 		return s, there
 	}
+
 	machine := s.Path
 	for _, on := range p.view.Statuses {
 		if strings.HasPrefix(on.Path, machine+"/") && (pane.Works(s) || (explain.Failing(on) && !explain.Failing(s))) {
 			s = on
 		}
 	}
+
 	return s, true
 }

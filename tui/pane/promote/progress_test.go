@@ -34,6 +34,7 @@ func TestWaitingAndAddress(t *testing.T) {
 	p := New()
 	p.Update(Opened{})
 	p.Update(Doing{planline.Additionf("create machine /vm (VM)").With("new").At("/vm")})
+
 	show := func(state lifecycle.State, progress *api.Progress) string {
 		outlook := api.Outlook{Endpoints: []string{"http://203.0.113.7/"}, Billed: true, Progress: progress}
 		p.Update(pane.Running{View: &live.View{
@@ -42,16 +43,20 @@ func TestWaitingAndAddress(t *testing.T) {
 		}})
 		return shown(p, theme.Plain().Speaking(diag.French))
 	}
+
 	const want = "en attente de cloud-init : /vm 2m5s la console de /vm se termine par : | Address: none " +
 		"1 machine est en marche et facturée : /vm"
+
 	silent := api.Progress{
 		Activity: "waiting for cloud-init",
 		Since:    now.Add(-125e9),
 		Console:  []string{"Address: none"},
 	}
+
 	if text := show(lifecycle.Deploying, &silent); !strings.Contains(text, want) || strings.Contains(text, "http") {
 		t.Error(text)
 	}
+
 	if text := show(lifecycle.DeployedStarted, nil); !strings.Contains(text, "Adresse : http://203.0.113.7/") {
 		t.Error(text)
 	}
@@ -64,12 +69,14 @@ func TestEffectsComeFirst(t *testing.T) {
 		Losses: []api.Loss{{Number: 1, Path: "/c"}},
 		Unsafe: []api.UnsafeStep{{Number: 2, Fault: api.AgentFault, Other: []string{"/a/b"}}},
 	}
+
 	bill := price.Bill{Month: 73, Currency: "EUR", Date: "2026-12-01", Unknown: 1, Lines: []price.Line{
 		{What: "machine t3.small", Count: 4},
 		{What: price.Describe(target.Part{Kind: "volume", Name: "gp3", GB: 8}), Count: 4},
 		{What: price.Describe(target.Part{Kind: "address", Name: "public"}), Count: 4},
 		{What: "address", Count: 1, Unknown: true},
 	}}
+
 	step := planline.Line{Kind: planline.Step, Text: i18n.Join("  ", "3", i18n.Textf("after %s and %d", "1", 2),
 		"[[step]]change graph", "new")}
 	steps := append([]planline.Line{planline.Notef(bill.Until(time.Hour)), step},
@@ -77,16 +84,19 @@ func TestEffectsComeFirst(t *testing.T) {
 	p := New()
 	at := live.Destination{Steps: steps, Rehearsal: present.Rehearsal(r), Faults: present.Faults(r)}
 	p.Update(Opened{Planned: true, Destination: at})
+
 	const first = "stops for about 5s: /a/b ! step 1 may lose the data of /c for good takes about 25s"
 	text := shown(p, theme.Plain())
 	if at := strings.Index(text, first); at < 0 ||
 		at > strings.Index(text, "costs") || strings.Contains(text, "killed") {
 		t.Error(text)
 	}
+
 	pane.Press(p.Actions(), "f")
 	if text := shown(p, theme.Plain()); !strings.Contains(text, "if an agent is killed at step 2, check /a/b") {
 		t.Error(text)
 	}
+
 	english := regexp.MustCompile(`\b(the|of|for|and|after|costs|GB|address|faults|times|is)\b`)
 	if text := shown(p, theme.Plain().Speaking(diag.French)); english.MatchString(text) {
 		t.Error(text)
@@ -96,6 +106,7 @@ func TestEffectsComeFirst(t *testing.T) {
 func TestRecipesThatEndedAreNotAwaited(t *testing.T) {
 	p := New()
 	p.Update(Opened{})
+
 	facts := map[string]live.Machine{
 		"/vm": {Outlook: api.Outlook{Progress: &api.Progress{Activity: "running recipes"}}},
 	}
@@ -105,6 +116,7 @@ func TestRecipesThatEndedAreNotAwaited(t *testing.T) {
 			{Path: "/vm/queue", State: state},
 			{Path: "/vm2/web", State: lifecycle.Starting},
 		}}})
+
 		if text := shown(p, theme.Plain()); strings.Contains(text, "running recipes") != state.Transitive() {
 			t.Errorf("%s: %s", state, text)
 		}
@@ -116,6 +128,7 @@ func TestClosedDestinationKeepsTheEndOfItsRollout(t *testing.T) {
 	p := New()
 	at := live.Destination{Environment: "staging", Deployed: "all started", Rollout: r}
 	p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{at}}})
+
 	before := shown(p, theme.Plain())
 	p.Update(Opened{Destination: at})
 	r.State = manager.RolloutDone

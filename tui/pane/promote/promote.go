@@ -128,6 +128,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		if _, ongoing := p.result(); !ongoing {
 			p.doing = nil
 		}
+
 	case Looked:
 		p.found = msg
 		p.looking = false
@@ -135,10 +136,13 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.keepRollout()
 		p.merge()
 		p.chooseDeployed()
+
 	case Changed:
 		return p.changed()
+
 	case Compared:
 		p.compared(msg)
+
 	case Opened:
 		first := p.open == nil
 		p.open = &msg
@@ -146,6 +150,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		if first {
 			p.choose(placeOf(msg.Destination))
 		}
+
 	case Closed:
 		p.open = nil
 		p.doing = nil
@@ -156,43 +161,58 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.history = history{}
 		p.chosen = true
 		p.merge()
+
 	case Destroyed:
 		p.destroyed(DestinationID(msg))
+
 	case Added:
 		p.added(string(msg))
+
 	case Released:
 		return p.released(msg)
+
 	case Backups:
 		p.backups = msg
+
 	case Drifted:
 		p.drifted = msg
+
 	case Phased:
 		p.phased = bool(msg)
+
 	case Doing:
 		p.doing = msg
 		p.top = 0
 		p.applied = nil
 		p.history.shown = false
 		p.rollout = cmp.Or(p.view, &live.View{}).Rollout.ID
+
 	case Applied:
 		p.applied = &msg
+
 	case Requested:
 		p.requested = bool(msg)
+
 	case Busy:
 		p.busy = msg.Reason
 		p.activity = msg.Progress
 		p.requested = false
+
 	case pane.Snapshot:
 		p.invalid = check.Blocked(msg.Now.Problems)
 		p.unsaved = len(msg.Now.Dirty) > 0
+
 	case pane.Running:
 		p.view = msg.View
 		p.keepRollout()
+
 	case tea.MouseWheelMsg:
 		p.scroll(pane.Wheel(msg))
+
 	case tea.KeyPressMsg, tea.MouseClickMsg:
 		return p.input(msg)
 	}
+
 	return nil
 }
 
@@ -203,9 +223,11 @@ func (p *Pane) input(msg tea.Msg) []pane.Intent {
 			return intents
 		}
 	}
+
 	if p.history.shown {
 		return p.browse(msg)
 	}
+
 	click, isClick := msg.(tea.MouseClickMsg)
 	if (isKey && p.list.Key(key.String())) || (isClick && p.list.Click(click.Y-firstPlace)) {
 		p.top = 0
@@ -213,6 +235,7 @@ func (p *Pane) input(msg tea.Msg) []pane.Intent {
 		p.requested = true
 		p.chosen = true
 	}
+
 	return nil
 }
 
@@ -248,6 +271,7 @@ func (p *Pane) changed() []pane.Intent {
 	if p.open == nil {
 		return nil
 	}
+
 	d := p.open.Destination
 	p.open = &Opened{
 		Destination: live.Destination{Lab: d.Lab, Environment: d.Environment, Title: d.Title, Needs: d.Needs},
@@ -256,13 +280,17 @@ func (p *Pane) changed() []pane.Intent {
 		p.open.Title = p.all[at].Title
 		p.all[at] = p.open.Destination
 	}
+
 	p.requested = p.requested && !p.atOpen()
+
 	if p.view != nil && p.view.Rollout.ID > p.rollout+1 {
 		p.doing = nil
 	}
+
 	if p.doing != nil {
 		return nil
 	}
+
 	return []pane.Intent{Replan{}}
 }
 
@@ -272,9 +300,11 @@ func (p *Pane) merge() {
 	adding := p.atAdd() && len(p.all) > 0 // as the only row, it was no choice
 	p.all = slices.Clone(p.found.Destinations)
 	p.drawn = false
+
 	if !p.history.shown {
 		p.top = 0
 	}
+
 	if p.open != nil {
 		open := p.open.Destination
 		if at := p.index(placeOf(open)); at >= 0 {
@@ -284,11 +314,14 @@ func (p *Pane) merge() {
 			p.all = append(p.all, open)
 		}
 	}
+
 	rows := len(p.all)
 	if p.setup {
 		rows++
 	}
+
 	p.list.Resize(rows)
+
 	if some {
 		p.choose(placeOf(chosen))
 	} else if adding {
@@ -346,10 +379,12 @@ func (p *Pane) lines() []planline.Line {
 	if p.executing() {
 		return slices.DeleteFunc(slices.Clone(p.doing), func(l planline.Line) bool { return !l.IsStep() })
 	}
+
 	at, _ := p.place()
 	if !p.faults {
 		at.Faults = nil
 	}
+
 	plan := live.Plan{Steps: at.Steps, Rehearsal: at.Rehearsal, Timeline: at.Timeline, Ordered: p.hasPhases()}
 	return slices.Concat(at.Faults, plan.Lines(nil))
 }
@@ -360,6 +395,7 @@ func (p *Pane) faultsAction() pane.Action {
 	if at, _ := p.place(); at.Faults == nil || p.executing() {
 		off = "no plan of an environment is shown"
 	}
+
 	return pane.Action{ID: "promote.faults", Key: "f", Title: "Faults", Off: off, Do: func() []pane.Intent {
 		p.faults = !p.faults
 		p.top = 0
@@ -374,23 +410,28 @@ func (p *Pane) Actions() []pane.Action {
 	if p.rows <= p.room {
 		more = "all steps are visible"
 	}
+
 	if p.open == nil {
 		closed = "no lab or environment is open"
 	}
 	if !p.atOpen() && !mayExist(at) {
 		absent = "nothing is deployed there"
 	}
+
 	seen := at.Steps
 	if !p.drawn || !p.requested || p.executing() {
 		seen = nil
 	}
+
 	closed = cmp.Or(p.busy, closed)
 	absent = cmp.Or(p.busy, absent)
 	deploy := do(Go{placeOf(at), seen, !p.requested})
+
 	refresh := func() []pane.Intent {
 		p.requested = true
 		return []pane.Intent{RefreshDestinations{}}
 	}
+
 	scroll := func(pages int) func() []pane.Intent {
 		return func() []pane.Intent { return p.scroll(pages * max(p.room-1, 1)) }
 	}
@@ -407,6 +448,7 @@ func (p *Pane) Actions() []pane.Action {
 		enter.Off = p.busy
 		enter.Do = do(Open{placeOf(at)})
 	}
+
 	return append([]pane.Action{
 		enter,
 		{ID: "promote.look", Key: "r", Title: "Refresh", Off: p.busy, Do: refresh},
@@ -453,5 +495,6 @@ func (p *Pane) deployOff() i18n.Text {
 	case refused(at):
 		return "no step can be applied"
 	}
+
 	return ""
 }

@@ -34,6 +34,7 @@ func TestHostDoesNotAnswer(t *testing.T) {
 func TestLooksAgain(t *testing.T) {
 	p := New()
 	p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{{Title: "staging"}}}})
+
 	g := cell.New(80, 10)
 	for want, msg := range map[string]any{
 		"Looking for destinations...": RefreshDestinations{},
@@ -58,6 +59,7 @@ func TestDriftInFrench(t *testing.T) {
 			{Path: "/db", What: "size", Want: "t3.large", Has: "t3.nano"},
 		},
 	})
+
 	g := cell.New(120, 20)
 	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
 	for _, want := range []string{
@@ -77,6 +79,7 @@ func TestBrokenFilesInFrench(t *testing.T) {
 	p.invalid = true
 	p.Update(Opened{Destination: live.Destination{Title: "prod", Off: i18n.Raw(err.Error())}, Planned: true})
 	p.Update(Looked{Err: err})
+
 	g := cell.New(80, 20)
 	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
 	if text := g.Plain(); strings.Count(text, "problèmes graves") != 1 || strings.Contains(text, "severe") {
@@ -88,6 +91,7 @@ func TestUnsavedTextIsNotUpToDate(t *testing.T) {
 	p := New()
 	p.Update(Opened{Destination: live.Destination{Title: "staging"}, Planned: true})
 	p.unsaved = true
+
 	if text := drawn(p); !strings.Contains(text, "Nothing to do for the saved files.") || p.Actions()[0].Off != "" {
 		t.Errorf("Enter is off: %q\n%s", p.Actions()[0].Off, text)
 	}
@@ -113,6 +117,7 @@ func TestProgressEnds(t *testing.T) {
 		for _, msg := range append([]any{Opened{}, starting, Doing{{Text: "start /vm"}}, sending}, tt.msgs...) {
 			p.Update(msg)
 		}
+
 		if text := drawn(p); !strings.Contains(text, tt.want) {
 			t.Errorf("want %q\n%s", tt.want, text)
 		}
@@ -129,8 +134,10 @@ func TestRefusedPlan(t *testing.T) {
 		Planned:     true,
 		Destination: live.Destination{Title: "lab", Remarks: 1, Steps: []planline.Line{refusal}},
 	})
+
 	g := cell.New(80, 10)
 	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
+
 	text := strings.Join(strings.Fields(g.Plain()), " ")
 	if !strings.Contains(text, "à partir de ses fichiers") ||
 		strings.Contains(text, "Entrée") || p.Actions()[0].Off == "" {

@@ -60,14 +60,18 @@ func (p *Pane) released(list Released) []pane.Intent {
 	number := p.selected().Number
 	p.releases = list
 	p.history.list.Resize(len(list) + 1)
+
 	if at := slices.IndexFunc(list, func(r api.Release) bool { return r.Number == number }); at >= 0 {
 		p.history.list.Select(len(list) - at)
 		return nil
 	}
+
 	p.history.list.Select(0)
+
 	if !p.history.shown {
 		return nil
 	}
+
 	return p.compare()
 }
 
@@ -84,11 +88,13 @@ func (p *Pane) compared(c Compared) {
 	if !h.shown || c.Release != p.selected().Number {
 		return
 	}
+
 	h.title, h.lines, h.rows = present.DiffTitle(c.Diff), present.Diff(c.Diff), nil
 	if c.Err != "" {
 		h.title = "The changes are not known"
 		h.lines = []present.DiffLine{{Kind: present.DiffMissing, Text: c.Err}}
 	}
+
 	if reason := p.selected().Reason; reason != "" {
 		h.lines = slices.Insert(h.lines, 0, present.DiffLine{Kind: present.DiffMissing, Text: reason})
 	}
@@ -102,15 +108,20 @@ func (p *Pane) historyAction() pane.Action {
 		if !p.history.shown {
 			return []pane.Intent{pane.ShowStatus{}}
 		}
+
 		p.history.list.Select(1)
+
 		if len(p.open.Steps) > 0 && !p.executing() {
 			p.history.list.Select(0)
 		}
+
 		return p.compare()
 	}}
+
 	if !p.history.shown && (!p.atOpen() || len(p.releases) == 0) {
 		a.Off = "open a deployment first"
 	}
+
 	return a
 }
 
@@ -138,17 +149,21 @@ func (p *Pane) browse(msg tea.Msg) []pane.Intent {
 			h.list.Click(msg.Y - h.area.Y)
 		}
 	}
+
 	if h.list.At == before {
 		return nil
 	}
+
 	return p.compare()
 }
 
 func (p *Pane) drawHistory(g *cell.Grid, f pane.Frame) {
 	t := f.Theme
 	h := &p.history
+
 	w, height := g.Size()
 	h.area = cell.Rect{W: w, H: min(h.list.Len, max(height/4, 2))}
+
 	list := g.Sub(h.area)
 	from, to := h.list.Fit(h.area.H)
 	for i := from; i < to; i++ {
@@ -157,27 +172,33 @@ func (p *Pane) drawHistory(g *cell.Grid, f pane.Frame) {
 		} else {
 			p.drawRelease(list, t, i-from, p.releases[len(p.releases)-i])
 		}
+
 		if i == h.list.At {
 			widget.Row(list, i-from, t, f.Focused)
 		}
 	}
+
 	h.list.Bar(list, t)
 	body := g.Sub(cell.Rect{Y: h.area.H, W: w, H: height - h.area.H})
 	widget.Head(body, t, []widget.Tab{{Title: h.title, Active: true}}, "", false)
+
 	if h.rows == nil || h.width != w {
 		h.rows = diffRows(t, h.lines, max(w-2, 10))
 		h.width = w
 	}
+
 	p.room = max(height-h.area.H-2, 0)
 	p.rows = len(h.rows)
 	p.scroll(0)
 	for y, row := range h.rows[p.top:min(p.rows, p.top+p.room)] {
 		body.Put(1, y+1, row.text, t.Style(row.role))
 	}
+
 	var back i18n.Text
 	if r := p.selected(); r.Number != 0 && !r.Current {
 		back = i18n.Textf("b: return to release %d", r.Number)
 	}
+
 	p.drawFoot(g, t, back, "Esc: plan")
 }
 
@@ -192,12 +213,14 @@ func diffRows(t *theme.Theme, lines []present.DiffLine, w int) (rows []diffRow) 
 	for _, l := range lines {
 		text := t.TranslatePlain(l.Text.MapRaw(expand))
 		role := diffRoles[l.Kind]
+
 		if l.Kind == present.DiffMissing {
 			for _, part := range cell.Wrap(text, w) {
 				rows = append(rows, diffRow{part, role})
 			}
 			continue
 		}
+
 		start := 0
 		used := 0
 		margin := ""
@@ -210,8 +233,10 @@ func diffRows(t *theme.Theme, lines []present.DiffLine, w int) (rows []diffRow) 
 				margin = t.Glyphs().V + " "
 			}
 		}
+
 		rows = append(rows, diffRow{margin + text[start:], role})
 	}
+
 	return rows
 }
 
@@ -220,12 +245,15 @@ func (p *Pane) drawReleases(g *cell.Grid, t *theme.Theme, y, limit int) int {
 	if len(p.releases) == 0 {
 		return y
 	}
+
 	x := g.Put(1, y, t.Translate("Releases"), t.Style(theme.Strong))
 	g.Put(x+2, y, t.Translate("h: what they change"), t.Style(theme.Link))
+
 	for _, r := range slices.Backward(p.releases[max(0, len(p.releases)-limit):]) {
 		y++
 		p.drawRelease(g, t, y, r)
 	}
+
 	return y + 1
 }
 
@@ -235,10 +263,12 @@ func (p *Pane) drawRelease(g *cell.Grid, t *theme.Theme, y int, r api.Release) {
 	w, _ := g.Size()
 	x := g.Put(1, y, fmt.Sprintf("%3d  ", r.Number), t.Style(theme.Text))
 	g.Put(x, y, t.Translate(stateOf(r)), t.Style(resultRole(r.Result)))
+
 	widest := 0
 	for _, other := range p.releases {
 		widest = max(widest, cell.Width(t.Translate(stateOf(other))))
 	}
+
 	x += widest + 2
 	end := w - 2
 	applied := r.Applied.Local()
@@ -250,6 +280,7 @@ func (p *Pane) drawRelease(g *cell.Grid, t *theme.Theme, y int, r api.Release) {
 			break
 		}
 	}
+
 	g.Put(x, y, cell.Cut(t.TranslatePlain(present.ReleaseSummary(r)), max(end-x, 0), t.Glyphs().Ellipsis),
 		t.Style(theme.Text))
 }
@@ -274,5 +305,6 @@ func resultRole(r api.Result) theme.Role {
 	case api.ReleaseFailed:
 		return theme.Severe
 	}
+
 	return theme.Muted
 }

@@ -37,6 +37,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 			"A rule runs a command after an event: see rules.autonomic/ in samples/lamp.")
 		return
 	}
+
 	w, h := g.Size()
 	rows := p.rows(t, min(w/8, 15))
 	var c columns
@@ -44,11 +45,13 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		c.name = max(c.name, min(cell.Width(r.name), w/4))
 		c.what = max(c.what, min(cell.Width(r.what), w/3))
 	}
+
 	selected := rows[p.list.At]
 	var whole []string
 	if cell.Width(selected.note) > w-c.note(selected)-1 {
 		whole = cell.Wrap(selected.note, w-4)
 	}
+
 	from, to := p.list.Fit(h - min(len(whole), h/2))
 	p.listed = to - from
 	for i := from; i < to; i++ {
@@ -57,12 +60,15 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 			widget.Row(g, i-from, t, f.Focused)
 		}
 	}
+
 	for i, line := range whole {
 		g.Put(3, p.listed+i, line, t.Style(theme.Muted))
 	}
+
 	if selected.probe != nil {
 		p.drawChart(g, t, p.listed+len(whole), selected.probe)
 	}
+
 	p.list.Bar(g.Sub(cell.Rect{W: w, H: p.listed}), t)
 }
 
@@ -72,18 +78,23 @@ func (p *Pane) rows(t *theme.Theme, chartWidth int) (rows []row) {
 		note := t.Translate(manager.Alarm{Text: text}.Words())
 		rows = append(rows, row{sign: t.Glyphs().Problem, role: theme.Severe, note: note})
 	}
+
 	for _, r := range a.Rules {
 		rows = append(rows, p.ruleRow(t, r))
 	}
+
 	for _, j := range a.Jobs {
 		rows = append(rows, p.jobRow(t, j))
 	}
+
 	for _, c := range a.Runs {
 		rows = append(rows, p.runRow(t, c))
 	}
+
 	for i := range a.Probes {
 		rows = append(rows, p.probeRow(t, &a.Probes[i], chartWidth))
 	}
+
 	return rows
 }
 
@@ -104,10 +115,12 @@ func (c columns) note(r row) int {
 func (c columns) draw(g *cell.Grid, t *theme.Theme, y int, r row) {
 	w, _ := g.Size()
 	dots := t.Glyphs().Ellipsis
+
 	role := theme.Muted
 	if r.name == "" {
 		role = r.role
 	}
+
 	g.Put(1, y, r.sign, t.Style(r.role))
 	g.Put(3, y, cell.Cut(r.name, c.name, dots), t.Style(theme.SynName))
 	g.Put(c.name+5, y, cell.Cut(r.what, c.what, dots), t.Style(theme.Text))
@@ -137,6 +150,7 @@ func (p *Pane) lastRun(began time.Time, r manager.Result) (notes []i18n.Text) {
 	case r.Ending == manager.CommandCancelled:
 		return []i18n.Text{i18n.Textf("run cancelled at %s", p.moment(r.At))}
 	}
+
 	return []i18n.Text{i18n.Textf("ran at %s, done", p.moment(cmp.Or(began, r.At)))}
 }
 
@@ -158,16 +172,20 @@ func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 		out.sign = glyphs.Moving
 		out.role = theme.Warning
 	}
+
 	var notes []i18n.Text
 	first := p.lastRun(r.Last, r.Result)
 	second := r.NextWords(p.now(), p.moment)
+
 	if r.Observed {
 		first = []i18n.Text{i18n.Textf("dry run at %s", p.moment(r.Last))}
 	}
+
 	if r.Scale != nil {
 		first, second = second, first // what it waits for matters more, and the line may be cut
 		out.what, notes = t.Translate(r.Scale.ReadingWords()), []i18n.Text{r.Scale.SizeWords()}
 	}
+
 	out.note = translateAll(t, slices.Concat(notes, first, second))
 	out.probe = p.measuring(r)
 	return out
@@ -180,21 +198,25 @@ func (p *Pane) jobRow(t *theme.Theme, j manager.JobStatus) row {
 		name: j.Name,
 		what: j.Times + " " + t.Glyphs().ArrowR + " " + j.Command,
 	}
+
 	next := i18n.Textf("next at %s", p.moment(j.Next))
 	if j.Next.IsZero() {
 		out.sign = t.Glyphs().Stopped
 		out.role = theme.Muted
 		next = "never runs again"
 	}
+
 	if j.Suspended {
 		next = "the job is suspended"
 	} else if p.view.Silent {
 		next = "waits for the manager"
 	}
+
 	if j.Result.Ending == manager.CommandFailed {
 		out.sign = t.Glyphs().Problem
 		out.role = theme.Severe
 	}
+
 	out.note = translateAll(t, append(p.lastRun(j.Last, j.Result), next))
 	return out
 }
@@ -202,8 +224,10 @@ func (p *Pane) jobRow(t *theme.Theme, j manager.JobStatus) row {
 func (p *Pane) runRow(t *theme.Theme, c manager.CommandStatus) row {
 	out := row{sign: t.Glyphs().Moving, role: theme.Link, name: c.Command, note: c.Line}
 	out.what = t.Translate(c.RunBy())
+
 	if c.Started.IsZero() {
 		out.sign, out.note = t.Glyphs().Waiting, t.Translate("waits for its turn")
 	}
+
 	return out
 }

@@ -25,6 +25,7 @@ func troubled() *live.View {
 			history = append(history, manager.Point{At: at, Mean: float64(min(8*i, 480-8*i))})
 		}
 	}
+
 	return &live.View{Epoch: simulator.Epoch, Time: now, Now: 20 * time.Minute, Automation: manager.Automation{
 		AlarmTexts: []i18n.Text{
 			i18n.Textf("command %s, run by %s, failed: line %d: %s", "backup", manager.FromSchedule.Caller("night"),
@@ -74,6 +75,7 @@ func TestDrawValuesAndAlarms(t *testing.T) {
 		p.Draw(g, pane.Frame{Theme: c.theme})
 		fmt.Fprintf(&screens, "-- %dx%d --\n%s\n", c.w, c.h, g.Plain())
 	}
+
 	golden.Equal(t, "troubled.txt", []byte(screens.String()))
 }
 

@@ -22,11 +22,17 @@ const (
 func (p *Pane) probeRow(t *theme.Theme, s *manager.ProbeStatus, chartWidth int) row {
 	glyphs := t.Glyphs()
 	out := row{
-		sign: glyphs.Started, role: theme.Muted, name: s.Component + " " + s.Name(), what: s.Value(), probe: s,
+		sign:  glyphs.Started,
+		role:  theme.Muted,
+		name:  s.Component + " " + s.Name(),
+		what:  s.Value(),
+		probe: s,
 	}
+
 	if s.Event != "" {
 		out.what = strings.TrimSpace(s.Quantity + " " + out.what)
 	}
+
 	switch {
 	case s.Failing > 0:
 		out.sign = glyphs.Problem
@@ -37,19 +43,23 @@ func (p *Pane) probeRow(t *theme.Theme, s *manager.ProbeStatus, chartWidth int) 
 	case s.Instances == 0:
 		out.sign = glyphs.NotDeployed
 	}
+
 	notes := s.NotesWords()
 	if n := s.Numbers; n != nil && n.Count > 1 && !s.Code() {
 		minimum := status.Figure(n.Min)
 		maximum := status.Figure(n.Max)
 		notes = append(notes, i18n.Textf("mean of %d, min %s, max %s", n.Count, minimum, maximum))
 	}
+
 	if s.Instances > 0 {
 		notes = append(notes, i18n.Textf("checked at %s", p.moment(s.At)))
 	}
+
 	out.note = translateAll(t, notes)
 	means, _ := s.Series(chartWidth, p.view.Time)
 	lines, _, _ := widget.Chart(glyphs, means, 1)
 	out.chart = lines[0]
+
 	return out
 }
 
@@ -65,6 +75,7 @@ func (p *Pane) measuring(r manager.RuleStatus) (found *manager.ProbeStatus) {
 			return s
 		}
 	}
+
 	return found
 }
 
@@ -76,17 +87,21 @@ func (p *Pane) drawChart(g *cell.Grid, t *theme.Theme, y int, s *manager.ProbeSt
 	if h-y-1 < lowestChart || means == nil {
 		return
 	}
+
 	if h-y-1 > 2*lowestChart {
 		y++
 	}
+
 	title := t.Translate("mean of the last %d min", span/time.Minute)
 	g.Put(3, y, strings.TrimSpace(s.Component+" "+s.Quantity)+t.Colon()+title, t.Style(theme.Muted))
+
 	lines, low, high := widget.Chart(t.Glyphs(), means, min(h-y-1, highestChart))
 	marks := map[int]string{0: status.Figure(high), len(lines) - 1: status.Figure(low)}
 	for i, line := range lines {
 		g.Put(3, y+1+i, line, t.Style(theme.Good))
 		g.Put(3+len(means), y+1+i, t.Glyphs().V+marks[i], t.Style(theme.Muted))
 	}
+
 	for x, mean := range means {
 		if math.IsNaN(mean) { // a short history would seem to float otherwise
 			g.Put(3+x, y+len(lines), ".", t.Style(theme.Muted))

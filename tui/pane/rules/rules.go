@@ -72,6 +72,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 			p.list.Click(msg.Y)
 		}
 	}
+
 	return nil
 }
 
@@ -112,37 +113,45 @@ func (p *Pane) Actions() []pane.Action {
 	case p.view.Record != "":
 		idle = "this is a recorded run"
 	}
+
 	rule, some := p.rule()
 	none := idle
 	calm := idle
+
 	if !some {
 		none = pane.First(idle, "select a rule first")
 	}
 	if len(rule.Asks) == 0 {
 		calm = pane.First(none, "it asks nothing")
 	}
+
 	eventless := none
 	if rule.Scale != nil {
 		eventless = pane.First(none, "it follows a value, not an event")
 	}
+
 	running, runs := p.running()
 	ended := idle
 	if !runs {
 		ended = pane.First(idle, "select a running command first")
 	}
+
 	accept := i18n.Text("Accept the rule")
 	control := manager.Accept
 	if rule.Accepted {
 		accept = "Let the rule only observe"
 		control = manager.Observe
 	}
+
 	unmeasured := pane.First(idle, p.unmeasured())
+
 	freeze := i18n.Text("Freeze all rules")
 	frost := manager.Freeze
 	if p.automation().Frozen {
 		freeze = "Let rules run again"
 		frost = manager.Thaw
 	}
+
 	return []pane.Action{
 		{ID: "rules.accept", Key: "enter", Title: accept, Off: none, Main: true, Do: func() []pane.Intent {
 			return steer(rule.Name, control)
@@ -182,11 +191,13 @@ func (p *Pane) commands() (names []string) {
 	if p.view == nil {
 		return nil
 	}
+
 	for _, s := range p.view.Automation.Scripts {
 		if name, ok := strings.CutSuffix(path.Base(s.Name), ".commands"); ok {
 			names = append(names, name)
 		}
 	}
+
 	slices.Sort(names)
 	return names
 }
@@ -207,6 +218,7 @@ func (p *Pane) choose() []pane.Intent {
 			Do:    func() []pane.Intent { return p.run(name) },
 		})
 	}
+
 	return []pane.Intent{c}
 }
 
@@ -218,10 +230,12 @@ func (p *Pane) run(name string) []pane.Intent {
 			files = append(files, command.Parse(s.Name, other, s.Text))
 		}
 	}
+
 	needed := command.KnownLater(files, nil)[name]
 	if len(needed) == 0 {
 		return []pane.Intent{pane.Operate{Op: manager.RunCommand{Command: name}}}
 	}
+
 	return []pane.Intent{pane.Ask{
 		Title: i18n.Textf("Parameters of %s", name),
 		Hint:  "NAME=VALUE, separated by commas",
@@ -245,9 +259,12 @@ func (p *Pane) raise(r manager.RuleStatus) []pane.Intent {
 			break
 		}
 	}
+
 	event := r.Events[0]
 	return []pane.Intent{pane.Ask{
-		Title: i18n.Textf("Report %s", event), Hint: "the instance that reports it, such as /vm/server", Text: at,
+		Title: i18n.Textf("Report %s", event),
+		Hint:  "the instance that reports it, such as /vm/server",
+		Text:  at,
 		Then: func(path string) []pane.Intent {
 			return []pane.Intent{pane.Operate{Op: manager.Raise{Event: event, Path: strings.TrimSpace(path)}}}
 		},
@@ -259,11 +276,13 @@ func (p *Pane) measured() (path, quantity string) {
 	if p.view == nil {
 		return "", ""
 	}
+
 	for _, s := range p.view.Statuses {
 		if checks := simulator.Checks(p.view.Automation.Scripts, s.Component); len(checks) > 0 {
 			return s.Path, checks[0].Quantity()
 		}
 	}
+
 	return "", ""
 }
 
@@ -271,9 +290,11 @@ func (p *Pane) unmeasured() i18n.Text {
 	if path, _ := p.measured(); path == "" {
 		return "no instance has probes"
 	}
+
 	if p.view.Epoch.IsZero() {
 		return "probes measure the real load"
 	}
+
 	return ""
 }
 
@@ -302,11 +323,13 @@ func (p *Pane) askLoad() []pane.Intent {
 					return []pane.Intent{pane.Load{Load: l}}
 				}
 			}
+
 			// The form of a whole line of a scenario is no help, because only its end is typed here.
 			var invalid *phrase.Mistake
 			if errors.As(err, &invalid) && !invalid.Syntax {
 				return []pane.Intent{pane.ShowStatus{Text: invalid.Message, Problem: true}}
 			}
+
 			return []pane.Intent{pane.ShowStatus{Text: "write a number, such as 300", Problem: true}}
 		},
 	}}
@@ -320,6 +343,7 @@ func (p *Pane) open(rule string) []pane.Intent {
 	if i < 0 {
 		return nil
 	}
+
 	return []pane.Intent{pane.Open{File: p.view.Automation.Scripts[i].Name}}
 }
 

@@ -17,18 +17,22 @@ func TestParameters(t *testing.T) {
 		{Name: "commands/main.commands", Text: "execute restart with path=/vm\n"},
 		{Name: "commands/restart.commands", Text: "stop all $(path)\n"},
 	}}}})
+
 	options := p.choose()[0].(pane.Pick).Options
 	if _, runs := options[0].Do()[0].(pane.Operate); !runs {
 		t.Error("a command without parameters does not run at once")
 	}
+
 	ask, asks := options[1].Do()[0].(pane.Ask)
 	if !asks || ask.Text != "path=" {
 		t.Fatalf("it asks %+v", ask)
 	}
+
 	want := pane.Operate{Op: manager.RunCommand{Command: "restart", Given: map[string]string{"path": "/db"}}}
 	if got := ask.Then("path=/db")[0]; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
 	}
+
 	if told, ok := ask.Then("/db")[0].(pane.ShowStatus); !ok || !told.Problem {
 		t.Error("a value without a name is accepted")
 	}

@@ -33,6 +33,7 @@ func TestOperationsAndFaultsInFrench(t *testing.T) {
 // Every entry of a run with rules, loads and faults is in French as a whole.
 func TestRunInFrench(t *testing.T) {
 	result, _ := check.Dir(os.DirFS("../../../samples/lamp"), load.Options{})
+
 	story, err := scenario.Parse("", strings.Join([]string{
 		"accept rules", "fail start /back/mysql 1", "deploy all", "settle", "hold rules", "release rules",
 		"load @HAProxy sessions 300 shared by Tomcat over 1m", "run 10m", "load @HAProxy sessions 0",
@@ -45,8 +46,10 @@ func TestRunInFrench(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w := simulator.New(result.App, simulator.Options{Seed: 1})
 	w.Tell(story)
+
 	english := regexp.MustCompile(`\b(the|of|for|and|is|was|has|by|its)\b`)
 	told := map[string]bool{"": true}
 	for i := range w.Trace().Len() {
@@ -66,6 +69,7 @@ func TestEventsBeforePaths(t *testing.T) {
 	long := "/worker1/tomcat/guestbook"
 	events.Add(trace.Entry{At: 9 * time.Second, Kind: trace.Recipe, Path: long, From: "start", To: trace.Began})
 	events.Add(trace.Entry{At: 16 * time.Second, Kind: trace.State, Path: "/app2", Words: "removed"})
+
 	g := cell.New(47, 2)
 	with(events).Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
 	if want := "  9.0s  …guestbook    recette start : début\n 16.0s  /app2       ○ supprimée"; g.Plain() != want {

@@ -66,6 +66,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 			return p.moved()
 		}
 	}
+
 	return nil
 }
 
@@ -93,12 +94,15 @@ func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
 	if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
 		return intents
 	}
+
 	if p.typed(msg) {
 		return nil
 	}
+
 	if at := p.list.At; p.list.Key(msg.String()) && at != p.list.At {
 		return p.moved()
 	}
+
 	return nil
 }
 
@@ -120,6 +124,7 @@ func (p *Pane) scroll(n int) {
 func (p *Pane) take(v *live.View) {
 	before := p.view
 	p.view = v
+
 	if v == nil || v.Trace != p.trace {
 		p.trace = nil
 		p.read = 0
@@ -127,9 +132,11 @@ func (p *Pane) take(v *live.View) {
 		p.longest = 0
 		p.follow = true
 	}
+
 	if before != nil && (v == nil || v.Trace != before.Trace) {
 		p.mark = -1
 	}
+
 	if v != nil {
 		p.trace = v.Trace
 		for ; p.read < v.Len; p.read++ {
@@ -139,9 +146,11 @@ func (p *Pane) take(v *live.View) {
 			}
 		}
 	}
+
 	returned := before != nil && before.Past != nil && !p.inPast()
 	p.follow = (p.follow && !p.inPast()) || returned
 	p.settle()
+
 	if p.inPast() && (before == nil || before.Past == nil || before.Past.Entry != v.Past.Entry) {
 		p.list.Select(p.at(v.Past.Entry))
 	}
@@ -161,6 +170,7 @@ func (p *Pane) refilter(text string) {
 	p.trace = nil
 	p.take(p.view)
 	p.follow = follow
+
 	if !follow && some {
 		p.list.Select(p.after(chosen.Seq))
 	}
@@ -190,12 +200,14 @@ func passes(e trace.Entry, filter string) bool {
 		if line == "" {
 			line = strings.ToLower(strings.Join([]string{e.Kind, e.Path, e.From, e.To, e.Text}, " "))
 		}
+
 		not := strings.HasPrefix(word, "!") && len(word) > 1
 		word = strings.TrimPrefix(word, "!")
 		if answers(e, line, word) == not {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -203,9 +215,11 @@ func answers(e trace.Entry, line, word string) bool {
 	if kind, ok := strings.CutPrefix(word, "kind:"); ok {
 		return strings.HasPrefix(e.Kind, kind)
 	}
+
 	if state, ok := strings.CutPrefix(word, "state:"); ok {
 		return strings.Contains(strings.ToLower(e.To), state)
 	}
+
 	return strings.Contains(line, word)
 }
 
@@ -240,24 +254,29 @@ func (p *Pane) Actions() []pane.Action {
 			{ID: "timeline.drop-filter", Key: "esc", Title: "Clear the filter", Do: p.drop},
 		}
 	}
+
 	e, some := p.Chosen()
 	var none, path i18n.Text
 	if p.view == nil {
 		none = "nothing has run yet; press F5 to run the application"
 	}
+
 	entry := none
 	if !some {
 		entry = pane.First(none, "there are no entries")
 	}
+
 	if !some || e.Path == "" {
 		path = pane.First(none, "this entry is not about an instance")
 	}
+
 	to := -1
 	compare := i18n.Text("Compare this moment with now")
 	if p.mark >= 0 {
 		to = p.mark
 		compare = "Compare with the marked moment"
 	}
+
 	actions := []pane.Action{
 		{ID: "timeline.travel", Key: "enter", Title: "Go to this moment", Off: entry, Main: true, Do: p.goes},
 		{
@@ -294,6 +313,7 @@ func (p *Pane) Actions() []pane.Action {
 		},
 		{ID: "timeline.follow", Key: "f", Title: "Follow new lines", Off: none, Do: p.following},
 	}
+
 	if p.filter != "" {
 		actions = append(actions, pane.Action{
 			ID:    "timeline.drop-filter",
@@ -302,6 +322,7 @@ func (p *Pane) Actions() []pane.Action {
 			Do:    p.drop,
 		})
 	}
+
 	return actions
 }
 
@@ -318,9 +339,11 @@ func (p *Pane) marks(seq int) []pane.Intent {
 // following selects the last entry and returns to the present.
 func (p *Pane) following() []pane.Intent {
 	p.follow = true
+
 	if p.inPast() {
 		return []pane.Intent{pane.Travel{Entry: -1}}
 	}
+
 	p.settle()
 	return nil
 }
@@ -344,6 +367,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		}
 		body = g.Sub(cell.Rect{W: w, H: h - 1})
 	}
+
 	switch {
 	case p.view == nil:
 		widget.Empty(body, f.Theme, "No run is open.", "Press F5 to run the application.")
@@ -366,6 +390,7 @@ func (p *Pane) drawRows(g *cell.Grid, f pane.Frame) {
 			widget.Row(g, i-from, f.Theme, f.Focused)
 		}
 	}
+
 	p.list.Bar(g, f.Theme)
 }
 
@@ -385,6 +410,7 @@ func (p *Pane) columns(w int) columns {
 	if w < timeRoom+2+pathRoom+2+eventRoom {
 		c.time = len(pane.Clock(p.rows[len(p.rows)-1].At)) + 1
 	}
+
 	c.path = min(p.longest, max(min(w/3, w-c.time-4-eventRoom), pathRoom))
 	return c
 }
@@ -401,26 +427,33 @@ func cutPath(path string, w int, ellipsis string) string {
 func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, c columns, t *theme.Theme) {
 	w, _ := g.Size()
 	w--
+
 	if e.Seq == p.mark {
 		g.Put(c.time+1, y, t.Glyphs().ArrowR, t.Style(theme.Link))
 	}
+
 	g = g.Sub(cell.Rect{W: w, H: y + 1})
 	g.Put(max(0, c.time-len(pane.Clock(e.At))), y, pane.Clock(e.At), t.Style(theme.Muted))
+
 	x := c.time + 2
 	if e.Path != "" {
 		g.Put(x, y, cutPath(e.Path, c.path, t.Glyphs().Ellipsis), t.Style(theme.SynName))
 		x += c.path + 2
 	}
+
 	sign, word, role := happened(t, e)
 	g.Put(x, y, sign, t.Style(role))
 	x = g.Put(x+2, y, cell.Cut(word, w-x-2, t.Glyphs().Ellipsis), t.Style(role)) + 2
+
 	style := t.Style(theme.Text)
 	if e.Problem {
 		style = t.Style(theme.Severe)
 	}
+
 	if text := t.Translate(e.Words); text != word {
 		g.Put(x, y, cell.Cut(text, w-x, t.Glyphs().Ellipsis), style)
 	}
+
 	if p.inPast() && e.Seq > p.view.Past.Entry { // after the moment that is shown
 		g.Restyle(cell.Rect{Y: y, W: w, H: 1}, func(cell.Style) cell.Style { return t.Style(theme.Muted) })
 	}
@@ -440,9 +473,11 @@ func happened(t *theme.Theme, e trace.Entry) (sign, word string, role theme.Role
 	default:
 		role = theme.Muted
 	}
+
 	if format, ok := recipeEvents[e.To]; ok && e.Kind == trace.Recipe {
 		return sign, t.Translate(format, e.From), role
 	}
+
 	return sign, t.Translate(KindName(e.Kind)), role
 }
 

@@ -30,8 +30,10 @@ func told() *trace.Trace {
 		To:   "DEPLOYING",
 		Text: "on request",
 	})
+
 	t.Add(trace.Entry{At: at(4.25), Kind: trace.Machine, Path: "/app1", Text: "an agent came"})
 	t.Add(trace.Entry{At: at(5), Kind: trace.Recipe, Path: "/app1/tomcat", From: "deploy", To: trace.Began})
+
 	t.Add(trace.Entry{
 		At:      at(7.5),
 		Kind:    trace.Recipe,
@@ -41,6 +43,7 @@ func told() *trace.Trace {
 		Text:    "exit 3 after 2.5s",
 		Problem: true,
 	})
+
 	t.Add(trace.Entry{
 		At:   at(65),
 		Kind: trace.State,
@@ -49,11 +52,14 @@ func told() *trace.Trace {
 		To:   "UNRESOLVED",
 		Text: "waits for MySQL",
 	})
+
 	t.Add(trace.Entry{At: at(70), Kind: trace.Fault, Path: "/back", Text: "crashes"})
+
 	t.Add(trace.Entry{
 		At: at(3700), Kind: trace.State, Path: "/back/mysql",
 		From: "STARTING", To: "DEPLOYED_STARTED", Text: "start succeeded",
 	})
+
 	t.Add(trace.Entry{At: at(3701), Kind: trace.State, Path: "/app2", From: "NOT_DEPLOYED", Text: "removed"})
 	t.Add(trace.Entry{At: at(3702), Kind: trace.Message, Path: "/app1", Text: "sends instance-changed to the manager"})
 	return t
@@ -71,6 +77,7 @@ func keys(p *Pane, names ...string) []pane.Intent { return tuitest.PressAll(p.Up
 
 func filter(p *Pane, text string) {
 	keys(p, "/", "ctrl+u")
+
 	for _, r := range text {
 		if r == ' ' {
 			keys(p, "space")
@@ -87,6 +94,7 @@ func screen(p *Pane, w, h int) string {
 	if at.Show {
 		g.Put(at.X, at.Y, "█", cell.Style{})
 	}
+
 	return g.Plain() + "\n"
 }
 
@@ -99,6 +107,7 @@ func TestScreens(t *testing.T) {
 	for _, w := range []int{120, 80, 50} {
 		show("every kind", with(told()), w, 11)
 	}
+
 	show("the end is in sight", with(told()), 80, 4)
 	p := with(told())
 	filter(p, "tomcat kind:recipe")
@@ -137,16 +146,19 @@ func TestFilter(t *testing.T) {
 			t.Errorf("%q lets %d entries through, want %d\n%s", tt.filter, got, tt.want, screen(p, 100, 12))
 		}
 	}
+
 	p := with(told())
 	filter(p, "tomcat ")
 	p.Update(tea.PasteMsg{Content: "failed"})
 	if p.list.Len != 1 {
 		t.Errorf("pasted: %d entries", p.list.Len)
 	}
+
 	keys(p, "esc")
 	if p.list.Len != 10 || p.Title().String() != "Timeline" {
 		t.Errorf("dropped: %d entries, %s", p.list.Len, p.Title())
 	}
+
 	filter(p, "tomcat")
 	keys(p, "enter", "esc")
 	if p.list.Len != 10 {
@@ -165,30 +177,36 @@ func TestFollow(t *testing.T) {
 		p.Update(pane.Running{View: view(tr)})
 		screen(p, 80, 5)
 	}
+
 	grow(10)
 	if p.list.At != 19 {
 		t.Errorf("row %d of %d", p.list.At, p.list.Len)
 	}
+
 	keys(p, "up")
 	grow(10)
 	if p.list.At != 18 || p.list.Len != 30 {
 		t.Errorf("looked back: row %d of %d", p.list.At, p.list.Len)
 	}
+
 	keys(p, "end")
 	grow(10)
 	if p.list.At != 39 {
 		t.Errorf("at the end again: row %d of %d", p.list.At, p.list.Len)
 	}
+
 	p.Update(tea.MouseWheelMsg{Button: tea.MouseWheelUp})
 	grow(1)
 	if p.list.At == 40 {
 		t.Error("the wheel does not stop following")
 	}
+
 	keys(p, "f")
 	grow(1)
 	if p.list.At != 41 {
 		t.Errorf("F follows: row %d of %d", p.list.At, p.list.Len)
 	}
+
 	filter(p, "later")
 	before := p.list.Len
 	grow(5)
@@ -205,10 +223,12 @@ func TestFilterKeepsTheChoice(t *testing.T) {
 	if e, _ := p.Chosen(); e.Seq != 4 || p.follow {
 		t.Errorf("chosen entry %d, following %v", e.Seq, p.follow)
 	}
+
 	filter(p, "state:started")
 	if e, _ := p.Chosen(); e.Seq != 7 {
 		t.Errorf("chosen entry %d", e.Seq)
 	}
+
 	keys(p, "esc")
 	if e, _ := p.Chosen(); e.Seq != 7 || p.list.Len != 10 {
 		t.Errorf("chosen entry %d of %d", e.Seq, p.list.Len)
@@ -223,16 +243,19 @@ func TestViewsAndRuns(t *testing.T) {
 	if p.list.Len != 4 {
 		t.Errorf("%d entries", p.list.Len)
 	}
+
 	p.Update(pane.Running{View: view(tr)})
 	if p.list.Len != 10 {
 		t.Errorf("%d entries", p.list.Len)
 	}
+
 	other := &trace.Trace{}
 	other.Add(trace.Entry{Kind: trace.Note, Text: "another run"})
 	p.Update(pane.Running{View: view(other)})
 	if p.list.Len != 1 || !strings.Contains(screen(p, 60, 4), "another run") {
 		t.Errorf("%d entries of another run", p.list.Len)
 	}
+
 	p.Update(pane.Running{})
 	if p.list.Len != 0 {
 		t.Errorf("%d entries of no run", p.list.Len)
@@ -245,20 +268,25 @@ func TestKeysAndMouse(t *testing.T) {
 	if got := keys(p, "home", "down"); len(got) != 1 || got[0] != (pane.Select{Instance: "/app1"}) {
 		t.Errorf("down: %v", got)
 	}
+
 	if got := keys(p, "w"); len(got) != 1 || got[0] != (pane.Explain{Path: "/app1"}) {
 		t.Errorf("w: %v", got)
 	}
+
 	if got := keys(p, "enter"); len(got) != 2 || got[0] != (pane.Travel{Entry: 1}) {
 		t.Errorf("enter: %v", got)
 	}
+
 	if got := keys(p, "home", "w"); len(got) != 1 ||
 		!strings.Contains(got[0].(pane.ShowStatus).Text.String(), "not about an instance") {
 		t.Errorf("w on an operation: %v", got)
 	}
+
 	if got := p.Update(tea.MouseClickMsg{Y: 5, Button: tea.MouseLeft}); len(got) != 1 ||
 		got[0] != (pane.Select{Instance: "/app1/tomcat/guestbook"}) {
 		t.Errorf("a click: %v", got)
 	}
+
 	for _, key := range []string{"enter", "w", "/", "f"} {
 		if got := keys(New(), key); len(got) != 1 ||
 			!strings.Contains(got[0].(pane.ShowStatus).Text.String(), "nothing has run yet") {
@@ -277,24 +305,30 @@ func TestLookingAtThePast(t *testing.T) {
 	if e, _ := p.Chosen(); e.Seq != 5 {
 		t.Errorf("chosen entry %d", e.Seq)
 	}
+
 	if got := keys(p, "up"); len(got) != 2 || got[0] != (pane.Travel{Entry: 4}) ||
 		got[1] != (pane.Select{Instance: "/app1/tomcat"}) {
 		t.Errorf("up: %v", got)
 	}
+
 	if got := keys(p, "end"); len(got) != 2 || got[0] != (pane.Travel{Entry: 9}) {
 		t.Errorf("end: %v", got)
 	}
+
 	g := cell.New(80, 11)
 	p.Draw(g, pane.Frame{Theme: theme.Dark()})
 	if _, before := g.At(20, 4); before == theme.Dark().Style(theme.Muted) {
 		t.Error("what has happened is faint")
 	}
+
 	if _, after := g.At(20, 7); after != theme.Dark().Style(theme.Muted) {
 		t.Error("what has not happened yet is not faint")
 	}
+
 	if got := keys(p, "f"); len(got) != 1 || got[0] != (pane.Travel{Entry: -1}) {
 		t.Errorf("f: %v", got)
 	}
+
 	p.Update(pane.Running{View: view(tr)})
 	if !p.follow || p.list.At != 9 {
 		t.Errorf("back in the present: row %d, following %v", p.list.At, p.follow)
@@ -310,11 +344,13 @@ func TestMark(t *testing.T) {
 			t.Errorf("%v, want %v", got, want)
 		}
 	}
+
 	compared(pane.Compare{From: 9, To: -1})
 	keys(p, "home", "down", "m")
 	if s := screen(p, 80, 11); !strings.Contains(s, "0.2s ▸/app1") {
 		t.Errorf("the mark cannot be seen\n%s", s)
 	}
+
 	keys(p, "end")
 	compared(pane.Compare{From: 9, To: 1})
 	keys(p, "home", "down", "m")
@@ -343,6 +379,7 @@ func TestActionsAreWhole(t *testing.T) {
 	kept := with(told())
 	filter(kept, "tomcat")
 	keys(kept, "enter")
+
 	for _, p := range []*Pane{New(), with(told()), filtered, kept} {
 		ids := map[string]bool{}
 		taken := map[string]bool{}
@@ -362,6 +399,7 @@ func BenchmarkLongTrace(b *testing.B) {
 	for range 50_000 {
 		tr.Add(trace.Entry{Kind: trace.Note, Path: "/app1", Text: "something happened"})
 	}
+
 	p := with(tr)
 	g := cell.New(120, 30)
 	for b.Loop() {

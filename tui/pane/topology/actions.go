@@ -26,6 +26,7 @@ func (p *Pane) objectActions() []pane.Action {
 	if p.subject == folded {
 		return p.serviceActions()
 	}
+
 	target := pane.Target{Path: p.sel, View: p.view, Off: p.target()}
 	open := pane.Action{ID: "topology.open", Key: "enter", Title: "Go to its declaration", Off: p.noText(), Do: p.open}
 	return append([]pane.Action{target.OrCause(open)}, target.Actions("topology")...)
@@ -37,9 +38,11 @@ func (p *Pane) viewActions() []pane.Action {
 	if len(p.graph.Nodes) == 0 {
 		empty = "there is nothing to draw"
 	}
+
 	near := empty
 	far := empty
 	around := empty
+
 	if p.zoom == diagram.Details {
 		near = pane.First(empty, "everything is shown")
 	}
@@ -49,6 +52,7 @@ func (p *Pane) viewActions() []pane.Action {
 	if p.sel == "" && p.focus == "" {
 		around = pane.First(empty, "no box is selected")
 	}
+
 	return []pane.Action{
 		{ID: "topology.zoom-in", Key: "+", Title: "Zoom in", Off: near, Do: quiet(func() { p.zoomTo(p.zoom + 1) })},
 		{ID: "topology.zoom-out", Key: "-", Title: "Zoom out", Off: far, Do: quiet(func() { p.zoomTo(p.zoom - 1) })},
@@ -93,10 +97,12 @@ func (p *Pane) moveActions() []pane.Action {
 	if p.pic == nil || len(p.pic.Boxes) == 0 {
 		empty = "there is nothing to select"
 	}
+
 	whole := empty
 	if p.pic != nil && p.pic.W <= p.w && p.pic.H <= p.h {
 		whole = pane.First(empty, "the whole picture is visible")
 	}
+
 	var out []pane.Action
 	for _, d := range []struct {
 		key            string
@@ -114,6 +120,7 @@ func (p *Pane) moveActions() []pane.Action {
 			pane.Action{ID: "topology." + d.key, Key: d.key, Title: d.choose, Off: empty, Do: step},
 			pane.Action{ID: "topology.pan-" + d.key, Key: "shift+" + d.key, Title: d.scroll, Off: whole, Do: pan})
 	}
+
 	return append(out,
 		pane.Action{
 			ID:    "topology.next",
@@ -160,9 +167,11 @@ func (p *Pane) noText() i18n.Text {
 	if p.sel == "" {
 		return "no box is selected"
 	}
+
 	if o, ok := p.origin(); !ok || o.File == "" {
 		return "no file declares it"
 	}
+
 	return ""
 }
 
@@ -171,15 +180,18 @@ func (p *Pane) origin() (model.Origin, bool) {
 	if p.app == nil {
 		return model.Origin{}, false
 	}
+
 	if p.subject == types {
 		if c := p.app.Graph.Component(p.sel); c != nil {
 			return c.Origin, true
 		}
 		return model.Origin{}, false
 	}
+
 	if i := model.Find(p.app.Instances, p.sel); i != nil {
 		return i.Origin, true
 	}
+
 	return model.Origin{}, false
 }
 
@@ -209,9 +221,11 @@ func (p *Pane) turnTo(s subject) {
 	case p.subject == types:
 		next = p.instanceOf(p.sel)
 	}
+
 	if s == folded {
 		p.zoom = diagram.Names
 	}
+
 	p.subject = s
 	p.chosen = s != folded
 	p.focus = ""
@@ -243,6 +257,7 @@ func (p *Pane) instanceOf(component string) string {
 			}
 		}
 	}
+
 	return ""
 }
 

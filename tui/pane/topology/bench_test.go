@@ -18,12 +18,14 @@ func estate(b *testing.B, n int) *model.Application {
 	app := *lamp(b).App
 	back := app.Instances[len(app.Instances)-1]
 	app.Instances = []*model.Instance{app.Instances[0], back}
+
 	middle := lamp(b).App.Instances[1]
 	for i := range (n - 4) / 3 {
 		vm := *middle
 		vm.Name = fmt.Sprintf("app%d", i+1)
 		app.Instances = append(app.Instances, &vm)
 	}
+
 	return &app
 }
 
@@ -36,6 +38,7 @@ func running(app *model.Application) *live.View {
 			State:     lifecycle.DeployedStarted,
 		})
 	}
+
 	return v
 }
 
@@ -47,27 +50,32 @@ func BenchmarkFrame(b *testing.B) {
 	app := estate(b, 500)
 	p.SetModel(app)
 	p.Update(pane.Selected{Instance: "/front/haproxy"})
+
 	f := pane.Frame{Theme: theme.Dark(), Focused: true}
 	view := running(app)
 	p.SetRun(view)
 	p.Draw(g, f)
+
 	b.Run("still", func(b *testing.B) {
 		for b.Loop() {
 			p.Draw(g, f)
 		}
 	})
+
 	b.Run("states", func(b *testing.B) {
 		for b.Loop() {
 			p.SetRun(view)
 			p.Draw(g, f)
 		}
 	})
+
 	b.Run("select", func(b *testing.B) {
 		for b.Loop() {
 			p.turn(1)
 			p.Draw(g, f)
 		}
 	})
+
 	b.Run("model", func(b *testing.B) {
 		for b.Loop() {
 			changed := *app

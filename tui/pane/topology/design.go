@@ -36,8 +36,10 @@ type (
 // Ask returns the question for the new name, which proposes To.
 func (r RenameService) Ask() pane.Ask {
 	return pane.Ask{
-		Title: i18n.Textf("Rename %s", r.Service), Hint: "its new name", Text: r.To,
-		Then: func(to string) []pane.Intent { return []pane.Intent{RenameService{r.Service, strings.TrimSpace(to)}} },
+		Title: i18n.Textf("Rename %s", r.Service),
+		Hint:  "its new name",
+		Text:  r.To,
+		Then:  func(to string) []pane.Intent { return []pane.Intent{RenameService{r.Service, strings.TrimSpace(to)}} },
 	}
 }
 
@@ -59,6 +61,7 @@ func (p *Pane) onService(id, key string, title i18n.Text, do func(name string) p
 	if p.service() != nil {
 		a.Off = ""
 	}
+
 	a.Do = func() []pane.Intent { return []pane.Intent{do(p.service().Name)} }
 	return a
 }
@@ -69,6 +72,7 @@ func (p *Pane) designActions() []pane.Action {
 	if connect.Off == "" && len(p.services.Services) < 2 {
 		connect.Off = "there is no other service; a adds one"
 	}
+
 	return []pane.Action{
 		{ID: "topology.add", Key: "a", Title: "Add a service", Do: p.addService},
 		connect,
@@ -83,6 +87,7 @@ func (p *Pane) editActions() []pane.Action {
 	if p.subject == folded {
 		own = p.designActions
 	}
+
 	return append(own(),
 		p.onService("more", ">", "One copy more", func(name string) pane.Intent { return Recount{name, 1} }),
 		p.onService("fewer", "<", "One copy less", func(name string) pane.Intent { return Recount{name, -1} }),
@@ -115,11 +120,13 @@ func (p *Pane) connections(name string) pane.Intent {
 			made = append(made, option(i18n.Textf("Disconnect %s from %s", d.From, d.To), Disconnect{d.From, d.To}))
 		}
 	}
+
 	for _, s := range p.services.Services {
 		if !known[s.Name] {
 			open = append(open, option(i18n.Raw(s.Name), Connect{name, s.Name}))
 		}
 	}
+
 	return pane.Pick{Title: i18n.Textf("Connect %s to", name), Options: append(open, made...)}
 }
 
@@ -128,12 +135,15 @@ func (p *Pane) pointer(msg tea.MouseMsg) []pane.Intent {
 	if p.subject != folded {
 		return p.mouse(msg)
 	}
+
 	at := msg.Mouse()
 	d := &p.design
+
 	name := ""
 	if s := p.serviceAt(at.X, at.Y); s != nil {
 		name = s.Name
 	}
+
 	switch msg.(type) {
 	case tea.MouseClickMsg:
 		d.held = ""
@@ -147,11 +157,13 @@ func (p *Pane) pointer(msg tea.MouseMsg) []pane.Intent {
 		default:
 			d.held = name
 		}
+
 	case tea.MouseMotionMsg:
 		d.over = name
 		if d.held != "" {
 			return nil
 		}
+
 	case tea.MouseReleaseMsg:
 		from := d.held
 		d.held = ""
@@ -159,20 +171,24 @@ func (p *Pane) pointer(msg tea.MouseMsg) []pane.Intent {
 			return append(p.mouse(msg), Connect{from, name})
 		}
 	}
+
 	return p.mouse(msg)
 }
 
 // menu selects the service under the pointer, and offers its edits. Beside the boxes, it offers to add one and to undo.
 func (p *Pane) menu(at tea.Mouse, name string) (intents []pane.Intent) {
 	at.Button = tea.MouseLeft
+
 	if name != "" {
 		intents = append(p.mouse(tea.MouseClickMsg(at)), p.mouse(tea.MouseReleaseMsg(at))...)
 	}
+
 	c := pane.Choose{Title: i18n.Raw(name), Options: p.editActions()}
 	if name == "" {
 		c.Title = p.Title()
 		c.Options = slices.Delete(c.Options, 1, len(c.Options)-1)
 	}
+
 	return append(intents, c)
 }
 
@@ -180,18 +196,23 @@ func (p *Pane) menu(at tea.Mouse, name string) (intents []pane.Intent) {
 func (p *Pane) drawButton(g *cell.Grid, t *theme.Theme) {
 	d := &p.design
 	d.button = (cell.Rect{})
+
 	if p.subject != folded || p.app == nil {
 		return
 	}
+
 	if d.held != "" && d.over != "" && d.over != d.held {
 		g.Put(1, 0, t.Translate("release to connect %s to %s", d.held, d.over), t.Style(theme.Link))
 		return
 	}
+
 	w, h := g.Size()
+
 	if len(p.graph.Nodes) == 0 { // the whole pane says how to add one
 		d.button = cell.Rect{W: w, H: h}
 		return
 	}
+
 	text := t.Translate("[+ add]")
 	r := cell.Rect{X: w - cell.Width(text) - 1, W: cell.Width(text), H: 1}
 	if p.serviceAt(r.X, 0) == nil && p.serviceAt(w-2, 0) == nil {

@@ -23,21 +23,27 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	if w < 4 || h < 3 {
 		return
 	}
+
 	if !f.Theme.Speaks(p.theme) {
 		p.theme = f.Theme
 		p.drawn = scene.Key{}
 		p.refresh()
 	}
+
 	defer p.drawButton(g, f.Theme)
+
 	if reason, fix := p.nothing(); reason != "" {
 		widget.Empty(g, f.Theme, reason, fix)
 		return
 	}
+
 	foot := 0
 	if p.way != nil {
 		foot = min(len(p.way.steps)+1, h/3)
 	}
+
 	p.layout(w, h-1, foot)
+
 	b := brush{
 		p:       p,
 		g:       g.Sub(cell.Rect{W: w, H: p.sight()}),
@@ -46,17 +52,21 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		sel:     p.box(),
 		set:     diagram.Unicode(),
 	}
+
 	if b.t.Glyphs().H == "-" {
 		b.set = diagram.ASCII()
 	}
+
 	b.lines()
 	b.messages()
 	b.boxes()
 	b.notes()
 	b.remark()
+
 	if foot > 0 {
 		p.words(g.Sub(cell.Rect{Y: p.sight(), W: w, H: foot}), f.Theme)
 	}
+
 	p.below(g.Sub(cell.Rect{Y: h - 1, W: w, H: 1}), f)
 }
 
@@ -76,6 +86,7 @@ func (p *Pane) nothing() (reason, fix i18n.Text) {
 	case p.subject == types && len(p.app.Instances) > 0:
 		return "There are no components.", "i: show the instances"
 	}
+
 	return "The graph is empty.", "Declare a component in graph/main.graph: VM { installer: target; }"
 }
 
@@ -111,9 +122,11 @@ func (b *brush) lines() {
 		case c.Wire >= 0 && c.Head:
 			role = theme.Text
 		}
+
 		if lit && c.Head {
 			role = theme.Link
 		}
+
 		b.g.Put(c.X, c.Y, b.set.Glyph(c, heavy), b.t.Style(role))
 	})
 }
@@ -150,8 +163,10 @@ func (b *brush) box(i int, box *diagram.Box) {
 			}
 			style = b.t.Style(role)
 		}
+
 		b.put(t.Point, t.Text, style)
 	}
+
 	switch {
 	case !box.HasMark:
 	case b.p.view == nil:
@@ -161,12 +176,14 @@ func (b *brush) box(i int, box *diagram.Box) {
 	default:
 		b.put(box.Mark, style.Glyph, b.t.Style(style.Role))
 	}
+
 	for k := range box.DotCount {
 		if s, ok := b.p.state(box.Hidden[k]); ok {
 			inner := pane.InstanceStyle(b.t, s)
 			b.put(diagram.Point{X: box.Dots.X + k, Y: box.Dots.Y}, inner.Glyph, b.t.Style(inner.Role))
 		}
 	}
+
 	if at, ok := box.SelfAt(); ok {
 		b.put(at, b.set.Self, b.t.Style(theme.Muted))
 	}
@@ -177,6 +194,7 @@ func (b *brush) unmarked(i int, box *diagram.Box) {
 	if box.Leaf || box.Mark.Y != box.Y {
 		return
 	}
+
 	role := theme.Border
 	switch {
 	case i == b.sel:
@@ -184,6 +202,7 @@ func (b *brush) unmarked(i int, box *diagram.Box) {
 	case b.p.way != nil && !b.p.aside(i):
 		role = theme.Link
 	}
+
 	border := b.set.Glyph(diagram.Cell{Arms: diagram.ArmE | diagram.ArmW}, i == b.sel)
 	for x := range 2 {
 		b.put(diagram.Point{X: box.Mark.X + x, Y: box.Y}, border, b.t.Style(role))
@@ -202,6 +221,7 @@ func (b *brush) name(i int, pale bool) cell.Style {
 	case b.p.pic.Boxes[i].Depth == 0:
 		style = b.t.Style(theme.Strong)
 	}
+
 	return style
 }
 
@@ -222,12 +242,14 @@ func (p *Pane) more(g *theme.Glyphs) string {
 			text += d.glyph
 		}
 	}
+
 	return text
 }
 
 // below draws the line below the picture: the filter while it is edited, otherwise facts about the selected box.
 func (p *Pane) below(g *cell.Grid, f pane.Frame) {
 	w, _ := g.Size()
+
 	if p.typing {
 		x := g.Put(0, 0, "/", f.Theme.Style(theme.Strong))
 		at := p.input.Draw(g.Sub(cell.Rect{X: x, W: w - x, H: 1}), f.Theme, "words, !not, state:started, re:^/app")
@@ -236,16 +258,19 @@ func (p *Pane) below(g *cell.Grid, f pane.Frame) {
 		}
 		return
 	}
+
 	if len(p.pic.Boxes) == 0 {
 		g.Put(0, 0, cell.Cut(f.Theme.Translate("No matches. Press Esc to clear the filter."),
 			w, f.Theme.Glyphs().Ellipsis),
 			f.Theme.Style(theme.Warning))
 		return
 	}
+
 	if more := p.more(f.Theme.Glyphs()); more != "" {
 		w -= cell.Width(more) + 1
 		g.Put(w+1, 0, more, f.Theme.Style(theme.Link))
 	}
+
 	putFacts(g.Sub(cell.Rect{W: w, H: 1}), f.Theme, p.facts(f.Theme))
 }
 
@@ -263,9 +288,11 @@ func putFacts(g *cell.Grid, t *theme.Theme, facts []fact) {
 		if x > 0 {
 			x += 2
 		}
+
 		if x >= w {
 			return
 		}
+
 		x = g.Put(x, 0, cell.Cut(part.text, w-x, t.Glyphs().Ellipsis), t.Style(part.role))
 	}
 }
@@ -275,11 +302,13 @@ func (p *Pane) facts(t *theme.Theme) []fact {
 	if p.subject == folded {
 		return p.serviceFacts(t)
 	}
+
 	if p.sel == "" {
 		return []fact{{
 			t.Translate(p.tally()), theme.Muted,
 		}, {t.Translate("arrows select  + - zoom  / filter"), theme.Muted}}
 	}
+
 	out := []fact{{p.sel, theme.Strong}}
 	if s, ok := p.statuses[p.sel]; ok && p.subject == instances {
 		style := pane.InstanceStyle(t, s)
@@ -288,6 +317,7 @@ func (p *Pane) facts(t *theme.Theme) []fact {
 			out = append(out, fact{reason, theme.Muted})
 		}
 	}
+
 	return append(out, p.relations(t, p.sel)...)
 }
 
@@ -296,9 +326,11 @@ func (p *Pane) relations(t *theme.Theme, id string) (out []fact) {
 	if needs := p.neighbours(id, importsFrom); needs != "" {
 		out = append(out, fact{t.Translate("needs %s", needs), theme.Text})
 	}
+
 	if users := p.neighbours(id, exportsTo); users != "" {
 		out = append(out, fact{t.Translate("needed by %s", users), theme.Muted})
 	}
+
 	return out
 }
 
@@ -313,6 +345,7 @@ func (p *Pane) tally() i18n.Text {
 	case shown != n:
 		return i18n.Plural(n, "%[2]d of %[1]d instance", "%[2]d of %[1]d instances", shown)
 	}
+
 	return i18n.Plural(n, "%d instance", "%d instances")
 }
 
@@ -326,26 +359,32 @@ func (p *Pane) Spoken() (lines []i18n.Text) {
 		if n.Shape == diagram.Origin {
 			continue
 		}
+
 		parts := []i18n.Text{i18n.Join(": ", i18n.Raw(n.ID), p.word(n.ID))}
 		if p.subject == folded {
 			parts = p.spokenService(n)
 		} else if s, ok := p.state(n.ID); ok {
 			parts = append(parts, present.RolloutTag(s))
 		}
+
 		if needs := p.neighbours(n.ID, importsFrom); needs != "" {
 			parts = append(parts, i18n.Textf("needs %s", needs))
 		}
+
 		if users := p.neighbours(n.ID, exportsTo); users != "" {
 			parts = append(parts, i18n.Textf("needed by %s", users))
 		}
+
 		lines = append(lines, i18n.Join("; ", parts...))
 	}
+
 	return lines
 }
 
 // neighbours lists the boxes at the other end of a box's edges, without duplicates.
 func (p *Pane) neighbours(id string, ends func(diagram.Edge) (here, there string)) string {
 	const limit = 3
+
 	var out []string
 	seen := map[string]bool{}
 	for _, e := range p.graph.Edges {
@@ -358,9 +397,11 @@ func (p *Pane) neighbours(id string, ends func(diagram.Edge) (here, there string
 			out = append(out, there)
 		}
 	}
+
 	if more := len(out) - limit; more > 0 {
 		out = append(out[:limit], fmt.Sprintf("%d more", more))
 	}
+
 	return strings.Join(out, ", ")
 }
 
@@ -372,6 +413,7 @@ func (p *Pane) state(id string) (manager.Status, bool) {
 	if p.subject == folded {
 		return mostUrgent(p.statesOf(id))
 	}
+
 	s, ok := p.statuses[id]
 	return s, ok
 }

@@ -16,6 +16,7 @@ func (p *Pane) declarationActions() []pane.Action {
 		add = "Allow another component on it"
 		remove = "delete the component in its file; press Enter to go there"
 	}
+
 	return []pane.Action{
 		{ID: "topology.add", Key: "a", Title: add, Off: p.fruitless(), Do: p.add},
 		{ID: "topology.import", Key: "m", Title: "Add an import", Off: p.content(), Do: p.imports},
@@ -31,6 +32,7 @@ func (p *Pane) component() *model.Component {
 	if p.app == nil {
 		return nil
 	}
+
 	name := p.sel
 	if p.subject != types {
 		in := model.Find(p.app.Instances, p.sel)
@@ -39,6 +41,7 @@ func (p *Pane) component() *model.Component {
 		}
 		name = in.Component
 	}
+
 	return p.app.Graph.Component(name)
 }
 
@@ -56,6 +59,7 @@ func (p *Pane) fruitless() i18n.Text {
 	case len(refactor.Guests(p.app.Graph, p.component())) == 0:
 		return "no other component could run on it"
 	}
+
 	return ""
 }
 
@@ -68,6 +72,7 @@ func (p *Pane) content() i18n.Text {
 	case len(refactor.Importables(p.app.Graph, t)) == 0:
 		return "it already imports everything that others export"
 	}
+
 	return ""
 }
 
@@ -76,6 +81,7 @@ func (p *Pane) add() []pane.Intent {
 	if p.subject == types {
 		return p.addGuest()
 	}
+
 	var options []pane.Option
 	offer := func(title, detail i18n.Text, do func() []pane.Intent) {
 		options = append(options, pane.Option{Title: title, Detail: detail, Do: do})
@@ -87,15 +93,19 @@ func (p *Pane) add() []pane.Intent {
 			})
 		}
 	}
+
 	for _, c := range p.app.Graph.Roots() {
 		offer(i18n.Raw(c.Name), "a root instance", func() []pane.Intent { return p.addTo("", c.Name) })
 	}
+
 	if p.noText() == "" {
 		offer(i18n.Textf("Copy of %s", p.sel), "with everything on it", p.addCopy)
 	}
+
 	if len(options) == 1 {
 		return options[0].Do()
 	}
+
 	return []pane.Intent{pane.Pick{Title: "Add an instance", Options: options}}
 }
 
@@ -123,6 +133,7 @@ func (p *Pane) named(title i18n.Text, parent, request string, do func(name strin
 		return p.knows(parent+"/"+name) ||
 			refactor.Taken(p.result, parent, name)
 	})
+
 	return []pane.Intent{
 		pane.Ask{Title: title, Hint: "name of the new instance", Text: name, Then: func(name string) []pane.Intent {
 			return []pane.Intent{do(strings.TrimSpace(name))}
@@ -140,6 +151,7 @@ func (p *Pane) addGuest() []pane.Intent {
 			return []pane.Intent{pane.Enlists{Component: t.Name, List: "children", Entry: c.Name}}
 		}})
 	}
+
 	return []pane.Intent{pane.Pick{Title: i18n.Textf("Which component can also run on %s?", t.Name), Options: options}}
 }
 
@@ -156,6 +168,7 @@ func (p *Pane) imports() []pane.Intent {
 			},
 		})
 	}
+
 	return []pane.Intent{pane.Pick{Title: i18n.Textf("What should %s also import?", t.Name), Options: options}}
 }
 

@@ -30,6 +30,7 @@ func parseFilter(text string) filter {
 		w.text, w.not = strings.CutPrefix(w.text, "!")
 		w.text, w.state = strings.CutPrefix(w.text, "state:")
 		f.live = f.live || w.state
+
 		if expr, ok := strings.CutPrefix(strings.TrimPrefix(field, "!"), "re:"); ok {
 			re, err := regexp.Compile(expr)
 			if err != nil {
@@ -37,8 +38,10 @@ func parseFilter(text string) filter {
 			}
 			w.re = re
 		}
+
 		f.words = append(f.words, w)
 	}
+
 	return f
 }
 
@@ -59,10 +62,12 @@ func (w word) match(n diagram.Node, state string) bool {
 	case w.state:
 		return strings.HasPrefix(strings.ReplaceAll(state, " ", "-"), w.text)
 	}
+
 	for _, text := range []string{n.ID, n.Name, n.Kind} {
 		if strings.Contains(strings.ToLower(text), w.text) {
 			return true
 		}
 	}
+
 	return false
 }

@@ -22,9 +22,11 @@ func (p *Pane) serviceAt(x, y int) *services.Service {
 	if p.pic == nil || y >= p.sight() {
 		return nil
 	}
+
 	if i := p.pic.At(x+p.at.X, y+p.at.Y); i >= 0 {
 		return p.serviceOf(p.pic.Boxes[i].ID)
 	}
+
 	return nil
 }
 
@@ -60,6 +62,7 @@ func (p *Pane) unfolds() func(path string) bool {
 	for _, c := range p.fold.Copies[p.unfolded] {
 		machines[cmp.Or(c.Machine, c.Path)] = true
 	}
+
 	return func(path string) bool {
 		for path != "" && !machines[path] {
 			path = model.Parent(path)
@@ -83,6 +86,7 @@ func (p *Pane) escape() pane.Action {
 	default:
 		a.Off = "everything is shown"
 	}
+
 	return a
 }
 
@@ -107,6 +111,7 @@ func (p *Pane) click(at diagram.Point) []pane.Intent {
 			p.unfold()
 		}
 	}
+
 	return intents
 }
 
@@ -126,6 +131,7 @@ func urgency(s *manager.Status) int {
 	case explain.Needs(*s) != message.UpToDate, len(s.UsesUnreachable) > 0:
 		return 1
 	}
+
 	return 0
 }
 
@@ -138,6 +144,7 @@ func mostUrgent(list []manager.Status) (s manager.Status, ok bool) {
 			maximum = u
 		}
 	}
+
 	return s, maximum >= 0
 }
 
@@ -150,12 +157,14 @@ func (p *Pane) stateOfCopy(c services.Copy) (manager.Status, bool) {
 			return machine, ok
 		}
 	}
+
 	for _, path := range c.Parts {
 		if part, runs := p.statuses[path]; runs &&
 			(!part.Job || explain.Failing(part)) && urgency(&part) > urgency(&s) {
 			s = part
 		}
 	}
+
 	return s, ok
 }
 
@@ -165,15 +174,18 @@ func (p *Pane) statesOf(id string) []manager.Status {
 	if known || p.view == nil {
 		return list
 	}
+
 	list = make([]manager.Status, 0, len(p.fold.Copies[id]))
 	for _, c := range p.fold.Copies[id] {
 		if s, ok := p.stateOfCopy(c); ok {
 			list = append(list, s)
 		}
 	}
+
 	if p.states == nil {
 		p.states = map[string][]manager.Status{}
 	}
+
 	p.states[id] = list
 	return list
 }
@@ -183,9 +195,11 @@ func (p *Pane) speaker(id string) string {
 	if s, ok := p.state(id); ok && urgency(&s) > 0 && p.node(s.Path) == id {
 		return s.Path
 	}
+
 	if copies := p.fold.Copies[id]; len(copies) > 0 {
 		return copies[0].Path
 	}
+
 	return ""
 }
 
@@ -196,5 +210,6 @@ func (p *Pane) serviceActions() []pane.Action {
 	if len(p.graph.Nodes) == 0 {
 		open.Off = "there is nothing to draw"
 	}
+
 	return append([]pane.Action{target.OrCause(open)}, target.Actions("topology")...)
 }

@@ -21,12 +21,14 @@ func (p *Pane) foldedGraph() diagram.Graph {
 	if len(p.drawn.Present) > 0 {
 		g = p.fold.WithStates()
 	}
+
 	tags := map[string][]string{}
 	for _, i := range p.drawn.Present {
 		if id := p.fold.NodeOf[i.Path]; i.Tag != "" && !slices.Contains(tags[id], i.Tag) {
 			tags[id] = append(tags[id], i.Tag)
 		}
 	}
+
 	for i := range g.Nodes {
 		n := &g.Nodes[i]
 		for _, b := range []diagram.Badge{
@@ -37,6 +39,7 @@ func (p *Pane) foldedGraph() diagram.Graph {
 			}
 		}
 	}
+
 	return g
 }
 
@@ -111,6 +114,7 @@ func (b *brush) badge(box int, t diagram.Text) {
 	case box == b.sel:
 		role = theme.BorderFocused
 	}
+
 	b.put(t.Point, t.Text, b.t.Style(role))
 }
 
@@ -132,6 +136,7 @@ func sharesOf(list []manager.Status) (shares []share) {
 		}
 		shares[k].n++
 	}
+
 	slices.SortStableFunc(shares, func(a, b share) int { return cmp.Compare(b.urgency, a.urgency) })
 	return shares
 }
@@ -141,6 +146,7 @@ func sample(list []manager.Status, n int) (shown []manager.Status) {
 	if len(list) <= n {
 		return list
 	}
+
 	shares := sharesOf(list)
 	for k, s := range shares[:min(len(shares), n)] {
 		later := len(shares) - 1 - k
@@ -148,10 +154,12 @@ func sample(list []manager.Status, n int) (shown []manager.Status) {
 		if later > 0 {
 			count = min(count, s.n*n/len(list))
 		}
+
 		for range max(count, 1) {
 			shown = append(shown, *s.first)
 		}
 	}
+
 	slices.Reverse(shown)
 	return shown
 }
@@ -164,12 +172,15 @@ func (p *Pane) serviceFacts(t *theme.Theme) []fact {
 		tally := i18n.Plural(n, "%d service", "%d services")
 		return []fact{{t.Translate(tally), theme.Muted}, {t.Translate("arrows select  Enter unfolds"), theme.Muted}}
 	}
+
 	out := []fact{{id, theme.Strong}}
 	mark := p.marks[id]
 	states := p.statesOf(id)
+
 	if p.remarkLines(t) != nil {
 		mark = pane.Mark{}
 	}
+
 	if shares := sharesOf(states); len(shares) > 0 && (shares[0].urgency > 0 || mark.Text == "") {
 		for _, s := range shares {
 			style := pane.InstanceStyle(t, *s.first)
@@ -178,16 +189,20 @@ func (p *Pane) serviceFacts(t *theme.Theme) []fact {
 			}
 			out = append(out, fact{style.Glyph + " " + style.Word, style.Role})
 		}
+
 		if reason := pane.Reason(t, p.view.Present(), *shares[0].first); reason != "" {
 			out = slices.Insert(out, 2, fact{reason, theme.Muted})
 		}
 	}
+
 	if missing := p.missing(id); missing != "" {
 		out = append(out, fact{t.Translate(missing), theme.Severe})
 	}
+
 	if mark.Text != "" {
 		out = append(out, fact{t.Translate(mark.Text), roleOf(mark)})
 	}
+
 	return append(out, p.relations(t, id)...)
 }
 
@@ -208,6 +223,7 @@ func (p *Pane) spokenService(n diagram.Node) []i18n.Text {
 			name += " " + strings.Replace(b.Text, "×", "x", 1)
 		}
 	}
+
 	var words []i18n.Text
 	for _, s := range sharesOf(states) {
 		word := explain.Word(*s.first)
@@ -216,5 +232,6 @@ func (p *Pane) spokenService(n diagram.Node) []i18n.Text {
 		}
 		words = append(words, word)
 	}
+
 	return []i18n.Text{i18n.Join(": ", i18n.Raw(name), i18n.Join(", ", words...)), p.missing(n.ID), p.marks[n.ID].Text}
 }

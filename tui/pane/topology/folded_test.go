@@ -17,12 +17,14 @@ import (
 func foldedRun(t *testing.T) *driver {
 	d := drive(t, 70, 20)
 	d.keys("esc")
+
 	v := running(d.p.app)
 	for i, s := range v.Statuses {
 		if s.Path == "/app2/tomcat/guestbook" {
 			v.Statuses[i].State = lifecycle.Unresolved
 		}
 	}
+
 	d.send(pane.Running{View: v}, pane.Selected{Instance: "/app1"})
 	return d
 }
@@ -61,6 +63,7 @@ func TestOnlyAQuickSecondClickUnfolds(t *testing.T) {
 		click := tea.Mouse{X: at.X - d.p.at.X, Y: at.Y - d.p.at.Y, Button: tea.MouseLeft}
 		d.send(tea.MouseClickMsg(click), tea.MouseReleaseMsg(click))
 	}
+
 	d.expect("app1")
 }
 
@@ -70,12 +73,15 @@ func TestKeysOfInstancesOnAService(t *testing.T) {
 	if d.out[0] != (pane.Explain{Path: "/app2/tomcat/guestbook"}) {
 		t.Errorf("w: %+v", d.out)
 	}
+
 	d.keys("t")
+
 	stop := func(path string) manager.Op { return manager.Request{Path: path, State: lifecycle.DeployedStopped} }
 	all := []manager.Op{stop("/app1/tomcat"), stop("/app2/tomcat")}
 	if !reflect.DeepEqual(d.out[0], pane.OperateAll{Ops: all}) {
 		t.Errorf("two copies: %+v", d.out)
 	}
+
 	d.keys("down t")
 	if !reflect.DeepEqual(d.out[0], pane.Operate{Op: stop("/back/mysql")}) {
 		t.Errorf("one copy: %+v", d.out)
@@ -85,6 +91,7 @@ func TestKeysOfInstancesOnAService(t *testing.T) {
 func TestAMarkMovesNothing(t *testing.T) {
 	d := foldedRun(t)
 	d.screen()
+
 	before := d.p.pic.Boxes[d.p.box()].Rect
 	d.send(pane.Marks{"tomcat": {Sign: "!", Text: "it may break"}})
 	d.expect("●◇ !", "it may break")
@@ -120,6 +127,7 @@ func TestAStartLeavesTheJobsOnAServiceAlone(t *testing.T) {
 			v.Statuses[i].Job = s.Component == "GuestBook"
 		}
 	}
+
 	d.send(pane.Running{View: v})
 	want := pane.Operate{Op: manager.Request{Path: "/app1/tomcat", State: lifecycle.DeployedStarted}}
 	d.keys("s")

@@ -19,10 +19,12 @@ func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
 		p.typed(msg)
 		return nil
 	}
+
 	key := msg.String()
 	if other, ok := alias[key]; ok {
 		key = other
 	}
+
 	intents, _ := pane.Press(p.Actions(), key)
 	return intents
 }
@@ -53,11 +55,13 @@ func (p *Pane) step(side diagram.Side) []pane.Intent {
 	if i < 0 {
 		return p.selectBox(0)
 	}
+
 	next := p.pic.Next(i, side)
 	if next < 0 {
 		p.pan(side, 2) // no box in this direction: scroll to show it
 		return nil
 	}
+
 	return p.selectBox(next)
 }
 
@@ -66,11 +70,13 @@ func (p *Pane) turn(by int) []pane.Intent {
 	if p.pic == nil || len(p.pic.Boxes) == 0 {
 		return nil
 	}
+
 	i := p.box()
 	n := len(p.pic.Boxes)
 	if i < 0 && by < 0 {
 		i = 0
 	}
+
 	return p.selectBox((i + by + n) % n)
 }
 
@@ -79,16 +85,21 @@ func (p *Pane) selectBox(i int) []pane.Intent {
 	if p.pic == nil || i < 0 || i >= len(p.pic.Boxes) {
 		return nil
 	}
+
 	p.sel = p.pic.Boxes[i].ID
 	p.wanted = ""
+
 	if p.subject == folded {
 		p.sel = p.speaker(p.sel)
 	}
+
 	p.light()
 	p.reveal()
+
 	if p.subject == types {
 		return []pane.Intent{pane.Select{Type: p.sel}}
 	}
+
 	return []pane.Intent{pane.Select{Instance: p.sel}}
 }
 
@@ -98,6 +109,7 @@ func (p *Pane) reveal() {
 	if i < 0 || p.w <= 0 || p.h <= 0 {
 		return
 	}
+
 	b := p.pic.Boxes[i]
 	p.at.X = nearest(p.at.X, p.w, b.X, b.W)
 	p.at.Y = nearest(p.at.Y, p.sight(), b.Y, b.H)
@@ -124,6 +136,7 @@ func (p *Pane) pan(side diagram.Side, n int) {
 	default:
 		p.at.X += 2 * n
 	}
+
 	p.clamp()
 }
 
@@ -148,14 +161,18 @@ func (p *Pane) mouse(msg tea.MouseMsg) []pane.Intent {
 	switch msg := msg.(type) {
 	case tea.MouseWheelMsg:
 		p.wheel(msg)
+
 	case tea.MouseClickMsg:
 		if at.Button != tea.MouseLeft || p.pic == nil {
 			return nil
 		}
+
 		p.drag = &diagram.Point{X: at.X, Y: at.Y}
+
 		if at.Y < p.sight() {
 			return p.click(diagram.Point{X: at.X, Y: at.Y})
 		}
+
 	case tea.MouseMotionMsg:
 		if p.drag != nil {
 			p.at.X += p.drag.X - at.X
@@ -163,9 +180,11 @@ func (p *Pane) mouse(msg tea.MouseMsg) []pane.Intent {
 			*p.drag = diagram.Point{X: at.X, Y: at.Y}
 			p.clamp()
 		}
+
 	case tea.MouseReleaseMsg:
 		p.drag = nil
 	}
+
 	return nil
 }
 
@@ -191,12 +210,14 @@ func (p *Pane) zoomTo(z diagram.Zoom) {
 	if z > diagram.Details {
 		return
 	}
+
 	if p.subject == folded {
 		p.turnTo(instances)
 		if z > p.zoom {
 			return
 		}
 	}
+
 	p.zoom = z
 	p.stale = true
 	p.refresh()

@@ -32,12 +32,15 @@ func (p *Pane) send(before, after *live.View) {
 		p.messages = nil
 		return
 	}
+
 	if before == after {
 		return
 	}
+
 	for _, m := range live.Deliveries(before.Statuses, after.Statuses) {
 		p.messages = append(p.messages, passing{Delivery: m})
 	}
+
 	if more := len(p.messages) - crowd; more > 0 {
 		p.messages = append(p.messages[:0:0], p.messages[more:]...)
 	}
@@ -58,6 +61,7 @@ func (p *Pane) Pass(d time.Duration) {
 			left = append(left, m)
 		}
 	}
+
 	p.messages = left
 }
 
@@ -73,19 +77,23 @@ func (p *Pane) route(m *passing) []diagram.Point {
 	if m.pic == p.pic {
 		return m.way
 	}
+
 	m.pic = p.pic
 	m.way = nil
+
 	from := p.boxOf(m.From)
 	to := p.boxOf(m.To)
 	if from < 0 || to < 0 || from == to {
 		return nil
 	}
+
 	for i := range p.pic.Wires {
 		w := &p.pic.Wires[i]
 		for _, a := range w.Ends {
 			if a.Box != from || !a.Exports {
 				continue
 			}
+
 			for _, b := range w.Ends {
 				if b.Box == to && b.Imports {
 					m.way = w.Trace(a, b)
@@ -94,6 +102,7 @@ func (p *Pane) route(m *passing) []diagram.Point {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -105,21 +114,25 @@ func (b *brush) messages() {
 		if len(way) == 0 {
 			continue
 		}
+
 		sign := b.t.Glyphs().Started
 		role := theme.Good
 		if m.Gone {
 			sign = b.t.Glyphs().NotDeployed
 			role = theme.Warning
 		}
+
 		at := len(way) - 1
 		from := 0
 		if !b.p.still {
 			at = min(at, int(int64(len(way))*int64(m.age)/int64(travelTime)))
 			from = max(0, at-tail)
 		}
+
 		for _, c := range way[from:at] {
 			b.relight(c, role)
 		}
+
 		if i := b.p.pic.At(way[at].X, way[at].Y); i < 0 || !b.p.pic.Boxes[i].Bare {
 			b.g.Fill(b.cell(way[at]), sign, b.t.Style(role)) // in place of the wire, or of another message
 		}

@@ -20,6 +20,7 @@ func heard(d *driver, t *trace.Trace, of bool) *live.View {
 			v.Statuses[i].Imports = []manager.Import{{Prefix: "MySQL", Path: "/back/mysql"}}
 		}
 	}
+
 	return v
 }
 
@@ -32,6 +33,7 @@ func changed(a, b string) int {
 			n++
 		}
 	}
+
 	return n
 }
 
@@ -44,18 +46,21 @@ func TestAMessageTravels(t *testing.T) {
 		d.send(pane.Running{View: heard(d, story, false)})
 		quiet := d.screen()
 		d.send(pane.Running{View: heard(d, story, true)})
+
 		places := map[string]bool{}
 		for n := 0; d.p.Moving(); n++ {
 			frame := d.screen()
 			if got := changed(quiet, frame); got != 1 {
 				t.Fatalf("still %v, frame %d: %d cells changed, want the message alone\n%s", still, n, got, frame)
 			}
+
 			places[frame] = true
 			d.p.Pass(33 * time.Millisecond)
 			if n > 100 {
 				t.Fatal("it never arrives")
 			}
 		}
+
 		if len(places) == 1 != still {
 			t.Errorf("still %v: the message was seen in %d places", still, len(places))
 		}
@@ -72,12 +77,15 @@ func TestNoMessageWithoutAWay(t *testing.T) {
 	if d.p.Moving() {
 		t.Error("the difference of two runs travels")
 	}
+
 	story := &trace.Trace{}
 	d.send(pane.Running{View: heard(d, story, true)})
 	d.keys("/")
+
 	for _, r := range "haproxy" {
 		d.keys(string(r))
 	}
+
 	before := d.screen()
 	d.send(pane.Running{View: heard(d, story, false)})
 	if !d.p.Moving() || strings.TrimSpace(before) != strings.TrimSpace(d.screen()) {

@@ -14,6 +14,7 @@ import (
 func (p *Pane) save() []pane.Intent {
 	g := p.show()
 	zoom := p.zoom
+
 	flat := p.subject == folded
 	if flat { // a document has no states
 		shown := map[string]bool{}
@@ -22,9 +23,12 @@ func (p *Pane) save() []pane.Intent {
 		}
 		g = p.fold.Graph.Keep(func(n diagram.Node) bool { return shown[n.ID] })
 	}
+
 	title := cmp.Or(p.app.Descriptor.DisplayName, p.app.Descriptor.Name)
 	return []pane.Intent{pane.Ask{
-		Title: "Save the picture", Hint: "format from the extension: .svg .png .dot .mmd .txt", Text: "topology.svg",
+		Title: "Save the picture",
+		Hint:  "format from the extension: .svg .png .dot .mmd .txt",
+		Text:  "topology.svg",
 		Then: func(file string) []pane.Intent {
 			write, err := export.ForFile(file)
 			if err != nil {

@@ -93,6 +93,7 @@ func (p *Pane) State() i18n.Text {
 		map[subject]i18n.Text{instances: "instances", types: "components", folded: "services"}[p.subject],
 		map[diagram.Zoom]i18n.Text{diagram.Machines: "machines only", diagram.Details: "with details"}[p.zoom],
 	}
+
 	if p.unfolded != "" {
 		parts[0] = i18n.Textf("machines of %s", p.unfolded)
 	}
@@ -105,6 +106,7 @@ func (p *Pane) State() i18n.Text {
 	if p.way != nil {
 		parts = append(parts, i18n.Textf("how %s depends on %s", p.way.from, p.way.to))
 	}
+
 	return i18n.Join(", ", parts...)
 }
 
@@ -133,6 +135,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case tea.MouseMsg:
 		return p.pointer(msg)
 	}
+
 	return nil
 }
 
@@ -147,13 +150,16 @@ func (p *Pane) SetRun(v *live.View) {
 	p.send(p.view, v)
 	p.view = v
 	p.states = nil
+
 	p.statuses = map[string]manager.Status{}
 	if v != nil {
 		for _, s := range v.Statuses {
 			p.statuses[s.Path] = s
 		}
 	}
+
 	p.refresh()
+
 	if p.filter.live && p.filter.text != "" {
 		p.stale = true
 	}
@@ -164,12 +170,14 @@ func (p *Pane) refresh() {
 	if p.app == nil {
 		return
 	}
+
 	if !p.chosen {
 		p.subject = folded
 		if len(p.app.Instances) == 0 && len(p.statuses) == 0 && pane.HasSoftware(p.app) {
 			p.subject = types
 		}
 	}
+
 	key := scene.Key{App: p.app, Types: p.subject == types, Bare: p.zoom != diagram.Details}
 	if p.view != nil && p.subject != types {
 		for _, s := range p.view.Statuses {
@@ -178,29 +186,36 @@ func (p *Pane) refresh() {
 			key.Present = append(key.Present, present)
 		}
 	}
+
 	if key.Equal(p.drawn) && p.fold.Shows(p.app) {
 		return
 	}
+
 	p.drawn, p.fold, p.states = key, key.Fold(p.theme.TranslatePlain), nil
 	p.services = p.fold.Services
+
 	if p.subject == folded {
 		p.setGraph(p.foldedGraph())
 	} else {
 		p.setGraph(key.GraphIn(p.theme.TranslatePlain))
 	}
+
 	if p.unfolded != "" && p.fold.Copies[p.unfolded] == nil {
 		p.unfolded = p.fold.NodeOf[p.sel]
 		p.stale = true
 	}
+
 	if p.sel != "" && !p.knows(p.sel) {
 		// the box may return, for example after undo or when a name is complete
 		p.wanted = cmp.Or(p.wanted, p.sel)
 		p.sel = ""
 	}
+
 	if p.wanted != "" && p.knows(p.wanted) {
 		p.sel = p.wanted
 		p.wanted = ""
 	}
+
 	if p.focus != "" && !p.knows(p.focus) {
 		p.focus = ""
 	}
@@ -245,20 +260,26 @@ func (p *Pane) follow(s pane.Selected) {
 			}
 		}
 	}
+
 	if p.subject == folded && id == "" {
 		id = p.instanceOf(s.Type)
 	}
+
 	switch {
 	case id == "" || id == p.sel:
+
 	case !p.knows(id):
 		p.wanted = id
+
 	default:
 		p.sel = id
 		p.wanted = ""
+
 		if p.unfolded != "" && !p.unfolds()(id) {
 			p.unfolded = p.fold.NodeOf[id]
 			p.stale = true
 		}
+
 		p.light()
 		p.reveal()
 	}
@@ -273,9 +294,11 @@ func (p *Pane) show() diagram.Graph {
 		shown := p.unfolds()
 		g = g.Keep(func(n diagram.Node) bool { return shown(n.ID) })
 	}
+
 	if p.filter.text != "" {
 		g = g.Keep(func(n diagram.Node) bool { return p.filter.match(n, p.word(n.ID).String()) })
 	}
+
 	return g
 }
 
@@ -293,21 +316,26 @@ func (p *Pane) layout(w, h, foot int) {
 		}
 		return
 	}
+
 	old := p.pic
 	was := p.corner()
 	p.w = w
 	p.h = h
 	p.foot = foot
+
 	if p.subject == folded {
 		p.pic = overview.Layout(p.show(), w, h-foot)
 	} else {
 		p.pic = diagram.Layout(p.show(), diagram.Options{Width: w, Height: h, Zoom: p.zoom}, p.pic)
 	}
+
 	p.stale = false
+
 	if is := p.corner(); old != nil && was != nil && is != nil {
 		p.at.X += is.X - was.X
 		p.at.Y += is.Y - was.Y
 	}
+
 	p.light()
 	p.reveal()
 	p.clamp()
@@ -330,9 +358,11 @@ func (p *Pane) boxOf(id string) int {
 	if p.pic == nil || id == "" {
 		return -1
 	}
+
 	if i, ok := p.pic.Find(p.node(id)); ok {
 		return i
 	}
+
 	for i := range p.pic.Boxes {
 		for _, inner := range p.pic.Boxes[i].Hidden {
 			if inner == id {
@@ -340,20 +370,24 @@ func (p *Pane) boxOf(id string) int {
 			}
 		}
 	}
+
 	return -1
 }
 
 // light computes the cells of the wires between the selected box, including its contents, and its neighbours.
 func (p *Pane) light() {
 	p.lit = map[diagram.Point]bool{}
+
 	if p.way != nil && p.pic != nil {
 		p.lightWay()
 		return
 	}
+
 	i := p.box()
 	if i < 0 {
 		return
 	}
+
 	for k := range p.pic.Wires {
 		for _, c := range p.pic.Wires[k].From(func(box int) bool { return p.pic.Holds(i, box) }) {
 			p.lit[c] = true

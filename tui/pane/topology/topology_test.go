@@ -66,6 +66,7 @@ func press(name string) tea.KeyPressMsg {
 		k.Mod = tea.ModShift
 		name = rest
 	}
+
 	switch name {
 	case "tab":
 		k.Code = tea.KeyTab
@@ -87,6 +88,7 @@ func press(name string) tea.KeyPressMsg {
 			k.Text = name
 		}
 	}
+
 	return tea.KeyPressMsg(k)
 }
 
@@ -117,6 +119,7 @@ func run(app *model.Application) *live.View {
 		"/back":                  lifecycle.DeployedStarted,
 		"/back/mysql":            lifecycle.DeployedStarted,
 	}
+
 	v := &live.View{App: app, Reasons: map[string]i18n.Text{"/front/haproxy": "waits for Tomcat"}}
 	for path, i := range model.Walk(app.Instances) {
 		c := app.Graph.Component(i.Component)
@@ -127,6 +130,7 @@ func run(app *model.Application) *live.View {
 			State:     states[path],
 		})
 	}
+
 	return v
 }
 
@@ -173,6 +177,7 @@ func TestEmptyStatesSayWhyAndWhatToDo(t *testing.T) {
 	if got := d.screen(); !strings.Contains(got, "No application is open.") {
 		t.Errorf("without application: %q", got)
 	}
+
 	vm := &model.Component{Name: "VM", Installer: model.Ref{Name: "target"}}
 	for _, tt := range []struct {
 		app  *model.Application
@@ -214,6 +219,7 @@ func TestArrowsGoToTheNearestBox(t *testing.T) {
 	if want := (pane.Select{Instance: "/front/haproxy"}); len(d.out) != 1 || d.out[0] != want {
 		t.Errorf("intents: %v, want %v", d.out, want)
 	}
+
 	for _, step := range []struct{ key, want string }{
 		{
 			"right", "/app2",
@@ -233,9 +239,11 @@ func TestTabVisitsEveryBoxOnce(t *testing.T) {
 		d.keys("tab")
 		seen[d.p.sel] = true
 	}
+
 	if len(seen) != len(d.p.graph.Nodes) {
 		t.Errorf("%d boxes visited, of %d", len(seen), len(d.p.graph.Nodes))
 	}
+
 	last := d.p.sel
 	d.keys("tab shift+tab")
 	d.wantSelected(last)
@@ -248,10 +256,12 @@ func TestTheSelectedBoxIsInSight(t *testing.T) {
 			for _, keys := range []string{"", "+", "-", "-", "0", "f", "f"} {
 				d.send(pane.Selected{Instance: path})
 				d.keys(keys)
+
 				box := d.p.box()
 				if box < 0 {
 					t.Fatalf("%v: %s is not in the picture", size, path)
 				}
+
 				name := d.p.pic.Boxes[box].Texts[0]
 				if !(cell.Rect{X: d.p.at.X, Y: d.p.at.Y, W: d.p.w, H: d.p.h}).Contains(name.X, name.Y) {
 					t.Errorf("%v: name of %s at %v is out of sight from %v", size, path, name.Point, d.p.at)
@@ -265,17 +275,21 @@ func TestOpenShowsTheDeclaration(t *testing.T) {
 	d := drive(t, 80, 24)
 	d.send(pane.Selected{Instance: "/back/mysql"})
 	d.keys("enter")
+
 	open, ok := d.out[0].(pane.Open)
 	if !ok || open.File != "instances/main.instances" {
 		t.Fatalf("intents: %#v", d.out)
 	}
+
 	if text := lamp(t).Files[open.File].Text; open.Span.Of(text) != "MySQL" {
 		t.Errorf("span: %q", open.Span.Of(text))
 	}
+
 	d.keys("c enter")
 	if open, ok := d.out[0].(pane.Open); !ok || open.File != "graph/tiers/database.graph" {
 		t.Errorf("intents for the type: %#v", d.out)
 	}
+
 	if d.p.sel != "MySQL" {
 		t.Errorf("the component of the instance is not selected, but %q", d.p.sel)
 	}
@@ -288,7 +302,9 @@ func TestRequestsInARun(t *testing.T) {
 	if progress, ok := d.out[0].(pane.ShowStatus); !ok || !strings.Contains(progress.Text.String(), "F5") {
 		t.Errorf("without a run: %#v", d.out)
 	}
+
 	d.send(pane.Running{View: run(d.p.app)})
+
 	for key, want := range map[string]pane.Intent{
 		"s": pane.Operate{Op: manager.Request{Path: "/app1/tomcat", State: lifecycle.DeployedStarted}},
 		"t": pane.Operate{Op: manager.Request{Path: "/app1/tomcat", State: lifecycle.DeployedStopped}},
@@ -299,6 +315,7 @@ func TestRequestsInARun(t *testing.T) {
 			t.Errorf("%s: %#v, want %#v", key, d.out, want)
 		}
 	}
+
 	d.send(pane.Selected{Instance: "/back/mysql"})
 	d.keys("s")
 	if progress, ok := d.out[0].(pane.ShowStatus); !ok || !strings.Contains(progress.Text.String(), "it is started") {
@@ -309,6 +326,7 @@ func TestRequestsInARun(t *testing.T) {
 func TestFilterAndFocus(t *testing.T) {
 	d := drive(t, 80, 24)
 	d.send(pane.Running{View: run(d.p.app)})
+
 	visible := func() int { return len(d.p.pic.Boxes) }
 	for _, tt := range []struct {
 		filter string
@@ -322,20 +340,25 @@ func TestFilterAndFocus(t *testing.T) {
 		for _, r := range tt.filter {
 			d.send(press(string(r)))
 		}
+
 		d.screen()
 		if got := visible(); got != tt.want {
 			t.Errorf("filter %q shows %d boxes, want %d\n%s", tt.filter, got, tt.want, d.screen())
 		}
+
 		d.keys("enter esc")
 	}
+
 	if visible() != 10 {
 		t.Errorf("after esc %d boxes are shown", visible())
 	}
+
 	d.send(pane.Selected{Instance: "/back/mysql"})
 	d.keys("f")
 	if got := visible(); got != 8 {
 		t.Errorf("around mysql: %d boxes, want 8 (no balancer, but its machine is gone too)\n%s", got, d.screen())
 	}
+
 	d.keys("f")
 	if visible() != 10 {
 		t.Errorf("f again shows %d boxes", visible())
@@ -349,15 +372,18 @@ func TestWayIsInSight(t *testing.T) {
 		d := drive(t, size[0], size[1])
 		d.send(pane.Selected{Instance: "/app2/tomcat/guestbook"})
 		d.keys("r")
+
 		for _, o := range d.out[0].(pane.Pick).Options {
 			if o.Title.String() == "/back" {
 				o.Do()
 			}
 		}
+
 		if got := d.screen(); !strings.Contains(got, "imports MySQL from /back/mysql") ||
 			!strings.Contains(got, "runs on /back") {
 			t.Errorf("%v: the way is not told:\n%s", size, got)
 		}
+
 		for i, on := range d.p.on {
 			b := d.p.pic.Boxes[i]
 			if name := b.Texts[0]; on &&
@@ -365,6 +391,7 @@ func TestWayIsInSight(t *testing.T) {
 				t.Errorf("%v: %s is out of sight\n%s", size, b.ID, d.screen())
 			}
 		}
+
 		d.wantSelected("/app2/tomcat/guestbook")
 		d.keys("esc")
 		if d.p.way != nil || strings.Contains(d.screen(), "depends on") {
@@ -381,15 +408,18 @@ func TestMouse(t *testing.T) {
 	y := at.Y - d.p.at.Y
 	d.send(tea.MouseClickMsg{X: x, Y: y, Button: tea.MouseLeft})
 	d.wantSelected("/front/haproxy")
+
 	before := d.p.at
 	d.send(tea.MouseMotionMsg{X: x, Y: y - 2, Button: tea.MouseLeft}, tea.MouseReleaseMsg{X: x, Y: y - 2})
 	if d.p.at.Y != before.Y+2 {
 		t.Errorf("dragged by 2: %v to %v", before, d.p.at)
 	}
+
 	d.send(tea.MouseMotionMsg{X: x, Y: y - 6})
 	if d.p.at.Y != before.Y+2 {
 		t.Error("the picture moved without a button")
 	}
+
 	d.send(tea.MouseWheelMsg{Button: tea.MouseWheelDown})
 	if d.p.at.Y != before.Y+5 {
 		t.Errorf("wheel: %v", d.p.at)
@@ -401,22 +431,26 @@ func TestPictureStaysWhenTheModelChangesALittle(t *testing.T) {
 	d.send(pane.Selected{Instance: "/back/mysql"})
 	d.screen()
 	old := d.p.pic
+
 	app := *d.p.app
 	app.Instances = append(append([]*model.Instance(nil), app.Instances...), &model.Instance{
 		Name:      "spare",
 		Component: "VM",
 	})
+
 	d.p.SetModel(&app)
 	d.screen()
 	if d.p.pic == old {
 		t.Fatal("the new instance is not drawn")
 	}
+
 	for _, b := range old.Boxes {
 		i, ok := d.p.pic.Find(b.ID)
 		if !ok || d.p.pic.Boxes[i].Rect != b.Rect {
 			t.Errorf("%s moved: %v", b.ID, d.p.pic.Boxes[i].Rect)
 		}
 	}
+
 	d.wantSelected("/back/mysql")
 }
 
@@ -425,6 +459,7 @@ func TestStatesDoNotLayOutAgain(t *testing.T) {
 	v := run(d.p.app)
 	d.send(pane.Running{View: v})
 	d.screen()
+
 	old := d.p.pic
 	d.send(pane.Running{View: run(d.p.app)})
 	d.screen()
@@ -452,19 +487,23 @@ func FuzzKeys(f *testing.F) {
 	f.Add("tab down + enter", 45, 30)
 	f.Add("/ a b esc c - - f f shift+up", 5, 3)
 	f.Add("i c i tab f / ! ( enter 0", 200, 1)
+
 	f.Fuzz(func(t *testing.T, keys string, w, h int) {
 		d := drive(t, min(max(w, 0), 300), min(max(h, 0), 100))
 		d.send(pane.Running{View: run(d.p.app)})
 		d.keys(keys)
+
 		d.send(tea.MouseClickMsg{
 			X:      w % 99,
 			Y:      h % 77,
 			Button: tea.MouseLeft,
 		}, tea.MouseMotionMsg{X: h, Y: w}, pane.Running{})
+
 		if d.p.pic != nil && d.p.sel != "" && !d.p.typing &&
 			d.p.filter.text == "" && d.p.focus == "" && !d.p.knows(d.p.sel) {
 			t.Errorf("%q is selected, which nobody knows", d.p.sel)
 		}
+
 		_ = diagram.Names
 	})
 }

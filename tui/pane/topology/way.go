@@ -23,6 +23,7 @@ func (p *Pane) wayAction() pane.Action {
 	case len(p.graph.Nodes) < 2:
 		off = "there is no other box"
 	}
+
 	return pane.Action{
 		ID:    "topology.way",
 		Key:   "r",
@@ -51,6 +52,7 @@ func (p *Pane) askWay() []pane.Intent {
 			near = append(near, o)
 		}
 	}
+
 	return []pane.Intent{
 		pane.Pick{Title: i18n.Textf("How does %s depend on ...", from), Options: append(near, rest...)},
 	}
@@ -65,16 +67,19 @@ func (p *Pane) showWay(from, to string) []pane.Intent {
 		if steps == nil {
 			return []pane.Intent{pane.ShowStatus{Text: i18n.Textf("neither %s nor %s depends on the other", from, to)}}
 		}
+
 		told = []pane.Intent{
 			pane.ShowStatus{Text: i18n.Textf("%s does not depend on %s; it is the other way round", from, to)},
 		}
 		from, to = to, from
 	}
+
 	p.clear()
 	p.stale = p.stale || p.unfolded != ""
 	p.unfolded = ""
 	p.way = &way{from: from, to: to, steps: steps}
 	p.light()
+
 	return told
 }
 
@@ -83,6 +88,7 @@ func (p *Pane) renewWay() {
 	if p.way == nil {
 		return
 	}
+
 	p.way.steps = p.graph.Chains(p.way.from)[p.way.to]
 	if p.way.steps == nil {
 		p.way = nil
@@ -98,13 +104,16 @@ func (p *Pane) lightWay() {
 		}
 		return i
 	}
+
 	p.on = make([]bool, len(p.pic.Boxes))
+
 	for _, s := range p.way.steps {
 		a := put(s.From)
 		b := put(s.To)
 		if s.Link != diagram.Imports || a < 0 || b < 0 {
 			continue
 		}
+
 		cells, _ := p.pic.Path(p.pic.Boxes[a].ID, p.pic.Boxes[b].ID)
 		for _, c := range cells {
 			p.lit[c] = true
@@ -126,6 +135,7 @@ func (p *Pane) revealWay() {
 			all = cell.Rect{X: x, Y: y, W: max(all.X+all.W, b.X+b.W) - x, H: max(all.Y+all.H, b.Y+b.H) - y}
 		}
 	}
+
 	if !all.Empty() {
 		p.at = diagram.Point{X: nearest(p.at.X, p.w, all.X, all.W), Y: nearest(p.at.Y, p.sight(), all.Y, all.H)}
 	}
@@ -140,15 +150,18 @@ func (p *Pane) words(g *cell.Grid, t *theme.Theme) {
 	line := func(y int, facts ...fact) { putFacts(g.Sub(cell.Rect{Y: y, W: w, H: 1}), t, facts) }
 	title := t.Translate("%s depends on %s", p.way.from, p.way.to)
 	line(0, fact{title, theme.Strong}, fact{t.Translate("Esc: close"), theme.Muted})
+
 	for i, s := range p.way.steps[:min(h-1, len(p.way.steps))] {
 		facts := []fact{{"  " + t.Glyphs().ArrowR + " " + t.Translate(p.sentence(s)), theme.Text}}
 		if state, ok := p.state(s.To); ok {
 			style := pane.InstanceStyle(t, state)
 			facts = append(facts, fact{style.Glyph + " " + style.Word, style.Role})
 		}
+
 		if s.Others > 0 {
 			facts = append(facts, fact{t.Translate("%d more could give it", s.Others), theme.Muted})
 		}
+
 		line(i+1, facts...)
 	}
 }
@@ -165,5 +178,6 @@ func (p *Pane) sentence(s diagram.Step) i18n.Text {
 	case s.Optional:
 		return i18n.Textf("can import %s from %s", s.Label, s.To)
 	}
+
 	return i18n.Textf("imports %s from %s", s.Label, s.To)
 }

@@ -13,6 +13,7 @@ func (p *Pane) weakActions() []pane.Action {
 		name = s.Name
 		off = ""
 	}
+
 	show := func() []pane.Intent { return []pane.Intent{pane.ShowWeakPoints{Service: name}} }
 	fix := func() []pane.Intent { return []pane.Intent{pane.FixWeakPoint{Service: name}} }
 	return []pane.Action{

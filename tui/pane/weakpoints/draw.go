@@ -40,16 +40,19 @@ func (p *Pane) empty() i18n.Text {
 	case len(s.Report.Losses) == 0:
 		return "Nothing can be lost yet. Add a service in the picture."
 	}
+
 	return ""
 }
 
 // Draw draws a row for each loss, with the details of the selected one.
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	p.rowAt = p.rowAt[:0]
+
 	if reason := p.empty(); reason != "" {
 		widget.Empty(g, f.Theme, reason, "")
 		return
 	}
+
 	w, h := g.Size()
 	lines, first, end := p.lines(w-2, f.Theme)
 	top := min(first, max(0, end+1-h))
@@ -69,6 +72,7 @@ func (p *Pane) lines(w int, t *theme.Theme) (lines []line, first, end int) {
 	for _, text := range totals(r) {
 		rows = append(rows, cell.Wrap(t.Translate(text), max(w, 10)))
 	}
+
 	for row, texts := range rows {
 		role := theme.Text
 		isLoss := row < len(r.Losses)
@@ -78,12 +82,15 @@ func (p *Pane) lines(w int, t *theme.Theme) (lines []line, first, end int) {
 		} else if !isLoss || !r.Losses[row].Weak() {
 			role = theme.Muted
 		}
+
 		for _, text := range texts {
 			lines = append(lines, line{row, text, role})
 		}
+
 		if row != p.list.At {
 			continue
 		}
+
 		if isLoss {
 			for _, d := range p.details(r.Losses[row]) {
 				for _, text := range cell.Wrap(t.Translate(d.text), max(w-4, 10)) {
@@ -91,23 +98,29 @@ func (p *Pane) lines(w int, t *theme.Theme) (lines []line, first, end int) {
 				}
 			}
 		}
+
 		first = begin
 		end = len(lines)
 	}
+
 	return lines, first, end
 }
 
 func (p *Pane) details(l weak.Loss) (list []remark) {
 	r := p.state.Report
+
 	add := func(role theme.Role, texts ...i18n.Text) {
 		for _, text := range texts {
 			list = append(list, remark{text, role})
 		}
 	}
+
 	if p.played.Seen != "" && p.played.Loss.Same(l) {
 		add(theme.Text, i18n.Textf("played: %s", p.played.Seen))
 	}
+
 	add(theme.Text, r.Notes(l)...)
+
 	if fix := r.FixOf(l); fix != nil {
 		add(theme.Link, i18n.Textf("F: %s", fix.Title()))
 		for _, g := range fix.Gains {
@@ -117,8 +130,10 @@ func (p *Pane) details(l weak.Loss) (list []remark) {
 	} else if l.Weak() && !p.state.Fixing && l.OnceAccepted == nil {
 		add(theme.Muted, p.state.FixOff(nil))
 	}
+
 	for _, g := range l.Guesses {
 		add(theme.Muted, i18n.Textf("guess: %s", r.Explain(g)))
 	}
+
 	return list
 }

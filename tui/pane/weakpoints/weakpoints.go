@@ -78,32 +78,40 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case State:
 		chosen, off := p.selected()
 		p.state = msg
+
 		if msg.Report != nil {
 			p.list.Resize(len(msg.Report.Losses) + len(totals(msg.Report)))
 			if off == "" {
 				p.choose(chosen)
 			}
 		}
+
 	case Played:
 		p.played = msg
+
 	case pane.ShowWeakPoints:
 		if l, _, some := p.state.Of(msg.Service); some {
 			p.choose(l)
 		}
+
 	case pane.Running:
 		p.runs = msg.View != nil
+
 	case tea.KeyPressMsg:
 		if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
 			return intents
 		}
 		p.list.Key(msg.String())
+
 	case tea.MouseWheelMsg:
 		p.list.Move(pane.Wheel(msg))
+
 	case tea.MouseClickMsg:
 		if msg.Y >= 0 && msg.Y < len(p.rowAt) {
 			p.list.Select(p.rowAt[msg.Y])
 		}
 	}
+
 	return nil
 }
 
@@ -129,10 +137,12 @@ func (p *Pane) Actions() []pane.Action {
 	} else if off == "" {
 		fix = p.state.Report.FixOf(l)
 	}
+
 	play := off
 	if !p.runs {
 		play = pane.First(off, pane.NothingRuns)
 	}
+
 	intent := func(i pane.Intent) func() []pane.Intent { return func() []pane.Intent { return []pane.Intent{i} } }
 	apply := func() []pane.Intent { return []pane.Intent{Apply{*fix}} }
 	return []pane.Action{
@@ -160,6 +170,7 @@ func (s State) Of(service string) (l weak.Loss, fix *weak.Fix, some bool) {
 	if s.Report == nil {
 		return l, nil, false
 	}
+
 	concerns := func(l weak.Loss) bool {
 		return l.Kind != weak.Server && l.Weak() && slices.Contains(l.Services, service)
 	}
@@ -170,25 +181,30 @@ func (s State) Of(service string) (l weak.Loss, fix *weak.Fix, some bool) {
 			}
 		}
 	}
+
 	for _, other := range s.Report.Losses {
 		if concerns(other) && (!some || (other.Severe() && !l.Severe())) {
 			l = other
 			some = true
 		}
 	}
+
 	return l, nil, some
 }
 
 // Marks returns the marks of the services that have weak points.
 func (s State) Marks() pane.Marks {
 	marks := pane.Marks{}
+
 	if s.Report == nil {
 		return marks
 	}
+
 	for _, l := range s.Report.Losses {
 		if l.Kind == weak.Server || !l.Weak() {
 			continue
 		}
+
 		for _, service := range l.Services {
 			if s.Stale {
 				marks[service] = pane.Mark{Sign: "?", Text: Simulating}
@@ -201,6 +217,7 @@ func (s State) Marks() pane.Marks {
 			}
 		}
 	}
+
 	return marks
 }
 
@@ -210,15 +227,18 @@ func (s State) remark(service string) i18n.Text {
 	if l.Loses(weak.Lost) || (l.Loses(weak.SinceSave) && fix == nil) {
 		effect = l.DataWords()
 	}
+
 	text := i18n.Textf("Crash: %s", effect)
 	if l.Kind == weak.Machine {
 		text = i18n.Textf("Lost machine: %s", effect)
 	}
+
 	if fix == nil && l.Visitors == weak.Unknown {
 		return i18n.Textf("%s. m: connect its callers", text)
 	}
 	if fix == nil {
 		return i18n.Textf("%s. W: weak points", text)
 	}
+
 	return i18n.Textf("%s. F: %s", text, fix.Title())
 }

@@ -39,9 +39,11 @@ func Start(cmd *exec.Cmd, columns, lines int) (*Terminal, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start %s in a pseudo terminal: %w", cmd.Path, err)
 	}
+
 	if file, err = closable(file); err != nil {
 		return nil, errors.Join(err, cmd.Process.Kill(), cmd.Wait())
 	}
+
 	t := &Terminal{
 		file:   file,
 		cmd:    cmd,
@@ -49,6 +51,7 @@ func Start(cmd *exec.Cmd, columns, lines int) (*Terminal, error) {
 		screen: vt.NewEmulator(columns, lines),
 		news:   make(chan struct{}),
 	}
+
 	go func() { _, _ = io.Copy(file, t.screen) }() // the answers of a terminal to queries
 	go t.listen()
 	return t, nil
@@ -60,19 +63,23 @@ func closable(file *os.File) (*os.File, error) {
 	if err == nil {
 		err = errors.Join(syscall.SetNonblock(fd, true), file.Close())
 	}
+
 	if err != nil {
 		return nil, fmt.Errorf("take the pseudo terminal over: %w", err)
 	}
+
 	return os.NewFile(uintptr(fd), file.Name()), nil
 }
 
 func (t *Terminal) listen() {
 	defer close(t.done)
+
 	buf := make([]byte, 64<<10)
 	for {
 		n, err := t.file.Read(buf)
 		if n > 0 {
 			now := time.Now()
+
 			t.mu.Lock()
 			_, _ = t.screen.Write(buf[:n])
 			t.raw.Write(buf[:n])
@@ -82,6 +89,7 @@ func (t *Terminal) listen() {
 			t.news = make(chan struct{})
 			t.mu.Unlock()
 		}
+
 		if err != nil {
 			return // the program has ended, or the terminal was closed
 		}
@@ -122,9 +130,11 @@ func (t *Terminal) Resize(columns, lines int) error {
 	t.mu.Lock()
 	t.screen.Resize(columns, lines)
 	t.mu.Unlock()
+
 	if err := pty.Setsize(t.file, &pty.Winsize{Cols: uint16(columns), Rows: uint16(lines)}); err != nil {
 		return fmt.Errorf("resize to %dx%d: %w", columns, lines, err)
 	}
+
 	return nil
 }
 
@@ -136,9 +146,11 @@ func (t *Terminal) Wait(ctx context.Context, wanted func(screen string) bool) er
 		text := t.screen.String()
 		news := t.news
 		t.mu.Unlock()
+
 		if wanted(text) {
 			return nil
 		}
+
 		select {
 		case <-news:
 		case <-t.done:
@@ -159,9 +171,11 @@ func (t *Terminal) Quiet(ctx context.Context, spell time.Duration) error {
 		rest := spell - time.Since(t.last)
 		news := t.news
 		t.mu.Unlock()
+
 		if rest <= 0 {
 			return nil
 		}
+
 		select {
 		case <-time.After(rest):
 		case <-news:
@@ -176,10 +190,13 @@ func (t *Terminal) Reaction(ctx context.Context, keys string) (time.Duration, er
 	t.mu.Lock()
 	news := t.news
 	t.mu.Unlock()
+
 	from := time.Now()
+
 	if err := t.Type(keys); err != nil {
 		return 0, err
 	}
+
 	select {
 	case <-news:
 		_, last := t.Written()
@@ -200,6 +217,7 @@ func (t *Terminal) End(ctx context.Context) error {
 	ended := make(chan error, 1)
 	go func() { ended <- t.cmd.Wait() }()
 	defer t.file.Close()
+
 	select {
 	case err := <-ended:
 		select { // the output that was still pending

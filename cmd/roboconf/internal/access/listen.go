@@ -45,6 +45,7 @@ func listenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return writeListening(s, l, format)
 		},
 	}
+
 	appdir.AddSite(cmd, new(string))
 	cmd.Flags().StringVar(&q.URL, "url", "", "the address that users type, if this host has another name for them")
 	cmd.Flags().StringVar(&q.Certificate, "certificate",
@@ -52,6 +53,7 @@ func listenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd.Flags().StringVar(&q.Key, "key", "", "the PEM file with the key of that certificate")
 	cmd.Flags().BoolVar(&q.Historical, "historical", false, "also serve the REST interface of the historical Roboconf")
 	cli.FormatFlag(cmd, &format, "text, json, or pem for the certificate that the manager made", "text", "json", "pem")
+
 	return cmd
 }
 
@@ -62,6 +64,7 @@ func listenAs(
 	if len(args) == 0 && q != (api.ListenSettings{}) {
 		return l, i18n.Errorf("give the address too, such as 127.0.0.1:8181")
 	}
+
 	d, err := h.ChooseToChange(cmd, s)
 	switch {
 	case err != nil:
@@ -74,11 +77,13 @@ func listenAs(
 	case args[0] != "off":
 		q.Listen = args[0]
 	}
+
 	for _, file := range []*string{&q.Certificate, &q.Key} {
 		if absolute, err := filepath.Abs(*file); *file != "" && err == nil {
 			*file = absolute
 		}
 	}
+
 	return client.Get(cmd.Context(), d.Client, api.PostListen, q)
 }
 
@@ -98,6 +103,7 @@ func writeListening(s cli.Streams, l api.Listening, format string) (err error) {
 		_, err = fmt.Fprintln(s.Out, s.Clean(l.Address))
 		printFingerprint(s, l.Fingerprint)
 	}
+
 	return err
 }
 
@@ -113,6 +119,7 @@ func auditCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			return client.Stream(cmd.Context(), d.Client, api.GetAudit, api.None{}, func(r api.AuditRecord) error {
 				if format == "json" {
 					return cli.WriteJSON(s.Out, r, "")
@@ -123,6 +130,7 @@ func auditCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			})
 		},
 	}
+
 	appdir.AddSite(cmd, &site)
 	cli.FormatFlag(cmd, &format, "text or json (one object per line)", "text", "json")
 	return cmd

@@ -36,22 +36,28 @@ func LoginCommand(s cli.Streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			address, err := client.ParseAddress(args[0])
 			if err != nil {
 				return err
 			}
+
 			l.Address = address.String()
 			l.Fingerprint = cmp.Or(l.Fingerprint, os.Getenv(api.FingerprintVariable))
+
 			l.Token, err = cli.ReadSecret(cmd.Context(), s, "token")
 			if err != nil {
 				return err
 			}
+
 			return logIn(cmd, s, n, l)
 		},
 	}
+
 	cmd.Flags().StringVar(&l.Fingerprint, "fingerprint", "",
 		"accept only the certificate with this fingerprint, which roboconf token add prints")
 	reach.AddHostFlags(cmd, "the environment of that manager")
+
 	return cmd
 }
 
@@ -62,21 +68,27 @@ func logIn(cmd *cobra.Command, s cli.Streams, n remote.Named, l client.Login) er
 		return err
 	}
 	defer m.Close()
+
 	g, _, err := m.Verify(cmd.Context())
 	if err == nil {
 		err = reach.Logins.Set(n, l)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	s.Notify("logged in to %s at %s as %s, with the role %s, until %s",
 		n.Environment, l.Address, g.Name, g.Role, g.Expires.Local().Format(time.DateTime))
+
 	if os.Getenv(api.ManagerVariable) != "" {
 		s.Notify("warning: commands do not use this login while %s is set", api.ManagerVariable)
 	}
+
 	if err := client.Post(cmd.Context(), m.Client(), api.GetPing, api.None{}); err != nil && n.Dir != "" {
 		s.Notify("warning: %v", err)
 	}
+
 	return nil
 }
 
@@ -93,14 +105,17 @@ func LogoutCommand(s cli.Streams) *cobra.Command {
 			if err == nil {
 				err = reach.Logins.Remove(n)
 			}
+
 			if errors.Is(err, secret.ErrNone) {
 				return i18n.Errorf("there is no login for %s here; run this where you logged in", n.Environment)
 			} else if err == nil {
 				s.Notify("logged out of %s", n.Environment)
 			}
+
 			return err
 		},
 	}
+
 	reach.AddHostFlags(cmd, "the environment")
 	return cmd
 }
@@ -114,5 +129,6 @@ func namedByFlags(cmd *cobra.Command) (remote.Named, error) {
 	} else if n.Name != "" {
 		return n, i18n.Errorf("%s is not the folder of an application", n.Name)
 	}
+
 	return n, nil
 }

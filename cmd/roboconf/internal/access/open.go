@@ -41,14 +41,17 @@ func OpenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return o.run(cmd.Context(), s, h, strings.Join(args, ""))
 		},
 	}
+
 	appdir.AddSite(cmd, &o.site)
 	roleFlag(cmd, &o.role, "", "reader, operator or author (default: author, or less if your token allows less)")
+
 	views := wordsOf(api.ConsoleViews())
 	cmd.Flags().StringVar(&o.view, "view", "", "begin with this view: "+strings.Join(views, ", "))
 	cli.CompleteWords(cmd, "view", views...)
 	cmd.Flags().BoolVar(&o.print, "print", false, "only print the link")
 	cmd.Flags().BoolVar(&o.direct, "direct", false,
 		"use the port of manager.listen instead of SSH, for a link to pass on")
+
 	return cmd
 }
 
@@ -63,32 +66,42 @@ func (o openOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 	if views := wordsOf(api.ConsoleViews()); o.view != "" && !slices.Contains(views, o.view) {
 		return i18n.Errorf("unknown view %q: use one of %s", o.view, strings.Join(views, ", "))
 	}
+
 	d, err := h.Choose(ctx, o.site)
 	if err == nil && path != "" {
 		_, err = client.Get(ctx, d.Client, api.GetWhy, api.PathQuery{Path: path}) // it refuses an unknown path
 	}
+
 	if err != nil {
 		return err
 	}
+
 	link, tunnel, err := o.link(ctx, d)
 	if err != nil {
 		return err
 	}
+
 	url := api.ConsolePage{Application: d.Name, Path: path, View: api.ConsoleView(o.view)}.URL(link)
 	if _, err := fmt.Fprintln(s.Out, url); err != nil {
 		return err
 	}
+
 	printFingerprint(s, link.Fingerprint)
+
 	if !o.print && cli.Browse(url) != nil {
 		s.Notify("no browser could be started: open the link yourself; it works once, within 10 minutes")
 	}
+
 	if tunnel == nil {
 		return nil
 	}
+
 	s.Notify("the console is reached through a tunnel until you press Ctrl-C")
+
 	if err := tunnel.Wait(); ctx.Err() == nil {
 		return err
 	}
+
 	return nil
 }
 
@@ -97,17 +110,21 @@ func (o openOptions) link(
 	ctx context.Context, d reach.Deployed,
 ) (link api.Credential, tunnel *client.Tunnel, err error) {
 	q := api.LinkRequest{Role: roleOf(o.role), Tunnel: d.Remote != nil && !o.direct}
+
 	if d.Remote != nil && o.direct {
 		if l, err := client.Get(ctx, d.Client, api.GetListen, api.None{}); err == nil && l.Listen == "" {
 			return link, nil, i18n.Errorf("the manager has no port: set manager.listen in the environment, and push")
 		}
 	}
+
 	if link, err = client.Get(ctx, d.Client, api.PostLink, q); err != nil || !q.Tunnel {
 		return link, nil, err
 	}
+
 	if tunnel, err = d.OpenTunnel(ctx); err == nil {
 		link.Address = tunnel.Address
 	}
+
 	return link, tunnel, err
 }
 

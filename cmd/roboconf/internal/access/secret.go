@@ -35,17 +35,27 @@ func SecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"${file:PATH} and ${exec:COMMAND}.",
 		Args: cobra.NoArgs,
 	}
+
 	o := &secretOptions{s: s, h: h}
 	cmd.AddCommand(&cobra.Command{
-		Use: "set NAME", Short: "Store a secret, typed in or read from the standard input", Args: cli.ExactArgs(1),
+		Use:   "set NAME",
+		Short: "Store a secret, typed in or read from the standard input",
+		Args:  cli.ExactArgs(1),
 		Example: "  roboconf secret set api --at prod\n  roboconf secret set api --lab\n" +
 			"  pass show aws | roboconf secret set aws",
 		RunE: o.set,
 	}, &cobra.Command{
-		Use: "list", Short: "List the names of secrets, without their values", Args: cobra.NoArgs, RunE: o.list,
+		Use:   "list",
+		Short: "List the names of secrets, without their values",
+		Args:  cobra.NoArgs,
+		RunE:  o.list,
 	}, &cobra.Command{
-		Use: "remove NAME...", Short: "Delete secrets", Args: cli.MinimumNArgs(1), RunE: o.remove,
+		Use:   "remove NAME...",
+		Short: "Delete secrets",
+		Args:  cli.MinimumNArgs(1),
+		RunE:  o.remove,
 	})
+
 	for _, sub := range cmd.Commands() {
 		sub.Flags().StringVar(&o.at, "at", "", "use the secrets of the application in this environment")
 		sub.Flags().BoolVar(&o.lab, "lab", false, "use the secrets of the application in its lab")
@@ -53,6 +63,7 @@ func SecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		sub.Flags().StringVar(&o.site, "site", "", "with --at or --lab, the application (default: this folder)")
 		appdir.CompleteEnvironments(sub, "at")
 	}
+
 	cmd.AddCommand(showSecretCommand(s, h))
 	return cmd
 }
@@ -72,9 +83,11 @@ func (o *secretOptions) open(cmd *cobra.Command) (x reach.Secrets, err error) {
 	default:
 		x.Client, err = o.h.ConnectLocal(cmd.Context(), "")
 	}
+
 	if !o.own() {
 		x = x.Shared()
 	}
+
 	return x, err
 }
 
@@ -83,11 +96,13 @@ func (o *secretOptions) set(cmd *cobra.Command, args []string) error {
 	if err == nil {
 		err = x.Ask(cmd.Context(), o.s, args[0])
 	}
+
 	if err == nil && o.own() {
 		o.s.Notify("stored %s; to roll it out, run %s", args[0], appdir.SelectorOf(o.dir(), o.at).Apply())
 	} else if err == nil {
 		o.warnIfHidden(cmd, x, args[0])
 	}
+
 	return err
 }
 
@@ -99,6 +114,7 @@ func (o *secretOptions) warnIfHidden(cmd *cobra.Command, shared reach.Secrets, n
 	} else if own, _ := (reach.Secrets{Client: shared.Client}).Names(cmd.Context()); slices.Contains(own, name) {
 		places = []string{o.at}
 	}
+
 	for _, at := range places {
 		args := name
 		if at == "" {
@@ -115,13 +131,16 @@ func (o *secretOptions) list(cmd *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
+
 	names, fallbacks, err := o.names(cmd, x)
 	for _, name := range slices.Sorted(slices.Values(slices.Concat(names, fallbacks))) {
 		fmt.Fprintln(o.s.Out, name)
 	}
+
 	if len(fallbacks) > 0 {
 		o.s.Notify("shared with other applications and environments: %s", strings.Join(fallbacks, ", "))
 	}
+
 	return err
 }
 
@@ -137,15 +156,18 @@ func (o *secretOptions) remove(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	_, fallbacks, err := o.names(cmd, x)
 	if err != nil {
 		return err
 	}
+
 	for _, name := range args {
 		if slices.Contains(fallbacks, name) {
 			return i18n.Errorf("the secret %s is shared, so other environments may use it; to delete it for all, run %s",
 				name, appdir.SelectorOf(o.dir(), o.at).CommandWith("secret remove", "--shared "+name))
 		}
 	}
+
 	return x.Remove(cmd.Context(), args...)
 }

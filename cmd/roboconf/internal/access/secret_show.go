@@ -21,7 +21,8 @@ import (
 func showSecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var site, at string
 	cmd := &cobra.Command{
-		Use: "show [PATH [VARIABLE]]", Short: "Print a password that was generated for an instance",
+		Use:   "show [PATH [VARIABLE]]",
+		Short: "Print a password that was generated for an instance",
 		Long: "Prints the value of a variable that is declared with random[secret]. Without arguments, lists the instances and\n" +
 			"variables that have one, without the values. It also works after down, as long as the data are kept.",
 		Example: "  roboconf secret show\n  roboconf secret show /postgresql/server/shop --at staging",
@@ -31,39 +32,49 @@ func showSecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if at != "" {
 				named = deployment.In(cmp.Or(site, appdir.Current()), at)
 			}
+
 			what, err := h.ChooseReference(named)
 			if err != nil {
 				return err
 			}
+
 			d, err := h.ConnectCommand(what)
 			if err != nil {
 				return err
 			}
+
 			all, err := client.Get(cmd.Context(), d.Client, api.GetGenerated, api.None{})
 			if err != nil {
 				return err
 			}
+
 			return showSecret(s, all, args)
 		},
 	}
+
 	cmd.Flags().StringVar(&site, "site", "", appdir.SiteUsage)
 	cmd.Flags().StringVar(&at, "at", "", "the environment of the application, see roboconf push")
 	appdir.CompleteEnvironments(cmd, "at")
+
 	return cmd
 }
 
 // showSecret prints the value of the secret that the arguments select; without arguments, what they can select.
 func showSecret(s cli.Streams, all []api.GeneratedSecret, args []string) error {
 	const none i18n.Text = "no secret was generated; that happens at the first recipe that needs one"
+
 	if len(args) == 0 {
 		if len(all) == 0 {
 			s.Notify(none)
 		}
+
 		for _, line := range secretNames(all) {
 			fmt.Fprintln(s.Out, line)
 		}
+
 		return nil
 	}
+
 	found := slices.DeleteFunc(slices.Clone(all), func(g api.GeneratedSecret) bool {
 		return g.Path != args[0] || (len(args) > 1 && g.Name != args[1])
 	})
@@ -75,6 +86,7 @@ func showSecret(s cli.Streams, all []api.GeneratedSecret, args []string) error {
 	case len(found) > 1:
 		return i18n.Errorf("%s has several secrets; name one:\n  %s", what, strings.Join(secretNames(found), "\n  "))
 	}
+
 	_, err := fmt.Fprintln(s.Out, found[0].Value)
 	return err
 }

@@ -10,11 +10,13 @@ import (
 
 func TestShowSecret(t *testing.T) {
 	t.Parallel()
+
 	all := []api.GeneratedSecret{
 		{Path: "/db/a b", Name: "password", Value: "ONE"},
 		{Path: "/db/shop", Name: "admin", Value: "TWO"},
 		{Path: "/db/shop", Name: "password", Value: "THREE"},
 	}
+
 	const ofShop = "\n  /db/shop admin\n  /db/shop password"
 	for _, tt := range []struct {
 		args     []string
@@ -35,6 +37,7 @@ func TestShowSecret(t *testing.T) {
 		if err := showSecret(cli.Streams{Out: &out}, all, tt.args); err != nil {
 			failure = err.Error()
 		}
+
 		if out.String() != tt.out || failure != tt.err {
 			t.Errorf("%q prints %q and fails with %q", tt.args, out.String(), failure)
 		}

@@ -59,30 +59,38 @@ func tokenAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			q.Name = args[0]
 			q.Role = roleOf(role)
+
 			c, err := client.Get(cmd.Context(), d.Client, api.PostToken, q)
 			if err != nil {
 				return err
 			}
+
 			if format == "json" {
 				return cli.WriteJSON(s.Out, c, "")
 			}
+
 			s.Notify("the token %s has the role %s at %s until %s; it is not shown again",
 				c.Name, c.Role, c.Address, c.Expires.Local().Format(time.DateTime))
+
 			if strings.HasPrefix(c.Address, "http:") {
 				s.Notify("only the host of the manager reaches that address; see roboconf manage listen --help")
 			}
+
 			printFingerprint(s, c.Fingerprint)
 			_, err = fmt.Fprintln(s.Out, c.Secret)
 			return err
 		},
 	}
+
 	appdir.AddSite(cmd, new(string))
 	roleFlag(cmd, &role, api.Reader, "reader, operator, author or admin")
 	cmd.Flags().StringVar(&q.Expires, "expires", "30d", "how long the token is valid")
 	cmd.Flags().BoolVar(&q.Only, "only", false, "for a reader: show no other application of this manager")
 	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
+
 	return cmd
 }
 
@@ -97,6 +105,7 @@ func tokenListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			list, err := client.Get(cmd.Context(), d.Client, api.GetTokens, api.None{})
 			switch {
 			case err != nil:
@@ -107,9 +116,11 @@ func tokenListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				s.Notify("there is no token")
 				return nil
 			}
+
 			return writeTokens(s, list)
 		},
 	}
+
 	appdir.AddSite(cmd, &site)
 	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
 	return cmd
@@ -121,16 +132,19 @@ func writeTokens(s cli.Streams, list []api.Token) error {
 	for _, t := range list {
 		kind := s.Text("token")
 		expires := t.Expires.Local().Format(time.DateTime)
+
 		if t.Link {
 			kind = s.Text("[[token]]link")
 		}
 		if time.Now().After(t.Expires) {
 			expires = s.Text("%s (expired)", expires)
 		}
+
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%d\t%s\n",
 			s.Clean(t.Name), kind, s.Clean(string(t.Role)), s.Clean(cmp.Or(t.Application,
 				s.Text("[[applications]]all"))), t.Sessions, expires)
 	}
+
 	return table.Flush()
 }
 
@@ -147,9 +161,11 @@ func tokenRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err == nil {
 				s.Notify("no more access for %s", strings.Join(args, ", "))
 			}
+
 			return err
 		},
 	}
+
 	appdir.AddSite(cmd, new(string))
 	return cmd
 }

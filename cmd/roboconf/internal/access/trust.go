@@ -31,27 +31,35 @@ func TrustCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"again when one of these uses changes.",
 		Args: cobra.NoArgs,
 	}
+
 	cmd.AddCommand(trustAddCommand(s, h), &cobra.Command{
-		Use: "list", Short: "List trusted folders", Args: cobra.NoArgs,
+		Use:   "list",
+		Short: "List trusted folders",
+		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			store, err := reach.TrustStore()
 			if err != nil {
 				return err
 			}
+
 			list, err := store.List()
 			for _, r := range list {
 				fmt.Fprintf(s.Out, "%s  %s\n", r.Time.Local().Format(time.DateOnly), r.Folder)
 			}
+
 			return err
 		},
 	}, trustRemoveCommand(s, h))
+
 	return cmd
 }
 
 func trustRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	at := ""
 	cmd := &cobra.Command{
-		Use: "remove [DIR...]", Short: "Stop trusting folders", Args: cobra.ArbitraryArgs,
+		Use:     "remove [DIR...]",
+		Short:   "Stop trusting folders",
+		Args:    cobra.ArbitraryArgs,
 		Example: "  roboconf trust remove shop\n  roboconf trust remove shop --at staging",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			store, err := reach.TrustStore()
@@ -64,13 +72,16 @@ func trustRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 					err = distrustAt(cmd, s, h, workspace.ProjectOf(dir), at)
 				}
 			}
+
 			return err
 		},
 	}
+
 	cmd.Flags().StringVar(&at, "at", "",
 		"take back what trust add --at allowed on the host of the manager of this environment")
 	appdir.CompleteEnvironments(cmd, "at")
 	h.AcceptSite(cmd)
+
 	return cmd
 }
 
@@ -83,25 +94,32 @@ func trustAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Example: "  roboconf trust add shop\n  roboconf trust add shop --at staging",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := workspace.ProjectOf(appdir.Of(args))
+
 			if at != "" {
 				return trustAt(cmd, s, h, dir, at)
 			}
+
 			folder, uses, err := deployment.Host{Platforms: h.Platforms()}.Uses(dir)
 			if err != nil {
 				return err
 			}
+
 			uses = append(uses, imaging.BuildUses(h, dir)...)
 			writeUses(s, folder, uses)
+
 			store, err := reach.TrustStore()
 			if err != nil || len(uses) == 0 {
 				return err
 			}
+
 			return store.Allow(folder, uses, time.Now())
 		},
 	}
+
 	cmd.Flags().StringVar(&at, "at", "", "allow it, and the targets of this environment, on the host of its manager")
 	appdir.CompleteEnvironments(cmd, "at")
 	h.AcceptSite(cmd)
+
 	return cmd
 }
 
@@ -110,6 +128,7 @@ func writeUses(s cli.Streams, folder string, uses []trust.Use) {
 	if len(uses) == 0 {
 		s.Notify("%s does not use this host: it needs no permission", folder)
 	}
+
 	for _, u := range uses {
 		s.Print("! %s", u)
 	}
@@ -121,6 +140,7 @@ func trustAt(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string)
 	if err != nil {
 		return err
 	}
+
 	var uses []trust.Use
 	err = changeTrust(cmd, s, h, dir, name, len(lines) > 0, func(c *client.Client) error {
 		p, err := client.Get(cmd.Context(), c, api.PostTrust, api.None{})
@@ -129,15 +149,18 @@ func trustAt(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string)
 	}, func(c *client.Client) error {
 		return client.Post(cmd.Context(), c, api.PostAllowed, api.AllowRequest{Uses: lines})
 	})
+
 	if err == nil {
 		writeUses(s, deployment.In(folder, name), append(uses, lines...))
 	}
+
 	return err
 }
 
 // distrustAt takes back what trustAt allowed.
 func distrustAt(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string) error {
 	e, _ := environment.Open(dir, name) // changeTrust reports errors
+
 	// A request may install the pod of a manager, so that is only asked if the files have such lines.
 	_, lines, _ := deployment.Host{Platforms: h.Platforms()}.Uses(dir, name)
 	var hadLines bool
@@ -152,6 +175,7 @@ func distrustAt(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name stri
 	if err != nil || (hadLines && errors.Is(ofTargets, api.ErrUntrusted)) {
 		return err
 	}
+
 	return ofTargets
 }
 
@@ -167,6 +191,7 @@ func changeTrust(
 		if err != nil {
 			return err
 		}
+
 		here := reach.ManagerHost(dir, name) == ""
 		targets = !here || h.Platforms().ForTarget(e.Target).SharesHost // there, authors need a permission
 		if own := deployment.KubeconfigUses(e.Target); len(own) > 0 && (e.Manager.IsPod() || here) {
@@ -178,9 +203,11 @@ func changeTrust(
 	} else if lines {
 		s.Notify("a token leaves the permissions of the targets as they are")
 	}
+
 	if !targets && !lines {
 		return nil
 	}
+
 	d, err := h.ConnectFiles(cmd, s, dir, name)
 	if err == nil && targets {
 		err = ofTargets(d.Client)
@@ -188,5 +215,6 @@ func changeTrust(
 	if err == nil && lines {
 		err = ofLines(d.Client)
 	}
+
 	return err
 }

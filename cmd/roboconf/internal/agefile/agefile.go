@@ -21,18 +21,22 @@ func Encrypt(w io.Writer, passphrase string, write func(io.Writer) error) error 
 	if passphrase == "" {
 		return write(w)
 	}
+
 	to, err := age.NewScryptRecipient(passphrase)
 	if err != nil {
 		return err
 	}
+
 	to.SetWorkFactor(workFactor)
 	sealed, err := age.Encrypt(w, to)
 	if err == nil {
 		err = write(sealed)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return sealed.Close()
 }
 
@@ -56,5 +60,6 @@ func Decrypt(file io.ReaderAt, size int64, passphrase string) (open func() io.Re
 			return nil, i18n.Errorf("it is truncated or damaged: %w", err)
 		}
 	}
+
 	return func() io.Reader { return io.NewSectionReader(file, 0, size) }, nil
 }

@@ -10,6 +10,7 @@ import (
 
 func TestOnlyTheWholeFileWithItsPassphraseIsRead(t *testing.T) {
 	workFactor = 4
+
 	for _, c := range []struct {
 		written, given, want string
 		cut                  int
@@ -29,6 +30,7 @@ func TestOnlyTheWholeFileWithItsPassphraseIsRead(t *testing.T) {
 		if err != nil || strings.Contains(file.String(), "content") != (c.written == "") {
 			t.Fatalf("%+v: wrote %q, %v", c, file.String(), err)
 		}
+
 		var text []byte
 		open, err := Decrypt(bytes.NewReader(file.Bytes()), int64(file.Len()-c.cut), c.given)
 		if err == nil {

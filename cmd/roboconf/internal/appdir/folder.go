@@ -21,10 +21,12 @@ func Current() string {
 	if err != nil {
 		return "."
 	}
+
 	for up := "."; ; up, dir = filepath.Join(up, ".."), filepath.Dir(dir) {
 		if model := workspace.ModelOf(up); hasDescriptor(model) || isMavenProject(model) {
 			return model
 		}
+
 		if dir == filepath.Dir(dir) || gitfiles.IsLinkedWorktree(dir) || (up == "." && HasGraphFile(".")) {
 			return "."
 		}
@@ -52,10 +54,12 @@ func OrCurrent(args []string) []string {
 	if len(args) == 0 {
 		return []string{Current()}
 	}
+
 	dirs := make([]string, len(args))
 	for i, arg := range args {
 		dirs[i] = ModelOf(arg)
 	}
+
 	return dirs
 }
 
@@ -88,6 +92,7 @@ func CheckFolder(dir string) error {
 	if err != nil {
 		return i18n.Errorf("open %s: %w", dir, cli.Cause(err))
 	}
+
 	if !info.IsDir() {
 		advice := i18n.Text("use the folder that contains descriptor/ and graph/")
 		if ext := filepath.Ext(dir); ext == ".yaml" || ext == ".yml" {
@@ -96,6 +101,7 @@ func CheckFolder(dir string) error {
 		}
 		return i18n.Errorf("open %s: it is a file; %s", dir, advice)
 	}
+
 	return nil
 }
 

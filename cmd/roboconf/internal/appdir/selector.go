@@ -35,9 +35,11 @@ func relativeToCurrent(dir string) string {
 	if err == nil {
 		current, err = filepath.EvalSymlinks(current)
 	}
+
 	if short, relErr := filepath.Rel(current, dir); err == nil && relErr == nil && filepath.IsLocal(short) {
 		return short
 	}
+
 	return dir
 }
 

@@ -6,6 +6,7 @@ import (
 
 func TestAdvisedCommands(t *testing.T) {
 	t.Chdir(t.TempDir())
+
 	here := SelectorOf(".", "")
 	there := SelectorOf("my $(shop)", "prod")
 	for got, want := range map[string]string{

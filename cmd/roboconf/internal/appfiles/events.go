@@ -22,21 +22,26 @@ func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
 	if slices.Contains(awaited, event) {
 		return
 	}
+
 	if name, found := ruleReading(scripts, event); found {
 		s.Notify("warning: the rule %s reads %s from the results of probes, so raising it changes nothing", name, event)
 		return
 	}
+
 	candidates := awaited
 	hint := ""
+
 	known := slices.Contains(measured, event) || rule.Raised(event)
 	if !known {
 		candidates = slices.Compact(slices.Sorted(slices.Values(slices.Concat(awaited, measured))))
 	}
+
 	if similar := near.Names(event, candidates); len(similar) > 0 {
 		hint = "; " + diag.DidYouMean(similar).In(s.Language())
 	} else if len(awaited) > 0 {
 		hint = "; " + s.Text(awaitedText, strings.Join(awaited, ", "))
 	}
+
 	if known {
 		s.Notify("warning: no rule waits for the event %s%s", event, hint)
 	} else {
@@ -50,12 +55,14 @@ func ruleReading(scripts []model.Script, name string) (string, bool) {
 		if !strings.HasSuffix(script.Name, ".drl") {
 			continue
 		}
+
 		f := rule.Parse(script.Name, script.Text)
 		if f.Loadable() && (slices.ContainsFunc(f.Awaited, func(w rule.Word) bool { return w.Text == name }) ||
 			slices.ContainsFunc(f.Readings, func(r rule.Reading) bool { return r.Quantity.Text == name })) {
 			return f.Rule.Name.Text, true
 		}
 	}
+
 	return "", false
 }
 

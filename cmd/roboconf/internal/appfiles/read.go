@@ -54,9 +54,11 @@ func ReadFS(s cli.Streams, dir string, files fs.FS) (*model.Application, error) 
 	if check.Blocked(problems) {
 		s.Notify("%s: %s; see roboconf check. The output may be incomplete", dir, report.Count(problems, s.Language()))
 	}
+
 	if !result.HasGraph {
 		return nil, i18n.Errorf("read %s: it has no graph; see roboconf check", dir)
 	}
+
 	return result.App, nil
 }
 
@@ -81,6 +83,7 @@ func RunnableWarning(
 	if err := appdir.CheckFolder(dir); err != nil {
 		return nil, simulator.Options{}, err
 	}
+
 	project := workspace.ProjectOf(dir)
 	files := os.DirFS(project)
 	result, problems := check.Dir(files, load.Options{})
@@ -89,17 +92,23 @@ func RunnableWarning(
 			"run %s: it has %s; fix them first, see roboconf check %s", dir, report.Count(problems,
 				s.Language()), shellword.File(dir)))
 	}
+
 	warnOf(s, project, problems, shown)
 	p, err := ReadProfile(project)
 	if p == nil && err == nil {
 		p, err = ReadProfile(dir) // a model may have its own
 	}
+
 	if err != nil {
 		return nil, simulator.Options{}, err
 	}
+
 	limits, err := ReadLimits(project)
 	return result.App, simulator.Options{
-		Profile: p, Limits: limits, Targets: defaultTargets(files, result.App), Persistent: weak.Persistent(result),
+		Profile:    p,
+		Limits:     limits,
+		Targets:    defaultTargets(files, result.App),
+		Persistent: weak.Persistent(result),
 	}, err
 }
 
@@ -112,6 +121,7 @@ func defaultTargets(files fs.FS, app *model.Application) map[string]map[string]s
 			all[t.Component] = t.Properties()
 		}
 	}
+
 	return all
 }
 
@@ -121,6 +131,7 @@ func ReadLimits(dir string) (manager.SetLimits, error) {
 	if err != nil {
 		return manager.SetLimits{}, err
 	}
+
 	limits, _, err := p.Limits()
 	return limits, err
 }
@@ -135,6 +146,7 @@ func ReadProfile(dir string) (*profile.Profile, error) {
 	case err != nil:
 		return nil, i18n.Errorf("read %s: %w", file, cli.Cause(err))
 	}
+
 	return profile.Parse(file, text)
 }
 
@@ -144,8 +156,10 @@ func warnOf(s cli.Streams, dir string, problems []diag.Problem, shown func(diag.
 		if !shown(p) {
 			continue
 		}
+
 		p.Place.File = filepath.ToSlash(filepath.Join(dir, p.Place.File))
 		s.Notify("%s", locale.FindingLine(s.Language(), p))
+
 		for _, fix := range p.Fixes {
 			s.Notify("  %s", fix.Title.In(s.Language()))
 		}
@@ -160,14 +174,17 @@ func Template(s cli.Streams, dir, shownDir string) (*template.Template, error) {
 	if !ok {
 		return t, nil // the server reports other errors
 	}
+
 	if err := onlyProcfile(dir); err != nil {
 		return nil, err
 	}
+
 	for _, p := range refused.Problems {
 		if check.Blocks(p) {
 			s.Notify("%s", locale.FindingLine(s.Language(), p))
 		}
 	}
+
 	return nil, i18n.Errorf("run %s: it has %s; fix them first, see %s", dir,
 		report.Count(refused.Problems, s.Language()),
 		appdir.SelectorOf(cmp.Or(shownDir, dir), "").Command("check"))

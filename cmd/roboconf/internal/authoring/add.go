@@ -35,9 +35,11 @@ func (o changeOptions) open() (*edit.Draft, error) {
 	if o.site == "" {
 		return edit.Open(appdir.Current())
 	}
+
 	if err := appdir.CheckFolder(o.site); err != nil {
 		return nil, err
 	}
+
 	return edit.Open(o.site)
 }
 
@@ -47,23 +49,30 @@ func (o changeOptions) change(ctx context.Context, s cli.Streams, ask bool, do f
 	if err != nil {
 		return err
 	}
+
 	if err := do(d); err != nil {
 		return err
 	}
+
 	c, err := d.Finish()
 	if err != nil {
 		return err
 	}
+
 	c.Translate(s.Language())
+
 	if _, err := io.WriteString(s.Out, paintDiff(s, c.Diff())); err != nil {
 		return err
 	}
+
 	for _, note := range c.Notes {
 		s.Notify("%s", note)
 	}
+
 	for _, caution := range c.Cautions {
 		s.Notify("%s", s.ErrStyles().Sign(theme.Severe, s.Text("! %s", caution)))
 	}
+
 	switch {
 	case len(c.Files) == 0:
 		s.Notify("nothing to change")
@@ -78,9 +87,11 @@ func (o changeOptions) change(ctx context.Context, s cli.Streams, ask bool, do f
 			return i18n.Errorf("nothing was written: %w", err)
 		}
 	}
+
 	if err := c.Write(ctx); err != nil {
 		return err
 	}
+
 	s.Notify("the files are written; roboconf sim simulates them, roboconf up runs them")
 	return nil
 }
@@ -93,12 +104,15 @@ func paintDiff(s cli.Streams, diff string) string {
 		if strings.HasPrefix(line, "+++ ") || strings.HasPrefix(line, "--- ") {
 			role = theme.Strong
 		}
+
 		line = strings.ReplaceAll(cli.Streams{}.Clean(strings.TrimSuffix(line, "\n")), "\r", " ")
 		if marked {
 			line = s.Styles().Paint(role, line)
 		}
+
 		out.WriteString(line + "\n")
 	}
+
 	return out.String()
 }
 
@@ -111,6 +125,7 @@ func parseRefs(words []string, dir string) (refs []catalogue.Ref, err error) {
 		}
 		refs = append(refs, ref.From(dir))
 	}
+
 	return refs, nil
 }
 
@@ -152,12 +167,14 @@ func AddCommand(s cli.Streams) *cobra.Command {
 			})
 		},
 	}
+
 	cmd.Flags().StringSliceVar(&service.For, "for", nil,
 		"components that get a binding (default: those that import its facet and have none)")
 	cmd.Flags().StringVar(&service.On, "on", "", "path of a machine for the server, instead of a new one")
 	cmd.Flags().StringVar(&service.As, "as", "", "name of the new machine, also for a second server")
 	o.flags(cmd)
 	cmd.AddCommand(addAppCommand(s))
+
 	return cmd
 }
 
@@ -190,6 +207,7 @@ with the dependencies, as after roboconf init, and the drivers among them sugges
 			return o.change(cmd.Context(), s, false, func(d *edit.Draft) error { return o.run(cmd.Context(), d) })
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&o.app.Source, "source", "", "folder of the program (default: src, or the application)")
 	f.StringVar((*string)(&o.app.Form), "form", "", "source or image (default: as it is, else one that works)")
@@ -209,6 +227,7 @@ with the dependencies, as after roboconf init, and the drivers among them sugges
 	cli.CompleteWords(cmd, "form", string(edit.SourceForm), string(edit.ImageForm))
 	cli.CompleteWords(cmd, "balancer", "haproxy", "nginx", edit.NoBalancer)
 	o.flags(cmd)
+
 	return cmd
 }
 
@@ -222,6 +241,7 @@ func (o addAppOptions) run(ctx context.Context, d *edit.Draft) (err error) {
 	} else if a.Needs, err = parseRefs(o.needs, d.Dir()); err != nil {
 		return err
 	}
+
 	a.Cron = map[string]string{}
 	for _, item := range o.cron {
 		name, times, _ := strings.Cut(item, "=")
@@ -231,11 +251,13 @@ func (o addAppOptions) run(ctx context.Context, d *edit.Draft) (err error) {
 		}
 		a.Cron[strings.TrimSpace(name)] = strings.TrimSpace(times)
 	}
+
 	if _, missing := os.Stat(a.Source); missing == nil { // otherwise it may be a folder of the application
 		a.Source, err = filepath.Abs(a.Source)
 		if err != nil {
 			return err
 		}
 	}
+
 	return d.AddApp(ctx, a)
 }

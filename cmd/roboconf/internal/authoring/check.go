@@ -72,6 +72,7 @@ func CheckCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return o.run(cmd.Context(), s, h, appdir.OrCurrent(args))
 		},
 	}
+
 	o.flags(cmd, s)
 	return cmd
 }
@@ -94,6 +95,7 @@ func (o *checkOptions) flags(cmd *cobra.Command, s cli.Streams) {
 	f.StringSliceVar(&o.codes, "code", nil, "show only findings with these codes")
 	f.IntVar(&o.max, "max", 0, "show at most this number of findings, the most severe first (0: no limit)")
 	cli.CompleteWords(cmd, "level", "severe", "warning", "hint")
+
 	err := cmd.RegisterFlagCompletionFunc("code", func(
 		_ *cobra.Command, _ []string, begun string,
 	) ([]string, cobra.ShellCompDirective) {
@@ -108,30 +110,37 @@ func (o checkOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir
 	if err := o.validate(s.Language()); err != nil {
 		return err
 	}
+
 	g, err := o.gather(ctx, dirs)
 	if err != nil {
 		return err
 	}
+
 	if o.fix {
 		if err := o.applyFixes(ctx, s, g); err != nil {
 			return err
 		}
 	}
+
 	for _, dir := range dirs {
 		projects.WarnIfOutdated(ctx, s, dir)
 	}
+
 	if o.watch {
 		return o.follow(ctx, s, h, g, g.Watch(ctx))
 	}
+
 	all, err := cli.Interruptible(ctx, g.Check)
 	if err != nil {
 		return err
 	}
+
 	if !o.dryRun {
 		if err := o.report(s, h, all); err != nil {
 			return err
 		}
 	}
+
 	return o.verdict(all)
 }
 
@@ -148,8 +157,12 @@ func (o checkOptions) applyFixes(ctx context.Context, s cli.Streams, g *checker.
 	if _, err := cli.Interruptible(ctx, g.Check); err != nil {
 		return err
 	}
+
 	return g.Fix(ctx, checker.FixOptions{
-		Codes: o.only, DryRun: o.dryRun, Patch: s.Out, Language: s.Language(),
+		Codes:    o.only,
+		DryRun:   o.dryRun,
+		Patch:    s.Out,
+		Language: s.Language(),
 		Progress: func(line string) { s.Notify("%s", line) },
 	})
 }
@@ -162,6 +175,7 @@ func (o checkOptions) report(s cli.Streams, h *reach.Host, all []checker.Result)
 	p.Fold = !o.all && len(o.only) == 0
 	p.Fixed = o.fix
 	p.Max = o.max
+
 	switch o.format {
 	case "github":
 		return p.GitHub(all)
@@ -179,15 +193,19 @@ func (o checkOptions) report(s cli.Streams, h *reach.Host, all []checker.Result)
 		}
 		return nil
 	}
+
 	return p.Text(all)
 }
 
 // printer returns a printer of findings that writes to the streams.
 func printer(s cli.Streams) report.Printer {
 	return report.Printer{
-		Out: s.Out, Summary: func(format string, args ...any) { s.Notify("%s", fmt.Sprintf(format, args...)) },
-		Language: s.Language(), Width: cli.TerminalWidth(s.Out),
-		Bold: s.Bold, Paint: s.Styles().Excerpt,
+		Out:      s.Out,
+		Summary:  func(format string, args ...any) { s.Notify("%s", fmt.Sprintf(format, args...)) },
+		Language: s.Language(),
+		Width:    cli.TerminalWidth(s.Out),
+		Bold:     s.Bold,
+		Paint:    s.Styles().Excerpt,
 	}
 }
 
@@ -197,6 +215,7 @@ func (o *checkOptions) validate(lang diag.Language) error {
 		return i18n.Errorf("unknown level %q: use one of %s", o.level,
 			strings.Join(slices.Sorted(maps.Keys(levels)), ", "))
 	}
+
 	for _, word := range o.codes {
 		code, err := findCode(word, lang)
 		if err != nil {
@@ -204,6 +223,7 @@ func (o *checkOptions) validate(lang diag.Language) error {
 		}
 		o.only = append(o.only, code)
 	}
+
 	switch {
 	case o.max < 0:
 		return i18n.Errorf("--max %d: use a positive number, or 0 for no limit", o.max)
@@ -217,6 +237,7 @@ func (o *checkOptions) validate(lang diag.Language) error {
 	case o.dryRun && o.format != "text":
 		return i18n.Errorf("--dry-run prints a patch, not %s: remove --format", o.format)
 	}
+
 	return nil
 }
 
@@ -245,6 +266,7 @@ func applications(ctx context.Context, dirs []string) (all []string, err error) 
 		if err := appdir.CheckFolder(dir); err != nil {
 			return nil, err
 		}
+
 		below := []string{workspace.ProjectOf(dir)}
 		if !looksLikeApplication(dir) {
 			found, err := cli.Interruptible(ctx, func() []string {
@@ -254,16 +276,19 @@ func applications(ctx context.Context, dirs []string) (all []string, err error) 
 			if err != nil {
 				return nil, err
 			}
+
 			if len(found) > 0 {
 				below = found
 			}
 		}
+
 		for _, one := range below {
 			if !slices.Contains(all, one) {
 				all = append(all, one)
 			}
 		}
 	}
+
 	return all, nil
 }
 

@@ -22,24 +22,30 @@ func (o checkOptions) follow(
 	if err != nil {
 		return err
 	}
+
 	if err := o.report(s, h, all); err != nil {
 		return err
 	}
+
 	s.Notify("watching for changes; press Ctrl-C to stop")
 	var polling i18n.Text // why changes may be detected late
 	for {
 		select {
 		case <-ctx.Done():
 			return o.verdict(all)
+
 		case scan, open := <-scans:
 			if !open {
 				return o.verdict(all)
 			}
+
 			if scan.Polling != "" && scan.Polling != polling {
 				s.Notify("%s", scan.Polling)
 			}
+
 			polling = scan.Polling
 		}
+
 		now, err := cli.Interruptible(ctx, g.Check)
 		if err != nil {
 			return o.verdict(all) // interrupted
@@ -47,12 +53,15 @@ func (o checkOptions) follow(
 		if checker.Same(all, now) {
 			continue
 		}
+
 		if cli.IsTerminal(s.Out) {
 			fmt.Fprint(s.Out, clearScreen)
 		}
+
 		if err := o.report(s, h, now); err != nil {
 			return err
 		}
+
 		s.Notify("%s", checker.Difference(s.Language(), all, now))
 		all = now
 	}

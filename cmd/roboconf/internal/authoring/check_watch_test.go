@@ -33,21 +33,26 @@ type watched struct {
 // startWatching runs check --watch on a folder. A nil channel stands for the real disk.
 func startWatching(t *testing.T, graph string, scans <-chan watch.Rescan) *watched {
 	t.Helper()
+
 	w := &watched{t: t, done: make(chan error, 1)}
 	w.dir = clitest.Folder(t, map[string]string{
 		"descriptor/application.properties": "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n",
 		"graph/main.graph":                  graph,
 		"graph/VM/target.properties":        "id = shop\nname = shop\nhandler = docker\n",
 	})
+
 	ctx, quit := context.WithCancel(context.Background())
 	w.quit = quit
 	t.Cleanup(quit)
+
 	s := cli.Streams{Out: &w.said, Err: &w.said}
+
 	o := checkOptions{format: "text", level: "hint", watch: true}
 	g, err := o.gather(ctx, []string{w.dir})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	go func() {
 		if scans == nil {
 			scans = g.Watch(ctx)
@@ -55,6 +60,7 @@ func startWatching(t *testing.T, graph string, scans <-chan watch.Rescan) *watch
 		w.done <- o.follow(ctx, s, reachtest.Host(), g, scans)
 		w.said.End(errors.New("the check has ended"))
 	}()
+
 	return w
 }
 
@@ -111,6 +117,7 @@ func TestWatchingTheDisk(t *testing.T) {
 	if said := w.until("watching for changes; press Ctrl-C to stop"); !strings.Contains(said, "severe") {
 		t.Errorf("it printed:\n%s", said)
 	}
+
 	w.write(soundGraph)
 	w.until(", new 0")
 	w.quit()

@@ -39,6 +39,7 @@ func ExplainCommand(s cli.Streams) *cobra.Command {
 			return completeCodes(given, begun, s.Language()), cobra.ShellCompDirectiveNoFileComp
 		},
 	}
+
 	cli.FormatFlag(cmd, &o.format, "text, json (one line per code) or markdown", "text", "json", "markdown")
 	return cmd
 }
@@ -52,6 +53,7 @@ func (o explainOptions) run(s cli.Streams, args []string) error {
 		}
 		codes[i] = code
 	}
+
 	return explainers[o.format](s, codes)
 }
 
@@ -61,10 +63,12 @@ func findCode(word string, lang diag.Language) (diag.Code, error) {
 	if diag.Known(code) {
 		return code, nil
 	}
+
 	hint := i18n.Text("roboconf explain lists all codes")
 	if names := near.Names(string(code), codeNames()); len(names) > 0 {
 		hint = i18n.Raw(diag.DidYouMean(names).In(lang))
 	}
+
 	return "", i18n.Errorf("unknown code %q: %s", word, hint)
 }
 
@@ -90,10 +94,12 @@ func explainJSON(s cli.Streams, codes []diag.Code) error {
 	if brief {
 		codes = slices.Collect(diag.Codes())
 	}
+
 	for _, code := range codes {
 		if err := cli.WriteJSON(s.Out, report.ExplainJSON(code, s.Language(), brief), ""); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -50,10 +50,12 @@ func FmtCommand(s cli.Streams) *cobra.Command {
 			return o.run(cmd.Context(), s, appdir.OrCurrent(args))
 		},
 	}
+
 	cmd.Flags().BoolVarP(&o.write, "write", "w", false, "write the result to the files")
 	cmd.Flags().BoolVar(&o.check, "check", false,
 		"print the names of files that are not formatted; exit code 1 if there are any")
 	cmd.MarkFlagsMutuallyExclusive("write", "check")
+
 	return cmd
 }
 
@@ -63,24 +65,30 @@ func (o fmtOptions) run(ctx context.Context, s cli.Streams, paths []string) erro
 			return i18n.Errorf("format %s: only roboconf packages changes the files of the package %s", path, name)
 		}
 	}
+
 	files, err := modelFiles(paths)
 	if err != nil {
 		return err
 	}
+
 	bad := false
 	for _, file := range files {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+
 		ok, err := o.one(ctx, s, file)
 		if err != nil {
 			return err
 		}
+
 		bad = bad || !ok
 	}
+
 	if bad {
 		return cli.ErrProblems
 	}
+
 	return nil
 }
 
@@ -90,12 +98,14 @@ func (o fmtOptions) one(ctx context.Context, s cli.Streams, file string) (bool, 
 	if err != nil {
 		return false, err
 	}
+
 	if isModel(file) {
 		if place, broken := firstError(before, s.Language()); broken {
 			s.Notify("%s:%s (not formatted)", file, place)
 			return false, nil
 		}
 	}
+
 	if strings.EqualFold(filepath.Ext(file), rollout.Ext) {
 		if found := rollout.Parse(file, before).Problems; found != nil {
 			at := source.NewLines(before).Position(found[0].Place.Span.Start)
@@ -104,6 +114,7 @@ func (o fmtOptions) one(ctx context.Context, s cli.Streams, file string) (bool, 
 			return false, nil
 		}
 	}
+
 	after := formatter(file)(before)
 	switch {
 	case o.check:
@@ -119,6 +130,7 @@ func (o fmtOptions) one(ctx context.Context, s cli.Streams, file string) (bool, 
 		s.Notify("formatted %s", file)
 		return true, workspace.ReplaceFile(file, string(data))
 	}
+
 	_, err = io.WriteString(s.Out, after)
 	return true, err
 }
@@ -134,6 +146,7 @@ func firstError(text string, lang diag.Language) (string, bool) {
 			return fmt.Sprintf("%d:%d: %s", at.Line, at.Column, p.Message(lang)), true
 		}
 	}
+
 	return "", false
 }
 
@@ -162,10 +175,12 @@ func languageOfFile(file string) langquery.Language {
 		if l := assist.Of(file); l != nil {
 			return l
 		}
+
 		_, rest, below := strings.Cut(file, "/")
 		if !below {
 			return nil
 		}
+
 		file = rest
 	}
 }
@@ -201,6 +216,7 @@ func modelFiles(paths []string) ([]string, error) {
 			files = append(files, below...)
 		}
 	}
+
 	return files, nil
 }
 
@@ -226,10 +242,13 @@ func filesBelow(dir string) ([]string, error) {
 		case d.IsDir() || hidden:
 			return nil
 		}
+
 		if hasLayout(path) {
 			files = append(files, path)
 		}
+
 		return nil
 	})
+
 	return files, err
 }

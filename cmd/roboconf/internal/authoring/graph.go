@@ -47,6 +47,7 @@ func GraphCommand(s cli.Streams) *cobra.Command {
 			return o.run(cmd.Context(), s, appdir.Of(args))
 		},
 	}
+
 	cmd.Flags().StringVar(&o.format, "format", "text", "svg, png, dot, mermaid or text")
 	cmd.Flags().StringVar(&o.zoom, "zoom", "names", "level of detail: machines, names or details")
 	cmd.Flags().BoolVar(&o.types, "types", false, "draw components instead of instances")
@@ -55,6 +56,7 @@ func GraphCommand(s cli.Streams) *cobra.Command {
 	cmd.Flags().IntVar(&o.width, "width", 100, "maximum width in columns (svg, png, text)")
 	cli.CompleteWords(cmd, "format", export.Formats()...)
 	cli.CompleteWords(cmd, "zoom", zooms...)
+
 	return cmd
 }
 
@@ -63,30 +65,37 @@ func (o graphOptions) run(ctx context.Context, s cli.Streams, dir string) error 
 	if err != nil {
 		return err
 	}
+
 	zoom := slices.Index(zooms, o.zoom)
 	if zoom < 0 {
 		return i18n.Errorf("unknown zoom %q: use one of %s", o.zoom, strings.Join(zooms, ", "))
 	}
+
 	if o.width < 1 {
 		return i18n.Errorf("draw %s in %d columns: --width must be at least 1", dir, o.width)
 	}
 	if o.format == "png" && cli.IsTerminal(s.Out) {
 		return i18n.Errorf("draw a PNG image: a terminal cannot show it; write it to a file with > NAME.png")
 	}
+
 	app, err := readableAny(ctx, s, dir)
 	if err != nil {
 		return err
 	}
+
 	if !o.types && len(app.Instances) == 0 {
 		s.Notify("%s has no instances: drawing its components", dir)
 		o.types = true
 		o.services = false
 	}
+
 	title := cmp.Or(app.Descriptor.DisplayName, app.Descriptor.Name, dir)
 	how := export.Options{Title: title, Zoom: diagram.Zoom(zoom), Width: o.width, ASCII: o.ascii, Overview: o.services}
 	key := scene.Key{App: app, Types: o.types}
+
 	if o.services {
 		return write(s.Out, key.Fold(i18n.Text.String).Graph, how)
 	}
+
 	return write(s.Out, key.Graph(), how)
 }

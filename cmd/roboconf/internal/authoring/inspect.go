@@ -38,6 +38,7 @@ func InspectCommand(s cli.Streams) *cobra.Command {
 			return o.run(cmd.Context(), s, appdir.Of(args))
 		},
 	}
+
 	cli.FormatFlag(cmd, &o.format, "text or json", "text", "json")
 	return cmd
 }
@@ -47,9 +48,11 @@ func (o inspectOptions) run(ctx context.Context, s cli.Streams, dir string) erro
 	if err != nil {
 		return err
 	}
+
 	if o.format == "json" {
 		return cli.WriteJSON(s.Out, resolved.Of(app), "  ")
 	}
+
 	return writeModel(s, resolved.Of(app))
 }
 
@@ -58,14 +61,17 @@ func readableAny(ctx context.Context, s cli.Streams, name string) (*model.Applic
 	if info, err := os.Stat(name); name != "-" && (err != nil || info.IsDir()) {
 		return appfiles.Read(s, name)
 	}
+
 	app, err := projects.ReadCompose(ctx, s, compose.Source{Files: []string{name}}, "")
 	if err != nil {
 		return nil, err
 	}
+
 	files, err := app.FS()
 	if err != nil {
 		return nil, err
 	}
+
 	return appfiles.ReadFS(s, name, files)
 }
 
@@ -80,14 +86,17 @@ func writeModel(s cli.Streams, v resolved.Model) error {
 				list("facets", c.Facets), list("children", c.Children),
 				list("imports", importLines(c.Imports)), list("exports", exportLines(c.Exports)))))
 	}
+
 	if len(v.Instances) > 0 {
 		b.WriteByte('\n')
 	}
+
 	for _, path := range sortedKeys(v.Instances) {
 		i := v.Instances[path]
 		b.WriteString(s.Styles().Tree(s.Styles().Paint(theme.Strong, path)+" ("+i.Component+")",
 			list("exports", exportLines(i.Exports))))
 	}
+
 	_, err := io.WriteString(s.Out, b.String())
 	return err
 }
@@ -107,11 +116,14 @@ func importLines(imports []resolved.Import) []string {
 		if i.External {
 			line = "external " + line
 		}
+
 		if i.Optional {
 			line += " (optional)"
 		}
+
 		lines = append(lines, line)
 	}
+
 	return lines
 }
 
@@ -124,6 +136,7 @@ func exportLines(exports map[string]*string) []string {
 		}
 		lines = append(lines, line)
 	}
+
 	return lines
 }
 

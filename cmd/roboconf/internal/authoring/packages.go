@@ -38,10 +38,12 @@ func PackagesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return listPackages(s, edit.List(d), format)
 		},
 	}
+
 	cmd.Flags().StringVar(&o.site, "site", "", "folder of the application (default: this folder)")
 	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
 	cmd.AddCommand(showPackageCommand(s), upgradeCommand(s), restoreCommand(s), removePackageCommand(s),
 		testPackagesCommand(s, h))
+
 	return cmd
 }
 
@@ -57,12 +59,14 @@ func listPackages(s cli.Streams, list []edit.Entry, format string) error {
 	if format == "json" {
 		return cli.WriteJSON(s.Out, list, "  ")
 	}
+
 	var rows [][]string
 	for _, e := range list {
 		var state []string
 		if e.Added {
 			state = append(state, s.Text("[[package]]added"))
 		}
+
 		if e.Added && e.Source != packages.Builtin {
 			state[0] = s.Text("from %s", cmp.Or(i18n.Raw(e.Source), "this application"))
 		}
@@ -72,15 +76,19 @@ func listPackages(s cli.Streams, list []edit.Entry, format string) error {
 		if e.Newer != "" {
 			state = append(state, s.Text("%s is available", e.Newer))
 		}
+
 		row := []string{
 			e.Name, e.Version.String(), strings.Join(e.Provides, ", "),
 			strings.Join(state, ", "), s.Text(e.Description),
 		}
+
 		for i := range row {
 			row[i] = cli.Streams{}.Clean(row[i])
 		}
+
 		rows = append(rows, row)
 	}
+
 	return s.Styles().Table(s.Out, s.Texts("PACKAGE", "VERSION", "PROVIDES", "STATE", "DESCRIPTION"), rows, nil)
 }
 
@@ -98,22 +106,28 @@ func showPackageCommand(s cli.Streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			var p *catalogue.Package
+
 			// else the program has it
 			if d, _ := o.openIfAny(); d != nil && ref.Tag == "" && d.Model().Package(args[0]) != nil {
 				p, err = d.Package(args[0])
 			} else {
 				p, err = catalogue.Fetch(cmd.Context(), ref, ".")
 			}
+
 			if err != nil {
 				return err
 			}
+
 			page := s.Text(p.Page())
 			_, err = io.WriteString(s.Cleaned().Out,
 				strings.ReplaceAll(fmt.Sprintf("%s %s\n\n%s", p.Name, p.Version, page), "\r\n", "\n"))
+
 			return err
 		},
 	}
+
 	cmd.Flags().StringVar(&o.site, "site", "", "folder of the application (default: this folder)")
 	return cmd
 }
@@ -136,6 +150,7 @@ func upgradeCommand(s cli.Streams) *cobra.Command {
 			})
 		},
 	}
+
 	o.flags(cmd)
 	return cmd
 }
@@ -153,6 +168,7 @@ func restoreCommand(s cli.Streams) *cobra.Command {
 			return o.change(cmd.Context(), s, true, eachPackage(args, restore))
 		},
 	}
+
 	o.flags(cmd)
 	return cmd
 }
@@ -170,6 +186,7 @@ func removePackageCommand(s cli.Streams) *cobra.Command {
 			return o.change(cmd.Context(), s, true, eachPackage(args, (*edit.Draft).Remove))
 		},
 	}
+
 	o.flags(cmd)
 	return cmd
 }

@@ -38,10 +38,12 @@ func testPackagesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		ValidArgsFunction: completePackages(s),
 		RunE:              func(cmd *cobra.Command, args []string) error { return o.run(cmd.Context(), s, h, args) },
 	}
+
 	cmd.Flags().BoolVar(&o.all, "all", false, "test all packages of the program")
 	cmd.Flags().BoolVar(&o.noContainers, "no-containers", false, "only check and simulate")
 	cmd.Flags().BoolVar(&o.keep, "keep", false,
 		"stop a test at its first failure, and keep its application and its machines")
+
 	return cmd
 }
 
@@ -53,10 +55,12 @@ func (o testPackagesOptions) fetch(ctx context.Context, args []string) (list []*
 	if o.all {
 		return catalogue.Builtin(), nil
 	}
+
 	refs, err := parseRefs(args, ".")
 	if err != nil {
 		return nil, err
 	}
+
 	for _, ref := range refs {
 		p, err := catalogue.Fetch(ctx, ref, ".")
 		if err != nil {
@@ -64,6 +68,7 @@ func (o testPackagesOptions) fetch(ctx context.Context, args []string) (list []*
 		}
 		list = append(list, p)
 	}
+
 	return list, nil
 }
 
@@ -72,6 +77,7 @@ func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 	if err != nil {
 		return err
 	}
+
 	options := packagetest.Options{Keep: o.keep, Report: func(r packagetest.Result) { printStep(s, r) }}
 	var noEngine error
 	if !o.noContainers {
@@ -81,6 +87,7 @@ func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 			}
 		}
 	}
+
 	var failed []string
 	begun := time.Now()
 	for _, p := range list {
@@ -90,24 +97,30 @@ func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 		if err != nil {
 			return err
 		}
+
 		if len(summary.Failed) > 0 {
 			failed = append(failed, p.Name+" ("+strings.Join(summary.Failed, ", ")+")")
 		}
 	}
+
 	text := s.Text("%d of %d passed in %s",
 		len(list)-len(failed), len(list), time.Since(begun).Round(100*time.Millisecond))
 	if options.Connect == nil {
 		text += s.Text(", by check and simulation only")
 	}
+
 	if len(failed) > 0 {
 		s.Print("%s; failed: %s", text, strings.Join(failed, ", "))
 		return cli.ErrProblems
 	}
+
 	fmt.Fprintln(s.Out, text)
+
 	if noEngine != nil {
 		return i18n.Errorf("no recipe was run, because that needs containers (--no-containers leaves it out): %w",
 			noEngine)
 	}
+
 	return nil
 }
 
@@ -115,7 +128,9 @@ func reportKept(s cli.Streams, summary packagetest.Summary) {
 	if summary.Kept == "" {
 		return
 	}
+
 	s.Notify("the application is kept in %s", summary.Kept)
+
 	if of := appdir.SelectorOf(summary.Kept, ""); summary.Deployed {
 		s.Notify("see %s; to remove its machines: %s --volumes", of.Command("status"), of.Removal())
 	}
@@ -129,9 +144,11 @@ func printStep(s cli.Streams, r packagetest.Result) {
 	if r.Outcome == packagetest.Skipped {
 		took = ""
 	}
+
 	outcome := s.Styles().Paint(role, fmt.Sprintf("%-7s", r.Outcome))
 	fmt.Fprintln(s.Cleaned().Out, strings.TrimRight(fmt.Sprintf("  %s %-8s %6s  %s", outcome, r.Step, took, r.Text),
 		" "))
+
 	for _, line := range r.Lines {
 		fmt.Fprintln(s.Cleaned().Out, "    | "+line)
 	}
@@ -143,6 +160,7 @@ func connectTest(ctx context.Context, h *reach.Host, dir string) (d packagetest.
 	if err != nil {
 		return d, err
 	}
+
 	g.Folder = true
 	c, disconnect := g.Connect()
 	context.AfterFunc(ctx, func() { _ = disconnect() }) // it has no manager of its own

@@ -45,13 +45,16 @@ func Command(s cli.Streams, h *reach.Host, restore *cobra.Command) *cobra.Comman
 			"See docs/guides/backups.md.",
 		Example: "  roboconf backup now --at prod\n  roboconf backup restore --at prod",
 	}
+
 	cmd.AddCommand(nowCommand(s, h), listCommand(s, h), restore, fetchCommand(s, h), keyCommand(s, h))
+
 	for _, sub := range cmd.Commands() {
 		sub.Flags().String("site", "", "the folder of the application; by default the current one")
 		if sub.Name() != "now" && sub.Name() != "key" {
 			sub.Flags().Bool("direct", false, "read the backups on this host, not on the server")
 		}
 	}
+
 	reach.InEnvironments(s, cmd)
 	return cmd
 }
@@ -71,6 +74,7 @@ func Connect(cmd *cobra.Command, s cli.Streams, h *reach.Host) (x Server, err er
 	if err != nil {
 		return x, err
 	}
+
 	var d reach.Deployed
 	switch direct, lacks := cmd.Flags().GetBool("direct"); {
 	case lacks != nil: // such a command is about what was pushed
@@ -80,6 +84,7 @@ func Connect(cmd *cobra.Command, s cli.Streams, h *reach.Host) (x Server, err er
 	default:
 		d, err = h.ConnectFiles(cmd, s, x.Dir, x.Environment)
 	}
+
 	x.Client = d.Client
 	x.Streams = s
 	return x, err
@@ -99,14 +104,18 @@ func nowCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Args:    cli.ExactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx := cmd.Context()
+
 			x, err := Connect(cmd, s, h)
 			if err != nil {
 				return err
 			}
+
 			x.Admit(ctx, s.Report)
+
 			if err := client.Stream(ctx, x.Client, api.PostBackupRun, api.None{}, x.report); err != nil {
 				return err
 			}
+
 			x.OfferKey(ctx)
 			st, err := x.Status(ctx)
 			if b := st.Backup; b != nil && len(b.Omitted) > 0 {
@@ -114,6 +123,7 @@ func nowCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			} else if err == nil {
 				s.Print("the backup of %s is complete", x.Environment)
 			}
+
 			return err
 		},
 	}
@@ -132,19 +142,23 @@ func listCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			var list []api.DataBackup
 			err = x.withKey(cmd.Context(), func(key string) (err error) {
 				list, err = client.Get(cmd.Context(), x.Client, api.PostBackupList, api.BackupRequest{Key: key})
 				return err
 			})
+
 			if err != nil {
 				return err
 			} else if format == "json" {
 				return cli.WriteJSON(s.Out, list, "  ")
 			}
+
 			return writeList(s.Cleaned(), list)
 		},
 	}
+
 	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
 	return cmd
 }
@@ -153,20 +167,24 @@ func writeList(s cli.Streams, list []api.DataBackup) error {
 	if len(list) == 0 {
 		s.Notify("there is no backup yet")
 	}
+
 	w := tabwriter.NewWriter(s.Out, 0, 0, 2, ' ', 0)
 	seen := map[string]bool{}
 	for n, b := range list {
 		fmt.Fprintf(w, "%s\t%s\t%.1f MiB\t%s", b.ID, b.Time.Local().Format(time.DateTime),
 			float64(b.Bytes)/(1<<20), b.Host)
+
 		if n > 0 && !seen[b.Series] {
 			fmt.Fprint(w, "\t", s.Text("data have started empty before this one"))
 		}
 		if b.Incomplete {
 			fmt.Fprint(w, "\t", s.Text("lacks data that were only in memory"))
 		}
+
 		seen[b.Series] = true
 		fmt.Fprintln(w)
 	}
+
 	return w.Flush()
 }
 
@@ -182,6 +200,7 @@ func fetchCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if _, err := os.Lstat(args[0]); err == nil {
 				return i18n.Errorf("%s exists; give the name of a new file", args[0])
 			}
+
 			x, err := Connect(cmd, s, h)
 			if err == nil {
 				err = x.Fetch(cmd.Context(), strings.Join(args[1:], ""), args[0])
@@ -189,6 +208,7 @@ func fetchCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err == nil {
 				s.Print("%s has all data and secrets of %s, and is not encrypted", args[0], x.Environment)
 			}
+
 			return err
 		},
 	}
@@ -218,24 +238,30 @@ func (x Server) Restore(ctx context.Context, id, file string) error {
 		for {
 			q := api.DataRestoreRequest{ID: id, Archive: file != ""}
 			q.Content = io.NewSectionReader(body, 0, math.MaxInt64)
+
 			err := client.Stream(ctx, &c, api.PostBackupRestore, q, x.report)
 			if !errors.Is(err, api.ErrConfirm) {
 				return err
 			}
+
 			answer, err := x.Confirm(ctx, err)
 			if err != nil {
 				return err
 			}
+
 			c.Caller.Confirmed = cmp.Or(answer, " ") // an empty answer is a wrong one
 		}
 	}
+
 	if file == "" {
 		return x.withKey(ctx, func(key string) error { return send(strings.NewReader(key)) })
 	}
+
 	f, err := os.Open(file)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
+
 	return send(f)
 }

@@ -33,19 +33,23 @@ func keyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				_, err := fmt.Fprintln(s.Out, offsite.AuthorizedKey(key))
 				return err
 			}
+
 			x, err := Connect(cmd, s, h)
 			if err != nil {
 				return err
 			}
+
 			a, err := x.access(cmd.Context(), api.BackupAccessRequest{})
 			if err == nil && forSSH {
 				_, err = fmt.Fprintln(s.Out, a.AuthorizedKey)
 			} else if err == nil {
 				err = x.giveKey(cmd.Context(), s.Out, a.Key)
 			}
+
 			return err
 		},
 	}
+
 	cmd.Flags().BoolVar(&forSSH, "ssh", false, "print the line for authorized_keys of the SFTP host instead")
 	return cmd
 }
@@ -80,6 +84,7 @@ func (x Server) OfferKey(ctx context.Context) {
 	if x.place().Kind == offsite.Nowhere {
 		return
 	}
+
 	s := x.Streams
 	switch a, err := x.access(ctx, api.BackupAccessRequest{}); {
 	case err != nil || a.KeyGiven:
@@ -96,10 +101,12 @@ func (x Server) Admit(ctx context.Context, progress func(i18n.Text)) {
 	if p.Kind != offsite.SFTP {
 		return
 	}
+
 	a, err := x.access(ctx, api.BackupAccessRequest{HostKeys: p.knownKeys(ctx)})
 	if err != nil || a.Works { // only administrators may ask
 		return
 	}
+
 	added, err := p.authorize(ctx, a.AuthorizedKey)
 	if err != nil {
 		progress(i18n.Textf("your sftp cannot admit the server to %s (%v); .ssh/authorized_keys there needs this line:\n%s",
@@ -116,6 +123,7 @@ func (x Server) withKey(ctx context.Context, request func(key string) error) err
 			return err
 		}
 	}
+
 	key := os.Getenv(KeyVariable)
 	asks := cli.CanAsk(x.Streams)
 	err := request(key)
@@ -127,13 +135,16 @@ func (x Server) withKey(ctx context.Context, request func(key string) error) err
 		}
 		err = request(key)
 	}
+
 	if !errors.Is(err, api.ErrBackupKey) {
 		return err
 	} else if !asks || key != "" {
 		return i18n.Errorf("%w; set %s to the key of the server that made them", err, KeyVariable)
 	}
+
 	if key, err = cli.ReadSecret(ctx, x.Streams, x.Streams.Text("Key of the backups")); err != nil {
 		return err
 	}
+
 	return request(key)
 }

@@ -35,24 +35,30 @@ func (p sftpHost) authorize(ctx context.Context, line string) (added bool, err e
 		return false, err
 	}
 	defer os.RemoveAll(dir)
+
 	known := ""
 	for _, key := range p.knownKeys(ctx) {
 		known += "backup " + key + "\n"
 	}
+
 	if err := os.WriteFile(filepath.Join(dir, "known"), []byte(known), 0o600); err != nil {
 		return false, err
 	}
+
 	// A missing file is an error, because one that cannot be read looks the same, and must not be replaced.
 	if err := p.batch(ctx, dir, "get .ssh/authorized_keys keys"); err != nil {
 		return false, err
 	}
+
 	keys, err := os.ReadFile(filepath.Join(dir, "keys"))
 	if key, _ := offsite.ParseHostKey(line); err != nil || strings.Contains(string(keys), key) {
 		return false, err
 	}
+
 	if err := os.WriteFile(filepath.Join(dir, "keys"), append(keys, "\n"+line+"\n"...), 0o600); err != nil {
 		return false, err
 	}
+
 	return true, p.batch(ctx, dir, "reput keys .ssh/authorized_keys") // it only appends (sftp(1))
 }
 
@@ -62,18 +68,22 @@ func (p sftpHost) batch(ctx context.Context, dir, command string) error {
 		"-b", "-", "-S", "ssh", "-P", p.port(), "-o", "ConnectTimeout=15", "-o", "StrictHostKeyChecking=yes",
 		"-o", "HostKeyAlias=backup", "-o", "UserKnownHostsFile=" + strconv.Quote(filepath.Join(dir, "known")),
 	}
+
 	run := func(more ...string) error {
 		var complaints strings.Builder
 		cmd := exec.CommandContext(ctx, "sftp", slices.Concat(args, more, []string{p.User + "@[" + p.Host + "]"})...)
 		cmd.Stdin = strings.NewReader("lcd " + strconv.Quote(dir) + "\n" + command + "\n")
 		cmd.Stderr = &complaints
+
 		if err := cmd.Run(); err != nil {
 			return i18n.Errorf("%s", cmp.Or(strings.Join(strings.Fields(complaints.String()), " "), err.Error()))
 		}
+
 		return nil
 	}
 	if p.login.KeyFile != "" && run("-i", p.login.KeyFile) == nil {
 		return nil
 	}
+
 	return run()
 }

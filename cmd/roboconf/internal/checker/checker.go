@@ -62,6 +62,7 @@ func New(ctx context.Context, dirs []string, o load.Options) (*Checker, error) {
 		disk := sources.Disk{Context: ctx, Dir: abs}
 		g.folders = append(g.folders, &folder{dir: dir, abs: abs, fsys: os.DirFS(dir), disk: disk})
 	}
+
 	return g, nil
 }
 
@@ -116,13 +117,16 @@ func (c Result) File(name string) (string, *source.Lines) {
 	if f := c.result.Files[name]; f != nil {
 		return f.Text, f.Lines
 	}
+
 	if c.fsys == nil || !fs.ValidPath(name) {
 		return "", nil
 	}
+
 	text, _, err := textfile.Read(c.fsys, name) // a recipe or the settings, which are not part of the model
 	if err != nil {
 		return "", nil
 	}
+
 	return text, source.NewLines(text)
 }
 

@@ -19,9 +19,11 @@ func (o Filter) Apply(all []Result) []Result {
 	for i := range out {
 		out[i].Shown, out[i].Hidden = split(out[i].Problems, o.wanted)
 	}
+
 	if o.Max > 0 {
 		atMost(out, o.Max)
 	}
+
 	return out
 }
 
@@ -34,6 +36,7 @@ func split(list []diag.Problem, in func(diag.Problem) bool) (yes, no []diag.Prob
 			no = append(no, p)
 		}
 	}
+
 	return yes, no
 }
 
@@ -51,6 +54,7 @@ func atMost(all []Result, n int) {
 			n -= min(n, numberOf(c.Shown, diag.Level(level)))
 		}
 	}
+
 	for i := range all {
 		all[i].Shown, all[i].OverLimit = split(all[i].Shown, func(p diag.Problem) bool {
 			room[p.Level()]--

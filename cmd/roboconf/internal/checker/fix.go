@@ -46,14 +46,17 @@ func (g *Checker) Fix(ctx context.Context, o FixOptions) error {
 		if err != nil {
 			return err
 		}
+
 		m := newFixer(g, f, w, o)
 		if err := m.run(ctx); err != nil {
 			return i18n.Errorf("fix %s: %w", f.dir, err)
 		}
+
 		if err := m.report(); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -76,9 +79,15 @@ type fixer struct {
 
 func newFixer(g *Checker, f *folder, w *workspace.Workspace, o FixOptions) *fixer {
 	m := &fixer{
-		Checker: g, FixOptions: o, folder: f, w: w,
-		fixed: map[fixedFinding]int{}, protected: map[string]error{}, skipped: map[string]bool{},
+		Checker:    g,
+		FixOptions: o,
+		folder:     f,
+		w:          w,
+		fixed:      map[fixedFinding]int{},
+		protected:  map[string]error{},
+		skipped:    map[string]bool{},
 	}
+
 	m.protect()
 	return m
 }
@@ -101,6 +110,7 @@ func (m *fixer) protect() {
 			m.protected[name] = workspace.ErrReadOnly
 		}
 	}
+
 	for name, f := range now.Result.Files {
 		if !f.Form.Readable() {
 			m.protected[name] = workspace.ErrEncoding
@@ -114,20 +124,25 @@ func (m *fixer) run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+
 		change := m.change(now)
 		if change.Empty() {
 			return nil
 		}
+
 		err := m.do(change)
 		if err != nil && !errors.Is(err, errAgain) {
 			return err
 		}
+
 		after := m.check()
 		if err == nil {
 			m.credit(now.Problems, after.Problems)
 		}
+
 		now = after
 	}
+
 	return nil
 }
 
@@ -143,14 +158,17 @@ func (m *fixer) check() Result {
 // change returns the next fixes: all at once, or those of one requested code after the other.
 func (m *fixer) change(c Result) source.Change {
 	g := c.snapshot(m.open(c), diag.English)
+
 	if len(m.Codes) == 0 {
 		return m.new(refactor.ApplyFixes(g, "", ""))
 	}
+
 	for _, code := range m.Codes {
 		if change := m.new(refactor.ApplyFixes(g, code, "")); !change.Empty() {
 			return change
 		}
 	}
+
 	return source.Change{}
 }
 
@@ -159,18 +177,22 @@ func (m *fixer) open(c Result) []diag.Problem {
 	if len(m.protected) == 0 {
 		return c.Problems
 	}
+
 	return slices.DeleteFunc(slices.Clone(c.Problems), func(p diag.Problem) bool {
 		if len(m.Codes) > 0 && !slices.Contains(m.Codes, p.Code) {
 			return true
 		}
+
 		code := diag.Code("")
 		if len(m.Codes) > 0 {
 			code = p.Code
 		}
+
 		name, touched := m.touches(refactor.ApplyFixes(c.snapshot([]diag.Problem{p}, diag.English), code, ""))
 		if touched {
 			m.skipped[name] = true
 		}
+
 		return touched
 	})
 }
@@ -182,11 +204,13 @@ func (m *fixer) touches(c source.Change) (string, bool) {
 			return e.Place.File, true
 		}
 	}
+
 	for _, name := range c.UTF8 {
 		if m.protected[name] != nil {
 			return name, true
 		}
 	}
+
 	for _, move := range c.Moves {
 		for name := range m.protected {
 			if name == move.From || strings.HasPrefix(name, move.From+"/") {
@@ -194,6 +218,7 @@ func (m *fixer) touches(c source.Change) (string, bool) {
 			}
 		}
 	}
+
 	return "", false
 }
 
@@ -212,12 +237,15 @@ func (m *fixer) do(c source.Change) error {
 	if m.DryRun {
 		act = m.rehearse
 	}
+
 	if err := act(c); err != nil {
 		return err
 	}
+
 	for _, f := range c.Files {
 		m.made = append(m.made, f.Name)
 	}
+
 	m.moved = append(m.moved, c.Moves...)
 	m.recoded = append(m.recoded, c.UTF8...)
 	return nil
@@ -229,6 +257,7 @@ func (m *fixer) rehearse(c source.Change) error {
 	for _, e := range c.Edits {
 		edits[e.Place.File] = append(edits[e.Place.File], e)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(edits)) {
 		doc, err := m.w.Read(name)
 		if err != nil {
@@ -236,9 +265,11 @@ func (m *fixer) rehearse(c source.Change) error {
 		}
 		m.w.Edit(name, source.Apply(doc.Text, edits[name]))
 	}
+
 	for _, f := range c.Files {
 		m.w.Edit(f.Name, f.Text)
 	}
+
 	return nil
 }
 
@@ -249,20 +280,24 @@ func (m *fixer) write(c source.Change) error {
 	} else if len(changes) > 0 {
 		return errAgain
 	}
+
 	for _, name := range c.UTF8 {
 		if _, _, err := m.w.Recode(name); err != nil {
 			return err
 		}
 	}
+
 	now, err := m.w.Apply(c)
 	if err != nil {
 		return err
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(now.Dirty)) {
 		if err := m.save(name); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -279,6 +314,7 @@ func (m *fixer) save(name string) error {
 		if m.protected[at.Path] != nil {
 			return err // reverting it did not help
 		}
+
 		m.w.Revert(at.Path)
 		m.protected[at.Path] = at.Err
 		m.skipped[at.Path] = true
@@ -291,9 +327,11 @@ func (m *fixer) credit(before, after []diag.Problem) {
 	for _, p := range before {
 		n[fixedFinding{p.Place.File, p.Code}]++
 	}
+
 	for _, p := range after {
 		n[fixedFinding{p.Place.File, p.Code}]--
 	}
+
 	for what, gone := range n {
 		if gone > 0 {
 			m.fixed[what] += gone
@@ -314,21 +352,26 @@ func (m *fixer) report() error {
 		made = "would create %s"
 		moved = "would move %s to %s"
 	}
+
 	progress := func(text i18n.Text, args ...any) {
 		m.Progress(m.folder.dir + ": " + locale.In(m.Language, text, args...))
 	}
 	for file, what := range m.byFile() {
 		progress(did, cmp.Or(file, "."), what)
 	}
+
 	for _, name := range m.made {
 		progress(made, name)
 	}
+
 	for _, move := range m.moved {
 		progress(moved, move.From, move.To)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(m.skipped)) {
 		progress("did not change %s: %s", name, locale.In(m.Language, reason(m.protected[name])))
 	}
+
 	return nil
 }
 
@@ -345,6 +388,7 @@ func (m *fixer) byFile() func(yield func(file, what string) bool) {
 				parts = append(parts, fmt.Sprintf("%d %s", m.fixed[order[0]], order[0].code))
 				order = order[1:]
 			}
+
 			if !yield(file, strings.Join(parts, ", ")) {
 				return
 			}
@@ -360,5 +404,6 @@ func reason(err error) i18n.Text {
 	if errors.Is(err, workspace.ErrEncoding) {
 		return "its encoding is unknown; save it as UTF-8 first"
 	}
+
 	return "another program changed it; run the command again"
 }

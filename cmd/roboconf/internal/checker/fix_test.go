@@ -18,26 +18,33 @@ func TestFixesKeepWhatOthersWrite(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	g.Check()
+
 	w, err := workspace.Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	file := filepath.Join(dir, "graph", "main.graph")
 	if err := os.WriteFile(file, []byte("# Mine.\nVM {\n\tinstaller: target ;\n}\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
+
 	m := newFixer(g, g.folders[0], w, FixOptions{})
 	if err := m.run(context.Background()); err != nil {
 		t.Fatal(err)
 	}
+
 	got, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if want := "# Mine.\nVM {\n\tinstaller: target;\n}\n"; string(got) != want {
 		t.Errorf("the file is %q, want %q", got, want)
 	}
+
 	if n := m.fixed[fixedFinding{"graph/main.graph", "X_TRAILING_BLANKS"}]; n != 1 {
 		t.Errorf("%d fixes are told, want 1: %v", n, m.fixed)
 	}

@@ -20,20 +20,24 @@ func (m *fixer) patch() error {
 	for _, move := range m.moved {
 		moves[move.From] = move.To
 	}
+
 	changed := maps.Clone(now.Dirty)
 	for _, name := range m.recoded {
 		changed[name] = true
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(changed)) {
 		doc, err := m.w.Read(name)
 		if err != nil {
 			return err
 		}
+
 		before, err := os.ReadFile(filepath.Join(m.w.Dir(), filepath.FromSlash(name)))
 		after := []byte(doc.Text)
 		if !slices.Contains(m.recoded, name) {
 			after, _ = m.w.Form(name).Encode(doc.Text)
 		}
+
 		p := patched{
 			from:   m.named(name),
 			to:     m.named(name),
@@ -41,14 +45,17 @@ func (m *fixer) patch() error {
 			after:  string(after),
 			isNew:  os.IsNotExist(err),
 		}
+
 		if to, moved := moves[name]; moved {
 			p.to = m.named(to)
 			delete(moves, name)
 		}
+
 		if err := p.write(m.Patch); err != nil {
 			return err
 		}
 	}
+
 	return m.patchMoves(moves)
 }
 
@@ -60,11 +67,13 @@ func (m *fixer) patchMoves(moves map[string]string) error {
 			if !inside || (rest != "" && rest[0] != '/') {
 				continue
 			}
+
 			if err := (patched{from: m.named(name), to: m.named(moves[from] + rest)}).write(m.Patch); err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -80,6 +89,7 @@ type patched struct {
 func (p patched) write(w io.Writer) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "diff --git a/%s b/%s\n", p.from, p.to)
+
 	old := "a/" + p.from
 	switch {
 	case p.isNew:
@@ -88,9 +98,11 @@ func (p patched) write(w io.Writer) error {
 	case p.from != p.to:
 		fmt.Fprintf(&b, "rename from %s\nrename to %s\n", p.from, p.to)
 	}
+
 	if p.before != p.after {
 		fmt.Fprintf(&b, "--- %s\n+++ b/%s\n%s", old, p.to, text.Unified(p.before, p.after))
 	}
+
 	_, err := io.WriteString(w, b.String())
 	return err
 }

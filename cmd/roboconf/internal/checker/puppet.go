@@ -20,24 +20,30 @@ func puppetParser(ctx context.Context) func(manifest string) (message string, ok
 	if err != nil {
 		return nil
 	}
+
 	return func(manifest string) (string, bool) {
 		dir, err := os.MkdirTemp("", "roboconf-puppet-")
 		if err != nil {
 			return "", true
 		}
 		defer os.RemoveAll(dir)
+
 		file := filepath.Join(dir, "manifest.pp")
 		if err := os.WriteFile(file, []byte(manifest), 0o600); err != nil {
 			return "", true
 		}
+
 		ctx, enough := context.WithTimeout(ctx, puppetTimeout)
 		defer enough()
+
 		cmd := exec.CommandContext(ctx, program, "parser", "validate", "--color=false", file)
 		cmd.WaitDelay = time.Second // its child processes may keep the pipe open
+
 		said, err := cmd.CombinedOutput()
 		if exit := (*exec.ExitError)(nil); ctx.Err() != nil || !errors.As(err, &exit) {
 			return "", true
 		}
+
 		return puppetError(string(said), file), false
 	}
 }
@@ -51,6 +57,7 @@ func puppetError(said, file string) string {
 			break
 		}
 	}
+
 	said = strings.TrimPrefix(said, "Could not parse for environment production: ")
 	said = strings.ReplaceAll(said, "file: "+file+", ", "")
 	return strings.TrimSpace(strings.ReplaceAll(said, file, "manifest"))

@@ -25,6 +25,7 @@ func (g *Checker) Watch(ctx context.Context) <-chan watch.Rescan {
 			}
 		}()
 	}
+
 	return scans
 }
 
@@ -37,17 +38,21 @@ func Same(was, now []Result) bool {
 func Difference(lang diag.Language, was, now []Result) string {
 	a := identities(was, Identity)
 	b := identities(now, Identity)
+
 	fixed := 0
 	came := 0
 	for key, n := range a {
 		fixed += max(0, n-b[key])
 	}
+
 	for key, n := range b {
 		came += max(0, n-a[key])
 	}
+
 	if fixed == 0 && came == 0 {
 		return locale.In(lang, "same findings, at other places")
 	}
+
 	return locale.In(lang, "fixed %d, new %d", fixed, came)
 }
 
@@ -58,6 +63,7 @@ func Identity(p diag.Problem) string {
 	for _, d := range p.Details {
 		fmt.Fprintf(&b, "\x00%s\x00%s", d.Kind, d.Text)
 	}
+
 	return b.String()
 }
 

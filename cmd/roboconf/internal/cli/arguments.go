@@ -46,10 +46,12 @@ func CheckArguments(cmd *cobra.Command, validate cobra.PositionalArgs, args []st
 	if validate == nil {
 		return nil
 	}
+
 	err := validate(cmd, args)
 	if _, worded := err.(i18n.Worded); worded || err == nil {
 		return err
 	}
+
 	for n := len(args) - 1; n >= 0; n-- {
 		if validate(cmd, args[:n]) != nil {
 			continue
@@ -59,6 +61,7 @@ func CheckArguments(cmd *cobra.Command, validate cobra.PositionalArgs, args []st
 		}
 		return i18n.Errorf("unexpected argument %q", args[n])
 	}
+
 	return i18n.Errorf("an argument is missing")
 }
 
@@ -76,6 +79,7 @@ func CheckExclusiveFlags(cmd *cobra.Command) (err error) {
 			given[group] = f.Name
 		}
 	})
+
 	return err
 }
 
@@ -91,6 +95,7 @@ func FlagMistake(err error) i18n.Text {
 	case *pflag.InvalidValueError:
 		return i18n.Textf("invalid argument %q for %q flag: %s", e.GetValue(), "--"+e.GetFlag().Name, valueAdvice(e))
 	}
+
 	return i18n.FromError(err)
 }
 
@@ -107,6 +112,7 @@ func valueAdvice(e *pflag.InvalidValueError) i18n.Text {
 	if cause, ok := e.Unwrap().(i18n.Worded); ok {
 		return cause.Words()
 	}
+
 	switch strings.TrimRight(e.GetFlag().Value.Type(), "0123456789") {
 	case "bool":
 		return "it takes true or false"
@@ -121,5 +127,6 @@ func valueAdvice(e *pflag.InvalidValueError) i18n.Text {
 	case "stringSlice":
 		return "it takes values with commas between them"
 	}
+
 	return i18n.FromError(e.Unwrap())
 }

@@ -17,9 +17,11 @@ func Browse(url string) error {
 			return i18n.Errorf("open %s: there is no display; copy the address instead", url)
 		}
 	}
+
 	cmd := exec.Command(program, url) // no context, because the browser may outlive the terminal
 	if err := cmd.Start(); err != nil {
 		return i18n.Errorf("open %s: %w; copy the address instead", url, err)
 	}
+
 	return cmd.Process.Release()
 }

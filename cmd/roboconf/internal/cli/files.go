@@ -20,6 +20,7 @@ func ReadText(ctx context.Context, s Streams, file string) (string, textfile.For
 		form textfile.Form
 		err  error
 	}
+
 	r, err := Interruptible(ctx, func() (r read) {
 		in := s.In
 		if file != "-" {
@@ -30,9 +31,11 @@ func ReadText(ctx context.Context, s Streams, file string) (string, textfile.For
 			defer f.Close()
 			in = f
 		}
+
 		r.text, r.form, r.err = textfile.ReadAll(in, 0)
 		return r
 	})
+
 	switch {
 	case err != nil:
 		return "", r.form, err
@@ -41,6 +44,7 @@ func ReadText(ctx context.Context, s Streams, file string) (string, textfile.For
 	case !r.form.Readable():
 		return r.text, r.form, i18n.Errorf("read %s: %w", file, textfile.ErrEncoding)
 	}
+
 	return r.text, r.form, nil
 }
 

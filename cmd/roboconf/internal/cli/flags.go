@@ -49,6 +49,7 @@ func CompleteWords(cmd *cobra.Command, flag string, words ...string) {
 func FormatFlag(cmd *cobra.Command, to *string, usage string, formats ...string) {
 	cmd.Flags().StringVar(to, "format", "text", usage)
 	CompleteWords(cmd, "format", formats...)
+
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if !slices.Contains(formats, *to) {
 			return i18n.Errorf("unknown format %q: use one of %s", *to, strings.Join(formats, ", "))
@@ -67,15 +68,18 @@ func UnknownSubcommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
+
 	var names []string
 	for _, sub := range cmd.Commands() {
 		names = append(names, sub.Name())
 	}
+
 	for _, name := range append([]string{usualSubcommands[args[0]]}, near.Names(args[0], names)...) {
 		if slices.Contains(names, name) {
 			return i18n.Errorf("unknown command %q; did you mean %s %s?", args[0], cmd.CommandPath(), name)
 		}
 	}
+
 	return i18n.Errorf("unknown command %q; use one of %s", args[0], strings.Join(names, ", "))
 }
 

@@ -18,6 +18,7 @@ func UntilSignal(ctx context.Context, signals <-chan os.Signal) (context.Context
 	if ctx.Err() != nil {
 		same = time.After(OneSignal)
 	}
+
 	go func() {
 		for {
 			select {
@@ -32,6 +33,7 @@ func UntilSignal(ctx context.Context, signals <-chan os.Signal) (context.Context
 			}
 		}
 	}()
+
 	return next, cancel
 }
 

@@ -14,11 +14,13 @@ func TestARunCanBeLeft(t *testing.T) {
 	ctx, interrupt := context.WithCancel(context.Background())
 	endless := make(chan bool)
 	defer close(endless)
+
 	interrupt()
 	_, err := Interruptible(ctx, func() bool { return <-endless })
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want the interruption", err)
 	}
+
 	got, err := Interruptible(context.Background(), func() int { return 7 })
 	if got != 7 || err != nil {
 		t.Errorf("got %d, %v, want the result", got, err)
@@ -33,19 +35,23 @@ func TestOneSignalSentTwice(t *testing.T) {
 		end()
 		last, stop := UntilSignal(over, signals)
 		defer stop()
+
 		signals <- os.Interrupt
 		synctest.Wait()
 		if last.Err() != nil {
 			t.Error("the same signal counts twice")
 		}
+
 		time.Sleep(2 * OneSignal)
 		signals <- os.Interrupt
 		synctest.Wait()
 		if last.Err() == nil {
 			t.Error("a second signal is not heard")
 		}
+
 		first, stop := UntilSignal(t.Context(), signals)
 		defer stop()
+
 		signals <- os.Interrupt
 		synctest.Wait()
 		if first.Err() == nil {

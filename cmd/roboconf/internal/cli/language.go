@@ -38,6 +38,7 @@ func (s Streams) Language() diag.Language {
 	if *s.lang != "" {
 		return languages[*s.lang]
 	}
+
 	return languageOf(os.Getenv)
 }
 
@@ -48,11 +49,13 @@ func languageOf(env func(string) string) diag.Language {
 	if locale == "C" || locale == "POSIX" {
 		return diag.English
 	}
+
 	for name := range strings.SplitSeq(env("LANGUAGE"), ":") {
 		if lang, known := languages[languageFlag(name[:strings.IndexAny(name+"_", "_.@-")])]; known {
 			return lang
 		}
 	}
+
 	return diag.ParseLanguage(locale)
 }
 

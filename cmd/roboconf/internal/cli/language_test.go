@@ -25,12 +25,15 @@ func TestLanguage(t *testing.T) {
 			t.Errorf("%v: %d, want %d", c.env, got, c.want)
 		}
 	}
+
 	t.Setenv("LANGUAGE", "")
 	t.Setenv("LC_ALL", "fr_FR.UTF-8")
+
 	asked := languageFlag("en")
 	if got := (Streams{lang: &asked}).Language(); got != diag.English {
 		t.Error("--lang does not win over the environment")
 	}
+
 	if got := (Streams{lang: new(languageFlag)}).Language(); got != diag.French {
 		t.Error("without --lang the environment does not count")
 	}

@@ -24,11 +24,13 @@ func Confirm(ctx context.Context, s Streams, question i18n.Text) error {
 	if f == nil {
 		return i18n.Errorf("this is no terminal; add --yes")
 	}
+
 	fmt.Fprint(s.Err, s.Text("%s [y/N] ", question))
 	answer, err := ReadLine(ctx, f, nil)
 	if err == nil && !IsYes(answer) {
 		err = ErrRefused
 	}
+
 	return err
 }
 

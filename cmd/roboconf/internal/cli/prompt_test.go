@@ -15,17 +15,21 @@ func TestReply(t *testing.T) {
 			t.Errorf("%q, %v: what follows a line belongs to the next question", got, err)
 		}
 	}
+
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := ReadLine(over, in, nil); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
+
 	down := make(chan struct{}, 1)
 	down <- struct{}{}
 	if _, err := ReadLine(t.Context(), in, down); err == nil {
 		t.Error("a question outlives the deployment")
 	}
+
 	_ = out.Close()
+
 	for answer, want := range map[string]bool{
 		"y":         true,
 		" Yes ":     true,

@@ -31,8 +31,12 @@ type Streams struct {
 // Standard returns the streams of the process.
 func Standard() Streams {
 	return Streams{
-		In: os.Stdin, Out: os.Stdout, Err: os.Stderr, lang: new(languageFlag),
-		Color: colorful(os.Stdout, os.Getenv), ColorErr: colorful(os.Stderr, os.Getenv),
+		In:       os.Stdin,
+		Out:      os.Stdout,
+		Err:      os.Stderr,
+		lang:     new(languageFlag),
+		Color:    colorful(os.Stdout, os.Getenv),
+		ColorErr: colorful(os.Stderr, os.Getenv),
 	}
 }
 
@@ -50,6 +54,7 @@ func IsTerminal(stream any) bool {
 	if !ok {
 		return false
 	}
+
 	info, err := f.Stat()
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
@@ -120,9 +125,11 @@ func WriteJSON(w io.Writer, v any, indent string) error {
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", indent)
+
 	if err := e.Encode(v); err != nil {
 		return err
 	}
+
 	_, err := io.WriteString(w, b.String())
 	return err
 }
@@ -133,10 +140,12 @@ func TerminalWidth(out any) int {
 	if !ok || !IsTerminal(f) {
 		return 0
 	}
+
 	width, _, err := term.GetSize(f.Fd())
 	if err != nil {
 		return 0
 	}
+
 	return width
 }
 

@@ -12,11 +12,13 @@ func TestColorsAreForTerminalsOfPeopleWhoWantThem(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer terminal.Close()
+
 	file, err := os.Create(filepath.Join(t.TempDir(), "out"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer file.Close()
+
 	for _, c := range []struct {
 		name string
 		f    *os.File

@@ -32,6 +32,7 @@ func stylesOf(color bool) Styles {
 	if !color {
 		return Styles{}
 	}
+
 	_, background, _ := strings.Cut(os.Getenv("COLORFGBG"), ";") // "15;0": some terminals tell their colours there
 	light := background == "7" || background == "15"
 	return Styles{theme.Choose(os.Getenv, !light).In(colorprofile.ANSI)}
@@ -40,13 +41,16 @@ func stylesOf(color bool) Styles {
 // of returns the style of a role.
 func (s Styles) of(r theme.Role) lipgloss.Style {
 	style := lipgloss.NewStyle().TabWidth(lipgloss.NoTabConversion)
+
 	if s.theme == nil {
 		return style
 	}
+
 	appearance := s.theme.Style(r)
 	if appearance.Fg != nil {
 		style = style.Foreground(appearance.Fg)
 	}
+
 	return style.Bold(appearance.Attrs&uv.AttrBold != 0).Faint(appearance.Attrs&uv.AttrFaint != 0)
 }
 
@@ -73,6 +77,7 @@ func (s Styles) Table(w io.Writer, head []string, rows [][]string, role func(row
 	if len(rows) == 0 && head == nil {
 		return nil
 	}
+
 	t := table.New().Wrap(false).Headers(head...).Rows(rows...).
 		BorderTop(false).BorderBottom(false).BorderLeft(false).BorderRight(false).BorderHeader(false).
 		BorderColumn(false).BorderRow(false).
@@ -84,13 +89,16 @@ func (s Styles) Table(w io.Writer, head []string, rows [][]string, role func(row
 			case role != nil:
 				style = role(row, column)
 			}
+
 			return s.of(style).PaddingRight(2)
 		})
+
 	for line := range strings.SplitSeq(t.String(), "\n") {
 		if _, err := io.WriteString(w, strings.TrimRight(line, " ")+"\n"); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -107,6 +115,7 @@ func (s Styles) Help(text string) string {
 	if s.theme == nil {
 		return text
 	}
+
 	heading := ""
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
@@ -121,6 +130,7 @@ func (s Styles) Help(text string) string {
 			lines[i] = s.Paint(theme.Strong, entry) + line[len(entry):]
 		}
 	}
+
 	return strings.Join(lines, "\n")
 }
 

@@ -11,6 +11,7 @@ func TestTree(t *testing.T) {
 	if got, want := (Styles{}).Tree("/vm/web", parts), "/vm/web\n  runs on /vm\n  needs MySQL\n"; got != want {
 		t.Errorf("without colours: got %q, want %q", got, want)
 	}
+
 	got := ansi.Strip(stylesOf(true).Tree("/vm/web",
 		parts))
 	want := "/vm/web\n├── runs on /vm\n└── needs MySQL\n"

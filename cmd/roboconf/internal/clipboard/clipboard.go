@@ -33,20 +33,24 @@ var errNoClipboard = i18n.Errorf("no program here reaches a clipboard")
 func Copy(text string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
+
 	err := errNoClipboard
 	for _, c := range clipboards {
 		if os.Getenv(c.variable) == "" {
 			continue
 		}
+
 		program, missing := exec.LookPath(c.command[0])
 		if missing != nil {
 			continue
 		}
+
 		cmd := exec.CommandContext(ctx, program, c.command[1:]...)
 		cmd.Stdin = strings.NewReader(text)
 		if cmd.Run() == nil {
 			err = nil
 		}
 	}
+
 	return err
 }

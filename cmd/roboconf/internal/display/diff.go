@@ -17,14 +17,17 @@ var diffRoles = map[present.DiffKind]theme.Role{
 // Diff prints the values and the lines that differ.
 func Diff(s cli.Streams, d api.Diff) {
 	s.Print(present.DiffTitle(d))
+
 	for _, l := range present.Diff(d) {
 		text := sanitize.Plain(s.Text(l.Text))
 		if role, marked := diffRoles[l.Kind]; marked {
 			text = s.Styles().Paint(role, text)
 		}
+
 		if l.Kind == present.DiffFile {
 			text = "\n" + text
 		}
+
 		s.Print("%s", text)
 	}
 }

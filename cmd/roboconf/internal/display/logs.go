@@ -21,10 +21,12 @@ func LogLine(s cli.Streams, l api.LogLine) string {
 	if l.Stream == "err" {
 		mark = "!"
 	}
+
 	cut := ""
 	if l.Cut {
 		cut = s.Text(" (cut)")
 	}
+
 	at := l.Time.Local().Format("15:04:05.000")
 	text := locale.LogLine(s.Language(), l.Text)
 	if l.Path == "" { // what a user did, maybe long ago
@@ -33,5 +35,6 @@ func LogLine(s cli.Streams, l api.LogLine) string {
 	} else {
 		at += " " + l.Path
 	}
+
 	return fmt.Sprintf("%s %s %s %s%s", at, l.Op, mark, s.Clean(text), cut)
 }

@@ -39,7 +39,9 @@ func Rehearsal(s cli.Streams, r api.Rehearsal, faults bool) {
 	for _, line := range present.Timeline(r, timelineWidth, func(t i18n.Text) string { return s.Text(t) }) {
 		s.Print("  %s", line)
 	}
+
 	PlanLines(s, present.Rehearsal(r))
+
 	if faults {
 		PlanLines(s, present.Faults(r))
 	}

@@ -17,6 +17,7 @@ func TestAbortedRolloutWithoutAWayBackIsAProblem(t *testing.T) {
 		Rollout:   manager.RolloutStatus{ID: 1, State: manager.RolloutAborted, Back: true},
 		Instances: []api.Instance{{State: lifecycle.DeployedStarted, Upgrade: "restart", Weight: new(100)}},
 	}
+
 	var text strings.Builder
 	writeRelease(cli.Streams{Out: &text}, st)
 	if Complete(st) ||

@@ -33,29 +33,36 @@ func Rules(s cli.Streams, of appdir.Selector, a manager.Automation, running bool
 	if a.Frozen {
 		s.Print("all rules are frozen; %s lets them run again", of.CommandWith("do", "thaw rules"))
 	}
+
 	writeAlarms(s, of, a.AlarmWords())
+
 	err := errors.Join(
 		writeColumns(s, ruleRows(s, a.Rules, now), "RULE", "EVENT", "COMMANDS", "SEEN", "RAN", "RESULT", "NEXT"),
 		writeColumns(s, jobRows(s, a.Jobs), "JOB", "TIMES", "COMMAND", "RAN", "RESULT", "NEXT"),
 		writeColumns(s, probeRows(s, a.Probes, now), "PROBE", "COMPONENT", "MEASURES", "VALUE", "MIN", "MAX",
 			"INSTANCES", "AGE", "HISTORY", "STATE"),
 	)
+
 	for _, r := range a.Rules {
 		if !r.Accepted && !r.Last.IsZero() {
 			s.Print(observerHint(of, r))
 		}
 	}
+
 	for _, r := range a.Runs {
 		text := i18n.Text("waits for its turn")
 		if !r.Started.IsZero() {
 			text = i18n.Textf("runs for %s: %s", Ago(r.Started), r.Line)
 		}
+
 		text = i18n.Textf("%s; to end it: %s", text, of.CommandWith("do", shellword.Join("cancel", r.ID)))
 		if !running {
 			text = "waits for the manager"
 		}
+
 		s.Print("%s, by %s, %s", r.Command, r.Caller(), text)
 	}
+
 	return err
 }
 
@@ -83,12 +90,15 @@ func writeColumns(s cli.Streams, rows []row, heads ...i18n.Text) error {
 		if !slices.ContainsFunc(rows, func(r row) bool { return r.cells[column] != "" }) {
 			continue
 		}
+
 		head = append(head, s.Text(name))
 		columns = append(columns, column)
+
 		for i, r := range rows {
 			shown[i] = append(shown[i], cmp.Or(r.cells[column], "-"))
 		}
 	}
+
 	return s.Styles().Table(s.Out, head, shown, func(i, column int) theme.Role {
 		if rows[i].failed > 0 && rows[i].failed == columns[column] {
 			return theme.StateProblem
@@ -105,15 +115,18 @@ func ruleRows(s cli.Streams, rules []manager.RuleStatus, now time.Time) (rows []
 			when = r.Scale.ReadingWords()
 			then = r.Scale.SizeWords()
 		}
+
 		result := endings[r.Result.Ending]
 		failed := r.Result.Ending == manager.CommandFailed
 		if r.Observed {
 			result = "dry run"
 			failed = false
 		}
+
 		cells := []string{r.Name, s.Text(when), s.Text(then), Ago(r.Event), Ago(r.Last)}
 		rows = append(rows, resultRow(s, cells, result, failed, i18n.Join("; ", r.NextWords(now, clock)...)))
 	}
+
 	return rows
 }
 
@@ -125,10 +138,12 @@ func jobRows(s cli.Streams, jobs []manager.JobStatus) (rows []row) {
 		} else if !j.Next.IsZero() {
 			next = i18n.Raw(j.Next.Local().Format(time.DateTime))
 		}
+
 		cells := []string{j.Name, j.Times, j.Command, Ago(j.Last)}
 		ending := j.Result.Ending
 		rows = append(rows, resultRow(s, cells, endings[ending], ending == manager.CommandFailed, next))
 	}
+
 	return rows
 }
 
@@ -140,10 +155,12 @@ func probeRows(s cli.Streams, probes []manager.ProbeStatus, now time.Time) (rows
 		if p.Event != "" {
 			quantity = p.Quantity
 		}
+
 		if n := p.Numbers; n != nil && n.Count > 1 {
 			minimum = status.Figure(n.Min)
 			maximum = status.Figure(n.Max)
 		}
+
 		means, _ := p.Series(chartWidth, now)
 		chart, _, _ := widget.Chart(glyphs, means, 1)
 		rows = append(rows, row{cells: []string{
@@ -151,6 +168,7 @@ func probeRows(s cli.Streams, probes []manager.ProbeStatus, now time.Time) (rows
 			strconv.Itoa(p.Instances), Ago(p.At), chart[0], s.Text(i18n.Join("; ", p.NotesWords()...)),
 		}})
 	}
+
 	return rows
 }
 

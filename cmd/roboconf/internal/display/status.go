@@ -41,29 +41,36 @@ func writeSummary(s cli.Streams, st api.Status) {
 	if st.Running {
 		by = i18n.Textf("managed by process %d", st.Pid)
 	}
+
 	s.Print("%s of %s: %s; %s", st.Name, deployment.In(st.Source, st.Environment), StartedCount(st), by)
 	broker := i18n.Raw(strings.TrimSpace(st.Broker.Kind + " " + st.Broker.Address))
 	if st.Broker.Next != "" {
 		broker = i18n.Textf("%s, agents are switching to %s", broker, st.Broker.Next)
 	}
+
 	state := st.Broker.State
 	if st.Broker.Reason != "" {
 		state = i18n.Textf("%s (%s)", state, st.Broker.Reason)
 	}
+
 	recipes := map[string]i18n.Text{deployment.Simulated: "[[recipes]]simulated", deployment.Run: "[[recipes]]executed"}
 	s.Print("broker %s: %s; recipes: %s", broker, state, recipes[st.Recipes])
 	writeRelease(s, st)
+
 	if st.Endpoint != "" && st.Environment != "" {
 		s.Print("address: %s", st.Endpoint)
 	}
+
 	if end := st.Expires.Local().Format("2006-01-02 15:04"); st.Expires.After(time.Now()) {
 		s.Print("machines expire at %s", end)
 	} else if !st.Expires.IsZero() {
 		s.Print("machines have expired at %s", end)
 	}
+
 	for _, a := range st.Faults {
 		s.Print("fault for %s: %s; end it with %s", Ago(a.Since), a.Fault, of.CommandWith("fault", a.Ends))
 	}
+
 	writeHolds(s, st, time.Now())
 }
 
@@ -71,36 +78,44 @@ func writeSummary(s cli.Streams, st api.Status) {
 func Status(s cli.Streams, st api.Status) error {
 	of := appdir.SelectorOfStatus(st)
 	writeSummary(s, st)
+
 	if len(st.Instances) == 0 {
 		return nil
 	}
+
 	var rows [][]string
 	for _, i := range st.Instances {
 		rows = append(rows, s.Texts(statusRow(i)...))
 	}
+
 	err := s.Styles().Table(s.Out, s.Texts("INSTANCE", "COMPONENT", "STATE", "SINCE", "DETAILS"), rows,
 		func(row, column int) theme.Role {
 			if column != 2 {
 				return theme.Text
 			}
+
 			if i := st.Instances[row]; i.Unknown {
 				return theme.StateUnresolved
 			} else if i.Unreachable != nil {
 				return theme.StateProblem
 			}
+
 			return conditionRole(st.Instances[row])
 		})
 	if err != nil {
 		return err
 	}
+
 	for _, i := range st.Instances {
 		for _, command := range i.Advice {
 			s.Print("%s imports from an application that is not bound: %s", i.Path, command)
 		}
+
 		if _, err := io.WriteString(s.Out, s.Text(LastOutput(of, i.Path, i.Output))); err != nil {
 			return err
 		}
 	}
+
 	_, err = io.WriteString(s.Out, s.Text("%s%s", barrierText(st.Barrier), TroubleText(st, of, false)))
 	return err
 }
@@ -129,6 +144,7 @@ func StartedCount(st api.Status) i18n.Text {
 	case unknown < all:
 		return i18n.Textf("%d of %d started, %d not known", started, all, unknown)
 	}
+
 	return "the state is not known"
 }
 
@@ -137,8 +153,10 @@ func writeHolds(s cli.Streams, st api.Status, now time.Time) {
 	for _, line := range present.Backup(st.Backup, now) {
 		s.Print("%s", line)
 	}
+
 	writeAlarms(s, appdir.SelectorOfStatus(st), st.Alarms)
 	writeSuspended(s, appdir.SelectorOfStatus(st), st.Suspended)
+
 	for _, r := range st.Rules {
 		switch {
 		case !r.Accepted && !r.Last.IsZero():
@@ -171,6 +189,7 @@ func statusRow(i api.Instance) []i18n.Text {
 	} else if i.State != lifecycle.DeployedStarted && len(i.Waits) > 0 && i.Problem == "" && i.Unreachable == nil {
 		details = append(details, i.Waits[0])
 	}
+
 	state, since := i.Now()
 	if i.Unknown {
 		details = append(details, i18n.Textf("[[state]]was %s", i.State))
@@ -178,9 +197,11 @@ func statusRow(i api.Instance) []i18n.Text {
 	} else if u := i.Unreachable; u != nil && !i.Machine {
 		details = append(details, i18n.Textf("was %s; its machine %s does not answer", i.State, u.Machine))
 	}
+
 	if len(i.UsesUnreachable) > 0 {
 		details = append(details, i18n.Textf("uses an unreachable %s", strings.Join(i.UsesUnreachable, ", ")))
 	}
+
 	return []i18n.Text{
 		i18n.Raw(i.Path), i18n.Raw(i.Component), cmp.Or(i.Condition, state), i18n.Raw(Ago(since)),
 		cmp.Or(i18n.Join(" ", details...), "-"),
@@ -196,22 +217,27 @@ func addressDetails(i api.Instance) i18n.Text {
 	if outside == nil && i.PublicAddress != "" && i.PublicAddress != i.Address {
 		outside = []i18n.Text{i18n.Textf("public: %s", i.PublicAddress)}
 	}
+
 	details := i18n.Raw(i.Address)
 	if i.Node != "" {
 		details = i18n.Join(" ", details, i18n.Textf("[[node]]on %s", i.Node))
 	}
+
 	for _, a := range outside {
 		details = i18n.Join(" ", details, i18n.Textf("(%s)", a))
 	}
+
 	return details
 }
 
 // conditionDetails says why an instance has failed, drains or is outdated, and its part in a rollout.
 func conditionDetails(i api.Instance) i18n.Text {
 	var parts []i18n.Text
+
 	if NamesCause(i.Problem, i.Cause) {
 		i.Cause.Output = ""
 	}
+
 	switch {
 	case i.Problem == "" && i.Details == "" && i.Crashes > 1:
 		parts = append(parts, i18n.Textf("%d crashes", i.Crashes))
@@ -222,6 +248,7 @@ func conditionDetails(i api.Instance) i18n.Text {
 	default:
 		parts = append(parts, i.Problem, i18n.Raw(i.Cause.Output))
 	}
+
 	switch {
 	case i.Age != "" && i.Release.Number != 0:
 		parts = append(parts, i18n.Textf("%s, runs %s", present.Age(i.Age), i.Release))
@@ -230,12 +257,14 @@ func conditionDetails(i api.Instance) i18n.Text {
 	default:
 		parts = append(parts, present.Age(i.Age))
 	}
+
 	if i.Weight != nil {
 		parts = append(parts, i18n.Textf("weight %d", *i.Weight))
 	}
 	if i.Surge {
 		parts = append(parts, "surge copy")
 	}
+
 	return i18n.Join("; ", parts...)
 }
 
@@ -255,12 +284,14 @@ func LastOutput(of appdir.Selector, path string, lines []string) i18n.Text {
 	if len(lines) == 0 {
 		return ""
 	}
+
 	text := diag.Translatable(func(lang diag.Language) (text string) {
 		for _, l := range lines {
 			text += "  " + sanitize.Colored(locale.LogLine(lang, l)) + "\n"
 		}
 		return text
 	})
+
 	return i18n.Textf("last output of %s (show all: %s):\n%s", path, of.CommandWith("logs", shellword.Join(path)), text)
 }
 
@@ -274,6 +305,7 @@ func Addresses(published string) []i18n.Text {
 		}
 		all = append(all, i18n.Textf("port %s: %s", inside, outside))
 	}
+
 	return all
 }
 
@@ -293,6 +325,7 @@ func Ago(since time.Time) string {
 	case d < 48*time.Hour:
 		return fmt.Sprintf("%dh", int(d.Hours()))
 	}
+
 	return fmt.Sprintf("%dd", int(d.Hours()/24))
 }
 
@@ -311,10 +344,12 @@ func NotStarted(of appdir.Selector, i api.Instance) i18n.Text {
 	if i.Service && i.Problem != "" && i.State == lifecycle.Unresolved && i.Condition != "" { // between two tries
 		head = i18n.Textf("%s has failed", i.Path)
 	}
+
 	lines := append([]i18n.Text{i18n.Join(": ", head, i.Problem)}, i.Waits...)
 	for _, command := range i.Advice {
 		lines = append(lines, i18n.Textf("→ %s", command))
 	}
+
 	return i18n.Textf("%s\n%s", i18n.Join("\n  ", lines...), LastOutput(of, i.Path, i.Output))
 }
 
@@ -334,8 +369,10 @@ func TroubleText(st api.Status, of appdir.Selector, costs bool) i18n.Text {
 	if line := CostsLine(w, of); line != "" && (costs || len(lines) > 0) {
 		lines = append(lines, line)
 	}
+
 	if len(lines) == 0 {
 		return ""
 	}
+
 	return i18n.Textf("%s\n", i18n.Join("\n", lines...))
 }

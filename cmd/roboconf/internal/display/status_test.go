@@ -19,6 +19,7 @@ func TestStatusOfUnreachableInstances(t *testing.T) {
 		Since:   time.Now().Add(-3 * time.Minute),
 		Reason:  "its agent missed 3 heartbeats",
 	}
+
 	st := api.Status{Name: "Shop", Instances: []api.Instance{
 		{Path: "/a", Component: "VM", Machine: true, State: lifecycle.DeployedStarted},
 		{Path: "/a/app", Component: "App", State: lifecycle.DeployedStarted, UsesUnreachable: []string{"/b/db"}},
@@ -33,10 +34,12 @@ func TestStatusOfUnreachableInstances(t *testing.T) {
 		},
 		{Path: "/b/db", Component: "Db", State: lifecycle.DeployedStarted, Unreachable: silent},
 	}}
+
 	var out strings.Builder
 	if err := Status(cli.Streams{Out: &out}, st); err != nil {
 		t.Fatal(err)
 	}
+
 	got := strings.Join(strings.Fields(out.String()), " ")
 	for _, want := range []string{
 		"3 of 5 started", "/a/app App started - uses an unreachable /b/db", "/a/once Once done - -",
@@ -58,14 +61,17 @@ func TestStatusOfHeldRules(t *testing.T) {
 		{Name: "new", Hold: "all rules are frozen"},
 		{Name: "web", Last: soon},
 	}}
+
 	var out strings.Builder
 	if err := Status(cli.Streams{Out: &out}, st); err != nil {
 		t.Fatal(err)
 	}
+
 	want := "\nalarm: nothing is repaired\nrule grow: next action possible at " +
 		clock(soon) + ", because its sleep period is 2h0m0s\n" +
 		"rule heal: no action possible now, because all rules are frozen\n" +
 		"rule web only observes (roboconf do --site '' accept rules web)\n"
+
 	if !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got\n%s\nwant%s", out.String(), want)
 	}
@@ -76,15 +82,18 @@ func TestStatusOfStoredStates(t *testing.T) {
 		{Path: "/a", Component: "VM", Machine: true, State: lifecycle.DeployedStarted, Unknown: true},
 		{Path: "/b", Component: "VM", Machine: true, State: lifecycle.DeployedStarted, Unknown: true},
 	}}
+
 	for _, want := range []string{": the state is not known;", ": 1 of 2 started, 1 not known;"} {
 		var out strings.Builder
 		if err := Status(cli.Streams{Out: &out}, st); err != nil {
 			t.Fatal(err)
 		}
+
 		got := strings.Join(strings.Fields(out.String()), " ")
 		if Complete(st) || !strings.Contains(got, want) || !strings.Contains(got, "/a VM not known - was started") {
 			t.Errorf("want %q in\n%s", want, out.String())
 		}
+
 		st.Instances[1].Unknown = false
 	}
 }

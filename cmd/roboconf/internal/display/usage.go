@@ -22,6 +22,7 @@ func Usage(s cli.Streams, st api.Status) error {
 		state := s.Texts(statusRow(i)...)[2]
 		rows = append(rows, []string{i.Path, state, restarts, c.CPU, c.Memory, c.Requests, c.Errors})
 	}
+
 	headings := s.Texts("INSTANCE", "STATE", "[[column]]RESTARTS", "[[column]]CPU", "[[column]]MEM", "[[column]]REQ",
 		"[[column]]5XX")
 	return s.Styles().Table(s.Out, headings, rows, func(int, int) theme.Role { return theme.Text })

@@ -14,15 +14,18 @@ func ReportKeptVolumes(s cli.Streams, of appdir.Selector, r api.Removal) {
 	if r.Environment == "" {
 		of = appdir.Selector{}
 	}
+
 	list := strings.TrimSpace(of.CommandWith("volume list", ""))
 	if r.Volumes > len(r.CloudVolumes)+len(r.HostVolumes) {
 		s.Notify("its volumes are kept: see %s", list)
 	}
+
 	var names []string
 	for _, v := range r.CloudVolumes {
 		names = append(names, v.Name)
 		s.Notify("the volume %s of %s is kept for the next push, and costs until it is removed", v.Name, v.Path)
 	}
+
 	for _, v := range r.HostVolumes {
 		if v.Stays != "" {
 			s.Notify("the volume %s of %s stays: %s", v.Name, v.Path, v.Stays)
@@ -31,6 +34,7 @@ func ReportKeptVolumes(s cli.Streams, of appdir.Selector, r api.Removal) {
 		names = append(names, v.Name)
 		s.Notify("the volume %s of %s is kept for the next push", v.Name, v.Path)
 	}
+
 	if names != nil {
 		s.Notify("to remove the data for good: %s", of.CommandWith("volume remove", shellword.Join(names...)))
 	}

@@ -30,6 +30,7 @@ func (h Host) try(ctx context.Context, e Engine) (t trial) {
 	if e == nil {
 		return t
 	}
+
 	t.processor, t.err = e.Processor(ctx)
 	if t.err == nil {
 		t.agent, t.err = h.programs.Agent(ctx, t.processor)
@@ -37,11 +38,13 @@ func (h Host) try(ctx context.Context, e Engine) (t trial) {
 	if t.err == nil {
 		t.err = linuxbin.Check(t.agent[0], t.processor)
 	}
+
 	if t.err == nil {
 		name := "doctor-" + strings.ToLower(rand.Text()[:8])
 		t.apart, t.err = e.TryAgent(ctx, name, t.agent)
 		t.err = errors.Join(t.err, e.RemoveNetwork(context.WithoutCancel(ctx), name))
 	}
+
 	return t
 }
 
@@ -60,19 +63,23 @@ func (t trial) requirement() api.Requirement {
 	default:
 		n.Found = i18n.Textf("%s ran in a container, on linux/%s", t.agent[0], t.processor)
 	}
+
 	return n
 }
 
 // broker checks where the built-in broker serves machines, and whether RabbitMQ is installed.
 func (h Host) broker(ctx context.Context, t trial) api.Requirement {
 	n := api.Requirement{Name: "broker"}
+
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		n.Problem = i18n.Textf("the built-in broker cannot listen: %s", err)
 		n.Fix = "allow programs to listen on 127.0.0.1, or use another broker: roboconf up --broker"
 		return n
 	}
+
 	_ = l.Close() // nobody connected
+
 	switch {
 	case t.agent == nil || t.err != nil:
 		n.Found = "the built-in broker can listen; it was not tried from a container"
@@ -81,9 +88,11 @@ func (h Host) broker(ctx context.Context, t trial) api.Requirement {
 	default:
 		n.Found = "a container reaches this host, where the built-in broker runs"
 	}
+
 	if _, err := rabbit.Find(); err == nil {
 		n.Found = i18n.Textf("%s; RabbitMQ is also installed: roboconf up --broker rabbitmq", n.Found)
 	}
+
 	return n
 }
 
@@ -94,11 +103,13 @@ func (h Host) sidecar(ctx context.Context, t trial) api.Requirement {
 	if err == nil {
 		err = linuxbin.Check(file, t.processor)
 	}
+
 	if err != nil {
 		n.Problem, n.Fix = t.apart, i18n.FromError(err)
 	} else {
 		n.Found = i18n.Textf("the broker runs in a container beside the machines: %s", t.apart)
 	}
+
 	return n
 }
 
@@ -115,12 +126,14 @@ func (h Host) packages(ctx context.Context, e Engine) api.Requirement {
 		n.Unchecked = true
 		return n
 	}
+
 	base := docker.BaseOf(debian.Newest)
 	images := []string{base.Tag, base.On.Tag, docker.Base().Tag, docker.Base().On.Tag}
 	at := slices.IndexFunc(images, func(tag string) bool {
 		there, _ := e.Has(ctx, tag) // an error counts as missing
 		return there
 	})
+
 	switch {
 	case at >= 0:
 		n.Found, err = i18n.Textf("a container of %s reaches a mirror", images[at]), e.TryMirrors(ctx, images[at])
@@ -133,6 +146,7 @@ func (h Host) packages(ctx context.Context, e Engine) api.Requirement {
 		n.Found = i18n.Textf("the registry has %s; the first start pulls it", base.On.Tag)
 		err = e.TryRegistry(ctx, base.On.Tag)
 	}
+
 	if errors.Is(err, errors.ErrUnsupported) {
 		n.Unchecked = true
 		n.Found = "not tried, because there is no image yet; the first start builds it, and so does roboconf image build"
@@ -143,5 +157,6 @@ func (h Host) packages(ctx context.Context, e Engine) api.Requirement {
 		n.Found = ""
 		n.Fix = "check the network and the proxy of the engine, or use roboconf kit load"
 	}
+
 	return n
 }

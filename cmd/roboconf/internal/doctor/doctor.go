@@ -52,13 +52,18 @@ type Engine interface {
 // Local returns the host of this program. out is checked for a terminal.
 func Local(out any, programs linuxbin.Finder) Host {
 	return Host{
-		env: os.Getenv, apt: aptconfig.FromHost, free: disk.Free, online: online.Any, programs: programs,
-		engine: func(ctx context.Context) (Engine, error) { return docker.Connect(ctx, docker.HostDiscovery(), "") },
+		env:      os.Getenv,
+		apt:      aptconfig.FromHost,
+		free:     disk.Free,
+		online:   online.Any,
+		programs: programs,
+		engine:   func(ctx context.Context) (Engine, error) { return docker.Connect(ctx, docker.HostDiscovery(), "") },
 		size: func() (int, int, bool) {
 			f, ok := out.(*os.File)
 			if !ok || !term.IsTerminal(f.Fd()) {
 				return 0, 0, false
 			}
+
 			w, h, err := term.GetSize(f.Fd())
 			return w, h, err == nil
 		},
@@ -74,12 +79,14 @@ func Check(ctx context.Context, h Host) []api.Requirement {
 	} else {
 		defer e.Close()
 	}
+
 	if err := deployment.CheckSystem(runtime.GOOS); err != nil {
 		e = nil
 		engine.Problem = i18n.FromError(err)
 		engine.Found = ""
 		engine.Fix = i18n.Raw("wsl --install")
 	}
+
 	t := h.try(ctx, e)
 	return []api.Requirement{h.terminal(), engine, h.broker(ctx, t), h.packages(ctx, e), h.disk(), t.requirement()}
 }
@@ -100,6 +107,7 @@ func (h Host) terminal() api.Requirement {
 	default:
 		n.Found = i18n.Textf("%s, %d by %d", h.env("TERM"), w, height)
 	}
+
 	return n
 }
 
@@ -113,15 +121,18 @@ func (h Host) disk() api.Requirement {
 	if err == nil {
 		err = os.MkdirAll(root, 0o700)
 	}
+
 	var probe *os.File
 	if err == nil {
 		probe, err = os.CreateTemp(root, ".doctor-*")
 	}
+
 	if err != nil {
 		n.Problem = i18n.FromError(err)
 		n.Fix = "set XDG_STATE_HOME to a writable folder"
 		return n
 	}
+
 	_ = errors.Join(probe.Close(), os.Remove(probe.Name())) // it was writable
 	bytes, known := h.free(root)
 	switch {
@@ -133,5 +144,6 @@ func (h Host) disk() api.Requirement {
 	default:
 		n.Found = i18n.Textf("%d GiB free in %s", bytes>>30, root)
 	}
+
 	return n
 }

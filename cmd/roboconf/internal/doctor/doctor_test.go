@@ -44,6 +44,7 @@ func (fakeEngine) Close() error { return nil }
 // goodHost has everything.
 func goodHost(t *testing.T) Host {
 	t.Helper()
+
 	state := t.TempDir()
 	program := filepath.Join(state, "agent")
 	elftest.Write(t, program, "arm64")
@@ -77,14 +78,17 @@ func TestHealthNamesWhatLacks(t *testing.T) {
 				n.Found != "") {
 				t.Errorf("%s lacks something: %+v", name, n)
 			}
+
 			if n.Name.String() != name && n.Fine() != before[i].Fine() {
 				t.Errorf("%s lacks something, then %s is %+v", name, n.Name, n)
 			}
 		}
 	}
+
 	h := goodHost(t)
 	program := h.programs.Own[0]
 	h.env = func(name string) string { return map[string]string{"TERM": "linux", "XDG_STATE_HOME": program}[name] }
+
 	needs := Check(t.Context(), h)
 	if needs[0].Fine() || !strings.Contains(needs[0].Problem.String(), "ASCII") || needs[4].Fine() ||
 		!strings.Contains(needs[4].Fix.String(), "XDG_STATE_HOME") {
@@ -125,6 +129,7 @@ func TestMirrorsAreTriedWithoutAnImage(t *testing.T) {
 			return &aptconfig.Config{Release: "debian"}, nil
 		}
 		h.online = func(context.Context, []string) bool { return answers }
+
 		if n := h.packages(t.Context(), fakeEngine{empty: true}); n.Fine() != answers {
 			t.Errorf("a mirror answers: %v; %+v", answers, n)
 		}
@@ -134,6 +139,7 @@ func TestMirrorsAreTriedWithoutAnImage(t *testing.T) {
 func TestAKitNeedsNoMirror(t *testing.T) {
 	h := goodHost(t)
 	h.HasKit = true
+
 	n := h.packages(t.Context(), fakeEngine{mirrors: docker.ErrUnreachable})
 	if !n.Fine() || !strings.Contains(n.Found.String(), "no mirror answers") {
 		t.Errorf("%+v", n)

@@ -34,11 +34,14 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 			"container engine. It is two ordinary files in the folder .roboconf of the application.",
 		Example: "  roboconf env add staging --on ec2\n  roboconf push --to staging",
 	}
+
 	cmd.AddCommand(envAddCommand(s, h), envListCommand(s, h), envPricesCommand(s, h), envRoleCommand(s, h),
 		envRemoveCommand(s, h))
+
 	for _, sub := range cmd.Commands() {
 		sub.Flags().String("site", "", "the application, in place of DIR")
 	}
+
 	return cmd
 }
 
@@ -49,15 +52,18 @@ func envApplication(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []str
 		const text i18n.Text = "the application is named twice, as %s and by --site; leave one out"
 		return setup.Application{}, i18n.Errorf(text, args[0])
 	}
+
 	dir := workspace.ProjectOf(cmp.Or(named, appdir.Of(args)))
 	if err := appdir.CheckFolder(dir); err != nil {
 		return setup.Application{}, err
 	}
+
 	if !appdir.IsApplication(dir) && !appdir.IsApplication(dir+"/src/main/model") {
 		const text i18n.Text = "%s is not an application: it has no folder descriptor or graph; " +
 			"roboconf new creates one"
 		return setup.Application{}, i18n.Errorf(text, dir)
 	}
+
 	return SetupOf(h, dir, s.Language()), nil
 }
 
@@ -77,26 +83,33 @@ type listedEnvironment struct {
 func envListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
-		Use: "list [DIR]", Short: "List the environments of an application", Args: cli.MaximumNArgs(1),
+		Use:     "list [DIR]",
+		Short:   "List the environments of an application",
+		Args:    cli.MaximumNArgs(1),
 		Example: "  roboconf env list --format json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := envApplication(cmd, s, h, args)
 			if err != nil {
 				return err
 			}
+
 			names := environment.List(a.Dir)
 			list := make([]listedEnvironment, len(names))
 			var work sync.WaitGroup
 			for i, name := range names { // hosts of managers may take long to answer
 				work.Go(func() { list[i] = describeEnvironment(cmd.Context(), a, name) })
 			}
+
 			work.Wait()
+
 			if format == "json" {
 				return cli.WriteJSON(s.Out, list, "  ")
 			}
+
 			return writeEnvironments(s, a.Dir, list)
 		},
 	}
+
 	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
 	return cmd
 }
@@ -106,16 +119,23 @@ func describeEnvironment(ctx context.Context, a setup.Application, name string) 
 	provider := setup.ProviderOf(e)
 	k, _ := setup.FindKind(provider["handler"])
 	l := listedEnvironment{
-		Name: name, On: cmp.Or(k.Name, provider["handler"]), Files: a.Files(name), Expires: provider[target.Expires],
-		Manager: cmp.Or(reach.ManagerHost(a.Dir, name), config.LocalManager), Server: a.ServerOf(e),
+		Name:    name,
+		On:      cmp.Or(k.Name, provider["handler"]),
+		Files:   a.Files(name),
+		Expires: provider[target.Expires],
+		Manager: cmp.Or(reach.ManagerHost(a.Dir, name), config.LocalManager),
+		Server:  a.ServerOf(e),
 	}
+
 	deployed, err := a.Deployed(ctx, name)
 	if err == nil {
 		l.Deployed = &deployed
 	}
+
 	if err = cmp.Or(invalid, err); err != nil {
 		l.Problem = properties.Message(err, a.Language)
 	}
+
 	return l
 }
 
@@ -124,6 +144,7 @@ func writeEnvironments(s cli.Streams, dir string, list []listedEnvironment) erro
 		s.Notify("There is no environment. To add one: %s", appdir.AddCommand(dir, "NAME"))
 		return nil
 	}
+
 	lang := s.Language()
 	var rows [][]string
 	for _, l := range list {
@@ -131,36 +152,46 @@ func writeEnvironments(s cli.Streams, dir string, list []listedEnvironment) erro
 		if l.Deployed != nil {
 			state = map[bool]i18n.Text{true: "deployed", false: "not deployed"}[*l.Deployed]
 		}
+
 		end := locale.In(lang, "no end")
 		if l.Expires != "" {
 			end = locale.In(lang, "expires after %s", l.Expires)
 		}
+
 		where := i18n.Textf("manager: %s", l.Manager)
 		if l.Server != nil {
 			where = l.Server.Words()
 		}
+
 		rows = append(rows, []string{l.Name, l.On, locale.In(lang, state), end, locale.In(lang, where)})
 	}
+
 	err := s.Styles().Table(s.Cleaned().Out, nil, rows, nil)
+
 	for _, l := range list {
 		if l.Problem != "" {
 			s.Notify("%s: %s", l.Name, l.Problem)
 		}
 	}
+
 	return err
 }
 
 func envPricesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
-		Use: "prices NAME [DIR]", Short: "Fetch the prices for an environment again", Args: cli.RangeArgs(1, 2),
+		Use:   "prices NAME [DIR]",
+		Short: "Fetch the prices for an environment again",
+		Args:  cli.RangeArgs(1, 2),
 		Long: "Fetches today's prices from Amazon or Azure, for example after you changed a size, and writes them\n" +
 			"into .roboconf/prices with their date. Comments and the prices that you added or changed are kept.",
-		Example: "  roboconf env prices staging", ValidArgsFunction: appdir.CompleteEnvironmentName,
+		Example:           "  roboconf env prices staging",
+		ValidArgsFunction: appdir.CompleteEnvironmentName,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := envApplication(cmd, s, h, args[1:])
 			if err != nil {
 				return err
 			}
+
 			c, err := a.FetchPrices(cmd.Context(), args[0])
 			printChanges(s, "wrote %s", c)
 			return err
@@ -170,15 +201,19 @@ func envPricesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 func envRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove NAME [DIR]", Short: "Delete the files of an environment", Args: cli.RangeArgs(1, 2),
+		Use:   "remove NAME [DIR]",
+		Short: "Delete the files of an environment",
+		Args:  cli.RangeArgs(1, 2),
 		Long: "Deletes the file of an environment, and its targets unless another environment uses them. Prices and\n" +
 			"secrets are kept. It refuses while the application is deployed there, or has volumes in its cloud or cluster.",
-		Example: "  roboconf env remove staging", ValidArgsFunction: appdir.CompleteEnvironmentName,
+		Example:           "  roboconf env remove staging",
+		ValidArgsFunction: appdir.CompleteEnvironmentName,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := envApplication(cmd, s, h, args[1:])
 			if err != nil {
 				return err
 			}
+
 			e, _ := environment.Open(a.Dir, args[0]) // Remove reports errors
 			c, err := a.Remove(cmd.Context(), args[0])
 			printChanges(s, "deleted %s", c)
@@ -190,6 +225,7 @@ func envRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			case errors.Is(err, setup.ErrLeftovers):
 				return i18n.Errorf("%w: %s --kept", err, at.Command("clean"))
 			}
+
 			return err
 		},
 	}
@@ -201,6 +237,7 @@ func printChanges(s cli.Streams, verb i18n.Text, c setup.Changes) {
 	for _, file := range c.Files {
 		fmt.Fprintln(out, s.Text(verb, file))
 	}
+
 	for _, note := range c.Notes {
 		fmt.Fprintln(out, note)
 	}
@@ -208,31 +245,38 @@ func printChanges(s cli.Streams, verb i18n.Text, c setup.Changes) {
 
 func envRoleCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
-		Use: "role NAME [DIR]", Short: "Print the rights that an environment needs in Kubernetes",
+		Use:   "role NAME [DIR]",
+		Short: "Print the rights that an environment needs in Kubernetes",
 		Long: "Prints the account of the manager, its Role and their binding as YAML, for an administrator of the cluster.\n" +
 			"A user who may create Roles in the namespace does not need this: push creates them, and destroy removes them.",
-		Example: "  roboconf env role prod | kubectl apply -f -",
-		Args:    cli.RangeArgs(1, 2), ValidArgsFunction: appdir.CompleteEnvironmentName,
+		Example:           "  roboconf env role prod | kubectl apply -f -",
+		Args:              cli.RangeArgs(1, 2),
+		ValidArgsFunction: appdir.CompleteEnvironmentName,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := envApplication(cmd, s, h, args[1:])
 			if err != nil {
 				return err
 			}
+
 			e, err := environment.Read(a.Dir, args[0])
 			if err != nil {
 				return err
 			}
+
 			if handler := platform.HandlerOf(e.Target); handler != kubernetes.Name {
 				return i18n.Errorf("the environment %s has the handler %s; only Kubernetes has Roles", e.Name, handler)
 			}
+
 			pod, err := reach.PodOf(a.Dir, e)
 			if err != nil {
 				return err
 			}
+
 			text, err := pod.Role()
 			if err == nil {
 				_, err = fmt.Fprint(s.Out, text)
 			}
+
 			return err
 		},
 	}

@@ -51,32 +51,39 @@ func envAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			kind, known := setup.FindKind(on)
 			if !known {
 				return unknownKind(a, on)
 			}
+
 			if err := a.CheckName(args[0]); err != nil {
 				return err
 			}
+
 			in := interview{s: s, app: a, answers: answersOf(cmd, args[0]), yes: yes}
 			in.answers[setup.TopicLayout], err = layoutOf(cmd)
 			if err != nil {
 				return err
 			}
+
 			if password {
 				in.answers[target.TopicPassword], err = cli.ReadSecret(cmd.Context(), s, "password")
 				if err != nil {
 					return err
 				}
 			}
+
 			return in.add(cmd.Context(), kind)
 		},
 	}
+
 	cmd.Flags().StringVar(&on, "on", "", "where the machines come from: "+appdir.KindNames(", "))
 	cli.CompleteWords(cmd, "on", strings.Fields(appdir.KindNames(" "))...)
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "accept the proposal without a question")
 	cmd.Flags().BoolVar(&password, passwordFlag, false, "read the password from the standard input")
 	addAnswerFlags(cmd)
+
 	return cmd
 }
 
@@ -109,18 +116,22 @@ func layoutOf(cmd *cobra.Command) (string, error) {
 	case each:
 		return setup.MachineEach, nil
 	}
+
 	return "", nil
 }
 
 // unknownKind returns the error for a value of --on that names no kind.
 func unknownKind(a setup.Application, on string) error {
 	all := appdir.KindNames(", ")
+
 	if on == "" {
 		return i18n.Errorf("say where with --on: one of %s", all)
 	}
+
 	if similar := near.Names(on, strings.Fields(appdir.KindNames(" "))); len(similar) > 0 {
 		return i18n.Errorf("--on: %q is unknown; did you mean %s?", on, similar[0])
 	}
+
 	return i18n.Errorf("--on: %q is unknown; write one of %s", on, all)
 }
 
@@ -150,6 +161,7 @@ func (in *interview) add(ctx context.Context, kind setup.Kind) error {
 		in.lines = bufio.NewReader(terminal)
 		in.s.Notify("%s: reading the defaults...", locale.In(in.app.Language, kind.Title))
 	}
+
 	d := setup.Draft{Kind: kind, Reviewed: in.lines != nil && !in.yes}
 	d.OffersProtection = d.Reviewed
 	for accepted := false; !accepted; {
@@ -158,17 +170,21 @@ func (in *interview) add(ctx context.Context, kind setup.Kind) error {
 		if err == nil {
 			accepted, err = in.review(ctx, d)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	c, err := in.app.Write(d)
 	if err != nil {
 		return err
 	}
+
 	printChanges(in.s, "wrote %s", c)
 	next := appdir.SelectorOf(in.app.Dir, d.Value(setup.TopicName)).Apply()
 	_, err = fmt.Fprintf(in.s.Cleaned().Out, "%s\n  %s\n", in.translate("To see the plan and deploy:"), next)
+
 	return err
 }
 
@@ -179,6 +195,7 @@ func (in *interview) review(ctx context.Context, d setup.Draft) (accepted bool, 
 	if mistake != nil {
 		wrong, _ = d.Field(mistake.Topic)
 	}
+
 	switch {
 	case d.Err == nil:
 	case in.lines == nil, wrong.Topic == "", in.yes && !mistake.Missing:
@@ -189,9 +206,11 @@ func (in *interview) review(ctx context.Context, d setup.Draft) (accepted bool, 
 		}
 		return false, in.ask(ctx, wrong)
 	}
+
 	if err := in.show(d); err != nil || in.lines == nil || in.yes {
 		return true, err
 	}
+
 	for {
 		answer, err := in.read(ctx, in.translate("Add it? Enter accepts, a number changes that line, n cancels:"))
 		switch n, _ := strconv.Atoi(answer); {
@@ -231,10 +250,12 @@ func (in *interview) show(d setup.Draft) error {
 		}
 		rows = append(rows, row)
 	}
+
 	out := in.s.Cleaned().Out
 	if err := in.s.Styles().Table(out, nil, rows, nil); err != nil {
 		return err
 	}
+
 	_, err := fmt.Fprintln(out, strings.Join(d.Summary, "\n"))
 	return err
 }
@@ -245,17 +266,21 @@ func (in *interview) ask(ctx context.Context, f setup.Field) (err error) {
 		in.answers[f.Topic], err = cli.ReadSecret(ctx, in.s, f.Label)
 		return err
 	}
+
 	const limit = 15
 	var rows [][]string
 	for _, c := range f.Choices[:min(len(f.Choices), limit)] {
 		rows = append(rows, []string{"", c.Value, c.Detail})
 	}
+
 	if err := in.s.Styles().Table(in.s.Cleaned().Out, nil, rows, nil); err != nil {
 		return err
 	}
+
 	if more := len(f.Choices) - limit; more > 0 {
 		in.s.Notify("  %s", in.translate("and %d more", more))
 	}
+
 	answer, err := in.read(ctx, in.translate("%s (%s):", f.Label, f.Hint))
 	setup.Answer(in.answers, f.Topic, answer)
 	return err
@@ -269,6 +294,7 @@ func (in *interview) read(ctx context.Context, prompt string) (string, error) {
 		line, err = in.lines.ReadString('\n')
 		return err
 	})
+
 	switch {
 	case err != nil:
 		return "", err // the pending read still uses line
@@ -276,6 +302,7 @@ func (in *interview) read(ctx context.Context, prompt string) (string, error) {
 		in.s.Notify("")
 		return "", in.cancelled()
 	}
+
 	return strings.TrimSpace(line), failed
 }
 

@@ -30,6 +30,7 @@ func TestQuestionsOfEnvAdd(t *testing.T) {
 				app:     setuptest.New().Application(dir, diag.English),
 				answers: target.Answers{}, lines: bufio.NewReader(strings.NewReader(c.typed)),
 			}
+
 			err := in.add(t.Context(), setup.Kinds()[0])
 			e, _ := environment.Read(dir, "staging")
 			if (c.size == "") != errors.Is(err, cli.ErrProblems) || e.Target["ec2.instance.type"] != c.size ||

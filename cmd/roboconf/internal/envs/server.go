@@ -18,13 +18,16 @@ func leftoversOfServer(
 	if err != nil {
 		return nil, nil, err
 	}
+
 	machine, others, err := server.Left(ctx)
 	if machine != "" {
 		left = append(left, setup.Leftover{ID: machine})
 	}
+
 	for _, l := range others {
 		left = append(left, setup.Leftover{ID: l.ID, Path: l.Key.Scope})
 	}
+
 	return left, func(ctx context.Context, seen []setup.Leftover) error {
 		if machine != "" ||
 			slices.ContainsFunc(left, func(l setup.Leftover) bool { return !slices.Contains(seen, l) }) {

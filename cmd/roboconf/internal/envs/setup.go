@@ -27,13 +27,18 @@ import (
 // SetupOf returns what maintains the environments of the application in a folder.
 func SetupOf(h *reach.Host, dir string, lang diag.Language) setup.Application {
 	return setup.Application{
-		Dir: dir, Language: lang, Now: time.Now, Secrets: ownSecrets{}, Open: h.NewHandler,
+		Dir:      dir,
+		Language: lang,
+		Now:      time.Now,
+		Secrets:  ownSecrets{},
+		Open:     h.NewHandler,
 		Resolve: func(name string, properties map[string]string) (map[string]string, error) {
 			var secrets platform.Secrets
 			root, _ := deployment.Root(os.Getenv) // without one, reading a secret says what is wrong
 			if o, err := deployment.OwnerOf(root, dir, name); err == nil && name != "" && root != "" {
 				secrets = o.Secrets().Value
 			}
+
 			return secrets.Resolve(properties)
 		},
 		IsBackupPlace: func(address string) bool {
@@ -83,15 +88,19 @@ func machinesOn(h *reach.Host, dir string, targets map[string]string) (machines 
 	if err != nil {
 		return nil, err
 	}
+
 	p, err := h.Platforms().ForEnvironment(targets)
 	if err != nil {
 		return nil, err
 	}
+
 	provider := p.Open(platform.Deployment{Target: targets})
 	defer provider.Close()
+
 	for m := range platform.ModelMachines(t) {
 		machines = append(machines, provider.Properties(m, nil))
 	}
+
 	return machines, nil
 }
 
@@ -101,6 +110,7 @@ func isDeployedIn(ctx context.Context, h *reach.Host, dir, name string) (bool, e
 	if err != nil {
 		return false, err
 	}
+
 	if _, err = h.At(root).Find(deployment.In(dir, name)); errors.Is(err, api.ErrNoDeployment) {
 		if _, err := environment.Open(dir, name); err != nil || reach.ManagerHost(dir, name) == "" {
 			return false, err
@@ -109,9 +119,11 @@ func isDeployedIn(ctx context.Context, h *reach.Host, dir, name string) (bool, e
 		defer cancel()
 		_, err = h.StatusIn(ctx, dir, name)
 	}
+
 	if errors.Is(err, api.ErrNoDeployment) {
 		return false, nil
 	}
+
 	return err == nil, err
 }
 
@@ -123,6 +135,7 @@ func leftoversIn(ctx context.Context, h *reach.Host, dir, name string) ([]setup.
 	if name == "" {
 		return volumesIn(ctx, h, dir, environment.Environment{})
 	}
+
 	e, err := environment.Read(dir, name)
 	if err != nil {
 		return nil, nil, err
@@ -130,15 +143,18 @@ func leftoversIn(ctx context.Context, h *reach.Host, dir, name string) ([]setup.
 	if e.Manager.InCloud() {
 		return leftoversOfServer(ctx, h, dir, name)
 	}
+
 	// only that host knows which things are its own
 	if host := reach.ManagerHost(dir, name); host != "" && !e.Manager.IsPod() {
 		command := appdir.SelectorOf(dir, name).Command("orphans")
 		return nil, nil, i18n.Errorf("ask %s, the host of its manager: %s", host, command)
 	}
+
 	list := orphansIn
 	if platform.HandlerOf(e.Target) == docker.Name {
 		list = volumesIn
 	}
+
 	return list(ctx, h, dir, e)
 }
 
@@ -147,23 +163,28 @@ func orphansIn(
 	ctx context.Context, h *reach.Host, dir string, e environment.Environment,
 ) (left []setup.Leftover, _ cleaner, _ error) {
 	q := api.CleanRequest{Kept: true}
+
 	ask := func(requests func(*client.Client) error) error {
 		d, disconnect, err := h.Connect(deployment.In(dir, e.Name), remote.Options{Quiet: true, Glance: true}, nil)
 		if err != nil {
 			return err
 		}
 		defer disconnect()
+
 		return requests(d.Client)
 	}
+
 	var all []api.Orphan
 	err := ask(func(c *client.Client) (err error) {
 		all, err = client.List(ctx, c, api.GetOrphans, api.None{})
 		return err
 	})
+
 	all = slices.DeleteFunc(all, func(o api.Orphan) bool { return !q.Allows(o) })
 	for _, o := range all {
 		left = append(left, setup.Leftover{ID: o.ID, Path: o.Path})
 	}
+
 	return left, func(ctx context.Context, seen []setup.Leftover) error {
 		q.Orphans = slices.DeleteFunc(all, func(o api.Orphan) bool {
 			return !slices.Contains(seen, setup.Leftover{ID: o.ID, Path: o.Path})
@@ -185,6 +206,7 @@ func volumesIn(
 		}
 		return err
 	})
+
 	return left, func(ctx context.Context, seen []setup.Leftover) error {
 		var q api.VolumeRemovalRequest
 		for _, l := range seen {

@@ -48,22 +48,28 @@ func Write(w io.Writer, p diag.Problem, o Options) error {
 	e := &excerpt{o: o}
 	e.head(p)
 	e.lines(p.Place, p.Range, p.Level())
+
 	for _, f := range p.Fixes[:min(len(p.Fixes), maxFixes)] {
 		e.note("fix:", f.Title.In(o.Language))
 	}
+
 	if more := len(p.Fixes) - maxFixes; more > 0 {
 		e.note("fix:", locale.In(o.Language, "… %d more in an editor", more))
 	}
+
 	for _, r := range p.Related {
 		where := place(o.Dir, r.Place, r.Range)
 		if where != "" {
 			where += ": "
 		}
+
 		e.note("see:", where+r.Message.In(o.Language))
+
 		if r.Place != p.Place || r.Range != p.Range {
 			e.lines(r.Place, r.Range, diag.Hint)
 		}
 	}
+
 	_, err := io.WriteString(w, e.b.String())
 	return err
 }
@@ -92,6 +98,7 @@ func (e *excerpt) head(p diag.Problem) {
 	if p.Place.File != "" {
 		p.Place.File = path.Join(e.o.Dir, p.Place.File)
 	}
+
 	line := locale.FindingLine(e.o.Language, p)
 	level := p.Level().Word(e.o.Language) + " " + string(p.Code)
 	line = e.wrap(strings.Replace(line, level, strings.ReplaceAll(level, " ", glue), 1), 0, "    ")
@@ -103,10 +110,12 @@ func (e *excerpt) lines(p source.Place, r source.Range, level diag.Level) {
 	if p.IsZero() || e.o.File == nil {
 		return
 	}
+
 	whole, lines := e.o.File(p.File)
 	if lines == nil || r.Start.Line < 1 {
 		return
 	}
+
 	text := ""
 	from := 0
 	to := 0
@@ -116,7 +125,9 @@ func (e *excerpt) lines(p source.Place, r source.Range, level diag.Level) {
 		from = min(max(p.Span.Start-span.Start, 0), len(text))
 		to = min(max(p.Span.End-span.Start, from), len(text))
 	}
+
 	text, from, to = near(text, from, to)
+
 	before, start := expand(text[:from], 0)
 	marked, end := expand(text[from:to], start)
 	after, _ := expand(text[to:], end)
@@ -124,6 +135,7 @@ func (e *excerpt) lines(p source.Place, r source.Range, level diag.Level) {
 	if room := e.o.Width - gutter; e.o.Width > 0 && room > 0 {
 		shown, start, end = window(shown, start, end, room)
 	}
+
 	fmt.Fprintf(&e.b, "%s%s\n", e.paint(Margin, fmt.Sprintf("%5d |", r.Start.Line)), strings.TrimRight(" "+shown, " "))
 	fmt.Fprintf(&e.b, "%s %s%s\n", e.paint(Margin, "      |"), strings.Repeat(" ", start),
 		e.paint(parts[level], strings.Repeat("^", max(end-start, 1))))
@@ -135,22 +147,27 @@ func near(text string, from, to int) (string, int, int) {
 	if len(text) <= limit {
 		return text, from, to
 	}
+
 	start := max(0, from-limit/4)
 	end := min(len(text), from+limit/2)
 	for start > 0 && !utf8.RuneStart(text[start]) {
 		start--
 	}
+
 	for end < len(text) && !utf8.RuneStart(text[end]) {
 		end++
 	}
+
 	before := ""
 	after := ""
+
 	if start > 0 {
 		before = cut
 	}
 	if end < len(text) {
 		after = cut
 	}
+
 	return before + text[start:end] + after, from - start + len(before), min(to, end) - start + len(before)
 }
 
@@ -176,9 +193,11 @@ func expand(text string, column int) (string, int) {
 			cluster = "\uFFFD"
 			width = 1
 		}
+
 		b.WriteString(cluster)
 		column += width
 	}
+
 	return b.String(), column
 }
 

@@ -15,10 +15,12 @@ const text = "# été\nApache {\n\timports: Tomcat.ipp, 日本.port;\n}\n"
 // at places words of the text.
 func at(t *testing.T, words string) (source.Place, source.Range) {
 	t.Helper()
+
 	start := strings.Index(text, words)
 	if start < 0 {
 		t.Fatalf("%q is not in the text", words)
 	}
+
 	span := source.Span{Start: start, End: start + len(words)}
 	return source.Place{File: "graph/main.graph", Span: span}, source.NewLines(text).Range(span)
 }
@@ -31,16 +33,19 @@ func problem(t *testing.T, words string) diag.Problem {
 
 func render(t *testing.T, p diag.Problem, o Options) string {
 	t.Helper()
+
 	o.File = func(name string) (string, *source.Lines) {
 		if name != "graph/main.graph" {
 			return "", nil
 		}
 		return text, source.NewLines(text)
 	}
+
 	var b strings.Builder
 	if err := Write(&b, p, o); err != nil {
 		t.Fatal(err)
 	}
+
 	return b.String()
 }
 
@@ -80,6 +85,7 @@ func TestColorsChangeNothingButColors(t *testing.T) {
 	if plain == colored {
 		t.Error("no colour")
 	}
+
 	for {
 		before, rest, found := strings.Cut(colored, "\x1b[")
 		if !found {
@@ -88,6 +94,7 @@ func TestColorsChangeNothingButColors(t *testing.T) {
 		_, after, _ := strings.Cut(rest, "m")
 		colored = before + after
 	}
+
 	if plain != colored {
 		t.Errorf("without colours:\n%s\nwant\n%s", colored, plain)
 	}

@@ -15,9 +15,11 @@ const glue = "\x00"
 // wrap breaks a text between words to fit the width. It starts at a column; the next lines are indented.
 func (e *excerpt) wrap(text string, at int, indent string) string {
 	text = brief(text)
+
 	if e.o.Width <= len(indent)+minimum {
 		return text
 	}
+
 	var b strings.Builder
 	for i, word := range strings.Split(text, " ") {
 		width := uniseg.StringWidth(word)
@@ -30,9 +32,11 @@ func (e *excerpt) wrap(text string, at int, indent string) string {
 			b.WriteByte(' ')
 			at++
 		}
+
 		b.WriteString(word)
 		at += width
 	}
+
 	return b.String()
 }
 
@@ -46,23 +50,28 @@ func window(line string, start, end, room int) (shown string, from, to int) {
 	if width <= room || room < minimum {
 		return line, start, end
 	}
+
 	left := 0
 	if end > room-1 {
 		left = min(max(0, start-room/3), width-room)
 	}
+
 	right := left + room
+
 	if left > 0 {
 		left++
 	}
 	if right < width {
 		right--
 	}
+
 	var b strings.Builder
 	shift := 0
 	if left > 0 {
 		b.WriteString("…")
 		shift = left - 1
 	}
+
 	column := 0
 	for rest, state := line, -1; rest != ""; {
 		var cluster string
@@ -75,11 +84,14 @@ func window(line string, start, end, room int) (shown string, from, to int) {
 			// a wide character at the edge
 			b.WriteByte(' ')
 		}
+
 		column += cells
 	}
+
 	if right < width {
 		b.WriteString("…")
 	}
+
 	return b.String(), max(start, left) - shift, max(min(end, right), max(start, left)) - shift
 }
 
@@ -89,11 +101,13 @@ func brief(sentence string) string {
 	if len(sentence) <= limit {
 		return sentence
 	}
+
 	words := strings.Split(sentence, " ")
 	for i, w := range words {
 		if len(w) > limit/10 {
 			words[i] = strings.ToValidUTF8(w[:limit/10], "") + "…"
 		}
 	}
+
 	return strings.Join(words, " ")
 }

@@ -31,6 +31,7 @@ func TestWindows(t *testing.T) {
 		if got := uniseg.StringWidth(shown); got > 25 {
 			t.Errorf("%s: %d columns", c.name, got)
 		}
+
 		if shown != c.want || from != c.from || to != c.to {
 			t.Errorf("%s: %q %d %d, want %q %d %d", c.name, shown, from, to, c.want, c.from, c.to)
 		}
@@ -41,16 +42,19 @@ func TestWindows(t *testing.T) {
 func FuzzWindow(f *testing.F) {
 	f.Add("abcdefghijklmnopqrstuvwxyz0123456789", 30, 33, 25)
 	f.Add(strings.Repeat("日本é", 20), 41, 44, 31)
+
 	f.Fuzz(func(t *testing.T, line string, start, end, room int) {
 		line, _ = expand(line, 0)
 		width := uniseg.StringWidth(line)
 		if start < 0 || end < start || start > width || end > width || room < minimum || room > 1000 {
 			return
 		}
+
 		shown, from, to := window(line, start, end, room)
 		if got := uniseg.StringWidth(shown); got > room {
 			t.Fatalf("%q has %d columns, room is %d", shown, got, room)
 		}
+
 		if from < 0 || to < from || to > room {
 			t.Fatalf("marks from %d to %d in %d columns", from, to, room)
 		}
@@ -63,6 +67,7 @@ func TestWidth(t *testing.T) {
 	for range maxFixes + 2 {
 		p.Fixes = append(p.Fixes, diag.Fix{Title: diag.Say("change to Tomcat.ip")})
 	}
+
 	whole := render(t, p, Options{})
 	narrow := render(t, p, Options{Width: 40})
 	for line := range strings.Lines(narrow) {
@@ -70,15 +75,18 @@ func TestWidth(t *testing.T) {
 			t.Errorf("too wide: %q", line)
 		}
 	}
+
 	narrow = strings.Replace(narrow, "日本.p…", "日本.port;", 1) // the line of the text is cut, not broken
 	got := strings.Fields(narrow)
 	want := strings.Fields(whole)
 	if strings.Join(got, " ") != strings.Join(want, " ") {
 		t.Errorf("got %q\nwant %q", got, want)
 	}
+
 	if !strings.Contains(whole, "… 2 more in an editor") {
 		t.Errorf("the cures that are left out are not counted:\n%s", whole)
 	}
+
 	colored := render(t, p, Options{Width: 40, Paint: bold})
 	if !strings.Contains(colored, "\x1b[2mhint X_TRAILING_BLANKS\x1b[m") || strings.Contains(colored, glue) {
 		t.Errorf("level and code are coloured as one:\n%q", colored)

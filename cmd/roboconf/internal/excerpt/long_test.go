@@ -18,10 +18,12 @@ func TestLongLinesAreCut(t *testing.T) {
 		Code: diag.COInexistingChild, Place: source.Place{File: "a.graph", Span: at}, Range: lines.Range(at),
 		Details: []diag.Detail{{Kind: diag.KindUnrecognized, Text: name}},
 	}
+
 	var b strings.Builder
 	if err := Write(&b, p, Options{File: func(string) (string, *source.Lines) { return text, lines }}); err != nil {
 		t.Fatal(err)
 	}
+
 	if got := b.String(); len(got) > 10_000 || !strings.Contains(got, "children: éé") || !strings.Contains(got, "é…") {
 		t.Errorf("%d bytes: %.300s", len(got), got)
 	}

@@ -42,27 +42,34 @@ func (tr Translator) Page(cmd *cobra.Command) string {
 			parts = append(parts, tr(title)+"\n"+body)
 		}
 	}
+
 	usage := wrap("  ", 6, tr.Usage(cmd)+" "+tr("[flags]"))
 	if cmd.HasAvailableSubCommands() {
 		usage += "  " + cmd.CommandPath() + " " + tr("[command]") + "\n"
 	}
+
 	section("Usage:", usage)
+
 	if len(cmd.Aliases) > 0 {
 		section("Aliases:", wrap("  ", 2, cmd.NameAndAliases()))
 	}
+
 	section("Examples:", tr.examples(cmd.Example))
 	others := "Available Commands:"
 	for _, group := range cmd.Groups() {
 		section(group.Title, tr.commands(cmd, group.ID))
 		others = "Additional Commands:"
 	}
+
 	section(others, tr.commands(cmd, ""))
 	section("Flags:", tr.flags(cmd.LocalFlags()))
 	section("Global Flags:", tr.flags(cmd.InheritedFlags()))
+
 	if cmd.HasAvailableSubCommands() {
 		more := tr(`Use "%s [command] --help" for more information about a command.`)
 		parts = append(parts, wrap("", 0, fmt.Sprintf(more, cmd.CommandPath())))
 	}
+
 	return strings.Join(parts, "\n")
 }
 
@@ -86,6 +93,7 @@ func (tr Translator) examples(text string) string {
 			b.WriteString("  # " + tr(comment) + "\n" + strings.TrimRight(command, " ") + "\n")
 		}
 	}
+
 	return b.String()
 }
 
@@ -117,6 +125,7 @@ func (tr Translator) flagName(f *pflag.Flag) string {
 	if f.Shorthand != "" {
 		name = "  -" + f.Shorthand + ", --" + f.Name
 	}
+
 	value, _ := pflag.UnquoteUsage(f)
 	value = cmp.Or(valueNames[value], value)
 	switch {
@@ -125,6 +134,7 @@ func (tr Translator) flagName(f *pflag.Flag) string {
 	case f.NoOptDefVal != "":
 		return name + "[=" + tr(value) + "]"
 	}
+
 	return name + " " + tr(value)
 }
 
@@ -140,13 +150,16 @@ func (tr Translator) flagNotes(f *pflag.Flag) (notes string) {
 	for _, alias := range f.Annotations[FlagAlias] {
 		notes += " " + fmt.Sprintf(tr("(also --%s)"), alias)
 	}
+
 	value := f.DefValue
 	if slices.Contains([]string{"", "0", "0s", "false", "[]"}, value) {
 		return notes
 	}
+
 	if f.Value.Type() == "string" {
 		value = strconv.Quote(value)
 	}
+
 	return notes + " " + fmt.Sprintf(tr("(default %s)"), value)
 }
 
@@ -155,6 +168,7 @@ func (tr Translator) Completions(cmd *cobra.Command) {
 	cmd.Short = tr(cmd.Short)
 	cmd.InitDefaultHelpFlag()
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { f.Usage = tr.flagUsage(f) })
+
 	for _, sub := range cmd.Commands() {
 		tr.Completions(sub)
 	}

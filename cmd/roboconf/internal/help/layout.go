@@ -34,6 +34,7 @@ func wrap(head string, indent int, text string) string {
 			line += " " + w
 		}
 	}
+
 	return b.String() + strings.TrimRight(line, " ") + "\n"
 }
 
@@ -51,10 +52,12 @@ func table(rows [][2]string) string {
 	for _, r := range rows {
 		column = min(max(column, columns(r[0])+2), widestColumn)
 	}
+
 	var b strings.Builder
 	for _, r := range rows {
 		b.WriteString(row(r[0]+" ", column, r[1]))
 	}
+
 	return b.String()
 }
 
@@ -70,6 +73,7 @@ func reflow(text string) string {
 	for softBreak.MatchString(text) {
 		text = softBreak.ReplaceAllString(text, "$1 $2")
 	}
+
 	var b strings.Builder
 	var rows [][2]string
 	for line := range strings.SplitSeq(text, "\n") {
@@ -77,14 +81,17 @@ func reflow(text string) string {
 			rows = append(rows, [2]string{m[1], m[2]})
 			continue
 		}
+
 		indent := len(line) - len(strings.TrimLeft(line, " "))
 		if indent > 4 && len(rows) > 0 {
 			rows[len(rows)-1][1] += line
 			continue
 		}
+
 		b.WriteString(table(rows) + wrap(line[:indent], indent, line))
 		rows = nil
 	}
+
 	return b.String() + table(rows)
 }
 
@@ -101,10 +108,12 @@ func Markdown(page string) string {
 			b.WriteString(rule + code + rule + "\n")
 			continue
 		}
+
 		part = link.ReplaceAllStringFunc(part, func(found string) string {
 			m := link.FindStringSubmatch(found)
 			return m[1] + " (" + path.Join("docs/start", m[2]) + ")"
 		})
+
 		for paragraph := range strings.SplitSeq(strings.TrimSpace(part), "\n\n") {
 			if list, ok := strings.CutPrefix(paragraph, "* "); ok {
 				for item := range strings.SplitSeq(list, "\n* ") {
@@ -116,5 +125,6 @@ func Markdown(page string) string {
 			b.WriteString("\n")
 		}
 	}
+
 	return strings.TrimSpace(b.String()) + "\n"
 }

@@ -36,6 +36,7 @@ func TestMarkdownKeepsCode(t *testing.T) {
 // The layout changes only blanks.
 func FuzzReflow(f *testing.F) {
 	f.Add("a « b » : c\nd.\n\n  e  f\n      g\n h")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		Markdown(text)
 		letters := func(s string) string { return strings.Join(strings.Fields(s), "") }

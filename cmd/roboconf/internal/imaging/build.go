@@ -56,43 +56,53 @@ func (b Build) RunSaved(ctx context.Context) error {
 // Run writes the lock of the images. It does nothing if the machines cannot run images, or only simulate recipes.
 func (b Build) Run(ctx context.Context, t *template.Template) error {
 	b.Observer = b.observeRecipes(ctx, t)
+
 	if !needsLock(t) {
 		return nil
 	}
+
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return err
 	}
+
 	if !HasImages(t) {
 		return b.lockVariables(ctx, root, t)
 	}
+
 	engines, builds, err := b.engines(ctx, root, t.Name)
 	if err != nil || !builds {
 		return err
 	}
+
 	e, err := docker.Connect(ctx, engines, "")
 	if err != nil {
 		return i18n.Errorf("build the images of %s: %w", t.Name, err)
 	}
 	defer e.Close()
+
 	q := b.request(t)
 	file := deployment.LockPath(root, q.Source, b.Environment)
 	q.Mirrors = mirrors.ThisHost()
 	q.Cache = filepath.Dir(file)
 	q.Online = online.Any
 	q.Previous = file
+
 	if b.Environment == "" {
 		q.SeesFiles = e.Sees
 	} else if to, err := environment.Read(b.Dir, b.Environment); err == nil { // engines has reported errors
 		q.CopiesMounts, q.LosesWrites = to.CopiesMounts(), b.clusterTarget() != nil
 	}
+
 	lock, err := build.Run(ctx, &docker.Builder{Engine: e}, q)
 	if err == nil {
 		err = b.pinPulled(ctx, e, lock)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return build.Write(file, lock)
 }
 
@@ -105,6 +115,7 @@ func (b Build) lockVariables(ctx context.Context, root string, t *template.Templ
 	if err != nil {
 		return err
 	}
+
 	return build.Write(deployment.LockPath(root, q.Source, b.Environment), lock)
 }
 
@@ -112,19 +123,32 @@ func (b Build) request(t *template.Template) build.Request {
 	changes, _ := environment.ReadChanges(b.Dir, b.Environment) // the plan reports errors
 	source := trust.Folder(b.Dir)
 	return build.Request{
-		Template: t, Source: source, Project: deployment.ProjectOf(source), Environment: b.Environment,
-		Shell: os.LookupEnv, Seal: seal, Allow: reach.Consent(b.Dir, b.Trust), Progress: b.Progress,
-		Observer: b.Observer, Track: b.Track,
-		Variables: changes.Variables,
+		Template:    t,
+		Source:      source,
+		Project:     deployment.ProjectOf(source),
+		Environment: b.Environment,
+		Shell:       os.LookupEnv,
+		Seal:        seal,
+		Allow:       reach.Consent(b.Dir, b.Trust),
+		Progress:    b.Progress,
+		Observer:    b.Observer,
+		Track:       b.Track,
+		Variables:   changes.Variables,
 	}
 }
 
 // engines returns where the images are built: on the engine of the machines, and for a cluster on that of this host.
 func (b Build) engines(ctx context.Context, root, name string) (from docker.Discovery, builds bool, err error) {
 	o := deployment.Options{
-		Root: root, Platforms: b.Host.Platforms(), Source: b.Dir, Environment: b.Environment,
-		Domain: b.Choices.Domain, Machines: b.Choices.Machines, Recipes: b.Choices.Recipes,
+		Root:        root,
+		Platforms:   b.Host.Platforms(),
+		Source:      b.Dir,
+		Environment: b.Environment,
+		Domain:      b.Choices.Domain,
+		Machines:    b.Choices.Machines,
+		Recipes:     b.Choices.Recipes,
 	}
+
 	var e environment.Environment
 	if b.Environment != "" {
 		if e, err = environment.Read(b.Dir, b.Environment); err != nil {
@@ -133,24 +157,30 @@ func (b Build) engines(ctx context.Context, root, name string) (from docker.Disc
 		o.Target = e.Target
 		o.Machines = o.Platforms.ForTarget(e.Target).Kind
 	}
+
 	if b.toServer() {
 		return b.serverBuilder(ctx)
 	}
+
 	f, err := deployment.Planned(ctx, o, name)
 	if err != nil || cmp.Or(o.Recipes, f.Recipes) != platform.Run {
 		return from, false, err
 	}
+
 	if p := o.Platforms.Find(cmp.Or(o.Machines, f.Machines)); !p.Containers || p.FindEngine == nil {
 		return docker.HostDiscovery(), p.Containers, nil
 	}
+
 	from = container.Engines(f.ForPlatform())
 	socket, local := strings.CutPrefix(from.Known, "unix://")
 	if e.Manager != (environment.Host{}) && !e.Manager.IsPod() && (local || socket == "") {
 		from.Known = strings.TrimSuffix("ssh://"+e.Manager.String()+":"+e.Manager.Port(), ":") + socket
 	}
+
 	if known := from.Known; known != "" { // an image on another engine would be of no use
 		from.Env = func(name string) string { return map[string]string{"DOCKER_HOST": known}[name] }
 	}
+
 	return from, true, nil
 }
 
@@ -160,6 +190,7 @@ func BuildUses(h *reach.Host, dir string) []trust.Use {
 	if !needsLock(t) {
 		return nil
 	}
+
 	uses, _ := build.Uses(Build{Host: h, Dir: dir}.request(t))
 	return uses
 }
@@ -179,14 +210,17 @@ func ShareSealingKeys(ctx context.Context, c *client.Client, missing []string) (
 			others = append(others, name)
 			continue
 		}
+
 		key, err := reach.OwnSecret(name)
 		if err == nil {
 			body := api.Body{Content: strings.NewReader(key)}
 			err = client.Post(ctx, c, api.PostSecret, api.SecretRequest{Body: body, Name: name})
 		}
+
 		if err != nil {
 			return nil, i18n.Errorf("give the manager the key of the sealed variables: %w", err)
 		}
 	}
+
 	return others, nil
 }

@@ -30,14 +30,17 @@ func (b Build) addMachineImages(
 		if e.InRegistry(ctx, name) {
 			continue
 		}
+
 		err := reach.Consent(b.Dir, b.Trust)(platform.Uses(t.App, t.Targets, container.ImageUses))
 		if err == nil {
 			images[name], err = prepareExactly(ctx, e, name, machines[name], b.Progress)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -61,8 +64,10 @@ func (b Build) nodeProcessors(ctx context.Context) []string {
 		cmp.Or(err, deployment.CheckKubeconfigs(root, reference, own)) != nil {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
 	defer cancel()
+
 	return cluster.Processors(ctx, b.Host.Platforms().ForTarget(own), own)
 }
 
@@ -75,11 +80,13 @@ func checkProcessor(ctx context.Context, e imageFinder, tag string, processors [
 	if len(processors) == 0 {
 		return nil
 	}
+
 	for _, processor := range processors {
 		if id, err := e.Find(ctx, tag, "linux/"+processor); err != nil || id != "" {
 			return err
 		}
 	}
+
 	return i18n.Errorf("%s is not pushed, because the nodes have another processor, %s; "+
 		"build with an engine that has it, by DOCKER_HOST=ssh://USER@HOST, or give a component platform = linux/%s",
 		tag, strings.Join(processors, ", "), processors[0])

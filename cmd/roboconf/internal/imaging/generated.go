@@ -39,20 +39,25 @@ func CollectGenerated(
 	if d.Environment != "" || d.Remote != nil || d.Manager != nil || d.Source == "" || !build.MayHaveImages(d.Source) {
 		return func(bool) {}
 	}
+
 	b := Build{Host: h, Dir: d.Source, Progress: func(i18n.Text) {}}
 	g := generated{lab: &lab{Build: b, c: d.Client}, s: s, instance: instance}
 	ctx, cancel := context.WithCancel(ctx)
 	began := time.Now()
+
 	found := make(chan error, 1)
 	go func() { found <- g.find(ctx) }()
 	return func(ran bool) {
 		defer cancel()
 		defer time.AfterFunc(20*time.Second, cancel).Stop()
 		defer g.Close()
+
 		err := <-found
+
 		if !ran {
 			return
 		}
+
 		if err == nil && g.route != nil {
 			err = g.collect(ctx, began)
 		}
@@ -67,6 +72,7 @@ func (g *generated) find(ctx context.Context) error {
 	if !HasImages(t) {
 		return err
 	}
+
 	q := g.request(t)
 	machines, _, err := g.Machines(ctx)
 	for _, r := range build.Routes(q) {
@@ -79,6 +85,7 @@ func (g *generated) find(ctx context.Context) error {
 			}
 		}
 	}
+
 	return err
 }
 
@@ -92,11 +99,14 @@ func (g *generated) collect(ctx context.Context, since time.Time) error {
 		if !ok || !inside {
 			return false
 		}
+
 		ignores, err := ignored()
 		names[place] = name
 		unknown = err
+
 		return err == nil && !ignores(name)
 	})
+
 	var saved []patch.File
 	for _, f := range files {
 		switch created, err := createSource(g.project, names[f.Path], f); {
@@ -109,12 +119,14 @@ func (g *generated) collect(ctx context.Context, since time.Time) error {
 		}
 		saved = append(saved, f)
 	}
+
 	if saved != nil { // the agent adopts them; if it cannot, they only go on counting as data
 		if conn, err := g.Open(ctx, g.container); err == nil {
 			_, _ = conn.Apply(ctx, saved)
 			_ = conn.Close()
 		}
 	}
+
 	return errors.Join(err, unknown)
 }
 
@@ -125,14 +137,17 @@ func createSource(project, name string, f patch.File) (created bool, err error) 
 		return false, err
 	}
 	defer root.Close()
+
 	for part := name; part != path.Dir(part); part = path.Dir(part) {
 		if info, err := root.Lstat(part); err == nil && !info.IsDir() && !info.Mode().IsRegular() {
 			return false, i18n.Errorf("%s is a link or a special file", part)
 		}
 	}
+
 	if err := root.MkdirAll(filepath.Dir(name), 0o777); err != nil {
 		return false, err
 	}
+
 	out, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.Mode|0o600)
 	if errors.Is(err, fs.ErrExist) {
 		if has, err := root.ReadFile(name); err != nil || bytes.Equal(has, f.Content) {
@@ -142,9 +157,11 @@ func createSource(project, name string, f patch.File) (created bool, err error) 
 	} else if err != nil {
 		return false, err
 	}
+
 	_, err = out.Write(f.Content)
 	if err = errors.Join(err, out.Close()); err != nil {
 		return false, errors.Join(err, root.Remove(name))
 	}
+
 	return true, nil
 }

@@ -13,6 +13,7 @@ func TestGeneratedFilesReplaceNothing(t *testing.T) {
 	if err := os.Symlink("shop", filepath.Join(dir, "link")); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range []struct {
 		name, text       string
 		created, refused bool

@@ -37,6 +37,7 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 		Example: "  roboconf image build\n  roboconf image list",
 		Args:    cobra.NoArgs,
 	}
+
 	cmd.AddCommand(imageBuild(s), imageList(s), imageSave(s), imageLoad(s), imagePush(s, h), imageRemove(s))
 	return cmd
 }
@@ -66,26 +67,32 @@ func imageBuild(s cli.Streams) *cobra.Command {
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			images := []docker.Image{docker.MachineImage("", packages)}
+
 			if len(args) > 0 && packages != nil {
 				return i18n.Errorf("use either a folder or --packages")
 			}
+
 			if packages == nil {
 				var err error
 				if images, err = imagesOf(s, appdir.Of(args)); err == nil {
 					err = TrustedImages(s, appdir.Of(args))
 				}
+
 				if err != nil {
 					return err
 				}
 			}
+
 			return withEngine(cmd.Context(), func(e *docker.Engine) error {
 				return buildImages(cmd.Context(), s, e, images, clean)
 			})
 		},
 	}
+
 	cmd.Flags().StringSliceVar(&packages, "packages", nil, "build one image with these Debian packages")
 	cmd.Flags().BoolVar(&clean, "clean", false,
 		"rebuild everything, with a base image from Debian's mirrors (needs root and mmdebstrap)")
+
 	return cmd
 }
 
@@ -95,12 +102,14 @@ func cleanBases(ctx context.Context, s cli.Streams, e *docker.Engine, images []d
 		if !slices.ContainsFunc(images, func(i docker.Image) bool { return i.System() == r.System() }) {
 			continue
 		}
+
 		if err := e.CleanBase(ctx, r, s.Report); errors.Is(err, docker.ErrNoClean) {
 			s.Notify("%v: building the normal base image instead", err)
 		} else if err != nil {
 			return i18n.Errorf("build a clean base image: %w", err)
 		}
 	}
+
 	return nil
 }
 
@@ -110,19 +119,23 @@ func buildImages(ctx context.Context, s cli.Streams, e *docker.Engine, images []
 			return err
 		}
 	}
+
 	for _, i := range images {
 		make := e.Prepare
 		if clean && !i.IsBase() { // a base was just built
 			make = e.Renew
 		}
+
 		tag, err := make(ctx, i, s.Report)
 		if err != nil {
 			return err
 		}
+
 		if _, err := fmt.Fprintln(s.Out, tag); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -132,14 +145,17 @@ func imagesOf(s cli.Streams, dir string) ([]docker.Image, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	targets, err := template.Targets(os.DirFS(dir), app.Graph)
 	if err != nil {
 		return nil, err
 	}
+
 	list := container.Images(app, targets)
 	if len(list) == 0 {
 		return nil, i18n.Errorf("%s has no machines; use --packages", dir)
 	}
+
 	return list, nil
 }
 
@@ -150,20 +166,24 @@ func TrustedImages(s cli.Streams, dir string) error {
 	if err != nil {
 		return err
 	}
+
 	targets, err := template.Targets(os.DirFS(dir), app.Graph)
 	if err != nil {
 		return err
 	}
+
 	store, err := reach.TrustStore()
 	if err != nil {
 		return err
 	}
+
 	folder := trust.Folder(dir)
 	missing, err := store.Missing(folder, platform.Uses(app, targets, container.ImageUses))
 	if err == nil && len(missing) > 0 {
 		err = i18n.Errorf("%w; roboconf trust add %s allows it", &trust.Needed{Folder: folder, Uses: missing},
 			shellword.File(dir))
 	}
+
 	return err
 }
 
@@ -179,6 +199,7 @@ func imageList(s cli.Streams) *cobra.Command {
 				"text": writeImages,
 				"json": func(s cli.Streams, list []docker.Made) error { return cli.WriteJSON(s.Out, list, "  ") },
 			}[format]
+
 			return withEngine(cmd.Context(), func(e *docker.Engine) error {
 				list, err := e.Images(cmd.Context())
 				if err != nil {
@@ -188,6 +209,7 @@ func imageList(s cli.Streams) *cobra.Command {
 			})
 		},
 	}
+
 	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
 	return cmd
 }
@@ -213,6 +235,7 @@ func imageSave(s cli.Streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			return withEngine(cmd.Context(), func(e *docker.Engine) error {
 				var tags []string
 				for _, i := range images {
@@ -225,6 +248,7 @@ func imageSave(s cli.Streams) *cobra.Command {
 					}
 					tags = append(tags, cmp.Or(tag, i.Tag))
 				}
+
 				return cli.WriteWhole(args[0],
 					func(to io.Writer) error {
 						return e.Save(cmd.Context(), to, tags, s.Report)
@@ -246,11 +270,13 @@ func imageLoad(s cli.Streams) *cobra.Command {
 				return err
 			}
 			defer f.Close()
+
 			return withEngine(cmd.Context(), func(e *docker.Engine) error {
 				tags, err := e.Load(cmd.Context(), f, s.Report)
 				if err != nil {
 					return i18n.Errorf("%s: %w", args[0], err)
 				}
+
 				_, err = fmt.Fprintln(s.Out, strings.Join(tags, "\n"))
 				return err
 			})

@@ -34,24 +34,28 @@ func imagePush(s cli.Streams, h *reach.Host) *cobra.Command {
 		Long: "Builds the images of the machines on this host, with their packages, and pushes them to engine.registry of\n" +
 			"the environment. Machines of Kubernetes and Swarm then start without installing packages.\n" +
 			"It runs docker push, so the logins of docker apply. Prints the names of the images.",
-		Example: "  roboconf image push prod",
-		Args:    cli.RangeArgs(1, 2), ValidArgsFunction: appdir.CompleteEnvironmentName,
+		Example:           "  roboconf image push prod",
+		Args:              cli.RangeArgs(1, 2),
+		ValidArgsFunction: appdir.CompleteEnvironmentName,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := appdir.Of(args[1:])
 			e, err := environment.Read(dir, args[0])
 			if err != nil {
 				return err
 			}
+
 			t, err := deployment.ReadTemplate(dir, e.Name)
 			if err = cmp.Or(err, TrustedImages(s, dir)); err != nil {
 				return err
 			}
+
 			images := cluster.Images(e.Target, t)
 			if len(images) == 0 {
 				return i18n.Errorf("no machine of %s gets its image from a registry; "+
 					"set engine.registry in its target, "+
 					"in place of engine.image", e.Name)
 			}
+
 			ctx := cmd.Context()
 			processors := Build{Host: h, Dir: dir, Environment: e.Name}.nodeProcessors(ctx)
 			return withEngine(ctx, func(e *docker.Engine) error { return pushImages(ctx, s, e, images, processors) })
@@ -67,16 +71,20 @@ func pushImages(
 		if err == nil {
 			err = checkProcessor(ctx, e, tag, processors)
 		}
+
 		if err != nil {
 			return err
 		}
+
 		if err := pushImage(ctx, e, tag, name, s.Err); err != nil {
 			return err
 		}
+
 		if _, err := fmt.Fprintln(s.Out, name); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -85,12 +93,15 @@ func pushImage(ctx context.Context, e *docker.Engine, tag, name string, output i
 	if err := e.TagForOthers(ctx, tag, name); err != nil {
 		return err
 	}
+
 	push := exec.CommandContext(ctx, "docker", "--host", e.Host(), "push", "--", name)
 	push.Stdout = output
 	push.Stderr = output
+
 	if err := push.Run(); err != nil {
 		return i18n.Errorf("push the image %s: %w", name, err)
 	}
+
 	return nil
 }
 
@@ -99,10 +110,12 @@ func (b Build) clusterTarget() map[string]string {
 	if b.Environment == "" {
 		return nil
 	}
+
 	e, _ := environment.Read(b.Dir, b.Environment)
 	if about, _ := targetkeys.Find(e.Target["handler"]); !about.IsCluster() {
 		return nil
 	}
+
 	return e.Target
 }
 
@@ -112,11 +125,13 @@ func (b Build) pinPulled(ctx context.Context, e *docker.Engine, lock template.Lo
 	if b.clusterTarget() == nil {
 		return nil
 	}
+
 	for _, locked := range lock.Components {
 		if p := locked.Properties; err == nil && !cluster.IsBuilt(p) {
 			p[model.DockerImage], err = e.Pinned(ctx, p[model.DockerImage])
 		}
 	}
+
 	return err
 }
 
@@ -126,32 +141,40 @@ func (b Build) Push(ctx context.Context) error {
 	if b.toServer() {
 		return b.sendImages(ctx)
 	}
+
 	own := b.clusterTarget()
 	if own == nil || !build.MayHaveImages(b.Dir) {
 		return nil
 	}
+
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return err
 	}
+
 	t, err := deployment.ReadBuilt(root, b.Dir, b.Environment)
 	if err != nil {
 		return err
 	}
+
 	images := cluster.BuiltImages(own, t)
 	if !HasImages(t) || len(images)+len(cluster.Images(own, t)) == 0 {
 		return nil
 	}
+
 	return withEngine(ctx, func(e *docker.Engine) error {
 		if err := b.addMachineImages(ctx, e, t, images); err != nil {
 			return err
 		}
+
 		processors := b.nodeProcessors(ctx)
 		for _, name := range slices.Sorted(maps.Keys(images)) {
 			if err := checkProcessor(ctx, e, images[name], processors); err != nil {
 				return err
 			}
+
 			b.Progress(i18n.Textf("pushing %s", name))
+
 			var output strings.Builder
 			if err := pushImage(ctx, e, images[name], name, &output); err != nil {
 				lines := strings.Split(strings.TrimSpace(output.String()), "\n")
@@ -159,6 +182,7 @@ func (b Build) Push(ctx context.Context) error {
 					err, lines[len(lines)-1])
 			}
 		}
+
 		return nil
 	})
 }

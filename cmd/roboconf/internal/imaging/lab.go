@@ -36,12 +36,15 @@ func (b Build) Watch(ctx context.Context, c *client.Client, report func(present.
 			routes = build.Routes(b.request(t))
 		}
 	}
+
 	b.Progress = func(i18n.Text) {}
+
 	q := b.request(nil)
 	session := saves.Start(ctx, q.Project, routes, &lab{Build: b, c: c}, report)
 	if root, err := deployment.Root(os.Getenv); err == nil { // the plan reports an error
 		session.TakeTurns(deployment.LockPath(root, q.Source, "") + ".watch")
 	}
+
 	return session
 }
 
@@ -60,17 +63,21 @@ var errNoContainers = i18n.Errorf("the machines of this lab run no images")
 func (l *lab) connect(ctx context.Context, name string) (*docker.Engine, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.engine != nil {
 		return l.engine, nil
 	}
+
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return nil, err
 	}
+
 	from, builds, err := l.engines(ctx, root, name)
 	if err != nil || !builds {
 		return nil, cmp.Or(err, errNoContainers)
 	}
+
 	l.engine, err = docker.Connect(ctx, from, "")
 	return l.engine, err
 }
@@ -86,10 +93,12 @@ func (l *lab) Machines(ctx context.Context) (list []saves.Machine, changing bool
 	if err != nil {
 		return nil, false, err
 	}
+
 	e, err := l.connect(ctx, st.Name)
 	if err != nil {
 		return nil, false, err
 	}
+
 	running, err := e.RunningMachines(ctx, st.Domain, st.Name)
 	for _, r := range running {
 		m := saves.Machine{Path: r.Path, Container: r.Container, Image: r.Image}
@@ -102,8 +111,10 @@ func (l *lab) Machines(ctx context.Context) (list []saves.Machine, changing bool
 				m.Instances = append(m.Instances, found)
 			}
 		}
+
 		list = append(list, m)
 	}
+
 	failed := slices.ContainsFunc(st.Instances, func(i api.Instance) bool { return i.Problem != "" })
 	return list, st.Rollout.State == manager.RolloutRunning && !failed, err
 }
@@ -117,6 +128,7 @@ func (l *lab) Follow(ctx context.Context, changed func()) {
 				return nil
 			})
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-time.After(time.Second):
@@ -127,6 +139,7 @@ func (l *lab) Follow(ctx context.Context, changed func()) {
 func (l *lab) Settle(ctx context.Context, ready []string) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // another instance may be slow
 	defer cancel()
+
 	// While the manager still has the former failure, AwaitStarted would give up at once.
 	behind := func(i api.Instance) bool {
 		return slices.Contains(ready, i.Path) && i.State != lifecycle.DeployedStarted
@@ -136,6 +149,7 @@ func (l *lab) Settle(ctx context.Context, ready []string) {
 			break
 		}
 	}
+
 	_ = l.c.AwaitStarted(ctx) // its events say what has failed
 }
 
@@ -154,16 +168,20 @@ func (l *lab) OpenStage(ctx context.Context, component, stage string) (saves.Scr
 	if err = cmp.Or(err, invalid); err != nil {
 		return nil, err
 	}
+
 	e, err := l.connect(ctx, t.Name)
 	if err != nil {
 		return nil, err
 	}
+
 	q := l.request(t)
 	q.Mirrors, q.Cache = mirrors.ThisHost(), filepath.Dir(deployment.LockPath(root, q.Source, ""))
+
 	id, err := build.Stage(ctx, &docker.Builder{Engine: e}, q, component, stage)
 	if err != nil {
 		return nil, err
 	}
+
 	return e.OpenScratch(ctx, id)
 }
 
@@ -173,16 +191,20 @@ func (b Build) Restore(ctx context.Context, c *client.Client, p api.Plan) error 
 	if b.Environment != "" || p.New {
 		return nil
 	}
+
 	copied := sources.CopiedOf(b.Dir)
 	if copied == nil && !build.MayHaveImages(b.Dir) {
 		return nil
 	}
+
 	l := &lab{Build: b, c: c}
 	defer l.Close()
+
 	machines, _, err := l.Machines(ctx)
 	if errors.Is(err, errNoContainers) {
 		return nil
 	}
+
 	var patched []string
 	for _, m := range machines {
 		is, unknown := l.engine.Patched(ctx, m.Container)
@@ -191,9 +213,11 @@ func (b Build) Restore(ctx context.Context, c *client.Client, p api.Plan) error 
 			patched = append(patched, m.Container)
 		}
 	}
+
 	if err != nil || patched == nil {
 		return err
 	}
+
 	b.Progress("undoing what live reload has copied into the containers")
 	return saves.Restore(ctx, l, patched)
 }

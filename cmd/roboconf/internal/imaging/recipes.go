@@ -37,10 +37,13 @@ func (b Build) observeRecipes(ctx context.Context, t *template.Template) build.O
 	if b.Observer == nil || t == nil {
 		return nil
 	}
+
 	o := withRecipes{b.Observer, b.recipeRoutes(ctx, t.Name)}
+
 	if HasImages(t) {
 		return o
 	}
+
 	b.Observer.Building(o.routes)
 	b.Observer.Built(o.routes)
 	return nil
@@ -53,15 +56,21 @@ func (b Build) recipeRoutes(ctx context.Context, name string) (list []*route.Rou
 	if copied == nil || err != nil { // the plan reports errors
 		return nil
 	}
+
 	if _, containers, _ := b.engines(ctx, root, name); !containers {
 		return nil
 	}
+
 	for _, c := range copied {
 		list = append(list, &route.Route{
-			Component: c.Component, Files: c.Planned, Context: c.Query.Dir, Recipe: &route.Recipe{Lacks: c.OfModel},
-			Sources: []route.Source{{Dir: c.Query.Dir, Git: true, Also: c.Query.Also, Without: c.Query.Without}},
+			Component: c.Component,
+			Files:     c.Planned,
+			Context:   c.Query.Dir,
+			Recipe:    &route.Recipe{Lacks: c.OfModel},
+			Sources:   []route.Source{{Dir: c.Query.Dir, Git: true, Also: c.Query.Also, Without: c.Query.Without}},
 		})
 	}
+
 	return list
 }
 
@@ -76,5 +85,6 @@ func renewsSources(p api.Plan, m saves.Machine, copied []sources.Copied) (renews
 			}
 		}
 	}
+
 	return renews
 }

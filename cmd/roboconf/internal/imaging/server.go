@@ -30,27 +30,33 @@ func (b Build) toServer() bool {
 // Otherwise the server builds, and there is no build until it is prepared.
 func (b Build) serverBuilder(ctx context.Context) (from docker.Discovery, builds bool, err error) {
 	from = docker.HostDiscovery()
+
 	if b.To.Remote == nil {
 		return from, true, nil
 	}
+
 	theirs, err := b.To.Remote.Processor(ctx)
 	if err != nil {
 		return from, false, err
 	}
+
 	own := ""
 	err = withEngine(ctx, func(e *docker.Engine) (err error) {
 		own, err = e.Processor(ctx)
 		return err
 	})
+
 	reason := i18n.Textf("it has the processor %s, and this host %s", theirs, own)
 	if err != nil {
 		reason = i18n.FromError(err)
 	} else if own == theirs || theirs == "" {
 		return from, true, nil
 	}
+
 	b.Progress(i18n.Textf("the server builds the images, so they are not those of the lab: %s", reason))
 	from.Known, err = b.To.Remote.Engine(ctx)
 	from.Env = func(string) string { return "" }
+
 	return from, from.Known != "", err
 }
 
@@ -59,11 +65,13 @@ func (b Build) RunOnNewServer(ctx context.Context) error {
 	if !b.toServer() {
 		return nil
 	}
+
 	silent := b
 	silent.Progress = func(i18n.Text) {}
 	if from, _, err := silent.serverBuilder(ctx); err != nil || from.Known == "" {
 		return err
 	}
+
 	return b.RunSaved(ctx)
 }
 
@@ -84,11 +92,13 @@ func (b Build) BeginPush(ctx context.Context) (push func() error) {
 	} else if st, err := b.To.Client.Status(ctx); err != nil || len(st.Instances) == 0 {
 		return push
 	}
+
 	early := b
 	consent := make(chan struct{})
 	result := make(chan error, 1)
 	early.consent = consent
 	go func() { result <- early.Push(ctx) }()
+
 	return func() error {
 		close(consent)
 		return <-result
@@ -101,15 +111,18 @@ func (b Build) sendImages(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	t, err := deployment.ReadBuilt(root, b.Dir, b.Environment)
 	if err != nil {
 		return err
 	}
+
 	for _, i := range append(container.Images(t.App, t.Targets), docker.ServerImage()) {
 		if err := b.sendMachineImage(ctx, i); err != nil {
 			return err
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(t.Lock.Components)) {
 		p := t.Lock.Components[name].Properties
 		id := p[model.DockerImageID]
@@ -126,6 +139,7 @@ func (b Build) sendImages(ctx context.Context) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -135,15 +149,18 @@ func (b Build) sendMachineImage(ctx context.Context, i docker.Image) error {
 		if own, err := e.Processor(ctx); err != nil || own != processor {
 			return false, err
 		}
+
 		if tag, err := e.Prepare(ctx, i, b.Progress); err != nil || tag != i.Tag {
 			return false, err
 		}
+
 		o, err := e.Outline(ctx, i.Tag, "")
 		return !o.Borrows, err
 	})
 	if errors.Is(err, docker.ErrNoEngine) || errors.Is(err, docker.ErrPermission) {
 		return nil
 	}
+
 	return err
 }
 
@@ -160,9 +177,11 @@ func (b Build) sendIfMissing(
 			return b.send(ctx, e, label, image, "linux/"+need.Processor)
 		})
 	}
+
 	if err != nil {
 		return i18n.Errorf("send the image of %s: %w; nothing that runs was changed", label, err)
 	}
+
 	return nil
 }
 
@@ -172,10 +191,12 @@ func (b Build) send(ctx context.Context, e *docker.Engine, label, image, platfor
 	if err != nil {
 		return err
 	}
+
 	need, err := client.Get(ctx, b.To.Client, api.PostImageOffer, api.ImageOffer{Image: image, Layers: o.Layers})
 	if err != nil || !need.Missing {
 		return err
 	}
+
 	return e.Export(ctx, image, platform, func(i transfer.Image) error {
 		if b.consent != nil {
 			select {
@@ -184,10 +205,12 @@ func (b Build) send(ctx context.Context, e *docker.Engine, label, image, platfor
 				return ctx.Err()
 			}
 		}
+
 		err := b.post(ctx, label, i, api.ImageContent{Image: image, Shared: need.Shared})
 		if need.Shared > 0 && errors.Is(err, api.ErrRefused) && api.Arg(err, api.ArgFull) == "" {
 			err = b.post(ctx, label, i, api.ImageContent{Image: image})
 		}
+
 		return err
 	})
 }
@@ -195,6 +218,7 @@ func (b Build) send(ctx context.Context, e *docker.Engine, label, image, platfor
 func (b Build) post(ctx context.Context, label string, i transfer.Image, q api.ImageContent) error {
 	in, out := io.Pipe()
 	q.Content = in
+
 	size := i.Size(q.Shared)
 	sent := new(counter)
 	done := make(chan struct{})
@@ -205,12 +229,15 @@ func (b Build) post(ctx context.Context, label string, i transfer.Image, q api.I
 		defer close(done)
 		out.CloseWithError(i.Send(io.MultiWriter(out, sent), q.Shared, read))
 	}()
+
 	err := client.Post(api.WithTimeout(ctx, api.Never), b.To.Client, api.PostImage, q)
 	_ = in.Close() // it ends the writer
 	<-done
+
 	if err == nil {
 		b.Progress(i18n.Textf("sent %s: %.2f MB", label, max(0.01, float64(sent.bytes)/(1<<20))))
 	}
+
 	return err
 }
 

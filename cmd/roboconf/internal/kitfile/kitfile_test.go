@@ -20,15 +20,18 @@ var layer = transfer.Blob{Digest: digest.FromString("layer"), Size: 5}
 func example(t testing.TB, project, target string) []byte {
 	var out bytes.Buffer
 	file := filepath.Join(t.TempDir(), "f")
+
 	w, err := NewWriter(&out)
 	err = errors.Join(err, os.WriteFile(file, []byte("text"), 0o600),
 		w.AddFile(Files+"/"+project+"/a/run", file, 0o700),
 		w.AddLink(Files+"/"+project+"/link", target), w.AddBlob(layer, strings.NewReader("layer"), t.TempDir()))
+
 	images := []Image{{Manifest: transfer.Manifest{Config: layer}}}
 	_, closing := w.Close(Index{Projects: []string{project}, Images: images})
 	if err = errors.Join(err, closing); err != nil {
 		t.Fatal(err)
 	}
+
 	return out.Bytes()
 }
 
@@ -45,8 +48,10 @@ func TestAKitReturnsWhatItGot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	dir := t.TempDir()
 	err = k.Unpack(dir, k.Entries())
+
 	text, _ := os.ReadFile(filepath.Join(dir, "p/link"))
 	blob, _ := k.Blob(layer)
 	if content, _ := io.ReadAll(blob); err != nil || string(text) != "text" || string(content) != "layer" {
@@ -60,6 +65,7 @@ func TestEachCutAndEachChangeIsRefused(t *testing.T) {
 		if _, err := verified(t, good[:at]); err == nil || (at >= block && !errors.Is(err, ErrCut)) {
 			t.Fatalf("cut at %d: %v", at, err)
 		}
+
 		changed := bytes.Clone(good)
 		changed[at] ^= 1
 		if _, err := verified(t, changed); err == nil {
@@ -85,12 +91,15 @@ func TestRefusalsHaveTheirReason(t *testing.T) {
 
 func FuzzOpen(f *testing.F) {
 	f.Add(example(f, "p", "a"))
+
 	f.Fuzz(func(t *testing.T, file []byte) {
 		k, _ := verified(t, file) // anybody can compute a sum, so the rest must cope too
 		if k == nil {
 			return
 		}
+
 		_ = k.Unpack(t.TempDir(), k.Entries())
+
 		for _, i := range k.Images {
 			_ = transfer.WriteAll(io.Discard, []string{i.Name}, []transfer.Manifest{i.Manifest}, k.Blob)
 		}

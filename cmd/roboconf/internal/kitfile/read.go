@@ -52,24 +52,31 @@ func Open(file io.ReaderAt, size int64) (*Kit, error) {
 	if head, err := in.Next(); err != nil || head.Name != formatName {
 		return nil, ErrNoKit
 	}
+
 	_, _ = fmt.Fscan(io.LimitReader(in, block), &format)
+
 	if format > Format { // the sum covers anything else
 		return nil, ErrNewer
 	}
+
 	k := &Kit{end: make([]byte, 4*block), members: map[string]*io.SectionReader{}}
 	size -= int64(len(k.end))
 	if size < 0 {
 		return nil, ErrCut
 	}
+
 	if _, err := file.ReadAt(k.end, size); err != nil {
 		return nil, err
 	} else if !bytes.HasPrefix(k.end, []byte(sumName)) {
 		return nil, ErrCut
 	}
+
 	k.body = io.NewSectionReader(file, 0, size)
+
 	if k.readTable() != nil || !k.isComplete() {
 		return nil, ErrAltered
 	}
+
 	// Without concurrency it starts no goroutine, so it need not be closed.
 	k.plain, _ = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(16<<20)) // valid options
 	return k, nil
@@ -83,12 +90,15 @@ func (k *Kit) readTable() error {
 		} else if err != nil {
 			return err
 		}
+
 		plain := head.Typeflag == tar.TypeReg || (head.Typeflag == tar.TypeSymlink && head.Size == 0)
 		if !plain || !fs.ValidPath(head.Name) || k.members[head.Name] != nil || head.Size > k.body.Size() {
 			return ErrAltered
 		}
+
 		at, _ := k.body.Seek(0, io.SeekCurrent) // the arguments are valid
 		k.members[head.Name] = io.NewSectionReader(k.body, at, head.Size)
+
 		if strings.HasPrefix(head.Name, Files+"/") {
 			k.files = append(k.files, head)
 		}
@@ -122,6 +132,7 @@ func (k *Kit) isComplete() bool {
 			return false
 		}
 	}
+
 	for _, i := range k.Images {
 		for _, b := range transfer.Blobs(i.Manifest) {
 			if b.Digest.Validate() != nil || b.Size < 0 || k.members[blobName(b)] == nil {
@@ -129,6 +140,7 @@ func (k *Kit) isComplete() bool {
 			}
 		}
 	}
+
 	return !slices.ContainsFunc(k.Entries(), func(name string) bool { return !IsEntry(name) || !entries[name] })
 }
 
@@ -142,9 +154,11 @@ func (k *Kit) Verify(ctx context.Context) (string, error) {
 			return "", cmp.Or(err, ctx.Err())
 		}
 	}
+
 	if !bytes.Equal(k.end, trailer(h.Sum(nil))) {
 		return "", ErrAltered
 	}
+
 	return fingerprint(h.Sum(nil)), nil
 }
 
@@ -164,6 +178,7 @@ func (k *Kit) Unpack(dir string, entries []string) error {
 		return err
 	}
 	defer root.Close()
+
 	for _, head := range k.files {
 		if entry, rest := split(head); slices.Contains(entries, entry) {
 			if err := k.unpack(root, filepath.Join(entry, rest), head); err != nil {
@@ -171,6 +186,7 @@ func (k *Kit) Unpack(dir string, entries []string) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -178,13 +194,16 @@ func (k *Kit) unpack(root *os.Root, name string, head *tar.Header) error {
 	if err := root.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
+
 	if head.Typeflag == tar.TypeSymlink {
 		return root.Symlink(head.Linkname, name)
 	}
+
 	f, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, Permissions(head.FileInfo().Mode()))
 	if err != nil {
 		return err
 	}
+
 	_, err = io.Copy(f, k.content(head.Name))
 	return cmp.Or(err, f.Close())
 }

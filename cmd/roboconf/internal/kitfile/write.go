@@ -110,17 +110,23 @@ func (w *Writer) AddFile(name, file string, mode fs.FileMode) error {
 		return err
 	}
 	defer f.Close()
+
 	info, err := f.Stat()
 	if err != nil {
 		return err
 	}
+
 	return write(w.out, name, Permissions(mode), info.Size(), f)
 }
 
 // AddLink adds a symbolic link.
 func (w *Writer) AddLink(name, target string) error {
 	return w.out.WriteHeader(&tar.Header{
-		Typeflag: tar.TypeSymlink, Name: name, Linkname: target, Mode: 0o777, ModTime: stamp,
+		Typeflag: tar.TypeSymlink,
+		Name:     name,
+		Linkname: target,
+		Mode:     0o777,
+		ModTime:  stamp,
 	})
 }
 
@@ -129,17 +135,21 @@ func (w *Writer) AddBlob(b transfer.Blob, content io.Reader, dir string) error {
 	if w.blobs[blobName(b)] {
 		return nil
 	}
+
 	w.blobs[blobName(b)] = true
+
 	spool, err := os.CreateTemp(dir, ".roboconf-layer-")
 	if err != nil {
 		return err
 	}
 	defer os.Remove(spool.Name())
+
 	small, _ := zstd.NewWriter(spool) // it has no options
 	_, err = io.CopyN(small, content, b.Size)
 	if err = cmp.Or(err, small.Close(), spool.Close()); err != nil {
 		return err
 	}
+
 	return w.AddFile(blobName(b), spool.Name(), 0)
 }
 

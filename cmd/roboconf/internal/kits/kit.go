@@ -30,6 +30,7 @@ func makeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Args: cli.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return o.make(cmd.Context(), s, h.Version, args[0]) },
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&o.course, "course", "", "a file or folder with your own exercises, or none")
 	f.StringSliceVar(&o.without, "without", nil, "leave out the images of these exercises")
@@ -37,6 +38,7 @@ func makeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	f.StringSliceVar(&o.packages, "package", nil, "add the images of these packages, or of all")
 	f.StringArrayVar(&o.projects, "project", nil, "add the files and the images of a project")
 	f.StringArrayVar(&o.programs, "program", nil, "add the roboconf of another system, such as macOS")
+
 	return cmd
 }
 
@@ -53,6 +55,7 @@ func loadCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return loader{Streams: s, version: h.Version, into: into, connect: connect}.load(cmd.Context(), args[0])
 		},
 	}
+
 	cmd.Flags().StringVar(&into, "into", ".", "the folder for projects and exercises")
 	return cmd
 }
@@ -71,11 +74,13 @@ func removeCommand(s cli.Streams) *cobra.Command {
 				return err
 			}
 			defer e.Close()
+
 			n, err := e.RemoveTags(cmd.Context(), build.StepPrefix)
 			s.Notify("build steps removed: %d", n)
 			if err != nil {
 				return err
 			}
+
 			return forget()
 		},
 	}

@@ -76,20 +76,24 @@ func loadInto(t *testing.T, dir string, e *fakeEngine, change func([]byte) []byt
 	t.Setenv("XDG_DATA_HOME", work)
 	var kit, out bytes.Buffer
 	file := filepath.Join(work, "f")
+
 	blob := transfer.Blob{Digest: digest.FromString("")}
 	x := kitfile.Index{Processor: "amd64", Projects: []string{"shop"}}
 	for _, name := range []string{"roboconf/machine:a", "python:3"} {
 		x.Images = append(x.Images,
 			kitfile.Image{Name: name, Layers: []string{"kit"}, Manifest: transfer.Manifest{Config: blob}})
 	}
+
 	w, err := kitfile.NewWriter(&kit)
 	must(t, err, os.WriteFile(file, []byte("source"), 0o600), w.AddFile(kitfile.Files+"/shop/app", file, 0),
 		w.AddBlob(blob, strings.NewReader(""), work))
 	_, err = w.Close(x)
 	must(t, err, os.WriteFile(file, change(kit.Bytes()), 0o600))
+
 	l := loader{Streams: cli.Streams{Out: &out, Err: io.Discard}, into: dir}
 	l.connect = func(context.Context) (engine, error) { return e, e.absent }
 	err = l.load(t.Context(), file)
+
 	return out.String(), err
 }
 
@@ -107,6 +111,7 @@ func TestARefusedKitLeavesNothing(t *testing.T) {
 			worsen(e, &b)
 			return b
 		})
+
 		if left, _ := os.ReadDir(dir); err == nil ||
 			!strings.Contains(err.Error(), want) || len(left)+len(e.images) > 0 {
 			t.Errorf("%s: %v, %v, %v", want, err, left, e.images)
@@ -123,6 +128,7 @@ func TestLoadingKeepsWhatTheUserHas(t *testing.T) {
 			t.Fatalf("want %q: %v\n%s", want, err, out)
 		}
 	}
+
 	e.absent = docker.ErrNoEngine
 	load("no image is loaded")
 	must(t, os.WriteFile(filepath.Join(dir, "shop/app"), []byte("mine"), 0o600))
@@ -131,6 +137,7 @@ func TestLoadingKeepsWhatTheUserHas(t *testing.T) {
 	load("1 loaded, 1 already there")
 	e.free = 0
 	load("0 loaded, 2 already there")
+
 	e.images["roboconf/machine:a"] = "newer"
 	load("0 loaded, 2 already there")
 	if text, _ := os.ReadFile(filepath.Join(dir, "shop/app")); string(text) != "mine" ||
@@ -142,20 +149,24 @@ func TestLoadingKeepsWhatTheUserHas(t *testing.T) {
 func TestAProjectHasNoSecrets(t *testing.T) {
 	from := filepath.Join(t.TempDir(), "p")
 	to := t.TempDir()
+
 	public := course.Project{
 		".gitignore":   "local\n",
 		".env.example": "A=",
 		"app.py":       "x",
 		"a/.npmrc":     "_authToken=${T}",
 	}
+
 	files := course.Project{
 		"local": "x", ".env": "x", "a/.env.prod": "x", "db.env": "x", "roboconf/.roboconf/targets/prod.properties": "x",
 		"key": "-----BEGIN TEST PRIVATE KEY-----", ".npmrc": "//r.test/:_authToken=x",
 		"account.json": `{"private_key": "-----BEGIN TEST PRIVATE KEY-----"}`,
 		"both.pem":     "-----END CERTIFICATE-----\n-----BEGIN TEST PRIVATE KEY-----",
 	}
+
 	maps.Copy(files, public)
 	must(t, course.Lay(from, files), os.Symlink("../outside", filepath.Join(from, "link")))
+
 	_, err := copyProject(t.Context(), from, to)
 	must(t, err)
 	for _, name := range append(course.Files(files), "link") {
@@ -170,16 +181,19 @@ func TestAPackageHasOneImageInAllApplications(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "app")
 		must(t, scaffold.FromSample(dir, sample))
 		targets, _ := filepath.Glob(filepath.Join(dir, "graph/*/target.properties"))
+
 		text, err := os.ReadFile(targets[0])
 		must(t, err, os.WriteFile(targets[0], append(text, "machine.packages = vim\n"...), 0o600))
 		for _, p := range packageSubjects() {
 			d, err := edit.Open(dir)
 			must(t, err)
+
 			before, err := template.Targets(d.FS(), d.Model().App.Graph)
 			want := append(container.Images(d.Model().App, before), p.images...)
 			must(t, err, d.Add(t.Context(), edit.Service{
 				Ref: catalogue.Ref{Kind: catalogue.FromProgram, Location: p.name},
 			}))
+
 			after, err := template.Targets(d.FS(), d.Model().App.Graph)
 			got := container.Images(d.Model().App, after)
 			for _, i := range want {
@@ -196,6 +210,7 @@ func TestAKitCanReadAllThatIsBuiltIn(t *testing.T) {
 	for _, s := range samples.All() {
 		subjects = append(subjects, sampleSubject(s, true))
 	}
+
 	for _, s := range subjects {
 		if _, err := s.needs(t.Context(), t.TempDir()); err != nil {
 			t.Errorf("%s: %v", s.name, err)
@@ -209,6 +224,7 @@ func TestProgressIsNotRepeated(t *testing.T) {
 	for _, line := range []i18n.Text{"a", "b", "a"} {
 		report(line)
 	}
+
 	if got != "ab" {
 		t.Error(got)
 	}

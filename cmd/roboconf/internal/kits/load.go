@@ -48,25 +48,30 @@ func open(file string) (*os.File, *kitfile.Kit, error) {
 	if err != nil || !info.Mode().IsRegular() { // a pipe would block
 		return nil, nil, cmp.Or(cli.Cause(err), kitfile.ErrNoKit)
 	}
+
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, nil, cli.Cause(err)
 	}
+
 	k, err := kitfile.Open(f, info.Size())
 	if err != nil {
 		_ = f.Close() // it was only read
 		return nil, nil, err
 	}
+
 	return f, k, nil
 }
 
 func (l loader) load(ctx context.Context, file string) error {
 	refuse := func(err error) error { return i18n.Errorf("%s is not loaded: %w", file, err) }
+
 	f, k, err := open(file)
 	if err != nil {
 		return refuse(err)
 	}
 	defer f.Close()
+
 	var wanted []kitfile.Image
 	e, absent := l.connect(ctx)
 	if absent == nil {
@@ -75,22 +80,27 @@ func (l loader) load(ctx context.Context, file string) error {
 			return refuse(err)
 		}
 	}
+
 	known, unread := readRecord()
 	fingerprint, err := k.Verify(ctx)
 	if err = cmp.Or(err, unread); err != nil {
 		return refuse(err)
 	}
+
 	l.Streams = l.Cleaned()
 	l.Print("%s is intact, fingerprint %s", file, fingerprint)
+
 	if err := l.unpack(k, func() error { return l.importImages(ctx, e, k, wanted) }); err != nil {
 		return refuse(err)
 	}
+
 	if absent != nil {
 		l.Print("no image is loaded: %s", absent)
 		l.Print("simulations and their exercises work; load the kit again once an engine runs")
 	} else {
 		l.Print("images: %d loaded, %d already there", len(wanted), len(k.Images)-len(wanted))
 	}
+
 	l.advise(k.Index)
 	return known.add(l.into, k.Index)
 }
@@ -105,27 +115,32 @@ func choose(ctx context.Context, e engine, x kitfile.Index) (wanted []kitfile.Im
 		return nil, cmp.Or(err, i18n.Errorf("its images are for %s, but this engine runs on %s; "+
 			"ask for a kit that was made with such an engine", x.Processor, processor))
 	}
+
 	for _, i := range x.Images {
 		if !docker.IsTag(i.Name) {
 			return nil, kitfile.ErrAltered
 		}
+
 		there, err := e.Has(ctx, i.Name)
 		if there && strings.HasPrefix(i.Name, "roboconf/") {
 			var has docker.Outline
 			has, err = e.Outline(ctx, i.Name, "")
 			there = slices.Equal(has.Layers, i.Layers) || (!has.Borrows && !strings.HasPrefix(i.Name, build.StepPrefix))
 		}
+
 		if err != nil {
 			return nil, err
 		} else if !there {
 			wanted = append(wanted, i)
 		}
 	}
+
 	needed := uint64(2*sizeOf(wanted) + reserve) // the engine unpacks the archive first
 	if dir, free, known := e.Free(ctx); known && wanted != nil && free < needed {
 		return nil, i18n.Errorf("its images need %d MB in %s, which has %d MB free; make room there",
 			needed/1e6, dir, free/1e6)
 	}
+
 	return wanted, nil
 }
 
@@ -133,10 +148,12 @@ func (l loader) importImages(ctx context.Context, e engine, k *kitfile.Kit, want
 	if wanted == nil {
 		return nil
 	}
+
 	manifests := map[string]transfer.Manifest{}
 	for _, i := range wanted {
 		manifests[i.Name] = i.Manifest
 	}
+
 	l.Notify("loading %d MB of images", sizeOf(wanted)/1e6)
 	return e.Import(ctx, manifests, k.Blob)
 }
@@ -154,27 +171,33 @@ func (l loader) unpack(k *kitfile.Kit, other func() error) error {
 			l.Print("%s exists, and stays as it is; --into unpacks it elsewhere", filepath.Join(l.into, name))
 		}
 	}
+
 	if lacking == nil {
 		return other()
 	}
+
 	made := os.MkdirAll(l.into, 0o755)
 	dir, err := os.MkdirTemp(l.into, ".roboconf-kit-")
 	if err == nil {
 		defer os.RemoveAll(dir)
 		err = k.Unpack(dir, lacking)
 	}
+
 	if err = cmp.Or(made, err); err != nil {
 		return i18n.Errorf("write to %s: %w; choose another folder with --into", l.into, cli.Cause(err))
 	}
+
 	if err := other(); err != nil {
 		return err
 	}
+
 	for _, name := range lacking {
 		if err := os.Rename(filepath.Join(dir, name), filepath.Join(l.into, name)); err != nil {
 			return err
 		}
 		l.Print("unpacked %s", filepath.Join(l.into, name))
 	}
+
 	return nil
 }
 
@@ -184,15 +207,18 @@ func (l loader) advise(x kitfile.Index) {
 		l.Print("the kit is for roboconf %s, and this is %s; if images are missing, use the program in the kit",
 			x.Version, l.version)
 	}
+
 	l.Print("Continue with:")
 	self, err := os.Executable()
 	if found, _ := exec.LookPath("roboconf"); err == nil && !appdir.SameFolder(found, self) {
 		l.Print("  %s", "export PATH="+shellword.Join(filepath.Dir(self))+`:"$PATH"`)
 	}
+
 	learn := "roboconf learn"
 	if x.Course != "" {
 		learn += " " + shellword.File(filepath.Join(l.into, x.Course))
 	}
+
 	l.Print("  %s", "roboconf doctor")
 	l.Print("  %s", learn)
 }

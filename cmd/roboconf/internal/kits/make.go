@@ -53,31 +53,38 @@ func (o choices) make(ctx context.Context, s cli.Streams, version, file string) 
 	if err := checkOutput(file); err != nil {
 		return err
 	}
+
 	work, err := os.MkdirTemp("", "roboconf-kit-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(work)
+
 	m := &maker{Streams: s, file: file, work: work, index: kitfile.Index{Version: version}}
 	err = cmp.Or(os.Mkdir(m.files(""), 0o700), m.chooseCourse(o), m.chooseSamples(o.samples),
 		m.choosePackages(o.packages), m.choosePrograms(o.programs))
 	for _, dir := range o.projects {
 		err = cmp.Or(err, m.chooseProject(ctx, dir))
 	}
+
 	if err != nil {
 		return err
 	}
+
 	e, err := docker.Connect(ctx, docker.HostDiscovery(), "")
 	if err != nil {
 		return err
 	}
 	defer e.Close()
+
 	m.index.Processor, err = e.Processor(ctx)
 	if err != nil {
 		return err
 	}
+
 	drafts := docker.DraftPrefix()
 	defer func() { _, _ = e.RemoveTags(context.WithoutCancel(ctx), drafts) }() // the kit is good without that
+
 	images := build.Collection{Images: map[string]string{}, Draft: func(id string) string {
 		return fmt.Sprintf("%s%.16s", drafts, strings.TrimPrefix(id, "sha256:"))
 	}}
@@ -87,6 +94,7 @@ func (o choices) make(ctx context.Context, s cli.Streams, version, file string) 
 			return i18n.Errorf("%s: %w", of.name, err)
 		}
 	}
+
 	return m.write(ctx, e, images.Images)
 }
 
@@ -97,10 +105,12 @@ func checkOutput(file string) error {
 	} else if errors.Is(err, kitfile.ErrNoKit) {
 		return i18n.Errorf("%s exists, and is not a kit; name a new file, such as workshop.kit", file)
 	}
+
 	probe, err := os.CreateTemp(filepath.Dir(file), ".roboconf-kit-")
 	if err != nil {
 		return i18n.Errorf("write %s: %w", file, cli.Cause(err))
 	}
+
 	return errors.Join(probe.Close(), os.Remove(probe.Name()))
 }
 
@@ -113,6 +123,7 @@ func (m *maker) chooseCourse(o choices) (err error) {
 			return i18n.Errorf("read the exercises of %s: %w", o.course, err)
 		}
 	}
+
 	m.exercises = slices.Clone(c.Exercises)
 	for _, word := range o.without {
 		at := c.Find(word)
@@ -121,6 +132,7 @@ func (m *maker) chooseCourse(o choices) (err error) {
 		}
 		m.exercises = slices.DeleteFunc(m.exercises, func(e *course.Exercise) bool { return e == c.Exercises[at] })
 	}
+
 	m.subjects = exerciseSubjects(m.exercises)
 	return nil
 }
@@ -130,15 +142,18 @@ func (m *maker) packCourse(from string) (*course.Course, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	m.index.Course = strings.TrimLeft(c.Name, ".") + course.Extension
 	return c, cli.WriteWhole(m.files(m.index.Course), func(to io.Writer) error {
 		if !appdir.IsRegular(from) {
 			return course.Pack(to, os.DirFS(from))
 		}
+
 		packed, err := os.ReadFile(from)
 		if err == nil {
 			_, err = to.Write(packed)
 		}
+
 		return err
 	})
 }
@@ -149,12 +164,14 @@ func (m *maker) chooseSamples(names []string) error {
 			return err
 		}
 	}
+
 	for _, s := range samples.All() {
 		named := slices.Contains(names, s.Name) || slices.Contains(names, all)
 		if named || slices.ContainsFunc(m.exercises, func(e *course.Exercise) bool { return advises(e, s.Name) }) {
 			m.subjects = append(m.subjects, sampleSubject(s, named))
 		}
 	}
+
 	return nil
 }
 
@@ -166,12 +183,14 @@ func (m *maker) choosePackages(names []string) error {
 			m.subjects = append(m.subjects, p)
 		}
 	}
+
 	for _, name := range names {
 		if !slices.Contains(known, name) {
 			return i18n.Errorf("no built-in package %s has a machine; use one of %s, or a --project that has it",
 				name, strings.Join(known, ", "))
 		}
 	}
+
 	return nil
 }
 
@@ -180,25 +199,30 @@ func (m *maker) chooseProject(ctx context.Context, dir string) error {
 	if err := appdir.CheckFolder(dir); err != nil {
 		return err
 	}
+
 	if appdir.IsApplication(dir) {
 		if err := imaging.TrustedImages(m.Streams, appdir.ModelOf(dir)); err != nil {
 			return err
 		}
 	}
+
 	root := deployment.ProjectOf(trust.Folder(appdir.ModelOf(dir)))
 	name := filepath.Base(root)
 	if !kitfile.IsEntry(name) || name == kitfile.Programs || slices.Contains(m.index.Entries(), name) {
 		return i18n.Errorf("the name %s is taken or hidden; rename the folder of that project", name)
 	}
+
 	earlier, _ := filepath.Rel(root, filepath.Join(trust.Folder(filepath.Dir(m.file)), filepath.Base(m.file)))
 	left, err := copyProject(ctx, root, m.files(name), filepath.ToSlash(earlier))
 	if left != nil {
 		m.warnings = append(m.warnings, i18n.Textf("left out of %s, as private: %s", name, strings.Join(left, ", ")))
 	}
+
 	m.index.Projects = append(m.index.Projects, name)
 	m.subjects = append(m.subjects, subject{kind: Project, name: name, copies: []func(string) error{
 		func(dir string) error { return os.CopyFS(dir, os.DirFS(m.files(name))) },
 	}})
+
 	return err
 }
 
@@ -215,22 +239,27 @@ func onceEach(report func(i18n.Text)) func(i18n.Text) {
 // collect gets the images of a subject.
 func (m *maker) collect(ctx context.Context, e *docker.Builder, of subject, into build.Collection) error {
 	m.Notify("collecting the images of %s", of.name)
+
 	n, err := of.needs(ctx, m.work)
 	if err != nil {
 		return err
 	}
+
 	report := onceEach(m.Report)
 	for _, i := range n.machines {
 		tag, err := e.Prepare(ctx, i, report)
 		if err != nil {
 			return err
 		}
+
 		if tag != i.Tag && into.Images[tag] == "" {
 			m.warnings = append(m.warnings,
 				i18n.Textf("%s is saved in place of %s, and serves only hosts with the system of this one", tag, i.Tag))
 		}
+
 		into.Images[docker.FamiliarName(tag)] = tag
 	}
+
 	for _, q := range n.builds {
 		q.Mirrors = mirrors.ThisHost()
 		q.Progress = report
@@ -238,10 +267,12 @@ func (m *maker) collect(ctx context.Context, e *docker.Builder, of subject, into
 			return err
 		}
 	}
+
 	for name := range into.Images {
 		if !docker.IsTag(name) {
 			return i18n.Errorf("only a registry can provide %s; name that image without its digest", name)
 		}
 	}
+
 	return nil
 }

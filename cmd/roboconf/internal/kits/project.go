@@ -32,6 +32,7 @@ func copyProject(ctx context.Context, from, to string, without ...string) (left 
 	if err != nil {
 		return nil, err
 	}
+
 	ofLab := labFiles(from)
 	for _, f := range files {
 		copied := false
@@ -41,10 +42,12 @@ func copyProject(ctx context.Context, from, to string, without ...string) (left 
 				return nil, err
 			}
 		}
+
 		if !copied {
 			left = append(left, f.Name)
 		}
 	}
+
 	return left, nil
 }
 
@@ -57,6 +60,7 @@ func labFiles(dir string) (names []string) {
 			}
 		}
 	}
+
 	return names
 }
 
@@ -65,6 +69,7 @@ func copyPublic(f gitfiles.File, from, to string) (copied bool, err error) {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return false, err
 	}
+
 	if f.Info.Mode()&fs.ModeSymlink != 0 {
 		target, err := os.Readlink(from)
 		if err != nil || !kitfile.StaysInside(f.Name, target) {
@@ -72,9 +77,11 @@ func copyPublic(f gitfiles.File, from, to string) (copied bool, err error) {
 		}
 		return true, os.Symlink(target, to)
 	}
+
 	text, err := os.ReadFile(from)
 	if err != nil || privateText.Match(text[:min(len(text), 16<<10)]) {
 		return false, err
 	}
+
 	return true, os.WriteFile(to, text, kitfile.Permissions(f.Info.Mode()))
 }

@@ -27,10 +27,12 @@ func readRecord() (record, error) {
 	if err != nil {
 		return record{}, err
 	}
+
 	file := filepath.Join(home, "kits.json")
 	r, err := jsonfile.Read[record](file, recordVersion)
 	r.Version = recordVersion
 	r.file = file
+
 	return r, err
 }
 

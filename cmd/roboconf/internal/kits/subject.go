@@ -70,6 +70,7 @@ func exerciseSubjects(exercises []*course.Exercise) (list []subject) {
 			}})
 		}
 	}
+
 	return list
 }
 
@@ -84,6 +85,7 @@ func advises(e *course.Exercise, sample string) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -105,11 +107,13 @@ func packageSubjects() (list []subject) {
 				names = append(names, targetkeys.Items(properties.Parse(p.Text(file)).Value(load.KeyPackages))...)
 			}
 		}
+
 		if p.Example().Machine != "" {
 			i := docker.BaseOf(debian.Newest).With(names)
 			list = append(list, subject{kind: Package, name: p.Name, images: []docker.Image{i}})
 		}
 	}
+
 	return list
 }
 
@@ -122,10 +126,12 @@ type needs struct {
 // needs reads the applications of the subject. Copies are made below a folder.
 func (s subject) needs(ctx context.Context, work string) (needs, error) {
 	n := needs{machines: s.images}
+
 	if s.dir != "" {
 		err := n.add(s.dir, work, os.LookupEnv)
 		return n, err
 	}
+
 	var unread error
 	for _, create := range s.copies {
 		dir, err := os.MkdirTemp(work, "")
@@ -136,11 +142,14 @@ func (s subject) needs(ctx context.Context, work string) (needs, error) {
 		if err == nil && !appdir.IsApplication(dir) {
 			err = initialize(ctx, dir)
 		}
+
 		if err != nil {
 			return n, err
 		}
+
 		unread = n.add(dir, work, noVariables) // only the last counts: an exercise may begin with mistakes
 	}
+
 	return n, unread
 }
 
@@ -163,22 +172,31 @@ func (n *needs) add(dir, work string, shell func(string) (string, bool)) error {
 	if err = cmp.Or(err, unread); err != nil {
 		return err
 	}
+
 	const ofComponent = "roboconf/component"
 	lock := template.Lock{Components: map[string]template.Locked{}}
 	for _, name := range t.UsedImages() {
 		own := map[string]string{model.DockerImage: ofComponent, model.DockerImageID: ofComponent}
 		lock.Components[name] = template.Locked{Properties: own}
 	}
+
 	with := t.WithImages(lock)
 	machines := container.Images(with.App, with.Targets)
 	if at := slices.IndexFunc(machines, func(i docker.Image) bool { return i.Foreign() == ofComponent }); at >= 0 {
 		return i18n.Errorf("a machine installs %s on the image of a component; install that in a Dockerfile",
 			strings.Join(machines[at].Packages, ", "))
 	}
+
 	n.machines = append(n.machines, machines...)
+
 	n.builds = append(n.builds, build.Request{
-		Template: t, Source: source, Project: deployment.ProjectOf(source), Variables: changes.Variables,
-		Shell: shell, Cache: filepath.Join(work, "cache"),
+		Template:  t,
+		Source:    source,
+		Project:   deployment.ProjectOf(source),
+		Variables: changes.Variables,
+		Shell:     shell,
+		Cache:     filepath.Join(work, "cache"),
 	})
+
 	return nil
 }

@@ -38,15 +38,18 @@ func Survey(ctx context.Context) (list []Readiness, err error) {
 		return nil, nil
 	}
 	defer e.Close()
+
 	work, err := os.MkdirTemp("", "roboconf-kit-")
 	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(work)
+
 	subjects := append(exerciseSubjects(course.Own().Exercises), packageSubjects()...)
 	for _, s := range samples.All() {
 		subjects = append(subjects, sampleSubject(s, false))
 	}
+
 	own, unread := userSubjects(ctx)
 	for _, s := range append(subjects, own...) {
 		r := Readiness{Kind: s.kind, Name: s.name}
@@ -57,6 +60,7 @@ func Survey(ctx context.Context) (list []Readiness, err error) {
 		r.Runs = err == nil && r.Lacks == nil
 		list = append(list, r)
 	}
+
 	return list, unread
 }
 
@@ -66,12 +70,14 @@ func userSubjects(ctx context.Context) (list []subject, _ error) {
 	if current := appdir.Current(); appdir.IsApplication(current) {
 		known.Paths = append(known.Paths, deployment.ProjectOf(trust.Folder(current)))
 	}
+
 	for _, path := range slices.Compact(slices.Sorted(slices.Values(known.Paths))) {
 		name := filepath.Base(path)
 		namesake := func(other string) bool { return other != path && filepath.Base(other) == name }
 		if slices.ContainsFunc(known.Paths, namesake) {
 			name = path
 		}
+
 		switch {
 		case appdir.IsRegular(path):
 			c, unread := course.Open(path)
@@ -87,6 +93,7 @@ func userSubjects(ctx context.Context) (list []subject, _ error) {
 			}}})
 		}
 	}
+
 	return list, err
 }
 
@@ -95,18 +102,21 @@ func (s subject) lacks(ctx context.Context, e *docker.Engine, work string) (list
 	if err != nil {
 		return nil, err
 	}
+
 	for _, i := range n.machines {
 		var has docker.Outline
 		tag, err := e.Existing(ctx, i)
 		if err == nil && tag != "" {
 			has, err = e.Outline(ctx, tag, "")
 		}
+
 		if err != nil {
 			return nil, err
 		} else if tag == "" || has.Borrows {
 			list = append(list, i.Tag)
 		}
 	}
+
 	for _, q := range n.builds {
 		more, err := build.Lacks(ctx, &docker.Builder{Engine: e}, q)
 		if err != nil {
@@ -114,6 +124,7 @@ func (s subject) lacks(ctx context.Context, e *docker.Engine, work string) (list
 		}
 		list = append(list, more...)
 	}
+
 	return slices.Compact(slices.Sorted(slices.Values(list))), nil
 }
 
@@ -124,11 +135,14 @@ func WriteSurvey(s cli.Streams, list []Readiness) {
 	s.Print("Runs without network:")
 	s.Print("  %s", i18n.Text("simulations, and the exercises without containers"))
 	writeNames(s, list, true)
+
 	if !slices.ContainsFunc(list, func(r Readiness) bool { return !r.Runs }) {
 		return
 	}
+
 	s.Print("May need a network, or a kit (roboconf kit load):")
 	writeNames(s, list, false)
+
 	for _, r := range list {
 		if r.Problem != "" {
 			s.Print("    %s", i18n.Textf("%s: %s", r.Name, r.Problem))
@@ -146,12 +160,15 @@ func writeNames(s cli.Streams, list []Readiness, runs bool) {
 			if r.Kind != kind || r.Runs != runs {
 				continue
 			}
+
 			if names != nil && len(strings.Join(names, ", ")+r.Name) > width {
 				s.Print("  %s", kind.listed(names))
 				names = nil
 			}
+
 			names = append(names, r.Name)
 		}
+
 		if names != nil {
 			s.Print("  %s", kind.listed(names))
 		}

@@ -27,20 +27,25 @@ import (
 // choosePrograms finds the systems of further programs. On a Mac, this program is one of them.
 func (m *maker) choosePrograms(files []string) error {
 	m.systems = map[string]string{}
+
 	if self, err := os.Executable(); err == nil && runtime.GOOS != "linux" {
 		files = append([]string{self}, files...)
 	}
+
 	for _, file := range files {
 		info, err := buildinfo.ReadFile(file)
 		if err != nil || path.Base(info.Path) != string(linuxbin.Workbench) {
 			return i18n.Errorf("%s is not the program roboconf; name bin/roboconf of an unpacked release", file)
 		}
+
 		settings := map[string]string{}
 		for _, s := range info.Settings {
 			settings[s.Key] = s.Value
 		}
+
 		m.systems[settings["GOOS"]+"-"+settings["GOARCH"]] = file
 	}
+
 	return nil
 }
 
@@ -63,20 +68,24 @@ func (m *maker) addPrograms(ctx context.Context, w *kitfile.Writer) error {
 		} else if err = cmp.Or(err, linuxbin.Check(file, m.index.Processor)); err != nil {
 			return err
 		}
+
 		err = w.AddFile(path.Join(kitfile.Programs, string(p)), file, 0o755)
 		for _, system := range systems {
 			name := path.Join(kitfile.Programs, system, string(p)+"-linux-"+m.index.Processor)
 			err = cmp.Or(err, w.AddLink(name, "../"+string(p)))
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	for _, system := range systems {
 		if err := w.AddFile(programOf(system), m.systems[system], 0o755); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -85,13 +94,16 @@ func (m *maker) addFiles(w *kitfile.Writer) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
+
 		if target, err := os.Readlink(m.files(name)); err == nil {
 			return w.AddLink(path.Join(kitfile.Files, name), target)
 		}
+
 		info, err := d.Info()
 		if err != nil {
 			return err
 		}
+
 		return w.AddFile(path.Join(kitfile.Files, name), m.files(name), info.Mode())
 	})
 }
@@ -107,6 +119,7 @@ func (m *maker) addImages(ctx context.Context, e *docker.Engine, w *kitfile.Writ
 		sources = append(sources, images[name])
 		m.index.Images = append(m.index.Images, kitfile.Image{Name: name, Layers: outline.Layers})
 	}
+
 	dir := filepath.Dir(m.file)
 	return e.ExportAll(ctx, sources, dir, func(exported []transfer.Image) error {
 		for n, i := range exported {
@@ -117,6 +130,7 @@ func (m *maker) addImages(ctx context.Context, e *docker.Engine, w *kitfile.Writ
 				}
 			}
 		}
+
 		return nil
 	})
 }
@@ -130,15 +144,19 @@ func (m *maker) write(ctx context.Context, e *docker.Engine, images map[string]s
 		if err = cmp.Or(err, m.addPrograms(ctx, w), m.addFiles(w)); err == nil {
 			err = m.addImages(ctx, e, w, images)
 		}
+
 		if err == nil {
 			fingerprint, err = w.Close(m.index)
 		}
+
 		return cmp.Or(err, ctx.Err())
 	})
+
 	info, missing := os.Stat(m.file)
 	if err = cmp.Or(err, missing); err != nil {
 		return err
 	}
+
 	m.Print("%s: %d MB, fingerprint %s", m.file, info.Size()/1e6, fingerprint)
 	m.describe()
 	return nil
@@ -150,6 +168,7 @@ func (m *maker) describe() {
 	line(i18n.Textf("programs: %s", strings.Join(append([]string{"linux-" + m.index.Processor}, systems...), ", ")))
 	line(i18n.Textf("images: %d, %d MB unpacked, only for engines on %s",
 		len(m.index.Images), sizeOf(m.index.Images)/1e6, m.index.Processor))
+
 	for _, kind := range kinds {
 		var names []string
 		for _, s := range m.subjects {
@@ -157,17 +176,21 @@ func (m *maker) describe() {
 				names = append(names, s.name)
 			}
 		}
+
 		if names != nil {
 			line(kind.listed(names))
 		}
 	}
+
 	for _, text := range m.warnings {
 		line(text)
 	}
+
 	file := shellword.File(filepath.Base(m.file))
 	m.Print("Students begin with:")
 	line(i18n.Raw("tar xf " + file + " " + kitfile.Programs))
 	line(i18n.Raw(programOf("") + " kit load " + file))
+
 	for _, system := range systems {
 		line(i18n.Textf("on %s, the program is %s", system, programOf(system)))
 	}
@@ -179,8 +202,10 @@ func sizeOf(images []kitfile.Image) (size int64) {
 	for _, i := range images {
 		manifests = append(manifests, i.Manifest)
 	}
+
 	for _, b := range transfer.Blobs(manifests...) {
 		size += b.Size
 	}
+
 	return size
 }

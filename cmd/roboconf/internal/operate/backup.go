@@ -82,14 +82,17 @@ func (o *backupOptions) backUp(cmd *cobra.Command, s cli.Streams, h *reach.Host,
 	if _, err := os.Lstat(file); err == nil {
 		return i18n.Errorf("%s exists; give the name of a new file", file)
 	}
+
 	passphrase, err := o.passphrase(cmd)
 	if err != nil {
 		return err
 	}
+
 	d, err := h.Choose(cmd.Context(), o.site)
 	if err != nil {
 		return err
 	}
+
 	var m backup.Manifest
 	err = atomicfile.WriteFunc(file, 0o600, func(w io.Writer) error {
 		return agefile.Encrypt(w, passphrase, func(w io.Writer) (err error) {
@@ -100,12 +103,14 @@ func (o *backupOptions) backUp(cmd *cobra.Command, s cli.Streams, h *reach.Host,
 	if err != nil {
 		return i18n.Errorf("write %s: %w", file, err)
 	}
+
 	if passphrase == "" {
 		s.Notify("the file has passwords and keys, and is not encrypted; --passphrase-file does that")
 	}
 	if m.Immovable != "" {
 		s.Notify("it can only be restored with --without-machines: %s", m.Immovable)
 	}
+
 	_, err = fmt.Fprintln(s.Out, s.Clean(s.Text("%s has the backup of %s", file,
 		deployment.In(m.Application, m.Environment))))
 	return err
@@ -119,6 +124,7 @@ func downloadBackup(ctx context.Context, c *client.Client, w io.Writer) (backup.
 		copied <- client.Copy(ctx, c, api.GetBackup, api.None{}, io.MultiWriter(w, out))
 		_ = out.Close() // closing a pipe does not fail
 	}()
+
 	m, err := backup.Verify(in)
 	_ = in.CloseWithError(err)
 	return m, cmp.Or(<-copied, err)
@@ -137,9 +143,11 @@ func restoreManagerCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Example: "  roboconf manage restore shop.backup --site shop --at staging",
 		RunE:    func(cmd *cobra.Command, args []string) error { return o.restore(cmd, s, h, args[0]) },
 	}
+
 	cmd.Flags().BoolVar(&o.withoutMachines, "without-machines",
 		false, "take no machine over: nothing is deployed afterwards")
 	reach.AddConfirm(cmd)
+
 	return o.addFlags(cmd, s)
 }
 
@@ -160,6 +168,7 @@ func readBackup(f *os.File, passphrase string) (b backupFile, err error) {
 	if errors.Is(err, agefile.ErrEncrypted) {
 		err = i18n.Errorf("%w; add --passphrase-file", err)
 	}
+
 	return b, err
 }
 
@@ -168,40 +177,49 @@ func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host
 	if err != nil {
 		return err
 	}
+
 	f, err := os.Open(file)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
+
 	b, err := readBackup(f, passphrase)
 	if err != nil {
 		return i18n.Errorf("read %s: %w", file, err)
 	}
+
 	dir, environment := deployment.SplitReference(cmp.Or(o.site, appdir.Current()))
 	if environment != b.Environment {
 		return i18n.Errorf("%s is a backup of %s; restore it %s", file, deployment.In(b.Application, b.Environment),
 			b.place())
 	}
+
 	if reach.UsesLogin(deployment.In(dir, environment)) {
 		return i18n.Errorf("a restore needs the host of the new manager, " +
 			"but this application is reached with a token; " +
 			"log out or unset ROBOCONF_MANAGER, and name the host with manager = ssh://USER@HOST or run this there")
 	}
+
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		if err := b.writeFiles(dir); err != nil {
 			return i18n.Errorf("write the files of %s: %w", b.Application, err)
 		}
 		s.Notify("%s has the files of %s from the backup", dir, b.Application)
 	}
+
 	c, disconnect, err := connectRestored(cmd.Context(), s, h, dir, environment)
 	if err != nil {
 		return err
 	}
 	defer disconnect()
+
 	reach.AnswerQuestions(cmd, s, c)
+
 	if err := b.send(cmd.Context(), *c, o.withoutMachines, s.Report); err != nil {
 		return err
 	}
+
 	return b.reportRestored(cmd.Context(), s, h, c, dir)
 }
 
@@ -219,9 +237,11 @@ func (b backupFile) writeFiles(dir string) error {
 		return err
 	}
 	defer os.RemoveAll(all)
+
 	if _, err := backup.Unpack(b.open(), all); err != nil {
 		return err
 	}
+
 	return os.Rename(filepath.Join(all, backup.Files, b.Application), dir)
 }
 
@@ -235,6 +255,7 @@ func connectRestored(
 			return nil, nil, err
 		}
 	}
+
 	if r == nil {
 		var g *server.Gateway
 		if g, err = h.LocalGateway(deployment.In(dir, environment)); err != nil {
@@ -243,6 +264,7 @@ func connectRestored(
 		c, disconnect := g.Connect()
 		return c, func() { _ = disconnect() }, nil // requests have reported what matters
 	}
+
 	takeBack, err := r.Lend(ctx, true)
 	end = func() {
 		if takeBack != nil {
@@ -252,9 +274,11 @@ func connectRestored(
 		}
 		_ = r.Close() // as above
 	}
+
 	if err != nil {
 		end()
 	}
+
 	return r.Client(), end, err
 }
 
@@ -271,10 +295,12 @@ func (b backupFile) send(ctx context.Context, c client.Client, withoutMachines b
 		if !errors.Is(err, api.ErrConfirm) {
 			return err
 		}
+
 		answer, err := ask(ctx, err)
 		if err != nil {
 			return err
 		}
+
 		c.Caller.Confirmed = cmp.Or(answer, " ") // an empty answer is a wrong one
 	}
 }
@@ -286,15 +312,18 @@ func (b backupFile) reportRestored(
 	if err != nil {
 		return err
 	}
+
 	started, _ := v.App.Info()
 	fmt.Fprintln(s.Out, s.Clean(s.Text("%s is restored from the backup of %s: %d of %d started",
 		deployment.In(b.Application, b.Environment), b.Time.Local().Format(time.DateTime),
 		started[lifecycle.DeployedStarted], len(v.App.Statuses))))
+
 	if of := appdir.SelectorOf(dir, b.Environment); b.Environment == "" {
 		s.Notify("%s deploys it", of.Command("up"))
 	} else {
 		s.Notify("push your current files next; %s shows what differs", of.Command("plan"))
 	}
+
 	if root, err := deployment.Root(os.Getenv); err == nil && b.Environment != "" {
 		e, _ := environment.Open(dir, b.Environment) // it was read for the restore
 		if f, err := h.At(root).Find(deployment.In(dir, b.Environment)); err == nil &&
@@ -303,10 +332,12 @@ func (b backupFile) reportRestored(
 				f.Dir)
 		}
 	}
+
 	if silent := v.App.SilentMachines(); silent != nil {
 		s.Notify("the agents of %s have not answered, so their states are those of the backup",
 			strings.Join(silent, ", "))
 		return cli.ErrProblems
 	}
+
 	return nil
 }

@@ -40,27 +40,33 @@ func BindCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				}
 				return listBindings(cmd.Context(), s, h, args, format)
 			}
+
 			f, err := h.Choose(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
+
 			to := args[2:]
 			if len(to) == 0 && !none {
 				if to, err = exporters(cmd.Context(), f, args[1]); err != nil {
 					return err
 				}
 			}
+
 			if err := f.Operate(cmd.Context(), manager.Bind{Prefix: args[1], Apps: to}); err != nil {
 				return err
 			}
+
 			if none {
 				s.Notify("%s gets %s from nobody now", f.Name, args[1])
 			} else {
 				s.Notify("%s gets %s from %s", f.Name, args[1], strings.Join(to, ", "))
 			}
+
 			return nil
 		},
 	}
+
 	cmd.Flags().BoolVar(&none, "none", false, "end the binding")
 	cmd.Flags().StringVar(&format, "format", "text", "of the list: text or json")
 	return cmd
@@ -72,6 +78,7 @@ func exporters(ctx context.Context, f reach.Deployed, prefix string) ([]string, 
 	if err != nil {
 		return nil, err
 	}
+
 	var imported []string
 	for _, e := range all {
 		switch found := append(e.Bound, e.Others...); {
@@ -88,9 +95,11 @@ func exporters(ctx context.Context, f reach.Deployed, prefix string) ([]string, 
 				"add one with roboconf up --domain %s DIR", prefix, f.Name, st.Domain))
 		}
 	}
+
 	if imported == nil {
 		return nil, i18n.Errorf("bind %s of %s: it imports nothing from other applications", prefix, f.Name)
 	}
+
 	return nil, i18n.Errorf("bind %s of %s: it does not import that, but %s", prefix, f.Name,
 		strings.Join(imported, ", "))
 }
@@ -108,27 +117,33 @@ func listBindings(ctx context.Context, s cli.Streams, h *reach.Host, args []stri
 	} else if err != nil {
 		s.Notify("skipped: %v", err)
 	}
+
 	all := []binding{}
 	for _, f := range folders {
 		list, err := client.Get(ctx, f.Client, api.GetExternals, api.None{})
 		if err != nil {
 			return err
 		}
+
 		for _, e := range list {
 			all = append(all, binding{f.Name, e})
 		}
 	}
+
 	if format == "json" {
 		return cli.WriteJSON(s.Out, all, "")
 	}
+
 	if len(all) == 0 {
 		s.Notify("no application here imports variables of others")
 		return nil
 	}
+
 	var rows [][]string
 	for _, b := range all {
 		rows = append(rows, []string{b.Application, b.Prefix, dashed(b.Bound), dashed(b.Others)})
 	}
+
 	return s.Styles().Table(s.Out, s.Texts("APPLICATION", "PREFIX", "FROM", "NOT BOUND"), rows,
 		func(int, int) theme.Role { return theme.Text })
 }

@@ -26,6 +26,7 @@ type deadLettersOptions struct {
 // LettersCommand returns roboconf dead-letters.
 func LettersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	o := deadLettersOptions{}
+
 	cmd := &cobra.Command{
 		Use:   "dead-letters",
 		Short: "Manage messages that could not be processed",
@@ -34,22 +35,31 @@ func LettersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"Up to 10,000 dead letters are kept, for 7 days. You can list, show, replay and delete them.",
 		Args: cobra.NoArgs,
 	}
+
 	cmd.PersistentFlags().StringVar(&o.site, "site", "", appdir.SiteUsage)
 	cmd.PersistentFlags().StringVar(&o.format, "format", "text", "text or json")
 	cli.CompleteWords(cmd, "format", "text", "json")
+
 	list := &cobra.Command{
-		Use: "list", Short: "List dead letters, oldest first", Args: cobra.NoArgs,
+		Use:   "list",
+		Short: "List dead letters, oldest first",
+		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return o.run(cmd.Context(), s, h, api.LetterRequest{Do: "list", Most: o.limit})
 		},
 	}
+
 	list.Flags().IntVar(&o.limit, "most", 100, "maximum number to list")
+
 	show := &cobra.Command{
-		Use: "show REF...", Short: "Show dead letters and their content", Args: cli.MinimumNArgs(1),
+		Use:   "show REF...",
+		Short: "Show dead letters and their content",
+		Args:  cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.run(cmd.Context(), s, h, api.LetterRequest{Do: "show", Names: args})
 		},
 	}
+
 	cmd.AddCommand(list, show, o.changing(s, h, "replay", "Publish dead letters again to their original destination"),
 		o.changing(s, h, "purge", "Delete dead letters"))
 	return cmd
@@ -59,7 +69,8 @@ func LettersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func (o *deadLettersOptions) changing(s cli.Streams, h *reach.Host, do, short string) *cobra.Command {
 	all := false
 	cmd := &cobra.Command{
-		Use: do + " (REF... | --all)", Short: short,
+		Use:   do + " (REF... | --all)",
+		Short: short,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if all == (len(args) > 0) {
 				return i18n.Errorf("%s: give the references of dead letters, or --all", do)
@@ -67,6 +78,7 @@ func (o *deadLettersOptions) changing(s cli.Streams, h *reach.Host, do, short st
 			return o.run(cmd.Context(), s, h, api.LetterRequest{Do: do, Names: args})
 		},
 	}
+
 	cmd.Flags().BoolVar(&all, "all", false, "all dead letters")
 	return cmd
 }
@@ -75,17 +87,21 @@ func (o *deadLettersOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 	if o.format != "text" && o.format != "json" {
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
+
 	f, err := h.Choose(ctx, o.site)
 	if err != nil {
 		return err
 	}
+
 	found, err := client.Get(ctx, f.Client, api.PostLetters, q)
 	if err != nil {
 		return err
 	}
+
 	if o.format == "json" {
 		return cli.WriteJSON(s.Out, found, "")
 	}
+
 	s = s.Cleaned()
 	switch q.Do {
 	case "list":
@@ -99,6 +115,7 @@ func (o *deadLettersOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 		}
 		return nil
 	}
+
 	_, err = fmt.Fprintf(s.Out, "%s: %s\n", q.Do,
 		locale.Count(s.Language(), found.Count, "%d dead letter", "%d dead letters"))
 	return err
@@ -109,6 +126,7 @@ func listLetters(s cli.Streams, found api.Letters) error {
 		s.Notify("no dead letters")
 		return nil
 	}
+
 	var rows [][]string
 	for _, l := range found.List {
 		rows = append(rows, []string{
@@ -116,5 +134,6 @@ func listLetters(s cli.Streams, found api.Letters) error {
 			fmt.Sprint(l.Size), l.Queue,
 		})
 	}
+
 	return s.Styles().Table(s.Out, s.Texts("REF", "TYPE", "AGE", "REASON", "BYTES", "QUEUE"), rows, nil)
 }

@@ -41,13 +41,16 @@ func DoCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			f, err := h.ChooseToChange(cmd, s)
 			if err != nil {
 				return err
 			}
+
 			if err := f.Operate(cmd.Context(), op); err != nil {
 				return err
 			}
+
 			switch op.(type) {
 			case manager.PauseRollout:
 				s.Notify("the rollout is paused; steps that have begun go on")
@@ -56,14 +59,17 @@ func DoCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			case manager.AbortRollout:
 				s.Notify("the rollout is aborted; status shows the way back")
 			}
+
 			if raise, ok := op.(manager.Raise); ok {
 				if v, err := f.View(cmd.Context()); err == nil { // the operation was accepted either way
 					appfiles.WarnOfEvent(s, v.App.Automation.Scripts, raise.Event)
 				}
 			}
+
 			return nil
 		},
 	}
+
 	cmd.Flags().String("site", "", appdir.SiteUsage)
 	reach.AddConfirm(cmd)
 	return cmd

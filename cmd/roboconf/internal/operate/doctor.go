@@ -38,26 +38,32 @@ func DoctorCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var offline []kits.Readiness
 			var needs []api.Requirement
+
 			if at == "" && len(args) > 0 {
 				return i18n.Errorf("name the environment to check: roboconf doctor %s --at NAME; without a folder, "+
 					"this host is checked", shellword.File(args[0]))
 			}
+
 			if at != "" {
 				d, err := h.ConnectFiles(cmd, s, appdir.Of(args), at) // that host has the credentials
 				if err != nil {
 					return err
 				}
+
 				found, err := client.Get(cmd.Context(), d.Client, api.GetPreflight, api.PreflightQuery{Named: true})
 				if err != nil {
 					return err
 				}
+
 				needs = found.Needs
 			} else {
 				offline, needs = checkHost(cmd.Context(), s, h)
 			}
+
 			if err := cmd.Context().Err(); err != nil {
 				return err
 			}
+
 			if format == "json" {
 				if err := writeHealthJSON(s, needs, offline); err != nil {
 					return err
@@ -67,15 +73,19 @@ func DoctorCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			} else if at == "" {
 				kits.WriteSurvey(s, offline)
 			}
+
 			if lacking(needs) > 0 {
 				return cli.ErrProblems
 			}
+
 			return nil
 		},
 	}
+
 	cli.FormatFlag(cmd, &format, "text or json (one object)", "text", "json")
 	cmd.Flags().StringVar(&at, "at", "", "the environment to check, see roboconf push")
 	appdir.CompleteEnvironments(cmd, "at")
+
 	return cmd
 }
 
@@ -84,6 +94,7 @@ func checkHost(ctx context.Context, s cli.Streams, h *reach.Host) ([]kits.Readin
 	if err != nil {
 		s.Notify("warning: %s", err)
 	}
+
 	host := doctor.Local(s.Out, reach.Programs(h.Progress))
 	host.HasKit = kits.InUse(offline)
 	return offline, doctor.Check(ctx, host)
@@ -117,13 +128,16 @@ func writeHealth(s cli.Streams, needs []api.Requirement) error {
 		} else if n.Unchecked {
 			sign = "??"
 		}
+
 		text := sign + "  " + s.Text("%s: %s\n", n.Name, cmp.Or(n.Problem, n.Found))
 		if n.Fix != "" {
 			text += s.Text("    %s\n", n.Fix)
 		}
+
 		if _, err := io.WriteString(s.Cleaned().Out, text); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

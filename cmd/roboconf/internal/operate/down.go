@@ -45,10 +45,12 @@ func DownCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return takeDown(cmd, s, h, args, volumes)
 		},
 	}
+
 	cmd.Flags().BoolVar(&volumes, "volumes", false,
 		"also remove the volumes of its machines (machine.volumes), its generated passwords and its kept ports")
 	reach.AddConfirm(cmd)
 	addLost(cmd)
+
 	return cmd
 }
 
@@ -57,6 +59,7 @@ func takeDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, v
 	if err != nil {
 		return err
 	}
+
 	what := h.DeployedAs(root, appdir.Of(args))
 	byDefault := len(args) == 0 && !reach.UsesLogin(what)
 	if byDefault {
@@ -64,18 +67,23 @@ func takeDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, v
 			return err
 		}
 	}
+
 	d, disconnect, err := h.Connect(what, remote.Options{Progress: s.Report}, nil)
 	if err != nil {
 		return err
 	}
+
 	if !byDefault {
 		h.NameEnvironment(what, d)
 	}
+
 	reach.AnswerQuestions(cmd, s, d.Client)
+
 	err = remove(cmd.Context(), s, d, api.RemovalRequest{Lost: lostHosts(cmd), Volumes: volumes})
 	if !errors.Is(err, api.ErrNoDeployment) {
 		return errors.Join(err, disconnect())
 	}
+
 	s.Notify("nothing to undeploy: %s", notDeployed(d.Selector()))
 	return errors.Join(disconnect(), leaveVolumes(cmd, s, h, what, volumes))
 }
@@ -86,33 +94,40 @@ func leaveVolumes(cmd *cobra.Command, s cli.Streams, h *reach.Host, what string,
 	if !mayHaveVolumes(h, dir, name, remove) {
 		return nil
 	}
+
 	d, err := h.ConnectFiles(cmd, s, dir, name)
 	var all []api.Volume
 	if err == nil {
 		all, err = client.Get(cmd.Context(), d.Client, api.GetVolumes, api.None{})
 	}
+
 	stays := func(v api.Volume) bool { return v.Host != "" && (!remove || !v.Own || v.Stays != "") }
 	onHosts := api.KeptVolumes{}
 	onHosts.HostVolumes = slices.DeleteFunc(slices.Clone(all), func(v api.Volume) bool { return !stays(v) })
 	display.ReportKeptVolumes(s, appdir.SelectorOf(dir, name), api.Removal{Environment: name, KeptVolumes: onHosts})
 	all = slices.DeleteFunc(all, func(v api.Volume) bool { return !v.Own || stays(v) })
+
 	if !remove {
 		kept := api.KeptVolumes{Volumes: len(all)}
 		kept.CloudVolumes = slices.DeleteFunc(all, func(v api.Volume) bool { return !v.Cloud })
 		display.ReportKeptVolumes(s, appdir.SelectorOf(dir, name), api.Removal{Environment: name, KeptVolumes: kept})
 		return nil // there was nothing to undeploy, whatever the cloud says
 	}
+
 	if err != nil && name == "" { // no failure, because a host need not have an engine
 		s.Notify("no volume was removed: %v", err)
 		return nil
 	}
+
 	if err != nil || len(all) == 0 {
 		return err
 	}
+
 	var names []string
 	for _, v := range all {
 		names = append(names, v.Name)
 	}
+
 	return removeVolumes(cmd, s, d.Client, api.VolumeRemovalRequest{Names: names})
 }
 
@@ -121,10 +136,12 @@ func mayHaveVolumes(h *reach.Host, dir, name string, remove bool) bool {
 	if name == "" {
 		return remove && appdir.IsApplication(dir)
 	}
+
 	e, err := environment.Read(dir, name)
 	if err != nil || (!remove && reach.ManagerHost(dir, name) != "") { // that host would need the files
 		return false
 	}
+
 	p, err := h.Platforms().ForEnvironment(e.Target)
 	return err == nil && (remove || !p.HostsStay) // the folders of hosts cost nothing
 }
@@ -147,17 +164,22 @@ func remove(ctx context.Context, s cli.Streams, d reach.Deployed, q api.RemovalR
 	case removal.Name == "":
 		return err
 	}
+
 	format := i18n.Text("%s is undeployed and its machines are removed")
 	if removal.Unclean != nil {
 		format = "the machines of %s are removed, but not every recipe succeeded"
 	}
+
 	if _, err := fmt.Fprintln(s.Out, s.Text(format, removal.Name)); err != nil {
 		return err
 	}
+
 	display.ReportKeptVolumes(s, d.Selector(), removal)
+
 	if err == nil && removal.Unclean != nil && removal.Environment != "" {
 		return cli.ErrProblems
 	}
+
 	return err
 }
 
@@ -239,9 +261,11 @@ func DestroyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return takeDown(cmd, s, h, args, volumes)
 		},
 	}
+
 	cmd.Flags().BoolVar(&volumes, "volumes", false,
 		"also remove the volumes of its machines (machine.volumes), its generated passwords and its kept ports")
 	reach.AddConfirm(cmd)
 	addLost(cmd)
+
 	return cmd
 }

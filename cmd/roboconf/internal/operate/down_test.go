@@ -17,8 +17,10 @@ func TestInterruptedDestroySaysWhatIsLeft(t *testing.T) {
 		Source:      "shop",
 		Environment: "staging",
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
+
 	var screen strings.Builder
 	err := remove(ctx, cli.Streams{Out: &screen, Err: &screen}, d, api.RemovalRequest{})
 	const want = "machines may be left, and cost money; to remove them, run roboconf destroy shop --at staging again"

@@ -22,11 +22,13 @@ import (
 // DriftCommand returns roboconf drift.
 func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var format string
+
 	choices := map[string]*string{
 		api.DriftRepair:  new(string),
 		api.DriftReplace: new(string),
 		api.DriftAccept:  new(string),
 	}
+
 	cmd := &cobra.Command{
 		Use:   "drift [DIR|NAME]",
 		Short: "List what others changed at the machines of a deployment",
@@ -45,35 +47,45 @@ func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if *choices[api.DriftRepair]+*choices[api.DriftReplace]+*choices[api.DriftAccept] != "" {
 				named = appdir.Of(args) // machines of an environment are only changed if the user names it
 			}
+
 			f, err := h.Choose(cmd.Context(), named)
 			if err != nil {
 				return err
 			}
+
 			reach.AnswerQuestions(cmd, s, f.Client)
+
 			list, err := client.Get(cmd.Context(), f.Client, api.GetDrifts, api.None{})
 			if err != nil {
 				return err
 			}
+
 			for choice, at := range choices {
 				if *at == "" {
 					continue
 				}
+
 				if err := resolveDrifts(cmd.Context(), f, list, choice, *at); err != nil || choice != api.DriftReplace {
 					return err
 				}
+
 				return awaitMachine(cmd.Context(), s, f, *at)
 			}
+
 			if format == "json" {
 				err = cli.WriteJSON(s.Out, append([]api.Drift{}, list...), "")
 			} else {
 				err = writeDrifts(s, list)
 			}
+
 			if err == nil && len(list) > 0 {
 				err = cli.ErrProblems
 			}
+
 			return err
 		},
 	}
+
 	cmd.Flags().StringVar(choices[api.DriftRepair], api.DriftRepair, "", "repair the machine with this path")
 	cmd.Flags().StringVar(choices[api.DriftReplace], api.DriftReplace,
 		"", "replace the machine with this path by a new one")
@@ -82,6 +94,7 @@ func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	reach.AddConfirm(cmd)
 	cmd.MarkFlagsMutuallyExclusive(api.DriftRepair, api.DriftReplace, api.DriftAccept)
 	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
+
 	return cmd
 }
 
@@ -92,14 +105,18 @@ func resolveDrifts(ctx context.Context, f reach.Deployed, list []api.Drift, choi
 		if d.Path != path || !slices.Contains(d.Choices(), choice) || (done && choice != api.DriftAccept) {
 			continue
 		}
+
 		if err := client.Post(ctx, f.Client, api.PostDrift, api.DriftRequest{Drift: d, Choice: choice}); err != nil {
 			return err
 		}
+
 		done = true
 	}
+
 	if !done {
 		return i18n.Errorf("%s %s: nothing was changed there for which that helps", choice, path)
 	}
+
 	return nil
 }
 
@@ -108,6 +125,7 @@ func awaitMachine(ctx context.Context, s cli.Streams, f reach.Deployed, path str
 	if err := f.AwaitStarted(ctx); !errors.Is(err, api.ErrStuck) {
 		return err
 	}
+
 	st, err := f.Status(ctx)
 	for _, i := range st.Instances {
 		if i.UpdateFailed ||
@@ -116,6 +134,7 @@ func awaitMachine(ctx context.Context, s cli.Streams, f reach.Deployed, path str
 			err = cli.ErrProblems
 		}
 	}
+
 	return err
 }
 
@@ -123,10 +142,12 @@ func writeDrifts(s cli.Streams, list []api.Drift) error {
 	if len(list) == 0 {
 		s.Notify("no drift: the machines are as they were made")
 	}
+
 	for _, d := range list {
 		if _, err := fmt.Fprintln(s.Out, s.Text(present.Drift(d))); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

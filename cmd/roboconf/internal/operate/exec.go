@@ -46,32 +46,40 @@ func ExecCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			// Once the program runs, Ctrl-C is for it, so the connection must outlive the context of the command.
 			ctx, cancel := signal.NotifyContext(context.WithoutCancel(cmd.Context()), syscall.SIGTERM)
 			defer cancel()
+
 			keep := context.AfterFunc(cmd.Context(), cancel)
+
 			d, err := h.Choose(ctx, named)
 			if err != nil {
 				return err
 			}
+
 			path, err := execTarget(ctx, s, d, args[0])
 			if err != nil {
 				return err
 			}
+
 			q := execwire.Request{Mode: execwire.Pipes, Path: path, Args: args[1:]}
 			finish := imaging.CollectGenerated(ctx, s, h, d, path)
 			ran := false
 			defer func() { finish(ran) }()
+
 			err = execute(ctx, s, d.Client, q, func(session *execwire.Session) {
 				keep()
 				ran = true
 				// it may have ended
 				context.AfterFunc(cmd.Context(), func() { _ = session.Send(execwire.Interrupt, nil) })
 			})
+
 			if failure, ok := errors.AsType[*execwire.Failure](err); ok && failure.Code != 0 {
 				s.Notify("%s: %s", cmd.CommandPath(), err)
 				return cli.ExitCode(failure.Code)
 			}
+
 			return err
 		},
 	}
+
 	cmd.Flags().StringVar(&named, "site", "", appdir.SiteUsage)
 	return cmd
 }
@@ -84,10 +92,12 @@ func execTarget(ctx context.Context, s cli.Streams, d reach.Deployed, name strin
 	if err != nil {
 		return "", err
 	}
+
 	found, err := instancesNamed(st, name)
 	if err == nil {
 		err = checkCopies(st, name, found)
 	}
+
 	switch {
 	case err != nil:
 		return "", err
@@ -98,6 +108,7 @@ func execTarget(ctx context.Context, s cli.Streams, d reach.Deployed, name strin
 	case len(found) > 1:
 		s.Notify("in %s, one of %d copies", found[0].Path, len(found))
 	}
+
 	return found[0].Path, nil
 }
 
@@ -109,11 +120,13 @@ func execute(
 		q.Mode = execwire.Terminal
 		q.Args = append([]string{execwire.Size(size.Width, size.Height)}, q.Args...)
 	}
+
 	session, err := openSession(ctx, c, q)
 	if err != nil {
 		return err
 	}
 	defer session.Close()
+
 	started(session)
 	return attach(ctx, s, func(ctx context.Context, t client.Streams) (int, error) {
 		go func() {
@@ -127,6 +140,7 @@ func execute(
 				}
 			}
 		}()
+
 		return session.Run(t.In, t.Out, t.Err)
 	})
 }

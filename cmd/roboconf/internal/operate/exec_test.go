@@ -27,6 +27,7 @@ func statusWith(words string) (st api.Status) {
 		}
 		st.Instances = append(st.Instances, i)
 	}
+
 	return st
 }
 
@@ -36,6 +37,7 @@ func TestShortNames(t *testing.T) {
 		/postgresql /postgresql/server:PostgreSQL /postgresql/server/notes:Base /postgresql/server/save:Backup:job
 		/redis /redis/server:Redis /redis/server/db1:Cache /redis/server/db2:Cache
 		/cache /cache/daemon:Memcached /cache/daemon/web:Cache`)
+
 	for name, want := range map[string]string{
 		"web": "/web2/web", "Web": "/web2/web", "web1": "/web1/web", "/web1/web/": "/web1/web",
 		"notes":   "/postgresql/server/notes",
@@ -49,6 +51,7 @@ func TestShortNames(t *testing.T) {
 		if err == nil {
 			err = checkCopies(st, name, found)
 		}
+
 		if (err == nil && found[0].Path != want) ||
 			(err != nil && (want[0] == '/' || !strings.HasSuffix(err.Error(), want))) {
 			t.Errorf("%s: %d instances, %v; want %s", name, len(found), err, want)
@@ -60,6 +63,7 @@ func TestForwardKeepsItsCopyUntilThatIsGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		states := []string{"/w1 /w1/web:Web", "/w1 /w1/web:Web:stopped /w2 /w2/web:Web", "", "/w2 /w2/web:Web"}
 		var tried []string
+
 		f := &forwarder{name: "web", report: func(i18n.Text) {}}
 		f.status = func(context.Context) (api.Status, error) { return statusWith(states[min(len(tried), 3)]), nil }
 		f.open = func(_ context.Context, q execwire.Request) (*execwire.Session, error) {
@@ -69,10 +73,13 @@ func TestForwardKeepsItsCopyUntilThatIsGone(t *testing.T) {
 			}
 			return &execwire.Session{}, nil
 		}
+
 		_ = f.choose(t.Context())
+
 		if _, err := f.connect(t.Context(), 80); err != nil || slices.Index(tried, "/w2/web") != 3 {
 			t.Errorf("tried %v: %v", tried, err)
 		}
+
 		if _, err := f.connect(t.Context(), 81); err == nil {
 			t.Error("a closed port was connected")
 		}
@@ -86,16 +93,21 @@ func TestLocalPorts(t *testing.T) {
 			return nil, 0
 		}
 		t.Cleanup(func() { _ = all[0].Close() })
+
 		return all[0], uint16(all[0].Addr().(*net.TCPAddr).Port)
 	}
+
 	first, busy := take(portPair{}, "")
 	if _, got := take(portPair{0, busy}, ""); got == 0 {
 		t.Error("no free port replaces a busy one")
 	}
+
 	if _, got := take(portPair{busy, 80}, ""); got != 0 {
 		t.Errorf("%d replaces a port that the user chose", got)
 	}
+
 	_ = first.Close()
+
 	if _, got := take(portPair{busy, busy}, execwire.Network()); got != 0 {
 		t.Error("a port leads to itself")
 	}
@@ -113,11 +125,13 @@ func FuzzParsePorts(f *testing.F) {
 	for seed := range strings.FieldsSeq("80 1:2 0 :80 80: 1:2:3 65536 53/udp -1") {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, arg string) {
 		got, err := parsePorts([]string{arg})
 		if err != nil {
 			return
 		}
+
 		written := strings.TrimPrefix(fmt.Sprintf("%d:%d", got[0].local, got[0].remote), "0:")
 		if got[0].remote == 0 || strings.ReplaceAll(written, "0", "") != strings.ReplaceAll(arg, "0", "") {
 			t.Errorf("%q is read as %v", arg, got)

@@ -43,50 +43,63 @@ func FaultCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if len(args) > 0 {
 				return nil, cobra.ShellCompDirectiveNoFileComp
 			}
+
 			return append(fault.Table().Verbs(), "list"), cobra.ShellCompDirectiveNoFileComp
 		},
 	}
+
 	cmd.Flags().String("site", "", appdir.SiteUsage)
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json")
 	cli.CompleteWords(cmd, "format", "text", "json")
 	reach.AddConfirm(cmd)
+
 	return cmd
 }
 
 func (o faultOptions) run(cmd *cobra.Command, s cli.Streams, h *reach.Host, words []string) error {
 	ctx := cmd.Context()
+
 	if o.format != "text" && o.format != "json" {
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
+
 	f, err := h.ChooseToChange(cmd, s)
 	if err != nil {
 		return err
 	}
+
 	var done i18n.Text // some faults leave nothing to list
 	if line := strings.Join(words, " "); line != "" && line != "list" {
 		what, err := fault.Read(line)
 		if err == nil {
 			err = client.Post(ctx, f.Client, api.PostFault, api.FaultRequest{Fault: what.Fault()})
 		}
+
 		if err != nil {
 			return err
 		}
+
 		done = i18n.Textf("%s: done", line)
 	}
+
 	st, err := f.Status(ctx)
 	if err != nil {
 		return err
 	}
+
 	if o.format == "json" {
 		return cli.WriteJSON(s.Out, append([]api.Fault{}, st.Faults...), "")
 	}
+
 	if len(st.Faults) == 0 {
 		s.Notify(i18n.Join("; ", done, i18n.Textf("%s has no active faults", f.Name)))
 		return nil
 	}
+
 	var rows [][]string
 	for _, a := range st.Faults {
 		rows = append(rows, []string{a.Fault, display.Ago(a.Since), f.Selector().CommandWith("fault", a.Ends)})
 	}
+
 	return s.Styles().Table(s.Out, s.Texts("FAULT", "SINCE", "TO END IT"), rows, nil)
 }

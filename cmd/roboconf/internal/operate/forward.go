@@ -47,24 +47,35 @@ func ForwardCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, cancel := context.WithCancel(cmd.Context())
 			defer cancel()
+
 			ports, err := parsePorts(args[1:])
 			if err != nil {
 				return err
 			}
+
 			d, err := h.Choose(ctx, named)
 			if err != nil {
 				return err
 			}
+
 			link := &redialer{
-				site: d, helpers: map[string]*execwire.Mux{},
-				dial: func() (reach.Deployed, error) { return h.Choose(ctx, named) },
+				site:    d,
+				helpers: map[string]*execwire.Mux{},
+				dial:    func() (reach.Deployed, error) { return h.Choose(ctx, named) },
 			}
+
 			f := &forwarder{
-				name: args[0], anyInstance: len(args) > 1, status: link.status, open: link.open, report: s.Report,
+				name:        args[0],
+				anyInstance: len(args) > 1,
+				status:      link.status,
+				open:        link.open,
+				report:      s.Report,
 			}
+
 			return forward(ctx, s, f, ports, showPassword)
 		},
 	}
+
 	cmd.Flags().StringVar(&named, "site", "", appdir.SiteUsage)
 	cmd.Flags().BoolVar(&showPassword, "show-password", false, "print the URL of a database with its password")
 	return cmd
@@ -81,6 +92,7 @@ type redialer struct {
 func (r *redialer) status(ctx context.Context) (api.Status, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	st, err := r.site.Status(ctx)
 	if errors.Is(err, client.ErrConnection) || errors.Is(err, api.ErrEnded) {
 		if again, err := r.dial(); err == nil && again.Name == r.site.Name && again.Environment == r.site.Environment {
@@ -88,6 +100,7 @@ func (r *redialer) status(ctx context.Context) (api.Status, error) {
 			return again.Status(ctx)
 		}
 	}
+
 	return st, err
 }
 
@@ -104,6 +117,7 @@ func (r *redialer) open(ctx context.Context, q execwire.Request) (*execwire.Sess
 func (r *redialer) helperOf(ctx context.Context, path string) (*execwire.Mux, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if helper := r.helpers[path]; helper == nil || helper.Ended() {
 		session, err := openSession(ctx, r.site.Client, execwire.Request{Mode: execwire.Multiplex, Path: path})
 		if err != nil {
@@ -111,6 +125,7 @@ func (r *redialer) helperOf(ctx context.Context, path string) (*execwire.Mux, er
 		}
 		r.helpers[path] = execwire.NewMux(session)
 	}
+
 	return r.helpers[path], nil
 }
 
@@ -121,6 +136,7 @@ func parsePorts(args []string) (pairs []portPair, err error) {
 	if len(args) == 0 {
 		return []portPair{{}}, nil
 	}
+
 	for _, arg := range args {
 		var p portPair
 		for _, part := range strings.SplitN(arg, ":", 2) {
@@ -131,8 +147,10 @@ func parsePorts(args []string) (pairs []portPair, err error) {
 			}
 			p = portPair{p.remote, uint16(n)}
 		}
+
 		pairs = append(pairs, p)
 	}
+
 	return pairs, nil
 }
 
@@ -145,13 +163,16 @@ func forward(ctx context.Context, s cli.Streams, f *forwarder, ports []portPair,
 	if ports[0].remote == 0 && info.Port == 0 {
 		return i18n.Errorf("%s exports no port; name one, as in: roboconf forward %s 8080", path, f.name)
 	}
+
 	listeners, err := listenAll(ports, info)
 	for _, l := range listeners {
 		defer l.Close()
 	}
+
 	if err != nil {
 		return err
 	}
+
 	for k, l := range listeners {
 		remote := cmp.Or(ports[k].remote, info.Port)
 		s.Print("%s leads to port %d of %s", l.Addr().String(), remote, path)
@@ -163,17 +184,22 @@ func forward(ctx context.Context, s cli.Streams, f *forwarder, ports []portPair,
 			}
 		}
 	}
+
 	s.Notify("Ctrl-C ends the forwarding")
 	serving, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
+
 	var all sync.WaitGroup
 	for k, l := range listeners {
 		all.Go(func() { fail(f.serve(serving, l, ports[k].remote)) })
 	}
+
 	all.Wait()
+
 	if ctx.Err() != nil {
 		return nil
 	}
+
 	return context.Cause(serving)
 }
 
@@ -192,15 +218,19 @@ func listenAll(ports []portPair, info execwire.Info) (listeners []net.Listener, 
 		case loops, p.local == 0 && slices.ContainsFunc(ports, func(o portPair) bool { return o.local == wanted }):
 			wanted = 0
 		}
+
 		l, err := listen(wanted)
 		if err != nil && p.local == 0 {
 			l, err = listen(0)
 		}
+
 		if err != nil {
 			return listeners, i18n.Errorf("%w; choose another local port, or leave it out for a free one", err)
 		}
+
 		listeners = append(listeners, l)
 	}
+
 	return listeners, nil
 }
 
@@ -211,14 +241,19 @@ func localURL(exported, address string, showPassword bool) (local string, hidden
 	if err != nil || u.Host == "" {
 		return "", false
 	}
+
 	u.Host = address
 	whole := u.String()
+
 	if showPassword {
 		return whole, false
 	}
+
 	u.RawQuery = ""
+
 	if u.User != nil {
 		u.User = url.User(u.User.Username())
 	}
+
 	return u.String(), u.String() != whole
 }

@@ -37,10 +37,12 @@ func (f *forwarder) describe(ctx context.Context) (path string, info execwire.In
 	if err := f.choose(ctx); err != nil {
 		return "", info, err
 	}
+
 	session, err := f.open(ctx, execwire.Request{Mode: execwire.Describe, Path: f.path})
 	if err != nil {
 		return "", info, err
 	}
+
 	session.Close()
 	return f.path, session.Info, nil
 }
@@ -51,10 +53,12 @@ func (f *forwarder) choose(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	found, err := instancesNamed(st, f.name)
 	if err != nil {
 		return err
 	}
+
 	if err := checkCopies(st, f.name, found); err != nil {
 		machine := machineOf(st, found[0])
 		elsewhere := func(i api.Instance) bool { return machineOf(st, i).Path != machine.Path }
@@ -63,8 +67,10 @@ func (f *forwarder) choose(ctx context.Context) error {
 		}
 		found = []api.Instance{machine}
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	stays := func(i api.Instance) bool {
 		return i.Path == f.path && i.Unreachable == nil && i.State != lifecycle.NotDeployed
 	}
@@ -72,6 +78,7 @@ func (f *forwarder) choose(ctx context.Context) error {
 	if f.path != "" && next != f.path {
 		f.report(i18n.Textf("new connections go to %s", next))
 	}
+
 	f.path = next
 	return nil
 }
@@ -80,21 +87,27 @@ func (f *forwarder) choose(ctx context.Context) error {
 func (f *forwarder) serve(ctx context.Context, l net.Listener, port uint16) error {
 	var all sync.WaitGroup
 	defer all.Wait()
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	context.AfterFunc(ctx, func() { _ = l.Close() })
+
 	for {
 		conn, err := l.Accept()
 		if err != nil {
 			return err
 		}
+
 		all.Go(func() {
 			defer conn.Close()
 			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+
 			session, err := f.connect(ctx, port)
 			if err == nil {
 				_, err = session.Run(conn, conn, io.Discard)
 			}
+
 			if tcp, ok := conn.(*net.TCPConn); ok && err != nil {
 				_ = tcp.SetLinger(0) // a reset, so that the client does not take half of an answer for the whole
 			}
@@ -110,11 +123,13 @@ func (f *forwarder) connect(ctx context.Context, port uint16) (*execwire.Session
 		if err == nil || time.Now().After(deadline) {
 			return session, err
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		case <-time.After(pause):
 		}
+
 		_ = f.choose(ctx) // during a replacement, the name may stand for nothing
 	}
 }
@@ -123,9 +138,12 @@ func (f *forwarder) try(ctx context.Context, port uint16) (*execwire.Session, er
 	f.mu.Lock()
 	q := execwire.Request{Mode: execwire.Connect, Path: f.path, Args: []string{strconv.Itoa(int(port))}}
 	f.mu.Unlock()
+
 	session, err := f.open(ctx, q)
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	switch {
 	case ctx.Err() != nil:
 	case err != nil && !f.failing:
@@ -133,6 +151,7 @@ func (f *forwarder) try(ctx context.Context, port uint16) (*execwire.Session, er
 	case err == nil && f.failing:
 		f.report(i18n.Textf("%s accepts connections again", q.Path))
 	}
+
 	f.failing = err != nil
 	return session, err
 }

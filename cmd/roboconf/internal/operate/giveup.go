@@ -31,19 +31,25 @@ func GiveUpCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			reach.AnswerQuestions(cmd, s, d.Client)
+
 			lost, err := client.Get(cmd.Context(), d.Client, api.PostLostHost, api.LostHostRequest{Host: args[0]})
 			if err != nil {
 				return err
 			}
+
 			s.Notify("the host %s is given up, and its machine %s has ended", lost.Host, lost.Path)
+
 			if lost.Folders != nil {
 				s.Notify("its data stay on that host: %s", strings.Join(lost.Folders, ", "))
 			}
+
 			s.Notify("to give it another host: %s", d.Selector().Command("push"))
 			return nil
 		},
 	}
+
 	cmd.Flags().StringVar(&named, "site", "", appdir.SiteUsage)
 	reach.AddConfirm(cmd)
 	return cmd

@@ -34,20 +34,24 @@ func instancesNamed(st api.Status, name string) ([]api.Instance, error) {
 		for _, i := range prefer(named, func(i api.Instance) bool { return !i.Machine }) {
 			found = append(found, innermost(st, i)...)
 		}
+
 		if len(found) > 0 {
 			slices.SortStableFunc(found, func(a, b api.Instance) int { return unfitness(st, a) - unfitness(st, b) })
 			return found, nil
 		}
 	}
+
 	var known []string
 	for _, i := range st.Instances {
 		known = append(known, path.Base(i.Path), i.Path)
 	}
+
 	slices.Sort(known)
 	advice := i18n.Text("roboconf status lists them")
 	if similar := near.Names(name, slices.Compact(known)); len(similar) > 0 {
 		advice = i18n.Textf("did you mean %s?", similar[0])
 	}
+
 	return nil, i18n.Errorf("find %s in %s: no such instance; %s", name, st.Name, advice)
 }
 
@@ -58,6 +62,7 @@ func innermost(st api.Status, of api.Instance) []api.Instance {
 	if !of.Machine || len(below) == 0 {
 		return []api.Instance{of}
 	}
+
 	below = prefer(below, func(i api.Instance) bool { return !i.Job })
 	return filter(below, func(i api.Instance) bool {
 		return !slices.ContainsFunc(below, func(child api.Instance) bool { return isBelow(child, i) })
@@ -74,6 +79,7 @@ func unfitness(st api.Status, i api.Instance) int {
 	case isTemporary(st, i) || len(i.Draining) > 0:
 		return 1
 	}
+
 	return 0
 }
 
@@ -89,9 +95,11 @@ func checkCopies(st api.Status, name string, found []api.Instance) error {
 		numbered := withoutNumbers(i.Path) == withoutNumbers(first.Path)
 		copies = copies && i.Component == first.Component && numbered && (sameName || !isNested(st, i))
 	}
+
 	if copies {
 		return nil
 	}
+
 	return i18n.Errorf("%s stands for several instances; name one of: %s", name, strings.Join(paths, ", "))
 }
 

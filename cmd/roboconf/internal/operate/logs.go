@@ -39,18 +39,22 @@ func LogsCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if len(args) > 1 {
 				return i18n.Errorf("name one instance at most; the output of those below it is shown too")
 			}
+
 			path := ""
 			if len(args) > 0 {
 				path = args[0]
 			}
+
 			return o.run(cmd.Context(), s, h, path)
 		},
 	}
+
 	cmd.Flags().StringVar(&o.site, "site", "", appdir.SiteUsage)
 	cmd.Flags().BoolVarP(&o.follow, "follow", "f", false, "keep printing new output, until the deployment is removed")
 	cmd.Flags().BoolVar(&o.actions, "actions", false, "show what users did to the deployment instead, and who")
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json (one object per line)")
 	cli.CompleteWords(cmd, "format", "text", "json")
+
 	return cmd
 }
 
@@ -58,34 +62,43 @@ func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 	if o.format != "text" && o.format != "json" {
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
+
 	f, err := h.Choose(ctx, o.site)
 	if err == nil {
 		path = withSlash(ctx, f, path)
 	}
+
 	if path != "" && !strings.HasPrefix(path, "/") {
 		return i18n.Errorf("%q is not the path of an instance, such as /vm/server, and names no application", path)
 	} else if err != nil {
 		return err
 	}
+
 	printed := false
 	write := func(l api.LogLine) error {
 		if l.Note != "" {
 			s.Notify("%s", l.Note)
 			return nil
 		}
+
 		printed = true
 		display.ReportSkipped(s, l)
+
 		if o.format == "json" {
 			return cli.WriteJSON(s.Out, l, "")
 		}
+
 		_, err := fmt.Fprintln(s.Out, display.LogLine(s, l))
 		return err
 	}
+
 	q := api.LogQuery{Path: path, Actions: o.actions, Follow: o.follow, Stay: o.follow}
 	err = client.Stream(ctx, f.Client, api.GetLogs, q, write)
+
 	if o.follow && ctx.Err() != nil {
 		return nil // stopped with Ctrl-C
 	}
+
 	if err == nil && !printed && o.actions {
 		s.Notify("nobody did anything yet")
 	} else if err == nil && !printed {
@@ -93,12 +106,14 @@ func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 		if err := checkInstance(st, path); err != nil && unread == nil { // the log was read, also without a status
 			return err
 		}
+
 		if st.Recipes == deployment.Simulated {
 			s.Notify("no output yet: recipes are only simulated; to run them, use roboconf up --recipes run")
 		} else {
 			s.Notify("no output yet")
 		}
 	}
+
 	return err
 }
 
@@ -107,9 +122,11 @@ func withSlash(ctx context.Context, d reach.Deployed, path string) string {
 	if path == "" || strings.HasPrefix(path, "/") {
 		return path
 	}
+
 	if st, err := d.Status(ctx); err == nil && checkInstance(st, "/"+path) == nil {
 		return "/" + path
 	}
+
 	return path
 }
 
@@ -119,12 +136,15 @@ func checkInstance(st api.Status, path string) error {
 	for _, i := range st.Instances {
 		paths = append(paths, i.Path)
 	}
+
 	if slices.Contains(paths, strings.TrimSuffix(path, "/")) {
 		return nil
 	}
+
 	advice := i18n.Text("roboconf status lists them")
 	if similar := near.Names(path, paths); len(similar) > 0 {
 		advice = i18n.Textf("did you mean %s?", similar[0])
 	}
+
 	return i18n.Errorf("find %s in %s: no such instance; %s", path, st.Name, advice)
 }

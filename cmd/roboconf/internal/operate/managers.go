@@ -34,20 +34,24 @@ func ManagersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				if f.Environment == "" || f.Superseded {
 					continue
 				}
+
 				d, err := h.ConnectTo(cmd.Context(), f)
 				fresh := false
 				if err == nil {
 					fresh, err = d.Manage(cmd.Context(), api.ManagerRequest{Known: true}, s.Report)
 				}
+
 				if err != nil {
 					invalid = errors.Join(invalid, i18n.Errorf("%s: %w", deployment.In(f.Name, f.Environment), err))
 				} else if fresh {
 					s.Notify("%s is managed again", deployment.In(f.Name, f.Environment))
 				}
 			}
+
 			return invalid
 		},
 	}
+
 	manage.Flags().BoolVar(&all, "all", false, "start the managers of all projects")
 	manage.AddCommand(backupCommand(s, h), restoreManagerCommand(s, h))
 	return manage

@@ -41,16 +41,20 @@ func OrphansCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			_, list, err := orphansOf(cmd, s, h, what)
 			if err := writeOrphans(s, format, list, err); err != nil {
 				return err
 			}
+
 			if err == nil && len(list) > 0 {
 				err = cli.ErrProblems
 			}
+
 			return err
 		},
 	}
+
 	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
 	return cmd
 }
@@ -74,21 +78,26 @@ func CleanCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err := writeOrphans(s, "text", q.Orphans, listErr); err != nil || len(q.Orphans) == 0 {
 				return cmp.Or(err, listErr)
 			}
+
 			if !yes {
 				if err := cli.Confirm(cmd.Context(), s, "Remove them?"); err != nil {
 					return err
 				}
 			}
+
 			if err := client.Post(cmd.Context(), d.Client, api.PostClean, q); err != nil {
 				return err
 			}
+
 			s.Notify("removed: %d", len(q.Orphans))
 			return nil
 		},
 	}
+
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
 	cmd.Flags().StringVar(&q.Lost, "lost", "", "also remove what this deployment made, whose manager is gone for good")
 	cmd.Flags().BoolVar(&q.Kept, "kept", false, "also remove volumes that hold data for the next machine")
+
 	return cmd
 }
 
@@ -107,6 +116,7 @@ func orphansOf(
 	if err == nil {
 		list, err = client.List(cmd.Context(), d.Client, api.GetOrphans, api.None{})
 	}
+
 	return d, list, err
 }
 
@@ -120,11 +130,13 @@ func writeOrphans(s cli.Streams, format string, list []api.Orphan, listErr error
 	case len(list) == 0 && listErr == nil:
 		s.Notify("there are none")
 	}
+
 	for _, o := range list {
 		if _, err := fmt.Fprintln(s.Out, describeOrphan(s.Language(), o)); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -135,10 +147,12 @@ func describeOrphan(lang diag.Language, o api.Orphan) string {
 			text += "  " + locale.In(lang, more, args...)
 		}
 	}
+
 	const minute = "2006-01-02 15:04"
 	add(!o.Created.IsZero(), "created %s", o.Created.Format(minute))
 	add(o.Expired(time.Now()), "expired at %s", o.Expires.Local().Format(minute))
 	add(o.Kept, "with data for the next machine")
 	add(!o.Certain, "made by %s on the host %s, which may need it", o.Deployment, cmp.Or(o.Manager, "?"))
+
 	return text
 }

@@ -43,24 +43,29 @@ func HistoryCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			switch flags := cmd.Flags(); {
 			case flags.Changed("release") && q.Release < 1, flags.Changed("from") && q.From < 1:
 				return i18n.Errorf("releases have numbers from 1 on; roboconf history lists them")
 			case q == api.DiffQuery{}:
 				return listReleases(cmd.Context(), s, f, format)
 			}
+
 			d, err := client.Get(cmd.Context(), f.Client, api.GetDiff, q)
 			if err == nil && format == "json" {
 				return cli.WriteJSON(s.Out, d, "")
 			} else if err == nil {
 				display.Diff(s, d)
 			}
+
 			return err
 		},
 	}
+
 	cmd.Flags().IntVar(&q.Release, "release", 0, "show the commit of this release, and the values and lines it changed")
 	cmd.Flags().IntVar(&q.From, "from", 0, "show what has changed since this release")
 	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
+
 	return cmd
 }
 
@@ -75,11 +80,13 @@ func listReleases(ctx context.Context, s cli.Streams, f reach.Deployed, format s
 		s.Notify("no release yet; the next change of the files makes the first one")
 		return nil
 	}
+
 	f.Project.NameSources(ctx, list)
 	head := s.Texts("RELEASE", "APPLIED", "BY", "VERSION", "RESULT", "CHANGES")
 	if slices.ContainsFunc(list, func(r api.Release) bool { return r.Origin.Commit != "" }) {
 		head = append(head, "COMMIT")
 	}
+
 	var rows [][]string
 	for _, r := range list {
 		rows = append(rows, []string{
@@ -88,11 +95,14 @@ func listReleases(ctx context.Context, s cli.Streams, f reach.Deployed, format s
 			s.Text(present.ReleaseChanges(r, template.LockFile)), s.Text(cmp.Or(present.Commit(r.Origin), "-")),
 		}[:len(head)])
 	}
+
 	err = s.Styles().Table(s.Cleaned().Out, head, rows, nil)
+
 	for _, r := range list {
 		if r.Result == api.ReleaseAborted && r.Reason != "" {
 			s.Cleaned().Print("release %d was aborted: %s", r.Number, r.Reason)
 		}
 	}
+
 	return err
 }

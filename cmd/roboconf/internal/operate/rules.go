@@ -46,10 +46,12 @@ func RulesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return o.run(cmd.Context(), s, h, args)
 		},
 	}
+
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json")
 	cmd.Flags().IntVar(&o.history, "history", 0, "also show this number of past runs, with their instructions")
 	cmd.Flags().IntVar(&o.page, "page", 1, "with --history: 2 shows the runs before those, and so on")
 	cli.CompleteWords(cmd, "format", "text", "json")
+
 	return cmd
 }
 
@@ -60,40 +62,49 @@ func (o rulesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, arg
 	if o.page < 1 || (o.page > 1 && o.history < 1) {
 		return i18n.Errorf("--page counts from 1, and needs --history with the number of runs on a page")
 	}
+
 	f, err := h.Choose(ctx, appdir.Named(args))
 	if err != nil {
 		return err
 	}
+
 	st, err := f.Status(ctx)
 	if err != nil {
 		return err
 	}
+
 	var stopped error
 	if !st.Running {
 		stopped = cli.ErrProblems
 	}
+
 	v, err := f.View(ctx)
 	a := v.App.Automation
 	if err != nil {
 		return err
 	}
+
 	var past []api.Record
 	if o.history > 0 {
 		if past, err = f.PastCommands(ctx, f.Name, o.history, o.page); err != nil {
 			return err
 		}
 	}
+
 	if o.format == "json" {
 		return cmp.Or(cli.WriteJSON(s.Out, rulesJSON{Automation: a, Running: st.Running, History: past}, ""), stopped)
 	}
+
 	s = s.Cleaned()
 	if err := display.Rules(s, f.Selector(), a, st.Running, time.Now()); err != nil {
 		return err
 	}
+
 	for _, r := range past {
 		indent := map[bool]string{true: "    "}[r.Kind == "instruction"]
 		s.Print("%s %s%s", r.At.Local().Format("2006-01-02 15:04:05"), indent, r.Text)
 	}
+
 	return stopped
 }
 
@@ -135,19 +146,25 @@ func RunCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 					return i18n.Errorf("%s is an operation; did you mean roboconf do %s?", args[0],
 						shellword.Join(args...))
 				}
+
 				if !ok || name == "" {
 					return i18n.Errorf("%q is not a parameter: write NAME=VALUE", a)
 				}
+
 				given[name] = value
 			}
+
 			f, err := h.ChooseToChange(cmd, s)
 			if err != nil {
 				return err
 			}
+
 			name := strings.TrimSuffix(args[0], ".commands")
+
 			if o.plan {
 				return planRun(cmd.Context(), s, f, name, given)
 			}
+
 			return o.run(cmd.Context(), s, f, manager.RunCommand{
 				Command: name,
 				Given:   given,
@@ -155,10 +172,12 @@ func RunCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			})
 		},
 	}
+
 	cmd.Flags().String("site", "", appdir.SiteUsage)
 	cmd.Flags().BoolVar(&o.plan, "plan", false, "only show what would be done")
 	cli.DurationFlag(cmd, &o.wait, "wait", 0, "wait at most this long until the instances have the requested states")
 	reach.AddConfirm(cmd)
+
 	return cmd
 }
 
@@ -167,9 +186,11 @@ func planRun(ctx context.Context, s cli.Streams, f reach.Deployed, name string, 
 	if err != nil {
 		return i18n.Errorf("run %s: %w", name, err)
 	}
+
 	for _, l := range lines {
 		s.Cleaned().Print("%s", l)
 	}
+
 	return nil
 }
 
@@ -180,6 +201,7 @@ func (o runOptions) run(ctx context.Context, s cli.Streams, f reach.Deployed, op
 	for _, l := range run.Lines {
 		s.Print("%s", l)
 	}
+
 	switch {
 	case errors.Is(err, client.ErrCommandFailed):
 		return cli.ErrProblems
@@ -191,6 +213,7 @@ func (o runOptions) run(ctx context.Context, s cli.Streams, f reach.Deployed, op
 		s.Print("not yet in the requested state: %s; see %s, or run with --wait", somePaths(run.Open),
 			f.Selector().Command("status"))
 	}
+
 	return nil
 }
 
@@ -198,6 +221,7 @@ func (o runOptions) run(ctx context.Context, s cli.Streams, f reach.Deployed, op
 func (o runOptions) await(ctx context.Context, s cli.Streams, f reach.Deployed, id string) error {
 	within, cancel := context.WithTimeout(ctx, o.wait)
 	defer cancel()
+
 	open, err := client.Get(within, f.Client, api.GetResult, api.ResultQuery{Operation: id})
 	of := f.Selector()
 	switch {
@@ -210,16 +234,20 @@ func (o runOptions) await(ctx context.Context, s cli.Streams, f reach.Deployed, 
 		s.Print("all requested states are reached")
 		return nil
 	}
+
 	st, err := f.Status(ctx)
 	if err != nil {
 		return err
 	}
+
 	s.Print("not in the requested state: %s", somePaths(open))
+
 	for _, i := range st.Instances {
 		if slices.Contains(open, i.Path) {
 			fmt.Fprint(s.Out, s.Text(display.NotStarted(of, i)))
 		}
 	}
+
 	return cli.ErrProblems
 }
 

@@ -34,12 +34,14 @@ func ShellCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			return shell(cmd.Context(), s, d.Client, api.ShellRequest{
 				Path:    withSlash(cmd.Context(), d, args[0]),
 				Command: args[1:],
 			})
 		},
 	}
+
 	cmd.Flags().StringVar(&named, "site", "", appdir.SiteUsage)
 	return cmd
 }
@@ -61,11 +63,13 @@ func terminalSize(s cli.Streams) api.TerminalSize {
 func attach(ctx context.Context, s cli.Streams, run func(context.Context, client.Streams) (int, error)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	t := client.Streams{In: s.In, Out: s.Out, Err: s.Err}
 	if in, err := uv.NewCancelReader(s.In); err == nil { // a regular file cannot be polled
 		defer in.Cancel() // later input is for others
 		t.In = in
 	}
+
 	in := cli.TerminalOf(s.In)
 	out := cli.TerminalOf(s.Out)
 	if in != nil && out != nil {
@@ -76,10 +80,12 @@ func attach(ctx context.Context, s cli.Streams, run func(context.Context, client
 		}
 		defer func() { _ = term.Restore(in.Fd(), was) }() // there is nothing else to try
 	}
+
 	code, err := run(ctx, t)
 	if err == nil && code != 0 {
 		return cli.ExitCode(code)
 	}
+
 	return err
 }
 
@@ -97,6 +103,7 @@ func sizesOf(ctx context.Context, terminal *os.File) <-chan api.TerminalSize {
 	signal.Notify(resized, resizes...)
 	go func() {
 		defer signal.Stop(resized)
+
 		for pending := (chan api.TerminalSize)(nil); ; {
 			select {
 			case <-resized:
@@ -108,5 +115,6 @@ func sizesOf(ctx context.Context, terminal *os.File) <-chan api.TerminalSize {
 			}
 		}
 	}()
+
 	return sizes
 }

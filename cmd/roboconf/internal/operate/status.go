@@ -47,11 +47,13 @@ func StatusCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return o.run(cmd.Context(), s, h, args)
 		},
 	}
+
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json (one object per deployment)")
 	cli.DurationFlag(cmd, &o.wait, "wait", 0, "wait at most this long until everything is started")
 	cmd.Flags().BoolVar(&o.usage, "usage", false, "measure processor, memory, restarts, requests and errors")
 	cmd.Flags().BoolVar(&o.all, "all", false, "show the deployments of all projects")
 	cli.CompleteWords(cmd, "format", "text", "json")
+
 	return cmd
 }
 
@@ -63,20 +65,25 @@ func (o statusOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, ar
 	if !known {
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
+
 	if o.usage && o.format == "text" {
 		write = display.Usage
 	}
+
 	all, unread := o.read(ctx, h, args, s.Report)
 	if unread != nil && len(all) == 0 {
 		return unread
 	}
+
 	if len(all) == 0 {
 		s.Notify("nothing is deployed on this host; start with roboconf up DIR%s",
 			environment.ElsewhereHint(appdir.Current()))
 	}
+
 	if o.format == "text" {
 		s = s.Cleaned()
 	}
+
 	missing := false
 	for _, st := range all {
 		if err := write(s, st); err != nil {
@@ -84,12 +91,15 @@ func (o statusOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, ar
 		}
 		missing = missing || !display.Complete(st)
 	}
+
 	if unread != nil {
 		s.Notify("skipped: %v", unread)
 	}
+
 	if missing || unread != nil {
 		return cli.ErrProblems
 	}
+
 	return nil
 }
 
@@ -104,6 +114,7 @@ func (o statusOptions) read(
 	end := time.Now().Add(o.wait)
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
+
 	for told := false; ; {
 		timeout := api.DefaultTimeout
 		if left := time.Until(end); o.wait > 0 {
@@ -112,12 +123,15 @@ func (o statusOptions) read(
 				timeout = left
 			}
 		}
+
 		var all []api.Status
+
 		round, disconnect := context.WithCancel(ctx)
 		folders, err := o.choose(round, h, args)
 		if o.wait > 0 && len(folders) == 0 && err == nil {
 			err = i18n.Errorf("wait for the application: %w; start it with roboconf up", api.ErrNoDeployment)
 		}
+
 		good := len(folders) > 0
 		for _, f := range folders {
 			st, unread := f.Status(api.WithTimeout(ctx, timeout))
@@ -130,16 +144,21 @@ func (o statusOptions) read(
 				}
 				all = append(all, st)
 			}
+
 			good = good && unread == nil && display.Complete(st)
 		}
+
 		disconnect()
+
 		if good || !time.Now().Before(end) {
 			return all, err
 		}
+
 		if !told && errors.Is(err, api.ErrUnresponsive) {
 			progress(i18n.FromError(err))
 			told = true
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():

@@ -27,12 +27,15 @@ func VolumeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"of this application and environment that no machine uses.",
 		Args: cobra.NoArgs,
 	}
+
 	list := volumeListCommand(s, h)
 	remove := volumeRemoveCommand(s, h)
 	cmd.AddCommand(list, remove)
+
 	for _, sub := range cmd.Commands() {
 		reach.AddHostFlags(sub, "use the engine and the clouds of this environment, see roboconf push")
 	}
+
 	reach.AddConfirm(remove)
 	cmd.AddCommand(volumeCopyCommands(s, h)...)
 	return cmd
@@ -42,7 +45,9 @@ func volumeListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var format string
 	var everybody bool
 	cmd := &cobra.Command{
-		Use: "list", Short: "List the volumes of machines", Args: cobra.NoArgs,
+		Use:     "list",
+		Short:   "List the volumes of machines",
+		Args:    cobra.NoArgs,
 		Long:    "Lists your volumes: name, application, machine, folder on the machine, user, deployment.",
 		Example: "  roboconf volume list --format json\n  roboconf volume list --at staging",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -50,14 +55,18 @@ func volumeListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			all, err := client.Get(cmd.Context(), c, api.GetVolumes, api.None{})
 			if err != nil {
 				return err
 			}
+
 			shown := slices.DeleteFunc(all, func(v api.Volume) bool { return v.Foreign && !everybody })
+
 			if format == "json" {
 				return cli.WriteJSON(s.Out, shown, "  ")
 			}
+
 			var rows [][]string
 			for _, v := range shown {
 				row := []string{v.Name, v.App, v.Path, cmp.Or(v.Folder, "-")}
@@ -66,13 +75,17 @@ func volumeListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				}
 				rows = append(rows, row)
 			}
+
 			err = s.Styles().Table(s.Out, nil, rows, nil)
+
 			if hidden := len(all) - len(shown); hidden > 0 {
 				s.Notify("volumes of other users: %d; --all lists them", hidden)
 			}
+
 			return err
 		},
 	}
+
 	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
 	cmd.Flags().BoolVar(&everybody, "all", false, "also list the volumes of other users of the engine")
 	return cmd
@@ -86,12 +99,15 @@ func deploymentOf(v api.Volume) string {
 func volumeRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "remove NAME...", Short: "Remove volumes and their content", Args: cli.MinimumNArgs(1),
+		Use:   "remove NAME...",
+		Short: "Remove volumes and their content",
+		Args:  cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, names []string) error {
 			c, err := h.ConnectHost(cmd, s)
 			if err != nil {
 				return err
 			}
+
 			q := api.VolumeRemovalRequest{Names: names, Foreign: yes}
 			if !yes {
 				q.Foreign, err = confirmOwners(cmd.Context(), s, c, names)
@@ -99,9 +115,11 @@ func volumeRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 					return err
 				}
 			}
+
 			return removeVolumes(cmd, s, c, q)
 		},
 	}
+
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before removing the volumes of other users")
 	return cmd
 }
@@ -121,9 +139,11 @@ func confirmOwners(ctx context.Context, s cli.Streams, c *client.Client, names [
 			s.Notify("the volume %s does not name its user, and may not be yours", v.Name)
 		}
 	}
+
 	if foreign || unknown {
 		err = cli.Confirm(ctx, s, "Remove the data for good?")
 	}
+
 	return foreign, err
 }
 

@@ -37,18 +37,21 @@ type folderScript func(script string, in io.Reader, out io.Writer) (exit int, er
 func volumeCopyCommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	list := []*cobra.Command{
 		withFolder(s, h, exportFolder, &cobra.Command{
-			Use: "export MACHINE FOLDER FILE", Short: "Copy a folder of a machine to a file",
+			Use:   "export MACHINE FOLDER FILE",
+			Short: "Copy a folder of a machine to a file",
 			Long: "Writes a folder of a machine to FILE, as a tar archive with gzip. Only a complete one replaces FILE.\n" +
 				"Nothing is paused, so export the dumps of a database, not the files that it has open.",
 			Example: "  roboconf volume export --at prod /postgresql /var/backups/postgresql db.tgz",
 		}),
 		withFolder(s, h, importFolder, &cobra.Command{
-			Use: "import MACHINE FOLDER FILE", Short: "Add the files of an export to a folder of a machine",
+			Use:   "import MACHINE FOLDER FILE",
+			Short: "Add the files of an export to a folder of a machine",
 			Long: "Adds the files of an export to a folder of a machine. It replaces no file or folder that is there.\n" +
 				"Exit code: 0 all are there, 1 some exist with another content, 2 the command failed.",
 			Example: "  roboconf volume import --at prod /postgresql /var/backups/postgresql db.tgz",
 		}),
 	}
+
 	reach.InEnvironments(s, list...)
 	return list
 }
@@ -62,12 +65,15 @@ func withFolder(
 		if !path.IsAbs(args[1]) {
 			return i18n.Errorf("%q is no absolute path: name a folder of machine.volumes", args[1])
 		}
+
 		d, err := h.Choose(cmd.Context(), *named)
 		if err != nil {
 			return err
 		}
+
 		return do(s, scriptOn(cmd.Context(), d.Client, withSlash(cmd.Context(), d, args[0]), args[1]), args[2])
 	}
+
 	return cmd
 }
 
@@ -80,6 +86,7 @@ func scriptOn(ctx context.Context, c *client.Client, machine, folder string) fol
 			err = i18n.Errorf("copy %s of %s: exit code %d: %s",
 				folder, machine, exit, strings.TrimSpace(complaints.String()))
 		}
+
 		return exit, err
 	}
 }
@@ -88,15 +95,19 @@ func exportFolder(s cli.Streams, run folderScript, file string) error {
 	err := atomicfile.WriteFunc(file, 0o600, func(to io.Writer) error {
 		r, w := io.Pipe()
 		defer r.Close()
+
 		go func() {
 			_, err := run(exportScript, strings.NewReader(""), w)
 			w.CloseWithError(err)
 		}()
+
 		return checkArchive(io.TeeReader(r, to))
 	})
+
 	if err == nil {
 		s.Notify("exported to %s", file)
 	}
+
 	return err
 }
 
@@ -115,12 +126,15 @@ func importFolder(s cli.Streams, run folderScript, file string) error {
 		return err
 	}
 	defer f.Close()
+
 	if err := checkArchive(f); err != nil {
 		return i18n.Errorf("%s is no complete export: %w", file, err)
 	}
+
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
+
 	var kept strings.Builder
 	exit, err := run(importScript, f, &kept)
 	if exit == keptFiles {
@@ -128,8 +142,10 @@ func importFolder(s cli.Streams, run folderScript, file string) error {
 			strings.ReplaceAll(strings.TrimSpace(kept.String()), "\n", ", "))
 		return cli.ErrProblems
 	}
+
 	if err == nil {
 		s.Notify("imported %s", file)
 	}
+
 	return err
 }

@@ -52,14 +52,17 @@ func InitCommand(s cli.Streams) *cobra.Command {
 			if cmd.Flags().Changed("port") && o.Port == 0 {
 				return i18n.Errorf("--port 0: use a port from 1 to 65535")
 			}
+
 			for _, flag := range []string{"start", "app", "balancer"} {
 				if cmd.Flags().Changed(flag) && strings.TrimSpace(cmd.Flag(flag).Value.String()) == "" {
 					return i18n.Errorf("--%s is empty; to forget an earlier one, use --reset", flag)
 				}
 			}
+
 			return o.run(cmd.Context(), s, projectFolder(args))
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringArrayVar(&o.From, "from", nil,
 		"the Dockerfile, a manifest such as package.json, or Compose files, which are merged in order")
@@ -75,6 +78,7 @@ func InitCommand(s cli.Streams) *cobra.Command {
 	f.Uint16Var(&o.Port, "port", 0, "the port on which the program listens")
 	cli.CompleteWords(cmd, "needs", "postgresql", "mariadb", "mongodb", "redis", "memcached", "rabbitmq", "none")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be written, and change nothing")
+
 	return cmd
 }
 
@@ -86,13 +90,16 @@ func projectFolder(args []string) string {
 	} else if scaffold.Find(dir) == "" {
 		dir = appdir.Current()
 	}
+
 	if root := workspace.RootOf(dir); root != "" {
 		return root
 	}
+
 	if len(args) == 0 {
 		above, _ := appdir.SourcesAbove()
 		return above
 	}
+
 	return dir
 }
 
@@ -100,10 +107,12 @@ func (o initOptions) run(ctx context.Context, s cli.Streams, root string) error 
 	if err := o.write(ctx, s, root); err != nil || o.dryRun {
 		return err
 	}
+
 	next := "roboconf up"
 	if filepath.Clean(root) != projectFolder(nil) {
 		next += " " + shellword.File(root)
 	}
+
 	_, err := fmt.Fprintln(s.Cleaned().Out, s.Text("next: %s", next))
 	return err
 }
@@ -114,11 +123,13 @@ func (o initOptions) write(ctx context.Context, s cli.Streams, root string) erro
 	if err != nil {
 		return err
 	}
+
 	if !o.dryRun {
 		if err := p.Apply(ctx); err != nil {
 			return err
 		}
 	}
+
 	_, err = fmt.Fprintln(s.Cleaned().Out, strings.Join(s.Texts(append(p.Report(), p.Outcome(!o.dryRun))...), "\n"))
 	return err
 }
@@ -127,6 +138,7 @@ func (o initOptions) write(ctx context.Context, s cli.Streams, root string) erro
 func (o initOptions) plan(ctx context.Context, s cli.Streams, root string) (p *scaffold.Plan, err error) {
 	o.Language = s.Language()
 	o.LookupEnv = os.LookupEnv
+
 	failed, err := cli.Interruptible(ctx, func() (err error) {
 		p, err = scaffold.PlanInit(ctx, root, o.InitOptions)
 		return err
@@ -134,6 +146,7 @@ func (o initOptions) plan(ctx context.Context, s cli.Streams, root string) (p *s
 	if err != nil || !cli.CanAsk(s) {
 		return p, errors.Join(err, failed)
 	}
+
 	unknown, lacksStart := errors.AsType[*detect.NoStartError](failed)
 	switch {
 	case lacksStart:
@@ -151,6 +164,7 @@ func (o initOptions) plan(ctx context.Context, s cli.Streams, root string) (p *s
 	default:
 		return p, failed
 	}
+
 	return o.plan(ctx, s, root)
 }
 
@@ -159,13 +173,16 @@ func askApp(ctx context.Context, s cli.Streams, apps []string) (string, error) {
 	for n, app := range apps {
 		fmt.Fprintf(s.Cleaned().Err, "  %d  %s\n", n+1, app)
 	}
+
 	for {
 		fmt.Fprint(s.Err, s.Text("Which of these programs should run? [1] "))
+
 		answer, err := cli.ReadLine(ctx, s.In, nil)
 		answer = cmp.Or(strings.TrimSpace(answer), "1")
 		if n, _ := strconv.Atoi(answer); n >= 1 && n <= len(apps) {
 			answer = apps[n-1]
 		}
+
 		if err != nil || slices.Contains(apps, answer) {
 			return answer, err
 		}
@@ -193,12 +210,14 @@ func projectsBelow(dir string) (names []string) {
 	if hasModel(dir) {
 		return nil
 	}
+
 	entries, _ := os.ReadDir(dir) // the command reports a folder that cannot be read
 	for _, e := range entries {
 		if e.IsDir() && scaffold.Find(filepath.Join(dir, e.Name())) != "" {
 			names = append(names, shellword.File(e.Name()))
 		}
 	}
+
 	return names
 }
 
@@ -211,23 +230,29 @@ func OfferInit(ctx context.Context, s cli.Streams, dir string) (string, error) {
 			return "", i18n.Errorf("this folder has no model, but projects are below it; go to one of: %s",
 				strings.Join(below, ", "))
 		}
+
 		if hasModel(dir) {
 			return dir, nil
 		}
+
 		if dir == "." {
 			dir, _ = appdir.SourcesAbove()
 		}
+
 		file = cmp.Or(LacksModel(dir), scaffold.FindSource(dir))
 		if file == "" {
 			return dir, nil
 		}
 	}
+
 	missing := i18n.Errorf("this project has no model yet; create it from its %s with: %s", file, initLine(dir))
+
 	question := i18n.Textf("This project has no model yet. Create it in %s from %s",
 		filepath.Join(dir, workspace.ModelFolder), file)
 	if done, err := askInit(ctx, s, dir, question); err != nil || !done {
 		return "", cmp.Or(err, missing)
 	}
+
 	return workspace.ModelOf(dir), nil
 }
 
@@ -236,11 +261,14 @@ func askInit(ctx context.Context, s cli.Streams, root string, question i18n.Text
 	if !cli.CanAsk(s) {
 		return false, nil
 	}
+
 	fmt.Fprint(s.Err, s.Text("%s, as roboconf init does? [Y/n] ", question))
+
 	answer, err := cli.ReadLine(ctx, s.In, nil)
 	if err != nil || (strings.TrimSpace(answer) != "" && !cli.IsYes(answer)) {
 		return false, err
 	}
+
 	s.Out = s.Err // the output of up may be JSON
 	return true, initOptions{}.write(ctx, s, root)
 }
@@ -275,13 +303,16 @@ func warnIfInitOutdated(ctx context.Context, s cli.Streams, model string) i18n.T
 // OfferUpdate is WarnIfOutdated, and asks whether to update the model.
 func OfferUpdate(ctx context.Context, s cli.Streams, model string) (outdated i18n.Text, err error) {
 	added := warnIfAppOutdated(ctx, s, model)
+
 	outdated = warnIfInitOutdated(ctx, s, model)
 	if outdated == "" {
 		return added, nil
 	}
+
 	if done, err := askInit(ctx, s, workspace.RootOf(model), "Update it now"); err != nil || done {
 		return added, err
 	}
+
 	return outdated, nil
 }
 
@@ -292,18 +323,28 @@ func ForTerminal(s cli.Streams, offered string) *tui.Projects {
 		if err != nil {
 			return tui.InitPlan{}, err
 		}
+
 		p, err := scaffold.PlanInit(ctx, root, scaffold.InitOptions{
-			App: chosen.App, Start: chosen.Start, LookupEnv: os.LookupEnv, Language: s.Language(),
+			App:       chosen.App,
+			Start:     chosen.Start,
+			LookupEnv: os.LookupEnv,
+			Language:  s.Language(),
 		})
 		if err != nil {
 			_, unknown := errors.AsType[*detect.NoStartError](err)
 			return tui.InitPlan{LacksStart: unknown}, err
 		}
+
 		return tui.InitPlan{
-			Root: root, New: p.New, Changed: p.Changed(), Apps: p.App.Apps, Report: p.Report(),
-			Apply: func() error { return p.Apply(ctx) },
+			Root:    root,
+			New:     p.New,
+			Changed: p.Changed(),
+			Apps:    p.App.Apps,
+			Report:  p.Report(),
+			Apply:   func() error { return p.Apply(ctx) },
 		}, nil
 	}
+
 	lacks := func(dir string) bool { return LacksModel(dir) != "" }
 	return &tui.Projects{Offered: offered, Plan: plan, LacksModel: lacks}
 }

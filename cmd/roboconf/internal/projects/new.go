@@ -43,18 +43,22 @@ func NewCommand(s cli.Streams) *cobra.Command {
 			if o.empty || (!cmd.Flags().Changed("from") && appdir.HasProcfile(args[0])) {
 				return createEmpty(s, args[0])
 			}
+
 			return o.run(s, args[0])
 		},
 	}
+
 	cmd.Flags().StringVar(&o.from, "from", scaffold.DefaultSample, "the sample to copy")
 	cmd.Flags().StringArrayVar(&o.compose, "from-compose",
 		nil, "Compose file to convert, or - for the standard input; several files are merged in order")
 	cmd.Flags().BoolVar(&o.empty, "empty", false, "create no software, for roboconf add; the folder may exist")
 	cmd.MarkFlagsMutuallyExclusive("from", "from-compose", "empty")
+
 	var names []string
 	for _, sample := range samples.All() {
 		names = append(names, sample.Name+"\t"+s.Text(sample.Title))
 	}
+
 	cli.CompleteWords(cmd, "from", names...)
 	return cmd
 }
@@ -65,12 +69,15 @@ func (o newOptions) meansInit(cmd *cobra.Command, dir string) bool {
 		appdir.IsRegular(filepath.Join(dir, "descriptor", "application.properties")) {
 		return false
 	}
+
 	if len(o.compose) == 0 {
 		return compose.Find(dir) != "" || (scaffold.Find(dir) != "" && !appdir.HasProcfile(dir))
 	}
+
 	root, err := filepath.Abs(dir)
 	file, fileErr := filepath.Abs(o.compose[0])
 	inside, relErr := filepath.Rel(root, file)
+
 	return errors.Join(err, fileErr, relErr) == nil && appdir.IsRegular(file) && filepath.IsLocal(inside)
 }
 
@@ -86,13 +93,16 @@ func createEmpty(s cli.Streams, dir string) error {
 	if err := Created(s, dir, scaffold.Empty(dir)); err != nil {
 		return err
 	}
+
 	next := "roboconf add postgresql"
 	if appdir.HasProcfile(dir) || scaffold.Find(dir) != "" {
 		next = "roboconf add app"
 	}
+
 	if filepath.Clean(dir) != "." {
 		next = "cd " + shellword.File(dir) + " && " + next
 	}
+
 	s.Notify("created an empty application in %s; add to it, as with: %s", dir, next)
 	return nil
 }

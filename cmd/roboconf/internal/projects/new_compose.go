@@ -19,16 +19,20 @@ func (o newOptions) fromCompose(ctx context.Context, s cli.Streams, dir string) 
 	if filepath.Base(dir) == workspace.ModelFolder {
 		from.Root = filepath.Join(dir, "..")
 	}
+
 	app, err := ReadCompose(ctx, s, from, filepath.Base(dir))
 	if err != nil {
 		return err
 	}
+
 	if err := Created(s, dir, scaffold.FromCompose(dir, app, s.Language())); err != nil {
 		return err
 	}
+
 	for _, line := range s.Texts(scaffold.Summary(app)...) {
 		s.Notify("%s", line)
 	}
+
 	s.Notify("created %s; open it with: roboconf %s", dir, shellword.File(dir))
 	return nil
 }
@@ -38,6 +42,7 @@ func (o newOptions) fromCompose(ctx context.Context, s cli.Streams, dir string) 
 func ReadCompose(ctx context.Context, s cli.Streams, from compose.Source, name string) (*compose.Application, error) {
 	from.Stdin = s.In
 	from.LookupEnv = os.LookupEnv
+
 	var app *compose.Application
 	failed, err := cli.Interruptible(ctx, func() (err error) {
 		app, err = compose.ReadFrom(ctx, from, name)
@@ -46,5 +51,6 @@ func ReadCompose(ctx context.Context, s cli.Streams, from compose.Source, name s
 	if err != nil {
 		return nil, err // the pending read still uses app
 	}
+
 	return app, failed
 }

@@ -39,10 +39,12 @@ func (h *Host) LocalGateway(reference string) (*server.Gateway, error) {
 	if err := deployment.CheckSystem(runtime.GOOS); err != nil {
 		return nil, err
 	}
+
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return nil, err
 	}
+
 	p, err := h.Program(root)
 	return &server.Gateway{Program: p, Reference: h.DeployedAs(root, reference)}, err
 }
@@ -53,6 +55,7 @@ func (h *Host) ConnectLocal(ctx context.Context, reference string) (*client.Clie
 	if err != nil {
 		return nil, err
 	}
+
 	c, disconnect := g.Connect()
 	context.AfterFunc(ctx, func() { _ = disconnect() }) // it has no manager of its own
 	return c, nil
@@ -72,9 +75,11 @@ func (h *Host) remoteOf(reference string, o remote.Options) (*remote.Application
 	if err != nil || name == "" || appdir.CheckFolder(dir) != nil {
 		return nil, err
 	}
+
 	if _, err := h.At(root).Find(reference); err == nil {
 		return nil, nil
 	}
+
 	return h.OpenRemote(dir, name, o)
 }
 
@@ -84,16 +89,20 @@ func (h *Host) OpenRemote(dir, name string, o remote.Options) (*remote.Applicati
 	if err == nil {
 		o.Last, err = lastServer(dir, e)
 	}
+
 	if err != nil || e.Manager == (environment.Host{}) {
 		return nil, err
 	}
+
 	if h.Platforms().ForTarget(e.Target).SharesHost { // recipes of the model would run there
 		return nil, i18n.Errorf("%s: its machines would be processes of %s, the host of its manager; "+
 			"use hosts or a container engine", deployment.In(dir, name), e.Manager)
 	}
+
 	if o.Allow == nil {
 		o.Allow = Consent(dir, false)
 	}
+
 	o.Platforms, o.Lock = h.Platforms(), lockOf(deployment.In(dir, name))
 	o.Programs = Programs(o.Progress)
 	o.Committed = server.Committed()
@@ -101,23 +110,27 @@ func (h *Host) OpenRemote(dir, name string, o remote.Options) (*remote.Applicati
 	o.Serve = ServeWord
 	o.CommandLine = appdir.SelectorOf(dir,
 		name).Command
+
 	if e.Manager.IsPod() {
 		if o, err = h.withPod(o, e); err != nil {
 			return nil, err
 		}
 	}
+
 	if e.OneServer() {
 		o.StandIn, err = h.unpreparedPlanner(dir, e)
 		if err != nil {
 			return nil, err
 		}
 	}
+
 	if e.Manager.InCloud() {
 		o.Machine, err = h.CloudServer(dir, name)
 		if err != nil {
 			return nil, err
 		}
 	}
+
 	return remote.Open(e, o)
 }
 
@@ -129,10 +142,12 @@ func (h *Host) Connect(
 	if UsesLogin(reference) {
 		return connectLogin(reference, far.Allow)
 	}
+
 	r, err := h.remoteOf(reference, far)
 	if err != nil {
 		return d, nil, err
 	}
+
 	if r != nil {
 		d.Source, d.Environment = deployment.SplitReference(reference)
 		d.Client = r.Client()
@@ -140,26 +155,32 @@ func (h *Host) Connect(
 		d.Remote = r
 		return d.withProject(), r.Close, nil
 	}
+
 	g, err := h.LocalGateway(reference)
 	if err != nil {
 		return d, nil, err
 	}
+
 	if adjust != nil {
 		adjust(g)
 	}
+
 	d.Source, d.Environment = deployment.SplitReference(g.Reference)
 	if f, err := g.Options.Host().Identify(g.Reference); err == nil && !g.Folder { // requests say what is wrong
 		d.Name = f.Name
 		d.Source = f.Source
 		d.Environment = f.Environment
 	}
+
 	d.Client, disconnect = g.Connect()
+
 	dir := d.Source
 	name := d.Environment
 	if name != "" {
 		check := func(ctx context.Context) error { return h.checkPreviousServer(ctx, dir, name) }
 		d.Transport = doubtingAbsence(d.Transport, check)
 	}
+
 	return d.withProject(), disconnect, nil
 }
 
@@ -168,6 +189,7 @@ func (h *Host) ConnectCommand(reference string) (Deployed, error) {
 	if d, known := h.known[reference]; known {
 		return d, nil
 	}
+
 	d, disconnect, err := h.Connect(reference, remote.Options{Progress: h.Progress}, nil)
 	if err == nil {
 		if h.known == nil {
@@ -175,6 +197,7 @@ func (h *Host) ConnectCommand(reference string) (Deployed, error) {
 		}
 		h.known[reference], h.closers = d, append(h.closers, disconnect)
 	}
+
 	return d, err
 }
 
@@ -182,10 +205,12 @@ func (h *Host) ConnectCommand(reference string) (Deployed, error) {
 // the files for that time, and with admit access to the hosts.
 func (h *Host) ConnectFiles(cmd *cobra.Command, s cli.Streams, dir, environment string) (Deployed, error) {
 	ctx := cmd.Context()
+
 	d, err := h.ConnectCommand(deployment.In(dir, environment))
 	if err != nil || d.Remote == nil {
 		return d, err
 	}
+
 	asksHosts := slices.Contains([]string{"orphans", "clean", "doctor", "down", "destroy"}, cmd.Name()) ||
 		(cmd.HasParent() && cmd.Parent().Name() == "volume")
 	takeBack, err := d.Remote.Lend(ctx, asksHosts)
@@ -197,9 +222,11 @@ func (h *Host) ConnectFiles(cmd *cobra.Command, s cli.Streams, dir, environment 
 			return nil
 		})
 	}
+
 	if err != nil {
 		err = i18n.Errorf("check %s from %s: %w", environment, ManagerHost(dir, environment), err)
 	}
+
 	return d, err
 }
 
@@ -269,9 +296,11 @@ func (h *Host) DeployedAs(root, what string) string {
 	if project == what {
 		return what
 	}
+
 	if _, err := h.At(root).Find(what); err == nil {
 		return what
 	}
+
 	return project
 }
 
@@ -279,10 +308,12 @@ func (h *Host) DeployedAs(root, what string) string {
 func (h *Host) AskGateway(ctx context.Context, dir, environment string, requests func(*client.Client) error) error {
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
+
 	c, err := h.ConnectLocal(ctx, deployment.In(dir, environment))
 	if err != nil {
 		return err
 	}
+
 	return requests(c)
 }
 
@@ -294,5 +325,6 @@ func (h *Host) StatusIn(ctx context.Context, dir, name string) (api.Status, erro
 		return api.Status{}, err
 	}
 	defer disconnect()
+
 	return d.Status(ctx)
 }

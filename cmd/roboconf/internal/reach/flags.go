@@ -23,31 +23,39 @@ import (
 func InEnvironments(s cli.Streams, commands ...*cobra.Command) {
 	for _, cmd := range commands {
 		InEnvironments(s, cmd.Commands()...)
+
 		if cmd.RunE == nil {
 			continue
 		}
+
 		at := ""
 		run := cmd.RunE
 		cmd.Flags().StringVar(&at, "at", "", "the environment of the application, see roboconf push")
 		appdir.CompleteEnvironments(cmd, "at")
+
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
 			if err := refuseEmpty(cmd, args); err != nil {
 				return err
 			}
+
 			named := SiteFlag(cmd)
 			what := cmp.Or(appdir.Named(args), appdir.Current())
 			if named != nil {
 				what = cmp.Or(named.Value.String(), appdir.Current())
 			}
+
 			if at != "" {
 				what = deployment.In(what, at)
 			}
+
 			if _, environment := deployment.SplitReference(what); environment == "" {
 				return run(cmd, args)
 			}
+
 			if named != nil {
 				return errors.Join(named.Value.Set(what), run(cmd, args))
 			}
+
 			return run(cmd, append([]string{what}, args[min(1, len(args)):]...))
 		}
 	}
@@ -69,6 +77,7 @@ func refuseEmpty(cmd *cobra.Command, args []string) error {
 	case slices.ContainsFunc(args, blank) && (cmd.Name() != "do" || args[0] != "describe"):
 		return i18n.Errorf("an argument is empty: give it a value, or leave it out")
 	}
+
 	return nil
 }
 
@@ -94,6 +103,7 @@ func (h *Host) AcceptSite(commands ...*cobra.Command) {
 // arguments, named reports whether they begin with the application; otherwise "" is put there.
 func (h *Host) PrependApplication(cmd *cobra.Command, named func(args []string) bool) {
 	cmd.Annotations = map[string]string{siteIsArgument: "true"}
+
 	application := cmd.Flags().String("site", "", "the application, in place of the first argument")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -112,9 +122,11 @@ func (h *Host) PrependApplication(cmd *cobra.Command, named func(args []string) 
 		case !given && named != nil:
 			args = append([]string{""}, args...)
 		}
+
 		if len(args) > 0 {
 			args[0] = appdir.ModelOf(args[0])
 		}
+
 		return run(cmd, args)
 	}
 }
@@ -150,10 +162,12 @@ func (h *Host) ConnectHost(cmd *cobra.Command, s cli.Streams) (*client.Client, e
 	if at == "" {
 		return h.ConnectLocal(cmd.Context(), "")
 	}
+
 	dir := cmp.Or(SiteFlag(cmd).Value.String(), appdir.Current())
 	if _, err := environment.Open(dir, at); err != nil && !UsesLogin(deployment.In(dir, at)) {
 		return nil, err
 	}
+
 	d, err := h.ConnectFiles(cmd, s, dir, at)
 	return d.Client, err
 }

@@ -24,10 +24,12 @@ func lastServer(dir string, e environment.Environment) (remote.LastServer, error
 	if err != nil {
 		return "", err
 	}
+
 	last := remote.LastServerOf(filepath.Dir(root), dir, e.Name)
 	if err := last.Check(e); err != nil || !e.OneServer() {
 		return "", err
 	}
+
 	return last, nil
 }
 
@@ -46,10 +48,12 @@ func doubtingAbsence(next client.Transport, check func(context.Context) error) c
 				return take(text)
 			})
 		}
+
 		err := next(ctx, request, take)
 		if _, removes := request.Parameters.(*api.RemovalRequest); removes && errors.Is(err, api.ErrNoDeployment) {
 			return cmp.Or(check(ctx), err)
 		}
+
 		return err
 	}
 }
@@ -61,7 +65,9 @@ func (h *Host) checkPreviousServer(ctx context.Context, dir, name string) error 
 	const maxHosts, timeout = 8, 10 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	e, _ := environment.Open(dir, name) // without files, it has no possible servers
+
 	possible := e.PossibleServers()
 	found := make([]string, maxHosts)
 	app := sync.OnceValue(func() string { return remote.NameOf(dir) })
@@ -77,9 +83,12 @@ func (h *Host) checkPreviousServer(ctx context.Context, dir, name string) error 
 			}
 		})
 	}
+
 	all.Wait()
+
 	if server := cmp.Or(found...); server != "" {
 		return remote.LineRemoved(name, server)
 	}
+
 	return nil
 }

@@ -17,6 +17,7 @@ func TestOnlyAbsenceIsDoubted(t *testing.T) {
 			}
 			return absent
 		}
+
 		c := &client.Client{Transport: doubtingAbsence(gateway, func(context.Context) error { return api.ErrRefused })}
 		_, planned := client.Get(t.Context(), c, api.GetPlan, api.PlanQuery{})
 		_, removed := c.Remove(t.Context(), api.RemovalRequest{}, nil)

@@ -56,16 +56,23 @@ func (h *Host) Program(root string) (server.Program, error) {
 	if err != nil {
 		return server.Program{}, i18n.Errorf("find the agent program: %w", err)
 	}
+
 	copies := ""
 	if home, err := os.UserHomeDir(); err == nil {
 		copies = remote.Copies(home)
 	}
+
 	return server.Program{
-		Version: h.Version, Manage: []string{self, ManageWord}, Copies: copies,
+		Version: h.Version,
+		Manage:  []string{self, ManageWord},
+		Copies:  copies,
 		Options: deployment.Options{
-			Root: root, Platforms: h.Platforms(), Brokers: h.Brokers(self, BrokerWord),
+			Root:      root,
+			Platforms: h.Platforms(),
+			Brokers:   h.Brokers(self, BrokerWord),
 			Agent:     []string{self, AgentWord},
-			Durations: player.Durations, Secret: OwnSecret,
+			Durations: player.Durations,
+			Secret:    OwnSecret,
 		},
 	}, nil
 }

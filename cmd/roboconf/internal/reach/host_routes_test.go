@@ -26,6 +26,7 @@ func TestSecretsOfListedEnvironment(t *testing.T) {
 	if err != nil || len(p.Needs) != 1 || !strings.Contains(p.Needs[0].Fix.String(), "push --to staging") {
 		t.Errorf("%+v, %v", p, err)
 	}
+
 	p, err = client.Get(t.Context(), c, api.GetPreflight, api.PreflightQuery{Named: true})
 	if err != nil || len(p.Needs) != 1 || !strings.Contains(p.Needs[0].Problem.String(), "scp.keyfile") {
 		t.Errorf("%+v, %v", p, err)
@@ -39,12 +40,15 @@ func TestTargetsOfAnotherHostNeedPermission(t *testing.T) {
 		_, err := client.Get(t.Context(), c, api.GetPreflight, api.PreflightQuery{Named: true})
 		return errors.Is(err, api.ErrUntrusted) && api.Arg(err, "environment") == "staging"
 	}
+
 	if !isRefused() {
 		t.Error("it needs no permission")
 	}
+
 	if p, err := client.Get(t.Context(), c, api.PostTrust, api.None{}); err != nil || len(p.Uses) != 1 || isRefused() {
 		t.Errorf("the permission %+v does not count: %v", p, err)
 	}
+
 	if err := client.Post(t.Context(), c, api.PostTrustRemoval, api.None{}); err != nil || !isRefused() {
 		t.Errorf("the permission stays: %v", err)
 	}
@@ -55,14 +59,17 @@ func TestPlanNamesMissingSecrets(t *testing.T) {
 	if p, err := client.Get(t.Context(), c, api.GetPlan, api.PlanQuery{}); !slices.Equal(p.Missing, []string{"key"}) {
 		t.Errorf("missing are %q: %v", p.Missing, err)
 	}
+
 	const value = "not \xff UTF-8"
 	shared := reach.Secrets{Client: c}.Shared()
 	if err := shared.Ask(t.Context(), cli.Streams{In: strings.NewReader(value)}, "key"); err != nil {
 		t.Fatal(err)
 	}
+
 	if stored, err := reach.OwnSecret("key"); stored != value {
 		t.Errorf("stored is %q: %v", stored, err)
 	}
+
 	if p, err := client.Get(t.Context(), c, api.GetPlan, api.PlanQuery{}); err != nil || len(p.Missing) > 0 {
 		t.Errorf("missing are %q: %v", p.Missing, err)
 	}

@@ -27,6 +27,7 @@ func NamedBy(reference string) (n remote.Named) {
 	} else if what != "." {
 		n.Name = what
 	}
+
 	return n
 }
 
@@ -40,23 +41,29 @@ func UsesLogin(reference string) bool {
 func connectLogin(reference string, allow remote.Consent) (d Deployed, disconnect func() error, err error) {
 	n := NamedBy(reference)
 	n.Lock = lockOf(deployment.In(n.Dir, n.Environment))
+
 	l, err := Logins.Find(n)
 	if err == nil {
 		d.Manager, err = remote.OpenManager(l, n)
 	}
+
 	if err != nil {
 		return d, nil, err
 	}
+
 	d.Manager.Allow = allow
 	if allow == nil {
 		d.Manager.Allow = Consent(n.Dir, false)
 	}
+
 	d.Client = d.Manager.Client()
 	d.Source = cmp.Or(n.Dir, n.Name, ".")
 	d.Environment = n.Environment
+
 	if n.Dir != "" {
 		d = d.withProject()
 	}
+
 	return d, d.Manager.Close, nil
 }
 
@@ -66,10 +73,12 @@ func (h *Host) findByLogin(ctx context.Context, reference string) (Deployed, err
 	if err != nil {
 		return Deployed{}, err
 	}
+
 	found, err := d.Manager.Find(ctx)
 	if err != nil {
 		return Deployed{}, err
 	}
+
 	d.Name = found.Name
 	d.Source = cmp.Or(found.Dir, found.Name)
 	return d, nil
@@ -86,8 +95,10 @@ func ManagerHost(dir, name string) string {
 	if l, _ := Logins.Find(NamedBy(deployment.In(dir, name))); l.Address != "" { // connect reports errors
 		return l.Address
 	}
+
 	if e, err := environment.Open(dir, name); err == nil && e.Manager != (environment.Host{}) {
 		return e.Manager.String()
 	}
+
 	return ""
 }

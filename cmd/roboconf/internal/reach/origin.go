@@ -17,11 +17,15 @@ func (d Deployed) withProject() Deployed {
 	if err != nil || d.Client == nil || appdir.CheckFolder(d.Source) != nil {
 		return d
 	}
+
 	model := trust.Folder(d.Source)
 	d.Project = &origin.Project{
-		Dir: deployment.ProjectOf(model), Model: model, LockFile: template.LockFile,
-		Store: strings.TrimSuffix(deployment.LockPath(root, model, d.Environment), ".json") + ".sources",
+		Dir:      deployment.ProjectOf(model),
+		Model:    model,
+		LockFile: template.LockFile,
+		Store:    strings.TrimSuffix(deployment.LockPath(root, model, d.Environment), ".json") + ".sources",
 	}
+
 	d.Transport = d.Project.Wrap(d.Transport)
 	return d
 }

@@ -28,21 +28,28 @@ func PodOf(dir string, e environment.Environment) (*managerpod.Pod, error) {
 			}
 		}
 	}
+
 	root, err := deployment.Root(os.Getenv)
 	if err == nil {
 		err = deployment.CheckKubeconfigs(root, deployment.In(dir, e.Name), e.Target)
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	api, err := kubeapi.Connect(properties)
 	if err != nil {
 		return nil, err
 	}
+
 	app := remote.NameOf(dir)
 	return managerpod.Open(api, kubernetes.New(), managerpod.Options{
-		Domain: deployment.ClusterDomain(app, e.Name), App: app, Environment: e.Name, Target: properties,
-		Listen: e.Web.Listen,
+		Domain:      deployment.ClusterDomain(app, e.Name),
+		App:         app,
+		Environment: e.Name,
+		Target:      properties,
+		Listen:      e.Web.Listen,
 	})
 }
 
@@ -52,15 +59,18 @@ func (h *Host) withPod(o remote.Options, e environment.Environment) (remote.Opti
 	if err != nil {
 		return o, err
 	}
+
 	g, err := h.LocalGateway(deployment.In(o.Dir, e.Name))
 	if err != nil {
 		return o, err
 	}
+
 	engine := func() cluster.Engine { return pod.StandIn(kubernetes.New()) }
 	g.Options.Platforms = append(platform.Registry{cluster.Platform(kubernetes.Name, "", engine)}, h.Platforms()...)
 	g.Folder = true
 	o.Pod = pod
 	o.StandIn = g.Connect
+
 	return o, nil
 }
 
@@ -70,14 +80,17 @@ func (h *Host) ConnectPlanner(ctx context.Context, dir, name string) (*client.Cl
 	if reference := deployment.In(dir, name); err != nil || !e.Manager.IsPod() || UsesLogin(reference) {
 		return h.ConnectLocal(ctx, reference)
 	}
+
 	o, err := h.withPod(remote.Options{Dir: dir}, e)
 	if err != nil {
 		return nil, err
 	}
+
 	c, disconnect := o.StandIn()
 	context.AfterFunc(ctx, func() {
 		_ = disconnect() // it has no manager
 		o.Pod.Close()
 	})
+
 	return c, nil
 }

@@ -20,11 +20,13 @@ func (h *Host) Prices(dir string, s *weak.Subject, r *weak.Report) (list []weak.
 	if r.Environment != "" {
 		return []weak.Price{h.price(dir, r.Environment, s.App, r.Capacities)}
 	}
+
 	for _, name := range environment.List(dir) {
 		if p := h.price(dir, name, s.App, r.Capacities); p.Currency != "" {
 			list = append(list, p)
 		}
 	}
+
 	return list
 }
 
@@ -38,10 +40,12 @@ func (h *Host) price(dir, name string, app *model.Application, scales []weak.Cap
 	default:
 		bill, maximum = h.machineBills(dir, e, app, slices.Clone(scales))
 	}
+
 	p := weak.Price{Environment: name, Month: bill.Month, Most: max(bill.Month, maximum.Month)}
 	p.Currency = bill.Currency
 	p.Date = bill.Date
 	p.Unknown = bill.Unknown
+
 	return p
 }
 
@@ -53,13 +57,16 @@ func (h *Host) machineBills(
 	if _, missing := os.Stat(dir + "/" + price.Folder); err != nil || missing != nil {
 		return bill, maximum
 	}
+
 	provider := p.Open(platform.Deployment{Target: e.Target})
 	defer provider.Close()
+
 	targets, _ := template.Targets(os.DirFS(dir), app.Graph)
 	for m := range platform.ModelMachines(&template.Template{App: app, Targets: targets}) {
 		table, parts := h.partsOf(dir, provider.Properties(m, nil), false)
 		bill.Add(table, parts)
 		maximum.Add(table, parts)
+
 		for _, i := range model.Walk([]*model.Instance{model.Find(app.Instances, m.Path)}) {
 			for k := range scales { // a scale copies the first machine of its component
 				for c := &scales[k]; c.Component == i.Component && c.Declared < c.Reached; c.Declared++ {
@@ -68,6 +75,7 @@ func (h *Host) machineBills(
 			}
 		}
 	}
+
 	return bill, maximum
 }
 
@@ -77,17 +85,21 @@ func (h *Host) partsOf(dir string, machine map[string]string, oneServer bool) (p
 	if !kind.IsCloud() {
 		return price.Table{}, nil
 	}
+
 	handler := h.NewHandler(kind.Name)
 	if open, ok := handler.(interface{ Close() }); ok {
 		defer open.Close()
 	}
+
 	table, err := price.Read(os.DirFS(dir), kind.Name)
 	priced, ok := handler.(target.Priced)
 	if err != nil || !ok {
 		return price.Table{}, nil
 	}
+
 	if oneServer {
 		machine = target.ServerMachine(handler, machine)
 	}
+
 	return table, priced.Parts(machine)
 }

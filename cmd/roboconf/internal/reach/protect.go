@@ -44,11 +44,14 @@ func AnswerQuestions(cmd *cobra.Command, s cli.Streams, c *client.Client) {
 	terminal := cli.TerminalOf(s.In)
 	c.Caller.Confirmed, _ = cmd.Flags().GetString("confirm") // the commands that call this have the flag
 	c.Caller.Interactive = terminal != nil
+
 	c.Confirm = func(ctx context.Context, question error) (string, error) {
 		environment := api.Arg(question, "environment")
+
 		if terminal == nil {
 			return "", i18n.Errorf("%w; if that is right, add --confirm %s", question, shellword.Join(environment))
 		}
+
 		count, _ := strconv.Atoi(api.Arg(question, "stepCount")) // older managers do not send it
 		for n, line := range slices.Collect(strings.Lines(s.Text(api.ArgText(question, "steps")))) {
 			if n > 0 && n <= count { // the steps follow a heading
@@ -56,6 +59,7 @@ func AnswerQuestions(cmd *cobra.Command, s cli.Streams, c *client.Client) {
 			}
 			s.Notify("%s", strings.TrimSuffix(line, "\n"))
 		}
+
 		const text i18n.Text = "This will %s in %s. To do it, type %[2]s: "
 		fmt.Fprint(s.Err, s.Clean(s.Text(text, api.ArgText(question, "action"), environment)))
 		return cli.ReadLine(ctx, terminal, nil)

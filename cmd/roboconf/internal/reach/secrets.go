@@ -27,13 +27,16 @@ type Secrets struct {
 // deployed.
 func (h *Host) SecretsOf(cmd *cobra.Command, s cli.Streams, dir, at string) (Secrets, error) {
 	dir = appdir.ModelOf(dir)
+
 	if at == "" {
 		c, err := h.ConnectLocal(cmd.Context(), dir)
 		return Secrets{Client: c}, err
 	}
+
 	if _, err := environment.Open(dir, at); err != nil && !UsesLogin(deployment.In(dir, at)) {
 		return Secrets{}, err
 	}
+
 	d, err := h.ConnectFiles(cmd, s, dir, at)
 	return Secrets{Client: d.Client}, err
 }
@@ -82,6 +85,7 @@ func OwnersOfSecret(dir, name string) []string {
 	if err != nil || failed != nil {
 		return nil
 	}
+
 	return slices.DeleteFunc(append([]string{""}, environment.List(owner.Source)...), func(at string) bool {
 		owner.Environment = at
 		return !owner.Secrets().Own.Has(name)

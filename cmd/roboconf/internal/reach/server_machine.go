@@ -17,13 +17,20 @@ func (h *Host) CloudServer(dir, name string) (oneserver.Server, error) {
 	if err != nil {
 		return oneserver.Server{}, err
 	}
+
 	owner, err := deployment.OwnerOf(root, dir, name)
 	if err != nil {
 		return oneserver.Server{}, err
 	}
+
 	return oneserver.Server{
-		Dir: dir, App: remote.NameOf(dir), Environment: name, Keys: filepath.Join(filepath.Dir(root), "server-keys"),
-		Secrets: owner.Secrets().Value, Run: oneserver.RunOverSSH, OwnKeys: sshtarget.OwnKeys,
+		Dir:         dir,
+		App:         remote.NameOf(dir),
+		Environment: name,
+		Keys:        filepath.Join(filepath.Dir(root), "server-keys"),
+		Secrets:     owner.Secrets().Value,
+		Run:         oneserver.RunOverSSH,
+		OwnKeys:     sshtarget.OwnKeys,
 		Open: func(handler string) target.Handler {
 			cloud, _ := h.NewHandler(handler).(target.Handler)
 			return cloud

@@ -16,11 +16,13 @@ func Consent(dir string, allowAll bool) func([]trust.Use) error {
 		if err != nil || allowAll {
 			return err
 		}
+
 		folder := trust.Folder(dir)
 		missing, err := store.Missing(folder, uses)
 		if err != nil || len(missing) == 0 {
 			return err
 		}
+
 		return i18n.Errorf("%w; allow that with roboconf up --trust, or roboconf trust add",
 			&trust.Needed{Folder: folder, Uses: missing})
 	}
@@ -32,6 +34,7 @@ func lockOf(reference string) string {
 	if err != nil { // then nothing was built
 		return ""
 	}
+
 	dir, name := deployment.SplitReference(reference)
 	return deployment.LockPath(root, dir, name)
 }

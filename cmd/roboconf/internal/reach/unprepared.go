@@ -16,10 +16,12 @@ func (h *Host) unpreparedPlanner(
 	if err != nil {
 		return nil, err
 	}
+
 	address := e.Manager.Name()
 	if e.Manager.InCloud() {
 		address = ""
 	}
+
 	g.Options.Platforms = append(platform.Registry{container.Unprepared(address)}, h.Platforms()...)
 	g.Folder = true
 	return g.Connect, nil

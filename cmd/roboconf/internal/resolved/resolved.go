@@ -39,15 +39,19 @@ func Of(app *model.Application) Model {
 	for _, c := range app.Graph.Components() {
 		v.Components[c.Name] = component(app.Graph, app.Graph.Component(c.Name))
 	}
+
 	for _, f := range app.Graph.Facets() {
 		v.Facets = append(v.Facets, f.Name)
 	}
+
 	slices.Sort(v.Facets)
 	v.Facets = slices.Compact(v.Facets)
+
 	for path, i := range model.Walk(app.Instances) {
 		exports := model.ResolvedExports(app.Graph, path, i, "", model.FinderOf(app.Instances))
 		v.Instances[path] = Instance{i.Component, values(exports)}
 	}
+
 	return v
 }
 
@@ -59,16 +63,21 @@ func component(g *model.Graph, c *model.Component) Component {
 		Children:  []string{},
 		Facets:    []string{},
 	}
+
 	for _, i := range g.Imports(c) {
 		v.Imports = append(v.Imports, Import{i.Full(), i.Optional, i.External})
 	}
+
 	slices.SortStableFunc(v.Imports, func(a, b Import) int { return cmp.Compare(a.Name, b.Name) })
+
 	for _, child := range g.Children(c) {
 		v.Children = append(v.Children, child.Name)
 	}
+
 	for _, f := range g.FacetsOf(c) {
 		v.Facets = append(v.Facets, f.Name)
 	}
+
 	return v
 }
 
@@ -80,5 +89,6 @@ func values(vars []model.Variable) map[string]*string {
 			out[v.Name] = &v.Value.Text
 		}
 	}
+
 	return out
 }

@@ -30,8 +30,10 @@ func (s *Session) TakeTurns(file string) {
 // paused.
 func (s *Session) Yields() i18n.Text {
 	c := &s.claim
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.held == nil && c.file != "" {
 		var err error
 		c.held, err = filelock.Open(c.file)
@@ -39,9 +41,11 @@ func (s *Session) Yields() i18n.Text {
 			return i18n.Textf("another roboconf (process %s) brings the saves into this lab", filelock.Holder(c.file))
 		}
 	}
+
 	if c.held != nil && s.paused.Load() {
 		_ = c.held.Close() // nothing is lost
 		c.held = nil
 	}
+
 	return ""
 }

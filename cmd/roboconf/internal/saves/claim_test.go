@@ -13,11 +13,13 @@ func TestOneSessionFollowsALab(t *testing.T) {
 	if first.Yields() != "" {
 		t.Fatal("the first session yields")
 	}
+
 	second.TakeTurns(file)
 	second.write("package.json", "{}")
 	if s := second.next(); s.Rebuild || s.Note == "" || s.Note != second.Yields() {
 		t.Errorf("beside another session: %+v", s)
 	}
+
 	first.Pause(true)
 	second.write("app.js", "1")
 	if s := second.next(); !s.Rebuild || first.Yields() == "" {

@@ -39,20 +39,25 @@ func startCompiler(ctx context.Context, lab Lab, component string, stage dockerf
 	ctx, c.cancel = context.WithCancel(ctx)
 	go func() {
 		defer close(c.ready)
+
 		scratch, err := lab.OpenStage(ctx, component, stage.Stage)
 		if err != nil {
 			return
 		}
+
 		c.scratch = scratch
+
 		// A folder must only have source, which is copied like all other. go build touches an unchanged program too.
 		script := fmt.Sprintf(`tar --help >/dev/null 2>&1 && begun=$(mktemp) && (%s
 ) >&2 && for f in %s; do
 if [ -f "$f" ]; then echo "$f"; elif [ -n "$(find "$f" -type f -newer "$begun")" ]; then exit 1; fi
 done`, stage.Command, shellword.Join(slices.Sorted(maps.Keys(stage.Outputs))...))
+
 		if out, err := scratch.Run(ctx, script, nil); err == nil {
 			c.programs = lines(string(out))
 		}
 	}()
+
 	return c
 }
 
@@ -71,23 +76,28 @@ func (c *compiler) close() {
 // run returns the programs after the changes up to a save.
 func (c *compiler) run(ctx context.Context, save int, changes []change) ([]patch.File, error) {
 	<-c.ready
+
 	if len(c.programs) == 0 {
 		return nil, errNoCompiler
 	}
+
 	input, replaced, err := pack(changes)
 	if len(replaced) == 0 || err != nil {
 		return c.results, cmp.Or(err, c.failure)
 	}
+
 	script := fmt.Sprintf("rm -rf %s && tar -xmf - -C / && cat >/dev/null && (%s\n) >&2 && tar -chf - %s",
 		shellword.Join(replaced...), c.Command, shellword.Join(c.programs...))
 	if len(script) > longestScript {
 		return nil, errNoCompiler
 	}
+
 	var out []byte
 	out, c.failure = c.scratch.Run(ctx, script, input)
 	if c.failure == nil {
 		c.results, c.failure = c.unpack(out)
 	}
+
 	c.has = save
 	return c.results, c.failure
 }
@@ -99,6 +109,7 @@ const longestScript = 120 << 10
 func pack(changes []change) (archive []byte, paths []string, err error) {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
+
 	// The tar of BusyBox refuses an empty archive.
 	err = w.WriteHeader(&tar.Header{Name: "tmp", Typeflag: tar.TypeDir, Mode: 0o1777})
 	for _, c := range changes {
@@ -106,19 +117,23 @@ func pack(changes []change) (archive []byte, paths []string, err error) {
 			f := c.as(p)
 			h := &tar.Header{Name: f.Path[1:], Typeflag: tar.TypeSymlink, Mode: int64(f.Mode), Linkname: f.Target}
 			paths = append(paths, f.Path)
+
 			if f.Kind == patch.Removed || err != nil {
 				continue
 			}
+
 			if f.Kind == patch.Regular {
 				f.Content, err = os.ReadFile(f.Source)
 				h.Typeflag = tar.TypeReg
 				h.Size = int64(len(f.Content))
 			}
+
 			if err = cmp.Or(err, w.WriteHeader(h)); err == nil {
 				_, err = w.Write(f.Content)
 			}
 		}
 	}
+
 	err = cmp.Or(err, w.Close())
 	return out.Bytes(), paths, err
 }
@@ -130,13 +145,16 @@ func (c *compiler) unpack(archive []byte) (files []patch.File, err error) {
 		if err != nil {
 			return nil, err
 		}
+
 		p := c.Outputs[name]
 		f := patch.File{Path: p.Path, Owner: p.Owner, Mode: cmp.Or(p.Mode, h.FileInfo().Mode().Perm())}
 		f.Content = make([]byte, h.Size)
 		if _, err := io.ReadFull(r, f.Content); err != nil {
 			return nil, err
 		}
+
 		files = append(files, f)
 	}
+
 	return files, nil
 }

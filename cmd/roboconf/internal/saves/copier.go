@@ -68,12 +68,14 @@ func (c *copier) begin(ctx context.Context, routes []*route.Route) {
 			m.has = 0
 		}
 	}
+
 	before := c.compilers
 	c.compilers = map[string]*compiler{}
 	for _, r := range routes {
 		if r.Flow == nil || c.compilers[r.Image] != nil {
 			continue
 		}
+
 		if kept := before[r.Image]; kept != nil && kept.has == 0 {
 			c.compilers[r.Image] = kept
 			delete(before, r.Image)
@@ -81,6 +83,7 @@ func (c *copier) begin(ctx context.Context, routes []*route.Route) {
 			c.compilers[r.Image] = startCompiler(ctx, c.lab, r.Component, stage)
 		}
 	}
+
 	for _, old := range before {
 		old.close()
 	}
@@ -108,13 +111,16 @@ func (c *copier) refresh(ctx context.Context) error {
 	if !c.stale.Swap(false) && len(c.machines) > 0 && !slices.ContainsFunc(c.machines, unknown) {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
+
 	list, changing, err := c.lab.Machines(ctx)
 	if err != nil {
 		c.stale.Store(true)
 		return err
 	}
+
 	before := c.machines
 	c.machines = nil
 	c.changing = changing
@@ -127,13 +133,16 @@ func (c *copier) refresh(ctx context.Context) error {
 		m.Machine = found
 		c.machines = append(c.machines, m)
 	}
+
 	each(before, (*machine).close)
+
 	each(c.machines, func(m *machine) {
 		if unknown(m) {
 			m.close()
 			m.conn, m.err = c.lab.Open(ctx, m.Container)
 		}
 	})
+
 	return nil
 }
 
@@ -142,7 +151,9 @@ func (c *copier) refreshFor(ctx context.Context, r *round) error {
 	if err := c.refresh(ctx); err != nil || !slices.ContainsFunc(c.machines, r.migrates) {
 		return err
 	}
+
 	defer r.announce("the migration waits for the end of the rollout")()
+
 	for tick := time.Tick(gathered); ; <-tick {
 		c.stale.Store(true)
 		if err := cmp.Or(c.refresh(ctx), ctx.Err()); err != nil || !c.changing {
@@ -166,23 +177,28 @@ func (r *round) migrates(m *machine) bool {
 // play does the least that makes the saves of a round visible.
 func (c *copier) play(ctx context.Context, r *round) {
 	asked := len(r.Files) > 0 || r.migrate
+
 	if r.needsBuild() {
 		r.Rebuild = asked
 		return
 	}
+
 	if err := c.refreshFor(ctx, r); err != nil {
 		if asked {
 			r.Problems = append(r.Problems, i18n.FromError(err))
 		}
 		return
 	}
+
 	c.findPrograms(ctx, r.routes)
 	c.handled = r.last
+
 	tasks := c.tasks(r)
 	if r.Rebuild ||
 		(!asked && !slices.ContainsFunc(tasks, func(t *task) bool { return t.machine.has == 0 || t.machine.owed })) {
 		return // a save that has failed is tried again with the next one
 	}
+
 	tasks = slices.DeleteFunc(tasks, func(t *task) bool { return !c.compile(ctx, r, t) })
 	if !r.Rebuild {
 		c.run(ctx, r, tasks)
@@ -192,6 +208,7 @@ func (c *copier) play(ctx context.Context, r *round) {
 // run copies, then migrates, then restarts.
 func (c *copier) run(ctx context.Context, r *round, tasks []*task) {
 	each(c.machines, func(m *machine) { m.copy(ctx, r.last, tasks) })
+
 	for _, t := range tasks { // in turn, because they may share a database
 		if t.Job && t.err == nil && (t.restarts || r.migrate) {
 			ended := r.announce(i18n.Textf("saves wait for the job %s", t.Path))
@@ -199,10 +216,13 @@ func (c *copier) run(ctx context.Context, r *round, tasks []*task) {
 			ended()
 		}
 	}
+
 	c.restart(ctx, r, slices.DeleteFunc(slices.Clone(tasks), func(t *task) bool { return t.Job || !t.restarts }))
+
 	for _, t := range tasks {
 		t.report(&r.Save)
 	}
+
 	if len(r.Problems) == 0 {
 		r.Note = i18n.Join("; ", r.Note, migrationHint(r.Files, tasks), setupHint(tasks))
 	}
@@ -244,6 +264,7 @@ func (c *copier) tasks(r *round) (tasks []*task) {
 			}
 		}
 	}
+
 	return tasks
 }
 
@@ -252,7 +273,9 @@ func (c *copier) compile(ctx context.Context, r *round, t *task) bool {
 	if !slices.ContainsFunc(t.changes, func(c change) bool { return c.Compiled != nil && c.save > r.built }) {
 		return true
 	}
+
 	defer r.announce(i18n.Textf("compiling %s", t.Component))()
+
 	var err error
 	compiler := c.compilers[t.route.Image]
 	t.programs, err = compiler.run(ctx, r.last, r.since(cmp.Or(compiler.has, r.built), t.route))
@@ -266,6 +289,7 @@ func (c *copier) compile(ctx context.Context, r *round, t *task) bool {
 	} else if err != nil { // the builder can do what that container cannot
 		r.Rebuild = len(r.Files) > 0
 	}
+
 	return err == nil
 }
 
@@ -279,40 +303,50 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 	if len(tasks) == 0 {
 		return
 	}
+
 	balancers := func(call func(Container, context.Context) error) {
 		ctx, cancel := context.WithTimeout(ctx, answerLimit)
 		defer cancel()
+
 		var once sync.Once
 		each(c.machines, func(m *machine) {
 			if m.conn == nil {
 				return
 			}
+
 			if err := call(m.conn, ctx); err != nil {
 				_ = m.conn.Close() // that ends a hold too
 				once.Do(func() { r.Note = i18n.Textf("%s may not have held requests: %s", m.Path, err) })
 			}
 		})
 	}
+
 	balancers(Container.Hold)
+
 	each(tasks, func(t *task) {
 		var err error
 		t.outcome, err = t.machine.conn.Restart(ctx, t.Path)
 		t.err = cmp.Or(t.err, err)
 	})
+
 	balancers(Container.Release)
+
 	for _, t := range tasks {
 		if t.outcome.GaveUp {
 			r.Note = i18n.Textf("gave up on a request that %s did not answer in time; timeout.stop gives it longer",
 				t.Component)
 			break
 		}
+
 		if t.outcome.Killed {
 			r.Note = i18n.Textf("%s did not end in time and was killed; timeout.stop gives it longer", t.Component)
 		}
 	}
+
 	revived := slices.ContainsFunc(tasks, func(t *task) bool { return t.outcome.Revived || t.Failed || t.Starting })
 	settling, stop := context.WithCancel(ctx)
 	defer stop()
+
 	go func() { // the check of a program may wait at a breakpoint
 		defer stop()
 		for tick := time.Tick(time.Second); settling.Err() == nil; {
@@ -322,17 +356,21 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 			}
 		}
 	}()
+
 	each(tasks, func(t *task) {
 		if t.err != nil || t.outcome.Failed() || t.outcome.State == patch.Idle {
 			return
 		}
+
 		defer r.announce(i18n.Textf("%s was restarted, and is not ready yet", t.Path))()
+
 		t.outcome, t.err = t.machine.conn.Settled(settling, t.Path)
 		if t.err != nil && settling.Err() != nil {
 			t.outcome = patch.Outcome{State: patch.Unready, Cause: "did not answer before the next save"}
 			t.err = nil
 		}
 	})
+
 	if revived {
 		c.settle(settling, tasks)
 	}
@@ -348,5 +386,6 @@ func (c *copier) settle(ctx context.Context, tasks []*task) {
 			ready = append(ready, t.Path)
 		}
 	}
+
 	c.lab.Settle(ctx, ready)
 }

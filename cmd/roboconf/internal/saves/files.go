@@ -48,25 +48,31 @@ func (f *files) follow(ctx context.Context, routes []*route.Route) error {
 		}
 		f.of[component] = append(f.of[component], f.trees[key])
 	}
+
 	for _, r := range routes {
 		for _, file := range r.Files {
 			add(r.Component, route.Source{Dir: file}, true)
 		}
+
 		for _, s := range r.Sources {
 			add(r.Component, s, false)
 		}
 	}
+
 	return f.update(ctx, watch.Burst{All: true})
 }
 
 // update takes a burst as the next save.
 func (f *files) update(ctx context.Context, b watch.Burst) (err error) {
 	f.last++
+
 	for _, name := range b.Paths { // a folder that was replaced needs a new watch
 		delete(f.folders, name)
 	}
+
 	for again := true; again && ctx.Err() == nil; b = (watch.Burst{All: true}) {
 		begun := time.Now()
+
 		scanned := false
 		err = nil
 		for _, t := range f.trees { // the order does not matter
@@ -77,8 +83,10 @@ func (f *files) update(ctx context.Context, b watch.Burst) (err error) {
 			scanned = scanned || whole
 			err = errors.Join(err, failure)
 		}
+
 		again = scanned && f.watchFolders(time.Since(begun))
 	}
+
 	return err
 }
 
@@ -102,6 +110,7 @@ func (f *files) watchFolders(scan time.Duration) (more bool) {
 			}
 		}
 	}
+
 	f.polling = f.watch(list, max(minInterval, intervalFactor*scan))
 	return more
 }
@@ -115,12 +124,14 @@ func (f *files) since(save int, r *route.Route) (list []change) {
 				s, ok := t.files[name]
 				other, twice := found[t.path(name)]
 				found[t.path(name)] = change{
-					save: max(at, other.save), removed: !ok && (!twice || other.removed),
-					filled: other.filled || s.size > 0 || s.emptied,
+					save:    max(at, other.save),
+					removed: !ok && (!twice || other.removed),
+					filled:  other.filled || s.size > 0 || s.emptied,
 				}
 			}
 		}
 	}
+
 	for _, file := range slices.Sorted(maps.Keys(found)) {
 		c := found[file]
 		c.Effect = r.Of(file)
@@ -129,5 +140,6 @@ func (f *files) since(save int, r *route.Route) (list []change) {
 			list = append(list, c)
 		}
 	}
+
 	return list
 }

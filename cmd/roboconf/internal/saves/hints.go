@@ -15,9 +15,11 @@ func migrationHint(files []string, tasks []*task) i18n.Text {
 	if at < 0 || !slices.ContainsFunc(files, route.IsMigration) || slices.ContainsFunc(tasks, isJob) {
 		return ""
 	}
+
 	command := "COMMAND"
 	if tasks[at].route.Reloads == route.Django {
 		command = "python manage.py migrate"
 	}
+
 	return i18n.Textf("no job runs migrations, so use roboconf exec %s -- %s", path.Base(tasks[at].Path), command)
 }

@@ -9,11 +9,14 @@ import (
 func TestOnlyAnotherSaveOvertakesARound(t *testing.T) {
 	s := &Session{saved: make(chan struct{}, 1)}
 	s.Migrate()
+
 	r := s.next()
 	if r.overtaken() {
 		t.Error("the signal of the round itself counts as the next save")
 	}
+
 	s.pending.at = time.Now()
+
 	if !r.overtaken() {
 		t.Error("the next save is not noticed")
 	}

@@ -24,16 +24,19 @@ func (s *Session) FollowsSources() bool { return s.recipes.Load() }
 func (c *copier) findPrograms(ctx context.Context, routes []*route.Route) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
+
 	hasSource := func(i Instance) bool {
 		return slices.ContainsFunc(routes, func(r *route.Route) bool {
 			return isRecipe(r) &&
 				r.Component == i.Component
 		})
 	}
+
 	each(c.machines, func(m *machine) {
 		if m.conn == nil || !slices.ContainsFunc(m.Instances, hasSource) {
 			return
 		}
+
 		before := m.programs
 		m.programs, m.err = m.conn.Programs(ctx)
 		if m.err != nil {
@@ -62,6 +65,7 @@ func (c *copier) recipeTask(r *round, m *machine, i Instance, of *route.Route, w
 	case !wanted && m.has != 0 && (len(t.changes) == 0 || r.awaitsPlan(t.changes)):
 		return nil
 	}
+
 	for _, change := range t.changes {
 		for k, p := range change.Places {
 			change.Places[k] = dockerfile.ImageFile{
@@ -70,6 +74,7 @@ func (c *copier) recipeTask(r *round, m *machine, i Instance, of *route.Route, w
 			}
 		}
 	}
+
 	return t
 }
 

@@ -16,6 +16,7 @@ func Restore(ctx context.Context, lab Lab, containers []string) error {
 		return err
 	}
 	defer each(c.machines, (*machine).close)
+
 	var tasks []*task
 	for _, m := range c.machines {
 		for _, i := range m.Instances {
@@ -27,9 +28,12 @@ func Restore(ctx context.Context, lab Lab, containers []string) error {
 			tasks = append(tasks, &task{Instance: i, machine: m})
 		}
 	}
+
 	c.run(ctx, r, tasks)
+
 	if len(r.Problems) > 0 {
 		return i18n.Errorf("%s", r.Line())
 	}
+
 	return nil
 }

@@ -33,6 +33,7 @@ func TestRestoreWaitsForASlowStart(t *testing.T) {
 			time.Since(begun) < time.Minute {
 			t.Errorf("it ends after %s with %v", time.Since(begun), err)
 		}
+
 		time.Sleep(2 * time.Second) // the watch for a next save ends at its tick
 	})
 }

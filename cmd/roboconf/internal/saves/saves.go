@@ -56,15 +56,22 @@ type pending struct {
 // Start watches the files of some routes in a project until Close, paused. report is called from any goroutine.
 func Start(ctx context.Context, project string, routes []*route.Route, lab Lab, report func(present.Save)) *Session {
 	s := &Session{
-		project: project, report: report, changes: watch.NewChanges(), copier: copier{lab: lab},
-		saved: make(chan struct{}, 1), moved: make(chan struct{}, 1), begun: make(chan struct{}, 1),
+		project: project,
+		report:  report,
+		changes: watch.NewChanges(),
+		copier:  copier{lab: lab},
+		saved:   make(chan struct{}, 1),
+		moved:   make(chan struct{}, 1),
+		begun:   make(chan struct{}, 1),
 	}
+
 	s.ctx, s.cancel = context.WithCancel(ctx)
 	s.paused.Store(true)
 	s.files.watch = s.changes.Watch
 	s.follow(routes)
 	s.work.Go(s.watch)
 	s.work.Go(s.serve)
+
 	s.work.Go(func() {
 		select {
 		case <-s.begun:
@@ -72,6 +79,7 @@ func Start(ctx context.Context, project string, routes []*route.Route, lab Lab, 
 		case <-s.ctx.Done():
 		}
 	})
+
 	return s
 }
 
@@ -79,8 +87,10 @@ func Start(ctx context.Context, project string, routes []*route.Route, lab Lab, 
 func (s *Session) Close() {
 	s.cancel()
 	s.work.Wait()
+
 	s.turn.Lock()
 	defer s.turn.Unlock()
+
 	s.changes.Close()
 	s.copier.close()
 	s.Pause(true)
@@ -98,7 +108,9 @@ func (s *Session) Pause(paused bool) {
 	if s.paused.Swap(paused) == paused {
 		return
 	}
+
 	s.Yields() // takes the turn, or gives it up
+
 	if !paused {
 		signal(s.saved)
 	}
@@ -114,11 +126,14 @@ func (s *Session) Migrate() {
 func (s *Session) Building(routes []*route.Route) {
 	s.turn.Lock()
 	defer s.turn.Unlock()
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.ctx.Err() == nil {
 		s.follow(routes)
 	}
+
 	s.building = true
 	s.built = s.files.last
 	s.pending = pending{after: s.files.last}
@@ -128,15 +143,19 @@ func (s *Session) Building(routes []*route.Route) {
 func (s *Session) Built(routes []*route.Route) {
 	s.turn.Lock()
 	defer s.turn.Unlock()
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.building = false
+
 	if routes != nil && s.ctx.Err() == nil {
 		s.follow(routes)
 		s.notice(time.Now(), s.built)
 		signal(s.begun)
 		s.copier.begin(s.ctx, routes)
 	}
+
 	s.pending.inBuild = !s.pending.at.IsZero()
 	signal(s.moved)
 	signal(s.saved)
@@ -154,14 +173,17 @@ func (s *Session) reportOnce(failure error) {
 	if s.files.polling != "" {
 		notes[0] = i18n.Textf("some saves are noticed late: %s", s.files.polling)
 	}
+
 	if failure != nil && s.ctx.Err() == nil {
 		notes[1] = i18n.Textf("saves are not noticed: %s", failure)
 	}
+
 	for n, note := range notes {
 		if note != "" && note != s.notes[n] {
 			s.report(present.Save{Problems: []i18n.Text{note}})
 		}
 	}
+
 	s.notes = notes
 }
 
@@ -171,6 +193,7 @@ func (s *Session) watch() {
 		if !open {
 			return
 		}
+
 		s.mu.Lock()
 		s.reportOnce(s.files.update(s.ctx, b))
 		s.notice(b.At, s.files.last-1)
@@ -183,9 +206,11 @@ func (s *Session) notice(at time.Time, save int) {
 	if !slices.ContainsFunc(s.routes, func(r *route.Route) bool { return len(s.files.since(save, r)) > 0 }) {
 		return
 	}
+
 	if s.pending.at.IsZero() {
 		s.pending.at = at
 	}
+
 	signal(s.saved)
 }
 
@@ -208,13 +233,17 @@ func (s *Session) serve() {
 			later = nil
 		case <-s.saved:
 		}
+
 		s.turn.Lock()
+
 		if r := s.next(); r != nil {
 			s.copier.play(s.ctx, r)
+
 			if s.ctx.Err() == nil && r.Worth() {
 				r.Took = time.Since(r.At)
 				s.report(r.Save)
 			}
+
 			if s.copier.changing { // a rollout may end without an event
 				s.copier.stale.Store(true)
 				if later == nil {
@@ -222,6 +251,7 @@ func (s *Session) serve() {
 				}
 			}
 		}
+
 		s.turn.Unlock()
 	}
 }
@@ -241,10 +271,12 @@ func (s *Session) hasPending() bool {
 func (s *Session) next() *round {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	p := s.pending
 	if s.building || (!s.migrate.Load() && (len(s.routes) == 0 || (s.paused.Load() && !p.at.IsZero()))) {
 		return nil
 	}
+
 	p.migrate = s.migrate.Swap(false)
 	s.pending = pending{after: s.files.last}
 	if other := s.Yields(); other != "" && !p.migrate {
@@ -253,6 +285,7 @@ func (s *Session) next() *round {
 		}
 		return nil
 	}
+
 	r := &round{pending: p, routes: s.routes, built: s.built, last: s.files.last, report: s.report}
 	r.since = func(save int, of *route.Route) []change {
 		s.mu.Lock()
@@ -261,18 +294,22 @@ func (s *Session) next() *round {
 			return c.save > r.last && p.at.IsZero() // it gets a line of its own
 		})
 	}
+
 	r.overtaken = s.hasPending
 	r.At = p.at
 	r.Migration = p.migrate
+
 	if p.at.IsZero() {
 		r.At = time.Now()
 	}
+
 	for _, of := range s.routes {
 		for _, c := range s.files.since(p.after, of) {
 			name, _ := route.Inside(s.project, c.file)
 			r.Files = append(r.Files, name)
 		}
 	}
+
 	r.Files = slices.Compact(slices.Sorted(slices.Values(r.Files)))
 	return r
 }

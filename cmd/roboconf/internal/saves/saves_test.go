@@ -46,13 +46,16 @@ func start(t *testing.T) *lab {
 		T: t, dir: dir, reports: make(chan present.Save, 1000), files: map[string]map[string]string{},
 		changed: make(chan struct{}),
 	}
+
 	for _, name := range []string{"balancer", "job", "web"} {
 		in := saves.Instance{Path: "/m/" + name, Component: name, Job: name == "job"}
 		l.machines = append(l.machines, saves.Machine{Container: name, Image: "1", Instances: []saves.Instance{in}})
 	}
+
 	l.write(".gitignore", "*.log\n")
 	l.Session = saves.Start(t.Context(), dir, l.routes(""), l, func(s present.Save) { l.reports <- s })
 	t.Cleanup(l.Session.Close)
+
 	l.Pause(false)
 	l.build("1")
 	return l
@@ -67,6 +70,7 @@ func (l *lab) routes(image string) (list []*route.Route) {
 			Mounts:  []route.Mount{{Dir: filepath.Join(l.dir, "mounted"), Target: "/mounted"}},
 		})
 	}
+
 	return list
 }
 
@@ -82,10 +86,12 @@ func (l *lab) Settle(context.Context, []string) {}
 func (l *lab) Machines(context.Context) ([]saves.Machine, bool, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	l.rolling--
 	if l.rolling >= 0 {
 		l.calls = append(l.calls, "rollout")
 	}
+
 	return slices.Clone(l.machines), l.rolling >= 0, nil
 }
 
@@ -113,21 +119,25 @@ type container struct {
 func (c *container) Apply(_ context.Context, files []patch.File) (r patch.Result, err error) {
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()
+
 	if c.id == "web" && c.l.reading != nil {
 		defer c.l.reading()()
 		c.l.reading = nil
 	}
+
 	own := c.l.files[c.id]
 	for _, f := range files {
 		text, _ := os.ReadFile(f.Source)
 		if own[f.Path] != string(text) {
 			r.Changed = append(r.Changed, f.Path)
 		}
+
 		own[f.Path] = string(text)
 		if f.Kind == patch.Removed {
 			delete(own, f.Path)
 		}
 	}
+
 	return r, nil
 }
 
@@ -142,9 +152,11 @@ func (c *container) Reset(context.Context) (bool, error) {
 func (c *container) call(what string, counts bool) error {
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()
+
 	if counts {
 		c.l.calls = append(c.l.calls, what)
 	}
+
 	return nil
 }
 
@@ -187,6 +199,7 @@ func (l *lab) next() present.Save {
 	l.Helper()
 	ctx, cancel := context.WithTimeout(l.Context(), wait.Limit)
 	defer cancel()
+
 	select {
 	case s := <-l.reports:
 		return s
@@ -200,15 +213,19 @@ func (l *lab) want(line, calls string) {
 	l.Helper()
 	s := l.next()
 	s.Took = 0
+
 	got := s.Line().String()
 	if s.Rebuild {
 		got = "rebuild"
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if got != line || strings.Join(l.calls, " ") != calls {
 		l.Fatalf("%q after %q, want %q after %q", got, l.calls, line, calls)
 	}
+
 	l.calls = nil
 }
 
@@ -235,12 +252,14 @@ func TestSaveDoesTheLeast(t *testing.T) {
 
 func TestHalfWrittenFileIsNotStarted(t *testing.T) {
 	l := start(t)
+
 	l.mu.Lock()
 	l.reading = func() func() {
 		l.write("app.js", "broken")
 		return func() { l.write("app.js", "whole") }
 	}
 	l.mu.Unlock()
+
 	l.write("app.js", "1")
 	l.want("saved app.js: restarted web in 0.00 s", "hold web release")
 }
@@ -285,8 +304,10 @@ func TestSaveBelowARenamedFolder(t *testing.T) {
 	if err := os.Rename(filepath.Join(l.dir, "shop"), filepath.Join(l.dir, "store")); err != nil {
 		t.Fatal(err)
 	}
+
 	for !slices.Contains(l.next().Files, "store/views/a.js") {
 	}
+
 	l.write("store/views/a.js", "2")
 	l.next()
 	if l.held("web")["/store/views/a.js"] != "2" {
@@ -298,9 +319,11 @@ func TestNewContainerGetsEarlierSaves(t *testing.T) {
 	l := start(t)
 	l.write("app.js", "1")
 	l.want("saved app.js: restarted web in 0.00 s", "hold web release")
+
 	l.mu.Lock()
 	l.machines[2].Container = "next"
 	l.mu.Unlock()
+
 	l.changed <- struct{}{}
 	l.want("brought up to date: restarted web in 0.00 s", "hold next release")
 }
@@ -320,12 +343,15 @@ func TestContainersFollowRandomChanges(t *testing.T) {
 		default:
 			l.write(fmt.Sprintf("d%d/e%d/f%d", random.IntN(4), random.IntN(2), random.IntN(3)), fmt.Sprint(n))
 		}
+
 		if n%10 != 9 {
 			continue
 		}
+
 		mark := fmt.Sprint("mark", n)
 		for l.write(mark, mark); !slices.Contains(l.next().Files, mark); {
 		}
+
 		want := map[string]string{}
 		_ = fs.WalkDir(os.DirFS(l.dir), ".", func(name string, _ fs.DirEntry, _ error) error {
 			if text, err := os.ReadFile(filepath.Join(l.dir, name)); err == nil && name != ".gitignore" {
@@ -333,6 +359,7 @@ func TestContainersFollowRandomChanges(t *testing.T) {
 			}
 			return nil
 		})
+
 		if got := l.held("web"); !maps.Equal(got, want) {
 			t.Fatalf("after %d changes: %v, want %v", n, got, want)
 		}
@@ -350,6 +377,7 @@ func TestSourceOfARecipeIsCopied(t *testing.T) {
 		r.Flow = nil
 		r.Recipe = &route.Recipe{Lacks: func(name string) bool { return name == "main.graph" }}
 	}
+
 	l.Building(routes)
 	l.Built(routes)
 	l.write("main.graph", "1")
@@ -362,6 +390,7 @@ func TestSourceOfARecipeIsCopied(t *testing.T) {
 	if has := l.held("web"); len(has) != 2 || has["/files/app.js"] != "2" || !l.FollowsSources() {
 		t.Errorf("web has %q", has)
 	}
+
 	l.write(".env", "1")
 	l.want("rebuild", "")
 }
@@ -372,9 +401,11 @@ func TestProgramThatReloadsItselfWithoutJob(t *testing.T) {
 	routes[0].Reloads = route.Django
 	routes[0].Setup = route.Setup{Name: "start.sh"}
 	l.Building(routes)
+
 	l.mu.Lock()
 	l.machines[2].Instances = []saves.Instance{{Path: "/m/web", Component: "web", Failed: true, Starting: true}}
 	l.mu.Unlock()
+
 	l.changed <- struct{}{}
 	l.Built(routes)
 	l.write("urls.py", "1")
@@ -391,9 +422,11 @@ func TestMigrationWaitsForARollout(t *testing.T) {
 	l := start(t)
 	l.write("app.js", "1")
 	l.want("saved app.js: restarted web in 0.00 s", "hold web release")
+
 	l.mu.Lock()
 	l.rolling = 3
 	l.mu.Unlock()
+
 	l.write("migrations/1.js", "1")
 	l.want("saved migrations/1.js: ran job, restarted web in 0.00 s", "rollout rollout rollout job hold web release")
 }
@@ -402,16 +435,21 @@ func TestEndOfARolloutNeedsNoEvent(t *testing.T) {
 	l := start(t)
 	l.write("app.js", "1")
 	l.want("saved app.js: restarted web in 0.00 s", "hold web release")
+
 	l.mu.Lock()
 	l.rolling = 3
 	l.mu.Unlock()
+
 	l.changed <- struct{}{}
+
 	wait.Until(t, "a look at the lab after its rollout", func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
+
 		if l.rolling >= 0 {
 			return errors.New("saves still wait for the rollout")
 		}
+
 		return nil
 	})
 }
@@ -422,10 +460,13 @@ func TestNoSaveRunsAScriptThatDeletesData(t *testing.T) {
 	for _, r := range routes {
 		r.Setup = route.Setup{Name: "wipe.sh", Deletes: true}
 	}
+
 	l.Building(routes)
+
 	l.mu.Lock()
 	l.machines[2].Instances = []saves.Instance{{Path: "/m/web", Component: "web", Failed: true}}
 	l.mu.Unlock()
+
 	l.changed <- struct{}{}
 	l.Built(routes)
 	l.write("migrations/1.js", "1")

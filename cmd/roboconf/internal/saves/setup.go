@@ -17,6 +17,7 @@ func setupHint(tasks []*task) i18n.Text {
 	if at < 0 {
 		return ""
 	}
+
 	t := tasks[at]
 	return i18n.Textf("%s was not restarted, because %s; %s = true in its recipe allows that",
 		t.Component, rerun(t.route.Setup), image.KeyWatchSetup)
@@ -34,11 +35,14 @@ func (s *Session) CheckSteps(ctx context.Context, steps []api.Step) error {
 	s.mu.Lock()
 	deleting := slices.DeleteFunc(slices.Clone(s.routes), func(r *route.Route) bool { return !r.Setup.Deletes })
 	s.mu.Unlock()
+
 	if len(deleting) == 0 {
 		return nil
 	}
+
 	s.turn.Lock()
 	defer s.turn.Unlock()
+
 	machines, _, err := s.copier.lab.Machines(ctx)
 	for _, m := range machines {
 		for _, i := range m.Instances {
@@ -50,5 +54,6 @@ func (s *Session) CheckSteps(ctx context.Context, steps []api.Step) error {
 			}
 		}
 	}
+
 	return err
 }

@@ -44,6 +44,7 @@ func (c change) as(p dockerfile.ImageFile) patch.File {
 		f.Source = c.file
 		f.Mode = cmp.Or(p.Mode, info.Mode().Perm())
 	}
+
 	return f
 }
 
@@ -56,26 +57,33 @@ func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 	if len(tasks) == 0 {
 		return
 	}
+
 	var (
 		undone bool
 		result patch.Result
 		err    error
 	)
+
 	limited, cancel := context.WithTimeout(ctx, copyLimit)
 	defer cancel()
+
 	if m.has == 0 {
 		undone, err = m.conn.Reset(limited)
 	}
 	if err == nil {
 		result, err = m.applyWhole(limited, tasks)
 	}
+
 	m.has = max(m.has, 1)
 	m.owed = false
+
 	if err == nil { // otherwise it gets all again with the next save
 		m.has = save
 		m.seen = save
 	}
+
 	slices.Sort(result.Changed)
+
 	for _, t := range tasks {
 		t.err = err
 		t.restarts = undone && !t.Job
@@ -94,7 +102,9 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 		_, ok := slices.BinarySearch(result.Changed, name)
 		return ok
 	}
+
 	t.compiled = !t.Job && slices.ContainsFunc(t.programs, func(f patch.File) bool { return changed(f.Path) })
+
 	for _, c := range t.changes {
 		isNew := c.save > t.after
 		arrived := isNew && (c.Mounted || len(c.Places) == 0)
@@ -112,23 +122,29 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 				arrived = true
 			}
 		}
+
 		if !arrived {
 			continue
 		}
+
 		// A program that reloads itself may have ended at a broken file. Otherwise its entry point must not run again.
 		t.left = t.left || c.Left
+
 		t.withheld = t.withheld || (c.Withheld && (!t.Job || (t.route.Setup.Deletes && route.IsMigration(c.file))))
 		stuck := t.Failed && (t.Job || !t.Starting || (!c.Left && !c.Withheld))
 		if stuck && t.route.Setup.Deletes {
 			stuck = false
 			t.withheld = true
 		}
+
 		t.restarts = t.restarts || stuck || (t.Job && c.Migrate) || (!t.Job && c.Restart)
+
 		if c.Exec != nil &&
 			!slices.ContainsFunc(commands, func(args []string) bool { return slices.Equal(args, c.Exec) }) {
 			commands = append(commands, c.Exec)
 		}
 	}
+
 	t.restarts = t.restarts || t.compiled
 	return commands
 }
@@ -146,6 +162,7 @@ func (t *task) report(s *present.Save) {
 	if len(t.written) > 0 {
 		s.Fail("the program has written %s, so it was not copied", api.Few(t.written))
 	}
+
 	switch {
 	case t.err != nil:
 		s.Fail("%s did not get it: %s", t.Path, t.err)

@@ -45,10 +45,13 @@ func (s stamp) next(file string, info fs.FileInfo) (now stamp, changed bool) {
 			now.sum = maphash.Bytes(seed, content) | 1
 		}
 	}
+
 	now.emptied = now.size == 0 && (s.size > 0 || s.emptied)
+
 	if s.sum != 0 && now.sum != 0 {
 		return now, s.sum != now.sum || s.mode != now.mode
 	}
+
 	return now, !s.describes(info)
 }
 
@@ -78,11 +81,13 @@ func (t *tree) update(ctx context.Context, b watch.Burst) (changed []string, sca
 	for _, file := range b.Paths {
 		scanned = scanned ||
 			(t.Git && slices.Contains([]string{".gitignore", gitfiles.IgnoreFile, "HEAD"}, filepath.Base(file)))
+
 		name, inside := route.Inside(t.Dir, file)
 		if _, above := route.Inside(file, t.Dir); !inside {
 			scanned = scanned || above
 			continue
 		}
+
 		info, err := t.stat(file)
 		old, known := t.files[name]
 		_, wasFolder := t.folders[name]
@@ -102,11 +107,13 @@ func (t *tree) update(ctx context.Context, b watch.Burst) (changed []string, sca
 			scanned = known || wasFolder || isNew
 		}
 	}
+
 	if scanned || len(changed) > 1 { // git may also have added a tracked file that it ignores
 		var more []string
 		more, err = t.scan(ctx)
 		return append(changed, more...), true, err
 	}
+
 	return changed, false, nil
 }
 
@@ -129,32 +136,41 @@ func (t *tree) scan(ctx context.Context) (changed []string, err error) {
 	if t.failed {
 		return nil, err
 	}
+
 	before := t.files
 	t.files = make(map[string]stamp, len(list))
+
 	t.folders = make(map[string]int64, len(folders))
 	for _, name := range folders {
 		t.folders[name] = 0
 	}
+
 	for _, f := range list {
 		s := before[f.Name]
 		differs := false
 		if before != nil && s == (stamp{}) && !f.Tracked && draft.MatchString(f.Name) {
 			continue
 		}
+
 		if before == nil {
 			s = stampOf(f.Info)
 		} else if !s.describes(f.Info) {
 			s, differs = s.next(t.path(f.Name), f.Info)
 		}
+
 		t.files[f.Name] = s
+
 		if differs {
 			changed = append(changed, f.Name)
 		}
+
 		if dir := path.Dir(f.Name); f.Name != "." {
 			t.folders[dir] = max(t.folders[dir], s.time)
 		}
+
 		delete(before, f.Name)
 	}
+
 	return slices.AppendSeq(changed, maps.Keys(before)), nil
 }
 
@@ -166,6 +182,7 @@ func (t *tree) list(ctx context.Context) (files []gitfiles.File, folders []strin
 		}
 		return files, nil, nil
 	}
+
 	if t.Git {
 		view, err := gitfiles.Query{Dir: t.Dir, Also: t.Also, Without: t.Without}.View(ctx)
 		if err == nil {
@@ -175,6 +192,7 @@ func (t *tree) list(ctx context.Context) (files []gitfiles.File, folders []strin
 			return nil, nil, err
 		}
 	}
+
 	return t.walk(ctx)
 }
 
@@ -192,6 +210,7 @@ func (t *tree) walk(ctx context.Context) (files []gitfiles.File, folders []strin
 			return nil, nil, err
 		}
 	}
+
 	t.admits = func(name string, folder bool) bool {
 		base := path.Base(name)
 		if slices.Contains(t.Without, name) || (folder && slices.Contains(ofTools, base)) || textfile.IsStray(base) {
@@ -199,6 +218,7 @@ func (t *tree) walk(ctx context.Context) (files []gitfiles.File, folders []strin
 		}
 		return !seen.Ignores(name) || (folder && seen.MayKeepBelow(name))
 	}
+
 	err = fs.WalkDir(os.DirFS(t.Dir), ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil: // it is gone or private; a build reports that if it matters
@@ -214,8 +234,10 @@ func (t *tree) walk(ctx context.Context) (files []gitfiles.File, folders []strin
 				files = append(files, gitfiles.File{Name: name, Info: info})
 			}
 		}
+
 		return ctx.Err()
 	})
+
 	return files, folders, err
 }
 
@@ -230,12 +252,15 @@ func (t *tree) watched() (list []string) {
 		}
 		return []string{dir}
 	}
+
 	newer := func(a, b string) int { return cmp.Or(cmp.Compare(t.folders[b], t.folders[a]), cmp.Compare(a, b)) }
 	for _, name := range slices.SortedFunc(maps.Keys(t.folders), newer) {
 		list = append(list, t.path(name))
 	}
+
 	if t.Git { // for HEAD
 		list = append(list, filepath.Join(gitfiles.WorkTree(t.Dir), ".git"))
 	}
+
 	return list
 }

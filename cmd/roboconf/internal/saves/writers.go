@@ -16,19 +16,23 @@ const writeTime = time.Second
 func (m *machine) applyWhole(ctx context.Context, tasks []*task) (result patch.Result, err error) {
 	patience, cancel := context.WithTimeout(ctx, writeTime)
 	defer cancel()
+
 	for tick := time.Tick(10 * time.Millisecond); ; <-tick {
 		before, whole := scanSavedFiles(tasks)
 		last := patience.Err() != nil
 		if !whole && !last {
 			continue
 		}
+
 		files := filesOf(tasks)
 		earlier := result.Changed
 		if len(files) == 0 {
 			return result, nil
 		}
+
 		result, err = m.conn.Apply(ctx, files)
 		result.Changed = append(result.Changed, earlier...)
+
 		if after, _ := scanSavedFiles(tasks); last || slices.Equal(before, after) {
 			return result, err
 		}
@@ -43,14 +47,17 @@ func scanSavedFiles(tasks []*task) (stamps []stamp, whole bool) {
 			if c.save <= t.after || c.removed {
 				continue
 			}
+
 			var s stamp
 			if info, err := os.Lstat(c.file); err == nil {
 				s = stampOf(info)
 			}
+
 			stamps = append(stamps, s)
 			whole = whole && (s.size > 0 || !c.filled)
 		}
 	}
+
 	return stamps, whole
 }
 
@@ -63,5 +70,6 @@ func filesOf(tasks []*task) (files []patch.File) {
 		}
 		files = append(files, t.programs...)
 	}
+
 	return files
 }

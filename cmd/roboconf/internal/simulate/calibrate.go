@@ -40,13 +40,16 @@ func CalibrateCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if at != "" {
 				named = deployment.In(appdir.Of(args), at)
 			}
+
 			f, err := h.Choose(cmd.Context(), named)
 			if err != nil {
 				return err
 			}
+
 			return learnFrom(cmd.Context(), s, f)
 		},
 	}
+
 	cmd.Flags().StringVar(&at, "at", "", "the environment of the application, see roboconf push")
 	appdir.CompleteEnvironments(cmd, "at")
 	return cmd
@@ -58,22 +61,27 @@ func learnFrom(ctx context.Context, s cli.Streams, f reach.Deployed) error {
 	if err != nil {
 		return err
 	}
+
 	if st.Recipes != deployment.Run {
 		return i18n.Errorf("calibrate from %s: its recipes are only simulated; run roboconf down, "+
 			"then roboconf up --recipes run", f.Name)
 	}
+
 	events, err := history.Events(ctx, f.Client)
 	if err != nil {
 		return err
 	}
+
 	learned := calibrate.Learn(events)
 	if len(learned) == 0 {
 		return i18n.Errorf("calibrate from %s: nothing was started yet", f.Name)
 	}
+
 	app, settings, err := appfiles.Runnable(s, f.Source)
 	if err != nil {
 		return err
 	}
+
 	file := filepath.Join(f.Source, ".roboconf", "profile")
 	text, form, err := textfile.ReadFile(file)
 	switch {
@@ -82,33 +90,41 @@ func learnFrom(ctx context.Context, s cli.Streams, f reach.Deployed) error {
 	case !form.Readable():
 		return i18n.Errorf("read %s: %w", file, textfile.ErrEncoding)
 	}
+
 	next, told, err := calibrate.Rewrite(file, text, calibrate.Estimate(app.Graph, learned))
 	if err != nil {
 		return err
 	}
+
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return i18n.Errorf("create the folder of the profile: %w", err)
 	}
+
 	data, _ := form.Encode(next)
 	if err := workspace.ReplaceFile(file, string(data)); err != nil {
 		return err
 	}
+
 	for _, line := range told {
 		s.Print("%s", line)
 	}
+
 	if len(told) == 0 {
 		s.Print("nothing changed: the profile is up to date")
 	}
+
 	p, err := profile.Parse(file, next)
 	if err != nil {
 		return err
 	}
+
 	took, started := calibrate.Started(events)
 	before, _ := calibrate.Predict(app, settings.Profile)
 	if after, starts := calibrate.Predict(app, p); started && starts {
 		s.Print("everything was started after %s; the simulation now predicts %s, before it predicted %s",
 			short(took), short(after), short(before))
 	}
+
 	return nil
 }
 

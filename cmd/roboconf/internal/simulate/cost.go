@@ -17,11 +17,13 @@ func costOf(h *reach.Host, r *simulator.Report, dir, name string) (i18n.Text, er
 	if err != nil {
 		return "", err
 	}
+
 	rates, err := h.Platforms().ReadRates(dir, e.Target)
 	if err != nil {
 		return "", err
 	}
 	defer rates.Close()
+
 	cost := 0.0
 	existed := time.Duration(0)
 	unknown := 0
@@ -32,16 +34,20 @@ func costOf(h *reach.Host, r *simulator.Report, dir, name string) (i18n.Text, er
 		cost += bill.During(m.For)
 		existed += m.For
 		currency = cmp.Or(currency, bill.Currency)
+
 		if bill.Unknown > 0 || len(bill.Lines) == 0 {
 			unknown++
 		}
 	}
+
 	text := i18n.Textf("machines: %d, for %.1f hours in total", len(r.Machines), existed.Hours())
 	if currency != "" {
 		text = i18n.Textf("%s, %.2f %s", text, cost, currency)
 	}
+
 	if unknown > 0 {
 		text = i18n.Textf("%s; %d of them have no price or not for all of their parts", text, unknown)
 	}
+
 	return text, nil
 }

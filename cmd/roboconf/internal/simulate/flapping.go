@@ -23,14 +23,17 @@ func (o simOptions) findFlapping(
 	if err != nil {
 		return err
 	}
+
 	if o.format == "json" {
 		err = cli.WriteJSON(s.Out, report.FlappingJSON(), "")
 	} else {
 		_, err = fmt.Fprint(s.Cleaned().Out, report.FlappingText(func(t i18n.Text) string { return s.Text(t) }, dir))
 	}
+
 	if err != nil || report.Findings == nil {
 		return err
 	}
+
 	if o.save != "" {
 		if err := workspace.ReplaceFile(o.save, report.Findings[0].Story.String()); err != nil {
 			return err
@@ -38,5 +41,6 @@ func (o simOptions) findFlapping(
 		s.Notify("saved as %s; after a change, try it with roboconf sim --scenario %s %s", o.save,
 			shellword.File(o.save), shellword.File(dir))
 	}
+
 	return cli.ErrProblems
 }

@@ -50,16 +50,19 @@ func LspCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return o.run(cmd.Context(), s, h)
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&o.log, "log", "", "append a debug log to this file")
 	f.BoolVar(&o.stdio, "stdio", true, "use the standard input and output; always on, some editors pass it")
 	f.IntVar(&o.client, "clientProcessId", 0, "exit when this process ends; some editors pass it")
+
 	for i, way := range otherWays {
 		f.StringVar(&o.elsewhere[i], way, "", "")
 		if err := f.MarkHidden(way); err != nil {
 			panic(err) // the flag was just defined
 		}
 	}
+
 	f.Lookup("node-ipc").NoOptDefVal = "asked for"
 	return cmd
 }
@@ -71,9 +74,11 @@ func (o lspOptions) run(ctx context.Context, s cli.Streams, h *reach.Host) error
 				"set the transport of the client to stdio", way)
 		}
 	}
+
 	if !o.stdio {
 		return i18n.Errorf("serve the editor: --stdio=false is not supported")
 	}
+
 	logger := slog.New(slog.DiscardHandler)
 	if o.log != "" {
 		file, err := os.OpenFile(o.log, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
@@ -83,15 +88,22 @@ func (o lspOptions) run(ctx context.Context, s cli.Streams, h *reach.Host) error
 		defer file.Close()
 		logger = slog.New(slog.NewTextHandler(file, nil))
 	}
+
 	code, err := lsp.Serve(ctx, s.In, s.Out, lsp.Options{
-		Version: h.Version, Language: s.Language(), Log: logger, Simulate: simulateText, Parent: o.client,
+		Version:  h.Version,
+		Language: s.Language(),
+		Log:      logger,
+		Simulate: simulateText,
+		Parent:   o.client,
 	})
+
 	switch {
 	case err != nil:
 		return i18n.Errorf("serve the editor: %w", err)
 	case code != cli.ExitFine:
 		return cli.ErrProblems
 	}
+
 	return nil
 }
 
@@ -101,19 +113,23 @@ func simulateText(ctx context.Context, dir string, r *load.Result, problems []di
 		return "", i18n.Errorf("simulate %s: it has %s; fix the severe ones first", filepath.Base(dir),
 			report.Count(problems, diag.English))
 	}
+
 	p, err := appfiles.ReadProfile(dir)
 	if err != nil {
 		return "", err
 	}
+
 	limits, err := appfiles.ReadLimits(dir)
 	if err != nil {
 		return "", err
 	}
+
 	settings := simulator.Options{Seed: 1, Profile: p, Limits: limits}
 	report, err := cli.Interruptible(ctx, func() *simulator.Report { return simulator.Run(r.App, settings) })
 	if err != nil {
 		return "", err
 	}
+
 	var b bytes.Buffer
 	err = reportRun(cli.Streams{Out: &b}, report)
 	return b.String(), err

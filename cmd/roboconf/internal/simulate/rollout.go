@@ -52,9 +52,11 @@ func (o rolloutOptions) check(cmd *cobra.Command) error {
 		names = []string{"scenario", "until", "trace", "flapping", "save", "prices"}
 		format = "--%s and --from cannot be used together"
 	}
+
 	if at := slices.IndexFunc(names, cmd.Flags().Changed); at >= 0 {
 		return i18n.Errorf(format, names[at])
 	}
+
 	return nil
 }
 
@@ -63,13 +65,16 @@ func (o rolloutOptions) read(s cli.Streams, dir string) (*template.Template, err
 	if err := appdir.CheckFolder(dir); err != nil {
 		return nil, err
 	}
+
 	if _, err := appfiles.Template(s, dir, ""); err != nil {
 		return nil, err
 	}
+
 	project := workspace.ProjectOf(dir)
 	if !slices.Contains(environment.List(project), o.to) {
 		o.to = ""
 	}
+
 	return deployment.ReadTemplate(project, o.to)
 }
 
@@ -79,20 +84,25 @@ func (o simOptions) runRollout(ctx context.Context, s cli.Streams, dir string) e
 	if err != nil {
 		return err
 	}
+
 	next, err := o.read(s, dir)
 	if err != nil {
 		return err
 	}
+
 	if project := workspace.ProjectOf(dir); o.to != "" && !slices.Contains(environment.List(project), o.to) {
 		return i18n.Errorf("%s has no environment %s; %s", dir, o.to, appdir.EnvironmentsOf(project))
 	}
+
 	_, settings, err := appfiles.Runnable(s, dir)
 	if err != nil {
 		return err
 	}
+
 	settings.Seed = o.seed
 	settings.Recipes = managerd.RecipesOf(old)
 	want := plan.Want{App: next.App, Recipes: managerd.RecipesOf(next), Start: true, Resume: true, AtOnce: o.atOnce}
+
 	begun := time.Now()
 	settings.Abandon = func() bool { return o.budget > 0 && time.Since(begun) > o.budget+overtime }
 	result, err := cli.Interruptible(ctx, func() simulatedRollout {
@@ -103,14 +113,17 @@ func (o simOptions) runRollout(ctx context.Context, s cli.Streams, dir string) e
 	if err != nil {
 		return err
 	}
+
 	if o.format == "json" {
 		err = cli.WriteJSON(s.Out, result, "")
 	} else {
 		result.print(s.Cleaned())
 	}
+
 	if err == nil && !result.OK {
 		return cli.ErrProblems
 	}
+
 	return err
 }
 
@@ -118,9 +131,11 @@ func simulateRollout(scene rehearsal.Scene) simulatedRollout {
 	if scene.Abandoned {
 		return simulatedRollout{Lines: []string{}, Rehearsal: &api.Rehearsal{Abandoned: true}}
 	}
+
 	p := scene.Plan
 	result := simulatedRollout{OK: p.Empty(), plan: append(p.Notes(), p.Lines()...)}
 	result.Lines = append([]string{}, planline.Strings(result.plan)...)
+
 	if p.Conflict != nil {
 		result.Conflict = rehearsal.Refusal(scene)
 	} else if len(p.Steps) > 0 {
@@ -128,6 +143,7 @@ func simulateRollout(scene rehearsal.Scene) simulatedRollout {
 		result.Rehearsal = &r
 		result.OK = len(p.Refused)+len(r.Violations) == 0 && r.Unfinished == "" && r.Started == r.Of && !r.Abandoned
 	}
+
 	return result
 }
 
@@ -145,7 +161,9 @@ func (r simulatedRollout) print(s cli.Streams) {
 	if r.Rehearsal != nil {
 		display.PlanLines(s, present.Visitor(r.Rehearsal.Visitor))
 	}
+
 	display.PlanLines(s, r.plan)
+
 	switch {
 	case r.Conflict != nil:
 		display.Conflict(s, *r.Conflict)

@@ -57,12 +57,15 @@ func SimCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err := o.check(cmd); err != nil {
 				return err
 			}
+
 			if o.from != "" {
 				return o.runRollout(cmd.Context(), s, appdir.Of(args))
 			}
+
 			return o.run(cmd.Context(), s, h, appdir.Of(args))
 		},
 	}
+
 	cmd.Flags().Uint64Var(&o.seed, "seed", 1, "seed of the random numbers")
 	cmd.Flags().StringVar(&o.scenario, "scenario",
 		"", "scenario file to play, instead of deploying and starting everything")
@@ -76,17 +79,21 @@ func SimCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	appdir.CompleteEnvironments(cmd, "prices")
 	o.flags(cmd)
 	cli.FormatFlag(cmd, &o.format, "text or json", "text", "json")
+
 	return cmd
 }
 
 func (o simOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir string) error {
 	write := map[string]func(cli.Streams, *simulator.Report) error{"text": reportRun, "json": reportRunJSON}[o.format]
+
 	app, settings, err := appfiles.Runnable(s, dir)
 	if err != nil {
 		return err
 	}
+
 	settings.Seed = o.seed
 	settings.Until = o.until
+
 	if o.scenario != "" {
 		settings.Scenario, err = appfiles.ParseStory(ctx, s, o.scenario)
 		if err != nil {
@@ -94,25 +101,31 @@ func (o simOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir s
 		}
 		appfiles.WarnOfEvents(s, app.Scripts, settings.Scenario)
 	}
+
 	if o.flapping {
 		return o.findFlapping(ctx, s, app, settings, dir)
 	}
+
 	report, err := cli.Interruptible(ctx, func() *simulator.Report { return simulator.Run(app, settings) })
 	if err != nil {
 		return err
 	}
+
 	for i, f := range report.Failed {
 		report.Failed[i] = o.scenario + ": " + f
 		report.Failures[i].Text = i18n.Textf("%s: %s", o.scenario, report.Failures[i].Text)
 	}
+
 	if o.trace != "" {
 		if err := saveTrace(o.trace, report.Trace, s.Language()); err != nil {
 			return err
 		}
 	}
+
 	if err := write(s, report); err != nil {
 		return err
 	}
+
 	if o.prices != "" {
 		text, err := costOf(h, report, workspace.ProjectOf(dir), o.prices)
 		if err != nil {
@@ -120,9 +133,11 @@ func (o simOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir s
 		}
 		s.Notify("%s", text)
 	}
+
 	if !report.OK() {
 		return cli.ErrProblems
 	}
+
 	return nil
 }
 
@@ -131,10 +146,12 @@ func reportRun(s cli.Streams, r *simulator.Report) error {
 	if err := writeTrace(s, r.Trace); err != nil {
 		return err
 	}
+
 	b := &bytes.Buffer{}
 	for _, text := range r.ProblemWords() {
 		fmt.Fprintln(b, s.Text(text))
 	}
+
 	fmt.Fprintln(b, r.Summary())
 	_, err := b.WriteTo(s.Out)
 	return err
@@ -163,18 +180,29 @@ type (
 
 func reportRunJSON(s cli.Streams, r *simulator.Report) error {
 	out := jsonRun{
-		Seed: r.Seed, Events: r.Events, Virtual: r.Virtual.String(), Trace: r.Hash, Settled: r.Settled,
-		Unmet: []jsonUnmet{}, Broken: []string{}, Failed: append([]string{}, r.Failed...), Entries: []trace.Entry{},
+		Seed:    r.Seed,
+		Events:  r.Events,
+		Virtual: r.Virtual.String(),
+		Trace:   r.Hash,
+		Settled: r.Settled,
+		Unmet:   []jsonUnmet{},
+		Broken:  []string{},
+		Failed:  append([]string{}, r.Failed...),
+		Entries: []trace.Entry{},
 	}
+
 	for _, u := range r.Unmet {
 		out.Unmet = append(out.Unmet, jsonUnmet{u.Path, u.Want.String(), u.State.String(), u.Why})
 	}
+
 	for _, b := range r.Broken {
 		out.Broken = append(out.Broken, b.String())
 	}
+
 	for e := range r.Trace.Since(0) {
 		out.Entries = append(out.Entries, e)
 	}
+
 	return cli.WriteJSON(s.Out, out, "")
 }
 
@@ -184,9 +212,11 @@ func saveTrace(file string, t *trace.Trace, lang diag.Language) error {
 	if lang != diag.English {
 		write = t.WriteTranslatable
 	}
+
 	var b strings.Builder
 	if err := write(&b); err != nil {
 		return err
 	}
+
 	return workspace.ReplaceFile(file, b.String())
 }

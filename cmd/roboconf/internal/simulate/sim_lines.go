@@ -18,6 +18,7 @@ func writeTrace(s cli.Streams, t *trace.Trace) error {
 	if s.Language() == diag.English {
 		return t.WriteText(s.Out)
 	}
+
 	out := bufio.NewWriter(s.Out)
 	for e := range t.Since(0) {
 		reason := strings.ReplaceAll(s.Text(e.Words), "\n", " ")
@@ -27,6 +28,7 @@ func writeTrace(s cli.Streams, t *trace.Trace) error {
 		line := fmt.Sprintf("%s %-24s %-31s %s", trace.Seconds(e.At), e.Path, s.Text(eventOf(e)), reason)
 		fmt.Fprintln(out, strings.TrimRight(line, " "))
 	}
+
 	return out.Flush()
 }
 
@@ -51,5 +53,6 @@ func eventOf(e trace.Entry) i18n.Text {
 	case e.Kind == trace.Recipe:
 		return i18n.Textf(recipeEvents[e.To], e.From)
 	}
+
 	return cmp.Or(kindNames[e.Kind], i18n.Raw(e.Kind))
 }

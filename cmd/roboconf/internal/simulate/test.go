@@ -78,9 +78,11 @@ func TestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			case !given("time"):
 				o.overtime = 10 * time.Minute
 			}
+
 			return o.run(cmd.Context(), s, h, appdir.Of(args), !cmd.Flags().Changed("open"))
 		},
 	}
+
 	f := cmd.Flags()
 	cli.DurationFlag(cmd, &o.time, "time", 20*time.Second,
 		"how long to search; without this flag, an incomplete search goes on for up to 10m")
@@ -92,6 +94,7 @@ func TestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	f.BoolVar(&o.open, "open", false, "open the first failure in the timeline (default: ask in a terminal)")
 	workbench.AddPlain(cmd, &o.plain)
 	cli.FormatFlag(cmd, &o.format, "text or json", "text", "json")
+
 	return cmd
 }
 
@@ -100,29 +103,36 @@ func (o testOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir 
 	if err != nil {
 		return err
 	}
+
 	for _, name := range o.stateful {
 		if app.Graph.Component(name) == nil {
 			return i18n.Errorf("--stateful: %s has no component %q", dir, name)
 		}
 	}
+
 	if err := prepareReport(o.junit); err != nil {
 		return i18n.Errorf("--junit: %w", err)
 	}
+
 	folder := filepath.Join(workspace.ProjectOf(dir), scenarioDir)
 	begun := time.Now()
 	settings.Seed = o.seed
 	o.save = cmp.Or(o.save, folder)
+
 	result := explore.Result{Application: app.Descriptor.Name, Files: map[explore.Kind]string{}}
 	var first *tui.Record
 	result.Scenarios, first, err = playScenarios(ctx, s, app, settings, folder)
 	if err != nil {
 		return err
 	}
+
 	result.Report, err = o.search(ctx, s, app, settings)
 	if err != nil {
 		return err
 	}
+
 	result.Seconds = float64(time.Since(begun).Milliseconds()) / 1000
+
 	for _, f := range result.Findings {
 		result.Files[f.Kind], err = saveFinding(o.save, f)
 		if err != nil {
@@ -130,12 +140,15 @@ func (o testOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir 
 		}
 		first = cmp.Or(first, &tui.Record{Name: string(f.Kind), Trace: f.Trace})
 	}
+
 	if err := o.write(s, result, dir); err != nil || result.OK() {
 		return err
 	}
+
 	if o.open || (mayAsk && o.format == "text" && o.junit == "" && offerTimeline(ctx, s)) {
 		return cmp.Or(workbench.OpenRecord(ctx, s, h, dir, first, o.plain), cli.ErrProblems)
 	}
+
 	return cli.ErrProblems
 }
 
@@ -144,12 +157,15 @@ func prepareReport(file string) error {
 	if file == "" {
 		return nil
 	}
+
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return err
 	}
+
 	if info, err := os.Stat(file); err == nil && info.IsDir() {
 		return i18n.Errorf("%s is a folder; name a file", file)
 	}
+
 	return nil
 }
 
@@ -163,17 +179,22 @@ func (o testOptions) search(
 	case o.time > 0:
 		s.Notify("searching for up to %s", o.time)
 	}
+
 	if os.Getenv("GOGC") == "" && simulator.Memory(app) < smallWorld {
 		defer debug.SetGCPercent(debug.SetGCPercent(400)) // stories leave much garbage; this saves a third of the time
 	}
+
 	begun := time.Now()
 	report, err := cli.Interruptible(ctx, func() explore.Report {
 		return explore.Search(app, explore.Options{
-			Simulation: settings, Stories: o.stories, Stateful: o.stateful,
-			Enough:   func() bool { return ctx.Err() != nil || (o.time > 0 && time.Since(begun) > o.time) },
-			Overtime: func() bool { return ctx.Err() == nil && time.Since(begun) < o.overtime },
+			Simulation: settings,
+			Stories:    o.stories,
+			Stateful:   o.stateful,
+			Enough:     func() bool { return ctx.Err() != nil || (o.time > 0 && time.Since(begun) > o.time) },
+			Overtime:   func() bool { return ctx.Err() == nil && time.Since(begun) < o.overtime },
 		})
 	})
+
 	return report, cmp.Or(err, ctx.Err())
 }
 
@@ -185,6 +206,7 @@ func playScenarios(
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, i18n.Errorf("read the scenarios: %w", err)
 	}
+
 	var names []string
 	stories := map[string]*scenario.Story{}
 	for _, e := range entries {
@@ -203,21 +225,26 @@ func playScenarios(
 			names = append(names, name)
 		}
 	}
+
 	play := func(name string) *simulator.Report {
 		r, _ := cli.Interruptible(ctx, func() *simulator.Report {
 			return simulator.New(app, settings).Tell(stories[name])
 		})
 		return r
 	}
+
 	for name, r := range parallel.Map(names, play) {
 		if r == nil {
 			return nil, nil, ctx.Err()
 		}
+
 		results = append(results, explore.ScenarioOf(scenarioDir+"/"+name, r))
+
 		if !r.OK() {
 			first = cmp.Or(first, &tui.Record{Name: name, Trace: r.Trace})
 		}
 	}
+
 	return results, first, nil
 }
 
@@ -226,6 +253,7 @@ func saveFinding(folder string, f *explore.Finding) (string, error) {
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return "", err
 	}
+
 	file := filepath.Join(folder, string(f.Kind)+scenarioExt)
 	for n := 2; ; n++ {
 		text, err := os.ReadFile(file)
@@ -233,12 +261,15 @@ func saveFinding(folder string, f *explore.Finding) (string, error) {
 			text = []byte(f.Story.String())
 			err = workspace.ReplaceFile(file, f.Story.String())
 		}
+
 		if err != nil {
 			return "", err
 		}
+
 		if saved, _ := scenario.Parse(file, string(text)); saved.String() == f.Story.String() { // users add comments
 			return file, nil
 		}
+
 		file = filepath.Join(folder, fmt.Sprintf("%s-%d%s", f.Kind, n, scenarioExt))
 	}
 }
@@ -249,13 +280,16 @@ func (o testOptions) write(s cli.Streams, r explore.Result, dir string) (err err
 	} else {
 		_, err = io.WriteString(s.Cleaned().Out, r.Text(func(t i18n.Text) string { return s.Text(t) }))
 	}
+
 	if k := slices.IndexFunc(r.Findings, func(f *explore.Finding) bool { return r.Files[f.Kind] != "" }); k >= 0 {
 		s.Notify("play it again with roboconf sim --seed %d --scenario %s %s", o.seed,
 			shellword.File(r.Files[r.Findings[k].Kind]), shellword.File(dir))
 	}
+
 	if err != nil || o.junit == "" {
 		return err
 	}
+
 	return workspace.ReplaceFile(o.junit, r.JUnit())
 }
 

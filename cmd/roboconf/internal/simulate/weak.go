@@ -102,26 +102,31 @@ func (o weakOptions) readDeployment(
 			return "", lastBackup, err
 		}
 	}
+
 	dir, to.Environment = deployment.SplitReference(what)
 	if to.Environment != "" && !o.deployed {
 		_, err = environment.Read(workspace.ProjectOf(dir), to.Environment)
 		return dir, lastBackup, err
 	}
+
 	d, err := h.FindDeployed(ctx, what)
 	if errors.Is(err, api.ErrNoDeployment) && !o.deployed {
 		return dir, lastBackup, nil
 	} else if err != nil {
 		return "", lastBackup, err
 	}
+
 	view, err := d.View(ctx)
 	to.Accepted = weak.Accepted(view.App.Automation)
 	if err != nil || to.Environment == "" {
 		return d.Source, lastBackup, err
 	}
+
 	status, err := d.Status(ctx)
 	if status.Backup != nil && status.Backup.Place != "" {
 		lastBackup = status.Backup.Last
 	}
+
 	to.NoBackupYet = lastBackup.IsZero()
 	return d.Source, lastBackup, err
 }
@@ -131,6 +136,7 @@ func (o weakOptions) apply(ctx context.Context, s cli.Streams, app harden.Applic
 	for _, f := range r.Fixes {
 		names = append(names, f.Name)
 	}
+
 	at := slices.Index(names, o.fix)
 	switch {
 	case names == nil:
@@ -140,20 +146,25 @@ func (o weakOptions) apply(ctx context.Context, s cli.Streams, app harden.Applic
 	case (r.Fixes[at].Remedy == weak.AddBackup) != (o.backup != ""):
 		return i18n.Errorf("--fix backup and --backup PLACE need each other")
 	}
+
 	app.IsBackupPlace = func(address string) bool {
 		_, err := offsite.ParsePlace(address)
 		return err == nil
 	}
+
 	files, err := o.write(ctx, app, r.Fixes[at])
 	if err != nil {
 		return err
 	}
+
 	if o.format == "json" {
 		return cli.WriteJSON(s.Out, r.Fixes[at], "")
 	}
+
 	p := page{Streams: s}
 	p.fix(r.Fixes[at])
 	p.add(0, i18n.Textf("Written, and not deployed yet: %s", strings.Join(files, ", ")))
+
 	return p.flush()
 }
 
@@ -162,19 +173,23 @@ func (o weakOptions) write(ctx context.Context, app harden.Application, f weak.F
 	if err != nil {
 		return nil, err
 	}
+
 	if err = app.Edit(ctx, d, f, o.backup); err != nil {
 		return nil, err
 	}
+
 	c, err := d.Finish()
 	if err != nil {
 		return nil, err
 	}
+
 	for _, file := range c.Files {
 		if strings.HasPrefix(file.Name, "packages/") {
 			file.Name = "packages/"
 		}
 		files = append(files, file.Name)
 	}
+
 	return slices.Compact(files), c.Write(ctx)
 }
 
@@ -208,28 +223,35 @@ func (p *page) flush() error {
 
 func (p *page) report(r *weak.Report) {
 	p.add(0, i18n.Textf("Weak points of %s %s: %d of %d losses.", r.Application, r.Place(), r.Weak(), len(r.Losses)))
+
 	if len(r.Entries) > 0 {
 		p.paragraph(i18n.Textf("What visitors of %s notice after the loss of:", strings.Join(r.Entries, ", ")))
 	} else if len(r.Losses) > 0 {
 		p.paragraph("There is no port for visitors. What happens after the loss of:")
 	}
+
 	guesses := slices.Clone(r.Guesses)
 	for k, row := range r.Table(pageWidth, func(t i18n.Text) string { return p.Text(t) }, cell.Wrap) {
 		p.lines = append(p.lines, row...)
 		p.add(6, r.Notes(r.Losses[k])...)
 		guesses = append(guesses, r.Losses[k].Guesses...)
 	}
+
 	p.paragraph(r.Totals()...)
+
 	if r.Fixes != nil {
 		p.paragraph("These fixes have helped in a simulation. Add --fix NAME to write one:")
 	}
+
 	for _, f := range r.Fixes {
 		p.fix(f)
 	}
+
 	slices.Sort(guesses)
 	if len(guesses) > 0 {
 		p.paragraph("Guesses:")
 	}
+
 	for _, g := range slices.Compact(guesses) {
 		p.add(2, r.Explain(g))
 	}

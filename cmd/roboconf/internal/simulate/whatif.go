@@ -63,25 +63,31 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				usage := help.In(s.Language()).Usage(cmd)
 				return i18n.Errorf("name a change, such as stop /back/mysql; usage: %s", usage)
 			}
+
 			change, err := scenario.Parse("", strings.Join(args[1:], " "))
 			if invalid, ok := errors.AsType[*scenario.Error](err); ok {
 				return i18n.Errorf("%s: %s", strings.Join(args[1:], " "), invalid.Reason())
 			}
+
 			outcome, started, err := try(cmd.Context(), s, h, args[0], o.seed, change)
 			if err != nil {
 				return err
 			}
+
 			if o.format == "json" {
 				err = cli.WriteJSON(s.Out, whatif.JSON(outcome), "")
 			} else {
 				_, err = fmt.Fprintln(s.Cleaned().Out, s.Text(i18n.Join("\n", whatif.Lines(outcome, started)...)))
 			}
+
 			if err == nil && outcome.Refused != "" {
 				return cli.ErrProblems
 			}
+
 			return err
 		},
 	}
+
 	o.addFlags(cmd)
 	return cmd
 }
@@ -116,39 +122,49 @@ func try(
 	if err != nil {
 		return o, 0, err
 	}
+
 	app, settings, err := appfiles.Runnable(s, dir)
 	if err != nil {
 		return o, 0, err
 	}
+
 	appfiles.WarnOfEvents(s, app.Scripts, change)
 	steps := make([]scenario.Step, 0, len(change.Acts))
 	for _, a := range change.Acts {
 		steps = append(steps, a.Step)
 	}
+
 	settings.Seed = seed
+
 	if now != nil { // the deployment has its own
 		settings.Limits = now.App.Automation.Limits
 		if slices.ContainsFunc(now.App.Statuses, func(st manager.Status) bool { return st.Unknown }) {
 			s.Notify("the present state is not known; the simulation begins with the last known one")
 		}
 	}
+
 	world := func() *simulator.World {
 		w := simulator.New(app, settings)
+
 		if now == nil {
 			w.Do(manager.DeployAndStart{})
 			w.Settle(limit)
 			w.Do(manager.SetRule{Do: manager.Accept})
 			return w
 		}
+
 		var faults []string
 		for _, f := range now.Faults {
 			faults = append(faults, f.Fault)
 		}
+
 		whatif.Complete(w, now.App.Instances)
 		whatif.Bring(w, now.App.Statuses, faults)
 		whatif.Steer(w, now.App.Automation)
+
 		return w
 	}
+
 	o, err = cli.Interruptible(ctx, func() whatif.Outcome {
 		with := world()
 		for _, st := range with.Statuses() {
@@ -156,9 +172,11 @@ func try(
 				started++
 			}
 		}
+
 		files := os.DirFS(workspace.ProjectOf(dir))
 		return whatif.Try(world(), with, steps, weak.Guide(files, load.Dir(files, load.Options{}, nil)))
 	})
+
 	return o, started, err
 }
 

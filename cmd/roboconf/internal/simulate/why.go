@@ -53,10 +53,12 @@ func WhyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return o.run(cmd.Context(), s, h, args[0], args[1])
 		},
 	}
+
 	cmd.Flags().Uint64Var(&o.seed, "seed", 1, "seed of the random numbers")
 	cmd.Flags().BoolVar(&o.pretend, "simulate", false, "answer from a simulation, even if the application is deployed")
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json")
 	cli.CompleteWords(cmd, "format", "text", "json")
+
 	return cmd
 }
 
@@ -65,6 +67,7 @@ func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, named
 	if !known {
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
+
 	path = "/" + strings.TrimPrefix(path, "/") // the model finds both forms, a run only this one
 	dir := cmp.Or(named, appdir.Current())
 	if !o.pretend {
@@ -72,10 +75,12 @@ func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, named
 		if dir, err = h.ChooseReference(named); err != nil {
 			return err
 		}
+
 		if v, there, err := whyThere(ctx, h, dir, path); there || err != nil {
 			return o.answer(s, v, write, err)
 		}
 	}
+
 	app, settings, err := appfiles.Runnable(s, dir)
 	if err != nil {
 		return err
@@ -83,6 +88,7 @@ func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, named
 	if model.Find(app.Instances, path) == nil {
 		return i18n.Errorf("find %s in %s: no such instance; there are %s", path, dir, strings.Join(paths(app), ", "))
 	}
+
 	settings.Seed = o.seed
 	v, err := explainInstance(ctx, app, settings, path)
 	return o.answer(s, v, write, err)
@@ -92,15 +98,19 @@ func (o whyOptions) answer(s cli.Streams, v whyView, write func(cli.Streams, why
 	if err != nil {
 		return err
 	}
+
 	if o.format == "text" {
 		s = s.Cleaned()
 	}
+
 	if err := write(s, v); err != nil {
 		return err
 	}
+
 	if !v.Started {
 		return cli.ErrProblems
 	}
+
 	return nil
 }
 
@@ -111,6 +121,7 @@ func whyThere(ctx context.Context, h *reach.Host, what, path string) (v whyView,
 	if !there {
 		return v, false, err
 	}
+
 	e, err := client.Get(ctx, f.Client, api.GetWhy, api.PathQuery{Path: path})
 	if errors.Is(err, api.ErrNoInstance) && f.Environment == "" {
 		return v, false, nil
@@ -118,6 +129,7 @@ func whyThere(ctx context.Context, h *reach.Host, what, path string) (v whyView,
 	if err != nil {
 		return v, false, err
 	}
+
 	state, since := e.Now()
 	v = whyView{
 		Path:      path,
@@ -136,9 +148,11 @@ func whyThere(ctx context.Context, h *reach.Host, what, path string) (v whyView,
 		unknown:   e.Unknown,
 		problem:   e.State == lifecycle.Problem && (e.Machine || e.Unreachable == nil),
 	}
+
 	if e.Machine && v.Started {
 		err = v.addInstances(ctx, f.Client)
 	}
+
 	return v, true, err
 }
 
@@ -148,26 +162,33 @@ func (v *whyView) addInstances(ctx context.Context, c *client.Client) error {
 	if err != nil {
 		return err
 	}
+
 	started := map[string]bool{v.Path: true}
 	for _, i := range status.Instances { // parents come first
 		if !started[model.Parent(i.Path)] {
 			continue
 		}
+
 		started[i.Path] = i.Started()
+
 		if i.Started() {
 			continue
 		}
+
 		e, err := client.Get(ctx, c, api.GetWhy, api.PathQuery{Path: i.Path})
 		if err != nil {
 			return err
 		}
+
 		v.Reasons = append(v.Reasons, e.Reasons...)
+
 		for _, a := range e.Advice {
 			if !slices.Contains(v.Advice, a) {
 				v.Advice = append(v.Advice, a)
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -181,6 +202,7 @@ func paths(app *model.Application) []string {
 		}
 		all = append(all, path)
 	}
+
 	return all
 }
 
@@ -222,41 +244,53 @@ type needView struct {
 func explainInstance(ctx context.Context, app *model.Application, o simulator.Options, path string) (whyView, error) {
 	i := model.Find(app.Instances, path)
 	v := whyView{
-		Path: path, Component: i.Component, Parent: model.Parent(path),
-		Needs: needs(app, i.Component, path), Reasons: []i18n.Text{}, Advice: []i18n.Text{},
+		Path:      path,
+		Component: i.Component,
+		Parent:    model.Parent(path),
+		Needs:     needs(app, i.Component, path),
+		Reasons:   []i18n.Text{},
+		Advice:    []i18n.Text{},
 	}
+
 	deployed := func() *simulator.World {
 		w := simulator.New(app, o)
 		w.Do(manager.DeployAndStart{})
 		w.Settle(limit)
 		return w
 	}
+
 	world, err := cli.Interruptible(ctx, deployed)
 	if err != nil {
 		return v, err
 	}
+
 	answer := explain.Why(app.Graph, world.Statuses(), path)
 	v.Started = answer.State == lifecycle.DeployedStarted
 	if v.Started {
 		v.After = startOf(world.Trace(), path)
 		return v, nil
 	}
+
 	for _, line := range (explain.Answer{Reasons: answer.Reasons}).Outline() {
 		v.Reasons = append(v.Reasons, line.Words)
 	}
+
 	for _, a := range answer.Advice {
 		v.Advice = append(v.Advice, a.Words())
 	}
+
 	fix, err := cli.Interruptible(ctx, func() whatif.Fix {
 		c, _ := whatif.Shortest(func() whatif.World { return deployed() }, app.Graph, path, func() bool {
 			return ctx.Err() != nil
 		})
 		return c
 	})
+
 	for _, c := range fix.Changes {
 		v.Cure = append(v.Cure, i18n.Textf("%s", c))
 		v.CureAfter = strings.TrimSpace(trace.Seconds(fix.After))
 	}
+
 	return v, err
 }
 
@@ -272,6 +306,7 @@ func needs(app *model.Application, component, path string) []needView {
 		}
 		list = append(list, need)
 	}
+
 	return list
 }
 
@@ -291,6 +326,7 @@ func writeWhy(s cli.Streams, v whyView) error {
 	if v.Parent != "" {
 		parts = append(parts, s.Text("runs on %s", v.Parent))
 	}
+
 	for _, n := range v.Needs {
 		need := i18n.Text("needs %s from %s")
 		if n.Optional {
@@ -298,37 +334,47 @@ func writeWhy(s cli.Streams, v whyView) error {
 		}
 		parts = append(parts, s.Text(need, n.Prefix, cmp.Or(i18n.Raw(strings.Join(n.From, ", ")), "no instance")))
 	}
+
 	var b strings.Builder
 	b.WriteString(s.Styles().Tree(s.Styles().Paint(theme.Strong, v.Path)+" ("+v.Component+")", parts))
 	switch {
 	case v.unknown:
 		b.WriteString(s.Text("In the deployment %s its state is not known.\n", v.Deployed))
+
 	case v.Deployed != "":
 		if since := v.Since.Local().Format(time.DateTime); v.problem {
 			b.WriteString(s.Text("In the deployment %s it has a problem since %s.\n", v.Deployed, since))
 		} else {
 			b.WriteString(s.Text("In the deployment %s it is %s since %s.\n", v.Deployed, v.State, since))
 		}
+
 		if v.Upgrade != "" && v.Release.Number != 0 {
 			b.WriteString(s.Text("It is outdated: it runs %s.\n", v.Release))
 		}
+
 	case v.Started:
 		b.WriteString(s.Text("In a simulation it is started after %s.\n", strings.TrimSpace(v.After)))
+
 	default:
 		b.WriteString(s.Text("In a simulation it does not start:\n"))
 	}
+
 	for _, line := range v.Reasons {
 		b.WriteString(s.Text("  %s\n", line))
 	}
+
 	for _, line := range v.Advice {
 		b.WriteString(s.Text("  → %s\n", s.Styles().Paint(theme.Link, s.Text(line))))
 	}
+
 	if len(v.Cure) > 0 {
 		b.WriteString(s.Text("The smallest fix, tried in a simulation where it then starts after %s:\n", v.CureAfter))
 	}
+
 	for _, line := range v.Cure {
 		b.WriteString(s.Text("  %s\n", line))
 	}
+
 	_, err := io.WriteString(s.Out, b.String())
 	return err
 }

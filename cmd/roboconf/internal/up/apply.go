@@ -29,16 +29,20 @@ const newPlan i18n.Text = "the files or the deployment changed after the plan wa
 func (u *runner) planAndApply(ctx context.Context) error {
 	pushing, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	for {
 		pushImages := func() error { return nil } // propose sends those of a former release
 		if !u.back {
 			pushImages = u.buildStep(u.dir, u.out.progress).BeginPush(pushing)
 		}
+
 		var p api.Plan
 		var err error
+
 		if a := u.agreed; a != nil && a.Empty && len(a.Unknown) > 0 && u.apply == "" {
 			u.agreed = nil // the new manager knows more, such as that machines have ended by their timer
 		}
+
 		if u.agreed != nil {
 			p = *u.agreed
 			u.agreed = nil
@@ -48,12 +52,14 @@ func (u *runner) planAndApply(ctx context.Context) error {
 		} else if err != nil {
 			return err
 		}
+
 		if err = u.send(ctx, p, pushImages); errors.Is(err, api.ErrOtherPlan) && u.apply != "" && p.New {
 			_, other := u.propose(ctx) // a server that has its images knows more
 			return cmp.Or(other, err)
 		} else if !errors.Is(err, api.ErrOtherPlan) || u.apply != "" {
 			return u.adviseConsent(ctx, err)
 		}
+
 		u.out.notify(newPlan)
 	}
 }
@@ -63,14 +69,17 @@ func (u *runner) propose(ctx context.Context) (api.Plan, error) {
 	if err := u.built(); err != nil {
 		return api.Plan{}, err
 	}
+
 	p, err := u.buildStep(u.dir, u.out.progress).PlanWithImages(ctx, u.c, u.planQuery())
 	if err != nil {
 		return p, err
 	}
+
 	u.existed = !p.New
 	u.unapplied = p.Refused
 	u.confirmed = ""
 	u.joins = len(p.Joins) > 0
+
 	err = cmp.Or(p.Is(u.apply), p.Blocked())
 	follows := p.Rollout != nil && p.Rollout.State == manager.RolloutRunning // that changes nothing
 	if err != nil || ((p.Doable == 0 || follows) && !p.Retargeted) {
@@ -79,20 +88,27 @@ func (u *runner) propose(ctx context.Context) (api.Plan, error) {
 			refusal := func(l planline.Line) bool { return l.Kind == planline.Refusal }
 			shown.Lines = slices.DeleteFunc(slices.Clone(p.Lines), refusal)
 		}
+
 		u.out.plan(shown, nil)
+
 		if p.Conflict != nil && errors.Is(err, api.ErrBlocked) && !u.out.json { // the reasons were just printed
 			err = api.ErrBlocked.Errorf("the plan is refused: %s", cli.ErrRefused)
 		}
+
 		return p, err
 	}
+
 	u.out.plan(p, u.rehearse(ctx, u.c, p))
+
 	if p.New && u.recipes == deployment.Simulated {
 		u.out.notify("recipes are only simulated; to run them, use --recipes run")
 	}
+
 	if p.New && len(p.Unused) > 0 {
 		u.out.notify("machines are processes of this host: recipes use its programs, not those of %s",
 			strings.Join(p.Unused, ", "))
 	}
+
 	return p, u.agree(ctx, p)
 }
 
@@ -168,6 +184,7 @@ func (u *runner) adviseConsent(ctx context.Context, err error) error {
 				"push once without a token to replace it, or read the plan and use --apply")
 		}
 	}
+
 	return err
 }
 
@@ -176,45 +193,58 @@ func (u *runner) send(ctx context.Context, p api.Plan, pushImages func() error) 
 	q := api.ApplyRequest{PlanQuery: u.planQuery(), Approval: u.approval(p)}
 	q.OrBack = u.orBack && !u.back
 	q.Detach = true
+
 	if p.New || p.Retargeted {
 		u.backups().Admit(ctx, u.out.s.Report)
 	}
+
 	acts := p.Doable > 0 || (p.Empty && (preferences.In(u.dir) || len(p.ChangedSettings) > 0)) // those are no steps
+
 	if err := u.buildStep(u.dir, u.out.progress).Restore(ctx, u.c, p); err != nil {
 		return err
 	}
+
 	if !acts && !p.Settings && !q.OrBack {
 		return nil
 	}
+
 	if acts {
 		q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended)
 		if err != nil {
 			return err
 		}
+
 		if err := u.askSecrets(ctx, p.Missing); err != nil {
 			return err
 		}
 	}
+
 	q.CopyVolumes, err = u.wantsCopies(ctx, p)
 	if err != nil {
 		return err
 	}
+
 	if p.Doable > 0 {
 		if err := pushImages(); err != nil {
 			return err
 		}
 	}
+
 	err = client.Stream(u.answered(ctx), u.c, api.PostApply, q, func(part api.ApplyPart) error {
 		u.applying = u.applying || (part.Plan != nil && part.Plan.Digest == p.Digest)
 		u.begun = cmp.Or(part.Release, u.begun)
+
 		if part.Kind == api.PartWaiting {
 			u.out.notify(part.Text)
 		}
+
 		return nil
 	})
+
 	if u.begun != 0 { // the manager has stored it, whatever happened to the response
 		return nil
 	}
+
 	u.reportDetached(ctx, err)
 	return err
 }
@@ -230,23 +260,28 @@ func (u *runner) offerBack(ctx context.Context) error {
 	if u.environment == "" || u.back || u.orBack || u.confirm == "" {
 		return nil
 	}
+
 	u.back = true
 	u.restart = true
 	u.apply = ""
+
 	if p, err := client.Get(ctx, u.c, api.GetPlan, u.planQuery()); err != nil || p.Empty { // there is none
 		return nil
 	}
+
 	u.begun = 0
 	err := u.planAndApply(ctx)
 	if err == nil {
 		err = u.follow(ctx, u.begun, true)
 	}
+
 	if errors.Is(err, cli.ErrRefused) {
 		u.out.notify("to return to the last good version later, run %s", u.out.of.Command("back"))
 		return nil
 	} else if err != nil {
 		return err
 	}
+
 	return u.reportStarted(ctx)
 }
 
@@ -277,5 +312,6 @@ func (o options) askPermission(
 			return nil, cmp.Or(err, error(needed))
 		}
 	}
+
 	return p.HostUses, nil
 }

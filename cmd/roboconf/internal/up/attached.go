@@ -21,11 +21,13 @@ func attached(ctx context.Context, s cli.Streams) (context.Context, cli.Streams,
 	ctx, cancel := context.WithCancelCause(ctx)
 	gone := func() { cancel(errTerminalGone) }
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // writing returns an error instead
-	if !signal.Ignored(syscall.SIGHUP) {                    // nohup ignores it on purpose
+
+	if !signal.Ignored(syscall.SIGHUP) { // nohup ignores it on purpose
 		hangup, stop := signal.NotifyContext(context.WithoutCancel(ctx), syscall.SIGHUP)
 		context.AfterFunc(hangup, gone)
 		context.AfterFunc(ctx, stop)
 	}
+
 	s.Out = closeDetector{s.Out, gone}
 	s.Err = closeDetector{s.Err, gone}
 	return ctx, s, func() { cancel(nil) }

@@ -23,6 +23,7 @@ func BackCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		back:    true,
 		restart: true,
 	}
+
 	yes := false
 	cmd := &cobra.Command{
 		Use:   "back [DIR|NAME]",
@@ -40,18 +41,22 @@ func BackCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if o.release < 1 && cmd.Flags().Changed("release") {
 				return i18n.Errorf("--release needs a number from 1 on; roboconf history lists them")
 			}
+
 			if !yes && !o.upgrade && o.apply == "" {
 				o.cannotAsk = !cli.IsTerminal(s.In)
 				o.confirm = "Return to the last good version?"
 			}
+
 			f, err := h.FindDeployed(cmd.Context(), appdir.Of(args))
 			if err != nil {
 				return err
 			}
+
 			o.environment = f.Environment
 			return o.run(cmd.Context(), s, f.Source)
 		},
 	}
+
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false,
 		"do not ask, unless the plan stops something that runs in an environment")
 	cmd.Flags().BoolVar(&o.upgrade, "upgrade", false, upgradeHelp)
@@ -61,5 +66,6 @@ func BackCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd.Flags().BoolVar(&o.trust, "trust", false, trustHelp)
 	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, cli.AtOnceHelp)
 	cmd.Flags().BoolVar(&o.freePorts, "free-ports", false, freePortsHelp)
+
 	return cmd
 }

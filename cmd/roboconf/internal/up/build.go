@@ -13,8 +13,14 @@ import (
 
 func (o options) buildStep(dir string, progress func(i18n.Text)) imaging.Build {
 	return imaging.Build{
-		Host: o.host, Dir: dir, Environment: o.environment, Choices: o.choices(), Trust: o.trust, Progress: progress,
-		Observer: o.observer, To: o.deployed,
+		Host:        o.host,
+		Dir:         dir,
+		Environment: o.environment,
+		Choices:     o.choices(),
+		Trust:       o.trust,
+		Progress:    progress,
+		Observer:    o.observer,
+		To:          o.deployed,
 	}
 }
 
@@ -22,9 +28,11 @@ func (o options) buildStep(dir string, progress func(i18n.Text)) imaging.Build {
 func (u *runner) beginBuild(ctx context.Context, t *template.Template) (end func(), err error) {
 	b := u.buildStep(u.dir, u.out.progress)
 	u.built = func() error { return nil }
+
 	if !imaging.HasImages(t) || u.environment != "" {
 		return func() {}, b.Run(ctx, t)
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	var failure error
@@ -32,10 +40,12 @@ func (u *runner) beginBuild(ctx context.Context, t *template.Template) (end func
 		defer close(done)
 		failure = b.Run(ctx, t)
 	}()
+
 	u.built = func() error {
 		<-done
 		return failure
 	}
+
 	return func() {
 		cancel()
 		<-done
@@ -48,14 +58,17 @@ func (u *runner) awaitBuild(ctx context.Context, started error) error {
 	if started != nil && ctx.Err() == nil {
 		return started
 	}
+
 	failure := u.built()
 	if failure == nil || started != nil {
 		return cmp.Or(failure, started)
 	}
+
 	ctx = context.WithoutCancel(ctx)
 	if st, err := u.c.Status(ctx); err == nil && len(st.Instances) == 0 && u.fresh {
 		_, err = u.c.Remove(ctx, api.RemovalRequest{}, func(i18n.Text) {})
 		return errors.Join(failure, err)
 	}
+
 	return failure
 }

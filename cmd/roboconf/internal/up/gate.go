@@ -27,6 +27,7 @@ func (u *runner) reportGate(ctx context.Context) (stop func()) {
 				return
 			case <-time.After(pause):
 			}
+
 			switch g, err := client.Get(ctx, u.c, api.GetGate, api.None{}); {
 			case err != nil || g.Since.IsZero(): // older managers have no figures
 				return
@@ -38,6 +39,7 @@ func (u *runner) reportGate(ctx context.Context) (stop func()) {
 			}
 		}
 	})
+
 	return func() {
 		cancel()
 		work.Wait()

@@ -26,6 +26,7 @@ func (p *logPrinter) follow(ctx context.Context, c *client.Client) {
 		}
 		err = client.Stream(context.WithoutCancel(ctx), c, api.GetLogs, api.LogQuery{After: p.after}, p.print)
 	}
+
 	if err != nil {
 		p.out.notify("output of recipes may be missing: %s", err)
 	}
@@ -34,8 +35,10 @@ func (p *logPrinter) follow(ctx context.Context, c *client.Client) {
 func (p *logPrinter) print(l api.LogLine) error {
 	p.after = l.Seq
 	p.unnumbered = l.Seq == 0
+
 	if !l.Time.Before(p.begun) {
 		p.out.printed(l)
 	}
+
 	return nil
 }

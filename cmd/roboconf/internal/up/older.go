@@ -27,5 +27,6 @@ func olderOutline(reasons []i18n.Text, list []api.Instance) []api.ReasonPlace {
 			}
 		}
 	}
+
 	return outline
 }

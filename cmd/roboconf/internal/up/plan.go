@@ -40,15 +40,18 @@ func planning(s cli.Streams, o options, cmd *cobra.Command) *cobra.Command {
 	o.plan = true
 	o.beat = time.Second
 	o.grace = removal.Grace
+
 	to := ""
 	cmd.Args = cli.MaximumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return o.push(cmd, s, appdir.Of(args), to, false) }
 	o.environmentFlags(cmd, &to)
+
 	if !o.diff {
 		cmd.Flags().BoolVar(&o.restart, "restart", false, "show the plan of push --restart")
 		cmd.Flags().BoolVar(&o.atOnce, "at-once", false, "show the plan of push --at-once")
 		cmd.Flags().BoolVar(&o.freePorts, "free-ports", false, freePortsHelp)
 		cmd.Flags().BoolVar(&o.faults, "faults", false, faultsHelp)
 	}
+
 	return cmd
 }

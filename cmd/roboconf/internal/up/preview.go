@@ -26,8 +26,10 @@ func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error 
 	if err := o.check(); err != nil {
 		return err
 	}
+
 	out := newWriter(s, o.selector(dir), o.format)
 	out.faults = o.faults
+
 	far := remote.Options{Progress: out.progress, Allow: reach.Consent(dir, o.trust)}
 	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
 		func(g *server.Gateway) {
@@ -38,31 +40,39 @@ func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error 
 		return err
 	}
 	defer disconnect()
+
 	o.deployed = d
 	files, err := appfiles.Template(s, dir, o.as)
 	if err == nil && !o.back {
 		err = o.buildStep(dir, out.progress).Run(ctx, files)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	c := d.Client
 	p, err := client.Get(ctx, c, api.GetPlan, o.planQuery())
 	if err != nil {
 		return err
 	}
+
 	if o.diff {
 		return out.showDiff(ctx, c, p)
 	}
+
 	out.plan(p, o.rehearse(ctx, c, p))
+
 	if p.Blocked() != nil || len(p.Refused) > 0 {
 		out.notify("this plan is refused, for the reasons that it lists")
 		return cli.ErrProblems
 	}
+
 	if !out.json && !p.Empty {
 		out.print("the digest of this plan is %s; to apply it: %s", p.Digest,
 			out.of.Apply(append(o.flagsOfPlan, "--apply", p.Digest)...))
 	}
+
 	return nil
 }
 
@@ -76,14 +86,18 @@ func (w *writer) showDiff(ctx context.Context, c *client.Client, p api.Plan) err
 			w.diff = &d
 		}
 	}
+
 	w.plan(p, nil)
+
 	if w.diff != nil && !w.json {
 		w.print("")
 		display.Diff(w.s, *w.diff)
 	}
+
 	if !p.Empty || p.Retargeted || len(p.Unknown) > 0 || len(p.Behind) > 0 || len(p.ChangedSettings) > 0 {
 		return cli.ErrProblems
 	}
+
 	return nil
 }
 
@@ -98,6 +112,7 @@ func flagsOfPlan(cmd *cobra.Command) (flags []string) {
 			flags = append(flags, "--"+f.Name)
 		}
 	})
+
 	return flags
 }
 
@@ -108,8 +123,15 @@ func (o options) selector(dir string) appdir.Selector {
 
 func (o options) planQuery() api.PlanQuery {
 	return api.PlanQuery{
-		Choices: o.choices(), Back: o.back, Release: o.release, Restart: o.restart, Live: o.watch,
-		AtOnce: o.atOnce, FreePorts: o.freePorts, NoRollback: o.noRollback, Unadmitted: o.plan && o.as != "",
+		Choices:    o.choices(),
+		Back:       o.back,
+		Release:    o.release,
+		Restart:    o.restart,
+		Live:       o.watch,
+		AtOnce:     o.atOnce,
+		FreePorts:  o.freePorts,
+		NoRollback: o.noRollback,
+		Unadmitted: o.plan && o.as != "",
 	}
 }
 
@@ -119,11 +141,14 @@ func (o options) rehearse(ctx context.Context, c *client.Client, p api.Plan) *ap
 	if !wanted {
 		return nil
 	}
+
 	q.Quick = q.Quick || o.watch
+
 	r, err := client.Get(ctx, c, api.GetRehearsal, q)
 	if err != nil {
 		return nil
 	}
+
 	return &r
 }
 
@@ -140,8 +165,10 @@ func (w *writer) rehearsal(r api.Rehearsal) {
 		w.line(jsonLine{Rehearsal: &r})
 		return
 	}
+
 	w.lock()
 	defer w.mu.Unlock()
+
 	display.Rehearsal(w.s, r, w.faults)
 }
 

@@ -61,6 +61,7 @@ func PushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return o.push(cmd, s, appdir.Of(args), to, yes)
 		},
 	}
+
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask, unless the plan stops something that runs")
 	cmd.Flags().BoolVar(&o.plan, "plan", false, "show what would be done and its digest, and change nothing")
 	cmd.Flags().BoolVar(&o.orBack, "or-back", false,
@@ -77,6 +78,7 @@ func PushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd.Flags().BoolVar(&o.attached, "attached", false, "manage the deployment in this process, not in the background")
 	cmd.Flags().BoolVar(&o.faults, "faults", false, faultsHelp)
 	o.environmentFlags(cmd, &to)
+
 	return cmd
 }
 
@@ -84,9 +86,11 @@ func PushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func (o *options) environmentFlags(cmd *cobra.Command, to *string) {
 	cmd.Flags().StringVar(to, "to", "", "the environment: a file of .roboconf/environments")
 	cmd.Flags().StringVar(&o.as, "as", "", "folder of the user")
+
 	if err := cmd.Flags().MarkHidden("as"); err != nil { // 7c6d33f runs push on the host of a manager with it
 		panic(err) // the flag exists
 	}
+
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json (one object per line)")
 	cli.CompleteWords(cmd, "format", "text", "json")
 	appdir.CompleteEnvironments(cmd, "to")
@@ -97,6 +101,7 @@ func (o *options) push(cmd *cobra.Command, s cli.Streams, dir, to string, yes bo
 	if to == "" {
 		return i18n.Errorf("name an environment with --to; %s", appdir.EnvironmentsOf(dir))
 	}
+
 	e, err := environment.Read(dir, to)
 	if errors.Is(err, environment.ErrNone) {
 		return i18n.Errorf("%w; to add it: %s", err, appdir.AddCommand(dir, shellword.Join(to)))
@@ -104,9 +109,11 @@ func (o *options) push(cmd *cobra.Command, s cli.Streams, dir, to string, yes bo
 	if err != nil {
 		return err
 	}
+
 	o.environment = to
 	o.noRollback = cmd.Flags().Changed("or-back") && !o.orBack
 	o.outdated = projects.WarnIfOutdated(cmd.Context(), s, dir)
+
 	if !yes && !o.upgrade && o.apply == "" && !o.plan {
 		if !cli.IsTerminal(s.In) {
 			return i18n.Errorf("push: this is no terminal; add --yes, --upgrade, " +
@@ -114,14 +121,17 @@ func (o *options) push(cmd *cobra.Command, s cli.Streams, dir, to string, yes bo
 		}
 		o.confirm = i18n.Textf("Do this in %s?", to)
 	}
+
 	if err := checkManagerMoved(o.host, dir, e); err != nil {
 		return err
 	}
+
 	if o.plan {
 		o.flagsOfPlan = flagsOfPlan(cmd)
 		o.until = ""
 		return o.showPlan(cmd.Context(), s, dir)
 	}
+
 	return o.run(cmd.Context(), s, dir)
 }
 
@@ -131,6 +141,7 @@ func checkManagerMoved(h *reach.Host, dir string, e environment.Environment) err
 	if err != nil || e.Manager == (environment.Host{}) {
 		return err
 	}
+
 	if f, err := h.At(root).Find(deployment.In(dir, e.Name)); err == nil {
 		if e.OneServer() && !target.OnOneServer(f.Target) {
 			return i18n.Errorf("%s", environment.LineAdded(e.Name))
@@ -138,5 +149,6 @@ func checkManagerMoved(h *reach.Host, dir string, e environment.Environment) err
 		return i18n.Errorf("%s runs with a manager on this host; first end that with roboconf down %s",
 			deployment.In(f.Name, e.Name), f.Domain)
 	}
+
 	return nil
 }

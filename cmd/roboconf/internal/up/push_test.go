@@ -14,6 +14,7 @@ func TestQuestionOfBackNamesTheVersion(t *testing.T) {
 		"08:30:05?" {
 		t.Error(got)
 	}
+
 	if got := o.question(api.Plan{}); got != o.confirm {
 		t.Errorf("with an older manager: %s", got)
 	}

@@ -52,10 +52,12 @@ func RestoreCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return o.restore(cmd, s)
 		},
 	}
+
 	cmd.Flags().StringVar(&o.file, "file", "", "restore this file of roboconf backup fetch")
 	cmd.Flags().BoolVar(&o.intoLab, "into-lab", false, "restore into the lab of this host, not into the environment")
 	cmd.Flags().BoolVar(&o.trust, "trust", false, trustHelp)
 	reach.AddConfirm(cmd)
+
 	return cmd
 }
 
@@ -64,34 +66,42 @@ func (o restoreOptions) restore(cmd *cobra.Command, s cli.Streams) error {
 	switch direct, _ := cmd.Flags().GetBool("direct"); { // backups.Command adds it
 	case o.file != "" && o.id != "":
 		return i18n.Errorf("name either a backup or --file")
+
 	case err != nil && (o.file == "" || !o.intoLab):
 		return err
+
 	case o.file == "" && (o.intoLab || direct):
 		from, err := backups.Connect(cmd, s, o.host)
 		if err != nil {
 			return err
 		}
+
 		fetched, err := os.MkdirTemp("", "roboconf-backup-")
 		if err != nil {
 			return err
 		}
 		defer os.RemoveAll(fetched)
+
 		o.file = filepath.Join(fetched, "backup")
 		if err := from.Fetch(cmd.Context(), o.id, o.file); err != nil {
 			return err
 		}
 	}
+
 	if !o.intoLab {
 		o.environment = at
 		o.upgrade = true
 	}
+
 	if err := o.replaceData(cmd, s, dir); err != nil {
 		return err
 	}
+
 	if err = o.run(cmd.Context(), s, dir); err != nil {
 		s.Notify("the data are restored, but the application does not run yet; continue with %s",
 			o.selector(dir).Apply())
 	}
+
 	return err
 }
 
@@ -99,10 +109,12 @@ func (o restoreOptions) restore(cmd *cobra.Command, s cli.Streams) error {
 func (o restoreOptions) replaceData(cmd *cobra.Command, s cli.Streams, dir string) (err error) {
 	ctx := cmd.Context()
 	build := o.buildStep(dir, s.Report)
+
 	files, err := appfiles.Template(s, dir, "")
 	if err != nil {
 		return err
 	}
+
 	far := remote.Options{Progress: s.Report, Allow: reach.Consent(dir, o.trust), Restores: true}
 	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
 		func(g *server.Gateway) { g.Folder = true })
@@ -110,24 +122,30 @@ func (o restoreOptions) replaceData(cmd *cobra.Command, s cli.Streams, dir strin
 		return err
 	}
 	defer func() { err = errors.Join(err, disconnect()) }()
+
 	build.To = d
+
 	if err = build.Run(ctx, files); err == nil && d.Remote != nil {
 		err = o.prepareServer(ctx, s, build)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	if _, absent := client.Get(ctx, d.Client, api.GetApplications, api.None{}); absent == nil {
 		p, err := client.Get(ctx, d.Client, api.GetPlan, o.planQuery())
 		if err = cmp.Or(err, p.Blocked()); err != nil {
 			return err
 		}
 	}
+
 	reach.AnswerQuestions(cmd, s, d.Client)
 	to := backups.Server{Client: d.Client, Streams: s, Dir: dir, Environment: o.environment}
 	if err = to.Restore(ctx, o.id, o.file); err == nil {
 		to.Admit(ctx, s.Report) // only now does the server have its key, and the next plan is not its first one
 	}
+
 	return err
 }
 
@@ -138,19 +156,24 @@ func (o restoreOptions) prepareServer(ctx context.Context, s cli.Streams, build 
 	if err == nil && !prepared {
 		u := &runner{options: o.options, c: build.To.Client, out: newWriter(s, o.selector(build.Dir), o.format)}
 		u.built = func() error { return nil }
+
 		if cli.CanAsk(s) {
 			u.confirm = i18n.Textf("Prepare the server of %s?", o.environment)
 		}
+
 		if _, err = u.propose(ctx); err == nil {
 			err = server.PrepareServer(ctx)
 		}
 	}
+
 	if err == nil {
 		_, err = server.Lend(ctx, false)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return build.SendTools(ctx)
 }
 

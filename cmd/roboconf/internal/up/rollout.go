@@ -29,9 +29,11 @@ func (u *runner) follow(ctx context.Context, release int, started bool) error {
 	if release == 0 {
 		return nil
 	}
+
 	returned, err := u.printRollout(ctx, api.RolloutQuery{Release: release, Started: started})
 	u.returned = returned
 	u.reportDetached(ctx, err)
+
 	return err
 }
 
@@ -46,12 +48,16 @@ func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned
 			u.out.notify(present.PromotionAdvice(u.out.of.CommandWith))
 			leaveGate()
 			leaveGate = u.reportGate(ctx)
+
 		case part.Text != "":
 			u.out.advise(part.Text)
+
 		case part.Waiting != nil:
 			u.out.waiting(*part.Waiting, time.Now())
+
 		case part.Stuck:
 			stuck = &part
+
 		case part.Back != nil:
 			u.awaitPrinted(ctx, stuck.Status.Revision)
 			if stuck.Status.Rollout.State != manager.RolloutAborted { // an abort was printed with its reason
@@ -59,21 +65,26 @@ func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned
 			}
 			u.out.stuck(*stuck.Status)
 			u.out.plan(*part.Back, nil)
+
 		case part.Rehearsal != nil:
 			if !u.out.json {
 				u.out.planLines(present.Visitor(part.Rehearsal.Visitor))
 			}
 			u.out.rehearsal(*part.Rehearsal)
 		}
+
 		if part.Back != nil && stuck.Status.Rollout.Reason != "" {
 			returned = i18n.Join(": ", notReleased, stuck.Status.Rollout.ReasonText)
 		} else if part.Back != nil || part.Returned {
 			returned = cmp.Or(returned, notReleased)
 		}
+
 		return nil
 	})
+
 	leaveGate()
 	u.out.showLast(nil)
+
 	switch interrupted := ctx.Err() != nil || errors.Is(err, api.ErrEnded) || errors.Is(err, client.ErrConnection); {
 	case err == nil && stuck != nil:
 		return returned, api.ErrStuck
@@ -81,6 +92,7 @@ func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned
 		u.out.notify(i18n.FromError(err))
 		return returned, cli.ErrProblems
 	}
+
 	return returned, err
 }
 
@@ -108,18 +120,23 @@ func (u *runner) report(ctx context.Context, release int, save present.Save) (st
 		if release != 0 {
 			returned, err = u.printRollout(ctx, api.RolloutQuery{Release: release})
 		}
+
 		u.returned = returned
+
 		if err == nil || (returned != "" && errors.Is(err, api.ErrStuck)) {
 			err = u.reportStarted(ctx) // it prints the result; stay notices the end of the manager
 		}
 		if returned != "" {
 			u.out.notify(returned)
 		}
+
 		u.reportReleased(ctx, save, err == nil && returned == "")
+
 		if u.watch && !save.Rebuild && ctx.Err() == nil {
 			u.out.notify("watching for changes")
 		}
 	})
+
 	return func() {
 		cancel()
 		work.Wait()
@@ -132,6 +149,7 @@ func (u *runner) failedStop(ctx context.Context) error {
 	if !u.restart {
 		return nil
 	}
+
 	st, err := u.c.Status(ctx)
 	if err != nil {
 		return err
@@ -139,6 +157,7 @@ func (u *runner) failedStop(ctx context.Context) error {
 	if st.Rollout.FailedIn(lifecycle.Stop) {
 		return i18n.Errorf("[[failure]]restart %s", st.Rollout.ReasonText)
 	}
+
 	return nil
 }
 
@@ -148,6 +167,7 @@ func (u *runner) reportStuck(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	u.awaitPrinted(ctx, st.Revision)
 	u.notifyStuck(st)
 	return u.explainStuck(ctx)
@@ -159,22 +179,27 @@ func (u *runner) explainStuck(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	u.out.stuck(st)
+
 	if st.Rollout.Failed && u.neverGood(ctx) {
 		u.out.notify("there is no good release to return to")
 	} else if advice := present.RolloutAdvice(st.Rollout, u.out.of.CommandWith); advice != "" {
 		u.out.notify(advice)
 		u.suggestRollback(st)
 	}
+
 	if st.Rollout.State == manager.RolloutPaused && !st.Rollout.Failed { // a user wants it so
 		return cli.ErrProblems
 	}
 	if st.Rollout.Open() && st.Rollout.NoReturn != "" {
 		return cli.ErrProblems
 	}
+
 	if err := u.offerBack(ctx); err != nil {
 		u.out.notify("the way back failed: %s", err)
 	}
+
 	return cli.ErrProblems
 }
 

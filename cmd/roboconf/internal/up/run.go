@@ -75,28 +75,35 @@ const (
 func (u *runner) run(ctx context.Context) (err error) {
 	u.out.faults = u.faults
 	u.output = logPrinter{out: u.out, begun: time.Now()}
+
 	if u.watch && u.restart {
 		u.out.notify("live reload is on: a save upgrades the instances that it changes; --restart=false turns it off")
 	} else if u.watch {
 		u.out.notify("live reload is off: saved files are applied, but only rollouts and services restart instances")
 	}
+
 	for ended := 0; ended < maxQuickCrashes; ended++ {
 		begun := time.Now()
+
 		if err = u.awaitBuild(ctx, u.start(ctx)); err == nil {
 			err = u.connected(ctx)
 		}
+
 		if !errors.Is(err, api.ErrManagerEnded) {
 			return err
 		}
+
 		if time.Since(begun) > brief {
 			ended = 0
 		}
+
 		if u.replaced(ctx) {
 			u.out.notify("another version of roboconf manages the deployment now")
 		} else {
 			u.out.notify("the manager ended unexpectedly; starting it again")
 		}
 	}
+
 	return err
 }
 
@@ -107,11 +114,13 @@ func (u *runner) start(ctx context.Context) (err error) {
 		if u.agreed != nil {
 			u.out.notify(newPlan)
 		}
+
 		var p api.Plan
 		installs := api.Arg(err, api.ArgInstalls) != ""
 		if p, err = u.propose(ctx); err != nil {
 			return err
 		}
+
 		if installs {
 			u.agreed = nil
 			if err = u.install(ctx, p); !errors.Is(err, api.ErrOtherPlan) {
@@ -120,18 +129,22 @@ func (u *runner) start(ctx context.Context) (err error) {
 			u.agreed = &p // a server that was off, or its volume, has a deployment
 			continue
 		}
+
 		if err = u.askSecrets(ctx, p.Missing); err != nil { // the next manager uses them at once
 			return err
 		}
+
 		p.Missing = nil
 		q := u.manager
 		u.agreed = &p
 		q.Approval = u.approval(p)
 		u.fresh, err = u.c.Manage(u.answered(ctx), q, u.out.progress)
 	}
+
 	if err == nil && !u.fresh && u.reports != "" {
 		u.out.notify("--reports does not change a manager that runs; for other folders, run roboconf down first")
 	}
+
 	return u.adviseConsent(ctx, err)
 }
 
@@ -139,23 +152,29 @@ func (u *runner) start(ctx context.Context) (err error) {
 func (u *runner) install(ctx context.Context, shown api.Plan) (err error) {
 	q := u.manager
 	q.Approval = u.approval(shown)
+
 	u.fresh, err = u.c.Manage(u.answered(ctx), q, u.out.progress)
 	if err != nil {
 		return u.adviseConsent(ctx, err)
 	}
+
 	if err := u.buildStep(u.dir, u.out.progress).RunOnNewServer(ctx); err != nil {
 		return err
 	}
+
 	p, err := client.Get(ctx, u.c, api.GetPlan, u.planQuery())
 	if err != nil || p.Digest != shown.Digest || p.Blocked() != nil || p.Confirm != shown.Confirm {
 		return nil // the plan is proposed again, with its error
 	}
+
 	u.agreed = &p
+
 	if !u.out.json { // only the manager knows some things of its host
 		u.out.planLines(slices.DeleteFunc(slices.Clone(p.Lines), func(l planline.Line) bool {
 			return (l.Kind != planline.Warning && l.Topic != planline.Port) || slices.Contains(shown.Lines, l)
 		}))
 	}
+
 	return nil
 }
 
@@ -164,12 +183,15 @@ func (u *runner) install(ctx context.Context, shown api.Plan) (err error) {
 func (u *runner) replaced(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
+
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
+
 	for {
 		if st, err := u.c.Status(ctx); err == nil && st.Running {
 			return true
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -184,15 +206,19 @@ func (u *runner) connected(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	u.name = st.Name
 	u.recipes = st.Recipes
+
 	u.out.output = func(path, op string) []string {
 		lines, _ := client.Get(context.WithoutCancel(ctx), u.c, api.GetOutput, api.OutputQuery{Path: path, Op: op})
 		return lines // the failure is printed without them too
 	}
+
 	u.out.record.found(st)
 	u.printed.Store(st.Revision)
 	u.more = make(chan struct{}, 1)
+
 	following, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var work sync.WaitGroup
 	work.Go(func() {
@@ -201,9 +227,11 @@ func (u *runner) connected(ctx context.Context) error {
 			u.out.notify("further changes are not shown, because the output was read too slowly; see roboconf status")
 		}
 	})
+
 	if u.logs {
 		work.Go(func() { u.output.follow(following, u.c) })
 	}
+
 	first := make(chan bool, 1)
 	u.ended = make(chan struct{})
 	work.Go(func() {
@@ -214,30 +242,37 @@ func (u *runner) connected(ctx context.Context) error {
 		}
 		_ = client.Follow(following, u.c, api.GetAttend, api.None{}, take) // how it ends is asked below
 	})
+
 	select {
 	case alone := <-first:
 		u.alone = u.alone || alone // also after another manager took over
 	case <-u.ended:
 	}
+
 	if !u.alone && (u.watch || u.trace != "") {
 		stop()
 		work.Wait()
 		return i18n.Errorf("%w (process %d); wait until it is done, or end it", api.ErrHeld, st.Pid)
 	}
+
 	err = u.lost(ctx, u.work(ctx))
 	if u.alone || (err != nil && ctx.Err() == nil) {
 		err = u.end(ctx, err)
 	}
+
 	if printed := err == nil || errors.Is(err, cli.ErrProblems); u.until == "" || !printed {
 		time.AfterFunc(gathered, stop) // the last events are still printed
 	} else {
 		stop()
 	}
+
 	work.Wait()
+
 	if err == nil && u.started != nil {
 		u.backups().OfferKey(ctx)
 		u.out.address(*u.started)
 	}
+
 	return err
 }
 
@@ -246,8 +281,10 @@ func (u *runner) lost(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() != nil || errors.Is(err, api.ErrManagerEnded) || errors.Is(err, client.ErrConnection) {
 		return err
 	}
+
 	moment := time.NewTimer(gathered)
 	defer moment.Stop()
+
 	select {
 	case <-u.ended:
 		if removed, err := client.Get(ctx, u.c, api.GetExit, api.None{}); errors.Is(err, client.ErrConnection) {
@@ -257,6 +294,7 @@ func (u *runner) lost(ctx context.Context, err error) error {
 		}
 	case <-moment.C:
 	}
+
 	return err
 }
 
@@ -269,21 +307,26 @@ func (u *runner) work(ctx context.Context) error {
 		scans = watch.StartScoped(watching, u.dir, u.scope)
 		<-scans // the watch is active
 	}
+
 	if !u.done {
 		if err := u.c.AwaitAgents(ctx, u.out.progress); err != nil {
 			return err
 		}
+
 		if err := u.planAndApply(ctx); err != nil {
 			return err
 		}
+
 		u.done = true
 	}
+
 	if u.alone && u.until == "" {
 		if u.existed && !u.keep {
 			u.out.notify("Ctrl-C removes %s with its machines; to leave it running, close this terminal", u.name)
 		}
 		return u.stay(ctx, scans)
 	}
+
 	err := u.follow(ctx, u.begun, u.until != "")
 	switch {
 	case u.returned != "" && errors.Is(err, api.ErrStuck): // the manager went back by itself, and that was shown
@@ -296,17 +339,21 @@ func (u *runner) work(ctx context.Context) error {
 	case err != nil || u.until == "":
 		return err
 	}
+
 	if err = u.reportStarted(ctx); errors.Is(err, api.ErrStuck) {
 		return u.explainStuck(ctx)
 	}
+
 	if err == nil && len(u.unapplied) > 0 {
 		u.out.notify("the deployment still differs from the files; cannot %s", i18n.Join("; cannot ", u.unapplied...))
 		return cli.ErrProblems
 	}
+
 	if err == nil && u.outdated != "" && !u.back {
 		u.out.notify("the deployment still differs from the project: %s", u.outdated)
 		return cli.ErrProblems
 	}
+
 	return err
 }
 
@@ -318,11 +365,14 @@ func (u *runner) print(e feed.Event) error {
 	if e.What != "" {
 		u.out.event(e)
 	}
+
 	u.printed.Store(e.Rev)
+
 	select {
 	case u.more <- struct{}{}:
 	default:
 	}
+
 	return nil
 }
 
@@ -331,6 +381,7 @@ func (u *runner) print(e feed.Event) error {
 func (u *runner) awaitPrinted(ctx context.Context, revision uint64) {
 	ctx, cancel := context.WithTimeout(ctx, 10*gathered)
 	defer cancel()
+
 	for u.printed.Load() < revision {
 		select {
 		case <-u.more:
@@ -348,31 +399,40 @@ func (u *runner) reportStarted(ctx context.Context) error {
 	if ctx.Err() != nil || (err != nil && !errors.Is(err, api.ErrStuck)) {
 		return err
 	}
+
 	st, invalid := u.c.Status(ctx)
 	if invalid != nil {
 		return invalid
 	}
+
 	u.awaitPrinted(ctx, st.Revision)
+
 	if err != nil {
 		u.notifyStuck(st)
 		return err
 	}
+
 	u.out.notify("%s: %s", u.name, display.StartedCount(st))
+
 	if st.Outdated() > 0 && !st.Rollout.Open() {
 		u.out.notify(display.AdviseUpgrade(u.out.of))
 	}
+
 	if st.Environment != "" && u.until != "" {
 		u.started = &st
 		return nil
 	}
+
 	for _, i := range st.Instances {
 		for _, a := range display.Addresses(i.Published) {
 			u.out.notify("  %s %s", i.Path, a)
 		}
 	}
+
 	if st.Recipes == deployment.Simulated {
 		u.out.notify("this was only simulated: no program of the application runs")
 	}
+
 	return nil
 }
 
@@ -381,34 +441,42 @@ func (u *runner) stay(ctx context.Context, scans <-chan watch.Rescan) error {
 	u.trust = false // --trust is only valid for the first plan
 	stop := u.report(ctx, u.begun, present.Save{})
 	defer func() { stop() }()
+
 	for {
 		var save present.Save
 		var release int
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
+
 		case <-u.ended:
 			if removed, err := client.Get(ctx, u.c, api.GetExit, api.None{}); !removed {
 				return errors.Join(api.ErrManagerEnded, err)
 			}
 			return nil
+
 		case _, open := <-scans:
 			if !open {
 				scans = nil
 				continue
 			}
+
 			if u.yields() {
 				continue
 			}
+
 			save = present.Save{At: time.Now(), Rebuild: true}
 			select {
 			case save = <-u.rebuilds: // a change of branch has both
 			default:
 			}
+
 			release = u.reload(ctx)
+
 		case save = <-u.rebuilds:
 			release = u.rebuild(ctx, save)
 		}
+
 		if release != 0 {
 			stop()
 			stop = u.report(ctx, release, save)
@@ -426,11 +494,14 @@ func (u *runner) end(ctx context.Context, cause error) error {
 	if errors.Is(cause, api.ErrManagerEnded) {
 		return cause
 	}
+
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	defer signal.Stop(signals)
+
 	last, stop := cli.UntilSignal(ctx, signals)
 	defer stop()
+
 	var removal api.Removal
 	down := func() (err error) {
 		// An environment is only removed while it is empty.
@@ -438,15 +509,18 @@ func (u *runner) end(ctx context.Context, cause error) error {
 		removal, err = u.c.Remove(confirmed, api.RemovalRequest{}, func(i18n.Text) {}) // its progress comes as events
 		return err
 	}
+
 	if cause != nil && (ctx.Err() == nil || (u.until != "" && !u.applying)) { // a failure, or Ctrl-C at a question
 		if st, err := u.c.Status(last); err == nil && len(st.Instances) == 0 && u.fresh { // only the broker was started
 			return errors.Join(cause, down())
 		}
 	}
+
 	if cause == nil && ctx.Err() == nil && u.until == "" { // another terminal removed it
 		u.out.notify("%s is undeployed and its machines are removed", u.name)
 		return nil
 	}
+
 	if u.keep || u.until != "" || (cause != nil && ctx.Err() == nil) {
 		// Most tokens may not remove them.
 		if (cause == nil || ctx.Err() != nil) && !reach.UsesLogin(deployment.In(u.dir, u.environment)) {
@@ -454,14 +528,19 @@ func (u *runner) end(ctx context.Context, cause error) error {
 		}
 		return cause
 	}
+
 	u.out.notify("undeploying %s; press Ctrl-C to exit at once", u.name)
+
 	if err := down(); err != nil {
 		return i18n.Errorf("undeploy %s: %w; retry with %s", u.name, err, u.out.of.Removal())
 	}
+
 	u.out.notify("%s is undeployed and its machines are removed", u.name)
 	display.ReportKeptVolumes(u.out.s, u.out.of, removal)
+
 	if u.returned != "" && !u.watch {
 		return cli.ErrProblems
 	}
+
 	return nil
 }

@@ -19,26 +19,33 @@ import (
 // because no machine can start without them.
 func (u *runner) askSecrets(ctx context.Context, names []string) error {
 	s := u.out.s
+
 	names, err := imaging.ShareSealingKeys(ctx, u.c, names)
 	if err != nil {
 		return err
 	}
+
 	var missing []string
 	for _, name := range names {
 		set := u.setCommand(u.out.of, name)
+
 		if cli.TerminalOf(s.In) == nil {
 			missing = append(missing, set)
 			continue
 		}
+
 		s.Notify("the application needs ${secret:%s}, which is not stored yet; %s changes it later", name, set)
+
 		if err := (reach.Secrets{Client: u.c}).Ask(ctx, s, name); err != nil {
 			return err
 		}
 	}
+
 	if len(missing) > 0 {
 		return i18n.Errorf("its machines need secrets that are not stored yet; store them first:\n  %s",
 			strings.Join(missing, "\n  "))
 	}
+
 	return nil
 }
 
@@ -58,11 +65,13 @@ func (o options) refuseUntrusted(needed *trust.Needed, of appdir.Selector, p api
 		err = i18n.Errorf("%w; check the lines marked ! in the plan, then allow them with --trust, or in advance "+
 			"with %s; with a token, both need the role admin", needed, of.Command("trust add"))
 	}
+
 	for _, name := range p.Missing {
 		if !secret.IsSealingKey(name) {
 			err = i18n.Errorf("%w\n%s is not stored yet, and needs no permission after: %s", err, name,
 				o.setCommand(of, name))
 		}
 	}
+
 	return err
 }

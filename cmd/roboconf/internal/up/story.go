@@ -33,15 +33,19 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 	if err != nil {
 		return err
 	}
+
 	here, err := g.Open(ctx, o.manager, out.progress)
 	if err != nil {
 		return err
 	}
+
 	if t, err := template.Read(here.Source); err == nil { // the plan reports files that cannot be read
 		appfiles.WarnOfEvents(out.s, t.App.Scripts, story)
 	}
+
 	out.output = here.LastOutput
 	out.record.found(here.Status())
+
 	told := make(chan struct{})
 	go func() {
 		defer close(told)
@@ -52,6 +56,7 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 		// until the manager ends
 		_ = here.Feed().Follow(context.WithoutCancel(ctx), here.Feed().Revision(), feed.Burst, show)
 	}()
+
 	p := &scenarioRun{o.scenario, story}
 	asTold, err := p.play(ctx, here, out, o.beat, func(c deployment.Plan) error {
 		allowed, err := o.askPermission(ctx, out.s, here.Source, c.Summary(), here.DownRequested())
@@ -60,10 +65,12 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 		}
 		return err
 	})
+
 	if o.keep || (err != nil && ctx.Err() == nil) {
 		err = errors.Join(err, here.Leave(context.WithoutCancel(ctx)))
 	} else {
 		out.notify("undeploying %s", here.Name)
+
 		if err = here.Down(context.WithoutCancel(ctx), removal.LabTimeout,
 			func(r api.Report) { out.notify(r.Text) }); err == nil {
 			out.notify("%s is undeployed and its machines are removed", here.Name)
@@ -72,10 +79,13 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 			display.ReportKeptVolumes(out.s, out.of, removal)
 		}
 	}
+
 	<-told
+
 	if err == nil && !asTold {
 		return cli.ErrProblems
 	}
+
 	return err
 }
 
@@ -89,15 +99,19 @@ func (p *scenarioRun) play(
 		if len(changes.Uses) > 0 {
 			out.plan(changes.Summary(), nil)
 		}
+
 		if err = permit(changes); err == nil {
 			err = here.Create(ctx, changes)
 		}
 	}
+
 	if err != nil {
 		return false, err
 	}
+
 	playing, stop := context.WithCancel(ctx)
 	defer stop()
+
 	asked := make(chan bool, 1)
 	go func() {
 		select {
@@ -108,17 +122,22 @@ func (p *scenarioRun) play(
 			asked <- false
 		}
 	}()
+
 	failed, err := player.Play(playing, p.story, here, player.Options{
 		Quiet:  time.Second + 5*beat, // an agent is lost after three missed heartbeats
 		OnStep: func(step string) { out.notify(i18n.Textf("story: %s", step)) },
 	})
+
 	for _, f := range failed {
 		out.failed(i18n.Textf("%s: %s", p.file, f))
 	}
+
 	stop()
+
 	if <-asked {
 		return true, nil
 	}
+
 	return len(failed) == 0, err
 }
 

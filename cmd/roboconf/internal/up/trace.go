@@ -27,10 +27,12 @@ func newRecorder(file string, lang diag.Language) (*recorder, error) {
 	if file == "" {
 		return nil, nil
 	}
+
 	f, err := os.Create(file)
 	if err != nil {
 		return nil, i18n.Errorf("save the trace in %s: %w", file, cli.Cause(err))
 	}
+
 	lines := trace.NewEncoder(f)
 	lines.Texts = lang != diag.English
 	return &recorder{file: f, lines: lines, began: time.Now()}, nil
@@ -41,6 +43,7 @@ func (r *recorder) found(st api.Status) {
 	if r == nil {
 		return
 	}
+
 	const before i18n.Text = "as it was before"
 	for _, i := range st.Instances {
 		if i.State != lifecycle.NotDeployed {
@@ -61,6 +64,7 @@ func (r *recorder) event(e feed.Event) {
 	if r == nil {
 		return
 	}
+
 	if entry, told := lab.EntryOf(e); told {
 		entry.At = max(0, e.Time.Sub(r.began))
 		r.write(entry)
@@ -78,8 +82,10 @@ func (r *recorder) close() error {
 	if r == nil {
 		return nil
 	}
+
 	if err := r.file.Close(); err != nil && r.err == nil {
 		r.err = i18n.Errorf("save the trace in %s: %w", r.file.Name(), cli.Cause(err))
 	}
+
 	return r.err
 }

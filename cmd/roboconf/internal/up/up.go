@@ -110,22 +110,27 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 		Args: cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.restart = o.restart || (o.watch && !cmd.Flags().Changed("restart"))
+
 			dir, err := projects.OfferInit(cmd.Context(), s, appdir.Of(args))
 			if err != nil {
 				return err
 			}
+
 			if o.plan {
 				projects.WarnIfOutdated(cmd.Context(), s, dir)
 				o.flagsOfPlan = flagsOfPlan(cmd)
 				return o.showPlan(cmd.Context(), s, dir)
 			}
+
 			o.outdated, err = projects.OfferUpdate(cmd.Context(), s, dir)
 			if err != nil {
 				return err
 			}
+
 			return o.run(cmd.Context(), s, dir)
 		},
 	}
+
 	o.flags(cmd)
 	return cmd
 }
@@ -203,6 +208,7 @@ func (o options) check() error {
 	case o.broker == "":
 		return nil
 	}
+
 	return brokers.Choice(o.broker).Check()
 }
 
@@ -210,18 +216,22 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 	if err := o.check(); err != nil {
 		return err
 	}
+
 	missing := appdir.CheckFolder(dir)
 	if missing != nil && !errors.Is(missing, fs.ErrNotExist) {
 		return missing
 	}
+
 	var files *template.Template
 	if missing == nil && !o.back { // the manager reports a missing folder
 		if files, err = appfiles.Template(s, dir, o.as); err != nil {
 			return err
 		}
 	}
+
 	ctx, s, detach := attached(ctx, s)
 	defer detach()
+
 	var local *server.Gateway
 	far := remote.Options{Progress: s.Report, Allow: reach.Consent(dir, o.trust)}
 	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
@@ -236,27 +246,33 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 		return err
 	}
 	defer func() { err = errors.Join(err, disconnect()) }()
+
 	if o.watch && d.Environment != "" {
 		return i18n.Errorf("--watch never applies files to the environment %s; use roboconf push", d.Environment)
 	}
 	if o.scenario != "" && local == nil {
 		return i18n.Errorf("--scenario needs the folder of an application whose manager runs on this host")
 	}
+
 	dir = d.Source
 	o.deployed = d
 	o.attached = o.attached || o.verbose
+
 	u := &runner{options: o, dir: dir, c: d.Client, out: newWriter(s, o.selector(dir), o.format)}
 	if o.watch {
 		u.out.retried = map[string]string{}
 	}
+
 	u.manager, err = o.managerRequest()
 	if err != nil {
 		return err
 	}
+
 	u.out.record, err = newRecorder(o.trace, s.Language())
 	if err != nil {
 		return err
 	}
+
 	return errors.Join(u.buildAndRun(ctx, files, local), u.out.record.close())
 }
 
@@ -265,17 +281,21 @@ func (u *runner) buildAndRun(ctx context.Context, files *template.Template, loca
 	if u.watch && u.restart {
 		defer u.watchProject(ctx)()
 	}
+
 	end, err := u.beginBuild(ctx, files)
 	defer end()
+
 	switch {
 	case err != nil:
 		return err
 	case u.scenario == "":
 		return u.run(ctx)
 	}
+
 	if err := u.built(); err != nil {
 		return err
 	}
+
 	return u.play(ctx, local)
 }
 
@@ -286,15 +306,27 @@ func (o options) choices() api.Choices {
 // managerRequest describes the manager that the options need. Its folders do not depend on the working directory.
 func (o options) managerRequest() (q api.ManagerRequest, err error) {
 	q = api.ManagerRequest{
-		Choices: o.choices(), Known: o.back, Back: o.back, Release: o.release, Restart: o.restart, Attached: o.attached,
-		Broker: o.broker, Beat: o.beat, Grace: o.grace, AtOnce: o.atOnce, FreePorts: o.freePorts,
+		Choices:   o.choices(),
+		Known:     o.back,
+		Back:      o.back,
+		Release:   o.release,
+		Restart:   o.restart,
+		Attached:  o.attached,
+		Broker:    o.broker,
+		Beat:      o.beat,
+		Grace:     o.grace,
+		AtOnce:    o.atOnce,
+		FreePorts: o.freePorts,
 	}
+
 	if o.reports == "" {
 		return q, nil
 	}
+
 	q.Reports, err = filepath.Abs(o.reports)
 	if err == nil {
 		q.ReportsTo, err = filepath.Abs(o.reportsTo)
 	}
+
 	return q, err
 }

@@ -44,6 +44,7 @@ func (l *waitingLog) due(w api.Waiting, now time.Time) bool {
 		(activities == l.activities && since < sameWaiting) {
 		return false
 	}
+
 	l.activities = activities
 	l.last = now
 	return true
@@ -59,25 +60,30 @@ func (l *waitingLog) news(w api.Waiting, of appdir.Selector) (lines []i18n.Text)
 			lines = append(lines, planline.Texts(trouble)...)
 		}
 	}
+
 	if costs := display.CostsLine(w, of); lines != nil && costs != "" && !l.costs {
 		lines = append(lines, costs)
 		l.costs = true
 	}
+
 	return lines
 }
 
 // waiting prints what machines wait for: in a terminal as last lines that are replaced, otherwise now and then.
 func (w *writer) waiting(waiting api.Waiting, now time.Time) {
 	news := w.waits.news(waiting, w.of)
+
 	if w.json {
 		if w.waits.due(waiting, now) || news != nil {
 			w.line(jsonLine{Waiting: &waiting})
 		}
 		return
 	}
+
 	for _, line := range news {
 		w.notify(line)
 	}
+
 	activities := present.Activities(waiting, now)
 	if width := cli.TerminalWidth(w.s.Err); width > 1 && w.s.ColorErr {
 		lines := w.s.Texts(activities[:min(len(activities), maxWaitingLines)]...)
@@ -94,9 +100,11 @@ func (w *writer) waiting(waiting api.Waiting, now time.Time) {
 func (w *writer) showLast(lines []string) {
 	w.lock()
 	defer w.mu.Unlock()
+
 	for _, line := range lines {
 		fmt.Fprintln(w.s.Err, line)
 	}
+
 	w.lastShown = len(lines)
 }
 
@@ -116,6 +124,7 @@ func (w *writer) address(st api.Status) {
 		for _, e := range i.Endpoints {
 			endpoints = append(endpoints, "  "+i.Path+" "+e)
 		}
+
 		if i.Access != "" {
 			w.notify("%s: %s", i.Path, i.Access)
 		}
@@ -123,12 +132,14 @@ func (w *writer) address(st api.Status) {
 			machines = append(machines, i.Path+" "+i.PublicAddress)
 		}
 	}
+
 	if st.Expires.After(time.Now()) {
 		w.notify("machines expire at %s", st.Expires.Local().Format("2006-01-02 15:04"))
 	}
 	if len(endpoints) > 1 {
 		w.notify("%s", strings.Join(endpoints, "\n"))
 	}
+
 	switch {
 	case st.Endpoint != "" && w.json:
 		w.line(jsonLine{Endpoint: st.Endpoint})

@@ -27,10 +27,12 @@ func TestWaitingInALog(t *testing.T) {
 			p.Problem = "nothing arrives"
 			p.Console = []string{fmt.Sprint("\x1b[2Jtry ", second)}
 		}
+
 		waiting.Add("/a", &p, true)
 		waiting.Add("/b", &p, true)
 		w.waiting(waiting, begun.Add(time.Duration(second)*time.Second))
 	}
+
 	text := out.String()
 	const trouble = "/a, /b: nothing arrives\nthe console of /a, /b ends with:\n  | try 120\n" +
 		"2 machines run and cost money: /a, /b; to end that, run roboconf destroy --at staging\n"
@@ -56,9 +58,11 @@ func TestOneReasonIsToldOnce(t *testing.T) {
 			}
 		}
 	}
+
 	if text := out.String(); strings.Count(text, "no image") != 1 || strings.Count(text, "same reason as /a") != 2 {
 		t.Error(text)
 	}
+
 	out.Reset()
 	w.stuck(st)
 	if text := out.String(); strings.Count(text, "\n") != 1 || !strings.HasPrefix(text, "/a, /b, /c have failed: ") {

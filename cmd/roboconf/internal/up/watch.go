@@ -26,14 +26,18 @@ func (u *runner) watchProject(ctx context.Context) (end func()) {
 			}
 			return
 		}
+
 		for _, line := range s.Output {
 			u.out.notify("  | %s", sanitize.Plain(line))
 		}
+
 		u.out.notify(s.Line().MapRaw(sanitize.Plain))
 	})
+
 	session.Pause(false)
 	u.observer = session
 	u.session = session
+
 	return session.Close
 }
 
@@ -42,10 +46,12 @@ func (u *runner) yields() bool {
 	if u.session == nil {
 		return false
 	}
+
 	other := u.session.Yields()
 	if other != "" {
 		u.out.notify(other)
 	}
+
 	return other != ""
 }
 
@@ -60,6 +66,7 @@ func (u *runner) reportReleased(ctx context.Context, s present.Save, started boo
 func (u *runner) rebuild(ctx context.Context, s present.Save) (release int) {
 	projects.WarnIfOutdated(ctx, u.out.s, u.dir)
 	u.told = ""
+
 	release = u.reload(ctx)
 	switch {
 	case release != 0:
@@ -69,6 +76,7 @@ func (u *runner) rebuild(ctx context.Context, s present.Save) (release int) {
 		s.Took = time.Since(s.At)
 		u.out.notify(s.Line().MapRaw(sanitize.Plain))
 	}
+
 	return release
 }
 
@@ -82,25 +90,30 @@ func (u *runner) reload(ctx context.Context) (release int) {
 		p, err = client.Get(ctx, u.c, api.GetPlan, u.planQuery())
 		failure = "invalid files, nothing was changed"
 	}
+
 	mended := u.invalid != "" && err == nil
 	switch {
 	case err == nil && (p.Empty || p.Same) && mended:
 		u.out.notify("the files are valid again, and equal to those that run")
+
 	case err == nil && !p.Empty && !p.Same:
 		u.out.plan(p, u.rehearse(ctx, u.c, p))
 		q := api.ApplyRequest{PlanQuery: u.planQuery(), Detach: true}
+
 		failure = "nothing was changed"
 		if err = p.Blocked(); err == nil && u.session != nil {
 			if err = u.session.CheckSteps(ctx, p.Steps); err != nil {
 				failure = "not applied, to keep your data"
 			}
 		}
+
 		if err == nil {
 			q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended)
 		}
 		if err == nil {
 			err = u.buildStep(u.dir, u.out.progress).Push(ctx)
 		}
+
 		if err == nil {
 			failure = "not all changes could be applied"
 			q.Shown = p.Digest
@@ -110,6 +123,7 @@ func (u *runner) reload(ctx context.Context) (release int) {
 			})
 		}
 	}
+
 	said := u.told
 	u.invalid = ""
 	u.told = ""
@@ -123,5 +137,6 @@ func (u *runner) reload(ctx context.Context) (release int) {
 		}
 		u.told = u.invalid
 	}
+
 	return release
 }

@@ -55,6 +55,7 @@ func newWriter(s cli.Streams, of appdir.Selector, format string) *writer {
 	if !w.json {
 		w.s = s.Cleaned()
 	}
+
 	return w
 }
 
@@ -104,6 +105,7 @@ func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
 		w.jsonPlan(p, r)
 		return
 	}
+
 	if p.Conflict != nil && p.Phases == 0 {
 		for k, fix := range p.Conflict.Cures {
 			if fix.Kind == api.CurePushAtOnce && w.of.Environment == "" {
@@ -113,8 +115,10 @@ func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
 		w.conflict(*p.Conflict)
 		return
 	}
+
 	heading, stepsFollow := present.PlanHeading(p)
 	w.print(i18n.Join("\n", heading...))
+
 	if p.Blocked() != nil {
 		r = nil
 	}
@@ -130,11 +134,14 @@ func (w *writer) jsonPlan(p api.Plan, r *api.Rehearsal) {
 	p.Destroys = 0
 	p.HostUses = nil
 	p.Untrusted = nil
+
 	if r != nil && r.Quick && p.Phases == 0 { // scripts read such a plan as one line
 		w.line(jsonLine{Plan: &p, Rehearsal: r})
 		return
 	}
+
 	w.line(jsonLine{Plan: &p, Diff: w.diff})
+
 	if r != nil {
 		w.rehearsal(*r)
 	}
@@ -144,13 +151,16 @@ func (w *writer) jsonPlan(p api.Plan, r *api.Rehearsal) {
 func (w *writer) steps(p api.Plan, r *api.Rehearsal) {
 	lead, rest := present.PlanLead(p.Lines, cmp.Or(r, &api.Rehearsal{}).Visitor)
 	w.planLines(lead)
+
 	if r != nil && r.Quick {
 		r = nil
 	}
 	if r != nil && p.Phases == 0 {
 		w.rehearsal(*r)
 	}
+
 	w.planLines(rest)
+
 	switch {
 	case p.Conflict != nil:
 		w.conflict(*p.Conflict)
@@ -164,10 +174,12 @@ func (w *writer) steps(p api.Plan, r *api.Rehearsal) {
 // event prints a change.
 func (w *writer) event(e feed.Event) {
 	w.record.event(e)
+
 	if w.json {
 		w.line(jsonLine{Event: &e})
 		return
 	}
+
 	at := w.s.Styles().Paint(theme.Muted, e.Time.Local().Format("15:04:05.000"))
 	switch {
 	case e.What == feed.Progress:
@@ -207,31 +219,39 @@ func (w *writer) change(at string, e feed.Event) {
 		}
 		return
 	}
+
 	if first := w.toldFor(e); fresh && first != "" {
 		w.told[e.Path] = (failed{at: e.Failure.Time})
+
 		if e.From == e.To {
 			return
 		}
+
 		fresh = false
 		e.Cause = "for the same reason"
 		if first != e.Path {
 			e.Cause = i18n.Textf("for the same reason as %s", first)
 		}
 	}
+
 	to := w.s.Styles().Paint(display.StateRole(e.To), w.s.Text(e.To.Words()))
+
 	// a service between its tries
 	if f := e.Failure; fresh && e.To == lifecycle.Unresolved && f.Most == 0 && !f.Next.IsZero() {
 		to = w.s.Styles().Paint(theme.StateProblem, w.s.Text("failed"))
 	}
+
 	text := w.s.Text("%s %s %s -> %s  %s", at, e.Path, e.From, to, e.Cause)
 	if e.From == e.To {
 		text = w.s.Text("%s %s is still %s  %s", at, e.Path, to, e.Cause)
 	}
+
 	output := ""
 	if fresh {
 		output = w.newOutput(e)
 		text += w.s.Text(failureOf(e)) + output
 	}
+
 	if !w.repeats(e, fresh) || output != "" {
 		w.print("%s", text)
 	}
@@ -247,6 +267,7 @@ func (w *writer) repeats(e feed.Event, fresh bool) bool {
 	case !fresh && e.To == lifecycle.Starting:
 		return retried
 	}
+
 	delete(w.retried, e.Path)
 	return false
 }
@@ -262,13 +283,16 @@ func (w *writer) newOutput(e feed.Event) string {
 		output := display.LastOutput(w.of, e.Path, lines)
 		printed = strings.TrimSuffix("\n"+w.s.Text(output), "\n")
 	}
+
 	if c := e.Failure.Cause; c.File != "" {
 		printed += "\n" + causeLine(c)
 	}
+
 	essence := digits.ReplaceAllString(printed, "") // times and process numbers differ between tries
 	if essence == w.told[e.Path].printed {
 		printed = ""
 	}
+
 	w.told[e.Path] = failed{e.Failure.Time, essence}
 	return printed
 }
@@ -281,12 +305,15 @@ func (w *writer) toldFor(e feed.Event) string {
 	if e.Failure == nil && e.From != e.To {
 		maps.DeleteFunc(w.reasons, func(_, path string) bool { return path == e.Path })
 	}
+
 	if e.Failure == nil || !e.Failure.OfMachine() {
 		return ""
 	}
+
 	reason := withoutPath(e.Failure.Reason(), e.Path)
 	first := w.reasons[reason]
 	w.reasons[reason] = cmp.Or(first, e.Path)
+
 	return first
 }
 
@@ -304,15 +331,18 @@ func failureOf(e feed.Event) i18n.Text {
 	if f.Message == cause || (display.NamesCause(e.Cause, f.Cause) && strings.Contains(cause, f.Message)) {
 		return ""
 	}
+
 	has := func(part i18n.Text) bool { return strings.Contains(f.Message, part.String()) }
 	text := f.Words()
 	code := i18n.Textf("exit code %d", f.ExitCode)
 	if f.ExitCode != 0 && !has(code) && !has(i18n.Textf("exit %d", f.ExitCode)) {
 		text = i18n.Join(", ", text, code)
 	}
+
 	if text.String() == cause {
 		return ""
 	}
+
 	return i18n.Textf(" (%s)", text)
 }
 
@@ -321,10 +351,12 @@ func (w *writer) printed(l api.LogLine) {
 	w.lock()
 	display.ReportSkipped(w.s, l)
 	w.mu.Unlock()
+
 	if w.json {
 		w.line(jsonLine{Output: &l})
 		return
 	}
+
 	w.print("%s", display.LogLine(w.s, l))
 }
 
@@ -334,8 +366,10 @@ func (w *writer) stuck(st api.Status) {
 		w.line(jsonLine{Stuck: &st})
 		return
 	}
+
 	w.lock()
 	defer w.mu.Unlock()
+
 	list := slices.DeleteFunc(slices.Clone(st.Instances), func(i api.Instance) bool {
 		return i.Started() && !i.UpdateFailed
 	})
@@ -344,6 +378,7 @@ func (w *writer) stuck(st api.Status) {
 	if st.Environment != "" {
 		texts, rest = failedMachines(list)
 	}
+
 	for _, i := range rest {
 		if display.NamesCause(i.Problem, i.Cause) { // its line says all, so the output ends with it
 			texts = append(texts, display.LastOutput(w.of, i.Path, i.Output))
@@ -353,9 +388,11 @@ func (w *writer) stuck(st api.Status) {
 			last = append(last, display.NotStarted(w.of, i))
 			continue
 		}
+
 		i.Waits = briefly(i, list)
 		texts = append(texts, display.NotStarted(w.of, i))
 	}
+
 	texts = append(texts, display.TroubleText(st, w.of, true))
 	fmt.Fprint(w.s.Out, w.s.Text(i18n.Join("", append(texts, last...)...)))
 }
@@ -369,6 +406,7 @@ func failedMachines(list []api.Instance) (texts []i18n.Text, rest []api.Instance
 			sharing[reason(i)] = append(sharing[reason(i)], i.Path)
 		}
 	}
+
 	told := "" // the last machine with a shared failure; parents come first
 	for _, i := range list {
 		switch paths := sharing[reason(i)]; {
@@ -382,6 +420,7 @@ func failedMachines(list []api.Instance) (texts []i18n.Text, rest []api.Instance
 			}
 		}
 	}
+
 	return texts, rest
 }
 
@@ -391,17 +430,21 @@ func briefly(of api.Instance, list []api.Instance) (brief []i18n.Text) {
 	if len(outline) != len(of.Waits) {
 		outline = olderOutline(of.Waits, list)
 	}
+
 	below := -1 // depth of the reason whose subreasons are removed
 	for n, r := range outline {
 		if below >= 0 && r.Depth > below {
 			continue
 		}
+
 		below = -1
 		if r.Depth > 0 && slices.ContainsFunc(list, func(i api.Instance) bool { return i.Path == r.Path }) {
 			below = r.Depth
 		}
+
 		brief = append(brief, of.Waits[n])
 	}
+
 	return brief
 }
 

@@ -19,12 +19,14 @@ import (
 func TestUpTellsTriesBriefly(t *testing.T) {
 	var out bytes.Buffer
 	w := newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text")
+
 	printed := "no such program"
 	w.output = func(string, string) []string { return []string{printed} }
 	for try := range 3 {
 		if try == 2 {
 			printed = "no such file"
 		}
+
 		w.event(feed.Event{
 			App:     "shop",
 			Path:    "/db/db",
@@ -35,6 +37,7 @@ func TestUpTellsTriesBriefly(t *testing.T) {
 			Failure: &lifecycle.Failure{Operation: "start", Message: "exit code 1", Time: time.Unix(int64(try), 0)},
 		})
 	}
+
 	text := out.String()
 	if strings.Count(text, "start failed") != 3 || strings.Count(text, "no such program") != 1 ||
 		strings.Count(text, "no such file") != 1 {
@@ -58,6 +61,7 @@ func TestUpTellsWithdrawal(t *testing.T) {
 		e.Failure = lost
 		w.event(e)
 	}
+
 	if text := out.String(); strings.Count(text, "3 heartbeats") != 1 ||
 		!strings.Contains(text, "/app1 is still problem  its exports are withdrawn\n") {
 		t.Error(out.String())
@@ -71,6 +75,7 @@ func TestUpTellsProbesOnce(t *testing.T) {
 	for _, second := range []int64{0, 10, 20, 120} {
 		w.event(feed.Event{What: feed.Said, Machine: "/front", Text: "busy: sessions: 250", Time: time.Unix(second, 0)})
 	}
+
 	if text := out.String(); strings.Count(text, "/front busy: sessions: 250") != 2 {
 		t.Error(text)
 	}
@@ -87,6 +92,7 @@ func TestUpTellsReasonsOnce(t *testing.T) {
 		{Path: "/db", State: lifecycle.DeployedStopped, Problem: "start: exit code 1"},
 		{Path: "/web", State: lifecycle.DeployedStarted},
 	}})
+
 	const want = "/api is unresolved\n  /api waits for Db\n    /db could give Db, but it is stopped\n  /api waits for Mail\n" +
 		"    no instance can give Mail\n/db is stopped: start: exit code 1\n"
 	if out.String() != want {
@@ -104,6 +110,7 @@ func TestUpEndsWithTheCause(t *testing.T) {
 		},
 		{Path: "/front", State: lifecycle.Unresolved},
 	}})
+
 	const want = "  bye\n/front is unresolved\n/api is stopped: start: ended with KeyError (exit 1)\n"
 	if !strings.HasSuffix(out.String(), want) {
 		t.Errorf("%s\nwant\n%s", out.String(), want)
@@ -118,6 +125,7 @@ func TestAlarmIsShown(t *testing.T) {
 	if !strings.Contains(out.String(), e.Text.String()) {
 		t.Errorf("up prints %q", out.String())
 	}
+
 	if entry, shown := lab.EntryOf(e); !shown || !entry.Problem || entry.Text != e.Text.String() {
 		t.Errorf("the timeline gets %+v, %v", entry, shown)
 	}
@@ -130,9 +138,11 @@ func TestRepeatedReasonsAreFoundWithoutTheirWording(t *testing.T) {
 			{Path: "/api"}, {Depth: 1, Path: "/db"}, {Depth: 2, Path: "/db"}, {Path: "/api"},
 		},
 	}
+
 	if got := i18n.Join("", briefly(i, []api.Instance{{Path: "/api"}, {Path: "/db"}})...).String(); got != "abd" {
 		t.Errorf("the reasons are %q", got)
 	}
+
 	for _, failure := range []i18n.Text{
 		i18n.Join("", i18n.Aside("again: "), "full"),
 		i18n.Raw("gave up after 2 tries: full"),
@@ -147,6 +157,7 @@ func TestWatchTellsARepeatedFailureOnce(t *testing.T) {
 	var out bytes.Buffer
 	w := newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text")
 	w.retried = map[string]string{}
+
 	change := func(from, to lifecycle.State, f *lifecycle.Failure) {
 		w.event(feed.Event{Path: "/web/web", What: feed.Changed, From: from, To: to, Failure: f})
 	}
@@ -156,6 +167,7 @@ func TestWatchTellsARepeatedFailureOnce(t *testing.T) {
 			&lifecycle.Failure{Operation: "start", Message: reason, Time: at, Next: at.Add(time.Second)})
 		change(lifecycle.Unresolved, lifecycle.Starting, nil)
 	}
+
 	change(lifecycle.Starting, lifecycle.DeployedStarted, nil)
 	if text := out.String(); strings.Count(text, "\n") != 3 || !strings.Contains(text, "NameError") {
 		t.Error(text)

@@ -18,16 +18,20 @@ func Sample(s samples.Sample, lang diag.Language, env func(string) string) (stri
 	if err != nil {
 		return "", i18n.Errorf("open the sample %s: %w; use roboconf new NAME --from %[1]s", s.Name, err)
 	}
+
 	dir := filepath.Join(home, "samples", s.Name)
 	if _, err := os.Stat(dir); err == nil {
 		return dir, nil
 	}
+
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return "", i18n.Errorf("open the sample %s: create %s: %w", s.Name, filepath.Dir(dir), errors.Unwrap(err))
 	}
+
 	if err := scaffold.Copy(dir, s, ""); err != nil {
 		return "", i18n.Errorf("open the sample %s: create %s: %w", s.Name, dir, err)
 	}
+
 	return dir, scaffold.Translate(dir, lang)
 }
 
@@ -41,6 +45,7 @@ func DataHome(env func(string) string) (string, error) {
 		}
 		home = filepath.Join(own, ".local", "share")
 	}
+
 	return filepath.Join(home, "roboconf"), nil
 }
 
@@ -53,6 +58,7 @@ func (p Store) Tour(lang diag.Language) *tui.Tour {
 		t.Taken = err == nil
 		t.Take = func() error { return replace(file, nil) }
 	}
+
 	return t
 }
 
@@ -65,13 +71,16 @@ func tourCopy(lang diag.Language) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	dir, err := os.MkdirTemp("", tourPrefix)
 	if err != nil {
 		return "", i18n.Errorf("begin the tour: %w", err)
 	}
+
 	dir = filepath.Join(dir, lamp.Name)
 	if err := scaffold.Copy(dir, lamp, ""); err != nil {
 		return dir, err
 	}
+
 	return dir, scaffold.Translate(dir, lang)
 }

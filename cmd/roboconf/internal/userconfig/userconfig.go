@@ -49,8 +49,10 @@ func (p Store) Remember(dir string) error {
 	if p.sessions == "" || exercise || tour || strings.Contains(dir, "\n") {
 		return nil
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	list := slices.Insert(slices.DeleteFunc(p.RecentFolders(), func(other string) bool { return other == dir }), 0, dir)
 	return replace(p.recentFile(), []byte(strings.Join(list[:min(len(list), mostRecent)], "\n")+"\n"))
 }
@@ -69,22 +71,27 @@ func New(env func(string) string, root string) Store {
 	if root != "" {
 		p.sessions = filepath.Join(filepath.Dir(root), "desks")
 	}
+
 	config := env("XDG_CONFIG_HOME")
 	if home := env("HOME"); !filepath.IsAbs(config) && filepath.IsAbs(home) {
 		config = filepath.Join(home, ".config")
 	}
+
 	if filepath.IsAbs(config) {
 		p.file = filepath.Join(config, "roboconf", "settings")
 	}
+
 	return p
 }
 
 // Settings reads the settings. A missing file is empty.
 func (p Store) Settings() tui.Settings {
 	s := tui.Settings{File: p.file}
+
 	if p.file == "" {
 		return s
 	}
+
 	s.Text, _, s.Err = p.readSettings()
 	return s
 }
@@ -98,9 +105,11 @@ func (p Store) readSettings() (string, textfile.Form, error) {
 	case err == nil && !form.Readable():
 		err = i18n.Errorf("%s: %w", p.file, textfile.ErrEncoding)
 	}
+
 	if err != nil {
 		return "", form, i18n.Errorf("read the settings: %w", err)
 	}
+
 	return text, form, nil
 }
 
@@ -109,8 +118,10 @@ func (p Store) Set(name, value string) error {
 	if p.file == "" {
 		return i18n.Errorf("save the setting: there is no folder for it; set XDG_CONFIG_HOME")
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	text, form, err := p.readSettings()
 	if err != nil {
 		return err
@@ -118,10 +129,12 @@ func (p Store) Set(name, value string) error {
 	if settings.IsNewer(text) {
 		return i18n.Errorf("remember the choice: %s is of a newer version of roboconf", p.file)
 	}
+
 	if text == "" {
 		text = settings.Header + "\n# Settings of the workbench. Changes take effect at once. " +
 			"docs/reference/settings.md lists all settings.\n"
 	}
+
 	data, _ := form.Encode(settings.Set(text, name, value))
 	return replace(p.file, data)
 }
@@ -131,12 +144,15 @@ func replace(file string, data []byte) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return i18n.Errorf("write %s: %w", file, err)
 	}
+
 	if at, err := filepath.EvalSymlinks(file); err == nil {
 		file = at // follow a link, as in a repository of dot files
 	}
+
 	if err := atomicfile.Write(file, data, 0o600); err != nil {
 		return i18n.Errorf("write %s: %w", file, err)
 	}
+
 	return nil
 }
 
@@ -145,6 +161,7 @@ func (p Store) Watch(ctx context.Context) func() tea.Cmd {
 	if p.file == "" || os.MkdirAll(filepath.Dir(p.file), 0o700) != nil {
 		return nil
 	}
+
 	scans := watch.Start(ctx, filepath.Dir(p.file))
 	return func() tea.Cmd {
 		return func() tea.Msg {

@@ -14,22 +14,27 @@ import (
 func TestASampleIsCopiedOnce(t *testing.T) {
 	data := t.TempDir()
 	env := func(name string) string { return map[string]string{"XDG_DATA_HOME": data}[name] }
+
 	lamp, err := samples.Find("lamp")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	dir, err := Sample(lamp, diag.English, env)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	note := filepath.Join(dir, "note.txt")
 	if err := os.WriteFile(note, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
+
 	again, err := Sample(lamp, diag.English, env)
 	if err != nil || again != dir {
 		t.Errorf("the second time gives %s, %v", again, err)
 	}
+
 	if _, err := os.Stat(note); err != nil {
 		t.Error("what the user wrote is gone")
 	}
@@ -45,10 +50,13 @@ func TestSettingsAndSessionsAreKept(t *testing.T) {
 		s.Text != "" || s.Err != nil {
 		t.Fatalf("a user without settings has %+v", s)
 	}
+
 	dots := filepath.Join(home, "dots")
+
 	if err := os.MkdirAll(filepath.Dir(p.file), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, err := range []error{
 		os.WriteFile(dots, []byte("# mine\n"), 0o600), os.Symlink(dots, p.file),
 		p.Set("theme", "dark"), p.Set("theme", "light"),
@@ -57,13 +65,16 @@ func TestSettingsAndSessionsAreKept(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if text, err := os.ReadFile(dots); err != nil || string(text) != "# mine\ntheme = light\n" {
 		t.Errorf("the file says %q, %v", text, err)
 	}
+
 	err := p.SaveSession("/a", []byte("left"))
 	if err != nil || string(New(env, root).LoadSession("/a")) != "left" || p.LoadSession("/b") != nil {
 		t.Errorf("how /a was left: %q, %v", p.LoadSession("/a"), err)
 	}
+
 	if err := New(func(string) string { return "" }, "").Set("theme", "dark"); err == nil {
 		t.Error("a choice is kept nowhere, and nobody is told")
 	}
@@ -77,6 +88,7 @@ func TestChangedSettingsAreNoticed(t *testing.T) {
 	if err := p.Set("theme", "dark"); err != nil {
 		t.Fatal(err)
 	}
+
 	for {
 		if s := next()().(tui.Settings); s.Text != "" {
 			return // go test ends a watch that never tells
@@ -89,6 +101,7 @@ func TestTourIsRemembered(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("TMPDIR", home)
 	p := New(func(name string) string { return map[string]string{"HOME": home}[name] }, filepath.Join(home, "sites"))
+
 	tour := p.Tour(diag.English)
 	one, err := tour.Open()
 	two, again := tour.Open()
@@ -99,6 +112,7 @@ func TestTourIsRemembered(t *testing.T) {
 	if tour.Taken {
 		t.Error("nobody has taken it")
 	}
+
 	if err := tour.Take(); err != nil || !p.Tour(diag.English).Taken {
 		t.Errorf("it was taken, %v, and is offered again", err)
 	}

@@ -42,9 +42,11 @@ The lab reads .env. An environment does not: set or import what it needs.`,
   roboconf config import .env.production --at prod
   roboconf config list --at prod`,
 	}
+
 	for _, sub := range []func(*scope) *cobra.Command{setCommand, unsetCommand, listCommand, importCommand} {
 		sc := &scope{s: s, host: h}
 		sc.cmd = sub(sc)
+
 		flags := sc.cmd.Flags()
 		flags.StringVar(&sc.environment, "at", "", "the environment (default: the lab)")
 		flags.StringVar(&sc.dir, "site", "", "the folder of the application (default: this folder)")
@@ -52,6 +54,7 @@ The lab reads .env. An environment does not: set or import what it needs.`,
 		appdir.CompleteEnvironments(sc.cmd, "at")
 		cmd.AddCommand(sc.cmd)
 	}
+
 	return cmd
 }
 
@@ -71,15 +74,18 @@ func (sc *scope) locate() error {
 			return i18n.Errorf("the value of --%s is empty", name)
 		}
 	}
+
 	if !sc.cmd.Flags().Changed("site") && sc.dir == "" {
 		sc.dir = appdir.Current()
 	}
+
 	if !appdir.IsApplication(sc.dir) {
 		return i18n.Errorf("%s has no application; create one with roboconf init, or name one with --site", sc.dir)
 	}
 	if sc.environment != "" && !slices.Contains(environment.List(sc.dir), sc.environment) {
 		return i18n.Errorf("the application has no environment %s; %s", sc.environment, appdir.EnvironmentsOf(sc.dir))
 	}
+
 	return nil
 }
 
@@ -118,9 +124,11 @@ func (sc *scope) load() (err error) {
 	if err = sc.locate(); err == nil {
 		sc.template, err = template.Read(sc.dir)
 	}
+
 	if err == nil && sc.component != "" {
 		sc.component, err = componentNamed(sc.template.App, sc.component)
 	}
+
 	return err
 }
 
@@ -132,22 +140,27 @@ func componentNamed(app *model.Application, name string) (string, error) {
 			known = append(known, c.Name)
 		}
 	}
+
 	if slices.Contains(known, name) {
 		return name, nil
 	}
+
 	if at := slices.IndexFunc(known, func(c string) bool { return strings.EqualFold(c, name) }); at >= 0 {
 		return known[at], nil
 	}
+
 	for _, i := range model.Walk(app.Instances) {
 		if i.Name == name && slices.Contains(known, i.Component) && !slices.Contains(found, i.Component) {
 			found = append(found, i.Component)
 		}
 	}
+
 	if len(found) == 1 {
 		return found[0], nil
 	} else if found != nil {
 		known = found
 	}
+
 	return "", i18n.Errorf("--component %s: choose one of %s", name, strings.Join(known, ", "))
 }
 
@@ -167,9 +180,11 @@ func (sc *scope) read() (string, textfile.Form, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return locale.File(sc.s.Language(), "# The variables of the lab, see roboconf config.\n"), textfile.Form{}, nil
 	}
+
 	if err = cmp.Or(err, form.Err()); err != nil {
 		return "", form, i18n.Errorf("read %s: %w", sc.file(), cli.Cause(err))
 	}
+
 	return text, form, nil
 }
 
@@ -185,15 +200,18 @@ func (sc *scope) edit(change func(text string) string) error {
 	if err != nil {
 		return err
 	}
+
 	file := sc.file()
 	mode := fs.FileMode(0o644)
 	if info, err := os.Stat(file); err == nil {
 		mode = info.Mode().Perm()
 	}
+
 	data, _ := form.Encode(change(text))
 	if err := cmp.Or(os.MkdirAll(filepath.Dir(file), 0o755), atomicfile.Write(file, data, mode)); err != nil {
 		return i18n.Errorf("write %s: %w", file, cli.Cause(err))
 	}
+
 	return nil
 }
 

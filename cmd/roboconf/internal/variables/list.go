@@ -41,20 +41,26 @@ func listCommand(sc *scope) *cobra.Command {
 			if err := sc.chooseToRead(); err != nil {
 				return err
 			}
+
 			if err := sc.load(); err != nil {
 				return err
 			}
+
 			written, err := sc.written()
 			if err != nil {
 				return err
 			}
+
 			list, mistakes := sc.list(written)
+
 			if asJSON {
 				return cmp.Or(cli.WriteJSON(sc.s.Out, rowsOf(list), "  "), mistakes)
 			}
+
 			return cmp.Or(sc.print(rowsOf(list)), mistakes)
 		},
 	}
+
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return cmd
 }
@@ -64,9 +70,14 @@ func (sc *scope) list(written config.Variables) ([]build.Variable, error) {
 	source := trust.Folder(sc.dir)
 	g := sc.template.App.Graph
 	list, err := build.List(build.Request{
-		Template: sc.template, Source: source, Project: deployment.ProjectOf(source), Environment: sc.environment,
-		Shell: os.LookupEnv, Variables: written,
+		Template:    sc.template,
+		Source:      source,
+		Project:     deployment.ProjectOf(source),
+		Environment: sc.environment,
+		Shell:       os.LookupEnv,
+		Variables:   written,
 	})
+
 	return slices.DeleteFunc(list, func(v build.Variable) bool {
 		return sc.component != "" && !slices.Contains(g.Supers(g.Component(v.Component)), g.Component(sc.component))
 	}), err
@@ -103,10 +114,12 @@ func (sc *scope) print(rows []row) error {
 		sc.s.Print("no variable is set; to set one: %s", sc.selector().CommandWith("config set", "NAME=VALUE"))
 		return nil
 	}
+
 	var cells [][]string
 	for _, r := range rows {
 		cells = append(cells, []string{r.Name, oneLine(r.Value), strings.Join(r.Components, ", "), r.Origin})
 	}
+
 	return sc.s.Styles().Table(sc.s.Out, sc.s.Texts("NAME", "VALUE", "COMPONENTS", "ORIGIN"), cells, nil)
 }
 
@@ -117,8 +130,10 @@ func oneLine(value string) string {
 	if value == "" || value != strings.TrimSpace(value) || strings.ContainsFunc(value, hidden) {
 		value = strconv.Quote(value)
 	}
+
 	if runes := []rune(value); len(runes) > widest {
 		return string(runes[:widest-1]) + "…"
 	}
+
 	return value
 }

@@ -46,12 +46,15 @@ on the host of the manager; the file only gets a reference.`,
 			if err == nil && secret {
 				list[0].value, err = cli.ReadSecretValue(cmd.Context(), sc.s, list[0].name, environ.MaxVariable)
 			}
+
 			if err != nil {
 				return err
 			}
+
 			return sc.set(list)
 		},
 	}
+
 	cmd.Flags().BoolVar(&secret, "secret", false, "read the value from a prompt or the standard input, and encrypt it")
 	return cmd
 }
@@ -69,8 +72,10 @@ func parseAssignments(args []string, secret bool) (list []assignment, err error)
 		case !secret && !ok:
 			return nil, i18n.Errorf("argument %d is not NAME=VALUE; put quotes around a value with blanks", k+1)
 		}
+
 		list = append(list, assignment{name, value, secret})
 	}
+
 	return list, nil
 }
 
@@ -88,24 +93,30 @@ are left out; config set overrides them.`,
 			if err := sc.load(); err != nil {
 				return err
 			}
+
 			text, _, err := cli.ReadText(cmd.Context(), sc.s, args[0])
 			if err != nil {
 				return err
 			}
+
 			values, err := build.ParseDotenv(text, os.LookupEnv)
 			if err != nil {
 				return i18n.Errorf("read %s: %w", args[0], err)
 			}
+
 			list, err := sc.imported(values, secret)
 			if err == nil && len(list) == 0 {
 				err = i18n.Errorf("%s has no variable to import", args[0])
 			}
+
 			if err != nil {
 				return err
 			}
+
 			return sc.set(list)
 		},
 	}
+
 	cmd.Flags().BoolVar(&secret, "secret", false, "store all values as secrets")
 	return cmd
 }
@@ -129,6 +140,7 @@ func (sc *scope) imported(values map[string]string, allSecret bool) (list []assi
 			list = append(list, assignment{name, value, secret && value != ""})
 		}
 	}
+
 	return list, err
 }
 
@@ -159,6 +171,7 @@ func (sc *scope) check(list []assignment) error {
 				"name one with --component", a.name)
 		}
 	}
+
 	return nil
 }
 
@@ -167,9 +180,11 @@ func (sc *scope) set(list []assignment) error {
 	if err := sc.check(list); err != nil {
 		return err
 	}
+
 	if err := sc.storeSecrets(list); err != nil {
 		return err
 	}
+
 	err := sc.edit(func(text string) string {
 		for _, a := range list {
 			if a.secret {
@@ -182,17 +197,20 @@ func (sc *scope) set(list []assignment) error {
 	if err != nil {
 		return err
 	}
+
 	for _, a := range list {
 		if users := strings.Join(sc.users(a.name), ", "); a.secret {
 			sc.s.Print("%s is set as a secret for %s", a.name, users)
 		} else {
 			sc.s.Print("%s is set for %s", a.name, users)
 		}
+
 		if !a.secret && !model.HasSecretRef(a.value) && secret.IsLikely(a.name, a.value) {
 			sc.s.Notify("warning: %s looks like a secret, and the file has it in clear; set it again with --secret",
 				a.name)
 		}
 	}
+
 	sc.printHowToApply()
 	return nil
 }
@@ -209,12 +227,14 @@ func (sc *scope) storeSecrets(list []assignment) error {
 	if !slices.ContainsFunc(list, func(a assignment) bool { return a.secret }) {
 		return nil
 	}
+
 	store, err := sc.host.SecretsOf(sc.cmd, sc.s, sc.dir, sc.environment)
 	for _, a := range list {
 		if err == nil && a.secret {
 			err = store.Set(sc.cmd.Context(), sc.secretName(a.name), a.value)
 		}
 	}
+
 	return err
 }
 
@@ -233,19 +253,23 @@ func (sc *scope) unset(names []string) error {
 	if err := sc.locate(); err != nil {
 		return err
 	}
+
 	written, err := sc.written()
 	if _, ok := written[sc.variable(names[0])]; err == nil && !ok { // else the model may have lost the component
 		err = sc.load()
 	}
+
 	if err != nil {
 		return err
 	}
+
 	for _, name := range names {
 		if _, ok := written[sc.variable(name)]; !ok {
 			return i18n.Errorf("%s has no line %s; to see where a value comes from: %s", sc.file(),
 				sc.variable(name).Key(), sc.selector().CommandWith("config", "list"))
 		}
 	}
+
 	err = sc.edit(func(text string) string {
 		for _, name := range names {
 			text = config.UnsetVariable(text, sc.variable(name))
@@ -255,11 +279,14 @@ func (sc *scope) unset(names []string) error {
 	if err != nil {
 		return err
 	}
+
 	sc.printHowToApply()
+
 	for _, name := range names {
 		for ref := range model.SecretRefs(written[sc.variable(name)]) {
 			sc.s.Print("the secret %s stays stored for earlier releases; roboconf secret remove deletes it", ref.Name)
 		}
 	}
+
 	return nil
 }

@@ -36,12 +36,14 @@ func ClassCommand(s cli.Streams) *cobra.Command {
 		Args:    cli.MaximumNArgs(1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return teach(cmd.Context(), s, args, o, plain) },
 	}
+
 	cmd.Flags().BoolVar(&o.New, "new", false, "begin a class with a new code and an empty table")
 	cmd.Flags().StringVar(&o.Address, "address", "",
 		"the interface or IPv4 address that students reach (default: as last time, or that of the local network)")
 	cmd.Flags().Uint16Var(&o.Port, "port", 0, "the TCP port (default: as last time, or one from 17460 to 17467)")
 	AddPlain(cmd, &plain)
 	cmd.AddCommand(classShow(s))
+
 	return cmd
 }
 
@@ -61,33 +63,45 @@ func teach(ctx context.Context, s cli.Streams, args []string, o trainer.Options,
 	if err != nil {
 		return err
 	}
+
 	o.File = file
 	o.Course = c.Name
 	o.Exercises = exerciseNames(c)
 	o.Interfaces = trainer.Interfaces()
 	o.Listen = net.Listen
+
 	server, err := trainer.Open(o)
 	if err != nil {
 		return err
 	}
+
 	cfg := classview.Config{
-		Source: server, Command: "roboconf learn --join", Notes: addressNotes(server, o.Interfaces),
-		Language: s.Language(), Getenv: os.Getenv, Now: time.Now,
+		Source:   server,
+		Command:  "roboconf learn --join",
+		Notes:    addressNotes(server, o.Interfaces),
+		Language: s.Language(),
+		Getenv:   os.Getenv,
+		Now:      time.Now,
 	}
+
 	if len(args) > 0 {
 		cfg.Command = "roboconf learn " + shellword.File(c.Name+course.Extension) + " --join"
 	}
+
 	for _, e := range c.Exercises {
 		cfg.Titles = append(cfg.Titles, e.In(s.Language()).Title)
 	}
+
 	if plain || cli.TerminalOf(s.In) == nil || cli.TerminalOf(s.Out) == nil || os.Getenv("TERM") == "dumb" {
 		classview.Speak(ctx, cfg, s.In, func(line i18n.Text) { s.Print(line) })
 	} else {
 		err = classview.Show(ctx, cfg, server.Moved, s.In, s.Out)
 	}
+
 	if err = errors.Join(err, server.Close()); err == nil {
 		s.Notify("the class is saved; students can work on, and catch up when you open it again")
 	}
+
 	return err
 }
 
@@ -95,12 +109,14 @@ func teach(ctx context.Context, s cli.Streams, args []string, o trainer.Options,
 func addressNotes(server *trainer.Server, all []class.Interface) (notes []i18n.Text) {
 	room, _ := server.Room() // the view reports it
 	address := room.Code.Address.Addr()
+
 	if server.Moved {
 		notes = append(notes, "The code has changed with the address. Students join again, and keep their rows.")
 	}
 	if address.IsLoopback() {
 		notes = append(notes, "Only students who are logged in on this host can join.")
 	}
+
 	others := slices.DeleteFunc(class.Candidates(all), func(i class.Interface) bool {
 		return i.Address == address || i.Address.IsLoopback()
 	})
@@ -108,6 +124,7 @@ func addressNotes(server *trainer.Server, all []class.Interface) (notes []i18n.T
 		notes = append(notes, i18n.Textf("For students in another network, choose it with --address: %s",
 			class.ListInterfaces(others)))
 	}
+
 	return notes
 }
 
@@ -123,6 +140,7 @@ func classShow(s cli.Streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			room, err := trainer.Read(file)
 			switch {
 			case err != nil:
@@ -134,12 +152,15 @@ func classShow(s cli.Streams) *cobra.Command {
 			case format == "csv":
 				return classview.Export(room, time.Now()).WriteCSV(s.Out)
 			}
+
 			for _, line := range classview.Lines(room, time.Now()) {
 				s.Print(line)
 			}
+
 			return nil
 		},
 	}
+
 	cli.FormatFlag(cmd, &format, "text, json or csv", "text", "json", "csv")
 	return cmd
 }

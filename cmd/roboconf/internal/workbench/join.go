@@ -38,6 +38,7 @@ func wholeCode(start string, args []string) (code string, rest []string) {
 	if start == "" {
 		return "", args
 	}
+
 	for from := range args {
 		for to := from; to <= len(args); to++ {
 			code = start + strings.Join(args[from:to], "")
@@ -46,6 +47,7 @@ func wholeCode(start string, args []string) (code string, rest []string) {
 			}
 		}
 	}
+
 	return start + strings.Join(args, ""), nil
 }
 
@@ -59,10 +61,12 @@ func (f *joinFlags) run(cmd *cobra.Command, s cli.Streams, c *tui.Course, plain 
 	case !joins && !f.leave:
 		return true, nil
 	}
+
 	client, err := studentOf(c)
 	if err != nil {
 		return false, err
 	}
+
 	if f.leave {
 		text, err := client.Leave(cmd.Context())
 		if err == nil {
@@ -70,26 +74,33 @@ func (f *joinFlags) run(cmd *cobra.Command, s cli.Streams, c *tui.Course, plain 
 		}
 		return false, err
 	}
+
 	code, err := class.ParseCode(f.code)
 	if err != nil {
 		return false, err
 	}
+
 	m, _ := client.Membership() // Join reports it
 	name, err := class.ParseName(cmp.Or(f.name, m.Name))
 	if err != nil {
 		return false, i18n.Errorf("%w; give yours with --name", err)
 	}
+
 	s.Notify(class.Disclosure)
+
 	if err := client.Join(cmd.Context(), code, name); err != nil {
 		return false, err
 	}
+
 	m, _ = client.Membership()
 	s.Notify(m.Words())
 	c.JustJoined = !plain
+
 	open = plain || (cli.TerminalOf(s.In) != nil && cli.TerminalOf(s.Out) != nil)
 	if !open && m.Silent {
 		return false, cli.ErrProblems
 	}
+
 	return open, nil
 }
 
@@ -105,13 +116,18 @@ func studentOf(c *tui.Course) (*student.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	o := student.Options{
-		File: filepath.Join(desk.Root, ".class.json"), Exercises: exerciseNames(c.Course),
-		Name: os.Getenv("USER"), Dial: new(net.Dialer).DialContext,
+		File:      filepath.Join(desk.Root, ".class.json"),
+		Exercises: exerciseNames(c.Course),
+		Name:      os.Getenv("USER"),
+		Dial:      new(net.Dialer).DialContext,
 	}
+
 	if u, err := user.Current(); err == nil {
 		o.Name = u.Username
 	}
+
 	for _, name := range o.Exercises {
 		solved := c.Solved[name]
 		skipped := c.Notes[name].Skipped
@@ -119,6 +135,7 @@ func studentOf(c *tui.Course) (*student.Client, error) {
 			o.Earlier = append(o.Earlier, class.Result{Exercise: name, Solved: solved, Skipped: skipped})
 		}
 	}
+
 	return student.New(o), nil
 }
 
@@ -130,18 +147,23 @@ func attendClass(ctx context.Context, cfg *tui.Config) (stop func()) {
 		if err != nil { // opening an exercise reports it
 			return c
 		}
+
 		stopClient = client.Start(ctx)
 		c.Class = client
+
 		c.Progress = func(p course.Progress) {
 			client.Note(class.Result{Exercise: p.Exercise, Solved: p.Solved, Skipped: p.Skipped, Hints: p.Hints},
 				class.Position{Exercise: p.Exercise, Step: p.Step, Steps: p.Steps})
 		}
+
 		return c
 	}
+
 	if load := cfg.LoadCourse; cfg.Course != nil {
 		connect(cfg.Course)
 	} else if load != nil {
 		cfg.LoadCourse = func() *tui.Course { return connect(load()) }
 	}
+
 	return func() { stopClient() }
 }

@@ -58,17 +58,24 @@ func (l *labs) offer() []tui.Lab {
 		if k.Recipes != cmp.Or(l.host.Platforms().Find(k.Machines).Recipes, platform.Simulated) {
 			flags = append(flags, "--recipes", k.Recipes)
 		}
+
 		open := l.opener(k.Machines, k.Recipes)
 		all = append(all, tui.Lab{
-			Name: k.Name, Key: k.Key, Title: k.Title, Open: open, Flags: flags,
+			Name:       k.Name,
+			Key:        k.Key,
+			Title:      k.Title,
+			Open:       open,
+			Flags:      flags,
 			Containers: l.host.Platforms().Find(k.Machines).Containers,
 		})
 	}
+
 	for i := range all {
 		if l.domain != "" {
 			all[i].Flags = append(all[i].Flags, "--domain", l.domain)
 		}
 	}
+
 	return all
 }
 
@@ -83,12 +90,14 @@ func (l *labs) environment(name string) tui.Lab {
 		}
 		return opened, err
 	}
+
 	e.Find = func(ctx context.Context, dir string) (tui.Deployment, bool) {
 		ctx, cancel := context.WithTimeout(ctx, 3*api.AnswerTimeout) // nobody waits for it
 		defer cancel()
 		st, err := l.host.StatusIn(ctx, dir, name)
 		return l.found(e, deployment.In(dir, name), st), err == nil && slices.ContainsFunc(st.Instances, isDeployed)
 	}
+
 	return e
 }
 
@@ -99,10 +108,12 @@ func (l *labs) unprepared(ctx context.Context, reference string) error {
 		return err
 	}
 	defer disconnect()
+
 	p, err := client.Get(ctx, d.Client, api.GetPlan, api.PlanQuery{})
 	if err = cmp.Or(err, p.Blocked()); err != nil {
 		return err
 	}
+
 	return &live.Unprepared{Plan: p.Lines, Open: func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
 		return l.connect(ctx, reference, api.ManagerRequest{
 			Keep:     true,
@@ -122,6 +133,7 @@ func (l *labs) opener(
 				err = i18n.Errorf("%w\n\nA simulation, or a lab with processes, needs no engine.", missing)
 			}
 		}
+
 		return opened, err
 	}
 }
@@ -134,44 +146,61 @@ func (l *labs) connect(
 	if err != nil {
 		return nil, i18n.Errorf("find the program for shells: %w", err)
 	}
+
 	opening, opened := context.WithCancel(ctx)
 	defer opened()
+
 	far := remote.Options{Quiet: true, Progress: func(text i18n.Text) {
 		if progress != nil && opening.Err() == nil { // later, the terminal shows what the gateway reports
 			progress(text)
 		}
 	}}
+
 	here := func(g *server.Gateway) {
 		g.Waiting = l.standby.Take()
 		g.Folder = true
 		q.Attached = l.attached
 	}
+
 	d, disconnect, err := l.host.Connect(reference, far, here)
 	if err != nil {
 		return nil, err
 	}
+
 	in := lab.Deployment{
-		Client: d.Client, Disconnect: disconnect, Manager: q, Shell: []string{self, "shell", "--site", reference},
-		OverSSH: d.Remote != nil, CloudServer: d.Remote != nil && d.Remote.Machine != nil,
-		NameSources: d.Project.NameSources, SourceDiffers: d.Project.SourceDiffers,
+		Client:        d.Client,
+		Disconnect:    disconnect,
+		Manager:       q,
+		Shell:         []string{self, "shell", "--site", reference},
+		OverSSH:       d.Remote != nil,
+		CloudServer:   d.Remote != nil && d.Remote.Machine != nil,
+		NameSources:   d.Project.NameSources,
+		SourceDiffers: d.Project.SourceDiffers,
 	}
+
 	if dir, name := deployment.SplitReference(reference); name != "" {
 		in.Changes = changesIn(dir, name)
 	}
+
 	addImages(&in, imaging.Build{Host: l.host, To: d, Dir: d.Source, Environment: d.Environment, Choices: q.Choices})
+
 	in.ShareKeys = func(ctx context.Context, missing []string) error {
 		_, err := imaging.ShareSealingKeys(ctx, d.Client, missing)
 		return err
 	}
+
 	in.Reopen = func(ctx context.Context, q api.ManagerRequest, progress func(i18n.Text)) (live.Lab, error) {
 		return l.connect(ctx, reference, q, progress)
 	}
+
 	run, err := lab.Open(ctx, in, progress)
 	if err != nil {
 		return nil, err
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	l.open = append(l.open, run)
 	return run, nil
 }
@@ -179,10 +208,12 @@ func (l *labs) connect(
 func readStatus(ctx context.Context, h *reach.Host, f deployment.Record) (api.Status, error) {
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
+
 	d, err := h.ConnectTo(ctx, f)
 	if err != nil {
 		return api.Status{}, err
 	}
+
 	return d.Status(ctx)
 }
 
@@ -200,6 +231,7 @@ func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployme
 			list = append(list, l.found(l.labOf(f), f.Reference(), st))
 		}
 	}
+
 	return list
 }
 
@@ -230,11 +262,13 @@ func (l *labs) found(in tui.Lab, reference string, st api.Status) tui.Deployment
 func (l *labs) leave(ctx context.Context) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	var err error
 	for _, run := range l.open {
 		err = errors.Join(err, run.Leave()(ctx, func(i18n.Text) {}))
 		run.Wait()
 	}
+
 	return err
 }
 
@@ -256,34 +290,43 @@ func addImages(in *lab.Deployment, b imaging.Build) {
 		b.Progress = progress
 		return b
 	}
+
 	in.Build = func(ctx context.Context, progress func(i18n.Text)) error {
 		if reason := scaffold.Outdated(ctx, b.Dir, os.LookupEnv); reason != "" {
 			return i18n.Errorf("%s; ^K I updates the model", reason)
 		}
+
 		if reason := edit.Outdated(ctx, b.Dir); reason != "" {
 			return i18n.Errorf("%s", reason)
 		}
+
 		return with(progress).RunSaved(ctx)
 	}
+
 	in.TrackBuilds = func(report func(string, live.BuildState)) {
 		states := map[build.State]live.BuildState{build.Running: live.Building, build.Failed: live.BuildFailed}
 		b.Track = func(component string, s build.State) { report(component, states[s]) }
 	}
+
 	in.Push = func(ctx context.Context, progress func(i18n.Text)) error {
 		backups.Server{Client: in.Client, Dir: b.Dir, Environment: b.Environment}.Admit(ctx, progress)
 		return with(progress).Push(ctx)
 	}
+
 	in.PlanBack = func(ctx context.Context, q api.PlanQuery, progress func(i18n.Text)) (api.Plan, error) {
 		return with(progress).PlanWithImages(ctx, in.Client, q)
 	}
+
 	if b.Environment != "" {
 		return
 	}
+
 	in.Watch = func(ctx context.Context, report func(present.Save)) lab.Saves {
 		session := b.Watch(ctx, in.Client, report)
 		b.Observer = session
 		return session
 	}
+
 	in.Restore = func(ctx context.Context, p api.Plan, progress func(i18n.Text)) error {
 		return with(progress).Restore(ctx, in.Client, p)
 	}

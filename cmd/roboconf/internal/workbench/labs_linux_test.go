@@ -28,25 +28,31 @@ func TestReturnToAnotherHostAsksNothing(t *testing.T) {
 	if err := os.WriteFile(ssh, []byte(refusingSSH), 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	t.Setenv("PATH", filepath.Dir(ssh))
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	t.Setenv("SSH_ASKPASS_REQUIRE", "force")
+
 	dir := clitest.Folder(t, map[string]string{
 		".roboconf/targets/prod.properties":      "handler = embedded\nembedded.ip = node.invalid\n",
 		".roboconf/environments/prod.properties": "target = prod\nmanager = ssh://node.invalid\n",
 	})
+
 	if err := os.CopyFS(dir, os.DirFS(reachtest.Hello)); err != nil {
 		t.Fatal(err)
 	}
+
 	l := &labs{host: reachtest.Host()}
 	prod := l.environment("prod")
 	if d, deployed := prod.Find(t.Context(), dir); deployed || d.Attach != nil {
 		t.Errorf("found %+v", d)
 	}
+
 	_, err := l.found(prod, deployment.In(dir, "prod"), api.Status{Running: true, Version: "1"}).Attach(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "try ssh in a terminal") {
 		t.Errorf("attach: %v", err)
 	}
+
 	if calls, _ := os.ReadFile(ssh + ".log"); strings.Count(string(calls), "silent") < 2 ||
 		strings.Contains(string(calls), "asks") {
 		t.Errorf("the calls of ssh: %q", calls)

@@ -44,15 +44,19 @@ func LearnCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			if open, err := join.run(cmd, s, c, plain); !open {
 				return err
 			}
+
 			return show(cmd.Context(), s, h, tui.Config{Course: c}, "", plain)
 		},
 	}
+
 	AddPlain(cmd, &plain)
 	join.add(cmd)
 	cmd.AddCommand(learnList(s), learnCheck(s), learnPack(s), learnUnpack(s))
+
 	return cmd
 }
 
@@ -73,6 +77,7 @@ func withSavedWork(c *course.Course, lang diag.Language) *tui.Course {
 			return do(e)
 		}
 	}
+
 	own := &tui.Course{
 		Course: c,
 		Open:   on(desk.Open),
@@ -80,16 +85,19 @@ func withSavedWork(c *course.Course, lang diag.Language) *tui.Course {
 		Back:   on(desk.Back),
 		Solved: map[string]bool{},
 	}
+
 	if none == nil {
 		own.Solve = desk.Solve
 		own.Note = desk.Note
 		own.WasReset = desk.WasReset
+
 		own.Notes = map[string]course.Notes{}
 		for _, e := range c.Exercises {
 			own.Solved[e.Name] = desk.Solved(e)
 			own.Notes[e.Name], _ = desk.Notes(e) // the next Note reports the error
 		}
 	}
+
 	return own
 }
 
@@ -111,20 +119,25 @@ func chosenCourse(args []string, lang diag.Language) (*tui.Course, error) {
 			return nil, i18n.Errorf("%s is neither an exercise nor a file with exercises; see roboconf learn list",
 				args[0])
 		}
+
 		if err != nil {
 			return nil, err
 		}
+
 		c = withSavedWork(theirs, lang)
 		args = args[1:]
 	}
+
 	c.Choose = len(args) == 0
 	if c.Choose {
 		return c, nil
 	}
+
 	c.Begin = c.Find(args[0]) + 1
 	if c.Begin == 0 || len(args) > 1 {
 		return nil, i18n.Errorf("there is no exercise %s; see roboconf learn list", args[len(args)-1])
 	}
+
 	return c, nil
 }
 
@@ -152,9 +165,11 @@ func learnList(s cli.Streams) *cobra.Command {
 					return err
 				}
 			}
+
 			return listCourse(s, c, format, missingEngine(cmd.Context(), c))
 		},
 	}
+
 	cli.FormatFlag(cmd, &format, "text or json (one line per exercise)", "text", "json")
 	return cmd
 }
@@ -175,15 +190,18 @@ func listCourse(s cli.Streams, c *course.Course, format string, noEngine i18n.Te
 	for i, e := range c.Exercises {
 		l := listed{i + 1, e.Name, e.In(s.Language()).Title, kept.Solved[e.Name], e.Engine, false}
 		l.Skipped = kept.Notes[e.Name].Skipped && !l.Solved
+
 		if format == "json" {
 			if err := cli.WriteJSON(s.Out, l, ""); err != nil {
 				return err
 			}
 			continue
 		}
+
 		label := locale.In(s.Language(), e.Label(l.Solved, l.Skipped, noEngine != ""))
 		rows = append(rows, []string{fmt.Sprint(l.Number), l.Name, label, l.Title})
 	}
+
 	return s.Styles().Table(s.Out, nil, rows, nil)
 }
 
@@ -206,9 +224,11 @@ func learnCheck(s cli.Streams) *cobra.Command {
 				}
 				s.Notify("%s: %s, no problems", path, howMany(c))
 			}
+
 			if failed {
 				return cli.ErrProblems
 			}
+
 			return nil
 		},
 	}
@@ -220,6 +240,7 @@ func proven(s cli.Streams, path string) (*course.Course, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, e := range c.Exercises {
 		err = errors.Join(err, e.Prove(s.Language()))
 		if lines := e.Untried(); lines != nil {
@@ -227,6 +248,7 @@ func proven(s cli.Streams, path string) (*course.Course, error) {
 				e.Name, strings.Join(lines, "; "))
 		}
 	}
+
 	return c, err
 }
 
@@ -246,21 +268,26 @@ func learnPack(s cli.Streams) *cobra.Command {
 			if err := appdir.CheckFolder(args[0]); err != nil {
 				return err
 			}
+
 			c, err := proven(s, args[0])
 			if err != nil {
 				return i18n.Errorf("pack %s: fix these problems first:\n%w", args[0], err)
 			}
+
 			if out == "" {
 				out = c.Name + course.Extension
 			}
+
 			if err := cli.WriteWhole(out,
 				func(w io.Writer) error { return course.Pack(w, os.DirFS(args[0])) }); err != nil {
 				return i18n.Errorf("pack %s: %w", args[0], err)
 			}
+
 			s.Notify("created %s with %s; open it with: roboconf learn %[1]s", out, howMany(c))
 			return nil
 		},
 	}
+
 	cmd.Flags().StringVarP(&out, "output", "o", "",
 		"output file (default DIR"+course.Extension+" in the current folder)")
 	return cmd
@@ -277,13 +304,16 @@ func learnUnpack(s cli.Streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			files, err := course.Unpack(packed)
 			if err != nil {
 				return i18n.Errorf("unpack %s: %w", args[0], err)
 			}
+
 			if err := course.Lay(args[1], files); err != nil {
 				return err
 			}
+
 			s.Notify("created %s; check it with: roboconf learn check %[1]s", args[1])
 			return nil
 		},

@@ -42,20 +42,26 @@ type courseEngine struct {
 func (c *courseEngine) holding(prepare func(*course.Exercise) (string, error)) func(*course.Exercise) (string, error) {
 	return func(e *course.Exercise) (string, error) {
 		dir, err := prepare(e)
+
 		c.mu.Lock()
 		defer c.mu.Unlock()
+
 		if err != nil {
 			return dir, err
 		}
+
 		_ = os.Chtimes(dir, time.Time{}, time.Now()) // only for lastOpened
+
 		if c.lock != nil {
 			_ = c.lock.Close() // it has no data
 		}
+
 		c.open = e
 		c.lock = nil
 		if e.Engine {
 			c.lock, _ = filelock.Open(c.lockFile(e)) // another terminal may have it
 		}
+
 		return dir, nil
 	}
 }
@@ -69,6 +75,7 @@ func lastOpened(desk course.Desk, all []*course.Exercise) (last int) {
 			latest = info.ModTime()
 		}
 	}
+
 	return last
 }
 
@@ -78,13 +85,16 @@ func (c *courseEngine) lockFile(e *course.Exercise) string { return c.desk.Dir(e
 func (c *courseEngine) openElsewhere(e *course.Exercise) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.open == e {
 		return false
 	}
+
 	lock, err := filelock.Open(c.lockFile(e))
 	if err == nil {
 		_ = lock.Close() // it has no data
 	}
+
 	return errors.Is(err, filelock.ErrLocked)
 }
 
@@ -100,16 +110,20 @@ func addEngine(ctx context.Context, h *reach.Host, cfg *tui.Config) (reportKept 
 			c.Last = lastOpened(desk, c.Exercises)
 			opened.Store(c)
 		}
+
 		if c.Begin == 0 { // the list comes first
 			c.NoEngine = missingEngine(ctx, c.Course)
 		}
+
 		return c
 	}
+
 	if load := cfg.LoadCourse; cfg.Course != nil {
 		add(cfg.Course)
 	} else if load != nil {
 		cfg.LoadCourse = func() *tui.Course { return add(load()) }
 	}
+
 	return func(s cli.Streams) {
 		if c := opened.Load(); c != nil {
 			for _, e := range c.Engine.Deployed(c.Exercises) {
@@ -125,11 +139,14 @@ func missingEngine(ctx context.Context, c *course.Course) i18n.Text {
 	if !slices.ContainsFunc(c.Exercises, func(e *course.Exercise) bool { return e.Engine }) {
 		return ""
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 	defer cancel()
+
 	if reason := new(courseEngine).Missing(ctx); ctx.Err() == nil {
 		return reason
 	}
+
 	return ""
 }
 
@@ -144,6 +161,7 @@ func (*courseEngine) Missing(ctx context.Context) i18n.Text {
 	case len(found.Candidates()) == 0:
 		return "No engine was found. Install one and start it."
 	}
+
 	return "The engine does not answer. Start it; roboconf doctor tells more."
 }
 
@@ -152,6 +170,7 @@ func (c *courseEngine) Page(ctx context.Context, url string) (p course.Page) {
 	if c.desk.Language == diag.French {
 		language = "fr"
 	}
+
 	p.Text, p.Failure = poll.Read(ctx, url, language)
 	return p
 }
@@ -168,6 +187,7 @@ func (c *courseEngine) deployments(of ...*course.Exercise) (found []deployment.R
 	if err != nil {
 		return nil // nothing can have been deployed
 	}
+
 	records, _ := c.host.At(root).List() // roboconf status reports the damaged ones
 	for _, f := range records {
 		owns := func(e *course.Exercise) bool {
@@ -177,6 +197,7 @@ func (c *courseEngine) deployments(of ...*course.Exercise) (found []deployment.R
 			found = append(found, f)
 		}
 	}
+
 	return found
 }
 
@@ -205,9 +226,11 @@ func (c *courseEngine) remove(ctx context.Context, f deployment.Record) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = d.Remove(api.WithConfirmation(ctx, f.Environment), api.RemovalRequest{Volumes: true}, func(i18n.Text) {})
 	if errors.Is(err, api.ErrNoDeployment) {
 		err = nil
 	}
+
 	return errors.Join(err, disconnect())
 }

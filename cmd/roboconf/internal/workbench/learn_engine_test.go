@@ -18,6 +18,7 @@ func TestExerciseOfAnotherTerminalKeepsItsContainers(t *testing.T) {
 		if _, err := one.holding(desk.Open)(e); err != nil {
 			t.Fatal(err)
 		}
+
 		own := one.openElsewhere(lab)
 		foreign := other.openElsewhere(lab)
 		if own || foreign != (e == lab) {
@@ -30,13 +31,16 @@ func TestOnlyLabAndPracticeEndWithAnExercise(t *testing.T) {
 	var f deployment.Record
 	f.Source = t.TempDir()
 	f.Machines = container.Kind
+
 	for name, want := range map[string]bool{"": true, course.Practice: true, "production": false} {
 		f.Environment = name
 		if isPractice(f, container.Platform()) != want {
 			t.Errorf("%q: %v", name, !want)
 		}
 	}
+
 	f.Environment = course.Practice
+
 	if isPractice(f, platform.Platform{Remote: true, Containers: true}) {
 		t.Error("machines of a cloud would be removed")
 	}

@@ -25,32 +25,39 @@ func preflight(ctx context.Context, h *reach.Host, dir string) (live.Preflight, 
 		},
 		Status: func(ctx context.Context, name string) (api.Status, error) { return h.StatusIn(ctx, dir, name) },
 	}
+
 	for _, k := range h.Labs() {
 		if k.Destination != "" {
 			a.Labs = append(a.Labs, destinations.Lab{Name: k.Name, Title: k.Destination, Machines: k.Machines})
 		}
 	}
+
 	running := h.DeploymentsOf(dir)
 	if len(running) > 0 && running[0].Environment == "" {
 		deployed := (&labs{host: h}).labOf(running[0])
 		a.Deployed = destinations.Lab{Name: deployed.Name, Title: deployed.Title}
 	}
+
 	for _, name := range environment.List(dir) {
 		e := destinations.Environment{Name: name, Manager: reach.ManagerHost(dir, name)}
 		read, err := environment.Read(dir, name)
 		onNode := e.Manager != "" && platform.HandlerOf(read.Target) == swarm.Name // its socket is one of that host
 		e.Unchecked = onNode || reach.UsesLogin(deployment.In(dir, name))
 		e.Invalid = err
+
 		if read.Server != nil { // the engine of this host says nothing about it
 			e.Server = envs.SetupOf(h, dir, diag.English).ServerOf(read).Words()
 			e.Unchecked = true
 		}
+
 		a.Environments = append(a.Environments, e)
 	}
+
 	for _, name := range withoutFile(running, dir) {
 		e := destinations.Environment{Name: name, Reference: deployment.In(dir, name), Lost: true}
 		a.Environments = append(a.Environments, e)
 	}
+
 	return a.Find(ctx)
 }
 

@@ -17,6 +17,7 @@ func recent(ctx context.Context, h *reach.Host, p userconfig.Store, root string)
 	if root == "" {
 		return nil
 	}
+
 	entry := func(dir string) *tui.Recent {
 		at := slices.IndexFunc(list, func(r tui.Recent) bool { return appdir.SameFolder(r.Dir, dir) })
 		if at < 0 {
@@ -25,26 +26,31 @@ func recent(ctx context.Context, h *reach.Host, p userconfig.Store, root string)
 		}
 		return &list[at]
 	}
+
 	deployments, _ := h.At(root).List() // roboconf status reports the damaged ones
 	for _, f := range deployments {
 		if appdir.CheckFolder(f.Source) != nil {
 			continue
 		}
+
 		ctx, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
 		st, err := readStatus(ctx, h, f)
 		cancel()
 		if err == nil && !slices.ContainsFunc(st.Instances, isDeployed) {
 			continue
 		}
+
 		if r := entry(f.Source); err == nil && st.Running {
 			r.Running = append(r.Running, f.Environment)
 		} else {
 			r.Unknown = append(r.Unknown, f.Environment)
 		}
 	}
+
 	for _, dir := range p.RecentFolders() {
 		entry(dir)
 	}
+
 	return list
 }
 

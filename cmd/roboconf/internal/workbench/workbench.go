@@ -37,34 +37,43 @@ import (
 func Open(ctx context.Context, s cli.Streams, h *reach.Host, args []string, traced, domain string, plain bool) error {
 	cfg := tui.Config{LoadCourse: ownCourse(s.Language())}
 	go cell.Prepare()
+
 	if traced != "" {
 		if len(args) == 0 {
 			return i18n.Errorf("show %s: also give the folder of its application", traced)
 		}
+
 		record, err := tui.ReadRecord(traced)
 		if err != nil {
 			return err
 		}
+
 		cfg.Record = &record
 	}
+
 	if dir := appdir.Of(args); traced == "" && projects.LacksModel(dir) != "" && !hasApplications(dir) {
 		cfg.Projects = projects.ForTerminal(s, dir)
 		return show(ctx, s, h, cfg, domain, plain)
 	}
+
 	if model := appdir.Current(); len(args) == 0 && workspace.RootOf(model) != "" {
 		args = []string{model}
 	}
+
 	if len(args) == 0 && appdir.HasProcfile(".") && !appdir.IsApplication(".") {
 		args = []string{"."} // the list of applications would not have it
 	}
+
 	if len(args) > 0 {
 		if err := appdir.CheckFolder(args[0]); err != nil {
 			return err
 		}
+
 		if err := openAll(&cfg, args[0]); err != nil {
 			return err
 		}
 	}
+
 	return show(ctx, s, h, cfg, domain, plain)
 }
 
@@ -88,6 +97,7 @@ func show(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, dom
 	cfg.Now = time.Now
 	cfg.Copy = clipboard.Copy
 	cfg.ReadLimits = appfiles.ReadLimits
+
 	cfg.CreateEmpty = func(dir string) error { return projects.Created(s, dir, scaffold.Empty(dir)) }
 	cfg.Create = func(dir string) error {
 		if appdir.HasProcfile(dir) {
@@ -95,6 +105,7 @@ func show(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, dom
 		}
 		return projects.Created(s, dir, scaffold.WithParents(dir))
 	}
+
 	cfg.Projects = cmp.Or(cfg.Projects, projects.ForTerminal(s, ""))
 	cfg.Remember = own.Remember
 	cfg.Recent = func() []tui.Recent { return recent(ctx, h, own, root) }
@@ -118,14 +129,17 @@ func show(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, dom
 	cfg.Autosave = own.Autosave()
 	defer addEngine(ctx, h, &cfg)(s)
 	defer attendClass(ctx, &cfg)()
+
 	terminal := cli.IsTerminal(s.In) && cli.IsTerminal(s.Out)
 	if plain || (terminal && os.Getenv("TERM") == "dumb") {
 		err := tui.Speak(ctx, cfg, s.In, s.Out, cli.IsTerminal(s.In))
 		return errors.Join(err, open.leave(context.WithoutCancel(ctx)))
 	}
+
 	if !terminal {
 		return i18n.Errorf("open the workbench: this is not a terminal; use --plain, or see roboconf help")
 	}
+
 	cfg.WaitForSettings, cfg.Tour = own.Watch(ctx), own.Tour(cfg.Language)
 	err := tui.Show(ctx, cfg, s.In, s.Out)
 	return errors.Join(err, open.leave(context.WithoutCancel(ctx)))
@@ -137,10 +151,12 @@ func openAll(cfg *tui.Config, dir string) error {
 	if err != nil || len(dirs) == 0 {
 		dirs = []string{dir} // an empty folder can become an application
 	}
+
 	cfg.Group, err = workspace.OpenGroup(dirs...)
 	if err != nil {
 		return i18n.Errorf("open %s: %w", dir, err)
 	}
+
 	cfg.Workspace = cfg.Group.Workspaces()[0]
 	return nil
 }
@@ -156,10 +172,12 @@ func offered(lang diag.Language) []tui.Sample {
 	var list []tui.Sample
 	for _, s := range samples.All() {
 		list = append(list, tui.Sample{
-			Name: s.Name, Title: s.Title,
-			Open: func() (string, error) { return userconfig.Sample(s, lang, os.Getenv) },
+			Name:  s.Name,
+			Title: s.Title,
+			Open:  func() (string, error) { return userconfig.Sample(s, lang, os.Getenv) },
 		})
 	}
+
 	return list
 }
 

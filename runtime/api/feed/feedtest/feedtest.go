@@ -22,10 +22,12 @@ func (e Event) String() string {
 	if e.From != e.To {
 		words = append(words, e.From.String(), "->", e.To.String())
 	}
+
 	words = append(words, e.Cause.String(), e.Text.String())
 	if e.Failure != nil {
 		words = append(words, "("+e.Failure.String()+")")
 	}
+
 	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "" }), " ")
 }
 
@@ -43,6 +45,7 @@ type Log struct {
 func Record(t testing.TB, follow func(ctx context.Context, take func(feed.Event) error) error) *Log {
 	l := &Log{}
 	l.Unexpected = l.unexpected
+
 	var running sync.WaitGroup
 	running.Go(func() {
 		err := follow(t.Context(), func(e feed.Event) error {
@@ -51,7 +54,9 @@ func Record(t testing.TB, follow func(ctx context.Context, take func(feed.Event)
 		})
 		l.End(fmt.Errorf("the manager sends no more events: %w", err))
 	})
+
 	t.Cleanup(running.Wait)
+
 	return l
 }
 
@@ -67,13 +72,16 @@ func (l *Log) unexpected(e Event) error {
 	if e.Failure == nil && !lost && e.What != feed.Damaged {
 		return nil
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if slices.ContainsFunc(l.expected, func(p string) bool {
 		return p == "/" ||
 			strings.HasPrefix(e.Path+"/", p+"/")
 	}) {
 		return nil
 	}
+
 	return fmt.Errorf("unexpected failure: %s", e)
 }

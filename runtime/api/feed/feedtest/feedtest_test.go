@@ -10,6 +10,7 @@ import (
 func TestFailuresAreUnexpectedUnlessNamed(t *testing.T) {
 	var l Log
 	l.Expect("/app1")
+
 	failure := &lifecycle.Failure{Operation: "start"}
 	for _, c := range []struct {
 		event feed.Event

@@ -51,10 +51,13 @@ func (s *Server) ensure(ctx context.Context, a bus.Account) error {
 // account creates a user with a generated password, and returns the settings of a client that logs in as this user.
 func (s *Server) account(t *testing.T, a bus.Account) bus.Settings {
 	t.Helper()
+
 	a.Password = rand.Text()
+
 	if err := s.ensure(t.Context(), a); err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 		defer cancel()
@@ -62,15 +65,18 @@ func (s *Server) account(t *testing.T, a bus.Account) bus.Settings {
 			t.Error(err)
 		}
 	})
+
 	own := s.Settings
 	own.User = a.Name
 	own.Password = a.Password
+
 	return own
 }
 
 // Dial connects with the client library alone, without the bus.
 func Dial(t *testing.T, s bus.Settings) *amqp091.Connection {
 	t.Helper()
+
 	conn, err := amqp091.DialConfig("amqp://"+s.Addresses[0]+"/", amqp091.Config{
 		SASL:      []amqp091.Authentication{&amqp091.PlainAuth{Username: s.User, Password: s.Password}},
 		Heartbeat: 10 * time.Second,
@@ -79,6 +85,7 @@ func Dial(t *testing.T, s bus.Settings) *amqp091.Connection {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
+
 	return conn
 }
 

@@ -33,6 +33,7 @@ func badOnes(good string) []bad {
 		}
 		return strings.Replace(good, old, new, 1)
 	}
+
 	deep := func(n int) string { return strings.Repeat(`{"a":`, n) + "1" + strings.Repeat("}", n) }
 	past := time.Now().Add(-time.Minute).UTC().Format(time.RFC3339)
 	return []bad{
@@ -66,6 +67,7 @@ func badOnes(good string) []bad {
 				p.MessageId = strings.Repeat("m", 255)
 				p.Type = strings.Repeat("\x1b[2J", 50)
 				p.CorrelationId = "\x00\xff"
+
 				p.Headers = amqp091.Table{
 					"x-death":      []any{amqp091.Table{"reason": "expired", "queue": "elsewhere", "count": int64(99)}},
 					headerReason:   "forged",
@@ -99,6 +101,7 @@ func badInto(t *testing.T, s *Server, agent bool) {
 		id.Scope = "/vm #1"
 		client, listener = open(t, s.Settings, id)
 	}
+
 	ids := message.NewIDs(rand.Text(), 1)
 	text := func(text string) string {
 		e := &message.Envelope{
@@ -108,12 +111,15 @@ func badInto(t *testing.T, s *Server, agent bool) {
 			From:   message.From{Kind: message.FromManager, Epoch: "e", Seq: 1},
 			Body:   &message.Ping{Text: text, Nonce: "n"},
 		}
+
 		body, err := message.Encode(e)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		return string(body)
 	}
+
 	put := publisher(t, s, id)
 	var died, heard []bad
 	ones := badOnes(text("good"))
@@ -126,23 +132,30 @@ func badInto(t *testing.T, s *Server, agent bool) {
 		put(good)
 		heard = append(heard, good)
 	}
+
 	listener.Wait("every good message", func(h *bustest.Heard) bool { return len(h.Delivered) >= len(heard) })
+
 	for i, said := range listener.Heard().Texts() {
 		if said != heard[i].what {
 			t.Errorf("message %d says %q, want %q", i, said, heard[i].what)
 		}
 	}
+
 	if h := listener.Heard(); h.Lost > 0 || len(h.Delivered) != len(heard) {
 		t.Errorf("lost %d times, %d delivered, want %d", h.Lost, len(h.Delivered), len(heard))
 	}
+
 	if got := client.Counts(); got.Dead != len(died) || got.Unknown != 1 || got.Foreign != 1 || got.Expired != 1 {
 		t.Errorf("counted %+v, want %d dead, one of each other", got, len(died))
 	}
+
 	letters, err := amqp.OpenDeadLetters(amqp.Config{Settings: s.Settings, DialTimeout: 10 * time.Second}, domain)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	theyAreLetters(t, letters, died, id)
+
 	if !agent {
 		replayAndPurge(t, letters, died, id)
 	}
@@ -154,19 +167,24 @@ func publisher(t *testing.T, s *Server, id bus.Identity) func(bad) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if err := ch.Confirm(false); err != nil {
 		t.Fatal(err)
 	}
+
 	return func(b bad) {
 		t.Helper()
+
 		p := amqp091.Publishing{DeliveryMode: amqp091.Persistent, Body: []byte(b.body)}
 		if b.props != nil {
 			b.props(&p)
 		}
+
 		confirm, err := ch.PublishWithDeferredConfirm(id.Own().Exchange(id.Domain), id.Own().Key(), true, false, p)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		if taken, err := confirm.WaitContext(t.Context()); !taken || err != nil {
 			t.Fatalf("%s: the broker did not take it: %v", b.what, err)
 		}
@@ -178,14 +196,18 @@ func replayAndPurge(t *testing.T, letters *amqp.DeadLetters, died []bad, id bus.
 	if n, err := letters.Replay(t.Context()); err != nil || n != len(died) {
 		t.Errorf("replayed %d of %d: %v", n, len(died), err)
 	}
+
 	wait.True(t, "all of them again", func() bool {
 		list, err := letters.List(t.Context(), 100)
 		return err == nil && len(list) == len(died)
 	})
+
 	theyAreLetters(t, letters, died, id)
+
 	if n, err := letters.Purge(t.Context()); err != nil || n != len(died) {
 		t.Errorf("purged %d of %d: %v", n, len(died), err)
 	}
+
 	if list, err := letters.List(t.Context(), 100); err != nil || len(list) > 0 {
 		t.Errorf("after the purge: %d letters, %v", len(list), err)
 	}
@@ -194,28 +216,34 @@ func replayAndPurge(t *testing.T, letters *amqp.DeadLetters, died []bad, id bus.
 // theyAreLetters waits for the dead letters, and compares them with the messages that were sent, in order.
 func theyAreLetters(t *testing.T, letters *amqp.DeadLetters, died []bad, id bus.Identity) {
 	t.Helper()
+
 	var list []amqp.Letter
 	wait.True(t, "the dead letters", func() bool {
 		var err error
 		list, err = letters.List(t.Context(), 100)
 		return err == nil && len(list) >= len(died)
 	})
+
 	if len(list) != len(died) {
 		t.Fatalf("%d letters, want %d", len(list), len(died))
 	}
+
 	for i, l := range list {
 		b := died[i]
 		if !slices.Contains(strings.Split(b.reason, "|"), l.Reason) || l.Detail == "" || l.Size != len(b.body) {
 			t.Errorf("%s: the letter has the reason %q (%.80q), %d bytes; want %q, %d",
 				b.what, l.Reason, l.Detail, l.Size, b.reason, len(b.body))
 		}
+
 		if l.Queue != id.Own().Queue(id.Domain) ||
 			l.Exchange != id.Own().Exchange(id.Domain) || l.Key != id.Own().Key() {
 			t.Errorf("%s: it came from %s %s, died in %s", b.what, l.Exchange, l.Key, l.Queue)
 		}
+
 		if i%6 > 0 { // each call reads all dead letters
 			continue
 		}
+
 		shown, err := letters.Show(t.Context(), l.Ref)
 		if err != nil || string(shown.Body) != b.body {
 			t.Errorf("%s: shown with %d bytes, %v", b.what, len(shown.Body), err)
@@ -231,10 +259,12 @@ func ForgedLettersStayInTheirDomain(t *testing.T, s *Server) {
 	_, listener := open(t, s.Settings, bus.Identity{Domain: domain + "2"})
 	agent := s.account(t, bus.AgentAccount(domain, "shop", "/a"))
 	open(t, agent, bus.Identity{Domain: domain, App: "shop", Scope: "/a"})
+
 	ch, err := Dial(t, agent).Channel()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	victim := message.Manager("")
 	for _, exchange := range []string{victim.Exchange(domain + "2"), "", "amq.topic"} {
 		if err := ch.Publish(message.DeadExchange(domain), letterKey, false, false, amqp091.Publishing{
@@ -249,17 +279,21 @@ func ForgedLettersStayInTheirDomain(t *testing.T, s *Server) {
 			t.Fatal(err)
 		}
 	}
+
 	letters, err := amqp.OpenDeadLetters(amqp.Config{Settings: s.Settings, DialTimeout: 10 * time.Second}, domain)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	wait.True(t, "the letters", func() bool {
 		list, err := letters.List(t.Context(), 9)
 		return err == nil && len(list) == 3
 	})
+
 	if n, err := letters.Replay(t.Context()); n != 0 || err == nil {
 		t.Errorf("%d were played again: %v", n, err)
 	}
+
 	if list, err := letters.List(t.Context(), 9); err != nil || len(list) != 3 || len(listener.Heard().Delivered) > 0 {
 		t.Errorf("%d letters stay (%v), the other domain heard %d", len(list), err, len(listener.Heard().Delivered))
 	}

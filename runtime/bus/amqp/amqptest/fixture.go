@@ -39,12 +39,14 @@ func newFixture(s bus.Settings) *brokerFixture {
 
 func (f *brokerFixture) fixture() bustest.Fixture {
 	return bustest.Fixture{
-		Open: f.openClient, Cut: func(_ *testing.T, id bus.Identity) { f.gate.cut(id) },
+		Open: f.openClient,
+		Cut:  func(_ *testing.T, id bus.Identity) { f.gate.cut(id) },
 		Away: func(*testing.T) func() {
 			f.gate.close(true)
 			return func() { f.gate.close(false) }
 		},
-		Publish: f.publish, Dead: f.dead,
+		Publish: f.publish,
+		Dead:    f.dead,
 	}
 }
 
@@ -54,34 +56,42 @@ func (f *brokerFixture) config() amqp.Config {
 
 func (f *brokerFixture) openClient(t *testing.T, id bus.Identity, l bus.Listener, o bustest.Options) bus.Bus {
 	t.Helper()
+
 	cfg := f.config()
 	cfg.Outbox = o.Outbox
 	cfg.Retry = o.Retry
 	cfg.Conflict = o.Conflict
 	cfg.Connect = f.gate.dialer(id)
+
 	c, err := amqp.Open(cfg, id, l)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return c
 }
 
 func (f *brokerFixture) publish(t *testing.T, domain string, to message.Target, body []byte) {
 	t.Helper()
+
 	conn := Dial(t, f.settings)
 	defer conn.Close()
+
 	ch, err := conn.Channel()
 	if err == nil {
 		err = ch.Confirm(false)
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	confirm, err := ch.PublishWithDeferredConfirm(to.Exchange(domain),
 		to.Key(), true, false, amqp091.Publishing{Body: body})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if taken, err := confirm.WaitContext(t.Context()); !taken || err != nil {
 		t.Fatalf("the broker did not take the message: %v", err)
 	}
@@ -89,18 +99,22 @@ func (f *brokerFixture) publish(t *testing.T, domain string, to message.Target, 
 
 func (f *brokerFixture) dead(t *testing.T, domain string) []string {
 	t.Helper()
+
 	letters, err := amqp.OpenDeadLetters(f.config(), domain)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	list, err := letters.List(t.Context(), 1000)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var reasons []string
 	for _, l := range list {
 		reasons = append(reasons, l.Reason)
 	}
+
 	return reasons
 }
 
@@ -115,16 +129,20 @@ func (g *gate) dialer(id bus.Identity) func(context.Context, string, string) (ne
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		g.mu.Lock()
 		defer g.mu.Unlock()
+
 		if g.closed {
 			return nil, errors.New("the network is away")
 		}
+
 		conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
 		if err != nil {
 			return nil, err
 		}
+
 		if g.open[id] == nil {
 			g.open[id] = map[net.Conn]bool{}
 		}
+
 		g.open[id][conn] = true
 		return conn, nil
 	}
@@ -133,23 +151,29 @@ func (g *gate) dialer(id bus.Identity) func(context.Context, string, string) (ne
 func (g *gate) cut(id bus.Identity) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	for conn := range g.open[id] {
 		conn.Close()
 	}
+
 	delete(g.open, id)
 }
 
 func (g *gate) close(closed bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	g.closed = closed
+
 	if !closed {
 		return
 	}
+
 	for _, conns := range g.open {
 		for conn := range conns {
 			conn.Close()
 		}
 	}
+
 	clear(g.open)
 }

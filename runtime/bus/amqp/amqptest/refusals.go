@@ -24,17 +24,22 @@ import (
 // failure opens a client that cannot connect, and returns the error that it reports.
 func failure(t *testing.T, cfg amqp.Config, id bus.Identity) string {
 	t.Helper()
+
 	cfg.Pace = quick
+
 	listener := bustest.NewRecorder(t)
 	c, err := amqp.Open(cfg, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer shut(t, c)
+
 	listener.Wait("the failure", func(h *bustest.Heard) bool { return len(h.Failed) > 0 })
+
 	if h := listener.Heard(); h.Connected > 0 {
 		t.Error("the client was connected")
 	}
+
 	return listener.Heard().Failed[0].Error()
 }
 
@@ -69,12 +74,14 @@ func RefusedLogins(t *testing.T, p *Server) {
 	agent := bus.Identity{Domain: newDomain(), App: "shop", Scope: "/a"}
 	invalid := p.Settings
 	invalid.Password = "hidden"
+
 	text := failure(t, amqp.Config{Settings: invalid}, agent)
 	holds(t, text, "log in at the broker "+invalid.Addresses[0],
 		"user "+invalid.User, "check the name and the password")
 	if strings.Contains(text, "hidden") {
 		t.Errorf("%q tells the password", text)
 	}
+
 	elsewhere := p.Settings
 	elsewhere.VHost = "nowhere"
 	holds(t, failure(t, amqp.Config{Settings: elsewhere}, agent), "log in", elsewhere.Addresses[0])
@@ -114,12 +121,16 @@ func WordsOfRefusedMessages(t *testing.T, p *Server) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		closed := ch.NotifyClose(make(chan *amqp091.Error, 1))
+
 		if err := ch.Publish("", "nobody", false, false, m); err != nil {
 			t.Fatal(err)
 		}
+
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
+
 		select {
 		case err := <-closed:
 			return amqp.Classify(what, err)
@@ -128,11 +139,13 @@ func WordsOfRefusedMessages(t *testing.T, p *Server) {
 			return "", nil
 		}
 	}
+
 	if _, err := refused("too large", amqp091.Publishing{
 		Body: make([]byte, 17<<20),
 	}); !errors.As(err, new(*reconnect.RejectedError)) {
 		t.Errorf("%v", err)
 	}
+
 	user, err := refused("another name", amqp091.Publishing{UserId: "somebody"})
 	if errors.As(err, new(*reconnect.RejectedError)) ||
 		errors.As(err, new(*reconnect.PermanentError)) || user != p.Settings.User {
@@ -144,6 +157,7 @@ func WordsOfRefusedMessages(t *testing.T, p *Server) {
 // the name, and sends it with its messages.
 func NameOfTheTokenIsLearned(t *testing.T, p *Server) {
 	id := bus.Identity{Domain: newDomain(), App: "shop", Scope: "/a"}
+
 	cfg := amqp.Config{Settings: p.Settings, Pace: quick, DialTimeout: 10 * time.Second, VerifySender: true}
 	cfg.Settings.User = strings.Repeat("x", len(p.Settings.User))
 	cfg.Connect = func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -153,12 +167,14 @@ func NameOfTheTokenIsLearned(t *testing.T, p *Server) {
 		}
 		return tokenLogin{conn, cfg.Settings.User, p.Settings.User}, nil
 	}
+
 	listener := bustest.NewRecorder(t)
 	c, err := amqp.Open(cfg, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer shut(t, c)
+
 	ids := message.NewIDs(rand.Text(), 1)
 	msg := &message.Envelope{
 		ID:     ids.Next(),
@@ -167,10 +183,13 @@ func NameOfTheTokenIsLearned(t *testing.T, p *Server) {
 		From:   message.From{Kind: message.FromAgent, App: "shop", Scope: "/a", Epoch: "e", Seq: 1},
 		Body:   &message.Ping{Text: "x", Nonce: "n"},
 	}
+
 	if err := c.Publish(id.Own(), msg); err != nil {
 		t.Fatal(err)
 	}
+
 	listener.Wait("the message", func(h *bustest.Heard) bool { return len(h.Delivered) == 1 && len(h.Confirmed) == 1 })
+
 	if h := listener.Heard(); len(h.Failed) > 0 || h.Lost != 1 {
 		t.Errorf("lost %d times, told %v", h.Lost, h.Failed)
 	}
@@ -197,6 +216,7 @@ func TooLargeForTheBroker(t *testing.T, s *Server) {
 		t.Fatal(err)
 	}
 	defer shut(t, c)
+
 	ids := message.NewIDs(rand.Text(), 1)
 	var want, sent []string
 	for i, size := range []int{1, 2, 300_000, 3, 4, 500_000, 5} {
@@ -208,22 +228,28 @@ func TooLargeForTheBroker(t *testing.T, s *Server) {
 			From:   message.From{Kind: message.FromAgent, App: "shop", Scope: "/a", Epoch: "e", Seq: uint64(i + 1)},
 			Body:   &message.Ping{Text: text, Nonce: "n"},
 		}
+
 		if err := c.Publish(id.Own(), msg); err != nil {
 			t.Fatal(err)
 		}
+
 		sent = append(sent, msg.ID)
+
 		if size < 10 {
 			want = append(want, text)
 		}
 	}
+
 	listener.Wait("the others", func(h *bustest.Heard) bool {
 		return len(h.Texts()) == len(want) &&
 			len(h.Confirmed) == len(sent)
 	})
+
 	h := listener.Heard()
 	if got := h.Texts(); !slices.Equal(got, want) || len(h.Failed) != 2 {
 		t.Errorf("%q arrived, want %q; told %v", got, want, h.Failed)
 	}
+
 	for _, err := range h.Failed {
 		holds(t, err.Error(), "dropped a message of the type ping", "is larger than configured max size 200000")
 	}

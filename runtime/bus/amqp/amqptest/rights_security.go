@@ -20,12 +20,14 @@ import (
 // open opens a client with a listener, and waits until it is connected.
 func open(t *testing.T, s bus.Settings, id bus.Identity) (*amqp.Client, *bustest.Recorder) {
 	t.Helper()
+
 	listener := bustest.NewRecorder(t)
 	c, err := amqp.Open(amqp.Config{Settings: s, Pace: quick, DialTimeout: 10 * time.Second}, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { closeSoon(t, c) })
+
 	listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 	return c, listener
 }
@@ -93,16 +95,20 @@ func attempts(queue, own, application string, declaredWith amqp091.Table) []atte
 // published publishes, then waits for the answer of the broker.
 func published(ch *amqp091.Channel, exchange, key string) error {
 	closed := ch.NotifyClose(make(chan *amqp091.Error, 1))
+
 	if err := ch.Confirm(false); err != nil {
 		return err
 	}
+
 	confirm, err := ch.PublishWithDeferredConfirm(exchange, key,
 		false, false, amqp091.Publishing{Body: []byte("forged")})
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
+
 	select {
 	case <-confirm.Done():
 	case err := <-closed:
@@ -112,6 +118,7 @@ func published(ch *amqp091.Channel, exchange, key string) error {
 	case <-ctx.Done():
 		return errors.New("no answer of the broker")
 	}
+
 	select {
 	case err := <-closed: // a refusal closes the channel, which also ends the wait for the confirm
 		if err != nil {
@@ -119,23 +126,28 @@ func published(ch *amqp091.Channel, exchange, key string) error {
 		}
 	default:
 	}
+
 	if !confirm.Acked() {
 		return errors.New("the broker did not take it, and did not say why")
 	}
+
 	return nil
 }
 
 func refusedAll(t *testing.T, conn *amqp091.Connection, whose string, list []attempt) {
 	t.Helper()
+
 	for _, a := range list {
 		ch, err := conn.Channel()
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		err = a.do(ch)
 		if said := (*amqp091.Error)(nil); !errors.As(err, &said) || said.Code != amqp091.AccessRefused {
 			t.Errorf("%s, of %s: %v, want 403", a.what, whose, err)
 		}
+
 		ch.Close()
 	}
 }
@@ -149,6 +161,7 @@ func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 		"the manager":      message.Manager("").Queue(domain),
 		"the dead letters": message.DeadQueue(domain),
 	}
+
 	var conn *amqp091.Connection
 	for _, id := range []bus.Identity{
 		{Domain: domain, App: "shop", Scope: "/own vm"},
@@ -164,8 +177,10 @@ func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 		}
 		victims[fmt.Sprint(id)] = id.Own().Queue(id.Domain)
 	}
+
 	own := message.Agent("shop", "/own vm").Queue(domain)
 	app := message.Importers("shop", "", false).Exchange(domain)
+
 	args := amqp091.Table{
 		"x-queue-type":             "classic",
 		"x-single-active-consumer": true,
@@ -174,9 +189,11 @@ func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 		"x-overflow":               "reject-publish",
 		"x-expires":                agentExpires.Milliseconds(),
 	}
+
 	for whose, queue := range victims {
 		refusedAll(t, conn, whose, attempts(queue, own, app, args))
 	}
+
 	var listening []attempt
 	for _, x := range []string{
 		message.Manager("").Exchange(domain), message.DeadExchange(domain), message.UnroutedExchange(domain),
@@ -187,6 +204,7 @@ func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 			"listen to " + x, func(ch *amqp091.Channel) error { return ch.QueueBind(own, "#", x, false, nil) },
 		})
 	}
+
 	// Copies of messages to other clients, by any key that matches theirs.
 	for _, key := range []string{
 		message.Agent("shop", "/other vm").Key(), message.Agent("shop", "/own vm").Key() + ".nested",
@@ -199,18 +217,22 @@ func AgentsCannotTouchTheQueuesOfOthers(t *testing.T, s *Server) {
 			return ch.ExchangeBind(message.Importers("", "", true).Exchange(domain), key, app, false, nil)
 		}})
 	}
+
 	for _, x := range []string{"", "amq.topic", "amq.fanout", message.Importers("erp", "", false).Exchange(domain)} {
 		listening = append(listening, attempt{
 			"publish to " + x, func(ch *amqp091.Channel) error { return published(ch, x, "import.P") },
 		})
 	}
+
 	listening = append(listening, attempt{"make a queue of another name", func(ch *amqp091.Channel) error {
 		_, err := ch.QueueDeclare("", false, true, true, false, nil)
 		return err
 	}}, attempt{"make an exchange of another name", func(ch *amqp091.Channel) error {
 		return ch.ExchangeDeclare(own+".x", "fanout", false, true, false, false, nil)
 	}})
+
 	refusedAll(t, conn, "nobody", listening)
+
 	if st := manager.State(); st.Status != bus.Ready {
 		t.Errorf("the manager is %+v", st)
 	}
@@ -223,18 +245,24 @@ func ContractWithTheRightsOfAgents(t *testing.T, s *Server) {
 	fixture := f.fixture()
 	fixture.Open = func(t *testing.T, id bus.Identity, l bus.Listener, o bustest.Options) bus.Bus {
 		t.Helper()
+
 		account := bus.ManagerAccount(id.Domain)
 		if !id.Manager() {
 			account = bus.AgentAccount(id.Domain, id.App, id.Scope)
 		}
+
 		account.Password = "of " + account.Name // the same identity may be opened twice
+
 		if err := s.ensure(t.Context(), account); err != nil {
 			t.Fatal(err)
 		}
+
 		limited := *f
 		limited.settings.User = account.Name
 		limited.settings.Password = account.Password
+
 		return limited.openClient(t, id, l, o)
 	}
+
 	bustest.Run(t, fixture)
 }

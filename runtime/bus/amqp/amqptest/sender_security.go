@@ -22,6 +22,7 @@ import (
 func NobodySpeaksForOthers(t *testing.T, s *Server) {
 	domain := "sender-" + strings.ToLower(rand.Text()[:8])
 	managers := s.account(t, bus.ManagerAccount(domain))
+
 	mEars := bustest.NewRecorder(t)
 	listener := bustest.NewRecorder(t)
 	manager, err := amqp.Open(amqp.Config{
@@ -33,6 +34,7 @@ func NobodySpeaksForOthers(t *testing.T, s *Server) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { closeSoon(t, manager) })
+
 	manager.Bind(message.Manager("shop"))
 	id := bus.Identity{Domain: domain, App: "shop", Scope: "/victim"}
 	victim, err := amqp.Open(amqp.Config{
@@ -43,33 +45,42 @@ func NobodySpeaksForOthers(t *testing.T, s *Server) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { closeSoon(t, victim) })
+
 	write := encoder(t, domain)
 	fake := message.From{Kind: message.FromManager}
 	listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
+
 	// The manager publishes after its binding (MS-24): when this message arrives, the manager receives messages,
 	// too.
 	if err := manager.Publish(id.Own(), decoded(t, write(fake, &message.Ping{Text: "begin", Nonce: "n"}))); err != nil {
 		t.Fatal(err)
 	}
+
 	listener.Wait("the beginning", func(h *bustest.Heard) bool { return len(h.Texts()) == 1 })
 	other := message.From{Kind: message.FromAgent, App: "shop", Scope: "/victim"}
 	forged := sendAsOthers(t, s, id, fake, other)
+
 	for e, before := range map[*bustest.Recorder]int{mEars: 0, listener: 1} {
 		e.Wait("what is true", func(h *bustest.Heard) bool { return len(h.Texts()) > before })
 		if h := e.Heard(); len(h.Delivered) != before+1 || h.Texts()[before] != "its own" {
 			t.Errorf("%d messages were handed over, %q", len(h.Delivered), h.Texts())
 		}
 	}
+
 	wrongSenders(t, managers, domain, forged+1)
+
 	if err := victim.Publish(message.Manager("shop"),
 		decoded(t, write(other, &message.Ping{Text: "from the victim", Nonce: "n"}))); err != nil {
 		t.Fatal(err)
 	}
+
 	mEars.Wait("what the victim itself says", func(h *bustest.Heard) bool { return len(h.Texts()) == 2 })
+
 	if err := manager.Publish(id.Own(),
 		decoded(t, write(fake, &message.Ping{Text: "from the manager", Nonce: "n"}))); err != nil {
 		t.Fatal(err)
 	}
+
 	listener.Wait("what the manager itself says", func(h *bustest.Heard) bool { return len(h.Texts()) == 3 })
 }
 
@@ -88,6 +99,7 @@ func encoder(t *testing.T, domain string) func(message.From, message.Body) []byt
 	return func(from message.From, body message.Body) []byte {
 		from.Epoch = "e"
 		from.Seq = 1
+
 		text, err := message.Encode(&message.Envelope{
 			ID:     ids.Next(),
 			Type:   body.Type(),
@@ -99,6 +111,7 @@ func encoder(t *testing.T, domain string) func(message.From, message.Body) []byt
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		return text
 	}
 }
@@ -112,7 +125,9 @@ func sendAsOthers(t *testing.T, s *Server, id bus.Identity, others ...message.Fr
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	self := message.From{Kind: message.FromAgent, App: "shop", Scope: "/attacker"}
+
 	put := func(to message.Target, from message.From, user string, body message.Body) {
 		if err := ch.Publish(to.Exchange(domain), to.Key(), false, false, amqp091.Publishing{
 			Body:   write(from, body),
@@ -121,6 +136,7 @@ func sendAsOthers(t *testing.T, s *Server, id bus.Identity, others ...message.Fr
 			t.Fatal(err)
 		}
 	}
+
 	for _, user := range []string{"", attacker.User} { // the broker itself refuses any other user
 		for _, from := range others {
 			put(id.Own(), from, user, &message.InstanceRequest{Path: "/victim/db", Status: lifecycle.NotDeployed})
@@ -128,9 +144,11 @@ func sendAsOthers(t *testing.T, s *Server, id bus.Identity, others ...message.Fr
 			forged += 2
 		}
 	}
+
 	put(id.Own(), self, "", &message.Ping{Text: "of nobody", Nonce: "n"})
 	put(id.Own(), self, attacker.User, &message.Ping{Text: "its own", Nonce: "n"})
 	put(message.Manager("shop"), self, attacker.User, &message.Ping{Text: "its own", Nonce: "n"})
+
 	return forged
 }
 
@@ -140,11 +158,13 @@ func wrongSenders(t *testing.T, managers bus.Settings, domain string, n int) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var list []amqp.Letter
 	wait.True(t, "the letters", func() bool {
 		list, err = letters.List(t.Context(), 20)
 		return err == nil && len(list) == n
 	})
+
 	for _, l := range list {
 		if l.Reason != "sender" || !strings.Contains(l.Detail, "published") {
 			t.Errorf("a letter says %q, %q", l.Reason, l.Detail)

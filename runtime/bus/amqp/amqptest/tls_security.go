@@ -33,7 +33,9 @@ type authority struct {
 
 func newAuthority(t *testing.T) *authority {
 	t.Helper()
+
 	a := &authority{key: newKey(t)}
+
 	template := &x509.Certificate{
 		SerialNumber:          big.NewInt(1),
 		Subject:               pkix.Name{CommonName: "authority of a test"},
@@ -43,14 +45,17 @@ func newAuthority(t *testing.T) *authority {
 		BasicConstraintsValid: true,
 		KeyUsage:              x509.KeyUsageCertSign,
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &a.key.PublicKey, a.key)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	a.cert, err = x509.ParseCertificate(der)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	a.pem = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
 	return a
 }
@@ -67,11 +72,14 @@ func newKey(t *testing.T) *ecdsa.PrivateKey {
 // issue signs a certificate for a name, valid until a time, for servers and clients.
 func (a *authority) issue(t *testing.T, name string, until time.Time) (cert, key string) {
 	t.Helper()
+
 	own := newKey(t)
+
 	serial, err := rand.Int(rand.Reader, big.NewInt(1<<62))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	template := &x509.Certificate{
 		SerialNumber: serial,
 		Subject:      pkix.Name{CommonName: name},
@@ -81,14 +89,17 @@ func (a *authority) issue(t *testing.T, name string, until time.Time) (cert, key
 		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 		IPAddresses:  []net.IP{net.IPv4(127, 0, 0, 1)},
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, &own.PublicKey, a.key)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	secret, err := x509.MarshalPKCS8PrivateKey(own)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})),
 		string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: secret}))
 }
@@ -99,29 +110,35 @@ type StartTLS func(*testing.T, brokertest.Certificates) *Server
 // secured starts a broker whose certificate is valid until a time.
 func secured(t *testing.T, start StartTLS, ca *authority, until time.Time) *Server {
 	t.Helper()
+
 	c := brokertest.Certificates{CA: ca.pem}
 	c.Cert, c.Key = ca.issue(t, "the broker", until)
 	s := start(t, c)
 	s.Settings.TLS = true
 	s.Settings.CA = ca.pem
+
 	return s
 }
 
 // outcome opens a client, waits until it is connected or reports a failure, and returns that failure.
 func outcome(t *testing.T, s bus.Settings, id bus.Identity) (*amqp.Client, error) {
 	t.Helper()
+
 	listener := bustest.NewRecorder(t)
 	c, err := amqp.Open(amqp.Config{Settings: s, Pace: quick, DialTimeout: 10 * time.Second}, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { closeSoon(t, c) })
+
 	listener.Wait("the connection or a failure", func(h *bustest.Heard) bool {
 		return h.Connected > 0 || len(h.Failed) > 0
 	})
+
 	if h := listener.Heard(); h.Connected == 0 {
 		return c, h.Failed[0]
 	}
+
 	return c, nil
 }
 
@@ -143,11 +160,14 @@ func TLS(t *testing.T, start StartTLS) {
 			From:   message.From{Kind: message.FromManager, Epoch: "e", Seq: 1},
 			Body:   &message.Ping{Text: "over TLS", Nonce: "n"},
 		}
+
 		if err := c.Publish(message.Manager(""), msg); err != nil {
 			t.Fatal(err)
 		}
+
 		listener.Wait("its own message", func(h *bustest.Heard) bool { return len(h.Delivered) == 1 })
 	})
+
 	for _, c := range []struct {
 		what  string
 		set   func(*bus.Settings)
@@ -186,27 +206,33 @@ func TLS(t *testing.T, start StartTLS) {
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			t.Parallel() // a broker may delay the answer to wrong credentials
+
 			settings := s.Settings
 			c.set(&settings)
+
 			client, err := outcome(t, settings, id)
 			if err == nil {
 				t.Fatal("it is let in")
 			}
+
 			for _, want := range append(c.wants, s.Settings.Addresses[0]) {
 				if !strings.Contains(err.Error(), want) {
 					t.Errorf("%q does not speak of %q", err, want)
 				}
 			}
+
 			if st := client.State(); st.Status == bus.Ready ||
 				strings.Contains(err.Error()+st.Reason, s.Settings.Password) {
 				t.Errorf("the client is %v: %s", st.Status, st.Reason)
 			}
 		})
 	}
+
 	t.Run("a client's certificate is a user (EXTERNAL)", func(t *testing.T) {
 		t.Parallel()
 		external(t, s, ca, domain)
 	})
+
 	t.Run("TLS 1.1 is refused", func(t *testing.T) { oldVersions(t, s) })
 	t.Run("insecure is warned of", func(t *testing.T) { insecure(t, s, id) })
 }
@@ -230,12 +256,15 @@ func external(t *testing.T, s *Server, ca *authority, domain string) {
 	settings.Password = ""
 	settings.Cert, settings.Key = ca.issue(t, account.Name, time.Now().Add(time.Hour))
 	open(t, settings, id)
+
 	// The certificate is valid for this agent only.
 	_, err := outcome(t, settings, bus.Identity{Domain: domain, App: "shop", Scope: "/vm 2"})
 	if err == nil || !strings.Contains(err.Error(), "does not allow") {
 		t.Errorf("as another agent: %v", err)
 	}
+
 	settings.Cert, settings.Key = ca.issue(t, "nobody "+rand.Text(), time.Now().Add(time.Hour))
+
 	if _, err := outcome(t, settings, id); err == nil {
 		t.Error("the certificate of an unknown user is let in")
 	}
@@ -248,11 +277,13 @@ func oldVersions(t *testing.T, s *Server) {
 		conn.Close()
 		t.Errorf("the broker agrees on %x", conn.ConnectionState().Version)
 	}
+
 	ca := newAuthority(t)
 	pair, err := tls.X509KeyPair(bytesOf(ca.issue(t, "an old broker", time.Now().Add(time.Hour))))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{
 		Certificates: []tls.Certificate{pair},
 		MinVersion:   tls.VersionTLS10,
@@ -261,6 +292,7 @@ func oldVersions(t *testing.T, s *Server) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var serving sync.WaitGroup
 	serving.Go(func() {
 		for {
@@ -272,10 +304,12 @@ func oldVersions(t *testing.T, s *Server) {
 			conn.Close()
 		}
 	})
+
 	t.Cleanup(func() {
 		l.Close()
 		serving.Wait()
 	})
+
 	settings := bus.Settings{Addresses: []string{l.Addr().String()}, TLS: true, CA: ca.pem}
 	if _, err := outcome(t, settings, bus.Identity{}); err == nil || !strings.Contains(err.Error(), "version") {
 		t.Errorf("the client says of an old broker: %v", err)
@@ -292,17 +326,23 @@ func insecure(t *testing.T, s *Server, id bus.Identity) {
 	settings.CA = ""
 	settings.ServerName = "somebody else"
 	settings.Insecure = true
+
 	listener := bustest.NewRecorder(t)
 	c, err := amqp.Open(amqp.Config{
-		Settings: settings, Pace: quick, DialTimeout: 10 * time.Second,
-		Log: slog.New(slog.NewTextHandler(&log, nil)),
+		Settings:    settings,
+		Pace:        quick,
+		DialTimeout: 10 * time.Second,
+		Log:         slog.New(slog.NewTextHandler(&log, nil)),
 	}, id, listener)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	warned := strings.Contains(log.String(), "level=WARN") && strings.Contains(log.String(), "not verified")
 	t.Cleanup(func() { closeSoon(t, c) })
+
 	listener.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
+
 	if st := c.State(); st.Status != bus.Ready || !warned || !strings.Contains(st.Reason, "not verified") {
 		t.Errorf("warned in the log: %v; the state is %+v", warned, st)
 	}

@@ -91,10 +91,13 @@ func (b *Broker) Restart() {
 func (b *Broker) SetAway(away bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	b.away = away
+
 	if !away {
 		return
 	}
+
 	for l := range b.connections {
 		l.cut(errAway)
 	}
@@ -119,6 +122,7 @@ func (b *Broker) Block(reason string) {
 		handlers = append(handlers, l.handler)
 	}
 	b.mu.Unlock()
+
 	for _, handler := range handlers {
 		handler.Blocked(reason)
 	}
@@ -197,10 +201,12 @@ func without[T comparable](list []T, gone T) []T {
 // leave removes a consumer from its queue. Its unacknowledged messages return to their position.
 func (b *Broker) leave(l *connection) {
 	delete(b.connections, l)
+
 	q := l.queue
 	if q == nil {
 		return
 	}
+
 	active := len(q.consumers) > 0 && q.consumers[0] == l
 	q.consumers = without(q.consumers, l)
 	if active {
@@ -211,9 +217,11 @@ func (b *Broker) leave(l *connection) {
 				back = append(back, m)
 			}
 		}
+
 		q.items = append(back, q.items...)
 		clear(q.out)
 		q.numbers = nil
 	}
+
 	b.serve(q)
 }

@@ -35,15 +35,18 @@ func (b *Broker) Open(cfg Config, id bus.Identity, l bus.Listener) (*Client, err
 	if id.Domain == "" {
 		id.Domain = "default"
 	}
+
 	if cfg.Prefetch <= 0 {
 		cfg.Prefetch = 32
 		if id.Manager() {
 			cfg.Prefetch = 256
 		}
 	}
+
 	if cfg.Conflict <= 0 {
 		cfg.Conflict = 3 * time.Second
 	}
+
 	return reconnect.Open(reconnect.Config{
 		Addresses:   []string{"this process"},
 		Codec:       message.Codec{MaxBytes: cfg.MaxBytes},
@@ -91,9 +94,11 @@ type answer struct {
 func (b *Broker) dial(cfg Config, id bus.Identity, handler reconnect.ConnHandler) (reconnect.Conn, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if b.away || (b.faults.Cut != nil && b.faults.Cut(id)) {
 		return nil, errAway
 	}
+
 	l := &connection{b: b, cfg: cfg, id: id, handler: handler, gone: make(chan struct{}), wake: make(chan struct{}, 1)}
 	b.connections[l] = true
 	return l, nil
@@ -104,6 +109,7 @@ func (l *connection) cut(err error) {
 	if l.over {
 		return
 	}
+
 	l.over = true
 	l.b.leave(l)
 	close(l.gone)
@@ -126,19 +132,24 @@ func (l *connection) Configure(ctx context.Context, bound []message.Target, pass
 		l.b.mu.Unlock()
 		return errAway
 	}
+
 	own := l.place(l.id.Own())
 	q := l.b.queues[own]
 	if q == nil {
 		q = &queue{own: own, out: map[uint64]item{}}
 		l.b.queues[own] = q
 	}
+
 	l.b.bind(q, own)
+
 	for _, to := range bound {
 		l.b.bind(q, l.place(to))
 	}
+
 	l.queue = q
 	q.consumers = append(q.consumers, l)
 	l.b.mu.Unlock()
+
 	return l.alone(ctx, passive)
 }
 
@@ -146,13 +157,16 @@ func (l *connection) Configure(ctx context.Context, bound []message.Target, pass
 func (l *connection) alone(ctx context.Context, passive func(error)) error {
 	timer := time.NewTimer(l.cfg.Conflict)
 	defer timer.Stop()
+
 	for {
 		l.b.mu.Lock()
 		active := l.queue.consumers != nil && l.queue.consumers[0] == l
 		l.b.mu.Unlock()
+
 		if active {
 			return nil
 		}
+
 		select {
 		case <-l.wake:
 		case <-l.gone:
@@ -169,6 +183,7 @@ func (l *connection) alone(ctx context.Context, passive func(error)) error {
 // Serve implements reconnect.Conn.
 func (l *connection) Serve() {
 	l.wakeUp()
+
 	l.all.Go(func() {
 		for {
 			select {
@@ -189,15 +204,18 @@ func (l *connection) move() {
 		l.answers = nil
 		in, ok := l.take()
 		l.b.mu.Unlock()
+
 		for _, a := range answers {
 			if a.returned != "" {
 				l.handler.Returned(a.returned)
 			}
 			l.handler.Confirmed(a.tag, a.taken)
 		}
+
 		if ok {
 			l.handler.Delivered(in)
 		}
+
 		if !ok && len(answers) == 0 {
 			return
 		}
@@ -210,19 +228,23 @@ func (l *connection) take() (reconnect.Incoming, bool) {
 	if l.over || q == nil || len(q.consumers) == 0 || q.consumers[0] != l || len(q.out) >= l.cfg.Prefetch {
 		return reconnect.Incoming{}, false
 	}
+
 	for len(q.items) > 0 {
 		m := q.items[0]
 		q.items[0] = item{}
 		q.items = q.items[1:]
+
 		if !m.expires.IsZero() && time.Now().After(m.expires) {
 			continue
 		}
+
 		q.last++
 		n := q.last
 		q.out[n] = m
 		q.numbers = append(q.numbers, n)
 		return reconnect.Incoming{Body: m.body, Again: m.again, Ack: func() { l.ack(n) }}, true
 	}
+
 	return reconnect.Incoming{}, false
 }
 
@@ -230,9 +252,11 @@ func (l *connection) take() (reconnect.Incoming, bool) {
 func (l *connection) ack(n uint64) {
 	l.b.mu.Lock()
 	defer l.b.mu.Unlock()
+
 	if l.over {
 		return
 	}
+
 	q := l.queue
 	delete(q.out, n)
 	for len(q.numbers) > 0 {
@@ -241,6 +265,7 @@ func (l *connection) ack(n uint64) {
 		}
 		q.numbers = q.numbers[1:]
 	}
+
 	l.wakeUp()
 }
 
@@ -248,31 +273,39 @@ func (l *connection) ack(n uint64) {
 func (l *connection) Publish(p reconnect.Publication) error {
 	l.b.mu.Lock()
 	defer l.b.mu.Unlock()
+
 	if l.over {
 		return errAway
 	}
+
 	l.tag++
+
 	if p.Dead != nil {
 		l.b.dead[l.id.Domain] = append(l.b.dead[l.id.Domain], Letter{p.Dead.Reason, p.Dead.Detail, p.Body})
 		l.answer(answer{tag: l.tag, taken: true})
 		return nil
 	}
+
 	var f Fault
 	if l.b.faults.Of != nil {
 		f = l.b.faults.Of(l.id, p.To, p.Msg.Body.Type())
 	}
+
 	routed := true
 	if !f.Drop && !f.Refuse {
 		routed = l.deliver(p, f)
 	}
+
 	if f.LoseConfirm {
 		l.cut(errAway)
 		return errAway
 	}
+
 	a := answer{tag: l.tag, taken: !f.Refuse}
 	if !routed && p.To.Direct() {
 		a.returned = p.Msg.ID
 	}
+
 	l.answer(a)
 	return nil
 }
@@ -283,7 +316,9 @@ func (l *connection) deliver(p reconnect.Publication, f Fault) bool {
 	if p.Expires > 0 {
 		m.expires = time.Now().Add(p.Expires)
 	}
+
 	to := l.place(p.To)
+
 	if f.Delay > 0 {
 		time.AfterFunc(f.Delay, func() {
 			l.b.mu.Lock()
@@ -292,9 +327,11 @@ func (l *connection) deliver(p reconnect.Publication, f Fault) bool {
 		})
 		return true
 	}
+
 	if f.Twice {
 		l.b.route(to, m)
 	}
+
 	return l.b.route(to, m)
 }
 
@@ -321,9 +358,11 @@ func (l *connection) Unbind(to message.Target) error {
 func (l *connection) do(f func()) error {
 	l.b.mu.Lock()
 	defer l.b.mu.Unlock()
+
 	if l.over {
 		return errAway
 	}
+
 	f()
 	return nil
 }
@@ -336,10 +375,13 @@ func (l *connection) DeleteAgent(_ context.Context, app, scope string) error {
 		if q == nil {
 			return
 		}
+
 		delete(l.b.queues, own)
+
 		for _, to := range q.bound {
 			l.b.unbind(q, to)
 		}
+
 		for _, c := range q.consumers {
 			c.cut(errors.New("the queue was deleted"))
 		}
@@ -353,9 +395,11 @@ func (l *connection) DeleteApplication(_ context.Context, app string) error {
 			if to.domain != l.id.Domain || to.to.App != app || to.to.Kind == message.ToManager {
 				continue
 			}
+
 			for _, q := range queues {
 				q.bound = without(q.bound, to)
 			}
+
 			delete(l.b.bindings, to)
 		}
 	})

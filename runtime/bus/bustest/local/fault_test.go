@@ -32,24 +32,29 @@ func newPair(t *testing.T) *pair {
 
 func (p *pair) open(t *testing.T, id bus.Identity, l *bustest.Recorder) *Client {
 	t.Helper()
+
 	c, err := p.b.Open(Config{Pace: quick, Retry: 5 * time.Millisecond}, id, l)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(func() {
 		p.b.SetFaults(Faults{})
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
+
 		if err := c.Close(ctx); err != nil {
 			t.Error(err)
 		}
 	})
+
 	l.Wait("the connection", func(h *bustest.Heard) bool { return h.Connected > 0 })
 	return c
 }
 
 func (p *pair) sendText(t *testing.T, text string) {
 	t.Helper()
+
 	body := &message.Ping{Text: text, Nonce: "n"}
 	if err := p.a.Publish(message.Manager(""), &message.Envelope{
 		ID:     p.ids.Next(),
@@ -69,9 +74,11 @@ func (p *pair) faulty(faults ...Fault) {
 	p.b.SetFaults(Faults{Of: func(_ bus.Identity, _ message.Target, kind string) Fault {
 		mu.Lock()
 		defer mu.Unlock()
+
 		if kind != "ping" || n >= len(faults) {
 			return Fault{}
 		}
+
 		n++
 		return faults[n-1]
 	}})
@@ -95,15 +102,18 @@ func TestFaultsMS80(t *testing.T) {
 			for i := range 3 {
 				p.sendText(t, strconv.Itoa(i+1))
 			}
+
 			p.mEars.Wait("all", func(h *bustest.Heard) bool { return len(h.Delivered) >= len(c.want) })
 			var got []string
 			for _, d := range p.mEars.Heard().Delivered {
 				got = append(got, d.Msg.Body.(*message.Ping).Text)
 			}
+
 			slices.Sort(got)
 			if !slices.Equal(got, c.want) {
 				t.Errorf("delivered %v, want %v", got, c.want)
 			}
+
 			p.listener.Wait("the confirms", func(h *bustest.Heard) bool { return len(h.Confirmed) == 3 })
 		})
 	}
@@ -120,6 +130,7 @@ func TestPartitionMS80(t *testing.T) {
 	if s := p.a.State(); s.Status == bus.Ready || s.Outbox != 1 {
 		t.Errorf("cut off, the agent is %+v", s)
 	}
+
 	p.b.SetFaults(Faults{})
 	p.mEars.Wait("the message", func(h *bustest.Heard) bool { return len(h.Texts()) == 1 })
 }
@@ -134,6 +145,7 @@ func TestRandomFaultsLoseNothingMS72(t *testing.T) {
 		defer mu.Unlock()
 		return Fault{LoseConfirm: r.IntN(200) == 0, Twice: r.IntN(10) == 0}
 	}})
+
 	const n = 1000
 	var want []string
 	for i := range n {
@@ -143,9 +155,11 @@ func TestRandomFaultsLoseNothingMS72(t *testing.T) {
 			p.b.Restart()
 		}
 	}
+
 	p.mEars.Wait("all", func(h *bustest.Heard) bool { return len(h.Delivered) >= n && len(h.Texts()) == n })
 	if !slices.Equal(p.mEars.Heard().Texts(), want) {
 		t.Error("the first occurrences are out of order")
 	}
+
 	p.listener.Wait("the confirms", func(h *bustest.Heard) bool { return len(h.Confirmed) == n })
 }

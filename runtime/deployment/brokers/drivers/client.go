@@ -31,6 +31,7 @@ func (client) DeadLetters(
 	if err != nil {
 		return api.Letters{}, err
 	}
+
 	out := api.Letters{List: []api.Letter{}}
 	switch q.Do {
 	case "list":
@@ -54,6 +55,7 @@ func (client) DeadLetters(
 	default:
 		err = api.ErrBadRequest.Errorf("do %q with dead letters: there are list, show, replay, purge", q.Do)
 	}
+
 	return out, err
 }
 
@@ -62,19 +64,23 @@ func (client) ConvertCertificate(s *bus.Settings, passphrase string) error {
 	if s.Cert == "" || strings.Contains(s.Cert, "-----BEGIN ") {
 		return nil
 	}
+
 	key, own, above, err := pkcs12.DecodeChain([]byte(s.Cert), passphrase)
 	if err != nil {
 		return i18n.Errorf("read the certificate of the client, "+
 			"which is neither PEM nor a PKCS#12 file that ROBOCONF_BROKER_KEY_PASSWORD opens: %w", err)
 	}
+
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		return i18n.Errorf("read the key of the client: %w", err)
 	}
+
 	var text strings.Builder
 	for _, c := range append([]*x509.Certificate{own}, above...) {
 		text.Write(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}))
 	}
+
 	s.Cert = text.String()
 	s.Key = string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}))
 	return nil

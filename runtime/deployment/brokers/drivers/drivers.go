@@ -35,11 +35,13 @@ func (embedded) Start(_ context.Context, s brokers.Spec) (*brokers.Process, erro
 	if err != nil {
 		return nil, i18n.Errorf("start the broker: %w", err)
 	}
+
 	listener, err := net.Listen("tcp", cmp.Or(s.Address, netip.AddrPortFrom(s.Here, 0).String()))
 	if err != nil {
 		const advice i18n.Text = "machines know this address: try again when it is free, or end what has it"
 		return nil, errors.Join(i18n.Errorf("start the broker: %w; %s", err, advice), b.Close())
 	}
+
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -47,8 +49,11 @@ func (embedded) Start(_ context.Context, s brokers.Spec) (*brokers.Process, erro
 			s.Log.Error("the broker ended", "error", err)
 		}
 	}()
+
 	return &brokers.Process{
-		Settings: settings(listener.Addr().String(), s.Manager), Users: embeddedUsers{b}, Ended: ended,
+		Settings: settings(listener.Addr().String(), s.Manager),
+		Users:    embeddedUsers{b},
+		Ended:    ended,
 		Stop: func(context.Context) error {
 			err := b.Close()
 			<-ended

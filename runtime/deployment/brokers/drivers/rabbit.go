@@ -18,15 +18,18 @@ type rabbitProcess struct{}
 
 func (rabbitProcess) Start(ctx context.Context, s brokers.Spec) (*brokers.Process, error) {
 	s.Progress("starting RabbitMQ as a private process, which takes some seconds")
+
 	server, err := rabbit.Start(ctx, rabbit.Options{Dir: filepath.Join(s.Dir, "rabbitmq"), IP: s.Here.String()})
 	if err != nil {
 		return nil, i18n.Errorf("start RabbitMQ: %w", err)
 	}
+
 	at := server.Endpoint()
 	own := settings(at.Address, bus.Account{Name: at.User, Password: at.Password})
 	own.CA = at.CA
 	own.TLS = at.CA != ""
 	users := rabbitUsers{server.Accounts()}
+
 	return &brokers.Process{Settings: own, Users: users, Stop: server.Stop, Ended: server.Done()}, nil
 }
 
@@ -52,21 +55,29 @@ func (rabbitContainer) Start(ctx context.Context, s brokers.Spec) (*brokers.Proc
 	if err != nil {
 		return nil, i18n.Errorf("start RabbitMQ in a container: %w", err)
 	}
+
 	at, err := netip.ParseAddrPort(s.Address)
 	if err != nil {
 		at = netip.AddrPortFrom(s.Here, 0) // any port
 	}
+
 	server, err := engine.RunRabbit(ctx, docker.RabbitOptions{
-		Deployment: s.Domain, User: s.Manager.Name, Password: s.Manager.Password, Bind: at, Progress: s.Progress,
+		Deployment: s.Domain,
+		User:       s.Manager.Name,
+		Password:   s.Manager.Password,
+		Bind:       at,
+		Progress:   s.Progress,
 	})
 	if err != nil {
 		_ = engine.Close() // the first error matters
 		return nil, i18n.Errorf("start RabbitMQ in a container: %w", err)
 	}
+
 	stop := func(ctx context.Context) error {
 		defer engine.Close()
 		return server.Stop(ctx)
 	}
+
 	return &brokers.Process{Settings: settings(server.Address, s.Manager), Users: server, Stop: stop}, nil
 }
 
@@ -76,5 +87,6 @@ func (rabbitContainer) Remove(ctx context.Context, d brokers.Deployment) error {
 		return i18n.Errorf("remove RabbitMQ's container: %w", err)
 	}
 	defer engine.Close()
+
 	return engine.RemoveRabbit(ctx, d.Domain)
 }

@@ -31,36 +31,46 @@ func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Pr
 			err = i18n.Errorf("start the broker beside the machines: %w", err)
 		}
 	}()
+
 	if len(d.command) == 0 {
 		return nil, i18n.Errorf("its program is not known")
 	}
+
 	engine, err := connect(ctx, s.Deployment)
 	if err != nil {
 		return nil, err
 	}
+
 	file, err := d.program(ctx, engine, s)
 	if err != nil {
 		return nil, errors.Join(err, engine.Close())
 	}
+
 	program := slices.Concat([]string{file}, d.command[1:], sidecar.ServeArgs(docker.SidecarDir))
 	b, err := engine.RunSidecar(ctx, docker.SidecarOptions{
-		Deployment: s.Domain, Program: program, Progress: s.Progress,
+		Deployment: s.Domain,
+		Program:    program,
+		Progress:   s.Progress,
 	})
 	if err != nil {
 		return nil, errors.Join(err, engine.Close())
 	}
+
 	start := func(ctx context.Context, args []string) (net.Conn, error) {
 		return b.Start(ctx, slices.Concat(d.command[1:], args))
 	}
 	users := sidecarUsers{sidecar.Users{Dir: docker.SidecarDir, Start: start}}
+
 	first, cancel := context.WithTimeout(ctx, sidecarTimeout)
 	defer cancel()
 	if err := users.Ensure(first, s.Manager); err != nil {
 		words := b.Words(context.WithoutCancel(ctx))
 		return nil, errors.Join(i18n.Errorf("%w; its last words: %q", err, words), engine.Close())
 	}
+
 	return &brokers.Process{
-		Settings: settings(netip.AddrPortFrom(b.Address, sidecar.Port).String(), s.Manager), Users: users,
+		Settings: settings(netip.AddrPortFrom(b.Address, sidecar.Port).String(), s.Manager),
+		Users:    users,
 		Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return start(ctx, sidecar.ClientRelayArgs())
 		},
@@ -84,6 +94,7 @@ func (sidecarBroker) Remove(ctx context.Context, d brokers.Deployment) error {
 		return i18n.Errorf("remove the broker beside the machines: %w", err)
 	}
 	defer engine.Close()
+
 	return engine.RemoveBeside(ctx, d.Domain)
 }
 

@@ -32,15 +32,20 @@ type Cloud struct {
 // New returns a cloud in which a small machine costs 0.03 USD an hour with its disk.
 func New() *Cloud {
 	return &Cloud{
-		Prices: map[string]float64{"t3.small": 0.02, "t3.large": 0.08, "gp3": 0.73, "st1": 0.05}, Image: "debian-12",
-		Secrets: map[string]string{}, Now: time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC),
+		Prices:  map[string]float64{"t3.small": 0.02, "t3.large": 0.08, "gp3": 0.73, "st1": 0.05},
+		Image:   "debian-12",
+		Secrets: map[string]string{},
+		Now:     time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC),
 	}
 }
 
 // Application returns an application with two machines, whose handlers are all this cloud.
 func (c *Cloud) Application(dir string, lang diag.Language) setup.Application {
 	return setup.Application{
-		Dir: dir, Language: lang, Now: func() time.Time { return c.Now }, Secrets: c,
+		Dir:      dir,
+		Language: lang,
+		Now:      func() time.Time { return c.Now },
+		Secrets:  c,
 		Open:     func(string) target.Proposer { return c },
 		Resolve:  func(_ string, p map[string]string) (map[string]string, error) { return p, nil },
 		Machines: func(p map[string]string) ([]map[string]string, error) { return []map[string]string{p, p}, nil },
@@ -60,14 +65,17 @@ func (c *Cloud) Application(dir string, lang diag.Language) setup.Application {
 // Propose implements target.Proposer.
 func (c *Cloud) Propose(_ context.Context, answers target.Answers) (p target.Proposal, err error) {
 	c.Proposals++
+
 	if c.Refusal != nil {
 		return p, c.Refusal
 	}
+
 	ask := func(topic target.Topic, usual string, choices ...target.Choice) string {
 		value := cmp.Or(answers[topic], usual)
 		p.Questions = append(p.Questions, target.Question{Topic: topic, Value: value, Choices: choices})
 		return value
 	}
+
 	p.Settings = []target.Setting{{Key: "ec2.profile", Value: "default"}}
 	if c.Password {
 		password := ask(target.TopicPassword, "")
@@ -78,14 +86,17 @@ func (c *Cloud) Propose(_ context.Context, answers target.Answers) (p target.Pro
 			{Key: "ec2.access.key", Value: "me"}, {Key: "ec2.secret.key", Value: password, Secret: true},
 		}
 	}
+
 	region := ask(target.TopicRegion, "eu-west-1", target.Choice{Value: "eu-west-1"}, target.Choice{Value: "us-east-1"})
 	if region != "eu-west-1" && region != "us-east-1" {
 		return p, errors.New("the account has no region " + region)
 	}
+
 	usual := "t3.small"
 	if answers.Memory() > 2048 {
 		usual = "t3.large"
 	}
+
 	size := ask(target.TopicSize, usual,
 		target.Choice{Value: "t3.small", Detail: "2 vCPU, 2 GiB"},
 		target.Choice{Value: "t3.large", Detail: "2 vCPU, 8 GiB"})
@@ -93,6 +104,7 @@ func (c *Cloud) Propose(_ context.Context, answers target.Answers) (p target.Pro
 	p.Settings = append(p.Settings, target.Setting{Key: "ec2.region", Value: region},
 		target.Setting{Key: "ec2.instance.type", Value: size},
 		target.Setting{Key: "ec2.ami", Value: image, Comment: c.Image})
+
 	return p, nil
 }
 
@@ -102,9 +114,11 @@ func (c *Cloud) Parts(p map[string]string) []target.Part {
 		{Kind: target.PartMachine, Name: p["ec2.instance.type"], Place: p["ec2.region"]},
 		{Kind: target.PartVolume, Name: "gp3", Place: p["ec2.region"]},
 	}
+
 	if p["volume"] != "" {
 		parts = append(parts, target.Part{Kind: target.PartVolume, Name: "st1", Place: p["ec2.region"], GB: 10})
 	}
+
 	return parts
 }
 
@@ -131,6 +145,7 @@ func (c *Cloud) FetchPrices(_ context.Context, _ map[string]string, parts []targ
 			err = errors.New("no price for " + part.Name)
 		}
 	}
+
 	return p, err
 }
 

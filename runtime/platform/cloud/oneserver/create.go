@@ -32,26 +32,33 @@ func (s Server) Create(ctx context.Context, progress func(i18n.Text)) (m remote.
 		if err := c.admit(ctx); err != nil {
 			return err
 		}
+
 		boots := !c.isComplete() || c.machine.Phase != target.Running
+
 		if err := c.start(ctx, progress); err != nil {
 			return err
 		}
+
 		label, err := c.label()
 		if err != nil {
 			return err
 		}
+
 		if boots {
 			progress(i18n.Textf("waiting for SSH at %s", c.machine.Address))
 			if err := c.awaitLogin(ctx, label); err != nil {
 				return err
 			}
 		}
+
 		if label, err = c.settle(ctx, label); err == nil {
 			m.Expires = c.spec.Origin.Expires
 			m.Host, err = c.host(label.own)
 		}
+
 		return err
 	})
+
 	return m, err
 }
 
@@ -65,9 +72,11 @@ func (c *session) admit(ctx context.Context) error {
 		}
 		reasons = append(reasons, e.Refused...)
 	}
+
 	if len(reasons) > 0 {
 		return i18n.Errorf("refused: %s", i18n.Join("; ", reasons...))
 	}
+
 	return nil
 }
 
@@ -80,13 +89,16 @@ func (c *session) start(ctx context.Context, progress func(i18n.Text)) error {
 		if err == nil {
 			err = c.access.Remember(spec.Key, first)
 		}
+
 		if err != nil {
 			return err
 		}
+
 		spec.Origin.HostKey = keyLabel{first: first}.String()
 	} else if c.machine.Phase == target.Stopped {
 		progress("starting the server")
 	}
+
 	running, err := target.Converge(ctx, c.cloud, spec, target.Up, target.Options{})
 	if err == nil && !complete { // the labels are those of the request that has won
 		err = retry(ctx, target.MayRetry, func() error {
@@ -96,14 +108,18 @@ func (c *session) start(ctx context.Context, progress func(i18n.Text)) error {
 			return notYet(i18n.Errorf("its cloud does not list it"))
 		})
 	}
+
 	if err != nil {
 		return err
 	}
+
 	c.machine = running
+
 	if label, err := c.label(); err == nil && label.applied != c.settings() { // neither set holds after an interruption
 		label.applied = ""
 		c.spec.Origin.HostKey = label.String()
 	}
+
 	return c.relabel(ctx) // before SSH, because the firewall may keep this host out
 }
 
@@ -124,9 +140,11 @@ func (c *session) awaitLogin(ctx context.Context, label keyLabel) error {
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
+
 	if isRefusal(err) && !c.access.Admitted(c.spec.Key, cmp.Or(label.own, label.first)) {
 		return c.lockedOut(err)
 	}
+
 	return i18n.Errorf("%w; the server %s exists: check allow and the image in its target, "+
 		"then push again or destroy it%s", err, c.machine.ID, c.console(ctx))
 }
@@ -138,6 +156,7 @@ func (c *session) console(ctx context.Context) string {
 	if reader, ok := target.As[target.ConsoleReader](c.cloud, c.spec.Properties); ok {
 		text, _ = reader.Console(ctx, c.spec) // it only adds to an error
 	}
+
 	lines := strings.Split(strings.TrimSpace(sanitize.Plain(text)), "\n")
 	return strings.TrimRight("\n  "+strings.Join(lines[max(0, len(lines)-limit):], "\n  "), "\n ")
 }
@@ -149,27 +168,34 @@ func (c *session) settle(ctx context.Context, label keyLabel) (_ keyLabel, err e
 		if err != nil {
 			return label, err
 		}
+
 		c.spec.Origin.HostKey = label.String()
+
 		if err := c.relabel(ctx); err != nil {
 			return label, err
 		}
 	}
+
 	run := c.shell(ctx, label.own)
 	if label.first != "" {
 		if err := retry(ctx, target.MayRetry, func() error { return run.ReplaceHostKey(label.first) }); err != nil {
 			return label, err
 		}
 	}
+
 	restarts := func(err error) bool { return label.first != "" && target.MayRetry(err) } // sshd, for its new key
 	if err := retry(ctx, restarts, func() error { return run.SetEnd(c.end()) }); err != nil {
 		return label, err
 	}
+
 	if err := c.mount(ctx, run); err != nil || label.applied == c.settings() {
 		return label, err
 	}
+
 	label.first = ""
 	label.applied = c.settings()
 	c.spec.Origin.HostKey = label.String()
+
 	return label, c.relabel(ctx)
 }
 
@@ -178,9 +204,11 @@ func (c *session) learnKey(ctx context.Context, first string) (key string, err e
 	if key, err = c.shell(ctx, first).HostKey(); err == nil {
 		key, err = shortKey(key)
 	}
+
 	if err == nil && c.access.Admitted(c.spec.Key, first) {
 		err = c.access.Remember(c.spec.Key, key)
 	}
+
 	return key, err
 }
 
@@ -190,6 +218,7 @@ func (c *session) mount(ctx context.Context, run cloud.Shell) error {
 	if !attaches {
 		return nil
 	}
+
 	var devices []string
 	err := retry(ctx, target.MayRetry, func() (err error) {
 		if devices, err = attacher.Devices(ctx, c.spec, target.ServerVolume); err == nil && devices == nil {
@@ -197,14 +226,17 @@ func (c *session) mount(ctx context.Context, run cloud.Shell) error {
 		}
 		return err
 	})
+
 	if err == nil {
 		const install = `set -e; p=/usr/local/sbin/roboconf-volume; mkdir -p "${p%/*}"
 printf %s "$1" >"$p.$$"; chmod 755 "$p.$$"; sync "$p.$$"; mv "$p.$$" "$p"; shift; exec "$p" "$@"`
 		_, err = run(install, append([]string{volumeScript, cloud.Account}, devices...)...)
 	}
+
 	if err != nil {
 		return i18n.Errorf("mount the data volume of the server: %w", err)
 	}
+
 	return nil
 }
 
@@ -218,6 +250,7 @@ func retry(ctx context.Context, passing func(error) bool, do func() error) error
 		if err := do(); err == nil || !passing(err) || time.Now().After(deadline) {
 			return err
 		}
+
 		if err := target.Pause(ctx, retryPause); err != nil {
 			return err
 		}

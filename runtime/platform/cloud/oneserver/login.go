@@ -61,6 +61,7 @@ func shortKey(printed string) (string, error) {
 	if key.Type() != ssh.KeyAlgoED25519 {
 		return ssh.FingerprintSHA256(key), nil
 	}
+
 	return strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key))), nil
 }
 
@@ -68,9 +69,11 @@ func shortKey(printed string) (string, error) {
 func (c *session) host(hostKey string) (environment.Host, error) {
 	h, err := environment.ParseHost("ssh://" + cloud.Account + "@" + net.JoinHostPort(c.machine.Address, "22"))
 	h.Login.HostKey = hostKey
+
 	if c.access.Admitted(c.spec.Key, hostKey) {
 		h.Login.KeyFile = c.access.KeyFile()
 	}
+
 	return h, err
 }
 

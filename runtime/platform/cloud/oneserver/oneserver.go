@@ -59,23 +59,30 @@ func (s Server) with(
 	if err != nil {
 		return err
 	}
+
 	name := platform.HandlerOf(e.Server)
 	handler := s.Open(name)
 	if handler == nil || !e.Manager.InCloud() {
 		return i18n.Errorf("%s has no server in a cloud any more; open it again", s.Environment)
 	}
+
 	c := &session{Server: s, env: e, cloud: target.Mux{name: handler}}
 	defer c.cloud.Close()
+
 	c.spec.Key = target.ServerKey(s.App, s.Environment)
 	c.access.Dir = filepath.Join(s.Keys, c.spec.Key.Domain)
+
 	c.spec.Properties, err = s.Secrets.Resolve(target.ServerMachine(handler, e.Server))
 	if err != nil {
 		return err
 	}
+
 	c.spec.Properties[target.PortsKey] = strings.Join(openPorts(e), ", ")
+
 	if err := c.findServer(ctx); err != nil {
 		return err
 	}
+
 	return do(c)
 }
 
@@ -86,6 +93,7 @@ func openPorts(e environment.Environment) []string {
 	if address, _ := netip.ParseAddr(host); err == nil && host != "localhost" && !address.IsLoopback() {
 		ports = append(ports, port)
 	}
+
 	return ports
 }
 
@@ -95,6 +103,7 @@ func (c *session) findServer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	c.machine = target.Machine{Phase: target.Absent}
 	c.others = nil
 	for _, m := range all {
@@ -109,14 +118,17 @@ func (c *session) findServer(ctx context.Context) error {
 			c.others = append(c.others, m)
 		}
 	}
+
 	o := target.Origin{Environment: c.Environment, HostKey: c.machine.Origin.HostKey}
 	o.Began = cmp.Or(c.machine.Origin.Began, c.spec.Origin.Began, time.Now().UTC().Truncate(time.Minute))
 	if life, err := target.Lifetime(c.env.Server[target.Expires]); err == nil { // environment.Read refuses a wrong one
 		o.Expires = o.Began.Add(life)
 	}
+
 	c.spec.ID = c.machine.ID
 	c.spec.Origin = o
 	c.spec.EndsItself = !c.end().IsZero()
+
 	return nil
 }
 
@@ -143,32 +155,41 @@ func (s Server) Find(ctx context.Context) (m remote.RunningMachine, err error) {
 		if !c.exists() {
 			return nil
 		}
+
 		label, err := c.label()
 		if err != nil || label.first != "" {
 			return err
 		}
+
 		m.Expires = c.machine.Origin.Expires // the files may have an end that is not pushed
+
 		c.machine, err = c.cloud.Observe(ctx, c.spec)
 		if err != nil { // a list may lack state and address
 			return err
 		}
+
 		if c.machine.Phase == target.Stopped && !m.Expires.IsZero() && m.Expires.Before(time.Now()) {
 			return i18n.Errorf("%w: %s expired at %s; raise expires in the environment and push, or destroy it",
 				remote.ErrMachineOff, c.spec.ID, formatTime(m.Expires))
 		}
+
 		if c.machine.Phase != target.Running || c.machine.Address == "" {
 			return i18n.Errorf("%w: %s has the state %s; start it in its cloud",
 				remote.ErrMachineOff, c.spec.ID, c.machine.Phase)
 		}
+
 		m.Host, err = c.host(label.own)
 		if err != nil || m.Login.KeyFile != "" {
 			return err
 		}
+
 		if _, err := c.Run(ctx, m.Host, ":"); target.ClassOf(err) == target.Credentials {
 			return c.lockedOut(err)
 		}
+
 		return nil // the next connection reports other errors
 	})
+
 	return m, err
 }
 
@@ -178,26 +199,32 @@ func (s Server) Remove(ctx context.Context, volume bool, progress func(i18n.Text
 		if len(c.others) > 0 && !c.exists() {
 			return i18n.Errorf("%s", environment.LineAdded(c.Environment))
 		}
+
 		if c.exists() && !volume && !c.hasVolume() && c.isComplete() {
 			return i18n.Errorf("the server %s stays, because its disk has the data; destroy --volumes removes both",
 				c.machine.ID)
 		}
+
 		if c.exists() {
 			progress(i18n.Textf("removing the server %s", c.machine.ID))
 			c.flush(ctx, volume)
 		}
+
 		if _, err := target.Converge(ctx, c.cloud, c.spec, target.Gone, target.Options{}); err != nil {
 			return err
 		}
+
 		d := platform.Deployment{Domain: c.spec.Key.Domain, Progress: progress}
 		if err := d.RemoveLeftovers(ctx, cleaner{c, volume}, nil); err != nil {
 			return err
 		}
+
 		kept, err := c.leftovers(ctx)
 		for _, l := range kept {
 			progress(i18n.Textf("the %s %s is kept for the next push; destroy --volumes removes it",
 				i18n.FromKey(l.Kind), l.ID))
 		}
+
 		return err
 	})
 }
@@ -207,9 +234,11 @@ func (c *session) flush(ctx context.Context, removed bool) {
 	if removed || !c.isComplete() || c.machine.Phase != target.Running {
 		return
 	}
+
 	label, _ := c.label() // isComplete has read it
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
+
 	_, _ = c.shell(ctx, label.own)("sync") // a server that does not answer must be removable
 }
 

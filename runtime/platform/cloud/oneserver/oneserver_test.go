@@ -79,6 +79,7 @@ func (a *account) run(_ context.Context, h environment.Host, _ string, arguments
 	case len(arguments) == 3:
 		a.timer = arguments[2]
 	}
+
 	return ownKey + " root@server\n", a.changed()
 }
 
@@ -96,6 +97,7 @@ func (a *account) clone(t *testing.T, lines string) Server {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	return Server{
 		Dir: dir, App: "shop", Environment: "prod", Keys: t.TempDir(), Run: a.run,
 		Open: func(string) target.Handler { return a }, OwnKeys: func() map[string]string { return nil },
@@ -114,9 +116,11 @@ func TestAnotherHostCompletesAnInterruptedServer(t *testing.T) {
 			if a.push(t, "") == nil {
 				return
 			}
+
 			if host, err := a.clone(t, "").Find(t.Context()); err != nil || (host.Name() != "" && a.timer == "") {
 				t.Fatalf("cut %d: found %v too early: %v", cut, host, err)
 			}
+
 			failed := a.push(t, "")
 			host, err := a.clone(t, "").Find(t.Context())
 			if failed != nil || err != nil || host.Login.HostKey != ownKey || a.first != "" || len(a.machines) != 1 {
@@ -132,6 +136,7 @@ func TestEndCountsFromTheCreation(t *testing.T) {
 		if err := a.push(t, ""); err != nil {
 			t.Fatal(err)
 		}
+
 		began := time.Now().Add(-3 * time.Hour)
 		a.machines[0].Origin.Began = began
 		for lines, want := range map[string]string{
@@ -156,8 +161,10 @@ func TestFindReturnsThePushedEnd(t *testing.T) {
 		if m, err := edited.Find(t.Context()); failed != nil || err != nil || time.Until(m.Expires) != 8*time.Hour {
 			t.Fatal(m, failed, err)
 		}
+
 		a.machines[0].Phase = target.Stopped
 		a.machines[0].Origin.Expires = time.Now().Add(-time.Hour)
+
 		if _, err := edited.Find(t.Context()); !strings.Contains(fmt.Sprint(err), "i-1 expired at") {
 			t.Error(err)
 		}

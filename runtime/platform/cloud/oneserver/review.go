@@ -35,21 +35,26 @@ func (s Server) Review(ctx context.Context) (remote.MachineReview, error) {
 	err := s.with(ctx, environment.Read, func(c *session) (err error) {
 		r.Blockers = c.blockers(time.Now())
 		r.session = c
+
 		r.Expenses, err = c.expenses(ctx)
 		if err != nil {
 			return err
 		}
+
 		if c.exists() {
 			r.describeExisting(ctx)
 		} else if err := r.describeNew(ctx); err != nil {
 			r.Blockers = append(r.Blockers, i18n.FromError(err))
 			return nil
 		}
+
 		r.describeNetwork(ctx)
 		r.describeEnd()
 		r.describeExpenses()
+
 		return nil
 	})
+
 	return r.MachineReview, err
 }
 
@@ -71,17 +76,21 @@ func (c *session) blockers(now time.Time) (reasons []i18n.Text) {
 			i18n.Textf("%s already has machines of its own, such as %s, whose data would not move; "+
 				"add another environment for one server", c.Environment, c.others[0].Key.Scope))
 	}
+
 	if _, err := cloudtarget.FirewallOf(c.spec.Properties); err != nil {
 		reasons = append(reasons, i18n.FromError(err))
 	}
+
 	if _, err := c.label(); err != nil && c.exists() {
 		reasons = append(reasons, i18n.FromError(err))
 	}
+
 	if end := c.end(); c.exists() && !end.IsZero() && end.Before(now.Add(shortestNotice)) {
 		reasons = append(reasons,
 			i18n.Textf("the server would power off within ten minutes, because expires counts from "+
 				"its creation, at %s: write a longer time, or use roboconf destroy", formatTime(c.spec.Origin.Began)))
 	}
+
 	return reasons
 }
 
@@ -94,23 +103,29 @@ func (r *review) describeNew(ctx context.Context) error {
 	if limit := r.description().UserData; err == nil && limit > 0 {
 		_, err = cloudtarget.UserData(text+strings.Join(slices.Sorted(maps.Keys(keys)), "\n"), limit)
 	}
+
 	if err == nil {
 		err = r.cloud.Probe(ctx, p)
 	}
+
 	if err != nil && (target.ClassOf(err) != target.Quota || r.Expenses.Refused == nil) {
 		return err
 	}
+
 	r.add(planline.Additionf("create the server in %s", i18n.FromKey(strings.TrimSpace(r.cloud.Network(p).Name))))
+
 	if len(keys) > 0 {
 		r.add(planline.Notef("the server admits your SSH keys: %s",
 			strings.Join(slices.Sorted(maps.Values(keys)), ", ")))
 	} else {
 		r.add(planline.Warningf("you have no SSH key, so only this host can reach the server; ssh-keygen creates one"))
 	}
+
 	if !r.hasVolume() {
 		r.add(planline.Warningf("this cloud has no volumes: the data are on the disk of the server, and end with it"))
 		return nil
 	}
+
 	volumes, err := r.cloud.Volumes(ctx, r.spec)
 	for _, v := range volumes.Wanted {
 		line := planline.Notef("volume %s of the server: new", v.Name)
@@ -119,6 +134,7 @@ func (r *review) describeNew(ctx context.Context) error {
 		}
 		r.add(line.About(planline.Volume))
 	}
+
 	return err
 }
 
@@ -134,10 +150,12 @@ func (r *review) describeExisting(ctx context.Context) {
 		r.add(planline.Preparationf("update the firewall and the end of the server"))
 		return // the differences would include those that this step ends
 	}
+
 	differences, err := r.cloud.Compare(ctx, r.spec)
 	if err != nil {
 		r.add(planline.Warningf("the server could not be compared with its target: %s", err))
 	}
+
 	for _, d := range differences {
 		r.add(planline.Warningf("the server differs from its target, and is not replaced: %s is %q, not %q",
 			i18n.FromKey(d.What), d.Has, d.Want))
@@ -151,11 +169,13 @@ func (r *review) describeNetwork(ctx context.Context) {
 	if !reviews || err != nil { // blockers has the error
 		return
 	}
+
 	found, err := reviewer.Review(ctx, r.spec)
 	if err != nil {
 		r.add(planline.Notef("warning: network and firewall could not be checked: %s", err))
 		return
 	}
+
 	if found.OwnFirewall {
 		to := i18n.Text("the whole internet")
 		if allow := r.spec.Properties[target.AllowKey]; allow != "" && allow != targetkeys.Anywhere {
@@ -164,12 +184,15 @@ func (r *review) describeNetwork(ctx context.Context) {
 		ports := strings.ReplaceAll(strings.Trim(fmt.Sprint(firewall.Ports), "[]"), " ", ", ")
 		r.add(planline.Notef("the firewall of the cloud admits %s to SSH and the ports %s", to, ports))
 	}
+
 	if created := append(found.Created, i18n.RawAll(found.Creates)...); len(created) > 0 && !r.exists() {
 		r.add(planline.Notef("also created, and removed with the machines: %s", i18n.Join(", ", created...)))
 	}
+
 	for _, text := range append(found.Cautions, i18n.RawAll(found.Warnings)...) {
 		r.add(planline.Warningf("%s", text))
 	}
+
 	r.Blockers = slices.Concat(r.Blockers, found.Refusals, i18n.RawAll(found.Blockers))
 }
 
@@ -180,11 +203,13 @@ func (r *review) describeExpenses() {
 	if end := r.end(); !end.IsZero() && !r.exists() {
 		life = end.Sub(r.spec.Origin.Began)
 	}
+
 	for _, text := range slices.Concat([]i18n.Text{e.Bill.Until(life), e.Warning}, e.Limits, e.Unread) {
 		if text != "" && !slices.Contains(e.Ample, text) && !slices.Contains(e.Refused, text) {
 			r.Lines = append(r.Lines, planline.Line{Kind: planline.Note, Topic: planline.Cost, Text: text})
 		}
 	}
+
 	for _, reason := range e.Refused {
 		r.add(planline.Refusalf(reason))
 	}
@@ -195,14 +220,17 @@ func (r *review) describeEnd() {
 	if r.spec.Origin.Expires.IsZero() {
 		return
 	}
+
 	when := i18n.Textf("the server expires %s after its creation", r.env.Server[target.Expires])
 	if r.exists() {
 		when = i18n.Textf("the server expires at %s", formatTime(r.spec.Origin.Expires))
 	}
+
 	if r.end().IsZero() {
 		r.add(planline.Warningf("%s, but runs and costs until you destroy it", when))
 		return
 	}
+
 	after := cmp.Or(i18n.FromKey(r.description().AfterPowerOff), "power off")
 	r.add(planline.Warningf("%s; machines of this cloud then %s", when, after))
 }

@@ -55,10 +55,12 @@ func sitesOf(ctx context.Context, p *docker.Proxy) (map[string]siteFile, error) 
 	if !p.Running {
 		return nil, nil
 	}
+
 	lines, _, err := p.Run(ctx, listScript, "")
 	if err != nil {
 		return nil, err
 	}
+
 	return parseSites(lines)
 }
 
@@ -68,23 +70,28 @@ func (s Site) Review(ctx context.Context, with ingress.Settings) (refusals []i18
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := sitesOf(ctx, p)
 	if err != nil {
 		return nil, err
 	}
+
 	wanted, _, unusable := s.wanted(with)
 	refusals = wanted.conflicts(all)
 	if unusable != nil {
 		refusals = append(refusals, i18n.FromError(unusable))
 	}
+
 	for _, port := range with.Ports() {
 		if slices.ContainsFunc(slices.Collect(maps.Values(all)), func(f siteFile) bool { return f.opens(port) }) {
 			continue
 		}
+
 		server, err := s.Machines.HostPorts(ctx, s.Deployment, s.App)
 		if err != nil {
 			return nil, err
 		}
+
 		public := model.PublishedPort{Address: netip.IPv4Unspecified(), Host: port, Protocol: "tcp"}
 		choices := server.Choose([]hostport.Request{{PublishedPort: public}},
 			func(hostport.Holder) bool { return false })
@@ -93,6 +100,7 @@ func (s Site) Review(ctx context.Context, with ingress.Settings) (refusals []i18
 				"stop that, or move it to another port", port, busy.Name))
 		}
 	}
+
 	return refusals, nil
 }
 
@@ -102,9 +110,11 @@ func (s Site) start(ctx context.Context) (*docker.Proxy, error) {
 	if err == nil && !p.Running {
 		err = p.Start(ctx, mainScript, s.Progress)
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	_, exit, err := p.Run(ctx, readyScript, "", thisProgram(), s.id())
 	switch exit {
 	case exitClosing:
@@ -114,6 +124,7 @@ func (s Site) start(ctx context.Context) (*docker.Proxy, error) {
 	case exitNewProxy:
 		err = s.installRelay(ctx, p)
 	}
+
 	return p, err
 }
 
@@ -122,10 +133,12 @@ func (s Site) installRelay(ctx context.Context, p *docker.Proxy) error {
 	if err != nil || file == "" {
 		return err
 	}
+
 	copied := "new/" + s.id()
 	if err := p.PutProgram(ctx, file, copied); err != nil {
 		return err
 	}
+
 	_, _, err = p.Run(ctx, installScript, "", thisProgram(), copied)
 	return err
 }
@@ -137,6 +150,7 @@ var thisProgram = sync.OnceValue(func() string {
 	if err != nil {
 		return "unknown"
 	}
+
 	return fmt.Sprintf("%d-%d", info.Size(), info.ModTime().Unix())
 })
 
@@ -146,30 +160,36 @@ func (s Site) Serve(ctx context.Context, with ingress.Settings) error {
 	if err != nil {
 		return err
 	}
+
 	p, err := s.start(ctx)
 	if err != nil {
 		return i18n.Errorf("start the proxy: %w", err)
 	}
+
 	all, err := sitesOf(ctx, p)
 	if err != nil {
 		return err
 	}
+
 	previous := all[wanted.ID]
 	if taken := wanted.conflicts(all); taken != nil {
 		return i18n.Errorf(taken[0])
 	} else if previous.text() == wanted.text() && uncertified(ctx, with.Names) == "" {
 		return nil
 	}
+
 	if pem != nil {
 		if _, _, err := p.Run(ctx, writeScript, string(pem), s.pemFile(pem)); err != nil {
 			return i18n.Errorf("configure the proxy: %w", err)
 		}
 	}
+
 	both := wanted.keeping(previous)
 	began := time.Now()
 	if err = s.load(ctx, p, both); err == nil {
 		err = s.awaitCertificates(ctx, p, wanted, began)
 	}
+
 	if err != nil && previous.text() != both.text() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTimeout)
 		defer cancel()
@@ -177,6 +197,7 @@ func (s Site) Serve(ctx context.Context, with ingress.Settings) error {
 	} else if err != nil || both.text() == wanted.text() {
 		return err
 	}
+
 	return s.load(ctx, p, wanted)
 }
 
@@ -184,12 +205,14 @@ func (s Site) load(ctx context.Context, p *docker.Proxy, f siteFile) error {
 	if f.Hosts == nil {
 		return s.Remove(ctx)
 	}
+
 	ports := strings.Trim(fmt.Sprint(front.Site(f).Ports()), "[]")
 	if _, exit, err := p.Run(ctx, loadScript, f.text(), f.ID, ports); exit == exitNoPort {
 		return i18n.Errorf("the proxy cannot open port 80 or 443; on the server, see docker logs %s", docker.ProxyName)
 	} else if err != nil {
 		return i18n.Errorf("configure the proxy: %w", err)
 	}
+
 	return nil
 }
 
@@ -199,6 +222,7 @@ func (s Site) Route(ctx context.Context, ready []upstream.Server) error {
 	if err != nil {
 		return err
 	}
+
 	var previous upstream.Routes
 	file := "routes/" + s.id() + upstream.RoutesSuffix
 	if len(ready) == 0 {
@@ -208,10 +232,12 @@ func (s Site) Route(ctx context.Context, ready []upstream.Server) error {
 		}
 		_ = json.Unmarshal([]byte(text), &previous) // a new site has none
 	}
+
 	text, err := json.Marshal(previous.With(ready, time.Now()))
 	if err == nil {
 		_, _, err = p.Run(ctx, writeScript, string(text), file)
 	}
+
 	return err
 }
 
@@ -231,21 +257,26 @@ func (s Site) Remove(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	if has, err := p.HasData(ctx); !has {
 		return err
 	}
+
 	exit := 0
 	if err = p.Start(ctx, mainScript, s.Progress); err == nil {
 		_, exit, err = p.Run(ctx, removeScript, "", s.id())
 	}
+
 	if exit == exitClosing || exit == exitEmpty {
 		err = p.Remove(ctx)
 	}
 	if exit == exitEmpty && err == nil {
 		err = p.RemoveData(ctx)
 	}
+
 	if err != nil {
 		return i18n.Errorf("configure the proxy: %w", err)
 	}
+
 	return nil
 }

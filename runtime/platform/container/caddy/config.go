@@ -42,11 +42,13 @@ func (f siteFile) keeping(previous siteFile) siteFile {
 			f.Hosts[at].Former = served
 		}
 	}
+
 	for _, network := range previous.Trusted {
 		if !slices.Contains(f.Trusted, network) {
 			f.Trusted = append(slices.Clip(f.Trusted), network)
 		}
 	}
+
 	return f
 }
 
@@ -66,6 +68,7 @@ func (f siteFile) conflicts(all map[string]siteFile) (list []i18n.Text) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -76,6 +79,7 @@ func parseSites(lines string) (map[string]siteFile, error) {
 	for _, site := range list {
 		all[site.ID] = siteFile(site)
 	}
+
 	return all, err
 }
 
@@ -96,12 +100,14 @@ func (f siteFile) text() string {
 	if f.Hosts == nil {
 		return ""
 	}
+
 	option := func(name, value string) string {
 		if value == "" {
 			return ""
 		}
 		return name + " " + value
 	}
+
 	head, _ := json.Marshal(f) // it has only texts
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n", head)
@@ -112,6 +118,7 @@ func (f siteFile) text() string {
 			fmt.Fprintf(&b, "https://%s {\n%s}\n", h.Name, issuer)
 		}
 	}
+
 	return b.String()
 }
 
@@ -122,23 +129,29 @@ func (s Site) wanted(with ingress.Settings) (f siteFile, pem []byte, err error) 
 	switch {
 	case with.Names == nil:
 		f.Hosts = []front.Host{{}}
+
 	case with.Certificate != "":
 		if pem, err = readPair(with, time.Now()); err != nil {
 			return f, nil, i18n.Errorf("use the certificate %s of the server: %w", with.Certificate, err)
 		}
 		h = front.Host{Pair: front.Pair{Certificate: s.pemFile(pem), Key: s.pemFile(pem)}}
+
 	case with.Roots != "":
 		if pem, err = os.ReadFile(with.Roots); err == nil && !x509.NewCertPool().AppendCertsFromPEM(pem) {
 			err = i18n.Errorf("it has no certificate in the format PEM")
 		}
+
 		if err != nil {
 			return f, nil, i18n.Errorf("use the certificate %s of the server: %w", with.Roots, err)
 		}
+
 		h.Roots = s.pemFile(pem)
 	}
+
 	for _, h.Name = range with.Names {
 		f.Hosts = append(f.Hosts, withStorage(h))
 	}
+
 	return f, pem, nil
 }
 
@@ -151,12 +164,14 @@ func withStorage(h front.Host) front.Host {
 	if err != nil || h.Directory == "" { // Caddy refuses the former
 		return h
 	}
+
 	issuer := strings.TrimSuffix(u.Host+"-"+strings.Trim(strings.ReplaceAll(u.Path, "/", "-"), "-"), "-")
 	issuer = strings.NewReplacer(" ", "_", "+", "_plus_", ":", "-", "..", "").Replace(strings.ToLower(issuer))
 	issuer = unsafeInStorage.ReplaceAllString(issuer, "")
 	base := fmt.Sprintf("/data/caddy/certificates/%s/%s/%[2]s", issuer, h.Name)
 	h.Pair = front.Pair{Certificate: base + ".crt", Key: base + ".key"}
 	h.Challenge = fmt.Sprintf("/data/caddy/acme/%s/challenge_tokens/%s.json", issuer, h.Name)
+
 	return h
 }
 
@@ -171,14 +186,17 @@ func readPair(with ingress.Settings, now time.Time) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	key, err := os.ReadFile(with.Key)
 	if err != nil {
 		return nil, err
 	}
+
 	pair, err := tls.X509KeyPair(certificate, key)
 	for k := 0; err == nil && k < len(with.Names); k++ {
 		err = checkLeaf(pair.Leaf, with.Names[k], now)
 	}
+
 	return slices.Concat(certificate, []byte("\n"), key), err
 }
 

@@ -20,6 +20,7 @@ func TestNamesHaveOneOwner(t *testing.T) {
 	for _, f := range []siteFile{siteOf("shop", "shop.test"), siteOf("plain")} {
 		lines += strings.SplitAfter(f.text(), "\n")[0]
 	}
+
 	all, _ := parseSites(lines)
 	for want, f := range map[string]siteFile{
 		"[]":                     siteOf("shop", "shop.test", "new.test"),
@@ -30,6 +31,7 @@ func TestNamesHaveOneOwner(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
+
 	if _, err := parseSites(`# {"version":2}`); err == nil {
 		t.Error("a newer format was read")
 	}
@@ -51,8 +53,10 @@ func FuzzOutputOfTheProxy(f *testing.F) {
 	if refusalIn(refusal, "a.test") != "no" || refusalIn(refusal, "b.test") != "" {
 		f.Error("a refusal does not count for its own name alone")
 	}
+
 	f.Add(refusal)
 	f.Add(siteOf("shop", "shop.test").text())
+
 	f.Fuzz(func(_ *testing.T, text string) {
 		all, _ := parseSites(text)
 		for _, site := range all {
@@ -63,6 +67,7 @@ func FuzzOutputOfTheProxy(f *testing.F) {
 
 func TestFormerCertificateStaysForAnotherAuthority(t *testing.T) {
 	previous := siteOf("shop", "a.test")
+
 	with, _ := ingress.Read(map[string]string{"domain": "a.test"})
 	next, _, _ := Site{}.wanted(with)
 	const file = "/data/caddy/certificates/acme-v02.api.letsencrypt.org-directory/a.test/a.test.crt"

@@ -45,6 +45,7 @@ func uncertified(ctx context.Context, names []string) string {
 		}
 		_ = c.Close() // nothing was sent
 	}
+
 	return ""
 }
 
@@ -53,10 +54,12 @@ func uncertified(ctx context.Context, names []string) string {
 func refusalIn(line, name string) string {
 	var entry struct{ Level, Logger, Identifier, Error string }
 	_ = json.Unmarshal([]byte(line), &entry) // other lines say nothing
+
 	ordered := entry.Logger == "tls.obtain" || entry.Logger == "tls.renew"
 	if ordered && entry.Level == "error" && entry.Identifier == name {
 		return entry.Error
 	}
+
 	return ""
 }
 
@@ -69,15 +72,18 @@ func pending(ctx context.Context, p *docker.Proxy, f siteFile) front.Host {
 		} else if h.Directory == "" {
 			continue
 		}
+
 		text, _, _ := p.Run(ctx, readScript, "", h.Pair.Certificate) // it is read again
 		block, _ := pem.Decode([]byte(text))
 		if block == nil {
 			return h
 		}
+
 		if leaf, err := x509.ParseCertificate(block.Bytes); err != nil || checkLeaf(leaf, h.Name, time.Now()) != nil {
 			return h
 		}
 	}
+
 	return front.Host{}
 }
 
@@ -93,7 +99,9 @@ func (s Site) awaitCertificates(ctx context.Context, p *docker.Proxy, f siteFile
 			told = name
 			s.Progress(i18n.Textf("waiting for the certificate of %s", name))
 		}
+
 		err := p.Log(ctx, since, func(l docker.LogLine) { cause = cmp.Or(cause, refusalIn(l.Text, name)) })
+
 		switch {
 		case cause != "":
 			return i18n.Errorf("%s gets no certificate from %s: %s; the server must reach that authority, and the "+
@@ -102,6 +110,7 @@ func (s Site) awaitCertificates(ctx context.Context, p *docker.Proxy, f siteFile
 			return i18n.Errorf("%s has got no certificate in time; on the server, see docker logs %s",
 				name, docker.ProxyName)
 		}
+
 		if err = cmp.Or(err, target.Pause(ctx, pollPause)); err != nil {
 			return err
 		}
@@ -114,14 +123,17 @@ func (s Site) Visit(ctx context.Context, url string) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: tlsFor(q.URL.Hostname())}
 	q.URL.Host = local(ingress.HTTPPort)
 	if q.URL.Scheme == "https" { // q.Host keeps the name
 		q.URL.Host = local(ingress.HTTPSPort)
 	}
+
 	response, err := transport.RoundTrip(q)
 	if err != nil {
 		return 0, err
 	}
+
 	return response.StatusCode, response.Body.Close()
 }

@@ -25,13 +25,16 @@ func (p *proxy) tlsConfig() *tls.Config {
 // certificate returns nil for a name that has none, which crypto/tls reports as an unrecognized name.
 func (p *proxy) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	_, host := find(p.sites(), hello.ServerName)
+
 	if slices.Contains(hello.SupportedProtos, challengeProtocol) {
 		return challengeCertificate(host.Name, p.keyAuthorization(host))
 	}
+
 	c := p.load(host.Pair)
 	if c == nil || time.Now().After(c.Leaf.NotAfter) {
 		c = cmp.Or(p.load(host.Former), c)
 	}
+
 	return c, nil
 }
 
@@ -52,6 +55,7 @@ func (p *proxy) load(files Pair) *tls.Certificate {
 			p.pairs.Store(files, last)
 		}
 	}
+
 	return last.parsed
 }
 
@@ -69,19 +73,27 @@ func challengeCertificate(name, keyAuthorization string) (*tls.Certificate, erro
 	if keyAuthorization == "" {
 		return nil, nil
 	}
+
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
 	}
+
 	sum := sha256.Sum256([]byte(keyAuthorization))
 	acmeIdentifier := pkix.Extension{
-		Id: asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 31}, Critical: true,
-		Value: append([]byte{asn1.TagOctetString, sha256.Size}, sum[:]...),
+		Id:       asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 31},
+		Critical: true,
+		Value:    append([]byte{asn1.TagOctetString, sha256.Size}, sum[:]...),
 	}
+
 	c := &x509.Certificate{
-		Subject: pkix.Name{CommonName: challengeProtocol}, DNSNames: []string{name},
-		NotBefore: time.Now(), NotAfter: time.Now().Add(time.Hour), ExtraExtensions: []pkix.Extension{acmeIdentifier},
+		Subject:         pkix.Name{CommonName: challengeProtocol},
+		DNSNames:        []string{name},
+		NotBefore:       time.Now(),
+		NotAfter:        time.Now().Add(time.Hour),
+		ExtraExtensions: []pkix.Extension{acmeIdentifier},
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, err
 }

@@ -52,6 +52,7 @@ type proxy struct {
 func (p *proxy) sites() []Site {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if text, err := p.read(SitesFile); err == nil && string(text) != p.text {
 		p.text = string(text)
 		p.parsed, err = ParseSites(p.text)
@@ -59,6 +60,7 @@ func (p *proxy) sites() []Site {
 			p.log.Print(err)
 		}
 	}
+
 	return p.parsed
 }
 
@@ -66,14 +68,21 @@ func (p *proxy) sites() []Site {
 func Main(routes string) {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
+
 	p := &proxy{
-		read: os.ReadFile, log: log.New(os.Stderr, "", log.LstdFlags),
+		read: os.ReadFile,
+		log:  log.New(os.Stderr, "", log.LstdFlags),
 		dial: func(site string) (net.Conn, error) { return upstream.Dial(routes, site) },
 	}
+
 	server := &http.Server{
-		Handler: p.handler(), TLSConfig: p.tlsConfig(), ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout,
-		ErrorLog: log.New(io.Discard, "", 0), // scanners would fill the log with their handshakes
+		Handler:           p.handler(),
+		TLSConfig:         p.tlsConfig(),
+		ReadHeaderTimeout: headerTimeout,
+		IdleTimeout:       idleTimeout,
+		ErrorLog:          log.New(io.Discard, "", 0), // scanners would fill the log with their handshakes
 	}
+
 	var ports sync.WaitGroup
 	ports.Go(func() { p.keepPort(ctx, httpPort, server.Serve) })
 	ports.Go(func() {
@@ -81,6 +90,7 @@ func Main(routes string) {
 			return server.Serve(tls.NewListener(l, p.tlsConfig()))
 		})
 	})
+
 	ports.Wait()
 	_ = server.Shutdown(context.WithoutCancel(ctx)) // the engine limits the time
 }
@@ -94,23 +104,29 @@ func (p *proxy) keepPort(ctx context.Context, port uint16, serve func(net.Listen
 		if !needed() {
 			continue
 		}
+
 		l, err := net.Listen("tcp", fmt.Sprint(":", port))
 		if err != nil && !told {
 			p.log.Print(err)
 		}
+
 		told = err != nil
 		if told {
 			continue
 		}
+
 		serving, failed := context.WithCancel(ctx)
 		go func() {
 			defer failed()
 			_ = serve(l) // the port is opened again
 		}()
+
 		_ = os.WriteFile(marker, nil, 0o600) // a manager reports its absence
+
 		for serving.Err() == nil && needed() {
 			time.Sleep(scanPause)
 		}
+
 		_ = os.Remove(marker)
 		_ = l.Close()
 	}

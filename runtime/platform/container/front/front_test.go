@@ -40,6 +40,7 @@ func proxyOf(files map[string]string) *proxy {
 					}
 				}
 			}()
+
 			return near, nil
 		},
 	}
@@ -71,7 +72,9 @@ func TestRequestsReachTheirSite(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", url, got, want)
 		}
 	}
+
 	files[SitesFile] = ""
+
 	if got := visit(h, "http://cdn.test/"); !strings.HasPrefix(got, "404") {
 		t.Errorf("a removed site answers %q", got)
 	}
@@ -84,6 +87,7 @@ func TestNameAlwaysHasACertificate(t *testing.T) {
 		return string(slices.Concat(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]}),
 			pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
 	}
+
 	files := map[string]string{SitesFile: sites, "old": pair("former")}
 	p := proxyOf(files)
 	for _, step := range []struct{ text, want string }{
@@ -95,6 +99,7 @@ func TestNameAlwaysHasACertificate(t *testing.T) {
 			t.Errorf("the certificate is not the %s one", step.want)
 		}
 	}
+
 	if c, _ := p.certificate(&tls.ClientHelloInfo{ServerName: "other.test"}); c != nil {
 		t.Error("an unknown name has a certificate")
 	}

@@ -70,6 +70,7 @@ func ParseSites(lines string) (all []Site, err error) {
 			all = append(all, s)
 		}
 	}
+
 	return all, err
 }
 
@@ -78,6 +79,7 @@ func find(all []Site, name string) (other Site, _ Host) {
 	if bare, _, err := net.SplitHostPort(name); err == nil {
 		name = bare
 	}
+
 	name = strings.TrimSuffix(strings.ToLower(name), ".")
 	for _, s := range all {
 		for _, h := range s.Hosts {
@@ -89,5 +91,6 @@ func find(all []Site, name string) (other Site, _ Host) {
 			}
 		}
 	}
+
 	return other, Host{}
 }

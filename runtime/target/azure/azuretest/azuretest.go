@@ -66,8 +66,10 @@ type Interceptor func(*http.Request) (*http.Response, error)
 // New returns an empty subscription. Its clock only moves by [Cloud.Wait].
 func New() *Cloud {
 	return &Cloud{
-		Cores: 20, now: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
-		all: map[string]*resource{}, actions: map[string]bool{},
+		Cores:   20,
+		now:     time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
+		all:     map[string]*resource{},
+		actions: map[string]bool{},
 	}
 }
 
@@ -76,14 +78,18 @@ func (c *Cloud) Do(r *http.Request) (*http.Response, error) {
 	if err := r.Context().Err(); err != nil {
 		return nil, err
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.settle()
+
 	if c.refuse != nil {
 		if answer, err := c.refuse(r); answer != nil || err != nil {
 			return answer, err
 		}
 	}
+
 	switch r.URL.Hostname() {
 	case LoginHost:
 		return login(r), nil
@@ -94,6 +100,7 @@ func (c *Cloud) Do(r *http.Request) (*http.Response, error) {
 	case blobHost:
 		return c.serialLog(r), nil
 	}
+
 	return nil, fmt.Errorf("%s is no service of the fake", r.URL.Host)
 }
 
@@ -161,11 +168,13 @@ func respond(r *http.Request, status int, body any) *http.Response {
 	w := httptest.NewRecorder()
 	w.Header().Set("X-Ms-Request-Id", "request-1")
 	w.WriteHeader(status)
+
 	if data, raw := body.([]byte); raw {
 		w.Body.Write(data)
 	} else if body != nil {
 		w.Body.Write(marshal(body))
 	}
+
 	a := w.Result()
 	a.Request = r
 	return a
@@ -184,6 +193,7 @@ func login(r *http.Request) *http.Response {
 	if strings.HasSuffix(r.URL.Path, "/token") {
 		return respond(r, http.StatusOK, object{"token_type": "Bearer", "expires_in": 3600, "access_token": token})
 	}
+
 	base := "https://" + LoginHost + "/" + Tenant
 	return respond(r, http.StatusOK, object{
 		"token_endpoint": base + "/oauth2/v2.0/token", "authorization_endpoint": base + "/oauth2/v2.0/authorize",

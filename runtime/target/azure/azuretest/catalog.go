@@ -76,6 +76,7 @@ func (c *Cloud) imageOf(reference object, in string) (image, bool) {
 		gb := field[float64](r.body, "properties.storageProfile.osDisk.diskSizeGB")
 		return image{"x64", field[string](r.body, "properties.hyperVGeneration"), int(gb), false}, true
 	}
+
 	name := fmt.Sprint(reference["publisher"], ":", reference["offer"], ":", reference["sku"])
 	i, known := images()[strings.ToLower(name)]
 	return i, known && slices.Contains(append(versions(), "latest"), field[string](reference, "version"))
@@ -93,30 +94,39 @@ func (c *Cloud) catalog(r *http.Request, path []string) (any, *refusal) {
 			list = append(list, object{"name": name, "displayName": strings.ToUpper(name), "metadata": about})
 		}
 		return object{"value": list}, nil
+
 	case n == 1:
 		for _, group := range c.sorted(Group) {
 			list = append(list, c.show(group, false))
 		}
 		return list, nil
+
 	case n == 2 && path[1] == c.Unregistered:
 		return object{"namespace": path[1], "registrationState": "NotRegistered"}, nil
+
 	case n == 2:
 		return object{"namespace": path[1], "registrationState": "Registered"}, nil
+
 	case n == 3:
 		return skus(r.URL.Query().Get("$filter")), nil
+
 	case !slices.Contains(locations(), strings.ToLower(path[3])):
 		return nil, refuse(http.StatusBadRequest, "NoRegisteredProviderFound", "There is no location %q.", path[3])
+
 	case n == 5:
 		return c.usages(path[1], strings.ToLower(path[3])), nil
 	}
+
 	return marketplace(path[3], path[5]+":"+path[9]+":"+path[11], r.URL.Path, path[13:])
 }
 
 func skus(filter string) []any {
 	list := []any{}
+
 	if !slices.Contains(locations(), strings.ToLower(strings.Trim(strings.TrimPrefix(filter, "location eq "), "'"))) {
 		return list
 	}
+
 	for _, s := range sizes() {
 		var capabilities, restrictions []any
 		for name, value := range (object{
@@ -125,14 +135,17 @@ func skus(filter string) []any {
 		}) {
 			capabilities = append(capabilities, object{"name": name, "value": fmt.Sprint(value)})
 		}
+
 		if s.restricted {
 			restrictions = []any{object{"type": "Location", "reasonCode": "NotAvailableForSubscription"}}
 		}
+
 		list = append(list, object{
 			"resourceType": "virtualMachines", "name": s.name, "family": s.family,
 			"capabilities": capabilities, "restrictions": restrictions,
 		})
 	}
+
 	return append(list, object{"resourceType": "disks", "name": "Premium_LRS"})
 }
 
@@ -143,16 +156,19 @@ func (c *Cloud) usages(namespace, in string) []any {
 	here := func(kind string) []*resource {
 		return slices.DeleteFunc(c.sorted(kind), func(r *resource) bool { return location(r.body) != in })
 	}
+
 	if namespace == "Microsoft.Network" {
 		return []any{one("IPv4StandardSkuPublicIpAddresses", "Public IPv4 Addresses - Standard", 20,
 			len(here(Address)))}
 	}
+
 	cores := map[string]int{}
 	for _, vm := range here(Machine) {
 		s, _ := findSize(field[string](vm.body, "properties.hardwareProfile.vmSize"))
 		cores[s.family] += s.cores
 		cores[""] += s.cores
 	}
+
 	return []any{
 		one("availabilitySets", "Availability Sets", 2500, 0),
 		one("cores", "Total Regional vCPUs", c.Cores, cores[""]),
@@ -168,6 +184,7 @@ func marketplace(in, name, path string, version []string) (any, *refusal) {
 	if !known || (len(version) > 0 && !slices.Contains(versions(), version[0])) {
 		return nil, refuse(http.StatusNotFound, "NotFound", "Artifact: VMImage was not found.")
 	}
+
 	if len(version) == 0 {
 		var list []object // not in pages
 		for _, v := range versions() {
@@ -175,15 +192,18 @@ func marketplace(in, name, path string, version []string) (any, *refusal) {
 		}
 		return list, nil
 	}
+
 	p := object{
 		"architecture": i.architecture, "hyperVGeneration": i.generation,
 		"osDiskImage": object{"operatingSystem": "Linux", "sizeInGb": i.gb},
 	}
+
 	if i.gb == 30 { // the service leaves the size out for some images
 		delete(field[object](p, "osDiskImage"), "sizeInGb")
 	}
 	if i.plan {
 		p["plan"] = object{"name": "paid"}
 	}
+
 	return object{"name": version[0], "location": in, "properties": p}, nil
 }

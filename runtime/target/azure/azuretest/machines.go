@@ -21,22 +21,27 @@ func customData(vm *resource) ([]byte, error) {
 
 func (c *Cloud) validateMachine(r *resource) *refusal {
 	p := field[object](r.body, "properties")
+
 	if data, err := customData(r); err != nil || len(data) > 65535 {
 		return invalid("customData must be Base64 of at most 65535 bytes.")
 	} else if c.Hypervisor == nil && cloudtest.IsDialed(data) {
 		return invalid("%s", cloudtest.NoHypervisor)
 	}
+
 	if slices.Contains([]string{"", "root", "admin", "user", "test"}, field[string](p, "osProfile.adminUsername")) {
 		return invalid("The adminUsername is not allowed.")
 	}
+
 	keys := field[[]any](p, "osProfile.linuxConfiguration.ssh.publicKeys")
 	if len(keys) == 0 || slices.ContainsFunc(keys, func(k any) bool { return !isKey(field[string](k, "keyData")) }) {
 		return invalid("The value of linuxConfiguration.ssh.publicKeys.keyData is invalid.")
 	}
+
 	for _, card := range field[[]any](p, "networkProfile.networkInterfaces") {
 		ends := field[string](card, "properties.deleteOption") == "Delete"
 		r.uses = append(r.uses, use{id: field[string](card, "id"), ends: ends})
 	}
+
 	for _, disk := range field[[]any](p, "storageProfile.dataDisks") {
 		u := use{id: field[string](disk, "managedDisk.id"), ends: field[string](disk, "deleteOption") == "Delete"}
 		if slices.Contains(r.uses, u) {
@@ -44,6 +49,7 @@ func (c *Cloud) validateMachine(r *resource) *refusal {
 		}
 		r.uses = append(r.uses, u)
 	}
+
 	return c.validateHardware(r, p)
 }
 
@@ -60,6 +66,7 @@ func (c *Cloud) validateHardware(r *resource, p object) *refusal {
 	if !known || s.restricted {
 		return refuse(http.StatusConflict, "SkuNotAvailable", "The size is not available in this location.")
 	}
+
 	i, known := c.imageOf(field[object](p, "storageProfile.imageReference"), location(r.body))
 	gb := field[float64](p, "storageProfile.osDisk.diskSizeGB")
 	disks := field[[]any](p, "storageProfile.dataDisks")
@@ -75,6 +82,7 @@ func (c *Cloud) validateHardware(r *resource, p object) *refusal {
 	case len(disks) > s.disks:
 		return refuse(http.StatusConflict, "OperationNotAllowed", "The size has at most %d data disks.", s.disks)
 	}
+
 	for _, d := range disks {
 		if disk := c.get(field[string](d, "managedDisk.id")); disk != nil {
 			kind := field[string](disk.body, "sku.name")
@@ -83,6 +91,7 @@ func (c *Cloud) validateHardware(r *resource, p object) *refusal {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -91,25 +100,36 @@ func (c *Cloud) boot(vm *resource) {
 	system := field[object](vm.body, "properties.storageProfile.osDisk")
 	name := field[string](system, "name")
 	disk := &resource{
-		id: ID(vm.group, Disk, name), group: vm.group, kind: Disk, name: name, created: c.now,
-		body: object{"location": vm.body["location"]},
+		id:      ID(vm.group, Disk, name),
+		group:   vm.group,
+		kind:    Disk,
+		name:    name,
+		created: c.now,
+		body:    object{"location": vm.body["location"]},
 	}
+
 	c.add(disk)
 	vm.uses = append(vm.uses, use{id: disk.id, ends: field[string](system, "deleteOption") == "Delete"})
+
 	if c.Hypervisor == nil {
 		return
 	}
+
 	data, _ := customData(vm) // they are valid
 	vm.booting = true
 	c.booting.Go(func() {
 		guest, err := c.Hypervisor.Boot(data)
+
 		c.mu.Lock()
 		defer c.mu.Unlock()
+
 		vm.booting = false
+
 		if err != nil {
 			c.check(err)
 			return
 		}
+
 		vm.guest = guest
 		c.adoptAddresses(vm)
 		c.admit()
@@ -129,10 +149,12 @@ func (c *Cloud) instanceView(vm *resource) object {
 	if vm.power == "running" && vm.guest != nil && !vm.guest.Running() {
 		vm.power = "stopped"
 	}
+
 	statuses := []any{object{"code": "ProvisioningState/" + strings.ToLower(vm.state)}}
 	if vm.power != "" {
 		statuses = append(statuses, object{"code": "PowerState/" + vm.power})
 	}
+
 	return object{"statuses": statuses}
 }
 
@@ -154,6 +176,7 @@ func (c *Cloud) operate(vm *resource, action string) (status int, body any, no *
 	case !field[bool](vm.body, "properties.diagnosticsProfile.bootDiagnostics.enabled"):
 		return 0, nil, refuse(http.StatusConflict, "OperationNotAllowed", "Boot diagnostics are not enabled.")
 	}
+
 	link := url.URL{Scheme: "https", Host: blobHost, Path: vm.id, RawQuery: "sig=signature"}
 	return http.StatusOK, object{"serialConsoleLogBlobUri": link.String()}, nil
 }
@@ -168,6 +191,7 @@ func (c *Cloud) serialLog(r *http.Request) *http.Response {
 	case vm == nil || vm.guest == nil:
 		return respond(r, http.StatusNotFound, nil)
 	}
+
 	log := []byte(vm.guest.Console())
 	return respond(r, http.StatusOK, append(log, make([]byte, pageSize-len(log)%pageSize)...))
 }
@@ -175,8 +199,10 @@ func (c *Cloud) serialLog(r *http.Request) *http.Response {
 // Deallocate stops a virtual machine, as a user of the portal does.
 func (c *Cloud) Deallocate(t testing.TB, id string) {
 	t.Helper()
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	vm := c.get(id)
 	vm.power = "deallocated"
 	if vm.guest != nil {

@@ -32,6 +32,7 @@ func parse(path string) (a address, subscription string) {
 	if len(p) < 3 {
 		return a, ""
 	}
+
 	subscription = p[1]
 	p = p[2:]
 	switch {
@@ -50,6 +51,7 @@ func parse(path string) (a address, subscription string) {
 		a.name = p[5]
 		a.rest = p[6:]
 	}
+
 	return a, subscription
 }
 
@@ -72,6 +74,7 @@ func (a address) action(method string) string {
 	default:
 		what = "Microsoft.Compute/locations/publishers/artifacttypes/offers/skus/versions"
 	}
+
 	return what + "/" + verb[method]
 }
 
@@ -84,16 +87,20 @@ func (c *Cloud) manage(r *http.Request) *http.Response {
 	if no == nil {
 		status, body, no = c.route(r, a)
 	}
+
 	if no != nil {
 		return Refusal(r, no.status, no.code, no.message)
 	}
+
 	if list, ok := body.([]any); ok {
 		body = page(r, list)
 	}
+
 	answer := respond(r, status, body)
 	if status == http.StatusAccepted {
 		answer.Header.Set("Location", r.URL.String())
 	}
+
 	return answer
 }
 
@@ -106,14 +113,17 @@ func (c *Cloud) authorize(r *http.Request, a address, subscription string) *refu
 	case subscription != Subscription:
 		return refuse(http.StatusNotFound, "SubscriptionNotFound", "There is no subscription %q.", subscription)
 	}
+
 	action := a.action(r.Method)
 	c.actions[action] = true
+
 	if c.OnlyGroup != "" && !strings.EqualFold(a.group, c.OnlyGroup) {
 		return refuse(http.StatusForbidden, "AuthorizationFailed", "The client may not perform %s here.", action)
 	}
 	if r.Method == http.MethodPut && c.Unregistered != "" && strings.HasPrefix(a.kind, c.Unregistered) {
 		return refuse(http.StatusConflict, "MissingSubscriptionRegistration", "%s is not registered.", c.Unregistered)
 	}
+
 	return nil
 }
 
@@ -126,9 +136,11 @@ func page(r *http.Request, list []any) object {
 	if len(list) <= size {
 		return object{"value": list}
 	}
+
 	query.Set("skip", strconv.Itoa(from+size))
 	next := *r.URL
 	next.RawQuery = query.Encode()
+
 	return object{"value": list[:size], "nextLink": next.String()}
 }
 
@@ -138,14 +150,17 @@ func (c *Cloud) route(r *http.Request, a address) (status int, body any, no *ref
 		body, no = c.catalog(r, a.rest)
 		return http.StatusOK, body, no
 	}
+
 	var sent []byte
 	if r.Body != nil {
 		sent, _ = io.ReadAll(r.Body) // half a body is no JSON
 	}
+
 	if r.Method != http.MethodGet && !slices.Contains(a.rest, "retrieveBootDiagnosticsData") {
 		c.changes = append(c.changes, r.Method+" "+r.URL.Path)
 		defer c.admit()
 	}
+
 	switch {
 	case r.Method == http.MethodPut:
 		made, no := c.put(a, sent)
@@ -159,6 +174,7 @@ func (c *Cloud) route(r *http.Request, a address) (status int, body any, no *ref
 		body, no = c.list(a)
 		return http.StatusOK, body, no
 	}
+
 	one, no := c.find(a)
 	switch {
 	case no != nil:
@@ -168,6 +184,7 @@ func (c *Cloud) route(r *http.Request, a address) (status int, body any, no *ref
 	case r.Method == http.MethodPatch:
 		no = c.retag(one, sent)
 	}
+
 	return http.StatusOK, c.show(one, r.URL.Query().Get("$expand") == "instanceView"), no
 }
 
@@ -177,6 +194,7 @@ func (c *Cloud) list(a address) ([]any, *refusal) {
 	if _, no := c.find(address{group: a.group, kind: Group}); no != nil {
 		return nil, no
 	}
+
 	list := []any{}
 	for _, r := range slices.Concat(c.sorted(""), c.removed) {
 		switch live := c.get(r.id) == r; {
@@ -187,5 +205,6 @@ func (c *Cloud) list(a address) ([]any, *refusal) {
 			list = append(list, object{"id": r.id, "name": r.name, "type": r.kind, "tags": r.body["tags"]})
 		}
 	}
+
 	return list, nil
 }

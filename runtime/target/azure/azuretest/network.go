@@ -30,6 +30,7 @@ func (c *Cloud) subnetOf(card *resource) (network string, subnet any) {
 			}
 		}
 	}
+
 	return network, nil
 }
 
@@ -38,15 +39,18 @@ func (c *Cloud) validateCard(r *resource) *refusal {
 	if subnet == nil {
 		return refuse(http.StatusBadRequest, "InvalidResourceReference", "The subnet is not in %s.", network)
 	}
+
 	r.uses = []use{{id: network, shared: true}}
 	p := field[object](r.body, "properties")
 	if public := field[object](ipConfiguration(p), "publicIPAddress"); public != nil {
 		ends := field[string](public, "properties.deleteOption") == "Delete"
 		r.uses = append(r.uses, use{id: field[string](public, "id"), ends: ends})
 	}
+
 	if id := field[string](p, "networkSecurityGroup.id"); id != "" {
 		r.uses = append(r.uses, use{id: id, shared: true})
 	}
+
 	return nil
 }
 
@@ -55,16 +59,19 @@ func (c *Cloud) showNetwork(r *resource, p object) {
 	switch r.kind {
 	case Card:
 		ipConfiguration(p)["privateIPAddress"] = r.ip
+
 	case Address:
 		if r.state != creating && (c.Hypervisor == nil || c.hasGuest(r)) { // a hypervisor chooses the address
 			p["ipAddress"] = r.ip
 		}
+
 	case SecurityGroup:
 		var cards []any
 		for _, card := range c.users(r) {
 			cards = append(cards, object{"id": card.id})
 		}
 		p["networkInterfaces"] = cards
+
 	case Network:
 		for _, s := range field[[]any](p, "subnets") {
 			var used []any
@@ -73,7 +80,9 @@ func (c *Cloud) showNetwork(r *resource, p object) {
 					used = append(used, object{"id": card.id + "/ipConfigurations/main"})
 				}
 			}
+
 			s.(object)["id"] = r.id + "/subnets/" + field[string](s, "name")
+
 			if properties := field[object](s, "properties"); properties != nil {
 				properties["ipConfigurations"] = used
 			}
@@ -124,28 +133,35 @@ func inboundRules(group *resource) (list []securityRule) {
 		if p["direction"] != "Inbound" {
 			continue
 		}
+
 		r := securityRule{
-			priority: field[float64](p, "priority"), allows: p["access"] == "Allow",
+			priority: field[float64](p, "priority"),
+			allows:   p["access"] == "Allow",
 			protocol: strings.ToLower(field[string](p, "protocol")),
 		}
+
 		for _, text := range values(p, "sourceAddressPrefix", "sourceAddressPrefixes") {
 			r.members = r.members || text == "VirtualNetwork"
 			text = strings.NewReplacer("*", "0.0.0.0/0", "Internet", "0.0.0.0/0").Replace(text)
 			if !strings.Contains(text, "/") {
 				text += "/32"
 			}
+
 			if source, err := netip.ParsePrefix(text); err == nil {
 				r.sources = append(r.sources, source)
 			}
 		}
+
 		for _, text := range values(p, "destinationPortRange", "destinationPortRanges") {
 			from, to, _ := strings.Cut(strings.Replace(text, "*", "0-65535", 1), "-")
 			first, _ := strconv.Atoi(from)
 			last, _ := strconv.Atoi(cmp.Or(to, from))
 			r.ports = append(r.ports, [2]int{first, last})
 		}
+
 		list = append(list, r)
 	}
+
 	slices.SortFunc(list, func(a, b securityRule) int { return cmp.Compare(a.priority, b.priority) })
 	return append(list,
 		securityRule{priority: 65000, allows: true, protocol: "*", members: true, ports: [][2]int{{0, 65535}}})
@@ -162,6 +178,7 @@ func validateRules(group *resource) *refusal {
 		case r.ports == nil:
 			return refuse(http.StatusBadRequest, "SecurityRuleParametersMissing", "A rule has no ports.")
 		}
+
 		for j, source := range r.sources {
 			if slices.ContainsFunc(r.sources[:j], source.Overlaps) {
 				const code = "OverlappingSubnetsNotPermittedInSecurityRule"
@@ -169,6 +186,7 @@ func validateRules(group *resource) *refusal {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -185,6 +203,7 @@ func passes(groups [][]securityRule, from netip.Prefix, member bool, protocol st
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -199,19 +218,23 @@ func (c *Cloud) rulesOf(vm *resource) (list []cloudtest.Rule) {
 			groups = append(groups, inboundRules(group))
 		}
 	}
+
 	var members, outside []netip.Prefix
 	for _, other := range c.users(c.get(network)) {
 		members = append(members, netip.PrefixFrom(other.ip, 32))
 	}
+
 	bounds := []int{1, 65536} // between two of them, all ports have the same rules
 	for _, r := range slices.Concat(groups...) {
 		if c.used(card, Address) != nil {
 			outside = append(outside, r.sources...)
 		}
+
 		for _, p := range r.ports {
 			bounds = append(bounds, max(p[0], 1), p[1]+1)
 		}
 	}
+
 	slices.Sort(bounds)
 	bounds = slices.Compact(bounds)
 	slices.SortFunc(outside, netip.Prefix.Compare)
@@ -226,6 +249,7 @@ func (c *Cloud) rulesOf(vm *resource) (list []cloudtest.Rule) {
 			}
 		}
 	}
+
 	return list
 }
 
@@ -242,6 +266,7 @@ func (c *Cloud) admit() {
 func (c *Cloud) Reaches(from, to string, port uint16) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	source := netip.PrefixFrom(c.used(c.get(from), Card).ip, 32)
 	return slices.ContainsFunc(c.rulesOf(c.get(to)), func(r cloudtest.Rule) bool {
 		return r.From == source && r.Protocol == "tcp" && r.First <= port && port <= r.Last
@@ -252,15 +277,18 @@ func (c *Cloud) Reaches(from, to string, port uint16) bool {
 func (c *Cloud) Open(id string) (list []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	for _, r := range c.rulesOf(c.get(id)) {
 		ports := strconv.Itoa(int(r.First))
 		if r.Last != r.First {
 			ports += "-" + strconv.Itoa(int(r.Last))
 		}
+
 		if !slices.ContainsFunc(c.sorted(Card), func(card *resource) bool { return card.ip == r.From.Addr() }) {
 			list = append(list, strings.TrimSuffix(ports+"/"+r.Protocol, "/tcp")+" from "+r.From.String())
 		}
 	}
+
 	slices.Sort(list)
 	return list
 }

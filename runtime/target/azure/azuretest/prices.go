@@ -15,6 +15,7 @@ func meters(in string) (list []object) {
 			"meterName": meter, "unitOfMeasure": unit, "type": contract, "armSkuName": size, "retailPrice": price,
 		})
 	}
+
 	const vm, usual = "Virtual Machines", "Consumption"
 	for _, s := range sizes() {
 		short := strings.ReplaceAll(strings.TrimPrefix(s.name, "Standard_"), "_", " ")
@@ -26,13 +27,16 @@ func meters(in string) (list []object) {
 		add(vm, product, short, short, "1 Hour", "Reservation", s.name, 5000*s.price)
 		add(vm, product, short, short, "1 Hour", usual, s.name, s.price)
 	}
+
 	for sku, price := range map[string]float64{"E1 LRS": 0.3, "E3 LRS": 1.2, "E4 LRS": 2.4, "E6 LRS": 4.8} {
 		add("Storage", "Standard SSD Managed Disks", sku, sku+" Disk Operations", "10K", usual, "", 0.002)
 		add("Storage", "Standard SSD Managed Disks", sku, sku+" Disk", "1/Month", usual, "", price)
 	}
+
 	add("Storage", "Premium Page Blob", "P6 LRS", "P6 LRS Disk", "1/Month", usual, "", 12.5)
 	add("Storage", "Premium SSD Managed Disks", "P6 LRS", "P6 LRS Disk", "1/Month", usual, "", 11.2)
 	add("Virtual Network", "IP Addresses", "Standard", "Standard IPv4 Static Public IP", "1 Hour", usual, "", 0.005)
+
 	return list
 }
 
@@ -44,6 +48,7 @@ func prices(r *http.Request) *http.Response {
 			all = append(all, m)
 		}
 	}
+
 	for condition := range strings.SplitSeq(r.URL.Query().Get("$filter"), " and ") {
 		name, value, valid := strings.Cut(strings.Replace(condition, "priceType", "type", 1), " eq ")
 		if !valid {
@@ -51,6 +56,7 @@ func prices(r *http.Request) *http.Response {
 		}
 		all = slices.DeleteFunc(all, func(m any) bool { return "'"+field[string](m, name)+"'" != value })
 	}
+
 	p := page(r, all)
 	return respond(r, http.StatusOK,
 		object{"BillingCurrency": "USD", "Items": p["value"], "NextPageLink": p["nextLink"]})

@@ -126,9 +126,11 @@ func (c *Cloud) find(a address) (*resource, *refusal) {
 	if c.get(ID(a.group, Group, "")) == nil {
 		return nil, refuse(http.StatusNotFound, "ResourceGroupNotFound", "There is no resource group %q.", a.group)
 	}
+
 	if r := c.get(ID(a.group, a.kind, a.name)); r != nil {
 		return r, nil
 	}
+
 	return nil, refuse(http.StatusNotFound, "ResourceNotFound", "There is no resource %s/%s.", a.kind, a.name)
 }
 
@@ -138,6 +140,7 @@ func (c *Cloud) put(a address, sent []byte) (*resource, *refusal) {
 	if err := json.Unmarshal(sent, &r.body); err != nil {
 		return nil, refuse(http.StatusBadRequest, "InvalidRequestContent", "%v", err)
 	}
+
 	in, no := c.find(address{group: a.group, kind: Group})
 	switch {
 	case no != nil && a.kind != Group:
@@ -147,26 +150,33 @@ func (c *Cloud) put(a address, sent []byte) (*resource, *refusal) {
 	case !slices.Contains(locations(), location(r.body)):
 		return nil, refuse(http.StatusBadRequest, "LocationNotAvailableForResourceType", "The location is not known.")
 	}
+
 	no = c.validate(r)
 	if no == nil {
 		no = c.checkReferences(r)
 	}
+
 	if no != nil {
 		return nil, no
 	}
+
 	if old := c.get(r.id); old != nil {
 		return old, c.replace(old, r)
 	}
+
 	c.add(r)
+
 	if r.kind == Machine {
 		c.boot(r)
 	}
+
 	return r, nil
 }
 
 func (c *Cloud) add(r *resource) {
 	r.state = creating
 	r.until = c.now.Add(duration(r.kind))
+
 	c.serial++
 	switch r.kind {
 	case Group:
@@ -177,6 +187,7 @@ func (c *Cloud) add(r *resource) {
 	case Address:
 		r.ip = netip.AddrFrom4([4]byte{192, 0, 2, byte(1 + c.serial%250)})
 	}
+
 	c.all[strings.ToLower(r.id)] = r
 }
 
@@ -190,12 +201,15 @@ func (c *Cloud) replace(old, r *resource) *refusal {
 	case string(marshal(field[any](old.body, profile))) != string(marshal(field[any](r.body, profile))):
 		return refuse(http.StatusConflict, "PropertyChangeNotAllowed", "osProfile cannot be changed.")
 	}
+
 	old.body = r.body
+
 	if r.kind != Machine && r.kind != Group {
 		old.uses = r.uses
 		old.state = updating
 		old.until = c.now.Add(duration(r.kind) / 2)
 	}
+
 	return nil
 }
 
@@ -212,6 +226,7 @@ func (c *Cloud) checkReferences(r *resource) *refusal {
 		case !u.shared && slices.ContainsFunc(c.users(other), func(by *resource) bool { return by != c.get(r.id) }):
 			return refuse(http.StatusBadRequest, "NicInUse", "%s is in use.", u.id)
 		}
+
 		switch other.kind {
 		case Network:
 			c.actions[Network+"/subnets/join/action"] = true
@@ -219,6 +234,7 @@ func (c *Cloud) checkReferences(r *resource) *refusal {
 			c.actions[other.kind+"/join/action"] = true
 		}
 	}
+
 	return nil
 }
 
@@ -228,9 +244,11 @@ func (c *Cloud) retag(r *resource, sent []byte) *refusal {
 	if err := json.Unmarshal(sent, &change); err != nil {
 		return refuse(http.StatusBadRequest, "InvalidRequestContent", "%v", err)
 	}
+
 	if r.state == deleting {
 		return refuse(http.StatusConflict, "OperationNotAllowed", "%s is being deleted.", r.id)
 	}
+
 	r.body["tags"] = change["tags"]
 	return nil
 }
@@ -248,6 +266,7 @@ func (c *Cloud) remove(a address) (status int, body any, no *refusal) {
 			SecurityGroup: "InUseNetworkSecurityGroupCannotBeDeleted", Disk: "OperationNotAllowed",
 		}[r.kind], "%s is in use.", r.id)
 	}
+
 	c.end(r)
 	return http.StatusAccepted, nil, nil
 }
@@ -265,6 +284,7 @@ func (c *Cloud) settle() {
 		now := time.Now()
 		c.now, c.realTime = c.now.Add(now.Sub(c.realTime)*speed), now
 	}
+
 	for _, r := range c.sorted("") {
 		switch {
 		case r.state == succeeded || r.booting || c.now.Before(r.until):
@@ -282,18 +302,22 @@ func (c *Cloud) drop(r *resource) {
 	if c.get(r.id) != r {
 		return
 	}
+
 	delete(c.all, strings.ToLower(r.id))
 	r.until = c.now
 	c.removed = append(c.removed, r)
+
 	if r.guest != nil {
 		c.check(r.guest.Remove())
 		c.admit()
 	}
+
 	for _, u := range r.uses {
 		if u.ends {
 			c.end(c.get(u.id))
 		}
 	}
+
 	if r.kind == Group {
 		for _, in := range c.sorted("") {
 			if strings.EqualFold(in.group, r.group) {
@@ -307,10 +331,12 @@ func (c *Cloud) drop(r *resource) {
 func (c *Cloud) show(r *resource, instanceView bool) object {
 	var body object
 	_ = json.Unmarshal(marshal(r.body), &body) // a copy
+
 	p := field[object](body, "properties")
 	if p == nil {
 		p = object{}
 	}
+
 	body["id"], body["name"], body["location"], body["properties"] = r.id, r.name, location(r.body), p
 	p["provisioningState"] = r.state
 	switch r.kind {
@@ -327,6 +353,7 @@ func (c *Cloud) show(r *resource, instanceView bool) object {
 	default:
 		c.showNetwork(r, p)
 	}
+
 	return body
 }
 
@@ -334,23 +361,29 @@ func (c *Cloud) show(r *resource, instanceView bool) object {
 func (c *Cloud) IDs(kind string) (ids []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.settle()
+
 	for _, r := range c.sorted(kind) {
 		ids = append(ids, r.id)
 	}
+
 	return ids
 }
 
 // Put creates or replaces a resource as a user of the portal does. It is ready at once. body is marshalled to JSON.
 func (c *Cloud) Put(t testing.TB, id string, body any) {
 	t.Helper()
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	a, _ := parse(id)
 	r, no := c.put(a, marshal(body))
 	if no != nil {
 		t.Fatalf("put %s: %v", id, no)
 	}
+
 	r.until = c.now
 	c.settle()
 	c.admit()
@@ -359,8 +392,10 @@ func (c *Cloud) Put(t testing.TB, id string, body any) {
 // Delete begins to delete a resource, as a user of the portal does.
 func (c *Cloud) Delete(t testing.TB, id string) {
 	t.Helper()
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	a, _ := parse(id)
 	if _, _, no := c.remove(a); no != nil {
 		t.Fatalf("delete %s: %v", id, no)
@@ -370,16 +405,20 @@ func (c *Cloud) Delete(t testing.TB, id string) {
 // Sent returns what was sent for a resource, decoded as a type of the SDK.
 func Sent[T any](t testing.TB, c *Cloud, id string) (body T) {
 	t.Helper()
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	r := c.get(id)
 	if r == nil {
 		t.Fatalf("there is no %s", id)
 		return body
 	}
+
 	if err := json.Unmarshal(marshal(r.body), &body); err != nil {
 		t.Fatal(err)
 	}
+
 	return body
 }
 
@@ -388,6 +427,7 @@ func (c *Cloud) validate(r *resource) *refusal {
 	if len(r.name) > 80 || (r.kind == Machine && len(r.name) > 64) || (r.kind == Network && len(r.name) > 64) {
 		return refuse(http.StatusBadRequest, "InvalidResourceName", "The name %q is too long.", r.name)
 	}
+
 	switch r.kind {
 	case Machine:
 		return c.validateMachine(r)
@@ -396,5 +436,6 @@ func (c *Cloud) validate(r *resource) *refusal {
 	case SecurityGroup:
 		return validateRules(r)
 	}
+
 	return nil
 }

@@ -26,24 +26,30 @@ func hosts() []string { return []string{LoginHost, managerHost, priceHost, blobH
 // variables, as NAME=value: a proxy on this host that leads nowhere else, its certificate, and a PATH with [CLI].
 func (c *Cloud) Serve(t testing.TB) []string {
 	t.Helper()
+
 	c.mu.Lock()
 	c.realTime = time.Now()
 	c.mu.Unlock()
+
 	file := filepath.Join(t.TempDir(), "azure.pem")
 	services := httptest.NewUnstartedServer(http.HandlerFunc(c.serveHTTP))
 	services.TLS = &tls.Config{Certificates: []tls.Certificate{certificate(t, file)}, MinVersion: tls.VersionTLS12}
 	services.StartTLS()
+
 	proxy := httptest.NewServer(tunnel(services.Listener.Addr().String()))
 	t.Cleanup(func() {
 		proxy.Close()
 		services.Close()
 		c.booting.Wait()
+
 		c.mu.Lock()
 		defer c.mu.Unlock()
+
 		if err := errors.Join(c.failures...); err != nil {
 			t.Errorf("the machines of the fake: %v", err)
 		}
 	})
+
 	return []string{
 		"HTTPS_PROXY=" + proxy.URL, "https_proxy=" + proxy.URL, "NO_PROXY=", "no_proxy=", "SSL_CERT_FILE=" + file,
 		"PATH=" + CLI(t) + string(os.PathListSeparator) + os.Getenv("PATH"),
@@ -53,12 +59,14 @@ func (c *Cloud) Serve(t testing.TB) []string {
 func (c *Cloud) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	r.URL.Scheme = "https"
 	r.URL.Host = r.Host
+
 	answer, err := c.Do(r)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadGateway)
 		return
 	}
 	defer answer.Body.Close()
+
 	maps.Copy(w.Header(), answer.Header)
 	w.WriteHeader(answer.StatusCode)
 	_, _ = io.Copy(w, answer.Body) // the client may be gone
@@ -71,22 +79,27 @@ func tunnel(to string) http.HandlerFunc {
 			http.Error(w, "only the fake of Azure is behind this proxy", http.StatusForbidden)
 			return
 		}
+
 		server, err := new(net.Dialer).DialContext(r.Context(), "tcp", to)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusBadGateway)
 			return
 		}
 		defer server.Close()
+
 		client, buffered, err := http.NewResponseController(w).Hijack()
 		if err != nil {
 			return
 		}
 		defer client.Close()
+
 		_, _ = io.WriteString(client, "HTTP/1.1 200 OK\r\n\r\n") // a lost connection ends the copies too
+
 		go func() {
 			_, _ = io.Copy(server, buffered)
 			_ = server.Close()
 		}()
+
 		_, _ = io.Copy(client, server)
 	}
 }
@@ -94,21 +107,27 @@ func tunnel(to string) http.HandlerFunc {
 // certificate returns a self-signed certificate for the hosts, and writes it to a file.
 func certificate(t testing.TB, file string) tls.Certificate {
 	t.Helper()
+
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	about := &x509.Certificate{
-		DNSNames: hosts(), NotBefore: time.Now().Add(-time.Hour),
-		NotAfter: time.Now().AddDate(0, 0, 1),
+		DNSNames:  hosts(),
+		NotBefore: time.Now().Add(-time.Hour),
+		NotAfter:  time.Now().AddDate(0, 0, 1),
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, about, about, key.Public(), key)
 	if err == nil {
 		err = os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600)
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
 

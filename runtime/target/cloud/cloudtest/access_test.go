@@ -13,6 +13,7 @@ func TestIsDialed(t *testing.T) {
 		if _, err := w.Write(bytes.Repeat([]byte(text), 50)); err != nil || w.Close() != nil {
 			t.Fatal(err)
 		}
+
 		if IsDialed([]byte(text)) != want || IsDialed(packed.Bytes()) != want {
 			t.Errorf("%s: want %t", text, want)
 		}

@@ -64,30 +64,37 @@ type Network struct {
 // Connect is [Connect] in this network.
 func (n Network) Connect(properties map[string]string) (*Client, error) {
 	silence()
+
 	c := &Client{Namespace: properties[NamespaceKey]}
 	config, err := c.configure(properties)
 	if err != nil {
 		return nil, unusable(err)
 	}
+
 	config.UserAgent = fieldManager
 	config.WrapTransport = n.Wrap
+
 	if n.Dial != nil {
 		config.Dial = n.Dial
 		config.Proxy = http.ProxyURL(nil)
 	}
+
 	server, _, err := rest.DefaultServerUrlFor(config)
 	if err != nil {
 		return nil, unusable(err)
 	}
+
 	c.Server = strings.TrimSuffix(server.String(), "/")
 	if want := strings.TrimSuffix(properties[ServerKey], "/"); !InCluster() && want != "" && want != c.Server {
 		return nil, unusable(i18n.Errorf("the context %s leads to %s, but the target is for %s; correct %s, "+
 			"or %s if the cluster has moved", c.Context, c.Server, want, ContextKey, ServerKey))
 	}
+
 	transport, err := rest.TransportFor(config)
 	if err != nil {
 		return nil, unusable(err)
 	}
+
 	// The transport adds the token to each request, so it would send it to the host of a redirect too.
 	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	c.HTTP = &http.Client{Transport: transport, CheckRedirect: stay}
@@ -109,10 +116,12 @@ func (c *Client) configure(properties map[string]string) (*rest.Config, error) {
 		}
 		return rest.InClusterConfig() // it sets BearerTokenFile, which the transport reads again each minute
 	}
+
 	file, err := load(properties[KubeconfigKey])
 	if err != nil {
 		return nil, err
 	}
+
 	c.Context = cmp.Or(properties[ContextKey], file.CurrentContext)
 	names := strings.Join(slices.Sorted(maps.Keys(file.Contexts)), ", ")
 	chosen := file.Contexts[c.Context]
@@ -124,6 +133,7 @@ func (c *Client) configure(properties map[string]string) (*rest.Config, error) {
 	case file.Clusters[chosen.Cluster] == nil:
 		return nil, i18n.Errorf("the kubeconfig lacks the cluster %q of the context %s", chosen.Cluster, c.Context)
 	}
+
 	c.Namespace = cmp.Or(c.Namespace, chosen.Namespace, "default")
 	return clientcmd.NewNonInteractiveClientConfig(*file, c.Context, &clientcmd.ConfigOverrides{}, nil).ClientConfig()
 }
@@ -134,27 +144,32 @@ func load(path string) (*clientcmdapi.Config, error) {
 	if below, ok := strings.CutPrefix(path, "~/"); ok {
 		path = filepath.Join(home, below)
 	}
+
 	usual := cmp.Or(os.Getenv(clientcmd.RecommendedConfigPathEnvVar), filepath.Join(home, ".kube", "config"))
 	file, err := (&clientcmd.ClientConfigLoadingRules{ExplicitPath: path, Precedence: filepath.SplitList(usual)}).Load()
 	if err == nil && len(file.Contexts) == 0 {
 		err = i18n.Errorf(i18n.Textf("there is no context in %s; log in to the cluster as for kubectl, or set "+
 			"KUBECONFIG", cmp.Or(path, usual)))
 	}
+
 	return file, err
 }
 
 // Contexts returns the contexts of the user with their servers, and the name of the current one.
 func Contexts() (all []target.Choice, current string, err error) {
 	silence()
+
 	file, err := load("")
 	if err != nil {
 		return nil, "", unusable(err)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(file.Contexts)) {
 		if c := file.Clusters[file.Contexts[name].Cluster]; c != nil {
 			all = append(all, target.Choice{Value: name, Detail: c.Server})
 		}
 	}
+
 	return all, file.CurrentContext, nil
 }
 

@@ -64,6 +64,7 @@ func (c *Client) unanswered(r request, err error) error {
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err
 	}
+
 	e := r.failure()
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	switch {
@@ -82,6 +83,7 @@ func (c *Client) unanswered(r request, err error) error {
 		e.Retry = true
 		e.Err = i18n.Errorf("the API server %s does not answer: %w", c.Server, err)
 	}
+
 	return e
 }
 
@@ -91,46 +93,58 @@ func (c *Client) refused(r request, answer *http.Response) error {
 	if json.NewDecoder(io.LimitReader(answer.Body, 1<<20)).Decode(&s) != nil || s.Kind != "Status" {
 		s = status{} // the 404 of a proxy does not mean that an object is gone
 	}
+
 	e := r.failure()
 	e.Code = string(s.Reason)
 	e.Request = answer.Header.Get("Audit-Id")
 	e.Err = errors.New(cmp.Or(s.Message, c.Server+" answers "+answer.Status))
+
 	if seconds, err := strconv.Atoi(answer.Header.Get("Retry-After")); err == nil {
 		e.Wait = time.Duration(seconds) * time.Second
 	}
+
 	switch code := answer.StatusCode; {
 	case code == http.StatusUnauthorized && c.Context == "": // the kubelet renews the token, so a retry may succeed
 		e.Code = string(Unauthorized)
 		e.Retry = true
 		e.Err = i18n.Errorf("the token of the manager's service account has expired or is not valid")
 		e.Fix = "if that lasts, push again and delete the pod of the manager"
+
 	case code == http.StatusUnauthorized:
 		e.Class = target.Credentials
 		e.Code = string(Unauthorized)
 		e.Fix = "log in to the cluster again"
 		e.Err = i18n.Errorf("the token or certificate of the context %s has expired or is not valid", c.Context)
+
 	case code == http.StatusForbidden:
 		c.forbidden(e)
+
 	case code == http.StatusTooManyRequests:
 		e.Class = target.Throttled
 		e.Retry = true
+
 	case code >= http.StatusInternalServerError || s.Kind == "":
 		e.Class = target.Unavailable
 		e.Retry = true
 		e.Err = i18n.Errorf("the API server is not available: %w", e.Err)
+
 	case s.Reason == NotFound && s.Details.Kind == "namespaces":
 		e.Class = target.NotFound
 		e.Code = string(NoNamespace)
 		e.Err = i18n.Errorf("the namespace %s does not exist", c.Namespace)
 		e.Fix = "have it created, or name another one in " + NamespaceKey
+
 	case s.Reason == NotFound:
 		e.Class = target.NotFound
+
 	case code == http.StatusConflict || code == http.StatusGone:
 		e.Class = target.Conflict
 		e.Retry = true
+
 	default:
 		e.Class = target.Invalid
 	}
+
 	return e
 }
 
@@ -140,8 +154,10 @@ func (c *Client) forbidden(e *target.Error) {
 	if _, cause, found := strings.Cut(message, " is forbidden: "); found {
 		message = cause
 	}
+
 	e.Class = target.Invalid
 	e.Err = errors.New(message)
+
 	var user, verb, resource string
 	_, other := fmt.Sscanf(message, "User %q cannot %s resource %q", &user, &verb, &resource)
 	switch {

@@ -22,6 +22,7 @@ func serve(t *testing.T, cluster, user string, answer http.HandlerFunc) {
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.StartTLS()
 	t.Cleanup(server.Close)
+
 	file := filepath.Join(t.TempDir(), "config")
 	text := fmt.Sprintf(`{apiVersion: v1, kind: Config, current-context: a, users: [{name: a, user: {%s}}],
   contexts: [{name: a, context: {cluster: a, user: a}}, {name: b, context: {cluster: b}}],
@@ -29,6 +30,7 @@ func serve(t *testing.T, cluster, user string, answer http.HandlerFunc) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	t.Setenv("KUBECONFIG", file)
 }
 
@@ -73,6 +75,7 @@ func TestAnswersOfProxies(t *testing.T) {
 			w.Header().Set("Retry-After", "3")
 			http.Redirect(w, r, "/login", code)
 		})
+
 		if err := getPod(t, nil); !target.MayRetry(err) || (code == 429 && err.(*target.Error).Wait != 3*time.Second) {
 			t.Errorf("%d: %#v", code, err)
 		}
@@ -105,6 +108,7 @@ func TestQuantities(t *testing.T) {
 			t.Errorf("%q has %d thousandths, want %d", q, got, want)
 		}
 	}
+
 	got := fmt.Sprintln(Bytes(0), Bytes(1536<<20), Bytes(1025), Milli(1500), Milli(2000))
 	if got != "0 1536Mi 1025 1500m 2\n" {
 		t.Error(got)

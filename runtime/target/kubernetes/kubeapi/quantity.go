@@ -30,5 +30,6 @@ func (q Quantity) Milli() int64 {
 	if parsed.CmpInt64(limit) > 0 {
 		return limit * 1000
 	}
+
 	return parsed.MilliValue()
 }

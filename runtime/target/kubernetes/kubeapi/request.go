@@ -36,13 +36,16 @@ func (c *Client) url(r request) string {
 	if r.resource.Group != "" {
 		path = "/apis/" + r.resource.version()
 	}
+
 	if !r.resource.Global {
 		path += "/namespaces/" + url.PathEscape(c.Namespace)
 	}
+
 	path += "/" + r.resource.Plural
 	if r.method != http.MethodPost {
 		path = strings.TrimRight(path+"/"+url.PathEscape(r.name)+"/"+r.part, "/")
 	}
+
 	return strings.TrimSuffix(c.Server+path+"?"+r.query.Encode(), "?")
 }
 
@@ -52,18 +55,23 @@ func (c *Client) open(ctx context.Context, r request) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, unusable(err)
 	}
+
 	q.Header.Set("Accept", "application/json, */*")
+
 	if r.body != nil {
 		q.Header.Set("Content-Type", "application/"+r.contentType)
 	}
+
 	answer, err := c.HTTP.Do(q)
 	if err != nil {
 		return nil, c.unanswered(r, err)
 	}
+
 	if answer.StatusCode/100 != 2 {
 		defer answer.Body.Close()
 		return nil, c.refused(r, answer)
 	}
+
 	return answer.Body, nil
 }
 
@@ -71,19 +79,23 @@ func (c *Client) open(ctx context.Context, r request) (io.ReadCloser, error) {
 func (c *Client) do(ctx context.Context, r request, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	body, err := c.open(ctx, r)
 	if err != nil {
 		return err
 	}
 	defer body.Close()
+
 	data, err := io.ReadAll(body)
 	if err == nil {
 		reflect.ValueOf(into).Elem().SetZero() // or the answer would be merged into maps that the caller shares
 		err = json.Unmarshal(data, into)
 	}
+
 	if err != nil {
 		return c.unanswered(r, err)
 	}
+
 	return nil
 }
 
@@ -108,24 +120,28 @@ func List[T interface{ Resource() Resource }](ctx context.Context, c *Client, s 
 		resource: kind.Resource(),
 		query:    url.Values{"limit": {pageSize}},
 	}
+
 	if s.Labels != "" {
 		r.query.Set("labelSelector", s.Labels)
 	}
 	if s.Fields != "" {
 		r.query.Set("fieldSelector", s.Fields)
 	}
+
 	items, err := c.pages(ctx, r)
 	if ReasonOf(err) == Expired { // like the pager of client-go, start again without pages
 		r.query.Del("limit")
 		r.query.Del("continue")
 		items, err = c.pages(ctx, r)
 	}
+
 	all := make([]T, len(items))
 	for i, item := range items {
 		if err := json.Unmarshal(item, &all[i]); err != nil {
 			return nil, c.unanswered(r, err)
 		}
 	}
+
 	return all, err
 }
 
@@ -135,13 +151,17 @@ func (c *Client) pages(ctx context.Context, r request) (items []json.RawMessage,
 			Metadata struct{ Continue string }
 			Items    []json.RawMessage
 		}
+
 		if err := c.do(ctx, r, &page); err != nil {
 			return nil, err
 		}
+
 		items = append(items, page.Items...)
+
 		if page.Metadata.Continue == "" {
 			return items, nil
 		}
+
 		r.query.Set("continue", page.Metadata.Continue)
 	}
 }
@@ -154,8 +174,13 @@ func Manifest(o Object) []byte {
 
 func creation(o Object) request {
 	return request{
-		method: http.MethodPost, verb: "create", resource: o.Resource(), name: o.Metadata().Name, contentType: "json",
-		query: url.Values{"fieldManager": {fieldManager}, "fieldValidation": {"Strict"}}, body: Manifest(o),
+		method:      http.MethodPost,
+		verb:        "create",
+		resource:    o.Resource(),
+		name:        o.Metadata().Name,
+		contentType: "json",
+		query:       url.Values{"fieldManager": {fieldManager}, "fieldValidation": {"Strict"}},
+		body:        Manifest(o),
 	}
 }
 
@@ -165,6 +190,7 @@ func application(o Object) request {
 	r.verb = "patch"
 	r.contentType = "apply-patch+yaml"
 	r.query.Set("force", "true")
+
 	return r
 }
 
@@ -181,6 +207,7 @@ func (c *Client) DryRun(ctx context.Context, o Object) error {
 	if _, ok := o.(*Pod); ok {
 		r = creation(o)
 	}
+
 	r.query.Set("dryRun", "All")
 	return c.do(ctx, r, o)
 }
@@ -205,17 +232,25 @@ func (c *Client) Patch(ctx context.Context, o Object, change Change) error {
 			Replicas *int `json:"replicas"`
 		} `json:"spec,omitzero"`
 	}
+
 	patch.Metadata.UID = o.Metadata().UID
 	patch.Spec.Replicas = change.Replicas
 	patch.Metadata.Labels = change.Labels
 	patch.Metadata.Annotations = change.Annotations
+
 	if change.Disown {
 		patch.Metadata.Owners = []Owner{}
 	}
+
 	body, _ := json.Marshal(patch) // it has only plain fields
 	return c.do(ctx, request{
-		method: http.MethodPatch, verb: "patch", resource: o.Resource(), name: o.Metadata().Name,
-		query: url.Values{"fieldManager": {fieldManager}}, contentType: "merge-patch+json", body: body,
+		method:      http.MethodPatch,
+		verb:        "patch",
+		resource:    o.Resource(),
+		name:        o.Metadata().Name,
+		query:       url.Values{"fieldManager": {fieldManager}},
+		contentType: "merge-patch+json",
+		body:        body,
 	}, o)
 }
 
@@ -226,16 +261,24 @@ func (c *Client) Delete(ctx context.Context, o Object) error {
 	if uid := o.Metadata().UID; uid != "" {
 		options += fmt.Sprintf(`,"preconditions":{"uid":%q}`, uid)
 	}
+
 	if o.Metadata().Name == "" { // the request would delete all objects of the kind
 		return nil
 	}
+
 	err := c.do(ctx, request{
-		method: http.MethodDelete, verb: "delete", resource: o.Resource(), name: o.Metadata().Name,
-		contentType: "json", body: []byte(options + "}"),
+		method:      http.MethodDelete,
+		verb:        "delete",
+		resource:    o.Resource(),
+		name:        o.Metadata().Name,
+		contentType: "json",
+		body:        []byte(options + "}"),
 	}, &struct{}{})
+
 	if reason := ReasonOf(err); reason == NotFound || reason == Conflict {
 		return nil
 	}
+
 	return err
 }
 

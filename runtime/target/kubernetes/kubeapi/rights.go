@@ -56,12 +56,14 @@ func (c *Client) Denied(ctx context.Context, rules []Rule) (denied []string, err
 			}
 		}
 	}
+
 	reviews := make([]accessReview, len(wanted))
 	failures := make([]error, len(wanted))
 	var work sync.WaitGroup
 	for i, a := range wanted {
 		reviews[i].Spec.Access = a
 		work.Go(func() { failures[i] = c.Create(ctx, &reviews[i]) })
+
 		if i == 0 { // the others share its connection and its login
 			work.Wait()
 			if failures[0] != nil {
@@ -69,14 +71,18 @@ func (c *Client) Denied(ctx context.Context, rules []Rule) (denied []string, err
 			}
 		}
 	}
+
 	work.Wait()
+
 	if err := cmp.Or(failures...); err != nil {
 		return nil, err
 	}
+
 	for i, a := range wanted {
 		if !reviews[i].Status.Allowed {
 			denied = append(denied, strings.TrimSuffix(a.Verb+" "+a.Resource+"/"+a.Subresource, "/"))
 		}
 	}
+
 	return denied, nil
 }

@@ -44,15 +44,19 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 		"container": {container}, "command": command, "stdin": {strconv.FormatBool(t.In != nil)}, "stdout": {"true"},
 		"stderr": {strconv.FormatBool(t.Size == nil)}, "tty": {strconv.FormatBool(t.Size != nil)},
 	}}
+
 	ws, err := c.dial(ctx, r)
 	if err != nil {
 		return 0, err
 	}
 	defer ws.CloseNow()
+
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+
 	sendSize(ctx, ws, t)
 	go accompany(ctx, ws, t)
+
 	if t.In != nil {
 		go func() {
 			if err := sendInput(ctx, ws, t.In); err != nil {
@@ -60,6 +64,7 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 			}
 		}()
 	}
+
 	end, err := receive(ctx, ws, t)
 	e := r.failure()
 	switch {
@@ -78,12 +83,14 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 		}
 		e.Err = errors.New(strings.ReplaceAll(end.Message, "Internal error occurred: ", ""))
 	}
+
 	return 0, e
 }
 
 func (c *Client) dial(ctx context.Context, r request) (*websocket.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	options := &websocket.DialOptions{HTTPClient: c.HTTP, Subprotocols: []string{execProtocol}}
 	ws, answer, err := websocket.Dial(ctx, c.url(r), options) // net/http uses HTTP/1.1 for an upgrade
 	switch {
@@ -93,10 +100,12 @@ func (c *Client) dial(ctx context.Context, r request) (*websocket.Conn, error) {
 	case answer == nil || answer.Body == nil:
 		return nil, c.unanswered(r, err)
 	}
+
 	err = c.refused(r, answer)
 	if e, ok := errors.AsType[*target.Error](err); ok && e.Code == "" && answer.StatusCode < 500 {
 		e.Fix = "running a command needs Kubernetes 1.30 or later, and proxies that pass WebSockets"
 	}
+
 	return nil, err
 }
 
@@ -115,6 +124,7 @@ func receive(ctx context.Context, ws *websocket.Conn, t cluster.Terminal) (end s
 			return end, err
 		}
 	}
+
 	return end, err
 }
 
@@ -127,10 +137,12 @@ func sendInput(ctx context.Context, ws *websocket.Conn, in io.Reader) error {
 		if n > 0 && ws.Write(ctx, websocket.MessageBinary, message[:1+n]) != nil {
 			return nil
 		}
+
 		if errors.Is(err, io.EOF) {
 			_ = ws.Write(ctx, websocket.MessageBinary, []byte{streamClose, streamIn})
 			return nil
 		}
+
 		if err != nil {
 			return i18n.Errorf("read the input: %w", err)
 		}
@@ -181,11 +193,13 @@ func (c *Client) Log(ctx context.Context, pod string, o LogOptions, take func(at
 	} else if o.Tail > 0 {
 		r.query.Set("tailLines", strconv.Itoa(o.Tail))
 	}
+
 	body, err := c.open(ctx, r)
 	if err != nil {
 		return err
 	}
 	defer body.Close()
+
 	for lines, cut := bufio.NewReaderSize(body, chunkSize), false; ; {
 		line, more, err := lines.ReadLine()
 		if errors.Is(err, io.EOF) {
@@ -194,10 +208,12 @@ func (c *Client) Log(ctx context.Context, pod string, o LogOptions, take func(at
 		if err != nil {
 			return c.unanswered(r, err)
 		}
+
 		stamp, text, _ := strings.Cut(string(line), " ")
 		if at, err := time.Parse(time.RFC3339Nano, stamp); err == nil && !cut && at.After(o.After) {
 			take(at, text)
 		}
+
 		cut = more
 	}
 }

@@ -55,10 +55,12 @@ func (c *Client) PodOf(ctx context.Context, set *StatefulSet) (pod *Pod, waiting
 	case pod.Runs():
 		return pod, Obstacle{}, nil
 	}
+
 	waiting = pod.Obstacle()
 	if waiting.Text == "" {
 		waiting = because("starting its pod", c.warning(ctx, pod.UID))
 	}
+
 	return pod, waiting, nil
 }
 
@@ -82,6 +84,7 @@ func (p *Pod) Obstacle() Obstacle {
 		}
 		return because("waiting for a node", message)
 	}
+
 	for _, c := range slices.Concat(p.unfinishedInit(), p.Status.ContainerStatuses) {
 		waits := c.State.Waiting
 		ended := cmp.Or(c.State.Terminated, c.LastState.Terminated)
@@ -99,6 +102,7 @@ func (p *Pod) Obstacle() Obstacle {
 			return because("starting its pod", waits.Message)
 		}
 	}
+
 	return Obstacle{}
 }
 
@@ -116,6 +120,7 @@ func (c *Client) warning(ctx context.Context, uid string) string {
 	if len(events) == 0 {
 		return ""
 	}
+
 	return slices.MaxFunc(events, func(a, b Event) int { return a.LastTimestamp.Compare(b.LastTimestamp) }).Message
 }
 

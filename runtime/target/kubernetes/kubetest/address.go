@@ -11,10 +11,12 @@ import (
 // onlyService returns the Service of the namespace, which must be that of a machine.
 func (s *site) onlyService(m target.Spec) kubeapi.Service {
 	s.Helper()
+
 	all, err := kubeapi.List[kubeapi.Service](s.Context(), s.client(), kubeapi.Selector{})
 	if err != nil || len(all) != 1 || all[0].Spec.Selector[target.LabelToken] != m.Key.Token() {
 		s.Fatalf("the Services of %s are %+v: %v", m.Key, all, err)
 	}
+
 	return all[0]
 }
 
@@ -75,6 +77,7 @@ func slowLoadBalancer(s *site) {
 	service := "/services/" + nameOf(m)
 	s.change("PATCH", service, `{"metadata": {"finalizers": ["service.kubernetes.io/load-balancer-cleanup"]}}`)
 	s.converge(m, target.Gone)
+
 	for range 2 {
 		s.must(s.handler().Remove(s.Context(), m.Properties, target.Leftover{
 			Key:  m.Key,
@@ -83,6 +86,7 @@ func slowLoadBalancer(s *site) {
 		}))
 		s.says(s.leftovers(), "service "+nameOf(m))
 	}
+
 	s.change("PATCH", service, `{"metadata": {"finalizers": null}}`)
 	s.equal(s.leftovers(), "[]")
 }

@@ -40,9 +40,14 @@ func (suite Suite) contract(top *testing.T) {
 func (s *site) fixture(sources string) targettest.Fixture {
 	return targettest.Fixture{
 		New:        func(*testing.T) target.Handler { return marked{s.handler()} },
-		Properties: s.properties(withPort), KeptVolume: s.properties(withVolume), Options: s.options(),
-		Sources: sources, Domain: "contract", Dying: s.dying, Failures: s.failures(),
-		Left: func(*testing.T) []string { return s.objects() },
+		Properties: s.properties(withPort),
+		KeptVolume: s.properties(withVolume),
+		Options:    s.options(),
+		Sources:    sources,
+		Domain:     "contract",
+		Dying:      s.dying,
+		Failures:   s.failures(),
+		Left:       func(*testing.T) []string { return s.objects() },
 		UserData: func(_ *testing.T, m target.Machine) string {
 			text := s.shell(target.Spec{Key: m.Key, Properties: s.properties()}, "cat "+cluster.SettingsFile)
 			given, _, _ := strings.Cut(text, "\nagent.ends-with-machine")
@@ -85,7 +90,9 @@ func (s *site) dying(t *testing.T, n int, op targettest.Op, m target.Spec) bool 
 		onward = next
 		return mortal.Transport.RoundTrip(r)
 	}
+
 	defer func() { s.intercept = nil }()
+
 	return targettest.DoUntilRequest(t, s.handler(), mortal, writes, n, op, m)
 }
 
@@ -96,6 +103,7 @@ func (s *site) failures() map[target.Class]func(*testing.T) (map[string]string, 
 			return s.properties(more...), func() { s.login(user) }
 		}
 	}
+
 	return map[target.Class]func(*testing.T) (map[string]string, func()){
 		target.Credentials: as(expired),
 		target.NotFound:    as(admin, "kubernetes.namespace=missing"),

@@ -36,12 +36,15 @@ func forbiddenVerb(s *site) {
 		s.change("PATCH", "/roles/user", string(kubeapi.Manifest(&kubeapi.Role{Rules: rules})))
 		s.await(probe, func() any { return h.Probe(s.Context(), m.Properties) })
 	}
+
 	fewer := kubeapi.Rules()
 	fewer[0].Verbs = []string{"get", "list", "patch", "delete"}
 	fewer[3].Verbs = []string{"watch"}
+
 	const denied = "may not create statefulsets, get pods/exec, create pods/exec; roboconf env role ENV"
 	allow(fewer, denied)
 	s.says(s.review(m).Blockers, denied)
+
 	_, err := target.Converge(s.Context(), h, m, target.Up, s.options())
 	s.equal(err, "create the machine /vm: user may not create statefulsets in the namespace "+s.namespace+"; "+
 		kubeapi.RoleAdvice)
@@ -63,6 +66,7 @@ func lostAnswers(s *site) {
 		}
 		return answer, err
 	}
+
 	m := s.spec("/vm", withPort, withVolume)
 	s.converge(m, target.Up)
 	s.equal(s.objects(), oneOfEach)
@@ -88,8 +92,10 @@ func serverAway(s *site) {
 				s.bed.StartAPIServer(s)
 			}
 		}
+
 		return next(r)
 	}
+
 	o := s.options()
 	o.Limits = target.DefaultLimits()
 	o.Tell = func(p target.Progress) {
@@ -97,6 +103,7 @@ func serverAway(s *site) {
 			s.says(p.Why, "try again: ", "the API server https://", " does not answer: ")
 		}
 	}
+
 	_, err := target.Converge(s.Context(), s.handler(), s.spec("/vm", withPort, withVolume), target.Up, o)
 	s.must(err)
 	s.equal(stopped.IsZero() || away, "false")
@@ -110,9 +117,11 @@ func pagedLists(s *site) {
 		_, err := s.handler().Create(s.Context(), s.spec(scope, "engine.constraint=node=none"))
 		s.must(err)
 	}
+
 	if s.bed != nil {
 		s.bed.Compact(s)
 	}
+
 	for _, want := range []int{http.StatusOK, http.StatusGone} {
 		continued := 0
 		s.intercept = func(r *http.Request, next roundTrip) (*http.Response, error) {
@@ -121,19 +130,25 @@ func pagedLists(s *site) {
 				token = revision.ReplaceAll(token, []byte(`"rv":1`))
 				r = withParameter(r, "continue", base64.RawURLEncoding.EncodeToString(token))
 			}
+
 			answer, err := next(withParameter(r, "limit", "2"))
 			if err == nil && len(token) > 0 && answer.StatusCode == want {
 				continued++
 			}
+
 			return answer, err
 		}
+
 		all, err := s.handler().List(s.Context(), s.properties(), "test")
 		s.must(err)
+
 		scopes := ""
 		for _, m := range all {
 			scopes += m.Key.Scope
 		}
+
 		s.equal(scopes, "/a/b/c/d/e")
+
 		if continued == 0 {
 			s.Errorf("no further page had the status %d", want)
 		}
@@ -143,6 +158,7 @@ func pagedLists(s *site) {
 // obstacles checks that a machine without a running pod is being created, and says why.
 func obstacles(s *site) {
 	s.quota("small", "hard: {pods: 3}")
+
 	for _, c := range []struct{ scope, property, words string }{
 		{"/a", "engine.memory=900g", "Insufficient memory"},
 		{"/b", "engine.constraint=disk=ssd", "waiting for a node: 0/2 nodes are available"},
@@ -158,9 +174,11 @@ func obstacles(s *site) {
 			s.equal(seen.Phase, "creating")
 			return seen.Waiting
 		})
+
 		_, err = s.handler().Shell(s.Context(), m, cluster.Terminal{}, nil)
 		s.says(err, "it does not run", c.words)
 	}
+
 	s.says(s.review(s.spec("/e", "engine.image=missing:1")).Notes, "cannot pull the image missing:1")
 }
 
@@ -170,17 +188,21 @@ func lostNode(s *site) {
 	h := s.handler()
 	m := s.spec("/db", withVolume, shared, "engine.constraint=kubernetes.io/hostname=node2")
 	s.converge(m, target.Up)
+
 	giveUp := func() {}
 	if s.bed != nil {
 		giveUp = s.bed.LoseNode(s)
 	}
+
 	state := func() any {
 		seen, err := h.Observe(s.Context(), m)
 		return fmt.Sprint(seen.Phase, ", ", seen.Waiting, err)
 	}
+
 	s.await("creating, waiting for the node node2, which does not answer", state)
 	s.must(h.Destroy(s.Context(), m))
 	s.await("deleting, waiting for the node node2", state)
+
 	next := s.spec("/db", withVolume, shared)
 	next.Key.Gen++
 	s.await("kubectl taint node node2", func() any { return fmt.Sprint(h.Create(s.Context(), next)) })

@@ -79,9 +79,14 @@ var noLetters = regexp.MustCompile(`[^a-z0-9]+`)
 
 func (suite Suite) open(t *testing.T) *site {
 	s := &site{
-		T: t, bed: suite.Bed, namespace: replayNamespace, kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"),
-		tape: tape{t: t, moved: make(chan struct{})}, now: time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC),
+		T:          t,
+		bed:        suite.Bed,
+		namespace:  replayNamespace,
+		kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"),
+		tape:       tape{t: t, moved: make(chan struct{})},
+		now:        time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC),
 	}
+
 	name := noLetters.ReplaceAllString(strings.ToLower(filepath.Base(t.Name())), "-")
 	file := filepath.Join(suite.Dir, "testdata", name+".jsonl.gz")
 	if s.bed == nil {
@@ -90,6 +95,7 @@ func (suite Suite) open(t *testing.T) *site {
 		s.namespace = s.bed.Namespace(t)
 		Grant(t, s.bed, s.namespace)
 	}
+
 	t.Cleanup(func() {
 		switch {
 		case t.Failed():
@@ -99,6 +105,7 @@ func (suite Suite) open(t *testing.T) *site {
 			s.must(s.tape.save(file, s.namespace))
 		}
 	})
+
 	s.login(user)
 	return s
 }
@@ -132,6 +139,7 @@ func (s *site) login(who string) {
 		text, err = os.ReadFile(s.bed.Kubeconfig(s, s.namespace, token))
 		s.must(err)
 	}
+
 	s.tokens.Store("Bearer "+token, who)
 	s.must(os.WriteFile(s.kubeconfig, text, 0o600))
 }
@@ -145,6 +153,7 @@ func (s *site) change(method, path, body string) {
 	} else if strings.HasPrefix(path, "/roles") {
 		group = "/apis/" + kubeapi.RBACGroup
 	}
+
 	if s.bed != nil {
 		s.bed.Do(s, method, group+"/v1/namespaces/"+s.namespace+path, body)
 	}
@@ -154,17 +163,22 @@ func (s *site) network() (n kubeapi.Network) {
 	if s.bed != nil {
 		n.Dial = s.bed.DialContext
 	}
+
 	n.Wrap = func(real http.RoundTripper) http.RoundTripper {
 		taped := func(r *http.Request) (*http.Response, error) {
 			if err := r.Context().Err(); err != nil {
 				return nil, err
 			}
+
 			who, _ := s.tokens.Load(r.Header.Get("Authorization"))
+
 			if s.bed == nil {
 				return s.tape.replay(questionOf(r, fmt.Sprint(who)), r)
 			}
+
 			return s.tape.record(questionOf(r, fmt.Sprint(who)), r, real)
 		}
+
 		return roundTrip(func(r *http.Request) (*http.Response, error) {
 			if s.intercept != nil {
 				return s.intercept(r, taped)
@@ -172,6 +186,7 @@ func (s *site) network() (n kubeapi.Network) {
 			return taped(r)
 		})
 	}
+
 	return n
 }
 
@@ -195,8 +210,10 @@ func (s *site) properties(more ...string) map[string]string {
 
 func (s *site) spec(scope string, properties ...string) target.Spec {
 	return target.Spec{
-		Key: target.Key{Domain: "test", App: "lamp", Scope: scope, Gen: 1}, Origin: target.Origin{Environment: "prod"},
-		Properties: s.properties(properties...), UserData: "application.name = lamp\n",
+		Key:        target.Key{Domain: "test", App: "lamp", Scope: scope, Gen: 1},
+		Origin:     target.Origin{Environment: "prod"},
+		Properties: s.properties(properties...),
+		UserData:   "application.name = lamp\n",
 	}
 }
 
@@ -212,8 +229,12 @@ func (s *site) options() target.Options {
 	limits := target.DefaultLimits()
 	limits.Creating = 2 * time.Minute
 	limits.Longest = time.Second
+
 	return target.Options{
-		Limits: limits, Now: func() time.Time { return s.now }, Pause: s.pause, Chance: func() float64 { return 0 },
+		Limits: limits,
+		Now:    func() time.Time { return s.now },
+		Pause:  s.pause,
+		Chance: func() float64 { return 0 },
 	}
 }
 
@@ -227,6 +248,7 @@ func (s *site) converge(m target.Spec, goal target.Goal) target.Machine {
 // await waits until a value prints with some words.
 func (s *site) await(words string, read func() any) {
 	s.Helper()
+
 	for end := s.now.Add(2 * time.Minute); ; s.must(s.pause(s.Context(), time.Second)) {
 		if got := fmt.Sprint(read()); strings.Contains(got, words) {
 			return
@@ -255,11 +277,13 @@ func (s *site) equal(value any, want string) {
 
 func (s *site) shell(m target.Spec, script string) string {
 	s.Helper()
+
 	var out strings.Builder
 	exit, err := s.handler().Shell(s.Context(), m, cluster.Terminal{Out: &out, Err: &out}, []string{"sh", "-c", script})
 	if err != nil || exit != 0 {
 		s.Fatalf("%s: exit %d, %v: %s", script, exit, err, &out)
 	}
+
 	return out.String()
 }
 
@@ -290,6 +314,7 @@ func (s *site) quota(name, spec string) {
 // Run runs all tests.
 func (suite Suite) Run(t *testing.T) {
 	t.Run("contract", suite.contract)
+
 	t.Run("stories", func(t *testing.T) {
 		for name, story := range map[string]func(*site){
 			"expired token": expiredToken, "forbidden verb": forbiddenVerb, "lost answers": lostAnswers,
@@ -304,6 +329,7 @@ func (suite Suite) Run(t *testing.T) {
 			})
 		}
 	})
+
 	t.Run("proposal", func(t *testing.T) { proposal(suite.open(t)) })
 	t.Run("lost node", func(t *testing.T) { lostNode(suite.open(t)) })
 	t.Run("server away", func(t *testing.T) { serverAway(suite.open(t)) })

@@ -96,24 +96,33 @@ func orphans(s *site) {
 	h := s.handler()
 	m := s.spec("/vm", withPort, withVolume)
 	s.converge(m, target.Up)
+
 	s.must(s.client().Create(s.Context(), &kubeapi.Secret{Meta: kubeapi.Meta{
-		Name: "manager", Labels: map[string]string{"rbc.role": "manager"}, Annotations: s.spec("/manager").Labels(),
+		Name:        "manager",
+		Labels:      map[string]string{"rbc.role": "manager"},
+		Annotations: s.spec("/manager").Labels(),
 	}}))
+
 	s.says(h.Remove(s.Context(), m.Properties, target.Leftover{Key: m.Key, Kind: "secret", ID: nameOf(m)}), "needs it")
 	s.change("DELETE", "/statefulsets/"+nameOf(m)+"?propagationPolicy=Orphan", "")
 	s.await("[Pod", func() any { return s.objects() })
+
 	left := s.leftovers()
 	found := ""
 	for _, l := range left {
 		found += fmt.Sprint(l.Kind, " ", l.Kept, ", ")
 	}
+
 	if found != "pod false, service false, secret false, volume true, " {
 		s.Fatalf("the leftovers are %s", found)
 	}
+
 	s.says(h.Remove(s.Context(), m.Properties, left[3]), "is in use by the Pod")
+
 	for _, l := range left {
 		s.await("<nil>", func() any { return h.Remove(s.Context(), m.Properties, l) })
 	}
+
 	s.await("[Secret]", func() any { return s.objects() })
 }
 
@@ -161,6 +170,7 @@ func proposal(s *site) {
 	s.says(p.Settings, "kubernetes.context bed", "kubernetes.server "+s.client().Server,
 		"kubernetes.namespace "+s.namespace, "kubernetes.service NodePort")
 	s.login(admin)
+
 	for _, c := range []struct {
 		topic target.Topic
 		words string

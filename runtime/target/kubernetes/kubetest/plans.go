@@ -26,6 +26,7 @@ func plan(s *site) {
 		"not checked, for lack of rights on the cluster: whether the storage")
 	s.equal(s.review(front, back), fmt.Sprint(r))
 	s.equal(s.objects(), "[]")
+
 	fixed := []string{"machine.ports=30080:80", "kubernetes.service=NodePort", "kubernetes.pull-secret=registry"}
 	s.says(s.review(s.spec("/a", fixed...), s.spec("/b", fixed...)).Blockers,
 		"/b: /a has the node port 30080 too", "has no Secret registry")
@@ -51,8 +52,10 @@ func planQuota(s *site) {
 
 	labels := map[string]string{"rbc.role": "manager"}
 	r, err := s.handler().ReviewWith(s.Context(), []target.Spec{a}, &kubeapi.StatefulSet{
-		Meta: kubeapi.Meta{Name: "manager"}, Spec: kubeapi.StatefulSetSpec{
-			Replicas: 1, Selector: kubeapi.LabelSelector{MatchLabels: labels},
+		Meta: kubeapi.Meta{Name: "manager"},
+		Spec: kubeapi.StatefulSetSpec{
+			Replicas: 1,
+			Selector: kubeapi.LabelSelector{MatchLabels: labels},
 			Template: kubeapi.PodTemplate{Meta: kubeapi.Meta{Labels: labels}, Spec: kubeapi.PodSpec{
 				ServiceAccountName: "new",
 				Containers:         []kubeapi.Container{{Name: "manager", Image: cluster.StockImage}},
@@ -80,8 +83,10 @@ func planSecurity(s *site) {
 func planNames(s *site) {
 	m := s.spec("/vm", withPort)
 	s.change("POST", "/services", "{metadata: {name: "+nameOf(m)+"}, spec: {ports: [{port: 80, targetPort: http}]}}")
+
 	words := "the Service " + nameOf(m) + " exists, but was not made for this machine"
 	s.says(s.review(m).Blockers, words)
+
 	_, err := target.Converge(s.Context(), s.handler(), m, target.Up, s.options())
 	s.says(err, words)
 	s.converge(m, target.Gone)
@@ -101,10 +106,12 @@ func planNodes(s *site) {
 	s.says(r.Blockers, "[/a: the storage class fast does not exist")
 	s.converge(db, target.Up)
 	s.converge(db, target.Gone)
+
 	s.await("false", func() any {
 		r = s.review(db)
 		return strings.Contains(fmt.Sprint(r.Notes), "is not listed")
 	})
+
 	s.says(r.Notes, "is bound to the node node1, so the pod waits")
 	r = s.review(s.spec("/db", withVolume, on+"node2", "machine.volume-size.data=50"))
 	s.says(r.Blockers, "is bound to the node node1, which is gone, cordoned, or excluded by engine.constraint")

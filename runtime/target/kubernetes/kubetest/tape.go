@@ -49,11 +49,13 @@ type tape struct {
 func questionOf(r *http.Request, who string) question {
 	q := question{Who: who, Line: r.Method + " " + r.URL.RequestURI(), Type: r.Header.Get("Content-Type")}
 	q.Caller, _ = r.Context().Value(callerKey{}).(string)
+
 	if r.GetBody != nil {
 		body, _ := r.GetBody() // it is in memory
 		sent, _ := io.ReadAll(body)
 		q.Sent = strings.ReplaceAll(compact(sent), `"docker.io/library/`, `"`) // both names mean one image
 	}
+
 	return q
 }
 
@@ -63,6 +65,7 @@ func compact(text []byte) string {
 	if json.Unmarshal(text, &value) != nil {
 		return string(text)
 	}
+
 	prune(value)
 	text, _ = json.Marshal(value) // it came from JSON
 	return string(text)
@@ -74,15 +77,18 @@ func prune(value any) {
 		for _, item := range v {
 			prune(item)
 		}
+
 	case map[string]any:
 		delete(v, "managedFields")
 		if v["command"] != nil {
 			v["command"] = []string{"omitted"}
 		}
+
 		files, _ := v["data"].(map[string]any)
 		for name := range files {
 			files[name] = ""
 		}
+
 		for _, field := range v {
 			prune(field)
 		}
@@ -109,11 +115,13 @@ func (p *tape) record(q question, r *http.Request, next http.RoundTripper) (*htt
 		defer p.mu.Unlock()
 		p.all = append(p.all, e)
 	}()
+
 	answer, err := next.RoundTrip(r)
 	if err != nil {
 		e.Error = err.Error()
 		return nil, err
 	}
+
 	e.Status = answer.StatusCode
 	e.Wait = answer.Header.Get("Retry-After")
 	if e.Status == http.StatusSwitchingProtocols {
@@ -121,12 +129,15 @@ func (p *tape) record(q question, r *http.Request, next http.RoundTripper) (*htt
 		answer.Body = socket{io.TeeReader(answer.Body, e), answer.Body.(io.Writer), answer.Body}
 		return answer, nil
 	}
+
 	defer answer.Body.Close()
+
 	text, err := io.ReadAll(answer.Body)
 	if err != nil {
 		e.Error = err.Error()
 		return nil, err
 	}
+
 	e.Answer = compact(text)
 	answer.Body = io.NopCloser(bytes.NewReader(text))
 	return answer, nil
@@ -138,6 +149,7 @@ const recordAgain = "if that is intended, record again: see docs/dev/tests.md"
 func (p *tape) replay(q question, r *http.Request) (*http.Response, error) {
 	for {
 		p.mu.Lock()
+
 		rest := p.all
 		moved := p.moved
 		at := slices.IndexFunc(rest, func(e *exchange) bool { return e.question == q })
@@ -147,9 +159,11 @@ func (p *tape) replay(q question, r *http.Request) (*http.Response, error) {
 			close(moved)
 		}
 		p.mu.Unlock()
+
 		if at == 0 {
 			return rest[0].response(r)
 		}
+
 		if at > 0 && !p.t.Failed() {
 			select {
 			case <-moved:
@@ -157,10 +171,12 @@ func (p *tape) replay(q question, r *http.Request) (*http.Response, error) {
 			case <-r.Context().Done():
 			}
 		}
+
 		if !p.t.Failed() {
 			next := append(slices.Clip(rest), &exchange{})[0]
 			p.t.Errorf("the request is\n%+v\nbut the recording has\n%+v\n%s", q, next.question, recordAgain)
 		}
+
 		return nil, errors.New("the request is not recorded")
 	}
 }
@@ -169,10 +185,14 @@ func (e *exchange) response(r *http.Request) (*http.Response, error) {
 	if e.Error != "" {
 		return nil, errors.New(e.Error)
 	}
+
 	answer := &http.Response{
-		StatusCode: e.Status, Status: fmt.Sprint(e.Status, " ", http.StatusText(e.Status)),
-		Header: http.Header{"Retry-After": {e.Wait}}, Body: io.NopCloser(strings.NewReader(e.Answer)),
+		StatusCode: e.Status,
+		Status:     fmt.Sprint(e.Status, " ", http.StatusText(e.Status)),
+		Header:     http.Header{"Retry-After": {e.Wait}},
+		Body:       io.NopCloser(strings.NewReader(e.Answer)),
 	}
+
 	if e.Status == http.StatusSwitchingProtocols { // RFC 6455, 4.2.2
 		accept := sha1.Sum([]byte(r.Header.Get("Sec-WebSocket-Key") + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"))
 		answer.Header = http.Header{
@@ -181,6 +201,7 @@ func (e *exchange) response(r *http.Request) (*http.Response, error) {
 		}
 		answer.Body = socket{bytes.NewReader(e.Frames), io.Discard, answer.Body}
 	}
+
 	return answer, nil
 }
 
@@ -192,9 +213,11 @@ func (p *tape) save(file, namespace string) error {
 		line, _ := json.Marshal(e) // it has only plain fields
 		fmt.Fprintln(w, strings.ReplaceAll(string(line), namespace, replayNamespace))
 	}
+
 	if err := w.Close(); err != nil {
 		return err
 	}
+
 	return os.WriteFile(file, packed.Bytes(), 0o644)
 }
 
@@ -203,11 +226,13 @@ func (p *tape) load(file string) error {
 	if err != nil {
 		return err
 	}
+
 	r, err := gzip.NewReader(bytes.NewReader(packed))
 	for lines := json.NewDecoder(r); err == nil && lines.More(); {
 		e := &exchange{}
 		p.all = append(p.all, e)
 		err = lines.Decode(e)
 	}
+
 	return err
 }

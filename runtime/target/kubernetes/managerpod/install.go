@@ -15,28 +15,34 @@ import (
 // A manager that ran gets its former pod back if the new one does not start.
 func (p *Pod) Install(ctx context.Context, progress func(i18n.Text)) error {
 	announce := sync.OnceFunc(func() { progress(i18n.Textf("installing the manager in %s", p.String())) })
+
 	previous, err := p.running(ctx)
 	if err != nil {
 		return err
 	}
+
 	err = p.poll(ctx, p.limits().Unknown, progress, func(ctx context.Context) (kubeapi.Obstacle, bool, error) {
 		return kubeapi.Obstacle{}, false, p.apply(ctx, announce, progress)
 	})
 	if err != nil {
 		return err
 	}
+
 	if previous == nil {
 		if err = p.poll(ctx, p.limits().Creating, progress, p.obstacle); err != nil {
 			progress(i18n.Textf("the objects of the manager stay until roboconf destroy --at %s", p.Environment))
 		}
 		return err
 	}
+
 	notes := previous.Meta.Annotations
 	set := p.set(notes[addressNote])
 	if set.Spec.Template.Meta.Annotations[revisionNote] == notes[revisionNote] {
 		return nil
 	}
+
 	progress("replacing the pod of the manager, because its settings have changed; machines go on")
+
 	err = p.poll(ctx, p.limits().Creating, progress, func(ctx context.Context) (kubeapi.Obstacle, bool, error) {
 		reason, lasts, err := p.obstacle(ctx)
 		return reason, lasts || reason.Image != "", err
@@ -44,9 +50,11 @@ func (p *Pod) Install(ctx context.Context, progress func(i18n.Text)) error {
 	if err == nil {
 		return nil
 	}
+
 	progress("restoring the former pod of the manager")
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), movePatience) // also after Ctrl-C
 	defer cancel()
+
 	set.Spec.Template = *previous
 	return errors.Join(err, p.api.Apply(ctx, set))
 }
@@ -56,10 +64,12 @@ func (p *Pod) running(ctx context.Context) (*kubeapi.PodTemplate, error) {
 	if reason, _, err := p.obstacle(ctx); reason.Text != "" || err != nil {
 		return nil, err
 	}
+
 	var set kubeapi.StatefulSet
 	if found, err := p.find(ctx, &set); !found {
 		return nil, err
 	}
+
 	return &set.Spec.Template, nil
 }
 
@@ -69,35 +79,43 @@ func (p *Pod) apply(ctx context.Context, announce func(), warn func(i18n.Text)) 
 		service kubeapi.Service
 		claim   kubeapi.PersistentVolumeClaim
 	)
+
 	for _, o := range []kubeapi.Object{&set, &service, &claim} {
 		if _, err := p.find(ctx, o); err != nil {
 			return err
 		}
 	}
+
 	grants, err := p.mayGrant(ctx)
 	if err == nil && set.UID == "" {
 		if err = p.tryPod(ctx, grants); err == nil {
 			announce()
 		}
 	}
+
 	if err != nil {
 		return err
 	}
+
 	if has := claim.Spec.StorageClassName; claim.UID != "" && cmp.Or(p.claim().Spec.StorageClassName, has) != has {
 		warn(i18n.Textf("warning: the volume of the manager stays in the storage class %q until destroy removes it",
 			has))
 	}
+
 	// Machines know the address, so a Service that somebody deleted gets the same one again.
 	next := p.service(cmp.Or(service.Spec.ClusterIP, set.Spec.Template.Meta.Annotations[addressNote]))
 	if err = p.api.Apply(ctx, next); err == nil && grants {
 		err = p.grant(ctx)
 	}
+
 	if err == nil && claim.UID == "" { // its class cannot change, and it may have been enlarged
 		err = p.api.Apply(ctx, p.claim())
 	}
+
 	if err != nil {
 		return err
 	}
+
 	return p.api.Apply(ctx, p.set(next.Spec.ClusterIP))
 }
 
@@ -115,10 +133,12 @@ func (p *Pod) grant(ctx context.Context) error {
 		if err == nil && (!found || p.owns(stored[i])) {
 			err = p.api.Apply(ctx, o)
 		}
+
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -131,25 +151,31 @@ func (p *Pod) tryPod(ctx context.Context, grants bool) error {
 	if grants {
 		pod.Spec.ServiceAccountName = ""
 	}
+
 	err := p.api.DryRun(ctx, pod)
+
 	// The text is that of plugin/pkg/admission/serviceaccount in Kubernetes.
 	if err != nil && !grants && strings.Contains(err.Error(), "error looking up service account") {
 		return i18n.Errorf("%w; roboconf env role %s prints them for an administrator", errNoAccount, p.Environment)
 	}
+
 	return err
 }
 
 // Remove removes what Install has made. With keepFiles, a claim that was ever used stays.
 func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(i18n.Text)) error {
 	progress("removing the manager")
+
 	var claim kubeapi.PersistentVolumeClaim
 	if _, err := p.find(ctx, &claim); err != nil {
 		return err
 	}
+
 	grants, err := p.mayGrant(ctx)
 	if err != nil {
 		return err
 	}
+
 	objects := []kubeapi.Object{&kubeapi.StatefulSet{}, &kubeapi.Pod{}}
 	if keepFiles && claim.Spec.VolumeName != "" {
 		progress(i18n.Textf("the volume %s keeps its secrets for the next push; a further destroy --volumes deletes them",
@@ -157,14 +183,17 @@ func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(i18n.Tex
 	} else {
 		objects = append(objects, &claim)
 	}
+
 	if grants {
 		objects = append(objects, p.account(kubeapi.Meta{})...)
 	}
+
 	for _, o := range append(objects, &kubeapi.Service{}) {
 		if err := p.delete(ctx, o, progress); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -174,14 +203,18 @@ func (p *Pod) delete(ctx context.Context, o kubeapi.Object, progress func(i18n.T
 	if _, ok := o.(*kubeapi.Pod); ok {
 		name = kubeapi.PodName(name)
 	}
+
 	return p.poll(ctx, p.limits().Deleting, progress, func(ctx context.Context) (kubeapi.Obstacle, bool, error) {
 		if found, err := p.api.Get(ctx, name, o); !found || !p.owns(o) {
 			return kubeapi.Obstacle{}, false, err
 		}
+
 		reason := kubeapi.Obstacle{Text: i18n.Textf("waiting for its %s to end", o.Resource().Kind)}
+
 		if pod, ok := o.(*kubeapi.Pod); ok { // it goes with its StatefulSet
 			return cmp.Or(pod.Obstacle(), reason), false, nil
 		}
+
 		return reason, false, p.api.Delete(ctx, o)
 	})
 }

@@ -48,6 +48,7 @@ func (p *Pod) Run(ctx context.Context, command []string, in io.Reader, out, comp
 	if err == nil && exit != 0 {
 		err = i18n.Errorf("exit code %d", exit)
 	}
+
 	return err
 }
 
@@ -79,14 +80,17 @@ func (p *Pod) obstacle(ctx context.Context) (reason kubeapi.Obstacle, lasts bool
 		return kubeapi.Obstacle{Text: i18n.Textf("its StatefulSet is missing or scaled to 0; roboconf push --to "+
 			"%s restores it", p.Environment)}, true, err
 	}
+
 	pod, reason, err := p.api.PodOf(ctx, &set)
 	if pod != nil && (reason.Text == "" || reason.Image != "") &&
 		pod.Annotations[revisionNote] != set.Spec.Template.Meta.Annotations[revisionNote] {
 		reason = kubeapi.Obstacle{Text: "waiting for a pod with its new settings"}
 	}
+
 	if reason.Image != "" {
 		reason.Text = i18n.Textf("%s; check kubernetes.manager.image or engine.image, then push again", reason.Text)
 	}
+
 	return reason, false, err
 }
 
@@ -114,6 +118,7 @@ func (p *Pod) poll(
 			lasts = false
 			err = nil
 		}
+
 		switch {
 		case err != nil, reason.Text == "":
 			return err
@@ -126,6 +131,7 @@ func (p *Pod) poll(
 			told[reason] = true
 			progress(i18n.Textf("the manager: %s", reason.Text))
 		}
+
 		if err := target.Pause(ctx, min(max(pause, time.Since(began)/20), moment)); err != nil {
 			return i18n.Errorf("the manager in %s: %s: %w", p, reason.Text, err)
 		}
@@ -138,6 +144,7 @@ func (p *Pod) Unused(ctx context.Context) (bool, error) {
 	if reason.Text == "" || err != nil {
 		return false, err
 	}
+
 	machines, err := p.machines.List(ctx, p.Target, p.Domain)
 	return len(machines) == 0 && err == nil, err
 }

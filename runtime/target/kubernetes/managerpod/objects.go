@@ -67,7 +67,8 @@ func (p *Pod) account(meta kubeapi.Meta) []kubeapi.Object {
 		&kubeapi.ServiceAccount{Meta: meta},
 		&kubeapi.Role{Meta: meta, Rules: kubeapi.Rules()},
 		&kubeapi.RoleBinding{
-			Meta: meta, RoleRef: kubeapi.Subject{APIGroup: kubeapi.RBACGroup, Kind: "Role", Name: p.name()},
+			Meta:     meta,
+			RoleRef:  kubeapi.Subject{APIGroup: kubeapi.RBACGroup, Kind: "Role", Name: p.name()},
 			Subjects: []kubeapi.Subject{{Kind: "ServiceAccount", Name: p.name(), Namespace: p.api.Namespace}},
 		},
 	}
@@ -88,6 +89,7 @@ func (p *Pod) Role() (string, error) {
 	var text strings.Builder
 	fmt.Fprintf(&text, "# Apply this with kubectl apply -f. Users who push need the same Role:\n"+
 		"#   kubectl -n %s create rolebinding %s-users --role %[2]s --user NAME\n", p.api.Namespace, p.name())
+
 	out := yaml.NewEncoder(&text)
 	out.SetIndent(2)
 	for _, o := range p.account(kubeapi.Meta{Name: p.name(), Namespace: p.api.Namespace}) {
@@ -95,11 +97,14 @@ func (p *Pod) Role() (string, error) {
 		if err := yaml.Unmarshal(kubeapi.Manifest(o), &document); err != nil {
 			return "", err
 		}
+
 		asBlocks(&document)
+
 		if err := out.Encode(&document); err != nil {
 			return "", err
 		}
 	}
+
 	err := out.Close()
 	return text.String(), err
 }
@@ -109,6 +114,7 @@ func asBlocks(n *yaml.Node) {
 	if n.Kind != yaml.SequenceNode || n.Content[0].Kind != yaml.ScalarNode {
 		n.Style = 0
 	}
+
 	for _, child := range n.Content {
 		asBlocks(child)
 	}
@@ -129,30 +135,45 @@ func (p *Pod) service(address string) *kubeapi.Service {
 	if port, err := strconv.Atoi(text); err == nil {
 		ports = append(ports, kubeapi.ServicePort{Name: "console", Protocol: "TCP", Port: port})
 	}
+
 	// Agents keep their manager while only the control plane has lost its node.
 	return &kubeapi.Service{Meta: p.meta(), Spec: kubeapi.ServiceSpec{
-		ClusterIP: address, Selector: p.selector(), Ports: ports, PublishNotReadyAddresses: true,
+		ClusterIP:                address,
+		Selector:                 p.selector(),
+		Ports:                    ports,
+		PublishNotReadyAddresses: true,
 	}}
 }
 
 // set returns the StatefulSet for the address of the Service. Its pod meets the level restricted of Pod Security.
 func (p *Pod) set(address string) *kubeapi.StatefulSet {
 	spec := kubeapi.PodSpec{
-		Containers: []kubeapi.Container{p.container(address)}, ServiceAccountName: p.name(),
-		EnableServiceLinks: new(false), AutomountServiceAccountToken: new(true),
-		Volumes: []kubeapi.Volume{{Name: "state", Claim: kubeapi.ClaimSource{ClaimName: p.name()}}},
+		Containers:                   []kubeapi.Container{p.container(address)},
+		ServiceAccountName:           p.name(),
+		EnableServiceLinks:           new(false),
+		AutomountServiceAccountToken: new(true),
+		Volumes: []kubeapi.Volume{
+			{Name: "state", Claim: kubeapi.ClaimSource{ClaimName: p.name()}},
+		},
 		SecurityContext: kubeapi.SecurityContext{
-			RunAsUser: new(user), RunAsGroup: new(user), RunAsNonRoot: true,
+			RunAsUser:      new(user),
+			RunAsGroup:     new(user),
+			RunAsNonRoot:   true,
 			SeccompProfile: kubeapi.Typed{Type: "RuntimeDefault"},
 			// By default the kubelet opens all files to the group at each start, private keys too.
-			FSGroup: new(user), FSGroupChangePolicy: "OnRootMismatch",
+			FSGroup:             new(user),
+			FSGroupChangePolicy: "OnRootMismatch",
 		},
 	}
+
 	kubernetes.Place(&spec, p.Target)
+
 	revision := fmt.Sprintf("%.8x", sha256.Sum256(kubeapi.Manifest(&kubeapi.Pod{Meta: p.meta(), Spec: spec})))
 	notes := map[string]string{revisionNote: revision, addressNote: address}
 	return &kubeapi.StatefulSet{Meta: p.meta(), Spec: kubeapi.StatefulSetSpec{
-		Replicas: 1, ServiceName: p.name(), Selector: kubeapi.LabelSelector{MatchLabels: p.selector()},
+		Replicas:    1,
+		ServiceName: p.name(),
+		Selector:    kubeapi.LabelSelector{MatchLabels: p.selector()},
 		// With OrderedReady, a pod that never ran is not replaced (Kubernetes, "StatefulSets", "Forced rollback").
 		PodManagementPolicy: "Parallel",
 		Template: kubeapi.PodTemplate{
@@ -165,7 +186,9 @@ func (p *Pod) set(address string) *kubeapi.StatefulSet {
 func (p *Pod) container(address string) kubeapi.Container {
 	w := p.workload
 	return kubeapi.Container{
-		Name: container, Image: kubernetes.SystemImage(w.Image), ImagePullPolicy: "IfNotPresent",
+		Name:                     container,
+		Image:                    kubernetes.SystemImage(w.Image),
+		ImagePullPolicy:          "IfNotPresent",
 		Command:                  []string{"sh", "-c", script},
 		TerminationMessagePolicy: "FallbackToLogsOnError",
 		Env: []kubeapi.Variable{
@@ -179,7 +202,8 @@ func (p *Pod) container(address string) kubeapi.Container {
 			Limits:   kubeapi.Quantities{"memory": kubeapi.Bytes(w.Memory), "cpu": kubeapi.Milli(4 * w.MilliCPU)},
 		},
 		SecurityContext: kubeapi.SecurityContext{
-			AllowPrivilegeEscalation: new(false), Capabilities: kubeapi.Capabilities{Drop: []string{"ALL"}},
+			AllowPrivilegeEscalation: new(false),
+			Capabilities:             kubeapi.Capabilities{Drop: []string{"ALL"}},
 		},
 	}
 }

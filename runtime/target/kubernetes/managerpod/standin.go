@@ -24,10 +24,12 @@ func (s standIn) Review(ctx context.Context, machines []target.Spec) (cluster.Re
 	p := s.pod
 	set := p.set("")
 	set.Spec.Template.Spec.ServiceAccountName = "" // a dry run needs one that exists
+
 	r, err := s.ReviewWith(ctx, machines, set, p.service(""), p.claim())
 	if err != nil {
 		return r, err
 	}
+
 	grants, err := p.mayGrant(ctx)
 	kinds := i18n.Text("StatefulSet, Service, claim")
 	if grants {
@@ -35,6 +37,7 @@ func (s standIn) Review(ctx context.Context, machines []target.Spec) (cluster.Re
 	} else if refused := p.tryPod(ctx, false); errors.Is(refused, errNoAccount) { // the review has the others
 		r.Blockers = append(r.Blockers, i18n.FromError(refused))
 	}
+
 	r.Installs = i18n.Textf("install the manager %s  %s", p.name(), kinds)
 	return r, err
 }
@@ -47,14 +50,20 @@ func (s standIn) Leftovers(
 	if err != nil || (domain != "" && domain != p.Domain) {
 		return list, err
 	}
+
 	var claim kubeapi.PersistentVolumeClaim
 	found, err := p.find(ctx, &claim)
 	if found && !claim.Deleted() {
 		list = append(list, target.Leftover{
-			Key: target.Key{Domain: p.Domain, App: p.App, Scope: "the manager"}, Kind: "volume", ID: claim.Name,
-			Origin: target.Origin{Environment: p.Environment}, Created: claim.CreationTimestamp, Kept: true,
+			Key:     target.Key{Domain: p.Domain, App: p.App, Scope: "the manager"},
+			Kind:    "volume",
+			ID:      claim.Name,
+			Origin:  target.Origin{Environment: p.Environment},
+			Created: claim.CreationTimestamp,
+			Kept:    true,
 		})
 	}
+
 	return list, err
 }
 
@@ -64,9 +73,11 @@ func (s standIn) Remove(ctx context.Context, properties map[string]string, l tar
 	if l.ID != p.name() {
 		return s.Handler.Remove(ctx, properties, l)
 	}
+
 	if err := p.poll(ctx, p.limits().Deleting, quiet, p.remainingVolume); err != nil {
 		return err
 	}
+
 	return p.delete(ctx, &kubeapi.PersistentVolumeClaim{}, quiet)
 }
 
@@ -81,5 +92,6 @@ func (p *Pod) remainingVolume(ctx context.Context) (reason kubeapi.Obstacle, las
 			lasts = !claim.Deleted()
 		}
 	}
+
 	return reason, lasts, err
 }

@@ -30,13 +30,16 @@ type claimServer struct {
 func (s *claimServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	w.Header().Set("Content-Type", "application/json")
+
 	own := object{"name": "roboconf-d", "uid": "1", "labels": object{ownerLabel: "d"}}
 	answer := object{"kind": "PersistentVolumeClaim", "metadata": own}
 	refuse := func(code int, reason string) {
 		w.WriteHeader(code)
 		answer = object{"kind": "Status", "code": code, "reason": reason, "details": object{"name": own["name"]}}
 	}
+
 	switch list := path.Base(r.URL.Path) == "persistentvolumeclaims"; {
 	case list && s.denied:
 		refuse(http.StatusForbidden, "Forbidden")
@@ -51,6 +54,7 @@ func (s *claimServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case s.deleted:
 		refuse(http.StatusNotFound, "NotFound")
 	}
+
 	answer["apiVersion"] = "v1"
 	_ = json.NewEncoder(w).Encode(answer) // the client reports it
 }
@@ -58,6 +62,7 @@ func (s *claimServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (s *claimServer) pod(t *testing.T) *Pod {
 	server := httptest.NewTLSServer(s)
 	t.Cleanup(server.Close)
+
 	file := filepath.Join(t.TempDir(), "config")
 	text := fmt.Sprintf(`{apiVersion: v1, kind: Config, current-context: a,
   contexts: [{name: a, context: {cluster: a}}],
@@ -65,20 +70,24 @@ func (s *claimServer) pod(t *testing.T) *Pod {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	api, err := kubeapi.Connect(map[string]string{kubeapi.KubeconfigKey: file})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(api.Close)
+
 	return &Pod{Options: Options{Domain: "d", App: "a"}, api: api}
 }
 
 func TestSecretsOutlastTheVolumes(t *testing.T) {
 	t.Parallel()
+
 	claim := func(domain, app string, deleted any) object {
 		key := target.Key{Domain: domain, App: app, Scope: "/db"}
 		return object{"name": "data", "annotations": key.Labels(), "deletionTimestamp": deleted}
 	}
+
 	for name, c := range map[string]struct {
 		server  *claimServer
 		removed bool
@@ -93,11 +102,14 @@ func TestSecretsOutlastTheVolumes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+
 			s := c.server
 			p := c.server.pod(t)
 			err := p.StandIn(kubernetes.New()).Remove(t.Context(), nil, target.Leftover{ID: p.name()})
+
 			s.mu.Lock()
 			defer s.mu.Unlock()
+
 			if s.deleted != c.removed || (err == nil) != c.removed || s.lists != c.lists {
 				t.Errorf("deleted: %t, after %d lists: %v", s.deleted, s.lists, err)
 			}

@@ -32,11 +32,13 @@ func (c *Cloud) AddAddress() string {
 func (c *Cloud) FloatingAddress(instance string) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	for _, a := range c.floating {
 		if s := c.serverAt(a.Port); s != nil && s.Metadata["rbc.scope"] == instance {
 			return a.IP
 		}
 	}
+
 	return ""
 }
 
@@ -46,6 +48,7 @@ func (c *Cloud) newAddress(pool string) *address {
 	for n := len(c.floating) + 1; a.IP == "" || slices.ContainsFunc(sorted(c.floating), taken); n++ {
 		a.IP = fmt.Sprintf("203.0.113.%d", n)
 	}
+
 	c.floating[a.ID] = a
 	return a
 }
@@ -56,6 +59,7 @@ func (c *Cloud) serveAddresses() {
 	}), "project_id")
 	c.handle("POST "+neutron+"floatingips", "create_floatingip", c.routed(c.allocate))
 	c.handle("PUT "+neutron+"floatingips/{id}", "update_floatingip", c.associate)
+
 	c.handle("DELETE "+neutron+"floatingips/{id}", "delete_floatingip", func(r *http.Request) (int, any) {
 		if c.floating[r.PathValue("id")] == nil {
 			return refusal(http.StatusNotFound, "FloatingIPNotFound", "Floating IP could not be found")
@@ -86,6 +90,7 @@ func (c *Cloud) allocate(r *http.Request) (int, any) {
 			Description string `json:"description"`
 		} `json:"floatingip"`
 	}
+
 	switch {
 	case !c.read(r, &n) || tooLong(n.Address.Description):
 		return badRequest("Invalid input for operation")
@@ -98,9 +103,11 @@ func (c *Cloud) allocate(r *http.Request) (int, any) {
 	case c.full("floatingip", 1):
 		return overQuota("floatingip")
 	}
+
 	a := c.newAddress(n.Address.Pool)
 	a.Description = n.Address.Description
 	c.connect(a, n.Address.Port)
+
 	return http.StatusCreated, map[string]any{"floatingip": a.show()}
 }
 
@@ -110,6 +117,7 @@ func (c *Cloud) associate(r *http.Request) (int, any) {
 			Port string `json:"port_id"`
 		} `json:"floatingip"`
 	}
+
 	a := c.floating[r.PathValue("id")]
 	switch {
 	case !c.read(r, &n) || a == nil:
@@ -120,6 +128,7 @@ func (c *Cloud) associate(r *http.Request) (int, any) {
 	case !c.reaches(n.Address.Port, a.Pool):
 		return unreachable(a.Pool)
 	}
+
 	c.connect(a, n.Address.Port)
 	return http.StatusOK, map[string]any{"floatingip": a.show()}
 }
@@ -130,6 +139,7 @@ func (c *Cloud) connect(a *address, port string) {
 		_, public := guest.Addresses()
 		a.IP = public.String()
 	}
+
 	a.Port = port
 	a.known = false
 	a.Revision++

@@ -74,16 +74,19 @@ func (c *Cloud) serveCatalog() {
 	c.handle("GET "+nova+"flavors/detail", "", func(*http.Request) (int, any) { // reading flavors has no policy
 		return http.StatusOK, map[string]any{"flavors": flavors[:len(flavors)-1]}
 	})
+
 	c.handle("GET "+nova+"flavors/{id}", "", func(r *http.Request) (int, any) {
 		if f := flavorWith(r.PathValue("id")); f != nil {
 			return http.StatusOK, map[string]any{"flavor": f}
 		}
 		return notFound("Flavor " + r.PathValue("id"))
 	})
+
 	c.handle("GET /image/{$}", "", func(*http.Request) (int, any) {
 		current := map[string]any{"id": "v2.9", "status": "CURRENT"}
 		return http.StatusMultipleChoices, map[string]any{"versions": []any{current}}
 	})
+
 	c.handle("GET /image/v2/images", "get_images get_image", func(*http.Request) (int, any) {
 		return http.StatusOK, map[string]any{
 			"images": slices.DeleteFunc(slices.Clone(images), func(i map[string]any) bool {
@@ -91,6 +94,7 @@ func (c *Cloud) serveCatalog() {
 			}),
 		}
 	}, "status", "limit")
+
 	c.handle("GET /image/v2/images/{id}", "get_image", func(r *http.Request) (int, any) {
 		if i := imageWith(r.PathValue("id")); i != nil {
 			return http.StatusOK, i

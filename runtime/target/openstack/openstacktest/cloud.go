@@ -105,6 +105,7 @@ func Start(t testing.TB) *Cloud {
 		routers:  map[string]*router{},
 		groups:   map[string]*group{},
 	}
+
 	c.identity()
 	c.compute()
 	c.serveCatalog()
@@ -116,6 +117,7 @@ func Start(t testing.TB) *Cloud {
 	c.URL = c.server.URL + "/identity/v3"
 	t.Cleanup(c.booting.Wait)
 	t.Cleanup(c.server.Close)
+
 	return c
 }
 
@@ -130,31 +132,39 @@ func (c *Cloud) Refuse(with func(*http.Request) *Refusal) {
 func (c *Cloud) Left() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.tick()
 	var all []string
 	for _, s := range c.servers {
 		all = append(all, "server "+s.Name)
 	}
+
 	for _, a := range c.floating {
 		all = append(all, "address "+a.IP)
 	}
+
 	for _, v := range c.volumes {
 		all = append(all, "volume "+v.Name)
 	}
+
 	add := func(kind string, r resource) {
 		if !r.given {
 			all = append(all, kind+" "+r.Name)
 		}
 	}
+
 	for _, n := range c.networks {
 		add("network", n.resource)
 	}
+
 	for _, r := range c.routers {
 		add("router", r.resource)
 	}
+
 	for _, g := range c.groups {
 		add("group", g.resource)
 	}
+
 	slices.Sort(all)
 	return all
 }
@@ -190,16 +200,20 @@ func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	defer c.admit()
+
 	c.tick()
+
 	if c.refuse != nil {
 		if no := c.refuse(r); no != nil {
 			write(w, no)
 			return
 		}
 	}
+
 	if _, pattern := c.mux.Handler(r); pattern == "" {
 		c.t.Errorf("no service has %s %s", r.Method, r.URL)
 	}
+
 	if r.URL.Path != "/identity/v3/auth/tokens" && !c.useToken(r.Header.Get("X-Auth-Token")) {
 		write(w, &Refusal{
 			Status: http.StatusUnauthorized,
@@ -208,6 +222,7 @@ func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		})
 		return
 	}
+
 	c.mux.ServeHTTP(w, r)
 }
 
@@ -220,21 +235,26 @@ func (c *Cloud) handle(pattern, rights string, do answer, parameters ...string) 
 		for right := range strings.FieldsSeq(rights) {
 			c.rights[right] = true
 		}
+
 		for name := range r.URL.Query() {
 			if !slices.Contains(parameters, name) {
 				c.t.Errorf("%s has no parameter %s", pattern, name)
 			}
 		}
+
 		if strings.HasPrefix(r.URL.Path, "/compute") && r.Header.Get("OpenStack-API-Version") != "compute 2.79" {
 			c.t.Errorf("%s %s: the version is %q", r.Method, r.URL, r.Header.Get("OpenStack-API-Version"))
 		}
+
 		status, body := do(r)
 		if no, refused := body.(*Refusal); refused {
 			write(w, no)
 			return
 		}
+
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
+
 		if body != nil {
 			_ = json.NewEncoder(w).Encode(body) // the client sees a short answer
 		}
@@ -243,14 +263,18 @@ func (c *Cloud) handle(pattern, rights string, do answer, parameters ...string) 
 
 func write(w http.ResponseWriter, no *Refusal) {
 	w.Header().Set("X-Openstack-Request-Id", "req-"+newID())
+
 	for name, value := range no.Header {
 		w.Header().Set(name, value)
 	}
+
 	w.WriteHeader(no.Status)
+
 	if no.Kind == "" {
 		_, _ = io.WriteString(w, "<html><h1>"+no.Text+"</h1></html>")
 		return
 	}
+
 	content := map[string]any{"message": no.Text}
 	if no.Type != "" {
 		content["type"] = no.Type
@@ -258,6 +282,7 @@ func write(w http.ResponseWriter, no *Refusal) {
 	} else {
 		content["code"] = no.Status
 	}
+
 	_ = json.NewEncoder(w).Encode(map[string]any{no.Kind: content})
 }
 
@@ -277,9 +302,11 @@ func (c *Cloud) read(r *http.Request, into any) bool {
 		d.DisallowUnknownFields()
 		err = d.Decode(into)
 	}
+
 	if err != nil {
 		c.t.Errorf("%s %s: %v: %s", r.Method, r.URL, err, text)
 	}
+
 	return err == nil
 }
 

@@ -65,6 +65,7 @@ func (n newServer) image() (id string, gb int) {
 	if len(s.Disks) == 1 && s.Disks[0].Source == "image" && s.Disks[0].Destination == "volume" && s.Disks[0].Size > 0 {
 		return s.Disks[0].ID, s.Disks[0].Size
 	}
+
 	return "", 0
 }
 
@@ -74,6 +75,7 @@ func (n newServer) problem() string {
 	if flavorWith(s.Flavor) == nil {
 		return "Flavor " + s.Flavor + " could not be found."
 	}
+
 	image, gb := n.image()
 	data, err := base64.StdEncoding.DecodeString(s.UserData)
 	switch {
@@ -90,11 +92,13 @@ func (n newServer) problem() string {
 	case n.Hints.Group != "" && n.Hints.Group != groupID:
 		return "ServerGroup policy is not supported."
 	}
+
 	for key, value := range s.Metadata {
 		if len(key) > 255 || utf8.RuneCountInString(value) > 255 {
 			return "Invalid input for field/attribute metadata."
 		}
 	}
+
 	return ""
 }
 
@@ -107,20 +111,24 @@ func (c *Cloud) compute() {
 	const at = nova
 	c.handle("GET "+at+"servers/detail", policy+"servers:detail", c.listServers, "marker")
 	c.handle("POST "+at+"servers", policy+"servers:create", c.createServer)
+
 	c.handle("GET "+at+"servers/{id}", policy+"servers:show", func(r *http.Request) (int, any) {
 		if s := c.servers[r.PathValue("id")]; s != nil {
 			return http.StatusOK, map[string]any{"server": c.show(s)}
 		}
 		return notFound("Instance " + r.PathValue("id"))
 	})
+
 	c.handle("DELETE "+at+"servers/{id}", policy+"servers:delete", func(r *http.Request) (int, any) {
 		s := c.servers[r.PathValue("id")]
 		if s == nil {
 			return notFound("Instance " + r.PathValue("id"))
 		}
+
 		c.end(s)
 		return http.StatusNoContent, nil
 	})
+
 	c.handle("POST "+at+"servers/{id}/metadata", policy+"server-metadata:create", func(r *http.Request) (int, any) {
 		// It adds to what is there.
 		s := c.servers[r.PathValue("id")]
@@ -128,23 +136,28 @@ func (c *Cloud) compute() {
 		if err := json.NewDecoder(r.Body).Decode(&in); s == nil || err != nil {
 			return notFound("Instance " + r.PathValue("id"))
 		}
+
 		s.Metadata = maps.Clone(s.Metadata)
 		maps.Copy(s.Metadata, in.Metadata)
 		return http.StatusOK, map[string]any{"metadata": s.Metadata}
 	})
+
 	c.handle("POST "+at+"servers/{id}/action", "", c.act)
 	c.handle("POST "+at+"servers/{id}/os-volume_attachments", policy+"os-volumes-attachments:create", c.attach)
+
 	c.handle("GET "+at+"os-keypairs/{name}", policy+"os-keypairs:show", func(r *http.Request) (int, any) {
 		if r.PathValue("name") != KeyPair {
 			return notFound("Keypair " + r.PathValue("name"))
 		}
 		return http.StatusOK, map[string]any{"keypair": map[string]any{"name": KeyPair}}
 	})
+
 	c.handle("GET "+at+"os-server-groups", policy+"os-server-groups:index", func(*http.Request) (int, any) {
 		return http.StatusOK, map[string]any{
 			"server_groups": []any{map[string]any{"id": groupID, "name": Group, "policy": "anti-affinity"}},
 		}
 	})
+
 	c.handle("GET "+at+"limits", policy+"limits", func(*http.Request) (int, any) {
 		n := len(c.servers)
 		return http.StatusOK, map[string]any{"limits": map[string]any{"rate": []any{}, "absolute": map[string]any{
@@ -168,22 +181,28 @@ func (c *Cloud) listServers(r *http.Request) (int, any) {
 		if s.ID <= marker || s.Status == "SOFT_DELETED" {
 			continue
 		}
+
 		if len(page) == limit {
 			next = []any{map[string]any{"rel": "next", "href": c.server.URL + r.URL.Path + "?marker=" + marker}}
 			break
 		}
+
 		page = append(page, c.show(s))
 		marker = s.ID
 	}
+
 	return http.StatusOK, map[string]any{"servers": page, "servers_links": next}
 }
 
 func (c *Cloud) show(s *Server) map[string]any {
 	created := s.Created.UTC().Format("2006-01-02T15:04:05Z")
+
 	if s.Hidden {
 		return map[string]any{"id": s.ID, "status": "UNKNOWN", "created": created, "tenant_id": ProjectID}
 	}
+
 	s.notice()
+
 	addresses := []any{}
 	groups := []any{}
 	if s.Status != "BUILD" {
@@ -194,11 +213,13 @@ func (c *Cloud) show(s *Server) map[string]any {
 		}
 		addresses = append(addresses, map[string]any{"addr": s.IP, "version": 4, "OS-EXT-IPS:type": "fixed"})
 	}
+
 	for _, a := range sorted(c.floating) {
 		if a.Port == s.Port && a.known {
 			addresses = append(addresses, map[string]any{"addr": a.IP, "version": 4, "OS-EXT-IPS:type": "floating"})
 		}
 	}
+
 	shown := map[string]any{
 		"id":                    s.ID,
 		"name":                  s.Name,
@@ -213,12 +234,14 @@ func (c *Cloud) show(s *Server) map[string]any {
 		"flavor":                map[string]any{"original_name": s.Flavor, "vcpus": 2},
 		"security_groups":       groups,
 	}
+
 	if s.Task != "" {
 		shown["OS-EXT-STS:task_state"] = s.Task
 	}
 	if s.Fault != "" {
 		shown["fault"] = map[string]any{"code": 500, "created": created, "message": s.Fault}
 	}
+
 	return shown
 }
 
@@ -227,27 +250,33 @@ func (c *Cloud) createServer(r *http.Request) (int, any) {
 	if !c.read(r, &n) {
 		return badRequest("Invalid input")
 	}
+
 	if problem := n.problem(); problem != "" {
 		return badRequest("%s", problem)
 	}
+
 	image, gb := n.image()
 	if gb == 0 {
 		text := "Only volume-backed servers are allowed for flavors with zero disk."
 		return 0, &Refusal{Status: http.StatusForbidden, Kind: "forbidden", Text: text}
 	}
+
 	if len(n.Server.Disks) > 0 {
 		c.rights[policy+"servers:create:attach_volume"] = true
 		c.rights["volume:create_from_image"] = true
 	}
+
 	if len(c.servers) >= c.quota {
 		text := fmt.Sprintf("Quota exceeded for instances: Requested 1, but already used %d of %d instances",
 			len(c.servers), c.quota)
 		return 0, &Refusal{Status: http.StatusForbidden, Kind: "forbidden", Text: text}
 	}
+
 	data, _ := base64.StdEncoding.DecodeString(n.Server.UserData) // it was checked
 	if c.Hypervisor == nil && cloudtest.IsDialed(data) {
 		return badRequest("%s", cloudtest.NoHypervisor)
 	}
+
 	s := &Server{
 		ID:       newID(),
 		Name:     n.Server.Name,
@@ -262,10 +291,13 @@ func (c *Cloud) createServer(r *http.Request) (int, any) {
 		Flavor:   flavorWith(n.Server.Flavor).Name,
 		Image:    image,
 	}
+
 	if _, no := c.plug(s, n); no != nil {
 		return 0, no
 	}
+
 	c.build(s)
+
 	if c.repeat {
 		other := *s
 		other.ID = newID()
@@ -274,16 +306,19 @@ func (c *Cloud) createServer(r *http.Request) (int, any) {
 		c.repeat = false
 		c.build(&other)
 	}
+
 	return http.StatusAccepted, map[string]any{"server": map[string]any{"id": s.ID, "adminPass": "zPnp2GseTqG4"}}
 }
 
 // plug gives a server its network and its groups, or returns a refusal (nova/network/neutron.py, validate_networks).
 func (c *Cloud) plug(s *Server, n newServer) (int, any) {
 	c.rights[policy+"servers:create:attach_network"] = true
+
 	usable := slices.DeleteFunc(sorted(c.networks), func(o *Net) bool {
 		wanted := fmt.Sprint(n.Server.Networks)
 		return (o.External && !o.Shared) || (wanted != "auto" && wanted != "[map[uuid:"+o.ID+"]]")
 	})
+
 	switch {
 	case len(usable) == 0:
 		return badRequest("Network %v could not be found.", n.Server.Networks)
@@ -293,7 +328,9 @@ func (c *Cloud) plug(s *Server, n newServer) (int, any) {
 	case usable[0].subnet == "":
 		return badRequest("Network %s requires a subnet in order to boot instances on.", usable[0].ID)
 	}
+
 	s.Network = usable[0].ID
+
 	for _, wanted := range n.Server.Groups {
 		g := c.groupNamed(wanted.Name)
 		if g == nil {
@@ -301,15 +338,18 @@ func (c *Cloud) plug(s *Server, n newServer) (int, any) {
 		}
 		s.Groups = append(s.Groups, g.ID)
 	}
+
 	return 0, nil
 }
 
 func (c *Cloud) build(s *Server) {
 	c.servers[s.ID] = s
+
 	if c.Hypervisor != nil {
 		c.boot(s)
 		return
 	}
+
 	c.after(3, func() {
 		if s.Task == "spawning" {
 			c.activate(s)
@@ -336,15 +376,18 @@ func (c *Cloud) end(s *Server) {
 		s.Status = "DELETED"
 		s.Task = ""
 	})
+
 	c.after(3, func() {
 		delete(c.servers, s.ID)
 		c.removeGuest(s)
+
 		for _, a := range c.floating {
 			if a.Port == s.Port {
 				a.Port = ""
 				a.known = false
 			}
 		}
+
 		for id, deleted := range s.attached {
 			c.rights["volume:attachment_delete"] = true
 			c.volumes[id].Status = "available"
@@ -363,6 +406,7 @@ func (c *Cloud) act(r *http.Request) (int, any) {
 	if s == nil {
 		return notFound("Instance " + r.PathValue("id"))
 	}
+
 	from := map[string][]string{
 		"os-start":    {"SHUTOFF"},
 		"unpause":     {"PAUSED"},
@@ -370,36 +414,46 @@ func (c *Cloud) act(r *http.Request) (int, any) {
 		"unshelve":    {"SHELVED", "SHELVED_OFFLOADED"},
 		"forceDelete": {"SOFT_DELETED"},
 	}
+
 	if !c.read(r, &action) || len(action) != 1 {
 		return badRequest("There is no such action")
 	}
+
 	policies := map[string]string{
 		"os-start": "servers:start", "unpause": "os-pause-server:unpause", "resume": "os-suspend-server:resume",
 		"unshelve": "os-shelve:unshelve", "forceDelete": "os-deferred-delete:force",
 		"os-getConsoleOutput": "os-console-output",
 	}
+
 	for name := range action {
 		c.rights[policy+policies[name]] = true
+
 		if name == "os-getConsoleOutput" {
 			return s.console(action[name])
 		}
+
 		if !slices.Contains(from[name], s.Status) || s.Task != "" {
 			text := fmt.Sprintf("Cannot '%s' instance %s while it is in vm_state %s", name, s.ID, s.Status)
 			return 0, &Refusal{Status: http.StatusConflict, Kind: "conflictingRequest", Text: text}
 		}
+
 		if name == "forceDelete" {
 			c.end(s)
 			return http.StatusAccepted, nil
 		}
 	}
+
 	s.Task = "powering-on"
+
 	if s.guest != nil && !s.guest.Running() {
 		c.report(s.guest.Start(false))
 	}
+
 	c.after(2, func() {
 		s.Status = "ACTIVE"
 		s.Task = ""
 	})
+
 	return http.StatusAccepted, nil
 }
 
@@ -408,15 +462,18 @@ func (s *Server) console(options any) (int, any) {
 	if s.Status == "BUILD" {
 		return 0, &Refusal{Status: http.StatusConflict, Kind: "conflictingRequest", Text: "Instance is not ready"}
 	}
+
 	text := s.Console
 	if s.guest != nil {
 		text = s.guest.Console()
 	}
+
 	lines := strings.Split(text, "\n")
 	given, _ := options.(map[string]any)
 	if length, limited := given["length"].(float64); limited {
 		lines = lines[max(0, len(lines)-int(length)):]
 	}
+
 	return http.StatusOK, map[string]any{"output": strings.Join(lines, "\n")}
 }
 
@@ -428,27 +485,33 @@ func (c *Cloud) attach(r *http.Request) (int, any) {
 			Delete bool   `json:"delete_on_termination"`
 		} `json:"volumeAttachment"`
 	}
+
 	s := c.servers[r.PathValue("id")]
 	if !c.read(r, &n) || s == nil {
 		return notFound("Instance " + r.PathValue("id"))
 	}
+
 	for _, right := range []string{"get", "attachment_create", "attachment_update", "attachment_complete"} {
 		c.rights["volume:"+right] = true // Nova asks Cinder with the token of the user
 	}
+
 	v := c.volumes[n.Attachment.Volume]
 	if v == nil {
 		return notFound("Volume " + n.Attachment.Volume)
 	}
+
 	if v.Status != "available" {
 		return badRequest("Invalid volume: volume %s status must be available, but the current status is %s",
 			v.ID, v.Status)
 	}
+
 	v.Status = "attaching"
 	c.after(2, func() {
 		v.Status = "in-use"
 		v.Server = s.ID
 		s.attached[v.ID] = n.Attachment.Delete
 	})
+
 	return http.StatusOK, map[string]any{
 		"volumeAttachment": map[string]any{
 			"id":       v.ID,

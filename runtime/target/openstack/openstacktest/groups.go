@@ -55,6 +55,7 @@ func (g *group) show() map[string]any {
 			"port_range_max": orNull(r.Last), "remote_ip_prefix": orNull(r.Prefix), "remote_group_id": orNull(r.Remote),
 		})
 	}
+
 	return g.resource.show(map[string]any{"security_group_rules": rules})
 }
 
@@ -72,15 +73,18 @@ func (c *Cloud) Permit(name string, rules ...Rule) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	defer c.admit()
+
 	g := c.groupNamed(name)
 	if g == nil {
 		g = c.newGroup(resource{ID: newID(), Name: name, given: true})
 	}
+
 	for _, r := range rules {
 		r.Direction = "ingress"
 		r.Family = "IPv4"
 		g.add(r, "")
 	}
+
 	return g.ID
 }
 
@@ -107,6 +111,7 @@ func (c *Cloud) Open(server string) (open []string) {
 			}
 		}
 	})
+
 	slices.Sort(open)
 	return open
 }
@@ -116,6 +121,7 @@ func (c *Cloud) incoming(s *Server) (all []Rule) {
 	if n := c.networks[s.Network]; n != nil && n.Unprotected {
 		return []Rule{{}}
 	}
+
 	for _, id := range s.Groups {
 		if g := c.groups[id]; g != nil { // it may be deleted while the server is built
 			for _, r := range g.rules {
@@ -125,6 +131,7 @@ func (c *Cloud) incoming(s *Server) (all []Rule) {
 			}
 		}
 	}
+
 	return all
 }
 
@@ -134,6 +141,7 @@ func (c *Cloud) serveGroups() {
 	c.handle("GET "+neutron+"security-groups", "get_security_group", func(r *http.Request) (int, any) {
 		return c.page(r, "security_groups", shown(c.groups, (*group).show))
 	}, "project_id", "marker")
+
 	c.handle("POST "+neutron+"security-groups", "create_security_group", func(r *http.Request) (int, any) {
 		var in struct {
 			Group newResource `json:"security_group"`
@@ -141,11 +149,14 @@ func (c *Cloud) serveGroups() {
 		if !c.read(r, &in) || tooLong(in.Group.Description) {
 			return badRequest("Invalid input for description.")
 		}
+
 		if c.full("security_group", 1) {
 			return overQuota("security_group")
 		}
+
 		return http.StatusCreated, map[string]any{"security_group": c.newGroup(in.Group.create()).show()}
 	})
+
 	c.handle("DELETE "+neutron+"security-groups/{id}", "delete_security_group", func(r *http.Request) (int, any) {
 		id := r.PathValue("id")
 		uses := func(s *Server) bool { return s.Status != "BUILD" && slices.Contains(s.Groups, id) }
@@ -154,10 +165,13 @@ func (c *Cloud) serveGroups() {
 		} else if slices.ContainsFunc(sorted(c.servers), uses) {
 			return refusal(http.StatusConflict, "SecurityGroupInUse", "Security Group "+id+" in use.")
 		}
+
 		delete(c.groups, id)
 		return http.StatusNoContent, nil
 	})
+
 	c.handle("POST "+neutron+"security-group-rules", "create_security_group_rule", c.createRules)
+
 	c.handle("DELETE "+neutron+"security-group-rules/{id}", "delete_security_group_rule",
 		func(r *http.Request) (int, any) {
 			for _, g := range c.groups {
@@ -167,8 +181,10 @@ func (c *Cloud) serveGroups() {
 					return http.StatusNoContent, nil
 				}
 			}
+
 			return refusal(http.StatusNotFound, "SecurityGroupRuleNotFound", "Security group rule does not exist")
 		})
+
 	c.handle("PUT "+neutron+"ports/{id}", "update_port", c.updatePort)
 }
 
@@ -184,10 +200,12 @@ func (c *Cloud) createRules(r *http.Request) (int, any) {
 	if !c.read(r, &in) || len(in.Rules) == 0 {
 		return badRequest("Resources required")
 	}
+
 	g := c.groups[in.Rules[0].Group]
 	if g == nil {
 		return noGroup()
 	}
+
 	for i, n := range in.Rules {
 		_, err := netip.ParsePrefix(n.source())
 		switch same := func(o storedRule) bool { return o.same(n.Rule) }; {
@@ -201,9 +219,11 @@ func (c *Cloud) createRules(r *http.Request) (int, any) {
 			return refusal(http.StatusConflict, "SecurityGroupRuleExists", "Security group rule already exists.")
 		}
 	}
+
 	for _, n := range in.Rules {
 		g.add(n.Rule, n.Description)
 	}
+
 	return http.StatusCreated, map[string]any{"security_group_rules": in.Rules}
 }
 
@@ -213,13 +233,16 @@ func (c *Cloud) updatePort(r *http.Request) (int, any) {
 			Groups []string `json:"security_groups"`
 		} `json:"port"`
 	}
+
 	s := c.serverAt(r.PathValue("id"))
 	if !c.read(r, &in) || s == nil {
 		return refusal(http.StatusNotFound, "PortNotFound", "Port could not be found.")
 	}
+
 	if slices.ContainsFunc(in.Port.Groups, func(id string) bool { return c.groups[id] == nil }) {
 		return noGroup()
 	}
+
 	s.Groups = in.Port.Groups
 	return http.StatusOK, map[string]any{"port": map[string]any{"id": s.Port, "security_groups": s.Groups}}
 }

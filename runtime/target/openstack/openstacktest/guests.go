@@ -12,24 +12,30 @@ func (c *Cloud) boot(s *Server) {
 	data := []byte(s.UserData)
 	c.booting.Go(func() {
 		guest, err := c.Hypervisor.Boot(data)
+
 		c.mu.Lock()
 		defer c.mu.Unlock()
+
 		if err != nil {
 			s.Fault = err.Error()
 			s.Status = "ERROR"
 			s.Task = ""
 			return
 		}
+
 		s.guest = guest
+
 		if s.Task != "spawning" {
 			c.removeGuest(s)
 			return
 		}
+
 		private, public := guest.Addresses()
 		s.IP = private.String()
 		if c.networks[s.Network].Shared { // a provider network translates nothing
 			s.IP = public.String()
 		}
+
 		c.activate(s)
 		c.admit()
 	})
@@ -54,12 +60,14 @@ func (c *Cloud) admit() {
 		if s.guest == nil {
 			continue
 		}
+
 		var rules []cloudtest.Rule
 		for _, r := range c.incoming(s) {
 			for _, from := range c.sources(r, s.Network) {
 				rules = append(rules, cloudtest.Rule{From: from, Protocol: r.Protocol, First: r.First, Last: r.Last})
 			}
 		}
+
 		if !slices.Equal(rules, s.admitted) {
 			s.admitted = rules
 			c.report(s.guest.Admit(rules))
@@ -72,11 +80,13 @@ func (c *Cloud) sources(r Rule, network string) (all []netip.Prefix) {
 	if r.Remote == "" {
 		return []netip.Prefix{netip.MustParsePrefix(r.source())}
 	}
+
 	for _, member := range sorted(c.servers) {
 		if member.guest != nil && member.Network == network && slices.Contains(member.Groups, r.Remote) {
 			all = append(all, netip.PrefixFrom(netip.MustParseAddr(member.IP), 32))
 		}
 	}
+
 	return all
 }
 

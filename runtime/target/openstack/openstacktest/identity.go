@@ -43,10 +43,12 @@ func (l login) valid() bool {
 	if len(l.Auth.Identity.Methods) != 1 {
 		return false
 	}
+
 	if l.Auth.Identity.Methods[0] == "application_credential" { // it has its project
 		return l.Auth.Identity.Credential.ID == Credential &&
 			l.Auth.Identity.Credential.Secret == Password && l.Auth.Scope == nil
 	}
+
 	u := l.Auth.Identity.Password.User
 	s := l.Auth.Scope
 	return u.Name == User && u.Password == Password && u.Domain.Name == "Default" && s != nil &&
@@ -68,6 +70,7 @@ func (c *Cloud) useToken(token string) bool {
 	if !known || (c.tokenUses > 0 && used >= c.tokenUses) {
 		return false
 	}
+
 	c.tokens[token]++
 	return true
 }
@@ -83,10 +86,12 @@ func (c *Cloud) identity() {
 			})
 			return
 		}
+
 		token := newID()
 		c.tokens[token] = 0
 		w.Header().Set("X-Subject-Token", token)
 		w.WriteHeader(http.StatusCreated)
+
 		service := func(kind, path string) map[string]any {
 			var ends []any
 			for _, region := range []string{Region, "RegionTwo"} {
@@ -94,6 +99,7 @@ func (c *Cloud) identity() {
 				if region != Region {
 					at += "/elsewhere"
 				}
+
 				ends = append(ends, map[string]any{
 					"id":        newID(),
 					"interface": "public",
@@ -102,8 +108,10 @@ func (c *Cloud) identity() {
 					"url":       at,
 				})
 			}
+
 			return map[string]any{"id": newID(), "type": kind, "name": kind, "endpoints": ends}
 		}
+
 		_ = json.NewEncoder(w).Encode(map[string]any{"token": map[string]any{
 			"methods":    l.Auth.Identity.Methods,
 			"expires_at": time.Now().Add(time.Hour).UTC().Format("2006-01-02T15:04:05.000000Z"),

@@ -52,12 +52,14 @@ func (n *Net) show() map[string]any {
 		"router:external": n.External, "shared": n.Shared, "is_default": n.Default, "admin_state_up": true,
 		"port_security_enabled": !n.Unprotected, "status": "ACTIVE", "subnets": []string{},
 	})
+
 	if n.External || n.Shared {
 		all["project_id"] = operatorID
 	}
 	if n.subnet != "" {
 		all["subnets"] = []string{n.subnet}
 	}
+
 	return all
 }
 
@@ -83,9 +85,11 @@ func (c *Cloud) AddNetwork(name string, n Net) string {
 
 func (c *Cloud) addNetwork(id, name string, n Net) string {
 	n.resource = (resource{ID: id, Name: name, given: true})
+
 	if n.Range != "" {
 		n.subnet = newID()
 	}
+
 	c.networks[id] = &n
 	return id
 }
@@ -167,6 +171,7 @@ func (c *Cloud) page(r *http.Request, field string, all []map[string]any) (int, 
 	if len(all) <= limit {
 		return http.StatusOK, map[string]any{field: all}
 	}
+
 	next := c.server.URL + r.URL.Path + "?marker=" + all[limit-1]["id"].(string)
 	links := []any{map[string]any{"rel": "next", "href": next}}
 	return http.StatusOK, map[string]any{field: all[:limit], field + "_links": links}
@@ -208,9 +213,11 @@ func (c *Cloud) createNetwork(r *http.Request) (int, any) {
 	if !c.read(r, &in) || tooLong(in.Network.Description) {
 		return badRequest("Invalid input for description.")
 	}
+
 	if c.full("network", 1) {
 		return overQuota("network")
 	}
+
 	n := &Net{resource: in.Network.create()}
 	c.networks[n.ID] = n
 	return http.StatusCreated, map[string]any{"network": n.show()}
@@ -224,6 +231,7 @@ func (c *Cloud) deleteNetwork(r *http.Request) (int, any) {
 	if slices.ContainsFunc(c.ports(), func(p map[string]any) bool { return p["network_id"] == id }) {
 		return refusal(http.StatusConflict, "NetworkInUse", "There are one or more ports still in use on the network.")
 	}
+
 	delete(c.networks, id)
 	return http.StatusNoContent, nil
 }
@@ -247,6 +255,7 @@ func (c *Cloud) createSubnet(r *http.Request) (int, any) {
 	if !c.read(r, &in) || in.Subnet.Version != 4 || !overlap(in.Subnet.Range, "0.0.0.0/0") {
 		return badRequest("Invalid input for operation")
 	}
+
 	n := c.networks[in.Subnet.Network]
 	if n == nil {
 		return refusal(http.StatusNotFound, "NetworkNotFound", "Network could not be found.")
@@ -254,9 +263,11 @@ func (c *Cloud) createSubnet(r *http.Request) (int, any) {
 	if n.subnet != "" {
 		return badRequest("Requested subnet with cidr: %s overlaps with another subnet.", in.Subnet.Range)
 	}
+
 	n.subnet = newID()
 	n.Range = in.Subnet.Range
 	n.NameServers = in.Subnet.NameServers
+
 	return http.StatusCreated, map[string]any{"subnet": n.showSubnet()}
 }
 
@@ -279,13 +290,16 @@ func (c *Cloud) createRouter(r *http.Request) (int, any) {
 	if !c.read(r, &in) || tooLong(in.Router.Description) {
 		return badRequest("Invalid input for description.")
 	}
+
 	pool := c.networks[in.Router.Gateway.Network]
 	if pool == nil || !pool.External {
 		return badRequest("Network %s is not an external network.", in.Router.Gateway.Network)
 	}
+
 	if c.full("router", 1) {
 		return overQuota("router")
 	}
+
 	made := &router{in.Router.create(), pool.ID, map[string]string{}}
 	c.routers[made.ID] = made
 	return http.StatusCreated, map[string]any{"router": c.showRouter(made)}
@@ -298,6 +312,7 @@ func (c *Cloud) addInterface(r *http.Request) (int, any) {
 	to := c.routers[r.PathValue("id")]
 	all := sorted(c.networks)
 	c.read(r, &in)
+
 	at := slices.IndexFunc(all, func(n *Net) bool { return n.subnet == in.Subnet })
 	switch {
 	case to == nil || at < 0:
@@ -309,6 +324,7 @@ func (c *Cloud) addInterface(r *http.Request) (int, any) {
 	case overlap(all[at].Range, c.networks[to.Gateway].Range):
 		return badRequest("Bad router request: Cidr %s overlaps with cidr of the gateway.", all[at].Range)
 	}
+
 	to.Interfaces[all[at].ID] = newID()
 	return http.StatusOK, map[string]any{"id": to.ID, "subnet_id": in.Subnet, "port_id": to.Interfaces[all[at].ID]}
 }
@@ -329,6 +345,7 @@ func (c *Cloud) removeInterface(r *http.Request) (int, any) {
 			}
 		}
 	}
+
 	return refusal(http.StatusNotFound, "RouterInterfaceNotFound", "Router does not have an interface with this id")
 }
 
@@ -339,6 +356,7 @@ func (c *Cloud) deleteRouter(r *http.Request) (int, any) {
 	case len(found.Interfaces) > 0:
 		return refusal(http.StatusConflict, "RouterInUse", "Router still has ports")
 	}
+
 	delete(c.routers, r.PathValue("id"))
 	return http.StatusNoContent, nil
 }
@@ -354,6 +372,7 @@ func (c *Cloud) ports() []map[string]any {
 			})
 		}
 	}
+
 	for _, r := range sorted(c.routers) {
 		for network, port := range r.Interfaces {
 			all = append(all, map[string]any{
@@ -361,6 +380,7 @@ func (c *Cloud) ports() []map[string]any {
 			})
 		}
 	}
+
 	return all
 }
 

@@ -24,6 +24,7 @@ func (v *volume) show() map[string]any {
 			"device":    "/dev/vdb",
 		})
 	}
+
 	return map[string]any{
 		"id":          v.ID,
 		"name":        v.Name,
@@ -45,18 +46,23 @@ func (c *Cloud) storage() {
 				return badRequest("Invalid filter: %v", err)
 			}
 		}
+
 		for _, v := range sorted(c.volumes) {
 			fits := !r.URL.Query().Has("name") || v.Name == r.URL.Query().Get("name")
 			for key, value := range with {
 				fits = fits && v.Metadata[key] == value
 			}
+
 			if fits || c.unfiltered {
 				all = append(all, v.show())
 			}
 		}
+
 		return http.StatusOK, map[string]any{"volumes": all}
 	}, "name", "metadata")
+
 	c.handle("POST "+at+"volumes", "volume:create", c.createVolume)
+
 	c.handle("DELETE "+at+"volumes/{id}", "volume:get volume:delete", func(r *http.Request) (int, any) {
 		v := c.volumes[r.PathValue("id")]
 		if v == nil {
@@ -65,10 +71,12 @@ func (c *Cloud) storage() {
 		if v.Status != "available" && v.Status != "error" {
 			return badRequest("Invalid volume: Volume status must be available or error")
 		}
+
 		v.Status = "deleting"
 		c.after(8, func() { delete(c.volumes, v.ID) })
 		return http.StatusAccepted, nil
 	})
+
 	c.handle("GET "+at+"limits", "limits_extension:used_limits", func(*http.Request) (int, any) {
 		return http.StatusOK, map[string]any{"limits": map[string]any{"rate": []any{}, "absolute": map[string]any{
 			"maxTotalVolumes":         c.quota,
@@ -77,9 +85,11 @@ func (c *Cloud) storage() {
 			"totalGigabytesUsed":      5 * len(c.volumes),
 		}}}
 	})
+
 	c.handle("GET "+at+"types", "volume_extension:type_get_all", func(*http.Request) (int, any) {
 		return http.StatusOK, map[string]any{"volume_types": []any{map[string]any{"id": newID(), "name": "ssd"}}}
 	}, "is_public")
+
 	c.handle("PUT /object/v1/AUTH_"+ProjectID+"/{name}", "", func(r *http.Request) (int, any) {
 		c.stores[r.PathValue("name")] = true
 		return http.StatusCreated, nil
@@ -98,9 +108,11 @@ func (c *Cloud) createVolume(r *http.Request) (int, any) {
 	if !c.read(r, &n) || n.Volume.Size < 1 {
 		return badRequest("Invalid input for field/attribute size.")
 	}
+
 	if n.Volume.Type != "" && n.Volume.Type != "ssd" {
 		return notFound("Volume type with name " + n.Volume.Type)
 	}
+
 	if len(c.volumes) >= c.quota {
 		text := "VolumeLimitExceeded: Maximum number of volumes allowed exceeded for quota 'volumes'."
 		return 0, &Refusal{
@@ -110,6 +122,7 @@ func (c *Cloud) createVolume(r *http.Request) (int, any) {
 			Header: map[string]string{"Retry-After": "0"},
 		}
 	}
+
 	v := &volume{
 		ID:       newID(),
 		Name:     n.Volume.Name,
@@ -118,6 +131,7 @@ func (c *Cloud) createVolume(r *http.Request) (int, any) {
 		Size:     n.Volume.Size,
 		created:  time.Now(),
 	}
+
 	c.volumes[v.ID] = v
 	c.after(2, func() { v.Status = "available" })
 	return http.StatusAccepted, map[string]any{"volume": v.show()}

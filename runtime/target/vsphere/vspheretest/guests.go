@@ -61,10 +61,12 @@ func UserData(config *types.VirtualMachineConfigInfo) ([]byte, error) {
 	if err != nil || encoding != "gzip+base64" {
 		return text, err
 	}
+
 	r, err := gzip.NewReader(bytes.NewReader(text))
 	if err != nil {
 		return nil, err
 	}
+
 	return io.ReadAll(r)
 }
 
@@ -83,16 +85,20 @@ func (all *guests) UpdateObject(_ *simulator.Context, changed mo.Reference, chan
 		if !ok || c.Name != powerState {
 			continue
 		}
+
 		userData, err := UserData(vm.Config)
 		if err != nil {
 			all.t.Errorf("read the user data of %s: %v", vm.Name, err)
 		}
+
 		all.mu.Lock()
 		if all.all[vm.Self] == nil {
 			all.all[vm.Self] = new(guest)
 		}
+
 		g := all.all[vm.Self]
 		all.mu.Unlock()
+
 		g.on.Store(vm.Runtime.PowerState == types.VirtualMachinePowerStatePoweredOn)
 		all.follow(vm.Self, g, userData)
 	}
@@ -104,6 +110,7 @@ func (all *guests) RemoveObject(_ *simulator.Context, vm types.ManagedObjectRefe
 	g := all.all[vm]
 	delete(all.all, vm)
 	all.mu.Unlock()
+
 	if g != nil {
 		g.removed.Store(true)
 		all.follow(vm, g, nil)
@@ -115,6 +122,7 @@ func (all *guests) follow(vm types.ManagedObjectReference, g *guest, userData []
 	all.work.Go(func() {
 		g.mu.Lock()
 		defer g.mu.Unlock()
+
 		var err error
 		switch on := g.on.Load(); {
 		case g.removed.Load() && g.machine != nil:
@@ -131,6 +139,7 @@ func (all *guests) follow(vm types.ManagedObjectReference, g *guest, userData []
 				err = g.machine.Stop()
 			}
 		}
+
 		if err != nil {
 			all.t.Errorf("the guest of %s: %v", vm.Value, err)
 		}
@@ -149,9 +158,11 @@ func (all *guests) start(g *guest, userData []byte) (address string, err error) 
 	default:
 		err = g.machine.Start(false)
 	}
+
 	if err != nil {
 		return "", err
 	}
+
 	private, _ := g.machine.Addresses()
 	return private.String(), g.machine.Admit([]cloudtest.Rule{{From: netip.PrefixFrom(netip.IPv4Unspecified(), 0)}})
 }
@@ -161,10 +172,12 @@ func (all *guests) noticePowerOff() {
 	all.mu.Lock()
 	known := maps.Clone(all.all)
 	all.mu.Unlock()
+
 	for vm, g := range known {
 		if !g.mu.TryLock() { // it is changing
 			continue
 		}
+
 		if g.running && g.machine != nil && !g.machine.Running() {
 			g.running = false
 			all.set(vm, powerState, types.VirtualMachinePowerStatePoweredOff)

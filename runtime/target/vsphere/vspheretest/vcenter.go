@@ -46,23 +46,30 @@ type VCenter struct {
 // Start starts a simulator, which ends with the test.
 func Start(t testing.TB, o Options) *VCenter {
 	t.Helper()
+
 	v := &VCenter{Model: simulator.VPX()}
 	v.Machine = 1
 	v.Host = 0
 	v.ClusterHost = 1
 	v.Autostart = false
+
 	if err := v.Create(); err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(v.Remove)
+
 	template := v.Original()
 	template.Config.GuestId = "debian12_64Guest"
 	template.Config.GuestFullName = "Debian GNU/Linux 12 (64-bit)"
 	template.Guest.ToolsVersionStatus2 = string(types.VirtualMachineToolsVersionStatusGuestToolsUnmanaged)
+
 	for _, pool := range v.Map().All("ResourcePool") {
 		pool.(*simulator.ResourcePool).Runtime.Memory.MaxUsage = 64 << 30
 	}
+
 	v.guests = watchGuests(t, v.Map(), o.Machines)
+
 	v.Map().Handler = func(_ *simulator.Context, m *simulator.Method) (mo.Reference, types.BaseMethodFault) {
 		if m.Name == "FindByUuid" {
 			v.noticePowerOff()
@@ -70,23 +77,31 @@ func Start(t testing.TB, o Options) *VCenter {
 		if strings.HasSuffix(m.Name, "_Task") {
 			v.awaitDeletions()
 		}
+
 		if o.Refuse == nil {
 			return nil, nil
 		}
+
 		return nil, o.Refuse(m)
 	}
+
 	v.Service.Listen = &url.URL{Host: "127.0.0.1:0", User: url.UserPassword(User, Password)}
+
 	if o.Secure {
 		v.Service.TLS = new(tls.Config)
 	}
+
 	v.Server = v.Service.NewServer()
 	if o.Machines != nil {
 		v.Server.Config.Handler = v.inTurn(v.Server.Config.Handler)
 	}
+
 	if o.Wrap != nil {
 		v.Server.Config.Handler = o.Wrap(v.Server.Config.Handler)
 	}
+
 	t.Cleanup(v.Server.Close)
+
 	v.URL = v.Server.URL.Scheme + "://" + v.Server.URL.Host
 	return v
 }
@@ -119,7 +134,9 @@ func (v *VCenter) inTurn(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		turn.Lock()
 		defer turn.Unlock()
+
 		next.ServeHTTP(w, r)
+
 		for _, task := range v.Map().AllReference("Task") {
 			task.(*simulator.Task).Wait()
 		}

@@ -37,14 +37,17 @@ func (t Printer) Explain(codes []diag.Code) error {
 	if len(codes) == 0 {
 		return t.listCodes()
 	}
+
 	for i, code := range codes {
 		if i > 0 {
 			fmt.Fprintln(t.Out)
 		}
+
 		if err := lessonOf(code).write(t, t.Language); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -55,6 +58,7 @@ func (t Printer) listCodes() error {
 	for code := range diag.Codes() {
 		width = max(width, len(code))
 	}
+
 	last := diag.Category(255)
 	for code := range diag.Codes() {
 		if family := code.Category(); family != last {
@@ -64,12 +68,14 @@ func (t Printer) listCodes() error {
 			last = family
 			fmt.Fprintln(t.Out, t.Bold(fmt.Sprintf("%s (%s)", family.Title(lang), family.Prefix())))
 		}
+
 		level := diag.Lookup(code).Level.Word(lang)
 		if _, err := fmt.Fprintf(t.Out, "  %-*s  %-13s  %s\n",
 			width, code, level, diag.FirstSentence(code, lang)); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -79,10 +85,12 @@ func (l lesson) write(t Printer, lang diag.Language) error {
 	fmt.Fprintf(t.Out, "%s  %s  %s (%s)\n\n%s\n\n%s\n",
 		t.Bold(string(l.Code)), diag.Lookup(l.Code).Level.Word(lang), family.Title(lang), family.Prefix(),
 		wrap(diag.Pattern(l.Code, lang)), wrap(l.In(lang)))
+
 	wrong, right := page.Headings(lang)
 	if len(l.ShownWrong) > 0 {
 		l.example(t, wrong, l.Wrong, l.ShownWrong)
 		fmt.Fprintln(t.Out)
+
 		o := excerpt.Options{Paint: t.Paint, Language: lang, File: l.found.File}
 		for _, p := range l.found.Problems {
 			if err := excerpt.Write(t.Out, p, o); err != nil {
@@ -90,15 +98,18 @@ func (l lesson) write(t Printer, lang diag.Language) error {
 			}
 		}
 	}
+
 	if len(l.ShownRight) > 0 {
 		l.example(t, right, l.Right, l.ShownRight)
 	}
+
 	return nil
 }
 
 // example prints the files of an example, each below its name.
 func (l lesson) example(t Printer, title string, files map[string]string, names []string) {
 	fmt.Fprintf(t.Out, "\n%s\n", t.Bold(title))
+
 	for _, name := range names {
 		fmt.Fprintf(t.Out, "\n  %s\n", name)
 		for line := range strings.Lines(page.Visible(files[name])) {
@@ -122,6 +133,7 @@ func wrap(text string) string {
 		if i > 0 {
 			b.WriteString("\n\n")
 		}
+
 		at := 0
 		for word := range strings.FieldsFuncSeq(paragraph, func(r rune) bool {
 			return r == ' ' ||
@@ -137,10 +149,12 @@ func wrap(text string) string {
 				b.WriteByte(' ')
 				at++
 			}
+
 			b.WriteString(word)
 			at += width
 		}
 	}
+
 	return b.String()
 }
 
@@ -164,24 +178,30 @@ type (
 // ExplainJSON returns the explanation of a code. A brief one has no reasons and no examples.
 func ExplainJSON(code diag.Code, lang diag.Language, brief bool) JSONPage {
 	out := JSONPage{
-		Code: string(code), Level: diag.Lookup(code).Level.String(), Category: code.Category().String(),
+		Code:     string(code),
+		Level:    diag.Lookup(code).Level.String(),
+		Category: code.Category().String(),
 		Sentence: diag.Pattern(code, lang),
 	}
+
 	if !brief {
 		lessonOf(code).fill(&out, lang)
 	}
+
 	return out
 }
 
 // fill adds the explanation and its examples.
 func (l lesson) fill(out *JSONPage, lang diag.Language) {
 	out.Why = l.In(lang)
+
 	if len(l.ShownWrong) > 0 {
 		out.Wrong = &jsonExample{Files: shown(l.Wrong, l.ShownWrong)}
 		for _, p := range l.found.Problems {
 			out.Wrong.Diagnostics = append(out.Wrong.Diagnostics, problemJSON(l.found, p, lang))
 		}
 	}
+
 	if len(l.ShownRight) > 0 {
 		out.Right = &jsonExample{Files: shown(l.Right, l.ShownRight)}
 	}
@@ -201,13 +221,16 @@ func (t Printer) ExplainMarkdown(codes []diag.Code) error {
 	if len(codes) == 0 {
 		codes = slices.Collect(diag.Codes())
 	}
+
 	for i, code := range codes {
 		if i > 0 {
 			fmt.Fprintln(t.Out)
 		}
+
 		if _, err := fmt.Fprint(t.Out, pageOf(code).Markdown(t.Language, 1)); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -21,29 +21,36 @@ var githubCommands = map[diag.Level]string{diag.Severe: "error", diag.Warning: "
 // are printed to the log.
 func (t Printer) GitHub(all []checker.Result) error {
 	var b strings.Builder
+
 	lang := t.Language
 	root := rootFolder()
 	room := map[diag.Level]int{diag.Severe: annotations, diag.Warning: annotations, diag.Hint: annotations}
 	logged := 0
 	for _, c := range all {
 		fmt.Fprintf(&b, "::group::%s: %s\n", githubText.Replace(c.Dir), Count(c.Shown, lang))
+
 		for _, p := range c.Shown {
 			room[p.Level()]--
 			if room[p.Level()] >= 0 {
 				b.WriteString(annotation(p, root.path(c.Dir, p.Place.File), lang))
 				continue
 			}
+
 			logged++
 			p.Place.File = root.path(c.Dir, p.Place.File)
 			fmt.Fprintf(&b, "- %s\n", strings.ReplaceAll(p.Text(lang), "\n", " "))
 		}
+
 		b.WriteString("::endgroup::\n")
 	}
+
 	_, err := fmt.Fprint(t.Out, b.String())
+
 	if logged > 0 {
 		const text i18n.Text = "%d findings are only in the log: GitHub shows at most %d annotations per level and step"
 		t.Summary("%s", locale.In(lang, text, logged, annotations))
 	}
+
 	return err
 }
 
@@ -58,6 +65,7 @@ func annotation(p diag.Problem, file string, lang diag.Language) string {
 			where += fmt.Sprintf("col=%d,endColumn=%d,", p.Range.Start.Column, p.Range.End.Column)
 		}
 	}
+
 	return fmt.Sprintf("::%s %stitle=%s::%s\n",
 		githubCommands[p.Level()], where, p.Code, githubText.Replace(p.Message(lang)))
 }

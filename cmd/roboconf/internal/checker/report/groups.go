@@ -29,13 +29,16 @@ func findings(all []checker.Result, byCode bool) (list []finding) {
 			shown = slices.Clone(shown)
 			diag.SortByCode(shown)
 		}
+
 		for _, p := range shown {
 			list = append(list, finding{p, &all[i]})
 		}
 	}
+
 	if byCode {
 		slices.SortStableFunc(list, func(a, b finding) int { return diag.CompareCodes(a.Code, b.Code) })
 	}
+
 	return list
 }
 
@@ -59,6 +62,7 @@ func foldAlike(list []finding) (shown []finding, folded []*fold) {
 			total[f.Code]++
 		}
 	}
+
 	byCode := map[diag.Code]*fold{}
 	for _, f := range list {
 		if f.Level() == diag.Severe || total[f.Code] <= alike || seen[f.Code] < enough {
@@ -66,13 +70,16 @@ func foldAlike(list []finding) (shown []finding, folded []*fold) {
 			seen[f.Code]++
 			continue
 		}
+
 		if byCode[f.Code] == nil {
 			byCode[f.Code] = &fold{code: f.Code, files: map[string]bool{}}
 			folded = append(folded, byCode[f.Code])
 		}
+
 		byCode[f.Code].count++
 		byCode[f.Code].files[f.where()] = true
 	}
+
 	slices.SortFunc(folded, func(a, b *fold) int { return diag.CompareCodes(a.code, b.code) })
 	return shown, folded
 }
@@ -90,12 +97,15 @@ func groups(list []finding, byCode bool) (out []group) {
 		if byCode {
 			title = string(f.Code)
 		}
+
 		if n := len(out) - 1; n >= 0 && out[n].title == title {
 			out[n].list = append(out[n].list, f)
 			continue
 		}
+
 		out = append(out, group{title, []finding{f}})
 	}
+
 	return out
 }
 
@@ -113,6 +123,7 @@ func tallies(list []finding) (out []tally) {
 		code  diag.Code
 		level diag.Level
 	}
+
 	at := map[key]int{}
 	for _, f := range list {
 		k := key{f.Code, f.Level()}
@@ -122,13 +133,17 @@ func tallies(list []finding) (out []tally) {
 			at[k] = i
 			out = append(out, tally{code: f.Code, level: f.Level()})
 		}
+
 		out[i].count++
+
 		if f.in.Fixable(f.Problem) {
 			out[i].fixable++
 		}
 	}
+
 	slices.SortFunc(out, func(a, b tally) int {
 		return cmp.Or(cmp.Compare(a.level, b.level), diag.CompareCodes(a.code, b.code))
 	})
+
 	return out
 }

@@ -47,6 +47,7 @@ func TestAtMost(t *testing.T) {
 		if diff := cmp.Diff(c.want, got); diff != "" {
 			t.Errorf("--max %d: %s", c.max, diff)
 		}
+
 		if n := len(all[0].Shown) + len(all[1].Shown) + len(all[0].OverLimit) + len(all[1].OverLimit); n != 8 {
 			t.Errorf("--max %d: %d of 8 findings are shown or counted", c.max, n)
 		}
@@ -63,14 +64,17 @@ func TestFolding(t *testing.T) {
 	} {
 		list := findings([]checker.Result{{Shown: findingsOf(word)}}, false)
 		shown, folded := foldAlike(list)
+
 		got := ""
 		counted := 0
 		for _, f := range shown {
 			got += f.On
 		}
+
 		for _, f := range folded {
 			counted += f.count
 		}
+
 		if got != want || len(shown)+counted != len(list) {
 			t.Errorf("%s: %s and %d more, want %s", word, got, counted, want)
 		}

@@ -72,29 +72,41 @@ func JSON(c checker.Result, lang diag.Language) JSONReport {
 
 func problemJSON(c checker.Result, p diag.Problem, lang diag.Language) jsonProblem {
 	out := jsonProblem{
-		Code: string(p.Code), Level: p.Level().String(), Category: p.Category().String(), Message: p.Message(lang),
+		Code:         string(p.Code),
+		Level:        p.Level().String(),
+		Category:     p.Category().String(),
+		Message:      p.Message(lang),
 		jsonLocation: placed(p.Place, p.Range),
-		Details:      []jsonDetail{}, Related: []jsonRelated{}, Fixes: []jsonFix{},
+		Details:      []jsonDetail{},
+		Related:      []jsonRelated{},
+		Fixes:        []jsonFix{},
 	}
+
 	for _, d := range p.Details {
 		out.Details = append(out.Details, jsonDetail{string(d.Kind), d.Text})
 	}
+
 	for _, r := range p.Related {
 		out.Related = append(out.Related, jsonRelated{placed(r.Place, r.Range), r.Message.In(lang)})
 	}
+
 	for _, f := range c.Fixes(p) {
 		fix := jsonFix{Title: f.Title.In(lang), Edits: []jsonEdit{}, UTF8: f.UTF8}
 		for _, e := range f.Edits {
 			fix.Edits = append(fix.Edits, jsonEdit{editPlace(c, e.Place), e.With})
 		}
+
 		for _, made := range f.Files {
 			fix.Files = append(fix.Files, jsonFile(made))
 		}
+
 		for _, m := range f.Moves {
 			fix.Moves = append(fix.Moves, jsonMove(m))
 		}
+
 		out.Fixes = append(out.Fixes, fix)
 	}
+
 	return out
 }
 

@@ -15,10 +15,12 @@ func rootFolder() root {
 	if workspace := os.Getenv("GITHUB_WORKSPACE"); filepath.IsAbs(workspace) {
 		return root(filepath.Clean(workspace))
 	}
+
 	dir, err := os.Getwd()
 	if err != nil {
 		return "" // paths are then absolute
 	}
+
 	return root(dir)
 }
 
@@ -28,10 +30,12 @@ func (r root) relative(path string) (string, bool) {
 	if err != nil || r == "" {
 		return "", false
 	}
+
 	rel, err := filepath.Rel(string(r), abs)
 	if err != nil || rel == ".." || strings.HasPrefix(rel, ".."+string(filepath.Separator)) {
 		return "", false
 	}
+
 	return filepath.ToSlash(rel), true
 }
 

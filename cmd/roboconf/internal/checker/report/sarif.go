@@ -33,16 +33,22 @@ var sarifLanguages = map[diag.Language]string{diag.English: "en", diag.French: "
 func SARIF(all []checker.Result, lang diag.Language, version string, exitCode int) SARIFLog {
 	w := &sarifWriter{root: rootFolder(), lang: lang, index: map[diag.Code]int{}, seen: map[string]int{}}
 	rules := w.rules(all)
+
 	results := []sarifResult{}
 	for _, c := range all {
 		for _, p := range c.Shown {
 			results = append(results, w.result(c, p))
 		}
 	}
+
 	run := sarifRun{
 		Tool: sarifTool{sarifDriver{
-			Name: "roboconf", FullName: "Roboconf Workbench", Version: version, InformationURI: home,
-			Language: sarifLanguages[lang], Rules: rules,
+			Name:           "roboconf",
+			FullName:       "Roboconf Workbench",
+			Version:        version,
+			InformationURI: home,
+			Language:       sarifLanguages[lang],
+			Rules:          rules,
 		}},
 		Invocations: []sarifInvocation{{Successful: true, ExitCode: exitCode}},
 		Bases:       map[string]sarifArtifact{},
@@ -50,9 +56,11 @@ func SARIF(all []checker.Result, lang diag.Language, version string, exitCode in
 		Language:    sarifLanguages[lang],
 		Results:     results,
 	}
+
 	if w.root != "" {
 		run.Bases[sourceRoot] = sarifArtifact{URI: w.root.uri()}
 	}
+
 	return SARIFLog{
 		Schema:  "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json",
 		Version: "2.1.0",
@@ -75,12 +83,14 @@ func (w *sarifWriter) rules(all []checker.Result) []sarifRule {
 			codes = append(codes, p.Code)
 		}
 	}
+
 	slices.SortFunc(codes, diag.CompareCodes)
 	rules := []sarifRule{}
 	for _, code := range slices.Compact(codes) {
 		w.index[code] = len(rules)
 		rules = append(rules, w.rule(code))
 	}
+
 	return rules
 }
 
@@ -108,23 +118,27 @@ func (w *sarifWriter) result(c checker.Result, p diag.Problem) sarifResult {
 		Message:      w.message(p.Message(w.lang)),
 		Fingerprints: map[string]string{fingerprint: w.fingerprint(c, p)},
 	}
+
 	switch {
 	case !p.Place.IsZero():
 		out.Locations = []sarifLocation{w.location(c, p.Place, p.Range, 0, sarifText{})}
 	default: // a missing file is reported at its folder (DIA-14)
 		out.Locations = []sarifLocation{{Physical: sarifPhysical{Artifact: w.artifact(c.Dir, "")}}}
 	}
+
 	for _, r := range p.Related {
 		if !r.Place.IsZero() {
 			out.Related = append(out.Related,
 				w.location(c, r.Place, r.Range, len(out.Related)+1, w.message(r.Message.In(w.lang))))
 		}
 	}
+
 	for _, f := range c.Fixes(p) {
 		if fix, ok := w.fix(c, f); ok {
 			out.Fixes = append(out.Fixes, fix)
 		}
 	}
+
 	return out
 }
 
@@ -136,9 +150,11 @@ func (w *sarifWriter) fingerprint(c checker.Result, p diag.Problem) string {
 		p.Range.Start.Line >= 1 && p.Range.Start.Line <= lines.Count() {
 		line = strings.TrimSpace(lines.Span(p.Range.Start.Line).Of(text))
 	}
+
 	sum := sha256.Sum256([]byte(w.artifact(c.Dir, "").URI + "\x00" + checker.Identity(p) + "\x00" + line))
 	key := hex.EncodeToString(sum[:12])
 	w.seen[key]++
+
 	return fmt.Sprintf("%s:%d", key, w.seen[key])
 }
 
@@ -168,10 +184,12 @@ func (w *sarifWriter) artifact(dir, file string) sarifArtifact {
 		}
 		return sarifArtifact{URI: (&url.URL{Path: rel}).String(), Base: sourceRoot}
 	}
+
 	abs, err := filepath.Abs(path)
 	if err != nil {
 		abs = path
 	}
+
 	return sarifArtifact{URI: fileURI(abs)}
 }
 
@@ -180,6 +198,7 @@ func (w *sarifWriter) fix(c checker.Result, f diag.Fix) (sarifFix, bool) {
 	if len(f.Edits) == 0 || len(f.Files)+len(f.Moves)+len(f.UTF8) > 0 {
 		return sarifFix{}, false
 	}
+
 	out := sarifFix{Description: w.message(f.Title.In(w.lang))}
 	at := map[string]int{}
 	for _, e := range f.Edits {
@@ -187,18 +206,22 @@ func (w *sarifWriter) fix(c checker.Result, f diag.Fix) (sarifFix, bool) {
 		if lines == nil {
 			return sarifFix{}, false
 		}
+
 		i, known := at[e.Place.File]
 		if !known {
 			i = len(out.Changes)
 			at[e.Place.File] = i
 			out.Changes = append(out.Changes, sarifChange{Artifact: w.artifact(c.Dir, e.Place.File)})
 		}
+
 		replacement := sarifReplacement{Deleted: *region(lines.Range(e.Place.Span))}
 		if e.With != "" {
 			replacement.Inserted = &sarifContent{e.With}
 		}
+
 		out.Changes[i].Replacements = append(out.Changes[i].Replacements, replacement)
 	}
+
 	return out, true
 }
 

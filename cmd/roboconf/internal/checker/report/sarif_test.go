@@ -21,6 +21,7 @@ func TestPagesOfSARIFAreThere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for code := range diag.Codes() {
 		w := &sarifWriter{}
 		anchor, ok := strings.CutPrefix(w.rule(code).HelpURI, pages)
@@ -36,22 +37,28 @@ func TestFingerprints(t *testing.T) {
 	dir := clitest.Folder(t, map[string]string{"graph/main.graph": vm})
 	prints := func() (list []string) {
 		t.Helper()
+
 		g, err := checker.New(t.Context(), []string{dir}, load.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, r := range SARIF(g.Check(), diag.English, "", 0).Runs[0].Results {
 			list = append(list, r.Fingerprints[fingerprint])
 		}
+
 		return list
 	}
+
 	before := prints()
 	if len(before) < 2 {
 		t.Fatalf("%d findings", len(before))
 	}
+
 	if err := os.WriteFile(filepath.Join(dir, "graph", "main.graph"), []byte("\n# moved\n\n"+vm), 0o644); err != nil {
 		t.Fatal(err)
 	}
+
 	if diff := cmp.Diff(before, prints()); diff != "" {
 		t.Errorf("after the lines moved:\n%s", diff)
 	}

@@ -44,9 +44,11 @@ func (t Printer) Text(all []checker.Result) error {
 	if t.Fold {
 		list, folded = foldAlike(list)
 	}
+
 	if err := t.groups(groups(list, t.ByCode)); err != nil {
 		return err
 	}
+
 	const more i18n.Text = "… and %d more %s %s; show them with --all"
 	for _, f := range folded {
 		if _, err := fmt.Fprintln(t.Out,
@@ -54,6 +56,7 @@ func (t Printer) Text(all []checker.Result) error {
 			return err
 		}
 	}
+
 	t.sum(all)
 	return nil
 }
@@ -67,6 +70,7 @@ func (t Printer) groups(all []group) error {
 			}
 			fmt.Fprintln(t.Out, t.Bold(t.heading(g)))
 		}
+
 		for _, f := range g.list {
 			f.Fixes = f.in.Fixes(f.Problem)
 			o := excerpt.Options{Paint: t.Paint, Dir: f.in.Dir, Language: t.Language, Width: t.Width, File: f.in.File}
@@ -75,6 +79,7 @@ func (t Printer) groups(all []group) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -83,10 +88,12 @@ func (t Printer) heading(g group) string {
 	for i, f := range g.list {
 		problems[i] = f.Problem
 	}
+
 	title := locale.In(t.Language, "── %s: %s", g.title, Count(problems, t.Language))
 	if t.ByCode {
 		title += ". " + diag.FirstSentence(g.list[0].Code, t.Language)
 	}
+
 	return title
 }
 
@@ -100,22 +107,28 @@ func (t Printer) sum(all []checker.Result) {
 		}
 		t.Summary("%s: %s", c.Dir, text)
 	}
+
 	t.printHiddenCount(all)
+
 	list := findings(all, false)
 	if len(list) == 0 {
 		return
 	}
+
 	counts := tallies(list)
 	if len(counts) > 1 {
 		t.table(counts)
 	}
+
 	fixable := 0
 	for _, c := range counts {
 		fixable += c.fixable
 	}
+
 	if fixable > 0 && !t.Fixed {
 		t.note("--fix can fix %d of them", fixable)
 	}
+
 	t.note("details and an example: roboconf explain %s", counts[0].code)
 }
 
@@ -142,6 +155,7 @@ func (t Printer) printHiddenCount(all []checker.Result) {
 		left = append(left, c.OverLimit...)
 		hidden = append(hidden, c.Hidden...)
 	}
+
 	if len(left) > 0 {
 		t.note("… and %s more, hidden by --max %d", Count(left, t.Language), t.Max)
 	}
@@ -160,6 +174,7 @@ func (t Printer) table(counts []tally) {
 		word = max(word, len([]rune(c.level.Word(lang))))
 		name = max(name, len(c.code))
 	}
+
 	for _, c := range counts {
 		line := fmt.Sprintf("  %*d %-*s  %-*s", number, c.count, word, c.level.Word(lang), name, c.code)
 		if c.fixable > 0 {
@@ -175,14 +190,17 @@ func Count(problems []diag.Problem, lang diag.Language) string {
 	for _, p := range problems {
 		n[p.Level()]++
 	}
+
 	var parts []string
 	for level, text := range levelTexts {
 		if n[level] > 0 {
 			parts = append(parts, locale.Count(lang, n[level], text[0], text[1]))
 		}
 	}
+
 	if parts == nil {
 		return locale.In(lang, "no problems found")
 	}
+
 	return strings.Join(parts, ", ")
 }

@@ -15,6 +15,7 @@ func TestWrap(t *testing.T) {
 			t.Errorf("a line %q", line)
 		}
 	}
+
 	if got := wrap("a\n\nb c"); got != "a\n\nb c" {
 		t.Errorf("paragraphs: %q", got)
 	}

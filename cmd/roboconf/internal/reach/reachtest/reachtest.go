@@ -23,19 +23,24 @@ import (
 // ConnectStaging returns a client for the sample hello in an environment, where it is not deployed.
 func ConnectStaging(t *testing.T, settings, target string) *client.Client {
 	t.Helper()
+
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	t.Setenv("XDG_DATA_HOME", t.TempDir())
+
 	dir := filepath.Join(t.TempDir(), "hello")
 	if err := os.CopyFS(dir, os.DirFS(Hello)); err != nil {
 		t.Fatal(err)
 	}
+
 	clitest.Write(t, filepath.Join(dir, ".roboconf", "targets", "one.properties"), target)
 	clitest.Write(t, filepath.Join(dir, ".roboconf", "environments", "staging.properties"), "target = one\n"+settings)
+
 	c, err := Host().ConnectLocal(t.Context(), deployment.In(dir, "staging"))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return c
 }
 
@@ -46,10 +51,13 @@ const Hello = "../../../../samples/hello"
 func Host() *reach.Host {
 	labs := func() []reach.LabKind {
 		return []reach.LabKind{{
-			Name: "processes", Destination: "Processes of this host, simulated recipes", Machines: process.Kind,
-			Recipes: platform.Simulated,
+			Name:        "processes",
+			Destination: "Processes of this host, simulated recipes",
+			Machines:    process.Kind,
+			Recipes:     platform.Simulated,
 		}}
 	}
+
 	return &reach.Host{Labs: labs, Brokers: drivers.All, Platforms: func() platform.Registry {
 		engine := func() cluster.Engine { return swarm.New(docker.HostDiscovery()) }
 		return platform.Registry{
