@@ -87,7 +87,7 @@ type rows [][]int32
 // ignored. It terminates on every cycle (MOD-60).
 func NewGraph(components []*Component, facets []*Facet) *Graph {
 	g := &Graph{declared: len(components) + len(facets), names: new(names)}
-	g.order(rankByName(components, componentName), rankByName(facets, facetName))
+	setRankedTypes(g, rankByName(components, componentName), rankByName(facets, facetName))
 	g.relate()
 	g.contain()
 	g.qualify()
@@ -104,8 +104,10 @@ func (g *Graph) postpone() {
 	g.asked = later(g.findAsked)
 }
 
-// order stores the types, sorted by name.
-func (g *Graph) order(c ranked[*Component], f ranked[*Facet]) {
+// setRankedTypes stores the components and facets in g, sorted by name.
+//
+// It is not a method, because the compiler would then instantiate ranked again in every package that uses Graph.
+func setRankedTypes(g *Graph, c ranked[*Component], f ranked[*Facet]) {
 	g.components = c.kept
 	g.sorted = c.sorted
 	g.rank = c.ranks

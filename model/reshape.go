@@ -14,7 +14,7 @@ func (g *Graph) reshape(components []*Component, facets []*Facet) *Graph {
 
 	c.was = was
 	c.wasF = wasF
-	u.order(newC, newF)
+	setRankedTypes(u, newC, newF)
 	u.relate()
 	u.contain()
 	u.postpone()

@@ -50,7 +50,7 @@ func platforms() platform.Registry {
 // clouds returns the handlers of clouds.
 func clouds() cloud.Handlers {
 	return cloud.Handlers{
-		azure.Name:     func() target.Handler { return azure.New(nil) },
+		azure.Name:     azure.NewHandler,
 		ec2.Name:       func() target.Handler { return ec2.New(nil) },
 		openstack.Name: func() target.Handler { return openstack.New(nil) },
 		vsphere.Name:   func() target.Handler { return vsphere.New(nil) },

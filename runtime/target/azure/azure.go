@@ -56,6 +56,16 @@ func New(dial cloud.Dial) *Handler {
 	}
 }
 
+// NewHandler returns a handler that uses the network.
+//
+// It hides the type Handler from its callers. Otherwise the compiler instantiates thousands of generic functions of the
+// SDK again in each of their packages.
+//
+//go:noinline
+func NewHandler() target.Handler {
+	return New(nil)
+}
+
 // Describe implements target.Handler (TG-110).
 func (h *Handler) Describe() target.Description {
 	d := cloud.Describe(Name, maxData)
