@@ -5,14 +5,15 @@ TOOL    := go run -modfile=tools/go.mod
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unversioned)
 # One set of flags for programs, tests and checks, so that they share the build cache, also between clones.
 export CGO_ENABLED := 0
-export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
+# Debug information takes an eighth of the compilation, and the programs are stripped anyway. The SDKs of clouds mostly
+# wait for the network, so they are not optimised. tools/dist.sh has its own flags for releases.
+SDKS    := github.com/aws github.com/Azure github.com/AzureAD github.com/gophercloud github.com/vmware k8s.io
+FLAGS   := -trimpath -gcflags=all=-dwarf=false $(foreach sdk,$(SDKS),"-gcflags=$(sdk)/...=-N -l -dwarf=false")
+export GOFLAGS := $(strip $(subst $(FLAGS),,$(shell go env GOFLAGS)) $(FLAGS))
 # Programs have the time of their commit, whatever go env says: it decides which one replaces a manager.
 BUILD   := go build -buildvcs=$(if $(filter unversioned,$(VERSION)),false,auto) -ldflags '-s -w -X main.version=$(VERSION)'
 # SOURCE tells bin/roboconf where to build the Linux programs that it lacks.
 SOURCE  := github.com/roboconf/workbench/internal/sys/linuxbin.sourceDir=$(CURDIR)
-# RACEFLAGS are also those of internal/testing/testrun. Reports of races need no DWARF, which takes an eighth of the compilation.
-# The large SDKs are not optimised there, because tests hardly run their code.
-RACEFLAGS := -race -gcflags=all=-dwarf=false $(foreach vendor,aws Azure vmware,'-gcflags=github.com/$(vendor)/...=-N -l -dwarf=false')
 # TIMES=1 prints the times of the packages and of the slowest tests.
 TIMES ?=
 TESTRUN := go run ./internal/testing/testrun $(if $(TIMES),-times)
@@ -40,12 +41,15 @@ DOCUMENTED := ./cmd/roboconf ./editor/compose ./internal/testing/archtest ./inte
 CATALOGUE := ./model/diag
 
 .DEFAULT_GOAL := help
-.PHONY: help build run test e2e e2e-setup soak test-kills test-kubernetes test-openstack check fmt fmt-check vet staticcheck race stories shell java fresh
+.PHONY: help env build run test e2e e2e-setup soak test-kills test-kubernetes test-openstack check fmt fmt-check vet staticcheck race stories shell java fresh
 .PHONY: compile compile-race screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
 .PHONY: linux-programs cross stand-ins remove-stand-ins try-projects
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+
+env: ## print the settings with which the go command shares the build cache of make: eval "$(make env)"
+	@echo "export CGO_ENABLED=0 GOFLAGS='"'$(GOFLAGS)'"'"
 
 build: ## make bin/roboconf; needs only Go
 	@rm -f bin/roboconf*-linux-*
@@ -65,7 +69,7 @@ compile: build ## compile the tests into the build cache, without running them
 	go list -export -test ./... >/dev/null
 
 compile-race: ## the same for make race and make e2e RACE=1
-	CGO_ENABLED=1 go list $(RACEFLAGS) -tags e2e -export -test ./... >/dev/null
+	CGO_ENABLED=1 go list -race -tags e2e -export -test ./... >/dev/null
 
 run: build ## open the workbench on samples/lamp
 	bin/roboconf samples/lamp
@@ -80,7 +84,7 @@ e2e: e2e-setup ## run the tests with containers, hosts, brokers and editors; wha
 	$(TESTRUN) -tags e2e $(if $(RACE),-race) -retry $(RETRY) $(or $(PACKAGES),$(E2E)) -- -count=1 -timeout 50m -p 2 -parallel 2 $(TESTFLAGS)
 
 e2e-setup: build ## build and check the programs and images of make e2e
-	$(if $(RACE),CGO_ENABLED=1 $(BUILD) $(RACEFLAGS) -o bin/race/ ./cmd/roboconf)
+	$(if $(RACE),CGO_ENABLED=1 $(BUILD) -race -o bin/race/ ./cmd/roboconf)
 	$(subst -s -w,-s -w -X $(shell go list -m)/internal/i18n.pseudoLocale=on,$(BUILD)) -o bin/nonsense/ ./cmd/...
 	go -C tools/ec2fake build -ldflags '-s -w' -o ../../bin/ec2fake .
 	go -C tools/openapi build -ldflags '-s -w' -o ../../bin/ tool

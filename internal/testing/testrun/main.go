@@ -103,11 +103,8 @@ func (g goTool) run(out, messages io.Writer, verb string, args ...string) error 
 	cmd := exec.Command("go", verb, "-tags="+g.tags)
 	if g.race {
 		// The detector needs cgo. Without GORACE, each process waits for a second before it exits (Data Race Detector,
-		// "Requirements" and "Options"). The flags are RACEFLAGS of the Makefile, so that both share the build cache.
-		cmd.Args = append(cmd.Args, "-race", "-gcflags=all=-dwarf=false")
-		for _, vendor := range []string{"aws", "Azure", "vmware"} {
-			cmd.Args = append(cmd.Args, "-gcflags=github.com/"+vendor+"/...=-N -l -dwarf=false")
-		}
+		// "Requirements" and "Options").
+		cmd.Args = append(cmd.Args, "-race")
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=0")
 	}
 
