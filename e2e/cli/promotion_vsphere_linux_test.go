@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e/hosttest"
+	"github.com/roboconf/workbench/e2e/vspheretest"
 	"github.com/roboconf/workbench/internal/testing/wait"
-	"github.com/roboconf/workbench/runtime/target/vsphere/vspheretest"
 )
 
 // The three steps of docs/targets/vsphere.md lead to the page of the application. The clones of the vendor's simulator

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e/hosttest"
+	"github.com/roboconf/workbench/e2e/vspheretest"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
@@ -24,7 +25,6 @@ import (
 	"github.com/roboconf/workbench/runtime/target/openstack"
 	"github.com/roboconf/workbench/runtime/target/openstack/openstacktest"
 	"github.com/roboconf/workbench/runtime/target/vsphere"
-	"github.com/roboconf/workbench/runtime/target/vsphere/vspheretest"
 )
 
 // checkData writes data, and wants them and the host name on the server that next returns.

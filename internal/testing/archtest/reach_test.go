@@ -559,8 +559,6 @@ var mayReach = []importRule{
 		runtime/target internal/testing/wait`},
 	{"runtime/target/userdata", seam, values + "runtime/bus"},
 	{"runtime/target/vsphere", "it sends its few requests itself, because the vendor's SDK has 11 MB", clouds},
-	{"runtime/target/vsphere/vspheretest", "it runs the vendor's simulator, for tests", `
-		runtime/target/cloud/cloudtest github.com/vmware/govmomi github.com/google/uuid golang.org/x/text`},
 	{"samples", leaf, ""},
 	{"samples/samplestest", "it makes variants of the samples, for tests", "samples"},
 	{

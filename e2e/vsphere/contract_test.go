@@ -1,4 +1,6 @@
-package vsphere
+//go:build e2e
+
+package vsphere_test
 
 import (
 	"context"
@@ -48,9 +50,13 @@ func contract(t *testing.T, v *vcenter) {
 
 	targettest.Run(t, func(*testing.T) targettest.Fixture {
 		return targettest.Fixture{
-			FewCuts:    testing.Short(),
 			New:        func(t *testing.T) target.Handler { return v.handler(t) },
-			Properties: v.properties, Options: quick(), Sources: ".", UserData: v.userData, Left: v.left, Stop: v.stop,
+			Properties: v.properties,
+			Options:    quick(),
+			Sources:    "../../runtime/target/vsphere",
+			UserData:   v.userData,
+			Left:       v.left,
+			Stop:       v.stop,
 			Blind: func(*testing.T) (map[string]string, func()) {
 				v.blind.Store(true)
 				return nil, func() { v.blind.Store(false) }

@@ -1,4 +1,6 @@
-package vsphere
+//go:build e2e
+
+package vsphere_test
 
 import (
 	"maps"
@@ -68,7 +70,7 @@ func (v *vcenter) privilegesOf(t *testing.T, m *simulator.Method) []string {
 
 // listed returns the privileges in the table of the page, sorted: all, and those that the three steps need.
 func listed(t *testing.T) (all, usual []string) {
-	text, err := os.ReadFile("../../../docs/targets/vsphere.md")
+	text, err := os.ReadFile("../../docs/targets/vsphere.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,16 +1,16 @@
-package vsphere
+//go:build e2e
+
+package vsphere_test
 
 import (
 	"bytes"
 	"context"
 	"encoding/json"
-	stdxml "encoding/xml"
 	"errors"
 	"io"
 	"maps"
 	"net"
 	"net/http"
-	"reflect"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -27,9 +27,10 @@ import (
 	"github.com/vmware/govmomi/vim25/types"
 	"github.com/vmware/govmomi/vim25/xml"
 
+	"github.com/roboconf/workbench/e2e/vspheretest"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
-	"github.com/roboconf/workbench/runtime/target/vsphere/vspheretest"
+	"github.com/roboconf/workbench/runtime/target/vsphere"
 )
 
 // vcenter is the simulator of the vendor, with one template.
@@ -72,8 +73,8 @@ func start(t *testing.T, secure bool) *vcenter {
 }
 
 // handler returns a handler that reaches the simulator, and nothing else.
-func (v *vcenter) handler(t *testing.T) *Handler {
-	h := New(v.dial(t))
+func (v *vcenter) handler(t *testing.T) *vsphere.Handler {
+	h := vsphere.New(v.dial(t))
 	t.Cleanup(h.Close)
 	return h
 }
@@ -183,6 +184,31 @@ func (v *vcenter) label(t *testing.T, id string, labels map[string]string) {
 	v.wait(t, task.Returnval)
 }
 
+// endOtherSessions ends all sessions but that of the administrator, as a restart of vCenter does.
+func (v *vcenter) endOtherSessions(t *testing.T) {
+	t.Helper()
+
+	var manager mo.SessionManager
+	reference := *v.admin.ServiceContent.SessionManager
+	if err := property.DefaultCollector(v.admin).RetrieveOne(t.Context(), reference, nil, &manager); err != nil {
+		t.Fatal(err)
+	}
+
+	request := &types.TerminateSession{This: reference}
+	for _, session := range manager.SessionList {
+		if session.Key != manager.CurrentSession.Key {
+			request.SessionId = append(request.SessionId, session.Key)
+		}
+	}
+	if len(request.SessionId) == 0 {
+		t.Fatal("the handler has no session")
+	}
+
+	if _, err := methods.TerminateSession(t.Context(), v.admin, request); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // userData does what cloud-init does, and returns the file for the agent.
 func (v *vcenter) userData(t *testing.T, m target.Machine) string {
 	t.Helper()
@@ -194,7 +220,10 @@ func (v *vcenter) userData(t *testing.T, m target.Machine) string {
 
 	config, found := strings.CutPrefix(string(text), "#cloud-config\n")
 	var parsed struct {
-		Files []file `json:"write_files"`
+		Files []struct {
+			Path    string `json:"path"`
+			Content []byte `json:"content"`
+		} `json:"write_files"`
 	}
 	if err := json.Unmarshal([]byte(config), &parsed); err != nil || !found || parsed.Files[0].Path != userDataPath {
 		t.Fatalf("%v in %s", err, text)
@@ -206,14 +235,6 @@ func (v *vcenter) userData(t *testing.T, m target.Machine) string {
 // sameAsSDK checks that each request is the one that the vendor's SDK would send. Servers refuse elements in a wrong
 // order, but the simulator does not.
 func (v *vcenter) sameAsSDK(t *testing.T, next http.Handler) http.Handler {
-	body := func(text []byte) node {
-		var n node
-		if err := stdxml.Unmarshal(text, &n); err != nil {
-			t.Error(err)
-		}
-		return n
-	}
-
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		sent, err := io.ReadAll(r.Body)
 		if err != nil {
@@ -236,9 +257,9 @@ func (v *vcenter) sameAsSDK(t *testing.T, next http.Handler) http.Handler {
 				t.Error(err)
 			}
 
-			got := body(sent).get("Body", method.Name)
-			want := body(again.Bytes())
-			if !reflect.DeepEqual(got, want) {
+			got := parseElement(t, sent).child("Body").child(method.Name).String()
+			want := parseElement(t, again.Bytes()).String()
+			if got != want {
 				t.Errorf("the request is\n%+v, that of the SDK\n%+v", got, want)
 			}
 		}

@@ -1,4 +1,6 @@
-package vsphere
+//go:build e2e
+
+package vsphere_test
 
 import (
 	"fmt"
@@ -13,8 +15,8 @@ import (
 	"github.com/vmware/govmomi/vim25"
 	"github.com/vmware/govmomi/vim25/types"
 
+	"github.com/roboconf/workbench/e2e/vspheretest"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/vsphere/vspheretest"
 )
 
 // setGovc replaces all variables of govc.

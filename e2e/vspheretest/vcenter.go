@@ -1,3 +1,5 @@
+//go:build e2e
+
 // Package vspheretest runs the vendor's simulator of vCenter for tests.
 package vspheretest
 

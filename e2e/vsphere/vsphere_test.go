@@ -1,9 +1,10 @@
-package vsphere
+//go:build e2e
+
+package vsphere_test
 
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"errors"
 	"io"
 	"net/http"
@@ -24,7 +25,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/userdata"
+	"github.com/roboconf/workbench/runtime/target/vsphere"
 )
 
 func spec(properties map[string]string) target.Spec {
@@ -36,7 +37,7 @@ func spec(properties map[string]string) target.Spec {
 }
 
 // up creates and starts a machine, which the end of the test destroys.
-func up(t *testing.T, h *Handler, s target.Spec) target.Machine {
+func up(t *testing.T, h *vsphere.Handler, s target.Spec) target.Machine {
 	t.Helper()
 
 	t.Cleanup(func() {
@@ -130,11 +131,7 @@ func sessionEnds(t *testing.T, v *vcenter) {
 	s := spec(v.properties)
 	id := up(t, h, s).ID
 
-	for _, open := range h.sessions {
-		if _, err := open.client.call(t.Context(), open.client.manager("sessionManager"), "Logout"); err != nil {
-			t.Fatal(err)
-		}
-	}
+	v.endOtherSessions(t)
 
 	if m, err := h.Observe(t.Context(), s); err != nil || m.Phase != target.Running || m.ID != id {
 		t.Errorf("%+v, %v", m, err)
@@ -155,7 +152,7 @@ func otherLabels(t *testing.T, v *vcenter) {
 		t.Errorf("the error is %v", err)
 	}
 
-	if state := v.machine(t, m.ID).Runtime.PowerState; state != poweredOn {
+	if state := v.machine(t, m.ID).Runtime.PowerState; state != types.VirtualMachinePowerStatePoweredOn {
 		t.Errorf("the machine is %s", state)
 	}
 }
@@ -191,7 +188,7 @@ func awaitsAddress(t *testing.T, v *vcenter) {
 	o.Limits.Finish = 100 * time.Millisecond
 
 	m, err := target.Converge(t.Context(), h, s, target.Up, o)
-	if m.Address != "" || m.Waiting.String() != awaitingAddress ||
+	if m.Address != "" || m.Waiting.String() != "waiting for an address from DHCP and the guest tools" ||
 		err == nil || !strings.Contains(err.Error(), "DHCP") {
 		t.Errorf("without DHCP: %+v, %v", m, err)
 	}
@@ -435,12 +432,12 @@ func resources(t *testing.T, v *vcenter) {
 
 // The keys in the example of docs/targets/vsphere.md are enough for a machine.
 func page(t *testing.T, v *vcenter) {
-	text, err := os.ReadFile("../../../docs/targets/vsphere.md")
+	text, err := os.ReadFile("../../docs/targets/vsphere.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	_, example, _ := strings.Cut(string(text), "handler = "+Name+"\n")
+	_, example, _ := strings.Cut(string(text), "handler = "+vsphere.Name+"\n")
 	example, _, _ = strings.Cut(example, "```")
 
 	p := map[string]string{keyIgnoreCert: "true"} // for the certificate of the simulator
@@ -458,25 +455,3 @@ func page(t *testing.T, v *vcenter) {
 }
 
 // What a manager writes for cloud-init reaches cloud-init, not the agent.
-func TestUserDataForCloudInit(t *testing.T) {
-	for _, text := range []string{"#cloud-config\n{}\n", "Content-Type: multipart/mixed; boundary=b\n\n--b--\n"} {
-		if got := cloudConfig(text); got != text {
-			t.Errorf("%q became %q", text, got)
-		}
-	}
-}
-
-// A token stays in the settings of a machine, for its agent. User data that may have a password do not.
-func TestUserDataForTheAgent(t *testing.T) {
-	join := userdata.Join{URL: "https://manager:28568", CA: "authority", Token: "token"}.Format()
-	for text, want := range map[string]string{
-		join:                  base64.StdEncoding.EncodeToString([]byte(join)),
-		"password = secret\n": "",
-		cloudConfig(join):     "",
-	} {
-		if values, err := guestInfo(target.Spec{UserData: text}); err != nil ||
-			values["guestinfo.roboconf.userdata"] != want {
-			t.Errorf("%q: %q, %v", text, values["guestinfo.roboconf.userdata"], err)
-		}
-	}
-}
