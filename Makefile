@@ -99,8 +99,8 @@ soak: e2e-setup ## run all tests with new seeds and with kills at every step, RO
 test-kills: e2e-setup ## the part of make soak that kills client, manager, agents and connections at every step of a push
 	$(TESTRUN) -tags e2e,soak ./e2e/cli -- -count=1 -timeout 1h -run KilledAtEveryStep $(TESTFLAGS)
 
-test-kubernetes: build ## run the tests on a real Kubernetes of two nodes; needs root and Debian's packages; the first build takes 15 minutes
-	go run ./e2e/clustertest/bed build
+test-kubernetes: build ## run the tests on a real Kubernetes of two nodes; needs root, Debian's packages and micromamba
+	tools/install-kubernetes.sh
 	ROBOCONF_REQUIRE=all go test -tags e2e,soak -count=1 -timeout 1h -p 1 -v $(TESTFLAGS) $(or $(PACKAGES),./e2e/kubernetes) $(if $(RECORD),-record)
 
 test-openstack: ## hold the real services of OpenStack against the contract of targets; needs root, 2 GB of memory, Debian's packages

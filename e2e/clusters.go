@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,18 +9,17 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
-// The needs of the test beds in clustertest. Kubernetes is not in [Needs], because make e2e does not use it.
+// The needs of the test beds in clustertest. Kubernetes is not in [Needs], because only the long tests use it.
 var (
 	Swarm      = Need{"swarm", swarm}
-	Kubernetes = Need{"kubernetes", kubernetes} // the program of tools/kubernetes
+	Kubernetes = Need{"kubernetes", kubernetes} // the folder of its programs
 )
 
-// ErrNotBuilt means that [Kubernetes] lacks only its program. It comes with the path where that is expected.
-var ErrNotBuilt = errors.New("tools/kubernetes is not built: run make test-kubernetes")
+// kubernetesPrograms is where tools/install-kubernetes.sh puts them. The nodes of a bed see the host's /usr/local, but
+// not its /opt or home folders.
+const kubernetesPrograms = "/usr/local/lib/roboconf-kubernetes/bin"
 
 // cache is found at the start because tests change HOME.
 var cache, errCache = os.UserCacheDir()
@@ -47,19 +45,11 @@ func kubernetes() (string, error) {
 		return "", err
 	}
 
-	clone, errClone := testenv.Root()
-	sums, errSums := os.ReadFile(filepath.Join(clone, "tools", "kubernetes", "go.sum"))
-	dir, err := CacheDir()
-	if err := errors.Join(errClone, errSums, err); err != nil {
-		return "", err
+	if _, err := os.Stat(filepath.Join(kubernetesPrograms, "kube-apiserver")); err != nil {
+		return "", errors.New("the programs of Kubernetes are not installed: run tools/install-kubernetes.sh")
 	}
 
-	path := filepath.Join(dir, fmt.Sprintf("kubernetes-%.8x", sha256.Sum256(sums)))
-	if _, err := os.Stat(path); err != nil {
-		return path, ErrNotBuilt
-	}
-
-	return path, nil
+	return kubernetesPrograms, nil
 }
 
 // bed checks what every test bed needs, and more programs by their Debian package. It names all missing packages.

@@ -58,9 +58,9 @@ type kind struct {
 }
 
 // start starts a bed. Its folder gets a link to the program of Kubernetes, if one is named.
-func (k kind) start(ctx context.Context, program string) (*Bed, error) {
+func (k kind) start(ctx context.Context, programs string) (*Bed, error) {
 	b := new(Bed)
-	err := b.create(k, program)
+	err := b.create(k, programs)
 	if err == nil {
 		err = b.boot(ctx, k)
 	}
@@ -79,7 +79,7 @@ func (k kind) start(ctx context.Context, program string) (*Bed, error) {
 }
 
 // create makes the folder of the bed, which stays locked while the bed runs.
-func (b *Bed) create(k kind, program string) error {
+func (b *Bed) create(k kind, programs string) error {
 	parent, err := e2e.CacheDir()
 	if err != nil {
 		return err
@@ -117,8 +117,8 @@ func (b *Bed) create(k kind, program string) error {
 		err = errors.Join(err, os.WriteFile(b.file(name), text, 0o700))
 	}
 
-	if program != "" {
-		err = errors.Join(err, os.Link(program, b.file("kubernetes")))
+	if programs != "" {
+		err = errors.Join(err, os.Symlink(programs, b.file("kubernetes")))
 	}
 
 	return errors.Join(err, os.Mkdir(b.file("logs"), 0o700))

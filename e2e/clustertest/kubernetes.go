@@ -47,12 +47,12 @@ type Kubernetes struct {
 
 // StartKubernetes starts a cluster, which the caller closes.
 func StartKubernetes(ctx context.Context) (*Bed, error) {
-	program, err := e2e.Kubernetes.Find()
+	programs, err := e2e.Kubernetes.Find()
 	if err != nil {
 		return nil, err
 	}
 
-	b, err := kubernetes.start(ctx, program)
+	b, err := kubernetes.start(ctx, programs)
 	if err != nil {
 		return nil, err
 	}

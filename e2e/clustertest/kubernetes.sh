@@ -17,10 +17,10 @@ start_cluster() {
 	daemon apiserver keep_apiserver
 	await api /readyz
 	local common=(--kubeconfig kubeconfig --leader-elect=false --secure-port 0)
-	daemon controllers ./kubernetes controllers "${common[@]}" --root-ca-file server.crt \
+	daemon controllers kubernetes/kube-controller-manager "${common[@]}" --root-ca-file server.crt \
 		--service-account-private-key-file accounts.key --flex-volume-plugin-dir /run/flex --kube-api-qps 100 \
 		--node-monitor-period 2s --node-monitor-grace-period 20s --node-eviction-rate 1
-	daemon scheduler ./kubernetes scheduler "${common[@]}"
+	daemon scheduler kubernetes/kube-scheduler "${common[@]}"
 	start_nodes
 	for n in $(seq "$nodes"); do
 		ip route add "10.244.$n.0/24" via "$gateway$n"
@@ -56,7 +56,7 @@ keep_apiserver() {
 
 apiserver() {
 	record apiserver
-	exec ./kubernetes apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address "$gateway" \
+	exec kubernetes/kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address "$gateway" \
 		--tls-cert-file server.crt --tls-private-key-file server.key --token-auth-file tokens.csv \
 		--authorization-mode RBAC --service-cluster-ip-range 10.96.0.0/16 --kubelet-preferred-address-types InternalIP \
 		--service-account-issuer https://kubernetes.default.svc --service-account-key-file accounts.key \
@@ -105,9 +105,9 @@ start_node() {
 		clusterDNS: [$gateway]
 		clusterDomain: cluster.local
 	EOF
-	daemon "$name-kubelet" ./kubernetes kubelet --config /etc/kubelet.yaml --kubeconfig kubeconfig --node-ip "$address"
+	daemon "$name-kubelet" kubernetes/kubelet --config /etc/kubelet.yaml --kubeconfig kubeconfig --node-ip "$address"
 	echo $! >/run/kubelet.pid
-	daemon "$name-proxy" ./kubernetes proxy --kubeconfig kubeconfig --proxy-mode iptables --cluster-cidr 10.244.0.0/16 \
+	daemon "$name-proxy" kubernetes/kube-proxy --kubeconfig kubeconfig --proxy-mode iptables --cluster-cidr 10.244.0.0/16 \
 		--conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0
 }
 

@@ -2,7 +2,7 @@
 
 // Command bed holds a test bed until it is interrupted.
 //
-// Its argument is swarm or kubernetes. With build, it only builds the program of Kubernetes, unless that exists.
+// Its argument is swarm or kubernetes.
 package main
 
 import (
@@ -10,13 +10,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"os/signal"
 	"strings"
 	"syscall"
 	"time"
 
-	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/e2e/clustertest"
 )
 
@@ -32,18 +30,13 @@ func main() {
 
 func run(ctx context.Context, verb string) error {
 	switch verb {
-	case "build":
-		return build(ctx)
 	case "swarm":
 		return hold(ctx, clustertest.StartSwarm, clustertest.SwarmVariable, swarmHelp)
 	case "kubernetes":
-		if err := build(ctx); err != nil {
-			return err
-		}
 		return hold(ctx, clustertest.StartKubernetes, clustertest.KubernetesVariable, kubernetesHelp)
 	}
 
-	return errors.New("usage: bed swarm|kubernetes|build")
+	return errors.New("usage: bed swarm|kubernetes")
 }
 
 const (
@@ -70,24 +63,4 @@ func hold(ctx context.Context, start func(context.Context) (*clustertest.Bed, er
 	<-ctx.Done()
 
 	return b.Close()
-}
-
-// build builds the program of Kubernetes if nothing else is missing. It runs in the root of the clone.
-func build(ctx context.Context) error {
-	program, err := e2e.Kubernetes.Find()
-	if !errors.Is(err, e2e.ErrNotBuilt) {
-		return err
-	}
-
-	fmt.Println("building", program+"; this takes a quarter of an hour, once")
-
-	// The file gets its name last, so that it is complete if it exists.
-	cmd := exec.CommandContext(ctx, "sh", "-ec", `version=$(go list -m -f '{{.Version}}' k8s.io/kubernetes)
-		CGO_ENABLED=0 go build -trimpath -gcflags=all=-dwarf=false -o "$0.$$" \
-			-ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" .
-		mv "$0.$$" "$0"`, program)
-
-	cmd.Dir = "tools/kubernetes"
-	cmd.Stderr = os.Stderr
-	return cmd.Run()
 }
