@@ -14,11 +14,12 @@ import (
 // Env is the variable with the needs whose tests must not be skipped, separated by commas.
 const Env = "ROBOCONF_REQUIRE"
 
-// Demanded reports whether a list such as "docker,rabbitmq" names a need. The word "all" names every need.
+// Demanded reports whether a list such as "docker,rabbitmq" names a need. The word "all" names every need but the
+// corpus, which a clone of the repository cannot get.
 func Demanded(list, need string) bool {
 	return slices.ContainsFunc(strings.Split(list, ","), func(word string) bool {
 		word = strings.TrimSpace(word)
-		return word == need || word == "all"
+		return word == need || (word == "all" && need != "corpus")
 	})
 }
 

@@ -26,6 +26,8 @@ func TestDemandedReadsAList(t *testing.T) {
 		{"docker,rabbitmq", "rabbitmq", true},
 		{"docker, rabbitmq", "rabbitmq", true},
 		{"all", "docker", true},
+		{"all", "corpus", false},
+		{"all,corpus", "corpus", true},
 		{"dockers", "docker", false},
 	} {
 		if got := Demanded(c.list, c.need); got != c.want {
