@@ -43,7 +43,7 @@ CATALOGUE := ./model/diag
 .DEFAULT_GOAL := help
 .PHONY: help env build run test e2e e2e-setup soak test-kills test-kubernetes test-openstack check fmt fmt-check vet staticcheck race stories shell java fresh
 .PHONY: compile compile-race screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
-.PHONY: linux-programs cross stand-ins remove-stand-ins try-projects
+.PHONY: tidy-check workflows coverage linux-programs cross stand-ins remove-stand-ins try-projects
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -53,7 +53,7 @@ env: ## print the settings with which the go command shares the build cache of m
 
 build: ## make bin/roboconf; needs only Go
 	@rm -f bin/roboconf*-linux-*
-	$(subst -s -w,-s -w -X "$(SOURCE)",$(BUILD)) -o bin/ ./cmd/...
+	@$(subst go build,tools/build.sh,$(subst -s -w,-s -w -X "$(SOURCE)",$(BUILD)))
 
 linux-programs: build ## add the Linux programs for amd64 and arm64 to bin/; otherwise roboconf builds them on demand
 	for arch in amd64 arm64; do for program in roboconf roboconf-agent; do \
@@ -71,8 +71,13 @@ compile: build ## compile the tests into the build cache, without running them
 compile-race: ## the same for make race and make e2e RACE=1
 	CGO_ENABLED=1 go list -race -tags e2e -export -test ./... >/dev/null
 
-run: build ## open the workbench on samples/lamp
-	bin/roboconf samples/lamp
+run: build ## open the workbench on samples/lamp; without a terminal, simulate that sample
+	@if [ -t 0 ] && [ -t 1 ]; then \
+		bin/roboconf samples/lamp; \
+	else \
+		echo "This is not a terminal, so the sample is simulated: bin/roboconf sim samples/lamp"; \
+		bin/roboconf sim samples/lamp; \
+	fi
 
 # Tests and their linker trade memory for time.
 test race stories: export GOGC ?= 400
@@ -106,7 +111,7 @@ test-kubernetes: build ## run the tests on a real Kubernetes of two nodes; needs
 test-openstack: ## hold the real services of OpenStack against the contract of targets; needs root, 2 GB of memory, Debian's packages
 	tools/openstack/run.sh go test -tags e2e,soak -count=1 -timeout 45m -run RealServices -v $(TESTFLAGS) ./e2e/openstack
 
-check: fmt-check vet staticcheck shell java race stories ## everything that must be green before a change goes in, besides test and e2e
+check: fmt-check tidy-check vet staticcheck shell java workflows race stories ## everything that must be green before a change goes in, besides test and e2e
 
 fmt: ## lay the Go files out
 	$(TOOL) mvdan.cc/gofumpt -w $$(git ls-files '*.go')
@@ -114,6 +119,9 @@ fmt: ## lay the Go files out
 fmt-check: ## name the Go files that are not laid out
 	@files=$$($(TOOL) mvdan.cc/gofumpt -l $$(git ls-files '*.go')); \
 	test -z "$$files" || { echo "run make fmt:"; echo "$$files"; exit 1; }
+
+tidy-check: ## see that go.mod and go.sum list exactly what the code needs
+	go mod tidy -diff
 
 vet: ## go vet
 	go vet -tags e2e,soak ./...
@@ -128,6 +136,15 @@ shell: ## shellcheck on the scripts, where it is installed; data of earlier vers
 java: ## checkstyle on the Java of the sample storm, where it is installed; its build runs the linter of javac
 	@if command -v checkstyle >/dev/null; then checkstyle -c tools/checkstyle.xml samples/storm/topology/*.java; \
 	else echo "checkstyle is not installed: the Java files are not checked"; fi
+
+workflows: ## actionlint on the workflows of GitHub Actions, where it is installed
+	@if command -v actionlint >/dev/null; then actionlint; \
+	else echo "actionlint is not installed: the workflows are not checked"; fi
+
+coverage: ## run the tests of make test, print the coverage of each package, and write bin/coverage.html
+	@mkdir -p bin
+	go test -vet=off -short -coverprofile=bin/coverage.out $(or $(PACKAGES),./...) $(TESTFLAGS)
+	go tool cover -html=bin/coverage.out -o bin/coverage.html
 
 race: ## the tests of make test under the race detector
 	$(TESTRUN) -race $(or $(PACKAGES),$(ALL)) -- -short -timeout 20m $(TESTFLAGS)
