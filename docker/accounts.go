@@ -7,8 +7,9 @@ import (
 	"github.com/roboconf/workbench/runtime/bus"
 )
 
-// ctl finds rabbitmqctl in the image and runs it as the server's own user would. Unlike the server, it waits
-// busily by default (the script rabbitmq-env), which makes it four times slower on a loaded host.
+// rabbitctlScript begins a script that finds rabbitmqctl in the image and runs it as the server's own user would.
+// Unlike the server, rabbitmqctl busy-waits by default (see the script rabbitmq-env), which makes it four times slower
+// on a loaded host.
 const ctl = `set -e
 export RABBITMQ_CTL_ERL_ARGS='+sbwt none +sbwtdcpu none +sbwtdio none'
 own=$(ls /usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmqctl 2>/dev/null || command -v rabbitmqctl)
@@ -48,8 +49,8 @@ func (r *Rabbit) Remove(ctx context.Context, name string) error {
 	return nil
 }
 
-// anchored anchors a permission, because RabbitMQ would also match a part of a name. An empty permission becomes one
-// that matches no name.
+// anchorPermission anchors the regular expression of a permission, because RabbitMQ would otherwise also match a part
+// of a name. An empty permission becomes an expression that matches no name.
 func anchored(expr string) string {
 	if expr == "" {
 		return "^$"

@@ -13,18 +13,18 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// borrower is the role of an image without programs. The programs of this host are mounted read-only into its
-// containers.
+// roleBorrower is the role of an image that contains no programs. The programs of this host are mounted read-only into
+// its containers.
 const borrower = "borrower"
 
-// errBorrowed describes an image without programs.
+// errUsesHostPrograms explains why an image with roleBorrower cannot be changed or used on another host.
 var errBorrowed = i18n.Errorf("it uses the programs of this host")
 
 // ErrElsewhere is returned when the engine runs on another host, so that it cannot mount folders of this host.
 var ErrElsewhere = i18n.Errorf("the programs of this host can be used only by an engine on this host, not by the one at")
 
-// ImportFrame creates an image that uses the programs of this host. It is the last option, for hosts without Debian
-// packages and without network.
+// ImportFrame creates an image that uses the programs of this host. It is the last resort, for hosts that have neither
+// Debian packages nor a network.
 func (e *Engine) ImportFrame(ctx context.Context, i Image, progress Progress) error {
 	if err := e.sharesFiles(ctx); err != nil {
 		return err
@@ -32,13 +32,13 @@ func (e *Engine) ImportFrame(ctx context.Context, i Image, progress Progress) er
 
 	progress.report("making %s of the programs of this host, which its machines can use, not change", i.Tag)
 
-	if wanted := slices.DeleteFunc(slices.Clone(i.Packages),
-		func(p string) bool { return slices.Contains(hostimage.Minimal, p) }); len(wanted) > 0 {
+	isMinimal := func(p string) bool { return slices.Contains(hostimage.Minimal, p) }
+	if wanted := slices.DeleteFunc(slices.Clone(i.Packages), isMinimal); len(wanted) > 0 {
 		progress.report("what recipes need of %s has to be installed on this host", strings.Join(wanted, ", "))
 	}
 
-	if err := e.importImage(ctx, i, imageChanges(borrower, i.Packages),
-		func(to io.Writer) error { return hostimage.WriteFrame(to, "/") }); err != nil {
+	writeFrame := func(to io.Writer) error { return hostimage.WriteFrame(to, "/") }
+	if err := e.importImage(ctx, i, imageChanges(borrower, i.Packages), writeFrame); err != nil {
 		return i18n.Errorf("create an image that uses the programs of this host: %w", err)
 	}
 
@@ -53,8 +53,9 @@ func (e *Engine) sharesFiles(ctx context.Context) error {
 	return nil
 }
 
-// grounded checks that packages can be installed on an image. An image that uses the programs of this host was only
-// the last option when it was created, so if it is old, another attempt is made.
+// checkInstallable returns an error if packages cannot be installed on an image, because the image uses the programs of
+// this host. Such an image was only the last resort when it was created, so if it existed before this build,
+// checkInstallable first tries to build it again.
 func (e *Engine) grounded(ctx context.Context, i Image, old bool, progress Progress) error {
 	bare, err := e.borrows(ctx, i.Tag)
 	if err == nil && bare && old {
@@ -70,7 +71,7 @@ func (e *Engine) grounded(ctx context.Context, i Image, old bool, progress Progr
 	return err
 }
 
-// borrows reports whether the containers of an image use the programs of this host.
+// usesHostPrograms reports whether the containers of an image use the programs of this host.
 func (e *Engine) borrows(ctx context.Context, tag string) (bool, error) {
 	i, err := e.api.ImageInspect(ctx, tag)
 	if err != nil {
@@ -79,7 +80,7 @@ func (e *Engine) borrows(ctx context.Context, tag string) (bool, error) {
 	return i.Config != nil && i.Config.Labels[LabelRole] == borrower, nil
 }
 
-// programMounts returns the mounts for the programs of this host.
+// hostProgramMounts returns the read-only mounts that give a container the programs of this host.
 func programMounts() []mount.Mount {
 	var list []mount.Mount
 	for _, dir := range hostimage.Lent("/") {
@@ -88,7 +89,8 @@ func programMounts() []mount.Mount {
 	return list
 }
 
-// TagForOthers gives an image another name, unless it only works on this host.
+// TagForOthers gives an image another name, under which other hosts get it. It returns an error if the image only works
+// on this host.
 func (e *Engine) TagForOthers(ctx context.Context, tag, name string) error {
 	bare, err := e.borrows(ctx, tag)
 	if bare {

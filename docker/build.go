@@ -25,26 +25,29 @@ import (
 
 // Build describes the build of a Dockerfile.
 type Build struct {
-	// Context is an absolute folder, or an address that the builder fetches. Then Dockerfile is relative to it.
+	// Context is an absolute path of a folder, or an address that the builder fetches. If it is an address, Dockerfile
+	// is relative to it.
 	Context, Dockerfile string
-	// Hidden are the absolute paths of files and folders that the Dockerfile does not see.
+	// Hidden lists the absolute paths of the files and folders that the Dockerfile does not see.
 	Hidden                    []string
 	Target, Network, Platform string
 	Args                      map[string]string
 	Secrets                   map[string]BuildSecret
-	Contexts                  map[string]string // the values of --build-context
+	// Contexts holds the values of --build-context.
+	Contexts map[string]string
 
-	// Text replaces the content of Dockerfile; "" for none.
+	// Text replaces the content of Dockerfile, unless it is empty.
 	Text string
-	// Whole is set if no ignore file applies to Context. It needs Text or Program.
+	// Whole is set if no ignore file applies to Context. It requires Text or Program.
 	Whole bool
-	// Program builds Context in place of a Dockerfile: image.BuilderRailpack or image.BuilderPack; "" for none.
+	// Program builds Context in place of a Dockerfile. It is image.BuilderRailpack, image.BuilderPack or empty.
 	Program string
-	// Replace has pairs of a text in the output of the builder, and what is shown in its place.
+	// Replace holds pairs of strings: a text in the output of the builder, and the text to show in its place.
 	Replace []string
 }
 
-// files returns the context with the Dockerfile; nil if the builder fetches them.
+// openContext returns the build context together with the Dockerfile. It returns nil if the builder fetches them
+// itself.
 func (q Build) files() (*dockerfile.Context, error) {
 	if q.Whole {
 		return dockerfile.Whole(q.Context, q.Text), nil
@@ -61,24 +64,27 @@ func (q Build) files() (*dockerfile.Context, error) {
 	return files, err
 }
 
-// BuildSecret is a file, or else a value.
+// BuildSecret is a secret of a build. It is read from File, or taken from Value if File is empty.
 type BuildSecret struct{ File, Value string }
 
-// BuildError is a build that the builder began and did not finish.
+// BuildError describes a build that started and then failed.
 type BuildError struct {
-	Line   int       // of the Dockerfile; 0 if it is not known
-	Reason i18n.Text // one sentence
-	Output []string  // the last lines
+	// Line is the line of the Dockerfile, or 0 if it is not known.
+	Line int
+	// Reason explains the failure in one sentence.
+	Reason i18n.Text
+	// Output holds the last lines of the output.
+	Output []string
 }
 
 func (e *BuildError) Error() string { return e.Words().String() }
 
-// Words returns the reason and the output.
+// Words returns the reason followed by the output, as a text that can be translated.
 func (e *BuildError) Words() i18n.Text {
 	return i18n.Textf("%s%s", e.Reason, strings.Join(append([]string{""}, e.Output...), "\n  | "))
 }
 
-// builderKind is the program that builds.
+// builderKind identifies the program that builds images.
 type builderKind uint8
 
 const (
@@ -97,7 +103,8 @@ type Builder struct {
 	kind  builderKind
 }
 
-// Build builds an image, gives it the tags for its id, and returns that id. An unchanged build has the same id.
+// Build builds an image, tags it with the names that tags returns for its ID, and returns the ID. A build whose inputs
+// have not changed returns the same ID.
 func (b *Builder) Build(
 	ctx context.Context, q Build, tags func(id string) []string, progress Progress,
 ) (string, error) {
@@ -106,7 +113,8 @@ func (b *Builder) Build(
 		return "", err
 	}
 
-	// The file of --iidfile is of no use, because with the containerd store its digest is not the id of the image.
+	// The file that --iidfile writes is useless here, because with the containerd store its digest is not the ID of the
+	// image.
 	draft := "roboconf/building:" + strings.ToLower(rand.Text())
 	defer func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
@@ -145,7 +153,7 @@ func (b *Builder) IsClassic(ctx context.Context) bool {
 // clientVersion matches the major version in the output of docker --version.
 var clientVersion = regexp.MustCompile(`(\d+)\.\d+`)
 
-// findBuilder returns the best builder of this host for the engine.
+// findBuilder returns the best builder on this host that works with the engine.
 func (b *Builder) findBuilder(ctx context.Context) builderKind {
 	if b.isPodman(ctx) {
 		if b.sharesStorage(ctx) {
@@ -158,9 +166,11 @@ func (b *Builder) findBuilder(ctx context.Context) builderKind {
 		return buildx
 	}
 
-	text, _ := exec.CommandContext(ctx, "docker", "--version").Output() // empty without that command
+	// The output is empty if the command is not installed.
+	text, _ := exec.CommandContext(ctx, "docker", "--version").Output()
 	if found := clientVersion.FindSubmatch(text); found != nil {
-		if major, _ := strconv.Atoi(string(found[1])); major >= 19 && major < 23 { // Docker Engine 23.0 release notes
+		// See the release notes of Docker Engine 23.0.
+		if major, _ := strconv.Atoi(string(found[1])); major >= 19 && major < 23 {
 			return oldClient
 		}
 	}
@@ -179,32 +189,33 @@ func (e *Engine) isPodman(ctx context.Context) bool {
 	return false
 }
 
-// sharesStorage reports whether the command podman has the images of the engine without its service. With --url, it
-// does not send --ignorefile or the secrets of variables, and adds the Dockerfile and other secrets to the context,
-// from where COPY takes them (Podman 4.3).
+// sharesStorage reports whether the podman command can reach the images of the engine without going through its
+// service. With --url, podman sends neither --ignorefile nor secrets from variables. It also adds the Dockerfile and
+// the other secrets to the context, where COPY picks them up (Podman 4.3).
 func (e *Engine) sharesStorage(ctx context.Context) bool {
 	const format = "--format={{.Host.ServiceIsRemote}} {{.Host.Hostname}} {{.Store.GraphRoot}}"
-	own, _ := exec.CommandContext(ctx, "podman", "info", format).Output() // empty without that command
+	own, _ := exec.CommandContext(ctx, "podman", "info", format).Output() // empty if podman is not installed
 	found, err := e.api.Info(ctx, client.InfoOptions{})
 	return err == nil && near(e.host) &&
 		strings.TrimSpace(string(own)) == "false "+found.Info.Name+" "+found.Info.DockerRootDir
 }
 
 const (
-	// noContexts is how a frontend before 1.4 refuses --build-context, such as the one inside Docker Engine 20.10
-	// (validateCaps in frontend/dockerfile/builder of BuildKit).
+	// noContextsMessage is the error with which a frontend before 1.4 refuses --build-context. Docker Engine 20.10
+	// contains such a frontend (validateCaps in frontend/dockerfile/builder of BuildKit).
 	noContexts     = "unsupported frontend capability moby.buildkit.frontend.contexts"
 	frontendArg    = "BUILDKIT_SYNTAX"
 	stableFrontend = "docker/dockerfile:1"
 )
 
-// buildWithFrontend builds by a command. If the frontend of the engine has no further contexts, and the project chose
-// no other, it builds again with the stable one.
+// buildWithFrontend builds an image with a command. If the engine's frontend does not support additional contexts and
+// the project has not chosen a frontend, it builds again with the stable frontend.
 func (b *Builder) buildWithFrontend(
 	ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog,
 ) error {
 	err := b.buildByCommand(ctx, q, files, tag, log)
-	chosen := q.Args[frontendArg] != "" || (files != nil && dockersyntax.Frontend(files.Text) != "")
+	hasSyntaxLine := func() bool { return files != nil && dockersyntax.Frontend(files.Text) != "" }
+	chosen := q.Args[frontendArg] != "" || hasSyntaxLine()
 	if err == nil || chosen || !strings.Contains(err.Error(), noContexts) {
 		return err
 	}
@@ -221,6 +232,7 @@ func (b *Builder) buildWithFrontend(
 // interruptGrace is how long a builder may take to cancel its build.
 const interruptGrace = 5 * time.Second
 
+// buildByCommand builds an image by running the docker or podman command.
 func (b *Builder) buildByCommand(
 	ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog,
 ) error {
@@ -228,7 +240,7 @@ func (b *Builder) buildByCommand(
 		return i18n.Errorf("this docker command has no further build contexts; " + buildxAdvice)
 	}
 
-	if files != nil && files.Extended { // an ignore file beside a Dockerfile replaces that of the context
+	if files != nil && files.Extended { // an ignore file next to a Dockerfile overrides the context's ignore file
 		dir, err := os.MkdirTemp("", "roboconf-build-")
 		if err != nil {
 			return err
@@ -251,7 +263,7 @@ func (b *Builder) buildByCommand(
 	return runBuilder(ctx, append(words, "--", q.Context), env, log)
 }
 
-// runBuilder runs a command with further variables.
+// runBuilder runs a build command with additional environment variables, and writes its output to log.
 func runBuilder(ctx context.Context, words, env []string, log *buildLog) error {
 	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
 	cmd.Env = append(os.Environ(), env...)
@@ -268,7 +280,7 @@ func runBuilder(ctx context.Context, words, env []string, log *buildLog) error {
 	return err
 }
 
-// leadingSlash matches the beginning of a pattern of an ignore file.
+// leadingSlash matches the slash at the start of a pattern in an ignore file.
 var leadingSlash = regexp.MustCompile(`(?m)^[ \t]*(!?)[ \t]*\.?/+`)
 
 // ignoreText adapts an ignore file to a builder. In --ignorefile, Podman 4.3 matches nothing with a leading slash.
@@ -279,15 +291,16 @@ func ignoreText(kind builderKind, text string) string {
 	return text
 }
 
-// buildCommand returns the command of a build without its context, and the variables that it needs.
+// buildCommand returns the command line of a build without the context argument, and the environment variables that the
+// command needs.
 func buildCommand(kind builderKind, host string, q Build, tag string) (words, env []string) {
-	// Attestations have the time of the build, so the id would change (Docker's manual, "Build variables").
+	// Attestations contain the time of the build, so they would change the ID (Docker's manual, "Build variables").
 	env = []string{"DOCKER_HOST=" + host, "DOCKER_CONTEXT=", "DOCKER_BUILDKIT=1", "BUILDX_NO_DEFAULT_ATTESTATIONS=1"}
 
 	switch kind {
-	case buildx: // the builder "default" is that of the engine, which docker build uses too
+	case buildx: // "default" is the engine's own builder, which docker build uses too
 		words = []string{"docker", "buildx", "build", "--builder=default", "--progress=plain"}
-	case podman: // the format of OCI has no HEALTHCHECK (podman-build(1))
+	case podman: // the OCI format has no HEALTHCHECK (podman-build(1))
 		words = []string{"podman", "build", "--format=docker", "--layers"}
 	default:
 		words = []string{"docker", "build", "--progress=plain"}
@@ -318,7 +331,7 @@ func buildCommand(kind builderKind, host string, q Build, tag string) (words, en
 		}
 
 		var record strings.Builder
-		_ = csv.NewWriter(&record).WriteAll([][]string{{"id=" + id, source}}) // a Builder takes everything
+		_ = csv.NewWriter(&record).WriteAll([][]string{{"id=" + id, source}}) // a strings.Builder never fails
 		words = append(words, "--secret="+strings.TrimSuffix(record.String(), "\n"))
 	}
 

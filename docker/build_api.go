@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// buildByAPI builds with the classic builder. BuildKit needs a session over gRPC even to pull (moby issue 48112).
+// buildByAPI builds an image with the classic builder, through the engine's API. It cannot use BuildKit, which needs a
+// gRPC session even to pull an image (moby issue 48112).
 func (b *Builder) buildByAPI(ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog) error {
 	if len(q.Secrets)+len(q.Contexts) > 0 {
 		if b.isPodman(ctx) {
@@ -61,7 +62,9 @@ func (b *Builder) buildByAPI(ctx context.Context, q Build, files *dockerfile.Con
 
 	fmt.Fprintf(log, "\n%v\n", err)
 	failed := log.failure()
-	if line := log.file.NeedsBuildKit(); line != 0 && (failed.Line == 0 || failed.Line == line) {
+	line := log.file.NeedsBuildKit()
+	failedElsewhere := failed.Line != 0 && failed.Line != line
+	if line != 0 && !failedElsewhere {
 		failed.Line = line
 		failed.Reason = "this instruction needs BuildKit; " + buildxAdvice
 	}
@@ -69,7 +72,8 @@ func (b *Builder) buildByAPI(ctx context.Context, q Build, files *dockerfile.Con
 	return failed
 }
 
-// archiveOf returns the archive of a context. wait ends it, and returns why a file could not be read.
+// streamContext returns a reader for the archive of a build context. The function wait closes the reader, and returns
+// an error if a file could not be read.
 func archiveOf(files *dockerfile.Context) (_ io.Reader, wait func() error) {
 	read, write := io.Pipe()
 	written := make(chan error, 1)

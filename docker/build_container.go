@@ -25,15 +25,15 @@ type buildContainer struct {
 	input  client.HijackedResponse
 }
 
-// scratch is a folder of the build container that does not become a part of the image. It exists on every system and
+// scratchDir is a folder of the build container that does not become a part of the image. It exists on every system and
 // is empty.
 const scratch = "/mnt"
 
-// busy lists the folders in which packages are unpacked. They are volumes, because some engines write ten times
+// unpackDirs lists the folders in which packages are unpacked. They are volumes, because some engines write ten times
 // slower to the layers of a container.
 var busy = []string{"/etc", "/usr", "/var"}
 
-// errBusy means that another program is building the same image.
+// errAlreadyBuilding means that another program is building the same image.
 var errBusy = i18n.Errorf("it is being built already")
 
 // openBuildContainer starts a build container from an image. Its name works as a lock, because the engine accepts
@@ -41,13 +41,14 @@ var errBusy = i18n.Errorf("it is being built already")
 func (e *Engine) openBuildContainer(ctx context.Context, name, image string) (*buildContainer, error) {
 	mounts := []mount.Mount{{Type: mount.TypeVolume, Target: scratch}}
 	for _, dir := range busy {
-		// the engine copies the files of the image into it
+		// The engine copies the files of the image into the volume.
 		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Target: dir})
 	}
 	return e.openContainer(ctx, name, image, mounts, "host")
 }
 
-// openContainer starts a container that ends with this process. Without a name, the engine chooses one.
+// openContainer starts a container that is removed when this process exits. If name is empty, the engine chooses a
+// name.
 func (e *Engine) openContainer(
 	ctx context.Context, name, image string, mounts []mount.Mount, network container.NetworkMode,
 ) (*buildContainer, error) {
@@ -55,7 +56,7 @@ func (e *Engine) openContainer(
 	return e.openContainerWith(ctx, name, image, []string{"cat"}, host)
 }
 
-// openContainerWith is openContainer for any program that ends with its input.
+// openContainerWith is like openContainer, but runs the given program, which must exit when its input is closed.
 func (e *Engine) openContainerWith(
 	ctx context.Context, name, image string, program []string, host container.HostConfig,
 ) (*buildContainer, error) {
@@ -98,7 +99,7 @@ func (e *Engine) openContainerWith(
 	return w, nil
 }
 
-// close removes the container and waits until it is gone, even if the context has ended.
+// close removes the container and waits until it is gone, even if the context is cancelled.
 func (w *buildContainer) close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout*6)
 	defer cancel()
@@ -118,8 +119,8 @@ func (w *buildContainer) close(ctx context.Context) error {
 	return nil
 }
 
-// awaitGone waits until a container is removed. A name may be reserved shortly before the container exists, so an
-// unknown container is given a moment.
+// awaitRemoval waits until a container is removed. If the engine does not know the container, it still waits for a
+// moment, because a name may be reserved shortly before the container exists.
 func (e *Engine) awaitGone(ctx context.Context, name string) error {
 	gone := e.api.ContainerWait(ctx, name, client.ContainerWaitOptions{Condition: container.WaitConditionRemoved})
 	select {
@@ -143,8 +144,8 @@ func (e *Engine) awaitGone(ctx context.Context, name string) error {
 // creator dies, but it keeps one that was never started.
 const unstartedMaxAge = time.Minute
 
-// awaitTurn waits until a build container with a name is gone. It removes one that was not started within the given
-// time.
+// awaitFreeName waits until the build container with the given name is gone. It removes the container if it has not
+// been started within startLimit.
 func (e *Engine) awaitTurn(ctx context.Context, name string, within time.Duration) error {
 	first, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
@@ -168,7 +169,7 @@ func (w *buildContainer) run(ctx context.Context, env []string, script string, o
 	return w.engine.execTo(ctx, w.id, client.ExecCreateOptions{Env: env, Cmd: []string{"sh", "-s"}}, script, out, out)
 }
 
-// export writes the file system as a tar archive, without the files that the engine added.
+// export writes the container's file system as a tar archive, without the files that the engine added.
 func (w *buildContainer) export(ctx context.Context, to io.Writer) error {
 	const script = `cd / && tar -c --numeric-owner --xattrs --xattrs-include=security.capability --sort=name --exclude=./proc/* --exclude=./sys/* \
 	--exclude=./dev/* --exclude=./run/.containerenv --exclude=./run/secrets --exclude=.` + scratch +

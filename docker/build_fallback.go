@@ -15,23 +15,25 @@ import (
 	"github.com/roboconf/workbench/model/debian"
 )
 
-// Fallback describes an image that replaces an official one where no registry answers: a base with Debian packages.
+// Fallback describes an image that replaces an official image when no registry answers. It consists of a base image and
+// Debian packages.
 type Fallback struct {
-	Debian   debian.Release
-	Packages []string // the runtime first
-	// Script runs in sh after the installation. The last line of its output says what the image has.
+	Debian debian.Release
+	// Packages lists the Debian packages, starting with the runtime.
+	Packages []string
+	// Script runs in sh after the installation. The last line of its output describes what the image contains.
 	Script string
-	// Env has the variables of the image, as NAME=VALUE without blanks.
+	// Env holds the environment variables of the image, as NAME=VALUE without blanks.
 	Env []string
 	// Files returns files for Script, which finds them in the folder $FILES. They do not become a part of the image.
-	// replace applies to its output, as Build.Replace does.
+	// The result replace is applied to the output of Script, like Build.Replace.
 	Files func(dir string) (files map[string][]byte, replace []string, err error)
 }
 
-// labelFallback is the last line of Fallback.Script.
+// labelFallback is the label that holds the last line of the output of Fallback.Script.
 const labelFallback = "rbc.fallback"
 
-// on returns its image on a base.
+// imageOn returns the image of the fallback when it is built on base.
 func (f Fallback) on(base Image) Image {
 	i := base.With(append([]string{"ca-certificates"}, f.Packages...))
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", base.Tag, i.Packages, f.Script, f.Env))
@@ -42,7 +44,8 @@ func (f Fallback) on(base Image) Image {
 	return i
 }
 
-// PrepareFallback makes the image of a fallback unless the engine has it. It returns its name, and what it has.
+// PrepareFallback builds the image of a fallback unless the engine already has it. It returns the name of the image and
+// the description of what the image contains.
 func (e *Engine) PrepareFallback(ctx context.Context, f Fallback, progress Progress) (name, has string, err error) {
 	i := f.on(BaseOf(f.Debian))
 	if name, err = e.Existing(ctx, i); err == nil && name == "" { // the caller has just found no registry
@@ -65,8 +68,9 @@ func (e *Engine) PrepareFallback(ctx context.Context, f Fallback, progress Progr
 	return name, has, nil
 }
 
-// usualDebian mends a base that is made of the packages of this host: it lacks /usr/local, and has the certificate
-// authorities of this host. It runs first, because Java copies them when it is installed.
+// normalizeBaseScript repairs a base image that was made from the packages of this host. Such an image lacks
+// /usr/local, and has the certificate authorities of this host. The script runs first, because Java copies the
+// authorities when it is installed.
 const usualDebian = `mkdir -p /usr/local/bin /usr/local/sbin /usr/local/lib /usr/local/etc /usr/local/share /usr/local/src
 if [ -d /usr/share/ca-certificates/mozilla ]; then
 	find /etc/ssl/certs -mindepth 1 ! -type d -delete
@@ -75,8 +79,8 @@ if [ -d /usr/share/ca-certificates/mozilla ]; then
 fi
 `
 
-// finishFallback runs the script of a fallback, and returns the Dockerfile instructions of its image. They have no
-// label of a machine's image, because the images that are built on it inherit labels.
+// finishFallback runs the script of a fallback, and returns the Dockerfile instructions for its image. The instructions
+// set none of the labels of a machine image, because images that are built on the fallback would inherit them.
 func (w *buildContainer) finishFallback(ctx context.Context, f Fallback, progress Progress) ([]string, error) {
 	const dir = scratch + "/files"
 	contents, replace, err := f.Files(dir)
@@ -97,7 +101,9 @@ func (w *buildContainer) finishFallback(ctx context.Context, f Fallback, progres
 	err = log.during(func() error { return w.run(ctx, []string{"FILES=" + dir, "HOME=" + scratch}, f.Script, log) })
 
 	lines := log.failure().Output
-	if _, failed := errors.AsType[exitError](err); failed || (err == nil && len(lines) == 0) {
+	_, failed := errors.AsType[exitError](err)
+	printedNothing := err == nil && len(lines) == 0
+	if failed || printedNothing {
 		return nil, &BuildError{Reason: "its programs could not be installed", Output: lines}
 	} else if err != nil {
 		return nil, err

@@ -18,39 +18,46 @@ import (
 const (
 	lastBuildLines = 20
 	firstErrors    = 6
-	buildLineWidth = 100 // of progress; a failure shows more
+	buildLineWidth = 100 // applies to progress lines; a failure shows more
 	longestLine    = 2000
-	// A step is reported once it has run for a tick, because the next line may say that it is cached.
+	// buildTick is how long a step must run before it is reported, because the next line may say that it is cached.
 	buildTick = 250 * time.Millisecond
-	// outputTicks separate two lines of the output of a long step.
+	// outputTicks is the number of ticks between two reported lines of a long step's output.
 	outputTicks = 12
 )
 
-// The lines of builders. They only serve progress and the place of a failure; the exit code says whether it is one.
+// These patterns match the output of builders. They are only used to report progress and to locate a failure. The exit
+// code decides whether a build has failed.
 var (
-	// vertexLine is a line of BuildKit (util/progress/progressui/printer.go). The first one of a number is its name.
+	// vertexLine matches a line of BuildKit (util/progress/progressui/printer.go). The first line with a given number
+	// holds the name of that step.
 	vertexLine = regexp.MustCompile(`^#(\d+) (.*)`)
 	vertexStep = regexp.MustCompile(`^\[(?:\S+/\S+ )?(?:(\S+) )? *(\d+)/\d+\] `)
 	vertexBase = regexp.MustCompile(`(?:load metadata|resolve image config) for (?:docker-image://)?(\S+)`)
 	vertexText = regexp.MustCompile(`^\d+\.\d+ (.*)`)
-	// classicStep begins an instruction of the classic builder, or of a stage of Podman.
+	// classicStep matches the start of an instruction in the output of the classic builder, or within a stage of
+	// Podman.
 	classicStep = regexp.MustCompile(`^(?:\[(\d+)/\d+\] )?(?:Step|STEP) (\d+)(?:/\d+)? ?: `)
 )
 
-// buildStep is a part of a build.
+// buildStep is one step of a build, with the end of its output.
 type buildStep struct {
-	name   string
-	line   int    // of the Dockerfile
-	base   string // the image that it looks for
+	name string
+	// line is the line of the step in the Dockerfile.
+	line int
+	// base is the base image that the step looks for, if any.
+	base   string
 	output []string
-	errors []string // the first lines with an error that output no longer has
-	shown  bool     // it was reported, or need not be
+	// errors holds the first error messages that have been dropped from output.
+	errors []string
+	// shown is set if the step was reported, or does not need to be.
+	shown bool
 }
 
 // errorLine matches the messages of compilers and downloads, which npm and pip follow with long reports of their own.
 var errorLine = regexp.MustCompile(`\b(error|fatal): |\b(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ETIMEDOUT)\b`)
 
-// add adds a line to the output of a step.
+// addOutput adds a line to the output of the step. If that drops an error message, the message moves to s.errors.
 func (s *buildStep) add(line string) {
 	if len(s.output) == lastBuildLines && len(s.errors) < firstErrors && errorLine.MatchString(s.output[0]) {
 		s.errors = append(s.errors, s.output[0])
@@ -58,22 +65,27 @@ func (s *buildStep) add(line string) {
 	s.output = lastLines(s.output, line)
 }
 
-// buildLog reads the output of a builder.
+// buildLog is a writer that parses the output of a builder, in order to report progress and explain failures.
 type buildLog struct {
 	file     dockerfile.File
 	progress Progress
 	replacer *strings.Replacer
 
-	mu     sync.Mutex
-	rest   []byte
-	last   []string
-	steps  map[string]*buildStep // by the number that BuildKit gives them
-	begun  []*buildStep
-	failed *buildStep // the first one that failed; without BuildKit, the one that runs
-	recent string     // output that was not reported
+	mu sync.Mutex
+	// an incomplete line
+	rest []byte
+	last []string
+	// steps holds the steps of BuildKit by their number.
+	steps map[string]*buildStep
+	// begun holds the steps that have started since the last report.
+	begun []*buildStep
+	// failed is the first step that failed. Without BuildKit, it is the running step.
+	failed *buildStep
+	// recent is the latest line of output, if it has not been reported yet.
+	recent string
 }
 
-// newBuildLog returns a log. For replace, see Build.Replace.
+// newBuildLog returns a log for a build of files, which may be nil. For replace, see Build.Replace.
 func newBuildLog(files *dockerfile.Context, progress Progress, replace ...string) *buildLog {
 	l := &buildLog{progress: progress, replacer: strings.NewReplacer(replace...), steps: map[string]*buildStep{}}
 	if files != nil {
@@ -82,7 +94,7 @@ func newBuildLog(files *dockerfile.Context, progress Progress, replace ...string
 	return l
 }
 
-// during reports the progress while a builder runs.
+// reportDuring calls run, and reports the progress of the build until run returns.
 func (l *buildLog) during(run func() error) error {
 	ended := make(chan error, 1)
 	go func() { ended <- run() }()
@@ -100,6 +112,7 @@ func (l *buildLog) during(run func() error) error {
 	}
 }
 
+// report reports the steps that have started. If withOutput is set, it also reports the latest line of output.
 func (l *buildLog) report(output bool) {
 	var lines []i18n.Text
 
@@ -124,7 +137,7 @@ func (l *buildLog) report(output bool) {
 	}
 }
 
-// title returns the name of a step. Those of the builder cannot be translated.
+// title returns the name of the step for the user. Names that come from the builder cannot be translated.
 func (s *buildStep) title() i18n.Text {
 	return i18n.Merge(s.name, i18n.Textf("looking for %s", s.base))
 }
@@ -149,10 +162,12 @@ func (l *buildLog) Write(p []byte) (int, error) {
 	}
 }
 
+// appendLimited appends a line, and drops the oldest lines so that at most lastBuildLines remain.
 func lastLines(lines []string, more string) []string {
 	return append(lines[max(0, len(lines)+1-lastBuildLines):], more)
 }
 
+// parseLine updates the log with one line of output.
 func (l *buildLog) line(line string) {
 	l.last = lastLines(l.last, line)
 
@@ -170,7 +185,8 @@ func (l *buildLog) line(line string) {
 	}
 }
 
-// classic returns a step that counts all instructions: those of the file, or those of a stage.
+// newClassicStep returns a step of the classic builder or of Podman. Their step numbers count all instructions, either
+// of the whole file or of one stage.
 func (l *buildLog) classic(name, stage, step string) *buildStep {
 	s := &buildStep{name: name}
 	at, _ := strconv.Atoi(step)
@@ -200,6 +216,7 @@ func (l *buildLog) classic(name, stage, step string) *buildStep {
 	return s
 }
 
+// parseVertexLine updates the BuildKit step with the given number from the text of one of its lines.
 func (l *buildLog) vertex(number, text string) {
 	s := l.steps[number]
 	switch output := vertexText.FindStringSubmatch(text); {
@@ -221,6 +238,8 @@ func (l *buildLog) vertex(number, text string) {
 	}
 }
 
+// newVertex returns a BuildKit step, and finds its line in the Dockerfile. Steps that are neither an instruction nor
+// the lookup of a base image are not reported.
 func (l *buildLog) newVertex(name string) *buildStep {
 	s := &buildStep{name: name}
 	if step := vertexStep.FindStringSubmatch(name); step != nil {
@@ -242,13 +261,14 @@ func (l *buildLog) newVertex(name string) *buildStep {
 	return s
 }
 
-// sourceLine begins the excerpt of the Dockerfile in an error of buildx (solver/errdefs/source.go of BuildKit).
+// sourceLine matches the start of the Dockerfile excerpt in an error of buildx (solver/errdefs/source.go of BuildKit).
 var sourceLine = regexp.MustCompile(`^[^\s#:]+:(\d+)$`)
 
-// parseError is how engines before 23 name a line, with both builders (parseError in frontend/dockerfile/instructions).
+// parseError matches a syntax error with its line, as engines before version 23 report it with both builders
+// (parseError in frontend/dockerfile/instructions).
 var parseError = regexp.MustCompile(`dockerfile parse error (?:on )?line (\d+): (.*)`)
 
-// failure describes the end of a build that failed.
+// toError returns the error of a failed build, with the failed step and its last output.
 func (l *buildLog) failure() *BuildError {
 	_, _ = l.Write([]byte("\n"))
 
@@ -262,7 +282,9 @@ func (l *buildLog) failure() *BuildError {
 		e.Reason = i18n.Textf("the base image %s could not be pulled; check its name, the network and docker login",
 			s.base)
 	} else if s != nil {
-		e.Line, e.Output, e.Reason = s.line, s.output, i18n.Textf("the step %s failed", s.name)
+		e.Line = s.line
+		e.Output = s.output
+		e.Reason = i18n.Textf("the step %s failed", s.name)
 		if s.errors != nil {
 			e.Output = slices.Concat(s.errors, []string{"..."}, s.output)
 		}

@@ -4,5 +4,5 @@ package docker
 
 import "os/exec"
 
-// interruptAll does nothing here: the end of its context kills the command.
+// interruptGroupOnCancel does nothing on this system, where cancelling the context kills the command.
 func interruptAll(*exec.Cmd) {}

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// buildByProgram builds with Railpack or pack. Both give the image to the engine of DOCKER_HOST.
+// buildByProgram builds an image with Railpack or pack. Both programs store the image in the engine at DOCKER_HOST.
 func (b *Builder) buildByProgram(ctx context.Context, q Build, tag string, log *buildLog) error {
 	// See BuildCommand in cli/build.go of Railpack, and "pack build" in the manual of Cloud Native Buildpacks.
 	words := []string{q.Program, "build", "--progress=plain", "--name=" + tag}

@@ -17,13 +17,15 @@ import (
 	"github.com/roboconf/workbench/internal/sys/disk"
 )
 
-// IsTag reports whether an image can be given a name. One with a digest only comes from a registry.
+// IsTag reports whether name can be given to an image. A name with a digest cannot, because it only comes from a
+// registry.
 func IsTag(name string) bool { return CheckName(name) == nil && !strings.Contains(name, "@") }
 
-// DraftPrefix returns the beginning of temporary names that no other process uses.
+// DraftPrefix returns a prefix for temporary image names that no other process uses.
 func DraftPrefix() string { return "roboconf/building:" + strings.ToLower(rand.Text()) + "-" }
 
-// RemoveTags removes the names with a prefix, and the images that then have none. It returns how many are gone.
+// RemoveTags removes the tags that start with prefix, and the images that are left without a tag. It returns the number
+// of removed tags.
 func (e *Engine) RemoveTags(ctx context.Context, prefix string) (n int, err error) {
 	repository, _, _ := strings.Cut(prefix, ":")
 	found, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: client.Filters{}.Add("reference", repository)})
@@ -45,7 +47,8 @@ func (e *Engine) RemoveTags(ctx context.Context, prefix string) (n int, err erro
 	return n, err
 }
 
-// ExportAll is Export for several images, in their order. The temporary file is in dir.
+// ExportAll is like Export for several images, which it passes on in the order of names. It creates the temporary file
+// in dir.
 func (e *Engine) ExportAll(ctx context.Context, names []string, dir string, use func([]transfer.Image) error) error {
 	if len(names) == 0 {
 		return use(nil)
@@ -71,14 +74,14 @@ func (e *Engine) ExportAll(ctx context.Context, names []string, dir string, use 
 	})
 }
 
-// untagAll removes temporary names, even if the context has ended.
+// untagAll removes temporary tags, even if the context is cancelled.
 func (e *Engine) untagAll(ctx context.Context, names []string) {
 	for _, name := range names {
 		e.untag(context.WithoutCancel(ctx), name)
 	}
 }
 
-// Import loads images, and gives them their names once all are complete.
+// Import loads images, and gives them their names once all of them are complete.
 func (e *Engine) Import(ctx context.Context, images map[string]transfer.Manifest, open transfer.Opener) error {
 	prefix := DraftPrefix()
 	names := slices.Sorted(maps.Keys(images))
@@ -92,7 +95,7 @@ func (e *Engine) Import(ctx context.Context, images map[string]transfer.Manifest
 
 	defer e.untagAll(ctx, drafts)
 
-	// An engine that has the whole archive goes on loading, so an interruption only cuts the archive.
+	// An engine that has received the whole archive continues to load it, so a cancellation only truncates the archive.
 	whole := context.WithoutCancel(ctx)
 	err := e.load(whole, func(to *io.PipeWriter) error {
 		defer context.AfterFunc(ctx, func() { to.CloseWithError(ctx.Err()) })()
@@ -106,7 +109,8 @@ func (e *Engine) Import(ctx context.Context, images map[string]transfer.Manifest
 	return err
 }
 
-// Free returns the folder of the images with its free bytes, if that is on this host.
+// Free returns the folder in which the engine stores images, and the free bytes there. They are only known if the
+// folder is on this host.
 func (e *Engine) Free(ctx context.Context) (dir string, bytes uint64, known bool) {
 	info, err := e.api.Info(ctx, client.InfoOptions{})
 	bytes, known = disk.Free(info.Info.DockerRootDir)

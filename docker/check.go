@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/model/debian"
 )
 
-// checked returns a function that writes the archive of fill, and fails before its end if it lacks essential programs.
-// The engine then keeps no image.
+// withEssentialCheck returns a function that writes the archive of fill, but fails before the end of the archive if
+// essential programs are missing from it. The engine then keeps no image.
 func checked(fill func(to io.Writer) error) func(to io.Writer) error {
 	return func(to io.Writer) error {
 		read, write := io.Pipe()
@@ -25,7 +25,7 @@ func checked(fill func(to io.Writer) error) func(to io.Writer) error {
 
 		buffer := bufio.NewWriterSize(to, 1<<20)
 		err := hostimage.CopyChecked(buffer, read)
-		read.CloseWithError(context.Canceled) // ends the writer in any case
+		read.CloseWithError(context.Canceled) // stops the writer in any case
 		<-filled
 
 		if err != nil {
@@ -36,22 +36,25 @@ func checked(fill func(to io.Writer) error) func(to io.Writer) error {
 	}
 }
 
-// Check runs a container of a Debian image, and returns [hostimage.ErrIncomplete] if it lacks essential programs.
-// Earlier releases kept such images.
+// Check runs a container of a Debian image, and returns [hostimage.ErrIncomplete] if the image lacks essential
+// programs. Earlier releases kept such images.
 func (e *Engine) Check(ctx context.Context, tag string) error {
 	_, err := e.check(ctx, tag)
 	return err
 }
 
-// check is Check, and also returns the system of the image.
+// checkImage is like Check, and also returns the operating system of the image.
 func (e *Engine) check(ctx context.Context, tag string) (debian.System, error) {
 	var missing, release strings.Builder
 	c, err := e.openContainer(ctx, "", tag, nil, "host")
 	if err == nil {
 		script := "for p in " + strings.Join(hostimage.Essential, " ") +
 			"; do command -v $p >/dev/null || echo $p; done"
-		err = errors.Join(c.run(ctx, nil, script, &missing),
-			c.run(ctx, nil, "cat /etc/os-release || true", &release), c.close(ctx))
+		err = errors.Join(
+			c.run(ctx, nil, script, &missing),
+			c.run(ctx, nil, "cat /etc/os-release || true", &release),
+			c.close(ctx),
+		)
 	}
 
 	if err == nil && missing.Len() > 0 {
@@ -64,8 +67,8 @@ func (e *Engine) check(ctx context.Context, tag string) (debian.System, error) {
 	return debian.ParseSystem(release.String()), err
 }
 
-// repair builds an image of Roboconf again if it lacks essential programs, or is a base that an earlier release made
-// of a host with another system.
+// rebuildIfBroken builds one of Roboconf's images again if it lacks essential programs, or if it is a base image that
+// an earlier release made from a host with a different operating system.
 func (e *Engine) repair(ctx context.Context, i Image, progress Progress) error {
 	if !i.ofHost() || !strings.HasPrefix(i.Tag, "roboconf/") { // other images belong to the user
 		return nil

@@ -13,11 +13,11 @@ import (
 	"github.com/roboconf/workbench/model/debian"
 )
 
-// ErrNoClean means that this host cannot build a base image from nothing.
+// ErrNoClean means that this host cannot build a base image from scratch.
 var ErrNoClean = i18n.Errorf("a clean base needs root and mmdebstrap (Debian: apt install mmdebstrap)")
 
-// CleanBase builds a base again from the mirrors of the distribution, without any file or setting of this host.
-// Machines that are created later use it.
+// CleanBase rebuilds a base image from the mirrors of the distribution, without any file or setting of this host.
+// Machines that are created later use the new image.
 func (e *Engine) CleanBase(ctx context.Context, r debian.Release, progress Progress) error {
 	tool, err := exec.LookPath("mmdebstrap")
 	if err != nil || os.Getuid() != 0 {
@@ -27,6 +27,7 @@ func (e *Engine) CleanBase(ctx context.Context, r debian.Release, progress Progr
 	base := BaseOf(r)
 	suite := r.Codename()
 	progress.report("building %s from the mirrors of Debian %s", base.Tag, suite)
+
 	return e.importImage(ctx, base, imageChanges("base", base.Packages), checked(func(to io.Writer) error {
 		var complaints bytes.Buffer
 
@@ -35,11 +36,10 @@ func (e *Engine) CleanBase(ctx context.Context, r debian.Release, progress Progr
 			"--dpkgopt=path-exclude=/usr/share/man/*", "--dpkgopt=path-exclude=/usr/share/locale/*",
 			"--dpkgopt=path-exclude=/usr/share/doc/*",
 			"--dpkgopt=force-unsafe-io", "--format=tar", suite, "-")
-
 		make.Stdout = to
 		make.Stderr = &complaints
 
-		// on this signal it removes its temporary folder
+		// On this signal, mmdebstrap removes its temporary folder.
 		make.Cancel = func() error { return make.Process.Signal(os.Interrupt) }
 
 		if err := make.Run(); err != nil {

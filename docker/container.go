@@ -27,20 +27,21 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Paths in a machine.
+// These are paths inside a machine.
 const (
 	agentFolder  = "/usr/local/bin"
 	userDataPath = "/etc/roboconf-agent/user-data"
 	agentData    = "/var/lib/roboconf-agent"
 )
 
-// restarts is how often the engine restarts a crashed agent. An agent that a user killed is not restarted.
+// maxRestarts is how often the engine restarts a crashed agent. An agent that a user killed is not restarted.
 const restarts = 5
 
 // nameLimit is the maximum length of a host name.
 const nameLimit = 63
 
-// Create creates and starts the container with its labels and user data. An existing one is returned unchanged.
+// Create creates and starts the container of a machine, with its labels and user data. If the container already exists,
+// it is returned unchanged.
 func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	m, err := h.create(ctx, s)
 	return m, failure("create the machine", s, err)
@@ -72,7 +73,7 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 		return none, err
 	}
 
-	// A port may be taken at any time, also by a program that only the engine sees.
+	// A port may be taken at any time, even by a program that only the engine sees. The loop then tries another port.
 	for refused := []uint16(nil); ; {
 		if err := h.assignPorts(ctx, e, s.Key, with.ports, refused); err != nil {
 			return none, err
@@ -92,7 +93,7 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 	}
 }
 
-// launch creates and starts the container of a machine.
+// createAndStart creates the container of a machine and starts it.
 func (h *Handler) launch(
 	ctx context.Context, e *Engine, s target.Spec, with settings, tag string,
 ) (target.Machine, error) {
@@ -100,7 +101,7 @@ func (h *Handler) launch(
 
 	made := h.createFor(ctx, e, s, with, tag)
 	if made != nil && !conflicts(made) {
-		// another process destroys the machine
+		// If the user data file is gone, another process is destroying the machine.
 		if _, err := os.Stat(with.told); with.told != "" && errors.Is(err, fs.ErrNotExist) {
 			return none, &target.Error{
 				Op:     i18n.Key("create the machine"),
@@ -117,7 +118,8 @@ func (h *Handler) launch(
 
 	there, err := e.machine(ctx, s.Key)
 	if absent(err) && made != nil {
-		return none, made // another process is creating it: the name is reserved but the container is not visible yet
+		// Another process is creating the container. Its name is reserved, but it is not visible yet.
+		return none, made
 	}
 
 	if err == nil && there.State.Status == container.StateCreated {
@@ -129,7 +131,8 @@ func (h *Handler) launch(
 	return there.seen(ctx, with), err
 }
 
-// prepare gets what the container of a machine needs, and returns its image.
+// prepareMachine provides what the container of a machine needs: its image, address, user data file and volumes. It
+// completes cfg with them, and returns the name of the image.
 func (h *Handler) prepare(ctx context.Context, e *Engine, s target.Spec, with *settings) (tag string, err error) {
 	if with.agent != "" {
 		with.agent, err = agentPath(with.agent)
@@ -156,7 +159,7 @@ func (h *Handler) prepare(ctx context.Context, e *Engine, s target.Spec, with *s
 		return "", err
 	}
 
-	with.alone = with.borrows // the init process of the engine would be hidden by the mounted programs
+	with.alone = with.borrows // the mounted programs would hide the engine's init process
 
 	with.told, err = h.createUserDataFile(ctx, e, s)
 	if err != nil {
@@ -176,21 +179,26 @@ func (h *Handler) prepare(ctx context.Context, e *Engine, s target.Spec, with *s
 	return tag, err
 }
 
-// createFor creates the container of a machine.
+// createMachineContainer creates the container of a machine. If the engine has no init process, it tries again without
+// one.
 func (h *Handler) createFor(ctx context.Context, e *Engine, s target.Spec, with settings, tag string) error {
 	if slices.ContainsFunc(with.mounts, func(v image.Volume) bool { return v.Kind == image.Named }) {
 		h.filling.Lock()
 		defer h.filling.Unlock()
 	}
+
 	h.step("create the container")
+
 	wanted := with.platform
 	if with.image.On != nil { // packages are installed for one platform only
 		wanted = ""
 	}
+
 	platform, err := e.containerPlatform(ctx, tag, wanted)
 	if err != nil {
 		return err
 	}
+
 	create := func() error {
 		request := with.container(s, tag, e.shows(ctx))
 		request.Platform = platform
@@ -203,11 +211,12 @@ func (h *Handler) createFor(ctx context.Context, e *Engine, s target.Spec, with 
 		with.alone = true
 		err = create()
 	}
+
 	return err
 }
 
-// createContainer creates a container. An engine goes on with a creation whose request is cancelled, so its end is
-// awaited for a while: the caller can then find the container and remove it.
+// createContainer creates a container. An engine continues a creation whose request is cancelled, so after a
+// cancellation this function still waits a while for the result. The caller can then find the container and remove it.
 func (e *Engine) createContainer(
 	ctx context.Context, o client.ContainerCreateOptions,
 ) (client.ContainerCreateResult, error) {
@@ -222,7 +231,8 @@ func (e *Engine) createContainer(
 	return e.api.ContainerCreate(whole, o)
 }
 
-// container returns the request for the engine.
+// createOptions returns the request that creates the container of a machine. canMount says whether the engine can mount
+// files of this host.
 func (s settings) container(m target.Spec, tag string, near bool) client.ContainerCreateOptions {
 	k := m.Key
 	o := client.ContainerCreateOptions{Name: k.Name(nameLimit), Config: &container.Config{
@@ -235,7 +245,6 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 	}}
 
 	maps.Copy(o.Config.Labels, s.labels)
-
 	maps.Copy(o.Config.Labels, s.owner.labels())
 	maps.Copy(o.Config.Labels, m.Labels())
 	o.Config.Labels[LabelRole] = "machine"
@@ -271,7 +280,7 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 		switch {
 		case s.alone:
 			o.Config.Entrypoint = append([]string{"sh", "-c", parent, "sh"}, o.Config.Entrypoint...)
-		case s.recipes == really && s.image.ofHost(): // it has bash, which keeps variables with any name
+		case s.recipes == really && s.image.ofHost(): // bash keeps variables with any name
 			o.Config.Entrypoint = append([]string{"bash", "--norc", "-c", parent, "bash"}, o.Config.Entrypoint...)
 		}
 
@@ -314,7 +323,7 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 	return o
 }
 
-// endpoint describes a container in its network. The engine chooses the address if it is zero.
+// endpointSettings describes a container in its network. If address is zero, the engine chooses one.
 func endpoint(names []string, address netip.Addr) *network.EndpointSettings {
 	end := &network.EndpointSettings{Aliases: names}
 	if address.IsValid() {
@@ -323,9 +332,10 @@ func endpoint(names []string, address netip.Addr) *network.EndpointSettings {
 	return end
 }
 
-// parent is the init process of a machine if the engine has none. It forwards the signal to end and reaps ended
-// processes. Otherwise a stopped server would stay in the process list as a zombie, and its recipe would wait for
-// ever. While the machine has services, it starts a failed agent again, because they would end with the container.
+// initScript is the init process of a machine if the engine has none. It forwards SIGTERM to the agent and reaps
+// processes that have exited. Otherwise a stopped server would stay in the process list as a zombie, and its recipe
+// would wait forever. While the machine has services, the script restarts a failed agent, because the services would
+// stop with the container.
 const parent = `trap 'over=1; test -z "$agent" || kill -TERM $agent' TERM
 while :; do
 "$@" & agent=$!
@@ -338,13 +348,14 @@ agent=; sleep 1
 test -z "$over" || exit $code
 done`
 
-// lacksInit reports whether an engine has no init process for containers. Podman's is in a separate package.
+// lacksInit reports whether err says that the engine has no init process for containers. Podman ships its init process
+// in a separate package.
 func lacksInit(err error) bool {
 	return err != nil && (strings.Contains(err.Error(), "container-init") || strings.Contains(err.Error(), "catatonit"))
 }
 
-// inside returns the path of the agent's program in a machine. The file name is kept because some programs depend on
-// it.
+// agentPathInMachine returns the path of the agent's program inside a machine. The file name is kept, because some
+// programs depend on it.
 func (s settings) inside() string {
 	if s.runsImage() {
 		return path.Join(imageAgentFolder, path.Base(s.agent))
@@ -356,7 +367,8 @@ func (s settings) inside() string {
 	return path.Join(agentFolder, path.Base(s.agent))
 }
 
-// alias returns the name under which other machines of the network reach this one: the name of its instance.
+// networkAlias returns the name under which other machines of the network reach a machine, which is the name of its
+// instance.
 func alias(k target.Key) string { return path.Base(k.Scope) }
 
 // environment returns the environment variables of the agent (TG-52).
@@ -389,14 +401,15 @@ func (s settings) environment(k target.Key, secrets []string) []string {
 	return list
 }
 
-// inspected is the state of a container.
+// machineContainer is the container of a machine, in the state in which the engine last reported it.
 type inspected struct {
 	container.InspectResponse
 	engine *Engine
 	key    target.Key
 }
 
-// machine returns the container of a key. A container with the same name but other labels is a conflict.
+// inspectMachine returns the container of the machine with key k. If a container has that name but other labels, it
+// returns a conflict error.
 func (e *Engine) machine(ctx context.Context, k target.Key) (inspected, error) {
 	there := inspected{engine: e, key: k}
 
@@ -420,9 +433,10 @@ func (e *Engine) machine(ctx context.Context, k target.Key) (inspected, error) {
 	return there, nil
 }
 
-// settled works like machine for callers that rely on "absent". While an engine creates a container, it lists the
-// container but cannot inspect or remove it yet (moby, daemon/create.go: the container is registered last). Such a
-// container is not absent: it exists a moment later, even if the client that requested it has died.
+// inspectSettledMachine is like inspectMachine, for callers that rely on a "not found" error. While an engine creates a
+// container, it lists the container but cannot inspect or remove it yet (moby, daemon/create.go: the container is
+// registered last). Such a container is not absent, because it exists a moment later, even if the client that requested
+// it has died.
 func (e *Engine) settled(ctx context.Context, k target.Key) (inspected, error) {
 	there, err := e.machine(ctx, k)
 	if !absent(err) {
@@ -452,7 +466,7 @@ func (e *Engine) settled(ctx context.Context, k target.Key) (inspected, error) {
 	return there, err
 }
 
-// seen converts a container to a target.Machine.
+// toMachine converts the container to a target.Machine.
 func (i inspected) seen(ctx context.Context, with settings) target.Machine {
 	m := target.Machine{Key: i.key, ID: i.ID}
 
@@ -488,13 +502,14 @@ func (i inspected) seen(ctx context.Context, with settings) target.Machine {
 	return m
 }
 
-// start writes the user data for the agent, then starts the container. Empty user data means that they were written
-// before.
+// startMachine writes the user data for the agent, restores the data of the previous machine into a new container, and
+// starts the container. If userData is empty, the user data were written before.
 func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with settings, userData string) error {
 	var files []file
 	shown := slices.IndexFunc(there.Mounts, func(m container.MountPoint) bool { return m.Destination == userDataPath })
 	switch {
 	case userData == "":
+		// The user data were written before.
 	case shown >= 0:
 		h.step("write the user data")
 		if err := os.WriteFile(there.Mounts[shown].Source, []byte(userData), 0o600); err != nil {
@@ -542,6 +557,7 @@ func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with se
 	}
 
 	h.forgetPredecessor(there.key)
+
 	var err error
 	if k := there.key; h.owner(k.App).Environment != "" {
 		err = h.ports.MarkOpened(k.Domain, k.App, k.Scope)
@@ -640,10 +656,13 @@ func (h *Handler) userDataFile(k target.Key) string {
 	return filepath.Join(h.sharedDir, k.Name(nameLimit))
 }
 
-// createUserDataFile creates that file, still empty, if the engine can mount it into a container; otherwise it
-// returns "".
+// createUserDataFile creates an empty file for the user data of a machine, and returns its path. It returns "" if the
+// engine cannot mount the file into a container.
 func (h *Handler) createUserDataFile(ctx context.Context, e *Engine, s target.Spec) (string, error) {
-	if h.sharedDir == "" || s.UserData == "" || !e.shows(ctx) || e.renames(ctx) {
+	if h.sharedDir == "" || s.UserData == "" {
+		return "", nil
+	}
+	if !e.shows(ctx) || e.renames(ctx) {
 		return "", nil
 	}
 
@@ -674,7 +693,7 @@ func (e *Engine) removeContainer(ctx context.Context, id string, volumes bool) e
 	return err
 }
 
-// lastLine returns the last line that a container printed, which usually says why it ended.
+// lastLogLine returns the last line that a container printed, which usually says why it exited.
 func (e *Engine) lastLine(ctx context.Context, id string) string {
 	logs, err := e.api.ContainerLogs(ctx, id, client.ContainerLogsOptions{
 		ShowStdout: true,

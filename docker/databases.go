@@ -13,8 +13,8 @@ import (
 
 const databaseSearchTimeout = 30 * time.Second
 
-// SearchFolders returns what each of some folders of a running machine holds. The error is patch.ErrOlderAgent if the
-// agent of the machine cannot search.
+// SearchFolders searches the given folders of a running machine for databases, and returns one result for each folder.
+// It returns patch.ErrOlderAgent if the agent of the machine cannot search.
 func (h *Handler) SearchFolders(ctx context.Context, s target.Spec, folders []string) ([]dbscan.Result, error) {
 	with, _ := h.read(s.Properties) // Check reports errors
 	e, err := h.engine(ctx, with.endpoint)

@@ -31,8 +31,9 @@ func (e *Engine) DeployedBy(ctx context.Context, owner string) ([]Deployed, erro
 	for _, c := range found.Items {
 		key, ours := target.KeyOf(c.Labels)
 		one := Deployed{Domain: key.Domain, App: key.App, Owner: ownerOf(c.Labels)}
-		manager := c.Labels[target.LabelManager] // labs have none
-		isOwn := ours && one.Owner.ID == owner && (manager == "" || manager == thisHost)
+		manager := c.Labels[target.LabelManager] // empty in a lab
+		isFromThisHost := manager == "" || manager == thisHost
+		isOwn := ours && one.Owner.ID == owner && isFromThisHost
 
 		if isOwn && !slices.Contains(list, one) {
 			list = append(list, one)

@@ -23,37 +23,46 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// The labels of everything that this package creates. LabelDeployment is the name of the deployment. Machines also
-// have the labels of their target.Key.
+// These labels are set on everything that this package creates. LabelDeployment holds the name of the deployment.
+// Machines also have the labels of their target.Key.
 const (
 	LabelDeployment = "rbc.deployment"
 	LabelDomain     = "rbc.domain"
 	LabelApp        = "rbc.app"
 	LabelScope      = "rbc.scope"
 	LabelGen        = "rbc.gen"
-	LabelRole       = "rbc.role"     // of a container: "broker", "machine", "workshop"; of an image: "base", "machine"
-	LabelPackages   = "rbc.packages" // requested packages of an image
+	// for a container: "broker", "machine", "workshop"; for an image: "base", "machine"
+	LabelRole     = "rbc.role"
+	LabelPackages = "rbc.packages" // the packages that were requested for an image
 )
 
 // Engine is a connection to an engine. Its methods may be called from any goroutine.
 type Engine struct {
-	// StartLimit is how long the build container of another program may exist without running. Then it is removed.
-	// Zero means a minute.
+	// StartLimit is how long the build container of another program may exist without running, before it is removed.
+	// Zero means one minute.
 	StartLimit time.Duration
 
-	api         *client.Client
-	host        string
-	leaving     sync.Mutex // see remove
-	copying     sync.Mutex // see copyVolume
-	files       sync.Once  // see shows, renames
-	shown       bool
-	others      bool
-	making      sync.Map // tags of images that are being built, with a channel that is closed afterwards
-	pulling     sync.Map // images whose failed pull was reported; further attempts are not reported
-	failedPulls sync.Map // *failedPull by the name of the image
+	api  *client.Client
+	host string
+
+	leaving sync.Mutex // see removeContainer
+	copying sync.Mutex // see copyVolume
+
+	// hostAccessOnce guards the detection of canMount and remapsUsers, see detectHostAccess.
+	files  sync.Once
+	shown  bool
+	others bool
+
+	// building maps the tags of the images that are being built to a channel that is closed afterwards.
+	making sync.Map
+	// reportedPulls holds the images whose pull was reported and has not succeeded. Further attempts are not reported.
+	pulling sync.Map
+	// failedPulls maps the name of an image to its *failedPull.
+	failedPulls sync.Map
 }
 
-// ErrNoEngine means that no engine was found at the usual addresses, ErrPermission that this user may not use it.
+// ErrNoEngine means that no engine was found at the usual addresses. ErrPermission means that this user may not use the
+// engine.
 var (
 	ErrNoEngine   = i18n.Errorf("no container engine answers")
 	ErrPermission = i18n.Errorf("the container engine refuses this user")
@@ -65,8 +74,8 @@ type Discovery struct {
 	Home string
 	UID  int
 	FS   fs.FS // the root of the file system
-	// Known is the address of an engine that contains containers of the deployment; "" for none. Then only this
-	// engine and the one in DOCKER_HOST are tried.
+	// Known is the address of an engine that has containers of the deployment, or empty. If it is set, only this engine
+	// and the engine at DOCKER_HOST are tried.
 	Known string
 }
 
@@ -76,9 +85,9 @@ func HostDiscovery() Discovery {
 	return Discovery{Env: os.Getenv, Home: home, UID: os.Getuid(), FS: os.DirFS("/")}
 }
 
-// Candidates returns the addresses where an engine may run, the best first: the known one, DOCKER_HOST, the context
-// of the docker command, then the existing usual sockets. Those of the system come before those of the user (rootless
-// engines, Podman).
+// Candidates returns the addresses where an engine may run, in order of preference: the known address, DOCKER_HOST, the
+// context of the docker command, then the usual sockets that exist. System sockets come before the user's sockets
+// (rootless engines, Podman).
 func (s Discovery) Candidates() []string {
 	var list []string
 	if s.Known != "" {
@@ -114,7 +123,7 @@ func (s Discovery) Candidates() []string {
 	return list
 }
 
-// context returns the address in the current context of the docker command; "" for the default.
+// contextHost returns the engine address in the current context of the docker command, or "" for the default context.
 func (s Discovery) context() string {
 	dir := s.Env("DOCKER_CONFIG")
 	if dir == "" {
@@ -194,6 +203,7 @@ func Connect(ctx context.Context, s Discovery, host string) (*Engine, error) {
 	return nil, i18n.Errorf("%w: %w", ErrNoEngine, errors.Join(troubles...))
 }
 
+// dial connects to the engine at host, directly or over SSH, and checks that the engine answers.
 func dial(ctx context.Context, host string) (*Engine, error) {
 	options := []client.Opt{client.WithHost(host), client.WithTLSClientConfigFromEnv()}
 	wait := connectTimeout
@@ -228,8 +238,9 @@ func dial(ctx context.Context, host string) (*Engine, error) {
 	return &Engine{api: api, host: host}, nil
 }
 
-// socketError adds the cause to the error of a request to a local socket. The client drops it for a missing permission
-// and for a refused connection (doRequest in request.go of moby's client), so this connects once more.
+// addSocketCause adds the cause to the error of a request to a local socket. The client drops the cause for a missing
+// permission and for a refused connection (doRequest in request.go of moby's client), so this function connects once
+// more.
 func socketError(ctx context.Context, host string, err error) error {
 	path, local := strings.CutPrefix(host, "unix://")
 	if !local {
@@ -262,7 +273,7 @@ func (e *Engine) Version() string { return e.api.ClientVersion() }
 // Close closes the connection.
 func (e *Engine) Close() error { return e.api.Close() }
 
-// Left returns the names of all containers, networks, volumes and images of a deployment.
+// Left returns the names of all containers, networks, volumes and images of a deployment that still exist.
 func (e *Engine) Left(ctx context.Context, deployment string) ([]string, error) {
 	with := client.Filters{}.Add("label", LabelDeployment+"="+deployment)
 	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: with})

@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// exec runs a program in a container with a text as its input. It returns the output. If the program fails, the error
-// contains the output.
+// exec runs a program in a container, sends it input, and returns its output. If the program fails, the error contains
+// the output.
 func (e *Engine) exec(ctx context.Context, id, input string, command ...string) (string, error) {
 	var out bytes.Buffer
 	err := e.execTo(ctx, id, client.ExecCreateOptions{Cmd: command}, input, &out, &out)
@@ -31,7 +31,7 @@ type exitError int
 
 func (e exitError) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 
-// execTo works like exec, but writes the output to out and complaints while the program runs.
+// execTo is like exec, but writes to stdout and stderr while the program runs.
 func (e *Engine) execTo(
 	ctx context.Context, id string, o client.ExecCreateOptions, input string, out, complaints io.Writer,
 ) error {
@@ -42,12 +42,13 @@ func (e *Engine) execTo(
 	return e.finishExec(ctx, session, input, out, complaints)
 }
 
-// execSession is a process that waits for its input.
+// execSession is a process in a container that is waiting for its input.
 type execSession struct {
 	client.ExecAttachResult
 	id string
 }
 
+// startExec starts a program in a container and attaches to its streams.
 func (e *Engine) startExec(ctx context.Context, id string, o client.ExecCreateOptions) (*execSession, error) {
 	o.AttachStdin = true
 	o.AttachStdout = true
@@ -66,6 +67,8 @@ func (e *Engine) startExec(ctx context.Context, id string, o client.ExecCreateOp
 	return &execSession{attached, made.ID}, nil
 }
 
+// finishExec sends input to a started program, copies its output until it exits, and closes the session. It returns an
+// exitError if the program failed.
 func (e *Engine) finishExec(ctx context.Context, session *execSession, input string, out, complaints io.Writer) error {
 	defer session.Close()
 

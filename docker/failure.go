@@ -15,13 +15,13 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// absent reports whether an error means that an object does not exist.
+// isNotFound reports whether err means that an object does not exist.
 func absent(err error) bool { return errdefs.IsNotFound(err) }
 
-// conflicts reports whether an object with the same name exists or is being removed.
+// isConflict reports whether err means that an object with the same name exists or is being removed.
 func conflicts(err error) bool {
-	return errdefs.IsConflict(err) || errdefs.IsAlreadyExists(err) ||
-		(err != nil && strings.Contains(err.Error(), "name is already in use")) // Podman's error has no type
+	hasNameInUse := err != nil && strings.Contains(err.Error(), "name is already in use") // Podman's error has no type
+	return errdefs.IsConflict(err) || errdefs.IsAlreadyExists(err) || hasNameInUse
 }
 
 // portAdvice is the advice for a port that is in use.
@@ -30,7 +30,7 @@ const portAdvice = "stop the program that uses it, or publish another port with 
 
 const noNetwork = "the engine has no free address range for a network: remove unused networks (docker network prune)"
 
-// said maps texts in the errors of engines to a more precise class.
+// knownErrors maps texts in the errors of engines to a more precise class.
 var said = []struct {
 	words  string
 	class  target.Class
@@ -52,13 +52,13 @@ var said = []struct {
 	{"address pools have been fully subnetted", target.Quota, false, noNetwork}, // since Docker 27
 }
 
-// portTaken matches the port in an engine's error about a port that is in use. The second form is that of bindTCPOrUDP
-// in moby's daemon/libnetwork/portallocator/osallocator_linux.go. Logs of other versions have "for" before the address,
-// and the address of the container after it.
+// portInUsePattern matches the port in an engine's error about a port that is in use. The second form comes from
+// bindTCPOrUDP in moby's daemon/libnetwork/portallocator/osallocator_linux.go. Logs of other versions have "for" before
+// the address, and the address of the container after it.
 var portTaken = regexp.MustCompile(`(?i):(\d+)(?: failed: port is already allocated|: bind: address already in use)|` +
 	`bind host port (?:for )?(?:[\d.]+|\[[^]]*\]):(\d+)\S* address already in use`)
 
-// takenPort returns the port that is in use according to an error; 0 for none.
+// takenPort returns the port that err reports to be in use, or 0 if there is none.
 func takenPort(err error) uint16 {
 	if err == nil {
 		return 0
@@ -69,11 +69,11 @@ func takenPort(err error) uint16 {
 		return 0
 	}
 
-	port, _ := strconv.ParseUint(found[1]+found[2], 10, 16) // one of them has digits
+	port, _ := strconv.ParseUint(found[1]+found[2], 10, 16) // exactly one group has matched
 	return uint16(port)
 }
 
-// short replaces the text of an error. errors.Is still finds the original error.
+// rewordedError replaces the text of an error. errors.Is still finds the original error.
 type short struct {
 	text i18n.Text
 	error
@@ -98,7 +98,8 @@ func shorten(err error) error {
 	return err
 }
 
-// failure converts an error of the engine to a target.Error with its class (TG-114); nil stays nil.
+// toTargetError converts an error of the engine to a target.Error with its class (TG-114). It returns nil and errors
+// that already are a target.Error unchanged.
 func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
@@ -111,7 +112,7 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	return Classify(op, s, err)
 }
 
-// Classify returns an error of the engine with its class.
+// Classify wraps an error of the engine in a target.Error, with its class and advice on how to fix it.
 func Classify(op i18n.Text, s target.Spec, err error) *target.Error {
 	e := &target.Error{Op: i18n.Key(op), Action: op, Target: Name, Scope: s.Key.Scope, Err: shorten(err)}
 	for _, w := range said {
@@ -153,5 +154,5 @@ func Classify(op i18n.Text, s target.Spec, err error) *target.Error {
 	return e
 }
 
-// failureOf does the same for operations that concern no single machine.
+// toUnscopedError is like toTargetError, for operations that do not concern a single machine.
 func failureOf(op i18n.Text, err error) error { return failure(op, target.Spec{}, err) }

@@ -14,15 +14,16 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// shows reports whether the engine can mount files of this host. If not, they are copied. An engine behind a socket
-// may run in a virtual machine (Docker Desktop) or next to this process's own container; its host name then differs.
-// With SELinux, containers cannot read the files of this process.
+// canMountHostFiles reports whether the engine can mount files of this host. If it cannot, files are copied. An engine
+// behind a socket may run in a virtual machine (Docker Desktop) or next to this process's own container, and then has a
+// different host name. With SELinux, containers cannot read the files of this process.
 func (e *Engine) shows(ctx context.Context) bool {
 	e.detectHostAccess(ctx)
 	return e.shown
 }
 
-// renames reports whether root in containers is another user on this host, who cannot read the files of this process.
+// remapsUserIDs reports whether root in containers is another user on this host, who cannot read the files of this
+// process.
 func (e *Engine) renames(ctx context.Context) bool {
 	e.detectHostAccess(ctx)
 	return e.others
@@ -32,7 +33,7 @@ func (e *Engine) renames(ctx context.Context) bool {
 // are copied.
 func (e *Engine) detectHostAccess(ctx context.Context) {
 	e.files.Do(func() {
-		// the answer is used by later calls too
+		// Later calls use the answer too, so the caller must not cancel the request.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
 		defer cancel()
 
@@ -41,12 +42,14 @@ func (e *Engine) detectHostAccess(ctx context.Context) {
 		guarded := slices.ContainsFunc(info.Info.SecurityOptions, func(o string) bool {
 			return strings.HasPrefix(o, "name=selinux")
 		})
-		e.shown = near(e.host) && err == nil && unnamed == nil && info.Info.Name == here && !guarded
+		hasSameName := err == nil && unnamed == nil && info.Info.Name == here
+
+		e.shown = near(e.host) && hasSameName && !guarded
 		e.others = err != nil || slices.Contains(info.Info.SecurityOptions, "name=userns")
 	})
 }
 
-// near reports whether an address is a socket of this host.
+// isLocalSocket reports whether an engine address is a Unix socket on this host.
 func near(host string) bool { return strings.HasPrefix(host, "unix://") }
 
 // file is a file to copy into a container.
@@ -57,7 +60,8 @@ type file struct {
 	size int64
 }
 
-// openProgram returns a program of this host as the file with a path in a container.
+// openProgram opens a program of this host, in order to copy it to pathInContainer. The caller must close the returned
+// io.Closer.
 func openProgram(name, inside string) (file, io.Closer, error) {
 	f, err := os.Open(name)
 	if err != nil {
@@ -72,16 +76,17 @@ func openProgram(name, inside string) (file, io.Closer, error) {
 	return file{inside, 0o755, f, info.Size()}, f, nil
 }
 
-// put copies files into a container, with their parent folders. The container may be running or not.
+// copyFiles copies files into a container, and creates their parent folders. The container does not have to be running.
 func (e *Engine) put(ctx context.Context, id string, files ...file) error {
 	return e.putBelow(ctx, id, "/", files...)
 }
 
-// copiedFolders get the agent and its user data. They are volumes if the root is read-only, because an engine then
-// copies only into volumes (containerExtractToDir in daemon/archive.go of moby).
+// agentCopyFolders lists the folders into which the agent and its user data are copied. They are volumes if the root
+// file system is read-only, because an engine then copies only into volumes (containerExtractToDir in daemon/archive.go
+// of moby).
 var copiedFolders = []string{imageAgentFolder, path.Dir(userDataPath)}
 
-// put copies files into a machine.
+// copyFiles copies files into the machine, even if its root file system is read-only.
 func (i inspected) put(ctx context.Context, files []file) (err error) {
 	if i.HostConfig == nil || !i.HostConfig.ReadonlyRootfs {
 		return i.engine.put(ctx, i.ID, files...)
@@ -96,14 +101,16 @@ func (i inspected) put(ctx context.Context, files []file) (err error) {
 	return err
 }
 
+// copyFilesBelow copies files into a container, at paths that are relative to dir.
 func (e *Engine) putBelow(ctx context.Context, id, dir string, files ...file) error {
 	read, write := io.Pipe()
 	go func() { write.CloseWithError(archive(write, files)) }()
 	_, err := e.api.CopyToContainer(ctx, id, client.CopyToContainerOptions{DestinationPath: dir, Content: read})
-	read.CloseWithError(context.Canceled) // ends the writer in any case
+	read.CloseWithError(context.Canceled) // stops the writer in any case
 	return err
 }
 
+// writeArchive writes files as a tar archive, each preceded by its parent folder.
 func archive(w io.Writer, files []file) error {
 	out := tar.NewWriter(w)
 	for _, f := range files {

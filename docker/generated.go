@@ -12,8 +12,9 @@ import (
 	"github.com/roboconf/workbench/runtime/patch"
 )
 
-// WrittenSince returns the wanted regular files that a container has written below the folder of its image, since a
-// time of this host. It leaves out those that are too large for source.
+// WrittenSince returns the regular files that a container has written below the working directory of its image, as far
+// as wanted accepts them. The time since refers to the clock of this host. Files that are too large to be source code
+// are left out.
 func (e *Engine) WrittenSince(
 	ctx context.Context, id string, since time.Time, wanted func(name string) bool,
 ) (files []patch.File, err error) {
@@ -31,12 +32,12 @@ func (e *Engine) WrittenSince(
 		return nil, err
 	}
 
-	about, _ := e.api.Info(ctx, client.InfoOptions{}) // without it, the clocks count as equal
+	about, _ := e.api.Info(ctx, client.InfoOptions{}) // on an error, the clocks count as equal
 	if now, err := time.Parse(time.RFC3339Nano, about.Info.SystemTime); err == nil {
 		since = now.Add(-time.Since(since))
 	}
 
-	since = since.Truncate(time.Second) // as in an archive
+	since = since.Truncate(time.Second) // an archive has whole seconds
 	for _, name := range names {
 		err := c.readFile(ctx, name, func(head *tar.Header, in io.Reader) error {
 			if head.Typeflag != tar.TypeReg || head.Size > largest || head.ModTime.Before(since) {
@@ -55,7 +56,7 @@ func (e *Engine) WrittenSince(
 	return files, nil
 }
 
-// readFile calls a function with a file of a container.
+// readFile calls do with the tar header and the content of a file in the container.
 func (c inspected) readFile(ctx context.Context, name string, do func(*tar.Header, io.Reader) error) error {
 	got, err := c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: name})
 	if err != nil {

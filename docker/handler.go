@@ -27,7 +27,7 @@ import (
 // Name is the value of the property "handler".
 const Name = "docker"
 
-// The properties of the target.
+// These are the properties of the target.
 const (
 	keyEndpoint = "docker.endpoint"
 	keyImage    = "docker.image"
@@ -45,7 +45,7 @@ const (
 	keyLabel    = model.DockerLabelPrefix + "<NAME>"
 )
 
-// The values of the property docker.recipes. Recipes really run in the container unless the user changes that.
+// These are the values of the property docker.recipes. By default, recipes really run in the container.
 const (
 	really  = "run"
 	pretend = "pretend"
@@ -60,12 +60,13 @@ type Handler struct {
 	owner     func(app string) Owner
 	ports     hostport.Store
 	lasting   bool // see WithLastingMachines
-	// step is called before each change on the engine. Tests end the process there (TG-111, TG-120).
+	// beforeChange is called before each change on the engine. Tests stop the process there (TG-111, TG-120).
 	step func(what string)
 
-	// filling is held while a container with a shared volume is created, because the engine then copies files into it.
+	// fillMu is held while a container with a shared volume is created, because the engine then copies files into the
+	// volume.
 	filling sync.Mutex
-	// restoring is held while written files are compared with those of shared volumes, and copied there.
+	// restoreMu is held while written files are compared with the files in shared volumes, and copied there.
 	restoring sync.Mutex
 	heirs     sync.Map // see lockWritten
 
@@ -76,8 +77,8 @@ type Handler struct {
 
 var _ target.Handler = (*Handler)(nil)
 
-// NewHandler returns a handler that finds its engine with from. progress receives the progress of images; it may be
-// nil.
+// NewHandler returns a handler that finds its engine with discovery. progress receives the progress of pulling and
+// building images, and may be nil.
 func NewHandler(from Discovery, progress Progress) *Handler {
 	return &Handler{
 		from:      from,
@@ -96,7 +97,7 @@ func (h *Handler) WithSharedDir(dir string) *Handler {
 	return h
 }
 
-// WithStep sets a function that is called before each change on the engine. Tests end an operation there.
+// WithStep sets a function that is called before each change on the engine. Tests interrupt an operation there.
 func (h *Handler) WithStep(step func(what string)) *Handler {
 	h.step = step
 	return h
@@ -115,7 +116,8 @@ func (h *Handler) Close() error {
 	return nil
 }
 
-// engine returns the connection to an endpoint. It is opened once; after an error the next call tries again.
+// engineAt returns the connection to the engine at an endpoint. The connection is opened once. After an error, the next
+// call tries again.
 func (h *Handler) engine(ctx context.Context, endpoint string) (*Engine, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -143,7 +145,8 @@ func (h *Handler) Describe() target.Description {
 	}
 
 	for _, k := range about.Keys {
-		if k.Name == targetkeys.VolumeSize.Name { // a model has it for clouds; volumes of an engine have no size
+		// A model has this key for clouds. The volumes of an engine have no size.
+		if k.Name == targetkeys.VolumeSize.Name {
 			continue
 		}
 
@@ -158,41 +161,49 @@ func (h *Handler) Describe() target.Description {
 	return d
 }
 
-// settings are the parsed properties.
+// machineSettings holds the parsed properties of a machine, and what prepareMachine adds to them.
 type settings struct {
 	endpoint string
 	image    Image
 	network  string
 	ports    []published
 	volumes  []kept
-	agent    string // "" if the image starts its own agent
-	borrows  bool   // the image uses the programs of this host
-	alone    bool   // the engine provides no init process
-	told     string // path of the user data file that is mounted into the container; "" when it is copied
-	args     []string
-	recipes  string
-	options  container.HostConfig
-	env      map[string]string
+	// agent is the agent's program on this host. It is empty if the image starts its own agent.
+	agent string
+	// usesHostPrograms is set if the image uses the programs of this host.
+	borrows bool
+	// noEngineInit is set if the container does not get an init process from the engine.
+	alone bool
+	// userDataFile is the path of the file that is mounted into the container. It is empty if the user data are copied.
+	told    string
+	args    []string
+	recipes string
+	options container.HostConfig
+	env     map[string]string
 
-	imageID  string // set if the machine runs the image of a component
-	platform string // of that image; "" for that of the engine
+	// imageID is set if the machine runs the image of a component.
+	imageID string
+	// platform is the platform of that image. It is empty for the engine's own platform.
+	platform string
 	mounts   []image.Volume
 	hostname string
 	aliases  []string
 	labels   map[string]string
 	owner    Owner
-	address  netip.Addr // zero if the engine chooses one
+	// address is the fixed address of the container. It is zero if the engine chooses one.
+	address netip.Addr
 }
 
-// published is a port of the machine that is also open on the engine's host.
+// publishedPort is a port of the machine that is also open on the engine's host.
 type published struct {
 	port     network.Port
 	at       network.PortBinding
 	declared model.PublishedPort
-	chosen   bool // the port of the host is that of a hostport.Choice, so another one would do
+	// isAssigned is set if the host port comes from a hostport.Choice, so that another port would do as well.
+	chosen bool
 }
 
-// read parses the properties. The reader contains the errors.
+// parseSettings parses the properties of a machine. The returned reader holds the errors.
 func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
 	r := target.Read(h.Describe(), model.WithDockerNames(properties))
 	s := settings{
@@ -230,12 +241,13 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	}
 
 	for name, value := range r.Family(keyRun) {
-		_ = setOption(&s.options, name, value) // the same
+		_ = setOption(&s.options, name, value) // its error is among the refusals too
 	}
 
 	return s, r
 }
 
+// readImage returns the image that the properties ask for, including additional packages.
 func readImage(r *target.Reader) Image {
 	name := r.Text(keyImage)
 	packages := r.List(keyPackages)
@@ -342,7 +354,8 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	return all, nil
 }
 
-// Network implements target.Networked. Others do not reach the containers of an engine, except by published ports.
+// Network implements target.Networked. Other machines can reach the containers of an engine only through published
+// ports.
 func (h *Handler) Network(map[string]string) target.Network {
 	return target.Network{Name: i18n.Key("containers of this host"), Closed: true, Inner: true}
 }
@@ -358,7 +371,7 @@ var phases = map[container.ContainerState]target.Phase{
 	container.StateRemoving:   target.Deleting,
 }
 
-// address returns the address in the machine's own network, or else in any other one.
+// containerAddress returns the address of a container in the machine's own network, or else in any other network.
 func address(networks map[string]*network.EndpointSettings, own string) string {
 	text := func(n *network.EndpointSettings) string {
 		if n == nil || !n.IPAddress.IsValid() {
@@ -375,7 +388,7 @@ func address(networks map[string]*network.EndpointSettings, own string) string {
 	return first
 }
 
-// outside returns the ports that are published on the engine's host.
+// formatPublishedPorts lists the ports that a container publishes on the engine's host, as ADDRESS:PORT->PORT.
 func outside(c container.Summary) string {
 	var list []string
 	for _, p := range c.Ports {

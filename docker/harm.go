@@ -17,7 +17,8 @@ var (
 	_ target.CPUThrottler  = (*Handler)(nil)
 )
 
-// Harm implements target.FaultInjector. The agent is the main process of its container, so both end together.
+// Harm implements target.FaultInjector. The agent is the main process of its container, so the container stops when the
+// agent exits.
 func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind) error {
 	return failure(i18n.Raw(what.String()), s, h.there(ctx, s, func(c inspected, with settings) error {
 		api := c.engine.api
@@ -65,7 +66,7 @@ func (h *Handler) KillService(ctx context.Context, s target.Spec, path string) e
 	})
 }
 
-// there calls do with the container of a machine.
+// withContainer calls do with the container and the settings of a machine.
 func (h *Handler) there(ctx context.Context, s target.Spec, do func(inspected, settings) error) error {
 	with, _ := h.read(s.Properties) // only the endpoint and the network are needed
 	e, err := h.engine(ctx, with.endpoint)
@@ -81,13 +82,13 @@ func (h *Handler) there(ctx context.Context, s target.Spec, do func(inspected, s
 	return do(c, with)
 }
 
-// kill kills a container and waits until it has ended.
+// kill kills the container and waits until it has stopped.
 func (i inspected) kill(ctx context.Context) error {
 	over := i.engine.api.ContainerWait(ctx, i.ID, client.ContainerWaitOptions{
 		Condition: container.WaitConditionNotRunning,
 	})
 
-	// it ended meanwhile
+	// A conflict means that the container has stopped in the meantime.
 	if _, err := i.engine.api.ContainerKill(ctx, i.ID, client.ContainerKillOptions{}); err != nil && !conflicts(err) {
 		return err
 	}
@@ -116,7 +117,7 @@ func (h *Handler) unplug(ctx context.Context, c inspected, name string) error {
 	return err
 }
 
-// plug reconnects a container to its network, with its old address if that is known and free.
+// plug reconnects a container to its network, with its previous address if that is known and free.
 func (h *Handler) plug(ctx context.Context, c inspected, name string, aliases []string) error {
 	if c.NetworkSettings.Networks[name] != nil {
 		return nil
@@ -144,12 +145,17 @@ func (h *Handler) plug(ctx context.Context, c inspected, name string, aliases []
 	return err
 }
 
-// Slow implements target.CPUThrottler by limiting the share of one processor.
+// Slow implements target.CPUThrottler by limiting the machine to a share of one CPU.
 func (h *Handler) Slow(ctx context.Context, s target.Spec, factor float64) error {
-	const one, minimum = 1e9, 1e7 // share of a processor in the engine's unit
+	// These are shares of a CPU, in the engine's unit.
+	const (
+		one     = 1e9
+		minimum = 1e7
+	)
+
 	return failure("slow the machine down", s, h.there(ctx, s, func(c inspected, _ settings) error {
 		share := int64(max(one/factor, minimum))
-		if factor <= 1 { // 0 would mean no change
+		if factor <= 1 { // a share of 0 would mean no change
 			info, err := c.engine.api.Info(ctx, client.InfoOptions{})
 			if err != nil {
 				return err
@@ -160,7 +166,7 @@ func (h *Handler) Slow(ctx context.Context, s target.Spec, factor float64) error
 		_, err := c.engine.api.ContainerUpdate(ctx, c.ID, client.ContainerUpdateOptions{
 			Resources: &container.Resources{NanoCPUs: share},
 		})
-		if absent(err) { // the container exists, so this call is missing in Podman
+		if absent(err) { // the container exists, so the engine is Podman, which lacks this call
 			return i18n.Errorf("%w by this engine", errors.ErrUnsupported)
 		}
 

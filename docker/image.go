@@ -25,27 +25,27 @@ import (
 type Image struct {
 	// Tag is the name of the finished image.
 	Tag string
-	// Pull is where the image can be pulled from; "" for nowhere.
+	// Pull is the name under which the image can be pulled. It is empty if the image cannot be pulled.
 	Pull string
 	// Packages are the Debian packages to install when the image is not pulled. Their dependencies are added.
 	Packages []string
-	// On is the image on which Packages are installed; nil for none.
+	// On is the image on which Packages are installed, or nil.
 	On *Image
 
-	fallback *Fallback     // set for the image of one
+	fallback *Fallback     // set if this is the image of a Fallback
 	system   debian.System // see System
 }
 
 // MachineImage returns the image for a machine: the named image or Base, with additional Debian packages. The order
 // of the packages does not matter.
 func MachineImage(name string, packages []string) Image {
-	if name == "" || name == debian.Bookworm.Image() { // Base contains the same and what recipes need
+	if name == "" || name == debian.Bookworm.Image() { // Base contains that image, plus what recipes need
 		return Base().With(packages)
 	}
 	return Image{Tag: name, Pull: name}.With(packages)
 }
 
-// generated returns an image that is built if the engine has none with that name.
+// generatedImage returns an image that is built on base if the engine has no image with that name.
 func generated(name string, base Image) Image {
 	return Image{Tag: name, Packages: base.Packages, On: &base}
 }
@@ -70,13 +70,13 @@ func (i Image) With(packages []string) Image {
 	return Image{Tag: "roboconf/machine:" + name, Packages: packages, On: &i}
 }
 
-// RegistryIdleTimeout limits how long a registry may send nothing, because a captive portal would block for ever.
+// RegistryIdleTimeout limits how long a registry may send nothing, because a captive portal would block forever.
 const RegistryIdleTimeout = 20 * time.Second
 
-// Progress receives the progress of an image as text; it may be nil.
+// Progress receives messages about the progress of pulling or building an image. It may be nil.
 type Progress func(i18n.Text)
 
-// count reports how far a stage is.
+// reportAmount reports how far a stage has progressed. amount is a format for args.
 func (p Progress) count(stage, amount i18n.Text, args ...any) {
 	p.report(i18n.Progress(stage, i18n.Textf(amount, args...)))
 }
@@ -89,17 +89,20 @@ func (p Progress) report(format i18n.Text, args ...any) {
 
 // Prepare makes an image available and returns its name. It uses the first option that works: the existing image; the
 // base image with its packages installed; a pulled image; an image made of this host's Debian packages; an image that
-// uses the programs of this host. The last two have another name if this host has another system. If another program
-// is building the same image, it waits for the result. Cancelling the context leaves nothing behind.
+// uses the programs of this host. The last two get another name if this host has a different operating system. If
+// another program is building the same image, Prepare waits for the result. Cancelling the context leaves nothing
+// behind.
 func (e *Engine) Prepare(ctx context.Context, i Image, progress Progress) (string, error) {
 	return e.prepareOrSubstitute(ctx, i, progress, false)
 }
 
-// Renew builds an image again. Existing machines keep the old one.
+// Renew builds an image again. Existing machines keep the previous image.
 func (e *Engine) Renew(ctx context.Context, i Image, progress Progress) (string, error) {
 	return e.prepareOrSubstitute(ctx, i, progress, true)
 }
 
+// ensureImage gets an image unless the engine has a current version of it, and returns its tag. If rebuild is set, it
+// gets the image in any case, unless another program has just built it.
 func (e *Engine) prepare(ctx context.Context, i Image, progress Progress, again bool) (string, error) {
 	done, err := e.alone(ctx, i.Tag)
 	if err != nil {
@@ -108,7 +111,8 @@ func (e *Engine) prepare(ctx context.Context, i Image, progress Progress, again 
 	defer done()
 
 	for waited := false; ; waited = true {
-		if _, current, err := e.ImageID(ctx, i); err != nil || (current && (waited || !again)) {
+		mayReuse := waited || !again
+		if _, current, err := e.ImageID(ctx, i); err != nil || (current && mayReuse) {
 			return i.Tag, err
 		}
 
@@ -134,7 +138,7 @@ func (e *Engine) prepare(ctx context.Context, i Image, progress Progress, again 
 	}
 }
 
-// alone waits until no other goroutine builds the image.
+// lockImage waits until no other goroutine builds the image, and then reserves it until the caller calls unlock.
 func (e *Engine) alone(ctx context.Context, tag string) (done func(), err error) {
 	mine := make(chan struct{})
 	for {
@@ -164,8 +168,9 @@ func (e *Engine) Has(ctx context.Context, tag string) (bool, error) {
 	return false, nil
 }
 
-// ImageID returns the id of an image; "" if it is missing. It is not current then, and neither if it has packages on
-// top of an image of the user whose tag names other content by now. Prepare makes it again.
+// ImageID returns the ID of an image, or "" if the engine lacks it. current is false if the image is missing, or if its
+// packages were installed on a user's image whose tag now refers to different content. Prepare builds such an image
+// again.
 func (e *Engine) ImageID(ctx context.Context, i Image) (id string, current bool, err error) {
 	found, err := e.api.ImageInspect(ctx, i.Tag)
 	if absent(err) {
@@ -174,18 +179,26 @@ func (e *Engine) ImageID(ctx context.Context, i Image) (id string, current bool,
 		return "", false, i18n.Errorf("look for the image %s: %w", i.Tag, err)
 	}
 
-	if i.Foreign() == "" || found.Config == nil || found.Config.Labels[labelBase] == "" { // earlier versions set none
+	// earlier releases set no label
+	if i.Foreign() == "" || found.Config == nil || found.Config.Labels[labelBase] == "" {
 		return found.ID, true, nil
 	}
 
-	base, _, err := e.ImageID(ctx, *i.On) // it is missing if only the result was loaded
-	return found.ID, err == nil && (base == "" || base == found.Config.Labels[labelBase]), err
+	base, _, err := e.ImageID(ctx, *i.On) // the base is missing if only the result was loaded
+	isBaseUnchanged := base == "" || base == found.Config.Labels[labelBase]
+
+	return found.ID, err == nil && isBaseUnchanged, err
 }
 
-// make gets a missing image in the first way that works.
+// obtainImage gets a missing image in the first way that works: from the network, from the packages of this host, or as
+// an image that uses the programs of this host.
 func (e *Engine) make(ctx context.Context, i Image, progress Progress) error {
 	first := e.fetch(ctx, i, progress)
-	if first == nil || errors.Is(first, errBusy) || ctx.Err() != nil || !i.ofHost() || i.fallback != nil {
+	if first == nil || errors.Is(first, errBusy) || ctx.Err() != nil {
+		return first
+	}
+
+	if !i.ofHost() || i.fallback != nil {
 		return first
 	}
 
@@ -203,13 +216,13 @@ func (e *Engine) make(ctx context.Context, i Image, progress Progress) error {
 	}
 
 	if err != nil {
-		return i18n.Errorf("%w; %w", first, err) // one line: it is the reason of a failure
+		return i18n.Errorf("%w; %w", first, err) // on one line, because it is the reason of a failure
 	}
 
 	return nil
 }
 
-// fetch gets an image from a registry, or installs packages from mirrors.
+// fetchImage pulls an image from a registry, or builds it by installing packages from mirrors.
 func (e *Engine) fetch(ctx context.Context, i Image, progress Progress) error {
 	if i.On == nil && i.Pull != "" && i.system.ID != "" {
 		return e.pullOfficial(ctx, i, progress)
@@ -237,7 +250,7 @@ func (e *Engine) fetch(ctx context.Context, i Image, progress Progress) error {
 	return e.install(ctx, from, i, progress)
 }
 
-// Foreign returns the image that the user named if packages must be installed on it; otherwise "".
+// Foreign returns the name of the user's image on which packages must be installed, or "" if there is none.
 func (i Image) Foreign() string {
 	if i.On == nil || i.ofHost() {
 		return ""
@@ -245,13 +258,14 @@ func (i Image) Foreign() string {
 	return i.On.Tag
 }
 
-// ofHost reports whether the image can be made of packages of this host. It cannot if the user chose another base
-// image.
+// canBuildFromHost reports whether the image can be made from the packages of this host. It cannot if the user chose
+// another base image.
 func (i Image) ofHost() bool {
-	return len(i.Packages) > 0 && (i.On == nil || i.System().ID != "")
+	hasOwnBase := i.On == nil || i.System().ID != ""
+	return len(i.Packages) > 0 && hasOwnBase
 }
 
-// allPackages returns the packages of the image and of those on which it is built.
+// allPackages returns the packages of the image and of the images on which it is built.
 func (i Image) allPackages() []string {
 	if i.On == nil {
 		return i.Packages
@@ -259,12 +273,13 @@ func (i Image) allPackages() []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(i.Packages, i.On.allPackages()))))
 }
 
-// pull pulls an image and adds our tag.
+// pull pulls an image for the engine's own platform, and tags it as i.Tag.
 func (e *Engine) pull(ctx context.Context, i Image, progress Progress) error {
 	return e.pullFor(ctx, i, nil, progress)
 }
 
-// pullFor is pull for a platform; nil for that of the engine. It uses the logins of the user.
+// pullForPlatform is like pull for the given platform, which is nil for the engine's own. It uses the registry logins
+// of the user.
 func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platform, progress Progress) error {
 	if i.Pull == "" {
 		return i18n.Errorf("it cannot be pulled, because no registry is known")
@@ -286,13 +301,14 @@ func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platfo
 	answered := false
 	hear := func(m jsonstream.Message) {
 		silence.Reset(RegistryIdleTimeout)
-		answered = answered || m.ID != "" // it names the tag or a layer, once the engine has reached the registry
+		// Once the engine has reached the registry, its messages name the tag or a layer.
+		answered = answered || m.ID != ""
 	}
 
 	got, err := e.api.ImagePull(heard, i.Pull, options)
 	if err == nil {
-		err = pulled(got.JSONMessages(heard), hear,
-			func(text i18n.Text) { progress.count(i18n.Textf("pulling %s", i.Pull), text) })
+		report := func(text i18n.Text) { progress.count(i18n.Textf("pulling %s", i.Pull), text) }
+		err = pulled(got.JSONMessages(heard), hear, report)
 	}
 
 	if heard.Err() != nil {
@@ -319,7 +335,8 @@ func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platfo
 	return nil
 }
 
-// pulled reads the messages of a pull and reports the progress of all layers together.
+// followPull reads the messages of a pull, passes each of them to onMessage, and reports the combined progress of all
+// layers.
 func pulled(
 	messages iter.Seq2[jsonstream.Message, error], heard func(jsonstream.Message), progress func(i18n.Text),
 ) error {
@@ -356,7 +373,7 @@ func pulled(
 	return nil
 }
 
-// importHost builds an image from the packages of this host.
+// importFromHost builds an image from the packages that are installed on this host.
 func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) error {
 	host, err := hostimage.Open("/")
 	if err != nil {
@@ -403,10 +420,10 @@ func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) err
 	return nil
 }
 
-// importImage creates an image from a file system that fill writes as a tar archive. changes are its Dockerfile
-// instructions.
+// importImage creates an image from a file system that fill writes as a tar archive. changes holds the Dockerfile
+// instructions to apply to the image.
 func (e *Engine) importImage(ctx context.Context, i Image, changes []string, fill func(to io.Writer) error) error {
-	old, _ := e.api.ImageInspect(ctx, i.Tag) // for a missing image the id is empty
+	old, _ := e.api.ImageInspect(ctx, i.Tag) // the ID is empty if the image is missing
 
 	read, write := io.Pipe()
 	filled := make(chan error, 1)
@@ -416,17 +433,14 @@ func (e *Engine) importImage(ctx context.Context, i Image, changes []string, fil
 		filled <- err
 	}()
 
-	got, err := e.api.ImageImport(ctx, client.ImageImportSource{
-		Source:     read,
-		SourceName: "-",
-	}, i.Tag, client.ImageImportOptions{Changes: changes})
-
+	source := client.ImageImportSource{Source: read, SourceName: "-"}
+	got, err := e.api.ImageImport(ctx, source, i.Tag, client.ImageImportOptions{Changes: changes})
 	if err == nil {
 		err = answered(got)
 		_ = got.Close() // it was read to the end
 	}
 
-	read.CloseWithError(context.Canceled) // ends the writer in any case
+	read.CloseWithError(context.Canceled) // stops the writer in any case
 
 	fillErr := <-filled
 	if errors.Is(fillErr, hostimage.ErrIncomplete) {
@@ -438,14 +452,15 @@ func (e *Engine) importImage(ctx context.Context, i Image, changes []string, fil
 	}
 
 	if now, err := e.api.ImageInspect(ctx, i.Tag); err == nil && old.ID != "" && old.ID != now.ID {
-		// the engine keeps it while a machine uses it
+		// The engine keeps the previous image while a machine uses it.
 		_, _ = e.api.ImageRemove(ctx, old.ID, client.ImageRemoveOptions{})
 	}
 
 	return nil
 }
 
-// Forget removes an image that Prepare tagged. It succeeds if the image does not exist, and refuses one of others.
+// Forget removes an image that Prepare tagged. It succeeds if the image does not exist, and refuses to remove an image
+// that Roboconf did not make.
 func (e *Engine) Forget(ctx context.Context, tag string) error {
 	there, err := e.api.ImageInspect(ctx, tag)
 	labelled := there.Config != nil && there.Config.Labels[LabelRole] != ""

@@ -13,16 +13,20 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// ImageConfig is what an image says about its containers.
+// ImageConfig holds the settings that an image defines for its containers.
 type ImageConfig struct {
 	ID                          string
 	Entrypoint, Cmd, Env, Shell []string
 	User, Dir, StopSignal       string
-	Exposed                     []string // such as 80/tcp; sorted
-	Volumes                     []string // sorted
-	Health                      HealthCheck
-	OnBuild                     bool   // it has such instructions
-	Fallback                    string // what it has, if it is a Fallback or built on one
+	// Exposed lists the exposed ports, such as 80/tcp, in sorted order.
+	Exposed []string
+	// Volumes lists the folders that are declared as volumes, in sorted order.
+	Volumes []string
+	Health  HealthCheck
+	// OnBuild is set if the image has ONBUILD instructions.
+	OnBuild bool
+	// Fallback describes what the image contains, if it is a Fallback or was built on one.
+	Fallback string
 }
 
 // HealthCheck is the HEALTHCHECK of an image. Zero values stand for the defaults.
@@ -32,7 +36,7 @@ type HealthCheck struct {
 	Retries                                       int
 }
 
-// CheckName returns an error if a text is not the name of an image.
+// CheckName returns an error if name is not a valid image name.
 func CheckName(name string) error {
 	_, err := reference.ParseNormalizedNamed(name)
 	return err
@@ -47,8 +51,8 @@ func FamiliarName(name string) string {
 	return reference.FamiliarString(reference.TagNameOnly(named))
 }
 
-// Pinned returns the name of an image of the engine with the digest that it has in its registry. An image that has
-// never been there has none.
+// Pinned returns the name of one of the engine's images, followed by the digest that the image has in its registry. An
+// image that has never been in the registry has no digest, so its name is returned unchanged.
 func (e *Engine) Pinned(ctx context.Context, name string) (string, error) {
 	found, err := e.api.ImageInspect(ctx, name)
 	if err != nil {
@@ -74,7 +78,7 @@ func (e *Engine) Config(ctx context.Context, name string) (ImageConfig, error) {
 	return e.ConfigFor(ctx, name, "")
 }
 
-// ConfigFor is Config for a platform, which may be "".
+// ConfigFor is like Config for the given platform, which may be empty.
 func (e *Engine) ConfigFor(ctx context.Context, name, platform string) (ImageConfig, error) {
 	found, err := e.inspectImage(ctx, name, platform)
 	if err != nil {
@@ -103,7 +107,7 @@ func (e *Engine) ConfigFor(ctx context.Context, name, platform string) (ImageCon
 	return config, nil
 }
 
-// Pull pulls an image, unless the engine has it for the platform, which may be "".
+// Pull pulls an image, unless the engine already has it for the platform, which may be empty.
 func (e *Engine) Pull(ctx context.Context, name, platform string, progress Progress) error {
 	done, err := e.alone(ctx, name)
 	if err != nil {
@@ -118,7 +122,7 @@ func (e *Engine) Pull(ctx context.Context, name, platform string, progress Progr
 	return e.pullFor(ctx, Image{Tag: name, Pull: name}, platformList(platform), progress)
 }
 
-// Find returns the id of an image; "" if the engine does not have it for the platform, which may be "".
+// Find returns the ID of an image, or "" if the engine does not have it for the platform, which may be empty.
 func (e *Engine) Find(ctx context.Context, name, platform string) (string, error) {
 	found, err := e.inspectImage(ctx, name, platform)
 	if err != nil && !absent(err) {
@@ -132,7 +136,7 @@ func (e *Engine) Find(ctx context.Context, name, platform string) (string, error
 	return found.ID, nil
 }
 
-// Tag gives an image further names.
+// Tag gives an image additional names.
 func (e *Engine) Tag(ctx context.Context, id string, tags []string) error {
 	for _, tag := range tags {
 		if _, err := e.api.ImageTag(ctx, client.ImageTagOptions{Source: id, Target: tag}); err != nil {
@@ -142,8 +146,8 @@ func (e *Engine) Tag(ctx context.Context, id string, tags []string) error {
 	return nil
 }
 
-// KeepTags removes the oldest tags that begin with a prefix such as NAME:lab-, until a number of them is left. The
-// engine keeps an image that a container uses.
+// KeepTags removes the oldest tags that begin with a prefix such as NAME:lab-, until limit tags are left. The engine
+// keeps an image that a container uses.
 func (e *Engine) KeepTags(ctx context.Context, prefix string, limit int) error {
 	repository, _, _ := strings.Cut(prefix, ":")
 	found, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: client.Filters{}.Add("reference", repository)})
@@ -156,8 +160,8 @@ func (e *Engine) KeepTags(ctx context.Context, prefix string, limit int) error {
 	for _, i := range found.Items {
 		for _, tag := range i.RepoTags {
 			// Podman puts a host before the name.
-			if id, ok := strings.CutPrefix(FamiliarName(strings.TrimPrefix(tag, "localhost/")), prefix); ok &&
-				strings.HasPrefix(i.ID, "sha256:"+id) {
+			id, ok := strings.CutPrefix(FamiliarName(strings.TrimPrefix(tag, "localhost/")), prefix)
+			if ok && strings.HasPrefix(i.ID, "sha256:"+id) {
 				tags = append(tags, tag)
 				tagged[tag] = time.Unix(i.Created, 0)
 			}

@@ -23,7 +23,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// imageAgentFolder has the agent in a machine that runs an image as it is. No image has that folder.
+// imageAgentFolder holds the agent in a machine that runs an unmodified image. No image has a folder with this name.
 const imageAgentFolder = "/.roboconf"
 
 // sharedScope stands for the machine in the names and labels of volumes that machines share.
@@ -32,8 +32,8 @@ const sharedScope = "/"
 // runsImage reports whether the machine runs the image of a component.
 func (s settings) runsImage() bool { return s.imageID != "" }
 
-// imageFor returns the image of a new machine. That of a component was built before, and is never pulled now, because
-// its name may stand for another one by then.
+// resolveImage returns the name of the image for a new machine, and prepares the image if necessary. The image of a
+// component was built earlier and is never pulled here, because its name may refer to another image by now.
 func (h *Handler) imageFor(ctx context.Context, e *Engine, domain string, s settings) (string, error) {
 	if !s.runsImage() || s.image.On != nil {
 		return e.Prepare(ctx, s.image, h.progress)
@@ -58,8 +58,8 @@ func (h *Handler) imageFor(ctx context.Context, e *Engine, domain string, s sett
 	}
 }
 
-// adaptToImage changes the request for a machine so that it needs nothing of its image, and so that what the image says
-// is done by the agent for the program, not by the engine for the agent.
+// adaptToImage changes the request for a machine so that the agent needs nothing from the image. The agent then applies
+// the settings of the image to the program, instead of the engine applying them to the agent.
 func (s settings) adaptToImage(o *client.ContainerCreateOptions, k target.Key) {
 	c := o.Config
 	host := o.HostConfig
@@ -68,7 +68,7 @@ func (s settings) adaptToImage(o *client.ContainerCreateOptions, k target.Key) {
 	c.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
 	c.Entrypoint = append([]string{s.inside()}, s.args...)
 	c.Env = append(c.Env, pid1.Variable+"=1")
-	c.Hostname = cmp.Or(s.hostname, alias(k)) // programs such as RabbitMQ file their data under it
+	c.Hostname = cmp.Or(s.hostname, alias(k)) // programs such as RabbitMQ store their data under the host name
 	host.Init = new(false)
 
 	if host.ReadonlyRootfs {
@@ -92,7 +92,8 @@ func parseMounts(r *target.Reader, properties map[string]string) (list []image.V
 }
 
 // fixedAddress returns the address that all machines at a path get, because programs such as nginx remember addresses.
-// It is in the upper half of the network, which the engine assigns last. It is zero if the network allows none.
+// The address is in the upper half of the network, which the engine assigns last. It is zero if the network allows no
+// fixed addresses.
 func (h *Handler) fixedAddress(ctx context.Context, e *Engine, networkName string, k target.Key) (netip.Addr, error) {
 	if h.sharedDir == "" {
 		return netip.Addr{}, nil
@@ -113,7 +114,7 @@ func (h *Handler) fixedAddress(ctx context.Context, e *Engine, networkName strin
 	used := map[netip.Addr]bool{last(subnet): true}
 	files, _ := filepath.Glob(filepath.Join(filepath.Dir(own), "*.address")) // the pattern is valid
 	for _, file := range files {
-		text, _ := os.ReadFile(file) // then it is assigned again
+		text, _ := os.ReadFile(file) // on an error, the address is assigned again
 		address, _ := netip.ParseAddr(string(text))
 		used[address] = true
 		if file == own && subnet.Contains(address) {
@@ -124,8 +125,10 @@ func (h *Handler) fixedAddress(ctx context.Context, e *Engine, networkName strin
 	lowerHalf := netip.PrefixFrom(subnet.Addr(), subnet.Bits()+1)
 	for address := last(lowerHalf).Next().Next(); address.Less(last(subnet)); address = address.Next() {
 		if !used[address] {
-			return address, errors.Join(os.MkdirAll(filepath.Dir(own), 0o700),
-				atomicfile.Write(own, []byte(address.String()), 0o600))
+			return address, errors.Join(
+				os.MkdirAll(filepath.Dir(own), 0o700),
+				atomicfile.Write(own, []byte(address.String()), 0o600),
+			)
 		}
 	}
 

@@ -11,14 +11,14 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
-// With the classic image store, an image has one platform. With that of containerd, which is the default since Docker
-// 29, one name and one id stand for several platforms, and a request that names none gets that of the engine. So each
-// request about the image of a component goes through this file.
+// With the classic image store, an image has one platform. With the containerd store, which is the default since Docker
+// 29, one name and one ID stand for several platforms, and a request that names no platform gets the engine's own. So
+// every request about the image of a component goes through this file.
 
 // platformAPI is the first version of the API that inspects and saves one platform of an image (Docker 28.1).
 const platformAPI = "1.49"
 
-// platformList parses OS[/ARCHITECTURE[/VARIANT]] for the API; nil for "".
+// parsePlatformList parses OS[/ARCHITECTURE[/VARIANT]] into the list that the API expects. It returns nil for "".
 func platformList(text string) []ocispec.Platform {
 	if text == "" {
 		return nil
@@ -29,14 +29,15 @@ func platformList(text string) []ocispec.Platform {
 		parts = []string{"linux", parts[0], ""}
 	}
 
-	if usual, ok := map[string]string{"x86_64": "amd64", "x86-64": "amd64", "aarch64": "arm64"}[parts[1]]; ok {
-		parts[1] = usual // as normalizeArch of containerd/platforms
+	usualNames := map[string]string{"x86_64": "amd64", "x86-64": "amd64", "aarch64": "arm64"}
+	if usual, ok := usualNames[parts[1]]; ok {
+		parts[1] = usual // like normalizeArch in containerd/platforms
 	}
 
 	return []ocispec.Platform{{OS: parts[0], Architecture: parts[1], Variant: parts[2]}}
 }
 
-// wantedPlatform returns the platform that a text asks for; nil if any will do.
+// wantedPlatform returns the platform that text asks for, or nil if any platform will do.
 func wantedPlatform(text string) *ocispec.Platform {
 	list := platformList(text)
 	if list == nil || list[0].Architecture == "" {
@@ -45,17 +46,19 @@ func wantedPlatform(text string) *ocispec.Platform {
 	return &list[0]
 }
 
-// platformImage describes one platform of an image. Its ID is that of the whole image, because the engine finds no
-// image by the digest of a single platform.
+// platformImage describes one platform of an image. Its ID is the ID of the whole image, because the engine cannot find
+// an image by the digest of a single platform.
 type platformImage struct {
 	image.InspectResponse
-	// selector must be passed to the engine to get this platform; nil if the engine chooses it anyway.
+	// selector must be passed to the engine to get this platform. It is nil if the engine chooses this platform anyway.
 	selector *ocispec.Platform
 }
 
-// isFor reports whether the image has the architecture and the variant of a platform, as far as both name them.
+// matchesPlatform reports whether the image has the architecture and the variant of p. The variant only counts if both
+// name one.
 func (i platformImage) isFor(p ocispec.Platform) bool {
-	return i.Architecture == p.Architecture && (i.Variant == "" || p.Variant == "" || i.Variant == p.Variant)
+	variantMatches := i.Variant == "" || p.Variant == "" || i.Variant == p.Variant
+	return i.Architecture == p.Architecture && variantMatches
 }
 
 // inspectImage describes an image for a platform, which may be "". If the engine lacks that platform, or is too old to
@@ -87,7 +90,7 @@ func (e *Engine) inspectImage(ctx context.Context, name, platform string) (platf
 	return platformImage{one.InspectResponse, wanted}, nil
 }
 
-// presentPlatform returns the first platform of an image whose content the engine has; nil for none.
+// firstPresentPlatform returns the first platform of an image whose content the engine has, or nil if there is none.
 func (e *Engine) presentPlatform(ctx context.Context, name string) (*ocispec.Platform, error) {
 	found, err := e.api.ImageInspect(ctx, name, client.ImageInspectWithManifests(true))
 	if err != nil {
@@ -99,10 +102,11 @@ func (e *Engine) presentPlatform(ctx context.Context, name string) (*ocispec.Pla
 			return &manifest.ImageData.Platform, nil
 		}
 	}
+
 	return nil, nil
 }
 
-// containerPlatform returns the platform for the request that creates a container; nil if the engine needs none.
+// containerPlatform returns the platform for the request that creates a container, or nil if the engine needs none.
 func (e *Engine) containerPlatform(ctx context.Context, name, platform string) (*ocispec.Platform, error) {
 	wanted := wantedPlatform(platform)
 	if wanted == nil {
@@ -117,8 +121,8 @@ func (e *Engine) containerPlatform(ctx context.Context, name, platform string) (
 	// An engine before platformAPI may have the platform without showing it. The classic store has nothing to choose
 	// from, and would refuse an image that its own builder has labelled wrongly.
 	info, err := e.api.Info(ctx, client.InfoOptions{})
-	if err != nil ||
-		!slices.Contains(info.Info.DriverStatus, [2]string{"driver-type", "io.containerd.snapshotter.v1"}) {
+	usesContainerd := slices.Contains(info.Info.DriverStatus, [2]string{"driver-type", "io.containerd.snapshotter.v1"})
+	if err != nil || !usesContainerd {
 		return nil, err
 	}
 	return wanted, nil

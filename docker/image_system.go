@@ -19,7 +19,8 @@ func Base() Image { return BaseOf(debian.Bookworm) }
 // BaseOf returns the image of machines with a release of Debian.
 func BaseOf(r debian.Release) Image { return baseOf(r.System()) }
 
-// baseOf is BaseOf for any system. Those that are no debian.Release can only be made of this host.
+// baseForSystem is like BaseOf for any operating system. If the system is not a debian.Release, the image can only be
+// made from this host.
 func baseOf(s debian.System) Image {
 	i := Image{
 		Tag:      strings.TrimSuffix("roboconf/base:"+s.ID+"-"+s.Version, "-"),
@@ -38,7 +39,8 @@ func baseOf(s debian.System) Image {
 	return i
 }
 
-// System returns the system of an image that is built on one of our bases; the zero value for others.
+// System returns the operating system of an image that is built on one of Roboconf's base images. For other images it
+// returns the zero value.
 func (i Image) System() debian.System {
 	if i.On != nil {
 		return i.On.System()
@@ -46,7 +48,7 @@ func (i Image) System() debian.System {
 	return i.system
 }
 
-// IsBase reports whether it is one of our bases, without further packages.
+// IsBase reports whether the image is one of Roboconf's base images, without additional packages.
 func (i Image) IsBase() bool { return i.Tag == baseOf(i.System()).Tag }
 
 // hostSystem returns the system of this host.
@@ -55,11 +57,12 @@ var hostSystem = sync.OnceValue(func() debian.System {
 	return debian.ParseSystem(string(text))
 })
 
-// substitute returns the image with the same packages on the system of a host, if that is another one. It has another
-// tag, unless the user chose that.
+// substituteForHost returns an image with the same packages on the operating system of a host, and reports whether that
+// system differs from the image's own. The substitute has another tag, unless the user chose the tag.
 func (i Image) substitute(host debian.System) (_ Image, differs bool) {
+	bothSystemsKnown := host.ID != "" && i.System().ID != ""
 	switch {
-	case !i.ofHost() || host.ID == "" || i.System().ID == "" || i.System() == host:
+	case !i.ofHost() || !bothSystemsKnown || i.System() == host:
 		return i, false
 	case i.IsBase():
 		return baseOf(host), true
@@ -77,8 +80,8 @@ func (i Image) substitute(host debian.System) (_ Image, differs bool) {
 	return i, differs
 }
 
-// Existing returns the tag of an image; "" if the engine lacks it. A substitute counts until the engine has something
-// on which the image itself can be built.
+// Existing returns the tag under which the engine has an image, or "" if the engine lacks it. A substitute for the
+// image is accepted as long as the engine has nothing on which the image itself can be built.
 func (e *Engine) Existing(ctx context.Context, i Image) (string, error) {
 	if there, err := e.Has(ctx, i.Tag); err != nil || there {
 		return i.Tag, err
@@ -124,7 +127,7 @@ func (e *Engine) prepareOrSubstitute(ctx context.Context, i Image, progress Prog
 	return tag, nil
 }
 
-// failedPull says why the official image below a base is missing.
+// failedPull records why the official image below a base image could not be pulled, and when.
 type failedPull struct {
 	cause error
 	at    time.Time
@@ -132,16 +135,17 @@ type failedPull struct {
 
 func (f *failedPull) Error() string { return f.cause.Error() }
 
-// Words returns the message.
+// Words returns the message as a text that can be translated.
 func (f *failedPull) Words() i18n.Text { return i18n.FromError(f.cause) }
 
 // Unwrap returns the cause.
 func (f *failedPull) Unwrap() error { return f.cause }
 
-// pullPause is how long a failedPull counts, so that not each machine waits for a silent registry.
+// pullRetryDelay is how long a failedPull is remembered, so that not every machine waits for a silent registry.
 const pullPause = 5 * time.Minute
 
-// pullOfficial pulls the image below a base.
+// pullOfficial pulls the official image below a base image. After a recent failure, it returns that failure without
+// trying again.
 func (e *Engine) pullOfficial(ctx context.Context, i Image, progress Progress) error {
 	if last, ok := e.failedPulls.Load(i.Pull); ok && time.Since(last.(*failedPull).at) < pullPause {
 		return last.(*failedPull)

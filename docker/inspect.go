@@ -20,10 +20,13 @@ import (
 
 // Inspection contains details of a machine.
 type Inspection struct {
-	Image  string
-	Built  time.Time      // when the image was created; zero if that is not known
-	Memory int64          // in bytes, without caches that can be freed
-	Ports  map[int]string // published ports: port of the machine to host:port
+	Image string
+	// Built is the time when the image was created. It is zero if that is not known.
+	Built time.Time
+	// Memory is the used memory in bytes, without caches that can be freed.
+	Memory int64
+	// Ports maps each published port of the machine to its host:port.
+	Ports map[int]string
 }
 
 // Inspect returns details of a machine.
@@ -54,9 +57,10 @@ func (h *Handler) Inspect(ctx context.Context, s target.Spec) (Inspection, error
 	return seen, failure("inspect the machine", s, err)
 }
 
-// created returns when an image was built. Reproducible builds, such as those of pack, have 1970 or 1980 instead.
+// imageBuildTime returns when an image was built, or the zero time if that is not known. Reproducible builds, such as
+// the builds of pack, have 1970 or 1980 in place of the real time.
 func (e *Engine) created(ctx context.Context, image string) time.Time {
-	found, _ := e.api.ImageInspect(ctx, image) // it may be deleted
+	found, _ := e.api.ImageInspect(ctx, image) // the image may have been deleted
 	if at, _ := time.Parse(time.RFC3339, found.Created); at.Year() > 1980 {
 		return at
 	}
@@ -72,6 +76,7 @@ func reachable(ip string) string {
 	return ip
 }
 
+// memoryUsage returns the bytes of memory that a container uses, without caches that can be freed.
 func (e *Engine) memory(ctx context.Context, id string) (int64, error) {
 	got, err := e.api.ContainerStats(ctx, id, client.ContainerStatsOptions{})
 	if err != nil {
@@ -95,8 +100,8 @@ type LogLine struct {
 	Text string
 }
 
-// FollowLog passes the output of an agent after a given time to take, as long as the machine runs. For the zero time
-// it begins with the last lines.
+// FollowLog passes the lines that an agent prints after since to onLine, for as long as the machine runs. If since is
+// zero, it starts with the last lines of the log.
 func (h *Handler) FollowLog(ctx context.Context, s target.Spec, since time.Time, take func(LogLine)) error {
 	with, _ := h.read(s.Properties) // only the endpoint is needed
 	e, err := h.engine(ctx, with.endpoint)
@@ -120,14 +125,13 @@ func (h *Handler) FollowLog(ctx context.Context, s target.Spec, since time.Time,
 	return failure("read the log of the machine", s, ReadLog(logs, take))
 }
 
-// ReadLog passes on the lines of a log that was requested with timestamps.
+// ReadLog passes each line of a log to onLine. The log must have been requested with timestamps.
 func ReadLog(logs io.Reader, take func(LogLine)) (err error) {
 	text, all := io.Pipe()
 	go func() {
 		_, err := stdcopy.StdCopy(all, all, logs)
 		_ = all.CloseWithError(err) // it always returns nil
 	}()
-
 	defer text.Close()
 
 	lines := bufio.NewScanner(text)

@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/model/debian"
 )
 
-// install creates an image by installing packages on another one.
+// buildByInstalling creates the image i by installing its packages on the image from.
 func (e *Engine) install(ctx context.Context, from string, i Image, progress Progress) error {
 	changes := imageChanges("machine", i.Packages)
 	if i.Foreign() != "" {
@@ -37,7 +37,7 @@ func (e *Engine) install(ctx context.Context, from string, i Image, progress Pro
 
 	err = w.install(ctx, i, changes, progress)
 
-	// A busy engine takes long to delete many files. It goes on without the request.
+	// A busy engine takes a long time to delete many files. It continues even after the request has timed out.
 	if closed := w.close(ctx); !errors.Is(closed, context.DeadlineExceeded) {
 		err = errors.Join(err, closed)
 	}
@@ -45,11 +45,12 @@ func (e *Engine) install(ctx context.Context, from string, i Image, progress Pro
 	return err
 }
 
-// labelBase is the id of the image of the user on which packages were installed.
+// labelBase is the label that holds the ID of the user's image on which packages were installed.
 const labelBase = "rbc.base"
 
-// inherited returns the Dockerfile instructions with what an image keeps of its base. Within double quotes, a backslash
-// escapes these three characters (processDoubleQuote in frontend/dockerfile/shell of BuildKit).
+// inheritedChanges returns the Dockerfile instructions for the settings that an image keeps from its base. Within
+// double quotes, a backslash escapes a backslash, a double quote and a dollar sign (processDoubleQuote in
+// frontend/dockerfile/shell of BuildKit).
 func inherited(base ImageConfig, progress Progress) []string {
 	changes := []string{"LABEL " + labelBase + "=" + base.ID}
 	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, `$`, `\$`).Replace
@@ -64,6 +65,7 @@ func inherited(base ImageConfig, progress Progress) []string {
 	return changes
 }
 
+// installAndSave installs the packages of an image in the container, and saves the result as that image.
 func (w *buildContainer) install(ctx context.Context, i Image, changes []string, progress Progress) error {
 	way, err := aptconfig.FromHost(ctx, scratch)
 	if err != nil {
@@ -71,7 +73,7 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	}
 
 	script := installScript
-	if i.fallback != nil { // Node of another repository, for example, conflicts with the npm of Debian
+	if i.fallback != nil { // Node from another repository, for example, conflicts with Debian's npm
 		way.KeepMirrors()
 		script = usualDebian + script
 	}
@@ -95,7 +97,9 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	err = w.run(ctx, env, script, out)
 	if _, failed := errors.AsType[exitError](err); failed {
 		err = out.trouble(err)
-		if r, known := i.System().Release(); known && len(r.Lacks(i.Packages)) > 0 && !errors.Is(err, ErrUnreachable) {
+		r, known := i.System().Release()
+		lacksPackages := known && len(r.Lacks(i.Packages)) > 0
+		if lacksPackages && !errors.Is(err, ErrUnreachable) {
 			err = i18n.Errorf("%s does not have %s; choose another release with %s, or run: roboconf packages upgrade",
 				r.String(), strings.Join(r.Lacks(i.Packages), ", "), debian.Key)
 		}
@@ -131,7 +135,7 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	return w.engine.importImage(ctx, i, changes, fill)
 }
 
-// boot creates the folders that a system creates when it boots, because containers do not boot.
+// createRuntimeFolders creates the folders that a system creates when it boots, because containers do not boot.
 func (w *buildContainer) boot(ctx context.Context) error {
 	var text bytes.Buffer
 	read := "for f in " + strings.Join(hostimage.RuntimeFiles, " ") + "; do [ ! -f $f ] || { cat $f; echo; }; done"
@@ -158,7 +162,7 @@ func imageChanges(role string, packages []string) []string {
 	}
 }
 
-// chooseMirrors begins a script that runs apt.
+// chooseMirrorsScript is the start of every script that runs apt.
 const chooseMirrors = `set -e
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C APT_CONFIG=` + scratch + `/apt.conf
 . /etc/os-release
@@ -188,12 +192,14 @@ if [ "$policy" ]; then rm $policy; fi
 rm -rf /var/log/apt /var/log/dpkg.log /var/log/alternatives.log /var/cache/debconf/*-old /var/cache/ldconfig /var/cache/apt/*.bin /tmp/* /var/tmp/*
 `
 
-// aptReader reads the output of apt: progress for the user, errors for the result.
+// aptReader is a writer that parses the output of apt. It reports progress to the user, and collects the errors.
 type aptReader struct {
 	progress Progress
+	// an incomplete line
 	rest     []byte
 	problems []string
-	percent  int
+	// the last reported progress, in steps of 5 percent
+	percent int
 }
 
 func (a *aptReader) Write(p []byte) (int, error) {
@@ -215,11 +221,12 @@ func (a *aptReader) line(line string) {
 		fields := strings.SplitN(rest, ":", 3)
 		if done, err := strconv.ParseFloat(fields[min(1, len(fields)-1)], 64); err == nil && int(done)/5 != a.percent {
 			a.percent = int(done) / 5
-			a.progress.count(
-				map[string]i18n.Text{
-					"dlstatus": "downloading packages",
-					"pmstatus": "installing packages",
-				}[kind], "%.0f %%", done)
+			var stage i18n.Text = "downloading packages"
+			if kind == "pmstatus" {
+				stage = "installing packages"
+			}
+
+			a.progress.count(stage, "%.0f %%", done)
 		}
 
 	case "E", "Err", "W":
@@ -236,10 +243,10 @@ func (a *aptReader) line(line string) {
 	}
 }
 
-// missing matches the name of an unknown package.
+// unknownPackagePattern matches the name of an unknown package in an error of apt.
 var missing = regexp.MustCompile(`^E: (?:Unable to locate package (\S+)|Package '([^']+)' has no installation candidate)`)
 
-// trouble returns the errors of apt with advice.
+// explainFailure returns the errors that apt has printed, with advice. It returns err if apt has printed none.
 func (a *aptReader) trouble(err error) error {
 	var unknown []string
 	for _, line := range a.problems {

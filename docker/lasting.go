@@ -2,14 +2,14 @@ package docker
 
 import "github.com/moby/moby/api/types/container"
 
-// WithLastingMachines makes machines that run for months: they return after a reboot at the same addresses, also
-// without their manager, and their logs have a limit.
+// WithLastingMachines makes the handler create machines that can run for months. After a reboot they come back at the
+// same addresses, even without their manager, and the size of their logs is limited.
 func (h *Handler) WithLastingMachines() *Handler {
 	h.lasting = true
 	return h
 }
 
-// makeLasting sets the options for that, unless the user has.
+// makeLasting sets the restart policy and the log limit of a lasting machine, unless the user has set them.
 func makeLasting(host *container.HostConfig) {
 	if host.RestartPolicy.Name == "" {
 		host.RestartPolicy.Name = container.RestartPolicyUnlessStopped

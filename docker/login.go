@@ -21,18 +21,18 @@ import (
 // hubServer is the key of Docker Hub among logins (IndexServer in the package registry of moby).
 const hubServer = "https://index.docker.io/v1/"
 
-// helperTimeout limits a credential helper, which may wait for a locked key ring.
+// helperTimeout limits the time of a credential helper, which may wait for a locked key ring.
 const helperTimeout = 30 * time.Second
 
-// loginFile is the part of config.json that has logins (docker-login(1)); auth.json of Podman has the same form.
+// loginFile is the part of config.json that holds logins (docker-login(1)). Podman's auth.json has the same form.
 type loginFile struct {
 	Auths       map[string]registry.AuthConfig
 	CredsStore  string
 	CredHelpers map[string]string
 }
 
-// login returns the login for the registry of an image, as the docker command finds it, or else Podman. Without one, a
-// pull is anonymous, so a helper that fails is no error.
+// findLogin returns the login for the registry of an image, as the docker command would find it, or else as Podman
+// would. Without a login a pull is anonymous, so a failing credential helper is not an error.
 func (s Discovery) login(ctx context.Context, image string) (login registry.AuthConfig, found bool) {
 	named, err := reference.ParseNormalizedNamed(image)
 	if err != nil {
@@ -62,6 +62,8 @@ func (s Discovery) login(ctx context.Context, image string) (login registry.Auth
 	return login, false
 }
 
+// findLogin returns the login for a server, from a credential helper or from the file itself. It returns the zero value
+// if there is none.
 func (f loginFile) login(ctx context.Context, server string) registry.AuthConfig {
 	if helper := cmp.Or(f.CredHelpers[server], f.CredsStore); helper != "" {
 		return askHelper(ctx, helper, server)
@@ -89,7 +91,8 @@ func registryHost(key string) string {
 	return host
 }
 
-// askHelper uses the protocol of credential helpers (docker-login(1), "Credential helper protocol").
+// askCredentialHelper asks a credential helper for the login of a server (docker-login(1), "Credential helper
+// protocol"). It returns the zero value if the helper fails.
 func askHelper(ctx context.Context, helper, server string) registry.AuthConfig {
 	ctx, cancel := context.WithTimeout(ctx, helperTimeout)
 	defer cancel()
@@ -110,14 +113,14 @@ func askHelper(ctx context.Context, helper, server string) registry.AuthConfig {
 	return registry.AuthConfig{Username: answer.Username, Password: answer.Secret}
 }
 
-// registryAuth returns the header X-Registry-Auth for an image; "" without a login.
+// registryAuth returns the value of the header X-Registry-Auth for an image, or "" if there is no login.
 func (s Discovery) registryAuth(ctx context.Context, image string) string {
 	login, found := s.login(ctx, image)
 	if !found {
 		return ""
 	}
 
-	text, _ := json.Marshal(login) // it has only texts
+	text, _ := json.Marshal(login) // strings can always be encoded
 	return base64.URLEncoding.EncodeToString(text)
 }
 

@@ -22,9 +22,11 @@ import (
 
 // Network is the network that the machines of a deployment share.
 type Network struct {
-	Name    string
-	Gateway netip.Addr // address of this host for the machines
-	Last    netip.Addr // the last address that the engine assigns; used for a container that needs a fixed one
+	Name string
+	// Gateway is the address of this host for the machines.
+	Gateway netip.Addr
+	// Last is the last address that the engine assigns. It is used for a container that needs a fixed address.
+	Last netip.Addr
 }
 
 // last returns the highest usable address of a subnet.
@@ -71,9 +73,14 @@ func (e *Engine) Network(ctx context.Context, deployment string) (Network, error
 // errSubnetLost means that the engine has refused the subnet that it had proposed.
 var errSubnetLost = i18n.Errorf("another network may have taken its addresses")
 
-// createNetwork tries again if other users of the engine create networks at the same moment.
+// createNetwork creates the network of a deployment. It tries again if other users of the engine create networks at the
+// same moment.
 func (e *Engine) createNetwork(ctx context.Context, name, deployment string) error {
-	const tries, pause = 10, 50 * time.Millisecond
+	const (
+		tries = 10
+		pause = 50 * time.Millisecond
+	)
+
 	for try := 1; ; try++ {
 		err := e.tryNetwork(ctx, name, deployment)
 		if try == tries || !errors.Is(err, errSubnetLost) {
@@ -124,8 +131,8 @@ func (e *Engine) tryNetwork(ctx context.Context, name, deployment string) error 
 	return err
 }
 
-// LacksNames reports whether the engine says that the containers of a deployment cannot look each other up. Only Podman
-// does, in its own API, if it had no DNS plug-in when it made the network.
+// LacksNames reports whether the engine says that the containers of a deployment cannot look each other up by name.
+// Only Podman says so, in its own API, if it had no DNS plug-in when it created the network.
 func (e *Engine) LacksNames(ctx context.Context, deployment string) bool {
 	address := "http://engine/v4.0.0/libpod/networks/" + url.PathEscape(networkName(deployment)) + "/json"
 
@@ -152,7 +159,8 @@ var ErrNetworkStays = i18n.Errorf("the engine considers the network still in use
 func (e *Engine) RemoveNetwork(ctx context.Context, deployment string) error {
 	name := networkName(deployment)
 	there, err := e.api.NetworkInspect(ctx, name, client.NetworkInspectOptions{})
-	if absent(err) || (err == nil && there.Network.Labels[LabelDeployment] != deployment) {
+	isForeign := err == nil && there.Network.Labels[LabelDeployment] != deployment
+	if absent(err) || isForeign {
 		return nil
 	}
 
@@ -171,15 +179,15 @@ func (e *Engine) RemoveNetwork(ctx context.Context, deployment string) error {
 	return failureOf(i18n.Textf("remove the network %s", name), err)
 }
 
-// route describes how containers reach this host.
+// hostRoute holds the facts that decide whether containers can reach this host.
 type route struct {
 	host     string // the engine's address
 	rootless bool
-	podman   bool // its bridges exist only while a network has containers
+	podman   bool // Podman's bridges exist only while a network has containers
 	away     bool // no program on this host can listen on the gateway's address
 }
 
-// apart returns why containers cannot reach this host at their gateway; "" when they can.
+// isolationReason returns why containers cannot reach this host at their gateway, or "" if they can.
 func (w route) apart() i18n.Text {
 	switch {
 	case !near(w.host):
@@ -193,8 +201,8 @@ func (w route) apart() i18n.Text {
 	return ""
 }
 
-// Apart returns why the containers of a network cannot reach programs on this host; "" when only a firewall could
-// keep them from the gateway, see TryAgent.
+// Apart returns why the containers of a network cannot reach programs on this host. It returns "" if only a firewall
+// could keep them from the gateway, which TryAgent finds out.
 func (e *Engine) Apart(ctx context.Context, n Network) (i18n.Text, error) {
 	w := route{host: e.host}
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", netip.AddrPortFrom(n.Gateway, 0).String())
@@ -210,8 +218,8 @@ func (e *Engine) Apart(ctx context.Context, n Network) (i18n.Text, error) {
 		return "", i18n.Errorf("listen on the gateway of the network %s: %w", n.Name, err)
 	}
 
-	// another interface of this host may have the gateway's address, so the engine is asked for its type, which takes
-	// Podman a second
+	// Another interface of this host may have the gateway's address, so the engine is asked for its type. That takes
+	// Podman a second.
 	if w.apart() == "" {
 		w.podman, w.rootless, err = e.kind(ctx)
 		if err != nil {
@@ -222,11 +230,11 @@ func (e *Engine) Apart(ctx context.Context, n Network) (i18n.Text, error) {
 	return w.apart(), nil
 }
 
-// kind returns the type of an engine.
+// detectKind reports whether the engine is Podman, and if it is not, whether it is rootless.
 func (e *Engine) kind(ctx context.Context) (podman, rootless bool, err error) {
 	version, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
-	if err != nil || slices.ContainsFunc(version.Components,
-		func(c system.ComponentVersion) bool { return c.Name == "Podman Engine" }) {
+	isPodman := func(c system.ComponentVersion) bool { return c.Name == "Podman Engine" }
+	if err != nil || slices.ContainsFunc(version.Components, isPodman) {
 		return err == nil, false, err
 	}
 

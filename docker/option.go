@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// setOption sets an option of a container by its name in the engine's API, without regard to dashes and case: cap-add
-// is CapAdd.
+// setOption sets an option of a container by its name in the engine's API. Dashes and case are ignored, so cap-add
+// means CapAdd.
 func setOption(options *container.HostConfig, name, text string) error {
 	value, err := targetkeys.ParseOption(name, text)
 	if err != nil {
@@ -45,7 +45,8 @@ func setOption(options *container.HostConfig, name, text string) error {
 	return nil
 }
 
-// setField sets a field or what it points to. It appends to a list, because an option can have several spellings.
+// setField sets a field, or the value that the field points to. It appends to a list, because an option can have
+// several spellings.
 func setField(field, value reflect.Value) {
 	if field.Kind() == reflect.Pointer {
 		field.Set(reflect.New(field.Type().Elem()))
@@ -60,7 +61,7 @@ func setField(field, value reflect.Value) {
 	field.Set(value)
 }
 
-// fieldOf returns an exported field by name, including those of embedded structs.
+// findField returns the exported field with the given lower-case name. It also searches embedded structs.
 func fieldOf(v reflect.Value, name string) reflect.Value {
 	for i := range v.NumField() {
 		f := v.Type().Field(i)

@@ -11,14 +11,15 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// The labels that say whose a container or a volume is. Those of earlier releases have none.
+// These labels say who owns a container or a volume. Containers and volumes of earlier releases do not have them.
 const (
 	labelOwner  = "rbc.owner"
 	labelUser   = "rbc.user"
 	labelSource = "rbc.source"
 )
 
-// Owner is the user and the deployment that something was made for; the zero value if they are not known.
+// Owner identifies the user and the deployment that something was created for. It is the zero value if they are not
+// known.
 type Owner struct {
 	ID          string // differs for each user of the engine
 	User        string // the name of the account
@@ -26,16 +27,18 @@ type Owner struct {
 	Environment string // "" for the lab
 }
 
-// WithOwner sets the function that returns the owner of what is made for an application.
+// WithOwner sets the function that returns the owner of everything that is created for an application.
 func (h *Handler) WithOwner(of func(app string) Owner) *Handler {
 	h.owner = of
 	return h
 }
 
+// ownerOf reads the owner from the labels of a container or a volume.
 func ownerOf(labels map[string]string) Owner {
 	return Owner{labels[labelOwner], labels[labelUser], labels[labelSource], labels[target.LabelEnvironment]}
 }
 
+// labels returns the labels that record the owner, without the empty ones.
 func (o Owner) labels() map[string]string {
 	all := map[string]string{
 		labelOwner: o.ID, labelUser: o.User, labelSource: o.Source, target.LabelEnvironment: o.Environment,
@@ -47,23 +50,27 @@ func (o Owner) labels() map[string]string {
 // isForeign reports whether two owners are known to be different users.
 func (o Owner) isForeign(to Owner) bool { return o.ID != "" && to.ID != "" && o.ID != to.ID }
 
-// mayHaveBecome reports whether another deployment may be an earlier form of this one, as before its folder was moved.
+// mayHaveBecome reports whether the deployment of o may be an earlier form of the deployment of current, for example
+// from before its folder was moved.
 func (o Owner) mayHaveBecome(now Owner) bool {
 	if o.ID == "" {
 		return true
 	}
+
 	_, err := os.Stat(o.Source)
-	return !o.isForeign(now) && o.Environment == now.Environment &&
-		(o.Source == now.Source || errors.Is(err, fs.ErrNotExist))
+	isSameOrMoved := o.Source == now.Source || errors.Is(err, fs.ErrNotExist)
+
+	return !o.isForeign(now) && o.Environment == now.Environment && isSameOrMoved
 }
 
-// isNeighbour reports whether a container is one of another user of this host, whose manager knows it.
+// belongsToOtherUser reports whether a container belongs to another user of this host, whose own manager knows it.
 func (h *Handler) isNeighbour(labels map[string]string) bool {
 	here, _ := os.Hostname() // without a name, the label is missing too
 	return labels[target.LabelManager] == here && ownerOf(labels).isForeign(h.owner(labels[LabelApp]))
 }
 
-// describe names the deployment of a machine for a reader.
+// describe returns the name of a machine's deployment as it is shown to reader. It includes the user if that is not the
+// reader.
 func (o Owner) describe(k target.Key, reader Owner) i18n.Text {
 	name := i18n.Textf("the lab of %s", k.App)
 	if o.Environment != "" {

@@ -128,7 +128,7 @@ func (e *Engine) Load(ctx context.Context, from io.Reader, progress Progress) ([
 	return tags, nil
 }
 
-// counter reports the amount of data every 50 MB.
+// progressCounter wraps a reader or a writer, and reports the amount of data every 50 MB.
 type counter struct {
 	from     io.Reader
 	to       io.Writer

@@ -18,20 +18,21 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// RunningMachine is a machine whose container runs.
+// RunningMachine is a machine whose container is running.
 type RunningMachine struct {
-	Path      string // of its instance
-	Container string // the id
-	Image     string // the id
+	Path      string // the path of its instance
+	Container string // the ID of the container
+	Image     string // the ID of the image
 }
 
-// RunningMachines returns those of an application in the domain of a deployment, sorted by path.
+// RunningMachines returns the running machines of an application in the domain of a deployment, sorted by path.
 func (e *Engine) RunningMachines(ctx context.Context, domain, app string) (list []RunningMachine, err error) {
 	with := client.Filters{}.Add("label", target.LabelDomain+"="+domain)
 	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{Filters: with})
 	for _, c := range found.Items {
-		if k, ours := target.KeyOf(c.Labels); ours && k.Domain == domain &&
-			k.App == app && c.State == container.StateRunning {
+		k, ours := target.KeyOf(c.Labels)
+		belongsToApp := ours && k.Domain == domain && k.App == app
+		if belongsToApp && c.State == container.StateRunning {
 			list = append(list, RunningMachine{Path: k.Scope, Container: c.ID, Image: c.ImageID})
 		}
 	}
@@ -40,8 +41,8 @@ func (e *Engine) RunningMachines(ctx context.Context, domain, app string) (list 
 	return list, err
 }
 
-// OpenPatch connects to the agent of a running container. The connection outlasts the context. The error is
-// patch.ErrOlderAgent if the agent lacks the protocol.
+// OpenPatch connects to the agent of a running container. The connection outlives the context. It returns
+// patch.ErrOlderAgent if the agent does not support the protocol.
 func (e *Engine) OpenPatch(ctx context.Context, id string) (*patch.Conn, error) {
 	stream, err := e.runAgent(ctx, id, patch.Flag)
 	if err != nil {
@@ -56,7 +57,7 @@ func (e *Engine) OpenPatch(ctx context.Context, id string) (*patch.Conn, error) 
 	return conn, err
 }
 
-// runAgent starts the agent's program once more in a running container, with further arguments.
+// runAgent starts a second process of the agent's program in a running container, with additional arguments.
 func (e *Engine) runAgent(ctx context.Context, id string, args ...string) (*pipe, error) {
 	got, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil {
@@ -79,10 +80,12 @@ func (e *Engine) runAgent(ctx context.Context, id string, args ...string) (*pipe
 	return stream.(*pipe), nil
 }
 
-// refused reports whether the agent has ended because it does not know a flag. It names that flag then.
+// refusedFlag reports whether the agent has exited because it does not know a flag. The agent names the flag on
+// standard error in that case.
 func (p *pipe) refused(flag string) bool { return strings.Contains(p.problem, flag) }
 
-// Patched reports whether a container has got files that no Reset has undone. It need not run.
+// Patched reports whether a container has received files that no Reset has undone. The container does not have to be
+// running.
 func (e *Engine) Patched(ctx context.Context, id string) (bool, error) {
 	_, err := e.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{
 		Path: path.Join(patch.Dir, patch.Marker),
@@ -90,12 +93,15 @@ func (e *Engine) Patched(ctx context.Context, id string) (bool, error) {
 	return err == nil, ignoreAbsent(err)
 }
 
-// withoutPatches removes from the changed files of a container those that are as a client of package patch left them.
+// withoutPatches filters the changed files of a container. It drops the files that are still as a client of package
+// patch left them.
 func (c inspected) withoutPatches(ctx context.Context, files []string) (written []string, err error) {
-	const few = 4 // requests for single files, which together take as long as one exec
+	// maxStatRequests is the number of requests for single files that together take as long as one exec.
+	const few = 4
+
 	entries, err := c.patchLedger(ctx)
 	if len(entries) > few && c.State.Running && !c.State.Paused {
-		if copied, err := c.copiedFiles(ctx); err == nil { // otherwise the engine tells
+		if copied, err := c.copiedFiles(ctx); err == nil { // otherwise the engine is asked below
 			return slices.DeleteFunc(files, func(name string) bool {
 				_, ok := slices.BinarySearch(copied, name)
 				return ok
@@ -117,6 +123,7 @@ func (c inspected) withoutPatches(ctx context.Context, files []string) (written 
 	return written, err
 }
 
+// readPatchLedger returns the agent's record of the patched files in the container, or nil if there is none.
 func (c inspected) patchLedger(ctx context.Context) (map[string]tree.Entry, error) {
 	from := client.CopyFromContainerOptions{SourcePath: path.Join(patch.Dir, tree.LedgerFile)}
 	got, err := c.engine.api.CopyFromContainer(ctx, c.ID, from)
@@ -134,6 +141,7 @@ func (c inspected) patchLedger(ctx context.Context) (map[string]tree.Entry, erro
 	return tree.ParseLedger(text), err
 }
 
+// listCopiedFiles asks the agent of a running container for the files that patches have copied into it.
 func (c inspected) copiedFiles(ctx context.Context) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
@@ -147,7 +155,8 @@ func (c inspected) copiedFiles(ctx context.Context) ([]string, error) {
 	return conn.Copied(ctx)
 }
 
-// listInherited adds the file to an archive that keeps patches from replacing the data of an earlier container.
+// writeInheritedList adds a list of names to an archive. The list keeps patches from replacing the data of an earlier
+// container.
 func listInherited(to *tar.Writer, names []string) error {
 	text := strings.Join(names, "\x00")
 	err := to.WriteHeader(&tar.Header{Name: tree.InheritedPrefix + rand.Text(), Mode: 0o600, Size: int64(len(text))})

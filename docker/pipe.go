@@ -14,23 +14,25 @@ import (
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
 )
 
-// pipe is a connection to the input and output of a program in a container. It works wherever the engine's API can be
-// reached.
+// execConn is a connection to the input and output of a program in a container. It works wherever the engine's API can
+// be reached.
 type pipe struct {
 	net.Conn
 	session client.HijackedResponse
-	left    int    // remaining bytes of the current chunk
-	problem string // standard error of the program
+	left    int    // the unread bytes of the current chunk
+	problem string // what the program has written to standard error
 }
 
-// pipe starts a program in a container. The program ends when its input ends, at the latest with Close.
+// dialExec starts a program in a container, and returns a connection to it. The program exits when its input is closed,
+// which Close does at the latest.
 func (e *Engine) pipe(ctx context.Context, id string, command ...string) (net.Conn, error) {
 	made, err := e.api.ExecCreate(ctx, id, client.ExecCreateOptions{
 		Cmd:          command,
 		AttachStdin:  true,
 		AttachStdout: true,
 		AttachStderr: true,
-		Env:          []string{pid1.Variable + "=0"}, // it gets the variables of the first process
+		// the program inherits the container's variables, but is not its first process
+		Env: []string{pid1.Variable + "=0"},
 	})
 	if err != nil {
 		return nil, err
@@ -44,17 +46,18 @@ func (e *Engine) pipe(ctx context.Context, id string, command ...string) (net.Co
 	return &pipe{Conn: session.Conn, session: session.HijackedResponse}, nil
 }
 
-// Read returns the output of the program. At the end, the error contains its standard error.
+// Read reads the output of the program. At the end of the output, the error contains the program's standard error.
 func (p *pipe) Read(b []byte) (int, error) {
 	for p.left == 0 {
-		head, err := p.session.Reader.Peek(8) // stream, three zeros, length; Peek loses nothing if a deadline expires
+		// The header holds the stream, three zeros and the length. Peek loses nothing if a deadline expires.
+		head, err := p.session.Reader.Peek(8)
 		if err != nil {
 			return 0, p.end(err)
 		}
 
 		size := int(binary.BigEndian.Uint32(head[4:]))
 		of := stdcopy.StdType(head[0])
-		_, _ = p.session.Reader.Discard(len(head)) // it was seen
+		_, _ = p.session.Reader.Discard(len(head)) // cannot fail after Peek
 		if of == stdcopy.Stdout {
 			p.left = size
 			continue
@@ -72,6 +75,7 @@ func (p *pipe) Read(b []byte) (int, error) {
 	return n, err
 }
 
+// withStderr adds the program's standard error, if there is any, to err.
 func (p *pipe) end(err error) error {
 	if words := strings.TrimSpace(p.problem); words != "" {
 		return i18n.Errorf("%s: %w", words, err)

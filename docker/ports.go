@@ -20,13 +20,13 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// labelPorts has the published ports of a machine, because an engine lists only those of running containers.
+// labelPorts holds the published ports of a machine, because an engine lists only the ports of running containers.
 const labelPorts = "rbc.ports"
 
-// labelHeld has the program.HeldPorts of a machine.
+// labelHeld holds the program.HeldPorts of a machine.
 const labelHeld = "rbc.held"
 
-// publishPorts adds the ports to the request for a container.
+// publishPorts adds the published ports to the request for a container.
 func (s settings) publishPorts(c *container.Config, bindings network.PortMap) {
 	var held program.HeldPorts
 	if text := s.env[program.HeldVariable]; text != "" && s.env[program.LabVariable] == "true" {
@@ -44,18 +44,19 @@ func (s settings) publishPorts(c *container.Config, bindings network.PortMap) {
 	}
 }
 
-// programPort returns the port of a container to which a published one leads in the end.
+// programPort returns the port of the program to which a published port of a container finally leads.
 func programPort(labels map[string]string, port uint16) uint16 {
 	return program.ParseHeldPorts(labels[labelHeld]).Target(port)
 }
 
-// WithPorts sets where the handler keeps the ports that machines got.
+// WithPorts sets the store in which the handler records the host ports of machines.
 func (h *Handler) WithPorts(store hostport.Store) *Handler {
 	h.ports = store
 	return h
 }
 
-// HostPorts returns what is known of the ports of the engine's host, for an application of a deployment.
+// HostPorts returns what is known about the ports of the engine's host, from the view of one application of a
+// deployment.
 func (h *Handler) HostPorts(ctx context.Context, domain, app string) (hostport.Host, error) {
 	e, err := h.engine(ctx, "")
 	if err != nil {
@@ -64,8 +65,9 @@ func (h *Handler) HostPorts(ctx context.Context, domain, app string) (hostport.H
 	return h.hostPorts(ctx, e, target.Key{Domain: domain, App: app})
 }
 
-// ChoosePorts calls choose with the HostPorts. If that finds a port open which no container has, it calls it once more,
-// because the engine opens the ports of a starting container before it lists that container as running.
+// ChoosePorts calls choose with the result of HostPorts. If choose finds an open port that belongs to no container, it
+// is called once more with fresh data, because the engine opens the ports of a starting container before it lists that
+// container as running.
 func (h *Handler) ChoosePorts(
 	ctx context.Context, domain, app string, choose func(hostport.Host) []hostport.Choice,
 ) ([]hostport.Choice, error) {
@@ -123,6 +125,7 @@ func (e *Engine) awaitStarts(ctx context.Context) error {
 	return nil
 }
 
+// hostPorts is like HostPorts, for the application of k on the given engine.
 func (h *Handler) hostPorts(ctx context.Context, e *Engine, k target.Key) (hostport.Host, error) {
 	here := hostport.OnThisHost(e.host)
 	me := h.owner(k.App)
@@ -140,8 +143,8 @@ func (h *Handler) hostPorts(ctx context.Context, e *Engine, k target.Key) (hostp
 	return host, err
 }
 
-// TakenPort says which port keeps a stopped machine from starting; "" if none does. An engine cannot change the ports
-// of a container.
+// TakenPort says which port keeps a stopped machine from starting, or returns "" if none does. An engine cannot change
+// the ports of a container.
 func (h *Handler) TakenPort(ctx context.Context, s target.Spec) (i18n.Text, error) {
 	with, _ := h.read(s.Properties) // Check reports errors
 	if len(with.ports) == 0 {
@@ -159,8 +162,8 @@ func (h *Handler) TakenPort(ctx context.Context, s target.Spec) (i18n.Text, erro
 		return "", err
 	}
 
-	// The machine itself may have opened the port since the list. An inspection waits for the end of a start, because
-	// both lock the container (moby, daemon/start.go and inspect.go).
+	// The machine itself may have opened the port since the containers were listed. An inspection waits for a start to
+	// finish, because both lock the container (moby, daemon/start.go and inspect.go).
 	there, err := e.machine(ctx, s.Key)
 	if err != nil || there.State.Status != container.StateExited {
 		return "", ignoreAbsent(err)
@@ -169,7 +172,7 @@ func (h *Handler) TakenPort(ctx context.Context, s target.Spec) (i18n.Text, erro
 	return i18n.Textf("its port %d is in use by %s", other.Host, other.Name), nil
 }
 
-// holdersOf returns the ports of a container, as the application of a key sees them.
+// portHolders returns the host ports that a container holds, described from the view of the application of k.
 func holdersOf(c container.Summary, k target.Key, me Owner) (list []hostport.Holder) {
 	one := hostport.Holder{Stopped: phases[c.State] != target.Running}
 	switch key, isMachine := target.KeyOf(c.Labels); {
@@ -181,7 +184,8 @@ func holdersOf(c container.Summary, k target.Key, me Owner) (list []hostport.Hol
 	default:
 		owner := ownerOf(c.Labels)
 		one.Name = owner.describe(key, me)
-		one.Sibling = key.App == k.App && (owner.ID == "" || (owner.ID == me.ID && owner.Source == me.Source))
+		isSameProject := owner.ID == me.ID && owner.Source == me.Source
+		one.Sibling = key.App == k.App && (owner.ID == "" || isSameProject)
 	}
 
 	for _, p := range c.Ports {
@@ -206,7 +210,7 @@ func holdersOf(c container.Summary, k target.Key, me Owner) (list []hostport.Hol
 	return list
 }
 
-// label returns the item of a port in labelPorts; "" if the engine chooses it.
+// labelItem returns the entry for the port in labelPorts, or "" if the engine chooses the host port.
 func (p published) label() string {
 	if p.at.HostPort == "" {
 		return ""
@@ -214,8 +218,8 @@ func (p published) label() string {
 	return fmt.Sprintf("%s:%s:%s ", p.at.HostIP, p.at.HostPort, p.port)
 }
 
-// assignPorts sets the ports of the host for a new machine. refused are those that the engine could not open.
-// A port of the plan is not probed again, because the virtual machine of an engine may still forward it for the
+// assignPorts sets the host ports for a new machine. refused lists the ports that the engine could not open. A port
+// that the plan has chosen is not probed again, because the virtual machine of an engine may still forward it for the
 // machine that was just removed.
 func (h *Handler) assignPorts(ctx context.Context, e *Engine, k target.Key, ports []published, refused []uint16) error {
 	taken := slices.Clone(refused)
@@ -257,8 +261,8 @@ func (h *Handler) assignPorts(ctx context.Context, e *Engine, k target.Key, port
 	return nil
 }
 
-// choosePort chooses and keeps a port that no plan has chosen, or that was taken since. A fixed port only gets
-// here if a plan has let it move.
+// choosePort chooses and records a host port, if no plan has chosen one or the chosen port has been taken since. A
+// fixed port only gets here if a plan has allowed it to move.
 func (h *Handler) choosePort(
 	ctx context.Context, e *Engine, k target.Key, r hostport.Request, refused []uint16,
 ) (uint16, error) {
@@ -290,11 +294,13 @@ func (h *Handler) choosePort(
 	return c.Port, h.ports.Keep(k.Domain, k.App, []hostport.Choice{c})
 }
 
-// movablePort returns the port that the engine could not open, if the machine may get another one; otherwise 0.
+// movablePort returns the port that the engine could not open, if the machine may get another port instead. Otherwise
+// it returns 0.
 func movablePort(err error, ports []published) uint16 {
 	busy := takenPort(err)
 	for _, p := range ports {
-		if p.at.HostPort == strconv.Itoa(int(busy)) && (p.declared.HostLast != 0 || p.chosen) {
+		isMovable := p.declared.HostLast != 0 || p.chosen
+		if p.at.HostPort == strconv.Itoa(int(busy)) && isMovable {
 			return busy
 		}
 	}

@@ -46,8 +46,8 @@ func (h *Handler) PrepareImage(ctx context.Context, s target.Spec) error {
 	return err
 }
 
-// FreeSpace returns the bytes that are free on the disk of the engine. The API of an engine does not tell that, so for
-// an engine on another host or in a virtual machine it asks the running machines of a deployment.
+// FreeSpace returns the number of free bytes on the disk of the engine. The API of an engine does not report it, so if
+// the engine is on another host or in a virtual machine, FreeSpace asks the running machines of a deployment.
 func (h *Handler) FreeSpace(ctx context.Context, domain string) (bytes uint64, known bool) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()

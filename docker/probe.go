@@ -21,7 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
 )
 
-// Processor returns the processor of the engine, as Go calls it.
+// Processor returns the CPU architecture of the engine, as Go names it.
 func (e *Engine) Processor(ctx context.Context) (string, error) {
 	version, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
 	if err != nil {
@@ -34,8 +34,8 @@ func (e *Engine) Processor(ctx context.Context) (string, error) {
 	return version.Arch, nil
 }
 
-// TryAgent runs an agent in an empty container in the network of a deployment. It returns why that does not reach this
-// host at its gateway; "" if it does.
+// TryAgent runs an agent in an empty container in the network of a deployment. It returns why the agent cannot reach
+// this host at its gateway, or "" if it can.
 func (e *Engine) TryAgent(ctx context.Context, deployment string, agent []string) (apart i18n.Text, err error) {
 	n, err := e.Network(ctx, deployment)
 	if err == nil {
@@ -72,9 +72,10 @@ var errNoConnection = errors.New(pid1.Unreachable)
 func probeName(deployment string) string  { return networkName(deployment) + "-probe" }
 func probeImage(deployment string) string { return "roboconf/probe:" + strings.ToLower(deployment) }
 
-// runProbe lets an agent connect to an address, or only print its version if that is "".
+// runProbe runs an agent in a container and lets it connect to address. If address is empty, the agent only prints its
+// version.
 func (e *Engine) runProbe(ctx context.Context, deployment string, agent []string, address string) error {
-	e.removeProbe(ctx, deployment) // that of a process that was killed
+	e.removeProbe(ctx, deployment) // a process that was killed may have left a probe behind
 	defer e.removeProbe(ctx, deployment)
 
 	program := "/" + filepath.Base(agent[0])
@@ -100,7 +101,6 @@ func (e *Engine) runProbe(ctx context.Context, deployment string, agent []string
 			Env:        []string{pid1.ProbeVariable + "=" + address},
 		},
 	})
-
 	if err == nil {
 		_, err = e.api.ContainerStart(ctx, made.ID, client.ContainerStartOptions{})
 	}
@@ -123,7 +123,8 @@ func (e *Engine) runProbe(ctx context.Context, deployment string, agent []string
 	return err
 }
 
-// removeProbe removes what runProbe creates, even if the context has ended. Usually there is nothing.
+// removeProbe removes the container and the image of runProbe, even if the context is cancelled. Usually there is
+// nothing to remove.
 func (e *Engine) removeProbe(ctx context.Context, deployment string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout*6)
 	defer cancel()
@@ -134,8 +135,8 @@ func (e *Engine) removeProbe(ctx context.Context, deployment string) {
 }
 
 // Sees reports whether containers can mount a path of this host. A virtual machine shares only some folders, so the
-// engine is asked to create a container of an image that it has. It refuses a missing source, and names it
-// (errBindSourceDoesNotExist in volume/mounts of moby; Podman says "statfs PATH").
+// engine is asked to create a container from an image that it already has. The engine refuses a missing source, and
+// names it in the error (errBindSourceDoesNotExist in volume/mounts of moby; Podman says "statfs PATH").
 func (e *Engine) Sees(ctx context.Context, path, image string) (bool, error) {
 	if !near(e.host) || e.shows(ctx) {
 		return near(e.host), nil
@@ -162,14 +163,15 @@ func (e *Engine) Sees(ctx context.Context, path, image string) (bool, error) {
 	return false, i18n.Errorf("try to mount %s: %w", path, shorten(err))
 }
 
-// TryRegistry returns an error if the engine could not pull an image; errors.ErrUnsupported if it cannot tell.
+// TryRegistry returns an error if the engine would not be able to pull an image. It returns errors.ErrUnsupported if
+// the engine cannot tell.
 func (e *Engine) TryRegistry(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, RegistryIdleTimeout)
 	defer cancel()
 
 	login := HostDiscovery().registryAuth(ctx, name)
 	_, err := e.api.DistributionInspect(ctx, name, client.DistributionInspectOptions{EncodedRegistryAuth: login})
-	if absent(err) { // it lacks this route
+	if absent(err) { // the engine lacks this route
 		return errors.ErrUnsupported
 	}
 
@@ -183,7 +185,8 @@ apt-get -q -o Acquire::Retries=0 -o Acquire::http::Timeout=10 -o Acquire::Langua
 ls ` + scratch + `/lists/*Release
 `
 
-// TryMirrors returns an error if a container of a Debian image reaches no mirror with the settings of an installation.
+// TryMirrors returns an error if a container of a Debian image cannot reach any mirror with the apt settings that an
+// installation would use.
 func (e *Engine) TryMirrors(ctx context.Context, image string) (err error) {
 	way, err := aptconfig.FromHost(ctx, scratch)
 	if err != nil {

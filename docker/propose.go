@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Propose implements target.Proposer. It asks no engine, because the manager may run on another host.
+// Propose implements target.Proposer. It does not contact an engine, because the manager may run on another host.
 func (h *Handler) Propose(_ context.Context, answers target.Answers) (target.Proposal, error) {
 	q := target.Question{Topic: target.TopicEndpoint, Value: answers[target.TopicEndpoint], Optional: true}
 	for _, address := range h.from.Candidates() {

@@ -15,19 +15,19 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// ProxyName is the name of the container that all deployments of one server share, and of its volume.
+// ProxyName is the name of the proxy container that all deployments of one server share, and of its volume.
 const ProxyName = "roboconf-proxy"
 
 const proxyRole = "proxy"
 
-// Proxy is that container. It has the network of the host, and its volume at SidecarDir.
+// Proxy is the container of the shared proxy. It uses the network of the host, and mounts its volume at SidecarDir.
 type Proxy struct {
 	engine  *Engine
 	id      string
 	Running bool
 }
 
-// Proxy returns the proxy of the engine, which need not exist.
+// Proxy returns the proxy of the engine. Its container may not exist yet.
 func (h *Handler) Proxy(ctx context.Context) (*Proxy, error) {
 	e, err := h.engine(ctx, "")
 	if err != nil {
@@ -38,6 +38,7 @@ func (h *Handler) Proxy(ctx context.Context) (*Proxy, error) {
 	return p, p.inspect(ctx)
 }
 
+// refreshState reads the ID and the state of the container, if it exists.
 func (p *Proxy) inspect(ctx context.Context) error {
 	there, err := p.engine.api.ContainerInspect(ctx, ProxyName, client.ContainerInspectOptions{})
 	if err != nil {
@@ -52,17 +53,17 @@ func (p *Proxy) inspect(ctx context.Context) error {
 	return nil
 }
 
-// HasData reports whether the volume exists.
+// HasData reports whether the volume of the proxy exists.
 func (p *Proxy) HasData(ctx context.Context) (bool, error) {
 	there, err := p.engine.api.VolumeInspect(ctx, ProxyName, client.VolumeInspectOptions{})
 	return err == nil && there.Volume.Labels[LabelRole] == proxyRole, ignoreAbsent(err)
 }
 
-// Start starts the container. A new one runs a script of the shell.
+// Start starts the container, and creates it first if necessary. A new container runs the given shell script.
 func (p *Proxy) Start(ctx context.Context, script string, progress Progress) error {
 	for p.id == "" {
 		err := p.create(ctx, script, progress)
-		if err != nil && conflicts(err) { // another manager creates it
+		if err != nil && conflicts(err) { // another manager is creating it
 			err = target.Pause(ctx, time.Second)
 		}
 
@@ -76,6 +77,7 @@ func (p *Proxy) Start(ctx context.Context, script string, progress Progress) err
 	return err
 }
 
+// create creates the container together with its volume.
 func (p *Proxy) create(ctx context.Context, script string, progress Progress) error {
 	tag, err := p.engine.Prepare(ctx, ServerImage(), progress)
 	if err != nil {
@@ -116,11 +118,12 @@ func (p *Proxy) create(ctx context.Context, script string, progress Progress) er
 	return err
 }
 
-// Run runs a script of the shell in the volume, and returns its output. After another exit code than 0, the error has
-// the last line of that.
+// Run runs a shell script in the folder of the volume, and returns its output and exit code. If the exit code is not 0,
+// the error holds the last line of the output.
 func (p *Proxy) Run(ctx context.Context, script, input string, args ...string) (out string, exit int, err error) {
-	out, err = p.engine.exec(ctx, cmp.Or(p.id, ProxyName), input,
-		append([]string{"sh", "-ec", script, "sh"}, args...)...)
+	command := append([]string{"sh", "-ec", script, "sh"}, args...)
+	out, err = p.engine.exec(ctx, cmp.Or(p.id, ProxyName), input, command...)
+
 	code, failed := errors.AsType[exitError](err)
 	if text := strings.TrimSpace(out); failed && text != "" {
 		err = errors.New(text[strings.LastIndexByte(text, '\n')+1:])
@@ -140,7 +143,7 @@ func (p *Proxy) PutProgram(ctx context.Context, name, to string) error {
 	return p.engine.putBelow(ctx, p.id, SidecarDir, program)
 }
 
-// Log passes on the lines after a time.
+// Log passes the lines that the proxy has logged after since to onLine.
 func (p *Proxy) Log(ctx context.Context, since time.Time, take func(LogLine)) error {
 	logs, err := p.engine.api.ContainerLogs(ctx, p.id, client.ContainerLogsOptions{
 		ShowStdout: true,

@@ -28,15 +28,18 @@ func RabbitImage() Image {
 
 // RabbitOptions configures a RabbitMQ container.
 type RabbitOptions struct {
-	Deployment     string // deployment that it belongs to; part of the container's name
-	User, Password string // the only account; the default one is not created
-	Image          Image  // RabbitImage when zero
-	// address of this host to listen on; loopback when zero, a free port when the port is 0
+	// Deployment is the deployment that the container belongs to. It is a part of the container's name.
+	Deployment string
+	// User and Password define the only account. The default account is not created.
+	User, Password string
+	// Image defaults to RabbitImage.
+	Image Image
+	// Bind is the address of this host to listen on. A zero address means loopback, and port 0 means any free port.
 	Bind     netip.AddrPort
 	Progress Progress
 }
 
-// Rabbit is a RabbitMQ in a container.
+// Rabbit is a RabbitMQ server in a container.
 type Rabbit struct {
 	engine  *Engine
 	id      string
@@ -57,8 +60,8 @@ loopback_users = none
 `
 )
 
-// RunRabbit starts a RabbitMQ, or returns the one that exists for the deployment, and waits until it accepts
-// connections. Its data is in the container: Destroy deletes it.
+// RunRabbit starts a RabbitMQ server, or the deployment's existing one, and waits until it accepts connections. The
+// data are stored in the container, so Destroy deletes them.
 func (e *Engine) RunRabbit(ctx context.Context, o RabbitOptions) (*Rabbit, error) {
 	if o.Image.Tag == "" {
 		o.Image = RabbitImage()
@@ -85,7 +88,7 @@ func (e *Engine) RunRabbit(ctx context.Context, o RabbitOptions) (*Rabbit, error
 		return nil, i18n.Errorf("create the container %s: %w", name, err)
 	}
 
-	undo := r.Stop // its data are still needed
+	undo := r.Stop // the data of an existing container are still needed
 	if made {
 		undo = r.Destroy
 	}
@@ -104,8 +107,8 @@ func (e *Engine) RunRabbit(ctx context.Context, o RabbitOptions) (*Rabbit, error
 	return r, nil
 }
 
-// createRabbit creates the container, or returns the existing one if it belongs to the deployment. made reports
-// whether it is new.
+// createRabbit creates the container, or returns the existing one if it belongs to the deployment. isNew reports
+// whether it was created.
 func (e *Engine) createRabbit(
 	ctx context.Context, name, tag string, o RabbitOptions,
 ) (id, address string, made bool, err error) {
@@ -139,7 +142,7 @@ func (e *Engine) createRabbit(
 			Labels:       map[string]string{LabelDeployment: o.Deployment, LabelRole: "broker"},
 		},
 		HostConfig: &container.HostConfig{
-			// the same port after a restart
+			// An explicit port stays the same after a restart.
 			PortBindings: network.PortMap{port: {{HostIP: o.Bind.Addr(), HostPort: strconv.Itoa(int(o.Bind.Port()))}}},
 			Init:         new(true),
 		},
@@ -148,7 +151,7 @@ func (e *Engine) createRabbit(
 	return created.ID, o.Bind.String(), true, err
 }
 
-// freePort returns a free port; on loopback if no address is given.
+// freePort returns a free port at the given address, or on loopback if the address is zero.
 func freePort(ctx context.Context, at netip.Addr) (netip.AddrPort, error) {
 	if !at.IsValid() {
 		at = netip.AddrFrom4([4]byte{127, 0, 0, 1})
@@ -162,7 +165,7 @@ func freePort(ctx context.Context, at netip.Addr) (netip.AddrPort, error) {
 	return netip.MustParseAddrPort(l.Addr().String()), l.Close()
 }
 
-// await waits until the server answers.
+// awaitReady waits until the server answers.
 func (r *Rabbit) await(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
@@ -189,6 +192,7 @@ func (r *Rabbit) await(ctx context.Context) error {
 
 var errStopped = i18n.Errorf("the container stopped")
 
+// checkReady returns an error unless the container is running and the server answers.
 func (r *Rabbit) inspect(ctx context.Context) error {
 	got, err := r.engine.api.ContainerInspect(ctx, r.id, client.ContainerInspectOptions{})
 	if err != nil {
@@ -257,7 +261,8 @@ func (r *Rabbit) Stop(ctx context.Context) error {
 func (e *Engine) RemoveRabbit(ctx context.Context, deployment string) error {
 	name := RabbitOptions{Deployment: deployment}.name()
 	there, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
-	if absent(err) || (err == nil && there.Container.Config.Labels[LabelDeployment] != deployment) {
+	isForeign := err == nil && there.Container.Config.Labels[LabelDeployment] != deployment
+	if absent(err) || isForeign {
 		return nil
 	}
 	if err != nil {

@@ -10,9 +10,9 @@ import (
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 )
 
-// contained lists the options that affect only the container itself, such as limits and names. All others may give
-// the container access to files, devices, processes or networks of the engine's host. The names are those of
-// container.HostConfig.
+// containedOptions lists the options that affect only the container itself, such as limits and names. All others may
+// give the container access to files, devices, processes or networks of the engine's host. The names are the field
+// names of container.HostConfig.
 var contained = []string{
 	"autoremove", "blkioweight", "capdrop", "consolesize", "cpucount", "cpupercent",
 	"cpuperiod", "cpuquota", "cpurealtimeperiod", "cpurealtimeruntime",
@@ -23,15 +23,16 @@ var contained = []string{
 	"pidslimit", "readonlyrootfs", "restartpolicy", "shmsize", "storageopt", "sysctls", "tmpfs", "ulimits", "umask",
 }
 
-// ownCapabilities lists the capabilities that affect only the container itself: those that every container gets by
-// default, and some for its network, memory and process priorities (capabilities(7)).
+// containedCapabilities lists the capabilities that affect only the container itself. These are the default
+// capabilities of every container, and some for its network, memory and process priorities (capabilities(7)).
 var ownCapabilities = []string{
 	"AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD",
 	"NET_BIND_SERVICE", "NET_RAW", "SETFCAP", "SETGID", "SETPCAP", "SETUID",
 	"SYS_CHROOT", "NET_ADMIN", "IPC_LOCK", "SYS_NICE",
 }
 
-// restriction matches the only security option that just removes rights: no program gets more rights than its parent.
+// noNewPrivileges matches the only security option that just removes permissions. With it, no program gets more
+// permissions than its parent.
 var restriction = regexp.MustCompile(`^(?:no-new-privileges(?:[:=]true)?)?$`)
 
 // OpensHost reports whether a property of a target gives the machine access to the engine's host, for example with a
@@ -57,9 +58,12 @@ func OpensHost(key, value string) bool {
 	}
 
 	var o container.HostConfig
-	if setOption(&o, name, value) == nil &&
-		((name == "privileged" && !o.Privileged) || (name == "publishallports" && !o.PublishAllPorts)) {
-		return false
+	if setOption(&o, name, value) == nil {
+		disablesPrivileged := name == "privileged" && !o.Privileged
+		disablesPublishAll := name == "publishallports" && !o.PublishAllPorts
+		if disablesPrivileged || disablesPublishAll {
+			return false
+		}
 	}
 
 	return !slices.Contains(contained, name)

@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// maxDataRead limits what ReadData returns.
+// maxDataRead is the maximum number of bytes that ReadData returns.
 const maxDataRead = 4 << 10
 
 // ReadData returns the start of a file that a new machine would find in one of its volumes or mounted folders. It
@@ -52,7 +52,7 @@ func (h *Handler) ReadData(ctx context.Context, s target.Spec, file string) ([]b
 	}
 
 	if options := holder.VolumeOptions; options != nil && options.Subpath != "" {
-		below = path.Join("/", options.Subpath, below) // a list of containers does not tell their subpaths
+		below = path.Join("/", options.Subpath, below) // a list of containers does not include their subpaths
 	} else {
 		id, folder, err := e.findMounter(ctx, holder, below)
 		if err != nil {
@@ -117,8 +117,8 @@ func innermostMount(mounts []mount.Mount, file string) (innermost mount.Mount, f
 	return innermost, found
 }
 
-// findMounter returns a machine that shows a path of some storage, and the folder at which it mounts that storage.
-// The id is "" if there is none.
+// findMountingMachine returns the container of a machine in which the path below is visible on the storage of holder,
+// and the folder at which the machine mounts that storage. The ID is empty if there is no such machine.
 func (e *Engine) findMounter(ctx context.Context, holder mount.Mount, below string) (id, folder string, err error) {
 	filters := client.Filters{}.Add("label", target.LabelToken)
 
@@ -152,7 +152,8 @@ func (e *Engine) findMounter(ctx context.Context, holder mount.Mount, below stri
 	return "", "", nil
 }
 
-// readUnmounted reads a path of some storage through a container of an image, which never starts.
+// readUnmounted reads a file from storage that no machine mounts. It mounts the storage into a temporary container of
+// the given image, which is never started.
 func (e *Engine) readUnmounted(ctx context.Context, name string, holder mount.Mount, below string) ([]byte, error) {
 	holder.Target = imageAgentFolder
 	holder.ReadOnly = true
@@ -176,7 +177,7 @@ func (e *Engine) readUnmounted(ctx context.Context, name string, holder mount.Mo
 	return e.readFile(ctx, made.ID, path.Join(holder.Target, below))
 }
 
-// readFile returns the start of a file of a container, which need not run.
+// readFileStart returns the start of a file in a container. The container does not have to be running.
 func (e *Engine) readFile(ctx context.Context, id, file string) ([]byte, error) {
 	got, err := e.api.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{SourcePath: file})
 	if absent(err) {

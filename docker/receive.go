@@ -20,18 +20,21 @@ import (
 	"github.com/roboconf/workbench/internal/sys/disk"
 )
 
-// receivedRepository has a tag for each deployment that uses an image which came from another engine.
+// receivedRepository is the repository for images that came from another engine. Such an image has one tag in it for
+// each deployment that uses the image.
 const receivedRepository = "roboconf/received"
 
-// The kinds of these tags.
+// These are the kinds of tags in receivedRepository.
 const (
-	byID   = "id-"   // the image of a component, by its id at the sender: the stores of Docker compute different ones
-	byName = "name-" // an Image, which also has its usual tag
+	// tagKindID names the image of a component by its ID at the sender, because Docker's stores compute different IDs.
+	byID = "id-"
+	// tagKindName names an Image, which also has its usual tag.
+	byName = "name-"
 )
 
 func receivedPrefix(domain string) string { return receivedRepository + ":" + domain + "_" }
 
-// receivedTag returns the tag of an image that is named by an id or by a tag.
+// receivedTag returns the tag under which a deployment holds an image. image is an ID or a tag.
 func receivedTag(domain, image string) string {
 	if id, ok := strings.CutPrefix(image, "sha256:"); ok {
 		return fmt.Sprintf("%s%s%.16s", receivedPrefix(domain), byID, id)
@@ -39,7 +42,8 @@ func receivedTag(domain, image string) string {
 	return fmt.Sprintf("%s%s%.8x", receivedPrefix(domain), byName, sha256.Sum256([]byte(image)))
 }
 
-// Hold keeps an image for a deployment, and reports whether the engine has it. image is an id or a tag.
+// Hold tags an image so that it is kept for a deployment, and reports whether the engine has the image. image is an ID
+// or a tag.
 func (e *Engine) Hold(ctx context.Context, domain, image string) (bool, error) {
 	tag := receivedTag(domain, image)
 	names := []string{image}
@@ -58,7 +62,7 @@ func (e *Engine) Hold(ctx context.Context, domain, image string) (bool, error) {
 	return false, nil
 }
 
-// SharedLayers returns how many of the first layers of an image the engine has.
+// SharedLayers returns how many of the leading layers of an image the engine already has.
 func (e *Engine) SharedLayers(ctx context.Context, layers []string) (maximum int, err error) {
 	found, err := e.api.ImageList(ctx, client.ImageListOptions{})
 	for _, i := range found.Items {
@@ -72,7 +76,8 @@ func (e *Engine) SharedLayers(ctx context.Context, layers []string) (maximum int
 // ErrNoSpace reports that an image would fill the disk of the engine.
 var ErrNoSpace = i18n.Errorf("the disk of the server is too full")
 
-// checkSpace refuses layers that do not fit. The engine unpacks the archive first, so they are there twice for a while.
+// checkSpace returns an error if layers of the given size do not fit on the engine's disk. The engine unpacks the
+// archive first, so the layers exist twice for a while.
 func (e *Engine) checkSpace(ctx context.Context, size int64) error {
 	info, err := e.api.Info(ctx, client.InfoOptions{})
 	needed := uint64(2*size + diskReserve)
@@ -84,8 +89,8 @@ func (e *Engine) checkSpace(ctx context.Context, size int64) error {
 	return err
 }
 
-// Receive loads an image for a deployment, unless the engine has it. The image gets its name only after that, because
-// the store of containerd keeps the tag of a failed load.
+// Receive loads an image for a deployment, unless the engine already has it. The image gets its name only after the
+// load, because the containerd store keeps the tag of a failed load.
 func (e *Engine) Receive(ctx context.Context, domain, image string, s transfer.Stream) error {
 	if there, err := e.Hold(ctx, domain, image); err != nil || there {
 		return err
@@ -109,7 +114,7 @@ func (e *Engine) Receive(ctx context.Context, domain, image string, s transfer.S
 	return e.Tag(ctx, loaded.String(), tags)
 }
 
-// load loads the archive that a function writes.
+// loadArchive loads the image archive that write produces into the engine.
 func (e *Engine) load(ctx context.Context, write func(*io.PipeWriter) error) error {
 	in, out := io.Pipe()
 	written := make(chan error, 1)
@@ -130,7 +135,7 @@ func (e *Engine) load(ctx context.Context, write func(*io.PipeWriter) error) err
 		err = cmp.Or(err, unpacking, got.Close())
 	}
 
-	_ = in.Close() // it ends the writer
+	_ = in.Close() // stops the writer
 
 	if cut := <-written; err != nil {
 		if cut != nil && !errors.Is(cut, io.ErrClosedPipe) {
@@ -142,7 +147,8 @@ func (e *Engine) load(ctx context.Context, write func(*io.PipeWriter) error) err
 	return nil
 }
 
-// untag removes a tag, and with the last one the image. The engine refuses that while a container uses it.
+// untag removes a tag, and the image too if that was its last tag. The engine refuses to remove an image that a
+// container uses.
 func (e *Engine) untag(ctx context.Context, tag string) {
 	_, _ = e.api.ImageRemove(ctx, tag, client.ImageRemoveOptions{PruneChildren: true})
 }
@@ -160,7 +166,8 @@ func (e *Engine) receivedTags(ctx context.Context) (images [][]string) {
 
 func isReceived(tag string) bool { return strings.HasPrefix(tag, receivedRepository+":") }
 
-// PruneReceived removes the images of components that a deployment has held since before a time, except for some ids.
+// PruneReceived removes the component images that a deployment began to hold before the given time, except for the IDs
+// in kept.
 func (e *Engine) PruneReceived(ctx context.Context, domain string, kept []string, before time.Time) {
 	for _, tag := range slices.Concat(e.receivedTags(ctx)...) {
 		needed := slices.ContainsFunc(kept, func(id string) bool { return receivedTag(domain, id) == tag })
@@ -174,13 +181,15 @@ func (e *Engine) PruneReceived(ctx context.Context, domain string, kept []string
 	}
 }
 
-// RemoveReceived removes the images that only a deployment holds. Those with a tag of the engine's owner stay.
+// RemoveReceived removes the images that no other deployment than the given one holds. Images that the engine's owner
+// has tagged stay.
 func (e *Engine) RemoveReceived(ctx context.Context, domain string) {
 	own := func(tag string) bool { return strings.HasPrefix(tag, receivedPrefix(domain)) }
 	for _, tags := range e.receivedTags(ctx) {
 		shared := slices.ContainsFunc(tags, func(tag string) bool { return isReceived(tag) && !own(tag) })
 		for _, tag := range tags {
-			if own(tag) || (!shared && strings.HasPrefix(tag, "roboconf/")) {
+			isUnused := !shared && strings.HasPrefix(tag, "roboconf/")
+			if own(tag) || isUnused {
 				e.untag(ctx, tag)
 			}
 		}

@@ -8,8 +8,8 @@ import (
 	"github.com/containerd/errdefs"
 )
 
-// registryAnswer matches how engines word the answer of a registry. Errors in the middle of a pull have no type, and
-// most others arrive as internal errors.
+// registryAnswer matches the wording with which engines report an answer of a registry. Errors in the middle of a pull
+// have no type, and most others arrive as internal errors.
 var registryAnswer = regexp.MustCompile(`(?i)` + strings.Join([]string{
 	// The codes of the OCI Distribution Specification, from the classic store and from Podman.
 	`\b((manifest|name|blob).(unknown|invalid)|toomanyrequests)\b`,
@@ -23,22 +23,24 @@ var registryAnswer = regexp.MustCompile(`(?i)` + strings.Join([]string{
 	`no matching manifest`,
 }, "|"))
 
-// noRegistry matches the errors of the network, which containerd also wraps in the words above, and the statuses with
-// which a proxy blocks a request or reports that it has not reached the registry.
+// registryUnreachable matches network errors, which containerd also wraps in the wording of registryAnswer. It also
+// matches the statuses with which a proxy blocks a request or reports that it could not reach the registry.
 var noRegistry = regexp.MustCompile(`dial tcp|failed to do request|proxyconnect|` +
 	`parsing HTTP 40[37]|407 Proxy|502 Bad Gateway|504 Gateway`)
 
 // interruptedPull is the error of a pull whose registry had begun to send the image.
 type interruptedPull struct{ short }
 
-// RegistryRefused reports whether a pull failed after an answer of a registry, and not for lack of one.
+// RegistryRefused reports whether a pull failed although the registry answered, as opposed to the registry being
+// unreachable.
 func RegistryRefused(err error) bool {
 	if err == nil {
 		return false
 	}
 
 	_, interrupted := errors.AsType[interruptedPull](err)
-	if interrupted || absent(err) || errdefs.IsUnauthorized(err) || errdefs.IsResourceExhausted(err) {
+	wasRefused := absent(err) || errdefs.IsUnauthorized(err) || errdefs.IsResourceExhausted(err)
+	if interrupted || wasRefused {
 		return true
 	}
 	return registryAnswer.MatchString(err.Error()) && !noRegistry.MatchString(err.Error())

@@ -24,27 +24,28 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// A machine that is replaced passes its data on to the next one at its path: the data folders of its instances, and
-// the volumes that the engine made for its image. They wait in files of this host, so a crash in between loses nothing.
+// A machine that is replaced passes its data on to the next machine at its path: the data folders of its instances, and
+// the volumes that the engine created for its image. The data wait in files on this host, so a crash in between loses
+// nothing. These are the suffixes of those files.
 const (
-	replacedSuffix = ".replaced" // has the generation of the machine that is replaced
-	dataSuffix     = ".tar"
-	volumesSuffix  = ".volumes" // has the names of volumes by their folders
-	pathSuffix     = ".path"    // has the path of the machine, which the name of a file does not tell
+	replacedSuffix = ".replaced" // holds the generation of the machine that is being replaced
+	dataSuffix     = ".tar"      // holds the data folders
+	volumesSuffix  = ".volumes"  // holds the names of the volumes, by folder
+	pathSuffix     = ".path"     // holds the path of the machine, which the file name does not reveal
 
 	dataFolder = agentData + "/data"
 )
 
-// anonymous matches the names that engines give to volumes.
+// anonymousVolumeName matches the names that engines give to anonymous volumes.
 var anonymous = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
-// keptFile returns a file that belongs to all machines at a path.
+// keptFile returns the path of a file that all generations of a machine share.
 func (h *Handler) keptFile(k target.Key, suffix string) string {
 	k.Gen = 0
 	return filepath.Join(h.sharedDir, "kept", k.Name(nameLimit)+suffix)
 }
 
-// KeepData makes the destruction of a machine keep its data for the next one at its path.
+// KeepData marks a machine as being replaced, so that Destroy keeps its data for the next machine at its path.
 func (h *Handler) KeepData(k target.Key) error {
 	if err := h.prepareKept(k); err != nil {
 		return err
@@ -52,7 +53,8 @@ func (h *Handler) KeepData(k target.Key) error {
 	return atomicfile.Write(h.keptFile(k, replacedSuffix), fmt.Append(nil, k.Gen), 0o600)
 }
 
-// prepareKept must be called before data wait for a machine, so that a backup finds them.
+// recordKeptPath writes the path of a machine next to its kept files. It must be called before data wait for a machine,
+// so that a backup finds them.
 func (h *Handler) prepareKept(k target.Key) error {
 	file := h.keptFile(k, pathSuffix)
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
@@ -61,12 +63,14 @@ func (h *Handler) prepareKept(k target.Key) error {
 	return atomicfile.Write(file, []byte(k.Scope), 0o600)
 }
 
+// isReplaced reports whether KeepData was called for this generation of a machine.
 func (h *Handler) isReplaced(k target.Key) bool {
 	gen, err := os.ReadFile(h.keptFile(k, replacedSuffix))
 	return h.sharedDir != "" && err == nil && string(gen) == fmt.Sprint(k.Gen)
 }
 
-// retire removes the container of a machine. Its anonymous volumes stay if it is replaced.
+// saveAndRemove saves the data that the next machine needs, and removes the container of a machine. Its anonymous
+// volumes stay if the machine is being replaced.
 func (h *Handler) retire(ctx context.Context, c inspected) error {
 	volumes := map[string]string{}
 	replaced := h.isReplaced(c.key)
@@ -74,6 +78,7 @@ func (h *Handler) retire(ctx context.Context, c inspected) error {
 	for _, m := range c.Mounts {
 		switch {
 		case m.Type != mount.TypeVolume || !anonymous.MatchString(m.Name):
+			// Only anonymous volumes are passed on or removed.
 		case replaced && m.Destination != agentData && !slices.Contains(copiedFolders, m.Destination):
 			volumes[m.Destination] = m.Name
 		default:
@@ -81,8 +86,9 @@ func (h *Handler) retire(ctx context.Context, c inspected) error {
 		}
 	}
 
-	if replaced && c.State.Status != container.StateCreated { // otherwise the files of its predecessor still hold
-		text, _ := json.Marshal(volumes) // texts can be encoded
+	// If the container has never started, the files of its predecessor are still valid.
+	if replaced && c.State.Status != container.StateCreated {
+		text, _ := json.Marshal(volumes) // strings can always be encoded
 		err := errors.Join(h.saveData(ctx, c), atomicfile.Write(h.keptFile(c.key, volumesSuffix), text, 0o600))
 		if err != nil {
 			return i18n.Errorf("keep the data for the next machine: %w", err)
@@ -101,7 +107,7 @@ func (h *Handler) retire(ctx context.Context, c inspected) error {
 		return err
 	}
 
-	for _, name := range unused { // the engine leaves those that the container got by their names
+	for _, name := range unused { // the engine does not remove volumes that were mounted by name
 		_, _ = c.engine.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{})
 	}
 
@@ -110,9 +116,10 @@ func (h *Handler) retire(ctx context.Context, c inspected) error {
 
 // saveData copies the data folders of a machine to this host, unless they are on a volume that stays.
 func (h *Handler) saveData(ctx context.Context, c inspected) error {
-	if slices.ContainsFunc(c.Mounts, func(m container.MountPoint) bool {
+	holdsDataFolder := func(m container.MountPoint) bool {
 		return strings.HasPrefix(dataFolder+"/", m.Destination+"/") && !anonymous.MatchString(m.Name)
-	}) {
+	}
+	if slices.ContainsFunc(c.Mounts, holdsDataFolder) {
 		return nil
 	}
 
@@ -122,7 +129,6 @@ func (h *Handler) saveData(ctx context.Context, c inspected) error {
 	} else if err != nil {
 		return err
 	}
-
 	defer got.Content.Close()
 
 	name := h.keptFile(c.key, dataSuffix)
@@ -139,11 +145,14 @@ func (h *Handler) saveData(ctx context.Context, c inspected) error {
 	return os.Rename(out.Name(), name)
 }
 
-// relocate copies an archive, and puts its entries below a folder. It returns how many of them are not folders.
+// relocateArchive copies an archive, and moves its entries below folder. It returns the number of entries that are not
+// folders.
 func relocate(to io.Writer, from io.Reader, folder string) (files int, err error) {
 	return renameEntries(to, from, func(name string) string { return path.Join(folder, name) })
 }
 
+// renameEntries copies an archive, and applies rename to the names of its entries. It returns the number of entries
+// that are not folders.
 func renameEntries(to io.Writer, from io.Reader, rename func(string) string) (files int, err error) {
 	in := tar.NewReader(from)
 	out := tar.NewWriter(to)
@@ -175,7 +184,8 @@ func renameEntries(to io.Writer, from io.Reader, rename func(string) string) (fi
 	}
 }
 
-// inheritedVolumes returns the volumes of the machine that a new one replaces, except where it has another mount.
+// inheritedVolumes returns the mounts for the volumes that a new machine takes over from its predecessor. It skips the
+// folders for which others already has a mount.
 func (h *Handler) inheritedVolumes(k target.Key, others []mount.Mount) (list []mount.Mount) {
 	if h.sharedDir == "" {
 		return nil
@@ -190,13 +200,14 @@ func (h *Handler) inheritedVolumes(k target.Key, others []mount.Mount) (list []m
 	return list
 }
 
+// readKeptVolumes reads the names of a replaced machine's volumes, by folder. It returns nil if the file is missing.
 func readVolumes(file string) (volumes map[string]string) {
 	text, _ := os.ReadFile(file) // it only exists during a replacement
 	_ = json.Unmarshal(text, &volumes)
 	return volumes
 }
 
-// restoreData copies the data folders of the machine that a new one replaces into it.
+// restoreData copies the data folders of the replaced machine into its successor.
 func (h *Handler) restoreData(ctx context.Context, c inspected) error {
 	data, err := os.Open(h.keptFile(c.key, dataSuffix))
 	if errors.Is(err, fs.ErrNotExist) || h.sharedDir == "" {
@@ -204,7 +215,6 @@ func (h *Handler) restoreData(ctx context.Context, c inspected) error {
 	} else if err != nil {
 		return err
 	}
-
 	defer data.Close()
 
 	h.step("restore the data")
@@ -212,9 +222,9 @@ func (h *Handler) restoreData(ctx context.Context, c inspected) error {
 	return err
 }
 
-// forgetPredecessor deletes what a machine has taken over, once it runs.
+// forgetPredecessor deletes the kept files that a machine has taken over. It is called once the machine runs.
 func (h *Handler) forgetPredecessor(k target.Key) {
-	if h.sharedDir != "" { // they are usually missing
+	if h.sharedDir != "" { // the files are usually missing
 		for _, suffix := range []string{dataSuffix, volumesSuffix} {
 			_ = os.Remove(h.keptFile(k, suffix))
 		}
@@ -231,7 +241,7 @@ func (h *Handler) RemoveKept(ctx context.Context, e *Engine) {
 	}
 }
 
-// HasOtherImage reports whether the name of the image of a machine stands for another one by now.
+// HasOtherImage reports whether the name of a machine's image now refers to a different image than the machine runs.
 func (h *Handler) HasOtherImage(ctx context.Context, s target.Spec) (bool, error) {
 	with, r := h.read(s.Properties) // Check reports errors
 	if with.runsImage() || r.Text(keyImage) == "" || with.image.ofHost() {
@@ -249,7 +259,11 @@ func (h *Handler) HasOtherImage(ctx context.Context, s target.Spec) (bool, error
 	}
 
 	id, current, err := e.ImageID(ctx, with.image)
-	return err == nil && id != "" && (!current || id != there.Image), err
+	if err != nil || id == "" {
+		return false, err
+	}
+
+	return !current || id != there.Image, nil
 }
 
 func ignoreAbsent(err error) error {

@@ -9,12 +9,13 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// Scratch is a container in which scripts run, with the folder and the variables of its image. It ends with this
-// process.
+// Scratch is a container in which scripts run, with the working directory and the environment of its image. It is
+// removed when this process exits.
 type Scratch struct {
 	container *buildContainer
-	next      *execSession // the shell for the next script, because its start takes a tenth of a second; may be nil
-	out       bytes.Buffer
+	// next is the shell for the next script, or nil. It is started in advance, because that takes a tenth of a second.
+	next *execSession
+	out  bytes.Buffer
 }
 
 // OpenScratch starts a container of an image that has a shell.
@@ -28,7 +29,8 @@ type ScriptError struct{ Output string }
 
 func (e *ScriptError) Error() string { return e.Output }
 
-// Run runs a script that reads all its input before it writes. Its standard output is valid until the next call.
+// Run runs a script, which must read all its input before it writes. The returned standard output is valid until the
+// next call.
 func (s *Scratch) Run(ctx context.Context, script string, input []byte) ([]byte, error) {
 	if s.next == nil {
 		if err := s.startShell(ctx); err != nil {
@@ -41,7 +43,7 @@ func (s *Scratch) Run(ctx context.Context, script string, input []byte) ([]byte,
 
 	line := strings.NewReplacer(`\`, `\\`, "\n", `\n`).Replace(script) + "\n"
 	err := s.container.engine.finishExec(ctx, s.next, line+string(input), &s.out, &complaints)
-	alive := s.startShell(ctx) == nil // otherwise the shell may have ended with its container
+	alive := s.startShell(ctx) == nil // otherwise the shell may have been killed with its container
 	if _, failed := errors.AsType[exitError](err); failed && alive {
 		err = &ScriptError{complaints.String()}
 	}
@@ -49,7 +51,8 @@ func (s *Scratch) Run(ctx context.Context, script string, input []byte) ([]byte,
 	return s.out.Bytes(), err
 }
 
-// startShell starts one that runs the first line of its input. The engine answers before the process exists.
+// startShell starts a shell that runs the first line of its input as a script. The engine answers before the process
+// exists.
 func (s *Scratch) startShell(ctx context.Context) (err error) {
 	o := client.ExecCreateOptions{Cmd: []string{"sh", "-c", `IFS= read -r line && eval "$(printf %b "$line")"`}}
 	s.next, err = s.container.engine.startExec(ctx, s.container.id, o)

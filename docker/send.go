@@ -11,24 +11,26 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Outline is what another engine must know of an image before it gets that.
+// Outline holds what another engine must know about an image before it receives the image.
 type Outline struct {
 	Layers    []string // the digests of their contents, the lowest first
 	Processor string
-	Borrows   bool // it only works on this host
+	Borrows   bool // the image only works on this host
 }
 
-// Outline describes an image, for a platform, which may be "".
+// Outline describes an image for the given platform, which may be empty.
 func (e *Engine) Outline(ctx context.Context, name, platform string) (Outline, error) {
 	i, err := e.inspectImage(ctx, name, platform)
 	if err != nil {
 		return Outline{}, i18n.Errorf("inspect the image %s: %w", name, shorten(err))
 	}
-	return Outline{i.RootFS.Layers, i.Architecture, i.Config != nil && i.Config.Labels[LabelRole] == borrower}, nil
+	usesHostPrograms := i.Config != nil && i.Config.Labels[LabelRole] == borrower
+
+	return Outline{i.RootFS.Layers, i.Architecture, usesHostPrograms}, nil
 }
 
-// Export passes the image that Outline describes to a function. It is in a temporary file meanwhile, because an engine
-// names the layers of its archive only at the end.
+// Export calls use with the image that Outline describes. The image is stored in a temporary file during the call,
+// because an engine names the layers of its archive only at the end.
 func (e *Engine) Export(ctx context.Context, name, platform string, use func(transfer.Image) error) error {
 	found, err := e.inspectImage(ctx, name, platform)
 	if err != nil {
@@ -50,7 +52,7 @@ func (e *Engine) Export(ctx context.Context, name, platform string, use func(tra
 	return e.saved(ctx, []string{name}, "", read, options...)
 }
 
-// saved passes the archive of some images to a function.
+// withSavedImages saves images to a temporary file in dir, and calls use with that archive.
 func (e *Engine) saved(
 	ctx context.Context,
 	names []string,
@@ -63,7 +65,7 @@ func (e *Engine) saved(
 		return err
 	}
 
-	if os.Remove(file.Name()) != nil { // Windows removes no open file
+	if os.Remove(file.Name()) != nil { // Windows cannot remove an open file
 		defer os.Remove(file.Name())
 	}
 

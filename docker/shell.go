@@ -22,21 +22,20 @@ import (
 type Terminal struct {
 	In       io.Reader
 	Out, Err io.Writer
-	// Size returns the size of the terminal in cells; nil when In, Out and Err are plain streams.
+	// Size returns the size of the terminal in cells. It is nil if In, Out and Err are plain streams.
 	Size func() (width, height int)
-	// Resized receives a value when Size changes; nil for never.
+	// Resized receives a value when Size changes. It may be nil.
 	Resized <-chan struct{}
 }
 
-// shellRun stores the process id of the shell, so that it can be ended when the user disconnects. Engines would leave
-// it running.
+// shellRunScript stores the process ID of the shell, so that the shell can be stopped when the user disconnects.
+// Engines would leave it running.
 const shellRun = `echo $$ >"$1"; shift; exec "$@"`
 
 // shellEnd sends SIGHUP to the shell.
 const shellEnd = `kill -HUP "$(cat "$1")" 2>/dev/null; rm -f "$1"`
 
-// Shell runs a program in a machine for a user until it ends or ctx is cancelled, which also ends the program. It
-// returns the exit code.
+// Shell runs a program in a machine for a user, and returns its exit code. Cancelling ctx stops the program.
 func (h *Handler) Shell(ctx context.Context, s target.Spec, t Terminal, command ...string) (exit int, err error) {
 	with, _ := h.read(s.Properties) // only the endpoint is needed
 	e, err := h.engine(ctx, with.endpoint)
@@ -54,9 +53,9 @@ func (h *Handler) Shell(ctx context.Context, s target.Spec, t Terminal, command 
 	return exit, failure("open a shell on", s, err)
 }
 
-// Shell is Handler.Shell for any container.
+// Shell is like Handler.Shell for any container.
 func (e *Engine) Shell(ctx context.Context, id string, t Terminal, command []string) (int, error) {
-	if execwire.IsHelper(command) { // it needs nothing of the image, and ends with its input
+	if execwire.IsHelper(command) { // a helper needs nothing from the image, and exits when its input is closed
 		return e.runAttached(ctx, id, t, client.ExecCreateOptions{Cmd: command, WorkingDir: "/"})
 	}
 
@@ -72,7 +71,7 @@ func (e *Engine) Shell(ctx context.Context, id string, t Terminal, command []str
 		Cmd:        append([]string{"sh", "-c", shellRun, "sh", note}, command...),
 	}
 
-	defer func() { // it has usually ended already
+	defer func() { // the shell has usually exited already
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
 		defer cancel()
 		_, _ = e.exec(last, id, "", "sh", "-c", shellEnd, "sh", note)
@@ -103,7 +102,8 @@ func (e *Engine) runAttached(ctx context.Context, id string, t Terminal, o clien
 	stop := context.AfterFunc(ctx, session.Close)
 	defer stop()
 
-	go func() { // ends with the input or the session, because a read from a terminal cannot be cancelled
+	// This goroutine stops with the input or the session, because a read from a terminal cannot be cancelled.
+	go func() {
 		_, _ = io.Copy(session.Conn, t.In)
 		_ = session.CloseWrite()
 	}()
@@ -129,8 +129,8 @@ func (e *Engine) runAttached(ctx context.Context, id string, t Terminal, o clien
 	return got.ExitCode, err
 }
 
-// shellStart returns the folder in which a shell begins, and its further variables. In an image that runs as it is,
-// they are those of the program.
+// shellEnvironment returns the folder in which a shell starts, and its additional environment variables. In a machine
+// that runs an unmodified image, the shell gets the folder and the variables of the program.
 func (e *Engine) shellStart(ctx context.Context, id string) (dir string, env []string, err error) {
 	got, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil || !slices.Contains(got.Container.Config.Env, pid1.Variable+"=1") {
@@ -145,13 +145,13 @@ func (e *Engine) shellStart(ctx context.Context, id string) (dir string, env []s
 	return "", program.EnvOf(got.Container.Config.Env), err
 }
 
-// follow sends the size of the terminal to the engine at the start, because the engine ignores the initial size, and
-// after each change.
+// forwardResizes sends the size of the terminal to the engine after each change. It also sends it at the start, because
+// the engine ignores the initial size.
 func (e *Engine) follow(ctx context.Context, id string, t Terminal, ended <-chan struct{}) {
 	for {
 		width, height := t.Size()
 
-		// a wrong size is not worth an error
+		// A wrong size is not worth an error.
 		_, _ = e.api.ExecResize(ctx, id, client.ExecResizeOptions{Width: uint(width), Height: uint(height)})
 
 		select {

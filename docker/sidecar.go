@@ -29,17 +29,18 @@ const labelProgram = "rbc.program"
 // SidecarOptions configures the sidecar of a deployment.
 type SidecarOptions struct {
 	Deployment string
-	Program    []string // path on this host and arguments; must be statically linked
-	Progress   Progress
+	// Program is the path of a statically linked program on this host, followed by its arguments.
+	Program  []string
+	Progress Progress
 }
 
 // Sidecar is a program in its own container in the network of a deployment. Its image contains only the program, so
 // no registry is needed. Its data are on a volume.
 type Sidecar struct {
 	engine  *Engine
-	program string     // path in the container
-	Name    string     // of the container
-	Address netip.Addr // for the machines; constant during the deployment
+	program string     // the path in the container
+	Name    string     // the name of the container
+	Address netip.Addr // where machines reach it; constant during the deployment
 }
 
 // RunSidecar starts the program, or returns it if it runs already. A container with another version of the program,
@@ -81,11 +82,12 @@ func (e *Engine) runSidecar(ctx context.Context, name string, o SidecarOptions) 
 	case absent(err):
 		err = b.create(ctx, alone, n.Name, o)
 	case err != nil:
+		// The error is returned below.
 	case there.Container.Config.Labels[LabelDeployment] != o.Deployment:
 		err = i18n.Errorf("a container with that name exists that does not belong to this deployment; remove or rename it")
 	case there.Container.Config.Labels[labelProgram] != alone.sum,
 		there.Container.State.Status == container.StateCreated:
-		// the latter never ran
+		// The container has another version of the program, or has never run.
 		if err = e.remove(ctx, there.Container.ID); err == nil || absent(err) {
 			err = b.create(ctx, alone, n.Name, o)
 		}
@@ -105,8 +107,8 @@ func (b *Sidecar) create(ctx context.Context, p static, in string, o SidecarOpti
 
 	image := Image{Tag: besideImage(o.Deployment)}
 	changes := []string{"LABEL " + LabelDeployment + "=" + o.Deployment, "LABEL " + LabelRole + "=broker"}
-	if err := b.engine.importImage(ctx, image, changes,
-		func(to io.Writer) error { return lone(to, p.file) }); err != nil {
+	fill := func(to io.Writer) error { return lone(to, p.file) }
+	if err := b.engine.importImage(ctx, image, changes, fill); err != nil {
 		return err
 	}
 
@@ -140,8 +142,8 @@ func (b *Sidecar) create(ctx context.Context, p static, in string, o SidecarOpti
 	return err
 }
 
-// Start starts the same program in the same container with other arguments. The connection is its input and output.
-// The program ends with the connection.
+// Start starts the same program in the same container with other arguments, and returns a connection to its input and
+// output. The program exits when the connection is closed.
 func (b *Sidecar) Start(ctx context.Context, args []string) (net.Conn, error) {
 	return b.engine.pipe(ctx, b.Name, append([]string{b.program}, args...)...)
 }
@@ -191,7 +193,7 @@ type static struct {
 	sum  string // checksum of the file
 }
 
-// standalone checks that a program is statically linked.
+// checkStaticProgram checks that a program is statically linked for the processor, and computes its checksum.
 func standalone(file, processor string) (static, error) {
 	if err := linuxbin.Check(file, processor); err != nil {
 		return static{}, err
@@ -211,7 +213,7 @@ func standalone(file, processor string) (static, error) {
 	return static{file, hex.EncodeToString(h.Sum(nil)[:12])}, nil
 }
 
-// lone writes a file system that contains only one program.
+// writeProgramArchive writes a tar archive that contains only the given program.
 func lone(to io.Writer, name string) error {
 	program, open, err := openProgram(name, filepath.Base(name))
 	if err != nil {

@@ -19,15 +19,17 @@ import (
 )
 
 // sshCommand returns the command that connects to the engine at ssh://[USER@]HOST[:PORT][/SOCKET], like the docker
-// command (docker/cli, connhelper). It never asks questions, because there may be no terminal, or the workbench uses
-// it.
+// command (docker/cli, connhelper). The command never asks questions, because there may be no terminal, or the
+// workbench may be using it.
 func sshCommand(address string) ([]string, error) {
 	u, err := url.Parse(address)
 	if err != nil {
 		return nil, err
 	}
 
-	if _, secret := u.User.Password(); secret || u.Hostname() == "" || u.RawQuery != "" || u.Fragment != "" {
+	_, secret := u.User.Password()
+	hasExtraParts := u.RawQuery != "" || u.Fragment != ""
+	if secret || u.Hostname() == "" || hasExtraParts {
 		return nil, i18n.Errorf("the address of an engine over SSH must be ssh://[USER@]HOST[:PORT], without a password")
 	}
 
@@ -42,7 +44,7 @@ func sshCommand(address string) ([]string, error) {
 
 	command = append(command, "--", u.Hostname(), "docker")
 	if socket := strings.TrimSuffix(u.Path, "/"); socket != "" {
-		// the remote shell parses it
+		// The path is quoted, because the remote shell parses it.
 		command = append(command, "--host", "'unix://"+strings.ReplaceAll(socket, "'", `'\''`)+"'")
 	}
 
@@ -53,13 +55,13 @@ func sshCommand(address string) ([]string, error) {
 type commandConn struct {
 	in, out *os.File // our ends of the pipes for writing and reading
 	program *exec.Cmd
-	invalid bytes.Buffer // standard error; read it after ended
+	invalid bytes.Buffer // must only be read after exited is closed
 	ended   chan struct{}
 	closing sync.Once
 }
 
-// startCommandConn starts a program and returns a connection to its input and output. The program ends with the
-// connection, not with ctx.
+// startCommandConn starts a program and returns a connection to its input and output. The program is stopped when the
+// connection is closed, not when the context is cancelled.
 func startCommandConn(_ context.Context, command []string) (net.Conn, error) {
 	theirIn, in, err := os.Pipe()
 	if err != nil {
@@ -118,7 +120,8 @@ func (c *commandConn) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// explain returns the standard error of a program that failed, or err if there is none. The program must have ended.
+// explainFailure returns the standard error of a program that failed, or err if there is none. The program must have
+// exited.
 func (c *commandConn) explain(err error) error {
 	if words := strings.TrimSpace(c.invalid.String()); words != "" && !c.program.ProcessState.Success() {
 		return i18n.Errorf("%s: %s", c.program.Args[0], words)
@@ -129,12 +132,12 @@ func (c *commandConn) explain(err error) error {
 // CloseWrite closes the input of the program; its output can still be read.
 func (c *commandConn) CloseWrite() error { return c.in.Close() }
 
-// Close ends the program.
+// Close stops the program and waits until it has exited.
 func (c *commandConn) Close() error {
 	c.closing.Do(func() {
 		_ = c.in.Close()
 		_ = c.out.Close()
-		_ = c.program.Process.Kill() // it has ended already, or lost its connection
+		_ = c.program.Process.Kill() // it has exited already, or lost its connection
 		<-c.ended
 	})
 	return nil

@@ -20,7 +20,8 @@ import (
 
 var _ target.BackupHandler = (*Handler)(nil)
 
-// stage is a container of ServerImage. Its files are in an anonymous volume, which the engine removes with it.
+// stage implements target.Stage as a container of ServerImage. Its files are in an anonymous volume, which the engine
+// removes together with the container.
 type stage struct {
 	*buildContainer
 	handler *Handler
@@ -39,7 +40,8 @@ func (h *Handler) CanStage(ctx context.Context) bool {
 	return id != "" && current
 }
 
-// OpenStage implements target.BackupHandler. The stage has the network of the host, so that addresses mean the same.
+// OpenStage implements target.BackupHandler. The stage uses the network of the host, so that addresses mean the same in
+// the stage as on the host.
 func (h *Handler) OpenStage(ctx context.Context, app target.Key, o target.StageOptions) (target.Stage, error) {
 	e, err := h.engine(ctx, "")
 	if err != nil {
@@ -60,7 +62,7 @@ func (h *Handler) OpenStage(ctx context.Context, app target.Key, o target.StageO
 		Mounts:      []mount.Mount{{Type: mount.TypeVolume, Target: "/stage"}},
 	}
 
-	if o.Folder != "" { // unlike a mount, this creates the folder
+	if o.Folder != "" { // unlike a mount, a bind creates the folder
 		host.Binds = []string{o.Folder + ":" + target.StageMount}
 	}
 	if o.Exclusive {
@@ -81,6 +83,7 @@ func (h *Handler) OpenStage(ctx context.Context, app target.Key, o target.StageO
 	}
 }
 
+// startContainer starts a container of the stage's image that runs program.
 func (s *stage) start(
 	ctx context.Context, e *Engine, name string, program []string, host container.HostConfig,
 ) (*buildContainer, error) {
@@ -92,7 +95,7 @@ func (s *stage) Close(ctx context.Context) error { return s.close(ctx) }
 
 func (s *stage) Run(ctx context.Context, script target.StageScript) error { return s.bash(ctx, script) }
 
-// diskReserve is what an image, a backup or a restore leaves free for the application.
+// diskReserve is the number of bytes that an image, a backup or a restore must leave free for the application.
 const diskReserve = 200 << 20
 
 func (s *stage) NeedRoom(ctx context.Context, bytes int64) error {
@@ -104,7 +107,7 @@ func (s *stage) NeedRoom(ctx context.Context, bytes int64) error {
 	return err
 }
 
-// number returns the one that a script prints first.
+// runForNumber runs a script and returns the first number that it prints.
 func (w *buildContainer) number(ctx context.Context, script string) (n int64, err error) {
 	var out strings.Builder
 	if err = w.bash(ctx, target.StageScript{Text: script, Out: &out}); err == nil {
@@ -113,7 +116,7 @@ func (w *buildContainer) number(ctx context.Context, script string) (n int64, er
 	return n, err
 }
 
-// bash is target.Stage.Run.
+// runBash runs a script with bash, as target.Stage.Run specifies.
 func (w *buildContainer) bash(ctx context.Context, s target.StageScript) error {
 	command := append([]string{"bash", "-euo", "pipefail", "-c", s.Text, "bash"}, s.Args...)
 	session, err := w.engine.startExec(ctx, w.id, client.ExecCreateOptions{Cmd: command, Env: s.Env})
@@ -125,7 +128,7 @@ func (w *buildContainer) bash(ctx context.Context, s target.StageScript) error {
 	sent := make(chan error, 1)
 	go func() {
 		_, err := io.Copy(session.Conn, cmp.Or[io.Reader](s.In, strings.NewReader("")))
-		_ = session.CloseWrite() // the script may have ended
+		_ = session.CloseWrite() // the script may have exited
 		sent <- err
 	}()
 
@@ -150,12 +153,12 @@ func (w *buildContainer) bash(ctx context.Context, s target.StageScript) error {
 	return cmp.Or(err, unknown)
 }
 
-// lastBytes keeps the end of what is written.
+// tailBuffer is a writer that keeps only the last maxTailBytes bytes.
 type lastBytes []byte
 
 const maxLastBytes = 4 << 10
 
-// lines returns the different ones.
+// distinctLines returns the non-empty lines in the buffer, without duplicates.
 func (b *lastBytes) lines() (list []string) {
 	for line := range strings.Lines(strings.ToValidUTF8(string(*b), "")) {
 		line = strings.Join(strings.Fields(line), " ")
@@ -164,7 +167,7 @@ func (b *lastBytes) lines() (list []string) {
 		}
 	}
 
-	if len(*b) == maxLastBytes && len(list) > 1 { // the first one is cut
+	if len(*b) == maxLastBytes && len(list) > 1 { // the first line is truncated
 		return list[1:]
 	}
 

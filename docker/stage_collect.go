@@ -24,8 +24,8 @@ import (
 //go:embed stage_copy.sh
 var copyScript string
 
-// resumeScript resumes the containers in its arguments when its input ends, as after a crash of this process, or two
-// minutes after its first byte. Debian always has perl-base.
+// resumeScript unpauses the containers in its arguments when its input is closed, as happens after a crash of this
+// process, or two minutes after the first byte of input. Debian always has perl-base.
 const resumeScript = `use IO::Socket::UNIX; use IO::Select;
 sysread(STDIN, $_, 1) or exit;
 IO::Select->new(\*STDIN)->can_read(120);
@@ -36,7 +36,7 @@ for (@ARGV) {
 }`
 
 const (
-	volumesDir  = "/volumes/" // has the mounts of the parts, by their names in the stage
+	volumesDir  = "/volumes/" // holds the mounts of the parts, under their names in the stage
 	archiveName = "all.tar"
 )
 
@@ -57,6 +57,7 @@ func (h *Handler) NamedVolumes(ctx context.Context, app target.Key) (list []targ
 	return list, err
 }
 
+// toNamedVolume returns the path of the volume's machine and the name that the model gives the volume.
 func (v Volume) named() target.NamedVolume {
 	prefix := kept{}.volume(target.Key{Domain: v.Deployment, App: v.App, Scope: v.Path})
 	return target.NamedVolume{Path: v.Path, Name: strings.TrimPrefix(v.Name, prefix)}
@@ -79,7 +80,7 @@ func (s *stage) machines(ctx context.Context) (list []inspected, err error) {
 	return list, err
 }
 
-// collection is what a backup copies.
+// backupPlan lists what a backup copies.
 type collection struct {
 	parts   []target.BackupPart
 	mounts  []mount.Mount
@@ -90,13 +91,14 @@ type collection struct {
 	unsaved, omitted []i18n.Text // see target.Collected
 }
 
-// layerPart is a part that is in a container, not in a volume.
+// layerPart is a part of a backup that is stored in a container, not in a volume.
 type layerPart struct {
 	target.BackupPart
 	of inspected
 }
 
-// add adds a part, which is in a volume unless that is "". Its name is the same in each backup.
+// addPart adds a part, and returns it with its folder name, which is the same in every backup. volume is the volume
+// that holds the part, or empty if there is none.
 func (c *collection) add(p target.BackupPart, volume string) target.BackupPart {
 	p.Dir = target.Key{App: p.Path, Scope: cmp.Or(p.Name, p.Folder)}.Name(nameLimit)
 
@@ -112,10 +114,12 @@ func (c *collection) add(p target.BackupPart, volume string) target.BackupPart {
 	return p
 }
 
+// partMount returns the mount under which the copier sees the volume of a part.
 func partMount(volume string, p target.BackupPart, readOnly bool) mount.Mount {
 	return mount.Mount{Type: mount.TypeVolume, Source: volume, Target: volumesDir + p.Dir, ReadOnly: readOnly}
 }
 
+// addWriter adds a machine to the machines that must be paused, if it is running.
 func (c *collection) addWriter(m inspected) {
 	known := slices.ContainsFunc(c.writers, func(w inspected) bool { return w.ID == m.ID })
 	if !known && m.State.Status == container.StateRunning {
@@ -127,8 +131,8 @@ func (c *collection) addWriter(m inspected) {
 func collectVolumes(volumes []Volume, machines []inspected) (c collection) {
 	for _, m := range machines {
 		for _, p := range m.Mounts {
-			if p.Type != mount.TypeVolume || p.Destination == agentData ||
-				slices.Contains(copiedFolders, p.Destination) {
+			isAgentFolder := p.Destination == agentData || slices.Contains(copiedFolders, p.Destination)
+			if p.Type != mount.TypeVolume || isAgentFolder {
 				continue
 			}
 
@@ -152,12 +156,14 @@ func collectVolumes(volumes []Volume, machines []inspected) (c collection) {
 	return c
 }
 
+// backupPart describes a folder of the machine as a part of a backup.
 func (c inspected) part(kind target.BackupPartKind, k kept) target.BackupPart {
 	of := target.NamedVolume{Path: c.key.Scope, Name: k.name}
 	return target.BackupPart{NamedVolume: of, Kind: kind, Folder: k.folder}
 }
 
-// addLayers adds what a replacement of a machine would take from its container.
+// addLayers adds the data that a replacement of the machine would take from its container: the written files and the
+// data folders.
 func (c *collection) addLayers(ctx context.Context, m inspected) error {
 	add := func(kind target.BackupPartKind, k kept) {
 		c.layers = append(c.layers, layerPart{c.add(m.part(kind, k), ""), m})
@@ -191,7 +197,7 @@ func (c *collection) addLayers(ctx context.Context, m inspected) error {
 	})
 }
 
-// withDataFolder calls a function with an archive of the data folders, if the container has them.
+// withDataFolder calls do with an archive of the data folders, if the container has them.
 func (c inspected) withDataFolder(ctx context.Context, do func(io.Reader) error) error {
 	got, err := c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: dataFolder})
 	if err != nil {
@@ -202,10 +208,10 @@ func (c inspected) withDataFolder(ctx context.Context, do func(io.Reader) error)
 	return do(got.Content)
 }
 
-// Collect copies volumes while their machines run. These are only paused for what has changed meanwhile.
+// Collect copies the volumes while their machines run. The machines are only paused to copy what has changed in the
+// meantime.
 func (s *stage) Collect(ctx context.Context, o target.CollectOptions) (target.Collected, error) {
 	volumes, err := s.engine.Volumes(ctx, s.app.Domain)
-
 	machines, unlisted := s.machines(ctx)
 	volumes = slices.DeleteFunc(volumes, func(v Volume) bool { return v.App != s.app.App })
 
@@ -224,6 +230,8 @@ func (s *stage) Collect(ctx context.Context, o target.CollectOptions) (target.Co
 	return target.Collected{Parts: c.parts, Unsaved: c.unsaved, Omitted: c.omitted}, err
 }
 
+// copyAll copies all parts of a backup into the stage. It copies the volumes while their writers run, then pauses the
+// writers for a last pass and for the parts that are stored in containers.
 func (s *stage) copyAll(ctx context.Context, c collection, o target.CollectOptions) (err error) {
 	copier, err := s.openCopier(ctx, c.mounts, c.writers)
 	if err != nil {
@@ -268,7 +276,8 @@ func (s *stage) copyAll(ctx context.Context, c collection, o target.CollectOptio
 	})
 }
 
-// openCopier starts a container with the stage and some volumes. It guards the pause of some machines.
+// openCopier starts a container that mounts the stage and the given volumes. The container also unpauses the machines
+// in paused if this process fails to do so, see resumeScript.
 func (s *stage) openCopier(ctx context.Context, mounts []mount.Mount, paused []inspected) (*buildContainer, error) {
 	host := container.HostConfig{NetworkMode: "none", VolumesFrom: []string{s.id}, Mounts: mounts}
 	program := []string{"perl", "-e", resumeScript}
@@ -285,6 +294,7 @@ func (s *stage) openCopier(ctx context.Context, mounts []mount.Mount, paused []i
 	return s.start(ctx, s.engine, "", program, host)
 }
 
+// copyVolumes runs copyScript for all mounted volumes in parallel. mode is "running" or "paused".
 func (w *buildContainer) copyVolumes(ctx context.Context, mode string) error {
 	const each = `shopt -s nullglob; cd ` + volumesDir + `; copies=()
 for v in *; do bash -c "$1" copy "$2" "$PWD/$v" "` + target.StageData + `/$v" "/stage/lists/$v" & copies+=($!); done
@@ -292,7 +302,7 @@ for copy in "${copies[@]}"; do wait "$copy"; done`
 	return w.bash(ctx, target.StageScript{Text: each, Args: []string{copyScript, mode}})
 }
 
-// whilePaused calls a function while machines are paused. Their connections stay open, and their requests wait.
+// whilePaused pauses machines, calls do, and unpauses them. Their connections stay open, and their requests wait.
 func (w *buildContainer) whilePaused(
 	ctx context.Context, machines []inspected, o target.CollectOptions, do func() error,
 ) (err error) {
@@ -328,6 +338,7 @@ func (w *buildContainer) whilePaused(
 	return do()
 }
 
+// saveArchive stores an archive in the stage as the content of a part.
 func (s *stage) saveArchive(ctx context.Context, p target.BackupPart, archive io.Reader) error {
 	return s.Run(ctx, target.StageScript{
 		Text: `mkdir -p "$1"; cat >"$1/$2"`,
@@ -336,6 +347,7 @@ func (s *stage) saveArchive(ctx context.Context, p target.BackupPart, archive io
 	})
 }
 
+// copyLayer copies a part from its container into the stage.
 func (s *stage) copyLayer(ctx context.Context, p layerPart) error {
 	if p.Kind == target.BackupAnonymous {
 		return s.copyFolder(ctx, p)

@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// flush makes the servers of a machine write what they have only in memory.
+// flushMachine asks the servers of a machine to write the data that they hold only in memory, and records the results.
 func (c *collection) flush(ctx context.Context, m inspected, instances []string) {
 	if !m.mayNeedFlush(ctx) {
 		return
@@ -38,7 +38,8 @@ func (c *collection) flush(ctx context.Context, m inspected, instances []string)
 
 func isWithin(file, folder string) bool { return strings.HasPrefix(file+"/", path.Clean(folder)+"/") }
 
-// mayNeedFlush spares most machines a helper. An engine whose host lacks ps(1) cannot tell.
+// mayNeedFlush reports whether the container may run a server that needs a flush. This saves most machines from running
+// a helper. It returns true if the engine cannot tell, because its host lacks ps(1).
 func (c inspected) mayNeedFlush(ctx context.Context) bool {
 	if c.State.Status != container.StateRunning && c.State.Status != container.StatePaused {
 		return false
@@ -49,6 +50,7 @@ func (c inspected) mayNeedFlush(ctx context.Context) bool {
 	return err != nil || len(names) == 0 || slices.ContainsFunc(names, execwire.NeedsFlush)
 }
 
+// runFlushHelper runs the helper that flushes the servers of the given instances, and returns its report.
 func (c inspected) flush(ctx context.Context, instances []string) (r execwire.FlushReport, _ error) {
 	run := func(ctx context.Context, command []string, in io.Reader, out, errOut io.Writer) error {
 		_, err := c.engine.Shell(ctx, c.ID, Terminal{In: in, Out: out, Err: errOut}, command)
@@ -74,11 +76,13 @@ func (c *collection) addFlushed(m inspected, s execwire.Flushed) {
 	switch {
 	case s.Volatile:
 		c.omit(i18n.Textf("the data of %s on %s, which is set to save nothing", s.Program, at))
-	case kind == mount.TypeBind: // see omitHostPaths
+	case kind == mount.TypeBind:
+		// omitHostPaths reports this folder.
 	case s.Failure != "":
 		c.unsaved = append(c.unsaved, i18n.Textf("%s on %s has not saved its data (%s); see docs/guides/backups.md",
 			s.Program, at, s.Failure))
 	case kind == mount.TypeVolume, isWithin(s.Dir, dataFolder):
+		// The backup already includes this folder.
 	case kind == "" && s.Dedicated: // a restore mounts a volume there, which must hide no files of the image
 		p := c.add(m.part(target.BackupAnonymous, kept{folder: s.Dir}), "")
 		if !slices.ContainsFunc(c.layers, func(l layerPart) bool { return l.BackupPart == p }) {
@@ -90,7 +94,8 @@ func (c *collection) addFlushed(m inspected, s execwire.Flushed) {
 	}
 }
 
-// mountTypeOf returns that of the innermost mount that has a folder; "" for none. A backup lacks the agent's volume.
+// mountTypeOf returns the type of the innermost mount that contains a folder, or "" if there is none. It ignores the
+// agent's volume, which is not in a backup.
 func (c inspected) mountTypeOf(folder string) mount.Type {
 	var inner container.MountPoint
 	all := slices.Clone(c.Mounts)
@@ -99,8 +104,8 @@ func (c inspected) mountTypeOf(folder string) mount.Type {
 	}
 
 	for _, p := range all {
-		if isWithin(folder, p.Destination) && p.Destination != agentData &&
-			len(p.Destination) > len(inner.Destination) {
+		containsFolder := isWithin(folder, p.Destination) && p.Destination != agentData
+		if containsFolder && len(p.Destination) > len(inner.Destination) {
 			inner = p
 		}
 	}
@@ -108,7 +113,7 @@ func (c inspected) mountTypeOf(folder string) mount.Type {
 	return inner.Type
 }
 
-// omitHostPaths notes the files and folders of the host to which a machine can write.
+// omitHostPaths records that the backup omits the files and folders of the host to which a machine can write.
 func (c *collection) omitHostPaths(m inspected) {
 	for _, p := range m.Mounts {
 		if p.Type != mount.TypeBind || !p.RW {
@@ -121,6 +126,7 @@ func (c *collection) omitHostPaths(m inspected) {
 	}
 }
 
+// addOmitted adds an entry to the sorted list of what the backup omits, unless it is already there.
 func (c *collection) omit(what i18n.Text) {
 	if at, known := slices.BinarySearch(c.omitted, what); !known {
 		c.omitted = slices.Insert(c.omitted, at, what)

@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
+// fillScript replaces the content of each mounted volume with its part in the stage.
 const fillScript = `shopt -s nullglob
 for volume in ` + volumesDir + `*; do
 	from=` + target.StageData + `/${volume##*/}
@@ -25,7 +26,8 @@ for volume in ` + volumesDir + `*; do
 	sync -f "$volume"
 done`
 
-// Install fills the volumes. It leaves the other parts where a machine finds the data of one that it replaces.
+// Install restores the parts of a backup. It fills the volumes, and puts the other parts where a new machine finds the
+// data of its predecessor.
 func (s *stage) Install(ctx context.Context, parts []target.BackupPart) error {
 	if machines, err := s.machines(ctx); err != nil {
 		return err
@@ -61,7 +63,8 @@ func (s *stage) Install(ctx context.Context, parts []target.BackupPart) error {
 	return cmp.Or(copier.bash(ctx, target.StageScript{Text: fillScript}), copier.close(ctx))
 }
 
-// place returns the volume for a part. One that needs none is installed at once.
+// placePart creates the volume for a part and returns its name. A part that needs no volume is installed immediately,
+// and the name is empty.
 func (s *stage) place(ctx context.Context, p target.BackupPart) (volume string, err error) {
 	key := target.Key{Domain: s.app.Domain, App: s.app.App, Scope: p.Path}
 	if err := s.handler.prepareKept(key); err != nil {
@@ -96,7 +99,7 @@ func (s *stage) place(ctx context.Context, p target.BackupPart) (volume string, 
 		}
 
 		volumes[p.Folder] = made.Volume.Name
-		text, _ := json.Marshal(volumes) // texts can be encoded
+		text, _ := json.Marshal(volumes) // strings can always be encoded
 		return made.Volume.Name, atomicfile.Write(file, text, 0o600)
 	}
 

@@ -17,14 +17,15 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// waitingPart has data folders that wait in a file of this host for the next machine at their path.
+// waitingPart is a part of a backup with data folders that wait in a file on this host for the next machine at their
+// path.
 type waitingPart struct {
 	target.BackupPart
 	file string
 	size int64
 }
 
-// addWaiting adds what a replacement or a restore has left for machines that have not started yet.
+// addWaiting adds the data that a replacement or a restore has left for machines that have not started yet.
 func (c *collection) addWaiting(h *Handler, app target.Key, machines []inspected) error {
 	dir := filepath.Dir(h.keptFile(app, ""))
 	files, err := os.ReadDir(dir)
@@ -48,7 +49,8 @@ func (c *collection) addWaiting(h *Handler, app target.Key, machines []inspected
 			continue
 		}
 
-		next, volumes := inspected{key: k}, readVolumes(h.keptFile(k, volumesSuffix))
+		next := inspected{key: k}
+		volumes := readVolumes(h.keptFile(k, volumesSuffix))
 		for _, folder := range slices.Sorted(maps.Keys(volumes)) {
 			c.add(next.part(target.BackupAnonymous, kept{folder: folder}), volumes[folder])
 		}
@@ -65,7 +67,7 @@ func (c *collection) addWaiting(h *Handler, app target.Key, machines []inspected
 	return nil
 }
 
-// write writes the archive as the engine gives it for a container.
+// writeArchive writes the waiting data in the form in which the engine returns the data folders of a container.
 func (p waitingPart) write(to io.Writer) error {
 	from, err := os.Open(p.file)
 	if err != nil {
@@ -77,6 +79,7 @@ func (p waitingPart) write(to io.Writer) error {
 	return err
 }
 
+// copyWaiting copies a waiting part from this host into the stage.
 func (s *stage) copyWaiting(ctx context.Context, p waitingPart) error {
 	in, out := io.Pipe()
 	done := make(chan error)

@@ -26,7 +26,7 @@ import (
 //   - storage_copy.go copies earlier data into a new volume.
 type storage struct {
 	kept
-	// of is the machine, or has sharedScope for a volume that machines share.
+	// machine is the key of the machine. Its scope is sharedScope for a volume that machines share.
 	of         target.Key
 	definition image.VolumeDefinition
 }
@@ -48,7 +48,7 @@ func sharedStorage(machine target.Key, v image.Volume) storage {
 func (s storage) ownName() string { return s.volume(s.of) }
 
 // engineName returns the name of the volume that the machine gets. A deployment that has its own volume keeps it,
-// whatever the definition says by now, because its data are there.
+// whatever the definition says now, because its data are there.
 func (s storage) engineName(hasOwn bool) string {
 	if hasOwn || s.definition.Name == "" {
 		return s.ownName()
@@ -57,7 +57,7 @@ func (s storage) engineName(hasOwn bool) string {
 	return s.definition.Name
 }
 
-// labels returns those of the volume that belongs to the deployment.
+// labels returns the labels of the volume that belongs to the deployment.
 func (s storage) labels(owner Owner) map[string]string {
 	labels := map[string]string{
 		labelData: s.of.Domain, LabelApp: s.of.App, LabelScope: s.of.Scope, labelFolder: s.folder, LabelRole: "data",
@@ -72,8 +72,8 @@ func definitionOf(v volume.Volume) image.VolumeDefinition {
 	return image.VolumeDefinition{Driver: v.Driver, Options: v.Options}
 }
 
-// provide returns the name of the volume for a storage, and creates it if it is missing. A volume with a fixed name
-// gets no label of the deployment, so nothing removes it.
+// ensureVolume returns the name of the volume for a storage, and creates the volume if it is missing. A volume with a
+// fixed name gets no label of the deployment, so nothing removes it.
 func (e *Engine) provide(ctx context.Context, s storage, owner Owner) (string, error) {
 	if s.definition.Name == "" {
 		return s.ownName(), e.createOwn(ctx, s, owner)
@@ -101,7 +101,7 @@ func (e *Engine) provide(ctx context.Context, s storage, owner Owner) (string, e
 	return name, err
 }
 
-// createOwn creates the volume that belongs to the deployment. One that exists keeps its labels and options.
+// createOwnVolume creates the volume that belongs to the deployment. An existing volume keeps its labels and options.
 func (e *Engine) createOwn(ctx context.Context, s storage, owner Owner) error {
 	name := s.ownName()
 	if err := e.discardUnfinishedCopy(ctx, name); err != nil {
@@ -119,7 +119,7 @@ func (e *Engine) createOwn(ctx context.Context, s storage, owner Owner) error {
 	return nil
 }
 
-// createVolume creates a volume, or returns the one with that name.
+// createVolume creates a volume, or returns the existing volume with that name.
 func (e *Engine) createVolume(
 	ctx context.Context, name string, d image.VolumeDefinition, labels map[string]string,
 ) (volume.Volume, error) {
@@ -129,6 +129,7 @@ func (e *Engine) createVolume(
 			return found.Volume, err
 		}
 	}
+
 	if folder := d.BindPath(); folder != "" {
 		if err := e.createHostFolder(ctx, folder); err != nil {
 			return volume.Volume{}, err
@@ -165,7 +166,8 @@ func (e *Engine) createHostFolder(ctx context.Context, folder string) error {
 	return err
 }
 
-// mounts returns the folders of the host and the shared volumes of a machine, and creates missing ones.
+// prepareMounts returns the mounts for the host folders and the shared volumes of a machine. It creates the folders and
+// volumes that are missing.
 func (e *Engine) mounts(ctx context.Context, k target.Key, owner Owner, volumes []image.Volume) ([]mount.Mount, error) {
 	invalid := func(err error) error {
 		return &target.Error{
@@ -183,6 +185,7 @@ func (e *Engine) mounts(ctx context.Context, k target.Key, owner Owner, volumes 
 			if err := e.createHostFolder(ctx, v.Source); err != nil {
 				return nil, invalid(err)
 			}
+
 			list = append(list, mount.Mount{
 				Type:     mount.TypeBind,
 				Source:   v.Source,
@@ -199,6 +202,7 @@ func (e *Engine) mounts(ctx context.Context, k target.Key, owner Owner, volumes 
 		if refusal := e.subpathRefusal(v); refusal != "" {
 			return nil, invalid(i18n.Errorf(refusal))
 		}
+
 		list = append(list, mount.Mount{
 			Type:          mount.TypeVolume,
 			Source:        name,
@@ -214,7 +218,8 @@ func (e *Engine) mounts(ctx context.Context, k target.Key, owner Owner, volumes 
 // subpathVersion is the first version of the API with subpaths. Earlier engines would mount the whole volume.
 const subpathVersion = "1.45"
 
-// subpathRefusal says why the engine cannot mount a subpath; "" if it can, or if the mount has none.
+// subpathRefusal says why the engine cannot mount a subpath. It returns "" if the engine can, or if the mount has no
+// subpath.
 func (e *Engine) subpathRefusal(v image.Volume) i18n.Text {
 	if v.Subpath == "" || !versions.LessThan(e.Version(), subpathVersion) {
 		return ""
@@ -224,6 +229,7 @@ func (e *Engine) subpathRefusal(v image.Volume) i18n.Text {
 		"upgrade the engine, or give that folder a volume of its own", v.Subpath, v.Source)
 }
 
+// missingExternalText returns the message for an external volume that does not exist.
 func missingExternal(name string) i18n.Text {
 	return i18n.Textf("the external volume %s does not exist; create it with docker volume create %[1]s", name)
 }

@@ -16,21 +16,23 @@ import (
 )
 
 const (
-	// labelCopiedFrom has the name of the volume from which a volume got its first content.
+	// labelCopiedFrom holds the name of the volume from which a volume got its first content.
 	labelCopiedFrom = "rbc.copied-from"
-	// labelUnfinished is on an empty volume that exists while another one is filled, and has the name of that one. An
-	// engine cannot rename a volume or change its labels, so only this marker tells that a crash has left half a copy.
+	// labelUnfinished marks an empty volume that exists while another volume is being filled, and holds the name of the
+	// other volume. An engine cannot rename a volume or change its labels, so only this marker shows that a crash has
+	// left a partial copy.
 	labelUnfinished = "rbc.unfinished-copy"
 
-	// roleCopy is the LabelRole of the containers of a copy.
+	// roleCopy is the LabelRole of the containers that copy a volume.
 	roleCopy = "copy"
-	// copyFolder is where the containers of a copy have their volume.
+	// copyFolder is the folder at which those containers mount their volume.
 	copyFolder = "/volume"
 )
 
 func copyMarker(volume string) string { return volume + ".unfinished" }
 func copyReader(volume string) string { return volume + ".reader" }
 func copyWriter(volume string) string { return volume + ".writer" }
+
 func copyImage(volume string) string {
 	return "roboconf/copy:" + target.Key{App: volume}.Name(nameLimit)
 }
@@ -74,6 +76,7 @@ func (e *Engine) copyVolume(ctx context.Context, from, to string, labels map[str
 	} else if exists {
 		return i18n.Errorf("the volume %s exists already", to)
 	}
+
 	if err := e.checkIdle(ctx, from); err != nil {
 		return err
 	}
@@ -91,7 +94,8 @@ func (e *Engine) copyVolume(ctx context.Context, from, to string, labels map[str
 	return errors.Join(err, e.endCopy(context.WithoutCancel(ctx), to, err == nil))
 }
 
-// checkIdle fails if a volume is missing, or if a container writes it, because a copy would then be inconsistent.
+// checkIdle returns an error if a volume is missing, or if a container writes to it, because a copy would then be
+// inconsistent.
 func (e *Engine) checkIdle(ctx context.Context, volume string) error {
 	if _, err := e.api.VolumeInspect(ctx, volume, client.VolumeInspectOptions{}); err != nil {
 		return shorten(err)
@@ -101,6 +105,7 @@ func (e *Engine) checkIdle(ctx context.Context, volume string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, c := range users.Items {
 		writes := slices.ContainsFunc(c.Mounts, func(m container.MountPoint) bool { return m.Name == volume && m.RW })
 		if writes && isActive(c) {
@@ -111,19 +116,20 @@ func (e *Engine) checkIdle(ctx context.Context, volume string) error {
 	return nil
 }
 
-// fillVolume streams the files from one container to another. Neither is started, so their image is empty. One
-// container would not do, because the engine locks it while it sends an archive.
+// fillVolume creates the volume to, and streams the files of the volume from into it through two containers. Neither
+// container is started, so their image is empty. One container would not be enough, because the engine locks it while
+// it sends an archive.
 func (e *Engine) fillVolume(ctx context.Context, from, to string, labels map[string]string) error {
 	if _, err := e.api.VolumeCreate(ctx, client.VolumeCreateOptions{Name: to, Labels: labels}); err != nil {
 		return err
 	}
 
 	noFiles := func(w io.Writer) error { return tar.NewWriter(w).Close() }
-	if err := e.importImage(ctx, Image{Tag: copyImage(to)}, []string{
-		"LABEL " + LabelRole + "=" + roleCopy,
-	}, noFiles); err != nil {
+	changes := []string{"LABEL " + LabelRole + "=" + roleCopy}
+	if err := e.importImage(ctx, Image{Tag: copyImage(to)}, changes, noFiles); err != nil {
 		return err
 	}
+
 	for name, volume := range map[string]string{copyReader(to): from, copyWriter(to): to} {
 		_, err := e.createContainer(ctx, client.ContainerCreateOptions{
 			Name:   name,
@@ -168,13 +174,15 @@ func (e *Engine) discardUnfinishedCopy(ctx context.Context, volume string) error
 	return e.endCopy(ctx, volume, false)
 }
 
-// endCopy removes what a copy needed, and the volume itself unless it is complete. The marker goes last.
+// cleanUpCopy removes the containers and the image of a copy, and the volume itself unless it is complete. The marker
+// is removed last.
 func (e *Engine) endCopy(ctx context.Context, volume string, complete bool) error {
 	for _, name := range []string{copyReader(volume), copyWriter(volume)} {
 		if err := ignoreAbsent(e.remove(ctx, name)); err != nil {
 			return err
 		}
 	}
+
 	if err := e.Forget(ctx, copyImage(volume)); err != nil {
 		return err
 	}

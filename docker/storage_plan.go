@@ -32,18 +32,22 @@ const (
 	labelComposeVolume  = "com.docker.compose.volume"
 )
 
-// inventory is what an engine has, as one machine sees it.
+// inventory lists the volumes and containers of an engine, from the view of one machine.
 type inventory struct {
 	machine target.Key
 	owner   Owner
-	project string // the folder of the project, without links; "" if it is not known
+	// project is the folder of the project, with symbolic links resolved. It is empty if it is not known.
+	project string
 
-	volumes    map[string]volume.Volume // by name, without unfinished copies
-	containers []container.Summary      // running or not, without those of the deployment
+	// volumes holds the volumes by name, without unfinished copies.
+	volumes map[string]volume.Volume
+	// containers holds the running and the stopped containers, except for the containers of the machine's own
+	// deployment.
+	containers []container.Summary
 }
 
-// Volumes implements target.VolumeKeeper. A container gets only volumes of its own deployment, and those that its
-// properties name. For a machine of recipes without volumes, the engine is not asked.
+// Volumes implements target.VolumeKeeper. A container gets only the volumes of its own deployment, and the volumes that
+// its properties name. The engine is not contacted for a machine that runs recipes and has no volumes.
 func (h *Handler) Volumes(ctx context.Context, s target.Spec) (target.VolumePlan, error) {
 	with, _ := h.read(s.Properties) // Check reports errors
 	storages := with.storages(s.Key)
@@ -55,6 +59,7 @@ func (h *Handler) Volumes(ctx context.Context, s target.Spec) (target.VolumePlan
 	if err != nil {
 		return target.VolumePlan{}, err
 	}
+
 	in, err := e.inventory(ctx, s.Key, h.owner(s.Key.App))
 	if err != nil {
 		return target.VolumePlan{}, err
@@ -65,18 +70,20 @@ func (h *Handler) Volumes(ctx context.Context, s target.Spec) (target.VolumePlan
 		in.addWanted(&plan, one, s.Origin.Environment)
 	}
 	in.addWrittenFiles(&plan)
+
 	for _, v := range with.mounts {
 		if refusal := e.subpathRefusal(v); refusal != "" {
 			plan.Refusals = append(plan.Refusals, refusal)
 		}
 	}
+
 	in.awaitStarts(ctx, e, with)
 	in.addWriters(&plan, with, func(id string) bool { return e.restartsAlways(ctx, id) })
 
 	return plan, nil
 }
 
-// storages returns the volumes of the machine, then those that it shares.
+// storages returns the machine's own volumes, followed by the volumes that it shares with other machines.
 func (s settings) storages(machine target.Key) []storage {
 	var list []storage
 	for _, k := range s.volumes {
@@ -93,11 +100,13 @@ func (s settings) storages(machine target.Key) []storage {
 	return list
 }
 
+// loadInventory lists the volumes and containers of the engine for a machine.
 func (e *Engine) inventory(ctx context.Context, machine target.Key, owner Owner) (inventory, error) {
 	volumes, err := e.api.VolumeList(ctx, client.VolumeListOptions{})
 	if err != nil {
 		return inventory{}, i18n.Errorf("list the volumes: %w", err)
 	}
+
 	containers, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true})
 	if err != nil {
 		return inventory{}, i18n.Errorf("list the containers: %w", err)
@@ -120,7 +129,8 @@ func newInventory(machine target.Key, owner Owner, volumes []volume.Volume, cont
 	}
 
 	for _, c := range containers {
-		isHelper := c.Labels[LabelRole] == "workshop" || c.Labels[LabelRole] == roleCopy // as for a backup
+		// such as a container of a backup
+		isHelper := c.Labels[LabelRole] == "workshop" || c.Labels[LabelRole] == roleCopy
 		if c.Labels[LabelDomain] != machine.Domain && !isHelper {
 			in.containers = append(in.containers, c)
 		}
@@ -129,7 +139,7 @@ func newInventory(machine target.Key, owner Owner, volumes []volume.Volume, cont
 	return in
 }
 
-// projectOf returns the folder of the project that has a model.
+// projectOf returns the folder of the project whose model is in source.
 func projectOf(source string) string {
 	if filepath.Base(source) == image.ModelFolder {
 		return filepath.Dir(source)
@@ -144,25 +154,28 @@ func (in inventory) sortedVolumes() []volume.Volume {
 	})
 }
 
-// nameOf returns the name of the volume that the machine gets for a storage.
+// volumeName returns the name of the volume that the machine gets for a storage.
 func (in inventory) nameOf(s storage) string {
 	_, hasOwn := in.volumes[s.ownName()]
 
 	return s.engineName(hasOwn)
 }
 
-// stored returns the volumes of this deployment and of its earlier forms that a user might expect on the machine.
+// storedVolumes returns the volumes of this deployment and of its earlier forms that a user might expect on the
+// machine.
 func (in inventory) stored(wanted []storage, environment string) []target.Volume {
 	var list []target.Volume
 	for _, v := range in.sortedVolumes() {
 		isOwn := v.Labels[labelData] == in.machine.Domain
-		isRelated := isOwn || (v.Labels[labelData] != "" && ownerOf(v.Labels).mayHaveBecome(in.owner))
+		hasDataLabel := v.Labels[labelData] != ""
+		isRelated := isOwn || (hasDataLabel && ownerOf(v.Labels).mayHaveBecome(in.owner))
 		if !isRelated || v.Labels[labelFolder] == writtenVolume.folder {
 			continue
 		}
 
 		found := in.describe(v, environment)
-		if v.Labels[LabelScope] == sharedScope { // it matters if a new volume takes its place, as after a rename
+		// A shared volume only matters if a new volume takes its place, for example after a rename.
+		if v.Labels[LabelScope] == sharedScope {
 			replaces := func(s storage) bool {
 				_, exists := in.volumes[in.nameOf(s)]
 				return s.folder == v.Labels[labelFolder] && !exists
@@ -178,6 +191,7 @@ func (in inventory) stored(wanted []storage, environment string) []target.Volume
 	return list
 }
 
+// toTargetVolume converts a volume of the engine to a target.Volume.
 func (in inventory) describe(v volume.Volume, environment string) target.Volume {
 	labels := map[string]string{
 		LabelDomain: v.Labels[labelData], LabelApp: v.Labels[LabelApp], LabelScope: v.Labels[LabelScope],
@@ -189,7 +203,7 @@ func (in inventory) describe(v volume.Volume, environment string) target.Volume 
 	return target.Volume{ID: v.Name, Name: v.Name, Created: createdAt(v), Kept: true, Labels: labels}
 }
 
-// createdAt returns the zero time if the engine does not report one.
+// createdAt returns when a volume was created, or the zero time if the engine does not report it.
 func createdAt(v volume.Volume) time.Time {
 	created, _ := time.Parse(time.RFC3339, v.CreatedAt)
 
@@ -222,7 +236,7 @@ func (in inventory) addWanted(plan *target.VolumePlan, s storage, environment st
 	plan.Wanted = append(plan.Wanted, wanted)
 }
 
-// placeOf says where a driver keeps the data; "" for a plain volume.
+// describePlace says where a driver keeps the data of a volume. It returns "" for a plain volume.
 func placeOf(d image.VolumeDefinition) i18n.Text {
 	switch {
 	case d.BindPath() != "":
@@ -234,7 +248,7 @@ func placeOf(d image.VolumeDefinition) i18n.Text {
 	return ""
 }
 
-// deviation says how the volume that exists differs from the definition; "" if it does not.
+// deviationWarning says how an existing volume differs from its definition. It returns "" if it does not differ.
 func (s storage) deviation(found volume.Volume) i18n.Text {
 	wanted := s.definition
 	has := definitionOf(found)
@@ -261,7 +275,7 @@ func (in inventory) addWrittenFiles(plan *target.VolumePlan) {
 		return
 	}
 
-	// The volume ends when a machine starts, so only the lack of other volumes tells that the deployment is new.
+	// This volume is removed when a machine starts, so only the lack of other volumes shows that the deployment is new.
 	hasData := slices.ContainsFunc(plan.Wanted, func(w target.WantedVolume) bool {
 		return w.Existing != nil && !w.Fixed
 	})
@@ -270,7 +284,7 @@ func (in inventory) addWrittenFiles(plan *target.VolumePlan) {
 	}
 }
 
-// previous returns the volume that has the earlier data of a storage; nil if there is none.
+// findPrevious returns the volume that holds the earlier data of a storage, or nil if there is none.
 func (in inventory) previous(s storage) *target.FormerVolume {
 	if moved := in.previousOfMove(s); moved != nil {
 		return moved
@@ -285,7 +299,8 @@ func (in inventory) previous(s storage) *target.FormerVolume {
 	return in.anonymousOfCompose(s)
 }
 
-// previousOfMove returns the latest volume from before the folder was moved or the application renamed.
+// findMoved returns the latest volume of a storage from before the folder was moved or the application was renamed, or
+// nil if there is none.
 func (in inventory) previousOfMove(s storage) *target.FormerVolume {
 	var latest *volume.Volume
 	for _, v := range in.sortedVolumes() {
@@ -293,9 +308,10 @@ func (in inventory) previousOfMove(s storage) *target.FormerVolume {
 		owner := ownerOf(v.Labels)
 
 		sameStorage := v.Name == s.volume(was) && v.Name != s.ownName() && !definitionOf(v).HasDriver()
-		sameProject := owner.ID != "" && owner.mayHaveBecome(in.owner) &&
-			(was.App == s.of.App || owner.Source == in.owner.Source)
-		if sameStorage && sameProject && (latest == nil || createdAt(v).After(createdAt(*latest))) {
+		sameAppOrFolder := was.App == s.of.App || owner.Source == in.owner.Source
+		sameProject := owner.ID != "" && owner.mayHaveBecome(in.owner) && sameAppOrFolder
+		isLatest := latest == nil || createdAt(v).After(createdAt(*latest))
+		if sameStorage && sameProject && isLatest {
 			latest = &v
 		}
 	}
@@ -309,7 +325,8 @@ func (in inventory) previousOfMove(s storage) *target.FormerVolume {
 	return previous
 }
 
-// namedOfCompose returns the volume that Compose made for the same entry of the top-level volumes.
+// findComposeNamed returns the volume that Compose created for the same entry of the top-level volumes, or nil if there
+// is none.
 func (in inventory) namedOfCompose(s storage) *target.FormerVolume {
 	for _, project := range in.composeProjects() {
 		for _, v := range in.sortedVolumes() {
@@ -323,8 +340,9 @@ func (in inventory) namedOfCompose(s storage) *target.FormerVolume {
 	return nil
 }
 
-// anonymousOfCompose returns the volume that a container of the same service has at the same folder. One below a
-// bind mount is left out, because it only hides files of the host, as for node_modules.
+// findComposeAnonymous returns the anonymous volume that a Compose container of the same service mounts at the same
+// folder, or nil if there is none. A volume below a bind mount is ignored, because it only hides files of the host,
+// such as node_modules.
 func (in inventory) anonymousOfCompose(s storage) *target.FormerVolume {
 	for _, c := range in.containers {
 		hidesFiles := slices.ContainsFunc(c.Mounts, func(m container.MountPoint) bool {
@@ -333,6 +351,7 @@ func (in inventory) anonymousOfCompose(s storage) *target.FormerVolume {
 		if !in.isOfProject(c) || c.Labels[labelComposeService] != path.Base(s.of.Scope) || hidesFiles {
 			continue
 		}
+
 		for _, m := range c.Mounts {
 			if m.Destination == s.folder && anonymous.MatchString(m.Name) {
 				return previousOfCompose(m.Name, c.Labels[labelComposeProject])
@@ -343,6 +362,7 @@ func (in inventory) anonymousOfCompose(s storage) *target.FormerVolume {
 	return nil
 }
 
+// previousFromCompose describes a volume of a Compose project as a source of earlier data.
 func previousOfCompose(name, project string) *target.FormerVolume {
 	return &target.FormerVolume{Name: name, Origin: i18n.Textf("made by Docker Compose for the project %s", project)}
 }
@@ -350,6 +370,7 @@ func previousOfCompose(name, project string) *target.FormerVolume {
 // notInProjectName matches what Compose drops from the name of a folder (compose-go, NormalizeProjectName).
 var notInProjectName = regexp.MustCompile(`^[^a-z0-9]+|[^a-z0-9_-]`)
 
+// composeProjectName normalizes a name as Compose does for the name of a project.
 func composeName(name string) string {
 	return notInProjectName.ReplaceAllString(strings.ToLower(name), "")
 }
@@ -382,7 +403,8 @@ func (in inventory) isOfProject(c container.Summary) bool {
 	return isInside(realPath(folder), in.project) || in.previousFolder(c) != ""
 }
 
-// previousFolder returns where the project was when a container of it was created; "" unless it was moved since.
+// previousFolder returns the folder that the project was in when one of its containers was created. It returns ""
+// unless the project has been moved since.
 func (in inventory) previousFolder(c container.Summary) string {
 	folder := c.Labels[labelComposeFolder]
 	name := c.Labels[labelComposeProject]

@@ -20,14 +20,16 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// location is where data really are. Volumes with different names may have the same one. One field is set.
+// dataLocation is the place where data are really stored. Volumes with different names may have the same location.
+// Exactly one field is set.
 type location struct {
-	folder string // a path of the host, without links
+	folder string // a path on the host, with symbolic links resolved
 	device string // what a driver mounts, such as an NFS export
 	volume string
 }
 
-// addWriters adds the containers of other programs and deployments that write where the machine does.
+// addWriters adds to the plan the containers of other programs and deployments that write to the same places as the
+// machine.
 func (in inventory) addWriters(plan *target.VolumePlan, with settings, restartsAlways func(id string) bool) {
 	shared := image.Items(with.labels[image.LabelSharedData])
 	add := func(source, folder string, at location) {
@@ -50,6 +52,7 @@ func (in inventory) addWriters(plan *target.VolumePlan, with settings, restartsA
 	for _, v := range with.mounts {
 		switch {
 		case v.ReadOnly:
+			// The machine does not write there.
 		case v.Kind == image.Bind:
 			add(v.Source, v.Target, location{folder: realPath(v.Source)})
 		default:
@@ -64,7 +67,8 @@ func (in inventory) addWriters(plan *target.VolumePlan, with settings, restartsA
 	}
 }
 
-// runsSameProgram reports whether Compose runs a container for this project, or a user runs the machine's image.
+// runsSameProgram reports whether a container is another instance of the machine's program: either Compose runs it for
+// this project, or a user runs it from the machine's image.
 func (in inventory) runsSameProgram(c container.Summary, with settings) bool {
 	if _, isMachine := target.KeyOf(c.Labels); isMachine {
 		return false
@@ -75,8 +79,9 @@ func (in inventory) runsSameProgram(c container.Summary, with settings) bool {
 	return hasSameImage || in.isOfProject(c)
 }
 
-// awaitStarts updates the states of the other copies of a machine's program. The engine lists a container as stopped
-// until its start is complete, whereas an inspection waits for that (moby, daemon/start.go: both take its lock).
+// awaitStarts refreshes the states of the other containers that run the machine's program. The engine lists a container
+// as stopped until its start is complete, whereas an inspection waits for the start (moby, daemon/start.go: both take
+// the container's lock).
 func (in inventory) awaitStarts(ctx context.Context, e *Engine, with settings) {
 	for i, c := range in.containers {
 		if isActive(c) || len(c.Mounts) == 0 || !in.runsSameProgram(c, with) {
@@ -90,8 +95,8 @@ func (in inventory) awaitStarts(ctx context.Context, e *Engine, with settings) {
 	}
 }
 
-// checkSoleWriter fails if another copy of a machine's program writes its data. Every start of a container calls it,
-// because repairs and restarts have no plan.
+// checkSoleWriter returns an error if another container runs the machine's program and writes to its data. It is called
+// at every start of a container, because repairs and restarts have no plan.
 func (h *Handler) checkSoleWriter(ctx context.Context, e *Engine, machine target.Key, with settings) error {
 	if len(with.volumes)+len(with.mounts) == 0 {
 		return nil
@@ -122,7 +127,7 @@ func (h *Handler) checkSoleWriter(ctx context.Context, e *Engine, machine target
 	return nil
 }
 
-// locate returns the location of a volume. The definition counts if the volume does not exist.
+// locateVolume returns the location of a volume's data. It uses the definition d only if the volume does not exist.
 func (in inventory) locate(name string, d image.VolumeDefinition) location {
 	if found, exists := in.volumes[name]; exists {
 		d = definitionOf(found)
@@ -142,7 +147,8 @@ func (in inventory) locate(name string, d image.VolumeDefinition) location {
 // serverAddress matches the server among the options of a network file system.
 var serverAddress = regexp.MustCompile(`\baddr=[^,]*`)
 
-// writer describes a container if it writes at a location, or will do so without being asked.
+// describeWriter describes a container that writes to a location, or that will do so automatically. The result is false
+// for any other container.
 func (in inventory) writer(
 	c container.Summary, at location, restartsAlways func(id string) bool,
 ) (target.Writer, bool) {
@@ -178,8 +184,8 @@ func (in inventory) writer(
 		name, what, stopCommand(c), image.LabelSharedData)}, true
 }
 
-// overlap names what a container can write at a location; "" for nothing. Data need a single writer, unlike source
-// code.
+// findOverlap names the files at a location to which a container can write, or returns "" if there are none. isData
+// reports whether they are data, which need a single writer, unlike source code.
 func (in inventory) overlap(c container.Summary, at location) (what i18n.Text, isData bool) {
 	for _, m := range c.Mounts {
 		var theirs location
@@ -189,12 +195,13 @@ func (in inventory) overlap(c container.Summary, at location) (what i18n.Text, i
 		case m.Type == mount.TypeVolume:
 			theirs = in.locate(m.Name, image.VolumeDefinition{})
 		case m.Type == mount.TypeBind:
-			// the prefix of Docker Desktop
+			// Docker Desktop adds the prefix /host_mnt.
 			theirs = location{folder: realPath(strings.TrimPrefix(m.Source, "/host_mnt"))}
 		default:
 			continue
 		}
-		// a mount follows its folder
+
+		// When the project is moved, a mount follows its folder.
 		if previous := in.previousFolder(c); previous != "" && isInside(theirs.folder, previous) {
 			theirs.folder = in.project + strings.TrimPrefix(theirs.folder, previous)
 		}
@@ -203,6 +210,7 @@ func (in inventory) overlap(c container.Summary, at location) (what i18n.Text, i
 		case at.folder == "" && theirs == at:
 			return i18n.Textf("the volume %s", m.Name), true
 		case at.folder == "" || theirs.folder == "":
+			// The locations differ, and only two folders can contain each other.
 		case isInside(at.folder, theirs.folder) && in.holdsData(theirs.folder):
 			return i18n.Raw(at.folder), true
 		case isInside(theirs.folder, at.folder) && in.holdsData(at.folder):
@@ -218,7 +226,8 @@ func (in inventory) overlap(c container.Summary, at location) (what i18n.Text, i
 var (
 	// systemPath matches what many containers mount on purpose, such as the socket of the engine.
 	systemPath = regexp.MustCompile(`^/$|^(/private)?/(tmp|var/tmp|var/log)$|^(/private)?/(dev|etc|proc|run|sys|var/run)(/|$)`)
-	// databaseFile matches an SQLite file, and those by which PostgreSQL, MySQL, MongoDB and Redis mark their folders.
+	// databaseFile matches an SQLite file, and the files by which PostgreSQL, MySQL, MongoDB and Redis mark their
+	// folders.
 	databaseFile = regexp.MustCompile(`\.(sqlite3?|db)$|^(PG_VERSION|ibdata1|WiredTiger|dump\.rdb)$`)
 	// sourceFile matches code, pages and configuration.
 	sourceFile = regexp.MustCompile(
@@ -227,13 +236,15 @@ var (
 )
 
 func isSystemPath(name string) bool {
-	return (systemPath.MatchString(name) && !strings.HasPrefix(name, "/run/media/")) || strings.HasSuffix(name, ".sock")
+	isSystemFolder := systemPath.MatchString(name) && !strings.HasPrefix(name, "/run/media/")
+	return isSystemFolder || strings.HasSuffix(name, ".sock")
 }
 
-// holdsData reports whether a path of the host is for data. Any folder is, unless it belongs to the system, contains
+// holdsData reports whether a path on the host holds data. Any folder does, unless it belongs to the system, contains
 // the project, or has source files and no sign of data.
 func (in inventory) holdsData(name string) bool {
-	if isSystemPath(name) || (in.project != "" && isInside(in.project, name)) {
+	containsProject := in.project != "" && isInside(in.project, name)
+	if isSystemPath(name) || containsProject {
 		return false
 	}
 	if info, err := os.Stat(name); err == nil && !info.IsDir() {
@@ -248,10 +259,11 @@ func (in inventory) holdsData(name string) bool {
 	return slices.ContainsFunc(files, databaseFile.MatchString) || !slices.ContainsFunc(files, sourceFile.MatchString)
 }
 
-// maxInspectedFiles limits someFiles, because a folder of uploads may be huge.
+// maxInspectedFiles limits sampleFileNames, because a folder of uploads may be huge.
 const maxInspectedFiles = 500
 
-// someFiles returns the base names of files below a folder, the nearest first, as far as this user can read them.
+// sampleFileNames returns the base names of some files below a folder, in breadth-first order, as far as this user can
+// read them.
 func someFiles(folder string) []string {
 	var names []string
 	for queue, seen := []string{folder}, 0; len(queue) > 0 && seen < maxInspectedFiles; queue = queue[1:] {
@@ -270,7 +282,7 @@ func someFiles(folder string) []string {
 	return names
 }
 
-// isActive reports whether the program of a container runs, or goes on by itself.
+// isActive reports whether the program of a container is running, paused or about to be restarted.
 func isActive(c container.Summary) bool {
 	return c.State == container.StateRunning || c.State == container.StatePaused || c.State == container.StateRestarting
 }
@@ -286,7 +298,7 @@ func (e *Engine) restartsAlways(ctx context.Context, id string) bool {
 func containerName(c container.Summary) string {
 	for _, name := range c.Names {
 		name = strings.TrimPrefix(name, "/")
-		if !strings.Contains(name, "/") { // the others are those of links
+		if !strings.Contains(name, "/") { // the other names belong to links
 			return name
 		}
 	}
@@ -294,7 +306,8 @@ func containerName(c container.Summary) string {
 	return c.ID
 }
 
-// stopCommand returns the command that stops a container, together with the others of its project or deployment.
+// stopCommand returns the command that stops a container, together with the other containers of its project or
+// deployment.
 func stopCommand(c container.Summary) string {
 	if key, isMachine := target.KeyOf(c.Labels); isMachine {
 		return shellword.Join("roboconf", "down", key.Domain)
@@ -306,12 +319,12 @@ func stopCommand(c container.Summary) string {
 	return shellword.Join("docker", "stop", containerName(c))
 }
 
-// isInside reports whether a path is a folder, or below it.
+// isInside reports whether a path equals folder or is below it.
 func isInside(name, folder string) bool {
 	return name == folder || strings.HasPrefix(name, strings.TrimSuffix(folder, "/")+"/")
 }
 
-// realPath returns a path without links, if this host has it.
+// realPath resolves the symbolic links in a path, if the path exists on this host.
 func realPath(name string) string {
 	resolved, _ := filepath.EvalSymlinks(name)
 

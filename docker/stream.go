@@ -9,10 +9,10 @@ import (
 	"github.com/moby/moby/api/pkg/stdcopy"
 )
 
-// answered reads the messages of a long request to the end. It returns the first error among them.
+// drainMessages reads the messages of a long-running request to the end. It returns the first error among them.
 func answered(r io.Reader) error { return answers(r, func(string) {}) }
 
-// answers works like answered and passes the texts to tell.
+// readMessages is like drainMessages, and passes the text of each message to progress.
 func answers(r io.Reader, progress func(text string)) error {
 	for messages := json.NewDecoder(r); ; {
 		var m struct {
@@ -33,7 +33,7 @@ func answers(r io.Reader, progress func(text string)) error {
 	}
 }
 
-// readable returns the text of a container's logs without the stream headers.
+// readLogText returns the text of a container's logs without the stream headers.
 func readable(r io.Reader) string {
 	const limit = 64 << 10
 	var text bytes.Buffer

@@ -21,16 +21,17 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// labelSurgeOf has target.Spec.SurgeOf.
+// labelSurgeOf holds the value of target.Spec.SurgeOf.
 const labelSurgeOf = "rbc.surge-of"
 
-// isTrial reports whether a container is a temporary copy that gets no requests, see model.DockerTrial.
+// isTrial reports whether a container is a temporary replica that gets no requests, see model.DockerTrial.
 func (c inspected) isTrial() bool {
 	return c.Config.Labels[strings.TrimPrefix(model.DockerTrial, model.DockerLabelPrefix)] == "true"
 }
 
-// asTemporaryCopy removes what only the original of an image may have: its ports on the host, and the names by which
-// other containers call it. Otherwise those would reach a version that is not known to work.
+// asTemporaryReplica returns the settings without what only the original machine may have: its ports on the host, and
+// the names by which other containers call it. Otherwise those containers would reach a version that is not known to
+// work. It also drops the volumes for which the replica gets a snapshot.
 func (s settings) asTemporaryCopy() settings {
 	s.ports = nil
 	s.aliases = nil
@@ -43,6 +44,7 @@ func (s settings) asTemporaryCopy() settings {
 	s.mounts = slices.DeleteFunc(slices.Clone(s.mounts), func(v image.Volume) bool {
 		return slices.Contains(private, v.Target)
 	})
+
 	return s
 }
 
@@ -52,8 +54,8 @@ func snapshotFolders(labels map[string]string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return r == ':' })
 }
 
-// snapshotMounts returns the volumes that take the snapshots if the files of the container are read-only. They have no
-// name, so they are removed with the container.
+// snapshotMounts returns the volumes that receive the snapshots if the root file system of the container is read-only.
+// They are anonymous, so they are removed with the container.
 func (s settings) snapshotMounts() []mount.Mount {
 	if !s.options.ReadonlyRootfs {
 		return nil
@@ -67,8 +69,8 @@ func (s settings) snapshotMounts() []mount.Mount {
 	return mounts
 }
 
-// volumeOwner returns the key of the machine whose own volumes a machine mounts. A temporary copy of an image shares
-// those of its original, because files that it wrote elsewhere would be lost.
+// volumeOwner returns the key of the machine whose own volumes a machine mounts. A temporary replica that runs an image
+// shares the volumes of its original, because files that it wrote elsewhere would be lost.
 func volumeOwner(m target.Spec, s settings) target.Key {
 	key := m.Key
 	if m.SurgeOf != "" && s.runsImage() {
@@ -78,7 +80,8 @@ func volumeOwner(m target.Spec, s settings) target.Key {
 	return key
 }
 
-// fillTrial gives a trial copy the snapshots of its original, and the files that the program has written so far.
+// fillTrial gives a trial replica the snapshots of its original, and the files that the original's program has written
+// so far.
 func (c inspected) fillTrial(ctx context.Context) error {
 	original, found, err := c.original(ctx)
 	if err != nil || !found {
@@ -98,8 +101,8 @@ func (c inspected) fillTrial(ctx context.Context) error {
 	return original.withWritten(ctx, func(archive *io.SectionReader) error { return c.merge(ctx, archive) })
 }
 
-// copySnapshot copies a folder or a file of another container. It leaves out what is mounted below the folder, because
-// both containers share that.
+// copySnapshot copies a folder or a file from another container. It leaves out what is mounted below the folder,
+// because both containers share those mounts.
 func (c inspected) copySnapshot(ctx context.Context, from inspected, folder string) error {
 	got, err := c.engine.api.CopyFromContainer(ctx, from.ID, client.CopyFromContainerOptions{SourcePath: folder})
 	if err != nil {
@@ -133,7 +136,7 @@ func (c inspected) copySnapshot(ctx context.Context, from inspected, folder stri
 	})
 }
 
-// hasSnapshotOf reports whether a trial copy has got a file with one of its snapshots.
+// hasSnapshotOf reports whether a trial replica has received the named file as a part of one of its snapshots.
 func (c inspected) hasSnapshotOf(name string) bool {
 	return slices.ContainsFunc(snapshotFolders(c.Config.Labels), func(folder string) bool {
 		return strings.HasPrefix(name, folder+"/")
@@ -147,13 +150,13 @@ func (c inspected) isMountedBelow(folder, name string) bool {
 	})
 }
 
-// heir returns the key, without a generation, of the machines that get the written files of a container.
+// successorKey returns the key, without a generation, of the machines that get the written files of the container.
 func (c inspected) heir() target.Key {
 	return target.Key{Domain: c.key.Domain, App: c.key.App, Scope: cmp.Or(c.Config.Labels[labelSurgeOf], c.key.Scope)}
 }
 
-// lockWritten keeps a machine and its temporary copies from starting or ending together, because files would then go
-// to a container that has saved its own already, or to a volume that has been read.
+// lockWritten keeps a machine and its temporary replicas from starting or stopping at the same time. Otherwise files
+// could go to a container that has already saved its own files, or to a volume that has already been read.
 func (h *Handler) lockWritten(c inspected) (unlock func()) {
 	lock, _ := h.heirs.LoadOrStore(c.heir(), new(sync.Mutex))
 	mu := lock.(*sync.Mutex)
@@ -161,8 +164,8 @@ func (h *Handler) lockWritten(c inspected) (unlock func()) {
 	return mu.Unlock
 }
 
-// handOver copies what the program of a temporary copy has written into its original. While that has no container,
-// the files wait in its volume.
+// handOverWritten copies the files that the program of a temporary replica has written into its original. If the
+// original has no container, the files wait in its volume.
 func (c inspected) handOver(ctx context.Context) error {
 	return c.withWritten(ctx, func(archive *io.SectionReader) error {
 		original, found, err := c.original(ctx)
@@ -179,7 +182,8 @@ func (c inspected) handOver(ctx context.Context) error {
 	})
 }
 
-// original returns the container that a temporary one copies, unless that has yet to start.
+// findOriginal returns the container of the machine that a temporary replica was made for. A container that has not
+// started yet does not count.
 func (c inspected) original(ctx context.Context) (_ inspected, found bool, err error) {
 	with := client.Filters{}.Add("label", target.LabelDomain+"="+c.key.Domain)
 	list, err := c.engine.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: with})

@@ -15,14 +15,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// labelData contains the name of the deployment on volumes that survive it. Volumes that are removed with it have
-// LabelDeployment.
+// labelData holds the name of the deployment on volumes that survive the deployment. Volumes that are removed with the
+// deployment have LabelDeployment instead.
 const (
 	labelData   = "rbc.data"
 	labelFolder = "rbc.folder"
 )
 
-// kept is a folder whose content survives the machine.
+// keptFolder is a folder whose content survives the machine, in a volume with the given name.
 type kept struct{ name, folder string }
 
 // keep parses NAME:FOLDER.
@@ -31,14 +31,14 @@ func keep(text string) (kept, error) {
 	return kept{name, folder}, err
 }
 
-// volume returns the name of the volume. It is the same for all generations of a machine at a path, and unique for
-// the path.
+// volumeName returns the name of the volume in the engine. It is the same for all generations of a machine at a path,
+// and unique to that path.
 func (k kept) volume(of target.Key) string {
 	of.Gen = 0
 	return of.Name(nameLimit) + "-" + k.name
 }
 
-// keepAll returns the mounts for the volumes of a machine and creates missing volumes.
+// ensureKeptVolumes returns the mounts for the kept folders of a machine, and creates the volumes that are missing.
 func (e *Engine) keepAll(ctx context.Context, key target.Key, owner Owner, all []kept) ([]mount.Mount, error) {
 	var mounts []mount.Mount
 	for _, k := range all {
@@ -57,12 +57,13 @@ type Volume struct {
 	Name       string `json:"name"`
 	Deployment string `json:"deployment"`
 	App        string `json:"app"`
-	Path       string `json:"path"`   // of the machine
-	Folder     string `json:"folder"` // on the machine
+	Path       string `json:"path"`   // the path of the machine
+	Folder     string `json:"folder"` // the folder on the machine
 	Owner      Owner  `json:"-"`
 }
 
-// Volumes returns the volumes of a deployment, or of all when it is "", sorted by application and path.
+// Volumes returns the volumes of a deployment, or of all deployments if deployment is empty, sorted by application and
+// path.
 func (e *Engine) Volumes(ctx context.Context, deployment string) ([]Volume, error) {
 	label := labelData
 	if deployment != "" {
@@ -76,7 +77,9 @@ func (e *Engine) Volumes(ctx context.Context, deployment string) ([]Volume, erro
 
 	list := []Volume{}
 	for _, v := range found.Items {
-		if owner := v.Labels[labelData]; owner == "" || (deployment != "" && owner != deployment) {
+		owner := v.Labels[labelData]
+		isOfOtherDeployment := deployment != "" && owner != deployment
+		if owner == "" || isOfOtherDeployment {
 			continue // the engine ignored the filter
 		}
 
@@ -87,8 +90,11 @@ func (e *Engine) Volumes(ctx context.Context, deployment string) ([]Volume, erro
 	}
 
 	slices.SortFunc(list, func(x, y Volume) int {
-		return cmp.Or(strings.Compare(x.App, y.App),
-			strings.Compare(x.Deployment, y.Deployment), strings.Compare(x.Name, y.Name))
+		return cmp.Or(
+			strings.Compare(x.App, y.App),
+			strings.Compare(x.Deployment, y.Deployment),
+			strings.Compare(x.Name, y.Name),
+		)
 	})
 
 	return list, nil
@@ -114,7 +120,7 @@ func (e *Engine) RemoveVolume(ctx context.Context, name string) error {
 	return nil
 }
 
-// removeVolumeOf removes a volume if it has the label of a deployment.
+// removeDeploymentVolume removes a volume if it has the label of the given deployment.
 func (e *Engine) removeVolumeOf(ctx context.Context, deployment, name string) error {
 	there, err := e.api.VolumeInspect(ctx, name, client.VolumeInspectOptions{})
 	if err == nil && there.Volume.Labels[LabelDeployment] == deployment {

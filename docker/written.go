@@ -21,11 +21,12 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// The files that a program wrote wait for its next machine as archives in a volume, so they end with the other volumes.
+// writtenVolume holds archives of the files that a program wrote, until its next machine starts. Because it is a
+// volume, the files are removed together with the other volumes.
 var writtenVolume = kept{"written.files", "/written-files"}
 
-// WrittenFiles returns the data that the program of a machine has written below the folder of its image. moved reports
-// whether the next machine gets them.
+// WrittenFiles returns the data files that the program of a machine has written below the working directory of its
+// image. moved reports whether the next machine gets them.
 func (h *Handler) WrittenFiles(ctx context.Context, s target.Spec) (files []string, moved bool, err error) {
 	with, _ := h.read(s.Properties) // Check reports errors
 	e, err := h.engine(ctx, with.endpoint)
@@ -42,11 +43,13 @@ func (h *Handler) WrittenFiles(ctx context.Context, s target.Spec) (files []stri
 	return files, there.movesFiles(), err
 }
 
-// movesFiles reports whether the image of a container asks for that. A container has the labels of its image.
+// keepsWrittenFiles reports whether the image of the container asks for written files to be passed on to the next
+// machine. A container has the labels of its image.
 func (c inspected) movesFiles() bool { return c.Config.Labels[image.LabelKeepFiles] == "true" }
 
-// written returns the data below the folder of the image and the paths of image.LabelWritable, and those roots. The
-// engine lists no changes of volumes (docker container diff).
+// listWritten returns the data files that the program has written, and the roots below which it looked: the working
+// directory of the image and the paths of image.LabelWritable. The engine does not list changes in volumes (docker
+// container diff).
 func (c inspected) written(ctx context.Context) (files, roots []string, err error) {
 	config, err := c.engine.Config(ctx, c.Image)
 	for _, root := range append(strings.Split(c.Config.Labels[image.LabelWritable], ":"), config.Dir) {
@@ -83,15 +86,16 @@ func (c inspected) written(ctx context.Context) (files, roots []string, err erro
 
 // isChangedFile reports whether the program has changed the copy of a single mounted file.
 func (c inspected) isChangedFile(ctx context.Context, changes []container.FilesystemChange, name string) bool {
-	if c.Config.Labels[image.LabelWritable] == "" ||
-		!slices.ContainsFunc(changes, func(change container.FilesystemChange) bool { return change.Path == name }) {
+	isNamedFile := func(change container.FilesystemChange) bool { return change.Path == name }
+	if c.Config.Labels[image.LabelWritable] == "" || !slices.ContainsFunc(changes, isNamedFile) {
 		return false
 	}
+
 	got, err := c.engine.api.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: name})
 	return err == nil && got.Stat.Mode.IsRegular()
 }
 
-// withWrittenVolume calls a function with a container that mounts the volume, and never runs.
+// withWrittenVolume calls do with a temporary container that mounts writtenVolume and is never started.
 func (c inspected) withWrittenVolume(ctx context.Context, do func(id string) error) error {
 	mounts, err := c.engine.keepAll(ctx, c.heir(), ownerOf(c.Config.Labels), []kept{writtenVolume})
 	if err != nil {
@@ -99,7 +103,7 @@ func (c inspected) withWrittenVolume(ctx context.Context, do func(id string) err
 	}
 
 	name := writtenVolume.volume(c.heir())
-	_ = c.engine.remove(ctx, name) // only a crash leaves one
+	_ = c.engine.remove(ctx, name) // only a crash leaves such a container behind
 	made, err := c.engine.createContainer(ctx, client.ContainerCreateOptions{
 		Name: name,
 		Config: &container.Config{
@@ -116,7 +120,7 @@ func (c inspected) withWrittenVolume(ctx context.Context, do func(id string) err
 	return errors.Join(do(made.ID), c.engine.remove(context.WithoutCancel(ctx), made.ID))
 }
 
-// withTemporaryFile calls a function with an empty file.
+// withTemporaryFile calls do with an empty file, and removes the file afterwards.
 func withTemporaryFile(do func(*os.File) error) error {
 	f, err := os.CreateTemp("", "roboconf-files-")
 	if err != nil {
@@ -125,11 +129,14 @@ func withTemporaryFile(do func(*os.File) error) error {
 	return errors.Join(do(f), f.Close(), os.Remove(f.Name()))
 }
 
-// saveWritten keeps those data for the next machine, or for the original of a temporary copy.
+// saveWritten saves the files that the program has written, for the next machine or for the original of a temporary
+// replica.
 func (c inspected) saveWritten(ctx context.Context) error {
 	switch {
-	case c.State.Status == container.StateCreated: // the volume has those of its predecessor
-	case c.isTrial(): // it has served nobody
+	case c.State.Status == container.StateCreated:
+	// The container has never run, so the volume still has the files of its predecessor.
+	case c.isTrial():
+		// A trial replica has served no requests.
 	case c.Config.Labels[labelSurgeOf] != "":
 		return c.handOver(ctx)
 	case c.movesFiles():
@@ -139,14 +146,15 @@ func (c inspected) saveWritten(ctx context.Context) error {
 	return nil
 }
 
-// store puts an archive into the volume.
+// storeArchive puts an archive into writtenVolume.
 func (c inspected) store(ctx context.Context, name string, archive *io.SectionReader) error {
 	return c.withWrittenVolume(ctx, func(id string) error {
 		return c.engine.put(ctx, id, file{path.Join(writtenVolume.folder, name), 0o600, archive, archive.Size()})
 	})
 }
 
-// withWritten calls a function with an archive of those data and the folders above them, if there are some.
+// withWrittenArchive calls do with an archive of the written files and their parent folders. It does nothing if there
+// are no such files.
 func (c inspected) withWritten(ctx context.Context, do func(*io.SectionReader) error) error {
 	files, roots, err := c.written(ctx)
 	if err != nil || len(files) == 0 {
@@ -173,7 +181,7 @@ func (c inspected) withWritten(ctx context.Context, do func(*io.SectionReader) e
 		archive := tar.NewWriter(out)
 		for _, top := range tops {
 			got, err := c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: top})
-			if absent(err) { // the program has removed it meanwhile
+			if absent(err) { // the program has removed it in the meantime
 				continue
 			} else if err != nil {
 				return err
@@ -224,7 +232,8 @@ func filterArchive(to *tar.Writer, from io.Reader, keep func(*tar.Header) (bool,
 	}
 }
 
-// restoreWritten copies the data of the last machine at its path into a new one. It reports whether there are some.
+// restoreWritten copies the written files of the previous machine at the same path into a new container. It reports
+// whether there were any.
 func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored bool, err error) {
 	if c.isTrial() {
 		return false, c.fillTrial(ctx)
@@ -233,8 +242,8 @@ func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored boo
 		return false, nil
 	}
 
-	if _, err := c.engine.api.VolumeInspect(ctx,
-		writtenVolume.volume(c.key), client.VolumeInspectOptions{}); err != nil {
+	volume := writtenVolume.volume(c.key)
+	if _, err := c.engine.api.VolumeInspect(ctx, volume, client.VolumeInspectOptions{}); err != nil {
 		return false, ignoreAbsent(err)
 	}
 
@@ -267,7 +276,7 @@ func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored boo
 	})
 }
 
-// merge adds the files of an archive to those that a container has written or got before.
+// mergeArchive adds the files of an archive to the files that the container has written or received before.
 func (c inspected) merge(ctx context.Context, saved io.Reader) error {
 	own, _, err := c.written(ctx)
 	if err != nil {
@@ -285,23 +294,32 @@ func (c inspected) merge(ctx context.Context, saved io.Reader) error {
 	})
 }
 
-// hasEqual reports whether a container has the file whose header was just read from an archive. In doubt it has not.
+// hasEqualFile reports whether the container has a file with the same content as the entry whose header was just read
+// from archive. It returns false if an error leaves that in doubt.
 func (c inspected) hasEqual(ctx context.Context, head *tar.Header, archive *io.SectionReader) bool {
 	at, _ := archive.Seek(0, io.SeekCurrent) // cannot fail; a tar.Reader does not read ahead
 	ours := sha256.New()
 	theirs := sha256.New()
-	_, err := io.Copy(ours, io.NewSectionReader(archive, at, head.Size))
-	return err == nil && c.readFile(ctx, head.Name, func(_ *tar.Header, in io.Reader) error {
+	if _, err := io.Copy(ours, io.NewSectionReader(archive, at, head.Size)); err != nil {
+		return false
+	}
+
+	err := c.readFile(ctx, head.Name, func(_ *tar.Header, in io.Reader) error {
 		_, err := io.Copy(theirs, in)
 		return err
-	}) == nil && slices.Equal(ours.Sum(nil), theirs.Sum(nil))
+	})
+
+	return err == nil && slices.Equal(ours.Sum(nil), theirs.Sum(nil))
 }
 
-// copyNewer copies the files of an archive into a container. A file that has become a link or a part of a volume goes
-// there. The newer of two files gets the name, and the older one is kept beside it, unless the image has it. In a
-// volume, which other processes may have filled, an empty file replaces nothing. The engine answers no other request
-// about the files of a container during a copy, so the choice is first written to a file. own are the written files of
-// the container, sorted. They keep their names while it runs, because its program may have them open.
+// copyNewer copies the files of an archive into the container. A file that has become a link or a part of a volume is
+// written to the target of the link or into the volume. The newer of two files gets the name, and the older file is
+// kept beside it, unless it comes from the image. In a volume, which other processes may have filled, an empty file
+// replaces nothing.
+//
+// The engine answers no other request about the files of a container during a copy, so the selected entries are first
+// written to the file selection. ownFiles is the sorted list of the files that the container has written. They keep
+// their names while the container runs, because its program may have them open.
 func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own []string, chosen *os.File) error {
 	archive := tar.NewWriter(chosen)
 	missing := map[string]bool{}
@@ -346,8 +364,11 @@ func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own [
 		shared := linked || written || slices.ContainsFunc(c.Mounts, func(m container.MountPoint) bool {
 			return strings.HasPrefix(head.Name, m.Destination+"/")
 		})
+
+		bothRegular := head.Typeflag == tar.TypeReg && got.Stat.Mode.IsRegular()
+		isEmptyAndShared := shared && head.Size == 0
 		switch {
-		case head.Typeflag != tar.TypeReg || !got.Stat.Mode.IsRegular() || (shared && head.Size == 0):
+		case !bothRegular || isEmptyAndShared:
 			return false, nil
 		case !shared && got.Stat.Size == head.Size && c.hasEqual(ctx, head, saved):
 			ofImage = true
@@ -376,7 +397,8 @@ func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own [
 	return err
 }
 
-// isEmptyVolume reports whether a folder of the container is a mount without any file. In doubt it is not.
+// isEmptyVolume reports whether a folder of the container is a mount without any file. It returns false if an error
+// leaves that in doubt.
 func (c inspected) isEmptyVolume(ctx context.Context, folder string) bool {
 	if !slices.ContainsFunc(c.Mounts, func(m container.MountPoint) bool { return m.Destination == folder }) {
 		return false
@@ -411,7 +433,8 @@ func (c inspected) archiveAsOld(ctx context.Context, to *tar.Writer, name string
 	})
 }
 
-// dataAmong returns the added and changed files below a folder, without their own folders and the points of mounts.
+// changedDataFiles returns the added and changed files below dir. It leaves out their parent folders, mount points and
+// derived files.
 func dataAmong(changes []container.FilesystemChange, dir string, mounts []string) (files []string) {
 	parents := map[string]bool{}
 	for _, c := range changes {
@@ -420,8 +443,9 @@ func dataAmong(changes []container.FilesystemChange, dir string, mounts []string
 
 	for _, c := range changes {
 		name, below := strings.CutPrefix(c.Path, dir)
-		if below && c.Kind != container.ChangeDelete && !parents[c.Path] && !slices.Contains(mounts, c.Path) &&
-			!model.IsDerived(name) {
+		isFile := !parents[c.Path] && !slices.Contains(mounts, c.Path)
+		isWritten := below && c.Kind != container.ChangeDelete
+		if isWritten && isFile && !model.IsDerived(name) {
 			files = append(files, c.Path)
 		}
 	}
