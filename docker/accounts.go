@@ -10,7 +10,7 @@ import (
 // rabbitctlScript begins a script that finds rabbitmqctl in the image and runs it as the server's own user would.
 // Unlike the server, rabbitmqctl busy-waits by default (see the script rabbitmq-env), which makes it four times slower
 // on a loaded host.
-const ctl = `set -e
+const rabbitctlScript = `set -e
 export RABBITMQ_CTL_ERL_ARGS='+sbwt none +sbwtdcpu none +sbwtdio none'
 own=$(ls /usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmqctl 2>/dev/null || command -v rabbitmqctl)
 if [ "$own" != "$(command -v rabbitmqctl)" ]; then
@@ -25,13 +25,14 @@ func (r *Rabbit) Ensure(ctx context.Context, a bus.Account) error {
 		return i18n.Errorf("create a RabbitMQ user: a name and a password are required")
 	}
 
-	const script = ctl + `IFS= read -r pass
+	const script = rabbitctlScript + `IFS= read -r pass
 printf '%s\n' "$pass" | "$own" --quiet add_user "$1" >/dev/null 2>&1 || printf '%s\n' "$pass" | "$own" --quiet change_password "$1" >/dev/null
 "$own" --quiet set_permissions "$1" "$2" "$3" "$4"
 if [ -n "$5" ]; then "$own" --quiet set_topic_permissions "$1" "$5" '.*' "$6"; fi`
 
 	_, err := r.engine.exec(ctx, r.id, a.Password+"\n", "bash", "-c", script, "bash",
-		a.Name, anchored(a.Configure), anchored(a.Write), anchored(a.Read), a.Topic, anchored(a.Keys))
+		a.Name, anchorPermission(a.Configure), anchorPermission(a.Write),
+		anchorPermission(a.Read), a.Topic, anchorPermission(a.Keys))
 	if err != nil {
 		return i18n.Errorf("create the RabbitMQ user %s: %w", a.Name, err)
 	}
@@ -41,7 +42,8 @@ if [ -n "$5" ]; then "$own" --quiet set_topic_permissions "$1" "$5" '.*' "$6"; f
 
 // Remove deletes a user. It succeeds if the user does not exist.
 func (r *Rabbit) Remove(ctx context.Context, name string) error {
-	const script = ctl + `said=$("$own" --quiet delete_user "$1" 2>&1) || case $said in *no_such_user* | *"not ` +
+	const script = rabbitctlScript +
+		`said=$("$own" --quiet delete_user "$1" 2>&1) || case $said in *no_such_user* | *"not ` +
 		`found"* | *"does not exist"*) ;; *) echo "$said"; exit 1 ;; esac`
 	if _, err := r.engine.exec(ctx, r.id, "", "bash", "-c", script, "bash", name); err != nil {
 		return i18n.Errorf("delete the RabbitMQ user %s: %w", name, err)
@@ -51,7 +53,7 @@ func (r *Rabbit) Remove(ctx context.Context, name string) error {
 
 // anchorPermission anchors the regular expression of a permission, because RabbitMQ would otherwise also match a part
 // of a name. An empty permission becomes an expression that matches no name.
-func anchored(expr string) string {
+func anchorPermission(expr string) string {
 	if expr == "" {
 		return "^$"
 	}

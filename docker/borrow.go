@@ -15,10 +15,10 @@ import (
 
 // roleBorrower is the role of an image that contains no programs. The programs of this host are mounted read-only into
 // its containers.
-const borrower = "borrower"
+const roleBorrower = "borrower"
 
 // errUsesHostPrograms explains why an image with roleBorrower cannot be changed or used on another host.
-var errBorrowed = i18n.Errorf("it uses the programs of this host")
+var errUsesHostPrograms = i18n.Errorf("it uses the programs of this host")
 
 // ErrElsewhere is returned when the engine runs on another host, so that it cannot mount folders of this host.
 var ErrElsewhere = i18n.Errorf("the programs of this host can be used only by an engine on this host, not by the one at")
@@ -26,7 +26,7 @@ var ErrElsewhere = i18n.Errorf("the programs of this host can be used only by an
 // ImportFrame creates an image that uses the programs of this host. It is the last resort, for hosts that have neither
 // Debian packages nor a network.
 func (e *Engine) ImportFrame(ctx context.Context, i Image, progress Progress) error {
-	if err := e.sharesFiles(ctx); err != nil {
+	if err := e.checkSharesFiles(ctx); err != nil {
 		return err
 	}
 
@@ -38,16 +38,16 @@ func (e *Engine) ImportFrame(ctx context.Context, i Image, progress Progress) er
 	}
 
 	writeFrame := func(to io.Writer) error { return hostimage.WriteFrame(to, "/") }
-	if err := e.importImage(ctx, i, imageChanges(borrower, i.Packages), writeFrame); err != nil {
+	if err := e.importImage(ctx, i, imageChanges(roleBorrower, i.Packages), writeFrame); err != nil {
 		return i18n.Errorf("create an image that uses the programs of this host: %w", err)
 	}
 
 	return nil
 }
 
-// sharesFiles returns an error if the engine cannot mount folders of this host.
-func (e *Engine) sharesFiles(ctx context.Context) error {
-	if !e.shows(ctx) {
+// checkSharesFiles returns an error if the engine cannot mount folders of this host.
+func (e *Engine) checkSharesFiles(ctx context.Context) error {
+	if !e.canMountHostFiles(ctx) {
 		return i18n.Errorf("%w %s", ErrElsewhere, e.host)
 	}
 	return nil
@@ -56,32 +56,32 @@ func (e *Engine) sharesFiles(ctx context.Context) error {
 // checkInstallable returns an error if packages cannot be installed on an image, because the image uses the programs of
 // this host. Such an image was only the last resort when it was created, so if it existed before this build,
 // checkInstallable first tries to build it again.
-func (e *Engine) grounded(ctx context.Context, i Image, old bool, progress Progress) error {
-	bare, err := e.borrows(ctx, i.Tag)
-	if err == nil && bare && old {
-		if _, err = e.prepare(ctx, i, progress, true); err == nil {
-			bare, err = e.borrows(ctx, i.Tag)
+func (e *Engine) checkInstallable(ctx context.Context, i Image, existedBefore bool, progress Progress) error {
+	usesHost, err := e.usesHostPrograms(ctx, i.Tag)
+	if err == nil && usesHost && existedBefore {
+		if _, err = e.ensureImage(ctx, i, progress, true); err == nil {
+			usesHost, err = e.usesHostPrograms(ctx, i.Tag)
 		}
 	}
 
-	if err == nil && bare {
-		return i18n.Errorf("install packages on %s: %w, which the image cannot change", i.Tag, errBorrowed)
+	if err == nil && usesHost {
+		return i18n.Errorf("install packages on %s: %w, which the image cannot change", i.Tag, errUsesHostPrograms)
 	}
 
 	return err
 }
 
 // usesHostPrograms reports whether the containers of an image use the programs of this host.
-func (e *Engine) borrows(ctx context.Context, tag string) (bool, error) {
+func (e *Engine) usesHostPrograms(ctx context.Context, tag string) (bool, error) {
 	i, err := e.api.ImageInspect(ctx, tag)
 	if err != nil {
 		return false, i18n.Errorf("inspect the image %s: %w", tag, err)
 	}
-	return i.Config != nil && i.Config.Labels[LabelRole] == borrower, nil
+	return i.Config != nil && i.Config.Labels[LabelRole] == roleBorrower, nil
 }
 
 // hostProgramMounts returns the read-only mounts that give a container the programs of this host.
-func programMounts() []mount.Mount {
+func hostProgramMounts() []mount.Mount {
 	var list []mount.Mount
 	for _, dir := range hostimage.Lent("/") {
 		list = append(list, mount.Mount{Type: mount.TypeBind, Source: "/" + dir, Target: "/" + dir, ReadOnly: true})
@@ -92,9 +92,9 @@ func programMounts() []mount.Mount {
 // TagForOthers gives an image another name, under which other hosts get it. It returns an error if the image only works
 // on this host.
 func (e *Engine) TagForOthers(ctx context.Context, tag, name string) error {
-	bare, err := e.borrows(ctx, tag)
-	if bare {
-		err = i18n.Errorf("%w, so other hosts cannot use it", errBorrowed)
+	usesHost, err := e.usesHostPrograms(ctx, tag)
+	if usesHost {
+		err = i18n.Errorf("%w, so other hosts cannot use it", errUsesHostPrograms)
 	} else if err == nil {
 		_, err = e.api.ImageTag(ctx, client.ImageTagOptions{Source: tag, Target: name})
 	}

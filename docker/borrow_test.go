@@ -15,7 +15,7 @@ func TestAParent(t *testing.T) {
 	}
 
 	born := func(script string) (*exec.Cmd, func(line string)) {
-		c := exec.CommandContext(t.Context(), "sh", "-c", parent, "sh", "sh", "-c", script)
+		c := exec.CommandContext(t.Context(), "sh", "-c", initScript, "sh", "sh", "-c", script)
 		out, err := c.StdoutPipe()
 		if err == nil {
 			err = c.Start()
@@ -52,7 +52,7 @@ func TestAParent(t *testing.T) {
 
 func TestPackagesNeedAnImageWithPrograms(t *testing.T) {
 	e := pretendEngine(t, map[string]string{"/images/frame:1/json": `{"Config":{"Labels":{"rbc.role":"borrower"}}}`})
-	if err := e.grounded(t.Context(), Image{Tag: "frame:1"}, false, nil); !errors.Is(err, errBorrowed) {
+	if err := e.checkInstallable(t.Context(), Image{Tag: "frame:1"}, false, nil); !errors.Is(err, errUsesHostPrograms) {
 		t.Errorf("packages would be installed: %v", err)
 	}
 }

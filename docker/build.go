@@ -48,16 +48,16 @@ type Build struct {
 
 // openContext returns the build context together with the Dockerfile. It returns nil if the builder fetches them
 // itself.
-func (q Build) files() (*dockerfile.Context, error) {
-	if q.Whole {
-		return dockerfile.Whole(q.Context, q.Text), nil
-	} else if !filepath.IsAbs(q.Context) {
+func (build Build) openContext() (*dockerfile.Context, error) {
+	if build.Whole {
+		return dockerfile.Whole(build.Context, build.Text), nil
+	} else if !filepath.IsAbs(build.Context) {
 		return nil, nil
 	}
 
-	files, err := dockerfile.Open(q.Context, q.Dockerfile, q.Hidden...)
-	if err == nil && q.Text != "" && q.Text != files.Text {
-		files.Text = q.Text
+	files, err := dockerfile.Open(build.Context, build.Dockerfile, build.Hidden...)
+	if err == nil && build.Text != "" && build.Text != files.Text {
+		files.Text = build.Text
 		files.Extended = true
 	}
 
@@ -99,16 +99,16 @@ const buildxAdvice = "install the docker command with buildx: the package docker
 // Builder builds Dockerfiles on an engine. Its methods may be called from any goroutine.
 type Builder struct {
 	*Engine
-	found sync.Once
-	kind  builderKind
+	detectOnce sync.Once
+	kind       builderKind
 }
 
 // Build builds an image, tags it with the names that tags returns for its ID, and returns the ID. A build whose inputs
 // have not changed returns the same ID.
 func (b *Builder) Build(
-	ctx context.Context, q Build, tags func(id string) []string, progress Progress,
+	ctx context.Context, build Build, tags func(id string) []string, progress Progress,
 ) (string, error) {
-	files, err := q.files()
+	files, err := build.openContext()
 	if err != nil {
 		return "", err
 	}
@@ -122,14 +122,14 @@ func (b *Builder) Build(
 		_, _ = b.api.ImageRemove(ctx, draft, client.ImageRemoveOptions{}) // a failed build has no such tag
 	}()
 
-	log := newBuildLog(files, progress, q.Replace...)
+	log := newBuildLog(files, progress, build.Replace...)
 	switch {
-	case q.Program != "":
-		err = b.buildByProgram(ctx, q, draft, log)
+	case build.Program != "":
+		err = b.buildByProgram(ctx, build, draft, log)
 	case b.IsClassic(ctx):
-		err = b.buildByAPI(ctx, q, files, draft, log)
+		err = b.buildByAPI(ctx, build, files, draft, log)
 	default:
-		err = b.buildWithFrontend(ctx, q, files, draft, log)
+		err = b.buildWithFrontend(ctx, build, files, draft, log)
 	}
 
 	if err != nil {
@@ -146,7 +146,7 @@ func (b *Builder) Build(
 
 // IsClassic reports whether Dockerfiles are built by the classic builder, which has no secrets and no mounts.
 func (b *Builder) IsClassic(ctx context.Context) bool {
-	b.found.Do(func() { b.kind = b.findBuilder(ctx) })
+	b.detectOnce.Do(func() { b.kind = b.findBuilder(ctx) })
 	return b.kind == engineAPI
 }
 
@@ -194,39 +194,39 @@ func (e *Engine) isPodman(ctx context.Context) bool {
 // the other secrets to the context, where COPY picks them up (Podman 4.3).
 func (e *Engine) sharesStorage(ctx context.Context) bool {
 	const format = "--format={{.Host.ServiceIsRemote}} {{.Host.Hostname}} {{.Store.GraphRoot}}"
-	own, _ := exec.CommandContext(ctx, "podman", "info", format).Output() // empty if podman is not installed
+	podmanInfo, _ := exec.CommandContext(ctx, "podman", "info", format).Output() // empty if podman is not installed
 	found, err := e.api.Info(ctx, client.InfoOptions{})
-	return err == nil && near(e.host) &&
-		strings.TrimSpace(string(own)) == "false "+found.Info.Name+" "+found.Info.DockerRootDir
+	return err == nil && isLocalSocket(e.host) &&
+		strings.TrimSpace(string(podmanInfo)) == "false "+found.Info.Name+" "+found.Info.DockerRootDir
 }
 
 const (
 	// noContextsMessage is the error with which a frontend before 1.4 refuses --build-context. Docker Engine 20.10
 	// contains such a frontend (validateCaps in frontend/dockerfile/builder of BuildKit).
-	noContexts     = "unsupported frontend capability moby.buildkit.frontend.contexts"
-	frontendArg    = "BUILDKIT_SYNTAX"
-	stableFrontend = "docker/dockerfile:1"
+	noContextsMessage = "unsupported frontend capability moby.buildkit.frontend.contexts"
+	frontendArg       = "BUILDKIT_SYNTAX"
+	stableFrontend    = "docker/dockerfile:1"
 )
 
 // buildWithFrontend builds an image with a command. If the engine's frontend does not support additional contexts and
 // the project has not chosen a frontend, it builds again with the stable frontend.
 func (b *Builder) buildWithFrontend(
-	ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog,
+	ctx context.Context, build Build, files *dockerfile.Context, tag string, log *buildLog,
 ) error {
-	err := b.buildByCommand(ctx, q, files, tag, log)
+	err := b.buildByCommand(ctx, build, files, tag, log)
 	hasSyntaxLine := func() bool { return files != nil && dockersyntax.Frontend(files.Text) != "" }
-	chosen := q.Args[frontendArg] != "" || hasSyntaxLine()
-	if err == nil || chosen || !strings.Contains(err.Error(), noContexts) {
+	hasChosenFrontend := build.Args[frontendArg] != "" || hasSyntaxLine()
+	if err == nil || hasChosenFrontend || !strings.Contains(err.Error(), noContextsMessage) {
 		return err
 	}
 
 	log.progress.report("this engine needs %s for further build contexts", stableFrontend)
 	args := map[string]string{}
-	maps.Copy(args, q.Args)
-	q.Args = args
+	maps.Copy(args, build.Args)
+	build.Args = args
 	args[frontendArg] = stableFrontend
 
-	return b.buildByCommand(ctx, q, files, tag, newBuildLog(files, log.progress, q.Replace...))
+	return b.buildByCommand(ctx, build, files, tag, newBuildLog(files, log.progress, build.Replace...))
 }
 
 // interruptGrace is how long a builder may take to cancel its build.
@@ -234,9 +234,9 @@ const interruptGrace = 5 * time.Second
 
 // buildByCommand builds an image by running the docker or podman command.
 func (b *Builder) buildByCommand(
-	ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog,
+	ctx context.Context, build Build, files *dockerfile.Context, tag string, log *buildLog,
 ) error {
-	if b.kind == oldClient && len(q.Contexts) > 0 {
+	if b.kind == oldClient && len(build.Contexts) > 0 {
 		return i18n.Errorf("this docker command has no further build contexts; " + buildxAdvice)
 	}
 
@@ -247,34 +247,34 @@ func (b *Builder) buildByCommand(
 		}
 		defer os.RemoveAll(dir)
 
-		q.Dockerfile = filepath.Join(dir, filepath.Base(q.Dockerfile))
-		err = errors.Join(os.WriteFile(q.Dockerfile, []byte(files.Text), 0o600),
-			os.WriteFile(q.Dockerfile+dockerfile.IgnoreSuffix, []byte(ignoreText(b.kind, files.Ignore)), 0o600))
+		build.Dockerfile = filepath.Join(dir, filepath.Base(build.Dockerfile))
+		err = errors.Join(os.WriteFile(build.Dockerfile, []byte(files.Text), 0o600),
+			os.WriteFile(build.Dockerfile+dockerfile.IgnoreSuffix, []byte(ignoreText(b.kind, files.Ignore)), 0o600))
 		if err != nil {
 			return err
 		}
 	}
 
-	words, env := buildCommand(b.kind, b.host, q, tag)
+	command, env := buildCommand(b.kind, b.host, build, tag)
 	if b.kind == podman && files != nil && files.Extended {
-		words = append(words, "--ignorefile="+q.Dockerfile+dockerfile.IgnoreSuffix)
+		command = append(command, "--ignorefile="+build.Dockerfile+dockerfile.IgnoreSuffix)
 	}
 
-	return runBuilder(ctx, append(words, "--", q.Context), env, log)
+	return runBuilder(ctx, append(command, "--", build.Context), env, log)
 }
 
 // runBuilder runs a build command with additional environment variables, and writes its output to log.
-func runBuilder(ctx context.Context, words, env []string, log *buildLog) error {
-	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
+func runBuilder(ctx context.Context, command, env []string, log *buildLog) error {
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Env = append(os.Environ(), env...)
 	cmd.Stdout = log
 	cmd.Stderr = log
 	cmd.WaitDelay = interruptGrace
-	interruptAll(cmd)
+	interruptGroupOnCancel(cmd)
 
-	err := log.during(cmd.Run)
+	err := log.reportDuring(cmd.Run)
 	if _, ran := errors.AsType[*exec.ExitError](err); ran {
-		return log.failure()
+		return log.toError()
 	}
 
 	return err
@@ -293,47 +293,51 @@ func ignoreText(kind builderKind, text string) string {
 
 // buildCommand returns the command line of a build without the context argument, and the environment variables that the
 // command needs.
-func buildCommand(kind builderKind, host string, q Build, tag string) (words, env []string) {
+func buildCommand(kind builderKind, host string, build Build, tag string) (command, env []string) {
 	// Attestations contain the time of the build, so they would change the ID (Docker's manual, "Build variables").
 	env = []string{"DOCKER_HOST=" + host, "DOCKER_CONTEXT=", "DOCKER_BUILDKIT=1", "BUILDX_NO_DEFAULT_ATTESTATIONS=1"}
 
 	switch kind {
 	case buildx: // "default" is the engine's own builder, which docker build uses too
-		words = []string{"docker", "buildx", "build", "--builder=default", "--progress=plain"}
+		command = []string{"docker", "buildx", "build", "--builder=default", "--progress=plain"}
 	case podman: // the OCI format has no HEALTHCHECK (podman-build(1))
-		words = []string{"podman", "build", "--format=docker", "--layers"}
+		command = []string{"podman", "build", "--format=docker", "--layers"}
 	default:
-		words = []string{"docker", "build", "--progress=plain"}
+		command = []string{"docker", "build", "--progress=plain"}
 	}
 
 	for _, flag := range [][2]string{
-		{"tag", tag}, {"file", q.Dockerfile}, {"target", q.Target}, {"network", q.Network}, {"platform", q.Platform},
+		{
+			"tag", tag,
+		}, {
+			"file", build.Dockerfile,
+		}, {"target", build.Target}, {"network", build.Network}, {"platform", build.Platform},
 	} {
 		if flag[1] != "" {
-			words = append(words, "--"+flag[0]+"="+flag[1])
+			command = append(command, "--"+flag[0]+"="+flag[1])
 		}
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(q.Args)) {
-		words = append(words, "--build-arg="+name+"="+q.Args[name])
+	for _, name := range slices.Sorted(maps.Keys(build.Args)) {
+		command = append(command, "--build-arg="+name+"="+build.Args[name])
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(q.Contexts)) {
-		words = append(words, "--build-context="+name+"="+q.Contexts[name])
+	for _, name := range slices.Sorted(maps.Keys(build.Contexts)) {
+		command = append(command, "--build-context="+name+"="+build.Contexts[name])
 	}
 
-	for n, id := range slices.Sorted(maps.Keys(q.Secrets)) {
-		source := "src=" + q.Secrets[id].File
-		if q.Secrets[id].File == "" { // other users can read the arguments of a process, but not its variables
+	for n, id := range slices.Sorted(maps.Keys(build.Secrets)) {
+		source := "src=" + build.Secrets[id].File
+		if build.Secrets[id].File == "" { // other users can read the arguments of a process, but not its variables
 			variable := "ROBOCONF_BUILD_SECRET_" + strconv.Itoa(n)
 			source = "env=" + variable
-			env = append(env, variable+"="+q.Secrets[id].Value)
+			env = append(env, variable+"="+build.Secrets[id].Value)
 		}
 
 		var record strings.Builder
 		_ = csv.NewWriter(&record).WriteAll([][]string{{"id=" + id, source}}) // a strings.Builder never fails
-		words = append(words, "--secret="+strings.TrimSuffix(record.String(), "\n"))
+		command = append(command, "--secret="+strings.TrimSuffix(record.String(), "\n"))
 	}
 
-	return words, env
+	return command, env
 }

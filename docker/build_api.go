@@ -14,67 +14,69 @@ import (
 
 // buildByAPI builds an image with the classic builder, through the engine's API. It cannot use BuildKit, which needs a
 // gRPC session even to pull an image (moby issue 48112).
-func (b *Builder) buildByAPI(ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog) error {
-	if len(q.Secrets)+len(q.Contexts) > 0 {
+func (b *Builder) buildByAPI(
+	ctx context.Context, build Build, files *dockerfile.Context, tag string, log *buildLog,
+) error {
+	if len(build.Secrets)+len(build.Contexts) > 0 {
 		if b.isPodman(ctx) {
 			return i18n.Errorf("secrets and further contexts of a build need the command podman, with the host and the user of the engine")
 		}
 		return i18n.Errorf("secrets and further contexts of a build need BuildKit; " + buildxAdvice)
 	}
 
-	o := client.ImageBuildOptions{
+	options := client.ImageBuildOptions{
 		Tags:        []string{tag},
 		Remove:      true,
 		ForceRemove: true,
-		Target:      q.Target,
-		NetworkMode: q.Network,
+		Target:      build.Target,
+		NetworkMode: build.Network,
 		Dockerfile:  dockerfile.ArchivedName,
 		BuildArgs:   map[string]*string{},
-		Platforms:   platformList(q.Platform),
+		Platforms:   parsePlatformList(build.Platform),
 	}
 
-	for name, value := range q.Args {
-		o.BuildArgs[name] = &value
+	for name, value := range build.Args {
+		options.BuildArgs[name] = &value
 	}
 
 	var archive io.Reader
-	sent := func() error { return nil }
+	waitSent := func() error { return nil }
 	if files == nil {
-		o.RemoteContext = q.Context
-		o.Dockerfile = q.Dockerfile
+		options.RemoteContext = build.Context
+		options.Dockerfile = build.Dockerfile
 	} else {
-		o.AuthConfigs = HostDiscovery().baseLogins(ctx, dockerfile.Bases(files.Text, q.Args))
-		archive, sent = archiveOf(files)
+		options.AuthConfigs = HostDiscovery().baseLogins(ctx, dockerfile.Bases(files.Text, build.Args))
+		archive, waitSent = streamContext(files)
 	}
 
-	err := log.during(func() error {
-		got, err := b.api.ImageBuild(ctx, archive, o)
+	err := log.reportDuring(func() error {
+		got, err := b.api.ImageBuild(ctx, archive, options)
 		if err != nil {
-			return shorten(err)
+			return shortenError(err)
 		}
 		defer got.Body.Close()
 
-		return answers(got.Body, func(text string) { _, _ = io.WriteString(log, text) })
+		return readMessages(got.Body, func(text string) { _, _ = io.WriteString(log, text) })
 	})
-	if unread := sent(); unread != nil || err == nil {
-		return unread
+	if readErr := waitSent(); readErr != nil || err == nil {
+		return readErr
 	}
 
 	fmt.Fprintf(log, "\n%v\n", err)
-	failed := log.failure()
+	buildErr := log.toError()
 	line := log.file.NeedsBuildKit()
-	failedElsewhere := failed.Line != 0 && failed.Line != line
+	failedElsewhere := buildErr.Line != 0 && buildErr.Line != line
 	if line != 0 && !failedElsewhere {
-		failed.Line = line
-		failed.Reason = "this instruction needs BuildKit; " + buildxAdvice
+		buildErr.Line = line
+		buildErr.Reason = "this instruction needs BuildKit; " + buildxAdvice
 	}
 
-	return failed
+	return buildErr
 }
 
 // streamContext returns a reader for the archive of a build context. The function wait closes the reader, and returns
 // an error if a file could not be read.
-func archiveOf(files *dockerfile.Context) (_ io.Reader, wait func() error) {
+func streamContext(files *dockerfile.Context) (_ io.Reader, wait func() error) {
 	read, write := io.Pipe()
 	written := make(chan error, 1)
 	go func() {

@@ -27,20 +27,20 @@ type buildContainer struct {
 
 // scratchDir is a folder of the build container that does not become a part of the image. It exists on every system and
 // is empty.
-const scratch = "/mnt"
+const scratchDir = "/mnt"
 
 // unpackDirs lists the folders in which packages are unpacked. They are volumes, because some engines write ten times
 // slower to the layers of a container.
-var busy = []string{"/etc", "/usr", "/var"}
+var unpackDirs = []string{"/etc", "/usr", "/var"}
 
 // errAlreadyBuilding means that another program is building the same image.
-var errBusy = i18n.Errorf("it is being built already")
+var errAlreadyBuilding = i18n.Errorf("it is being built already")
 
 // openBuildContainer starts a build container from an image. Its name works as a lock, because the engine accepts
 // each name only once.
 func (e *Engine) openBuildContainer(ctx context.Context, name, image string) (*buildContainer, error) {
-	mounts := []mount.Mount{{Type: mount.TypeVolume, Target: scratch}}
-	for _, dir := range busy {
+	mounts := []mount.Mount{{Type: mount.TypeVolume, Target: scratchDir}}
+	for _, dir := range unpackDirs {
 		// The engine copies the files of the image into the volume.
 		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Target: dir})
 	}
@@ -62,7 +62,7 @@ func (e *Engine) openContainerWith(
 ) (*buildContainer, error) {
 	host.AutoRemove = true
 
-	made, err := e.createContainer(ctx, client.ContainerCreateOptions{
+	created, err := e.createContainer(ctx, client.ContainerCreateOptions{
 		Name: name,
 		Config: &container.Config{
 			Image:       image,
@@ -76,44 +76,44 @@ func (e *Engine) openContainerWith(
 		},
 		HostConfig: &host,
 	})
-	if conflicts(err) {
-		return nil, errBusy
+	if isConflict(err) {
+		return nil, errAlreadyBuilding
 	}
 
 	if err != nil {
 		return nil, i18n.Errorf("create the container %s: %w", cmp.Or(name, "of "+image), err)
 	}
 
-	w := &buildContainer{engine: e, id: made.ID}
-	attached, err := e.api.ContainerAttach(ctx, w.id, client.ContainerAttachOptions{Stream: true, Stdin: true})
+	c := &buildContainer{engine: e, id: created.ID}
+	attached, err := e.api.ContainerAttach(ctx, c.id, client.ContainerAttachOptions{Stream: true, Stdin: true})
 	if err == nil {
-		w.input = attached.HijackedResponse
-		_, err = e.api.ContainerStart(ctx, w.id, client.ContainerStartOptions{})
+		c.input = attached.HijackedResponse
+		_, err = e.api.ContainerStart(ctx, c.id, client.ContainerStartOptions{})
 	}
 
 	if err != nil {
 		err = i18n.Errorf("start the container %s: %w", cmp.Or(name, "of "+image), err)
-		return nil, errors.Join(err, w.close(ctx))
+		return nil, errors.Join(err, c.close(ctx))
 	}
 
-	return w, nil
+	return c, nil
 }
 
 // close removes the container and waits until it is gone, even if the context is cancelled.
-func (w *buildContainer) close(ctx context.Context) error {
+func (c *buildContainer) close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout*6)
 	defer cancel()
 
-	if w.input.Conn != nil {
-		w.input.Close()
+	if c.input.Conn != nil {
+		c.input.Close()
 	}
 
-	_, err := w.engine.api.ContainerRemove(ctx, w.id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
+	_, err := c.engine.api.ContainerRemove(ctx, c.id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
 	if errdefs.IsConflict(err) { // the engine is removing it already
-		return w.engine.awaitGone(ctx, w.id)
+		return c.engine.awaitRemoval(ctx, c.id)
 	}
-	if err != nil && !absent(err) {
-		return i18n.Errorf("remove the container %s: %w", w.id[:12], err)
+	if err != nil && !isNotFound(err) {
+		return i18n.Errorf("remove the container %s: %w", c.id[:12], err)
 	}
 
 	return nil
@@ -121,13 +121,13 @@ func (w *buildContainer) close(ctx context.Context) error {
 
 // awaitRemoval waits until a container is removed. If the engine does not know the container, it still waits for a
 // moment, because a name may be reserved shortly before the container exists.
-func (e *Engine) awaitGone(ctx context.Context, name string) error {
+func (e *Engine) awaitRemoval(ctx context.Context, name string) error {
 	gone := e.api.ContainerWait(ctx, name, client.ContainerWaitOptions{Condition: container.WaitConditionRemoved})
 	select {
 	case <-gone.Result:
 		return nil
 	case err := <-gone.Error:
-		if !absent(err) {
+		if !isNotFound(err) {
 			return i18n.Errorf("wait for the end of the container %s: %w", name, err)
 		}
 	}
@@ -146,40 +146,40 @@ const unstartedMaxAge = time.Minute
 
 // awaitFreeName waits until the build container with the given name is gone. It removes the container if it has not
 // been started within startLimit.
-func (e *Engine) awaitTurn(ctx context.Context, name string, within time.Duration) error {
-	first, cancel := context.WithTimeout(ctx, within)
+func (e *Engine) awaitFreeName(ctx context.Context, name string, startLimit time.Duration) error {
+	limitedCtx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
-	if err := e.awaitGone(first, name); err == nil || ctx.Err() != nil || first.Err() == nil {
+	if err := e.awaitRemoval(limitedCtx, name); err == nil || ctx.Err() != nil || limitedCtx.Err() == nil {
 		return err
 	}
 
-	there, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
-	if err != nil && !absent(err) {
+	found, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
+	if err != nil && !isNotFound(err) {
 		return i18n.Errorf("inspect the container %s: %w", name, err)
 	}
-	if err == nil && there.Container.State.Status == container.StateCreated {
-		return (&buildContainer{engine: e, id: there.Container.ID}).close(ctx)
+	if err == nil && found.Container.State.Status == container.StateCreated {
+		return (&buildContainer{engine: e, id: found.Container.ID}).close(ctx)
 	}
 
-	return e.awaitGone(ctx, name)
+	return e.awaitRemoval(ctx, name)
 }
 
 // run runs a shell script. out receives standard output and standard error.
-func (w *buildContainer) run(ctx context.Context, env []string, script string, out io.Writer) error {
-	return w.engine.execTo(ctx, w.id, client.ExecCreateOptions{Env: env, Cmd: []string{"sh", "-s"}}, script, out, out)
+func (c *buildContainer) run(ctx context.Context, env []string, script string, out io.Writer) error {
+	return c.engine.execTo(ctx, c.id, client.ExecCreateOptions{Env: env, Cmd: []string{"sh", "-s"}}, script, out, out)
 }
 
 // export writes the container's file system as a tar archive, without the files that the engine added.
-func (w *buildContainer) export(ctx context.Context, to io.Writer) error {
+func (c *buildContainer) export(ctx context.Context, to io.Writer) error {
 	const script = `cd / && tar -c --numeric-owner --xattrs --xattrs-include=security.capability --sort=name --exclude=./proc/* --exclude=./sys/* \
-	--exclude=./dev/* --exclude=./run/.containerenv --exclude=./run/secrets --exclude=.` + scratch +
+	--exclude=./dev/* --exclude=./run/.containerenv --exclude=./run/secrets --exclude=.` + scratchDir +
 		`/* --exclude=./.dockerenv --exclude=./etc/hosts --exclude=./etc/hostname --exclude=./etc/resolv.conf . ` +
 		`|| [ $? = 1 ] # 1: something changed meanwhile, /proc for instance`
 
-	var complaints bytes.Buffer
-	err := w.engine.execTo(ctx, w.id, client.ExecCreateOptions{Cmd: []string{"sh", "-s"}}, script, to, &complaints)
+	var stderr bytes.Buffer
+	err := c.engine.execTo(ctx, c.id, client.ExecCreateOptions{Cmd: []string{"sh", "-s"}}, script, to, &stderr)
 	if err != nil {
-		return i18n.Errorf("read what was installed: %w: %s", err, strings.TrimSpace(complaints.String()))
+		return i18n.Errorf("read what was installed: %w: %s", err, strings.TrimSpace(stderr.String()))
 	}
 
 	return nil

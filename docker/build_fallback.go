@@ -34,7 +34,7 @@ type Fallback struct {
 const labelFallback = "rbc.fallback"
 
 // imageOn returns the image of the fallback when it is built on base.
-func (f Fallback) on(base Image) Image {
+func (f Fallback) imageOn(base Image) Image {
 	i := base.With(append([]string{"ca-certificates"}, f.Packages...))
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", base.Tag, i.Packages, f.Script, f.Env))
 	first := strings.ReplaceAll(append(slices.Clip(f.Packages), "debian")[0], "+", "x")
@@ -46,8 +46,10 @@ func (f Fallback) on(base Image) Image {
 
 // PrepareFallback builds the image of a fallback unless the engine already has it. It returns the name of the image and
 // the description of what the image contains.
-func (e *Engine) PrepareFallback(ctx context.Context, f Fallback, progress Progress) (name, has string, err error) {
-	i := f.on(BaseOf(f.Debian))
+func (e *Engine) PrepareFallback(
+	ctx context.Context, f Fallback, progress Progress,
+) (name, contents string, err error) {
+	i := f.imageOn(BaseOf(f.Debian))
 	if name, err = e.Existing(ctx, i); err == nil && name == "" { // the caller has just found no registry
 		name, err = e.Prepare(ctx, i, progress)
 	}
@@ -62,16 +64,16 @@ func (e *Engine) PrepareFallback(ctx context.Context, f Fallback, progress Progr
 	}
 
 	if found.Config != nil {
-		has = found.Config.Labels[labelFallback]
+		contents = found.Config.Labels[labelFallback]
 	}
 
-	return name, has, nil
+	return name, contents, nil
 }
 
 // normalizeBaseScript repairs a base image that was made from the packages of this host. Such an image lacks
 // /usr/local, and has the certificate authorities of this host. The script runs first, because Java copies the
 // authorities when it is installed.
-const usualDebian = `mkdir -p /usr/local/bin /usr/local/sbin /usr/local/lib /usr/local/etc /usr/local/share /usr/local/src
+const normalizeBaseScript = `mkdir -p /usr/local/bin /usr/local/sbin /usr/local/lib /usr/local/etc /usr/local/share /usr/local/src
 if [ -d /usr/share/ca-certificates/mozilla ]; then
 	find /etc/ssl/certs -mindepth 1 ! -type d -delete
 	(cd /usr/share/ca-certificates && ls mozilla/*) >/etc/ca-certificates.conf
@@ -81,26 +83,28 @@ fi
 
 // finishFallback runs the script of a fallback, and returns the Dockerfile instructions for its image. The instructions
 // set none of the labels of a machine image, because images that are built on the fallback would inherit them.
-func (w *buildContainer) finishFallback(ctx context.Context, f Fallback, progress Progress) ([]string, error) {
-	const dir = scratch + "/files"
+func (c *buildContainer) finishFallback(ctx context.Context, f Fallback, progress Progress) ([]string, error) {
+	const dir = scratchDir + "/files"
 	contents, replace, err := f.Files(dir)
 	if err != nil {
 		return nil, err
 	}
 
-	var files []file
+	var files []containerFile
 	for name, content := range contents {
-		files = append(files, file{path.Join(dir, name), 0o644, bytes.NewReader(content), int64(len(content))})
+		files = append(files, containerFile{path.Join(dir, name), 0o644, bytes.NewReader(content), int64(len(content))})
 	}
 
-	if err := w.engine.put(ctx, w.id, files...); err != nil {
+	if err := c.engine.copyFiles(ctx, c.id, files...); err != nil {
 		return nil, i18n.Errorf("copy the settings of mirrors into a container: %w", err)
 	}
 
 	log := newBuildLog(nil, progress, replace...)
-	err = log.during(func() error { return w.run(ctx, []string{"FILES=" + dir, "HOME=" + scratch}, f.Script, log) })
+	err = log.reportDuring(func() error {
+		return c.run(ctx, []string{"FILES=" + dir, "HOME=" + scratchDir}, f.Script, log)
+	})
 
-	lines := log.failure().Output
+	lines := log.toError().Output
 	_, failed := errors.AsType[exitError](err)
 	printedNothing := err == nil && len(lines) == 0
 	if failed || printedNothing {
@@ -109,8 +113,8 @@ func (w *buildContainer) finishFallback(ctx context.Context, f Fallback, progres
 		return nil, err
 	}
 
-	has := strconv.Quote(lines[len(lines)-1])
-	changes := []string{"ENV PATH=" + usualPath, `CMD ["/bin/bash"]`, "LABEL " + labelFallback + "=" + has}
+	description := strconv.Quote(lines[len(lines)-1])
+	changes := []string{"ENV PATH=" + defaultPath, `CMD ["/bin/bash"]`, "LABEL " + labelFallback + "=" + description}
 	for _, item := range f.Env {
 		changes = append(changes, "ENV "+item)
 	}

@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	lastBuildLines = 20
-	firstErrors    = 6
+	maxBuildLines  = 20
+	maxEarlyErrors = 6
 	buildLineWidth = 100 // applies to progress lines; a failure shows more
-	longestLine    = 2000
+	maxLineLength  = 2000
 	// buildTick is how long a step must run before it is reported, because the next line may say that it is cached.
 	buildTick = 250 * time.Millisecond
 	// outputTicks is the number of ticks between two reported lines of a long step's output.
@@ -58,11 +58,11 @@ type buildStep struct {
 var errorLine = regexp.MustCompile(`\b(error|fatal): |\b(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ETIMEDOUT)\b`)
 
 // addOutput adds a line to the output of the step. If that drops an error message, the message moves to s.errors.
-func (s *buildStep) add(line string) {
-	if len(s.output) == lastBuildLines && len(s.errors) < firstErrors && errorLine.MatchString(s.output[0]) {
+func (s *buildStep) addOutput(line string) {
+	if len(s.output) == maxBuildLines && len(s.errors) < maxEarlyErrors && errorLine.MatchString(s.output[0]) {
 		s.errors = append(s.errors, s.output[0])
 	}
-	s.output = lastLines(s.output, line)
+	s.output = appendLimited(s.output, line)
 }
 
 // buildLog is a writer that parses the output of a builder, in order to report progress and explain failures.
@@ -73,8 +73,8 @@ type buildLog struct {
 
 	mu sync.Mutex
 	// an incomplete line
-	rest []byte
-	last []string
+	partialLine []byte
+	lastLines   []string
 	// steps holds the steps of BuildKit by their number.
 	steps map[string]*buildStep
 	// begun holds the steps that have started since the last report.
@@ -95,7 +95,7 @@ func newBuildLog(files *dockerfile.Context, progress Progress, replace ...string
 }
 
 // reportDuring calls run, and reports the progress of the build until run returns.
-func (l *buildLog) during(run func() error) error {
+func (l *buildLog) reportDuring(run func() error) error {
 	ended := make(chan error, 1)
 	go func() { ended <- run() }()
 	tick := time.NewTicker(buildTick)
@@ -113,7 +113,7 @@ func (l *buildLog) during(run func() error) error {
 }
 
 // report reports the steps that have started. If withOutput is set, it also reports the latest line of output.
-func (l *buildLog) report(output bool) {
+func (l *buildLog) report(withOutput bool) {
 	var lines []i18n.Text
 
 	l.mu.Lock()
@@ -126,7 +126,7 @@ func (l *buildLog) report(output bool) {
 
 	l.begun = nil
 
-	if output && l.recent != "" {
+	if withOutput && l.recent != "" {
 		lines = append(lines, i18n.Raw("  "+l.recent))
 		l.recent = ""
 	}
@@ -146,39 +146,39 @@ func (l *buildLog) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	l.rest = append(l.rest, p...)
+	l.partialLine = append(l.partialLine, p...)
 	for {
-		end := bytes.IndexAny(l.rest, "\r\n")
+		end := bytes.IndexAny(l.partialLine, "\r\n")
 		if end < 0 {
-			l.rest = l.rest[:min(len(l.rest), longestLine)]
+			l.partialLine = l.partialLine[:min(len(l.partialLine), maxLineLength)]
 			return len(p), nil
 		}
 
-		if line := strings.TrimRight(l.replacer.Replace(string(l.rest[:end])), " \t"); line != "" {
-			l.line(line[:min(len(line), longestLine)])
+		if line := strings.TrimRight(l.replacer.Replace(string(l.partialLine[:end])), " \t"); line != "" {
+			l.parseLine(line[:min(len(line), maxLineLength)])
 		}
 
-		l.rest = l.rest[end+1:]
+		l.partialLine = l.partialLine[end+1:]
 	}
 }
 
-// appendLimited appends a line, and drops the oldest lines so that at most lastBuildLines remain.
-func lastLines(lines []string, more string) []string {
-	return append(lines[max(0, len(lines)+1-lastBuildLines):], more)
+// appendLimited appends a line, and drops the oldest lines so that at most maxBuildLines remain.
+func appendLimited(lines []string, line string) []string {
+	return append(lines[max(0, len(lines)+1-maxBuildLines):], line)
 }
 
 // parseLine updates the log with one line of output.
-func (l *buildLog) line(line string) {
-	l.last = lastLines(l.last, line)
+func (l *buildLog) parseLine(line string) {
+	l.lastLines = appendLimited(l.lastLines, line)
 
 	if found := vertexLine.FindStringSubmatch(line); found != nil {
-		l.vertex(found[1], found[2])
+		l.parseVertexLine(found[1], found[2])
 	} else if found := classicStep.FindStringSubmatch(line); found != nil && len(l.steps) == 0 {
-		l.failed = l.classic(line, found[1], found[2])
+		l.failed = l.newClassicStep(line, found[1], found[2])
 		l.recent = ""
 		l.begun = append(l.begun, l.failed)
 	} else if l.failed != nil && len(l.steps) == 0 {
-		l.failed.add(line)
+		l.failed.addOutput(line)
 		l.recent = line
 	} else if len(l.file) == 0 && len(l.steps) == 0 { // a builder without a Dockerfile
 		l.recent = line
@@ -187,9 +187,9 @@ func (l *buildLog) line(line string) {
 
 // newClassicStep returns a step of the classic builder or of Podman. Their step numbers count all instructions, either
 // of the whole file or of one stage.
-func (l *buildLog) classic(name, stage, step string) *buildStep {
+func (l *buildLog) newClassicStep(name, stage, step string) *buildStep {
 	s := &buildStep{name: name}
-	at, _ := strconv.Atoi(step)
+	position, _ := strconv.Atoi(step)
 
 	stages, _ := strconv.Atoi(stage)
 	if strings.HasPrefix(name, "STEP") {
@@ -200,13 +200,13 @@ func (l *buildLog) classic(name, stage, step string) *buildStep {
 		if i.Keyword == "FROM" {
 			stages--
 			if stages == 0 {
-				at += n
+				position += n
 			}
 		}
 	}
 
-	if at >= 1 && at <= len(l.file) {
-		i := l.file[at-1]
+	if position >= 1 && position <= len(l.file) {
+		i := l.file[position-1]
 		s.line = i.Line
 		if i.Keyword == "FROM" && len(i.Args) > 0 {
 			s.base = i.Args[0]
@@ -217,21 +217,21 @@ func (l *buildLog) classic(name, stage, step string) *buildStep {
 }
 
 // parseVertexLine updates the BuildKit step with the given number from the text of one of its lines.
-func (l *buildLog) vertex(number, text string) {
+func (l *buildLog) parseVertexLine(number, text string) {
 	s := l.steps[number]
 	switch output := vertexText.FindStringSubmatch(text); {
 	case s == nil:
 		l.steps[number] = l.newVertex(text)
 		l.begun = append(l.begun, l.steps[number])
 	case output != nil:
-		s.add(output[1])
+		s.addOutput(output[1])
 		l.recent = output[1]
 	case text == "CACHED":
 		s.shown = true
 	case strings.HasPrefix(text, "DONE"):
 		s.shown = s.shown || s.base != "" || strings.Contains(s.name, "] FROM ") // these are never cached
 	case strings.HasPrefix(text, "ERROR"):
-		s.add(text)
+		s.addOutput(text)
 		l.failed = cmp.Or(l.failed, s)
 	case text != s.name && strings.Contains(text, "B / "): // the download of a layer
 		_, l.recent, _ = strings.Cut(text, " ")
@@ -269,13 +269,13 @@ var sourceLine = regexp.MustCompile(`^[^\s#:]+:(\d+)$`)
 var parseError = regexp.MustCompile(`dockerfile parse error (?:on )?line (\d+): (.*)`)
 
 // toError returns the error of a failed build, with the failed step and its last output.
-func (l *buildLog) failure() *BuildError {
+func (l *buildLog) toError() *BuildError {
 	_, _ = l.Write([]byte("\n"))
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	e := &BuildError{Reason: "the build failed", Output: l.last}
+	e := &BuildError{Reason: "the build failed", Output: l.lastLines}
 	if s := l.failed; s != nil && s.base != "" {
 		e.Line = s.line
 		e.Output = s.output
@@ -290,7 +290,7 @@ func (l *buildLog) failure() *BuildError {
 		}
 	}
 
-	for _, line := range l.last {
+	for _, line := range l.lastLines {
 		if found := sourceLine.FindStringSubmatch(line); found != nil {
 			e.Line, _ = strconv.Atoi(found[1])
 		} else if found := parseError.FindStringSubmatch(line); found != nil {

@@ -48,7 +48,7 @@ func TestAFailedBuildLeadsToItsLine(t *testing.T) {
 	} {
 		log := newBuildLog(&dockerfile.Context{Text: twoStages}, nil)
 		_, _ = io.WriteString(log, c.output)
-		if got := log.failure(); got.Line != c.line || !strings.Contains(got.Error(), c.want) {
+		if got := log.toError(); got.Line != c.line || !strings.Contains(got.Error(), c.want) {
 			t.Errorf("%s: line %d, %v", name, got.Line, got)
 		}
 	}
@@ -80,7 +80,7 @@ func TestALoginIsOnlyForItsRegistry(t *testing.T) {
 	}
 
 	for image, want := range map[string]string{"redis:7": "hub a:b", "r.test:5000/shop": "me pw", "r.test/shop": " "} {
-		if got, _ := from.login(t.Context(), image); got.Username+" "+got.Password != want {
+		if got, _ := from.findLogin(t.Context(), image); got.Username+" "+got.Password != want {
 			t.Errorf("%s: %+v", image, got)
 		}
 	}
@@ -104,7 +104,7 @@ func FuzzBuildLog(f *testing.F) {
 		log.report(true)
 		_, _ = io.WriteString(log, output[cut:])
 
-		if got := log.failure(); len(got.Output) > lastBuildLines || got.Error() == "" {
+		if got := log.toError(); len(got.Output) > maxBuildLines || got.Error() == "" {
 			t.Errorf("%d lines: %v", len(got.Output), got)
 		}
 	})

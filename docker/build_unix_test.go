@@ -32,17 +32,17 @@ func TestAnOldEngineGetsAFrontendForFurtherContexts(t *testing.T) {
 		args          map[string]string
 		builds        bool
 	}{
-		"no contexts":      {refusal: noContexts, builds: true},
+		"no contexts":      {refusal: noContextsMessage, builds: true},
 		"another failure":  {refusal: "no space left"},
-		"its own syntax":   {refusal: noContexts, text: "# syntax=docker/dockerfile:1.2\n"},
-		"its own argument": {refusal: noContexts, args: map[string]string{frontendArg: "other"}},
+		"its own syntax":   {refusal: noContextsMessage, text: "# syntax=docker/dockerfile:1.2\n"},
+		"its own argument": {refusal: noContextsMessage, args: map[string]string{frontendArg: "other"}},
 	} {
 		t.Setenv("REFUSAL", c.refusal)
 		b := &Builder{Engine: &Engine{}, kind: buildx}
 		files := &dockerfile.Context{Text: c.text + "FROM base\n"}
 
-		q := Build{Context: dir, Args: c.args, Contexts: map[string]string{"base": "docker-image://a"}}
-		err := b.buildWithFrontend(t.Context(), q, files, "t", newBuildLog(files, nil))
+		build := Build{Context: dir, Args: c.args, Contexts: map[string]string{"base": "docker-image://a"}}
+		err := b.buildWithFrontend(t.Context(), build, files, "t", newBuildLog(files, nil))
 		calls, _ := os.ReadFile(filepath.Join(dir, "docker.calls"))
 		again := strings.Count(string(calls), "call") == 2
 		if (err == nil) != c.builds || again != c.builds {

@@ -36,7 +36,8 @@ func (e *Engine) RemoveTags(ctx context.Context, prefix string) (n int, err erro
 			}
 
 			// With Force, an image that a container uses only loses its name (docker-image-rm(1)).
-			if _, err := e.api.ImageRemove(ctx, tag, client.ImageRemoveOptions{Force: true}); ignoreAbsent(err) != nil {
+			if _, err := e.api.ImageRemove(ctx, tag,
+				client.ImageRemoveOptions{Force: true}); ignoreNotFound(err) != nil {
 				return n, i18n.Errorf("remove the image %s: %w", tag, err)
 			}
 
@@ -65,7 +66,7 @@ func (e *Engine) ExportAll(ctx context.Context, names []string, dir string, use 
 		}
 	}
 
-	return e.saved(ctx, drafts, dir, func(archive *io.SectionReader) error {
+	return e.withSavedImages(ctx, drafts, dir, func(archive *io.SectionReader) error {
 		images, err := transfer.ReadAll(archive, drafts)
 		if err != nil {
 			return err
@@ -96,14 +97,14 @@ func (e *Engine) Import(ctx context.Context, images map[string]transfer.Manifest
 	defer e.untagAll(ctx, drafts)
 
 	// An engine that has received the whole archive continues to load it, so a cancellation only truncates the archive.
-	whole := context.WithoutCancel(ctx)
-	err := e.load(whole, func(to *io.PipeWriter) error {
+	uncancelled := context.WithoutCancel(ctx)
+	err := e.loadArchive(uncancelled, func(to *io.PipeWriter) error {
 		defer context.AfterFunc(ctx, func() { to.CloseWithError(ctx.Err()) })()
 		return transfer.WriteAll(to, drafts, manifests, open)
 	})
 
 	for n := 0; err == nil && n < len(names); n++ {
-		err = e.Tag(whole, drafts[n], names[n:n+1])
+		err = e.Tag(uncancelled, drafts[n], names[n:n+1])
 	}
 
 	return err
@@ -114,5 +115,5 @@ func (e *Engine) Import(ctx context.Context, images map[string]transfer.Manifest
 func (e *Engine) Free(ctx context.Context) (dir string, bytes uint64, known bool) {
 	info, err := e.api.Info(ctx, client.InfoOptions{})
 	bytes, known = disk.Free(info.Info.DockerRootDir)
-	return info.Info.DockerRootDir, bytes, known && err == nil && e.shows(ctx)
+	return info.Info.DockerRootDir, bytes, known && err == nil && e.canMountHostFiles(ctx)
 }

@@ -14,7 +14,7 @@ import (
 
 // withEssentialCheck returns a function that writes the archive of fill, but fails before the end of the archive if
 // essential programs are missing from it. The engine then keeps no image.
-func checked(fill func(to io.Writer) error) func(to io.Writer) error {
+func withEssentialCheck(fill func(to io.Writer) error) func(to io.Writer) error {
 	return func(to io.Writer) error {
 		read, write := io.Pipe()
 		filled := make(chan struct{})
@@ -39,12 +39,12 @@ func checked(fill func(to io.Writer) error) func(to io.Writer) error {
 // Check runs a container of a Debian image, and returns [hostimage.ErrIncomplete] if the image lacks essential
 // programs. Earlier releases kept such images.
 func (e *Engine) Check(ctx context.Context, tag string) error {
-	_, err := e.check(ctx, tag)
+	_, err := e.checkImage(ctx, tag)
 	return err
 }
 
 // checkImage is like Check, and also returns the operating system of the image.
-func (e *Engine) check(ctx context.Context, tag string) (debian.System, error) {
+func (e *Engine) checkImage(ctx context.Context, tag string) (debian.System, error) {
 	var missing, release strings.Builder
 	c, err := e.openContainer(ctx, "", tag, nil, "host")
 	if err == nil {
@@ -69,26 +69,26 @@ func (e *Engine) check(ctx context.Context, tag string) (debian.System, error) {
 
 // rebuildIfBroken builds one of Roboconf's images again if it lacks essential programs, or if it is a base image that
 // an earlier release made from a host with a different operating system.
-func (e *Engine) repair(ctx context.Context, i Image, progress Progress) error {
-	if !i.ofHost() || !strings.HasPrefix(i.Tag, "roboconf/") { // other images belong to the user
+func (e *Engine) rebuildIfBroken(ctx context.Context, i Image, progress Progress) error {
+	if !i.canBuildFromHost() || !strings.HasPrefix(i.Tag, "roboconf/") { // other images belong to the user
 		return nil
 	}
 
-	has, broken := e.check(ctx, i.Tag)
-	if i.IsBase() && has.ID != "" && has != i.System() {
-		progress.report("building %s again, because it has %s", i.Tag, has.String())
-		_, err := e.prepare(ctx, i, progress, true)
+	system, checkErr := e.checkImage(ctx, i.Tag)
+	if i.IsBase() && system.ID != "" && system != i.System() {
+		progress.report("building %s again, because it has %s", i.Tag, system.String())
+		_, err := e.ensureImage(ctx, i, progress, true)
 		return err
 	}
 
-	if !errors.Is(broken, hostimage.ErrIncomplete) {
-		return broken
+	if !errors.Is(checkErr, hostimage.ErrIncomplete) {
+		return checkErr
 	}
 
 	progress.report("building %s again, because it lacks essential programs", i.Tag)
 
-	if _, err := e.prepare(ctx, i, progress, true); err != nil {
-		return i18n.Errorf("%w; %w", broken, err)
+	if _, err := e.ensureImage(ctx, i, progress, true); err != nil {
+		return i18n.Errorf("%w; %w", checkErr, err)
 	}
 
 	return nil

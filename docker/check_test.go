@@ -40,7 +40,7 @@ func systemWith(t *testing.T, programs []string) []byte {
 func TestArchivesAreChecked(t *testing.T) {
 	copied := func(archive []byte) ([]byte, error) {
 		var out bytes.Buffer
-		err := checked(func(to io.Writer) error {
+		err := withEssentialCheck(func(to io.Writer) error {
 			_, err := to.Write(archive)
 			return err
 		})(&out)

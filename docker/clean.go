@@ -28,22 +28,22 @@ func (e *Engine) CleanBase(ctx context.Context, r debian.Release, progress Progr
 	suite := r.Codename()
 	progress.report("building %s from the mirrors of Debian %s", base.Tag, suite)
 
-	return e.importImage(ctx, base, imageChanges("base", base.Packages), checked(func(to io.Writer) error {
-		var complaints bytes.Buffer
+	return e.importImage(ctx, base, imageChanges("base", base.Packages), withEssentialCheck(func(to io.Writer) error {
+		var stderr bytes.Buffer
 
-		make := exec.CommandContext(ctx, tool, "--quiet", "--variant=minbase",
+		cmd := exec.CommandContext(ctx, tool, "--quiet", "--variant=minbase",
 			"--include="+strings.Join(hostimage.Minimal, ","),
 			"--dpkgopt=path-exclude=/usr/share/man/*", "--dpkgopt=path-exclude=/usr/share/locale/*",
 			"--dpkgopt=path-exclude=/usr/share/doc/*",
 			"--dpkgopt=force-unsafe-io", "--format=tar", suite, "-")
-		make.Stdout = to
-		make.Stderr = &complaints
+		cmd.Stdout = to
+		cmd.Stderr = &stderr
 
 		// On this signal, mmdebstrap removes its temporary folder.
-		make.Cancel = func() error { return make.Process.Signal(os.Interrupt) }
+		cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 
-		if err := make.Run(); err != nil {
-			return i18n.Errorf("run mmdebstrap: %w: %s", err, strings.TrimSpace(complaints.String()))
+		if err := cmd.Run(); err != nil {
+			return i18n.Errorf("run mmdebstrap: %w: %s", err, strings.TrimSpace(stderr.String()))
 		}
 
 		return nil

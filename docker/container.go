@@ -35,57 +35,57 @@ const (
 )
 
 // maxRestarts is how often the engine restarts a crashed agent. An agent that a user killed is not restarted.
-const restarts = 5
+const maxRestarts = 5
 
-// nameLimit is the maximum length of a host name.
-const nameLimit = 63
+// maxNameLength is the maximum length of a host name.
+const maxNameLength = 63
 
 // Create creates and starts the container of a machine, with its labels and user data. If the container already exists,
 // it is returned unchanged.
-func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
-	m, err := h.create(ctx, s)
-	return m, failure("create the machine", s, err)
+func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine, error) {
+	m, err := h.create(ctx, spec)
+	return m, toTargetError("create the machine", spec, err)
 }
 
-func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, error) {
-	none := target.Machine{Key: s.Key}
+func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine, error) {
+	none := target.Machine{Key: spec.Key}
 
-	with, r := h.read(s.Properties)
-	if err := r.Err("create the machine", s.Key.Scope); err != nil {
+	cfg, r := h.parseSettings(spec.Properties)
+	if err := r.Err("create the machine", spec.Key.Scope); err != nil {
 		return none, err
 	}
 
-	if s.SurgeOf != "" && with.runsImage() {
-		with = with.asTemporaryCopy()
+	if spec.SurgeOf != "" && cfg.runsImage() {
+		cfg = cfg.asTemporaryReplica()
 	}
 
-	e, err := h.engine(ctx, with.endpoint)
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
 		return none, err
 	}
 
-	if there, err := e.machine(ctx, s.Key); err == nil || !absent(err) {
-		return there.seen(ctx, with), err
+	if machine, err := e.inspectMachine(ctx, spec.Key); err == nil || !isNotFound(err) {
+		return machine.toMachine(ctx, cfg), err
 	}
 
-	tag, err := h.prepare(ctx, e, s, &with)
+	tag, err := h.prepareMachine(ctx, e, spec, &cfg)
 	if err != nil {
 		return none, err
 	}
 
 	// A port may be taken at any time, even by a program that only the engine sees. The loop then tries another port.
 	for refused := []uint16(nil); ; {
-		if err := h.assignPorts(ctx, e, s.Key, with.ports, refused); err != nil {
+		if err := h.assignPorts(ctx, e, spec.Key, cfg.ports, refused); err != nil {
 			return none, err
 		}
 
-		m, err := h.launch(ctx, e, s, with, tag)
-		port := movablePort(err, with.ports)
+		m, err := h.createAndStart(ctx, e, spec, cfg, tag)
+		port := movablePort(err, cfg.ports)
 		if port == 0 || m.ID == "" {
 			return m, err
 		}
 
-		if err := e.remove(ctx, m.ID); err != nil { // it has never run
+		if err := e.removeWithVolumes(ctx, m.ID); err != nil { // it has never run
 			return m, err
 		}
 
@@ -94,103 +94,107 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 }
 
 // createAndStart creates the container of a machine and starts it.
-func (h *Handler) launch(
-	ctx context.Context, e *Engine, s target.Spec, with settings, tag string,
+func (h *Handler) createAndStart(
+	ctx context.Context, e *Engine, spec target.Spec, cfg machineSettings, tag string,
 ) (target.Machine, error) {
-	none := target.Machine{Key: s.Key}
+	none := target.Machine{Key: spec.Key}
 
-	made := h.createFor(ctx, e, s, with, tag)
-	if made != nil && !conflicts(made) {
+	createErr := h.createMachineContainer(ctx, e, spec, cfg, tag)
+	if createErr != nil && !isConflict(createErr) {
 		// If the user data file is gone, another process is destroying the machine.
-		if _, err := os.Stat(with.told); with.told != "" && errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(cfg.userDataFile); cfg.userDataFile != "" && errors.Is(err, fs.ErrNotExist) {
 			return none, &target.Error{
 				Op:     i18n.Key("create the machine"),
 				Target: Name,
-				Scope:  s.Key.Scope,
+				Scope:  spec.Key.Scope,
 				Class:  target.Conflict,
 				Retry:  true,
-				Err:    made,
+				Err:    createErr,
 			}
 		}
 
-		return none, made
+		return none, createErr
 	}
 
-	there, err := e.machine(ctx, s.Key)
-	if absent(err) && made != nil {
+	machine, err := e.inspectMachine(ctx, spec.Key)
+	if isNotFound(err) && createErr != nil {
 		// Another process is creating the container. Its name is reserved, but it is not visible yet.
-		return none, made
+		return none, createErr
 	}
 
-	if err == nil && there.State.Status == container.StateCreated {
-		if err = h.start(ctx, e, there, with, s.UserData); err == nil {
-			there, err = e.machine(ctx, s.Key)
+	if err == nil && machine.State.Status == container.StateCreated {
+		if err = h.startMachine(ctx, e, machine, cfg, spec.UserData); err == nil {
+			machine, err = e.inspectMachine(ctx, spec.Key)
 		}
 	}
 
-	return there.seen(ctx, with), err
+	return machine.toMachine(ctx, cfg), err
 }
 
 // prepareMachine provides what the container of a machine needs: its image, address, user data file and volumes. It
 // completes cfg with them, and returns the name of the image.
-func (h *Handler) prepare(ctx context.Context, e *Engine, s target.Spec, with *settings) (tag string, err error) {
-	if with.agent != "" {
-		with.agent, err = agentPath(with.agent)
+func (h *Handler) prepareMachine(
+	ctx context.Context, e *Engine, spec target.Spec, cfg *machineSettings,
+) (tag string, err error) {
+	if cfg.agent != "" {
+		cfg.agent, err = agentPath(cfg.agent)
 		if err != nil {
 			return "", err
 		}
 	}
 
-	if tag, err = h.imageFor(ctx, e, s.Key.Domain, *with); err != nil {
+	if tag, err = h.resolveImage(ctx, e, spec.Key.Domain, *cfg); err != nil {
 		return "", err
 	}
 
 	if h.lasting {
-		makeLasting(&with.options)
+		makeLasting(&cfg.options)
 	}
-	if with.runsImage() || h.lasting {
-		with.address, err = h.fixedAddress(ctx, e, with.network, s.Key)
+	if cfg.runsImage() || h.lasting {
+		cfg.address, err = h.fixedAddress(ctx, e, cfg.network, spec.Key)
 	}
-	if !with.runsImage() && err == nil {
-		with.borrows, err = e.borrows(ctx, tag)
+	if !cfg.runsImage() && err == nil {
+		cfg.usesHostPrograms, err = e.usesHostPrograms(ctx, tag)
 	}
 
 	if err != nil {
 		return "", err
 	}
 
-	with.alone = with.borrows // the mounted programs would hide the engine's init process
+	cfg.noEngineInit = cfg.usesHostPrograms // the mounted programs would hide the engine's init process
 
-	with.told, err = h.createUserDataFile(ctx, e, s)
+	cfg.userDataFile, err = h.createUserDataFile(ctx, e, spec)
 	if err != nil {
 		return "", err
 	}
 
-	with.owner = h.owner(s.Key.App)
-	own, err := e.keepAll(ctx, volumeOwner(s, *with), with.owner, with.volumes)
+	cfg.owner = h.owner(spec.Key.App)
+	mounts, err := e.ensureKeptVolumes(ctx, volumeOwner(spec, *cfg), cfg.owner, cfg.volumes)
 	if err != nil {
 		return "", err
 	}
 
-	others, err := e.mounts(ctx, s.Key, with.owner, with.mounts)
-	own = slices.Concat(own, others, with.snapshotMounts())
-	with.options.Mounts = append(own, h.inheritedVolumes(s.Key, own)...)
+	sharedMounts, err := e.prepareMounts(ctx, spec.Key, cfg.owner, cfg.mounts)
+	mounts = slices.Concat(mounts, sharedMounts, cfg.snapshotMounts())
+	cfg.options.Mounts = append(mounts, h.inheritedVolumes(spec.Key, mounts)...)
 
 	return tag, err
 }
 
 // createMachineContainer creates the container of a machine. If the engine has no init process, it tries again without
 // one.
-func (h *Handler) createFor(ctx context.Context, e *Engine, s target.Spec, with settings, tag string) error {
-	if slices.ContainsFunc(with.mounts, func(v image.Volume) bool { return v.Kind == image.Named }) {
-		h.filling.Lock()
-		defer h.filling.Unlock()
+func (h *Handler) createMachineContainer(
+	ctx context.Context, e *Engine, spec target.Spec, cfg machineSettings, tag string,
+) error {
+	if slices.ContainsFunc(cfg.mounts, func(v image.Volume) bool { return v.Kind == image.Named }) {
+		h.fillMu.Lock()
+		defer h.fillMu.Unlock()
 	}
 
-	h.step("create the container")
+	h.beforeChange("create the container")
 
-	wanted := with.platform
-	if with.image.On != nil { // packages are installed for one platform only
+	wanted := cfg.platform
+	if cfg.image.On != nil { // packages are installed for one platform only
 		wanted = ""
 	}
 
@@ -200,7 +204,7 @@ func (h *Handler) createFor(ctx context.Context, e *Engine, s target.Spec, with 
 	}
 
 	create := func() error {
-		request := with.container(s, tag, e.shows(ctx))
+		request := cfg.createOptions(spec, tag, e.canMountHostFiles(ctx))
 		request.Platform = platform
 		_, err := e.createContainer(ctx, request)
 		return err
@@ -208,7 +212,7 @@ func (h *Handler) createFor(ctx context.Context, e *Engine, s target.Spec, with 
 
 	err = create()
 	if lacksInit(err) {
-		with.alone = true
+		cfg.noEngineInit = true
 		err = create()
 	}
 
@@ -224,107 +228,109 @@ func (e *Engine) createContainer(
 		return client.ContainerCreateResult{}, err
 	}
 
-	whole, abort := context.WithCancel(context.WithoutCancel(ctx))
+	createCtx, abort := context.WithCancel(context.WithoutCancel(ctx))
 	defer abort()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(connectTimeout*6, abort) })()
 
-	return e.api.ContainerCreate(whole, o)
+	return e.api.ContainerCreate(createCtx, o)
 }
 
 // createOptions returns the request that creates the container of a machine. canMount says whether the engine can mount
 // files of this host.
-func (s settings) container(m target.Spec, tag string, near bool) client.ContainerCreateOptions {
-	k := m.Key
-	o := client.ContainerCreateOptions{Name: k.Name(nameLimit), Config: &container.Config{
+func (s machineSettings) createOptions(spec target.Spec, tag string, canMount bool) client.ContainerCreateOptions {
+	key := spec.Key
+	request := client.ContainerCreateOptions{Name: key.Name(maxNameLength), Config: &container.Config{
 		Image:        tag,
-		Hostname:     cmp.Or(s.hostname, k.Name(nameLimit)),
-		Env:          s.environment(k, m.Secrets),
+		Hostname:     cmp.Or(s.hostname, key.Name(maxNameLength)),
+		Env:          s.agentEnv(key, spec.Secrets),
 		Labels:       map[string]string{},
 		ExposedPorts: network.PortSet{},
 		User:         "root",
 	}}
 
-	maps.Copy(o.Config.Labels, s.labels)
-	maps.Copy(o.Config.Labels, s.owner.labels())
-	maps.Copy(o.Config.Labels, m.Labels())
-	o.Config.Labels[LabelRole] = "machine"
-	o.Config.Labels[LabelDeployment] = k.Domain
-	if m.SurgeOf != "" && s.runsImage() {
-		o.Config.Labels[labelSurgeOf] = m.SurgeOf
+	maps.Copy(request.Config.Labels, s.labels)
+	maps.Copy(request.Config.Labels, s.owner.labels())
+	maps.Copy(request.Config.Labels, spec.Labels())
+	request.Config.Labels[LabelRole] = "machine"
+	request.Config.Labels[LabelDeployment] = key.Domain
+	if spec.SurgeOf != "" && s.runsImage() {
+		request.Config.Labels[labelSurgeOf] = spec.SurgeOf
 	}
 
 	host := s.options
 	host.NetworkMode = container.NetworkMode(s.network)
 	host.PortBindings = network.PortMap{}
 
-	if host.Init == nil || s.alone {
-		host.Init = new(!s.alone) // an init process is needed for processes that recipes leave behind
+	if host.Init == nil || s.noEngineInit {
+		host.Init = new(!s.noEngineInit) // an init process is needed for processes that recipes leave behind
 	}
 
 	if host.RestartPolicy.Name == "" {
 		host.RestartPolicy = container.RestartPolicy{
 			Name:              container.RestartPolicyOnFailure,
-			MaximumRetryCount: restarts,
+			MaximumRetryCount: maxRestarts,
 		}
 	}
 
-	s.publishPorts(o.Config, host.PortBindings)
+	s.publishPorts(request.Config, host.PortBindings)
 
-	if s.borrows {
-		host.Mounts = append(slices.Clip(host.Mounts), programMounts()...)
+	if s.usesHostPrograms {
+		host.Mounts = append(slices.Clip(host.Mounts), hostProgramMounts()...)
 	}
 
 	if s.agent != "" {
-		o.Config.Entrypoint = append([]string{s.inside()}, s.args...)
-		o.Config.Cmd = nil
+		request.Config.Entrypoint = append([]string{s.agentPathInMachine()}, s.args...)
+		request.Config.Cmd = nil
 		switch {
-		case s.alone:
-			o.Config.Entrypoint = append([]string{"sh", "-c", parent, "sh"}, o.Config.Entrypoint...)
-		case s.recipes == really && s.image.ofHost(): // bash keeps variables with any name
-			o.Config.Entrypoint = append([]string{"bash", "--norc", "-c", parent, "bash"}, o.Config.Entrypoint...)
+		case s.noEngineInit:
+			request.Config.Entrypoint = append([]string{"sh", "-c", initScript, "sh"}, request.Config.Entrypoint...)
+		case s.recipes == recipesRun && s.image.canBuildFromHost(): // bash keeps variables with any name
+			request.Config.Entrypoint = append([]string{
+				"bash", "--norc", "-c", initScript, "bash",
+			}, request.Config.Entrypoint...)
 		}
 
-		if near {
+		if canMount {
 			host.Mounts = append(slices.Clip(host.Mounts), mount.Mount{
 				Type:     mount.TypeBind,
 				Source:   s.agent,
-				Target:   s.inside(),
+				Target:   s.agentPathInMachine(),
 				ReadOnly: true,
 			})
 		}
 	}
 
-	if s.told != "" {
+	if s.userDataFile != "" {
 		host.Mounts = append(slices.Clip(host.Mounts), mount.Mount{
 			Type:     mount.TypeBind,
-			Source:   s.told,
+			Source:   s.userDataFile,
 			Target:   userDataPath,
 			ReadOnly: true,
 		})
 	}
 
 	if mode := host.NetworkMode; mode.IsUserDefined() {
-		o.NetworkingConfig = &network.NetworkingConfig{EndpointsConfig: map[string]*network.EndpointSettings{
-			s.network: endpoint(append([]string{alias(k)}, s.aliases...), s.address),
+		request.NetworkingConfig = &network.NetworkingConfig{EndpointsConfig: map[string]*network.EndpointSettings{
+			s.network: endpointSettings(append([]string{networkAlias(key)}, s.aliases...), s.address),
 		}}
 	}
 
-	o.HostConfig = &host
+	request.HostConfig = &host
 
 	if s.runsImage() {
-		s.adaptToImage(&o, k)
-		if host.ReadonlyRootfs && !near {
-			for _, folder := range copiedFolders {
+		s.adaptToImage(&request, key)
+		if host.ReadonlyRootfs && !canMount {
+			for _, folder := range agentCopyFolders {
 				host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeVolume, Target: folder})
 			}
 		}
 	}
 
-	return o
+	return request
 }
 
 // endpointSettings describes a container in its network. If address is zero, the engine chooses one.
-func endpoint(names []string, address netip.Addr) *network.EndpointSettings {
+func endpointSettings(names []string, address netip.Addr) *network.EndpointSettings {
 	end := &network.EndpointSettings{Aliases: names}
 	if address.IsValid() {
 		end.IPAMConfig = &network.EndpointIPAMConfig{IPv4Address: address}
@@ -336,7 +342,7 @@ func endpoint(names []string, address netip.Addr) *network.EndpointSettings {
 // processes that have exited. Otherwise a stopped server would stay in the process list as a zombie, and its recipe
 // would wait forever. While the machine has services, the script restarts a failed agent, because the services would
 // stop with the container.
-const parent = `trap 'over=1; test -z "$agent" || kill -TERM $agent' TERM
+const initScript = `trap 'over=1; test -z "$agent" || kill -TERM $agent' TERM
 while :; do
 "$@" & agent=$!
 test -z "$over" || kill -TERM $agent # the signal came before the agent had a number
@@ -356,11 +362,11 @@ func lacksInit(err error) bool {
 
 // agentPathInMachine returns the path of the agent's program inside a machine. The file name is kept, because some
 // programs depend on it.
-func (s settings) inside() string {
+func (s machineSettings) agentPathInMachine() string {
 	if s.runsImage() {
 		return path.Join(imageAgentFolder, path.Base(s.agent))
 	}
-	if s.borrows { // the usual folder is mounted from the host, so nothing can be mounted there
+	if s.usesHostPrograms { // the usual folder is mounted from the host, so nothing can be mounted there
 		return path.Join("/opt", path.Base(s.agent))
 	}
 
@@ -369,31 +375,31 @@ func (s settings) inside() string {
 
 // networkAlias returns the name under which other machines of the network reach a machine, which is the name of its
 // instance.
-func alias(k target.Key) string { return path.Base(k.Scope) }
+func networkAlias(k target.Key) string { return path.Base(k.Scope) }
 
-// environment returns the environment variables of the agent (TG-52).
-func (s settings) environment(k target.Key, secrets []string) []string {
-	words := strings.NewReplacer("<application-name>", k.App,
+// agentEnv returns the environment variables of the agent (TG-52).
+func (s machineSettings) agentEnv(k target.Key, secrets []string) []string {
+	placeholders := strings.NewReplacer("<application-name>", k.App,
 		"<scoped-instance-path>", k.Scope, "<scoped-messaging_type>", "rabbitmq")
 
 	list := []string{
 		"AGENT_PARAMETERS=file:" + userDataPath,
 		"ROBOCONF_AGENT_PARAMETERS=file://" + userDataPath, "ROBOCONF_AGENT_DATA=" + agentData,
-		fmt.Sprintf("ROBOCONF_AGENT_SIMULATE_PLUGINS=%t", s.recipes != really),
+		fmt.Sprintf("ROBOCONF_AGENT_SIMULATE_PLUGINS=%t", s.recipes != recipesRun),
 	}
 
-	if s.borrows { // no package can be installed
+	if s.usesHostPrograms { // no package can be installed
 		list = append(list, "ROBOCONF_SHARED_HOST=true")
 	}
 
-	own := map[string]string{}
+	userEnv := map[string]string{}
 	for name, value := range s.env {
-		own[name] = words.Replace(value)
+		userEnv[name] = placeholders.Replace(value)
 	}
 
-	secretenv.Mark(own, secrets)
+	secretenv.Mark(userEnv, secrets)
 
-	for name, value := range own {
+	for name, value := range userEnv {
 		list = append(list, name+"="+value)
 	}
 
@@ -402,7 +408,7 @@ func (s settings) environment(k target.Key, secrets []string) []string {
 }
 
 // machineContainer is the container of a machine, in the state in which the engine last reported it.
-type inspected struct {
+type machineContainer struct {
 	container.InspectResponse
 	engine *Engine
 	key    target.Key
@@ -410,50 +416,50 @@ type inspected struct {
 
 // inspectMachine returns the container of the machine with key k. If a container has that name but other labels, it
 // returns a conflict error.
-func (e *Engine) machine(ctx context.Context, k target.Key) (inspected, error) {
-	there := inspected{engine: e, key: k}
+func (e *Engine) inspectMachine(ctx context.Context, k target.Key) (machineContainer, error) {
+	machine := machineContainer{engine: e, key: k}
 
-	got, err := e.api.ContainerInspect(ctx, k.Name(nameLimit), client.ContainerInspectOptions{})
+	got, err := e.api.ContainerInspect(ctx, k.Name(maxNameLength), client.ContainerInspectOptions{})
 	if err != nil {
-		return there, err
+		return machine, err
 	}
 
 	if found, ours := target.KeyOf(got.Container.Config.Labels); !ours || found != k {
-		return there, &target.Error{
+		return machine, &target.Error{
 			Op:     i18n.Key("inspect the machine"),
 			Target: Name,
 			Scope:  k.Scope,
 			Class:  target.Conflict,
-			Err:    i18n.Errorf("the container %s belongs to something else", k.Name(nameLimit)),
+			Err:    i18n.Errorf("the container %s belongs to something else", k.Name(maxNameLength)),
 			Fix:    "remove it, or rename it",
 		}
 	}
 
-	there.InspectResponse = got.Container
-	return there, nil
+	machine.InspectResponse = got.Container
+	return machine, nil
 }
 
 // inspectSettledMachine is like inspectMachine, for callers that rely on a "not found" error. While an engine creates a
 // container, it lists the container but cannot inspect or remove it yet (moby, daemon/create.go: the container is
 // registered last). Such a container is not absent, because it exists a moment later, even if the client that requested
 // it has died.
-func (e *Engine) settled(ctx context.Context, k target.Key) (inspected, error) {
-	there, err := e.machine(ctx, k)
-	if !absent(err) {
-		return there, err
+func (e *Engine) inspectSettledMachine(ctx context.Context, k target.Key) (machineContainer, error) {
+	machine, err := e.inspectMachine(ctx, k)
+	if !isNotFound(err) {
+		return machine, err
 	}
 
-	name := k.Name(nameLimit)
-	listed, unlisted := e.api.ContainerList(ctx, client.ContainerListOptions{
+	name := k.Name(maxNameLength)
+	listed, listErr := e.api.ContainerList(ctx, client.ContainerListOptions{
 		All:     true,
 		Filters: client.Filters{}.Add("name", "^/"+name+"$"),
 	})
-	if unlisted != nil {
-		return there, unlisted
+	if listErr != nil {
+		return machine, listErr
 	}
 
 	if slices.ContainsFunc(listed.Items, func(c container.Summary) bool { return slices.Contains(c.Names, "/"+name) }) {
-		return there, &target.Error{
+		return machine, &target.Error{
 			Op:     i18n.Key("inspect the machine"),
 			Target: Name,
 			Scope:  k.Scope,
@@ -463,38 +469,38 @@ func (e *Engine) settled(ctx context.Context, k target.Key) (inspected, error) {
 		}
 	}
 
-	return there, err
+	return machine, err
 }
 
 // toMachine converts the container to a target.Machine.
-func (i inspected) seen(ctx context.Context, with settings) target.Machine {
-	m := target.Machine{Key: i.key, ID: i.ID}
+func (c machineContainer) toMachine(ctx context.Context, cfg machineSettings) target.Machine {
+	m := target.Machine{Key: c.key, ID: c.ID}
 
-	if i.State == nil {
+	if c.State == nil {
 		return m
 	}
 
-	m.Phase = phases[i.State.Status]
+	m.Phase = phaseByState[c.State.Status]
 
-	if i.NetworkSettings != nil {
-		m.Address = address(i.NetworkSettings.Networks, with.network)
+	if c.NetworkSettings != nil {
+		m.Address = containerAddress(c.NetworkSettings.Networks, cfg.network)
 	}
 
-	switch i.State.Status {
+	switch c.State.Status {
 	case container.StatePaused:
 		m.Reason = target.Suspended
 
 	case container.StateRestarting, container.StateExited:
-		m.Reason = fmt.Sprintf("its agent ended with exit code %d", i.State.ExitCode)
-		if i.State.OOMKilled {
+		m.Reason = fmt.Sprintf("its agent ended with exit code %d", c.State.ExitCode)
+		if c.State.OOMKilled {
 			m.Reason = "it ran out of memory"
 		}
 
-		if words := i.engine.lastLine(ctx, i.ID); words != "" {
+		if words := c.engine.lastLogLine(ctx, c.ID); words != "" {
 			m.Reason += "; its last output: " + words
 		}
 
-		if i.State.Status == container.StateExited && i.RestartCount >= restarts {
+		if c.State.Status == container.StateExited && c.RestartCount >= maxRestarts {
 			m.Phase = target.Failing
 		}
 	}
@@ -504,67 +510,71 @@ func (i inspected) seen(ctx context.Context, with settings) target.Machine {
 
 // startMachine writes the user data for the agent, restores the data of the previous machine into a new container, and
 // starts the container. If userData is empty, the user data were written before.
-func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with settings, userData string) error {
-	var files []file
-	shown := slices.IndexFunc(there.Mounts, func(m container.MountPoint) bool { return m.Destination == userDataPath })
+func (h *Handler) startMachine(
+	ctx context.Context, e *Engine, machine machineContainer, cfg machineSettings, userData string,
+) error {
+	var files []containerFile
+	userDataMount := slices.IndexFunc(machine.Mounts, func(m container.MountPoint) bool {
+		return m.Destination == userDataPath
+	})
 	switch {
 	case userData == "":
 		// The user data were written before.
-	case shown >= 0:
-		h.step("write the user data")
-		if err := os.WriteFile(there.Mounts[shown].Source, []byte(userData), 0o600); err != nil {
+	case userDataMount >= 0:
+		h.beforeChange("write the user data")
+		if err := os.WriteFile(machine.Mounts[userDataMount].Source, []byte(userData), 0o600); err != nil {
 			return i18n.Errorf("write the user data: %w", err)
 		}
 	default:
-		files = append(files, file{userDataPath, 0o600, strings.NewReader(userData), int64(len(userData))})
+		files = append(files, containerFile{userDataPath, 0o600, strings.NewReader(userData), int64(len(userData))})
 	}
 
-	if with.agent != "" && !e.shows(ctx) && there.State.Status == container.StateCreated {
-		agent, open, err := openProgram(with.agent, with.inside())
+	if cfg.agent != "" && !e.canMountHostFiles(ctx) && machine.State.Status == container.StateCreated {
+		agent, closer, err := openProgram(cfg.agent, cfg.agentPathInMachine())
 		if err != nil {
 			return i18n.Errorf("%w: %w", errNoAgent, err)
 		}
-		defer open.Close()
+		defer closer.Close()
 		files = append(files, agent)
 	}
 
 	if len(files) > 0 {
-		h.step("write the user data")
-		if err := there.put(ctx, files); err != nil {
+		h.beforeChange("write the user data")
+		if err := machine.copyFiles(ctx, files); err != nil {
 			return err
 		}
 	}
 
-	defer h.lockWritten(there)()
+	defer h.lockWritten(machine)()
 
-	if err := h.checkSoleWriter(ctx, e, there.key, with); err != nil {
+	if err := h.checkSoleWriter(ctx, e, machine.key, cfg); err != nil {
 		return err
 	}
 
 	restored := false
-	if there.State.Status == container.StateCreated {
+	if machine.State.Status == container.StateCreated {
 		var err error
-		restored, err = h.restoreWritten(ctx, there)
-		if err = errors.Join(err, h.restoreData(ctx, there)); err != nil {
+		restored, err = h.restoreWritten(ctx, machine)
+		if err = errors.Join(err, h.restoreData(ctx, machine)); err != nil {
 			return i18n.Errorf("restore the data of the machine that it replaces: %w", err)
 		}
 	}
 
-	h.step("start the container")
+	h.beforeChange("start the container")
 
-	if _, err := e.api.ContainerStart(ctx, there.ID, client.ContainerStartOptions{}); err != nil {
+	if _, err := e.api.ContainerStart(ctx, machine.ID, client.ContainerStartOptions{}); err != nil {
 		return err
 	}
 
-	h.forgetPredecessor(there.key)
+	h.forgetPredecessor(machine.key)
 
 	var err error
-	if k := there.key; h.owner(k.App).Environment != "" {
+	if k := machine.key; h.owner(k.App).Environment != "" {
 		err = h.ports.MarkOpened(k.Domain, k.App, k.Scope)
 	}
 
 	if restored {
-		err = errors.Join(err, e.RemoveVolume(ctx, writtenVolume.volume(there.key)))
+		err = errors.Join(err, e.RemoveVolume(ctx, writtenVolume.volumeName(machine.key)))
 	}
 
 	return err
@@ -572,72 +582,72 @@ func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with se
 
 // Observe implements target.Handler (TG-110). If the engine does not answer, the machine is Unknown with an error,
 // never Absent (TG-112).
-func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
-	with, _ := h.read(s.Properties) // only the endpoint and the network are needed
-	e, err := h.engine(ctx, with.endpoint)
+func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine, error) {
+	cfg, _ := h.parseSettings(spec.Properties) // only the endpoint and the network are needed
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
-		return target.Machine{Key: s.Key, ID: s.ID}, failure("inspect the machine", s, err)
+		return target.Machine{Key: spec.Key, ID: spec.ID}, toTargetError("inspect the machine", spec, err)
 	}
 
-	there, err := e.settled(ctx, s.Key)
+	machine, err := e.inspectSettledMachine(ctx, spec.Key)
 	switch {
-	case absent(err):
-		return target.Machine{Key: s.Key, Phase: target.Absent}, nil
+	case isNotFound(err):
+		return target.Machine{Key: spec.Key, Phase: target.Absent}, nil
 	case err != nil:
-		return target.Machine{Key: s.Key, ID: s.ID}, failure("inspect the machine", s, err)
+		return target.Machine{Key: spec.Key, ID: spec.ID}, toTargetError("inspect the machine", spec, err)
 	}
 
-	return there.seen(ctx, with), nil
+	return machine.toMachine(ctx, cfg), nil
 }
 
 // Advance implements target.Handler (TG-110). It starts a container that does not run.
 func (h *Handler) Advance(
-	ctx context.Context, s target.Spec, _ target.Machine,
+	ctx context.Context, spec target.Spec, _ target.Machine,
 ) (done bool, again time.Duration, err error) {
-	done, err = h.advance(ctx, s)
-	return done, 50 * time.Millisecond, failure("advance the machine", s, err)
+	done, err = h.advance(ctx, spec)
+	return done, 50 * time.Millisecond, toTargetError("advance the machine", spec, err)
 }
 
-func (h *Handler) advance(ctx context.Context, s target.Spec) (bool, error) {
-	with, _ := h.read(s.Properties) // they were validated at creation
-	e, err := h.engine(ctx, with.endpoint)
+func (h *Handler) advance(ctx context.Context, spec target.Spec) (bool, error) {
+	cfg, _ := h.parseSettings(spec.Properties) // they were validated at creation
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
 		return false, err
 	}
 
-	there, err := e.machine(ctx, s.Key)
+	machine, err := e.inspectMachine(ctx, spec.Key)
 	if err != nil {
 		return false, err
 	}
 
-	switch there.State.Status {
+	switch machine.State.Status {
 	case container.StateRunning, container.StatePaused:
 		return true, nil
 	case container.StateCreated, container.StateExited:
-		return false, h.start(ctx, e, there, with, s.UserData)
+		return false, h.startMachine(ctx, e, machine, cfg, spec.UserData)
 	}
 
 	return false, nil
 }
 
 // Destroy removes the container with its volumes. It succeeds if the container does not exist.
-func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
-	with, _ := h.read(s.Properties) // a wrong property must not prevent the removal
-	return failure("destroy the machine", s, h.destroy(ctx, with, s.Key))
+func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
+	cfg, _ := h.parseSettings(spec.Properties) // a wrong property must not prevent the removal
+	return toTargetError("destroy the machine", spec, h.destroy(ctx, cfg, spec.Key))
 }
 
-func (h *Handler) destroy(ctx context.Context, with settings, k target.Key) error {
-	e, err := h.engine(ctx, with.endpoint)
+func (h *Handler) destroy(ctx context.Context, cfg machineSettings, k target.Key) error {
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
 		return err
 	}
 
-	there, err := e.settled(ctx, k)
+	machine, err := e.inspectSettledMachine(ctx, k)
 	if err == nil {
-		err = h.retire(ctx, there)
+		err = h.saveAndRemove(ctx, machine)
 	}
 
-	if err != nil && !absent(err) {
+	if err != nil && !isNotFound(err) {
 		return err
 	}
 	if h.sharedDir == "" {
@@ -653,20 +663,20 @@ func (h *Handler) destroy(ctx context.Context, with settings, k target.Key) erro
 
 // userDataFile returns the path of the file with the user data of a machine.
 func (h *Handler) userDataFile(k target.Key) string {
-	return filepath.Join(h.sharedDir, k.Name(nameLimit))
+	return filepath.Join(h.sharedDir, k.Name(maxNameLength))
 }
 
 // createUserDataFile creates an empty file for the user data of a machine, and returns its path. It returns "" if the
 // engine cannot mount the file into a container.
-func (h *Handler) createUserDataFile(ctx context.Context, e *Engine, s target.Spec) (string, error) {
-	if h.sharedDir == "" || s.UserData == "" {
+func (h *Handler) createUserDataFile(ctx context.Context, e *Engine, spec target.Spec) (string, error) {
+	if h.sharedDir == "" || spec.UserData == "" {
 		return "", nil
 	}
-	if !e.shows(ctx) || e.renames(ctx) {
+	if !e.canMountHostFiles(ctx) || e.remapsUserIDs(ctx) {
 		return "", nil
 	}
 
-	name := h.userDataFile(s.Key)
+	name := h.userDataFile(spec.Key)
 	err := os.MkdirAll(h.sharedDir, 0o700)
 	if err == nil {
 		err = os.WriteFile(name, nil, 0o600)
@@ -679,22 +689,22 @@ func (h *Handler) createUserDataFile(ctx context.Context, e *Engine, s target.Sp
 	return name, nil
 }
 
-// remove removes a container with its anonymous volumes.
-func (e *Engine) remove(ctx context.Context, id string) error {
+// removeWithVolumes removes a container with its anonymous volumes.
+func (e *Engine) removeWithVolumes(ctx context.Context, id string) error {
 	return e.removeContainer(ctx, id, true)
 }
 
 // removeContainer removes a container. It removes only one at a time, because engines miscount the containers of a
 // network when several leave it at the same time, and then never delete the network.
 func (e *Engine) removeContainer(ctx context.Context, id string, volumes bool) error {
-	e.leaving.Lock()
-	defer e.leaving.Unlock()
+	e.removeMu.Lock()
+	defer e.removeMu.Unlock()
 	_, err := e.api.ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: volumes})
 	return err
 }
 
 // lastLogLine returns the last line that a container printed, which usually says why it exited.
-func (e *Engine) lastLine(ctx context.Context, id string) string {
+func (e *Engine) lastLogLine(ctx context.Context, id string) string {
 	logs, err := e.api.ContainerLogs(ctx, id, client.ContainerLogsOptions{
 		ShowStdout: true,
 		ShowStderr: true,
@@ -705,7 +715,7 @@ func (e *Engine) lastLine(ctx context.Context, id string) string {
 	}
 	defer logs.Close()
 
-	text, _, _ := strings.Cut(strings.TrimSpace(readable(logs)), "\n")
+	text, _, _ := strings.Cut(strings.TrimSpace(readLogText(logs)), "\n")
 	if maximum := 200; len(text) > maximum {
 		text = strings.ToValidUTF8(text[:maximum], "")
 	}

@@ -15,14 +15,14 @@ const databaseSearchTimeout = 30 * time.Second
 
 // SearchFolders searches the given folders of a running machine for databases, and returns one result for each folder.
 // It returns patch.ErrOlderAgent if the agent of the machine cannot search.
-func (h *Handler) SearchFolders(ctx context.Context, s target.Spec, folders []string) ([]dbscan.Result, error) {
-	with, _ := h.read(s.Properties) // Check reports errors
-	e, err := h.engine(ctx, with.endpoint)
+func (h *Handler) SearchFolders(ctx context.Context, spec target.Spec, folders []string) ([]dbscan.Result, error) {
+	cfg, _ := h.parseSettings(spec.Properties) // Check reports errors
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
 		return nil, err
 	}
 
-	machine, err := e.machine(ctx, s.Key)
+	machine, err := e.inspectMachine(ctx, spec.Key)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (h *Handler) SearchFolders(ctx context.Context, s target.Spec, folders []st
 	defer context.AfterFunc(ctx, func() { _ = stream.Close() })()
 
 	output, err := io.ReadAll(stream)
-	if stream.refused(dbscan.Flag) {
+	if stream.refusedFlag(dbscan.Flag) {
 		return nil, patch.ErrOlderAgent
 	}
 	if err != nil {

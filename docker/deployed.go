@@ -30,13 +30,13 @@ func (e *Engine) DeployedBy(ctx context.Context, owner string) ([]Deployed, erro
 	var list []Deployed
 	for _, c := range found.Items {
 		key, ours := target.KeyOf(c.Labels)
-		one := Deployed{Domain: key.Domain, App: key.App, Owner: ownerOf(c.Labels)}
+		deployed := Deployed{Domain: key.Domain, App: key.App, Owner: ownerOf(c.Labels)}
 		manager := c.Labels[target.LabelManager] // empty in a lab
 		isFromThisHost := manager == "" || manager == thisHost
-		isOwn := ours && one.Owner.ID == owner && isFromThisHost
+		isOwn := ours && deployed.Owner.ID == owner && isFromThisHost
 
-		if isOwn && !slices.Contains(list, one) {
-			list = append(list, one)
+		if isOwn && !slices.Contains(list, deployed) {
+			list = append(list, deployed)
 		}
 	}
 

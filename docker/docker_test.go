@@ -43,7 +43,7 @@ func TestCandidates(t *testing.T) {
 		},
 		{map[string]string{"KNOWN": "tcp://old:4", "DOCKER_HOST": "tcp://old:4"}, []string{"tcp://old:4"}},
 	} {
-		s := Discovery{
+		d := Discovery{
 			Env:   func(name string) string { return c.env[name] },
 			Home:  "/home/ann",
 			UID:   7,
@@ -51,7 +51,7 @@ func TestCandidates(t *testing.T) {
 			Known: c.env["KNOWN"],
 		}
 
-		if got := s.Candidates(); !slices.Equal(got, c.want) {
+		if got := d.Candidates(); !slices.Equal(got, c.want) {
 			t.Errorf("with %v: %q, want %q", c.env, got, c.want)
 		}
 	}

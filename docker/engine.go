@@ -45,18 +45,18 @@ type Engine struct {
 	api  *client.Client
 	host string
 
-	leaving sync.Mutex // see removeContainer
-	copying sync.Mutex // see copyVolume
+	removeMu sync.Mutex // see removeContainer
+	copyMu   sync.Mutex // see copyVolume
 
 	// hostAccessOnce guards the detection of canMount and remapsUsers, see detectHostAccess.
-	files  sync.Once
-	shown  bool
-	others bool
+	hostAccessOnce sync.Once
+	canMount       bool
+	remapsUsers    bool
 
 	// building maps the tags of the images that are being built to a channel that is closed afterwards.
-	making sync.Map
+	building sync.Map
 	// reportedPulls holds the images whose pull was reported and has not succeeded. Further attempts are not reported.
-	pulling sync.Map
+	reportedPulls sync.Map
 	// failedPulls maps the name of an image to its *failedPull.
 	failedPulls sync.Map
 }
@@ -88,13 +88,13 @@ func HostDiscovery() Discovery {
 // Candidates returns the addresses where an engine may run, in order of preference: the known address, DOCKER_HOST, the
 // context of the docker command, then the usual sockets that exist. System sockets come before the user's sockets
 // (rootless engines, Podman).
-func (s Discovery) Candidates() []string {
+func (d Discovery) Candidates() []string {
 	var list []string
-	if s.Known != "" {
-		list = append(list, s.Known)
+	if d.Known != "" {
+		list = append(list, d.Known)
 	}
 
-	if host := s.Env("DOCKER_HOST"); host != "" && host != s.Known {
+	if host := d.Env("DOCKER_HOST"); host != "" && host != d.Known {
 		list = append(list, host)
 	}
 
@@ -102,20 +102,20 @@ func (s Discovery) Candidates() []string {
 		return list
 	}
 
-	if host := s.context(); host != "" {
+	if host := d.contextHost(); host != "" {
 		list = append(list, host)
 	}
 
-	own := s.Env("XDG_RUNTIME_DIR")
-	if !filepath.IsAbs(own) { // relative paths must be ignored according to the XDG Base Directory Specification
-		own = fmt.Sprintf("/run/user/%d", s.UID)
+	runtimeDir := d.Env("XDG_RUNTIME_DIR")
+	if !filepath.IsAbs(runtimeDir) { // relative paths must be ignored according to the XDG Base Directory Specification
+		runtimeDir = fmt.Sprintf("/run/user/%d", d.UID)
 	}
 
 	for _, socket := range []string{
-		"/var/run/docker.sock", own + "/docker.sock", filepath.Join(s.Home, ".docker/run/docker.sock"),
-		own + "/podman/podman.sock", "/run/podman/podman.sock",
+		"/var/run/docker.sock", runtimeDir + "/docker.sock", filepath.Join(d.Home, ".docker/run/docker.sock"),
+		runtimeDir + "/podman/podman.sock", "/run/podman/podman.sock",
 	} {
-		if _, err := fs.Stat(s.FS, strings.TrimPrefix(socket, "/")); err == nil {
+		if _, err := fs.Stat(d.FS, strings.TrimPrefix(socket, "/")); err == nil {
 			list = append(list, "unix://"+socket)
 		}
 	}
@@ -124,16 +124,16 @@ func (s Discovery) Candidates() []string {
 }
 
 // contextHost returns the engine address in the current context of the docker command, or "" for the default context.
-func (s Discovery) context() string {
-	dir := s.Env("DOCKER_CONFIG")
+func (d Discovery) contextHost() string {
+	dir := d.Env("DOCKER_CONFIG")
 	if dir == "" {
-		dir = filepath.Join(s.Home, ".docker")
+		dir = filepath.Join(d.Home, ".docker")
 	}
 
-	name := s.Env("DOCKER_CONTEXT")
+	name := d.Env("DOCKER_CONTEXT")
 	if name == "" {
 		var config struct{ CurrentContext string }
-		s.read(filepath.Join(dir, "config.json"), &config)
+		d.readJSON(filepath.Join(dir, "config.json"), &config)
 		name = config.CurrentContext
 	}
 
@@ -142,7 +142,7 @@ func (s Discovery) context() string {
 	}
 
 	root := strings.TrimPrefix(filepath.Join(dir, "contexts/meta"), "/")
-	entries, err := fs.ReadDir(s.FS, root)
+	entries, err := fs.ReadDir(d.FS, root)
 	if err != nil {
 		return ""
 	}
@@ -153,7 +153,7 @@ func (s Discovery) context() string {
 			Endpoints map[string]struct{ Host string }
 		}
 
-		s.read(filepath.Join(dir, "contexts/meta", e.Name(), "meta.json"), &meta)
+		d.readJSON(filepath.Join(dir, "contexts/meta", e.Name(), "meta.json"), &meta)
 
 		if meta.Name == name {
 			return meta.Endpoints["docker"].Host
@@ -163,9 +163,9 @@ func (s Discovery) context() string {
 	return ""
 }
 
-// read parses a JSON file into v. If the file cannot be read, v is unchanged.
-func (s Discovery) read(name string, v any) {
-	if text, err := fs.ReadFile(s.FS, strings.TrimPrefix(name, "/")); err == nil {
+// readJSON parses a JSON file into v. If the file cannot be read, v is unchanged.
+func (d Discovery) readJSON(name string, v any) {
+	if text, err := fs.ReadFile(d.FS, strings.TrimPrefix(name, "/")); err == nil {
 		_ = json.Unmarshal(text, v) // an invalid file contains no address
 	}
 }
@@ -174,8 +174,8 @@ func (s Discovery) read(name string, v any) {
 const connectTimeout = 5 * time.Second
 
 // Connect returns a connection to the first engine that answers. If host is not "", only that address is tried.
-func Connect(ctx context.Context, s Discovery, host string) (*Engine, error) {
-	hosts := s.Candidates()
+func Connect(ctx context.Context, d Discovery, host string) (*Engine, error) {
+	hosts := d.Candidates()
 	if host != "" {
 		hosts = []string{host}
 	}
@@ -185,14 +185,14 @@ func Connect(ctx context.Context, s Discovery, host string) (*Engine, error) {
 			ErrNoEngine)
 	}
 
-	var troubles []error
+	var errs []error
 	for _, h := range hosts {
 		e, err := dial(ctx, h)
 		if err == nil {
 			return e, nil
 		}
 
-		troubles = append(troubles, i18n.Errorf("%s: %w", h, err))
+		errs = append(errs, i18n.Errorf("%s: %w", h, err))
 
 		if errors.Is(err, fs.ErrPermission) {
 			return nil, i18n.Errorf("%w: %s; add the user to the group of the socket, or use a rootless engine",
@@ -200,7 +200,7 @@ func Connect(ctx context.Context, s Discovery, host string) (*Engine, error) {
 		}
 	}
 
-	return nil, i18n.Errorf("%w: %w", ErrNoEngine, errors.Join(troubles...))
+	return nil, i18n.Errorf("%w: %w", ErrNoEngine, errors.Join(errs...))
 }
 
 // dial connects to the engine at host, directly or over SSH, and checks that the engine answers.
@@ -232,7 +232,7 @@ func dial(ctx context.Context, host string) (*Engine, error) {
 	defer cancel()
 	if _, err := api.Ping(ctx, client.PingOptions{NegotiateAPIVersion: true}); err != nil {
 		_ = api.Close() // the connection was not used
-		return nil, socketError(ctx, host, err)
+		return nil, addSocketCause(ctx, host, err)
 	}
 
 	return &Engine{api: api, host: host}, nil
@@ -241,24 +241,24 @@ func dial(ctx context.Context, host string) (*Engine, error) {
 // addSocketCause adds the cause to the error of a request to a local socket. The client drops the cause for a missing
 // permission and for a refused connection (doRequest in request.go of moby's client), so this function connects once
 // more.
-func socketError(ctx context.Context, host string, err error) error {
+func addSocketCause(ctx context.Context, host string, err error) error {
 	path, local := strings.CutPrefix(host, "unix://")
 	if !local {
 		return err
 	}
 
-	conn, failure := new(net.Dialer).DialContext(ctx, "unix", path)
-	if failure == nil {
+	conn, dialErr := new(net.Dialer).DialContext(ctx, "unix", path)
+	if dialErr == nil {
 		_ = conn.Close() // nothing was written
 	}
 
-	cause, known := errors.AsType[syscall.Errno](failure)
+	cause, known := errors.AsType[syscall.Errno](dialErr)
 	if !known {
 		return err
 	}
 
 	advice := i18n.Textf("%w; check that Docker or Podman is running", cause)
-	return short{i18n.Bilingual(i18n.Raw(err.Error()), advice), errors.Join(err, cause)}
+	return rewordedError{i18n.Bilingual(i18n.Raw(err.Error()), advice), errors.Join(err, cause)}
 }
 
 // Host returns the address of the engine.
@@ -275,8 +275,8 @@ func (e *Engine) Close() error { return e.api.Close() }
 
 // Left returns the names of all containers, networks, volumes and images of a deployment that still exist.
 func (e *Engine) Left(ctx context.Context, deployment string) ([]string, error) {
-	with := client.Filters{}.Add("label", LabelDeployment+"="+deployment)
-	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: with})
+	filters := client.Filters{}.Add("label", LabelDeployment+"="+deployment)
+	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 	if err != nil {
 		return nil, i18n.Errorf("look for the containers of %s: %w", deployment, err)
 	}
@@ -286,7 +286,7 @@ func (e *Engine) Left(ctx context.Context, deployment string) ([]string, error) 
 		names = append(names, strings.TrimPrefix(strings.Join(c.Names, ","), "/"))
 	}
 
-	networks, err := e.api.NetworkList(ctx, client.NetworkListOptions{Filters: with})
+	networks, err := e.api.NetworkList(ctx, client.NetworkListOptions{Filters: filters})
 	if err != nil {
 		return nil, i18n.Errorf("look for the networks of %s: %w", deployment, err)
 	}
@@ -295,7 +295,7 @@ func (e *Engine) Left(ctx context.Context, deployment string) ([]string, error) 
 		names = append(names, n.Name)
 	}
 
-	volumes, err := e.api.VolumeList(ctx, client.VolumeListOptions{Filters: with})
+	volumes, err := e.api.VolumeList(ctx, client.VolumeListOptions{Filters: filters})
 	if err != nil {
 		return nil, i18n.Errorf("look for the volumes of %s: %w", deployment, err)
 	}
@@ -304,7 +304,7 @@ func (e *Engine) Left(ctx context.Context, deployment string) ([]string, error) 
 		names = append(names, v.Name)
 	}
 
-	images, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: with})
+	images, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: filters})
 	if err != nil {
 		return nil, i18n.Errorf("look for the images of %s: %w", deployment, err)
 	}

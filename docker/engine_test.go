@@ -103,7 +103,7 @@ func TestNoNetworkIsLeft(t *testing.T) {
 			"/networks/create": `{"message":"` + says + `"}`,
 		}).Network(t.Context(), "x")
 		var e *target.Error
-		if !errors.As(err, &e) || e.Class != target.Quota || e.Retry || e.Fix.String() != noNetwork {
+		if !errors.As(err, &e) || e.Class != target.Quota || e.Retry || e.Fix.String() != noNetworkAdvice {
 			t.Errorf("%s: %+v", says, err)
 		}
 	}
@@ -144,7 +144,8 @@ func TestWhoIsShownFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if got := pretendEngine(t, map[string]string{"/info": string(info)}).shows(t.Context()); got != c.shown {
+		if got := pretendEngine(t, map[string]string{"/info": string(info)}).
+			canMountHostFiles(t.Context()); got != c.shown {
 			t.Errorf("%s: %t", c.name, got)
 		}
 	}
@@ -172,7 +173,7 @@ done`)
 		t.Fatal(err)
 	}
 
-	if near(e.Host()) || e.Close() != nil {
+	if isLocalSocket(e.Host()) || e.Close() != nil {
 		t.Errorf("%s is near, or cannot be left", e.Host())
 	}
 
@@ -216,14 +217,14 @@ func TestAContainerInCreationIsNotAbsent(t *testing.T) {
 	key := target.Key{Domain: "d", App: "lamp", Scope: "/front", Gen: 1}
 	listed := func(name string) string { return `[{"Id":"1","Names":["/` + name + `"],"State":"created"}]` }
 	for answer, absence := range map[string]bool{
-		`[]`:                        true,
-		listed(key.Name(nameLimit)): false,
-		listed("another"):           true,
+		`[]`:                            true,
+		listed(key.Name(maxNameLength)): false,
+		listed("another"):               true,
 	} {
 		e := pretendEngine(t, map[string]string{"/containers/json": answer})
-		_, err := e.settled(t.Context(), key)
+		_, err := e.inspectSettledMachine(t.Context(), key)
 		var unknown *target.Error
-		if absent(err) != absence ||
+		if isNotFound(err) != absence ||
 			(!absence && (!errors.As(err, &unknown) || unknown.Class != target.Conflict || !unknown.Retry)) {
 			t.Errorf("the engine lists %s: %v", answer, err)
 		}
@@ -271,11 +272,11 @@ func TestACancelledCreationIsAwaited(t *testing.T) {
 	})
 
 	create := func() (string, error) {
-		made, err := e.createContainer(ctx, client.ContainerCreateOptions{
+		created, err := e.createContainer(ctx, client.ContainerCreateOptions{
 			Name:   "vm",
 			Config: &container.Config{Image: "base"},
 		})
-		return made.ID, err
+		return created.ID, err
 	}
 
 	if id, err := create(); id != "0123456789abcdef" || err != nil {

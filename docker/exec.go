@@ -33,13 +33,13 @@ func (e exitError) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 
 // execTo is like exec, but writes to stdout and stderr while the program runs.
 func (e *Engine) execTo(
-	ctx context.Context, id string, o client.ExecCreateOptions, input string, out, complaints io.Writer,
+	ctx context.Context, id string, o client.ExecCreateOptions, input string, stdout, stderr io.Writer,
 ) error {
 	session, err := e.startExec(ctx, id, o)
 	if err != nil {
 		return err
 	}
-	return e.finishExec(ctx, session, input, out, complaints)
+	return e.finishExec(ctx, session, input, stdout, stderr)
 }
 
 // execSession is a process in a container that is waiting for its input.
@@ -54,22 +54,22 @@ func (e *Engine) startExec(ctx context.Context, id string, o client.ExecCreateOp
 	o.AttachStdout = true
 	o.AttachStderr = true
 
-	made, err := e.api.ExecCreate(ctx, id, o)
+	created, err := e.api.ExecCreate(ctx, id, o)
 	if err != nil {
 		return nil, err
 	}
 
-	attached, err := e.api.ExecAttach(ctx, made.ID, client.ExecAttachOptions{})
+	attached, err := e.api.ExecAttach(ctx, created.ID, client.ExecAttachOptions{})
 	if err != nil {
 		return nil, err
 	}
 
-	return &execSession{attached, made.ID}, nil
+	return &execSession{attached, created.ID}, nil
 }
 
 // finishExec sends input to a started program, copies its output until it exits, and closes the session. It returns an
 // exitError if the program failed.
-func (e *Engine) finishExec(ctx context.Context, session *execSession, input string, out, complaints io.Writer) error {
+func (e *Engine) finishExec(ctx context.Context, session *execSession, input string, stdout, stderr io.Writer) error {
 	defer session.Close()
 
 	stop := context.AfterFunc(ctx, session.Close) // a blocked read ignores the context
@@ -83,16 +83,16 @@ func (e *Engine) finishExec(ctx context.Context, session *execSession, input str
 		return err
 	}
 
-	if _, err := stdcopy.StdCopy(out, complaints, session.Reader); err != nil {
+	if _, err := stdcopy.StdCopy(stdout, stderr, session.Reader); err != nil {
 		return errors.Join(ctx.Err(), err)
 	}
 
-	ended, err := e.api.ExecInspect(ctx, session.id, client.ExecInspectOptions{})
+	result, err := e.api.ExecInspect(ctx, session.id, client.ExecInspectOptions{})
 	if err != nil {
 		return err
 	}
-	if ended.ExitCode != 0 {
-		return exitError(ended.ExitCode)
+	if result.ExitCode != 0 {
+		return exitError(result.ExitCode)
 	}
 
 	return nil

@@ -16,10 +16,10 @@ import (
 )
 
 // isNotFound reports whether err means that an object does not exist.
-func absent(err error) bool { return errdefs.IsNotFound(err) }
+func isNotFound(err error) bool { return errdefs.IsNotFound(err) }
 
 // isConflict reports whether err means that an object with the same name exists or is being removed.
-func conflicts(err error) bool {
+func isConflict(err error) bool {
 	hasNameInUse := err != nil && strings.Contains(err.Error(), "name is already in use") // Podman's error has no type
 	return errdefs.IsConflict(err) || errdefs.IsAlreadyExists(err) || hasNameInUse
 }
@@ -28,10 +28,10 @@ func conflicts(err error) bool {
 const portAdvice = "stop the program that uses it, or publish another port with machine.ports; an image has ports in its " +
 	"recipe.properties instead; 0 before the colon chooses a free one"
 
-const noNetwork = "the engine has no free address range for a network: remove unused networks (docker network prune)"
+const noNetworkAdvice = "the engine has no free address range for a network: remove unused networks (docker network prune)"
 
 // knownErrors maps texts in the errors of engines to a more precise class.
-var said = []struct {
+var knownErrors = []struct {
 	words  string
 	class  target.Class
 	retry  bool
@@ -47,15 +47,15 @@ var said = []struct {
 	},
 	{"is marked for removal", target.Conflict, true, ""},
 	{"removal of container", target.Conflict, true, ""},
-	{"no available", target.Quota, false, noNetwork},
-	{"could not find an available", target.Quota, false, noNetwork},
-	{"address pools have been fully subnetted", target.Quota, false, noNetwork}, // since Docker 27
+	{"no available", target.Quota, false, noNetworkAdvice},
+	{"could not find an available", target.Quota, false, noNetworkAdvice},
+	{"address pools have been fully subnetted", target.Quota, false, noNetworkAdvice}, // since Docker 27
 }
 
 // portInUsePattern matches the port in an engine's error about a port that is in use. The second form comes from
 // bindTCPOrUDP in moby's daemon/libnetwork/portallocator/osallocator_linux.go. Logs of other versions have "for" before
 // the address, and the address of the container after it.
-var portTaken = regexp.MustCompile(`(?i):(\d+)(?: failed: port is already allocated|: bind: address already in use)|` +
+var portInUsePattern = regexp.MustCompile(`(?i):(\d+)(?: failed: port is already allocated|: bind: address already in use)|` +
 	`bind host port (?:for )?(?:[\d.]+|\[[^]]*\]):(\d+)\S* address already in use`)
 
 // takenPort returns the port that err reports to be in use, or 0 if there is none.
@@ -64,7 +64,7 @@ func takenPort(err error) uint16 {
 		return 0
 	}
 
-	found := portTaken.FindStringSubmatch(err.Error())
+	found := portInUsePattern.FindStringSubmatch(err.Error())
 	if found == nil {
 		return 0
 	}
@@ -74,25 +74,25 @@ func takenPort(err error) uint16 {
 }
 
 // rewordedError replaces the text of an error. errors.Is still finds the original error.
-type short struct {
+type rewordedError struct {
 	text i18n.Text
 	error
 }
 
-func (s short) Error() string    { return s.text.String() }
-func (s short) Words() i18n.Text { return s.text }
-func (s short) Unwrap() error    { return s.error }
+func (e rewordedError) Error() string    { return e.text.String() }
+func (e rewordedError) Words() i18n.Text { return e.text }
+func (e rewordedError) Unwrap() error    { return e.error }
 
-// shorten removes unhelpful parts of an engine's error text.
-func shorten(err error) error {
+// shortenError removes unhelpful parts of an engine's error text.
+func shortenError(err error) error {
 	text := err.Error()
 
 	if port := takenPort(err); port != 0 {
-		return short{i18n.Textf("port %s of this host is in use", strconv.Itoa(int(port))), err}
+		return rewordedError{i18n.Textf("port %s of this host is in use", strconv.Itoa(int(port))), err}
 	}
 
-	if said := strings.ReplaceAll(text, "Error response from daemon: ", ""); said != text {
-		return short{i18n.Raw(said), err}
+	if trimmed := strings.ReplaceAll(text, "Error response from daemon: ", ""); trimmed != text {
+		return rewordedError{i18n.Raw(trimmed), err}
 	}
 
 	return err
@@ -100,26 +100,26 @@ func shorten(err error) error {
 
 // toTargetError converts an error of the engine to a target.Error with its class (TG-114). It returns nil and errors
 // that already are a target.Error unchanged.
-func failure(op i18n.Text, s target.Spec, err error) error {
+func toTargetError(op i18n.Text, spec target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
 
-	if done := (*target.Error)(nil); errors.As(err, &done) {
+	if classified := (*target.Error)(nil); errors.As(err, &classified) {
 		return err
 	}
 
-	return Classify(op, s, err)
+	return Classify(op, spec, err)
 }
 
 // Classify wraps an error of the engine in a target.Error, with its class and advice on how to fix it.
-func Classify(op i18n.Text, s target.Spec, err error) *target.Error {
-	e := &target.Error{Op: i18n.Key(op), Action: op, Target: Name, Scope: s.Key.Scope, Err: shorten(err)}
-	for _, w := range said {
-		if strings.Contains(strings.ToLower(err.Error()), w.words) {
-			e.Class = w.class
-			e.Retry = w.retry
-			e.Fix = w.advice
+func Classify(op i18n.Text, spec target.Spec, err error) *target.Error {
+	e := &target.Error{Op: i18n.Key(op), Action: op, Target: Name, Scope: spec.Key.Scope, Err: shortenError(err)}
+	for _, known := range knownErrors {
+		if strings.Contains(strings.ToLower(err.Error()), known.words) {
+			e.Class = known.class
+			e.Retry = known.retry
+			e.Fix = known.advice
 			return e
 		}
 	}
@@ -139,9 +139,9 @@ func Classify(op i18n.Text, s target.Spec, err error) *target.Error {
 	case errors.Is(err, ErrNoEngine), errdefs.IsUnavailable(err), errdefs.IsInternal(err):
 		e.Class = target.Unavailable
 		e.Retry = true
-	case absent(err):
+	case isNotFound(err):
 		e.Class = target.NotFound
-	case conflicts(err):
+	case isConflict(err):
 		e.Class = target.Conflict
 		e.Retry = true
 	case errdefs.IsInvalidArgument(err):
@@ -155,4 +155,4 @@ func Classify(op i18n.Text, s target.Spec, err error) *target.Error {
 }
 
 // toUnscopedError is like toTargetError, for operations that do not concern a single machine.
-func failureOf(op i18n.Text, err error) error { return failure(op, target.Spec{}, err) }
+func toUnscopedError(op i18n.Text, err error) error { return toTargetError(op, target.Spec{}, err) }

@@ -22,7 +22,7 @@ func TestFailuresAreShort(t *testing.T) {
 		"Error response from daemon: no such thing": "create the machine /front: no such thing",
 	} {
 		cause := fmt.Errorf("%s%w", said, silent{errdefs.ErrInternal})
-		got := failure("create the machine", spec, cause)
+		got := toTargetError("create the machine", spec, cause)
 		if got.Error() != want {
 			t.Errorf("%s\n got %s\nwant %s", said, got, want)
 		}
@@ -41,8 +41,8 @@ func (s silent) Unwrap() error { return s.error }
 func TestANameThatIsTaken(t *testing.T) {
 	podman := errors.New(`container create: creating container storage: the container name "x" is already in use by ` +
 		`26ae. You have to remove that container: that name is already in use`)
-	if !conflicts(podman) || !conflicts(errdefs.ErrConflict) ||
-		conflicts(errors.New("no such image")) || conflicts(nil) {
+	if !isConflict(podman) || !isConflict(errdefs.ErrConflict) ||
+		isConflict(errors.New("no such image")) || isConflict(nil) {
 		t.Error("it is not seen")
 	}
 }

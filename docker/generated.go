@@ -18,29 +18,29 @@ import (
 func (e *Engine) WrittenSince(
 	ctx context.Context, id string, since time.Time, wanted func(name string) bool,
 ) (files []patch.File, err error) {
-	const largest = 8 << 20
+	const maxSize = 8 << 20
 
 	got, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil {
 		return nil, err
 	}
 
-	c := inspected{InspectResponse: got.Container, engine: e}
-	names, _, err := c.written(ctx)
+	c := machineContainer{InspectResponse: got.Container, engine: e}
+	names, _, err := c.listWritten(ctx)
 	names = slices.DeleteFunc(names, func(name string) bool { return !wanted(name) })
 	if err != nil || len(names) == 0 {
 		return nil, err
 	}
 
-	about, _ := e.api.Info(ctx, client.InfoOptions{}) // on an error, the clocks count as equal
-	if now, err := time.Parse(time.RFC3339Nano, about.Info.SystemTime); err == nil {
+	info, _ := e.api.Info(ctx, client.InfoOptions{}) // on an error, the clocks count as equal
+	if now, err := time.Parse(time.RFC3339Nano, info.Info.SystemTime); err == nil {
 		since = now.Add(-time.Since(since))
 	}
 
 	since = since.Truncate(time.Second) // an archive has whole seconds
 	for _, name := range names {
 		err := c.readFile(ctx, name, func(head *tar.Header, in io.Reader) error {
-			if head.Typeflag != tar.TypeReg || head.Size > largest || head.ModTime.Before(since) {
+			if head.Typeflag != tar.TypeReg || head.Size > maxSize || head.ModTime.Before(since) {
 				return nil
 			}
 
@@ -48,7 +48,7 @@ func (e *Engine) WrittenSince(
 			files = append(files, patch.File{Path: name, Mode: head.FileInfo().Mode().Perm(), Content: content})
 			return err
 		})
-		if ignoreAbsent(err) != nil {
+		if ignoreNotFound(err) != nil {
 			return nil, err
 		}
 	}
@@ -57,7 +57,7 @@ func (e *Engine) WrittenSince(
 }
 
 // readFile calls do with the tar header and the content of a file in the container.
-func (c inspected) readFile(ctx context.Context, name string, do func(*tar.Header, io.Reader) error) error {
+func (c machineContainer) readFile(ctx context.Context, name string, do func(*tar.Header, io.Reader) error) error {
 	got, err := c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: name})
 	if err != nil {
 		return err

@@ -47,46 +47,46 @@ const (
 
 // These are the values of the property docker.recipes. By default, recipes really run in the container.
 const (
-	really  = "run"
-	pretend = "pretend"
+	recipesRun     = "run"
+	recipesPretend = "pretend"
 )
 
 // Handler provides machines as containers. It finds them by their labels. It stores only its connections and the
 // addresses of machines whose network is disconnected.
 type Handler struct {
-	from      Discovery
+	discovery Discovery
 	progress  Progress
 	sharedDir string // see WithSharedDir
 	owner     func(app string) Owner
 	ports     hostport.Store
 	lasting   bool // see WithLastingMachines
 	// beforeChange is called before each change on the engine. Tests stop the process there (TG-111, TG-120).
-	step func(what string)
+	beforeChange func(what string)
 
 	// fillMu is held while a container with a shared volume is created, because the engine then copies files into the
 	// volume.
-	filling sync.Mutex
+	fillMu sync.Mutex
 	// restoreMu is held while written files are compared with the files in shared volumes, and copied there.
-	restoring sync.Mutex
-	heirs     sync.Map // see lockWritten
+	restoreMu    sync.Mutex
+	writtenLocks sync.Map // see lockWritten
 
-	mu        sync.Mutex
-	engines   map[string]*Engine // by endpoint
-	unplugged map[string]netip.Addr
+	mu             sync.Mutex
+	engines        map[string]*Engine // by endpoint
+	unpluggedAddrs map[string]netip.Addr
 }
 
 var _ target.Handler = (*Handler)(nil)
 
 // NewHandler returns a handler that finds its engine with discovery. progress receives the progress of pulling and
 // building images, and may be nil.
-func NewHandler(from Discovery, progress Progress) *Handler {
+func NewHandler(discovery Discovery, progress Progress) *Handler {
 	return &Handler{
-		from:      from,
-		progress:  progress,
-		step:      func(string) {},
-		engines:   map[string]*Engine{},
-		unplugged: map[string]netip.Addr{},
-		owner:     func(string) Owner { return Owner{} },
+		discovery:      discovery,
+		progress:       progress,
+		beforeChange:   func(string) {},
+		engines:        map[string]*Engine{},
+		unpluggedAddrs: map[string]netip.Addr{},
+		owner:          func(string) Owner { return Owner{} },
 	}
 }
 
@@ -99,7 +99,7 @@ func (h *Handler) WithSharedDir(dir string) *Handler {
 
 // WithStep sets a function that is called before each change on the engine. Tests interrupt an operation there.
 func (h *Handler) WithStep(step func(what string)) *Handler {
-	h.step = step
+	h.beforeChange = step
 	return h
 }
 
@@ -108,9 +108,9 @@ func (h *Handler) Close() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	for at, e := range h.engines {
+	for address, e := range h.engines {
 		_ = e.Close() // no request is running
-		delete(h.engines, at)
+		delete(h.engines, address)
 	}
 
 	return nil
@@ -118,7 +118,7 @@ func (h *Handler) Close() error {
 
 // engineAt returns the connection to the engine at an endpoint. The connection is opened once. After an error, the next
 // call tries again.
-func (h *Handler) engine(ctx context.Context, endpoint string) (*Engine, error) {
+func (h *Handler) engineAt(ctx context.Context, endpoint string) (*Engine, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -126,7 +126,7 @@ func (h *Handler) engine(ctx context.Context, endpoint string) (*Engine, error) 
 		return e, nil
 	}
 
-	e, err := Connect(ctx, h.from, endpoint)
+	e, err := Connect(ctx, h.discovery, endpoint)
 	if err == nil {
 		h.engines[endpoint] = e
 	}
@@ -162,24 +162,24 @@ func (h *Handler) Describe() target.Description {
 }
 
 // machineSettings holds the parsed properties of a machine, and what prepareMachine adds to them.
-type settings struct {
+type machineSettings struct {
 	endpoint string
 	image    Image
 	network  string
-	ports    []published
-	volumes  []kept
+	ports    []publishedPort
+	volumes  []keptFolder
 	// agent is the agent's program on this host. It is empty if the image starts its own agent.
 	agent string
 	// usesHostPrograms is set if the image uses the programs of this host.
-	borrows bool
+	usesHostPrograms bool
 	// noEngineInit is set if the container does not get an init process from the engine.
-	alone bool
+	noEngineInit bool
 	// userDataFile is the path of the file that is mounted into the container. It is empty if the user data are copied.
-	told    string
-	args    []string
-	recipes string
-	options container.HostConfig
-	env     map[string]string
+	userDataFile string
+	args         []string
+	recipes      string
+	options      container.HostConfig
+	env          map[string]string
 
 	// imageID is set if the machine runs the image of a component.
 	imageID string
@@ -195,23 +195,23 @@ type settings struct {
 }
 
 // publishedPort is a port of the machine that is also open on the engine's host.
-type published struct {
+type publishedPort struct {
 	port     network.Port
-	at       network.PortBinding
+	binding  network.PortBinding
 	declared model.PublishedPort
 	// isAssigned is set if the host port comes from a hostport.Choice, so that another port would do as well.
-	chosen bool
+	isAssigned bool
 }
 
 // parseSettings parses the properties of a machine. The returned reader holds the errors.
-func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
+func (h *Handler) parseSettings(properties map[string]string) (machineSettings, *target.Reader) {
 	r := target.Read(h.Describe(), model.WithDockerNames(properties))
-	s := settings{
+	s := machineSettings{
 		endpoint: r.Text(keyEndpoint),
 		network:  r.Text(keyNetwork),
 		agent:    r.Text(keyAgent),
 		args:     strings.Fields(r.Text(keyArgs)),
-		recipes:  r.OneOf(keyRecipes, really, pretend),
+		recipes:  r.OneOf(keyRecipes, recipesRun, recipesPretend),
 		env:      r.Family(keyEnv),
 		imageID:  r.Text(model.DockerImageID),
 		platform: r.Text(model.DockerPlatform),
@@ -228,7 +228,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	}
 
 	for _, text := range r.List(keyPorts) {
-		p, err := publish(text)
+		p, err := parsePublishedPort(text)
 		if err != nil {
 			r.Wrong(keyPorts, err.Error())
 		}
@@ -236,7 +236,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	}
 
 	for _, text := range r.List(keyVolumes) {
-		k, _ := keep(text) // its error is among the refusals
+		k, _ := parseKeptFolder(text) // its error is among the refusals
 		s.volumes = append(s.volumes, k)
 	}
 
@@ -256,7 +256,7 @@ func readImage(r *target.Reader) Image {
 	case name == "":
 		return base.With(packages)
 	case generate:
-		return generated(name, base).With(packages)
+		return generatedImage(name, base).With(packages)
 	}
 
 	return MachineImage(name, packages)
@@ -264,13 +264,13 @@ func readImage(r *target.Reader) Image {
 
 // ImageOf returns the image for a machine with these properties.
 func ImageOf(properties map[string]string) Image {
-	s, _ := new(Handler).read(properties) // Check reports errors
+	s, _ := new(Handler).parseSettings(properties) // Check reports errors
 	return s.image
 }
 
 // Check implements target.Handler (TG-110). It only validates the properties.
 func (h *Handler) Check(properties map[string]string) []target.Finding {
-	_, r := h.read(properties)
+	_, r := h.parseSettings(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
 	all := append(r.Findings(), waits...)
 	return append(all, r.Unknown()...)
@@ -280,12 +280,12 @@ func (h *Handler) Check(properties map[string]string) []target.Finding {
 // nothing.
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	const op = "probe the container engine"
-	s, r := h.read(properties)
+	s, r := h.parseSettings(properties)
 	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return err
 	}
 
-	e, err := h.engine(ctx, s.endpoint)
+	e, err := h.engineAt(ctx, s.endpoint)
 	if err == nil {
 		_, err = e.api.NetworkInspect(ctx, s.network, client.NetworkInspectOptions{})
 	}
@@ -293,7 +293,7 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 		_, err = agentPath(s.agent)
 	}
 
-	return failure(op, target.Spec{}, err)
+	return toTargetError(op, target.Spec{}, err)
 }
 
 // agentPath returns the absolute path of the agent's program.
@@ -309,20 +309,20 @@ func agentPath(name string) (string, error) {
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	const op = "list the machines of the container engine"
 
-	s, _ := h.read(properties) // only the endpoint is needed
-	e, err := h.engine(ctx, s.endpoint)
+	s, _ := h.parseSettings(properties) // only the endpoint is needed
+	e, err := h.engineAt(ctx, s.endpoint)
 	if err != nil {
-		return nil, failure(op, target.Spec{}, err)
+		return nil, toTargetError(op, target.Spec{}, err)
 	}
 
-	with := client.Filters{}.Add("label", target.LabelToken)
+	filters := client.Filters{}.Add("label", target.LabelToken)
 	if domain != "" {
-		with = with.Add("label", target.LabelDomain+"="+domain)
+		filters = filters.Add("label", target.LabelDomain+"="+domain)
 	}
 
-	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: with})
+	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 	if err != nil {
-		return nil, failure(op, target.Spec{}, err)
+		return nil, toTargetError(op, target.Spec{}, err)
 	}
 
 	var all []target.Machine
@@ -332,7 +332,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 			continue // labels of another program, or the engine ignored the filter
 		}
 
-		if domain == "" && h.isNeighbour(c.Labels) {
+		if domain == "" && h.belongsToOtherUser(c.Labels) {
 			continue
 		}
 
@@ -340,12 +340,12 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 			Key:       key,
 			Origin:    target.OriginOf(c.Labels),
 			ID:        c.ID,
-			Phase:     phases[c.State],
-			Published: outside(c),
+			Phase:     phaseByState[c.State],
+			Published: formatPublishedPorts(c),
 		}
 
 		if c.NetworkSettings != nil {
-			m.Address = address(c.NetworkSettings.Networks, c.HostConfig.NetworkMode)
+			m.Address = containerAddress(c.NetworkSettings.Networks, c.HostConfig.NetworkMode)
 		}
 
 		all = append(all, m)
@@ -360,8 +360,8 @@ func (h *Handler) Network(map[string]string) target.Network {
 	return target.Network{Name: i18n.Key("containers of this host"), Closed: true, Inner: true}
 }
 
-// phases maps the states of a container to those of a machine.
-var phases = map[container.ContainerState]target.Phase{
+// phaseByState maps the states of a container to those of a machine.
+var phaseByState = map[container.ContainerState]target.Phase{
 	container.StateCreated:    target.Creating,
 	container.StateRestarting: target.Creating,
 	container.StateRunning:    target.Running,
@@ -372,7 +372,7 @@ var phases = map[container.ContainerState]target.Phase{
 }
 
 // containerAddress returns the address of a container in the machine's own network, or else in any other network.
-func address(networks map[string]*network.EndpointSettings, own string) string {
+func containerAddress(networks map[string]*network.EndpointSettings, ownNetwork string) string {
 	text := func(n *network.EndpointSettings) string {
 		if n == nil || !n.IPAddress.IsValid() {
 			return ""
@@ -380,7 +380,7 @@ func address(networks map[string]*network.EndpointSettings, own string) string {
 		return n.IPAddress.String()
 	}
 
-	first := text(networks[own])
+	first := text(networks[ownNetwork])
 	for _, n := range networks { // machines created here have only one
 		first = cmp.Or(first, text(n))
 	}
@@ -389,7 +389,7 @@ func address(networks map[string]*network.EndpointSettings, own string) string {
 }
 
 // formatPublishedPorts lists the ports that a container publishes on the engine's host, as ADDRESS:PORT->PORT.
-func outside(c container.Summary) string {
+func formatPublishedPorts(c container.Summary) string {
 	var list []string
 	for _, p := range c.Ports {
 		if p.PublicPort != 0 {

@@ -19,22 +19,24 @@ var (
 
 // Harm implements target.FaultInjector. The agent is the main process of its container, so the container stops when the
 // agent exits.
-func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind) error {
-	return failure(i18n.Raw(what.String()), s, h.there(ctx, s, func(c inspected, with settings) error {
+func (h *Handler) Harm(ctx context.Context, spec target.Spec, kind target.FaultKind) error {
+	return toTargetError(i18n.Raw(kind.String()), spec, h.withContainer(ctx, spec, func(
+		c machineContainer, cfg machineSettings,
+	) error {
 		api := c.engine.api
-		runs := c.State.Running
+		isRunning := c.State.Running
 		var err error
-		switch what {
+		switch kind {
 		case target.EndAgent:
-			if runs {
+			if isRunning {
 				_, err = api.ContainerKill(ctx, c.ID, client.ContainerKillOptions{Signal: "TERM"})
 			}
 		case target.KillAgent, target.PowerOff:
-			if runs {
+			if isRunning {
 				err = c.kill(ctx)
 			}
 		case target.Suspend:
-			if runs && !c.State.Paused {
+			if isRunning && !c.State.Paused {
 				_, err = api.ContainerPause(ctx, c.ID, client.ContainerPauseOptions{})
 			}
 		case target.Resume:
@@ -42,11 +44,11 @@ func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind
 				_, err = api.ContainerUnpause(ctx, c.ID, client.ContainerUnpauseOptions{})
 			}
 		case target.Unplug:
-			err = h.unplug(ctx, c, with.network)
+			err = h.unplug(ctx, c, cfg.network)
 		case target.Plug:
-			err = h.plug(ctx, c, with.network, with.aliases)
+			err = h.plug(ctx, c, cfg.network, cfg.aliases)
 		default:
-			err = i18n.Errorf("%s: %w", what, errors.ErrUnsupported)
+			err = i18n.Errorf("%s: %w", kind, errors.ErrUnsupported)
 		}
 
 		return err
@@ -54,8 +56,8 @@ func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind
 }
 
 // KillService implements target.ServiceKiller.
-func (h *Handler) KillService(ctx context.Context, s target.Spec, path string) error {
-	return h.there(ctx, s, func(c inspected, _ settings) error {
+func (h *Handler) KillService(ctx context.Context, spec target.Spec, path string) error {
+	return h.withContainer(ctx, spec, func(c machineContainer, _ machineSettings) error {
 		command := target.KillServiceCommand(agentData, path)
 		_, err := c.engine.exec(ctx, c.ID, "", command...)
 		if _, failed := errors.AsType[exitError](err); failed {
@@ -67,50 +69,52 @@ func (h *Handler) KillService(ctx context.Context, s target.Spec, path string) e
 }
 
 // withContainer calls do with the container and the settings of a machine.
-func (h *Handler) there(ctx context.Context, s target.Spec, do func(inspected, settings) error) error {
-	with, _ := h.read(s.Properties) // only the endpoint and the network are needed
-	e, err := h.engine(ctx, with.endpoint)
+func (h *Handler) withContainer(
+	ctx context.Context, spec target.Spec, do func(machineContainer, machineSettings) error,
+) error {
+	cfg, _ := h.parseSettings(spec.Properties) // only the endpoint and the network are needed
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
 		return err
 	}
 
-	c, err := e.machine(ctx, s.Key)
+	c, err := e.inspectMachine(ctx, spec.Key)
 	if err != nil {
 		return err
 	}
 
-	return do(c, with)
+	return do(c, cfg)
 }
 
 // kill kills the container and waits until it has stopped.
-func (i inspected) kill(ctx context.Context) error {
-	over := i.engine.api.ContainerWait(ctx, i.ID, client.ContainerWaitOptions{
+func (c machineContainer) kill(ctx context.Context) error {
+	stopped := c.engine.api.ContainerWait(ctx, c.ID, client.ContainerWaitOptions{
 		Condition: container.WaitConditionNotRunning,
 	})
 
 	// A conflict means that the container has stopped in the meantime.
-	if _, err := i.engine.api.ContainerKill(ctx, i.ID, client.ContainerKillOptions{}); err != nil && !conflicts(err) {
+	if _, err := c.engine.api.ContainerKill(ctx, c.ID, client.ContainerKillOptions{}); err != nil && !isConflict(err) {
 		return err
 	}
 
 	select {
-	case <-over.Result:
+	case <-stopped.Result:
 		return nil
-	case err := <-over.Error:
+	case err := <-stopped.Error:
 		return err
 	}
 }
 
 // unplug disconnects a container from its network. It remembers the address, because open connections survive if the
 // container gets it back.
-func (h *Handler) unplug(ctx context.Context, c inspected, name string) error {
-	at := c.NetworkSettings.Networks[name]
-	if at == nil {
+func (h *Handler) unplug(ctx context.Context, c machineContainer, name string) error {
+	attachment := c.NetworkSettings.Networks[name]
+	if attachment == nil {
 		return nil
 	}
 
 	h.mu.Lock()
-	h.unplugged[c.ID] = at.IPAddress
+	h.unpluggedAddrs[c.ID] = attachment.IPAddress
 	h.mu.Unlock()
 
 	_, err := c.engine.api.NetworkDisconnect(ctx, name, client.NetworkDisconnectOptions{Container: c.ID})
@@ -118,18 +122,18 @@ func (h *Handler) unplug(ctx context.Context, c inspected, name string) error {
 }
 
 // plug reconnects a container to its network, with its previous address if that is known and free.
-func (h *Handler) plug(ctx context.Context, c inspected, name string, aliases []string) error {
+func (h *Handler) plug(ctx context.Context, c machineContainer, name string, aliases []string) error {
 	if c.NetworkSettings.Networks[name] != nil {
 		return nil
 	}
 
 	h.mu.Lock()
-	old := h.unplugged[c.ID]
-	delete(h.unplugged, c.ID)
+	previous := h.unpluggedAddrs[c.ID]
+	delete(h.unpluggedAddrs, c.ID)
 	h.mu.Unlock()
 
-	connect := func(at netip.Addr) error {
-		end := endpoint(append([]string{alias(c.key)}, aliases...), at)
+	connect := func(addr netip.Addr) error {
+		end := endpointSettings(append([]string{networkAlias(c.key)}, aliases...), addr)
 		_, err := c.engine.api.NetworkConnect(ctx, name, client.NetworkConnectOptions{
 			Container:      c.ID,
 			EndpointConfig: end,
@@ -137,8 +141,8 @@ func (h *Handler) plug(ctx context.Context, c inspected, name string, aliases []
 		return err
 	}
 
-	err := connect(old)
-	if err != nil && old.IsValid() && ctx.Err() == nil {
+	err := connect(previous)
+	if err != nil && previous.IsValid() && ctx.Err() == nil {
 		err = connect(netip.Addr{})
 	}
 
@@ -146,27 +150,29 @@ func (h *Handler) plug(ctx context.Context, c inspected, name string, aliases []
 }
 
 // Slow implements target.CPUThrottler by limiting the machine to a share of one CPU.
-func (h *Handler) Slow(ctx context.Context, s target.Spec, factor float64) error {
+func (h *Handler) Slow(ctx context.Context, spec target.Spec, factor float64) error {
 	// These are shares of a CPU, in the engine's unit.
 	const (
-		one     = 1e9
+		oneCPU  = 1e9
 		minimum = 1e7
 	)
 
-	return failure("slow the machine down", s, h.there(ctx, s, func(c inspected, _ settings) error {
-		share := int64(max(one/factor, minimum))
+	return toTargetError("slow the machine down", spec, h.withContainer(ctx, spec, func(
+		c machineContainer, _ machineSettings,
+	) error {
+		share := int64(max(oneCPU/factor, minimum))
 		if factor <= 1 { // a share of 0 would mean no change
 			info, err := c.engine.api.Info(ctx, client.InfoOptions{})
 			if err != nil {
 				return err
 			}
-			share = int64(info.Info.NCPU) * one
+			share = int64(info.Info.NCPU) * oneCPU
 		}
 
 		_, err := c.engine.api.ContainerUpdate(ctx, c.ID, client.ContainerUpdateOptions{
 			Resources: &container.Resources{NanoCPUs: share},
 		})
-		if absent(err) { // the container exists, so the engine is Podman, which lacks this call
+		if isNotFound(err) { // the container exists, so the engine is Podman, which lacks this call
 			return i18n.Errorf("%w by this engine", errors.ErrUnsupported)
 		}
 

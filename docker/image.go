@@ -46,7 +46,7 @@ func MachineImage(name string, packages []string) Image {
 }
 
 // generatedImage returns an image that is built on base if the engine has no image with that name.
-func generated(name string, base Image) Image {
+func generatedImage(name string, base Image) Image {
 	return Image{Tag: name, Packages: base.Packages, On: &base}
 }
 
@@ -77,7 +77,7 @@ const RegistryIdleTimeout = 20 * time.Second
 type Progress func(i18n.Text)
 
 // reportAmount reports how far a stage has progressed. amount is a format for args.
-func (p Progress) count(stage, amount i18n.Text, args ...any) {
+func (p Progress) reportAmount(stage, amount i18n.Text, args ...any) {
 	p.report(i18n.Progress(stage, i18n.Textf(amount, args...)))
 }
 
@@ -103,26 +103,27 @@ func (e *Engine) Renew(ctx context.Context, i Image, progress Progress) (string,
 
 // ensureImage gets an image unless the engine has a current version of it, and returns its tag. If rebuild is set, it
 // gets the image in any case, unless another program has just built it.
-func (e *Engine) prepare(ctx context.Context, i Image, progress Progress, again bool) (string, error) {
-	done, err := e.alone(ctx, i.Tag)
+func (e *Engine) ensureImage(ctx context.Context, i Image, progress Progress, rebuild bool) (string, error) {
+	unlock, err := e.lockImage(ctx, i.Tag)
 	if err != nil {
 		return "", err
 	}
-	defer done()
+	defer unlock()
 
 	for waited := false; ; waited = true {
-		mayReuse := waited || !again
+		mayReuse := waited || !rebuild
 		if _, current, err := e.ImageID(ctx, i); err != nil || (current && mayReuse) {
 			return i.Tag, err
 		}
 
-		err := e.make(ctx, i, progress)
-		if errors.Is(err, errBusy) {
+		err := e.obtainImage(ctx, i, progress)
+		if errors.Is(err, errAlreadyBuilding) {
 			if !waited {
 				progress.report("waiting for %s, which another program is building", i.Tag)
 			}
 
-			if err = e.awaitTurn(ctx, buildContainerName(i.Tag), cmp.Or(e.StartLimit, unstartedMaxAge)); err == nil {
+			if err = e.awaitFreeName(ctx, buildContainerName(i.Tag),
+				cmp.Or(e.StartLimit, unstartedMaxAge)); err == nil {
 				continue
 			}
 		}
@@ -139,14 +140,14 @@ func (e *Engine) prepare(ctx context.Context, i Image, progress Progress, again 
 }
 
 // lockImage waits until no other goroutine builds the image, and then reserves it until the caller calls unlock.
-func (e *Engine) alone(ctx context.Context, tag string) (done func(), err error) {
-	mine := make(chan struct{})
+func (e *Engine) lockImage(ctx context.Context, tag string) (unlock func(), err error) {
+	released := make(chan struct{})
 	for {
-		other, taken := e.making.LoadOrStore(tag, mine)
+		other, taken := e.building.LoadOrStore(tag, released)
 		if !taken {
 			return func() {
-				e.making.Delete(tag)
-				close(mine)
+				e.building.Delete(tag)
+				close(released)
 			}, nil
 		}
 
@@ -162,7 +163,7 @@ func (e *Engine) alone(ctx context.Context, tag string) (done func(), err error)
 func (e *Engine) Has(ctx context.Context, tag string) (bool, error) {
 	if _, err := e.api.ImageInspect(ctx, tag); err == nil {
 		return true, nil
-	} else if !absent(err) {
+	} else if !isNotFound(err) {
 		return false, i18n.Errorf("look for the image %s: %w", tag, err)
 	}
 	return false, nil
@@ -173,7 +174,7 @@ func (e *Engine) Has(ctx context.Context, tag string) (bool, error) {
 // again.
 func (e *Engine) ImageID(ctx context.Context, i Image) (id string, current bool, err error) {
 	found, err := e.api.ImageInspect(ctx, i.Tag)
-	if absent(err) {
+	if isNotFound(err) {
 		return "", false, nil
 	} else if err != nil {
 		return "", false, i18n.Errorf("look for the image %s: %w", i.Tag, err)
@@ -192,67 +193,67 @@ func (e *Engine) ImageID(ctx context.Context, i Image) (id string, current bool,
 
 // obtainImage gets a missing image in the first way that works: from the network, from the packages of this host, or as
 // an image that uses the programs of this host.
-func (e *Engine) make(ctx context.Context, i Image, progress Progress) error {
-	first := e.fetch(ctx, i, progress)
-	if first == nil || errors.Is(first, errBusy) || ctx.Err() != nil {
-		return first
+func (e *Engine) obtainImage(ctx context.Context, i Image, progress Progress) error {
+	fetchErr := e.fetchImage(ctx, i, progress)
+	if fetchErr == nil || errors.Is(fetchErr, errAlreadyBuilding) || ctx.Err() != nil {
+		return fetchErr
 	}
 
-	if !i.ofHost() || i.fallback != nil {
-		return first
+	if !i.canBuildFromHost() || i.fallback != nil {
+		return fetchErr
 	}
 
-	if _, differs := i.substitute(hostSystem()); differs {
-		return first
+	if _, differs := i.substituteForHost(hostSystem()); differs {
+		return fetchErr
 	}
 
 	if i.On != nil || i.Pull != "" {
-		progress.report("%v", first)
+		progress.report("%v", fetchErr)
 	}
 
-	err := e.importHost(ctx, i, progress)
+	err := e.importFromHost(ctx, i, progress)
 	if errors.Is(err, hostimage.ErrNoDebian) {
 		err = e.ImportFrame(ctx, i, progress)
 	}
 
 	if err != nil {
-		return i18n.Errorf("%w; %w", first, err) // on one line, because it is the reason of a failure
+		return i18n.Errorf("%w; %w", fetchErr, err) // on one line, because it is the reason of a failure
 	}
 
 	return nil
 }
 
 // fetchImage pulls an image from a registry, or builds it by installing packages from mirrors.
-func (e *Engine) fetch(ctx context.Context, i Image, progress Progress) error {
+func (e *Engine) fetchImage(ctx context.Context, i Image, progress Progress) error {
 	if i.On == nil && i.Pull != "" && i.system.ID != "" {
 		return e.pullOfficial(ctx, i, progress)
 	} else if i.On == nil {
 		return e.pull(ctx, i, progress)
 	}
 
-	old, err := e.Has(ctx, i.On.Tag)
+	baseExisted, err := e.Has(ctx, i.On.Tag)
 	if err != nil {
 		return err
 	}
 
-	from, err := e.prepare(ctx, *i.On, progress, false)
+	from, err := e.ensureImage(ctx, *i.On, progress, false)
 	if err == nil {
-		err = e.grounded(ctx, *i.On, old, progress)
+		err = e.checkInstallable(ctx, *i.On, baseExisted, progress)
 	}
-	if err == nil && old {
-		err = e.repair(ctx, *i.On, progress)
+	if err == nil && baseExisted {
+		err = e.rebuildIfBroken(ctx, *i.On, progress)
 	}
 
 	if err != nil {
 		return err
 	}
 
-	return e.install(ctx, from, i, progress)
+	return e.buildByInstalling(ctx, from, i, progress)
 }
 
 // Foreign returns the name of the user's image on which packages must be installed, or "" if there is none.
 func (i Image) Foreign() string {
-	if i.On == nil || i.ofHost() {
+	if i.On == nil || i.canBuildFromHost() {
 		return ""
 	}
 	return i.On.Tag
@@ -260,7 +261,7 @@ func (i Image) Foreign() string {
 
 // canBuildFromHost reports whether the image can be made from the packages of this host. It cannot if the user chose
 // another base image.
-func (i Image) ofHost() bool {
+func (i Image) canBuildFromHost() bool {
 	hasOwnBase := i.On == nil || i.System().ID != ""
 	return len(i.Packages) > 0 && hasOwnBase
 }
@@ -275,54 +276,54 @@ func (i Image) allPackages() []string {
 
 // pull pulls an image for the engine's own platform, and tags it as i.Tag.
 func (e *Engine) pull(ctx context.Context, i Image, progress Progress) error {
-	return e.pullFor(ctx, i, nil, progress)
+	return e.pullForPlatform(ctx, i, nil, progress)
 }
 
 // pullForPlatform is like pull for the given platform, which is nil for the engine's own. It uses the registry logins
 // of the user.
-func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platform, progress Progress) error {
+func (e *Engine) pullForPlatform(ctx context.Context, i Image, platform []ocispec.Platform, progress Progress) error {
 	if i.Pull == "" {
 		return i18n.Errorf("it cannot be pulled, because no registry is known")
 	}
 
-	if _, told := e.pulling.LoadOrStore(i.Pull, true); !told {
+	if _, reported := e.reportedPulls.LoadOrStore(i.Pull, true); !reported {
 		progress.report("pulling %s", i.Pull)
 	}
 
 	options := client.ImagePullOptions{RegistryAuth: HostDiscovery().registryAuth(ctx, i.Pull), Platforms: platform}
-	heard, cancel := context.WithCancelCause(ctx)
+	pullCtx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 
-	silence := time.AfterFunc(RegistryIdleTimeout, func() {
+	idleTimer := time.AfterFunc(RegistryIdleTimeout, func() {
 		cancel(i18n.Errorf("the registry sent nothing for %s", RegistryIdleTimeout))
 	})
-	defer silence.Stop()
+	defer idleTimer.Stop()
 
 	answered := false
-	hear := func(m jsonstream.Message) {
-		silence.Reset(RegistryIdleTimeout)
+	onMessage := func(m jsonstream.Message) {
+		idleTimer.Reset(RegistryIdleTimeout)
 		// Once the engine has reached the registry, its messages name the tag or a layer.
 		answered = answered || m.ID != ""
 	}
 
-	got, err := e.api.ImagePull(heard, i.Pull, options)
+	got, err := e.api.ImagePull(pullCtx, i.Pull, options)
 	if err == nil {
-		report := func(text i18n.Text) { progress.count(i18n.Textf("pulling %s", i.Pull), text) }
-		err = pulled(got.JSONMessages(heard), hear, report)
+		report := func(text i18n.Text) { progress.reportAmount(i18n.Textf("pulling %s", i.Pull), text) }
+		err = followPull(got.JSONMessages(pullCtx), onMessage, report)
 	}
 
-	if heard.Err() != nil {
-		err = context.Cause(heard)
+	if pullCtx.Err() != nil {
+		err = context.Cause(pullCtx)
 	}
 	if err != nil && answered {
-		err = interruptedPull{short{i18n.FromError(err), err}}
+		err = interruptedPull{rewordedError{i18n.FromError(err), err}}
 	}
 
 	if err != nil {
 		return i18n.Errorf("pull %s: %w", i.Pull, err)
 	}
 
-	e.pulling.Delete(i.Pull)
+	e.reportedPulls.Delete(i.Pull)
 
 	if i.Pull == i.Tag { // a name with a digest cannot be a tag
 		return nil
@@ -337,14 +338,14 @@ func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platfo
 
 // followPull reads the messages of a pull, passes each of them to onMessage, and reports the combined progress of all
 // layers.
-func pulled(
-	messages iter.Seq2[jsonstream.Message, error], heard func(jsonstream.Message), progress func(i18n.Text),
+func followPull(
+	messages iter.Seq2[jsonstream.Message, error], onMessage func(jsonstream.Message), progress func(i18n.Text),
 ) error {
-	have := map[string]int64{}
-	all := map[string]int64{}
-	var before i18n.Text
+	downloaded := map[string]int64{}
+	sizes := map[string]int64{}
+	var lastText i18n.Text
 	for m, err := range messages {
-		heard(m)
+		onMessage(m)
 
 		switch {
 		case err != nil:
@@ -355,18 +356,18 @@ func pulled(
 			continue
 		}
 
-		have[m.ID] = m.Progress.Current
-		all[m.ID] = m.Progress.Total
+		downloaded[m.ID] = m.Progress.Current
+		sizes[m.ID] = m.Progress.Total
 
 		var done, total int64
-		for id := range all {
-			done += have[id]
-			total += all[id]
+		for id := range sizes {
+			done += downloaded[id]
+			total += sizes[id]
 		}
 
-		if now := i18n.Textf("%d of %d MB", done>>20, total>>20); now != before {
-			before = now
-			progress(now)
+		if text := i18n.Textf("%d of %d MB", done>>20, total>>20); text != lastText {
+			lastText = text
+			progress(text)
 		}
 	}
 
@@ -374,7 +375,7 @@ func pulled(
 }
 
 // importFromHost builds an image from the packages that are installed on this host.
-func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) error {
+func (e *Engine) importFromHost(ctx context.Context, i Image, progress Progress) error {
 	host, err := hostimage.Open("/")
 	if err != nil {
 		return err
@@ -402,12 +403,12 @@ func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) err
 		progress.report("files that are created only during an installation, such as an empty database, are missing in it")
 	}
 
-	err = e.importImage(ctx, i, imageChanges(role, i.Packages), checked(func(to io.Writer) error {
+	err = e.importImage(ctx, i, imageChanges(role, i.Packages), withEssentialCheck(func(to io.Writer) error {
 		percent := 0
 		_, err := host.Write(ctx, to, packages, hostimage.Options{Progress: func(s hostimage.Summary) {
-			if now := 100 * s.Packages / len(packages); now/10 != percent/10 {
-				percent = now
-				progress.count(i18n.Textf("building %s", i.Tag), "%d %%", now)
+			if current := 100 * s.Packages / len(packages); current/10 != percent/10 {
+				percent = current
+				progress.reportAmount(i18n.Textf("building %s", i.Tag), "%d %%", current)
 			}
 		}})
 
@@ -423,7 +424,7 @@ func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) err
 // importImage creates an image from a file system that fill writes as a tar archive. changes holds the Dockerfile
 // instructions to apply to the image.
 func (e *Engine) importImage(ctx context.Context, i Image, changes []string, fill func(to io.Writer) error) error {
-	old, _ := e.api.ImageInspect(ctx, i.Tag) // the ID is empty if the image is missing
+	previous, _ := e.api.ImageInspect(ctx, i.Tag) // the ID is empty if the image is missing
 
 	read, write := io.Pipe()
 	filled := make(chan error, 1)
@@ -436,7 +437,7 @@ func (e *Engine) importImage(ctx context.Context, i Image, changes []string, fil
 	source := client.ImageImportSource{Source: read, SourceName: "-"}
 	got, err := e.api.ImageImport(ctx, source, i.Tag, client.ImageImportOptions{Changes: changes})
 	if err == nil {
-		err = answered(got)
+		err = drainMessages(got)
 		_ = got.Close() // it was read to the end
 	}
 
@@ -451,9 +452,9 @@ func (e *Engine) importImage(ctx context.Context, i Image, changes []string, fil
 		return err
 	}
 
-	if now, err := e.api.ImageInspect(ctx, i.Tag); err == nil && old.ID != "" && old.ID != now.ID {
+	if current, err := e.api.ImageInspect(ctx, i.Tag); err == nil && previous.ID != "" && previous.ID != current.ID {
 		// The engine keeps the previous image while a machine uses it.
-		_, _ = e.api.ImageRemove(ctx, old.ID, client.ImageRemoveOptions{})
+		_, _ = e.api.ImageRemove(ctx, previous.ID, client.ImageRemoveOptions{})
 	}
 
 	return nil
@@ -462,10 +463,10 @@ func (e *Engine) importImage(ctx context.Context, i Image, changes []string, fil
 // Forget removes an image that Prepare tagged. It succeeds if the image does not exist, and refuses to remove an image
 // that Roboconf did not make.
 func (e *Engine) Forget(ctx context.Context, tag string) error {
-	there, err := e.api.ImageInspect(ctx, tag)
-	labelled := there.Config != nil && there.Config.Labels[LabelRole] != ""
+	found, err := e.api.ImageInspect(ctx, tag)
+	labelled := found.Config != nil && found.Config.Labels[LabelRole] != ""
 	switch {
-	case absent(err):
+	case isNotFound(err):
 		return nil
 	case err != nil:
 		return i18n.Errorf("remove the image %s: %w", tag, err)
@@ -473,7 +474,7 @@ func (e *Engine) Forget(ctx context.Context, tag string) error {
 		return i18n.Errorf("remove the image %s: roboconf did not make it", tag)
 	}
 
-	if _, err := e.api.ImageRemove(ctx, tag, client.ImageRemoveOptions{}); err != nil && !absent(err) {
+	if _, err := e.api.ImageRemove(ctx, tag, client.ImageRemoveOptions{}); err != nil && !isNotFound(err) {
 		return i18n.Errorf("remove the image %s: %w", tag, err)
 	}
 

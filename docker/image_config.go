@@ -56,7 +56,7 @@ func FamiliarName(name string) string {
 func (e *Engine) Pinned(ctx context.Context, name string) (string, error) {
 	found, err := e.api.ImageInspect(ctx, name)
 	if err != nil {
-		return name, i18n.Errorf("inspect the image %s: %w", name, shorten(err))
+		return name, i18n.Errorf("inspect the image %s: %w", name, shortenError(err))
 	}
 
 	named, err := reference.ParseNormalizedNamed(name)
@@ -82,7 +82,7 @@ func (e *Engine) Config(ctx context.Context, name string) (ImageConfig, error) {
 func (e *Engine) ConfigFor(ctx context.Context, name, platform string) (ImageConfig, error) {
 	found, err := e.inspectImage(ctx, name, platform)
 	if err != nil {
-		return ImageConfig{}, i18n.Errorf("inspect the image %s: %w", name, shorten(err))
+		return ImageConfig{}, i18n.Errorf("inspect the image %s: %w", name, shortenError(err))
 	}
 
 	config := ImageConfig{ID: found.ID}
@@ -109,23 +109,23 @@ func (e *Engine) ConfigFor(ctx context.Context, name, platform string) (ImageCon
 
 // Pull pulls an image, unless the engine already has it for the platform, which may be empty.
 func (e *Engine) Pull(ctx context.Context, name, platform string, progress Progress) error {
-	done, err := e.alone(ctx, name)
+	unlock, err := e.lockImage(ctx, name)
 	if err != nil {
 		return err
 	}
-	defer done()
+	defer unlock()
 
 	if id, err := e.Find(ctx, name, platform); err != nil || id != "" {
 		return err
 	}
 
-	return e.pullFor(ctx, Image{Tag: name, Pull: name}, platformList(platform), progress)
+	return e.pullForPlatform(ctx, Image{Tag: name, Pull: name}, parsePlatformList(platform), progress)
 }
 
 // Find returns the ID of an image, or "" if the engine does not have it for the platform, which may be empty.
 func (e *Engine) Find(ctx context.Context, name, platform string) (string, error) {
 	found, err := e.inspectImage(ctx, name, platform)
-	if err != nil && !absent(err) {
+	if err != nil && !isNotFound(err) {
 		return "", i18n.Errorf("look for the image %s: %w", name, err)
 	}
 
@@ -140,7 +140,7 @@ func (e *Engine) Find(ctx context.Context, name, platform string) (string, error
 func (e *Engine) Tag(ctx context.Context, id string, tags []string) error {
 	for _, tag := range tags {
 		if _, err := e.api.ImageTag(ctx, client.ImageTagOptions{Source: id, Target: tag}); err != nil {
-			return i18n.Errorf("tag the image as %s: %w", tag, shorten(err))
+			return i18n.Errorf("tag the image as %s: %w", tag, shortenError(err))
 		}
 	}
 	return nil
@@ -181,7 +181,7 @@ func (e *Engine) KeepTags(ctx context.Context, prefix string, limit int) error {
 	slices.SortFunc(tags, func(x, y string) int { return tagged[x].Compare(tagged[y]) })
 	for _, tag := range tags[:len(tags)-limit] {
 		_, err := e.api.ImageRemove(ctx, tag, client.ImageRemoveOptions{PruneChildren: true})
-		if err != nil && !absent(err) && !conflicts(err) {
+		if err != nil && !isNotFound(err) && !isConflict(err) {
 			return i18n.Errorf("remove the image %s: %w", tag, err)
 		}
 	}

@@ -30,11 +30,11 @@ const imageAgentFolder = "/.roboconf"
 const sharedScope = "/"
 
 // runsImage reports whether the machine runs the image of a component.
-func (s settings) runsImage() bool { return s.imageID != "" }
+func (s machineSettings) runsImage() bool { return s.imageID != "" }
 
 // resolveImage returns the name of the image for a new machine, and prepares the image if necessary. The image of a
 // component was built earlier and is never pulled here, because its name may refer to another image by now.
-func (h *Handler) imageFor(ctx context.Context, e *Engine, domain string, s settings) (string, error) {
+func (h *Handler) resolveImage(ctx context.Context, e *Engine, domain string, s machineSettings) (string, error) {
 	if !s.runsImage() || s.image.On != nil {
 		return e.Prepare(ctx, s.image, h.progress)
 	}
@@ -44,7 +44,7 @@ func (h *Handler) imageFor(ctx context.Context, e *Engine, domain string, s sett
 	}
 
 	for _, name := range []string{s.imageID, receivedTag(domain, s.imageID)} {
-		if there, err := e.Has(ctx, name); err != nil || there {
+		if exists, err := e.Has(ctx, name); err != nil || exists {
 			return name, err
 		}
 	}
@@ -60,15 +60,15 @@ func (h *Handler) imageFor(ctx context.Context, e *Engine, domain string, s sett
 
 // adaptToImage changes the request for a machine so that the agent needs nothing from the image. The agent then applies
 // the settings of the image to the program, instead of the engine applying them to the agent.
-func (s settings) adaptToImage(o *client.ContainerCreateOptions, k target.Key) {
+func (s machineSettings) adaptToImage(o *client.ContainerCreateOptions, k target.Key) {
 	c := o.Config
 	host := o.HostConfig
 	c.User = "0:0"
 	c.StopSignal = "SIGTERM"
 	c.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
-	c.Entrypoint = append([]string{s.inside()}, s.args...)
+	c.Entrypoint = append([]string{s.agentPathInMachine()}, s.args...)
 	c.Env = append(c.Env, pid1.Variable+"=1")
-	c.Hostname = cmp.Or(s.hostname, alias(k)) // programs such as RabbitMQ store their data under the host name
+	c.Hostname = cmp.Or(s.hostname, networkAlias(k)) // programs such as RabbitMQ store their data under the host name
 	host.Init = new(false)
 
 	if host.ReadonlyRootfs {
@@ -99,35 +99,35 @@ func (h *Handler) fixedAddress(ctx context.Context, e *Engine, networkName strin
 		return netip.Addr{}, nil
 	}
 
-	there, err := e.api.NetworkInspect(ctx, networkName, client.NetworkInspectOptions{})
-	at := slices.IndexFunc(there.Network.IPAM.Config, func(c network.IPAMConfig) bool { return c.Gateway.Is4() })
-	if err != nil || at < 0 || there.Network.Labels[LabelDeployment] == "" {
+	found, err := e.api.NetworkInspect(ctx, networkName, client.NetworkInspectOptions{})
+	index := slices.IndexFunc(found.Network.IPAM.Config, func(c network.IPAMConfig) bool { return c.Gateway.Is4() })
+	if err != nil || index < 0 || found.Network.Labels[LabelDeployment] == "" {
 		return netip.Addr{}, err
 	}
 
-	subnet := there.Network.IPAM.Config[at].Subnet
+	subnet := found.Network.IPAM.Config[index].Subnet
 
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	own := h.keptFile(k, ".address")
-	used := map[netip.Addr]bool{last(subnet): true}
-	files, _ := filepath.Glob(filepath.Join(filepath.Dir(own), "*.address")) // the pattern is valid
+	addressFile := h.keptFile(k, ".address")
+	used := map[netip.Addr]bool{lastAddress(subnet): true}
+	files, _ := filepath.Glob(filepath.Join(filepath.Dir(addressFile), "*.address")) // the pattern is valid
 	for _, file := range files {
 		text, _ := os.ReadFile(file) // on an error, the address is assigned again
 		address, _ := netip.ParseAddr(string(text))
 		used[address] = true
-		if file == own && subnet.Contains(address) {
+		if file == addressFile && subnet.Contains(address) {
 			return address, nil
 		}
 	}
 
 	lowerHalf := netip.PrefixFrom(subnet.Addr(), subnet.Bits()+1)
-	for address := last(lowerHalf).Next().Next(); address.Less(last(subnet)); address = address.Next() {
+	for address := lastAddress(lowerHalf).Next().Next(); address.Less(lastAddress(subnet)); address = address.Next() {
 		if !used[address] {
 			return address, errors.Join(
-				os.MkdirAll(filepath.Dir(own), 0o700),
-				atomicfile.Write(own, []byte(address.String()), 0o600),
+				os.MkdirAll(filepath.Dir(addressFile), 0o700),
+				atomicfile.Write(addressFile, []byte(address.String()), 0o600),
 			)
 		}
 	}

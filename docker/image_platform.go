@@ -19,7 +19,7 @@ import (
 const platformAPI = "1.49"
 
 // parsePlatformList parses OS[/ARCHITECTURE[/VARIANT]] into the list that the API expects. It returns nil for "".
-func platformList(text string) []ocispec.Platform {
+func parsePlatformList(text string) []ocispec.Platform {
 	if text == "" {
 		return nil
 	}
@@ -39,7 +39,7 @@ func platformList(text string) []ocispec.Platform {
 
 // wantedPlatform returns the platform that text asks for, or nil if any platform will do.
 func wantedPlatform(text string) *ocispec.Platform {
-	list := platformList(text)
+	list := parsePlatformList(text)
 	if list == nil || list[0].Architecture == "" {
 		return nil
 	}
@@ -56,7 +56,7 @@ type platformImage struct {
 
 // matchesPlatform reports whether the image has the architecture and the variant of p. The variant only counts if both
 // name one.
-func (i platformImage) isFor(p ocispec.Platform) bool {
+func (i platformImage) matchesPlatform(p ocispec.Platform) bool {
 	variantMatches := i.Variant == "" || p.Variant == "" || i.Variant == p.Variant
 	return i.Architecture == p.Architecture && variantMatches
 }
@@ -73,25 +73,25 @@ func (e *Engine) inspectImage(ctx context.Context, name, platform string) (platf
 
 	wanted := wantedPlatform(platform)
 	if wanted == nil && whole.Architecture == "" { // Docker 29 describes nothing if it only has foreign platforms
-		if wanted, err = e.presentPlatform(ctx, whole.ID); err != nil {
+		if wanted, err = e.firstPresentPlatform(ctx, whole.ID); err != nil {
 			return whole, err
 		}
 	}
-	if wanted == nil || whole.isFor(*wanted) {
+	if wanted == nil || whole.matchesPlatform(*wanted) {
 		return whole, nil
 	}
 
-	one, err := e.api.ImageInspect(ctx, whole.ID, client.ImageInspectWithPlatform(wanted))
-	if err != nil || one.Architecture == "" { // an index also lists the platforms that were not pulled
-		return whole, ignoreAbsent(err)
+	selected, err := e.api.ImageInspect(ctx, whole.ID, client.ImageInspectWithPlatform(wanted))
+	if err != nil || selected.Architecture == "" { // an index also lists the platforms that were not pulled
+		return whole, ignoreNotFound(err)
 	}
 
-	one.ID = whole.ID
-	return platformImage{one.InspectResponse, wanted}, nil
+	selected.ID = whole.ID
+	return platformImage{selected.InspectResponse, wanted}, nil
 }
 
 // firstPresentPlatform returns the first platform of an image whose content the engine has, or nil if there is none.
-func (e *Engine) presentPlatform(ctx context.Context, name string) (*ocispec.Platform, error) {
+func (e *Engine) firstPresentPlatform(ctx context.Context, name string) (*ocispec.Platform, error) {
 	found, err := e.api.ImageInspect(ctx, name, client.ImageInspectWithManifests(true))
 	if err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func (e *Engine) containerPlatform(ctx context.Context, name, platform string) (
 	}
 
 	found, err := e.inspectImage(ctx, name, platform)
-	if err != nil || found.isFor(*wanted) {
+	if err != nil || found.matchesPlatform(*wanted) {
 		return found.selector, err
 	}
 

@@ -154,9 +154,9 @@ func (s *containerdStore) createWith(t *testing.T, e *Engine, platform string) s
 	properties := map[string]string{
 		model.DockerImage: pagesImage, model.DockerImageID: indexID, model.DockerPlatform: platform,
 	}
-	with, _ := h.read(properties)
+	cfg, _ := h.parseSettings(properties)
 	spec := target.Spec{Key: target.Key{Domain: "d", App: "a", Scope: "/web"}, Properties: properties}
-	if err := h.createFor(t.Context(), e, spec, with, pagesImage); err != nil {
+	if err := h.createMachineContainer(t.Context(), e, spec, cfg, pagesImage); err != nil {
 		t.Fatal(err)
 	}
 

@@ -17,11 +17,11 @@ import (
 func Base() Image { return BaseOf(debian.Bookworm) }
 
 // BaseOf returns the image of machines with a release of Debian.
-func BaseOf(r debian.Release) Image { return baseOf(r.System()) }
+func BaseOf(r debian.Release) Image { return baseForSystem(r.System()) }
 
 // baseForSystem is like BaseOf for any operating system. If the system is not a debian.Release, the image can only be
 // made from this host.
-func baseOf(s debian.System) Image {
+func baseForSystem(s debian.System) Image {
 	i := Image{
 		Tag:      strings.TrimSuffix("roboconf/base:"+s.ID+"-"+s.Version, "-"),
 		Packages: hostimage.Minimal,
@@ -49,7 +49,7 @@ func (i Image) System() debian.System {
 }
 
 // IsBase reports whether the image is one of Roboconf's base images, without additional packages.
-func (i Image) IsBase() bool { return i.Tag == baseOf(i.System()).Tag }
+func (i Image) IsBase() bool { return i.Tag == baseForSystem(i.System()).Tag }
 
 // hostSystem returns the system of this host.
 var hostSystem = sync.OnceValue(func() debian.System {
@@ -59,69 +59,69 @@ var hostSystem = sync.OnceValue(func() debian.System {
 
 // substituteForHost returns an image with the same packages on the operating system of a host, and reports whether that
 // system differs from the image's own. The substitute has another tag, unless the user chose the tag.
-func (i Image) substitute(host debian.System) (_ Image, differs bool) {
+func (i Image) substituteForHost(host debian.System) (_ Image, differs bool) {
 	bothSystemsKnown := host.ID != "" && i.System().ID != ""
 	switch {
-	case !i.ofHost() || !bothSystemsKnown || i.System() == host:
+	case !i.canBuildFromHost() || !bothSystemsKnown || i.System() == host:
 		return i, false
 	case i.IsBase():
-		return baseOf(host), true
+		return baseForSystem(host), true
 	}
 
-	on, differs := i.On.substitute(host)
+	base, differs := i.On.substituteForHost(host)
 	switch {
 	case i.fallback != nil:
-		return i.fallback.on(on), differs
+		return i.fallback.imageOn(base), differs
 	case i.Tag == i.On.With(i.Packages).Tag:
-		return on.With(i.Packages), differs
+		return base.With(i.Packages), differs
 	}
 
-	i.On = &on
+	i.On = &base
 	return i, differs
 }
 
 // Existing returns the tag under which the engine has an image, or "" if the engine lacks it. A substitute for the
 // image is accepted as long as the engine has nothing on which the image itself can be built.
 func (e *Engine) Existing(ctx context.Context, i Image) (string, error) {
-	if there, err := e.Has(ctx, i.Tag); err != nil || there {
+	if exists, err := e.Has(ctx, i.Tag); err != nil || exists {
 		return i.Tag, err
 	}
 
-	other, differs := i.substitute(hostSystem())
+	substitute, differs := i.substituteForHost(hostSystem())
 	if !differs {
 		return "", nil
 	}
 
 	for on := i.On; on != nil; on = on.On {
-		if there, err := e.Has(ctx, on.Tag); err != nil || there {
+		if exists, err := e.Has(ctx, on.Tag); err != nil || exists {
 			return "", err
 		}
 	}
 
-	return e.Existing(ctx, other)
+	return e.Existing(ctx, substitute)
 }
 
 // prepareOrSubstitute prepares an image, or its substitute if no registry or no mirror answers for it.
-func (e *Engine) prepareOrSubstitute(ctx context.Context, i Image, progress Progress, again bool) (string, error) {
-	tag, err := e.prepare(ctx, i, progress, again)
-	other, differs := i.substitute(hostSystem())
+func (e *Engine) prepareOrSubstitute(ctx context.Context, i Image, progress Progress, rebuild bool) (string, error) {
+	tag, err := e.ensureImage(ctx, i, progress, rebuild)
+	substitute, differs := i.substituteForHost(hostSystem())
 	if failed, ok := errors.AsType[*failedPull](err); ok && differs {
 		err = failed.cause
 	} else if !differs || !errors.Is(err, ErrUnreachable) {
 		return tag, err
 	}
 
-	instead := i18n.Textf("%s of this host is used in place of %s", other.System().String(), i.System().String())
-	progress.report("%s: %v", instead, err)
+	note := i18n.Textf("%s of this host is used in place of %s", substitute.System().String(), i.System().String())
+	progress.report("%s: %v", note, err)
 
-	if r, known := other.System().Release(); known && i.fallback == nil {
+	if r, known := substitute.System().Release(); known && i.fallback == nil {
 		progress.report("to keep it for the data of databases, write %s = %s in target.properties",
 			debian.Key, r.Number())
 	}
 
-	tag, second := e.prepare(ctx, other, progress, again)
-	if second != nil {
-		return "", i18n.Errorf("%w; %s: %w", err, instead, second)
+	tag, substituteErr := e.ensureImage(ctx, substitute, progress, rebuild)
+	if substituteErr != nil {
+		return "", i18n.Errorf("%w; %s: %w", err, note, substituteErr)
 	}
 
 	return tag, nil
@@ -142,12 +142,12 @@ func (f *failedPull) Words() i18n.Text { return i18n.FromError(f.cause) }
 func (f *failedPull) Unwrap() error { return f.cause }
 
 // pullRetryDelay is how long a failedPull is remembered, so that not every machine waits for a silent registry.
-const pullPause = 5 * time.Minute
+const pullRetryDelay = 5 * time.Minute
 
 // pullOfficial pulls the official image below a base image. After a recent failure, it returns that failure without
 // trying again.
 func (e *Engine) pullOfficial(ctx context.Context, i Image, progress Progress) error {
-	if last, ok := e.failedPulls.Load(i.Pull); ok && time.Since(last.(*failedPull).at) < pullPause {
+	if last, ok := e.failedPulls.Load(i.Pull); ok && time.Since(last.(*failedPull).at) < pullRetryDelay {
 		return last.(*failedPull)
 	}
 

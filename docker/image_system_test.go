@@ -31,9 +31,9 @@ func TestEachSystemHasItsOwnTags(t *testing.T) {
 		{newer, debian.System{ID: "ubuntu", Version: "24.04"}, "roboconf/machine:ubuntu-24.04__jq"},
 		{Base(), thirteen, "roboconf/base:debian-13"},
 		{own, twelve, MachineImage("own:1", []string{"jq"}).Tag},
-		{f.on(BaseOf(debian.Trixie)), twelve, f.on(Base()).Tag},
+		{f.imageOn(BaseOf(debian.Trixie)), twelve, f.imageOn(Base()).Tag},
 	} {
-		got, differs := c.image.substitute(c.host)
+		got, differs := c.image.substituteForHost(c.host)
 		if got.Tag != c.want || differs != (got.Tag != c.image.Tag) || (differs && got.System() != c.host) {
 			t.Errorf("%s on %s gives %s, %t; want %s", c.image.Tag, c.host, got.Tag, differs, c.want)
 		}

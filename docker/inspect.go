@@ -30,36 +30,36 @@ type Inspection struct {
 }
 
 // Inspect returns details of a machine.
-func (h *Handler) Inspect(ctx context.Context, s target.Spec) (Inspection, error) {
-	with, _ := h.read(s.Properties) // only the endpoint is needed
-	e, err := h.engine(ctx, with.endpoint)
+func (h *Handler) Inspect(ctx context.Context, spec target.Spec) (Inspection, error) {
+	cfg, _ := h.parseSettings(spec.Properties) // only the endpoint is needed
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
-		return Inspection{}, failure("inspect the machine", s, err)
+		return Inspection{}, toTargetError("inspect the machine", spec, err)
 	}
 
-	there, err := e.machine(ctx, s.Key)
+	machine, err := e.inspectMachine(ctx, spec.Key)
 	if err != nil {
-		return Inspection{}, failure("inspect the machine", s, err)
+		return Inspection{}, toTargetError("inspect the machine", spec, err)
 	}
 
-	seen := Inspection{Image: there.Config.Image, Ports: map[int]string{}}
-	if there.NetworkSettings != nil {
-		for port, bound := range there.NetworkSettings.Ports {
+	details := Inspection{Image: machine.Config.Image, Ports: map[int]string{}}
+	if machine.NetworkSettings != nil {
+		for port, bound := range machine.NetworkSettings.Ports {
 			if len(bound) > 0 {
-				inner := programPort(there.Config.Labels, port.Num())
-				seen.Ports[int(inner)] = net.JoinHostPort(reachable(bound[0].HostIP.String()), bound[0].HostPort)
+				inner := programPort(machine.Config.Labels, port.Num())
+				details.Ports[int(inner)] = net.JoinHostPort(reachableHost(bound[0].HostIP.String()), bound[0].HostPort)
 			}
 		}
 	}
 
-	seen.Built = e.created(ctx, there.Image)
-	seen.Memory, err = e.memory(ctx, there.ID)
-	return seen, failure("inspect the machine", s, err)
+	details.Built = e.imageBuildTime(ctx, machine.Image)
+	details.Memory, err = e.memoryUsage(ctx, machine.ID)
+	return details, toTargetError("inspect the machine", spec, err)
 }
 
 // imageBuildTime returns when an image was built, or the zero time if that is not known. Reproducible builds, such as
 // the builds of pack, have 1970 or 1980 in place of the real time.
-func (e *Engine) created(ctx context.Context, image string) time.Time {
+func (e *Engine) imageBuildTime(ctx context.Context, image string) time.Time {
 	found, _ := e.api.ImageInspect(ctx, image) // the image may have been deleted
 	if at, _ := time.Parse(time.RFC3339, found.Created); at.Year() > 1980 {
 		return at
@@ -67,8 +67,8 @@ func (e *Engine) created(ctx context.Context, image string) time.Time {
 	return time.Time{}
 }
 
-// reachable returns the address under which a program on this host reaches a published port.
-func reachable(ip string) string {
+// reachableHost returns the address under which a program on this host reaches a published port.
+func reachableHost(ip string) string {
 	switch ip {
 	case "0.0.0.0", "::", "invalid IP":
 		return "127.0.0.1"
@@ -77,7 +77,7 @@ func reachable(ip string) string {
 }
 
 // memoryUsage returns the bytes of memory that a container uses, without caches that can be freed.
-func (e *Engine) memory(ctx context.Context, id string) (int64, error) {
+func (e *Engine) memoryUsage(ctx context.Context, id string) (int64, error) {
 	got, err := e.api.ContainerStats(ctx, id, client.ContainerStatsOptions{})
 	if err != nil {
 		return 0, err
@@ -90,8 +90,8 @@ func (e *Engine) memory(ctx context.Context, id string) (int64, error) {
 	}
 
 	used := stats.MemoryStats.Usage
-	spare := stats.MemoryStats.Stats["inactive_file"]
-	return int64(used - min(spare, used)), nil
+	reclaimable := stats.MemoryStats.Stats["inactive_file"]
+	return int64(used - min(reclaimable, used)), nil
 }
 
 // LogLine is a line of an agent's output.
@@ -102,11 +102,11 @@ type LogLine struct {
 
 // FollowLog passes the lines that an agent prints after since to onLine, for as long as the machine runs. If since is
 // zero, it starts with the last lines of the log.
-func (h *Handler) FollowLog(ctx context.Context, s target.Spec, since time.Time, take func(LogLine)) error {
-	with, _ := h.read(s.Properties) // only the endpoint is needed
-	e, err := h.engine(ctx, with.endpoint)
+func (h *Handler) FollowLog(ctx context.Context, spec target.Spec, since time.Time, onLine func(LogLine)) error {
+	cfg, _ := h.parseSettings(spec.Properties) // only the endpoint is needed
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
-		return failure("read the log of the machine", s, err)
+		return toTargetError("read the log of the machine", spec, err)
 	}
 
 	o := client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true, Follow: true, Tail: "200"}
@@ -116,36 +116,36 @@ func (h *Handler) FollowLog(ctx context.Context, s target.Spec, since time.Time,
 		o.Tail = "all"
 	}
 
-	logs, err := e.api.ContainerLogs(ctx, s.Key.Name(nameLimit), o)
+	logs, err := e.api.ContainerLogs(ctx, spec.Key.Name(maxNameLength), o)
 	if err != nil {
-		return failure("read the log of the machine", s, err)
+		return toTargetError("read the log of the machine", spec, err)
 	}
 	defer logs.Close()
 
-	return failure("read the log of the machine", s, ReadLog(logs, take))
+	return toTargetError("read the log of the machine", spec, ReadLog(logs, onLine))
 }
 
 // ReadLog passes each line of a log to onLine. The log must have been requested with timestamps.
-func ReadLog(logs io.Reader, take func(LogLine)) (err error) {
-	text, all := io.Pipe()
+func ReadLog(logs io.Reader, onLine func(LogLine)) (err error) {
+	reader, writer := io.Pipe()
 	go func() {
-		_, err := stdcopy.StdCopy(all, all, logs)
-		_ = all.CloseWithError(err) // it always returns nil
+		_, err := stdcopy.StdCopy(writer, writer, logs)
+		_ = writer.CloseWithError(err) // it always returns nil
 	}()
-	defer text.Close()
+	defer reader.Close()
 
-	lines := bufio.NewScanner(text)
+	lines := bufio.NewScanner(reader)
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
-		var said LogLine
-		stamp, words, _ := strings.Cut(lines.Text(), " ")
-		said.Time, err = time.Parse(time.RFC3339Nano, stamp)
+		var line LogLine
+		stamp, message, _ := strings.Cut(lines.Text(), " ")
+		line.Time, err = time.Parse(time.RFC3339Nano, stamp)
 		if err != nil {
-			said.Time = time.Now()
+			line.Time = time.Now()
 		}
 
-		said.Text = words
-		take(said)
+		line.Text = message
+		onLine(line)
 	}
 
 	return lines.Err()

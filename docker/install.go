@@ -20,26 +20,26 @@ import (
 )
 
 // buildByInstalling creates the image i by installing its packages on the image from.
-func (e *Engine) install(ctx context.Context, from string, i Image, progress Progress) error {
+func (e *Engine) buildByInstalling(ctx context.Context, from string, i Image, progress Progress) error {
 	changes := imageChanges("machine", i.Packages)
 	if i.Foreign() != "" {
 		base, err := e.Config(ctx, from)
 		if err != nil {
 			return err
 		}
-		changes = append(changes, inherited(base, progress)...)
+		changes = append(changes, inheritedChanges(base, progress)...)
 	}
 
-	w, err := e.openBuildContainer(ctx, buildContainerName(i.Tag), from)
+	c, err := e.openBuildContainer(ctx, buildContainerName(i.Tag), from)
 	if err != nil {
 		return err
 	}
 
-	err = w.install(ctx, i, changes, progress)
+	err = c.installAndSave(ctx, i, changes, progress)
 
 	// A busy engine takes a long time to delete many files. It continues even after the request has timed out.
-	if closed := w.close(ctx); !errors.Is(closed, context.DeadlineExceeded) {
-		err = errors.Join(err, closed)
+	if closeErr := c.close(ctx); !errors.Is(closeErr, context.DeadlineExceeded) {
+		err = errors.Join(err, closeErr)
 	}
 
 	return err
@@ -51,7 +51,7 @@ const labelBase = "rbc.base"
 // inheritedChanges returns the Dockerfile instructions for the settings that an image keeps from its base. Within
 // double quotes, a backslash escapes a backslash, a double quote and a dollar sign (processDoubleQuote in
 // frontend/dockerfile/shell of BuildKit).
-func inherited(base ImageConfig, progress Progress) []string {
+func inheritedChanges(base ImageConfig, progress Progress) []string {
 	changes := []string{"LABEL " + labelBase + "=" + base.ID}
 	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, `$`, `\$`).Replace
 	for _, item := range base.Env {
@@ -66,37 +66,37 @@ func inherited(base ImageConfig, progress Progress) []string {
 }
 
 // installAndSave installs the packages of an image in the container, and saves the result as that image.
-func (w *buildContainer) install(ctx context.Context, i Image, changes []string, progress Progress) error {
-	way, err := aptconfig.FromHost(ctx, scratch)
+func (c *buildContainer) installAndSave(ctx context.Context, i Image, changes []string, progress Progress) error {
+	apt, err := aptconfig.FromHost(ctx, scratchDir)
 	if err != nil {
 		return err
 	}
 
 	script := installScript
 	if i.fallback != nil { // Node from another repository, for example, conflicts with Debian's npm
-		way.KeepMirrors()
-		script = usualDebian + script
+		apt.KeepMirrors()
+		script = normalizeBaseScript + script
 	}
 
-	archive, err := way.Archive()
+	archive, err := apt.Archive()
 	if err != nil {
 		return err
 	}
 
-	into := client.CopyToContainerOptions{DestinationPath: scratch, Content: bytes.NewReader(archive)}
-	if _, err := w.engine.api.CopyToContainer(ctx, w.id, into); err != nil {
+	into := client.CopyToContainerOptions{DestinationPath: scratchDir, Content: bytes.NewReader(archive)}
+	if _, err := c.engine.api.CopyToContainer(ctx, c.id, into); err != nil {
 		return i18n.Errorf("copy the apt settings into a container: %w", err)
 	}
 
 	out := &aptReader{progress: progress}
-	env := append(slices.Clone(way.Env), "RELEASE="+way.Release, "PACKAGES="+strings.Join(i.Packages, " "))
-	if i.ofHost() { // a base made of this host's packages may lack some of these
+	env := append(slices.Clone(apt.Env), "RELEASE="+apt.Release, "PACKAGES="+strings.Join(i.Packages, " "))
+	if i.canBuildFromHost() { // a base made of this host's packages may lack some of these
 		env = append(env, "USUAL="+strings.Join(hostimage.Minimal, " "))
 	}
 
-	err = w.run(ctx, env, script, out)
+	err = c.run(ctx, env, script, out)
 	if _, failed := errors.AsType[exitError](err); failed {
-		err = out.trouble(err)
+		err = out.explainFailure(err)
 		r, known := i.System().Release()
 		lacksPackages := known && len(r.Lacks(i.Packages)) > 0
 		if lacksPackages && !errors.Is(err, ErrUnreachable) {
@@ -109,12 +109,12 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 		return i18n.Errorf("install %s: %w", strings.Join(i.Packages, ", "), err)
 	}
 
-	if err := w.boot(ctx); err != nil {
+	if err := c.createRuntimeFolders(ctx); err != nil {
 		return i18n.Errorf("create the folders of %s: %w", strings.Join(i.Packages, ", "), err)
 	}
 
 	if i.fallback != nil {
-		if changes, err = w.finishFallback(ctx, *i.fallback, progress); err != nil {
+		if changes, err = c.finishFallback(ctx, *i.fallback, progress); err != nil {
 			return err
 		}
 	}
@@ -122,24 +122,24 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	progress.report("saving %s", i.Tag)
 
 	fill := func(to io.Writer) error {
-		return w.export(ctx, &counter{
+		return c.export(ctx, &progressCounter{
 			to:       to,
-			progress: func(mb int64) { progress.count(i18n.Textf("saving %s", i.Tag), "%d MB", mb) },
+			progress: func(mb int64) { progress.reportAmount(i18n.Textf("saving %s", i.Tag), "%d MB", mb) },
 		})
 	}
 
-	if i.ofHost() { // an image of the user may lack programs on purpose
-		fill = checked(fill)
+	if i.canBuildFromHost() { // an image of the user may lack programs on purpose
+		fill = withEssentialCheck(fill)
 	}
 
-	return w.engine.importImage(ctx, i, changes, fill)
+	return c.engine.importImage(ctx, i, changes, fill)
 }
 
 // createRuntimeFolders creates the folders that a system creates when it boots, because containers do not boot.
-func (w *buildContainer) boot(ctx context.Context) error {
+func (c *buildContainer) createRuntimeFolders(ctx context.Context) error {
 	var text bytes.Buffer
 	read := "for f in " + strings.Join(hostimage.RuntimeFiles, " ") + "; do [ ! -f $f ] || { cat $f; echo; }; done"
-	if err := w.run(ctx, nil, read, &text); err != nil {
+	if err := c.run(ctx, nil, read, &text); err != nil {
 		return err
 	}
 
@@ -149,30 +149,30 @@ func (w *buildContainer) boot(ctx context.Context) error {
 			f.Path, f.Mode, f.User, f.Group)
 	}
 
-	return w.run(ctx, nil, script+"true", io.Discard)
+	return c.run(ctx, nil, script+"true", io.Discard)
 }
 
-const usualPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 // imageChanges returns the Dockerfile instructions of an image.
 func imageChanges(role string, packages []string) []string {
 	return []string{
-		"ENV PATH=" + usualPath, "ENTRYPOINT []", "CMD [\"/bin/bash\"]", "USER root",
+		"ENV PATH=" + defaultPath, "ENTRYPOINT []", "CMD [\"/bin/bash\"]", "USER root",
 		"LABEL " + LabelRole + "=" + role, "LABEL " + LabelPackages + "=" + strings.Join(packages, ","),
 	}
 }
 
 // chooseMirrorsScript is the start of every script that runs apt.
-const chooseMirrors = `set -e
-export DEBIAN_FRONTEND=noninteractive LC_ALL=C APT_CONFIG=` + scratch + `/apt.conf
+const chooseMirrorsScript = `set -e
+export DEBIAN_FRONTEND=noninteractive LC_ALL=C APT_CONFIG=` + scratchDir + `/apt.conf
 . /etc/os-release
 if [ "$ID $VERSION_CODENAME" != "$RELEASE" ]; then rm -rf ` +
-	scratch + `/etc/apt; cp -r /etc/apt ` + scratch + `/etc/; fi
+	scratchDir + `/etc/apt; cp -r /etc/apt ` + scratchDir + `/etc/; fi
 `
 
 // installScript installs PACKAGES. It uses the mirrors of this host only for an image of the same release. Services
 // are not started. Temporary files of apt are in the scratch folder.
-const installScript = chooseMirrors + `
+const installScript = chooseMirrorsScript + `
 policy=/usr/sbin/policy-rc.d
 if [ -e $policy ]; then policy=; else printf '#!/bin/sh\nexit 101\n' >$policy; chmod 755 $policy; fi
 mkdir -p /usr/share/man/man1 /usr/share/man/man8
@@ -184,7 +184,7 @@ if lacks; then
 	# What is known of the image's own mirrors stays: packages can be installed without an update first, as on any server.
 	for list in $(env -u APT_CONFIG apt-get indextargets --format '$(FILENAME)' 'Created-By: Packages'); do
 		of=${list##*/}
-		cp -p ` + scratch + `/lists/"$of"* ` + scratch +
+		cp -p ` + scratchDir + `/lists/"$of"* ` + scratchDir +
 	`/lists/"${of%%_dists_*}"_dists_*_InRelease /var/lib/apt/lists/ 2>/dev/null || true
 	done
 fi
@@ -196,25 +196,25 @@ rm -rf /var/log/apt /var/log/dpkg.log /var/log/alternatives.log /var/cache/debco
 type aptReader struct {
 	progress Progress
 	// an incomplete line
-	rest     []byte
-	problems []string
+	partialLine []byte
+	problems    []string
 	// the last reported progress, in steps of 5 percent
 	percent int
 }
 
 func (a *aptReader) Write(p []byte) (int, error) {
-	a.rest = append(a.rest, p...)
+	a.partialLine = append(a.partialLine, p...)
 	for {
-		line, rest, ok := bytes.Cut(a.rest, []byte("\n"))
+		line, rest, ok := bytes.Cut(a.partialLine, []byte("\n"))
 		if !ok {
 			return len(p), nil
 		}
-		a.line(strings.TrimRight(string(line), "\r"))
-		a.rest = rest
+		a.parseLine(strings.TrimRight(string(line), "\r"))
+		a.partialLine = rest
 	}
 }
 
-func (a *aptReader) line(line string) {
+func (a *aptReader) parseLine(line string) {
 	kind, rest, _ := strings.Cut(line, ":")
 	switch kind {
 	case "dlstatus", "pmstatus":
@@ -226,7 +226,7 @@ func (a *aptReader) line(line string) {
 				stage = "installing packages"
 			}
 
-			a.progress.count(stage, "%.0f %%", done)
+			a.progress.reportAmount(stage, "%.0f %%", done)
 		}
 
 	case "E", "Err", "W":
@@ -244,10 +244,10 @@ func (a *aptReader) line(line string) {
 }
 
 // unknownPackagePattern matches the name of an unknown package in an error of apt.
-var missing = regexp.MustCompile(`^E: (?:Unable to locate package (\S+)|Package '([^']+)' has no installation candidate)`)
+var unknownPackagePattern = regexp.MustCompile(`^E: (?:Unable to locate package (\S+)|Package '([^']+)' has no installation candidate)`)
 
 // explainFailure returns the errors that apt has printed, with advice. It returns err if apt has printed none.
-func (a *aptReader) trouble(err error) error {
+func (a *aptReader) explainFailure(err error) error {
 	var unknown []string
 	for _, line := range a.problems {
 		if strings.Contains(line, "Failed to fetch") {
@@ -255,7 +255,7 @@ func (a *aptReader) trouble(err error) error {
 				"save, load)", ErrUnreachable, line)
 		}
 
-		if found := missing.FindStringSubmatch(line); found != nil {
+		if found := unknownPackagePattern.FindStringSubmatch(line); found != nil {
 			unknown = append(unknown, found[1]+found[2])
 		}
 	}

@@ -65,7 +65,7 @@ func TestWhatAptSays(t *testing.T) {
 			_, _ = a.Write([]byte(half)) // Write never fails
 		}
 
-		if got := a.trouble(exitError(100)).Error(); got != want {
+		if got := a.explainFailure(exitError(100)).Error(); got != want {
 			t.Errorf("%q becomes %q, want %q", text, got, want)
 		}
 	}

@@ -74,7 +74,7 @@ func TestOnlyOwnThingsAreListedAndRemoved(t *testing.T) {
 func TestVolumePlan(t *testing.T) {
 	type object = map[string]any
 	key := target.Key{Domain: "new", App: "shop", Scope: "/db"}
-	own := kept{name: "data"}.volume(key)
+	own := keptFolder{name: "data"}.volumeName(key)
 	volume := func(name, deployment string) object {
 		labels := object{labelData: deployment, LabelApp: key.App, LabelScope: key.Scope}
 		return object{"Name": name, "CreatedAt": "2026-03-02T08:30:00Z", "Labels": labels}
@@ -91,15 +91,15 @@ func TestVolumePlan(t *testing.T) {
 	h := NewHandler(Discovery{}, nil)
 	h.engines[e.Host()] = e
 
-	s := target.Spec{Key: key, Origin: target.Origin{Environment: "staging"}, Properties: map[string]string{
+	spec := target.Spec{Key: key, Origin: target.Origin{Environment: "staging"}, Properties: map[string]string{
 		keyEndpoint: e.Host(), keyVolumes: "data:/srv, logs:/var/log, wrong",
 	}}
-	plan, err := h.Volumes(t.Context(), s)
+	plan, err := h.Volumes(t.Context(), spec)
 	if err != nil || len(plan.Wanted) != 2 || len(plan.Stored) != 2 {
 		t.Fatalf("%+v, %v", plan, err)
 	}
 
-	if v := plan.Wanted[0].Existing; v == nil || v.Name != own || v.Created.Day() != 2 || !s.Owns(v.Labels) {
+	if v := plan.Wanted[0].Existing; v == nil || v.Name != own || v.Created.Day() != 2 || !spec.Owns(v.Labels) {
 		t.Errorf("the volume data is %+v", v)
 	}
 
@@ -107,7 +107,7 @@ func TestVolumePlan(t *testing.T) {
 		t.Errorf("the volume logs is %+v", v)
 	}
 
-	if v := plan.Stored[0]; !v.Kept || v.Labels[LabelDomain] != "old" || s.Owns(v.Labels) {
+	if v := plan.Stored[0]; !v.Kept || v.Labels[LabelDomain] != "old" || spec.Owns(v.Labels) {
 		t.Errorf("the former volume is %+v", v)
 	}
 }

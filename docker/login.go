@@ -33,7 +33,7 @@ type loginFile struct {
 
 // findLogin returns the login for the registry of an image, as the docker command would find it, or else as Podman
 // would. Without a login a pull is anonymous, so a failing credential helper is not an error.
-func (s Discovery) login(ctx context.Context, image string) (login registry.AuthConfig, found bool) {
+func (d Discovery) findLogin(ctx context.Context, image string) (login registry.AuthConfig, found bool) {
 	named, err := reference.ParseNormalizedNamed(image)
 	if err != nil {
 		return login, false
@@ -45,14 +45,14 @@ func (s Discovery) login(ctx context.Context, image string) (login registry.Auth
 	}
 
 	for _, name := range []string{
-		filepath.Join(cmp.Or(s.Env("DOCKER_CONFIG"), filepath.Join(s.Home, ".docker")), "config.json"),
-		cmp.Or(s.Env("REGISTRY_AUTH_FILE"), filepath.Join(s.Env("XDG_RUNTIME_DIR"), "containers/auth.json")),
+		filepath.Join(cmp.Or(d.Env("DOCKER_CONFIG"), filepath.Join(d.Home, ".docker")), "config.json"),
+		cmp.Or(d.Env("REGISTRY_AUTH_FILE"), filepath.Join(d.Env("XDG_RUNTIME_DIR"), "containers/auth.json")),
 	} {
 		var file loginFile
 		name, _ = filepath.Abs(name) // "" has no logins
-		s.read(name, &file)
+		d.readJSON(name, &file)
 
-		login = file.login(ctx, server)
+		login = file.findLogin(ctx, server)
 		if login != (registry.AuthConfig{}) {
 			login.ServerAddress = server
 			return login, true
@@ -64,9 +64,9 @@ func (s Discovery) login(ctx context.Context, image string) (login registry.Auth
 
 // findLogin returns the login for a server, from a credential helper or from the file itself. It returns the zero value
 // if there is none.
-func (f loginFile) login(ctx context.Context, server string) registry.AuthConfig {
+func (f loginFile) findLogin(ctx context.Context, server string) registry.AuthConfig {
 	if helper := cmp.Or(f.CredHelpers[server], f.CredsStore); helper != "" {
-		return askHelper(ctx, helper, server)
+		return askCredentialHelper(ctx, helper, server)
 	}
 
 	for _, key := range append([]string{server}, slices.Sorted(maps.Keys(f.Auths))...) {
@@ -93,7 +93,7 @@ func registryHost(key string) string {
 
 // askCredentialHelper asks a credential helper for the login of a server (docker-login(1), "Credential helper
 // protocol"). It returns the zero value if the helper fails.
-func askHelper(ctx context.Context, helper, server string) registry.AuthConfig {
+func askCredentialHelper(ctx context.Context, helper, server string) registry.AuthConfig {
 	ctx, cancel := context.WithTimeout(ctx, helperTimeout)
 	defer cancel()
 
@@ -114,8 +114,8 @@ func askHelper(ctx context.Context, helper, server string) registry.AuthConfig {
 }
 
 // registryAuth returns the value of the header X-Registry-Auth for an image, or "" if there is no login.
-func (s Discovery) registryAuth(ctx context.Context, image string) string {
-	login, found := s.login(ctx, image)
+func (d Discovery) registryAuth(ctx context.Context, image string) string {
+	login, found := d.findLogin(ctx, image)
 	if !found {
 		return ""
 	}
@@ -125,10 +125,10 @@ func (s Discovery) registryAuth(ctx context.Context, image string) string {
 }
 
 // baseLogins returns the logins for the base images of a Dockerfile, by server.
-func (s Discovery) baseLogins(ctx context.Context, bases []dockerfile.Base) map[string]registry.AuthConfig {
+func (d Discovery) baseLogins(ctx context.Context, bases []dockerfile.Base) map[string]registry.AuthConfig {
 	logins := map[string]registry.AuthConfig{}
 	for _, base := range bases {
-		if login, found := s.login(ctx, base.Image); found {
+		if login, found := d.findLogin(ctx, base.Image); found {
 			logins[login.ServerAddress] = login
 		}
 	}

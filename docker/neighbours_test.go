@@ -35,8 +35,8 @@ func TestFixedPortMovesAfterThePlanOnlyWithFreePorts(t *testing.T) {
 	k := target.Key{Domain: "d", App: "shop", Scope: "/web"}
 	h := NewHandler(Discovery{}, nil).WithPorts(store)
 	for _, free := range []bool{true, false} {
-		p, _ := publish("8000:80")
-		ports := []published{p}
+		p, _ := parsePublishedPort("8000:80")
+		ports := []publishedPort{p}
 		r := hostport.Request{Path: k.Scope, PublishedPort: p.declared}
 		err := errors.Join(store.Keep("d", "shop", []hostport.Choice{{Request: r, Port: 8000, Movable: free}}),
 			h.assignPorts(t.Context(), e, k, ports, nil))
@@ -44,7 +44,7 @@ func TestFixedPortMovesAfterThePlanOnlyWithFreePorts(t *testing.T) {
 			err = errors.Join(err, h.assignPorts(t.Context(), e, k, ports, []uint16{busy}))
 		}
 
-		if got := ports[0].at.HostPort; err != nil || (got == "8001") != free {
+		if got := ports[0].binding.HostPort; err != nil || (got == "8001") != free {
 			t.Errorf("free ports %t: %s, %v", free, got, err)
 		}
 	}

@@ -29,8 +29,8 @@ type Network struct {
 	Last netip.Addr
 }
 
-// last returns the highest usable address of a subnet.
-func last(subnet netip.Prefix) netip.Addr {
+// lastAddress returns the highest usable address of a subnet.
+func lastAddress(subnet netip.Prefix) netip.Addr {
 	a := subnet.Masked().Addr().As4()
 	for bit := subnet.Bits(); bit < 31; bit++ {
 		a[bit/8] |= 0x80 >> (bit % 8)
@@ -45,25 +45,25 @@ func networkName(deployment string) string { return "roboconf-" + strings.ToLowe
 // so that a disconnected machine gets the same one again.
 func (e *Engine) Network(ctx context.Context, deployment string) (Network, error) {
 	name := networkName(deployment)
-	there, err := e.api.NetworkInspect(ctx, name, client.NetworkInspectOptions{})
-	if absent(err) {
+	found, err := e.api.NetworkInspect(ctx, name, client.NetworkInspectOptions{})
+	if isNotFound(err) {
 		if err = e.createNetwork(ctx, name, deployment); err == nil {
-			there, err = e.api.NetworkInspect(ctx, name, client.NetworkInspectOptions{})
+			found, err = e.api.NetworkInspect(ctx, name, client.NetworkInspectOptions{})
 		}
 	}
 
 	if err != nil {
-		return Network{}, failureOf(i18n.Textf("create the network %s", name), err)
+		return Network{}, toUnscopedError(i18n.Textf("create the network %s", name), err)
 	}
 
-	if there.Network.Labels[LabelDeployment] != deployment {
+	if found.Network.Labels[LabelDeployment] != deployment {
 		return Network{}, i18n.Errorf("create the network %s: a network with that name exists that does not "+
 			"belong to this deployment; remove or rename it", name)
 	}
 
-	for _, c := range there.Network.IPAM.Config {
+	for _, c := range found.Network.IPAM.Config {
 		if c.Gateway.Is4() {
-			return Network{name, c.Gateway, last(c.Subnet)}, nil
+			return Network{name, c.Gateway, lastAddress(c.Subnet)}, nil
 		}
 	}
 
@@ -82,7 +82,7 @@ func (e *Engine) createNetwork(ctx context.Context, name, deployment string) err
 	)
 
 	for try := 1; ; try++ {
-		err := e.tryNetwork(ctx, name, deployment)
+		err := e.tryCreateNetwork(ctx, name, deployment)
 		if try == tries || !errors.Is(err, errSubnetLost) {
 			return err
 		}
@@ -95,9 +95,9 @@ func (e *Engine) createNetwork(ctx context.Context, name, deployment string) err
 	}
 }
 
-// tryNetwork creates the network twice. The first time the engine chooses a free subnet. The second time that
+// tryCreateNetwork creates the network twice. The first time the engine chooses a free subnet. The second time that
 // subnet is given explicitly, because the engine accepts fixed addresses only then.
-func (e *Engine) tryNetwork(ctx context.Context, name, deployment string) error {
+func (e *Engine) tryCreateNetwork(ctx context.Context, name, deployment string) error {
 	o := client.NetworkCreateOptions{
 		Driver: "bridge",
 		Labels: map[string]string{LabelDeployment: deployment, LabelRole: "network"},
@@ -108,7 +108,7 @@ func (e *Engine) tryNetwork(ctx context.Context, name, deployment string) error 
 		return err
 	}
 
-	there, err := e.api.NetworkInspect(ctx, free.ID, client.NetworkInspectOptions{})
+	found, err := e.api.NetworkInspect(ctx, free.ID, client.NetworkInspectOptions{})
 	if err != nil {
 		return err
 	}
@@ -118,13 +118,13 @@ func (e *Engine) tryNetwork(ctx context.Context, name, deployment string) error 
 	}
 
 	var config []network.IPAMConfig
-	for _, c := range there.Network.IPAM.Config {
+	for _, c := range found.Network.IPAM.Config {
 		config = append(config, network.IPAMConfig{Subnet: c.Subnet, Gateway: c.Gateway})
 	}
 
 	o.IPAM = &network.IPAM{Config: config}
 
-	if _, err = e.api.NetworkCreate(ctx, name, o); err != nil && !conflicts(err) {
+	if _, err = e.api.NetworkCreate(ctx, name, o); err != nil && !isConflict(err) {
 		return i18n.Errorf("%w: %w", errSubnetLost, err)
 	}
 
@@ -136,10 +136,10 @@ func (e *Engine) tryNetwork(ctx context.Context, name, deployment string) error 
 func (e *Engine) LacksNames(ctx context.Context, deployment string) bool {
 	address := "http://engine/v4.0.0/libpod/networks/" + url.PathEscape(networkName(deployment)) + "/json"
 
-	q, _ := http.NewRequestWithContext(ctx, http.MethodGet, address, nil) // the address is valid
+	request, _ := http.NewRequestWithContext(ctx, http.MethodGet, address, nil) // the address is valid
 	connect := func(ctx context.Context, _, _ string) (net.Conn, error) { return e.api.Dialer()(ctx) }
 	transport := &http.Transport{DialContext: connect, DisableKeepAlives: true}
-	answer, err := (&http.Client{Transport: transport, Timeout: connectTimeout}).Do(q)
+	answer, err := (&http.Client{Transport: transport, Timeout: connectTimeout}).Do(request)
 	if err != nil {
 		return false
 	}
@@ -158,44 +158,44 @@ var ErrNetworkStays = i18n.Errorf("the engine considers the network still in use
 // RemoveNetwork removes the network of a deployment. It succeeds if the network does not exist.
 func (e *Engine) RemoveNetwork(ctx context.Context, deployment string) error {
 	name := networkName(deployment)
-	there, err := e.api.NetworkInspect(ctx, name, client.NetworkInspectOptions{})
-	isForeign := err == nil && there.Network.Labels[LabelDeployment] != deployment
-	if absent(err) || isForeign {
+	found, err := e.api.NetworkInspect(ctx, name, client.NetworkInspectOptions{})
+	isForeign := err == nil && found.Network.Labels[LabelDeployment] != deployment
+	if isNotFound(err) || isForeign {
 		return nil
 	}
 
 	if err == nil {
 		e.removeProbe(ctx, deployment)
-		_, err = e.api.NetworkRemove(ctx, there.Network.ID, client.NetworkRemoveOptions{})
+		_, err = e.api.NetworkRemove(ctx, found.Network.ID, client.NetworkRemoveOptions{})
 	}
 
 	switch {
-	case err == nil, absent(err):
+	case err == nil, isNotFound(err):
 		return nil
-	case len(there.Network.Containers) == 0 && strings.Contains(err.Error(), "active endpoints"):
+	case len(found.Network.Containers) == 0 && strings.Contains(err.Error(), "active endpoints"):
 		return i18n.Errorf("remove the network %s: %w", name, ErrNetworkStays)
 	}
 
-	return failureOf(i18n.Textf("remove the network %s", name), err)
+	return toUnscopedError(i18n.Textf("remove the network %s", name), err)
 }
 
 // hostRoute holds the facts that decide whether containers can reach this host.
-type route struct {
-	host     string // the engine's address
-	rootless bool
-	podman   bool // Podman's bridges exist only while a network has containers
-	away     bool // no program on this host can listen on the gateway's address
+type hostRoute struct {
+	host            string // the engine's address
+	rootless        bool
+	podman          bool // Podman's bridges exist only while a network has containers
+	gatewayUnusable bool // no program on this host can listen on the gateway's address
 }
 
 // isolationReason returns why containers cannot reach this host at their gateway, or "" if they can.
-func (w route) apart() i18n.Text {
+func (r hostRoute) isolationReason() i18n.Text {
 	switch {
-	case !near(w.host):
-		return i18n.Textf("the engine at %s is not on this host", w.host)
-	case w.rootless:
-		return i18n.Textf("the engine at %s is rootless, its networks are hidden from this host", w.host)
-	case w.podman, w.away:
-		return i18n.Textf("the engine at %s separates its networks from this host", w.host)
+	case !isLocalSocket(r.host):
+		return i18n.Textf("the engine at %s is not on this host", r.host)
+	case r.rootless:
+		return i18n.Textf("the engine at %s is rootless, its networks are hidden from this host", r.host)
+	case r.podman, r.gatewayUnusable:
+		return i18n.Textf("the engine at %s separates its networks from this host", r.host)
 	}
 
 	return ""
@@ -204,13 +204,13 @@ func (w route) apart() i18n.Text {
 // Apart returns why the containers of a network cannot reach programs on this host. It returns "" if only a firewall
 // could keep them from the gateway, which TryAgent finds out.
 func (e *Engine) Apart(ctx context.Context, n Network) (i18n.Text, error) {
-	w := route{host: e.host}
+	route := hostRoute{host: e.host}
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", netip.AddrPortFrom(n.Gateway, 0).String())
 	switch {
 	case err == nil:
 		err = l.Close()
 	case ctx.Err() == nil:
-		w.away = true
+		route.gatewayUnusable = true
 		err = nil
 	}
 
@@ -220,18 +220,18 @@ func (e *Engine) Apart(ctx context.Context, n Network) (i18n.Text, error) {
 
 	// Another interface of this host may have the gateway's address, so the engine is asked for its type. That takes
 	// Podman a second.
-	if w.apart() == "" {
-		w.podman, w.rootless, err = e.kind(ctx)
+	if route.isolationReason() == "" {
+		route.podman, route.rootless, err = e.detectKind(ctx)
 		if err != nil {
-			return "", failureOf("ask how containers reach this host", err)
+			return "", toUnscopedError("ask how containers reach this host", err)
 		}
 	}
 
-	return w.apart(), nil
+	return route.isolationReason(), nil
 }
 
 // detectKind reports whether the engine is Podman, and if it is not, whether it is rootless.
-func (e *Engine) kind(ctx context.Context) (podman, rootless bool, err error) {
+func (e *Engine) detectKind(ctx context.Context) (podman, rootless bool, err error) {
 	version, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
 	isPodman := func(c system.ComponentVersion) bool { return c.Name == "Podman Engine" }
 	if err != nil || slices.ContainsFunc(version.Components, isPodman) {

@@ -39,7 +39,7 @@ func setOption(options *container.HostConfig, name, text string) error {
 		options.RestartPolicy.Name = container.RestartPolicyMode(value.Name)
 		options.RestartPolicy.MaximumRetryCount = value.Times
 	default:
-		setField(fieldOf(reflect.ValueOf(options).Elem(), targetkeys.OptionName(name)), reflect.ValueOf(value))
+		setField(findField(reflect.ValueOf(options).Elem(), targetkeys.OptionName(name)), reflect.ValueOf(value))
 	}
 
 	return nil
@@ -62,11 +62,11 @@ func setField(field, value reflect.Value) {
 }
 
 // findField returns the exported field with the given lower-case name. It also searches embedded structs.
-func fieldOf(v reflect.Value, name string) reflect.Value {
+func findField(v reflect.Value, name string) reflect.Value {
 	for i := range v.NumField() {
 		f := v.Type().Field(i)
 		if f.Anonymous {
-			if found := fieldOf(v.Field(i), name); found.IsValid() {
+			if found := findField(v.Field(i), name); found.IsValid() {
 				return found
 			}
 			continue
@@ -80,22 +80,22 @@ func fieldOf(v reflect.Value, name string) reflect.Value {
 	return reflect.Value{}
 }
 
-// publish parses an item of docker.ports. A port without an address can be reached only from this host.
-func publish(text string) (published, error) {
+// parsePublishedPort parses an item of docker.ports. A port without an address can be reached only from this host.
+func parsePublishedPort(text string) (publishedPort, error) {
 	p, err := model.ParsePublishedPort(text)
 	if err != nil {
-		return published{}, i18n.Errorf("must be HOST:CONTAINER such as 8080:80, not %q", text)
+		return publishedPort{}, i18n.Errorf("must be HOST:CONTAINER such as 8080:80, not %q", text)
 	}
 
 	port, _ := network.PortFrom(p.Machine, network.IPProtocol(p.Protocol)) // the protocol is always set
-	at := network.PortBinding{HostIP: p.Address}
+	binding := network.PortBinding{HostIP: p.Address}
 	if !p.Address.IsValid() {
-		at.HostIP = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+		binding.HostIP = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	}
 
 	if p.Host != 0 { // otherwise the engine chooses a free one
-		at.HostPort = strconv.Itoa(int(p.Host))
+		binding.HostPort = strconv.Itoa(int(p.Host))
 	}
 
-	return published{port: port, at: at, declared: p}, nil
+	return publishedPort{port: port, binding: binding, declared: p}, nil
 }

@@ -91,7 +91,7 @@ func TestOptionsAreThoseOfTheEngine(t *testing.T) {
 }
 
 func TestVolumes(t *testing.T) {
-	for text, want := range map[string]kept{
+	for text, want := range map[string]keptFolder{
 		"data:/var/lib/mysql": {"data", "/var/lib/mysql"},
 		"/host:/x":            {},
 		"data":                {},
@@ -100,7 +100,7 @@ func TestVolumes(t *testing.T) {
 		"data:/a/../b":        {},
 		"data:/a:ro":          {},
 	} {
-		if got, err := keep(text); got != want || (err == nil) != (want != kept{}) {
+		if got, err := parseKeptFolder(text); got != want || (err == nil) != (want != keptFolder{}) {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 	}
@@ -114,8 +114,8 @@ func TestVolumes(t *testing.T) {
 
 	again := target.Key{Domain: "d", App: "a", Scope: "/vm", Gen: 2}
 	other := target.Key{Domain: "d", App: "a", Scope: "/vm2", Gen: 1}
-	k := kept{"data", "/x"}
-	if k.volume(one) != k.volume(again) || k.volume(one) == k.volume(other) {
+	k := keptFolder{"data", "/x"}
+	if k.volumeName(one) != k.volumeName(again) || k.volumeName(one) == k.volumeName(other) {
 		t.Error("a volume belongs to the path of its machine")
 	}
 }

@@ -28,8 +28,8 @@ type Owner struct {
 }
 
 // WithOwner sets the function that returns the owner of everything that is created for an application.
-func (h *Handler) WithOwner(of func(app string) Owner) *Handler {
-	h.owner = of
+func (h *Handler) WithOwner(ownerOfApp func(app string) Owner) *Handler {
+	h.owner = ownerOfApp
 	return h
 }
 
@@ -48,25 +48,25 @@ func (o Owner) labels() map[string]string {
 }
 
 // isForeign reports whether two owners are known to be different users.
-func (o Owner) isForeign(to Owner) bool { return o.ID != "" && to.ID != "" && o.ID != to.ID }
+func (o Owner) isForeign(other Owner) bool { return o.ID != "" && other.ID != "" && o.ID != other.ID }
 
 // mayHaveBecome reports whether the deployment of o may be an earlier form of the deployment of current, for example
 // from before its folder was moved.
-func (o Owner) mayHaveBecome(now Owner) bool {
+func (o Owner) mayHaveBecome(current Owner) bool {
 	if o.ID == "" {
 		return true
 	}
 
 	_, err := os.Stat(o.Source)
-	isSameOrMoved := o.Source == now.Source || errors.Is(err, fs.ErrNotExist)
+	isSameOrMoved := o.Source == current.Source || errors.Is(err, fs.ErrNotExist)
 
-	return !o.isForeign(now) && o.Environment == now.Environment && isSameOrMoved
+	return !o.isForeign(current) && o.Environment == current.Environment && isSameOrMoved
 }
 
 // belongsToOtherUser reports whether a container belongs to another user of this host, whose own manager knows it.
-func (h *Handler) isNeighbour(labels map[string]string) bool {
-	here, _ := os.Hostname() // without a name, the label is missing too
-	return labels[target.LabelManager] == here && ownerOf(labels).isForeign(h.owner(labels[LabelApp]))
+func (h *Handler) belongsToOtherUser(labels map[string]string) bool {
+	hostname, _ := os.Hostname() // without a name, the label is missing too
+	return labels[target.LabelManager] == hostname && ownerOf(labels).isForeign(h.owner(labels[LabelApp]))
 }
 
 // describe returns the name of a machine's deployment as it is shown to reader. It includes the user if that is not the

@@ -59,16 +59,16 @@ func (e *Engine) Images(ctx context.Context) ([]Made, error) {
 // without network.
 func (e *Engine) Save(ctx context.Context, to io.Writer, tags []string, progress Progress) error {
 	for _, tag := range tags {
-		if there, err := e.Has(ctx, tag); err != nil {
+		if exists, err := e.Has(ctx, tag); err != nil {
 			return err
-		} else if !there {
+		} else if !exists {
 			return i18n.Errorf("save the image %s: it does not exist; build it with roboconf image build", tag)
 		}
 
-		if bare, err := e.borrows(ctx, tag); err != nil {
+		if usesHost, err := e.usesHostPrograms(ctx, tag); err != nil {
 			return err
-		} else if bare {
-			return i18n.Errorf("save the image %s: %w, so other hosts cannot use it", tag, errBorrowed)
+		} else if usesHost {
+			return i18n.Errorf("save the image %s: %w, so other hosts cannot use it", tag, errUsesHostPrograms)
 		}
 	}
 
@@ -78,13 +78,16 @@ func (e *Engine) Save(ctx context.Context, to io.Writer, tags []string, progress
 	}
 	defer got.Close()
 
-	small, err := gzip.NewWriterLevel(to, gzip.BestSpeed)
+	compressor, err := gzip.NewWriterLevel(to, gzip.BestSpeed)
 	if err != nil {
 		return err
 	}
 
-	_, err = io.Copy(small, &counter{from: got, progress: func(mb int64) { progress.report("saving: %d MB", mb) }})
-	if err := errors.Join(err, small.Close()); err != nil {
+	_, err = io.Copy(compressor, &progressCounter{
+		from:     got,
+		progress: func(mb int64) { progress.report("saving: %d MB", mb) },
+	})
+	if err := errors.Join(err, compressor.Close()); err != nil {
 		return i18n.Errorf("save images: %w", err)
 	}
 
@@ -95,18 +98,18 @@ func (e *Engine) Save(ctx context.Context, to io.Writer, tags []string, progress
 func (e *Engine) Load(ctx context.Context, from io.Reader, progress Progress) ([]string, error) {
 	plain := bufio.NewReader(from)
 	if head, err := plain.Peek(2); err == nil && head[0] == 0x1f && head[1] == 0x8b {
-		wide, err := gzip.NewReader(plain)
+		decompressor, err := gzip.NewReader(plain)
 		if err != nil {
 			return nil, i18n.Errorf("read the archive of images: %w", err)
 		}
-		plain = bufio.NewReader(wide)
+		plain = bufio.NewReader(decompressor)
 	}
 
 	if head, err := plain.Peek(262); err != nil || string(head[257:]) != "ustar" {
 		return nil, i18n.Errorf("read the archive of images: it is not an archive of images; create one with roboconf image save")
 	}
 
-	got, err := e.api.ImageLoad(ctx, &counter{
+	got, err := e.api.ImageLoad(ctx, &progressCounter{
 		from:     plain,
 		progress: func(mb int64) { progress.report("loading: %d MB", mb) },
 	}, client.ImageLoadWithQuiet(true))
@@ -116,7 +119,7 @@ func (e *Engine) Load(ctx context.Context, from io.Reader, progress Progress) ([
 	defer got.Close()
 
 	var tags []string
-	err = answers(got, func(text string) {
+	err = readMessages(got, func(text string) {
 		if names, ok := strings.CutPrefix(strings.TrimSpace(text), "Loaded image: "); ok {
 			tags = append(tags, strings.Split(names, ",")...) // Podman prints all names in one line
 		}
@@ -129,26 +132,26 @@ func (e *Engine) Load(ctx context.Context, from io.Reader, progress Progress) ([
 }
 
 // progressCounter wraps a reader or a writer, and reports the amount of data every 50 MB.
-type counter struct {
+type progressCounter struct {
 	from     io.Reader
 	to       io.Writer
 	n        int64
 	progress func(mb int64)
 }
 
-func (c *counter) Read(p []byte) (int, error) {
+func (c *progressCounter) Read(p []byte) (int, error) {
 	n, err := c.from.Read(p)
 	c.count(n)
 	return n, err
 }
 
-func (c *counter) Write(p []byte) (int, error) {
+func (c *progressCounter) Write(p []byte) (int, error) {
 	n, err := c.to.Write(p)
 	c.count(n)
 	return n, err
 }
 
-func (c *counter) count(n int) {
+func (c *progressCounter) count(n int) {
 	const step = 50 << 20
 	before := c.n
 	c.n += int64(n)

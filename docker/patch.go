@@ -27,8 +27,8 @@ type RunningMachine struct {
 
 // RunningMachines returns the running machines of an application in the domain of a deployment, sorted by path.
 func (e *Engine) RunningMachines(ctx context.Context, domain, app string) (list []RunningMachine, err error) {
-	with := client.Filters{}.Add("label", target.LabelDomain+"="+domain)
-	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{Filters: with})
+	filters := client.Filters{}.Add("label", target.LabelDomain+"="+domain)
+	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{Filters: filters})
 	for _, c := range found.Items {
 		k, ours := target.KeyOf(c.Labels)
 		belongsToApp := ours && k.Domain == domain && k.App == app
@@ -50,7 +50,7 @@ func (e *Engine) OpenPatch(ctx context.Context, id string) (*patch.Conn, error) 
 	}
 
 	conn, err := patch.Open(ctx, stream)
-	if err != nil && stream.refused(patch.Flag) {
+	if err != nil && stream.refusedFlag(patch.Flag) {
 		return nil, patch.ErrOlderAgent
 	}
 
@@ -58,31 +58,31 @@ func (e *Engine) OpenPatch(ctx context.Context, id string) (*patch.Conn, error) 
 }
 
 // runAgent starts a second process of the agent's program in a running container, with additional arguments.
-func (e *Engine) runAgent(ctx context.Context, id string, args ...string) (*pipe, error) {
+func (e *Engine) runAgent(ctx context.Context, id string, args ...string) (*execConn, error) {
 	got, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil {
 		return nil, err
 	}
 
 	agent := got.Container.Config.Entrypoint
-	if at := slices.Index(agent, parent); at >= 0 {
+	if at := slices.Index(agent, initScript); at >= 0 {
 		agent = agent[at+2:]
 	}
 	if len(agent) == 0 || !slices.Contains([]string{imageAgentFolder, agentFolder, "/opt"}, path.Dir(agent[0])) {
 		return nil, patch.ErrOlderAgent // the image starts an agent of its own
 	}
 
-	stream, err := e.pipe(ctx, id, slices.Concat(agent, args)...)
+	stream, err := e.dialExec(ctx, id, slices.Concat(agent, args)...)
 	if err != nil {
 		return nil, err
 	}
 
-	return stream.(*pipe), nil
+	return stream.(*execConn), nil
 }
 
 // refusedFlag reports whether the agent has exited because it does not know a flag. The agent names the flag on
 // standard error in that case.
-func (p *pipe) refused(flag string) bool { return strings.Contains(p.problem, flag) }
+func (c *execConn) refusedFlag(flag string) bool { return strings.Contains(c.stderr, flag) }
 
 // Patched reports whether a container has received files that no Reset has undone. The container does not have to be
 // running.
@@ -90,18 +90,18 @@ func (e *Engine) Patched(ctx context.Context, id string) (bool, error) {
 	_, err := e.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{
 		Path: path.Join(patch.Dir, patch.Marker),
 	})
-	return err == nil, ignoreAbsent(err)
+	return err == nil, ignoreNotFound(err)
 }
 
 // withoutPatches filters the changed files of a container. It drops the files that are still as a client of package
 // patch left them.
-func (c inspected) withoutPatches(ctx context.Context, files []string) (written []string, err error) {
+func (c machineContainer) withoutPatches(ctx context.Context, files []string) (written []string, err error) {
 	// maxStatRequests is the number of requests for single files that together take as long as one exec.
-	const few = 4
+	const maxStatRequests = 4
 
-	entries, err := c.patchLedger(ctx)
-	if len(entries) > few && c.State.Running && !c.State.Paused {
-		if copied, err := c.copiedFiles(ctx); err == nil { // otherwise the engine is asked below
+	entries, err := c.readPatchLedger(ctx)
+	if len(entries) > maxStatRequests && c.State.Running && !c.State.Paused {
+		if copied, err := c.listCopiedFiles(ctx); err == nil { // otherwise the engine is asked below
 			return slices.DeleteFunc(files, func(name string) bool {
 				_, ok := slices.BinarySearch(copied, name)
 				return ok
@@ -115,20 +115,20 @@ func (c inspected) withoutPatches(ctx context.Context, files []string) (written 
 			return false
 		}
 
-		got, failed := c.engine.api.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: name})
-		err = ignoreAbsent(failed)
-		return failed != nil || e.Has(tree.NewStamp(got.Stat.Mode, got.Stat.Size, got.Stat.Mtime))
+		got, statErr := c.engine.api.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: name})
+		err = ignoreNotFound(statErr)
+		return statErr != nil || e.Has(tree.NewStamp(got.Stat.Mode, got.Stat.Size, got.Stat.Mtime))
 	})
 
 	return written, err
 }
 
 // readPatchLedger returns the agent's record of the patched files in the container, or nil if there is none.
-func (c inspected) patchLedger(ctx context.Context) (map[string]tree.Entry, error) {
+func (c machineContainer) readPatchLedger(ctx context.Context) (map[string]tree.Entry, error) {
 	from := client.CopyFromContainerOptions{SourcePath: path.Join(patch.Dir, tree.LedgerFile)}
 	got, err := c.engine.api.CopyFromContainer(ctx, c.ID, from)
 	if err != nil {
-		return nil, ignoreAbsent(err)
+		return nil, ignoreNotFound(err)
 	}
 	defer got.Content.Close()
 
@@ -142,7 +142,7 @@ func (c inspected) patchLedger(ctx context.Context) (map[string]tree.Entry, erro
 }
 
 // listCopiedFiles asks the agent of a running container for the files that patches have copied into it.
-func (c inspected) copiedFiles(ctx context.Context) ([]string, error) {
+func (c machineContainer) listCopiedFiles(ctx context.Context) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 
@@ -157,7 +157,7 @@ func (c inspected) copiedFiles(ctx context.Context) ([]string, error) {
 
 // writeInheritedList adds a list of names to an archive. The list keeps patches from replacing the data of an earlier
 // container.
-func listInherited(to *tar.Writer, names []string) error {
+func writeInheritedList(to *tar.Writer, names []string) error {
 	text := strings.Join(names, "\x00")
 	err := to.WriteHeader(&tar.Header{Name: tree.InheritedPrefix + rand.Text(), Mode: 0o600, Size: int64(len(text))})
 	if err == nil {

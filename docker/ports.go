@@ -27,7 +27,7 @@ const labelPorts = "rbc.ports"
 const labelHeld = "rbc.held"
 
 // publishPorts adds the published ports to the request for a container.
-func (s settings) publishPorts(c *container.Config, bindings network.PortMap) {
+func (s machineSettings) publishPorts(c *container.Config, bindings network.PortMap) {
 	var held program.HeldPorts
 	if text := s.env[program.HeldVariable]; text != "" && s.env[program.LabVariable] == "true" {
 		held = program.ParseHeldPorts(text)
@@ -35,12 +35,12 @@ func (s settings) publishPorts(c *container.Config, bindings network.PortMap) {
 	}
 
 	for _, p := range s.ports {
-		c.Labels[labelPorts] += p.label()
-		if own, ok := held[p.port.Num()]; ok && p.port.Proto() == network.TCP {
-			p.port, _ = network.PortFrom(own, network.TCP) // it is valid
+		c.Labels[labelPorts] += p.labelItem()
+		if heldPort, ok := held[p.port.Num()]; ok && p.port.Proto() == network.TCP {
+			p.port, _ = network.PortFrom(heldPort, network.TCP) // it is valid
 		}
 		c.ExposedPorts[p.port] = struct{}{}
-		bindings[p.port] = append(bindings[p.port], p.at)
+		bindings[p.port] = append(bindings[p.port], p.binding)
 	}
 }
 
@@ -58,7 +58,7 @@ func (h *Handler) WithPorts(store hostport.Store) *Handler {
 // HostPorts returns what is known about the ports of the engine's host, from the view of one application of a
 // deployment.
 func (h *Handler) HostPorts(ctx context.Context, domain, app string) (hostport.Host, error) {
-	e, err := h.engine(ctx, "")
+	e, err := h.engineAt(ctx, "")
 	if err != nil {
 		return hostport.Host{}, err
 	}
@@ -71,7 +71,7 @@ func (h *Handler) HostPorts(ctx context.Context, domain, app string) (hostport.H
 func (h *Handler) ChoosePorts(
 	ctx context.Context, domain, app string, choose func(hostport.Host) []hostport.Choice,
 ) ([]hostport.Choice, error) {
-	e, err := h.engine(ctx, "")
+	e, err := h.engineAt(ctx, "")
 	if err != nil {
 		return nil, err
 	}
@@ -114,10 +114,10 @@ func (e *Engine) awaitStarts(ctx context.Context) error {
 	}
 
 	for _, c := range found.Items {
-		if c.Labels[labelPorts] == "" || phases[c.State] == target.Running {
+		if c.Labels[labelPorts] == "" || phaseByState[c.State] == target.Running {
 			continue
 		}
-		if _, err := e.api.ContainerInspect(ctx, c.ID, client.ContainerInspectOptions{}); ignoreAbsent(err) != nil {
+		if _, err := e.api.ContainerInspect(ctx, c.ID, client.ContainerInspectOptions{}); ignoreNotFound(err) != nil {
 			return err
 		}
 	}
@@ -127,17 +127,17 @@ func (e *Engine) awaitStarts(ctx context.Context) error {
 
 // hostPorts is like HostPorts, for the application of k on the given engine.
 func (h *Handler) hostPorts(ctx context.Context, e *Engine, k target.Key) (hostport.Host, error) {
-	here := hostport.OnThisHost(e.host)
-	me := h.owner(k.App)
+	isLocal := hostport.OnThisHost(e.host)
+	viewer := h.owner(k.App)
 	host := hostport.Host{
 		Kept:     h.ports.Kept(k.Domain, k.App),
 		Reserved: h.ports.Reserved(),
-		Listens:  func(p model.PublishedPort) bool { return here && hostport.Listens(p) },
+		Listens:  func(p model.PublishedPort) bool { return isLocal && hostport.Listens(p) },
 	}
 
 	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true})
 	for _, c := range found.Items {
-		host.Holders = append(host.Holders, holdersOf(c, k, me)...)
+		host.Holders = append(host.Holders, portHolders(c, k, viewer)...)
 	}
 
 	return host, err
@@ -145,65 +145,65 @@ func (h *Handler) hostPorts(ctx context.Context, e *Engine, k target.Key) (hostp
 
 // TakenPort says which port keeps a stopped machine from starting, or returns "" if none does. An engine cannot change
 // the ports of a container.
-func (h *Handler) TakenPort(ctx context.Context, s target.Spec) (i18n.Text, error) {
-	with, _ := h.read(s.Properties) // Check reports errors
-	if len(with.ports) == 0 {
+func (h *Handler) TakenPort(ctx context.Context, spec target.Spec) (i18n.Text, error) {
+	cfg, _ := h.parseSettings(spec.Properties) // Check reports errors
+	if len(cfg.ports) == 0 {
 		return "", nil
 	}
 
-	e, err := h.engine(ctx, with.endpoint)
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
 		return "", err
 	}
 
-	host, err := h.hostPorts(ctx, e, s.Key)
-	other := host.Blocker(s.Key.Scope)
-	if err != nil || other == nil {
+	host, err := h.hostPorts(ctx, e, spec.Key)
+	blocker := host.Blocker(spec.Key.Scope)
+	if err != nil || blocker == nil {
 		return "", err
 	}
 
 	// The machine itself may have opened the port since the containers were listed. An inspection waits for a start to
 	// finish, because both lock the container (moby, daemon/start.go and inspect.go).
-	there, err := e.machine(ctx, s.Key)
-	if err != nil || there.State.Status != container.StateExited {
-		return "", ignoreAbsent(err)
+	machine, err := e.inspectMachine(ctx, spec.Key)
+	if err != nil || machine.State.Status != container.StateExited {
+		return "", ignoreNotFound(err)
 	}
 
-	return i18n.Textf("its port %d is in use by %s", other.Host, other.Name), nil
+	return i18n.Textf("its port %d is in use by %s", blocker.Host, blocker.Name), nil
 }
 
 // portHolders returns the host ports that a container holds, described from the view of the application of k.
-func holdersOf(c container.Summary, k target.Key, me Owner) (list []hostport.Holder) {
-	one := hostport.Holder{Stopped: phases[c.State] != target.Running}
+func portHolders(c container.Summary, k target.Key, viewer Owner) (list []hostport.Holder) {
+	holder := hostport.Holder{Stopped: phaseByState[c.State] != target.Running}
 	switch key, isMachine := target.KeyOf(c.Labels); {
 	case !isMachine:
-		one.Name = i18n.Textf("the container %s", strings.TrimPrefix(strings.Join(c.Names, ","), "/"))
+		holder.Name = i18n.Textf("the container %s", strings.TrimPrefix(strings.Join(c.Names, ","), "/"))
 	case key.Domain == k.Domain && key.App == k.App:
-		one.Name = i18n.Raw(key.Scope)
-		one.Path = key.Scope
+		holder.Name = i18n.Raw(key.Scope)
+		holder.Path = key.Scope
 	default:
 		owner := ownerOf(c.Labels)
-		one.Name = owner.describe(key, me)
-		isSameProject := owner.ID == me.ID && owner.Source == me.Source
-		one.Sibling = key.App == k.App && (owner.ID == "" || isSameProject)
+		holder.Name = owner.describe(key, viewer)
+		isSameProject := owner.ID == viewer.ID && owner.Source == viewer.Source
+		holder.Sibling = key.App == k.App && (owner.ID == "" || isSameProject)
 	}
 
 	for _, p := range c.Ports {
 		if p.PublicPort != 0 {
-			one.PublishedPort = model.PublishedPort{
+			holder.PublishedPort = model.PublishedPort{
 				Address:  cmp.Or(p.IP, netip.IPv4Unspecified()),
 				Protocol: p.Type,
 				Host:     p.PublicPort,
 				Machine:  programPort(c.Labels, p.PrivatePort),
 			}
-			list = append(list, one)
+			list = append(list, holder)
 		}
 	}
 
 	for item := range strings.FieldsSeq(c.Labels[labelPorts]) {
-		if p, err := model.ParsePublishedPort(item); err == nil && one.Stopped {
-			one.PublishedPort = p
-			list = append(list, one)
+		if p, err := model.ParsePublishedPort(item); err == nil && holder.Stopped {
+			holder.PublishedPort = p
+			list = append(list, holder)
 		}
 	}
 
@@ -211,17 +211,19 @@ func holdersOf(c container.Summary, k target.Key, me Owner) (list []hostport.Hol
 }
 
 // labelItem returns the entry for the port in labelPorts, or "" if the engine chooses the host port.
-func (p published) label() string {
-	if p.at.HostPort == "" {
+func (p publishedPort) labelItem() string {
+	if p.binding.HostPort == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s:%s:%s ", p.at.HostIP, p.at.HostPort, p.port)
+	return fmt.Sprintf("%s:%s:%s ", p.binding.HostIP, p.binding.HostPort, p.port)
 }
 
 // assignPorts sets the host ports for a new machine. refused lists the ports that the engine could not open. A port
 // that the plan has chosen is not probed again, because the virtual machine of an engine may still forward it for the
 // machine that was just removed.
-func (h *Handler) assignPorts(ctx context.Context, e *Engine, k target.Key, ports []published, refused []uint16) error {
+func (h *Handler) assignPorts(
+	ctx context.Context, e *Engine, k target.Key, ports []publishedPort, refused []uint16,
+) error {
 	taken := slices.Clone(refused)
 	for i, p := range ports {
 		r := hostport.Request{Path: k.Scope, PublishedPort: p.declared}
@@ -253,8 +255,8 @@ func (h *Handler) assignPorts(ctx context.Context, e *Engine, k target.Key, port
 			}
 		}
 
-		ports[i].at.HostPort = strconv.Itoa(int(port))
-		ports[i].chosen = true
+		ports[i].binding.HostPort = strconv.Itoa(int(port))
+		ports[i].isAssigned = true
 		taken = append(taken, port) // the next item may have the same range
 	}
 
@@ -296,11 +298,11 @@ func (h *Handler) choosePort(
 
 // movablePort returns the port that the engine could not open, if the machine may get another port instead. Otherwise
 // it returns 0.
-func movablePort(err error, ports []published) uint16 {
+func movablePort(err error, ports []publishedPort) uint16 {
 	busy := takenPort(err)
 	for _, p := range ports {
-		isMovable := p.declared.HostLast != 0 || p.chosen
-		if p.at.HostPort == strconv.Itoa(int(busy)) && isMovable {
+		isMovable := p.declared.HostLast != 0 || p.isAssigned
+		if p.binding.HostPort == strconv.Itoa(int(busy)) && isMovable {
 			return busy
 		}
 	}

@@ -14,8 +14,8 @@ import (
 )
 
 func TestOnlyPortsOfRangesMove(t *testing.T) {
-	usual, _ := publish("8000-8099:80")
-	fixed, _ := publish("8000:80")
+	usual, _ := parsePublishedPort("8000-8099:80")
+	fixed, _ := parsePublishedPort("8000:80")
 	for _, text := range []string{
 		"Bind for 127.0.0.1:8000 failed: port is already allocated",
 		"Ports are not available: exposing port TCP 127.0.0.1:8000 -> 0.0.0.0:0: listen tcp 127.0.0.1:8000: " +
@@ -24,21 +24,21 @@ func TestOnlyPortsOfRangesMove(t *testing.T) {
 		"failed to bind host port [::1]:8000/tcp: address already in use",
 	} {
 		err := errors.New(text)
-		if movablePort(err, []published{usual}) != 8000 || movablePort(err, []published{fixed}) != 0 {
+		if movablePort(err, []publishedPort{usual}) != 8000 || movablePort(err, []publishedPort{fixed}) != 0 {
 			t.Error(text)
 		}
 	}
 }
 
 func TestStoppedMachineHoldsItsPort(t *testing.T) {
-	port, _ := publish("[::1]:8000:80")
+	port, _ := parsePublishedPort("[::1]:8000:80")
 	labels := target.Key{Domain: "a", App: "shop", Scope: "/web"}.Labels()
 
 	maps.Copy(labels, Owner{ID: "1", User: "ann", Source: "/shop"}.labels())
-	labels[labelPorts] = port.label()
+	labels[labelPorts] = port.labelItem()
 
 	c := container.Summary{Labels: labels, State: container.StateExited}
-	got := holdersOf(c, target.Key{Domain: "b", App: "shop"}, Owner{ID: "2", Source: "/shop"})
+	got := portHolders(c, target.Key{Domain: "b", App: "shop"}, Owner{ID: "2", Source: "/shop"})
 	if len(got) != 1 || got[0].PublishedPort != port.declared || got[0].Sibling ||
 		got[0].Name.String() != "the lab of shop (user ann, /shop)" {
 		t.Errorf("got %+v", got)
@@ -64,11 +64,11 @@ func TestOpenedPortMovesOnlyInPlans(t *testing.T) {
 	store := hostport.Store{Dir: t.TempDir()}
 	k := target.Key{Domain: "d", App: "shop", Scope: "/web"}
 	h := NewHandler(Discovery{}, nil).WithPorts(store)
-	p, _ := publish("8000-8099:80")
+	p, _ := parsePublishedPort("8000-8099:80")
 
 	r := hostport.Request{Path: k.Scope, PublishedPort: p.declared}
 	plan := func(port uint16) error { return store.Keep("d", "shop", []hostport.Choice{{Request: r, Port: port}}) }
-	refuse := func(port uint16) error { return h.assignPorts(t.Context(), e, k, []published{p}, []uint16{port}) }
+	refuse := func(port uint16) error { return h.assignPorts(t.Context(), e, k, []publishedPort{p}, []uint16{port}) }
 	err := errors.Join(plan(8000), refuse(8000))
 	if got := store.Kept("d", "shop").Of(r); err != nil || got != 8001 {
 		t.Fatalf("a port that was never open: %d, %v", got, err)
@@ -88,24 +88,24 @@ func TestOpenedPortMovesOnlyInPlans(t *testing.T) {
 }
 
 func TestPortIsTakenOnlyFromExitedMachine(t *testing.T) {
-	s := target.Spec{Key: target.Key{Domain: "d", App: "shop", Scope: "/web", Gen: 1}}
+	spec := target.Spec{Key: target.Key{Domain: "d", App: "shop", Scope: "/web", Gen: 1}}
 
-	s.Properties = map[string]string{keyPorts: "8000-8099:80"}
-	all := s.Key.Labels()
+	spec.Properties = map[string]string{keyPorts: "8000-8099:80"}
+	all := spec.Key.Labels()
 	all[labelPorts] = "127.0.0.1:8000:80/tcp "
 
 	labels, _ := json.Marshal(all)
 	for state, want := range map[string]string{"exited": "its port 8000 is in use by the container x", "running": ""} {
 		h := NewHandler(Discovery{}, nil)
-		with, _ := h.read(s.Properties)
-		h.engines[with.endpoint] = pretendEngine(t, map[string]string{
+		cfg, _ := h.parseSettings(spec.Properties)
+		h.engines[cfg.endpoint] = pretendEngine(t, map[string]string{
 			"/containers/json": fmt.Sprintf(`[{"State":"exited","Labels":%s},`+
 				`{"State":"running","Names":["/x"],"Ports":[{"PublicPort":8000,"Type":"tcp"}]}]`, labels),
-			s.Key.Name(nameLimit) + "/json": fmt.Sprintf(`{"State":{"Status":%q},"Config":{"Labels":%s}}`,
+			spec.Key.Name(maxNameLength) + "/json": fmt.Sprintf(`{"State":{"Status":%q},"Config":{"Labels":%s}}`,
 				state, labels),
 		})
 
-		if got, err := h.TakenPort(t.Context(), s); err != nil || got.String() != want {
+		if got, err := h.TakenPort(t.Context(), spec); err != nil || got.String() != want {
 			t.Errorf("%s: %q, %v", state, got.String(), err)
 		}
 	}

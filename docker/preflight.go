@@ -13,18 +13,18 @@ import (
 )
 
 // LacksImage reports whether a machine runs the image of a component, and the engine does not have that image.
-func (h *Handler) LacksImage(ctx context.Context, s target.Spec) (bool, error) {
-	with, _ := h.read(s.Properties) // Check reports errors
-	if !with.runsImage() || with.image.On != nil {
+func (h *Handler) LacksImage(ctx context.Context, spec target.Spec) (bool, error) {
+	cfg, _ := h.parseSettings(spec.Properties) // Check reports errors
+	if !cfg.runsImage() || cfg.image.On != nil {
 		return false, nil
 	}
 
-	e, err := h.engine(ctx, with.endpoint)
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
 		return false, err
 	}
 
-	_, err = h.imageFor(ctx, e, s.Key.Domain, with)
+	_, err = h.resolveImage(ctx, e, spec.Key.Domain, cfg)
 	if failure, ok := errors.AsType[*target.Error](err); ok && failure.Class == target.NotFound {
 		return true, nil
 	}
@@ -33,15 +33,15 @@ func (h *Handler) LacksImage(ctx context.Context, s target.Spec) (bool, error) {
 }
 
 // PrepareImage pulls or builds the image of a machine as Create would, so that Create finds it.
-func (h *Handler) PrepareImage(ctx context.Context, s target.Spec) error {
-	with, _ := h.read(s.Properties) // Check reports errors
+func (h *Handler) PrepareImage(ctx context.Context, spec target.Spec) error {
+	cfg, _ := h.parseSettings(spec.Properties) // Check reports errors
 
-	e, err := h.engine(ctx, with.endpoint)
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
 		return err
 	}
 
-	_, err = h.imageFor(ctx, e, s.Key.Domain, with)
+	_, err = h.resolveImage(ctx, e, spec.Key.Domain, cfg)
 
 	return err
 }
@@ -52,12 +52,12 @@ func (h *Handler) FreeSpace(ctx context.Context, domain string) (bytes uint64, k
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 
-	e, err := h.engine(ctx, "")
+	e, err := h.engineAt(ctx, "")
 	if err != nil {
 		return 0, false
 	}
 
-	if !e.shows(ctx) {
+	if !e.canMountHostFiles(ctx) {
 		return e.freeSpaceInMachines(ctx, domain)
 	}
 

@@ -23,9 +23,9 @@ import (
 // handlerWith returns a handler that uses an engine for every endpoint of these tests.
 func handlerWith(t *testing.T, e *Engine) *Handler {
 	h := NewHandler(Discovery{}, nil).WithPorts(hostport.Store{Dir: t.TempDir()})
-	with, _ := h.read(nil)
+	cfg, _ := h.parseSettings(nil)
 	h.engines[""] = e
-	h.engines[with.endpoint] = e
+	h.engines[cfg.endpoint] = e
 
 	return h
 }
@@ -39,9 +39,9 @@ func TestStartingMachineIsNotAnotherProgram(t *testing.T) {
 	defer listener.Close()
 
 	port := uint16(listener.Addr().(*net.TCPAddr).Port)
-	wanted, _ := publish(fmt.Sprintf("%d:80", port))
+	wanted, _ := parsePublishedPort(fmt.Sprintf("%d:80", port))
 	labels := target.Key{Domain: "d", App: "shop", Scope: "/web", Gen: 1}.Labels()
-	labels[labelPorts] = wanted.label()
+	labels[labelPorts] = wanted.labelItem()
 	encoded, _ := json.Marshal(labels)
 
 	created := fmt.Sprintf(`[{"Id":"web","State":"created","Labels":%s}]`, encoded)
@@ -116,7 +116,7 @@ func TestReadDataThroughTheMachineThatHasTheVolume(t *testing.T) {
 		Key:        target.Key{Domain: "d", App: "shop", Scope: "/db"},
 		Properties: map[string]string{model.DockerVolumes: "data:/new, other:/empty"},
 	}
-	volume := kept{"data", "/new"}.volume(machine.Key)
+	volume := keptFolder{"data", "/new"}.volumeName(machine.Key)
 
 	e := engineThat(t, func(w http.ResponseWriter, r *http.Request) {
 		switch {

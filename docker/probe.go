@@ -25,7 +25,7 @@ import (
 func (e *Engine) Processor(ctx context.Context) (string, error) {
 	version, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
 	if err != nil {
-		return "", i18n.Errorf("ask for the processor of the engine: %w", shorten(err))
+		return "", i18n.Errorf("ask for the processor of the engine: %w", shortenError(err))
 	}
 	if version.Os == "windows" {
 		return "", i18n.Errorf("the engine at %s runs Windows containers; switch it to Linux containers", e.host)
@@ -36,10 +36,10 @@ func (e *Engine) Processor(ctx context.Context) (string, error) {
 
 // TryAgent runs an agent in an empty container in the network of a deployment. It returns why the agent cannot reach
 // this host at its gateway, or "" if it can.
-func (e *Engine) TryAgent(ctx context.Context, deployment string, agent []string) (apart i18n.Text, err error) {
+func (e *Engine) TryAgent(ctx context.Context, deployment string, agent []string) (reason i18n.Text, err error) {
 	n, err := e.Network(ctx, deployment)
 	if err == nil {
-		apart, err = e.Apart(ctx, n)
+		reason, err = e.Apart(ctx, n)
 	}
 
 	if err != nil {
@@ -47,7 +47,7 @@ func (e *Engine) TryAgent(ctx context.Context, deployment string, agent []string
 	}
 
 	address := ""
-	if apart == "" {
+	if reason == "" {
 		l, err := new(net.ListenConfig).Listen(ctx, "tcp", netip.AddrPortFrom(n.Gateway, 0).String())
 		if err != nil {
 			return "", err
@@ -61,10 +61,10 @@ func (e *Engine) TryAgent(ctx context.Context, deployment string, agent []string
 		return i18n.Textf("a container cannot connect to this host at %s, probably because of a firewall",
 			n.Gateway.String()), nil
 	} else if err != nil {
-		return "", i18n.Errorf("run %s in a container: %w", agent[0], shorten(err))
+		return "", i18n.Errorf("run %s in a container: %w", agent[0], shortenError(err))
 	}
 
-	return apart, nil
+	return reason, nil
 }
 
 var errNoConnection = errors.New(pid1.Unreachable)
@@ -82,8 +82,8 @@ func (e *Engine) runProbe(ctx context.Context, deployment string, agent []string
 	tag := probeImage(deployment)
 
 	host := container.HostConfig{NetworkMode: container.NetworkMode(networkName(deployment))}
-	fill := func(to io.Writer) error { return lone(to, agent[0]) }
-	if e.shows(ctx) {
+	fill := func(to io.Writer) error { return writeProgramArchive(to, agent[0]) }
+	if e.canMountHostFiles(ctx) {
 		host.Mounts = []mount.Mount{{Type: mount.TypeBind, Source: agent[0], Target: program, ReadOnly: true}}
 		fill = func(to io.Writer) error { return tar.NewWriter(to).Close() }
 	}
@@ -92,7 +92,7 @@ func (e *Engine) runProbe(ctx context.Context, deployment string, agent []string
 		return err
 	}
 
-	made, err := e.createContainer(ctx, client.ContainerCreateOptions{
+	created, err := e.createContainer(ctx, client.ContainerCreateOptions{
 		Name:       probeName(deployment),
 		HostConfig: &host,
 		Config: &container.Config{
@@ -102,18 +102,18 @@ func (e *Engine) runProbe(ctx context.Context, deployment string, agent []string
 		},
 	})
 	if err == nil {
-		_, err = e.api.ContainerStart(ctx, made.ID, client.ContainerStartOptions{})
+		_, err = e.api.ContainerStart(ctx, created.ID, client.ContainerStartOptions{})
 	}
 
 	if err != nil {
 		return err
 	}
 
-	ended := e.api.ContainerWait(ctx, made.ID, client.ContainerWaitOptions{})
+	ended := e.api.ContainerWait(ctx, created.ID, client.ContainerWaitOptions{})
 	select {
 	case err = <-ended.Error:
 	case result := <-ended.Result:
-		if output := e.lastLine(ctx, made.ID); output == pid1.Unreachable {
+		if output := e.lastLogLine(ctx, created.ID); output == pid1.Unreachable {
 			err = errNoConnection
 		} else if result.StatusCode != 0 {
 			err = i18n.Errorf("%w: %s", exitError(result.StatusCode), output)
@@ -128,8 +128,8 @@ func (e *Engine) runProbe(ctx context.Context, deployment string, agent []string
 func (e *Engine) removeProbe(ctx context.Context, deployment string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout*6)
 	defer cancel()
-	if there, _ := e.Has(ctx, probeImage(deployment)); there {
-		_ = e.remove(ctx, probeName(deployment))
+	if exists, _ := e.Has(ctx, probeImage(deployment)); exists {
+		_ = e.removeWithVolumes(ctx, probeName(deployment))
 		_ = e.Forget(ctx, probeImage(deployment)) // RemoveNetwork tries again
 	}
 }
@@ -138,11 +138,11 @@ func (e *Engine) removeProbe(ctx context.Context, deployment string) {
 // engine is asked to create a container from an image that it already has. The engine refuses a missing source, and
 // names it in the error (errBindSourceDoesNotExist in volume/mounts of moby; Podman says "statfs PATH").
 func (e *Engine) Sees(ctx context.Context, path, image string) (bool, error) {
-	if !near(e.host) || e.shows(ctx) {
-		return near(e.host), nil
+	if !isLocalSocket(e.host) || e.canMountHostFiles(ctx) {
+		return isLocalSocket(e.host), nil
 	}
 
-	made, err := e.createContainer(ctx, client.ContainerCreateOptions{
+	created, err := e.createContainer(ctx, client.ContainerCreateOptions{
 		Config: &container.Config{
 			Image:      image,
 			Entrypoint: []string{"none"},
@@ -155,12 +155,12 @@ func (e *Engine) Sees(ctx context.Context, path, image string) (bool, error) {
 
 	switch {
 	case err == nil:
-		return true, e.remove(context.WithoutCancel(ctx), made.ID)
+		return true, e.removeWithVolumes(context.WithoutCancel(ctx), created.ID)
 	case strings.Contains(err.Error(), path):
 		return false, nil
 	}
 
-	return false, i18n.Errorf("try to mount %s: %w", path, shorten(err))
+	return false, i18n.Errorf("try to mount %s: %w", path, shortenError(err))
 }
 
 // TryRegistry returns an error if the engine would not be able to pull an image. It returns errors.ErrUnsupported if
@@ -171,7 +171,7 @@ func (e *Engine) TryRegistry(ctx context.Context, name string) error {
 
 	login := HostDiscovery().registryAuth(ctx, name)
 	_, err := e.api.DistributionInspect(ctx, name, client.DistributionInspectOptions{EncodedRegistryAuth: login})
-	if absent(err) { // the engine lacks this route
+	if isNotFound(err) { // the engine lacks this route
 		return errors.ErrUnsupported
 	}
 
@@ -182,18 +182,18 @@ func (e *Engine) TryRegistry(ctx context.Context, name string) error {
 const tryMirrorsScript = `
 apt-get -q -o Acquire::Retries=0 -o Acquire::http::Timeout=10 -o Acquire::Languages=none \
 	-o Acquire::IndexTargets::deb::Packages::DefaultEnabled=false update || true
-ls ` + scratch + `/lists/*Release
+ls ` + scratchDir + `/lists/*Release
 `
 
 // TryMirrors returns an error if a container of a Debian image cannot reach any mirror with the apt settings that an
 // installation would use.
 func (e *Engine) TryMirrors(ctx context.Context, image string) (err error) {
-	way, err := aptconfig.FromHost(ctx, scratch)
+	apt, err := aptconfig.FromHost(ctx, scratchDir)
 	if err != nil {
 		return err
 	}
 
-	settings, err := way.Archive()
+	settings, err := apt.Archive()
 	if err != nil {
 		return err
 	}
@@ -204,14 +204,15 @@ func (e *Engine) TryMirrors(ctx context.Context, image string) (err error) {
 	}
 	defer func() { err = errors.Join(err, c.close(ctx)) }()
 
-	into := client.CopyToContainerOptions{DestinationPath: scratch, Content: bytes.NewReader(settings)}
+	into := client.CopyToContainerOptions{DestinationPath: scratchDir, Content: bytes.NewReader(settings)}
 	if _, err := e.api.CopyToContainer(ctx, c.id, into); err != nil {
 		return err
 	}
 
 	var out aptReader
-	if err := c.run(ctx, append(way.Env, "RELEASE="+way.Release), chooseMirrors+tryMirrorsScript, &out); err != nil {
-		return out.trouble(err)
+	if err := c.run(ctx, append(apt.Env, "RELEASE="+apt.Release),
+		chooseMirrorsScript+tryMirrorsScript, &out); err != nil {
+		return out.explainFailure(err)
 	}
 
 	return nil

@@ -12,7 +12,7 @@ import (
 // Propose implements target.Proposer. It does not contact an engine, because the manager may run on another host.
 func (h *Handler) Propose(_ context.Context, answers target.Answers) (target.Proposal, error) {
 	q := target.Question{Topic: target.TopicEndpoint, Value: answers[target.TopicEndpoint], Optional: true}
-	for _, address := range h.from.Candidates() {
+	for _, address := range h.discovery.Candidates() {
 		q.Choices = append(q.Choices, target.Choice{Value: address})
 	}
 

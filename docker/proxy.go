@@ -29,45 +29,45 @@ type Proxy struct {
 
 // Proxy returns the proxy of the engine. Its container may not exist yet.
 func (h *Handler) Proxy(ctx context.Context) (*Proxy, error) {
-	e, err := h.engine(ctx, "")
+	e, err := h.engineAt(ctx, "")
 	if err != nil {
 		return nil, err
 	}
 
 	p := &Proxy{engine: e}
-	return p, p.inspect(ctx)
+	return p, p.refreshState(ctx)
 }
 
 // refreshState reads the ID and the state of the container, if it exists.
-func (p *Proxy) inspect(ctx context.Context) error {
-	there, err := p.engine.api.ContainerInspect(ctx, ProxyName, client.ContainerInspectOptions{})
+func (p *Proxy) refreshState(ctx context.Context) error {
+	found, err := p.engine.api.ContainerInspect(ctx, ProxyName, client.ContainerInspectOptions{})
 	if err != nil {
-		return ignoreAbsent(err)
+		return ignoreNotFound(err)
 	}
-	if there.Container.Config.Labels[LabelRole] != proxyRole {
+	if found.Container.Config.Labels[LabelRole] != proxyRole {
 		return i18n.Errorf("the container %s belongs to something else", ProxyName)
 	}
 
-	p.id = there.Container.ID
-	p.Running = there.Container.State.Running
+	p.id = found.Container.ID
+	p.Running = found.Container.State.Running
 	return nil
 }
 
 // HasData reports whether the volume of the proxy exists.
 func (p *Proxy) HasData(ctx context.Context) (bool, error) {
-	there, err := p.engine.api.VolumeInspect(ctx, ProxyName, client.VolumeInspectOptions{})
-	return err == nil && there.Volume.Labels[LabelRole] == proxyRole, ignoreAbsent(err)
+	found, err := p.engine.api.VolumeInspect(ctx, ProxyName, client.VolumeInspectOptions{})
+	return err == nil && found.Volume.Labels[LabelRole] == proxyRole, ignoreNotFound(err)
 }
 
 // Start starts the container, and creates it first if necessary. A new container runs the given shell script.
 func (p *Proxy) Start(ctx context.Context, script string, progress Progress) error {
 	for p.id == "" {
 		err := p.create(ctx, script, progress)
-		if err != nil && conflicts(err) { // another manager is creating it
+		if err != nil && isConflict(err) { // another manager is creating it
 			err = target.Pause(ctx, time.Second)
 		}
 
-		if err = cmp.Or(err, p.inspect(ctx)); err != nil {
+		if err = cmp.Or(err, p.refreshState(ctx)); err != nil {
 			return err
 		}
 	}
@@ -134,17 +134,17 @@ func (p *Proxy) Run(ctx context.Context, script, input string, args ...string) (
 
 // PutProgram copies a program of this host to a path in the volume.
 func (p *Proxy) PutProgram(ctx context.Context, name, to string) error {
-	program, open, err := openProgram(name, to)
+	program, closer, err := openProgram(name, to)
 	if err != nil {
 		return err
 	}
-	defer open.Close()
+	defer closer.Close()
 
-	return p.engine.putBelow(ctx, p.id, SidecarDir, program)
+	return p.engine.copyFilesBelow(ctx, p.id, SidecarDir, program)
 }
 
 // Log passes the lines that the proxy has logged after since to onLine.
-func (p *Proxy) Log(ctx context.Context, since time.Time, take func(LogLine)) error {
+func (p *Proxy) Log(ctx context.Context, since time.Time, onLine func(LogLine)) error {
 	logs, err := p.engine.api.ContainerLogs(ctx, p.id, client.ContainerLogsOptions{
 		ShowStdout: true,
 		ShowStderr: true,
@@ -156,12 +156,12 @@ func (p *Proxy) Log(ctx context.Context, since time.Time, take func(LogLine)) er
 	}
 	defer logs.Close()
 
-	return ReadLog(logs, take)
+	return ReadLog(logs, onLine)
 }
 
 // Remove removes the container. Its volume stays.
 func (p *Proxy) Remove(ctx context.Context) error {
-	err := ignoreAbsent(p.engine.remove(ctx, p.id))
+	err := ignoreNotFound(p.engine.removeWithVolumes(ctx, p.id))
 	if err == nil {
 		p.id = ""
 		p.Running = false
@@ -176,9 +176,9 @@ func (p *Proxy) RemoveData(ctx context.Context) error {
 	}
 
 	_, err := p.engine.api.VolumeRemove(ctx, ProxyName, client.VolumeRemoveOptions{})
-	if conflicts(err) { // another manager has just created the container
+	if isConflict(err) { // another manager has just created the container
 		return nil
 	}
 
-	return ignoreAbsent(err)
+	return ignoreNotFound(err)
 }

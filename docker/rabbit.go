@@ -47,8 +47,8 @@ type Rabbit struct {
 }
 
 const (
-	amqpPort  = 5672
-	rabbitRun = `set -e
+	amqpPort        = 5672
+	rabbitRunScript = `set -e
 if [ -z "$(ls -d /usr/lib/rabbitmq/lib/rabbitmq_server-* 2>/dev/null)" ]; then exec docker-entrypoint.sh rabbitmq-server; fi
 mkdir -p /var/lib/rabbitmq /var/log/rabbitmq /etc/rabbitmq
 exec env HOME=/var/lib/rabbitmq RABBITMQ_CONF_ENV_FILE=/dev/null RABBITMQ_LOGS=- RABBITMQ_NODENAME=rabbit@localhost \
@@ -80,16 +80,16 @@ func (e *Engine) RunRabbit(ctx context.Context, o RabbitOptions) (*Rabbit, error
 		return nil, err
 	}
 
-	name := o.name()
+	name := o.containerName()
 	r := &Rabbit{engine: e}
-	made := false
-	r.id, r.Address, made, err = e.createRabbit(ctx, name, tag, o)
+	isNew := false
+	r.id, r.Address, isNew, err = e.createRabbit(ctx, name, tag, o)
 	if err != nil {
 		return nil, i18n.Errorf("create the container %s: %w", name, err)
 	}
 
 	undo := r.Stop // the data of an existing container are still needed
-	if made {
+	if isNew {
 		undo = r.Destroy
 	}
 
@@ -99,7 +99,7 @@ func (e *Engine) RunRabbit(ctx context.Context, o RabbitOptions) (*Rabbit, error
 		return nil, errors.Join(i18n.Errorf("start the container %s: %w", name, err), undo(context.WithoutCancel(ctx)))
 	}
 
-	if err := r.await(ctx); err != nil {
+	if err := r.awaitReady(ctx); err != nil {
 		return nil, errors.Join(i18n.Errorf("wait for RabbitMQ in the container %s: %w", name, err),
 			undo(context.WithoutCancel(ctx)))
 	}
@@ -111,20 +111,20 @@ func (e *Engine) RunRabbit(ctx context.Context, o RabbitOptions) (*Rabbit, error
 // whether it was created.
 func (e *Engine) createRabbit(
 	ctx context.Context, name, tag string, o RabbitOptions,
-) (id, address string, made bool, err error) {
+) (id, address string, isNew bool, err error) {
 	port, _ := network.PortFrom(amqpPort, network.TCP)
 
-	if there, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{}); err == nil {
-		if there.Container.Config.Labels[LabelDeployment] != o.Deployment {
+	if found, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{}); err == nil {
+		if found.Container.Config.Labels[LabelDeployment] != o.Deployment {
 			return "", "", false, i18n.Errorf("a container with that name exists that does not belong to this " +
 				"deployment; remove or rename it")
 		}
 
-		for _, bound := range there.Container.HostConfig.PortBindings {
+		for _, bound := range found.Container.HostConfig.PortBindings {
 			address = net.JoinHostPort(bound[0].HostIP.String(), bound[0].HostPort)
 		}
 
-		return there.Container.ID, address, false, nil
+		return found.Container.ID, address, false, nil
 	}
 
 	created, err := e.createContainer(ctx, client.ContainerCreateOptions{
@@ -137,7 +137,7 @@ func (e *Engine) createRabbit(
 				"RABBITMQ_DEFAULT_USER=" + o.User, "RABBITMQ_DEFAULT_PASS=" + o.Password,
 				"SETTINGS=" + fmt.Sprintf(rabbitSettings, o.User, o.Password),
 			},
-			Entrypoint:   []string{"bash", "-c", `printf %s "$SETTINGS" >/tmp/rabbitmq.conf; ` + rabbitRun},
+			Entrypoint:   []string{"bash", "-c", `printf %s "$SETTINGS" >/tmp/rabbitmq.conf; ` + rabbitRunScript},
 			ExposedPorts: network.PortSet{port: {}},
 			Labels:       map[string]string{LabelDeployment: o.Deployment, LabelRole: "broker"},
 		},
@@ -152,12 +152,12 @@ func (e *Engine) createRabbit(
 }
 
 // freePort returns a free port at the given address, or on loopback if the address is zero.
-func freePort(ctx context.Context, at netip.Addr) (netip.AddrPort, error) {
-	if !at.IsValid() {
-		at = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+func freePort(ctx context.Context, addr netip.Addr) (netip.AddrPort, error) {
+	if !addr.IsValid() {
+		addr = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	}
 
-	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", netip.AddrPortFrom(at, 0).String())
+	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", netip.AddrPortFrom(addr, 0).String())
 	if err != nil {
 		return netip.AddrPort{}, i18n.Errorf("find a free port: %w", err)
 	}
@@ -166,7 +166,7 @@ func freePort(ctx context.Context, at netip.Addr) (netip.AddrPort, error) {
 }
 
 // awaitReady waits until the server answers.
-func (r *Rabbit) await(ctx context.Context) error {
+func (r *Rabbit) awaitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 
@@ -174,7 +174,7 @@ func (r *Rabbit) await(ctx context.Context) error {
 	defer tick.Stop()
 
 	for {
-		err := r.inspect(ctx)
+		err := r.checkReady(ctx)
 		if err == nil {
 			return nil
 		}
@@ -193,7 +193,7 @@ func (r *Rabbit) await(ctx context.Context) error {
 var errStopped = i18n.Errorf("the container stopped")
 
 // checkReady returns an error unless the container is running and the server answers.
-func (r *Rabbit) inspect(ctx context.Context) error {
+func (r *Rabbit) checkReady(ctx context.Context) error {
 	got, err := r.engine.api.ContainerInspect(ctx, r.id, client.ContainerInspectOptions{})
 	if err != nil {
 		return err
@@ -238,7 +238,7 @@ func (r *Rabbit) lastOutput(ctx context.Context) string {
 	}
 	defer logs.Close()
 
-	return readable(logs)
+	return readLogText(logs)
 }
 
 // Restart restarts the server with the same data and address.
@@ -246,12 +246,12 @@ func (r *Rabbit) Restart(ctx context.Context) error {
 	if _, err := r.engine.api.ContainerRestart(ctx, r.id, client.ContainerRestartOptions{}); err != nil {
 		return i18n.Errorf("restart RabbitMQ: %w", err)
 	}
-	return r.await(ctx)
+	return r.awaitReady(ctx)
 }
 
 // Stop stops the server. Its data stay; RunRabbit starts it again with the same address.
 func (r *Rabbit) Stop(ctx context.Context) error {
-	if _, err := r.engine.api.ContainerStop(ctx, r.id, client.ContainerStopOptions{}); err != nil && !absent(err) {
+	if _, err := r.engine.api.ContainerStop(ctx, r.id, client.ContainerStopOptions{}); err != nil && !isNotFound(err) {
 		return i18n.Errorf("stop the container of RabbitMQ: %w", err)
 	}
 	return nil
@@ -259,29 +259,29 @@ func (r *Rabbit) Stop(ctx context.Context) error {
 
 // RemoveRabbit removes the RabbitMQ of a deployment with its data. It succeeds if there is none.
 func (e *Engine) RemoveRabbit(ctx context.Context, deployment string) error {
-	name := RabbitOptions{Deployment: deployment}.name()
-	there, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
-	isForeign := err == nil && there.Container.Config.Labels[LabelDeployment] != deployment
-	if absent(err) || isForeign {
+	name := RabbitOptions{Deployment: deployment}.containerName()
+	found, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
+	isForeign := err == nil && found.Container.Config.Labels[LabelDeployment] != deployment
+	if isNotFound(err) || isForeign {
 		return nil
 	}
 	if err != nil {
 		return i18n.Errorf("look for the container %s: %w", name, err)
 	}
 
-	return (&Rabbit{engine: e, id: there.Container.ID}).Destroy(ctx)
+	return (&Rabbit{engine: e, id: found.Container.ID}).Destroy(ctx)
 }
 
 // Destroy removes the server with its data. It succeeds if it does not exist.
 func (r *Rabbit) Destroy(ctx context.Context) error {
 	_, err := r.engine.api.ContainerRemove(ctx, r.id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
-	if err != nil && !absent(err) {
+	if err != nil && !isNotFound(err) {
 		return i18n.Errorf("remove the container of RabbitMQ: %w", err)
 	}
 	return nil
 }
 
-// name returns the name of the container.
-func (o RabbitOptions) name() string {
+// containerName returns the name of the container.
+func (o RabbitOptions) containerName() string {
 	return "roboconf-" + strings.ToLower(o.Deployment) + "-broker"
 }

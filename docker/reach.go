@@ -13,7 +13,7 @@ import (
 // containedOptions lists the options that affect only the container itself, such as limits and names. All others may
 // give the container access to files, devices, processes or networks of the engine's host. The names are the field
 // names of container.HostConfig.
-var contained = []string{
+var containedOptions = []string{
 	"autoremove", "blkioweight", "capdrop", "consolesize", "cpucount", "cpupercent",
 	"cpuperiod", "cpuquota", "cpurealtimeperiod", "cpurealtimeruntime",
 	"cpusetcpus", "cpusetmems", "cpushares", "dns", "dnsoptions", "dnssearch",
@@ -25,7 +25,7 @@ var contained = []string{
 
 // containedCapabilities lists the capabilities that affect only the container itself. These are the default
 // capabilities of every container, and some for its network, memory and process priorities (capabilities(7)).
-var ownCapabilities = []string{
+var containedCapabilities = []string{
 	"AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD",
 	"NET_BIND_SERVICE", "NET_RAW", "SETFCAP", "SETGID", "SETPCAP", "SETUID",
 	"SYS_CHROOT", "NET_ADMIN", "IPC_LOCK", "SYS_NICE",
@@ -33,7 +33,7 @@ var ownCapabilities = []string{
 
 // noNewPrivileges matches the only security option that just removes permissions. With it, no program gets more
 // permissions than its parent.
-var restriction = regexp.MustCompile(`^(?:no-new-privileges(?:[:=]true)?)?$`)
+var noNewPrivileges = regexp.MustCompile(`^(?:no-new-privileges(?:[:=]true)?)?$`)
 
 // OpensHost reports whether a property of a target gives the machine access to the engine's host, for example with a
 // mounted folder, a privileged container, a device or the host's processes.
@@ -46,14 +46,14 @@ func OpensHost(key, value string) bool {
 	name = targetkeys.OptionName(name)
 	if name == "securityopt" {
 		return slices.ContainsFunc(strings.Split(value, ","), func(o string) bool {
-			return !restriction.MatchString(strings.TrimSpace(o))
+			return !noNewPrivileges.MatchString(strings.TrimSpace(o))
 		})
 	}
 
 	if name == "capadd" {
 		return slices.ContainsFunc(strings.Split(value, ","), func(c string) bool {
 			c = strings.TrimPrefix(strings.ToUpper(strings.TrimSpace(c)), "CAP_")
-			return c != "" && !slices.Contains(ownCapabilities, c)
+			return c != "" && !slices.Contains(containedCapabilities, c)
 		})
 	}
 
@@ -66,5 +66,5 @@ func OpensHost(key, value string) bool {
 		}
 	}
 
-	return !slices.Contains(contained, name)
+	return !slices.Contains(containedOptions, name)
 }

@@ -22,15 +22,15 @@ const maxDataRead = 4 << 10
 
 // ReadData returns the start of a file that a new machine would find in one of its volumes or mounted folders. It
 // changes no data and creates no volume. The error is fs.ErrNotExist if the machine would find no such file.
-func (h *Handler) ReadData(ctx context.Context, s target.Spec, file string) ([]byte, error) {
-	with, _ := h.read(s.Properties) // Check reports errors
+func (h *Handler) ReadData(ctx context.Context, spec target.Spec, file string) ([]byte, error) {
+	cfg, _ := h.parseSettings(spec.Properties) // Check reports errors
 
-	e, err := h.engine(ctx, with.endpoint)
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
 		return nil, err
 	}
 
-	planned, err := e.plannedMounts(ctx, s.Key, with)
+	planned, err := e.plannedMounts(ctx, spec.Key, cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -54,20 +54,20 @@ func (h *Handler) ReadData(ctx context.Context, s target.Spec, file string) ([]b
 	if options := holder.VolumeOptions; options != nil && options.Subpath != "" {
 		below = path.Join("/", options.Subpath, below) // a list of containers does not include their subpaths
 	} else {
-		id, folder, err := e.findMounter(ctx, holder, below)
+		id, folder, err := e.findMountingMachine(ctx, holder, below)
 		if err != nil {
 			return nil, err
 		}
 		if id != "" {
-			return e.readFile(ctx, id, folder+below)
+			return e.readFileStart(ctx, id, folder+below)
 		}
 	}
 
-	if !with.runsImage() {
+	if !cfg.runsImage() {
 		return nil, i18n.Errorf("no container mounts %s", holder.Source)
 	}
 
-	name, err := h.imageFor(ctx, e, s.Key.Domain, with)
+	name, err := h.resolveImage(ctx, e, spec.Key.Domain, cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -76,13 +76,13 @@ func (h *Handler) ReadData(ctx context.Context, s target.Spec, file string) ([]b
 }
 
 // plannedMounts returns the volumes and the folders of the host that a new machine gets, without creating them.
-func (e *Engine) plannedMounts(ctx context.Context, k target.Key, with settings) ([]mount.Mount, error) {
+func (e *Engine) plannedMounts(ctx context.Context, k target.Key, cfg machineSettings) ([]mount.Mount, error) {
 	var list []mount.Mount
-	for _, own := range with.volumes {
-		list = append(list, mount.Mount{Type: mount.TypeVolume, Source: own.volume(k), Target: own.folder})
+	for _, folder := range cfg.volumes {
+		list = append(list, mount.Mount{Type: mount.TypeVolume, Source: folder.volumeName(k), Target: folder.folder})
 	}
 
-	for _, v := range with.mounts {
+	for _, v := range cfg.mounts {
 		if v.Kind == image.Bind {
 			list = append(list, mount.Mount{Type: mount.TypeBind, Source: v.Source, Target: v.Target})
 			continue
@@ -119,7 +119,9 @@ func innermostMount(mounts []mount.Mount, file string) (innermost mount.Mount, f
 
 // findMountingMachine returns the container of a machine in which the path below is visible on the storage of holder,
 // and the folder at which the machine mounts that storage. The ID is empty if there is no such machine.
-func (e *Engine) findMounter(ctx context.Context, holder mount.Mount, below string) (id, folder string, err error) {
+func (e *Engine) findMountingMachine(
+	ctx context.Context, holder mount.Mount, below string,
+) (id, folder string, err error) {
 	filters := client.Filters{}.Add("label", target.LabelToken)
 
 	machines, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
@@ -161,7 +163,7 @@ func (e *Engine) readUnmounted(ctx context.Context, name string, holder mount.Mo
 		holder.VolumeOptions = &mount.VolumeOptions{NoCopy: true}
 	}
 
-	made, err := e.createContainer(ctx, client.ContainerCreateOptions{
+	created, err := e.createContainer(ctx, client.ContainerCreateOptions{
 		Config: &container.Config{
 			Image:      name,
 			Entrypoint: []string{"none"},
@@ -170,21 +172,22 @@ func (e *Engine) readUnmounted(ctx context.Context, name string, holder mount.Mo
 		HostConfig: &container.HostConfig{NetworkMode: "none", Mounts: []mount.Mount{holder}},
 	})
 	if err != nil {
-		return nil, shorten(err)
+		return nil, shortenError(err)
 	}
-	defer func() { _ = e.remove(context.WithoutCancel(ctx), made.ID) }() // it runs nothing, and holds no data
+	// it runs nothing, and holds no data
+	defer func() { _ = e.removeWithVolumes(context.WithoutCancel(ctx), created.ID) }()
 
-	return e.readFile(ctx, made.ID, path.Join(holder.Target, below))
+	return e.readFileStart(ctx, created.ID, path.Join(holder.Target, below))
 }
 
 // readFileStart returns the start of a file in a container. The container does not have to be running.
-func (e *Engine) readFile(ctx context.Context, id, file string) ([]byte, error) {
+func (e *Engine) readFileStart(ctx context.Context, id, file string) ([]byte, error) {
 	got, err := e.api.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{SourcePath: file})
-	if absent(err) {
+	if isNotFound(err) {
 		return nil, fs.ErrNotExist
 	}
 	if err != nil {
-		return nil, shorten(err)
+		return nil, shortenError(err)
 	}
 	defer got.Content.Close()
 

@@ -27,9 +27,9 @@ const receivedRepository = "roboconf/received"
 // These are the kinds of tags in receivedRepository.
 const (
 	// tagKindID names the image of a component by its ID at the sender, because Docker's stores compute different IDs.
-	byID = "id-"
+	tagKindID = "id-"
 	// tagKindName names an Image, which also has its usual tag.
-	byName = "name-"
+	tagKindName = "name-"
 )
 
 func receivedPrefix(domain string) string { return receivedRepository + ":" + domain + "_" }
@@ -37,9 +37,9 @@ func receivedPrefix(domain string) string { return receivedRepository + ":" + do
 // receivedTag returns the tag under which a deployment holds an image. image is an ID or a tag.
 func receivedTag(domain, image string) string {
 	if id, ok := strings.CutPrefix(image, "sha256:"); ok {
-		return fmt.Sprintf("%s%s%.16s", receivedPrefix(domain), byID, id)
+		return fmt.Sprintf("%s%s%.16s", receivedPrefix(domain), tagKindID, id)
 	}
-	return fmt.Sprintf("%s%s%.8x", receivedPrefix(domain), byName, sha256.Sum256([]byte(image)))
+	return fmt.Sprintf("%s%s%.8x", receivedPrefix(domain), tagKindName, sha256.Sum256([]byte(image)))
 }
 
 // Hold tags an image so that it is kept for a deployment, and reports whether the engine has the image. image is an ID
@@ -52,9 +52,9 @@ func (e *Engine) Hold(ctx context.Context, domain, image string) (bool, error) {
 	}
 
 	for _, name := range names {
-		if there, err := e.Has(ctx, name); err != nil {
+		if exists, err := e.Has(ctx, name); err != nil {
 			return false, err
-		} else if there {
+		} else if exists {
 			return true, e.Tag(ctx, name, []string{tag})
 		}
 	}
@@ -92,17 +92,18 @@ func (e *Engine) checkSpace(ctx context.Context, size int64) error {
 // Receive loads an image for a deployment, unless the engine already has it. The image gets its name only after the
 // load, because the containerd store keeps the tag of a failed load.
 func (e *Engine) Receive(ctx context.Context, domain, image string, s transfer.Stream) error {
-	if there, err := e.Hold(ctx, domain, image); err != nil || there {
+	if exists, err := e.Hold(ctx, domain, image); err != nil || exists {
 		return err
 	}
 
-	loaded, err := reference.ParseNormalizedNamed(receivedPrefix(domain) + byID + rand.Text())
+	loaded, err := reference.ParseNormalizedNamed(receivedPrefix(domain) + tagKindID + rand.Text())
 	if err = cmp.Or(err, e.checkSpace(ctx, s.Size())); err != nil {
 		return err
 	}
 	defer e.untag(context.WithoutCancel(ctx), loaded.String())
 
-	if err := e.load(ctx, func(to *io.PipeWriter) error { return s.WriteArchive(to, loaded.String()) }); err != nil {
+	if err := e.loadArchive(ctx,
+		func(to *io.PipeWriter) error { return s.WriteArchive(to, loaded.String()) }); err != nil {
 		return err
 	}
 
@@ -115,7 +116,7 @@ func (e *Engine) Receive(ctx context.Context, domain, image string, s transfer.S
 }
 
 // loadArchive loads the image archive that write produces into the engine.
-func (e *Engine) load(ctx context.Context, write func(*io.PipeWriter) error) error {
+func (e *Engine) loadArchive(ctx context.Context, write func(*io.PipeWriter) error) error {
 	in, out := io.Pipe()
 	written := make(chan error, 1)
 	go func() {
@@ -126,22 +127,22 @@ func (e *Engine) load(ctx context.Context, write func(*io.PipeWriter) error) err
 
 	got, err := e.api.ImageLoad(ctx, in, client.ImageLoadWithQuiet(true))
 	if err == nil {
-		var unpacking error
-		err = answers(got, func(text string) {
+		var unpackErr error
+		err = readMessages(got, func(text string) {
 			if strings.HasPrefix(text, "Error unpacking image") { // moby, daemon/containerd/image_exporter.go
-				unpacking = errors.New(strings.TrimSpace(text))
+				unpackErr = errors.New(strings.TrimSpace(text))
 			}
 		})
-		err = cmp.Or(err, unpacking, got.Close())
+		err = cmp.Or(err, unpackErr, got.Close())
 	}
 
 	_ = in.Close() // stops the writer
 
-	if cut := <-written; err != nil {
-		if cut != nil && !errors.Is(cut, io.ErrClosedPipe) {
-			return cut
+	if writeErr := <-written; err != nil {
+		if writeErr != nil && !errors.Is(writeErr, io.ErrClosedPipe) {
+			return writeErr
 		}
-		return shorten(err)
+		return shortenError(err)
 	}
 
 	return nil
@@ -171,7 +172,7 @@ func isReceived(tag string) bool { return strings.HasPrefix(tag, receivedReposit
 func (e *Engine) PruneReceived(ctx context.Context, domain string, kept []string, before time.Time) {
 	for _, tag := range slices.Concat(e.receivedTags(ctx)...) {
 		needed := slices.ContainsFunc(kept, func(id string) bool { return receivedTag(domain, id) == tag })
-		if needed || !strings.HasPrefix(tag, receivedPrefix(domain)+byID) {
+		if needed || !strings.HasPrefix(tag, receivedPrefix(domain)+tagKindID) {
 			continue
 		}
 
@@ -184,12 +185,12 @@ func (e *Engine) PruneReceived(ctx context.Context, domain string, kept []string
 // RemoveReceived removes the images that no other deployment than the given one holds. Images that the engine's owner
 // has tagged stay.
 func (e *Engine) RemoveReceived(ctx context.Context, domain string) {
-	own := func(tag string) bool { return strings.HasPrefix(tag, receivedPrefix(domain)) }
+	isOwn := func(tag string) bool { return strings.HasPrefix(tag, receivedPrefix(domain)) }
 	for _, tags := range e.receivedTags(ctx) {
-		shared := slices.ContainsFunc(tags, func(tag string) bool { return isReceived(tag) && !own(tag) })
+		shared := slices.ContainsFunc(tags, func(tag string) bool { return isReceived(tag) && !isOwn(tag) })
 		for _, tag := range tags {
 			isUnused := !shared && strings.HasPrefix(tag, "roboconf/")
-			if own(tag) || isUnused {
+			if isOwn(tag) || isUnused {
 				e.untag(ctx, tag)
 			}
 		}

@@ -25,11 +25,11 @@ var registryAnswer = regexp.MustCompile(`(?i)` + strings.Join([]string{
 
 // registryUnreachable matches network errors, which containerd also wraps in the wording of registryAnswer. It also
 // matches the statuses with which a proxy blocks a request or reports that it could not reach the registry.
-var noRegistry = regexp.MustCompile(`dial tcp|failed to do request|proxyconnect|` +
+var registryUnreachable = regexp.MustCompile(`dial tcp|failed to do request|proxyconnect|` +
 	`parsing HTTP 40[37]|407 Proxy|502 Bad Gateway|504 Gateway`)
 
 // interruptedPull is the error of a pull whose registry had begun to send the image.
-type interruptedPull struct{ short }
+type interruptedPull struct{ rewordedError }
 
 // RegistryRefused reports whether a pull failed although the registry answered, as opposed to the registry being
 // unreachable.
@@ -39,9 +39,9 @@ func RegistryRefused(err error) bool {
 	}
 
 	_, interrupted := errors.AsType[interruptedPull](err)
-	wasRefused := absent(err) || errdefs.IsUnauthorized(err) || errdefs.IsResourceExhausted(err)
+	wasRefused := isNotFound(err) || errdefs.IsUnauthorized(err) || errdefs.IsResourceExhausted(err)
 	if interrupted || wasRefused {
 		return true
 	}
-	return registryAnswer.MatchString(err.Error()) && !noRegistry.MatchString(err.Error())
+	return registryAnswer.MatchString(err.Error()) && !registryUnreachable.MatchString(err.Error())
 }

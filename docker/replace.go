@@ -37,17 +37,17 @@ const (
 )
 
 // anonymousVolumeName matches the names that engines give to anonymous volumes.
-var anonymous = regexp.MustCompile(`^[0-9a-f]{64}$`)
+var anonymousVolumeName = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
 // keptFile returns the path of a file that all generations of a machine share.
 func (h *Handler) keptFile(k target.Key, suffix string) string {
 	k.Gen = 0
-	return filepath.Join(h.sharedDir, "kept", k.Name(nameLimit)+suffix)
+	return filepath.Join(h.sharedDir, "kept", k.Name(maxNameLength)+suffix)
 }
 
 // KeepData marks a machine as being replaced, so that Destroy keeps its data for the next machine at its path.
 func (h *Handler) KeepData(k target.Key) error {
-	if err := h.prepareKept(k); err != nil {
+	if err := h.recordKeptPath(k); err != nil {
 		return err
 	}
 	return atomicfile.Write(h.keptFile(k, replacedSuffix), fmt.Append(nil, k.Gen), 0o600)
@@ -55,7 +55,7 @@ func (h *Handler) KeepData(k target.Key) error {
 
 // recordKeptPath writes the path of a machine next to its kept files. It must be called before data wait for a machine,
 // so that a backup finds them.
-func (h *Handler) prepareKept(k target.Key) error {
+func (h *Handler) recordKeptPath(k target.Key) error {
 	file := h.keptFile(k, pathSuffix)
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
@@ -71,15 +71,15 @@ func (h *Handler) isReplaced(k target.Key) bool {
 
 // saveAndRemove saves the data that the next machine needs, and removes the container of a machine. Its anonymous
 // volumes stay if the machine is being replaced.
-func (h *Handler) retire(ctx context.Context, c inspected) error {
+func (h *Handler) saveAndRemove(ctx context.Context, c machineContainer) error {
 	volumes := map[string]string{}
 	replaced := h.isReplaced(c.key)
 	var unused []string
 	for _, m := range c.Mounts {
 		switch {
-		case m.Type != mount.TypeVolume || !anonymous.MatchString(m.Name):
+		case m.Type != mount.TypeVolume || !anonymousVolumeName.MatchString(m.Name):
 			// Only anonymous volumes are passed on or removed.
-		case replaced && m.Destination != agentData && !slices.Contains(copiedFolders, m.Destination):
+		case replaced && m.Destination != agentData && !slices.Contains(agentCopyFolders, m.Destination):
 			volumes[m.Destination] = m.Name
 		default:
 			unused = append(unused, m.Name)
@@ -101,7 +101,7 @@ func (h *Handler) retire(ctx context.Context, c inspected) error {
 		return i18n.Errorf("keep the files that its program wrote: %w", err)
 	}
 
-	h.step("remove the container")
+	h.beforeChange("remove the container")
 
 	if err := c.engine.removeContainer(ctx, c.ID, !replaced); err != nil {
 		return err
@@ -115,16 +115,16 @@ func (h *Handler) retire(ctx context.Context, c inspected) error {
 }
 
 // saveData copies the data folders of a machine to this host, unless they are on a volume that stays.
-func (h *Handler) saveData(ctx context.Context, c inspected) error {
+func (h *Handler) saveData(ctx context.Context, c machineContainer) error {
 	holdsDataFolder := func(m container.MountPoint) bool {
-		return strings.HasPrefix(dataFolder+"/", m.Destination+"/") && !anonymous.MatchString(m.Name)
+		return strings.HasPrefix(dataFolder+"/", m.Destination+"/") && !anonymousVolumeName.MatchString(m.Name)
 	}
 	if slices.ContainsFunc(c.Mounts, holdsDataFolder) {
 		return nil
 	}
 
 	got, err := c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: dataFolder})
-	if absent(err) {
+	if isNotFound(err) {
 		return nil
 	} else if err != nil {
 		return err
@@ -137,7 +137,7 @@ func (h *Handler) saveData(ctx context.Context, c inspected) error {
 		return err
 	}
 
-	files, err := relocate(out, got.Content, agentData[1:])
+	files, err := relocateArchive(out, got.Content, agentData[1:])
 	if err = errors.Join(err, out.Sync(), out.Close()); err != nil || files == 0 {
 		return errors.Join(err, os.Remove(out.Name()))
 	}
@@ -147,7 +147,7 @@ func (h *Handler) saveData(ctx context.Context, c inspected) error {
 
 // relocateArchive copies an archive, and moves its entries below folder. It returns the number of entries that are not
 // folders.
-func relocate(to io.Writer, from io.Reader, folder string) (files int, err error) {
+func relocateArchive(to io.Writer, from io.Reader, folder string) (files int, err error) {
 	return renameEntries(to, from, func(name string) string { return path.Join(folder, name) })
 }
 
@@ -191,7 +191,7 @@ func (h *Handler) inheritedVolumes(k target.Key, others []mount.Mount) (list []m
 		return nil
 	}
 
-	for folder, name := range readVolumes(h.keptFile(k, volumesSuffix)) {
+	for folder, name := range readKeptVolumes(h.keptFile(k, volumesSuffix)) {
 		if !slices.ContainsFunc(others, func(m mount.Mount) bool { return m.Target == folder }) {
 			list = append(list, mount.Mount{Type: mount.TypeVolume, Source: name, Target: folder})
 		}
@@ -201,14 +201,14 @@ func (h *Handler) inheritedVolumes(k target.Key, others []mount.Mount) (list []m
 }
 
 // readKeptVolumes reads the names of a replaced machine's volumes, by folder. It returns nil if the file is missing.
-func readVolumes(file string) (volumes map[string]string) {
+func readKeptVolumes(file string) (volumes map[string]string) {
 	text, _ := os.ReadFile(file) // it only exists during a replacement
 	_ = json.Unmarshal(text, &volumes)
 	return volumes
 }
 
 // restoreData copies the data folders of the replaced machine into its successor.
-func (h *Handler) restoreData(ctx context.Context, c inspected) error {
+func (h *Handler) restoreData(ctx context.Context, c machineContainer) error {
 	data, err := os.Open(h.keptFile(c.key, dataSuffix))
 	if errors.Is(err, fs.ErrNotExist) || h.sharedDir == "" {
 		return nil
@@ -217,7 +217,7 @@ func (h *Handler) restoreData(ctx context.Context, c inspected) error {
 	}
 	defer data.Close()
 
-	h.step("restore the data")
+	h.beforeChange("restore the data")
 	_, err = c.engine.api.CopyToContainer(ctx, c.ID, client.CopyToContainerOptions{DestinationPath: "/", Content: data})
 	return err
 }
@@ -235,39 +235,39 @@ func (h *Handler) forgetPredecessor(k target.Key) {
 func (h *Handler) RemoveKept(ctx context.Context, e *Engine) {
 	files, _ := filepath.Glob(filepath.Join(h.sharedDir, "kept", "*"+volumesSuffix)) // the pattern is valid
 	for _, file := range files {
-		for _, name := range readVolumes(file) {
+		for _, name := range readKeptVolumes(file) {
 			_, _ = e.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{}) // it may be gone
 		}
 	}
 }
 
 // HasOtherImage reports whether the name of a machine's image now refers to a different image than the machine runs.
-func (h *Handler) HasOtherImage(ctx context.Context, s target.Spec) (bool, error) {
-	with, r := h.read(s.Properties) // Check reports errors
-	if with.runsImage() || r.Text(keyImage) == "" || with.image.ofHost() {
+func (h *Handler) HasOtherImage(ctx context.Context, spec target.Spec) (bool, error) {
+	cfg, r := h.parseSettings(spec.Properties) // Check reports errors
+	if cfg.runsImage() || r.Text(keyImage) == "" || cfg.image.canBuildFromHost() {
 		return false, nil
 	}
 
-	e, err := h.engine(ctx, with.endpoint)
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
 		return false, err
 	}
 
-	there, err := e.machine(ctx, s.Key)
+	machine, err := e.inspectMachine(ctx, spec.Key)
 	if err != nil {
-		return false, ignoreAbsent(err)
+		return false, ignoreNotFound(err)
 	}
 
-	id, current, err := e.ImageID(ctx, with.image)
+	id, current, err := e.ImageID(ctx, cfg.image)
 	if err != nil || id == "" {
 		return false, err
 	}
 
-	return !current || id != there.Image, nil
+	return !current || id != machine.Image, nil
 }
 
-func ignoreAbsent(err error) error {
-	if absent(err) {
+func ignoreNotFound(err error) error {
+	if isNotFound(err) {
 		return nil
 	}
 	return err

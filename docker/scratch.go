@@ -38,14 +38,14 @@ func (s *Scratch) Run(ctx context.Context, script string, input []byte) ([]byte,
 		}
 	}
 
-	var complaints bytes.Buffer
+	var stderr bytes.Buffer
 	s.out.Reset()
 
 	line := strings.NewReplacer(`\`, `\\`, "\n", `\n`).Replace(script) + "\n"
-	err := s.container.engine.finishExec(ctx, s.next, line+string(input), &s.out, &complaints)
+	err := s.container.engine.finishExec(ctx, s.next, line+string(input), &s.out, &stderr)
 	alive := s.startShell(ctx) == nil // otherwise the shell may have been killed with its container
 	if _, failed := errors.AsType[exitError](err); failed && alive {
-		err = &ScriptError{complaints.String()}
+		err = &ScriptError{stderr.String()}
 	}
 
 	return s.out.Bytes(), err

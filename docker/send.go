@@ -22,9 +22,9 @@ type Outline struct {
 func (e *Engine) Outline(ctx context.Context, name, platform string) (Outline, error) {
 	i, err := e.inspectImage(ctx, name, platform)
 	if err != nil {
-		return Outline{}, i18n.Errorf("inspect the image %s: %w", name, shorten(err))
+		return Outline{}, i18n.Errorf("inspect the image %s: %w", name, shortenError(err))
 	}
-	usesHostPrograms := i.Config != nil && i.Config.Labels[LabelRole] == borrower
+	usesHostPrograms := i.Config != nil && i.Config.Labels[LabelRole] == roleBorrower
 
 	return Outline{i.RootFS.Layers, i.Architecture, usesHostPrograms}, nil
 }
@@ -34,7 +34,7 @@ func (e *Engine) Outline(ctx context.Context, name, platform string) (Outline, e
 func (e *Engine) Export(ctx context.Context, name, platform string, use func(transfer.Image) error) error {
 	found, err := e.inspectImage(ctx, name, platform)
 	if err != nil {
-		return i18n.Errorf("inspect the image %s: %w", name, shorten(err))
+		return i18n.Errorf("inspect the image %s: %w", name, shortenError(err))
 	}
 
 	var options []client.ImageSaveOption
@@ -49,11 +49,11 @@ func (e *Engine) Export(ctx context.Context, name, platform string, use func(tra
 		}
 		return use(i)
 	}
-	return e.saved(ctx, []string{name}, "", read, options...)
+	return e.withSavedImages(ctx, []string{name}, "", read, options...)
 }
 
 // withSavedImages saves images to a temporary file in dir, and calls use with that archive.
-func (e *Engine) saved(
+func (e *Engine) withSavedImages(
 	ctx context.Context,
 	names []string,
 	dir string,
@@ -73,7 +73,7 @@ func (e *Engine) saved(
 
 	saved, err := e.api.ImageSave(ctx, names, options...)
 	if err != nil {
-		return shorten(err)
+		return shortenError(err)
 	}
 	defer saved.Close()
 

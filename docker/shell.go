@@ -30,27 +30,27 @@ type Terminal struct {
 
 // shellRunScript stores the process ID of the shell, so that the shell can be stopped when the user disconnects.
 // Engines would leave it running.
-const shellRun = `echo $$ >"$1"; shift; exec "$@"`
+const shellRunScript = `echo $$ >"$1"; shift; exec "$@"`
 
-// shellEnd sends SIGHUP to the shell.
-const shellEnd = `kill -HUP "$(cat "$1")" 2>/dev/null; rm -f "$1"`
+// shellHangUpScript sends SIGHUP to the shell.
+const shellHangUpScript = `kill -HUP "$(cat "$1")" 2>/dev/null; rm -f "$1"`
 
 // Shell runs a program in a machine for a user, and returns its exit code. Cancelling ctx stops the program.
-func (h *Handler) Shell(ctx context.Context, s target.Spec, t Terminal, command ...string) (exit int, err error) {
-	with, _ := h.read(s.Properties) // only the endpoint is needed
-	e, err := h.engine(ctx, with.endpoint)
+func (h *Handler) Shell(ctx context.Context, spec target.Spec, t Terminal, command ...string) (exit int, err error) {
+	cfg, _ := h.parseSettings(spec.Properties) // only the endpoint is needed
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err == nil {
-		exit, err = e.Shell(ctx, s.ID, t, command)
+		exit, err = e.Shell(ctx, spec.ID, t, command)
 	}
 
-	if absent(err) || conflicts(err) { // 404 and 409 of the Engine API, "Create an exec instance"
-		stopped := Classify("open a shell on", s, err)
+	if isNotFound(err) || isConflict(err) { // 404 and 409 of the Engine API, "Create an exec instance"
+		stopped := Classify("open a shell on", spec, err)
 		stopped.Err = i18n.Errorf("its machine is stopped or being replaced")
 		stopped.Fix = "try again when roboconf status shows it as started"
 		return exit, stopped
 	}
 
-	return exit, failure("open a shell on", s, err)
+	return exit, toTargetError("open a shell on", spec, err)
 }
 
 // Shell is like Handler.Shell for any container.
@@ -59,22 +59,22 @@ func (e *Engine) Shell(ctx context.Context, id string, t Terminal, command []str
 		return e.runAttached(ctx, id, t, client.ExecCreateOptions{Cmd: command, WorkingDir: "/"})
 	}
 
-	dir, env, err := e.shellStart(ctx, id)
+	dir, env, err := e.shellEnvironment(ctx, id)
 	if err != nil {
 		return 0, err
 	}
 
-	note := fmt.Sprintf("/dev/shm/.roboconf-shell-%d", time.Now().UnixNano()) // every container can write there
+	pidFile := fmt.Sprintf("/dev/shm/.roboconf-shell-%d", time.Now().UnixNano()) // every container can write there
 	o := client.ExecCreateOptions{
 		WorkingDir: dir,
 		Env:        append(env, "TERM=xterm-256color"),
-		Cmd:        append([]string{"sh", "-c", shellRun, "sh", note}, command...),
+		Cmd:        append([]string{"sh", "-c", shellRunScript, "sh", pidFile}, command...),
 	}
 
 	defer func() { // the shell has usually exited already
-		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
+		cleanupCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
 		defer cancel()
-		_, _ = e.exec(last, id, "", "sh", "-c", shellEnd, "sh", note)
+		_, _ = e.exec(cleanupCtx, id, "", "sh", "-c", shellHangUpScript, "sh", pidFile)
 	}()
 
 	return e.runAttached(ctx, id, t, o)
@@ -88,12 +88,12 @@ func (e *Engine) runAttached(ctx context.Context, id string, t Terminal, o clien
 	o.AttachStderr = true
 	o.TTY = tty
 
-	made, err := e.api.ExecCreate(ctx, id, o)
+	created, err := e.api.ExecCreate(ctx, id, o)
 	if err != nil {
 		return 0, err
 	}
 
-	session, err := e.api.ExecAttach(ctx, made.ID, client.ExecAttachOptions{TTY: tty})
+	session, err := e.api.ExecAttach(ctx, created.ID, client.ExecAttachOptions{TTY: tty})
 	if err != nil {
 		return 0, err
 	}
@@ -112,7 +112,7 @@ func (e *Engine) runAttached(ctx context.Context, id string, t Terminal, o clien
 	defer close(ended)
 
 	if tty {
-		go e.follow(ctx, made.ID, t, ended)
+		go e.forwardResizes(ctx, created.ID, t, ended)
 		_, err = io.Copy(t.Out, session.Reader)
 	} else {
 		_, err = stdcopy.StdCopy(t.Out, t.Err, session.Reader)
@@ -125,19 +125,19 @@ func (e *Engine) runAttached(ctx context.Context, id string, t Terminal, o clien
 		return 0, err
 	}
 
-	got, err := e.api.ExecInspect(ctx, made.ID, client.ExecInspectOptions{})
+	got, err := e.api.ExecInspect(ctx, created.ID, client.ExecInspectOptions{})
 	return got.ExitCode, err
 }
 
 // shellEnvironment returns the folder in which a shell starts, and its additional environment variables. In a machine
 // that runs an unmodified image, the shell gets the folder and the variables of the program.
-func (e *Engine) shellStart(ctx context.Context, id string) (dir string, env []string, err error) {
+func (e *Engine) shellEnvironment(ctx context.Context, id string) (dir string, env []string, err error) {
 	got, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil || !slices.Contains(got.Container.Config.Env, pid1.Variable+"=1") {
 		return "/root", nil, err
 	}
 
-	if _, err = e.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{Path: "/bin/sh"}); absent(err) {
+	if _, err = e.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{Path: "/bin/sh"}); isNotFound(err) {
 		err = i18n.Errorf("its image has no /bin/sh")
 		return "", nil, &target.Error{Op: i18n.Key("open a shell"), Target: Name, Class: target.Invalid, Err: err}
 	}
@@ -147,7 +147,7 @@ func (e *Engine) shellStart(ctx context.Context, id string) (dir string, env []s
 
 // forwardResizes sends the size of the terminal to the engine after each change. It also sends it at the start, because
 // the engine ignores the initial size.
-func (e *Engine) follow(ctx context.Context, id string, t Terminal, ended <-chan struct{}) {
+func (e *Engine) forwardResizes(ctx context.Context, id string, t Terminal, ended <-chan struct{}) {
 	for {
 		width, height := t.Size()
 

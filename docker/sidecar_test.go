@@ -11,16 +11,16 @@ func TestWhichContainersReachThisHost(t *testing.T) {
 	const here = "unix:///var/run/docker.sock"
 	for _, c := range []struct {
 		name string
-		route
+		hostRoute
 		reason string // a part of the reason; "" if they do
 	}{
-		{"an engine of this host", route{host: here}, ""},
-		{"another host", route{host: "tcp://far:2376"}, "tcp://far:2376 is not on this host"},
-		{"a rootless one", route{host: here, rootless: true}, "rootless"},
-		{"Podman, whose bridge is there", route{host: here, podman: true}, "separates"},
-		{"one in a machine of its own", route{host: here, away: true}, "separates"},
+		{"an engine of this host", hostRoute{host: here}, ""},
+		{"another host", hostRoute{host: "tcp://far:2376"}, "tcp://far:2376 is not on this host"},
+		{"a rootless one", hostRoute{host: here, rootless: true}, "rootless"},
+		{"Podman, whose bridge is there", hostRoute{host: here, podman: true}, "separates"},
+		{"one in a machine of its own", hostRoute{host: here, gatewayUnusable: true}, "separates"},
 	} {
-		if got := c.apart().String(); (got == "") != (c.reason == "") || !strings.Contains(got, c.reason) {
+		if got := c.isolationReason().String(); (got == "") != (c.reason == "") || !strings.Contains(got, c.reason) {
 			t.Errorf("%s: %q, want %q", c.name, got, c.reason)
 		}
 	}
@@ -34,7 +34,7 @@ func TestTheLastAddressOfASubnet(t *testing.T) {
 		"192.168.1.16/30": "192.168.1.18",
 		"172.16.0.0/12":   "172.31.255.254",
 	} {
-		if got := last(netip.MustParsePrefix(subnet)); got.String() != want {
+		if got := lastAddress(netip.MustParsePrefix(subnet)); got.String() != want {
 			t.Errorf("%s: %s, want %s", subnet, got, want)
 		}
 	}

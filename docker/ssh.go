@@ -27,9 +27,9 @@ func sshCommand(address string) ([]string, error) {
 		return nil, err
 	}
 
-	_, secret := u.User.Password()
+	_, hasPassword := u.User.Password()
 	hasExtraParts := u.RawQuery != "" || u.Fragment != ""
-	if secret || u.Hostname() == "" || hasExtraParts {
+	if hasPassword || u.Hostname() == "" || hasExtraParts {
 		return nil, i18n.Errorf("the address of an engine over SSH must be ssh://[USER@]HOST[:PORT], without a password")
 	}
 
@@ -53,11 +53,11 @@ func sshCommand(address string) ([]string, error) {
 
 // commandConn is a connection over the input and output of a program.
 type commandConn struct {
-	in, out *os.File // our ends of the pipes for writing and reading
-	program *exec.Cmd
-	invalid bytes.Buffer // must only be read after exited is closed
-	ended   chan struct{}
-	closing sync.Once
+	in, out   *os.File // our ends of the pipes for writing and reading
+	program   *exec.Cmd
+	stderr    bytes.Buffer // must only be read after exited is closed
+	exited    chan struct{}
+	closeOnce sync.Once
 }
 
 // startCommandConn starts a program and returns a connection to its input and output. The program is stopped when the
@@ -73,10 +73,10 @@ func startCommandConn(_ context.Context, command []string) (net.Conn, error) {
 		return nil, errors.Join(err, in.Close(), theirIn.Close())
 	}
 
-	c := &commandConn{in: in, out: out, program: exec.Command(command[0], command[1:]...), ended: make(chan struct{})}
+	c := &commandConn{in: in, out: out, program: exec.Command(command[0], command[1:]...), exited: make(chan struct{})}
 	c.program.Stdin = theirIn
 	c.program.Stdout = theirOut
-	c.program.Stderr = &c.invalid
+	c.program.Stderr = &c.stderr
 	c.program.WaitDelay = time.Second
 	noprompt.Set(c.program)
 	err = c.program.Start()
@@ -88,7 +88,7 @@ func startCommandConn(_ context.Context, command []string) (net.Conn, error) {
 	}
 
 	go func() {
-		defer close(c.ended)
+		defer close(c.exited)
 		_ = c.program.Wait() // its standard error is more useful
 	}()
 
@@ -99,8 +99,8 @@ func startCommandConn(_ context.Context, command []string) (net.Conn, error) {
 func (c *commandConn) Read(b []byte) (int, error) {
 	n, err := c.out.Read(b)
 	if errors.Is(err, io.EOF) {
-		<-c.ended
-		err = c.explain(err)
+		<-c.exited
+		err = c.explainFailure(err)
 	}
 	return n, err
 }
@@ -111,8 +111,8 @@ func (c *commandConn) Write(b []byte) (int, error) {
 	n, err := c.in.Write(b)
 	if errors.Is(err, syscall.EPIPE) {
 		select {
-		case <-c.ended:
-			err = c.explain(err)
+		case <-c.exited:
+			err = c.explainFailure(err)
 		case <-time.After(time.Second): // it closed its input but still runs
 		}
 	}
@@ -122,8 +122,8 @@ func (c *commandConn) Write(b []byte) (int, error) {
 
 // explainFailure returns the standard error of a program that failed, or err if there is none. The program must have
 // exited.
-func (c *commandConn) explain(err error) error {
-	if words := strings.TrimSpace(c.invalid.String()); words != "" && !c.program.ProcessState.Success() {
+func (c *commandConn) explainFailure(err error) error {
+	if words := strings.TrimSpace(c.stderr.String()); words != "" && !c.program.ProcessState.Success() {
 		return i18n.Errorf("%s: %s", c.program.Args[0], words)
 	}
 	return err
@@ -134,11 +134,11 @@ func (c *commandConn) CloseWrite() error { return c.in.Close() }
 
 // Close stops the program and waits until it has exited.
 func (c *commandConn) Close() error {
-	c.closing.Do(func() {
+	c.closeOnce.Do(func() {
 		_ = c.in.Close()
 		_ = c.out.Close()
 		_ = c.program.Process.Kill() // it has exited already, or lost its connection
-		<-c.ended
+		<-c.exited
 	})
 	return nil
 }

@@ -31,7 +31,7 @@ type stage struct {
 
 // CanStage implements target.BackupHandler.
 func (h *Handler) CanStage(ctx context.Context) bool {
-	e, err := h.engine(ctx, "")
+	e, err := h.engineAt(ctx, "")
 	if err != nil {
 		return false
 	}
@@ -43,7 +43,7 @@ func (h *Handler) CanStage(ctx context.Context) bool {
 // OpenStage implements target.BackupHandler. The stage uses the network of the host, so that addresses mean the same in
 // the stage as on the host.
 func (h *Handler) OpenStage(ctx context.Context, app target.Key, o target.StageOptions) (target.Stage, error) {
-	e, err := h.engine(ctx, "")
+	e, err := h.engineAt(ctx, "")
 	if err != nil {
 		return nil, err
 	}
@@ -66,15 +66,15 @@ func (h *Handler) OpenStage(ctx context.Context, app target.Key, o target.StageO
 		host.Binds = []string{o.Folder + ":" + target.StageMount}
 	}
 	if o.Exclusive {
-		name = app.Name(nameLimit) + ".backup"
+		name = app.Name(maxNameLength) + ".backup"
 	}
 
 	for {
-		s.buildContainer, err = s.start(ctx, e, name, []string{"cat"}, host)
+		s.buildContainer, err = s.startContainer(ctx, e, name, []string{"cat"}, host)
 		if err == nil {
 			return s, nil
-		} else if errors.Is(err, errBusy) {
-			err = e.awaitTurn(ctx, name, unstartedMaxAge)
+		} else if errors.Is(err, errAlreadyBuilding) {
+			err = e.awaitFreeName(ctx, name, unstartedMaxAge)
 		}
 
 		if err != nil {
@@ -84,7 +84,7 @@ func (h *Handler) OpenStage(ctx context.Context, app target.Key, o target.StageO
 }
 
 // startContainer starts a container of the stage's image that runs program.
-func (s *stage) start(
+func (s *stage) startContainer(
 	ctx context.Context, e *Engine, name string, program []string, host container.HostConfig,
 ) (*buildContainer, error) {
 	host.SecurityOpt = []string{"label=disable"} // SELinux would hide the files of the host
@@ -93,13 +93,15 @@ func (s *stage) start(
 
 func (s *stage) Close(ctx context.Context) error { return s.close(ctx) }
 
-func (s *stage) Run(ctx context.Context, script target.StageScript) error { return s.bash(ctx, script) }
+func (s *stage) Run(ctx context.Context, script target.StageScript) error {
+	return s.runBash(ctx, script)
+}
 
 // diskReserve is the number of bytes that an image, a backup or a restore must leave free for the application.
 const diskReserve = 200 << 20
 
 func (s *stage) NeedRoom(ctx context.Context, bytes int64) error {
-	free, err := s.number(ctx, "df -B1 --output=avail /stage | tail -n 1")
+	free, err := s.runForNumber(ctx, "df -B1 --output=avail /stage | tail -n 1")
 	if needed := bytes + diskReserve; err == nil && free < needed {
 		return i18n.Errorf("the disk of the container engine is too full: %d MiB are needed, and %d MiB are free",
 			needed>>20, free>>20)
@@ -108,18 +110,18 @@ func (s *stage) NeedRoom(ctx context.Context, bytes int64) error {
 }
 
 // runForNumber runs a script and returns the first number that it prints.
-func (w *buildContainer) number(ctx context.Context, script string) (n int64, err error) {
+func (c *buildContainer) runForNumber(ctx context.Context, script string) (n int64, err error) {
 	var out strings.Builder
-	if err = w.bash(ctx, target.StageScript{Text: script, Out: &out}); err == nil {
+	if err = c.runBash(ctx, target.StageScript{Text: script, Out: &out}); err == nil {
 		_, err = fmt.Sscan(out.String(), &n)
 	}
 	return n, err
 }
 
 // runBash runs a script with bash, as target.Stage.Run specifies.
-func (w *buildContainer) bash(ctx context.Context, s target.StageScript) error {
+func (c *buildContainer) runBash(ctx context.Context, s target.StageScript) error {
 	command := append([]string{"bash", "-euo", "pipefail", "-c", s.Text, "bash"}, s.Args...)
-	session, err := w.engine.startExec(ctx, w.id, client.ExecCreateOptions{Cmd: command, Env: s.Env})
+	session, err := c.engine.startExec(ctx, c.id, client.ExecCreateOptions{Cmd: command, Env: s.Env})
 	if err != nil {
 		return err
 	}
@@ -132,34 +134,34 @@ func (w *buildContainer) bash(ctx context.Context, s target.StageScript) error {
 		sent <- err
 	}()
 
-	var complaints lastBytes
-	_, err = stdcopy.StdCopy(cmp.Or(s.Out, io.Discard), &complaints, session.Reader)
+	var stderr tailBuffer
+	_, err = stdcopy.StdCopy(cmp.Or(s.Out, io.Discard), &stderr, session.Reader)
 	session.Close()
 	err = cmp.Or(ctx.Err(), err, <-sent)
 
-	ended, unknown := w.engine.api.ExecInspect(ctx, session.id, client.ExecInspectOptions{})
-	if ended.ExitCode != 0 {
-		lines := complaints.lines()
+	result, inspectErr := c.engine.api.ExecInspect(ctx, session.id, client.ExecInspectOptions{})
+	if result.ExitCode != 0 {
+		lines := stderr.distinctLines()
 		if lines == nil {
-			lines = []string{exitError(ended.ExitCode).Error()}
+			lines = []string{exitError(result.ExitCode).Error()}
 		}
-		return &target.StageError{Code: ended.ExitCode, Lines: lines}
+		return &target.StageError{Code: result.ExitCode, Lines: lines}
 	}
 
-	if ended.Running {
-		unknown = io.ErrUnexpectedEOF
+	if result.Running {
+		inspectErr = io.ErrUnexpectedEOF
 	}
 
-	return cmp.Or(err, unknown)
+	return cmp.Or(err, inspectErr)
 }
 
 // tailBuffer is a writer that keeps only the last maxTailBytes bytes.
-type lastBytes []byte
+type tailBuffer []byte
 
-const maxLastBytes = 4 << 10
+const maxTailBytes = 4 << 10
 
 // distinctLines returns the non-empty lines in the buffer, without duplicates.
-func (b *lastBytes) lines() (list []string) {
+func (b *tailBuffer) distinctLines() (list []string) {
 	for line := range strings.Lines(strings.ToValidUTF8(string(*b), "")) {
 		line = strings.Join(strings.Fields(line), " ")
 		if line != "" && !slices.Contains(list, line) {
@@ -167,15 +169,15 @@ func (b *lastBytes) lines() (list []string) {
 		}
 	}
 
-	if len(*b) == maxLastBytes && len(list) > 1 { // the first line is truncated
+	if len(*b) == maxTailBytes && len(list) > 1 { // the first line is truncated
 		return list[1:]
 	}
 
 	return list
 }
 
-func (b *lastBytes) Write(p []byte) (int, error) {
+func (b *tailBuffer) Write(p []byte) (int, error) {
 	all := append(*b, p...)
-	*b = all[max(0, len(all)-maxLastBytes):]
+	*b = all[max(0, len(all)-maxTailBytes):]
 	return len(p), nil
 }

@@ -42,7 +42,7 @@ const (
 
 // NamedVolumes implements target.BackupHandler.
 func (h *Handler) NamedVolumes(ctx context.Context, app target.Key) (list []target.NamedVolume, err error) {
-	e, err := h.engine(ctx, "")
+	e, err := h.engineAt(ctx, "")
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func (h *Handler) NamedVolumes(ctx context.Context, app target.Key) (list []targ
 	all, err := e.Volumes(ctx, app.Domain)
 	for _, v := range all {
 		if v.App == app.App {
-			list = append(list, v.named())
+			list = append(list, v.toNamedVolume())
 		}
 	}
 
@@ -58,18 +58,18 @@ func (h *Handler) NamedVolumes(ctx context.Context, app target.Key) (list []targ
 }
 
 // toNamedVolume returns the path of the volume's machine and the name that the model gives the volume.
-func (v Volume) named() target.NamedVolume {
-	prefix := kept{}.volume(target.Key{Domain: v.Deployment, App: v.App, Scope: v.Path})
+func (v Volume) toNamedVolume() target.NamedVolume {
+	prefix := keptFolder{}.volumeName(target.Key{Domain: v.Deployment, App: v.App, Scope: v.Path})
 	return target.NamedVolume{Path: v.Path, Name: strings.TrimPrefix(v.Name, prefix)}
 }
 
-// machines returns the containers of the application.
-func (s *stage) machines(ctx context.Context) (list []inspected, err error) {
-	with := client.Filters{}.Add("label", target.LabelDomain+"="+s.app.Domain)
-	found, err := s.engine.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: with})
+// listMachines returns the containers of the application.
+func (s *stage) listMachines(ctx context.Context) (list []machineContainer, err error) {
+	filters := client.Filters{}.Add("label", target.LabelDomain+"="+s.app.Domain)
+	found, err := s.engine.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 	for _, item := range found.Items {
 		if k, ours := target.KeyOf(item.Labels); ours && k.Domain == s.app.Domain && k.App == s.app.App {
-			c, err := s.engine.machine(ctx, k)
+			c, err := s.engine.inspectMachine(ctx, k)
 			if err != nil {
 				return nil, err
 			}
@@ -81,12 +81,12 @@ func (s *stage) machines(ctx context.Context) (list []inspected, err error) {
 }
 
 // backupPlan lists what a backup copies.
-type collection struct {
+type backupPlan struct {
 	parts   []target.BackupPart
 	mounts  []mount.Mount
 	layers  []layerPart
 	waiting []waitingPart
-	writers []inspected // the machines that must be paused
+	writers []machineContainer // the machines that must be paused
 
 	unsaved, omitted []i18n.Text // see target.Collected
 }
@@ -94,21 +94,21 @@ type collection struct {
 // layerPart is a part of a backup that is stored in a container, not in a volume.
 type layerPart struct {
 	target.BackupPart
-	of inspected
+	machine machineContainer
 }
 
 // addPart adds a part, and returns it with its folder name, which is the same in every backup. volume is the volume
 // that holds the part, or empty if there is none.
-func (c *collection) add(p target.BackupPart, volume string) target.BackupPart {
-	p.Dir = target.Key{App: p.Path, Scope: cmp.Or(p.Name, p.Folder)}.Name(nameLimit)
+func (plan *backupPlan) addPart(p target.BackupPart, volume string) target.BackupPart {
+	p.Dir = target.Key{App: p.Path, Scope: cmp.Or(p.Name, p.Folder)}.Name(maxNameLength)
 
-	if !slices.Contains(c.parts, p) {
-		c.parts = append(c.parts, p)
+	if !slices.Contains(plan.parts, p) {
+		plan.parts = append(plan.parts, p)
 	}
 
 	m := partMount(volume, p, true)
-	if volume != "" && !slices.ContainsFunc(c.mounts, func(has mount.Mount) bool { return has.Target == m.Target }) {
-		c.mounts = append(c.mounts, m)
+	if volume != "" && !slices.ContainsFunc(plan.mounts, func(has mount.Mount) bool { return has.Target == m.Target }) {
+		plan.mounts = append(plan.mounts, m)
 	}
 
 	return p
@@ -120,65 +120,65 @@ func partMount(volume string, p target.BackupPart, readOnly bool) mount.Mount {
 }
 
 // addWriter adds a machine to the machines that must be paused, if it is running.
-func (c *collection) addWriter(m inspected) {
-	known := slices.ContainsFunc(c.writers, func(w inspected) bool { return w.ID == m.ID })
+func (plan *backupPlan) addWriter(m machineContainer) {
+	known := slices.ContainsFunc(plan.writers, func(w machineContainer) bool { return w.ID == m.ID })
 	if !known && m.State.Status == container.StateRunning {
-		c.writers = append(c.writers, m)
+		plan.writers = append(plan.writers, m)
 	}
 }
 
 // collectVolumes decides which volumes are copied, and which machines are paused for that.
-func collectVolumes(volumes []Volume, machines []inspected) (c collection) {
+func collectVolumes(volumes []Volume, machines []machineContainer) (plan backupPlan) {
 	for _, m := range machines {
 		for _, p := range m.Mounts {
-			isAgentFolder := p.Destination == agentData || slices.Contains(copiedFolders, p.Destination)
+			isAgentFolder := p.Destination == agentData || slices.Contains(agentCopyFolders, p.Destination)
 			if p.Type != mount.TypeVolume || isAgentFolder {
 				continue
 			}
 
-			if anonymous.MatchString(p.Name) {
-				c.add(m.part(target.BackupAnonymous, kept{folder: p.Destination}), p.Name)
+			if anonymousVolumeName.MatchString(p.Name) {
+				plan.addPart(m.backupPart(target.BackupAnonymous, keptFolder{folder: p.Destination}), p.Name)
 			}
 			if p.RW {
-				c.addWriter(m)
+				plan.addWriter(m)
 			}
 		}
 	}
 
 	for _, v := range volumes {
-		p := target.BackupPart{NamedVolume: v.named(), Kind: target.BackupVolume, Folder: v.Folder}
+		p := target.BackupPart{NamedVolume: v.toNamedVolume(), Kind: target.BackupVolume, Folder: v.Folder}
 		if p.Name == writtenVolume.name {
 			p.Kind = target.BackupWritten
 		}
-		c.add(p, v.Name)
+		plan.addPart(p, v.Name)
 	}
 
-	return c
+	return plan
 }
 
 // backupPart describes a folder of the machine as a part of a backup.
-func (c inspected) part(kind target.BackupPartKind, k kept) target.BackupPart {
-	of := target.NamedVolume{Path: c.key.Scope, Name: k.name}
-	return target.BackupPart{NamedVolume: of, Kind: kind, Folder: k.folder}
+func (c machineContainer) backupPart(kind target.BackupPartKind, k keptFolder) target.BackupPart {
+	volume := target.NamedVolume{Path: c.key.Scope, Name: k.name}
+	return target.BackupPart{NamedVolume: volume, Kind: kind, Folder: k.folder}
 }
 
 // addLayers adds the data that a replacement of the machine would take from its container: the written files and the
 // data folders.
-func (c *collection) addLayers(ctx context.Context, m inspected) error {
-	add := func(kind target.BackupPartKind, k kept) {
-		c.layers = append(c.layers, layerPart{c.add(m.part(kind, k), ""), m})
-		c.addWriter(m)
+func (plan *backupPlan) addLayers(ctx context.Context, m machineContainer) error {
+	add := func(kind target.BackupPartKind, k keptFolder) {
+		plan.layers = append(plan.layers, layerPart{plan.addPart(m.backupPart(kind, k), ""), m})
+		plan.addWriter(m)
 	}
 
-	if m.movesFiles() {
-		if files, _, err := m.written(ctx); err != nil {
+	if m.keepsWrittenFiles() {
+		if files, _, err := m.listWritten(ctx); err != nil {
 			return err
 		} else if len(files) > 0 {
 			add(target.BackupWritten, writtenVolume)
 		}
 	}
 
-	if slices.ContainsFunc(c.waiting, func(p waitingPart) bool { return p.Path == m.key.Scope }) {
+	if slices.ContainsFunc(plan.waiting, func(p waitingPart) bool { return p.Path == m.key.Scope }) {
 		return nil
 	}
 
@@ -190,7 +190,7 @@ func (c *collection) addLayers(ctx context.Context, m inspected) error {
 			case err != nil:
 				return err
 			case head.Typeflag != tar.TypeDir:
-				add(target.BackupDataDir, kept{folder: dataFolder})
+				add(target.BackupDataDir, keptFolder{folder: dataFolder})
 				return nil
 			}
 		}
@@ -198,10 +198,10 @@ func (c *collection) addLayers(ctx context.Context, m inspected) error {
 }
 
 // withDataFolder calls do with an archive of the data folders, if the container has them.
-func (c inspected) withDataFolder(ctx context.Context, do func(io.Reader) error) error {
+func (c machineContainer) withDataFolder(ctx context.Context, do func(io.Reader) error) error {
 	got, err := c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: dataFolder})
 	if err != nil {
-		return ignoreAbsent(err)
+		return ignoreNotFound(err)
 	}
 	defer got.Content.Close()
 
@@ -212,35 +212,35 @@ func (c inspected) withDataFolder(ctx context.Context, do func(io.Reader) error)
 // meantime.
 func (s *stage) Collect(ctx context.Context, o target.CollectOptions) (target.Collected, error) {
 	volumes, err := s.engine.Volumes(ctx, s.app.Domain)
-	machines, unlisted := s.machines(ctx)
+	machines, listErr := s.listMachines(ctx)
 	volumes = slices.DeleteFunc(volumes, func(v Volume) bool { return v.App != s.app.App })
 
-	c := collectVolumes(volumes, machines)
-	err = cmp.Or(err, c.addWaiting(s.handler, s.app, machines))
+	plan := collectVolumes(volumes, machines)
+	err = cmp.Or(err, plan.addWaiting(s.handler, s.app, machines))
 	for _, m := range machines {
-		c.flush(ctx, m, o.Instances)
-		c.omitHostPaths(m)
-		err = cmp.Or(err, c.addLayers(ctx, m))
+		plan.flushMachine(ctx, m, o.Instances)
+		plan.omitHostPaths(m)
+		err = cmp.Or(err, plan.addLayers(ctx, m))
 	}
 
-	if err = cmp.Or(err, unlisted); err == nil {
-		err = s.copyAll(ctx, c, o)
+	if err = cmp.Or(err, listErr); err == nil {
+		err = s.copyAll(ctx, plan, o)
 	}
 
-	return target.Collected{Parts: c.parts, Unsaved: c.unsaved, Omitted: c.omitted}, err
+	return target.Collected{Parts: plan.parts, Unsaved: plan.unsaved, Omitted: plan.omitted}, err
 }
 
 // copyAll copies all parts of a backup into the stage. It copies the volumes while their writers run, then pauses the
 // writers for a last pass and for the parts that are stored in containers.
-func (s *stage) copyAll(ctx context.Context, c collection, o target.CollectOptions) (err error) {
-	copier, err := s.openCopier(ctx, c.mounts, c.writers)
+func (s *stage) copyAll(ctx context.Context, plan backupPlan, o target.CollectOptions) (err error) {
+	copier, err := s.openCopier(ctx, plan.mounts, plan.writers)
 	if err != nil {
 		return err
 	}
 	defer func() { err = cmp.Or(err, copier.close(ctx)) }()
 
-	size, err := copier.number(ctx, "mkdir -p "+volumesDir+"; du -sB1 "+volumesDir+" || true") // files may vanish
-	for _, p := range c.waiting {
+	size, err := copier.runForNumber(ctx, "mkdir -p "+volumesDir+"; du -sB1 "+volumesDir+" || true") // files may vanish
+	for _, p := range plan.waiting {
 		size += p.size
 	}
 
@@ -248,25 +248,25 @@ func (s *stage) copyAll(ctx context.Context, c collection, o target.CollectOptio
 		return err
 	}
 
-	for _, p := range c.waiting {
+	for _, p := range plan.waiting {
 		if err := s.copyWaiting(ctx, p); err != nil {
 			return err
 		}
 	}
 
 	for range 3 { // much may have changed during a long pass
-		began := time.Now()
+		start := time.Now()
 		if err := copier.copyVolumes(ctx, "running"); err != nil {
 			return err
-		} else if time.Since(began) < 5*time.Second {
+		} else if time.Since(start) < 5*time.Second {
 			break
 		}
 	}
 
-	return copier.whilePaused(ctx, c.writers, o, func() error {
+	return copier.whilePaused(ctx, plan.writers, o, func() error {
 		var work sync.WaitGroup
-		errs := make([]error, len(c.layers))
-		for n, p := range c.layers {
+		errs := make([]error, len(plan.layers))
+		for n, p := range plan.layers {
 			work.Go(func() { errs[n] = s.copyLayer(ctx, p) })
 		}
 
@@ -278,7 +278,9 @@ func (s *stage) copyAll(ctx context.Context, c collection, o target.CollectOptio
 
 // openCopier starts a container that mounts the stage and the given volumes. The container also unpauses the machines
 // in paused if this process fails to do so, see resumeScript.
-func (s *stage) openCopier(ctx context.Context, mounts []mount.Mount, paused []inspected) (*buildContainer, error) {
+func (s *stage) openCopier(
+	ctx context.Context, mounts []mount.Mount, paused []machineContainer,
+) (*buildContainer, error) {
 	host := container.HostConfig{NetworkMode: "none", VolumesFrom: []string{s.id}, Mounts: mounts}
 	program := []string{"perl", "-e", resumeScript}
 	for _, m := range paused {
@@ -291,26 +293,26 @@ func (s *stage) openCopier(ctx context.Context, mounts []mount.Mount, paused []i
 		host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeBind, Source: socket, Target: "/engine.sock"})
 	}
 
-	return s.start(ctx, s.engine, "", program, host)
+	return s.startContainer(ctx, s.engine, "", program, host)
 }
 
 // copyVolumes runs copyScript for all mounted volumes in parallel. mode is "running" or "paused".
-func (w *buildContainer) copyVolumes(ctx context.Context, mode string) error {
+func (c *buildContainer) copyVolumes(ctx context.Context, mode string) error {
 	const each = `shopt -s nullglob; cd ` + volumesDir + `; copies=()
 for v in *; do bash -c "$1" copy "$2" "$PWD/$v" "` + target.StageData + `/$v" "/stage/lists/$v" & copies+=($!); done
 for copy in "${copies[@]}"; do wait "$copy"; done`
-	return w.bash(ctx, target.StageScript{Text: each, Args: []string{copyScript, mode}})
+	return c.runBash(ctx, target.StageScript{Text: each, Args: []string{copyScript, mode}})
 }
 
 // whilePaused pauses machines, calls do, and unpauses them. Their connections stay open, and their requests wait.
-func (w *buildContainer) whilePaused(
-	ctx context.Context, machines []inspected, o target.CollectOptions, do func() error,
+func (c *buildContainer) whilePaused(
+	ctx context.Context, machines []machineContainer, o target.CollectOptions, do func() error,
 ) (err error) {
 	if machines == nil {
 		return do()
 	}
 
-	if _, err := io.WriteString(w.input.Conn, "\n"); err != nil { // see resumeScript
+	if _, err := io.WriteString(c.input.Conn, "\n"); err != nil { // see resumeScript
 		return err
 	}
 
@@ -323,14 +325,15 @@ func (w *buildContainer) whilePaused(
 
 	ctx = context.WithoutCancel(ctx)
 	for _, m := range machines {
-		if _, err := w.engine.api.ContainerPause(ctx, m.ID, client.ContainerPauseOptions{}); err != nil {
+		if _, err := c.engine.api.ContainerPause(ctx, m.ID, client.ContainerPauseOptions{}); err != nil {
 			return err
 		}
 
 		defer func() {
-			if _, failed := w.engine.api.ContainerUnpause(ctx, m.ID, client.ContainerUnpauseOptions{}); failed != nil {
+			if _, unpauseErr := c.engine.api.ContainerUnpause(ctx,
+				m.ID, client.ContainerUnpauseOptions{}); unpauseErr != nil {
 				err = i18n.Errorf("%s did not stay paused for the copy, which may take two minutes at most: %w",
-					m.key.Scope, failed)
+					m.key.Scope, unpauseErr)
 			}
 		}()
 	}
@@ -356,8 +359,8 @@ func (s *stage) copyLayer(ctx context.Context, p layerPart) error {
 	save := func(archive io.Reader) error { return s.saveArchive(ctx, p.BackupPart, archive) }
 
 	if p.Kind == target.BackupDataDir {
-		return p.of.withDataFolder(ctx, save)
+		return p.machine.withDataFolder(ctx, save)
 	}
 
-	return p.of.withWritten(ctx, func(archive *io.SectionReader) error { return save(archive) })
+	return p.machine.withWrittenArchive(ctx, func(archive *io.SectionReader) error { return save(archive) })
 }

@@ -20,19 +20,19 @@ import (
 )
 
 // flushMachine asks the servers of a machine to write the data that they hold only in memory, and records the results.
-func (c *collection) flush(ctx context.Context, m inspected, instances []string) {
+func (plan *backupPlan) flushMachine(ctx context.Context, m machineContainer, instances []string) {
 	if !m.mayNeedFlush(ctx) {
 		return
 	}
 
-	own := slices.DeleteFunc(slices.Clone(instances), func(p string) bool { return !isWithin(p, m.key.Scope) })
-	report, err := m.flush(ctx, own)
+	onMachine := slices.DeleteFunc(slices.Clone(instances), func(p string) bool { return !isWithin(p, m.key.Scope) })
+	report, err := m.runFlushHelper(ctx, onMachine)
 	if err != nil {
-		c.unsaved = append(c.unsaved, i18n.Textf("%s could not be asked to save its data: %v", m.key.Scope, err))
+		plan.unsaved = append(plan.unsaved, i18n.Textf("%s could not be asked to save its data: %v", m.key.Scope, err))
 	}
 
 	for _, server := range report.Servers {
-		c.addFlushed(m, server)
+		plan.addFlushed(m, server)
 	}
 }
 
@@ -40,7 +40,7 @@ func isWithin(file, folder string) bool { return strings.HasPrefix(file+"/", pat
 
 // mayNeedFlush reports whether the container may run a server that needs a flush. This saves most machines from running
 // a helper. It returns true if the engine cannot tell, because its host lacks ps(1).
-func (c inspected) mayNeedFlush(ctx context.Context) bool {
+func (c machineContainer) mayNeedFlush(ctx context.Context) bool {
 	if c.State.Status != container.StateRunning && c.State.Status != container.StatePaused {
 		return false
 	}
@@ -51,7 +51,7 @@ func (c inspected) mayNeedFlush(ctx context.Context) bool {
 }
 
 // runFlushHelper runs the helper that flushes the servers of the given instances, and returns its report.
-func (c inspected) flush(ctx context.Context, instances []string) (r execwire.FlushReport, _ error) {
+func (c machineContainer) runFlushHelper(ctx context.Context, instances []string) (r execwire.FlushReport, _ error) {
 	run := func(ctx context.Context, command []string, in io.Reader, out, errOut io.Writer) error {
 		_, err := c.engine.Shell(ctx, c.ID, Terminal{In: in, Out: out, Err: errOut}, command)
 		return err
@@ -70,37 +70,38 @@ func (c inspected) flush(ctx context.Context, instances []string) (r execwire.Fl
 }
 
 // addFlushed decides how the files of a server get into the backup, or notes why they do not.
-func (c *collection) addFlushed(m inspected, s execwire.Flushed) {
-	at := m.key.Scope
+func (plan *backupPlan) addFlushed(m machineContainer, s execwire.Flushed) {
+	scope := m.key.Scope
 	kind := m.mountTypeOf(s.Dir)
 	switch {
 	case s.Volatile:
-		c.omit(i18n.Textf("the data of %s on %s, which is set to save nothing", s.Program, at))
+		plan.addOmitted(i18n.Textf("the data of %s on %s, which is set to save nothing", s.Program, scope))
 	case kind == mount.TypeBind:
 		// omitHostPaths reports this folder.
 	case s.Failure != "":
-		c.unsaved = append(c.unsaved, i18n.Textf("%s on %s has not saved its data (%s); see docs/guides/backups.md",
-			s.Program, at, s.Failure))
+		plan.unsaved = append(plan.unsaved,
+			i18n.Textf("%s on %s has not saved its data (%s); see docs/guides/backups.md",
+				s.Program, scope, s.Failure))
 	case kind == mount.TypeVolume, isWithin(s.Dir, dataFolder):
 		// The backup already includes this folder.
 	case kind == "" && s.Dedicated: // a restore mounts a volume there, which must hide no files of the image
-		p := c.add(m.part(target.BackupAnonymous, kept{folder: s.Dir}), "")
-		if !slices.ContainsFunc(c.layers, func(l layerPart) bool { return l.BackupPart == p }) {
-			c.layers = append(c.layers, layerPart{p, m})
+		p := plan.addPart(m.backupPart(target.BackupAnonymous, keptFolder{folder: s.Dir}), "")
+		if !slices.ContainsFunc(plan.layers, func(l layerPart) bool { return l.BackupPart == p }) {
+			plan.layers = append(plan.layers, layerPart{p, m})
 		}
-		c.addWriter(m)
+		plan.addWriter(m)
 	default:
-		c.omit(i18n.Textf("the data of %s on %s, whose folder %s is in no volume", s.Program, at, s.Dir))
+		plan.addOmitted(i18n.Textf("the data of %s on %s, whose folder %s is in no volume", s.Program, scope, s.Dir))
 	}
 }
 
 // mountTypeOf returns the type of the innermost mount that contains a folder, or "" if there is none. It ignores the
 // agent's volume, which is not in a backup.
-func (c inspected) mountTypeOf(folder string) mount.Type {
+func (c machineContainer) mountTypeOf(folder string) mount.Type {
 	var inner container.MountPoint
 	all := slices.Clone(c.Mounts)
-	for at := range c.HostConfig.Tmpfs {
-		all = append(all, container.MountPoint{Type: mount.TypeTmpfs, Destination: at})
+	for destination := range c.HostConfig.Tmpfs {
+		all = append(all, container.MountPoint{Type: mount.TypeTmpfs, Destination: destination})
 	}
 
 	for _, p := range all {
@@ -114,28 +115,28 @@ func (c inspected) mountTypeOf(folder string) mount.Type {
 }
 
 // omitHostPaths records that the backup omits the files and folders of the host to which a machine can write.
-func (c *collection) omitHostPaths(m inspected) {
+func (plan *backupPlan) omitHostPaths(m machineContainer) {
 	for _, p := range m.Mounts {
 		if p.Type != mount.TypeBind || !p.RW {
 			continue
 		}
 
 		if info, err := os.Stat(p.Source); err != nil || info.IsDir() || info.Mode().IsRegular() {
-			c.omit(i18n.Textf("the mounted path %s", p.Source))
+			plan.addOmitted(i18n.Textf("the mounted path %s", p.Source))
 		}
 	}
 }
 
 // addOmitted adds an entry to the sorted list of what the backup omits, unless it is already there.
-func (c *collection) omit(what i18n.Text) {
-	if at, known := slices.BinarySearch(c.omitted, what); !known {
-		c.omitted = slices.Insert(c.omitted, at, what)
+func (plan *backupPlan) addOmitted(what i18n.Text) {
+	if at, known := slices.BinarySearch(plan.omitted, what); !known {
+		plan.omitted = slices.Insert(plan.omitted, at, what)
 	}
 }
 
 // copyFolder copies a folder of a container as if it were a volume.
 func (s *stage) copyFolder(ctx context.Context, p layerPart) error {
-	got, err := s.engine.api.CopyFromContainer(ctx, p.of.ID, client.CopyFromContainerOptions{SourcePath: p.Folder})
+	got, err := s.engine.api.CopyFromContainer(ctx, p.machine.ID, client.CopyFromContainerOptions{SourcePath: p.Folder})
 	if err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ done`
 // Install restores the parts of a backup. It fills the volumes, and puts the other parts where a new machine finds the
 // data of its predecessor.
 func (s *stage) Install(ctx context.Context, parts []target.BackupPart) error {
-	if machines, err := s.machines(ctx); err != nil {
+	if machines, err := s.listMachines(ctx); err != nil {
 		return err
 	} else if machines != nil {
 		return i18n.Errorf("the container of %s still exists", machines[0].key.Scope)
@@ -37,7 +37,7 @@ func (s *stage) Install(ctx context.Context, parts []target.BackupPart) error {
 
 	volumes, err := s.engine.Volumes(ctx, s.app.Domain)
 	for _, v := range volumes {
-		if v.App == s.app.App && v.named().Name == writtenVolume.name { // these files are newer than the backup
+		if v.App == s.app.App && v.toNamedVolume().Name == writtenVolume.name { // these files are newer than the backup
 			err = cmp.Or(err, s.engine.RemoveVolume(ctx, v.Name))
 		}
 	}
@@ -48,7 +48,7 @@ func (s *stage) Install(ctx context.Context, parts []target.BackupPart) error {
 
 	var mounts []mount.Mount
 	for _, p := range parts {
-		if volume, err := s.place(ctx, p); err != nil {
+		if volume, err := s.placePart(ctx, p); err != nil {
 			return err
 		} else if volume != "" {
 			mounts = append(mounts, partMount(volume, p, false))
@@ -60,14 +60,14 @@ func (s *stage) Install(ctx context.Context, parts []target.BackupPart) error {
 		return err
 	}
 
-	return cmp.Or(copier.bash(ctx, target.StageScript{Text: fillScript}), copier.close(ctx))
+	return cmp.Or(copier.runBash(ctx, target.StageScript{Text: fillScript}), copier.close(ctx))
 }
 
 // placePart creates the volume for a part and returns its name. A part that needs no volume is installed immediately,
 // and the name is empty.
-func (s *stage) place(ctx context.Context, p target.BackupPart) (volume string, err error) {
+func (s *stage) placePart(ctx context.Context, p target.BackupPart) (volume string, err error) {
 	key := target.Key{Domain: s.app.Domain, App: s.app.App, Scope: p.Path}
-	if err := s.handler.prepareKept(key); err != nil {
+	if err := s.handler.recordKeptPath(key); err != nil {
 		return "", err
 	}
 
@@ -83,7 +83,7 @@ func (s *stage) place(ctx context.Context, p target.BackupPart) (volume string, 
 		return "", atomicfile.WriteFunc(s.handler.keptFile(key, dataSuffix), 0o600, func(w io.Writer) (err error) {
 			outer := tar.NewReader(got.Content)
 			if _, err = outer.Next(); err == nil {
-				_, err = relocate(w, outer, agentData[1:])
+				_, err = relocateArchive(w, outer, agentData[1:])
 			}
 			return err
 		})
@@ -91,19 +91,19 @@ func (s *stage) place(ctx context.Context, p target.BackupPart) (volume string, 
 	case target.BackupAnonymous:
 		file := s.handler.keptFile(key, volumesSuffix)
 		volumes := map[string]string{}
-		maps.Copy(volumes, readVolumes(file))
+		maps.Copy(volumes, readKeptVolumes(file))
 
-		made, err := s.engine.api.VolumeCreate(ctx, client.VolumeCreateOptions{Name: volumes[p.Folder]})
+		created, err := s.engine.api.VolumeCreate(ctx, client.VolumeCreateOptions{Name: volumes[p.Folder]})
 		if err != nil {
 			return "", err
 		}
 
-		volumes[p.Folder] = made.Volume.Name
+		volumes[p.Folder] = created.Volume.Name
 		text, _ := json.Marshal(volumes) // strings can always be encoded
-		return made.Volume.Name, atomicfile.Write(file, text, 0o600)
+		return created.Volume.Name, atomicfile.Write(file, text, 0o600)
 	}
 
-	k := kept{p.Name, p.Folder}
-	_, err = s.engine.keepAll(ctx, key, s.handler.owner(key.App), []kept{k})
-	return k.volume(key), err
+	k := keptFolder{p.Name, p.Folder}
+	_, err = s.engine.ensureKeptVolumes(ctx, key, s.handler.owner(key.App), []keptFolder{k})
+	return k.volumeName(key), err
 }

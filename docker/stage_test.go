@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-func databaseIn(state container.ContainerState) inspected {
-	m := inspected{key: target.Key{Domain: "d", App: "shop", Scope: "/db", Gen: 2}}
+func databaseIn(state container.ContainerState) machineContainer {
+	m := machineContainer{key: target.Key{Domain: "d", App: "shop", Scope: "/db", Gen: 2}}
 	m.State = &container.State{Status: state}
 	return m
 }
@@ -28,8 +28,8 @@ func TestABackupHasFilesBesideDumps(t *testing.T) {
 		volumes = append(volumes, Volume{Name: name, Path: "/db"})
 	}
 
-	if c := collectVolumes(volumes, []inspected{m}); len(c.mounts) != 2 || len(c.writers) != 1 {
-		t.Errorf("%+v", c)
+	if plan := collectVolumes(volumes, []machineContainer{m}); len(plan.mounts) != 2 || len(plan.writers) != 1 {
+		t.Errorf("%+v", plan)
 	}
 }
 
@@ -51,20 +51,20 @@ func TestABackupHasDataThatWait(t *testing.T) {
 		container.StateCreated: 1,
 		container.StateExited:  0,
 	} {
-		var c collection
-		var machines []inspected
+		var plan backupPlan
+		var machines []machineContainer
 		if state != "" {
 			machines = append(machines, databaseIn(state))
 		}
 
-		err := c.addWaiting(h, target.Key{Domain: "d", App: "shop"}, machines)
-		if err != nil || len(c.parts) != 2*want || len(c.mounts) != want || len(c.waiting) != want {
-			t.Errorf("%q: %+v, %v", state, c, err)
+		err := plan.addWaiting(h, target.Key{Domain: "d", App: "shop"}, machines)
+		if err != nil || len(plan.parts) != 2*want || len(plan.mounts) != want || len(plan.waiting) != want {
+			t.Errorf("%q: %+v, %v", state, plan, err)
 		}
 
-		for _, p := range c.waiting {
+		for _, p := range plan.waiting {
 			archive.Reset()
-			err := p.write(&archive)
+			err := p.writeArchive(&archive)
 			if head, _ := tar.NewReader(&archive).Next(); err != nil || head.Name != "data/file" || p.Path != "/db" {
 				t.Errorf("%+v has %+v, %v", p, head, err)
 			}
@@ -83,10 +83,10 @@ func TestDataOfRedisAreCopiedOrNamed(t *testing.T) {
 		{Dir: "/data2", Dedicated: true}: {layers: 1}, {Dir: "/data/tmp", Dedicated: true}: {omitted: 1},
 		{Dir: "/data", Volatile: true}: {omitted: 1},
 	} {
-		var c collection
-		c.addFlushed(m, s)
-		if want != (counts{len(c.layers), len(c.unsaved), len(c.omitted)}) {
-			t.Errorf("%+v: %+v", s, c)
+		var plan backupPlan
+		plan.addFlushed(m, s)
+		if want != (counts{len(plan.layers), len(plan.unsaved), len(plan.omitted)}) {
+			t.Errorf("%+v: %+v", s, plan)
 		}
 	}
 }

@@ -26,7 +26,7 @@ type waitingPart struct {
 }
 
 // addWaiting adds the data that a replacement or a restore has left for machines that have not started yet.
-func (c *collection) addWaiting(h *Handler, app target.Key, machines []inspected) error {
+func (plan *backupPlan) addWaiting(h *Handler, app target.Key, machines []machineContainer) error {
 	dir := filepath.Dir(h.keptFile(app, ""))
 	files, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -44,21 +44,24 @@ func (c *collection) addWaiting(h *Handler, app target.Key, machines []inspected
 		}
 
 		k := target.Key{Domain: app.Domain, App: app.App, Scope: string(scope)}
-		hasData := func(m inspected) bool { return m.key.Scope == k.Scope && m.State.Status != container.StateCreated }
+		hasData := func(m machineContainer) bool {
+			return m.key.Scope == k.Scope &&
+				m.State.Status != container.StateCreated
+		}
 		if filepath.Base(h.keptFile(k, pathSuffix)) != f.Name() || slices.ContainsFunc(machines, hasData) {
 			continue
 		}
 
-		next := inspected{key: k}
-		volumes := readVolumes(h.keptFile(k, volumesSuffix))
+		next := machineContainer{key: k}
+		volumes := readKeptVolumes(h.keptFile(k, volumesSuffix))
 		for _, folder := range slices.Sorted(maps.Keys(volumes)) {
-			c.add(next.part(target.BackupAnonymous, kept{folder: folder}), volumes[folder])
+			plan.addPart(next.backupPart(target.BackupAnonymous, keptFolder{folder: folder}), volumes[folder])
 		}
 
 		archive := h.keptFile(k, dataSuffix)
 		if info, err := os.Stat(archive); err == nil {
-			p := c.add(next.part(target.BackupDataDir, kept{folder: dataFolder}), "")
-			c.waiting = append(c.waiting, waitingPart{p, archive, info.Size()})
+			p := plan.addPart(next.backupPart(target.BackupDataDir, keptFolder{folder: dataFolder}), "")
+			plan.waiting = append(plan.waiting, waitingPart{p, archive, info.Size()})
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -68,7 +71,7 @@ func (c *collection) addWaiting(h *Handler, app target.Key, machines []inspected
 }
 
 // writeArchive writes the waiting data in the form in which the engine returns the data folders of a container.
-func (p waitingPart) write(to io.Writer) error {
+func (p waitingPart) writeArchive(to io.Writer) error {
 	from, err := os.Open(p.file)
 	if err != nil {
 		return err
@@ -83,6 +86,6 @@ func (p waitingPart) write(to io.Writer) error {
 func (s *stage) copyWaiting(ctx context.Context, p waitingPart) error {
 	in, out := io.Pipe()
 	done := make(chan error)
-	go func() { done <- out.CloseWithError(p.write(out)) }()
+	go func() { done <- out.CloseWithError(p.writeArchive(out)) }()
 	return cmp.Or(s.saveArchive(ctx, p.BackupPart, in), in.Close(), <-done)
 }

@@ -25,17 +25,17 @@ import (
 //   - storage_writers.go finds the other containers that write the same data.
 //   - storage_copy.go copies earlier data into a new volume.
 type storage struct {
-	kept
+	keptFolder
 	// machine is the key of the machine. Its scope is sharedScope for a volume that machines share.
-	of         target.Key
+	machine    target.Key
 	definition image.VolumeDefinition
 }
 
 // sharedStorage returns the storage of a named volume in the mounts of a machine.
 func sharedStorage(machine target.Key, v image.Volume) storage {
 	s := storage{
-		kept: kept{v.Source, v.Target},
-		of:   target.Key{Domain: machine.Domain, App: machine.App, Scope: sharedScope},
+		keptFolder: keptFolder{v.Source, v.Target},
+		machine:    target.Key{Domain: machine.Domain, App: machine.App, Scope: sharedScope},
 	}
 	if v.Definition != nil {
 		s.definition = *v.Definition
@@ -45,7 +45,7 @@ func sharedStorage(machine target.Key, v image.Volume) storage {
 }
 
 // ownName returns the name of the volume that belongs to the deployment.
-func (s storage) ownName() string { return s.volume(s.of) }
+func (s storage) ownName() string { return s.volumeName(s.machine) }
 
 // engineName returns the name of the volume that the machine gets. A deployment that has its own volume keeps it,
 // whatever the definition says now, because its data are there.
@@ -60,7 +60,11 @@ func (s storage) engineName(hasOwn bool) string {
 // labels returns the labels of the volume that belongs to the deployment.
 func (s storage) labels(owner Owner) map[string]string {
 	labels := map[string]string{
-		labelData: s.of.Domain, LabelApp: s.of.App, LabelScope: s.of.Scope, labelFolder: s.folder, LabelRole: "data",
+		labelData:   s.machine.Domain,
+		LabelApp:    s.machine.App,
+		LabelScope:  s.machine.Scope,
+		labelFolder: s.folder,
+		LabelRole:   "data",
 	}
 	maps.Copy(labels, owner.labels())
 
@@ -74,9 +78,9 @@ func definitionOf(v volume.Volume) image.VolumeDefinition {
 
 // ensureVolume returns the name of the volume for a storage, and creates the volume if it is missing. A volume with a
 // fixed name gets no label of the deployment, so nothing removes it.
-func (e *Engine) provide(ctx context.Context, s storage, owner Owner) (string, error) {
+func (e *Engine) ensureVolume(ctx context.Context, s storage, owner Owner) (string, error) {
 	if s.definition.Name == "" {
-		return s.ownName(), e.createOwn(ctx, s, owner)
+		return s.ownName(), e.createOwnVolume(ctx, s, owner)
 	}
 
 	hasOwn, err := e.hasVolume(ctx, s.ownName())
@@ -84,7 +88,7 @@ func (e *Engine) provide(ctx context.Context, s storage, owner Owner) (string, e
 		return "", err
 	}
 	if hasOwn {
-		return s.ownName(), e.createOwn(ctx, s, owner)
+		return s.ownName(), e.createOwnVolume(ctx, s, owner)
 	}
 
 	name := s.engineName(hasOwn)
@@ -93,7 +97,7 @@ func (e *Engine) provide(ctx context.Context, s storage, owner Owner) (string, e
 	case err != nil || exists:
 		return name, err
 	case s.definition.External:
-		return "", i18n.Errorf(missingExternal(name))
+		return "", i18n.Errorf(missingExternalText(name))
 	}
 
 	_, err = e.createVolume(ctx, name, s.definition, nil)
@@ -102,14 +106,14 @@ func (e *Engine) provide(ctx context.Context, s storage, owner Owner) (string, e
 }
 
 // createOwnVolume creates the volume that belongs to the deployment. An existing volume keeps its labels and options.
-func (e *Engine) createOwn(ctx context.Context, s storage, owner Owner) error {
+func (e *Engine) createOwnVolume(ctx context.Context, s storage, owner Owner) error {
 	name := s.ownName()
 	if err := e.discardUnfinishedCopy(ctx, name); err != nil {
 		return err
 	}
 
-	made, err := e.createVolume(ctx, name, s.definition, s.labels(owner))
-	if err == nil && made.Labels[labelData] != s.of.Domain {
+	created, err := e.createVolume(ctx, name, s.definition, s.labels(owner))
+	if err == nil && created.Labels[labelData] != s.machine.Domain {
 		err = i18n.Errorf("a volume with that name exists that does not belong to the machine; remove or rename it")
 	}
 	if err != nil {
@@ -125,7 +129,7 @@ func (e *Engine) createVolume(
 ) (volume.Volume, error) {
 	if d.HasDriver() { // the engine refuses another driver for a volume that exists
 		found, err := e.api.VolumeInspect(ctx, name, client.VolumeInspectOptions{})
-		if !absent(err) {
+		if !isNotFound(err) {
 			return found.Volume, err
 		}
 	}
@@ -136,20 +140,20 @@ func (e *Engine) createVolume(
 		}
 	}
 
-	made, err := e.api.VolumeCreate(ctx, client.VolumeCreateOptions{
+	created, err := e.api.VolumeCreate(ctx, client.VolumeCreateOptions{
 		Name:       name,
 		Driver:     d.Driver,
 		DriverOpts: d.Options,
 		Labels:     labels,
 	})
 
-	return made.Volume, err
+	return created.Volume, err
 }
 
 func (e *Engine) hasVolume(ctx context.Context, name string) (bool, error) {
 	_, err := e.api.VolumeInspect(ctx, name, client.VolumeInspectOptions{})
 
-	return err == nil, ignoreAbsent(err)
+	return err == nil, ignoreNotFound(err)
 }
 
 // createHostFolder creates a missing folder as Compose does, but for this user and not for root.
@@ -159,7 +163,7 @@ func (e *Engine) createHostFolder(ctx context.Context, folder string) error {
 	}
 
 	err := os.MkdirAll(folder, 0o755)
-	if !e.shows(ctx) { // a virtual machine may have it
+	if !e.canMountHostFiles(ctx) { // a virtual machine may have it
 		return nil
 	}
 
@@ -168,7 +172,9 @@ func (e *Engine) createHostFolder(ctx context.Context, folder string) error {
 
 // prepareMounts returns the mounts for the host folders and the shared volumes of a machine. It creates the folders and
 // volumes that are missing.
-func (e *Engine) mounts(ctx context.Context, k target.Key, owner Owner, volumes []image.Volume) ([]mount.Mount, error) {
+func (e *Engine) prepareMounts(
+	ctx context.Context, k target.Key, owner Owner, volumes []image.Volume,
+) ([]mount.Mount, error) {
 	invalid := func(err error) error {
 		return &target.Error{
 			Op:     i18n.Key("create the machine"),
@@ -195,7 +201,7 @@ func (e *Engine) mounts(ctx context.Context, k target.Key, owner Owner, volumes 
 			continue
 		}
 
-		name, err := e.provide(ctx, sharedStorage(k, v), owner)
+		name, err := e.ensureVolume(ctx, sharedStorage(k, v), owner)
 		if err != nil {
 			return nil, err
 		}
@@ -230,6 +236,6 @@ func (e *Engine) subpathRefusal(v image.Volume) i18n.Text {
 }
 
 // missingExternalText returns the message for an external volume that does not exist.
-func missingExternal(name string) i18n.Text {
+func missingExternalText(name string) i18n.Text {
 	return i18n.Textf("the external volume %s does not exist; create it with docker volume create %[1]s", name)
 }

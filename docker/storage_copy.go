@@ -29,25 +29,25 @@ const (
 	copyFolder = "/volume"
 )
 
-func copyMarker(volume string) string { return volume + ".unfinished" }
-func copyReader(volume string) string { return volume + ".reader" }
-func copyWriter(volume string) string { return volume + ".writer" }
+func copyMarkerName(volume string) string { return volume + ".unfinished" }
+func copyReaderName(volume string) string { return volume + ".reader" }
+func copyWriterName(volume string) string { return volume + ".writer" }
 
-func copyImage(volume string) string {
-	return "roboconf/copy:" + target.Key{App: volume}.Name(nameLimit)
+func copyImageTag(volume string) string {
+	return "roboconf/copy:" + target.Key{App: volume}.Name(maxNameLength)
 }
 
 var _ target.VolumeCopier = (*Handler)(nil)
 
 // CopyVolume implements target.VolumeCopier.
 func (h *Handler) CopyVolume(ctx context.Context, spec target.Spec, w target.WantedVolume) error {
-	with, _ := h.read(spec.Properties) // Check reports errors
-	e, err := h.engine(ctx, with.endpoint)
+	cfg, _ := h.parseSettings(spec.Properties) // Check reports errors
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
 		return err
 	}
 
-	storages := append(with.storages(spec.Key), storage{kept: writtenVolume, of: spec.Key})
+	storages := append(cfg.storages(spec.Key), storage{keptFolder: writtenVolume, machine: spec.Key})
 	at := slices.IndexFunc(storages, func(s storage) bool { return s.ownName() == w.Name })
 	if at < 0 {
 		return i18n.Errorf("%s has no volume %s", spec.Key.Scope, w.Name)
@@ -68,8 +68,8 @@ func (e *Engine) copyVolume(ctx context.Context, from, to string, labels map[str
 		return err
 	}
 
-	e.copying.Lock()
-	defer e.copying.Unlock()
+	e.copyMu.Lock()
+	defer e.copyMu.Unlock()
 
 	if exists, err := e.hasVolume(ctx, to); err != nil {
 		return err
@@ -81,7 +81,7 @@ func (e *Engine) copyVolume(ctx context.Context, from, to string, labels map[str
 		return err
 	}
 
-	marker := client.VolumeCreateOptions{Name: copyMarker(to), Labels: map[string]string{labelUnfinished: to}}
+	marker := client.VolumeCreateOptions{Name: copyMarkerName(to), Labels: map[string]string{labelUnfinished: to}}
 	if _, err := e.api.VolumeCreate(ctx, marker); err != nil {
 		return err
 	}
@@ -91,14 +91,14 @@ func (e *Engine) copyVolume(ctx context.Context, from, to string, labels map[str
 		err = e.checkIdle(ctx, from) // a writer may have started meanwhile
 	}
 
-	return errors.Join(err, e.endCopy(context.WithoutCancel(ctx), to, err == nil))
+	return errors.Join(err, e.cleanUpCopy(context.WithoutCancel(ctx), to, err == nil))
 }
 
 // checkIdle returns an error if a volume is missing, or if a container writes to it, because a copy would then be
 // inconsistent.
 func (e *Engine) checkIdle(ctx context.Context, volume string) error {
 	if _, err := e.api.VolumeInspect(ctx, volume, client.VolumeInspectOptions{}); err != nil {
-		return shorten(err)
+		return shortenError(err)
 	}
 
 	users, err := e.api.ContainerList(ctx, client.ContainerListOptions{Filters: client.Filters{}.Add("volume", volume)})
@@ -126,14 +126,14 @@ func (e *Engine) fillVolume(ctx context.Context, from, to string, labels map[str
 
 	noFiles := func(w io.Writer) error { return tar.NewWriter(w).Close() }
 	changes := []string{"LABEL " + LabelRole + "=" + roleCopy}
-	if err := e.importImage(ctx, Image{Tag: copyImage(to)}, changes, noFiles); err != nil {
+	if err := e.importImage(ctx, Image{Tag: copyImageTag(to)}, changes, noFiles); err != nil {
 		return err
 	}
 
-	for name, volume := range map[string]string{copyReader(to): from, copyWriter(to): to} {
+	for name, volume := range map[string]string{copyReaderName(to): from, copyWriterName(to): to} {
 		_, err := e.createContainer(ctx, client.ContainerCreateOptions{
 			Name:   name,
-			Config: &container.Config{Image: copyImage(to), Entrypoint: []string{"none"}},
+			Config: &container.Config{Image: copyImageTag(to), Entrypoint: []string{"none"}},
 			HostConfig: &container.HostConfig{NetworkMode: "none", Mounts: []mount.Mount{{
 				Type:          mount.TypeVolume,
 				Source:        volume,
@@ -147,7 +147,7 @@ func (e *Engine) fillVolume(ctx context.Context, from, to string, labels map[str
 		}
 	}
 
-	archive, err := e.api.CopyFromContainer(ctx, copyReader(to), client.CopyFromContainerOptions{
+	archive, err := e.api.CopyFromContainer(ctx, copyReaderName(to), client.CopyFromContainerOptions{
 		SourcePath: copyFolder,
 	})
 	if err != nil {
@@ -156,43 +156,43 @@ func (e *Engine) fillVolume(ctx context.Context, from, to string, labels map[str
 	defer archive.Content.Close()
 
 	into := client.CopyToContainerOptions{DestinationPath: "/", Content: archive.Content}
-	_, err = e.api.CopyToContainer(ctx, copyWriter(to), into)
+	_, err = e.api.CopyToContainer(ctx, copyWriterName(to), into)
 
 	return err
 }
 
 // discardUnfinishedCopy removes a volume whose copy was interrupted, so that no machine starts with half of its data.
 func (e *Engine) discardUnfinishedCopy(ctx context.Context, volume string) error {
-	e.copying.Lock()
-	defer e.copying.Unlock()
+	e.copyMu.Lock()
+	defer e.copyMu.Unlock()
 
-	marker, err := e.api.VolumeInspect(ctx, copyMarker(volume), client.VolumeInspectOptions{})
+	marker, err := e.api.VolumeInspect(ctx, copyMarkerName(volume), client.VolumeInspectOptions{})
 	if err != nil || marker.Volume.Labels[labelUnfinished] != volume {
-		return ignoreAbsent(err)
+		return ignoreNotFound(err)
 	}
 
-	return e.endCopy(ctx, volume, false)
+	return e.cleanUpCopy(ctx, volume, false)
 }
 
 // cleanUpCopy removes the containers and the image of a copy, and the volume itself unless it is complete. The marker
 // is removed last.
-func (e *Engine) endCopy(ctx context.Context, volume string, complete bool) error {
-	for _, name := range []string{copyReader(volume), copyWriter(volume)} {
-		if err := ignoreAbsent(e.remove(ctx, name)); err != nil {
+func (e *Engine) cleanUpCopy(ctx context.Context, volume string, complete bool) error {
+	for _, name := range []string{copyReaderName(volume), copyWriterName(volume)} {
+		if err := ignoreNotFound(e.removeWithVolumes(ctx, name)); err != nil {
 			return err
 		}
 	}
 
-	if err := e.Forget(ctx, copyImage(volume)); err != nil {
+	if err := e.Forget(ctx, copyImageTag(volume)); err != nil {
 		return err
 	}
 
 	if !complete {
-		if _, err := e.api.VolumeRemove(ctx, volume, client.VolumeRemoveOptions{}); ignoreAbsent(err) != nil {
+		if _, err := e.api.VolumeRemove(ctx, volume, client.VolumeRemoveOptions{}); ignoreNotFound(err) != nil {
 			return err
 		}
 	}
-	_, err := e.api.VolumeRemove(ctx, copyMarker(volume), client.VolumeRemoveOptions{})
+	_, err := e.api.VolumeRemove(ctx, copyMarkerName(volume), client.VolumeRemoveOptions{})
 
-	return ignoreAbsent(err)
+	return ignoreNotFound(err)
 }

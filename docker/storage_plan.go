@@ -48,47 +48,47 @@ type inventory struct {
 
 // Volumes implements target.VolumeKeeper. A container gets only the volumes of its own deployment, and the volumes that
 // its properties name. The engine is not contacted for a machine that runs recipes and has no volumes.
-func (h *Handler) Volumes(ctx context.Context, s target.Spec) (target.VolumePlan, error) {
-	with, _ := h.read(s.Properties) // Check reports errors
-	storages := with.storages(s.Key)
-	if len(storages)+len(with.mounts) == 0 && !with.runsImage() {
+func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (target.VolumePlan, error) {
+	cfg, _ := h.parseSettings(spec.Properties) // Check reports errors
+	storages := cfg.storages(spec.Key)
+	if len(storages)+len(cfg.mounts) == 0 && !cfg.runsImage() {
 		return target.VolumePlan{}, nil
 	}
 
-	e, err := h.engine(ctx, with.endpoint)
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
 		return target.VolumePlan{}, err
 	}
 
-	in, err := e.inventory(ctx, s.Key, h.owner(s.Key.App))
+	inv, err := e.loadInventory(ctx, spec.Key, h.owner(spec.Key.App))
 	if err != nil {
 		return target.VolumePlan{}, err
 	}
 
-	plan := target.VolumePlan{Stored: in.stored(storages, s.Origin.Environment)}
-	for _, one := range storages {
-		in.addWanted(&plan, one, s.Origin.Environment)
+	plan := target.VolumePlan{Stored: inv.storedVolumes(storages, spec.Origin.Environment)}
+	for _, wanted := range storages {
+		inv.addWanted(&plan, wanted, spec.Origin.Environment)
 	}
-	in.addWrittenFiles(&plan)
+	inv.addWrittenFiles(&plan)
 
-	for _, v := range with.mounts {
+	for _, v := range cfg.mounts {
 		if refusal := e.subpathRefusal(v); refusal != "" {
 			plan.Refusals = append(plan.Refusals, refusal)
 		}
 	}
 
-	in.awaitStarts(ctx, e, with)
-	in.addWriters(&plan, with, func(id string) bool { return e.restartsAlways(ctx, id) })
+	inv.awaitStarts(ctx, e, cfg)
+	inv.addWriters(&plan, cfg, func(id string) bool { return e.restartsAlways(ctx, id) })
 
 	return plan, nil
 }
 
 // storages returns the machine's own volumes, followed by the volumes that it shares with other machines.
-func (s settings) storages(machine target.Key) []storage {
+func (s machineSettings) storages(machine target.Key) []storage {
 	var list []storage
 	for _, k := range s.volumes {
-		if k != (kept{}) {
-			list = append(list, storage{kept: k, of: machine})
+		if k != (keptFolder{}) {
+			list = append(list, storage{keptFolder: k, machine: machine})
 		}
 	}
 	for _, v := range s.mounts {
@@ -101,7 +101,7 @@ func (s settings) storages(machine target.Key) []storage {
 }
 
 // loadInventory lists the volumes and containers of the engine for a machine.
-func (e *Engine) inventory(ctx context.Context, machine target.Key, owner Owner) (inventory, error) {
+func (e *Engine) loadInventory(ctx context.Context, machine target.Key, owner Owner) (inventory, error) {
 	volumes, err := e.api.VolumeList(ctx, client.VolumeListOptions{})
 	if err != nil {
 		return inventory{}, i18n.Errorf("list the volumes: %w", err)
@@ -116,27 +116,27 @@ func (e *Engine) inventory(ctx context.Context, machine target.Key, owner Owner)
 }
 
 func newInventory(machine target.Key, owner Owner, volumes []volume.Volume, containers []container.Summary) inventory {
-	in := inventory{machine: machine, owner: owner, volumes: map[string]volume.Volume{}}
+	inv := inventory{machine: machine, owner: owner, volumes: map[string]volume.Volume{}}
 	if owner.Source != "" {
-		in.project = realPath(projectOf(owner.Source))
+		inv.project = realPath(projectOf(owner.Source))
 	}
 
 	for _, v := range volumes {
-		in.volumes[v.Name] = v
+		inv.volumes[v.Name] = v
 	}
 	for _, v := range volumes {
-		delete(in.volumes, v.Labels[labelUnfinished])
+		delete(inv.volumes, v.Labels[labelUnfinished])
 	}
 
 	for _, c := range containers {
 		// such as a container of a backup
 		isHelper := c.Labels[LabelRole] == "workshop" || c.Labels[LabelRole] == roleCopy
 		if c.Labels[LabelDomain] != machine.Domain && !isHelper {
-			in.containers = append(in.containers, c)
+			inv.containers = append(inv.containers, c)
 		}
 	}
 
-	return in
+	return inv
 }
 
 // projectOf returns the folder of the project whose model is in source.
@@ -148,42 +148,42 @@ func projectOf(source string) string {
 	return source
 }
 
-func (in inventory) sortedVolumes() []volume.Volume {
-	return slices.SortedFunc(maps.Values(in.volumes), func(a, b volume.Volume) int {
+func (inv inventory) sortedVolumes() []volume.Volume {
+	return slices.SortedFunc(maps.Values(inv.volumes), func(a, b volume.Volume) int {
 		return cmp.Compare(a.Name, b.Name)
 	})
 }
 
 // volumeName returns the name of the volume that the machine gets for a storage.
-func (in inventory) nameOf(s storage) string {
-	_, hasOwn := in.volumes[s.ownName()]
+func (inv inventory) volumeName(s storage) string {
+	_, hasOwn := inv.volumes[s.ownName()]
 
 	return s.engineName(hasOwn)
 }
 
 // storedVolumes returns the volumes of this deployment and of its earlier forms that a user might expect on the
 // machine.
-func (in inventory) stored(wanted []storage, environment string) []target.Volume {
+func (inv inventory) storedVolumes(wanted []storage, environment string) []target.Volume {
 	var list []target.Volume
-	for _, v := range in.sortedVolumes() {
-		isOwn := v.Labels[labelData] == in.machine.Domain
+	for _, v := range inv.sortedVolumes() {
+		isOwn := v.Labels[labelData] == inv.machine.Domain
 		hasDataLabel := v.Labels[labelData] != ""
-		isRelated := isOwn || (hasDataLabel && ownerOf(v.Labels).mayHaveBecome(in.owner))
+		isRelated := isOwn || (hasDataLabel && ownerOf(v.Labels).mayHaveBecome(inv.owner))
 		if !isRelated || v.Labels[labelFolder] == writtenVolume.folder {
 			continue
 		}
 
-		found := in.describe(v, environment)
+		found := inv.toTargetVolume(v, environment)
 		// A shared volume only matters if a new volume takes its place, for example after a rename.
 		if v.Labels[LabelScope] == sharedScope {
 			replaces := func(s storage) bool {
-				_, exists := in.volumes[in.nameOf(s)]
+				_, exists := inv.volumes[inv.volumeName(s)]
 				return s.folder == v.Labels[labelFolder] && !exists
 			}
 			if !isOwn || !slices.ContainsFunc(wanted, replaces) {
 				continue
 			}
-			found.Labels[LabelScope] = in.machine.Scope
+			found.Labels[LabelScope] = inv.machine.Scope
 		}
 		list = append(list, found)
 	}
@@ -192,11 +192,11 @@ func (in inventory) stored(wanted []storage, environment string) []target.Volume
 }
 
 // toTargetVolume converts a volume of the engine to a target.Volume.
-func (in inventory) describe(v volume.Volume, environment string) target.Volume {
+func (inv inventory) toTargetVolume(v volume.Volume, environment string) target.Volume {
 	labels := map[string]string{
 		LabelDomain: v.Labels[labelData], LabelApp: v.Labels[LabelApp], LabelScope: v.Labels[LabelScope],
 	}
-	if v.Labels[labelData] == in.machine.Domain { // older volumes do not name the environment
+	if v.Labels[labelData] == inv.machine.Domain { // older volumes do not name the environment
 		labels[target.LabelEnvironment] = environment
 	}
 
@@ -211,33 +211,33 @@ func createdAt(v volume.Volume) time.Time {
 }
 
 // addWanted adds the volume that the machine gets for a storage, with what the user must know about it.
-func (in inventory) addWanted(plan *target.VolumePlan, s storage, environment string) {
-	name := in.nameOf(s)
+func (inv inventory) addWanted(plan *target.VolumePlan, s storage, environment string) {
+	name := inv.volumeName(s)
 	wanted := target.WantedVolume{Name: name, Fixed: name != s.ownName()}
-	found, exists := in.volumes[name]
+	found, exists := inv.volumes[name]
 
 	definition := s.definition
 	if exists {
 		definition = definitionOf(found)
-		wanted.Existing = new(in.describe(found, environment))
+		wanted.Existing = new(inv.toTargetVolume(found, environment))
 	}
-	wanted.Place = placeOf(definition)
+	wanted.Place = describePlace(definition)
 	if !wanted.Fixed && !definition.HasDriver() && found.Labels[labelCopiedFrom] == "" {
-		wanted.Former = in.previous(s)
+		wanted.Former = inv.findPrevious(s)
 	}
 
 	if !exists && s.definition.External {
-		plan.Refusals = append(plan.Refusals, missingExternal(name))
+		plan.Refusals = append(plan.Refusals, missingExternalText(name))
 		return
 	}
-	if warning := s.deviation(found); exists && warning != "" {
+	if warning := s.deviationWarning(found); exists && warning != "" {
 		plan.Warnings = append(plan.Warnings, warning)
 	}
 	plan.Wanted = append(plan.Wanted, wanted)
 }
 
 // describePlace says where a driver keeps the data of a volume. It returns "" for a plain volume.
-func placeOf(d image.VolumeDefinition) i18n.Text {
+func describePlace(d image.VolumeDefinition) i18n.Text {
 	switch {
 	case d.BindPath() != "":
 		return i18n.Textf("its data are in the folder %s", d.BindPath())
@@ -249,13 +249,13 @@ func placeOf(d image.VolumeDefinition) i18n.Text {
 }
 
 // deviationWarning says how an existing volume differs from its definition. It returns "" if it does not differ.
-func (s storage) deviation(found volume.Volume) i18n.Text {
+func (s storage) deviationWarning(found volume.Volume) i18n.Text {
 	wanted := s.definition
-	has := definitionOf(found)
+	actual := definitionOf(found)
 	isOwn := found.Name == s.ownName()
 
 	// Other options may be sealed, and engines add some of their own.
-	samePlace := wanted.HasDriver() == has.HasDriver() && wanted.BindPath() == has.BindPath()
+	samePlace := wanted.HasDriver() == actual.HasDriver() && wanted.BindPath() == actual.BindPath()
 	switch {
 	case isOwn && wanted.Name != "":
 		return i18n.Textf("%s is not used for %s, because this deployment has its data in the volume %s; "+
@@ -269,9 +269,9 @@ func (s storage) deviation(found volume.Volume) i18n.Text {
 }
 
 // addWrittenFiles adds the volume with the files that the program wrote, if only an earlier deployment has it.
-func (in inventory) addWrittenFiles(plan *target.VolumePlan) {
-	s := storage{kept: writtenVolume, of: in.machine}
-	if _, exists := in.volumes[s.ownName()]; exists {
+func (inv inventory) addWrittenFiles(plan *target.VolumePlan) {
+	s := storage{keptFolder: writtenVolume, machine: inv.machine}
+	if _, exists := inv.volumes[s.ownName()]; exists {
 		return
 	}
 
@@ -279,37 +279,37 @@ func (in inventory) addWrittenFiles(plan *target.VolumePlan) {
 	hasData := slices.ContainsFunc(plan.Wanted, func(w target.WantedVolume) bool {
 		return w.Existing != nil && !w.Fixed
 	})
-	if previous := in.previousOfMove(s); previous != nil && !hasData {
+	if previous := inv.findMoved(s); previous != nil && !hasData {
 		plan.Wanted = append(plan.Wanted, target.WantedVolume{Name: s.ownName(), Former: previous, Transient: true})
 	}
 }
 
 // findPrevious returns the volume that holds the earlier data of a storage, or nil if there is none.
-func (in inventory) previous(s storage) *target.FormerVolume {
-	if moved := in.previousOfMove(s); moved != nil {
+func (inv inventory) findPrevious(s storage) *target.FormerVolume {
+	if moved := inv.findMoved(s); moved != nil {
 		return moved
 	}
-	if _, exists := in.volumes[s.definition.CopyFrom]; exists {
+	if _, exists := inv.volumes[s.definition.CopyFrom]; exists {
 		return &target.FormerVolume{Name: s.definition.CopyFrom, Origin: "which the model names"}
 	}
-	if s.of.Scope == sharedScope {
-		return in.namedOfCompose(s)
+	if s.machine.Scope == sharedScope {
+		return inv.findComposeNamed(s)
 	}
 
-	return in.anonymousOfCompose(s)
+	return inv.findComposeAnonymous(s)
 }
 
 // findMoved returns the latest volume of a storage from before the folder was moved or the application was renamed, or
 // nil if there is none.
-func (in inventory) previousOfMove(s storage) *target.FormerVolume {
+func (inv inventory) findMoved(s storage) *target.FormerVolume {
 	var latest *volume.Volume
-	for _, v := range in.sortedVolumes() {
-		was := target.Key{Domain: v.Labels[labelData], App: v.Labels[LabelApp], Scope: s.of.Scope}
+	for _, v := range inv.sortedVolumes() {
+		previousKey := target.Key{Domain: v.Labels[labelData], App: v.Labels[LabelApp], Scope: s.machine.Scope}
 		owner := ownerOf(v.Labels)
 
-		sameStorage := v.Name == s.volume(was) && v.Name != s.ownName() && !definitionOf(v).HasDriver()
-		sameAppOrFolder := was.App == s.of.App || owner.Source == in.owner.Source
-		sameProject := owner.ID != "" && owner.mayHaveBecome(in.owner) && sameAppOrFolder
+		sameStorage := v.Name == s.volumeName(previousKey) && v.Name != s.ownName() && !definitionOf(v).HasDriver()
+		sameAppOrFolder := previousKey.App == s.machine.App || owner.Source == inv.owner.Source
+		sameProject := owner.ID != "" && owner.mayHaveBecome(inv.owner) && sameAppOrFolder
 		isLatest := latest == nil || createdAt(v).After(createdAt(*latest))
 		if sameStorage && sameProject && isLatest {
 			latest = &v
@@ -327,12 +327,12 @@ func (in inventory) previousOfMove(s storage) *target.FormerVolume {
 
 // findComposeNamed returns the volume that Compose created for the same entry of the top-level volumes, or nil if there
 // is none.
-func (in inventory) namedOfCompose(s storage) *target.FormerVolume {
-	for _, project := range in.composeProjects() {
-		for _, v := range in.sortedVolumes() {
+func (inv inventory) findComposeNamed(s storage) *target.FormerVolume {
+	for _, project := range inv.composeProjects() {
+		for _, v := range inv.sortedVolumes() {
 			sameEntry := strings.TrimLeft(v.Labels[labelComposeVolume], "_.-") == s.name
 			if v.Labels[labelComposeProject] == project && sameEntry && !definitionOf(v).HasDriver() {
-				return previousOfCompose(v.Name, project)
+				return previousFromCompose(v.Name, project)
 			}
 		}
 	}
@@ -343,18 +343,18 @@ func (in inventory) namedOfCompose(s storage) *target.FormerVolume {
 // findComposeAnonymous returns the anonymous volume that a Compose container of the same service mounts at the same
 // folder, or nil if there is none. A volume below a bind mount is ignored, because it only hides files of the host,
 // such as node_modules.
-func (in inventory) anonymousOfCompose(s storage) *target.FormerVolume {
-	for _, c := range in.containers {
+func (inv inventory) findComposeAnonymous(s storage) *target.FormerVolume {
+	for _, c := range inv.containers {
 		hidesFiles := slices.ContainsFunc(c.Mounts, func(m container.MountPoint) bool {
 			return m.Type == mount.TypeBind && isInside(s.folder, m.Destination)
 		})
-		if !in.isOfProject(c) || c.Labels[labelComposeService] != path.Base(s.of.Scope) || hidesFiles {
+		if !inv.belongsToProject(c) || c.Labels[labelComposeService] != path.Base(s.machine.Scope) || hidesFiles {
 			continue
 		}
 
 		for _, m := range c.Mounts {
-			if m.Destination == s.folder && anonymous.MatchString(m.Name) {
-				return previousOfCompose(m.Name, c.Labels[labelComposeProject])
+			if m.Destination == s.folder && anonymousVolumeName.MatchString(m.Name) {
+				return previousFromCompose(m.Name, c.Labels[labelComposeProject])
 			}
 		}
 	}
@@ -363,7 +363,7 @@ func (in inventory) anonymousOfCompose(s storage) *target.FormerVolume {
 }
 
 // previousFromCompose describes a volume of a Compose project as a source of earlier data.
-func previousOfCompose(name, project string) *target.FormerVolume {
+func previousFromCompose(name, project string) *target.FormerVolume {
 	return &target.FormerVolume{Name: name, Origin: i18n.Textf("made by Docker Compose for the project %s", project)}
 }
 
@@ -371,20 +371,20 @@ func previousOfCompose(name, project string) *target.FormerVolume {
 var notInProjectName = regexp.MustCompile(`^[^a-z0-9]+|[^a-z0-9_-]`)
 
 // composeProjectName normalizes a name as Compose does for the name of a project.
-func composeName(name string) string {
+func composeProjectName(name string) string {
 	return notInProjectName.ReplaceAllString(strings.ToLower(name), "")
 }
 
 // composeProjects returns the names under which Compose may have run the project, the most certain first.
-func (in inventory) composeProjects() []string {
+func (inv inventory) composeProjects() []string {
 	var names []string
-	for _, c := range in.containers {
-		if in.isOfProject(c) {
+	for _, c := range inv.containers {
+		if inv.belongsToProject(c) {
 			names = append(names, c.Labels[labelComposeProject])
 		}
 	}
-	for _, name := range []string{in.machine.App, filepath.Base(in.project)} {
-		name = composeName(name)
+	for _, name := range []string{inv.machine.App, filepath.Base(inv.project)} {
+		name = composeProjectName(name)
 		if name != "" {
 			names = append(names, name)
 		}
@@ -393,27 +393,27 @@ func (in inventory) composeProjects() []string {
 	return names
 }
 
-// isOfProject reports whether Compose has started a container from the folder of the project.
-func (in inventory) isOfProject(c container.Summary) bool {
+// belongsToProject reports whether Compose has started a container from the folder of the project.
+func (inv inventory) belongsToProject(c container.Summary) bool {
 	folder := c.Labels[labelComposeFolder]
-	if folder == "" || in.project == "" {
+	if folder == "" || inv.project == "" {
 		return false
 	}
 
-	return isInside(realPath(folder), in.project) || in.previousFolder(c) != ""
+	return isInside(realPath(folder), inv.project) || inv.previousFolder(c) != ""
 }
 
 // previousFolder returns the folder that the project was in when one of its containers was created. It returns ""
 // unless the project has been moved since.
-func (in inventory) previousFolder(c container.Summary) string {
+func (inv inventory) previousFolder(c container.Summary) string {
 	folder := c.Labels[labelComposeFolder]
 	name := c.Labels[labelComposeProject]
-	isSame := name == composeName(in.machine.App) || name == composeName(filepath.Base(in.project))
+	isSame := name == composeProjectName(inv.machine.App) || name == composeProjectName(filepath.Base(inv.project))
 	if owner := ownerOf(c.Labels); owner.Source != "" {
 		folder = projectOf(owner.Source)
-		isSame = c.Labels[LabelApp] == in.machine.App && !owner.isForeign(in.owner)
+		isSame = c.Labels[LabelApp] == inv.machine.App && !owner.isForeign(inv.owner)
 	}
-	if !isSame || folder == "" || in.project == "" {
+	if !isSame || folder == "" || inv.project == "" {
 		return ""
 	}
 

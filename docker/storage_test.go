@@ -140,7 +140,10 @@ func ownerIn(project string) Owner {
 
 // rowsOf returns the shared volume rows of a deployment.
 func rowsOf(domain string, owner Owner) volume.Volume {
-	s := storage{kept: kept{"rows", "/data"}, of: target.Key{Domain: domain, App: "shop", Scope: sharedScope}}
+	s := storage{
+		keptFolder: keptFolder{"rows", "/data"},
+		machine:    target.Key{Domain: domain, App: "shop", Scope: sharedScope},
+	}
 
 	return volume.Volume{Name: s.ownName(), Labels: s.labels(owner)}
 }
@@ -174,7 +177,7 @@ func (s shop) plan(spec target.Spec) target.VolumePlan {
 
 // mount returns what a new container gets at /data.
 func (s shop) mount(spec target.Spec) (string, error) {
-	mounts, err := s.engine.mounts(s.t.Context(), shopKey, ownerIn(s.project), image.Mounts(spec.Properties))
+	mounts, err := s.engine.prepareMounts(s.t.Context(), shopKey, ownerIn(s.project), image.Mounts(spec.Properties))
 	if err != nil {
 		return "", err
 	}
@@ -342,8 +345,8 @@ func TestOtherWriters(t *testing.T) {
 func TestNoContainerStartsBesideACopyOfItsProgram(t *testing.T) {
 	s := newShop(t)
 	pgdata := filepath.Join(s.project, "pgdata")
-	with, _ := s.handler.read(s.spec(pgdata).Properties)
-	with.imageID = "postgres"
+	cfg, _ := s.handler.parseSettings(s.spec(pgdata).Properties)
+	cfg.imageID = "postgres"
 	compose := map[string]string{labelComposeProject: "shop", labelComposeFolder: s.project}
 
 	for name, tt := range map[string]struct {
@@ -361,7 +364,7 @@ func TestNoContainerStartsBesideACopyOfItsProgram(t *testing.T) {
 		s.containers = []container.Summary{tt.other}
 		s.mu.Unlock()
 
-		err := s.handler.checkSoleWriter(t.Context(), s.engine, shopKey, with)
+		err := s.handler.checkSoleWriter(t.Context(), s.engine, shopKey, cfg)
 		if !tt.refused && err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -412,7 +415,7 @@ func TestHalfACopyIsNeverMounted(t *testing.T) {
 	s := newShop(t)
 	half := rowsOf(shopKey.Domain, Owner{})
 	half.Labels[labelCopiedFrom] = "shop_rows"
-	marker := volume.Volume{Name: copyMarker(half.Name), Labels: map[string]string{labelUnfinished: half.Name}}
+	marker := volume.Volume{Name: copyMarkerName(half.Name), Labels: map[string]string{labelUnfinished: half.Name}}
 	s.volumes = []volume.Volume{composeVolume("shop", "rows"), marker, half}
 
 	if w := s.plan(s.spec("rows")).Wanted[0]; w.Existing != nil || w.Former == nil {

@@ -22,7 +22,7 @@ import (
 
 // dataLocation is the place where data are really stored. Volumes with different names may have the same location.
 // Exactly one field is set.
-type location struct {
+type dataLocation struct {
 	folder string // a path on the host, with symbolic links resolved
 	device string // what a driver mounts, such as an NFS export
 	volume string
@@ -30,38 +30,41 @@ type location struct {
 
 // addWriters adds to the plan the containers of other programs and deployments that write to the same places as the
 // machine.
-func (in inventory) addWriters(plan *target.VolumePlan, with settings, restartsAlways func(id string) bool) {
-	shared := image.Items(with.labels[image.LabelSharedData])
-	add := func(source, folder string, at location) {
+func (inv inventory) addWriters(plan *target.VolumePlan, cfg machineSettings, restartsAlways func(id string) bool) {
+	shared := image.Items(cfg.labels[image.LabelSharedData])
+	add := func(source, folder string, location dataLocation) {
 		if slices.Contains(shared, folder) {
 			return
 		}
-		for _, c := range in.containers {
-			if writer, found := in.writer(c, at, restartsAlways); found {
+		for _, c := range inv.containers {
+			if writer, found := inv.describeWriter(c, location, restartsAlways); found {
 				writer.ID = c.ID
 				writer.Source = source
-				writer.SameProgram = writer.Harmful && in.runsSameProgram(c, with)
+				writer.SameProgram = writer.Harmful && inv.runsSameProgram(c, cfg)
 				plan.Writers = append(plan.Writers, writer)
 			}
 		}
 	}
 
-	for _, k := range with.volumes {
-		add("", k.folder, location{volume: k.volume(in.machine)})
+	for _, k := range cfg.volumes {
+		add("", k.folder, dataLocation{volume: k.volumeName(inv.machine)})
 	}
-	for _, v := range with.mounts {
+	for _, v := range cfg.mounts {
 		switch {
 		case v.ReadOnly:
 			// The machine does not write there.
 		case v.Kind == image.Bind:
-			add(v.Source, v.Target, location{folder: realPath(v.Source)})
+			add(v.Source, v.Target, dataLocation{folder: realPath(v.Source)})
 		default:
-			s := sharedStorage(in.machine, v)
-			add(v.Source, v.Target, in.locate(in.nameOf(s), s.definition))
+			s := sharedStorage(inv.machine, v)
+			add(v.Source, v.Target, inv.locateVolume(inv.volumeName(s), s.definition))
 		}
 	}
 
-	if slices.ContainsFunc(in.containers, func(c container.Summary) bool { return isActive(c) && in.isOfProject(c) }) {
+	if slices.ContainsFunc(inv.containers, func(c container.Summary) bool {
+		return isActive(c) &&
+			inv.belongsToProject(c)
+	}) {
 		plan.Warnings = append(plan.Warnings,
 			"this project also runs under Docker Compose; to stop it there, run docker compose stop")
 	}
@@ -69,48 +72,48 @@ func (in inventory) addWriters(plan *target.VolumePlan, with settings, restartsA
 
 // runsSameProgram reports whether a container is another instance of the machine's program: either Compose runs it for
 // this project, or a user runs it from the machine's image.
-func (in inventory) runsSameProgram(c container.Summary, with settings) bool {
+func (inv inventory) runsSameProgram(c container.Summary, cfg machineSettings) bool {
 	if _, isMachine := target.KeyOf(c.Labels); isMachine {
 		return false
 	}
 
-	hasSameImage := with.runsImage() && c.ImageID == with.imageID
+	hasSameImage := cfg.runsImage() && c.ImageID == cfg.imageID
 
-	return hasSameImage || in.isOfProject(c)
+	return hasSameImage || inv.belongsToProject(c)
 }
 
 // awaitStarts refreshes the states of the other containers that run the machine's program. The engine lists a container
 // as stopped until its start is complete, whereas an inspection waits for the start (moby, daemon/start.go: both take
 // the container's lock).
-func (in inventory) awaitStarts(ctx context.Context, e *Engine, with settings) {
-	for i, c := range in.containers {
-		if isActive(c) || len(c.Mounts) == 0 || !in.runsSameProgram(c, with) {
+func (inv inventory) awaitStarts(ctx context.Context, e *Engine, cfg machineSettings) {
+	for i, c := range inv.containers {
+		if isActive(c) || len(c.Mounts) == 0 || !inv.runsSameProgram(c, cfg) {
 			continue
 		}
 
 		found, err := e.api.ContainerInspect(ctx, c.ID, client.ContainerInspectOptions{})
 		if err == nil && found.Container.State != nil {
-			in.containers[i].State = found.Container.State.Status
+			inv.containers[i].State = found.Container.State.Status
 		}
 	}
 }
 
 // checkSoleWriter returns an error if another container runs the machine's program and writes to its data. It is called
 // at every start of a container, because repairs and restarts have no plan.
-func (h *Handler) checkSoleWriter(ctx context.Context, e *Engine, machine target.Key, with settings) error {
-	if len(with.volumes)+len(with.mounts) == 0 {
+func (h *Handler) checkSoleWriter(ctx context.Context, e *Engine, machine target.Key, cfg machineSettings) error {
+	if len(cfg.volumes)+len(cfg.mounts) == 0 {
 		return nil
 	}
 
-	in, err := e.inventory(ctx, machine, h.owner(machine.App))
+	inv, err := e.loadInventory(ctx, machine, h.owner(machine.App))
 	if err != nil {
 		return err
 	}
 
-	in.awaitStarts(ctx, e, with)
+	inv.awaitStarts(ctx, e, cfg)
 
 	var plan target.VolumePlan
-	in.addWriters(&plan, with, func(string) bool { return false }) // a stopped container is no obstacle
+	inv.addWriters(&plan, cfg, func(string) bool { return false }) // a stopped container is no obstacle
 
 	for _, writer := range plan.Writers {
 		if writer.SameProgram {
@@ -128,20 +131,20 @@ func (h *Handler) checkSoleWriter(ctx context.Context, e *Engine, machine target
 }
 
 // locateVolume returns the location of a volume's data. It uses the definition d only if the volume does not exist.
-func (in inventory) locate(name string, d image.VolumeDefinition) location {
-	if found, exists := in.volumes[name]; exists {
+func (inv inventory) locateVolume(name string, d image.VolumeDefinition) dataLocation {
+	if found, exists := inv.volumes[name]; exists {
 		d = definitionOf(found)
 	}
 
 	device := d.Options[image.DeviceOption]
 	switch {
 	case d.BindPath() != "":
-		return location{folder: realPath(d.BindPath())}
+		return dataLocation{folder: realPath(d.BindPath())}
 	case device != "" && d.Options["type"] != "tmpfs":
-		return location{device: serverAddress.FindString(d.Options["o"]) + device}
+		return dataLocation{device: serverAddress.FindString(d.Options["o"]) + device}
 	}
 
-	return location{volume: name}
+	return dataLocation{volume: name}
 }
 
 // serverAddress matches the server among the options of a network file system.
@@ -149,10 +152,10 @@ var serverAddress = regexp.MustCompile(`\baddr=[^,]*`)
 
 // describeWriter describes a container that writes to a location, or that will do so automatically. The result is false
 // for any other container.
-func (in inventory) writer(
-	c container.Summary, at location, restartsAlways func(id string) bool,
+func (inv inventory) describeWriter(
+	c container.Summary, location dataLocation, restartsAlways func(id string) bool,
 ) (target.Writer, bool) {
-	what, isData := in.overlap(c, at)
+	what, isData := inv.findOverlap(c, location)
 	if what == "" {
 		return target.Writer{}, false
 	}
@@ -161,7 +164,7 @@ func (in inventory) writer(
 	key, isMachine := target.KeyOf(c.Labels)
 	switch {
 	case isMachine && isData: // its manager starts it again if it is stopped
-		other := ownerOf(c.Labels).describe(key, in.owner)
+		other := ownerOf(c.Labels).describe(key, inv.owner)
 		return target.Writer{Harmful: true, Text: i18n.Textf("%s of %s writes %s too; "+
 			"remove that deployment first, or give each one its own data", key.Scope, other, what)}, true
 	case !isActive(c) && isData && restartsAlways(c.ID):
@@ -169,11 +172,11 @@ func (in inventory) writer(
 			"because it has restart: always; remove it with docker rm %[1]s", name, what)}, true
 	case !isActive(c):
 		return target.Writer{}, false
-	case !isData && in.isOfProject(c): // the plan says that the project runs under Compose
+	case !isData && inv.belongsToProject(c): // the plan says that the project runs under Compose
 		return target.Writer{}, false
 	case !isData:
 		return target.Writer{Text: i18n.Textf("the container %s can write %s too", name, what)}, true
-	case in.isOfProject(c):
+	case inv.belongsToProject(c):
 		return target.Writer{Harmful: true, Text: i18n.Textf("this project runs under Docker Compose, "+
 			"and its container %s writes %s; two writers can destroy data, so run docker compose stop first",
 			name, what)}, true
@@ -186,37 +189,37 @@ func (in inventory) writer(
 
 // findOverlap names the files at a location to which a container can write, or returns "" if there are none. isData
 // reports whether they are data, which need a single writer, unlike source code.
-func (in inventory) overlap(c container.Summary, at location) (what i18n.Text, isData bool) {
+func (inv inventory) findOverlap(c container.Summary, location dataLocation) (what i18n.Text, isData bool) {
 	for _, m := range c.Mounts {
-		var theirs location
+		var theirs dataLocation
 		switch {
 		case !m.RW:
 			continue
 		case m.Type == mount.TypeVolume:
-			theirs = in.locate(m.Name, image.VolumeDefinition{})
+			theirs = inv.locateVolume(m.Name, image.VolumeDefinition{})
 		case m.Type == mount.TypeBind:
 			// Docker Desktop adds the prefix /host_mnt.
-			theirs = location{folder: realPath(strings.TrimPrefix(m.Source, "/host_mnt"))}
+			theirs = dataLocation{folder: realPath(strings.TrimPrefix(m.Source, "/host_mnt"))}
 		default:
 			continue
 		}
 
 		// When the project is moved, a mount follows its folder.
-		if previous := in.previousFolder(c); previous != "" && isInside(theirs.folder, previous) {
-			theirs.folder = in.project + strings.TrimPrefix(theirs.folder, previous)
+		if previous := inv.previousFolder(c); previous != "" && isInside(theirs.folder, previous) {
+			theirs.folder = inv.project + strings.TrimPrefix(theirs.folder, previous)
 		}
 
 		switch {
-		case at.folder == "" && theirs == at:
+		case location.folder == "" && theirs == location:
 			return i18n.Textf("the volume %s", m.Name), true
-		case at.folder == "" || theirs.folder == "":
+		case location.folder == "" || theirs.folder == "":
 			// The locations differ, and only two folders can contain each other.
-		case isInside(at.folder, theirs.folder) && in.holdsData(theirs.folder):
-			return i18n.Raw(at.folder), true
-		case isInside(theirs.folder, at.folder) && in.holdsData(at.folder):
+		case isInside(location.folder, theirs.folder) && inv.holdsData(theirs.folder):
+			return i18n.Raw(location.folder), true
+		case isInside(theirs.folder, location.folder) && inv.holdsData(location.folder):
 			return i18n.Raw(theirs.folder), true
-		case theirs == at && !isSystemPath(at.folder):
-			what = i18n.Raw(at.folder)
+		case theirs == location && !isSystemPath(location.folder):
+			what = i18n.Raw(location.folder)
 		}
 	}
 
@@ -242,8 +245,8 @@ func isSystemPath(name string) bool {
 
 // holdsData reports whether a path on the host holds data. Any folder does, unless it belongs to the system, contains
 // the project, or has source files and no sign of data.
-func (in inventory) holdsData(name string) bool {
-	containsProject := in.project != "" && isInside(in.project, name)
+func (inv inventory) holdsData(name string) bool {
+	containsProject := inv.project != "" && isInside(inv.project, name)
 	if isSystemPath(name) || containsProject {
 		return false
 	}
@@ -254,7 +257,7 @@ func (in inventory) holdsData(name string) bool {
 		return true
 	}
 
-	files := someFiles(name)
+	files := sampleFileNames(name)
 
 	return slices.ContainsFunc(files, databaseFile.MatchString) || !slices.ContainsFunc(files, sourceFile.MatchString)
 }
@@ -264,7 +267,7 @@ const maxInspectedFiles = 500
 
 // sampleFileNames returns the base names of some files below a folder, in breadth-first order, as far as this user can
 // read them.
-func someFiles(folder string) []string {
+func sampleFileNames(folder string) []string {
 	var names []string
 	for queue, seen := []string{folder}, 0; len(queue) > 0 && seen < maxInspectedFiles; queue = queue[1:] {
 		entries, _ := os.ReadDir(queue[0])

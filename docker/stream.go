@@ -10,10 +10,10 @@ import (
 )
 
 // drainMessages reads the messages of a long-running request to the end. It returns the first error among them.
-func answered(r io.Reader) error { return answers(r, func(string) {}) }
+func drainMessages(r io.Reader) error { return readMessages(r, func(string) {}) }
 
 // readMessages is like drainMessages, and passes the text of each message to progress.
-func answers(r io.Reader, progress func(text string)) error {
+func readMessages(r io.Reader, progress func(text string)) error {
 	for messages := json.NewDecoder(r); ; {
 		var m struct {
 			Stream string `json:"stream"`
@@ -34,7 +34,7 @@ func answers(r io.Reader, progress func(text string)) error {
 }
 
 // readLogText returns the text of a container's logs without the stream headers.
-func readable(r io.Reader) string {
+func readLogText(r io.Reader) string {
 	const limit = 64 << 10
 	var text bytes.Buffer
 	_, _ = stdcopy.StdCopy(&text, &text, io.LimitReader(r, limit)) // incomplete logs are still useful for the user

@@ -25,20 +25,20 @@ import (
 const labelSurgeOf = "rbc.surge-of"
 
 // isTrial reports whether a container is a temporary replica that gets no requests, see model.DockerTrial.
-func (c inspected) isTrial() bool {
+func (c machineContainer) isTrial() bool {
 	return c.Config.Labels[strings.TrimPrefix(model.DockerTrial, model.DockerLabelPrefix)] == "true"
 }
 
 // asTemporaryReplica returns the settings without what only the original machine may have: its ports on the host, and
 // the names by which other containers call it. Otherwise those containers would reach a version that is not known to
 // work. It also drops the volumes for which the replica gets a snapshot.
-func (s settings) asTemporaryCopy() settings {
+func (s machineSettings) asTemporaryReplica() machineSettings {
 	s.ports = nil
 	s.aliases = nil
 	s.hostname = ""
 
 	private := snapshotFolders(s.labels)
-	s.volumes = slices.DeleteFunc(slices.Clone(s.volumes), func(v kept) bool {
+	s.volumes = slices.DeleteFunc(slices.Clone(s.volumes), func(v keptFolder) bool {
 		return slices.Contains(private, v.folder)
 	})
 	s.mounts = slices.DeleteFunc(slices.Clone(s.mounts), func(v image.Volume) bool {
@@ -56,7 +56,7 @@ func snapshotFolders(labels map[string]string) []string {
 
 // snapshotMounts returns the volumes that receive the snapshots if the root file system of the container is read-only.
 // They are anonymous, so they are removed with the container.
-func (s settings) snapshotMounts() []mount.Mount {
+func (s machineSettings) snapshotMounts() []mount.Mount {
 	if !s.options.ReadonlyRootfs {
 		return nil
 	}
@@ -71,10 +71,10 @@ func (s settings) snapshotMounts() []mount.Mount {
 
 // volumeOwner returns the key of the machine whose own volumes a machine mounts. A temporary replica that runs an image
 // shares the volumes of its original, because files that it wrote elsewhere would be lost.
-func volumeOwner(m target.Spec, s settings) target.Key {
-	key := m.Key
-	if m.SurgeOf != "" && s.runsImage() {
-		key.Scope = m.SurgeOf
+func volumeOwner(spec target.Spec, s machineSettings) target.Key {
+	key := spec.Key
+	if spec.SurgeOf != "" && s.runsImage() {
+		key.Scope = spec.SurgeOf
 	}
 
 	return key
@@ -82,8 +82,8 @@ func volumeOwner(m target.Spec, s settings) target.Key {
 
 // fillTrial gives a trial replica the snapshots of its original, and the files that the original's program has written
 // so far.
-func (c inspected) fillTrial(ctx context.Context) error {
-	original, found, err := c.original(ctx)
+func (c machineContainer) fillTrial(ctx context.Context) error {
+	original, found, err := c.findOriginal(ctx)
 	if err != nil || !found {
 		return err
 	}
@@ -94,19 +94,21 @@ func (c inspected) fillTrial(ctx context.Context) error {
 		}
 	}
 
-	if !c.movesFiles() {
+	if !c.keepsWrittenFiles() {
 		return nil
 	}
 
-	return original.withWritten(ctx, func(archive *io.SectionReader) error { return c.merge(ctx, archive) })
+	return original.withWrittenArchive(ctx, func(archive *io.SectionReader) error {
+		return c.mergeArchive(ctx, archive)
+	})
 }
 
 // copySnapshot copies a folder or a file from another container. It leaves out what is mounted below the folder,
 // because both containers share those mounts.
-func (c inspected) copySnapshot(ctx context.Context, from inspected, folder string) error {
+func (c machineContainer) copySnapshot(ctx context.Context, from machineContainer, folder string) error {
 	got, err := c.engine.api.CopyFromContainer(ctx, from.ID, client.CopyFromContainerOptions{SourcePath: folder})
 	if err != nil {
-		return ignoreAbsent(err)
+		return ignoreNotFound(err)
 	}
 	defer got.Content.Close()
 
@@ -137,28 +139,28 @@ func (c inspected) copySnapshot(ctx context.Context, from inspected, folder stri
 }
 
 // hasSnapshotOf reports whether a trial replica has received the named file as a part of one of its snapshots.
-func (c inspected) hasSnapshotOf(name string) bool {
+func (c machineContainer) hasSnapshotOf(name string) bool {
 	return slices.ContainsFunc(snapshotFolders(c.Config.Labels), func(folder string) bool {
 		return strings.HasPrefix(name, folder+"/")
 	})
 }
 
 // isMountedBelow reports whether a file belongs to a mount inside of a folder.
-func (c inspected) isMountedBelow(folder, name string) bool {
+func (c machineContainer) isMountedBelow(folder, name string) bool {
 	return slices.ContainsFunc(c.Mounts, func(m container.MountPoint) bool {
 		return strings.HasPrefix(m.Destination, folder+"/") && strings.HasPrefix(name+"/", m.Destination+"/")
 	})
 }
 
 // successorKey returns the key, without a generation, of the machines that get the written files of the container.
-func (c inspected) heir() target.Key {
+func (c machineContainer) successorKey() target.Key {
 	return target.Key{Domain: c.key.Domain, App: c.key.App, Scope: cmp.Or(c.Config.Labels[labelSurgeOf], c.key.Scope)}
 }
 
 // lockWritten keeps a machine and its temporary replicas from starting or stopping at the same time. Otherwise files
 // could go to a container that has already saved its own files, or to a volume that has already been read.
-func (h *Handler) lockWritten(c inspected) (unlock func()) {
-	lock, _ := h.heirs.LoadOrStore(c.heir(), new(sync.Mutex))
+func (h *Handler) lockWritten(c machineContainer) (unlock func()) {
+	lock, _ := h.writtenLocks.LoadOrStore(c.successorKey(), new(sync.Mutex))
 	mu := lock.(*sync.Mutex)
 	mu.Lock()
 	return mu.Unlock
@@ -166,16 +168,16 @@ func (h *Handler) lockWritten(c inspected) (unlock func()) {
 
 // handOverWritten copies the files that the program of a temporary replica has written into its original. If the
 // original has no container, the files wait in its volume.
-func (c inspected) handOver(ctx context.Context) error {
-	return c.withWritten(ctx, func(archive *io.SectionReader) error {
-		original, found, err := c.original(ctx)
+func (c machineContainer) handOverWritten(ctx context.Context) error {
+	return c.withWrittenArchive(ctx, func(archive *io.SectionReader) error {
+		original, found, err := c.findOriginal(ctx)
 		switch {
 		case err != nil:
 			return err
 		case found:
-			return original.merge(ctx, archive)
-		case c.movesFiles():
-			return c.store(ctx, "surge-"+c.ID+".tar", archive)
+			return original.mergeArchive(ctx, archive)
+		case c.keepsWrittenFiles():
+			return c.storeArchive(ctx, "surge-"+c.ID+".tar", archive)
 		}
 
 		return nil
@@ -184,18 +186,18 @@ func (c inspected) handOver(ctx context.Context) error {
 
 // findOriginal returns the container of the machine that a temporary replica was made for. A container that has not
 // started yet does not count.
-func (c inspected) original(ctx context.Context) (_ inspected, found bool, err error) {
-	with := client.Filters{}.Add("label", target.LabelDomain+"="+c.key.Domain)
-	list, err := c.engine.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: with})
+func (c machineContainer) findOriginal(ctx context.Context) (_ machineContainer, found bool, err error) {
+	filters := client.Filters{}.Add("label", target.LabelDomain+"="+c.key.Domain)
+	list, err := c.engine.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 	for _, other := range list.Items {
 		key, ours := target.KeyOf(other.Labels)
-		want := c.heir()
+		want := c.successorKey()
 		want.Gen = key.Gen
 		if ours && key == want && other.State != container.StateCreated {
-			there, err := c.engine.machine(ctx, key)
-			return there, err == nil, ignoreAbsent(err)
+			machine, err := c.engine.inspectMachine(ctx, key)
+			return machine, err == nil, ignoreNotFound(err)
 		}
 	}
 
-	return inspected{}, false, err
+	return machineContainer{}, false, err
 }

@@ -23,26 +23,28 @@ const (
 )
 
 // keptFolder is a folder whose content survives the machine, in a volume with the given name.
-type kept struct{ name, folder string }
+type keptFolder struct{ name, folder string }
 
-// keep parses NAME:FOLDER.
-func keep(text string) (kept, error) {
+// parseKeptFolder parses NAME:FOLDER.
+func parseKeptFolder(text string) (keptFolder, error) {
 	name, folder, err := targetkeys.ParseVolume(text)
-	return kept{name, folder}, err
+	return keptFolder{name, folder}, err
 }
 
 // volumeName returns the name of the volume in the engine. It is the same for all generations of a machine at a path,
 // and unique to that path.
-func (k kept) volume(of target.Key) string {
-	of.Gen = 0
-	return of.Name(nameLimit) + "-" + k.name
+func (k keptFolder) volumeName(machine target.Key) string {
+	machine.Gen = 0
+	return machine.Name(maxNameLength) + "-" + k.name
 }
 
 // ensureKeptVolumes returns the mounts for the kept folders of a machine, and creates the volumes that are missing.
-func (e *Engine) keepAll(ctx context.Context, key target.Key, owner Owner, all []kept) ([]mount.Mount, error) {
+func (e *Engine) ensureKeptVolumes(
+	ctx context.Context, key target.Key, owner Owner, folders []keptFolder,
+) ([]mount.Mount, error) {
 	var mounts []mount.Mount
-	for _, k := range all {
-		name, err := e.provide(ctx, storage{kept: k, of: key}, owner)
+	for _, k := range folders {
+		name, err := e.ensureVolume(ctx, storage{keptFolder: k, machine: key}, owner)
 		if err != nil {
 			return nil, err
 		}
@@ -102,8 +104,8 @@ func (e *Engine) Volumes(ctx context.Context, deployment string) ([]Volume, erro
 
 // RemoveVolume removes a volume. It refuses volumes that are in use or that do not belong to Roboconf.
 func (e *Engine) RemoveVolume(ctx context.Context, name string) error {
-	there, err := e.api.VolumeInspect(ctx, name, client.VolumeInspectOptions{})
-	if err == nil && there.Volume.Labels[labelData] == "" {
+	found, err := e.api.VolumeInspect(ctx, name, client.VolumeInspectOptions{})
+	if err == nil && found.Volume.Labels[labelData] == "" {
 		err = i18n.Errorf("it does not belong to a machine")
 	}
 	if err == nil {
@@ -114,16 +116,16 @@ func (e *Engine) RemoveVolume(ctx context.Context, name string) error {
 	case errdefs.IsConflict(err):
 		return i18n.Errorf("remove the volume %s: a machine uses it; undeploy its application first", name)
 	case err != nil:
-		return i18n.Errorf("remove the volume %s: %w", name, shorten(err))
+		return i18n.Errorf("remove the volume %s: %w", name, shortenError(err))
 	}
 
 	return nil
 }
 
 // removeDeploymentVolume removes a volume if it has the label of the given deployment.
-func (e *Engine) removeVolumeOf(ctx context.Context, deployment, name string) error {
-	there, err := e.api.VolumeInspect(ctx, name, client.VolumeInspectOptions{})
-	if err == nil && there.Volume.Labels[LabelDeployment] == deployment {
+func (e *Engine) removeDeploymentVolume(ctx context.Context, deployment, name string) error {
+	found, err := e.api.VolumeInspect(ctx, name, client.VolumeInspectOptions{})
+	if err == nil && found.Volume.Labels[LabelDeployment] == deployment {
 		_, err = e.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{})
 	}
 	return err

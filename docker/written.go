@@ -23,34 +23,36 @@ import (
 
 // writtenVolume holds archives of the files that a program wrote, until its next machine starts. Because it is a
 // volume, the files are removed together with the other volumes.
-var writtenVolume = kept{"written.files", "/written-files"}
+var writtenVolume = keptFolder{"written.files", "/written-files"}
 
 // WrittenFiles returns the data files that the program of a machine has written below the working directory of its
 // image. moved reports whether the next machine gets them.
-func (h *Handler) WrittenFiles(ctx context.Context, s target.Spec) (files []string, moved bool, err error) {
-	with, _ := h.read(s.Properties) // Check reports errors
-	e, err := h.engine(ctx, with.endpoint)
+func (h *Handler) WrittenFiles(ctx context.Context, spec target.Spec) (files []string, moved bool, err error) {
+	cfg, _ := h.parseSettings(spec.Properties) // Check reports errors
+	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {
 		return nil, false, err
 	}
 
-	there, err := e.machine(ctx, s.Key)
+	machine, err := e.inspectMachine(ctx, spec.Key)
 	if err != nil {
-		return nil, false, ignoreAbsent(err)
+		return nil, false, ignoreNotFound(err)
 	}
 
-	files, _, err = there.written(ctx)
-	return files, there.movesFiles(), err
+	files, _, err = machine.listWritten(ctx)
+	return files, machine.keepsWrittenFiles(), err
 }
 
 // keepsWrittenFiles reports whether the image of the container asks for written files to be passed on to the next
 // machine. A container has the labels of its image.
-func (c inspected) movesFiles() bool { return c.Config.Labels[image.LabelKeepFiles] == "true" }
+func (c machineContainer) keepsWrittenFiles() bool {
+	return c.Config.Labels[image.LabelKeepFiles] == "true"
+}
 
 // listWritten returns the data files that the program has written, and the roots below which it looked: the working
 // directory of the image and the paths of image.LabelWritable. The engine does not list changes in volumes (docker
 // container diff).
-func (c inspected) written(ctx context.Context) (files, roots []string, err error) {
+func (c machineContainer) listWritten(ctx context.Context) (files, roots []string, err error) {
 	config, err := c.engine.Config(ctx, c.Image)
 	for _, root := range append(strings.Split(c.Config.Labels[image.LabelWritable], ":"), config.Dir) {
 		root = strings.TrimRight(root, "/")
@@ -70,7 +72,7 @@ func (c inspected) written(ctx context.Context) (files, roots []string, err erro
 	}
 
 	for _, root := range roots {
-		files = append(files, dataAmong(diff.Changes, root+"/", mounts)...)
+		files = append(files, changedDataFiles(diff.Changes, root+"/", mounts)...)
 		if c.isChangedFile(ctx, diff.Changes, root) {
 			files = append(files, root)
 		}
@@ -85,7 +87,7 @@ func (c inspected) written(ctx context.Context) (files, roots []string, err erro
 }
 
 // isChangedFile reports whether the program has changed the copy of a single mounted file.
-func (c inspected) isChangedFile(ctx context.Context, changes []container.FilesystemChange, name string) bool {
+func (c machineContainer) isChangedFile(ctx context.Context, changes []container.FilesystemChange, name string) bool {
 	isNamedFile := func(change container.FilesystemChange) bool { return change.Path == name }
 	if c.Config.Labels[image.LabelWritable] == "" || !slices.ContainsFunc(changes, isNamedFile) {
 		return false
@@ -96,15 +98,16 @@ func (c inspected) isChangedFile(ctx context.Context, changes []container.Filesy
 }
 
 // withWrittenVolume calls do with a temporary container that mounts writtenVolume and is never started.
-func (c inspected) withWrittenVolume(ctx context.Context, do func(id string) error) error {
-	mounts, err := c.engine.keepAll(ctx, c.heir(), ownerOf(c.Config.Labels), []kept{writtenVolume})
+func (c machineContainer) withWrittenVolume(ctx context.Context, do func(id string) error) error {
+	mounts, err := c.engine.ensureKeptVolumes(ctx, c.successorKey(),
+		ownerOf(c.Config.Labels), []keptFolder{writtenVolume})
 	if err != nil {
 		return err
 	}
 
-	name := writtenVolume.volume(c.heir())
-	_ = c.engine.remove(ctx, name) // only a crash leaves such a container behind
-	made, err := c.engine.createContainer(ctx, client.ContainerCreateOptions{
+	name := writtenVolume.volumeName(c.successorKey())
+	_ = c.engine.removeWithVolumes(ctx, name) // only a crash leaves such a container behind
+	created, err := c.engine.createContainer(ctx, client.ContainerCreateOptions{
 		Name: name,
 		Config: &container.Config{
 			Image:      c.Image,
@@ -117,7 +120,7 @@ func (c inspected) withWrittenVolume(ctx context.Context, do func(id string) err
 		return err
 	}
 
-	return errors.Join(do(made.ID), c.engine.remove(context.WithoutCancel(ctx), made.ID))
+	return errors.Join(do(created.ID), c.engine.removeWithVolumes(context.WithoutCancel(ctx), created.ID))
 }
 
 // withTemporaryFile calls do with an empty file, and removes the file afterwards.
@@ -131,32 +134,36 @@ func withTemporaryFile(do func(*os.File) error) error {
 
 // saveWritten saves the files that the program has written, for the next machine or for the original of a temporary
 // replica.
-func (c inspected) saveWritten(ctx context.Context) error {
+func (c machineContainer) saveWritten(ctx context.Context) error {
 	switch {
 	case c.State.Status == container.StateCreated:
 	// The container has never run, so the volume still has the files of its predecessor.
 	case c.isTrial():
 		// A trial replica has served no requests.
 	case c.Config.Labels[labelSurgeOf] != "":
-		return c.handOver(ctx)
-	case c.movesFiles():
-		return c.withWritten(ctx, func(archive *io.SectionReader) error { return c.store(ctx, "all.tar", archive) })
+		return c.handOverWritten(ctx)
+	case c.keepsWrittenFiles():
+		return c.withWrittenArchive(ctx, func(archive *io.SectionReader) error {
+			return c.storeArchive(ctx, "all.tar", archive)
+		})
 	}
 
 	return nil
 }
 
 // storeArchive puts an archive into writtenVolume.
-func (c inspected) store(ctx context.Context, name string, archive *io.SectionReader) error {
+func (c machineContainer) storeArchive(ctx context.Context, name string, archive *io.SectionReader) error {
 	return c.withWrittenVolume(ctx, func(id string) error {
-		return c.engine.put(ctx, id, file{path.Join(writtenVolume.folder, name), 0o600, archive, archive.Size()})
+		return c.engine.copyFiles(ctx, id, containerFile{
+			path.Join(writtenVolume.folder, name), 0o600, archive, archive.Size(),
+		})
 	})
 }
 
 // withWrittenArchive calls do with an archive of the written files and their parent folders. It does nothing if there
 // are no such files.
-func (c inspected) withWritten(ctx context.Context, do func(*io.SectionReader) error) error {
-	files, roots, err := c.written(ctx)
+func (c machineContainer) withWrittenArchive(ctx context.Context, do func(*io.SectionReader) error) error {
+	files, roots, err := c.listWritten(ctx)
 	if err != nil || len(files) == 0 {
 		return err
 	}
@@ -181,7 +188,7 @@ func (c inspected) withWritten(ctx context.Context, do func(*io.SectionReader) e
 		archive := tar.NewWriter(out)
 		for _, top := range tops {
 			got, err := c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: top})
-			if absent(err) { // the program has removed it in the meantime
+			if isNotFound(err) { // the program has removed it in the meantime
 				continue
 			} else if err != nil {
 				return err
@@ -234,30 +241,30 @@ func filterArchive(to *tar.Writer, from io.Reader, keep func(*tar.Header) (bool,
 
 // restoreWritten copies the written files of the previous machine at the same path into a new container. It reports
 // whether there were any.
-func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored bool, err error) {
+func (h *Handler) restoreWritten(ctx context.Context, c machineContainer) (restored bool, err error) {
 	if c.isTrial() {
 		return false, c.fillTrial(ctx)
 	}
-	if !c.movesFiles() || c.Config.Labels[labelSurgeOf] != "" {
+	if !c.keepsWrittenFiles() || c.Config.Labels[labelSurgeOf] != "" {
 		return false, nil
 	}
 
-	volume := writtenVolume.volume(c.key)
+	volume := writtenVolume.volumeName(c.key)
 	if _, err := c.engine.api.VolumeInspect(ctx, volume, client.VolumeInspectOptions{}); err != nil {
-		return false, ignoreAbsent(err)
+		return false, ignoreNotFound(err)
 	}
 
-	h.step("restore the files of the program")
+	h.beforeChange("restore the files of the program")
 
-	h.restoring.Lock()
-	defer h.restoring.Unlock()
+	h.restoreMu.Lock()
+	defer h.restoreMu.Unlock()
 
 	return true, c.withWrittenVolume(ctx, func(id string) error {
 		got, err := c.engine.api.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{
 			SourcePath: writtenVolume.folder,
 		})
 		if err != nil {
-			return ignoreAbsent(err)
+			return ignoreNotFound(err)
 		}
 		defer got.Content.Close()
 
@@ -266,7 +273,7 @@ func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored boo
 			if errors.Is(err, io.EOF) {
 				return nil
 			} else if err == nil && head.Typeflag == tar.TypeReg {
-				err = c.merge(ctx, saved)
+				err = c.mergeArchive(ctx, saved)
 			}
 
 			if err != nil {
@@ -277,8 +284,8 @@ func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored boo
 }
 
 // mergeArchive adds the files of an archive to the files that the container has written or received before.
-func (c inspected) merge(ctx context.Context, saved io.Reader) error {
-	own, _, err := c.written(ctx)
+func (c machineContainer) mergeArchive(ctx context.Context, saved io.Reader) error {
+	ownFiles, _, err := c.listWritten(ctx)
 	if err != nil {
 		return err
 	}
@@ -290,17 +297,19 @@ func (c inspected) merge(ctx context.Context, saved io.Reader) error {
 		}
 
 		archive := io.NewSectionReader(whole, 0, size)
-		return withTemporaryFile(func(chosen *os.File) error { return c.copyNewer(ctx, archive, own, chosen) })
+		return withTemporaryFile(func(selection *os.File) error {
+			return c.copyNewer(ctx, archive, ownFiles, selection)
+		})
 	})
 }
 
 // hasEqualFile reports whether the container has a file with the same content as the entry whose header was just read
 // from archive. It returns false if an error leaves that in doubt.
-func (c inspected) hasEqual(ctx context.Context, head *tar.Header, archive *io.SectionReader) bool {
-	at, _ := archive.Seek(0, io.SeekCurrent) // cannot fail; a tar.Reader does not read ahead
+func (c machineContainer) hasEqualFile(ctx context.Context, head *tar.Header, archive *io.SectionReader) bool {
+	offset, _ := archive.Seek(0, io.SeekCurrent) // cannot fail; a tar.Reader does not read ahead
 	ours := sha256.New()
 	theirs := sha256.New()
-	if _, err := io.Copy(ours, io.NewSectionReader(archive, at, head.Size)); err != nil {
+	if _, err := io.Copy(ours, io.NewSectionReader(archive, offset, head.Size)); err != nil {
 		return false
 	}
 
@@ -320,14 +329,16 @@ func (c inspected) hasEqual(ctx context.Context, head *tar.Header, archive *io.S
 // The engine answers no other request about the files of a container during a copy, so the selected entries are first
 // written to the file selection. ownFiles is the sorted list of the files that the container has written. They keep
 // their names while the container runs, because its program may have them open.
-func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own []string, chosen *os.File) error {
-	archive := tar.NewWriter(chosen)
+func (c machineContainer) copyNewer(
+	ctx context.Context, saved *io.SectionReader, ownFiles []string, selection *os.File,
+) error {
+	archive := tar.NewWriter(selection)
 	missing := map[string]bool{}
 	var names []string
 	err := filterArchive(archive, saved, func(head *tar.Header) (bool, error) {
-		ofImage := false
+		isFromImage := false
 		defer func() {
-			if !ofImage {
+			if !isFromImage {
 				names = append(names, head.Name)
 			}
 		}()
@@ -348,10 +359,10 @@ func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own [
 			got, err = c.engine.api.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: head.Name})
 		}
 
-		missing[head.Name] = absent(err)
+		missing[head.Name] = isNotFound(err)
 
 		if err != nil {
-			return true, ignoreAbsent(err)
+			return true, ignoreNotFound(err)
 		}
 
 		if head.Typeflag == tar.TypeDir && c.isEmptyVolume(ctx, head.Name) { // asking for each file would take minutes
@@ -359,7 +370,7 @@ func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own [
 		}
 
 		newer := got.Stat.Mtime.Truncate(time.Second).After(head.ModTime)
-		_, written := slices.BinarySearch(own, head.Name)
+		_, written := slices.BinarySearch(ownFiles, head.Name)
 		inUse := written && c.State.Running
 		shared := linked || written || slices.ContainsFunc(c.Mounts, func(m container.MountPoint) bool {
 			return strings.HasPrefix(head.Name, m.Destination+"/")
@@ -370,8 +381,8 @@ func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own [
 		switch {
 		case !bothRegular || isEmptyAndShared:
 			return false, nil
-		case !shared && got.Stat.Size == head.Size && c.hasEqual(ctx, head, saved):
-			ofImage = true
+		case !shared && got.Stat.Size == head.Size && c.hasEqualFile(ctx, head, saved):
+			isFromImage = true
 			return false, nil
 		case shared && got.Stat.Size == 0 && !inUse, !shared && !newer:
 			return true, nil
@@ -383,14 +394,14 @@ func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own [
 		return true, c.archiveAsOld(ctx, archive, head.Name)
 	})
 
-	if err = errors.Join(err, listInherited(archive, names), archive.Close()); err == nil {
-		_, err = chosen.Seek(0, io.SeekStart)
+	if err = errors.Join(err, writeInheritedList(archive, names), archive.Close()); err == nil {
+		_, err = selection.Seek(0, io.SeekStart)
 	}
 
 	if err == nil {
 		_, err = c.engine.api.CopyToContainer(ctx, c.ID, client.CopyToContainerOptions{
 			DestinationPath: "/",
-			Content:         io.NopCloser(chosen),
+			Content:         io.NopCloser(selection),
 		})
 	}
 
@@ -399,7 +410,7 @@ func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own [
 
 // isEmptyVolume reports whether a folder of the container is a mount without any file. It returns false if an error
 // leaves that in doubt.
-func (c inspected) isEmptyVolume(ctx context.Context, folder string) bool {
+func (c machineContainer) isEmptyVolume(ctx context.Context, folder string) bool {
 	if !slices.ContainsFunc(c.Mounts, func(m container.MountPoint) bool { return m.Destination == folder }) {
 		return false
 	}
@@ -420,7 +431,7 @@ func (c inspected) isEmptyVolume(ctx context.Context, folder string) bool {
 }
 
 // archiveAsOld adds a file of the container to an archive, under its model.OldName.
-func (c inspected) archiveAsOld(ctx context.Context, to *tar.Writer, name string) error {
+func (c machineContainer) archiveAsOld(ctx context.Context, to *tar.Writer, name string) error {
 	got, err := c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: name})
 	if err != nil {
 		return err
@@ -435,7 +446,7 @@ func (c inspected) archiveAsOld(ctx context.Context, to *tar.Writer, name string
 
 // changedDataFiles returns the added and changed files below dir. It leaves out their parent folders, mount points and
 // derived files.
-func dataAmong(changes []container.FilesystemChange, dir string, mounts []string) (files []string) {
+func changedDataFiles(changes []container.FilesystemChange, dir string, mounts []string) (files []string) {
 	parents := map[string]bool{}
 	for _, c := range changes {
 		parents[c.Path[:max(0, strings.LastIndexByte(c.Path, '/'))]] = true

@@ -16,7 +16,7 @@ func TestOnlyDataCountAsWritten(t *testing.T) {
 	}
 
 	want := []string{"/app/notes.txt", "/app/pictures/a.png"}
-	if got := dataAmong(changes, "/app/", []string{"/app/media"}); !slices.Equal(got, want) {
+	if got := changedDataFiles(changes, "/app/", []string{"/app/media"}); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
