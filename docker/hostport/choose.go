@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// Request is a port that a new machine publishes: a fixed one, or one of a range, whose first port is the usual one.
+// Request is a port that a new machine publishes. It asks either for a fixed host port, or for any port of a range,
+// where the first port of the range is the usual one.
 type Request struct {
 	Path string
 	model.PublishedPort
@@ -20,7 +21,7 @@ type Request struct {
 // IsFixed reports whether the model names a single port of the host.
 func (r Request) IsFixed() bool { return r.HostLast == 0 }
 
-// At returns what is published if the request gets a port.
+// At returns the port that is published if the request gets the given host port.
 func (r Request) At(port uint16) model.PublishedPort {
 	p := r.PublishedPort
 	p.Host = port
@@ -31,46 +32,54 @@ func (r Request) At(port uint16) model.PublishedPort {
 
 var loopback = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
-// Holder is what has a port.
+// Holder is a container or a program that has a host port.
 type Holder struct {
 	model.PublishedPort
-	Name    i18n.Text
-	Path    string // of a machine of the same application and deployment; "" for others
-	Leaves  bool   // that machine is replaced or removed
-	Stopped bool   // it needs the port when it starts again
-	Sibling bool   // it is another deployment of the same folder
+	Name i18n.Text
+	// Path is set if the holder is a machine of the same application and deployment.
+	Path string
+	// Leaves is set if that machine is about to be replaced or removed.
+	Leaves bool
+	// Stopped is set if the holder is not running, but needs the port when it starts again.
+	Stopped bool
+	// Sibling is set if the holder belongs to another deployment of the same folder.
+	Sibling bool
 }
 
-// overlaps reports whether two ports cannot be open together.
+// overlaps reports whether two ports cannot be open at the same time.
 func overlaps(a, b model.PublishedPort) bool {
 	anyAddress := a.Address.IsUnspecified() || b.Address.IsUnspecified()
-	return a.Host == b.Host && a.Protocol == b.Protocol &&
-		(a.Address == b.Address || (anyAddress && a.Address.Is4() == b.Address.Is4()))
+	sharesAddress := a.Address == b.Address || (anyAddress && a.Address.Is4() == b.Address.Is4())
+
+	return a.Host == b.Host && a.Protocol == b.Protocol && sharesAddress
 }
 
-// Host is what is known of the ports of an engine's host.
+// Host holds what is known about the ports of an engine's host.
 type Host struct {
 	Holders []Holder
-	// Listens reports whether a program has a port.
-	Listens  func(model.PublishedPort) bool
-	Kept     Assignments // of the application
-	Reserved []uint16    // that deployments have kept; they replace a busy port only if nothing else does
-	Pinned   bool        // a kept port is like a fixed one, because users know the address
+	// Listens reports whether a program listens on a port.
+	Listens func(model.PublishedPort) bool
+	// Kept holds the stored assignments of the application.
+	Kept Assignments
+	// Reserved lists the ports that deployments have stored. They replace a busy port only if no other port is free.
+	Reserved []uint16
+	// Pinned is set if a stored port must be treated like a fixed port, because users know the address.
+	Pinned bool
 }
 
 // Choice is the answer to a Request.
 type Choice struct {
 	Request
-	Port uint16 // 0 if it gets none
-	// Busy has the port that it would have got; nil if that was free.
+	Port uint16 // 0 if the request gets no port
+	// Busy is the holder of the port that the request would have got. It is nil if that port was free.
 	Busy   *Holder
-	pinned bool // it gets none because of Host.Pinned
+	pinned bool // the request gets no port because of Host.Pinned
 	// Movable lets a fixed port move if something takes it between the plan and the start of the machine.
 	Movable bool
 }
 
-// Choose returns a choice for each request, fixed ports first. yields reports whether a request may get a port that it
-// does not name, because of a holder.
+// Choose returns a choice for each request, starting with the fixed ports. yields reports whether a request may give
+// way to a holder, and get a port that it does not name.
 func (h Host) Choose(requests []Request, yields func(Holder) bool) (choices []Choice) {
 	h.Holders = slices.Clone(h.Holders)
 	h.Reserved = slices.Clone(h.Reserved)
@@ -88,7 +97,7 @@ func (h Host) Choose(requests []Request, yields func(Holder) bool) (choices []Ch
 	return choices
 }
 
-// rank orders requests, so that none takes the port that another one needs or had.
+// rank orders requests, so that no request takes the port that another request needs or had before.
 func (h Host) rank(r Request) int {
 	switch {
 	case r.IsFixed():
@@ -102,6 +111,7 @@ func (h Host) rank(r Request) int {
 	return 3
 }
 
+// choosePort chooses the host port for a single request.
 func (h Host) choose(r Request, yields func(Holder) bool) Choice {
 	kept := h.Kept.Of(r)
 	first := cmp.Or(h.inherited(r), r.Host)
@@ -117,9 +127,14 @@ func (h Host) choose(r Request, yields func(Holder) bool) Choice {
 		c.Port = h.free(r, r.Host, r.HostLast)
 	}
 
-	movedBefore := kept != 0 && (kept < r.Host || kept > max(r.Host, r.HostLast))
+	isOutsideRange := kept < r.Host || kept > max(r.Host, r.HostLast)
+	movedBefore := kept != 0 && isOutsideRange
 	if c.Port == 0 && (movedBefore || yields(*c.Busy)) {
-		const firstUnprivileged, shift = 1024, 8000
+		const (
+			firstUnprivileged = 1024
+			shift             = 8000
+		)
+
 		first = r.Host
 		if first < firstUnprivileged {
 			first += shift
@@ -130,8 +145,9 @@ func (h Host) choose(r Request, yields func(Holder) bool) Choice {
 	return c
 }
 
-// inherited returns the port that a request goes on with; 0 for none. A machine that leaves passes its port on, also to
-// one with another name. Without such a machine, a fixed port is tried again.
+// inheritedPort returns the port that a request continues to use, or 0 if there is none. A machine that is replaced or
+// removed passes its port on, even to a machine with another name. Without such a machine, a request for a fixed port
+// tries that port again.
 func (h Host) inherited(r Request) (port uint16) {
 	kept := h.Kept.Of(r)
 
@@ -159,13 +175,14 @@ func (h Host) inherited(r Request) (port uint16) {
 	return cmp.Or(kept, port)
 }
 
-// holder returns what keeps a request from a port; nil if that is free.
+// findHolder returns the holder that keeps a request from getting a port, or nil if the port is free.
 func (h Host) holder(r Request, port uint16) *Holder {
 	wanted := r.At(port)
 	released := false
 	for _, other := range h.Holders {
 		switch {
 		case !overlaps(wanted, other.PublishedPort):
+			// This holder has another port.
 		case other.Leaves:
 			released = released || !other.Stopped
 		case !other.Stopped || !r.IsFixed() || port != r.Host:
@@ -180,7 +197,7 @@ func (h Host) holder(r Request, port uint16) *Holder {
 	return nil
 }
 
-// Blocker returns what has taken a port of the stopped machine at a path; nil if nothing has.
+// Blocker returns the holder that has taken a port of the stopped machine at path, or nil if there is none.
 func (h Host) Blocker(path string) *Holder {
 	for _, own := range h.Holders {
 		if own.Path == path && own.Stopped {
@@ -193,7 +210,8 @@ func (h Host) Blocker(path string) *Holder {
 	return nil
 }
 
-// free returns a free port of a range; 0 if there is none.
+// findFreePort returns a free port between first and last, or 0 if there is none. It returns a reserved port only as a
+// last resort.
 func (h Host) free(r Request, first, last uint16) (reserved uint16) {
 	for port := first; port >= first && port <= last; port++ {
 		if h.holder(r, port) != nil {
@@ -208,10 +226,12 @@ func (h Host) free(r Request, first, last uint16) (reserved uint16) {
 	return reserved
 }
 
-// Note says why a machine does not get the usual port, or the one that it had; "" if it does.
+// Note says why a machine does not get its usual port, or the port that it had before. It returns "" if there is
+// nothing to explain.
 func (c Choice) Note() i18n.Text {
 	switch {
 	case c.Port == 0:
+		// Refusal explains this case.
 	case c.Busy != nil:
 		return i18n.Textf("%s gets port %d, because %d is in use by %s", c.Path, c.Port, c.Busy.Host, c.Busy.Name)
 	case c.Port != c.Host:

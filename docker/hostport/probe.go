@@ -21,11 +21,11 @@ func OnThisHost(engine string) bool {
 		return true
 	}
 
-	address, _ := netip.ParseAddr(u.Hostname()) // a name gives the zero value
+	address, _ := netip.ParseAddr(u.Hostname()) // a host name results in the zero value
 	return address.IsLoopback() || u.Hostname() == "localhost"
 }
 
-// Listens reports whether a program of this host has a port.
+// Listens reports whether a program on this host listens on a port.
 func Listens(p model.PublishedPort) bool {
 	var socket io.Closer
 	var err error
@@ -46,10 +46,12 @@ func Listens(p model.PublishedPort) bool {
 		_ = socket.Close() // nothing was received
 	}
 
-	// A user may not bind a low port. And Go sets SO_REUSEADDR, with which BSD binds one address of a port although
-	// another socket has all addresses; Linux does not, see socket(7).
+	// The result of binding is not conclusive in two cases. A user may not be allowed to bind a low port. And Go sets
+	// SO_REUSEADDR, with which BSD binds one address of a port although another socket has all addresses; Linux does
+	// not, see socket(7). In these cases a connection decides.
 	unsure := errors.Is(err, syscall.EACCES) || (err == nil && runtime.GOOS != "linux")
-	if unsure && p.Protocol == "tcp" && (p.Address.IsLoopback() || p.Address.IsUnspecified()) {
+	isLocal := p.Address.IsLoopback() || p.Address.IsUnspecified()
+	if unsure && p.Protocol == "tcp" && isLocal {
 		if socket, err = net.DialTimeout(network, address, 200*time.Millisecond); err == nil {
 			_ = socket.Close() // nothing was sent
 		}

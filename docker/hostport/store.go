@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
-// Assignment is the port that a Request got.
+// Assignment records the host port that a Request got.
 type Assignment struct {
 	Path     string `json:"path"`
 	First    uint16 `json:"first"`
@@ -21,9 +21,11 @@ type Assignment struct {
 	Machine  uint16 `json:"machine"`
 	Protocol string `json:"protocol"`
 	Port     uint16 `json:"port"`
-	Opened   bool   `json:"opened,omitempty"` // a machine of an environment has run with it, so users know it
+	// Opened is set once a machine of an environment has run with the port, so that users know it.
+	Opened bool `json:"opened,omitempty"`
 }
 
+// matches reports whether the assignment was made for the request.
 func (a Assignment) isFor(r Request) bool {
 	a.Opened = false
 	return a == r.assignment(a.Port)
@@ -33,10 +35,11 @@ func (r Request) assignment(port uint16) Assignment {
 	return Assignment{r.Path, r.Host, r.HostLast, r.Machine, r.Protocol, port, false}
 }
 
-// Assignments are those of an application. A fixed port has one only if it was replaced, or may be.
+// Assignments are the port assignments of one application. A fixed port only has an assignment if it was replaced by
+// another port, or may be.
 type Assignments []Assignment
 
-// Of returns the port of a request; 0 if it has none.
+// Of returns the port that is assigned to a request, or 0 if there is none.
 func (list Assignments) Of(r Request) uint16 {
 	for _, a := range list {
 		if a.isFor(r) {
@@ -51,7 +54,8 @@ func (list Assignments) Opened(r Request) bool {
 	return slices.ContainsFunc(list, func(a Assignment) bool { return a.Opened && a.isFor(r) })
 }
 
-// with returns the list after some choices. Those of other requests stay, because a rollback makes them again.
+// withChoices returns a copy of the list with the choices applied. The assignments of other requests stay, because a
+// rollback makes those requests again.
 func (list Assignments) with(choices []Choice) Assignments {
 	list = slices.Clone(list)
 	for _, c := range choices {
@@ -72,22 +76,25 @@ func (list Assignments) with(choices []Choice) Assignments {
 	return list
 }
 
-// Store is a folder with a file of assignments for each deployment of a user. The zero value stores nothing.
+// Store is a folder with one file of assignments for each deployment of a user. The zero value stores nothing.
 type Store struct{ Dir string }
 
 const format = 1
 
+// storeFile is the content of the file of one deployment.
 type stored struct {
 	Format int                    `json:"format"`
 	Apps   map[string]Assignments `json:"apps"`
 }
 
-// writing is enough as a lock, because a deployment has one manager.
+// writeMu serializes changes to the files. A lock within this process is enough, because a deployment has only one
+// manager.
 var writing sync.Mutex
 
 func (s Store) file(domain string) string { return filepath.Join(s.Dir, domain+".json") }
 
-// read returns no assignments for a missing or damaged file: they are made again.
+// readFile reads the file of a deployment. It returns no assignments if the file is missing or damaged, because they
+// can be made again.
 func (s Store) read(file string) (content stored) {
 	if s.Dir == "" {
 		return content
@@ -101,12 +108,12 @@ func (s Store) read(file string) (content stored) {
 	return content
 }
 
-// Kept returns the assignments of an application.
+// Kept returns the stored assignments of an application.
 func (s Store) Kept(domain, app string) Assignments { return s.read(s.file(domain)).Apps[app] }
 
-// Reserved returns the ports of all deployments, in any order.
+// Reserved returns the assigned ports of all deployments, in no particular order.
 func (s Store) Reserved() (ports []uint16) {
-	files, _ := os.ReadDir(s.Dir) // there may be none
+	files, _ := os.ReadDir(s.Dir) // the folder may not exist
 	for _, f := range files {
 		for _, list := range s.read(filepath.Join(s.Dir, f.Name())).Apps {
 			for _, a := range list {
@@ -123,7 +130,7 @@ func (s Store) Keep(domain, app string, choices []Choice) error {
 	return s.change(domain, app, func(list Assignments) Assignments { return list.with(choices) })
 }
 
-// MarkOpened stores that the machine at a path has run with its ports.
+// MarkOpened records that the machine at path has run with its ports.
 func (s Store) MarkOpened(domain, app, path string) error {
 	return s.change(domain, app, func(list Assignments) Assignments {
 		list = slices.Clone(list)
@@ -139,6 +146,7 @@ func (s Store) Forget(domain, app string) error {
 	return s.change(domain, app, func(Assignments) Assignments { return nil })
 }
 
+// update applies change to the assignments of an application, and stores the result if it differs.
 func (s Store) change(domain, app string, change func(Assignments) Assignments) error {
 	writing.Lock()
 	defer writing.Unlock()
@@ -167,6 +175,7 @@ func (s Store) change(domain, app string, change func(Assignments) Assignments) 
 	return nil
 }
 
+// writeStoreFile writes the file of a deployment, or removes it if it has no assignments.
 func write(file string, content stored) error {
 	if len(content.Apps) == 0 {
 		if err := os.Remove(file); !errors.Is(err, fs.ErrNotExist) {
@@ -179,6 +188,6 @@ func write(file string, content stored) error {
 		return err
 	}
 
-	text, _ := json.Marshal(content) // texts and numbers can be encoded
+	text, _ := json.Marshal(content) // strings and numbers can always be encoded
 	return atomicfile.Write(file, text, 0o600)
 }

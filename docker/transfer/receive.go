@@ -15,16 +15,17 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Stream is an image that arrives.
+// Stream is an image that is being received.
 type Stream struct {
 	in       *tar.Reader
 	manifest ocispec.Manifest
-	blobs    []ocispec.Descriptor // those that follow
+	blobs    []ocispec.Descriptor // the blobs that follow the manifest
 }
 
-// Receive reads the beginning of what Image.Send has written.
+// Receive reads the manifest at the start of a stream that Image.Send has written. shared is the number of leading
+// layers that the receiver already has.
 func Receive(from io.Reader, shared int) (s Stream, err error) {
-	// Without concurrency it starts no goroutine, so it need not be closed.
+	// Without concurrency, the decoder starts no goroutine, so it does not need to be closed.
 	plain, err := zstd.NewReader(from, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(16<<20))
 	if err == nil {
 		s.in = tar.NewReader(plain)
@@ -43,12 +44,12 @@ func Receive(from io.Reader, shared int) (s Stream, err error) {
 	return s, nil
 }
 
-// Size returns the size of the blobs that follow.
+// Size returns the size of the blobs that follow the manifest.
 func (s Stream) Size() int64 { return sizeOf(s.blobs) }
 
-// WriteArchive writes an archive for docker load, which gives the image a name. The classic store of Docker reads
-// savedFile, that of containerd the OCI layout; both skip the layers that they have. These lists come last, so an
-// engine loads nothing of a stream that was cut.
+// WriteArchive writes an archive for docker load that gives the image a name. Docker's classic store reads
+// savedManifestFile, and the containerd store reads the OCI layout. Both skip the layers that they already have. These
+// lists come last, so that an engine loads nothing from a truncated stream.
 func (s Stream) WriteArchive(to io.Writer, name string) error {
 	out := tar.NewWriter(to)
 	for _, d := range s.blobs {
@@ -64,7 +65,7 @@ func (s Stream) WriteArchive(to io.Writer, name string) error {
 	return writeLists(out, []string{name}, []Manifest{s.manifest})
 }
 
-// validate checks the digests of a manifest, because they become paths.
+// validateManifest checks the digests of a manifest, because they become paths.
 func validate(m ocispec.Manifest) error {
 	for _, d := range append([]ocispec.Descriptor{m.Config}, m.Layers...) {
 		if err := d.Digest.Validate(); err != nil || d.Size < 0 {
@@ -74,12 +75,13 @@ func validate(m ocispec.Manifest) error {
 	return nil
 }
 
-// lacking returns the blobs of a stream, each once.
+// missingBlobs returns the blobs that a stream carries: the configuration, and the layers after the first shared ones,
+// without duplicates.
 func lacking(m ocispec.Manifest, shared int) []ocispec.Descriptor {
 	list := []ocispec.Descriptor{m.Config}
 	for n, d := range m.Layers {
-		if n >= shared &&
-			!slices.ContainsFunc(list, func(other ocispec.Descriptor) bool { return other.Digest == d.Digest }) {
+		isSameBlob := func(other ocispec.Descriptor) bool { return other.Digest == d.Digest }
+		if n >= shared && !slices.ContainsFunc(list, isSameBlob) {
 			list = append(list, d)
 		}
 	}
@@ -94,6 +96,7 @@ func sizeOf(blobs []ocispec.Descriptor) (sum int64) {
 	return sum
 }
 
+// blobPath returns the path of a blob in an OCI layout.
 func pathOf(d ocispec.Descriptor) string {
 	return path.Join(ocispec.ImageBlobsDir, d.Digest.Algorithm().String(), d.Digest.Encoded())
 }

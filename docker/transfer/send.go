@@ -1,7 +1,7 @@
-// Package transfer moves an image between engines without the layers that the receiver has.
+// Package transfer moves an image between engines without the layers that the receiver already has.
 //
-// The stream is a tar archive in zstd: an OCI manifest, then the blobs that the receiver lacks. It has no names of
-// images, so a sender cannot replace one of others.
+// The stream is a tar archive that is compressed with zstd. It holds an OCI manifest, followed by the blobs that the
+// receiver lacks. It contains no image names, so a sender cannot replace an image that belongs to someone else.
 package transfer
 
 import (
@@ -22,7 +22,8 @@ import (
 	_ "crypto/sha256" // for digest
 )
 
-// savedFile lists the images in an archive of docker save, as savedImage (moby, image/tarexport).
+// savedManifestFile is the file that lists the images in an archive of docker save. Its entries have the form of
+// savedImage (moby, image/tarexport).
 const savedFile = "manifest.json"
 
 type savedImage struct {
@@ -31,7 +32,7 @@ type savedImage struct {
 	Layers   []string
 }
 
-// longestJSON limits a manifest or a configuration.
+// maxJSONSize is the maximum size of a manifest or a configuration.
 const longestJSON = 8 << 20
 
 // Image is the image in an archive of docker save.
@@ -40,8 +41,8 @@ type Image struct {
 	blobs    map[digest.Digest]*io.SectionReader
 }
 
-// Shared returns how many of the first layers of an image another one has too. An engine stores a layer with those
-// below it, so an equal one at another place is of no use.
+// Shared returns how many leading layers two images have in common. An engine stores a layer together with the layers
+// below it, so an equal layer at another position is of no use.
 func Shared(layers, other []string) (n int) {
 	for n < min(len(layers), len(other)) && layers[n] == other[n] {
 		n++
@@ -49,7 +50,7 @@ func Shared(layers, other []string) (n int) {
 	return n
 }
 
-// Read reads an archive of docker save, which must stay open.
+// Read returns the first image in an archive of docker save. The archive must stay open while the image is used.
 func Read(archive *io.SectionReader) (Image, error) {
 	files, saved, err := readList(archive)
 	if err != nil || len(saved) == 0 {
@@ -58,6 +59,7 @@ func Read(archive *io.SectionReader) (Image, error) {
 	return saved[0].read(files)
 }
 
+// readSavedManifest returns the files in an archive of docker save, and its list of images.
 func readList(archive *io.SectionReader) (files map[string]*io.SectionReader, saved []savedImage, err error) {
 	if files, err = index(archive); err == nil {
 		_, err = readJSON(files[savedFile], &saved)
@@ -65,6 +67,7 @@ func readList(archive *io.SectionReader) (files map[string]*io.SectionReader, sa
 	return files, saved, err
 }
 
+// toImage builds the OCI manifest of a saved image from the files of its archive.
 func (saved savedImage) read(files map[string]*io.SectionReader) (Image, error) {
 	i := Image{blobs: map[digest.Digest]*io.SectionReader{}}
 
@@ -76,17 +79,17 @@ func (saved savedImage) read(files map[string]*io.SectionReader) (Image, error) 
 
 	i.manifest.SchemaVersion = 2
 	i.manifest.MediaType = ocispec.MediaTypeImageManifest
-
 	i.manifest.Config = describe(ocispec.MediaTypeImageConfig, text)
 	i.blobs[i.manifest.Config.Digest] = files[saved.Config]
 	for n, name := range saved.Layers {
 		blob := files[name]
-		if blob == nil { // the store of containerd can leave one out, and report success
+		if blob == nil { // the containerd store can leave a layer out, and still report success
 			return i, ErrIncomplete
 		}
 
 		layer := ocispec.Descriptor{MediaType: mediaTypeOf(blob), Digest: config.RootFS.DiffIDs[n], Size: blob.Size()}
-		if layer.MediaType != ocispec.MediaTypeImageLayer { // only an OCI layout has such, under their digests
+		// Only an OCI layout has compressed layers, and it names them by their digests.
+		if layer.MediaType != ocispec.MediaTypeImageLayer {
 			layer.Digest = digest.NewDigestFromEncoded(digest.SHA256, path.Base(name))
 		}
 
@@ -97,7 +100,8 @@ func (saved savedImage) read(files map[string]*io.SectionReader) (Image, error) 
 	return i, validate(i.manifest)
 }
 
-// index returns the files of an archive by name. Before version 25, Docker saves a repeated layer as a link.
+// indexArchive returns the files of an archive by name, with links resolved. Before version 25, Docker saves a repeated
+// layer as a link.
 func index(archive *io.SectionReader) (map[string]*io.SectionReader, error) {
 	files := map[string]*io.SectionReader{}
 	links := map[string]string{}
@@ -124,6 +128,7 @@ func index(archive *io.SectionReader) (map[string]*io.SectionReader, error) {
 	return files, nil
 }
 
+// readJSON decodes a file into to, and also returns its content. A nil file results in ErrIncomplete.
 func readJSON[T any](file *io.SectionReader, to *T) ([]byte, error) {
 	if file == nil {
 		return nil, ErrIncomplete
@@ -132,10 +137,10 @@ func readJSON[T any](file *io.SectionReader, to *T) ([]byte, error) {
 	return text, cmp.Or(err, json.Unmarshal(text, to))
 }
 
-// mediaTypeOf recognises the compression of a layer (RFC 1952, RFC 8878).
+// detectMediaType returns the media type of a layer, by recognising its compression (RFC 1952, RFC 8878).
 func mediaTypeOf(layer io.ReaderAt) string {
 	head := make([]byte, 4)
-	_, _ = layer.ReadAt(head, 0) // a shorter one has none
+	_, _ = layer.ReadAt(head, 0) // a shorter layer is not compressed
 	switch {
 	case bytes.HasPrefix(head, []byte{0x1f, 0x8b}):
 		return ocispec.MediaTypeImageLayerGzip
@@ -153,9 +158,10 @@ func describe(mediaType string, content []byte) ocispec.Descriptor {
 // Size returns the size of the blobs that Send writes, before their compression.
 func (i Image) Size(shared int) int64 { return sizeOf(lacking(i.manifest, shared)) }
 
-// Send writes the stream for a receiver that has a number of the first layers. progress gets a copy of the blobs.
+// Send writes the stream for a receiver that already has the first shared layers. It also writes the blobs to progress.
 func (i Image) Send(to io.Writer, shared int, progress io.Writer) error {
-	small, _ := zstd.NewWriter(to, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1)) // valid
+	// The options are valid.
+	small, _ := zstd.NewWriter(to, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
 	out := tar.NewWriter(small)
 	if err := writeJSON(out, "manifest", i.manifest); err != nil {
 		return err

@@ -23,10 +23,10 @@ type (
 // Manifest returns the manifest of the image.
 func (i Image) Manifest() Manifest { return i.manifest }
 
-// Open returns a blob of its manifest.
+// Open returns the content of a blob that is listed in the image's manifest.
 func (i Image) Open(b Blob) io.Reader { return io.NewSectionReader(i.blobs[b.Digest], 0, b.Size) }
 
-// Blobs returns the blobs of images, each once.
+// Blobs returns the blobs of the given images, without duplicates.
 func Blobs(manifests ...Manifest) (list []Blob) {
 	seen := map[string]bool{}
 	for _, m := range manifests {
@@ -41,7 +41,7 @@ func Blobs(manifests ...Manifest) (list []Blob) {
 	return list
 }
 
-// ReadAll is Read for the images with some tags.
+// ReadAll is like Read, but returns the images with the given tags, in that order.
 func ReadAll(archive *io.SectionReader, tags []string) (list []Image, err error) {
 	files, saved, err := readList(archive)
 	if err != nil {
@@ -67,7 +67,7 @@ func ReadAll(archive *io.SectionReader, tags []string) (list []Image, err error)
 	return list, nil
 }
 
-// WriteAll is Stream.WriteArchive for several images.
+// WriteAll is like Stream.WriteArchive for several images.
 func WriteAll(to io.Writer, names []string, manifests []Manifest, open Opener) error {
 	out := tar.NewWriter(to)
 	for _, b := range Blobs(manifests...) {
@@ -84,7 +84,7 @@ func WriteAll(to io.Writer, names []string, manifests []Manifest, open Opener) e
 	return writeLists(out, names, manifests)
 }
 
-// writeLists ends an archive.
+// finishArchive writes the manifests and the lists of images, and closes the archive.
 func writeLists(out *tar.Writer, names []string, manifests []Manifest) error {
 	var list []savedImage
 	all := ocispec.Index{MediaType: ocispec.MediaTypeImageIndex}
@@ -95,7 +95,7 @@ func writeLists(out *tar.Writer, names []string, manifests []Manifest) error {
 			saved.Layers = append(saved.Layers, pathOf(d))
 		}
 
-		text, _ := json.Marshal(m) // it was decoded
+		text, _ := json.Marshal(m) // the manifest was decoded from JSON
 		manifest := describe(ocispec.MediaTypeImageManifest, text)
 		manifest.Annotations = map[string]string{"io.containerd.image.name": names[n]}
 		if err := writeJSON(out, pathOf(manifest), m); err != nil {
@@ -109,5 +109,7 @@ func writeLists(out *tar.Writer, names []string, manifests []Manifest) error {
 	return cmp.Or(
 		writeJSON(out, ocispec.ImageIndexFile, all),
 		writeJSON(out, ocispec.ImageLayoutFile, ocispec.ImageLayout{Version: ocispec.ImageLayoutVersion}),
-		writeJSON(out, savedFile, list), out.Close())
+		writeJSON(out, savedFile, list),
+		out.Close(),
+	)
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// findAgent returns the command of an agent for an engine, with its processor; nil if no program is known.
+// findAgent returns the command of an agent that can run on an engine, and the engine's CPU architecture. The command
+// is nil if no program is known.
 func (p *Provider) findAgent(ctx context.Context, e *docker.Engine) (agent []string, processor string, err error) {
 	if p.deployment.Programs.Own == nil {
 		return nil, "", nil
@@ -22,7 +23,8 @@ func (p *Provider) findAgent(ctx context.Context, e *docker.Engine) (agent []str
 	return agent, processor, err
 }
 
-// probe returns why a container does not reach this host; "" if it does, or if that cannot be tried.
+// probeHostAccess returns why a container cannot reach this host. It returns "" if a container can, or if that cannot
+// be tested.
 func (p *Provider) probe(ctx context.Context, e *docker.Engine, agent []string) i18n.Text {
 	if p.deployment.Reached || agent == nil || linuxbin.Check(agent[0], p.processor) != nil {
 		return ""
@@ -36,8 +38,9 @@ func (p *Provider) probe(ctx context.Context, e *docker.Engine, agent []string) 
 	return apart
 }
 
-// agentFor returns the agent of a machine. own is this program. The small one is better in an image, where it also is
-// process 1, on a distant engine, which needs a copy for each machine, and on one server, which has little memory.
+// chooseAgent returns the agent command for a machine, which is either ownCommand, the command of this program, or the
+// small agent. The small agent is better in an image, where it is also process 1, on a remote engine, which needs a
+// copy for each machine, and on a single server, which has little memory.
 func (p *Provider) agentFor(own []string, runsImage bool) []string {
 	small := runsImage || p.apart || target.OnOneServer(p.deployment.Target)
 	if own == nil || (!small && linuxbin.Check(own[0], p.processor) == nil) {
@@ -45,7 +48,7 @@ func (p *Provider) agentFor(own []string, runsImage bool) []string {
 	}
 
 	agent, err := p.deployment.Programs.Installed().Agent(context.Background(), p.processor)
-	if err != nil { // the plan has refused that
+	if err != nil { // the plan has already refused this case
 		return own
 	} else if len(agent) == 1 {
 		agent = append(agent, "--drain=2s")

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// Check checks the engine of a target.
+// Check checks that the engine of a target answers, and that there is an agent for it.
 func (p *Provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []api.Requirement) {
 	from := Engines(platform.Deployment{Target: c.Properties})
 	e, err := docker.Connect(ctx, from, "")

@@ -49,14 +49,15 @@ func Platform() platform.Platform {
 	}
 }
 
-// Engines returns where the engine of a deployment is: the one that has its machines, whatever the environment of this
-// process says.
+// Engines returns how to find the engine of a deployment. The engine that has the deployment's machines is used,
+// whatever the environment of this process says.
 func Engines(d platform.Deployment) docker.Discovery {
 	from := docker.HostDiscovery()
 	from.Known = cmp.Or(d.Engine, d.Target[platform.EndpointKey])
 	return from
 }
 
+// withEngine connects to an engine, calls do, and closes the connection.
 func withEngine(ctx context.Context, from docker.Discovery, do func(*docker.Engine) error) error {
 	e, err := docker.Connect(ctx, from, "")
 	if err != nil {
@@ -67,15 +68,17 @@ func withEngine(ctx context.Context, from docker.Discovery, do func(*docker.Engi
 	return do(e)
 }
 
-// Provider makes containers.
+// Provider creates machines as containers.
 type Provider struct {
 	deployment platform.Deployment
 	engines    docker.Discovery
 	machines   *docker.Handler
 	network    string
 	gateway    netip.Addr
-	processor  string // of the engine; set by Prepare
-	apart      bool   // the engine hides its networks from this host; the same
+	// processor is the CPU architecture of the engine. Prepare sets it.
+	processor string
+	// isolated is set if the engine hides its networks from this host. Prepare sets it.
+	apart bool
 }
 
 var _ interface {
@@ -126,7 +129,7 @@ func (p *Provider) Prepare(ctx context.Context) (n platform.Network, err error) 
 
 	p.network = shared.Name
 	p.gateway = shared.Gateway
-	agent, processor, _ := p.findAgent(ctx, e) // the plan reports that; machines that exist need none
+	agent, processor, _ := p.findAgent(ctx, e) // the plan reports the error; existing machines need no agent
 	n.Apart, err = e.Apart(ctx, shared)
 	p.processor = processor
 
@@ -142,15 +145,16 @@ func (p *Provider) Prepare(ctx context.Context) (n platform.Network, err error) 
 	return n, err
 }
 
-// Review implements platform.Reviewer. It refuses an engine for which there is no agent. It warns if images cannot
-// call each other by name, as they do under Compose.
+// Review implements platform.Reviewer. It refuses an engine for which there is no agent. It warns if the containers of
+// images cannot call each other by name, as they do under Compose.
 func (p *Provider) Review(ctx context.Context, q platform.Review) (notes []planline.Line, blockers []i18n.Text) {
-	_ = withEngine(ctx, p.engines, func(e *docker.Engine) error { // MissingImages reports an engine that is away
+	_ = withEngine(ctx, p.engines, func(e *docker.Engine) error { // MissingImages reports an unreachable engine
 		if _, _, err := p.findAgent(ctx, e); err != nil {
 			blockers = append(blockers, i18n.FromError(err))
 		}
 
-		if len(q.Template.Images) > 0 && len(q.Template.App.Instances) > 1 && e.LacksNames(ctx, p.deployment.Domain) {
+		needsNames := len(q.Template.Images) > 0 && len(q.Template.App.Instances) > 1
+		if needsNames && e.LacksNames(ctx, p.deployment.Domain) {
 			notes = append(notes, planline.Warningf("the names of machines do not resolve, because Podman has no DNS: "+
 				"install aardvark-dns (for CNI, the plug-in dnsname), then run roboconf down and up"))
 		}
@@ -161,7 +165,8 @@ func (p *Provider) Review(ctx context.Context, q platform.Review) (notes []planl
 	return notes, blockers
 }
 
-// Remove removes the network of the deployment. If the engine keeps it, that is only reported.
+// Remove removes the deployment's sites in the proxy, the volumes that wait for a successor, and the network. If the
+// engine keeps the network, that is reported but is not an error.
 func (p *Provider) Remove(ctx context.Context) error {
 	e, err := docker.Connect(ctx, p.engines, "")
 	if err != nil {
@@ -225,7 +230,7 @@ func (p *Provider) HasOtherImage(ctx context.Context, s target.Spec) (bool, erro
 	return p.machines.HasOtherImage(ctx, s)
 }
 
-// SeesFiles implements platform.Replacer. An engine in a virtual machine of this host has its folders too.
+// SeesFiles implements platform.Replacer. An engine in a virtual machine on this host also has this host's folders.
 func (p *Provider) SeesFiles() bool {
 	address := cmp.Or(p.engines.Known, os.Getenv("DOCKER_HOST"))
 	return !strings.HasPrefix(address, "ssh://") && !strings.HasPrefix(address, "tcp://")
@@ -266,7 +271,8 @@ func (p *Provider) RemoveVolume(ctx context.Context, name string) error {
 	return withEngine(ctx, p.engines, func(e *docker.Engine) error { return e.RemoveVolume(ctx, name) })
 }
 
-// FollowLog implements platform.LogReader. The engine stops when the machine does, so it is asked again.
+// FollowLog implements platform.LogReader. The engine closes the log when the machine stops, so the log is requested
+// again and again.
 func (p *Provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
 	spec := target.Spec{Key: p.deployment.Key(app, st), ID: st.MachineID}
 	last := time.Time{}
@@ -291,7 +297,8 @@ func (p *Provider) Facts(ctx context.Context, app string, machines []manager.Sta
 
 		seen, err := p.machines.Inspect(ctx, target.Spec{Key: p.deployment.Key(app, st), ID: st.MachineID})
 		if err != nil {
-			return api.MachineFacts{} // it ends, or the engine does not answer: the manager reports that
+			// The machine is stopping, or the engine does not answer. The manager reports both.
+			return api.MachineFacts{}
 		}
 
 		m := api.MachineFacts{Kind: i18n.Textf("container %.12s", st.MachineID), Image: seen.Image, Memory: seen.Memory}

@@ -19,18 +19,18 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Images returns the images for the machines of an application: each once, sorted by tag.
+// Images returns the images for the machines of an application, without duplicates and sorted by tag.
 func Images(app *model.Application, targets []template.Target) []docker.Image {
 	return imagesFor(app, targets, func(manager.Machine) bool { return true })
 }
 
-// imagesFor is Images for some machines.
+// imagesFor is like Images, for the machines that include accepts.
 func imagesFor(app *model.Application, targets []template.Target, concerns func(manager.Machine) bool) []docker.Image {
 	var list []docker.Image
 	for m := range platform.Machines(app) {
 		if concerns(m) {
 			properties, _ := platform.Described(app.Graph, m, targets)
-			// else it was built
+			// The image of a component has already been built, unless packages are installed on it.
 			if i := docker.ImageOf(properties); properties[model.DockerImageID] == "" || i.On != nil {
 				list = append(list, i)
 			}
@@ -49,7 +49,8 @@ func checkProperties(t *template.Template) (err error) {
 		for _, f := range new(docker.Handler).Check(properties) {
 			text := fmt.Sprintf("%s: %s %s", where(f.Key), f.Key, f.Text)
 			value := properties[f.Key]
-			later := len(secret.References(value)) > 0 || strings.Contains(value, "{{") // known when it is created
+			// Such a value is only known when the machine is created.
+			later := len(secret.References(value)) > 0 || strings.Contains(value, "{{")
 			if f.Severe && !later && !told[text] {
 				told[text] = true
 				err = errors.Join(err, errors.New(text))
@@ -65,7 +66,7 @@ func (p *Provider) MissingImages(ctx context.Context, t *template.Template) ([]i
 	return p.MissingFor(ctx, t, func(manager.Machine) bool { return true })
 }
 
-// MissingFor is MissingImages for some machines.
+// MissingFor is like MissingImages, for the machines that include accepts.
 func (p *Provider) MissingFor(
 	ctx context.Context, t *template.Template, concerns func(manager.Machine) bool,
 ) ([]i18n.Text, error) {
@@ -133,7 +134,8 @@ func (p *Provider) Uses(properties map[string]string, where func(key string) str
 	return list
 }
 
-// volumeUse says how a property gives a machine data that are not those of its deployment; "" if it does not.
+// volumeUse says how a property gives a machine data that do not belong to its deployment. It returns "" if the
+// property does not.
 func volumeUse(properties map[string]string, key string) i18n.Text {
 	name := image.DefinedVolume(key)
 	if name == "" {
@@ -153,8 +155,8 @@ func volumeUse(properties map[string]string, key string) i18n.Text {
 	return ""
 }
 
-// ImageUses returns the uses by the image itself: packages are installed with the network of this host and its
-// accounts for mirrors.
+// ImageUses returns how building the image of a machine uses this host. Packages are installed with the network of this
+// host, and with its accounts for mirrors.
 func ImageUses(properties map[string]string, where func(key string) string) []trust.Use {
 	on := docker.ImageOf(properties).Foreign()
 	if on == "" {

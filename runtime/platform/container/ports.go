@@ -36,7 +36,9 @@ func (p *Provider) PlanPorts(ctx context.Context, q platform.PortQuery) (plan pl
 
 		host.Pinned = q.Pinned
 
-		return host.Choose(requests, func(h hostport.Holder) bool { return q.Free || (q.Promoted && h.Sibling) })
+		yields := func(h hostport.Holder) bool { return q.Free || (q.Promoted && h.Sibling) }
+
+		return host.Choose(requests, yields)
 	})
 	if err != nil {
 		return plan, err

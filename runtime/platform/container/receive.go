@@ -13,7 +13,7 @@ import (
 
 var _ platform.ImageReceiver = (*Provider)(nil)
 
-// pushTime is how long an image stays without a release, because its push may still be sending others.
+// pushGracePeriod is how long an image stays without a release, because its push may still be sending other images.
 const pushTime = time.Hour
 
 // OfferImage implements platform.ImageReceiver.
@@ -44,7 +44,7 @@ func (p *Provider) ReceiveImage(ctx context.Context, q api.ImageContent, kept []
 	}
 
 	err = withEngine(ctx, p.engines, func(e *docker.Engine) error {
-		// they may have the shared layers
+		// Old images are only pruned afterwards, because they may have the shared layers.
 		defer e.PruneReceived(ctx, p.deployment.Domain, kept, time.Now().Add(-pushTime))
 		return e.Receive(ctx, p.deployment.Domain, q.Image, stream)
 	})

@@ -48,7 +48,8 @@ func (p *Provider) RemoveCertificates(ctx context.Context) error {
 	return proxy.RemoveData(ctx)
 }
 
-// removeSites takes the applications of the deployment out of the proxy, before others can get their addresses.
+// removeSites removes the applications of the deployment from the proxy, before other containers can get their
+// addresses.
 func (p *Provider) removeSites(ctx context.Context) error {
 	if !target.OnOneServer(p.deployment.Target) {
 		return nil

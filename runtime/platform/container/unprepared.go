@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Unprepared returns the platform for the plans of a server that has no engine yet. It asks no engine.
-// server is its address; "" if it has none yet.
+// Unprepared returns the platform that plans for a server that has no engine yet. It never contacts an engine. server
+// is the address of the server, or empty if it has none yet.
 func Unprepared(server string) platform.Platform {
 	p := Platform()
 	p.FindEngine = nil
@@ -23,6 +23,7 @@ func Unprepared(server string) platform.Platform {
 	return p
 }
 
+// unpreparedProvider exposes only the parts of Provider that work without an engine.
 type unprepared struct {
 	platform.Provider
 	platform.HostUser
@@ -30,12 +31,13 @@ type unprepared struct {
 	server     string
 }
 
-// Handler hides the abilities that plans would ask the engine of this host for.
+// Handler returns the handler without its optional interfaces, through which a plan would query the engine of this
+// host.
 func (p unprepared) Handler() target.Handler { return struct{ target.Handler }{p.Provider.Handler()} }
 
-// Review says what will be open.
+// Review returns notes on the ports that will be open, and on settings that are meant for development.
 func (p unprepared) Review(_ context.Context, q platform.Review) ([]planline.Line, []i18n.Text) {
-	with, _ := ingress.Read(target.ServerSettings(p.deployment.Target)) // the plan has refused invalid ones
+	with, _ := ingress.Read(target.ServerSettings(p.deployment.Target)) // the plan has already refused invalid settings
 	notes := ingress.DevelopmentNotes(q.Template, p.deployment.Origin.Environment)
 	return append(notes, with.PortNotes(q.Template, p.server)...), nil
 }

@@ -14,23 +14,25 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// Backend is a machine that gets visitors.
+// Backend is a machine that receives the requests of visitors.
 type Backend struct {
 	upstream.Server
-	Machine   string
-	Ready     bool     // its program is started, and no stop of it is requested
-	Instances []string // the paths of the instances that may have the port
-	// Dependencies are the services without which it answers with errors.
+	Machine string
+	// Ready is set if the backend's program is started, and no stop of it is requested.
+	Ready bool
+	// Instances holds the paths of the instances that may have the port.
+	Instances []string
+	// Dependencies are the services without which the backend answers with errors.
 	Dependencies []Dependency
 }
 
-// Needs reports whether the stop of an instance may close the port.
+// Needs reports whether stopping the instance at path may close the backend's port.
 func (b Backend) Needs(path string) bool {
 	return slices.ContainsFunc(b.Instances, func(own string) bool { return model.Within(own, path) })
 }
 
-// Backends returns the machines of an application that have a WebPort and an address. The last known states count,
-// because a program serves without its agent.
+// Backends returns the machines of an application that have a WebPort and an address. It goes by their last known
+// states, because a program keeps serving without its agent.
 func Backends(app api.App) (list []Backend) {
 	for _, st := range app.Statuses {
 		if !st.Machine || app.Requested[st.Path][model.DockerTrial] != "" {
@@ -38,7 +40,7 @@ func Backends(app api.App) (list []Backend) {
 		}
 
 		port := WebPort(app.Requested[st.Path])
-		if port == 0 && st.Surge { // it lacks the data of its original
+		if port == 0 && st.Surge { // a temporary replica lacks the data of its original
 			if original := model.Find(app.Instances, st.CopyOf); original != nil {
 				port = WebPort(original.Data)
 			}
@@ -52,6 +54,8 @@ func Backends(app api.App) (list []Backend) {
 	return list
 }
 
+// newBackend describes the machine that serves at an address: its instances, their dependencies, and whether it is
+// ready.
 func backendAt(app api.App, machine string, address netip.AddrPort) Backend {
 	b := Backend{Server: upstream.Server{Address: address}, Machine: machine}
 
@@ -69,8 +73,10 @@ func backendAt(app api.App, machine string, address netip.AddrPort) Backend {
 		b.Instances = append(b.Instances, st.Path)
 
 		stops := func(above manager.Status) bool {
-			return model.Within(st.Path, above.Path) && (above.State == lifecycle.Undeploying || above.Restarting ||
-				(above.Requested != nil && *above.Requested != lifecycle.DeployedStarted))
+			isStopRequested := above.Requested != nil && *above.Requested != lifecycle.DeployedStarted
+			isStopping := above.State == lifecycle.Undeploying || above.Restarting || isStopRequested
+
+			return model.Within(st.Path, above.Path) && isStopping
 		}
 
 		if st.State == lifecycle.DeployedStarted && !slices.ContainsFunc(all, stops) {
@@ -82,7 +88,7 @@ func backendAt(app api.App, machine string, address netip.AddrPort) Backend {
 	return b
 }
 
-// exported returns a number that an instance exports.
+// exportedNumber returns the number that the instance at path exports under name, or fallback if it exports none.
 func exported(app api.App, path, name string, otherwise int) int {
 	i := model.Find(app.Instances, path)
 	if i == nil || app.Graph.Component(i.Component) == nil {

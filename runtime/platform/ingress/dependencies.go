@@ -11,16 +11,16 @@ import (
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
-// Dependency is the only instance of an image that a backend calls by its name, such as the program behind nginx.
-// No copy can stand in for it, so visitors wait in the proxy while a rollout replaces it.
+// Dependency is the only instance of an image that a backend calls by its name, such as the program behind nginx. No
+// replica can stand in for it, so requests wait in the proxy while a rollout replaces it.
 type Dependency struct {
 	Path     string
-	Changing bool // an open rollout upgrades it
+	Changing bool // an open rollout is upgrading it
 	Ready    bool
-	Machine  string // the id of its container
+	Machine  string // the ID of its container
 }
 
-// calledImages returns the images that some components call by name, directly or through other images. Jobs are left
+// calledImages returns the image components that callers call by name, directly or through other images. Jobs are left
 // out, because nothing calls them.
 func calledImages(g *model.Graph, callers []string) []string {
 	var called []string
@@ -35,7 +35,8 @@ func calledImages(g *model.Graph, callers []string) []string {
 		for _, c := range g.Components() {
 			policy := g.Policy(c.Name)
 			imported := slices.ContainsFunc(needs, func(n bind.Need) bool { return bind.Publishes(g, c, n.Prefix) })
-			if imported && policy.Image && !policy.Job && !slices.Contains(called, c.Name) {
+			isService := policy.Image && !policy.Job
+			if imported && isService && !slices.Contains(called, c.Name) {
 				called = append(called, c.Name)
 				callers = append(callers, c.Name)
 			}

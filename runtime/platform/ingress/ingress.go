@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// The ports of the proxy.
+// These are the ports of the proxy.
 const (
 	HTTPPort  = 80
 	HTTPSPort = 443
@@ -27,27 +27,28 @@ const (
 
 // Provider is a platform.Provider whose host has a proxy.
 type Provider interface {
-	// Site returns the part of an application in that proxy.
+	// Site returns the configuration of an application in that proxy.
 	Site(app string) Site
-	// Gateway returns the address from which the proxy calls machines.
+	// Gateway returns the address from which the proxy connects to machines.
 	Gateway() netip.Addr
 	// RemoveCertificates removes the data of the proxy, unless it still serves an application.
 	RemoveCertificates(ctx context.Context) error
 }
 
-// Site is the part of one application in the proxy of its server.
+// Site is the configuration of one application in the proxy of its server.
 type Site interface {
-	// Review returns why Serve would fail. It only reads.
+	// Review returns the reasons why Serve would fail. It changes nothing.
 	Review(ctx context.Context, s Settings) ([]i18n.Text, error)
-	// Serve returns when each name has its certificate. After an error, the site is as before. It may be repeated.
+	// Serve applies the settings, and returns when each name has its certificate. After an error, the site is
+	// unchanged. It may be called repeatedly.
 	Serve(ctx context.Context, s Settings) error
-	// Route sends new requests to some servers, see upstream.Routes.With.
+	// Route sends new requests to the given servers, see upstream.Routes.With.
 	Route(ctx context.Context, ready []upstream.Server) error
-	// Drain waits until a server has no request of the proxy, or for a limit.
+	// Drain waits until the proxy has no request in progress on a server, but no longer than limit.
 	Drain(ctx context.Context, server netip.AddrPort, limit time.Duration) error
 	// Visit requests a page through the proxy, and returns the status of the response.
 	Visit(ctx context.Context, url string) (int, error)
-	// Remove removes the site, and with the last one the proxy.
+	// Remove removes the site. If it was the last site, it also removes the proxy.
 	Remove(ctx context.Context) error
 }
 
@@ -63,12 +64,15 @@ func (p Port) String() string {
 
 // Settings are the keys of an environment that concern its visitors.
 type Settings struct {
-	Names            []string // in lower case; none for HTTP
-	Publish          []Port
-	Web              string
-	CheckPath        string // see program.Page; "" for no check
+	// Names holds the domain names in lower case. Without names, the site uses plain HTTP.
+	Names   []string
+	Publish []Port
+	Web     string
+	// CheckPath is the page to check, see program.Page. It is empty if there is no check.
+	CheckPath        string
 	Directory, Email string
-	Roots            string // a file of the server, as the next ones
+	// Roots, Certificate and Key are paths of files on the server.
+	Roots            string
 	Certificate, Key string
 	Trusted          []netip.Prefix
 }
@@ -82,7 +86,7 @@ var SiteKeys = []string{
 var (
 	domainName = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
 	pagePath   = regexp.MustCompile(`^/([\w.:/@+=?&~,-]|%[0-9a-fA-F]{2})*$`)
-	// plainWord has no character with a meaning in the configuration of the proxy.
+	// plainWord matches a text without any character that has a meaning in the configuration of the proxy.
 	plainWord = regexp.MustCompile(`^[\w.:/@+=?&%~\[\]-]*$`)
 )
 
@@ -116,10 +120,14 @@ func Read(keys map[string]string) (s Settings, err error) {
 		p, err := model.ParsePublishedPort(item)
 		if err != nil || strings.Contains(item, ":") {
 			return s, i18n.Errorf("publish: %q is no port such as 1883 or 5353/udp", item)
-		} else if p.Protocol == "tcp" && (p.Machine == HTTPPort || p.Machine == HTTPSPort) {
+		}
+
+		isProxyPort := p.Machine == HTTPPort || p.Machine == HTTPSPort
+		if p.Protocol == "tcp" && isProxyPort {
 			return s, i18n.Errorf("publish: port %s belongs to the proxy; the key web says what gets its visitors",
 				item)
 		}
+
 		s.Publish = append(s.Publish, Port{p.Machine, p.Protocol})
 	}
 
@@ -139,6 +147,7 @@ func Read(keys map[string]string) (s Settings, err error) {
 	return s, s.checkTLS()
 }
 
+// checkTLS returns an error if the settings for certificates are incomplete or malformed.
 func (s Settings) checkTLS() error {
 	for _, file := range []string{s.Roots, s.Certificate, s.Key} {
 		if file != "" && !path.IsAbs(file) {
@@ -166,7 +175,7 @@ func (s Settings) URL(server string) string {
 	return api.EndpointAt(server, HTTPPort, HTTPPort, "tcp")
 }
 
-// Ports returns those that the proxy opens for the application.
+// Ports returns the ports that the proxy opens for the application.
 func (s Settings) Ports() []uint16 {
 	if s.Names == nil {
 		return []uint16{HTTPPort}

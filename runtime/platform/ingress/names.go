@@ -15,21 +15,21 @@ import (
 
 const lookupTimeout = 5 * time.Second
 
-// sharedNetwork is behind the NAT of a carrier (RFC 6598). VPNs use it too.
+// sharedNetwork is the address range behind the NAT of a carrier (RFC 6598). VPNs use it too.
 var sharedNetwork = netip.MustParsePrefix("100.64.0.0/10")
 
 func isPublic(a netip.Addr) bool {
 	return a.IsGlobalUnicast() && !a.IsPrivate() && !sharedNetwork.Contains(a)
 }
 
-// ReachedAt returns the name or the address by which a user last reached this host; "" if that is not known. It is in a
-// file, because a manager starts with its host, before a user reaches that at a new address.
+// ReachedAt returns the name or the address by which a user last reached this host, or "" if that is not known. It is
+// read from a file, because a manager starts with its host, before a user reaches the host at a new address.
 func ReachedAt() string {
-	text, _ := os.ReadFile(os.Getenv("ROBOCONF_ADDRESS_FILE")) // only a server that is reached over SSH has one
+	text, _ := os.ReadFile(os.Getenv("ROBOCONF_ADDRESS_FILE")) // only exists on a server that is reached over SSH
 	return strings.TrimSpace(string(text))
 }
 
-// ServerName returns how users reach this host.
+// ServerName returns the name or the address by which users reach this host.
 func ServerName() string {
 	if name := ReachedAt(); name != "" {
 		return name
@@ -44,7 +44,7 @@ func ServerName() string {
 }
 
 func interfaceAddresses() (list []netip.Addr) {
-	all, _ := net.InterfaceAddrs() // then none is known
+	all, _ := net.InterfaceAddrs() // on an error, no address is known
 	for _, a := range all {
 		if network, err := netip.ParsePrefix(a.String()); err == nil {
 			list = append(list, network.Addr())
@@ -65,26 +65,29 @@ func lookup(ctx context.Context, name string) ([]netip.Addr, error) {
 	return list, err
 }
 
-// CheckName says why a name may not lead to this host; "" if it does. certain means that it does not.
+// CheckName says why a domain name might not lead to this host. It returns "" if the name does lead here. certain is
+// true if the name definitely does not.
 func CheckName(ctx context.Context, name string) (problem i18n.Text, certain bool) {
 	found, err := lookup(ctx, name)
-	if failed, ok := errors.AsType[*net.DNSError](err); err != nil && (!ok || !failed.IsNotFound) {
+	failed, ok := errors.AsType[*net.DNSError](err)
+	isNotFound := ok && failed.IsNotFound
+	if err != nil && !isNotFound {
 		return i18n.Textf("the server cannot look up %s: %s", name, err), false
 	}
 
 	server := ServerName()
-	reached, _ := lookup(ctx, server) // it may be an alias of the user's ssh
+	reached, _ := lookup(ctx, server) // the name may be an alias in the user's ssh configuration
 	return compareAddresses(name, server, found, append(reached, interfaceAddresses()...))
 }
 
-// compareAddresses is CheckName for the addresses of a name, and those that are known of the server. Without a public
-// one of its own, the server may have any public one by NAT.
+// compareAddresses does the work of CheckName, given the addresses of the name and the known addresses of the server.
+// If the server has no public address of its own, any public address may lead to it through NAT.
 func compareAddresses(name, server string, found, own []netip.Addr) (problem i18n.Text, certain bool) {
 	others := slices.DeleteFunc(slices.Clone(found), func(a netip.Addr) bool { return slices.Contains(own, a) })
 
 	mayBeNAT := func(a netip.Addr) bool {
-		return isPublic(a) &&
-			!slices.ContainsFunc(own, func(o netip.Addr) bool { return isPublic(o) && o.Is4() == a.Is4() })
+		isPublicOfSameFamily := func(o netip.Addr) bool { return isPublic(o) && o.Is4() == a.Is4() }
+		return isPublic(a) && !slices.ContainsFunc(own, isPublicOfSameFamily)
 	}
 
 	switch {

@@ -18,7 +18,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// WebMachines returns the WebPort of the machines that have one in a result of Settings.Apply, by path.
+// WebMachines returns the WebPort of each machine that has one, by path. The template must be a result of
+// Settings.Apply.
 func WebMachines(t *template.Template) map[string]uint16 {
 	all := map[string]uint16{}
 	for m := range platform.Machines(t.App) {
@@ -29,11 +30,13 @@ func WebMachines(t *template.Template) map[string]uint16 {
 	return all
 }
 
-// PortNotes says what is open on a server, for a result of Apply.
+// PortNotes returns the lines of a plan that say which ports are open on a server. The template must be a result of
+// Apply.
 func (s Settings) PortNotes(t *template.Template, server string) (lines []planline.Line) {
 	add := func(format i18n.Text, args ...any) {
 		lines = append(lines, planline.Notef(format, args...).About(planline.Port))
 	}
+
 	web := WebMachines(t)
 	if paths := slices.Sorted(maps.Keys(web)); paths != nil && s.Names == nil && server == "" {
 		add("public: port 80, which leads to port %d of %s; with a domain it has HTTPS", web[paths[0]], api.Few(paths))
@@ -69,7 +72,7 @@ var (
 	noPassword    = regexp.MustCompile(`(?i)^(|true|false|yes|no|0|1)$|\$\{|\{\{`)
 )
 
-// DevelopmentNotes warns of what a Compose file had for development.
+// DevelopmentNotes warns about the settings of a Compose file that were meant for development.
 func DevelopmentNotes(t *template.Template, environment string) (lines []planline.Line) {
 	for _, component := range t.UsedImages() {
 		spec := t.Images[component]
@@ -79,8 +82,8 @@ func DevelopmentNotes(t *template.Template, environment string) (lines []planlin
 		variables := spec.Family(image.KeyEnv)
 		for _, name := range slices.Sorted(maps.Keys(variables)) {
 			value := variables[name]
-			written := (passwordName.MatchString(name) && !noPassword.MatchString(value)) ||
-				passwordInURL.MatchString(value)
+			isPlainPassword := passwordName.MatchString(name) && !noPassword.MatchString(value)
+			written := isPlainPassword || passwordInURL.MatchString(value)
 			if _, replaced := configured[name]; written && !replaced {
 				lines = append(lines, planline.Warningf("%s:%d: the password in %s is written in the project; "+
 					"give %s its own with roboconf config set", spec.File,
@@ -100,7 +103,7 @@ func DevelopmentNotes(t *template.Template, environment string) (lines []planlin
 	return lines
 }
 
-// debugNotes warns of the template.DebugSettings that a build has found. The configured variables win over them.
+// debugNotes warns about the template.DebugSettings that a build has found. Configured variables override them.
 func debugNotes(component, environment string, built []string, configured map[string]string) (lines []planline.Line) {
 	env := only(built, func(item string) bool {
 		name, _, _ := strings.Cut(item, "=")
@@ -131,25 +134,27 @@ func debugNotes(component, environment string, built []string, configured map[st
 	return lines
 }
 
-// HoldNotes warns of a plan during which no machine takes the visitors.
+// HoldNotes warns if a plan has a period during which no machine serves the visitors. Otherwise it names the replaced
+// dependencies that requests wait for.
 func HoldNotes(before api.App, p plan.Plan, atOnce bool) []planline.Line {
 	backends := only(Backends(before), func(b Backend) bool { return b.Ready })
 
 	stays := func(b Backend) bool {
 		return !slices.ContainsFunc(p.Steps, func(s plan.Step) bool {
-			return (s.Kind == plan.Stop || s.Kind == plan.Undeploy || s.Kind == plan.Restart) && b.Needs(s.Path)
+			stops := s.Kind == plan.Stop || s.Kind == plan.Undeploy || s.Kind == plan.Restart
+			return stops && b.Needs(s.Path)
 		})
 	}
-	if len(backends) == 0 || (len(backends) > 1 && !atOnce) || slices.ContainsFunc(backends, stays) ||
-		p.CopyServes(backends[0].Machine) {
+	takeTurns := len(backends) > 1 && !atOnce
+	keepsServing := takeTurns || slices.ContainsFunc(backends, stays)
+	if len(backends) == 0 || keepsServing || p.CopyServes(backends[0].Machine) {
 		return dependencyNotes(backends, p)
 	}
 
-	return []planline.Line{
-		planline.Warningf("no second machine serves while %s is stopped: requests wait in the proxy, "+
-			"and fail after %d seconds", backends[0].Machine,
-			int(upstream.HoldTime.Seconds())).About(planline.Visitors),
-	}
+	warning := planline.Warningf("no second machine serves while %s is stopped: requests wait in the proxy, "+
+		"and fail after %d seconds", backends[0].Machine, int(upstream.HoldTime.Seconds()))
+
+	return []planline.Line{warning.About(planline.Visitors)}
 }
 
 // dependencyNotes names the replaced dependencies that visitors wait for.

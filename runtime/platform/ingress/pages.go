@@ -10,8 +10,8 @@ import (
 
 const pageKey = platform.VariablePrefix + program.PageVariable
 
-// pageChecks returns the program.Page of the machines that answer visitors, by their component: the one that the proxy
-// calls, and the programs of the project behind it.
+// pageChecks returns the program.Page of each machine that answers visitors, by component. These are the machine that
+// the proxy calls, and the project's programs behind it.
 func (s Settings) pageChecks(t *template.Template, machines []machine, web candidate) map[string]program.Page {
 	if s.CheckPath == "" || web.Instance == nil {
 		return nil
@@ -30,8 +30,8 @@ func (s Settings) pageChecks(t *template.Template, machines []machine, web candi
 	pages := map[string]program.Page{}
 	for _, m := range machines {
 		images := only(m.software, isImage)
-		isProgramBehind := len(images) == 1 && t.IsProgram(images[0]) &&
-			(slices.Contains(behind, images[0]) || web.imports(graph, m))
+		runsProgram := len(images) == 1 && t.IsProgram(images[0])
+		isProgramBehind := runsProgram && (slices.Contains(behind, images[0]) || web.imports(graph, m))
 
 		switch {
 		case m.resembles(web.machine) && len(images) == 1:
@@ -46,7 +46,8 @@ func (s Settings) pageChecks(t *template.Template, machines []machine, web candi
 		}
 	}
 
-	for _, m := range machines { // a component that also runs other software would check that too
+	// A component whose machines run different software gets no check, because it would apply to all of them.
+	for _, m := range machines {
 		differs := func(other machine) bool { return other.Component == m.Component && !other.resembles(m) }
 		if slices.ContainsFunc(machines, differs) {
 			delete(pages, m.Component)

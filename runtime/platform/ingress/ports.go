@@ -19,16 +19,17 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// webKey is the property of a machine with the port that gets the visitors.
+// webKey is the property of a machine that holds the port for visitors.
 const webKey = model.DockerLabelPrefix + "rbc.web"
 
-// WebPort returns the port of a machine with some properties that gets the visitors; 0 for none.
+// WebPort returns the port on which a machine with the given properties receives visitors, or 0 if there is none.
 func WebPort(properties map[string]string) uint16 {
 	port, _ := strconv.ParseUint(properties[webKey], 10, 16) // most machines have none
 	return uint16(port)
 }
 
-// parsePorts reads model.DockerPorts. A reference in an item could be any address, so only its last port counts.
+// parsePorts parses the value of model.DockerPorts. A reference in an item could stand for any address, so only the
+// last port of such an item counts.
 func parsePorts(text string) (list []model.PublishedPort) {
 	for _, item := range targetkeys.Items(text) {
 		p, err := model.ParsePublishedPort(item)
@@ -43,6 +44,7 @@ func parsePorts(text string) (list []model.PublishedPort) {
 	return list
 }
 
+// formatPorts formats ports as a value of model.DockerPorts, without duplicates.
 func formatPorts(list []model.PublishedPort) string {
 	var items []string
 	for _, p := range list {
@@ -59,16 +61,22 @@ func formatPorts(list []model.PublishedPort) string {
 	return strings.Join(items, ", ")
 }
 
-// outer returns the port by which the key publish names an item.
+// outerPort returns the port of the server by which the key publish refers to a published port.
 func outer(p model.PublishedPort) Port { return Port{cmp.Or(p.Host, p.Machine), p.Protocol} }
 
+// isPublic reports whether the key publish lists a port.
 func (s Settings) isPublic(p model.PublishedPort) bool { return slices.Contains(s.Publish, outer(p)) }
 
-// private returns an item for the loopback, which is the default address. It has a range, so that several applications
-// fit, and leaves the low ports to the server.
+// toLoopbackPort returns a published port for the loopback address, which is the default address. It gets a range of
+// host ports, so that several applications fit on one server, and it leaves the low ports to the server.
 func private(p model.PublishedPort) model.PublishedPort {
-	const firstUnprivileged, shift, others = 1024, 8000, 99
-	p.Address = (netip.Addr{})
+	const (
+		firstUnprivileged = 1024
+		shift             = 8000
+		others            = 99
+	)
+
+	p.Address = netip.Addr{}
 
 	if p.Host == 0 {
 		return p
@@ -82,12 +90,14 @@ func private(p model.PublishedPort) model.PublishedPort {
 	return p
 }
 
-// propertiesFor returns the properties that replace the ports of the model. web gets no port of the host.
+// portProperties returns the properties that replace the ports of the model. The port webPort gets no port on the host.
 func (s Settings) propertiesFor(ports []model.PublishedPort, web uint16) map[string]string {
 	var list []model.PublishedPort
 	for _, p := range ports {
 		if s.isPublic(p) {
-			p.Address, p.Host, p.HostLast = netip.IPv4Unspecified(), outer(p).Number, 0
+			p.Address = netip.IPv4Unspecified()
+			p.Host = outer(p).Number
+			p.HostLast = 0
 			list = append(list, p)
 		} else if p.Machine != web || p.Protocol != "tcp" {
 			list = append(list, private(p))
@@ -114,16 +124,23 @@ func (s Settings) Apply(t *template.Template) (*template.Template, error) {
 	differs := func(m machine) bool { return m.Component == web.Component && !m.resembles(web.machine) }
 	for _, c := range t.App.Graph.Components() {
 		ports := parsePorts(t.PortsOf(c.Name))
-		if web.Instance != nil && c.Name == web.Component && !slices.ContainsFunc(machines, differs) && ports != nil {
-			changes[c.Name] = s.propertiesFor(ports, web.port.Machine) // so the machines of rules have it too
-		} else if ports != nil {
+		if ports == nil {
+			continue
+		}
+
+		isWebComponent := web.Instance != nil && c.Name == web.Component
+		if isWebComponent && !slices.ContainsFunc(machines, differs) {
+			// Machines that rules add later get the web port too.
+			changes[c.Name] = s.propertiesFor(ports, web.port.Machine)
+		} else {
 			changes[c.Name] = s.propertiesFor(ports, 0)
 		}
 	}
 
 	for _, m := range machines {
 		_, own := model.WithDockerNames(m.Data)[model.DockerPorts]
-		if m.resembles(web.machine) && (own || WebPort(changes[m.Component]) == 0) {
+		needsOwnProperties := own || WebPort(changes[m.Component]) == 0
+		if m.resembles(web.machine) && needsOwnProperties {
 			changes["/"+m.Name] = s.propertiesFor(m.ports, web.port.Machine)
 		} else if own {
 			changes["/"+m.Name] = s.propertiesFor(m.ports, 0)
@@ -141,12 +158,13 @@ func (s Settings) Apply(t *template.Template) (*template.Template, error) {
 }
 
 // Confine changes the properties with which a container is created. It closes the ports that Apply has not seen, such
-// as those of a machine that a command adds, and says whose X-Forwarded-* headers count.
+// as the ports of a machine that a command adds. It also tells the container whose X-Forwarded-* headers to trust.
 func (s Settings) Confine(properties map[string]string, gateway netip.Addr) {
 	ports := parsePorts(properties[model.DockerPorts])
 	open := false
 	for k, p := range ports {
-		if p.Address == netip.IPv4Unspecified() && p.Host != 0 && p.HostLast == 0 && s.isPublic(p) {
+		isFixedOnAllAddresses := p.Address == netip.IPv4Unspecified() && p.Host != 0 && p.HostLast == 0
+		if isFixedOnAllAddresses && s.isPublic(p) {
 			open = true
 		} else {
 			ports[k] = private(p)
@@ -154,7 +172,7 @@ func (s Settings) Confine(properties map[string]string, gateway netip.Addr) {
 	}
 
 	properties[model.DockerPorts] = formatPorts(ports)
-	maps.DeleteFunc(properties, func(key, _ string) bool { // the handler itself replaces the mode of the network
+	maps.DeleteFunc(properties, func(key, _ string) bool { // the handler itself replaces the network mode
 		option, ok := strings.CutPrefix(key, "docker.option.run.")
 		return ok && targetkeys.OptionName(option) == "publishallports"
 	})
@@ -164,7 +182,8 @@ func (s Settings) Confine(properties map[string]string, gateway netip.Addr) {
 	}
 	set("ROBOCONF_TRUSTED_PROXIES", gateway.String())
 
-	if !open { // gunicorn and uvicorn read it; without https as its scheme, Django refuses the Origin of each form
+	// Gunicorn and uvicorn read this variable. Without https as its scheme, Django refuses the Origin of every form.
+	if !open {
 		set("FORWARDED_ALLOW_IPS", "*")
 	}
 }
@@ -174,8 +193,8 @@ var (
 	labHosts      = regexp.MustCompile(`^[\w.:\[\], -]*(localhost|127\.0\.0\.1)[\w.:\[\], -]*$`)
 )
 
-// AllowNames returns a template whose lists of allowed hosts for the lab also have the names of the server. A variable
-// of the environment wins.
+// AllowNames returns a template in which the lists of allowed hosts that were written for the lab also have the names
+// of the server. A variable that the environment sets takes precedence.
 func (s Settings) AllowNames(t *template.Template, server string) *template.Template {
 	names := s.Names
 	variables := config.Variables{}
@@ -194,10 +213,8 @@ func (s Settings) AllowNames(t *template.Template, server string) *template.Temp
 				separator = " "
 			}
 
-			variables[config.Variable{
-				Component: component,
-				Name:      name,
-			}] = value + separator + strings.Join(names, separator)
+			variable := config.Variable{Component: component, Name: name}
+			variables[variable] = value + separator + strings.Join(names, separator)
 		}
 	}
 

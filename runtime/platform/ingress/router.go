@@ -12,22 +12,29 @@ import (
 )
 
 const (
-	drainTime     = 30 * time.Second // for the requests of a machine, which include WebSockets
-	lastDrainTime = 10 * time.Second // the same while new requests wait
-	stopTime      = time.Second      // until an agent has begun a stop
-	// dependencyTime is how long requests wait for a Dependency. It is less than upstream.HoldTime, so that they then
-	// get the answer that the backend has without it.
+	// drainTimeout is how long the requests of a machine may take to finish, including WebSockets.
+	drainTime = 30 * time.Second
+	// lastDrainTimeout replaces drainTimeout while new requests have to wait.
+	lastDrainTime = 10 * time.Second
+	// stopDelay is how long a drained machine stays excluded, until its agent has begun the stop.
+	stopTime = time.Second
+	// dependencyTimeout is how long requests wait for a Dependency. It is less than upstream.HoldTime, so that they
+	// then get the answer that the backend gives without the dependency.
 	dependencyTime = 45 * time.Second
 	routeTimeout   = 15 * time.Second
 )
 
-// Router keeps the routes of a Site. It reads the backends under its lock, so older ones never replace newer ones.
+// Router keeps the routes of a Site up to date. It reads the backends under its lock, so older backends never replace
+// newer ones.
 type Router struct {
-	mu        sync.Mutex
-	known     bool // the site has routed
-	routed    []upstream.Server
-	withdrawn map[string]time.Time   // until when, by machine; the status does not show every restart
-	awaited   map[string]replacement // the dependencies that requests wait for, by path
+	mu sync.Mutex
+	// inSync is set if the site has the routes in routed.
+	known  bool
+	routed []upstream.Server
+	// withdrawn holds the time until which each machine is excluded, because the status does not show every restart.
+	withdrawn map[string]time.Time
+	// awaited holds the dependencies that requests wait for, by path.
+	awaited map[string]replacement
 }
 
 // replacement is a Dependency that is being replaced.
@@ -70,7 +77,8 @@ func (r *Router) Update(ctx context.Context, site Site, backends func() []Backen
 	return err
 }
 
-// Withdraw prepares the stop of an instance: its backend gets no new request, and the others end.
+// Withdraw prepares the stop of an instance. Its backend gets no new requests, and Withdraw waits for the requests in
+// progress to finish.
 func (r *Router) Withdraw(ctx context.Context, site Site, backends func() []Backend, path string) error {
 	all := backends()
 	at := slices.IndexFunc(all, func(b Backend) bool { return b.Needs(path) })
@@ -97,18 +105,20 @@ func (r *Router) Withdraw(ctx context.Context, site Site, backends func() []Back
 	return site.Drain(ctx, leaving.Address, limit)
 }
 
-// awaitDependency prepares the stop of a Dependency that a rollout replaces: the requests that may use it end, and new
-// ones wait for its successor.
+// drainForDependency prepares the stop of a Dependency that a rollout replaces. It waits for the requests that may use
+// the dependency to finish, and makes new requests wait for its successor.
 func (r *Router) awaitDependency(ctx context.Context, site Site, backends func() []Backend, path string) error {
 	var callers []Backend
 	for _, b := range backends() {
 		for _, d := range b.Dependencies {
-			if b.Ready && d.Changing && d.Ready && model.Within(d.Path, path) {
+			isReplaced := d.Changing && d.Ready && model.Within(d.Path, path)
+			if b.Ready && isReplaced {
 				r.await(d)
 				callers = append(callers, b)
 			}
 		}
 	}
+
 	if len(callers) == 0 {
 		return nil
 	}
@@ -127,6 +137,7 @@ func (r *Router) awaitDependency(ctx context.Context, site Site, backends func()
 	return nil
 }
 
+// holdRequestsFor makes requests wait for the successor of a dependency, for at most dependencyTimeout.
 func (r *Router) await(d Dependency) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -137,13 +148,14 @@ func (r *Router) await(d Dependency) {
 	r.awaited[d.Path] = replacement{oldMachine: d.Machine, until: time.Now().Add(dependencyTime)}
 }
 
-// awaits reports whether requests wait for a dependency. The caller holds the lock.
+// isWaitingFor reports whether requests wait for a dependency. The caller must hold the lock.
 func (r *Router) awaits(d Dependency) bool {
 	change := r.awaited[d.Path]
 	succeeded := d.Ready && (d.Machine != change.oldMachine || !d.Changing)
 	return !succeeded && time.Now().Before(change.until)
 }
 
+// excludeMachine keeps new requests away from a machine for the given duration.
 func (r *Router) exclude(machine string, during time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

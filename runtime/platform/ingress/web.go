@@ -18,18 +18,19 @@ import (
 // noWeb is the value of the key web for an application without visitors.
 const noWeb = "none"
 
-// machine is a root instance with what decides whether it gets visitors.
+// machine is a root instance, together with the facts that decide whether it gets visitors.
 type machine struct {
 	*model.Instance
 	software []string // the components on it
 	ports    []model.PublishedPort
 }
 
-// resembles reports whether two machines are copies.
+// isReplicaOf reports whether two machines have the same component and run the same software.
 func (m machine) resembles(other machine) bool {
 	return other.Instance != nil && m.Component == other.Component && slices.Equal(m.software, other.software)
 }
 
+// machinesOf returns the root instances of a template, with their software and published ports.
 func machinesOf(t *template.Template) (list []machine) {
 	for _, root := range t.App.Instances {
 		ports, own := model.WithDockerNames(root.Data)[model.DockerPorts]
@@ -48,7 +49,7 @@ func machinesOf(t *template.Template) (list []machine) {
 	return list
 }
 
-// imports reports whether software of a machine imports from that of another kind.
+// importsFrom reports whether software on the machine imports from software on another machine that is not its replica.
 func (m machine) imports(g *model.Graph, other machine) bool {
 	for _, name := range m.software {
 		for _, need := range bind.Needs(g, g.Component(name)) {
@@ -62,17 +63,19 @@ func (m machine) imports(g *model.Graph, other machine) bool {
 	return false
 }
 
-// candidate is a port that may get the visitors, on a machine and its copies.
+// candidate is a port that may get the visitors, on a machine and its replicas.
 type candidate struct {
 	machine
 	port model.PublishedPort
 }
 
+// hasUsualHTTPPort reports whether the machine's port or the host port is one that usually serves HTTP.
 func (c candidate) isUsual() bool {
 	usual := func(port uint16) bool { return strings.HasPrefix(api.EndpointAt("", 0, int(port), "tcp"), "http:") }
 	return usual(c.port.Machine) || usual(c.port.Host)
 }
 
+// candidatesOf returns the published TCP ports of machines. Replicas count only once.
 func candidatesOf(machines []machine) (list []candidate) {
 	for _, m := range machines {
 		for _, p := range m.ports {
@@ -86,16 +89,18 @@ func candidatesOf(machines []machine) (list []candidate) {
 	return list
 }
 
+// filter returns a new list with the elements that keep accepts.
 func only[T any](list []T, keep func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(list), func(v T) bool { return !keep(v) })
 }
 
-// chooseWeb returns what gets the visitors; the zero value for nothing.
+// chooseWeb returns the port that gets the visitors, or the zero value if there is none.
 func (s Settings) chooseWeb(t *template.Template, machines []machine) (candidate, error) {
 	var list []candidate
 	sure := true
 	switch s.Web {
 	case noWeb:
+		// The application has no visitors.
 	case "":
 		list, sure = s.likely(t, machines)
 	default:
@@ -125,7 +130,8 @@ func (s Settings) chooseWeb(t *template.Template, machines []machine) (candidate
 		"environment: %s", strings.Join(append(lines, "web = "+noWeb), ", "))
 }
 
-// named returns the candidates for MACHINE, PORT or MACHINE:PORT. A component may stand for its machine.
+// namedCandidates returns the candidates for a value of the form MACHINE, PORT or MACHINE:PORT. A component may stand
+// for its machine.
 func named(value string, machines []machine) []candidate {
 	name, number, both := strings.Cut(strings.TrimPrefix(value, "/"), ":")
 	port, err := strconv.ParseUint(cmp.Or(number, name), 10, 16)
@@ -145,8 +151,8 @@ func named(value string, machines []machine) []candidate {
 	return candidatesOf(machines)
 }
 
-// likely returns the best candidates. It is not sure of a tool beside the user's program, such as the console of a
-// database, which must not become public by itself.
+// likelyCandidates returns the best candidates. certain is false if they are tools next to the user's program, such as
+// the console of a database, which must not become public automatically.
 func (s Settings) likely(t *template.Template, machines []machine) (list []candidate, sure bool) {
 	g := t.App.Graph
 	programs := only(machines, func(m machine) bool { return slices.ContainsFunc(m.software, t.IsProgram) })
@@ -155,9 +161,11 @@ func (s Settings) likely(t *template.Template, machines []machine) (list []candi
 	isOwn := func(c candidate) bool {
 		return slices.ContainsFunc(programs, func(p machine) bool { return c.resembles(p) || c.imports(g, p) })
 	}
+	isOwnPrivatePort := func(c candidate) bool { return isOwn(c) && !s.isPublic(c.port) }
+
 	list = only(candidatesOf(machines), func(c candidate) bool {
 		hasVisitors := len(program.HeldPortsFor([]uint16{c.port.Machine})) > 0
-		return hasVisitors && (c.isUsual() || (isOwn(c) && !s.isPublic(c.port)))
+		return hasVisitors && (c.isUsual() || isOwnPrivatePort(c))
 	})
 
 	isOutermost := func(c candidate) bool {

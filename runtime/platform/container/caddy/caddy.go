@@ -30,19 +30,19 @@ import (
 type Site struct {
 	Machines   *docker.Handler
 	Deployment string
-	App        string // "" for all, in Remove
-	Owner      string // names the application for the users of others
-	// Program returns the file of roboconf for the engine, which is the relay; "" if none is known.
+	App        string // empty for all applications, in Remove
+	Owner      string // names the application for the users of other applications
+	// Program returns the roboconf program for the engine, which serves as the relay. It returns "" if none is known.
 	Program  func(context.Context) (string, error)
 	Progress func(i18n.Text) // may be nil
 }
 
 var _ ingress.Site = Site{}
 
-// undoTimeout limits the return to the former site, which is also done for a caller that has left.
+// rollbackTimeout limits the rollback to the previous site, which also runs if the caller's context is cancelled.
 const undoTimeout = time.Minute
 
-// id names the files of the site.
+// id returns the ID of the site, with which the names of its files begin.
 func (s Site) id() string {
 	id := fmt.Sprintf("%.8x-", sha256.Sum256([]byte(s.Deployment)))
 	if s.App != "" {
@@ -51,6 +51,7 @@ func (s Site) id() string {
 	return id
 }
 
+// listSites returns the sites of the proxy by ID, or nil if the proxy is not running.
 func sitesOf(ctx context.Context, p *docker.Proxy) (map[string]siteFile, error) {
 	if !p.Running {
 		return nil, nil
@@ -83,7 +84,8 @@ func (s Site) Review(ctx context.Context, with ingress.Settings) (refusals []i18
 	}
 
 	for _, port := range with.Ports() {
-		if slices.ContainsFunc(slices.Collect(maps.Values(all)), func(f siteFile) bool { return f.opens(port) }) {
+		opensPort := func(f siteFile) bool { return f.opens(port) }
+		if slices.ContainsFunc(slices.Collect(maps.Values(all)), opensPort) {
 			continue
 		}
 
@@ -93,8 +95,8 @@ func (s Site) Review(ctx context.Context, with ingress.Settings) (refusals []i18
 		}
 
 		public := model.PublishedPort{Address: netip.IPv4Unspecified(), Host: port, Protocol: "tcp"}
-		choices := server.Choose([]hostport.Request{{PublishedPort: public}},
-			func(hostport.Holder) bool { return false })
+		neverYield := func(hostport.Holder) bool { return false }
+		choices := server.Choose([]hostport.Request{{PublishedPort: public}}, neverYield)
 		if busy := choices[0].Busy; busy != nil {
 			refusals = append(refusals, i18n.Textf("port %d of the server is in use by %s, and the proxy needs it; "+
 				"stop that, or move it to another port", port, busy.Name))
@@ -104,7 +106,7 @@ func (s Site) Review(ctx context.Context, with ingress.Settings) (refusals []i18
 	return refusals, nil
 }
 
-// start returns the proxy when it runs with its relay.
+// startProxy starts the proxy if necessary, makes sure that it has this manager's relay, and returns it.
 func (s Site) start(ctx context.Context) (*docker.Proxy, error) {
 	p, err := s.Machines.Proxy(ctx)
 	if err == nil && !p.Running {
@@ -128,6 +130,7 @@ func (s Site) start(ctx context.Context) (*docker.Proxy, error) {
 	return p, err
 }
 
+// installRelay copies the roboconf program into the proxy and makes it the relay.
 func (s Site) installRelay(ctx context.Context, p *docker.Proxy) error {
 	file, err := s.Program(ctx)
 	if err != nil || file == "" {
@@ -143,9 +146,9 @@ func (s Site) installRelay(ctx context.Context, p *docker.Proxy) error {
 	return err
 }
 
-// thisProgram returns a word that changes when the manager is upgraded.
+// programStamp returns a word that changes when the manager is upgraded.
 var thisProgram = sync.OnceValue(func() string {
-	file, _ := os.Executable() // then Stat fails
+	file, _ := os.Executable() // on an error, Stat fails too
 	info, err := os.Stat(file)
 	if err != nil {
 		return "unknown"
@@ -154,7 +157,7 @@ var thisProgram = sync.OnceValue(func() string {
 	return fmt.Sprintf("%d-%d", info.Size(), info.ModTime().Unix())
 })
 
-// Serve implements ingress.Site. The former names serve until the new ones have their certificates.
+// Serve implements ingress.Site. The previous names are served until the new names have their certificates.
 func (s Site) Serve(ctx context.Context, with ingress.Settings) error {
 	wanted, pem, err := s.wanted(with)
 	if err != nil {
@@ -201,6 +204,7 @@ func (s Site) Serve(ctx context.Context, with ingress.Settings) error {
 	return s.load(ctx, p, wanted)
 }
 
+// loadSite installs the file of a site in the proxy. A site without hosts is removed instead.
 func (s Site) load(ctx context.Context, p *docker.Proxy, f siteFile) error {
 	if f.Hosts == nil {
 		return s.Remove(ctx)
@@ -230,7 +234,7 @@ func (s Site) Route(ctx context.Context, ready []upstream.Server) error {
 		if err != nil {
 			return err
 		}
-		_ = json.Unmarshal([]byte(text), &previous) // a new site has none
+		_ = json.Unmarshal([]byte(text), &previous) // a new site has no routes
 	}
 
 	text, err := json.Marshal(previous.With(ready, time.Now()))
@@ -251,7 +255,8 @@ func (s Site) Drain(ctx context.Context, server netip.AddrPort, limit time.Durat
 	return err
 }
 
-// Remove implements ingress.Site. It starts a proxy that does not run, because its volume would keep the names taken.
+// Remove implements ingress.Site. It starts the proxy if it is not running, because the names in its volume would
+// otherwise stay taken.
 func (s Site) Remove(ctx context.Context) error {
 	p, err := s.Machines.Proxy(ctx)
 	if err != nil {

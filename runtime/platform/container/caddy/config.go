@@ -19,10 +19,11 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/ingress"
 )
 
-// siteFile is the file of one application. Its first line has it as JSON, for the proxy and all managers. The rest
-// tells Caddy which certificates to get.
+// siteFile is the proxy's file for one application. Its first line holds the site as JSON, for the proxy and for all
+// managers. The rest tells Caddy which certificates to get.
 type siteFile front.Site
 
+// hostIndex returns the index of the host with the given name, or -1.
 func (f siteFile) index(name string) int {
 	return slices.IndexFunc(f.Hosts, func(h front.Host) bool { return h.Name == name })
 }
@@ -30,12 +31,12 @@ func (f siteFile) index(name string) int {
 // opens reports whether the proxy listens on a port for the site.
 func (f siteFile) opens(port uint16) bool { return slices.Contains(front.Site(f).Ports(), port) }
 
-// keeping returns a site that also has the other names of a former one, its trusted proxies, and the certificates that
-// an authority has yet to replace.
+// mergedWith returns a site that also has the other names and the trusted proxies of a previous site, as well as the
+// previous certificates that an authority has yet to replace.
 func (f siteFile) keeping(previous siteFile) siteFile {
 	f.Hosts = slices.Clone(f.Hosts)
 	for _, h := range previous.Hosts {
-		served := cmp.Or(h.Former, h.Pair) // a manager may have ended during a change
+		served := cmp.Or(h.Former, h.Pair) // a manager may have stopped during a change
 		if at := f.index(h.Name); at < 0 {
 			f.Hosts = append(f.Hosts, h)
 		} else if f.Hosts[at].Directory != "" && f.Hosts[at].Pair != served {
@@ -52,19 +53,19 @@ func (f siteFile) keeping(previous siteFile) siteFile {
 	return f
 }
 
-// conflicts says which names other sites have.
+// findConflicts returns a message for each name of the site that another site already has.
 func (f siteFile) conflicts(all map[string]siteFile) (list []i18n.Text) {
 	for _, h := range f.Hosts {
-		for _, other := range all { // at most one has it
+		for _, other := range all { // at most one site has the name
 			switch {
 			case other.ID == f.ID || other.index(h.Name) < 0:
+				// There is no conflict.
 			case h.Name == "":
-				list = append(list,
-					i18n.Textf("%s has the address of this server already; give one of the two a domain",
-						other.Owner))
+				list = append(list, i18n.Textf(
+					"%s has the address of this server already; give one of the two a domain", other.Owner))
 			default:
-				list = append(list,
-					i18n.Textf("%s has %s on this server already; choose another domain", other.Owner, h.Name))
+				list = append(list, i18n.Textf(
+					"%s has %s on this server already; choose another domain", other.Owner, h.Name))
 			}
 		}
 	}
@@ -72,7 +73,7 @@ func (f siteFile) conflicts(all map[string]siteFile) (list []i18n.Text) {
 	return list
 }
 
-// parseSites reads the first lines of the files, and returns the sites by id.
+// parseSites parses the first lines of the site files, and returns the sites by ID.
 func parseSites(lines string) (map[string]siteFile, error) {
 	all := map[string]siteFile{}
 	list, err := front.ParseSites(lines)
@@ -83,7 +84,8 @@ func parseSites(lines string) (map[string]siteFile, error) {
 	return all, err
 }
 
-// An explicit issuer replaces the default ones, and test_dir the staging directory of Let's Encrypt for retries.
+// acmeTemplate is the TLS block of a host. An explicit issuer replaces the default issuers, and test_dir replaces the
+// staging directory of Let's Encrypt, which Caddy uses for retries.
 const acmeText = `	tls {
 		issuer acme {
 			dir %[1]s
@@ -94,8 +96,8 @@ const acmeText = `	tls {
 	}
 `
 
-// text returns the site as a Caddyfile; "" if it has no host. Each host has a block, so that Caddy refuses one that two
-// managers add at the same time.
+// caddyfile returns the site as a Caddyfile, or "" if it has no host. Each host has its own block, so that Caddy
+// refuses a host that two managers add at the same time.
 func (f siteFile) text() string {
 	if f.Hosts == nil {
 		return ""
@@ -108,7 +110,7 @@ func (f siteFile) text() string {
 		return name + " " + value
 	}
 
-	head, _ := json.Marshal(f) // it has only texts
+	head, _ := json.Marshal(f) // strings can always be encoded
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n", head)
 	for _, h := range f.Hosts {
@@ -122,7 +124,7 @@ func (f siteFile) text() string {
 	return b.String()
 }
 
-// wanted returns the site for some settings, and the PEM file that it needs in the volume.
+// buildSiteFile returns the site for the given settings, and the content of the PEM file that it needs in the volume.
 func (s Site) wanted(with ingress.Settings) (f siteFile, pem []byte, err error) {
 	f = siteFile{Version: front.Format, ID: s.id(), Owner: s.Owner, Trusted: with.Trusted}
 	h := front.Host{Directory: with.Directory, Email: with.Email}
@@ -148,7 +150,8 @@ func (s Site) wanted(with ingress.Settings) (f siteFile, pem []byte, err error) 
 		h.Roots = s.pemFile(pem)
 	}
 
-	for _, h.Name = range with.Names {
+	for _, name := range with.Names {
+		h.Name = name
 		f.Hosts = append(f.Hosts, withStorage(h))
 	}
 
@@ -157,11 +160,11 @@ func (s Site) wanted(with ingress.Settings) (f siteFile, pem []byte, err error) 
 
 var unsafeInStorage = regexp.MustCompile(`[^\w@.-]`)
 
-// withStorage adds the files that Caddy writes for a name (certmagic: ACMEIssuer.issuerKey, KeyBuilder,
-// distributedSolver.challengeTokensKey).
+// withStoragePaths returns the host with the paths of the files that Caddy writes for its name (certmagic:
+// ACMEIssuer.issuerKey, KeyBuilder, distributedSolver.challengeTokensKey).
 func withStorage(h front.Host) front.Host {
 	u, err := url.Parse(h.Directory)
-	if err != nil || h.Directory == "" { // Caddy refuses the former
+	if err != nil || h.Directory == "" { // Caddy refuses a directory that cannot be parsed
 		return h
 	}
 
@@ -175,12 +178,14 @@ func withStorage(h front.Host) front.Host {
 	return h
 }
 
-// pemFile names a file by its content, so that a renewed certificate is another site.
+// pemFile returns the path of a PEM file. The path depends on the content, so that a renewed certificate changes the
+// site.
 func (s Site) pemFile(pem []byte) string {
 	return fmt.Sprintf("/data/files/%s-%.16x.pem", s.id(), sha256.Sum256(pem))
 }
 
-// readPair returns the user's certificate with its key, if they are valid for all names.
+// readCertificatePair returns the user's certificate followed by its key. It returns an error unless they are valid for
+// all names.
 func readPair(with ingress.Settings, now time.Time) ([]byte, error) {
 	certificate, err := os.ReadFile(with.Certificate)
 	if err != nil {
@@ -200,6 +205,7 @@ func readPair(with ingress.Settings, now time.Time) ([]byte, error) {
 	return slices.Concat(certificate, []byte("\n"), key), err
 }
 
+// checkLeaf returns an error if a certificate has expired or is not valid for name.
 func checkLeaf(leaf *x509.Certificate, name string, now time.Time) error {
 	if now.After(leaf.NotAfter) {
 		return i18n.Errorf("the certificate expired on %s", leaf.NotAfter.Format(time.DateOnly))

@@ -2,12 +2,13 @@ package caddy
 
 import "github.com/roboconf/workbench/runtime/platform/container/front"
 
-// The scripts run in the volume of the proxy. It has sites/ID.caddy, routes/ID.json, files/ID-DIGEST.pem, the relay
-// (the program that runs package front), and Caddy's own folder with the certificates.
+// The scripts run in the volume of the proxy. The volume holds sites/ID.caddy, routes/ID.json, files/ID-DIGEST.pem, the
+// relay (the program that runs package front), and Caddy's own folder with the certificates.
 
-// mainScript is the first process. It outlasts Caddy, so that a manager can still change a site that does not start.
-// With local_certs, a name without an issuer of its own never reaches a public authority. Nothing calls the sockets
-// that Caddy binds. It does not mind that the relay has the ports for a challenge (certmagic, robustTryListen).
+// mainScript is the first process of the container. It outlives Caddy, so that a manager can still change a site that
+// keeps Caddy from starting. With local_certs, a name without an issuer of its own never reaches a public authority.
+// Nothing connects to the sockets that Caddy binds. Caddy tolerates that the relay has the ports that a challenge needs
+// (certmagic, robustTryListen).
 const mainScript = `mkdir -p sites routes files
 cat >/run/options <<END
 {
@@ -35,38 +36,41 @@ while :; do
 done &
 wait`
 
-// The exit codes of the scripts.
+// These are the exit codes of the scripts.
 const (
-	exitClosing  = 75 // the last site was removed, so the container is about to be
-	exitNewProxy = 76 // it has not got the program of this manager
+	exitClosing  = 75 // the last site was removed, so the container is about to be removed
+	exitNewProxy = 76 // the proxy does not have the program of this manager
 	exitEmpty    = 77 // like exitClosing, and the volume has no certificate
 	exitNoPort   = 78 // the relay does not listen
 )
 
-// locked orders the changes of all managers.
+// lockScript is the start of every script that changes the proxy. It serializes the changes of all managers.
 const locked = `exec 9>/run/lock; flock 9
 test ! -e /run/closing || exit 75
 mkdir -p sites routes files
 `
 
-// readyScript asks whether the program $1 of a manager was installed, see thisProgram. Its claim for the site $2
-// keeps other managers from removing a proxy that has no site yet.
+// readyScript checks whether the program $1 of a manager was installed, see programStamp. It also claims the site $2,
+// which keeps other managers from removing a proxy that has no site yet.
 const readyScript = locked + `touch "/run/claim-$2"; test -e "installed/$1" || exit 76`
 
-// installScript makes the file $2, which is that program, the relay. A running one stays.
+// installScript makes the file $2, which is the program $1, the relay. A relay that is already running continues.
 const installScript = locked + `sync "$2"; mv "$2" relay; mkdir -p installed; touch "installed/$1"`
 
+// listScript prints the first line of each site file.
 const listScript = `for f in sites/*.caddy; do test ! -f "$f" || head -n 1 "$f"; done`
 
-// publish gives the sites to the relay, which uses them from the next request on.
+// publishScript passes the sites to the relay, which uses them from the next request on.
 const publish = listScript + ` >/run/sites.new; mv /run/sites.new ` + front.SitesFile + "\n"
 
+// readScript prints the file $1 if it exists.
 const readScript = `test ! -f "$1" || cat "$1"`
 
+// writeScript atomically replaces the file $1 with its input.
 const writeScript = `umask 077; cat >"$1.new"; sync "$1.new"; mv "$1.new" "$1"`
 
-// loadScript replaces the site $1 by its input, if Caddy finds that valid. The relay must have the ports $2 before
-// Caddy orders a certificate, or Caddy takes them.
+// loadScript replaces the site $1 with its input, if Caddy finds the input valid. The relay must have opened the ports
+// $2 before Caddy orders a certificate, or Caddy would take them.
 const loadScript = locked + `cat >"sites/$1.new"; sync "sites/$1.new"
 for _ in $(seq 100); do test ! -S /run/admin.sock || break; sleep 0.1; done
 find sites -name '*.caddy' ! -name "$1.caddy" | xargs cat /run/options "sites/$1.new" >/run/next
@@ -77,7 +81,7 @@ mv "sites/$1.new" "sites/$1.caddy"; sync sites
 done
 caddy reload --force --adapter caddyfile --config /run/next`
 
-// removeScript removes the sites whose ids begin with $1. A Caddy that does not run reads the files at its start.
+// removeScript removes the sites whose IDs begin with $1. If Caddy is not running, it reads the files when it starts.
 const removeScript = locked + `own=$(find sites -name "$1*.caddy")
 rm -f sites/"$1"*; sync sites
 ` + publish + `rm -f routes/"$1"* files/"$1"* /run/claim-"$1"*
@@ -89,6 +93,6 @@ fi
 find sites -name '*.caddy' | xargs cat /run/options >/run/next
 test -z "$own" || caddy reload --adapter caddyfile --config /run/next || flock -n /run/serving true`
 
-// drainScript waits $2 seconds at most until no connection to $1 is established or being opened, see proc_net(5).
+// drainScript waits at most $2 seconds until no connection to $1 is established or being opened, see proc_net(5).
 const drainScript = `end=$(($(date +%s) + $2))
 while grep -q " $1 0[12] " /proc/net/tcp && test "$(date +%s)" -le $end; do sleep 0.05; done`

@@ -25,17 +25,24 @@ const (
 	pollPause          = 300 * time.Millisecond
 )
 
-// local returns a port of the proxy. A server behind NAT may not reach its own public address.
+// loopbackAddress returns the address of one of the proxy's ports on the loopback interface. A server behind NAT may
+// not be able to reach its own public address.
 func local(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
-// tlsFor checks the name and the end of a certificate, and not its chain, whose root may be a private one.
+// clientTLSConfig returns a configuration that checks the name and the expiry of a certificate. It does not check the
+// chain, whose root may be private.
 func tlsFor(name string) *tls.Config {
-	return &tls.Config{ServerName: name, InsecureSkipVerify: true, VerifyConnection: func(c tls.ConnectionState) error {
-		return checkLeaf(c.PeerCertificates[0], name, time.Now())
-	}}
+	return &tls.Config{
+		ServerName:         name,
+		InsecureSkipVerify: true,
+		VerifyConnection: func(c tls.ConnectionState) error {
+			return checkLeaf(c.PeerCertificates[0], name, time.Now())
+		},
+	}
 }
 
-// uncertified returns a name for which the proxy shows no valid certificate; "" for none.
+// firstUncertifiedName returns the first name for which the proxy presents no valid certificate, or "" if there is
+// none.
 func uncertified(ctx context.Context, names []string) string {
 	for _, name := range names {
 		dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: handshakeTimeout}, Config: tlsFor(name)}
@@ -49,11 +56,11 @@ func uncertified(ctx context.Context, names []string) string {
 	return ""
 }
 
-// refusalIn returns why a line of Caddy's log says that a name gets no certificate; "" if it does not. Certmagic writes
-// that after it has tried all challenges (config.go, obtainCert and renewCert).
+// parseRefusal returns the reason if a line of Caddy's log says that name gets no certificate, and otherwise "".
+// Certmagic writes such a line after it has tried all challenges (config.go, obtainCert and renewCert).
 func refusalIn(line, name string) string {
 	var entry struct{ Level, Logger, Identifier, Error string }
-	_ = json.Unmarshal([]byte(line), &entry) // other lines say nothing
+	_ = json.Unmarshal([]byte(line), &entry) // other lines leave the entry empty
 
 	ordered := entry.Logger == "tls.obtain" || entry.Logger == "tls.renew"
 	if ordered && entry.Level == "error" && entry.Identifier == name {
@@ -63,8 +70,8 @@ func refusalIn(line, name string) string {
 	return ""
 }
 
-// pending returns a host whose certificate is not served yet; the zero value for none. A handshake alone does not tell,
-// because it may show the former one.
+// firstPendingHost returns the first host whose certificate is not served yet, or the zero value if there is none. A
+// handshake alone is not enough, because it may present the previous certificate.
 func pending(ctx context.Context, p *docker.Proxy, f siteFile) front.Host {
 	for _, h := range f.Hosts {
 		if h.Name == "" || uncertified(ctx, []string{h.Name}) != "" {
@@ -73,7 +80,7 @@ func pending(ctx context.Context, p *docker.Proxy, f siteFile) front.Host {
 			continue
 		}
 
-		text, _, _ := p.Run(ctx, readScript, "", h.Pair.Certificate) // it is read again
+		text, _, _ := p.Run(ctx, readScript, "", h.Pair.Certificate) // after an error, the next poll reads it again
 		block, _ := pem.Decode([]byte(text))
 		if block == nil {
 			return h
@@ -87,7 +94,8 @@ func pending(ctx context.Context, p *docker.Proxy, f siteFile) front.Host {
 	return front.Host{}
 }
 
-// awaitCertificates waits until all names have one, or until the authority has refused one.
+// awaitCertificates waits until all names of a site have a certificate. It returns an error if the authority refuses
+// one, or after certificateTimeout.
 func (s Site) awaitCertificates(ctx context.Context, p *docker.Proxy, f siteFile, since time.Time) error {
 	for told := ""; ; {
 		h := pending(ctx, p, f)

@@ -15,14 +15,15 @@ import (
 	"time"
 )
 
-// challengeProtocol is how an authority checks a name on port 443 (RFC 8737).
+// challengeProtocol is the protocol with which an authority checks a name on port 443 (RFC 8737).
 const challengeProtocol = "acme-tls/1"
 
 func (p *proxy) tlsConfig() *tls.Config {
 	return &tls.Config{NextProtos: []string{"h2", "http/1.1", challengeProtocol}, GetCertificate: p.certificate}
 }
 
-// certificate returns nil for a name that has none, which crypto/tls reports as an unrecognized name.
+// getCertificate returns the certificate for a handshake. It returns nil for a name without a certificate, which
+// crypto/tls reports as an unrecognized name.
 func (p *proxy) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	_, host := find(p.sites(), hello.ServerName)
 
@@ -38,16 +39,18 @@ func (p *proxy) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error
 	return c, nil
 }
 
+// loadedPair is a parsed certificate, together with the content of the files that it was parsed from.
 type loadedPair struct {
 	text   string
 	parsed *tls.Certificate
 }
 
-// load returns the last valid content of the files, because Caddy writes a renewed certificate in place; nil for none.
+// loadPair returns the certificate from the last valid content of the files, or nil if there is none. The files can be
+// invalid for a moment, because Caddy writes a renewed certificate in place.
 func (p *proxy) load(files Pair) *tls.Certificate {
 	stored, _ := p.pairs.Load(files)
 	last, _ := stored.(loadedPair)
-	certificate, _ := p.read(files.Certificate) // then the pair is not valid
+	certificate, _ := p.read(files.Certificate) // on an error, the pair is invalid
 	key, _ := p.read(files.Key)
 	if text := string(certificate) + string(key); text != last.text {
 		if parsed, err := tls.X509KeyPair(certificate, key); err == nil {
@@ -59,16 +62,17 @@ func (p *proxy) load(files Pair) *tls.Certificate {
 	return last.parsed
 }
 
-// keyAuthorization returns the answer to the open challenge for a name; "" for none. Caddy stores it for other servers
-// that get the authority's request (certmagic, distributedSolver.Present).
+// keyAuthorization returns the answer to the open challenge for a host, or "" if there is none. Caddy stores the answer
+// for other servers that get the authority's request (certmagic, distributedSolver.Present).
 func (p *proxy) keyAuthorization(h Host) string {
 	var challenge struct{ KeyAuthorization string }
-	text, _ := p.read(h.Challenge) // then there is none
+	text, _ := p.read(h.Challenge) // on an error, there is no challenge
 	_ = json.Unmarshal(text, &challenge)
 	return challenge.KeyAuthorization
 }
 
-// challengeCertificate returns the certificate of RFC 8737, 3; nil without a challenge.
+// challengeCertificate returns the certificate that answers a challenge (RFC 8737, section 3), or nil if there is no
+// challenge.
 func challengeCertificate(name, keyAuthorization string) (*tls.Certificate, error) {
 	if keyAuthorization == "" {
 		return nil, nil

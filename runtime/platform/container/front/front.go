@@ -1,7 +1,7 @@
-// Package front passes the visitors of one server to the machines of their application.
+// Package front forwards the requests that reach one server to the machines of their application.
 //
 // It reads its files for each handshake and each request, so no change closes a listener or a connection. Caddy only
-// gets the certificates, because its reloads lose requests (ADR 0041).
+// obtains the certificates, because its reloads lose requests (ADR 0041).
 package front
 
 import (
@@ -22,13 +22,14 @@ import (
 	"github.com/roboconf/workbench/runtime/agentd/upstream"
 )
 
-// Variable makes roboconf the proxy. Its value is the folder with the upstream.Routes of each site.
+// Variable is the environment variable that makes roboconf run as the proxy. Its value is the folder with the
+// upstream.Routes of each site.
 const Variable = "ROBOCONF_UPSTREAMS"
 
-// The files that the proxy shares with the scripts in its container.
+// The proxy shares these files with the scripts in its container.
 const (
-	SitesFile  = "/run/sites" // see ParseSites; it is replaced by renaming
-	OpenPrefix = "/run/open-" // with a port: it exists while the proxy listens there
+	SitesFile  = "/run/sites" // see ParseSites; the file is replaced by renaming
+	OpenPrefix = "/run/open-" // followed by a port; the file exists while the proxy listens there
 )
 
 const (
@@ -37,18 +38,19 @@ const (
 	scanPause     = 250 * time.Millisecond
 )
 
+// proxy serves the requests for all sites of a server.
 type proxy struct {
 	read func(file string) ([]byte, error)
 	dial func(site string) (net.Conn, error)
 	log  *log.Logger
 
 	mu     sync.Mutex
-	text   string // of parsed
+	text   string // the content from which parsedSites was parsed
 	parsed []Site
 	pairs  sync.Map // the last valid loadedPair of each Pair
 }
 
-// sites returns the present sites, or the former ones if their file cannot be read.
+// currentSites returns the current sites, or the previous sites if their file cannot be read.
 func (p *proxy) sites() []Site {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -64,7 +66,8 @@ func (p *proxy) sites() []Site {
 	return p.parsed
 }
 
-// Main serves until SIGTERM, then waits for the requests in progress.
+// Main runs the proxy until it gets SIGTERM, and then waits for the requests in progress. routes is the value of
+// Variable.
 func Main(routes string) {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
@@ -95,12 +98,13 @@ func Main(routes string) {
 	_ = server.Shutdown(context.WithoutCancel(ctx)) // the engine limits the time
 }
 
-// keepPort listens on a port while a site needs it, until ctx ends.
+// listenWhileNeeded listens on a port whenever a site needs it, until ctx is cancelled.
 func (p *proxy) keepPort(ctx context.Context, port uint16, serve func(net.Listener) error) {
 	needed := func() bool {
 		return slices.ContainsFunc(p.sites(), func(s Site) bool { return slices.Contains(s.Ports(), port) })
 	}
-	for marker, told := fmt.Sprint(OpenPrefix, port), false; ctx.Err() == nil; time.Sleep(scanPause) {
+	marker := fmt.Sprint(OpenPrefix, port)
+	for told := false; ctx.Err() == nil; time.Sleep(scanPause) {
 		if !needed() {
 			continue
 		}
@@ -118,10 +122,10 @@ func (p *proxy) keepPort(ctx context.Context, port uint16, serve func(net.Listen
 		serving, failed := context.WithCancel(ctx)
 		go func() {
 			defer failed()
-			_ = serve(l) // the port is opened again
+			_ = serve(l) // after an error, the port is opened again
 		}()
 
-		_ = os.WriteFile(marker, nil, 0o600) // a manager reports its absence
+		_ = os.WriteFile(marker, nil, 0o600) // a manager reports a missing marker
 
 		for serving.Err() == nil && needed() {
 			time.Sleep(scanPause)

@@ -9,12 +9,14 @@ import (
 	"strings"
 )
 
-// challengePath is where an authority asks for a token (RFC 8555, 8.3).
+// challengePath is the path at which an authority asks for a token (RFC 8555, section 8.3).
 const challengePath = "/.well-known/acme-challenge/"
 
+// handler returns the handler that answers challenges, redirects to HTTPS, and forwards all other requests to a
+// machine.
 func (p *proxy) handler() http.HandlerFunc {
-	// Each request has its own connection, so a machine without connections has no request, and no request meets a
-	// connection that a program has just closed.
+	// Each request has its own connection. So a machine without connections has no request in progress, and no request
+	// is sent on a connection that a program has just closed.
 	transport := &http.Transport{
 		DisableKeepAlives:  true,
 		DisableCompression: true,
@@ -33,8 +35,9 @@ func (p *proxy) handler() http.HandlerFunc {
 			}
 		}
 
-		// A proxy in front may have ended TLS. A redirection would then never end.
-		secure := q.TLS != nil || (site.trusts(q.RemoteAddr) && q.Header.Get("X-Forwarded-Proto") == "https")
+		// Another proxy in front of this one may have terminated TLS. A redirect would then loop forever.
+		isForwardedHTTPS := site.trusts(q.RemoteAddr) && q.Header.Get("X-Forwarded-Proto") == "https"
+		secure := q.TLS != nil || isForwardedHTTPS
 		switch {
 		case site.ID == "", host.Name == "" && q.TLS != nil:
 			http.NotFound(w, q)
@@ -44,7 +47,7 @@ func (p *proxy) handler() http.HandlerFunc {
 			http.Redirect(w, q, to, http.StatusPermanentRedirect)
 
 		default:
-			w.Header()["Content-Type"] = nil // otherwise net/http guesses one that the program has left out
+			w.Header()["Content-Type"] = nil // otherwise net/http guesses a type if the program has sent none
 
 			to := httputil.ReverseProxy{
 				Rewrite:      site.rewrite,
@@ -58,6 +61,7 @@ func (p *proxy) handler() http.HandlerFunc {
 	}
 }
 
+// respondBadGateway answers a request that could not be forwarded, and logs the error.
 func (p *proxy) fail(w http.ResponseWriter, q *http.Request, err error) {
 	if q.Context().Err() == nil { // otherwise the visitor has left
 		p.log.Printf("502 for %q: %v", q.Host, err)
@@ -65,15 +69,16 @@ func (p *proxy) fail(w http.ResponseWriter, q *http.Request, err error) {
 	w.WriteHeader(http.StatusBadGateway)
 }
 
-// rewrite makes the request for a machine. ReverseProxy has removed Forwarded and the three headers X-Forwarded.
+// rewriteRequest prepares the request for a machine. ReverseProxy has already removed the header Forwarded and the
+// three X-Forwarded headers.
 func (s Site) rewrite(r *httputil.ProxyRequest) {
 	r.Out.URL.Scheme = "http"
 	r.Out.URL.Host = s.ID
 	r.Out.URL.RawQuery = r.In.URL.RawQuery // ReverseProxy drops what Go cannot parse, such as a;b
 
 	if r.Out.ContentLength > 0 {
-		// The transport reads once more after the last byte, and cuts the response if the server has closed the body by
-		// then (net/http, transferWriter.writeBody).
+		// The transport reads once more after the last byte, and truncates the response if the server has closed the
+		// body by then (net/http, transferWriter.writeBody).
 		r.Out.Body = io.NopCloser(io.LimitReader(r.Out.Body, r.Out.ContentLength))
 	}
 

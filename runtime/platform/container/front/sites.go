@@ -10,10 +10,10 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Format is the version of Site.
+// Format is the current version of the format of Site.
 const Format = 1
 
-// The ports of the proxy.
+// These are the ports of the proxy.
 const (
 	httpPort  = 80
 	httpsPort = 443
@@ -28,24 +28,29 @@ type Site struct {
 	Trusted []netip.Prefix `json:"trusted,omitempty"`
 }
 
-// Host is a name with the source of its certificate. The zero value has the HTTP requests for all other names.
+// Host is a name together with the source of its certificate. The zero value receives the HTTP requests for all other
+// names.
 type Host struct {
-	Name      string `json:"name,omitempty"`
-	Directory string `json:"directory,omitempty"` // of the authority; "" for the user's own certificate
+	Name string `json:"name,omitempty"`
+	// Directory is the ACME directory of the authority. It is empty for the user's own certificate.
+	Directory string `json:"directory,omitempty"`
 	Email     string `json:"email,omitempty"`
-	Roots     string `json:"roots,omitempty"`     // a file
-	Challenge string `json:"challenge,omitempty"` // a file, which exists while the authority checks the name
+	// Roots is the path of a file with trusted root certificates.
+	Roots string `json:"roots,omitempty"`
+	// Challenge is the path of a file that exists while the authority checks the name.
+	Challenge string `json:"challenge,omitempty"`
 	Pair      Pair   `json:"pair,omitzero"`
-	Former    Pair   `json:"former,omitzero"` // serves until Pair is valid
+	// Former is served until Pair is valid.
+	Former Pair `json:"former,omitzero"`
 }
 
-// Pair has the PEM files of a certificate.
+// Pair holds the paths of the PEM files of a certificate and its key.
 type Pair struct {
 	Certificate string `json:"certificate"`
 	Key         string `json:"key"`
 }
 
-// Ports returns those that the site needs.
+// Ports returns the ports that the site needs.
 func (s Site) Ports() []uint16 {
 	if slices.ContainsFunc(s.Hosts, func(h Host) bool { return h.Name != "" }) {
 		return []uint16{httpPort, httpsPort}
@@ -53,13 +58,14 @@ func (s Site) Ports() []uint16 {
 	return []uint16{httpPort}
 }
 
-// trusts reports whether a connection comes from a proxy in front.
+// trustsProxy reports whether a connection comes from a trusted proxy in front of this one.
 func (s Site) trusts(remote string) bool {
 	from, _ := netip.ParseAddrPort(remote) // no network contains the zero address
 	return slices.ContainsFunc(s.Trusted, func(p netip.Prefix) bool { return p.Contains(from.Addr().WithZone("")) })
 }
 
-// ParseSites reads a site from each line that has JSON after #. With an error, it still returns those that it knows.
+// ParseSites reads a site from each line that has JSON after #. Even with an error, it returns the sites that it
+// understands.
 func ParseSites(lines string) (all []Site, err error) {
 	for line := range strings.Lines(lines) {
 		var s Site
@@ -74,7 +80,8 @@ func ParseSites(lines string) (all []Site, err error) {
 	return all, err
 }
 
-// find returns the site for a name that a visitor sent, or else the one without a name, or else the zero values.
+// findSite returns the site and the host for a name that a visitor sent. If there is none, it returns the site that has
+// a host without a name, or else the zero values.
 func find(all []Site, name string) (other Site, _ Host) {
 	if bare, _, err := net.SplitHostPort(name); err == nil {
 		name = bare
