@@ -72,7 +72,7 @@ type buildLog struct {
 	replacer *strings.Replacer
 
 	mu sync.Mutex
-	// an incomplete line
+	// partialLine is the output after the last line break.
 	partialLine []byte
 	lastLines   []string
 	// steps holds the steps of BuildKit by their number.

@@ -5,4 +5,4 @@ package docker
 import "os/exec"
 
 // interruptGroupOnCancel does nothing on this system, where cancelling the context kills the command.
-func interruptAll(*exec.Cmd) {}
+func interruptGroupOnCancel(*exec.Cmd) {}

@@ -31,7 +31,7 @@ const (
 	LabelApp        = "rbc.app"
 	LabelScope      = "rbc.scope"
 	LabelGen        = "rbc.gen"
-	// for a container: "broker", "machine", "workshop"; for an image: "base", "machine"
+	// LabelRole is "broker", "machine" or "workshop" for a container, and "base" or "machine" for an image.
 	LabelRole     = "rbc.role"
 	LabelPackages = "rbc.packages" // the packages that were requested for an image
 )

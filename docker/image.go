@@ -180,7 +180,7 @@ func (e *Engine) ImageID(ctx context.Context, i Image) (id string, current bool,
 		return "", false, i18n.Errorf("look for the image %s: %w", i.Tag, err)
 	}
 
-	// earlier releases set no label
+	// Earlier releases did not set labelBase.
 	if i.Foreign() == "" || found.Config == nil || found.Config.Labels[labelBase] == "" {
 		return found.ID, true, nil
 	}

@@ -195,10 +195,10 @@ rm -rf /var/log/apt /var/log/dpkg.log /var/log/alternatives.log /var/cache/debco
 // aptReader is a writer that parses the output of apt. It reports progress to the user, and collects the errors.
 type aptReader struct {
 	progress Progress
-	// an incomplete line
+	// partialLine is the output after the last line break.
 	partialLine []byte
 	problems    []string
-	// the last reported progress, in steps of 5 percent
+	// percent is the last reported progress, in steps of 5 percent.
 	percent int
 }
 

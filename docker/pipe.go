@@ -31,7 +31,7 @@ func (e *Engine) dialExec(ctx context.Context, id string, command ...string) (ne
 		AttachStdin:  true,
 		AttachStdout: true,
 		AttachStderr: true,
-		// the program inherits the container's variables, but is not its first process
+		// The program inherits the variables of the container, but is not its first process.
 		Env: []string{pid1.Variable + "=0"},
 	})
 	if err != nil {

@@ -174,7 +174,7 @@ func (e *Engine) readUnmounted(ctx context.Context, name string, holder mount.Mo
 	if err != nil {
 		return nil, shortenError(err)
 	}
-	// it runs nothing, and holds no data
+	// A failed removal is harmless, because the container runs nothing and holds no data.
 	defer func() { _ = e.removeWithVolumes(context.WithoutCancel(ctx), created.ID) }()
 
 	return e.readFileStart(ctx, created.ID, path.Join(holder.Target, below))

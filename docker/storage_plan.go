@@ -129,7 +129,7 @@ func newInventory(machine target.Key, owner Owner, volumes []volume.Volume, cont
 	}
 
 	for _, c := range containers {
-		// such as a container of a backup
+		// Helper containers, such as the containers of a backup, do not count.
 		isHelper := c.Labels[LabelRole] == "workshop" || c.Labels[LabelRole] == roleCopy
 		if c.Labels[LabelDomain] != machine.Domain && !isHelper {
 			inv.containers = append(inv.containers, c)
