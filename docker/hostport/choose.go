@@ -89,7 +89,7 @@ func (h Host) Choose(requests []Request, yields func(Holder) bool) (choices []Ch
 
 	byRank := func(a, b Request) int { return h.rank(a) - h.rank(b) }
 	for _, r := range slices.SortedStableFunc(slices.Values(requests), byRank) {
-		c := h.choose(r, yields)
+		c := h.choosePort(r, yields)
 		choices = append(choices, c)
 		h.Holders = append(h.Holders, Holder{PublishedPort: r.At(c.Port), Name: i18n.Raw(r.Path), Path: r.Path})
 	}
@@ -104,7 +104,7 @@ func (h Host) rank(r Request) int {
 		return 0
 	case h.Kept.Of(r) != 0:
 		return 1
-	case h.inherited(r) != 0:
+	case h.inheritedPort(r) != 0:
 		return 2
 	}
 
@@ -112,19 +112,19 @@ func (h Host) rank(r Request) int {
 }
 
 // choosePort chooses the host port for a single request.
-func (h Host) choose(r Request, yields func(Holder) bool) Choice {
+func (h Host) choosePort(r Request, yields func(Holder) bool) Choice {
 	kept := h.Kept.Of(r)
-	first := cmp.Or(h.inherited(r), r.Host)
-	c := Choice{Request: r, Busy: h.holder(r, first)}
+	first := cmp.Or(h.inheritedPort(r), r.Host)
+	c := Choice{Request: r, Busy: h.findHolder(r, first)}
 	switch {
 	case c.Busy == nil:
 		c.Port = first
-	case kept != 0 && h.holder(r, kept) == nil:
+	case kept != 0 && h.findHolder(r, kept) == nil:
 		c.Port = kept
-	case kept != 0 && h.Pinned && !yields(*h.holder(r, kept)):
-		return Choice{Request: r, Busy: h.holder(r, kept), pinned: true}
+	case kept != 0 && h.Pinned && !yields(*h.findHolder(r, kept)):
+		return Choice{Request: r, Busy: h.findHolder(r, kept), pinned: true}
 	case !r.IsFixed():
-		c.Port = h.free(r, r.Host, r.HostLast)
+		c.Port = h.findFreePort(r, r.Host, r.HostLast)
 	}
 
 	isOutsideRange := kept < r.Host || kept > max(r.Host, r.HostLast)
@@ -139,7 +139,7 @@ func (h Host) choose(r Request, yields func(Holder) bool) Choice {
 		if first < firstUnprivileged {
 			first += shift
 		}
-		c.Port = h.free(r, first, math.MaxUint16)
+		c.Port = h.findFreePort(r, first, math.MaxUint16)
 	}
 
 	return c
@@ -148,23 +148,23 @@ func (h Host) choose(r Request, yields func(Holder) bool) Choice {
 // inheritedPort returns the port that a request continues to use, or 0 if there is none. A machine that is replaced or
 // removed passes its port on, even to a machine with another name. Without such a machine, a request for a fixed port
 // tries that port again.
-func (h Host) inherited(r Request) (port uint16) {
+func (h Host) inheritedPort(r Request) (port uint16) {
 	kept := h.Kept.Of(r)
 
-	for _, old := range h.Holders {
-		if !old.Leaves || old.Protocol != r.Protocol || h.holder(r, old.Host) != nil {
+	for _, leaving := range h.Holders {
+		if !leaving.Leaves || leaving.Protocol != r.Protocol || h.findHolder(r, leaving.Host) != nil {
 			continue
 		}
 
-		had := Request{old.Path, r.PublishedPort}
-		had.Machine = old.Machine
+		previous := Request{leaving.Path, r.PublishedPort}
+		previous.Machine = leaving.Machine
 
-		same := h.Kept.Of(had) == old.Host
-		inRange := old.Host >= r.Host && old.Host <= r.HostLast
-		if had == r && (same || inRange) {
-			return old.Host
-		} else if same {
-			port = old.Host
+		wasAssigned := h.Kept.Of(previous) == leaving.Host
+		inRange := leaving.Host >= r.Host && leaving.Host <= r.HostLast
+		if previous == r && (wasAssigned || inRange) {
+			return leaving.Host
+		} else if wasAssigned {
+			port = leaving.Host
 		}
 	}
 
@@ -176,7 +176,7 @@ func (h Host) inherited(r Request) (port uint16) {
 }
 
 // findHolder returns the holder that keeps a request from getting a port, or nil if the port is free.
-func (h Host) holder(r Request, port uint16) *Holder {
+func (h Host) findHolder(r Request, port uint16) *Holder {
 	wanted := r.At(port)
 	released := false
 	for _, other := range h.Holders {
@@ -199,9 +199,9 @@ func (h Host) holder(r Request, port uint16) *Holder {
 
 // Blocker returns the holder that has taken a port of the stopped machine at path, or nil if there is none.
 func (h Host) Blocker(path string) *Holder {
-	for _, own := range h.Holders {
-		if own.Path == path && own.Stopped {
-			if other := h.holder(Request{path, own.PublishedPort}, own.Host); other != nil {
+	for _, held := range h.Holders {
+		if held.Path == path && held.Stopped {
+			if other := h.findHolder(Request{path, held.PublishedPort}, held.Host); other != nil {
 				return other
 			}
 		}
@@ -212,9 +212,9 @@ func (h Host) Blocker(path string) *Holder {
 
 // findFreePort returns a free port between first and last, or 0 if there is none. It returns a reserved port only as a
 // last resort.
-func (h Host) free(r Request, first, last uint16) (reserved uint16) {
+func (h Host) findFreePort(r Request, first, last uint16) (reserved uint16) {
 	for port := first; port >= first && port <= last; port++ {
-		if h.holder(r, port) != nil {
+		if h.findHolder(r, port) != nil {
 			continue
 		}
 		if port == r.Host || !slices.Contains(h.Reserved, port) {

@@ -32,7 +32,7 @@ func holder(text string) Holder {
 	return h
 }
 
-func kept(text string, port uint16) Assignments { return Assignments{request(text).assignment(port)} }
+func kept(text string, port uint16) Assignments { return Assignments{request(text).toAssignment(port)} }
 
 type ports = []uint16
 
@@ -105,10 +105,10 @@ const format1 = `{"format":1,"apps":{"shop":[` +
 func TestStore(t *testing.T) {
 	s := Store{t.TempDir()}
 	r := request(usual)
-	err := cmp.Or(os.WriteFile(s.file("d"), []byte(format1), 0o600),
+	err := cmp.Or(os.WriteFile(s.filePath("d"), []byte(format1), 0o600),
 		s.Keep("d", "blog", []Choice{{Request: r, Port: 8002}}))
 	if err != nil || s.Kept("d", "shop").Of(r) != 8001 || s.Kept("d", "blog").Of(r) != 8002 || len(s.Reserved()) != 2 {
-		t.Fatalf("%v, %v", s.read(s.file("d")), err)
+		t.Fatalf("%v, %v", s.readFile(s.filePath("d")), err)
 	}
 
 	err = cmp.Or(s.Forget("d", "shop"), s.Forget("d", "blog"), s.Forget("other", "blog"))
@@ -117,7 +117,7 @@ func TestStore(t *testing.T) {
 	}
 
 	for text, usable := range map[string]bool{`{"for`: true, `{"format":2}`: false} {
-		err := cmp.Or(os.WriteFile(s.file("d"), []byte(text), 0o600),
+		err := cmp.Or(os.WriteFile(s.filePath("d"), []byte(text), 0o600),
 			s.Keep("d", "shop", []Choice{{Request: r, Port: 1}}))
 		if (err == nil) != usable {
 			t.Errorf("%s: %v", text, err)

@@ -26,12 +26,12 @@ type Assignment struct {
 }
 
 // matches reports whether the assignment was made for the request.
-func (a Assignment) isFor(r Request) bool {
+func (a Assignment) matches(r Request) bool {
 	a.Opened = false
-	return a == r.assignment(a.Port)
+	return a == r.toAssignment(a.Port)
 }
 
-func (r Request) assignment(port uint16) Assignment {
+func (r Request) toAssignment(port uint16) Assignment {
 	return Assignment{r.Path, r.Host, r.HostLast, r.Machine, r.Protocol, port, false}
 }
 
@@ -42,7 +42,7 @@ type Assignments []Assignment
 // Of returns the port that is assigned to a request, or 0 if there is none.
 func (list Assignments) Of(r Request) uint16 {
 	for _, a := range list {
-		if a.isFor(r) {
+		if a.matches(r) {
 			return a.Port
 		}
 	}
@@ -51,12 +51,12 @@ func (list Assignments) Of(r Request) uint16 {
 
 // Opened reports whether the port of a request was marked by Store.MarkOpened.
 func (list Assignments) Opened(r Request) bool {
-	return slices.ContainsFunc(list, func(a Assignment) bool { return a.Opened && a.isFor(r) })
+	return slices.ContainsFunc(list, func(a Assignment) bool { return a.Opened && a.matches(r) })
 }
 
 // withChoices returns a copy of the list with the choices applied. The assignments of other requests stay, because a
 // rollback makes those requests again.
-func (list Assignments) with(choices []Choice) Assignments {
+func (list Assignments) withChoices(choices []Choice) Assignments {
 	list = slices.Clone(list)
 	for _, c := range choices {
 		if c.IsFixed() && c.Port == c.Host && !c.Movable {
@@ -67,9 +67,9 @@ func (list Assignments) with(choices []Choice) Assignments {
 			continue
 		}
 
-		list = slices.DeleteFunc(list, func(a Assignment) bool { return a.isFor(c.Request) })
+		list = slices.DeleteFunc(list, func(a Assignment) bool { return a.matches(c.Request) })
 		if c.Port != 0 {
-			list = append(list, c.assignment(c.Port))
+			list = append(list, c.toAssignment(c.Port))
 		}
 	}
 
@@ -79,29 +79,29 @@ func (list Assignments) with(choices []Choice) Assignments {
 // Store is a folder with one file of assignments for each deployment of a user. The zero value stores nothing.
 type Store struct{ Dir string }
 
-const format = 1
+const storeFormat = 1
 
 // storeFile is the content of the file of one deployment.
-type stored struct {
+type storeFile struct {
 	Format int                    `json:"format"`
 	Apps   map[string]Assignments `json:"apps"`
 }
 
 // writeMu serializes changes to the files. A lock within this process is enough, because a deployment has only one
 // manager.
-var writing sync.Mutex
+var writeMu sync.Mutex
 
-func (s Store) file(domain string) string { return filepath.Join(s.Dir, domain+".json") }
+func (s Store) filePath(domain string) string { return filepath.Join(s.Dir, domain+".json") }
 
 // readFile reads the file of a deployment. It returns no assignments if the file is missing or damaged, because they
 // can be made again.
-func (s Store) read(file string) (content stored) {
+func (s Store) readFile(file string) (content storeFile) {
 	if s.Dir == "" {
 		return content
 	}
 
 	text, _ := os.ReadFile(file)
-	if json.Unmarshal(text, &content) != nil || content.Format != format {
+	if json.Unmarshal(text, &content) != nil || content.Format != storeFormat {
 		content.Apps = nil
 	}
 
@@ -109,13 +109,13 @@ func (s Store) read(file string) (content stored) {
 }
 
 // Kept returns the stored assignments of an application.
-func (s Store) Kept(domain, app string) Assignments { return s.read(s.file(domain)).Apps[app] }
+func (s Store) Kept(domain, app string) Assignments { return s.readFile(s.filePath(domain)).Apps[app] }
 
 // Reserved returns the assigned ports of all deployments, in no particular order.
 func (s Store) Reserved() (ports []uint16) {
 	files, _ := os.ReadDir(s.Dir) // the folder may not exist
 	for _, f := range files {
-		for _, list := range s.read(filepath.Join(s.Dir, f.Name())).Apps {
+		for _, list := range s.readFile(filepath.Join(s.Dir, f.Name())).Apps {
 			for _, a := range list {
 				ports = append(ports, a.Port)
 			}
@@ -127,12 +127,12 @@ func (s Store) Reserved() (ports []uint16) {
 
 // Keep stores choices for an application.
 func (s Store) Keep(domain, app string, choices []Choice) error {
-	return s.change(domain, app, func(list Assignments) Assignments { return list.with(choices) })
+	return s.update(domain, app, func(list Assignments) Assignments { return list.withChoices(choices) })
 }
 
 // MarkOpened records that the machine at path has run with its ports.
 func (s Store) MarkOpened(domain, app, path string) error {
-	return s.change(domain, app, func(list Assignments) Assignments {
+	return s.update(domain, app, func(list Assignments) Assignments {
 		list = slices.Clone(list)
 		for i, a := range list {
 			list[i].Opened = a.Opened || a.Path == path
@@ -143,24 +143,24 @@ func (s Store) MarkOpened(domain, app, path string) error {
 
 // Forget removes the assignments of an application.
 func (s Store) Forget(domain, app string) error {
-	return s.change(domain, app, func(Assignments) Assignments { return nil })
+	return s.update(domain, app, func(Assignments) Assignments { return nil })
 }
 
 // update applies change to the assignments of an application, and stores the result if it differs.
-func (s Store) change(domain, app string, change func(Assignments) Assignments) error {
-	writing.Lock()
-	defer writing.Unlock()
+func (s Store) update(domain, app string, change func(Assignments) Assignments) error {
+	writeMu.Lock()
+	defer writeMu.Unlock()
 
-	file := s.file(domain)
-	content := s.read(file)
+	file := s.filePath(domain)
+	content := s.readFile(file)
 	list := change(content.Apps[app])
 	switch {
 	case s.Dir == "" || slices.Equal(list, content.Apps[app]):
 		return nil
-	case content.Format > format:
+	case content.Format > storeFormat:
 		return i18n.Errorf("write %s: %w", file, i18n.Errorf("it was written by a newer roboconf; use that one"))
 	case content.Apps == nil:
-		content = stored{format, map[string]Assignments{}}
+		content = storeFile{storeFormat, map[string]Assignments{}}
 	}
 
 	content.Apps[app] = list
@@ -168,7 +168,7 @@ func (s Store) change(domain, app string, change func(Assignments) Assignments) 
 		delete(content.Apps, app)
 	}
 
-	if err := write(file, content); err != nil {
+	if err := writeStoreFile(file, content); err != nil {
 		return i18n.Errorf("write %s: %w", file, err)
 	}
 
@@ -176,7 +176,7 @@ func (s Store) change(domain, app string, change func(Assignments) Assignments) 
 }
 
 // writeStoreFile writes the file of a deployment, or removes it if it has no assignments.
-func write(file string, content stored) error {
+func writeStoreFile(file string, content storeFile) error {
 	if len(content.Apps) == 0 {
 		if err := os.Remove(file); !errors.Is(err, fs.ErrNotExist) {
 			return err

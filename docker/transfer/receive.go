@@ -26,26 +26,26 @@ type Stream struct {
 // layers that the receiver already has.
 func Receive(from io.Reader, shared int) (s Stream, err error) {
 	// Without concurrency, the decoder starts no goroutine, so it does not need to be closed.
-	plain, err := zstd.NewReader(from, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(16<<20))
+	decompressor, err := zstd.NewReader(from, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(16<<20))
 	if err == nil {
-		s.in = tar.NewReader(plain)
+		s.in = tar.NewReader(decompressor)
 		_, err = s.in.Next()
 	}
 
 	if err == nil {
-		err = json.NewDecoder(io.LimitReader(s.in, longestJSON)).Decode(&s.manifest)
+		err = json.NewDecoder(io.LimitReader(s.in, maxJSONSize)).Decode(&s.manifest)
 	}
 
-	if err = cmp.Or(err, validate(s.manifest)); err != nil {
+	if err = cmp.Or(err, validateManifest(s.manifest)); err != nil {
 		return s, i18n.Errorf("%w: %w", ErrIncomplete, err)
 	}
 
-	s.blobs = lacking(s.manifest, shared)
+	s.blobs = missingBlobs(s.manifest, shared)
 	return s, nil
 }
 
 // Size returns the size of the blobs that follow the manifest.
-func (s Stream) Size() int64 { return sizeOf(s.blobs) }
+func (s Stream) Size() int64 { return totalSize(s.blobs) }
 
 // WriteArchive writes an archive for docker load that gives the image a name. Docker's classic store reads
 // savedManifestFile, and the containerd store reads the OCI layout. Both skip the layers that they already have. These
@@ -53,20 +53,20 @@ func (s Stream) Size() int64 { return sizeOf(s.blobs) }
 func (s Stream) WriteArchive(to io.Writer, name string) error {
 	out := tar.NewWriter(to)
 	for _, d := range s.blobs {
-		if head, err := s.in.Next(); err != nil || head.Name != pathOf(d) {
+		if head, err := s.in.Next(); err != nil || head.Name != blobPath(d) {
 			return ErrIncomplete
 		}
 
-		if err := writeFile(out, pathOf(d), d.Size, s.in); err != nil { // the engine checks its digest
+		if err := writeFile(out, blobPath(d), d.Size, s.in); err != nil { // the engine checks its digest
 			return err
 		}
 	}
 
-	return writeLists(out, []string{name}, []Manifest{s.manifest})
+	return finishArchive(out, []string{name}, []Manifest{s.manifest})
 }
 
 // validateManifest checks the digests of a manifest, because they become paths.
-func validate(m ocispec.Manifest) error {
+func validateManifest(m ocispec.Manifest) error {
 	for _, d := range append([]ocispec.Descriptor{m.Config}, m.Layers...) {
 		if err := d.Digest.Validate(); err != nil || d.Size < 0 {
 			return cmp.Or(err, ErrIncomplete)
@@ -77,7 +77,7 @@ func validate(m ocispec.Manifest) error {
 
 // missingBlobs returns the blobs that a stream carries: the configuration, and the layers after the first shared ones,
 // without duplicates.
-func lacking(m ocispec.Manifest, shared int) []ocispec.Descriptor {
+func missingBlobs(m ocispec.Manifest, shared int) []ocispec.Descriptor {
 	list := []ocispec.Descriptor{m.Config}
 	for n, d := range m.Layers {
 		isSameBlob := func(other ocispec.Descriptor) bool { return other.Digest == d.Digest }
@@ -89,7 +89,7 @@ func lacking(m ocispec.Manifest, shared int) []ocispec.Descriptor {
 	return list
 }
 
-func sizeOf(blobs []ocispec.Descriptor) (sum int64) {
+func totalSize(blobs []ocispec.Descriptor) (sum int64) {
 	for _, d := range blobs {
 		sum += d.Size
 	}
@@ -97,7 +97,7 @@ func sizeOf(blobs []ocispec.Descriptor) (sum int64) {
 }
 
 // blobPath returns the path of a blob in an OCI layout.
-func pathOf(d ocispec.Descriptor) string {
+func blobPath(d ocispec.Descriptor) string {
 	return path.Join(ocispec.ImageBlobsDir, d.Digest.Algorithm().String(), d.Digest.Encoded())
 }
 

@@ -24,7 +24,7 @@ import (
 
 // savedManifestFile is the file that lists the images in an archive of docker save. Its entries have the form of
 // savedImage (moby, image/tarexport).
-const savedFile = "manifest.json"
+const savedManifestFile = "manifest.json"
 
 type savedImage struct {
 	Config   string
@@ -33,7 +33,7 @@ type savedImage struct {
 }
 
 // maxJSONSize is the maximum size of a manifest or a configuration.
-const longestJSON = 8 << 20
+const maxJSONSize = 8 << 20
 
 // Image is the image in an archive of docker save.
 type Image struct {
@@ -52,23 +52,23 @@ func Shared(layers, other []string) (n int) {
 
 // Read returns the first image in an archive of docker save. The archive must stay open while the image is used.
 func Read(archive *io.SectionReader) (Image, error) {
-	files, saved, err := readList(archive)
+	files, saved, err := readSavedManifest(archive)
 	if err != nil || len(saved) == 0 {
 		return Image{}, cmp.Or(err, ErrIncomplete)
 	}
-	return saved[0].read(files)
+	return saved[0].toImage(files)
 }
 
 // readSavedManifest returns the files in an archive of docker save, and its list of images.
-func readList(archive *io.SectionReader) (files map[string]*io.SectionReader, saved []savedImage, err error) {
-	if files, err = index(archive); err == nil {
-		_, err = readJSON(files[savedFile], &saved)
+func readSavedManifest(archive *io.SectionReader) (files map[string]*io.SectionReader, saved []savedImage, err error) {
+	if files, err = indexArchive(archive); err == nil {
+		_, err = readJSON(files[savedManifestFile], &saved)
 	}
 	return files, saved, err
 }
 
 // toImage builds the OCI manifest of a saved image from the files of its archive.
-func (saved savedImage) read(files map[string]*io.SectionReader) (Image, error) {
+func (saved savedImage) toImage(files map[string]*io.SectionReader) (Image, error) {
 	i := Image{blobs: map[digest.Digest]*io.SectionReader{}}
 
 	var config ocispec.Image
@@ -79,7 +79,7 @@ func (saved savedImage) read(files map[string]*io.SectionReader) (Image, error) 
 
 	i.manifest.SchemaVersion = 2
 	i.manifest.MediaType = ocispec.MediaTypeImageManifest
-	i.manifest.Config = describe(ocispec.MediaTypeImageConfig, text)
+	i.manifest.Config = newDescriptor(ocispec.MediaTypeImageConfig, text)
 	i.blobs[i.manifest.Config.Digest] = files[saved.Config]
 	for n, name := range saved.Layers {
 		blob := files[name]
@@ -87,7 +87,11 @@ func (saved savedImage) read(files map[string]*io.SectionReader) (Image, error) 
 			return i, ErrIncomplete
 		}
 
-		layer := ocispec.Descriptor{MediaType: mediaTypeOf(blob), Digest: config.RootFS.DiffIDs[n], Size: blob.Size()}
+		layer := ocispec.Descriptor{
+			MediaType: detectMediaType(blob),
+			Digest:    config.RootFS.DiffIDs[n],
+			Size:      blob.Size(),
+		}
 		// Only an OCI layout has compressed layers, and it names them by their digests.
 		if layer.MediaType != ocispec.MediaTypeImageLayer {
 			layer.Digest = digest.NewDigestFromEncoded(digest.SHA256, path.Base(name))
@@ -97,12 +101,12 @@ func (saved savedImage) read(files map[string]*io.SectionReader) (Image, error) 
 		i.blobs[layer.Digest] = blob
 	}
 
-	return i, validate(i.manifest)
+	return i, validateManifest(i.manifest)
 }
 
 // indexArchive returns the files of an archive by name, with links resolved. Before version 25, Docker saves a repeated
 // layer as a link.
-func index(archive *io.SectionReader) (map[string]*io.SectionReader, error) {
+func indexArchive(archive *io.SectionReader) (map[string]*io.SectionReader, error) {
 	files := map[string]*io.SectionReader{}
 	links := map[string]string{}
 	for in := tar.NewReader(archive); ; {
@@ -113,11 +117,11 @@ func index(archive *io.SectionReader) (map[string]*io.SectionReader, error) {
 			return nil, err
 		}
 
-		at, _ := archive.Seek(0, io.SeekCurrent) // the arguments are valid
+		offset, _ := archive.Seek(0, io.SeekCurrent) // the arguments are valid
 		if name := path.Clean(head.Name); head.Typeflag == tar.TypeSymlink {
 			links[name] = path.Join(path.Dir(name), head.Linkname)
 		} else {
-			files[name] = io.NewSectionReader(archive, at, head.Size)
+			files[name] = io.NewSectionReader(archive, offset, head.Size)
 		}
 	}
 
@@ -133,12 +137,12 @@ func readJSON[T any](file *io.SectionReader, to *T) ([]byte, error) {
 	if file == nil {
 		return nil, ErrIncomplete
 	}
-	text, err := io.ReadAll(io.NewSectionReader(file, 0, longestJSON))
+	text, err := io.ReadAll(io.NewSectionReader(file, 0, maxJSONSize))
 	return text, cmp.Or(err, json.Unmarshal(text, to))
 }
 
 // detectMediaType returns the media type of a layer, by recognising its compression (RFC 1952, RFC 8878).
-func mediaTypeOf(layer io.ReaderAt) string {
+func detectMediaType(layer io.ReaderAt) string {
 	head := make([]byte, 4)
 	_, _ = layer.ReadAt(head, 0) // a shorter layer is not compressed
 	switch {
@@ -151,30 +155,30 @@ func mediaTypeOf(layer io.ReaderAt) string {
 	return ocispec.MediaTypeImageLayer
 }
 
-func describe(mediaType string, content []byte) ocispec.Descriptor {
+func newDescriptor(mediaType string, content []byte) ocispec.Descriptor {
 	return ocispec.Descriptor{MediaType: mediaType, Digest: digest.FromBytes(content), Size: int64(len(content))}
 }
 
 // Size returns the size of the blobs that Send writes, before their compression.
-func (i Image) Size(shared int) int64 { return sizeOf(lacking(i.manifest, shared)) }
+func (i Image) Size(shared int) int64 { return totalSize(missingBlobs(i.manifest, shared)) }
 
 // Send writes the stream for a receiver that already has the first shared layers. It also writes the blobs to progress.
 func (i Image) Send(to io.Writer, shared int, progress io.Writer) error {
 	// The options are valid.
-	small, _ := zstd.NewWriter(to, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
-	out := tar.NewWriter(small)
+	compressor, _ := zstd.NewWriter(to, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
+	out := tar.NewWriter(compressor)
 	if err := writeJSON(out, "manifest", i.manifest); err != nil {
 		return err
 	}
 
-	for _, d := range lacking(i.manifest, shared) {
+	for _, d := range missingBlobs(i.manifest, shared) {
 		blob := io.NewSectionReader(i.blobs[d.Digest], 0, d.Size)
-		if err := writeFile(out, pathOf(d), d.Size, io.TeeReader(blob, progress)); err != nil {
+		if err := writeFile(out, blobPath(d), d.Size, io.TeeReader(blob, progress)); err != nil {
 			return err
 		}
 	}
 
-	return cmp.Or(out.Close(), small.Close())
+	return cmp.Or(out.Close(), compressor.Close())
 }
 
 // ErrIncomplete reports an archive or a stream that lacks a part of its image.

@@ -43,7 +43,7 @@ func Blobs(manifests ...Manifest) (list []Blob) {
 
 // ReadAll is like Read, but returns the images with the given tags, in that order.
 func ReadAll(archive *io.SectionReader, tags []string) (list []Image, err error) {
-	files, saved, err := readList(archive)
+	files, saved, err := readSavedManifest(archive)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func ReadAll(archive *io.SectionReader, tags []string) (list []Image, err error)
 			return nil, ErrIncomplete
 		}
 
-		i, err := saved[at].read(files)
+		i, err := saved[at].toImage(files)
 		if err != nil {
 			return nil, err
 		}
@@ -73,7 +73,7 @@ func WriteAll(to io.Writer, names []string, manifests []Manifest, open Opener) e
 	for _, b := range Blobs(manifests...) {
 		content, err := open(b)
 		if err = cmp.Or(err, b.Digest.Validate()); err == nil {
-			err = writeFile(out, pathOf(b), b.Size, content)
+			err = writeFile(out, blobPath(b), b.Size, content)
 		}
 
 		if err != nil {
@@ -81,35 +81,35 @@ func WriteAll(to io.Writer, names []string, manifests []Manifest, open Opener) e
 		}
 	}
 
-	return writeLists(out, names, manifests)
+	return finishArchive(out, names, manifests)
 }
 
 // finishArchive writes the manifests and the lists of images, and closes the archive.
-func writeLists(out *tar.Writer, names []string, manifests []Manifest) error {
+func finishArchive(out *tar.Writer, names []string, manifests []Manifest) error {
 	var list []savedImage
-	all := ocispec.Index{MediaType: ocispec.MediaTypeImageIndex}
-	all.SchemaVersion = 2
+	index := ocispec.Index{MediaType: ocispec.MediaTypeImageIndex}
+	index.SchemaVersion = 2
 	for n, m := range manifests {
-		saved := savedImage{Config: pathOf(m.Config), RepoTags: names[n : n+1]}
+		saved := savedImage{Config: blobPath(m.Config), RepoTags: names[n : n+1]}
 		for _, d := range m.Layers {
-			saved.Layers = append(saved.Layers, pathOf(d))
+			saved.Layers = append(saved.Layers, blobPath(d))
 		}
 
 		text, _ := json.Marshal(m) // the manifest was decoded from JSON
-		manifest := describe(ocispec.MediaTypeImageManifest, text)
+		manifest := newDescriptor(ocispec.MediaTypeImageManifest, text)
 		manifest.Annotations = map[string]string{"io.containerd.image.name": names[n]}
-		if err := writeJSON(out, pathOf(manifest), m); err != nil {
+		if err := writeJSON(out, blobPath(manifest), m); err != nil {
 			return err
 		}
 
 		list = append(list, saved)
-		all.Manifests = append(all.Manifests, manifest)
+		index.Manifests = append(index.Manifests, manifest)
 	}
 
 	return cmp.Or(
-		writeJSON(out, ocispec.ImageIndexFile, all),
+		writeJSON(out, ocispec.ImageIndexFile, index),
 		writeJSON(out, ocispec.ImageLayoutFile, ocispec.ImageLayout{Version: ocispec.ImageLayoutVersion}),
-		writeJSON(out, savedFile, list),
+		writeJSON(out, savedManifestFile, list),
 		out.Close(),
 	)
 }

@@ -40,7 +40,8 @@ func save(t testing.TB, layers ...string) []byte {
 		config.RootFS.DiffIDs = append(config.RootFS.DiffIDs, digest.FromString(layer))
 	}
 
-	err = cmp.Or(err, writeJSON(out, saved.Config, config), writeJSON(out, savedFile, []savedImage{saved}), out.Close())
+	err = cmp.Or(err, writeJSON(out, saved.Config, config),
+		writeJSON(out, savedManifestFile, []savedImage{saved}), out.Close())
 	if err != nil {
 		t.Fatal(err)
 	}

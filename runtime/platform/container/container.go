@@ -52,14 +52,14 @@ func Platform() platform.Platform {
 // Engines returns how to find the engine of a deployment. The engine that has the deployment's machines is used,
 // whatever the environment of this process says.
 func Engines(d platform.Deployment) docker.Discovery {
-	from := docker.HostDiscovery()
-	from.Known = cmp.Or(d.Engine, d.Target[platform.EndpointKey])
-	return from
+	discovery := docker.HostDiscovery()
+	discovery.Known = cmp.Or(d.Engine, d.Target[platform.EndpointKey])
+	return discovery
 }
 
 // withEngine connects to an engine, calls do, and closes the connection.
-func withEngine(ctx context.Context, from docker.Discovery, do func(*docker.Engine) error) error {
-	e, err := docker.Connect(ctx, from, "")
+func withEngine(ctx context.Context, discovery docker.Discovery, do func(*docker.Engine) error) error {
+	e, err := docker.Connect(ctx, discovery, "")
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ type Provider struct {
 	// processor is the CPU architecture of the engine. Prepare sets it.
 	processor string
 	// isolated is set if the engine hides its networks from this host. Prepare sets it.
-	apart bool
+	isolated bool
 }
 
 var _ interface {
@@ -94,8 +94,8 @@ var _ interface {
 
 // Open returns the provider for a deployment.
 func Open(d platform.Deployment) *Provider {
-	from := Engines(d)
-	machines := docker.NewHandler(from, d.Progress).WithSharedDir(d.MachinesDir()).WithPorts(portStore(d))
+	discovery := Engines(d)
+	machines := docker.NewHandler(discovery, d.Progress).WithSharedDir(d.MachinesDir()).WithPorts(portStore(d))
 	if target.OnOneServer(d.Target) {
 		machines.WithLastingMachines()
 	}
@@ -111,38 +111,38 @@ func Open(d platform.Deployment) *Provider {
 		})
 	}
 
-	return &Provider{deployment: d, engines: from, machines: machines}
+	return &Provider{deployment: d, engines: discovery, machines: machines}
 }
 
 // Prepare creates the network of the deployment.
-func (p *Provider) Prepare(ctx context.Context) (n platform.Network, err error) {
+func (p *Provider) Prepare(ctx context.Context) (result platform.Network, err error) {
 	e, err := docker.Connect(ctx, p.engines, "")
 	if err != nil {
-		return n, i18n.Errorf("make the network of the machines: %w", err)
+		return result, i18n.Errorf("make the network of the machines: %w", err)
 	}
 	defer e.Close()
 
-	shared, err := e.Network(ctx, p.deployment.Domain)
+	network, err := e.Network(ctx, p.deployment.Domain)
 	if err != nil {
-		return n, err
+		return result, err
 	}
 
-	p.network = shared.Name
-	p.gateway = shared.Gateway
+	p.network = network.Name
+	p.gateway = network.Gateway
 	agent, processor, _ := p.findAgent(ctx, e) // the plan reports the error; existing machines need no agent
-	n.Apart, err = e.Apart(ctx, shared)
+	result.Apart, err = e.Apart(ctx, network)
 	p.processor = processor
 
-	p.apart = n.Apart != ""
-	if !p.apart && err == nil {
-		n.Apart = p.probe(ctx, e, agent)
+	p.isolated = result.Apart != ""
+	if !p.isolated && err == nil {
+		result.Apart = p.probeHostAccess(ctx, e, agent)
 	}
 
-	if n.Apart == "" && err == nil {
-		n.Here = shared.Gateway
+	if result.Apart == "" && err == nil {
+		result.Here = network.Gateway
 	}
 
-	return n, err
+	return result, err
 }
 
 // Review implements platform.Reviewer. It refuses an engine for which there is no agent. It warns if the containers of
@@ -202,19 +202,19 @@ func (p *Provider) Targets() []map[string]string {
 
 // Properties implements platform.Provider.
 func (p *Provider) Properties(m manager.Machine, agent []string) map[string]string {
-	all := platform.ModelKeys(m.Properties)
-	maps.DeleteFunc(all, func(key, _ string) bool { return strings.HasPrefix(key, platform.VariablePrefix) })
+	properties := platform.ModelKeys(m.Properties)
+	maps.DeleteFunc(properties, func(key, _ string) bool { return strings.HasPrefix(key, platform.VariablePrefix) })
 	for name, value := range platform.Variables(m.Properties, p.deployment.Recipes) {
-		all[platform.VariablePrefix+name] = value
+		properties[platform.VariablePrefix+name] = value
 	}
 
-	all["handler"] = docker.Name
-	all["docker.network"] = p.network
-	all["docker.recipes"] = p.deployment.Recipes
-	agent = p.agentFor(agent, all[model.DockerImageID] != "")
-	all["docker.agent"], all["docker.agent.args"] = platform.SplitAgent(agent)
+	properties["handler"] = docker.Name
+	properties["docker.network"] = p.network
+	properties["docker.recipes"] = p.deployment.Recipes
+	agent = p.chooseAgent(agent, properties[model.DockerImageID] != "")
+	properties["docker.agent"], properties["docker.agent.args"] = platform.SplitAgent(agent)
 
-	return all
+	return properties
 }
 
 // KeepData implements platform.Replacer.
@@ -273,13 +273,13 @@ func (p *Provider) RemoveVolume(ctx context.Context, name string) error {
 
 // FollowLog implements platform.LogReader. The engine closes the log when the machine stops, so the log is requested
 // again and again.
-func (p *Provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
+func (p *Provider) FollowLog(ctx context.Context, app string, st manager.Status, onLines func(...api.AgentLine)) {
 	spec := target.Spec{Key: p.deployment.Key(app, st), ID: st.MachineID}
 	last := time.Time{}
 	for {
 		_ = p.machines.FollowLog(ctx, spec, last, func(l docker.LogLine) { // without the engine there is no log
 			last = l.Time
-			take(api.AgentLine{Time: l.Time, Path: st.Path, Text: l.Text})
+			onLines(api.AgentLine{Time: l.Time, Path: st.Path, Text: l.Text})
 		})
 
 		if target.Pause(ctx, time.Second) != nil {
@@ -295,16 +295,20 @@ func (p *Provider) Facts(ctx context.Context, app string, machines []manager.Sta
 			return api.MachineFacts{}
 		}
 
-		seen, err := p.machines.Inspect(ctx, target.Spec{Key: p.deployment.Key(app, st), ID: st.MachineID})
+		details, err := p.machines.Inspect(ctx, target.Spec{Key: p.deployment.Key(app, st), ID: st.MachineID})
 		if err != nil {
 			// The machine is stopping, or the engine does not answer. The manager reports both.
 			return api.MachineFacts{}
 		}
 
-		m := api.MachineFacts{Kind: i18n.Textf("container %.12s", st.MachineID), Image: seen.Image, Memory: seen.Memory}
-		m.Built = seen.Built
-		for _, inner := range slices.Sorted(maps.Keys(seen.Ports)) {
-			m.Ports = append(m.Ports, api.Port{Inner: inner, Outer: seen.Ports[inner]})
+		m := api.MachineFacts{
+			Kind:   i18n.Textf("container %.12s", st.MachineID),
+			Image:  details.Image,
+			Memory: details.Memory,
+		}
+		m.Built = details.Built
+		for _, inner := range slices.Sorted(maps.Keys(details.Ports)) {
+			m.Ports = append(m.Ports, api.Port{Inner: inner, Outer: details.Ports[inner]})
 		}
 
 		return m

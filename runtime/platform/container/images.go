@@ -25,10 +25,10 @@ func Images(app *model.Application, targets []template.Target) []docker.Image {
 }
 
 // imagesFor is like Images, for the machines that include accepts.
-func imagesFor(app *model.Application, targets []template.Target, concerns func(manager.Machine) bool) []docker.Image {
+func imagesFor(app *model.Application, targets []template.Target, include func(manager.Machine) bool) []docker.Image {
 	var list []docker.Image
 	for m := range platform.Machines(app) {
-		if concerns(m) {
+		if include(m) {
 			properties, _ := platform.Described(app.Graph, m, targets)
 			// The image of a component has already been built, unless packages are installed on it.
 			if i := docker.ImageOf(properties); properties[model.DockerImageID] == "" || i.On != nil {
@@ -43,16 +43,16 @@ func imagesFor(app *model.Application, targets []template.Target, concerns func(
 
 // checkProperties validates the properties of all machines. Otherwise each machine would fail with the same error.
 func checkProperties(t *template.Template) (err error) {
-	told := map[string]bool{}
+	reported := map[string]bool{}
 	for m := range platform.Machines(t.App) {
 		properties, where := platform.Described(t.App.Graph, m, t.Targets)
 		for _, f := range new(docker.Handler).Check(properties) {
 			text := fmt.Sprintf("%s: %s %s", where(f.Key), f.Key, f.Text)
 			value := properties[f.Key]
 			// Such a value is only known when the machine is created.
-			later := len(secret.References(value)) > 0 || strings.Contains(value, "{{")
-			if f.Severe && !later && !told[text] {
-				told[text] = true
+			isResolvedLater := len(secret.References(value)) > 0 || strings.Contains(value, "{{")
+			if f.Severe && !isResolvedLater && !reported[text] {
+				reported[text] = true
 				err = errors.Join(err, errors.New(text))
 			}
 		}
@@ -68,7 +68,7 @@ func (p *Provider) MissingImages(ctx context.Context, t *template.Template) ([]i
 
 // MissingFor is like MissingImages, for the machines that include accepts.
 func (p *Provider) MissingFor(
-	ctx context.Context, t *template.Template, concerns func(manager.Machine) bool,
+	ctx context.Context, t *template.Template, include func(manager.Machine) bool,
 ) ([]i18n.Text, error) {
 	e, err := docker.Connect(ctx, p.engines, "")
 	if err != nil {
@@ -81,7 +81,7 @@ func (p *Provider) MissingFor(
 	}
 
 	var list []i18n.Text
-	for _, i := range imagesFor(t.App, t.Targets, concerns) {
+	for _, i := range imagesFor(t.App, t.Targets, include) {
 		existing, err := e.Existing(ctx, i)
 		if err != nil {
 			return nil, err
@@ -158,14 +158,14 @@ func volumeUse(properties map[string]string, key string) i18n.Text {
 // ImageUses returns how building the image of a machine uses this host. Packages are installed with the network of this
 // host, and with its accounts for mirrors.
 func ImageUses(properties map[string]string, where func(key string) string) []trust.Use {
-	on := docker.ImageOf(properties).Foreign()
-	if on == "" {
+	base := docker.ImageOf(properties).Foreign()
+	if base == "" {
 		return nil
 	}
 
 	const key = "docker.image"
 	return []trust.Use{{
-		What:  i18n.Textf("install packages with this host's network, by programs of the image %s", on),
+		What:  i18n.Textf("install packages with this host's network, by programs of the image %s", base),
 		Line:  key + " = " + properties[key],
 		Where: where(key),
 	}}

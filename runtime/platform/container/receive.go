@@ -14,14 +14,14 @@ import (
 var _ platform.ImageReceiver = (*Provider)(nil)
 
 // pushGracePeriod is how long an image stays without a release, because its push may still be sending other images.
-const pushTime = time.Hour
+const pushGracePeriod = time.Hour
 
 // OfferImage implements platform.ImageReceiver.
 func (p *Provider) OfferImage(ctx context.Context, q api.ImageOffer) (need api.ImageNeed, err error) {
 	err = withEngine(ctx, p.engines, func(e *docker.Engine) error {
-		there, err := e.Hold(ctx, p.deployment.Domain, q.Image)
-		need.Missing = !there
-		if there || err != nil {
+		exists, err := e.Hold(ctx, p.deployment.Domain, q.Image)
+		need.Missing = !exists
+		if exists || err != nil {
 			return err
 		}
 
@@ -45,7 +45,7 @@ func (p *Provider) ReceiveImage(ctx context.Context, q api.ImageContent, kept []
 
 	err = withEngine(ctx, p.engines, func(e *docker.Engine) error {
 		// Old images are only pruned afterwards, because they may have the shared layers.
-		defer e.PruneReceived(ctx, p.deployment.Domain, kept, time.Now().Add(-pushTime))
+		defer e.PruneReceived(ctx, p.deployment.Domain, kept, time.Now().Add(-pushGracePeriod))
 		return e.Receive(ctx, p.deployment.Domain, q.Image, stream)
 	})
 	if errors.Is(err, docker.ErrNoSpace) {

@@ -17,14 +17,14 @@ func Unprepared(server string) platform.Platform {
 	p.FindEngine = nil
 	p.Open = func(d platform.Deployment) platform.Provider {
 		provider := Open(d)
-		return unprepared{provider, provider, d, server}
+		return unpreparedProvider{provider, provider, d, server}
 	}
 
 	return p
 }
 
 // unpreparedProvider exposes only the parts of Provider that work without an engine.
-type unprepared struct {
+type unpreparedProvider struct {
 	platform.Provider
 	platform.HostUser
 	deployment platform.Deployment
@@ -33,11 +33,14 @@ type unprepared struct {
 
 // Handler returns the handler without its optional interfaces, through which a plan would query the engine of this
 // host.
-func (p unprepared) Handler() target.Handler { return struct{ target.Handler }{p.Provider.Handler()} }
+func (p unpreparedProvider) Handler() target.Handler {
+	return struct{ target.Handler }{p.Provider.Handler()}
+}
 
 // Review returns notes on the ports that will be open, and on settings that are meant for development.
-func (p unprepared) Review(_ context.Context, q platform.Review) ([]planline.Line, []i18n.Text) {
-	with, _ := ingress.Read(target.ServerSettings(p.deployment.Target)) // the plan has already refused invalid settings
+func (p unpreparedProvider) Review(_ context.Context, q platform.Review) ([]planline.Line, []i18n.Text) {
+	// The plan has already refused invalid settings.
+	settings, _ := ingress.Read(target.ServerSettings(p.deployment.Target))
 	notes := ingress.DevelopmentNotes(q.Template, p.deployment.Origin.Environment)
-	return append(notes, with.PortNotes(q.Template, p.server)...), nil
+	return append(notes, settings.PortNotes(q.Template, p.server)...), nil
 }

@@ -47,7 +47,7 @@ func Backends(app api.App) (list []Backend) {
 		}
 
 		if address, err := netip.ParseAddr(st.Address); err == nil && port != 0 {
-			list = append(list, backendAt(app, st.Path, netip.AddrPortFrom(address, port)))
+			list = append(list, newBackend(app, st.Path, netip.AddrPortFrom(address, port)))
 		}
 	}
 
@@ -56,15 +56,15 @@ func Backends(app api.App) (list []Backend) {
 
 // newBackend describes the machine that serves at an address: its instances, their dependencies, and whether it is
 // ready.
-func backendAt(app api.App, machine string, address netip.AddrPort) Backend {
+func newBackend(app api.App, machine string, address netip.AddrPort) Backend {
 	b := Backend{Server: upstream.Server{Address: address}, Machine: machine}
 
-	all := only(app.Statuses, func(st manager.Status) bool { return model.Within(st.Path, machine) && !st.Job })
-	serving := only(all, func(st manager.Status) bool {
-		return exported(app, st.Path, "port", 0) == int(address.Port())
+	onMachine := filter(app.Statuses, func(st manager.Status) bool { return model.Within(st.Path, machine) && !st.Job })
+	serving := filter(onMachine, func(st manager.Status) bool {
+		return exportedNumber(app, st.Path, "port", 0) == int(address.Port())
 	})
 	if len(serving) == 0 {
-		serving = only(all, func(st manager.Status) bool { return !st.Machine })
+		serving = filter(onMachine, func(st manager.Status) bool { return !st.Machine })
 	}
 
 	b.Dependencies = dependenciesOf(app, serving)
@@ -79,8 +79,8 @@ func backendAt(app api.App, machine string, address netip.AddrPort) Backend {
 			return model.Within(st.Path, above.Path) && isStopping
 		}
 
-		if st.State == lifecycle.DeployedStarted && !slices.ContainsFunc(all, stops) {
-			b.Weight = *cmp.Or(st.Weight, new(exported(app, st.Path, rollout.WeightVariable, 1)))
+		if st.State == lifecycle.DeployedStarted && !slices.ContainsFunc(onMachine, stops) {
+			b.Weight = *cmp.Or(st.Weight, new(exportedNumber(app, st.Path, rollout.WeightVariable, 1)))
 			b.Ready = b.Weight > 0
 		}
 	}
@@ -89,10 +89,10 @@ func backendAt(app api.App, machine string, address netip.AddrPort) Backend {
 }
 
 // exportedNumber returns the number that the instance at path exports under name, or fallback if it exports none.
-func exported(app api.App, path, name string, otherwise int) int {
+func exportedNumber(app api.App, path, name string, fallback int) int {
 	i := model.Find(app.Instances, path)
 	if i == nil || app.Graph.Component(i.Component) == nil {
-		return otherwise
+		return fallback
 	}
 
 	for _, v := range model.EffectiveExports(app.Graph, path, i, "") {
@@ -102,5 +102,5 @@ func exported(app api.App, path, name string, otherwise int) int {
 		}
 	}
 
-	return otherwise
+	return fallback
 }

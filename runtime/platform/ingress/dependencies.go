@@ -61,7 +61,7 @@ func dependenciesOf(app api.App, serving []manager.Status) []Dependency {
 
 	var list []Dependency
 	for _, component := range calledImages(app.Graph, callers) {
-		instances := only(permanent, func(st manager.Status) bool { return st.Component == component })
+		instances := filter(permanent, func(st manager.Status) bool { return st.Component == component })
 		if len(instances) != 1 {
 			continue
 		}

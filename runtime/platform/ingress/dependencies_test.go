@@ -43,7 +43,7 @@ func TestRequestsWaitWhileADependencyIsReplaced(t *testing.T) {
 		"before its stop":          {running, running, 0, 1, 0},
 		"while it is stopped":      {running, stopped, time.Second, 1, 0},
 		"once its successor runs":  {running, successor, time.Second, 1, 1},
-		"if that takes too long":   {running, stopped, dependencyTime, 1, 1},
+		"if that takes too long":   {running, stopped, dependencyTimeout, 1, 1},
 		"not for a stop on demand": {unchanged, stopped, 0, 0, 1},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -35,9 +35,9 @@ func ServerName() string {
 		return name
 	}
 
-	own := interfaceAddresses()
-	if at := slices.IndexFunc(own, netip.Addr.IsGlobalUnicast); at >= 0 {
-		return own[at].String()
+	addresses := interfaceAddresses()
+	if at := slices.IndexFunc(addresses, netip.Addr.IsGlobalUnicast); at >= 0 {
+		return addresses[at].String()
 	}
 
 	return "localhost"
@@ -53,7 +53,7 @@ func interfaceAddresses() (list []netip.Addr) {
 	return list
 }
 
-func lookup(ctx context.Context, name string) ([]netip.Addr, error) {
+func lookupAddresses(ctx context.Context, name string) ([]netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 
@@ -68,7 +68,7 @@ func lookup(ctx context.Context, name string) ([]netip.Addr, error) {
 // CheckName says why a domain name might not lead to this host. It returns "" if the name does lead here. certain is
 // true if the name definitely does not.
 func CheckName(ctx context.Context, name string) (problem i18n.Text, certain bool) {
-	found, err := lookup(ctx, name)
+	found, err := lookupAddresses(ctx, name)
 	failed, ok := errors.AsType[*net.DNSError](err)
 	isNotFound := ok && failed.IsNotFound
 	if err != nil && !isNotFound {
@@ -76,26 +76,28 @@ func CheckName(ctx context.Context, name string) (problem i18n.Text, certain boo
 	}
 
 	server := ServerName()
-	reached, _ := lookup(ctx, server) // the name may be an alias in the user's ssh configuration
+	reached, _ := lookupAddresses(ctx, server) // the name may be an alias in the user's ssh configuration
 	return compareAddresses(name, server, found, append(reached, interfaceAddresses()...))
 }
 
 // compareAddresses does the work of CheckName, given the addresses of the name and the known addresses of the server.
 // If the server has no public address of its own, any public address may lead to it through NAT.
-func compareAddresses(name, server string, found, own []netip.Addr) (problem i18n.Text, certain bool) {
-	others := slices.DeleteFunc(slices.Clone(found), func(a netip.Addr) bool { return slices.Contains(own, a) })
+func compareAddresses(name, server string, nameAddrs, serverAddrs []netip.Addr) (problem i18n.Text, certain bool) {
+	others := slices.DeleteFunc(slices.Clone(nameAddrs), func(a netip.Addr) bool {
+		return slices.Contains(serverAddrs, a)
+	})
 
 	mayBeNAT := func(a netip.Addr) bool {
 		isPublicOfSameFamily := func(o netip.Addr) bool { return isPublic(o) && o.Is4() == a.Is4() }
-		return isPublic(a) && !slices.ContainsFunc(own, isPublicOfSameFamily)
+		return isPublic(a) && !slices.ContainsFunc(serverAddrs, isPublicOfSameFamily)
 	}
 
 	switch {
-	case len(found) == 0:
+	case len(nameAddrs) == 0:
 		return i18n.Textf("%s has no address: add a DNS record that leads to the server, %s", name, server), true
 	case len(others) == 0:
 		return "", false
-	case len(others) < len(found) || slices.ContainsFunc(others, mayBeNAT):
+	case len(others) < len(nameAddrs) || slices.ContainsFunc(others, mayBeNAT):
 		return i18n.Textf("%s has the address %s, which must forward ports 80 and 443 to the server",
 			name, others[0].String()), false
 	}

@@ -54,8 +54,8 @@ func (s Settings) PortNotes(t *template.Template, server string) (lines []planli
 				add("only on the server's loopback: port %s of %s", Port{p.Machine, p.Protocol}.String(), "/"+m.Name)
 				continue
 			}
-			add("public: port %s, which leads to port %d of %s", outer(p).String(), p.Machine, "/"+m.Name)
-			unused = only(unused, func(other Port) bool { return other != outer(p) })
+			add("public: port %s, which leads to port %d of %s", outerPort(p).String(), p.Machine, "/"+m.Name)
+			unused = filter(unused, func(other Port) bool { return other != outerPort(p) })
 		}
 	}
 
@@ -83,8 +83,8 @@ func DevelopmentNotes(t *template.Template, environment string) (lines []planlin
 		for _, name := range slices.Sorted(maps.Keys(variables)) {
 			value := variables[name]
 			isPlainPassword := passwordName.MatchString(name) && !noPassword.MatchString(value)
-			written := isPlainPassword || passwordInURL.MatchString(value)
-			if _, replaced := configured[name]; written && !replaced {
+			hasPassword := isPlainPassword || passwordInURL.MatchString(value)
+			if _, replaced := configured[name]; hasPassword && !replaced {
 				lines = append(lines, planline.Warningf("%s:%d: the password in %s is written in the project; "+
 					"give %s its own with roboconf config set", spec.File,
 					spec.Lines[image.KeyEnv+name], name, environment))
@@ -105,7 +105,7 @@ func DevelopmentNotes(t *template.Template, environment string) (lines []planlin
 
 // debugNotes warns about the template.DebugSettings that a build has found. Configured variables override them.
 func debugNotes(component, environment string, built []string, configured map[string]string) (lines []planline.Line) {
-	env := only(built, func(item string) bool {
+	env := filter(built, func(item string) bool {
 		name, _, _ := strings.Cut(item, "=")
 		_, replaced := configured[name]
 		return !replaced
@@ -137,7 +137,7 @@ func debugNotes(component, environment string, built []string, configured map[st
 // HoldNotes warns if a plan has a period during which no machine serves the visitors. Otherwise it names the replaced
 // dependencies that requests wait for.
 func HoldNotes(before api.App, p plan.Plan, atOnce bool) []planline.Line {
-	backends := only(Backends(before), func(b Backend) bool { return b.Ready })
+	backends := filter(Backends(before), func(b Backend) bool { return b.Ready })
 
 	stays := func(b Backend) bool {
 		return !slices.ContainsFunc(p.Steps, func(s plan.Step) bool {
@@ -165,7 +165,7 @@ func dependencyNotes(backends []Backend, p plan.Plan) []planline.Line {
 		dependsOnIt := func(b Backend) bool { return slices.ContainsFunc(b.Dependencies, isOnMachine) }
 		if slices.ContainsFunc(backends, dependsOnIt) {
 			note := planline.Notef("requests wait in the proxy while %s is replaced, for up to %d seconds",
-				machine, int(dependencyTime.Seconds()))
+				machine, int(dependencyTimeout.Seconds()))
 			notes = append(notes, note.About(planline.Visitors))
 		}
 	}

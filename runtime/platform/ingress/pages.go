@@ -29,12 +29,12 @@ func (s Settings) pageChecks(t *template.Template, machines []machine, web candi
 
 	pages := map[string]program.Page{}
 	for _, m := range machines {
-		images := only(m.software, isImage)
+		images := filter(m.software, isImage)
 		runsProgram := len(images) == 1 && t.IsProgram(images[0])
-		isProgramBehind := runsProgram && (slices.Contains(behind, images[0]) || web.imports(graph, m))
+		isProgramBehind := runsProgram && (slices.Contains(behind, images[0]) || web.importsFrom(graph, m))
 
 		switch {
-		case m.resembles(web.machine) && len(images) == 1:
+		case m.isReplicaOf(web.machine) && len(images) == 1:
 			pages[m.Component] = program.Page{
 				Port:   web.port.Machine,
 				Host:   page.Host,
@@ -48,7 +48,7 @@ func (s Settings) pageChecks(t *template.Template, machines []machine, web candi
 
 	// A component whose machines run different software gets no check, because it would apply to all of them.
 	for _, m := range machines {
-		differs := func(other machine) bool { return other.Component == m.Component && !other.resembles(m) }
+		differs := func(other machine) bool { return other.Component == m.Component && !other.isReplicaOf(m) }
 		if slices.ContainsFunc(machines, differs) {
 			delete(pages, m.Component)
 		}

@@ -62,18 +62,20 @@ func formatPorts(list []model.PublishedPort) string {
 }
 
 // outerPort returns the port of the server by which the key publish refers to a published port.
-func outer(p model.PublishedPort) Port { return Port{cmp.Or(p.Host, p.Machine), p.Protocol} }
+func outerPort(p model.PublishedPort) Port { return Port{cmp.Or(p.Host, p.Machine), p.Protocol} }
 
 // isPublic reports whether the key publish lists a port.
-func (s Settings) isPublic(p model.PublishedPort) bool { return slices.Contains(s.Publish, outer(p)) }
+func (s Settings) isPublic(p model.PublishedPort) bool {
+	return slices.Contains(s.Publish, outerPort(p))
+}
 
 // toLoopbackPort returns a published port for the loopback address, which is the default address. It gets a range of
 // host ports, so that several applications fit on one server, and it leaves the low ports to the server.
-func private(p model.PublishedPort) model.PublishedPort {
+func toLoopbackPort(p model.PublishedPort) model.PublishedPort {
 	const (
 		firstUnprivileged = 1024
 		shift             = 8000
-		others            = 99
+		extraPorts        = 99
 	)
 
 	p.Address = netip.Addr{}
@@ -86,27 +88,27 @@ func private(p model.PublishedPort) model.PublishedPort {
 		p.Host += shift
 	}
 
-	p.HostLast = max(p.HostLast, uint16(min(int(p.Host)+others, math.MaxUint16)))
+	p.HostLast = max(p.HostLast, uint16(min(int(p.Host)+extraPorts, math.MaxUint16)))
 	return p
 }
 
 // portProperties returns the properties that replace the ports of the model. The port webPort gets no port on the host.
-func (s Settings) propertiesFor(ports []model.PublishedPort, web uint16) map[string]string {
+func (s Settings) portProperties(ports []model.PublishedPort, webPort uint16) map[string]string {
 	var list []model.PublishedPort
 	for _, p := range ports {
 		if s.isPublic(p) {
 			p.Address = netip.IPv4Unspecified()
-			p.Host = outer(p).Number
+			p.Host = outerPort(p).Number
 			p.HostLast = 0
 			list = append(list, p)
-		} else if p.Machine != web || p.Protocol != "tcp" {
-			list = append(list, private(p))
+		} else if p.Machine != webPort || p.Protocol != "tcp" {
+			list = append(list, toLoopbackPort(p))
 		}
 	}
 
 	properties := map[string]string{model.DockerPorts: formatPorts(list)}
-	if web != 0 {
-		properties[webKey] = strconv.Itoa(int(web))
+	if webPort != 0 {
+		properties[webKey] = strconv.Itoa(int(webPort))
 	}
 
 	return properties
@@ -121,7 +123,7 @@ func (s Settings) Apply(t *template.Template) (*template.Template, error) {
 	}
 
 	changes := map[string]map[string]string{}
-	differs := func(m machine) bool { return m.Component == web.Component && !m.resembles(web.machine) }
+	differs := func(m machine) bool { return m.Component == web.Component && !m.isReplicaOf(web.machine) }
 	for _, c := range t.App.Graph.Components() {
 		ports := parsePorts(t.PortsOf(c.Name))
 		if ports == nil {
@@ -131,19 +133,19 @@ func (s Settings) Apply(t *template.Template) (*template.Template, error) {
 		isWebComponent := web.Instance != nil && c.Name == web.Component
 		if isWebComponent && !slices.ContainsFunc(machines, differs) {
 			// Machines that rules add later get the web port too.
-			changes[c.Name] = s.propertiesFor(ports, web.port.Machine)
+			changes[c.Name] = s.portProperties(ports, web.port.Machine)
 		} else {
-			changes[c.Name] = s.propertiesFor(ports, 0)
+			changes[c.Name] = s.portProperties(ports, 0)
 		}
 	}
 
 	for _, m := range machines {
-		_, own := model.WithDockerNames(m.Data)[model.DockerPorts]
-		needsOwnProperties := own || WebPort(changes[m.Component]) == 0
-		if m.resembles(web.machine) && needsOwnProperties {
-			changes["/"+m.Name] = s.propertiesFor(m.ports, web.port.Machine)
-		} else if own {
-			changes["/"+m.Name] = s.propertiesFor(m.ports, 0)
+		_, hasOwnPorts := model.WithDockerNames(m.Data)[model.DockerPorts]
+		needsOwnProperties := hasOwnPorts || WebPort(changes[m.Component]) == 0
+		if m.isReplicaOf(web.machine) && needsOwnProperties {
+			changes["/"+m.Name] = s.portProperties(m.ports, web.port.Machine)
+		} else if hasOwnPorts {
+			changes["/"+m.Name] = s.portProperties(m.ports, 0)
 		}
 	}
 
@@ -161,13 +163,13 @@ func (s Settings) Apply(t *template.Template) (*template.Template, error) {
 // as the ports of a machine that a command adds. It also tells the container whose X-Forwarded-* headers to trust.
 func (s Settings) Confine(properties map[string]string, gateway netip.Addr) {
 	ports := parsePorts(properties[model.DockerPorts])
-	open := false
+	hasPublicPort := false
 	for k, p := range ports {
 		isFixedOnAllAddresses := p.Address == netip.IPv4Unspecified() && p.Host != 0 && p.HostLast == 0
 		if isFixedOnAllAddresses && s.isPublic(p) {
-			open = true
+			hasPublicPort = true
 		} else {
-			ports[k] = private(p)
+			ports[k] = toLoopbackPort(p)
 		}
 	}
 
@@ -183,7 +185,7 @@ func (s Settings) Confine(properties map[string]string, gateway netip.Addr) {
 	set("ROBOCONF_TRUSTED_PROXIES", gateway.String())
 
 	// Gunicorn and uvicorn read this variable. Without https as its scheme, Django refuses the Origin of every form.
-	if !open {
+	if !hasPublicPort {
 		set("FORWARDED_ALLOW_IPS", "*")
 	}
 }
@@ -218,7 +220,7 @@ func (s Settings) AllowNames(t *template.Template, server string) *template.Temp
 		}
 	}
 
-	with := *t.WithVariables(variables)
-	with.UnusedVariables = t.UnusedVariables
-	return &with
+	result := *t.WithVariables(variables)
+	result.UnusedVariables = t.UnusedVariables
+	return &result
 }

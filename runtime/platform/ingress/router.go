@@ -13,15 +13,15 @@ import (
 
 const (
 	// drainTimeout is how long the requests of a machine may take to finish, including WebSockets.
-	drainTime = 30 * time.Second
+	drainTimeout = 30 * time.Second
 	// lastDrainTimeout replaces drainTimeout while new requests have to wait.
-	lastDrainTime = 10 * time.Second
+	lastDrainTimeout = 10 * time.Second
 	// stopDelay is how long a drained machine stays excluded, until its agent has begun the stop.
-	stopTime = time.Second
+	stopDelay = time.Second
 	// dependencyTimeout is how long requests wait for a Dependency. It is less than upstream.HoldTime, so that they
 	// then get the answer that the backend gives without the dependency.
-	dependencyTime = 45 * time.Second
-	routeTimeout   = 15 * time.Second
+	dependencyTimeout = 45 * time.Second
+	routeTimeout      = 15 * time.Second
 )
 
 // Router keeps the routes of a Site up to date. It reads the backends under its lock, so older backends never replace
@@ -29,7 +29,7 @@ const (
 type Router struct {
 	mu sync.Mutex
 	// inSync is set if the site has the routes in routed.
-	known  bool
+	inSync bool
 	routed []upstream.Server
 	// withdrawn holds the time until which each machine is excluded, because the status does not show every restart.
 	withdrawn map[string]time.Time
@@ -47,7 +47,7 @@ type replacement struct {
 func (r *Router) Forget() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.known = false
+	r.inSync = false
 }
 
 // Update sends new requests to the backends that are ready.
@@ -58,12 +58,12 @@ func (r *Router) Update(ctx context.Context, site Site, backends func() []Backen
 	maps.DeleteFunc(r.withdrawn, func(_ string, until time.Time) bool { return time.Now().After(until) })
 	var ready []upstream.Server
 	for _, b := range backends() {
-		if b.Ready && r.withdrawn[b.Machine].IsZero() && !slices.ContainsFunc(b.Dependencies, r.awaits) {
+		if b.Ready && r.withdrawn[b.Machine].IsZero() && !slices.ContainsFunc(b.Dependencies, r.isWaitingFor) {
 			ready = append(ready, b.Server)
 		}
 	}
 
-	if r.known && slices.Equal(ready, r.routed) {
+	if r.inSync && slices.Equal(ready, r.routed) {
 		return nil
 	}
 
@@ -72,7 +72,7 @@ func (r *Router) Update(ctx context.Context, site Site, backends func() []Backen
 
 	err := site.Route(ctx, ready)
 	r.routed = ready
-	r.known = err == nil
+	r.inSync = err == nil
 
 	return err
 }
@@ -83,20 +83,20 @@ func (r *Router) Withdraw(ctx context.Context, site Site, backends func() []Back
 	all := backends()
 	at := slices.IndexFunc(all, func(b Backend) bool { return b.Needs(path) })
 	if at < 0 {
-		return r.awaitDependency(ctx, site, backends, path)
+		return r.drainForDependency(ctx, site, backends, path)
 	}
 
 	leaving := all[at]
-	limit := lastDrainTime
+	limit := lastDrainTimeout
 	if slices.ContainsFunc(all, func(b Backend) bool { return b.Ready && b.Machine != leaving.Machine }) {
-		limit = drainTime
+		limit = drainTimeout
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, limit+routeTimeout)
 	defer cancel()
 
-	r.exclude(leaving.Machine, limit+routeTimeout)
-	defer r.exclude(leaving.Machine, stopTime)
+	r.excludeMachine(leaving.Machine, limit+routeTimeout)
+	defer r.excludeMachine(leaving.Machine, stopDelay)
 
 	if err := r.Update(ctx, site, backends); err != nil {
 		return err
@@ -107,13 +107,13 @@ func (r *Router) Withdraw(ctx context.Context, site Site, backends func() []Back
 
 // drainForDependency prepares the stop of a Dependency that a rollout replaces. It waits for the requests that may use
 // the dependency to finish, and makes new requests wait for its successor.
-func (r *Router) awaitDependency(ctx context.Context, site Site, backends func() []Backend, path string) error {
+func (r *Router) drainForDependency(ctx context.Context, site Site, backends func() []Backend, path string) error {
 	var callers []Backend
 	for _, b := range backends() {
 		for _, d := range b.Dependencies {
 			isReplaced := d.Changing && d.Ready && model.Within(d.Path, path)
 			if b.Ready && isReplaced {
-				r.await(d)
+				r.holdRequestsFor(d)
 				callers = append(callers, b)
 			}
 		}
@@ -127,7 +127,7 @@ func (r *Router) awaitDependency(ctx context.Context, site Site, backends func()
 		return err
 	}
 
-	deadline := time.Now().Add(lastDrainTime)
+	deadline := time.Now().Add(lastDrainTimeout)
 	for _, b := range callers {
 		if err := site.Drain(ctx, b.Address, max(time.Until(deadline), 0)); err != nil {
 			return err
@@ -138,25 +138,25 @@ func (r *Router) awaitDependency(ctx context.Context, site Site, backends func()
 }
 
 // holdRequestsFor makes requests wait for the successor of a dependency, for at most dependencyTimeout.
-func (r *Router) await(d Dependency) {
+func (r *Router) holdRequestsFor(d Dependency) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	if r.awaited == nil {
 		r.awaited = map[string]replacement{}
 	}
-	r.awaited[d.Path] = replacement{oldMachine: d.Machine, until: time.Now().Add(dependencyTime)}
+	r.awaited[d.Path] = replacement{oldMachine: d.Machine, until: time.Now().Add(dependencyTimeout)}
 }
 
 // isWaitingFor reports whether requests wait for a dependency. The caller must hold the lock.
-func (r *Router) awaits(d Dependency) bool {
+func (r *Router) isWaitingFor(d Dependency) bool {
 	change := r.awaited[d.Path]
 	succeeded := d.Ready && (d.Machine != change.oldMachine || !d.Changing)
 	return !succeeded && time.Now().Before(change.until)
 }
 
 // excludeMachine keeps new requests away from a machine for the given duration.
-func (r *Router) exclude(machine string, during time.Duration) {
+func (r *Router) excludeMachine(machine string, duration time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -164,5 +164,5 @@ func (r *Router) exclude(machine string, during time.Duration) {
 		r.withdrawn = map[string]time.Time{}
 	}
 
-	r.withdrawn[machine] = time.Now().Add(during)
+	r.withdrawn[machine] = time.Now().Add(duration)
 }

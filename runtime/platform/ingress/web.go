@@ -26,15 +26,15 @@ type machine struct {
 }
 
 // isReplicaOf reports whether two machines have the same component and run the same software.
-func (m machine) resembles(other machine) bool {
+func (m machine) isReplicaOf(other machine) bool {
 	return other.Instance != nil && m.Component == other.Component && slices.Equal(m.software, other.software)
 }
 
 // machinesOf returns the root instances of a template, with their software and published ports.
 func machinesOf(t *template.Template) (list []machine) {
 	for _, root := range t.App.Instances {
-		ports, own := model.WithDockerNames(root.Data)[model.DockerPorts]
-		if !own {
+		ports, hasOwnPorts := model.WithDockerNames(root.Data)[model.DockerPorts]
+		if !hasOwnPorts {
 			ports = t.PortsOf(root.Component)
 		}
 
@@ -50,12 +50,12 @@ func machinesOf(t *template.Template) (list []machine) {
 }
 
 // importsFrom reports whether software on the machine imports from software on another machine that is not its replica.
-func (m machine) imports(g *model.Graph, other machine) bool {
+func (m machine) importsFrom(g *model.Graph, other machine) bool {
 	for _, name := range m.software {
 		for _, need := range bind.Needs(g, g.Component(name)) {
 			provides := func(c string) bool { return bind.Publishes(g, g.Component(c), need.Prefix) }
 			if slices.ContainsFunc(other.software, provides) {
-				return !m.resembles(other)
+				return !m.isReplicaOf(other)
 			}
 		}
 	}
@@ -70,7 +70,7 @@ type candidate struct {
 }
 
 // hasUsualHTTPPort reports whether the machine's port or the host port is one that usually serves HTTP.
-func (c candidate) isUsual() bool {
+func (c candidate) hasUsualHTTPPort() bool {
 	usual := func(port uint16) bool { return strings.HasPrefix(api.EndpointAt("", 0, int(port), "tcp"), "http:") }
 	return usual(c.port.Machine) || usual(c.port.Host)
 }
@@ -79,7 +79,7 @@ func (c candidate) isUsual() bool {
 func candidatesOf(machines []machine) (list []candidate) {
 	for _, m := range machines {
 		for _, p := range m.ports {
-			known := func(c candidate) bool { return m.resembles(c.machine) && c.port.Machine == p.Machine }
+			known := func(c candidate) bool { return m.isReplicaOf(c.machine) && c.port.Machine == p.Machine }
 			if p.Protocol == "tcp" && !slices.ContainsFunc(list, known) {
 				list = append(list, candidate{m, p})
 			}
@@ -90,21 +90,21 @@ func candidatesOf(machines []machine) (list []candidate) {
 }
 
 // filter returns a new list with the elements that keep accepts.
-func only[T any](list []T, keep func(T) bool) []T {
+func filter[T any](list []T, keep func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(list), func(v T) bool { return !keep(v) })
 }
 
 // chooseWeb returns the port that gets the visitors, or the zero value if there is none.
 func (s Settings) chooseWeb(t *template.Template, machines []machine) (candidate, error) {
 	var list []candidate
-	sure := true
+	certain := true
 	switch s.Web {
 	case noWeb:
 		// The application has no visitors.
 	case "":
-		list, sure = s.likely(t, machines)
+		list, certain = s.likelyCandidates(t, machines)
 	default:
-		list = named(s.Web, machines)
+		list = namedCandidates(s.Web, machines)
 		if len(list) == 0 {
 			return candidate{}, i18n.Errorf("web = %s fits no published port of the model; write web = MACHINE:PORT",
 				s.Web)
@@ -117,7 +117,7 @@ func (s Settings) chooseWeb(t *template.Template, machines []machine) (candidate
 			"environment, or remove domain", s.Names[0])
 	case len(list) == 0:
 		return candidate{}, nil
-	case len(list) == 1 && sure:
+	case len(list) == 1 && certain:
 		return list[0], nil
 	}
 
@@ -132,19 +132,19 @@ func (s Settings) chooseWeb(t *template.Template, machines []machine) (candidate
 
 // namedCandidates returns the candidates for a value of the form MACHINE, PORT or MACHINE:PORT. A component may stand
 // for its machine.
-func named(value string, machines []machine) []candidate {
-	name, number, both := strings.Cut(strings.TrimPrefix(value, "/"), ":")
+func namedCandidates(value string, machines []machine) []candidate {
+	name, number, hasBothParts := strings.Cut(strings.TrimPrefix(value, "/"), ":")
 	port, err := strconv.ParseUint(cmp.Or(number, name), 10, 16)
-	if err == nil && !both {
-		return only(candidatesOf(machines), func(c candidate) bool { return c.port.Machine == uint16(port) })
-	} else if both && (err != nil || port == 0) {
+	if err == nil && !hasBothParts {
+		return filter(candidatesOf(machines), func(c candidate) bool { return c.port.Machine == uint16(port) })
+	} else if hasBothParts && (err != nil || port == 0) {
 		return nil
 	}
 
-	machines = only(machines, func(m machine) bool {
+	machines = filter(machines, func(m machine) bool {
 		return m.Name == name || m.Component == name || slices.Contains(m.software, name)
 	})
-	for k := 0; both && k < len(machines); k++ {
+	for k := 0; hasBothParts && k < len(machines); k++ {
 		machines[k].ports = []model.PublishedPort{{Machine: uint16(port), Protocol: "tcp"}}
 	}
 
@@ -153,27 +153,27 @@ func named(value string, machines []machine) []candidate {
 
 // likelyCandidates returns the best candidates. certain is false if they are tools next to the user's program, such as
 // the console of a database, which must not become public automatically.
-func (s Settings) likely(t *template.Template, machines []machine) (list []candidate, sure bool) {
+func (s Settings) likelyCandidates(t *template.Template, machines []machine) (list []candidate, certain bool) {
 	g := t.App.Graph
-	programs := only(machines, func(m machine) bool { return slices.ContainsFunc(m.software, t.IsProgram) })
+	programs := filter(machines, func(m machine) bool { return slices.ContainsFunc(m.software, t.IsProgram) })
 	isFront := func(c candidate) bool { return c.port.Host == HTTPPort }
 
 	isOwn := func(c candidate) bool {
-		return slices.ContainsFunc(programs, func(p machine) bool { return c.resembles(p) || c.imports(g, p) })
+		return slices.ContainsFunc(programs, func(p machine) bool { return c.isReplicaOf(p) || c.importsFrom(g, p) })
 	}
 	isOwnPrivatePort := func(c candidate) bool { return isOwn(c) && !s.isPublic(c.port) }
 
-	list = only(candidatesOf(machines), func(c candidate) bool {
+	list = filter(candidatesOf(machines), func(c candidate) bool {
 		hasVisitors := len(program.HeldPortsFor([]uint16{c.port.Machine})) > 0
-		return hasVisitors && (c.isUsual() || isOwnPrivatePort(c))
+		return hasVisitors && (c.hasUsualHTTPPort() || isOwnPrivatePort(c))
 	})
 
 	isOutermost := func(c candidate) bool {
-		return !slices.ContainsFunc(list, func(other candidate) bool { return other.imports(g, c.machine) })
+		return !slices.ContainsFunc(list, func(other candidate) bool { return other.importsFrom(g, c.machine) })
 	}
-	for _, better := range []func(candidate) bool{isFront, isOwn, isOutermost, candidate.isUsual} {
-		if some := only(list, better); len(some) > 0 {
-			list = some
+	for _, better := range []func(candidate) bool{isFront, isOwn, isOutermost, candidate.hasUsualHTTPPort} {
+		if preferred := filter(list, better); len(preferred) > 0 {
+			list = preferred
 		}
 	}
 

@@ -40,7 +40,7 @@ type Site struct {
 var _ ingress.Site = Site{}
 
 // rollbackTimeout limits the rollback to the previous site, which also runs if the caller's context is cancelled.
-const undoTimeout = time.Minute
+const rollbackTimeout = time.Minute
 
 // id returns the ID of the site, with which the names of its files begin.
 func (s Site) id() string {
@@ -52,7 +52,7 @@ func (s Site) id() string {
 }
 
 // listSites returns the sites of the proxy by ID, or nil if the proxy is not running.
-func sitesOf(ctx context.Context, p *docker.Proxy) (map[string]siteFile, error) {
+func listSites(ctx context.Context, p *docker.Proxy) (map[string]siteFile, error) {
 	if !p.Running {
 		return nil, nil
 	}
@@ -66,26 +66,26 @@ func sitesOf(ctx context.Context, p *docker.Proxy) (map[string]siteFile, error) 
 }
 
 // Review implements ingress.Site.
-func (s Site) Review(ctx context.Context, with ingress.Settings) (refusals []i18n.Text, err error) {
+func (s Site) Review(ctx context.Context, settings ingress.Settings) (refusals []i18n.Text, err error) {
 	p, err := s.Machines.Proxy(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	all, err := sitesOf(ctx, p)
+	sites, err := listSites(ctx, p)
 	if err != nil {
 		return nil, err
 	}
 
-	wanted, _, unusable := s.wanted(with)
-	refusals = wanted.conflicts(all)
-	if unusable != nil {
-		refusals = append(refusals, i18n.FromError(unusable))
+	wanted, _, settingsErr := s.buildSiteFile(settings)
+	refusals = wanted.findConflicts(sites)
+	if settingsErr != nil {
+		refusals = append(refusals, i18n.FromError(settingsErr))
 	}
 
-	for _, port := range with.Ports() {
-		opensPort := func(f siteFile) bool { return f.opens(port) }
-		if slices.ContainsFunc(slices.Collect(maps.Values(all)), opensPort) {
+	for _, port := range settings.Ports() {
+		opensPort := func(f siteFile) bool { return f.opensPort(port) }
+		if slices.ContainsFunc(slices.Collect(maps.Values(sites)), opensPort) {
 			continue
 		}
 
@@ -107,7 +107,7 @@ func (s Site) Review(ctx context.Context, with ingress.Settings) (refusals []i18
 }
 
 // startProxy starts the proxy if necessary, makes sure that it has this manager's relay, and returns it.
-func (s Site) start(ctx context.Context) (*docker.Proxy, error) {
+func (s Site) startProxy(ctx context.Context) (*docker.Proxy, error) {
 	p, err := s.Machines.Proxy(ctx)
 	if err == nil && !p.Running {
 		err = p.Start(ctx, mainScript, s.Progress)
@@ -117,11 +117,11 @@ func (s Site) start(ctx context.Context) (*docker.Proxy, error) {
 		return nil, err
 	}
 
-	_, exit, err := p.Run(ctx, readyScript, "", thisProgram(), s.id())
+	_, exit, err := p.Run(ctx, readyScript, "", programStamp(), s.id())
 	switch exit {
 	case exitClosing:
 		if err = p.Remove(ctx); err == nil {
-			return s.start(ctx)
+			return s.startProxy(ctx)
 		}
 	case exitNewProxy:
 		err = s.installRelay(ctx, p)
@@ -142,12 +142,12 @@ func (s Site) installRelay(ctx context.Context, p *docker.Proxy) error {
 		return err
 	}
 
-	_, _, err = p.Run(ctx, installScript, "", thisProgram(), copied)
+	_, _, err = p.Run(ctx, installScript, "", programStamp(), copied)
 	return err
 }
 
 // programStamp returns a word that changes when the manager is upgraded.
-var thisProgram = sync.OnceValue(func() string {
+var programStamp = sync.OnceValue(func() string {
 	file, _ := os.Executable() // on an error, Stat fails too
 	info, err := os.Stat(file)
 	if err != nil {
@@ -158,26 +158,26 @@ var thisProgram = sync.OnceValue(func() string {
 })
 
 // Serve implements ingress.Site. The previous names are served until the new names have their certificates.
-func (s Site) Serve(ctx context.Context, with ingress.Settings) error {
-	wanted, pem, err := s.wanted(with)
+func (s Site) Serve(ctx context.Context, settings ingress.Settings) error {
+	wanted, pem, err := s.buildSiteFile(settings)
 	if err != nil {
 		return err
 	}
 
-	p, err := s.start(ctx)
+	p, err := s.startProxy(ctx)
 	if err != nil {
 		return i18n.Errorf("start the proxy: %w", err)
 	}
 
-	all, err := sitesOf(ctx, p)
+	sites, err := listSites(ctx, p)
 	if err != nil {
 		return err
 	}
 
-	previous := all[wanted.ID]
-	if taken := wanted.conflicts(all); taken != nil {
-		return i18n.Errorf(taken[0])
-	} else if previous.text() == wanted.text() && uncertified(ctx, with.Names) == "" {
+	previous := sites[wanted.ID]
+	if conflicts := wanted.findConflicts(sites); conflicts != nil {
+		return i18n.Errorf(conflicts[0])
+	} else if previous.caddyfile() == wanted.caddyfile() && firstUncertifiedName(ctx, settings.Names) == "" {
 		return nil
 	}
 
@@ -187,31 +187,31 @@ func (s Site) Serve(ctx context.Context, with ingress.Settings) error {
 		}
 	}
 
-	both := wanted.keeping(previous)
-	began := time.Now()
-	if err = s.load(ctx, p, both); err == nil {
-		err = s.awaitCertificates(ctx, p, wanted, began)
+	merged := wanted.mergedWith(previous)
+	start := time.Now()
+	if err = s.loadSite(ctx, p, merged); err == nil {
+		err = s.awaitCertificates(ctx, p, wanted, start)
 	}
 
-	if err != nil && previous.text() != both.text() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTimeout)
+	if err != nil && previous.caddyfile() != merged.caddyfile() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rollbackTimeout)
 		defer cancel()
-		return errors.Join(err, s.load(ctx, p, previous))
-	} else if err != nil || both.text() == wanted.text() {
+		return errors.Join(err, s.loadSite(ctx, p, previous))
+	} else if err != nil || merged.caddyfile() == wanted.caddyfile() {
 		return err
 	}
 
-	return s.load(ctx, p, wanted)
+	return s.loadSite(ctx, p, wanted)
 }
 
 // loadSite installs the file of a site in the proxy. A site without hosts is removed instead.
-func (s Site) load(ctx context.Context, p *docker.Proxy, f siteFile) error {
+func (s Site) loadSite(ctx context.Context, p *docker.Proxy, f siteFile) error {
 	if f.Hosts == nil {
 		return s.Remove(ctx)
 	}
 
 	ports := strings.Trim(fmt.Sprint(front.Site(f).Ports()), "[]")
-	if _, exit, err := p.Run(ctx, loadScript, f.text(), f.ID, ports); exit == exitNoPort {
+	if _, exit, err := p.Run(ctx, loadScript, f.caddyfile(), f.ID, ports); exit == exitNoPort {
 		return i18n.Errorf("the proxy cannot open port 80 or 443; on the server, see docker logs %s", docker.ProxyName)
 	} else if err != nil {
 		return i18n.Errorf("configure the proxy: %w", err)
@@ -263,7 +263,7 @@ func (s Site) Remove(ctx context.Context) error {
 		return err
 	}
 
-	if has, err := p.HasData(ctx); !has {
+	if hasData, err := p.HasData(ctx); !hasData {
 		return err
 	}
 

@@ -24,20 +24,20 @@ import (
 type siteFile front.Site
 
 // hostIndex returns the index of the host with the given name, or -1.
-func (f siteFile) index(name string) int {
+func (f siteFile) hostIndex(name string) int {
 	return slices.IndexFunc(f.Hosts, func(h front.Host) bool { return h.Name == name })
 }
 
-// opens reports whether the proxy listens on a port for the site.
-func (f siteFile) opens(port uint16) bool { return slices.Contains(front.Site(f).Ports(), port) }
+// opensPort reports whether the proxy listens on a port for the site.
+func (f siteFile) opensPort(port uint16) bool { return slices.Contains(front.Site(f).Ports(), port) }
 
 // mergedWith returns a site that also has the other names and the trusted proxies of a previous site, as well as the
 // previous certificates that an authority has yet to replace.
-func (f siteFile) keeping(previous siteFile) siteFile {
+func (f siteFile) mergedWith(previous siteFile) siteFile {
 	f.Hosts = slices.Clone(f.Hosts)
 	for _, h := range previous.Hosts {
 		served := cmp.Or(h.Former, h.Pair) // a manager may have stopped during a change
-		if at := f.index(h.Name); at < 0 {
+		if at := f.hostIndex(h.Name); at < 0 {
 			f.Hosts = append(f.Hosts, h)
 		} else if f.Hosts[at].Directory != "" && f.Hosts[at].Pair != served {
 			f.Hosts[at].Former = served
@@ -54,11 +54,11 @@ func (f siteFile) keeping(previous siteFile) siteFile {
 }
 
 // findConflicts returns a message for each name of the site that another site already has.
-func (f siteFile) conflicts(all map[string]siteFile) (list []i18n.Text) {
+func (f siteFile) findConflicts(sites map[string]siteFile) (list []i18n.Text) {
 	for _, h := range f.Hosts {
-		for _, other := range all { // at most one site has the name
+		for _, other := range sites { // at most one site has the name
 			switch {
-			case other.ID == f.ID || other.index(h.Name) < 0:
+			case other.ID == f.ID || other.hostIndex(h.Name) < 0:
 				// There is no conflict.
 			case h.Name == "":
 				list = append(list, i18n.Textf(
@@ -75,18 +75,18 @@ func (f siteFile) conflicts(all map[string]siteFile) (list []i18n.Text) {
 
 // parseSites parses the first lines of the site files, and returns the sites by ID.
 func parseSites(lines string) (map[string]siteFile, error) {
-	all := map[string]siteFile{}
+	sites := map[string]siteFile{}
 	list, err := front.ParseSites(lines)
 	for _, site := range list {
-		all[site.ID] = siteFile(site)
+		sites[site.ID] = siteFile(site)
 	}
 
-	return all, err
+	return sites, err
 }
 
 // acmeTemplate is the TLS block of a host. An explicit issuer replaces the default issuers, and test_dir replaces the
 // staging directory of Let's Encrypt, which Caddy uses for retries.
-const acmeText = `	tls {
+const acmeTemplate = `	tls {
 		issuer acme {
 			dir %[1]s
 			test_dir %[1]s
@@ -98,7 +98,7 @@ const acmeText = `	tls {
 
 // caddyfile returns the site as a Caddyfile, or "" if it has no host. Each host has its own block, so that Caddy
 // refuses a host that two managers add at the same time.
-func (f siteFile) text() string {
+func (f siteFile) caddyfile() string {
 	if f.Hosts == nil {
 		return ""
 	}
@@ -116,7 +116,7 @@ func (f siteFile) text() string {
 	for _, h := range f.Hosts {
 		fmt.Fprintf(&b, "http://%s {\n\tbind unix//run/http.sock\n}\n", cmp.Or(h.Name, "unnamed"))
 		if h.Directory != "" {
-			issuer := fmt.Sprintf(acmeText, h.Directory, option("email", h.Email), option("trusted_roots", h.Roots))
+			issuer := fmt.Sprintf(acmeTemplate, h.Directory, option("email", h.Email), option("trusted_roots", h.Roots))
 			fmt.Fprintf(&b, "https://%s {\n%s}\n", h.Name, issuer)
 		}
 	}
@@ -125,34 +125,34 @@ func (f siteFile) text() string {
 }
 
 // buildSiteFile returns the site for the given settings, and the content of the PEM file that it needs in the volume.
-func (s Site) wanted(with ingress.Settings) (f siteFile, pem []byte, err error) {
-	f = siteFile{Version: front.Format, ID: s.id(), Owner: s.Owner, Trusted: with.Trusted}
-	h := front.Host{Directory: with.Directory, Email: with.Email}
+func (s Site) buildSiteFile(settings ingress.Settings) (f siteFile, pem []byte, err error) {
+	f = siteFile{Version: front.Format, ID: s.id(), Owner: s.Owner, Trusted: settings.Trusted}
+	h := front.Host{Directory: settings.Directory, Email: settings.Email}
 	switch {
-	case with.Names == nil:
+	case settings.Names == nil:
 		f.Hosts = []front.Host{{}}
 
-	case with.Certificate != "":
-		if pem, err = readPair(with, time.Now()); err != nil {
-			return f, nil, i18n.Errorf("use the certificate %s of the server: %w", with.Certificate, err)
+	case settings.Certificate != "":
+		if pem, err = readCertificatePair(settings, time.Now()); err != nil {
+			return f, nil, i18n.Errorf("use the certificate %s of the server: %w", settings.Certificate, err)
 		}
 		h = front.Host{Pair: front.Pair{Certificate: s.pemFile(pem), Key: s.pemFile(pem)}}
 
-	case with.Roots != "":
-		if pem, err = os.ReadFile(with.Roots); err == nil && !x509.NewCertPool().AppendCertsFromPEM(pem) {
+	case settings.Roots != "":
+		if pem, err = os.ReadFile(settings.Roots); err == nil && !x509.NewCertPool().AppendCertsFromPEM(pem) {
 			err = i18n.Errorf("it has no certificate in the format PEM")
 		}
 
 		if err != nil {
-			return f, nil, i18n.Errorf("use the certificate %s of the server: %w", with.Roots, err)
+			return f, nil, i18n.Errorf("use the certificate %s of the server: %w", settings.Roots, err)
 		}
 
 		h.Roots = s.pemFile(pem)
 	}
 
-	for _, name := range with.Names {
+	for _, name := range settings.Names {
 		h.Name = name
-		f.Hosts = append(f.Hosts, withStorage(h))
+		f.Hosts = append(f.Hosts, withStoragePaths(h))
 	}
 
 	return f, pem, nil
@@ -162,7 +162,7 @@ var unsafeInStorage = regexp.MustCompile(`[^\w@.-]`)
 
 // withStoragePaths returns the host with the paths of the files that Caddy writes for its name (certmagic:
 // ACMEIssuer.issuerKey, KeyBuilder, distributedSolver.challengeTokensKey).
-func withStorage(h front.Host) front.Host {
+func withStoragePaths(h front.Host) front.Host {
 	u, err := url.Parse(h.Directory)
 	if err != nil || h.Directory == "" { // Caddy refuses a directory that cannot be parsed
 		return h
@@ -186,20 +186,20 @@ func (s Site) pemFile(pem []byte) string {
 
 // readCertificatePair returns the user's certificate followed by its key. It returns an error unless they are valid for
 // all names.
-func readPair(with ingress.Settings, now time.Time) ([]byte, error) {
-	certificate, err := os.ReadFile(with.Certificate)
+func readCertificatePair(settings ingress.Settings, now time.Time) ([]byte, error) {
+	certificate, err := os.ReadFile(settings.Certificate)
 	if err != nil {
 		return nil, err
 	}
 
-	key, err := os.ReadFile(with.Key)
+	key, err := os.ReadFile(settings.Key)
 	if err != nil {
 		return nil, err
 	}
 
 	pair, err := tls.X509KeyPair(certificate, key)
-	for k := 0; err == nil && k < len(with.Names); k++ {
-		err = checkLeaf(pair.Leaf, with.Names[k], now)
+	for k := 0; err == nil && k < len(settings.Names); k++ {
+		err = checkLeaf(pair.Leaf, settings.Names[k], now)
 	}
 
 	return slices.Concat(certificate, []byte("\n"), key), err

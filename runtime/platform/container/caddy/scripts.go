@@ -23,7 +23,7 @@ cat >/run/options <<END
 	}
 }
 END
-(flock 9; ` + publish + `) 9>/run/lock
+(flock 9; ` + publishScript + `) 9>/run/lock
 trap 'trap "" TERM; kill 0; flock /run/relaying true; flock /run/serving true; exit' TERM
 while :; do
 	test ! -f relay || ` + front.Variable + `=/data/routes flock /run/relaying ./relay
@@ -45,23 +45,23 @@ const (
 )
 
 // lockScript is the start of every script that changes the proxy. It serializes the changes of all managers.
-const locked = `exec 9>/run/lock; flock 9
+const lockScript = `exec 9>/run/lock; flock 9
 test ! -e /run/closing || exit 75
 mkdir -p sites routes files
 `
 
 // readyScript checks whether the program $1 of a manager was installed, see programStamp. It also claims the site $2,
 // which keeps other managers from removing a proxy that has no site yet.
-const readyScript = locked + `touch "/run/claim-$2"; test -e "installed/$1" || exit 76`
+const readyScript = lockScript + `touch "/run/claim-$2"; test -e "installed/$1" || exit 76`
 
 // installScript makes the file $2, which is the program $1, the relay. A relay that is already running continues.
-const installScript = locked + `sync "$2"; mv "$2" relay; mkdir -p installed; touch "installed/$1"`
+const installScript = lockScript + `sync "$2"; mv "$2" relay; mkdir -p installed; touch "installed/$1"`
 
 // listScript prints the first line of each site file.
 const listScript = `for f in sites/*.caddy; do test ! -f "$f" || head -n 1 "$f"; done`
 
 // publishScript passes the sites to the relay, which uses them from the next request on.
-const publish = listScript + ` >/run/sites.new; mv /run/sites.new ` + front.SitesFile + "\n"
+const publishScript = listScript + ` >/run/sites.new; mv /run/sites.new ` + front.SitesFile + "\n"
 
 // readScript prints the file $1 if it exists.
 const readScript = `test ! -f "$1" || cat "$1"`
@@ -71,20 +71,20 @@ const writeScript = `umask 077; cat >"$1.new"; sync "$1.new"; mv "$1.new" "$1"`
 
 // loadScript replaces the site $1 with its input, if Caddy finds the input valid. The relay must have opened the ports
 // $2 before Caddy orders a certificate, or Caddy would take them.
-const loadScript = locked + `cat >"sites/$1.new"; sync "sites/$1.new"
+const loadScript = lockScript + `cat >"sites/$1.new"; sync "sites/$1.new"
 for _ in $(seq 100); do test ! -S /run/admin.sock || break; sleep 0.1; done
 find sites -name '*.caddy' ! -name "$1.caddy" | xargs cat /run/options "sites/$1.new" >/run/next
 caddy validate --adapter caddyfile --config /run/next
 mv "sites/$1.new" "sites/$1.caddy"; sync sites
-` + publish + `for port in $2; do
+` + publishScript + `for port in $2; do
 	n=0; until test -e "` + front.OpenPrefix + `$port"; do test $((n += 1)) -le 200 || exit 78; sleep 0.05; done
 done
 caddy reload --force --adapter caddyfile --config /run/next`
 
 // removeScript removes the sites whose IDs begin with $1. If Caddy is not running, it reads the files when it starts.
-const removeScript = locked + `own=$(find sites -name "$1*.caddy")
+const removeScript = lockScript + `own=$(find sites -name "$1*.caddy")
 rm -f sites/"$1"*; sync sites
-` + publish + `rm -f routes/"$1"* files/"$1"* /run/claim-"$1"*
+` + publishScript + `rm -f routes/"$1"* files/"$1"* /run/claim-"$1"*
 if test -z "$(find sites -name '*.caddy'; find /run -name 'claim-*' -mmin -5)"; then
 	touch /run/closing; rm -rf installed relay new
 	test -n "$(find . -path './caddy/certificates/*.crt')" || exit 77

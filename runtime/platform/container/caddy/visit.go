@@ -22,16 +22,16 @@ import (
 const (
 	certificateTimeout = 3 * time.Minute
 	handshakeTimeout   = 10 * time.Second
-	pollPause          = 300 * time.Millisecond
+	pollInterval       = 300 * time.Millisecond
 )
 
 // loopbackAddress returns the address of one of the proxy's ports on the loopback interface. A server behind NAT may
 // not be able to reach its own public address.
-func local(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
+func loopbackAddress(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
 // clientTLSConfig returns a configuration that checks the name and the expiry of a certificate. It does not check the
 // chain, whose root may be private.
-func tlsFor(name string) *tls.Config {
+func clientTLSConfig(name string) *tls.Config {
 	return &tls.Config{
 		ServerName:         name,
 		InsecureSkipVerify: true,
@@ -43,10 +43,10 @@ func tlsFor(name string) *tls.Config {
 
 // firstUncertifiedName returns the first name for which the proxy presents no valid certificate, or "" if there is
 // none.
-func uncertified(ctx context.Context, names []string) string {
+func firstUncertifiedName(ctx context.Context, names []string) string {
 	for _, name := range names {
-		dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: handshakeTimeout}, Config: tlsFor(name)}
-		c, err := dialer.DialContext(ctx, "tcp", local(ingress.HTTPSPort))
+		dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: handshakeTimeout}, Config: clientTLSConfig(name)}
+		c, err := dialer.DialContext(ctx, "tcp", loopbackAddress(ingress.HTTPSPort))
 		if err != nil {
 			return name
 		}
@@ -58,12 +58,12 @@ func uncertified(ctx context.Context, names []string) string {
 
 // parseRefusal returns the reason if a line of Caddy's log says that name gets no certificate, and otherwise "".
 // Certmagic writes such a line after it has tried all challenges (config.go, obtainCert and renewCert).
-func refusalIn(line, name string) string {
+func parseRefusal(line, name string) string {
 	var entry struct{ Level, Logger, Identifier, Error string }
 	_ = json.Unmarshal([]byte(line), &entry) // other lines leave the entry empty
 
-	ordered := entry.Logger == "tls.obtain" || entry.Logger == "tls.renew"
-	if ordered && entry.Level == "error" && entry.Identifier == name {
+	isAboutOrder := entry.Logger == "tls.obtain" || entry.Logger == "tls.renew"
+	if isAboutOrder && entry.Level == "error" && entry.Identifier == name {
 		return entry.Error
 	}
 
@@ -72,9 +72,9 @@ func refusalIn(line, name string) string {
 
 // firstPendingHost returns the first host whose certificate is not served yet, or the zero value if there is none. A
 // handshake alone is not enough, because it may present the previous certificate.
-func pending(ctx context.Context, p *docker.Proxy, f siteFile) front.Host {
+func firstPendingHost(ctx context.Context, p *docker.Proxy, f siteFile) front.Host {
 	for _, h := range f.Hosts {
-		if h.Name == "" || uncertified(ctx, []string{h.Name}) != "" {
+		if h.Name == "" || firstUncertifiedName(ctx, []string{h.Name}) != "" {
 			return h
 		} else if h.Directory == "" {
 			continue
@@ -97,18 +97,18 @@ func pending(ctx context.Context, p *docker.Proxy, f siteFile) front.Host {
 // awaitCertificates waits until all names of a site have a certificate. It returns an error if the authority refuses
 // one, or after certificateTimeout.
 func (s Site) awaitCertificates(ctx context.Context, p *docker.Proxy, f siteFile, since time.Time) error {
-	for told := ""; ; {
-		h := pending(ctx, p, f)
+	for announced := ""; ; {
+		h := firstPendingHost(ctx, p, f)
 		name := h.Name
 		cause := ""
 		if name == "" {
 			return nil
-		} else if name != told && s.Progress != nil {
-			told = name
+		} else if name != announced && s.Progress != nil {
+			announced = name
 			s.Progress(i18n.Textf("waiting for the certificate of %s", name))
 		}
 
-		err := p.Log(ctx, since, func(l docker.LogLine) { cause = cmp.Or(cause, refusalIn(l.Text, name)) })
+		err := p.Log(ctx, since, func(l docker.LogLine) { cause = cmp.Or(cause, parseRefusal(l.Text, name)) })
 
 		switch {
 		case cause != "":
@@ -119,7 +119,7 @@ func (s Site) awaitCertificates(ctx context.Context, p *docker.Proxy, f siteFile
 				name, docker.ProxyName)
 		}
 
-		if err = cmp.Or(err, target.Pause(ctx, pollPause)); err != nil {
+		if err = cmp.Or(err, target.Pause(ctx, pollInterval)); err != nil {
 			return err
 		}
 	}
@@ -127,18 +127,18 @@ func (s Site) awaitCertificates(ctx context.Context, p *docker.Proxy, f siteFile
 
 // Visit implements ingress.Site.
 func (s Site) Visit(ctx context.Context, url string) (int, error) {
-	q, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return 0, err
 	}
 
-	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: tlsFor(q.URL.Hostname())}
-	q.URL.Host = local(ingress.HTTPPort)
-	if q.URL.Scheme == "https" { // q.Host keeps the name
-		q.URL.Host = local(ingress.HTTPSPort)
+	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: clientTLSConfig(request.URL.Hostname())}
+	request.URL.Host = loopbackAddress(ingress.HTTPPort)
+	if request.URL.Scheme == "https" { // q.Host keeps the name
+		request.URL.Host = loopbackAddress(ingress.HTTPSPort)
 	}
 
-	response, err := transport.RoundTrip(q)
+	response, err := transport.RoundTrip(request)
 	if err != nil {
 		return 0, err
 	}

@@ -19,21 +19,21 @@ import (
 const challengeProtocol = "acme-tls/1"
 
 func (p *proxy) tlsConfig() *tls.Config {
-	return &tls.Config{NextProtos: []string{"h2", "http/1.1", challengeProtocol}, GetCertificate: p.certificate}
+	return &tls.Config{NextProtos: []string{"h2", "http/1.1", challengeProtocol}, GetCertificate: p.getCertificate}
 }
 
 // getCertificate returns the certificate for a handshake. It returns nil for a name without a certificate, which
 // crypto/tls reports as an unrecognized name.
-func (p *proxy) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-	_, host := find(p.sites(), hello.ServerName)
+func (p *proxy) getCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+	_, host := findSite(p.currentSites(), hello.ServerName)
 
 	if slices.Contains(hello.SupportedProtos, challengeProtocol) {
 		return challengeCertificate(host.Name, p.keyAuthorization(host))
 	}
 
-	c := p.load(host.Pair)
+	c := p.loadPair(host.Pair)
 	if c == nil || time.Now().After(c.Leaf.NotAfter) {
-		c = cmp.Or(p.load(host.Former), c)
+		c = cmp.Or(p.loadPair(host.Former), c)
 	}
 
 	return c, nil
@@ -47,11 +47,11 @@ type loadedPair struct {
 
 // loadPair returns the certificate from the last valid content of the files, or nil if there is none. The files can be
 // invalid for a moment, because Caddy writes a renewed certificate in place.
-func (p *proxy) load(files Pair) *tls.Certificate {
+func (p *proxy) loadPair(files Pair) *tls.Certificate {
 	stored, _ := p.pairs.Load(files)
 	last, _ := stored.(loadedPair)
-	certificate, _ := p.read(files.Certificate) // on an error, the pair is invalid
-	key, _ := p.read(files.Key)
+	certificate, _ := p.readFile(files.Certificate) // on an error, the pair is invalid
+	key, _ := p.readFile(files.Key)
 	if text := string(certificate) + string(key); text != last.text {
 		if parsed, err := tls.X509KeyPair(certificate, key); err == nil {
 			last = loadedPair{text, &parsed}
@@ -66,7 +66,7 @@ func (p *proxy) load(files Pair) *tls.Certificate {
 // for other servers that get the authority's request (certmagic, distributedSolver.Present).
 func (p *proxy) keyAuthorization(h Host) string {
 	var challenge struct{ KeyAuthorization string }
-	text, _ := p.read(h.Challenge) // on an error, there is no challenge
+	text, _ := p.readFile(h.Challenge) // on an error, there is no challenge
 	_ = json.Unmarshal(text, &challenge)
 	return challenge.KeyAuthorization
 }

@@ -35,35 +35,35 @@ const (
 const (
 	headerTimeout = time.Minute // also limits a handshake
 	idleTimeout   = 5 * time.Minute
-	scanPause     = 250 * time.Millisecond
+	scanInterval  = 250 * time.Millisecond
 )
 
 // proxy serves the requests for all sites of a server.
 type proxy struct {
-	read func(file string) ([]byte, error)
-	dial func(site string) (net.Conn, error)
-	log  *log.Logger
+	readFile func(file string) ([]byte, error)
+	dial     func(site string) (net.Conn, error)
+	log      *log.Logger
 
-	mu     sync.Mutex
-	text   string // the content from which parsedSites was parsed
-	parsed []Site
-	pairs  sync.Map // the last valid loadedPair of each Pair
+	mu          sync.Mutex
+	sitesText   string // the content from which parsedSites was parsed
+	parsedSites []Site
+	pairs       sync.Map // the last valid loadedPair of each Pair
 }
 
 // currentSites returns the current sites, or the previous sites if their file cannot be read.
-func (p *proxy) sites() []Site {
+func (p *proxy) currentSites() []Site {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	if text, err := p.read(SitesFile); err == nil && string(text) != p.text {
-		p.text = string(text)
-		p.parsed, err = ParseSites(p.text)
+	if text, err := p.readFile(SitesFile); err == nil && string(text) != p.sitesText {
+		p.sitesText = string(text)
+		p.parsedSites, err = ParseSites(p.sitesText)
 		if err != nil {
 			p.log.Print(err)
 		}
 	}
 
-	return p.parsed
+	return p.parsedSites
 }
 
 // Main runs the proxy until it gets SIGTERM, and then waits for the requests in progress. routes is the value of
@@ -73,9 +73,9 @@ func Main(routes string) {
 	defer stop()
 
 	p := &proxy{
-		read: os.ReadFile,
-		log:  log.New(os.Stderr, "", log.LstdFlags),
-		dial: func(site string) (net.Conn, error) { return upstream.Dial(routes, site) },
+		readFile: os.ReadFile,
+		log:      log.New(os.Stderr, "", log.LstdFlags),
+		dial:     func(site string) (net.Conn, error) { return upstream.Dial(routes, site) },
 	}
 
 	server := &http.Server{
@@ -87,9 +87,9 @@ func Main(routes string) {
 	}
 
 	var ports sync.WaitGroup
-	ports.Go(func() { p.keepPort(ctx, httpPort, server.Serve) })
+	ports.Go(func() { p.listenWhileNeeded(ctx, httpPort, server.Serve) })
 	ports.Go(func() {
-		p.keepPort(ctx, httpsPort, func(l net.Listener) error {
+		p.listenWhileNeeded(ctx, httpsPort, func(l net.Listener) error {
 			return server.Serve(tls.NewListener(l, p.tlsConfig()))
 		})
 	})
@@ -99,36 +99,36 @@ func Main(routes string) {
 }
 
 // listenWhileNeeded listens on a port whenever a site needs it, until ctx is cancelled.
-func (p *proxy) keepPort(ctx context.Context, port uint16, serve func(net.Listener) error) {
+func (p *proxy) listenWhileNeeded(ctx context.Context, port uint16, serve func(net.Listener) error) {
 	needed := func() bool {
-		return slices.ContainsFunc(p.sites(), func(s Site) bool { return slices.Contains(s.Ports(), port) })
+		return slices.ContainsFunc(p.currentSites(), func(s Site) bool { return slices.Contains(s.Ports(), port) })
 	}
 	marker := fmt.Sprint(OpenPrefix, port)
-	for told := false; ctx.Err() == nil; time.Sleep(scanPause) {
+	for listenFailed := false; ctx.Err() == nil; time.Sleep(scanInterval) {
 		if !needed() {
 			continue
 		}
 
 		l, err := net.Listen("tcp", fmt.Sprint(":", port))
-		if err != nil && !told {
+		if err != nil && !listenFailed {
 			p.log.Print(err)
 		}
 
-		told = err != nil
-		if told {
+		listenFailed = err != nil
+		if listenFailed {
 			continue
 		}
 
-		serving, failed := context.WithCancel(ctx)
+		serveCtx, cancel := context.WithCancel(ctx)
 		go func() {
-			defer failed()
+			defer cancel()
 			_ = serve(l) // after an error, the port is opened again
 		}()
 
 		_ = os.WriteFile(marker, nil, 0o600) // a manager reports a missing marker
 
-		for serving.Err() == nil && needed() {
-			time.Sleep(scanPause)
+		for serveCtx.Err() == nil && needed() {
+			time.Sleep(scanInterval)
 		}
 
 		_ = os.Remove(marker)

@@ -27,8 +27,8 @@ const sites = `# {"id":"shop","hosts":[{"name":"shop.test","challenge":"challeng
 // proxyOf returns a proxy whose machines answer with what they see.
 func proxyOf(files map[string]string) *proxy {
 	return &proxy{
-		log:  log.New(io.Discard, "", 0),
-		read: func(file string) ([]byte, error) { return []byte(files[file]), nil },
+		log:      log.New(io.Discard, "", 0),
+		readFile: func(file string) ([]byte, error) { return []byte(files[file]), nil },
 		dial: func(site string) (net.Conn, error) {
 			near, far := net.Pipe()
 			go func() {
@@ -94,13 +94,13 @@ func TestNameAlwaysHasACertificate(t *testing.T) {
 		{"", "former"}, {pair("first"), "first"}, {pair("renewed")[:99], "first"}, {pair("renewed"), "renewed"},
 	} {
 		files["new"] = step.text
-		if c, _ := p.certificate(&tls.ClientHelloInfo{ServerName: "shop.test"}); c == nil ||
+		if c, _ := p.getCertificate(&tls.ClientHelloInfo{ServerName: "shop.test"}); c == nil ||
 			c.Leaf.DNSNames[0] != step.want {
 			t.Errorf("the certificate is not the %s one", step.want)
 		}
 	}
 
-	if c, _ := p.certificate(&tls.ClientHelloInfo{ServerName: "other.test"}); c != nil {
+	if c, _ := p.getCertificate(&tls.ClientHelloInfo{ServerName: "other.test"}); c != nil {
 		t.Error("an unknown name has a certificate")
 	}
 }
@@ -109,7 +109,7 @@ func FuzzSites(f *testing.F) {
 	f.Add(sites, "shop.test:80")
 	f.Fuzz(func(_ *testing.T, text, name string) {
 		all, _ := ParseSites(text)
-		site, _ := find(all, name)
-		site.trusts(name)
+		site, _ := findSite(all, name)
+		site.trustsProxy(name)
 	})
 }

@@ -21,14 +21,14 @@ func (p *proxy) handler() http.HandlerFunc {
 		DisableKeepAlives:  true,
 		DisableCompression: true,
 		DialContext: func(_ context.Context, _, address string) (net.Conn, error) {
-			site, _, _ := net.SplitHostPort(address) // see rewrite
+			site, _, _ := net.SplitHostPort(address) // see rewriteRequest
 			return p.dial(site)
 		},
 	}
 
-	return func(w http.ResponseWriter, q *http.Request) {
-		site, host := find(p.sites(), q.Host)
-		if token, asked := strings.CutPrefix(q.URL.Path, challengePath); asked {
+	return func(w http.ResponseWriter, r *http.Request) {
+		site, host := findSite(p.currentSites(), r.Host)
+		if token, asked := strings.CutPrefix(r.URL.Path, challengePath); asked {
 			if answer := p.keyAuthorization(host); strings.HasPrefix(answer, token+".") {
 				_, _ = io.WriteString(w, answer) // the authority reports a failure
 				return
@@ -36,42 +36,42 @@ func (p *proxy) handler() http.HandlerFunc {
 		}
 
 		// Another proxy in front of this one may have terminated TLS. A redirect would then loop forever.
-		isForwardedHTTPS := site.trusts(q.RemoteAddr) && q.Header.Get("X-Forwarded-Proto") == "https"
-		secure := q.TLS != nil || isForwardedHTTPS
+		isForwardedHTTPS := site.trustsProxy(r.RemoteAddr) && r.Header.Get("X-Forwarded-Proto") == "https"
+		secure := r.TLS != nil || isForwardedHTTPS
 		switch {
-		case site.ID == "", host.Name == "" && q.TLS != nil:
-			http.NotFound(w, q)
+		case site.ID == "", host.Name == "" && r.TLS != nil:
+			http.NotFound(w, r)
 
 		case host.Name != "" && !secure:
-			to := "https://" + host.Name + "/" + strings.TrimPrefix(q.URL.RequestURI(), "/")
-			http.Redirect(w, q, to, http.StatusPermanentRedirect)
+			to := "https://" + host.Name + "/" + strings.TrimPrefix(r.URL.RequestURI(), "/")
+			http.Redirect(w, r, to, http.StatusPermanentRedirect)
 
 		default:
 			w.Header()["Content-Type"] = nil // otherwise net/http guesses a type if the program has sent none
 
 			to := httputil.ReverseProxy{
-				Rewrite:      site.rewrite,
+				Rewrite:      site.rewriteRequest,
 				Transport:    transport,
 				ErrorLog:     p.log,
-				ErrorHandler: p.fail,
+				ErrorHandler: p.respondBadGateway,
 			}
 
-			to.ServeHTTP(w, q)
+			to.ServeHTTP(w, r)
 		}
 	}
 }
 
 // respondBadGateway answers a request that could not be forwarded, and logs the error.
-func (p *proxy) fail(w http.ResponseWriter, q *http.Request, err error) {
-	if q.Context().Err() == nil { // otherwise the visitor has left
-		p.log.Printf("502 for %q: %v", q.Host, err)
+func (p *proxy) respondBadGateway(w http.ResponseWriter, r *http.Request, err error) {
+	if r.Context().Err() == nil { // otherwise the visitor has left
+		p.log.Printf("502 for %q: %v", r.Host, err)
 	}
 	w.WriteHeader(http.StatusBadGateway)
 }
 
 // rewriteRequest prepares the request for a machine. ReverseProxy has already removed the header Forwarded and the
 // three X-Forwarded headers.
-func (s Site) rewrite(r *httputil.ProxyRequest) {
+func (s Site) rewriteRequest(r *httputil.ProxyRequest) {
 	r.Out.URL.Scheme = "http"
 	r.Out.URL.Host = s.ID
 	r.Out.URL.RawQuery = r.In.URL.RawQuery // ReverseProxy drops what Go cannot parse, such as a;b
@@ -82,7 +82,7 @@ func (s Site) rewrite(r *httputil.ProxyRequest) {
 		r.Out.Body = io.NopCloser(io.LimitReader(r.Out.Body, r.Out.ContentLength))
 	}
 
-	if !s.trusts(r.In.RemoteAddr) {
+	if !s.trustsProxy(r.In.RemoteAddr) {
 		r.SetXForwarded()
 		return
 	}

@@ -59,7 +59,7 @@ func (s Site) Ports() []uint16 {
 }
 
 // trustsProxy reports whether a connection comes from a trusted proxy in front of this one.
-func (s Site) trusts(remote string) bool {
+func (s Site) trustsProxy(remote string) bool {
 	from, _ := netip.ParseAddrPort(remote) // no network contains the zero address
 	return slices.ContainsFunc(s.Trusted, func(p netip.Prefix) bool { return p.Contains(from.Addr().WithZone("")) })
 }
@@ -82,22 +82,22 @@ func ParseSites(lines string) (all []Site, err error) {
 
 // findSite returns the site and the host for a name that a visitor sent. If there is none, it returns the site that has
 // a host without a name, or else the zero values.
-func find(all []Site, name string) (other Site, _ Host) {
+func findSite(sites []Site, name string) (fallback Site, _ Host) {
 	if bare, _, err := net.SplitHostPort(name); err == nil {
 		name = bare
 	}
 
 	name = strings.TrimSuffix(strings.ToLower(name), ".")
-	for _, s := range all {
+	for _, s := range sites {
 		for _, h := range s.Hosts {
 			switch h.Name {
 			case name:
 				return s, h
 			case "":
-				other = s
+				fallback = s
 			}
 		}
 	}
 
-	return other, Host{}
+	return fallback, Host{}
 }
